@@ -1,29 +1,29 @@
 // SPDX-License-Identifier: GPL-2.0-only
-/* The words of a join: what is understood, what is refused, and how. */
+/* Parsing of cman's join options: accepted values, defaults and error messages. */
 #include <linux/inet.h>
 #include <linux/slab.h>
 
 #include "cman_plugin/options.h"
 #include "suite.h"
 
-static int parse_text(struct cman_join_opts *join, const char *text, char *why,
-		      size_t why_len)
+static int parse_text(struct cman_join_opts *join, const char *text, char *errbuf,
+		      size_t errbuf_len)
 {
 	const struct vcs_join_args args = { .options = text };
 
-	return cman_join_opts_parse(join, &args, why, why_len);
+	return cman_join_opts_parse(join, &args, errbuf, errbuf_len);
 }
 
-static struct cman_join_opts *parse(struct kunit *test, const char *text)
+static struct cman_join_opts *parse_valid(struct kunit *test, const char *text)
 {
 	struct cman_join_opts *join;
-	char why[256];
+	char errbuf[256];
 
 	join = test_alloc(test, sizeof(*join));
 	KUNIT_ASSERT_EQ_MSG(test, 0,
-			    parse_text(join, text, why, sizeof(why)),
-			    "%s: %s", text, why);
-	KUNIT_EXPECT_STREQ(test, why, "");
+			    parse_text(join, text, errbuf, sizeof(errbuf)),
+			    "%s: %s", text, errbuf);
+	KUNIT_EXPECT_STREQ(test, errbuf, "");
 	return join;
 }
 
@@ -37,10 +37,10 @@ static void expect_v4(struct kunit *test, const struct cman_peer_option *peer,
 	KUNIT_EXPECT_EQ(test, peer->votes, votes);
 }
 
-static void table_test(struct kunit *test)
+static void peers_are_sorted_test(struct kunit *test)
 {
 	struct cman_join_opts *join =
-		parse(test, "nodeid=7,peers=9@10.0.0.9*3+3@10.0.0.3:99+7@10.0.0.7");
+		parse_valid(test, "nodeid=7,peers=9@10.0.0.9*3+3@10.0.0.3:99+7@10.0.0.7");
 
 	KUNIT_EXPECT_EQ(test, join->nodeid, 7);
 	KUNIT_ASSERT_EQ(test, join->nr_peers, 3);
@@ -49,10 +49,10 @@ static void table_test(struct kunit *test)
 	expect_v4(test, &join->peers[2], 9, "10.0.0.9", CMAN_PORT_DEFAULT, 3);
 }
 
-static void local_is_added_test(struct kunit *test)
+static void local_node_is_added_test(struct kunit *test)
 {
 	struct cman_join_opts *join =
-		parse(test, "peers=1@10.0.0.1+3@10.0.0.3,nodeid=2,port=7000");
+		parse_valid(test, "peers=1@10.0.0.1+3@10.0.0.3,nodeid=2,port=7000");
 
 	KUNIT_ASSERT_EQ(test, join->nr_peers, 3);
 	expect_v4(test, &join->peers[0], 1, "10.0.0.1", 7000, 1);
@@ -62,32 +62,30 @@ static void local_is_added_test(struct kunit *test)
 	expect_v4(test, &join->peers[2], 3, "10.0.0.3", 7000, 1);
 }
 
-/* One table and one port= for all: each listens where the others send to. */
+/* A node listens on the port in its own peers= entry, which overrides port=. */
 static void own_port_test(struct kunit *test)
 {
 	struct cman_join_opts *join =
-		parse(test, "nodeid=1,peers=1@10.0.0.1:99+2@10.0.0.2,port=7000");
+		parse_valid(test, "nodeid=1,peers=1@10.0.0.1:99+2@10.0.0.2,port=7000");
 
 	KUNIT_EXPECT_EQ(test, join->port, 99);
 	expect_v4(test, &join->peers[1], 2, "10.0.0.2", 7000, 1);
-	join = parse(test, "nodeid=2,peers=1@10.0.0.1:99+2@10.0.0.2,port=7000");
+	join = parse_valid(test, "nodeid=2,peers=1@10.0.0.1:99+2@10.0.0.2,port=7000");
 	KUNIT_EXPECT_EQ(test, join->port, 7000);
-	join = parse(test, "nodeid=1,peers=1@[fd00::1]:99+2@[fd00::2]");
+	join = parse_valid(test, "nodeid=1,peers=1@[fd00::1]:99+2@[fd00::2]");
 	KUNIT_EXPECT_EQ(test, join->port, 99);
 }
 
 static void ipv6_test(struct kunit *test)
 {
 	struct cman_join_opts *join =
-		parse(test, "nodeid=1,peers=2@[fd00::2]:77*2+1@[fd00::1],bind=[fd00::1]");
+		parse_valid(test, "nodeid=1,peers=2@[fd00::2]:77*2+1@[fd00::1],bind=[fd00::1]");
 	struct in6_addr addr;
 
 	KUNIT_ASSERT_EQ(test, join->nr_peers, 2);
-	KUNIT_ASSERT_EQ(test, 1, in6_pton("fd00::2", -1, addr.s6_addr, -1,
-					  NULL));
+	KUNIT_ASSERT_EQ(test, 1, in6_pton("fd00::2", -1, addr.s6_addr, -1, NULL));
 	KUNIT_EXPECT_EQ(test, join->peers[1].addr.in6.sin6_family, AF_INET6);
-	KUNIT_EXPECT_EQ(test, 0, memcmp(&join->peers[1].addr.in6.sin6_addr,
-					&addr, sizeof(addr)));
+	KUNIT_EXPECT_EQ(test, 0, memcmp(&join->peers[1].addr.in6.sin6_addr, &addr, sizeof(addr)));
 	KUNIT_EXPECT_EQ(test, join->peers[1].addr.in6.sin6_port, htons(77));
 	KUNIT_EXPECT_EQ(test, join->peers[1].votes, 2);
 	KUNIT_EXPECT_EQ(test, join->bind.in6.sin6_family, AF_INET6);
@@ -95,7 +93,7 @@ static void ipv6_test(struct kunit *test)
 
 static void defaults_test(struct kunit *test)
 {
-	struct cman_join_opts *join = parse(test, "nodeid=1,peers=2@10.0.0.2");
+	struct cman_join_opts *join = parse_valid(test, "nodeid=1,peers=2@10.0.0.2");
 
 	KUNIT_EXPECT_EQ(test, join->port, CMAN_PORT_DEFAULT);
 	KUNIT_EXPECT_EQ(test, join->heartbeat_ms, 100);
@@ -107,39 +105,39 @@ static void defaults_test(struct kunit *test)
 	KUNIT_EXPECT_EQ(test, join->bind.sa.sa_family, 0);
 }
 
-/* A profile gives what nobody gave, wherever it stands. */
+/* Explicit options override the profile, regardless of their order. */
 static void profile_test(struct kunit *test)
 {
 	struct cman_join_opts *join;
 
-	join = parse(test, "nodeid=1,peers=2@10.0.0.2,profile=fast");
+	join = parse_valid(test, "nodeid=1,peers=2@10.0.0.2,profile=fast");
 	KUNIT_EXPECT_EQ(test, join->heartbeat_ms, 20);
 	KUNIT_EXPECT_EQ(test, join->dead_threshold, 12);
-	join = parse(test, "nodeid=1,peers=2@10.0.0.2,profile=virtual");
-	/* A snapshot may stop a machine for two seconds. */
+	join = parse_valid(test, "nodeid=1,peers=2@10.0.0.2,profile=virtual");
+	/* A snapshot can pause a virtual machine for two seconds. */
 	KUNIT_EXPECT_GT(test, join->heartbeat_ms * join->dead_threshold, 2500);
-	join = parse(test, "nodeid=1,peers=2@10.0.0.2,profile=fast,dead_threshold=5");
+	join = parse_valid(test, "nodeid=1,peers=2@10.0.0.2,profile=fast,dead_threshold=5");
 	KUNIT_EXPECT_EQ(test, join->heartbeat_ms, 20);
 	KUNIT_EXPECT_EQ(test, join->dead_threshold, 5);
-	join = parse(test, "nodeid=1,heartbeat=50,peers=2@10.0.0.2,profile=fast");
+	join = parse_valid(test, "nodeid=1,heartbeat=50,peers=2@10.0.0.2,profile=fast");
 	KUNIT_EXPECT_EQ(test, join->heartbeat_ms, 50);
 	KUNIT_EXPECT_EQ(test, join->dead_threshold, 12);
 }
 
-static void two_node_test(struct kunit *test)
+static void two_node_implies_wait_for_all_test(struct kunit *test)
 {
 	struct cman_join_opts *join;
 
-	join = parse(test, "nodeid=1,peers=2@10.0.0.2,two_node=1");
+	join = parse_valid(test, "nodeid=1,peers=2@10.0.0.2,two_node=1");
 	KUNIT_EXPECT_EQ(test, join->two_node, 1);
 	KUNIT_EXPECT_EQ(test, join->wait_for_all, 1);
-	join = parse(test, "nodeid=1,peers=2@10.0.0.2,two_node=1,wait_for_all=0");
+	join = parse_valid(test, "nodeid=1,peers=2@10.0.0.2,two_node=1,wait_for_all=0");
 	KUNIT_EXPECT_EQ(test, join->wait_for_all, 0);
 }
 
 static const struct bad_texts {
 	const char *text;
-	const char *word;	/* that the answer must name */
+	const char *expected;	/* must appear in the error message */
 } bad_texts[] = {
 	{ "", "nodeid=" },
 	{ "nodeid=1", "peers=" },
@@ -200,29 +198,27 @@ static const struct bad_texts {
 
 static void bad_to_desc(const struct bad_texts *bad, char *desc)
 {
-	strscpy(desc, *bad->text ? bad->text : "(nothing)",
-		KUNIT_PARAM_DESC_SIZE);
+	strscpy(desc, *bad->text ? bad->text : "(nothing)", KUNIT_PARAM_DESC_SIZE);
 }
 
 KUNIT_ARRAY_PARAM(bad, bad_texts, bad_to_desc);
 
-static void refused_test(struct kunit *test)
+static void invalid_option_test(struct kunit *test)
 {
 	const struct bad_texts *bad = test->param_value;
 	struct cman_join_opts *join;
-	char why[160];
+	char errbuf[160];
 
 	join = test_alloc(test, sizeof(*join));
-	KUNIT_EXPECT_EQ(test, -EINVAL,
-			parse_text(join, bad->text, why, sizeof(why)));
-	KUNIT_EXPECT_NOT_NULL_MSG(test, strstr(why, bad->word),
-				  "\"%s\" does not name \"%s\"", why, bad->word);
+	KUNIT_EXPECT_EQ(test, -EINVAL, parse_text(join, bad->text, errbuf, sizeof(errbuf)));
+	KUNIT_EXPECT_NOT_NULL_MSG(test, strstr(errbuf, bad->expected),
+				  "\"%s\" does not contain \"%s\"", errbuf, bad->expected);
 }
 
 static void too_many_peers_test(struct kunit *test)
 {
 	struct cman_join_opts *join;
-	char why[160];
+	char errbuf[160];
 	char *text;
 	size_t size = 4096;
 	int len, i;
@@ -233,18 +229,18 @@ static void too_many_peers_test(struct kunit *test)
 	len = scnprintf(text, size, "nodeid=1,peers=1@10.0.0.1");
 	for (i = 2; i <= CMAN_NODES_MAX; i++)
 		len += scnprintf(text + len, size - len, "+%d@10.0.0.%d", i, i);
-	KUNIT_EXPECT_EQ(test, 0, parse_text(join, text, why, sizeof(why)));
+	KUNIT_EXPECT_EQ(test, 0, parse_text(join, text, errbuf, sizeof(errbuf)));
 	KUNIT_EXPECT_EQ(test, join->nr_peers, CMAN_NODES_MAX);
 	scnprintf(text + len, size - len, "+%d@10.0.0.%d", i, i);
-	KUNIT_EXPECT_EQ(test, -EINVAL, parse_text(join, text, why, sizeof(why)));
-	KUNIT_EXPECT_NOT_NULL(test, strstr(why, "peers="));
+	KUNIT_EXPECT_EQ(test, -EINVAL, parse_text(join, text, errbuf, sizeof(errbuf)));
+	KUNIT_EXPECT_NOT_NULL(test, strstr(errbuf, "peers="));
 
-	/* The local node, left out, needs a place as well. */
+	/* The local node counts towards the limit even if peers= omits it. */
 	text[strlen("nodeid=")] = '9';
 	text[len] = '\0';
 	memmove(text + 8 + 1, text + 8, len - 8 + 1);
 	text[8] = '9';
-	KUNIT_EXPECT_EQ(test, -EINVAL, parse_text(join, text, why, sizeof(why)));
+	KUNIT_EXPECT_EQ(test, -EINVAL, parse_text(join, text, errbuf, sizeof(errbuf)));
 }
 
 static void fill_node(struct vcs_nodelist_entry *node, u32 nodeid, const char *address)
@@ -258,61 +254,60 @@ static void fill_node(struct vcs_nodelist_entry *node, u32 nodeid, const char *a
 	in6_pton(address, -1, in6->sin6_addr.s6_addr, -1, NULL);
 }
 
-/* A table of 64 nodes with addresses of full length, and what it may not be. */
-static void nodes_test(struct kunit *test)
+/* A nodelist of 64 nodes with full-length addresses, followed by invalid nodelists. */
+static void nodelist_argument_test(struct kunit *test)
 {
 	struct vcs_join_args args = { .options = "nodeid=64,port=7000" };
 	struct vcs_nodelist_entry *nodes;
 	struct cman_join_opts *join;
-	char why[160], text[48];
+	char errbuf[160], text[48];
 	u32 i;
 
 	join = test_alloc(test, sizeof(*join));
 	nodes = test_alloc(test, (CMAN_NODES_MAX + 1) * sizeof(*nodes));
 	for (i = 0; i <= CMAN_NODES_MAX; i++) {
-		scnprintf(text, sizeof(text),
-			  "2001:db8:1234:5678:9abc:def0:1234:%x", 0x1001 + i);
+		scnprintf(text, sizeof(text), "2001:db8:1234:5678:9abc:def0:1234:%x", 0x1001 + i);
 		fill_node(&nodes[i], i + 1, text);
 	}
 	args.nodes = nodes;
 	args.nr_nodes = CMAN_NODES_MAX;
-	KUNIT_EXPECT_EQ(test, 0, cman_join_opts_parse(join, &args, why, sizeof(why)));
-	KUNIT_EXPECT_STREQ(test, why, "");
+	KUNIT_EXPECT_EQ(test, 0, cman_join_opts_parse(join, &args, errbuf, sizeof(errbuf)));
+	KUNIT_EXPECT_STREQ(test, errbuf, "");
 	KUNIT_ASSERT_EQ(test, join->nr_peers, CMAN_NODES_MAX);
 	KUNIT_EXPECT_EQ(test, join->peers[63].nodeid, 64);
 	KUNIT_EXPECT_EQ(test, join->peers[63].addr.in6.sin6_port, htons(7000));
 	KUNIT_EXPECT_EQ(test, join->peers[63].addr.in6.sin6_addr.s6_addr[15], 0x40);
 
 	args.nr_nodes++;
-	KUNIT_EXPECT_EQ(test, -EINVAL, cman_join_opts_parse(join, &args, why, sizeof(why)));
-	KUNIT_EXPECT_NOT_NULL(test, strstr(why, "65 nodes"));
+	KUNIT_EXPECT_EQ(test, -EINVAL, cman_join_opts_parse(join, &args, errbuf, sizeof(errbuf)));
+	KUNIT_EXPECT_NOT_NULL(test, strstr(errbuf, "65 nodes"));
 
 	args.nr_nodes = 2;
 	args.options = "nodeid=1,peers=2@10.0.0.2";
-	KUNIT_EXPECT_EQ(test, -EINVAL, cman_join_opts_parse(join, &args, why, sizeof(why)));
-	KUNIT_EXPECT_NOT_NULL(test, strstr(why, "peers="));
+	KUNIT_EXPECT_EQ(test, -EINVAL, cman_join_opts_parse(join, &args, errbuf, sizeof(errbuf)));
+	KUNIT_EXPECT_NOT_NULL(test, strstr(errbuf, "peers="));
 
 	args.options = "nodeid=1";
 	nodes[1].votes = CMAN_VOTES_MAX + 1;
-	KUNIT_EXPECT_EQ(test, -EINVAL, cman_join_opts_parse(join, &args, why, sizeof(why)));
-	KUNIT_EXPECT_NOT_NULL(test, strstr(why, "node 2"));
+	KUNIT_EXPECT_EQ(test, -EINVAL, cman_join_opts_parse(join, &args, errbuf, sizeof(errbuf)));
+	KUNIT_EXPECT_NOT_NULL(test, strstr(errbuf, "node 2"));
 	fill_node(&nodes[1], 2, "fe80::2");
-	KUNIT_EXPECT_EQ(test, -EINVAL, cman_join_opts_parse(join, &args, why, sizeof(why)));
-	KUNIT_EXPECT_NOT_NULL(test, strstr(why, "node 2"));
+	KUNIT_EXPECT_EQ(test, -EINVAL, cman_join_opts_parse(join, &args, errbuf, sizeof(errbuf)));
+	KUNIT_EXPECT_NOT_NULL(test, strstr(errbuf, "node 2"));
 	nodes[1] = nodes[0];
-	KUNIT_EXPECT_EQ(test, -EINVAL, cman_join_opts_parse(join, &args, why, sizeof(why)));
+	KUNIT_EXPECT_EQ(test, -EINVAL, cman_join_opts_parse(join, &args, errbuf, sizeof(errbuf)));
 }
 
 static struct kunit_case cman_config_cases[] = {
-	KUNIT_CASE(table_test),
-	KUNIT_CASE(nodes_test),
-	KUNIT_CASE(local_is_added_test),
+	KUNIT_CASE(peers_are_sorted_test),
+	KUNIT_CASE(nodelist_argument_test),
+	KUNIT_CASE(local_node_is_added_test),
 	KUNIT_CASE(own_port_test),
 	KUNIT_CASE(ipv6_test),
 	KUNIT_CASE(defaults_test),
 	KUNIT_CASE(profile_test),
-	KUNIT_CASE(two_node_test),
-	KUNIT_CASE_PARAM(refused_test, bad_gen_params),
+	KUNIT_CASE(two_node_implies_wait_for_all_test),
+	KUNIT_CASE_PARAM(invalid_option_test, bad_gen_params),
 	KUNIT_CASE(too_many_peers_test),
 	{}
 };

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: GPL-2.0-only
 /*
- * Packets are sealed and opened, key files read; whatever is not exactly what
- * a node with the key sent is refused.
+ * Packet encryption and key file parsing. Only an unmodified packet from a node with the cluster
+ * key is accepted.
  */
 #include <linux/string.h>
 
@@ -19,7 +19,7 @@ static const struct cman_outer sent = {
 	.cluster = 0x1122334455667788, .nodeid = 7, .incarnation = 99, .seq = 5,
 };
 
-static void seal(const struct cman_key *key, u8 *packet)
+static void seal_packet(const struct cman_key *key, u8 *packet)
 {
 	struct cman_outer outer = sent;
 
@@ -28,13 +28,11 @@ static void seal(const struct cman_key *key, u8 *packet)
 	cman_seal(key, &outer, packet, MESSAGE_LEN);
 }
 
-/* What the receiver does. */
 static enum cman_drop open_packet(const struct cman_key *key, u8 *packet,
 				  size_t packet_len, struct cman_outer *outer,
 				  size_t *len)
 {
-	enum cman_drop drop = cman_outer_decode(outer, sent.cluster, packet,
-						packet_len);
+	enum cman_drop drop = cman_outer_decode(outer, sent.cluster, packet, packet_len);
 
 	return drop ?: cman_open(key, outer, packet, packet_len, len);
 }
@@ -45,9 +43,8 @@ static void round_trip_test(struct kunit *test)
 	u8 packet[PACKET_LEN];
 	size_t len = 0;
 
-	seal(&key_a, packet);
-	KUNIT_EXPECT_NE(test, 0, memcmp(packet + CMAN_OUTER_LEN, MESSAGE,
-					MESSAGE_LEN));
+	seal_packet(&key_a, packet);
+	KUNIT_EXPECT_NE(test, 0, memcmp(packet + CMAN_OUTER_LEN, MESSAGE, MESSAGE_LEN));
 	KUNIT_EXPECT_EQ(test, CMAN_DROP_NONE,
 			open_packet(&key_a, packet, PACKET_LEN, &outer, &len));
 	KUNIT_EXPECT_EQ(test, len, MESSAGE_LEN);
@@ -57,7 +54,7 @@ static void round_trip_test(struct kunit *test)
 	KUNIT_EXPECT_EQ(test, outer.seq, sent.seq);
 }
 
-/* Every message has a type, at least. */
+/* A message consists of at least its type. */
 static void empty_message_test(struct kunit *test)
 {
 	u8 packet[CMAN_OUTER_LEN + CMAN_TAG_LEN] = {};
@@ -70,7 +67,7 @@ static void empty_message_test(struct kunit *test)
 				    &len));
 }
 
-/* Neither the header nor the message nor the tag may change by one bit. */
+/* Flipping any bit of the header, the message or the tag makes the packet invalid. */
 static void tampered_test(struct kunit *test)
 {
 	u8 packet[PACKET_LEN], changed[PACKET_LEN];
@@ -78,7 +75,7 @@ static void tampered_test(struct kunit *test)
 	size_t len, i;
 	int bit;
 
-	seal(&key_a, packet);
+	seal_packet(&key_a, packet);
 	for (i = 0; i < PACKET_LEN; i++) {
 		for (bit = 0; bit < 8; bit++) {
 			memcpy(changed, packet, PACKET_LEN);
@@ -94,15 +91,15 @@ static void tampered_test(struct kunit *test)
 
 static void truncated_test(struct kunit *test)
 {
-	u8 packet[PACKET_LEN], cut[PACKET_LEN];
+	u8 packet[PACKET_LEN], truncated[PACKET_LEN];
 	struct cman_outer outer;
 	size_t len, i;
 
-	seal(&key_a, packet);
+	seal_packet(&key_a, packet);
 	for (i = 0; i < PACKET_LEN; i++) {
-		memcpy(cut, packet, PACKET_LEN);
+		memcpy(truncated, packet, PACKET_LEN);
 		KUNIT_EXPECT_NE_MSG(test, CMAN_DROP_NONE,
-				    open_packet(&key_a, cut, i, &outer, &len),
+				    open_packet(&key_a, truncated, i, &outer, &len),
 				    "%zu of %zu bytes", i, PACKET_LEN);
 	}
 }
@@ -113,50 +110,46 @@ static void wrong_key_test(struct kunit *test)
 	u8 packet[PACKET_LEN];
 	size_t len;
 
-	seal(&key_a, packet);
+	seal_packet(&key_a, packet);
 	KUNIT_EXPECT_EQ(test, CMAN_DROP_AUTH,
 			open_packet(&key_b, packet, PACKET_LEN, &outer, &len));
-	seal(&cman_no_key, packet);
+	seal_packet(&cman_no_key, packet);
 	KUNIT_EXPECT_EQ(test, CMAN_DROP_AUTH,
 			open_packet(&key_a, packet, PACKET_LEN, &outer, &len));
-	seal(&key_a, packet);
+	seal_packet(&key_a, packet);
 	KUNIT_EXPECT_EQ(test, CMAN_DROP_AUTH,
 			open_packet(&cman_no_key, packet, PACKET_LEN, &outer,
 				    &len));
 }
 
-/* The same message twice makes two packets that have nothing in common. */
+/* Sealing the same message twice yields different nonces and ciphertexts. */
 static void fresh_nonce_test(struct kunit *test)
 {
 	u8 one[PACKET_LEN], two[PACKET_LEN];
 	struct cman_outer a, b;
 	size_t len;
 
-	seal(&key_a, one);
-	seal(&key_a, two);
-	KUNIT_EXPECT_NE(test, 0, memcmp(one + CMAN_OUTER_LEN,
-					two + CMAN_OUTER_LEN, MESSAGE_LEN));
-	KUNIT_ASSERT_EQ(test, CMAN_DROP_NONE,
-			open_packet(&key_a, one, PACKET_LEN, &a, &len));
-	KUNIT_ASSERT_EQ(test, CMAN_DROP_NONE,
-			open_packet(&key_a, two, PACKET_LEN, &b, &len));
+	seal_packet(&key_a, one);
+	seal_packet(&key_a, two);
+	KUNIT_EXPECT_NE(test, 0, memcmp(one + CMAN_OUTER_LEN, two + CMAN_OUTER_LEN, MESSAGE_LEN));
+	KUNIT_ASSERT_EQ(test, CMAN_DROP_NONE, open_packet(&key_a, one, PACKET_LEN, &a, &len));
+	KUNIT_ASSERT_EQ(test, CMAN_DROP_NONE, open_packet(&key_a, two, PACKET_LEN, &b, &len));
 	KUNIT_EXPECT_NE(test, 0, memcmp(a.nonce, b.nonce, sizeof(a.nonce)));
 }
 
-static void nonce_of(const struct cman_outer *outer, const char *message,
-		     u8 *nonce)
+static void nonce_of(const struct cman_outer *outer, const char *message, u8 *nonce)
 {
 	struct cman_outer copy = *outer;
 	u8 packet[PACKET_LEN] = {};
 
-	/* What two machines draw that are continued from one snapshot. */
+	/* Two virtual machines that resume from one snapshot draw the same random seed. */
 	memset(copy.nonce, 0x55, sizeof(copy.nonce));
 	memcpy(packet + CMAN_OUTER_LEN, message, MESSAGE_LEN);
 	cman_seal_with_seed(&key_a, &copy, packet, MESSAGE_LEN);
 	memcpy(nonce, copy.nonce, sizeof(copy.nonce));
 }
 
-/* Whatever differs in two packets, their nonces do, too. */
+/* Even with the same random seed, packets that differ in any way get different nonces. */
 static void repeated_random_test(struct kunit *test)
 {
 	u8 nonce[CMAN_NONCE_LEN], other[CMAN_NONCE_LEN];
@@ -181,13 +174,13 @@ static void repeated_random_test(struct kunit *test)
 	KUNIT_EXPECT_NE(test, 0, memcmp(nonce, other, sizeof(nonce)));
 }
 
-/* A node of another version or another cluster can be named, too. */
-static void stranger_test(struct kunit *test)
+/* The sender's node ID is decoded even if the version or the cluster does not match. */
+static void foreign_header_test(struct kunit *test)
 {
 	struct cman_outer outer = { };
 	u8 packet[PACKET_LEN];
 
-	seal(&key_a, packet);
+	seal_packet(&key_a, packet);
 	KUNIT_EXPECT_EQ(test, CMAN_DROP_CLUSTER,
 			cman_outer_decode(&outer, sent.cluster + 1, packet,
 					  PACKET_LEN));
@@ -202,13 +195,10 @@ static void stranger_test(struct kunit *test)
 
 static void digest_test(struct kunit *test)
 {
-	/* A constant: it must not differ between machines or releases. */
-	KUNIT_EXPECT_EQ(test, cman_cluster_digest("alpha"),
-			cman_cluster_digest("alpha"));
-	KUNIT_EXPECT_NE(test, cman_cluster_digest("alpha"),
-			cman_cluster_digest("alphb"));
-	KUNIT_EXPECT_NE(test, cman_cluster_digest("alpha"),
-			cman_cluster_digest("alph"));
+	/* The digest depends on the name alone. */
+	KUNIT_EXPECT_EQ(test, cman_cluster_digest("alpha"), cman_cluster_digest("alpha"));
+	KUNIT_EXPECT_NE(test, cman_cluster_digest("alpha"), cman_cluster_digest("alphb"));
+	KUNIT_EXPECT_NE(test, cman_cluster_digest("alpha"), cman_cluster_digest("alph"));
 }
 
 #define HEX_KEY "000102030405060708090a0b0c0d0e0f101112131415161718191a1b1c1d1eFf"
@@ -226,16 +216,14 @@ static void key_file_test(struct kunit *test)
 	KUNIT_EXPECT_EQ(test, 0, memcmp(&raw, &key, sizeof(key)));
 }
 
-/* Said in the words of its own fault, not as "no key". */
-static void expect_fault(struct kunit *test, const char *data, size_t len,
-			 const char *fault)
+/* The error message must state the specific problem. */
+static void expect_key_error(struct kunit *test, const char *data, size_t len, const char *expected)
 {
 	struct cman_key key;
-	const char *why = cman_key_parse(&key, data, len);
+	const char *error = cman_key_parse(&key, data, len);
 
-	KUNIT_ASSERT_NOT_NULL(test, why);
-	KUNIT_EXPECT_NOT_NULL_MSG(test, strstr(why, fault), "%zu bytes: %s",
-				  len, why);
+	KUNIT_ASSERT_NOT_NULL(test, error);
+	KUNIT_EXPECT_NOT_NULL_MSG(test, strstr(error, expected), "%zu bytes: %s", len, error);
 	KUNIT_EXPECT_FALSE(test, cman_key_is_usable(&key));
 }
 
@@ -243,18 +231,18 @@ static void bad_key_file_test(struct kunit *test)
 {
 	static const char zeros[64] = {};
 
-	expect_fault(test, HEX_KEY, 0, "32 bytes");
-	expect_fault(test, HEX_KEY, 31, "32 bytes");
-	expect_fault(test, HEX_KEY, 33, "32 bytes");
-	expect_fault(test, HEX_KEY, 63, "32 bytes");
-	expect_fault(test, HEX_KEY "0", 65, "32 bytes");
-	expect_fault(test, HEX_KEY "\n\n", 66, "32 bytes");
-	expect_fault(test, "x" HEX_KEY, 64, "32 bytes");
-	expect_fault(test, zeros, 32, "zeros");
+	expect_key_error(test, HEX_KEY, 0, "32 bytes");
+	expect_key_error(test, HEX_KEY, 31, "32 bytes");
+	expect_key_error(test, HEX_KEY, 33, "32 bytes");
+	expect_key_error(test, HEX_KEY, 63, "32 bytes");
+	expect_key_error(test, HEX_KEY "0", 65, "32 bytes");
+	expect_key_error(test, HEX_KEY "\n\n", 66, "32 bytes");
+	expect_key_error(test, "x" HEX_KEY, 64, "32 bytes");
+	expect_key_error(test, zeros, 32, "zeros");
 }
 
-/* Does @to open what @from seals? If it needs its next key for that, it seals with that. */
-static bool passes(struct cman_keys *from, struct cman_keys *to)
+/* Returns true if @to can open a packet from @from. @to switches to its next key if needed. */
+static bool can_decrypt(struct cman_keys *from, struct cman_keys *to)
 {
 	struct cman_outer outer = sent;
 	u8 packet[PACKET_LEN] = {};
@@ -271,7 +259,7 @@ static bool passes(struct cman_keys *from, struct cman_keys *to)
 	return !drop;
 }
 
-static void take_keys(struct kunit *test, struct cman_keys *keys, const struct cman_key *first,
+static void load_keys(struct kunit *test, struct cman_keys *keys, const struct cman_key *first,
 		      const struct cman_key *next)
 {
 	struct cman_nodelist *nodes = test_alloc(test, sizeof(*nodes));
@@ -289,18 +277,18 @@ static void next_key_test(struct kunit *test)
 {
 	struct cman_keys old, both, new;
 
-	take_keys(test, &old, &key_a, NULL);
-	take_keys(test, &both, &key_a, &key_b);
-	take_keys(test, &new, &key_b, NULL);
-	KUNIT_EXPECT_TRUE(test, passes(&old, &both));
-	KUNIT_EXPECT_TRUE(test, passes(&both, &old));
-	KUNIT_EXPECT_FALSE(test, passes(&old, &new));
-	KUNIT_EXPECT_FALSE(test, passes(&both, &new));
-	KUNIT_EXPECT_TRUE(test, passes(&new, &both));
-	KUNIT_EXPECT_TRUE(test, passes(&both, &new));
+	load_keys(test, &old, &key_a, NULL);
+	load_keys(test, &both, &key_a, &key_b);
+	load_keys(test, &new, &key_b, NULL);
+	KUNIT_EXPECT_TRUE(test, can_decrypt(&old, &both));
+	KUNIT_EXPECT_TRUE(test, can_decrypt(&both, &old));
+	KUNIT_EXPECT_FALSE(test, can_decrypt(&old, &new));
+	KUNIT_EXPECT_FALSE(test, can_decrypt(&both, &new));
+	KUNIT_EXPECT_TRUE(test, can_decrypt(&new, &both));
+	KUNIT_EXPECT_TRUE(test, can_decrypt(&both, &new));
 }
 
-static void notice_test(struct kunit *test)
+static void removal_notice_test(struct kunit *test)
 {
 	struct cman_removal_notice notice = { .version = 4,
 					      .proof = cman_notice_mac(&key_a, 9, 3, 4) };
@@ -327,9 +315,9 @@ static struct kunit_case cman_crypto_cases[] = {
 	KUNIT_CASE(wrong_key_test),
 	KUNIT_CASE(fresh_nonce_test),
 	KUNIT_CASE(repeated_random_test),
-	KUNIT_CASE(stranger_test),
+	KUNIT_CASE(foreign_header_test),
 	KUNIT_CASE(next_key_test),
-	KUNIT_CASE(notice_test),
+	KUNIT_CASE(removal_notice_test),
 	KUNIT_CASE(digest_test),
 	KUNIT_CASE(key_file_test),
 	KUNIT_CASE(bad_key_file_test),

@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: GPL-2.0-only
-/* Which nodes are taken for dead, which must go, and which accuse nobody. */
+/* Failure detection: which nodes are declared dead or evicted, and when removal is deferred. */
 #include "sm_world.h"
 #include "suite.h"
 
-static void dies_test(struct kunit *test)
+static void dead_node_is_removed_test(struct kunit *test)
 {
 	struct sm_world *w = sm_world_formed(test, 3, false);
 	const struct sm_seen *view, *suspect;
@@ -20,23 +20,23 @@ static void dies_test(struct kunit *test)
 	KUNIT_EXPECT_TRUE(test, sm_status_of(&w->nodes[2]).quorate);
 }
 
-static void two_die_in_one_view_test(struct kunit *test)
+static void removal_needs_majority_test(struct kunit *test)
 {
 	struct sm_world *w;
 
 	w = sm_world_formed(test, 4, false);
 	sm_crash(w, 0, 30);
 	KUNIT_EXPECT_EQ(test, sm_status_of(&w->nodes[1]).generation, 2);
-	/* Three of four are left: one more, and half remains. */
+	/* Three of four nodes are left. Two more failures cost the majority. */
 	w->nodes[1].off = true;
 	w->nodes[2].off = true;
-	sm_beats(w, 30);
+	sm_ticks(w, 30);
 	KUNIT_EXPECT_EQ(test, sm_status_of(&w->nodes[3]).generation, 2);
 	KUNIT_EXPECT_FALSE(test, sm_status_of(&w->nodes[3]).quorate);
 }
 
-/* Let in, it never heard of it, and founded another lifetime with others. */
-static void elsewhere_test(struct kunit *test)
+/* An admitted node missed its first view, and formed another cluster instead. */
+static void member_in_other_cluster_test(struct kunit *test)
 {
 	struct sm_world *w = sm_world_formed(test, 4, false);
 	struct cman_msg hello = {
@@ -56,69 +56,69 @@ static void elsewhere_test(struct kunit *test)
 	for (beat = 0; beat < 5; beat++) {
 		for (n = 0; n < 3; n++) {
 			sm_inject(w, 3, n, &hello);
-			sm_settle(w);
+			sm_flush(w);
 		}
 		KUNIT_EXPECT_LT(test, sm->detect.peers[3].member.slot, 1000);
-		sm_beats(w, 1);
+		sm_ticks(w, 1);
 	}
-	/* Sooner than if it were silent: it is known to be gone. */
+	/* The node is removed before its heartbeats time out. */
 	KUNIT_EXPECT_EQ(test, sm_status_of(&w->nodes[0]).generation, 2);
 	KUNIT_EXPECT_EQ(test, sm_status_of(&w->nodes[0]).members, 7);
 }
 
-static void starved_test(struct kunit *test)
+static void pause_is_not_a_failure_test(struct kunit *test)
 {
 	struct sm_world *w = sm_world_formed(test, 3, false);
 	u32 n;
 
-	/* Two seconds without a tick or a packet: its own fault. */
+	/* Node 3 is paused for two seconds, and must not blame its peers. */
 	sm_crash(w, 2, 9);
 	w->nodes[2].off = false;
 	w->now += 900;
 	w->nodes[0].late_ms = 900;
 	w->nodes[1].late_ms = 900;
 	w->nodes[2].late_ms = 1800;
-	/* Its processes did not run either, and that is no stall. */
+	/* Its processes were paused too, which does not count as a stall. */
 	w->nodes[2].progress_age_ms = 1800;
-	sm_beats(w, 1);
+	sm_ticks(w, 1);
 	w->nodes[0].late_ms = 0;
 	w->nodes[1].late_ms = 0;
 	w->nodes[2].late_ms = 0;
-	/* They take a little longer than the ticks. */
+	/* The processes resume a little later than the ticks. */
 	for (n = 0; n < 5; n++) {
 		w->nodes[2].progress_age_ms += 100;
-		sm_beats(w, 1);
+		sm_ticks(w, 1);
 	}
 	w->nodes[2].progress_age_ms = 0;
-	sm_beats(w, 20);
+	sm_ticks(w, 20);
 	KUNIT_EXPECT_EQ(test, sm_status_of(&w->nodes[0]).generation, 1);
 	KUNIT_EXPECT_NULL(test, sm_find(&w->nodes[2], CMAN_ACT_SUSPECT, 0));
 	KUNIT_EXPECT_TRUE(test, sm_logged(&w->nodes[2], CMAN_LOG_STARVED));
 }
 
-static void stalled_test(struct kunit *test)
+static void stalled_node_is_evicted_test(struct kunit *test)
 {
 	struct sm_world *w = sm_world_formed(test, 3, false);
-	const struct sm_seen *gone;
+	const struct sm_seen *evicted;
 
 	w->nodes[0].progress_age_ms = 1001;
-	sm_beats(w, 10);
+	sm_ticks(w, 10);
 	KUNIT_EXPECT_EQ(test, sm_status_of(&w->nodes[1]).generation, 2);
-	gone = sm_require(test, &w->nodes[0], CMAN_ACT_EVICTED, 0);
-	KUNIT_EXPECT_EQ(test, gone->action.evicted.reason, VCS_LEAVE_FAILED);
+	evicted = sm_require(test, &w->nodes[0], CMAN_ACT_EVICTED, 0);
+	KUNIT_EXPECT_EQ(test, evicted->action.evicted.reason, VCS_LEAVE_FAILED);
 }
 
 static void broken_link_test(struct kunit *test)
 {
 	struct sm_world *w = sm_world_formed(test, 3, false);
-	const struct sm_seen *gone;
+	const struct sm_seen *evicted;
 
 	w->cut[0] = BIT_ULL(2);
-	sm_beats(w, 40);
+	sm_ticks(w, 40);
 	w->cut[0] = 0;
-	sm_beats(w, 2);
-	gone = sm_require(test, &w->nodes[2], CMAN_ACT_EVICTED, 0);
-	KUNIT_EXPECT_EQ(test, gone->action.evicted.reason, VCS_LEAVE_REMOVED);
+	sm_ticks(w, 2);
+	evicted = sm_require(test, &w->nodes[2], CMAN_ACT_EVICTED, 0);
+	KUNIT_EXPECT_EQ(test, evicted->action.evicted.reason, VCS_LEAVE_REMOVED);
 	KUNIT_EXPECT_EQ(test, sm_status_of(&w->nodes[1]).members, 3);
 }
 
@@ -128,7 +128,7 @@ static void cut_link(struct sm_world *w, u32 a, u32 b)
 	w->cut[b] |= BIT_ULL(a);
 }
 
-static u32 records_of(const struct sm_node *node)
+static u32 count_delivered(const struct sm_node *node)
 {
 	u32 nr = 0;
 
@@ -138,205 +138,204 @@ static u32 records_of(const struct sm_node *node)
 }
 
 /*
- * Two links are cut, so two nodes should go, and too few would be left. The
- * four go on, further than decisions are kept for nodes that are behind; the
- * coordinator learns from others how far the one is that it does not hear.
+ * Two broken links call for two evictions, which would leave no majority. The four nodes continue
+ * for more slots than the decision ring holds. The coordinator learns the progress of the
+ * unreachable node from the other members.
  */
-static void not_allowed_test(struct kunit *test)
+static void eviction_must_keep_quorum_test(struct kunit *test)
 {
 	struct sm_world *w = sm_world_formed(test, 4, false);
 	u32 n;
 
 	cut_link(w, 0, 1);
 	cut_link(w, 2, 3);
-	sm_beats(w, 60);
+	sm_ticks(w, 60);
 	for (n = 0; n < 4; n++)
 		w->nodes[n].nr_seen = 0;
 	for (n = 0; n < 3 * CMAN_RING; n++) {
 		sm_submit(w, n % 4 == 1 ? 0 : n % 4, n, 0);
-		sm_settle(w);
-		sm_beats(w, 2);
+		sm_flush(w);
+		sm_ticks(w, 2);
 	}
 	for (n = 0; n < 4; n++)
-		KUNIT_EXPECT_EQ_MSG(test, records_of(&w->nodes[n]),
+		KUNIT_EXPECT_EQ_MSG(test, count_delivered(&w->nodes[n]),
 				    3 * CMAN_RING, "node %u", n + 1);
 	KUNIT_EXPECT_EQ(test, sm_status_of(&w->nodes[0]).generation, 1);
 }
 
-/* And a fifth comes; with it there are enough for the removal. */
-static void joins_beside_test(struct kunit *test)
+/* With the same broken links, a fifth node supplies the votes for the evictions. */
+static void join_enables_eviction_test(struct kunit *test)
 {
-	struct sm_world *w = sm_world_make(test, 5, false);
+	struct sm_world *w = sm_world_create(test, 5, false);
 	const struct sm_seen *view;
 
 	sm_start_nodes(w, 4, 100);
-	sm_beats(w, 30);
+	sm_ticks(w, 30);
 	KUNIT_ASSERT_EQ(test, sm_status_of(&w->nodes[0]).members, 15);
 	cut_link(w, 0, 1);
 	cut_link(w, 2, 3);
-	sm_beats(w, 60);
+	sm_ticks(w, 60);
 	KUNIT_EXPECT_EQ(test, sm_status_of(&w->nodes[0]).generation, 1);
 	w->nodes[0].nr_seen = 0;
 	sm_start(w, 4, 104);
-	sm_beats(w, 60);
+	sm_ticks(w, 60);
 	view = sm_require(test, &w->nodes[0], CMAN_ACT_VIEW, 0);
 	KUNIT_EXPECT_EQ(test, view->nr_members, 5);
 	KUNIT_EXPECT_EQ(test, sm_status_of(&w->nodes[0]).members, 21);
 	KUNIT_EXPECT_TRUE(test, sm_status_of(&w->nodes[4]).quorate);
 }
 
-static void minority_test(struct kunit *test)
+static void minority_removes_no_node_test(struct kunit *test)
 {
 	struct sm_world *w = sm_world_formed(test, 3, false);
 
 	w->cut[2] = 3;
 	w->cut[0] = 4;
 	w->cut[1] = 4;
-	sm_beats(w, 100);
+	sm_ticks(w, 100);
 	KUNIT_EXPECT_NULL(test, sm_find(&w->nodes[2], CMAN_ACT_VIEW, 0));
 	KUNIT_EXPECT_NULL(test, sm_find(&w->nodes[2], CMAN_ACT_FENCE, 0));
 	KUNIT_EXPECT_FALSE(test, sm_status_of(&w->nodes[2]).quorate);
 	KUNIT_EXPECT_EQ(test, sm_status_of(&w->nodes[0]).members, 3);
 }
 
-/* What it held against another before it was starved begins anew. */
-static void starved_while_it_accuses_test(struct kunit *test)
+/* A pause restarts the timeout of a pending eviction. */
+static void pause_restarts_eviction_test(struct kunit *test)
 {
 	struct sm_world *w = sm_world_formed(test, 3, false);
 	u32 n;
 
 	w->cut[2] = ~0ULL;
 	for (n = 0; n < 20 && !w->nodes[0].sm->detect.evict; n++)
-		sm_beats(w, 1);
+		sm_ticks(w, 1);
 	KUNIT_ASSERT_LT(test, n, 20);
 	w->cut[2] = 0;
 	w->now += 900;
 	for (n = 0; n < 3; n++)
 		w->nodes[n].late_ms = 900;
-	sm_beats(w, 1);
+	sm_ticks(w, 1);
 	for (n = 0; n < 3; n++)
 		w->nodes[n].late_ms = 0;
-	sm_beats(w, 20);
+	sm_ticks(w, 20);
 	KUNIT_EXPECT_EQ(test, sm_status_of(&w->nodes[0]).generation, 1);
-	/* But a dead node goes, however often the others are late. */
+	/* A dead node is still removed, however often the other nodes are paused. */
 	w->nodes[2].off = true;
 	for (n = 0; n < 2; n++)
 		w->nodes[n].late_ms = 300;
 	for (n = 0; n < 60; n++) {
 		w->now += 300;
-		sm_beats(w, 1);
+		sm_ticks(w, 1);
 	}
 	KUNIT_EXPECT_EQ(test, sm_status_of(&w->nodes[0]).generation, 2);
 }
 
-/* All were cut off from all. A node that is back a little later is not dead. */
-static void reunion_test(struct kunit *test)
+/* After a complete outage, a node that returns slightly later is not declared dead. */
+static void late_return_after_outage_test(struct kunit *test)
 {
 	struct sm_world *w = sm_world_formed(test, 3, false);
 	u32 late, n;
 
-	/* A host lets its machines go on 1.5 seconds apart. */
+	/* A hypervisor may resume its guests 1.5 seconds apart. */
 	for (late = 1; late < 25; late += 2) {
 		for (n = 0; n < 3; n++)
 			w->cut[n] = ~0ULL;
-		sm_beats(w, 30);
+		sm_ticks(w, 30);
 		w->cut[0] = BIT_ULL(2);
 		w->cut[1] = BIT_ULL(2);
-		sm_beats(w, late);
+		sm_ticks(w, late);
 		memset(w->cut, 0, sizeof(w->cut));
-		sm_beats(w, 20);
+		sm_ticks(w, 20);
 		for (n = 0; n < 3; n++) {
 			struct cman_status status = sm_status_of(&w->nodes[n]);
 
-			KUNIT_EXPECT_EQ_MSG(test, status.generation, 1,
-					    "%u beats late", late);
+			KUNIT_EXPECT_EQ_MSG(test, status.generation, 1, "%u ticks late", late);
 			KUNIT_EXPECT_TRUE(test, status.quorate);
 		}
 	}
-	/* One that does not come is. */
+	/* A node that does not return is removed. */
 	for (n = 0; n < 3; n++)
 		w->cut[n] = ~0ULL;
-	sm_beats(w, 30);
+	sm_ticks(w, 30);
 	w->nodes[2].off = true;
 	memset(w->cut, 0, sizeof(w->cut));
-	sm_beats(w, 60);
+	sm_ticks(w, 60);
 	KUNIT_EXPECT_EQ(test, sm_status_of(&w->nodes[0]).generation, 2);
 }
 
-/* Whose links heal one by one: the last one has its full time, too. */
-static void link_by_link_test(struct kunit *test)
+/* When links recover one by one, the last link also gets the full timeout. */
+static void links_recover_one_by_one_test(struct kunit *test)
 {
 	struct sm_world *w = sm_world_formed(test, 3, false);
 	u32 n;
 
 	for (n = 0; n < 3; n++)
 		w->cut[n] = ~0ULL;
-	sm_beats(w, 30);
+	sm_ticks(w, 30);
 	w->cut[0] = BIT_ULL(2);
 	w->cut[1] = BIT_ULL(2);
-	sm_beats(w, w->config.dead_threshold - 1);
+	sm_ticks(w, w->config.dead_threshold - 1);
 	w->cut[0] = 0;
 	w->cut[2] = BIT_ULL(1);
-	sm_beats(w, w->config.dead_threshold / 2);
-	/* Node 2 and node 3 do not hear each other yet: neither has to go for that. */
+	sm_ticks(w, w->config.dead_threshold / 2);
+	/* The link between nodes 2 and 3 is still down, but neither is evicted. */
 	KUNIT_EXPECT_FALSE(test, sm_logged(&w->nodes[0], CMAN_LOG_EVICT));
 	w->cut[1] = 0;
 	w->cut[2] = 0;
-	sm_beats(w, 20);
+	sm_ticks(w, 20);
 	KUNIT_EXPECT_EQ(test, sm_status_of(&w->nodes[0]).generation, 1);
 	KUNIT_EXPECT_EQ(test, sm_status_of(&w->nodes[0]).members, 7);
 }
 
-/* Isolate all nodes for @beats, then reconnect nodes 1 and 2, which are a quorum. */
-static void outage(struct sm_world *w, u32 beats)
+/* Isolate all nodes for @ticks, then reconnect nodes 1 and 2, which have a quorum. */
+static void simulate_outage(struct sm_world *w, u32 ticks)
 {
 	u32 n;
 
 	for (n = 0; n < 3; n++)
 		w->cut[n] = ~0ULL;
-	sm_beats(w, beats);
+	sm_ticks(w, ticks);
 	w->cut[0] = BIT_ULL(2);
 	w->cut[1] = BIT_ULL(2);
 }
 
-static struct sm_world *after_outage(struct kunit *test, u32 beats)
+static struct sm_world *after_outage(struct kunit *test, u32 ticks)
 {
-	struct sm_world *w = sm_world_make(test, 3, false);
+	struct sm_world *w = sm_world_create(test, 3, false);
 
 	w->config.join_wait_ms = 10000;
 	sm_start_nodes(w, 3, 100);
-	sm_beats(w, 100);
-	outage(w, beats);
+	sm_ticks(w, 100);
+	simulate_outage(w, ticks);
 	return w;
 }
 
-/* Node 3 stays a member for @beats, and is removed within another second. */
-static void expect_grace(struct kunit *test, struct sm_world *w, u32 beats)
+/* Node 3 stays a member for @ticks, and is removed within another second. */
+static void expect_grace(struct kunit *test, struct sm_world *w, u32 ticks)
 {
-	sm_beats(w, beats - 3);
+	sm_ticks(w, ticks - 3);
 	KUNIT_EXPECT_TRUE(test, sm_status_of(&w->nodes[0]).quorate);
 	KUNIT_EXPECT_TRUE(test, sm_logged(&w->nodes[0], CMAN_LOG_GRACE_PERIOD));
-	KUNIT_EXPECT_EQ_MSG(test, sm_status_of(&w->nodes[0]).members, 7, "%u beats", beats);
-	sm_beats(w, 13);
-	KUNIT_EXPECT_EQ_MSG(test, sm_status_of(&w->nodes[0]).members, 3, "%u beats", beats);
+	KUNIT_EXPECT_EQ_MSG(test, sm_status_of(&w->nodes[0]).members, 7, "%u ticks", ticks);
+	sm_ticks(w, 13);
+	KUNIT_EXPECT_EQ_MSG(test, sm_status_of(&w->nodes[0]).members, 3, "%u ticks", ticks);
 }
 
-/* The first 10 beats of an outage pass before it is detected. */
+/* The first 10 ticks of an outage pass before it is detected. */
 static void grace_grows_with_outage_test(struct kunit *test)
 {
 	expect_grace(test, after_outage(test, 20), 30);
 	expect_grace(test, after_outage(test, 50), 80);
-	/* At most join_wait and three seconds. */
+	/* The limit is join_wait plus three seconds. */
 	expect_grace(test, after_outage(test, 300), 130);
 }
 
-/* A switch may forward for a moment while it starts. */
+/* A network switch may forward packets briefly while it boots. */
 static void interrupted_outage_test(struct kunit *test)
 {
 	struct sm_world *w = after_outage(test, 300);
 
-	sm_beats(w, 20);
-	outage(w, 20);
+	sm_ticks(w, 20);
+	simulate_outage(w, 20);
 	expect_grace(test, w, 130);
 }
 
@@ -345,53 +344,53 @@ static void earlier_outage_does_not_count_test(struct kunit *test)
 	struct sm_world *w = after_outage(test, 300);
 
 	memset(w->cut, 0, sizeof(w->cut));
-	sm_beats(w, 140);
-	outage(w, 20);
+	sm_ticks(w, 140);
+	simulate_outage(w, 20);
 	expect_grace(test, w, 30);
 }
 
-static void port_by_port_test(struct kunit *test)
+static void return_within_grace_period_test(struct kunit *test)
 {
 	struct sm_world *w = after_outage(test, 100);
 
-	sm_beats(w, 120);
+	sm_ticks(w, 120);
 	memset(w->cut, 0, sizeof(w->cut));
-	sm_beats(w, 20);
+	sm_ticks(w, 20);
 	KUNIT_EXPECT_EQ(test, sm_status_of(&w->nodes[2]).generation, 1);
 	KUNIT_EXPECT_TRUE(test, sm_status_of(&w->nodes[2]).quorate);
 }
 
-/* Its node has restarted meanwhile: there is nobody to wait for. */
-static void back_anew_test(struct kunit *test)
+/* The missing node has restarted, so its old incarnation cannot return. */
+static void restart_ends_grace_period_test(struct kunit *test)
 {
 	struct sm_world *w = after_outage(test, 100);
 
-	sm_beats(w, 5);
+	sm_ticks(w, 5);
 	memset(w->cut, 0, sizeof(w->cut));
 	sm_start(w, 2, 200);
-	sm_beats(w, 60);
+	sm_ticks(w, 60);
 	KUNIT_EXPECT_GT(test, sm_status_of(&w->nodes[0]).generation, 1);
 	KUNIT_EXPECT_EQ(test, sm_status_of(&w->nodes[2]).members, 7);
 }
 
 static struct kunit_case cman_detect_cases[] = {
-	KUNIT_CASE(dies_test),
-	KUNIT_CASE(two_die_in_one_view_test),
-	KUNIT_CASE(elsewhere_test),
-	KUNIT_CASE(starved_test),
-	KUNIT_CASE(stalled_test),
+	KUNIT_CASE(dead_node_is_removed_test),
+	KUNIT_CASE(removal_needs_majority_test),
+	KUNIT_CASE(member_in_other_cluster_test),
+	KUNIT_CASE(pause_is_not_a_failure_test),
+	KUNIT_CASE(stalled_node_is_evicted_test),
 	KUNIT_CASE(broken_link_test),
-	KUNIT_CASE(not_allowed_test),
-	KUNIT_CASE(joins_beside_test),
-	KUNIT_CASE(minority_test),
-	KUNIT_CASE(starved_while_it_accuses_test),
-	KUNIT_CASE(reunion_test),
-	KUNIT_CASE(link_by_link_test),
+	KUNIT_CASE(eviction_must_keep_quorum_test),
+	KUNIT_CASE(join_enables_eviction_test),
+	KUNIT_CASE(minority_removes_no_node_test),
+	KUNIT_CASE(pause_restarts_eviction_test),
+	KUNIT_CASE(late_return_after_outage_test),
+	KUNIT_CASE(links_recover_one_by_one_test),
 	KUNIT_CASE(grace_grows_with_outage_test),
 	KUNIT_CASE(interrupted_outage_test),
 	KUNIT_CASE(earlier_outage_does_not_count_test),
-	KUNIT_CASE(port_by_port_test),
-	KUNIT_CASE(back_anew_test),
+	KUNIT_CASE(return_within_grace_period_test),
+	KUNIT_CASE(restart_ends_grace_period_test),
 	{}
 };
 

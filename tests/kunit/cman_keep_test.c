@@ -1,65 +1,64 @@
 // SPDX-License-Identifier: GPL-2.0-only
-/* What a process writes down of its node's incarnation, and another one reads. */
+/* Saving and restoring the protocol state across a restart of the daemon. */
 #include <linux/slab.h>
 
 #include "../../cman_plugin/proto/checkpoint.h"
 #include "sm_world.h"
 #include "suite.h"
 
-struct kept {
+struct checkpoint {
 	u8 *bytes;
 	size_t len;
 };
 
-static struct kept write_down(struct sm_world *w, u32 n)
+static struct checkpoint save_checkpoint(struct sm_world *w, u32 n)
 {
-	struct kept kept = {
+	struct checkpoint saved = {
 		.bytes = kunit_kzalloc(w->test, CMAN_CHECKPOINT_MAX, GFP_KERNEL),
 	};
 
-	KUNIT_ASSERT_NOT_NULL(w->test, kept.bytes);
-	kept.len = cman_checkpoint_save(w->nodes[n].sm, kept.bytes, CMAN_CHECKPOINT_MAX);
-	KUNIT_ASSERT_GT(w->test, kept.len, 0);
-	return kept;
+	KUNIT_ASSERT_NOT_NULL(w->test, saved.bytes);
+	saved.len = cman_checkpoint_save(w->nodes[n].sm, saved.bytes, CMAN_CHECKPOINT_MAX);
+	KUNIT_ASSERT_GT(w->test, saved.len, 0);
+	return saved;
 }
 
-/* Another process goes on, and knows nothing else. */
-static enum cman_drop go_on(struct sm_world *w, u32 n, u64 incarnation,
-			    const u8 *bytes, size_t len)
+/* Reinitialize node @n from the checkpoint alone. */
+static enum cman_drop restore_checkpoint(struct sm_world *w, u32 n, u64 incarnation,
+					 const u8 *bytes, size_t len)
 {
-	struct vcs_join_info attest = { .load_id = n + 100, .drained = 1 };
-	struct vcs_uuid lifetime = { .id = { n + 1 } };
+	struct vcs_join_info info = { .load_id = n + 100, .drained = 1 };
+	struct vcs_uuid uuid = { .id = { n + 1 } };
 
 	w->config.nodeid = n + 1;
-	cman_sm_init(w->nodes[n].sm, &w->config, incarnation, &attest, &lifetime,
-		     w->now);
+	cman_sm_init(w->nodes[n].sm, &w->config, incarnation, &info, &uuid, w->now);
 	return cman_checkpoint_restore(w->nodes[n].sm, bytes, len, w->now, 4711);
 }
 
-static void successor_test(struct kunit *test)
+static void restart_is_transparent_test(struct kunit *test)
 {
 	struct sm_world *w = sm_world_formed(test, 3, false);
 	struct sm_node *node = &w->nodes[0];
 	struct cman_status before;
-	struct kept kept;
+	struct checkpoint saved;
 
 	sm_submit(w, 1, 'x', 0);
-	sm_beats(w, 2);
+	sm_ticks(w, 2);
 	before = sm_status_of(node);
-	kept = write_down(w, 0);
+	saved = save_checkpoint(w, 0);
 	KUNIT_EXPECT_EQ(test, CMAN_DROP_NONE,
-			go_on(w, 0, node->incarnation, kept.bytes, kept.len));
+			restore_checkpoint(w, 0, node->incarnation, saved.bytes, saved.len));
 	KUNIT_EXPECT_EQ(test, sm_status_of(node).slot, before.slot);
 	KUNIT_EXPECT_EQ(test, sm_status_of(node).members, 7);
 
-	/* The others notice nothing, and it decides with them. */
+	/* The view does not change, and the node still takes part in decisions. */
 	node->nr_seen = 0;
-	sm_beats(w, 20);
+	sm_ticks(w, 20);
 	sm_submit(w, 0, 'y', 0);
-	sm_beats(w, 2);
+	sm_ticks(w, 2);
 	KUNIT_EXPECT_EQ(test, sm_status_of(node).generation, 1);
 	KUNIT_EXPECT_TRUE(test, sm_status_of(node).quorate);
-	/* Its predecessor may have said that they are suspect. */
+	/* The previous daemon may have reported its peers as suspect. */
 	KUNIT_EXPECT_NOT_NULL(test, sm_find(node, CMAN_ACT_SUSPECT, 1));
 	KUNIT_ASSERT_NOT_NULL(test, sm_find(node, CMAN_ACT_DELIVER, 0));
 	KUNIT_EXPECT_EQ(test, sm_find(node, CMAN_ACT_DELIVER, 0)->byte, 'y');
@@ -73,33 +72,34 @@ static void expect_stored(struct sm_world *w, u8 *field, const char *name)
 	struct sm_node *node = &w->nodes[1];
 	struct cman_checkpoint_mark mark;
 	u8 value = *field ^ BIT(2);
-	struct kept kept;
+	struct checkpoint saved;
 
 	cman_checkpoint_set_mark(node->sm, &mark);
 	*field = value;
 	KUNIT_EXPECT_TRUE_MSG(w->test, cman_checkpoint_needed(node->sm, &mark), "%s", name);
-	kept = write_down(w, 1);
-	KUNIT_EXPECT_EQ(w->test, go_on(w, 1, node->incarnation, kept.bytes, kept.len), 0);
+	saved = save_checkpoint(w, 1);
+	KUNIT_EXPECT_EQ(w->test,
+			restore_checkpoint(w, 1, node->incarnation, saved.bytes, saved.len), 0);
 	KUNIT_EXPECT_EQ_MSG(w->test, *field, value, "%s", name);
 }
 
-/* What it promised and accepted, it has promised and accepted for good. */
-static void acceptor_test(struct kunit *test)
+/* Promises and accepted values survive a restart. */
+static void acceptor_state_test(struct kunit *test)
 {
 	struct sm_world *w = sm_world_formed(test, 3, false);
 	struct cman_acceptor *now = &w->nodes[1].sm->paxos.acceptor;
 	struct cman_acceptor *before = test_alloc(test, sizeof(*before));
-	struct kept kept;
+	struct checkpoint saved;
 
 	w->drop_type = CMAN_MSG_ACCEPTED;
 	sm_submit(w, 0, 'x', 0);
-	sm_beats(w, 1);
+	sm_ticks(w, 1);
 	*before = *now;
 	KUNIT_ASSERT_NE(test, before->ballot, 0);
-	kept = write_down(w, 1);
+	saved = save_checkpoint(w, 1);
 	KUNIT_EXPECT_EQ(test, CMAN_DROP_NONE,
-			go_on(w, 1, w->nodes[1].incarnation, kept.bytes,
-			      kept.len));
+			restore_checkpoint(w, 1, w->nodes[1].incarnation, saved.bytes,
+					   saved.len));
 	KUNIT_EXPECT_EQ(test, now->promised, before->promised);
 	KUNIT_EXPECT_EQ(test, now->ballot, before->ballot);
 	KUNIT_ASSERT_EQ(test, now->len, before->len);
@@ -112,12 +112,12 @@ static void acceptor_test(struct kunit *test)
 
 static void formation_state_test(struct kunit *test)
 {
-	struct sm_world *w = sm_world_make(test, 2, false);
+	struct sm_world *w = sm_world_create(test, 2, false);
 	struct cman_sm *sm = w->nodes[1].sm;
 
 	w->drop_type = CMAN_MSG_FORM_ACCEPTED;
 	sm_start_nodes(w, 2, 100);
-	sm_beats(w, 15);
+	sm_ticks(w, 15);
 	KUNIT_ASSERT_NE(test, sm->bootstrap.accepted.ballot, 0);
 	sm->join.bound = 77;
 	EXPECT_STORED(w, sm->join.nr_responses);
@@ -147,32 +147,32 @@ static void write_triggers_test(struct kunit *test)
 	KUNIT_EXPECT_TRUE(test, cman_checkpoint_needed(sm, &mark));
 }
 
-static void refused_test(struct kunit *test)
+static void invalid_checkpoint_test(struct kunit *test)
 {
 	struct sm_world *w = sm_world_formed(test, 3, false);
-	struct kept kept = write_down(w, 0);
+	struct checkpoint saved = save_checkpoint(w, 0);
 	u64 incarnation = w->nodes[0].incarnation;
 	size_t len;
 
-	for (len = 0; len < kept.len; len++)
+	for (len = 0; len < saved.len; len++)
 		KUNIT_EXPECT_NE_MSG(test, CMAN_DROP_NONE,
-				    go_on(w, 0, incarnation, kept.bytes, len),
-				    "%zu of %zu bytes", len, kept.len);
+				    restore_checkpoint(w, 0, incarnation, saved.bytes, len),
+				    "%zu of %zu bytes", len, saved.len);
 	KUNIT_EXPECT_EQ(test, CMAN_DROP_LONG,
-			go_on(w, 0, incarnation, kept.bytes, kept.len + 1));
+			restore_checkpoint(w, 0, incarnation, saved.bytes, saved.len + 1));
 	KUNIT_EXPECT_EQ(test, CMAN_DROP_RANGE,
-			go_on(w, 0, incarnation + 1, kept.bytes, kept.len));
-	kept.bytes[0]++;
+			restore_checkpoint(w, 0, incarnation + 1, saved.bytes, saved.len));
+	saved.bytes[0]++;
 	KUNIT_EXPECT_EQ(test, CMAN_DROP_VERSION,
-			go_on(w, 0, incarnation, kept.bytes, kept.len));
+			restore_checkpoint(w, 0, incarnation, saved.bytes, saved.len));
 }
 
 static struct kunit_case cman_keep_cases[] = {
-	KUNIT_CASE(successor_test),
-	KUNIT_CASE(acceptor_test),
+	KUNIT_CASE(restart_is_transparent_test),
+	KUNIT_CASE(acceptor_state_test),
 	KUNIT_CASE(formation_state_test),
 	KUNIT_CASE(write_triggers_test),
-	KUNIT_CASE(refused_test),
+	KUNIT_CASE(invalid_checkpoint_test),
 	{}
 };
 

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: GPL-2.0-only
-/* The clock: who is called when, and what is told as late. */
+/* The heartbeat timer: when tickers run, and the lateness that they report. */
 #include <linux/completion.h>
 #include <linux/ktime.h>
 
@@ -8,17 +8,17 @@
 
 #define MS NSEC_PER_MSEC
 
-struct clock {
+struct test_clock {
 	struct cman_ticker ticker;
 	struct completion ticked;
 	u32 calls;
-	u32 late_ms;		/* of the last call */
-	u64 first_ns;		/* when the first was */
+	u32 late_ms;		/* as passed to the last call */
+	u64 first_ns;		/* time of the first call */
 };
 
-static void tick(struct cman_ticker *ticker, u32 late_ms)
+static void test_clock_tick(struct cman_ticker *ticker, u32 late_ms)
 {
-	struct clock *clock = container_of(ticker, struct clock, ticker);
+	struct test_clock *clock = container_of(ticker, struct test_clock, ticker);
 
 	if (!clock->calls++)
 		clock->first_ns = ktime_get_ns();
@@ -26,27 +26,27 @@ static void tick(struct cman_ticker *ticker, u32 late_ms)
 	complete(&clock->ticked);
 }
 
-static void init(struct clock *clock, u64 period_ns)
+static void test_clock_init(struct test_clock *clock, u64 period_ns)
 {
 	memset(clock, 0, sizeof(*clock));
 	init_completion(&clock->ticked);
-	clock->ticker.tick = tick;
+	clock->ticker.tick = test_clock_tick;
 	clock->ticker.period_ns = period_ns;
 }
 
-/* As if the last call was made at the time 1000 ms. */
-static void init_called(struct clock *clock, u64 period_ns)
+/* Initialize as if the last tick had been at 1000 ms. */
+static void test_clock_init_running(struct test_clock *clock, u64 period_ns)
 {
-	init(clock, period_ns);
+	test_clock_init(clock, period_ns);
 	atomic64_set(&clock->ticker.last_ns, 1000 * MS);
 	atomic64_set(&clock->ticker.due_ns, 1000 * MS + period_ns);
 }
 
-static void due_test(struct kunit *test)
+static void fires_when_due_test(struct kunit *test)
 {
-	struct clock clock;
+	struct test_clock clock;
 
-	init_called(&clock, 100 * MS);
+	test_clock_init_running(&clock, 100 * MS);
 	cman_ticker_run(&clock.ticker, 1100 * MS - 1);
 	KUNIT_EXPECT_EQ(test, clock.calls, 0);
 	cman_ticker_run(&clock.ticker, 1100 * MS);
@@ -58,15 +58,15 @@ static void due_test(struct kunit *test)
 	KUNIT_EXPECT_EQ(test, clock.late_ms, 30);
 }
 
-static void starved_test(struct kunit *test)
+static void missed_ticks_are_skipped_test(struct kunit *test)
 {
-	struct clock clock;
+	struct test_clock clock;
 
-	init_called(&clock, 100 * MS);
+	test_clock_init_running(&clock, 100 * MS);
 	cman_ticker_run(&clock.ticker, 6100 * MS);
 	KUNIT_EXPECT_EQ(test, clock.calls, 1);
 	KUNIT_EXPECT_EQ(test, clock.late_ms, 5000);
-	/* What was missed is not made up for. */
+	/* Missed ticks are not repeated. */
 	cman_ticker_run(&clock.ticker, 6199 * MS);
 	KUNIT_EXPECT_EQ(test, clock.calls, 1);
 	cman_ticker_run(&clock.ticker, 6200 * MS);
@@ -75,28 +75,28 @@ static void starved_test(struct kunit *test)
 }
 
 /*
- * A processor that was held up (a hypervisor's doing) between taking a call
- * and making it: another one made the next call meanwhile.
+ * The hypervisor pauses a CPU between claiming a tick and running it. Meanwhile, another CPU runs
+ * the next tick.
  */
-static void overtaken_test(struct kunit *test)
+static void out_of_order_tick_test(struct kunit *test)
 {
-	struct clock clock;
+	struct test_clock clock;
 
-	init_called(&clock, 100 * MS);
+	test_clock_init_running(&clock, 100 * MS);
 	atomic64_set(&clock.ticker.last_ns, 1200 * MS);
 	cman_ticker_run(&clock.ticker, 1100 * MS);
 	KUNIT_EXPECT_EQ(test, clock.calls, 1);
 	KUNIT_EXPECT_EQ(test, clock.late_ms, 0);
 }
 
-/* A slow cluster, joined before, does not make a fast one wait. */
+/* An existing ticker with a long period does not delay a new one with a short period. */
 static void fast_after_slow_test(struct kunit *test)
 {
-	struct clock slow, fast;
+	struct test_clock slow, fast;
 	u64 start;
 
-	init(&slow, 10000 * MS);
-	init(&fast, 20 * MS);
+	test_clock_init(&slow, 10000 * MS);
+	test_clock_init(&fast, 20 * MS);
 	KUNIT_ASSERT_EQ(test, cman_ticker_add(&slow.ticker), 0);
 	start = ktime_get_ns();
 	KUNIT_EXPECT_EQ(test, cman_ticker_add(&fast.ticker), 0);
@@ -108,13 +108,13 @@ static void fast_after_slow_test(struct kunit *test)
 	KUNIT_EXPECT_EQ(test, slow.calls, 0);
 }
 
-static void deleted_test(struct kunit *test)
+static void deleted_ticker_stops_test(struct kunit *test)
 {
-	struct clock clock, other;
+	struct test_clock clock, other;
 	u32 calls;
 
-	init(&clock, 20 * MS);
-	init(&other, 20 * MS);
+	test_clock_init(&clock, 20 * MS);
+	test_clock_init(&other, 20 * MS);
 	KUNIT_ASSERT_EQ(test, cman_ticker_add(&clock.ticker), 0);
 	KUNIT_EXPECT_NE(test, 0, wait_for_completion_timeout(&clock.ticked, HZ));
 	KUNIT_EXPECT_EQ(test, cman_ticker_add(&other.ticker), 0);
@@ -128,11 +128,11 @@ static void deleted_test(struct kunit *test)
 }
 
 static struct kunit_case cman_kick_cases[] = {
-	KUNIT_CASE(due_test),
-	KUNIT_CASE(starved_test),
-	KUNIT_CASE(overtaken_test),
+	KUNIT_CASE(fires_when_due_test),
+	KUNIT_CASE(missed_ticks_are_skipped_test),
+	KUNIT_CASE(out_of_order_tick_test),
 	KUNIT_CASE(fast_after_slow_test),
-	KUNIT_CASE(deleted_test),
+	KUNIT_CASE(deleted_ticker_stops_test),
 	{}
 };
 

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: GPL-2.0-only
-/* Which packets are news, and messages in pieces. */
+/* Replay protection, and reassembly of fragmented messages. */
 #include "../../cman_plugin/proto/wire.h"
 #include "../../cman_plugin/proto/replay.h"
 #include "suite.h"
@@ -8,9 +8,9 @@
 #define LATE	500
 #define INCARNATION	7
 
-/* The sender's clock is another; its packets need 2 ms. */
-static enum cman_replay_verdict take(struct cman_replay *r, u64 incarnation, u64 seq,
-				     bool about_now, u64 sent_ms, u64 now_ms)
+/* The sender's clock has a fixed offset, and its packets take 2 ms. */
+static enum cman_replay_verdict check_packet(struct cman_replay *r, u64 incarnation, u64 seq,
+					     bool time_sensitive, u64 sent_ms, u64 now_ms)
 {
 	struct cman_outer outer = {
 		.incarnation = incarnation,
@@ -18,11 +18,10 @@ static enum cman_replay_verdict take(struct cman_replay *r, u64 incarnation, u64
 		.sent_ms = (u32)(sent_ms - 12345),
 	};
 
-	return cman_replay_check(r, &outer, about_now, now_ms, LATE);
+	return cman_replay_check(r, &outer, time_sensitive, now_ms, LATE);
 }
 
-static void meet(struct cman_replay *r, u64 member, u64 incarnation, u64 seq,
-		 u64 now_ms)
+static void verify_sender(struct cman_replay *r, u64 member, u64 incarnation, u64 seq, u64 now_ms)
 {
 	struct cman_outer outer = {
 		.incarnation = incarnation,
@@ -33,9 +32,9 @@ static void meet(struct cman_replay *r, u64 member, u64 incarnation, u64 seq,
 	cman_replay_add_sender(r, member, &outer, now_ms);
 }
 
-static enum cman_replay_verdict say(struct cman_replay *r, u64 incarnation, u64 seq)
+static enum cman_replay_verdict check_seq(struct cman_replay *r, u64 incarnation, u64 seq)
 {
-	return take(r, incarnation, seq, false, 0, 0);
+	return check_packet(r, incarnation, seq, false, 0, 0);
 }
 
 static void window_test(struct kunit *test)
@@ -43,74 +42,76 @@ static void window_test(struct kunit *test)
 	struct cman_replay r = { };
 	u64 seq;
 
-	KUNIT_EXPECT_EQ(test, CMAN_REPLAY_PROBE, say(&r, INCARNATION, 1));
-	meet(&r, 0, INCARNATION, 1, BEAT);
+	KUNIT_EXPECT_EQ(test, CMAN_REPLAY_PROBE, check_seq(&r, INCARNATION, 1));
+	verify_sender(&r, 0, INCARNATION, 1, BEAT);
 	for (seq = 2; seq < 1000; seq += 3) {
-		KUNIT_EXPECT_EQ(test, CMAN_REPLAY_ACCEPT, say(&r, INCARNATION, seq));
-		KUNIT_EXPECT_EQ(test, CMAN_REPLAY_DROP, say(&r, INCARNATION, seq));
+		KUNIT_EXPECT_EQ(test, CMAN_REPLAY_ACCEPT, check_seq(&r, INCARNATION, seq));
+		KUNIT_EXPECT_EQ(test, CMAN_REPLAY_DROP, check_seq(&r, INCARNATION, seq));
 	}
-	/* Overtaken, but about something that is true at any time. */
-	KUNIT_EXPECT_EQ(test, CMAN_REPLAY_ACCEPT, say(&r, INCARNATION, 997));
-	KUNIT_EXPECT_EQ(test, CMAN_REPLAY_ACCEPT, say(&r, INCARNATION, 997 - 99));
-	KUNIT_EXPECT_EQ(test, CMAN_REPLAY_DROP, say(&r, INCARNATION, 997 - 99));
-	/* Too old to know. */
-	KUNIT_EXPECT_EQ(test, CMAN_REPLAY_DROP, say(&r, INCARNATION, 998 - CMAN_REPLAY_BITS));
-	KUNIT_EXPECT_EQ(test, CMAN_REPLAY_ACCEPT, say(&r, INCARNATION, ~0ULL));
-	KUNIT_EXPECT_EQ(test, CMAN_REPLAY_DROP, say(&r, INCARNATION, 997 + 3));
+	/* Reordered packets are accepted unless they are time-sensitive. */
+	KUNIT_EXPECT_EQ(test, CMAN_REPLAY_ACCEPT, check_seq(&r, INCARNATION, 997));
+	KUNIT_EXPECT_EQ(test, CMAN_REPLAY_ACCEPT, check_seq(&r, INCARNATION, 997 - 99));
+	KUNIT_EXPECT_EQ(test, CMAN_REPLAY_DROP, check_seq(&r, INCARNATION, 997 - 99));
+	/* This sequence number is outside the window. */
+	KUNIT_EXPECT_EQ(test, CMAN_REPLAY_DROP, check_seq(&r, INCARNATION, 998 - CMAN_REPLAY_BITS));
+	KUNIT_EXPECT_EQ(test, CMAN_REPLAY_ACCEPT, check_seq(&r, INCARNATION, ~0ULL));
+	KUNIT_EXPECT_EQ(test, CMAN_REPLAY_DROP, check_seq(&r, INCARNATION, 997 + 3));
 }
 
-/* A heartbeat that was missed says nothing once a newer one was heard. */
+/* A delayed heartbeat is dropped once a newer one has been received. */
 static void missed_heartbeat_test(struct kunit *test)
 {
 	struct cman_replay r = { };
 	u64 now = 10000;
 
-	meet(&r, INCARNATION, INCARNATION, 1, now);
-	KUNIT_EXPECT_EQ(test, CMAN_REPLAY_ACCEPT, take(&r, INCARNATION, 2, true, now, now + 2));
-	/* 3 to 6 are missed. */
+	verify_sender(&r, INCARNATION, INCARNATION, 1, now);
 	KUNIT_EXPECT_EQ(test, CMAN_REPLAY_ACCEPT,
-			take(&r, INCARNATION, 7, true, now + 500, now + 502));
+			check_packet(&r, INCARNATION, 2, true, now, now + 2));
+	/* Packets 3 to 6 are delayed. */
+	KUNIT_EXPECT_EQ(test, CMAN_REPLAY_ACCEPT,
+			check_packet(&r, INCARNATION, 7, true, now + 500, now + 502));
 	KUNIT_EXPECT_EQ(test, CMAN_REPLAY_DROP,
-			take(&r, INCARNATION, 4, true, now + 200, now + 503));
-	/* An ACCEPT among them still counts. */
+			check_packet(&r, INCARNATION, 4, true, now + 200, now + 503));
+	/* A delayed ACCEPT is still valid. */
 	KUNIT_EXPECT_EQ(test, CMAN_REPLAY_ACCEPT,
-			take(&r, INCARNATION, 5, false, now + 300, now + 504));
+			check_packet(&r, INCARNATION, 5, false, now + 300, now + 504));
 }
 
-/* The last heartbeats of a node that died, played later, one by one. */
+/* The last heartbeats of a dead node are replayed later, one by one. */
 static void late_heartbeat_test(struct kunit *test)
 {
 	struct cman_replay r = { };
 	u64 now = 10000, seq;
 
-	meet(&r, INCARNATION, INCARNATION, 1, now);
-	KUNIT_EXPECT_EQ(test, CMAN_REPLAY_ACCEPT, take(&r, INCARNATION, 2, true, now, now + 2));
+	verify_sender(&r, INCARNATION, INCARNATION, 1, now);
+	KUNIT_EXPECT_EQ(test, CMAN_REPLAY_ACCEPT,
+			check_packet(&r, INCARNATION, 2, true, now, now + 2));
 	for (seq = 3; seq < 8; seq++)
 		KUNIT_EXPECT_EQ(test, CMAN_REPLAY_PROBE,
-				take(&r, INCARNATION, seq, true, now + seq * BEAT,
-				     now + seq * BEAT + LATE + 10));
-	/* It was only paused: it answers, and is heard again. */
+				check_packet(&r, INCARNATION, seq, true, now + seq * BEAT,
+					     now + seq * BEAT + LATE + 10));
+	/* If the node was only paused, it replies to the probe and is accepted again. */
 	now += 5000;
-	meet(&r, INCARNATION, INCARNATION, 10, now + 1000);
+	verify_sender(&r, INCARNATION, INCARNATION, 10, now + 1000);
 	KUNIT_EXPECT_EQ(test, CMAN_REPLAY_ACCEPT,
-			take(&r, INCARNATION, 11, true, now + 1098, now + 1100));
-	/* A recording of that answer does not help. */
-	meet(&r, INCARNATION, INCARNATION, 10, now + 3000);
+			check_packet(&r, INCARNATION, 11, true, now + 1098, now + 1100));
+	/* Replaying that reply has no effect. */
+	verify_sender(&r, INCARNATION, INCARNATION, 10, now + 3000);
 	KUNIT_EXPECT_EQ(test, CMAN_REPLAY_PROBE,
-			take(&r, INCARNATION, 12, true, now + 1198, now + 3000));
+			check_packet(&r, INCARNATION, 12, true, now + 1198, now + 3000));
 }
 
-/* A clock that goes wrong by a thousandth is no reason to ask. */
+/* A clock drift of 0.1% does not cause a probe. */
 static void drift_test(struct kunit *test)
 {
 	struct cman_replay r = { };
 	u64 now = 10000, beat;
 
-	meet(&r, INCARNATION, INCARNATION, 1, now);
+	verify_sender(&r, INCARNATION, INCARNATION, 1, now);
 	for (beat = 1; beat < 36000; beat++)
 		KUNIT_ASSERT_EQ(test, CMAN_REPLAY_ACCEPT,
-				take(&r, INCARNATION, 1 + beat, true, now + beat * BEAT,
-				     now + beat * BEAT + 2 + beat / 10));
+				check_packet(&r, INCARNATION, 1 + beat, true, now + beat * BEAT,
+					     now + beat * BEAT + 2 + beat / 10));
 }
 
 static void incarnations_test(struct kunit *test)
@@ -118,56 +119,55 @@ static void incarnations_test(struct kunit *test)
 	struct cman_replay r = { };
 	u64 other;
 
-	meet(&r, 0, INCARNATION, 5, 1000);
-	KUNIT_EXPECT_EQ(test, CMAN_REPLAY_ACCEPT, say(&r, INCARNATION, 6));
-	/* What it said before it answered may be a recording. */
-	KUNIT_EXPECT_EQ(test, CMAN_REPLAY_DROP, say(&r, INCARNATION, 4));
-	/* Nobody makes the member be forgotten. */
+	verify_sender(&r, 0, INCARNATION, 5, 1000);
+	KUNIT_EXPECT_EQ(test, CMAN_REPLAY_ACCEPT, check_seq(&r, INCARNATION, 6));
+	/* A packet from before the probe reply may be a replay. */
+	KUNIT_EXPECT_EQ(test, CMAN_REPLAY_DROP, check_seq(&r, INCARNATION, 4));
+	/* Other incarnations never displace the member's window. */
 	for (other = 100; other < 110; other++) {
-		meet(&r, INCARNATION, other, 1, 1000);
-		KUNIT_EXPECT_EQ(test, CMAN_REPLAY_ACCEPT, say(&r, other, 2));
+		verify_sender(&r, INCARNATION, other, 1, 1000);
+		KUNIT_EXPECT_EQ(test, CMAN_REPLAY_ACCEPT, check_seq(&r, other, 2));
 	}
-	KUNIT_EXPECT_EQ(test, CMAN_REPLAY_DROP, say(&r, INCARNATION, 6));
-	KUNIT_EXPECT_EQ(test, CMAN_REPLAY_ACCEPT, say(&r, INCARNATION, 7));
-	KUNIT_EXPECT_EQ(test, CMAN_REPLAY_PROBE, say(&r, 100, 3));
+	KUNIT_EXPECT_EQ(test, CMAN_REPLAY_DROP, check_seq(&r, INCARNATION, 6));
+	KUNIT_EXPECT_EQ(test, CMAN_REPLAY_ACCEPT, check_seq(&r, INCARNATION, 7));
+	KUNIT_EXPECT_EQ(test, CMAN_REPLAY_PROBE, check_seq(&r, 100, 3));
 }
 
-static void shared_test(struct kunit *test)
+static void duplicate_nodeid_test(struct kunit *test)
 {
 	struct cman_replay r = { };
 	u64 now = 10000;
 
-	/* A node that restarts. */
-	meet(&r, 0, 1, 1, now);
-	take(&r, 1, 2, true, now + 3000, now + 3000);
-	meet(&r, 0, 2, 1, now + 9000);
-	take(&r, 2, 2, true, now + 12000, now + 12000);
+	/* A restart is not a duplicate node ID. */
+	verify_sender(&r, 0, 1, 1, now);
+	check_packet(&r, 1, 2, true, now + 3000, now + 3000);
+	verify_sender(&r, 0, 2, 1, now + 9000);
+	check_packet(&r, 2, 2, true, now + 12000, now + 12000);
 	KUNIT_EXPECT_FALSE(test, cman_replay_is_duplicate_nodeid(&r, now + 12000, 1000));
-	/* The first goes on, until somebody corrects it. */
-	meet(&r, 0, 1, 3, now + 12000);
+	/* A duplicate is reported for as long as the first incarnation keeps sending. */
+	verify_sender(&r, 0, 1, 3, now + 12000);
 	KUNIT_EXPECT_TRUE(test, cman_replay_is_duplicate_nodeid(&r, now + 12500, 1000));
 	KUNIT_EXPECT_FALSE(test, cman_replay_is_duplicate_nodeid(&r, now + 13000, 1000));
 }
 
-struct pieces_world {
-	struct cman_reassembly pieces;
+struct frag_test {
+	struct cman_reassembly reassembly;
 	u8 data[CMAN_MSG_MAX];
-	u8 piece[CMAN_PACKET_MAX];
+	u8 frag[CMAN_PACKET_MAX];
 };
 
-/* The piece @nr of a message that begins with the packet @first. */
-static const u8 *add(struct pieces_world *w, u64 first, size_t len, u32 nr,
-		     size_t *whole)
+/* Add fragment @nr of a message whose first packet has sequence number @first. */
+static const u8 *add_fragment(struct frag_test *w, u64 first, size_t len, u32 nr, size_t *msg_len)
 {
 	struct cman_outer outer = { .incarnation = INCARNATION, .seq = first + nr };
-	size_t part = cman_frag_build(w->data, len, nr, w->piece);
+	size_t frag_len = cman_frag_build(w->data, len, nr, w->frag);
 
-	return cman_frag_reassemble(&w->pieces, &outer, w->piece, part, whole);
+	return cman_frag_reassemble(&w->reassembly, &outer, w->frag, frag_len, msg_len);
 }
 
-static struct pieces_world *pieces_world(struct kunit *test)
+static struct frag_test *frag_test_create(struct kunit *test)
 {
-	struct pieces_world *w = test_alloc(test, sizeof(*w));
+	struct frag_test *w = test_alloc(test, sizeof(*w));
 	size_t i;
 
 	for (i = 0; i < sizeof(w->data); i++)
@@ -175,75 +175,73 @@ static struct pieces_world *pieces_world(struct kunit *test)
 	return w;
 }
 
-/* Every length, its pieces in the wrong order. */
-static void pieces_test(struct kunit *test)
+/* Messages of all lengths, with their fragments in reverse order. */
+static void reassembly_test(struct kunit *test)
 {
-	struct pieces_world *w = pieces_world(test);
+	struct frag_test *w = frag_test_create(test);
 	const u8 *message = NULL;
-	size_t len, whole = 0;
+	size_t len, msg_len = 0;
 	u32 nr;
 
 	for (len = CMAN_PACKET_MAX; len <= CMAN_MSG_MAX; len += 97) {
 		for (nr = cman_frag_count(len); nr--; ) {
-			message = add(w, 1000 * len, len, nr, &whole);
+			message = add_fragment(w, 1000 * len, len, nr, &msg_len);
 			KUNIT_EXPECT_EQ(test, !nr, !!message);
 		}
 		KUNIT_ASSERT_NOT_NULL(test, message);
-		KUNIT_EXPECT_EQ(test, whole, len);
+		KUNIT_EXPECT_EQ(test, msg_len, len);
 		KUNIT_EXPECT_EQ(test, 0, memcmp(message, w->data, len));
 	}
 	KUNIT_EXPECT_EQ(test, cman_frag_count(CMAN_MSG_MAX), CMAN_FRAGS_MAX);
 }
 
-/* Two messages at once; others that never became whole. */
-static void mixed_pieces_test(struct kunit *test)
+/* Two messages are reassembled concurrently, and displace older incomplete ones. */
+static void interleaved_fragments_test(struct kunit *test)
 {
-	struct pieces_world *w = pieces_world(test);
-	size_t whole;
+	struct frag_test *w = frag_test_create(test);
+	size_t msg_len;
 
-	KUNIT_EXPECT_NULL(test, add(w, 1, 800, 0, &whole));
-	KUNIT_EXPECT_NULL(test, add(w, 11, 800, 0, &whole));
-	KUNIT_EXPECT_NULL(test, add(w, 21, 800, 0, &whole));
-	KUNIT_EXPECT_NULL(test, add(w, 31, 800, 1, &whole));
-	KUNIT_EXPECT_NOT_NULL(test, add(w, 21, 800, 1, &whole));
-	KUNIT_EXPECT_NOT_NULL(test, add(w, 31, 800, 0, &whole));
-	KUNIT_EXPECT_NULL(test, add(w, 1, 800, 1, &whole));
+	KUNIT_EXPECT_NULL(test, add_fragment(w, 1, 800, 0, &msg_len));
+	KUNIT_EXPECT_NULL(test, add_fragment(w, 11, 800, 0, &msg_len));
+	KUNIT_EXPECT_NULL(test, add_fragment(w, 21, 800, 0, &msg_len));
+	KUNIT_EXPECT_NULL(test, add_fragment(w, 31, 800, 1, &msg_len));
+	KUNIT_EXPECT_NOT_NULL(test, add_fragment(w, 21, 800, 1, &msg_len));
+	KUNIT_EXPECT_NOT_NULL(test, add_fragment(w, 31, 800, 0, &msg_len));
+	KUNIT_EXPECT_NULL(test, add_fragment(w, 1, 800, 1, &msg_len));
 }
 
-/* What no node cuts. */
-static void bad_pieces_test(struct kunit *test)
+static void invalid_fragments_test(struct kunit *test)
 {
-	struct pieces_world *w = pieces_world(test);
+	struct frag_test *w = frag_test_create(test);
 	struct cman_outer outer = { .incarnation = INCARNATION, .seq = 100 };
-	u8 *piece = w->piece;
-	size_t whole;
-	u32 nr, of;
+	u8 *frag = w->frag;
+	size_t msg_len;
+	u32 nr, count;
 
 	for (nr = 0; nr < 256; nr++) {
-		for (of = 0; of < 256; of++) {
-			piece[1] = (u8)nr;
-			piece[2] = (u8)of;
-			if (nr < of && of <= CMAN_FRAGS_MAX)
+		for (count = 0; count < 256; count++) {
+			frag[1] = (u8)nr;
+			frag[2] = (u8)count;
+			if (nr < count && count <= CMAN_FRAGS_MAX)
 				continue;
-			KUNIT_EXPECT_NULL(test, cman_frag_reassemble(&w->pieces, &outer,
-								     piece, 200,
-								     &whole));
+			KUNIT_EXPECT_NULL(test, cman_frag_reassemble(&w->reassembly, &outer,
+								     frag, 200,
+								     &msg_len));
 		}
 	}
-	/* One that is not full, and is not the last. */
-	piece[1] = 0;
-	piece[2] = 2;
-	KUNIT_EXPECT_NULL(test, cman_frag_reassemble(&w->pieces, &outer, piece, 200,
-						     &whole));
-	KUNIT_EXPECT_NULL(test, cman_frag_reassemble(&w->pieces, &outer, piece,
-						     CMAN_FRAG_HDR_LEN, &whole));
-	/* The last of the most would end behind the largest message. */
-	piece[1] = CMAN_FRAGS_MAX - 1;
-	piece[2] = CMAN_FRAGS_MAX;
-	KUNIT_EXPECT_NULL(test, cman_frag_reassemble(&w->pieces, &outer, piece,
+	/* Only the last fragment may be short. */
+	frag[1] = 0;
+	frag[2] = 2;
+	KUNIT_EXPECT_NULL(test, cman_frag_reassemble(&w->reassembly, &outer, frag, 200, &msg_len));
+	KUNIT_EXPECT_NULL(test, cman_frag_reassemble(&w->reassembly, &outer, frag,
+						     CMAN_FRAG_HDR_LEN, &msg_len));
+	/* A full last fragment would exceed CMAN_MSG_MAX. */
+	frag[1] = CMAN_FRAGS_MAX - 1;
+	frag[2] = CMAN_FRAGS_MAX;
+	KUNIT_EXPECT_NULL(test, cman_frag_reassemble(&w->reassembly, &outer, frag,
 						     CMAN_FRAG_HDR_LEN + CMAN_FRAG_LEN,
-						     &whole));
-	KUNIT_EXPECT_EQ(test, 0, w->pieces.bufs[0].incarnation);
+						     &msg_len));
+	KUNIT_EXPECT_EQ(test, 0, w->reassembly.bufs[0].incarnation);
 }
 
 static struct kunit_case cman_replay_cases[] = {
@@ -252,10 +250,10 @@ static struct kunit_case cman_replay_cases[] = {
 	KUNIT_CASE(late_heartbeat_test),
 	KUNIT_CASE(drift_test),
 	KUNIT_CASE(incarnations_test),
-	KUNIT_CASE(shared_test),
-	KUNIT_CASE(pieces_test),
-	KUNIT_CASE(mixed_pieces_test),
-	KUNIT_CASE(bad_pieces_test),
+	KUNIT_CASE(duplicate_nodeid_test),
+	KUNIT_CASE(reassembly_test),
+	KUNIT_CASE(interleaved_fragments_test),
+	KUNIT_CASE(invalid_fragments_test),
 	{ }
 };
 

@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: GPL-2.0-only
 /*
- * The provider cman as a whole, loaded, in a cluster of one node: what it says
- * of a start that comes to nothing, and that it lets go of all it took. Then
- * two instances on the loopback device: keys, replay protection and fencing.
+ * The loaded vcs_cman module. A single-node cluster tests the errors of a failed join and the
+ * release of resources. Two instances on the loopback device test keys, replay protection and
+ * fencing.
  */
 #include <linux/delay.h>
 #include <linux/in.h>
@@ -15,14 +15,12 @@
 #include "vcs/membership/leave.h"
 #include "suite.h"
 
-#define PATIENCE_MS	10000
+#define TIMEOUT_MS	10000
 #define OPTIONS		"nodeid=1,auth=none,port=45441,join_wait=0,peers=1@127.0.0.1"
 
-static struct vcs_cluster *join(struct kunit *test, const char *name,
-				const char *options)
+static struct vcs_cluster *join_cluster(struct kunit *test, const char *name, const char *options)
 {
-	KUNIT_ASSERT_EQ(test, vcs_join_cluster(&init_net, name, "cman", options,
-					       NULL), 0);
+	KUNIT_ASSERT_EQ(test, vcs_join_cluster(&init_net, name, "cman", options, NULL), 0);
 	return vcs_cluster_get(&init_net, name);
 }
 
@@ -31,7 +29,7 @@ static void await_state(struct kunit *test, struct vcs_cluster *cluster,
 {
 	int ms;
 
-	for (ms = 0; ms < PATIENCE_MS; ms++) {
+	for (ms = 0; ms < TIMEOUT_MS; ms++) {
 		if (READ_ONCE(cluster->state) == state)
 			return;
 		usleep_range(900, 1100);
@@ -45,18 +43,17 @@ static void await_end(struct kunit *test, const char *name)
 	struct vcs_cluster *cluster;
 	int ms;
 
-	for (ms = 0; ms < PATIENCE_MS; ms++) {
+	for (ms = 0; ms < TIMEOUT_MS; ms++) {
 		cluster = vcs_cluster_get(&init_net, name);
 		if (!cluster)
 			return;
 		vcs_cluster_put(cluster);
 		usleep_range(900, 1100);
 	}
-	KUNIT_FAIL(test, "%s does not end", name);
+	KUNIT_FAIL(test, "cluster %s still exists", name);
 }
 
-/* A member that nobody needs any more. */
-static void leave(struct kunit *test, struct vcs_cluster *cluster)
+static void leave_cluster(struct kunit *test, struct vcs_cluster *cluster)
 {
 	KUNIT_EXPECT_EQ(test, vcs_cluster_leave(cluster, false), 0);
 	await_state(test, cluster, VCS_CLUSTER_LEFT);
@@ -66,7 +63,7 @@ static void leave(struct kunit *test, struct vcs_cluster *cluster)
 static void expect_failed(struct kunit *test, const char *name,
 			  const char *options, int err, const char *reason)
 {
-	struct vcs_cluster *cluster = join(test, name, options);
+	struct vcs_cluster *cluster = join_cluster(test, name, options);
 
 	KUNIT_ASSERT_NOT_NULL(test, cluster);
 	await_end(test, name);
@@ -78,28 +75,28 @@ static void expect_failed(struct kunit *test, const char *name,
 
 static void form_and_leave_test(struct kunit *test)
 {
-	struct vcs_cluster *cluster = join(test, "one", OPTIONS);
+	struct vcs_cluster *cluster = join_cluster(test, "one", OPTIONS);
 
 	KUNIT_ASSERT_NOT_NULL(test, cluster);
 	await_state(test, cluster, VCS_CLUSTER_MEMBER);
-	leave(test, cluster);
+	leave_cluster(test, cluster);
 }
 
-/* The work that joins may be anywhere; here it has not found others yet. */
+/* Leave while the node is still looking for its peer. */
 static void leave_while_joining_test(struct kunit *test)
 {
 	struct vcs_cluster *cluster =
-		join(test, "two", OPTIONS "+2@127.0.0.2");
+		join_cluster(test, "two", OPTIONS "+2@127.0.0.2");
 
 	KUNIT_ASSERT_NOT_NULL(test, cluster);
 	await_state(test, cluster, VCS_CLUSTER_JOINING);
-	leave(test, cluster);
+	leave_cluster(test, cluster);
 }
 
-/* Played on the initial namespace: its ticks and packets go on until then. */
+/* Simulate the exit on the initial namespace, with ticks and packets still running. */
 static void namespace_exit_test(struct kunit *test)
 {
-	struct vcs_cluster *cluster = join(test, "one", OPTIONS);
+	struct vcs_cluster *cluster = join_cluster(test, "one", OPTIONS);
 	struct vcs_net *vn = vcs_net(&init_net);
 
 	KUNIT_ASSERT_NOT_NULL(test, cluster);
@@ -112,46 +109,45 @@ static void namespace_exit_test(struct kunit *test)
 	vn->dead = false;
 	mutex_unlock(&vn->lock);
 	/* The port is free again. */
-	cluster = join(test, "one", OPTIONS);
+	cluster = join_cluster(test, "one", OPTIONS);
 	KUNIT_ASSERT_NOT_NULL(test, cluster);
 	await_state(test, cluster, VCS_CLUSTER_MEMBER);
-	leave(test, cluster);
+	leave_cluster(test, cluster);
 }
 
 static void port_in_use_test(struct kunit *test)
 {
-	struct vcs_cluster *cluster = join(test, "one", OPTIONS);
+	struct vcs_cluster *cluster = join_cluster(test, "one", OPTIONS);
 
 	KUNIT_ASSERT_NOT_NULL(test, cluster);
 	await_state(test, cluster, VCS_CLUSTER_MEMBER);
 	expect_failed(test, "two", OPTIONS, -EADDRINUSE,
 		      "UDP port 45441 is in use; choose another with port=");
-	leave(test, cluster);
+	leave_cluster(test, cluster);
 }
 
-/* Anybody can send from the address of a node that is off: that does not make it run. */
+/* An unauthenticated packet from a node's address does not prove that the node is running. */
 static void forged_packet_test(struct kunit *test)
 {
 	struct sockaddr_in dead = {
 		.sin_family = AF_INET, .sin_port = htons(45441),
 		.sin_addr.s_addr = htonl(INADDR_LOOPBACK + 1),
-	}, here = dead;
+	}, local = dead;
 	char packet[128] = "cman\xff";
 	struct kvec vec = { packet, sizeof(packet) };
-	struct msghdr msg = { .msg_name = &here, .msg_namelen = sizeof(here) };
-	struct vcs_cluster *cluster = join(test, "one", OPTIONS
+	struct msghdr msg = { .msg_name = &local, .msg_namelen = sizeof(local) };
+	struct vcs_cluster *cluster = join_cluster(test, "one", OPTIONS
 		"+2@127.0.0.2,bind=127.0.0.1,wait_for_all=1");
 	struct socket *sock;
 	int ms;
 
-	here.sin_addr.s_addr = htonl(INADDR_LOOPBACK);
+	local.sin_addr.s_addr = htonl(INADDR_LOOPBACK);
 	KUNIT_ASSERT_NOT_NULL(test, cluster);
 	await_state(test, cluster, VCS_CLUSTER_JOINING);
 	KUNIT_ASSERT_EQ(test, 0, sock_create_kern(&init_net, AF_INET, SOCK_DGRAM,
 						  IPPROTO_UDP, &sock));
-	KUNIT_EXPECT_EQ(test, 0, kernel_bind(sock, (struct sockaddr *)&dead,
-					     sizeof(dead)));
-	for (ms = 0; ms < PATIENCE_MS &&
+	KUNIT_EXPECT_EQ(test, 0, kernel_bind(sock, (struct sockaddr *)&dead, sizeof(dead)));
+	for (ms = 0; ms < TIMEOUT_MS &&
 	     !strstr(cluster->state_reason, "packets from 127.0.0.2"); ms++) {
 		kernel_sendmsg(sock, &msg, &vec, 1, sizeof(packet));
 		usleep_range(900, 1100);
@@ -162,17 +158,16 @@ static void forged_packet_test(struct kunit *test)
 	KUNIT_EXPECT_EQ(test, 0, cluster->provider->ops->confirm_off(cluster, 2));
 	mutex_unlock(&cluster->lock);
 	sock_release(sock);
-	leave(test, cluster);
+	leave_cluster(test, cluster);
 }
 
-/* Another port would not help. */
+/* The error must point to bind=, not to port=. */
 static void foreign_address_test(struct kunit *test)
 {
-	expect_failed(test, "one", OPTIONS ",bind=192.0.2.77", -EADDRNOTAVAIL,
-		      "bind=");
+	expect_failed(test, "one", OPTIONS ",bind=192.0.2.77", -EADDRNOTAVAIL, "bind=");
 }
 
-static void bad_word_test(struct kunit *test)
+static void unknown_option_test(struct kunit *test)
 {
 	expect_failed(test, "one", OPTIONS ",color=red", -EINVAL, "color=red");
 }
@@ -185,9 +180,9 @@ static void missing_key_test(struct kunit *test)
 #define EXPECT_EVENTUALLY(test, condition) do {				\
 	int ms;								\
 									\
-	for (ms = 0; ms < PATIENCE_MS && !(condition); ms++)		\
+	for (ms = 0; ms < TIMEOUT_MS && !(condition); ms++)		\
 		usleep_range(900, 1100);				\
-	KUNIT_EXPECT_LT_MSG(test, ms, PATIENCE_MS, "%s", #condition);	\
+	KUNIT_EXPECT_LT_MSG(test, ms, TIMEOUT_MS, "%s", #condition);	\
 } while (0)
 
 #define PAIR "heartbeat=20,two_node=1,port=45441,peers=1@127.0.0.1+2@127.0.0.2"
@@ -196,8 +191,8 @@ static const u8 key_a[VCS_KEY_LEN] = { 1 }, key_b[VCS_KEY_LEN] = { 2 };
 static struct vcs_cluster *pair[2];
 
 /*
- * A namespace cannot have two clusters of one name. The second node therefore
- * joins under another name, and then takes the name digest of the first.
+ * A namespace cannot have two clusters of one name. The second node therefore joins under another
+ * name, and then takes the name digest of the first.
  */
 static void start_pair(struct kunit *test, struct cman_engine **node, const u8 *second_key)
 {
@@ -222,11 +217,11 @@ static void start_pair(struct kunit *test, struct cman_engine **node, const u8 *
 
 static void stop_pair(struct kunit *test)
 {
-	leave(test, pair[1]);
-	leave(test, pair[0]);
+	leave_cluster(test, pair[1]);
+	leave_cluster(test, pair[0]);
 }
 
-static long dropped(struct cman_engine *engine, enum cman_drop reason)
+static long drop_count(struct cman_engine *engine, enum cman_drop reason)
 {
 	return atomic_long_read(&engine->stats.dropped[reason]);
 }
@@ -236,7 +231,7 @@ static void wrong_key_is_ignored_test(struct kunit *test)
 	struct cman_engine *node[2];
 
 	start_pair(test, node, key_b);
-	EXPECT_EVENTUALLY(test, dropped(node[0], CMAN_DROP_AUTH) > 20);
+	EXPECT_EVENTUALLY(test, drop_count(node[0], CMAN_DROP_AUTH) > 20);
 	KUNIT_EXPECT_EQ(test, atomic_long_read(&node[0]->stats.received), 0);
 	stop_pair(test);
 }
@@ -267,7 +262,7 @@ static void replayed_packet_is_dropped_test(struct kunit *test)
 	start_pair(test, node, key_a);
 	engine_receive = node[0]->transport.receive;
 	WRITE_ONCE(node[0]->transport.receive, receive_twice);
-	EXPECT_EVENTUALLY(test, dropped(node[0], CMAN_DROP_REPLAY) > 20);
+	EXPECT_EVENTUALLY(test, drop_count(node[0], CMAN_DROP_REPLAY) > 20);
 	WRITE_ONCE(node[0]->transport.receive, engine_receive);
 	stop_pair(test);
 
@@ -297,19 +292,19 @@ static void forged_notice_is_ignored_test(struct kunit *test)
 	stop_pair(test);
 }
 
-/* Stores the tables as vcsctl does. Returns true if both nodes have table @number. */
-static bool store_tables(struct cman_engine **node, u64 number)
+/* Store the nodelists as vcsctl does. Returns true if both nodes have stored @version. */
+static bool store_nodelists(struct cman_engine **node, u64 version)
 {
 	int i;
 
 	for (i = 0; i < 2; i++)
 		pair[i]->provider->ops->nodelist_stored(pair[i], READ_ONCE(node[i]->store_version));
-	return node[0]->sm->reconfig.stored > number && node[1]->sm->reconfig.stored > number;
+	return node[0]->sm->reconfig.stored > version && node[1]->sm->reconfig.stored > version;
 }
 
 static void key_rotation_test(struct kunit *test)
 {
-	struct vcs_nodelist *table = test_alloc(test, sizeof(*table));
+	struct vcs_nodelist *nodelist = test_alloc(test, sizeof(*nodelist));
 	const struct vcs_provider_ops *ops;
 	struct cman_engine *node[2];
 	int nr_keys;
@@ -319,14 +314,14 @@ static void key_rotation_test(struct kunit *test)
 	/* Defaults that S5 and T2 depend on. */
 	KUNIT_EXPECT_FALSE(test, node[0]->sm->config.reboot_fences);
 	KUNIT_EXPECT_EQ(test, node[0]->sm->reconfig.stored, 0);
-	/* T2: a table that does not exist yet cannot be on the disk. */
+	/* T2: a version that does not exist yet cannot have been stored. */
 	KUNIT_EXPECT_EQ(test, ops->nodelist_stored(pair[0], 1), -ESTALE);
-	EXPECT_EVENTUALLY(test, store_tables(node, 0));
+	EXPECT_EVENTUALLY(test, store_nodelists(node, 0));
 	for (nr_keys = 2; nr_keys; nr_keys--) {
-		ops->get_nodelist(pair[0], table);
-		table->nr_keys = nr_keys;
-		EXPECT_EVENTUALLY(test, !ops->set_nodelist(pair[0], table, false));
-		EXPECT_EVENTUALLY(test, store_tables(node, table->config_version + 2));
+		ops->get_nodelist(pair[0], nodelist);
+		nodelist->nr_keys = nr_keys;
+		EXPECT_EVENTUALLY(test, !ops->set_nodelist(pair[0], nodelist, false));
+		EXPECT_EVENTUALLY(test, store_nodelists(node, nodelist->config_version + 2));
 	}
 	KUNIT_EXPECT_EQ(test, node[1]->keys.nr, 1);
 	KUNIT_EXPECT_NE(test, 0, memcmp(node[1]->keys.key, key_a, VCS_KEY_LEN));
@@ -356,7 +351,7 @@ static void evicted_peer_needs_fence_test(struct kunit *test)
 	EXPECT_EVENTUALLY(test, READ_ONCE(node[0]->sm->members) == 1);
 	await_end(test, "two");
 	vcs_cluster_put(pair[1]);
-	leave(test, pair[0]);
+	leave_cluster(test, pair[0]);
 }
 
 static struct kunit_case cman_shell_cases[] = {
@@ -366,7 +361,7 @@ static struct kunit_case cman_shell_cases[] = {
 	KUNIT_CASE(port_in_use_test),
 	KUNIT_CASE(forged_packet_test),
 	KUNIT_CASE(foreign_address_test),
-	KUNIT_CASE(bad_word_test),
+	KUNIT_CASE(unknown_option_test),
 	KUNIT_CASE(missing_key_test),
 	KUNIT_CASE(wrong_key_is_ignored_test),
 	KUNIT_CASE(replayed_packet_is_dropped_test),

@@ -1,20 +1,20 @@
 // SPDX-License-Identifier: GPL-2.0-only
-/* Every event in every state: one node, a table of what each leads to. */
+/* Table-driven tests of every event and message type in every state of one node. */
 #include <linux/slab.h>
 
 #include "sm_world.h"
 #include "suite.h"
 
-#define INCARNATION(n) (7000 + (n))	/* incarnation of the node with that id */
+#define INCARNATION(n) (7000 + (n))	/* of node ID n */
 
-enum state { SEEKING, JOINING, MEMBER, LINGERING, HAS_ENDED, NR_STATES };
+enum state { DISCOVERING, JOINING, MEMBER, LINGERING, HAS_ENDED, NR_STATES };
 
 static const char * const state_names[NR_STATES] = {
-	"seeking", "joining", "member", "lingering", "ended",
+	"discovering", "joining", "member", "lingering", "ended",
 };
 
-/* Node 2, and whatever the others say to it. */
-struct solo {
+/* The node under test, which has ID 2, and buffers for its input. */
+struct test_node {
 	struct kunit *test;
 	struct cman_config config;
 	struct cman_sm *sm;
@@ -26,7 +26,7 @@ struct solo {
 	u8 buf[CMAN_MSG_MAX];
 };
 
-static void give(struct solo *s, struct cman_event *event)
+static void send_event(struct test_node *s, struct cman_event *event)
 {
 	event->now_ms = ++s->now;
 	event->random = s->now * 0x9e3779b97f4a7c15ULL;
@@ -34,7 +34,7 @@ static void give(struct solo *s, struct cman_event *event)
 	KUNIT_EXPECT_FALSE(s->test, s->actions.overflow);
 }
 
-static void hear(struct solo *s, u32 nodeid)
+static void receive_msg(struct test_node *s, u32 nodeid)
 {
 	struct cman_event event = { .type = CMAN_EV_PACKET };
 
@@ -43,10 +43,10 @@ static void hear(struct solo *s, u32 nodeid)
 	event.packet.data = s->buf;
 	event.packet.len = cman_msg_encode(&s->msg, s->buf, sizeof(s->buf));
 	KUNIT_EXPECT_NE(s->test, event.packet.len, 0);
-	give(s, &event);
+	send_event(s, &event);
 }
 
-static void fill_view(struct solo *s, u64 generation, bool with_self)
+static void fill_view(struct test_node *s, u64 generation, bool with_self)
 {
 	struct cman_state *view = &s->view;
 	u32 i;
@@ -71,8 +71,8 @@ static void fill_view(struct solo *s, u64 generation, bool with_self)
 	}
 }
 
-/* A message that is well formed, about the next slot of generation 1. */
-static void fill(struct solo *s, u8 type)
+/* Build a well-formed message for the next slot of generation 1. */
+static void fill_msg(struct test_node *s, u8 type)
 {
 	struct cman_msg *msg = &s->msg;
 
@@ -90,51 +90,49 @@ static void fill(struct solo *s, u8 type)
 	cman_options_from_config(&msg->options, &s->config);
 	fill_view(s, type >= CMAN_MSG_FORM_PREPARE ? 1 : 2, true);
 	msg->value = s->value;
-	msg->value_len = cman_state_encode(&s->view, s->value,
-					   sizeof(s->value));
+	msg->value_len = cman_state_encode(&s->view, s->value, sizeof(s->value));
 	if (type == CMAN_MSG_PROMISE || type == CMAN_MSG_FORM_PROMISE)
 		msg->value_len = 0;
 }
 
-static void decide(struct solo *s, u64 slot, bool with_self)
+static void receive_decision(struct test_node *s, u64 slot, bool with_self)
 {
-	fill(s, CMAN_MSG_DECIDE);
+	fill_msg(s, CMAN_MSG_DECIDE);
 	fill_view(s, slot, with_self);
 	s->msg.generation = slot - 1;
 	s->msg.slot = slot;
-	s->msg.value_len = cman_state_encode(&s->view, s->value,
-					     sizeof(s->value));
-	hear(s, 1);
+	s->msg.value_len = cman_state_encode(&s->view, s->value, sizeof(s->value));
+	receive_msg(s, 1);
 }
 
-static void bring(struct solo *s, enum state state)
+static void enter_state(struct test_node *s, enum state state)
 {
-	struct vcs_join_info attest = { .load_id = 2, .drained = 1 };
+	struct vcs_join_info info = { .load_id = 2, .drained = 1 };
 	struct cman_event leave = { .type = CMAN_EV_LEAVE };
-	struct vcs_uuid lifetime = { .id = { 9 } };
+	struct vcs_uuid uuid = { .id = { 9 } };
 
 	s->now = 1000;
-	cman_sm_init(s->sm, &s->config, INCARNATION(2), &attest, &lifetime, s->now);
-	if (state == SEEKING)
+	cman_sm_init(s->sm, &s->config, INCARNATION(2), &info, &uuid, s->now);
+	if (state == DISCOVERING)
 		return;
 	if (state == HAS_ENDED) {
-		give(s, &leave);
+		send_event(s, &leave);
 		return;
 	}
-	fill(s, CMAN_MSG_HELLO);
-	hear(s, 1);
+	fill_msg(s, CMAN_MSG_HELLO);
+	receive_msg(s, 1);
 	if (state == JOINING)
 		return;
-	decide(s, 1, true);
+	receive_decision(s, 1, true);
 	if (state == MEMBER)
 		return;
-	give(s, &leave);
-	decide(s, 2, false);
+	send_event(s, &leave);
+	receive_decision(s, 2, false);
 }
 
-static struct solo *make(struct kunit *test, u32 nodes)
+static struct test_node *test_node_create(struct kunit *test, u32 nodes)
 {
-	struct solo *s = test_alloc(test, sizeof(*s));
+	struct test_node *s = test_alloc(test, sizeof(*s));
 	u32 i;
 
 	s->test = test;
@@ -153,13 +151,13 @@ static struct solo *make(struct kunit *test, u32 nodes)
 	return s;
 }
 
-static enum state state_of(const struct solo *s)
+static enum state state_of(const struct test_node *s)
 {
 	struct cman_status status;
 
 	cman_sm_status(s->sm, &status);
 	if (status.role == CMAN_ROLE_DISCOVERING)
-		return SEEKING;
+		return DISCOVERING;
 	if (status.role == CMAN_ROLE_JOINING)
 		return JOINING;
 	if (status.role == CMAN_ROLE_ENDED)
@@ -170,19 +168,18 @@ static enum state state_of(const struct solo *s)
 #define NONE CMAN_DROP_NONE
 #define STATE CMAN_DROP_STATE
 #define STALE CMAN_DROP_STALE
-/* The state that it is in afterwards. */
-#define STAY NR_STATES
+#define UNCHANGED NR_STATES
 
-/* From node 1, a member wherever node 2 knows members. */
+/* The drop reason and the next state for each message from node 1, which is a member. */
 static const struct {
 	u8 type;
 	struct {
 		enum cman_drop drop;
-		enum state then;
+		enum state next;
 	} in[NR_STATES];
 } packets[] = {
-#define ROW(t, ...) { CMAN_MSG_##t, { __VA_ARGS__, { STATE, STAY } } }
-#define ALL(d) { d, STAY }
+#define ROW(t, ...) { CMAN_MSG_##t, { __VA_ARGS__, { STATE, UNCHANGED } } }
+#define ALL(d) { d, UNCHANGED }
 #define TO(d, s) { d, s }
 	ROW(HELLO, TO(NONE, JOINING), ALL(NONE), ALL(NONE), ALL(NONE)),
 	ROW(PREPARE, ALL(STATE), ALL(STATE), ALL(NONE), ALL(STATE)),
@@ -203,31 +200,31 @@ static const struct {
 	ROW(FORM_ACCEPT, ALL(STATE), ALL(STATE), ALL(STATE), ALL(STATE)),
 	ROW(FORM_ACCEPTED, ALL(STALE), ALL(STATE), ALL(STATE), ALL(STATE)),
 	ROW(FORM_NACK, ALL(NONE), ALL(STATE), ALL(STATE), ALL(STATE)),
-	/* Its shell stores no tables. */
+	/* The caller of this node does not store nodelists. */
 	ROW(NODELIST, ALL(STATE), ALL(STATE), ALL(STATE), ALL(STATE)),
 	ROW(RECONFIG, ALL(STATE), ALL(STATE), ALL(STATE), ALL(STATE)),
 };
 
 static void packets_test(struct kunit *test)
 {
-	struct solo *s = make(test, 3);
-	enum state state, then;
+	struct test_node *s = test_node_create(test, 3);
+	enum state state, next;
 	u32 i;
 
 	KUNIT_EXPECT_EQ(test, ARRAY_SIZE(packets), CMAN_MSG_END - 1);
 	for (i = 0; i < ARRAY_SIZE(packets); i++)
 		for (state = 0; state < NR_STATES; state++) {
-			then = packets[i].in[state].then;
-			bring(s, state);
+			next = packets[i].in[state].next;
+			enter_state(s, state);
 			KUNIT_EXPECT_EQ(test, state, state_of(s));
-			fill(s, packets[i].type);
-			hear(s, 1);
+			fill_msg(s, packets[i].type);
+			receive_msg(s, 1);
 			KUNIT_EXPECT_EQ_MSG(test, packets[i].in[state].drop,
-					    s->actions.drop, "%u when %s",
+					    s->actions.drop, "message %u in state %s",
 					    packets[i].type,
 					    state_names[state]);
-			KUNIT_EXPECT_EQ_MSG(test, then == STAY ? state : then,
-					    state_of(s), "%u when %s",
+			KUNIT_EXPECT_EQ_MSG(test, next == UNCHANGED ? state : next,
+					    state_of(s), "message %u in state %s",
 					    packets[i].type,
 					    state_names[state]);
 		}
@@ -235,20 +232,20 @@ static void packets_test(struct kunit *test)
 
 static const struct {
 	enum cman_event_type type;
-	enum state then[NR_STATES];
-	int result;		/* when not a member */
+	enum state next[NR_STATES];
+	int result;		/* if the node is not a member */
 } events[] = {
-	{ CMAN_EV_TICK, { SEEKING, JOINING, MEMBER, LINGERING, HAS_ENDED }, 0 },
-	{ CMAN_EV_SUBMIT, { SEEKING, JOINING, MEMBER, LINGERING, HAS_ENDED },
+	{ CMAN_EV_TICK, { DISCOVERING, JOINING, MEMBER, LINGERING, HAS_ENDED }, 0 },
+	{ CMAN_EV_SUBMIT, { DISCOVERING, JOINING, MEMBER, LINGERING, HAS_ENDED },
 	  -ENOTCONN },
 	{ CMAN_EV_LEAVE, { HAS_ENDED, HAS_ENDED, MEMBER, LINGERING, HAS_ENDED }, 0 },
-	{ CMAN_EV_FENCED, { SEEKING, JOINING, MEMBER, LINGERING, HAS_ENDED }, 0 },
-	{ CMAN_EV_ADMIT, { SEEKING, JOINING, MEMBER, LINGERING, HAS_ENDED }, 0 },
+	{ CMAN_EV_FENCED, { DISCOVERING, JOINING, MEMBER, LINGERING, HAS_ENDED }, 0 },
+	{ CMAN_EV_ADMIT, { DISCOVERING, JOINING, MEMBER, LINGERING, HAS_ENDED }, 0 },
 };
 
 static void events_test(struct kunit *test)
 {
-	struct solo *s = make(test, 3);
+	struct test_node *s = test_node_create(test, 3);
 	enum state state;
 	u32 i;
 
@@ -256,30 +253,30 @@ static void events_test(struct kunit *test)
 		for (state = 0; state < NR_STATES; state++) {
 			struct cman_event event = { .type = events[i].type };
 
-			bring(s, state);
+			enter_state(s, state);
 			if (event.type == CMAN_EV_SUBMIT) {
 				event.submit.data = "x";
 				event.submit.len = 1;
 			}
-			give(s, &event);
-			KUNIT_EXPECT_EQ_MSG(test, events[i].then[state],
-					    state_of(s), "%u when %s",
+			send_event(s, &event);
+			KUNIT_EXPECT_EQ_MSG(test, events[i].next[state],
+					    state_of(s), "event %u in state %s",
 					    event.type, state_names[state]);
 			KUNIT_EXPECT_EQ(test, s->actions.result,
 					state == MEMBER ? 0 : events[i].result);
 		}
 }
 
-/* The largest cluster: one copy of the view goes to all, and fits. */
+/* In the largest cluster, a lingering node sends the view to all members in one action. */
 static void lingers_among_many_test(struct kunit *test)
 {
-	struct solo *s = make(test, CMAN_NODES_MAX);
+	struct test_node *s = test_node_create(test, CMAN_NODES_MAX);
 	struct cman_event tick = { .type = CMAN_EV_TICK };
 	u32 i, sends = 0;
 
-	bring(s, LINGERING);
+	enter_state(s, LINGERING);
 	KUNIT_ASSERT_EQ(test, state_of(s), LINGERING);
-	give(s, &tick);
+	send_event(s, &tick);
 	for (i = 0; i < s->actions.nr; i++)
 		if (s->actions.list[i].type == CMAN_ACT_SEND)
 			sends++;

@@ -1,13 +1,13 @@
 // SPDX-License-Identifier: GPL-2.0-only
-/* Which changes are refused, and what a forced table may do. See tests/model/sim, too. */
+/* Nodelist changes: refused requests, forcing and removal notices. See also tests/model/sim. */
 #include "sm_world.h"
 #include "suite.h"
 
-/* Beats in which a change ends, or a node has listened. */
-#define WHILE 30
+/* Enough ticks for a change or for discovery to complete. */
+#define WAIT 30
 
-/* Each node stores its table at once. */
-static void beats(struct sm_world *w, u32 nr)
+/* Like sm_ticks(), but each node also stores its nodelist immediately. */
+static void run_ticks(struct sm_world *w, u32 nr)
 {
 	struct cman_event event = { .type = CMAN_EV_STORED };
 	u32 n;
@@ -17,28 +17,28 @@ static void beats(struct sm_world *w, u32 nr)
 			if (w->nodes[n].off)
 				continue;
 			event.stored.version = w->nodes[n].sm->config.nodes.version;
-			sm_give(w, n, &event);
+			sm_event(w, n, &event);
 		}
-		sm_beats(w, 1);
+		sm_ticks(w, 1);
 	}
 }
 
-static struct sm_world *formed(struct kunit *test, u32 nr)
+static struct sm_world *formed_world(struct kunit *test, u32 nr)
 {
 	struct sm_world *w = sm_world_formed(test, nr, false);
 
-	beats(w, 2);
+	run_ticks(w, 2);
 	return w;
 }
 
-static u64 number(const struct sm_world *w, u32 n)
+static u64 version_of(const struct sm_world *w, u32 n)
 {
 	return w->nodes[n].sm->config.nodes.version;
 }
 
-/* The table of node @n, in which the nodes in @set have that standing. */
-static struct cman_nodelist *edited(struct sm_world *w, u32 n, u64 set,
-				    enum cman_node_state standing)
+/* Returns a copy of the nodelist of node @n, with the nodes in @set changed to @state. */
+static struct cman_nodelist *edit_nodelist(struct sm_world *w, u32 n, u64 set,
+					   enum cman_node_state state)
 {
 	struct cman_nodelist *nodes = test_alloc(w->test, sizeof(*nodes));
 	u32 i;
@@ -48,37 +48,37 @@ static struct cman_nodelist *edited(struct sm_world *w, u32 n, u64 set,
 		if (!(set & BIT(i)))
 			continue;
 		nodes->node[i] = (struct cman_node){
-			.nodeid = i + 1, .votes = standing == CMAN_NODE_ACTIVE, .state = standing,
+			.nodeid = i + 1, .votes = state == CMAN_NODE_ACTIVE, .state = state,
 		};
 		nodes->nr = max(nodes->nr, i + 1);
 	}
 	return nodes;
 }
 
-static int ask_for(struct sm_world *w, u32 n, const struct cman_nodelist *nodes, bool force)
+static int set_nodelist(struct sm_world *w, u32 n, const struct cman_nodelist *nodes, bool force)
 {
 	struct cman_event event = { .type = CMAN_EV_RECONFIG, .reconfig = { nodes, force } };
 
-	sm_give(w, n, &event);
+	sm_event(w, n, &event);
 	return w->actions.result;
 }
 
-static int ask(struct sm_world *w, u32 n, u64 set, enum cman_node_state standing, bool force)
+static int set_state(struct sm_world *w, u32 n, u64 set, enum cman_node_state state, bool force)
 {
-	return ask_for(w, n, edited(w, n, set, standing), force);
+	return set_nodelist(w, n, edit_nodelist(w, n, set, state), force);
 }
 
-static void change(struct sm_world *w, u64 set, enum cman_node_state standing)
+static void commit_state(struct sm_world *w, u64 set, enum cman_node_state state)
 {
-	u64 before = number(w, 0);
+	u64 before = version_of(w, 0);
 
-	KUNIT_ASSERT_EQ(w->test, ask(w, 0, set, standing, false), 0);
-	beats(w, WHILE);
-	KUNIT_ASSERT_EQ(w->test, number(w, 0), before + 2);
+	KUNIT_ASSERT_EQ(w->test, set_state(w, 0, set, state, false), 0);
+	run_ticks(w, WAIT);
+	KUNIT_ASSERT_EQ(w->test, version_of(w, 0), before + 2);
 }
 
-/* No packet passes between @side and the others. 0: all do. */
-static void part(struct sm_world *w, u64 side)
+/* Cut all links between @side and the other nodes. A @side of 0 restores all links. */
+static void partition_nodes(struct sm_world *w, u64 side)
 {
 	u32 n;
 
@@ -86,183 +86,184 @@ static void part(struct sm_world *w, u64 side)
 		w->cut[n] = side & BIT(n) ? ~side : side;
 }
 
-/* The machine boots with the table that it had last. */
-static void restart(struct sm_world *w, u32 n)
+/* The node boots with its latest nodelist. */
+static void reboot_node(struct sm_world *w, u32 n)
 {
 	w->config.nodes = w->nodes[n].sm->config.nodes;
 	sm_start(w, n, 0);
 }
 
-static void refused_test(struct kunit *test)
+static void invalid_change_test(struct kunit *test)
 {
 	struct sm_world *w = sm_world_formed(test, 3, false);
 
-	KUNIT_EXPECT_EQ(test, ask(w, 1, BIT(3), CMAN_NODE_ACTIVE, false), -EPROTONOSUPPORT);
-	beats(w, 2);
-	KUNIT_EXPECT_EQ(test, ask(w, 1, BIT(2), CMAN_NODE_TOMBSTONE, false), -EINVAL);
-	KUNIT_EXPECT_EQ(test, ask(w, 1, 7, CMAN_NODE_REMOVED, false), -EINVAL);
-	KUNIT_EXPECT_EQ(test, ask(w, 1, BIT(2), CMAN_NODE_REMOVED, true), -EISCONN);
-	/* Two of four would have no quorum. */
+	KUNIT_EXPECT_EQ(test, set_state(w, 1, BIT(3), CMAN_NODE_ACTIVE, false), -EPROTONOSUPPORT);
+	run_ticks(w, 2);
+	KUNIT_EXPECT_EQ(test, set_state(w, 1, BIT(2), CMAN_NODE_TOMBSTONE, false), -EINVAL);
+	KUNIT_EXPECT_EQ(test, set_state(w, 1, 7, CMAN_NODE_REMOVED, false), -EINVAL);
+	KUNIT_EXPECT_EQ(test, set_state(w, 1, BIT(2), CMAN_NODE_REMOVED, true), -EISCONN);
+	/* Two of four nodes would have no quorum. */
 	w->nodes[2].off = true;
-	beats(w, WHILE);
-	KUNIT_EXPECT_EQ(test, ask(w, 1, BIT(3), CMAN_NODE_ACTIVE, false), -ENOLINK);
+	run_ticks(w, WAIT);
+	KUNIT_EXPECT_EQ(test, set_state(w, 1, BIT(3), CMAN_NODE_ACTIVE, false), -ENOLINK);
 	w->nodes[0].off = true;
-	beats(w, WHILE);
-	KUNIT_EXPECT_EQ(test, ask(w, 1, BIT(3), CMAN_NODE_ACTIVE, false), -ENOTCONN);
-	KUNIT_EXPECT_EQ(test, ask(w, 1, BIT(2), CMAN_NODE_REMOVED, true), -ENOLINK);
-	KUNIT_EXPECT_EQ(test, number(w, 1), 0);
+	run_ticks(w, WAIT);
+	KUNIT_EXPECT_EQ(test, set_state(w, 1, BIT(3), CMAN_NODE_ACTIVE, false), -ENOTCONN);
+	KUNIT_EXPECT_EQ(test, set_state(w, 1, BIT(2), CMAN_NODE_REMOVED, true), -ENOLINK);
+	KUNIT_EXPECT_EQ(test, version_of(w, 1), 0);
 }
 
-/* Two people edit the same table. The second one must not undo what the first did. */
-static void stale_test(struct kunit *test)
+/* Two administrators edit the same version. The second change must not undo the first. */
+static void concurrent_change_test(struct kunit *test)
 {
-	struct sm_world *w = formed(test, 4);
-	struct cman_nodelist *second = edited(w, 1, BIT(2), CMAN_NODE_REMOVED);
+	struct sm_world *w = formed_world(test, 4);
+	struct cman_nodelist *second = edit_nodelist(w, 1, BIT(2), CMAN_NODE_REMOVED);
 
-	change(w, BIT(3), CMAN_NODE_REMOVED);
-	KUNIT_EXPECT_EQ(test, ask_for(w, 1, second, false), -ESTALE);
-	beats(w, WHILE);
-	KUNIT_EXPECT_EQ(test, number(w, 1), 2);
+	commit_state(w, BIT(3), CMAN_NODE_REMOVED);
+	KUNIT_EXPECT_EQ(test, set_nodelist(w, 1, second, false), -ESTALE);
+	run_ticks(w, WAIT);
+	KUNIT_EXPECT_EQ(test, version_of(w, 1), 2);
 }
 
-/* The module and the daemon have sized their arrays by the table that they joined with. */
-static void shell_stores_none_test(struct kunit *test)
+/* Such a caller has sized its arrays for the nodelist that it joined with. */
+static void caller_without_storage_test(struct kunit *test)
 {
-	struct sm_world *w = formed(test, 3);
+	struct sm_world *w = formed_world(test, 3);
 
-	KUNIT_ASSERT_EQ(test, ask(w, 0, BIT(3), CMAN_NODE_ACTIVE, false), 0);
+	KUNIT_ASSERT_EQ(test, set_state(w, 0, BIT(3), CMAN_NODE_ACTIVE, false), 0);
 	w->nodes[2].sm->reconfig.stored = 0;
-	sm_beats(w, 3);
-	KUNIT_EXPECT_EQ(test, number(w, 1), 1);
-	KUNIT_EXPECT_EQ(test, number(w, 2), 0);
+	sm_ticks(w, 3);
+	KUNIT_EXPECT_EQ(test, version_of(w, 1), 1);
+	KUNIT_EXPECT_EQ(test, version_of(w, 2), 0);
 }
 
-/* Node 4 was removed before, and is fenced all the same: the person has not named it. */
-static void only_named_are_off_test(struct kunit *test)
+/* Node 4 was removed earlier and is not named in the forced change, so it is still fenced. */
+static void force_confirms_named_nodes_test(struct kunit *test)
 {
-	struct sm_world *w = formed(test, 4);
+	struct sm_world *w = formed_world(test, 4);
 	const struct cman_state *state = &w->nodes[0].sm->state;
 
-	change(w, BIT(3), CMAN_NODE_REMOVED);
-	part(w, BIT(0));
-	restart(w, 0);
-	KUNIT_EXPECT_EQ(test, ask(w, 0, BIT(1) | BIT(2), CMAN_NODE_REMOVED, true), -EBUSY);
-	beats(w, WHILE);
-	KUNIT_ASSERT_EQ(test, ask(w, 0, BIT(1) | BIT(2), CMAN_NODE_REMOVED, true), 0);
-	beats(w, WHILE);
+	commit_state(w, BIT(3), CMAN_NODE_REMOVED);
+	partition_nodes(w, BIT(0));
+	reboot_node(w, 0);
+	KUNIT_EXPECT_EQ(test, set_state(w, 0, BIT(1) | BIT(2), CMAN_NODE_REMOVED, true), -EBUSY);
+	run_ticks(w, WAIT);
+	KUNIT_ASSERT_EQ(test, set_state(w, 0, BIT(1) | BIT(2), CMAN_NODE_REMOVED, true), 0);
+	run_ticks(w, WAIT);
 	KUNIT_ASSERT_EQ(test, state->nr_departed, 3);
 	KUNIT_EXPECT_EQ(test, state->departed[1].reason, VCS_LEAVE_POWERED_OFF);
 	KUNIT_EXPECT_EQ(test, state->departed[2].reason, VCS_LEAVE_ABSENT);
 }
 
-/* The member that is left never loses its quorum. */
-static void one_of_two_test(struct kunit *test)
+/* The remaining member never loses its quorum. */
+static void force_with_two_node_test(struct kunit *test)
 {
 	struct sm_world *w = sm_world_formed(test, 2, true);
 	struct cman_event leave = { .type = CMAN_EV_LEAVE };
 	const struct cman_sm *sm = w->nodes[0].sm;
 
-	beats(w, WHILE);
-	KUNIT_EXPECT_EQ(test, ask(w, 0, BIT(1), CMAN_NODE_REMOVED, true), -EISCONN);
-	sm_give(w, 1, &leave);
-	beats(w, 2);
+	run_ticks(w, WAIT);
+	KUNIT_EXPECT_EQ(test, set_state(w, 0, BIT(1), CMAN_NODE_REMOVED, true), -EISCONN);
+	sm_event(w, 1, &leave);
+	run_ticks(w, 2);
 	w->nodes[1].off = true;
-	beats(w, WHILE);
-	KUNIT_EXPECT_EQ(test, ask(w, 0, BIT(1), CMAN_NODE_REMOVED, false), -ENOLINK);
-	KUNIT_ASSERT_EQ(test, ask(w, 0, BIT(1), CMAN_NODE_REMOVED, true), 0);
+	run_ticks(w, WAIT);
+	KUNIT_EXPECT_EQ(test, set_state(w, 0, BIT(1), CMAN_NODE_REMOVED, false), -ENOLINK);
+	KUNIT_ASSERT_EQ(test, set_state(w, 0, BIT(1), CMAN_NODE_REMOVED, true), 0);
 	KUNIT_EXPECT_TRUE(test, sm->quorate.is_quorate);
-	beats(w, 2);
-	KUNIT_EXPECT_EQ(test, sm->state.nodes.version, number(w, 0));
-	change(w, BIT(1), CMAN_NODE_TOMBSTONE);
+	run_ticks(w, 2);
+	KUNIT_EXPECT_EQ(test, sm->state.nodes.version, version_of(w, 0));
+	commit_state(w, BIT(1), CMAN_NODE_TOMBSTONE);
 }
 
-static void wrong_word_test(struct kunit *test)
+static void quorate_cluster_ignores_force_test(struct kunit *test)
 {
-	struct sm_world *w = formed(test, 3);
+	struct sm_world *w = formed_world(test, 3);
 
-	part(w, BIT(0));
-	restart(w, 0);
-	beats(w, WHILE);
-	KUNIT_ASSERT_EQ(test, ask(w, 0, BIT(1) | BIT(2), CMAN_NODE_REMOVED, true), 0);
-	part(w, 0);
-	beats(w, 5);
-	KUNIT_EXPECT_EQ(test, number(w, 1), 0);
+	partition_nodes(w, BIT(0));
+	reboot_node(w, 0);
+	run_ticks(w, WAIT);
+	KUNIT_ASSERT_EQ(test, set_state(w, 0, BIT(1) | BIT(2), CMAN_NODE_REMOVED, true), 0);
+	partition_nodes(w, 0);
+	run_ticks(w, 5);
+	KUNIT_EXPECT_EQ(test, version_of(w, 1), 0);
 	KUNIT_EXPECT_TRUE(test, sm_status_of(&w->nodes[1]).quorate);
 	KUNIT_EXPECT_TRUE(test, sm_logged(&w->nodes[1], CMAN_LOG_FORCE_IGNORED));
 }
 
-static void named_runs_test(struct kunit *test)
+static void force_refuses_live_node_test(struct kunit *test)
 {
-	struct sm_world *w = formed(test, 5);
+	struct sm_world *w = formed_world(test, 5);
 
-	part(w, BIT(0) | BIT(1));
-	beats(w, 2 * WHILE);
-	KUNIT_EXPECT_EQ(test, ask(w, 0, 0x1e, CMAN_NODE_REMOVED, true), -EADDRINUSE);
-	KUNIT_EXPECT_EQ(test, number(w, 0), 0);
+	partition_nodes(w, BIT(0) | BIT(1));
+	run_ticks(w, 2 * WAIT);
+	KUNIT_EXPECT_EQ(test, set_state(w, 0, 0x1e, CMAN_NODE_REMOVED, true), -EADDRINUSE);
+	KUNIT_EXPECT_EQ(test, version_of(w, 0), 0);
 }
 
-/* Node 4 was added while node 1 was cut off. */
-static void hears_stranger(struct kunit *test, enum cman_role role)
+/* Node 4 was added while node 1 was isolated. */
+static void force_with_unknown_node(struct kunit *test, enum cman_role role)
 {
-	struct sm_world *w = formed(test, 3);
+	struct sm_world *w = formed_world(test, 3);
 	struct cman_msg msg = { .type = CMAN_MSG_HELLO, .role = role, .version = 2 };
 
-	part(w, BIT(0));
-	restart(w, 0);
-	beats(w, WHILE);
+	partition_nodes(w, BIT(0));
+	reboot_node(w, 0);
+	run_ticks(w, WAIT);
 	msg.options = w->nodes[0].sm->options;
 	sm_inject(w, 3, 0, &msg);
-	KUNIT_EXPECT_EQ(test, ask(w, 0, BIT(1) | BIT(2), CMAN_NODE_REMOVED, true), -EADDRINUSE);
-	/* The person has switched it off. */
-	beats(w, WHILE);
-	KUNIT_EXPECT_EQ(test, ask(w, 0, BIT(1) | BIT(2), CMAN_NODE_REMOVED, true), 0);
-	beats(w, WHILE);
+	KUNIT_EXPECT_EQ(test, set_state(w, 0, BIT(1) | BIT(2), CMAN_NODE_REMOVED, true),
+			-EADDRINUSE);
+	/* The administrator has powered off node 4. */
+	run_ticks(w, WAIT);
+	KUNIT_EXPECT_EQ(test, set_state(w, 0, BIT(1) | BIT(2), CMAN_NODE_REMOVED, true), 0);
+	run_ticks(w, WAIT);
 	KUNIT_EXPECT_TRUE(test, sm_status_of(&w->nodes[0]).quorate);
 }
 
-static void stranger_runs_test(struct kunit *test)
+static void force_refuses_unknown_node_test(struct kunit *test)
 {
-	hears_stranger(test, CMAN_ROLE_DISCOVERING);
-	hears_stranger(test, CMAN_ROLE_MEMBER);
+	force_with_unknown_node(test, CMAN_ROLE_DISCOVERING);
+	force_with_unknown_node(test, CMAN_ROLE_MEMBER);
 }
 
-/* P9: only a person's word ends the wait for a member that has fallen silent. */
-static void silent_stranger_test(struct kunit *test)
+/* P9: only the administrator can end the wait for an unknown member that is now silent. */
+static void silent_unknown_node_test(struct kunit *test)
 {
-	struct sm_world *w = formed(test, 3);
+	struct sm_world *w = formed_world(test, 3);
 	struct cman_msg msg = { .type = CMAN_MSG_HELLO, .role = CMAN_ROLE_MEMBER };
 
-	part(w, BIT(2));
-	restart(w, 2);
+	partition_nodes(w, BIT(2));
+	reboot_node(w, 2);
 	msg.options = w->nodes[2].sm->options;
 	sm_inject(w, 3, 2, &msg);
-	beats(w, WHILE);
-	change(w, BIT(2), CMAN_NODE_ACTIVE);
-	restart(w, 0);
-	restart(w, 1);
-	part(w, 0);
-	beats(w, 2 * WHILE);
-	KUNIT_EXPECT_EQ(test, number(w, 2), 2);
+	run_ticks(w, WAIT);
+	commit_state(w, BIT(2), CMAN_NODE_ACTIVE);
+	reboot_node(w, 0);
+	reboot_node(w, 1);
+	partition_nodes(w, 0);
+	run_ticks(w, 2 * WAIT);
+	KUNIT_EXPECT_EQ(test, version_of(w, 2), 2);
 	KUNIT_EXPECT_EQ(test, sm_status_of(&w->nodes[2]).role, CMAN_ROLE_DISCOVERING);
 	KUNIT_EXPECT_EQ(test, w->nodes[2].sm->bootstrap.reported.reason, CMAN_FORM_UNKNOWN_NODE);
 }
 
-/* Node 1 stays, and has said that it knows one decision more. */
-static void forcer_is_behind_test(struct kunit *test)
+/* Node 1 remains in the cluster, and has reported a later decision. */
+static void force_needs_latest_decision_test(struct kunit *test)
 {
-	struct sm_world *w = formed(test, 5);
+	struct sm_world *w = formed_world(test, 5);
 
-	part(w, 3);
-	beats(w, 2 * WHILE);
+	partition_nodes(w, 3);
+	run_ticks(w, 2 * WAIT);
 	w->nodes[1].sm->detect.peers[0].member.slot++;
-	KUNIT_EXPECT_EQ(test, ask(w, 1, 0x1c, CMAN_NODE_REMOVED, true), -EBUSY);
+	KUNIT_EXPECT_EQ(test, set_state(w, 1, 0x1c, CMAN_NODE_REMOVED, true), -EBUSY);
 }
 
-/* T1: a joint table must have the votes that hold now, whatever its number is. */
-static void other_base_test(struct kunit *test)
+/* T1: the old votes of a joint nodelist must match the current ones, whatever its version. */
+static void joint_old_votes_must_match_test(struct kunit *test)
 {
-	struct sm_world *w = formed(test, 3);
-	struct cman_nodelist *joint = edited(w, 0, 0, CMAN_NODE_ACTIVE);
+	struct sm_world *w = formed_world(test, 3);
+	struct cman_nodelist *joint = edit_nodelist(w, 0, 0, CMAN_NODE_ACTIVE);
 	u8 value[256];
 	struct cman_writer put = { .p = value, .max = sizeof(value) };
 	struct cman_msg msg = { .type = CMAN_MSG_NODELIST, .value = value };
@@ -274,15 +275,15 @@ static void other_base_test(struct kunit *test)
 	msg.value_len = put.len;
 	sm_inject(w, 1, 0, &msg);
 	KUNIT_EXPECT_EQ(test, w->actions.drop, CMAN_DROP_STATE);
-	beats(w, WHILE);
-	KUNIT_EXPECT_EQ(test, number(w, 0), 0);
+	run_ticks(w, WAIT);
+	KUNIT_EXPECT_EQ(test, version_of(w, 0), 0);
 }
 
-/* A decision of the nodes that are off is still under way. */
+/* A decision of the powered-off nodes is still in flight. */
 static void late_decision_test(struct kunit *test)
 {
-	struct sm_world *w = formed(test, 5);
-	struct cman_agreed_msg record = { .nodeid = 3,
+	struct sm_world *w = formed_world(test, 5);
+	struct cman_agreed_msg agreed = { .nodeid = 3,
 					  .seq = 1,
 					  .data = (const u8 *)"x",
 					  .len = 1 };
@@ -297,21 +298,21 @@ static void late_decision_test(struct kunit *test)
 		.value_len = cman_batch_start(value),
 	};
 
-	cman_batch_add(value, &msg.value_len, sizeof(value), &record);
-	part(w, 3);
-	beats(w, 2 * WHILE);
-	KUNIT_ASSERT_EQ(test, ask(w, 1, 0x1c, CMAN_NODE_REMOVED, true), 0);
+	cman_batch_add(value, &msg.value_len, sizeof(value), &agreed);
+	partition_nodes(w, 3);
+	run_ticks(w, 2 * WAIT);
+	KUNIT_ASSERT_EQ(test, set_state(w, 1, 0x1c, CMAN_NODE_REMOVED, true), 0);
 	sm_inject(w, 2, 1, &msg);
 	KUNIT_EXPECT_EQ(test, w->actions.drop, CMAN_DROP_STALE);
-	beats(w, WHILE);
+	run_ticks(w, WAIT);
 	KUNIT_EXPECT_TRUE(test, sm_status_of(&w->nodes[0]).quorate);
 	KUNIT_EXPECT_EQ(test, sm_status_of(&w->nodes[0]).members, 3);
 }
 
-/* Node 2 has accepted a view which says that node 4 is fenced. By the forced table it is gone. */
-static void unknown_in_view_test(struct kunit *test)
+/* Node 2 has accepted a view that lists node 4 as fenced. Forcing makes node 4 a tombstone. */
+static void tombstone_in_accepted_view_test(struct kunit *test)
 {
-	struct sm_world *w = formed(test, 4);
+	struct sm_world *w = formed_world(test, 4);
 	struct cman_sm *sm = w->nodes[1].sm;
 	struct cman_msg msg = { .type = CMAN_MSG_ACCEPT, .uuid = sm->state.uuid };
 	u8 *value = test_alloc(test, CMAN_VALUE_MAX);
@@ -319,9 +320,9 @@ static void unknown_in_view_test(struct kunit *test)
 	struct cman_nodelist *nodes;
 
 	w->nodes[3].off = true;
-	beats(w, WHILE);
-	change(w, BIT(3), CMAN_NODE_REMOVED);
-	part(w, BIT(1));
+	run_ticks(w, WAIT);
+	commit_state(w, BIT(3), CMAN_NODE_REMOVED);
+	partition_nodes(w, BIT(1));
 	sm->next = sm->state;
 	sm->next.generation++;
 	sm->next.fenced = BIT(3);
@@ -332,20 +333,20 @@ static void unknown_in_view_test(struct kunit *test)
 	msg.value_len = cman_state_encode(&sm->next, value, CMAN_VALUE_MAX);
 	sm_inject(w, 0, 1, &msg);
 	KUNIT_ASSERT_EQ(test, w->actions.drop, CMAN_DROP_NONE);
-	beats(w, 2 * WHILE);
-	nodes = edited(w, 1, BIT(0) | BIT(2), CMAN_NODE_REMOVED);
+	run_ticks(w, 2 * WAIT);
+	nodes = edit_nodelist(w, 1, BIT(0) | BIT(2), CMAN_NODE_REMOVED);
 	nodes->node[3].state = CMAN_NODE_TOMBSTONE;
-	KUNIT_ASSERT_EQ(test, ask_for(w, 1, nodes, true), 0);
-	beats(w, WHILE);
+	KUNIT_ASSERT_EQ(test, set_nodelist(w, 1, nodes, true), 0);
+	run_ticks(w, WAIT);
 	evicted = sm_require(test, &w->nodes[1], CMAN_ACT_EVICTED, 0);
 	KUNIT_EXPECT_EQ(test, evicted->action.evicted.reason, VCS_LEAVE_INCONSISTENT);
 	KUNIT_EXPECT_EQ(test, sm->state.generation, msg.generation);
 }
 
-/* Each of two power cuts has left a joint table on one disk. Node 3 is gone for good. */
-static void tie_test(struct kunit *test)
+/* Two power failures each left a different joint nodelist on one disk. Node 3 is lost. */
+static void conflicting_joint_nodelists_test(struct kunit *test)
 {
-	struct sm_world *w = sm_world_make(test, 3, false);
+	struct sm_world *w = sm_world_create(test, 3, false);
 	struct cman_nodelist *nodes = &w->config.nodes;
 	u32 n;
 
@@ -356,118 +357,118 @@ static void tie_test(struct kunit *test)
 		nodes->node[2].addr.port = n;
 		sm_start(w, n, 0);
 	}
-	beats(w, 3 * WHILE);
+	run_ticks(w, 3 * WAIT);
 	for (n = 0; n < 2; n++) {
 		KUNIT_EXPECT_EQ(test, sm_status_of(&w->nodes[n]).role, CMAN_ROLE_DISCOVERING);
 		KUNIT_EXPECT_EQ(test, w->nodes[n].sm->bootstrap.reported.reason, CMAN_FORM_TIE);
 	}
-	KUNIT_ASSERT_EQ(test, ask(w, 0, BIT(2), CMAN_NODE_REMOVED, true), 0);
-	beats(w, 2 * WHILE);
+	KUNIT_ASSERT_EQ(test, set_state(w, 0, BIT(2), CMAN_NODE_REMOVED, true), 0);
+	run_ticks(w, 2 * WAIT);
 	KUNIT_EXPECT_TRUE(test, sm_status_of(&w->nodes[1]).quorate);
 	KUNIT_EXPECT_EQ(test, sm_status_of(&w->nodes[1]).members, 3);
 }
 
-/* Each was forced while the other was off. Both tables have one number. */
+/* Each node was forced while the other was unreachable. Both nodelists have one version. */
 static void forced_twice_test(struct kunit *test)
 {
-	struct sm_world *w = sm_world_make(test, 3, false);
+	struct sm_world *w = sm_world_create(test, 3, false);
 	u32 n;
 
-	part(w, BIT(0));
+	partition_nodes(w, BIT(0));
 	for (n = 0; n < 2; n++)
 		sm_start(w, n, 0);
-	beats(w, WHILE);
+	run_ticks(w, WAIT);
 	for (n = 0; n < 2; n++)
-		KUNIT_ASSERT_EQ(test, ask(w, n, 7 & ~BIT(n), CMAN_NODE_REMOVED, true), 0);
-	sm_settle(w);
-	part(w, 0);
+		KUNIT_ASSERT_EQ(test, set_state(w, n, 7 & ~BIT(n), CMAN_NODE_REMOVED, true), 0);
+	sm_flush(w);
+	partition_nodes(w, 0);
 	for (n = 0; n < 2; n++)
-		restart(w, n);
-	beats(w, 3 * WHILE);
+		reboot_node(w, n);
+	run_ticks(w, 3 * WAIT);
 	for (n = 0; n < 2; n++)
 		KUNIT_EXPECT_EQ(test, w->nodes[n].sm->bootstrap.reported.reason,
 				CMAN_FORM_UNKNOWN_NODE);
 }
 
-/* Node 5 has a newer table, and is no reason to give up on members that are only silent. */
-static void outage_test(struct kunit *test)
+/* A non-member with a newer nodelist is no reason to leave while the members are only silent. */
+static void outdated_member_leaves_test(struct kunit *test)
 {
-	struct sm_world *w = formed(test, 5);
+	struct sm_world *w = formed_world(test, 5);
 	struct cman_nodelist *nodes = &w->config.nodes;
 
 	w->nodes[4].off = true;
-	beats(w, WHILE);
-	part(w, BIT(0) | BIT(4));
+	run_ticks(w, WAIT);
+	partition_nodes(w, BIT(0) | BIT(4));
 	nodes->version = 2;
 	nodes->origin = w->config.nodelist_digest;
 	sm_start(w, 4, 0);
-	beats(w, 2 * WHILE);
+	run_ticks(w, 2 * WAIT);
 	KUNIT_EXPECT_EQ(test, sm_status_of(&w->nodes[0]).role, CMAN_ROLE_MEMBER);
-	/* A member that comes back with that table is one. */
-	part(w, BIT(0) | BIT(1) | BIT(4));
+	/* A former member that returns with that nodelist is a reason to leave. */
+	partition_nodes(w, BIT(0) | BIT(1) | BIT(4));
 	sm_start(w, 1, 0);
-	beats(w, WHILE);
+	run_ticks(w, WAIT);
 	KUNIT_EXPECT_TRUE(test, sm_logged(&w->nodes[0], CMAN_LOG_OUTDATED));
 }
 
-static void gone_is_told_test(struct kunit *test)
+static void tombstoned_node_is_notified_test(struct kunit *test)
 {
-	struct sm_world *w = formed(test, 4);
+	struct sm_world *w = formed_world(test, 4);
 
-	part(w, BIT(3));
-	beats(w, WHILE);
-	change(w, BIT(3), CMAN_NODE_REMOVED);
-	change(w, BIT(3), CMAN_NODE_TOMBSTONE);
-	part(w, 0);
-	beats(w, 3);
+	partition_nodes(w, BIT(3));
+	run_ticks(w, WAIT);
+	commit_state(w, BIT(3), CMAN_NODE_REMOVED);
+	commit_state(w, BIT(3), CMAN_NODE_TOMBSTONE);
+	partition_nodes(w, 0);
+	run_ticks(w, 3);
 	KUNIT_EXPECT_NOT_NULL(test, sm_find(&w->nodes[3], CMAN_ACT_EVICTED, 0));
-	restart(w, 3);
-	beats(w, 2 * WHILE);
+	reboot_node(w, 3);
+	run_ticks(w, 2 * WAIT);
 	KUNIT_EXPECT_EQ(test, w->nodes[3].sm->bootstrap.reported.reason, CMAN_FORM_REMOVED);
 	KUNIT_EXPECT_NOT_NULL(test, sm_find(&w->nodes[3], CMAN_ACT_STORE_NODELIST, 0));
 }
 
-static void gone_gets_one_table_test(struct kunit *test)
+static void tombstone_reply_rate_limit_test(struct kunit *test)
 {
 	struct cman_msg hello = { .type = CMAN_MSG_HELLO, .role = CMAN_ROLE_DISCOVERING };
-	struct sm_world *w = formed(test, 4);
+	struct sm_world *w = formed_world(test, 4);
 	u32 i;
 
 	w->nodes[3].off = true;
-	beats(w, WHILE);
-	change(w, BIT(3), CMAN_NODE_REMOVED);
-	change(w, BIT(3), CMAN_NODE_TOMBSTONE);
+	run_ticks(w, WAIT);
+	commit_state(w, BIT(3), CMAN_NODE_REMOVED);
+	commit_state(w, BIT(3), CMAN_NODE_TOMBSTONE);
 	hello.options.nodelist_digest = w->config.nodelist_digest;
 	for (i = 0; i < 10; i++)
 		sm_inject(w, 3, 0, &hello);
 	KUNIT_EXPECT_EQ(test, w->nr_wire, 1);
-	beats(w, 1);
+	run_ticks(w, 1);
 	sm_inject(w, 3, 0, &hello);
 	KUNIT_EXPECT_EQ(test, w->nr_wire, 1);
-	sm_settle(w);
+	sm_flush(w);
 }
 
-/* P9: nodes 2 and 3 were removed while they were off, and have formed a cluster by table 0. */
-static void gone_have_formed_test(struct kunit *test)
+/* P9: nodes 2 and 3 were removed while powered off, and formed a cluster with version 0. */
+static void tombstoned_nodes_in_cluster_test(struct kunit *test)
 {
 	struct cman_event off = { .type = CMAN_EV_CONFIRM_OFF, .powered_off.nodeid = 3 };
-	struct sm_world *w = formed(test, 3);
+	struct sm_world *w = formed_world(test, 3);
 
-	w->config.nodes = *edited(w, 0, BIT(1) | BIT(2), CMAN_NODE_TOMBSTONE);
+	w->config.nodes = *edit_nodelist(w, 0, BIT(1) | BIT(2), CMAN_NODE_TOMBSTONE);
 	w->config.nodes.version = 4;
 	w->config.nodes.origin = w->config.nodelist_digest;
 	sm_start(w, 0, 0);
-	beats(w, 2 * WHILE);
+	run_ticks(w, 2 * WAIT);
 	KUNIT_EXPECT_EQ(test, sm_status_of(&w->nodes[0]).role, CMAN_ROLE_DISCOVERING);
 	KUNIT_EXPECT_EQ(test, w->nodes[0].sm->bootstrap.reported.reason, CMAN_FORM_UNKNOWN_NODE);
-	sm_give(w, 0, &off);
+	sm_event(w, 0, &off);
 	KUNIT_EXPECT_EQ(test, w->actions.result, -EADDRINUSE);
-	/* One is heard in no cluster. The other one falls silent, and may still write. */
+	/* Node 2 restarts as a non-member. Node 3 becomes silent, and may still write. */
 	w->nodes[2].off = true;
-	restart(w, 1);
-	beats(w, 2 * WHILE);
+	reboot_node(w, 1);
+	run_ticks(w, 2 * WAIT);
 	KUNIT_EXPECT_EQ(test, w->nodes[0].sm->bootstrap.reported.unknown_nodeid, 3);
-	/* A newer table changes nothing about that. */
+	/* A newer nodelist does not end the wait. */
 	w->config.nodes = w->nodes[0].sm->config.nodes;
 	w->config.nodes.version = 6;
 	sm_start(w, 1, 0);
@@ -475,196 +476,196 @@ static void gone_have_formed_test(struct kunit *test)
 		.type = CMAN_MSG_HELLO, .options = w->nodes[0].sm->options,
 		.stored = 5, .version = 4, .origin = w->config.nodes.origin,
 	});
-	beats(w, 2 * WHILE);
-	KUNIT_EXPECT_EQ(test, number(w, 0), 6);
+	run_ticks(w, 2 * WAIT);
+	KUNIT_EXPECT_EQ(test, version_of(w, 0), 6);
 	KUNIT_EXPECT_EQ(test, sm_status_of(&w->nodes[0]).role, CMAN_ROLE_DISCOVERING);
-	sm_give(w, 0, &off);
-	beats(w, 2 * WHILE);
+	sm_event(w, 0, &off);
+	run_ticks(w, 2 * WAIT);
 	KUNIT_EXPECT_TRUE(test, sm_status_of(&w->nodes[0]).quorate);
 }
 
-static enum cman_drop notify(struct sm_world *w, u32 n, u64 removed_in)
+static enum cman_drop send_notice(struct sm_world *w, u32 n, u64 removed_in)
 {
 	struct cman_event event = { .type = CMAN_EV_REMOVAL_NOTICE, .notice.version = removed_in };
 
-	sm_give(w, n, &event);
+	sm_event(w, n, &event);
 	return w->actions.drop;
 }
 
-/* Node 3 was removed in table 2, and added again. Table 4 is of another cluster by now. */
+/* Node 3 was removed in version 2 and added again. A notice for version 4 is new to it. */
 static void notice_ends_member_test(struct kunit *test)
 {
 	const struct cman_removal_notice old = { .version = 2, .proof = U64_MAX };
-	struct sm_world *w = formed(test, 3);
+	struct sm_world *w = formed_world(test, 3);
 	struct cman_nodelist *nodes;
 
-	change(w, BIT(3), CMAN_NODE_ACTIVE);
-	change(w, BIT(3), CMAN_NODE_REMOVED);
-	nodes = edited(w, 0, 0, CMAN_NODE_ACTIVE);
+	commit_state(w, BIT(3), CMAN_NODE_ACTIVE);
+	commit_state(w, BIT(3), CMAN_NODE_REMOVED);
+	nodes = edit_nodelist(w, 0, 0, CMAN_NODE_ACTIVE);
 	nodes->node[2].notice = old;
-	KUNIT_ASSERT_EQ(test, ask_for(w, 0, nodes, false), 0);
-	beats(w, WHILE);
+	KUNIT_ASSERT_EQ(test, set_nodelist(w, 0, nodes, false), 0);
+	run_ticks(w, WAIT);
 	KUNIT_EXPECT_EQ(test, w->nodes[2].sm->config.nodes.node[2].notice.proof, old.proof);
-	KUNIT_EXPECT_EQ(test, notify(w, 2, 2), CMAN_DROP_STALE);
+	KUNIT_EXPECT_EQ(test, send_notice(w, 2, 2), CMAN_DROP_STALE);
 	KUNIT_EXPECT_NULL(test, sm_find(&w->nodes[2], CMAN_ACT_EVICTED, 0));
-	notify(w, 2, 4);
+	send_notice(w, 2, 4);
 	KUNIT_EXPECT_NOT_NULL(test, sm_find(&w->nodes[2], CMAN_ACT_EVICTED, 0));
-	restart(w, 2);
-	notify(w, 2, 4);
-	beats(w, 2 * WHILE);
+	reboot_node(w, 2);
+	send_notice(w, 2, 4);
+	run_ticks(w, 2 * WAIT);
 	KUNIT_EXPECT_EQ(test, w->nodes[2].sm->bootstrap.reported.reason, CMAN_FORM_REMOVED);
 }
 
-/* The view that lets it in is under way. */
+/* The notice arrives while the node is being admitted. */
 static void notice_stops_joining_test(struct kunit *test)
 {
-	struct sm_world *w = formed(test, 3);
+	struct sm_world *w = formed_world(test, 3);
 
 	w->nodes[2].off = true;
-	beats(w, WHILE);
-	restart(w, 2);
+	run_ticks(w, WAIT);
+	reboot_node(w, 2);
 	w->drop_type = CMAN_MSG_CHALLENGE;
-	beats(w, 3);
+	run_ticks(w, 3);
 	KUNIT_ASSERT_EQ(test, sm_status_of(&w->nodes[2]).role, CMAN_ROLE_JOINING);
-	notify(w, 2, 2);
+	send_notice(w, 2, 2);
 	w->drop_type = 0;
-	beats(w, WHILE);
+	run_ticks(w, WAIT);
 	KUNIT_EXPECT_NULL(test, sm_find(&w->nodes[2], CMAN_ACT_VIEW, 0));
 }
 
-/* One notice to one node is enough, whatever a person then says. */
+/* One notice to one node blocks formation, and also a forced change. */
 static void notice_stops_forming_test(struct kunit *test)
 {
-	struct sm_world *w = formed(test, 3);
+	struct sm_world *w = formed_world(test, 3);
 	u32 n;
 
 	for (n = 0; n < 3; n++)
-		restart(w, n);
-	notify(w, 2, 2);
-	beats(w, 4 * WHILE);
+		reboot_node(w, n);
+	send_notice(w, 2, 2);
+	run_ticks(w, 4 * WAIT);
 	for (n = 0; n < 2; n++) {
 		KUNIT_EXPECT_EQ(test, w->nodes[n].sm->bootstrap.reported.reason,
 				CMAN_FORM_UNKNOWN_NODE);
 		w->nodes[n].off = true;
 	}
-	beats(w, WHILE);
-	KUNIT_EXPECT_EQ(test, ask(w, 2, BIT(0) | BIT(1), CMAN_NODE_REMOVED, true), -EIDRM);
+	run_ticks(w, WAIT);
+	KUNIT_EXPECT_EQ(test, set_state(w, 2, BIT(0) | BIT(1), CMAN_NODE_REMOVED, true), -EIDRM);
 }
 
-/* The largest table that is taken, of 64 nodes of which the last @gone are gone. */
-static void expect_fits(struct kunit *test, u32 gone)
+/* Check the largest accepted nodelist of 64 nodes, of which the last are @tombstones. */
+static void expect_fits(struct kunit *test, u32 tombstones)
 {
 	struct cman_state *view = test_alloc(test, sizeof(*view));
-	struct sm_world *w = formed(test, 3);
-	struct cman_writer image = { .p = w->nodes[1].sm->buf, .max = CMAN_NODELIST_MAX };
-	struct cman_nodelist *nodes = edited(w, 0, 0, CMAN_NODE_ACTIVE);
+	struct sm_world *w = formed_world(test, 3);
+	struct cman_writer blob = { .p = w->nodes[1].sm->buf, .max = CMAN_NODELIST_MAX };
+	struct cman_nodelist *nodes = edit_nodelist(w, 0, 0, CMAN_NODE_ACTIVE);
 
 	for (; nodes->nr < CMAN_NODES_MAX; nodes->nr++)
 		nodes->node[nodes->nr] = (struct cman_node){
 			.nodeid = nodes->nr + 1,
-			.notice.version = nodes->nr >= CMAN_NODES_MAX - gone,
-			.state = nodes->nr < CMAN_NODES_MAX - gone ? CMAN_NODE_ACTIVE :
-								     CMAN_NODE_TOMBSTONE,
+			.notice.version = nodes->nr >= CMAN_NODES_MAX - tombstones,
+			.state = nodes->nr < CMAN_NODES_MAX - tombstones ? CMAN_NODE_ACTIVE :
+									   CMAN_NODE_TOMBSTONE,
 		};
-	/* Node 2 only passes it on. */
+	/* Node 2 only forwards the request. */
 	nodes->user_data_len = VCS_USER_DATA_MAX;
-	while (ask_for(w, 1, nodes, false) == -E2BIG)
+	while (set_nodelist(w, 1, nodes, false) == -E2BIG)
 		KUNIT_ASSERT_GT(test, nodes->user_data_len--, 256);
-	view->nr_members = CMAN_NODES_MAX - gone;
+	view->nr_members = CMAN_NODES_MAX - tombstones;
 	view->nr_departed = view->nr_members;
-	view->nr_former = gone;
+	view->nr_former = tombstones;
 	view->nodes = *nodes;
 	view->nodes.version = 2;
-	KUNIT_EXPECT_GT(test, cman_state_encode(view, image.p, CMAN_VALUE_MAX), 0);
-	cman_nodelist_encode(&image, nodes);
-	KUNIT_EXPECT_FALSE(test, image.error);
-	sm_settle(w);
+	KUNIT_EXPECT_GT(test, cman_state_encode(view, blob.p, CMAN_VALUE_MAX), 0);
+	cman_nodelist_encode(&blob, nodes);
+	KUNIT_EXPECT_FALSE(test, blob.error);
+	sm_flush(w);
 }
 
-static void largest_table_test(struct kunit *test)
+static void largest_nodelist_test(struct kunit *test)
 {
 	expect_fits(test, 0);
 	expect_fits(test, 61);
 }
 
-/* Nodes 3 and 4 start with the first table while the key changes. Node 4 was removed. */
+/* Nodes 3 and 4 start with version 0 during a key rotation. Node 4 has been removed. */
 static void removed_node_gets_no_key_test(struct kunit *test)
 {
 	struct cman_msg hello = { .type = CMAN_MSG_HELLO, .role = CMAN_ROLE_DISCOVERING };
-	enum cman_node_state standing;
+	enum cman_node_state state;
 
-	for (standing = CMAN_NODE_REMOVED; standing <= CMAN_NODE_TOMBSTONE; standing++) {
-		struct sm_world *w = formed(test, 4);
+	for (state = CMAN_NODE_REMOVED; state <= CMAN_NODE_TOMBSTONE; state++) {
+		struct sm_world *w = formed_world(test, 4);
 		struct cman_nodelist *nodes;
 
 		w->nodes[3].off = true;
-		beats(w, WHILE);
-		change(w, BIT(3), CMAN_NODE_REMOVED);
-		nodes = edited(w, 0, BIT(3), standing);
+		run_ticks(w, WAIT);
+		commit_state(w, BIT(3), CMAN_NODE_REMOVED);
+		nodes = edit_nodelist(w, 0, BIT(3), state);
 		nodes->nr_keys = 2;
 		memset(nodes->keys, 1, sizeof(nodes->keys));
-		KUNIT_ASSERT_EQ(test, ask_for(w, 0, nodes, false), 0);
-		beats(w, WHILE);
+		KUNIT_ASSERT_EQ(test, set_nodelist(w, 0, nodes, false), 0);
+		run_ticks(w, WAIT);
 		hello.options.nodelist_digest = w->config.nodelist_digest;
 		sm_inject(w, 3, 0, &hello);
 		KUNIT_EXPECT_EQ(test, w->nr_wire, 0);
 		sm_inject(w, 2, 0, &hello);
 		KUNIT_ASSERT_GT(test, w->nr_wire, 0);
 		KUNIT_EXPECT_EQ(test, w->wire[0].data[0], CMAN_MSG_NODELIST);
-		sm_settle(w);
+		sm_flush(w);
 	}
 }
 
-/* T2, for the joint table and for the final one. sm_beats() stores nothing. */
+/* T2, for both the joint and the final nodelist. sm_ticks() stores nothing. */
 static void change_waits_for_disks_test(struct kunit *test)
 {
-	struct sm_world *w = formed(test, 3);
+	struct sm_world *w = formed_world(test, 3);
 
-	KUNIT_ASSERT_EQ(test, ask(w, 0, BIT(3), CMAN_NODE_ACTIVE, false), 0);
-	sm_beats(w, WHILE);
-	KUNIT_EXPECT_EQ(test, number(w, 0), 1);
-	beats(w, 1);
-	sm_beats(w, WHILE);
-	KUNIT_EXPECT_EQ(test, number(w, 0), 2);
-	KUNIT_EXPECT_EQ(test, ask(w, 0, BIT(3), CMAN_NODE_REMOVED, false), -EBUSY);
+	KUNIT_ASSERT_EQ(test, set_state(w, 0, BIT(3), CMAN_NODE_ACTIVE, false), 0);
+	sm_ticks(w, WAIT);
+	KUNIT_EXPECT_EQ(test, version_of(w, 0), 1);
+	run_ticks(w, 1);
+	sm_ticks(w, WAIT);
+	KUNIT_EXPECT_EQ(test, version_of(w, 0), 2);
+	KUNIT_EXPECT_EQ(test, set_state(w, 0, BIT(3), CMAN_NODE_REMOVED, false), -EBUSY);
 }
 
-/* T3: a node is gone only after it was removed and has left the view. */
-static void gone_needs_removal_test(struct kunit *test)
+/* T3: a node becomes a tombstone only after it was removed and has left the view. */
+static void tombstone_needs_removal_test(struct kunit *test)
 {
-	struct sm_world *w = formed(test, 5);
+	struct sm_world *w = formed_world(test, 5);
 
 	w->nodes[4].off = true;
-	beats(w, WHILE);
-	KUNIT_EXPECT_EQ(test, ask(w, 0, BIT(4), CMAN_NODE_TOMBSTONE, false), -EINVAL);
-	change(w, BIT(3), CMAN_NODE_REMOVED);
-	KUNIT_EXPECT_EQ(test, ask(w, 0, BIT(3), CMAN_NODE_TOMBSTONE, false), -EINVAL);
+	run_ticks(w, WAIT);
+	KUNIT_EXPECT_EQ(test, set_state(w, 0, BIT(4), CMAN_NODE_TOMBSTONE, false), -EINVAL);
+	commit_state(w, BIT(3), CMAN_NODE_REMOVED);
+	KUNIT_EXPECT_EQ(test, set_state(w, 0, BIT(3), CMAN_NODE_TOMBSTONE, false), -EINVAL);
 }
 
 /* T1: one vote is not enough before the change to two_node is complete. */
-static void two_node_waits_for_final_table_test(struct kunit *test)
+static void two_node_waits_for_commit_test(struct kunit *test)
 {
-	struct sm_world *w = formed(test, 2);
-	struct cman_nodelist *nodes = edited(w, 0, 0, CMAN_NODE_ACTIVE);
+	struct sm_world *w = formed_world(test, 2);
+	struct cman_nodelist *nodes = edit_nodelist(w, 0, 0, CMAN_NODE_ACTIVE);
 
 	nodes->two_node = true;
-	KUNIT_ASSERT_EQ(test, ask_for(w, 0, nodes, false), 0);
-	sm_beats(w, WHILE);
+	KUNIT_ASSERT_EQ(test, set_nodelist(w, 0, nodes, false), 0);
+	sm_ticks(w, WAIT);
 	KUNIT_EXPECT_EQ(test, w->nodes[0].sm->need, 2);
-	beats(w, WHILE);
+	run_ticks(w, WAIT);
 	KUNIT_EXPECT_EQ(test, w->nodes[0].sm->need, 1);
 }
 
-/* T2: a node takes neither the table of another cluster, nor a view with an older table. */
-static void unrelated_table_is_refused_test(struct kunit *test)
+/* T2: a node refuses the nodelist of another cluster, and a view with an older nodelist. */
+static void unrelated_nodelist_test(struct kunit *test)
 {
-	struct sm_world *w = formed(test, 3);
-	struct cman_nodelist *nodes = edited(w, 0, 0, CMAN_NODE_ACTIVE);
+	struct sm_world *w = formed_world(test, 3);
+	struct cman_nodelist *nodes = edit_nodelist(w, 0, 0, CMAN_NODE_ACTIVE);
 	struct cman_writer put = { .p = w->nodes[0].sm->buf, .max = CMAN_VALUE_MAX };
 	struct cman_msg msg = { .type = CMAN_MSG_NODELIST, .value = put.p };
 	struct cman_state *view = &w->nodes[0].sm->state;
 
-	restart(w, 2);
+	reboot_node(w, 2);
 	w->nodes[2].sm->reconfig.stored = 1;
 	nodes->version = 2;
 	nodes->origin = w->config.nodelist_digest + 1;
@@ -679,38 +680,38 @@ static void unrelated_table_is_refused_test(struct kunit *test)
 	msg.slot = 1;
 	msg.value_len = cman_state_encode(view, put.p, CMAN_VALUE_MAX);
 	KUNIT_EXPECT_EQ(test, sm_inject(w, 0, 2, &msg), CMAN_DROP_STALE);
-	sm_settle(w);
+	sm_flush(w);
 }
 
 static struct kunit_case cman_table_cases[] = {
-	KUNIT_CASE(refused_test),
-	KUNIT_CASE(stale_test),
-	KUNIT_CASE(shell_stores_none_test),
-	KUNIT_CASE(only_named_are_off_test),
-	KUNIT_CASE(one_of_two_test),
-	KUNIT_CASE(wrong_word_test),
-	KUNIT_CASE(named_runs_test),
-	KUNIT_CASE(stranger_runs_test),
-	KUNIT_CASE(silent_stranger_test),
-	KUNIT_CASE(forcer_is_behind_test),
-	KUNIT_CASE(other_base_test),
+	KUNIT_CASE(invalid_change_test),
+	KUNIT_CASE(concurrent_change_test),
+	KUNIT_CASE(caller_without_storage_test),
+	KUNIT_CASE(force_confirms_named_nodes_test),
+	KUNIT_CASE(force_with_two_node_test),
+	KUNIT_CASE(quorate_cluster_ignores_force_test),
+	KUNIT_CASE(force_refuses_live_node_test),
+	KUNIT_CASE(force_refuses_unknown_node_test),
+	KUNIT_CASE(silent_unknown_node_test),
+	KUNIT_CASE(force_needs_latest_decision_test),
+	KUNIT_CASE(joint_old_votes_must_match_test),
 	KUNIT_CASE(late_decision_test),
-	KUNIT_CASE(unknown_in_view_test),
-	KUNIT_CASE(tie_test),
+	KUNIT_CASE(tombstone_in_accepted_view_test),
+	KUNIT_CASE(conflicting_joint_nodelists_test),
 	KUNIT_CASE(forced_twice_test),
-	KUNIT_CASE(outage_test),
-	KUNIT_CASE(gone_is_told_test),
-	KUNIT_CASE(gone_gets_one_table_test),
-	KUNIT_CASE(gone_have_formed_test),
+	KUNIT_CASE(outdated_member_leaves_test),
+	KUNIT_CASE(tombstoned_node_is_notified_test),
+	KUNIT_CASE(tombstone_reply_rate_limit_test),
+	KUNIT_CASE(tombstoned_nodes_in_cluster_test),
 	KUNIT_CASE(notice_ends_member_test),
 	KUNIT_CASE(notice_stops_joining_test),
 	KUNIT_CASE(notice_stops_forming_test),
-	KUNIT_CASE(largest_table_test),
+	KUNIT_CASE(largest_nodelist_test),
 	KUNIT_CASE(removed_node_gets_no_key_test),
 	KUNIT_CASE(change_waits_for_disks_test),
-	KUNIT_CASE(gone_needs_removal_test),
-	KUNIT_CASE(two_node_waits_for_final_table_test),
-	KUNIT_CASE(unrelated_table_is_refused_test),
+	KUNIT_CASE(tombstone_needs_removal_test),
+	KUNIT_CASE(two_node_waits_for_commit_test),
+	KUNIT_CASE(unrelated_nodelist_test),
 	{}
 };
 

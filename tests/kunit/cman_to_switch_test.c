@@ -1,8 +1,7 @@
 // SPDX-License-Identifier: GPL-2.0-only
 /*
- * What cman's work item tells the core, and what it does with the answers. The
- * core is a stand-in that writes down what it is told; the work item runs in
- * the test's own thread.
+ * Upcalls from cman to the core, and the handling of their results. The core is a stub that records
+ * its calls. The work item runs in the test's own thread.
  */
 #include <linux/mm.h>
 #include <linux/slab.h>
@@ -11,48 +10,48 @@
 #include "cman_plugin/upcall.h"
 #include "suite.h"
 
-/* The core. One test at a time, one thread: no lock. */
+/* The state of the stub. Tests run one at a time in one thread, so it needs no lock. */
 static struct core {
-	int view_errors[4];		/* what publishing answers, in turn */
+	int view_errors[4];		/* results of successive vcs_publish_view() calls */
 	u32 views;
-	struct sockaddr_in addr;	/* of the first member */
+	struct sockaddr_in addr;	/* address of the first member */
 	u32 quorate_calls;
-	u64 quorate_generation;		/* of the last */
-	u8 quorate_lifetime;		/* the first byte of its lifetime */
+	u64 quorate_generation;		/* from the last call */
+	u8 quorate_uuid;		/* first byte of the UUID */
 	bool quorate;
 	int quorate_error;
 	int request_error;		/* returned for a fence or an admission */
 	int granted, refused;		/* replies to the state machine */
-	char lost[VCS_REASON_MAX + 1];	/* vcs_provider_lost() said */
-	char failed[VCS_REASON_MAX + 1];	/* vcs_join_failed() said */
+	char lost[VCS_REASON_MAX + 1];	/* reason passed to vcs_provider_lost() */
+	char failed[VCS_REASON_MAX + 1];	/* reason passed to vcs_join_failed() */
 	int failed_error;
-	u32 lines;			/* of the decision log */
-	char line[VCS_TEXT_MAX + 1];	/* the last */
+	u32 lines;			/* number of cluster log entries */
+	char line[VCS_TEXT_MAX + 1];	/* the last entry */
 } core;
 
 int vcs_publish_view(struct vcs_cluster *cluster,
-		     const struct vcs_view_update *update, const char **why)
+		     const struct vcs_view_update *update, const char **reason)
 {
-	u32 turn = min_t(u32, core.views++, ARRAY_SIZE(core.view_errors) - 1);
+	u32 call = min_t(u32, core.views++, ARRAY_SIZE(core.view_errors) - 1);
 
 	memcpy(&core.addr, &update->members[0].addr, sizeof(core.addr));
-	*why = "told so";
-	return core.view_errors[turn];
+	*reason = "test reason";
+	return core.view_errors[call];
 }
 
 int vcs_set_quorate(struct vcs_cluster *cluster,
-		    const struct vcs_uuid *lifetime, u64 generation,
+		    const struct vcs_uuid *uuid, u64 generation,
 		    bool quorate, const char *reason)
 {
 	core.quorate_calls++;
 	core.quorate_generation = generation;
-	core.quorate_lifetime = lifetime->id[0];
+	core.quorate_uuid = uuid->id[0];
 	core.quorate = quorate;
 	return core.quorate_error;
 }
 
 int vcs_deliver_msg(struct vcs_cluster *cluster,
-		    const struct vcs_uuid *lifetime, u64 generation,
+		    const struct vcs_uuid *uuid, u64 generation,
 		    u32 from, const void *data, size_t len)
 {
 	return 0;
@@ -75,13 +74,12 @@ const union cman_addr *cman_remote_addr_locked(struct cman_engine *engine,
 	return &addr;
 }
 
-bool cman_mismatch_text(struct cman_engine *engine, u32 nodeid, char *text,
-			size_t len)
+bool cman_mismatch_text(struct cman_engine *engine, u32 nodeid, char *text, size_t len)
 {
 	return false;
 }
 
-int vcs_may_join(struct vcs_cluster *cluster, u32 nodeid, bool settled)
+int vcs_may_join(struct vcs_cluster *cluster, u32 nodeid, bool prev_fenced)
 {
 	return core.request_error;
 }
@@ -92,19 +90,16 @@ void vcs_join_failed(struct vcs_cluster *cluster, int error, const char *reason)
 	strscpy(core.failed, reason, sizeof(core.failed));
 }
 
-void vcs_provider_lost(struct vcs_cluster *cluster, u64 grace_ms,
-		       const char *reason)
+void vcs_provider_lost(struct vcs_cluster *cluster, u64 grace_ms, const char *reason)
 {
 	strscpy(core.lost, reason, sizeof(core.lost));
 }
 
-void vcs_report_suspect(struct vcs_cluster *cluster, u32 nodeid, bool suspect,
-			const char *why)
+void vcs_report_suspect(struct vcs_cluster *cluster, u32 nodeid, bool suspect, const char *text)
 {
 }
 
-void vcs_report_evicted(struct vcs_cluster *cluster,
-			enum vcs_leave_reason reason, const char *why)
+void vcs_report_evicted(struct vcs_cluster *cluster, enum vcs_leave_reason reason, const char *text)
 {
 }
 
@@ -123,7 +118,7 @@ void vcs_log(struct vcs_cluster *cluster, enum vcs_log_code code, u32 nodeid,
 	va_end(args);
 }
 
-/* The rest of the engine. */
+/* Stubs for the rest of the engine. */
 
 void cman_engine_fenced(struct cman_engine *engine, u64 cookie, bool success)
 {
@@ -131,10 +126,10 @@ void cman_engine_fenced(struct cman_engine *engine, u64 cookie, bool success)
 	core.refused += !success;
 }
 
-void cman_engine_admit(struct cman_engine *engine, u64 cookie, bool yes)
+void cman_engine_admit(struct cman_engine *engine, u64 cookie, bool granted)
 {
-	core.granted += yes;
-	core.refused += !yes;
+	core.granted += granted;
+	core.refused += !granted;
 }
 
 static struct cman_sm sm;
@@ -164,13 +159,13 @@ static void upcall_exit(struct kunit *test)
 	kvfree(engine);
 }
 
-static void put(struct cman_engine *engine, const struct cman_action *action)
+static void queue_action(struct cman_engine *engine, const struct cman_action *action)
 {
 	kfifo_in(&engine->queue, (const u8 *)action, sizeof(*action));
 }
 
-/* Each in a lifetime of its own, whose first byte is the generation's. */
-static void put_view(struct cman_engine *engine, u64 generation)
+/* The first byte of the view's UUID is its generation. */
+static void queue_view(struct cman_engine *engine, u64 generation)
 {
 	struct cman_action action = { .type = CMAN_ACT_VIEW };
 	struct cman_view *view = &engine->payload.view;
@@ -180,40 +175,39 @@ static void put_view(struct cman_engine *engine, u64 generation)
 	view->uuid.id[0] = generation;
 	view->nr_members = 1;
 	view->members[0].nodeid = 7;
-	put(engine, &action);
+	queue_action(engine, &action);
 	kfifo_in(&engine->queue, (const u8 *)view, sizeof(*view));
 }
 
-static void run(struct cman_engine *engine)
+static void run_upcalls(struct cman_engine *engine)
 {
 	cman_upcalls_run(&engine->upcalls);
 }
 
-static void address_test(struct kunit *test)
+static void member_address_test(struct kunit *test)
 {
 	struct cman_engine *engine = test->priv;
 
-	put_view(engine, 1);
+	queue_view(engine, 1);
 	cman_upcalls_run(&engine->upcalls);
 	KUNIT_EXPECT_EQ(test, core.addr.sin_family, AF_INET);
 	KUNIT_EXPECT_EQ(test, core.addr.sin_addr.s_addr, 7);
 	KUNIT_EXPECT_EQ(test, core.addr.sin_port, 0);
 }
 
-/* Without this a join whose first view is refused never ends. */
+/* The join must fail; otherwise it would never complete. */
 static void refused_first_view_test(struct kunit *test)
 {
 	struct cman_engine *engine = test->priv;
 
 	core.view_errors[0] = -EPROTO;
-	put_view(engine, 1);
-	put_view(engine, 2);
-	run(engine);
+	queue_view(engine, 1);
+	queue_view(engine, 2);
+	run_upcalls(engine);
 	KUNIT_EXPECT_EQ(test, core.views, 1);
 	KUNIT_EXPECT_FALSE(test, engine->running);
 	KUNIT_EXPECT_EQ(test, core.failed_error, -EPROTO);
-	KUNIT_EXPECT_STREQ(test, core.failed,
-			   "the core rejected a view: told so");
+	KUNIT_EXPECT_STREQ(test, core.failed, "the core rejected a view: test reason");
 	KUNIT_EXPECT_STREQ(test, core.lost, "");
 	KUNIT_EXPECT_TRUE(test, completion_done(&engine->left));
 }
@@ -223,42 +217,42 @@ static void refused_later_view_test(struct kunit *test)
 	struct cman_engine *engine = test->priv;
 
 	core.view_errors[1] = -EPROTO;
-	put_view(engine, 1);
-	put_view(engine, 2);
-	put_view(engine, 3);
-	run(engine);
+	queue_view(engine, 1);
+	queue_view(engine, 2);
+	queue_view(engine, 3);
+	run_upcalls(engine);
 	KUNIT_EXPECT_EQ(test, core.views, 2);
 	KUNIT_EXPECT_FALSE(test, engine->running);
-	KUNIT_EXPECT_STREQ(test, core.lost, "the core rejected a view: told so");
+	KUNIT_EXPECT_STREQ(test, core.lost, "the core rejected a view: test reason");
 	KUNIT_EXPECT_STREQ(test, core.failed, "");
 	KUNIT_EXPECT_TRUE(test, completion_done(&engine->left));
 }
 
-static void put_quorate(struct cman_engine *engine, u64 generation)
+static void queue_quorate(struct cman_engine *engine, u64 generation)
 {
 	struct cman_action action = {
 		.type = CMAN_ACT_QUORATE,
 		.quorate = { .quorate = true, .generation = generation },
 	};
 
-	put(engine, &action);
+	queue_action(engine, &action);
 }
 
-/* Nobody here may go on as if the others did not act on the silence. */
-static void stops_who_needs_quorum_test(struct kunit *test)
+/* The peers will remove this node, so local consumers must stop. */
+static void refused_view_clears_quorum_test(struct kunit *test)
 {
 	struct cman_engine *engine = test->priv;
 
 	core.view_errors[1] = -EPROTO;
-	put_view(engine, 1);
-	put_quorate(engine, 1);
-	run(engine);
+	queue_view(engine, 1);
+	queue_quorate(engine, 1);
+	run_upcalls(engine);
 	KUNIT_EXPECT_TRUE(test, core.quorate);
-	put_view(engine, 2);
-	run(engine);
+	queue_view(engine, 2);
+	run_upcalls(engine);
 	KUNIT_EXPECT_EQ(test, core.quorate_calls, 2);
 	KUNIT_EXPECT_EQ(test, core.quorate_generation, 1);
-	KUNIT_EXPECT_EQ(test, core.quorate_lifetime, 1);
+	KUNIT_EXPECT_EQ(test, core.quorate_uuid, 1);
 	KUNIT_EXPECT_FALSE(test, core.quorate);
 }
 
@@ -266,43 +260,42 @@ static void refused_quorum_test(struct kunit *test)
 {
 	struct cman_engine *engine = test->priv;
 
-	put_view(engine, 1);
-	run(engine);
+	queue_view(engine, 1);
+	run_upcalls(engine);
 	core.quorate_error = -ESTALE;
-	put_quorate(engine, 2);
-	run(engine);
+	queue_quorate(engine, 2);
+	run_upcalls(engine);
 	KUNIT_EXPECT_EQ(test, core.quorate_generation, 1);
 	KUNIT_EXPECT_FALSE(test, core.quorate);
 	KUNIT_EXPECT_STREQ(test, core.lost, "the core rejected a quorum change");
 }
 
-/* The core closed the door before: it is leaving already. */
-static void late_view_test(struct kunit *test)
+/* -ESHUTDOWN is not an error, because the core is already leaving. */
+static void view_during_shutdown_test(struct kunit *test)
 {
 	struct cman_engine *engine = test->priv;
 
 	core.view_errors[0] = -ESHUTDOWN;
-	put_view(engine, 1);
-	run(engine);
+	queue_view(engine, 1);
+	run_upcalls(engine);
 	KUNIT_EXPECT_TRUE(test, engine->running);
 	KUNIT_EXPECT_STREQ(test, core.failed, "");
 	KUNIT_EXPECT_STREQ(test, core.lost, "");
 }
 
-static void broken_before_joined_test(struct kunit *test)
+static void overflow_before_join_test(struct kunit *test)
 {
 	struct cman_engine *engine = test->priv;
 
 	engine->running = false;
 	engine->broken = true;
-	run(engine);
-	run(engine);
+	run_upcalls(engine);
+	run_upcalls(engine);
 	KUNIT_EXPECT_EQ(test, core.failed_error, -EOVERFLOW);
 	KUNIT_EXPECT_EQ(test, core.lines, 1);
 }
 
-static struct cman_action log_line(enum cman_log_code code, u32 nodeid, u64 a,
-				   u64 b)
+static struct cman_action log_line(enum cman_log_code code, u32 nodeid, u64 a, u64 b)
 {
 	return (struct cman_action){
 		.type = CMAN_ACT_LOG,
@@ -310,23 +303,23 @@ static struct cman_action log_line(enum cman_log_code code, u32 nodeid, u64 a,
 	};
 }
 
-/* Lines that come in turn repeat as well as one that comes alone. */
+/* Alternating log entries are rate-limited like a single repeated entry. */
 static void alternating_lines_test(struct kunit *test)
 {
-	struct cman_action held = log_line(CMAN_LOG_JOIN_BLOCKED, 3, 0, 0);
+	struct cman_action blocked = log_line(CMAN_LOG_JOIN_BLOCKED, 3, 0, 0);
 	struct cman_engine *engine = test->priv;
 	u32 i;
 
 	for (i = 0; i < 100; i++) {
 		struct cman_action attempt = log_line(CMAN_LOG_PREPARE, 1, 7, i);
 
-		put(engine, &held);
-		put(engine, &attempt);
-		run(engine);
+		queue_action(engine, &blocked);
+		queue_action(engine, &attempt);
+		run_upcalls(engine);
 		if (!i)
 			KUNIT_EXPECT_EQ(test, core.lines, 2);
 	}
-	/* 1, 2, 4, ... 64, twice */
+	/* Each entry is logged at counts 1, 2, 4, ... 64. */
 	KUNIT_EXPECT_EQ(test, core.lines, 14);
 	KUNIT_EXPECT_STREQ(test, core.line,
 			   "starting as coordinator of generation 7, ballot 0 of node 63 (64 times)");
@@ -340,13 +333,13 @@ static void different_lines_test(struct kunit *test)
 	for (i = 0; i < 20; i++) {
 		struct cman_action line = log_line(CMAN_LOG_PROPOSE_VIEW, 1, 7, i);
 
-		put(engine, &line);
+		queue_action(engine, &line);
 	}
-	run(engine);
+	run_upcalls(engine);
 	KUNIT_EXPECT_EQ(test, core.lines, 20);
 }
 
-static void forgotten_line_test(struct kunit *test)
+static void repeat_count_expires_test(struct kunit *test)
 {
 	struct cman_engine *engine = test->priv;
 	struct cman_action line = log_line(CMAN_LOG_JOIN_BLOCKED, 3, 0, 0);
@@ -359,8 +352,8 @@ static void forgotten_line_test(struct kunit *test)
 	KUNIT_EXPECT_EQ(test, cman_repeats_count(&engine->repeats, &line, now), 1);
 }
 
-/* The one that was not heard for the longest time makes room. */
-static void many_lines_test(struct kunit *test)
+/* The least recently used entry is replaced. */
+static void repeat_table_full_test(struct kunit *test)
 {
 	struct cman_engine *engine = test->priv;
 	struct cman_action line;
@@ -377,8 +370,8 @@ static void many_lines_test(struct kunit *test)
 	KUNIT_EXPECT_EQ(test, cman_repeats_count(&engine->repeats, &line, 1000), 1);
 }
 
-/* An administrator reads numbers as the field writes them, and what is waited for. */
-static void words_test(struct kunit *test)
+/* Ballots and empty sets are formatted for human readers. */
+static void log_text_test(struct kunit *test)
 {
 	static const struct {
 		struct cman_action action;
@@ -396,45 +389,45 @@ static void words_test(struct kunit *test)
 	int i;
 
 	for (i = 0; i < ARRAY_SIZE(lines); i++) {
-		put(engine, &lines[i].action);
-		run(engine);
+		queue_action(engine, &lines[i].action);
+		run_upcalls(engine);
 		KUNIT_EXPECT_STREQ(test, core.line, lines[i].text);
 	}
 }
 
-/* S3, P6: a request that the switch rejects is neither a fence nor an admission. */
+/* S3, P6: a request that the core rejects is neither a fence nor an admission. */
 static void rejected_request_test(struct kunit *test)
 {
 	core.request_error = -EBUSY;
-	put(test->priv, &(struct cman_action){ .type = CMAN_ACT_FENCE });
-	put(test->priv, &(struct cman_action){ .type = CMAN_ACT_QUERY_ADMIT });
-	run(test->priv);
+	queue_action(test->priv, &(struct cman_action){ .type = CMAN_ACT_FENCE });
+	queue_action(test->priv, &(struct cman_action){ .type = CMAN_ACT_QUERY_ADMIT });
+	run_upcalls(test->priv);
 	KUNIT_EXPECT_EQ(test, core.granted, 0);
 	KUNIT_EXPECT_EQ(test, core.refused, 2);
 }
 
 static void quorum_loss_is_reported_test(struct kunit *test)
 {
-	put_quorate(test->priv, 1);
-	put(test->priv, &(struct cman_action){ .type = CMAN_ACT_QUORATE });
-	run(test->priv);
+	queue_quorate(test->priv, 1);
+	queue_action(test->priv, &(struct cman_action){ .type = CMAN_ACT_QUORATE });
+	run_upcalls(test->priv);
 	KUNIT_EXPECT_EQ(test, core.quorate_calls, 2);
 	KUNIT_EXPECT_FALSE(test, core.quorate);
 }
 
 static struct kunit_case cman_to_switch_cases[] = {
-	KUNIT_CASE(address_test),
+	KUNIT_CASE(member_address_test),
 	KUNIT_CASE(refused_first_view_test),
 	KUNIT_CASE(refused_later_view_test),
-	KUNIT_CASE(stops_who_needs_quorum_test),
+	KUNIT_CASE(refused_view_clears_quorum_test),
 	KUNIT_CASE(refused_quorum_test),
-	KUNIT_CASE(late_view_test),
-	KUNIT_CASE(broken_before_joined_test),
+	KUNIT_CASE(view_during_shutdown_test),
+	KUNIT_CASE(overflow_before_join_test),
 	KUNIT_CASE(alternating_lines_test),
 	KUNIT_CASE(different_lines_test),
-	KUNIT_CASE(forgotten_line_test),
-	KUNIT_CASE(many_lines_test),
-	KUNIT_CASE(words_test),
+	KUNIT_CASE(repeat_count_expires_test),
+	KUNIT_CASE(repeat_table_full_test),
+	KUNIT_CASE(log_text_test),
 	KUNIT_CASE(rejected_request_test),
 	KUNIT_CASE(quorum_loss_is_reported_test),
 	{ }

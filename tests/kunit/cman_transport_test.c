@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: GPL-2.0-only
-/* The sockets of a cluster, and what is kept for when memory is short. */
+/* The UDP transport: its sockets, and the buffer pool that it uses under memory pressure. */
 #include <linux/completion.h>
 #include <linux/inet.h>
 #include <linux/slab.h>
@@ -10,17 +10,17 @@
 
 #define TEST_PORT 45440
 
-struct world {
+struct transport_test {
 	struct cman_transport transport;
 	struct cman_join_opts join;
 	bool started;
 	struct completion received;
-	__be32 source;		/* of what was received */
+	__be32 source;		/* source address of the received packet */
 };
 
 static int transport_init(struct kunit *test)
 {
-	struct world *w = test_alloc(test, sizeof(*w));
+	struct transport_test *w = test_alloc(test, sizeof(*w));
 	int err;
 
 	test->priv = w;
@@ -32,7 +32,7 @@ static int transport_init(struct kunit *test)
 
 static void transport_exit(struct kunit *test)
 {
-	struct world *w = test->priv;
+	struct transport_test *w = test->priv;
 
 	if (!w || !w->started)
 		return;
@@ -40,20 +40,19 @@ static void transport_exit(struct kunit *test)
 	cman_transport_exit();
 }
 
-static void open_for(struct kunit *test, u32 nr_peers)
+static void open_transport(struct kunit *test, u32 nr_peers)
 {
-	struct world *w = test->priv;
+	struct transport_test *w = test->priv;
 	u32 i;
 
 	for (i = 0; i < nr_peers; i++)
 		w->join.peers[i].addr.sa.sa_family = AF_INET;
 	w->join.nr_peers = nr_peers;
-	KUNIT_ASSERT_EQ(test, cman_transport_open(&w->transport, &init_net,
-						  &w->join), 0);
+	KUNIT_ASSERT_EQ(test, cman_transport_open(&w->transport, &init_net, &w->join), 0);
 }
 
-/* How many the pool gives. */
-static u32 take_all(struct cman_transport *transport, bool heartbeat)
+/* Returns the number of buffers that the pool provided. */
+static u32 drain_pool(struct cman_transport *transport, bool heartbeat)
 {
 	struct sk_buff *skb;
 	u32 nr = 0;
@@ -65,28 +64,28 @@ static u32 take_all(struct cman_transport *transport, bool heartbeat)
 	return nr;
 }
 
-/* Heartbeats to 63 peers must go on, whatever else wants memory. */
+/* Buffers for heartbeats to 63 peers remain after other packets have drained the pool. */
 static void large_cluster_test(struct kunit *test)
 {
-	struct world *w = test->priv;
+	struct transport_test *w = test->priv;
 	u32 nr;
 
-	open_for(test, CMAN_NODES_MAX);
-	nr = take_all(&w->transport, false);
+	open_transport(test, CMAN_NODES_MAX);
+	nr = drain_pool(&w->transport, false);
 	KUNIT_EXPECT_GE(test, nr, CMAN_NODES_MAX);
-	nr = take_all(&w->transport, true);
+	nr = drain_pool(&w->transport, true);
 	KUNIT_EXPECT_GE(test, nr, 2 * CMAN_NODES_MAX);
 	cman_transport_refill(&w->transport);
 	KUNIT_EXPECT_FALSE(test, cman_transport_needs_refill(&w->transport));
 }
 
-/* One round of heartbeats out of the pool, and it is refilled. */
-static void low_test(struct kunit *test)
+/* The pool needs a refill once more than one round of heartbeats has been taken. */
+static void refill_threshold_test(struct kunit *test)
 {
-	struct world *w = test->priv;
+	struct transport_test *w = test->priv;
 	u32 i;
 
-	open_for(test, 5);
+	open_transport(test, 5);
 	KUNIT_EXPECT_FALSE(test, cman_transport_needs_refill(&w->transport));
 	for (i = 0; i < 5; i++)
 		kfree_skb(cman_transport_pool_get(&w->transport, true));
@@ -97,29 +96,28 @@ static void low_test(struct kunit *test)
 
 static void port_in_use_test(struct kunit *test)
 {
-	struct world *w = test->priv;
+	struct transport_test *w = test->priv;
 	struct cman_transport other = { };
 
-	open_for(test, 1);
-	KUNIT_EXPECT_EQ(test, cman_transport_open(&other, &init_net, &w->join),
-			-EADDRINUSE);
+	open_transport(test, 1);
+	KUNIT_EXPECT_EQ(test, cman_transport_open(&other, &init_net, &w->join), -EADDRINUSE);
 	cman_transport_close(&other);
 }
 
 /* Context: softirq. */
-static void note_source(struct cman_transport *transport,
-			const union cman_addr *from, const union cman_addr *to,
-			u8 *data, size_t len)
+static void record_source(struct cman_transport *transport,
+			  const union cman_addr *from, const union cman_addr *to,
+			  u8 *data, size_t len)
 {
-	struct world *w = container_of(transport, struct world, transport);
+	struct transport_test *w = container_of(transport, struct transport_test, transport);
 
 	w->source = from->in.sin_addr.s_addr;
 	complete(&w->received);
 }
 
-static __be32 send_from(struct kunit *test, const char *home)
+static __be32 send_from(struct kunit *test, const char *own_addr)
 {
-	struct world *w = test->priv;
+	struct transport_test *w = test->priv;
 	union cman_addr to = { .in = {
 		.sin_family = AF_INET,
 		.sin_port = htons(TEST_PORT),
@@ -132,9 +130,9 @@ static __be32 send_from(struct kunit *test, const char *home)
 	init_completion(&w->received);
 	w->join.nodeid = 1;
 	w->join.peers[0].nodeid = 1;
-	w->join.peers[0].addr.in.sin_addr.s_addr = in_aton(home);
-	w->transport.receive = note_source;
-	open_for(test, 1);
+	w->join.peers[0].addr.in.sin_addr.s_addr = in_aton(own_addr);
+	w->transport.receive = record_source;
+	open_transport(test, 1);
 	cman_path_set(&path, &to, GFP_KERNEL);
 	local_bh_disable();
 	skb = cman_transport_alloc(&w->transport, 1, false);
@@ -147,8 +145,8 @@ static __be32 send_from(struct kunit *test, const char *home)
 	return w->source;
 }
 
-/* Where the others look for this node, if it is there. */
-static void source_test(struct kunit *test)
+/* The source is this node's address in the nodelist, provided that it is a local address. */
+static void source_address_test(struct kunit *test)
 {
 	KUNIT_EXPECT_EQ(test, send_from(test, "127.0.0.9"), in_aton("127.0.0.9"));
 	KUNIT_EXPECT_EQ(test, send_from(test, "192.0.2.1"), in_aton("127.0.0.1"));
@@ -156,9 +154,9 @@ static void source_test(struct kunit *test)
 
 static struct kunit_case cman_transport_cases[] = {
 	KUNIT_CASE(large_cluster_test),
-	KUNIT_CASE(low_test),
+	KUNIT_CASE(refill_threshold_test),
 	KUNIT_CASE(port_in_use_test),
-	KUNIT_CASE(source_test),
+	KUNIT_CASE(source_address_test),
 	{ }
 };
 

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: GPL-2.0-only
 /*
- * Numbers; every message there and back, cut off at every length, and with what
- * no correct node says; what is decided, as bytes; the header in clear.
+ * The wire format: varints; round trips, truncation and invalid fields for every message type;
+ * encoded views and batches; the cleartext header.
  */
 #include <linux/slab.h>
 
@@ -12,40 +12,39 @@
 
 static const u8 some_bytes[] = { 1, 2, 3, 4, 5 };
 
-static bool cannot_be(const u8 *buf, size_t len, u64 max)
+static bool varint_is_rejected(const u8 *buf, size_t len, u64 max)
 {
 	struct cman_reader r = { .p = buf, .len = len };
 
 	return !cman_get_varint(&r, max) && r.error && r.out_of_range;
 }
 
-/* On both sides of where a byte more is needed. */
-static void number_test(struct kunit *test)
+/* The values lie on both sides of the length boundaries. */
+static void varint_test(struct kunit *test)
 {
 	static const struct {
 		u64 v;
 		size_t len;
-	} some[] = {
+	} values[] = {
 		{ 0, 1 }, { 0x7f, 1 }, { 0x80, 2 }, { 0x3fff, 2 }, { 0x4000, 3 },
 		{ U32_MAX, 5 }, { U64_MAX >> 1, 9 }, { U64_MAX, 10 },
 	};
 	u32 i;
 
-	for (i = 0; i < ARRAY_SIZE(some); i++) {
+	for (i = 0; i < ARRAY_SIZE(values); i++) {
 		u8 buf[11] = { 0 };
 		struct cman_writer w = { .p = buf, .max = sizeof(buf) };
-		struct cman_reader r = { .p = buf, .len = some[i].len };
+		struct cman_reader r = { .p = buf, .len = values[i].len };
 
-		cman_put_varint(&w, some[i].v);
-		KUNIT_EXPECT_EQ(test, w.len, some[i].len);
-		KUNIT_EXPECT_EQ(test, cman_get_varint(&r, some[i].v), some[i].v);
+		cman_put_varint(&w, values[i].v);
+		KUNIT_EXPECT_EQ(test, w.len, values[i].len);
+		KUNIT_EXPECT_EQ(test, cman_get_varint(&r, values[i].v), values[i].v);
 		KUNIT_EXPECT_FALSE(test, r.error);
-		if (some[i].v)
-			KUNIT_EXPECT_TRUE(test, cannot_be(buf, w.len,
-							  some[i].v - 1));
-		/* The same with a zero in front. */
+		if (values[i].v)
+			KUNIT_EXPECT_TRUE(test, varint_is_rejected(buf, w.len, values[i].v - 1));
+		/* A non-minimal encoding is rejected. */
 		buf[w.len - 1] |= 0x80;
-		KUNIT_EXPECT_TRUE(test, cannot_be(buf, w.len + 1, U64_MAX));
+		KUNIT_EXPECT_TRUE(test, varint_is_rejected(buf, w.len + 1, U64_MAX));
 	}
 }
 
@@ -54,7 +53,7 @@ static bool may_have_no_value(u8 type)
 	return type == CMAN_MSG_PROMISE || type == CMAN_MSG_FORM_PROMISE;
 }
 
-static void fill(struct cman_msg *msg, u8 type)
+static void fill_msg(struct cman_msg *msg, u8 type)
 {
 	memset(msg, 0, sizeof(*msg));
 	msg->type = type;
@@ -94,14 +93,13 @@ static void round_trip_test(struct kunit *test)
 	size_t len;
 
 	for (type = CMAN_MSG_HELLO; type < CMAN_MSG_END; type++) {
-		fill(&in, type);
+		fill_msg(&in, type);
 		len = cman_msg_encode(&in, buf, sizeof(buf));
 		KUNIT_ASSERT_GT_MSG(test, len, 0, "type %u", type);
 		KUNIT_EXPECT_EQ_MSG(test, cman_msg_decode(&out, buf, len),
 				    CMAN_DROP_NONE, "type %u", type);
 		KUNIT_EXPECT_EQ(test, out.type, type);
-		KUNIT_EXPECT_EQ(test, len,
-				cman_msg_encode(&out, again, sizeof(again)));
+		KUNIT_EXPECT_EQ(test, len, cman_msg_encode(&out, again, sizeof(again)));
 		KUNIT_EXPECT_EQ(test, 0, memcmp(buf, again, len));
 	}
 }
@@ -112,28 +110,27 @@ struct longest {
 	u8 again[CMAN_MSG_MAX];
 };
 
-/* How many fields of 32 bits there are; each must refuse a 33rd. */
-static u32 refuse_more(struct kunit *test, u8 *buf, size_t len)
+/* Check that each 32-bit field rejects a 33-bit value. Returns the number of fields. */
+static u32 check_u32_fields(struct kunit *test, u8 *buf, size_t len)
 {
-	static const u8 most[] = { 0xff, 0xff, 0xff, 0xff, 0x0f };
+	static const u8 u32_max[] = { 0xff, 0xff, 0xff, 0xff, 0x0f };
 	struct cman_msg out;
 	u32 found = 0;
 	size_t i;
 
-	for (i = 0; i + sizeof(most) <= len; i++) {
-		if (memcmp(buf + i, most, sizeof(most)))
+	for (i = 0; i + sizeof(u32_max) <= len; i++) {
+		if (memcmp(buf + i, u32_max, sizeof(u32_max)))
 			continue;
 		found++;
 		buf[i + 4] = 0x1f;
-		KUNIT_EXPECT_EQ(test, cman_msg_decode(&out, buf, len),
-				CMAN_DROP_RANGE);
+		KUNIT_EXPECT_EQ(test, cman_msg_decode(&out, buf, len), CMAN_DROP_RANGE);
 		buf[i + 4] = 0x0f;
 	}
 	return found;
 }
 
-/* With the largest numbers, and the longest value. */
-static void longest_test(struct kunit *test)
+/* Every message type with the largest numbers and the longest value. */
+static void longest_message_test(struct kunit *test)
 {
 	struct longest *l = test_alloc(test, sizeof(*l));
 	struct cman_msg in, out;
@@ -155,27 +152,26 @@ static void longest_test(struct kunit *test)
 		KUNIT_ASSERT_GT_MSG(test, len, 0, "type %u", type);
 		KUNIT_EXPECT_EQ_MSG(test, cman_msg_decode(&out, l->buf, len),
 				    CMAN_DROP_NONE, "type %u", type);
-		KUNIT_EXPECT_EQ(test, len,
-				cman_msg_encode(&out, l->again, sizeof(l->again)));
+		KUNIT_EXPECT_EQ(test, len, cman_msg_encode(&out, l->again, sizeof(l->again)));
 		KUNIT_EXPECT_EQ(test, 0, memcmp(l->buf, l->again, len));
-		/* A heartbeat is never in pieces, and does not amplify a flood of notices. */
+		/* A heartbeat is never fragmented, and does not amplify a flood of notices. */
 		if (type == CMAN_MSG_HELLO)
 			KUNIT_EXPECT_LE(test, CMAN_OUTER_LEN + len + CMAN_TAG_LEN,
 					CMAN_REMOVAL_NOTICE_LEN);
-		found += refuse_more(test, l->buf, len);
+		found += check_u32_fields(test, l->buf, len);
 	}
-	/* Eight of HELLO, and what JOIN and CHALLENGE count. */
+	/* Eight fields of HELLO, and the response counts of JOIN and CHALLENGE. */
 	KUNIT_EXPECT_EQ(test, found, 10);
 }
 
-static void cut_off_test(struct kunit *test)
+static void truncated_test(struct kunit *test)
 {
 	struct cman_msg in, out;
 	u8 type, buf[256] = { 0 };
 	size_t len, cut;
 
 	for (type = CMAN_MSG_HELLO; type < CMAN_MSG_END; type++) {
-		fill(&in, type);
+		fill_msg(&in, type);
 		in.votes = 0;
 		in.unknown_nodeid = 0;
 		in.in_grace = 0;
@@ -184,24 +180,23 @@ static void cut_off_test(struct kunit *test)
 			KUNIT_EXPECT_EQ_MSG(test,
 					    cman_msg_decode(&out, buf, cut),
 					    CMAN_DROP_SHORT,
-					    "type %u cut to %zu", type, cut);
+					    "type %u truncated to %zu", type, cut);
 		KUNIT_EXPECT_EQ(test, cman_msg_decode(&out, buf, len + 1),
 				type == CMAN_MSG_HELLO ? CMAN_DROP_NONE :
 							 CMAN_DROP_LONG);
 		for (cut = 0; cut < len; cut++)
-			KUNIT_EXPECT_EQ(test, 0,
-					cman_msg_encode(&in, buf, cut));
+			KUNIT_EXPECT_EQ(test, 0, cman_msg_encode(&in, buf, cut));
 	}
 }
 
-/* It says less at the end. */
+/* A HELLO from an earlier release lacks the trailing fields. */
 static void earlier_release_test(struct kunit *test)
 {
 	struct cman_msg in, out;
 	u8 buf[256];
 	size_t len;
 
-	fill(&in, CMAN_MSG_HELLO);
+	fill_msg(&in, CMAN_MSG_HELLO);
 	len = cman_msg_encode(&in, buf, sizeof(buf));
 	KUNIT_EXPECT_EQ(test, cman_msg_decode(&out, buf, len - 1), CMAN_DROP_NONE);
 	KUNIT_EXPECT_EQ(test, out.unknown_nodeid, in.unknown_nodeid);
@@ -225,7 +220,7 @@ static void unknown_type_test(struct kunit *test)
 	KUNIT_EXPECT_EQ(test, 0, cman_msg_encode(&msg, buf, sizeof(buf)));
 }
 
-static enum cman_drop there(const struct cman_msg *in)
+static enum cman_drop encode_decode(const struct cman_msg *in)
 {
 	struct cman_msg out;
 	u8 buf[256];
@@ -238,27 +233,27 @@ static void out_of_range_test(struct kunit *test)
 	struct cman_msg msg;
 	u8 type;
 
-	fill(&msg, CMAN_MSG_HELLO);
+	fill_msg(&msg, CMAN_MSG_HELLO);
 	msg.role = CMAN_ROLE_ENDED;
-	KUNIT_EXPECT_EQ(test, there(&msg), CMAN_DROP_RANGE);
-	fill(&msg, CMAN_MSG_HELLO);
+	KUNIT_EXPECT_EQ(test, encode_decode(&msg), CMAN_DROP_RANGE);
+	fill_msg(&msg, CMAN_MSG_HELLO);
 	msg.flags = 2;
-	KUNIT_EXPECT_EQ(test, there(&msg), CMAN_DROP_RANGE);
-	fill(&msg, CMAN_MSG_JOIN);
+	KUNIT_EXPECT_EQ(test, encode_decode(&msg), CMAN_DROP_RANGE);
+	fill_msg(&msg, CMAN_MSG_JOIN);
 	msg.join_info.drained = 2;
-	KUNIT_EXPECT_EQ(test, there(&msg), CMAN_DROP_RANGE);
+	KUNIT_EXPECT_EQ(test, encode_decode(&msg), CMAN_DROP_RANGE);
 	for (type = CMAN_MSG_PREPARE; type < CMAN_MSG_END; type++) {
-		fill(&msg, type);
+		fill_msg(&msg, type);
 		if (may_have_no_value(type)) {
 			msg.accepted = 0;
-			KUNIT_EXPECT_EQ(test, there(&msg), CMAN_DROP_RANGE);
+			KUNIT_EXPECT_EQ(test, encode_decode(&msg), CMAN_DROP_RANGE);
 			msg.value_len = 0;
-			KUNIT_EXPECT_EQ(test, there(&msg), CMAN_DROP_NONE);
+			KUNIT_EXPECT_EQ(test, encode_decode(&msg), CMAN_DROP_NONE);
 			msg.accepted = 1;
-			KUNIT_EXPECT_EQ(test, there(&msg), CMAN_DROP_RANGE);
+			KUNIT_EXPECT_EQ(test, encode_decode(&msg), CMAN_DROP_RANGE);
 		} else if (type == CMAN_MSG_ACCEPT || type == CMAN_MSG_DECIDE) {
 			msg.value_len = 0;
-			KUNIT_EXPECT_EQ(test, there(&msg), CMAN_DROP_RANGE);
+			KUNIT_EXPECT_EQ(test, encode_decode(&msg), CMAN_DROP_RANGE);
 		}
 	}
 }
@@ -274,22 +269,22 @@ static bool has_ballot(u8 type)
 	       (type >= CMAN_MSG_FORM_PREPARE && type <= CMAN_MSG_FORM_NACK);
 }
 
-static void no_slot_test(struct kunit *test)
+static void slot_zero_test(struct kunit *test)
 {
 	struct cman_msg msg;
 	u8 type;
 
 	for (type = CMAN_MSG_HELLO; type < CMAN_MSG_END; type++) {
-		fill(&msg, type);
+		fill_msg(&msg, type);
 		msg.slot = 0;
-		KUNIT_EXPECT_EQ_MSG(test, there(&msg),
+		KUNIT_EXPECT_EQ_MSG(test, encode_decode(&msg),
 				    has_slot(type) && type != CMAN_MSG_HELLO ?
 				    CMAN_DROP_RANGE : CMAN_DROP_NONE,
 				    "type %u", type);
 	}
 }
 
-/* Nobody's; of number 0; and one that would wrap when others count on. */
+/* Ballots with node ID 0, with number 0, or with a number that could overflow. */
 static void bad_ballot_test(struct kunit *test)
 {
 	static const u64 bad[] = { 0x1300000000ULL, 1, 0x8000000000000001ULL,
@@ -300,24 +295,24 @@ static void bad_ballot_test(struct kunit *test)
 
 	for (type = CMAN_MSG_HELLO; type < CMAN_MSG_END; type++) {
 		for (i = 0; i < ARRAY_SIZE(bad); i++) {
-			fill(&msg, type);
+			fill_msg(&msg, type);
 			msg.ballot = bad[i];
-			KUNIT_EXPECT_EQ_MSG(test, there(&msg),
+			KUNIT_EXPECT_EQ_MSG(test, encode_decode(&msg),
 					    has_ballot(type) ? CMAN_DROP_RANGE :
 					    CMAN_DROP_NONE, "type %u, %llx",
 					    type, bad[i]);
 			if (!may_have_no_value(type))
 				continue;
-			fill(&msg, type);
+			fill_msg(&msg, type);
 			msg.accepted = bad[i];
-			KUNIT_EXPECT_EQ_MSG(test, there(&msg), CMAN_DROP_RANGE,
+			KUNIT_EXPECT_EQ_MSG(test, encode_decode(&msg), CMAN_DROP_RANGE,
 					    "type %u, %llx", type, bad[i]);
 		}
-		fill(&msg, type);
+		fill_msg(&msg, type);
 		msg.ballot = 0x7fffffff00000001ULL;
-		KUNIT_EXPECT_EQ(test, there(&msg), CMAN_DROP_NONE);
+		KUNIT_EXPECT_EQ(test, encode_decode(&msg), CMAN_DROP_NONE);
 		msg.ballot = 0;
-		KUNIT_EXPECT_EQ_MSG(test, there(&msg),
+		KUNIT_EXPECT_EQ_MSG(test, encode_decode(&msg),
 				    has_ballot(type) && type != CMAN_MSG_HELLO ?
 				    CMAN_DROP_RANGE : CMAN_DROP_NONE,
 				    "type %u", type);
@@ -331,7 +326,7 @@ static void value_too_long_test(struct kunit *test)
 	struct cman_msg msg, out;
 	size_t len;
 
-	fill(&msg, CMAN_MSG_DECIDE);
+	fill_msg(&msg, CMAN_MSG_DECIDE);
 	msg.value = value;
 	msg.value_len = CMAN_VALUE_MAX;
 	len = cman_msg_encode(&msg, buf, CMAN_MSG_MAX);
@@ -348,21 +343,17 @@ static void options_test(struct kunit *test)
 
 	KUNIT_EXPECT_EQ(test, cman_options_compare(&a, &b), CMAN_OPT_NONE);
 	b.flags = CMAN_OPTF_REBOOT_FENCES;
-	KUNIT_EXPECT_EQ(test, cman_options_compare(&a, &b),
-			CMAN_OPT_REBOOT_FENCES);
+	KUNIT_EXPECT_EQ(test, cman_options_compare(&a, &b), CMAN_OPT_REBOOT_FENCES);
 	b.flags |= CMAN_OPTF_WAIT_FOR_ALL;
-	KUNIT_EXPECT_EQ(test, cman_options_compare(&a, &b),
-			CMAN_OPT_REBOOT_FENCES);
+	KUNIT_EXPECT_EQ(test, cman_options_compare(&a, &b), CMAN_OPT_REBOOT_FENCES);
 	b.flags |= CMAN_OPTF_TWO_NODE;
 	KUNIT_EXPECT_EQ(test, cman_options_compare(&a, &b), CMAN_OPT_TWO_NODE);
 	b.formation_wait_ms = 1;
-	KUNIT_EXPECT_EQ(test, cman_options_compare(&a, &b),
-			CMAN_OPT_FORMATION_WAIT);
+	KUNIT_EXPECT_EQ(test, cman_options_compare(&a, &b), CMAN_OPT_FORMATION_WAIT);
 	b.stall_ms = 1;
 	KUNIT_EXPECT_EQ(test, cman_options_compare(&a, &b), CMAN_OPT_STALL);
 	b.dead_threshold = 1;
-	KUNIT_EXPECT_EQ(test, cman_options_compare(&a, &b),
-			CMAN_OPT_DEAD_THRESHOLD);
+	KUNIT_EXPECT_EQ(test, cman_options_compare(&a, &b), CMAN_OPT_DEAD_THRESHOLD);
 	b.heartbeat_ms = 1;
 	KUNIT_EXPECT_EQ(test, cman_options_compare(&a, &b), CMAN_OPT_HEARTBEAT);
 	b.nodelist_digest = 1;
@@ -371,7 +362,7 @@ static void options_test(struct kunit *test)
 
 #define PACKET_MIN (CMAN_OUTER_LEN + CMAN_TAG_LEN + 1)
 
-static void outer_test(struct kunit *test)
+static void outer_header_test(struct kunit *test)
 {
 	struct cman_outer in = {
 		.cluster = 1, .nodeid = 2, .incarnation = 3, .seq = 4,
@@ -382,31 +373,24 @@ static void outer_test(struct kunit *test)
 	u32 i;
 
 	cman_outer_encode(&in, buf);
-	KUNIT_EXPECT_EQ(test, cman_outer_decode(&out, 1, buf, PACKET_MIN),
-			CMAN_DROP_NONE);
+	KUNIT_EXPECT_EQ(test, cman_outer_decode(&out, 1, buf, PACKET_MIN), CMAN_DROP_NONE);
 	KUNIT_EXPECT_EQ(test, out.nodeid, 2);
 	KUNIT_EXPECT_EQ(test, out.incarnation, 3);
 	KUNIT_EXPECT_EQ(test, out.seq, 4);
 	KUNIT_EXPECT_EQ(test, 0, memcmp(in.nonce, out.nonce, CMAN_NONCE_LEN));
-	KUNIT_EXPECT_EQ(test, cman_outer_decode(&out, 9, buf, PACKET_MIN),
-			CMAN_DROP_CLUSTER);
+	KUNIT_EXPECT_EQ(test, cman_outer_decode(&out, 9, buf, PACKET_MIN), CMAN_DROP_CLUSTER);
 	for (i = 0; i < PACKET_MIN; i++)
-		KUNIT_EXPECT_EQ(test, cman_outer_decode(&out, 1, buf, i),
-				CMAN_DROP_SHORT);
-	KUNIT_EXPECT_EQ(test,
-			cman_outer_decode(&out, 1, buf, CMAN_PACKET_MAX + 1),
-			CMAN_DROP_LONG);
-	/* Magic, version, unknown flags, and what must be zero. */
+		KUNIT_EXPECT_EQ(test, cman_outer_decode(&out, 1, buf, i), CMAN_DROP_SHORT);
+	KUNIT_EXPECT_EQ(test, cman_outer_decode(&out, 1, buf, CMAN_PACKET_MAX + 1), CMAN_DROP_LONG);
+	/* The magic, the version, unknown flags and reserved bytes. */
 	for (i = 0; i < ARRAY_SIZE(fixed); i++) {
 		buf[fixed[i]] ^= 0x40;
-		KUNIT_EXPECT_NE(test, CMAN_DROP_NONE,
-				cman_outer_decode(&out, 1, buf, PACKET_MIN));
+		KUNIT_EXPECT_NE(test, CMAN_DROP_NONE, cman_outer_decode(&out, 1, buf, PACKET_MIN));
 		buf[fixed[i]] ^= 0x40;
 	}
 	in.seq = 0;
 	cman_outer_encode(&in, buf);
-	KUNIT_EXPECT_EQ(test, cman_outer_decode(&out, 1, buf, PACKET_MIN),
-			CMAN_DROP_RANGE);
+	KUNIT_EXPECT_EQ(test, cman_outer_decode(&out, 1, buf, PACKET_MIN), CMAN_DROP_RANGE);
 }
 
 struct states {
@@ -416,7 +400,7 @@ struct states {
 	u8 again[CMAN_VALUE_MAX];
 };
 
-/* The largest there is. */
+/* Fill in @nr members, and as many departed and former members as possible. */
 static void fill_state(struct cman_state *state, u32 nr)
 {
 	u32 i;
@@ -449,11 +433,8 @@ static void state_test(struct kunit *test)
 		fill_state(&s->a, nr);
 		len = cman_state_encode(&s->a, s->buf, sizeof(s->buf));
 		KUNIT_ASSERT_GT_MSG(test, len, 0, "%u members", nr);
-		KUNIT_EXPECT_EQ(test, cman_state_decode(&s->b, s->buf, len),
-				CMAN_DROP_NONE);
-		KUNIT_EXPECT_EQ(test, len,
-				cman_state_encode(&s->b, s->again,
-						  sizeof(s->again)));
+		KUNIT_EXPECT_EQ(test, cman_state_decode(&s->b, s->buf, len), CMAN_DROP_NONE);
+		KUNIT_EXPECT_EQ(test, len, cman_state_encode(&s->b, s->again, sizeof(s->again)));
 		KUNIT_EXPECT_EQ(test, 0, memcmp(s->buf, s->again, len));
 		for (cut = 0; cut < len; cut += 13)
 			KUNIT_EXPECT_NE(test, CMAN_DROP_NONE,
@@ -461,7 +442,7 @@ static void state_test(struct kunit *test)
 	}
 }
 
-static enum cman_drop state_there(struct states *s)
+static enum cman_drop state_encode_decode(struct states *s)
 {
 	size_t len = cman_state_encode(&s->a, s->buf, sizeof(s->buf));
 
@@ -473,82 +454,78 @@ static void bad_state_test(struct kunit *test)
 	struct states *s = test_alloc(test, sizeof(*s));
 
 	fill_state(&s->a, 4);
-	KUNIT_EXPECT_EQ(test, state_there(s), CMAN_DROP_NONE);
+	KUNIT_EXPECT_EQ(test, state_encode_decode(s), CMAN_DROP_NONE);
 	s->a.members[1].nodeid = s->a.members[0].nodeid;
-	KUNIT_EXPECT_EQ(test, state_there(s), CMAN_DROP_RANGE);
+	KUNIT_EXPECT_EQ(test, state_encode_decode(s), CMAN_DROP_RANGE);
 	fill_state(&s->a, 4);
 	s->a.members[3].incarnation = 0;
-	KUNIT_EXPECT_EQ(test, state_there(s), CMAN_DROP_RANGE);
+	KUNIT_EXPECT_EQ(test, state_encode_decode(s), CMAN_DROP_RANGE);
 	fill_state(&s->a, 4);
 	s->a.members[0].flags = 2;
-	KUNIT_EXPECT_EQ(test, state_there(s), CMAN_DROP_RANGE);
+	KUNIT_EXPECT_EQ(test, state_encode_decode(s), CMAN_DROP_RANGE);
 	fill_state(&s->a, 4);
 	s->a.departed[2].reason = VCS_LEAVE_POWERED_OFF + 1;
-	KUNIT_EXPECT_EQ(test, state_there(s), CMAN_DROP_RANGE);
+	KUNIT_EXPECT_EQ(test, state_encode_decode(s), CMAN_DROP_RANGE);
 	fill_state(&s->a, 4);
 	s->a.former[2].nodeid = 1;
-	KUNIT_EXPECT_EQ(test, state_there(s), CMAN_DROP_RANGE);
+	KUNIT_EXPECT_EQ(test, state_encode_decode(s), CMAN_DROP_RANGE);
 	fill_state(&s->a, 4);
 	s->a.generation = 0;
-	KUNIT_EXPECT_EQ(test, state_there(s), CMAN_DROP_RANGE);
+	KUNIT_EXPECT_EQ(test, state_encode_decode(s), CMAN_DROP_RANGE);
 	fill_state(&s->a, 4);
 	s->a.nr_members = 0;
-	KUNIT_EXPECT_EQ(test, state_there(s), CMAN_DROP_RANGE);
-	/* Counts that lie. */
+	KUNIT_EXPECT_EQ(test, state_encode_decode(s), CMAN_DROP_RANGE);
+	/* A member count that does not match the data. */
 	fill_state(&s->a, 4);
-	state_there(s);
+	state_encode_decode(s);
 	s->buf[33] = 5;
-	KUNIT_EXPECT_NE(test, CMAN_DROP_NONE,
-			cman_state_decode(&s->b, s->buf, sizeof(s->buf)));
+	KUNIT_EXPECT_NE(test, CMAN_DROP_NONE, cman_state_decode(&s->b, s->buf, sizeof(s->buf)));
 	s->buf[33] = 255;
-	KUNIT_EXPECT_EQ(test, CMAN_DROP_RANGE,
-			cman_state_decode(&s->b, s->buf, sizeof(s->buf)));
+	KUNIT_EXPECT_EQ(test, CMAN_DROP_RANGE, cman_state_decode(&s->b, s->buf, sizeof(s->buf)));
 }
 
 static void batch_test(struct kunit *test)
 {
 	u8 *buf = test_alloc(test, CMAN_BATCH_MAX);
 	u8 *data = test_alloc(test, VCS_MSG_MAX);
-	struct cman_agreed_msg record = { .nodeid = 1, .seq = 1, .data = data };
+	struct cman_agreed_msg agreed = { .nodeid = 1, .seq = 1, .data = data };
 	size_t len = cman_batch_start(buf), pos = 0;
 	u32 n = 0;
 
 	KUNIT_EXPECT_NE(test, CMAN_DROP_NONE, cman_batch_check(buf, len));
-	record.len = VCS_MSG_MAX;
-	KUNIT_EXPECT_TRUE(test, cman_batch_add(buf, &len, CMAN_BATCH_MAX,
-					       &record));
-	KUNIT_EXPECT_FALSE(test, cman_batch_add(buf, &len, CMAN_BATCH_MAX,
-						&record));
+	agreed.len = VCS_MSG_MAX;
+	KUNIT_EXPECT_TRUE(test, cman_batch_add(buf, &len, CMAN_BATCH_MAX, &agreed));
+	KUNIT_EXPECT_FALSE(test, cman_batch_add(buf, &len, CMAN_BATCH_MAX, &agreed));
 	KUNIT_EXPECT_EQ(test, CMAN_DROP_NONE, cman_batch_check(buf, len));
 	KUNIT_EXPECT_NE(test, CMAN_DROP_NONE, cman_batch_check(buf, len - 1));
 	KUNIT_EXPECT_NE(test, CMAN_DROP_NONE, cman_batch_check(buf, len + 1));
 
 	len = cman_batch_start(buf);
-	record.len = 1;
-	while (cman_batch_add(buf, &len, CMAN_BATCH_MAX, &record)) {
+	agreed.len = 1;
+	while (cman_batch_add(buf, &len, CMAN_BATCH_MAX, &agreed)) {
 		data[0]++;
-		record.seq++;
+		agreed.seq++;
 		n++;
 	}
 	KUNIT_EXPECT_EQ(test, n, CMAN_BATCH_MAX_MSGS);
 	KUNIT_EXPECT_EQ(test, CMAN_DROP_NONE, cman_batch_check(buf, len));
-	for (n = 0; cman_batch_next(buf, len, &pos, &record); n++) {
-		KUNIT_EXPECT_EQ(test, record.seq, n + 1);
-		KUNIT_EXPECT_EQ(test, record.data[0], n);
+	for (n = 0; cman_batch_next(buf, len, &pos, &agreed); n++) {
+		KUNIT_EXPECT_EQ(test, agreed.seq, n + 1);
+		KUNIT_EXPECT_EQ(test, agreed.data[0], n);
 	}
 	KUNIT_EXPECT_EQ(test, n, CMAN_BATCH_MAX_MSGS);
 }
 
 static void bad_batch_test(struct kunit *test)
 {
-	struct cman_agreed_msg record = {
+	struct cman_agreed_msg agreed = {
 		.nodeid = 1, .seq = 1, .data = some_bytes, .len = 5,
 	};
 	size_t len;
 	u8 buf[64];
 
 	len = cman_batch_start(buf);
-	cman_batch_add(buf, &len, sizeof(buf), &record);
+	cman_batch_add(buf, &len, sizeof(buf), &agreed);
 	KUNIT_EXPECT_EQ(test, cman_batch_check(buf, len), CMAN_DROP_NONE);
 	buf[1]++;
 	KUNIT_EXPECT_EQ(test, cman_batch_check(buf, len), CMAN_DROP_RANGE);
@@ -556,7 +533,7 @@ static void bad_batch_test(struct kunit *test)
 	buf[0] = CMAN_VALUE_VIEW;
 	KUNIT_EXPECT_EQ(test, cman_batch_check(buf, len), CMAN_DROP_TYPE);
 	buf[0] = CMAN_VALUE_BATCH;
-	buf[3] = 0;	/* the nodeid */
+	buf[3] = 0;	/* the node ID */
 	KUNIT_EXPECT_EQ(test, cman_batch_check(buf, len), CMAN_DROP_RANGE);
 	buf[3] = 1;
 	buf[15]++;	/* the length */
@@ -567,18 +544,18 @@ static void bad_batch_test(struct kunit *test)
 }
 
 static struct kunit_case cman_wire_cases[] = {
-	KUNIT_CASE(number_test),
+	KUNIT_CASE(varint_test),
 	KUNIT_CASE(round_trip_test),
-	KUNIT_CASE(longest_test),
-	KUNIT_CASE(cut_off_test),
+	KUNIT_CASE(longest_message_test),
+	KUNIT_CASE(truncated_test),
 	KUNIT_CASE(earlier_release_test),
 	KUNIT_CASE(unknown_type_test),
 	KUNIT_CASE(out_of_range_test),
-	KUNIT_CASE(no_slot_test),
+	KUNIT_CASE(slot_zero_test),
 	KUNIT_CASE(bad_ballot_test),
 	KUNIT_CASE(value_too_long_test),
 	KUNIT_CASE(options_test),
-	KUNIT_CASE(outer_test),
+	KUNIT_CASE(outer_header_test),
 	KUNIT_CASE(state_test),
 	KUNIT_CASE(bad_state_test),
 	KUNIT_CASE(batch_test),

@@ -1,11 +1,11 @@
 // SPDX-License-Identifier: GPL-2.0-only
-/* See sm_world.h. */
+/* A test cluster of cman state machines: packet delivery, virtual time and recorded actions. */
 #include <linux/slab.h>
 
 #include "../../cman_plugin/proto/invariants.h"
 #include "sm_world.h"
 
-static void remember(struct sm_node *node, const struct cman_action *action)
+static void sm_record_action(struct sm_node *node, const struct cman_action *action)
 {
 	struct sm_seen *seen = &node->seen[node->nr_seen++ % SM_SEEN];
 	u32 i;
@@ -28,8 +28,7 @@ static void remember(struct sm_node *node, const struct cman_action *action)
 		seen->fenced |= BIT_ULL(action->view->fenced[i]);
 }
 
-static void put_on_wire(struct sm_world *w, u32 from,
-			const struct cman_action *action)
+static void sm_queue_packet(struct sm_world *w, u32 from, const struct cman_action *action)
 {
 	struct sm_packet *packet = &w->wire[w->nr_wire++];
 
@@ -41,7 +40,7 @@ static void put_on_wire(struct sm_world *w, u32 from,
 	KUNIT_ASSERT_NOT_NULL(w->test, packet->data);
 }
 
-void sm_give(struct sm_world *w, u32 n, struct cman_event *event)
+void sm_event(struct sm_world *w, u32 n, struct cman_event *event)
 {
 	struct sm_node *node = &w->nodes[n];
 	struct cman_event admit = { .type = CMAN_EV_ADMIT };
@@ -57,16 +56,16 @@ void sm_give(struct sm_world *w, u32 n, struct cman_event *event)
 		const struct cman_action *action = &w->actions.list[i];
 
 		if (action->type == CMAN_ACT_SEND)
-			put_on_wire(w, n, action);
+			sm_queue_packet(w, n, action);
 		else
-			remember(node, action);
+			sm_record_action(node, action);
 		if (action->type == CMAN_ACT_QUERY_ADMIT)
 			admit.admit.cookie = action->query_admit.cookie;
 	}
 	if (!admit.admit.cookie)
 		return;
-	admit.admit.granted = !node->refuse;
-	sm_give(w, n, &admit);
+	admit.admit.granted = !node->deny_joins;
+	sm_event(w, n, &admit);
 }
 
 enum cman_drop sm_inject_as(struct sm_world *w, u32 from, u64 incarnation, u32 to,
@@ -81,7 +80,7 @@ enum cman_drop sm_inject_as(struct sm_world *w, u32 from, u64 incarnation, u32 t
 	event.packet.data = buf;
 	event.packet.len = cman_msg_encode(msg, buf, CMAN_MSG_MAX);
 	KUNIT_ASSERT_NE(w->test, event.packet.len, 0);
-	sm_give(w, to, &event);
+	sm_event(w, to, &event);
 	return w->actions.drop;
 }
 
@@ -90,84 +89,83 @@ enum cman_drop sm_inject(struct sm_world *w, u32 from, u32 to, const struct cman
 	return sm_inject_as(w, from, w->nodes[from].incarnation, to, msg);
 }
 
-/* In the table; a copy and its original share one. */
-static u32 place(const struct sm_world *w, u32 n)
+/* A clone has the same nodelist index as its original. */
+static u32 sm_nodelist_index(const struct sm_world *w, u32 n)
 {
-	return n == SM_COPY ? w->copied : n;
+	return n == SM_CLONE ? w->cloned : n;
 }
 
-static void carry(struct sm_world *w, const struct sm_packet *packet)
+static void sm_deliver_packet(struct sm_world *w, const struct sm_packet *packet)
 {
 	struct cman_event event = { .type = CMAN_EV_PACKET };
 	u32 n;
 
 	if (packet->data[0] == w->drop_type)
 		return;
-	for (n = 0; n <= SM_COPY; n++) {
-		if (!(packet->dst & BIT_ULL(place(w, n))) || w->nodes[n].off)
+	for (n = 0; n <= SM_CLONE; n++) {
+		if (!(packet->dst & BIT_ULL(sm_nodelist_index(w, n))) || w->nodes[n].off)
 			continue;
-		event.packet.nodeid = place(w, packet->from) + 1;
+		event.packet.nodeid = sm_nodelist_index(w, packet->from) + 1;
 		event.packet.incarnation = w->nodes[packet->from].incarnation;
 		event.packet.data = packet->data;
 		event.packet.len = packet->len;
-		sm_give(w, n, &event);
+		sm_event(w, n, &event);
 	}
 }
 
-/* Until nothing is under way any more. */
-void sm_settle(struct sm_world *w)
+/* Deliver packets until none is in flight. */
+void sm_flush(struct sm_world *w)
 {
-	u32 round;
+	u32 i;
 
-	for (round = 0; w->nr_wire && round < 1000; round++) {
+	for (i = 0; w->nr_wire && i < 1000; i++) {
 		struct sm_packet packet = w->wire[0];
 
 		w->nr_wire--;
 		memmove(w->wire, w->wire + 1, w->nr_wire * sizeof(packet));
-		carry(w, &packet);
+		sm_deliver_packet(w, &packet);
 		kfree(packet.data);
 	}
 	KUNIT_EXPECT_EQ(w->test, w->nr_wire, 0);
 }
 
-void sm_beats(struct sm_world *w, u32 nr)
+void sm_ticks(struct sm_world *w, u32 nr)
 {
 	struct cman_event event = { .type = CMAN_EV_TICK };
 	u32 n;
 
 	while (nr--) {
 		w->now += w->config.heartbeat_ms;
-		for (n = 0; n <= SM_COPY; n++) {
+		for (n = 0; n <= SM_CLONE; n++) {
 			struct sm_node *node = &w->nodes[n];
 
 			event.tick.late_ms = node->late_ms;
 			event.tick.progress_age_ms = node->progress_age_ms;
 			if (!node->off)
-				sm_give(w, n, &event);
-			sm_settle(w);
+				sm_event(w, n, &event);
+			sm_flush(w);
 		}
 	}
 }
 
-/* A new incarnation; @load_id 0: nothing known of the machine. */
+/* Start a new incarnation. With a @load_id of 0, it reports no machine ID either. */
 void sm_start(struct sm_world *w, u32 n, u64 load_id)
 {
-	struct vcs_join_info attest = { .load_id = load_id, .drained = 1 };
-	struct vcs_uuid lifetime = { .id = { n + 1 } };
+	struct vcs_join_info info = { .load_id = load_id, .drained = 1 };
+	struct vcs_uuid uuid = { .id = { n + 1 } };
 	struct sm_node *node = &w->nodes[n];
 
-	w->config.nodeid = place(w, n) + 1;
+	w->config.nodeid = sm_nodelist_index(w, n) + 1;
 	node->off = false;
-	node->earlier[0] = load_id == node->load_id ? node->earlier[1] : 0;
-	node->earlier[1] = load_id == node->load_id ? node->incarnation : 0;
+	node->prev_incarnations[0] = load_id == node->load_id ? node->prev_incarnations[1] : 0;
+	node->prev_incarnations[1] = load_id == node->load_id ? node->incarnation : 0;
 	node->load_id = load_id;
-	memcpy(attest.prev_incarnations, node->earlier, sizeof(attest.prev_incarnations));
+	memcpy(info.prev_incarnations, node->prev_incarnations, sizeof(info.prev_incarnations));
 	node->incarnation = ++w->random + 1000;
 	node->nr_seen = 0;
 	if (load_id)
-		attest.machine_id[0] = w->one_image ? 1 : place(w, n) + 1;
-	cman_sm_init(node->sm, &w->config, node->incarnation, &attest, &lifetime,
-		     w->now);
+		info.machine_id[0] = w->same_machine_id ? 1 : sm_nodelist_index(w, n) + 1;
+	cman_sm_init(node->sm, &w->config, node->incarnation, &info, &uuid, w->now);
 }
 
 void sm_start_nodes(struct sm_world *w, u32 nr, u64 load_id)
@@ -176,19 +174,19 @@ void sm_start_nodes(struct sm_world *w, u32 nr, u64 load_id)
 		sm_start(w, n, load_id + n);
 }
 
-void sm_crash(struct sm_world *w, u32 n, u32 beats)
+void sm_crash(struct sm_world *w, u32 n, u32 ticks)
 {
 	w->nodes[n].off = true;
-	sm_beats(w, beats);
+	sm_ticks(w, ticks);
 }
 
-void sm_start_copy(struct sm_world *w, u32 n, u64 load_id)
+void sm_start_clone(struct sm_world *w, u32 n, u64 load_id)
 {
-	w->copied = n;
-	sm_start(w, SM_COPY, load_id);
+	w->cloned = n;
+	sm_start(w, SM_CLONE, load_id);
 }
 
-struct sm_world *sm_world_make(struct kunit *test, u32 nr, bool two_node)
+struct sm_world *sm_world_create(struct kunit *test, u32 nr, bool two_node)
 {
 	struct sm_world *w = kunit_kzalloc(test, sizeof(*w), GFP_KERNEL);
 	u32 n;
@@ -208,9 +206,8 @@ struct sm_world *sm_world_make(struct kunit *test, u32 nr, bool two_node)
 		w->config.nodes.node[n].nodeid = n + 1;
 		w->config.nodes.node[n].votes = 1;
 	}
-	for (n = 0; n <= SM_COPY; n++) {
-		w->nodes[n].sm = kunit_kzalloc(test, sizeof(struct cman_sm),
-					       GFP_KERNEL);
+	for (n = 0; n <= SM_CLONE; n++) {
+		w->nodes[n].sm = kunit_kzalloc(test, sizeof(struct cman_sm), GFP_KERNEL);
 		KUNIT_ASSERT_NOT_NULL(test, w->nodes[n].sm);
 		w->nodes[n].off = true;
 	}
@@ -219,15 +216,15 @@ struct sm_world *sm_world_make(struct kunit *test, u32 nr, bool two_node)
 	return w;
 }
 
-/* All of them, in one view and quorate. */
+/* Returns a cluster in which all @nr nodes are quorate members. */
 struct sm_world *sm_world_formed(struct kunit *test, u32 nr, bool two_node)
 {
-	struct sm_world *w = sm_world_make(test, nr, two_node);
+	struct sm_world *w = sm_world_create(test, nr, two_node);
 	struct cman_status status;
 	u32 n;
 
 	sm_start_nodes(w, nr, 100);
-	sm_beats(w, 30);
+	sm_ticks(w, 30);
 	for (n = 0; n < nr; n++) {
 		cman_sm_status(w->nodes[n].sm, &status);
 		KUNIT_ASSERT_EQ(test, status.role, CMAN_ROLE_MEMBER);
@@ -239,9 +236,8 @@ struct sm_world *sm_world_formed(struct kunit *test, u32 nr, bool two_node)
 	return w;
 }
 
-/* The @nth ordered action of that type, counted from 0. */
-const struct sm_seen *sm_find(const struct sm_node *node,
-			      enum cman_action_type type, u32 nth)
+/* Returns the @nth recorded action of @type, counted from 0, or NULL. */
+const struct sm_seen *sm_find(const struct sm_node *node, enum cman_action_type type, u32 nth)
 {
 	u32 i;
 
@@ -256,8 +252,7 @@ bool sm_logged(const struct sm_node *node, enum cman_log_code code)
 	u32 i;
 
 	for (i = 0; i < node->nr_seen && i < SM_SEEN; i++)
-		if (node->seen[i].type == CMAN_ACT_LOG &&
-		    node->seen[i].action.log.code == code)
+		if (node->seen[i].type == CMAN_ACT_LOG && node->seen[i].action.log.code == code)
 			return true;
 	return false;
 }
@@ -277,6 +272,6 @@ void sm_submit(struct sm_world *w, u32 n, u8 byte, int result)
 		.submit = { .data = &byte, .len = 1 },
 	};
 
-	sm_give(w, n, &event);
+	sm_event(w, n, &event);
 	KUNIT_EXPECT_EQ(w->test, w->actions.result, result);
 }

@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: GPL-2.0-only
 /*
- * seeds DIRECTORY: write what the fuzzer begins with. One well-formed message
- * of each type, to each way in; a batch of records and a view. See wire_fuzz.c
- * for the bytes in front; lifetime, generation and slot are those of its member.
+ * seeds DIRECTORY: write the fuzzer's initial inputs. These are a batch, a view, and a well-formed
+ * message of each type for each target. See wire_fuzz.c for the leading bytes. The UUID, the
+ * generation and the slot match those of its member node.
  */
 #include <err.h>
 #include <stdio.h>
@@ -10,13 +10,13 @@
 #include "value.h"
 #include "wire.h"
 
-#define NODE2	2	/* its first incarnation */
+#define NODE2	2	/* sender byte: the first incarnation of node 2 */
 #define MS	10
 
-static void save(const char *name, int type, u8 way, bool framed, const u8 *data,
-		 size_t len)
+static void save_seed(const char *name, int type, u8 target, bool framed, const u8 *data,
+		      size_t len)
 {
-	const u8 head[] = { way, NODE2, MS, (u8)len };
+	const u8 head[] = { target, NODE2, MS, (u8)len };
 	char path[32];
 	FILE *file;
 
@@ -29,19 +29,19 @@ static void save(const char *name, int type, u8 way, bool framed, const u8 *data
 		err(1, "%s", path);
 }
 
-static size_t batch(u8 *buf, size_t max)
+static size_t encode_batch(u8 *buf, size_t max)
 {
-	const struct cman_agreed_msg record = {
+	const struct cman_agreed_msg agreed = {
 		.nodeid = 2, .seq = 1, .data = (const u8 *)"seed", .len = 4,
 	};
 	size_t len = cman_batch_start(buf);
 
-	if (!cman_batch_add(buf, &len, max, &record))
-		errx(1, "no room for a record");
+	if (!cman_batch_add(buf, &len, max, &agreed))
+		errx(1, "no space for a message");
 	return len;
 }
 
-static size_t view(u8 *buf, size_t max)
+static size_t encode_view(u8 *buf, size_t max)
 {
 	static const struct cman_state state = {
 		.uuid = { .id = { 1 } }, .generation = 2, .nr_members = 2,
@@ -54,8 +54,8 @@ static size_t view(u8 *buf, size_t max)
 	return cman_state_encode(&state, buf, max);
 }
 
-/* A joint one, which adds a node to the table of the member. */
-static size_t table(u8 *buf, size_t max)
+/* A joint nodelist that adds a node to the member's nodelist. */
+static size_t encode_nodelist(u8 *buf, size_t max)
 {
 	static const struct cman_nodelist nodes = {
 		.version = 1, .nr = 4,
@@ -86,16 +86,16 @@ int main(int argc, char **argv)
 
 	if (argc != 2 || chdir(argv[1]))
 		err(2, "usage: seeds DIRECTORY");
-	save("view", 0, 1, false, value, view(value, sizeof(value)));
-	msg.value_len = batch(value, sizeof(value));
-	save("batch", 0, 1, false, value, msg.value_len);
+	save_seed("view", 0, 1, false, value, encode_view(value, sizeof(value)));
+	msg.value_len = encode_batch(value, sizeof(value));
+	save_seed("batch", 0, 1, false, value, msg.value_len);
 	for (msg.type = 1; msg.type < CMAN_MSG_END; msg.type++) {
 		if (msg.type == CMAN_MSG_NODELIST)
-			msg.value_len = table(value, sizeof(value));
+			msg.value_len = encode_nodelist(value, sizeof(value));
 		len = cman_msg_encode(&msg, buf, sizeof(buf));
-		save("message", msg.type, 0, false, buf, len);
-		save("seeking", msg.type, 2, true, buf, len);
-		save("member", msg.type, 3, true, buf, len);
+		save_seed("message", msg.type, 0, false, buf, len);
+		save_seed("discovering", msg.type, 2, true, buf, len);
+		save_seed("member", msg.type, 3, true, buf, len);
 	}
 	return 0;
 }

@@ -23,5 +23,5 @@ def test_wire(variant, seed):
                       '-max_len=4096', '-timeout=10', f'-artifact_prefix={out}/',
                       out / 'corpus', out / 'seeds', stderr=subprocess.STDOUT)
     # A run in which an entry point rejects every input has tested nothing there.
-    accepting = re.findall(r'^(\w+): \d+ inputs, [1-9]\d* taken$', log, re.MULTILINE)
-    assert accepting == ['messages', 'values', 'seeking', 'member']
+    accepting = re.findall(r'^(\w+): \d+ inputs, [1-9]\d* accepted$', log, re.MULTILINE)
+    assert accepting == ['messages', 'values', 'discovering', 'member']

@@ -1,9 +1,8 @@
 // SPDX-License-Identifier: GPL-2.0-only
 /*
- * libFuzzer on what comes from the network. The first byte says where it goes
- * in: one of the decoders, or, framed as packets and ticks, a node that looks
- * for a cluster or is in one with another. At the end it says of each how many
- * inputs it had, and how much in them was not refused.
+ * A libFuzzer harness for network input. The first byte selects the target: one of the decoders, a
+ * discovering node, or a member of a two-member cluster. For the last two, the input is a sequence
+ * of framed packets. On exit, the harness prints how many inputs each target received and accepted.
  */
 #include <stdio.h>
 #include <stdlib.h>
@@ -16,26 +15,26 @@
 
 static const u8 cluster = 7;
 
-enum way { MESSAGES, VALUES, SEEKING, MEMBER, WAYS };
+enum target { MESSAGES, VALUES, DISCOVERING, MEMBER, NR_TARGETS };
 
-static unsigned long inputs[WAYS], taken[WAYS];
+static unsigned long inputs[NR_TARGETS], accepted[NR_TARGETS];
 
-/* As a piece, among those of the inputs before. */
-static void pieces(const u8 *data, size_t len)
+/* The reassembly state persists across inputs. */
+static void fuzz_fragment(const u8 *data, size_t len)
 {
-	static struct cman_reassembly parts;
+	static struct cman_reassembly reassembly;
 	struct cman_outer outer = { .incarnation = 1, .seq = len % 32 + 1 };
-	size_t whole = 0, sum = 0;
-	const u8 *message = cman_frag_reassemble(&parts, &outer, data, len, &whole);
+	size_t msg_len = 0, sum = 0;
+	const u8 *message = cman_frag_reassemble(&reassembly, &outer, data, len, &msg_len);
 
-	while (message && whole--)
-		sum += message[whole];
+	while (message && msg_len--)
+		sum += message[msg_len];
 	if (sum > 255 * CMAN_MSG_MAX)
 		abort();
 }
 
-/* What was decoded must encode to the same bytes. */
-static void messages(const u8 *data, size_t len)
+/* A decoded message must encode to the same bytes. */
+static void fuzz_message(const u8 *data, size_t len)
 {
 	static u8 buf[CMAN_MSG_MAX + 256];
 	struct cman_outer outer;
@@ -45,44 +44,43 @@ static void messages(const u8 *data, size_t len)
 
 	cman_outer_decode(&outer, cluster, data, len);
 	cman_link_decode(&link, data, len);
-	pieces(data, len);
+	fuzz_fragment(data, len);
 	if (cman_msg_decode(&msg, data, len))
 		return;
 	encoded = cman_msg_encode(&msg, buf, sizeof(buf));
-	/* A HELLO may have more at its end. */
+	/* A HELLO may have trailing bytes. */
 	if (encoded > len || memcmp(buf, data, encoded) ||
 	    (encoded < len && msg.type != CMAN_MSG_HELLO))
 		abort();
-	taken[MESSAGES]++;
+	accepted[MESSAGES]++;
 }
 
-static void values(const u8 *data, size_t len)
+static void fuzz_value(const u8 *data, size_t len)
 {
 	static struct cman_state state;
 	static u8 buf[2 * CMAN_VALUE_MAX];
-	struct cman_agreed_msg record;
+	struct cman_agreed_msg agreed;
 	size_t pos = 0, sum = 0;
 
 	if (!cman_state_decode(&state, data, len)) {
-		if (cman_state_encode(&state, buf, sizeof(buf)) != len ||
-		    memcmp(buf, data, len))
+		if (cman_state_encode(&state, buf, sizeof(buf)) != len || memcmp(buf, data, len))
 			abort();
-		taken[VALUES]++;
+		accepted[VALUES]++;
 	}
 	if (cman_batch_check(data, len))
 		return;
-	while (cman_batch_next(data, len, &pos, &record))
-		sum += record.data[record.len - 1];
+	while (cman_batch_next(data, len, &pos, &agreed))
+		sum += agreed.data[agreed.len - 1];
 	if (pos != len || sum > 255 * CMAN_BATCH_MAX_MSGS)
 		abort();
-	taken[VALUES]++;
+	accepted[VALUES]++;
 }
 
 static struct cman_actions actions;
 
-static enum cman_drop step(struct cman_sm *sm, struct cman_event *event)
+static enum cman_drop sm_step(struct cman_sm *sm, struct cman_event *event)
 {
-	/* The lifetime depends on it, and seeds.c has to know that. */
+	/* Keep the cluster UUID predictable, because seeds.c relies on it. */
 	event->random = event->now_ms <= FORMED_MS ? 0 :
 			event->now_ms * 0x9e3779b97f4a7c15ULL;
 	cman_sm_step(sm, event, &actions);
@@ -91,29 +89,29 @@ static enum cman_drop step(struct cman_sm *sm, struct cman_event *event)
 	return actions.drop;
 }
 
-/* Node 1 of three, without history; or it has the votes to form by itself. */
-static void start(struct cman_sm *sm, struct cman_config *config, bool alone)
+/* Start node 1 of three. With @as_member, it has the votes to form a cluster alone. */
+static void sm_start(struct cman_sm *sm, struct cman_config *config, bool as_member)
 {
-	struct vcs_join_info attest = { .load_id = 1, .drained = 1 };
-	struct vcs_uuid lifetime = { .id = { 1 } };
+	struct vcs_join_info info = { .load_id = 1, .drained = 1 };
+	struct vcs_uuid uuid = { .id = { 1 } };
 	struct cman_event tick = { .type = CMAN_EV_TICK };
 
 	*config = (struct cman_config){
 		.nodeid = 1, .heartbeat_ms = TICK_MS,
 		.dead_threshold = 10, .stall_ms = 1000, .formation_wait_ms = 2000,
 	};
-	cman_nodelist_add(&config->nodes, 1, alone ? 3 : 1);
+	cman_nodelist_add(&config->nodes, 1, as_member ? 3 : 1);
 	cman_nodelist_add(&config->nodes, 2, 1);
 	cman_nodelist_add(&config->nodes, 3, 1);
-	cman_sm_init(sm, config, 1, &attest, &lifetime, 0);
-	step(sm, &(struct cman_event){ .type = CMAN_EV_STORED });
-	while (alone && tick.now_ms < FORMED_MS) {
+	cman_sm_init(sm, config, 1, &info, &uuid, 0);
+	sm_step(sm, &(struct cman_event){ .type = CMAN_EV_STORED });
+	while (as_member && tick.now_ms < FORMED_MS) {
 		tick.now_ms += TICK_MS;
-		step(sm, &tick);
+		sm_step(sm, &tick);
 	}
 }
 
-static const struct cman_action *action(enum cman_action_type type)
+static const struct cman_action *find_action(enum cman_action_type type)
 {
 	u32 i;
 
@@ -123,8 +121,8 @@ static const struct cman_action *action(enum cman_action_type type)
 	abort();
 }
 
-/* From the first incarnation of node 2. */
-static void hear(struct cman_sm *sm, const struct cman_msg *msg)
+/* The sender is the first incarnation of node 2. */
+static void receive_msg(struct cman_sm *sm, const struct cman_msg *msg)
 {
 	static u8 buf[CMAN_MSG_MAX];
 	struct cman_event event = {
@@ -133,16 +131,16 @@ static void hear(struct cman_sm *sm, const struct cman_msg *msg)
 	};
 
 	event.packet.len = cman_msg_encode(msg, buf, sizeof(buf));
-	if (step(sm, &event) != CMAN_DROP_NONE)
+	if (sm_step(sm, &event) != CMAN_DROP_NONE)
 		abort();
 }
 
-/* It is let in, so that it is a member whose every word counts. */
-static void admit(struct cman_sm *sm, const struct cman_config *config)
+/* Admit node 2, so that fuzzed packets are processed as coming from a member. */
+static void admit_peer(struct cman_sm *sm, const struct cman_config *config)
 {
 	struct cman_msg hello = { .type = CMAN_MSG_HELLO };
 	struct cman_msg join = { .type = CMAN_MSG_JOIN, .join_info.load_id = 2 };
-	struct cman_event answer = {
+	struct cman_event reply = {
 		.type = CMAN_EV_ADMIT, .now_ms = sm->now, .admit.granted = true,
 	};
 	struct cman_event tick = { .type = CMAN_EV_TICK };
@@ -150,34 +148,34 @@ static void admit(struct cman_sm *sm, const struct cman_config *config)
 	struct cman_msg challenge;
 
 	cman_options_from_config(&hello.options, config);
-	hear(sm, &hello);
-	hear(sm, &join);
-	sent = action(CMAN_ACT_SEND);
+	receive_msg(sm, &hello);
+	receive_msg(sm, &join);
+	sent = find_action(CMAN_ACT_SEND);
 	if (cman_msg_decode(&challenge, sent->send.data, sent->send.len) ||
 	    challenge.type != CMAN_MSG_CHALLENGE)
 		abort();
 	join.nonce = challenge.nonce;
 	join.nr_responses = challenge.nr_responses + 1;
-	hear(sm, &join);
-	answer.admit.cookie = action(CMAN_ACT_QUERY_ADMIT)->query_admit.cookie;
-	step(sm, &answer);
+	receive_msg(sm, &join);
+	reply.admit.cookie = find_action(CMAN_ACT_QUERY_ADMIT)->query_admit.cookie;
+	sm_step(sm, &reply);
 	tick.now_ms = sm->now + TICK_MS;
-	step(sm, &tick);
-	hear(sm, &join);
+	sm_step(sm, &tick);
+	receive_msg(sm, &join);
 	if (cman_member_incarnation(sm, 2) != 1)
 		abort();
 }
 
-/* Each packet: sender, how much time passed, length, bytes. */
-static void machine(const u8 *data, size_t len, bool alone)
+/* Each frame consists of the sender, the elapsed time, the length and the packet. */
+static void fuzz_state_machine(const u8 *data, size_t len, bool as_member)
 {
 	static struct cman_sm sm;
 	struct cman_config config;
 	u64 now;
 
-	start(&sm, &config, alone);
-	if (alone)
-		admit(&sm, &config);
+	sm_start(&sm, &config, as_member);
+	if (as_member)
+		admit_peer(&sm, &config);
 	now = sm.now;
 	while (len > 3) {
 		struct cman_event event = { .type = CMAN_EV_PACKET };
@@ -193,47 +191,47 @@ static void machine(const u8 *data, size_t len, bool alone)
 		event.packet.len = want < len ? want : len;
 		data += event.packet.len;
 		len -= event.packet.len;
-		if (step(&sm, &event) == CMAN_DROP_NONE)
-			taken[alone ? MEMBER : SEEKING]++;
+		if (sm_step(&sm, &event) == CMAN_DROP_NONE)
+			accepted[as_member ? MEMBER : DISCOVERING]++;
 		event = (struct cman_event){
 			.type = CMAN_EV_TICK, .now_ms = now,
 		};
-		step(&sm, &event);
+		sm_step(&sm, &event);
 	}
 }
 
-static void report(void)
+static void print_statistics(void)
 {
-	static const char * const names[WAYS] = {
-		"messages", "values", "seeking", "member"
+	static const char * const names[NR_TARGETS] = {
+		"messages", "values", "discovering", "member"
 	};
-	int way;
+	int target;
 
-	for (way = 0; way < WAYS; way++)
-		fprintf(stderr, "%s: %lu inputs, %lu taken\n", names[way],
-			inputs[way], taken[way]);
+	for (target = 0; target < NR_TARGETS; target++)
+		fprintf(stderr, "%s: %lu inputs, %lu accepted\n", names[target],
+			inputs[target], accepted[target]);
 }
 
-static void __attribute__((constructor)) begin(void)
+static void __attribute__((constructor)) register_statistics(void)
 {
-	atexit(report);
+	atexit(print_statistics);
 }
 
 int LLVMFuzzerTestOneInput(const u8 *data, size_t len);
 
 int LLVMFuzzerTestOneInput(const u8 *data, size_t len)
 {
-	enum way way;
+	enum target target;
 
 	if (!len)
 		return 0;
-	way = data[0] & 3;
-	inputs[way]++;
-	if (way == MESSAGES)
-		messages(data + 1, len - 1);
-	else if (way == VALUES)
-		values(data + 1, len - 1);
+	target = data[0] & 3;
+	inputs[target]++;
+	if (target == MESSAGES)
+		fuzz_message(data + 1, len - 1);
+	else if (target == VALUES)
+		fuzz_value(data + 1, len - 1);
 	else
-		machine(data + 1, len - 1, way == MEMBER);
+		fuzz_state_machine(data + 1, len - 1, target == MEMBER);
 	return 0;
 }

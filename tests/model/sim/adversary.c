@@ -1,22 +1,21 @@
 // SPDX-License-Identifier: GPL-2.0-only
 /*
- * Somebody who reads what the nodes send, and strikes when it hurts most. For a
- * few milliseconds a decision is known to one node alone; links that break at
- * random hardly ever meet them. Here
+ * An adversary that inspects outgoing messages and injects faults at the worst moment. A decision
+ * is known to a single node for only a few milliseconds, and random link failures rarely hit that
+ * window. The adversary
  *
- *  - who is about to lead, to propose or to tell a decision is cut off from the
- *    others, or from some, before they hear of it, and those who were cut off
- *    before may be back;
- *  - those who decide a view lose power, but for the nodes that it lets in, and
- *    then hear only those who did not hear of it;
- *  - an answer comes again when its ballot is long over.
+ *  - isolates a node from some or all peers just as it sends a PREPARE, an ACCEPT or a DECIDE,
+ *    and may reconnect the nodes that it isolated earlier;
+ *  - reboots the nodes that decide a view, except for its joiners, and then connects them only to
+ *    the nodes that missed the view;
+ *  - duplicates a reply long after its ballot has ended.
  *
- * Detection is quick, so that many of these fit into a seed.
+ * Failure detection is fast, so that many attacks fit into one seed.
  */
 #include "sim.h"
 
-/* Besides the messages at which it cuts the sender off: a view with joiners. */
-#define STRIKE_VIEW 0
+/* An attack is either a message type, or this value for a view with joiners. */
+#define ATTACK_VIEW 0
 
 static u32 detection_ms(const struct sim *sim)
 {
@@ -24,24 +23,23 @@ static u32 detection_ms(const struct sim *sim)
 }
 
 /*
- * The next strike is at the first message of its kind after this time. It may be
- * the second of two, before anybody has noticed the first. Else the links are
- * mended in between, soon or late.
+ * The next attack hits the first matching message after a random time. It either follows the
+ * previous attack before that is detected, or the links are restored at some point in between.
  */
-static void wait(struct sim *sim)
+static void schedule_attack(struct sim *sim)
 {
 	static const u8 kinds[] = {
 		CMAN_MSG_PREPARE, CMAN_MSG_ACCEPT, CMAN_MSG_DECIDE,
 	};
 	u32 ms = 50;
 
-	sim->strike = sim_chance(sim, 50) ? STRIKE_VIEW :
+	sim->attack = sim_chance(sim, 50) ? ATTACK_VIEW :
 		      kinds[sim_below(sim, ARRAY_SIZE(kinds))];
 	if (sim_chance(sim, 600)) {
 		ms = 3 * detection_ms(sim);
-		sim_post(sim, SIM_MEND, sim->now + sim_below(sim, ms));
+		sim_post(sim, SIM_RESTORE_LINKS, sim->now + sim_below(sim, ms));
 	}
-	sim->strike_at = sim->now + sim_below(sim, ms);
+	sim->attack_at = sim->now + sim_below(sim, ms);
 }
 
 void sim_adversary_setup(struct sim *sim)
@@ -54,18 +52,17 @@ void sim_adversary_setup(struct sim *sim)
 	config->reboot_fences = true;
 	sim->chaos_ms = 10000;
 	sim->fence_ms = 100;
-	sim->back_ms = 100;
-	wait(sim);
+	sim->rejoin_ms = 100;
+	schedule_attack(sim);
 }
 
-static void part(struct sim *sim, u64 a, u64 b)
+static void partition_nodes(struct sim *sim, u64 a, u64 b)
 {
 	sim_cut(sim, a, b);
 	sim_cut(sim, b, a);
 }
 
-/* Nodes that it does not hear. */
-static u64 cut_off(const struct sim *sim, u32 node)
+static u64 unreachable_from(const struct sim *sim, u32 node)
 {
 	u64 off = 0;
 	u32 i;
@@ -76,8 +73,7 @@ static u64 cut_off(const struct sim *sim, u32 node)
 	return off;
 }
 
-/* Let in by this view. */
-static u64 joiners(const struct sim *sim, const struct cman_msg *msg)
+static u64 view_joiners(const struct sim *sim, const struct cman_msg *msg)
 {
 	static struct cman_state next;
 	u64 joined = 0;
@@ -93,18 +89,18 @@ static u64 joiners(const struct sim *sim, const struct cman_msg *msg)
 }
 
 /*
- * Those who decided the view restart as soon as it has arrived. Then they hear
- * those who have not heard of it, and not those whom it let in.
+ * The nodes that decided the view reboot as soon as it has been delivered. Afterwards they reach
+ * the nodes that missed the view, but not its joiners.
  */
-static void change_sides(struct sim *sim, u32 from, u64 joined)
+static void schedule_repartition(struct sim *sim, u32 from, u64 joined)
 {
-	struct sim_event *event = sim_post(sim, SIM_SIDES, sim->now + 50);
+	struct sim_event *event = sim_post(sim, SIM_REPARTITION, sim->now + 50);
 
 	event->a = joined;
-	event->b = joined | cut_off(sim, from);
+	event->b = joined | unreachable_from(sim, from);
 }
 
-void sim_change_sides(struct sim *sim, u64 joined, u64 stay)
+void sim_repartition(struct sim *sim, u64 joined, u64 stay)
 {
 	u32 i;
 
@@ -116,59 +112,59 @@ void sim_change_sides(struct sim *sim, u64 joined, u64 stay)
 		sim_crash(sim, i);
 		sim_post(sim, SIM_START, sim->now + 100)->node = i;
 	}
-	sim_mend(sim);
-	part(sim, joined, ~joined);
+	sim_restore_links(sim);
+	partition_nodes(sim, joined, ~joined);
 }
 
-/* From all others or some, in one direction or both; others may be back. */
-static void cut_some(struct sim *sim, u32 from)
+/* Cut some or all links of @from, in one or both directions. Other links may be restored. */
+static void isolate_node(struct sim *sim, u32 from)
 {
 	u64 others = ~BIT_ULL(from);
 
 	if (sim_chance(sim, 500))
 		others &= sim_random(sim);
 	if (sim_chance(sim, 500))
-		sim_mend(sim);
+		sim_restore_links(sim);
 	sim_cut(sim, BIT_ULL(from), others);
 	if (sim_chance(sim, 700))
 		sim_cut(sim, others, BIT_ULL(from));
 }
 
-/* False: not the message that it waits for. */
-static bool strike(struct sim *sim, u32 from, const struct cman_msg *msg)
+/* Returns false if @msg does not match the planned attack. */
+static bool try_attack(struct sim *sim, u32 from, const struct cman_msg *msg)
 {
 	u64 joined;
 
-	if (sim->strike == msg->type) {
-		cut_some(sim, from);
+	if (sim->attack == msg->type) {
+		isolate_node(sim, from);
 		return true;
 	}
-	if (sim->strike != STRIKE_VIEW || msg->type != CMAN_MSG_DECIDE)
+	if (sim->attack != ATTACK_VIEW || msg->type != CMAN_MSG_DECIDE)
 		return false;
-	joined = joiners(sim, msg);
+	joined = view_joiners(sim, msg);
 	if (!joined || joined & BIT_ULL(from))
 		return false;
-	change_sides(sim, from, joined);
+	schedule_repartition(sim, from, joined);
 	return true;
 }
 
-/* Before @msg is on its way. */
+/* Called before a message is transmitted. */
 void sim_adversary(struct sim *sim, u32 from, const u8 *data, size_t len)
 {
 	struct cman_msg msg;
 
-	if (!sim->adversary || sim->healed || sim->now < sim->strike_at ||
+	if (!sim->adversary || sim->healed || sim->now < sim->attack_at ||
 	    (data[0] != CMAN_MSG_PREPARE && data[0] != CMAN_MSG_ACCEPT &&
 	     data[0] != CMAN_MSG_DECIDE))
 		return;
-	/* Rare kinds are not waited for without end. */
-	if ((!cman_msg_decode(&msg, data, len) && strike(sim, from, &msg)) ||
-	    sim->now - sim->strike_at > 10 * detection_ms(sim))
-		wait(sim);
+	/* Give up on a message type that does not occur. */
+	if ((!cman_msg_decode(&msg, data, len) && try_attack(sim, from, &msg)) ||
+	    sim->now - sim->attack_at > 10 * detection_ms(sim))
+		schedule_attack(sim);
 }
 
-/* How late an answer comes again; 0: it does not. */
-u32 sim_echo_ms(struct sim *sim, u8 type)
+/* Returns the delay of a late duplicate of a reply, or 0 for none. */
+u32 sim_duplicate_delay_ms(struct sim *sim, u8 type)
 {
 	if (!sim->adversary || sim->healed ||
 	    (type != CMAN_MSG_PROMISE && type != CMAN_MSG_ACCEPTED) ||

@@ -1,17 +1,17 @@
 // SPDX-License-Identifier: GPL-2.0-only
 /*
- * The power is back after a cut: eight machines boot within five seconds, each in
- * its own time. Nobody may be fenced for being slower than a majority.
+ * A cold start after a power failure: eight machines boot at random times within five seconds. No
+ * node may be fenced for being slower than the majority.
  */
 #include "sim.h"
 
 #define EVERY 40
 #define SPREAD_MS 5000
 
-/* Leaves all other seeds as they are. */
+/* Draws no random number, so that other seeds are unaffected. */
 bool sim_starts_cold(const struct sim *sim)
 {
-	return !sim->force_nodes && !sim->tables && sim->seed % EVERY == EVERY - 2;
+	return !sim->force_nodes && !sim->reconfig && sim->seed % EVERY == EVERY - 2;
 }
 
 void sim_cold_setup(struct sim *sim)
@@ -19,7 +19,7 @@ void sim_cold_setup(struct sim *sim)
 	struct cman_config *config = &sim->config;
 	u32 i;
 
-	sim->calm = true;
+	sim->fault_free = true;
 	sim->heal_at = 10000;
 	sim->n = 8;
 	config->nodes.nr = sim->n;

@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: GPL-2.0-only
-/* What kind of cluster a seed makes, what goes wrong in it, and the end. */
+/* The configuration of each seed, random fault injection, and the final liveness check. */
 #include "sim.h"
 
-#define CONVERGE_MS 90000	/* all in one view after the faults stop */
-#define RECORDS_MS 10000	/* then records reach all nodes */
+#define CONVERGE_MS 90000	/* limit for reaching one view after the faults stop */
+#define DELIVERY_MS 10000	/* limit for then delivering messages to all nodes */
 
 static void choose_nodes(struct sim *sim)
 {
@@ -14,9 +14,9 @@ static void choose_nodes(struct sim *sim)
 	if (sim_chance(sim, 200))
 		sim->n = 2;
 	sim->adversary = sim->seed / 2 % 2 && !sim_scripted(sim) &&
-			 !sim_starts_cold(sim) && !sim_has_one_alone(sim) &&
-			 !sim_loses_ports(sim) && !sim->tables;
-	/* Of fewer than five, two majorities hardly differ. */
+			 !sim_starts_cold(sim) && !sim_has_lone_node(sim) &&
+			 !sim_restarts_switch(sim) && !sim->reconfig;
+	/* With fewer than five nodes, two majorities hardly differ. */
 	if (sim->adversary)
 		sim->n = sim_chance(sim, 500) ? 5 : 3 + sim_below(sim, 5);
 	if (sim->force_nodes)
@@ -43,15 +43,15 @@ static void choose_options(struct sim *sim)
 	config->fence_delay_ms = 500;
 	config->formation_wait_ms = 2500;
 	config->join_wait_ms = (u32)(sim->seed % 4 * 1000);
-	sim->cuts_only = config->two_node ? sim_chance(sim, 400) :
-			 sim->seed % 5 == 3;
+	sim->storage_fence = config->two_node ? sim_chance(sim, 400) :
+			     sim->seed % 5 == 3;
 	config->wait_for_all = config->two_node || sim_chance(sim, 200);
 	config->reboot_fences = sim_chance(sim, 600);
 	config->nodeid = config->nodes.node[0].nodeid;
-	config->single_decision = sim->keep;
-	config->early_delivery = sim->keep || sim->seed % 4;
-	config->always_send_decide = !sim->keep && sim->seed % 4 > 1;
-	config->large_batches = sim->keep;
+	config->single_decision = sim->daemon;
+	config->early_delivery = sim->daemon || sim->seed % 4;
+	config->always_send_decide = !sim->daemon && sim->seed % 4 > 1;
+	config->large_batches = sim->daemon;
 }
 
 static void choose_faults(struct sim *sim)
@@ -64,18 +64,18 @@ static void choose_faults(struct sim *sim)
 	sim->fence_fail = sim_chance(sim, 400) ? sim_below(sim, 700) : 0;
 	sim->fence_min = 50;
 	sim->fence_ms = 100 + sim_below(sim, 3000);
-	sim->back_ms = 3000;
+	sim->rejoin_ms = 3000;
 	sim->slow_io = sim_below(sim, 80);
 	sim->chaos_ms = 500 + sim_below(sim, 5000);
-	if (sim->cuts_only) {
-		/* So that both are at it when the first is done. */
+	if (sim->storage_fence) {
+		/* Make it likely that the fences of both nodes overlap. */
 		sim->fence_ms = 3000;
 		sim->chaos_ms = 8000;
 	}
 }
 
-/* Some seeds tell a story of their own, and overrule what was chosen. */
-static void choose_story(struct sim *sim)
+/* Some seeds run a special scenario, which overrides the random configuration. */
+static void choose_scenario(struct sim *sim)
 {
 	if (sim_scripted(sim))
 		sim_script_setup(sim);
@@ -83,12 +83,12 @@ static void choose_story(struct sim *sim)
 		sim_adversary_setup(sim);
 	if (sim_starts_cold(sim))
 		sim_cold_setup(sim);
-	if (sim_has_one_alone(sim))
-		sim_alone_setup(sim);
-	if (sim_loses_ports(sim))
-		sim_ports_setup(sim);
-	if (sim->tables)
-		sim_tables_setup(sim);
+	if (sim_has_lone_node(sim))
+		sim_lone_setup(sim);
+	if (sim_restarts_switch(sim))
+		sim_switch_setup(sim);
+	if (sim->reconfig)
+		sim_reconfig_setup(sim);
 }
 
 static void make_machines(struct sim *sim)
@@ -101,7 +101,7 @@ static void make_machines(struct sim *sim)
 		sim->machines[i].inc = ~0U;
 		sim->machines[i].load_id = sim_random(sim) | 1;
 		memcpy(sim->machines[i].machine_id, id, VCS_MACHINE_ID_LEN);
-		if (sim->calm)
+		if (sim->fault_free)
 			continue;
 		sim_post(sim, SIM_START, sim_below(sim, sim_chance(sim, 850) ?
 						   2000 : 15000))->node = i;
@@ -115,7 +115,7 @@ void sim_setup(struct sim *sim)
 	choose_nodes(sim);
 	choose_options(sim);
 	choose_faults(sim);
-	choose_story(sim);
+	choose_scenario(sim);
 	make_machines(sim);
 	heal_at = 15000 + sim_below(sim, 25000);
 	if (!sim->heal_at)
@@ -134,13 +134,13 @@ void sim_cut(struct sim *sim, u64 from, u64 to)
 				sim->cut[a][b] = true;
 }
 
-void sim_mend(struct sim *sim)
+void sim_restore_links(struct sim *sim)
 {
 	memset(sim->cut, 0, sizeof(sim->cut));
 	memset(sim->slow, 0, sizeof(sim->slow));
 }
 
-static void partition(struct sim *sim)
+static void partition_randomly(struct sim *sim)
 {
 	u64 side = sim_random(sim);
 
@@ -148,7 +148,7 @@ static void partition(struct sim *sim)
 	sim_cut(sim, ~side, side);
 }
 
-static void crash(struct sim *sim, u32 node)
+static void crash_node(struct sim *sim, u32 node)
 {
 	u64 off = sim_chance(sim, 400) ? 50 + sim_below(sim, 700) :
 					 1000 + sim_below(sim, 8000);
@@ -163,16 +163,16 @@ static void crash_some(struct sim *sim, u32 per_mille)
 
 	for (i = 0; i < sim->n; i++)
 		if (sim_chance(sim, per_mille))
-			crash(sim, i);
+			crash_node(sim, i);
 }
 
-/* The lowest node is the coordinator more often than not. */
-static u32 victim(struct sim *sim)
+/* Prefer the first node, which is usually the coordinator. */
+static u32 choose_victim(struct sim *sim)
 {
 	return sim_chance(sim, 300) ? 0 : sim_below(sim, sim->n);
 }
 
-static void upset(struct sim *sim, struct sim_inc *inc)
+static void disturb_node(struct sim *sim, struct sim_inc *inc)
 {
 	switch (sim_below(sim, 4)) {
 	case 0:
@@ -189,23 +189,23 @@ static void upset(struct sim *sim, struct sim_inc *inc)
 
 void sim_chaos(struct sim *sim)
 {
-	u32 node = victim(sim), other = sim_below(sim, sim->n);
+	u32 node = choose_victim(sim), other = sim_below(sim, sim->n);
 	struct sim_inc *inc = sim_inc_of(sim, node);
 
 	if (sim->scripted) {
 		sim_script(sim);
 		return;
 	}
-	if (sim->healed || sim->calm)
+	if (sim->healed || sim->fault_free)
 		return;
 	sim_post(sim, SIM_CHAOS, sim->now + 50 + sim_below(sim, sim->chaos_ms));
 	if (sim_chance(sim, 500))
-		sim_mend(sim);
+		sim_restore_links(sim);
 	switch (sim_below(sim, 14)) {
 	case 0:
 	case 1:
 	case 2:
-		crash(sim, node);
+		crash_node(sim, node);
 		break;
 	case 3:
 		crash_some(sim, 500);
@@ -216,7 +216,7 @@ void sim_chaos(struct sim *sim)
 		break;
 	case 5:
 	case 6:
-		partition(sim);
+		partition_randomly(sim);
 		break;
 	case 7:
 		sim_cut(sim, BIT_ULL(node), BIT_ULL(other));
@@ -231,7 +231,7 @@ void sim_chaos(struct sim *sim)
 		break;
 	case 9:
 	case 10:
-		/* About the time that it takes to be thought dead. */
+		/* Often choose a delay close to the detection time. */
 		sim->slow[node] = sim_chance(sim, 500) ?
 			900 + sim_below(sim, 400) :
 			100 + sim_below(sim, 1500);
@@ -242,47 +242,46 @@ void sim_chaos(struct sim *sim)
 		break;
 	default:
 		if (inc)
-			upset(sim, inc);
+			disturb_node(sim, inc);
 	}
 }
 
-/* Everything works from now on, and every machine is switched on. */
+/* Stop injecting faults, and power on every machine. */
 void sim_heal(struct sim *sim)
 {
 	u32 i;
 
 	sim->healed = true;
-	sim_say(sim, NULL, "the faults stop");
-	sim_mend(sim);
+	sim_trace(sim, NULL, "fault injection stops");
+	sim_restore_links(sim);
 	sim->loss = 0;
 	sim->reorder = 0;
 	sim->fence_fail = 0;
-	sim->fence_fails = 0;
+	sim->unfenceable = 0;
 	for (i = 0; i < sim->n; i++)
 		sim_boot(sim, i);
-	if (sim->alone)
-		sim_alone(sim);
-	sim_post(sim, SIM_JUDGE, sim->now + 500);
+	if (sim->lone_node)
+		sim_lone_restart(sim);
+	sim_post(sim, SIM_CHECK_PROGRESS, sim->now + 500);
 }
 
-/* The machines that are to be members in the end. */
-static u64 expected(const struct sim *sim)
+static u64 expected_members(const struct sim *sim)
 {
-	return sim->tables ? sim_tables_welcome(sim) : BIT_ULL(sim->n) - 1;
+	return sim->reconfig ? sim_eligible_machines(sim) : BIT_ULL(sim->n) - 1;
 }
 
-static bool converged(struct sim *sim)
+static bool has_converged(struct sim *sim)
 {
-	struct sim_inc *first = sim_inc_of(sim, __ffs64(expected(sim)));
+	struct sim_inc *first = sim_inc_of(sim, __ffs64(expected_members(sim)));
 	u32 i;
 
-	cman_for_each(i, expected(sim)) {
+	cman_for_each(i, expected_members(sim)) {
 		struct sim_inc *inc = sim_inc_of(sim, i);
 
 		if (!inc || !first || !inc->core->joined ||
-		    !inc->core->gate ||
-		    inc->core->view.nr_members != hweight64(expected(sim)) ||
-		    cman_is_joint(&inc->table) || inc->table.version != sim->newest.version ||
+		    !inc->core->writing ||
+		    inc->core->view.nr_members != hweight64(expected_members(sim)) ||
+		    cman_is_joint(&inc->nodelist) || inc->nodelist.version != sim->newest.version ||
 		    inc->core->view.generation !=
 			    first->core->view.generation ||
 		    inc->uuid != first->uuid)
@@ -295,40 +294,39 @@ static void set_goal(struct sim *sim)
 {
 	u32 i;
 
-	cman_for_each(i, expected(sim))
+	cman_for_each(i, expected_members(sim))
 		sim->goal[i] = sim_inc_of(sim, i)->app_seq + 1;
 }
 
-static bool arrived(struct sim *sim)
+static bool all_delivered(struct sim *sim)
 {
 	u32 i, k;
 
-	cman_for_each(i, expected(sim))
-		cman_for_each(k, expected(sim))
-			if (sim_inc_of(sim, i)->core->last_from[k] <
-			    sim->goal[k])
+	cman_for_each(i, expected_members(sim))
+		cman_for_each(k, expected_members(sim))
+			if (sim_inc_of(sim, i)->core->last_from[k] < sim->goal[k])
 				return false;
 	return true;
 }
 
-static void describe_core(struct sim *sim, const struct sim_inc *inc)
+static void dump_core(struct sim *sim, const struct sim_inc *inc)
 {
 	const struct sim_core *core = inc->core;
 	u32 i;
 
-	sim_say(sim, inc, "    synced %d gate %d", core->synced, core->gate);
+	sim_trace(sim, inc, "    synced %d writing %d", core->synced, core->writing);
 	for (i = 0; i < core->nr_fences; i++)
 		if (!core->fences[i].fenced)
-			sim_say(sim, inc, "    fence of %u %04x, own %d",
-				core->fences[i].nodeid,
-				(unsigned int)core->fences[i].incarnation &
+			sim_trace(sim, inc, "    pending fence of %u %04x, by this node %d",
+				  core->fences[i].nodeid,
+				  (unsigned int)core->fences[i].incarnation &
 					0xffff,
-				core->fences[i].mine);
+				  core->fences[i].by_this_node);
 }
 
 #define NUM(v) ((unsigned long long)(v))
 
-static void describe(struct sim *sim)
+static void dump_state(struct sim *sim)
 {
 	u32 i;
 
@@ -338,52 +336,52 @@ static void describe(struct sim *sim)
 		struct cman_status status;
 
 		if (!inc) {
-			sim_say(sim, NULL, "node %u is not there, power %d",
-				sim->config.nodes.node[i].nodeid,
-				sim->machines[i].powered);
+			sim_trace(sim, NULL, "node %u is not running, power %d",
+				  sim->config.nodes.node[i].nodeid,
+				  sim->machines[i].powered);
 			continue;
 		}
 		leader = &inc->sm->paxos.leader;
 		cman_sm_status(inc->sm, &status);
-		sim_say(sim, inc, "role %d quorate %d leading %d",
-			status.role, status.quorate, status.leading);
-		sim_say(sim, inc, "    coordinator %u generation %llu slot %llu",
-			status.coordinator, NUM(status.generation),
-			NUM(status.slot));
-		sim_say(sim, inc, "    members %llx unheard %llx joining %llx",
-			NUM(status.members), NUM(status.unreachable),
-			NUM(status.joining));
-		sim_say(sim, inc, "    phase %d proposing %d answered %llx ended %llx",
-			leader->phase, leader->proposing,
-			NUM(leader->answered),
-			NUM(inc->sm->recover.ended));
-		sim_say(sim, inc, "    table %llu, on its disk %llu",
-			NUM(inc->sm->config.nodes.version), NUM(sim->machines[i].disk.version));
-		describe_core(sim, inc);
+		sim_trace(sim, inc, "role %d quorate %d leading %d",
+			  status.role, status.quorate, status.leading);
+		sim_trace(sim, inc, "    coordinator %u generation %llu slot %llu",
+			  status.coordinator, NUM(status.generation),
+			  NUM(status.slot));
+		sim_trace(sim, inc, "    members %llx unreachable %llx joining %llx",
+			  NUM(status.members), NUM(status.unreachable),
+			  NUM(status.joining));
+		sim_trace(sim, inc, "    phase %d proposing %d answered %llx ended %llx",
+			  leader->phase, leader->proposing,
+			  NUM(leader->answered),
+			  NUM(inc->sm->recover.ended));
+		sim_trace(sim, inc, "    nodelist version %llu, stored %llu",
+			  NUM(inc->sm->config.nodes.version), NUM(sim->machines[i].disk.version));
+		dump_core(sim, inc);
 	}
 }
 
-/* True when there is nothing more to see. */
-bool sim_judge(struct sim *sim)
+/* Returns true when the cluster has converged and messages have reached all members. */
+bool sim_check_progress(struct sim *sim)
 {
-	u64 since = sim->settle_stage ? sim->settled_at : sim->heal_at;
+	u64 since = sim->converged ? sim->converged_at : sim->heal_at;
 
-	if (!converged(sim)) {
-		sim->settle_stage = 0;
+	if (!has_converged(sim)) {
+		sim->converged = 0;
 		since = sim->heal_at;
-	} else if (!sim->settle_stage) {
-		sim->settle_stage = 1;
-		sim->settled_at = sim->now;
+	} else if (!sim->converged) {
+		sim->converged = 1;
+		sim->converged_at = sim->now;
 		since = sim->now;
 		set_goal(sim);
-	} else if (arrived(sim)) {
+	} else if (all_delivered(sim)) {
 		return true;
 	}
-	if (sim->now - since > (sim->settle_stage ? RECORDS_MS : CONVERGE_MS)) {
-		describe(sim);
-		model_fail(sim->settle_stage ? "records do not arrive" :
-			   "not all in one view, open, in time");
+	if (sim->now - since > (sim->converged ? DELIVERY_MS : CONVERGE_MS)) {
+		dump_state(sim);
+		model_fail(sim->converged ? "messages were not delivered in time" :
+			   "the cluster did not converge in time");
 	}
-	sim_post(sim, SIM_JUDGE, sim->now + 500);
+	sim_post(sim, SIM_CHECK_PROGRESS, sim->now + 500);
 	return false;
 }

@@ -1,26 +1,24 @@
 // SPDX-License-Identifier: GPL-2.0-only
 /*
- * What must never happen, looked at whenever something could have broken it:
+ * The safety checks, which run after each event that could violate them. None of these may happen:
  *
- *  - a write reaches the disk after others, in a later view without the
- *    writer, were allowed to start: never two sides without a fence;
- *  - two versions of one generation, unless every incarnation that was told
- *    the first one has ended;
- *  - two orders of the records of one generation, with the same exception;
- *  - members that pass together from one view to the next delivered the same
- *    records in the same order;
- *  - an incarnation that departed comes back;
- *  - a view that its members' votes cannot carry, unless all left cleanly;
- *  - a first view without everyone, where it must wait for all;
- *  - with two_node, a removal before a fence was successful;
- *  - an incarnation that counts as fenced, while the one before still writes;
- *  - a gate that opens beside one that should be shut, and a quorate minority.
+ *  - a write reaches the disk after a later view without the writer has started;
+ *  - a generation has two versions, unless all incarnations that saw the first have ended;
+ *  - the messages of a generation have two orders, with the same exception;
+ *  - members that move together from one view to the next have delivered different messages;
+ *  - a departed incarnation becomes a member again;
+ *  - a view lacks a majority, unless all departed members left cleanly;
+ *  - a first view lacks a node despite wait_for_all;
+ *  - with two_node, a node is removed before a successful fence;
+ *  - a node counts as fenced while its previous incarnation still writes;
+ *  - a node starts while an excluded node is still writing;
+ *  - a minority is quorate.
  */
 #include <stdarg.h>
 #include <stdlib.h>
 #include "sim.h"
 
-void sim_say(struct sim *sim, const struct sim_inc *inc, const char *fmt, ...)
+void sim_trace(struct sim *sim, const struct sim_inc *inc, const char *fmt, ...)
 {
 	va_list args;
 
@@ -37,17 +35,17 @@ void sim_say(struct sim *sim, const struct sim_inc *inc, const char *fmt, ...)
 	putchar('\n');
 }
 
-u32 sim_lifetime(struct sim *sim, const struct vcs_uuid *lifetime)
+u32 sim_uuid_index(struct sim *sim, const struct vcs_uuid *uuid)
 {
 	u32 i;
 
-	for (i = 0; i < sim->nr_lifetimes; i++)
-		if (!memcmp(&sim->lifetimes[i], lifetime, sizeof(*lifetime)))
+	for (i = 0; i < sim->nr_uuids; i++)
+		if (!memcmp(&sim->uuids[i], uuid, sizeof(*uuid)))
 			return i;
 	if (i == 256)
 		abort();
-	sim->lifetimes[i] = *lifetime;
-	sim->nr_lifetimes++;
+	sim->uuids[i] = *uuid;
+	sim->nr_uuids++;
 	if (sim->form_proposers & (sim->form_proposers - 1))
 		model_cover("formation race", 1);
 	sim->form_proposers = 0;
@@ -57,13 +55,12 @@ u32 sim_lifetime(struct sim *sim, const struct vcs_uuid *lifetime)
 	return i;
 }
 
-static bool contains(const struct sim_view *view, u32 node, u64 incarnation)
+static bool view_contains(const struct sim_view *view, u32 node, u64 incarnation)
 {
 	u32 i;
 
 	for (i = 0; i < view->nr_members; i++)
-		if (view->nodes[i] == node &&
-		    view->incarnations[i] == incarnation)
+		if (view->nodes[i] == node && view->incarnations[i] == incarnation)
 			return true;
 	return false;
 }
@@ -73,8 +70,7 @@ static struct sim_inc *find_inc(struct sim *sim, u32 node, u64 incarnation)
 	u32 i;
 
 	for (i = sim->nr_incs; i-- > 0;)
-		if (sim->incs[i]->node == node &&
-		    sim->incs[i]->incarnation == incarnation)
+		if (sim->incs[i]->node == node && sim->incs[i]->incarnation == incarnation)
 			return sim->incs[i];
 	return NULL;
 }
@@ -107,25 +103,22 @@ u32 sim_node(const struct sim *sim, u32 nodeid)
 	return n;
 }
 
-/* The newest version of that generation. */
-static struct sim_view *find_view(struct sim *sim, u32 lifetime,
-				  u64 generation)
+/* Returns the newest version of a generation. */
+static struct sim_view *find_view(struct sim *sim, u32 uuid, u64 generation)
 {
 	struct sim_view *view;
 
 	for (view = sim->views; view; view = view->next)
-		if (view->uuid == lifetime &&
-		    view->generation == generation)
+		if (view->uuid == uuid && view->generation == generation)
 			return view;
 	return NULL;
 }
 
 /*
- * Writes of the incarnations before it that could still reach the disk. Of those in
- * other lifetimes it states what a founder does.
+ * No previous incarnation of @inc may have writes in flight. Incarnations in other clusters are
+ * exempt, as they are for a founder.
  */
-static void check_settled(struct sim *sim, const struct sim_inc *inc,
-			  u32 lifetime)
+static void check_prev_fenced(struct sim *sim, const struct sim_inc *inc, u32 uuid)
 {
 	u32 i;
 
@@ -133,26 +126,25 @@ static void check_settled(struct sim *sim, const struct sim_inc *inc,
 		const struct sim_inc *old = sim->incs[i];
 
 		if (old->node == inc->node && old->inflight && !old->fenced &&
-		    !old->dropped && old->uuid == lifetime)
-			model_fail("incarnation %u counts as fenced, incarnation %u writes",
+		    !old->dropped && old->uuid == uuid)
+			model_fail("incarnation %u counts as fenced, but incarnation %u has writes in flight",
 				   inc->id, old->id);
 	}
 }
 
 /*
- * Whoever was let in and never heard of it has no history: it may found
- * another lifetime and stay in it, but not come back in this one.
+ * An incarnation that was admitted but missed its first view has no history. It may form another
+ * cluster and stay there, but it must not return to this one.
  */
 static void check_member(struct sim *sim, const struct sim_view *now,
 			 const struct vcs_member *member)
 {
-	struct sim_inc *inc = find_inc(sim, sim_node(sim, member->nodeid),
-				       member->incarnation);
+	struct sim_inc *inc = find_inc(sim, sim_node(sim, member->nodeid), member->incarnation);
 
 	if (!inc)
-		model_fail("a member that never lived");
-	/* Cut off, it runs on in a history of its own, and writes nothing. */
-	if (sim->cuts_only && inc->fenced)
+		model_fail("the view contains an unknown incarnation");
+	/* A storage-fenced node continues with its own history, but cannot write. */
+	if (sim->storage_fence && inc->fenced)
 		return;
 	if (inc->departed && (inc->departed->uuid == now->uuid ||
 			      (inc->uuid != ~0U &&
@@ -160,27 +152,25 @@ static void check_member(struct sim *sim, const struct sim_view *now,
 		model_fail("incarnation %u is a member again", inc->id);
 	if ((member->flags & VCS_MEMBER_PREV_FENCED) &&
 	    member->joined_generation == now->generation)
-		check_settled(sim, inc, now->uuid);
+		check_prev_fenced(sim, inc, now->uuid);
 }
 
-/* Of two, one goes only when it is off, or back and harmless. */
-static void check_removal(struct sim *sim, const struct vcs_departed *gone)
+/* With two_node, a node is removed only if it was fenced, or restarted with no I/O in flight. */
+static void check_removal(struct sim *sim, const struct vcs_departed *departed)
 {
-	struct sim_inc *inc = find_inc(sim, sim_node(sim, gone->nodeid),
-				       gone->incarnation);
+	struct sim_inc *inc = find_inc(sim, sim_node(sim, departed->nodeid), departed->incarnation);
 	u32 i;
 
-	if (!inc || inc->fenced || gone->reason == VCS_LEAVE_CLEAN)
+	if (!inc || inc->fenced || departed->reason == VCS_LEAVE_CLEAN)
 		return;
 	for (i = inc->id + 1; i < sim->nr_incs; i++)
-		if (sim->incs[i]->node == inc->node &&
-		    (!inc->inflight || inc->dropped))
+		if (sim->incs[i]->node == inc->node && (!inc->inflight || inc->dropped))
 			return;
-	model_fail("incarnation %u is removed, and was not fenced", inc->id);
+	model_fail("incarnation %u is removed without a fence", inc->id);
 }
 
-static void check_first(struct sim *sim, const struct sim_view *now,
-			const struct cman_view *view)
+static void check_new_view(struct sim *sim, const struct sim_view *now,
+			   const struct cman_view *view)
 {
 	bool clean = view->generation > 1, two_node = sim->config.two_node;
 	u32 i;
@@ -194,9 +184,9 @@ static void check_first(struct sim *sim, const struct sim_view *now,
 	for (i = 0; i < now->nr_members; i++)
 		check_member(sim, now, &view->members[i]);
 	if (view->generation == 1 && now->nr_members != sim->n &&
-	    !sim->tables && (two_node || sim->config.wait_for_all))
-		model_fail("formed by %u of %u", now->nr_members, sim->n);
-	if (!clean && view->nr_departed && !two_node && !sim->tables && !now->is_majority)
+	    !sim->reconfig && (two_node || sim->config.wait_for_all))
+		model_fail("the cluster formed with only %u of %u nodes", now->nr_members, sim->n);
+	if (!clean && view->nr_departed && !two_node && !sim->reconfig && !now->is_majority)
 		model_fail("generation %llu without a majority",
 			   (unsigned long long)now->generation);
 }
@@ -209,15 +199,14 @@ void sim_check_quorate(struct sim *sim, const struct sim_inc *inc)
 
 	for (i = 0; i < view->nr_members; i++)
 		machines |= BIT_ULL(view->nodes[i]);
-	/* A forced table holds for the view that is there. */
-	if (!sim->config.two_node && !(sim->tables && inc->core->view.quorum == 1) &&
+	/* A forced nodelist also applies to the current view. */
+	if (!sim->config.two_node && !(sim->reconfig && inc->core->view.quorum == 1) &&
 	    !view->is_majority &&
-	    !(inc->table.forced && sim_is_majority(sim, &inc->table, machines)))
+	    !(inc->nodelist.forced && sim_is_majority(sim, &inc->nodelist, machines)))
 		model_fail("incarnation %u is quorate in a minority", inc->id);
 }
 
-static void mark_departed(struct sim *sim, const struct sim_view *now,
-			  const struct cman_view *view)
+static void mark_departed(struct sim *sim, const struct sim_view *now, const struct cman_view *view)
 {
 	u32 i;
 
@@ -231,7 +220,7 @@ static void mark_departed(struct sim *sim, const struct sim_view *now,
 	}
 }
 
-static struct sim_view *add_view(struct sim *sim, const struct sim_inc *inc, u32 lifetime,
+static struct sim_view *add_view(struct sim *sim, const struct sim_inc *inc, u32 uuid,
 				 const struct cman_view *view)
 {
 	struct sim_view *now = calloc(1, sizeof(*now));
@@ -239,55 +228,52 @@ static struct sim_view *add_view(struct sim *sim, const struct sim_inc *inc, u32
 
 	if (!now)
 		abort();
-	now->uuid = lifetime;
+	now->uuid = uuid;
 	now->generation = view->generation;
 	now->nr_members = view->nr_members;
 	for (i = 0; i < view->nr_members; i++) {
 		now->nodes[i] = sim_node(sim, view->members[i].nodeid);
 		now->incarnations[i] = view->members[i].incarnation;
-		if (view->generation == 1 ||
-		    view->members[i].flags & VCS_MEMBER_PREV_FENCED)
-			sim->founders[lifetime] |= BIT_ULL(now->nodes[i]);
+		if (view->generation == 1 || view->members[i].flags & VCS_MEMBER_PREV_FENCED)
+			sim->founders[uuid] |= BIT_ULL(now->nodes[i]);
 	}
 	now->digest = view_digest(view);
 	now->is_majority = inc->is_majority;
 	now->next = sim->views;
 	sim->views = now;
 	model_cover("view", 1);
-	check_first(sim, now, view);
+	check_new_view(sim, now, view);
 	mark_departed(sim, now, view);
 	return now;
 }
 
-/* What only the dead were told did not happen. */
-static void forget(struct sim *sim, const struct sim_view *view)
+/* A view that only ended incarnations have seen is treated as if it had never existed. */
+static void discard_view(struct sim *sim, const struct sim_view *view)
 {
 	u32 i;
 
 	for (i = 0; i < sim->nr_incs; i++) {
 		const struct sim_view *in = sim->incs[i]->departed;
 
-		if (in && in->uuid == view->uuid &&
-		    in->generation >= view->generation)
+		if (in && in->uuid == view->uuid && in->generation >= view->generation)
 			sim->incs[i]->departed = NULL;
 	}
 	model_cover("generation reused after its members died", 1);
 }
 
-/* Every incarnation that was told this version has ended. */
-static bool forgotten(const struct sim *sim, const struct sim_view *view)
+/* Returns true if every incarnation that published @view has ended. */
+static bool is_forgotten(const struct sim *sim, const struct sim_view *view)
 {
 	u32 i;
 
 	for (i = 0; i < view->nr_publishers; i++)
-		if (sim->incs[view->publishers[i]]->up &&
-		    !sim->incs[view->publishers[i]]->fenced)
+		if (sim->incs[view->publishers[i]]->up && !sim->incs[view->publishers[i]]->fenced)
 			return false;
 	return true;
 }
 
-/* A fenced incarnation may run on, and be told a version that was forgotten meanwhile. */
-static struct sim_view *told_late(struct sim_view *newest, const struct cman_view *view)
+/* A fenced incarnation may keep running, and publish a version that was since discarded. */
+static struct sim_view *find_old_version(struct sim_view *newest, const struct cman_view *view)
 {
 	struct sim_view *old;
 
@@ -298,21 +284,21 @@ static struct sim_view *told_late(struct sim_view *newest, const struct cman_vie
 	return newest;
 }
 
-/* Of those who come to this very view from the one before. */
-static void check_passage(struct sim_inc *inc, struct sim_view *now)
+/* All members that come from the previous view must have delivered the same messages in it. */
+static void check_virtual_synchrony(struct sim_inc *inc, struct sim_view *now)
 {
 	struct sim_core *core = inc->core;
 
 	if (!core->joined)
 		return;
-	if (now->passed && now->records != core->records)
-		model_fail("incarnation %u delivered other records before %llu", inc->id,
-			   (unsigned long long)now->generation);
-	now->passed = true;
-	now->records = core->records;
+	if (now->has_prev_digest && now->msg_digest != core->msg_digest)
+		model_fail("incarnation %u delivered different messages before generation %llu",
+			   inc->id, (unsigned long long)now->generation);
+	now->has_prev_digest = true;
+	now->msg_digest = core->msg_digest;
 }
 
-static void check_step(struct sim_inc *inc, u32 lifetime, const struct cman_view *view)
+static void check_view_sequence(struct sim_inc *inc, u32 uuid, const struct cman_view *view)
 {
 	bool found = false;
 	u32 i;
@@ -324,88 +310,84 @@ static void check_step(struct sim_inc *inc, u32 lifetime, const struct cman_view
 			model_fail("members not sorted");
 	}
 	if (!found)
-		model_fail("incarnation %u is told a view without it", inc->id);
+		model_fail("incarnation %u received a view that does not contain it", inc->id);
 	if (!inc->core->joined)
 		return;
-	if (inc->uuid != lifetime ||
-	    view->generation != inc->core->view.generation + 1)
+	if (inc->uuid != uuid || view->generation != inc->core->view.generation + 1)
 		model_fail("incarnation %u: generation %llu after %llu", inc->id,
 			   (unsigned long long)view->generation,
 			   (unsigned long long)inc->core->view.generation);
 }
 
-void sim_check_view(struct sim *sim, struct sim_inc *inc,
-		    const struct cman_view *view)
+void sim_check_view(struct sim *sim, struct sim_inc *inc, const struct cman_view *view)
 {
-	u32 lifetime = sim_lifetime(sim, &view->uuid), i;
-	struct sim_view *now = find_view(sim, lifetime, view->generation);
+	u32 uuid = sim_uuid_index(sim, &view->uuid), i;
+	struct sim_view *now = find_view(sim, uuid, view->generation);
 
-	sim_say(sim, inc, "view %u.%llu of %u", lifetime,
-		(unsigned long long)view->generation, view->nr_members);
+	sim_trace(sim, inc, "view %u.%llu with %u members", uuid,
+		  (unsigned long long)view->generation, view->nr_members);
 	for (i = 0; i < view->nr_members; i++)
-		sim_say(sim, inc, "    member %u %04x%s",
-			view->members[i].nodeid,
-			(unsigned int)view->members[i].incarnation & 0xffff,
-			view->members[i].flags ? " settled" : "");
+		sim_trace(sim, inc, "    member %u %04x%s",
+			  view->members[i].nodeid,
+			  (unsigned int)view->members[i].incarnation & 0xffff,
+			  view->members[i].flags ? " prev_fenced" : "");
 	for (i = 0; i < view->nr_departed; i++)
-		sim_say(sim, inc, "    departed %u %04x reason %u",
-			view->departed[i].nodeid,
-			(unsigned int)view->departed[i].incarnation & 0xffff,
-			view->departed[i].reason);
-	if (sim->alone && view->generation == 1 && !sim_alone_may_form(sim, inc))
-		model_fail("incarnation %u forms a cluster beside one that it hears",
-			   inc->id);
-	check_step(inc, lifetime, view);
+		sim_trace(sim, inc, "    departed %u %04x reason %u",
+			  view->departed[i].nodeid,
+			  (unsigned int)view->departed[i].incarnation & 0xffff,
+			  view->departed[i].reason);
+	if (sim->lone_node && view->generation == 1 && !sim_lone_may_form(sim, inc))
+		model_fail("incarnation %u forms a second cluster", inc->id);
+	check_view_sequence(inc, uuid, view);
 	if (inc->fenced)
-		now = told_late(now, view);
+		now = find_old_version(now, view);
 	if (now && now->digest != view_digest(view)) {
-		if (!forgotten(sim, now))
-			model_fail("incarnation %u: another generation %u.%llu", inc->id,
-				   lifetime, (unsigned long long)view->generation);
-		forget(sim, now);
+		if (!is_forgotten(sim, now))
+			model_fail("incarnation %u: conflicting view %u.%llu", inc->id,
+				   uuid, (unsigned long long)view->generation);
+		discard_view(sim, now);
 		now = NULL;
 	}
 	if (!now)
-		now = add_view(sim, inc, lifetime, view);
-	check_passage(inc, now);
+		now = add_view(sim, inc, uuid, view);
+	check_virtual_synchrony(inc, now);
 	if (now->nr_publishers < 32)
 		now->publishers[now->nr_publishers++] = inc->id;
-	inc->uuid = lifetime;
+	inc->uuid = uuid;
 	inc->core->info = now;
 }
 
-/* Has one that has not ended delivered the @n-th record in that view? */
-static bool delivered(struct sim *sim, const struct sim_view *view,
-		      const struct sim_inc *but, u32 n)
+/* Returns true if a running incarnation other than @except delivered message @n of @view. */
+static bool delivered_by_live_node(struct sim *sim, const struct sim_view *view,
+				   const struct sim_inc *except, u32 n)
 {
 	u32 i;
 
 	for (i = 0; i < view->nr_publishers; i++) {
 		struct sim_inc *inc = sim->incs[view->publishers[i]];
 
-		if (inc != but && inc->up && !inc->fenced &&
-		    (inc->core->info != view || inc->core->nr_records > n))
+		if (inc != except && inc->up && !inc->fenced &&
+		    (inc->core->info != view || inc->core->nr_msgs > n))
 			return true;
 	}
 	return false;
 }
 
-/* @digest is of the records so far: one log, whoever reads it. */
-void sim_check_record(struct sim *sim, struct sim_inc *inc, u64 digest)
+/* @digest covers all messages of the view so far, and must be the same on every member. */
+void sim_check_msg(struct sim *sim, struct sim_inc *inc, u64 digest)
 {
 	struct sim_view *view = inc->core->info;
-	u32 n = inc->core->nr_records++;
+	u32 n = inc->core->nr_msgs++;
 
 	if (n < view->nr_log && view->log[n] == digest)
 		return;
-	if (n < view->nr_log && delivered(sim, view, inc, n))
-		model_fail("incarnation %u delivered another record %u in %u.%llu",
+	if (n < view->nr_log && delivered_by_live_node(sim, view, inc, n))
+		model_fail("incarnation %u delivered conflicting message %u in %u.%llu",
 			   inc->id, n, view->uuid,
 			   (unsigned long long)view->generation);
 	if (n == view->max_log) {
 		view->max_log = n ? 2 * n : 64;
-		view->log = realloc(view->log,
-				    view->max_log * sizeof(*view->log));
+		view->log = realloc(view->log, view->max_log * sizeof(*view->log));
 		if (!view->log)
 			abort();
 	}
@@ -413,25 +395,24 @@ void sim_check_record(struct sim *sim, struct sim_inc *inc, u64 digest)
 	view->nr_log = n + 1;
 }
 
-/* With @view started, may @inc, of that view, no longer write? */
-static bool is_shut_out(const struct sim *sim, const struct sim_view *view,
+/* Returns true if @inc must no longer write for @generation once @view has started. */
+static bool is_excluded(const struct sim *sim, const struct sim_view *view,
 			const struct sim_inc *inc, u64 generation)
 {
-	if (contains(view, inc->node, inc->incarnation))
+	if (view_contains(view, inc->node, inc->incarnation))
 		return false;
 	if (view->uuid == inc->uuid)
 		return view->generation > generation;
-	/* A founder of a lifetime vouches for its own earlier incarnation. */
+	/* A founder asserts that its own previous incarnations no longer write. */
 	return view->uuid > inc->uuid &&
 	       !(sim->founders[view->uuid] & BIT_ULL(inc->node));
 }
 
-/* Nobody whose gate is open may be left out, whichever lifetime is older. */
-static bool is_left_out(const struct sim_view *view,
-			const struct sim_inc *inc)
+/* A writer in another cluster is a violation, whichever cluster is older. */
+static bool in_other_cluster(const struct sim_view *view, const struct sim_inc *inc)
 {
 	return view->uuid != inc->uuid &&
-	       !contains(view, inc->node, inc->incarnation);
+	       !view_contains(view, inc->node, inc->incarnation);
 }
 
 void sim_check_start(struct sim *sim, struct sim_inc *inc)
@@ -442,18 +423,18 @@ void sim_check_start(struct sim *sim, struct sim_inc *inc)
 	for (i = 0; i < sim->n; i++) {
 		const struct sim_inc *other = sim_inc_of(sim, i);
 
-		if (other && !other->fenced && other->core->gate &&
-		    (is_left_out(view, other) ||
-		     is_shut_out(sim, view, other,
-				 other->core->gate_generation)))
-			model_fail("incarnation %u starts beside the open gate of %u",
+		if (other && !other->fenced && other->core->writing &&
+		    (in_other_cluster(view, other) ||
+		     is_excluded(sim, view, other,
+				 other->core->write_generation)))
+			model_fail("incarnation %u starts while incarnation %u is still writing",
 				   inc->id, other->id);
 	}
 	inc->core->info->started = true;
 	inc->core->info->started_at = sim->now;
 	inc->core->info->started_incs = sim->nr_incs;
-	sim_say(sim, inc, "starts to write in %u.%llu", inc->uuid,
-		(unsigned long long)inc->core->view.generation);
+	sim_trace(sim, inc, "starts to write in %u.%llu", inc->uuid,
+		  (unsigned long long)inc->core->view.generation);
 }
 
 static bool has_node(const struct sim_view *view, u32 node)
@@ -467,17 +448,16 @@ static bool has_node(const struct sim_view *view, u32 node)
 }
 
 /*
- * Nobody can have counted on the end of an incarnation that began later, or on that of a write
- * that began when all who started had ended. Where a node is removed that runs on, and all others
- * restart at once, it may let them in again in generations that only their earlier incarnations
- * knew.
+ * A view makes no assumption about an incarnation that began later, or about a write that began
+ * after all members of the view had ended. This case arises when a removed node keeps running and
+ * all others restart: it may readmit them in generations that only their old incarnations knew.
  */
 static bool began_after(const struct sim *sim, const struct sim_view *view,
 			const struct sim_inc *inc, u64 begun)
 {
 	u32 i;
 
-	if (!forgotten(sim, view))
+	if (!is_forgotten(sim, view))
 		return false;
 	for (i = 0; i < view->nr_publishers && inc->id < view->started_incs; i++)
 		if (sim->incs[view->publishers[i]]->ended_at >= begun)
@@ -485,24 +465,23 @@ static bool began_after(const struct sim *sim, const struct sim_view *view,
 	return true;
 }
 
-/* Did others start, certain that this one would no longer write? */
-void sim_check_land(struct sim *sim, struct sim_inc *inc, u64 generation,
-		    u64 begun)
+/* Fail if other nodes have started on the assumption that this write could no longer happen. */
+void sim_check_write(struct sim *sim, struct sim_inc *inc, u64 generation, u64 begun)
 {
 	const struct sim_view *view;
 
 	for (view = sim->views; view; view = view->next) {
-		/* Of an older lifetime, while the write was under way. */
+		/* A view of an older cluster started while the write was in flight. */
 		bool older = view->uuid < inc->uuid &&
 			     view->started_at > begun &&
 			     !has_node(view, inc->node);
 
 		if (!view->started || began_after(sim, view, inc, begun) ||
-		    (!older && !is_shut_out(sim, view, inc, generation)))
+		    (!older && !is_excluded(sim, view, inc, generation)))
 			continue;
-		model_fail("%u of node %u wrote in %u.%llu after others started in %u.%llu",
-			   inc->id, sim->config.nodes.node[inc->node].nodeid,
-			   inc->uuid, (unsigned long long)generation, view->uuid,
+		model_fail("incarnation %u of node %u wrote in %u.%llu after others started in %u.%llu",
+			   inc->id, sim->config.nodes.node[inc->node].nodeid, inc->uuid,
+			   (unsigned long long)generation, view->uuid,
 			   (unsigned long long)view->generation);
 	}
 }

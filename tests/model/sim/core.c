@@ -1,32 +1,29 @@
 // SPDX-License-Identifier: GPL-2.0-only
 /*
- * A model of the core above the provider, for what safety needs of it: the
- * table of fences from views and records, the state transfer to nodes that
- * join, and one actor. Its listeners are in group.c.
+ * A model of the parts of the core that matter for safety: the fence state derived from views and
+ * messages, the state transfer to joiners, and one fence actor. group.c models the listeners.
  */
 #include "cman_plugin/proto/cursor.h"
 #include "sim.h"
 
-static struct sim_fence *find(struct sim_core *core, u32 nodeid,
-			      u64 incarnation)
+static struct sim_fence *find_fence(struct sim_core *core, u32 nodeid, u64 incarnation)
 {
 	u32 i;
 
 	for (i = 0; i < core->nr_fences; i++)
-		if (core->fences[i].nodeid == nodeid &&
-		    core->fences[i].incarnation == incarnation)
+		if (core->fences[i].nodeid == nodeid && core->fences[i].incarnation == incarnation)
 			return &core->fences[i];
 	return NULL;
 }
 
 static void need_fence(struct sim_core *core, u32 nodeid, u64 incarnation)
 {
-	struct sim_fence *fence = find(core, nodeid, incarnation);
+	struct sim_fence *fence = find_fence(core, nodeid, incarnation);
 
 	if (fence)
 		return;
 	if (core->nr_fences == SIM_FENCES)
-		model_fail("the model's table of fences is full");
+		model_fail("too many fences for the model");
 	core->fences[core->nr_fences++] = (struct sim_fence){
 		.nodeid = nodeid,
 		.incarnation = incarnation,
@@ -34,15 +31,15 @@ static void need_fence(struct sim_core *core, u32 nodeid, u64 incarnation)
 }
 
 /*
- * By a record. Who joined hears of it perhaps before the transfer that still
- * lists it: so it is kept.
+ * Keep the entry, because a joiner may receive the result before a state transfer that still lists
+ * the fence as pending.
  */
-static void settle(struct sim_core *core, u32 nodeid, u64 incarnation)
+static void mark_fenced(struct sim_core *core, u32 nodeid, u64 incarnation)
 {
 	struct sim_fence *fence;
 
 	need_fence(core, nodeid, incarnation);
-	fence = find(core, nodeid, incarnation);
+	fence = find_fence(core, nodeid, incarnation);
 	if (fence)
 		fence->fenced = true;
 }
@@ -60,14 +57,14 @@ bool sim_core_post(struct sim_inc *inc, const u8 *data, size_t len)
 
 static void post_fenced(struct sim_inc *inc, u32 nodeid, u64 incarnation)
 {
-	u8 data[13] = { SIM_REC_FENCED };
+	u8 data[13] = { SIM_MSG_FENCED };
 
 	put_unaligned_le32(nodeid, data + 1);
 	put_unaligned_le64(incarnation, data + 5);
 	sim_core_post(inc, data, sizeof(data));
 }
 
-/* The groups, and which fences are pending. From the member that has been there longest. */
+/* The oldest member sends the group state and the pending fences. */
 static void post_sync(struct sim_inc *inc)
 {
 	struct sim_core *core = inc->core;
@@ -75,9 +72,9 @@ static void post_sync(struct sim_inc *inc)
 	struct cman_writer w = { .p = data, .max = sizeof(data) };
 	u32 i;
 
-	cman_put_u8(&w, SIM_REC_SYNC);
+	cman_put_u8(&w, SIM_MSG_SYNC);
 	cman_put_u64(&w, core->view.generation);
-	cman_put_u8(&w, core->whole);
+	cman_put_u8(&w, core->has_state);
 	sim_groups_pack(core, &w);
 	for (i = 0; i < core->nr_fences; i++) {
 		const struct sim_fence *fence = &core->fences[i];
@@ -98,13 +95,12 @@ static bool is_oldest(const struct sim_inc *inc)
 	u32 i;
 
 	for (i = 1; i < view->nr_members; i++)
-		if (view->members[i].joined_generation <
-		    oldest->joined_generation)
+		if (view->members[i].joined_generation < oldest->joined_generation)
 			oldest = &view->members[i];
 	return oldest->incarnation == inc->incarnation;
 }
 
-static void settle_node(struct sim_core *core, u32 nodeid)
+static void mark_node_fenced(struct sim_core *core, u32 nodeid)
 {
 	u32 i;
 
@@ -113,8 +109,7 @@ static void settle_node(struct sim_core *core, u32 nodeid)
 			core->fences[i].fenced = true;
 }
 
-void sim_core_view(struct sim *sim, struct sim_inc *inc,
-		   const struct cman_view *view)
+void sim_core_view(struct sim *sim, struct sim_inc *inc, const struct cman_view *view)
 {
 	struct sim_core *core = inc->core;
 	u64 holders = sim_groups_holders(core, view);
@@ -125,40 +120,38 @@ void sim_core_view(struct sim *sim, struct sim_inc *inc,
 	core->view = *view;
 	sim_groups_view(inc, view);
 	core->quorum_lost = false;
-	/* Formed with the others, so it knows all that they know. */
+	/* A founder has the complete state. */
 	if (view->generation == 1)
-		core->whole = true;
+		core->has_state = true;
 	core->synced = false;
 	core->quorate = false;
 	core->outbox_len = 0;
-	core->records = 0;
-	core->nr_records = 0;
+	core->msg_digest = 0;
+	core->nr_msgs = 0;
 	for (i = 0; i < view->nr_departed; i++) {
-		const struct vcs_departed *gone = &view->departed[i];
+		const struct vcs_departed *departed = &view->departed[i];
 
-		if (gone->reason != VCS_LEAVE_CLEAN && gone->reason != VCS_LEAVE_POWERED_OFF &&
-		    holders & BIT_ULL(i))
-			need_fence(core, gone->nodeid, gone->incarnation);
+		if (departed->reason != VCS_LEAVE_CLEAN &&
+		    departed->reason != VCS_LEAVE_POWERED_OFF && holders & BIT_ULL(i))
+			need_fence(core, departed->nodeid, departed->incarnation);
 	}
 	for (i = 0; i < view->nr_fenced; i++)
-		settle_node(core, view->fenced[i]);
+		mark_node_fenced(core, view->fenced[i]);
 	for (i = 0; i < core->nr_fences; i++)
-		if (core->fences[i].mine && !core->fences[i].fenced)
-			post_fenced(inc, core->fences[i].nodeid,
-				    core->fences[i].incarnation);
+		if (core->fences[i].by_this_node && !core->fences[i].fenced)
+			post_fenced(inc, core->fences[i].nodeid, core->fences[i].incarnation);
 	for (i = 0; i < view->nr_members; i++) {
 		u32 k;
 
 		if (view->members[i].joined_generation != view->generation)
 			continue;
 		for (k = 0; k < sim->n; k++)
-			if (sim->config.nodes.node[k].nodeid ==
-			    view->members[i].nodeid)
+			if (sim->config.nodes.node[k].nodeid == view->members[i].nodeid)
 				core->last_from[k] = 0;
 		if (!(view->members[i].flags & VCS_MEMBER_PREV_FENCED))
 			continue;
 		model_cover("rejoin counts as fenced", 1);
-		settle_node(core, view->members[i].nodeid);
+		mark_node_fenced(core, view->members[i].nodeid);
 	}
 	if (is_oldest(inc))
 		post_sync(inc);
@@ -182,28 +175,26 @@ static bool is_listed(const struct sim_fence *fence, struct cman_reader r)
 		u32 nodeid = cman_get_u32(&r);
 		u64 incarnation = cman_get_u64(&r);
 
-		if (nodeid == fence->nodeid &&
-		    incarnation == fence->incarnation)
+		if (nodeid == fence->nodeid && incarnation == fence->incarnation)
 			return true;
 	}
 	return false;
 }
 
-/* G4: those who knew which fences are pending have died. The cluster forms anew. */
-static void give_up(struct sim *sim, struct sim_inc *inc)
+/* G4: all members that knew the pending fences have failed. The cluster must form again. */
+static void leave_without_state(struct sim *sim, struct sim_inc *inc)
 {
 	struct sim_event *event;
 
-	if (inc->core->whole)
-		model_fail("incarnation %u knows more than the oldest member", inc->id);
-	model_cover("fence table lost", 1);
+	if (inc->core->has_state)
+		model_fail("incarnation %u has state that the oldest member lacks", inc->id);
+	model_cover("fence state lost", 1);
 	event = sim_post(sim, SIM_LEAVE, sim->now);
 	event->inc = inc->id;
 	event->a = true;
 }
 
-static void on_sync(struct sim *sim, struct sim_inc *inc, const u8 *data,
-		    size_t len)
+static void on_sync(struct sim *sim, struct sim_inc *inc, const u8 *data, size_t len)
 {
 	struct cman_reader r = { .p = data + 1, .len = len - 1 };
 
@@ -213,13 +204,13 @@ static void on_sync(struct sim *sim, struct sim_inc *inc, const u8 *data,
 	if (cman_get_u64(&r) != core->view.generation)
 		return;
 	if (!cman_get_u8(&r)) {
-		give_up(sim, inc);
+		leave_without_state(sim, inc);
 		return;
 	}
-	sim_groups_take(inc, &r);
-	/* What is not listed was settled before this node came. */
+	sim_groups_unpack(inc, &r);
+	/* A fence that is not listed completed before this node joined. */
 	for (i = 0; i < known && !core->ever_synced; i++)
-		if (!core->fences[i].mine && !is_listed(&core->fences[i], r))
+		if (!core->fences[i].by_this_node && !is_listed(&core->fences[i], r))
 			core->fences[i].fenced = true;
 	while (r.len) {
 		u32 nodeid = cman_get_u32(&r);
@@ -229,47 +220,46 @@ static void on_sync(struct sim *sim, struct sim_inc *inc, const u8 *data,
 	}
 	core->synced = true;
 	core->ever_synced = true;
-	core->whole = true;
+	core->has_state = true;
 }
 
-static void on_app(struct sim *sim, struct sim_inc *inc, u32 from,
-		   const u8 *data)
+static void on_app(struct sim *sim, struct sim_inc *inc, u32 from, const u8 *data)
 {
 	u64 *last = &inc->core->last_from[sim_node(sim, from)];
 	u64 n = get_unaligned_le64(data + 1);
 
 	if (*last && n != *last + 1)
-		model_fail("incarnation %u: record %llu of node %u after %llu", inc->id,
+		model_fail("incarnation %u: message %llu of node %u after %llu", inc->id,
 			   (unsigned long long)n, from, (unsigned long long)*last);
 	*last = n;
 }
 
-void sim_core_record(struct sim *sim, struct sim_inc *inc, u32 from,
-		     u64 generation, const u8 *data, size_t len)
+void sim_core_deliver(struct sim *sim, struct sim_inc *inc, u32 from,
+		      u64 generation, const u8 *data, size_t len)
 {
 	struct sim_core *core = inc->core;
 	size_t i;
 
-	model_cover("record delivered", 1);
+	model_cover("message delivered", 1);
 	if (!core->joined || generation != core->view.generation)
-		model_fail("incarnation %u: a record of generation %llu", inc->id,
+		model_fail("incarnation %u: unexpected message of generation %llu", inc->id,
 			   (unsigned long long)generation);
-	core->records = sim_mix(core->records ^ from);
+	core->msg_digest = sim_mix(core->msg_digest ^ from);
 	for (i = 0; i < len; i++)
-		core->records = sim_mix(core->records ^ data[i]);
-	sim_check_record(sim, inc, core->records);
-	if (data[0] == SIM_REC_APP)
+		core->msg_digest = sim_mix(core->msg_digest ^ data[i]);
+	sim_check_msg(sim, inc, core->msg_digest);
+	if (data[0] == SIM_MSG_APP)
 		on_app(sim, inc, from, data);
-	else if (data[0] == SIM_REC_SYNC)
+	else if (data[0] == SIM_MSG_SYNC)
 		on_sync(sim, inc, data, len);
-	else if (data[0] == SIM_REC_GROUP)
-		sim_groups_record(inc, from, data);
+	else if (data[0] == SIM_MSG_GROUP)
+		sim_groups_deliver(inc, from, data);
 	else
-		settle(core, get_unaligned_le32(data + 1), get_unaligned_le64(data + 5));
+		mark_fenced(core, get_unaligned_le32(data + 1), get_unaligned_le64(data + 5));
 	sim_groups_drive(sim, inc);
 }
 
-/* Hand over what waits until the provider is full. */
+/* Submit queued messages until the provider's queue is full. */
 void sim_core_submit(struct sim *sim, struct sim_inc *inc)
 {
 	struct sim_core *core = inc->core;
@@ -288,39 +278,37 @@ void sim_core_submit(struct sim *sim, struct sim_inc *inc)
 	if (!inc->up)
 		return;
 	core->outbox_len -= done;
-	memmove(core->outbox, core->outbox + done,
-		core->outbox_len * sizeof(core->outbox[0]));
+	memmove(core->outbox, core->outbox + done, core->outbox_len * sizeof(core->outbox[0]));
 	memmove(core->outbox_lens, core->outbox_lens + done,
 		core->outbox_len * sizeof(core->outbox_lens[0]));
 }
 
 /*
- * As vcs_may_join() answers, but for the claims of other members: here an
- * actor starts without one, so of agents only this node's own are known.
+ * Like vcs_may_join(), but without the claims of other members. The modeled actor makes no claim,
+ * so a node knows only of its own fence agents.
  */
-bool sim_core_may_join(struct sim *sim, struct sim_inc *inc, u32 nodeid,
-		       bool settled)
+bool sim_core_may_join(struct sim *sim, struct sim_inc *inc, u32 nodeid, bool prev_fenced)
 {
 	struct sim_core *core = inc->core;
 	u32 node = sim_node(sim, nodeid), i;
 
 	if (core->agents[node]) {
-		model_cover("join held for a fence agent", settled);
+		model_cover("join blocked by a fence agent", prev_fenced);
 		return false;
 	}
-	if (settled && (!core->joined || core->quorum_lost))
+	if (prev_fenced && (!core->joined || core->quorum_lost))
 		return true;
-	if (core->joined && !core->whole)
+	if (core->joined && !core->has_state)
 		return false;
-	for (i = 0; i < core->nr_fences && !settled; i++)
+	for (i = 0; i < core->nr_fences && !prev_fenced; i++)
 		if (core->fences[i].nodeid == nodeid && !core->fences[i].fenced)
 			return false;
 	return true;
 }
 
 /*
- * An agent of this node was successful, for all that was pending of that node: tell
- * all, in each view until they know.
+ * A local fence agent succeeded, which completes all pending fences of @nodeid. The result is sent
+ * in every view until it has been delivered.
  */
 void sim_core_fenced(struct sim_inc *inc, u32 nodeid)
 {
@@ -332,12 +320,12 @@ void sim_core_fenced(struct sim_inc *inc, u32 nodeid)
 
 		if (fence->nodeid != nodeid || fence->fenced)
 			continue;
-		fence->mine = true;
+		fence->by_this_node = true;
 		post_fenced(inc, nodeid, fence->incarnation);
 	}
 }
 
-/* The lowest member that is not the target sees to it. */
+/* The actor is the first member other than the target. */
 static bool is_actor(const struct sim_inc *inc, u32 target)
 {
 	const struct vcs_member *member = inc->core->view.members;
@@ -364,11 +352,10 @@ void sim_core_poll(struct sim *sim, struct sim_inc *inc)
 	for (i = 0; i < core->nr_fences; i++) {
 		const struct sim_fence *fence = &core->fences[i];
 
-		if (fence->fenced || fence->mine || !is_actor(inc, fence->nodeid))
+		if (fence->fenced || fence->by_this_node || !is_actor(inc, fence->nodeid))
 			continue;
 		core->agent_busy = true;
-		sim_agent_start(sim, inc, fence->nodeid, fence->incarnation,
-				0, 0);
+		sim_agent_start(sim, inc, fence->nodeid, fence->incarnation, 0, 0);
 		return;
 	}
 }

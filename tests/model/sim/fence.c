@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: GPL-2.0-only
 /*
- * Fence agents that switch machines off, and the shared disk: which write
- * reaches it, and when. An agent runs on the node that asked, and dies with it.
+ * The fence agents and the shared disk. An agent runs on the node that requested the fence, and
+ * dies with that node.
  */
 #include "sim.h"
 
@@ -11,12 +11,11 @@ void sim_agent_start(struct sim *sim, struct sim_inc *inc, u32 nodeid,
 	u32 node = sim_node(sim, nodeid);
 	struct sim_event *event;
 
-	if (sim->calm)
-		model_fail("node %u is fenced, and nothing is wrong with it", nodeid);
-	sim_say(sim, inc, "fences node %u %04x", nodeid,
-		(unsigned int)incarnation & 0xffff);
+	if (sim->fault_free)
+		model_fail("node %u is fenced in a fault-free run", nodeid);
+	sim_trace(sim, inc, "fences node %u %04x", nodeid, (unsigned int)incarnation & 0xffff);
 	inc->core->agents[node]++;
-	/* The other node goes first, if it has power. */
+	/* The fence delay applies only if the target has power. */
 	if (!sim->machines[node].powered)
 		delay_ms = 0;
 	event = sim_post(sim, SIM_AGENT, sim->now + delay_ms + sim->fence_min +
@@ -27,8 +26,8 @@ void sim_agent_start(struct sim *sim, struct sim_inc *inc, u32 nodeid,
 	event->a = cookie;
 }
 
-/* Its machine is off after that, or only cut off from its storage, and runs on. */
-static void fence(struct sim *sim, u32 node)
+/* A power fence reboots the machine. A storage fence leaves it running. */
+static void fence_machine(struct sim *sim, u32 node)
 {
 	bool was_on = sim->machines[node].powered;
 	u32 i;
@@ -37,15 +36,15 @@ static void fence(struct sim *sim, u32 node)
 		if (sim->incs[i]->node == node)
 			sim->incs[i]->fenced = true;
 	model_cover("fence", 1);
-	if (sim->cuts_only)
+	if (sim->storage_fence)
 		return;
 	sim_crash(sim, node);
 	if (was_on)
 		sim_post(sim, SIM_START, sim->now + 300 +
-			 sim_below(sim, sim->back_ms))->node = node;
+			 sim_below(sim, sim->rejoin_ms))->node = node;
 }
 
-static void repeat(struct sim *sim, const struct sim_event *event, u64 at)
+static void defer_agent(struct sim *sim, const struct sim_event *event, u64 at)
 {
 	struct sim_event *later = sim_post(sim, SIM_AGENT, at);
 
@@ -65,21 +64,21 @@ void sim_agent_done(struct sim *sim, const struct sim_event *event)
 	bool success;
 
 	if (blocked > sim->now) {
-		repeat(sim, event, blocked);
+		defer_agent(sim, event, blocked);
 		return;
 	}
 	inc->core->agents[event->node]--;
 	success = !sim_chance(sim, sim->fence_fail) &&
-		  !(sim->fence_fails & BIT_ULL(event->node));
-	sim_say(sim, inc, "fence of node %u %04x: %s", nodeid,
-		(unsigned int)event->incarnation & 0xffff,
-		success ? "off" : "unknown");
+		  !(sim->unfenceable & BIT_ULL(event->node));
+	sim_trace(sim, inc, "fence of node %u %04x: %s", nodeid,
+		  (unsigned int)event->incarnation & 0xffff,
+		  success ? "off" : "unknown");
 	if (success)
-		fence(sim, event->node);
+		fence_machine(sim, event->node);
 	inc->core->agent_busy = false;
 	if (!success)
 		inc->core->agent_retry = sim->now + 1000;
-	/* The state machine says by its next view what it had fenced. */
+	/* A cookie marks a pre-quorum fence, whose result the next view reports. */
 	if (!event->a) {
 		if (success)
 			sim_core_fenced(inc, nodeid);
@@ -91,26 +90,26 @@ void sim_agent_done(struct sim *sim, const struct sim_event *event)
 	sim_feed(sim, inc, &in);
 }
 
-/* A node whose gate is open writes; some writes dawdle on their way. */
+/* Issue a write if the filesystem is running. Some writes are delayed. */
 void sim_write(struct sim *sim, struct sim_inc *inc)
 {
 	struct sim_event *event;
 	u64 at = sim->now + sim_below(sim, 5);
 
-	if (inc->core->gate && inc->paused_until <= sim->now) {
+	if (inc->core->writing && inc->paused_until <= sim->now) {
 		if (sim_chance(sim, sim->slow_io))
 			at += sim_below(sim, 2000);
 		inc->inflight++;
-		event = sim_post(sim, SIM_LAND, at);
+		event = sim_post(sim, SIM_WRITE_DONE, at);
 		event->inc = inc->id;
-		event->a = inc->core->gate_generation;
+		event->a = inc->core->write_generation;
 		event->b = sim->now;
-		event->incarnation = inc->core->listeners[SIM_FS].round;
+		event->incarnation = inc->core->listeners[SIM_FS].recovery_seq;
 	}
 	sim_post(sim, SIM_WRITE, sim->now + 40)->inc = inc->id;
 }
 
-void sim_land(struct sim *sim, const struct sim_event *event)
+void sim_write_done(struct sim *sim, const struct sim_event *event)
 {
 	struct sim_inc *inc = sim->incs[event->inc];
 
@@ -118,6 +117,6 @@ void sim_land(struct sim *sim, const struct sim_event *event)
 	if (inc->fenced || inc->dropped)
 		return;
 	model_cover("write", 1);
-	sim_check_land(sim, inc, event->a, event->b);
-	sim_groups_check_land(sim, inc, event->incarnation);
+	sim_check_write(sim, inc, event->a, event->b);
+	sim_groups_check_write(sim, inc, event->incarnation);
 }

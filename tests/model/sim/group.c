@@ -1,10 +1,9 @@
 // SPDX-License-Identifier: GPL-2.0-only
 /*
- * The listeners of an incarnation, "lock" and "fs", which every node has. The rules that
- * lead them through the rounds of their groups are the switch's own; only their callbacks
- * are played. Whoever runs "fs" writes.
+ * The two listeners of every incarnation, "lock" and "fs". The recovery rules are the core's real
+ * code; only the callbacks are simulated. A node writes while its "fs" listener runs.
  *
- * S1 and S2 are looked at whenever one starts, and whenever a write reaches the disk.
+ * S1 and S2 are checked whenever a listener starts and whenever a write reaches the disk.
  */
 #include "cman_plugin/proto/cursor.h"
 #include "vcs/listener/group.h"
@@ -18,20 +17,20 @@ static const struct {
 	[SIM_FS] = { "fs", VCS_LEVEL_FS },
 };
 
-enum word { JOIN, LEAVE, STEP };
+enum group_op { JOIN, LEAVE, STEP };
 
 static bool is_active(const struct sim_listener *listener)
 {
 	return listener->phase != VCS_PHASE_BLOCKED;
 }
 
-/* A node that leaves has let go, but for a write that is under way. */
+/* A leaving node unregisters its listeners, except for "fs" while writes are in flight. */
 static bool is_registered(const struct sim_inc *inc, u32 g)
 {
 	return !inc->leaving || (g == SIM_FS && inc->inflight);
 }
 
-/* From its start until it is told to stop. */
+/* Writes are allowed from the start callback until the stop callback. */
 static bool may_write(const struct sim_inc *inc)
 {
 	const struct sim_listener *fs = &inc->core->listeners[SIM_FS];
@@ -39,61 +38,59 @@ static bool may_write(const struct sim_inc *inc)
 	return is_active(fs) && fs->phase != VCS_PHASE_STOPPING && !inc->leaving;
 }
 
-static void fill_fences(const struct sim_core *core, struct vcs_fence_list *table)
+static void fill_fences(const struct sim_core *core, struct vcs_fence_list *list)
 {
 	u32 i;
 
 	for (i = 0; i < core->nr_fences; i++)
-		table->entries[i] = (struct vcs_fence_entry){
+		list->entries[i] = (struct vcs_fence_entry){
 			.nodeid = core->fences[i].nodeid,
 			.incarnation = core->fences[i].incarnation,
 			.order = i,
 			.state = core->fences[i].fenced ?
 				 VCS_FENCE_FENCED : VCS_FENCE_PENDING,
 		};
-	table->nr = core->nr_fences;
+	list->nr = core->nr_fences;
 }
 
-static bool gates_open(const struct sim_core *core, const struct vcs_group *group)
+static bool may_start(const struct sim_core *core, const struct vcs_group *group)
 {
 	static struct vcs_fence_entry entries[SIM_FENCES];
-	struct vcs_fence_list table = { .entries = entries };
+	struct vcs_fence_list list = { .entries = entries };
 	const char *below;
 	u32 nodeid;
 
 	if (!core->quorate || !core->synced)
 		return false;
-	fill_fences(core, &table);
-	return vcs_group_wait_cond(&core->groups, group, &table, &nodeid, &below) ==
+	fill_fences(core, &list);
+	return vcs_group_wait_cond(&core->groups, group, &list, &nodeid, &below) ==
 	       VCS_WAIT_NONE;
 }
 
-/* S1, S2: nobody who might still write, or hold a lock, is in another round. */
+/* S1, S2: no node that may still write or hold a lock is in a different recovery. */
 static void check_start(struct sim *sim, const struct sim_inc *inc, u32 g)
 {
-	u64 round = inc->core->listeners[g].round;
+	u64 seq = inc->core->listeners[g].recovery_seq;
 	u32 i;
 
-	if (inc->fenced)	/* it runs on, and harms nobody */
+	if (inc->fenced)	/* it keeps running, but cannot do I/O */
 		return;
 	for (i = 0; i < sim->n; i++) {
 		const struct sim_inc *other = sim_inc_of(sim, i);
-		const struct sim_listener *theirs;
+		const struct sim_listener *peer;
 
 		if (!other || other == inc || other->fenced ||
 		    other->uuid != inc->uuid || !other->core->joined)
 			continue;
-		theirs = &other->core->listeners[g];
-		if (is_registered(other, g) && is_active(theirs) &&
-		    theirs->round != round)
-			model_fail("%u starts %s in round %llu.%u, %u is in %llu.%u",
-				   inc->id, listeners[g].name, round >> 32, (u32)round,
-				   other->id, theirs->round >> 32, (u32)theirs->round);
+		peer = &other->core->listeners[g];
+		if (is_registered(other, g) && is_active(peer) && peer->recovery_seq != seq)
+			model_fail("%u starts %s in recovery %llu.%u while %u is in %llu.%u",
+				   inc->id, listeners[g].name, seq >> 32, (u32)seq,
+				   other->id, peer->recovery_seq >> 32, (u32)peer->recovery_seq);
 	}
 }
 
-void sim_groups_check_land(struct sim *sim, const struct sim_inc *inc,
-			   u64 round)
+void sim_groups_check_write(struct sim *sim, const struct sim_inc *inc, u64 seq)
 {
 	u32 i;
 
@@ -103,67 +100,67 @@ void sim_groups_check_land(struct sim *sim, const struct sim_inc *inc,
 		if (other && other != inc && !other->fenced &&
 		    other->core->joined && other->uuid == inc->uuid &&
 		    is_active(&other->core->listeners[SIM_FS]) &&
-		    other->core->listeners[SIM_FS].round > round)
-			model_fail("%u wrote in round %llu.%u, %u is in a later one",
-				   inc->id, round >> 32, (u32)round, other->id);
+		    other->core->listeners[SIM_FS].recovery_seq > seq)
+			model_fail("%u wrote in recovery %llu.%u while %u is in a later one",
+				   inc->id, seq >> 32, (u32)seq, other->id);
 	}
 }
 
-static bool say(struct sim_inc *inc, enum word word, u32 g, u64 round, u32 step)
+static bool post_group_op(struct sim_inc *inc, enum group_op op, u32 g, u64 seq, u32 step)
 {
-	u8 data[12] = { SIM_REC_GROUP, (u8)word, (u8)g, (u8)step };
+	u8 data[12] = { SIM_MSG_GROUP, (u8)op, (u8)g, (u8)step };
 
-	put_unaligned_le64(round, data + 4);
+	put_unaligned_le64(seq, data + 4);
 	return sim_core_post(inc, data, sizeof(data));
 }
 
-/* As group_proto.c: each thing once in a view, until the table shows it. */
-static void report(struct sim_inc *inc, u32 g, const struct vcs_group *group,
-		   const struct vcs_slot *place)
+/* As in the core, send each request once per view, until the group state reflects it. */
+static void report_progress(struct sim_inc *inc, u32 g, const struct vcs_group *group,
+			    const struct vcs_slot *slot)
 {
 	struct sim_listener *l = &inc->core->listeners[g];
 	u64 generation = inc->core->view.generation;
-	u64 round = group ? group->recovery_seq : 0, freed = inc->core->groups.nr_freed;
+	u64 seq = group ? group->recovery_seq : 0, freed = inc->core->groups.nr_freed;
 	enum vcs_slot_step step;
 
-	if (place && !l->registered) {
-		if (l->left != generation && say(inc, LEAVE, g, 0, 0))
-			l->left = generation;
-	} else if (!place && l->registered) {
-		if ((l->asked != generation || l->asked_freed != freed) &&
-		    say(inc, JOIN, g, 0, 0)) {
-			l->asked = generation;
-			l->asked_freed = freed;
+	if (slot && !l->registered) {
+		if (l->leave_gen != generation && post_group_op(inc, LEAVE, g, 0, 0))
+			l->leave_gen = generation;
+	} else if (!slot && l->registered) {
+		if ((l->join_gen != generation || l->join_nr_freed != freed) &&
+		    post_group_op(inc, JOIN, g, 0, 0)) {
+			l->join_gen = generation;
+			l->join_nr_freed = freed;
 		}
-	} else if (place) {
-		step = vcs_member_step_to_report(l->phase, l->round, group, place);
+	} else if (slot) {
+		step = vcs_member_step_to_report(l->phase, l->recovery_seq, group, slot);
 		if (step == VCS_STEP_NONE ||
-		    (l->said == generation && l->said_round == round &&
-		     l->said_step == step) || !say(inc, STEP, g, round, step))
+		    (l->step_gen == generation && l->step_seq == seq &&
+		     l->step_sent == step) || !post_group_op(inc, STEP, g, seq, step))
 			return;
-		l->said = generation;
-		l->said_round = round;
-		l->said_step = step;
+		l->step_gen = generation;
+		l->step_seq = seq;
+		l->step_sent = step;
 	}
 }
 
-static void start(struct sim *sim, struct sim_inc *inc, u32 g, u64 round)
+static void listener_start(struct sim *sim, struct sim_inc *inc, u32 g, u64 seq)
 {
 	struct sim_listener *l = &inc->core->listeners[g];
 
 	l->phase = VCS_PHASE_STARTING;
-	l->round = round;
+	l->recovery_seq = seq;
 	l->until = sim->now + sim_below(sim, 50);
 	check_start(sim, inc, g);
 	if (g != SIM_FS)
 		return;
-	inc->core->gate = true;
-	inc->core->gate_generation = inc->core->view.generation;
+	inc->core->writing = true;
+	inc->core->write_generation = inc->core->view.generation;
 	sim_check_start(sim, inc);
 }
 
-/* A callback returns when its time has come, and no I/O is under way. */
-static void go_on(const struct sim *sim, const struct sim_inc *inc, u32 g)
+/* A callback returns when its simulated duration has passed and no I/O is in flight. */
+static void listener_complete_cb(const struct sim *sim, const struct sim_inc *inc, u32 g)
 {
 	struct sim_listener *l = &inc->core->listeners[g];
 
@@ -175,22 +172,21 @@ static void go_on(const struct sim *sim, const struct sim_inc *inc, u32 g)
 		l->phase = VCS_PHASE_DONE;
 }
 
-static void drive(struct sim *sim, struct sim_inc *inc, u32 g)
+static void listener_advance(struct sim *sim, struct sim_inc *inc, u32 g)
 {
 	struct sim_core *core = inc->core;
 	struct sim_listener *l = &core->listeners[g];
-	struct vcs_group *group = vcs_groups_find(&core->groups,
-						  listeners[g].name);
-	struct vcs_slot *place = !group ? NULL :
+	struct vcs_group *group = vcs_groups_find(&core->groups, listeners[g].name);
+	struct vcs_slot *slot = !group ? NULL :
 		vcs_group_find_slot(group, sim->config.nodes.node[inc->node].nodeid,
 				    inc->incarnation);
 
-	go_on(sim, inc, g);
+	listener_complete_cb(sim, inc, g);
 	l->registered = is_registered(inc, g);
 	if (!l->registered)
 		l->phase = VCS_PHASE_BLOCKED;
-	else if (place)
-		switch (vcs_member_next_cb(l->phase, l->round, group, place)) {
+	else if (slot)
+		switch (vcs_member_next_cb(l->phase, l->recovery_seq, group, slot)) {
 		case VCS_NEXT_NONE:
 			break;
 		case VCS_NEXT_STOP:
@@ -198,16 +194,16 @@ static void drive(struct sim *sim, struct sim_inc *inc, u32 g)
 			l->until = sim->now + sim_below(sim, 20);
 			break;
 		case VCS_NEXT_START:
-			if (gates_open(core, group))
-				start(sim, inc, g, group->recovery_seq);
+			if (may_start(core, group))
+				listener_start(sim, inc, g, group->recovery_seq);
 			break;
 		case VCS_NEXT_FINISH:
 			l->phase = VCS_PHASE_RUNNING;
-			model_cover("group round completed", 1);
+			model_cover("group recovery completed", 1);
 			break;
 		}
 	if (core->synced)
-		report(inc, g, group, place);
+		report_progress(inc, g, group, slot);
 }
 
 void sim_groups_drive(struct sim *sim, struct sim_inc *inc)
@@ -217,12 +213,11 @@ void sim_groups_drive(struct sim *sim, struct sim_inc *inc)
 	if (!inc->core->joined)
 		return;
 	for (g = 0; g < SIM_GROUPS; g++)
-		drive(sim, inc, g);
-	inc->core->gate = may_write(inc);
+		listener_advance(sim, inc, g);
+	inc->core->writing = may_write(inc);
 }
 
-u64 sim_groups_holders(const struct sim_core *core,
-		       const struct cman_view *view)
+u64 sim_groups_holders(const struct sim_core *core, const struct cman_view *view)
 {
 	u64 holders = 0;
 	u32 i;
@@ -240,15 +235,15 @@ void sim_groups_view(struct sim_inc *inc, const struct cman_view *view)
 {
 	struct sim_core *core = inc->core;
 
-	if (!core->whole)
+	if (!core->has_state)
 		memset(&core->groups, 0, sizeof(core->groups));
 	vcs_groups_new_view(&core->groups, view->generation, view->members,
 			    view->nr_members, view->departed, view->nr_departed);
-	if (core->gate)
-		core->gate_generation = view->generation;
+	if (core->writing)
+		core->write_generation = view->generation;
 }
 
-void sim_groups_record(struct sim_inc *inc, u32 from, const u8 *data)
+void sim_groups_deliver(struct sim_inc *inc, u32 from, const u8 *data)
 {
 	struct vcs_groups *groups = &inc->core->groups;
 	const struct cman_view *view = &inc->core->view;
@@ -256,20 +251,19 @@ void sim_groups_record(struct sim_inc *inc, u32 from, const u8 *data)
 	u64 incarnation = 0;
 	u32 i;
 
-	/* What comes before the state transfer counts on no member. */
+	/* All members ignore group messages that precede the state transfer. */
 	if (!inc->core->synced)
 		return;
 	for (i = 0; i < view->nr_members; i++)
 		if (view->members[i].nodeid == from)
 			incarnation = view->members[i].incarnation;
-	switch ((enum word)data[1]) {
+	switch ((enum group_op)data[1]) {
 	case JOIN:
 		vcs_groups_join(groups, name, listeners[data[2]].level,
 				false, from, incarnation, data[2]);
 		break;
 	case LEAVE:
-		vcs_groups_leave(groups, from, incarnation, data[2],
-				 VCS_SLOT_LEFT);
+		vcs_groups_leave(groups, from, incarnation, data[2], VCS_SLOT_LEFT);
 		break;
 	case STEP:
 		vcs_groups_set_step(groups, get_unaligned_le64(data + 4), from,
@@ -280,7 +274,7 @@ void sim_groups_record(struct sim_inc *inc, u32 from, const u8 *data)
 
 void sim_groups_pack(const struct sim_core *core, struct cman_writer *w)
 {
-	const struct vcs_slot *place;
+	const struct vcs_slot *slot;
 	u32 g;
 
 	for (g = 0; g < VCS_GROUPS_MAX; g++) {
@@ -291,41 +285,41 @@ void sim_groups_pack(const struct sim_core *core, struct cman_writer *w)
 			continue;
 		cman_put_u64(w, group->recovery_seq);
 		cman_put_u64(w, group->finished_seq);
-		vcs_group_for_each(place, group) {
-			cman_put_u8(w, place->state);
-			if (place->state == VCS_SLOT_FREE)
+		vcs_group_for_each(slot, group) {
+			cman_put_u8(w, slot->state);
+			if (slot->state == VCS_SLOT_FREE)
 				continue;
-			cman_put_u8(w, (u8)(place->step | place->is_new << 4));
-			cman_put_u32(w, place->nodeid);
-			cman_put_u64(w, place->incarnation);
-			cman_put_u64(w, place->joined_seq);
+			cman_put_u8(w, (u8)(slot->step | slot->is_new << 4));
+			cman_put_u32(w, slot->nodeid);
+			cman_put_u64(w, slot->incarnation);
+			cman_put_u64(w, slot->joined_seq);
 		}
 	}
 }
 
-static void unpack(struct vcs_group *group, u32 listener, struct cman_reader *r)
+static void unpack_group(struct vcs_group *group, u32 listener, struct cman_reader *r)
 {
-	struct vcs_slot *place;
+	struct vcs_slot *slot;
 	u8 flags;
 
 	group->recovery_seq = cman_get_u64(r);
 	group->finished_seq = cman_get_u64(r);
-	vcs_group_for_each(place, group) {
-		place->state = cman_get_u8(r);
-		if (place->state == VCS_SLOT_FREE)
+	vcs_group_for_each(slot, group) {
+		slot->state = cman_get_u8(r);
+		if (slot->state == VCS_SLOT_FREE)
 			continue;
 		flags = cman_get_u8(r);
-		place->step = flags & 15;
-		place->is_new = flags >> 4;
-		place->nodeid = cman_get_u32(r);
-		place->incarnation = cman_get_u64(r);
-		place->joined_seq = cman_get_u64(r);
-		place->listener = listener;
+		slot->step = flags & 15;
+		slot->is_new = flags >> 4;
+		slot->nodeid = cman_get_u32(r);
+		slot->incarnation = cman_get_u64(r);
+		slot->joined_seq = cman_get_u64(r);
+		slot->listener = listener;
 	}
 }
 
-/* A member that knows all must know the same. */
-void sim_groups_take(struct sim_inc *inc, struct cman_reader *r)
+/* A member that already has the state only verifies that it is identical. */
+void sim_groups_unpack(struct sim_inc *inc, struct cman_reader *r)
 {
 	struct vcs_groups *groups = &inc->core->groups;
 	u8 data[VCS_MSG_MAX];
@@ -334,9 +328,9 @@ void sim_groups_take(struct sim_inc *inc, struct cman_reader *r)
 	u8 level;
 
 	sim_groups_pack(inc->core, &w);
-	if (inc->core->whole) {
+	if (inc->core->has_state) {
 		if (w.len > r->len || memcmp(data, r->p, w.len))
-			model_fail("%u and the sender of the state differ about groups",
+			model_fail("incarnation %u: the group state differs from the transferred state",
 				   inc->id);
 		r->p += w.len;
 		r->len -= w.len;
@@ -351,7 +345,7 @@ void sim_groups_take(struct sim_inc *inc, struct cman_reader *r)
 		groups->groups[g].level = level - 1U;
 		snprintf(groups->groups[g].name, sizeof(groups->groups[g].name),
 			 "%s", listeners[i].name);
-		unpack(&groups->groups[g], i, r);
+		unpack_group(&groups->groups[g], i, r);
 		if (groups->last_seq < groups->groups[g].recovery_seq)
 			groups->last_seq = groups->groups[g].recovery_seq;
 	}

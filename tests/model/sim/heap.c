@@ -1,14 +1,14 @@
 // SPDX-License-Identifier: GPL-2.0-only
-/* What is going to happen, earliest first; a binary heap. */
+/* The event queue: a binary heap, ordered by time. */
 #include <stdlib.h>
 #include "sim.h"
 
-static bool before(const struct sim_event *a, const struct sim_event *b)
+static bool event_before(const struct sim_event *a, const struct sim_event *b)
 {
 	return a->at < b->at || (a->at == b->at && a->order < b->order);
 }
 
-static void swap(struct sim_event *a, struct sim_event *b)
+static void event_swap(struct sim_event *a, struct sim_event *b)
 {
 	struct sim_event t = *a;
 
@@ -16,7 +16,7 @@ static void swap(struct sim_event *a, struct sim_event *b)
 	*b = t;
 }
 
-/* The caller fills in the rest; the pointer lives until the next call. */
+/* The caller fills in the other fields. The pointer is valid until the queue changes. */
 struct sim_event *sim_post(struct sim *sim, enum sim_type type, u64 at)
 {
 	struct sim_heap *heap = &sim->heap;
@@ -24,8 +24,7 @@ struct sim_event *sim_post(struct sim *sim, enum sim_type type, u64 at)
 
 	if (heap->nr == heap->max) {
 		heap->max = heap->max ? heap->max * 2 : 1024;
-		heap->events = realloc(heap->events,
-				       heap->max * sizeof(*heap->events));
+		heap->events = realloc(heap->events, heap->max * sizeof(*heap->events));
 		if (!heap->events)
 			abort();
 	}
@@ -36,8 +35,8 @@ struct sim_event *sim_post(struct sim *sim, enum sim_type type, u64 at)
 		.type = type,
 		.inc = ~0U,
 	};
-	while (i && before(&heap->events[i], &heap->events[(i - 1) / 2])) {
-		swap(&heap->events[i], &heap->events[(i - 1) / 2]);
+	while (i && event_before(&heap->events[i], &heap->events[(i - 1) / 2])) {
+		event_swap(&heap->events[i], &heap->events[(i - 1) / 2]);
 		i = (i - 1) / 2;
 	}
 	return &heap->events[i];
@@ -58,11 +57,11 @@ bool sim_pop(struct sim *sim, struct sim_event *event)
 		if (child >= heap->nr)
 			return true;
 		if (child + 1 < heap->nr &&
-		    before(&heap->events[child + 1], &heap->events[child]))
+		    event_before(&heap->events[child + 1], &heap->events[child]))
 			child++;
-		if (!before(&heap->events[child], &heap->events[i]))
+		if (!event_before(&heap->events[child], &heap->events[i]))
 			return true;
-		swap(&heap->events[i], &heap->events[child]);
+		event_swap(&heap->events[i], &heap->events[child]);
 		i = child;
 	}
 }

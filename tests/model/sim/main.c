@@ -3,9 +3,9 @@
 #include <stdlib.h>
 #include "sim.h"
 
-#define STEPS_MAX 1000000	/* a healthy seed has some ten thousand */
+#define STEPS_MAX 1000000	/* a healthy seed takes some tens of thousands */
 
-/* The same kernel joins again when its earlier incarnations no longer write. */
+/* The same kernel rejoins once its previous incarnations have no writes in flight. */
 void sim_rejoin(struct sim *sim, u32 node)
 {
 	struct sim_machine *machine = &sim->machines[node];
@@ -22,7 +22,7 @@ void sim_rejoin(struct sim *sim, u32 node)
 	sim_inc_start(sim, node);
 }
 
-/* Stop writing, let what is in flight land, ask to leave, wait two seconds. */
+/* Stop writing, drain the writes in flight, request to leave, and wait up to two seconds. */
 void sim_leave(struct sim *sim, const struct sim_event *event)
 {
 	struct sim_inc *inc = sim->incs[event->inc];
@@ -30,31 +30,29 @@ void sim_leave(struct sim *sim, const struct sim_event *event)
 	struct sim_event *again;
 
 	inc->leaving = true;
-	inc->core->gate = false;
+	inc->core->writing = false;
 	if (event->a) {
-		sim_say(sim, inc, "goes without a decision");
+		sim_trace(sim, inc, "leaves without confirmation");
 		sim_inc_end(sim, inc);
 		sim_post(sim, SIM_REJOIN, sim->now + 500)->node = inc->node;
 		return;
 	}
-	again = sim_post(sim, SIM_LEAVE, sim->now + (inc->inflight ? 50 :
-						     2000));
+	again = sim_post(sim, SIM_LEAVE, sim->now + (inc->inflight ? 50 : 2000));
 	again->inc = inc->id;
 	again->a = !inc->inflight;
 	if (!inc->inflight)
 		sim_feed(sim, inc, &in);
 }
 
-/* A consumer's record; what it says is how many came before. */
-void sim_app(struct sim *sim, struct sim_inc *inc)
+/* Submit a consumer's message, which contains its sequence number. */
+void sim_app_submit(struct sim *sim, struct sim_inc *inc)
 {
 	u8 data[VCS_MSG_MAX] = { 1 };
 	struct cman_event in = { .type = CMAN_EV_SUBMIT };
 
 	sim_post(sim, SIM_SUBMIT, sim->now + 20 + sim_below(sim, 800))->inc =
 		inc->id;
-	if (!inc->core->joined || inc->paused_until > sim->now ||
-	    inc->stalled_until > sim->now)
+	if (!inc->core->joined || inc->paused_until > sim->now || inc->stalled_until > sim->now)
 		return;
 	put_unaligned_le64(inc->app_seq + 1, data + 1);
 	in.submit.data = data;
@@ -65,7 +63,7 @@ void sim_app(struct sim *sim, struct sim_inc *inc)
 		inc->app_seq++;
 }
 
-static void admit(struct sim *sim, const struct sim_event *event)
+static void deliver_admission(struct sim *sim, const struct sim_event *event)
 {
 	struct cman_event in = { .type = CMAN_EV_ADMIT };
 
@@ -74,26 +72,26 @@ static void admit(struct sim *sim, const struct sim_event *event)
 	sim_feed(sim, sim->incs[event->inc], &in);
 }
 
-static void happen(struct sim *sim, struct sim_event *event)
+static void dispatch_event(struct sim *sim, struct sim_event *event)
 {
 	struct sim_inc *inc = event->inc == ~0U ? NULL :
 				sim->incs[event->inc];
 
-	/* Only what is under way to the disk outlives its incarnation. */
-	if (inc && !inc->up && event->type != SIM_LAND)
+	/* Only a write in flight outlives its incarnation. */
+	if (inc && !inc->up && event->type != SIM_WRITE_DONE)
 		return;
 	switch (event->type) {
 	case SIM_TICK:
 		sim_tick(sim, event);
 		break;
 	case SIM_PACKET:
-		sim_arrive(sim, event);
+		sim_receive(sim, event);
 		break;
 	case SIM_WORK:
 		sim_work_run(sim, inc);
 		break;
 	case SIM_ADMIT:
-		admit(sim, event);
+		deliver_admission(sim, event);
 		break;
 	case SIM_AGENT:
 		sim_agent_done(sim, event);
@@ -101,8 +99,8 @@ static void happen(struct sim *sim, struct sim_event *event)
 	case SIM_WRITE:
 		sim_write(sim, inc);
 		break;
-	case SIM_LAND:
-		sim_land(sim, event);
+	case SIM_WRITE_DONE:
+		sim_write_done(sim, event);
 		break;
 	case SIM_START:
 		sim_boot(sim, event->node);
@@ -111,7 +109,7 @@ static void happen(struct sim *sim, struct sim_event *event)
 		sim_rejoin(sim, event->node);
 		break;
 	case SIM_SUBMIT:
-		sim_app(sim, inc);
+		sim_app_submit(sim, inc);
 		break;
 	case SIM_LEAVE:
 		sim_leave(sim, event);
@@ -119,28 +117,28 @@ static void happen(struct sim *sim, struct sim_event *event)
 	case SIM_CHAOS:
 		sim_chaos(sim);
 		break;
-	case SIM_MEND:
-		sim_mend(sim);
+	case SIM_RESTORE_LINKS:
+		sim_restore_links(sim);
 		break;
-	case SIM_SIDES:
-		sim_change_sides(sim, event->a, event->b);
+	case SIM_REPARTITION:
+		sim_repartition(sim, event->a, event->b);
 		break;
 	case SIM_HEAL:
 		sim_heal(sim);
 		break;
-	case SIM_ALONE:
-		sim_alone(sim);
+	case SIM_LONE_RESTART:
+		sim_lone_restart(sim);
 		break;
 	case SIM_PORTS:
-		sim_ports(sim, event->a);
+		sim_switch_set_ports(sim, event->a);
 		break;
 	case SIM_ADMIN:
-		sim_tables_admin(sim);
+		sim_reconfig_admin(sim);
 		break;
 	case SIM_STORE:
-		sim_tables_store(sim, inc);
+		sim_nodelist_store(sim, inc);
 		break;
-	case SIM_JUDGE:
+	case SIM_CHECK_PROGRESS:
 		break;
 	}
 }
@@ -156,17 +154,17 @@ static void run_seed(uint64_t seed)
 	sim->seed = seed;
 	sim->rng = sim_mix(seed);
 	sim_setup(sim);
-	sim_say(sim, NULL, "%u nodes, two_node %d, wait_for_all %d, reboot_fences %d",
-		sim->n, sim->config.two_node, sim->config.wait_for_all,
-		sim->config.reboot_fences);
+	sim_trace(sim, NULL, "%u nodes, two_node %d, wait_for_all %d, reboot_fences %d",
+		  sim->n, sim->config.two_node, sim->config.wait_for_all,
+		  sim->config.reboot_fences);
 	while (!done && sim_pop(sim, &event)) {
 		sim->now = event.at;
-		happen(sim, &event);
+		dispatch_event(sim, &event);
 		if (sim->steps > STEPS_MAX)
 			model_fail("more than %u events", STEPS_MAX);
 		free(event.data);
-		if (event.type == SIM_JUDGE)
-			done = sim_judge(sim);
+		if (event.type == SIM_CHECK_PROGRESS)
+			done = sim_check_progress(sim);
 	}
 	model_cover("cold start without a fence", sim_starts_cold(sim));
 }
@@ -175,8 +173,8 @@ static void run_seed(uint64_t seed)
 static void require_coverage(const struct sim *sim)
 {
 	model_require("write");
-	model_require("record delivered");
-	model_require("group round completed");
+	model_require("message delivered");
+	model_require("group recovery completed");
 	model_require("view");
 	model_require("fence");
 	model_require("takeover with a recovered value");
@@ -186,22 +184,22 @@ static void require_coverage(const struct sim *sim)
 	model_require("eviction");
 	model_require("decision without a majority");
 	model_require("rejoin counts as fenced");
-	model_require("join held for a fence");
-	model_require("join held for a fence agent");
+	model_require("join blocked by a fence");
+	model_require("join blocked by a fence agent");
 	model_require("starved node");
 	model_require("stalled node");
 	model_require("packet replayed");
-	if (sim->keep)
+	if (sim->daemon)
 		model_require("daemon restart");
-	if (sim->tables) {
-		model_require("table change");
-		model_require("forced table");
-		model_require("newer table adopted");
-		model_require("formation with a joint table");
+	if (sim->reconfig) {
+		model_require("nodelist change");
+		model_require("forced nodelist");
+		model_require("newer nodelist adopted");
+		model_require("formation with a joint nodelist");
 		model_require("removal learned late");
 		model_require("removal notice");
-		if (!sim->keep)
-			model_require("late start with an outdated table");
+		if (!sim->daemon)
+			model_require("late start with an outdated nodelist");
 		return;
 	}
 	model_require("two_node fence race");
@@ -209,20 +207,20 @@ static void require_coverage(const struct sim *sim)
 	if (sim->force_nodes)
 		return;
 	model_require("cold start without a fence");
-	model_require("heartbeat with a foreign table");
-	if (sim->keep)
+	model_require("heartbeat from an unknown node");
+	if (sim->daemon)
 		return;
 	model_require("switch restart without a fence");
-	model_require("script: outdated fence proofs");
+	model_require("script: stale pre-quorum fences");
 	model_require("script: better informed non-member");
 }
 
-static bool setup(void)
+static bool check_options(void)
 {
 	u32 nodes = simulation.force_nodes;
 
 	require_coverage(&simulation);
-	return !nodes || (nodes >= 2 && nodes <= SIM_NODES && !simulation.tables);
+	return !nodes || (nodes >= 2 && nodes <= SIM_NODES && !simulation.reconfig);
 }
 
 static uint64_t now_ns(void)
@@ -233,13 +231,13 @@ static uint64_t now_ns(void)
 int main(int argc, char **argv)
 {
 	static const struct model_option options[] = {
-		{ "keep", "run the nodes in daemons that restart", &simulation.keep, NULL },
-		{ "tables", "change the node table", &simulation.tables, NULL },
+		{ "daemon", "run the nodes in daemons that restart", &simulation.daemon, NULL },
+		{ "reconfig", "change the nodelist during the run", &simulation.reconfig, NULL },
 		{ "nodes", "use this number of nodes", NULL, &simulation.force_nodes },
 		{ }
 	};
 	static const struct model model = {
-		.options = options, .setup = setup, .run = run_seed, .now_ns = now_ns,
+		.options = options, .setup = check_options, .run = run_seed, .now_ns = now_ns,
 	};
 
 	return model_main(&model, argc, argv);

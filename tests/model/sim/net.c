@@ -1,14 +1,13 @@
 // SPDX-License-Identifier: GPL-2.0-only
 /*
- * The network: loss, duplication, delay, reordering, links cut in one or both
- * directions, and somebody who records packets and sends them again much
- * later. Half of the seeds have the shell's replay windows in front of each
- * node, and only those meet the recorder.
+ * The network: loss, duplication, delay, reordering, links cut in one or both directions, and an
+ * attacker who replays captured packets much later. Half of the seeds enable the module's replay
+ * check on each node, and only those seeds have the attacker.
  */
 #include <stdlib.h>
 #include "sim.h"
 
-static u8 *copy(const u8 *data, size_t len)
+static u8 *copy_data(const u8 *data, size_t len)
 {
 	u8 *p = malloc(len);
 
@@ -18,7 +17,7 @@ static u8 *copy(const u8 *data, size_t len)
 	return p;
 }
 
-static void post(struct sim *sim, const struct sim_packet *packet, u64 at)
+static void post_packet(struct sim *sim, const struct sim_packet *packet, u64 at)
 {
 	struct sim_event *event = sim_post(sim, SIM_PACKET, at);
 
@@ -28,10 +27,10 @@ static void post(struct sim *sim, const struct sim_packet *packet, u64 at)
 	event->a = packet->seq;
 	event->b = packet->sent;
 	event->len = packet->len;
-	event->data = copy(packet->data, packet->len);
+	event->data = copy_data(packet->data, packet->len);
 }
 
-static u64 delay(struct sim *sim, u32 from)
+static u64 packet_delay(struct sim *sim, u32 from)
 {
 	u64 ms = sim->slow[from] + sim_below(sim, sim->delay_max + 1);
 
@@ -40,7 +39,7 @@ static u64 delay(struct sim *sim, u32 from)
 	return ms;
 }
 
-static void record(struct sim *sim, const struct sim_packet *packet)
+static void capture_packet(struct sim *sim, const struct sim_packet *packet)
 {
 	struct sim_packet *past;
 
@@ -49,11 +48,10 @@ static void record(struct sim *sim, const struct sim_packet *packet)
 	past = &sim->past[sim->nr_past++ % SIM_PAST];
 	free(past->data);
 	*past = *packet;
-	past->data = copy(packet->data, packet->len);
+	past->data = copy_data(packet->data, packet->len);
 }
 
-void sim_transmit(struct sim *sim, struct sim_inc *from, u64 dst,
-		  const u8 *data, size_t len)
+void sim_transmit(struct sim *sim, struct sim_inc *from, u64 dst, const u8 *data, size_t len)
 {
 	struct sim_packet packet = {
 		.from = from->node,
@@ -63,7 +61,7 @@ void sim_transmit(struct sim *sim, struct sim_inc *from, u64 dst,
 		.len = (u32)len,
 		.data = (u8 *)data,
 	};
-	u32 to, echo;
+	u32 to, dup_ms;
 
 	sim_adversary(sim, from->node, data, len);
 	for (to = 0; to < sim->n; to++) {
@@ -71,51 +69,50 @@ void sim_transmit(struct sim *sim, struct sim_inc *from, u64 dst,
 			continue;
 		packet.to = to;
 		if (sim->cut[from->node][to] || sim_chance(sim, sim->loss)) {
-			record(sim, &packet);
+			capture_packet(sim, &packet);
 			continue;
 		}
-		post(sim, &packet, sim->now + delay(sim, from->node));
+		post_packet(sim, &packet, sim->now + packet_delay(sim, from->node));
 		if (sim_chance(sim, sim->dup))
-			post(sim, &packet, sim->now + delay(sim, from->node));
-		echo = sim_echo_ms(sim, data[0]);
-		if (echo)
-			post(sim, &packet, sim->now + echo);
-		record(sim, &packet);
+			post_packet(sim, &packet, sim->now + packet_delay(sim, from->node));
+		dup_ms = sim_duplicate_delay_ms(sim, data[0]);
+		if (dup_ms)
+			post_packet(sim, &packet, sim->now + dup_ms);
+		capture_packet(sim, &packet);
 	}
 }
 
 /*
- * A recording counts as an answer here: the state machine must bear more than the
- * shell lets through.
+ * A replayed packet counts as a probe reply here, so the protocol must tolerate more than the
+ * module would pass to it.
  */
-static bool is_news(const struct sim *sim, struct sim_inc *inc,
-		    const struct sim_event *event)
+static bool passes_replay_check(const struct sim *sim, struct sim_inc *inc,
+				const struct sim_event *event)
 {
 	struct cman_replay *replay = &inc->replay[event->from];
 	u32 nodeid = sim->config.nodes.node[event->from].nodeid;
 	u32 late_ms = sim->config.heartbeat_ms * sim->config.dead_threshold / 2;
-	bool about_now = cman_msg_is_time_sensitive(event->data[0]);
+	bool time_sensitive = cman_msg_is_time_sensitive(event->data[0]);
 	struct cman_outer outer = {
 		.incarnation = event->incarnation,
 		.seq = event->a,
 		.sent_ms = (u32)event->b,
 	};
-	enum cman_replay_verdict news;
+	enum cman_replay_verdict verdict;
 
-	news = cman_replay_check(replay, &outer, about_now, sim->now, late_ms);
-	if (news == CMAN_REPLAY_PROBE) {
+	verdict = cman_replay_check(replay, &outer, time_sensitive, sim->now, late_ms);
+	if (verdict == CMAN_REPLAY_PROBE) {
 		outer.seq--;
 		cman_replay_add_sender(replay,
 				       cman_member_incarnation(inc->sm, nodeid),
 				       &outer, sim->now);
 		outer.seq++;
-		news = cman_replay_check(replay, &outer, about_now, sim->now,
-					 late_ms);
+		verdict = cman_replay_check(replay, &outer, time_sensitive, sim->now, late_ms);
 	}
-	return news == CMAN_REPLAY_ACCEPT;
+	return verdict == CMAN_REPLAY_ACCEPT;
 }
 
-void sim_arrive(struct sim *sim, const struct sim_event *event)
+void sim_receive(struct sim *sim, const struct sim_event *event)
 {
 	struct sim_inc *inc = sim_inc_of(sim, event->node);
 	struct cman_event in = { .type = CMAN_EV_PACKET };
@@ -123,7 +120,7 @@ void sim_arrive(struct sim *sim, const struct sim_event *event)
 	if (!inc)
 		return;
 	if (inc->paused_until > sim->now) {
-		/* Some wait in a queue, the rest is lost. */
+		/* Some packets are queued during the pause, and the rest are lost. */
 		if (sim_chance(sim, 200)) {
 			struct sim_packet packet = {
 				.from = event->from,
@@ -135,23 +132,23 @@ void sim_arrive(struct sim *sim, const struct sim_event *event)
 				.data = event->data,
 			};
 
-			post(sim, &packet, inc->paused_until);
+			post_packet(sim, &packet, inc->paused_until);
 		}
 		return;
 	}
-	if (sim_tables_notice(sim, inc, event))
+	if (sim_recv_removal_notice(sim, inc, event))
 		return;
 	in.packet.nodeid = sim->config.nodes.node[event->from].nodeid;
 	in.packet.incarnation = event->incarnation;
 	in.packet.data = event->data;
 	in.packet.len = event->len;
-	if (sim->use_replay && !is_news(sim, inc, event))
+	if (sim->use_replay && !passes_replay_check(sim, inc, event))
 		return;
 	sim_feed(sim, inc, &in);
-	sim_alone_heard(sim, inc, event);
+	sim_reply_to_unknown_node(sim, inc, event);
 }
 
-/* The recorder sends a few old packets, and not only to whom they were meant for. */
+/* Replay a few captured packets, some of them to a different destination. */
 void sim_replay_past(struct sim *sim)
 {
 	u32 max = sim->nr_past < SIM_PAST ? sim->nr_past : SIM_PAST, i;
@@ -161,7 +158,7 @@ void sim_replay_past(struct sim *sim)
 		packet = sim->past[sim_below(sim, max)];
 		if (sim_chance(sim, 500))
 			packet.to = sim_below(sim, sim->n);
-		post(sim, &packet, sim->now + sim_below(sim, 50));
+		post_packet(sim, &packet, sim->now + sim_below(sim, 50));
 	}
 	model_cover("packet replayed", i);
 }

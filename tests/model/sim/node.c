@@ -1,13 +1,13 @@
 // SPDX-License-Identifier: GPL-2.0-only
 /*
- * The shell of each node: it gives events to the pure core and performs what
- * comes out, ordered actions through a queue with a delay of its own.
+ * The protocol's caller on each node. It passes in events and performs the resulting actions.
+ * Ordered actions go through a queue with a random delay.
  */
 #include <stdlib.h>
 #include "cman_plugin/proto/invariants.h"
 #include "sim.h"
 
-#define BUSY_WORK 200	/* ordered actions that wait before it says busy */
+#define BUSY_WORK 200	/* queue length above which events are marked busy */
 
 static void *zalloc(size_t size)
 {
@@ -25,35 +25,34 @@ struct sim_inc *sim_inc_of(struct sim *sim, u32 node)
 	return id == ~0U ? NULL : sim->incs[id];
 }
 
-/* What this kernel remembers of the node's incarnations before. */
-static void remember(const struct sim *sim, u32 node, struct vcs_join_info *attest)
+static void fill_prev_incarnations(const struct sim *sim, u32 node, struct vcs_join_info *info)
 {
 	u32 i;
 
 	for (i = 0; i < sim->nr_incs; i++) {
 		const struct sim_inc *inc = sim->incs[i];
 
-		if (inc->node != node || inc->load_id != attest->load_id)
+		if (inc->node != node || inc->load_id != info->load_id)
 			continue;
 		if (inc->uuid != ~0U)
-			attest->prev_incarnations[0] = inc->incarnation;
-		attest->prev_incarnations[1] = inc->incarnation;
+			info->prev_incarnations[0] = inc->incarnation;
+		info->prev_incarnations[1] = inc->incarnation;
 	}
 }
 
 void sim_inc_start(struct sim *sim, u32 node)
 {
 	struct sim_machine *machine = &sim->machines[node];
-	struct vcs_join_info attest = {
+	struct vcs_join_info info = {
 		.load_id = machine->load_id,
 		.drained = 1,
 	};
-	struct vcs_uuid lifetime;
+	struct vcs_uuid uuid;
 	struct cman_config config = sim->config;
 	struct sim_inc *inc;
 	u64 random[2] = { sim_random(sim), sim_random(sim) };
 
-	if (sim->tables && !sim_tables_config(sim, node, &config))
+	if (sim->reconfig && !sim_nodelist_load(sim, node, &config))
 		return;
 	if (sim->nr_incs == SIM_INCARNATIONS)
 		abort();
@@ -69,24 +68,22 @@ void sim_inc_start(struct sim *sim, u32 node)
 	inc->core = zalloc(sizeof(*inc->core));
 	sim->incs[sim->nr_incs++] = inc;
 	machine->inc = inc->id;
-	remember(sim, node, &attest);
-	memcpy(attest.machine_id, machine->machine_id, VCS_MACHINE_ID_LEN);
-	memcpy(lifetime.id, random, VCS_UUID_LEN);
+	fill_prev_incarnations(sim, node, &info);
+	memcpy(info.machine_id, machine->machine_id, VCS_MACHINE_ID_LEN);
+	memcpy(uuid.id, random, VCS_UUID_LEN);
 	config.nodeid = sim->config.nodes.node[node].nodeid;
-	sim_alone_config(sim, node, &config);
-	cman_sm_init(inc->sm, &config, inc->incarnation, &attest, &lifetime,
-		     sim->now);
-	inc->table = config.nodes;
-	inc->attest = attest;
+	sim_lone_config(sim, node, &config);
+	cman_sm_init(inc->sm, &config, inc->incarnation, &info, &uuid, sim->now);
+	inc->nodelist = config.nodes;
+	inc->join_info = info;
 	inc->last_tick = sim->now;
-	sim_say(sim, inc, "starts, load %04x",
-		(unsigned int)inc->load_id & 0xffff);
+	sim_trace(sim, inc, "starts, load %04x", (unsigned int)inc->load_id & 0xffff);
 	sim_post(sim, SIM_TICK, sim->now + sim_below(sim, 100))->inc =
 		inc->id;
 	sim_post(sim, SIM_WRITE, sim->now + 1)->inc = inc->id;
 	sim_post(sim, SIM_SUBMIT, sim->now + 500)->inc = inc->id;
-	if (sim->tables)
-		sim_tables_stored(sim, inc);
+	if (sim->reconfig)
+		sim_nodelist_report_stored(sim, inc);
 }
 
 static void drop_work(struct sim_inc *inc)
@@ -125,7 +122,7 @@ void sim_crash(struct sim *sim, u32 node)
 	if (!machine->powered)
 		return;
 	if (inc) {
-		sim_say(sim, inc, "loses power");
+		sim_trace(sim, inc, "loses power");
 		sim_inc_end(sim, inc);
 	}
 	machine->powered = false;
@@ -135,29 +132,29 @@ void sim_crash(struct sim *sim, u32 node)
 	sim->all_down = true;
 }
 
-/* Is that incarnation a member in somebody's view right now? */
-static bool still_member(struct sim *sim, const struct sim_inc *gone)
+/* Returns true if the incarnation is in the current view of any other node. */
+static bool still_member(struct sim *sim, const struct sim_inc *departed)
 {
-	u32 nodeid = sim->config.nodes.node[gone->node].nodeid, i;
+	u32 nodeid = sim->config.nodes.node[departed->node].nodeid, i;
 
 	for (i = 0; i < sim->n; i++) {
 		struct sim_inc *inc = sim_inc_of(sim, i);
 
-		if (inc && inc->core->joined && i != gone->node &&
+		if (inc && inc->core->joined && i != departed->node &&
 		    cman_member_incarnation(inc->sm, nodeid) ==
-			    gone->incarnation)
+			    departed->incarnation)
 			return true;
 	}
 	return false;
 }
 
-/* The machine starts with a fresh kernel; storage may drop what it had queued. */
+/* Boot a new kernel. With reboot_fences, the storage drops the machine's queued writes. */
 void sim_boot(struct sim *sim, u32 node)
 {
 	struct sim_machine *machine = &sim->machines[node];
 	u32 i;
 
-	if (machine->powered || machine->is_away)
+	if (machine->powered || machine->out_of_service)
 		return;
 	for (i = 0; i < sim->nr_incs; i++) {
 		struct sim_inc *inc = sim->incs[i];
@@ -166,8 +163,7 @@ void sim_boot(struct sim *sim, u32 node)
 			continue;
 		if (sim->config.reboot_fences)
 			inc->dropped = true;
-		if (inc->load_id == machine->load_id &&
-		    still_member(sim, inc))
+		if (inc->load_id == machine->load_id && still_member(sim, inc))
 			model_cover("restart while still a member", 1);
 	}
 	machine->powered = true;
@@ -192,16 +188,16 @@ static void cover_log(struct sim *sim, const struct cman_action *action)
 		model_cover("decision without a majority", 1);
 		break;
 	case CMAN_LOG_JOIN_BLOCKED:
-		model_cover("join held for a fence", 1);
+		model_cover("join blocked by a fence", 1);
 		break;
 	case CMAN_LOG_STARVED:
 		model_cover("starved node", 1);
 		break;
 	case CMAN_LOG_SELF_EVICT:
-		model_cover("lifetime abandoned", 1);
+		model_cover("weaker cluster abandoned", 1);
 		break;
 	case CMAN_LOG_OUTDATED:
-		model_cover("member left for an outdated table", 1);
+		model_cover("member with an outdated nodelist left", 1);
 		break;
 	default:
 		break;
@@ -218,8 +214,7 @@ static u64 machines_of(const struct sim *sim, const struct cman_view *view)
 	return machines;
 }
 
-static void queue(struct sim *sim, struct sim_inc *inc,
-		  const struct cman_action *action)
+static void queue_action(struct sim *sim, struct sim_inc *inc, const struct cman_action *action)
 {
 	struct sim_work *work = zalloc(sizeof(*work));
 
@@ -227,7 +222,7 @@ static void queue(struct sim *sim, struct sim_inc *inc,
 	work->due = sim->now + sim_below(sim, 8);
 	if (action->type == CMAN_ACT_VIEW) {
 		work->view = *action->view;
-		work->is_majority = sim_is_majority(sim, &inc->table,
+		work->is_majority = sim_is_majority(sim, &inc->nodelist,
 						    machines_of(sim, action->view));
 	}
 	if (action->type == CMAN_ACT_DELIVER) {
@@ -246,36 +241,35 @@ void sim_feed(struct sim *sim, struct sim_inc *inc, struct cman_event *event)
 	struct cman_checkpoint_mark mark;
 	bool proposes = false;
 	const char *broken;
-	u64 number;
+	u64 version;
 	u32 i;
 
-	/* The process dies between two events, and another one has begun. */
-	if (sim->keep && !sim->healed &&
-	    sim_chance(sim, inc->kept_anew ? 300 : 2))
-		sim_keep_successor(sim, inc);
+	/* The daemon may restart between two events. */
+	if (sim->daemon && !sim->healed && sim_chance(sim, inc->just_saved ? 300 : 2))
+		sim_daemon_restart(sim, inc);
 	cman_checkpoint_set_mark(inc->sm, &mark);
-	number = inc->sm->config.nodes.version;
+	version = inc->sm->config.nodes.version;
 	event->now_ms = sim->now;
 	event->random = sim_random(sim);
 	event->busy = inc->nr_work > BUSY_WORK;
-	event->more_events = sim->keep && event->type != CMAN_EV_TICK &&
+	event->more_events = sim->daemon && event->type != CMAN_EV_TICK &&
 			     sim_chance(sim, 300);
-	event->link_unstable = sim->keep && !sim->healed && sim_chance(sim, 300);
+	event->link_unstable = sim->daemon && !sim->healed && sim_chance(sim, 300);
 	cman_sm_step(inc->sm, event, actions);
 	sim->steps++;
-	if (inc->sm->role != CMAN_ROLE_MEMBER && inc->sm->config.nodes.version != number)
-		model_cover("newer table adopted", 1);
-	if (sim->keep)
-		sim_keep_note(inc, &mark);
+	if (inc->sm->role != CMAN_ROLE_MEMBER && inc->sm->config.nodes.version != version)
+		model_cover("newer nodelist adopted", 1);
+	if (sim->daemon)
+		sim_daemon_checkpoint(inc, &mark);
 	if (actions->overflow)
-		model_fail("the list of actions overflows");
+		model_fail("the action list overflowed");
 	broken = cman_check_invariants(inc->sm);
 	if (broken)
 		model_fail("incarnation %u: %s", inc->id, broken);
 	for (i = 0; i < actions->nr; i++) {
 		const struct cman_action *action = &actions->list[i];
 
-		sim_votes(sim, inc, action);
+		sim_check_action(sim, inc, action);
 		switch (action->type) {
 		case CMAN_ACT_SEND:
 			sim_transmit(sim, inc,
@@ -283,34 +277,33 @@ void sim_feed(struct sim *sim, struct sim_inc *inc, struct cman_event *event)
 				     action->send.data, action->send.len);
 			if (action->send.data[0] == CMAN_MSG_ACCEPT)
 				proposes = true;
-			if (action->send.data[0] == CMAN_MSG_HELLO && (sim->alone || sim->tables)) {
+			if (action->send.data[0] == CMAN_MSG_HELLO &&
+			    (sim->lone_node || sim->reconfig)) {
 				inc->hello_len = action->send.len;
 				memcpy(inc->hello, action->send.data, inc->hello_len);
 			}
 			break;
 		case CMAN_ACT_LOG:
 			cover_log(sim, action);
-			sim_say(sim, inc, "log %u node %u a %llx b %llx",
-				action->log.code, action->log.nodeid,
-				(unsigned long long)action->log.a,
-				(unsigned long long)action->log.b);
+			sim_trace(sim, inc, "log %u node %u a %llx b %llx",
+				  action->log.code, action->log.nodeid,
+				  (unsigned long long)action->log.a,
+				  (unsigned long long)action->log.b);
 			break;
 		case CMAN_ACT_STORE_NODELIST:
 			sim_post(sim, SIM_STORE, sim->now + 1 +
 				 sim_below(sim, sim_chance(sim, 150) ? 3000 : 30))->inc = inc->id;
 			break;
 		default:
-			queue(sim, inc, action);
+			queue_action(sim, inc, action);
 		}
 	}
-	/* The worst moment for a coordinator to die. */
-	if (proposes && !sim->healed && !sim->scripted && !sim->calm &&
-	    sim_chance(sim, 4)) {
+	/* Sometimes crash a coordinator right after it has sent a proposal. */
+	if (proposes && !sim->healed && !sim->scripted && !sim->fault_free && sim_chance(sim, 4)) {
 		u32 node = inc->node;
 
 		sim_crash(sim, node);
-		sim_post(sim, SIM_START, sim->now + 100 +
-			 sim_below(sim, 6000))->node = node;
+		sim_post(sim, SIM_START, sim->now + 100 + sim_below(sim, 6000))->node = node;
 	}
 }
 
@@ -335,14 +328,14 @@ void sim_tick(struct sim *sim, const struct sim_event *event)
 	inc->last_tick = next - beat;
 	in.tick.progress_age_ms = (u32)(sim->now - inc->progress_ms);
 	sim_post(sim, SIM_TICK, next + sim_below(sim, 3))->inc = inc->id;
-	sim_tables_notify(sim, inc);
+	sim_send_removal_notices(sim, inc);
 	sim_feed(sim, inc, &in);
 	if (inc->up && inc->stalled_until <= sim->now)
 		sim_core_poll(sim, inc);
 }
 
-/* It has ended for the provider; the same kernel joins again when drained. */
-static void again(struct sim *sim, struct sim_inc *inc, u32 ms)
+/* End the incarnation. The same kernel rejoins once its writes have drained. */
+static void end_and_rejoin(struct sim *sim, struct sim_inc *inc, u32 ms)
 {
 	u32 node = inc->node;
 
@@ -350,8 +343,7 @@ static void again(struct sim *sim, struct sim_inc *inc, u32 ms)
 	sim_post(sim, SIM_REJOIN, sim->now + ms)->node = node;
 }
 
-static void perform(struct sim *sim, struct sim_inc *inc,
-		    struct sim_work *work)
+static void perform_action(struct sim *sim, struct sim_inc *inc, struct sim_work *work)
 {
 	const struct cman_action *action = &work->action;
 	struct sim_event *event;
@@ -362,9 +354,9 @@ static void perform(struct sim *sim, struct sim_inc *inc,
 		sim_core_view(sim, inc, &work->view);
 		break;
 	case CMAN_ACT_DELIVER:
-		sim_core_record(sim, inc, action->agreed.from,
-				action->agreed.generation, work->data,
-				action->agreed.len);
+		sim_core_deliver(sim, inc, action->agreed.from,
+				 action->agreed.generation, work->data,
+				 action->agreed.len);
 		break;
 	case CMAN_ACT_QUORATE:
 		sim_core_quorate(sim, inc, action->quorate.quorate);
@@ -378,8 +370,7 @@ static void perform(struct sim *sim, struct sim_inc *inc,
 				action->fence.cookie, action->fence.delay_ms);
 		break;
 	case CMAN_ACT_QUERY_ADMIT:
-		event = sim_post(sim, SIM_ADMIT,
-				 sim->now + sim_below(sim, 10));
+		event = sim_post(sim, SIM_ADMIT, sim->now + sim_below(sim, 10));
 		event->inc = inc->id;
 		event->a = action->query_admit.cookie;
 		event->b = sim_core_may_join(sim, inc,
@@ -388,24 +379,21 @@ static void perform(struct sim *sim, struct sim_inc *inc,
 		break;
 	case CMAN_ACT_EVICTED:
 		model_cover("eviction", 1);
-		if (sim->calm && !inc->leaving)
-			model_fail("incarnation %u ends, and nothing is wrong with it",
-				   inc->id);
+		if (sim->fault_free && !inc->leaving)
+			model_fail("incarnation %u is evicted in a fault-free run", inc->id);
 		model_cover("mutual storage fence", inc->fenced && inc->sm->leave.mutually_fenced);
-		sim_say(sim, inc, "is evicted, reason %u",
-			action->evicted.reason);
-		again(sim, inc, 50 + sim_below(sim, sim->back_ms));
+		sim_trace(sim, inc, "is evicted, reason %u", action->evicted.reason);
+		end_and_rejoin(sim, inc, 50 + sim_below(sim, sim->rejoin_ms));
 		break;
 	case CMAN_ACT_LEFT:
-		sim_say(sim, inc, "has left");
-		again(sim, inc, 200 + sim_below(sim, 5000));
+		sim_trace(sim, inc, "has left");
+		end_and_rejoin(sim, inc, 200 + sim_below(sim, 5000));
 		break;
 	case CMAN_ACT_JOIN_REFUSED:
-		sim_say(sim, inc, "is refused, option %u",
-			action->refused.option);
+		sim_trace(sim, inc, "is refused, option %u", action->refused.option);
 		if (action->refused.option < CMAN_OPT_NODEID_IN_USE)
-			model_fail("a join is refused without a cause");
-		again(sim, inc, 50 + sim_below(sim, 500));
+			model_fail("a join is refused although the options match");
+		end_and_rejoin(sim, inc, 50 + sim_below(sim, 500));
 		break;
 	case CMAN_ACT_SUBMIT_READY:
 		sim_core_submit(sim, inc);
@@ -431,7 +419,7 @@ void sim_work_run(struct sim *sim, struct sim_inc *inc)
 		if (!inc->work)
 			inc->work_tail = &inc->work;
 		inc->nr_work--;
-		perform(sim, inc, work);
+		perform_action(sim, inc, work);
 		free(work->data);
 		free(work);
 	}

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: GPL-2.0-only
 /*
- * The switch between all nodes restarts, and gives its ports back one after the other, each
- * within the grace period. Nobody may be fenced, or end, for that.
+ * The network switch restarts and brings its ports up one after the other, each within the grace
+ * period. No node may be fenced or evicted as a result.
  */
 #include "sim.h"
 
@@ -9,20 +9,21 @@
 #define FORMED_MS 8000
 #define LATE_MS 8000
 #define MIN_GRACE_MS 3000
-#define NOTICED_MS 3000	/* all have lost the quorum: else whoever is missing is a dead node */
+#define NOTICED_MS 3000	/* by then all nodes have lost quorum, so grace periods apply */
 
-/* Leaves all other seeds as they are. A process that goes on does not know who was awaited. */
-bool sim_loses_ports(const struct sim *sim)
+/* Draws no random number. Not with --daemon, because checkpoints omit the grace periods. */
+bool sim_restarts_switch(const struct sim *sim)
 {
-	return !sim->keep && !sim->tables && !sim->force_nodes && sim->seed % EVERY == EVERY - 4;
+	return !sim->daemon && !sim->reconfig && !sim->force_nodes &&
+	       sim->seed % EVERY == EVERY - 4;
 }
 
-void sim_ports_setup(struct sim *sim)
+void sim_switch_setup(struct sim *sim)
 {
 	struct cman_config *config = &sim->config;
 	u32 i;
 
-	sim->calm = true;
+	sim->fault_free = true;
 	sim->n = 3 + sim_below(sim, 5);
 	config->nodes.nr = sim->n;
 	for (i = 0; i < sim->n; i++) {
@@ -39,15 +40,14 @@ void sim_ports_setup(struct sim *sim)
 	sim->heal_at = FORMED_MS + 10000 + sim->n * LATE_MS;
 }
 
-/* Only these ports pass anything on. */
-static void connect(struct sim *sim, u64 ports)
+static void enable_ports(struct sim *sim, u64 ports)
 {
-	sim_mend(sim);
+	sim_restore_links(sim);
 	sim_cut(sim, ~ports, ~0ULL);
 	sim_cut(sim, ~0ULL, ~ports);
 }
 
-/* The grace period by now, less a second for heartbeats that are lost or late. */
+/* The current grace period, minus one second for lost or late heartbeats. */
 static u64 longest_gap_ms(const struct sim *sim)
 {
 	u64 grace_ms = 2 * (sim->now - FORMED_MS - NOTICED_MS);
@@ -55,12 +55,12 @@ static u64 longest_gap_ms(const struct sim *sim)
 	return min_t(u64, max_t(u64, grace_ms, MIN_GRACE_MS), LATE_MS) - 1000;
 }
 
-/* @ports: those that are back; the next one is any other. */
-void sim_ports(struct sim *sim, u64 ports)
+/* Bring up @ports, and schedule a random further port. */
+void sim_switch_set_ports(struct sim *sim, u64 ports)
 {
 	u64 all = BIT_ULL(sim->n) - 1, next, delay_ms;
 
-	connect(sim, ports);
+	enable_ports(sim, ports);
 	if (ports == all) {
 		model_cover("switch restart without a fence", 1);
 		return;

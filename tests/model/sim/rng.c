@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: GPL-2.0-only
-/* The simulator's only source of chance. */
+/* The simulator's only source of randomness. */
 #include "sim.h"
 
 u64 sim_mix(u64 v)

@@ -1,23 +1,22 @@
 // SPDX-License-Identifier: GPL-2.0-only
 /*
- * Two courses of events that chance hardly meets. Five nodes, numbered from 1.
+ * Two scripted scenarios that random faults rarely produce. Both have five nodes, numbered from 1.
  *
- * What a node had others fenced for gets old, while nodes that were fenced come
- * back and are let in by others:
+ * In the first, pre-quorum fences become stale, because another partition readmits the fenced
+ * nodes:
  *
- *  - 3 hears new incarnations of 2 and 5, has 1 and 4 fenced, and loses touch before
- *    it can decide;
- *  - these four form another lifetime without 3, which nobody can fence;
- *  - there 2 restarts, 5 is lost, and 1 has it fenced, but not 3;
- *  - 2 and 5 come back, and hear 3 only. May it decide on what it knows?
- *  - If it did, and they write: 2 restarts and hears 1 and 4, and the agent for
- *    3 works again. Does 1 know that 5 is back?
+ *  - Node 3 sees new incarnations of 2 and 5, fences 1 and 4, and is isolated before it decides.
+ *  - The other four form a new cluster without node 3, which they fail to fence.
+ *  - In that cluster 2 reboots and 5 fails. Node 1 fences 5, but still cannot fence 3.
+ *  - Nodes 2 and 5 return and reach only node 3, which must not decide on its old fences.
+ *  - Once they write, node 2 reboots and reaches 1 and 4, and fencing node 3 works again.
+ *    Node 1 must not rely on its old fence of node 5.
  *
- * A node outside the view knows what nobody else does any more:
+ * In the second, a non-member knows of a view that all other nodes have forgotten:
  *
- *  - 5 dies and is removed; then 4 is cut off, and the others let 5 in again;
- *  - these others restart, and hear 4, not 5. May 4 decide with them, though
- *    nobody knows what 5 was told?
+ *  - Node 5 fails and is removed. Then node 4 is isolated, and the others readmit node 5.
+ *  - Nodes 1 to 3 reboot and reach 4, but not 5. Node 4 must not decide with them while the
+ *    state of node 5 is unknown.
  */
 #include "sim.h"
 #include "cman_plugin/proto/state.h"
@@ -26,10 +25,11 @@
 #define EVERY 40
 #define POLL_MS 5
 
-/* Leaves all other seeds as they are. */
+/* Draws no random number, so that other seeds are unaffected. */
 bool sim_scripted(const struct sim *sim)
 {
-	return !sim->keep && !sim->tables && !sim->force_nodes && sim->seed % EVERY == EVERY - 1;
+	return !sim->daemon && !sim->reconfig && !sim->force_nodes &&
+	       sim->seed % EVERY == EVERY - 1;
 }
 
 void sim_script_setup(struct sim *sim)
@@ -49,7 +49,7 @@ void sim_script_setup(struct sim *sim)
 	config->wait_for_all = false;
 	config->reboot_fences = true;
 	config->nodelist_digest = sim->n;
-	sim->cuts_only = false;
+	sim->storage_fence = false;
 	sim->loss = 0;
 	sim->dup = 0;
 	sim->reorder = 0;
@@ -59,8 +59,8 @@ void sim_script_setup(struct sim *sim)
 	sim->fence_ms = 1 + sim_below(sim, 500);
 }
 
-/* Only nodes in the same set hear each other. */
-static void sides(struct sim *sim, u64 a, u64 b)
+/* Only nodes in the same set can reach each other. */
+static void set_partitions(struct sim *sim, u64 a, u64 b)
 {
 	u32 x, y;
 
@@ -72,14 +72,14 @@ static void sides(struct sim *sim, u64 a, u64 b)
 		}
 }
 
-static void restart(struct sim *sim, u32 n)
+static void reboot_node(struct sim *sim, u32 n)
 {
 	sim_crash(sim, n - 1);
 	sim_post(sim, SIM_START, sim->now + 100)->node = n - 1;
 }
 
-/* In a view of at least so many. */
-static bool in(struct sim *sim, u32 n, u32 nr_members)
+/* Returns true if node @n is in a view with at least @nr_members. */
+static bool is_in_view(struct sim *sim, u32 n, u32 nr_members)
 {
 	struct sim_inc *inc = sim_inc_of(sim, n - 1);
 
@@ -87,8 +87,8 @@ static bool in(struct sim *sim, u32 n, u32 nr_members)
 	       inc->core->view.nr_members >= nr_members;
 }
 
-/* Is an agent at work against all its earlier incarnations? */
-static bool asked_again(const struct sim_inc *inc, u32 n)
+/* Returns true if @inc is fencing all previous incarnations of node @n. */
+static bool is_fencing_all(const struct sim_inc *inc, u32 n)
 {
 	const struct cman_prequorum_fence *fence =
 		&inc->sm->recover.fences[n - 1];
@@ -97,137 +97,138 @@ static bool asked_again(const struct sim_inc *inc, u32 n)
 	       inc->core->agents[n - 1];
 }
 
-static bool begin(struct sim *sim)
+static bool reboot_2_and_5(struct sim *sim)
 {
 	u32 n;
 
 	for (n = 1; n <= sim->n; n++)
-		if (!in(sim, n, 5))
+		if (!is_in_view(sim, n, 5))
 			return false;
-	restart(sim, 2);
-	restart(sim, 5);
-	sides(sim, N(2) | N(3) | N(5), 0);
+	reboot_node(sim, 2);
+	reboot_node(sim, 5);
+	set_partitions(sim, N(2) | N(3) | N(5), 0);
 	return true;
 }
 
-static bool lose_touch(struct sim *sim)
+static bool isolate_all(struct sim *sim)
 {
 	struct sim_inc *inc = sim_inc_of(sim, 2);
 
-	if (!inc || !asked_again(inc, 1) || !asked_again(inc, 4))
+	if (!inc || !is_fencing_all(inc, 1) || !is_fencing_all(inc, 4))
 		return false;
-	sides(sim, 0, 0);
+	set_partitions(sim, 0, 0);
 	return true;
 }
 
-static bool without_3(struct sim *sim)
+static bool form_without_3(struct sim *sim)
 {
 	struct sim_inc *inc = sim_inc_of(sim, 2);
 
 	if (!inc || inc->core->agents[0] || inc->core->agents[3])
 		return false;
-	sim->fence_fails = N(3);
-	sides(sim, N(1) | N(2) | N(4) | N(5), 0);
+	sim->unfenceable = N(3);
+	set_partitions(sim, N(1) | N(2) | N(4) | N(5), 0);
 	return true;
 }
 
-static bool lose_two(struct sim *sim)
+static bool lose_2_and_5(struct sim *sim)
 {
-	if (!in(sim, 1, 4) || !in(sim, 2, 4) || !in(sim, 4, 4) || !in(sim, 5, 4))
+	if (!is_in_view(sim, 1, 4) || !is_in_view(sim, 2, 4) || !is_in_view(sim, 4, 4) ||
+	    !is_in_view(sim, 5, 4))
 		return false;
-	sides(sim, N(1) | N(2) | N(4), 0);
-	restart(sim, 2);
+	set_partitions(sim, N(1) | N(2) | N(4), 0);
+	reboot_node(sim, 2);
 	sim_crash(sim, 4);
 	return true;
 }
 
-static bool come_back(struct sim *sim)
+static bool return_2_and_5(struct sim *sim)
 {
 	struct sim_inc *inc = sim_inc_of(sim, 0);
 
 	if (!inc || inc->sm->recover.ended != (N(2) | N(5)) ||
 	    !(inc->sm->recover.fenced_all & N(5)))
 		return false;
-	sides(sim, N(1) | N(4), N(2) | N(3) | N(5));
-	restart(sim, 2);
-	restart(sim, 5);
+	set_partitions(sim, N(1) | N(4), N(2) | N(3) | N(5));
+	reboot_node(sim, 2);
+	reboot_node(sim, 5);
 	sim->fence_min = 100;
 	sim->fence_ms = 1;
-	model_cover("script: outdated fence proofs", 1);
+	model_cover("script: stale pre-quorum fences", 1);
 	return true;
 }
 
-static bool both_go_on(struct sim *sim)
+static bool resume_both_sides(struct sim *sim)
 {
 	struct sim_inc *one = sim_inc_of(sim, 0);
 	struct sim_inc *five = sim_inc_of(sim, 4);
 
-	/* It asks for 3 again as soon as it hears 2. */
-	if (!one || one->sm->recover.fences[2].retry_ms > sim->now ||
-	    !five || !five->core->gate)
+	/* Wait until node 1 would retry the fence of node 3 as soon as node 2 appears. */
+	if (!one || one->sm->recover.fences[2].retry_ms > sim->now || !five || !five->core->writing)
 		return false;
-	sides(sim, N(1) | N(2) | N(4), N(3) | N(5));
-	restart(sim, 2);
-	sim->fence_fails = 0;
+	set_partitions(sim, N(1) | N(2) | N(4), N(3) | N(5));
+	reboot_node(sim, 2);
+	sim->unfenceable = 0;
 	return true;
 }
 
-static bool lose_five(struct sim *sim)
+static bool crash_5(struct sim *sim)
 {
 	u32 n;
 
 	for (n = 1; n <= sim->n; n++)
-		if (!in(sim, n, 5))
+		if (!is_in_view(sim, n, 5))
 			return false;
 	sim_crash(sim, 4);
 	return true;
 }
 
-static bool swap_four_for_five(struct sim *sim)
+static bool replace_4_with_5(struct sim *sim)
 {
 	struct sim_inc *one = sim_inc_of(sim, 0);
 
-	if (!one || one->core->view.nr_members != 4 || !one->core->gate)
+	if (!one || one->core->view.nr_members != 4 || !one->core->writing)
 		return false;
-	sim->fence_fails = N(4);
-	sides(sim, N(1) | N(2) | N(3) | N(5), 0);
+	sim->unfenceable = N(4);
+	set_partitions(sim, N(1) | N(2) | N(3) | N(5), 0);
 	sim_post(sim, SIM_START, sim->now)->node = 4;
 	return true;
 }
 
-static bool forget_five(struct sim *sim)
+static bool reboot_1_to_3(struct sim *sim)
 {
-	if (!in(sim, 5, 4))
+	if (!is_in_view(sim, 5, 4))
 		return false;
-	sim->fence_fails = 0;
-	sides(sim, N(1) | N(2) | N(3) | N(4), 0);
-	restart(sim, 1);
-	restart(sim, 2);
-	restart(sim, 3);
+	sim->unfenceable = 0;
+	set_partitions(sim, N(1) | N(2) | N(3) | N(4), 0);
+	reboot_node(sim, 1);
+	reboot_node(sim, 2);
+	reboot_node(sim, 3);
 	return true;
 }
 
-/* The generations that 5 was told are told again, to others. */
-static bool next_generations(struct sim *sim)
+/* The generations that node 5 has seen are reused for different views. */
+static bool reuse_generations(struct sim *sim)
 {
-	if (!in(sim, 1, 4))
+	if (!is_in_view(sim, 1, 4))
 		return false;
-	restart(sim, 3);
+	reboot_node(sim, 3);
 	model_cover("script: better informed non-member", 1);
 	return true;
 }
 
 void sim_script(struct sim *sim)
 {
-	static bool (*const courses[][7])(struct sim *sim) = {
-		{ begin, lose_touch, without_3, lose_two, come_back, both_go_on },
-		{ lose_five, swap_four_for_five, forget_five, next_generations },
+	static bool (*const scripts[][7])(struct sim * sim) = {
+		{ reboot_2_and_5, isolate_all, form_without_3, lose_2_and_5, return_2_and_5,
+		  resume_both_sides },
+		{ crash_5, replace_4_with_5, reboot_1_to_3, reuse_generations },
 	};
-	bool (*const *steps)(struct sim *sim) = courses[sim->seed / EVERY % 2];
+	bool (*const *steps)(struct sim *sim) = scripts[sim->seed / EVERY % 2];
 
 	if (sim->healed || !steps[sim->step])
 		return;
 	if (steps[sim->step](sim))
-		sim_say(sim, NULL, "--- step %u of the script", ++sim->step);
+		sim_trace(sim, NULL, "--- step %u of the script", ++sim->step);
 	sim_post(sim, SIM_CHAOS, sim->now + POLL_MS);
 }

@@ -1,13 +1,13 @@
 // SPDX-License-Identifier: GPL-2.0-only
 /*
- * Every course that paxos.c can take when three nodes decide two slots. Any of them
- * may begin a ballot at any time, three times in all, and one of them restarts. The
- * messages that were sent make a set: each may arrive at any time after that, again
- * and again, or never. So all orders, losses and repetitions are in it.
+ * An exhaustive search of the executions of paxos.c in which three nodes decide two slots. Any node
+ * may start a ballot at any time, up to three in total, and one node may restart. Each sent message
+ * may arrive at any later time, repeatedly or never, which covers all reordering, loss and
+ * duplication.
  *
- * A refusal is left out: it makes a node give up its ballot, and here a node may
- * begin another one at any time. A node that restarts keeps what it accepted, as with
- * checkpoint.c. One that does not is no longer an acceptor, as if nobody heard it.
+ * NACK is omitted: it only makes a node abandon its ballot, and a node may start a new one at any
+ * time anyway. A restarted node keeps its acceptor state, as with checkpoint.c. A node that loses
+ * this state is no longer an acceptor, which is equivalent to losing all its messages.
  */
 #include <stdio.h>
 #include <stdlib.h>
@@ -17,7 +17,7 @@
 #define SLOTS 2
 #define BALLOTS 3
 #define RESTARTS 1
-#define SENT_MAX 1024		/* different messages in all courses */
+#define SENT_MAX 1024		/* distinct messages over all executions */
 #define DEPTH_MAX 256
 
 enum type { PREPARE, PROMISE, ACCEPT, ACCEPTED, DECIDE };
@@ -25,18 +25,18 @@ enum type { PREPARE, PROMISE, ACCEPT, ACCEPTED, DECIDE };
 struct message {
 	u8 type;
 	u8 from;
-	u8 to;			/* NODES: everybody */
+	u8 to;			/* NODES means broadcast */
 	u8 slot;
 	u8 ballot;
 	u8 accepted;		/* PROMISE: the ballot of @value */
-	u8 decided;		/* ACCEPT: the last slot that its ballot has decided */
+	u8 decided;		/* ACCEPT: the last slot decided under its ballot */
 	u8 value;
 };
 
-/* A node, without what means nothing any more. Ballots are in one byte. */
+/* The relevant state of a node. Each ballot is packed into one byte. */
 struct node {
 	u8 slot;
-	u8 values[SLOTS];	/* decided */
+	u8 values[SLOTS];	/* the decided values */
 	u8 promised;
 	u8 accepted;
 	u8 value;
@@ -52,23 +52,23 @@ struct node {
 
 struct state {
 	struct node nodes[NODES];
-	u8 ballots;		/* not begun yet */
+	u8 ballots;		/* ballots that may still be started */
 	u8 restarts;
 	u64 sent[SENT_MAX / 64];
 };
 
 static struct message messages[SENT_MAX];
 static u32 nr_messages;
-static struct cman_paxos paxos;		/* of the node at hand */
+static struct cman_paxos paxos;		/* state of the node being stepped */
 
-static u64 *seen;		/* digests of states; a table with open addressing */
+static u64 *seen;		/* hash table of visited state digests, with open addressing */
 static u64 seen_size;
 static u64 nr_seen;
 static u64 nr_steps;
 static bool failed;
 
 static struct {
-	const struct message *message;	/* NULL: begins a ballot, or restarts */
+	const struct message *message;	/* NULL for a new ballot or a restart */
 	u32 node;
 	bool restarts;
 } path[DEPTH_MAX];
@@ -84,7 +84,7 @@ static u64 unpack_ballot(u8 ballot)
 	return (u64)(ballot >> 3) << 32 | (ballot & 7);
 }
 
-static void load(const struct node *node, u32 n)
+static void load_node(const struct node *node, u32 n)
 {
 	struct cman_leader *leader = &paxos.leader;
 	u32 i;
@@ -109,7 +109,7 @@ static void load(const struct node *node, u32 n)
 	leader->value[0] = node->proposed;
 }
 
-static void store(struct node *node, bool may_begin)
+static void store_node(struct node *node, bool may_begin)
 {
 	const struct cman_leader *leader = &paxos.leader;
 	u32 i;
@@ -149,16 +149,15 @@ static void print_path(void)
 		if (!msg)
 			printf("  node %u %s\n", path[i].node + 1,
 			       path[i].restarts ? "restarts" :
-						  "begins a ballot");
+						  "starts a ballot");
 		else
-			printf("  node %u takes %s from node %u: slot %u, ballot %u.%u, value %u\n",
-			       path[i].node + 1, types[msg->type],
-			       msg->from + 1, msg->slot, msg->ballot >> 3,
-			       msg->ballot & 7, msg->value);
+			printf("  node %u receives %s from node %u: slot %u, ballot %u.%u, value %u\n",
+			       path[i].node + 1, types[msg->type], msg->from + 1, msg->slot,
+			       msg->ballot >> 3, msg->ballot & 7, msg->value);
 	}
 }
 
-static void post(struct state *state, struct message msg)
+static void send_message(struct state *state, struct message msg)
 {
 	u32 i;
 
@@ -173,7 +172,7 @@ static void post(struct state *state, struct message msg)
 	state->sent[i / 64] |= BIT_ULL(i % 64);
 }
 
-/* The first message from @i on that was sent. */
+/* Returns the index of the first sent message at or after @i. */
 static u32 next_sent(const struct state *state, u32 i)
 {
 	for (; i < nr_messages; i = (i | 63) + 1) {
@@ -195,12 +194,12 @@ static bool is_majority(u64 set)
 	return hweight64(set) * 2 > NODES;
 }
 
-static void propose(struct state *state)
+static void send_proposal(struct state *state)
 {
 	const struct cman_leader *leader = &paxos.leader;
 
 	if (cman_paxos_propose(&paxos))
-		post(state, (struct message){
+		send_message(state, (struct message){
 			.type = ACCEPT,
 			.to = NODES,
 			.slot = (u8)(paxos.slot + 1),
@@ -210,17 +209,16 @@ static void propose(struct state *state)
 		});
 }
 
-/* What a leader does as soon as it can; as sm.c does it. */
-static void drive(struct state *state)
+/* Take every step that the leader can take immediately, as the real protocol does. */
+static void leader_advance(struct state *state)
 {
 	struct cman_leader *leader = &paxos.leader;
 
 	if (leader->phase == CMAN_PREPARING && is_majority(leader->answered) &&
 	    cman_paxos_lead(&paxos))
-		propose(state);
-	if (leader->phase == CMAN_LEADING && leader->proposing &&
-	    is_majority(leader->answered)) {
-		post(state, (struct message){
+		send_proposal(state);
+	if (leader->phase == CMAN_LEADING && leader->proposing && is_majority(leader->answered)) {
+		send_message(state, (struct message){
 			.type = DECIDE,
 			.to = NODES,
 			.slot = (u8)(paxos.slot + 1),
@@ -228,23 +226,20 @@ static void drive(struct state *state)
 		});
 		cman_paxos_decide_proposal(&paxos, 1);
 	}
-	if (leader->phase == CMAN_LEADING && !leader->proposing &&
-	    paxos.slot < SLOTS) {
-		/* Nobody else proposes this. */
+	if (leader->phase == CMAN_LEADING && !leader->proposing && paxos.slot < SLOTS) {
+		/* Propose a value that is unique to this ballot and slot. */
 		leader->len = 1;
-		leader->value[0] = (u8)(pack_ballot(leader->ballot) << 2 |
-					(paxos.slot + 1));
-		propose(state);
+		leader->value[0] = (u8)(pack_ballot(leader->ballot) << 2 | (paxos.slot + 1));
+		send_proposal(state);
 	}
 }
 
-static void take(struct state *state, const struct message *msg)
+static void receive_message(struct state *state, const struct message *msg)
 {
 	const struct cman_acceptor *acceptor = &paxos.acceptor;
 	u64 ballot = unpack_ballot(msg->ballot);
 
-	if (msg->type == ACCEPT &&
-	    cman_paxos_implies_decision(&paxos, ballot, msg->decided))
+	if (msg->type == ACCEPT && cman_paxos_implies_decision(&paxos, ballot, msg->decided))
 		cman_paxos_decide(&paxos, 1, acceptor->value, acceptor->len);
 	if (msg->slot != paxos.slot + 1)
 		return;
@@ -252,7 +247,7 @@ static void take(struct state *state, const struct message *msg)
 	case PREPARE:
 		cman_paxos_observe_ballot(&paxos, ballot);
 		if (cman_paxos_promise(&paxos, ballot))
-			post(state, (struct message){
+			send_message(state, (struct message){
 				.type = PROMISE,
 				.to = msg->from,
 				.slot = msg->slot,
@@ -269,7 +264,7 @@ static void take(struct state *state, const struct message *msg)
 		break;
 	case ACCEPT:
 		if (cman_paxos_accept(&paxos, ballot, &msg->value, 1))
-			post(state, (struct message){
+			send_message(state, (struct message){
 				.type = ACCEPTED,
 				.to = msg->from,
 				.slot = msg->slot,
@@ -285,21 +280,21 @@ static void take(struct state *state, const struct message *msg)
 	}
 }
 
-static u64 digest(const struct state *state)
+static u64 state_digest(const struct state *state)
 {
 	const u8 *p = (const u8 *)state;
-	u64 d = 0xcbf29ce484222325ULL, part;
+	u64 d = 0xcbf29ce484222325ULL, chunk;
 	size_t i;
 
-	for (i = 0; i < sizeof(*state); i += sizeof(part)) {
-		memcpy(&part, p + i, sizeof(part));
-		d = (d ^ part) * 0x9e3779b97f4a7c15ULL;
+	for (i = 0; i < sizeof(*state); i += sizeof(chunk)) {
+		memcpy(&chunk, p + i, sizeof(chunk));
+		d = (d ^ chunk) * 0x9e3779b97f4a7c15ULL;
 		d ^= d >> 32;
 	}
 	return d ? d : 1;
 }
 
-static bool insert(u64 d)
+static bool seen_insert(u64 d)
 {
 	u64 i = d & (seen_size - 1);
 
@@ -311,7 +306,7 @@ static bool insert(u64 d)
 	return true;
 }
 
-static void grow(void)
+static void seen_grow(void)
 {
 	u64 *old = seen, size = seen_size, i;
 
@@ -321,12 +316,11 @@ static void grow(void)
 		abort();
 	for (i = 0; i < size; i++)
 		if (old[i])
-			insert(old[i]);
+			seen_insert(old[i]);
 	free(old);
 }
 
-/* Do all nodes know the same decisions, as far as they are? */
-static bool agree(const struct state *state)
+static bool decisions_agree(const struct state *state)
 {
 	const struct node *a, *b;
 	u32 i;
@@ -339,8 +333,8 @@ static bool agree(const struct state *state)
 	return true;
 }
 
-/* Can it never mean anything to anybody again? */
-static bool is_void(const struct state *state, const struct message *msg)
+/* Returns true if @msg can no longer affect any node. */
+static bool is_obsolete(const struct state *state, const struct message *msg)
 {
 	const struct node *node = state->nodes;
 	u32 n;
@@ -354,46 +348,45 @@ static bool is_void(const struct state *state, const struct message *msg)
 	return true;
 }
 
-/* So that states that differ in nothing else are the same. */
-static void forget(struct state *state)
+/* Drop irrelevant state, so that equivalent states have the same digest. */
+static void normalize_state(struct state *state)
 {
 	u32 i, n;
 
-	for (i = next_sent(state, 0); i < nr_messages;
-	     i = next_sent(state, i + 1))
-		if (is_void(state, &messages[i]))
+	for (i = next_sent(state, 0); i < nr_messages; i = next_sent(state, i + 1))
+		if (is_obsolete(state, &messages[i]))
 			state->sent[i / 64] &= ~BIT_ULL(i % 64);
 	for (n = 0; n < NODES && !state->ballots; n++)
 		state->nodes[n].number = 0;
 }
 
-static void explore(const struct state *state);
+static void explore_state(const struct state *state);
 
-/* The node at hand has done something. */
-static void go_on(struct state *next, u32 n)
+/* Complete a step of node @n, check the result, and continue the search from there. */
+static void finish_step(struct state *next, u32 n)
 {
-	drive(next);
-	store(&next->nodes[n], next->ballots);
+	leader_advance(next);
+	store_node(&next->nodes[n], next->ballots);
 	path[depth].node = n;
 	if (++depth == DEPTH_MAX)
 		abort();
-	if (!agree(next)) {
+	if (!decisions_agree(next)) {
 		failed = true;
 		print_path();
 	}
-	forget(next);
-	explore(next);
+	normalize_state(next);
+	explore_state(next);
 	depth--;
 }
 
-static void begin(const struct state *state, u32 n)
+static void start_ballot(const struct state *state, u32 n)
 {
 	struct state next = *state;
 
 	next.ballots--;
-	load(&state->nodes[n], n);
+	load_node(&state->nodes[n], n);
 	if (cman_paxos_prepare(&paxos))
-		post(&next, (struct message){
+		send_message(&next, (struct message){
 			.type = PREPARE,
 			.to = NODES,
 			.slot = (u8)(paxos.slot + 1),
@@ -401,47 +394,46 @@ static void begin(const struct state *state, u32 n)
 		});
 	path[depth].message = NULL;
 	path[depth].restarts = false;
-	go_on(&next, n);
+	finish_step(&next, n);
 }
 
-static void restart(const struct state *state, u32 n)
+static void restart_node(const struct state *state, u32 n)
 {
 	struct state next = *state;
 
 	next.restarts--;
-	load(&state->nodes[n], n);
+	load_node(&state->nodes[n], n);
 	cman_paxos_step_down(&paxos);
 	paxos.leader.ballot_nr = paxos.acceptor.promised >> 32;
 	path[depth].message = NULL;
 	path[depth].restarts = true;
-	go_on(&next, n);
+	finish_step(&next, n);
 }
 
-static void explore(const struct state *state)
+static void explore_state(const struct state *state)
 {
 	struct state next;
 	u32 i, n;
 
 	nr_steps++;
-	if (failed || !insert(digest(state)))
+	if (failed || !seen_insert(state_digest(state)))
 		return;
 	if (++nr_seen * 2 > seen_size)
-		grow();
+		seen_grow();
 	for (n = 0; n < NODES; n++) {
-		for (i = next_sent(state, 0); i < nr_messages;
-		     i = next_sent(state, i + 1)) {
+		for (i = next_sent(state, 0); i < nr_messages; i = next_sent(state, i + 1)) {
 			if (!is_for(&messages[i], n))
 				continue;
 			next = *state;
-			load(&state->nodes[n], n);
-			take(&next, &messages[i]);
+			load_node(&state->nodes[n], n);
+			receive_message(&next, &messages[i]);
 			path[depth].message = &messages[i];
-			go_on(&next, n);
+			finish_step(&next, n);
 		}
 		if (state->ballots && state->nodes[n].slot < SLOTS)
-			begin(state, n);
+			start_ballot(state, n);
 		if (state->restarts)
-			restart(state, n);
+			restart_node(state, n);
 	}
 }
 
@@ -453,7 +445,7 @@ int main(void)
 	seen = calloc(seen_size, sizeof(*seen));
 	if (!seen)
 		abort();
-	explore(&first);
+	explore_state(&first);
 	printf("search: %llu states, %llu steps: %s\n", nr_seen, nr_steps,
 	       failed ? "TWO VALUES FOR ONE SLOT" : "each slot has one value");
 	return failed;

@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-only */
 /*
- * A whole cluster of the pure core on a virtual clock, everything from one
- * seed. An "inc" is one incarnation of a node; a machine has one after the
- * other. Single-threaded; the same seed and sources replay bit for bit.
+ * A deterministic, single-threaded simulation of a whole cluster on a virtual clock. The same seed
+ * and sources give an identical run. An "inc" is one incarnation of a node; a machine runs one at a
+ * time.
  */
 #ifndef _SIM_H
 #define _SIM_H
@@ -19,15 +19,15 @@
 #define SIM_INCARNATIONS 4096
 #define SIM_FENCES 256
 #define SIM_PAST 64
-#define SIM_BALLOTS 512		/* lists of them */
+#define SIM_BALLOTS 512		/* hash buckets */
 #define SIM_OUTBOX 64
 
-/* Records of the core. */
+/* Types of the core's agreed messages. */
 enum {
-	SIM_REC_APP = 1,
-	SIM_REC_SYNC,
-	SIM_REC_FENCED,
-	SIM_REC_GROUP,
+	SIM_MSG_APP = 1,
+	SIM_MSG_SYNC,
+	SIM_MSG_FENCED,
+	SIM_MSG_GROUP,
 };
 
 enum { SIM_LOCK, SIM_FS, SIM_GROUPS };
@@ -36,28 +36,28 @@ enum sim_type {
 	SIM_TICK,
 	SIM_PACKET,
 	SIM_WORK,		/* perform ordered actions */
-	SIM_ADMIT,		/* cookie: answer */
-	SIM_AGENT,		/* a fence agent is done */
-	SIM_WRITE,		/* an incarnation writes if its gate is open */
-	SIM_LAND,		/* a write reaches the disk */
+	SIM_ADMIT,		/* the core replies to an admission query */
+	SIM_AGENT,		/* a fence agent finishes */
+	SIM_WRITE,		/* an incarnation writes, if it may */
+	SIM_WRITE_DONE,		/* a write reaches the disk */
 	SIM_START,		/* a machine boots */
 	SIM_REJOIN,		/* the same kernel joins again */
 	SIM_SUBMIT,
 	SIM_LEAVE,
 	SIM_CHAOS,
-	SIM_MEND,
-	SIM_SIDES,		/* see adversary.c */
+	SIM_RESTORE_LINKS,
+	SIM_REPARTITION,	/* see adversary.c */
 	SIM_HEAL,
-	SIM_JUDGE,
-	SIM_ALONE,		/* see alone.c */
-	SIM_PORTS,		/* see ports.c */
-	SIM_ADMIN,		/* see tables.c */
-	SIM_STORE,		/* the table of an incarnation reaches its disk */
+	SIM_CHECK_PROGRESS,
+	SIM_LONE_RESTART,	/* see lone_node.c */
+	SIM_PORTS,		/* see switch_restart.c */
+	SIM_ADMIN,		/* see reconfig.c */
+	SIM_STORE,		/* a nodelist reaches the node's disk */
 };
 
 struct sim_event {
 	u64 at;
-	u64 order;		/* first come, first served */
+	u64 order;		/* keeps simultaneous events in FIFO order */
 	enum sim_type type;
 	u32 inc;
 	u32 node;
@@ -76,24 +76,24 @@ struct sim_heap {
 	u64 order;
 };
 
-/* A view as published; two versions of one generation are a fork. */
+/* A published view. Two versions of one generation are a fork. */
 struct sim_view {
-	u32 uuid;		/* index */
+	u32 uuid;		/* index into sim->uuids */
 	u64 generation;
 	u32 nr_members;
-	u32 nodes[SIM_NODES];	/* indexes */
+	u32 nodes[SIM_NODES];	/* machine indexes */
 	u64 incarnations[SIM_NODES];
 	u64 digest;
-	bool is_majority;	/* by the table that it had */
-	bool started;		/* somebody's gate opened in it */
-	u64 started_at;		/* when a gate opened last */
-	u32 started_incs;	/* how many incarnations there had been by then */
-	bool passed;		/* a member of the one before came through */
-	u64 records;		/* digest of what it had delivered there */
-	u64 *log;		/* digests of what was delivered in it */
+	bool is_majority;	/* according to the nodelist at that time */
+	bool started;		/* a member started writing in this view */
+	u64 started_at;		/* time of the latest start */
+	u32 started_incs;	/* sim->nr_incs at that time */
+	bool has_prev_digest;	/* a member has arrived from the previous view */
+	u64 msg_digest;		/* of that member's messages in the previous view */
+	u64 *log;		/* running digest after each delivered message */
 	u32 nr_log;
 	u32 max_log;
-	u32 publishers[32];	/* incarnations */
+	u32 publishers[32];	/* indexes into sim->incs */
 	u32 nr_publishers;
 	struct sim_view *next;
 };
@@ -101,20 +101,20 @@ struct sim_view {
 struct sim_fence {
 	u32 nodeid;
 	u64 incarnation;
-	bool fenced;		/* by a record, the same for all */
-	bool mine;		/* this node had it fenced, and says so */
+	bool fenced;		/* the result was delivered to all members */
+	bool by_this_node;	/* this node fenced it, and reports the result */
 };
 
-/* Of one incarnation; see group.c. */
+/* A listener of one incarnation; see group.c. */
 struct sim_listener {
 	enum vcs_phase phase;
-	u64 round;
-	u64 until;		/* its callback takes so long */
+	u64 recovery_seq;
+	u64 until;		/* when its callback returns */
 	bool registered;
-	u64 asked, asked_freed;	/* what it said, and in which generation */
-	u64 left;
-	u64 said, said_round;
-	enum vcs_slot_step said_step;
+	u64 join_gen, join_nr_freed;	/* *_gen: when that request was last sent */
+	u64 leave_gen;
+	u64 step_gen, step_seq;
+	enum vcs_slot_step step_sent;
 };
 
 /* The model of the core above the provider, one for each incarnation. */
@@ -125,15 +125,15 @@ struct sim_core {
 	bool quorate;
 	bool synced;
 	bool ever_synced;
-	bool whole;		/* knows every fence that is pending */
-	bool quorum_lost;	/* was told so, of this view */
-	u32 agents[SIM_NODES];	/* of this node, at work against that one */
+	bool has_state;		/* knows all pending fences */
+	bool quorum_lost;	/* loss of quorum was reported in this view */
+	u32 agents[SIM_NODES];	/* running local fence agents, by target */
 	struct vcs_groups groups;
 	struct sim_listener listeners[SIM_GROUPS];
-	bool gate;		/* it writes */
-	u64 gate_generation;
-	u64 records;		/* digest of those of this generation */
-	u32 nr_records;
+	bool writing;		/* the "fs" listener issues writes */
+	u64 write_generation;
+	u64 msg_digest;		/* of the messages in this generation */
+	u32 nr_msgs;
 	u64 last_from[SIM_NODES];
 	struct sim_fence fences[SIM_FENCES];
 	u32 nr_fences;
@@ -147,7 +147,7 @@ struct sim_core {
 struct sim_work {
 	struct cman_action action;
 	struct cman_view view;
-	bool is_majority;	/* of @view */
+	bool is_majority;	/* @view has a majority */
 	u8 *data;
 	u64 due;
 	struct sim_work *next;
@@ -161,48 +161,48 @@ struct sim_inc {
 	bool up;
 	u64 ended_at;
 	bool fenced;
-	bool dropped;		/* its queued I/O went with a restart */
+	bool dropped;		/* a reboot discarded its queued I/O */
 	bool leaving;
-	const struct sim_view *departed;	/* the view without it */
+	const struct sim_view *departed;	/* the view that removed it */
 	u64 paused_until;
-	u64 stalled_until;	/* process context */
+	u64 stalled_until;	/* its process context is stalled */
 	u64 progress_ms;
 	u64 last_tick;
 	u64 seq;
-	u64 app_seq;		/* records it submitted */
+	u64 app_seq;		/* number of submitted messages */
 	u32 inflight;
-	u32 uuid;		/* index, once joined */
+	u32 uuid;		/* index into sim->uuids, or ~0 */
 	struct cman_sm *sm;
 	struct sim_core *core;
 	struct cman_replay replay[SIM_NODES];
-	u8 kept[CMAN_CHECKPOINT_MAX];	/* for its next process */
-	size_t kept_len;
-	bool kept_anew;		/* by the event before */
-	u8 hello[512];		/* its last one, for outsiders */
+	u8 checkpoint[CMAN_CHECKPOINT_MAX];	/* for the next daemon */
+	size_t checkpoint_len;
+	bool just_saved;	/* the last event saved a checkpoint */
+	u8 hello[512];		/* the last HELLO, for unknown nodes */
 	size_t hello_len;
-	u64 returned_ms[SIM_NODES];	/* when that one was sent it last */
-	struct vcs_join_info attest;
+	u64 hello_sent_ms[SIM_NODES];	/* when each of them was last sent @hello */
+	struct vcs_join_info join_info;
 	struct sim_work *work, **work_tail;
 	u32 nr_work;
 
-	struct cman_nodelist table;	/* the last one that it has to store */
-	bool is_majority;	/* the view that its core is given */
+	struct cman_nodelist nodelist;	/* the latest nodelist to be stored */
+	bool is_majority;	/* the view being published has a majority */
 
-	/* votes.c: by what it said, in the order in which it said it. */
-	u64 view;		/* digest of the one it is in; 0 none */
-	u64 acceptors;		/* nodes in that */
-	u64 told_slot;		/* the last decision that it told */
-	u64 told;		/* views and records that its core was given */
-	u64 asked[SIM_NODES];	/* @told when its core was asked about a joiner */
+	/* Derived by paxos_check.c from the node's actions. */
+	u64 view;			/* digest of the current view, or 0 */
+	u64 acceptors;			/* members of that view */
+	u64 announced_slot;		/* slot of the last DECIDE sent */
+	u64 nr_upcalls;			/* views and messages passed to the core */
+	u64 query_upcalls[SIM_NODES];	/* @nr_upcalls at the last query */
 };
 
 struct sim_machine {
 	bool powered;
-	u32 inc;		/* ~0 none */
+	u32 inc;		/* index into sim->incs, or ~0 */
 	u64 load_id;
 	u8 machine_id[VCS_MACHINE_ID_LEN];
-	struct cman_nodelist disk;	/* with --tables; empty: it is not set up */
-	bool is_away;			/* nobody switches it on */
+	struct cman_nodelist disk;	/* the stored nodelist; empty if not provisioned */
+	bool out_of_service;		/* stays powered off */
 };
 
 struct sim_packet {
@@ -222,28 +222,28 @@ struct sim {
 	u64 steps;
 	u32 n;
 	u32 force_nodes;
-	bool keep;		/* processes die, and others go on for their nodes */
-	bool tables;		/* the table changes; @config.nodes has all machines */
-	struct cman_nodelist newest;	/* on any disk */
-	u64 stored_most;	/* one more than the number of the last table on most disks */
-	u64 away_ms;		/* most machines are gone; when that was, or the last forcing */
-	u64 forced;		/* the number of a forced table that is on no disk yet */
-	bool wipes;		/* the forcing node had an older table than they */
+	bool daemon;		/* --daemon */
+	bool reconfig;		/* --reconfig; @config.nodes then lists all machines */
+	struct cman_nodelist newest;	/* the newest nodelist on any disk */
+	u64 majority_stored;	/* latest version on a majority of the disks, plus 1 */
+	u64 disaster_ms;	/* when most machines were lost, or of the last forcing */
+	u64 forced;		/* version of a forced nodelist that is not yet stored */
+	bool must_wipe;		/* the lost machines are ahead of the forcing node */
 	struct cman_config config;
 	struct sim_heap heap;
 	struct sim_machine machines[SIM_NODES];
 	struct sim_inc *incs[SIM_INCARNATIONS];
 	u32 nr_incs;
 	struct sim_view *views;
-	struct sim_ballot *ballots[SIM_BALLOTS];	/* by slot */
-	struct vcs_uuid lifetimes[256];
-	u64 founders[256];	/* who vouched for what it did in other lifetimes */
-	u32 nr_lifetimes;
+	struct sim_ballot *ballots[SIM_BALLOTS];	/* hashed by slot */
+	struct vcs_uuid uuids[256];
+	u64 founders[256];	/* nodes that asserted that their old I/O has ended */
+	u32 nr_uuids;
 	struct cman_actions actions;
 
 	/* The network. */
 	bool cut[SIM_NODES][SIM_NODES];
-	u32 slow[SIM_NODES];	/* ms more for what a node sends */
+	u32 slow[SIM_NODES];	/* extra delay in ms, by sender */
 	u32 loss;		/* per mille */
 	u32 dup;
 	u32 reorder;
@@ -252,31 +252,31 @@ struct sim {
 	struct sim_packet past[SIM_PAST];
 	u32 nr_past;
 
-	/* What may go wrong. */
+	/* Fault injection. */
 	bool healed;
 	u64 heal_at;
 	u64 judge_from;
-	u32 fence_fail;		/* per mille */
-	u32 fence_min;		/* ms that a fence takes at least */
-	u32 fence_ms;		/* ms that a fence takes at most in addition */
-	u64 fence_fails;	/* set of those whom no fence reaches */
-	bool cuts_only;		/* fences leave machines running */
-	u32 slow_io;		/* per mille of writes that dawdle */
-	u32 back_ms;		/* until who was fenced or evicted is back */
+	u32 fence_fail;		/* failure rate, per mille */
+	u32 fence_min;		/* minimum duration of a fence, in ms */
+	u32 fence_ms;		/* maximum additional duration */
+	u64 unfenceable;	/* set of nodes whose fences always fail */
+	bool storage_fence;	/* fences leave machines running */
+	u32 slow_io;		/* delayed writes, per mille */
+	u32 rejoin_ms;		/* maximum time to return after a fence or an eviction */
 	u32 chaos_ms;
 	bool adversary;
-	u32 strike;		/* what it does next */
-	u64 strike_at;		/* it does that no earlier */
-	bool calm;		/* nothing fails, so nobody may be fenced */
-	u64 alone;		/* set: has a table of its own */
+	u32 attack;		/* the adversary's next attack */
+	u64 attack_at;		/* its earliest time */
+	bool fault_free;	/* nothing fails, so no node may be fenced */
+	u64 lone_node;		/* bit of the machine with its own nodelist */
 	bool scripted;
-	u32 step;		/* of the script */
-	u32 fencing_sides;	/* two_node: whose FENCE is under way */
+	u32 step;		/* progress of the script */
+	u32 fencing_sides;	/* two_node: nodes with a fence in progress */
 	u64 form_proposers;
 	bool all_down;
-	u32 settle_stage;
-	u64 settled_at;
-	u64 goal[SIM_NODES];	/* records that must still arrive everywhere */
+	u32 converged;
+	u64 converged_at;
+	u64 goal[SIM_NODES];	/* per sender: the message that must reach all nodes */
 };
 
 /* rng.c */
@@ -291,9 +291,8 @@ bool sim_pop(struct sim *sim, struct sim_event *event);
 void sim_heap_free(struct sim *sim);
 
 /* net.c */
-void sim_transmit(struct sim *sim, struct sim_inc *from, u64 dst,
-		  const u8 *data, size_t len);
-void sim_arrive(struct sim *sim, const struct sim_event *event);
+void sim_transmit(struct sim *sim, struct sim_inc *from, u64 dst, const u8 *data, size_t len);
+void sim_receive(struct sim *sim, const struct sim_event *event);
 void sim_replay_past(struct sim *sim);
 
 /* node.c */
@@ -303,25 +302,23 @@ void sim_inc_end(struct sim *sim, struct sim_inc *inc);
 void sim_crash(struct sim *sim, u32 node);
 void sim_rejoin(struct sim *sim, u32 node);
 void sim_leave(struct sim *sim, const struct sim_event *event);
-void sim_app(struct sim *sim, struct sim_inc *inc);
+void sim_app_submit(struct sim *sim, struct sim_inc *inc);
 struct sim_inc *sim_inc_of(struct sim *sim, u32 node);
 void sim_feed(struct sim *sim, struct sim_inc *inc, struct cman_event *event);
 void sim_tick(struct sim *sim, const struct sim_event *event);
 void sim_work_run(struct sim *sim, struct sim_inc *inc);
 
-/* keep.c */
-void sim_keep_note(struct sim_inc *inc, const struct cman_checkpoint_mark *mark);
-void sim_keep_successor(struct sim *sim, struct sim_inc *inc);
+/* daemon.c */
+void sim_daemon_checkpoint(struct sim_inc *inc, const struct cman_checkpoint_mark *mark);
+void sim_daemon_restart(struct sim *sim, struct sim_inc *inc);
 
 /* core.c */
-void sim_core_view(struct sim *sim, struct sim_inc *inc,
-		   const struct cman_view *view);
+void sim_core_view(struct sim *sim, struct sim_inc *inc, const struct cman_view *view);
 void sim_core_quorate(struct sim *sim, struct sim_inc *inc, bool quorate);
-void sim_core_record(struct sim *sim, struct sim_inc *inc, u32 from,
-		     u64 generation, const u8 *data, size_t len);
+void sim_core_deliver(struct sim *sim, struct sim_inc *inc, u32 from,
+		      u64 generation, const u8 *data, size_t len);
 void sim_core_submit(struct sim *sim, struct sim_inc *inc);
-bool sim_core_may_join(struct sim *sim, struct sim_inc *inc, u32 nodeid,
-		       bool settled);
+bool sim_core_may_join(struct sim *sim, struct sim_inc *inc, u32 nodeid, bool prev_fenced);
 void sim_core_poll(struct sim *sim, struct sim_inc *inc);
 bool sim_core_post(struct sim_inc *inc, const u8 *data, size_t len);
 void sim_core_fenced(struct sim_inc *inc, u32 nodeid);
@@ -329,93 +326,87 @@ void sim_core_fenced(struct sim_inc *inc, u32 nodeid);
 /* group.c */
 struct cman_writer;
 struct cman_reader;
-/* Those who held state, by index in view->departed. */
-u64 sim_groups_holders(const struct sim_core *core,
-		       const struct cman_view *view);
+/* Returns the departed members that were in a group, as indexes into view->departed. */
+u64 sim_groups_holders(const struct sim_core *core, const struct cman_view *view);
 void sim_groups_view(struct sim_inc *inc, const struct cman_view *view);
-void sim_groups_record(struct sim_inc *inc, u32 from, const u8 *data);
+void sim_groups_deliver(struct sim_inc *inc, u32 from, const u8 *data);
 void sim_groups_drive(struct sim *sim, struct sim_inc *inc);
 void sim_groups_pack(const struct sim_core *core, struct cman_writer *w);
-void sim_groups_take(struct sim_inc *inc, struct cman_reader *r);
-void sim_groups_check_land(struct sim *sim, const struct sim_inc *inc,
-			   u64 round);
+void sim_groups_unpack(struct sim_inc *inc, struct cman_reader *r);
+void sim_groups_check_write(struct sim *sim, const struct sim_inc *inc, u64 seq);
 
 /* fence.c */
 void sim_agent_start(struct sim *sim, struct sim_inc *inc, u32 node,
 		     u64 incarnation, u64 cookie, u32 delay_ms);
 void sim_agent_done(struct sim *sim, const struct sim_event *event);
 void sim_write(struct sim *sim, struct sim_inc *inc);
-void sim_land(struct sim *sim, const struct sim_event *event);
+void sim_write_done(struct sim *sim, const struct sim_event *event);
 
 /* check.c */
 __attribute__((format(printf, 3, 4)))
-void sim_say(struct sim *sim, const struct sim_inc *inc, const char *fmt,
-	     ...);
-void sim_check_view(struct sim *sim, struct sim_inc *inc,
-		    const struct cman_view *view);
-void sim_check_record(struct sim *sim, struct sim_inc *inc, u64 digest);
+void sim_trace(struct sim *sim, const struct sim_inc *inc, const char *fmt, ...);
+void sim_check_view(struct sim *sim, struct sim_inc *inc, const struct cman_view *view);
+void sim_check_msg(struct sim *sim, struct sim_inc *inc, u64 digest);
 void sim_check_start(struct sim *sim, struct sim_inc *inc);
 void sim_check_quorate(struct sim *sim, const struct sim_inc *inc);
-void sim_check_land(struct sim *sim, struct sim_inc *inc, u64 generation,
-		    u64 begun);
-u32 sim_lifetime(struct sim *sim, const struct vcs_uuid *lifetime);
-u32 sim_node(const struct sim *sim, u32 nodeid);	/* its index */
+void sim_check_write(struct sim *sim, struct sim_inc *inc, u64 generation, u64 begun);
+u32 sim_uuid_index(struct sim *sim, const struct vcs_uuid *uuid);
+u32 sim_node(const struct sim *sim, u32 nodeid);	/* returns the machine index */
 
-/* votes.c */
-void sim_votes(struct sim *sim, struct sim_inc *inc,
-	       const struct cman_action *action);
+/* paxos_check.c */
+void sim_check_action(struct sim *sim, struct sim_inc *inc, const struct cman_action *action);
 
 /* chaos.c */
 void sim_setup(struct sim *sim);
 void sim_chaos(struct sim *sim);
 void sim_heal(struct sim *sim);
 void sim_cut(struct sim *sim, u64 from, u64 to);
-void sim_mend(struct sim *sim);
-bool sim_judge(struct sim *sim);
+void sim_restore_links(struct sim *sim);
+bool sim_check_progress(struct sim *sim);
 
 /* adversary.c */
 void sim_adversary_setup(struct sim *sim);
 void sim_adversary(struct sim *sim, u32 from, const u8 *data, size_t len);
-void sim_change_sides(struct sim *sim, u64 joined, u64 stay);
-u32 sim_echo_ms(struct sim *sim, u8 type);
+void sim_repartition(struct sim *sim, u64 joined, u64 stay);
+u32 sim_duplicate_delay_ms(struct sim *sim, u8 type);
 
 /* script.c */
 bool sim_scripted(const struct sim *sim);
 void sim_script_setup(struct sim *sim);
 void sim_script(struct sim *sim);
 
-/* boot.c */
+/* cold_start.c */
 bool sim_starts_cold(const struct sim *sim);
 void sim_cold_setup(struct sim *sim);
 
-/* alone.c */
-bool sim_has_one_alone(const struct sim *sim);
-void sim_alone_setup(struct sim *sim);
-void sim_alone(struct sim *sim);
-void sim_alone_config(const struct sim *sim, u32 node, struct cman_config *config);
-void sim_alone_heard(struct sim *sim, struct sim_inc *inc,
-		     const struct sim_event *event);
-bool sim_alone_may_form(const struct sim *sim, const struct sim_inc *inc);
+/* lone_node.c */
+bool sim_has_lone_node(const struct sim *sim);
+void sim_lone_setup(struct sim *sim);
+void sim_lone_restart(struct sim *sim);
+void sim_lone_config(const struct sim *sim, u32 node, struct cman_config *config);
+void sim_reply_to_unknown_node(struct sim *sim, struct sim_inc *inc, const struct sim_event *event);
+bool sim_lone_may_form(const struct sim *sim, const struct sim_inc *inc);
 
-/* ports.c */
-bool sim_loses_ports(const struct sim *sim);
-void sim_ports_setup(struct sim *sim);
-void sim_ports(struct sim *sim, u64 ports);
+/* switch_restart.c */
+bool sim_restarts_switch(const struct sim *sim);
+void sim_switch_setup(struct sim *sim);
+void sim_switch_set_ports(struct sim *sim, u64 ports);
 
-/* tables.c */
-void sim_tables_setup(struct sim *sim);
-bool sim_tables_config(const struct sim *sim, u32 node, struct cman_config *config);
-void sim_tables_notify(struct sim *sim, struct sim_inc *inc);
-bool sim_tables_notice(struct sim *sim, struct sim_inc *inc, const struct sim_event *packet);
-void sim_tables_admin(struct sim *sim);
-void sim_tables_store(struct sim *sim, struct sim_inc *inc);
-void sim_tables_stored(struct sim *sim, struct sim_inc *inc);
-u64 sim_tables_welcome(const struct sim *sim);
-u64 sim_machines(const struct sim *sim, const struct cman_nodelist *table, u64 indexes);
+/* reconfig.c */
+void sim_reconfig_setup(struct sim *sim);
+bool sim_nodelist_load(const struct sim *sim, u32 node, struct cman_config *config);
+void sim_send_removal_notices(struct sim *sim, struct sim_inc *inc);
+bool sim_recv_removal_notice(struct sim *sim, struct sim_inc *inc, const struct sim_event *packet);
+void sim_reconfig_admin(struct sim *sim);
+void sim_nodelist_store(struct sim *sim, struct sim_inc *inc);
+void sim_nodelist_report_stored(struct sim *sim, struct sim_inc *inc);
+u64 sim_eligible_machines(const struct sim *sim);
+u64 sim_machines(const struct sim *sim, const struct cman_nodelist *nodelist, u64 indexes);
 
-/* tables_check.c */
-bool sim_is_majority(const struct sim *sim, const struct cman_nodelist *table, u64 machines);
-void sim_check_table(struct sim *sim, const struct sim_inc *inc, const struct cman_nodelist *table);
+/* reconfig_check.c */
+bool sim_is_majority(const struct sim *sim, const struct cman_nodelist *nodelist, u64 machines);
+void sim_check_nodelist(struct sim *sim, const struct sim_inc *inc,
+			const struct cman_nodelist *nodelist);
 void sim_check_disks(struct sim *sim);
 void sim_check_members(const struct sim_inc *inc, const struct cman_view *view);
 

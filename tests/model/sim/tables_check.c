@@ -1,15 +1,17 @@
 // SPDX-License-Identifier: GPL-2.0-only
-/* T1 to T4, by the disks and the views as they are. Nothing here asks the core how it counts. */
+/*
+ * Checks of T1 to T4 against the disks and the views, independent of the protocol's vote counting.
+ */
 #include "sim.h"
 
-static bool has_most(const struct sim *sim, const struct cman_nodelist *table, u64 machines,
-		     bool before)
+static bool has_majority(const struct sim *sim, const struct cman_nodelist *list, u64 machines,
+			 bool use_old_votes)
 {
 	u32 votes = 0, all = 0, i;
 
-	for (i = 0; i < table->nr; i++) {
-		const struct cman_node *node = &table->node[i];
-		u32 own = before ? node->old_votes : node->votes;
+	for (i = 0; i < list->nr; i++) {
+		const struct cman_node *node = &list->node[i];
+		u32 own = use_old_votes ? node->old_votes : node->votes;
 
 		all += own;
 		if (machines & BIT_ULL(sim_node(sim, node->nodeid)))
@@ -18,44 +20,45 @@ static bool has_most(const struct sim *sim, const struct cman_nodelist *table, u
 	return 2 * votes > all;
 }
 
-/* T1: votes.c holds each decision against this. */
-bool sim_is_majority(const struct sim *sim, const struct cman_nodelist *table, u64 machines)
+/* T1: paxos_check.c verifies each decision with this function. */
+bool sim_is_majority(const struct sim *sim, const struct cman_nodelist *list, u64 machines)
 {
-	return has_most(sim, table, machines, false) &&
-	       (table->version % 2 == 0 || has_most(sim, table, machines, true));
+	return has_majority(sim, list, machines, false) &&
+	       (list->version % 2 == 0 || has_majority(sim, list, machines, true));
 }
 
-/* After each write to a disk. */
+/* Called after each write of a nodelist. */
 void sim_check_disks(struct sim *sim)
 {
 	u32 i, k;
 
 	for (i = 0; i < sim->n; i++) {
-		const struct cman_nodelist *table = &sim->machines[i].disk;
+		const struct cman_nodelist *list = &sim->machines[i].disk;
 		u64 have = 0;
 
 		for (k = 0; k < sim->n; k++)
 			if (sim->machines[k].disk.nr &&
-			    sim->machines[k].disk.version >= table->version)
+			    sim->machines[k].disk.version >= list->version)
 				have |= BIT_ULL(k);
-		if (table->nr && sim_is_majority(sim, table, have))
-			sim->stored_most = max_t(u64, sim->stored_most, table->version + 1);
+		if (list->nr && sim_is_majority(sim, list, have))
+			sim->majority_stored = max_t(u64, sim->majority_stored, list->version + 1);
 	}
 }
 
-/* Before @inc stores it. */
-void sim_check_table(struct sim *sim, const struct sim_inc *inc, const struct cman_nodelist *table)
+/* Called before @inc stores @list. */
+void sim_check_nodelist(struct sim *sim, const struct sim_inc *inc,
+			const struct cman_nodelist *list)
 {
 	u32 i;
 
-	if (!table->forced && table->version > sim->stored_most)
-		model_fail("T2: table %llu is made, and too few have stored the one before",
-			   (unsigned long long)table->version);
-	if (table->version < sim->machines[inc->node].disk.version)
-		model_fail("T2: incarnation %u stores an older table", inc->id);
-	for (i = 0; inc->view && i < inc->table.nr; i++)
-		if (table->node[i].nodeid != inc->table.node[i].nodeid)
-			model_fail("T4: index %u is given to another node", i);
+	if (!list->forced && list->version > sim->majority_stored)
+		model_fail("T2: version %llu was created before a majority had stored its predecessor",
+			   (unsigned long long)list->version);
+	if (list->version < sim->machines[inc->node].disk.version)
+		model_fail("T2: incarnation %u stores an older nodelist", inc->id);
+	for (i = 0; inc->view && i < inc->nodelist.nr; i++)
+		if (list->node[i].nodeid != inc->nodelist.node[i].nodeid)
+			model_fail("T4: index %u is reassigned to a different node", i);
 }
 
 static bool is_listed(const struct cman_view *view, u32 nodeid)
@@ -73,27 +76,27 @@ static bool is_listed(const struct cman_view *view, u32 nodeid)
 
 void sim_check_members(const struct sim_inc *inc, const struct cman_view *view)
 {
-	const struct cman_nodelist *table = &inc->table;
-	/* This view may have been proposed before the table was forced. */
-	bool overtaken = table->forced && inc->sm->state.nodes.version != table->version;
-	bool joint = table->version % 2;
+	const struct cman_nodelist *list = &inc->nodelist;
+	/* The view may have been proposed before the nodelist was forced. */
+	bool predates_force = list->forced && inc->sm->state.nodes.version != list->version;
+	bool joint = list->version % 2;
 	u32 i;
 
 	for (i = 0; i < view->nr_members; i++) {
 		const struct vcs_member *member = &view->members[i];
-		const struct cman_node *node = &table->node[cman_index(table, member->nodeid)];
+		const struct cman_node *node = &list->node[cman_index(list, member->nodeid)];
 
-		if (member->joined_generation == view->generation && !overtaken &&
+		if (member->joined_generation == view->generation && !predates_force &&
 		    (joint ? node->old_state : node->state) != CMAN_NODE_ACTIVE)
-			model_fail("%s: node %u is let in, and the table does not want it",
+			model_fail("%s: node %u is admitted, but is not active in the nodelist",
 				   joint ? "T1" : "T3", member->nodeid);
 	}
 	if (view->generation > 1)
 		return;
-	model_cover("formation with a joint table", joint);
-	for (i = 0; i < table->nr; i++)
-		if (table->node[i].state != CMAN_NODE_TOMBSTONE &&
-		    !is_listed(view, table->node[i].nodeid))
-			model_fail("T3: node %u is no founder, and is not fenced",
-				   table->node[i].nodeid);
+	model_cover("formation with a joint nodelist", joint);
+	for (i = 0; i < list->nr; i++)
+		if (list->node[i].state != CMAN_NODE_TOMBSTONE &&
+		    !is_listed(view, list->node[i].nodeid))
+			model_fail("T3: node %u is neither a founder nor fenced",
+				   list->node[i].nodeid);
 }

@@ -5,22 +5,22 @@ import pytest
 
 import support
 
-OPTIONS = {'plain': [], 'keep': ['--keep'], 'tables': ['--tables'],
-           'keep-tables': ['--keep', '--tables']}
+OPTIONS = {'plain': [], 'daemon': ['--daemon'], 'reconfig': ['--reconfig'],
+           'daemon-reconfig': ['--daemon', '--reconfig']}
 
 # First seed and count. Each range reaches all required coverage, and together
 # they detect the planted bugs of tests/mutants that name them.
-FIXED_SEEDS = {'plain': (1, 250), 'keep': (868, 100), 'tables': (421, 80),
-               'keep-tables': (1, 30)}
+FIXED_SEEDS = {'plain': (1, 250), 'daemon': (868, 100), 'reconfig': (421, 80),
+               'daemon-reconfig': (1, 30)}
 
 # Seeds that once exposed a real bug, or that are needed for a planted one.
 REGRESSION_SEEDS = {
     'plain': [4370, 107802, 114874, 323578, 901722580, 901723219, 12320006563],
-    'tables': [5, 6028629, 6029554],  # and 500, which is in the fixed range
+    'reconfig': [5, 6028629, 6029554],  # and 500, which is in the fixed range
 }
 
 # The numbers of seeds that take about one CPU second.
-SEEDS_PER_SECOND = {'plain': 32, 'keep': 26, 'tables': 14, 'keep-tables': 16}
+SEEDS_PER_SECOND = {'plain': 32, 'daemon': 26, 'reconfig': 14, 'daemon-reconfig': 16}
 
 
 @pytest.fixture
@@ -50,7 +50,7 @@ def test_regression_seeds(sim):
 @pytest.mark.quick
 def test_missing_coverage_fails(sim):
     with pytest.raises(pytest.fail.Exception, match='REQUIRED, but never happened'):
-        sim.run_seeds(1, 1, '--tables', coverage=True)
+        sim.run_seeds(1, 1, '--reconfig', coverage=True)
 
 
 @pytest.mark.quick

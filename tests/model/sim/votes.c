@@ -1,35 +1,33 @@
 // SPDX-License-Identifier: GPL-2.0-only
 /*
- * What the nodes say to each other must add up, whatever each of them believes:
+ * Checks of the Paxos messages that the nodes send, independent of each node's own accounting:
  *
- *  - a decision is told only when enough acceptors have accepted it under one
- *    ballot;
- *  - after that no later ballot proposes anything else for its slot, and none but
- *    this one claims the decision;
- *  - a view is proposed only when each member that stays has learned every
- *    decision before it, and its joiners were asked about after the last one;
- *  - a joiner takes its first view only on the challenge that it answered last.
+ *  - A decision is announced only after enough acceptors have accepted it under one ballot.
+ *  - No later ballot proposes a different value for that slot, or claims the decision.
+ *  - A view is proposed only after each remaining member has learned all earlier decisions, and
+ *    after the core has admitted its joiners since the last decision.
+ *  - A joiner accepts its first view only for the challenge that it responded to last.
  *
- * A mistake is seen here in the step that makes it, and not only in those runs in
- * which it reaches a consumer.
+ * These checks catch a bug in the step where it occurs, even in runs where it never affects a
+ * consumer.
  */
 #include <stdlib.h>
 #include "sim.h"
 
-/* One proposal, and who accepted it. */
+/* A proposal, and the nodes that have accepted it. */
 struct sim_ballot {
 	u64 view;		/* digest of the view whose members decide */
 	u64 slot;
 	u64 ballot;
-	u64 value;		/* digest */
-	u64 acceptors;		/* sets of nodes */
+	u64 value;		/* digest of the value */
+	u64 acceptors;		/* this and @on_accepted are sets of machines */
 	u64 accepted;
-	struct cman_nodelist table;	/* by which they count */
+	struct cman_nodelist nodelist;	/* defines the votes */
 	u64 ended;		/* the proposer knows that these acceptors have ended */
 	struct sim_ballot *next;
 };
 
-static u64 digest(const u8 *data, size_t len)
+static u64 digest_bytes(const u8 *data, size_t len)
 {
 	u64 d = len;
 
@@ -45,10 +43,10 @@ static struct sim_ballot **slot_of(struct sim *sim, u64 slot)
 	return &sim->ballots[slot % SIM_BALLOTS];
 }
 
-/* Enough have accepted it, had no acceptor ended. */
+/* Returns true if enough acceptors have accepted @ballot without relying on P7. */
 static bool is_chosen(const struct sim *sim, const struct sim_ballot *ballot)
 {
-	return sim_is_majority(sim, &ballot->table, ballot->accepted) ||
+	return sim_is_majority(sim, &ballot->nodelist, ballot->accepted) ||
 	       !(ballot->acceptors & ~ballot->accepted);
 }
 
@@ -58,9 +56,8 @@ static bool is_decided(const struct sim *sim, const struct sim_ballot *ballot)
 	       !(ballot->acceptors & ~ballot->accepted & ~ballot->ended);
 }
 
-/* A proposal says which slot its ballot has decided. */
-static void check_claim(struct sim *sim, const struct sim_inc *inc,
-			const struct cman_msg *msg)
+/* Verify the slot that a proposal claims its ballot has decided. */
+static void check_claim(struct sim *sim, const struct sim_inc *inc, const struct cman_msg *msg)
 {
 	const struct sim_ballot *ballot;
 
@@ -70,7 +67,7 @@ static void check_claim(struct sim *sim, const struct sim_inc *inc,
 		if (ballot->view == inc->view && ballot->slot == msg->decided &&
 		    ballot->ballot == msg->ballot && is_decided(sim, ballot))
 			return;
-	model_fail("incarnation %u claims what its ballot has not decided", inc->id);
+	model_fail("incarnation %u claims a decision that its ballot has not made", inc->id);
 }
 
 static void check_later(struct sim *sim, const struct sim_ballot *first,
@@ -78,16 +75,15 @@ static void check_later(struct sim *sim, const struct sim_ballot *first,
 {
 	if (first->view != later->view || first->slot != later->slot ||
 	    first->ballot >= later->ballot || later->ended ||
-	    first->value == later->value || later->table.version != first->table.version ||
+	    first->value == later->value || later->nodelist.version != first->nodelist.version ||
 	    !is_chosen(sim, first))
 		return;
-	model_fail("slot %llu is decided, and another value is proposed for it",
+	model_fail("slot %llu is already decided, but a conflicting value is proposed",
 		   (unsigned long long)first->slot);
 }
 
-/* Members that stay have learned all before @slot. */
-static void check_caught_up(struct sim *sim, const struct cman_state *next,
-			    u64 slot)
+/* P3: the remaining members have learned all slots before @slot. */
+static void check_caught_up(struct sim *sim, const struct cman_state *next, u64 slot)
 {
 	u32 i;
 
@@ -104,9 +100,9 @@ static void check_caught_up(struct sim *sim, const struct cman_state *next,
 	}
 }
 
-/* The core above said of each joiner that it may come, as things stand now. */
-static void check_asked(struct sim *sim, const struct sim_inc *inc,
-			const struct cman_state *next)
+/* P6: the core was queried about each joiner after the last view or message. */
+static void check_admissions(struct sim *sim, const struct sim_inc *inc,
+			     const struct cman_state *next)
 {
 	u32 i;
 
@@ -114,16 +110,15 @@ static void check_asked(struct sim *sim, const struct sim_inc *inc,
 		const struct cman_entry *entry = &next->members[i];
 
 		if (entry->joined_generation == next->generation &&
-		    inc->asked[sim_node(sim, entry->nodeid)] != inc->told)
-			model_fail("node %u is let in on an outdated answer",
+		    inc->query_upcalls[sim_node(sim, entry->nodeid)] != inc->nr_upcalls)
+			model_fail("node %u joins with a stale admission",
 				   entry->nodeid);
 	}
 }
 
-static void proposed(struct sim *sim, struct sim_inc *inc,
-		     const struct cman_msg *msg)
+static void on_accept(struct sim *sim, struct sim_inc *inc, const struct cman_msg *msg)
 {
-	u64 value = digest(msg->value, msg->value_len);
+	u64 value = digest_bytes(msg->value, msg->value_len);
 	struct sim_ballot *ballot, *other;
 	struct sim_ballot **slot = slot_of(sim, msg->slot);
 	static struct cman_state next;
@@ -133,7 +128,7 @@ static void proposed(struct sim *sim, struct sim_inc *inc,
 		if (other->view != inc->view || other->slot != msg->slot)
 			continue;
 		if (other->ballot == msg->ballot)
-			return;		/* sent again */
+			return;		/* a retransmission */
 		known |= other->value == value;
 	}
 	ballot = calloc(1, sizeof(*ballot));
@@ -145,22 +140,21 @@ static void proposed(struct sim *sim, struct sim_inc *inc,
 	ballot->value = value;
 	ballot->acceptors = inc->acceptors;
 	ballot->accepted = BIT_ULL(inc->node);
-	ballot->table = inc->table;
-	ballot->ended = sim_machines(sim, &inc->table, msg->ended);
+	ballot->nodelist = inc->nodelist;
+	ballot->ended = sim_machines(sim, &inc->nodelist, msg->ended);
 	for (other = *slot; other; other = other->next)
 		check_later(sim, other, ballot);
 	ballot->next = *slot;
 	*slot = ballot;
-	/* A node that finishes the proposal of another has not made it. */
+	/* The remaining checks do not apply to a value recovered from another proposer. */
 	if (known || msg->value[0] != CMAN_VALUE_VIEW ||
 	    cman_state_decode(&next, msg->value, msg->value_len))
 		return;
 	check_caught_up(sim, &next, msg->slot);
-	check_asked(sim, inc, &next);
+	check_admissions(sim, inc, &next);
 }
 
-static void accepted(struct sim *sim, const struct sim_inc *inc,
-		     const struct cman_msg *msg)
+static void on_accepted(struct sim *sim, const struct sim_inc *inc, const struct cman_msg *msg)
 {
 	struct sim_ballot *ballot, *other;
 
@@ -175,27 +169,25 @@ static void accepted(struct sim *sim, const struct sim_inc *inc,
 		check_later(sim, ballot, other);
 }
 
-/* The first view of a lifetime is decided in another way. */
-static void decided(struct sim *sim, struct sim_inc *inc,
-		    const struct cman_msg *msg)
+/* The first view of a cluster is exempt, because bootstrap.c decides it. */
+static void on_decide(struct sim *sim, struct sim_inc *inc, const struct cman_msg *msg)
 {
-	u64 value = digest(msg->value, msg->value_len);
+	u64 value = digest_bytes(msg->value, msg->value_len);
 	const struct sim_ballot *ballot;
 
-	if (msg->slot <= inc->told_slot || !msg->generation)
+	if (msg->slot <= inc->announced_slot || !msg->generation)
 		return;
-	inc->told_slot = msg->slot;
-	/* A node that decides alone has nobody to propose to. */
+	inc->announced_slot = msg->slot;
+	/* A single acceptor sends no ACCEPT. */
 	if (inc->acceptors == BIT_ULL(inc->node))
-		proposed(sim, inc, msg);
+		on_accept(sim, inc, msg);
 	for (ballot = *slot_of(sim, msg->slot); ballot; ballot = ballot->next)
-		if (ballot->slot == msg->slot && ballot->value == value &&
-		    is_decided(sim, ballot))
+		if (ballot->slot == msg->slot && ballot->value == value && is_decided(sim, ballot))
 			return;
-	model_fail("incarnation %u tells a decision that too few have accepted", inc->id);
+	model_fail("incarnation %u announces a decision with too few acceptors", inc->id);
 }
 
-static void check_first(const struct sim_inc *inc)
+static void check_first_view(const struct sim_inc *inc)
 {
 	const struct cman_state *state = &inc->sm->state;
 	u32 i;
@@ -203,18 +195,17 @@ static void check_first(const struct sim_inc *inc)
 	for (i = 0; i < state->nr_members; i++)
 		if (state->members[i].incarnation == inc->incarnation &&
 		    state->members[i].nonce != inc->sm->join.bound)
-			model_fail("incarnation %u takes a view on an older challenge",
+			model_fail("incarnation %u accepts a view that is bound to an older challenge",
 				   inc->id);
 }
 
-static void in_view(struct sim *sim, struct sim_inc *inc,
-		    const struct cman_view *view)
+static void on_view(struct sim *sim, struct sim_inc *inc, const struct cman_view *view)
 {
 	u32 i;
 
 	if (!inc->view && view->generation > 1)
-		check_first(inc);
-	inc->view = digest(view->uuid.id, sizeof(view->uuid.id)) ^
+		check_first_view(inc);
+	inc->view = digest_bytes(view->uuid.id, sizeof(view->uuid.id)) ^
 		     view->generation;
 	inc->acceptors = 0;
 	for (i = 0; i < view->nr_members; i++) {
@@ -223,8 +214,7 @@ static void in_view(struct sim *sim, struct sim_inc *inc,
 	}
 }
 
-static void sent(struct sim *sim, struct sim_inc *inc,
-		 const struct cman_action *action)
+static void on_send(struct sim *sim, struct sim_inc *inc, const struct cman_action *action)
 {
 	struct cman_msg msg;
 
@@ -237,20 +227,20 @@ static void sent(struct sim *sim, struct sim_inc *inc,
 		return;
 	}
 	if (cman_msg_decode(&msg, action->send.data, action->send.len))
-		model_fail("incarnation %u sends what nobody understands", inc->id);
+		model_fail("incarnation %u sends a malformed message", inc->id);
 	if (msg.type == CMAN_MSG_ACCEPTED) {
-		accepted(sim, inc, &msg);
+		on_accepted(sim, inc, &msg);
 	} else if (msg.type == CMAN_MSG_DECIDE) {
-		decided(sim, inc, &msg);
+		on_decide(sim, inc, &msg);
 	} else {
-		proposed(sim, inc, &msg);
+		on_accept(sim, inc, &msg);
 		check_claim(sim, inc, &msg);
 	}
 }
 
-/* A forced table holds for the proposals that are under way. */
-static void count_anew(struct sim *sim, const struct sim_inc *inc,
-		       const struct cman_nodelist *table)
+/* A forced nodelist also applies to the proposals in progress. */
+static void recount_ballots(struct sim *sim, const struct sim_inc *inc,
+			    const struct cman_nodelist *nodelist)
 {
 	struct sim_ballot *ballot;
 	u32 i;
@@ -258,34 +248,33 @@ static void count_anew(struct sim *sim, const struct sim_inc *inc,
 	for (i = 0; i < SIM_BALLOTS; i++)
 		for (ballot = sim->ballots[i]; ballot; ballot = ballot->next)
 			if (ballot->view == inc->view && !is_chosen(sim, ballot))
-				ballot->table = *table;
+				ballot->nodelist = *nodelist;
 }
 
-/* Each action of a step, in their order, before anything comes of it. */
-void sim_votes(struct sim *sim, struct sim_inc *inc,
-	       const struct cman_action *action)
+/* Called for each action of an event, in order, before the action is performed. */
+void sim_check_action(struct sim *sim, struct sim_inc *inc, const struct cman_action *action)
 {
 	switch (action->type) {
 	case CMAN_ACT_SEND:
-		sent(sim, inc, action);
+		on_send(sim, inc, action);
 		break;
 	case CMAN_ACT_STORE_NODELIST:
 		if (action->nodelist->forced)
-			count_anew(sim, inc, action->nodelist);
-		sim_check_table(sim, inc, action->nodelist);
-		inc->table = *action->nodelist;
+			recount_ballots(sim, inc, action->nodelist);
+		sim_check_nodelist(sim, inc, action->nodelist);
+		inc->nodelist = *action->nodelist;
 		break;
 	case CMAN_ACT_VIEW:
-		if (sim->tables)
+		if (sim->reconfig)
 			sim_check_members(inc, action->view);
-		in_view(sim, inc, action->view);
-		inc->told++;
+		on_view(sim, inc, action->view);
+		inc->nr_upcalls++;
 		break;
 	case CMAN_ACT_DELIVER:
-		inc->told++;
+		inc->nr_upcalls++;
 		break;
 	case CMAN_ACT_QUERY_ADMIT:
-		inc->asked[sim_node(sim, action->query_admit.nodeid)] = inc->told;
+		inc->query_upcalls[sim_node(sim, action->query_admit.nodeid)] = inc->nr_upcalls;
 		break;
 	default:
 		break;
