@@ -4,8 +4,8 @@
 # needs no kernel as a program, and lists them in $(out)/kunit/list.
 
 # These suites test netlink, sysfs, sockets, timers, crypto or the kernel log.
-needs_kernel := cman_config cman_contact cman_crypto cman_kick cman_shell cman_transport \
-	cman_to_switch cluster debugfs event pm memory net_exit netlink netlink_dump \
+needs_kernel := cman_options cman_peer cman_crypto cman_timer cman_module cman_transport \
+	cman_upcall cluster debugfs event pm memory net_exit netlink netlink_dump \
 	netlink_fence netlink_fill netlink_policy notify ended listing sysfs ub_netlink ub_owner \
 	reserve ub_state
 

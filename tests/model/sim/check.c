@@ -127,7 +127,7 @@ static void check_prev_fenced(struct sim *sim, const struct sim_inc *inc, u32 uu
 
 		if (old->node == inc->node && old->inflight && !old->fenced &&
 		    !old->dropped && old->uuid == uuid)
-			model_fail("incarnation %u counts as fenced, but incarnation %u has writes in flight",
+			model_fail("incarnation %u counts as fenced, but %u still has I/O",
 				   inc->id, old->id);
 	}
 }
@@ -479,7 +479,7 @@ void sim_check_write(struct sim *sim, struct sim_inc *inc, u64 generation, u64 b
 		if (!view->started || began_after(sim, view, inc, begun) ||
 		    (!older && !is_excluded(sim, view, inc, generation)))
 			continue;
-		model_fail("incarnation %u of node %u wrote in %u.%llu after others started in %u.%llu",
+		model_fail("%u of node %u wrote in %u.%llu after others started in %u.%llu",
 			   inc->id, sim->config.nodes.node[inc->node].nodeid, inc->uuid,
 			   (unsigned long long)generation, view->uuid,
 			   (unsigned long long)view->generation);

@@ -330,7 +330,7 @@ void sim_groups_unpack(struct sim_inc *inc, struct cman_reader *r)
 	sim_groups_pack(inc->core, &w);
 	if (inc->core->has_state) {
 		if (w.len > r->len || memcmp(data, r->p, w.len))
-			model_fail("incarnation %u: the group state differs from the transferred state",
+			model_fail("incarnation %u: the transferred group state differs",
 				   inc->id);
 		r->p += w.len;
 		r->len -= w.len;

@@ -151,7 +151,7 @@ static void print_path(void)
 			       path[i].restarts ? "restarts" :
 						  "starts a ballot");
 		else
-			printf("  node %u receives %s from node %u: slot %u, ballot %u.%u, value %u\n",
+			printf("  node %u gets %s from node %u: slot %u, ballot %u.%u, value %u\n",
 			       path[i].node + 1, types[msg->type], msg->from + 1, msg->slot,
 			       msg->ballot >> 3, msg->ballot & 7, msg->value);
 	}

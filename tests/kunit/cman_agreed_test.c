@@ -181,7 +181,7 @@ static void value_is_recovered_test(struct kunit *test)
 				sm_find(&w->nodes[2], CMAN_ACT_VIEW, 0));
 }
 
-static struct kunit_case cman_record_cases[] = {
+static struct kunit_case cman_agreed_cases[] = {
 	KUNIT_CASE(total_order_test),
 	KUNIT_CASE(proposal_implies_decision_test),
 	KUNIT_CASE(submit_queue_full_test),
@@ -193,4 +193,4 @@ static struct kunit_case cman_record_cases[] = {
 	{}
 };
 
-VCS_TEST_SUITE(cman_record, cman_record_cases);
+VCS_TEST_SUITE(cman_agreed, cman_agreed_cases);

@@ -232,7 +232,7 @@ static void view_needs_proposer_test(struct kunit *test)
 	KUNIT_EXPECT_EQ(test, sm_status_of(&w->nodes[1]).generation, 1);
 }
 
-static struct kunit_case cman_hold_cases[] = {
+static struct kunit_case cman_daemon_cases[] = {
 	KUNIT_CASE(hold_extends_timeout_test),
 	KUNIT_CASE(return_within_hold_test),
 	KUNIT_CASE(silent_coordinator_test),
@@ -247,4 +247,4 @@ static struct kunit_case cman_hold_cases[] = {
 	{}
 };
 
-VCS_TEST_SUITE(cman_hold, cman_hold_cases);
+VCS_TEST_SUITE(cman_daemon, cman_daemon_cases);

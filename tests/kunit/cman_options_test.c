@@ -298,7 +298,7 @@ static void nodelist_argument_test(struct kunit *test)
 	KUNIT_EXPECT_EQ(test, -EINVAL, cman_join_opts_parse(join, &args, errbuf, sizeof(errbuf)));
 }
 
-static struct kunit_case cman_config_cases[] = {
+static struct kunit_case cman_options_cases[] = {
 	KUNIT_CASE(peers_are_sorted_test),
 	KUNIT_CASE(nodelist_argument_test),
 	KUNIT_CASE(local_node_is_added_test),
@@ -312,4 +312,4 @@ static struct kunit_case cman_config_cases[] = {
 	{}
 };
 
-VCS_TEST_SUITE(cman_config, cman_config_cases);
+VCS_TEST_SUITE(cman_options, cman_options_cases);

@@ -604,7 +604,7 @@ static void acceptor_checks_proposer_test(struct kunit *test)
 	KUNIT_EXPECT_EQ(test, send_request(w, 1, 1, NULL), CMAN_DROP_OPTIONS);
 }
 
-static struct kunit_case cman_form_cases[] = {
+static struct kunit_case cman_bootstrap_cases[] = {
 	KUNIT_CASE(invalid_config_test),
 	KUNIT_CASE(majority_forms_after_wait_test),
 	KUNIT_CASE(last_node_ends_wait_test),
@@ -636,4 +636,4 @@ static struct kunit_case cman_form_cases[] = {
 	{}
 };
 
-VCS_TEST_SUITE(cman_form, cman_form_cases);
+VCS_TEST_SUITE(cman_bootstrap, cman_bootstrap_cases);

@@ -52,7 +52,7 @@ void sim_check_nodelist(struct sim *sim, const struct sim_inc *inc,
 	u32 i;
 
 	if (!list->forced && list->version > sim->majority_stored)
-		model_fail("T2: version %llu was created before a majority had stored its predecessor",
+		model_fail("T2: version %llu was created before its predecessor was stored",
 			   (unsigned long long)list->version);
 	if (list->version < sim->machines[inc->node].disk.version)
 		model_fail("T2: incarnation %u stores an older nodelist", inc->id);

@@ -169,7 +169,7 @@ static void replayed_reply_test(struct kunit *test)
 	KUNIT_EXPECT_EQ(test, receive_link(engine, &reply, 5), CMAN_DROP_STALE);
 }
 
-static struct kunit_case cman_contact_cases[] = {
+static struct kunit_case cman_peer_cases[] = {
 	KUNIT_CASE(probes_are_rate_limited_test),
 	KUNIT_CASE(replies_are_rate_limited_test),
 	KUNIT_CASE(misdirected_probe_test),
@@ -177,4 +177,4 @@ static struct kunit_case cman_contact_cases[] = {
 	{ }
 };
 
-VCS_TEST_SUITE(cman_contact, cman_contact_cases, .init = peer_test_init, .exit = peer_test_exit);
+VCS_TEST_SUITE(cman_peer, cman_peer_cases, .init = peer_test_init, .exit = peer_test_exit);

@@ -354,7 +354,7 @@ static void evicted_peer_needs_fence_test(struct kunit *test)
 	leave_cluster(test, pair[0]);
 }
 
-static struct kunit_case cman_shell_cases[] = {
+static struct kunit_case cman_module_cases[] = {
 	KUNIT_CASE(form_and_leave_test),
 	KUNIT_CASE(leave_while_joining_test),
 	KUNIT_CASE(namespace_exit_test),
@@ -371,4 +371,4 @@ static struct kunit_case cman_shell_cases[] = {
 	{ }
 };
 
-VCS_TEST_SUITE(cman_shell, cman_shell_cases);
+VCS_TEST_SUITE(cman_module, cman_module_cases);

@@ -221,7 +221,7 @@ static void evict_many_test(struct kunit *test)
 		KUNIT_EXPECT_EQ(test, 0, evidence.unreachable[__ffs64(set)] & ~evicted);
 }
 
-static struct kunit_case cman_count_cases[] = {
+static struct kunit_case cman_quorum_cases[] = {
 	KUNIT_CASE(majority_test),
 	KUNIT_CASE(full_nodelist_test),
 	KUNIT_CASE(digest_test),
@@ -232,4 +232,4 @@ static struct kunit_case cman_count_cases[] = {
 	{}
 };
 
-VCS_TEST_SUITE(cman_count, cman_count_cases);
+VCS_TEST_SUITE(cman_quorum, cman_quorum_cases);

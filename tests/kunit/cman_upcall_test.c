@@ -415,7 +415,7 @@ static void quorum_loss_is_reported_test(struct kunit *test)
 	KUNIT_EXPECT_FALSE(test, core.quorate);
 }
 
-static struct kunit_case cman_to_switch_cases[] = {
+static struct kunit_case cman_upcall_cases[] = {
 	KUNIT_CASE(member_address_test),
 	KUNIT_CASE(refused_first_view_test),
 	KUNIT_CASE(refused_later_view_test),
@@ -433,4 +433,4 @@ static struct kunit_case cman_to_switch_cases[] = {
 	{ }
 };
 
-VCS_TEST_SUITE(cman_to_switch, cman_to_switch_cases, .init = upcall_init, .exit = upcall_exit);
+VCS_TEST_SUITE(cman_upcall, cman_upcall_cases, .init = upcall_init, .exit = upcall_exit);

@@ -167,7 +167,7 @@ static void invalid_checkpoint_test(struct kunit *test)
 			restore_checkpoint(w, 0, incarnation, saved.bytes, saved.len));
 }
 
-static struct kunit_case cman_keep_cases[] = {
+static struct kunit_case cman_checkpoint_cases[] = {
 	KUNIT_CASE(restart_is_transparent_test),
 	KUNIT_CASE(acceptor_state_test),
 	KUNIT_CASE(formation_state_test),
@@ -176,4 +176,4 @@ static struct kunit_case cman_keep_cases[] = {
 	{}
 };
 
-VCS_TEST_SUITE(cman_keep, cman_keep_cases);
+VCS_TEST_SUITE(cman_checkpoint, cman_checkpoint_cases);

@@ -127,7 +127,7 @@ static void deleted_ticker_stops_test(struct kunit *test)
 	KUNIT_EXPECT_NULL(test, cman_timer_degraded());
 }
 
-static struct kunit_case cman_kick_cases[] = {
+static struct kunit_case cman_timer_cases[] = {
 	KUNIT_CASE(fires_when_due_test),
 	KUNIT_CASE(missed_ticks_are_skipped_test),
 	KUNIT_CASE(out_of_order_tick_test),
@@ -136,4 +136,4 @@ static struct kunit_case cman_kick_cases[] = {
 	{}
 };
 
-VCS_TEST_SUITE(cman_kick, cman_kick_cases);
+VCS_TEST_SUITE(cman_timer, cman_timer_cases);

@@ -683,7 +683,7 @@ static void unrelated_nodelist_test(struct kunit *test)
 	sm_flush(w);
 }
 
-static struct kunit_case cman_table_cases[] = {
+static struct kunit_case cman_reconfig_cases[] = {
 	KUNIT_CASE(invalid_change_test),
 	KUNIT_CASE(concurrent_change_test),
 	KUNIT_CASE(caller_without_storage_test),
@@ -715,4 +715,4 @@ static struct kunit_case cman_table_cases[] = {
 	{}
 };
 
-VCS_TEST_SUITE(cman_table, cman_table_cases);
+VCS_TEST_SUITE(cman_reconfig, cman_reconfig_cases);

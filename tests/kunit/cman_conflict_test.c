@@ -397,7 +397,7 @@ static void reply_to_earlier_ballot_test(struct kunit *test)
 	KUNIT_EXPECT_TRUE(test, cman_paxos_recv_accepted(paxos, 1, paxos->leader.ballot));
 }
 
-static struct kunit_case cman_lifetime_cases[] = {
+static struct kunit_case cman_conflict_cases[] = {
 	KUNIT_CASE(inquorate_node_is_evicted_test),
 	KUNIT_CASE(stale_eviction_is_ignored_test),
 	KUNIT_CASE(quorate_node_ignores_eviction_test),
@@ -417,4 +417,4 @@ static struct kunit_case cman_lifetime_cases[] = {
 	{}
 };
 
-VCS_TEST_SUITE(cman_lifetime, cman_lifetime_cases);
+VCS_TEST_SUITE(cman_conflict, cman_conflict_cases);

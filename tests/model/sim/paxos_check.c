@@ -195,7 +195,7 @@ static void check_first_view(const struct sim_inc *inc)
 	for (i = 0; i < state->nr_members; i++)
 		if (state->members[i].incarnation == inc->incarnation &&
 		    state->members[i].nonce != inc->sm->join.bound)
-			model_fail("incarnation %u accepts a view that is bound to an older challenge",
+			model_fail("incarnation %u accepts a view for an older challenge",
 				   inc->id);
 }
 
