@@ -219,7 +219,7 @@ static bool reuse_generations(struct sim *sim)
 
 void sim_script(struct sim *sim)
 {
-	static bool (*const scripts[][7])(struct sim * sim) = {
+	static bool (*const scripts[][7])(struct sim *sim) = {
 		{ reboot_2_and_5, isolate_all, form_without_3, lose_2_and_5, return_2_and_5,
 		  resume_both_sides },
 		{ crash_5, replace_4_with_5, reboot_1_to_3, reuse_generations },
