@@ -437,9 +437,8 @@ static void try_change(struct node *node)
 			     "to store the nodelist");
 	else if (!node->save.done)
 		log_wait_for(node, cman_self(sm), "to store the nodelist");
-	else if (
-		!log_wait_for(node, members_with_other_target(node),
-			      "to load the same corosync.conf or to leave; check its disk space"))
+	else if (!log_wait_for(node, members_with_other_target(node),
+			       "to load the same corosync.conf or leave; check its disk space"))
 		start_change(node);
 }
 

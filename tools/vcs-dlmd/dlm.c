@@ -39,8 +39,8 @@ bool dlm_init_cluster(const char *cluster)
 		return false;
 	}
 	/* Remove stale entries of a previous daemon, which exited with no lockspace in use. */
-	sysfs_for_each_dir(SPACES, clear_members_cb, NULL);
-	sysfs_for_each_dir(COMMS, remove_subdir, COMMS);
+	sysfs_walk_dirs(SPACES, clear_members_cb, NULL);
+	sysfs_walk_dirs(COMMS, remove_subdir, COMMS);
 	return sysfs_mkdir(CONFIG "/cluster") &&
 	       sysfs_write_str("1", CONFIG "/cluster/recover_callbacks") &&
 	       sysfs_write_str(cluster, CONFIG "/cluster/cluster_name");
@@ -85,9 +85,9 @@ bool dlm_add_comm(uint32_t nodeid, const struct sockaddr_storage *addr, bool loc
 
 /* Lockspaces */
 
-void dlm_for_each_ls(dlm_ls_fn fn, void *arg)
+void dlm_walk_lockspaces(dlm_ls_fn fn, void *arg)
 {
-	sysfs_for_each_dir(SYSFS, fn, arg);
+	sysfs_walk_dirs(SYSFS, fn, arg);
 }
 
 bool dlm_ls_exists(const char *ls_name)
@@ -108,7 +108,7 @@ bool dlm_has_lockspaces(void)
 {
 	bool any = false;
 
-	return !sysfs_for_each_dir(SYSFS, set_found_cb, &any) || any;
+	return !sysfs_walk_dirs(SYSFS, set_found_cb, &any) || any;
 }
 
 uint32_t dlm_ls_global_id(const char *ls_name)
@@ -259,7 +259,7 @@ void dlm_ls_clear_members(const char *ls_name)
 	char path[PATH_LEN];
 
 	members_path(path, ls_name);
-	sysfs_for_each_dir(path, remove_subdir, path);
+	sysfs_walk_dirs(path, remove_subdir, path);
 	snprintf(path, sizeof(path), SPACES "/%s", ls_name);
 	sysfs_rmdir(path);
 }

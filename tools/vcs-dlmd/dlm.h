@@ -20,7 +20,7 @@ bool dlm_cluster_name_is(const char *cluster);
 bool dlm_add_comm(uint32_t nodeid, const struct sockaddr_storage *addr, bool local);
 void dlm_del_comm(uint32_t nodeid);
 
-void dlm_for_each_ls(dlm_ls_fn fn, void *arg);
+void dlm_walk_lockspaces(dlm_ls_fn fn, void *arg);
 bool dlm_ls_exists(const char *ls_name);
 bool dlm_has_lockspaces(void);
 /* Return true if the lockspace has never been started. */

@@ -114,6 +114,6 @@ enum stall fs_health_sample(const char *cluster)
 {
 	previous = current;
 	current = (struct sample){ .cluster = cluster };
-	dlm_for_each_ls(sample_filesystem, NULL);
+	dlm_walk_lockspaces(sample_filesystem, NULL);
 	return current.stall;
 }

@@ -867,7 +867,7 @@ enum stall lockspaces_get_stall(void)
 			worst = ls->stall;
 	pthread_mutex_unlock(&lockspaces_lock);
 	if (worst == STALL_NONE)
-		dlm_for_each_ls(note_freeze_initiator, &worst);
+		dlm_walk_lockspaces(note_freeze_initiator, &worst);
 	return worst;
 }
 
@@ -888,8 +888,8 @@ static void withdraw_if_withdrawn(const char *name, void *arg)
 
 void lockspaces_rescan(void)
 {
-	dlm_for_each_ls(join_if_new, NULL);
-	dlm_for_each_ls(withdraw_if_withdrawn, NULL);
+	dlm_walk_lockspaces(join_if_new, NULL);
+	dlm_walk_lockspaces(withdraw_if_withdrawn, NULL);
 }
 
 void lockspaces_init(const char *name)
@@ -994,8 +994,8 @@ static void finish_unmount(const char *name, void *arg)
 
 void lockspaces_check_unused(void)
 {
-	dlm_for_each_ls(fail_if_in_use, NULL);
-	dlm_for_each_ls(finish_unmount, NULL);
+	dlm_walk_lockspaces(fail_if_in_use, NULL);
+	dlm_walk_lockspaces(finish_unmount, NULL);
 }
 
 void lockspaces_start_threads(void)

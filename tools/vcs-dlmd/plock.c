@@ -235,21 +235,21 @@ static bool lock_set_add(struct lock_set *set, const struct dlm_plock_info *lock
 	return lock_set_link(set, lock, merged.start, merged.end);
 }
 
-static void tree_for_each(const struct held_lock *tree,
-			  void (*fn)(const struct dlm_plock_info *lock, void *arg), void *arg)
+static void tree_walk(const struct held_lock *tree,
+		      void (*fn)(const struct dlm_plock_info *lock, void *arg), void *arg)
 {
 	if (!tree)
 		return;
-	tree_for_each(tree->left, fn, arg);
+	tree_walk(tree->left, fn, arg);
 	fn(&tree->info, arg);
-	tree_for_each(tree->right, fn, arg);
+	tree_walk(tree->right, fn, arg);
 }
 
-static void lock_set_for_each(const struct lock_set *set,
-			      void (*fn)(const struct dlm_plock_info *lock, void *arg), void *arg)
+static void lock_set_walk(const struct lock_set *set,
+			  void (*fn)(const struct dlm_plock_info *lock, void *arg), void *arg)
 {
-	tree_for_each(set->shared, fn, arg);
-	tree_for_each(set->exclusive, fn, arg);
+	tree_walk(set->shared, fn, arg);
+	tree_walk(set->exclusive, fn, arg);
 }
 
 static void lock_set_clear(struct lock_set *set)
@@ -478,11 +478,11 @@ static void walk_file_locks(const void *node, VISIT which, void *arg)
 	const struct lock_walk *walk = arg;
 
 	if (which == postorder || which == leaf)
-		lock_set_for_each(&(*file)->held, walk->fn, walk->arg);
+		lock_set_walk(&(*file)->held, walk->fn, walk->arg);
 }
 
-void plock_table_for_each(const struct plock_table *table,
-			  void (*fn)(const struct dlm_plock_info *request, void *arg), void *arg)
+void plock_table_walk(const struct plock_table *table,
+		      void (*fn)(const struct dlm_plock_info *request, void *arg), void *arg)
 {
 	struct lock_walk walk = { .fn = fn, .arg = arg };
 
@@ -507,10 +507,10 @@ static void walk_file_waiters(const void *node, VISIT which, void *arg)
 				 lock_set_find_conflict(&(*file)->held, &waiter->info), walk->arg);
 }
 
-void plock_table_for_each_waiter(const struct plock_table *table,
-				 void (*fn)(const struct dlm_plock_info *request,
-					    const struct dlm_plock_info *lock, void *arg),
-				 void *arg)
+void plock_table_walk_waiters(const struct plock_table *table,
+			      void (*fn)(const struct dlm_plock_info *request,
+					 const struct dlm_plock_info *lock, void *arg),
+			      void *arg)
 {
 	struct waiter_walk walk = { .fn = fn, .arg = arg };
 

@@ -38,13 +38,13 @@ bool plock_table_release(struct plock_table *table, const struct dlm_plock_info 
 const struct dlm_plock_info *plock_table_find_owned(const struct plock_table *table,
 						    const struct dlm_plock_info *range);
 /* Call @fn for each granted lock. */
-void plock_table_for_each(const struct plock_table *table,
-			  void (*fn)(const struct dlm_plock_info *request, void *arg), void *arg);
+void plock_table_walk(const struct plock_table *table,
+		      void (*fn)(const struct dlm_plock_info *request, void *arg), void *arg);
 /* Call @fn for each waiting request, with one of the locks that block it. */
-void plock_table_for_each_waiter(const struct plock_table *table,
-				 void (*fn)(const struct dlm_plock_info *request,
-					    const struct dlm_plock_info *lock, void *arg),
-				 void *arg);
+void plock_table_walk_waiters(const struct plock_table *table,
+			      void (*fn)(const struct dlm_plock_info *request,
+					 const struct dlm_plock_info *lock, void *arg),
+			      void *arg);
 void plock_table_clear(struct plock_table *table);
 
 #endif

@@ -453,10 +453,10 @@ static bool still_holds_locked(const struct plock_sync *ps, const struct dlm_plo
 	uint64_t until_ms = now_ms() + PROC_TIMEOUT_MS;
 	unsigned int yes = 0, no = 0;
 
-	plock_table_for_each(&ps->own, count_overlap, &others);
+	plock_table_walk(&ps->own, count_overlap, &others);
 	while (yes < PROC_READS && no < PROC_READS) {
 		struct overlaps listed = { ps, close, 0, 0 };
-		bool complete = proc_for_each_lock(ps->device, until_ms, count_overlap, &listed);
+		bool complete = proc_walk_locks(ps->device, until_ms, count_overlap, &listed);
 
 		if (listed.exclusive)
 			return true;
@@ -568,7 +568,7 @@ static void save_plocks(struct plock_sync *ps, struct handover *h)
 	const struct plock_op *request;
 
 	TRANSFER(h, ps->own.nr_held);
-	plock_table_for_each(&ps->own, save_plock, h);
+	plock_table_walk(&ps->own, save_plock, h);
 	TRANSFER(h, ps->ops.nr);
 	TAILQ_FOREACH(request, &ps->ops.all, entry)
 		save_plock(&request->info, h);
@@ -635,7 +635,7 @@ void plock_sync_start_recovery(struct plock_sync *ps, const struct vcs_group_cha
 	ps->snapshot_len = ps->own.nr_held;
 	ps->snapshot = calloc(ps->snapshot_len + 1, sizeof(*ps->snapshot));
 	check_alloc(ps->snapshot);
-	plock_table_for_each(&ps->own, add_to_snapshot, ps);
+	plock_table_walk(&ps->own, add_to_snapshot, ps);
 	ps->ops.unsent = TAILQ_FIRST(&ps->ops.all);
 	pthread_mutex_unlock(&plock_mutex);
 	ps->snapshot_pos = 0;
@@ -757,6 +757,6 @@ void plock_sync_show(struct plock_sync *ps, FILE *out)
 	struct show_ctx ctx = { ps, out };
 
 	pthread_mutex_lock(&plock_mutex);
-	plock_table_for_each_waiter(&ps->all, show_waiter, &ctx);
+	plock_table_walk_waiters(&ps->all, show_waiter, &ctx);
 	pthread_mutex_unlock(&plock_mutex);
 }

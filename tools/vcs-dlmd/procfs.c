@@ -8,8 +8,8 @@
 #include "lib/clock.h"
 #include "procfs.h"
 
-bool proc_for_each_lock(dev_t device, uint64_t until_ms,
-			void (*fn)(const struct dlm_plock_info *lock, void *arg), void *arg)
+bool proc_walk_locks(dev_t device, uint64_t until_ms,
+		     void (*fn)(const struct dlm_plock_info *lock, void *arg), void *arg)
 {
 	FILE *locks = fopen("/proc/locks", "re");
 	struct dlm_plock_info lock = { 0 };

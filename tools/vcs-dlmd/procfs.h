@@ -13,8 +13,8 @@
  * kernel does not report owners. This takes milliseconds, and is quadratic in the number of locks
  * in the system. Returns false if the list cannot be read completely by @until_ms.
  */
-bool proc_for_each_lock(dev_t device, uint64_t until_ms,
-			void (*fn)(const struct dlm_plock_info *lock, void *arg), void *arg);
+bool proc_walk_locks(dev_t device, uint64_t until_ms,
+		     void (*fn)(const struct dlm_plock_info *lock, void *arg), void *arg);
 /* Return true if the kernel reports a thread killed in F_SETLKW in the same way as a close(). */
 bool kernel_reports_kill_as_close(void);
 /* Returns -1 if the process has exited, so all such processes share one account. */

@@ -89,7 +89,7 @@ bool sysfs_rmdir(const char *path)
 	return false;
 }
 
-bool sysfs_for_each_dir(const char *path, void (*fn)(const char *name, void *arg), void *arg)
+bool sysfs_walk_dirs(const char *path, void (*fn)(const char *name, void *arg), void *arg)
 {
 	DIR *dir = opendir(path);
 	struct dirent *entry;

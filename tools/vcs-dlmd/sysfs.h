@@ -24,6 +24,6 @@ bool sysfs_may_exist(const char *path);
 bool sysfs_mkdir(const char *path);
 bool sysfs_rmdir(const char *path);
 /* Call @fn for each subdirectory; @fn may remove it. Returns false if @path cannot be listed. */
-bool sysfs_for_each_dir(const char *path, void (*fn)(const char *name, void *arg), void *arg);
+bool sysfs_walk_dirs(const char *path, void (*fn)(const char *name, void *arg), void *arg);
 
 #endif

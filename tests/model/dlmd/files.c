@@ -250,8 +250,8 @@ bool sysfs_rmdir(const char *path)
 	return true;
 }
 
-bool sysfs_for_each_dir(const char *path, void (*fn)(const char *name, void *arg),
-			void *arg)
+bool sysfs_walk_dirs(const char *path, void (*fn)(const char *name, void *arg),
+		     void *arg)
 {
 	struct dlm *dlm = &current_node()->dlm;
 	struct at at = look_up(path);

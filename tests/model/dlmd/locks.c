@@ -151,8 +151,8 @@ void locks_write(struct file *device, const void *data)
 /* The programs */
 
 /* Each lock belongs to a new process, which holds nothing while it waits. */
-bool proc_for_each_lock(dev_t device, uint64_t until_ms,
-			void (*fn)(const struct dlm_plock_info *lock, void *arg), void *arg)
+bool proc_walk_locks(dev_t device, uint64_t until_ms,
+		     void (*fn)(const struct dlm_plock_info *lock, void *arg), void *arg)
 {
 	return true;
 }

@@ -213,9 +213,9 @@ static void copy_test(void **state)
 		request.number = random() % 5;
 		assert_true(plock_table_apply(&plocks, &request));
 	}
-	plock_table_for_each(&plocks, count, &before);
-	plock_table_for_each(&plocks, copy, &other);
-	plock_table_for_each(&other, count, &after);
+	plock_table_walk(&plocks, count, &before);
+	plock_table_walk(&plocks, copy, &other);
+	plock_table_walk(&other, count, &after);
 	assert_int_not_equal(before, 0);
 	assert_int_equal(before, after);
 	plock_table_clear(&plocks);

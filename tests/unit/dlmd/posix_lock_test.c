@@ -159,8 +159,8 @@ static void list_locks(const struct node *node, const struct process *process,
 	}
 }
 
-bool proc_for_each_lock(dev_t device, uint64_t until_ms,
-			void (*fn)(const struct dlm_plock_info *lock, void *arg), void *arg)
+bool proc_walk_locks(dev_t device, uint64_t until_ms,
+		     void (*fn)(const struct dlm_plock_info *lock, void *arg), void *arg)
 {
 	const struct node *node = &nodes[device - 1];
 	bool whole = !unreadable || misreads;

@@ -31,10 +31,10 @@ static void test_locks_of_a_device(void **state)
 	assert_int_equal(fcntl(fd, F_SETLK, &shared), 0);
 	assert_int_equal(fcntl(fd, F_OFD_SETLK, &exclusive), 0);
 	assert_int_equal(flock(fd, LOCK_EX), 0);
-	assert_true(proc_for_each_lock(file.st_dev + 4096, UINT64_MAX, note, &file));
-	assert_false(proc_for_each_lock(file.st_dev, 0, note, &file));
+	assert_true(proc_walk_locks(file.st_dev + 4096, UINT64_MAX, note, &file));
+	assert_false(proc_walk_locks(file.st_dev, 0, note, &file));
 	assert_int_equal(nr_found, 0);
-	assert_true(proc_for_each_lock(file.st_dev, UINT64_MAX, note, &file));
+	assert_true(proc_walk_locks(file.st_dev, UINT64_MAX, note, &file));
 	assert_int_equal(nr_found, 2);
 	assert_int_equal(found[0].start, 3);
 	assert_int_equal(found[0].end, 4);
