@@ -79,10 +79,10 @@ def measure_bridge(options):
         for _ in range(options.rounds or 3):
             result['cpg'].append(
                 records_per_second(lab, f'cpgbench {NODES} {RECORDS} {RECORD_BYTES} {WINDOW}'))
-            lab.run_on_all(f'modprobe bench_records cluster={cluster.name} nodes={NODES} '
+            lab.run_on_all(f'modprobe bench_messages cluster={cluster.name} nodes={NODES} '
                            f'count={RECORDS} size={RECORD_BYTES} window={WINDOW}')
-            result['vcs'].append(records_per_second(lab, 'cat /sys/kernel/debug/bench_records'))
-            lab.run_on_all('rmmod bench_records')
+            result['vcs'].append(records_per_second(lab, 'cat /sys/kernel/debug/bench_messages'))
+            lab.run_on_all('rmmod bench_messages')
         cluster.leave()
     yield result
 
@@ -106,7 +106,7 @@ def measure_groups(options):
         # The monitors would take longer than a recovery does.
         lab.run_on_all('killall vcsctl')
         for name, groups, nodeid, path in (
-                ('one recovery of a group', 1, 1, '/sys/kernel/debug/bench_rounds'),
+                ('one recovery of a group', 1, 1, '/sys/kernel/debug/bench_recoveries'),
                 ('joining 64 groups at once', 64, NODES, '/tmp/ns')):
             lab.run_on_all(f'modprobe bench_groups cluster={cluster.name} groups={groups} '
                            f'times={options.rounds or 30}')

@@ -1,14 +1,14 @@
 // SPDX-License-Identifier: GPL-2.0-only
 /*
- * So many listeners, each in a group of its own, that have nothing to recover. A read of
- * bench_groups in debugfs lets all of them leave and join again, again and again, and tells for
- * each time how many ns went by from the first registration until the last has finished its round.
- * On the other nodes the module is loaded, and not read: their listeners go through the rounds,
- * too, and there bench_rounds tells how long that of the first one took when a member came in, from
- * stop() to finish().
+ * Measures the recovery of groups, using listeners that each have their own group and nothing to
+ * recover. Reading bench_groups in debugfs makes all listeners leave and rejoin repeatedly, and
+ * returns for each repetition the nanoseconds from the first registration to the last finish(). The
+ * other nodes only load the module, so that their listeners take part in the recoveries. On those
+ * nodes, bench_recoveries lists the time from stop() to finish() of the first listener for each
+ * recovery that added a member.
  *
- * Locking: a reader has the listeners to itself; unfinished is atomic; rounds has one writer, and
- * is read when it is done.
+ * Locking: the reader mutex protects the listeners. The recoveries array has a single writer, and
+ * is read only after the benchmark.
  */
 #include <linux/debugfs.h>
 #include <linux/delay.h>
@@ -24,18 +24,18 @@
 
 static char *cluster_name;
 module_param_named(cluster, cluster_name, charp, 0444);
-MODULE_PARM_DESC(cluster, "the cluster that this node is a member of");
+MODULE_PARM_DESC(cluster, "name of the cluster");
 
 static unsigned int groups = 1;
 module_param(groups, uint, 0444);
-MODULE_PARM_DESC(groups, "how many");
+MODULE_PARM_DESC(groups, "number of groups");
 
 static unsigned int times = 20;
 module_param(times, uint, 0444);
-MODULE_PARM_DESC(times, "how often a read lets them join");
+MODULE_PARM_DESC(times, "number of joins per read");
 
-/* Until the other nodes have gone through the rounds of the leave. */
-#define REST_MS	200
+/* Time for the other nodes to finish the recoveries that the leave has caused. */
+#define PAUSE_MS	200
 
 struct bench_group {
 	struct vcs_listener listener;
@@ -43,13 +43,13 @@ struct bench_group {
 	bool finished;		/* since it was registered */
 };
 
-/* Of the first listener. */
-static u64 stopped_ns, rounds[1000];
-static unsigned int nr_rounds;
+/* The timings of the first listener. */
+static u64 stopped_ns, recoveries[1000];
+static unsigned int nr_recoveries;
 
 static struct bench_group *all;
 static struct vcs_cluster *cluster;
-static struct dentry *file, *rounds_file;
+static struct dentry *file, *recoveries_file;
 static atomic_t unfinished;
 static DECLARE_WAIT_QUEUE_HEAD(waiters);
 static DEFINE_MUTEX(reader);
@@ -69,7 +69,7 @@ static int bench_start(struct vcs_listener *listener,
 	return 0;
 }
 
-static void bench_finish(struct vcs_listener *listener, u64 round)
+static void bench_finish(struct vcs_listener *listener, u64 recovery_seq)
 {
 	struct bench_group *group = container_of(listener, struct bench_group,
 						 listener);
@@ -77,8 +77,8 @@ static void bench_finish(struct vcs_listener *listener, u64 round)
 	if (!group->finished && atomic_dec_and_test(&unfinished))
 		wake_up_interruptible(&waiters);
 	group->finished = true;
-	if (group == all && stopped_ns && nr_rounds < ARRAY_SIZE(rounds))
-		rounds[nr_rounds++] = ktime_get_ns() - stopped_ns;
+	if (group == all && stopped_ns && nr_recoveries < ARRAY_SIZE(recoveries))
+		recoveries[nr_recoveries++] = ktime_get_ns() - stopped_ns;
 }
 
 static void bench_evicted(struct vcs_listener *listener)
@@ -124,7 +124,7 @@ static int groups_show(struct seq_file *seq, void *data)
 	mutex_lock(&reader);
 	for (i = 0; i < times && !err; i++) {
 		leave_all(groups);
-		msleep(REST_MS);
+		msleep(PAUSE_MS);
 		begin = ktime_get_ns();
 		err = join_all();
 		if (!err)
@@ -138,15 +138,15 @@ static int groups_show(struct seq_file *seq, void *data)
 }
 DEFINE_SHOW_ATTRIBUTE(groups);
 
-static int rounds_show(struct seq_file *seq, void *data)
+static int recoveries_show(struct seq_file *seq, void *data)
 {
 	unsigned int i;
 
-	for (i = 0; i < nr_rounds; i++)
-		seq_printf(seq, "%llu\n", rounds[i]);
+	for (i = 0; i < nr_recoveries; i++)
+		seq_printf(seq, "%llu\n", recoveries[i]);
 	return 0;
 }
-DEFINE_SHOW_ATTRIBUTE(rounds);
+DEFINE_SHOW_ATTRIBUTE(recoveries);
 
 static int __init bench_init(void)
 {
@@ -175,8 +175,8 @@ static int __init bench_init(void)
 		return err;
 	}
 	file = debugfs_create_file("bench_groups", 0400, NULL, NULL, &groups_fops);
-	rounds_file = debugfs_create_file("bench_rounds", 0400, NULL, NULL,
-					  &rounds_fops);
+	recoveries_file = debugfs_create_file("bench_recoveries", 0400, NULL, NULL,
+					      &recoveries_fops);
 	return 0;
 }
 module_init(bench_init);
@@ -184,12 +184,12 @@ module_init(bench_init);
 static void __exit bench_exit(void)
 {
 	debugfs_remove(file);
-	debugfs_remove(rounds_file);
+	debugfs_remove(recoveries_file);
 	leave_all(groups);
 	vcs_cluster_put(cluster);
 	kvfree(all);
 }
 module_exit(bench_exit);
 
-MODULE_DESCRIPTION("Virtual Cluster Switch: how long the rounds of groups take");
+MODULE_DESCRIPTION("Virtual Cluster Switch: group recovery benchmark");
 MODULE_LICENSE("GPL");

@@ -1,10 +1,10 @@
 // SPDX-License-Identifier: GPL-2.0-only
 /*
- * An observer, which follows each view: what a change costs is what brought it here. It notes
- * when it was called. A read of its file in debugfs waits for the next finish()
- * and returns a struct bench_change; nobody waits while a change goes on.
+ * An observer that timestamps its callbacks for each view change. Reading its debugfs file blocks
+ * until the next finish(), and returns a struct bench_change. The callbacks never wait for the
+ * reader.
  *
- * Locking: lock keeps a change whole for its reader.
+ * Locking: lock gives the reader a consistent copy of the change.
  */
 #include <linux/debugfs.h>
 #include <linux/ktime.h>
@@ -20,12 +20,12 @@
 
 static char *cluster_name;
 module_param_named(cluster, cluster_name, charp, 0444);
-MODULE_PARM_DESC(cluster, "the cluster that this node is a member of");
+MODULE_PARM_DESC(cluster, "name of the cluster");
 
 static DEFINE_SPINLOCK(lock);
 static DECLARE_WAIT_QUEUE_HEAD(finished);
-static struct bench_change change;	/* lock */
-static bool fresh;			/* lock; not read yet */
+static struct bench_change change;	/* protected by lock */
+static bool fresh;			/* not read yet; protected by lock */
 static struct vcs_cluster *cluster;
 static struct dentry *file;
 
@@ -38,16 +38,16 @@ static int bench_stop(struct vcs_listener *listener)
 }
 
 static int bench_start(struct vcs_listener *listener,
-		       const struct vcs_change *what)
+		       const struct vcs_change *info)
 {
 	spin_lock(&lock);
-	change.generation = what->view->generation;
+	change.generation = info->view->generation;
 	change.start_ns = ktime_get_ns();
 	spin_unlock(&lock);
 	return 0;
 }
 
-static void bench_finish(struct vcs_listener *listener, u64 round)
+static void bench_finish(struct vcs_listener *listener, u64 recovery_seq)
 {
 	spin_lock(&lock);
 	change.finish_ns = ktime_get_ns();
@@ -69,7 +69,7 @@ static struct vcs_listener bench_listener = {
 	.ops = &bench_ops,
 };
 
-static bool take(struct bench_change *to)
+static bool change_fetch(struct bench_change *to)
 {
 	bool taken;
 
@@ -88,7 +88,7 @@ static ssize_t changes_read(struct file *f, char __user *buf, size_t len,
 
 	if (len < sizeof(next))
 		return -EINVAL;
-	if (wait_event_interruptible(finished, take(&next)))
+	if (wait_event_interruptible(finished, change_fetch(&next)))
 		return -ERESTARTSYS;
 	return copy_to_user(buf, &next, sizeof(next)) ? -EFAULT : sizeof(next);
 }
@@ -127,5 +127,5 @@ static void __exit bench_exit(void)
 }
 module_exit(bench_exit);
 
-MODULE_DESCRIPTION("Virtual Cluster Switch: a listener that notes when it is called");
+MODULE_DESCRIPTION("Virtual Cluster Switch: listener latency benchmark");
 MODULE_LICENSE("GPL");

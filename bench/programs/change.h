@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-only */
 /*
- * One change as bench_listener saw it, and as debugfs gives it to viewbench.
- * Times are of CLOCK_MONOTONIC.
+ * The CLOCK_MONOTONIC timestamps of one view change, which bench_listener passes to viewbench
+ * through debugfs.
  */
 #ifndef _BENCH_CHANGE_H
 #define _BENCH_CHANGE_H

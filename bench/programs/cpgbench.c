@@ -1,10 +1,9 @@
 // SPDX-License-Identifier: GPL-2.0-only
 /*
- * cpgbench NODES COUNT SIZE WINDOW: what bench_records does, on libcpg alone.
- * Each of NODES processes, one on each node, multicasts COUNT messages of SIZE
- * bytes, WINDOW of its own under way, and prints when the clock began and ended,
- * in ns of CLOCK_MONOTONIC: from when one message of each was delivered until
- * all were.
+ * cpgbench NODES COUNT SIZE WINDOW: the equivalent of bench_messages on plain libcpg. One process
+ * on each of NODES nodes multicasts COUNT messages of SIZE bytes, with at most WINDOW in flight. It
+ * prints two CLOCK_MONOTONIC times in nanoseconds: when one message from each node had been
+ * delivered, and when all messages had been delivered.
  */
 #include <corosync/cpg.h>
 #include <err.h>
@@ -16,7 +15,7 @@
 #include <string.h>
 #include <time.h>
 
-/* When corosync's queue is full. */
+/* Retry interval while corosync's queue is full. */
 #define RETRY_MS	1
 
 static cpg_handle_t cpg;
@@ -25,7 +24,7 @@ static unsigned long nodes, count, size, window;
 static unsigned long members, nr_all, nr_own;
 static unsigned long long begin_ns, end_ns;
 
-static unsigned long long now(void)
+static unsigned long long now_ns(void)
 {
 	struct timespec ts;
 
@@ -41,38 +40,38 @@ static void on_deliver(cpg_handle_t handle, const struct cpg_name *group,
 	(void)pid;
 	(void)msg;
 	if (len != size)
-		errx(1, "a message of %zu bytes", len);
+		errx(1, "unexpected message size: %zu bytes", len);
 	nr_all++;
 	if (nodeid == self)
 		nr_own++;
 	if (nr_all == nodes)
-		begin_ns = now();
+		begin_ns = now_ns();
 	if (nr_all == nodes * count)
-		end_ns = now();
+		end_ns = now_ns();
 }
 
 static void on_group(cpg_handle_t handle, const struct cpg_name *group,
-		     const struct cpg_address *here, size_t nr_here,
+		     const struct cpg_address *member_list, size_t nr_members,
 		     const struct cpg_address *left, size_t nr_left,
 		     const struct cpg_address *joined, size_t nr_joined)
 {
 	(void)handle;
 	(void)group;
-	(void)here;
+	(void)member_list;
 	(void)left;
 	(void)nr_left;
 	(void)joined;
 	(void)nr_joined;
-	members = nr_here;
+	members = nr_members;
 }
 
-static void must(cs_error_t result, const char *what)
+static void check_result(cs_error_t result, const char *what)
 {
 	if (result != CS_OK)
 		errx(1, "%s: %s", what, cs_strerror(result));
 }
 
-static void join(void)
+static void join_group(void)
 {
 	cpg_callbacks_t callbacks = {
 		.cpg_deliver_fn = on_deliver,
@@ -80,9 +79,9 @@ static void join(void)
 	};
 	struct cpg_name name = { .length = 8, .value = "cpgbench" };
 
-	must(cpg_initialize(&cpg, &callbacks), "cpg_initialize");
-	must(cpg_local_get(cpg, &self), "cpg_local_get");
-	must(cpg_join(cpg, &name), "cpg_join");
+	check_result(cpg_initialize(&cpg, &callbacks), "cpg_initialize");
+	check_result(cpg_local_get(cpg, &self), "cpg_local_get");
+	check_result(cpg_join(cpg, &name), "cpg_join");
 }
 
 static bool may_send(unsigned long sent)
@@ -94,34 +93,34 @@ static bool may_send(unsigned long sent)
 	return nr_all >= nodes && sent - nr_own < window;
 }
 
-/* As many as may be; true: corosync takes no more just now. */
-static bool send_some(const char *data, unsigned long *sent)
+/* Sends as many messages as the window allows. Returns true if corosync's queue is full. */
+static bool send_messages(const char *data, unsigned long *sent)
 {
-	struct iovec part = { .iov_base = (void *)data, .iov_len = size };
+	struct iovec iov = { .iov_base = (void *)data, .iov_len = size };
 	cs_error_t result;
 
 	while (may_send(*sent)) {
-		result = cpg_mcast_joined(cpg, CPG_TYPE_AGREED, &part, 1);
+		result = cpg_mcast_joined(cpg, CPG_TYPE_AGREED, &iov, 1);
 		if (result == CS_ERR_TRY_AGAIN)
 			return true;
-		must(result, "cpg_mcast_joined");
+		check_result(result, "cpg_mcast_joined");
 		++*sent;
 	}
 	return false;
 }
 
-static void run(const char *data)
+static void run_benchmark(const char *data)
 {
 	struct pollfd poller = { .events = POLLIN };
 	unsigned long sent = 0;
 	bool full;
 
-	must(cpg_fd_get(cpg, &poller.fd), "cpg_fd_get");
+	check_result(cpg_fd_get(cpg, &poller.fd), "cpg_fd_get");
 	while (nr_all < nodes * count) {
-		full = send_some(data, &sent);
+		full = send_messages(data, &sent);
 		if (poll(&poller, 1, full ? RETRY_MS : -1) < 0 && errno != EINTR)
 			err(1, "poll");
-		must(cpg_dispatch(cpg, CS_DISPATCH_ALL), "cpg_dispatch");
+		check_result(cpg_dispatch(cpg, CS_DISPATCH_ALL), "cpg_dispatch");
 	}
 }
 
@@ -140,8 +139,8 @@ int main(int argc, char **argv)
 	data = calloc(1, size);
 	if (!data)
 		errx(1, "out of memory");
-	join();
-	run(data);
+	join_group();
+	run_benchmark(data);
 	cpg_finalize(cpg);
 	printf("%llu %llu\n", begin_ns, end_ns);
 	free(data);

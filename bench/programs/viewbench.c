@@ -1,18 +1,16 @@
 // SPDX-License-Identifier: GPL-2.0-only
 /*
- * viewbench CLUSTER COUNT [MEMBERS]: a membership daemon, alone in its cluster, that lets
- * a second node come and go COUNT times, and measures what each view with the newcomer
- * takes until the end of the start() of bench_listener, which it loads. The
- * clock is read before VIEW is made. Before each view it has the kernel answer
- * CTRL_GETFAMILY, as cheap a question as netlink has, to measure by.
- * A view with the newcomer has two members, or MEMBERS.
+ * viewbench CLUSTER COUNT [MEMBERS]: a membership daemon that simulates a second node joining and
+ * leaving COUNT times. For each join it measures the time from building VIEW to the end of start()
+ * in bench_listener, which it loads. As a baseline, it first times CTRL_GETFAMILY, one of the
+ * cheapest netlink requests. After a join, the view has MEMBERS members (default: 2).
  *
- * Such a view takes four messages: VIEW and QUORATE; SUBMIT, by which the kernel asks
- * for the record that ends the state transfer to the newcomer; DELIVER, its delivery.
+ * A join takes four messages: VIEW, QUORATE, SUBMIT (the kernel submits the agreed message that
+ * ends the state transfer to the new node) and DELIVER.
  *
- * Prints the times of each view in ns, one line each, in this order: the family;
- * the start; and from the beginning to the end of VIEW, to the stop, to the end
- * of QUORATE, to SUBMIT, to the end of DELIVER, to the finish.
+ * Prints one line of nanoseconds per join: the baseline, and then the times until the end of
+ * start(), the reply to VIEW, stop(), the reply to QUORATE, SUBMIT, the reply to DELIVER and
+ * finish().
  */
 #include <err.h>
 #include <errno.h>
@@ -35,7 +33,7 @@
 #define OTHER		2
 #define MEMBERS_MAX	64
 
-/* Since the beginning of a view, but the first. */
+/* Except for @family, the times are relative to the start of the view change. */
 struct times {
 	uint64_t family, start, view, stop, quorate, submit, deliver, finish;
 };
@@ -43,12 +41,12 @@ struct times {
 static struct vcs_bridge *bridge;
 static uint64_t incarnation;		/* of this node */
 static uint64_t generation, begin;
-static uint64_t other_joined;		/* since which view; 0 it is not there */
+static uint64_t other_joined;		/* the second node's joined generation, or 0 */
 static uint64_t position;
-static size_t nr_others;		/* that are members all the time */
+static size_t nr_others;		/* permanent additional members */
 static struct times times;
 
-static uint64_t now(void)
+static uint64_t now_ns(void)
 {
 	struct timespec ts;
 
@@ -56,14 +54,14 @@ static uint64_t now(void)
 	return ts.tv_sec * 1000000000ULL + ts.tv_nsec;
 }
 
-static void must(int ret)
+static void check_result(int ret)
 {
 	if (ret)
 		errx(1, "the kernel refused: %s", vcs_bridge_error(bridge)->text);
 }
 
-/* The next view: the other comes, with an incarnation of its own, or has gone. */
-static void say_view(bool other)
+/* Reports the next view, in which the second node has joined as a new incarnation or has left. */
+static void report_view(bool other)
 {
 	struct vcs_bridge_member members[MEMBERS_MAX] = {
 		{ .nodeid = SELF, .incarnation = incarnation,
@@ -91,14 +89,14 @@ static void say_view(bool other)
 			.nodeid = OTHER + 1 + i, .incarnation = 1 + i,
 			.joined_generation = 1, .votes = 1,
 		};
-	begin = now();
-	must(vcs_bridge_view(bridge, &view));
-	times.view = now() - begin;
+	begin = now_ns();
+	check_result(vcs_bridge_view(bridge, &view));
+	times.view = now_ns() - begin;
 	generation = view.generation;
 	other_joined = other ? generation : 0;
 	position = 0;
-	must(vcs_bridge_quorate(bridge, view.uuid, generation, true, NULL));
-	times.quorate = now() - begin;
+	check_result(vcs_bridge_quorate(bridge, view.uuid, generation, true, NULL));
+	times.quorate = now_ns() - begin;
 }
 
 static void on_join(struct vcs_bridge *b, uint64_t seq, uint64_t self,
@@ -109,22 +107,22 @@ static void on_join(struct vcs_bridge *b, uint64_t seq, uint64_t self,
 	(void)options;
 	(void)arg;
 	incarnation = self;
-	say_view(false);
+	report_view(false);
 }
 
-static void on_submit(struct vcs_bridge *b, uint64_t seq, uint64_t of,
+static void on_submit(struct vcs_bridge *b, uint64_t seq, uint64_t submit_generation,
 		      const void *data, size_t len, void *arg)
 {
-	struct vcs_bridge_msg record = {
-		.uuid = "viewbench", .generation = of,
+	struct vcs_bridge_msg delivery = {
+		.uuid = "viewbench", .generation = submit_generation,
 		.position = position + 1, .seq = seq, .from = SELF,
 		.data = data, .len = len,
 	};
 
 	(void)arg;
-	times.submit = now() - begin;
-	must(vcs_bridge_deliver(b, &record));
-	times.deliver = now() - begin;
+	times.submit = now_ns() - begin;
+	check_result(vcs_bridge_deliver(b, &delivery));
+	times.deliver = now_ns() - begin;
 	position++;
 }
 
@@ -133,11 +131,11 @@ static void on_leave(struct vcs_bridge *b, uint64_t seq, enum vcs_ub_how how,
 {
 	(void)how;
 	(void)arg;
-	must(vcs_bridge_result(b, seq));
-	errx(1, "it was left too early");
+	check_result(vcs_bridge_result(b, seq));
+	errx(1, "the cluster was left before the benchmark finished");
 }
 
-/* A view without a newcomer needs no record. */
+/* A view without a new member needs no agreed message. */
 static void serve_until_synced(void)
 {
 	struct pollfd poller = { .events = POLLIN };
@@ -146,16 +144,16 @@ static void serve_until_synced(void)
 	while (!generation || (other_joined && !position)) {
 		if (poll(&poller, 1, -1) < 0 && errno != EINTR)
 			err(1, "poll");
-		must(vcs_bridge_dispatch(bridge));
+		check_result(vcs_bridge_dispatch(bridge));
 	}
 }
 
-/* Sent and taken as libvcs does it: once made, the message stays. */
-static uint64_t ask_family(struct nl_sock *nl)
+/* Sends and receives like libvcs, reusing the message buffer. */
+static uint64_t time_getfamily(struct nl_sock *nl)
 {
 	static struct nl_msg *msg;
-	static char answer[16384];
-	uint64_t asked;
+	static char reply[16384];
+	uint64_t elapsed;
 
 	if (!msg) {
 		msg = nlmsg_alloc();
@@ -166,15 +164,15 @@ static uint64_t ask_family(struct nl_sock *nl)
 		    nla_put_string(msg, CTRL_ATTR_FAMILY_NAME, "nlctrl"))
 			errx(1, "out of memory");
 	}
-	asked = now();
+	elapsed = now_ns();
 	if (send(nl_socket_get_fd(nl), nlmsg_hdr(msg), nlmsg_hdr(msg)->nlmsg_len,
 		 0) < 0 ||
-	    recv(nl_socket_get_fd(nl), answer, sizeof(answer), 0) < NLMSG_HDRLEN)
+	    recv(nl_socket_get_fd(nl), reply, sizeof(reply), 0) < NLMSG_HDRLEN)
 		err(1, "CTRL_GETFAMILY");
-	asked = now() - asked;
-	if (((struct nlmsghdr *)answer)->nlmsg_type != GENL_ID_CTRL)
+	elapsed = now_ns() - elapsed;
+	if (((struct nlmsghdr *)reply)->nlmsg_type != GENL_ID_CTRL)
 		errx(1, "CTRL_GETFAMILY was refused");
-	return asked;
+	return elapsed;
 }
 
 static void wait_finished(int changes)
@@ -207,14 +205,14 @@ static int load_listener(const char *cluster)
 	return fd;
 }
 
-static void measure(struct nl_sock *nl, int changes, struct times *to)
+static void measure_join(struct nl_sock *nl, int changes, struct times *to)
 {
-	times.family = ask_family(nl);
-	say_view(true);
+	times.family = time_getfamily(nl);
+	report_view(true);
 	serve_until_synced();
 	wait_finished(changes);
 	*to = times;
-	say_view(false);
+	report_view(false);
 	wait_finished(changes);
 }
 
@@ -227,16 +225,16 @@ static struct times *measure_all(const char *cluster, size_t count)
 
 	if (!all || !nl || nl_connect(nl, NETLINK_GENERIC))
 		errx(1, "out of memory");
-	/* Its first start, for the view that there was. */
+	/* Skip the listener's initial start for the existing view. */
 	wait_finished(changes);
 	for (i = 0; i < count; i++)
-		measure(nl, changes, &all[i]);
+		measure_join(nl, changes, &all[i]);
 	close(changes);
 	nl_socket_free(nl);
 	return all;
 }
 
-static void print(const struct times *t)
+static void print_times(const struct times *t)
 {
 	printf("%llu %llu %llu %llu %llu %llu %llu %llu\n",
 	       (unsigned long long)t->family, (unsigned long long)t->start,
@@ -261,12 +259,12 @@ int main(int argc, char **argv)
 		errx(2, "usage: viewbench CLUSTER COUNT [MEMBERS]");
 	if (vcs_bridge_open(&bridge, argv[1], &ops, NULL, &e))
 		errx(1, "%s", e.text);
-	must(vcs_bridge_claim(bridge, DEADLINE_MS, NULL));
+	check_result(vcs_bridge_claim(bridge, DEADLINE_MS, NULL));
 	serve_until_synced();
 	all = measure_all(argv[1], count);
 	vcs_bridge_close(bridge);
 	for (i = 0; i < count; i++)
-		print(&all[i]);
+		print_times(&all[i]);
 	free(all);
 	return 0;
 }

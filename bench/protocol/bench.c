@@ -1,63 +1,63 @@
 // SPDX-License-Identifier: GPL-2.0-only
 /*
- * How fast clusters of the pure core decide, and how detection stands what
- * happens to healthy machines, on a virtual clock. The numbers in
- * Documentation/cman.rst and protocol.rst are from here.
+ * Measures, in virtual time, how fast the cman protocol reaches decisions, and how well its failure
+ * detection tolerates disturbances of healthy nodes. The protocol's figures in the documentation
+ * come from this program.
  */
 #include <stdlib.h>
 #include "sim.h"
 
-#define NODES 3		/* of a cluster that is disturbed */
-#define TRIALS 1000
+#define NODES 3		/* in the disturbance tests */
+#define RUNS 1000
 #define RUN_MS 15000	/* after a disturbance */
 
 struct node {
 	struct cman_sm sm;
 	u64 incarnation;
 	u64 last_tick;
-	u64 stopped_until;	/* the machine stands still */
-	u64 behind;		/* its clock: it stood still, too */
-	u64 away_until;		/* its link does */
+	u64 paused_until;	/* the node is paused until this time */
+	u64 clock_lag;		/* clock lag caused by pauses */
+	u64 link_down_until;	/* its link is down until this time */
 	bool up;
-	u32 nr_members;		/* in the last view it was told */
+	u32 nr_members;		/* in its latest view */
 };
 
 struct bench {
-	struct sim sim;		/* clock, chance, events */
+	struct sim sim;		/* clock, random numbers, events */
 	struct node *nodes;
 	struct cman_config config;
-	u32 delay_min;		/* ms of a packet */
+	u32 delay_min;		/* packet delay in ms */
 	u32 delay_max;
 	u32 loss;		/* per mille */
-	bool load;		/* everyone has records to send */
-	u32 removed;		/* nodes that were put out, or are to be fenced */
-	u32 dead;		/* nodeid of one that is */
-	u64 noticed_ms;		/* when the others had a view without it */
+	bool load;		/* all nodes have messages to send */
+	u32 removed;		/* nodes evicted or to be fenced */
+	u32 dead;		/* ID of the failed node */
+	u64 detected_ms;	/* time of the first view without @dead */
 };
 
 static struct bench *bench;
 
-static void start(u32 n)
+static void node_start(u32 n)
 {
 	struct node *node = &bench->nodes[n];
 	struct cman_config config = bench->config;
-	struct vcs_join_info attest = { .load_id = n + 1, .drained = 1 };
+	struct vcs_join_info join_info = { .load_id = n + 1, .drained = 1 };
 	u64 random[2] = { sim_random(&bench->sim), sim_random(&bench->sim) };
-	struct vcs_uuid lifetime;
+	struct vcs_uuid uuid;
 
-	memcpy(lifetime.id, random, sizeof(lifetime.id));
+	memcpy(uuid.id, random, sizeof(uuid.id));
 	config.nodeid = config.nodes.node[n].nodeid;
 	node->incarnation = sim_random(&bench->sim) | 1;
 	node->up = true;
-	cman_sm_init(&node->sm, &config, node->incarnation, &attest, &lifetime,
+	cman_sm_init(&node->sm, &config, node->incarnation, &join_info, &uuid,
 		     bench->sim.now);
 	sim_post(&bench->sim, SIM_TICK, bench->sim.now +
 		 sim_below(&bench->sim, config.heartbeat_ms))->node = n;
 }
 
-static bool is_away(const struct node *node)
+static bool link_is_down(const struct node *node)
 {
-	return node->away_until > bench->sim.now;
+	return node->link_down_until > bench->sim.now;
 }
 
 static void transmit(u32 from, const struct cman_action *action)
@@ -69,7 +69,7 @@ static void transmit(u32 from, const struct cman_action *action)
 		u32 to = __ffs64(dst);
 		struct sim_event *event;
 
-		if (is_away(&bench->nodes[from]) || is_away(&bench->nodes[to]) ||
+		if (link_is_down(&bench->nodes[from]) || link_is_down(&bench->nodes[to]) ||
 		    sim_chance(sim, bench->loss))
 			continue;
 		event = sim_post(sim, SIM_PACKET, sim->now + bench->delay_min +
@@ -86,24 +86,24 @@ static void transmit(u32 from, const struct cman_action *action)
 	}
 }
 
-static void viewed(struct node *node, const struct cman_view *view)
+static void node_view(struct node *node, const struct cman_view *view)
 {
 	u32 i;
 
 	node->nr_members = view->nr_members;
 	for (i = 0; i < view->nr_departed; i++)
 		if (view->departed[i].nodeid == bench->dead &&
-		    !bench->noticed_ms)
-			bench->noticed_ms = bench->sim.now;
+		    !bench->detected_ms)
+			bench->detected_ms = bench->sim.now;
 }
 
-static void step(u32 n, struct cman_event *in)
+static void node_step(u32 n, struct cman_event *in)
 {
 	struct cman_actions *actions = &bench->sim.actions;
 	struct node *node = &bench->nodes[n];
 	u32 i;
 
-	in->now_ms = bench->sim.now - node->behind;
+	in->now_ms = bench->sim.now - node->clock_lag;
 	in->random = sim_random(&bench->sim);
 	cman_sm_step(&node->sm, in, actions);
 	for (i = 0; i < actions->nr; i++) {
@@ -115,7 +115,7 @@ static void step(u32 n, struct cman_event *in)
 			transmit(n, action);
 			break;
 		case CMAN_ACT_VIEW:
-			viewed(node, action->view);
+			node_view(node, action->view);
 			break;
 		case CMAN_ACT_QUERY_ADMIT:
 			event = sim_post(&bench->sim, SIM_ADMIT,
@@ -140,7 +140,7 @@ static void step(u32 n, struct cman_event *in)
 	}
 }
 
-static void submit(u32 n)
+static void node_submit(u32 n)
 {
 	u8 data[64] = { 1 };
 	struct cman_event in = {
@@ -149,27 +149,27 @@ static void submit(u32 n)
 	};
 
 	do
-		step(n, &in);
+		node_step(n, &in);
 	while (!bench->sim.actions.result);
 }
 
-static void tick(u32 n)
+static void node_tick(u32 n)
 {
 	struct node *node = &bench->nodes[n];
 	u32 beat = bench->config.heartbeat_ms;
-	u64 now = bench->sim.now - node->behind;
+	u64 now = bench->sim.now - node->clock_lag;
 	struct cman_event in = { .type = CMAN_EV_TICK };
 
 	if (node->last_tick && now > node->last_tick + beat)
 		in.tick.late_ms = (u32)(now - node->last_tick - beat);
 	node->last_tick = now;
 	sim_post(&bench->sim, SIM_TICK, bench->sim.now + beat)->node = n;
-	step(n, &in);
+	node_step(n, &in);
 	if (bench->load && node->nr_members)
-		submit(n);
+		node_submit(n);
 }
 
-static void happen(const struct sim_event *event)
+static void handle_event(const struct sim_event *event)
 {
 	struct node *node = &bench->nodes[event->node];
 	struct cman_event in = { .type = CMAN_EV_PACKET };
@@ -177,24 +177,24 @@ static void happen(const struct sim_event *event)
 	if (!node->up)
 		return;
 	if (event->type == SIM_TICK) {
-		tick(event->node);
+		node_tick(event->node);
 	} else if (event->type == SIM_SUBMIT) {
-		submit(event->node);
+		node_submit(event->node);
 	} else if (event->type == SIM_ADMIT) {
 		in.type = CMAN_EV_ADMIT;
 		in.admit.cookie = event->a;
 		in.admit.granted = true;
-		step(event->node, &in);
+		node_step(event->node, &in);
 	} else {
 		in.packet.nodeid = bench->config.nodes.node[event->from].nodeid;
 		in.packet.incarnation = event->incarnation;
 		in.packet.data = event->data;
 		in.packet.len = event->len;
-		step(event->node, &in);
+		node_step(event->node, &in);
 	}
 }
 
-/* What comes for a machine that stands still waits until it goes on. */
+/* Events for a paused node are deferred until it resumes. */
 static void run_until(u64 until)
 {
 	struct sim *sim = &bench->sim;
@@ -202,7 +202,7 @@ static void run_until(u64 until)
 
 	while (sim->heap.nr && sim->heap.events[0].at < until &&
 	       sim_pop(sim, &event)) {
-		u64 stopped = bench->nodes[event.node].stopped_until;
+		u64 stopped = bench->nodes[event.node].paused_until;
 
 		sim->now = event.at;
 		if (stopped > event.at) {
@@ -215,7 +215,7 @@ static void run_until(u64 until)
 			later->order = order;
 			continue;
 		}
-		happen(&event);
+		handle_event(&event);
 		free(event.data);
 	}
 	sim->now = until;
@@ -231,8 +231,8 @@ static bool is_formed(void)
 	return true;
 }
 
-/* A cluster of so many, in which all are members. Returns after how many ms they were. */
-static u64 form(u64 seed, u32 nr, u32 heartbeat_ms, u32 dead_threshold)
+/* Forms a cluster of @nr nodes. Returns the milliseconds until all nodes were members. */
+static u64 form_cluster(u64 seed, u32 nr, u32 heartbeat_ms, u32 dead_threshold)
 {
 	struct node *nodes = bench->nodes;
 	struct cman_config *config;
@@ -258,7 +258,7 @@ static u64 form(u64 seed, u32 nr, u32 heartbeat_ms, u32 dead_threshold)
 	config->join_wait_ms = 60000;
 	config->wait_for_all = true;
 	for (i = 0; i < nr; i++)
-		start(i);
+		node_start(i);
 	while (!is_formed())
 		run_until(bench->sim.now + 10);
 	ms = bench->sim.now;
@@ -266,12 +266,12 @@ static u64 form(u64 seed, u32 nr, u32 heartbeat_ms, u32 dead_threshold)
 	return ms;
 }
 
-/* Decisions a second, and all nodes have records to send. */
-static void decisions(u32 nr, u32 delay_min, u32 delay_max)
+/* Prints the decisions per second while all nodes have messages to send. */
+static void measure_decisions(u32 nr, u32 delay_min, u32 delay_max)
 {
 	u64 slot;
 
-	form(nr, nr, 100, 10);
+	form_cluster(nr, nr, 100, 10);
 	bench->delay_min = delay_min;
 	bench->delay_max = delay_max;
 	bench->load = true;
@@ -282,49 +282,49 @@ static void decisions(u32 nr, u32 delay_min, u32 delay_max)
 	       (bench->nodes[0].sm.paxos.slot - slot) / 10);
 }
 
-/* Its clock may go on: then its processors were taken away. */
-static void stop(u32 n, u32 ms, bool clock_runs)
+/* With @clock_runs, this simulates CPU starvation rather than a paused virtual machine. */
+static void node_pause(u32 n, u32 ms, bool clock_runs)
 {
-	bench->nodes[n].stopped_until = bench->sim.now + ms;
+	bench->nodes[n].paused_until = bench->sim.now + ms;
 	if (!clock_runs)
-		bench->nodes[n].behind += ms;
+		bench->nodes[n].clock_lag += ms;
 }
 
-static void snapshot(void)
+static void pause_one(void)
 {
-	stop(sim_below(&bench->sim, NODES), 2000, false);
+	node_pause(sim_below(&bench->sim, NODES), 2000, false);
 }
 
-static void by_turns(void)
+static void pause_all(void)
 {
 	u32 first = sim_below(&bench->sim, NODES), i;
 
 	for (i = 0; i < NODES; i++)
-		stop((first + i) % NODES, 3000 + 1500 * i, false);
+		node_pause((first + i) % NODES, 3000 + 1500 * i, false);
 }
 
-static void starve(void)
+static void starve_cpus(void)
 {
 	u32 i;
 
 	for (i = 0; i < 20; i++) {
-		stop(sim_below(&bench->sim, NODES),
-		     sim_below(&bench->sim, 800), true);
+		node_pause(sim_below(&bench->sim, NODES),
+			   sim_below(&bench->sim, 800), true);
 		run_until(bench->sim.now + 500);
 	}
 }
 
-/* Neighbours are asked for once a second, so links come back one by one. */
-static void bridge(void)
+/* Neighbour discovery retries once per second, so the links return one by one. */
+static void drop_links(void)
 {
 	u32 i;
 
 	for (i = 0; i < NODES; i++)
-		bench->nodes[i].away_until = bench->sim.now + 1600 +
-					     sim_below(&bench->sim, 1000);
+		bench->nodes[i].link_down_until = bench->sim.now + 1600 +
+						  sim_below(&bench->sim, 1000);
 }
 
-static void lose(void)
+static void lose_packets(void)
 {
 	bench->loss = 300;
 	run_until(bench->sim.now + 10000);
@@ -333,13 +333,13 @@ static void lose(void)
 
 static const struct {
 	const char *what;
-	void (*strike)(void);
+	void (*inject)(void);
 } faults[] = {
-	{ "one machine stopped for 2 s", snapshot },
-	{ "all stopped for 3 s, go on 1.5 s apart", by_turns },
-	{ "processors taken for up to 0.8 s, 10 s", starve },
-	{ "the network away for 1.6 s", bridge },
-	{ "3 of 10 packets lost, 10 s", lose },
+	{ "one node paused for 2 s", pause_one },
+	{ "all paused for 3 s, resumed 1.5 s apart", pause_all },
+	{ "CPU stalls of up to 0.8 s, for 10 s", starve_cpus },
+	{ "network down for 1.6 s", drop_links },
+	{ "30 % packet loss for 10 s", lose_packets },
 };
 
 struct profile {
@@ -347,81 +347,81 @@ struct profile {
 	u32 dead_threshold;
 };
 
-/* In how many of the trials a healthy node was put out. */
-static u32 removals(const struct profile *profile, void (*strike)(void))
+/* Returns the number of runs in which a healthy node was evicted. */
+static u32 count_evictions(const struct profile *profile, void (*inject)(void))
 {
 	u32 i, nr = 0;
 
-	for (i = 0; i < TRIALS; i++) {
-		form(i, NODES, profile->heartbeat_ms, profile->dead_threshold);
-		strike();
+	for (i = 0; i < RUNS; i++) {
+		form_cluster(i, NODES, profile->heartbeat_ms, profile->dead_threshold);
+		inject();
 		run_until(bench->sim.now + RUN_MS);
 		nr += bench->removed > 0;
 	}
 	return nr;
 }
 
-static int compare(const void *a, const void *b)
+static int compare_u64(const void *a, const void *b)
 {
 	const u64 *x = a, *y = b;
 
 	return *x < *y ? -1 : *x > *y;
 }
 
-/* From the start of all until each is a member. */
-static void formation(const struct profile *profile, u64 *ms)
+/* Measures the time from the start of all nodes until all are members. */
+static void measure_formation(const struct profile *profile, u64 *ms)
 {
 	u32 i;
 
-	for (i = 0; i < TRIALS; i++)
-		ms[i] = form(i, NODES, profile->heartbeat_ms, profile->dead_threshold);
+	for (i = 0; i < RUNS; i++)
+		ms[i] = form_cluster(i, NODES, profile->heartbeat_ms, profile->dead_threshold);
 }
 
-/* From the death of a machine until the others have a view without it. */
-static void detection(const struct profile *profile, u64 *ms)
+/* Measures the time from a node failure until the first view without the node. */
+static void measure_detection(const struct profile *profile, u64 *ms)
 {
 	u32 i;
 
-	for (i = 0; i < TRIALS; i++) {
+	for (i = 0; i < RUNS; i++) {
 		u32 n = i % NODES;
 		u64 since;
 
-		form(i, NODES, profile->heartbeat_ms, profile->dead_threshold);
+		form_cluster(i, NODES, profile->heartbeat_ms, profile->dead_threshold);
 		since = bench->sim.now;
 		bench->nodes[n].up = false;
 		bench->dead = n + 1;
 		run_until(since + RUN_MS);
-		ms[i] = bench->noticed_ms - since;
+		ms[i] = bench->detected_ms - since;
 	}
 }
 
-static void times(const char *what, const struct profile *list, u32 nr,
-		  void (*measure)(const struct profile *profile, u64 *ms))
+static void print_times(const char *what, const struct profile *list, u32 nr,
+			void (*measure)(const struct profile *profile, u64 *ms))
 {
-	u64 ms[TRIALS];
+	u64 ms[RUNS];
 	u32 i;
 
 	printf("\n%-40s", what);
 	for (i = 0; i < nr; i++) {
 		measure(&list[i], ms);
-		qsort(ms, TRIALS, sizeof(ms[0]), compare);
-		printf("%6llu..%llu", ms[TRIALS / 2], ms[TRIALS - 1]);
+		qsort(ms, RUNS, sizeof(ms[0]), compare_u64);
+		printf("%6llu..%llu", ms[RUNS / 2], ms[RUNS - 1]);
 	}
 }
 
-static void profiles(const struct profile *list, u32 nr)
+static void print_profiles(const struct profile *list, u32 nr)
 {
 	u32 i, k;
 
-	printf("%-40s", "heartbeat, missed");
+	printf("%-40s", "heartbeat x dead_threshold");
 	for (i = 0; i < nr; i++)
 		printf("%7u x %-2u", list[i].heartbeat_ms, list[i].dead_threshold);
-	times("all start, formed after ms", list, nr, formation);
-	times("a death is decided after ms", list, nr, detection);
+	print_times("cluster formation, ms", list, nr, measure_formation);
+	print_times("failure detection, ms", list, nr, measure_detection);
 	for (k = 0; k < ARRAY_SIZE(faults); k++) {
 		printf("\n%-40s", faults[k].what);
 		for (i = 0; i < nr; i++)
-			printf("%12u", removals(&list[i], faults[k].strike));
+			printf("%12u", count_evictions(&list[i], faults[k].inject));
 		fflush(stdout);
 	}
 	putchar('\n');
@@ -441,12 +441,12 @@ int main(int argc, char **argv)
 		return 1;
 	if (argc == 2 && !strcmp(argv[1], "decisions")) {
 		puts("   nodes  packets, ms  decisions/s");
-		decisions(3, 5, 5);
-		decisions(3, 0, 10);
-		decisions(64, 5, 5);
-		decisions(64, 0, 10);
+		measure_decisions(3, 5, 5);
+		measure_decisions(3, 0, 10);
+		measure_decisions(64, 5, 5);
+		measure_decisions(64, 0, 10);
 	} else if (argc == 2 && !strcmp(argv[1], "profiles")) {
-		profiles(list, ARRAY_SIZE(list));
+		print_profiles(list, ARRAY_SIZE(list));
 	} else {
 		fputs("usage: protocol decisions | profiles\n", stderr);
 		return 2;

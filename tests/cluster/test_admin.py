@@ -306,7 +306,7 @@ def test_new_record_format_is_used_only_after_all_nodes_are_upgraded(lab):
         node.unmount()
         cluster.leave(node.nodeid)
         unload_modules(node)
-        node.host.use_patched_modules('tests/cluster/patches/next-record-format.patch')
+        node.host.use_patched_modules('tests/cluster/patches/next-message-format.patch')
         node.prepare()
         node.host.put(f'{TRACING}/events/vcs/vcs_msg/enable', '1')
         cluster.join(node.nodeid)

@@ -12,8 +12,8 @@ from stack.node import Node
 
 TIMELINES = process.SOURCE / 'guest/bridge/timelines'
 # These have tests of their own.
-SPECIAL_TIMELINES = ('elsewhere', 'suspend', 'unprivileged', 'wrong')
-SLOW_TIMELINES = ('floods', 'lies_in_messages', 'same_port')
+SPECIAL_TIMELINES = ('other_netns', 'suspend', 'unprivileged', 'wrong')
+SLOW_TIMELINES = ('floods', 'malformed_messages', 'same_port')
 IN_NAMESPACE = 'ip netns exec other '
 
 # Commands that the timelines use.
@@ -29,7 +29,7 @@ SCRIPTS = {
     'unmount_minigfs': 'until rmmod minigfs 2>/dev/null; do\n'
                        '[ -d /sys/module/minigfs ] || exit 1; usleep 100000; done',
     # In this test mode the host resumes by itself if the suspend is not refused.
-    'suspend_machine': 'echo 1 >/sys/module/suspend/parameters/pm_test_delay\n'
+    'suspend_host': 'echo 1 >/sys/module/suspend/parameters/pm_test_delay\n'
                        'echo freezer >/sys/power/pm_test\n'
                        'echo freeze >/sys/power/state',
 }
@@ -205,7 +205,7 @@ def test_cluster_has_one_owner_and_is_isolated_from_other_namespaces(lab):
                                   'vcsctl status alpha')[0] == 0, what='quorum')
 
     before = visible_state()
-    play(host, 'elsewhere', IN_NAMESPACE)
+    play(host, 'other_netns', IN_NAMESPACE)
     play(host, 'unprivileged', 'unshare -U -r ')
     play(host, 'unprivileged', 'unshare -U -r -n ')
     # Another namespace can have a cluster of the same name.

@@ -23,10 +23,10 @@
 
 #include "wire.h"
 
-/* A number and its proposer. */
+/* Ballot number 1 of proposer 1. */
 #define FIRST_BALLOT (1ULL << 32 | 1)
 
-struct caught {
+struct capture {
 	u8 data[CMAN_PACKET_MAX];
 	size_t len;
 	struct cman_outer outer;
@@ -37,9 +37,9 @@ static u8 buf[65000];
 static u8 key[crypto_aead_xchacha20poly1305_ietf_KEYBYTES];
 static int out = -1;
 static int count;
-static u64 sealed;	/* packets so far */
+static u64 sealed;	/* encrypted packets sent */
 
-static int is_packet(const u8 *ip, size_t len, int port, struct caught *c)
+static int is_packet(const u8 *ip, size_t len, int port, struct capture *c)
 {
 	const struct iphdr *iph = (const void *)ip;
 	const struct udphdr *udp = (const void *)(ip + iph->ihl * 4);
@@ -58,7 +58,7 @@ static int is_packet(const u8 *ip, size_t len, int port, struct caught *c)
 				  c->data, c->len);
 }
 
-static void catch(struct caught *c, int port)
+static void capture_packet(struct capture *c, int port)
 {
 	int in = socket(AF_PACKET, SOCK_DGRAM, htons(ETH_P_IP));
 	ssize_t len;
@@ -73,7 +73,7 @@ static void catch(struct caught *c, int port)
 	close(in);
 }
 
-static void send_kind(const char *counter, const struct caught *c, size_t len)
+static void send_kind(const char *counter, const struct capture *c, size_t len)
 {
 	int i;
 
@@ -84,33 +84,33 @@ static void send_kind(const char *counter, const struct caught *c, size_t len)
 	puts(counter);
 }
 
-static u8 *fresh(const struct caught *c)
+static u8 *copy_packet(const struct capture *c)
 {
 	return memcpy(buf, c->data, c->len);
 }
 
-static void send_header(const char *counter, const struct caught *c,
+static void send_header(const char *counter, const struct capture *c,
 			const struct cman_outer *outer)
 {
-	cman_outer_encode(outer, fresh(c));
+	cman_outer_encode(outer, copy_packet(c));
 	send_kind(counter, c, c->len);
 }
 
-static void send_all(const struct caught *c)
+static void send_all(const struct capture *c)
 {
 	struct cman_outer outer;
 
-	fresh(c);
+	copy_packet(c);
 	send_kind("replay", c, c->len);
 	send_kind("short", c, 1);
 	send_kind("short", c, CMAN_OUTER_LEN + CMAN_TAG_LEN);
 	send_kind("long", c, CMAN_PACKET_MAX + 1);
 	send_kind("long", c, sizeof(buf));
-	fresh(c)[0] ^= 1;
+	copy_packet(c)[0] ^= 1;
 	send_kind("magic", c, c->len);
-	fresh(c)[4] ^= 0x80;
+	copy_packet(c)[4] ^= 0x80;
 	send_kind("version", c, c->len);
-	fresh(c)[6] ^= 1;
+	copy_packet(c)[6] ^= 1;
 	send_kind("range", c, c->len);
 
 	outer = c->outer;
@@ -129,11 +129,11 @@ static void send_all(const struct caught *c)
 	outer = c->outer;
 	outer.incarnation ^= 1;
 	send_header("auth", c, &outer);
-	fresh(c)[c->len - 1] ^= 1;
+	copy_packet(c)[c->len - 1] ^= 1;
 	send_kind("auth", c, c->len);
-	fresh(c)[CMAN_OUTER_LEN] ^= 1;
+	copy_packet(c)[CMAN_OUTER_LEN] ^= 1;
 	send_kind("auth", c, c->len);
-	fresh(c);
+	copy_packet(c);
 	send_kind("auth", c, c->len - 1);
 	send_kind("auth", c, c->len + 1);
 }
@@ -146,8 +146,8 @@ static u32 now_ms(void)
 	return (u32)(now.tv_sec * 1000 + now.tv_nsec / 1000000);
 }
 
-/* The message stands in buf, behind the header's place. */
-static void send_sealed(const struct caught *c, size_t len)
+/* Encrypts and sends the message that is in buf at offset CMAN_OUTER_LEN. */
+static void send_sealed(const struct capture *c, size_t len)
 {
 	struct cman_outer outer = c->outer;
 	u8 sent[CMAN_PACKET_MAX];
@@ -167,21 +167,21 @@ static void send_sealed(const struct caught *c, size_t len)
 		err(1, "sendto");
 }
 
-static void send_message(const char *counter, const struct caught *c,
-			 const struct cman_msg *msg, int more)
+static void send_message(const char *counter, const struct capture *c,
+			 const struct cman_msg *msg, int extra_len)
 {
 	size_t len = cman_msg_encode(msg, buf + CMAN_OUTER_LEN, CMAN_MSG_MAX);
 	int i;
 
 	if (!len)
-		errx(1, "%s: no such message", counter);
+		errx(1, "%s: cannot encode the message", counter);
 	for (i = 0; i < count; i++)
-		send_sealed(c, len + more);
+		send_sealed(c, len + extra_len);
 	puts(counter);
 }
 
-/* False: not a question. */
-static bool read_question(struct cman_link *link, u8 *packet, size_t len)
+/* Returns false if @packet is not a link probe. */
+static bool parse_probe(struct cman_link *link, u8 *packet, size_t len)
 {
 	struct cman_outer outer;
 	u8 *message = packet + CMAN_OUTER_LEN;
@@ -199,8 +199,8 @@ static bool read_question(struct cman_link *link, u8 *packet, size_t len)
 	       link->type == CMAN_LINK_PROBE;
 }
 
-/* Says something, is asked whether it is there, and answers. */
-static void introduce(const struct caught *c)
+/* Sends a HELLO and replies to the resulting probe, so that the incarnation is accepted. */
+static void validate_incarnation(const struct capture *c)
 {
 	struct cman_msg hello = { .type = CMAN_MSG_HELLO };
 	u8 packet[CMAN_PACKET_MAX];
@@ -212,19 +212,19 @@ static void introduce(const struct caught *c)
 	do {
 		len = recv(out, packet, sizeof(packet), 0);
 		if (len < 0)
-			err(1, "no question came");
-	} while (!read_question(&link, packet, len));
+			err(1, "no probe received");
+	} while (!parse_probe(&link, packet, len));
 	link.type = CMAN_LINK_PROBE_REPLY;
 	cman_link_encode(&link, buf + CMAN_OUTER_LEN);
 	send_sealed(c, CMAN_LINK_LEN);
 }
 
-/* What only a node that has the key can say, to the coordinator of a view. */
-static void send_all_sealed(const struct caught *c)
+/* Sends invalid but correctly encrypted messages to the coordinator of a view. */
+static void send_all_sealed(const struct capture *c)
 {
 	struct cman_msg hello = { .type = CMAN_MSG_HELLO };
 	struct cman_msg no_role = { .type = CMAN_MSG_HELLO, .role = 0xff };
-	/* Of a lifetime, and for an incarnation, that nobody has. */
+	/* For a cluster UUID and an incarnation that do not exist. */
 	struct cman_msg prepare = { .type = CMAN_MSG_PREPARE, .slot = 1,
 				    .ballot = FIRST_BALLOT };
 	struct cman_msg no_slot = { .type = CMAN_MSG_PREPARE,
@@ -235,7 +235,7 @@ static void send_all_sealed(const struct caught *c)
 	struct cman_msg join = { .type = CMAN_MSG_JOIN };
 	int i;
 
-	introduce(c);
+	validate_incarnation(c);
 	buf[CMAN_OUTER_LEN] = CMAN_MSG_END;
 	for (i = 0; i < count; i++)
 		send_sealed(c, 1);
@@ -248,7 +248,9 @@ static void send_all_sealed(const struct caught *c)
 	send_message("stale", c, &challenge, 0);
 	send_message("state", c, &form, 0);
 
-	/* All options are 0 here: one is good, and makes the joiner known. */
+	/*
+	 * A valid HELLO makes the joiner known. Its JOIN then mismatches, since all options are 0.
+	 */
 	send_sealed(c, cman_msg_encode(&hello, buf + CMAN_OUTER_LEN,
 				       CMAN_MSG_MAX));
 	send_message("options", c, &join, 0);
@@ -265,7 +267,7 @@ static void read_key(const char *path)
 
 int main(int argc, char **argv)
 {
-	static struct caught c;
+	static struct capture c;
 
 	if (argc != 4)
 		errx(2, "usage: badpackets PORT COUNT KEY");
@@ -274,7 +276,7 @@ int main(int argc, char **argv)
 	out = socket(AF_INET, SOCK_DGRAM, 0);
 	if (out < 0)
 		err(1, "socket");
-	catch(&c, atoi(argv[1]));
+	capture_packet(&c, atoi(argv[1]));
 	send_all(&c);
 	send_all_sealed(&c);
 	return 0;

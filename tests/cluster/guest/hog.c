@@ -39,7 +39,7 @@ static void no_throttling(void)
 		err(1, "sched_rt_runtime_us");
 }
 
-/* Since 6.12 a processor keeps some of its time for other tasks. */
+/* Since 6.12, the fair server reserves CPU time for normal tasks. */
 static void no_fair_server(int cpu)
 {
 	char path[64];

@@ -42,7 +42,7 @@ static void set_lock(int fd, short type, off_t start)
 		err(1, "fcntl");
 }
 
-static void *take(void *arg)
+static void *lock_thread(void *arg)
 {
 	int fd = *(int *)arg;
 
@@ -75,7 +75,7 @@ int main(int argc, char **argv)
 	fd = open_file(argv[2]);
 	other = open_file(argv[2]);
 	set_lock(other, F_RDLCK, 1);
-	errno = pthread_create(&thread, NULL, take, &fd);
+	errno = pthread_create(&thread, NULL, lock_thread, &fd);
 	if (errno)
 		err(1, "thread");
 	sigwait(&set, &signal);

@@ -13,14 +13,14 @@
 #include <string.h>
 #include <unistd.h>
 
-#define BLOCK	4096
-#define TELL	10
-#define HOLD_US	20000
+#define BLOCK		4096
+#define PRINT_EVERY	10
+#define HOLD_US		20000
 
-static void say(int klock, const char *words)
+static void klock_command(int klock, const char *command)
 {
-	if (write(klock, words, strlen(words)) < 0)
-		err(1, "%s", words);
+	if (write(klock, command, strlen(command)) < 0)
+		err(1, "%s", command);
 }
 
 int main(void)
@@ -34,7 +34,7 @@ int main(void)
 		err(1, "/dev/klock, /dev/shared");
 	setvbuf(stdout, NULL, _IOLBF, 0);
 	for (times = 1;; times++) {
-		say(klock, "lock disk");
+		klock_command(klock, "lock disk");
 		if (pread(disk, number, BLOCK, 0) != BLOCK)
 			err(1, "read");
 		/* Widens the race, and limits the load on the lab. */
@@ -42,8 +42,8 @@ int main(void)
 		++*number;
 		if (pwrite(disk, number, BLOCK, 0) != BLOCK)
 			err(1, "write");
-		say(klock, "unlock disk");
-		if (times % TELL == 0)
+		klock_command(klock, "unlock disk");
+		if (times % PRINT_EVERY == 0)
 			printf("%" PRIu64 "\n", *number);
 	}
 }

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: GPL-2.0-only
 /*
- * partition DEVICE COUNT MIB: tell the kernel that this disk has so many partitions of this size.
- * No table is written.
+ * partition DEVICE COUNT MIB: register COUNT partitions of MIB MiB each with the kernel, without
+ * writing a partition table.
  */
 #include <err.h>
 #include <fcntl.h>

@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: GPL-2.0-only
 /*
- * Print the rate of the host's time stamp counter in kHz, as CLOCK_MONOTONIC
- * sees it. QEMU's emulation passes the counter through, and a guest on a busy
- * host cannot measure it; so it is told (tsc_early_khz).
+ * Print the frequency of the time stamp counter in kHz, measured against CLOCK_MONOTONIC. QEMU's
+ * emulation passes the counter through, and a guest on a busy host cannot calibrate it, so the lab
+ * passes this value as tsc_early_khz.
  */
 #include <stdio.h>
 #include <time.h>
@@ -12,8 +12,8 @@ struct sample {
 	unsigned long long tsc, ns;
 };
 
-/* Of some readings of both clocks the one that took least time is best. */
-static struct sample take(void)
+/* Reads both clocks repeatedly, and keeps the fastest reading as the most accurate. */
+static struct sample sample_clocks(void)
 {
 	unsigned long long before, after, best = ~0ULL;
 	struct sample sample = { 0 };
@@ -36,10 +36,10 @@ static struct sample take(void)
 int main(void)
 {
 	struct timespec pause = { .tv_nsec = 250 * 1000 * 1000 };
-	struct sample a = take(), b;
+	struct sample a = sample_clocks(), b;
 
 	nanosleep(&pause, NULL);
-	b = take();
+	b = sample_clocks();
 	printf("%llu\n", (b.tsc - a.tsc) * 1000000 / (b.ns - a.ns));
 	return 0;
 }

@@ -23,22 +23,22 @@ int find_request(const char *name)
 	for (cmd = VCS_UB_CMD_JOIN; cmd <= VCS_UB_CMD_FENCED; cmd++)
 		if (name && !strcmp(name, names[cmd]))
 			return cmd;
-	errx(2, "no request is called \"%s\"", name ? name : "");
+	errx(2, "unknown request \"%s\"", name ? name : "");
 }
 
-static struct asked *note(struct actor *actor, int cmd, uint64_t seq)
+static struct kernel_request *request_enqueue(struct actor *actor, int cmd, uint64_t seq)
 {
-	struct asked *asked = &actor->inbox[actor->nr].asked;
+	struct kernel_request *request = &actor->inbox[actor->nr].request;
 
-	if (actor->nr == ASKED_MAX)
-		errx(2, "%s: more requests than there can be", actor->name);
+	if (actor->nr == REQUESTS_MAX)
+		errx(2, "%s: too many pending requests", actor->name);
 	actor->inbox[actor->nr++].cmd = cmd;
-	asked->seq = seq;
-	return asked;
+	request->seq = seq;
+	return request;
 }
 
-/* The first @cmd that came is taken out. */
-static bool take(struct actor *actor, int cmd)
+/* Dequeues the oldest request of type @cmd. */
+static bool request_dequeue(struct actor *actor, int cmd)
 {
 	unsigned int i;
 
@@ -46,7 +46,7 @@ static bool take(struct actor *actor, int cmd)
 		;
 	if (i == actor->nr)
 		return false;
-	actor->asked[cmd] = actor->inbox[i].asked;
+	actor->request[cmd] = actor->inbox[i].request;
 	actor->nr--;
 	memmove(&actor->inbox[i], &actor->inbox[i + 1],
 		(actor->nr - i) * sizeof(*actor->inbox));
@@ -60,7 +60,7 @@ static void on_join(struct vcs_bridge *bridge, uint64_t seq,
 
 	(void)bridge;
 	(void)options;
-	note(arg, VCS_UB_CMD_JOIN, seq);
+	request_enqueue(arg, VCS_UB_CMD_JOIN, seq);
 	actor->incarnation = incarnation;
 }
 
@@ -68,29 +68,29 @@ static void on_leave(struct vcs_bridge *bridge, uint64_t seq,
 		     enum vcs_ub_how how, void *arg)
 {
 	(void)bridge;
-	note(arg, VCS_UB_CMD_LEAVE, seq)->value = how;
+	request_enqueue(arg, VCS_UB_CMD_LEAVE, seq)->value = how;
 }
 
 static void on_submit(struct vcs_bridge *bridge, uint64_t seq,
 		      uint64_t generation, const void *data, size_t len,
 		      void *arg)
 {
-	struct asked *asked = note(arg, VCS_UB_CMD_SUBMIT, seq);
+	struct kernel_request *request = request_enqueue(arg, VCS_UB_CMD_SUBMIT, seq);
 
 	(void)bridge;
-	asked->generation = generation;
-	asked->len = len;
-	memcpy(asked->data, data, len);
+	request->generation = generation;
+	request->len = len;
+	memcpy(request->data, data, len);
 }
 
 static void on_fenced(struct vcs_bridge *bridge, uint64_t seq,
 		      const struct vcs_bridge_fenced *fenced, void *arg)
 {
-	struct asked *asked = note(arg, VCS_UB_CMD_FENCED, seq);
+	struct kernel_request *request = request_enqueue(arg, VCS_UB_CMD_FENCED, seq);
 
 	(void)bridge;
-	asked->fence_cookie = fenced->fence_cookie;
-	asked->value = fenced->result;
+	request->fence_cookie = fenced->fence_cookie;
+	request->value = fenced->result;
 }
 
 static void open_bridge(struct actor *actor, const char *cluster)
@@ -126,7 +126,7 @@ void actor_close(struct actor *actor)
 {
 	vcs_bridge_close(actor->bridge);
 	actor->bridge = NULL;
-	memset(actor->asked, 0, sizeof(actor->asked));
+	memset(actor->request, 0, sizeof(actor->request));
 	actor->nr = 0;
 }
 
@@ -144,12 +144,12 @@ bool actor_await(struct actor *actor, int cmd, int ms)
 		.fd = vcs_bridge_fd(actor->bridge), .events = POLLIN,
 	};
 	int64_t end = now_ms() + ms, left = ms;
-	bool there;
+	bool found;
 
-	while (!(there = take(actor, cmd)) && left >= 0) {
+	while (!(found = request_dequeue(actor, cmd)) && left >= 0) {
 		if (poll(&poller, 1, left) > 0)
 			vcs_bridge_dispatch(actor->bridge);
 		left = end - now_ms();
 	}
-	return there;
+	return found;
 }

@@ -6,11 +6,11 @@
 #include <libvcs.h>
 #include "timeline.h"
 
-/* As many as a kernel has under way. */
-#define ASKED_MAX	128
+/* The kernel's limit of pending requests. */
+#define REQUESTS_MAX	128
 
-/* A request of the kernel. */
-struct asked {
+/* A request from the kernel. */
+struct kernel_request {
 	uint64_t seq;
 	uint64_t generation;	/* SUBMIT */
 	uint64_t fence_cookie;	/* FENCED */
@@ -21,36 +21,36 @@ struct asked {
 
 struct actor {
 	const char *name;
-	struct vcs_bridge *bridge;	/* NULL: closed, or not opened yet */
-	uint32_t port;			/* of the socket */
-	uint32_t dead_port;		/* of the one that it closed */
-	uint64_t incarnation;		/* of the local node, since the claim */
+	struct vcs_bridge *bridge;	/* NULL if not open */
+	uint32_t port;			/* port ID of the socket */
+	uint32_t dead_port;		/* port ID of the closed socket */
+	uint64_t incarnation;		/* of the local node, from CLAIM */
 	uint8_t uuid[VCS_UUID_LEN];
 	uint64_t generation;		/* of the last view accepted */
 	uint64_t position;
-	struct asked asked[VCS_UB_CMD_MAX + 1];	/* awaited last, of each kind */
+	struct kernel_request request[VCS_UB_CMD_MAX + 1];	/* last awaited, by type */
 
-	/* What came and was not awaited yet, in that order. */
+	/* Requests that were received but not yet awaited, oldest first. */
 	struct {
 		int cmd;
-		struct asked asked;
-	} inbox[ASKED_MAX];
+		struct kernel_request request;
+	} inbox[REQUESTS_MAX];
 	unsigned int nr;
 };
 
-/* The command of a request: join, leave, submit, fenced; exits on others. */
+/* Returns the command for "join", "leave", "submit" or "fenced"; exits for other names. */
 int find_request(const char *name);
-/* Opened if it is not open; exits if that cannot be. */
+/* Returns the actor, opening its socket if necessary. Exits on failure. */
 struct actor *actor_find(const char *name, const char *cluster);
 void actor_close(struct actor *actor);
-/* The next @cmd of the kernel, within @ms, becomes asked[@cmd]; false: none. */
+/* Waits up to @ms for the next request @cmd, and stores it in request[@cmd]. False on timeout. */
 bool actor_await(struct actor *actor, int cmd, int ms);
 
-/* say.c: what is said in the library's words; 0 or a negative errno. */
-typedef int (*actor_say)(struct actor *actor, const struct step *step);
-actor_say say_find(const char *verb);
+/* verbs.c: the verbs that call libvcs. Each returns 0 or a negative errno. */
+typedef int (*verb_fn)(struct actor *actor, const struct step *step);
+verb_fn verb_find(const char *verb);
 
-/* lie.c: what the library would not say. */
-int say_lie(struct actor *actor, const struct step *step);
+/* malformed.c: messages that libvcs would not send. */
+int verb_malformed(struct actor *actor, const struct step *step);
 
 #endif

@@ -1,25 +1,25 @@
 // SPDX-License-Identifier: GPL-2.0-only
 /*
- * scripted CLUSTER FILE: plays a timeline of user bridge daemons (timeline.h), and
- * reports the first step with an unexpected result.
+ * scripted CLUSTER FILE: plays a timeline of user bridge daemons (timeline.h), and reports the
+ * first step with an unexpected result.
  *
- * Verbs in addition to those of say.c and lie.c:
+ * Verbs in addition to those of verbs.c and malformed.c:
  *
- *	join OPTIONS		run "vcsctl join"; wait until the cluster can be claimed
- *	await REQUEST [how=N] [gen=N] [cookie=N] [is=N]	wait for a kernel request
- *	silent REQUEST		no such request may be pending
- *	records			deliver SUBMITs until none is pending
- *	see [owner=NAME|nobody] [frozen] [thawed] [gen=N] [pending=N] [left=MAX]
- *	close			close the socket, as if the daemon had died
- *	same_port		reopen until the socket has the closed one's port ID
- *	state STATE		wait for this state of the cluster
- *	quorum 0|1		wait until quorum is lost or gained
- *	shows PATTERN VALUE	wait for a value in a sysfs file of the cluster
- *	note			take a snapshot of the output of vcsctl
- *	same			compare with that snapshot, ignoring the owner
- *	sh COMMAND...		run a command, which must succeed
- *	serving COMMAND...	the same, and deliver SUBMITs while it runs
- *	flood VERB N ARGUMENT...	repeat a step N times
+ * 	join OPTIONS		run "vcsctl join"; wait until the cluster can be claimed
+ * 	await REQUEST [how=N] [gen=N] [cookie=N] [is=N]	wait for a kernel request
+ * 	no_request REQUEST	no such request may be pending
+ * 	deliver_all		deliver SUBMITs until none is pending
+ * 	info [owner=NAME|nobody] [suspended|active] [gen=N] [pending=N] [left=MAX]
+ * 	close			close the socket, as if the daemon had died
+ * 	same_port		reopen until the socket has the closed one's port ID
+ * 	state STATE		wait for this state of the cluster
+ * 	quorum 0|1		wait until quorum is lost or gained
+ * 	shows PATTERN VALUE	wait for a value in a sysfs file of the cluster
+ * 	snapshot		save the output of vcsctl
+ * 	unchanged		compare with that snapshot, ignoring the owner
+ * 	sh COMMAND...		run a command, which must succeed
+ * 	serving COMMAND...	the same, and deliver SUBMITs while it runs
+ * 	flood VERB N ARGUMENT...	repeat a step N times
  */
 #include <err.h>
 #include <errno.h>
@@ -28,16 +28,16 @@
 #include <string.h>
 #include <sys/wait.h>
 #include <unistd.h>
-#include "look.h"
+#include "snapshot.h"
 
-#define PATIENCE_MS	20000
+#define TIMEOUT_MS	20000
 #define POLL_MS		20
 
 static const char *cluster;
 static unsigned int passed, failed;
-static struct look noted;
+static struct snapshot saved;
 
-static int verdict(const struct step *step, const char *what)
+static int step_fail(const struct step *step, const char *what)
 {
 	printf("FAIL line %d: %s: %s\n", step->line, step->verb, what);
 	failed++;
@@ -46,27 +46,27 @@ static int verdict(const struct step *step, const char *what)
 
 static int do_await(struct actor *actor, const struct step *step)
 {
-	int cmd = find_request(step->words[0]);
-	const struct asked *asked = &actor->asked[cmd];
+	int cmd = find_request(step->args[0]);
+	const struct kernel_request *request = &actor->request[cmd];
 
-	if (!actor_await(actor, cmd, PATIENCE_MS))
-		return verdict(step, "it did not come");
-	if (step_number(step, "how", asked->value) != asked->value ||
-	    step_number(step, "is", asked->value) != asked->value ||
-	    step_number(step, "gen", asked->generation) != asked->generation ||
-	    step_number(step, "cookie", asked->fence_cookie) !=
-	    asked->fence_cookie)
-		return verdict(step, "it is another");
+	if (!actor_await(actor, cmd, TIMEOUT_MS))
+		return step_fail(step, "timed out");
+	if (step_number(step, "how", request->value) != request->value ||
+	    step_number(step, "is", request->value) != request->value ||
+	    step_number(step, "gen", request->generation) != request->generation ||
+	    step_number(step, "cookie", request->fence_cookie) !=
+	    request->fence_cookie)
+		return step_fail(step, "the request has other values");
 	return 0;
 }
 
-static int do_silent(struct actor *actor, const struct step *step)
+static int do_no_request(struct actor *actor, const struct step *step)
 {
-	return actor_await(actor, find_request(step->words[0]), 0) ?
-	       verdict(step, "it is there") : 0;
+	return actor_await(actor, find_request(step->args[0]), 0) ?
+	       step_fail(step, "unexpected request") : 0;
 }
 
-static int do_records(struct actor *actor, const struct step *step)
+static int do_deliver_all(struct actor *actor, const struct step *step)
 {
 	const struct step plain = { .line = step->line };
 	struct vcs_bridge_info info;
@@ -74,32 +74,32 @@ static int do_records(struct actor *actor, const struct step *step)
 
 	do {
 		while (!ret && actor_await(actor, VCS_UB_CMD_SUBMIT, POLL_MS))
-			ret = say_find("deliver")(actor, &plain);
+			ret = verb_find("deliver")(actor, &plain);
 		if (!ret)
 			ret = vcs_bridge_info(actor->bridge, &info);
 	} while (!ret && info.pending);
-	return ret ? verdict(step, vcs_bridge_error(actor->bridge)->text) : 0;
+	return ret ? step_fail(step, vcs_bridge_error(actor->bridge)->text) : 0;
 }
 
-static int do_see(struct actor *actor, const struct step *step)
+static int do_info(struct actor *actor, const struct step *step)
 {
-	const char *owner = step_word(step, "owner");
+	const char *owner = step_arg(step, "owner");
 	struct vcs_bridge_info info;
 
 	if (vcs_bridge_info(actor->bridge, &info))
-		return verdict(step, vcs_bridge_error(actor->bridge)->text);
+		return step_fail(step, vcs_bridge_error(actor->bridge)->text);
 	if (owner && info.owner != (strcmp(owner, "nobody") ?
 				    actor_find(owner, cluster)->port : 0))
-		return verdict(step, "another owner");
-	if ((step_word(step, "frozen") && !info.suspended) ||
-	    (step_word(step, "thawed") && info.suspended))
-		return verdict(step, "frozen, or not");
+		return step_fail(step, "wrong owner");
+	if ((step_arg(step, "suspended") && !info.suspended) ||
+	    (step_arg(step, "active") && info.suspended))
+		return step_fail(step, "wrong suspension state");
 	if (step_number(step, "gen", info.generation) != info.generation)
-		return verdict(step, "another generation");
+		return step_fail(step, "wrong generation");
 	if (step_number(step, "pending", info.pending) != info.pending)
-		return verdict(step, "other requests under way");
+		return step_fail(step, "wrong number of pending requests");
 	if (info.grace_left_ms > step_number(step, "left", UINT64_MAX))
-		return verdict(step, "more grace is left");
+		return step_fail(step, "too much of the grace period is left");
 	return 0;
 }
 
@@ -111,18 +111,18 @@ static int do_close(struct actor *actor, const struct step *step)
 	return 0;
 }
 
-/* The library draws one of about a thousand. */
+/* libnl picks one of about a thousand port IDs at random. */
 static int do_same_port(struct actor *actor, const struct step *step)
 {
-	int tries;
+	int attempts;
 
-	for (tries = 0; tries < 10000; tries++) {
+	for (attempts = 0; attempts < 10000; attempts++) {
 		if (actor->port == actor->dead_port)
 			return 0;
 		actor_close(actor);
 		actor_find(actor->name, cluster);
 	}
-	return verdict(step, "it has another");
+	return step_fail(step, "the port ID was not reused");
 }
 
 static int do_join(struct actor *actor, const struct step *step)
@@ -133,17 +133,17 @@ static int do_join(struct actor *actor, const struct step *step)
 
 	snprintf(command, sizeof(command),
 		 "vcsctl join %s --no-wait -p userbridge -o %s >/dev/null",
-		 cluster, step->words[0]);
+		 cluster, step->args[0]);
 	if (system(command))
-		return verdict(step, command);
-	for (ms = 0; ms < PATIENCE_MS && ret == -ENOENT; ms += POLL_MS) {
+		return step_fail(step, command);
+	for (ms = 0; ms < TIMEOUT_MS && ret == -ENOENT; ms += POLL_MS) {
 		ret = vcs_bridge_info(actor->bridge, &info);
 		usleep(POLL_MS * 1000);
 	}
-	return ret ? verdict(step, vcs_bridge_error(actor->bridge)->text) : 0;
+	return ret ? step_fail(step, vcs_bridge_error(actor->bridge)->text) : 0;
 }
 
-/* The value of a file of the cluster's; false: there is none. */
+/* Reads a sysfs file of the cluster. Returns false if the file does not exist. */
 static bool read_sysfs(const char *file, char *value, size_t len)
 {
 	char path[128];
@@ -164,39 +164,39 @@ static bool read_sysfs(const char *file, char *value, size_t len)
 	return true;
 }
 
-/* A file that is not there counts as "gone". */
+/* A missing file has the value "gone". */
 static int await_sysfs(const struct step *step, const char *file,
 		       const char *wanted)
 {
 	char value[64] = "";
 	int ms;
 
-	for (ms = 0; ms < PATIENCE_MS; ms += POLL_MS) {
+	for (ms = 0; ms < TIMEOUT_MS; ms += POLL_MS) {
 		if (!read_sysfs(file, value, sizeof(value)))
 			strcpy(value, "gone");
 		if (!strcmp(value, wanted))
 			return 0;
 		usleep(POLL_MS * 1000);
 	}
-	return verdict(step, value);
+	return step_fail(step, value);
 }
 
 static int do_state(struct actor *actor, const struct step *step)
 {
 	(void)actor;
-	return await_sysfs(step, "state", step->words[0]);
+	return await_sysfs(step, "state", step->args[0]);
 }
 
 static int do_quorum(struct actor *actor, const struct step *step)
 {
 	(void)actor;
-	return await_sysfs(step, "quorate", step->words[0]);
+	return await_sysfs(step, "quorate", step->args[0]);
 }
 
 static int do_shows(struct actor *actor, const struct step *step)
 {
 	(void)actor;
-	return await_sysfs(step, step->words[0], step->words[1]);
+	return await_sysfs(step, step->args[0], step->args[1]);
 }
 
 static const char *get_command(const struct step *step)
@@ -205,8 +205,8 @@ static const char *get_command(const struct step *step)
 	int i;
 
 	command[0] = '\0';
-	for (i = 0; step->words[i]; i++) {
-		strcat(command, step->words[i]);
+	for (i = 0; step->args[i]; i++) {
+		strcat(command, step->args[i]);
 		strcat(command, " ");
 	}
 	fflush(stdout);
@@ -218,7 +218,7 @@ static int do_sh(struct actor *actor, const struct step *step)
 	const char *command = get_command(step);
 
 	(void)actor;
-	return system(command) ? verdict(step, command) : 0;
+	return system(command) ? step_fail(step, command) : 0;
 }
 
 static int do_serving(struct actor *actor, const struct step *step)
@@ -234,29 +234,29 @@ static int do_serving(struct actor *actor, const struct step *step)
 	}
 	while (child > 0 && !waitpid(child, &status, WNOHANG))
 		if (actor_await(actor, VCS_UB_CMD_SUBMIT, POLL_MS) &&
-		    say_find("deliver")(actor, &plain))
-			return verdict(step, vcs_bridge_error(actor->bridge)->text);
-	return child < 0 || status ? verdict(step, command) : 0;
+		    verb_find("deliver")(actor, &plain))
+			return step_fail(step, vcs_bridge_error(actor->bridge)->text);
+	return child < 0 || status ? step_fail(step, command) : 0;
 }
 
-static int do_note(struct actor *actor, const struct step *step)
+static int do_snapshot(struct actor *actor, const struct step *step)
 {
 	(void)step;
-	look_at(&noted, actor, cluster);
+	snapshot_take(&saved, actor, cluster);
 	return 0;
 }
 
-static int do_same(struct actor *actor, const struct step *step)
+static int do_unchanged(struct actor *actor, const struct step *step)
 {
-	static struct look now;
+	static struct snapshot now;
 
-	look_at(&now, actor, cluster);
-	return look_same_cluster(&noted, &now) ? 0 :
-	       verdict(step, "it is not as it was noted");
+	snapshot_take(&now, actor, cluster);
+	return snapshot_cluster_equal(&saved, &now) ? 0 :
+	       step_fail(step, "the state differs from the snapshot");
 }
 
-static const char *check_answer(const struct step *step, int ret,
-				const struct vcs_error *e)
+static const char *check_reply(const struct step *step, int ret,
+			       const struct vcs_error *e)
 {
 	static char text[512];
 
@@ -265,40 +265,40 @@ static const char *check_answer(const struct step *step, int ret,
 		return text;
 	if (!ret)
 		return NULL;
-	/* Without words of the kernel's the library gives those of the errno. */
-	if (!strcmp(step->says, "-"))
+	/* Without an extack message, libvcs uses the description of the errno. */
+	if (!strcmp(step->message, "-"))
 		return strcmp(e->text, strerror(-ret)) &&
 		       !strstr(e->text, "CAP_NET_ADMIN") ? text : NULL;
 	return !strcmp(e->text, strerror(-ret)) ||
-	       !strstr(e->text, step->says) ? text : NULL;
+	       !strstr(e->text, step->message) ? text : NULL;
 }
 
-static int do_say(struct actor *actor, const struct step *step, actor_say say,
-		  unsigned int times)
+static int do_send(struct actor *actor, const struct step *step, verb_fn fn,
+		   unsigned int times)
 {
 	static const struct actor *after_actor;
-	static struct look before, after;
+	static struct snapshot before, after;
 	static int after_line;
 	const char *wrong = NULL;
 	bool compare = step->err && !step->changes;
 
-	/* Looks are slow in a guest: two refusals in a row share the look between them. */
+	/* Snapshots are slow, so two consecutive refused steps share the snapshot between them. */
 	if (actor == after_actor && step->line == after_line + 1 && !step->wait_ms)
 		before = after;
 	else if (compare)
-		look_at(&before, actor, cluster);
+		snapshot_take(&before, actor, cluster);
 	for (; times && !wrong; times--)
-		wrong = check_answer(step, say(actor, step),
-				     vcs_bridge_error(actor->bridge));
+		wrong = check_reply(step, fn(actor, step),
+				    vcs_bridge_error(actor->bridge));
 	if (wrong)
-		return verdict(step, wrong);
+		return step_fail(step, wrong);
 	if (!compare)
 		return 0;
-	look_at(&after, actor, cluster);
+	snapshot_take(&after, actor, cluster);
 	after_actor = actor;
 	after_line = step->line;
-	return look_same(&before, &after) ? 0 :
-	       verdict(step, "what was refused has changed something");
+	return snapshot_equal(&before, &after) ? 0 :
+	       step_fail(step, "the refused request has changed the state");
 }
 
 static int do_flood(struct actor *actor, struct step *step)
@@ -306,44 +306,44 @@ static int do_flood(struct actor *actor, struct step *step)
 	unsigned int times;
 	int i;
 
-	if (!step->words[0] || !step->words[1])
-		errx(2, "line %d: flood with what?", step->line);
-	step->verb = step->words[0];
-	times = atoi(step->words[1]);
-	for (i = 0; step->words[i + 2]; i++)
-		step->words[i] = step->words[i + 2];
-	step->words[i] = NULL;
-	return do_say(actor, step, say_find(step->verb), times);
+	if (!step->args[0] || !step->args[1])
+		errx(2, "line %d: flood needs a verb and a count", step->line);
+	step->verb = step->args[0];
+	times = atoi(step->args[1]);
+	for (i = 0; step->args[i + 2]; i++)
+		step->args[i] = step->args[i + 2];
+	step->args[i] = NULL;
+	return do_send(actor, step, verb_find(step->verb), times);
 }
 
-static int play(struct step *step)
+static int play_step(struct step *step)
 {
 	static const struct {
 		const char *name;
-		actor_say act;
+		verb_fn act;
 	} verbs[] = {
-		{ "join", do_join }, { "await", do_await }, { "silent", do_silent },
-		{ "records", do_records },
-		{ "see", do_see }, { "close", do_close },
+		{ "join", do_join }, { "await", do_await }, { "no_request", do_no_request },
+		{ "deliver_all", do_deliver_all },
+		{ "info", do_info }, { "close", do_close },
 		{ "same_port", do_same_port }, { "state", do_state },
 		{ "quorum", do_quorum }, { "shows", do_shows },
-		{ "note", do_note }, { "same", do_same }, { "sh", do_sh },
+		{ "snapshot", do_snapshot }, { "unchanged", do_unchanged }, { "sh", do_sh },
 		{ "serving", do_serving },
 	};
-	actor_say say = say_find(step->verb);
+	verb_fn fn = verb_find(step->verb);
 	struct actor *actor;
 	size_t i;
 
 	usleep(step->wait_ms * 1000);
 	actor = actor_find(step->actor, cluster);
-	if (say)
-		return do_say(actor, step, say, 1);
+	if (fn)
+		return do_send(actor, step, fn, 1);
 	if (!strcmp(step->verb, "flood"))
 		return do_flood(actor, step);
 	for (i = 0; i < sizeof(verbs) / sizeof(*verbs); i++)
 		if (!strcmp(verbs[i].name, step->verb))
 			return verbs[i].act(actor, step);
-	errx(2, "line %d: nobody can %s", step->line, step->verb);
+	errx(2, "line %d: unknown verb \"%s\"", step->line, step->verb);
 }
 
 int main(int argc, char **argv)
@@ -357,8 +357,8 @@ int main(int argc, char **argv)
 	file = fopen(argv[2], "r");
 	if (!file)
 		err(2, "%s", argv[2]);
-	/* What follows a step that went wrong stands on it. */
-	while (timeline_next(file, &step) && !play(&step))
+	/* Stop at the first failure, since later steps depend on earlier ones. */
+	while (timeline_next(file, &step) && !play_step(&step))
 		passed++;
 	fclose(file);
 	printf("scripted: %u passed, %u failed\n", passed, failed);

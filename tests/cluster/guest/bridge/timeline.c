@@ -26,17 +26,17 @@ static int find_errno(const struct step *step, const char *name)
 	for (i = 0; i < sizeof(errnos) / sizeof(*errnos); i++)
 		if (!strcmp(errnos[i].name, name))
 			return errnos[i].err;
-	errx(2, "line %d: no errno is called \"%s\"", step->line, name);
+	errx(2, "line %d: unknown errno \"%s\"", step->line, name);
 }
 
-/* Takes "=> ERRNO "WORDS"", or that with "~>", off the line. */
-static void take_expected(struct step *step)
+/* Parses and removes the expected error, which follows "=>" or "~>". */
+static void parse_expected(struct step *step)
 {
 	char *arrow = strstr(step->text, "=>") ?: strstr(step->text, "~>");
 	char *name, *end;
 
 	step->err = 0;
-	step->says = "";
+	step->message = "";
 	step->changes = false;
 	if (!arrow)
 		return;
@@ -51,42 +51,42 @@ static void take_expected(struct step *step)
 	if (!*end)
 		return;
 	if (*end != '"' || end[strlen(end) - 1] != '"' || strlen(end) < 2)
-		errx(2, "line %d: words want quotes", step->line);
+		errx(2, "line %d: the message must be in quotes", step->line);
 	end[strlen(end) - 1] = '\0';
-	step->says = end + 1;
+	step->message = end + 1;
 }
 
-/* The verb, with who and when before it; false: there is none. */
-static bool take_head(struct step *step, char **save)
+/* Parses the delay, the actor and the verb. Returns false if the line has no verb. */
+static bool parse_verb(struct step *step, char **save)
 {
-	char *word = strtok_r(step->text, " \t", save);
+	char *str = strtok_r(step->text, " \t", save);
 
 	step->wait_ms = 0;
 	step->actor = "one";
-	if (word && *word == '+') {
-		step->wait_ms = strtoul(word + 1, NULL, 10);
-		word = strtok_r(NULL, " \t", save);
+	if (str && *str == '+') {
+		step->wait_ms = strtoul(str + 1, NULL, 10);
+		str = strtok_r(NULL, " \t", save);
 	}
-	if (word && word[strlen(word) - 1] == ':') {
-		word[strlen(word) - 1] = '\0';
-		step->actor = word;
-		word = strtok_r(NULL, " \t", save);
+	if (str && str[strlen(str) - 1] == ':') {
+		str[strlen(str) - 1] = '\0';
+		step->actor = str;
+		str = strtok_r(NULL, " \t", save);
 	}
-	step->verb = word;
-	return word;
+	step->verb = str;
+	return str;
 }
 
-static void take_words(struct step *step, char **save)
+static void parse_args(struct step *step, char **save)
 {
 	int nr = 0;
-	char *word;
+	char *str;
 
-	while ((word = strtok_r(NULL, " \t", save))) {
-		if (nr == STEP_WORDS - 1)
-			errx(2, "line %d: too many words", step->line);
-		step->words[nr++] = word;
+	while ((str = strtok_r(NULL, " \t", save))) {
+		if (nr == STEP_ARGS_MAX - 1)
+			errx(2, "line %d: too many arguments", step->line);
+		step->args[nr++] = str;
 	}
-	step->words[nr] = NULL;
+	step->args[nr] = NULL;
 }
 
 int timeline_next(FILE *file, struct step *step)
@@ -96,41 +96,41 @@ int timeline_next(FILE *file, struct step *step)
 	while (fgets(step->text, sizeof(step->text), file)) {
 		step->line++;
 		step->text[strcspn(step->text, "#\n")] = '\0';
-		take_expected(step);
-		if (!take_head(step, &save))
+		parse_expected(step);
+		if (!parse_verb(step, &save))
 			continue;
-		take_words(step, &save);
+		parse_args(step, &save);
 		return 1;
 	}
 	return 0;
 }
 
-const char *step_word(const struct step *step, const char *key)
+const char *step_arg(const struct step *step, const char *key)
 {
 	size_t len = strlen(key);
 	int i;
 
-	for (i = 0; step->words[i]; i++) {
-		if (strncmp(step->words[i], key, len))
+	for (i = 0; step->args[i]; i++) {
+		if (strncmp(step->args[i], key, len))
 			continue;
-		if (step->words[i][len] == '=')
-			return step->words[i] + len + 1;
-		if (!step->words[i][len])
+		if (step->args[i][len] == '=')
+			return step->args[i] + len + 1;
+		if (!step->args[i][len])
 			return "";
 	}
 	return NULL;
 }
 
-uint64_t step_number(const struct step *step, const char *key, uint64_t none)
+uint64_t step_number(const struct step *step, const char *key, uint64_t fallback)
 {
-	const char *word = step_word(step, key);
+	const char *str = step_arg(step, key);
 	char *end;
 	uint64_t n;
 
-	if (!word)
-		return none;
-	n = strtoull(word, &end, 0);
-	if (!*word || *end)
-		errx(2, "line %d: %s= wants a number", step->line, key);
+	if (!str)
+		return fallback;
+	n = strtoull(str, &end, 0);
+	if (!*str || *end)
+		errx(2, "line %d: %s= needs a number", step->line, key);
 	return n;
 }

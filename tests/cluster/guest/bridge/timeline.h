@@ -9,7 +9,7 @@
  * succeed. With it, the step must fail with an error message ("-": without one)
  * and leave the visible state unchanged; "~>" omits that last check, for states
  * that change by themselves. "#" begins a comment. The verbs are described in
- * say.c, lie.c and play.c.
+ * verbs.c, malformed.c and play.c.
  */
 #ifndef VCS_SCRIPTED_TIMELINE_H
 #define VCS_SCRIPTED_TIMELINE_H
@@ -18,25 +18,25 @@
 #include <stdint.h>
 #include <stdio.h>
 
-#define STEP_WORDS	16
+#define STEP_ARGS_MAX	16
 
 struct step {
 	int line;
 	unsigned int wait_ms;
 	const char *actor;
 	const char *verb;
-	const char *words[STEP_WORDS];	/* KEY=VALUE or KEY; ends with NULL */
-	int err;			/* positive; 0: must succeed */
-	const char *says;		/* "" anything */
-	bool changes;			/* by itself, when it is refused */
-	char text[1024];		/* what all of them point into */
+	const char *args[STEP_ARGS_MAX];	/* KEY=VALUE or KEY; ends with NULL */
+	int err;				/* positive; 0: must succeed */
+	const char *message;			/* expected in the error; "" matches any */
+	bool changes;				/* the state may change despite the error */
+	char text[1024];			/* storage for the strings above */
 };
 
-/* The next step: 1, 0 at the end; exits on what cannot be understood. */
+/* Returns 1 and the next step, or 0 at the end of the file. Exits on a syntax error. */
 int timeline_next(FILE *file, struct step *step);
 
-/* The value of KEY=, "" for a KEY alone, or NULL. */
-const char *step_word(const struct step *step, const char *key);
-uint64_t step_number(const struct step *step, const char *key, uint64_t none);
+/* Returns the value of KEY=VALUE, "" for a bare KEY, or NULL. */
+const char *step_arg(const struct step *step, const char *key);
+uint64_t step_number(const struct step *step, const char *key, uint64_t fallback);
 
 #endif

@@ -16,7 +16,7 @@
 
 #define NODES		VCS_BRIDGE_NODES_MAX
 #define PINGS		1000
-#define PATIENCE_MS	30000
+#define TIMEOUT_MS	30000
 
 static unsigned int passed, failed;
 static struct vcs_bridge_member members[NODES + 1];
@@ -25,7 +25,7 @@ static struct vcs_bridge_view view = {
 	.quorum = NODES / 2 + 1, .nr_members = NODES, .members = members,
 };
 
-/* What was asked. */
+/* The requests received from the kernel. */
 static uint64_t joined, left;
 static unsigned int submits;
 static struct vcs_bridge_msg last;
@@ -54,8 +54,8 @@ static void on_join(struct vcs_bridge *bridge, uint64_t seq,
 {
 	(void)bridge;
 	(void)arg;
-	check("the options of a join", !strcmp(options, "color=red"));
-	check("a number of a request", seq);
+	check("JOIN has the options", !strcmp(options, "color=red"));
+	check("JOIN has a sequence number", seq);
 	joined = incarnation;
 }
 
@@ -64,8 +64,8 @@ static void on_leave(struct vcs_bridge *bridge, uint64_t seq,
 {
 	(void)arg;
 	left = seq;
-	check("how it leaves", how == VCS_UB_HOW_CLEAN);
-	check_ret("the result of a leave", vcs_bridge_result(bridge, seq), 0,
+	check("the leave is clean", how == VCS_UB_HOW_CLEAN);
+	check_ret("reply to LEAVE", vcs_bridge_result(bridge, seq), 0,
 		  vcs_bridge_error(bridge));
 }
 
@@ -82,7 +82,7 @@ static void on_submit(struct vcs_bridge *bridge, uint64_t seq,
 	last.data = data;
 	last.len = len;
 	submits++;
-	check_ret("an own record", vcs_bridge_deliver(bridge, &last), 0,
+	check_ret("deliver a local message", vcs_bridge_deliver(bridge, &last), 0,
 		  vcs_bridge_error(bridge));
 }
 
@@ -102,60 +102,60 @@ static struct vcs_bridge *open_bridge(void)
 	exit(1);
 }
 
-/* Until @what is there; the owner stays alive meanwhile. */
+/* Waits until *@what is nonzero, and pings meanwhile to remain the owner. */
 static void wait_for(struct vcs_bridge *bridge, const uint64_t *what)
 {
 	struct pollfd fd = { .fd = vcs_bridge_fd(bridge), .events = POLLIN };
-	unsigned int tries;
+	unsigned int attempts;
 
-	for (tries = 0; !*what && tries < PATIENCE_MS / 500; tries++) {
+	for (attempts = 0; !*what && attempts < TIMEOUT_MS / 500; attempts++) {
 		if (poll(&fd, 1, 500) > 0)
 			check_ret("dispatch", vcs_bridge_dispatch(bridge), 0,
 				  vcs_bridge_error(bridge));
 		else
 			vcs_bridge_ping(bridge);
 	}
-	check("a request came", *what);
+	check("a request arrives", *what);
 }
 
-static void run(const char *command)
+static void run_command(const char *command)
 {
 	check(command, !system(command));
 }
 
-static void watch_the_module(void)
+static void test_module_watch(void)
 {
 	struct vcs_bridge *bridge;
 	struct vcs_watch *watch;
 	struct vcs_error e = { 0 };
 	struct pollfd fd = { .events = POLLIN };
 
-	check_ret("a watch", vcs_watch_open(&watch, VCS_UB_GENL_NAME, &e), 0,
+	check_ret("open a watch", vcs_watch_open(&watch, VCS_UB_GENL_NAME, &e), 0,
 		  &e);
 	check("no module yet", !vcs_watch_present(watch));
 	fd.fd = vcs_watch_fd(watch);
-	check("nothing has come", !poll(&fd, 1, 0));
-	/* Has it loaded. */
+	check("no notification yet", !poll(&fd, 1, 0));
+	/* This loads the module. */
 	bridge = open_bridge();
-	check("something has come", poll(&fd, 1, PATIENCE_MS) == 1);
-	check("the module has come", vcs_watch_dispatch(watch) == 1);
-	check("the module is there", vcs_watch_present(watch));
-	run("rmmod vcs_userbridge");
-	check("it has gone", vcs_watch_dispatch(watch) == 1);
-	check("it is not there", !vcs_watch_present(watch));
-	check_ret("a claim without it", vcs_bridge_claim(bridge, 3000, NULL),
+	check("a notification arrives", poll(&fd, 1, TIMEOUT_MS) == 1);
+	check("the load is reported", vcs_watch_dispatch(watch) == 1);
+	check("the module is present", vcs_watch_present(watch));
+	run_command("rmmod vcs_userbridge");
+	check("the unload is reported", vcs_watch_dispatch(watch) == 1);
+	check("the module is absent", !vcs_watch_present(watch));
+	check_ret("claim without the module", vcs_bridge_claim(bridge, 3000, NULL),
 		  -ENOPROTOOPT, vcs_bridge_error(bridge));
-	run("! grep -q ^vcs_userbridge /proc/modules");
-	run("modprobe vcs_userbridge && rmmod vcs_userbridge && modprobe vcs_userbridge");
-	check("it has come back", vcs_watch_dispatch(watch) == 1);
-	check("it is there again", vcs_watch_present(watch));
-	check_ret("the old handle", vcs_bridge_claim(bridge, 3000, NULL),
+	run_command("! grep -q ^vcs_userbridge /proc/modules");
+	run_command("modprobe vcs_userbridge && rmmod vcs_userbridge && modprobe vcs_userbridge");
+	check("the reload is reported", vcs_watch_dispatch(watch) == 1);
+	check("the module is present again", vcs_watch_present(watch));
+	check_ret("the old handle still works", vcs_bridge_claim(bridge, 3000, NULL),
 		  -ENOENT, vcs_bridge_error(bridge));
 	vcs_bridge_close(bridge);
 	vcs_watch_close(watch);
 }
 
-static void views(struct vcs_bridge *bridge)
+static void test_views(struct vcs_bridge *bridge)
 {
 	const struct vcs_error *e = vcs_bridge_error(bridge);
 	unsigned int i;
@@ -168,26 +168,26 @@ static void views(struct vcs_bridge *bridge)
 		members[i].prev_fenced = i;
 	}
 	members[3].nodeid = 0;
-	check_ret("a node 0", vcs_bridge_view(bridge, &view), -ERANGE, e);
-	check("its name", !strcmp(e->attr, "MEMBER.NODEID"));
+	check_ret("node ID 0", vcs_bridge_view(bridge, &view), -ERANGE, e);
+	check("the error names MEMBER.NODEID", !strcmp(e->attr, "MEMBER.NODEID"));
 	members[3].nodeid = 4;
 	members[NODES].nodeid = NODES + 1;
 	view.nr_members = NODES + 1;
 	check_ret("one node too many", vcs_bridge_view(bridge, &view), -EINVAL,
 		  e);
 	view.nr_members = NODES;
-	check_ret("the longest view", vcs_bridge_view(bridge, &view), 0, e);
+	check_ret("the largest view", vcs_bridge_view(bridge, &view), 0, e);
 	check_ret("quorate", vcs_bridge_quorate(bridge, view.uuid, 1, true,
 						"bridgetest"), 0, e);
 	check_ret("the same view again", vcs_bridge_view(bridge, &view),
 		  -ESTALE, e);
-	check_ret("a result never asked", vcs_bridge_result(bridge, 4711),
+	check_ret("reply to an unknown request", vcs_bridge_result(bridge, 4711),
 		  -ENOENT, e);
-	check("whose words name it", !strcmp(e->attr, "SEQ"));
+	check("the error names SEQ", !strcmp(e->attr, "SEQ"));
 }
 
-/* Requests arrive, answers are given, and no page is missing. */
-static void no_page_fault(struct vcs_bridge *bridge)
+/* Handling requests and sending replies must not cause a page fault. */
+static void test_no_page_fault(struct vcs_bridge *bridge)
 {
 	struct rusage before, after;
 	unsigned int i, refused = 0;
@@ -200,13 +200,13 @@ static void no_page_fault(struct vcs_bridge *bridge)
 	}
 	getrusage(RUSAGE_SELF, &after);
 	check("all pings", !refused);
-	check("records were submitted", submits);
+	check("messages were submitted", submits);
 	check("no page fault",
 	      before.ru_minflt == after.ru_minflt &&
 	      before.ru_majflt == after.ru_majflt);
 }
 
-static void successor(struct vcs_bridge *old)
+static void test_takeover(struct vcs_bridge *old)
 {
 	struct vcs_bridge *bridge = open_bridge();
 	const struct vcs_error *e = vcs_bridge_error(bridge);
@@ -215,55 +215,55 @@ static void successor(struct vcs_bridge *old)
 
 	check_ret("state", vcs_bridge_store(old, "kept", 4), 0,
 		  vcs_bridge_error(old));
-	check_ret("two daemons", vcs_bridge_claim(bridge, 3000, NULL), -EBUSY,
+	check_ret("claim while owned", vcs_bridge_claim(bridge, 3000, NULL), -EBUSY,
 		  e);
 	vcs_bridge_close(old);
-	check_ret("another daemon", vcs_bridge_claim(bridge, 3000, &b), 0, e);
-	check("it is frozen", b.suspended);
+	check_ret("claim by the successor", vcs_bridge_claim(bridge, 3000, &b), 0, e);
+	check("the cluster is suspended", b.suspended);
 	check("the state is kept",
 	      b.state_len == 4 && !memcmp(b.state, "kept", 4));
-	check("all nodes are told",
+	check("the claim returns all nodes",
 	      b.view.nr_members == NODES &&
 	      b.view.members[NODES - 1].nodeid == NODES &&
 	      b.view.members[0].incarnation == joined &&
 	      b.view.members[1].prev_fenced);
-	check("the position is told", b.position == last.position);
-	check_ret("not before the freeze ends",
+	check("the claim returns the position", b.position == last.position);
+	check_ret("QUORATE while suspended",
 		  vcs_bridge_quorate(bridge, view.uuid, 1, true, NULL),
 		  -EAGAIN, e);
 	check_ret("resume", vcs_bridge_resume(bridge, b.view.uuid,
 					      b.view.generation, true, NULL),
 		  0, e);
 	check_ret("info", vcs_bridge_info(bridge, &info), 0, e);
-	check("not frozen",
+	check("not suspended",
 	      !info.suspended && info.owner && info.generation == 1);
 	vcs_bridge_close(bridge);
 }
 
-static void silence(void)
+static void test_missed_deadline(void)
 {
 	struct vcs_bridge *bridge = open_bridge();
 	const struct vcs_error *e = vcs_bridge_error(bridge);
 	struct vcs_bridge_info info = { .owner = 1 };
 	struct vcs_bridge_snapshot b;
-	unsigned int tries;
+	unsigned int attempts;
 
 	check_ret("a short deadline", vcs_bridge_claim(bridge, 100, NULL), 0,
 		  e);
-	for (tries = 0; info.owner && tries < PATIENCE_MS / 50; tries++) {
+	for (attempts = 0; info.owner && attempts < TIMEOUT_MS / 50; attempts++) {
 		poll(NULL, 0, 50);
 		vcs_bridge_info(bridge, &info);
 	}
-	check_ret("silent for too long", vcs_bridge_ping(bridge), -EPERM, e);
-	check_ret("but it may claim", vcs_bridge_claim(bridge, 10000, &b), 0,
+	check_ret("ping after the deadline", vcs_bridge_ping(bridge), -EPERM, e);
+	check_ret("claim after the deadline", vcs_bridge_claim(bridge, 10000, &b), 0,
 		  e);
-	check_ret("and resume", vcs_bridge_resume(bridge, b.view.uuid, 1,
+	check_ret("resume after the deadline", vcs_bridge_resume(bridge, b.view.uuid, 1,
 						  true, NULL), 0, e);
 
 	check("leave", !system("vcsctl leave alpha --no-wait"));
 	wait_for(bridge, &left);
-	run("until ! vcsctl status alpha 2>/dev/null; do usleep 20000; done");
-	check_ret("it was left", vcs_bridge_ping(bridge), -ENOENT, e);
+	run_command("until ! vcsctl status alpha 2>/dev/null; do usleep 20000; done");
+	check_ret("ping after the leave", vcs_bridge_ping(bridge), -ENOENT, e);
 	vcs_bridge_close(bridge);
 }
 
@@ -273,51 +273,51 @@ static void on_event(const struct vcs_message *message, void *arg)
 		++*(unsigned int *)arg;
 }
 
-/* What waits when a second group is subscribed to is not lost by that. */
-static void subscribe_twice(void)
+/* Subscribing to a second multicast group must not lose queued events. */
+static void test_subscribe_twice(void)
 {
 	struct pollfd fd = { .events = POLLIN };
 	const struct vcs_error *e;
 	struct vcs_client *client;
-	unsigned int heard = 0;
+	unsigned int received = 0;
 
-	check("a client", !vcs_client_open(&client, NULL));
+	check("open a client", !vcs_client_open(&client, NULL));
 	e = vcs_client_error(client);
 	check_ret("events", vcs_client_subscribe(client, VCS_GENL_GROUP_EVENTS),
 		  0, e);
-	run("vcsctl join beta --no-wait -p userbridge");
+	run_command("vcsctl join beta --no-wait -p userbridge");
 	fd.fd = vcs_client_fd(client);
-	check("an event waits", poll(&fd, 1, PATIENCE_MS) == 1);
+	check("an event is queued", poll(&fd, 1, TIMEOUT_MS) == 1);
 	check_ret("fences", vcs_client_subscribe(client, VCS_GENL_GROUP_FENCE),
 		  0, e);
-	check_ret("dispatch", vcs_client_dispatch(client, on_event, &heard), 0,
+	check_ret("dispatch", vcs_client_dispatch(client, on_event, &received), 0,
 		  e);
-	check("the event is still there", heard);
+	check("the event is still queued", received);
 	vcs_client_close(client);
-	run("vcsctl leave beta");
+	run_command("vcsctl leave beta");
 }
 
 int main(void)
 {
 	struct vcs_bridge *bridge;
 
-	watch_the_module();
-	subscribe_twice();
+	test_module_watch();
+	test_subscribe_twice();
 	bridge = open_bridge();
 	check_ret("no cluster yet", vcs_bridge_claim(bridge, 3000, NULL),
 		  -ENOENT, vcs_bridge_error(bridge));
-	run("vcsctl join alpha --no-wait -p userbridge -o grace=60,color=red");
-	run("until [ $(cat /sys/cluster/alpha/state) = joining ]; do usleep 20000; done");
+	run_command("vcsctl join alpha --no-wait -p userbridge -o grace=60,color=red");
+	run_command("until [ $(cat /sys/cluster/alpha/state) = joining ]; do usleep 20000; done");
 	check_ret("claim", vcs_bridge_claim(bridge, 10000, NULL), 0,
 		  vcs_bridge_error(bridge));
 	wait_for(bridge, &joined);
-	views(bridge);
-	/* That takes a record. */
-	run("vcsctl fence alpha 2 --yes");
-	no_page_fault(bridge);
-	successor(bridge);
-	silence();
-	run("rmmod vcs_userbridge");
+	test_views(bridge);
+	/* This submits an agreed message. */
+	run_command("vcsctl fence alpha 2 --yes");
+	test_no_page_fault(bridge);
+	test_takeover(bridge);
+	test_missed_deadline();
+	run_command("rmmod vcs_userbridge");
 	printf("bridgetest: %u passed, %u failed\n", passed, failed);
 	return !!failed;
 }

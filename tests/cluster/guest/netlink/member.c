@@ -1,13 +1,13 @@
 // SPDX-License-Identifier: GPL-2.0-only
 /*
- * member CLUSTER GROUP: joins a group, prints a line for each callback, and reads
- * commands from standard input:
+ * member CLUSTER GROUP: joins a group, prints a line for each callback, and reads commands from
+ * standard input:
  *
- *	hand		from now on, acknowledge stop() and start() only on command
- *	stopped, done	these acknowledgements
- *	send TEXT, flood N, withdraw, leave, quit
+ * 	hand		from now on, acknowledge stop() and start() only on command
+ * 	stopped, done	these acknowledgements
+ * 	send TEXT, flood N, withdraw, leave, quit
  *
- * The members number all messages; a joining member receives the count in its round.
+ * The members number all messages; a joining member receives the count during the recovery.
  */
 #include <arpa/inet.h>
 #include <err.h>
@@ -21,9 +21,9 @@
 
 #define COUNT	"count "
 
-static bool by_hand, knows;
+static bool manual_ack, count_known;
 static unsigned long count, to_send;
-static uint64_t round_done;
+static uint64_t current_seq;
 
 static void print_members(const char *what, size_t nr,
 			  const struct vcs_group_member *members)
@@ -56,11 +56,11 @@ static int on_stop(struct vcs_group *group, void *arg)
 	(void)group;
 	(void)arg;
 	puts("stop");
-	return by_hand ? -EINPROGRESS : 0;
+	return manual_ack ? -EINPROGRESS : 0;
 }
 
-/* The oldest that knows it tells the others how many messages there were. */
-static void tell(struct vcs_group *group, const struct vcs_group_change *change)
+/* The oldest existing member sends the message count to the joining members. */
+static void send_count(struct vcs_group *group, const struct vcs_group_change *change)
 {
 	const struct vcs_group_member *m, *oldest = NULL;
 	char text[32];
@@ -71,10 +71,10 @@ static void tell(struct vcs_group *group, const struct vcs_group_change *change)
 		if (!m->joined && (!oldest || m->joined_seq < oldest->joined_seq))
 			oldest = m;
 		if (m->nodeid == change->local)
-			knows = !m->joined;
+			count_known = !m->joined;
 	}
 	if (!oldest)
-		knows = true;
+		count_known = true;
 	if (!oldest || oldest->nodeid != change->local)
 		return;
 	snprintf(text, sizeof(text), COUNT "%lu", count);
@@ -100,17 +100,17 @@ static int on_start(struct vcs_group *group,
 	print_members("failed", change->nr_failed, change->failed);
 	print_addresses(change);
 	puts("");
-	round_done = change->recovery_seq;
-	tell(group, change);
-	/* Who does not know the count is done when it was told. */
-	return by_hand || !knows ? -EINPROGRESS : 0;
+	current_seq = change->recovery_seq;
+	send_count(group, change);
+	/* A joining member completes the recovery when it receives the count. */
+	return manual_ack || !count_known ? -EINPROGRESS : 0;
 }
 
-static void on_finish(struct vcs_group *group, uint64_t round, void *arg)
+static void on_finish(struct vcs_group *group, uint64_t recovery_seq, void *arg)
 {
 	(void)group;
 	(void)arg;
-	printf("finish %llx\n", (unsigned long long)round);
+	printf("finish %llx\n", (unsigned long long)recovery_seq);
 }
 
 static void on_message(struct vcs_group *group, uint32_t nodeid,
@@ -126,12 +126,12 @@ static void on_message(struct vcs_group *group, uint32_t nodeid,
 		return;
 	}
 	puts(text);
-	if (knows)
+	if (count_known)
 		return;
-	knows = true;
+	count_known = true;
 	count = strtoul(text + strlen(COUNT), NULL, 10);
-	if (!by_hand)
-		vcs_group_done(group, round_done);
+	if (!manual_ack)
+		vcs_group_done(group, current_seq);
 }
 
 static void on_evicted(struct vcs_group *group, void *arg)
@@ -154,16 +154,16 @@ static void send_more(struct vcs_group *group)
 	}
 }
 
-static void obey(struct vcs_group *group, const char *line)
+static void run_command(struct vcs_group *group, const char *line)
 {
 	int ret = 0;
 
 	if (!strcmp(line, "hand"))
-		by_hand = true;
+		manual_ack = true;
 	else if (!strcmp(line, "stopped"))
 		ret = vcs_group_stopped(group);
 	else if (!strcmp(line, "done"))
-		ret = vcs_group_done(group, round_done);
+		ret = vcs_group_done(group, current_seq);
 	else if (!strncmp(line, "send ", 5))
 		ret = vcs_group_send(group, 0, line + 5, strlen(line + 5));
 	else if (!strncmp(line, "flood ", 6))
@@ -173,7 +173,7 @@ static void obey(struct vcs_group *group, const char *line)
 	else if (!strcmp(line, "leave"))
 		ret = vcs_group_leave(group);
 	else if (strcmp(line, "quit"))
-		warnx("what is \"%s\"?", line);
+		warnx("unknown command \"%s\"", line);
 	printf("%s: %s\n", line, ret ? vcs_group_error(group)->text : "ok");
 	if (!strcmp(line, "leave") || !strcmp(line, "quit"))
 		exit(0);
@@ -217,8 +217,8 @@ int main(int argc, char **argv)
 		if (!fds[0].revents)
 			continue;
 		if (!fgets(line, sizeof(line), stdin))
-			errx(1, "nobody tells me what to do");
+			errx(1, "end of input");
 		line[strcspn(line, "\n")] = '\0';
-		obey(group, line);
+		run_command(group, line);
 	}
 }

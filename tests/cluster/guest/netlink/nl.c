@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: GPL-2.0-only
 /*
- * Requests to the family "vcs" and their answers, on libnl alone: messages can
- * be made here that libvcs would not make. Extended acks are decoded: the text,
- * and the attribute that the offset in the ack points to in the request.
+ * Requests to the netlink family "vcs" on plain libnl, so that tests can build messages that libvcs
+ * would not send. Extended acks are decoded into their message and the name of the offending
+ * attribute.
  */
 #include <errno.h>
 #include <libvcs.h>
@@ -31,7 +31,7 @@ static void set_option(struct nl_sock *sock, int option)
 {
 	int one = 1;
 
-	/* Without it errors have fewer words; nothing else is lost. */
+	/* A failure only makes error messages less detailed. */
 	setsockopt(nl_socket_get_fd(sock), SOL_NETLINK, option, &one,
 		   sizeof(one));
 }
@@ -52,7 +52,7 @@ int vcsnl_open(struct vcsnl *nl, struct vcsnl_error *e)
 	nl->family = genl_ctrl_resolve(nl->sock, VCS_GENL_NAME);
 	if (nl->family < 0) {
 		vcsnl_fail(e, ENOPROTOOPT,
-			   "the kernel has no cluster switch: load it with modprobe vcs");
+			   "the vcs module is not loaded: run modprobe vcs");
 		goto fail;
 	}
 	set_option(nl->sock, NETLINK_EXT_ACK);
@@ -89,7 +89,7 @@ int vcsnl_subscribe(struct vcsnl *nl, const char *group,
 	return 0;
 }
 
-static void check(int ret)
+static void check_alloc(int ret)
 {
 	if (!ret)
 		return;
@@ -101,32 +101,32 @@ struct nl_msg *vcsnl_request(const struct vcsnl *nl, int cmd, int flags)
 {
 	struct nl_msg *msg = nlmsg_alloc_size(2 * VCS_OPTIONS_MAX);
 
-	check(!msg);
-	check(!genlmsg_put(msg, NL_AUTO_PORT, NL_AUTO_SEQ, nl->family, 0,
-			   flags | NLM_F_REQUEST | NLM_F_ACK, cmd,
-			   VCS_GENL_VERSION));
+	check_alloc(!msg);
+	check_alloc(!genlmsg_put(msg, NL_AUTO_PORT, NL_AUTO_SEQ, nl->family, 0,
+				 flags | NLM_F_REQUEST | NLM_F_ACK, cmd,
+				 VCS_GENL_VERSION));
 	return msg;
 }
 
 void vcsnl_put_string(struct nl_msg *msg, int type, const char *value)
 {
-	check(nla_put_string(msg, type, value));
+	check_alloc(nla_put_string(msg, type, value));
 }
 
 void vcsnl_put_u32(struct nl_msg *msg, int type, uint32_t value)
 {
-	check(nla_put_u32(msg, type, value));
+	check_alloc(nla_put_u32(msg, type, value));
 }
 
 void vcsnl_put_u64(struct nl_msg *msg, int type, uint64_t value)
 {
-	check(nla_put_u64(msg, type, value));
+	check_alloc(nla_put_u64(msg, type, value));
 }
 
 void vcsnl_put_data(struct nl_msg *msg, int type, const void *data,
 		    size_t len)
 {
-	check(nla_put(msg, type, len, data));
+	check_alloc(nla_put(msg, type, len, data));
 }
 
 struct call {
@@ -153,7 +153,7 @@ static int on_valid(struct nl_msg *msg, void *arg)
 	return NL_OK;
 }
 
-/* The attribute at @offset of the request, or NULL when it is none. */
+/* Returns the name of the attribute at @offset of the request, or NULL. */
 static const char *attr_at(const struct nlmsghdr *request, uint32_t offset)
 {
 	const struct vcs_attr_info *info;
@@ -167,27 +167,27 @@ static const char *attr_at(const struct nlmsghdr *request, uint32_t offset)
 	return info ? info->name : NULL;
 }
 
-static void describe(struct call *call, int err, struct nlattr **tlv)
+static void format_error(struct call *call, int err, struct nlattr **tlv)
 {
 	const char *attr = NULL;
-	const char *said = NULL;
+	const char *text = NULL;
 	size_t len;
 
 	if (tlv[NLMSGERR_ATTR_MSG])
-		said = nla_get_string(tlv[NLMSGERR_ATTR_MSG]);
+		text = nla_get_string(tlv[NLMSGERR_ATTR_MSG]);
 	if (tlv[NLMSGERR_ATTR_OFFS])
 		attr = attr_at(call->request,
 			       nla_get_u32(tlv[NLMSGERR_ATTR_OFFS]));
 
-	if (!said && err == EPERM)
-		said = "needs CAP_SYS_ADMIN and CAP_NET_ADMIN in the initial user namespace";
-	if (!said)
-		said = strerror(err);
-	if (attr && !strstr(said, attr))
-		vcsnl_fail(call->e, err, "%s: %s", attr, said);
+	if (!text && err == EPERM)
+		text = "needs CAP_SYS_ADMIN and CAP_NET_ADMIN in the initial user namespace";
+	if (!text)
+		text = strerror(err);
+	if (attr && !strstr(text, attr))
+		vcsnl_fail(call->e, err, "%s: %s", attr, text);
 	else
-		vcsnl_fail(call->e, err, "%s", said);
-	/* The kernel pads a text that quotes the request. */
+		vcsnl_fail(call->e, err, "%s", text);
+	/* The kernel pads messages that quote the request. */
 	for (len = strlen(call->e->text);
 	     len && call->e->text[len - 1] == ' '; len--)
 		call->e->text[len - 1] = '\0';
@@ -217,7 +217,7 @@ static int on_error(struct sockaddr_nl *from, struct nlmsgerr *nlerr,
 	if (!(nlh->nlmsg_flags & NLM_F_CAPPED))
 		skip += NLMSG_ALIGN(nlerr->msg.nlmsg_len) - NLMSG_HDRLEN;
 	parse_tlv(nlh, skip, tlv);
-	describe(call, -nlerr->error, tlv);
+	format_error(call, -nlerr->error, tlv);
 	call->ret = nlerr->error;
 	call->done = true;
 	return NL_STOP;
@@ -234,7 +234,7 @@ static int on_finish(struct nl_msg *msg, void *arg)
 		memcpy(&err, nlmsg_data(nlh), sizeof(err));
 	if (err < 0) {
 		parse_tlv(nlh, NLMSG_ALIGN(sizeof(err)), tlv);
-		describe(call, -err, tlv);
+		format_error(call, -err, tlv);
 		call->ret = err;
 	}
 	call->done = true;
@@ -254,7 +254,7 @@ static struct nl_cb *call_callbacks(struct call *call)
 {
 	struct nl_cb *cb = nl_cb_alloc(NL_CB_DEFAULT);
 
-	check(!cb);
+	check_alloc(!cb);
 	nl_cb_set(cb, NL_CB_VALID, NL_CB_CUSTOM, on_valid, call);
 	nl_cb_set(cb, NL_CB_FINISH, NL_CB_CUSTOM, on_finish, call);
 	nl_cb_set(cb, NL_CB_ACK, NL_CB_CUSTOM, on_ack, call);
@@ -277,7 +277,7 @@ int vcsnl_call(struct vcsnl *nl, struct nl_msg *msg, vcsnl_fn fn, void *arg,
 	while (ret >= 0 && !call.done)
 		ret = nl_recvmsgs(nl->sock, cb);
 	nl_cb_put(cb);
-	/* A request may carry a key: wipe it before its memory goes. */
+	/* A request may carry a key, so wipe it before freeing it. */
 	explicit_bzero(nlmsg_data(nlmsg_hdr(msg)),
 		       nlmsg_datalen(nlmsg_hdr(msg)));
 	nlmsg_free(msg);

@@ -23,7 +23,7 @@
 static struct vcsnl nl;
 static int passed, failed;
 
-static void verdict(const char *name, bool good, int err, const char *text)
+static void report_result(const char *name, bool good, int err, const char *text)
 {
 	if (good) {
 		passed++;
@@ -42,7 +42,7 @@ struct attr {
 };
 
 #define STR(_type, text)	{ VCS_A_##_type, sizeof(text), (text) }
-/* Without the zero byte. */
+/* Without the terminating NUL. */
 #define RAW(_type, text)	{ VCS_A_##_type, sizeof(text) - 1, (text) }
 #define NUM(_type, ctype, n)	{ VCS_A_##_type, sizeof(ctype), &(ctype) { n } }
 #define OK_CLUSTER		STR(CLUSTER, "nltest")
@@ -57,11 +57,11 @@ struct test {
 	int cmd;
 	int flags;
 	int err;
-	const char *words;	/* in what the kernel says */
+	const char *message;	/* expected in the error message */
 	struct attr attrs[6];
 };
 
-static struct nl_msg *request(const struct test *test)
+static struct nl_msg *build_request(const struct test *test)
 {
 	struct nl_msg *msg = vcsnl_request(&nl, test->cmd, test->flags);
 	const struct attr *attr;
@@ -75,17 +75,17 @@ static void send_test(const struct test *test)
 {
 	struct vcsnl_error e = { 0 };
 
-	vcsnl_call(&nl, request(test), NULL, NULL, &e);
-	verdict(test->name, e.err == test->err &&
-		(!test->err || strstr(e.text, test->words)), e.err, e.text);
+	vcsnl_call(&nl, build_request(test), NULL, NULL, &e);
+	report_result(test->name, e.err == test->err &&
+		      (!test->err || strstr(e.text, test->message)), e.err, e.text);
 }
 
-#define JOIN(_name, _err, _words, ...) \
-	{ "join: " _name, VCS_CMD_JOIN, 0, _err, _words, { __VA_ARGS__ } }
-#define DO(_cmd, _name, _err, _words, ...) \
-	{ #_cmd ": " _name, VCS_CMD_##_cmd, 0, _err, _words, { __VA_ARGS__ } }
-#define DUMP(_cmd, _name, _err, _words, ...) \
-	{ #_cmd " dump: " _name, VCS_CMD_##_cmd, NLM_F_DUMP, _err, _words, \
+#define JOIN(_name, _err, _message, ...) \
+	{ "join: " _name, VCS_CMD_JOIN, 0, _err, _message, { __VA_ARGS__ } }
+#define DO(_cmd, _name, _err, _message, ...) \
+	{ #_cmd ": " _name, VCS_CMD_##_cmd, 0, _err, _message, { __VA_ARGS__ } }
+#define DUMP(_cmd, _name, _err, _message, ...) \
+	{ #_cmd " dump: " _name, VCS_CMD_##_cmd, NLM_F_DUMP, _err, _message, \
 	  { __VA_ARGS__ } }
 
 static const char long_options[VCS_OPTIONS_MAX + 2] = { [0 ... VCS_OPTIONS_MAX] = 'x' };
@@ -99,9 +99,9 @@ static const struct test malformed[] = {
 	JOIN("empty name", EINVAL, "CLUSTER must be 1 to 31", STR(CLUSTER, ""), STR(PROVIDER, "x")),
 	JOIN("long name", EINVAL, "CLUSTER must be 1 to 31", STR(CLUSTER, LONG32),
 	     STR(PROVIDER, "x")),
-	JOIN("name without end", EINVAL, "CLUSTER: string must be NUL-terminated",
+	JOIN("unterminated name", EINVAL, "CLUSTER: string must be NUL-terminated",
 	     RAW(CLUSTER, "abc"), STR(PROVIDER, "x")),
-	JOIN("name with a zero in it", EINVAL, "CLUSTER: string must be NUL-terminated",
+	JOIN("name with an embedded NUL", EINVAL, "CLUSTER: string must be NUL-terminated",
 	     STR(CLUSTER, "a\0b"), STR(PROVIDER, "x")),
 	JOIN("slash", EINVAL, "CLUSTER: use letters", STR(CLUSTER, "a/b"), STR(PROVIDER, "x")),
 	JOIN("not ASCII", EINVAL, "CLUSTER: use letters", STR(CLUSTER, "\xc3\xa4"),
@@ -132,7 +132,7 @@ static const struct test malformed[] = {
 	DO(LEAVE, "flag with a value", ERANGE, "FORCE", OK_CLUSTER, NUM(FORCE, uint32_t, 1)),
 	DO(GET_CLUSTER, "nothing", EINVAL, "CLUSTER is missing", { 0 }),
 	DO(GET_CLUSTER, "unknown", ENOENT, "CLUSTER: no such cluster", OK_CLUSTER),
-	DUMP(GET_CLUSTER, "of one", EINVAL, "CLUSTER: not valid in a dump", OK_CLUSTER),
+	DUMP(GET_CLUSTER, "with a name", EINVAL, "CLUSTER: not valid in a dump", OK_CLUSTER),
 	DUMP(GET_CLUSTER, "good", 0, "", { 0 }),
 	DUMP(GET_PROVIDER, "good", 0, "", { 0 }),
 	DUMP(GET_PROVIDER, "with an attribute", EINVAL, "CLUSTER", OK_CLUSTER),
@@ -153,7 +153,7 @@ static const struct test malformed[] = {
 
 	DO(GET_NODELIST, "unknown", ENOENT, "CLUSTER: no", OK_CLUSTER),
 	DO(SET_NODELIST, "nothing", EINVAL, "CONFIG_VERSION is missing", OK_CLUSTER),
-	DO(SET_NODELIST, "how many keys?", EINVAL, "NR_KEYS is missing", OK_CLUSTER,
+	DO(SET_NODELIST, "no key count", EINVAL, "NR_KEYS is missing", OK_CLUSTER,
 	   NUM(CONFIG_VERSION, uint64_t, 0)),
 	DO(SET_NODELIST, "no key", ERANGE, "NR_KEYS", OK_CLUSTER, NUM(NR_KEYS, uint32_t, 0)),
 	DO(SET_NODELIST, "three keys", ERANGE, "NR_KEYS", OK_CLUSTER, NUM(NR_KEYS, uint32_t, 3)),
@@ -166,8 +166,8 @@ static const struct test malformed[] = {
 	     &(struct nlattr){ NLA_HDRLEN, VCS_A_HAS_STORED } }),
 	DO(SET_NODELIST, "unknown", ENOENT, "CLUSTER: no", OK_CLUSTER,
 	   NUM(CONFIG_VERSION, uint64_t, 0), NUM(NR_KEYS, uint32_t, 1)),
-	DO(NODELIST_STORED, "which?", EINVAL, "CONFIG_VERSION is missing", OK_CLUSTER),
-	DO(UNFENCE_DONE, "which?", EINVAL, "INCARNATION is missing", OK_CLUSTER),
+	DO(NODELIST_STORED, "incomplete", EINVAL, "CONFIG_VERSION is missing", OK_CLUSTER),
+	DO(UNFENCE_DONE, "incomplete", EINVAL, "INCARNATION is missing", OK_CLUSTER),
 
 	DO(FENCE, "nothing", EINVAL, "NODEID is missing", { 0 }),
 	DO(FENCE, "no cluster", EINVAL, "CLUSTER is missing", OK_NODEID),
@@ -176,8 +176,8 @@ static const struct test malformed[] = {
 	   NUM(INCARNATION, uint32_t, 1)),
 	DO(FENCE, "node 0", ERANGE, "NODEID: integer out of range", OK_CLUSTER,
 	   NUM(NODEID, uint32_t, 0)),
-	DO(FENCE, "short node id", EINVAL, "NODEID", OK_CLUSTER, NUM(NODEID, uint16_t, 3)),
-	DO(FENCE, "long node id", EINVAL, "NODEID", OK_CLUSTER, NUM(NODEID, uint64_t, 3)),
+	DO(FENCE, "short node ID", EINVAL, "NODEID", OK_CLUSTER, NUM(NODEID, uint16_t, 3)),
+	DO(FENCE, "long node ID", EINVAL, "NODEID", OK_CLUSTER, NUM(NODEID, uint64_t, 3)),
 	DO(FENCE, "long reason", EINVAL, "REASON must be", OK_CLUSTER, OK_NODEID,
 	   { VCS_A_REASON, sizeof(text200), text200 }),
 	DO(FENCE, "escape in reason", EINVAL, "REASON: control", OK_CLUSTER, OK_NODEID,
@@ -199,9 +199,8 @@ static const struct test malformed[] = {
 	   OK_REQUEST, OK_COOKIE, NUM(RESULT, uint32_t, 4)),
 	DO(FENCE_DONE, "long text", EINVAL, "TEXT must be", OK_CLUSTER, OK_REQUEST, OK_COOKIE,
 	   OK_RESULT, { VCS_A_TEXT, sizeof(text200), text200 }),
-	DO(FENCE_DONE, "request that is over", ESTALE,
-	   "REQUEST: the fence request has already ended", OK_CLUSTER, OK_REQUEST, OK_COOKIE,
-	   OK_RESULT),
+	DO(FENCE_DONE, "ended request", ESTALE, "REQUEST: the fence request has already ended",
+	   OK_CLUSTER, OK_REQUEST, OK_COOKIE, OK_RESULT),
 	DO(FENCE_READY, "from user space", EOPNOTSUPP, "", OK_CLUSTER),
 	DO(LISTEN, "nothing", EINVAL, "LISTENER is missing", { 0 }),
 	DO(LISTEN, "no cluster", EINVAL, "CLUSTER is missing", OK_LISTENER),
@@ -211,30 +210,30 @@ static const struct test malformed[] = {
 	DO(LISTEN, "observer", ERANGE, "LEVEL", OK_CLUSTER, OK_LISTENER,
 	   NUM(LEVEL, uint32_t, VCS_LEVEL_OBSERVER)),
 	DO(LISTEN, "attribute of FENCE_DONE", EINVAL, "RESULT", OK_CLUSTER, OK_LISTENER, OK_RESULT),
-	DO(LISTEN, "no time", ERANGE, "CLIENT_TIMEOUT_MS", OK_CLUSTER, OK_LISTENER,
+	DO(LISTEN, "timeout too short", ERANGE, "CLIENT_TIMEOUT_MS", OK_CLUSTER, OK_LISTENER,
 	   NUM(CLIENT_TIMEOUT_MS, uint32_t, 999)),
 	DO(LISTENER_NEXT, "no cookie", EINVAL, "COOKIE is missing", { 0 }),
 	DO(LISTENER_NEXT, "cookie 0", ESTALE, "COOKIE: unknown client", NUM(COOKIE, uint64_t, 0)),
-	DO(LISTENER_NEXT, "a guess", ESTALE, "COOKIE: unknown client", OK_COOKIE),
-	DO(LISTENER_OP, "no word", EINVAL, "OP is missing", OK_COOKIE),
-	DO(LISTENER_OP, "unknown word", ERANGE, "OP", OK_COOKIE,
+	DO(LISTENER_NEXT, "guessed cookie", ESTALE, "COOKIE: unknown client", OK_COOKIE),
+	DO(LISTENER_OP, "no operation", EINVAL, "OP is missing", OK_COOKIE),
+	DO(LISTENER_OP, "unknown operation", ERANGE, "OP", OK_COOKIE,
 	   NUM(OP, uint32_t, VCS_LISTENER_OP_SET_WAITING_FOR + 1)),
-	DO(LISTENER_OP, "done with what?", EINVAL, "RECOVERY_SEQ is missing", OK_COOKIE,
-	   NUM(OP, uint32_t, VCS_LISTENER_OP_DONE)),
-	DO(LISTENER_OP, "waits for what?", EINVAL, "WAITING_FOR is missing", OK_COOKIE,
+	DO(LISTENER_OP, "DONE without a sequence number", EINVAL, "RECOVERY_SEQ is missing",
+	   OK_COOKIE, NUM(OP, uint32_t, VCS_LISTENER_OP_DONE)),
+	DO(LISTENER_OP, "no wait cause", EINVAL, "WAITING_FOR is missing", OK_COOKIE,
 	   NUM(OP, uint32_t, VCS_LISTENER_OP_SET_WAITING_FOR)),
-	DO(LISTENER_OP, "waits for a sentence", EINVAL, "WAITING_FOR: use", OK_COOKIE,
+	DO(LISTENER_OP, "invalid wait cause", EINVAL, "WAITING_FOR: use", OK_COOKIE,
 	   NUM(OP, uint32_t, VCS_LISTENER_OP_SET_WAITING_FOR), STR(WAITING_FOR, "node 2")),
 	DO(LISTENER_OP, "empty message", ERANGE, "DATA: binary attribute size", OK_COOKIE,
 	   NUM(OP, uint32_t, VCS_LISTENER_OP_SEND), { VCS_A_DATA, 0, "" }),
-	DO(LISTENER_OP, "a guess", ESTALE, "COOKIE: unknown client", OK_COOKIE,
+	DO(LISTENER_OP, "guessed cookie", ESTALE, "COOKIE: unknown client", OK_COOKIE,
 	   NUM(OP, uint32_t, VCS_LISTENER_OP_LEAVE)),
 	DO(LISTENER_READY, "from user space", EOPNOTSUPP, "", OK_CLUSTER),
 	DO(EVENT, "from user space", EOPNOTSUPP, "", OK_CLUSTER),
 	{ "unknown command", 200, 0, EOPNOTSUPP, "", { OK_CLUSTER } },
 };
 
-/* From a socket that has accepted nothing. */
+/* Sent from a socket that has not accepted any request. */
 static const struct test not_acceptor =
 	DO(FENCE_DONE, "not the acceptor", EPERM, "COOKIE: use the socket",
 	   OK_CLUSTER, OK_REQUEST, OK_COOKIE, OK_RESULT);
@@ -298,7 +297,7 @@ static void subscribe(const char *name, const char *group, int err)
 
 	if (!vcsnl_open(&other, &e))
 		vcsnl_subscribe(&other, group, &e);
-	verdict(name, e.err == err, e.err, e.text);
+	report_result(name, e.err == err, e.err, e.text);
 	vcsnl_close(&other);
 }
 
@@ -309,8 +308,8 @@ static int count_messages(struct nl_msg *msg, void *arg)
 	return NL_OK;
 }
 
-/* The kernel describes its policies on request. */
-static void policies(void)
+/* The family must support policy dumps. */
+static void test_policy_dump(void)
 {
 	struct nl_msg *msg = nlmsg_alloc();
 	struct nl_sock *sock = nl_socket_alloc();
@@ -324,13 +323,13 @@ static void policies(void)
 	nla_put_string(msg, CTRL_ATTR_FAMILY_NAME, VCS_GENL_NAME);
 	nl_send_auto(sock, msg);
 	nl_recvmsgs_default(sock);
-	verdict("policies", nr > 20, 0, "few of them");
+	report_result("policies", nr > 20, 0, "too few policies");
 	nlmsg_free(msg);
 	nl_socket_free(sock);
 }
 
-/* What no builder of messages would make. */
-static void mangled(void)
+/* Messages with corrupt headers or attribute lengths. */
+static void test_corrupt_messages(void)
 {
 	struct vcsnl_error e = { 0 };
 	struct nl_msg *msg;
@@ -339,48 +338,48 @@ static void mangled(void)
 	vcsnl_put_string(msg, VCS_A_CLUSTER, "nltest");
 	genlmsg_hdr(nlmsg_hdr(msg))->reserved = 1;
 	vcsnl_call(&nl, msg, NULL, NULL, &e);
-	verdict("reserved bits", e.err == EINVAL, e.err, e.text);
+	report_result("reserved bits", e.err == EINVAL, e.err, e.text);
 
 	msg = vcsnl_request(&nl, VCS_CMD_JOIN, 0);
 	genlmsg_hdr(nlmsg_hdr(msg))->reserved = 1;
 	vcsnl_call(&nl, msg, NULL, NULL, &e);
-	verdict("reserved bits of JOIN", e.err == EINVAL &&
-		strstr(e.text, "reserved"), e.err, e.text);
+	report_result("reserved bits of JOIN", e.err == EINVAL &&
+		      strstr(e.text, "reserved"), e.err, e.text);
 
 	msg = vcsnl_request(&nl, VCS_CMD_GET_CLUSTER, 0);
 	vcsnl_put_string(msg, VCS_A_CLUSTER, "nltest");
 	nlmsg_append(msg, "xyz", 3, 0);
 	vcsnl_call(&nl, msg, NULL, NULL, &e);
-	verdict("bytes after the attributes", e.err == EINVAL, e.err, e.text);
+	report_result("bytes after the attributes", e.err == EINVAL, e.err, e.text);
 
 	msg = vcsnl_request(&nl, VCS_CMD_GET_CLUSTER, 0);
 	nlmsg_append(msg, &(struct nlattr){ 400, VCS_A_CLUSTER }, 4, 0);
 	vcsnl_call(&nl, msg, NULL, NULL, &e);
-	verdict("length that lies", e.err == EINVAL, e.err, e.text);
+	report_result("length beyond the message", e.err == EINVAL, e.err, e.text);
 
 	msg = vcsnl_request(&nl, VCS_CMD_GET_CLUSTER, 0);
 	nlmsg_append(msg, &(struct nlattr){ 2, VCS_A_CLUSTER }, 4, 0);
 	vcsnl_call(&nl, msg, NULL, NULL, &e);
-	verdict("length below its header", e.err == EINVAL, e.err, e.text);
+	report_result("length below its header", e.err == EINVAL, e.err, e.text);
 }
 
 #define SECRET "a secret of thirty-two bytes...."
 
-/* What the kernel answers to @msg, as it is; without CAP_ACK it quotes. */
+/* Checks the raw reply to @msg. Without NETLINK_CAP_ACK, an error echoes the request. */
 static void expect_no_secret(const char *name, struct nl_msg *msg)
 {
 	struct nl_sock *sock = nl_socket_alloc();
-	unsigned char *answer = NULL;
+	unsigned char *reply = NULL;
 	struct sockaddr_nl from;
 	int len;
 
 	genl_connect(sock);
 	nl_send_auto(sock, msg);
-	len = nl_recv(sock, &from, &answer, NULL);
-	verdict(name, len > (int)nlmsg_total_size(nlmsg_datalen(nlmsg_hdr(msg))) &&
-		!memmem(answer, len, SECRET, 8), 0,
-		len > 0 ? "the answer quotes the key" : "no answer");
-	free(answer);
+	len = nl_recv(sock, &from, &reply, NULL);
+	report_result(name, len > (int)nlmsg_total_size(nlmsg_datalen(nlmsg_hdr(msg))) &&
+		      !memmem(reply, len, SECRET, 8), 0,
+		      len > 0 ? "the reply echoes the key" : "no reply");
+	free(reply);
 	nl_socket_free(sock);
 	nlmsg_free(msg);
 }
@@ -393,8 +392,8 @@ static struct nl_msg *join_with_secret(void)
 	return msg;
 }
 
-/* A key that the kernel was given does not come back, whatever the mistake. */
-static void secrets(void)
+/* No error reply may echo the key. */
+static void test_key_is_not_echoed(void)
 {
 	struct nl_msg *msg;
 
@@ -421,9 +420,9 @@ static void secrets(void)
 	expect_no_secret("key: bytes after it", msg);
 }
 
-#define LISTED(cmd, tests) listed(cmd, tests, sizeof(tests) / sizeof(*(tests)))
+#define LISTED(cmd, tests) is_listed(cmd, tests, sizeof(tests) / sizeof(*(tests)))
 
-static bool listed(int cmd, const struct test *tests, size_t nr)
+static bool is_listed(int cmd, const struct test *tests, size_t nr)
 {
 	while (nr--)
 		if (tests[nr].cmd == cmd)
@@ -432,9 +431,8 @@ static bool listed(int cmd, const struct test *tests, size_t nr)
 }
 
 /*
- * Each command is refused, unless it is known to be harmless or, as an event,
- * cannot be sent: also one that is newer than the lists above. Then it has to
- * be put into one of them.
+ * Every command must be refused, unless it is listed as harmless or is a notification that cannot
+ * be sent. A new command fails this test until it is added to one of the lists above.
  */
 static void try_every_command(int flags)
 {
@@ -447,24 +445,24 @@ static void try_every_command(int flags)
 
 		if (LISTED(cmd, harmless))
 			continue;
-		vcsnl_call(&nl, request(&test), NULL, NULL, &e);
+		vcsnl_call(&nl, build_request(&test), NULL, NULL, &e);
 		snprintf(name, sizeof(name), "command %d%s%s", cmd,
 			 flags ? " as a dump" : "",
-			 LISTED(cmd, mutating) ? "" : ", in no list");
-		verdict(name, e.err == EOPNOTSUPP ||
-			(e.err == EPERM && LISTED(cmd, mutating)), e.err,
-			e.text);
+			 LISTED(cmd, mutating) ? "" : ", unlisted");
+		report_result(name, e.err == EOPNOTSUPP ||
+			      (e.err == EPERM && LISTED(cmd, mutating)), e.err,
+			      e.text);
 	}
 }
 
-static void forbidden(void)
+static void test_unprivileged(void)
 {
 	reopen();
 	try_every_command(0);
 	try_every_command(NLM_F_DUMP);
 	SEND_ALL(mutating);
 	SEND_ALL(harmless);
-	subscribe("events for everybody", VCS_GENL_GROUP_EVENTS, 0);
+	subscribe("unprivileged event subscription", VCS_GENL_GROUP_EVENTS, 0);
 }
 
 static void as_nobody(void)
@@ -472,7 +470,7 @@ static void as_nobody(void)
 	if (setgroups(0, NULL) || setresgid(NOBODY, NOBODY, NOBODY) ||
 	    setresuid(NOBODY, NOBODY, NOBODY))
 		exit(2);
-	forbidden();
+	test_unprivileged();
 	subscribe("fence requests as nobody", VCS_GENL_GROUP_FENCE, EPERM);
 }
 
@@ -480,22 +478,22 @@ static void as_root_of_userns(void)
 {
 	if (unshare(CLONE_NEWUSER))
 		exit(2);
-	forbidden();
+	test_unprivileged();
 	subscribe("fence requests of another namespace", VCS_GENL_GROUP_FENCE,
 		  EPERM);
 }
 
-/* Owner of its network namespace: it may watch there, but change nothing. */
+/* The owner of a network namespace may observe it, but not change anything. */
 static void as_root_of_netns(void)
 {
 	if (unshare(CLONE_NEWUSER | CLONE_NEWNET))
 		exit(2);
-	forbidden();
+	test_unprivileged();
 	subscribe("fence requests of its own namespace", VCS_GENL_GROUP_FENCE,
 		  0);
 }
 
-/* A socket that root opened does not lend root's rights. */
+/* A socket that root has opened must not confer root's privileges. */
 static void with_inherited_socket(void)
 {
 	reopen();
@@ -504,7 +502,7 @@ static void with_inherited_socket(void)
 	SEND_ALL(mutating);
 }
 
-/* As a container on the host's network often is. */
+/* Typical of a container that uses the host's network. */
 static void with_net_admin_alone(void)
 {
 	struct __user_cap_header_struct header = {
@@ -517,13 +515,13 @@ static void with_net_admin_alone(void)
 
 	if (syscall(SYS_capset, &header, caps))
 		exit(2);
-	forbidden();
+	test_unprivileged();
 	subscribe("fence requests with CAP_NET_ADMIN", VCS_GENL_GROUP_FENCE,
 		  EPERM);
 }
 
-/* In a process of its own, for privileges do not come back. */
-static void child(const char *name, void (*run)(void))
+/* Runs a test in a child process, because dropped privileges cannot be regained. */
+static void run_in_child(const char *name, void (*run)(void))
 {
 	int pipefd[2], counts[2] = { 0, 1 }, status;
 	pid_t pid;
@@ -550,24 +548,24 @@ static void child(const char *name, void (*run)(void))
 	passed += counts[0];
 	failed += counts[1];
 	if (counts[1])
-		printf("FAIL %s: %d of them\n", name, counts[1]);
+		printf("FAIL %s: %d checks failed\n", name, counts[1]);
 }
 
 int main(void)
 {
 	reopen();
 	SEND_ALL(malformed);
-	mangled();
-	secrets();
-	policies();
+	test_corrupt_messages();
+	test_key_is_not_echoed();
+	test_policy_dump();
 	reopen();
 	send_test(&not_acceptor);
 	subscribe("fence requests as root", VCS_GENL_GROUP_FENCE, 0);
-	child("nobody", as_nobody);
-	child("root of a user namespace", as_root_of_userns);
-	child("root of a network namespace", as_root_of_netns);
-	child("socket of root", with_inherited_socket);
-	child("CAP_NET_ADMIN alone", with_net_admin_alone);
+	run_in_child("nobody", as_nobody);
+	run_in_child("root of a user namespace", as_root_of_userns);
+	run_in_child("root of a network namespace", as_root_of_netns);
+	run_in_child("socket of root", with_inherited_socket);
+	run_in_child("CAP_NET_ADMIN alone", with_net_admin_alone);
 	vcsnl_close(&nl);
 	printf("nltest: %d passed, %d failed\n", passed, failed);
 	return !!failed;

@@ -1,19 +1,19 @@
 // SPDX-License-Identifier: GPL-2.0-only
 /*
- * The harness speaks to the disk server here: one line in, one line out.
+ * The control socket of the disk server. Each command line gets one reply line.
  *
- *   mark TEXT            -> ok SEQ    a mark in the log
- *   drained GUEST TEXT   -> ok SEQ    the same, when GUEST has no connection
+ *   mark TEXT            -> ok SEQ    add a mark to the log
+ *   drained GUEST TEXT   -> ok SEQ    the same, once GUEST has no connection
  *   connections GUEST    -> ok COUNT
- *   hold GUEST           -> ok        its writes wait
- *   hold GUEST FROM LEN  -> ok        those to this range of bytes do
- *   release GUEST        -> ok        they go on
- *   waiting GUEST        -> ok COUNT  of its writes that wait
- *   block|allow GUEST    -> ok        its writes fail / succeed
+ *   hold GUEST           -> ok        delay its writes
+ *   hold GUEST FROM LEN  -> ok        delay its writes to this byte range
+ *   release GUEST        -> ok        let its delayed writes continue
+ *   waiting GUEST        -> ok COUNT  the number of its delayed writes
+ *   block|allow GUEST    -> ok        make its writes fail or succeed
  *   reset                -> ok SEQ    zero the disk
  *   anything else        -> error TEXT
  *
- * Each connection has a thread of its own, because "drained" waits.
+ * Each connection has its own thread, because "drained" blocks.
  */
 #define _GNU_SOURCE
 #include <errno.h>
@@ -27,7 +27,7 @@
 #include "control.h"
 #include "store.h"
 
-static void answer_seq(FILE *out, uint64_t seq)
+static void reply_seq(FILE *out, uint64_t seq)
 {
 	if (seq)
 		fprintf(out, "ok %llu\n", (unsigned long long)seq);
@@ -35,7 +35,7 @@ static void answer_seq(FILE *out, uint64_t seq)
 		fputs("error the log or the disk cannot be written\n", out);
 }
 
-static void hold(uint32_t guest, const char *range)
+static void hold_writes(uint32_t guest, const char *range)
 {
 	unsigned long long from, length;
 
@@ -45,69 +45,69 @@ static void hold(uint32_t guest, const char *range)
 		store_hold_all(guest);
 }
 
-/* Commands about one guest. Returns false for a word it does not know. */
-static bool guest_command(FILE *out, const char *word, uint32_t guest,
+/* Runs a command for one guest. Returns false if the command is unknown. */
+static bool guest_command(FILE *out, const char *command, uint32_t guest,
 			  const char *text)
 {
-	if (!strcmp(word, "drained")) {
-		answer_seq(out, store_mark_drained(guest, text));
+	if (!strcmp(command, "drained")) {
+		reply_seq(out, store_mark_drained(guest, text));
 		return true;
 	}
-	if (!strcmp(word, "connections")) {
+	if (!strcmp(command, "connections")) {
 		fprintf(out, "ok %u\n", store_connections(guest));
 		return true;
 	}
-	if (!strcmp(word, "waiting")) {
+	if (!strcmp(command, "waiting")) {
 		fprintf(out, "ok %u\n", store_waiting(guest));
 		return true;
 	}
-	if (!strcmp(word, "hold"))
-		hold(guest, text);
-	else if (!strcmp(word, "release"))
+	if (!strcmp(command, "hold"))
+		hold_writes(guest, text);
+	else if (!strcmp(command, "release"))
 		store_release(guest);
-	else if (!strcmp(word, "block") || !strcmp(word, "allow"))
-		store_block(guest, *word == 'b');
+	else if (!strcmp(command, "block") || !strcmp(command, "allow"))
+		store_block(guest, *command == 'b');
 	else
 		return false;
 	fputs("ok\n", out);
 	return true;
 }
 
-static void obey(FILE *out, char *line)
+static void run_command(FILE *out, char *line)
 {
 	unsigned int guest;
 	char *text = line;
-	char *word = strsep(&text, " ");
+	char *command = strsep(&text, " ");
 	char *rest = text;
 	char *number;
 
-	if (!strcmp(word, "mark") && text) {
-		answer_seq(out, store_mark(text));
+	if (!strcmp(command, "mark") && text) {
+		reply_seq(out, store_mark(text));
 		return;
 	}
-	if (!strcmp(word, "reset")) {
-		answer_seq(out, store_reset());
+	if (!strcmp(command, "reset")) {
+		reply_seq(out, store_reset());
 		return;
 	}
 	number = strsep(&rest, " ");
 	guest = number ? strtoul(number, NULL, 10) : 0;
 	if (!guest || guest >= STORE_GUESTS)
-		fprintf(out, "error %s: a guest's number is missing\n", word);
-	else if (!guest_command(out, word, guest, rest ? rest : ""))
-		fprintf(out, "error %s: unknown command\n", word);
+		fprintf(out, "error %s: a guest's number is missing\n", command);
+	else if (!guest_command(out, command, guest, rest ? rest : ""))
+		fprintf(out, "error %s: unknown command\n", command);
 }
 
-static void *serve(void *arg)
+static void *serve_connection(void *arg)
 {
 	int fd = (intptr_t)arg;
 	FILE *in = fdopen(fd, "r");
 	FILE *out = fdopen(dup(fd), "w");
 	char *line = NULL;
-	size_t room = 0;
+	size_t capacity = 0;
 
-	while (in && out && getline(&line, &room, in) > 0) {
+	while (in && out && getline(&line, &capacity, in) > 0) {
 		line[strcspn(line, "\n")] = '\0';
-		obey(out, line);
+		run_command(out, line);
 		if (fflush(out))
 			break;
 	}
@@ -129,7 +129,7 @@ static void *accept_all(void *arg)
 	       errno == EINTR || errno == ECONNABORTED) {
 		if (fd < 0)
 			continue;
-		if (pthread_create(&thread, NULL, serve, (void *)(intptr_t)fd))
+		if (pthread_create(&thread, NULL, serve_connection, (void *)(intptr_t)fd))
 			close(fd);
 		else
 			pthread_detach(thread);

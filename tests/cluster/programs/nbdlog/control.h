@@ -2,7 +2,7 @@
 #ifndef NBDLOG_CONTROL_H
 #define NBDLOG_CONTROL_H
 
-/* Serve the harness on a listening socket; after any fork. Errno or 0. */
+/* Starts serving commands on a listening socket. Call after any fork. Returns 0 or an errno. */
 int control_start(int listening);
 
 #endif

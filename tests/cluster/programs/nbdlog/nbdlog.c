@@ -1,12 +1,12 @@
 // SPDX-License-Identifier: GPL-2.0-only
 /*
- * nbdlog: an nbdkit plugin that serves one disk to all guests and logs what
- * each of them did to it, in one order. The format is in record.h.
+ * nbdlog: an nbdkit plugin that serves one disk to all guests, and logs their requests in a single
+ * total order. The format is in record.h.
  *
  *   nbdkit -f -U SOCK ./nbdlog.so disk=FILE size=64M log=FILE control=FD
  *
- * FD is an inherited, listening socket for the harness (control.c). A guest
- * says who it is by the export's name: "node3" is guest 3.
+ * FD is an inherited, listening control socket (control.c). The export name identifies the guest:
+ * "node3" is guest 3.
  */
 #define NBDKIT_API_VERSION 2
 #include <errno.h>
@@ -84,7 +84,7 @@ static void *nbdlog_open(int readonly)
 	if (name && !strncmp(name, "node", 4))
 		guest = strtoul(name + 4, NULL, 10);
 	if (!guest || guest >= STORE_GUESTS) {
-		nbdkit_error("export \"%s\": want node1, node2, …",
+		nbdkit_error("export \"%s\": expected node1, node2, ...",
 			     name ? name : "");
 		return NULL;
 	}
@@ -115,8 +115,8 @@ static int64_t nbdlog_get_size(void *handle)
 	return store_size();
 }
 
-static int request(void *handle, enum nbdlog_type type, void *data,
-		   uint32_t count, uint64_t offset, uint32_t flags)
+static int handle_request(void *handle, enum nbdlog_type type, void *data,
+			  uint32_t count, uint64_t offset, uint32_t flags)
 {
 	struct client *client = handle;
 	struct request req = {
@@ -138,30 +138,30 @@ static int request(void *handle, enum nbdlog_type type, void *data,
 static int nbdlog_pread(void *handle, void *buf, uint32_t count,
 			uint64_t offset, uint32_t flags)
 {
-	return request(handle, NBDLOG_READ, buf, count, offset, flags);
+	return handle_request(handle, NBDLOG_READ, buf, count, offset, flags);
 }
 
 static int nbdlog_pwrite(void *handle, const void *buf, uint32_t count,
 			 uint64_t offset, uint32_t flags)
 {
-	return request(handle, NBDLOG_WRITE, (void *)buf, count, offset, flags);
+	return handle_request(handle, NBDLOG_WRITE, (void *)buf, count, offset, flags);
 }
 
 static int nbdlog_zero(void *handle, uint32_t count, uint64_t offset,
 		       uint32_t flags)
 {
-	return request(handle, NBDLOG_ZERO, NULL, count, offset, flags);
+	return handle_request(handle, NBDLOG_ZERO, NULL, count, offset, flags);
 }
 
 static int nbdlog_trim(void *handle, uint32_t count, uint64_t offset,
 		       uint32_t flags)
 {
-	return request(handle, NBDLOG_TRIM, NULL, count, offset, flags);
+	return handle_request(handle, NBDLOG_TRIM, NULL, count, offset, flags);
 }
 
 static int nbdlog_flush(void *handle, uint32_t flags)
 {
-	return request(handle, NBDLOG_FLUSH, NULL, 0, 0, flags);
+	return handle_request(handle, NBDLOG_FLUSH, NULL, 0, 0, flags);
 }
 
 static int nbdlog_can_fua(void *handle)

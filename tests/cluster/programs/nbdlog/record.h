@@ -1,24 +1,23 @@
 /* SPDX-License-Identifier: GPL-2.0-only */
 /*
- * The log of the shared disk.
+ * The log format of the shared disk.
  *
- * A file of records, appended in the one order in which the disk server
- * applied them. Every record is this header, little endian, followed by
- * @payload bytes. vmlib/nbdlog.py reads it; keep the two in step.
+ * Records are appended in the order in which the disk server applied them. Each is this header,
+ * little endian, followed by @payload bytes. lab/nbdlog.py reads the log; keep the two in step.
  *
- *   OPEN, CLOSE   a guest's connection came or went. CLOSE is written when
+ *   OPEN, CLOSE   a guest has connected or disconnected. CLOSE is written after
  *                 the last request of the connection has been applied, so no
  *                 write of that connection can follow it.
- *   WRITE         payload is the data, @length its size.
+ *   WRITE         the payload is the data, @length its size.
  *   ZERO, TRIM    @offset and @length; the range reads as zeroes afterwards.
- *   FLUSH         the guest asked for a flush.
- *   READ          payload has a CRC-32 of each sector that the guest got; none
- *                 if it got an error.
- *   MARK          payload is text, put here by the harness ("off 3").
- *   REFUSED       the request in @flags was answered with an error because
- *                 the guest is blocked; nothing was changed.
- *   FAILED        record number @offset was logged, but the backing file
- *                 refused it; the guest got an error.
+ *   FLUSH         the guest requested a flush.
+ *   READ          the payload is a CRC-32 of each sector that was returned,
+ *                 or empty after an error.
+ *   MARK          the payload is text from the harness ("off 3").
+ *   REFUSED       the request of the type in @flags failed because the guest
+ *                 is blocked; nothing was changed.
+ *   FAILED        record number @offset was logged, but writing the backing
+ *                 file failed; the guest got an error.
  *   RESET         the harness zeroed the whole disk.
  */
 #ifndef NBDLOG_RECORD_H

@@ -1,10 +1,9 @@
 // SPDX-License-Identifier: GPL-2.0-only
 /*
- * The disk, its log and who may write.
+ * The disk, its log and the write permissions of the guests.
  *
- * One mutex makes the one order: a request is logged and applied inside the
- * same critical section, so the log is the history of the disk and not a
- * guess at it. Marks of the harness take the same mutex.
+ * A single mutex orders all requests and marks. Each request is logged and applied in the same
+ * critical section, so the log is the exact history of the disk.
  */
 #define _GNU_SOURCE
 #include <endian.h>
@@ -22,8 +21,8 @@
 struct guest {
 	uint32_t conns;
 	uint32_t waiting;	/* writes that are held */
-	bool held;		/* writes wait, as in a switch's queue */
-	uint64_t held_from;	/* those to a range alone, if it has a length */
+	bool held;		/* writes are delayed, as in a switch's queue */
+	uint64_t held_from;	/* only this range, if its length is not 0 */
 	uint64_t held_length;
 	bool blocked;		/* writes fail */
 };
@@ -44,12 +43,12 @@ static uint64_t now_ns(void)
 }
 
 /*
- * Append one record; the lock is held. A record that fits only in part is
- * cut off again: a log with a torn record in the middle would be useless.
+ * Appends one record, with the lock held. A partially written record is truncated, because a torn
+ * record in the middle would make the log unreadable.
  */
-static uint64_t append(enum nbdlog_type type, unsigned int flags,
-		       const struct request *req, const void *payload,
-		       uint32_t len)
+static uint64_t log_append(enum nbdlog_type type, unsigned int flags,
+			   const struct request *req, const void *payload,
+			   uint32_t len)
 {
 	struct nbdlog_record rec = {
 		.magic = htole32(NBDLOG_MAGIC),
@@ -78,7 +77,7 @@ static uint64_t append(enum nbdlog_type type, unsigned int flags,
 	return ++last_seq;
 }
 
-static int punch(uint64_t offset, uint64_t length)
+static int punch_hole(uint64_t offset, uint64_t length)
 {
 	if (fallocate(disk_fd, FALLOC_FL_PUNCH_HOLE | FALLOC_FL_KEEP_SIZE,
 		      offset, length))
@@ -86,7 +85,7 @@ static int punch(uint64_t offset, uint64_t length)
 	return 0;
 }
 
-static int apply(const struct request *req)
+static int apply_request(const struct request *req)
 {
 	ssize_t n;
 
@@ -99,28 +98,28 @@ static int apply(const struct request *req)
 		break;
 	case NBDLOG_ZERO:
 	case NBDLOG_TRIM:
-		return punch(req->offset, req->length);
+		return punch_hole(req->offset, req->length);
 	default:
-		return 0;	/* a flush: the guests' power is not the host's */
+		return 0;	/* a flush: the backing file survives a guest's power loss */
 	}
 	if (n < 0)
 		return errno;
 	return n == req->length ? 0 : EIO;
 }
 
-/* Logged after it is done, with sums of what was read: the log would grow by all of it. */
+/* A read is logged after it completes, with checksums instead of the data to save space. */
 static int apply_read(const struct request *req)
 {
 	static uint32_t sums[STORE_REQUEST / NBDLOG_SECTOR];
 	uint32_t i, count = req->length / NBDLOG_SECTOR;
-	int err = apply(req);
+	int err = apply_request(req);
 
 	if (err)
 		count = 0;
 	for (i = 0; i < count; i++)
 		sums[i] = htole32(crc32(0, (uint8_t *)req->data + i * NBDLOG_SECTOR,
 					NBDLOG_SECTOR));
-	if (!append(NBDLOG_READ, 0, req, sums, count * sizeof(*sums)))
+	if (!log_append(NBDLOG_READ, 0, req, sums, count * sizeof(*sums)))
 		err = EIO;
 	return err;
 }
@@ -149,7 +148,7 @@ int store_open(uint32_t guest, uint32_t *conn)
 
 	pthread_mutex_lock(&lock);
 	req.conn = ++last_conn;
-	if (append(NBDLOG_OPEN, 0, &req, NULL, 0))
+	if (log_append(NBDLOG_OPEN, 0, &req, NULL, 0))
 		guests[guest].conns++;
 	else
 		err = EIO;
@@ -163,13 +162,13 @@ void store_close(uint32_t guest, uint32_t conn)
 	struct request req = { .guest = guest, .conn = conn };
 
 	pthread_mutex_lock(&lock);
-	append(NBDLOG_CLOSE, 0, &req, NULL, 0);
+	log_append(NBDLOG_CLOSE, 0, &req, NULL, 0);
 	guests[guest].conns--;
 	pthread_cond_broadcast(&changed);
 	pthread_mutex_unlock(&lock);
 }
 
-/* Not a flush: when it waits, the write that it is for may be on the disk. */
+/* Flushes are never delayed: their writes may already be on the disk. */
 static bool is_held(const struct guest *guest, const struct request *req)
 {
 	if (!guest->held || req->type == NBDLOG_READ ||
@@ -194,7 +193,7 @@ int store_request(const struct request *req)
 		pthread_cond_wait(&changed, &lock);
 	guest->waiting--;
 	if (guest->blocked && !read) {
-		append(NBDLOG_REFUSED, req->type, req, NULL, 0);
+		log_append(NBDLOG_REFUSED, req->type, req, NULL, 0);
 		err = EIO;
 		goto out;
 	}
@@ -203,22 +202,22 @@ int store_request(const struct request *req)
 		goto out;
 	}
 	err = EIO;
-	if (!append(req->type, req->fua ? NBDLOG_FUA : 0, req, req->data, payload))
+	if (!log_append(req->type, req->fua ? NBDLOG_FUA : 0, req, req->data, payload))
 		goto out;
 	failed.offset = last_seq;
-	err = apply(req);
+	err = apply_request(req);
 	if (err)
-		append(NBDLOG_FAILED, 0, &failed, NULL, 0);
+		log_append(NBDLOG_FAILED, 0, &failed, NULL, 0);
 out:
 	pthread_mutex_unlock(&lock);
 	return err;
 }
 
-static uint64_t mark(uint32_t guest, const char *text)
+static uint64_t log_mark(uint32_t guest, const char *text)
 {
 	struct request req = { .guest = guest };
 
-	return append(NBDLOG_MARK, 0, &req, text, strlen(text));
+	return log_append(NBDLOG_MARK, 0, &req, text, strlen(text));
 }
 
 uint64_t store_mark(const char *text)
@@ -226,12 +225,12 @@ uint64_t store_mark(const char *text)
 	uint64_t seq;
 
 	pthread_mutex_lock(&lock);
-	seq = mark(0, text);
+	seq = log_mark(0, text);
 	pthread_mutex_unlock(&lock);
 	return seq;
 }
 
-/* Wait until @guest can no longer write, and say so before anything else. */
+/* Waits until @guest can no longer write, and logs the mark before any other record. */
 uint64_t store_mark_drained(uint32_t guest, const char *text)
 {
 	uint64_t seq;
@@ -239,7 +238,7 @@ uint64_t store_mark_drained(uint32_t guest, const char *text)
 	pthread_mutex_lock(&lock);
 	while (guests[guest].conns)
 		pthread_cond_wait(&changed, &lock);
-	seq = mark(0, text);
+	seq = log_mark(0, text);
 	pthread_mutex_unlock(&lock);
 	return seq;
 }
@@ -250,8 +249,8 @@ uint64_t store_reset(void)
 	uint64_t seq = 0;
 
 	pthread_mutex_lock(&lock);
-	if (!punch(0, disk_size))
-		seq = append(NBDLOG_RESET, 0, &req, NULL, 0);
+	if (!punch_hole(0, disk_size))
+		seq = log_append(NBDLOG_RESET, 0, &req, NULL, 0);
 	pthread_mutex_unlock(&lock);
 	return seq;
 }
@@ -266,7 +265,7 @@ uint32_t store_connections(uint32_t guest)
 	return conns;
 }
 
-/* The lock is held while a request does not wait, so this counts the held. */
+/* Requests release the lock only while they are delayed, so only those are counted. */
 uint32_t store_waiting(uint32_t guest)
 {
 	uint32_t waiting;

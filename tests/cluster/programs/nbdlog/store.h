@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-only */
 /*
- * The disk, its log and who may write: everything that must change in one
- * order. Every function takes the one lock itself.
+ * The disk, its log and the write permissions of the guests. Every function takes the store's lock
+ * itself.
  */
 #ifndef NBDLOG_STORE_H
 #define NBDLOG_STORE_H
@@ -12,7 +12,7 @@
 #include "record.h"
 
 #define STORE_GUESTS	256
-#define STORE_REQUEST	(64 << 20)	/* bytes; nbdkit takes no longer one */
+#define STORE_REQUEST	(64 << 20)	/* nbdkit's largest request, in bytes */
 
 struct request {
 	enum nbdlog_type type;
@@ -32,13 +32,13 @@ int store_open(uint32_t guest, uint32_t *conn);
 void store_close(uint32_t guest, uint32_t conn);
 int store_request(const struct request *req);
 
-/* For the harness. Those that log return the sequence number, or 0. */
+/* For the harness. The functions that log return the record's sequence number, or 0 on failure. */
 uint64_t store_mark(const char *text);
 uint64_t store_mark_drained(uint32_t guest, const char *text);
 uint64_t store_reset(void);
 uint32_t store_connections(uint32_t guest);
 uint32_t store_waiting(uint32_t guest);
-/* All of its writes, or those to a range. */
+/* Delay the guest's writes to a range, or all of its writes. */
 void store_hold(uint32_t guest, uint64_t offset, uint64_t length);
 void store_hold_all(uint32_t guest);
 void store_release(uint32_t guest);

@@ -1,16 +1,15 @@
 // SPDX-License-Identifier: GPL-2.0-only
 /*
- * Submits records at the waist, from a work item as the core does, and counts
- * those that the core is given, by its tracepoint. Once the module is loaded on
- * all nodes, its file in debugfs is read on each: that submits this node's
- * records, returns when those of all nodes were delivered here, and tells when
- * the clock began and ended, in ns of CLOCK_MONOTONIC. It begins when one record
- * of each node was delivered: at the same record everywhere.
+ * Measures the throughput of agreed messages. Like the core, it submits them to the provider from a
+ * work item. It counts deliveries with the vcs_msg tracepoint. Load the module on all nodes, then
+ * read its debugfs file on each. The read submits this node's messages, waits until those of all
+ * nodes have been delivered, and returns the start and end times in nanoseconds of CLOCK_MONOTONIC.
+ * Timing starts when one message from each node has been delivered, which is the same point in the
+ * message order on all nodes.
  *
- * A record asks for the fence of a node that nobody has: the core reads it, and
- * has nothing to do.
+ * Each message requests the fence of a nonexistent node, so the core decodes and ignores it.
  *
- * Locking: lock for the counts, which the tracepoint changes under cluster.lock.
+ * Locking: lock protects the counters, which the tracepoint updates under cluster.lock.
  */
 #include <linux/debugfs.h>
 #include <linux/ktime.h>
@@ -24,31 +23,31 @@
 #include "vcs/core/cluster.h"
 #include "vcs/msg/codec.h"
 
-#define HEAD		17	/* of the record, before its text */
-#define WINDOW_MAX	16	/* half of what the bridge has under way */
+#define HEADER_LEN	17	/* bytes before the message's text */
+#define WINDOW_MAX	16	/* half of the bridge's limit of pending requests */
 
 static char *cluster_name;
 module_param_named(cluster, cluster_name, charp, 0444);
-MODULE_PARM_DESC(cluster, "the cluster that this node is a member of");
+MODULE_PARM_DESC(cluster, "name of the cluster");
 static uint nodes = 1;
 module_param(nodes, uint, 0444);
-MODULE_PARM_DESC(nodes, "how many submit records");
+MODULE_PARM_DESC(nodes, "number of nodes that submit messages");
 static uint count = 1000;
 module_param(count, uint, 0444);
-MODULE_PARM_DESC(count, "how many each of them submits");
+MODULE_PARM_DESC(count, "number of messages per node");
 static uint size = 64;
 module_param(size, uint, 0444);
-MODULE_PARM_DESC(size, "how long a record is, in bytes");
+MODULE_PARM_DESC(size, "message size in bytes");
 static uint window = WINDOW_MAX;
 module_param(window, uint, 0444);
-MODULE_PARM_DESC(window, "how many of its own each has under way");
+MODULE_PARM_DESC(window, "maximum number of messages in flight per node");
 
 static DEFINE_SPINLOCK(lock);
 static DECLARE_WAIT_QUEUE_HEAD(delivered);
-static u32 nr_all, nr_own;		/* lock */
-static u64 begin_ns, end_ns;		/* lock */
-static u32 submitted;			/* the work's */
-static int submit_error;		/* likewise */
+static u32 nr_all, nr_own;		/* protected by lock */
+static u64 begin_ns, end_ns;		/* protected by lock */
+static u32 submitted;			/* written only by the work item */
+static int submit_error;		/* written only by the work item */
 static struct vcs_cluster *cluster;
 static struct tracepoint *point;
 static struct dentry *file;
@@ -63,22 +62,22 @@ static bool may_submit(void)
 	return may && submitted < count;
 }
 
-static void make_record(u8 *data)
+static void build_message(u8 *data)
 {
 	memset(data, 'x', size);
 	data[0] = VCS_MSG_FENCE_REQUEST;
 	data[1] = VCS_FORMAT_FIRST;
 	data[2] = VCS_FORMAT_FIRST;
-	memset(data + 3, 0xff, 4);	/* a node that nobody has */
+	memset(data + 3, 0xff, 4);	/* a nonexistent node ID */
 	memset(data + 7, 0, 9);
-	data[16] = size - HEAD;
+	data[16] = size - HEADER_LEN;
 }
 
-static void submit_some(struct work_struct *work)
+static void submit_messages(struct work_struct *work)
 {
-	u8 data[HEAD + VCS_REASON_MAX];
+	u8 data[HEADER_LEN + VCS_REASON_MAX];
 
-	make_record(data);
+	build_message(data);
 	while (!submit_error && may_submit()) {
 		submit_error = cluster->provider->ops->submit(cluster, data,
 							      size);
@@ -88,14 +87,14 @@ static void submit_some(struct work_struct *work)
 		wake_up_interruptible(&delivered);
 }
 
-static DECLARE_WORK(submitter, submit_some);
+static DECLARE_WORK(submitter, submit_messages);
 
-static void on_record(void *data, const char *name, u32 from, const char *kind,
-		      u32 format, size_t len, int error)
+static void on_message(void *data, const char *name, u32 from, const char *kind,
+		       u32 format, size_t len, int error)
 {
 	bool own, all;
 
-	/* Submitted; or one of the core's own; or of another cluster. */
+	/* Skip submissions, the core's own messages and other clusters. */
 	if (!from || error || len != size || strcmp(name, cluster_name))
 		return;
 	own = from == vcs_local_nodeid(cluster);
@@ -115,7 +114,7 @@ static void on_record(void *data, const char *name, u32 from, const char *kind,
 		wake_up_interruptible(&delivered);
 }
 
-static bool is_over(void)
+static bool is_finished(void)
 {
 	bool over;
 
@@ -125,8 +124,8 @@ static bool is_over(void)
 	return over || READ_ONCE(submit_error);
 }
 
-static ssize_t records_read(struct file *f, char __user *buf, size_t len,
-			    loff_t *pos)
+static ssize_t messages_read(struct file *f, char __user *buf, size_t len,
+			     loff_t *pos)
 {
 	char text[64];
 	int used;
@@ -134,7 +133,7 @@ static ssize_t records_read(struct file *f, char __user *buf, size_t len,
 	if (*pos)
 		return 0;
 	queue_work(system_unbound_wq, &submitter);
-	if (wait_event_interruptible(delivered, is_over()))
+	if (wait_event_interruptible(delivered, is_finished()))
 		return -EINTR;
 	if (submit_error)
 		return submit_error;
@@ -142,14 +141,14 @@ static ssize_t records_read(struct file *f, char __user *buf, size_t len,
 	return simple_read_from_buffer(buf, len, pos, text, used);
 }
 
-static const struct file_operations records_fops = {
+static const struct file_operations messages_fops = {
 	.owner = THIS_MODULE,
 	.open = simple_open,
-	.read = records_read,
+	.read = messages_read,
 };
 
-static int find_point(struct notifier_block *nb, unsigned long action,
-		      void *data)
+static int find_tracepoint(struct notifier_block *nb, unsigned long action,
+			   void *data)
 {
 	struct module *mod = ((struct tp_module *)data)->mod;
 	struct tracepoint *tp;
@@ -165,19 +164,19 @@ static int find_point(struct notifier_block *nb, unsigned long action,
 	return NOTIFY_DONE;
 }
 
-/* Told of each module that is there; the symbols of vcs.ko keep it. */
+/* Called for every loaded module. This module's dependency keeps vcs.ko loaded. */
 static struct notifier_block finder = {
-	.notifier_call = find_point,
+	.notifier_call = find_tracepoint,
 };
 
-static int count_records(void)
+static int probe_register(void)
 {
 	int err = register_tracepoint_module_notifier(&finder);
 
 	if (err)
 		return err;
 	unregister_tracepoint_module_notifier(&finder);
-	return point ? tracepoint_probe_register(point, on_record, NULL) :
+	return point ? tracepoint_probe_register(point, on_message, NULL) :
 		       -ENOENT;
 }
 
@@ -185,21 +184,21 @@ static int __init bench_init(void)
 {
 	int err;
 
-	if (!cluster_name || !nodes || !count || size < HEAD ||
-	    size > HEAD + VCS_REASON_MAX || !window || window > WINDOW_MAX)
+	if (!cluster_name || !nodes || !count || size < HEADER_LEN ||
+	    size > HEADER_LEN + VCS_REASON_MAX || !window || window > WINDOW_MAX)
 		return -EINVAL;
 	cluster = vcs_cluster_get(current->nsproxy->net_ns, cluster_name);
 	if (!cluster || !vcs_local_nodeid(cluster)) {
 		vcs_cluster_put(cluster);
 		return -ENOENT;
 	}
-	err = count_records();
+	err = probe_register();
 	if (err) {
 		vcs_cluster_put(cluster);
 		return err;
 	}
 	file = debugfs_create_file(KBUILD_MODNAME, 0400, NULL, NULL,
-				   &records_fops);
+				   &messages_fops);
 	return 0;
 }
 module_init(bench_init);
@@ -207,12 +206,12 @@ module_init(bench_init);
 static void __exit bench_exit(void)
 {
 	debugfs_remove(file);
-	tracepoint_probe_unregister(point, on_record, NULL);
+	tracepoint_probe_unregister(point, on_message, NULL);
 	tracepoint_synchronize_unregister();
 	cancel_work_sync(&submitter);
 	vcs_cluster_put(cluster);
 }
 module_exit(bench_exit);
 
-MODULE_DESCRIPTION("Virtual Cluster Switch: how many records a provider carries");
+MODULE_DESCRIPTION("Virtual Cluster Switch: agreed message throughput benchmark");
 MODULE_LICENSE("GPL");

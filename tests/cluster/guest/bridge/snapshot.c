@@ -6,9 +6,9 @@
 #include <string.h>
 #include <sys/wait.h>
 #include <unistd.h>
-#include "look.h"
+#include "snapshot.h"
 
-/* Runs no shell: there are hundreds of calls, and processes are slow in a host. */
+/* Avoids a shell, because there are hundreds of calls and starting a process is slow in a host. */
 static FILE *start_vcsctl(char *const argv[], pid_t *child)
 {
 	int fds[2];
@@ -26,10 +26,10 @@ static FILE *start_vcsctl(char *const argv[], pid_t *child)
 	return fdopen(fds[0], "r");
 }
 
-/* Appends the output of vcsctl to @text, without lines that match @omit or padding. */
-static void show(char *const argv[], const char *omit, char *text, size_t size)
+/* Appends the output of vcsctl to @text, dropping padding and the lines that match @omit. */
+static void append_output(char *const argv[], const char *omit, char *text, size_t size)
 {
-	size_t used = strlen(text), room = 0;
+	size_t used = strlen(text), capacity = 0;
 	char *line = NULL, *c;
 	regex_t pattern;
 	int status;
@@ -38,7 +38,7 @@ static void show(char *const argv[], const char *omit, char *text, size_t size)
 
 	if (!f || regcomp(&pattern, omit, REG_EXTENDED | REG_NOSUB))
 		errx(2, "cannot filter the output of vcsctl");
-	while (getline(&line, &room, f) > 0) {
+	while (getline(&line, &capacity, f) > 0) {
 		if (!regexec(&pattern, line, 0, NULL, 0))
 			continue;
 		if (used + strlen(line) >= size)
@@ -52,14 +52,14 @@ static void show(char *const argv[], const char *omit, char *text, size_t size)
 	regfree(&pattern);
 	fclose(f);
 	if (waitpid(child, &status, 0) < 0 || !WIFEXITED(status) || WEXITSTATUS(status) == 127)
-		errx(2, "vcsctl %s did not run to its end", argv[1]);
+		errx(2, "vcsctl %s did not exit normally", argv[1]);
 }
 
-void look_at(struct look *look, struct actor *actor, const char *cluster)
+void snapshot_take(struct snapshot *snap, struct actor *actor, const char *cluster)
 {
 	char *name = (char *)cluster;
 	char *const log[] = { "vcsctl", "log", name, NULL };
-	char *const shown[][6] = {
+	char *const commands[][6] = {
 		{ "vcsctl", "status", "-j", name },
 		{ "vcsctl", "nodes", "-j", name },
 		{ "vcsctl", "listeners", "-j", name },
@@ -70,18 +70,18 @@ void look_at(struct look *look, struct actor *actor, const char *cluster)
 	size_t i;
 
 	vcs_bridge_info(actor->bridge, &info);
-	snprintf(look->bridge, sizeof(look->bridge), "%u %u %u %d %u %llu %llu\n",
+	snprintf(snap->bridge, sizeof(snap->bridge), "%u %u %u %d %u %llu %llu\n",
 		 info.owner, info.deadline_ms, info.grace_ms, info.suspended,
 		 info.pending, (unsigned long long)info.generation,
 		 (unsigned long long)info.position);
-	look->shown[0] = '\0';
-	for (i = 0; i < sizeof(shown) / sizeof(*shown); i++)
-		show(shown[i], times, look->shown, sizeof(look->shown));
-	look->log[0] = '\0';
-	show(log, " refused ", look->log, sizeof(look->log));
+	snap->output[0] = '\0';
+	for (i = 0; i < sizeof(commands) / sizeof(*commands); i++)
+		append_output(commands[i], times, snap->output, sizeof(snap->output));
+	snap->log[0] = '\0';
+	append_output(log, " refused ", snap->log, sizeof(snap->log));
 }
 
-static bool same(const char *before, const char *after, size_t len)
+static bool text_equal(const char *before, const char *after, size_t len)
 {
 	if (!strncmp(before, after, len))
 		return true;
@@ -89,14 +89,14 @@ static bool same(const char *before, const char *after, size_t len)
 	return false;
 }
 
-bool look_same_cluster(const struct look *before, const struct look *after)
+bool snapshot_cluster_equal(const struct snapshot *before, const struct snapshot *after)
 {
-	return same(before->shown, after->shown, sizeof(before->shown)) &&
-	       same(before->log, after->log, strlen(before->log));
+	return text_equal(before->output, after->output, sizeof(before->output)) &&
+	       text_equal(before->log, after->log, strlen(before->log));
 }
 
-bool look_same(const struct look *before, const struct look *after)
+bool snapshot_equal(const struct snapshot *before, const struct snapshot *after)
 {
-	return same(before->bridge, after->bridge, sizeof(before->bridge)) &&
-	       look_same_cluster(before, after);
+	return text_equal(before->bridge, after->bridge, sizeof(before->bridge)) &&
+	       snapshot_cluster_equal(before, after);
 }
