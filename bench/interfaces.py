@@ -15,8 +15,8 @@ from . import results
 
 NODES = 3
 VIEW_CHANGES = 10000
-# For each node: the number of records, their size, and how many are in flight.
-RECORDS, RECORD_BYTES, WINDOW = 2000, 64, 16
+# For each node: the number of agreed messages, their size, and how many are in flight.
+MESSAGES, SIZE, WINDOW = 2000, 64, 16
 
 # VIEW, QUORATE, SUBMIT and DELIVER.
 MESSAGES_PER_VIEW = 4
@@ -65,10 +65,10 @@ def measure_view_changes(host):
             for step, times in zip(VIEW_STEPS, columns)}
 
 
-def records_per_second(lab, command):
+def messages_per_second(lab, command):
     """The command prints its start and end in nanoseconds; the slowest node counts."""
     spans = [map(int, text.split()) for text in lab.run_on_all(command, timeout=240).values()]
-    return NODES * (RECORDS - 1) / max(end - start for start, end in spans) * 1e9
+    return NODES * (MESSAGES - 1) / max(end - start for start, end in spans) * 1e9
 
 
 def measure_bridge(options):
@@ -78,10 +78,10 @@ def measure_bridge(options):
         cluster.form()
         for _ in range(options.rounds or 3):
             result['cpg'].append(
-                records_per_second(lab, f'cpgbench {NODES} {RECORDS} {RECORD_BYTES} {WINDOW}'))
+                messages_per_second(lab, f'cpgbench {NODES} {MESSAGES} {SIZE} {WINDOW}'))
             lab.run_on_all(f'modprobe bench_messages cluster={cluster.name} nodes={NODES} '
-                           f'count={RECORDS} size={RECORD_BYTES} window={WINDOW}')
-            result['vcs'].append(records_per_second(lab, 'cat /sys/kernel/debug/bench_messages'))
+                           f'count={MESSAGES} size={SIZE} window={WINDOW}')
+            result['vcs'].append(messages_per_second(lab, 'cat /sys/kernel/debug/bench_messages'))
             lab.run_on_all('rmmod bench_messages')
         cluster.leave()
     yield result
@@ -95,7 +95,7 @@ def bridge_report(rows):
     round_trips = views['deliver'][0] / MESSAGES_PER_VIEW / views['family'][0]
     return (results.table(['microseconds since VIEW was sent', 'median', 'p99'], steps) +
             f'\nEach of the {MESSAGES_PER_VIEW} messages takes {round_trips:.2f} netlink round '
-            f'trips (goal: at most 3).\nRecords per second: {vcs:.0f} through VCS, {cpg:.0f} '
+            f'trips (goal: at most 3).\nMessages per second: {vcs:.0f} through VCS, {cpg:.0f} '
             f'through libcpg alone; the ratio is {vcs / cpg:.2f} (goal: at least 0.7).\n')
 
 
@@ -123,7 +123,7 @@ def groups_report(rows):
 
 
 PARTS = {
-    'bridge': results.Part('View changes and records through vcs_userbridge',
+    'bridge': results.Part('View changes and agreed messages through vcs_userbridge',
                            measure_bridge, bridge_report),
     'groups': results.Part('The recovery of groups, with vcs_cman', measure_groups, groups_report),
 }

@@ -151,7 +151,7 @@ def test_cluster_names_are_private_to_a_network_namespace(lab):
     assert node.sysfs('state') == 'member'
 
 
-# One corosync serves a whole machine.
+# One corosync serves a whole host.
 @pytest.mark.lab(hosts=1, providers=['cman'])
 @pytest.mark.slow
 def test_sixteen_nodes_in_network_namespaces(lab):
@@ -199,7 +199,7 @@ def test_monitor_resynchronises_after_lost_events_and_a_module_reload(lab):
     since = lab.cursor()
     host.run('vcsctl leave beta')
     node.wait_event('state', since, state='left')
-    # The lost entries of the decision log were fetched, each of them once.
+    # The lost entries of the cluster log were fetched, each of them once.
     seen = [event['log_seq'] for event in node.find_events('log', cluster='beta')]
     assert seen == list(range(seen[0], seen[0] + len(seen)))
 
@@ -299,7 +299,7 @@ def test_modules_unload_only_after_leaving_and_leave_nothing_behind(lab):
 
 
 @pytest.mark.slow
-def test_new_record_format_is_used_only_after_all_nodes_are_upgraded(lab):
+def test_new_message_format_is_used_only_after_all_nodes_are_upgraded(lab):
     cluster = Cluster(lab).start()
 
     def upgrade(node):
@@ -314,7 +314,7 @@ def test_new_record_format_is_used_only_after_all_nodes_are_upgraded(lab):
         cluster.wait_commits()
 
     def formats_sent(node):
-        """Return the formats of its records since the last call."""
+        """Return the formats of its agreed messages since the last call."""
         trace = node.host.run(f'cat {TRACING}/trace; echo >{TRACING}/trace')
         return {re.search(r'format=(\S+)', line)[1] for line in trace.splitlines()
                 if ' from=0 ' in line}
@@ -323,7 +323,7 @@ def test_new_record_format_is_used_only_after_all_nodes_are_upgraded(lab):
         upgrade(node)
         assert formats_sent(node) == {'1'}
 
-    # A recovery uses every kind of record.
+    # A recovery uses every kind of agreed message.
     since = lab.cursor()
     lab.hosts[3].kill()
     cluster.wait_recovered(3, since)

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-2.0-only
-"""Configuration files and join options, and how mistakes in them are reported."""
+"""Configuration files and join options, and how errors in them are reported."""
 
 import signal
 
@@ -15,7 +15,7 @@ pytestmark = pytest.mark.lab(providers=['cman'])
 OPTIONS = 'heartbeat=100,dead_threshold=20,fence=manual'
 
 # A command that breaks the files of node 3, and the error from "vcsctl up".
-FILE_MISTAKES = {
+FILE_ERRORS = {
     add_setting_command('colour = red'): 'lab.conf:5: join failed: "colour=red"',
     add_setting_command('fence_timeout = x'): "lab.conf:5: OPTIONS: 'fence_timeout=x'",
     add_setting_command('dead_threshold = 20'): 'dead_threshold=',
@@ -64,10 +64,10 @@ def test_one_file_and_one_key_form_a_cluster(lab):
     assert third.run('vcsctl down lab') == 'lab: left'
     assert units[3].wait() == 0
     assert must_fail(recreate, 'is in a running cluster that lists this host') == 1
-    for mistake, message in FILE_MISTAKES.items():
-        third.run(mistake)
+    for command, message in FILE_ERRORS.items():
+        third.run(command)
         status, output = third.try_run('exec vcsctl up lab')
-        assert status and message in output, mistake
+        assert status and message in output, command
         assert third.run('exec vcsctl down lab') == 'lab: this node is not in the cluster'
         configuration.install(third, files)
     restart_third_unit()
@@ -92,8 +92,8 @@ def test_one_file_and_one_key_form_a_cluster(lab):
 @pytest.mark.slow
 @pytest.mark.lab(hosts=1)
 def test_wrong_join_option_is_reported_once_on_both_sides(lab):
-    def join(machine, nodeid, wait, cluster='alpha', key=namespaces.KEY, peers=(1, 2, 3)):
-        return nodes.vcsctl(machine, f'join {cluster} {wait} -K {key} -o nodeid={nodeid},'
+    def join(host, nodeid, wait, cluster='alpha', key=namespaces.KEY, peers=(1, 2, 3)):
+        return nodes.vcsctl(host, f'join {cluster} {wait} -K {key} -o nodeid={nodeid},'
                                      f'{nodes.peers(*peers)},{OPTIONS},wait_for_all=1')
 
     def logged(message):
@@ -148,7 +148,7 @@ def test_different_nodelists_do_not_form_two_clusters(lab):
         join(nodeid, nodes.nodeids)
     nodes.wait_members('alpha', [1, 2, 3])
 
-    # Node 1 does not form a cluster while it hears the others.
+    # Node 1 does not form a cluster while the others are reachable.
     leave(1)
     nodes.wait_members('alpha', [2, 3])
     status, output = join(1, [1], '--wait 10')
@@ -159,7 +159,7 @@ def test_different_nodelists_do_not_form_two_clusters(lab):
     nodes.wait_status(1, "has this cluster's key but a different nodelist")
     assert not nodes.members(1, 'alpha')
 
-    # If it never heard them it forms one. When the two meet, the smaller one ends.
+    # If they never were, it forms one. When the two meet, the smaller one ends.
     leave(1)
     join(1, [1])
     nodes.wait_members('alpha', [1])

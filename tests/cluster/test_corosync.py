@@ -182,7 +182,7 @@ def test_reloaded_nodelist_adds_and_removes_a_node(lab):
             node.write_conf()
         lab.hosts[1].run('corosync-cfgtool -R')
 
-    def wait_table(number, votes):
+    def wait_nodelist(number, votes):
         for node in cluster.select(three):
             lab.wait_for(rf'stored nodelist version {number}\b', node.nodeid, 'corosyncd',
                          timeout=60)
@@ -201,13 +201,13 @@ def test_reloaded_nodelist_adds_and_removes_a_node(lab):
     lab.wait_for('waiting for node 3 to load', 1, 'corosyncd')
     assert cluster[1].sysfs('expected_votes') == '3'
     reload([3], four)
-    wait_table(2, votes=4)
+    wait_nodelist(2, votes=4)
     cluster.rejoin(4)
     cluster.wait_members(four)
     replace_daemon(cluster[2])
     cluster.wait_commits()
 
-    # This time, node 4 starts from the table that it has stored.
+    # This time, node 4 starts from the nodelist that it has stored.
     since = lab.cursor()
     cluster.unmount(4)
     cluster.leave(4)
@@ -217,7 +217,7 @@ def test_reloaded_nodelist_adds_and_removes_a_node(lab):
     cluster.leave(4)
     cluster[4].stop_provider()
     reload(three, three)
-    wait_table(6, votes=3)
+    wait_nodelist(6, votes=3)
     assert not lab.events.find('off', source='power')
 
     # Two of three are a quorum again.
@@ -353,7 +353,7 @@ def test_daemon_is_replaced_unnoticed(lab):
         since = lab.cursor()
         replace_daemon(replaced)
         for node in cluster:
-            # A frozen node reports that it has no quorum, but calls no listener.
+            # A suspended node reports that it has no quorum, but calls no listener.
             for name in ['view', 'listener'] + ([] if node is replaced else ['quorum', 'suspect']):
                 assert not node.find_events(name, since), f'node {node.nodeid}'
     cluster.finish()
@@ -429,7 +429,7 @@ def test_merged_node_is_not_admitted_before_its_fence(lab):
 
 
 @pytest.mark.slow
-def test_frozen_node_writes_until_its_restarted_daemon_reports_the_eviction(lab):
+def test_suspended_node_writes_until_its_restarted_daemon_reports_the_eviction(lab):
     def kill_both():
         node.corosync.kill()
         node.kill_daemon()

@@ -42,7 +42,7 @@ def cut_power(lab):
         host.kill()
 
 
-def check_fence_trials(lab):
+def check_fence_tests(lab):
     """Try a storage fence, then a power fence. Node 3 recovers unattended."""
     first, target = lab.hosts[1], lab.hosts[3]
     command = 'vcsctl fence 3 --test --yes'
@@ -50,10 +50,10 @@ def check_fence_trials(lab):
     first.run('echo "type = storage" >>/etc/vcs/fence.conf')
     lab.power.set_mode('storage', target=3)
     target.allow('I/O error')
-    trial = first.spawn(f'exec {command}', 'trial')
-    lab.wait_for('only node 3 lost write access', 1, 'trial', since, timeout=300)
+    fence_test = first.spawn(f'exec {command}', 'fence-test')
+    lab.wait_for('only node 3 lost write access', 1, 'fence-test', since, timeout=300)
     lab.disk.unblock(3)
-    trial.result(120)
+    fence_test.result(120)
 
     first.run('sed -i /^type/d /etc/vcs/fence.conf')
     lab.power.set_mode('normal')
@@ -99,7 +99,7 @@ def test_cluster_lifecycle_from_installation_to_purge(lab):
     append(lab, lab.nodeids)
     assert len(second.run('cat /srv/written').splitlines()) == 8
 
-    check_fence_trials(lab)
+    check_fence_tests(lab)
 
     # Two nodes start unattended if the third stays down after a power failure.
     cut_power(lab)

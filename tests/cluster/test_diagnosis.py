@@ -20,12 +20,12 @@ agent = /usr/sbin/fence_lab
 [node 2]
 level = san board
 '''
-# A trial that died of one of these signals would leave a node powered off.
+# A fence test that died of one of these signals would leave a node powered off.
 SIGNALLING_AGENT = '''\
 #!/bin/sh
 input=$(cat)
 case $input in action=status*) exit 1 ;; esac
-for signal in HUP INT PIPE TERM; do kill -$signal $(cat /tmp/trial); done
+for signal in HUP INT PIPE TERM; do kill -$signal $(cat /tmp/pid); done
 echo "$input" | /usr/sbin/fence_lab
 '''
 FILL_LOG_DISK = '''
@@ -79,17 +79,17 @@ def check_dlm_port(lab):
     nft.remove_firewall(first)
 
 
-def run_fence_trials(lab, files):
+def run_fence_tests(lab, files):
     def rejoin(host, members):
         configuration.install(host, files)
         host.run('exec vcsctl up lab --no-wait')
         wait_members(first, members)
 
     first, second, third = lab.hosts.values()
-    trial = first.spawn('exec vcsctl fence lab 3 --test --yes', 'trial')
-    lab.wait_for('Stop everything that uses the cluster on node 3', 1, 'trial')
+    fence_test = first.spawn('exec vcsctl fence lab 3 --test --yes', 'fence-test')
+    lab.wait_for('Stop everything that uses the cluster on node 3', 1, 'fence-test')
     third.start('exec vcsctl down lab')
-    assert 'only node 3 stopped responding' in trial.result(300)
+    assert 'only node 3 stopped responding' in fence_test.result(300)
     assert_check_reports(
         first, 'OK    node 3    fence device: ok, the node is on; last tested on 20',
         'WARN  node 2    fence device: ok, the node is on; never tested',
@@ -103,10 +103,10 @@ def run_fence_trials(lab, files):
         status, output = first.try_run(f'exec vcsctl fence lab 2 --test --yes {device}')
         assert status and error in output
 
-    # With swapped plugs, the trial of node 3 powers off node 2.
+    # With swapped plugs, the fence test of node 3 powers off node 2.
     first.put('/usr/sbin/fence_signals', SIGNALLING_AGENT, 0o700)
     first.put(FENCE_CONF, fence_conf(1, 3, 2).replace('fence_lab', 'fence_signals'), 0o600)
-    status, output = first.try_run('echo $$ >/tmp/trial; exec vcsctl fence lab 3 --test --yes',
+    status, output = first.try_run('echo $$ >/tmp/pid; exec vcsctl fence lab 3 --test --yes',
                                    300)
     assert status == 1 and 'FAILED: node 2 stopped responding' in output
     configuration.install(first, files)
@@ -121,11 +121,11 @@ def run_fence_trials(lab, files):
 
 @pytest.mark.slow
 @pytest.mark.lab(software=nft.SOFTWARE)
-def test_check_and_fence_trial_name_each_fault(lab):
+def test_check_and_fence_test_name_each_fault(lab):
     first, second, third = lab.hosts.values()
     files = form_cluster(lab)
     check_dlm_port(lab)
-    run_fence_trials(lab, files)
+    run_fence_tests(lab, files)
 
     # An unknown plug, a wrong clock and a full disk.
     first.put(FENCE_CONF, fence_conf(1, 9, 3), 0o600)

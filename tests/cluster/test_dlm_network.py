@@ -13,7 +13,7 @@ from stack.providers import CmanNode
 
 pytestmark = pytest.mark.lab(**gfs2.NEEDS)
 
-OVERDUE = 10
+CALLBACK_TIMEOUT = 10
 PORT_MATCHES = f'tcp sport {DLM_PORT}', f'tcp dport {DLM_PORT}'
 
 # A virtual machine behind the host, first routed and then with NAT.
@@ -52,7 +52,7 @@ def dlm_connections(host):
 
 
 def test_blocked_port_refuses_a_mount_or_evicts_the_node(lab):
-    cluster, host = Cluster(lab, options=f'callback_timeout={OVERDUE}'), lab.hosts[3]
+    cluster, host = Cluster(lab, options=f'callback_timeout={CALLBACK_TIMEOUT}'), lab.hosts[3]
     filesystem = gfs2.Gfs2(cluster).start(1, 2)
 
     # The port of node 3 is unreachable when it mounts.
@@ -84,7 +84,7 @@ def test_blocked_port_refuses_a_mount_or_evicts_the_node(lab):
     since = lab.cursor()
     lab.network.block_port(DLM_PORT, (3, 1), (3, 2))
     successor = filesystem.start_successor(1, 'shared')
-    lab.poll(lambda: any('tcp:' in node.vcsctl('status')[1] for node in cluster), OVERDUE,
+    lab.poll(lambda: any('tcp:' in node.vcsctl('status')[1] for node in cluster), CALLBACK_TIMEOUT,
              '"vcsctl status" to name the port')
     cluster.wait_fenced(3, since)
     successor.result()
@@ -117,7 +117,7 @@ def test_firewall_that_prevents_retransmissions_evicts_the_node(lab):
         assert f'TCP port {DLM_PORT}' in cluster[1].vcsctl('fence -a')[1]
 
     nft.load_dlm_rules(lab)
-    cluster = Cluster(lab, options=f'callback_timeout={OVERDUE}')
+    cluster = Cluster(lab, options=f'callback_timeout={CALLBACK_TIMEOUT}')
     filesystem = gfs2.Gfs2(cluster).start()
     check_eviction(reject_input, 3, [1, 2])
     for nodeid in 1, 2:
@@ -128,8 +128,8 @@ def test_firewall_that_prevents_retransmissions_evicts_the_node(lab):
 
 
 @pytest.mark.lab(software=nft.SOFTWARE)
-def test_users_guests_and_strangers_cannot_reach_the_port(lab):
-    """The DLM would mistake the first two for their node; strangers would fill its queue."""
+def test_users_guests_and_non_members_cannot_reach_the_port(lab):
+    """The DLM would mistake the first two for their node; non-members would fill its queue."""
     connect = f'nc -w 5 10.77.0.1:{DLM_PORT} -e true'
     # The second time is a reload.
     for _ in range(2):
@@ -184,7 +184,7 @@ def test_node_mounts_again_after_its_dlm_shutdown_was_lost(lab):
 # Without a route, the DLM of Linux 6.1 spins, which would stop virtual time.
 @pytest.mark.lab(mode='realtime')
 def test_dlm_reconnects_after_an_outage_without_routes(lab):
-    """If TCP times out meanwhile, the DLM of Linux 6.1 would give up for good."""
+    """If TCP times out meanwhile, the DLM of Linux 6.1 would never reconnect."""
     cluster = Cluster(lab)
     filesystem = gfs2.Gfs2(cluster).start()
     # Time out after seconds, not after a quarter of an hour.
@@ -227,7 +227,8 @@ class SecondAddressNode(CmanNode):
 @pytest.mark.lab(providers=['cman'])
 def test_node_that_loses_its_dlm_address_is_evicted(lab):
     """The DLM cannot change to the host's other address."""
-    cluster = Cluster(lab, node_class=SecondAddressNode, options=f'callback_timeout={OVERDUE}')
+    cluster = Cluster(lab, node_class=SecondAddressNode,
+                      options=f'callback_timeout={CALLBACK_TIMEOUT}')
     filesystem = gfs2.Gfs2(cluster).start()
     filesystem.write_on_all()
 

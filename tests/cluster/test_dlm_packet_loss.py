@@ -12,7 +12,7 @@ pytestmark = pytest.mark.lab(**gfs2.NEEDS, providers=['cman'], portable=False)
 LOSS = 0.25
 REPORT_SECONDS = 5
 # The default of callback_timeout=, and the time for the fence and the recovery.
-OVERDUE, STALL_SECONDS = 30, 35
+CALLBACK_TIMEOUT, STALL_SECONDS = 30, 35
 
 
 def lose_frames(lab, nodeid, share=LOSS, sent=True, received=True):
@@ -36,7 +36,7 @@ def check_eviction(filesystem, victim, mounted, expected=None, **directions):
     lose_frames(lab, victim, **directions)
     if expected == victim:
         gfs2.wait_fault_reported(cluster.select(mounted), f'tcp:{victim}', start + REPORT_SECONDS)
-    lab.wait_for(r'^off \d+ replied ok', None, 'power', since, timeout=4 * OVERDUE)
+    lab.wait_for(r'^off \d+ replied ok', None, 'power', since, timeout=4 * CALLBACK_TIMEOUT)
     for nodeid in survivors:
         filesystem.wait_writes(f'sharer{nodeid}', 3)
         stall = filesystem.longest_stall(f'sharer{nodeid}', start)
@@ -87,11 +87,11 @@ def test_higher_node_id_is_evicted_from_a_two_node_cluster(lab):
 
 @pytest.mark.slow
 def test_brief_or_slight_loss_evicts_nobody(lab):
-    overdue = 12
-    cluster = Cluster(lab, options=f'callback_timeout={overdue}')
+    timeout = 12
+    cluster = Cluster(lab, options=f'callback_timeout={timeout}')
     filesystem = gfs2.Gfs2(cluster).start()
     filesystem.start_shared_writers()
-    for share, seconds in (0.01, overdue + 3), (LOSS, overdue / 4), (0, overdue):
+    for share, seconds in (0.01, timeout + 3), (LOSS, timeout / 4), (0, timeout):
         lose_frames(lab, 1, share)
         lab.sleep(seconds)
     for node in cluster:
@@ -109,7 +109,7 @@ def test_writes_continue_if_quorum_needs_the_node_with_the_lossy_link(lab):
     start = lab.now()
     lose_frames(lab, 1)
     gfs2.wait_fault_reported(cluster.select(), 'tcp:1', start + REPORT_SECONDS)
-    lab.sleep(4 * OVERDUE)
+    lab.sleep(4 * CALLBACK_TIMEOUT)
     lab.network.heal()
     for nodeid in cluster.nodeids:
         filesystem.wait_writes(f'sharer{nodeid}', 3)

@@ -140,14 +140,14 @@ def test_reboot_before_detection_counts_as_the_fence(lab):
 
 def test_each_journal_is_replayed_once_after_a_total_power_failure(lab):
     cluster = Cluster(lab).start()
-    lifetime = cluster[1].sysfs('uuid')
+    uuid = cluster[1].sysfs('uuid')
 
     since = lab.cursor()
     for host in lab.hosts.values():
         host.kill()
     lab.boot()
     cluster.form()
-    assert cluster[1].sysfs('uuid') != lifetime
+    assert cluster[1].sysfs('uuid') != uuid
     cluster.mount()
     for nodeid in cluster.nodeids:
         cluster.wait_replay(nodeid, since)
@@ -298,7 +298,7 @@ def fail_and_recover(cluster, victim, fault):
     else:
         host.allow('panic|sysrq|Kernel Offset')
         host.expect_exit()
-        # Debian's default: the machine hangs until it is fenced.
+        # Debian's default: the host hangs until it is fenced.
         host.start('echo 0 >/proc/sys/kernel/panic; echo c >/proc/sysrq-trigger')
     assert cluster.wait_recovered(victim, since, timeout=90) in survivors
     cluster.wait_commits(*survivors, count=10)

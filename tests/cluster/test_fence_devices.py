@@ -19,7 +19,7 @@ echo "$input" | /tmp/fence_lab
 
 
 def start_with_plug_of_spare(lab, spare_is_off):
-    """Nodes 1 and 2 have the plug of a machine outside the cluster for node 3."""
+    """Nodes 1 and 2 have the plug of a host outside the cluster for node 3."""
     if spare_is_off:
         lab.hosts[SPARE].kill()
     cluster = Cluster(lab, [1, 2, 3])
@@ -67,7 +67,7 @@ def test_device_that_is_off_when_its_node_joins_is_no_proof(lab):
         lab.wait_for(DISTRUSTED, nodeid, 'fenced', since=0)
 
     # The finding outlives the daemon and a change of other options, and holds
-    # when the other machine is on again.
+    # when the other host is on again.
     lab.hosts[1].run(f'echo "option.power_timeout = 40" >>{configuration.FENCE_CONF}')
     stop_fenced(cluster[1])
     spawn_fenced(cluster[1])

@@ -16,7 +16,7 @@ agent = /usr/sbin/fence_outlet
 level = board
 level = left right
 '''
-# The management board has lost power together with its machine.
+# The management board has lost power together with its host.
 BOARD_AGENT = '''\
 #!/bin/sh
 echo "ERROR: no route to the board"
@@ -31,7 +31,7 @@ exec /usr/sbin/fence_lab
 
 
 def test_second_level_may_take_longer_than_fence_timeout(lab):
-    def overdue_attempts():
+    def long_attempts():
         return [fence for node in survivors for fence in node.query('fence -l')
                 if fence['time_left_ms'] and fence['since_ms'] > 2000]
 
@@ -44,7 +44,7 @@ def test_second_level_may_take_longer_than_fence_timeout(lab):
 
     since = lab.cursor()
     lab.hosts[3].kill()
-    attempt = lab.poll(overdue_attempts, 60, 'an attempt to last twice the fence_timeout')[0]
+    attempt = lab.poll(long_attempts, 60, 'an attempt to last twice the fence_timeout')[0]
     assert attempt['time_left_ms'] > 60000
     for node in survivors:
         node.host.put('/run/proceed', '')

@@ -32,7 +32,7 @@ exit $(echo "($2) </dev/null >/dev/null; echo \\$?; exit" | nc $1 22 || echo 255
 '''
 LINK_BY_UUID = '''mkdir -p /dev/disk/by-uuid
 ln -s /dev/sda /dev/disk/by-uuid/$(cat /sys/fs/gfs2/*/uuid | tr A-F a-f)'''
-TRIAL = 'vcsctl fence lab 3 --test --yes'
+FENCE_TEST = 'vcsctl fence lab 3 --test --yes'
 
 NVME_UUID = '01234567-89ab-4def-8123-456789abcdef'
 SERVE_NVME = f'''set -e
@@ -78,13 +78,13 @@ def mount_gfs2(cluster):
     return filesystem
 
 
-def run_fence_trials(lab, cluster, filesystem):
-    """A trial must detect each wrong key, and pass with the right ones."""
+def run_fence_tests(lab, cluster, filesystem):
+    """A fence test must detect each wrong key, and pass with the right ones."""
     host = lab.hosts[1]
 
-    def trial_fails(message, key='a3'):
+    def expect_failure(message, key='a3'):
         host.put('/etc/vcs/fence.conf', FENCE_CONF.replace('a2', 'a8').replace('a3', key), 0o600)
-        status, output = host.try_run(TRIAL, 300)
+        status, output = host.try_run(FENCE_TEST, 300)
         assert status == 1 and message in output, output
         host.put('/etc/vcs/fence.conf', FENCE_CONF, 0o600)
 
@@ -95,24 +95,24 @@ def run_fence_trials(lab, cluster, filesystem):
         f'[node {node.nodeid}]\naddress = {node.host.address}\n' for node in cluster))
     host.put('/usr/bin/ssh', SSH, 0o755)
     lab.run_on_all(LINK_BY_UUID, cluster.nodeids)
-    trial_fails('root needs passwordless ssh')
-    trial_fails('node 1 has the same fence device', key='a1')
+    expect_failure('root needs passwordless ssh')
+    expect_failure('node 1 has the same fence device', key='a1')
     for node in cluster:
         node.host.allow('reservation conflict|critical nexus error|I/O error')
         node.host.start('exec nc -ll -p 22 -e sh')
     filesystem.unmount(2)
     # The agent reports success for a key that no node has.
-    trial_fails('FAILED: node 3 can still write to 1 of 1 disks', key='a9')
+    expect_failure('FAILED: node 3 can still write to 1 of 1 disks', key='a9')
     lab.hosts[3].run(f'! mountpoint {gfs2.MOUNT_POINT}')
-    trial_fails('FAILED: node 2 lost write access', key='a2')
+    expect_failure('FAILED: node 2 lost write access', key='a2')
     assert 'cannot write to all disks' in cluster[1].vcsctl('fence lab 2 --test --yes')[1]
     register(2)
 
-    trial = host.spawn(f'exec {TRIAL}', 'trial')
-    lab.wait_for('only node 3 lost write access', 1, 'trial', timeout=120)
-    trial_fails('another fence test is running')
+    fence_test = host.spawn(f'exec {FENCE_TEST}', 'fence-test')
+    lab.wait_for('only node 3 lost write access', 1, 'fence-test', timeout=120)
+    expect_failure('another fence test is running')
     register(3)
-    trial.result(120)
+    fence_test.result(120)
     assert '; last tested on' in cluster[1].vcsctl('check lab', 300)[1]
     filesystem.mount(2, 3)
 
@@ -134,7 +134,7 @@ def test_fence_scsi_stops_the_writes_of_a_running_node(lab):
         node.host.run(f'vcsctl join lab {node.join_arguments()}', 120)
     assert '0xa3' in lab.hosts[1].run('sg_persist -k /dev/sda')
     filesystem = mount_gfs2(cluster)
-    run_fence_trials(lab, cluster, filesystem)
+    run_fence_tests(lab, cluster, filesystem)
     filesystem.start_writer(3, 'victim')
     filesystem.wait_writes('victim')
 

@@ -9,7 +9,7 @@ from stack.cluster import Cluster
 # These tests assert times, and hit moments that last a millisecond.
 pytestmark = pytest.mark.lab(**gfs2.NEEDS, providers=['cman'], portable=False)
 
-OVERDUE = 10
+CALLBACK_TIMEOUT = 10
 REPORT_SECONDS = 5
 RECOVERY_SECONDS = 3
 FREEZE = f'exec fsfreeze --freeze {gfs2.MOUNT_POINT}'
@@ -17,7 +17,7 @@ THAW = f'exec fsfreeze --unfreeze {gfs2.MOUNT_POINT}'
 
 
 def start_filesystem(lab, *nodeids, **arguments):
-    return gfs2.Gfs2(Cluster(lab, options=f'callback_timeout={OVERDUE}',
+    return gfs2.Gfs2(Cluster(lab, options=f'callback_timeout={CALLBACK_TIMEOUT}',
                              **arguments)).start(*nodeids)
 
 
@@ -66,7 +66,7 @@ def test_filesystem_frozen_before_a_failure_is_reported_and_stays_frozen(lab):
 
     since = lab.cursor()
     lab.hosts[3].kill()
-    lab.sleep(2 * OVERDUE)
+    lab.sleep(2 * CALLBACK_TIMEOUT)
     gfs2.wait_fault_reported(cluster.select([1, 2]), 'frozen:1', lab.now() + 1)
     assert not lab.events.find('^synced ', since=since)
     lab.hosts[1].run(THAW)
@@ -99,7 +99,7 @@ def test_node_that_freezes_during_its_replay_is_evicted(lab):
     began = lab.events.find('Looking at journal', source='kernel', since=since)[0].time
     filesystem.cluster.wait_fenced(replayer, since)
     filesystem.write_on_all([survivor])
-    assert lab.now() - began <= OVERDUE + REPORT_SECONDS
+    assert lab.now() - began <= CALLBACK_TIMEOUT + REPORT_SECONDS
     filesystem.verify(survivor)
     assert powered_off(lab) == {3, replayer}
     assert 'fsfreeze' in filesystem.cluster[survivor].vcsctl('fence -a')[1]
@@ -114,7 +114,8 @@ def test_deadlocked_node_reboots_if_no_other_uses_the_dlm(lab):
     wait_replayer(lab, since)
     lab.hosts[1].expect_exit()
     lab.hosts[1].start(FREEZE)
-    lab.wait_for('fsfreeze has deadlocked', 1, 'dlmd', since, timeout=OVERDUE + REPORT_SECONDS)
+    lab.wait_for('fsfreeze has deadlocked', 1, 'dlmd', since,
+                 timeout=CALLBACK_TIMEOUT + REPORT_SECONDS)
     filesystem.cluster.wait_fenced(1, since)
     filesystem.mount(2)
     filesystem.write_on_all([2])
@@ -126,7 +127,7 @@ def test_deadlocked_node_is_evicted_once_quorum_allows_it(lab):
     filesystem.start_shared_writers()
     since = lab.cursor()
     replayer, survivor = freeze_during_replay(filesystem)
-    lab.sleep(2 * OVERDUE)
+    lab.sleep(2 * CALLBACK_TIMEOUT)
     assert powered_off(lab) == {3}
 
     filesystem.rejoin(3, mount=False)
@@ -147,7 +148,7 @@ def test_replay_on_a_hung_disk_is_reported_and_evicts_nobody(lab):
     replayer = wait_replayer(lab, since)
     gfs2.wait_fault_reported(filesystem.cluster.select([1, 2]), f'disk:{replayer}',
                              lab.now() + REPORT_SECONDS)
-    lab.sleep(2 * OVERDUE)
+    lab.sleep(2 * CALLBACK_TIMEOUT)
     for nodeid in 1, 2:
         lab.disk.release(nodeid)
     filesystem.write_on_all([1, 2])

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-2.0-only
-"""Groups of user-space programs: rounds, messages, and services built on them."""
+"""Groups of user-space clients: recoveries, messages, and services built on them."""
 
 import re
 import signal
@@ -24,11 +24,11 @@ def wait_blocked(node, reason):
 
 def wait_joined(members, nodeid, since):
     for member in members.values():
-        member.wait_round(rf'joined [\d,]*{nodeid}\b', since)
+        member.wait_recovery(rf'joined [\d,]*{nodeid}\b', since)
 
 
 def restart(members, nodeid, previous):
-    """Kill a program; its successor finds these members, and is stopped first."""
+    """Kill a client; its successor finds these members, and is stopped first."""
     node = members[nodeid].node
     members[nodeid].kill()
     assert ' client' in node.vcsctl('listeners')[1]
@@ -45,7 +45,7 @@ def restart_while_running(lab, members):
 
 
 def restart_while_stopping(lab, members):
-    """The round waits for the node's membership, not for one process."""
+    """The recovery waits for the node's membership, not for one process."""
     members[2].command('hand')
     since = lab.cursor()
     members[1].command('withdraw')
@@ -73,7 +73,7 @@ def restart_while_starting(lab, members):
     wait_joined(members, 2, since)
 
 
-def test_killed_program_is_replaced_and_stalled_one_is_fenced(lab):
+def test_killed_client_is_replaced_and_stalled_one_is_fenced(lab):
     cluster = Cluster(lab)
     cluster.form()
     members = form_group(cluster)
@@ -98,7 +98,7 @@ def test_killed_program_is_replaced_and_stalled_one_is_fenced(lab):
     cluster[3].wait_event('state', since, state='evicted')
     cluster.wait_fenced(3, since)
     for nodeid in 1, 2:
-        members[nodeid].wait_round('failed 3', since)
+        members[nodeid].wait_recovery('failed 3', since)
     for member in members[1], members[2], *bystanders.values():
         member.command('leave')
     cluster.leave(1, 2)
@@ -112,7 +112,7 @@ def received(member, since):
     return {int(number): text for number, text in messages.items()}
 
 
-def test_messages_have_one_order_across_rounds(lab):
+def test_messages_have_one_order_across_recoveries(lab):
     """A joining member also learns the state to which the next message applies."""
     count = 200
     cluster = Cluster(lab)
@@ -150,7 +150,7 @@ def test_messages_have_one_order_across_rounds(lab):
 
 
 @pytest.mark.lab(hosts=4)
-def test_late_program_gets_no_message_of_an_aborted_round(lab):
+def test_late_client_gets_no_message_of_an_aborted_recovery(lab):
     cluster = Cluster(lab)
     cluster.form()
     members = form_group(cluster, manual=[2, 3])
@@ -163,7 +163,7 @@ def test_late_program_gets_no_message_of_an_aborted_round(lab):
     wait_blocked(cluster[1], 'stop:3')
     members[2].job.kill(signal.SIGSTOP)
     members[3].command('stopped')
-    # In each round, node 1 sends the number of messages so far.
+    # In each recovery, node 1 sends the number of messages so far.
     members[3].wait_for('^count ', since)
     members[3].command('leave')
     members[1].wait_for('^start .* members 1,2 .* left 3,4', since)
@@ -178,7 +178,7 @@ def test_late_program_gets_no_message_of_an_aborted_round(lab):
     cluster.leave()
 
 
-def begin_round(cluster, manual):
+def begin_recovery(cluster, manual):
     """Node 2 leaves a new group; the manual member does not acknowledge the stop."""
     members = form_group(cluster, [manual])
     since = cluster.lab.cursor()
@@ -187,27 +187,27 @@ def begin_round(cluster, manual):
     return members, since
 
 
-def test_member_that_blocks_a_round_is_fenced(lab):
-    """First it is partitioned away; then the others find it overdue."""
+def test_member_that_blocks_a_recovery_is_fenced(lab):
+    """First it is partitioned away; then its callback times out."""
     cluster = Cluster(lab, options='callback_timeout=6,timeout_policy=fence').start()
-    members, _ = begin_round(cluster, manual=3)
+    members, _ = begin_recovery(cluster, manual=3)
     wait_blocked(cluster[1], 'stop:3')
     # minigfs is another group, and is not affected.
     cluster.wait_commits()
     since = lab.cursor()
     lab.network.partition([1, 2], [3])
     cluster.wait_fenced(3, since)
-    members[1].wait_round('members 1 .* left 2 failed 3', since)
+    members[1].wait_recovery('members 1 .* left 2 failed 3', since)
     lab.network.heal()
     members[1].command('leave')
 
     # With the short limit, node 3 would evict itself.
     cluster.options = 'callback_timeout=600'
     cluster.rejoin(3)
-    members, since = begin_round(cluster, manual=3)
+    members, since = begin_recovery(cluster, manual=3)
     wait_blocked(cluster[1], 'stop:3')
     cluster.wait_fenced(3, since)
-    members[1].wait_round('members 1 .* left 2 failed 3', since)
+    members[1].wait_recovery('members 1 .* left 2 failed 3', since)
     cluster[1].wait_kernel('fence requested by node 1: blocking the recovery of g', since)
     members[1].command('leave')
     cluster.wait_commits(1, 2)
@@ -231,7 +231,7 @@ def test_failed_node_in_no_group_is_not_fenced(lab):
     cluster.finish(1, 2)
 
 
-def test_round_restarts_only_after_a_failed_member_is_fenced(lab):
+def test_recovery_restarts_only_after_a_failed_member_is_fenced(lab):
     """The member fails before it has stopped, after that, and while it starts."""
     def kill_node_3(survivor, since):
         lab.hosts[3].kill()
@@ -246,14 +246,14 @@ def test_round_restarts_only_after_a_failed_member_is_fenced(lab):
 
     cluster = Cluster(lab).start()
     cluster.unmount(3)
-    members, since = begin_round(cluster, manual=3)
+    members, since = begin_recovery(cluster, manual=3)
     kill_node_3(members[1], since)
 
-    members, since = begin_round(cluster, manual=1)
+    members, since = begin_recovery(cluster, manual=1)
     wait_blocked(cluster[3], 'stop:1')
     kill_node_3(members[1], since)
 
-    members, since = begin_round(cluster, manual=3)
+    members, since = begin_recovery(cluster, manual=3)
     members[3].command('stopped')
     members[3].wait_for('start .* left 2', since)
     kill_node_3(members[1], since)

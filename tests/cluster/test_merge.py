@@ -29,7 +29,7 @@ def test_view_that_only_the_leader_installed_is_installed_by_the_rest(lab):
     cluster.prepare(4)
     # Corosync would be slow to admit it once the leader's frames are delayed.
     cluster[4].wait_reachable(1, since)
-    lifetime = leader.sysfs('uuid')
+    uuid = leader.sysfs('uuid')
     generation = int(leader.sysfs('generation')) + 1
 
     # The delay leaves time to drop the frames that announce the decision. It
@@ -45,7 +45,7 @@ def test_view_that_only_the_leader_installed_is_installed_by_the_rest(lab):
         event, joined_here = wait_view(node)
         assert event.time > cut.time >= installed.time, 'the partition came too late'
         assert joined_here == joined
-        assert node.sysfs('uuid') == lifetime
+        assert node.sysfs('uuid') == uuid
     # Node 4 may have given up and be joining anew, which does not matter here.
     lab.hosts[4].kill()
     assert cluster.wait_recovered(1, since) in (2, 3)

@@ -19,9 +19,9 @@ FENCE_CONF = '[default]\nagent = /bin/false\n' + ''.join(
 
 
 class Nodes(Namespaces):
-    """Five machines, of which the first three have the files of the cluster "alpha".
+    """Five hosts, of which the first three have the files of the cluster "alpha".
 
-    Machine N keeps its files in /tmp/N, a separate filesystem. /tmp/first is a
+    Host N keeps its files in /tmp/N, a separate filesystem. /tmp/first is a
     backup of the original files.
     """
 
@@ -253,7 +253,7 @@ def remove_majority(nodes):
 
 
 def grow_to_two_nodes(nodes, nodeid):
-    """Machine 2 returns under a new node ID."""
+    """Host 2 returns under a new node ID."""
     nodes.add_plug(1, nodeid)
     assert 'votes=1' in nodes.command(1, 'add', 'two=10.78.0.2')
     nodes.copy_files(1, 2)
@@ -323,7 +323,7 @@ def replay_removal_notices(nodes):
     recorder.kill()
 
 
-def test_removed_nodes_with_old_files_are_told_of_their_removal(lab):
+def test_removed_nodes_with_old_files_are_notified_of_their_removal(lab):
     """Nodes 2 and 3 are a majority by their files, which lack the only member's address."""
     def start_from_backup():
         for nodeid in 2, 3:
@@ -374,7 +374,7 @@ def test_removed_nodes_with_old_files_are_told_of_their_removal(lab):
 
 @pytest.mark.lab(hosts=4, **gfs2.NEEDS)
 def test_gfs2_stays_mounted_while_nodes_are_added_and_removed(lab):
-    """A fourth node gets a journal, joins and fails. Then two more are lost for good."""
+    """A fourth node gets a journal, joins and fails. Then two more are lost permanently."""
     def start_units(*nodeids):
         files = {path: first.read_bytes(path) for path in first.run('ls /etc/vcs/lab.*').split()}
         for nodeid in nodeids:

@@ -9,7 +9,7 @@ import os
 import pytest
 
 from stack import reserve
-from stack.reserve import PATH_TIMEOUT, RESET, WATCHDOG, ReserveCluster, cut_entry, off_entry
+from stack.reserve import PATH_TIMEOUT, RESET, WATCHDOG, ReserveCluster, fenced_entry, off_entry
 from stack.san import CLUSTER_NETWORK, DISK_MIB, IQN, PATHS, wwid
 
 pytestmark = pytest.mark.lab(**reserve.NEEDS)
@@ -44,15 +44,15 @@ def test_fence_waits_for_a_write_in_the_target(lab):
     for path in PATHS:
         cluster.san.log_out(3, path)
         cluster.san.log_in([3], path)
-        cluster.wait_arming([3], '^complete.*through 4 paths$')
+        cluster.wait_unfence([3], '^complete.*through 4 paths$')
     start = fence_behind_held_write(lab, cluster, 4)
     cluster.wait_lines([1, 2])
-    cluster.check_cut(3, start)
+    cluster.check_fenced(3, start)
 
 
 @pytest.mark.slow
 def test_preemption_without_a_reply_is_not_a_fence(lab):
-    """R2: the write is held until the survivor gives up the path of its preemption."""
+    """R2: the write is held until the survivor abandons the path of its preemption."""
     cluster = ReserveCluster(lab).start()
     start = fence_behind_held_write(lab, cluster, 2 * PATH_TIMEOUT)
     cluster.wait_decided(1, 'fence-result 3 .*cannot be proven to have ended', start)
@@ -73,11 +73,11 @@ def test_node_with_an_incomplete_disk_list_neither_mounts_nor_fences(lab):
     cluster.mount(2, 3)
     lab.hosts[1].run('! mount -t gfs2 /dev/mapper/disk2 /mnt')
     lab.wait_for(f'add "disk = {wwid(2)}"', 1, 'dlmd')
-    # Node 1 cannot cut node 3 off from both disks, and leaves the keys to node 2.
+    # Node 1 cannot preempt node 3 on both disks, and leaves the keys to node 2.
     start = cluster.isolate(3)
     cluster.wait_decided(1, 'fence-result 3 node 1 .*uses 2 disks', start)
-    cluster.wait_decided(1, cut_entry(3), start)
-    cluster.check_cut(3, start)
+    cluster.wait_decided(1, fenced_entry(3), start)
+    cluster.check_fenced(3, start)
 
 
 @pytest.mark.lab(hosts=3)
@@ -85,7 +85,7 @@ def test_exactly_one_of_two_nodes_survives_a_partition(lab):
     """R4"""
     cluster = ReserveCluster(lab).start(options='two_node = 1')
     cluster.write()
-    # The second time, the node with the head start has lost its disks, but
+    # The second time, the node with the shorter fence delay has lost its disks, but
     # can still reach a power switch.
     for winner, loser, paths in (1, 2, ()), (2, 1, PATHS):
         cluster.cluster[loser].start_fenced()
@@ -93,10 +93,10 @@ def test_exactly_one_of_two_nodes_survives_a_partition(lab):
         start = cluster.isolate(loser, *paths)
         exited = lab.hosts[loser].wait_exit(10)
         off = cluster.wait_decided(winner, off_entry(loser), start)
-        cut = cluster.check_cut(loser, start)
+        fenced = cluster.check_fenced(loser, start)
         requested = cluster.decided(winner, 'provider .*fenced', start)
-        assert cluster.wait_lines_after([winner], cut) - requested <= WRITES_AFTER_VIEW
-        assert exited < off <= cut + reserve.OFF_AFTER_CUT
+        assert cluster.wait_lines_after([winner], fenced) - requested <= WRITES_AFTER_VIEW
+        assert exited < off <= fenced + reserve.OFF_AFTER_FENCE
         cluster.join(loser, options='two_node = 1')
         cluster.write(loser)
 
@@ -111,22 +111,22 @@ def test_nodes_that_restart_fence_the_missing_one(lab):
     cluster.scribble(3)
     cluster.join(1, 2, options='wait_for_all = 0')
     cluster.write(1, 2)
-    cluster.check_cut(3, start)
+    cluster.check_fenced(3, start)
     cluster.wait_decided(1, off_entry(3), start)
     assert len(cluster.san.keys()) == 4, 'old keys are left'
 
 
 def fence_on_fifty_disks(lab):
-    """Return the time from the new view to the cut."""
+    """Return the time from the new view to the storage fence."""
     cluster = ReserveCluster(lab).start()
     cluster.mount()
     cluster.isolate(3)
-    after_view = (cluster.wait_decided(1, cut_entry(3), 0) -
+    after_view = (cluster.wait_decided(1, fenced_entry(3), 0) -
                   cluster.decided(1, 'member-failed 3', 0))
     preemptions = cluster.san.preemptions(3, 0)
     assert len(preemptions) == 50
     in_target = max(preemptions) - min(cluster.san.logged('preempts .*', 0))
-    print(f'{in_target * 1000:.1f} ms in the target; cut {after_view * 1000:.1f} ms after the view')
+    print(f'{in_target * 1000:.1f} ms in the target, {after_view * 1000:.1f} ms from view to fence')
     return cluster, after_view
 
 
@@ -134,7 +134,7 @@ def fence_on_fifty_disks(lab):
 @pytest.mark.lab(disk_size=50 * DISK_MIB)
 def test_fifty_disks_are_fenced_in_parallel(lab):
     cluster, after_view = fence_on_fifty_disks(lab)
-    cluster.check_cut(3, 0)
+    cluster.check_fenced(3, 0)
     assert after_view <= 0.2
 
 
@@ -167,7 +167,7 @@ def test_outage_of_either_network_reboots_no_node(lab):
 def test_node_without_a_watchdog_is_never_declared_off(lab):
     """R6"""
     cluster = ReserveCluster(lab).start(watchdog=False)
-    cluster.wait_arming([3], '^degraded.*without a watchdog')
+    cluster.wait_unfence([3], '^degraded.*without a watchdog')
     cluster.write()
     start = cluster.isolate(3, *PATHS)
     cluster.wait_decided(1, 'fence-result 3 .*the node has no watchdog', start)
@@ -193,7 +193,7 @@ def test_watchdog_is_not_fed_without_the_lease(lab):
     lab.hosts[3].run('timeout 1 watchdog -F -T 2 /dev/watchdog0; exec 3>/dev/watchdog0; '
                      'echo 3 >/sys/module/vcs_reserve/parameters/watchdog')
     cluster.up()
-    cluster.wait_arming(cluster.nodeids, '^complete.*through 4 paths$')
+    cluster.wait_unfence(cluster.nodeids, '^complete.*through 4 paths$')
     lab.sleep(WATCHDOG)
     start = cluster.isolate(3, *PATHS)
     assert lab.hosts[3].wait_exit(10) - start <= RESET - WATCHDOG + 2
@@ -217,8 +217,8 @@ def test_lease_runs_from_the_request_and_not_from_its_reply(lab):
     assert lab.hosts[3].wait_exit(10) - start <= RESET + 0.5
 
 
-def test_exclusive_program_moves_only_when_its_node_is_off(lab):
-    """Node 3 leaves by force and its program stops, but the others cannot know that."""
+def test_exclusive_service_moves_only_when_its_node_is_off(lab):
+    """Node 3 leaves by force and its service stops, but the others cannot know that."""
     cluster = ReserveCluster(lab).start()
     for nodeid in 3, 1:
         lab.hosts[nodeid].spawn('exec vcsctl run --group g -- sh -c "echo runs; sleep 1000"', 'run')
@@ -258,7 +258,7 @@ def test_lease_is_timed_after_the_fencing_node_fails(lab):
 def test_leaving_ends_the_lease(lab):
     cluster = ReserveCluster(lab).start()
     lab.hosts[3].run(f'vcsctl down lab && {reserve.UP}')
-    cluster.wait_arming([3], '^complete.*through 4 paths$')
+    cluster.wait_unfence([3], '^complete.*through 4 paths$')
     # This time no other node receives the message that a node is leaving.
     for nodeid in cluster.nodeids:
         lab.network.disconnect(nodeid, CLUSTER_NETWORK)
@@ -316,10 +316,10 @@ def run_rounds(lab, faults):
         cluster.expect_failure(victim)
         fault(lab, cluster, victim)
         exited = lab.hosts[victim].wait_exit()
-        cut, off = cluster.check_off(survivors[0], victim, start)
+        fenced, off = cluster.check_off(survivors[0], victim, start)
         assert cluster.san.writes(victim, start), 'the target logged no write of the victim'
         view = cluster.decided(survivors[0], f'member-failed {victim}', start)
-        assert cluster.wait_lines_after(survivors, max(view, cut)) - view <= WRITES_AFTER_VIEW
+        assert cluster.wait_lines_after(survivors, max(view, fenced)) - view <= WRITES_AFTER_VIEW
         assert exited < off or fault is pause_for_a_minute
         cluster.join(victim)
         cluster.write(victim)

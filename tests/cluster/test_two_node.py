@@ -115,7 +115,7 @@ def test_fence_cancelled_between_two_power_supplies_is_reported(lab):
 
 # With userbridge, corosync has the nodelist.
 @pytest.mark.lab(providers=['cman'])
-def test_fence_trial_shortens_the_fence_delay(lab):
+def test_fence_test_shortens_the_fence_delay(lab):
     def install(host):
         configuration.install(host, files)
         host.run('exec modprobe vcs')
@@ -130,16 +130,16 @@ def test_fence_trial_shortens_the_fence_delay(lab):
         configuration.start_unit(host)
     configuration.wait_output(second, 'status lab', 'member, quorate', 90)
     second.run('exec vcsctl down lab')
-    trial = first.spawn('exec vcsctl fence lab 2 --test --yes', 'trial')
-    lab.wait_for('waiting for node 2 to rejoin', 1, 'trial', timeout=300)
+    fence_test = first.spawn('exec vcsctl fence lab 2 --test --yes', 'fence-test')
+    lab.wait_for('waiting for node 2 to rejoin', 1, 'fence-test', timeout=300)
     second.wait_up()
     install(second)
     # A node is a member before its peers learn that its unit can store the nodelist.
     second.run('exec vcsctl up lab', 90)
-    lab.wait_for('^waiting up to .* does not store the nodelist', 1, 'trial')
+    lab.wait_for('^waiting up to .* does not store the nodelist', 1, 'fence-test')
     unit = configuration.start_unit(second)
-    trial.result(90)
-    lab.wait_for(r'node 2 now has a fence delay of \d s', 1, 'trial')
+    fence_test.result(90)
+    lab.wait_for(r'node 2 now has a fence delay of \d s', 1, 'fence-test')
 
     # There is no quorum until the first heartbeat of a new member. A change waits for it.
     second.run('exec vcsctl down lab')

@@ -30,12 +30,12 @@ class Member:
         return [event.text for event in self.node.lab.events.find(
             pattern, self.node.nodeid, self._source, since)]
 
-    def wait_round(self, pattern, since):
-        """Wait until a round whose "start" line matches has finished."""
+    def wait_recovery(self, pattern, since):
+        """Wait until a recovery whose "start" line matches has finished."""
         def is_finished():
             return any(self.find(f'^finish {line.split()[1]}$', since)
                        for line in self.find(f'^start .*{pattern}', since))
-        self.node.lab.wait_until(is_finished, 30, f'node {self.node.nodeid} to finish a round '
+        self.node.lab.wait_until(is_finished, 30, f'node {self.node.nodeid} to finish a recovery '
                                                   f'that matches /{pattern}/')
 
     def kill(self):
@@ -48,7 +48,7 @@ def form_group(cluster, manual=()):
     since = cluster.lab.cursor()
     members = {node.nodeid: Member(node) for node in cluster}
     for member in members.values():
-        member.wait_round(f'members {",".join(map(str, members))} ', since)
+        member.wait_recovery(f'members {",".join(map(str, members))} ', since)
     for nodeid in manual:
         members[nodeid].command('hand')
     return members

@@ -1,7 +1,7 @@
 # SPDX-License-Identifier: GPL-2.0-only
 """Real-time load on a node whose daemons run under systemd; for a test and a benchmark."""
 
-# Options of guest/hog.c, in the order of use: the second disables throttling for good.
+# Options of guest/hog.c, in the order of use: the second disables throttling permanently.
 LOADS = {'default throttling': '-t', 'no throttling': ''}
 OUTCOMES = 'stays', 'daemon killed', 'evicted'
 # By then systemd has acted on a watchdog that has expired.

@@ -14,7 +14,7 @@ import statistics
 from . import filesystems
 from .cluster import Cluster
 
-# The step, what it waits for, and its code in the decision log or its kernel
+# The step, what it waits for, and its code in the cluster log or its kernel
 # message. The pattern's group is the filesystem.
 STEPS = (
     ('suspected', 'missed heartbeats', r'^suspect()$'),

@@ -18,8 +18,8 @@ from .filesystems import Filesystems
 WATCHDOG = 7
 # A host that hangs has been reset by then.
 RESET = 8.5
-OFF_AFTER_CUT = 10
-# iSCSI has given up a silent path by then.
+OFF_AFTER_FENCE = 10
+# iSCSI has abandoned a silent path by then.
 PATH_TIMEOUT = 16
 
 PRELOAD = '/usr/lib/lab/hardware_watchdog.so'
@@ -38,7 +38,7 @@ NEEDS = {**san.needs(disks=2), 'software': (san.INITIATOR, add_preload), 'provid
          'portable': False}
 
 
-def cut_entry(nodeid):
+def fenced_entry(nodeid):
     return f'fence-complete {nodeid} storage-fenced'
 
 
@@ -93,13 +93,13 @@ class ReserveCluster(Filesystems):
         self.start_dlmd(*nodeids)
 
     def start(self, **arguments):
-        """Join all nodes and wait until they are armed on all paths. Returns self."""
+        """Join all nodes and wait until they are unfenced on all paths. Returns self."""
         self.join(**arguments)
-        self.wait_arming(
+        self.wait_unfence(
             self.nodeids, f'^(complete|degraded|no-storage).* by {2 * len(self.san.disks)} paths')
         return self
 
-    def wait_arming(self, nodeids, pattern):
+    def wait_unfence(self, nodeids, pattern):
         """Wait until pattern matches "UNFENCE_STATE: UNFENCE_DETAIL"."""
         def read(host, path):
             # The file does not exist before the join.
@@ -148,27 +148,27 @@ class ReserveCluster(Filesystems):
             self.lab.sleep(1)
         raise CheckFailed(f'node {nodeid} has not logged "{pattern}" within 30 s')
 
-    def check_cut(self, victim, start):
-        """It was declared cut after the last preemption, and wrote nothing later.
+    def check_fenced(self, victim, start):
+        """It was declared storage-fenced after the last preemption, and wrote nothing later.
 
-        Returns when it was declared cut.
+        Returns when it was declared storage-fenced.
         """
         preemptions = self.san.preemptions(victim, start)
         assert len(preemptions) == len(self.san.disks), f'preempted at {preemptions}'
         survivor = next(node.nodeid for node in self.cluster
                         if node.nodeid != victim and node.host.state == 'up')
-        cut = self.decided(survivor, cut_entry(victim), start)
-        assert cut and cut >= max(preemptions), f'cut at {cut}, preempted at {preemptions}'
+        fenced = self.decided(survivor, fenced_entry(victim), start)
+        assert fenced and fenced >= max(preemptions), f'fenced {fenced}, preempted {preemptions}'
         late = self.san.writes(victim, max(preemptions))
         assert not late, f'{len(late)} writes of node {victim} reached a disk after its fence'
-        return cut
+        return fenced
 
     def check_off(self, survivor, victim, start):
-        """Like check_cut(), and it is declared off when its lease has expired.
+        """Like check_fenced(), and it is declared off when its lease has expired.
 
         Returns both times.
         """
         off = self.wait_decided(survivor, off_entry(victim), start)
-        cut = self.check_cut(victim, start)
-        assert RESET < off - cut <= OFF_AFTER_CUT, f'off {off - cut:.2f} s after the cut'
-        return cut, off
+        fenced = self.check_fenced(victim, start)
+        assert RESET < off - fenced <= OFF_AFTER_FENCE, f'off {off - fenced:.2f} s after the fence'
+        return fenced, off

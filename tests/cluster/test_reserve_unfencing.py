@@ -10,7 +10,7 @@ import re
 import pytest
 
 from stack import reserve
-from stack.reserve import PATH_TIMEOUT, TRUST_LIO, ReserveCluster, cut_entry
+from stack.reserve import PATH_TIMEOUT, TRUST_LIO, ReserveCluster, fenced_entry
 from stack.san import CLUSTER_NETWORK, FIRST_DISK, PATHS, wwid
 
 pytestmark = pytest.mark.lab(**reserve.NEEDS)
@@ -39,7 +39,7 @@ def join_with_a_silent_path(lab):
     lab.sleep(reserve.WATCHDOG)
     lab.network.disconnect(3, PATHS[1])
     cluster.up()
-    cluster.wait_arming([3], '^pending.*one of the paths does not respond')
+    cluster.wait_unfence([3], '^pending.*one of the paths does not respond')
     return cluster
 
 
@@ -62,13 +62,13 @@ def test_disk_with_a_foreign_key_is_refused(lab):
                        'profile=real,peers=1@10.77.0.1+2@10.77.0.2+3@10.77.0.3,wait_for_all=1',
                        [1, 2])
         cluster.up(3)
-        cluster.wait_arming([3], f'^pending: {wwid(2)}: {reason}')
+        cluster.wait_unfence([3], f'^pending: {wwid(2)}: {reason}')
         report = lab.hosts[3].run('! vcsctl check lab')
         assert re.search(f'^FAIL.*{wwid(2)}: {reason}', report, re.M), report
         lab.hosts[3].run('timeout 3 vcsctl run --group g -- touch /run/ran; [ ! -e /run/ran ]')
         lab.hosts[1].run(register.format(0))
         # Nodes 1 and 2 have no keys, but did not join before node 3.
-        cluster.wait_arming([3], '^(complete|degraded|no-storage)')
+        cluster.wait_unfence([3], '^(complete|degraded|no-storage)')
         cluster.down()
 
 
@@ -80,11 +80,11 @@ def test_node_without_quorum_registers_no_key(lab):
     # R4 needs the same order of the disks everywhere, whatever the file says.
     cluster.configure(cluster.nodeids, disks=[2, 1])
     cluster.up()
-    cluster.wait_arming([3], f'{wwid(1)}: disk not found on this host')
+    cluster.wait_unfence([3], f'{wwid(1)}: disk not found on this host')
     lab.network.disconnect(3, CLUSTER_NETWORK)
     lab.sleep(2)
     cluster.san.log_in([3], *PATHS)
-    cluster.wait_arming([3], 'waiting for quorum')
+    cluster.wait_unfence([3], 'waiting for quorum')
     assert len(cluster.san.keys()) == 4
 
 
@@ -97,7 +97,7 @@ def test_disks_are_not_reserved_against_a_member_without_a_key(lab):
     lab.wait_for(f'add "disk = {wwid(1)}"', 1, 'dlmd')
     cluster.down(3)
     cluster.up(2)
-    cluster.wait_arming([2], '^pending.*node 1 has no key')
+    cluster.wait_unfence([2], '^pending.*node 1 has no key')
     lab.hosts[1].run('dd if=/dev/zero of=/dev/mapper/disk1 bs=4k count=2 oflag=direct')
 
 
@@ -107,23 +107,23 @@ def test_disk_list_survives_a_nodelist_change_and_keys_persist(lab):
     cluster.connect()
     for node in cluster.cluster:
         node.host.start('exec vcsctl up --foreground lab')
-    cluster.wait_arming(cluster.nodeids, '^(complete|degraded|no-storage)')
+    cluster.wait_unfence(cluster.nodeids, '^(complete|degraded|no-storage)')
     lab.hosts[1].run('vcsctl set lab 3 votes=0')
     assert len(re.findall('^disk', lab.hosts[1].read('/etc/vcs/lab.conf'), re.M)) == 2
     assert 'Activated' in cluster.san.target.read(f'{FIRST_DISK}/pr/res_aptpl_active')
 
 
 def test_lease_applies_as_soon_as_a_key_is_registered(lab):
-    """R6: the node is not armed yet."""
+    """R6: the node is not unfenced yet."""
     start = join_with_a_silent_path(lab).isolate(3, *PATHS)
     assert lab.hosts[3].wait_exit(10) - start <= reserve.RESET
 
 
 @pytest.mark.slow
-def test_node_is_armed_when_a_silent_path_goes_offline(lab):
+def test_node_is_unfenced_when_a_silent_path_goes_offline(lab):
     cluster = join_with_a_silent_path(lab)
     lab.hosts[3].run(SET_OFFLINE.format('1:*'))
-    cluster.wait_arming([3], '^(complete|degraded|no-storage).* through 2 paths')
+    cluster.wait_unfence([3], '^(complete|degraded|no-storage).* through 2 paths')
 
 
 # Paths of a member
@@ -138,13 +138,13 @@ def test_late_paths_get_the_key_before_they_are_used(lab):
     lab.sleep(PATH_TIMEOUT)
     cluster.up()
     cluster.start_dlmd()
-    cluster.wait_arming([2], '^degraded.* through 2 paths; but path .* not registered yet')
+    cluster.wait_unfence([2], '^degraded.* through 2 paths; but path .* not registered yet')
     cluster.write()
     # A write on a path without the key would fail, and GFS2 would withdraw.
     cluster.san.log_in([3], PATHS[1])
     lab.network.heal()
     cluster.san.reinstate(2)
-    cluster.wait_arming(cluster.nodeids, '^(complete|degraded|no-storage).* through 4 paths$')
+    cluster.wait_unfence(cluster.nodeids, '^(complete|degraded|no-storage).* through 4 paths$')
     lab.network.disconnect(2, PATHS[1])
     lab.network.disconnect(3, PATHS[0])
     lab.sleep(PATH_TIMEOUT)
@@ -168,11 +168,11 @@ def test_node_that_loses_one_of_two_disks_is_fenced(lab):
     start = lab.now()
     cluster.expect_failure(3)
     lab.hosts[3].run(SET_OFFLINE.format('*:1'))
-    cluster.wait_arming([3], f'^no-storage.*but {wwid(2)} does not respond')
+    cluster.wait_unfence([3], f'^no-storage.*but {wwid(2)} does not respond')
     lab.hosts[3].run('vcsctl check lab | grep "^FAIL.*cannot fence other nodes"')
     lab.hosts[3].wait_exit(40)
     cluster.wait_lines([1, 2])
-    cluster.check_cut(3, start)
+    cluster.check_fenced(3, start)
 
 
 @pytest.mark.slow
@@ -184,7 +184,7 @@ def test_unavailable_path_gets_the_key_when_it_becomes_active(lab):
     cluster.connect()
     cluster.san.set_available(PATHS[1], False)
     cluster.up()
-    cluster.wait_arming([3], '^degraded.* through 3 paths; but path .* not registered yet')
+    cluster.wait_unfence([3], '^degraded.* through 3 paths; but path .* not registered yet')
     lab.hosts[3].run(f'! {command}', 5)
     lab.sleep(0.1)
     cluster.san.set_available(PATHS[1], True)
@@ -194,17 +194,17 @@ def test_unavailable_path_gets_the_key_when_it_becomes_active(lab):
 @pytest.mark.slow
 def test_new_path_is_checked_like_the_first(lab):
     cluster, host = join_with_one_path(lab), lab.hosts[3]
-    cluster.wait_arming([3], '^(complete|degraded|no-storage)')
+    cluster.wait_unfence([3], '^(complete|degraded|no-storage)')
     host.run(TRUST_LIO.format(0))
     cluster.san.log_in([3], PATHS[1])
     lab.sleep(2)
-    cluster.wait_arming([3], 'through 2 paths; but path .* not registered yet')
-    # A path with another key cannot be registered, but does not block programs.
+    cluster.wait_unfence([3], 'through 2 paths; but path .* not registered yet')
+    # A path with another key cannot be registered, but does not block applications.
     host.run(f'sg_persist -n -o -I -S 1 /dev/sdc && {TRUST_LIO.format(1)}')
-    cluster.wait_arming([3], 'through 3 paths; but path .* not registered yet')
+    cluster.wait_unfence([3], 'through 3 paths; but path .* not registered yet')
     lab.sleep(1)
     host.run('sg_persist -n -o -I -S 0 /dev/sdc', 5)
-    cluster.wait_arming([3], '^complete.*through 4 paths$')
+    cluster.wait_unfence([3], '^complete.*through 4 paths$')
 
 
 # R5: paths of a fenced node
@@ -215,11 +215,11 @@ def test_fenced_node_cannot_write_on_a_new_path(lab):
     cluster, host = join_with_one_path(lab), lab.hosts[3]
     cluster.mount()
     start = cluster.isolate(3, PATHS[0])
-    cluster.wait_decided(1, cut_entry(3), start)
+    cluster.wait_decided(1, fenced_entry(3), start)
     host.start('exec scribble /dev/sdc /dev/sdd')
     host.start(cluster.san.login_command(PATHS[1]))
     host.wait_exit(2)
-    cluster.check_cut(3, start)
+    cluster.check_fenced(3, start)
 
 
 def fence_invisibly(lab):
@@ -229,7 +229,7 @@ def fence_invisibly(lab):
     Returns the cluster, the key and the start time.
     """
     cluster = join_with_one_path(lab, watchdog=False)
-    cluster.wait_arming(cluster.nodeids, '^(complete|degraded|no-storage)')
+    cluster.wait_unfence(cluster.nodeids, '^(complete|degraded|no-storage)')
     key = key_of(cluster, 3)
     lab.hosts[2].run('killall vcs-dlmd; vcsctl down lab')
     start = cluster.isolate(3, PATHS[0])
