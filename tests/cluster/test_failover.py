@@ -279,7 +279,7 @@ def test_starved_node_stays_a_member_until_the_stall_timeout(lab):
     since = lab.cursor()
     lab.hosts[3].start('exec hog 600')
     assert cluster.wait_recovered(3, since) == 1
-    assert 'stand still' in cluster[1].wait_event('suspect', since, nodeid=3).match['text']
+    assert 'processes stalled' in cluster[1].wait_event('suspect', since, nodeid=3).match['text']
     cluster.wait_members([1, 2])
     cluster.wait_commits(1, 2)
     cluster.finish()

@@ -299,7 +299,8 @@ def test_cluster_grows_to_five_nodes_and_shrinks_to_one(lab):
     return_from_backup(nodes)
     remove_two_nodes(nodes)
     keep_new_key_from_removed_nodes(nodes)
-    assert not lab.events.find('member-failed(?!, node 4: absent)|running host|another machine', source='kernel')
+    assert not lab.events.find('member-failed(?!, node 4: absent)|running host|another host',
+                               source='kernel')
 
     restart_from_stored_nodelist(nodes)
     remove_majority(nodes)

@@ -96,7 +96,8 @@ class ReserveCluster(Filesystems):
         """Join all nodes and wait until they are unfenced on all paths. Returns self."""
         self.join(**arguments)
         self.wait_unfence(
-            self.nodeids, f'^(complete|degraded|no-storage).* by {2 * len(self.san.disks)} paths')
+            self.nodeids,
+            f'^(complete|degraded|no-storage).* through {2 * len(self.san.disks)} paths')
         return self
 
     def wait_unfence(self, nodeids, pattern):
