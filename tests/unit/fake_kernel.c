@@ -48,8 +48,7 @@ static void put_group(struct nl_msg *msg, const char *name)
 
 static void ctrl_reply_append(struct nl_msg *msg)
 {
-	memcpy(ctrl_reply + ctrl_reply_len, nlmsg_hdr(msg),
-	       nlmsg_hdr(msg)->nlmsg_len);
+	memcpy(ctrl_reply + ctrl_reply_len, nlmsg_hdr(msg), nlmsg_hdr(msg)->nlmsg_len);
 	ctrl_reply_len += NLMSG_ALIGN(nlmsg_hdr(msg)->nlmsg_len);
 }
 
@@ -173,8 +172,7 @@ void fake_push_errno(int err)
 	packet_enqueue((struct packet){ .err = err });
 }
 
-void fake_push_error_of(unsigned int last, int err, const char *text,
-			int offset)
+void fake_push_error_of(unsigned int last, int err, const char *text, int offset)
 {
 	struct nl_msg *msg = nlmsg_alloc_size(SENT_MAX);
 	struct nlmsgerr e = { .error = err };

@@ -48,8 +48,7 @@ static bool request_dequeue(struct actor *actor, int cmd)
 		return false;
 	actor->request[cmd] = actor->inbox[i].request;
 	actor->nr--;
-	memmove(&actor->inbox[i], &actor->inbox[i + 1],
-		(actor->nr - i) * sizeof(*actor->inbox));
+	memmove(&actor->inbox[i], &actor->inbox[i + 1], (actor->nr - i) * sizeof(*actor->inbox));
 	return true;
 }
 
@@ -64,8 +63,7 @@ static void on_join(struct vcs_bridge *bridge, uint64_t seq,
 	actor->incarnation = incarnation;
 }
 
-static void on_leave(struct vcs_bridge *bridge, uint64_t seq,
-		     enum vcs_ub_how how, void *arg)
+static void on_leave(struct vcs_bridge *bridge, uint64_t seq, enum vcs_ub_how how, void *arg)
 {
 	(void)bridge;
 	request_enqueue(arg, VCS_UB_CMD_LEAVE, seq)->value = how;

@@ -43,8 +43,7 @@ static void put_member(struct actor *actor, uint32_t nodeid)
 	vcsi_put_u32(s, VCS_UB_NODE_A_NODEID, nodeid);
 	vcsi_put_u64(s, VCS_UB_NODE_A_INCARNATION,
 		     nodeid == 1 ? actor->incarnation : 0x100000 + nodeid);
-	vcsi_put_u64(s, VCS_UB_NODE_A_JOINED_GENERATION,
-		     nodeid == 1 ? 1 : actor->generation + 1);
+	vcsi_put_u64(s, VCS_UB_NODE_A_JOINED_GENERATION, nodeid == 1 ? 1 : actor->generation + 1);
 	vcsi_put_u32(s, VCS_UB_NODE_A_VOTES, 1);
 	vcsi_nest_end(s, nest);
 }
@@ -104,8 +103,7 @@ static int send_many_members(struct actor *actor, const struct step *step)
 	struct nl_msg *own = s->tx;
 
 	s->tx = nlmsg_alloc_size(MANY_BYTES);
-	if (!s->tx || setsockopt(s->fd, SOL_SOCKET, SO_SNDBUFFORCE, &size,
-				 sizeof(size)))
+	if (!s->tx || setsockopt(s->fd, SOL_SOCKET, SO_SNDBUFFORCE, &size, sizeof(size)))
 		err(2, "no buffer space for %u members", nr);
 	view_begin(actor, true);
 	for (i = 1; i <= nr; i++)
@@ -125,8 +123,7 @@ static void bad_ping(struct actor *actor, const struct step *step)
 
 	vcsi_begin(s, VCS_UB_CMD_PING);
 	if (step_arg(step, "unterminated"))
-		vcsi_put(s, VCS_UB_A_CLUSTER, bridge->cluster,
-			 strlen(bridge->cluster));
+		vcsi_put(s, VCS_UB_A_CLUSTER, bridge->cluster, strlen(bridge->cluster));
 	else if (!step_arg(step, "no_cluster"))
 		vcsi_put_string(s, VCS_UB_A_CLUSTER, bridge->cluster);
 	if (!step_arg(step, "no_cookie"))

@@ -165,8 +165,7 @@ static bool read_sysfs(const char *file, char *value, size_t len)
 }
 
 /* A missing file has the value "gone". */
-static int await_sysfs(const struct step *step, const char *file,
-		       const char *wanted)
+static int await_sysfs(const struct step *step, const char *file, const char *wanted)
 {
 	char value[64] = "";
 	int ms;
@@ -255,8 +254,7 @@ static int do_unchanged(struct actor *actor, const struct step *step)
 	       step_fail(step, "the state differs from the snapshot");
 }
 
-static const char *check_reply(const struct step *step, int ret,
-			       const struct vcs_error *e)
+static const char *check_reply(const struct step *step, int ret, const struct vcs_error *e)
 {
 	static char text[512];
 
@@ -273,8 +271,7 @@ static const char *check_reply(const struct step *step, int ret,
 	       !strstr(e->text, step->message) ? text : NULL;
 }
 
-static int do_send(struct actor *actor, const struct step *step, verb_fn fn,
-		   unsigned int times)
+static int do_send(struct actor *actor, const struct step *step, verb_fn fn, unsigned int times)
 {
 	static const struct actor *after_actor;
 	static struct snapshot before, after;
@@ -288,8 +285,7 @@ static int do_send(struct actor *actor, const struct step *step, verb_fn fn,
 	else if (compare)
 		snapshot_take(&before, actor, cluster);
 	for (; times && !wrong; times--)
-		wrong = check_reply(step, fn(actor, step),
-				    vcs_bridge_error(actor->bridge));
+		wrong = check_reply(step, fn(actor, step), vcs_bridge_error(actor->bridge));
 	if (wrong)
 		return step_fail(step, wrong);
 	if (!compare)

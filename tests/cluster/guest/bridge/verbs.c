@@ -23,8 +23,7 @@
 static struct vcs_bridge_member members[VCS_BRIDGE_NODES_MAX];
 static struct vcs_bridge_departed departed[VCS_BRIDGE_NODES_MAX];
 
-static void get_uuid(uint8_t *uuid, const struct actor *actor,
-		     const struct step *step)
+static void get_uuid(uint8_t *uuid, const struct actor *actor, const struct step *step)
 {
 	const char *str = step_arg(step, "uuid");
 
@@ -121,8 +120,7 @@ static size_t get_departed(const struct actor *actor, const struct step *step)
 	uint64_t reason;
 
 	while (str && *str) {
-		str = get_node(actor, step, str, &d->nodeid, &d->incarnation,
-			       &reason);
+		str = get_node(actor, step, str, &d->nodeid, &d->incarnation, &reason);
 		d->reason = reason;
 		str += *str == ',';
 		d++;

@@ -40,8 +40,7 @@ static void check(const char *what, bool good)
 	printf("FAIL %s\n", what);
 }
 
-static void check_ret(const char *what, int ret, int wanted,
-		      const struct vcs_error *e)
+static void check_ret(const char *what, int ret, int wanted, const struct vcs_error *e)
 {
 	check(what, ret == wanted);
 	if (ret != wanted)
@@ -59,14 +58,12 @@ static void on_join(struct vcs_bridge *bridge, uint64_t seq,
 	joined = incarnation;
 }
 
-static void on_leave(struct vcs_bridge *bridge, uint64_t seq,
-		     enum vcs_ub_how how, void *arg)
+static void on_leave(struct vcs_bridge *bridge, uint64_t seq, enum vcs_ub_how how, void *arg)
 {
 	(void)arg;
 	left = seq;
 	check("the leave is clean", how == VCS_UB_HOW_CLEAN);
-	check_ret("reply to LEAVE", vcs_bridge_result(bridge, seq), 0,
-		  vcs_bridge_error(bridge));
+	check_ret("reply to LEAVE", vcs_bridge_result(bridge, seq), 0, vcs_bridge_error(bridge));
 }
 
 static void on_submit(struct vcs_bridge *bridge, uint64_t seq,
@@ -130,8 +127,7 @@ static void test_module_watch(void)
 	struct vcs_error e = { 0 };
 	struct pollfd fd = { .events = POLLIN };
 
-	check_ret("open a watch", vcs_watch_open(&watch, VCS_UB_GENL_NAME, &e), 0,
-		  &e);
+	check_ret("open a watch", vcs_watch_open(&watch, VCS_UB_GENL_NAME, &e), 0, &e);
 	check("no module yet", !vcs_watch_present(watch));
 	fd.fd = vcs_watch_fd(watch);
 	check("no notification yet", !poll(&fd, 1, 0));
@@ -173,16 +169,12 @@ static void test_views(struct vcs_bridge *bridge)
 	members[3].nodeid = 4;
 	members[NODES].nodeid = NODES + 1;
 	view.nr_members = NODES + 1;
-	check_ret("one node too many", vcs_bridge_view(bridge, &view), -EINVAL,
-		  e);
+	check_ret("one node too many", vcs_bridge_view(bridge, &view), -EINVAL, e);
 	view.nr_members = NODES;
 	check_ret("the largest view", vcs_bridge_view(bridge, &view), 0, e);
-	check_ret("quorate", vcs_bridge_quorate(bridge, view.uuid, 1, true,
-						"bridgetest"), 0, e);
-	check_ret("the same view again", vcs_bridge_view(bridge, &view),
-		  -ESTALE, e);
-	check_ret("reply to an unknown request", vcs_bridge_result(bridge, 4711),
-		  -ENOENT, e);
+	check_ret("quorate", vcs_bridge_quorate(bridge, view.uuid, 1, true, "bridgetest"), 0, e);
+	check_ret("the same view again", vcs_bridge_view(bridge, &view), -ESTALE, e);
+	check_ret("reply to an unknown request", vcs_bridge_result(bridge, 4711), -ENOENT, e);
 	check("the error names SEQ", !strcmp(e->attr, "SEQ"));
 }
 
@@ -213,15 +205,12 @@ static void test_takeover(struct vcs_bridge *old)
 	struct vcs_bridge_snapshot b;
 	struct vcs_bridge_info info;
 
-	check_ret("state", vcs_bridge_store(old, "kept", 4), 0,
-		  vcs_bridge_error(old));
-	check_ret("claim while owned", vcs_bridge_claim(bridge, 3000, NULL), -EBUSY,
-		  e);
+	check_ret("state", vcs_bridge_store(old, "kept", 4), 0, vcs_bridge_error(old));
+	check_ret("claim while owned", vcs_bridge_claim(bridge, 3000, NULL), -EBUSY, e);
 	vcs_bridge_close(old);
 	check_ret("claim by the successor", vcs_bridge_claim(bridge, 3000, &b), 0, e);
 	check("the cluster is suspended", b.suspended);
-	check("the state is kept",
-	      b.state_len == 4 && !memcmp(b.state, "kept", 4));
+	check("the state is kept", b.state_len == 4 && !memcmp(b.state, "kept", 4));
 	check("the claim returns all nodes",
 	      b.view.nr_members == NODES &&
 	      b.view.members[NODES - 1].nodeid == NODES &&
@@ -235,8 +224,7 @@ static void test_takeover(struct vcs_bridge *old)
 					      b.view.generation, true, NULL),
 		  0, e);
 	check_ret("info", vcs_bridge_info(bridge, &info), 0, e);
-	check("not suspended",
-	      !info.suspended && info.owner && info.generation == 1);
+	check("not suspended", !info.suspended && info.owner && info.generation == 1);
 	vcs_bridge_close(bridge);
 }
 
@@ -248,15 +236,13 @@ static void test_missed_deadline(void)
 	struct vcs_bridge_snapshot b;
 	unsigned int attempts;
 
-	check_ret("a short deadline", vcs_bridge_claim(bridge, 100, NULL), 0,
-		  e);
+	check_ret("a short deadline", vcs_bridge_claim(bridge, 100, NULL), 0, e);
 	for (attempts = 0; info.owner && attempts < TIMEOUT_MS / 50; attempts++) {
 		poll(NULL, 0, 50);
 		vcs_bridge_info(bridge, &info);
 	}
 	check_ret("ping after the deadline", vcs_bridge_ping(bridge), -EPERM, e);
-	check_ret("claim after the deadline", vcs_bridge_claim(bridge, 10000, &b), 0,
-		  e);
+	check_ret("claim after the deadline", vcs_bridge_claim(bridge, 10000, &b), 0, e);
 	check_ret("resume after the deadline", vcs_bridge_resume(bridge, b.view.uuid, 1,
 						  true, NULL), 0, e);
 
@@ -283,15 +269,12 @@ static void test_subscribe_twice(void)
 
 	check("open a client", !vcs_client_open(&client, NULL));
 	e = vcs_client_error(client);
-	check_ret("events", vcs_client_subscribe(client, VCS_GENL_GROUP_EVENTS),
-		  0, e);
+	check_ret("events", vcs_client_subscribe(client, VCS_GENL_GROUP_EVENTS), 0, e);
 	run_command("vcsctl join beta --no-wait -p userbridge");
 	fd.fd = vcs_client_fd(client);
 	check("an event is queued", poll(&fd, 1, TIMEOUT_MS) == 1);
-	check_ret("fences", vcs_client_subscribe(client, VCS_GENL_GROUP_FENCE),
-		  0, e);
-	check_ret("dispatch", vcs_client_dispatch(client, on_event, &received), 0,
-		  e);
+	check_ret("fences", vcs_client_subscribe(client, VCS_GENL_GROUP_FENCE), 0, e);
+	check_ret("dispatch", vcs_client_dispatch(client, on_event, &received), 0, e);
 	check("the event is still queued", received);
 	vcs_client_close(client);
 	run_command("vcsctl leave beta");
@@ -308,8 +291,7 @@ int main(void)
 		  -ENOENT, vcs_bridge_error(bridge));
 	run_command("vcsctl join alpha --no-wait -p userbridge -o grace=60,color=red");
 	run_command("until [ $(cat /sys/cluster/alpha/state) = joining ]; do usleep 20000; done");
-	check_ret("claim", vcs_bridge_claim(bridge, 10000, NULL), 0,
-		  vcs_bridge_error(bridge));
+	check_ret("claim", vcs_bridge_claim(bridge, 10000, NULL), 0, vcs_bridge_error(bridge));
 	wait_for(bridge, &joined);
 	test_views(bridge);
 	/* This submits an agreed message. */

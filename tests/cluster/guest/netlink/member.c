@@ -25,8 +25,7 @@ static bool manual_ack, count_known;
 static unsigned long count, to_send;
 static uint64_t current_seq;
 
-static void print_members(const char *what, size_t nr,
-			  const struct vcs_group_member *members)
+static void print_members(const char *what, size_t nr, const struct vcs_group_member *members)
 {
 	size_t i;
 
@@ -82,8 +81,7 @@ static void send_count(struct vcs_group *group, const struct vcs_group_change *c
 		warnx("send: %s", vcs_group_error(group)->text);
 }
 
-static int on_start(struct vcs_group *group,
-		    const struct vcs_group_change *change, void *arg)
+static int on_start(struct vcs_group *group, const struct vcs_group_change *change, void *arg)
 {
 	struct vcs_group_member joined[64];
 	size_t i, nr = 0;

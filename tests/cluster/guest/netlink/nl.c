@@ -32,8 +32,7 @@ static void set_option(struct nl_sock *sock, int option)
 	int one = 1;
 
 	/* A failure only makes error messages less detailed. */
-	setsockopt(nl_socket_get_fd(sock), SOL_NETLINK, option, &one,
-		   sizeof(one));
+	setsockopt(nl_socket_get_fd(sock), SOL_NETLINK, option, &one, sizeof(one));
 }
 
 int vcsnl_open(struct vcsnl *nl, struct vcsnl_error *e)
@@ -45,14 +44,12 @@ int vcsnl_open(struct vcsnl *nl, struct vcsnl_error *e)
 		return vcsnl_fail(e, ENOMEM, "out of memory");
 	ret = genl_connect(nl->sock);
 	if (ret) {
-		vcsnl_fail(e, EIO, "cannot open a netlink socket: %s",
-			   nl_geterror(ret));
+		vcsnl_fail(e, EIO, "cannot open a netlink socket: %s", nl_geterror(ret));
 		goto fail;
 	}
 	nl->family = genl_ctrl_resolve(nl->sock, VCS_GENL_NAME);
 	if (nl->family < 0) {
-		vcsnl_fail(e, ENOPROTOOPT,
-			   "the vcs module is not loaded: run modprobe vcs");
+		vcsnl_fail(e, ENOPROTOOPT, "the vcs module is not loaded: run modprobe vcs");
 		goto fail;
 	}
 	set_option(nl->sock, NETLINK_EXT_ACK);
@@ -70,19 +67,16 @@ void vcsnl_close(struct vcsnl *nl)
 	nl->sock = NULL;
 }
 
-int vcsnl_subscribe(struct vcsnl *nl, const char *group,
-		    struct vcsnl_error *e)
+int vcsnl_subscribe(struct vcsnl *nl, const char *group, struct vcsnl_error *e)
 {
 	int id = genl_ctrl_resolve_grp(nl->sock, VCS_GENL_NAME, group);
 	int ret;
 
 	if (id < 0)
-		return vcsnl_fail(e, ENOENT, "the kernel has no group \"%s\"",
-				  group);
+		return vcsnl_fail(e, ENOENT, "the kernel has no group \"%s\"", group);
 	ret = nl_socket_add_membership(nl->sock, id);
 	if (ret == -NLE_PERM || ret == -NLE_NOACCESS)
-		return vcsnl_fail(e, EPERM,
-				  "group \"%s\" needs CAP_SYS_ADMIN", group);
+		return vcsnl_fail(e, EPERM, "group \"%s\" needs CAP_SYS_ADMIN", group);
 	if (ret)
 		return vcsnl_fail(e, EIO, "cannot subscribe to \"%s\": %s",
 				  group, nl_geterror(ret));
@@ -123,8 +117,7 @@ void vcsnl_put_u64(struct nl_msg *msg, int type, uint64_t value)
 	check_alloc(nla_put_u64(msg, type, value));
 }
 
-void vcsnl_put_data(struct nl_msg *msg, int type, const void *data,
-		    size_t len)
+void vcsnl_put_data(struct nl_msg *msg, int type, const void *data, size_t len)
 {
 	check_alloc(nla_put(msg, type, len, data));
 }
@@ -176,8 +169,7 @@ static void format_error(struct call *call, int err, struct nlattr **tlv)
 	if (tlv[NLMSGERR_ATTR_MSG])
 		text = nla_get_string(tlv[NLMSGERR_ATTR_MSG]);
 	if (tlv[NLMSGERR_ATTR_OFFS])
-		attr = attr_at(call->request,
-			       nla_get_u32(tlv[NLMSGERR_ATTR_OFFS]));
+		attr = attr_at(call->request, nla_get_u32(tlv[NLMSGERR_ATTR_OFFS]));
 
 	if (!text && err == EPERM)
 		text = "needs CAP_SYS_ADMIN and CAP_NET_ADMIN in the initial user namespace";
@@ -193,20 +185,17 @@ static void format_error(struct call *call, int err, struct nlattr **tlv)
 		call->e->text[len - 1] = '\0';
 }
 
-static void parse_tlv(const struct nlmsghdr *nlh, size_t skip,
-		      struct nlattr **tlv)
+static void parse_tlv(const struct nlmsghdr *nlh, size_t skip, struct nlattr **tlv)
 {
 	const char *start = (const char *)nlmsg_data(nlh) + skip;
 	int len = nlmsg_datalen(nlh) - skip;
 
 	memset(tlv, 0, (NLMSGERR_ATTR_MAX + 1) * sizeof(*tlv));
 	if ((nlh->nlmsg_flags & NLM_F_ACK_TLVS) && len > 0)
-		nla_parse(tlv, NLMSGERR_ATTR_MAX, (struct nlattr *)start, len,
-			  NULL);
+		nla_parse(tlv, NLMSGERR_ATTR_MAX, (struct nlattr *)start, len, NULL);
 }
 
-static int on_error(struct sockaddr_nl *from, struct nlmsgerr *nlerr,
-		    void *arg)
+static int on_error(struct sockaddr_nl *from, struct nlmsgerr *nlerr, void *arg)
 {
 	const struct nlmsghdr *nlh = (const struct nlmsghdr *)nlerr - 1;
 	struct nlattr *tlv[NLMSGERR_ATTR_MAX + 1];
@@ -262,8 +251,7 @@ static struct nl_cb *call_callbacks(struct call *call)
 	return cb;
 }
 
-int vcsnl_call(struct vcsnl *nl, struct nl_msg *msg, vcsnl_fn fn, void *arg,
-	       struct vcsnl_error *e)
+int vcsnl_call(struct vcsnl *nl, struct nl_msg *msg, vcsnl_fn fn, void *arg, struct vcsnl_error *e)
 {
 	struct call call = {
 		.family = nl->family, .fn = fn, .arg = arg, .e = e,
@@ -278,8 +266,7 @@ int vcsnl_call(struct vcsnl *nl, struct nl_msg *msg, vcsnl_fn fn, void *arg,
 		ret = nl_recvmsgs(nl->sock, cb);
 	nl_cb_put(cb);
 	/* A request may carry a key, so wipe it before freeing it. */
-	explicit_bzero(nlmsg_data(nlmsg_hdr(msg)),
-		       nlmsg_datalen(nlmsg_hdr(msg)));
+	explicit_bzero(nlmsg_data(nlmsg_hdr(msg)), nlmsg_datalen(nlmsg_hdr(msg)));
 	nlmsg_free(msg);
 
 	if (ret == -NLE_DUMP_INTR)

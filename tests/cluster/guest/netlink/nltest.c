@@ -30,8 +30,7 @@ static void report_result(const char *name, bool good, int err, const char *text
 		return;
 	}
 	failed++;
-	printf("FAIL %s: errno %d (%s), \"%s\"\n", name, err, strerror(err),
-	       text);
+	printf("FAIL %s: errno %d (%s), \"%s\"\n", name, err, strerror(err), text);
 }
 
 /* One attribute of a request; the last of a list has type 0. */
@@ -316,8 +315,7 @@ static void test_policy_dump(void)
 	int nr = 0;
 
 	genl_connect(sock);
-	nl_socket_modify_cb(sock, NL_CB_VALID, NL_CB_CUSTOM, count_messages,
-			    &nr);
+	nl_socket_modify_cb(sock, NL_CB_VALID, NL_CB_CUSTOM, count_messages, &nr);
 	genlmsg_put(msg, NL_AUTO_PORT, NL_AUTO_SEQ, GENL_ID_CTRL, 0,
 		    NLM_F_REQUEST | NLM_F_DUMP, CTRL_CMD_GETPOLICY, 2);
 	nla_put_string(msg, CTRL_ATTR_FAMILY_NAME, VCS_GENL_NAME);
@@ -479,8 +477,7 @@ static void as_root_of_userns(void)
 	if (unshare(CLONE_NEWUSER))
 		exit(2);
 	test_unprivileged();
-	subscribe("fence requests of another namespace", VCS_GENL_GROUP_FENCE,
-		  EPERM);
+	subscribe("fence requests of another namespace", VCS_GENL_GROUP_FENCE, EPERM);
 }
 
 /* The owner of a network namespace may observe it, but not change anything. */
@@ -489,8 +486,7 @@ static void as_root_of_netns(void)
 	if (unshare(CLONE_NEWUSER | CLONE_NEWNET))
 		exit(2);
 	test_unprivileged();
-	subscribe("fence requests of its own namespace", VCS_GENL_GROUP_FENCE,
-		  0);
+	subscribe("fence requests of its own namespace", VCS_GENL_GROUP_FENCE, 0);
 }
 
 /* A socket that root has opened must not confer root's privileges. */
@@ -516,8 +512,7 @@ static void with_net_admin_alone(void)
 	if (syscall(SYS_capset, &header, caps))
 		exit(2);
 	test_unprivileged();
-	subscribe("fence requests with CAP_NET_ADMIN", VCS_GENL_GROUP_FENCE,
-		  EPERM);
+	subscribe("fence requests with CAP_NET_ADMIN", VCS_GENL_GROUP_FENCE, EPERM);
 }
 
 /* Runs a test in a child process, because dropped privileges cannot be regained. */
