@@ -1,18 +1,18 @@
 // SPDX-License-Identifier: GPL-2.0-only
-/* The file of a cluster: what it says, and which node a machine is. */
+/* Parsing of the cluster configuration file, and matching the local host to a node. */
 #include <arpa/inet.h>
 #include <stdio.h>
 #include <string.h>
 #include "vcsctl/config/conf.h"
 #include "test.h"
 
-#define THREE \
+#define THREE_NODES \
 	"[cluster]\nwait_for_all = 1\n" \
 	"[node 1]\nname = a\naddress = 192.0.2.1\n" \
 	"[node 2]\nname = b.example.org\naddress = 192.0.2.2\nvotes = 2\n" \
 	"[node 30]\nname = c\naddress = 2001:db8::3\nport = 99\n"
 
-static int parse(struct conf *conf, const char *text, char *error, size_t len)
+static int parse_text(struct conf *conf, const char *text, char *error, size_t len)
 {
 	FILE *file = fmemopen((void *)text, strlen(text), "r");
 	int ret;
@@ -24,13 +24,13 @@ static int parse(struct conf *conf, const char *text, char *error, size_t len)
 	return ret;
 }
 
-static void good(void **state)
+static void valid_file_is_parsed(void **state)
 {
 	struct conf conf;
 	char error[512];
 
 	(void)state;
-	assert_int_equal(parse(&conf, THREE, error, sizeof(error)), 0);
+	assert_int_equal(parse_text(&conf, THREE_NODES, error, sizeof(error)), 0);
 	assert_string_equal(conf.provider, "cman");
 	assert_int_equal(conf.nr_options, 1);
 	assert_string_equal(conf.options[0].text, "wait_for_all=1");
@@ -43,15 +43,15 @@ static void good(void **state)
 	assert_int_equal(conf.nodes[2].port, 99);
 	assert_int_equal(conf.nodes[2].family, AF_INET6);
 	conf_free(&conf);
-	assert_int_equal(parse(&conf, "[cluster]\nprovider=userbridge\n", error,
-			       sizeof(error)), 0);
+	assert_int_equal(parse_text(&conf, "[cluster]\nprovider=userbridge\n", error,
+				    sizeof(error)), 0);
 	assert_true(conf.no_key);
 	conf_free(&conf);
 }
 
 static const struct {
 	const char *text, *error;
-} bad[] = {
+} invalid_files[] = {
 	{ "", "x.conf:0: no nodes defined" },
 	{ "name = a\n", "x.conf:1: \"name\" is outside any section" },
 	{ "[nodes]\n", "x.conf:1: unknown section [nodes]" },
@@ -59,17 +59,18 @@ static const struct {
 	{ "[node 0]\n", "x.conf:1: [node 0]: the node ID must be" },
 	{ "[node -1]\n", "x.conf:1: [node -1]: the node ID must be" },
 	{ "[node 4294967296]\n", "x.conf:1: [node 4294967296]: the node ID" },
-	{ THREE "[node 2]\n", "x.conf:14: duplicate section [node 2], first defined on line 6" },
-	{ THREE "[node 4]\n", "x.conf:14: [node 4] has no address" },
-	{ THREE "[node 4]\naddress=192.0.2.1\n",
+	{ THREE_NODES "[node 2]\n",
+	  "x.conf:14: duplicate section [node 2], first defined on line 6" },
+	{ THREE_NODES "[node 4]\n", "x.conf:14: [node 4] has no address" },
+	{ THREE_NODES "[node 4]\naddress=192.0.2.1\n",
 	  "x.conf:14: [node 4] has the same address as [node 1]: 192.0.2.1" },
-	{ THREE "[node 4]\naddress=192.0.2.4\nname=A\n",
+	{ THREE_NODES "[node 4]\naddress=192.0.2.4\nname=A\n",
 	  "x.conf:14: [node 4] has the same name as [node 1]" },
-	{ THREE "address = 192.0.2.9\n", "x.conf:14: duplicate key \"address\"" },
-	{ THREE "votes = many\n", "x.conf:14: votes: expected a number" },
-	{ THREE "addr = 1\n", "x.conf:14: unknown key \"addr\" in [node 30]" },
+	{ THREE_NODES "address = 192.0.2.9\n", "x.conf:14: duplicate key \"address\"" },
+	{ THREE_NODES "votes = many\n", "x.conf:14: votes: expected a number" },
+	{ THREE_NODES "addr = 1\n", "x.conf:14: unknown key \"addr\" in [node 30]" },
 	{ "[node 1]\naddress = node1\n", "x.conf:2: address: \"node1\" is not a valid IP" },
-	{ THREE "[cluster]\n", "x.conf:14: duplicate section [cluster]" },
+	{ THREE_NODES "[cluster]\n", "x.conf:14: duplicate section [cluster]" },
 	{ "[cluster]\npeers=1\n", "x.conf:2: \"peers\" is not allowed here" },
 	{ "[cluster]\nnodeid=1\n", "x.conf:2: \"nodeid\" is node-specific" },
 	{ "[cluster]\nkey=abc\n", "x.conf:2: the cluster key belongs in a separate file, " },
@@ -80,28 +81,28 @@ static const struct {
 	{ "[cluster]\ndead\n", "x.conf:2: expected [section] or key = value" },
 };
 
-static void mistakes(void **state)
+static void invalid_file_is_rejected(void **state)
 {
 	struct conf conf;
 	char error[512];
 	size_t i;
 
 	(void)state;
-	for (i = 0; i < sizeof(bad) / sizeof(*bad); i++) {
-		assert_int_equal(parse(&conf, bad[i].text, error,
-				       sizeof(error)), -1);
-		if (strncmp(error, bad[i].error, strlen(bad[i].error)))
-			fail_msg("\"%s\" is not \"%s\"", error, bad[i].error);
+	for (i = 0; i < sizeof(invalid_files) / sizeof(*invalid_files); i++) {
+		assert_int_equal(parse_text(&conf, invalid_files[i].text, error,
+					    sizeof(error)), -1);
+		if (strncmp(error, invalid_files[i].error, strlen(invalid_files[i].error)))
+			fail_msg("got \"%s\", expected \"%s\"", error, invalid_files[i].error);
 		conf_free(&conf);
 	}
 }
 
 static const struct {
 	const char *name, *addrs[3];
-	uint32_t nodeid;	/* 0: none */
-} machines[] = {
+	uint32_t nodeid;	/* 0: no match */
+} hosts[] = {
 	{ "x", { "192.0.2.1" }, 1 },
-	{ "x", { "192.0.2.1", "10.0.0.1" }, 1 },	/* the address decides */
+	{ "x", { "192.0.2.1", "10.0.0.1" }, 1 },	/* matched by address */
 	{ "a", { "192.0.2.1" }, 1 },
 	{ "x", { "2001:db8::3" }, 30 },
 	{ "b", { "10.0.0.1" }, 2 },
@@ -110,13 +111,13 @@ static const struct {
 	{ "A", { NULL }, 1 },
 	{ "x", { "10.0.0.1" }, 0 },
 	{ "", { NULL }, 0 },
-	{ "b", { "192.0.2.1", "192.0.2.2" }, 2 },	/* both are here */
+	{ "b", { "192.0.2.1", "192.0.2.2" }, 2 },	/* the name breaks the tie */
 	{ "c", { "192.0.2.1", "192.0.2.2" }, 0 },
 };
 
-static void which_node(void **state)
+static void host_is_matched_to_node(void **state)
 {
-	struct conf_host machine;
+	struct conf_host host;
 	const struct conf_node *node;
 	struct conf_addr *addr;
 	struct conf conf;
@@ -124,22 +125,20 @@ static void which_node(void **state)
 	size_t i, j;
 
 	(void)state;
-	assert_int_equal(parse(&conf, THREE, error, sizeof(error)), 0);
-	for (i = 0; i < sizeof(machines) / sizeof(*machines); i++) {
-		memset(&machine, 0, sizeof(machine));
-		machine.name = machines[i].name;
-		for (j = 0; j < 3 && machines[i].addrs[j]; j++) {
-			addr = &machine.addrs[machine.nr_addrs++];
-			addr->family = strchr(machines[i].addrs[j], ':') ?
+	assert_int_equal(parse_text(&conf, THREE_NODES, error, sizeof(error)), 0);
+	for (i = 0; i < sizeof(hosts) / sizeof(*hosts); i++) {
+		memset(&host, 0, sizeof(host));
+		host.name = hosts[i].name;
+		for (j = 0; j < 3 && hosts[i].addrs[j]; j++) {
+			addr = &host.addrs[host.nr_addrs++];
+			addr->family = strchr(hosts[i].addrs[j], ':') ?
 				AF_INET6 : AF_INET;
-			inet_pton(addr->family, machines[i].addrs[j],
-				  &addr->addr);
+			inet_pton(addr->family, hosts[i].addrs[j], &addr->addr);
 		}
 		*error = '\0';
-		node = conf_match_host(&conf, &machine, error, sizeof(error));
-		if ((node ? node->nodeid : 0) != machines[i].nodeid)
-			fail_msg("machine %zu is node %u: %s", i,
-				 node ? node->nodeid : 0, error);
+		node = conf_match_host(&conf, &host, error, sizeof(error));
+		if ((node ? node->nodeid : 0) != hosts[i].nodeid)
+			fail_msg("host %zu matched node %u: %s", i, node ? node->nodeid : 0, error);
 		if (!node)
 			assert_non_null(strstr(error, "1 = 192.0.2.1 a, 2 ="));
 	}
@@ -148,14 +147,14 @@ static void which_node(void **state)
 
 static void host_name_of_another_node_is_refused(void **state)
 {
-	struct conf_host machine = { .name = "b", .nr_addrs = 1, .addrs[0].family = AF_INET };
+	struct conf_host host = { .name = "b", .nr_addrs = 1, .addrs[0].family = AF_INET };
 	struct conf conf;
 	char error[1024];
 
 	(void)state;
-	assert_int_equal(parse(&conf, THREE, error, sizeof(error)), 0);
-	inet_pton(AF_INET, "192.0.2.1", &machine.addrs[0].addr);
-	assert_null(conf_match_host(&conf, &machine, error, sizeof(error)));
+	assert_int_equal(parse_text(&conf, THREE_NODES, error, sizeof(error)), 0);
+	inet_pton(AF_INET, "192.0.2.1", &host.addrs[0].addr);
+	assert_null(conf_match_host(&conf, &host, error, sizeof(error)));
 	assert_non_null(strstr(error, "name of node 2 (b) but the address of node 1"));
 	conf_free(&conf);
 }
@@ -163,9 +162,9 @@ static void host_name_of_another_node_is_refused(void **state)
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
-		cmocka_unit_test(good),
-		cmocka_unit_test(mistakes),
-		cmocka_unit_test(which_node),
+		cmocka_unit_test(valid_file_is_parsed),
+		cmocka_unit_test(invalid_file_is_rejected),
+		cmocka_unit_test(host_is_matched_to_node),
 		cmocka_unit_test(host_name_of_another_node_is_refused),
 	};
 

@@ -25,7 +25,7 @@ enum behaviour { EMPTY, NO_MEDIUM, OPEN_FAILS, READ_FAILS, ONLY_SUPERBLOCK, DAMA
 #define FIRST_JOURNAL	1000
 
 static char directory[64];
-/* A bit for each journal of the INTACT disk. */
+/* Bitmaps of the journals on the INTACT disk. */
 static unsigned int unclean, written;
 /* Seconds that the watch has slept, and the interval between the commits of a writer. */
 static unsigned int now, commit_interval;
@@ -122,7 +122,7 @@ static void add_device(const char *path, enum behaviour behaviour, bool has_hold
 	assert_int_equal(system(command), 0);
 }
 
-static struct journal_activity examine(const char *cluster)
+static struct journal_activity scan_devices(const char *cluster)
 {
 	const struct journal_watch watch = { .cluster = cluster };
 	struct journal_activity activity;
@@ -135,9 +135,9 @@ static struct journal_activity examine(const char *cluster)
 static void drive_without_medium_is_ignored(void **state)
 {
 	add_device("sr0", NO_MEDIUM, false);
-	assert_true(!examine("alpha").unreadable[0]);
+	assert_true(!scan_devices("alpha").unreadable[0]);
 	add_device("sda", OPEN_FAILS, false);
-	assert_true(!strcmp(examine("alpha").unreadable, "sda"));
+	assert_true(!strcmp(scan_devices("alpha").unreadable, "sda"));
 }
 
 static void partition_of_failed_path_is_ignored(void **state)
@@ -145,18 +145,18 @@ static void partition_of_failed_path_is_ignored(void **state)
 	add_device("dm-0", EMPTY, false);
 	add_device("sda", READ_FAILS, true);
 	add_device("sda/sda1", READ_FAILS, false);
-	assert_true(!examine("alpha").unreadable[0]);
+	assert_true(!scan_devices("alpha").unreadable[0]);
 	add_device("sdb", EMPTY, false);
 	add_device("sdb/sdb1", READ_FAILS, false);
-	assert_true(!strcmp(examine("alpha").unreadable, "sdb1"));
+	assert_true(!strcmp(scan_devices("alpha").unreadable, "sdb1"));
 }
 
 static void failure_after_superblock_is_reported(void **state)
 {
 	add_device("sda", ONLY_SUPERBLOCK, false);
-	assert_true(!strcmp(examine("alpha").unreadable, "sda"));
+	assert_true(!strcmp(scan_devices("alpha").unreadable, "sda"));
 	/* The filesystem of another cluster is not read any further. */
-	assert_true(!examine("alph").unreadable[0]);
+	assert_true(!scan_devices("alph").unreadable[0]);
 }
 
 static void damaged_filesystem_is_reported(void **state)
@@ -196,7 +196,7 @@ static void announce_journal(const char *mount, int journal)
 	json_object_set_new(snapshot.journal_ids, mount, json_integer(journal));
 }
 
-/* @journals: a bit for each that advances */
+/* @journals: bitmap of the journals that are being written */
 static struct journal_activity watch_writers(unsigned int journals)
 {
 	const struct journal_watch watch = {
@@ -223,7 +223,7 @@ static void idle_peer_does_not_hide_a_writer(void **state)
 	assert_int_equal(watch_writers(1 << 2).possible_owner, 0);
 }
 
-static void peer_with_unknown_journal_excuses_no_writer(void **state)
+static void peer_with_unknown_journal_explains_no_writes(void **state)
 {
 	start_cluster();
 	add_mount("dlm:data", 2, "stopped");
@@ -243,7 +243,7 @@ static void journals_are_counted_only_if_no_missing_node_can_have_one(void **sta
 	assert_string_equal(watch_writers(1 << 0).active, "alpha:data");
 }
 
-static void peer_on_another_filesystem_excuses_no_writer(void **state)
+static void peer_on_another_filesystem_explains_no_writes(void **state)
 {
 	start_cluster();
 	add_mount("dlm:other", 2, "running");
@@ -285,9 +285,9 @@ int main(void)
 		TEST(failure_after_superblock_is_reported),
 		TEST(damaged_filesystem_is_reported),
 		TEST(idle_peer_does_not_hide_a_writer),
-		TEST(peer_with_unknown_journal_excuses_no_writer),
+		TEST(peer_with_unknown_journal_explains_no_writes),
 		TEST(journals_are_counted_only_if_no_missing_node_can_have_one),
-		TEST(peer_on_another_filesystem_excuses_no_writer),
+		TEST(peer_on_another_filesystem_explains_no_writes),
 		TEST(single_unclean_journal_is_watched_until_a_commit),
 	};
 

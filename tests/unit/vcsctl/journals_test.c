@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: GPL-2.0-only
 /*
- * Journals for more nodes. A folder stands for sysfs and for each mount, and a script for
- * gfs2_jadd. The disk is behind: it always lists one journal.
+ * Adding GFS2 journals for new nodes. Directories stand in for sysfs and for each mount, and a
+ * script for gfs2_jadd. The disk image is stale: it always lists one journal.
  */
 #include <endian.h>
 #include <errno.h>
@@ -26,21 +26,21 @@
 
 enum { SUPER = 16, MASTER, INDEX, JOURNAL, BLOCKS };
 
-/* It adds as many as there is room for, and always ends well. */
+/* Adds as many journals as fit, and always exits with status 0. */
 static const char jadd[] = "#!/bin/sh\n"
 	"echo chatter; printf '%s\\n' \"$*\" >>calls; cd \"$5\"\n"
 	"for i in $(seq $2); do\n"
 	"	n=$(ls jindex | wc -l); [ -e full$n ] || : >jindex/journal$n\n"
 	"done\n";
 
-static char folder[32] = "/tmp/journals_test.XXXXXX";
+static char directory[32] = "/tmp/journals_test.XXXXXX";
 static uint8_t image[BLOCKS][SIZE];
-static char source[256], said[2048];
+static char source[256], errors[2048];
 static unsigned int failures;
-static bool asks_read_only;
+static bool read_only_requested;
 
 __attribute__((format(printf, 1, 2)))
-static void shell(const char *fmt, ...)
+static void run_shell(const char *fmt, ...)
 {
 	char command[512];
 	va_list ap;
@@ -51,9 +51,9 @@ static void shell(const char *fmt, ...)
 	assert_int_equal(system(command), 0);
 }
 
-static const char *text_of(const char *path)
+static const char *read_text(const char *path)
 {
-	static char text[sizeof(said)];
+	static char text[sizeof(errors)];
 	int fd = open(path, O_RDONLY);
 	ssize_t len = read(fd, text, sizeof(text) - 1);
 
@@ -70,7 +70,7 @@ static bool has_file(const char *mount, const char *name)
 	return !access(path, F_OK);
 }
 
-/* The kernel */
+/* Mocked system calls */
 
 int __real_glob(const char *pattern, int flags, void *fn, glob_t *found);
 FILE *__real_fopen(const char *path, const char *mode);
@@ -99,7 +99,7 @@ int __wrap_stat(const char *mount, struct stat *st)
 	char path[300];
 
 	snprintf(path, sizeof(path), "%s/minor", mount);
-	st->st_dev = makedev(8, atoi(text_of(path)));
+	st->st_dev = makedev(8, atoi(read_text(path)));
 	return access(mount, F_OK);
 }
 
@@ -107,7 +107,7 @@ int __wrap_fsopen(const char *type, unsigned int flags)
 {
 	assert_string_equal(type, "gfs2meta");
 	assert_true(flags & FSOPEN_CLOEXEC);
-	asks_read_only = false;
+	read_only_requested = false;
 	return open(".", O_PATH);
 }
 
@@ -118,9 +118,9 @@ int __wrap_fsconfig(int fd, unsigned int cmd, const char *key, const void *value
 	if (cmd == FSCONFIG_SET_STRING)
 		snprintf(source, sizeof(source), "%s", (const char *)value);
 	if (cmd == FSCONFIG_SET_FLAG)
-		asks_read_only = !strcmp(key, "ro");
+		read_only_requested = !strcmp(key, "ro");
 	errno = EBUSY;
-	return -(cmd == FSCONFIG_CMD_CREATE && asks_read_only != has_file(source, "ro"));
+	return -(cmd == FSCONFIG_CMD_CREATE && read_only_requested != has_file(source, "ro"));
 }
 
 int __wrap_fsmount(int fd, unsigned int flags, unsigned int attributes)
@@ -141,12 +141,12 @@ int __wrap_vcsctl_fail(enum vcsctl_exit code, const char *fmt, ...)
 	return code;
 }
 
-/* The disk */
+/* The disk image */
 
-static bool read_image(struct disk *disk, uint64_t at, void *data, size_t len)
+static bool read_image(struct disk *disk, uint64_t offset, void *data, size_t len)
 {
 	(void)disk;
-	memcpy(data, (uint8_t *)image + at, len);
+	memcpy(data, (uint8_t *)image + offset, len);
 	return true;
 }
 
@@ -158,23 +158,23 @@ bool __wrap_disk_open(struct disk *disk, dev_t device, bool writes)
 	return true;
 }
 
-static void *make_meta(unsigned int at, uint32_t type)
+static void *make_meta(unsigned int block, uint32_t type)
 {
-	struct gfs2_meta_header *header = (void *)image[at];
+	struct gfs2_meta_header *header = (void *)image[block];
 
 	header->mh_magic = htobe32(GFS2_MAGIC);
 	header->mh_type = htobe32(type);
 	return header;
 }
 
-/* Its only entry is the next block. */
-static void make_folder(unsigned int at, const char *name)
+/* Creates a directory whose only entry refers to the next block. */
+static void make_directory(unsigned int block, const char *name)
 {
-	struct gfs2_dinode *inode = make_meta(at, GFS2_METATYPE_DI);
+	struct gfs2_dinode *inode = make_meta(block, GFS2_METATYPE_DI);
 	struct gfs2_dirent *entry = (void *)(inode + 1);
 
 	inode->di_mode = htobe32(S_IFDIR);
-	entry->de_inum.no_addr = htobe64(at + 1);
+	entry->de_inum.no_addr = htobe64(block + 1);
 	entry->de_rec_len = htobe16(SIZE - sizeof(*inode));
 	entry->de_name_len = htobe16(strlen(name));
 	memcpy(entry + 1, name, strlen(name));
@@ -188,8 +188,8 @@ static void make_disk(uint64_t journal_size)
 	sb->sb_multihost_format = htobe32(GFS2_FORMAT_MULTI);
 	sb->sb_bsize = htobe32(SIZE);
 	sb->sb_master_dir.no_addr = htobe64(MASTER);
-	make_folder(MASTER, "jindex");
-	make_folder(INDEX, "journal0");
+	make_directory(MASTER, "jindex");
+	make_directory(INDEX, "journal0");
 	inode->di_mode = htobe32(S_IFREG);
 	inode->di_height = htobe16(2);
 	inode->di_size = htobe64(journal_size);
@@ -197,8 +197,8 @@ static void make_disk(uint64_t journal_size)
 
 /* The tests */
 
-/* @path as mountinfo has it. */
-static void list_mount(int minor, const char *path, const char *options)
+/* @path is escaped as in mountinfo. */
+static void add_mountinfo(int minor, const char *path, const char *options)
 {
 	FILE *file = __real_fopen("proc/self/mountinfo", "a");
 
@@ -206,16 +206,17 @@ static void list_mount(int minor, const char *path, const char *options)
 	fclose(file);
 }
 
-/* It is mounted on the folder @table. */
-static void make_gfs2(const char *table, int minor, int journals, const char *options)
+/* Creates a filesystem that is mounted on the directory @locktable. */
+static void make_gfs2(const char *locktable, int minor, int journals, const char *options)
 {
-	shell("d=sys/fs/gfs2/%s; mkdir -p $d; echo 8:%d >$d/id", table, minor);
-	shell("mkdir %s; cd %s; echo %d >minor; : >%.2s", table, table, minor, options);
-	shell("cd %s; mkdir jindex; touch $(seq -f jindex/journal%%g 0 %d)", table, journals - 1);
-	list_mount(minor, table, options);
+	run_shell("d=sys/fs/gfs2/%s; mkdir -p $d; echo 8:%d >$d/id", locktable, minor);
+	run_shell("mkdir %s; cd %s; echo %d >minor; : >%.2s", locktable, locktable, minor, options);
+	run_shell("cd %s; mkdir jindex; touch $(seq -f jindex/journal%%g 0 %d)", locktable,
+		  journals - 1);
+	add_mountinfo(minor, locktable, options);
 }
 
-static int divert(int fd, const char *path)
+static int redirect_fd(int fd, const char *path)
 {
 	int old = dup(fd), new = creat(path, 0600);
 
@@ -225,42 +226,42 @@ static int divert(int fd, const char *path)
 	return old;
 }
 
-static void restore(int fd, int old)
+static void restore_fd(int fd, int old)
 {
 	fflush(NULL);
 	dup2(old, fd);
 	close(old);
 }
 
-/* @calls: the arguments that gfs2_jadd is to get, a line for each time. */
-static void ensure(unsigned int nr, int expected, const char *calls)
+/* @calls: the expected arguments of gfs2_jadd, one line per invocation */
+static void check_ensure(unsigned int nr, int expected, const char *calls)
 {
-	int out = divert(STDOUT_FILENO, "out"), err = divert(STDERR_FILENO, "err"), code;
+	int out = redirect_fd(STDOUT_FILENO, "out"), err = redirect_fd(STDERR_FILENO, "err"), code;
 
 	unlink("calls");
 	failures = 0;
 	code = journals_ensure("alpha", nr);
-	restore(STDOUT_FILENO, out);
-	restore(STDERR_FILENO, err);
-	snprintf(said, sizeof(said), "%s", text_of("err"));
-	assert_string_equal(text_of("calls"), calls);
-	assert_string_equal(text_of("out"), "");
+	restore_fd(STDOUT_FILENO, out);
+	restore_fd(STDERR_FILENO, err);
+	snprintf(errors, sizeof(errors), "%s", read_text("err"));
+	assert_string_equal(read_text("calls"), calls);
+	assert_string_equal(read_text("out"), "");
 	assert_int_equal(code, expected);
 	assert_int_equal(failures, !!code);
 }
 
-static void assert_said(const char *text)
+static void assert_stderr(const char *text)
 {
-	if (!strstr(said, text))
-		fail_msg("\"%s\" is not in \"%s\"", text, said);
+	if (!strstr(errors, text))
+		fail_msg("\"%s\" not found in \"%s\"", text, errors);
 }
 
-static int begin(void **state)
+static int setup(void **state)
 {
 	FILE *file;
 
 	(void)state;
-	shell("rm -rf %s/*; mkdir -p proc/self", folder);
+	run_shell("rm -rf %s/*; mkdir -p proc/self", directory);
 	file = __real_fopen("gfs2_jadd", "w");
 	fputs(jadd, file);
 	fclose(file);
@@ -268,105 +269,105 @@ static int begin(void **state)
 	return chmod("gfs2_jadd", 0700) || setenv("PATH", ".:/usr/bin:/bin", 1);
 }
 
-static void test_none_of_the_cluster(void **state)
+static void other_clusters_are_ignored(void **state)
 {
 	(void)state;
-	ensure(4, VCSCTL_OK, "");
+	check_ensure(4, VCSCTL_OK, "");
 	make_gfs2("alpha2:a", 1, 2, "rw");
-	ensure(4, VCSCTL_OK, "");
-	assert_string_equal(said, "");
+	check_ensure(4, VCSCTL_OK, "");
+	assert_string_equal(errors, "");
 }
 
-static void test_adds_once(void **state)
+static void missing_journals_are_added_once(void **state)
 {
 	(void)state;
 	make_gfs2("alpha:a", 1, 2, "rw");
-	list_mount(1, "alpha:a/.", "rw");
+	add_mountinfo(1, "alpha:a/.", "rw");
 	make_gfs2("alpha:b", 2, 5, "rw");
 	make_gfs2("alpha:c", 3, 3, "rw,acl");
-	ensure(4, VCSCTL_OK, "-j 2 -J 64 alpha:a\n-j 1 -J 64 alpha:c\n");
-	assert_said("alpha:a: growing from 2 to 4 journals, 64 MiB per new journal\nalpha:c: ");
-	assert_said("per new journal\n" ADVICE);
-	ensure(4, VCSCTL_OK, "");
-	assert_string_equal(said, "");
+	check_ensure(4, VCSCTL_OK, "-j 2 -J 64 alpha:a\n-j 1 -J 64 alpha:c\n");
+	assert_stderr("alpha:a: growing from 2 to 4 journals, 64 MiB per new journal\nalpha:c: ");
+	assert_stderr("per new journal\n" ADVICE);
+	check_ensure(4, VCSCTL_OK, "");
+	assert_string_equal(errors, "");
 }
 
-static void test_sizes(void **state)
+static void size_follows_existing_journals(void **state)
 {
 	(void)state;
 	make_gfs2("alpha:a", 1, 1, "rw");
 	make_disk(8 * MB);
-	ensure(2, VCSCTL_OK, "-j 1 -J 32 alpha:a\n");
+	check_ensure(2, VCSCTL_OK, "-j 1 -J 32 alpha:a\n");
 	make_disk(40 * MB + SIZE);
-	ensure(3, VCSCTL_OK, "-j 1 -J 41 alpha:a\n");
+	check_ensure(3, VCSCTL_OK, "-j 1 -J 41 alpha:a\n");
 	make_disk(0);
-	ensure(4, VCSCTL_ERROR, "");
-	assert_said("their size cannot be read");
+	check_ensure(4, VCSCTL_ERROR, "");
+	assert_stderr("their size cannot be read");
 }
 
-static void test_hidden_and_odd_mounts(void **state)
+static void hidden_and_escaped_mount_points(void **state)
 {
 	(void)state;
 	make_gfs2("alpha:a", 1, 3, "rw");
-	shell("cp -r alpha:a \"it's \\\\040\"; echo 9 >alpha:a/minor");
-	ensure(4, VCSCTL_ERROR, "");
-	assert_said("hidden");
-	list_mount(1, "it's\\040\\134040", "rw");
-	shell("cd it*; : >full4");
-	ensure(5, VCSCTL_ERROR, "-j 2 -J 64 it's \\040\n");
-	assert_said("\"gfs2_jadd -j 1 -J 64 'it'\\''s \\040'\"");
-	assert_said(ADVICE);
+	run_shell("cp -r alpha:a \"it's \\\\040\"; echo 9 >alpha:a/minor");
+	check_ensure(4, VCSCTL_ERROR, "");
+	assert_stderr("hidden");
+	add_mountinfo(1, "it's\\040\\134040", "rw");
+	run_shell("cd it*; : >full4");
+	check_ensure(5, VCSCTL_ERROR, "-j 2 -J 64 it's \\040\n");
+	assert_stderr("\"gfs2_jadd -j 1 -J 64 'it'\\''s \\040'\"");
+	assert_stderr(ADVICE);
 }
 
-static void test_read_only(void **state)
+static void read_only_mount_is_not_extended(void **state)
 {
 	(void)state;
 	make_gfs2("alpha:a", 1, 3, "ro,spectator");
-	ensure(3, VCSCTL_OK, "");
-	ensure(4, VCSCTL_ERROR, "");
-	assert_said("on a node with a writable mount, run \"gfs2_jadd -j 1 -J 64 'alpha:a'\"");
-	assert_null(strstr(said, ADVICE));
+	check_ensure(3, VCSCTL_OK, "");
+	check_ensure(4, VCSCTL_ERROR, "");
+	assert_stderr("on a node with a writable mount, run \"gfs2_jadd -j 1 -J 64 'alpha:a'\"");
+	assert_null(strstr(errors, ADVICE));
 }
 
-static void test_goes_on(void **state)
+static void failure_does_not_skip_other_filesystems(void **state)
 {
 	(void)state;
 	make_gfs2("alpha:a", 1, 3, "rw");
 	make_gfs2("alpha:b", 2, 3, "rw");
 	make_gfs2("alpha:c", 3, 3, "rw");
-	shell(": >alpha:a/full3; rm -r alpha:b/jindex");
-	ensure(4, VCSCTL_ERROR, "-j 1 -J 64 alpha:a\n-j 1 -J 64 alpha:c\n");
-	assert_said("alpha:a: only 3 of 4 journals exist, and gfs2_jadd failed");
-	assert_said("alpha:b: cannot count the journals: No such file");
+	run_shell(": >alpha:a/full3; rm -r alpha:b/jindex");
+	check_ensure(4, VCSCTL_ERROR, "-j 1 -J 64 alpha:a\n-j 1 -J 64 alpha:c\n");
+	assert_stderr("alpha:a: only 3 of 4 journals exist, and gfs2_jadd failed");
+	assert_stderr("alpha:b: cannot count the journals: No such file");
 }
 
-static void test_no_program(void **state)
+static void missing_gfs2_jadd_is_reported(void **state)
 {
 	(void)state;
 	make_gfs2("alpha:a", 1, 3, "rw");
 	unlink("gfs2_jadd");
 	setenv("PATH", ".", 1);
-	ensure(4, VCSCTL_ERROR, "");
+	check_ensure(4, VCSCTL_ERROR, "");
 	setenv("PATH", "/usr/bin:/bin", 1);
-	assert_said("install gfs2-utils");
+	assert_stderr("install gfs2-utils");
 }
 
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
-		cmocka_unit_test_setup(test_none_of_the_cluster, begin),
-		cmocka_unit_test_setup(test_adds_once, begin),
-		cmocka_unit_test_setup(test_sizes, begin),
-		cmocka_unit_test_setup(test_hidden_and_odd_mounts, begin),
-		cmocka_unit_test_setup(test_read_only, begin),
-		cmocka_unit_test_setup(test_goes_on, begin),
-		cmocka_unit_test_setup(test_no_program, begin),
+		cmocka_unit_test_setup(other_clusters_are_ignored, setup),
+		cmocka_unit_test_setup(missing_journals_are_added_once, setup),
+		cmocka_unit_test_setup(size_follows_existing_journals, setup),
+		cmocka_unit_test_setup(hidden_and_escaped_mount_points, setup),
+		cmocka_unit_test_setup(read_only_mount_is_not_extended, setup),
+		cmocka_unit_test_setup(failure_does_not_skip_other_filesystems, setup),
+		cmocka_unit_test_setup(missing_gfs2_jadd_is_reported, setup),
 	};
 	int failed;
 
-	if (!mkdtemp(folder) || chdir(folder))
+	if (!mkdtemp(directory) || chdir(directory))
 		return 1;
 	failed = cmocka_run_group_tests(tests, NULL, NULL);
-	shell("/bin/rm -r %s", folder);
+	run_shell("/bin/rm -r %s", directory);
 	return failed;
 }

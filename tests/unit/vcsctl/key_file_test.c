@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: GPL-2.0-only
-/* The key file of vcsctl join. */
+/* Reading the cluster key file. */
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -10,8 +10,7 @@
 
 #define HEX "000102030405060708090a0b0c0d0e0f101112131415161718191A1B1C1D1E1F"
 
-static int read_from(const void *data, size_t len, mode_t mode,
-		     unsigned char *key)
+static int read_key_from(const void *data, size_t len, mode_t mode, unsigned char *key)
 {
 	char path[] = "/tmp/key_test.XXXXXX";
 	int fd = mkstemp(path), ret;
@@ -25,7 +24,7 @@ static int read_from(const void *data, size_t len, mode_t mode,
 	return ret;
 }
 
-static void forms(void **state)
+static void binary_and_hex_keys_are_accepted(void **state)
 {
 	unsigned char raw[VCS_KEY_LEN], key[VCS_KEY_LEN];
 	size_t i;
@@ -33,45 +32,45 @@ static void forms(void **state)
 	(void)state;
 	for (i = 0; i < sizeof(raw); i++)
 		raw[i] = i;
-	assert_int_equal(read_from(raw, sizeof(raw), 0600, key), 0);
+	assert_int_equal(read_key_from(raw, sizeof(raw), 0600, key), 0);
 	assert_memory_equal(key, raw, sizeof(raw));
 	memset(key, 0, sizeof(key));
-	assert_int_equal(read_from(HEX, 64, 0400, key), 0);
+	assert_int_equal(read_key_from(HEX, 64, 0400, key), 0);
 	assert_memory_equal(key, raw, sizeof(raw));
 	memset(key, 0, sizeof(key));
-	assert_int_equal(read_from(HEX "\n", 65, 0600, key), 0);
+	assert_int_equal(read_key_from(HEX "\n", 65, 0600, key), 0);
 	assert_memory_equal(key, raw, sizeof(raw));
 }
 
-static void bad_content(void **state)
+static void invalid_key_is_refused(void **state)
 {
 	static const char zeros[32];
 	unsigned char key[VCS_KEY_LEN];
 
 	(void)state;
-	assert_int_not_equal(read_from("", 0, 0600, key), 0);
-	assert_int_not_equal(read_from(HEX, 31, 0600, key), 0);
-	assert_int_not_equal(read_from(HEX, 33, 0600, key), 0);
-	assert_int_not_equal(read_from(HEX "0", 65, 0600, key), 0);
-	assert_int_not_equal(read_from(HEX "\n\n", 66, 0600, key), 0);
-	assert_int_not_equal(read_from(HEX HEX, 128, 0600, key), 0);
-	assert_int_not_equal(read_from("g" HEX, 64, 0600, key), 0);
-	assert_int_not_equal(read_from("@" HEX, 64, 0600, key), 0);
-	assert_int_not_equal(read_from("\x10" HEX, 64, 0600, key), 0);
-	assert_int_not_equal(read_from(zeros, 32, 0600, key), 0);
+	assert_int_not_equal(read_key_from("", 0, 0600, key), 0);
+	assert_int_not_equal(read_key_from(HEX, 31, 0600, key), 0);
+	assert_int_not_equal(read_key_from(HEX, 33, 0600, key), 0);
+	assert_int_not_equal(read_key_from(HEX "0", 65, 0600, key), 0);
+	assert_int_not_equal(read_key_from(HEX "\n\n", 66, 0600, key), 0);
+	assert_int_not_equal(read_key_from(HEX HEX, 128, 0600, key), 0);
+	assert_int_not_equal(read_key_from("g" HEX, 64, 0600, key), 0);
+	assert_int_not_equal(read_key_from("@" HEX, 64, 0600, key), 0);
+	assert_int_not_equal(read_key_from("\x10" HEX, 64, 0600, key), 0);
+	assert_int_not_equal(read_key_from(zeros, 32, 0600, key), 0);
 }
 
-static void readable_by_others(void **state)
+static void insecure_mode_is_refused(void **state)
 {
 	unsigned char key[VCS_KEY_LEN];
 
 	(void)state;
-	assert_int_not_equal(read_from(HEX, 64, 0604, key), 0);
-	assert_int_not_equal(read_from(HEX, 64, 0640, key), 0);
-	assert_int_not_equal(read_from(HEX, 64, 0602, key), 0);
+	assert_int_not_equal(read_key_from(HEX, 64, 0604, key), 0);
+	assert_int_not_equal(read_key_from(HEX, 64, 0640, key), 0);
+	assert_int_not_equal(read_key_from(HEX, 64, 0602, key), 0);
 }
 
-static void no_file(void **state)
+static void non_regular_file_is_refused(void **state)
 {
 	unsigned char key[VCS_KEY_LEN];
 
@@ -81,7 +80,7 @@ static void no_file(void **state)
 	assert_int_not_equal(vcsctl_read_key("/", key), 0);
 }
 
-/* One that nobody writes: no waiting. */
+/* A FIFO without a writer must not block the read. */
 static void pipe_is_refused(void **state)
 {
 	char dir[] = "/tmp/key_test.XXXXXX", path[64];
@@ -101,10 +100,10 @@ static void pipe_is_refused(void **state)
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
-		cmocka_unit_test(forms),
-		cmocka_unit_test(bad_content),
-		cmocka_unit_test(readable_by_others),
-		cmocka_unit_test(no_file),
+		cmocka_unit_test(binary_and_hex_keys_are_accepted),
+		cmocka_unit_test(invalid_key_is_refused),
+		cmocka_unit_test(insecure_mode_is_refused),
+		cmocka_unit_test(non_regular_file_is_refused),
 		cmocka_unit_test(pipe_is_refused),
 	};
 

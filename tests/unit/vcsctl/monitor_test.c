@@ -1,8 +1,7 @@
 // SPDX-License-Identifier: GPL-2.0-only
 /*
- * vcsctl monitor at its beginning, when events are lost, or the module goes
- * and comes back: it must say so, and ask for the state. The kernel is a script
- * of what each receive brings, after the first, which brings nothing.
+ * vcsctl monitor must report and resynchronize when events are lost or the module is reloaded. A
+ * script supplies the result of each receive, except for the first, which is always empty.
  */
 #include <errno.h>
 #include <getopt.h>
@@ -16,26 +15,26 @@
 #include "monitor_test.h"
 #include "test.h"
 
-/* Instead of a receive, with the next poll: news of the family. */
-enum { GONE = -2000, CAME };
+/* Script steps that the next poll() turns into a netlink family notification. */
+enum { UNLOADED = -2000, LOADED };
 
-/* An event about this line of the decision log. */
+/* A script step for an event about entry @_line of the cluster log. */
 #define LINE(_seq, _line)	((_seq) + ((_line) << 8))
 
-/* One receive each: a sequence number, or what went wrong; -EAGAIN no more. */
+/* One step per receive: an event sequence number or an error. -EAGAIN ends a batch. */
 static const int *script;
 static int dumps, subscriptions;
-static bool began;
-/* The next dumps that fail, because the module has just gone. */
-static int refused;
-/* How many lines the decision log has; 0: the module goes when it is read. */
-static int lines;
-/* Of these, how many are older than the monitor. */
+static bool started;
+/* The number of dumps that will fail because the module has just been unloaded. */
+static int failing_dumps;
+/* The number of entries in the cluster log. If 0, reading the log unloads the module. */
+static int log_lines;
+/* The number of entries that predate the monitor. */
 static int old_lines;
-static int news;
-static bool there;
+static int notification;
+static bool module_present;
 
-/* Nothing of them is looked at. */
+/* Only their addresses are used, as opaque handles. */
 static char client, watch;
 
 int __wrap_vcsctl_try_subscribe(struct vcsctl *ctl, struct vcs_error *e)
@@ -58,43 +57,42 @@ void __wrap_vcs_client_close(struct vcs_client *closed)
 	assert_true(!closed || closed == (struct vcs_client *)&client);
 }
 
-int __wrap_vcs_client_fd(const struct vcs_client *of)
+int __wrap_vcs_client_fd(const struct vcs_client *handle)
 {
-	assert_ptr_equal(of, &client);
+	assert_ptr_equal(handle, &client);
 	return 0;
 }
 
-int __wrap_vcs_watch_open(struct vcs_watch **opened, const char *family,
-			  struct vcs_error *e)
+int __wrap_vcs_watch_open(struct vcs_watch **opened, const char *family, struct vcs_error *e)
 {
 	(void)e;
 	assert_string_equal(family, VCS_GENL_NAME);
 	*opened = (struct vcs_watch *)&watch;
-	there = true;
+	module_present = true;
 	return 0;
 }
 
-int __wrap_vcs_watch_fd(const struct vcs_watch *of)
+int __wrap_vcs_watch_fd(const struct vcs_watch *handle)
 {
-	assert_ptr_equal(of, &watch);
+	assert_ptr_equal(handle, &watch);
 	return 0;
 }
 
-bool __wrap_vcs_watch_present(const struct vcs_watch *of)
+bool __wrap_vcs_watch_present(const struct vcs_watch *handle)
 {
-	assert_ptr_equal(of, &watch);
-	return there;
+	assert_ptr_equal(handle, &watch);
+	return module_present;
 }
 
-int __wrap_vcs_watch_dispatch(struct vcs_watch *of)
+int __wrap_vcs_watch_dispatch(struct vcs_watch *handle)
 {
-	int what = news;
+	int pending = notification;
 
-	assert_ptr_equal(of, &watch);
-	news = 0;
-	if (what)
-		there = what == CAME;
-	return what != 0;
+	assert_ptr_equal(handle, &watch);
+	notification = 0;
+	if (pending)
+		module_present = pending == LOADED;
+	return pending != 0;
 }
 
 int __wrap_poll(struct pollfd *fds, nfds_t nr, int timeout)
@@ -102,12 +100,12 @@ int __wrap_poll(struct pollfd *fds, nfds_t nr, int timeout)
 	(void)fds;
 	(void)nr;
 	(void)timeout;
-	if (*script == GONE || *script == CAME)
-		news = *script++;
+	if (*script == UNLOADED || *script == LOADED)
+		notification = *script++;
 	return 1;
 }
 
-static void tell(int step, vcs_message_fn fn, void *arg)
+static void deliver_event(int step, vcs_message_fn fn, void *arg)
 {
 	int line = step >> 8;
 	struct vcs_message message = { .cmd = VCS_CMD_EVENT };
@@ -126,19 +124,18 @@ static void tell(int step, vcs_message_fn fn, void *arg)
 	nlmsg_free(msg);
 }
 
-int __wrap_vcs_client_dispatch(struct vcs_client *of, vcs_message_fn fn,
-			       void *arg)
+int __wrap_vcs_client_dispatch(struct vcs_client *handle, vcs_message_fn fn, void *arg)
 {
 	int step, ret = 0;
 
-	assert_ptr_equal(of, &client);
-	if (!began) {
-		began = true;
+	assert_ptr_equal(handle, &client);
+	if (!started) {
+		started = true;
 		return 0;
 	}
 	while ((step = *script++) != -EAGAIN) {
 		if (step > 0)
-			tell(step, fn, arg);
+			deliver_event(step, fn, arg);
 		else
 			ret = step;
 		if (step < 0 && step != -ENOBUFS)
@@ -154,7 +151,7 @@ static json_t *dump_log(void)
 	json_int_t time;
 	int i;
 
-	for (i = 1; i <= lines; i++, text[5]++) {
+	for (i = 1; i <= log_lines; i++, text[5]++) {
 		time = i > old_lines ? INT64_MAX : 1;
 		json_array_append_new(log, json_pack("{s:i, s:I, s:s}",
 						     "log_seq", i, "time_ns",
@@ -169,11 +166,11 @@ json_t *__wrap_vcsctl_try_dump(struct vcsctl *ctl, enum vcs_cmd cmd,
 	(void)ctl;
 	if (cmd == VCS_CMD_GET_LOG)
 		assert_string_equal(cluster, "alpha");
-	if (cmd == VCS_CMD_GET_LOG && lines)
+	if (cmd == VCS_CMD_GET_LOG && log_lines)
 		return dump_log();
-	if ((refused && dumps) || cmd == VCS_CMD_GET_LOG) {
-		refused -= cmd != VCS_CMD_GET_LOG;
-		news = GONE;
+	if ((failing_dumps && dumps) || cmd == VCS_CMD_GET_LOG) {
+		failing_dumps -= cmd != VCS_CMD_GET_LOG;
+		notification = UNLOADED;
 		*e = (struct vcs_error){ ENOPROTOOPT, "", "no such family" };
 		return NULL;
 	}
@@ -182,8 +179,8 @@ json_t *__wrap_vcsctl_try_dump(struct vcsctl *ctl, enum vcs_cmd cmd,
 	return json_pack("[{s:s, s:s}]", "cluster", "alpha", "state", "member");
 }
 
-/* Looks at the state that it has shown first, and takes it away. */
-static void cut_beginning(char *text, bool json)
+/* Checks the initial state at the start of @text, and removes it. */
+static void strip_initial_state(char *text, bool json)
 {
 	char *end = strstr(text, json ? "\n" : "--\n");
 
@@ -195,11 +192,8 @@ static void cut_beginning(char *text, bool json)
 	dumps--;
 }
 
-/*
- * Runs the command over @steps; -EIO ends it. Returns what it printed after the
- * state at its beginning.
- */
-static char *monitor_of(char *cluster, const int *steps, const char *option)
+/* Runs the command on the script @steps, which ends with -EIO. Returns the output. */
+static char *run_monitor(char *cluster, const int *steps, const char *option)
 {
 	char name[] = "monitor";
 	char *argv[4] = { name, cluster, (char *)option, NULL };
@@ -212,11 +206,11 @@ static char *monitor_of(char *cluster, const int *steps, const char *option)
 	fflush(stdout);
 	dup2(fileno(file), 1);
 	script = steps;
-	began = false;
+	started = false;
 	dumps = 0;
 	subscriptions = 0;
 	optind = 0;
-	alarm(20);	/* it must not go round for ever */
+	alarm(20);	/* catches an endless loop */
 	code = cmd_monitor.run(&ctl, option ? 3 : 2, argv);
 	alarm(0);
 	fflush(stdout);
@@ -229,38 +223,38 @@ static char *monitor_of(char *cluster, const int *steps, const char *option)
 	return text;
 }
 
-static char *monitor(const int *steps, const char *option)
+static char *monitor_alpha(const int *steps, const char *option)
 {
 	char cluster[] = "alpha";
-	char *text = monitor_of(cluster, steps, option);
+	char *text = run_monitor(cluster, steps, option);
 
 	assert_non_null(strstr(text, "alpha"));
-	cut_beginning(text, option);
+	strip_initial_state(text, option);
 	return text;
 }
 
 static int setup(void **state)
 {
 	(void)state;
-	lines = 1;
+	log_lines = 1;
 	old_lines = 1;
 	return 0;
 }
 
-static void no_such_cluster(void **state)
+static void unknown_cluster_is_waited_for(void **state)
 {
 	char cluster[] = "nope", *text;
 
 	(void)state;
-	text = monitor_of(cluster, (int[]) { 7, -EAGAIN, -EIO }, NULL);
+	text = run_monitor(cluster, (int[]) { 7, -EAGAIN, -EIO }, NULL);
 	assert_non_null(strstr(text, "cluster nope is not joined; waiting"));
 	assert_null(strstr(text, "alpha"));
 	free(text);
 }
 
-static void nothing_lost(void **state)
+static void consecutive_events_need_no_resync(void **state)
 {
-	char *text = monitor((int[]) { 7, 8, -EAGAIN, 9, -EAGAIN, -EIO }, NULL);
+	char *text = monitor_alpha((int[]) { 7, 8, -EAGAIN, 9, -EAGAIN, -EIO }, NULL);
 
 	(void)state;
 	assert_int_equal(dumps, 0);
@@ -268,10 +262,9 @@ static void nothing_lost(void **state)
 	free(text);
 }
 
-static void overrun(void **state)
+static void overrun_causes_resync(void **state)
 {
-	char *text = monitor((int[]) { 7, -ENOBUFS, -EAGAIN, 8, -EAGAIN, -EIO },
-			     NULL);
+	char *text = monitor_alpha((int[]) { 7, -ENOBUFS, -EAGAIN, 8, -EAGAIN, -EIO }, NULL);
 	char *lost = strstr(text, "events were lost"), *alpha;
 
 	(void)state;
@@ -279,14 +272,14 @@ static void overrun(void **state)
 	assert_non_null(lost);
 	alpha = strstr(lost, "alpha: member");
 	assert_non_null(alpha);
-	/* And it goes on. */
+	/* Monitoring continues. */
 	assert_non_null(strstr(alpha, "quorate"));
 	free(text);
 }
 
-static void gap(void **state)
+static void sequence_gap_causes_resync(void **state)
 {
-	char *text = monitor((int[]) { 7, 9, -EAGAIN, -EIO }, NULL);
+	char *text = monitor_alpha((int[]) { 7, 9, -EAGAIN, -EIO }, NULL);
 
 	(void)state;
 	assert_int_equal(dumps, 1);
@@ -294,81 +287,81 @@ static void gap(void **state)
 	free(text);
 }
 
-/* How often the last monitor has shown a line of the log. */
-static int shown(const char *text, int line)
+/* Returns how often log entry @line occurs in @text. */
+static int count_log_line(const char *text, int line)
 {
-	char words[] = { 'l', 'i', 'n', 'e', ' ', '0' + line, 0 };
+	char needle[] = { 'l', 'i', 'n', 'e', ' ', '0' + line, 0 };
 	int nr = 0;
 
-	while ((text = strstr(text, words))) {
+	while ((text = strstr(text, needle))) {
 		nr++;
 		text++;
 	}
 	return nr;
 }
 
-static void lines_that_were_lost(void **state)
+static void lost_log_entries_are_recovered(void **state)
 {
 	static const int steps[] = {
 		LINE(1, 4), -EAGAIN, 2, LINE(5, 7), -EAGAIN,
-		/* It was in the log already. */
+		/* Entry 8 was already printed from the log dump. */
 		LINE(6, 8), LINE(7, 9), -EAGAIN, -EIO,
 	};
 	char *text;
 
 	(void)state;
-	lines = 8;
+	log_lines = 8;
 	old_lines = 0;
-	text = monitor(steps, NULL);
-	assert_int_equal(shown(text, 3), 0);
-	assert_int_equal(shown(text, 5), 1);
-	assert_int_equal(shown(text, 6), 1);
-	assert_int_equal(shown(text, 7), 1);
-	assert_int_equal(shown(text, 8), 1);
+	text = monitor_alpha(steps, NULL);
+	assert_int_equal(count_log_line(text, 3), 0);
+	assert_int_equal(count_log_line(text, 5), 1);
+	assert_int_equal(count_log_line(text, 6), 1);
+	assert_int_equal(count_log_line(text, 7), 1);
+	assert_int_equal(count_log_line(text, 8), 1);
 	assert_true(strstr(text, "line 8") < strstr(text, "current state"));
 	assert_non_null(strstr(strstr(text, "current state"), "log: "));
 	free(text);
 }
 
-/* Nothing of the log was heard of yet, or it begins anew. */
-static void lines_since_the_beginning(void **state)
+/* No log event has been received yet, or the log numbering has restarted. */
+static void old_log_entries_are_not_printed(void **state)
 {
 	char *text;
 
 	(void)state;
-	lines = 4;
+	log_lines = 4;
 	old_lines = 2;
-	text = monitor((int[]) { 1, 3, -EAGAIN, -EIO }, NULL);
-	assert_int_equal(shown(text, 2), 0);
-	assert_int_equal(shown(text, 3), 1);
-	assert_int_equal(shown(text, 4), 1);
+	text = monitor_alpha((int[]) { 1, 3, -EAGAIN, -EIO }, NULL);
+	assert_int_equal(count_log_line(text, 2), 0);
+	assert_int_equal(count_log_line(text, 3), 1);
+	assert_int_equal(count_log_line(text, 4), 1);
 	free(text);
-	text = monitor((int[]) { LINE(1, 9), 3, -EAGAIN, -EIO }, NULL);
-	assert_int_equal(shown(text, 2), 0);
-	assert_int_equal(shown(text, 3), 1);
+	text = monitor_alpha((int[]) { LINE(1, 9), 3, -EAGAIN, -EIO }, NULL);
+	assert_int_equal(count_log_line(text, 2), 0);
+	assert_int_equal(count_log_line(text, 3), 1);
 	free(text);
 }
 
-/* The state was still told. */
-static void module_goes_before_its_log_is_read(void **state)
+/* The cluster state is still printed. */
+static void unload_during_log_dump_is_survived(void **state)
 {
 	static const int steps[] = {
-		1, 3, -EAGAIN, -EAGAIN, -EAGAIN, CAME, -EIO,
+		1, 3, -EAGAIN, -EAGAIN, -EAGAIN, LOADED, -EIO,
 	};
 	char *text;
 
 	(void)state;
-	lines = 0;
-	text = monitor(steps, NULL);
+	log_lines = 0;
+	text = monitor_alpha(steps, NULL);
 	assert_non_null(strstr(text, "was unloaded"));
 	assert_non_null(strstr(text, "was reloaded"));
 	assert_int_equal(dumps, 2);
 	free(text);
 }
 
-static void overrun_in_json(void **state)
+static void overrun_is_reported_in_json(void **state)
 {
-	char *text = monitor((int[]) { -ENOBUFS, -EAGAIN, -EIO }, "-j");
+	char *text = monitor_alpha((int[]) { -ENOBUFS, -EAGAIN, -EIO }, "-j");
 	json_t *line = json_loads(text, JSON_DISABLE_EOF_CHECK, NULL);
 
 	(void)state;
@@ -379,51 +372,51 @@ static void overrun_in_json(void **state)
 	free(text);
 }
 
-static void module_comes_back(void **state)
+static void reload_causes_resync(void **state)
 {
 	static const int steps[] = {
-		7, -EAGAIN, GONE, -EAGAIN, 8, -EAGAIN, CAME, 1, -EAGAIN, -EIO,
+		7, -EAGAIN, UNLOADED, -EAGAIN, 8, -EAGAIN, LOADED, 1, -EAGAIN, -EIO,
 	};
-	char *text = monitor(steps, NULL);
-	char *gone = strstr(text, "was unloaded"), *back, *alpha;
+	char *text = monitor_alpha(steps, NULL);
+	char *unloaded = strstr(text, "was unloaded"), *reloaded, *alpha;
 
 	(void)state;
-	assert_non_null(gone);
-	back = strstr(gone, "was reloaded");
-	assert_non_null(back);
-	alpha = strstr(back, "alpha: member");
+	assert_non_null(unloaded);
+	reloaded = strstr(unloaded, "was reloaded");
+	assert_non_null(reloaded);
+	alpha = strstr(reloaded, "alpha: member");
 	assert_non_null(alpha);
 	assert_non_null(strstr(alpha, "quorate"));
-	/* The numbers begin anew with the module: nothing was lost. */
+	/* Sequence numbers restart with the module, which is not a loss of events. */
 	assert_null(strstr(text, "lost"));
 	assert_int_equal(subscriptions, 1);
 	assert_int_equal(dumps, 1);
 	free(text);
 }
 
-/* Came, and gone before its state could be asked for: no end of it. */
-static void module_comes_and_goes(void **state)
+/* The module is unloaded again before its state can be dumped; the monitor continues. */
+static void unload_during_resync_is_survived(void **state)
 {
 	static const int steps[] = {
-		-EAGAIN, GONE, -EAGAIN, -EAGAIN, CAME, -EAGAIN, CAME, -EAGAIN,
+		-EAGAIN, UNLOADED, -EAGAIN, -EAGAIN, LOADED, -EAGAIN, LOADED, -EAGAIN,
 		-EIO,
 	};
 	char *text;
 
 	(void)state;
-	refused = 1;
-	text = monitor(steps, NULL);
+	failing_dumps = 1;
+	text = monitor_alpha(steps, NULL);
 	assert_int_equal(subscriptions, 2);
 	assert_int_equal(dumps, 1);
 	free(text);
 }
 
-static void module_in_json(void **state)
+static void reload_is_reported_in_json(void **state)
 {
 	static const int steps[] = {
-		GONE, -EAGAIN, -EAGAIN, CAME, -EAGAIN, -EIO,
+		UNLOADED, -EAGAIN, -EAGAIN, LOADED, -EAGAIN, -EIO,
 	};
-	char *text = monitor(steps, "-j");
+	char *text = monitor_alpha(steps, "-j");
 	json_t *line = json_loads(text, JSON_DISABLE_EOF_CHECK, NULL);
 
 	(void)state;
@@ -431,8 +424,7 @@ static void module_in_json(void **state)
 	json_decref(line);
 	line = json_loads(strchr(text, '\n'), JSON_DISABLE_EOF_CHECK, NULL);
 	assert_string_equal(vcs_json_str(line, "event"), "resync");
-	assert_string_equal(vcs_json_str(line, "text"),
-			    "module vcs was reloaded");
+	assert_string_equal(vcs_json_str(line, "text"), "module vcs was reloaded");
 	json_decref(line);
 	free(text);
 }
@@ -440,17 +432,17 @@ static void module_in_json(void **state)
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
-		cmocka_unit_test_setup(no_such_cluster, setup),
-		cmocka_unit_test_setup(nothing_lost, setup),
-		cmocka_unit_test_setup(overrun, setup),
-		cmocka_unit_test_setup(gap, setup),
-		cmocka_unit_test_setup(lines_that_were_lost, setup),
-		cmocka_unit_test_setup(lines_since_the_beginning, setup),
-		cmocka_unit_test_setup(module_goes_before_its_log_is_read, setup),
-		cmocka_unit_test_setup(overrun_in_json, setup),
-		cmocka_unit_test_setup(module_comes_back, setup),
-		cmocka_unit_test_setup(module_comes_and_goes, setup),
-		cmocka_unit_test_setup(module_in_json, setup),
+		cmocka_unit_test_setup(unknown_cluster_is_waited_for, setup),
+		cmocka_unit_test_setup(consecutive_events_need_no_resync, setup),
+		cmocka_unit_test_setup(overrun_causes_resync, setup),
+		cmocka_unit_test_setup(sequence_gap_causes_resync, setup),
+		cmocka_unit_test_setup(lost_log_entries_are_recovered, setup),
+		cmocka_unit_test_setup(old_log_entries_are_not_printed, setup),
+		cmocka_unit_test_setup(unload_during_log_dump_is_survived, setup),
+		cmocka_unit_test_setup(overrun_is_reported_in_json, setup),
+		cmocka_unit_test_setup(reload_causes_resync, setup),
+		cmocka_unit_test_setup(unload_during_resync_is_survived, setup),
+		cmocka_unit_test_setup(reload_is_reported_in_json, setup),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);

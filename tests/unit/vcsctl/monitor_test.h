@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-only */
-/* What monitor_test puts in the place of the kernel, and of waiting for it. */
+/* The mocks with which monitor_test replaces the kernel and poll(). */
 #ifndef VCS_TOOLS_MONITOR_TEST_H
 #define VCS_TOOLS_MONITOR_TEST_H
 

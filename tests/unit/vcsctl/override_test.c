@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: GPL-2.0-only
 /*
- * When the fence devices verify an override. If they do not, the journals must
- * be watched for long. A device's plug is its state: "off" or "broken".
+ * Verification of an override by the fence devices. Without it, the journals must be watched for
+ * the long period. A device's plug gives its state: "off" or "broken".
  */
 #include <stdlib.h>
 #include <string.h>

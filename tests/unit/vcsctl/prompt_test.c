@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: GPL-2.0-only
 /*
- * What vcsctl asks an administrator, and does with the answer. The kernel, the
- * terminal and who sits at it are the test's.
+ * The prompts and messages of vcsctl, and its handling of the administrator's input. The kernel and
+ * the terminal are simulated.
  */
 #include <errno.h>
 #include <fcntl.h>
@@ -20,38 +20,38 @@
 /* The cluster "alpha", seen from node 1. */
 static struct {
 	uint64_t member[4];	/* incarnation by nodeid; 0: none */
-	uint64_t pending[4];	/* of a fence */
+	uint64_t pending[4];	/* likewise, for pending fences */
 	bool quorate;
-	bool joining;		/* and no view comes */
+	bool joining;		/* no view is ever installed */
 	bool evicted;
-	int moves_on;		/* so many joins come to nothing by that */
-	uint64_t grace_left_ms;	/* its provider is lost */
-	const char *others[3];	/* more clusters, each like it */
-	const char *held;	/* the cluster that cannot be left */
+	int stale_joins;		/* number of joins that will fail with -ESTALE */
+	uint64_t grace_left_ms;		/* nonzero: the cluster is suspended */
+	const char *other_clusters[3];	/* further clusters in the same state */
+	const char *busy_cluster;	/* leaving this cluster fails with -EBUSY */
 	int fence_err, join_err;
-	const char *options;	/* with it */
+	const char *err_text;	/* extack text of these errors */
 	const char *listener;	/* NULL: minigfs */
 	bool fence_succeeded;
 	const char *unfence_text;	/* NULL: no method needs unfencing */
 	enum vcs_unfence_state unfence_state;
 	bool agent_unfence_pending;
-	const char *waits;	/* what a listener waits for; NULL: quorum */
-	int64_t joined_s;	/* seconds of the epoch; 0: the log has forgotten it */
-	uint32_t refused;	/* a node whose table differs; 0: none */
-	uint32_t user;		/* a node that takes part in a group; 0: none */
+	const char *waiting_for;	/* NULL: "quorum" */
+	int64_t joined_s;		/* time of the join; 0: no longer in the log */
+	uint32_t refused_node;		/* a node with a different nodelist, or 0 */
+	uint32_t group_node;		/* a node that is in a group, or 0 */
 } world;
 
-/* What becomes of it with the second look at fences or nodes. */
-static void (*meanwhile)(void);
-static int looks;
+/* Changes the cluster at the second dump of the fences or nodes. */
+static void (*on_second_dump)(void);
+static int nr_dumps;
 
-/* Commands that change something, and which incarnation they name; 0: none. */
+/* Counts of the modifying requests, and the incarnation that they specified, or 0. */
 static int fenced, confirmed, left, joins;
 static uint64_t incarnation;
-/* The clusters that were left, each with a blank behind it. */
+/* The clusters that were left, each followed by a space. */
 static char left_names[64];
-/* What the last command has printed. */
-static char said[4096];
+/* The output of the last command. */
+static char output[4096];
 
 static bool terminal;
 static bool node_is_running;
@@ -79,13 +79,13 @@ int __wrap_isatty(int fd)
 	return terminal;
 }
 
-static void look(void)
+static void count_dump(void)
 {
-	if (++looks == 2 && meanwhile)
-		meanwhile();
+	if (++nr_dumps == 2 && on_second_dump)
+		on_second_dump();
 }
 
-static struct nl_msg *begin(int cmd)
+static struct nl_msg *new_reply(int cmd)
 {
 	struct nl_msg *msg = fake_msg(cmd, true);
 
@@ -93,7 +93,7 @@ static struct nl_msg *begin(int cmd)
 	return msg;
 }
 
-static void tell_cluster(const char *name)
+static void push_cluster(const char *name)
 {
 	struct nl_msg *msg = fake_msg(VCS_CMD_GET_CLUSTER, true);
 	uint32_t votes = 0, i;
@@ -101,8 +101,8 @@ static void tell_cluster(const char *name)
 	nla_put_string(msg, VCS_A_CLUSTER, name);
 	for (i = 1; i < ARRAY_SIZE(world.member); i++)
 		votes += !!world.member[i];
-	if (world.moves_on) {
-		world.moves_on--;
+	if (world.stale_joins) {
+		world.stale_joins--;
 		nla_put_u32(msg, VCS_A_STATE, VCS_CLUSTER_LEFT);
 		nla_put_s32(msg, VCS_A_ERROR, -ESTALE);
 		nla_put_string(msg, VCS_A_REASON, "the cluster moved on");
@@ -123,40 +123,39 @@ static void tell_cluster(const char *name)
 	nla_put_u32(msg, VCS_A_QUORUM, 2);
 	nla_put_u32(msg, VCS_A_NR_MEMBERS, votes);
 	nla_put_u32(msg, VCS_A_LOCAL_NODE, 1);
-	nla_put_string(msg, VCS_A_REASON,
-		       world.quorate ? "" : "1 vote is heard of");
+	nla_put_string(msg, VCS_A_REASON, world.quorate ? "" : "1 vote is heard of");
 	nla_put_string(msg, VCS_A_WAITING_FOR, world.joining ? "view" :
-		       world.waits ?: world.quorate ? "" : "quorum");
+		       world.waiting_for ?: world.quorate ? "" : "quorum");
 	fake_push(msg);
 }
 
-/* One by its name, or all. */
-static void tell_clusters(void)
+/* Replies with the requested cluster, or with all clusters. */
+static void push_clusters(void)
 {
 	struct nlattr *name = fake_sent_attr(VCS_A_CLUSTER);
 	size_t i;
 
 	if (name) {
-		tell_cluster(nla_get_string(name));
+		push_cluster(nla_get_string(name));
 		return;
 	}
 	if (!world.member[1])
 		return;
-	tell_cluster("alpha");
-	for (i = 0; i < ARRAY_SIZE(world.others) && world.others[i]; i++)
-		tell_cluster(world.others[i]);
+	push_cluster("alpha");
+	for (i = 0; i < ARRAY_SIZE(world.other_clusters) && world.other_clusters[i]; i++)
+		push_cluster(world.other_clusters[i]);
 }
 
-static void tell_nodes(void)
+static void push_nodes(void)
 {
 	struct nl_msg *msg;
 	uint32_t i;
 
-	look();
+	count_dump();
 	for (i = 1; i < ARRAY_SIZE(world.member); i++) {
 		if (!world.member[i])
 			continue;
-		msg = begin(VCS_CMD_GET_NODE);
+		msg = new_reply(VCS_CMD_GET_NODE);
 		nla_put_u32(msg, VCS_A_NODEID, i);
 		nla_put_u32(msg, VCS_A_VOTES, 1);
 		nla_put_u64(msg, VCS_A_INCARNATION, world.member[i]);
@@ -165,16 +164,16 @@ static void tell_nodes(void)
 	}
 }
 
-static void tell_fences(void)
+static void push_fences(void)
 {
 	struct nl_msg *msg;
 	uint32_t i;
 
-	look();
+	count_dump();
 	for (i = 1; i < ARRAY_SIZE(world.pending); i++) {
 		if (!world.pending[i])
 			continue;
-		msg = begin(VCS_CMD_GET_FENCE);
+		msg = new_reply(VCS_CMD_GET_FENCE);
 		nla_put_u32(msg, VCS_A_NODEID, i);
 		nla_put_u64(msg, VCS_A_INCARNATION, world.pending[i]);
 		nla_put_u32(msg, VCS_A_FENCE_STATE, VCS_FENCE_PENDING);
@@ -187,7 +186,7 @@ static void tell_fences(void)
 
 static void push_fence_method(void)
 {
-	struct nl_msg *msg = begin(VCS_CMD_GET_FENCE_METHOD);
+	struct nl_msg *msg = new_reply(VCS_CMD_GET_FENCE_METHOD);
 
 	nla_put_string(msg, VCS_A_METHOD, "reserve");
 	nla_put_u32(msg, VCS_A_UNFENCE_STATE,
@@ -196,30 +195,30 @@ static void push_fence_method(void)
 	fake_push(msg);
 }
 
-static void tell_listener(void)
+static void push_listener(void)
 {
-	struct nl_msg *msg = begin(VCS_CMD_GET_LISTENER);
+	struct nl_msg *msg = new_reply(VCS_CMD_GET_LISTENER);
 
 	nla_put_string(msg, VCS_A_LISTENER, world.listener ?: "minigfs");
-	nla_put_string(msg, VCS_A_WAITING_FOR, world.waits ?: "quorum");
+	nla_put_string(msg, VCS_A_WAITING_FOR, world.waiting_for ?: "quorum");
 	nla_put_u64(msg, VCS_A_SINCE_MS, 125000);
 	fake_push(msg);
 }
 
-static void tell_group(void)
+static void push_group(void)
 {
 	struct nl_msg *msg;
 
-	if (!world.user)
+	if (!world.group_node)
 		return;
-	msg = begin(VCS_CMD_GET_GROUP);
-	nla_put_u32(msg, VCS_A_NODEID, world.user);
+	msg = new_reply(VCS_CMD_GET_GROUP);
+	nla_put_u32(msg, VCS_A_NODEID, world.group_node);
 	fake_push(msg);
 }
 
-static void tell_line(uint32_t nodeid, uint32_t code, const char *text)
+static void push_log_entry(uint32_t nodeid, uint32_t code, const char *text)
 {
-	struct nl_msg *msg = begin(VCS_CMD_GET_LOG);
+	struct nl_msg *msg = new_reply(VCS_CMD_GET_LOG);
 
 	nla_put_u32(msg, VCS_A_NODEID, nodeid);
 	nla_put_u32(msg, VCS_A_LOG_CODE, code);
@@ -228,74 +227,74 @@ static void tell_line(uint32_t nodeid, uint32_t code, const char *text)
 	fake_push(msg);
 }
 
-static void tell_log(void)
+static void push_log(void)
 {
 	if (world.joined_s)
-		tell_line(0, VCS_LOG_JOIN, "join through cman");
+		push_log_entry(0, VCS_LOG_JOIN, "join through cman");
 	if (world.fence_succeeded)
-		tell_line(3, VCS_LOG_FENCE_SUCCESS, "any text");
+		push_log_entry(3, VCS_LOG_FENCE_SUCCESS, "any text");
 	else
-		tell_line(3, VCS_LOG_FENCE_ATTEMPT, "upcall: failed: no route to the PDU");
-	if (world.refused)
-		tell_line(world.refused, VCS_LOG_REFUSED, "its table differs");
+		push_log_entry(3, VCS_LOG_FENCE_ATTEMPT, "upcall: failed: no route to the PDU");
+	if (world.refused_node)
+		push_log_entry(world.refused_node, VCS_LOG_REFUSED, "its table differs");
 }
 
-static uint64_t named_incarnation(void)
+static uint64_t sent_incarnation(void)
 {
 	struct nlattr *attr = fake_sent_attr(VCS_A_INCARNATION);
 
 	return attr ? nla_get_u64(attr) : 0;
 }
 
-static int leave(void)
+static int handle_leave(void)
 {
 	const char *name = nla_get_string(fake_sent_attr(VCS_A_CLUSTER));
 
-	if (world.held && !strcmp(name, world.held))
+	if (world.busy_cluster && !strcmp(name, world.busy_cluster))
 		return -EBUSY;
 	left++;
 	strcat(strcat(left_names, name), " ");
 	return 0;
 }
 
-/* What the kernel answers to the message that was just sent. */
+/* Queues the kernel's reply to the request that was just sent. */
 static void on_sent(void)
 {
 	int err = 0;
 
 	switch (fake_sent_cmd()) {
 	case VCS_CMD_GET_CLUSTER:
-		tell_clusters();
+		push_clusters();
 		break;
 	case VCS_CMD_GET_NODE:
-		tell_nodes();
+		push_nodes();
 		break;
 	case VCS_CMD_GET_FENCE:
-		tell_fences();
+		push_fences();
 		break;
 	case VCS_CMD_GET_FENCE_METHOD:
 		push_fence_method();
 		break;
 	case VCS_CMD_GET_LISTENER:
-		tell_listener();
+		push_listener();
 		break;
 	case VCS_CMD_GET_GROUP:
-		tell_group();
+		push_group();
 		break;
 	case VCS_CMD_GET_LOG:
-		tell_log();
+		push_log();
 		break;
 	case VCS_CMD_GET_NODELIST:
 		err = -EOPNOTSUPP;
 		break;
 	case VCS_CMD_FENCE:
 		fenced++;
-		incarnation = named_incarnation();
+		incarnation = sent_incarnation();
 		err = world.fence_err;
 		break;
 	case VCS_CMD_FENCE_CONFIRM:
 		confirmed++;
-		incarnation = named_incarnation();
+		incarnation = sent_incarnation();
 		break;
 	case VCS_CMD_UNFENCE_DONE:
 		world.agent_unfence_pending = false;
@@ -305,22 +304,21 @@ static void on_sent(void)
 		err = world.join_err;
 		break;
 	case VCS_CMD_LEAVE:
-		err = leave();
+		err = handle_leave();
 		break;
 	default:
 		fail();
 	}
-	fake_push_error(err, err ? world.options : NULL, 0);
+	fake_push_error(err, err ? world.err_text : NULL, 0);
 }
 
-/* Runs "vcsctl @options" with @typed to read; returns the exit code. */
-static int vcsctl(const struct vcsctl_cmd *cmd, const char *words,
-		  const char *typed)
+/* Runs @cmd with @args and with @input on stdin. Returns the exit code. */
+static int vcsctl(const struct vcsctl_cmd *cmd, const char *args, const char *input)
 {
 	FILE *in = tmpfile(), *out = tmpfile();
 	struct vcsctl ctl = { .cmd = cmd };
 	int old_out = dup(1), old_err = dup(2), code, argc = 0;
-	char line[128], *argv[8] = { 0 }, *word;
+	char line[128], *argv[8] = { 0 }, *arg;
 	size_t len;
 
 	fenced = 0;
@@ -329,11 +327,11 @@ static int vcsctl(const struct vcsctl_cmd *cmd, const char *words,
 	left = 0;
 	joins = 0;
 	*left_names = '\0';
-	looks = 0;
-	snprintf(line, sizeof(line), "%s %s", cmd->name, words);
-	for (word = strtok(line, " "); word; word = strtok(NULL, " "))
-		argv[argc++] = word;
-	fputs(typed, in);
+	nr_dumps = 0;
+	snprintf(line, sizeof(line), "%s %s", cmd->name, args);
+	for (arg = strtok(line, " "); arg; arg = strtok(NULL, " "))
+		argv[argc++] = arg;
+	fputs(input, in);
 	rewind(in);
 	stdin = in;
 	fflush(stdout);
@@ -347,18 +345,18 @@ static int vcsctl(const struct vcsctl_cmd *cmd, const char *words,
 	close(old_out);
 	close(old_err);
 	rewind(out);
-	len = fread(said, 1, sizeof(said) - 1, out);
-	said[len] = '\0';
+	len = fread(output, 1, sizeof(output) - 1, out);
+	output[len] = '\0';
 	fclose(in);
 	fclose(out);
 	vcs_client_close(ctl.client);
 	return code;
 }
 
-#define assert_said(_text) \
+#define assert_output(_text) \
 	do { \
-		if (!strstr(said, _text)) \
-			fail_msg("not said: \"%s\" in: %s", _text, said); \
+		if (!strstr(output, _text)) \
+			fail_msg("\"%s\" not found in: %s", _text, output); \
 	} while (0)
 
 static int setup(void **state)
@@ -368,7 +366,7 @@ static int setup(void **state)
 	world.member[1] = 0x11;
 	world.member[2] = 0x12;
 	world.quorate = true;
-	meanwhile = NULL;
+	on_second_dump = NULL;
 	terminal = true;
 	node_is_running = false;
 	fake_reset();
@@ -376,19 +374,19 @@ static int setup(void **state)
 	return 0;
 }
 
-static void confirm_shows_what_it_is_about(void **state)
+static void confirm_shows_the_pending_fence(void **state)
 {
 	(void)state;
 	world.pending[3] = 0xabc;
 	assert_int_equal(vcsctl(&cmd_confirm, "alpha 3", " 3 \t\n"), VCSCTL_OK);
 	assert_int_equal(confirmed, 1);
 	assert_int_equal(incarnation, 0xabc);
-	assert_said("0000000000000abc");
-	assert_said("2 min 5 s ago");
-	assert_said("attempts: 4");
-	assert_said("no route to the PDU");
-	assert_said("LOST OR CORRUPTED");
-	assert_said("alpha: node 3 is confirmed as fenced");
+	assert_output("0000000000000abc");
+	assert_output("2 min 5 s ago");
+	assert_output("attempts: 4");
+	assert_output("no route to the PDU");
+	assert_output("LOST OR CORRUPTED");
+	assert_output("alpha: node 3 is confirmed as fenced");
 }
 
 static void confirm_without_quorum_has_no_effect_yet(void **state)
@@ -399,21 +397,19 @@ static void confirm_without_quorum_has_no_effect_yet(void **state)
 	assert_int_equal(vcsctl(&cmd_confirm, "alpha 3 -y", ""), VCSCTL_OK);
 	assert_int_equal(confirmed, 1);
 	assert_int_equal(incarnation, 0xabc);
-	assert_said("accepted for node 3; it takes effect when the cluster is quorate");
-	assert_null(strstr(said, "is confirmed"));
+	assert_output("accepted for node 3; it takes effect when the cluster is quorate");
+	assert_null(strstr(output, "is confirmed"));
 }
 
-static void confirm_asks_only_about_what_is_pending(void **state)
+static void confirm_requires_a_pending_fence(void **state)
 {
 	(void)state;
 	world.pending[3] = 0xabc;
-	assert_int_equal(vcsctl(&cmd_confirm, "alpha 2", "2\n"),
-			 VCSCTL_UNKNOWN);
-	assert_said("node 2 is a member and has no pending fence");
-	assert_null(strstr(said, "Type the node ID"));
-	assert_int_equal(vcsctl(&cmd_confirm, "alpha 9", "9\n"),
-			 VCSCTL_UNKNOWN);
-	assert_said("node 9 is not a member and has no pending fence");
+	assert_int_equal(vcsctl(&cmd_confirm, "alpha 2", "2\n"), VCSCTL_UNKNOWN);
+	assert_output("node 2 is a member and has no pending fence");
+	assert_null(strstr(output, "Type the node ID"));
+	assert_int_equal(vcsctl(&cmd_confirm, "alpha 9", "9\n"), VCSCTL_UNKNOWN);
+	assert_output("node 9 is not a member and has no pending fence");
 	assert_int_equal(confirmed, 0);
 }
 
@@ -426,19 +422,19 @@ static void confirm_lets_a_cluster_form(void **state)
 	assert_int_equal(vcsctl(&cmd_confirm, "alpha 3", "3\n"), VCSCTL_OK);
 	assert_int_equal(confirmed, 1);
 	assert_int_equal(incarnation, 0);
-	assert_said("The cluster may form without node 3");
-	assert_said("LOST OR CORRUPTED");
-	assert_said("alpha: node 3 is marked as powered off");
+	assert_output("The cluster may form without node 3");
+	assert_output("LOST OR CORRUPTED");
+	assert_output("alpha: node 3 is marked as powered off");
 }
 
-static void confirm_says_why_not(void **state)
+static void confirm_rejects_wrong_input(void **state)
 {
 	(void)state;
 	world.pending[3] = 0xabc;
 	assert_int_equal(vcsctl(&cmd_confirm, "alpha 3", "2\n"), VCSCTL_ERROR);
-	assert_said("not confirmed: got \"2\", expected 3");
+	assert_output("not confirmed: got \"2\", expected 3");
 	assert_int_equal(vcsctl(&cmd_confirm, "alpha 3", ""), VCSCTL_ERROR);
-	assert_said("not confirmed: no input");
+	assert_output("not confirmed: no input");
 	assert_int_equal(confirmed, 0);
 }
 
@@ -452,55 +448,54 @@ static void node_3_is_fenced(void)
 	world.pending[3] = 0;
 }
 
-static void an_old_prompt_confirms_nothing_new(void **state)
+static void stale_prompt_confirms_nothing(void **state)
 {
 	(void)state;
 	world.pending[3] = 0xabc;
-	meanwhile = node_3_fails_again;
+	on_second_dump = node_3_fails_again;
 	assert_int_equal(vcsctl(&cmd_confirm, "alpha 3", "3\n"), VCSCTL_ERROR);
-	assert_said("another incarnation of node 3");
-	meanwhile = node_3_is_fenced;
-	assert_int_equal(vcsctl(&cmd_confirm, "alpha 3", "3\n"),
-			 VCSCTL_UNKNOWN);
-	assert_said("not confirmed: node 3 no longer has a pending fence");
+	assert_output("another incarnation of node 3");
+	on_second_dump = node_3_is_fenced;
+	assert_int_equal(vcsctl(&cmd_confirm, "alpha 3", "3\n"), VCSCTL_UNKNOWN);
+	assert_output("not confirmed: node 3 no longer has a pending fence");
 	assert_int_equal(confirmed, 0);
 }
 
-static void fence_asks(void **state)
+static void fence_prompts_for_node_id(void **state)
 {
 	(void)state;
 	world.member[3] = 0x13;
 	assert_int_equal(vcsctl(&cmd_fence, "alpha 2", "2\n"), VCSCTL_OK);
 	assert_int_equal(fenced, 1);
 	assert_int_equal(incarnation, 0x12);
-	assert_said("0000000000000012");
-	assert_null(strstr(said, "QUORUM"));
+	assert_output("0000000000000012");
+	assert_null(strstr(output, "QUORUM"));
 	assert_int_equal(vcsctl(&cmd_fence, "alpha 2", "y\n"), VCSCTL_ERROR);
 	assert_int_equal(fenced, 0);
-	assert_said("not fenced: got \"y\", expected 2");
+	assert_output("not fenced: got \"y\", expected 2");
 	assert_int_equal(vcsctl(&cmd_fence, "alpha 2 --yes", ""), VCSCTL_OK);
 	assert_int_equal(fenced, 1);
 	assert_int_equal(incarnation, 0);
-	assert_null(strstr(said, "Type the node ID"));
+	assert_null(strstr(output, "Type the node ID"));
 }
 
-static void fence_lists(void **state)
+static void fence_lists_pending_fences(void **state)
 {
 	(void)state;
 	world.pending[3] = 0xabc;
 	assert_int_equal(vcsctl(&cmd_fence, "-l alpha", ""), VCSCTL_OK);
-	assert_said("NODE  INCARNATION       STATE");
-	assert_said("   3  0000000000000abc  ");
+	assert_output("NODE  INCARNATION       STATE");
+	assert_output("   3  0000000000000abc  ");
 }
 
-static void fence_says_that_quorum_would_be_lost(void **state)
+static void fence_warns_of_quorum_loss(void **state)
 {
 	(void)state;
 	assert_int_equal(vcsctl(&cmd_fence, "alpha 2", "\n"), VCSCTL_ERROR);
-	assert_said("QUORUM WILL BE LOST: votes remaining: 1, needed: 2");
+	assert_output("QUORUM WILL BE LOST: votes remaining: 1, needed: 2");
 }
 
-static void node_2_comes_back(void)
+static void node_2_rejoins(void)
 {
 	world.member[2] = 0x22;
 }
@@ -508,150 +503,147 @@ static void node_2_comes_back(void)
 static void fence_spares_another_incarnation(void **state)
 {
 	(void)state;
-	meanwhile = node_2_comes_back;
+	on_second_dump = node_2_rejoins;
 	assert_int_equal(vcsctl(&cmd_fence, "alpha 2", "2\n"), VCSCTL_ERROR);
 	assert_int_equal(fenced, 0);
-	assert_said("has rejoined as a new incarnation");
+	assert_output("has rejoined as a new incarnation");
 }
 
-/* After the last look, too. */
+/* The node rejoins after vcsctl's last check, so the kernel refuses. */
 static void fence_of_another_incarnation_is_refused(void **state)
 {
 	(void)state;
 	world.fence_err = -ESTALE;
-	world.options =
+	world.err_text =
 		"INCARNATION: another incarnation of this node is the member; GET_NODE lists it";
 	assert_int_equal(vcsctl(&cmd_fence, "alpha 2", "2\n"), VCSCTL_ERROR);
-	assert_said("vcsctl: node 2: another incarnation of this node is the member; vcsctl nodes");
+	assert_output("vcsctl: node 2: another incarnation of this node is the member; "
+		      "vcsctl nodes");
 }
 
-static void fence_of_what_cannot_be_fenced(void **state)
+static void fence_refuses_invalid_targets(void **state)
 {
 	(void)state;
 	world.pending[3] = 0xabc;
 	assert_int_equal(vcsctl(&cmd_fence, "alpha 3", "3\n"), VCSCTL_UNKNOWN);
-	assert_said("node 3 is no longer a member, and its fence is already pending");
+	assert_output("node 3 is no longer a member, and its fence is already pending");
 	assert_int_equal(vcsctl(&cmd_fence, "alpha 9", "9\n"), VCSCTL_UNKNOWN);
-	assert_said("is not a member");
+	assert_output("is not a member");
 	assert_int_equal(vcsctl(&cmd_fence, "alpha 1", "1\n"), VCSCTL_ERROR);
-	assert_said("node 1 is the local node");
+	assert_output("node 1 is the local node");
 	assert_int_equal(fenced, 0);
 
 	world.fence_err = -EINVAL;
 	assert_int_equal(vcsctl(&cmd_fence, "alpha 1 --yes", ""), VCSCTL_ERROR);
-	assert_said("node 1 is the local node");
-	assert_null(strstr(said, "Invalid argument"));
+	assert_output("node 1 is the local node");
+	assert_null(strstr(output, "Invalid argument"));
 }
 
-static void leave_asks_when_quorum_is_lost(void **state)
+static void leave_prompts_on_quorum_loss(void **state)
 {
 	(void)state;
-	assert_int_equal(vcsctl(&cmd_leave, "alpha --no-wait", "no\n"),
-			 VCSCTL_ERROR);
+	assert_int_equal(vcsctl(&cmd_leave, "alpha --no-wait", "no\n"), VCSCTL_ERROR);
 	assert_int_equal(left, 0);
-	assert_said("QUORUM WILL BE LOST: votes remaining: 1, needed: 2");
-	assert_said("did not leave alpha");
-	assert_int_equal(vcsctl(&cmd_leave, "alpha --no-wait", "yes\n"),
-			 VCSCTL_OK);
+	assert_output("QUORUM WILL BE LOST: votes remaining: 1, needed: 2");
+	assert_output("did not leave alpha");
+	assert_int_equal(vcsctl(&cmd_leave, "alpha --no-wait", "yes\n"), VCSCTL_OK);
 	assert_int_equal(left, 1);
-	assert_int_equal(vcsctl(&cmd_leave, "alpha --no-wait --yes", ""),
-			 VCSCTL_OK);
+	assert_int_equal(vcsctl(&cmd_leave, "alpha --no-wait --yes", ""), VCSCTL_OK);
 	assert_int_equal(left, 1);
 
 	terminal = false;
 	assert_int_equal(vcsctl(&cmd_leave, "alpha --no-wait", ""), VCSCTL_OK);
 	assert_int_equal(left, 1);
-	assert_said("QUORUM WILL BE LOST");
+	assert_output("QUORUM WILL BE LOST");
 }
 
-static void leave_asks_for_nothing_else(void **state)
+static void leave_does_not_prompt_otherwise(void **state)
 {
 	(void)state;
 	world.member[3] = 0x13;
 	assert_int_equal(vcsctl(&cmd_leave, "alpha --no-wait", ""), VCSCTL_OK);
 	assert_int_equal(left, 1);
-	/* The last one. */
+	/* The last member leaves. */
 	world.member[2] = 0;
 	world.member[3] = 0;
 	assert_int_equal(vcsctl(&cmd_leave, "alpha --no-wait", ""), VCSCTL_OK);
 	assert_int_equal(left, 1);
-	assert_null(strstr(said, "QUORUM"));
+	assert_null(strstr(output, "QUORUM"));
 }
 
-static void leave_says_that_it_has_left(void **state)
+static void leave_reports_already_left(void **state)
 {
 	(void)state;
-	world.moves_on = 1;
+	world.stale_joins = 1;
 	assert_int_equal(vcsctl(&cmd_leave, "alpha", ""), VCSCTL_UNKNOWN);
-	assert_said("alpha: this node has already left");
-	assert_null(strstr(said, "QUORUM"));
+	assert_output("alpha: this node has already left");
+	assert_null(strstr(output, "QUORUM"));
 	assert_int_equal(left, 0);
 }
 
-static int stop(struct vcsctl *ctl, int argc, char **argv)
+static int stop_unit(struct vcsctl *ctl, int argc, char **argv)
 {
 	(void)argc;
 	(void)argv;
 	return vcsctl_leave(ctl, "alpha");
 }
 
-/* With the fourth look at the nodes: a leave takes one. */
-static void unmount(void)
+/* Unmounts at the fourth dump of the nodes, since the leave itself makes one dump. */
+static void node_2_unmounts(void)
 {
 	static int calls;
 
-	looks = 0;
+	nr_dumps = 0;
 	if (++calls < 2)
 		return;
-	world.user = 0;
-	world.held = "alpha";
+	world.group_node = 0;
+	world.busy_cluster = "alpha";
 }
 
 /* Node 2 could not unmount without quorum. */
-static void a_unit_that_stops_waits_for_the_others(void **state)
+static void unit_stop_waits_for_other_nodes(void **state)
 {
-	const struct vcsctl_cmd cmd = { .name = "stop", .run = stop };
+	const struct vcsctl_cmd cmd = { .name = "stop", .run = stop_unit };
 
 	(void)state;
 	terminal = false;
-	world.user = 2;
-	meanwhile = unmount;
+	world.group_node = 2;
+	on_second_dump = node_2_unmounts;
 	assert_int_equal(vcsctl(&cmd, "", ""), VCSCTL_ERROR);
-	assert_said("alpha: other nodes need this node's vote");
-	/* Only then it was tried, and here it cannot leave. */
-	assert_int_equal(world.user, 0);
+	assert_output("alpha: other nodes need this node's vote");
+	/* The leave, which fails here, was attempted only after the unmount. */
+	assert_int_equal(world.group_node, 0);
 	assert_int_equal(left, 0);
 }
 
-static void leave_all_leaves_all(void **state)
+static void leave_all_leaves_every_cluster(void **state)
 {
 	(void)state;
 	terminal = false;
-	world.others[0] = "beta";
-	world.others[1] = "gamma";
+	world.other_clusters[0] = "beta";
+	world.other_clusters[1] = "gamma";
 	assert_int_equal(vcsctl(&cmd_leave, "--all --no-wait", ""), VCSCTL_OK);
 	assert_string_equal(left_names, "alpha beta gamma ");
-	assert_said("alpha: leaving\nbeta: leaving\ngamma: leaving\n");
+	assert_output("alpha: leaving\nbeta: leaving\ngamma: leaving\n");
 
-	/* One that is in use keeps nobody from the others. */
-	world.held = "beta";
-	assert_int_equal(vcsctl(&cmd_leave, "--all --no-wait", ""),
-			 VCSCTL_ERROR);
+	/* A busy cluster does not prevent leaving the other clusters. */
+	world.busy_cluster = "beta";
+	assert_int_equal(vcsctl(&cmd_leave, "--all --no-wait", ""), VCSCTL_ERROR);
 	assert_string_equal(left_names, "alpha gamma ");
 
 	world.member[1] = 0;
 	assert_int_equal(vcsctl(&cmd_leave, "--all", ""), VCSCTL_OK);
 	assert_int_equal(left, 0);
-	assert_said("this node is not in any cluster");
+	assert_output("this node is not in any cluster");
 	fake_family(0);
 	assert_int_equal(vcsctl(&cmd_leave, "--all", ""), VCSCTL_OK);
-	assert_said("this node is not in any cluster");
+	assert_output("this node is not in any cluster");
 }
 
-/* The file of a cluster whose only node is this machine, in a directory of its own. */
+/* The configuration of a cluster in which this host is node 1, in a temporary directory. */
 static char conf_dir[32], conf_path[48], key_path[48];
 
-/* @others: more sections */
+/* @other_clusters: additional sections */
 static void write_conf(const char *others)
 {
 	char name[65];
@@ -684,29 +676,29 @@ static void remove_conf(void)
 	rmdir(conf_dir);
 }
 
-/* The exit status tells vcs@.service whether to try again. */
-static void up_tells_a_mistake_from_a_failure(void **state)
+/* vcs@.service decides by the exit status whether to retry. */
+static void up_distinguishes_configuration_errors(void **state)
 {
-	char words[64];
+	char args[64];
 
 	(void)state;
 	write_conf("");
-	snprintf(words, sizeof(words), "%s --no-wait", conf_path);
-	assert_int_equal(vcsctl(&cmd_up, words, ""), VCSCTL_USAGE);
+	snprintf(args, sizeof(args), "%s --no-wait", conf_path);
+	assert_int_equal(vcsctl(&cmd_up, args, ""), VCSCTL_USAGE);
 	write_key();
 
 	world.join_err = -EINVAL;
-	world.options = "OPTIONS: \"colour=red\": no such option";
-	assert_int_equal(vcsctl(&cmd_up, words, ""), VCSCTL_USAGE);
-	assert_said("alpha.conf:2: ");
-	world.options = "the provider is busy";
-	assert_int_equal(vcsctl(&cmd_up, words, ""), VCSCTL_ERROR);
+	world.err_text = "OPTIONS: \"colour=red\": no such option";
+	assert_int_equal(vcsctl(&cmd_up, args, ""), VCSCTL_USAGE);
+	assert_output("alpha.conf:2: ");
+	world.err_text = "the provider is busy";
+	assert_int_equal(vcsctl(&cmd_up, args, ""), VCSCTL_ERROR);
 	remove_conf();
 }
 
-/* What the network does with node 2 of the file. */
+/* The simulated network path to node 2. */
 static struct icmp_probe node_2;
-static int mtu_there;
+static int path_mtu;
 
 int __wrap_icmp_probe_nodes(const struct conf *conf, struct icmp_probe *nodes)
 {
@@ -714,7 +706,7 @@ int __wrap_icmp_probe_nodes(const struct conf *conf, struct icmp_probe *nodes)
 		return 0;
 	assert_int_equal(nodes[0].size, 0);
 	nodes[1].replied = node_2.replied && nodes[1].size &&
-			   nodes[1].size <= mtu_there;
+			   nodes[1].size <= path_mtu;
 	nodes[1].clock_offset_ms = node_2.clock_offset_ms;
 	return 0;
 }
@@ -724,7 +716,7 @@ int __wrap_icmp_find_reachable(const struct conf_node *nodes, size_t nr)
 	return node_2.replied;
 }
 
-/* "alpha" is the file of the test. */
+/* Resolves "alpha" to the test's configuration file. */
 void __real_conf_locate(struct conf *conf, const char *name);
 void __wrap_conf_locate(struct conf *conf, const char *name)
 {
@@ -732,7 +724,7 @@ void __wrap_conf_locate(struct conf *conf, const char *name)
 			   conf_path : name);
 }
 
-static void confirm_is_refused_for_a_node_that_runs(void **state)
+static void confirm_is_refused_for_a_running_node(void **state)
 {
 	(void)state;
 	node_is_running = true;
@@ -746,36 +738,36 @@ static void confirm_is_refused_for_a_node_that_runs(void **state)
 	assert_int_equal(confirmed, 0);
 }
 
-static void check_asks_the_others(void **state)
+static void check_probes_other_nodes(void **state)
 {
 	(void)state;
 	write_conf("[node 2]\naddress = 127.0.0.2\n");
 	write_key();
 	node_2 = (struct icmp_probe){ .replied = true, .clock_offset_ms = 3600000 };
-	mtu_there = 65535;
+	path_mtu = 65535;
 	assert_int_equal(vcsctl(&cmd_check, conf_path, ""), VCSCTL_ERROR);
-	assert_said("OK    node 2    127.0.0.2 is reachable, MTU 65535");
-	assert_said("FAIL  clock     the clock of node 2 is 1 h 0 min ahead of the local clock");
+	assert_output("OK    node 2    127.0.0.2 is reachable, MTU 65535");
+	assert_output("FAIL  clock     the clock of node 2 is 1 h 0 min ahead of the local clock");
 	node_2.clock_offset_ms = -1999;
-	mtu_there = 1500;
+	path_mtu = 1500;
 	assert_int_equal(vcsctl(&cmd_check, conf_path, ""), VCSCTL_ERROR);
-	assert_said(
-		"FAIL  node 2    127.0.0.2 is reachable, but not with packets of the local MTU, 65535");
-	assert_null(strstr(said, "clock of node 2"));
+	assert_output("FAIL  node 2    127.0.0.2 is reachable, "
+		      "but not with packets of the local MTU, 65535");
+	assert_null(strstr(output, "clock of node 2"));
 	node_2.replied = false;
 	vcsctl(&cmd_check, conf_path, "");
-	assert_said("WARN  node 2    127.0.0.2 does not respond to ping");
-	/* Not the network's fault: nobody is at the port of the heartbeats. */
+	assert_output("WARN  node 2    127.0.0.2 does not respond to ping");
+	/* The network works, but node 2 sends no heartbeats. */
 	node_2.replied = true;
-	mtu_there = 65535;
+	path_mtu = 65535;
 	world.member[2] = 0;
 	assert_int_equal(vcsctl(&cmd_check, conf_path, ""), VCSCTL_ERROR);
-	assert_said("no heartbeats received; run \"systemctl start vcs@alpha\" on that node\n");
-	/* The kernel knows better. */
-	world.refused = 2;
+	assert_output("no heartbeats received; run \"systemctl start vcs@alpha\" on that node\n");
+	/* A reason in the cluster log takes precedence. */
+	world.refused_node = 2;
 	vcsctl(&cmd_check, conf_path, "");
-	assert_said("is not a member: its table differs (");
-	assert_null(strstr(said, "systemctl start"));
+	assert_output("is not a member: its table differs (");
+	assert_null(strstr(output, "systemctl start"));
 	remove_conf();
 }
 
@@ -794,82 +786,82 @@ static void check_rates_unfencing_by_its_state(void **state)
 	for (size_t i = 0; i < ARRAY_SIZE(lines); i++) {
 		world.unfence_state = i;
 		vcsctl(&cmd_check, conf_path, "");
-		assert_said(lines[i]);
+		assert_output(lines[i]);
 	}
 	world.agent_unfence_pending = true;
 	vcsctl(&cmd_check, conf_path, "");
-	assert_said("FAIL  fencing   agent: not unfenced");
+	assert_output("FAIL  fencing   agent: not unfenced");
 	remove_conf();
 }
 
-static void check_sees_a_fenced_node_run(void **state)
+static void check_detects_running_fenced_node(void **state)
 {
 	(void)state;
 	write_conf("[node 3]\naddress = 127.0.0.2\n");
 	node_2.replied = true;
-	mtu_there = 65535;
+	path_mtu = 65535;
 	world.pending[3] = 0xabc;
 	vcsctl(&cmd_check, conf_path, "");
-	assert_null(strstr(said, "ANOTHER HOST"));
+	assert_null(strstr(output, "ANOTHER HOST"));
 	world.fence_succeeded = true;
 	vcsctl(&cmd_check, conf_path, "");
-	assert_said("ANOTHER HOST");
+	assert_output("ANOTHER HOST");
 	remove_conf();
 }
 
-static bool seems_changed(time_t changed_s)
+static bool reported_as_modified(time_t changed_s)
 {
 	const struct timespec times[2] = { { changed_s, 0 }, { changed_s, 0 } };
 
 	assert_int_equal(utimensat(AT_FDCWD, conf_path, times, 0), 0);
 	vcsctl(&cmd_check, conf_path, "");
-	return strstr(said, "alpha.conf was modified");
+	return strstr(output, "alpha.conf was modified");
 }
 
-static void check_begins_with_the_state(void **state)
+static void check_reports_cluster_state(void **state)
 {
 	(void)state;
 	write_conf("");
 	write_key();
 	vcsctl(&cmd_check, conf_path, "");
-	assert_said("WARN  state     member, quorate, but one more failure loses quorum");
-	assert_null(strstr(said, "FAIL  node 3"));
+	assert_output("WARN  state     member, quorate, but one more failure loses quorum");
+	assert_null(strstr(output, "FAIL  node 3"));
 
 	world.joined_s = time(NULL) + 60;
 	vcsctl(&cmd_check, conf_path, "");
-	assert_null(strstr(said, "was modified"));
+	assert_null(strstr(output, "was modified"));
 	world.joined_s = time(NULL) - 60;
 	vcsctl(&cmd_check, conf_path, "");
-	assert_said("alpha.conf was modified after this node joined");
-	/* The clock is behind; and it was, at the join. */
-	assert_false(seems_changed(time(NULL) + 3600));
+	assert_output("alpha.conf was modified after this node joined");
+	/* The clock is behind now, or was behind at the time of the join. */
+	assert_false(reported_as_modified(time(NULL) + 3600));
 	world.joined_s = 1000;
-	assert_false(seems_changed(2000));
+	assert_false(reported_as_modified(2000));
 	world.joined_s = 0;
 	world.pending[3] = 0xabc;
 	assert_int_equal(vcsctl(&cmd_check, conf_path, ""), VCSCTL_ERROR);
-	assert_said("FAIL  node 3    recovery is blocked by a fence pending for 2 min");
-	assert_said(
-		"PDU; make sure that the node is powered off, then run \"vcsctl confirm alpha 3\"");
+	assert_output("FAIL  node 3    recovery is blocked by a fence pending for 2 min");
+	assert_output("PDU; make sure that the node is powered off, "
+		      "then run \"vcsctl confirm alpha 3\"");
 	world.pending[3] = 0;
-	world.waits = "stop:2";
+	world.waiting_for = "stop:2";
 	assert_int_equal(vcsctl(&cmd_check, conf_path, ""), VCSCTL_ERROR);
-	assert_said("FAIL  minigfs   waiting for stop:2, for 2 min 5 s; \"vcsctl");
-	world.waits = "deadlock:2";
+	assert_output("FAIL  minigfs   waiting for stop:2, for 2 min 5 s; \"vcsctl");
+	world.waiting_for = "deadlock:2";
 	assert_int_equal(vcsctl(&cmd_check, conf_path, ""), VCSCTL_ERROR);
-	assert_said("waiting for deadlock:2, for 2 min 5 s; node 2 cannot replay a journal");
-	world.waits = NULL;
+	assert_output("waiting for deadlock:2, for 2 min 5 s; node 2 cannot replay a journal");
+	world.waiting_for = NULL;
 	world.quorate = false;
 	assert_int_equal(vcsctl(&cmd_check, conf_path, ""), VCSCTL_ERROR);
-	assert_said("FAIL  state     NOT quorate, filesystems are blocked: 1 vote is heard of;");
+	assert_output("FAIL  state     NOT quorate, filesystems are blocked: 1 vote is heard of;");
 	world.joining = true;
 	assert_int_equal(vcsctl(&cmd_check, conf_path, ""), VCSCTL_ERROR);
-	assert_said("FAIL  state     joining: 1 vote is heard of");
+	assert_output("FAIL  state     joining: 1 vote is heard of");
 	remove_conf();
 }
 
-/* The old one serves on, and the unit is none the wiser. */
-static void check_sees_a_restart_of_the_lock_daemon(void **state)
+/* The old vcs-dlmd keeps running, which the state of the unit does not show. */
+static void check_detects_pending_dlmd_restart(void **state)
 {
 	char systemctl[64], *path = strdup(getenv("PATH"));
 	FILE *file;
@@ -884,155 +876,151 @@ static void check_sees_a_restart_of_the_lock_daemon(void **state)
 	chmod(systemctl, 0700);
 	setenv("PATH", conf_dir, 1);
 	vcsctl(&cmd_check, conf_path, "");
-	assert_null(strstr(said, "vcs-dlmd"));
+	assert_null(strstr(output, "vcs-dlmd"));
 	world.listener = "dlm:data";
 	vcsctl(&cmd_check, conf_path, "");
-	assert_said("WARN  GFS2      vcs-dlmd@alpha was stopped while");
+	assert_output("WARN  GFS2      vcs-dlmd@alpha was stopped while");
 	setenv("PATH", path, 1);
 	free(path);
 	unlink(systemctl);
 	remove_conf();
 }
 
-static void late_join_names_likely_causes(void **state)
+static void join_timeout_lists_likely_causes(void **state)
 {
 	(void)state;
 	world.joining = true;
 	world.quorate = false;
-	assert_int_equal(vcsctl(&cmd_join, "alpha --wait 1", ""),
-			 VCSCTL_TIMEOUT);
-	assert_said("waiting for view");
-	assert_said("the key differs");
-	assert_said("the same node ID");
-	assert_said("firewall");
-	assert_said("vcsctl log alpha");
-	assert_int_equal(vcsctl(&cmd_join, "alpha -p other --wait 1", ""),
-			 VCSCTL_TIMEOUT);
-	assert_null(strstr(said, "firewall"));
-	assert_said("vcsctl log alpha");
+	assert_int_equal(vcsctl(&cmd_join, "alpha --wait 1", ""), VCSCTL_TIMEOUT);
+	assert_output("waiting for view");
+	assert_output("the key differs");
+	assert_output("the same node ID");
+	assert_output("firewall");
+	assert_output("vcsctl log alpha");
+	assert_int_equal(vcsctl(&cmd_join, "alpha -p other --wait 1", ""), VCSCTL_TIMEOUT);
+	assert_null(strstr(output, "firewall"));
+	assert_output("vcsctl log alpha");
 }
 
-/* What comes next in a script would find a node that may do nothing. */
+/* Otherwise the next command of a script would run on an inquorate node. */
 static void join_waits_for_quorum(void **state)
 {
 	(void)state;
 	assert_int_equal(vcsctl(&cmd_join, "alpha --wait 5", ""), VCSCTL_OK);
 	world.quorate = false;
-	assert_int_equal(vcsctl(&cmd_join, "alpha --wait 1", ""),
-			 VCSCTL_TIMEOUT);
-	assert_said("waiting for quorum");
+	assert_int_equal(vcsctl(&cmd_join, "alpha --wait 1", ""), VCSCTL_TIMEOUT);
+	assert_output("waiting for quorum");
 }
 
-/* It lost its quorum while it let this node in: no fault of anybody's. */
-static void joins_again_when_the_cluster_moved_on(void **state)
+/* The cluster lost quorum while it admitted this node, which is a transient condition. */
+static void stale_join_is_retried(void **state)
 {
 	(void)state;
-	world.moves_on = 1;
+	world.stale_joins = 1;
 	assert_int_equal(vcsctl(&cmd_join, "alpha --wait 9", ""), VCSCTL_OK);
 	assert_int_equal(joins, 2);
-	world.moves_on = 99;
+	world.stale_joins = 99;
 	assert_int_equal(vcsctl(&cmd_join, "alpha --wait 9", ""), VCSCTL_ERROR);
 	assert_int_equal(joins, 3);
-	assert_said("changed during each of 3 attempts");
+	assert_output("changed during each of 3 attempts");
 }
 
-static void what_was_typed_is_named(void **state)
+static void errors_name_the_argument(void **state)
 {
 	(void)state;
 	world.fence_err = -ENOTCONN;
-	world.options = "CLUSTER: this node is not a member; ask on one that is";
+	world.err_text = "CLUSTER: this node is not a member; ask on one that is";
 	assert_int_equal(vcsctl(&cmd_fence, "alpha 2 --yes", ""), VCSCTL_ERROR);
-	assert_said("vcsctl: cluster alpha: this node is not a member; ask");
-	world.options = "NODEID: not now";
+	assert_output("vcsctl: cluster alpha: this node is not a member; ask");
+	world.err_text = "NODEID: not now";
 	assert_int_equal(vcsctl(&cmd_fence, "alpha 2 --yes", ""), VCSCTL_ERROR);
-	assert_said("vcsctl: node 2: not now");
+	assert_output("vcsctl: node 2: not now");
 }
 
-static void status_says_why_and_since_when(void **state)
+static void status_shows_wait_cause_and_duration(void **state)
 {
 	(void)state;
 	world.quorate = false;
 	assert_int_equal(vcsctl(&cmd_status, "alpha", ""), VCSCTL_INQUORATE);
-	assert_said("2 of 3, 2 needed: NOT quorate: 1 vote is heard of");
-	assert_said("waiting for  quorum, for 2 min 5 s");
+	assert_output("2 of 3, 2 needed: NOT quorate: 1 vote is heard of");
+	assert_output("waiting for  quorum, for 2 min 5 s");
 	world.quorate = true;
-	world.waits = "tcp:2";
+	world.waiting_for = "tcp:2";
 	assert_int_equal(vcsctl(&cmd_status, "alpha", ""), VCSCTL_OK);
-	assert_said("waiting for  tcp:2, for 2 min 5 s; node 2 does not respond");
-	world.waits = "journals";
+	assert_output("waiting for  tcp:2, for 2 min 5 s; node 2 does not respond");
+	world.waiting_for = "journals";
 	assert_int_equal(vcsctl(&cmd_status, "alpha", ""), VCSCTL_OK);
-	assert_said("waiting for  journals, for 2 min 5 s; if all remaining nodes have GFS2");
+	assert_output("waiting for  journals, for 2 min 5 s; if all remaining nodes have GFS2");
 }
 
-/* The kernel still shows the last view that this node was in. */
-static void nodes_of_an_evicted_one(void **state)
+/* The kernel still reports the last view that included this node. */
+static void nodes_shows_no_view_after_eviction(void **state)
 {
 	(void)state;
 	assert_int_equal(vcsctl(&cmd_nodes, "alpha", ""), VCSCTL_OK);
-	assert_said("this node");
+	assert_output("this node");
 	world.evicted = true;
 	assert_int_equal(vcsctl(&cmd_nodes, "alpha", ""), VCSCTL_OK);
-	assert_said("alpha has no current view (state: evicted)");
+	assert_output("alpha has no current view (state: evicted)");
 }
 
-static void status_counts_down(void **state)
+static void status_shows_remaining_grace_period(void **state)
 {
 	(void)state;
 	assert_int_equal(vcsctl(&cmd_status, "alpha", ""), VCSCTL_OK);
-	assert_null(strstr(said, "grace"));
+	assert_null(strstr(output, "grace"));
 	world.grace_left_ms = 7300;
 	assert_int_equal(vcsctl(&cmd_status, "alpha", ""), VCSCTL_INQUORATE);
-	assert_said("alpha: suspended\n");
-	assert_said("grace        7 s left until services that need quorum are stopped");
+	assert_output("alpha: suspended\n");
+	assert_output("grace        7 s left until services that need quorum are stopped");
 }
 
-static void log_of_an_unknown_node(void **state)
+static void log_filters_by_node(void **state)
 {
 	(void)state;
 	assert_int_equal(vcsctl(&cmd_log, "alpha -n 9", ""), VCSCTL_UNKNOWN);
-	assert_said("unknown node 9");
+	assert_output("unknown node 9");
 	assert_int_equal(vcsctl(&cmd_log, "alpha -n 2", ""), VCSCTL_OK);
-	assert_said("no log entries for this node");
+	assert_output("no log entries for this node");
 	assert_int_equal(vcsctl(&cmd_log, "alpha -n 3", ""), VCSCTL_OK);
-	assert_said("no route to the PDU");
+	assert_output("no route to the PDU");
 }
 
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
-		cmocka_unit_test_setup(confirm_shows_what_it_is_about, setup),
+		cmocka_unit_test_setup(confirm_shows_the_pending_fence, setup),
 		cmocka_unit_test_setup(confirm_without_quorum_has_no_effect_yet, setup),
-		cmocka_unit_test_setup(confirm_asks_only_about_what_is_pending, setup),
+		cmocka_unit_test_setup(confirm_requires_a_pending_fence, setup),
 		cmocka_unit_test_setup(confirm_lets_a_cluster_form, setup),
-		cmocka_unit_test_setup(confirm_says_why_not, setup),
-		cmocka_unit_test_setup(an_old_prompt_confirms_nothing_new, setup),
-		cmocka_unit_test_setup(fence_asks, setup),
-		cmocka_unit_test_setup(fence_lists, setup),
-		cmocka_unit_test_setup(fence_says_that_quorum_would_be_lost, setup),
+		cmocka_unit_test_setup(confirm_rejects_wrong_input, setup),
+		cmocka_unit_test_setup(stale_prompt_confirms_nothing, setup),
+		cmocka_unit_test_setup(fence_prompts_for_node_id, setup),
+		cmocka_unit_test_setup(fence_lists_pending_fences, setup),
+		cmocka_unit_test_setup(fence_warns_of_quorum_loss, setup),
 		cmocka_unit_test_setup(fence_spares_another_incarnation, setup),
 		cmocka_unit_test_setup(fence_of_another_incarnation_is_refused, setup),
-		cmocka_unit_test_setup(fence_of_what_cannot_be_fenced, setup),
-		cmocka_unit_test_setup(leave_asks_when_quorum_is_lost, setup),
-		cmocka_unit_test_setup(leave_asks_for_nothing_else, setup),
-		cmocka_unit_test_setup(leave_says_that_it_has_left, setup),
-		cmocka_unit_test_setup(a_unit_that_stops_waits_for_the_others, setup),
-		cmocka_unit_test_setup(leave_all_leaves_all, setup),
-		cmocka_unit_test_setup(up_tells_a_mistake_from_a_failure, setup),
-		cmocka_unit_test_setup(check_begins_with_the_state, setup),
-		cmocka_unit_test_setup(confirm_is_refused_for_a_node_that_runs, setup),
-		cmocka_unit_test_setup(check_asks_the_others, setup),
+		cmocka_unit_test_setup(fence_refuses_invalid_targets, setup),
+		cmocka_unit_test_setup(leave_prompts_on_quorum_loss, setup),
+		cmocka_unit_test_setup(leave_does_not_prompt_otherwise, setup),
+		cmocka_unit_test_setup(leave_reports_already_left, setup),
+		cmocka_unit_test_setup(unit_stop_waits_for_other_nodes, setup),
+		cmocka_unit_test_setup(leave_all_leaves_every_cluster, setup),
+		cmocka_unit_test_setup(up_distinguishes_configuration_errors, setup),
+		cmocka_unit_test_setup(check_reports_cluster_state, setup),
+		cmocka_unit_test_setup(confirm_is_refused_for_a_running_node, setup),
+		cmocka_unit_test_setup(check_probes_other_nodes, setup),
 		cmocka_unit_test_setup(check_rates_unfencing_by_its_state, setup),
-		cmocka_unit_test_setup(check_sees_a_fenced_node_run, setup),
-		cmocka_unit_test_setup(check_sees_a_restart_of_the_lock_daemon, setup),
-		cmocka_unit_test_setup(late_join_names_likely_causes, setup),
+		cmocka_unit_test_setup(check_detects_running_fenced_node, setup),
+		cmocka_unit_test_setup(check_detects_pending_dlmd_restart, setup),
+		cmocka_unit_test_setup(join_timeout_lists_likely_causes, setup),
 		cmocka_unit_test_setup(join_waits_for_quorum, setup),
-		cmocka_unit_test_setup(joins_again_when_the_cluster_moved_on,
-				       setup),
-		cmocka_unit_test_setup(what_was_typed_is_named, setup),
-		cmocka_unit_test_setup(log_of_an_unknown_node, setup),
-		cmocka_unit_test_setup(status_says_why_and_since_when, setup),
-		cmocka_unit_test_setup(nodes_of_an_evicted_one, setup),
-		cmocka_unit_test_setup(status_counts_down, setup),
+		cmocka_unit_test_setup(stale_join_is_retried, setup),
+		cmocka_unit_test_setup(errors_name_the_argument, setup),
+		cmocka_unit_test_setup(log_filters_by_node, setup),
+		cmocka_unit_test_setup(status_shows_wait_cause_and_duration, setup),
+		cmocka_unit_test_setup(nodes_shows_no_view_after_eviction, setup),
+		cmocka_unit_test_setup(status_shows_remaining_grace_period, setup),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);

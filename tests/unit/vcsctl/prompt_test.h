@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-only */
-/* What prompt_test puts in the place of the terminal and the network. */
+/* The mocks with which prompt_test replaces the terminal and the network. */
 #ifndef VCS_TOOLS_PROMPT_TEST_H
 #define VCS_TOOLS_PROMPT_TEST_H
 

@@ -1,11 +1,11 @@
 // SPDX-License-Identifier: GPL-2.0-only
-/* vcsctl report: which lines of the files in /etc/vcs it shows. */
+/* Redaction of the files in /etc/vcs by "vcsctl report". */
 #include <stdlib.h>
 #include <string.h>
 #include "vcsctl/status/report.h"
 #include "test.h"
 
-static char *shown(const void *text, size_t len)
+static char *redact_text(const void *text, size_t len)
 {
 	FILE *from = fmemopen((void *)text, len, "r"), *to;
 	char *report = NULL;
@@ -28,15 +28,15 @@ static void harmless_lines_are_shown(void **state)
 		"[daemon]\nclusters = alpha beta\nparallel = 3\n[default]\nlevel = bmc pdu-1\n"
 		"[device bmc]\nagent = /usr/sbin/fence_ipmilan\naction = reboot\ntype=power\n"
 		"[node alpha/3]\nbmc.timeout = 20\npdu-1.plug = 7,8\nretry_delay=1\n";
-	char *report = shown(text, strlen(text));
+	char *report = redact_text(text, strlen(text));
 
 	(void)state;
 	assert_string_equal(report, text);
 	free(report);
 }
 
-/* Each has a secret where somebody once put one. */
-static void others_are_not(void **state)
+/* Each line has a secret in a place where an administrator might put it. */
+static void other_lines_are_redacted(void **state)
 {
 	static const char *const lines[] = {
 		"password = SeCrEt", "option.password SeCrEt", "option.password = SeCrEt",
@@ -52,13 +52,13 @@ static void others_are_not(void **state)
 
 	(void)state;
 	for (i = 0; i < ARRAY_SIZE(lines); i++) {
-		report = shown(lines[i], strlen(lines[i]));
+		report = redact_text(lines[i], strlen(lines[i]));
 		if (strcmp(report, "***\n"))
 			fail_msg("%s: shown as %s", lines[i], report);
 		free(report);
 	}
-	/* A key in 32 bytes. */
-	report = shown("\0SeCrEt\n\0\n", 10);
+	/* A binary key. */
+	report = redact_text("\0SeCrEt\n\0\n", 10);
 	assert_string_equal(report, "***\n***\n");
 	free(report);
 }
@@ -67,7 +67,7 @@ int main(void)
 {
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test(harmless_lines_are_shown),
-		cmocka_unit_test(others_are_not),
+		cmocka_unit_test(other_lines_are_redacted),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);

@@ -24,7 +24,7 @@ void __wrap_vcsctl_print_json(const json_t *value)
 	snprintf(printed_cause, sizeof(printed_cause), "%s", vcs_json_str(value, "waiting_for"));
 }
 
-static void json_names_the_fault_that_holds_up_a_recovery(void **state)
+static void json_names_the_fault_that_blocks_recovery(void **state)
 {
 	char **argv = (char *[]){ "status", "--json", "alpha", NULL };
 	struct vcsctl ctl = { .cmd = &cmd_status };
@@ -36,7 +36,7 @@ static void json_names_the_fault_that_holds_up_a_recovery(void **state)
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
-		cmocka_unit_test(json_names_the_fault_that_holds_up_a_recovery),
+		cmocka_unit_test(json_names_the_fault_that_blocks_recovery),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);

@@ -1,0 +1,322 @@
+// SPDX-License-Identifier: GPL-2.0-only
+/* Storing a nodelist on disk, and updating the configuration files to match it. */
+#include <arpa/inet.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/stat.h>
+#include <unistd.h>
+#include "vcsctl/config/edit.h"
+#include "vcsctl/nodelist/store.h"
+#include "test.h"
+
+#define CONF \
+	"[cluster]\ntwo_node = 1\nport = 77\n\n" \
+	"[node 1]\n# The old one.\naddress = 192.0.2.1\n\n" \
+	"[node 2]\nname = b\naddress=192.0.2.2"
+#define FENCE	"[default]\nagent = /bin/true\n\n[node 1]\nplug = 1\n\n[node 2]\nplug = 2\n"
+
+static char directory[32];
+static struct conf conf;
+static struct nodelist nodelist;
+
+static void write_text(const char *path, const char *text)
+{
+	assert_int_equal(edit_write(path, text, strlen(text)), 0);
+}
+
+static bool file_contains(const char *path, const char *needle)
+{
+	char *text = edit_read(path, NULL);
+	bool found = text && strstr(text, needle);
+
+	free(text);
+	return found;
+}
+
+static void add_node(uint32_t nodeid)
+{
+	struct nodelist_entry *node = &nodelist.nodes[nodelist.nr++];
+
+	*node = (struct nodelist_entry){ .nodeid = nodeid,
+					 .votes = 1,
+					 .family = AF_INET,
+					 .port = 77 };
+	node->addr.s6_addr32[0] = htonl(0xc0000200 + nodeid);
+}
+
+static void set_user_data(const char *json)
+{
+	json_decref(nodelist.user_data);
+	nodelist.user_data = json_loads(json, 0, NULL);
+	assert_non_null(nodelist.user_data);
+}
+
+/* Nodelist version 2 adds node 3; the stored version is 0. */
+static int setup(void **state)
+{
+	char path[64];
+
+	(void)state;
+	strcpy(directory, "/tmp/store_test.XXXXXX");
+	assert_non_null(mkdtemp(directory));
+	snprintf(path, sizeof(path), "%s/alpha.conf", directory);
+	conf_locate(&conf, path);
+	write_text(conf.path, CONF);
+	write_text(conf.fence_path, FENCE);
+	assert_int_equal(conf_load(&conf), 0);
+	nodelist =
+		(struct nodelist){ .config_version = 2, .self = 1, .blob = "image", .blob_len = 5 };
+	add_node(1);
+	add_node(2);
+	add_node(3);
+	set_user_data("{\"3\": {\"name\": \"c\", "
+		      "\"fence\": {\"node\": \"plug = 3\\n\"}, \"at\": 1}}");
+	return 0;
+}
+
+static int teardown(void **state)
+{
+	char command[64];
+
+	(void)state;
+	nodelist_free(&nodelist);
+	conf_free(&conf);
+	snprintf(command, sizeof(command), "rm -r %s", directory);
+	return system(command);
+}
+
+static void files_are_updated(void **state)
+{
+	struct stat st;
+
+	(void)state;
+	nodelist.nodes[0].votes = 2;
+	nodelist.has_key = true;
+	memset(nodelist.key, 0xab, sizeof(nodelist.key));
+	assert_int_equal(store_files(&conf, &nodelist), 0);
+	assert_true(file_contains(conf.path, "\n[cluster]\nport = 77\n\n"
+				  "[node 1]\n# The old one.\naddress = 192.0.2.1\nvotes = 2\n\n"
+				  "[node 2]\nname = b\naddress = 192.0.2.2\n\n"
+				  "[node 3]\nname = c\naddress = 192.0.2.3\n"));
+	assert_int_equal(conf.nr_nodes, 3);
+	assert_true(file_contains(conf.fence_path, FENCE "\n[node 3]\nplug = 3\n"));
+	assert_true(file_contains(conf.key_path, "abab\n"));
+	assert_int_equal(stat(conf.nodelist_path, &st), 0);
+	assert_int_equal(st.st_mode & 0777, 0600);
+
+	nodelist.config_version = 4;
+	nodelist.nodes[1].state = VCS_NODELIST_TOMBSTONE;
+	set_user_data("{\"2\": {\"fence\": {}, \"at\": 3}}");
+	assert_int_equal(store_files(&conf, &nodelist), 0);
+	assert_true(file_contains(conf.path, "votes = 2\n\n[node 3]"));
+	assert_true(file_contains(conf.fence_path, "plug = 1\n\n[node 3]"));
+}
+
+/* T3: in a joint configuration, the node being removed may still have to be fenced. */
+static void joint_nodelist_keeps_fence_section(void **state)
+{
+	(void)state;
+	nodelist.config_version = 3;
+	nodelist.nodes[1].state = VCS_NODELIST_TOMBSTONE;
+	set_user_data("{\"2\": {\"fence\": {}, \"at\": 3}}");
+	assert_int_equal(store_files(&conf, &nodelist), 0);
+	assert_true(file_contains(conf.fence_path, "[node 2]\nplug = 2\n"));
+}
+
+static void old_user_data_does_not_undo_edits(void **state)
+{
+	(void)state;
+	write_text(conf.fence_path, FENCE "[node 3]\nplug = 33\n");
+	nodelist.stored_version = 1;
+	assert_int_equal(store_files(&conf, &nodelist), 0);
+	assert_true(file_contains(conf.fence_path, "plug = 33"));
+}
+
+/* Once the nodelist is stored, its user data would no longer be applied. */
+static void invalid_fence_conf_blocks_store(void **state)
+{
+	(void)state;
+	write_text(conf.fence_path, FENCE "nonsense\n");
+	assert_int_equal(store_files(&conf, &nodelist), -1);
+	assert_non_null(strstr(store_error(), "fence.conf:"));
+	assert_int_equal(access(conf.nodelist_path, F_OK), -1);
+	assert_false(file_contains(conf.fence_path, "[node 3]"));
+}
+
+/* All nodes had the section of node 3; then this node's files were restored from a backup. */
+static void restored_backup_is_not_trusted(void **state)
+{
+	json_t *pruned;
+	int i;
+
+	(void)state;
+	set_user_data("{\"1\": {\"at\": 2}, \"3\": {\"at\": 4}}");
+	nodelist.config_version = 4;
+	nodelist.stored_version = 2;
+	for (i = 0; i < 2; i++) {
+		pruned = nodelist_user_data_pruned(&nodelist);
+		json_decref(nodelist.user_data);
+		nodelist.user_data = pruned;
+		nodelist.config_version += 2;
+		assert_int_equal(store_files(&conf, &nodelist), -1);
+		assert_non_null(strstr(store_error(), "copy fence.conf"));
+	}
+	write_text(conf.nodelist_path, "image");
+	assert_int_equal(store_files(&conf, &nodelist), 0);
+
+	write_text(conf.nodelist_path, "older");
+	nodelist.stored_version = 4;
+	assert_int_equal(store_files(&conf, &nodelist), 0);
+
+	/* T3: a node must store its own tombstone, but a removed node may still be a member. */
+	write_text(conf.nodelist_path, "older");
+	nodelist.stored_version = 0;
+	nodelist.nodes[0].state = VCS_NODELIST_REMOVED;
+	assert_int_equal(store_files(&conf, &nodelist), -1);
+	nodelist.nodes[0].state = VCS_NODELIST_TOMBSTONE;
+	assert_int_equal(store_files(&conf, &nodelist), 0);
+}
+
+static void devices_are_propagated(void **state)
+{
+	json_t *sections;
+
+	(void)state;
+	write_text(conf.fence_path, FENCE "[device pdu]\nagent = /bin/false\n[device pd]\n"
+		   "agent = /bin/false\n[node 3]\nlevel = pdu\npdu.plug = 3\n");
+	assert_int_equal(fence_sections_export(&conf, 3, &sections), 0);
+	nodelist_user_data_set(&nodelist, 3, "fence", sections);
+	write_text(conf.fence_path, FENCE);
+	assert_int_equal(store_files(&conf, &nodelist), 0);
+	assert_true(file_contains(conf.fence_path,
+				  "pdu.plug = 3\n\n[device pdu]\nagent = /bin/false\n"));
+	assert_false(file_contains(conf.fence_path, "[device pd]"));
+}
+
+/* The PDU has a new address. A PDU at the old address may still respond, and power other hosts. */
+static void changed_devices_are_propagated(void **state)
+{
+	static const char old[] =
+		"[default]\nlevel = pdu\nretries = 7\n[node 1]\npdu.plug = 1\n"
+		"[node 2]\npdu.plug = 2\n[device pdu]\nagent = /bin/false\noption.ip = old\n";
+	char path[64];
+	json_t *sections;
+
+	(void)state;
+	write_text(conf.fence_path, "[default]\nlevel = pdu\n[node 1]\npdu.plug = 1\n"
+		   "[node 2]\npdu.plug = 2\n[node 3]\npdu.plug = 3\n"
+		   "[device pdu]\nagent = /bin/false\noption.ip = new\n");
+	assert_int_equal(fence_sections_export(&conf, 3, &sections), 0);
+	nodelist_user_data_set(&nodelist, 3, "fence", sections);
+	write_text(conf.fence_path, old);
+	assert_int_equal(store_files(&conf, &nodelist), 0);
+	assert_true(file_contains(conf.fence_path, "option.ip = new"));
+	assert_false(file_contains(conf.fence_path, "retries"));
+
+	/* A device that another cluster shares must not be changed. */
+	snprintf(path, sizeof(path), "%s/beta.conf", directory);
+	write_text(path, CONF);
+	write_text(conf.fence_path, old);
+	assert_int_equal(store_files(&conf, &nodelist), -1);
+	assert_true(file_contains(conf.fence_path, "option.ip = old"));
+}
+
+static void newest_section_wins(void **state)
+{
+	(void)state;
+	nodelist.config_version = 4;
+	set_user_data("{\"1\": {\"at\": 4}, \"3\": {\"at\": 2}}");
+	nodelist_user_data_set(&nodelist, 1, "fence",
+			       json_pack("{ss ss}", "node", "plug=1\n", "default",
+					 "agent = /bin/new\n"));
+	nodelist_user_data_set(&nodelist, 3, "fence",
+			       json_pack("{ss ss}", "node", "plug=3\n", "default",
+					 "agent = /bin/old\n"));
+	assert_int_equal(store_files(&conf, &nodelist), 0);
+	assert_true(file_contains(conf.fence_path, "/bin/new"));
+	assert_true(file_contains(conf.fence_path, "plug=3"));
+}
+
+static void no_plug_is_guessed(void **state)
+{
+	json_t *sections;
+
+	(void)state;
+	write_text(conf.fence_path, "[default]\nagent = /bin/true\n");
+	assert_int_equal(fence_sections_export(&conf, 3, &sections), 0);
+	assert_int_not_equal(fence_sections_export(&conf, 4, &sections), 0);
+	write_text(conf.fence_path, "[default]\nagent = /bin/true\n[node 4]\nplug = 3\n");
+	assert_int_not_equal(fence_sections_export(&conf, 4, &sections), 0);
+	json_decref(sections);
+}
+
+/* This host uses node IDs as plugs, but the host that made the change uses [node] sections. */
+static void no_node_loses_its_fence_device(void **state)
+{
+	(void)state;
+	write_text(conf.fence_path, "[default]\nagent = /bin/true\n");
+	assert_int_equal(store_files(&conf, &nodelist), -1);
+	assert_non_null(strstr(store_error(), "node 1 could not be fenced"));
+	assert_false(file_contains(conf.fence_path, "plug"));
+}
+
+static void passwords_stay_private(void **state)
+{
+	struct stat st;
+
+	(void)state;
+	assert_int_equal(chmod(conf.fence_path, 0644), 0);
+	assert_int_equal(store_files(&conf, &nodelist), 0);
+	assert_int_equal(stat(conf.fence_path, &st), 0);
+	assert_int_equal(st.st_mode & 0777, 0600);
+}
+
+static void other_cluster_keeps_its_node(void **state)
+{
+	char path[64];
+
+	(void)state;
+	snprintf(path, sizeof(path), "%s/beta.conf", directory);
+	write_text(path, CONF);
+	write_text(conf.fence_path, FENCE "[node 3]\nplug = 33\n");
+	assert_int_equal(store_files(&conf, &nodelist), 0);
+	assert_true(file_contains(conf.fence_path,
+				  "[node 3]\nplug = 33\n\n[node alpha/3]\nplug = 3\n"));
+}
+
+static void user_data_is_not_trusted(void **state)
+{
+	(void)state;
+	conf.no_key = true;
+	assert_int_equal(store_files(&conf, &nodelist), 0);
+	set_user_data("{\"1\": {\"name\": \"a\\n[node 9]\", \"at\": 1,\n"
+		      "\"fence\": {\"node\": \"plug = 1\\n[node 9]\\nplug = 9\\n\", \"daemon\": \"\"}}}");
+	assert_int_equal(store_files(&conf, &nodelist), 0);
+	assert_false(file_contains(conf.path, "node 9") ||
+		     file_contains(conf.fence_path, "node 9"));
+	assert_false(file_contains(conf.fence_path, "node 3") ||
+		     file_contains(conf.fence_path, "daemon"));
+}
+
+int main(void)
+{
+	const struct CMUnitTest tests[] = {
+		cmocka_unit_test_setup_teardown(files_are_updated, setup, teardown),
+		cmocka_unit_test_setup_teardown(joint_nodelist_keeps_fence_section, setup,
+						teardown),
+		cmocka_unit_test_setup_teardown(old_user_data_does_not_undo_edits, setup, teardown),
+		cmocka_unit_test_setup_teardown(invalid_fence_conf_blocks_store, setup, teardown),
+		cmocka_unit_test_setup_teardown(restored_backup_is_not_trusted, setup, teardown),
+		cmocka_unit_test_setup_teardown(devices_are_propagated, setup, teardown),
+		cmocka_unit_test_setup_teardown(changed_devices_are_propagated, setup, teardown),
+		cmocka_unit_test_setup_teardown(newest_section_wins, setup, teardown),
+		cmocka_unit_test_setup_teardown(no_plug_is_guessed, setup, teardown),
+		cmocka_unit_test_setup_teardown(no_node_loses_its_fence_device, setup, teardown),
+		cmocka_unit_test_setup_teardown(passwords_stay_private, setup, teardown),
+		cmocka_unit_test_setup_teardown(other_cluster_keeps_its_node, setup, teardown),
+		cmocka_unit_test_setup_teardown(user_data_is_not_trusted, setup, teardown),
+	};
+
+	return cmocka_run_group_tests(tests, NULL, NULL);
+}
