@@ -248,17 +248,17 @@ def alternate(function, stacks, rounds, cases=((),), nodes=3, count=None):
 # Reports
 
 FAILURE_STEPS = (
-    ('form', 'all three know that the cluster has formed'),
-    ('leave', 'one leaves: the others know'),
-    ('join', 'it joins again: all know'),
-    ('view', 'one fails: the others have a view without it'),
-    ('fence', '... it is fenced'),
-    ('write', '... the first survivor writes to its file'),
-    ('write on all', '... both have written to it'),
+    ('form', 'cluster formed on all three nodes'),
+    ('leave', 'leave seen by the other nodes'),
+    ('join', 'rejoin seen by all nodes'),
+    ('view', 'failure until the new view'),
+    ('fence', 'failure until the fence completes'),
+    ('write', 'failure until the first survivor writes'),
+    ('write on all', 'failure until both survivors have written'),
 )
-USE_ROWS = (('mount', 'seconds for three nodes to mount it in turn', '.2f'),
+USE_ROWS = (('mount', 'seconds to mount on three nodes in sequence', '.2f'),
             ('lines', 'synced writes per second', '.0f'),
-            ('unmount', 'seconds for all to unmount it at once', '.2f'))
+            ('unmount', 'seconds to unmount on all nodes in parallel', '.2f'))
 IDLE_ROWS = (('bytes', 'bytes per second sent by a node', '.0f'),
              ('processor', 'percent of one CPU of the build machine', '.2f'))
 BASELINE = 'vcs, 1000 ms'
@@ -339,11 +339,11 @@ PARTS = dict((
     make_part('deaths', 'One of three nodes fails, with one GFS2',
               alternate(measure_failure, ((Vcs, 'virtual'), *EQUAL_TIMEOUTS, (Corosync, 'default')),
                         rounds=5, count=1), failure_table, draw_chart),
-    make_part('ten', 'The same with ten GFS2; the slowest counts',
+    make_part('ten', 'One of three nodes fails, with ten GFS2 (slowest filesystem)',
               alternate(measure_failure, EQUAL_TIMEOUTS, rounds=3, count=10),
               failure_table, draw_chart),
     # corosync's stack had not recovered all of them after three minutes.
-    make_part('fifty', 'The same with fifty, on VCS only',
+    make_part('fifty', 'One of three nodes fails, with fifty GFS2 (VCS only)',
               alternate(measure_failure, EQUAL_TIMEOUTS[:1], rounds=1, count=50), failure_table),
     make_part('use', 'One GFS2 without a failure',
               alternate(measure_use, EQUAL_TIMEOUTS, rounds=3), median_table(USE_ROWS)),

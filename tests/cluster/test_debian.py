@@ -236,7 +236,7 @@ def test_one_node_upgrades_its_packages_and_kernel(lab):
 
     # It leaves the cluster to load the new modules.
     stop(writer)
-    commands, = guide('install.rst', 'An upgrade')
+    commands, = guide('install.rst', 'Upgrading')
     enter(host, *commands)
     assert host.run('cat /sys/module/vcs/version') != old_version
     writer = start_writer(3)
@@ -259,7 +259,7 @@ def test_one_node_upgrades_its_packages_and_kernel(lab):
     status, output = host.try_run('vcsctl status')
     assert status and 'the build failed' in output
     host.run(f'mv /opt/later {PREBUILT_MODULES}/{release}')
-    commands, = guide('install.rst', 'A new kernel')
+    commands, = guide('install.rst', 'Installing a new kernel')
     enter(host, *commands, timeout=1200)
     start_writer(3)
     wait_writes(1, 2, 3)
