@@ -75,7 +75,7 @@ $(unit)/dlmd/gfs2_sysfs_test: mocked += sysfs_read sysfs_may_exist sysfs_write \
 $(unit)/dlmd/lockspace_test: mocked += fatal_error dlm_ls_progress gfs2_get_device disks_are_listed \
 	dlm_add_comm port_filter_attach orphans_count_journals orphans_replay comms_sync_if_needed \
 	vcs_group_done vcs_group_open
-$(unit)/dlmd/posix_lock_test: mocked += kill
+$(unit)/dlmd/plock_sync_test: mocked += kill
 
 # Journal replay parses untrusted disk contents, so it runs with sanitizers.
 sanitized := $(addprefix $(unit)/sanitized/,lib/gfs2_layout.o vcs-dlmd/gfs2_replay.o)

@@ -368,7 +368,7 @@ void cluster_power_off(struct cluster_node *node, const char *reason)
 
 static void node_reboot(void *node)
 {
-	model_cover("restart by the core", 1);
+	model_cover("reboot by the core", 1);
 	cluster_power_off(node, "rebooted by the core");
 }
 

@@ -13,14 +13,14 @@
 #include "vcs-dlmd/handover.h"
 #include "dlmd.h"
 
-#define TRIAL_NS	(3 * SECOND)
+#define TRY_NS		(3 * SECOND)
 
 struct node *current_node(void)
 {
 	return &nodes[process_current()->node->nodeid - 1];
 }
 
-/* The new daemon gives up if the kernel has lockspaces that it does not know. */
+/* The new daemon exits with an error if the kernel has lockspaces that it does not know. */
 static void restart_daemon(void *arg)
 {
 	struct node *node = arg;
@@ -34,19 +34,19 @@ static void daemon_exited(struct process *process)
 {
 	struct node *node = &nodes[process->node->nodeid - 1];
 
-	if (process->status == 1 && !process->may_fail && !node->machine->isolated &&
+	if (process->status == 1 && !process->may_fail && !node->host->isolated &&
 	    !strstr(process->last_log, "while GFS2 was replaying"))
-		model_fail("node %u: vcs-dlmd gave up: %s", node->nodeid, process->last_log);
+		model_fail("node %u: vcs-dlmd failed: %s", node->nodeid, process->last_log);
 	node_log(node, "vcs-dlmd exited with status %d", process->status);
 	node->daemon = NULL;
-	/* Otherwise the core restarts the machine soon. */
+	/* Otherwise the core is about to reboot the node. */
 	if (!strstr(process->last_log, "exited with this lockspace in use"))
-		task_spawn(&node->machine->tasks, restart_daemon, node);
+		task_spawn(&node->host->tasks, restart_daemon, node);
 }
 
 void daemon_start(struct node *node)
 {
-	node->daemon = process_start(node->machine, (char *[]){ "vcs-dlmd", "-f", CLUSTER, NULL },
+	node->daemon = process_start(node->host, (char *[]){ "vcs-dlmd", "-f", CLUSTER, NULL },
 				     daemon_exited);
 }
 
@@ -68,12 +68,12 @@ static struct process *start_with_state(char *option, struct handover *h)
 
 void __wrap_handover_exec(struct handover *h, const char *cluster, const int *fds, size_t nr_fds)
 {
-	struct process *old = process_current(), *trial;
+	struct process *old = process_current(), *candidate;
 	struct node *node = current_node();
 
 	fflush(h->file);
-	trial = start_with_state("--try", h);
-	if (!task_await(has_exited, trial, TRIAL_NS) || trial->status || h->failed)
+	candidate = start_with_state("--try", h);
+	if (!task_await(has_exited, candidate, TRY_NS) || candidate->status || h->failed)
 		model_fail("node %u: a new vcs-dlmd cannot read the state", node->nodeid);
 	if (random_chance(200)) {
 		node_log(node, "exec() fails, and the old vcs-dlmd continues");
@@ -98,22 +98,22 @@ int __wrap_vcs_group_set_waiting_for(struct vcs_group *group, const char *what)
 	const struct node *node = current_node();
 	const struct gfs2 *fs;
 
-	for (fs = node->gfs2; fs < node->gfs2 + SPACES; fs++) {
+	for (fs = node->gfs2; fs < node->gfs2 + LOCKSPACES; fs++) {
 		struct group_state state = lockspace_group(fs->number);
 
 		if (!*what && state.handle == group && state.running && fs->state == MOUNTED &&
 		    fs->blocked)
 			model_fail("node %u: GFS2 waits for journals of %s, but vcs-dlmd does not",
-				   node->nodeid, space_names[fs->number]);
+				   node->nodeid, ls_names[fs->number]);
 	}
 	return vcs_group_set_waiting_for(group, what);
 }
 
-struct group_state lockspace_group(unsigned int space)
+struct group_state lockspace_group(unsigned int ls_index)
 {
 	char name[VCS_LISTENER_NAME_MAX + 1];
 
-	snprintf(name, sizeof(name), "dlm:%s", space_names[space]);
+	snprintf(name, sizeof(name), "dlm:%s", ls_names[ls_index]);
 	return libvcs_group_state(name);
 }
 

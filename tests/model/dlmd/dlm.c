@@ -14,7 +14,7 @@
 #include <string.h>
 #include "dlmd.h"
 
-/* Bits of recover_status. The next higher bit means that all members are there. */
+/* Bits of recover_status. The next higher bit means that all members have reached the stage. */
 enum { AT_NODES = 0x01, AT_DIRECTORY = 0x04, AT_LOCKS = 0x10, AT_END = 0x40 };
 
 #define ALL(status)	((status) << 1)
@@ -29,14 +29,14 @@ uint32_t dlm_comm_seq(const struct node *node, uint32_t nodeid)
 	const struct comm *comm;
 
 	for (comm = node->dlm.comms; comm < node->dlm.comms + NODES; comm++)
-		if (comm->there && comm->nodeid == nodeid)
+		if (comm->exists && comm->nodeid == nodeid)
 			return comm->seq;
 	return 0;
 }
 
-static bool reaches(const struct node *from, const struct node *to)
+static bool can_reach(const struct node *from, const struct node *to)
 {
-	return !from->machine->isolated && !to->machine->isolated && port_passes(from, to) &&
+	return !from->host->isolated && !to->host->isolated && port_is_usable(from, to) &&
 	       from->dlm.addresses[node_index(to)] && to->dlm.addresses[node_index(from)];
 }
 
@@ -44,40 +44,40 @@ static bool reaches(const struct node *from, const struct node *to)
  * Lock messages have sequence numbers; status queries do not. If only one of
  * two DLMs resets its numbers, they ignore each other.
  */
-static bool talks_to(const struct node *from, const struct node *to)
+static bool has_session(const struct node *from, const struct node *to)
 {
-	uint32_t *here = &nodes[node_index(from)].dlm.talks[node_index(to)];
-	uint32_t *there = &nodes[node_index(to)].dlm.talks[node_index(from)];
-	static uint32_t talks;
+	uint32_t *local = &nodes[node_index(from)].dlm.sessions[node_index(to)];
+	uint32_t *remote = &nodes[node_index(to)].dlm.sessions[node_index(from)];
+	static uint32_t last_session;
 
-	if (!reaches(from, to))
+	if (!can_reach(from, to))
 		return false;
-	if (!*here && !*there) {
-		*here = ++talks;
-		*there = talks;
+	if (!*local && !*remote) {
+		*local = ++last_session;
+		*remote = last_session;
 	}
-	return *here == *there;
+	return *local == *remote;
 }
 
 /* Recovery */
 
 static struct lockspace *peer(const struct lockspace *ls, unsigned int i)
 {
-	return &nodes[i].dlm.spaces[ls->number];
+	return &nodes[i].dlm.lockspaces[ls->number];
 }
 
-struct question {
+struct status_query {
 	const struct lockspace *ls;
 	uint64_t seq;
 	const struct node *node;
 };
 
-static bool is_answered(const void *arg)
+static bool query_can_complete(const void *arg)
 {
-	const struct question *q = arg;
+	const struct status_query *q = arg;
 
 	return q->ls->seq != q->seq || q->ls->node == q->node ||
-	       reaches(q->ls->node, q->node);
+	       can_reach(q->ls->node, q->node);
 }
 
 /*
@@ -86,19 +86,18 @@ static bool is_answered(const void *arg)
  */
 static bool query_status(struct lockspace *ls, uint64_t seq, unsigned int i, unsigned int *status)
 {
-	const struct question q = { ls, seq, &nodes[i] };
+	const struct status_query q = { ls, seq, &nodes[i] };
 
-	task_await(is_answered, &q, FOREVER);
-	/* That DLM would cancel its shutdown handshake, and wait for three minutes. */
-	if (faults_over && ls->seq == seq && (!peer(ls, i)->there || peer(ls, i)->has_left))
+	task_await(query_can_complete, &q, FOREVER);
+	/* The queried DLM would cancel its shutdown handshake, and wait for three minutes. */
+	if (faults_over && ls->seq == seq && (!peer(ls, i)->exists || peer(ls, i)->has_left))
 		model_fail("node %u queries node %u, which has left %s", ls->node->nodeid, i + 1,
-			   space_names[ls->number]);
-	*status = peer(ls, i)->there ? peer(ls, i)->status : 0;
+			   ls_names[ls->number]);
+	*status = peer(ls, i)->exists ? peer(ls, i)->status : 0;
 	return ls->seq == seq;
 }
 
-static bool poll_member(struct lockspace *ls, uint64_t seq, unsigned int i,
-			unsigned int wanted)
+static bool poll_member(struct lockspace *ls, uint64_t seq, unsigned int i, unsigned int wanted)
 {
 	unsigned int status, delay = 0;
 
@@ -116,7 +115,7 @@ static unsigned int lowest_member(const struct lockspace *ls)
 {
 	unsigned int i = 0;
 
-	while (!ls->members[i].in)
+	while (!ls->members[i].present)
 		i++;
 	return i;
 }
@@ -126,7 +125,7 @@ static bool poll_all_members(struct lockspace *ls, uint64_t seq, unsigned int wa
 	unsigned int i;
 
 	for (i = 0; i < NODES; i++)
-		if (ls->members[i].in && !poll_member(ls, seq, i, wanted))
+		if (ls->members[i].present && !poll_member(ls, seq, i, wanted))
 			return false;
 	return true;
 }
@@ -156,7 +155,7 @@ static void assign_slots(struct lockspace *ls)
 	int slot;
 
 	for (i = 0, m = ls->members; i < NODES; i++, m++) {
-		if (!m->in)
+		if (!m->present)
 			continue;
 		m->slot = peer(ls, i)->slot;
 		used[m->slot] = true;
@@ -164,7 +163,7 @@ static void assign_slots(struct lockspace *ls)
 			ls->generation = peer(ls, i)->generation;
 	}
 	for (m = ls->members; m < ls->members + NODES; m++) {
-		for (slot = 1; m->in && !m->slot; slot++)
+		for (slot = 1; m->present && !m->slot; slot++)
 			if (!used[slot])
 				m->slot = slot;
 		used[m->slot > 0 ? m->slot : 0] = true;
@@ -178,7 +177,7 @@ static void copy_slots(struct lockspace *ls, const struct lockspace *from)
 
 	ls->generation = from->generation;
 	for (i = 0; i < NODES; i++)
-		if (ls->members[i].in)
+		if (ls->members[i].present)
 			ls->members[i].slot = from->members[i].slot;
 }
 
@@ -206,34 +205,34 @@ static bool learn_slots(struct lockspace *ls, uint64_t seq)
 /* Members */
 
 /* A member has failed if its comms/ entry is gone or new. Otherwise it has left. */
-static void remove_member(struct lockspace *ls, unsigned int i, bool anew)
+static void remove_member(struct lockspace *ls, unsigned int i, bool rejoined)
 {
 	const struct lockspace *other = peer(ls, i);
 	struct dlm_member *m = &ls->members[i];
 
-	if (anew && nodes[i].machine->on && other->there && other->boot == m->boot &&
+	if (rejoined && nodes[i].host->on && other->exists && other->instance == m->instance &&
 	    other->recovered)
 		model_fail("node %u drops the locks of node %u in %s, which is alive",
-			   ls->node->nodeid, i + 1, space_names[ls->number]);
-	m->in = false;
+			   ls->node->nodeid, i + 1, ls_names[ls->number]);
+	m->present = false;
 	memset(ls->known[i], 0, sizeof(ls->known[i]));
 	if (dlm_comm_seq(ls->node, i + 1) != m->comm_seq)
 		gfs2_recover_slot(ls, i + 1, m->slot);
 }
 
-static void take_members(struct lockspace *ls, const struct config_node *config)
+static void update_members(struct lockspace *ls, const struct config_node *config)
 {
 	const struct config_node *node;
 	unsigned int i;
 
 	for (i = 0; i < NODES; i++)
-		if (ls->members[i].in && (!config[i].there || config[i].is_new))
-			remove_member(ls, i, config[i].there);
+		if (ls->members[i].present && (!config[i].exists || config[i].is_new))
+			remove_member(ls, i, config[i].exists);
 	for (i = 0, node = config; i < NODES; i++, node++)
-		if (node->there && !ls->members[i].in)
+		if (node->exists && !ls->members[i].present)
 			ls->members[i] = (struct dlm_member){
-				.in = true, .comm_seq = node->comm_seq,
-				.boot = peer(ls, i)->boot,
+				.present = true, .comm_seq = node->comm_seq,
+				.instance = peer(ls, i)->instance,
 			};
 }
 
@@ -243,7 +242,7 @@ static void learn_locks(struct lockspace *ls)
 	unsigned int i;
 
 	for (i = 0; i < NODES; i++)
-		if (ls->members[i].in && i != node_index(ls->node))
+		if (ls->members[i].present && i != node_index(ls->node))
 			memcpy(ls->known[i], peer(ls, i)->held, sizeof(ls->known[i]));
 }
 
@@ -251,9 +250,9 @@ static bool run_recovery(struct lockspace *ls, uint64_t seq, const struct config
 {
 	unsigned int i, status;
 
-	take_members(ls, config);
+	update_members(ls, config);
 	for (i = 0; i < NODES; i++)
-		if (ls->members[i].in && !query_status(ls, seq, i, &status))
+		if (ls->members[i].present && !query_status(ls, seq, i, &status))
 			return false;
 	if (!learn_slots(ls, seq) || !recovery_barrier(ls, seq, AT_DIRECTORY))
 		return false;
@@ -263,9 +262,9 @@ static bool run_recovery(struct lockspace *ls, uint64_t seq, const struct config
 	       ls->seq == seq;
 }
 
-static bool is_due(const void *arg)
+static bool start_is_pending(const void *arg)
 {
-	return ((const struct lockspace *)arg)->start.there;
+	return ((const struct lockspace *)arg)->start.exists;
 }
 
 static void recovery_thread(void *arg)
@@ -274,16 +273,16 @@ static void recovery_thread(void *arg)
 	struct config_node config[NODES];
 
 	for (;;) {
-		task_await(is_due, ls, FOREVER);
-		ls->works = true;
-		ls->start.there = false;
+		task_await(start_is_pending, ls, FOREVER);
+		ls->recovering = true;
+		ls->start.exists = false;
 		memcpy(config, ls->start.nodes, sizeof(config));
 		if (run_recovery(ls, ls->start.seq, config)) {
-			ls->runs = true;
+			ls->running = true;
 			ls->recovered = true;
 			gfs2_recover_done(ls);
 		}
-		ls->works = false;
+		ls->recovering = false;
 	}
 }
 
@@ -291,23 +290,23 @@ static void recovery_thread(void *arg)
 
 static bool is_not_recovering(const void *arg)
 {
-	return !((const struct lockspace *)arg)->works;
+	return !((const struct lockspace *)arg)->recovering;
 }
 
 void dlm_stop(struct lockspace *ls)
 {
-	bool ran = ls->runs;
+	bool was_running = ls->running;
 
 	ls->seq++;
-	ls->runs = false;
+	ls->running = false;
 	task_await(is_not_recovering, ls, FOREVER);
 	ls->status = 0;
 	ls->started = 0;
-	if (ran)
+	if (was_running)
 		gfs2_recover_prep(ls);
 }
 
-/* S1, S2: no node that may still hold a lock is in another round. */
+/* S1, S2: no node that may still hold a lock runs the DLM of another recovery. */
 static void check_start(const struct lockspace *ls)
 {
 	const struct gfs2 *fs = &ls->node->gfs2[ls->number];
@@ -315,15 +314,15 @@ static void check_start(const struct lockspace *ls)
 	unsigned int i;
 
 	/* S9 */
-	if (fs->joined && !fs->first && fs->state < WITHDRAWS && !fs->blocked)
-		model_fail("node %u starts the DLM of %s, and GFS2 does not hold back its locks",
-			   ls->node->nodeid, space_names[ls->number]);
+	if (fs->joined && !fs->first && fs->state < WITHDRAWING && !fs->blocked)
+		model_fail("node %u starts the DLM of %s, but GFS2 has not blocked its locks",
+			   ls->node->nodeid, ls_names[ls->number]);
 	for (i = 0; i < NODES; i++) {
 		other = peer(ls, i);
-		if (other != ls && nodes[i].machine->on && other->there && other->started &&
+		if (other != ls && nodes[i].host->on && other->exists && other->started &&
 		    other->started != ls->started)
 			model_fail("node %u starts the DLM of %s before node %u has stopped",
-				   ls->node->nodeid, space_names[ls->number], i + 1);
+				   ls->node->nodeid, ls_names[ls->number], i + 1);
 	}
 }
 
@@ -333,9 +332,9 @@ void dlm_start(struct lockspace *ls)
 	struct config_space *config = &ls->node->dlm.config[ls->number];
 	unsigned int i;
 
-	if (!config->there || ls->runs)
+	if (!config->exists || ls->running)
 		return;
-	ls->start.there = true;
+	ls->start.exists = true;
 	ls->start.seq = ++ls->seq;
 	memcpy(ls->start.nodes, config->nodes, sizeof(config->nodes));
 	for (i = 0; i < NODES; i++)
@@ -349,15 +348,15 @@ static void stop_all(void *arg)
 	struct node *node = arg;
 	struct lockspace *ls;
 
-	for (ls = node->dlm.spaces; ls < node->dlm.spaces + SPACES; ls++)
-		if (ls->there && ls->runs)
+	for (ls = node->dlm.lockspaces; ls < node->dlm.lockspaces + LOCKSPACES; ls++)
+		if (ls->exists && ls->running)
 			dlm_stop(ls);
 }
 
 void dlm_close_monitor(struct node *node)
 {
 	node->dlm.has_monitor = false;
-	task_spawn(&node->machine->tasks, stop_all, node);
+	task_spawn(&node->host->tasks, stop_all, node);
 }
 
 /* Lockspaces */
@@ -368,35 +367,35 @@ static bool is_idle(const void *arg)
 }
 
 /* Lockspaces are created and released one at a time. */
-static void serialize(struct dlm *dlm)
+static void serialize_lockspaces(struct dlm *dlm)
 {
 	while (dlm->busy)
 		task_await(is_idle, dlm, FOREVER);
 	dlm->busy = true;
 }
 
-static bool has_daemon_answer(const void *arg)
+static bool has_event_done(const void *arg)
 {
-	return ((const struct lockspace *)arg)->answered;
+	return ((const struct lockspace *)arg)->event_done;
 }
 
-/* An unsolicited answer ends the next wait. */
-void dlm_answer(struct lockspace *ls, int answer)
+/* An unsolicited event_done would end the next wait. */
+void dlm_event_done(struct lockspace *ls, int result)
 {
-	ls->answer = answer;
-	ls->answered = true;
+	ls->event_result = result;
+	ls->event_done = true;
 }
 
-static int ask_daemon(struct lockspace *ls, const char *action)
+static int uevent_and_wait(struct lockspace *ls, const char *action)
 {
-	if (ls->answered)
+	if (ls->event_done)
 		model_fail("node %u got an unsolicited event_done for %s", ls->node->nodeid,
-			   space_names[ls->number]);
+			   ls_names[ls->number]);
 	uevent(ls->node, "ACTION=%s%cSUBSYSTEM=dlm%cLOCKSPACE=%s", action, 0, 0,
-	       space_names[ls->number]);
-	task_await(has_daemon_answer, ls, FOREVER);
-	ls->answered = false;
-	return ls->answer;
+	       ls_names[ls->number]);
+	task_await(has_event_done, ls, FOREVER);
+	ls->event_done = false;
+	return ls->event_result;
 }
 
 static bool has_recovered(const void *arg)
@@ -404,15 +403,15 @@ static bool has_recovered(const void *arg)
 	return ((const struct lockspace *)arg)->recovered;
 }
 
-static void free_space(struct lockspace *ls)
+static void free_lockspace(struct lockspace *ls)
 {
-	ls->there = false;
+	ls->exists = false;
 	task_group_kill(&ls->tasks);
 }
 
-static int make_space(struct lockspace *ls)
+static int create_lockspace(struct lockspace *ls)
 {
-	static uint64_t boots;
+	static uint64_t last_instance;
 	struct node *node = ls->node;
 	unsigned int number = ls->number;
 	int err;
@@ -422,17 +421,17 @@ static int make_space(struct lockspace *ls)
 	if (!dlm_comm_seq(node, node->nodeid))
 		return -ENOTCONN;
 	*ls = (struct lockspace){
-		.node = node, .number = number, .tasks.parent = &node->machine->tasks,
-		.there = true, .boot = ++boots,
+		.node = node, .number = number, .tasks.parent = &node->host->tasks,
+		.exists = true, .instance = ++last_instance,
 	};
 	task_spawn(&ls->tasks, recovery_thread, ls);
-	err = ask_daemon(ls, "online");
+	err = uevent_and_wait(ls, "online");
 	if (err < 0) {
 		/* A refused lockspace lingers, and looks like a pending one. */
 		if (node->daemon && random_chance(500))
 			process_signal(node->daemon, SIGHUP);
 		task_sleep(random_below(50 * MS));
-		free_space(ls);
+		free_lockspace(ls);
 		return err;
 	}
 	task_await(has_recovered, ls, FOREVER);
@@ -443,18 +442,18 @@ int dlm_new_lockspace(struct lockspace *ls)
 {
 	int err;
 
-	serialize(&ls->node->dlm);
-	err = make_space(ls);
+	serialize_lockspaces(&ls->node->dlm);
+	err = create_lockspace(ls);
 	ls->node->dlm.busy = false;
 	return err;
 }
 
 static bool is_last(const struct lockspace *ls)
 {
-	const struct lockspace *other = ls->node->dlm.spaces;
+	const struct lockspace *other = ls->node->dlm.lockspaces;
 
-	for (; other < ls->node->dlm.spaces + SPACES; other++)
-		if (other != ls && other->there)
+	for (; other < ls->node->dlm.lockspaces + LOCKSPACES; other++)
+		if (other != ls && other->exists)
 			return false;
 	return true;
 }
@@ -467,8 +466,8 @@ static bool can_close_connections(const void *arg)
 	unsigned int i;
 
 	for (i = 0; i < NODES; i++)
-		if (ls->node->dlm.talks[i] && nodes[i].machine->on &&
-		    port_stands(ls->node, &nodes[i]))
+		if (ls->node->dlm.sessions[i] && nodes[i].host->on &&
+		    port_is_stalled(ls->node, &nodes[i]))
 			return false;
 	return true;
 }
@@ -481,27 +480,27 @@ static void close_connections(struct lockspace *ls)
 		port_forget(ls->node);
 	task_await(can_close_connections, ls, CLOSE_NS);
 	for_each_node(other) {
-		if (ls->node->dlm.talks[node_index(other)] && !port_stands(ls->node, other))
-			other->dlm.talks[node_index(ls->node)] = 0;
-		ls->node->dlm.talks[node_index(other)] = 0;
+		if (ls->node->dlm.sessions[node_index(other)] && !port_is_stalled(ls->node, other))
+			other->dlm.sessions[node_index(ls->node)] = 0;
+		ls->node->dlm.sessions[node_index(other)] = 0;
 	}
 }
 
 void dlm_release_lockspace(struct lockspace *ls)
 {
-	serialize(&ls->node->dlm);
+	serialize_lockspaces(&ls->node->dlm);
 	if (ls->node->dlm.has_monitor)
-		ask_daemon(ls, "offline");
+		uevent_and_wait(ls, "offline");
 	ls->has_left = true;
 	if (is_last(ls))
 		close_connections(ls);
-	free_space(ls);
+	free_lockspace(ls);
 	ls->node->dlm.busy = false;
 }
 
 /* Locks */
 
-static bool excludes(enum lock_mode a, enum lock_mode b)
+static bool modes_conflict(enum lock_mode a, enum lock_mode b)
 {
 	return a && b && (a == MODE_EXCLUSIVE || b == MODE_EXCLUSIVE);
 }
@@ -509,48 +508,50 @@ static bool excludes(enum lock_mode a, enum lock_mode b)
 /* Returns NULL if the master is recovering or unreachable. */
 static struct lockspace *lock_master(struct lockspace *ls, unsigned int lock)
 {
-	struct lockspace *of;
+	struct lockspace *master;
 	unsigned int i, k = 0;
 
 	for (i = 0; i < NODES; i++)
-		k += ls->members[i].in;
+		k += ls->members[i].present;
 	if (!k)
 		return NULL;
-	for (k = lock % k, i = 0; !ls->members[i].in || k--; i++)
+	for (k = lock % k, i = 0; !ls->members[i].present || k--; i++)
 		;
-	of = peer(ls, i);
-	return ls->runs && of->there && of->runs && of->members[node_index(ls->node)].in &&
-	       (of == ls || talks_to(ls->node, of->node)) ? of : NULL;
+	master = peer(ls, i);
+	return ls->running && master->exists && master->running &&
+			       master->members[node_index(ls->node)].present &&
+			       (master == ls || has_session(ls->node, master->node)) ?
+		       master :
+		       NULL;
 }
 
 /* Returns 0, -EAGAIN on a conflict, or -EBUSY if the master is unavailable. */
 static int check_request(struct lockspace *ls, unsigned int lock, enum lock_mode mode)
 {
-	const struct lockspace *of = lock_master(ls, lock);
+	const struct lockspace *master = lock_master(ls, lock);
 	unsigned int i, own = node_index(ls->node);
 
-	if (!of)
+	if (!master)
 		return -EBUSY;
 	for (i = 0; i < NODES; i++)
-		if (i != own && excludes(i == node_index(of->node) ? of->held[lock] :
-							       of->known[i][lock], mode))
+		if (i != own && modes_conflict(i == node_index(master->node) ? master->held[lock] :
+							       master->known[i][lock], mode))
 			return -EAGAIN;
 	return 0;
 }
 
 /* Checks the real holders, whatever the DLM believes. */
-static void check_owners(const struct lockspace *ls, unsigned int lock,
-			 enum lock_mode mode)
+static void check_owners(const struct lockspace *ls, unsigned int lock, enum lock_mode mode)
 {
 	const struct lockspace *other;
 	unsigned int i;
 
 	for (i = 0; i < NODES; i++) {
 		other = peer(ls, i);
-		if (other != ls && nodes[i].machine->on && other->there && !other->is_unused &&
-		    excludes(other->held[lock], mode))
+		if (other != ls && nodes[i].host->on && other->exists && !other->is_unused &&
+		    modes_conflict(other->held[lock], mode))
 			model_fail("lock %u of %s has two owners: node %u, and now node %u",
-				   lock, space_names[ls->number], i + 1, ls->node->nodeid);
+				   lock, ls_names[ls->number], i + 1, ls->node->nodeid);
 	}
 }
 
@@ -561,7 +562,7 @@ static void set_mode(struct lockspace *ls, unsigned int lock, enum lock_mode mod
 	check_owners(ls, lock, mode);
 	ls->held[lock] = mode;
 	for (i = 0; i < NODES; i++)
-		if (peer(ls, i)->members[node_index(ls->node)].in)
+		if (peer(ls, i)->members[node_index(ls->node)].present)
 			peer(ls, i)->known[node_index(ls->node)][lock] = mode;
 }
 
@@ -608,7 +609,7 @@ void dlm_lock(struct lockspace *ls, unsigned int lock, enum lock_mode mode)
 	set_mode(ls, lock, mode);
 }
 
-/* Does another node wait for this lock, and can it be released now? */
+/* Returns true if another node waits for this lock and it can be released now. */
 bool dlm_is_wanted(struct lockspace *ls, unsigned int lock)
 {
 	unsigned int i;
@@ -616,9 +617,9 @@ bool dlm_is_wanted(struct lockspace *ls, unsigned int lock)
 	if (!ls->held[lock] || !lock_master(ls, lock))
 		return false;
 	for (i = 0; i < NODES; i++)
-		if (peer(ls, i) != ls && peer(ls, i)->there && peer(ls, i)->wanted[lock] &&
-		    peer(ls, i)->runs && peer(ls, i)->members[node_index(ls->node)].in &&
-		    talks_to(&nodes[i], ls->node))
+		if (peer(ls, i) != ls && peer(ls, i)->exists && peer(ls, i)->wanted[lock] &&
+		    peer(ls, i)->running && peer(ls, i)->members[node_index(ls->node)].present &&
+		    has_session(&nodes[i], ls->node))
 			return true;
 	return false;
 }

@@ -1,8 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-only */
 /*
- * A model that runs the real vcs-dlmd on the real core of four machines. The
- * DLM, GFS2 and the programs that use files are simulated, and check the
- * safety rules as they go.
+ * A model that runs the real vcs-dlmd on the real core of four nodes. The DLM, GFS2 and the
+ * programs that use files are simulated, and check the safety rules as they run.
  */
 #ifndef _MODEL_DLMD_H
 #define _MODEL_DLMD_H
@@ -12,7 +11,7 @@
 #include "cluster/process.h"
 
 #define NODES		4
-#define SPACES		2
+#define LOCKSPACES	2
 #define JOURNALS	(NODES + 1)
 #define BLOCKS		3	/* of a filesystem, each with a lock */
 
@@ -29,50 +28,50 @@ enum {
 
 /* A configfs directory in comms/: the address of a node. */
 struct comm {
-	bool there;
+	bool exists;
 	uint32_t nodeid;
 	uint32_t seq;		/* unique for each directory */
 };
 
 /* A configfs directory in spaces/: a member of a lockspace. */
 struct config_node {
-	bool there;
+	bool exists;
 	bool is_new;		/* since the last start of the DLM */
 	uint32_t nodeid;
 	uint32_t comm_seq;
 };
 
 struct config_space {
-	bool there;
+	bool exists;
 	struct config_node nodes[NODES];
 };
 
 struct dlm_member {
-	bool in;
+	bool present;
 	uint32_t comm_seq;
 	int slot;		/* journal number plus one; -1: forgotten */
-	uint64_t boot;		/* of its lockspace */
+	uint64_t instance;	/* of its lockspace */
 };
 
 struct lockspace {
 	struct node *node;
-	unsigned int number;	/* index into space_names */
+	unsigned int number;	/* index into ls_names */
 	struct task_group tasks;
-	bool there;
-	uint64_t boot;		/* unique for each lockspace that is created */
+	bool exists;
+	uint64_t instance;	/* unique for each lockspace that is created */
 	uint32_t id;
-	bool answered;		/* by event_done */
-	int answer;
+	bool event_done;
+	int event_result;
 	bool has_left;		/* the daemon has confirmed the leave */
 	bool is_unused;		/* GFS2 no longer relies on its locks */
 
-	bool runs;		/* it grants locks */
-	bool works;		/* its thread is in a recovery */
+	bool running;		/* it grants locks */
+	bool recovering;	/* its thread is in a recovery */
 	bool recovered;		/* at least once */
 	uint64_t seq;		/* of the last stop or start */
-	uint64_t started;	/* the round of its start; 0: stopped */
+	uint64_t started;	/* recovery sequence number; 0: stopped */
 	struct {
-		bool there;	/* pending for the thread */
+		bool exists;	/* pending for the thread */
 		uint64_t seq;
 		struct config_node nodes[NODES];
 	} start;
@@ -88,16 +87,16 @@ struct lockspace {
 
 struct dlm {
 	struct comm comms[NODES];
-	uint32_t talks[NODES];	/* message sequence with each node; 0: none */
-	bool addresses[NODES];	/* known; that is never forgotten */
+	uint32_t sessions[NODES];	/* message numbering with each node; 0: none */
+	bool addresses[NODES];		/* known; the DLM never forgets an address */
 	uint32_t last_seq;
-	struct config_space config[SPACES];
-	struct lockspace spaces[SPACES];
+	struct config_space config[LOCKSPACES];
+	struct lockspace lockspaces[LOCKSPACES];
 	bool busy;		/* a lockspace is being created or released */
 	bool has_monitor;
 };
 
-enum mount_state { NOT_MOUNTED, MOUNTS, MOUNTED, UNMOUNTS, WITHDRAWS, WITHDRAWN };
+enum mount_state { NOT_MOUNTED, MOUNTING, MOUNTED, UNMOUNTING, WITHDRAWING, WITHDRAWN };
 
 struct gfs2 {
 	struct node *node;
@@ -112,34 +111,34 @@ struct gfs2 {
 	bool acknowledged;	/* the daemon has confirmed the withdrawal */
 
 	/* DLM generations: of the mount, the last start and the last stop. */
-	uint32_t mounted, starts, blocks;
-	bool joined;		/* it takes part in journal recovery */
-	bool first;		/* as the first mounter, it replays all journals */
-	bool blocked;		/* it may use no lock */
-	bool frozen;		/* the last thaw has missed a lock */
+	uint32_t mount_gen, start_gen, stop_gen;
+	bool joined;				/* it takes part in journal recovery */
+	bool first;				/* as the first mounter, it replays all journals */
+	bool blocked;				/* it may use no lock */
+	bool frozen;				/* the last thaw has missed a lock */
 	bool freezing;		/* it reports a freeze, so that its daemon replays journals */
-	bool unblocked;		/* by its daemon, which has not blocked it since */
-	bool due, looks;	/* the control task is pending, or running */
+	bool unblocked;				/* by its daemon, which has not blocked it since */
+	bool work_pending, work_running;	/* state of the control task */
 	uint32_t failed[JOURNALS];	/* the generation of each failure */
-	bool replays[JOURNALS];	/* in progress */
+	bool replaying[JOURNALS];	/* in progress */
 	bool replayed[JOURNALS];
 
-	bool caches[BLOCKS];	/* it may write these blocks */
+	bool cached[BLOCKS];	/* cached locks, which allow writes */
 	uint64_t writes[BLOCKS];
 	uint64_t locks;		/* number of granted POSIX locks */
 };
 
 struct node {
 	uint32_t nodeid;
-	struct cluster_node *machine;
+	struct cluster_node *host;
 	struct process *daemon;		/* NULL: none is running */
 	struct file *uevents;
 	struct dlm dlm;
-	struct gfs2 gfs2[SPACES];
+	struct gfs2 gfs2[LOCKSPACES];
 };
 
 extern struct node nodes[NODES];
-extern const char *const space_names[SPACES];
+extern const char *const ls_names[LOCKSPACES];
 
 #define for_each_node(node) \
 	for ((node) = nodes; (node) < nodes + NODES; (node)++)
@@ -153,7 +152,7 @@ extern bool faults_over;
 void daemon_start(struct node *node);
 /* These two are for code that the daemon calls. */
 struct node *current_node(void);
-struct group_state lockspace_group(unsigned int space);
+struct group_state lockspace_group(unsigned int ls_index);
 /* @fmt yields strings that are separated by NUL characters. */
 void uevent(struct node *node, const char *fmt, ...) __attribute__((format(printf, 2, 3)));
 
@@ -162,7 +161,7 @@ uint32_t dlm_comm_seq(const struct node *node, uint32_t nodeid);
 void dlm_stop(struct lockspace *ls);
 void dlm_start(struct lockspace *ls);
 /* What the daemon writes to "event_done". */
-void dlm_answer(struct lockspace *ls, int answer);
+void dlm_event_done(struct lockspace *ls, int result);
 void dlm_close_monitor(struct node *node);
 int dlm_new_lockspace(struct lockspace *ls);
 void dlm_release_lockspace(struct lockspace *ls);
@@ -187,21 +186,20 @@ void gfs2_recover_slot(struct lockspace *ls, uint32_t nodeid, int slot);
 void gfs2_recover_done(struct lockspace *ls);
 
 /* ports.c */
-/* Can the DLMs of these two nodes communicate? */
-bool port_passes(const struct node *a, const struct node *b);
-/* Is their TCP connection stalled? */
-bool port_stands(const struct node *a, const struct node *b);
+/* Returns true if the DLMs of these two nodes can communicate. */
+bool port_is_usable(const struct node *a, const struct node *b);
+bool port_is_stalled(const struct node *a, const struct node *b);
 void port_close(struct node *a, struct node *b);
 void port_forget(const struct node *node);
 void ports_open(void);
 
 /* locks.c */
-extern uint64_t locks_pause_ns;	/* between the locks of a program, at most */
+extern uint64_t locks_pause_ns;	/* maximum pause between the locks of a program */
 bool locks_readable(const struct file *device);
 ssize_t locks_read(struct file *device, void *info);
 void locks_write(struct file *device, const void *data);
-void locks_begin(struct node *node, unsigned int space, struct task_group *tasks);
-void locks_end(struct node *node, unsigned int space, bool closes);
+void locks_start(struct node *node, unsigned int ls_index, struct task_group *tasks);
+void locks_stop(struct node *node, unsigned int ls_index, bool closes);
 void locks_forget(struct node *node);
 
 #endif /* _MODEL_DLMD_H */

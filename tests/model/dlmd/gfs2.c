@@ -16,17 +16,17 @@ static struct disk {
 	unsigned int nr_journals;	/* 0: as many as are ever needed */
 	/* The value block of LOCK_CONTROL: */
 	uint32_t generation;
-	uint32_t left;			/* a bit for each journal that is to be replayed */
-} disks[SPACES];
+	uint32_t to_replay;		/* a bit for each journal that is to be replayed */
+} disks[LOCKSPACES];
 
 static struct disk *disk_of(const struct gfs2 *fs)
 {
 	return &disks[fs->number];
 }
 
-static struct lockspace *space_of(const struct gfs2 *fs)
+static struct lockspace *ls_of(const struct gfs2 *fs)
 {
-	return &fs->node->dlm.spaces[fs->number];
+	return &fs->node->dlm.lockspaces[fs->number];
 }
 
 static struct gfs2 *fs_of(const struct lockspace *ls)
@@ -38,7 +38,7 @@ static void send_uevent(const struct gfs2 *fs, const char *action, unsigned int 
 			const char *result)
 {
 	uevent(fs->node, "ACTION=%s%cSUBSYSTEM=gfs2%cLOCKPROTO=lock_dlm%cLOCKTABLE=" CLUSTER
-	       ":%s%cJID=%u%cRECOVERY=%s", action, 0, 0, 0, space_names[fs->number], 0,
+	       ":%s%cJID=%u%cRECOVERY=%s", action, 0, 0, 0, ls_names[fs->number], 0,
 	       journal, 0, result);
 }
 
@@ -69,38 +69,38 @@ static void copy_journal(struct gfs2 *fs, unsigned int journal, uint64_t slow_ns
 			continue;
 		if (read[i] < disk->blocks[i])
 			model_fail("%s: node %u replays journal %u, after others have written",
-				   space_names[fs->number], fs->node->nodeid, journal);
+				   ls_names[fs->number], fs->node->nodeid, journal);
 		disk->blocks[i] = read[i];
 		disk->journals[journal][i] = 0;
-		node_log(fs->node, "%s: journal %u has %u for block %u", space_names[fs->number],
+		node_log(fs->node, "%s: journal %u has %u for block %u", ls_names[fs->number],
 			 journal, disk->blocks[i], i);
 	}
 }
 
 static void replay_journal(struct gfs2 *fs, unsigned int journal)
 {
-	struct lockspace *ls = space_of(fs);
+	struct lockspace *ls = ls_of(fs);
 
-	if ((int)journal == fs->journal || fs->state >= WITHDRAWS || fs->replays[journal] ||
+	if ((int)journal == fs->journal || fs->state >= WITHDRAWING || fs->replaying[journal] ||
 	    journal >= fs->journals)
 		return;
-	fs->replays[journal] = true;
+	fs->replaying[journal] = true;
 	/* Another node uses or replays the journal: retry later. */
 	if (!dlm_try_lock(ls, LOCK_JOURNAL + journal, MODE_EXCLUSIVE)) {
-		fs->replays[journal] = false;
+		fs->replaying[journal] = false;
 		send_uevent(fs, "change", journal, "Failed");
 		task_sleep(SECOND);
-		fs->due = true;
+		fs->work_pending = true;
 		return;
 	}
 	task_delay();
 	copy_journal(fs, journal, 10 * SECOND);
 	task_delay();
 	dlm_lock(ls, LOCK_JOURNAL + journal, MODE_NONE);
-	fs->replays[journal] = false;
+	fs->replaying[journal] = false;
 	send_uevent(fs, "change", journal, "Done");
 	fs->replayed[journal] = true;
-	fs->due = true;
+	fs->work_pending = true;
 }
 
 static void check_unused(const struct gfs2 *fs, unsigned int journal)
@@ -110,9 +110,9 @@ static void check_unused(const struct gfs2 *fs, unsigned int journal)
 
 	for_each_node(node) {
 		other = &node->gfs2[fs->number];
-		if (node->machine->on && other->state == MOUNTED && other->journal == (int)journal)
+		if (node->host->on && other->state == MOUNTED && other->journal == (int)journal)
 			model_fail("%s: vcs-dlmd of node %u replays journal %u, which node %u uses",
-				   space_names[fs->number], fs->node->nodeid, journal,
+				   ls_names[fs->number], fs->node->nodeid, journal,
 				   node->nodeid);
 	}
 }
@@ -130,8 +130,8 @@ void gfs2_replay_others(struct gfs2 *fs, uint64_t used)
 	}
 }
 
-/* A lock that the DLM grants in this moment stays frozen until the next thaw. */
-static void thaw(struct gfs2 *fs)
+/* A lock that the DLM grants at the same moment stays frozen until the next thaw. */
+static void thaw_glocks(struct gfs2 *fs)
 {
 	fs->frozen = fs->blocked && random_chance(50);
 	fs->blocked = false;
@@ -141,7 +141,7 @@ static void thaw(struct gfs2 *fs)
 void gfs2_block(struct gfs2 *fs, bool blocked)
 {
 	const struct disk *disk = disk_of(fs);
-	const struct lockspace *ls = space_of(fs);
+	const struct lockspace *ls = ls_of(fs);
 	unsigned int journal, i;
 
 	if (blocked) {
@@ -149,14 +149,14 @@ void gfs2_block(struct gfs2 *fs, bool blocked)
 		fs->unblocked = false;
 		return;
 	}
-	fs->unblocked |= fs->blocked && fs->state < WITHDRAWS;
-	thaw(fs);
-	for (journal = 0; journal < JOURNALS && fs->state < WITHDRAWS; journal++)
+	fs->unblocked |= fs->blocked && fs->state < WITHDRAWING;
+	thaw_glocks(fs);
+	for (journal = 0; journal < JOURNALS && fs->state < WITHDRAWING; journal++)
 		for (i = 0; i < BLOCKS; i++)
-			if (disk->journals[journal][i] && disk->left & 1u << journal &&
+			if (disk->journals[journal][i] && disk->to_replay & 1u << journal &&
 			    disk->generation == ls->generation)
 				model_fail("%s: node %u is unblocked with journal %u dirty",
-					   space_names[fs->number], fs->node->nodeid, journal);
+					   ls_names[fs->number], fs->node->nodeid, journal);
 }
 
 struct replay {
@@ -164,7 +164,7 @@ struct replay {
 	unsigned int journal;
 };
 
-static void begin_replay(void *arg)
+static void replay_thread(void *arg)
 {
 	struct replay replay_this = *(struct replay *)arg;
 
@@ -177,7 +177,7 @@ void gfs2_replay(struct gfs2 *fs, unsigned int journal)
 	struct replay *arg = xcalloc(1, sizeof(*arg));
 
 	*arg = (struct replay){ fs, journal };
-	task_spawn(&fs->tasks, begin_replay, arg);
+	task_spawn(&fs->tasks, replay_thread, arg);
 }
 
 /* Callbacks of the DLM */
@@ -186,9 +186,9 @@ void gfs2_recover_prep(struct lockspace *ls)
 {
 	struct gfs2 *fs = fs_of(ls);
 
-	if (fs->state >= WITHDRAWS)
+	if (fs->state >= WITHDRAWING)
 		return;
-	fs->blocks = fs->starts;
+	fs->stop_gen = fs->start_gen;
 	fs->blocked |= fs->joined && !fs->first;
 }
 
@@ -196,28 +196,28 @@ void gfs2_recover_slot(struct lockspace *ls, uint32_t nodeid, int slot)
 {
 	struct gfs2 *fs = fs_of(ls);
 
-	if (fs->state >= WITHDRAWS)
+	if (fs->state >= WITHDRAWING)
 		return;
-	node_log(ls->node, "%s: journal %d of node %u needs replay", space_names[ls->number],
+	node_log(ls->node, "%s: journal %d of node %u needs replay", ls_names[ls->number],
 		 slot - 1, nodeid);
 	if (slot < 1)
-		model_fail("node %u is told to replay journal %d: GFS2 writes outside its memory",
+		model_fail("node %u is asked to replay journal %d: GFS2 writes out of bounds",
 			   ls->node->nodeid, slot - 1);
-	fs->failed[slot - 1] = fs->blocks;
+	fs->failed[slot - 1] = fs->stop_gen;
 }
 
 void gfs2_recover_done(struct lockspace *ls)
 {
 	struct gfs2 *fs = fs_of(ls);
 
-	if (fs->state >= WITHDRAWS)
+	if (fs->state >= WITHDRAWING)
 		return;
-	fs->starts = ls->generation;
-	if (!fs->mounted) {
-		fs->mounted = ls->generation;
+	fs->start_gen = ls->generation;
+	if (!fs->mount_gen) {
+		fs->mount_gen = ls->generation;
 		fs->journal = ls->slot - 1;
 	}
-	fs->due = true;
+	fs->work_pending = true;
 }
 
 /* Journal recovery */
@@ -228,7 +228,7 @@ static void note_replayed(struct gfs2 *fs, struct disk *disk)
 
 	for (i = 0; i < JOURNALS; i++) {
 		if (fs->replayed[i])
-			disk->left &= ~(1u << i);
+			disk->to_replay &= ~(1u << i);
 		fs->replayed[i] = false;
 	}
 }
@@ -239,13 +239,13 @@ static void note_failed(struct gfs2 *fs, struct disk *disk)
 	unsigned int i;
 
 	for (i = 0; i < JOURNALS; i++) {
-		if (!fs->failed[i] || fs->failed[i] >= fs->starts)
+		if (!fs->failed[i] || fs->failed[i] >= fs->start_gen)
 			continue;
-		if (disk->generation < fs->starts)
-			disk->left |= 1u << i;
+		if (disk->generation < fs->start_gen)
+			disk->to_replay |= 1u << i;
 		fs->failed[i] = 0;
 	}
-	disk->generation = fs->starts;
+	disk->generation = fs->start_gen;
 }
 
 static bool is_checked(const void *arg)
@@ -253,39 +253,39 @@ static bool is_checked(const void *arg)
 	return ((const struct gfs2 *)arg)->checked;
 }
 
-/* Locks stay blocked until all journals are replayed, and its own comes first. */
+/* Locks stay blocked until all journals are replayed, starting with the node's own. */
 static void recover_journals(struct gfs2 *fs)
 {
-	const uint32_t blocks = fs->blocks, starts = fs->starts;
+	const uint32_t stop_gen = fs->stop_gen, start_gen = fs->start_gen;
 	struct disk *disk = disk_of(fs);
 	unsigned int i;
-	uint32_t left;
+	uint32_t to_replay;
 	bool changed;
 
-	if (!fs->joined || fs->first || blocks == starts)
+	if (!fs->joined || fs->first || stop_gen == start_gen)
 		return;
-	dlm_lock(space_of(fs), LOCK_CONTROL, MODE_EXCLUSIVE);
-	changed = blocks != fs->blocks || starts != fs->starts;
-	if (!changed && disk->generation <= starts) {
+	dlm_lock(ls_of(fs), LOCK_CONTROL, MODE_EXCLUSIVE);
+	changed = stop_gen != fs->stop_gen || start_gen != fs->start_gen;
+	if (!changed && disk->generation <= start_gen) {
 		note_replayed(fs, disk);
 		note_failed(fs, disk);
 	}
-	left = disk->left;
-	dlm_lock(space_of(fs), LOCK_CONTROL, MODE_NONE);
+	to_replay = disk->to_replay;
+	dlm_lock(ls_of(fs), LOCK_CONTROL, MODE_NONE);
 	if (changed)
 		return;
-	if (left)
+	if (to_replay)
 		task_await(is_checked, fs, FOREVER);
 	for (i = 0; i < JOURNALS; i++)
-		if (left & 1u << i)
+		if (to_replay & 1u << i)
 			gfs2_replay(fs, i);
-	if (!left && blocks == fs->blocks && starts == fs->starts)
-		thaw(fs);
+	if (!to_replay && stop_gen == fs->stop_gen && start_gen == fs->start_gen)
+		thaw_glocks(fs);
 }
 
-static bool is_due(const void *arg)
+static bool control_is_pending(const void *arg)
 {
-	return ((const struct gfs2 *)arg)->due;
+	return ((const struct gfs2 *)arg)->work_pending;
 }
 
 static void control_thread(void *arg)
@@ -293,11 +293,11 @@ static void control_thread(void *arg)
 	struct gfs2 *fs = arg;
 
 	for (;;) {
-		task_await(is_due, fs, FOREVER);
-		fs->due = false;
-		fs->looks = true;
+		task_await(control_is_pending, fs, FOREVER);
+		fs->work_pending = false;
+		fs->work_running = true;
 		recover_journals(fs);
-		fs->looks = false;
+		fs->work_running = false;
 	}
 }
 
@@ -313,19 +313,19 @@ static bool may_use_locks(const void *arg)
 /* A cached lock allows writes even while the DLM is stopped. */
 static void write_block(struct gfs2 *fs, unsigned int i)
 {
-	struct lockspace *ls = space_of(fs);
+	struct lockspace *ls = ls_of(fs);
 	struct disk *disk = disk_of(fs);
 
-	while (!fs->caches[i]) {
+	while (!fs->cached[i]) {
 		if (ls->held[LOCK_BLOCK + i] != MODE_EXCLUSIVE)
 			dlm_lock(ls, LOCK_BLOCK + i, MODE_EXCLUSIVE);
 		else if (!may_use_locks(fs))
 			task_await(may_use_locks, fs, FOREVER);
 		else
-			fs->caches[i] = true;
-		if (fs->caches[i] && disk->blocks[i] != disk->written[i])
+			fs->cached[i] = true;
+		if (fs->cached[i] && disk->blocks[i] != disk->written[i])
 			model_fail("%s: node %u reads a stale block: a journal was skipped or late",
-				   space_names[fs->number], fs->node->nodeid);
+				   ls_names[fs->number], fs->node->nodeid);
 	}
 	disk->journals[fs->journal][i] = ++disk->written[i];
 	fs->writes[i]++;
@@ -336,9 +336,9 @@ static void write_back(struct gfs2 *fs, unsigned int i)
 {
 	struct disk *disk = disk_of(fs);
 
-	if (!fs->caches[i])
+	if (!fs->cached[i])
 		return;
-	fs->caches[i] = false;
+	fs->cached[i] = false;
 	disk->blocks[i] = disk->written[i];
 	disk->journals[fs->journal][i] = 0;
 }
@@ -364,7 +364,7 @@ static bool is_wanted(const void *arg)
 static void demote_locks(void *arg)
 {
 	struct gfs2 *fs = arg;
-	struct lockspace *ls = space_of(fs);
+	struct lockspace *ls = ls_of(fs);
 	unsigned int i;
 
 	for (;;) {
@@ -383,7 +383,7 @@ static void demote_locks(void *arg)
 /* Returns true for the first mounter. */
 static bool join_mounters(struct gfs2 *fs)
 {
-	struct lockspace *ls = space_of(fs);
+	struct lockspace *ls = ls_of(fs);
 	struct disk *disk = disk_of(fs);
 	bool up_to_date;
 
@@ -394,26 +394,26 @@ static bool join_mounters(struct gfs2 *fs)
 		if (dlm_try_lock(ls, LOCK_MOUNTED, MODE_EXCLUSIVE))
 			return true;
 		dlm_lock(ls, LOCK_MOUNTED, MODE_SHARED);
-		up_to_date = !disk->left && disk->generation >= fs->mounted &&
-			     disk->generation == fs->starts;
+		up_to_date = !disk->to_replay && disk->generation >= fs->mount_gen &&
+			     disk->generation == fs->start_gen;
 		dlm_lock(ls, LOCK_CONTROL, MODE_NONE);
-		if (up_to_date && disk->generation == fs->starts &&
-		    fs->blocks != fs->starts)
+		if (up_to_date && disk->generation == fs->start_gen &&
+		    fs->stop_gen != fs->start_gen)
 			return false;
 		dlm_lock(ls, LOCK_MOUNTED, MODE_NONE);
 	}
 }
 
-static bool is_between(const void *arg)
+static bool dlm_has_started(const void *arg)
 {
 	const struct gfs2 *fs = arg;
 
-	return fs->blocks != fs->starts;
+	return fs->stop_gen != fs->start_gen;
 }
 
 static void replay_all(struct gfs2 *fs)
 {
-	struct lockspace *ls = space_of(fs);
+	struct lockspace *ls = ls_of(fs);
 	struct disk *disk = disk_of(fs);
 	unsigned int i;
 
@@ -421,14 +421,14 @@ static void replay_all(struct gfs2 *fs)
 		copy_journal(fs, i, 10 * SECOND);
 		task_delay();
 	}
-	while (!is_between(fs))
-		task_await(is_between, fs, FOREVER);
+	while (!dlm_has_started(fs))
+		task_await(dlm_has_started, fs, FOREVER);
 	fs->first = false;
 	/* A node that has failed meanwhile had not mounted the filesystem yet. */
 	memset(fs->failed, 0, sizeof(fs->failed));
 	memset(fs->replayed, 0, sizeof(fs->replayed));
-	disk->generation = fs->starts;
-	disk->left = 0;
+	disk->generation = fs->start_gen;
+	disk->to_replay = 0;
 	dlm_lock(ls, LOCK_MOUNTED, MODE_SHARED);
 	dlm_lock(ls, LOCK_CONTROL, MODE_NONE);
 }
@@ -436,7 +436,7 @@ static void replay_all(struct gfs2 *fs)
 static void mount_thread(void *arg)
 {
 	struct gfs2 *fs = arg;
-	struct lockspace *ls = space_of(fs);
+	struct lockspace *ls = ls_of(fs);
 
 	fs->error = dlm_new_lockspace(ls);
 	if (fs->error) {
@@ -461,30 +461,30 @@ static void mount_thread(void *arg)
 		copy_journal(fs, fs->journal, 10 * SECOND);
 	fs->checked = true;
 	fs->state = MOUNTED;
-	node_log(fs->node, "%s is mounted, with journal %d", space_names[fs->number], fs->journal);
+	node_log(fs->node, "%s is mounted, with journal %d", ls_names[fs->number], fs->journal);
 	task_spawn(&fs->tasks, demote_locks, fs);
 	task_spawn(&fs->files, write_files, fs);
-	locks_begin(fs->node, fs->number, &fs->files);
+	locks_start(fs->node, fs->number, &fs->files);
 }
 
 void gfs2_mount(struct gfs2 *fs)
 {
 	*fs = (struct gfs2){
-		.node = fs->node, .number = fs->number, .tasks.parent = &fs->node->machine->tasks,
-		.files.parent = &fs->tasks, .state = MOUNTS, .journal = -1,
+		.node = fs->node, .number = fs->number, .tasks.parent = &fs->node->host->tasks,
+		.files.parent = &fs->tasks, .state = MOUNTING, .journal = -1,
 		.freezing = random_chance(100),
 	};
 	task_spawn(&fs->tasks, mount_thread, fs);
 }
 
-static void release_lockspace(struct gfs2 *fs, enum mount_state then)
+static void release_lockspace(struct gfs2 *fs, enum mount_state new_state)
 {
-	struct lockspace *ls = space_of(fs);
+	struct lockspace *ls = ls_of(fs);
 
 	ls->is_unused = true;
 	dlm_release_lockspace(ls);
-	fs->state = then;
-	node_log(fs->node, "%s is released", space_names[fs->number]);
+	fs->state = new_state;
+	node_log(fs->node, "%s is released", ls_names[fs->number]);
 }
 
 /* An unmount waits for journal recovery. */
@@ -492,7 +492,7 @@ static bool is_quiet(const void *arg)
 {
 	const struct gfs2 *fs = arg;
 
-	return !fs->blocked && !fs->looks;
+	return !fs->blocked && !fs->work_running;
 }
 
 static void end_io(struct gfs2 *fs)
@@ -515,11 +515,11 @@ static void unmount_thread(void *arg)
 
 void gfs2_unmount(struct gfs2 *fs)
 {
-	node_log(fs->node, "%s is being unmounted", space_names[fs->number]);
-	fs->state = UNMOUNTS;
+	node_log(fs->node, "%s is being unmounted", ls_names[fs->number]);
+	fs->state = UNMOUNTING;
 	task_group_kill(&fs->files);
-	locks_end(fs->node, fs->number, true);
-	task_spawn(&fs->node->machine->tasks, unmount_thread, fs);
+	locks_stop(fs->node, fs->number, true);
+	task_spawn(&fs->node->host->tasks, unmount_thread, fs);
 }
 
 static bool is_acknowledged(const void *arg)
@@ -532,7 +532,7 @@ static void withdraw_thread(void *arg)
 	struct gfs2 *fs = arg;
 
 	end_io(fs);
-	dlm_lock(space_of(fs), LOCK_JOURNAL + fs->journal, MODE_NONE);
+	dlm_lock(ls_of(fs), LOCK_JOURNAL + fs->journal, MODE_NONE);
 	send_uevent(fs, "offline", fs->journal, "");
 	task_await(is_acknowledged, fs, FOREVER);
 	release_lockspace(fs, WITHDRAWN);
@@ -541,9 +541,9 @@ static void withdraw_thread(void *arg)
 /* After an I/O error. The journal is left dirty. */
 void gfs2_withdraw(struct gfs2 *fs)
 {
-	node_log(fs->node, "%s withdraws", space_names[fs->number]);
-	fs->state = WITHDRAWS;
+	node_log(fs->node, "%s withdraws", ls_names[fs->number]);
+	fs->state = WITHDRAWING;
 	task_group_kill(&fs->files);
-	locks_end(fs->node, fs->number, false);
-	task_spawn(&fs->node->machine->tasks, withdraw_thread, fs);
+	locks_stop(fs->node, fs->number, false);
+	task_spawn(&fs->node->host->tasks, withdraw_thread, fs);
 }

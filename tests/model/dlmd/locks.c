@@ -18,25 +18,25 @@ struct request {
 	struct program *program;	/* NULL: no reply is expected */
 	struct dlm_plock_info info;
 	bool read;			/* by the daemon */
-	bool answered;
+	bool replied;
 };
 
 struct program {
 	struct node *node;
-	unsigned int space;
+	unsigned int ls_index;
 	struct request *request;	/* NULL: none is pending */
-	bool holds;
+	bool has_lock;
 	struct dlm_plock_info lock;
 };
 
 uint64_t locks_pause_ns;
 
 static struct request *requests[NODES];
-static struct program programs[NODES][SPACES][PROGRAMS];
+static struct program programs[NODES][LOCKSPACES][PROGRAMS];
 
-#define for_each_program(program, node, space)				\
-	for ((program) = programs[(node)->nodeid - 1][space];		\
-	     (program) < programs[(node)->nodeid - 1][space] + PROGRAMS; (program)++)
+#define for_each_program(program, node, ls_index)			\
+	for ((program) = programs[(node)->nodeid - 1][ls_index];	\
+	     (program) < programs[(node)->nodeid - 1][ls_index] + PROGRAMS; (program)++)
 
 /* The device */
 
@@ -56,24 +56,24 @@ bool locks_readable(const struct file *device)
 
 static void enqueue(struct node *node, struct request *request)
 {
-	struct request **at = request_queue(node);
+	struct request **pos = request_queue(node);
 
 	request->info.version[0] = DLM_PLOCK_VERSION_MAJOR;
 	request->info.version[1] = DLM_PLOCK_VERSION_MINOR;
 	request->info.version[2] = DLM_PLOCK_VERSION_PATCH;
-	while (*at)
-		at = &(*at)->next;
-	*at = request;
+	while (*pos)
+		pos = &(*pos)->next;
+	*pos = request;
 }
 
 static void dequeue(struct node *node, const struct request *request)
 {
-	struct request **at = request_queue(node);
+	struct request **pos = request_queue(node);
 
-	while (*at && *at != request)
-		at = &(*at)->next;
-	if (*at)
-		*at = request->next;
+	while (*pos && *pos != request)
+		pos = &(*pos)->next;
+	if (*pos)
+		*pos = request->next;
 }
 
 ssize_t locks_read(struct file *device, void *info)
@@ -92,7 +92,7 @@ ssize_t locks_read(struct file *device, void *info)
 	return sizeof(struct dlm_plock_info);
 }
 
-static bool excludes(const struct dlm_plock_info *a, const struct dlm_plock_info *b)
+static bool locks_conflict(const struct dlm_plock_info *a, const struct dlm_plock_info *b)
 {
 	return a->number == b->number && a->start <= b->end && b->start <= a->end &&
 	       (a->ex || b->ex);
@@ -104,9 +104,9 @@ static void check_owners(const struct program *program, const struct dlm_plock_i
 	const struct node *node;
 
 	for_each_node(node)
-		for_each_program(other, node, program->space)
-			if (node->machine->on && other != program && other->holds &&
-			    excludes(&other->lock, lock))
+		for_each_program(other, node, program->ls_index)
+			if (node->host->on && other != program && other->has_lock &&
+			    locks_conflict(&other->lock, lock))
 				model_fail("a POSIX lock has two owners: nodes %u and %u",
 					   node->nodeid, program->node->nodeid);
 }
@@ -114,13 +114,13 @@ static void check_owners(const struct program *program, const struct dlm_plock_i
 /* Blocking requests are matched by their fields, all others in order. */
 static bool reply_matches(const struct dlm_plock_info *info, const struct request *request)
 {
-	const struct dlm_plock_info *asked = &request->info;
+	const struct dlm_plock_info *pending = &request->info;
 
-	return request->read && asked->fsid == info->fsid && asked->wait == info->wait &&
+	return request->read && pending->fsid == info->fsid && pending->wait == info->wait &&
 	       (!info->wait ||
-		(asked->number == info->number && asked->owner == info->owner &&
-		 asked->pid == info->pid && asked->start == info->start &&
-		 asked->end == info->end && asked->ex == info->ex));
+		(pending->number == info->number && pending->owner == info->owner &&
+		 pending->pid == info->pid && pending->start == info->start &&
+		 pending->end == info->end && pending->ex == info->ex));
 }
 
 void locks_write(struct file *device, const void *data)
@@ -135,16 +135,15 @@ void locks_write(struct file *device, const void *data)
 		return;
 	if (request->info.number != info->number || request->info.owner != info->owner ||
 	    request->info.optype != info->optype)
-		model_fail("node %u: a POSIX lock reply matches the wrong request",
-			   node->nodeid);
+		model_fail("node %u: a POSIX lock reply matches the wrong request", node->nodeid);
 	if (!info->rv && info->optype == DLM_PLOCK_OP_LOCK) {
 		check_owners(request->program, info);
-		request->program->holds = true;
+		request->program->has_lock = true;
 		request->program->lock = *info;
-		node->gfs2[request->program->space].locks++;
+		node->gfs2[request->program->ls_index].locks++;
 	}
 	request->info.rv = info->rv;
-	request->answered = true;
+	request->replied = true;
 	dequeue(node, request);
 }
 
@@ -167,9 +166,9 @@ uid_t proc_get_uid(unsigned int pid)
 	return pid % 3;
 }
 
-static bool is_answered(const void *arg)
+static bool has_reply(const void *arg)
 {
-	return ((const struct request *)arg)->answered;
+	return ((const struct request *)arg)->replied;
 }
 
 /* A close unlocks everything, and expects no reply. */
@@ -177,7 +176,7 @@ static void close_file(struct program *program, const struct dlm_plock_info *loc
 {
 	struct request *request = xcalloc(1, sizeof(*request));
 
-	program->holds = false;
+	program->has_lock = false;
 	request->info = *lock;
 	request->info.optype = DLM_PLOCK_OP_UNLOCK;
 	request->info.flags = DLM_PLOCK_FL_CLOSE;
@@ -191,21 +190,21 @@ static void close_file(struct program *program, const struct dlm_plock_info *loc
 static bool send_request(struct program *program, const struct dlm_plock_info *info)
 {
 	struct request *request = xcalloc(1, sizeof(*request));
-	bool answered;
+	bool replied;
 
 	request->info = *info;
 	request->program = program;
 	program->request = request;
 	enqueue(program->node, request);
-	answered = task_await(is_answered, request, info->wait && random_chance(100) ?
-			 random_below(SECOND) : FOREVER) || request->answered;
+	replied = task_await(has_reply, request, info->wait && random_chance(100) ?
+			 random_below(SECOND) : FOREVER) || request->replied;
 	program->request = NULL;
-	if (!answered) {
+	if (!replied) {
 		dequeue(program->node, request);
 		close_file(program, info);
 	}
 	free(request);
-	return answered;
+	return replied;
 }
 
 static void run_program(void *arg)
@@ -213,9 +212,9 @@ static void run_program(void *arg)
 	static uint32_t last_pid;
 	struct program *program = arg;
 	struct dlm_plock_info info = {
-		.fsid = program->node->dlm.spaces[program->space].id,
+		.fsid = program->node->dlm.lockspaces[program->ls_index].id,
 		/* An owner is a kernel address, so other nodes have the same ones. */
-		.owner = 1 + (program - &programs[program->node->nodeid - 1][program->space][0]),
+		.owner = 1 + (program - &programs[program->node->nodeid - 1][program->ls_index][0]),
 	};
 
 	for (;;) {
@@ -227,42 +226,42 @@ static void run_program(void *arg)
 		info.number = random_below(FILES);
 		info.start = random_below(BYTES);
 		info.end = info.start + random_below(BYTES);
-		if (!send_request(program, &info) || !program->holds)
+		if (!send_request(program, &info) || !program->has_lock)
 			continue;
 		task_sleep(random_below(300 * MS));
 		if (random_chance(300)) {
 			close_file(program, &info);
 			continue;
 		}
-		program->holds = false;
+		program->has_lock = false;
 		info.optype = DLM_PLOCK_OP_UNLOCK;
 		info.wait = 0;
 		send_request(program, &info);
 	}
 }
 
-void locks_begin(struct node *node, unsigned int space, struct task_group *tasks)
+void locks_start(struct node *node, unsigned int ls_index, struct task_group *tasks)
 {
 	struct program *program;
 
-	for_each_program(program, node, space) {
-		*program = (struct program){ .node = node, .space = space };
+	for_each_program(program, node, ls_index) {
+		*program = (struct program){ .node = node, .ls_index = ls_index };
 		task_spawn(tasks, run_program, program);
 	}
 }
 
-void locks_end(struct node *node, unsigned int space, bool closes)
+void locks_stop(struct node *node, unsigned int ls_index, bool closes)
 {
 	struct program *program;
 
-	for_each_program(program, node, space) {
+	for_each_program(program, node, ls_index) {
 		if (program->request)
 			dequeue(node, program->request);
 		if (closes && program->request)
 			close_file(program, &program->request->info);
-		else if (closes && program->holds)
+		else if (closes && program->has_lock)
 			close_file(program, &program->lock);
-		program->holds = false;
+		program->has_lock = false;
 		program->request = NULL;
 	}
 }
@@ -270,9 +269,9 @@ void locks_end(struct node *node, unsigned int space, bool closes)
 /* After a power-off. */
 void locks_forget(struct node *node)
 {
-	unsigned int space;
+	unsigned int ls_index;
 
-	for (space = 0; space < SPACES; space++)
-		locks_end(node, space, false);
+	for (ls_index = 0; ls_index < LOCKSPACES; ls_index++)
+		locks_stop(node, ls_index, false);
 	*request_queue(node) = NULL;
 }

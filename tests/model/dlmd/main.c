@@ -9,62 +9,62 @@
 #include "dlmd.h"
 
 #define FAULTS_NS	(20 * SECOND)
-#define PATIENCE	(180 * SECOND)	/* disks may be slow */
+#define TIMEOUT_NS	(180 * SECOND)	/* disks may be slow */
 
 struct node nodes[NODES];
-const char *const space_names[SPACES] = { "data", "logs" };
+const char *const ls_names[LOCKSPACES] = { "data", "logs" };
 bool faults_over;
 
-/* Machines */
+/* Nodes */
 
-static void boot(struct node *node)
+static void boot_node(struct node *node)
 {
-	struct cluster_node *machine = &cluster_nodes[node - nodes];
+	struct cluster_node *host = &cluster_nodes[node - nodes];
 	unsigned int i;
 
-	*node = (struct node){ .nodeid = machine->nodeid, .machine = machine };
-	for (i = 0; i < SPACES; i++) {
+	*node = (struct node){ .nodeid = host->nodeid, .host = host };
+	for (i = 0; i < LOCKSPACES; i++) {
 		node->gfs2[i] = (struct gfs2){ .node = node, .number = i };
-		node->dlm.spaces[i] = (struct lockspace){ .node = node, .number = i };
+		node->dlm.lockspaces[i] = (struct lockspace){ .node = node, .number = i };
 	}
 	locks_forget(node);
-	cluster_power_on(machine);
+	cluster_power_on(host);
 	daemon_start(node);
 }
 
-static bool is_removed(const void *machine)
+static bool is_removed(const void *host)
 {
-	return !((const struct cluster_node *)machine)->member;
+	return !((const struct cluster_node *)host)->member;
 }
 
 static void reboot_later(void *arg)
 {
 	struct node *node = arg;
 
-	task_await(is_removed, node->machine, FOREVER);
+	task_await(is_removed, node->host, FOREVER);
 	task_sleep(MS + random_below(7 * SECOND));
-	boot(node);
+	boot_node(node);
 }
 
-static void powered_off(struct cluster_node *machine)
+static void powered_off(struct cluster_node *host)
 {
-	struct node *node = &nodes[machine->nodeid - 1];
+	struct node *node = &nodes[host->nodeid - 1];
 
 	node->daemon = NULL;
 	task_spawn(NULL, reboot_later, node);
 }
 
-/* S7, D2: GFS2 writes on from its caches, so its machine must not outlive its membership. */
-static void left_cluster(struct cluster_node *machine)
+/* S7, D2: GFS2 keeps writing under cached locks, so a node must not outlive its membership. */
+static void left_cluster(struct cluster_node *host)
 {
-	const struct gfs2 *fs = nodes[machine->nodeid - 1].gfs2;
+	const struct gfs2 *fs = nodes[host->nodeid - 1].gfs2;
 	unsigned int i;
 
-	for (i = 0; i < SPACES; i++)
+	for (i = 0; i < LOCKSPACES; i++)
 		if (fs[i].state == MOUNTED)
-			model_fail("node %u is out of the cluster with %s mounted, and runs on",
-				   machine->nodeid, space_names[i]);
-	cluster_power_off(machine, "out of the cluster");
+			model_fail("node %u is out of the cluster with %s mounted, but still runs",
+				   host->nodeid, ls_names[i]);
+	cluster_power_off(host, "out of the cluster");
 }
 
 /* Mostly short; a race needs one task that is slow. */
@@ -104,7 +104,7 @@ static bool others_are_on(const struct node *node)
 	const struct node *other;
 
 	for_each_node(other)
-		if (other != node && other->machine->on && !other->machine->isolated)
+		if (other != node && other->host->on && !other->host->isolated)
 			return true;
 	return false;
 }
@@ -112,56 +112,56 @@ static bool others_are_on(const struct node *node)
 static void inject_fault(struct node *node, struct gfs2 *fs)
 {
 	/* Few filesystems are mounted at a time, so withdrawals get more weight. */
-	uint32_t what = fs->state == MOUNTED && random_chance(300) ? 3 : random_below(6);
+	uint32_t fault = fs->state == MOUNTED && random_chance(300) ? 3 : random_below(6);
 	struct node *other;
 
 	if (!others_are_on(node))
 		return;
-	if (what == 0) {
-		cluster_power_off(node->machine, "power failure");
-	} else if (what == 1) {
-		cluster_isolate(node->machine);
-	} else if (what == 2 && node->daemon) {
+	if (fault == 0) {
+		cluster_power_off(node->host, "power failure");
+	} else if (fault == 1) {
+		cluster_isolate(node->host);
+	} else if (fault == 2 && node->daemon) {
 		process_exit(node->daemon, 128 + SIGKILL);
-	} else if (what == 3 && fs->state == MOUNTED) {
+	} else if (fault == 3 && fs->state == MOUNTED) {
 		model_cover("withdrawal", 1);
 		gfs2_withdraw(fs);
-	} else if (what == 4) {
+	} else if (fault == 4) {
 		port_close(node, &nodes[random_below(NODES)]);
-	} else if (what == 5) {
+	} else if (fault == 5) {
 		for_each_node(other)
 			port_close(node, other);
 	}
 }
 
-/* Kills the only node that could replay a journal while a mount looks for its own. */
+/* Kills the only node that could replay a journal, while another node is still mounting. */
 static void kill_last_mounter(const struct gfs2 *fs)
 {
 	struct node *node, *ready = NULL;
 
 	for_each_node(node) {
-		if (!node->machine->on || node->gfs2[fs->number].state != MOUNTED)
+		if (!node->host->on || node->gfs2[fs->number].state != MOUNTED)
 			continue;
 		if (ready)
 			return;
 		ready = node;
 	}
 	if (ready)
-		cluster_power_off(ready->machine, "power failure");
+		cluster_power_off(ready->host, "power failure");
 }
 
 static void random_action(struct node *node, uint32_t faults)
 {
-	struct gfs2 *fs = &node->gfs2[random_below(SPACES)];
+	struct gfs2 *fs = &node->gfs2[random_below(LOCKSPACES)];
 
-	if (!node->machine->on || node->machine->isolated)
+	if (!node->host->on || node->host->isolated)
 		return;
 	if (random_chance(faults)) {
 		inject_fault(node, fs);
-	} else if (faults && fs->state == MOUNTS && fs->joined && !fs->first) {
+	} else if (faults && fs->state == MOUNTING && fs->joined && !fs->first) {
 		kill_last_mounter(fs);
 	} else if (node->daemon && random_chance(200)) {
-		node_log(node, "vcs-dlmd is told to restart");
+		node_log(node, "vcs-dlmd gets SIGHUP");
 		process_signal(node->daemon, SIGHUP);
 	} else if (fs->state == NOT_MOUNTED) {
 		gfs2_mount(fs);
@@ -176,14 +176,14 @@ typedef bool (*fs_test_fn)(struct gfs2 *fs);
 
 static struct gfs2 *nth_fs(unsigned int n)
 {
-	return &nodes[n / SPACES].gfs2[n % SPACES];
+	return &nodes[n / LOCKSPACES].gfs2[n % LOCKSPACES];
 }
 
 static bool all_pass(const void *test)
 {
 	unsigned int i;
 
-	for (i = 0; i < NODES * SPACES; i++)
+	for (i = 0; i < NODES * LOCKSPACES; i++)
 		if (!(*(const fs_test_fn *)test)(nth_fs(i)))
 			return false;
 	return true;
@@ -192,16 +192,16 @@ static bool all_pass(const void *test)
 static void log_state(const struct gfs2 *fs)
 {
 	static const char *const states[] = {
-		"not mounted", "mounts", "mounted", "unmounts", "withdraws", "withdrawn"
+		"not mounted", "mounting", "mounted", "unmounting", "withdrawing", "withdrawn"
 	};
 	const struct node *node = fs->node;
-	const char *name = space_names[fs->number];
-	const struct lockspace *ls = &node->dlm.spaces[fs->number];
+	const char *name = ls_names[fs->number];
+	const struct lockspace *ls = &node->dlm.lockspaces[fs->number];
 
 	node_log(node, "%s %s%s; the DLM %s, status %x%s%s", name,
-		 states[fs->state], fs->blocked ? ", may use no lock" : "",
-		 ls->runs ? "runs" : ls->started ? "recovers" : "is stopped", ls->status,
-		 node->machine->on ? "" : "; the machine is off",
+		 states[fs->state], fs->blocked ? ", locks blocked" : "",
+		 ls->running ? "runs" : ls->started ? "recovers" : "is stopped", ls->status,
+		 node->host->on ? "" : "; the node is off",
 		 node->daemon ? "" : "; no vcs-dlmd");
 }
 
@@ -209,25 +209,26 @@ static void wait_until(fs_test_fn test, const char *what)
 {
 	unsigned int i;
 
-	if (task_await(all_pass, &test, PATIENCE))
+	if (task_await(all_pass, &test, TIMEOUT_NS))
 		return;
-	for (i = 0; i < NODES * SPACES; i++)
+	for (i = 0; i < NODES * LOCKSPACES; i++)
 		log_state(nth_fs(i));
-	model_fail("not all are %s after %llu s without faults", what, PATIENCE / SECOND);
+	model_fail("not all filesystems are %s after %llu s without faults", what,
+		   TIMEOUT_NS / SECOND);
 }
 
 /*
- * Retries mounts that were refused. An isolated node, or one whose daemon was
- * killed, restarts first.
+ * Retries mounts that were refused. An isolated node, or one whose daemon was killed, reboots
+ * first.
  */
 static bool is_mounted(struct gfs2 *fs)
 {
 	struct node *node = fs->node;
 
-	if (fs->state == NOT_MOUNTED && node->machine->on && node->dlm.has_monitor &&
+	if (fs->state == NOT_MOUNTED && node->host->on && node->dlm.has_monitor &&
 	    dlm_comm_seq(node, node->nodeid))
 		gfs2_mount(fs);
-	return !node->machine->isolated && node->dlm.has_monitor && fs->state == MOUNTED;
+	return !node->host->isolated && node->dlm.has_monitor && fs->state == MOUNTED;
 }
 
 static bool is_used(struct gfs2 *fs)
@@ -245,7 +246,7 @@ static bool is_unmounted(struct gfs2 *fs)
 	return fs->state == NOT_MOUNTED;
 }
 
-static bool is_used_or_out(struct gfs2 *fs)
+static bool is_used_or_unmounted(struct gfs2 *fs)
 {
 	return fs->state == NOT_MOUNTED || is_used(fs);
 }
@@ -255,33 +256,33 @@ static void expect_progress(fs_test_fn test)
 	struct gfs2 *fs;
 	unsigned int i;
 
-	for (i = 0; i < NODES * SPACES; i++) {
+	for (i = 0; i < NODES * LOCKSPACES; i++) {
 		fs = nth_fs(i);
 		memset(fs->writes, 0, sizeof(fs->writes));
 		fs->locks = 0;
 	}
-	wait_until(test, "written to, and locked");
+	wait_until(test, "written to and locked");
 }
 
-/* A port stays closed: at most one node may be expelled, and the others continue. */
+/* A port stays blocked: at most one node may be evicted, and the others continue. */
 static void close_port_permanently(void)
 {
 	struct node *node = &nodes[random_below(NODES)], *other;
 	uint64_t incarnations[NODES];
-	unsigned int nr_gone = 0;
+	unsigned int nr_evicted = 0;
 
 	for_each_node(other)
-		incarnations[other - nodes] = other->machine->incarnation;
+		incarnations[other - nodes] = other->host->incarnation;
 	if (random_chance(500))
 		port_close(node, &nodes[(node - nodes + 1) % NODES]);
 	else
 		for_each_node(other)
 			port_close(node, other);
-	expect_progress(is_used_or_out);
+	expect_progress(is_used_or_unmounted);
 	for_each_node(other)
-		nr_gone += other->machine->incarnation != incarnations[other - nodes];
-	if (nr_gone > 1)
-		model_fail("a port was closed, and %u nodes were expelled", nr_gone);
+		nr_evicted += other->host->incarnation != incarnations[other - nodes];
+	if (nr_evicted > 1)
+		model_fail("a port was blocked, and %u nodes were evicted", nr_evicted);
 	ports_open();
 	wait_until(is_mounted, "mounted");
 }
@@ -293,17 +294,17 @@ static void check_recovery(void)
 
 	libvcs_failure_rate = 0;
 	ports_open();
-	for (i = 0; i < NODES * SPACES; i++) {
+	for (i = 0; i < NODES * LOCKSPACES; i++) {
 		fs = nth_fs(i);
-		if (fs->node->machine->on && fs->state >= WITHDRAWS)
-			cluster_power_off(fs->node->machine, "a filesystem has withdrawn");
+		if (fs->node->host->on && fs->state >= WITHDRAWING)
+			cluster_power_off(fs->node->host, "a filesystem has withdrawn");
 	}
 	wait_until(is_mounted, "mounted");
 	expect_progress(is_used);
 	close_port_permanently();
 	expect_progress(is_used);
 	faults_over = true;
-	for (i = 0; i < NODES * SPACES; i++) {
+	for (i = 0; i < NODES * LOCKSPACES; i++) {
 		gfs2_unmount(nth_fs(i));
 		task_sleep(random_below(50 * MS));
 	}
@@ -325,9 +326,9 @@ static void run_seed(uint64_t seed)
 	if (random_chance(250))
 		gfs2_make_small();
 	for_each_node(node)
-		node->machine = &cluster_nodes[node - nodes];
+		node->host = &cluster_nodes[node - nodes];
 	for_each_node(node)
-		boot(node);
+		boot_node(node);
 	while (task_now() < FAULTS_NS) {
 		task_sleep(random_below(random_chance(500) ? 20 * MS : SECOND));
 		random_action(&nodes[random_below(NODES)], faults);
@@ -342,7 +343,7 @@ static bool setup(void)
 {
 	model_require("power fence");
 	model_require("eviction");
-	model_require("restart by the core");
+	model_require("reboot by the core");
 	model_require("handover");
 	model_require("withdrawal");
 	model_require("journal recovery by the daemon");

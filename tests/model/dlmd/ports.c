@@ -12,19 +12,19 @@
 
 #define RESET_NS	(30 * MS)	/* until the peer sees a reset */
 
-static struct way {
+static struct tcp_path {
 	bool closed;
 	bool stalled;		/* the connection is stalled */
 	bool reset_lost;	/* only the peer of the resetting node is stalled */
 	bool is_missing;	/* there is no connection */
-	const struct node *ender;	/* the node that reset it last */
-	uint64_t ended_ns;
-} ways[NODES][NODES];
-static bool let_in[NODES][NODES];	/* the firewall of the first node admits the second */
+	const struct node *reset_by;	/* the node that reset it last */
+	uint64_t reset_ns;
+} paths[NODES][NODES];
+static bool admitted[NODES][NODES];	/* the firewall of the first node admits the second */
 
-static struct way *path_between(const struct node *a, const struct node *b)
+static struct tcp_path *path_between(const struct node *a, const struct node *b)
 {
-	return a < b ? &ways[a - nodes][b - nodes] : &ways[b - nodes][a - nodes];
+	return a < b ? &paths[a - nodes][b - nodes] : &paths[b - nodes][a - nodes];
 }
 
 static struct node *node_at(const struct sockaddr_storage *addr)
@@ -34,15 +34,15 @@ static struct node *node_at(const struct sockaddr_storage *addr)
 	return &nodes[ntohl(in->sin_addr.s_addr) % 256 - 1];
 }
 
-bool port_passes(const struct node *a, const struct node *b)
+bool port_is_usable(const struct node *a, const struct node *b)
 {
-	const struct way *w = path_between(a, b);
+	const struct tcp_path *path = path_between(a, b);
 
-	return !w->closed && !w->stalled && !w->is_missing &&
-	       let_in[a - nodes][b - nodes] && let_in[b - nodes][a - nodes];
+	return !path->closed && !path->stalled && !path->is_missing &&
+	       admitted[a - nodes][b - nodes] && admitted[b - nodes][a - nodes];
 }
 
-bool port_stands(const struct node *a, const struct node *b)
+bool port_is_stalled(const struct node *a, const struct node *b)
 {
 	return path_between(a, b)->stalled;
 }
@@ -52,7 +52,7 @@ void port_close(struct node *a, struct node *b)
 	if (a == b)
 		return;
 	node_log(a, "DLM port blocked to node %u", b->nodeid);
-	*path_between(a, b) = (struct way){ .closed = true, .stalled = random_chance(700) };
+	*path_between(a, b) = (struct tcp_path){ .closed = true, .stalled = random_chance(700) };
 	path_between(a, b)->is_missing = !path_between(a, b)->stalled;
 }
 
@@ -80,21 +80,21 @@ static bool is_listening(const struct node *node, const struct node *other)
 {
 	unsigned int i;
 
-	for (i = 0; i < SPACES; i++)
-		if (other->machine->on && !other->machine->isolated && other->dlm.spaces[i].there)
+	for (i = 0; i < LOCKSPACES; i++)
+		if (other->host->on && !other->host->isolated && other->dlm.lockspaces[i].exists)
 			return !path_between(node, other)->closed &&
-			       let_in[other - nodes][node - nodes];
+			       admitted[other - nodes][node - nodes];
 	return false;
 }
 
 void port_filter_attach(void)
 {
-	memset(let_in[current_node() - nodes], 0, sizeof(*let_in));
+	memset(admitted[current_node() - nodes], 0, sizeof(*admitted));
 }
 
 void port_filter_allow(const struct sockaddr_storage *node)
 {
-	let_in[current_node() - nodes][node_at(node) - nodes] = true;
+	admitted[current_node() - nodes][node_at(node) - nodes] = true;
 }
 
 int reach_probe(const struct sockaddr_storage *from, struct reach_node *to,
@@ -137,33 +137,33 @@ static bool have_connection(const struct node *a, const struct node *b)
 {
 	unsigned int i;
 
-	for (i = 0; i < SPACES; i++)
-		if (a->dlm.spaces[i].members[b - nodes].in)
+	for (i = 0; i < LOCKSPACES; i++)
+		if (a->dlm.lockspaces[i].members[b - nodes].present)
 			return true;
 	return false;
 }
 
-static bool stands_at(const struct way *w, const struct node *node)
+static bool is_stalled_at(const struct tcp_path *path, const struct node *node)
 {
-	return w->stalled && !(w->reset_lost && w->ender == node);
+	return path->stalled && !(path->reset_lost && path->reset_by == node);
 }
 
-int tcp_conns_dump(sa_family_t family, struct tcp_conn *links, size_t max)
+int tcp_conns_dump(sa_family_t family, struct tcp_conn *conns, size_t max)
 {
 	struct node *node = current_node(), *other;
 	size_t nr = 0;
 
 	task_delay();
 	for_each_node(other) {
-		struct sockaddr_in *in = (struct sockaddr_in *)&links[nr].peer;
+		struct sockaddr_in *in = (struct sockaddr_in *)&conns[nr].peer;
 
 		if (nr == max || path_between(node, other)->is_missing ||
 		    !have_connection(node, other))
 			continue;
-		links[nr] = (struct tcp_conn){
+		conns[nr] = (struct tcp_conn){
 			.peer.ss_family = family,
 			.used_for_tx = true,
-			.stalled = stands_at(path_between(node, other), node),
+			.stalled = is_stalled_at(path_between(node, other), node),
 		};
 		in->sin_addr.s_addr = htonl(0x0a000000 + other->nodeid);
 		nr++;
@@ -172,19 +172,19 @@ int tcp_conns_dump(sa_family_t family, struct tcp_conn *links, size_t max)
 }
 
 /* The DLM reconnects, and stalls again if the port is still closed. */
-int tcp_conn_reset(const struct tcp_conn *link)
+int tcp_conn_reset(const struct tcp_conn *conn)
 {
-	const struct node *node = current_node(), *other = node_at(&link->peer);
-	struct way *w = path_between(node, other);
+	const struct node *node = current_node(), *other = node_at(&conn->peer);
+	struct tcp_path *path = path_between(node, other);
 
-	if (w->ender == other && task_now() - w->ended_ns < RESET_NS)
+	if (path->reset_by == other && task_now() - path->reset_ns < RESET_NS)
 		model_fail("nodes %u and %u both reset their connection, which loses messages",
 			   node->nodeid, other->nodeid);
-	w->ender = node;
-	w->ended_ns = task_now();
+	path->reset_by = node;
+	path->reset_ns = task_now();
 	task_sleep(RESET_NS);
-	w->reset_lost = !w->closed && !w->reset_lost && random_chance(300);
-	w->stalled = w->closed || w->reset_lost;
+	path->reset_lost = !path->closed && !path->reset_lost && random_chance(300);
+	path->stalled = path->closed || path->reset_lost;
 	return 0;
 }
 

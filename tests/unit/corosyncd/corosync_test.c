@@ -46,11 +46,11 @@ cs_error_t cmap_iter_next(cmap_handle_t handle, cmap_iter_handle_t iter, char *k
 
 static bool is_accepted(struct corosync_conf *conf, const char *key)
 {
-	char why[CONFIG_ERROR_MAX];
+	char reason[CONFIG_ERROR_MAX];
 
 	option = key;
 	assert_true(corosync_read_conf(&(struct corosync){ .cmap_connected = true }, conf));
-	return conf_check(conf, why);
+	return conf_check(conf, reason);
 }
 
 static void options_that_lower_quorum_are_refused(void **state)
@@ -71,7 +71,7 @@ static void options_that_lower_quorum_are_refused(void **state)
 	assert_false(conf.two_node);
 }
 
-/* Does the state machine see this message? Each of its steps draws a random number. */
+/* Returns true if the state machine, which draws a random number in each step, sees the message. */
 static bool is_processed(u32 sender, cman_set dst, u32 grace)
 {
 	const struct frame frame = {
@@ -99,7 +99,7 @@ static void messages_for_other_nodes_are_dropped(void **state)
 	assert_false(is_processed(2, 0x1, WORLD_GRACE_MS + 1));
 }
 
-/* They would make a dead node look alive. */
+/* Such messages would make a dead node look alive. */
 static void messages_from_before_a_claim_are_dropped(void **state)
 {
 	corosync_on_claim(&connection);
@@ -126,7 +126,7 @@ static void quorum_needs_a_working_corosync(void **state)
 
 static void discard_log(const char *text) { }
 
-static int set_up(void **state)
+static int setup(void **state)
 {
 	world_form(3, false);
 	corosync_init(&connection, world.nodes[0], "alpha", discard_log);
@@ -141,9 +141,9 @@ int main(void)
 {
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test(options_that_lower_quorum_are_refused),
-		cmocka_unit_test_setup(messages_for_other_nodes_are_dropped, set_up),
-		cmocka_unit_test_setup(messages_from_before_a_claim_are_dropped, set_up),
-		cmocka_unit_test_setup(quorum_needs_a_working_corosync, set_up),
+		cmocka_unit_test_setup(messages_for_other_nodes_are_dropped, setup),
+		cmocka_unit_test_setup(messages_from_before_a_claim_are_dropped, setup),
+		cmocka_unit_test_setup(quorum_needs_a_working_corosync, setup),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);

@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: GPL-2.0-only
-/* Nodes with vcs-corosyncd that end, and those that take their place. */
+/* Nodes that leave through vcs-corosyncd, and new incarnations that rejoin. */
 #include "world.h"
 #include "test.h"
 
-static void leave_test(void **state)
+static void clean_leave_is_acknowledged(void **state)
 {
 	u64 seq;
 
@@ -15,46 +15,45 @@ static void leave_test(void **state)
 	assert_int_equal(kernel(1)->nr_results, 1);
 	assert_int_equal(kernel(1)->results[0], seq);
 	assert_false(node_is_active(world.nodes[1]));
-	kernel(1)->gone = true;
+	kernel(1)->no_cluster = true;
 	world_beats(1);
 	assert_int_equal(world.nodes[1]->phase, NODE_UNCLAIMED);
 	assert_false(node_is_reclaiming(world.nodes[1]));
 }
 
-/* The cluster moves on between the kernel's last word and its LEAVE. */
-static void late_leave_test(void **state)
+/* The view changes after the kernel has begun to leave, but before it sends LEAVE. */
+static void leave_survives_view_change(void **state)
 {
 	u32 own;
 
 	for (own = 0; own < 2; own++) {
 		world_form(3, false);
-		/* Decided, when the kernel has forgotten that it wanted it. */
+		/* This message is agreed after the kernel has dropped its request. */
 		if (own)
-			world_ask(1, 'a');
-		kernel(1)->closing = true;
+			world_queue(1, 'a');
+		kernel(1)->leaving = true;
 		kernel(1)->nr_requests = 0;
-		world_settle();
+		world_drain();
 		world_leave(2, VCS_UB_HOW_CLEAN);
 		world_beats(5);
 		assert_int_equal(kernel(0)->view.generation, 2);
 		assert_int_equal(kernel(1)->view.generation, 1);
 		world_submit(0, 'b');
-		world_settle();
-		assert_int_equal(kernel(0)->nr_records, own + 1);
-		/* A claim would end the kernel's wait for an answer. */
+		world_drain();
+		assert_int_equal(kernel(0)->nr_msgs, own + 1);
+		/* A new claim would abort the kernel's wait for the result. */
 		assert_int_equal(kernel(1)->nr_resumes, 0);
 		world_leave(1, VCS_UB_HOW_CLEAN);
 		world_beats(5);
 		assert_int_equal(kernel(1)->nr_results, 1);
 		assert_int_equal(kernel(1)->evicted, 0);
 		assert_int_equal(kernel(0)->view.generation, 3);
-		assert_int_equal(kernel(0)->departed[0].reason,
-				 VCS_LEAVE_CLEAN);
+		assert_int_equal(kernel(0)->departed[0].reason, VCS_LEAVE_CLEAN);
 	}
 }
 
-/* Where nobody was told, the kernel does not hear that they were. */
-static void unheard_leave_test(void **state)
+/* A leave that the other nodes have not received is not acknowledged to the kernel. */
+static void unreceived_leave_is_not_acknowledged(void **state)
 {
 	world_form(3, false);
 	kernel(1)->fail_at = "PING";
@@ -63,18 +62,18 @@ static void unheard_leave_test(void **state)
 	world_leave(1, VCS_UB_HOW_CLEAN);
 	assert_int_equal(kernel(1)->nr_results, 0);
 
-	/* Nor when they have put it out already. */
+	/* Nor is the leave of a node that has already been evicted. */
 	world_form(3, false);
-	world_lose(1);
+	world_isolate(1);
 	world_beats(5);
-	memset(world.cut, 0, sizeof(world.cut));
+	memset(world.blocked, 0, sizeof(world.blocked));
 	world_beats(3);
 	assert_int_equal(kernel(1)->evicted, VCS_LEAVE_FAILED + 1);
 	world_leave(1, VCS_UB_HOW_CLEAN);
 	assert_int_equal(kernel(1)->nr_results, 0);
 }
 
-static void forced_leave_test(void **state)
+static void forced_leave_counts_as_failure(void **state)
 {
 	u64 seq;
 
@@ -82,7 +81,7 @@ static void forced_leave_test(void **state)
 	seq = world_leave(1, VCS_UB_HOW_FAIL);
 	assert_int_equal(kernel(1)->results[0], seq);
 	assert_false(node_is_active(world.nodes[1]));
-	/* Its daemon leaves the group then, which the others see. */
+	/* The daemon then leaves the CPG group, which the other nodes notice. */
 	node_lost(world.nodes[0], BIT_ULL(1));
 	node_lost(world.nodes[2], BIT_ULL(1));
 	world_beats(5);
@@ -90,88 +89,86 @@ static void forced_leave_test(void **state)
 	assert_int_equal(kernel(0)->departed[0].reason, VCS_LEAVE_FAILED);
 }
 
-/* Joined anew before this daemon has noticed that the other incarnation is over. */
-static void forced_leave_and_join_test(void **state)
+/* The kernel rejoins before the daemon has noticed the end of the old incarnation. */
+static void join_after_forced_leave_ends_the_claim(void **state)
 {
 	world_form(3, false);
 	world_leave(1, VCS_UB_HOW_FAIL);
-	world_reborn(1, 201);
+	world_rejoin(1, 201);
 	world_beats(1);
 	assert_int_equal(world.nodes[1]->phase, NODE_UNCLAIMED);
 	assert_false(node_is_reclaiming(world.nodes[1]));
 }
 
-/* A new incarnation of a node, after a clean leave. */
-static void rejoin_test(void **state)
+static void node_rejoins_after_clean_leave(void **state)
 {
 	world_form(3, false);
 	world_leave(1, VCS_UB_HOW_CLEAN);
 	world_beats(5);
-	world_reborn(1, 201);
-	kernel(0)->hold_join = true;
+	world_rejoin(1, 201);
+	kernel(0)->block_join = true;
 	world_beats(20);
 	assert_int_equal(kernel(0)->view.nr_members, 2);
-	kernel(0)->hold_join = false;
+	kernel(0)->block_join = false;
 	world_beats(20);
 	assert_int_equal(kernel(0)->view.nr_members, 3);
 	assert_int_equal(kernel(1)->view.generation, kernel(0)->view.generation);
 	assert_true(kernel(1)->quorate);
 	world_submit(1, 'z');
-	world_settle();
+	world_drain();
 	world_beats(2);
-	assert_int_equal(kernel(1)->nr_records, 1);
+	assert_int_equal(kernel(1)->nr_msgs, 1);
 }
 
-/* The kernel is about to leave, and lets nobody in; LEAVE has not come yet. */
-static void leaver_admits_nobody_test(void **state)
+/* The kernel is about to leave and admits no node, but has not sent LEAVE yet. */
+static void leaving_node_admits_no_node(void **state)
 {
 	world_form(3, false);
 	world_leave(1, VCS_UB_HOW_CLEAN);
 	world_beats(5);
-	world_reborn(1, 201);
+	world_rejoin(1, 201);
 	kernel(0)->fail_at = "MAY_JOIN";
 	kernel(0)->fail_with = -ESHUTDOWN;
-	kernel(0)->hold_join = true;
+	kernel(0)->block_join = true;
 	world_beats(20);
 	assert_int_equal(kernel(0)->view.nr_members, 2);
-	kernel(0)->hold_join = false;
+	kernel(0)->block_join = false;
 	world_beats(20);
 	assert_int_equal(kernel(0)->view.nr_members, 3);
 }
 
-/* A node is back before its old incarnation was removed: that one stays lost. */
-static void fast_rejoin_test(void **state)
+/* A node returns before its old incarnation is removed; the old one must still fail. */
+static void fast_rejoin_fails_the_old_incarnation(void **state)
 {
 	u32 n;
 
 	world_form(3, false);
-	world_reborn(2, 302);
-	kernel(0)->hold_join = true;
-	world_daemon(2);
+	world_rejoin(2, 302);
+	kernel(0)->block_join = true;
+	world_start(2);
 	world_beats(3);
 	for (n = 0; n < 2; n++)
 		node_lost(world.nodes[n], BIT_ULL(2));
 	world_beats(5);
 	assert_int_equal(kernel(0)->view.generation, 2);
 	assert_int_equal(kernel(0)->view.nr_members, 2);
-	kernel(0)->hold_join = false;
+	kernel(0)->block_join = false;
 	world_beats(20);
 	assert_int_equal(kernel(0)->view.nr_members, 3);
 	assert_int_equal(kernel(2)->members[2].incarnation, 302);
 	assert_true(kernel(2)->quorate);
-	/* It is watched like any other. */
-	world_lose(2);
+	/* The new incarnation is monitored like any other member. */
+	world_isolate(2);
 	world_beats(5);
 	assert_int_equal(kernel(0)->view.nr_members, 2);
 }
 
-/* Members would not let it in, and it hears why. */
-static void other_table_test(void **state)
+static void join_with_other_grace_is_refused(void **state)
 {
 	world_form(3, false);
 	world_leave(1, VCS_UB_HOW_CLEAN);
 	world_beats(5);
-	world_reborn(1, 201);
+	world_rejoin(1, 201);
 	kernel(1)->grace_ms = 2 * WORLD_GRACE_MS;
 	world_beats(15);
 	assert_int_equal(kernel(1)->join_error, -EINVAL);
@@ -182,15 +179,15 @@ static void other_table_test(void **state)
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
-		cmocka_unit_test(leave_test),
-		cmocka_unit_test(late_leave_test),
-		cmocka_unit_test(unheard_leave_test),
-		cmocka_unit_test(forced_leave_test),
-		cmocka_unit_test(forced_leave_and_join_test),
-		cmocka_unit_test(rejoin_test),
-		cmocka_unit_test(leaver_admits_nobody_test),
-		cmocka_unit_test(fast_rejoin_test),
-		cmocka_unit_test(other_table_test),
+		cmocka_unit_test(clean_leave_is_acknowledged),
+		cmocka_unit_test(leave_survives_view_change),
+		cmocka_unit_test(unreceived_leave_is_not_acknowledged),
+		cmocka_unit_test(forced_leave_counts_as_failure),
+		cmocka_unit_test(join_after_forced_leave_ends_the_claim),
+		cmocka_unit_test(node_rejoins_after_clean_leave),
+		cmocka_unit_test(leaving_node_admits_no_node),
+		cmocka_unit_test(fast_rejoin_fails_the_old_incarnation),
+		cmocka_unit_test(join_with_other_grace_is_refused),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);

@@ -1,28 +1,28 @@
 // SPDX-License-Identifier: GPL-2.0-only
-/* Nodes with vcs-corosyncd between their kernels and each other. */
+/* Membership, agreed messages and daemon restarts in a cluster of vcs-corosyncd nodes. */
 #include "world.h"
 #include "test.h"
 
-static void nothing_noticed(u32 n)
+static void assert_undisturbed(u32 n)
 {
 	assert_int_equal(kernel(n)->nr_changes, 0);
 	assert_int_equal(kernel(n)->nr_views, 0);
 	assert_true(kernel(n)->quorate);
 }
 
-/* The same records, in one order, on all of them. */
-static void same_records(u32 nr)
+/* All nodes have delivered the same @nr messages in the same order. */
+static void assert_same_msgs(u32 nr)
 {
 	u32 n;
 
 	for (n = 0; n < world.nr; n++) {
-		assert_int_equal(kernel(n)->nr_records, nr);
-		assert_memory_equal(kernel(n)->records, kernel(0)->records, nr);
+		assert_int_equal(kernel(n)->nr_msgs, nr);
+		assert_memory_equal(kernel(n)->msgs, kernel(0)->msgs, nr);
 		assert_int_equal(kernel(n)->nr_requests, 0);
 	}
 }
 
-static void form_test(void **state)
+static void cluster_forms(void **state)
 {
 	world_form(3, false);
 	assert_int_equal(kernel(0)->members[2].nodeid, 3);
@@ -31,73 +31,72 @@ static void form_test(void **state)
 	assert_int_equal(kernel(0)->view.quorum, 2);
 	assert_int_equal(world.nodes[2]->sm.join_info.machine_id[0], 3);
 	assert_int_equal(world.nodes[2]->sm.join_info.load_id, 1003);
-	assert_memory_equal(kernel(0)->view.uuid, kernel(2)->view.uuid,
-			    VCS_UUID_LEN);
+	assert_memory_equal(kernel(0)->view.uuid, kernel(2)->view.uuid, VCS_UUID_LEN);
 }
 
-static void record_test(void **state)
+static void messages_are_totally_ordered(void **state)
 {
 	u32 i;
 
 	world_form(3, false);
 	for (i = 0; i < 30; i++)
 		world_submit(i % 3, 'a' + i);
-	world_settle();
+	world_drain();
 	world_beats(3);
-	same_records(30);
+	assert_same_msgs(30);
 }
 
-/* More than the state machine takes at once, of one node. */
-static void many_records_test(void **state)
+/* One node submits more messages than the state machine accepts at a time. */
+static void burst_of_messages_is_delivered(void **state)
 {
 	u32 i;
 
 	world_form(3, false);
 	for (i = 0; i < 30; i++)
 		world_submit(1, 'a' + i);
-	world_settle();
+	world_drain();
 	world_beats(3);
-	same_records(30);
+	assert_same_msgs(30);
 }
 
-/* The group carries one message for all that the kernel asks at once. */
-static void one_submit_test(void **state)
+/* All requests of one dispatch are sent in a single packet. */
+static void submits_share_one_packet(void **state)
 {
 	u32 i, before;
 
 	world_form(3, false);
 	before = world.nr_sent;
 	for (i = 0; i < 5; i++)
-		world_ask(1, 'a' + i);
+		world_queue(1, 'a' + i);
 	assert_int_equal(world.nr_sent, before);
 	world_submit(1, 'f');
 	assert_int_equal(world.nr_sent, before + 1);
-	/* Nor a second one before that has come back. */
+	/* No second packet is sent until the first has been delivered. */
 	world_submit(1, 'g');
 	assert_int_equal(world.nr_sent, before + 1);
-	world_settle();
-	same_records(7);
+	world_drain();
+	assert_same_msgs(7);
 }
 
-/* What has come together is decided together, and told to the kernel at once. */
-static void together_test(void **state)
+/* Messages that arrive together are decided together, and delivered in one call. */
+static void deliveries_are_batched(void **state)
 {
 	u32 n, i;
 
 	world_form(3, false);
 	for (n = 0; n < 3; n++) {
 		for (i = 0; i < 5; i++)
-			world_ask(n, 'a' + 5 * n + i);
+			world_queue(n, 'a' + 5 * n + i);
 		kernel(n)->nr_deliveries = 0;
 	}
-	world_settle();
-	same_records(15);
-	/* The coordinator's own, which nobody had to bring, and the others'. */
+	world_drain();
+	assert_same_msgs(15);
+	/* One batch has the coordinator's own messages, and one has all the others. */
 	for (n = 0; n < 3; n++)
 		assert_int_equal(kernel(n)->nr_deliveries, 2);
 }
 
-static void alone_test(void **state)
+static void single_node_delivers_messages(void **state)
 {
 	u32 i;
 
@@ -105,22 +104,22 @@ static void alone_test(void **state)
 	for (i = 0; i < 20; i++)
 		world_submit(0, i);
 	world_beats(2);
-	same_records(20);
+	assert_same_msgs(20);
 }
 
 /*
- * Who leads does not propose its own records alone while those of the others are
- * on their way: for one decision, not for ever.
+ * The coordinator delays its own messages while it expects those of other nodes, but only for one
+ * decision.
  */
-static void gather_test(void **state)
+static void coordinator_gathers_messages(void **state)
 {
 	u32 n, before, sent;
 
 	world_form(3, false);
 	for (n = 0; n < 3; n++)
-		world_ask(n, 'a' + n);
-	world_settle();
-	same_records(3);
+		world_queue(n, 'a' + n);
+	world_drain();
+	assert_same_msgs(3);
 	before = kernel(2)->nr_deliveries;
 	sent = world.nr_sent;
 	world_submit(0, 'd');
@@ -128,66 +127,66 @@ static void gather_test(void **state)
 	assert_true(node_flush(world.nodes[0]) > 0);
 	world_submit(1, 'e');
 	world_submit(2, 'f');
-	world_settle();
-	same_records(6);
+	world_drain();
+	assert_same_msgs(6);
 	assert_int_equal(kernel(2)->nr_deliveries, before + 1);
 
-	/* Nobody else has any: it waits once, and then does not expect them. */
+	/* No other node submits: the coordinator waits once, and then stops waiting. */
 	sent = world.nr_sent;
 	world_submit(0, 'g');
 	assert_int_equal(world.nr_sent, sent);
-	world_settle();
-	same_records(7);
+	world_drain();
+	assert_same_msgs(7);
 	sent = world.nr_sent;
 	world_submit(0, 'h');
 	assert_true(world.nr_sent > sent);
-	world_settle();
-	same_records(8);
+	world_drain();
+	assert_same_msgs(8);
 }
 
-static void restart_test(void **state)
+static void daemon_restart_is_transparent(void **state)
 {
 	u32 n;
 
 	for (n = 0; n < 3; n++) {
 		world_form(3, false);
 		world_submit(1, 'x');
-		world_settle();
-		world_daemon(n);
-		/* Gone for a while, but not for longer than the grace period. */
+		world_drain();
+		world_start(n);
+		/* The daemon is down for less than the grace period. */
 		world_beats(1);
 		world_beats(10);
 		assert_int_equal(kernel(n)->nr_resumes, 1);
 		assert_int_equal(world.claimed[n], 2);
-		nothing_noticed(0);
-		nothing_noticed(1);
-		nothing_noticed(2);
+		assert_undisturbed(0);
+		assert_undisturbed(1);
+		assert_undisturbed(2);
 		world_submit(n, 'y');
-		world_settle();
+		world_drain();
 		world_beats(3);
-		same_records(2);
+		assert_same_msgs(2);
 	}
 }
 
-static void all_restart_test(void **state)
+static void restart_of_all_daemons_is_transparent(void **state)
 {
 	u32 n;
 
 	world_form(3, false);
 	world_submit(1, 'x');
-	world_settle();
+	world_drain();
 	for (n = 0; n < 3; n++)
-		world_daemon(n);
+		world_start(n);
 	world_beats(10);
 	for (n = 0; n < 3; n++)
-		nothing_noticed(n);
+		assert_undisturbed(n);
 	world_submit(2, 'y');
-	world_settle();
+	world_drain();
 	world_beats(3);
-	same_records(2);
+	assert_same_msgs(2);
 }
 
-static void away_for_long_test(void **state)
+static void node_fails_after_grace_period(void **state)
 {
 	struct node *node;
 
@@ -197,100 +196,100 @@ static void away_for_long_test(void **state)
 	world_kill(2);
 	/* 15 s: deadline, grace, and a margin. */
 	world_beats(70);
-	nothing_noticed(0);
+	assert_undisturbed(0);
 	world_beats(10);
 	assert_int_equal(kernel(0)->view.generation, 2);
 	assert_int_equal(kernel(0)->view.nr_members, 2);
 	assert_int_equal(kernel(0)->departed[0].nodeid, 3);
 	assert_int_equal(kernel(0)->departed[0].reason, VCS_LEAVE_FAILED);
-	/* The next daemon hears that it is over, and does not wait with that. */
+	/* The next daemon learns of the eviction and reports it immediately. */
 	world.nodes[2] = node;
-	world_daemon(2);
+	world_start(2);
 	world_beats(5);
 	assert_int_equal(kernel(2)->evicted, VCS_LEAVE_FAILED + 1);
 	assert_false(kernel(2)->quorate);
 	assert_int_equal(kernel(2)->view.generation, 1);
 }
 
-/* Whatever the daemon dies at, all comes together as if it had not. */
-static void die_anywhere_test(void **state)
+/* The outcome is the same whichever command the daemon dies at. */
+static void crash_at_any_command_is_survived(void **state)
 {
-	static const char * const at[] = {
+	static const char * const cmds[] = {
 		"PING", "STORE", "DELIVER", "QUORATE", "RESUME", "VIEW",
 	};
-	u32 i, n, round;
+	u32 i, n, pass;
 
-	for (i = 0; i < ARRAY_SIZE(at); i++) {
+	for (i = 0; i < ARRAY_SIZE(cmds); i++) {
 		for (n = 0; n < 3; n++) {
 			world_form(3, false);
-			for (round = 0; round < 4; round++) {
-				kernel(n)->die_at = at[i];
-				world_submit(n, 'a' + round);
-				world_submit((n + 1) % 3, 'A' + round);
-				world_settle();
+			for (pass = 0; pass < 4; pass++) {
+				kernel(n)->die_at = cmds[i];
+				world_submit(n, 'a' + pass);
+				world_submit((n + 1) % 3, 'A' + pass);
+				world_drain();
 				world_beats(1);
-				world_daemon(n);
+				world_start(n);
 				world_beats(4);
 			}
 			world_beats(5);
-			same_records(8);
+			assert_same_msgs(8);
 			assert_int_equal(kernel(n)->view.generation, 1);
 			assert_true(kernel(n)->quorate);
 		}
 	}
 }
 
-/* No memory is no end: the same daemon claims again, at once. */
-static void no_memory_test(void **state)
+/* After -ENOMEM, the same daemon claims the cluster again immediately. */
+static void enomem_causes_a_new_claim(void **state)
 {
-	static const char * const at[] = {
+	static const char * const cmds[] = {
 		"PING", "STORE", "DELIVER",
 	};
 	u32 i, n;
 
-	for (i = 0; i < ARRAY_SIZE(at); i++) {
+	for (i = 0; i < ARRAY_SIZE(cmds); i++) {
 		for (n = 0; n < 3; n++) {
 			world_form(3, false);
-			kernel(n)->fail_at = at[i];
+			kernel(n)->fail_at = cmds[i];
 			world_submit(n, 'a');
 			world_submit((n + 1) % 3, 'A');
-			world_settle();
+			world_drain();
 			world_beats(4);
-			same_records(2);
+			assert_same_msgs(2);
 			assert_true(kernel(n)->quorate);
 			assert_int_equal(kernel(n)->nr_resumes, 1);
-			nothing_noticed(n);
+			assert_undisturbed(n);
 		}
 	}
-	/* A node that is quorate alone goes on at once. */
+	/* A node that is quorate by itself resumes immediately. */
 	world_form(1, false);
 	kernel(0)->fail_at = "DELIVER";
 	world_submit(0, 'a');
 	world_beats(4);
-	same_records(1);
+	assert_same_msgs(1);
 	assert_int_equal(kernel(0)->nr_resumes, 1);
 
 	world_form(3, false);
 	kernel(1)->fail_at = "VIEW";
-	world_lose(2);
+	world_isolate(2);
 	world_beats(6);
 	assert_int_equal(kernel(1)->nr_resumes, 1);
 	assert_int_equal(kernel(1)->view.generation, 2);
 	assert_true(kernel(1)->quorate);
 }
 
-/* Something that is not there is not the end of the incarnation. */
-static void not_the_end_test(void **state)
+/* -ENOENT for an object other than the cluster does not end the incarnation. */
+static void enoent_does_not_end_the_incarnation(void **state)
 {
-	static const char * const at[] = { "SUSPECT", "DELIVER", "STORE" };
+	static const char * const cmds[] = { "SUSPECT", "DELIVER", "STORE" };
 	u32 i;
 
-	for (i = 0; i < ARRAY_SIZE(at); i++) {
+	for (i = 0; i < ARRAY_SIZE(cmds); i++) {
 		world_form(3, false);
-		kernel(1)->fail_at = at[i];
+		kernel(1)->fail_at = cmds[i];
 		kernel(1)->fail_with = -ENOENT;
 		world_submit(1, 'a');
-		world_lose(2);
+		world_isolate(2);
 		world_beats(1);
 		assert_true(node_is_active(world.nodes[1]) ||
 			    node_is_reclaiming(world.nodes[1]));
@@ -305,8 +304,8 @@ static void not_the_end_test(void **state)
 	assert_false(node_is_reclaiming(world.nodes[1]));
 }
 
-/* In the middle of a batch, at its origin and elsewhere. */
-static void die_in_batch_test(void **state)
+/* The daemon dies in the middle of a batch, on the sender or on another node. */
+static void crash_in_batch_loses_no_message(void **state)
 {
 	u32 n, after, i;
 
@@ -316,30 +315,30 @@ static void die_in_batch_test(void **state)
 			world.drop_type = CMAN_MSG_SUBMIT;
 			for (i = 0; i < 4; i++)
 				world_submit(2, 'a' + i);
-			world_settle();
+			world_drain();
 			world.drop_type = 0;
 			kernel(n)->die_at = "DELIVER";
 			kernel(n)->die_after = after;
 			world_beats(2);
-			assert_int_equal(kernel(n)->nr_records, after);
-			world_daemon(n);
+			assert_int_equal(kernel(n)->nr_msgs, after);
+			world_start(n);
 			world_beats(10);
-			same_records(4);
-			nothing_noticed(n);
+			assert_same_msgs(4);
+			assert_undisturbed(n);
 		}
 	}
 }
 
-static void die_at_view_test(void **state)
+static void crash_at_view_loses_no_view(void **state)
 {
 	world_form(3, false);
 	kernel(1)->die_at = "VIEW";
-	world_lose(2);
+	world_isolate(2);
 	world_beats(5);
 	assert_int_equal(kernel(0)->view.generation, 2);
 	assert_int_equal(kernel(1)->view.generation, 1);
-	/* What its predecessor knew to be decided, it tells. */
-	world_daemon(1);
+	/* The new daemon reports the view that its predecessor had learned. */
+	world_start(1);
 	world_beats(30);
 	assert_int_equal(kernel(1)->view.generation, 2);
 	assert_int_equal(kernel(1)->view.nr_members, 2);
@@ -348,21 +347,21 @@ static void die_at_view_test(void **state)
 	assert_int_equal(kernel(1)->evicted, 0);
 }
 
-static void die_at_first_view_test(void **state)
+static void crash_at_first_view_is_survived(void **state)
 {
 	world_make(3, false);
 	kernel(1)->die_at = "VIEW";
 	world_beats(30);
 	assert_int_equal(kernel(1)->view.generation, 0);
 	assert_int_equal(kernel(0)->view.generation, 1);
-	world_daemon(1);
+	world_start(1);
 	world_beats(10);
 	assert_int_equal(kernel(1)->view.generation, 1);
 	assert_true(kernel(1)->quorate);
 }
 
-/* Its daemon was too slow, and begins anew before it has promised anything. */
-static void slow_start_test(void **state)
+/* A slow daemon loses its claim and starts over before it has made a promise. */
+static void lost_claim_does_not_prevent_forming(void **state)
 {
 	u32 beats, n;
 
@@ -378,8 +377,8 @@ static void slow_start_test(void **state)
 	}
 }
 
-/* What is not stored is not told. */
-static void store_refused_test(void **state)
+/* State that could not be stored is not sent to other nodes. */
+static void unstored_state_is_not_sent(void **state)
 {
 	u32 sent;
 
@@ -388,16 +387,16 @@ static void store_refused_test(void **state)
 	sent = world.nr_sent;
 	world_submit(0, 'x');
 	sent = world.nr_sent - sent;
-	/* Node 1 accepts nothing, node 2 does: that is a majority. */
-	world_settle();
+	/* The second node accepts nothing, but the other two are a majority. */
+	world_drain();
 	assert_int_equal(world.nodes[1]->phase, NODE_UNCLAIMED);
-	assert_string_equal(kernel(1)->last, "STORE");
-	assert_int_equal(kernel(0)->nr_records, 1);
-	assert_int_equal(kernel(1)->nr_records, 0);
+	assert_string_equal(kernel(1)->last_cmd, "STORE");
+	assert_int_equal(kernel(0)->nr_msgs, 1);
+	assert_int_equal(kernel(1)->nr_msgs, 0);
 	assert_true(sent > 0);
 }
 
-static void promises_lost_test(void **state)
+static void lost_checkpoint_causes_eviction(void **state)
 {
 	struct vcs_bridge *k = kernel(1);
 
@@ -406,10 +405,10 @@ static void promises_lost_test(void **state)
 		u32 fault = i / 2;
 
 		world_form(3, false);
-		/* The last decision is a view, or a record. */
+		/* The last decision is either a view or a message. */
 		while ((i % 2 || fault >= 6) && k->position < 2) {
 			world_submit(1, 'x');
-			world_settle();
+			world_drain();
 		}
 		k->stored_len = fault == 0 ? 0 : k->stored_len - (fault == 1);
 		k->stored[0] += fault == 2;
@@ -417,14 +416,14 @@ static void promises_lost_test(void **state)
 		k->view.uuid[0] += fault == 4;
 		k->view.generation += fault == 5;
 		k->position += fault == 6 ? 1 : fault == 7 ? -2 : 0;
-		world_daemon(1);
+		world_start(1);
 		world_beats(1);
 		assert_int_equal(k->evicted, VCS_LEAVE_INCONSISTENT + 1);
 	}
 }
 
-/* It has promised to others before it was in any view. */
-static void forming_promises_lost_test(void **state)
+/* The node has made a promise before it was in any view. */
+static void lost_checkpoint_while_forming_causes_eviction(void **state)
 {
 	u32 i;
 
@@ -434,31 +433,31 @@ static void forming_promises_lost_test(void **state)
 		world_beats(1);
 	assert_int_not_equal(kernel(1)->stored_len, 0);
 	kernel(1)->stored[0]++;
-	world_daemon(1);
+	world_start(1);
 	world_beats(1);
 	assert_int_equal(kernel(1)->evicted, VCS_LEAVE_INCONSISTENT + 1);
 }
 
-/* Whatever stands there: it is gone on with, or the incarnation is over. */
-static void garbled_test(void **state)
+/* With any corruption of the stored state, the node either continues or is evicted. */
+static void corrupt_checkpoint_is_survived(void **state)
 {
-	static u8 kept[VCS_USERBRIDGE_STATE_MAX];
+	static u8 saved[VCS_USERBRIDGE_STATE_MAX];
 	u64 generation;
 	size_t len, i;
 
 	world_form(3, false);
 	world_submit(1, 'x');
-	world_settle();
+	world_drain();
 	len = kernel(1)->stored_len;
-	memcpy(kept, kernel(1)->stored, len);
+	memcpy(saved, kernel(1)->stored, len);
 	generation = kernel(1)->view.generation;
 	assert_true(len > 100);
 	for (i = 0; i < 2 * len; i++) {
-		memcpy(kernel(1)->stored, kept, len);
+		memcpy(kernel(1)->stored, saved, len);
 		kernel(1)->stored_len = i < len ? len : i - len;
 		kernel(1)->stored[i % len] ^= 1 << (i % 8);
 		kernel(1)->evicted = 0;
-		world_daemon(1);
+		world_start(1);
 		world_beats(1);
 		assert_true(kernel(1)->evicted ||
 			    world.nodes[1]->phase == NODE_ACTIVE ||
@@ -467,88 +466,87 @@ static void garbled_test(void **state)
 	}
 }
 
-static void lost_test(void **state)
+static void lost_node_is_evicted(void **state)
 {
 	world_form(3, false);
-	world_lose(2);
-	/* The minority stops at once. */
+	world_isolate(2);
+	/* The minority loses quorum immediately. */
 	assert_false(kernel(2)->quorate);
 	world_beats(5);
 	assert_int_equal(kernel(0)->view.generation, 2);
 	assert_int_equal(kernel(1)->view.nr_members, 2);
 	assert_true(kernel(1)->quorate);
 	assert_int_equal(kernel(2)->view.generation, 1);
-	/* They meet again: it is told that it is over. */
-	memset(world.cut, 0, sizeof(world.cut));
+	/* The partition heals, and the node learns of its eviction. */
+	memset(world.blocked, 0, sizeof(world.blocked));
 	world_beats(3);
 	assert_int_equal(kernel(2)->evicted, VCS_LEAVE_FAILED + 1);
 }
 
-/* Who leads dies between ACCEPT and DECIDE: what one other has accepted counts. */
-static void recovered_value_test(void **state)
+/* The coordinator dies between ACCEPT and DECIDE; a value that one node accepted is kept. */
+static void accepted_value_survives_the_coordinator(void **state)
 {
 	u32 n;
 
 	world_form(3, false);
-	/* That it leaves, which node 3 alone hears. */
-	world.cut[0] = BIT_ULL(1);
+	/* The value is the coordinator's leave, which only node 3 receives. */
+	world.blocked[0] = BIT_ULL(1);
 	world.drop_type = CMAN_MSG_ACCEPTED;
 	world_leave(0, VCS_UB_HOW_CLEAN);
 	assert_int_equal(kernel(2)->view.generation, 1);
-	world_lose(0);
+	world_isolate(0);
 	world.drop_type = 0;
 	world_beats(8);
 	for (n = 1; n < 3; n++) {
 		assert_int_equal(kernel(n)->view.generation, 2);
 		assert_int_equal(kernel(n)->departed[0].nodeid, 1);
-		assert_int_equal(kernel(n)->departed[0].reason,
-				 VCS_LEAVE_CLEAN);
+		assert_int_equal(kernel(n)->departed[0].reason, VCS_LEAVE_CLEAN);
 	}
 }
 
-static void void_records_test(void **state)
+static void stale_messages_are_discarded(void **state)
 {
 	world_form(3, false);
 	world.drop_type = CMAN_MSG_SUBMIT;
 	world_submit(1, 'x');
-	world_settle();
-	world_lose(2);
+	world_drain();
+	world_isolate(2);
 	world_beats(5);
 	assert_int_equal(kernel(1)->view.generation, 2);
 	world.drop_type = 0;
-	/* A SUBMIT of the old view that arrives late is void, too. */
+	/* A late SUBMIT from the old view is discarded as well. */
 	node_ops.submit(kernel(1), 99, 1, "x", 2, world.nodes[1]);
 	world_beats(5);
-	assert_int_equal(kernel(1)->nr_records, 0);
+	assert_int_equal(kernel(1)->nr_msgs, 0);
 	world_submit(1, 'y');
-	world_settle();
+	world_drain();
 	world_beats(2);
-	assert_int_equal(kernel(0)->nr_records, kernel(1)->nr_records);
+	assert_int_equal(kernel(0)->nr_msgs, kernel(1)->nr_msgs);
 	assert_int_equal(kernel(1)->nr_requests, 0);
-	assert_int_equal(kernel(1)->nr_records, 1);
-	assert_int_equal(kernel(1)->records[0], 'y');
+	assert_int_equal(kernel(1)->nr_msgs, 1);
+	assert_int_equal(kernel(1)->msgs[0], 'y');
 }
 
-static void two_node_test(void **state)
+static void two_node_view_waits_for_the_fence(void **state)
 {
 	world_form(2, true);
-	world_lose(1);
+	world_isolate(1);
 	world_beats(3);
 	assert_false(kernel(0)->quorate);
 	assert_int_equal(kernel(0)->fence_nodeid, 2);
 	assert_int_equal(kernel(0)->fence_delay_ms, 0);
-	/* Each wants the other fenced, and the lower nodeid goes first. */
+	/* Each node requests the fence of the other; the lower node ID has no delay. */
 	assert_int_equal(kernel(1)->fence_nodeid, 1);
 	assert_int_not_equal(kernel(1)->fence_delay_ms, 0);
 	assert_int_equal(kernel(0)->view.generation, 1);
-	/* Unknown is no success. */
+	/* An unknown result is not a success. */
 	world_fenced(0, VCS_FENCE_UNKNOWN);
 	assert_int_equal(kernel(0)->nr_results, 1);
 	world_beats(60);
 	assert_int_equal(kernel(0)->view.generation, 1);
 	assert_int_not_equal(kernel(0)->fence_cookie, 0);
-	/* Its successor does not take the answer to a question of before. */
-	world_daemon(0);
+	/* A new daemon ignores the result of its predecessor's request. */
+	world_start(0);
 	world_beats(1);
 	world_fenced(0, VCS_FENCE_SUCCESS);
 	assert_int_equal(kernel(0)->view.generation, 1);
@@ -561,15 +559,15 @@ static void two_node_test(void **state)
 	assert_true(kernel(0)->quorate);
 }
 
-/* Its kernel may fence a node now, or no longer: who may join is asked anew. */
-static void corosync_inquorate_test(void **state)
+/* Quorum affects whether the kernel can fence, so admission must be evaluated again. */
+static void quorum_follows_corosync(void **state)
 {
-	u64 words;
+	u64 seq;
 
 	world_form(3, false);
-	words = world.nodes[0]->sm.quorate.seq;
+	seq = world.nodes[0]->sm.quorate.seq;
 	node_corosync_quorate(world.nodes[0], false);
-	assert_int_not_equal(world.nodes[0]->sm.quorate.seq, words);
+	assert_int_not_equal(world.nodes[0]->sm.quorate.seq, seq);
 	assert_false(kernel(0)->quorate);
 	world_beats(3);
 	assert_false(kernel(0)->quorate);
@@ -578,14 +576,14 @@ static void corosync_inquorate_test(void **state)
 }
 
 /*
- * The lowest of two would fence at once; but it is its corosync that is gone, and
- * the other one is well.
+ * The lower of two nodes would fence without delay, but its own corosync has failed and the other
+ * node is healthy.
  */
-static void broken_corosync_test(void **state)
+static void node_with_broken_corosync_is_fenced(void **state)
 {
 	world_form(2, true);
 	node_corosync_quorate(world.nodes[0], false);
-	world_lose(1);
+	world_isolate(1);
 	world_beats(20);
 	assert_int_equal(kernel(0)->fence_nodeid, 0);
 	assert_int_equal(kernel(1)->fence_nodeid, 1);
@@ -597,10 +595,10 @@ static void broken_corosync_test(void **state)
 }
 
 /*
- * Everybody was cut off from everybody, and the last one is late: where corosync
- * waits for all, nobody could have gone on without it.
+ * All nodes are partitioned from each other, and the last one returns late. It is not removed while
+ * corosync waits for all nodes.
  */
-static void reunion_test(void **state)
+static void full_partition_heals_without_eviction(void **state)
 {
 	u32 n;
 
@@ -608,12 +606,12 @@ static void reunion_test(void **state)
 	for (n = 0; n < 3; n++)
 		node_corosync_quorate(world.nodes[n], false);
 	for (n = 0; n < 3; n++)
-		world_lose(n);
+		world_isolate(n);
 	world_beats(10);
-	world.cut[0] = BIT_ULL(2);
-	world.cut[1] = BIT_ULL(2);
+	world.blocked[0] = BIT_ULL(2);
+	world.blocked[1] = BIT_ULL(2);
 	world_beats(10);
-	memset(world.cut, 0, sizeof(world.cut));
+	memset(world.blocked, 0, sizeof(world.blocked));
 	for (n = 0; n < 3; n++)
 		node_corosync_quorate(world.nodes[n], true);
 	world_beats(20);
@@ -622,47 +620,47 @@ static void reunion_test(void **state)
 		assert_int_equal(kernel(n)->evicted, 0);
 		assert_true(kernel(n)->quorate);
 	}
-	/* Who stays away is removed. */
-	world_lose(2);
+	/* A node that stays away is removed. */
+	world_isolate(2);
 	world_beats(3);
 	assert_int_equal(kernel(0)->view.generation, 2);
 }
 
 /*
- * Its successor accepts the next decision before the kernel has heard the rest of
- * the last one, and dies as well.
+ * The new daemon accepts the next decision before it has delivered the rest of the previous one,
+ * and then dies too.
  */
-static void stored_before_thaw_test(void **state)
+static void crash_before_resume_loses_no_message(void **state)
 {
 	world_form(3, false);
 	kernel(2)->die_at = "DELIVER";
 	world_submit(0, 'a');
-	world_settle();
-	assert_int_equal(kernel(2)->nr_records, 0);
-	world_daemon(2);
+	world_drain();
+	assert_int_equal(kernel(2)->nr_msgs, 0);
+	world_start(2);
 	node_tick(world.nodes[2], 0);
 	world_submit(0, 'b');
-	world_settle();
-	assert_true(kernel(2)->frozen);
-	world_daemon(2);
+	world_drain();
+	assert_true(kernel(2)->suspended);
+	world_start(2);
 	world_beats(10);
-	same_records(2);
-	nothing_noticed(2);
+	assert_same_msgs(2);
+	assert_undisturbed(2);
 }
 
-static void what_quorum_lacks_test(void **state)
+static void quorum_reason_names_the_cause(void **state)
 {
 	world_form(3, false);
 	node_corosync_quorate(world.nodes[0], false);
-	assert_non_null(strstr(kernel(0)->why, "corosync"));
-	world_lose(1);
-	world_lose(2);
+	assert_non_null(strstr(kernel(0)->quorum_reason, "corosync"));
+	world_isolate(1);
+	world_isolate(2);
 	world_beats(3);
-	assert_null(strstr(kernel(0)->why, "corosync"));
-	assert_non_null(strstr(kernel(0)->why, "unreachable: 2,3"));
+	assert_null(strstr(kernel(0)->quorum_reason, "corosync"));
+	assert_non_null(strstr(kernel(0)->quorum_reason, "unreachable: 2,3"));
 }
 
-static void no_corosync_test(void **state)
+static void join_waits_for_corosync(void **state)
 {
 	world_make(3, false);
 	world.no_corosync = true;
@@ -674,8 +672,8 @@ static void no_corosync_test(void **state)
 	assert_int_equal(kernel(0)->view.generation, 1);
 }
 
-/* The socket was full, and the kernel has given this owner up meanwhile. */
-static void overrun_test(void **state)
+/* The socket has overrun, and the kernel has revoked the claim in the meantime. */
+static void overrun_causes_a_new_claim(void **state)
 {
 	world_form(3, false);
 	kernel(1)->die_at = "dispatch";
@@ -685,10 +683,10 @@ static void overrun_test(void **state)
 	assert_true(node_is_reclaiming(world.nodes[1]));
 	world_beats(5);
 	assert_int_equal(kernel(1)->nr_resumes, 1);
-	nothing_noticed(1);
+	assert_undisturbed(1);
 }
 
-static void refused_test(void **state)
+static void invalid_two_node_is_refused(void **state)
 {
 	world_make(1, true);
 	world_beats(2);
@@ -696,17 +694,17 @@ static void refused_test(void **state)
 	assert_non_null(strstr(kernel(0)->join_text, "two_node"));
 }
 
-/* Its corosync hangs, or has just recovered: the other node may be healthy. */
-static void unsure_node_does_not_fence_test(void **state)
+/* The node's corosync hangs or has just recovered, so the other node may be healthy. */
+static void unsure_node_does_not_fence(void **state)
 {
 	world_form(2, true);
-	world.cut[0] = BIT_ULL(0);
+	world.blocked[0] = BIT_ULL(0);
 	world_beats(6);
-	world_lose(1);
+	world_isolate(1);
 	world_beats(20);
 	assert_int_equal(kernel(0)->fence_nodeid, 0);
 	node_corosync_quorate(world.nodes[0], false);
-	world.cut[0] &= ~BIT_ULL(0);
+	world.blocked[0] &= ~BIT_ULL(0);
 	world_beats(20);
 	node_corosync_quorate(world.nodes[0], true);
 	world_beats(DEAD_THRESHOLD - 1);
@@ -716,41 +714,41 @@ static void unsure_node_does_not_fence_test(void **state)
 }
 
 /* S3 */
-static void refused_fence_is_no_success_test(void **state)
+static void refused_fence_is_no_success(void **state)
 {
 	world_form(2, true);
 	kernel(0)->fail_at = "FENCE";
-	world_lose(1);
+	world_isolate(1);
 	world_beats(60);
 	assert_null(kernel(0)->fail_at);
 	assert_int_equal(kernel(0)->view.generation, 1);
 }
 
 /* S5: the kernel does not remember the incarnation that failed, which may still run. */
-static void clone_is_not_settled_test(void **state)
+static void clone_does_not_count_as_fenced(void **state)
 {
-	/* Nor is a node settled whose failed incarnation still has a filesystem mounted. */
+	/* Nor does a node count as fenced while its failed incarnation has a filesystem mounted. */
 	for (u32 mounted = 0; mounted < 2; mounted++) {
 		world_form(3, false);
-		world_lose(2);
+		world_isolate(2);
 		world_beats(30);
 		assert_int_equal(kernel(0)->view.nr_fenced, 0);
-		world_reborn(2, 302);
+		world_rejoin(2, 302);
 		kernel(2)->mounted = mounted;
 		if (!mounted)
-			kernel(2)->earlier = 0;
-		world_daemon(2);
-		memset(world.cut, 0, sizeof(world.cut));
+			kernel(2)->prev_incarnation = 0;
+		world_start(2);
+		memset(world.blocked, 0, sizeof(world.blocked));
 		world_beats(30);
 		assert_int_equal(kernel(0)->members[2].incarnation, 302);
 		assert_int_equal(kernel(0)->join_nodeid, 3);
-		assert_false(kernel(0)->join_settled);
+		assert_false(kernel(0)->join_prev_fenced);
 		assert_false(kernel(0)->members[2].prev_fenced);
 	}
 }
 
 /* The request and the claim belong to different incarnations. */
-static void stale_join_is_ignored_test(void **state)
+static void stale_join_is_ignored(void **state)
 {
 	world_make(3, false);
 	node_tick(world.nodes[0], 0);
@@ -759,7 +757,7 @@ static void stale_join_is_ignored_test(void **state)
 	assert_int_equal(world.nodes[0]->phase, NODE_IDLE);
 }
 
-static void successor_keeps_the_options_test(void **state)
+static void new_daemon_keeps_the_options(void **state)
 {
 	struct cman_config before, *config;
 
@@ -771,70 +769,70 @@ static void successor_keeps_the_options_test(void **state)
 		config->hold_ms++;
 		memcpy(&before, config, sizeof(before));
 		world_submit(0, 'x');
-		world_daemon(0);
+		world_start(0);
 		world_beats(1);
 		assert_memory_equal(config, &before, sizeof(before));
 	}
 }
 
-/* After a new claim, the node hears no member, or its corosync is not quorate. */
-static void resume_without_quorum_test(void **state)
+/* After a new claim, the node reaches no member, or its corosync is not quorate. */
+static void resume_does_not_imply_quorum(void **state)
 {
 	for (u32 isolated = 0; isolated < 2; isolated++) {
 		world_form(3, false);
 		kernel(0)->fail_at = "PING";
 		world_beats(1);
-		world.cut[1] = isolated;
-		world.cut[2] = isolated;
+		world.blocked[1] = isolated;
+		world.blocked[2] = isolated;
 		node_corosync_quorate(world.nodes[0], isolated);
 		world_beats(30);
 		node_corosync_quorate(world.nodes[0], isolated);
-		assert_false(kernel(0)->frozen || kernel(0)->quorate);
+		assert_false(kernel(0)->suspended || kernel(0)->quorate);
 	}
 }
 
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
-		cmocka_unit_test(form_test),
-		cmocka_unit_test(record_test),
-		cmocka_unit_test(many_records_test),
-		cmocka_unit_test(one_submit_test),
-		cmocka_unit_test(together_test),
-		cmocka_unit_test(alone_test),
-		cmocka_unit_test(gather_test),
-		cmocka_unit_test(restart_test),
-		cmocka_unit_test(all_restart_test),
-		cmocka_unit_test(away_for_long_test),
-		cmocka_unit_test(die_anywhere_test),
-		cmocka_unit_test(no_memory_test),
-		cmocka_unit_test(not_the_end_test),
-		cmocka_unit_test(die_in_batch_test),
-		cmocka_unit_test(die_at_view_test),
-		cmocka_unit_test(die_at_first_view_test),
-		cmocka_unit_test(slow_start_test),
-		cmocka_unit_test(store_refused_test),
-		cmocka_unit_test(promises_lost_test),
-		cmocka_unit_test(forming_promises_lost_test),
-		cmocka_unit_test(garbled_test),
-		cmocka_unit_test(lost_test),
-		cmocka_unit_test(recovered_value_test),
-		cmocka_unit_test(void_records_test),
-		cmocka_unit_test(two_node_test),
-		cmocka_unit_test(corosync_inquorate_test),
-		cmocka_unit_test(broken_corosync_test),
-		cmocka_unit_test(unsure_node_does_not_fence_test),
-		cmocka_unit_test(refused_fence_is_no_success_test),
-		cmocka_unit_test(clone_is_not_settled_test),
-		cmocka_unit_test(stale_join_is_ignored_test),
-		cmocka_unit_test(successor_keeps_the_options_test),
-		cmocka_unit_test(resume_without_quorum_test),
-		cmocka_unit_test(reunion_test),
-		cmocka_unit_test(stored_before_thaw_test),
-		cmocka_unit_test(what_quorum_lacks_test),
-		cmocka_unit_test(no_corosync_test),
-		cmocka_unit_test(overrun_test),
-		cmocka_unit_test(refused_test),
+		cmocka_unit_test(cluster_forms),
+		cmocka_unit_test(messages_are_totally_ordered),
+		cmocka_unit_test(burst_of_messages_is_delivered),
+		cmocka_unit_test(submits_share_one_packet),
+		cmocka_unit_test(deliveries_are_batched),
+		cmocka_unit_test(single_node_delivers_messages),
+		cmocka_unit_test(coordinator_gathers_messages),
+		cmocka_unit_test(daemon_restart_is_transparent),
+		cmocka_unit_test(restart_of_all_daemons_is_transparent),
+		cmocka_unit_test(node_fails_after_grace_period),
+		cmocka_unit_test(crash_at_any_command_is_survived),
+		cmocka_unit_test(enomem_causes_a_new_claim),
+		cmocka_unit_test(enoent_does_not_end_the_incarnation),
+		cmocka_unit_test(crash_in_batch_loses_no_message),
+		cmocka_unit_test(crash_at_view_loses_no_view),
+		cmocka_unit_test(crash_at_first_view_is_survived),
+		cmocka_unit_test(lost_claim_does_not_prevent_forming),
+		cmocka_unit_test(unstored_state_is_not_sent),
+		cmocka_unit_test(lost_checkpoint_causes_eviction),
+		cmocka_unit_test(lost_checkpoint_while_forming_causes_eviction),
+		cmocka_unit_test(corrupt_checkpoint_is_survived),
+		cmocka_unit_test(lost_node_is_evicted),
+		cmocka_unit_test(accepted_value_survives_the_coordinator),
+		cmocka_unit_test(stale_messages_are_discarded),
+		cmocka_unit_test(two_node_view_waits_for_the_fence),
+		cmocka_unit_test(quorum_follows_corosync),
+		cmocka_unit_test(node_with_broken_corosync_is_fenced),
+		cmocka_unit_test(unsure_node_does_not_fence),
+		cmocka_unit_test(refused_fence_is_no_success),
+		cmocka_unit_test(clone_does_not_count_as_fenced),
+		cmocka_unit_test(stale_join_is_ignored),
+		cmocka_unit_test(new_daemon_keeps_the_options),
+		cmocka_unit_test(resume_does_not_imply_quorum),
+		cmocka_unit_test(full_partition_heals_without_eviction),
+		cmocka_unit_test(crash_before_resume_loses_no_message),
+		cmocka_unit_test(quorum_reason_names_the_cause),
+		cmocka_unit_test(join_waits_for_corosync),
+		cmocka_unit_test(overrun_causes_a_new_claim),
+		cmocka_unit_test(invalid_two_node_is_refused),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: GPL-2.0-only
-/* See world.h. */
+/* The simulated kernels, hosts and CPG group in which the tests run vcs-corosyncd's nodes. */
 #include <netinet/in.h>
 #include <stdlib.h>
 #include "vcs-corosyncd/frame.h"
@@ -23,38 +23,38 @@ static u32 index_of(const struct vcs_bridge *kernel)
 
 /* The kernel */
 
-static int answer(struct vcs_bridge *kernel, int err, const char *what)
+static int set_error(struct vcs_bridge *kernel, int err, const char *cmd)
 {
 	kernel->error.err = -err;
 	snprintf(kernel->error.attr, sizeof(kernel->error.attr), "%s",
-		 kernel->gone ? "CLUSTER" : "");
-	snprintf(kernel->error.text, sizeof(kernel->error.text), "%s", what);
+		 kernel->no_cluster ? "CLUSTER" : "");
+	snprintf(kernel->error.text, sizeof(kernel->error.text), "%s", cmd);
 	return err;
 }
 
-/* What every message of an owner may get. */
-static int check(struct vcs_bridge *kernel, const char *what, bool frozen_too)
+/* Returns the error, real or injected, that any command of the owner may get. */
+static int check_command(struct vcs_bridge *kernel, const char *cmd, bool while_suspended)
 {
-	kernel->last = what;
-	if (kernel->gone)
-		return answer(kernel, -ENOENT, what);
-	if (kernel->die_at && !strcmp(kernel->die_at, what)) {
+	kernel->last_cmd = cmd;
+	if (kernel->no_cluster)
+		return set_error(kernel, -ENOENT, cmd);
+	if (kernel->die_at && !strcmp(kernel->die_at, cmd)) {
 		if (kernel->die_after)
 			kernel->die_after--;
 		else
 			world_kill(index_of(kernel));
 	}
-	if (kernel->fail_at && !strcmp(kernel->fail_at, what)) {
+	if (kernel->fail_at && !strcmp(kernel->fail_at, cmd)) {
 		kernel->fail_at = NULL;
-		return answer(kernel, kernel->fail_with ?: -ENOMEM, what);
+		return set_error(kernel, kernel->fail_with ?: -ENOMEM, cmd);
 	}
 	if (!kernel->owned)
-		return answer(kernel, -EPERM, what);
-	if (kernel->frozen && !frozen_too)
-		return answer(kernel, -EAGAIN, what);
-	if (kernel->closing && !frozen_too)
-		return answer(kernel, -ESHUTDOWN, what);
-	return answer(kernel, 0, "");
+		return set_error(kernel, -EPERM, cmd);
+	if (kernel->suspended && !while_suspended)
+		return set_error(kernel, -EAGAIN, cmd);
+	if (kernel->leaving && !while_suspended)
+		return set_error(kernel, -ESHUTDOWN, cmd);
+	return set_error(kernel, 0, "");
 }
 
 const struct vcs_error *vcs_bridge_error(const struct vcs_bridge *bridge)
@@ -62,22 +62,21 @@ const struct vcs_error *vcs_bridge_error(const struct vcs_bridge *bridge)
 	return &bridge->error;
 }
 
-static void ask_again(struct vcs_bridge *kernel)
+static void resend_requests(struct vcs_bridge *kernel)
 {
 	struct node *node = world.nodes[index_of(kernel)];
 	u8 data[2] = { 0 };
 	u32 i;
 
-	kernel->asks = false;
+	kernel->must_resend = false;
 	if (kernel->joining)
 		node_ops.join(kernel, 1, kernel->incarnation, "", node);
 	for (i = 0; i < kernel->nr_requests; i++) {
 		struct world_request request = kernel->requests[i];
 
 		data[0] = request.byte;
-		node_ops.submit(kernel, request.seq, request.generation, data,
-				sizeof(data), node);
-		/* It may have been answered by now. */
+		node_ops.submit(kernel, request.seq, request.generation, data, sizeof(data), node);
+		/* The callback may have completed and removed the request. */
 		if (i < kernel->nr_requests &&
 		    kernel->requests[i].seq != request.seq)
 			i--;
@@ -85,42 +84,44 @@ static void ask_again(struct vcs_bridge *kernel)
 }
 
 int vcs_bridge_claim(struct vcs_bridge *bridge, uint32_t deadline_ms,
-		     struct vcs_bridge_snapshot *belief)
+		     struct vcs_bridge_snapshot *snapshot)
 {
 	assert_int_equal(deadline_ms, BRIDGE_DEADLINE_MS);
-	if (bridge->gone)
-		return answer(bridge, -ENOENT, "CLAIM");
-	/* By this daemon, for there is one: that claim ends, and freezes. */
+	if (bridge->no_cluster)
+		return set_error(bridge, -ENOENT, "CLAIM");
+	/*
+	 * Only one daemon exists, so a new claim ends its previous claim and suspends the cluster.
+	 */
 	world_kill(index_of(bridge));
 	bridge->owned = true;
-	bridge->asks = true;
-	memset(belief, 0, sizeof(*belief));
-	belief->incarnation = bridge->incarnation;
-	belief->load_id = 1000 + bridge->nodeid;
-	belief->prev_incarnations[0] = bridge->earlier;
-	belief->machine_id[0] = bridge->nodeid;
-	belief->drained = !bridge->mounted;
-	belief->grace_ms = bridge->grace_ms ?: WORLD_GRACE_MS;
-	belief->suspended = bridge->frozen;
-	belief->view = bridge->view;
-	belief->position = bridge->position;
-	belief->state = bridge->stored_len ? bridge->stored : NULL;
-	belief->state_len = bridge->stored_len;
-	return answer(bridge, 0, "");
+	bridge->must_resend = true;
+	memset(snapshot, 0, sizeof(*snapshot));
+	snapshot->incarnation = bridge->incarnation;
+	snapshot->load_id = 1000 + bridge->nodeid;
+	snapshot->prev_incarnations[0] = bridge->prev_incarnation;
+	snapshot->machine_id[0] = bridge->nodeid;
+	snapshot->drained = !bridge->mounted;
+	snapshot->grace_ms = bridge->grace_ms ?: WORLD_GRACE_MS;
+	snapshot->suspended = bridge->suspended;
+	snapshot->view = bridge->view;
+	snapshot->position = bridge->position;
+	snapshot->state = bridge->stored_len ? bridge->stored : NULL;
+	snapshot->state_len = bridge->stored_len;
+	return set_error(bridge, 0, "");
 }
 
 int vcs_bridge_dispatch(struct vcs_bridge *bridge)
 {
-	int err = check(bridge, "dispatch", true);
+	int err = check_command(bridge, "dispatch", true);
 
-	if (!err && bridge->asks)
-		ask_again(bridge);
+	if (!err && bridge->must_resend)
+		resend_requests(bridge);
 	return err;
 }
 
 int vcs_bridge_ping(struct vcs_bridge *bridge)
 {
-	return check(bridge, "PING", true);
+	return check_command(bridge, "PING", true);
 }
 
 static void set_quorate(struct vcs_bridge *bridge, bool quorate)
@@ -135,26 +136,25 @@ static void set_quorate(struct vcs_bridge *bridge, bool quorate)
 	bridge->quorate = quorate;
 }
 
-int vcs_bridge_resume(struct vcs_bridge *bridge, const uint8_t *lifetime,
+int vcs_bridge_resume(struct vcs_bridge *bridge, const uint8_t *uuid,
 		      uint64_t generation, bool quorate, const char *reason)
 {
-	int err = check(bridge, "RESUME", true);
+	int err = check_command(bridge, "RESUME", true);
 
 	if (err)
 		return err;
-	assert_true(bridge->frozen);
-	assert_memory_equal(lifetime, bridge->view.uuid, VCS_UUID_LEN);
+	assert_true(bridge->suspended);
+	assert_memory_equal(uuid, bridge->view.uuid, VCS_UUID_LEN);
 	assert_int_equal(generation, bridge->view.generation);
-	bridge->frozen = false;
+	bridge->suspended = false;
 	bridge->nr_resumes++;
 	set_quorate(bridge, quorate);
 	return 0;
 }
 
-int vcs_bridge_view(struct vcs_bridge *bridge,
-		    const struct vcs_bridge_view *view)
+int vcs_bridge_view(struct vcs_bridge *bridge, const struct vcs_bridge_view *view)
 {
-	int err = check(bridge, "VIEW", false);
+	int err = check_command(bridge, "VIEW", false);
 	u32 i;
 
 	if (err)
@@ -166,10 +166,8 @@ int vcs_bridge_view(struct vcs_bridge *bridge,
 				    ->sin_addr.s_addr ==
 			    view->members[i].nodeid);
 	bridge->view = *view;
-	memcpy(bridge->members, view->members,
-	       view->nr_members * sizeof(view->members[0]));
-	memcpy(bridge->departed, view->departed,
-	       view->nr_departed * sizeof(view->departed[0]));
+	memcpy(bridge->members, view->members, view->nr_members * sizeof(view->members[0]));
+	memcpy(bridge->departed, view->departed, view->nr_departed * sizeof(view->departed[0]));
 	bridge->view.members = bridge->members;
 	bridge->view.departed = bridge->departed;
 	bridge->position = 0;
@@ -183,56 +181,53 @@ int vcs_bridge_view(struct vcs_bridge *bridge,
 	return 0;
 }
 
-int vcs_bridge_quorate(struct vcs_bridge *bridge, const uint8_t *lifetime,
+int vcs_bridge_quorate(struct vcs_bridge *bridge, const uint8_t *uuid,
 		       uint64_t generation, bool quorate, const char *reason)
 {
-	int err = check(bridge, "QUORATE", false);
+	int err = check_command(bridge, "QUORATE", false);
 
 	if (err)
 		return err;
-	assert_memory_equal(lifetime, bridge->view.uuid, VCS_UUID_LEN);
+	assert_memory_equal(uuid, bridge->view.uuid, VCS_UUID_LEN);
 	assert_int_equal(generation, bridge->view.generation);
 	set_quorate(bridge, quorate);
-	scnprintf(bridge->why, sizeof(bridge->why), "%s", reason);
+	scnprintf(bridge->quorum_reason, sizeof(bridge->quorum_reason), "%s", reason);
 	return 0;
 }
 
-static int deliver(struct vcs_bridge *bridge,
-		   const struct vcs_bridge_msg *record)
+static int deliver_msg(struct vcs_bridge *bridge, const struct vcs_bridge_msg *msg)
 {
-	int err = check(bridge, "DELIVER", false);
+	int err = check_command(bridge, "DELIVER", false);
 
 	if (err)
 		return err;
-	assert_int_equal(record->generation, bridge->view.generation);
-	assert_int_equal(record->position, bridge->position + 1);
-	assert_int_equal(!record->seq, record->from != bridge->nodeid);
-	if (record->seq) {
+	assert_int_equal(msg->generation, bridge->view.generation);
+	assert_int_equal(msg->position, bridge->position + 1);
+	assert_int_equal(!msg->seq, msg->from != bridge->nodeid);
+	if (msg->seq) {
 		assert_true(bridge->nr_requests > 0);
-		assert_int_equal(record->seq, bridge->requests[0].seq);
-		assert_int_equal(*(const u8 *)record->data,
-				 bridge->requests[0].byte);
+		assert_int_equal(msg->seq, bridge->requests[0].seq);
+		assert_int_equal(*(const u8 *)msg->data, bridge->requests[0].byte);
 		bridge->nr_requests--;
 		memmove(bridge->requests, bridge->requests + 1,
 			bridge->nr_requests * sizeof(bridge->requests[0]));
 	}
 	bridge->position++;
-	assert_true(bridge->nr_records < WORLD_RECORDS);
-	bridge->records[bridge->nr_records++] = *(const u8 *)record->data;
+	assert_true(bridge->nr_msgs < WORLD_MSGS);
+	bridge->msgs[bridge->nr_msgs++] = *(const u8 *)msg->data;
 	return 0;
 }
 
-/* Each is looked at: after one that was refused the others do not follow. */
-int vcs_bridge_deliver_all(struct vcs_bridge *bridge,
-			   const struct vcs_bridge_msg *records, size_t nr)
+/* Every message is processed, but those after a refused one are out of sequence. */
+int vcs_bridge_deliver_all(struct vcs_bridge *bridge, const struct vcs_bridge_msg *msgs, size_t nr)
 {
 	int first = 0, err;
 
 	bridge->nr_deliveries++;
-	for (; nr; nr--, records++) {
-		if (first && records->position != bridge->position + 1)
+	for (; nr; nr--, msgs++) {
+		if (first && msgs->position != bridge->position + 1)
 			continue;
-		err = deliver(bridge, records);
+		err = deliver_msg(bridge, msgs);
 		first = first ? first : err;
 	}
 	return first;
@@ -240,7 +235,7 @@ int vcs_bridge_deliver_all(struct vcs_bridge *bridge,
 
 int vcs_bridge_result(struct vcs_bridge *bridge, uint64_t seq)
 {
-	int err = check(bridge, "RESULT", true);
+	int err = check_command(bridge, "RESULT", true);
 
 	if (!err)
 		bridge->results[bridge->nr_results++ % 8] = seq;
@@ -251,7 +246,7 @@ int vcs_bridge_fence(struct vcs_bridge *bridge, uint32_t nodeid,
 		     uint64_t incarnation, uint64_t fence_cookie,
 		     uint32_t delay_ms)
 {
-	int err = check(bridge, "FENCE", false);
+	int err = check_command(bridge, "FENCE", false);
 
 	assert_int_equal(incarnation, bridge->members[nodeid - 1].incarnation);
 	if (err)
@@ -262,20 +257,18 @@ int vcs_bridge_fence(struct vcs_bridge *bridge, uint32_t nodeid,
 	return 0;
 }
 
-int vcs_bridge_may_join(struct vcs_bridge *bridge, uint32_t nodeid,
-			bool settled)
+int vcs_bridge_may_join(struct vcs_bridge *bridge, uint32_t nodeid, bool prev_fenced)
 {
-	int err = check(bridge, "MAY_JOIN", false);
+	int err = check_command(bridge, "MAY_JOIN", false);
 
 	bridge->join_nodeid = nodeid;
-	bridge->join_settled = settled;
-	return err ? err : bridge->hold_join ? answer(bridge, -EBUSY, "MAY_JOIN") : 0;
+	bridge->join_prev_fenced = prev_fenced;
+	return err ? err : bridge->block_join ? set_error(bridge, -EBUSY, "MAY_JOIN") : 0;
 }
 
-int vcs_bridge_join_failed(struct vcs_bridge *bridge, int err,
-			   const char *reason)
+int vcs_bridge_join_failed(struct vcs_bridge *bridge, int err, const char *reason)
 {
-	int ret = check(bridge, "JOIN_FAILED", true);
+	int ret = check_command(bridge, "JOIN_FAILED", true);
 
 	if (ret)
 		return ret;
@@ -285,25 +278,23 @@ int vcs_bridge_join_failed(struct vcs_bridge *bridge, int err,
 	return 0;
 }
 
-int vcs_bridge_evicted(struct vcs_bridge *bridge, enum vcs_leave_reason reason,
-		       const char *why)
+int vcs_bridge_evicted(struct vcs_bridge *bridge, enum vcs_leave_reason reason, const char *text)
 {
-	int err = check(bridge, "EVICTED", true);
+	int err = check_command(bridge, "EVICTED", true);
 
 	if (!err)
 		bridge->evicted = reason + 1;
 	return err;
 }
 
-int vcs_bridge_suspect(struct vcs_bridge *bridge, uint32_t nodeid, bool suspect,
-		       const char *reason)
+int vcs_bridge_suspect(struct vcs_bridge *bridge, uint32_t nodeid, bool suspect, const char *reason)
 {
-	return check(bridge, "SUSPECT", false);
+	return check_command(bridge, "SUSPECT", false);
 }
 
 int vcs_bridge_store(struct vcs_bridge *bridge, const void *state, size_t len)
 {
-	int err = check(bridge, "STORE", true);
+	int err = check_command(bridge, "STORE", true);
 
 	if (err)
 		return err;
@@ -313,10 +304,9 @@ int vcs_bridge_store(struct vcs_bridge *bridge, const void *state, size_t len)
 	return 0;
 }
 
-/* The program */
+/* The environment of the daemon */
 
-static void env_send(void *arg, const struct node *node, u64 dst,
-		     const u8 *data, size_t len)
+static void env_send(void *arg, const struct node *node, u64 dst, const u8 *data, size_t len)
 {
 	struct vcs_bridge *kernel = arg;
 	struct frame frame = {
@@ -377,7 +367,7 @@ static int env_saved(void *arg)
 	return 0;
 }
 
-static bool env_facts(void *arg, struct corosync_conf *conf)
+static bool env_conf(void *arg, struct corosync_conf *conf)
 {
 	const struct vcs_bridge *kernel = arg;
 	const struct world_host *host = host_of(kernel);
@@ -389,7 +379,7 @@ static bool env_facts(void *arg, struct corosync_conf *conf)
 	conf->nodeid = kernel->nodeid;
 	conf->two_node = host->nodelist ? host->two_node : world.two_node;
 	cman_for_each(n, host->nodelist ?: cman_set_below(world.nr))
-		conf_add_node(conf, n + 1, 1 + host->more_votes[n]);
+		conf_add_node(conf, n + 1, 1 + host->extra_votes[n]);
 	return true;
 }
 
@@ -411,21 +401,20 @@ static void env_log(void *arg, const char *text)
 		used = 0;
 	scnprintf(host->log + used, sizeof(host->log) - used, "%s\n", text);
 	if (getenv("VERBOSE"))
-		fprintf(stderr, "%llu node %u: %s\n", world.now, kernel->nodeid,
-			text);
+		fprintf(stderr, "%llu node %u: %s\n", world.now, kernel->nodeid, text);
 }
 
-static void env_begun(void *arg)
+static void env_claimed(void *arg)
 {
 	const struct vcs_bridge *kernel = arg;
 
 	world.claimed[index_of(kernel)]++;
 }
 
-/* The world */
+/* The network and the test interface */
 
-/* All that waited was looked at. How long the first wants to wait; -1 nobody. */
-static int rest(void)
+/* Flushes all nodes. Returns the shortest delay that a node requests, or -1 if none does. */
+static int flush_nodes(void)
 {
 	int first = -1, ms;
 	u32 n;
@@ -438,34 +427,33 @@ static int rest(void)
 	return first;
 }
 
-static void hear(const struct packet *packet)
+static void receive_packet(const struct packet *packet)
 {
 	u32 n;
 
 	for (n = 0; n < world.nr; n++)
 		if (world.nodes[n] &&
 		    packet->data[FRAME_HEADER_LEN] != world.drop_type &&
-		    !(world.cut[packet->from] & BIT_ULL(n)))
-			node_packet(world.nodes[n], packet->from + 1,
-				    packet->data, packet->len);
+		    !(world.blocked[packet->from] & BIT_ULL(n)))
+			node_packet(world.nodes[n], packet->from + 1, packet->data, packet->len);
 }
 
-/* Who wakes up finds all that was sent meanwhile. */
-void world_settle(void)
+/* Delivers packets until none is left. A node receives all queued packets before it flushes. */
+void world_drain(void)
 {
-	static struct packet here[WORLD_WIRE];
-	int wait = rest();
+	static struct packet batch[WORLD_WIRE];
+	int wait = flush_nodes();
 	u32 nr, i;
 
 	while (nr_wire || wait >= 0) {
 		nr = nr_wire;
 		if (!nr)
 			world.now += wait;
-		memcpy(here, wire, nr * sizeof(wire[0]));
+		memcpy(batch, wire, nr * sizeof(wire[0]));
 		nr_wire = 0;
 		for (i = 0; i < nr; i++)
-			hear(&here[i]);
-		wait = rest();
+			receive_packet(&batch[i]);
+		wait = flush_nodes();
 	}
 }
 
@@ -475,24 +463,24 @@ void world_kill(u32 n)
 
 	kernel->owned = false;
 	if (kernel->view.generation)
-		kernel->frozen = true;
+		kernel->suspended = true;
 }
 
-void world_daemon(u32 n)
+void world_start(u32 n)
 {
 	struct vcs_bridge *kernel = &world.kernels[n];
 	struct node_env env = {
 		.send = env_send,
 		.now_ms = env_now,
 		.random = env_random,
-		.conf = env_facts,
+		.conf = env_conf,
 		.address = env_address,
 		.load = env_load,
 		.save = env_save,
 		.saved = env_saved,
 		.file = "the file",
 		.log = env_log,
-		.claimed = env_begun,
+		.claimed = env_claimed,
 		.arg = kernel,
 	};
 
@@ -517,10 +505,10 @@ void world_beats(u32 nr)
 			if (!world.nodes[n])
 				continue;
 			node_tick(world.nodes[n], 0);
-			if (world.kernels[n].asks &&
+			if (world.kernels[n].must_resend &&
 			    world.nodes[n]->phase != NODE_UNCLAIMED)
 				node_dispatch(world.nodes[n]);
-			world_settle();
+			world_drain();
 		}
 	}
 }
@@ -541,7 +529,7 @@ void world_make(u32 nr, bool two_node)
 		world.kernels[n].incarnation = 100 + n;
 		world.kernels[n].joining = true;
 		world.kernels[n].last_seq = 1;
-		world_daemon(n);
+		world_start(n);
 	}
 }
 
@@ -550,7 +538,7 @@ void world_form(u32 nr, bool two_node)
 	u32 n;
 
 	world_make(nr, two_node);
-	/* One whose table names nobody else listens for a minute. */
+	/* A node that is alone in its nodelist listens for a minute before it forms a cluster. */
 	world_beats(nr > 1 ? 30 : 700);
 	for (n = 0; n < nr; n++) {
 		assert_int_equal(world.kernels[n].view.generation, 1);
@@ -561,7 +549,7 @@ void world_form(u32 nr, bool two_node)
 	}
 }
 
-void world_ask(u32 n, u8 byte)
+void world_queue(u32 n, u8 byte)
 {
 	struct vcs_bridge *kernel = &world.kernels[n];
 	struct world_request *request;
@@ -579,7 +567,7 @@ void world_ask(u32 n, u8 byte)
 
 void world_submit(u32 n, u8 byte)
 {
-	world_ask(n, byte);
+	world_queue(n, byte);
 	if (!world.kernels[n].owned)
 		return;
 	node_dispatch(world.nodes[n]);
@@ -597,7 +585,7 @@ void world_fenced(u32 n, enum vcs_fence_result result)
 
 	kernel->fence_cookie = 0;
 	node_ops.fenced(kernel, ++kernel->last_seq, &fenced, world.nodes[n]);
-	world_settle();
+	world_drain();
 }
 
 u64 world_leave(u32 n, enum vcs_ub_how how)
@@ -606,34 +594,34 @@ u64 world_leave(u32 n, enum vcs_ub_how how)
 	u64 seq = ++kernel->last_seq;
 
 	node_ops.leave(kernel, seq, how, world.nodes[n]);
-	world_settle();
+	world_drain();
 	return seq;
 }
 
-void world_lose(u32 n)
+void world_isolate(u32 n)
 {
 	u32 other;
 
 	for (other = 0; other < world.nr; other++) {
 		if (other == n || !world.nodes[other])
 			continue;
-		world.cut[n] |= BIT_ULL(other);
-		world.cut[other] |= BIT_ULL(n);
+		world.blocked[n] |= BIT_ULL(other);
+		world.blocked[other] |= BIT_ULL(n);
 		node_lost(world.nodes[other], BIT_ULL(n));
 		if (world.nodes[n])
 			node_lost(world.nodes[n], BIT_ULL(other));
 	}
-	world_settle();
+	world_drain();
 }
 
-void world_reborn(u32 n, u64 incarnation)
+void world_rejoin(u32 n, u64 incarnation)
 {
 	struct vcs_bridge *kernel = &world.kernels[n];
-	u64 earlier = kernel->incarnation;
+	u64 previous = kernel->incarnation;
 
 	memset(kernel, 0, sizeof(*kernel));
 	kernel->nodeid = n + 1;
-	kernel->earlier = earlier;
+	kernel->prev_incarnation = previous;
 	kernel->incarnation = incarnation;
 	kernel->joining = true;
 }

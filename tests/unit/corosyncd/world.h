@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-only */
 /*
- * Nodes with vcs-corosyncd, a stand-in for each one's kernel, and a group that brings
- * every message to all. The functions of libvcs are the stand-in's: it believes, keeps
- * and refuses as the bridge does.
+ * A cluster of vcs-corosyncd nodes, each with a simulated kernel, and a CPG group that delivers
+ * every message to all nodes. The simulated kernel implements the bridge functions of libvcs, with
+ * the same state and errors as vcs_userbridge.
  */
 #ifndef COROSYNCD_WORLD_H
 #define COROSYNCD_WORLD_H
@@ -11,82 +11,82 @@
 
 #define WORLD_NODES	5
 #define WORLD_REQUESTS	32
-#define WORLD_RECORDS	256
+#define WORLD_MSGS	256
 #define WORLD_WIRE	512
 #define WORLD_GRACE_MS	10000
 
-/* What the kernel has asked and nobody has answered. */
+/* A SUBMIT request of the kernel that has not been completed. */
 struct world_request {
 	u64 seq;
 	u64 generation;
 	u8 byte;
 };
 
-/* A kernel. libvcs's handle stands for it. */
+/* A simulated kernel, which doubles as the libvcs handle. */
 struct vcs_bridge {
 	u32 nodeid;
 	struct vcs_error error;
 	bool owned;
-	bool joining;		/* JOIN has no answer */
-	bool gone;		/* no such cluster */
+	bool joining;		/* JOIN has not been completed */
+	bool no_cluster;
 	u64 incarnation;
-	u64 earlier;		/* the one before, on this kernel */
-	bool mounted;		/* that one still does I/O */
+	u64 prev_incarnation;	/* on the same kernel */
+	bool mounted;		/* the previous incarnation still does I/O */
 	u32 grace_ms;		/* 0: WORLD_GRACE_MS */
 	struct vcs_bridge_view view;
 	struct vcs_bridge_member members[CMAN_NODES_MAX];
 	struct vcs_bridge_departed departed[CMAN_NODES_MAX];
-	bool frozen;
+	bool suspended;
 	bool quorate;
-	char why[VCS_REASON_MAX + 1];	/* it is, or is not, quorate */
+	char quorum_reason[VCS_REASON_MAX + 1];
 	u64 position;
 	u8 stored[VCS_USERBRIDGE_STATE_MAX];
 	size_t stored_len;
 	u64 last_seq;
 	struct world_request requests[WORLD_REQUESTS];
 	u32 nr_requests;
-	bool hold_join;		/* a fence is pending */
-	bool asks;		/* again, for it was claimed */
-	bool closing;		/* it leaves, and takes no decision */
+	bool block_join;	/* MAY_JOIN fails: a fence is pending */
+	bool must_resend;	/* set by a claim */
+	bool leaving;		/* accepts no further view or message */
 
-	/* For the test to look at. */
-	u8 records[WORLD_RECORDS];	/* first bytes, of all generations */
-	u32 nr_records;
-	u32 nr_deliveries;	/* of one record or more */
+	/* Recorded for the tests to check. */
+	u8 msgs[WORLD_MSGS];		/* first byte of each, across all views */
+	u32 nr_msgs;
+	u32 nr_deliveries;	/* batches of one or more messages */
 	u32 nr_views;
-	u32 nr_changes;		/* what a listener would have noticed */
+	u32 nr_changes;		/* view and quorum changes */
 	u32 nr_resumes;
 	u64 fence_cookie;	/* of the last FENCE */
 	u32 fence_nodeid;
 	u32 fence_delay_ms;
 	u32 join_nodeid;	/* of the last MAY_JOIN */
-	bool join_settled;
+	bool join_prev_fenced;
 	u64 results[8];
 	u32 nr_results;
 	int join_error;
 	char join_text[128];
 	int evicted;		/* reason + 1 */
-	const char *last;	/* the last thing it was told */
+	const char *last_cmd;
 
-	/* The daemon dies at this: it finds that it owns nothing. */
+	/* The daemon loses its claim at this command, as if it had died. */
 	const char *die_at;
-	u32 die_after;		/* so many of these */
-	/* Refused once, for want of memory if not otherwise. */
+	u32 die_after;		/* occurrences to skip first */
+	/* This command fails once, with @fail_with or by default -ENOMEM. */
 	const char *fail_at;
 	int fail_with;
 };
 
-/* What outlives a kernel. */
+/* State that survives a reboot. */
 struct world_host {
 	u64 nodelist;		/* bit n is node n + 1; 0: all nodes of the world */
-	u32 more_votes[WORLD_NODES];
-	bool two_node;		/* with @nodelist */
+	u32 extra_votes[WORLD_NODES];
+	bool two_node;		/* used only if @nodelist is set */
 	u8 file[NODELIST_FILE_MAX];
 	size_t len;		/* 0: no such file */
 	u8 next[NODELIST_FILE_MAX];
 	size_t next_len;
-	int disk_err;		/* -EINPROGRESS: it hangs */
-	char log[16384];	/* the last lines */
+	int disk_err;		/* -EINPROGRESS: the disk hangs */
+	char log[16384];	/* the most recent lines */
 };
 
 struct world {
@@ -97,11 +97,11 @@ struct world {
 	struct vcs_bridge kernels[WORLD_NODES];
 	struct world_host hosts[WORLD_NODES];
 	struct node *nodes[WORLD_NODES];	/* NULL: no daemon */
-	u64 cut[WORLD_NODES];
-	u8 drop_type;		/* messages of this type get lost */
+	u64 blocked[WORLD_NODES];
+	u8 drop_type;		/* packets of this type are dropped */
 	bool no_corosync;
 	u32 nr_sent;
-	u32 claimed[WORLD_NODES];	/* what was said before is to be forgotten */
+	u32 claimed[WORLD_NODES];	/* number of claims */
 };
 
 extern struct world world;
@@ -111,24 +111,24 @@ static inline struct vcs_bridge *kernel(u32 n)
 	return &world.kernels[n];
 }
 
-/* Kernels that want to join, and daemons. */
+/* Creates @nr kernels that request a join, and their daemons. */
 void world_make(u32 nr, bool two_node);
-/* The same, in one view and quorate. */
+/* Also runs them until they are in one quorate view. */
 void world_form(u32 nr, bool two_node);
 void world_beats(u32 nr);
-/* A daemon begins, or is followed by another. */
-void world_daemon(u32 n);
-/* It dies, and its kernel freezes. */
+/* Starts or restarts the daemon. */
+void world_start(u32 n);
+/* Kills the daemon, which suspends the cluster in its kernel. */
 void world_kill(u32 n);
 void world_submit(u32 n, u8 byte);
-/* The same, but there is more to dispatch. */
-void world_ask(u32 n, u8 byte);
+/* Like world_submit(), but without ending the dispatch. */
+void world_queue(u32 n, u8 byte);
 void world_fenced(u32 n, enum vcs_fence_result result);
 u64 world_leave(u32 n, enum vcs_ub_how how);
-/* Node @n is out of everybody's reach. */
-void world_lose(u32 n);
-/* The machine of node @n has begun another incarnation, which wants to join. */
-void world_reborn(u32 n, u64 incarnation);
-void world_settle(void);
+/* Partitions node @n from all other nodes. */
+void world_isolate(u32 n);
+/* Gives node @n a new incarnation, which requests a join. */
+void world_rejoin(u32 n, u64 incarnation);
+void world_drain(void);
 
 #endif

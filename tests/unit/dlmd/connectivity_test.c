@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: GPL-2.0-only
-/* The way to another host's DLM, and connections to it, between two network namespaces. */
+/* Probing a peer's DLM port and monitoring its connections, between two network namespaces. */
 #include <arpa/inet.h>
 #include <errno.h>
 #include <fcntl.h>
@@ -20,15 +20,15 @@
 #include "vcsctl/probe.h"
 #include "test.h"
 
-#define TRIAL_MS	600
-#define HERE	"10.9.0.1"
-#define THERE	"10.9.0.2"
-#define HERE6	"fd09::1"
-#define THERE6	"fd09::2"
+#define PROBE_MS	600
+#define LOCAL	"10.9.0.1"
+#define PEER	"10.9.0.2"
+#define LOCAL6	"fd09::1"
+#define PEER6	"fd09::2"
 
-static int here, there = -1;	/* the namespaces */
-static bool is_root;		/* not only in a namespace: BPF needs that */
-static int dlm = -1;		/* a socket that listens there */
+static int local_ns, peer_ns = -1;
+static bool is_root;		/* real root, which BPF requires */
+static int dlm = -1;		/* the listening socket of the peer */
 
 static struct sockaddr_storage address(const char *text, int port)
 {
@@ -44,30 +44,30 @@ static struct sockaddr_storage address(const char *text, int port)
 	return addr;
 }
 
-static void run(int namespace, const char *commands)
+static void run_in(int namespace, const char *commands)
 {
 	assert_int_equal(setns(namespace, CLONE_NEWNET), 0);
 	assert_int_equal(system(commands), 0);
-	assert_int_equal(setns(here, CLONE_NEWNET), 0);
+	assert_int_equal(setns(local_ns, CLONE_NEWNET), 0);
 }
 
-static void await(int namespace, const char *condition)
+static void await_in(int namespace, const char *condition)
 {
 	char command[128];
 
 	snprintf(command, sizeof(command), "timeout 20 sh -c 'until %s; do :; done'", condition);
-	run(namespace, command);
+	run_in(namespace, command);
 }
 
-static void listen_there(const char *text)
+static void listen_on_peer(const char *text)
 {
 	struct sockaddr_storage addr = address(text, REACH_PORT);
 
-	assert_int_equal(setns(there, CLONE_NEWNET), 0);
+	assert_int_equal(setns(peer_ns, CLONE_NEWNET), 0);
 	dlm = socket(addr.ss_family, SOCK_STREAM | SOCK_NONBLOCK, 0);
 	assert_int_equal(bind(dlm, (struct sockaddr *)&addr, sizeof(addr)), 0);
 	assert_int_equal(listen(dlm, 5), 0);
-	assert_int_equal(setns(here, CLONE_NEWNET), 0);
+	assert_int_equal(setns(local_ns, CLONE_NEWNET), 0);
 }
 
 static int stop_listening(void **state)
@@ -80,121 +80,121 @@ static int stop_listening(void **state)
 
 static bool refused;
 
-static enum reach try(const char *from, const char *to)
+static enum reach probe_port(const char *from, const char *to)
 {
 	struct reach_node node = { .addr = address(to, 1234) };
 	struct sockaddr_storage local = address(from, 1234);
 
-	assert_int_equal(reach_probe(&local, &node, 1, TRIAL_MS), 0);
+	assert_int_equal(reach_probe(&local, &node, 1, PROBE_MS), 0);
 	refused = node.refused;
 	return node.reach;
 }
 
-static void test_reached(void **state)
+static void test_open_port_is_reached(void **state)
 {
-	listen_there(THERE);
-	assert_int_equal(try(HERE, THERE), REACH_ALL);
-	/* The kernel there has been told that nothing comes of it. */
-	await(there, "! ss -Htan | grep -qv LISTEN");
+	listen_on_peer(PEER);
+	assert_int_equal(probe_port(LOCAL, PEER), REACH_ALL);
+	/* The probe leaves no connection behind on the peer. */
+	await_in(peer_ns, "! ss -Htan | grep -qv LISTEN");
 	assert_int_equal(accept(dlm, NULL, NULL), -1);
 	assert_int_equal(errno, EAGAIN);
 }
 
-static bool stands_still;
+static bool delay_next_send;
 
-/* The machine is busy: after a packet this program does not run for the time of a whole trial. */
+/* Simulates a busy host: after sending, the process does not run for a whole probe timeout. */
 ssize_t sendmsg(int fd, const struct msghdr *message, int flags)
 {
 	ssize_t len = syscall(SYS_sendmsg, fd, message, flags);
 
-	if (stands_still)
-		usleep(TRIAL_MS * 1000);
-	stands_still = false;
+	if (delay_next_send)
+		usleep(PROBE_MS * 1000);
+	delay_next_send = false;
 	return len;
 }
 
-static void test_trial_stands_still(void **state)
+static void test_probe_tolerates_descheduling(void **state)
 {
-	listen_there(THERE);
-	stands_still = true;
-	assert_int_equal(try(HERE, THERE), REACH_ALL);
+	listen_on_peer(PEER);
+	delay_next_send = true;
+	assert_int_equal(probe_port(LOCAL, PEER), REACH_ALL);
 }
 
 static void test_reached_by_ipv6(void **state)
 {
-	listen_there(THERE6);
-	assert_int_equal(try(HERE6, THERE6), REACH_ALL);
+	listen_on_peer(PEER6);
+	assert_int_equal(probe_port(LOCAL6, PEER6), REACH_ALL);
 }
 
-static void test_nobody_listens(void **state)
+static void test_closed_port_is_refused(void **state)
 {
 	struct timespec from, to;
 
 	clock_gettime(CLOCK_MONOTONIC, &from);
-	assert_int_equal(try(HERE, THERE), REACH_NONE);
+	assert_int_equal(probe_port(LOCAL, PEER), REACH_NONE);
 	clock_gettime(CLOCK_MONOTONIC, &to);
 	assert_true((to.tv_sec - from.tv_sec) * 1000 +
-		    (to.tv_nsec - from.tv_nsec) / 1000000 >= TRIAL_MS - 100);
+		    (to.tv_nsec - from.tv_nsec) / 1000000 >= PROBE_MS - 100);
 	assert_true(refused);
 }
 
-/* As by a firewall: the port is open, and the answers do not come through. */
-static void test_one_way(void **state)
+/* As with a firewall, the port is open but the replies are dropped. */
+static void test_dropped_replies_are_detected(void **state)
 {
-	listen_there(THERE);
-	run(there, "ip rule add pref 5 ipproto tcp sport 21064 blackhole");
-	assert_int_equal(try(HERE, THERE), REACH_NONE);
+	listen_on_peer(PEER);
+	run_in(peer_ns, "ip rule add pref 5 ipproto tcp sport 21064 blackhole");
+	assert_int_equal(probe_port(LOCAL, PEER), REACH_NONE);
 	assert_false(refused);
-	run(there, "ip rule del pref 5");
-	assert_int_equal(try(HERE, THERE), REACH_ALL);
+	run_in(peer_ns, "ip rule del pref 5");
+	assert_int_equal(probe_port(LOCAL, PEER), REACH_ALL);
 }
 
-/* Both ends have large frames, and what is between them drops these. */
-static void test_large_packets_get_lost(void **state)
+/* Both ends use jumbo frames, but the path drops them. */
+static void test_path_mtu_fault_is_detected(void **state)
 {
-	listen_there(THERE);
-	run(here, "ip link set va mtu 9000");
-	run(there, "ip route change 10.9.0.0/24 dev vb advmss 8960");
-	assert_int_equal(try(HERE, THERE), REACH_SMALL);
-	run(here, "ip link set va mtu 1500");
-	assert_int_equal(try(HERE, THERE), REACH_ALL);
+	listen_on_peer(PEER);
+	run_in(local_ns, "ip link set va mtu 9000");
+	run_in(peer_ns, "ip route change 10.9.0.0/24 dev vb advmss 8960");
+	assert_int_equal(probe_port(LOCAL, PEER), REACH_SMALL);
+	run_in(local_ns, "ip link set va mtu 1500");
+	assert_int_equal(probe_port(LOCAL, PEER), REACH_ALL);
 }
 
-/* One that takes small frames says so, and is sent no others. */
-static void test_small_frames_there(void **state)
+/* A peer with a smaller MTU advertises it, and is sent no larger packets. */
+static void test_smaller_peer_mtu_is_respected(void **state)
 {
-	listen_there(THERE);
-	run(here, "ip link set va mtu 9000");
-	run(there, "ip route change 10.9.0.0/24 dev vb");
-	assert_int_equal(try(HERE, THERE), REACH_ALL);
-	run(here, "ip link set va mtu 1500");
+	listen_on_peer(PEER);
+	run_in(local_ns, "ip link set va mtu 9000");
+	run_in(peer_ns, "ip route change 10.9.0.0/24 dev vb");
+	assert_int_equal(probe_port(LOCAL, PEER), REACH_ALL);
+	run_in(local_ns, "ip link set va mtu 1500");
 }
 
-static void test_many_at_once(void **state)
+static void test_peers_are_probed_in_parallel(void **state)
 {
-	struct sockaddr_storage from = address(HERE, 0);
+	struct sockaddr_storage from = address(LOCAL, 0);
 	struct reach_node nodes[REACH_MAX];
 	size_t i;
 
 	for (i = 0; i < REACH_MAX; i++)
-		nodes[i].addr = address(i % 2 ? THERE : "10.9.0.3", 0);
-	listen_there(THERE);
-	assert_int_equal(reach_probe(&from, nodes, REACH_MAX, TRIAL_MS), 0);
+		nodes[i].addr = address(i % 2 ? PEER : "10.9.0.3", 0);
+	listen_on_peer(PEER);
+	assert_int_equal(reach_probe(&from, nodes, REACH_MAX, PROBE_MS), 0);
 	for (i = 0; i < REACH_MAX; i++)
 		assert_int_equal(nodes[i].reach, i % 2 ? REACH_ALL : REACH_NONE);
 }
 
-static void test_address_is_gone(void **state)
+static void test_missing_local_address_fails(void **state)
 {
-	struct reach_node node = { .addr = address(THERE, 0) };
+	struct reach_node node = { .addr = address(PEER, 0) };
 	struct sockaddr_storage from = address("10.9.0.77", 0);
 
-	assert_int_equal(reach_probe(&from, &node, 1, TRIAL_MS), -EADDRNOTAVAIL);
+	assert_int_equal(reach_probe(&from, &node, 1, PROBE_MS), -EADDRNOTAVAIL);
 }
 
-static int connect_there(void)
+static int connect_to_peer(void)
 {
-	struct sockaddr_storage to = address(THERE, REACH_PORT);
+	struct sockaddr_storage to = address(PEER, REACH_PORT);
 	int fd = socket(AF_INET, SOCK_STREAM, 0);
 
 	assert_int_equal(connect(fd, (struct sockaddr *)&to, sizeof(to)), 0);
@@ -202,68 +202,69 @@ static int connect_there(void)
 	return fd;
 }
 
-static int standing(struct tcp_conn *link)
+static int is_stalled(struct tcp_conn *conn)
 {
-	return tcp_conns_dump(AF_INET, link, 1) && link->stalled;
+	return tcp_conns_dump(AF_INET, conn, 1) && conn->stalled;
 }
 
-static int await_standing(struct tcp_conn *link)
+static int await_stall(struct tcp_conn *conn)
 {
 	int i;
 
-	for (i = 0; i < 50 && !standing(link); i++)
+	for (i = 0; i < 50 && !is_stalled(conn); i++)
 		usleep(100000);
 	return i;
 }
 
-/* A firewall has forgotten it, and would let another one pass. */
-static void test_connection_stands_still(void **state)
+/* A firewall has lost the state of this connection, but would pass a new one. */
+static void test_stalled_connection_is_reset(void **state)
 {
-	struct sockaddr_storage to = address(THERE, 0);
-	struct tcp_conn link;
+	struct sockaddr_storage to = address(PEER, 0);
+	struct tcp_conn conn;
 	int fd;
 
-	listen_there(THERE);
-	fd = connect_there();
-	assert_int_equal(standing(&link), 0);
-	run(there, "ip rule add pref 5 ipproto tcp sport 21064 blackhole");
+	listen_on_peer(PEER);
+	fd = connect_to_peer();
+	assert_int_equal(is_stalled(&conn), 0);
+	run_in(peer_ns, "ip rule add pref 5 ipproto tcp sport 21064 blackhole");
 	assert_int_equal(send(fd, "", 1, 0), 1);
-	assert_in_range(await_standing(&link), 5, 30);
-	run(there, "ip rule del pref 5");
-	assert_memory_equal(&link.peer, &to, sizeof(to));
-	assert_false(link.sndbuf_full);
-	assert_int_equal(tcp_conn_reset(&link), 0);
+	assert_in_range(await_stall(&conn), 5, 30);
+	run_in(peer_ns, "ip rule del pref 5");
+	assert_memory_equal(&conn.peer, &to, sizeof(to));
+	assert_false(conn.sndbuf_full);
+	assert_int_equal(tcp_conn_reset(&conn), 0);
 	assert_int_equal(send(fd, "", 1, MSG_NOSIGNAL), -1);
 	assert_int_equal(errno, ECONNABORTED);
-	assert_int_equal(standing(&link), 0);
+	assert_int_equal(is_stalled(&conn), 0);
 	close(fd);
 }
 
-/* A firewall of this machine, or a missing route: nothing is sent, so nothing is sent again. */
-static void test_nothing_leaves(void **state)
+/* With a local firewall or a missing route, nothing is sent, so TCP counts no retransmission. */
+static void test_local_drop_is_a_stall(void **state)
 {
-	struct tcp_conn link;
+	struct tcp_conn conn;
 	int fd;
 
-	listen_there(THERE);
-	fd = connect_there();
-	assert_int_equal(tcp_conns_dump(AF_INET, &link, 1), 1);
-	assert_true(link.used_for_tx);
-	run(here, "ip rule add pref 5 ipproto tcp dport 21064 blackhole && ip route flush cache");
+	listen_on_peer(PEER);
+	fd = connect_to_peer();
+	assert_int_equal(tcp_conns_dump(AF_INET, &conn, 1), 1);
+	assert_true(conn.used_for_tx);
+	run_in(local_ns,
+	       "ip rule add pref 5 ipproto tcp dport 21064 blackhole && ip route flush cache");
 	assert_int_equal(send(fd, "", 1, 0), 1);
-	assert_in_range(await_standing(&link), 5, 49);
-	run(here, "ip rule del pref 5");
-	assert_int_equal(tcp_conn_reset(&link), 0);
+	assert_in_range(await_stall(&conn), 5, 49);
+	run_in(local_ns, "ip rule del pref 5");
+	assert_int_equal(tcp_conn_reset(&conn), 0);
 	close(fd);
 }
 
-static void test_knock_ends_with_a_reset(void **state)
+static void test_reconnect_trigger_sends_reset(void **state)
 {
-	struct sockaddr_storage from = address(HERE, 0), to = address(THERE, 0);
+	struct sockaddr_storage from = address(LOCAL, 0), to = address(PEER, 0);
 	char byte;
 	int fd;
 
-	listen_there(THERE);
+	listen_on_peer(PEER);
 	tcp_trigger_reconnect(&from, &to, 1);
 	fd = accept(dlm, NULL, NULL);
 	assert_int_equal(recv(fd, &byte, 1, 0), -1);
@@ -271,71 +272,71 @@ static void test_knock_ends_with_a_reset(void **state)
 	close(fd);
 }
 
-/* A connection whose data nobody acknowledges, until rule 5 is deleted. */
-static int connect_unanswered(void)
+/* Returns a connection whose data is not acknowledged until rule 5 is deleted. */
+static int connect_unacked(void)
 {
 	int fd;
 
-	listen_there(THERE);
-	fd = connect_there();
-	run(there, "ip rule add pref 5 ipproto tcp sport 21064 blackhole");
+	listen_on_peer(PEER);
+	fd = connect_to_peer();
+	run_in(peer_ns, "ip rule add pref 5 ipproto tcp sport 21064 blackhole");
 	return fd;
 }
 
-/* The other end claims no turn. */
-static void judge_and_renew(struct link paths[2])
+/* The peer does not claim the reset token. */
+static void update_and_reconnect(struct link links[2])
 {
-	links_update(paths, 2, 0, false);
-	token_update(&paths[1].token, true, false);
-	links_reconnect(paths, 2, 0);
+	links_update(links, 2, 0, false);
+	token_update(&links[1].token, true, false);
+	links_reconnect(links, 2, 0);
 }
 
-/* The DLM waits for room in the buffer. */
-static void test_full_connection(void **state)
+/* The DLM waits for space in the send buffer. */
+static void test_full_connection_is_not_reset(void **state)
 {
-	struct link paths[] = {
-		{ .addr = address(HERE, 0) }, { .addr = address(THERE, 0), .reach = REACH_ALL },
+	struct link links[] = {
+		{ .addr = address(LOCAL, 0) }, { .addr = address(PEER, 0), .reach = REACH_ALL },
 	};
 	static const char data[4096];
-	struct tcp_conn link;
+	struct tcp_conn conn;
 	int fd;
 
-	fd = connect_unanswered();
+	fd = connect_unacked();
 	while (send(fd, data, sizeof(data), MSG_DONTWAIT) > 0)
 		;
-	assert_in_range(await_standing(&link), 5, 30);
-	run(there, "ip rule del pref 5");
-	assert_true(link.sndbuf_full);
-	/* A newer DLM would not notice its end. */
-	judge_and_renew(paths);
-	assert_non_null(paths[1].fault);
-	assert_int_equal(tcp_conns_dump(AF_INET, &link, 1), 1);
-	assert_int_equal(tcp_conn_reset(&link), 0);
+	assert_in_range(await_stall(&conn), 5, 30);
+	run_in(peer_ns, "ip rule del pref 5");
+	assert_true(conn.sndbuf_full);
+	/* A newer DLM would miss a reset, so the connection must remain. */
+	update_and_reconnect(links);
+	assert_non_null(links[1].fault);
+	assert_int_equal(tcp_conns_dump(AF_INET, &conn, 1), 1);
+	assert_int_equal(tcp_conn_reset(&conn), 0);
 	close(fd);
 }
 
 /* The peer acknowledges every window probe, so TCP counts no retransmission. */
 static void test_peer_does_not_read(void **state)
 {
-	struct link paths[] = {
-		{ .addr = address(HERE, 0) }, { .addr = address(THERE, 0), .reach = REACH_ALL },
+	struct link links[] = {
+		{ .addr = address(LOCAL, 0) }, { .addr = address(PEER, 0), .reach = REACH_ALL },
 	};
 	static const struct witnesses none;
 	static const char data[4096];
-	struct tcp_conn link;
+	struct tcp_conn conn;
 	int fd;
 
-	listen_there(THERE);
-	fd = connect_there();
+	listen_on_peer(PEER);
+	fd = connect_to_peer();
 	while (send(fd, data, sizeof(data), MSG_DONTWAIT) > 0)
 		;
-	await(here, "ss -Hto | grep -q persist");
-	assert_in_range(await_standing(&link), 0, 49);
-	judge_and_renew(paths);
-	assert_non_null(paths[1].fault);
-	assert_int_equal(links_find_suspects(paths, 2, 0, &none), 1 << 1);
-	assert_int_equal(tcp_conns_dump(AF_INET, &link, 1), 1);
-	assert_int_equal(tcp_conn_reset(&link), 0);
+	await_in(local_ns, "ss -Hto | grep -q persist");
+	assert_in_range(await_stall(&conn), 0, 49);
+	update_and_reconnect(links);
+	assert_non_null(links[1].fault);
+	assert_int_equal(links_find_suspects(links, 2, 0, &none), 1 << 1);
+	assert_int_equal(tcp_conns_dump(AF_INET, &conn, 1), 1);
+	assert_int_equal(tcp_conn_reset(&conn), 0);
 	close(fd);
 }
 
@@ -344,74 +345,74 @@ static int measure_loss(const char *from, const char *to)
 	struct reach_node node = { .addr = address(to, 1234) };
 	struct sockaddr_storage local = address(from, 1234);
 
-	reach_measure_loss(&local, &node, 1, TRIAL_MS);
+	reach_measure_loss(&local, &node, 1, PROBE_MS);
 	return node.loss;
 }
 
 /* Each probe has its own source port, from 960 to 1023. */
 static void test_loss_is_measured(void **state)
 {
-	assert_int_equal(measure_loss(HERE, THERE), 0);
-	listen_there(THERE6);
-	assert_int_equal(measure_loss(HERE6, THERE6), 0);
+	assert_int_equal(measure_loss(LOCAL, PEER), 0);
+	listen_on_peer(PEER6);
+	assert_int_equal(measure_loss(LOCAL6, PEER6), 0);
 	assert_int_equal(accept(dlm, NULL, NULL), -1);
 
-	run(there, "ip rule add pref 5 ipproto tcp dport 980-995 blackhole");
-	assert_int_equal(measure_loss(HERE, THERE), 25);
+	run_in(peer_ns, "ip rule add pref 5 ipproto tcp dport 980-995 blackhole");
+	assert_int_equal(measure_loss(LOCAL, PEER), 25);
 	/* An outage that begins during the measurement is not loss. */
-	run(there, "ip rule add pref 5 ipproto tcp dport 996-1023 blackhole");
-	assert_int_equal(measure_loss(HERE, THERE), 0);
-	run(there, "ip rule add pref 5 ipproto tcp dport 960-979 blackhole");
-	assert_int_equal(measure_loss(HERE, THERE), REACH_LOSS_UNKNOWN);
-	run(there, "for i in 1 2 3; do ip rule del pref 5; done");
+	run_in(peer_ns, "ip rule add pref 5 ipproto tcp dport 996-1023 blackhole");
+	assert_int_equal(measure_loss(LOCAL, PEER), 0);
+	run_in(peer_ns, "ip rule add pref 5 ipproto tcp dport 960-979 blackhole");
+	assert_int_equal(measure_loss(LOCAL, PEER), REACH_LOSS_UNKNOWN);
+	run_in(peer_ns, "for i in 1 2 3; do ip rule del pref 5; done");
 }
 
-static void test_connection_is_not_made(void **state)
+static void test_hung_connect_is_a_stall(void **state)
 {
 	struct sockaddr_storage to = address("10.9.0.3", REACH_PORT);
 	struct sockaddr_storage addr = address("10.9.0.3", 0);
 	int fd = socket(AF_INET, SOCK_STREAM | SOCK_NONBLOCK, 0);
-	struct tcp_conn link;
+	struct tcp_conn conn;
 
-	run(here, "ip neigh replace 10.9.0.3 lladdr 02:00:00:00:00:03 dev va");
+	run_in(local_ns, "ip neigh replace 10.9.0.3 lladdr 02:00:00:00:00:03 dev va");
 	assert_int_equal(connect(fd, (struct sockaddr *)&to, sizeof(to)), -1);
-	assert_in_range(await_standing(&link), 5, 30);
-	assert_memory_equal(&link.peer, &addr, sizeof(addr));
+	assert_in_range(await_stall(&conn), 5, 30);
+	assert_memory_equal(&conn.peer, &addr, sizeof(addr));
 	close(fd);
 }
 
-/* The DLM there has given up the connection by which it sent; that of this end is still there. */
+/* The peer's DLM has closed its sending connection, but the local DLM's connection remains. */
 static void test_connection_is_missing(void **state)
 {
-	struct link paths[] = {
-		{ .addr = address(THERE, 0) },
-		{ .addr = address(HERE, 0), .reach = REACH_ALL, .is_needed = true },
+	struct link links[] = {
+		{ .addr = address(PEER, 0) },
+		{ .addr = address(LOCAL, 0), .reach = REACH_ALL, .is_needed = true },
 	};
 	int fd, accepted;
 
-	listen_there(THERE);
-	fd = connect_there();
+	listen_on_peer(PEER);
+	fd = connect_to_peer();
 	accepted = accept(dlm, NULL, NULL);
-	assert_int_equal(setns(there, CLONE_NEWNET), 0);
-	assert_int_equal(links_find_stalled(paths, 2, 0), 1 << 1);
+	assert_int_equal(setns(peer_ns, CLONE_NEWNET), 0);
+	assert_int_equal(links_find_stalled(links, 2, 0), 1 << 1);
 	assert_int_equal(send(accepted, "", 1, 0), 1);
-	assert_int_equal(links_find_stalled(paths, 2, 0), 0);
+	assert_int_equal(links_find_stalled(links, 2, 0), 0);
 	close(fd);
 	close(accepted);
 
-	assert_int_equal(setns(here, CLONE_NEWNET), 0);
-	fd = connect_there();
+	assert_int_equal(setns(local_ns, CLONE_NEWNET), 0);
+	fd = connect_to_peer();
 	accepted = accept(dlm, NULL, NULL);
-	assert_int_equal(setns(there, CLONE_NEWNET), 0);
-	judge_and_renew(paths);
-	judge_and_renew(paths);
-	assert_int_equal(setns(here, CLONE_NEWNET), 0);
+	assert_int_equal(setns(peer_ns, CLONE_NEWNET), 0);
+	update_and_reconnect(links);
+	update_and_reconnect(links);
+	assert_int_equal(setns(local_ns, CLONE_NEWNET), 0);
 	assert_int_equal(send(accepted, "", 1, MSG_NOSIGNAL), -1);
 	close(fd);
 	close(accepted);
 }
 
-static void test_ends_take_turns(void **state)
+static void test_only_one_end_holds_the_token(void **state)
 {
 	struct reset_token first = { 0 }, second = { 0 };
 
@@ -434,87 +435,87 @@ static void test_ends_take_turns(void **state)
 	assert_true(token_use(&second, TOKEN_HOLD_MS));
 }
 
-static void test_waiting_for_turn_is_not_overdue(void **state)
+static void test_token_wait_does_not_time_out(void **state)
 {
-	struct link paths[] = {
-		{ .addr = address(HERE, 0) }, { .addr = address(THERE, 0), .reach = REACH_ALL },
+	struct link links[] = {
+		{ .addr = address(LOCAL, 0) }, { .addr = address(PEER, 0), .reach = REACH_ALL },
 	};
-	struct tcp_conn link;
+	struct tcp_conn conn;
 	int fd;
 
-	fd = connect_unanswered();
+	fd = connect_unacked();
 	assert_int_equal(send(fd, "", 1, 0), 1);
-	assert_in_range(await_standing(&link), 5, 30);
-	links_update(paths, 2, 0, false);
-	paths[1].since_ms = 0;
-	judge_and_renew(paths);
-	run(there, "ip rule del pref 5");
-	assert_int_equal(paths[1].since_ms, paths[1].last_ms);
-	assert_int_equal(tcp_conns_dump(AF_INET, &link, 1), 0);
+	assert_in_range(await_stall(&conn), 5, 30);
+	links_update(links, 2, 0, false);
+	links[1].since_ms = 0;
+	update_and_reconnect(links);
+	run_in(peer_ns, "ip rule del pref 5");
+	assert_int_equal(links[1].since_ms, links[1].last_ms);
+	assert_int_equal(tcp_conns_dump(AF_INET, &conn, 1), 0);
 	close(fd);
 }
 
-/* In a child: the filter lasts as long as its process. */
-static void test_only_nodes_may_call(void **state)
+/* Runs in a child process, because the filter lasts as long as its process. */
+static void test_filter_admits_only_nodes(void **state)
 {
-	struct sockaddr_storage node = address(HERE, 0);
+	struct sockaddr_storage node = address(LOCAL, 0);
 	int status;
 
 	if (!is_root)
 		skip();
-	listen_there(THERE);
+	listen_on_peer(PEER);
 	if (!fork()) {
-		setns(there, CLONE_NEWNET);
+		setns(peer_ns, CLONE_NEWNET);
 		port_filter_attach();
-		setns(here, CLONE_NEWNET);
-		if (try(HERE, THERE) != REACH_NONE)
+		setns(local_ns, CLONE_NEWNET);
+		if (probe_port(LOCAL, PEER) != REACH_NONE)
 			_exit(1);
 		port_filter_allow(&node);
-		_exit(try(HERE, THERE) == REACH_ALL ? 0 : 2);
+		_exit(probe_port(LOCAL, PEER) == REACH_ALL ? 0 : 2);
 	}
 	assert_true(wait(&status) > 0 && WIFEXITED(status));
 	assert_int_equal(WEXITSTATUS(status), 0);
 }
 
-/* A node there sends @text to a port of @to, again and again. */
-static bool hears_cluster(const char *to, const char *text, char *from)
+/* The peer repeatedly sends @text to a port of @to. Returns true if that looks like a cluster. */
+static bool detects_cluster(const char *to, const char *text, char *from)
 {
 	struct sockaddr_storage addr = address(to, 5441);
 	pid_t pid = fork();
-	bool heard;
+	bool detected;
 	int fd;
 
 	if (!pid) {
 		prctl(PR_SET_PDEATHSIG, SIGKILL);
-		setns(there, CLONE_NEWNET);
+		setns(peer_ns, CLONE_NEWNET);
 		fd = socket(addr.ss_family, SOCK_DGRAM, 0);
 		for (;; usleep(10000))
 			sendto(fd, text, strlen(text), 0, (struct sockaddr *)&addr, sizeof(addr));
 	}
-	heard = cluster_detect_heartbeat(from, INET6_ADDRSTRLEN);
+	detected = cluster_detect_heartbeat(from, INET6_ADDRSTRLEN);
 	kill(pid, SIGKILL);
 	waitpid(pid, NULL, 0);
-	return heard;
+	return detected;
 }
 
-static void test_cluster_runs(void **state)
+static void test_running_cluster_is_detected(void **state)
 {
-	struct sockaddr_storage own = address(HERE, 5441);
+	struct sockaddr_storage own = address(LOCAL, 5441);
 	int fd = socket(AF_INET, SOCK_DGRAM, 0);
 	char from[INET6_ADDRSTRLEN];
 
-	assert_true(hears_cluster(HERE, "cman and more", from));
-	assert_string_equal(from, THERE);
-	assert_true(hears_cluster(HERE6, "cman and more", from));
-	assert_string_equal(from, THERE6);
-	assert_false(hears_cluster(HERE, "something else", from));
-	/* This machine is in that cluster. */
+	assert_true(detects_cluster(LOCAL, "cman and more", from));
+	assert_string_equal(from, PEER);
+	assert_true(detects_cluster(LOCAL6, "cman and more", from));
+	assert_string_equal(from, PEER6);
+	assert_false(detects_cluster(LOCAL, "something else", from));
+	/* This host is itself a member of that cluster. */
 	assert_int_equal(bind(fd, (struct sockaddr *)&own, sizeof(own)), 0);
-	assert_false(hears_cluster(HERE, "cman and more", from));
+	assert_false(detects_cluster(LOCAL, "cman and more", from));
 	close(fd);
 }
 
-static pid_t begin_there(void)
+static pid_t create_peer_ns(void)
 {
 	char path[64];
 	int ready[2];
@@ -530,12 +531,12 @@ static pid_t begin_there(void)
 	}
 	assert_int_equal(read(ready[0], path, 1), 1);
 	snprintf(path, sizeof(path), "/proc/%d/ns/net", pid);
-	there = open(path, O_RDONLY | O_CLOEXEC);
-	assert_true(there >= 0);
+	peer_ns = open(path, O_RDONLY | O_CLOEXEC);
+	assert_true(peer_ns >= 0);
 	return pid;
 }
 
-/* Without root's rights this is root in a namespace of its own. */
+/* An unprivileged user becomes root in a new user namespace. */
 static void become_root(void)
 {
 	char line[32];
@@ -550,57 +551,56 @@ static void become_root(void)
 	close(fd);
 }
 
-static int begin(void **state)
+static int setup(void **state)
 {
 	char command[128];
 	pid_t pid;
 
 	become_root();
 	assert_int_equal(unshare(CLONE_NEWNET), 0);
-	here = open("/proc/self/ns/net", O_RDONLY | O_CLOEXEC);
-	pid = begin_there();
-	snprintf(command, sizeof(command),
-		 "ip link add va type veth peer name vb netns %d", pid);
-	run(here, command);
+	local_ns = open("/proc/self/ns/net", O_RDONLY | O_CLOEXEC);
+	pid = create_peer_ns();
+	snprintf(command, sizeof(command), "ip link add va type veth peer name vb netns %d", pid);
+	run_in(local_ns, command);
 	kill(pid, SIGKILL);
 	waitpid(pid, NULL, 0);
-	run(here, "ip link set va up");
-	run(here, "ip address add " HERE "/24 dev va");
-	run(here, "ip address add " HERE6 "/64 dev va nodad");
-	run(there, "ip link set vb up");
-	run(there, "ip address add " THERE "/24 dev vb");
-	run(there, "ip address add " THERE6 "/64 dev vb nodad");
-	/* A link drops packets until a worker of the kernel has seen its carrier. */
-	await(here, "ip -o link show va | grep -q state.UP");
-	await(there, "ip -o link show vb | grep -q state.UP");
+	run_in(local_ns, "ip link set va up");
+	run_in(local_ns, "ip address add " LOCAL "/24 dev va");
+	run_in(local_ns, "ip address add " LOCAL6 "/64 dev va nodad");
+	run_in(peer_ns, "ip link set vb up");
+	run_in(peer_ns, "ip address add " PEER "/24 dev vb");
+	run_in(peer_ns, "ip address add " PEER6 "/64 dev vb nodad");
+	/* A link drops packets until a kernel worker has seen its carrier. */
+	await_in(local_ns, "ip -o link show va | grep -q state.UP");
+	await_in(peer_ns, "ip -o link show vb | grep -q state.UP");
 	return 0;
 }
 
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
-		cmocka_unit_test_teardown(test_reached, stop_listening),
-		cmocka_unit_test_teardown(test_trial_stands_still, stop_listening),
+		cmocka_unit_test_teardown(test_open_port_is_reached, stop_listening),
+		cmocka_unit_test_teardown(test_probe_tolerates_descheduling, stop_listening),
 		cmocka_unit_test_teardown(test_reached_by_ipv6, stop_listening),
-		cmocka_unit_test(test_nobody_listens),
-		cmocka_unit_test_teardown(test_one_way, stop_listening),
-		cmocka_unit_test_teardown(test_large_packets_get_lost, stop_listening),
-		cmocka_unit_test_teardown(test_small_frames_there, stop_listening),
-		cmocka_unit_test_teardown(test_many_at_once, stop_listening),
-		cmocka_unit_test(test_address_is_gone),
-		cmocka_unit_test_teardown(test_connection_stands_still, stop_listening),
-		cmocka_unit_test_teardown(test_nothing_leaves, stop_listening),
-		cmocka_unit_test_teardown(test_knock_ends_with_a_reset, stop_listening),
-		cmocka_unit_test_teardown(test_full_connection, stop_listening),
+		cmocka_unit_test(test_closed_port_is_refused),
+		cmocka_unit_test_teardown(test_dropped_replies_are_detected, stop_listening),
+		cmocka_unit_test_teardown(test_path_mtu_fault_is_detected, stop_listening),
+		cmocka_unit_test_teardown(test_smaller_peer_mtu_is_respected, stop_listening),
+		cmocka_unit_test_teardown(test_peers_are_probed_in_parallel, stop_listening),
+		cmocka_unit_test(test_missing_local_address_fails),
+		cmocka_unit_test_teardown(test_stalled_connection_is_reset, stop_listening),
+		cmocka_unit_test_teardown(test_local_drop_is_a_stall, stop_listening),
+		cmocka_unit_test_teardown(test_reconnect_trigger_sends_reset, stop_listening),
+		cmocka_unit_test_teardown(test_full_connection_is_not_reset, stop_listening),
 		cmocka_unit_test_teardown(test_connection_is_missing, stop_listening),
 		cmocka_unit_test_teardown(test_peer_does_not_read, stop_listening),
 		cmocka_unit_test_teardown(test_loss_is_measured, stop_listening),
-		cmocka_unit_test(test_ends_take_turns),
-		cmocka_unit_test_teardown(test_waiting_for_turn_is_not_overdue, stop_listening),
-		cmocka_unit_test_teardown(test_only_nodes_may_call, stop_listening),
-		cmocka_unit_test(test_cluster_runs),
-		cmocka_unit_test(test_connection_is_not_made),
+		cmocka_unit_test(test_only_one_end_holds_the_token),
+		cmocka_unit_test_teardown(test_token_wait_does_not_time_out, stop_listening),
+		cmocka_unit_test_teardown(test_filter_admits_only_nodes, stop_listening),
+		cmocka_unit_test(test_running_cluster_is_detected),
+		cmocka_unit_test(test_hung_connect_is_a_stall),
 	};
 
-	return cmocka_run_group_tests(tests, begin, NULL);
+	return cmocka_run_group_tests(tests, setup, NULL);
 }

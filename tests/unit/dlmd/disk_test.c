@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: GPL-2.0-only
-/* The disk that journals are replayed on. A file in memory stands for it. */
+/* Disk access for journal replay, on a memfd that stands in for the disk. */
 #include <errno.h>
 #include <fcntl.h>
 #include <stdio.h>
@@ -22,14 +22,14 @@ FILE *__wrap_fopen(const char *path, const char *mode)
 	return fmemopen((char *)text, strlen(text), mode);
 }
 
-int __wrap_open(const char *path, int how, ...)
+int __wrap_open(const char *path, int open_flags, ...)
 {
 	int fd = memfd_create("disk", MFD_ALLOW_SEALING);
 
 	assert_string_equal(path, "/dev/sda");
 	assert_int_equal(ftruncate(fd, BLOCKS * DISK_ALIGN), 0);
 	assert_int_equal(fcntl(fd, F_ADD_SEALS, F_SEAL_GROW), 0);
-	flags = how;
+	flags = open_flags;
 	return fd;
 }
 
@@ -40,25 +40,25 @@ int __wrap_fdatasync(int fd)
 	return -1;
 }
 
-static int begin(void **state)
+static int setup(void **state)
 {
 	return !disk_open(&disk, 8 << 8, true);
 }
 
-static int end(void **state)
+static int teardown(void **state)
 {
 	disk_close(&disk);
 	return 0;
 }
 
-/* Other nodes write to it: what this one has in its cache is old. */
-static void test_no_cache(void **state)
+/* Other nodes write to the disk, so the local page cache would be stale. */
+static void test_page_cache_is_bypassed(void **state)
 {
 	assert_true(flags & O_DIRECT);
 	assert_int_equal(disk.size, BLOCKS * DISK_ALIGN);
 }
 
-static void test_one_write_fails(void **state)
+static void test_failed_write_fails_the_batch(void **state)
 {
 	static char block[DISK_ALIGN] = "written", read[DISK_ALIGN];
 	const struct disk_write writes[] = {
@@ -72,7 +72,7 @@ static void test_one_write_fails(void **state)
 	assert_false(disk.read(&disk, BLOCKS * DISK_ALIGN, read, DISK_ALIGN));
 }
 
-static void test_sync_fails(void **state)
+static void test_sync_error_is_reported(void **state)
 {
 	assert_false(disk.sync(&disk));
 }
@@ -80,10 +80,10 @@ static void test_sync_fails(void **state)
 int main(void)
 {
 	static const struct CMUnitTest tests[] = {
-		cmocka_unit_test(test_no_cache),
-		cmocka_unit_test(test_one_write_fails),
-		cmocka_unit_test(test_sync_fails),
+		cmocka_unit_test(test_page_cache_is_bypassed),
+		cmocka_unit_test(test_failed_write_fails_the_batch),
+		cmocka_unit_test(test_sync_error_is_reported),
 	};
 
-	return cmocka_run_group_tests(tests, begin, end);
+	return cmocka_run_group_tests(tests, setup, teardown);
 }

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: GPL-2.0-only
-/* S9: what vcs-dlmd concludes from the files of a GFS2. Other nodes act on that. */
+/* S9: the state that vcs-dlmd derives from GFS2's sysfs files, on which other nodes rely. */
 #include <errno.h>
 #include <linux/netlink.h>
 #include <stdio.h>
@@ -13,12 +13,12 @@
 
 static struct gfs2 {
 	bool blocked, withdrawn;
-	bool no_journal;	/* it is being mounted, and the DLM has not recovered */
-	bool checked;		/* its own journal */
+	bool no_journal;	/* mounting, and the DLM has not recovered yet */
+	bool checked;		/* GFS2 has checked its own journal */
 	bool spectator;
 	int journal;
 	bool remote_withdraw;
-	bool unreadable;	/* until the log has a line */
+	bool unreadable;	/* cleared by the next log message */
 } fs;
 
 static unsigned int reads;
@@ -39,7 +39,7 @@ void log_text(int priority, const char *fmt, ...)
 }
 
 /* Every second read fails. */
-void __wrap_sysfs_read(char *text, size_t size, const char *folder, const char *file)
+void __wrap_sysfs_read(char *text, size_t size, const char *dir, const char *file)
 {
 	assert_true(reads < 1000);
 	if (reads++ % 2 || fs.unreadable)
@@ -59,9 +59,9 @@ bool __wrap_sysfs_may_exist(const char *path)
 	return path;
 }
 
-bool __wrap_sysfs_write_int(int64_t number, const char *folder, const char *file)
+bool __wrap_sysfs_write_int(int64_t number, const char *dir, const char *file)
 {
-	return number >= 0 && folder && file;
+	return number >= 0 && dir && file;
 }
 
 bool __wrap_sysfs_write(const void *data, size_t len, const char *fmt, ...)
@@ -79,24 +79,24 @@ bool __wrap_sysfs_rmdir(const char *path)
 	return record("-%s ", strrchr(path, '/') + 1);
 }
 
-static enum gfs2_lock_state locks_of(struct gfs2 state)
+static enum gfs2_lock_state lock_state(struct gfs2 state)
 {
 	fs = state;
 	return gfs2_check_locks("alpha", "data");
 }
 
-static void test_who_has_seen_all_replayed(void **state)
+static void test_lock_state_follows_sysfs(void **state)
 {
-	assert_int_equal(locks_of((struct gfs2){ .checked = true }), GFS2_LOCKS_RECOVERED);
-	assert_int_equal(locks_of((struct gfs2){ .checked = true, .blocked = true }),
+	assert_int_equal(lock_state((struct gfs2){ .checked = true }), GFS2_LOCKS_RECOVERED);
+	assert_int_equal(lock_state((struct gfs2){ .checked = true, .blocked = true }),
 			 GFS2_LOCKS_BLOCKED);
-	assert_int_equal(locks_of((struct gfs2){ .checked = true, .withdrawn = true }),
+	assert_int_equal(lock_state((struct gfs2){ .checked = true, .withdrawn = true }),
 			 GFS2_LOCKS_UNBLOCKED);
-	assert_int_equal(locks_of((struct gfs2){ .no_journal = true }), GFS2_LOCKS_BLOCKED);
-	assert_int_equal(locks_of((struct gfs2){ .checked = false }), GFS2_LOCKS_UNBLOCKED);
+	assert_int_equal(lock_state((struct gfs2){ .no_journal = true }), GFS2_LOCKS_BLOCKED);
+	assert_int_equal(lock_state((struct gfs2){ .checked = false }), GFS2_LOCKS_UNBLOCKED);
 }
 
-static void test_who_may_be_unblocked(void **state)
+static void test_only_joined_mount_waits_for_replay(void **state)
 {
 	fs = (struct gfs2){ .blocked = true };
 	assert_true(gfs2_waits_for_replay("alpha", "data"));
@@ -106,7 +106,7 @@ static void test_who_may_be_unblocked(void **state)
 	assert_false(gfs2_waits_for_replay("alpha", "data"));
 }
 
-static void test_who_replays(void **state)
+static void test_spectator_does_not_replay(void **state)
 {
 	fs = (struct gfs2){ .checked = true };
 	assert_true(gfs2_start_replay("alpha", "data", 1));
@@ -168,19 +168,20 @@ ssize_t __wrap_recvfrom(int fd, char *data, size_t len, int flags, struct sockad
 	return len;
 }
 
-static void on_replayed(const char *space, uint32_t journal, bool replayed)
+static void on_replayed(const char *ls_name, uint32_t journal, bool replayed)
 {
-	assert_true(record("%s %u %d", space, journal, replayed));
+	assert_true(record("%s %u %d", ls_name, journal, replayed));
 }
 
 static const char *deliver_uevent(const char *text, uint32_t sender)
 {
+	const struct uevent_ops ops = { .replay_done = on_replayed };
+
 	*actions = '\0';
 	will_return(__wrap_recvfrom, text);
 	will_return(__wrap_recvfrom, sender);
 	will_return(__wrap_recvfrom, NULL);
-	assert_true(
-		uevent_dispatch(0, "alpha", &(struct uevent_ops){ .replay_done = on_replayed }));
+	assert_true(uevent_dispatch(0, "alpha", &ops));
 	return actions;
 }
 
@@ -198,9 +199,9 @@ static void test_recovery_uevents(void **state)
 int main(void)
 {
 	static const struct CMUnitTest tests[] = {
-		cmocka_unit_test(test_who_has_seen_all_replayed),
-		cmocka_unit_test(test_who_may_be_unblocked),
-		cmocka_unit_test(test_who_replays),
+		cmocka_unit_test(test_lock_state_follows_sysfs),
+		cmocka_unit_test(test_only_joined_mount_waits_for_replay),
+		cmocka_unit_test(test_spectator_does_not_replay),
 		cmocka_unit_test(test_log_names_unreadable_file),
 		cmocka_unit_test(test_journal_in_use),
 		cmocka_unit_test(test_member_directories),

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: GPL-2.0-only
-/* The state that a vcs-dlmd hands over, and the program that follows: this one, in other roles. */
+/* The state handover of vcs-dlmd. This test program also acts as the new daemon. */
 #include <fcntl.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -10,14 +10,14 @@
 #include "vcs-dlmd/handover.h"
 #include "test.h"
 
-enum { TOOK_OVER = 7, GOES_ON };
+enum { TOOK_OVER = 7, CONTINUED };
 
 struct state {
 	int number;
 	char text[100];
 };
 
-static const struct state told = { 42, "a lock" };
+static const struct state expected = { 42, "a lock" };
 
 void log_text(int priority, const char *fmt, ...)
 {
@@ -25,7 +25,7 @@ void log_text(int priority, const char *fmt, ...)
 
 static void write_state(struct handover *h)
 {
-	struct state state = told;
+	struct state state = expected;
 
 	if (!handover_open_save(h))
 		abort();
@@ -34,7 +34,7 @@ static void write_state(struct handover *h)
 	fflush(h->file);
 }
 
-static bool is_whole(int fd, struct state *state)
+static bool is_complete(int fd, struct state *state)
 {
 	struct handover h;
 
@@ -48,11 +48,11 @@ static bool read_state(int fd)
 {
 	struct state state;
 
-	return is_whole(fd, &state) && state.number == told.number &&
-	       !strcmp(state.text, told.text);
+	return is_complete(fd, &state) && state.number == expected.number &&
+	       !strcmp(state.text, expected.text);
 }
 
-static void whole_test(void **state)
+static void complete_state_is_accepted(void **state)
 {
 	struct handover h;
 
@@ -61,8 +61,7 @@ static void whole_test(void **state)
 	fclose(h.file);
 }
 
-/* Wherever it ends. */
-static void cut_off_test(void **state)
+static void truncated_state_is_refused(void **state)
 {
 	struct handover h;
 	long len;
@@ -75,7 +74,7 @@ static void cut_off_test(void **state)
 	fclose(h.file);
 }
 
-static void longer_test(void **state)
+static void trailing_data_is_refused(void **state)
 {
 	struct handover h;
 
@@ -86,68 +85,68 @@ static void longer_test(void **state)
 	fclose(h.file);
 }
 
-/* As long as a whole, but of another release. */
-static void other_layout_test(void **state)
+/* The state has the right length, but the layout of another release. */
+static void other_layout_is_refused(void **state)
 {
-	struct state of_then = told, read;
+	struct state reordered = expected, read;
 	struct handover h;
 
 	assert_true(handover_open_save(&h));
-	TRANSFER(&h, of_then.text);
-	TRANSFER(&h, of_then.number);
+	TRANSFER(&h, reordered.text);
+	TRANSFER(&h, reordered.number);
 	fflush(h.file);
-	assert_false(is_whole(dup(fileno(h.file)), &read));
+	assert_false(is_complete(dup(fileno(h.file)), &read));
 	fclose(h.file);
 }
 
-/* How the process ends in which a daemon hands over to a program with this trial. */
-static int hand_over(const char *trial)
+/* Returns the exit status of a handover in which the "--try" run behaves as @try_mode specifies. */
+static int hand_over(const char *try_mode)
 {
 	int status, fds[1] = { open("/dev/null", O_RDONLY | O_CLOEXEC) };
 	struct handover h;
 	pid_t pid = fork();
 
 	if (!pid) {
-		setenv("TRIAL", trial, 1);
+		setenv("TRY_MODE", try_mode, 1);
 		handover_init();
 		write_state(&h);
 		handover_exec(&h, "alpha", fds, 1);
-		/* What it keeps is closed when something else is executed. */
-		_exit(fcntl(fds[0], F_GETFD) == FD_CLOEXEC ? GOES_ON : 1);
+		/* After a failed handover, the descriptors must be close-on-exec again. */
+		_exit(fcntl(fds[0], F_GETFD) == FD_CLOEXEC ? CONTINUED : 1);
 	}
 	close(fds[0]);
 	assert_int_equal(waitpid(pid, &status, 0), pid);
 	return WIFEXITED(status) ? WEXITSTATUS(status) : -1;
 }
 
-static void trial_test(void **state)
+static void exec_requires_successful_try(void **state)
 {
 	assert_int_equal(hand_over("passes"), TOOK_OVER);
-	assert_int_equal(hand_over("fails"), GOES_ON);
-	assert_int_equal(hand_over("crashes"), GOES_ON);
-	assert_int_equal(hand_over("hangs"), GOES_ON);
+	assert_int_equal(hand_over("fails"), CONTINUED);
+	assert_int_equal(hand_over("crashes"), CONTINUED);
+	assert_int_equal(hand_over("hangs"), CONTINUED);
 }
 
 /* "--try FD CLUSTER" */
 static int try_state(int fd)
 {
-	const char *trial = getenv("TRIAL");
+	const char *try_mode = getenv("TRY_MODE");
 
-	if (!strcmp(trial, "crashes"))
+	if (!strcmp(try_mode, "crashes"))
 		abort();
-	if (!strcmp(trial, "hangs"))
+	if (!strcmp(try_mode, "hangs"))
 		pause();
-	return strcmp(trial, "passes") || !read_state(fd);
+	return strcmp(try_mode, "passes") || !read_state(fd);
 }
 
 int main(int argc, char **argv)
 {
 	const struct CMUnitTest tests[] = {
-		cmocka_unit_test(whole_test),
-		cmocka_unit_test(cut_off_test),
-		cmocka_unit_test(longer_test),
-		cmocka_unit_test(other_layout_test),
-		cmocka_unit_test(trial_test),
+		cmocka_unit_test(complete_state_is_accepted),
+		cmocka_unit_test(truncated_state_is_refused),
+		cmocka_unit_test(trailing_data_is_refused),
+		cmocka_unit_test(other_layout_is_refused),
+		cmocka_unit_test(exec_requires_successful_try),
 	};
 
 	if (argc == 4 && !strcmp(argv[1], "--try"))

@@ -8,22 +8,21 @@
 static struct journal_map map;
 static int send_error;
 
-/* Delivers the message at once, as one of node 1. */
 int vcs_group_set_waiting_for(struct vcs_group *group, const char *what)
 {
 	return 0;
 }
 
-int vcs_group_send(struct vcs_group *group, uint64_t round, const void *data, size_t len)
+int vcs_group_send(struct vcs_group *group, uint64_t recovery_seq, const void *data, size_t len)
 {
 	if (!send_error)
 		journal_map_receive(&map, 1, data, len);
 	return send_error;
 }
 
-static void start_round(uint64_t incarnation, uint64_t joined_in_round)
+static void start_recovery(uint64_t incarnation, uint64_t joined_seq)
 {
-	const struct vcs_group_member member = { incarnation, joined_in_round, .nodeid = 1 };
+	const struct vcs_group_member member = { incarnation, joined_seq, .nodeid = 1 };
 	const struct vcs_group_change change = { .nr_members = 1, .members = &member };
 
 	journal_map_set_members(&map, &change);
@@ -41,24 +40,24 @@ static void assert_shown(const char *expected)
 
 static void test_journal_is_forgotten_with_its_mount(void **state)
 {
-	start_round(0xa, 1);
+	start_recovery(0xa, 1);
 	assert_true(journal_map_announce(&map, NULL, 2));
-	start_round(0xa, 1);
+	start_recovery(0xa, 1);
 	assert_false(map.announce_pending);
 	assert_shown("journal data 000000000000000a 2\n");
 
-	start_round(0xa, 5);
+	start_recovery(0xa, 5);
 	assert_true(map.announce_pending);
 	assert_shown("");
 	assert_true(journal_map_announce(&map, NULL, JID_NONE));
 	assert_shown("journal data 000000000000000a -1\n");
-	start_round(0xb, 5);
+	start_recovery(0xb, 5);
 	assert_shown("");
 }
 
-static void test_failed_announcement_stays_due(void **state)
+static void test_failed_announcement_stays_pending(void **state)
 {
-	start_round(0xc, 9);
+	start_recovery(0xc, 9);
 	send_error = -EAGAIN;
 	assert_false(journal_map_announce(&map, NULL, 0));
 	send_error = 0;
@@ -69,7 +68,7 @@ int main(void)
 {
 	static const struct CMUnitTest tests[] = {
 		cmocka_unit_test(test_journal_is_forgotten_with_its_mount),
-		cmocka_unit_test(test_failed_announcement_stays_due),
+		cmocka_unit_test(test_failed_announcement_stays_pending),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: GPL-2.0-only
 /*
- * Journals of a GFS2 on a disk in memory, written as the kernel writes them, and replayed. What has
- * to come of it is told by a model that does it block by block, as fs/gfs2/recovery.c does.
+ * Replay of GFS2 journals that are written to an in-memory disk as the kernel writes them. The
+ * expected result comes from a model that works block by block, like fs/gfs2/recovery.c.
  */
 #include <endian.h>
 #include <linux/gfs2_ondisk.h>
@@ -30,10 +30,10 @@
 
 static uint8_t disk_data[BLOCKS][SIZE], before[BLOCKS][SIZE], model[BLOCKS][SIZE];
 static unsigned int nr_writes, fails_after;
-static size_t silent;		/* bytes since it was said that the work goes on */
+static size_t unreported;	/* bytes read since the last progress report */
 static bool unreadable;
 static unsigned int nr_requests, failing_request;	/* counted from 1 */
-static bool cached;		/* something that was written would be lost without power */
+static bool cached;		/* there are unflushed writes */
 
 static bool disk_read(struct disk *disk, uint64_t at, void *data, size_t len)
 {
@@ -41,8 +41,8 @@ static bool disk_read(struct disk *disk, uint64_t at, void *data, size_t len)
 	if (++nr_requests == failing_request || unreadable || at + len > sizeof(disk_data))
 		return false;
 	memcpy(data, disk_data[0] + at, len);
-	silent += len;
-	assert_in_range(silent, 0, 2u << 20);
+	unreported += len;
+	assert_in_range(unreported, 0, 2u << 20);
 	return true;
 }
 
@@ -55,7 +55,7 @@ static bool disk_write(struct disk *disk, const struct disk_write *writes,
 		if (nr_writes++ >= fails_after)
 			return false;
 		assert_in_range(writes->at + len, len, sizeof(disk_data));
-		/* A journal is clean when all of it is safe. */
+		/* A journal may be marked clean only after all replayed blocks are flushed. */
 		assert_false(cached && layout_block_has_type(writes->data, GFS2_METATYPE_LH));
 		cached = true;
 		memcpy(disk_data[0] + writes->at, writes->data, len);
@@ -71,25 +71,25 @@ static bool disk_sync(struct disk *disk)
 	return true;
 }
 
-static void hear(void *arg)
+static void on_progress(void *arg)
 {
 	*(size_t *)arg = 0;
 }
 
-static const char *run(uint64_t used)
+static const char *run_replay(uint64_t used)
 {
 	struct disk disk = { .size = sizeof(disk_data), .read = disk_read,
 			     .write = disk_write, .sync = disk_sync,
-			     .progress = hear, .arg = &silent };
+			     .progress = on_progress, .arg = &unreported };
 	struct replay_stats replayed;
-	const char *wrong;
+	const char *error;
 
 	nr_writes = 0;
 	nr_requests = 0;
 	cached = false;
-	wrong = gfs2_replay_unused(&disk, used, &replayed);
-	assert_false(!wrong && cached);
-	return wrong;
+	error = gfs2_replay_unused(&disk, used, &replayed);
+	assert_false(!error && cached);
+	return error;
 }
 
 /* The filesystem */
@@ -107,29 +107,28 @@ static void *make_meta(void *block, uint32_t type, uint32_t format)
 
 static struct gfs2_dinode *make_inode(unsigned int at, uint32_t mode)
 {
-	struct gfs2_dinode *inode = make_meta(disk_data[at], GFS2_METATYPE_DI,
-					      GFS2_FORMAT_DI);
+	struct gfs2_dinode *inode = make_meta(disk_data[at], GFS2_METATYPE_DI, GFS2_FORMAT_DI);
 
 	inode->di_mode = htobe32(mode);
 	return inode;
 }
 
-/* The last entry of a folder has all the room that is left. */
-static void add_entry(unsigned int folder, size_t *place, const char *name,
+/* The last entry of a directory takes all the remaining space. */
+static void add_entry(unsigned int dir, size_t *offset, const char *name,
 		      unsigned int at, bool last)
 {
-	struct gfs2_dirent *entry = (void *)(disk_data[folder] + *place);
-	size_t len = last ? SIZE - *place : GFS2_DIRENT_SIZE(strlen(name));
+	struct gfs2_dirent *entry = (void *)(disk_data[dir] + *offset);
+	size_t len = last ? SIZE - *offset : GFS2_DIRENT_SIZE(strlen(name));
 
 	entry->de_inum.no_addr = htobe64(at);
 	entry->de_rec_len = htobe16(len);
 	entry->de_name_len = htobe16(strlen(name));
 	memcpy(entry + 1, name, strlen(name));
-	*place += len;
+	*offset += len;
 }
 
-/* Every second block of a journal is in the wrong order: it need not be in one piece. */
-static unsigned int place_of(unsigned int journal, unsigned int number)
+/* In the second half of a journal, adjacent blocks are swapped: it need not be contiguous. */
+static unsigned int disk_block(unsigned int journal, unsigned int number)
 {
 	return LOGS + journal * LENGTH + (number < LENGTH / 2 ? number : number ^ 1);
 }
@@ -150,7 +149,7 @@ static void make_journal(unsigned int journal)
 			pointers = (void *)(disk_data[block] +
 					    sizeof(struct gfs2_meta_header));
 		}
-		pointers[i % IN_BLOCK] = htobe64(place_of(journal, i));
+		pointers[i % IN_BLOCK] = htobe64(disk_block(journal, i));
 	}
 }
 
@@ -168,7 +167,7 @@ static void *next_block(struct log *log)
 	unsigned int at = log->at;
 
 	log->at = (at + 1) % LENGTH;
-	return disk_data[place_of(log->journal, at)];
+	return disk_data[disk_block(log->journal, at)];
 }
 
 static uint32_t crc32c(const uint8_t *data, const uint8_t *end)
@@ -193,15 +192,15 @@ static struct gfs2_log_header *write_header(struct log *log, uint32_t flags)
 	header->lh_tail = htobe32(log->tail);
 	header->lh_blkno = htobe32(at);
 	header->lh_hash = htobe32(crc32(0, (void *)header, 48));
-	/* Before Linux 4.16 there is none. */
+	/* Before Linux 4.16 there is no lh_crc. */
 	if (random() % 2)
 		header->lh_crc = htobe32(crc32c((uint8_t *)&header->lh_nsec,
 						(uint8_t *)header + SIZE));
 	return header;
 }
 
-static struct gfs2_log_descriptor *begin(struct log *log, uint32_t type,
-					 uint32_t length, uint32_t count)
+static struct gfs2_log_descriptor *add_descriptor(struct log *log, uint32_t type,
+						  uint32_t length, uint32_t count)
 {
 	struct gfs2_log_descriptor *descriptor = make_meta(next_block(log),
 							   GFS2_METATYPE_LD,
@@ -213,14 +212,14 @@ static struct gfs2_log_descriptor *begin(struct log *log, uint32_t type,
 	return descriptor;
 }
 
-/* Each journal has files of its own, as each node has locks. */
-static unsigned int draw_file(const struct log *log)
+/* Each journal has its own files, just as each node holds its own locks. */
+static unsigned int random_file(const struct log *log)
 {
 	return FILES + log->journal * FILES_NR / JOURNALS +
 	       random() % (FILES_NR / JOURNALS);
 }
 
-static void fill(uint8_t *block, bool is_meta)
+static void fill_block(uint8_t *block, bool is_meta)
 {
 	unsigned int i;
 
@@ -231,20 +230,20 @@ static void fill(uint8_t *block, bool is_meta)
 		memset(block, random(), 4);
 }
 
-/* What is in the log and not revoked: the model has it on the disk. */
+/* Logs @count blocks. The model gets their contents, until they are revoked. */
 static void write_blocks(struct log *log, bool is_meta, unsigned int count)
 {
-	__be64 *number = (void *)(begin(log, is_meta ? GFS2_LOG_DESC_METADATA :
-						       GFS2_LOG_DESC_JDATA,
-					count + 1, count) + 1);
+	__be64 *number = (void *)(add_descriptor(log, is_meta ? GFS2_LOG_DESC_METADATA :
+								GFS2_LOG_DESC_JDATA,
+						 count + 1, count) + 1);
 	unsigned int i, file;
 	uint8_t *block;
 	bool escaped;
 
 	for (i = 0; i < count; i++) {
-		file = draw_file(log);
+		file = random_file(log);
 		block = next_block(log);
-		fill(model[file], is_meta);
+		fill_block(model[file], is_meta);
 		memcpy(block, model[file], SIZE);
 		*number++ = htobe64(file);
 		if (is_meta)
@@ -256,34 +255,33 @@ static void write_blocks(struct log *log, bool is_meta, unsigned int count)
 	}
 }
 
-/* The block has been written to its place since, and may have become something else. */
+/* A revoked block has since been written in place, and may have been reused. */
 static void write_revokes(struct log *log, unsigned int count)
 {
 	size_t first = (SIZE - sizeof(struct gfs2_log_descriptor)) / 8;
 	unsigned int length = 1 + (count > first ? (count - first - 1) / IN_BLOCK + 1 : 0);
-	uint8_t *block = (void *)begin(log, GFS2_LOG_DESC_REVOKE, length, count);
-	size_t place = sizeof(struct gfs2_log_descriptor);
+	uint8_t *block = (void *)add_descriptor(log, GFS2_LOG_DESC_REVOKE, length, count);
+	size_t offset = sizeof(struct gfs2_log_descriptor);
 	unsigned int file;
 
-	for (; count; count--, place += 8) {
-		if (place + 8 > SIZE) {
-			block = make_meta(next_block(log), GFS2_METATYPE_LB,
-					  GFS2_FORMAT_LB);
-			place = sizeof(struct gfs2_meta_header);
+	for (; count; count--, offset += 8) {
+		if (offset + 8 > SIZE) {
+			block = make_meta(next_block(log), GFS2_METATYPE_LB, GFS2_FORMAT_LB);
+			offset = sizeof(struct gfs2_meta_header);
 		}
-		/* Most were logged long ago. */
+		/* Most revokes are for blocks that are no longer in the log. */
 		if (random() % 4) {
-			*(__be64 *)(block + place) = htobe64(random() % FILES);
+			*(__be64 *)(block + offset) = htobe64(random() % FILES);
 			continue;
 		}
-		file = draw_file(log);
-		*(__be64 *)(block + place) = htobe64(file);
-		fill(disk_data[file], false);
+		file = random_file(log);
+		*(__be64 *)(block + offset) = htobe64(file);
+		fill_block(disk_data[file], false);
 		memcpy(model[file], disk_data[file], SIZE);
 	}
 }
 
-/* All that was logged is in its place: the log begins anew here. */
+/* Writes all logged blocks in place, and advances the tail of the log. */
 static void write_back(struct log *log)
 {
 	unsigned int first = FILES + log->journal * FILES_NR / JOURNALS;
@@ -308,7 +306,7 @@ static void write_transaction(struct log *log)
 	write_header(log, GFS2_LOG_HEAD_FLUSH_NORMAL);
 }
 
-/* As mkfs.gfs2 leaves it: a header in each block, and the last one anywhere. */
+/* As after mkfs.gfs2: each block has a header, and the newest one is at a random position. */
 static void make_log(struct log *log, unsigned int journal)
 {
 	unsigned int i, first = random() % LENGTH;
@@ -326,7 +324,7 @@ static void make_log(struct log *log, unsigned int journal)
 static void make_filesystem(void)
 {
 	struct gfs2_sb *sb = make_meta(disk_data[16], GFS2_METATYPE_SB, GFS2_FORMAT_SB);
-	size_t place = sizeof(struct gfs2_dinode);
+	size_t offset = sizeof(struct gfs2_dinode);
 	unsigned int i;
 	char name[16];
 
@@ -335,20 +333,20 @@ static void make_filesystem(void)
 	sb->sb_bsize = htobe32(SIZE);
 	sb->sb_master_dir.no_addr = htobe64(MASTER);
 	make_inode(MASTER, S_IFDIR | 0700);
-	add_entry(MASTER, &place, ".", MASTER, false);
-	add_entry(MASTER, &place, "jindex", INDEX, true);
-	place = sizeof(struct gfs2_dinode);
+	add_entry(MASTER, &offset, ".", MASTER, false);
+	add_entry(MASTER, &offset, "jindex", INDEX, true);
+	offset = sizeof(struct gfs2_dinode);
 	make_inode(INDEX, S_IFDIR | 0700);
 	for (i = 0; i < JOURNALS; i++) {
 		snprintf(name, sizeof(name), "journal%u", i);
-		add_entry(INDEX, &place, name, INODES + i, i == JOURNALS - 1);
+		add_entry(INDEX, &offset, name, INODES + i, i == JOURNALS - 1);
 		make_journal(i);
 		make_log(&log_of[i], i);
 	}
 	memcpy(model, disk_data, sizeof(model));
 }
 
-/* Without power in the middle of it, only a part is on the disk. */
+/* After a power failure, only part of the header is on the disk. */
 static void write_torn_header(struct log *log)
 {
 	struct gfs2_log_header *header = write_header(log, GFS2_LOG_HEAD_FLUSH_NORMAL);
@@ -360,8 +358,8 @@ static void write_torn_header(struct log *log)
 		memset(&header->lh_sequence, 1, SIZE / 2);
 }
 
-/* Its node works for a while, and dies in a transaction. */
-static void live_and_die(struct log *log)
+/* The node writes some transactions, and crashes in the middle of the last one. */
+static void write_and_crash(struct log *log)
 {
 	static uint8_t safe[FILES_NR][SIZE];
 	unsigned int i, at;
@@ -388,8 +386,8 @@ static void assert_replayed(const struct log *log)
 	assert_memory_equal(disk_data[first], model[first], SIZE * FILES_NR / JOURNALS);
 }
 
-/* The log says so itself now, by one more header. */
-static void come_back(struct log *log)
+/* The replay has added one header, which marks the journal clean. */
+static void skip_clean_header(struct log *log)
 {
 	log->at = (log->at + 1) % LENGTH;
 	log->sequence++;
@@ -397,64 +395,63 @@ static void come_back(struct log *log)
 
 static void test_journals_are_replayed(void **state)
 {
-	unsigned int round, i;
+	unsigned int pass, i;
 
 	make_filesystem();
-	assert_null(run(0));
+	assert_null(run_replay(0));
 	assert_int_equal(nr_writes, 0);
-	for (round = 0; round < 100; round++) {
+	for (pass = 0; pass < 100; pass++) {
 		for (i = 0; i < JOURNALS; i++)
-			live_and_die(&log_of[i]);
-		assert_null(run(0));
+			write_and_crash(&log_of[i]);
+		assert_null(run_replay(0));
 		for (i = 0; i < JOURNALS; i++) {
 			assert_replayed(&log_of[i]);
-			come_back(&log_of[i]);
+			skip_clean_header(&log_of[i]);
 		}
-		assert_null(run(0));
+		assert_null(run_replay(0));
 		assert_int_equal(nr_writes, 0);
 	}
 }
 
-/* That of a node which lives is not touched, nor are its files. */
-static void test_journal_in_use(void **state)
+/* The journal and the files of a live node are not touched. */
+static void test_used_journal_is_not_touched(void **state)
 {
 	make_filesystem();
-	live_and_die(&log_of[0]);
-	live_and_die(&log_of[1]);
+	write_and_crash(&log_of[0]);
+	write_and_crash(&log_of[1]);
 	memcpy(before, disk_data, sizeof(before));
-	assert_null(run(1 << 1));
+	assert_null(run_replay(1 << 1));
 	assert_replayed(&log_of[0]);
 	assert_memory_equal(disk_data[LOGS + LENGTH], before[LOGS + LENGTH], SIZE * LENGTH);
 	assert_memory_equal(disk_data[FILES + FILES_NR / 2], before[FILES + FILES_NR / 2],
 			    SIZE * FILES_NR / 2);
-	assert_null(run(1 << 0));
+	assert_null(run_replay(1 << 0));
 	assert_replayed(&log_of[1]);
 }
 
-static void test_disk_fails(void **state)
+static void test_interrupted_replay_can_be_repeated(void **state)
 {
-	unsigned int round;
+	unsigned int pass;
 
 	make_filesystem();
-	for (round = 0; round < 100; round++) {
-		live_and_die(&log_of[0]);
+	for (pass = 0; pass < 100; pass++) {
+		write_and_crash(&log_of[0]);
 		fails_after = random() % 100;
-		if (run(1 << 1)) {
+		if (run_replay(1 << 1)) {
 			fails_after = UINT32_MAX;
-			assert_null(run(1 << 1));
+			assert_null(run_replay(1 << 1));
 		}
 		assert_replayed(&log_of[0]);
-		come_back(&log_of[0]);
+		skip_clean_header(&log_of[0]);
 	}
 }
 
-/* All or nothing, whatever is in the journal, or in what leads to it. */
-static void test_disk_cannot_be_read(void **state)
+static void test_read_error_differs_from_bad_format(void **state)
 {
 	struct disk disk = { .size = sizeof(disk_data), .read = disk_read };
 	struct layout layout;
 
-	silent = 0;
+	unreported = 0;
 	memset(disk_data, 0, sizeof(disk_data));
 	assert_non_null(layout_read(&layout, &disk));
 	assert_false(layout.unreadable);
@@ -464,23 +461,23 @@ static void test_disk_cannot_be_read(void **state)
 	unreadable = false;
 }
 
-static void test_damage(void **state)
+static void test_damage_is_detected_before_any_write(void **state)
 {
 	static const unsigned int where[] = { 16, MASTER, INDEX, INODES, POINTERS };
-	unsigned int round, i, refused = 0, at[4];
+	unsigned int pass, i, refused = 0, at[4];
 
 	make_filesystem();
 	for (i = 0; i < 5; i++)
-		live_and_die(&log_of[0]);
+		write_and_crash(&log_of[0]);
 	memcpy(before, disk_data, sizeof(before));
-	for (round = 0; round < 2000; round++) {
+	for (pass = 0; pass < 2000; pass++) {
 		for (i = 0; i < ARRAY_SIZE(at); i++) {
 			at[i] = log_of[0].tail + random() % (used_of(&log_of[0]) + 1);
-			at[i] = random() % 4 ? place_of(0, at[i] % LENGTH) :
+			at[i] = random() % 4 ? disk_block(0, at[i] % LENGTH) :
 					       where[random() % ARRAY_SIZE(where)];
 			disk_data[at[i]][random() % (random() % 2 ? 80 : SIZE)] = random();
 		}
-		if (run(1 << 1)) {
+		if (run_replay(1 << 1)) {
 			assert_int_equal(nr_writes, 0);
 			refused++;
 		} else {
@@ -492,16 +489,16 @@ static void test_damage(void **state)
 	assert_in_range(refused, 100, 1900);
 }
 
-/* One read, write or flush fails, each in turn. The replay fails too, or it is complete. */
+/* Each read, write and flush fails in turn. The replay must either fail or be complete. */
 static void test_no_io_error_is_ignored(void **state)
 {
 	make_filesystem();
-	live_and_die(&log_of[0]);
+	write_and_crash(&log_of[0]);
 	memcpy(before, disk_data, sizeof(before));
 	do {
 		memcpy(disk_data, before, sizeof(before));
 		failing_request++;
-		if (!run(1 << 1))
+		if (!run_replay(1 << 1))
 			assert_replayed(&log_of[0]);
 	} while (nr_requests >= failing_request);
 	failing_request = 0;
@@ -511,10 +508,10 @@ int main(void)
 {
 	static const struct CMUnitTest tests[] = {
 		cmocka_unit_test(test_journals_are_replayed),
-		cmocka_unit_test(test_journal_in_use),
-		cmocka_unit_test(test_disk_fails),
-		cmocka_unit_test(test_disk_cannot_be_read),
-		cmocka_unit_test(test_damage),
+		cmocka_unit_test(test_used_journal_is_not_touched),
+		cmocka_unit_test(test_interrupted_replay_can_be_repeated),
+		cmocka_unit_test(test_read_error_differs_from_bad_format),
+		cmocka_unit_test(test_damage_is_detected_before_any_write),
 		cmocka_unit_test(test_no_io_error_is_ignored),
 	};
 

@@ -66,22 +66,22 @@ int __wrap_vcs_group_open(struct vcs_group **group, const char *cluster_name, co
 	return open_error;
 }
 
-static int save_state(void (*pass)(struct handover *h))
+static int save_state(void (*transfer)(struct handover *h))
 {
 	struct handover h;
 
 	assert_true(handover_open_save(&h));
-	pass(&h);
+	transfer(&h);
 	fflush(h.file);
 	return fileno(h.file);
 }
 
-static void load_state(void (*pass)(struct handover *h), int fd)
+static void load_state(void (*transfer)(struct handover *h), int fd)
 {
 	struct handover h;
 
 	handover_open_load(&h, fd);
-	pass(&h);
+	transfer(&h);
 	assert_true(handover_is_complete(&h));
 }
 
@@ -128,7 +128,7 @@ static void test_handover_preserves_the_wait_for_journals(void **state)
 }
 
 /* Otherwise the other members would grant POSIX locks that this node holds, or skip a journal. */
-static void test_round_ends_after_recovery_and_all_messages(void **state)
+static void test_recovery_waits_for_dlm_and_all_messages(void **state)
 {
 	static struct dlm_plock_info held;
 	unsigned int pending;
@@ -146,7 +146,7 @@ static void test_round_ends_after_recovery_and_all_messages(void **state)
 	}
 }
 
-/* S8: vcs-dlmd replays the journal itself exactly if the DLM cannot name it. */
+/* S8: vcs-dlmd replays the journal itself if and only if the DLM cannot identify it. */
 static void test_unknown_journal_is_not_left_to_gfs2(void **state)
 {
 	const struct vcs_group_member member = { .incarnation = 9, .withdrawn = true };
@@ -157,26 +157,27 @@ static void test_unknown_journal_is_not_left_to_gfs2(void **state)
 		.failed = &member,
 		.nr_failed = 1,
 	};
-	enum { INTERRUPTED, OUTGROWN, FINISHED } previous_round;
+	enum { INTERRUPTED, EXCESS_MEMBERS, FINISHED } previous;
 
-	for (previous_round = INTERRUPTED; previous_round <= FINISHED; previous_round++) {
+	for (previous = INTERRUPTED; previous <= FINISHED; previous++) {
 		struct lockspace *ls = ls_alloc();
 
 		ls->member_list = (struct member_list){ .members = { member }, .nr_members = 1 };
-		ls->orphans.excess_members = previous_round == OUTGROWN;
-		if (previous_round != INTERRUPTED)
+		ls->orphans.excess_members = previous == EXCESS_MEMBERS;
+		if (previous != INTERRUPTED)
 			on_finish(NULL, 1, ls);
 		on_start(NULL, &change, ls);
-		assert_int_equal(ls->jid_lost, previous_round != FINISHED);
-		assert_int_equal(ls->saved.failed[0].withdrawn, previous_round == FINISHED);
+		assert_int_equal(ls->jid_lost, previous != FINISHED);
+		assert_int_equal(ls->saved.failed[0].withdrawn, previous == FINISHED);
 	}
 }
 
 /* S8: vcs-dlmd must not replay a journal while GFS2 of another member does. */
 static void test_mount_leaves_replay_to_a_ready_member(void **state)
 {
-	assert_true(ls_replay_orphans(
-		&(struct lockspace){ .mount_blocked = true, .orphans.ready = true }));
+	struct lockspace ls = { .mount_blocked = true, .orphans.ready = true };
+
+	assert_true(ls_replay_orphans(&ls));
 	assert_false(replayed_orphans);
 	assert_true(ls_replay_orphans(&(struct lockspace){ .mount_blocked = true }));
 	assert_true(replayed_orphans);
@@ -194,7 +195,7 @@ static void reply_with_view(void)
 	fake_push_done();
 }
 
-/* S8: if the DLM knows a failed node, it takes it for one that has left, and replays nothing. */
+/* S8: the DLM would treat a failed node with a comms entry as having left, and replay nothing. */
 static void test_fenced_node_is_not_added_again(void **state)
 {
 	int before_fence, after_fence;
@@ -211,7 +212,7 @@ static void test_fenced_node_is_not_added_again(void **state)
 	assert_false(comms_sync());
 }
 
-static void pass_paths_joined(struct handover *h)
+static void transfer_joined(struct handover *h)
 {
 	TRANSFER(h, (bool){ true });
 }
@@ -221,7 +222,7 @@ static void test_mount_preconditions(void **state)
 {
 	struct lockspace *ls = ls_alloc();
 
-	load_state(health_group_transfer, save_state(pass_paths_joined));
+	load_state(health_group_transfer, save_state(transfer_joined));
 	assert_int_equal(health_group_join_status(), 0);
 	disk_readable = true;
 	assert_int_equal(ls_join_group(ls), -EPERM);
@@ -251,7 +252,7 @@ int main(void)
 	static const struct CMUnitTest tests[] = {
 		cmocka_unit_test(test_handover_preserves_each_field),
 		cmocka_unit_test(test_handover_preserves_the_wait_for_journals),
-		cmocka_unit_test(test_round_ends_after_recovery_and_all_messages),
+		cmocka_unit_test(test_recovery_waits_for_dlm_and_all_messages),
 		cmocka_unit_test(test_unknown_journal_is_not_left_to_gfs2),
 		cmocka_unit_test(test_mount_leaves_replay_to_a_ready_member),
 		cmocka_unit_test(test_fenced_node_is_not_added_again),

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: GPL-2.0-only
-/* When journals that nobody uses are replayed, and when this node had better restart. */
+/* When orphaned journals are replayed, and when the node must reboot instead. */
 #include <string.h>
 #include "lib/gfs2_disk.h"
 #include "vcs-dlmd/gfs2.h"
@@ -12,56 +12,56 @@
 #define MEMBERS		2
 
 static struct orphans orphans;
-static uint8_t said[64] __attribute__((aligned(8)));	/* by this node, to all */
-static size_t said_len;
+static uint8_t sent[64] __attribute__((aligned(8)));	/* the last group message */
+static size_t sent_len;
 static int journal;
-static bool withdrawn_elsewhere, is_ready, disk_is_gone, disk_fails, layout_is_strange;
+static bool withdrawn_elsewhere, is_ready, disk_missing, disk_fails, unknown_layout;
 static uint64_t used;
-static jmp_buf restart;
+static jmp_buf fatal_jump;
 
-_Noreturn void fatal_error(const char *space, const char *why)
+_Noreturn void fatal_error(const char *ls_name, const char *reason)
 {
-	longjmp(restart, 1);
+	longjmp(fatal_jump, 1);
 }
 
-dev_t gfs2_get_device(const char *cluster, const char *space)
+dev_t gfs2_get_device(const char *cluster, const char *ls_name)
 {
 	return 1;
 }
 
-int gfs2_get_jid(const char *cluster, const char *space)
+int gfs2_get_jid(const char *cluster, const char *ls_name)
 {
 	return journal;
 }
 
-bool gfs2_in_remote_withdraw(const char *cluster, const char *space)
+bool gfs2_in_remote_withdraw(const char *cluster, const char *ls_name)
 {
 	return withdrawn_elsewhere;
 }
 
-bool gfs2_is_ready(const char *cluster, const char *space)
+bool gfs2_is_ready(const char *cluster, const char *ls_name)
 {
 	return is_ready;
 }
 
-bool gfs2_mount_is_blocked(const char *cluster, const char *space)
+bool gfs2_mount_is_blocked(const char *cluster, const char *ls_name)
 {
-	return !gfs2_is_ready(cluster, space);
+	return !gfs2_is_ready(cluster, ls_name);
 }
 
-bool gfs2_unblock(const char *cluster, const char *space)
+bool gfs2_unblock(const char *cluster, const char *ls_name)
 {
-	return gfs2_is_ready(cluster, space);
+	return gfs2_is_ready(cluster, ls_name);
 }
 
-bool gfs2_start_replay(const char *cluster, const char *space, uint32_t number)
+bool gfs2_start_replay(const char *cluster, const char *ls_name, uint32_t number)
 {
-	return gfs2_is_ready(cluster, space);
+	return gfs2_is_ready(cluster, ls_name);
 }
 
 bool disk_open(struct disk *disk, dev_t device, bool writes)
 {
-	return !disk_is_gone;
+	return !disk_missing;
 }
 
 void disk_close(struct disk *disk)
@@ -71,7 +71,7 @@ void disk_close(struct disk *disk)
 const char *layout_read(struct layout *layout, struct disk *disk)
 {
 	*layout = (struct layout){ .nr_journals = MEMBERS, .unreadable = disk_fails };
-	if (layout_is_strange)
+	if (unknown_layout)
 		return "its format is newer than this program";
 	return disk_fails ? "the superblock cannot be read" : NULL;
 }
@@ -88,25 +88,27 @@ int vcs_group_set_waiting_for(struct vcs_group *group, const char *what)
 	return 0;
 }
 
-int vcs_group_send(struct vcs_group *group, uint64_t round, const void *data, size_t len)
+int vcs_group_send(struct vcs_group *group, uint64_t recovery_seq, const void *data, size_t len)
 {
-	assert_in_range(len, 1, sizeof(said));
-	memcpy(said, data, len);
-	said_len = len;
+	assert_in_range(len, 1, sizeof(sent));
+	memcpy(sent, data, len);
+	sent_len = len;
 	return 0;
 }
 
-/* One of the two has said which journal it uses; @replaying: as for orphans_receive(). */
-static void hear(int number, uint64_t replays)
+/*
+ * Delivers one member's report that it uses journal @number. See orphans_receive() for @replaying.
+ */
+static void report_jid(int number, uint64_t replaying)
 {
 	journal = number;
 	orphans.jid_sent = false;
 	orphans.jids_requested = true;
 	assert_true(orphans_send(&orphans));
-	orphans_receive(&orphans, replays, said, said_len);
+	orphans_receive(&orphans, replaying, sent, sent_len);
 }
 
-static int begin(void **state)
+static int setup(void **state)
 {
 	const struct vcs_group_change change = { .recovery_seq = 1, .nr_members = MEMBERS };
 
@@ -116,55 +118,55 @@ static int begin(void **state)
 	return 0;
 }
 
-static void test_all_are_heard_first(void **state)
+static void test_replay_waits_for_all_reports(void **state)
 {
 	assert_false(orphans_query_jids(&orphans));
-	hear(0, 0);
+	report_jid(0, 0);
 	assert_false(orphans_query_jids(&orphans));
 	assert_false(orphans.ready);
 	is_ready = true;
-	hear(3, 0);
+	report_jid(3, 0);
 	assert_true(orphans_query_jids(&orphans));
 	assert_true(orphans.ready);
 	orphans_replay(&orphans);
 	assert_int_equal(used, 1 << 0 | 1 << 3);
-	/* Any of them may be dead in the next round. */
-	begin(state);
+	/* Any of these members may be dead in the next recovery. */
+	setup(state);
 	assert_false(orphans.used || orphans.ready || orphans_query_jids(&orphans));
 }
 
-static void test_one_that_is_ready_is_enough(void **state)
+static void test_one_ready_member_is_enough(void **state)
 {
 	is_ready = true;
-	hear(0, 0);
+	report_jid(0, 0);
 	is_ready = false;
-	hear(JID_NONE, 0);
+	report_jid(JID_NONE, 0);
 	assert_true(orphans.ready);
 }
 
-static void test_journal_is_not_known(void **state)
+static void test_unknown_journal_is_fatal(void **state)
 {
-	if (setjmp(restart))
+	if (setjmp(fatal_jump))
 		return;
-	hear(JID_UNKNOWN, 0);
+	report_jid(JID_UNKNOWN, 0);
 	fail();
 }
 
-/* GFS2 would go on with it when others write there already. */
-static void test_replay_under_way(void **state)
+/* GFS2 would continue its replay after other nodes have begun to write. */
+static void test_replay_in_progress_is_fatal(void **state)
 {
-	hear(0, 1 << 2 | 1 << 1);
-	if (setjmp(restart))
+	report_jid(0, 1 << 2 | 1 << 1);
+	if (setjmp(fatal_jump))
 		return;
-	hear(1, 1 << 2 | 1 << 1);
+	report_jid(1, 1 << 2 | 1 << 1);
 	fail();
 }
 
-/* The one that has withdrawn lives, and keeps its locks. */
-static void test_replay_for_a_member(void **state)
+/* The withdrawn node is alive and keeps its locks. */
+static void test_replay_for_a_member_is_allowed(void **state)
 {
-	hear(0, 1 << 1);
-	hear(1, 1 << 1);
+	report_jid(0, 1 << 1);
+	report_jid(1, 1 << 1);
 	assert_true(orphans_query_jids(&orphans));
 }
 
@@ -180,118 +182,114 @@ static void test_replay_outlives_the_daemon(void **state)
 	handover_open_load(&h, fileno(h.file));
 	journal_transfer(&after, &h);
 	assert_true(handover_is_complete(&h));
-	hear(0, after.replaying);
-	if (setjmp(restart))
+	report_jid(0, after.replaying);
+	if (setjmp(fatal_jump))
 		return;
-	hear(1, after.replaying);
+	report_jid(1, after.replaying);
 	fail();
 }
 
-static void test_replays_after_a_withdrawal(void **state)
+static void test_remote_withdraw_is_fatal(void **state)
 {
 	withdrawn_elsewhere = true;
-	if (setjmp(restart))
+	if (setjmp(fatal_jump))
 		return;
-	hear(0, 0);
+	report_jid(0, 0);
 	fail();
 }
 
-/* @from sends its message. True: a receiver that is in @recovery_seq would unblock GFS2. */
-static bool is_unblocked_by(struct journal *from, uint64_t round)
+/* @from sends its message. Returns true if a receiver in @recovery_seq would unblock GFS2. */
+static bool is_unblocked_by(struct journal *from, uint64_t recovery_seq)
 {
 	struct journal to = { 0 };
 
-	said_len = 0;
+	sent_len = 0;
 	assert_true(journal_send(from));
-	assert_true(said_len);
-	journal_start_recovery(&to, round);
-	journal_receive(&to, 0, said, said_len);
+	assert_true(sent_len);
+	journal_start_recovery(&to, recovery_seq);
+	journal_receive(&to, 0, sent, sent_len);
 	return to.all_replayed;
 }
 
-static void test_word_of_this_round(void **state)
+static void test_only_current_report_unblocks(void **state)
 {
 	struct journal earlier = { .recovery_seq = 1, .recovered = true };
+	struct journal current = { .recovery_seq = 2, .has_waiters = true, .recovered = true };
+	struct journal stale = { .recovery_seq = 1, .has_waiters = true, .recovered = true };
+	struct journal waiting = { .recovery_seq = 2, .mount_blocked = true };
 
-	assert_true(is_unblocked_by(&(struct journal){ .recovery_seq = 2,
-						       .has_waiters = 1,
-						       .recovered = 1 },
-				    2));
-	assert_false(is_unblocked_by(&(struct journal){ .recovery_seq = 1,
-							.has_waiters = 1,
-							.recovered = 1 },
-				     2));
-	assert_false(
-		is_unblocked_by(&(struct journal){ .recovery_seq = 2, .mount_blocked = true }, 2));
+	assert_true(is_unblocked_by(&current, 2));
+	assert_false(is_unblocked_by(&stale, 2));
+	assert_false(is_unblocked_by(&waiting, 2));
 	journal_start_recovery(&earlier, 2);
 	earlier.has_waiters = true;
-	said_len = 0;
+	sent_len = 0;
 	assert_true(journal_send(&earlier));
-	assert_int_equal(said_len, 0);
+	assert_int_equal(sent_len, 0);
 }
 
-/* The node with journal 1 has withdrawn, and has asked long enough. */
-static bool is_overdue(void)
+/* The node with journal 1 has withdrawn, and has requested a replay many times. */
+static bool request_times_out(void)
 {
-	struct journal withdraws = { 0 }, other = { 0 };
+	struct journal withdrawn = { 0 }, other = { 0 };
 
 	journal = 1;
-	assert_false(journal_request_replay(&withdraws, MEMBERS));
+	assert_false(journal_request_replay(&withdrawn, MEMBERS));
 	journal = 0;
-	journal_receive(&other, 1, said, said_len);
-	said_len = 0;
+	journal_receive(&other, 1, sent, sent_len);
+	sent_len = 0;
 	assert_true(journal_send(&other));
 	journal = 1;
-	journal_receive(&withdraws, 0, said, said_len);
-	withdraws.nr_requests = 100;
-	withdraws.requested_ms = 0;
-	return journal_request_timed_out(&withdraws);
+	journal_receive(&withdrawn, 0, sent, sent_len);
+	withdrawn.nr_requests = 100;
+	withdrawn.requested_ms = 0;
+	return journal_request_timed_out(&withdrawn);
 }
 
-/* If that node left as a failed one, the node that replays its journal would restart. */
+/* If the withdrawn node left as failed, the node that replays its journal would reboot. */
 static void test_slow_replay_is_awaited(void **state)
 {
-	assert_true(is_overdue());
+	assert_true(request_times_out());
 	is_ready = true;
-	assert_false(is_overdue());
+	assert_false(request_times_out());
 }
 
-/* Does the round end with the word that the filesystem is outgrown? */
-static bool round_of(size_t nr_members)
+/* Returns true if a recovery with @nr_members reports more members than journals. */
+static bool reports_excess(size_t nr_members)
 {
 	const struct vcs_group_change change = { .recovery_seq = 1, .nr_members = nr_members };
 
-	said_len = 0;
+	sent_len = 0;
 	orphans_start_recovery(&orphans, &change);
 	assert_true(orphans_send(&orphans));
-	orphans_receive(&orphans, 0, said, said_len);
+	orphans_receive(&orphans, 0, sent, sent_len);
 	return orphans.excess_members;
 }
 
-/* The member with the highest number may stay when another one leaves. */
+/* The member with the highest slot may remain when another member leaves. */
 static void test_more_members_than_journals(void **state)
 {
-	assert_false(round_of(MEMBERS + 1));
+	assert_false(reports_excess(MEMBERS + 1));
 	disk_fails = true;
 	assert_false(orphans_count_journals(&orphans));
 	disk_fails = false;
 	assert_true(orphans_count_journals(&orphans));
-	assert_false(round_of(MEMBERS));
-	assert_true(round_of(MEMBERS + 1));
-	assert_true(round_of(MEMBERS));
+	assert_false(reports_excess(MEMBERS));
+	assert_true(reports_excess(MEMBERS + 1));
+	assert_true(reports_excess(MEMBERS));
 }
 
 static void test_journals_cannot_be_counted(void **state)
 {
 	orphans = (struct orphans){ .ls_name = "data" };
-	disk_is_gone = true;
+	disk_missing = true;
 	assert_false(orphans_count_journals(&orphans));
-	disk_is_gone = false;
-	/* GFS2 may understand the disk all the same: the mount goes on, and nothing is guessed. */
-	layout_is_strange = true;
+	disk_missing = false;
+	/* GFS2 may still understand the disk, so the mount continues with an unknown count. */
+	unknown_layout = true;
 	assert_true(orphans_count_journals(&orphans));
 	assert_int_equal(orphans.journals, 0);
-	layout_is_strange = false;
+	unknown_layout = false;
 }
 
 static void test_failed_replay_is_fatal(void **state)
@@ -299,7 +297,7 @@ static void test_failed_replay_is_fatal(void **state)
 	bool *fault = *state;
 
 	*fault = true;
-	if (!setjmp(restart)) {
+	if (!setjmp(fatal_jump)) {
 		orphans_replay(&orphans);
 		fail();
 	}
@@ -314,43 +312,43 @@ static bool is_released_by(uint64_t replayed, uint64_t skipped, int own_journal)
 	is_ready = true;
 	journal = 1;
 	assert_false(journal_request_replay(&withdrawn, MEMBERS));
-	journal_receive(&withdrawn, 1, said, said_len);
+	journal_receive(&withdrawn, 1, sent, sent_len);
 	journal = 0;
-	journal_receive(&other, 1, said, said_len);
+	journal_receive(&other, 1, sent, sent_len);
 	journal_note_results(&other, replayed, skipped);
 	assert_true(journal_send(&other));
 	journal = own_journal;
-	journal_receive(&withdrawn, 0, said, said_len);
+	journal_receive(&withdrawn, 0, sent, sent_len);
 	return journal_request_replay(&withdrawn, MEMBERS);
 }
 
 static void test_withdrawal_waits_for_own_journal(void **state)
 {
-	struct journal next_round = { .requesters = 3, .all_replayed = true };
+	struct journal next_recovery = { .requesters = 3, .all_replayed = true };
 
 	assert_true(is_released_by(JOURNAL_BIT(1), 0, 1));
 	assert_false(is_released_by(JOURNAL_BIT(1), 0, 2));
 	assert_false(is_released_by(JOURNAL_BIT(2), 0, 1));
 	assert_false(is_released_by(0, JOURNAL_BIT(1), 1));
-	journal_start_recovery(&next_round, 2);
-	assert_false(journal_request_replay(&next_round, MEMBERS) || next_round.all_replayed);
+	journal_start_recovery(&next_recovery, 2);
+	assert_false(journal_request_replay(&next_recovery, MEMBERS) || next_recovery.all_replayed);
 }
 
 int main(void)
 {
 	static const struct CMUnitTest tests[] = {
-		cmocka_unit_test_setup(test_all_are_heard_first, begin),
-		cmocka_unit_test_setup(test_one_that_is_ready_is_enough, begin),
-		cmocka_unit_test_setup(test_journal_is_not_known, begin),
-		cmocka_unit_test_setup(test_replay_under_way, begin),
-		cmocka_unit_test_setup(test_replay_for_a_member, begin),
-		cmocka_unit_test_setup(test_replay_outlives_the_daemon, begin),
-		cmocka_unit_test_setup(test_replays_after_a_withdrawal, begin),
-		cmocka_unit_test(test_word_of_this_round),
-		cmocka_unit_test_setup(test_slow_replay_is_awaited, begin),
+		cmocka_unit_test_setup(test_replay_waits_for_all_reports, setup),
+		cmocka_unit_test_setup(test_one_ready_member_is_enough, setup),
+		cmocka_unit_test_setup(test_unknown_journal_is_fatal, setup),
+		cmocka_unit_test_setup(test_replay_in_progress_is_fatal, setup),
+		cmocka_unit_test_setup(test_replay_for_a_member_is_allowed, setup),
+		cmocka_unit_test_setup(test_replay_outlives_the_daemon, setup),
+		cmocka_unit_test_setup(test_remote_withdraw_is_fatal, setup),
+		cmocka_unit_test(test_only_current_report_unblocks),
+		cmocka_unit_test_setup(test_slow_replay_is_awaited, setup),
 		cmocka_unit_test(test_more_members_than_journals),
 		cmocka_unit_test(test_journals_cannot_be_counted),
-		cmocka_unit_test_prestate(test_failed_replay_is_fatal, &disk_is_gone),
+		cmocka_unit_test_prestate(test_failed_replay_is_fatal, &disk_missing),
 		cmocka_unit_test_prestate(test_failed_replay_is_fatal, &disk_fails),
 		cmocka_unit_test(test_withdrawal_waits_for_own_journal),
 	};

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: GPL-2.0-only
-/* Who has to go when nodes do not reach each other. */
+/* The choice of nodes to evict when some nodes cannot reach each other. */
 #include <stdlib.h>
 #include <string.h>
 #include "vcs-dlmd/partition.h"
@@ -10,22 +10,22 @@
 
 static uint64_t broken[GROUP_NODES_MAX];
 
-static int begin(void **state)
+static int setup(void **state)
 {
 	memset(broken, 0, sizeof(broken));
 	return 0;
 }
 
-static void test_all_reach_all(void **state)
+static void test_full_connectivity_evicts_none(void **state)
 {
 	assert_int_equal(partition_choose_victims(broken, broken, 5, ALL, 0), 0);
-	/* What is said of oneself means nothing. */
+	/* A node's report about itself is ignored. */
 	broken[1] = BIT(1);
 	assert_int_equal(partition_choose_victims(broken, broken, 5, ALL, 0), 0);
 }
 
-/* Whichever end says so. */
-static void test_last_goes(void **state)
+/* It does not matter which end reports the link. */
+static void test_highest_index_is_evicted(void **state)
 {
 	broken[1] = BIT(3);
 	assert_int_equal(partition_choose_victims(broken, broken, 5, ALL, 0), BIT(3));
@@ -34,8 +34,8 @@ static void test_last_goes(void **state)
 	assert_int_equal(partition_choose_victims(broken, broken, 5, ALL, 0), BIT(3));
 }
 
-/* The port of the first one is closed: the others go on without it. */
-static void test_fewest_go(void **state)
+/* The port of the first node is blocked, so the other nodes continue without it. */
+static void test_fewest_nodes_are_evicted(void **state)
 {
 	size_t i;
 
@@ -44,18 +44,18 @@ static void test_fewest_go(void **state)
 	assert_int_equal(partition_choose_victims(broken, broken, 5, ALL, 0), BIT(0));
 }
 
-/* The others have noticed it later, and that counts all the same. */
-static void test_one_way_is_due(void **state)
+/* Links that broke later, and have not expired yet, still count. */
+static void test_unexpired_links_count(void **state)
 {
-	uint64_t due[GROUP_NODES_MAX] = { [1] = BIT(0) };
+	uint64_t expired[GROUP_NODES_MAX] = { [1] = BIT(0) };
 
 	broken[1] = BIT(0);
 	broken[2] = BIT(0);
 	broken[3] = BIT(4);
-	assert_int_equal(partition_choose_victims(broken, due, 5, ALL, 0), BIT(0));
+	assert_int_equal(partition_choose_victims(broken, expired, 5, ALL, 0), BIT(0));
 }
 
-static void test_suspect_goes_among_equals(void **state)
+static void test_suspect_breaks_a_tie(void **state)
 {
 	broken[1] = BIT(0);
 	assert_int_equal(partition_choose_victims(broken, broken, 3, ALL, BIT(0)), BIT(0));
@@ -64,12 +64,12 @@ static void test_suspect_goes_among_equals(void **state)
 	assert_int_equal(partition_choose_victims(broken, broken, 3, ALL, BIT(0) | BIT(2)), BIT(1));
 }
 
-static void test_only_some_may_go(void **state)
+static void test_only_candidates_are_evicted(void **state)
 {
 	broken[0] = BIT(1) | BIT(2);
 	assert_int_equal(partition_choose_victims(broken, broken, 3, BIT(1) | BIT(2), 0),
 			 BIT(1) | BIT(2));
-	/* Node 2 has to go; then the way between the other two is no matter. */
+	/* Node 2 is evicted; the link between the other two nodes is then irrelevant. */
 	broken[0] = BIT(2);
 	broken[1] = BIT(2);
 	assert_int_equal(partition_choose_victims(broken, broken, 3, BIT(1) | BIT(2), 0), BIT(2));
@@ -78,23 +78,24 @@ static void test_only_some_may_go(void **state)
 	assert_int_equal(partition_choose_victims(broken, broken, 3, BIT(2), 0), 0);
 }
 
-/* Whatever is broken: of those who may go and stay, none is left with a broken way. */
-static void test_rest_is_whole(void **state)
+/* For any set of broken links, no surviving candidate is left with a broken link. */
+static void test_survivors_are_connected(void **state)
 {
-	uint64_t may_go, gone;
+	uint64_t candidates, victims;
 	size_t i, j, nr;
-	int round;
+	int pass;
 
-	for (round = 0; round < 20000; round++) {
+	for (pass = 0; pass < 20000; pass++) {
 		nr = 1 + random() % 9;
-		may_go = random() % BIT(nr);
+		candidates = random() % BIT(nr);
 		for (i = 0; i < nr; i++)
 			broken[i] = random() & random() & (BIT(nr) - 1);
-		gone = partition_choose_victims(broken, broken, nr, may_go, 0);
-		assert_int_equal(gone & ~may_go, 0);
+		victims = partition_choose_victims(broken, broken, nr, candidates, 0);
+		assert_int_equal(victims & ~candidates, 0);
 		for (i = 0; i < nr; i++)
 			for (j = 0; j < nr; j++)
-				if (i != j && (may_go & ~gone & BIT(i)) && !(gone & BIT(j)))
+				if (i != j && (candidates & ~victims & BIT(i)) &&
+				    !(victims & BIT(j)))
 					assert_false((broken[i] & BIT(j)) ||
 						     (broken[j] & BIT(i)));
 	}
@@ -103,13 +104,13 @@ static void test_rest_is_whole(void **state)
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
-		cmocka_unit_test_setup(test_all_reach_all, begin),
-		cmocka_unit_test_setup(test_last_goes, begin),
-		cmocka_unit_test_setup(test_fewest_go, begin),
-		cmocka_unit_test_setup(test_one_way_is_due, begin),
-		cmocka_unit_test_setup(test_suspect_goes_among_equals, begin),
-		cmocka_unit_test_setup(test_only_some_may_go, begin),
-		cmocka_unit_test_setup(test_rest_is_whole, begin),
+		cmocka_unit_test_setup(test_full_connectivity_evicts_none, setup),
+		cmocka_unit_test_setup(test_highest_index_is_evicted, setup),
+		cmocka_unit_test_setup(test_fewest_nodes_are_evicted, setup),
+		cmocka_unit_test_setup(test_unexpired_links_count, setup),
+		cmocka_unit_test_setup(test_suspect_breaks_a_tie, setup),
+		cmocka_unit_test_setup(test_only_candidates_are_evicted, setup),
+		cmocka_unit_test_setup(test_survivors_are_connected, setup),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);

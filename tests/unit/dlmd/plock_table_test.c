@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: GPL-2.0-only
-/* POSIX locks, beside a model that knows each byte. */
+/* The POSIX lock table, compared with a model that tracks each byte. */
 #include <errno.h>
 #include <stdlib.h>
 #include <string.h>
@@ -13,11 +13,11 @@
 #define WAITING	6
 #define MANY	200000
 
-/* Of each owner and byte: 0 no lock, 1 shared, 2 exclusive. */
+/* For each owner and byte: 0 no lock, 1 shared, 2 exclusive. */
 static unsigned char model[OWNERS][BYTES];
 static struct dlm_plock_info last;
-static int answers;
-/* Requests that were not answered yet; optype 0: none. */
+static int completions;
+/* Requests that have not completed; optype 0 marks a free entry. */
 static struct dlm_plock_info waiting[WAITING];
 
 /* An owner is a kernel address, so both nodes have the same two. */
@@ -26,15 +26,15 @@ static uint64_t owner_index(const struct dlm_plock_info *info)
 	return 2 * info->owner + info->nodeid - 1;
 }
 
-static void on_answer(const struct dlm_plock_info *info, int rv,
-		      const struct dlm_plock_info *other, void *arg)
+static void on_complete(const struct dlm_plock_info *info, int rv,
+			const struct dlm_plock_info *other, void *arg)
 {
 	uint64_t byte;
 
 	assert_int_equal(rv == 1, !!other);
 	last = *info;
 	last.rv = rv;
-	answers++;
+	completions++;
 	if (info->wait)
 		waiting[info->pid].optype = 0;
 	if (rv || info->optype == DLM_PLOCK_OP_GET ||
@@ -58,7 +58,7 @@ static bool is_free(const struct dlm_plock_info *request)
 	return true;
 }
 
-static struct dlm_plock_info draw(void)
+static struct dlm_plock_info random_request(void)
 {
 	struct dlm_plock_info request = {
 		.optype = 1 + random() % 3,
@@ -72,8 +72,8 @@ static struct dlm_plock_info draw(void)
 	return request;
 }
 
-/* A request for a lock may wait, or one that waits is withdrawn. */
-static void draw_waiting(struct dlm_plock_info *request)
+/* Makes a lock request blocking, or replaces it with the cancellation of a waiting request. */
+static void make_blocking(struct dlm_plock_info *request)
 {
 	int i = random() % WAITING;
 
@@ -89,25 +89,25 @@ static void draw_waiting(struct dlm_plock_info *request)
 	}
 }
 
-/* The table grants a lock exactly if no byte of it conflicts, and as soon as none does. */
-static void random_test(void **state)
+/* A lock is granted if and only if none of its bytes conflicts, and as soon as that is so. */
+static void grants_match_the_model(void **state)
 {
-	struct plock_table plocks = { .complete = on_answer };
+	struct plock_table plocks = { .complete = on_complete };
 	int i, j;
 
 	srandom(1);
 	for (i = 0; i < STEPS; i++) {
-		struct dlm_plock_info request = draw();
+		struct dlm_plock_info request = random_request();
 		bool free;
 
 		if (!(random() % 4))
-			draw_waiting(&request);
+			make_blocking(&request);
 		free = is_free(&request);
-		answers = 0;
+		completions = 0;
 		assert_true(plock_table_apply(&plocks, &request));
 		for (j = 0; j < WAITING; j++)
 			assert_false(waiting[j].optype && is_free(&waiting[j]));
-		if (answers != 1)
+		if (completions != 1)
 			continue;
 		if (request.optype == DLM_PLOCK_OP_LOCK)
 			assert_int_equal(last.rv, free ? 0 : -EAGAIN);
@@ -126,8 +126,7 @@ static void on_one_of_many(const struct dlm_plock_info *info, int rv,
 	assert_int_equal(rv, 0);
 }
 
-static void apply_many(struct plock_table *plocks, int optype, bool one_owner,
-		       bool one_file)
+static void apply_many(struct plock_table *plocks, int optype, bool one_owner, bool one_file)
 {
 	uint64_t i;
 
@@ -142,8 +141,8 @@ static void apply_many(struct plock_table *plocks, int optype, bool one_owner,
 	}
 }
 
-/* If a request looked at each lock, this would take minutes. */
-static void many_test(void **state)
+/* With a linear search for each request, this would take minutes. */
+static void table_scales_to_many_locks(void **state)
 {
 	struct plock_table plocks = { .complete = on_one_of_many };
 	clock_t start = clock();
@@ -158,8 +157,8 @@ static void many_test(void **state)
 	assert_true((clock() - start) / CLOCKS_PER_SEC < 30);
 }
 
-static void apply(struct plock_table *plocks, int optype, int ex, int nodeid,
-		  uint64_t start, uint64_t end)
+static void apply_request(struct plock_table *plocks, int optype, int ex, int nodeid,
+			  uint64_t start, uint64_t end)
 {
 	struct dlm_plock_info request = {
 		.optype = optype, .ex = ex, .wait = optype == DLM_PLOCK_OP_LOCK,
@@ -169,53 +168,52 @@ static void apply(struct plock_table *plocks, int optype, int ex, int nodeid,
 	assert_true(plock_table_apply(plocks, &request));
 }
 
-static void waiting_test(void **state)
+static void waiters_are_cancelled_or_granted(void **state)
 {
-	struct plock_table plocks = { .complete = on_answer };
+	struct plock_table plocks = { .complete = on_complete };
 
-	apply(&plocks, DLM_PLOCK_OP_LOCK, 1, 1, 0, 9);
-	answers = 0;
-	apply(&plocks, DLM_PLOCK_OP_LOCK, 1, 2, 5, 6);
-	apply(&plocks, DLM_PLOCK_OP_LOCK, 0, 3, 0, 2);
-	assert_int_equal(answers, 0);
-	/* One that waits is withdrawn; then the other is let in. */
-	apply(&plocks, PLOCK_CANCEL, 1, 2, 5, 6);
+	apply_request(&plocks, DLM_PLOCK_OP_LOCK, 1, 1, 0, 9);
+	completions = 0;
+	apply_request(&plocks, DLM_PLOCK_OP_LOCK, 1, 2, 5, 6);
+	apply_request(&plocks, DLM_PLOCK_OP_LOCK, 0, 3, 0, 2);
+	assert_int_equal(completions, 0);
+	/* One waiter is cancelled; the unlock then grants the other. */
+	apply_request(&plocks, PLOCK_CANCEL, 1, 2, 5, 6);
 	assert_int_equal(last.rv, 0);
-	apply(&plocks, PLOCK_CANCEL, 1, 2, 5, 6);
+	apply_request(&plocks, PLOCK_CANCEL, 1, 2, 5, 6);
 	assert_int_equal(last.rv, -ENOENT);
-	answers = 0;
-	apply(&plocks, DLM_PLOCK_OP_UNLOCK, 0, 1, 0, 4);
-	assert_int_equal(answers, 2);
+	completions = 0;
+	apply_request(&plocks, DLM_PLOCK_OP_UNLOCK, 0, 1, 0, 4);
+	assert_int_equal(completions, 2);
 	assert_int_equal(last.nodeid, 3);
 	plock_table_clear(&plocks);
 }
 
-static void copy(const struct dlm_plock_info *request, void *arg)
+static void copy_lock(const struct dlm_plock_info *request, void *arg)
 {
 	assert_true(plock_table_apply(arg, request));
 }
 
-static void count(const struct dlm_plock_info *request, void *arg)
+static void count_lock(const struct dlm_plock_info *request, void *arg)
 {
 	++*(int *)arg;
 }
 
-/* A table that is told all locks is the same. */
-static void copy_test(void **state)
+static void copied_table_has_the_same_locks(void **state)
 {
-	struct plock_table plocks = { .complete = on_answer };
-	struct plock_table other = { .complete = on_answer };
+	struct plock_table plocks = { .complete = on_complete };
+	struct plock_table other = { .complete = on_complete };
 	int before = 0, after = 0, i;
 
 	for (i = 0; i < 1000; i++) {
-		struct dlm_plock_info request = draw();
+		struct dlm_plock_info request = random_request();
 
 		request.number = random() % 5;
 		assert_true(plock_table_apply(&plocks, &request));
 	}
-	plock_table_walk(&plocks, count, &before);
-	plock_table_walk(&plocks, copy, &other);
-	plock_table_walk(&other, count, &after);
+	plock_table_walk(&plocks, count_lock, &before);
+	plock_table_walk(&plocks, copy_lock, &other);
+	plock_table_walk(&other, count_lock, &after);
 	assert_int_not_equal(before, 0);
 	assert_int_equal(before, after);
 	plock_table_clear(&plocks);
@@ -225,10 +223,10 @@ static void copy_test(void **state)
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
-		cmocka_unit_test(random_test),
-		cmocka_unit_test(many_test),
-		cmocka_unit_test(waiting_test),
-		cmocka_unit_test(copy_test),
+		cmocka_unit_test(grants_match_the_model),
+		cmocka_unit_test(table_scales_to_many_locks),
+		cmocka_unit_test(waiters_are_cancelled_or_granted),
+		cmocka_unit_test(copied_table_has_the_same_locks),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: GPL-2.0-only
-/* The list of locks of the kernel that runs here. */
+/* Parsing of /proc/locks, on the running kernel. */
 #include <fcntl.h>
 #include <stdint.h>
 #include <sys/file.h>
@@ -9,10 +9,10 @@
 #include "vcs-dlmd/procfs.h"
 #include "test.h"
 
-static struct dlm_plock_info found[2];	/* the shared lock, and the exclusive one */
+static struct dlm_plock_info found[2];	/* indexed by exclusiveness */
 static size_t nr_found;
 
-static void note(const struct dlm_plock_info *lock, void *file)
+static void record_lock(const struct dlm_plock_info *lock, void *file)
 {
 	if (lock->number != ((struct stat *)file)->st_ino)
 		return;
@@ -31,10 +31,10 @@ static void test_locks_of_a_device(void **state)
 	assert_int_equal(fcntl(fd, F_SETLK, &shared), 0);
 	assert_int_equal(fcntl(fd, F_OFD_SETLK, &exclusive), 0);
 	assert_int_equal(flock(fd, LOCK_EX), 0);
-	assert_true(proc_walk_locks(file.st_dev + 4096, UINT64_MAX, note, &file));
-	assert_false(proc_walk_locks(file.st_dev, 0, note, &file));
+	assert_true(proc_walk_locks(file.st_dev + 4096, UINT64_MAX, record_lock, &file));
+	assert_false(proc_walk_locks(file.st_dev, 0, record_lock, &file));
 	assert_int_equal(nr_found, 0);
-	assert_true(proc_walk_locks(file.st_dev, UINT64_MAX, note, &file));
+	assert_true(proc_walk_locks(file.st_dev, UINT64_MAX, record_lock, &file));
 	assert_int_equal(nr_found, 2);
 	assert_int_equal(found[0].start, 3);
 	assert_int_equal(found[0].end, 4);

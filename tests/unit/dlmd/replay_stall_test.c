@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: GPL-2.0-only
-/* A stalled journal replay is told from a slow one. */
+/* Distinguishing a stalled journal replay from a slow one. */
 #include "vcs-dlmd/stall.h"
 #include "test.h"
 
@@ -14,13 +14,13 @@ struct pattern {
 static struct stall_monitor monitor;
 static struct stall_sample sample;
 
-static int reset(void **state)
+static int setup(void **state)
 {
 	monitor = (struct stall_monitor){ 0 };
 	return 0;
 }
 
-static bool is_due(unsigned int tick, unsigned int period)
+static bool occurs_at(unsigned int tick, unsigned int period)
 {
 	return period && tick % period == 0;
 }
@@ -31,11 +31,11 @@ static enum stall run_for(unsigned int seconds, struct pattern pattern)
 	enum stall worst = STALL_NONE;
 
 	for (unsigned int tick = 0; tick < seconds * TICKS_PER_S; tick++) {
-		if (is_due(tick, pattern.uevent))
+		if (occurs_at(tick, pattern.uevent))
 			stall_note_uevent(&monitor);
 		sample.now_ms += TICK_MS;
-		sample.in_flight = is_due(tick, pattern.in_flight);
-		sample.freezing = is_due(tick, pattern.freezing);
+		sample.in_flight = occurs_at(tick, pattern.in_flight);
+		sample.freezing = occurs_at(tick, pattern.freezing);
 		stall_note_sample(&monitor, &sample);
 		if (monitor.stall > worst)
 			worst = monitor.stall;
@@ -81,11 +81,11 @@ static void test_freeze_that_retries_every_second_is_a_deadlock(void **state)
 int main(void)
 {
 	static const struct CMUnitTest tests[] = {
-		cmocka_unit_test_setup(test_slow_or_hung_disk_is_no_deadlock, reset),
-		cmocka_unit_test_setup(test_frozen_node_that_waits_for_another_is_no_stall, reset),
-		cmocka_unit_test_setup(test_idle_disk_without_a_freeze_is_no_deadlock, reset),
-		cmocka_unit_test_setup(test_deadlock_lasts_until_gfs2_reports_a_result, reset),
-		cmocka_unit_test_setup(test_freeze_that_retries_every_second_is_a_deadlock, reset),
+		cmocka_unit_test_setup(test_slow_or_hung_disk_is_no_deadlock, setup),
+		cmocka_unit_test_setup(test_frozen_node_that_waits_for_another_is_no_stall, setup),
+		cmocka_unit_test_setup(test_idle_disk_without_a_freeze_is_no_deadlock, setup),
+		cmocka_unit_test_setup(test_deadlock_lasts_until_gfs2_reports_a_result, setup),
+		cmocka_unit_test_setup(test_freeze_that_retries_every_second_is_a_deadlock, setup),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: GPL-2.0-only
-/* libvcs, the bridge: the kernel's part is played by fake_kernel.c. */
+/* The bridge API of libvcs, against the kernel that fake_kernel.c simulates. */
 #include <errno.h>
 #include <libvcs.h>
 #include <poll.h>
@@ -10,11 +10,11 @@
 #include "fake_kernel.h"
 #include "test.h"
 
-static const uint8_t lifetime[VCS_UUID_LEN] = "a whole history";
-static char heard[4096];
+static const uint8_t uuid[VCS_UUID_LEN] = "a whole history";
+static char calls_seen[4096];
 static bool nested_dispatch;
 
-/* Everything that allocates, of whatever library, comes by here. */
+/* The functions below count the allocations of all libraries. */
 static unsigned int allocations;
 
 void *malloc(size_t size)
@@ -35,13 +35,13 @@ void *realloc(void *old, size_t size)
 	return __libc_realloc(old, size);
 }
 
-static __attribute__((format(printf, 1, 2))) void hear(const char *fmt, ...)
+static __attribute__((format(printf, 1, 2))) void log_call(const char *fmt, ...)
 {
-	size_t at = strlen(heard);
+	size_t used = strlen(calls_seen);
 	va_list ap;
 
 	va_start(ap, fmt);
-	vsnprintf(heard + at, sizeof(heard) - at, fmt, ap);
+	vsnprintf(calls_seen + used, sizeof(calls_seen) - used, fmt, ap);
 	va_end(ap);
 }
 
@@ -50,30 +50,28 @@ static void on_join(struct vcs_bridge *bridge, uint64_t seq,
 {
 	if (nested_dispatch)
 		assert_int_equal(vcs_bridge_dispatch(bridge), -EDEADLK);
-	hear("%s join %d %llx %s;", (char *)arg, (int)seq,
-	     (unsigned long long)incarnation, options);
+	log_call("%s join %d %llx %s;", (char *)arg, (int)seq,
+		 (unsigned long long)incarnation, options);
 }
 
-static void on_leave(struct vcs_bridge *bridge, uint64_t seq,
-		     enum vcs_ub_how how, void *arg)
+static void on_leave(struct vcs_bridge *bridge, uint64_t seq, enum vcs_ub_how how, void *arg)
 {
-	hear("leave %d %d;", (int)seq, how);
+	log_call("leave %d %d;", (int)seq, how);
 }
 
 static void on_submit(struct vcs_bridge *bridge, uint64_t seq,
 		      uint64_t generation, const void *data, size_t len,
 		      void *arg)
 {
-	hear("submit %d %d %.*s;", (int)seq, (int)generation, (int)len,
-	     (const char *)data);
+	log_call("submit %d %d %.*s;", (int)seq, (int)generation, (int)len, (const char *)data);
 }
 
 static void on_fenced(struct vcs_bridge *bridge, uint64_t seq,
 		      const struct vcs_bridge_fenced *fenced, void *arg)
 {
-	hear("fenced %d %d %llx %d %d;", (int)seq, (int)fenced->nodeid,
-	     (unsigned long long)fenced->incarnation,
-	     (int)fenced->fence_cookie, fenced->result);
+	log_call("fenced %d %d %llx %d %d;", (int)seq, (int)fenced->nodeid,
+		 (unsigned long long)fenced->incarnation,
+		 (int)fenced->fence_cookie, fenced->result);
 }
 
 static const struct vcs_bridge_ops ops = {
@@ -87,7 +85,7 @@ static struct vcs_bridge *open_bridge(void)
 	struct vcs_error e = { 0 };
 
 	fake_reset();
-	heard[0] = '\0';
+	calls_seen[0] = '\0';
 	nested_dispatch = false;
 	vcs_bridge_open(&bridge, "alpha", &ops, "my", &e);
 	assert_string_equal(e.text, "");
@@ -106,8 +104,8 @@ static struct nl_msg *claim_reply(uint64_t cookie)
 	return msg;
 }
 
-/* A handle that owns the cluster. */
-static struct vcs_bridge *claimed(void)
+/* Returns a handle that has claimed the cluster. */
+static struct vcs_bridge *open_and_claim(void)
 {
 	struct vcs_bridge *bridge = open_bridge();
 
@@ -117,7 +115,7 @@ static struct vcs_bridge *claimed(void)
 	return bridge;
 }
 
-static struct nl_msg *request(int cmd, uint64_t seq)
+static struct nl_msg *new_request(int cmd, uint64_t seq)
 {
 	struct nl_msg *msg = fake_msg(cmd, false);
 
@@ -129,7 +127,7 @@ static struct nl_msg *request(int cmd, uint64_t seq)
 
 static void push_join_with(uint64_t seq, const char *options)
 {
-	struct nl_msg *msg = request(VCS_UB_CMD_JOIN, seq);
+	struct nl_msg *msg = new_request(VCS_UB_CMD_JOIN, seq);
 
 	nla_put_u64(msg, VCS_UB_A_INCARNATION, 0xabc);
 	nla_put_string(msg, VCS_UB_A_OPTIONS, options);
@@ -143,7 +141,7 @@ static void push_join(uint64_t seq)
 
 static void push_leave(uint64_t seq)
 {
-	struct nl_msg *msg = request(VCS_UB_CMD_LEAVE, seq);
+	struct nl_msg *msg = new_request(VCS_UB_CMD_LEAVE, seq);
 
 	nla_put_u32(msg, VCS_UB_A_HOW, VCS_UB_HOW_FAIL);
 	fake_push(msg);
@@ -151,7 +149,7 @@ static void push_leave(uint64_t seq)
 
 static void push_submit(uint64_t seq, uint64_t generation, const char *data)
 {
-	struct nl_msg *msg = request(VCS_UB_CMD_SUBMIT, seq);
+	struct nl_msg *msg = new_request(VCS_UB_CMD_SUBMIT, seq);
 
 	nla_put_u64(msg, VCS_UB_A_GENERATION, generation);
 	nla_put(msg, VCS_UB_A_DATA, strlen(data), data);
@@ -160,7 +158,7 @@ static void push_submit(uint64_t seq, uint64_t generation, const char *data)
 
 static void push_fenced(uint64_t seq)
 {
-	struct nl_msg *msg = request(VCS_UB_CMD_FENCED, seq);
+	struct nl_msg *msg = new_request(VCS_UB_CMD_FENCED, seq);
 
 	nla_put_u32(msg, VCS_UB_A_NODEID, 3);
 	nla_put_u64(msg, VCS_UB_A_INCARNATION, 0xdef);
@@ -169,49 +167,46 @@ static void push_fenced(uint64_t seq)
 	fake_push(msg);
 }
 
-static bool readable(struct vcs_bridge *bridge)
+static bool is_readable(struct vcs_bridge *bridge)
 {
 	struct pollfd fd = { .fd = vcs_bridge_fd(bridge), .events = POLLIN };
 
 	return poll(&fd, 1, 0) == 1;
 }
 
-static void answer_dispatch(struct vcs_bridge *bridge, const char *all)
+static void assert_dispatch(struct vcs_bridge *bridge, const char *expected)
 {
-	heard[0] = '\0';
+	calls_seen[0] = '\0';
 	assert_int_equal(vcs_bridge_dispatch(bridge), 0);
-	assert_string_equal(heard, all);
+	assert_string_equal(calls_seen, expected);
 }
 
-static void opening_needs_ops_a_name_and_the_module(void **state)
+static void open_requires_ops_name_and_module(void **state)
 {
-	struct vcs_bridge_ops some = ops;
+	struct vcs_bridge_ops partial = ops;
 	struct vcs_bridge *bridge;
 	struct vcs_error e;
 
 	fake_reset();
-	some.submit = NULL;
-	assert_int_equal(vcs_bridge_open(&bridge, "alpha", &some, NULL, &e),
-			 -EINVAL);
+	partial.submit = NULL;
+	assert_int_equal(vcs_bridge_open(&bridge, "alpha", &partial, NULL, &e), -EINVAL);
 	assert_null(bridge);
-	/* A program that was built before there was such an op. */
-	some = ops;
-	some.size = offsetof(struct vcs_bridge_ops, submit);
-	assert_int_equal(vcs_bridge_open(&bridge, "alpha", &some, NULL, NULL),
-			 -EINVAL);
+	/* A client that was built before this callback existed. */
+	partial = ops;
+	partial.size = offsetof(struct vcs_bridge_ops, submit);
+	assert_int_equal(vcs_bridge_open(&bridge, "alpha", &partial, NULL, NULL), -EINVAL);
 	assert_int_equal(vcs_bridge_open(&bridge,
 					 "a234567890123456789012345678901x",
 					 &ops, NULL, &e), -EINVAL);
 	assert_non_null(strstr(e.text, "31 bytes"));
 	fake_family(0);
-	assert_int_equal(vcs_bridge_open(&bridge, "alpha", &ops, NULL, &e),
-			 -ENOPROTOOPT);
+	assert_int_equal(vcs_bridge_open(&bridge, "alpha", &ops, NULL, &e), -ENOPROTOOPT);
 	assert_int_equal(e.err, ENOPROTOOPT);
 	assert_non_null(strstr(e.text, "modprobe vcs_userbridge"));
 	vcs_bridge_close(NULL);
 }
 
-static void put_member(struct nl_msg *msg, uint32_t nodeid, bool settled)
+static void put_member(struct nl_msg *msg, uint32_t nodeid, bool prev_fenced)
 {
 	struct nlattr *nest = nla_nest_start(msg, VCS_UB_A_MEMBER);
 
@@ -219,24 +214,24 @@ static void put_member(struct nl_msg *msg, uint32_t nodeid, bool settled)
 	nla_put_u64(msg, VCS_UB_NODE_A_INCARNATION, nodeid * 16);
 	nla_put_u64(msg, VCS_UB_NODE_A_JOINED_GENERATION, 5);
 	nla_put_u32(msg, VCS_UB_NODE_A_VOTES, 2);
-	if (settled)
+	if (prev_fenced)
 		nla_put_flag(msg, VCS_UB_NODE_A_PREV_FENCED);
 	nla_nest_end(msg, nest);
 }
 
-static void claim_tells_what_the_kernel_believes(void **state)
+static void claim_returns_the_kernel_snapshot(void **state)
 {
 	struct vcs_bridge *bridge = open_bridge();
 	struct vcs_bridge_snapshot b;
 	struct nl_msg *msg = claim_reply(FAKE_COOKIE);
-	static const uint64_t earlier[] = { 0xab0, 0xab1 };
+	static const uint64_t prev_incarnations[] = { 0xab0, 0xab1 };
 
 	nla_put_u64(msg, VCS_UB_A_LOAD_ID, 0x10ad);
-	nla_put(msg, VCS_UB_A_PREV_INCARNATIONS, sizeof(earlier), earlier);
+	nla_put(msg, VCS_UB_A_PREV_INCARNATIONS, sizeof(prev_incarnations), prev_incarnations);
 	nla_put(msg, VCS_UB_A_MACHINE_ID, 16, "machine machine");
 	nla_put_flag(msg, VCS_UB_A_SUSPENDED);
 	nla_put(msg, VCS_UB_A_STATE, 5, "state");
-	nla_put(msg, VCS_UB_A_UUID, sizeof(lifetime), lifetime);
+	nla_put(msg, VCS_UB_A_UUID, sizeof(uuid), uuid);
 	nla_put_u64(msg, VCS_UB_A_GENERATION, 7);
 	nla_put_u32(msg, VCS_UB_A_EXPECTED_VOTES, 4);
 	nla_put_u32(msg, VCS_UB_A_QUORUM, 3);
@@ -247,22 +242,20 @@ static void claim_tells_what_the_kernel_believes(void **state)
 	fake_push_error(0, NULL, 0);
 	assert_int_equal(vcs_bridge_claim(bridge, 3000, &b), 0);
 	assert_int_equal(fake_sent_cmd(), VCS_UB_CMD_CLAIM);
-	assert_int_equal(nla_get_u32(fake_sent_attr(VCS_UB_A_DEADLINE_MS)),
-			 3000);
-	assert_string_equal(nla_get_string(fake_sent_attr(VCS_UB_A_CLUSTER)),
-			    "alpha");
+	assert_int_equal(nla_get_u32(fake_sent_attr(VCS_UB_A_DEADLINE_MS)), 3000);
+	assert_string_equal(nla_get_string(fake_sent_attr(VCS_UB_A_CLUSTER)), "alpha");
 	assert_null(fake_sent_attr(VCS_UB_A_COOKIE));
 
 	assert_int_equal(b.incarnation, 0xabc);
 	assert_int_equal(b.load_id, 0x10ad);
-	assert_memory_equal(b.prev_incarnations, earlier, sizeof(earlier));
+	assert_memory_equal(b.prev_incarnations, prev_incarnations, sizeof(prev_incarnations));
 	assert_memory_equal(b.machine_id, "machine machine", 16);
 	assert_int_equal(b.grace_ms, 10000);
 	assert_true(b.suspended);
 	assert_false(b.drained);
 	assert_int_equal(b.state_len, 5);
 	assert_memory_equal(b.state, "state", 5);
-	assert_memory_equal(b.view.uuid, lifetime, sizeof(lifetime));
+	assert_memory_equal(b.view.uuid, uuid, sizeof(uuid));
 	assert_int_equal(b.view.generation, 7);
 	assert_int_equal(b.view.expected_votes, 4);
 	assert_int_equal(b.view.quorum, 3);
@@ -277,121 +270,120 @@ static void claim_tells_what_the_kernel_believes(void **state)
 
 	fake_push_error(0, NULL, 0);
 	assert_int_equal(vcs_bridge_ping(bridge), 0);
-	assert_int_equal(nla_get_u64(fake_sent_attr(VCS_UB_A_COOKIE)),
-			 FAKE_COOKIE);
+	assert_int_equal(nla_get_u64(fake_sent_attr(VCS_UB_A_COOKIE)), FAKE_COOKIE);
 	vcs_bridge_close(bridge);
 }
 
-static void a_belief_without_sense_is_refused(void **state)
+static void invalid_snapshot_is_refused(void **state)
 {
 	struct vcs_bridge *bridge = open_bridge();
 	struct nl_msg *msg = claim_reply(FAKE_COOKIE);
 
-	nla_put(msg, VCS_UB_A_UUID, 3, lifetime);
+	nla_put(msg, VCS_UB_A_UUID, 3, uuid);
 	fake_push(msg);
 	fake_push_error(0, NULL, 0);
 	assert_int_equal(vcs_bridge_claim(bridge, 3000, NULL), -EPROTO);
-	/* An answer without a belief at all. */
+	/* An acknowledgment without a snapshot. */
 	fake_push_error(0, NULL, 0);
 	assert_int_equal(vcs_bridge_claim(bridge, 3000, NULL), -EPROTO);
 	vcs_bridge_close(bridge);
 }
 
-/* A daemon refuses what it does not know, however long it is. */
-static void the_longest_options_arrive(void **state)
+/* The daemon must see all options in order to reject unknown ones. */
+static void longest_options_are_delivered(void **state)
 {
-	struct vcs_bridge *bridge = claimed();
+	struct vcs_bridge *bridge = open_and_claim();
 	char options[VCS_OPTIONS_MAX + 1];
 
 	memset(options, 'a', VCS_OPTIONS_MAX);
 	options[VCS_OPTIONS_MAX] = '\0';
 	push_join_with(1, options);
 	assert_int_equal(vcs_bridge_dispatch(bridge), 0);
-	assert_int_equal(strncmp(heard, "my join 1 abc aaaa", 18), 0);
+	assert_int_equal(strncmp(calls_seen, "my join 1 abc aaaa", 18), 0);
 	vcs_bridge_close(bridge);
 }
 
-static void requests_are_called_back_in_order(void **state)
+static void requests_are_dispatched_in_order(void **state)
 {
-	struct vcs_bridge *bridge = claimed();
+	struct vcs_bridge *bridge = open_and_claim();
 
 	nested_dispatch = true;
 	push_join(1);
 	push_submit(2, 1, "first");
 	push_fenced(3);
 	push_leave(4);
-	answer_dispatch(bridge,
+	assert_dispatch(bridge,
 			"my join 1 abc nodeid=1,color=red;"
 			"submit 2 1 first;fenced 3 3 def 99 1;leave 4 1;");
 	push_fenced(5);
-	answer_dispatch(bridge, "fenced 5 3 def 99 2;");
-	answer_dispatch(bridge, "");
+	assert_dispatch(bridge, "fenced 5 3 def 99 2;");
+	assert_dispatch(bridge, "");
 	vcs_bridge_close(bridge);
 }
 
-/* Its callback would come in the middle of a call; and poll() must see it. */
-static void a_request_before_an_answer_is_kept(void **state)
+/* The callback must not run inside another call, and poll() must report the request. */
+static void request_before_reply_is_queued(void **state)
 {
-	struct vcs_bridge *bridge = claimed();
+	struct vcs_bridge *bridge = open_and_claim();
 
-	assert_false(readable(bridge));
+	assert_false(is_readable(bridge));
 	push_submit(1, 1, "early");
 	fake_push_error(0, NULL, 0);
 	assert_int_equal(vcs_bridge_ping(bridge), 0);
-	assert_string_equal(heard, "");
-	assert_true(readable(bridge));
+	assert_string_equal(calls_seen, "");
+	assert_true(is_readable(bridge));
 	fake_push_error(0, NULL, 0);
 	assert_int_equal(vcs_bridge_ping(bridge), 0);
-	assert_true(readable(bridge));
+	assert_true(is_readable(bridge));
 	push_submit(2, 1, "late");
-	answer_dispatch(bridge, "submit 1 1 early;submit 2 1 late;");
-	assert_false(readable(bridge));
+	assert_dispatch(bridge, "submit 1 1 early;submit 2 1 late;");
+	assert_false(is_readable(bridge));
 	vcs_bridge_close(bridge);
 }
 
-static void a_view_voids_earlier_submits(void **state)
+static void new_view_discards_earlier_submits(void **state)
 {
 	struct vcs_bridge_member self = { .nodeid = 1, .votes = 1 };
 	struct vcs_bridge_view view = {
 		.generation = 2, .nr_members = 1, .members = &self,
 	};
-	struct vcs_bridge *bridge = claimed();
+	struct vcs_bridge *bridge = open_and_claim();
 
 	push_submit(1, 1, "void");
 	push_submit(2, 2, "new");
 	fake_push_error(-EPROTO, "no", 0);
 	assert_int_equal(vcs_bridge_view(bridge, &view), -EPROTO);
-	answer_dispatch(bridge, "submit 1 1 void;submit 2 2 new;");
+	assert_dispatch(bridge, "submit 1 1 void;submit 2 2 new;");
 	push_submit(1, 1, "void");
 	push_submit(2, 2, "new");
 	fake_push_error(0, NULL, 0);
 	assert_int_equal(vcs_bridge_view(bridge, &view), 0);
-	answer_dispatch(bridge, "submit 2 2 new;");
+	assert_dispatch(bridge, "submit 2 2 new;");
 	vcs_bridge_close(bridge);
 }
 
-static void what_is_for_others_is_dropped(void **state)
+static void foreign_and_stale_requests_are_dropped(void **state)
 {
-	struct vcs_bridge *bridge = claimed();
+	struct vcs_bridge *bridge = open_and_claim();
 	struct nl_msg *msg = fake_msg(VCS_UB_CMD_LEAVE, false);
 
 	nla_put_u64(msg, VCS_UB_A_COOKIE, FAKE_COOKIE + 1);
 	nla_put_u64(msg, VCS_UB_A_SEQ, 1);
 	fake_push(msg);
-	/* A program that says it was the kernel. */
-	fake_push_from(request(VCS_UB_CMD_LEAVE, 2), 4711);
-	/* A message that no daemon knows. */
-	fake_push(request(200, 3));
-	answer_dispatch(bridge, "");
+	/* A process that impersonates the kernel. */
+	fake_push_from(new_request(VCS_UB_CMD_LEAVE, 2), 4711);
+	/* An unknown command. */
+	fake_push(new_request(200, 3));
+	assert_dispatch(bridge, "");
 
-	/* What was asked of this owner is not asked of the next. */
+	/* Requests that were queued before a new claim are dropped. */
 	push_leave(4);
 	fake_push_error(0, NULL, 0);
 	assert_int_equal(vcs_bridge_ping(bridge), 0);
 	fake_push(claim_reply(FAKE_COOKIE + 7));
 	fake_push_error(0, NULL, 0);
 	assert_int_equal(vcs_bridge_claim(bridge, 3000, NULL), 0);
-	answer_dispatch(bridge, "");
+	assert_dispatch(bridge, "");
 	vcs_bridge_close(bridge);
 }
 
@@ -400,13 +392,13 @@ static int offset_of(const void *attr)
 	return (const char *)attr - (const char *)fake_sent();
 }
 
-static void a_refusal_has_words_and_an_attribute(void **state)
+static void error_has_text_and_attribute(void **state)
 {
 	struct vcs_bridge_member self = { .nodeid = 1, .votes = 1 };
 	struct vcs_bridge_view view = {
 		.generation = 2, .nr_members = 1, .members = &self,
 	};
-	struct vcs_bridge *bridge = claimed();
+	struct vcs_bridge *bridge = open_and_claim();
 	const struct vcs_error *e = vcs_bridge_error(bridge);
 	struct nlattr *member;
 
@@ -415,9 +407,8 @@ static void a_refusal_has_words_and_an_attribute(void **state)
 	assert_string_equal(e->attr, "");
 	member = fake_sent_attr(VCS_UB_A_MEMBER);
 
-	/* The same message again has its attributes in the same places. */
-	fake_push_error(-EINVAL, "MEMBER: needs more",
-			offset_of(member));
+	/* The same request has its attributes at the same offsets. */
+	fake_push_error(-EINVAL, "MEMBER: needs more", offset_of(member));
 	assert_int_equal(vcs_bridge_view(bridge, &view), -EINVAL);
 	assert_int_equal(e->err, EINVAL);
 	assert_string_equal(e->attr, "MEMBER");
@@ -430,7 +421,7 @@ static void a_refusal_has_words_and_an_attribute(void **state)
 	assert_string_equal(e->attr, "MEMBER.VOTES");
 	assert_string_equal(e->text, "MEMBER.VOTES: integer out of range");
 
-	/* An offset that is none, and no words at all. */
+	/* An invalid offset, and then an error without a text. */
 	fake_push_error(-EINVAL, "no", 100000);
 	vcs_bridge_view(bridge, &view);
 	assert_string_equal(e->attr, "");
@@ -444,13 +435,13 @@ static void a_refusal_has_words_and_an_attribute(void **state)
 	vcs_bridge_close(bridge);
 }
 
-static void no_cluster_is_not_no_module(void **state)
+static void missing_cluster_differs_from_missing_module(void **state)
 {
-	struct vcs_bridge *bridge = claimed();
+	struct vcs_bridge *bridge = open_and_claim();
 
 	fake_push_error(-ENOENT, NULL, 0);
 	assert_int_equal(vcs_bridge_ping(bridge), -ENOENT);
-	/* What the kernel has words for is not asked again. */
+	/* An error with a text does not cause a new family lookup. */
 	fake_family(0);
 	fake_push_error(-ENOENT, "CLUSTER: no such cluster", 0);
 	assert_int_equal(vcs_bridge_ping(bridge), -ENOENT);
@@ -459,9 +450,9 @@ static void no_cluster_is_not_no_module(void **state)
 	fake_family(0);
 	assert_int_equal(vcs_bridge_ping(bridge), -ENOPROTOOPT);
 	assert_int_equal(vcs_bridge_claim(bridge, 3000, NULL), -ENOPROTOOPT);
-	/* Only the opening has it loaded. */
+	/* Only vcs_bridge_open() loads the module. */
 	assert_int_equal(fake_nr_loads(), 1);
-	/* Nothing is sent when the kernel has gone, nor to another one that has come. */
+	/* After an unload or reload of the module, nothing is sent until the next claim. */
 	fake_reset();
 	assert_int_equal(vcs_bridge_ping(bridge), -ENOPROTOOPT);
 	assert_int_equal(fake_nr_sent(), 0);
@@ -480,9 +471,9 @@ static void no_cluster_is_not_no_module(void **state)
 	vcs_bridge_close(bridge);
 }
 
-static void a_full_socket_loses_no_request(void **state)
+static void socket_overrun_loses_no_request(void **state)
 {
-	struct vcs_bridge *bridge = claimed();
+	struct vcs_bridge *bridge = open_and_claim();
 	unsigned int before = fake_nr_sent();
 
 	push_submit(1, 1, "a");
@@ -490,53 +481,52 @@ static void a_full_socket_loses_no_request(void **state)
 	push_submit(2, 1, "b");
 	fake_push_errno(EAGAIN);
 	fake_push_error(0, NULL, 0);
-	answer_dispatch(bridge, "submit 1 1 a;submit 2 1 b;");
+	assert_dispatch(bridge, "submit 1 1 a;submit 2 1 b;");
 	assert_int_equal(fake_nr_sent(), before + 1);
 	assert_int_equal(fake_sent_cmd(), VCS_UB_CMD_PING);
 
 	fake_push_errno(ENOBUFS);
 	assert_int_equal(vcs_bridge_ping(bridge), -ENOBUFS);
-	assert_string_equal(vcs_bridge_error(bridge)->text,
-			    "the reply was lost");
-	/* If it is late all the same, it is not taken for another's. */
+	assert_string_equal(vcs_bridge_error(bridge)->text, "the reply was lost");
+	/* After an overrun, a reply that still arrives is matched to its request. */
 	fake_push_errno(ENOBUFS);
 	fake_push_error(0, NULL, 0);
 	assert_int_equal(vcs_bridge_ping(bridge), 0);
 	vcs_bridge_close(bridge);
 }
 
-static void too_many_requests_are_noticed(void **state)
+static void queue_overflow_is_reported(void **state)
 {
-	struct vcs_bridge *bridge = claimed();
+	struct vcs_bridge *bridge = open_and_claim();
 	unsigned int i;
 
 	for (i = 0; i < 200; i++)
 		push_submit(i + 1, 1, "x");
 	fake_push_error(0, NULL, 0);
 	assert_int_equal(vcs_bridge_ping(bridge), 0);
-	assert_true(readable(bridge));
+	assert_true(is_readable(bridge));
 	assert_int_equal(vcs_bridge_dispatch(bridge), -EOVERFLOW);
 	vcs_bridge_close(bridge);
 }
 
-/* One that submits as fast as it is answered does not keep the daemon. */
-static void a_dispatch_ends(void **state)
+/* A continuous stream of requests must not keep the daemon in vcs_bridge_dispatch(). */
+static void dispatch_is_bounded(void **state)
 {
-	struct vcs_bridge *bridge = claimed();
+	struct vcs_bridge *bridge = open_and_claim();
 	unsigned int i, calls = 0;
 
 	for (i = 0; i < 300; i++)
 		push_submit(i + 1, 1, "x");
 	do {
-		heard[0] = '\0';
+		calls_seen[0] = '\0';
 		assert_int_equal(vcs_bridge_dispatch(bridge), 0);
 		calls++;
-	} while (heard[0]);
+	} while (calls_seen[0]);
 	assert_int_equal(calls, 4);
 	vcs_bridge_close(bridge);
 }
 
-static void the_longest_view_fits(void **state)
+static void largest_view_fits(void **state)
 {
 	static struct vcs_bridge_member members[VCS_BRIDGE_NODES_MAX * 2];
 	static struct vcs_bridge_departed departed[VCS_BRIDGE_NODES_MAX];
@@ -545,7 +535,7 @@ static void the_longest_view_fits(void **state)
 		.nr_members = VCS_BRIDGE_NODES_MAX, .members = members,
 		.nr_departed = VCS_BRIDGE_NODES_MAX, .departed = departed,
 	};
-	struct vcs_bridge *bridge = claimed();
+	struct vcs_bridge *bridge = open_and_claim();
 	unsigned int i, before;
 
 	for (i = 0; i < 2 * VCS_BRIDGE_NODES_MAX; i++)
@@ -559,37 +549,34 @@ static void the_longest_view_fits(void **state)
 	vcs_bridge_close(bridge);
 }
 
-static void each_message_says_what_it_means(void **state)
+static void each_call_sends_its_command(void **state)
 {
-	struct vcs_bridge_msg record = {
+	struct vcs_bridge_msg msg = {
 		.generation = 3, .position = 4, .from = 5, .data = "data",
 		.len = 4,
 	};
-	struct vcs_bridge *bridge = claimed();
+	struct vcs_bridge *bridge = open_and_claim();
 
-	memcpy(record.uuid, lifetime, sizeof(lifetime));
+	memcpy(msg.uuid, uuid, sizeof(uuid));
 	fake_push_error(0, NULL, 0);
-	assert_int_equal(vcs_bridge_deliver(bridge, &record), 0);
+	assert_int_equal(vcs_bridge_deliver(bridge, &msg), 0);
 	assert_int_equal(fake_sent_cmd(), VCS_UB_CMD_DELIVER);
 	assert_null(fake_sent_attr(VCS_UB_A_SEQ));
 	assert_int_equal(nla_get_u64(fake_sent_attr(VCS_UB_A_POSITION)), 4);
 	assert_int_equal(nla_get_u32(fake_sent_attr(VCS_UB_A_FROM)), 5);
 	assert_int_equal(nla_len(fake_sent_attr(VCS_UB_A_DATA)), 4);
-	record.seq = 6;
+	msg.seq = 6;
 	fake_push_error(0, NULL, 0);
-	assert_int_equal(vcs_bridge_deliver(bridge, &record), 0);
+	assert_int_equal(vcs_bridge_deliver(bridge, &msg), 0);
 	assert_int_equal(nla_get_u64(fake_sent_attr(VCS_UB_A_SEQ)), 6);
 
 	fake_push_error(0, NULL, 0);
-	assert_int_equal(vcs_bridge_resume(bridge, lifetime, 3, true, "why"),
-			 0);
+	assert_int_equal(vcs_bridge_resume(bridge, uuid, 3, true, "why"), 0);
 	assert_int_equal(fake_sent_cmd(), VCS_UB_CMD_RESUME);
 	assert_int_equal(nla_get_u8(fake_sent_attr(VCS_UB_A_QUORATE)), 1);
-	assert_string_equal(nla_get_string(fake_sent_attr(VCS_UB_A_REASON)),
-			    "why");
+	assert_string_equal(nla_get_string(fake_sent_attr(VCS_UB_A_REASON)), "why");
 	fake_push_error(0, NULL, 0);
-	assert_int_equal(vcs_bridge_quorate(bridge, lifetime, 3, false, NULL),
-			 0);
+	assert_int_equal(vcs_bridge_quorate(bridge, uuid, 3, false, NULL), 0);
 	assert_int_equal(fake_sent_cmd(), VCS_UB_CMD_QUORATE);
 	assert_int_equal(nla_get_u8(fake_sent_attr(VCS_UB_A_QUORATE)), 0);
 	assert_null(fake_sent_attr(VCS_UB_A_REASON));
@@ -597,8 +584,7 @@ static void each_message_says_what_it_means(void **state)
 	fake_push_error(0, NULL, 0);
 	assert_int_equal(vcs_bridge_join_failed(bridge, -ENOMEM, NULL), 0);
 	assert_int_equal(fake_sent_cmd(), VCS_UB_CMD_JOIN_FAILED);
-	assert_int_equal((int)nla_get_u32(fake_sent_attr(VCS_UB_A_ERROR)),
-			 -ENOMEM);
+	assert_int_equal((int)nla_get_u32(fake_sent_attr(VCS_UB_A_ERROR)), -ENOMEM);
 	fake_push_error(0, NULL, 0);
 	assert_int_equal(vcs_bridge_may_join(bridge, 3, true), 0);
 	assert_int_equal(fake_sent_cmd(), VCS_UB_CMD_MAY_JOIN);
@@ -608,14 +594,12 @@ static void each_message_says_what_it_means(void **state)
 	assert_int_equal(fake_sent_cmd(), VCS_UB_CMD_SUSPECT);
 	assert_int_equal(nla_get_u8(fake_sent_attr(VCS_UB_A_SUSPECT)), 1);
 	fake_push_error(0, NULL, 0);
-	assert_int_equal(vcs_bridge_evicted(bridge, VCS_LEAVE_REMOVED, NULL),
-			 0);
+	assert_int_equal(vcs_bridge_evicted(bridge, VCS_LEAVE_REMOVED, NULL), 0);
 	assert_int_equal(fake_sent_cmd(), VCS_UB_CMD_EVICTED);
 	fake_push_error(0, NULL, 0);
 	assert_int_equal(vcs_bridge_fence(bridge, 3, 0xdef, 99, 0), 0);
 	assert_int_equal(fake_sent_cmd(), VCS_UB_CMD_FENCE);
-	assert_int_equal(nla_get_u64(fake_sent_attr(VCS_UB_A_FENCE_COOKIE)),
-			 99);
+	assert_int_equal(nla_get_u64(fake_sent_attr(VCS_UB_A_FENCE_COOKIE)), 99);
 	fake_push_error(0, NULL, 0);
 	assert_int_equal(vcs_bridge_result(bridge, 8), 0);
 	assert_int_equal(fake_sent_cmd(), VCS_UB_CMD_RESULT);
@@ -626,23 +610,23 @@ static void each_message_says_what_it_means(void **state)
 	vcs_bridge_close(bridge);
 }
 
-/* Only the last one wants an answer; the others have one if they are refused. */
-static void records_go_in_one_packet(void **state)
+/* Only the last message requests an acknowledgment; the others get a reply only on error. */
+static void deliveries_are_batched(void **state)
 {
-	struct vcs_bridge_msg records[3];
-	struct vcs_bridge *bridge = claimed();
+	struct vcs_bridge_msg msgs[3];
+	struct vcs_bridge *bridge = open_and_claim();
 	const struct nlmsghdr *nlh;
 	unsigned int i, before;
 	int left, offset;
 
-	for (i = 0; i < ARRAY_SIZE(records); i++)
-		records[i] = (struct vcs_bridge_msg){
+	for (i = 0; i < ARRAY_SIZE(msgs); i++)
+		msgs[i] = (struct vcs_bridge_msg){
 			.generation = 3, .position = 4 + i, .from = 5,
 			.data = "data", .len = 4,
 		};
 	before = fake_nr_sent();
 	fake_push_error(0, NULL, 0);
-	assert_int_equal(vcs_bridge_deliver_all(bridge, records, 3), 0);
+	assert_int_equal(vcs_bridge_deliver_all(bridge, msgs, 3), 0);
 	assert_int_equal(fake_nr_sent(), before + 1);
 	nlh = fake_sent();
 	left = 3 * nlh->nlmsg_len;
@@ -658,29 +642,27 @@ static void records_go_in_one_packet(void **state)
 	offset = (char *)fake_sent_attr(VCS_UB_A_FROM) - (char *)fake_sent();
 	fake_push_error_of(2, -EPROTO, "FROM: not a member", offset);
 	fake_push_error(-EPROTO, "POSITION: one was left out", 0);
-	assert_int_equal(vcs_bridge_deliver_all(bridge, records, 3), -EPROTO);
+	assert_int_equal(vcs_bridge_deliver_all(bridge, msgs, 3), -EPROTO);
 	assert_string_equal(vcs_bridge_error(bridge)->attr, "FROM");
-	assert_string_equal(vcs_bridge_error(bridge)->text,
-			    "FROM: not a member");
+	assert_string_equal(vcs_bridge_error(bridge)->text, "FROM: not a member");
 
-	/* That one was delivered before says nothing of the others. */
+	/* -EALREADY for one message must not hide the error of another. */
 	fake_push_error_of(3, -EALREADY, "POSITION: delivered", 0);
 	fake_push_error_of(2, -ENOMEM, NULL, 0);
 	fake_push_error(-EPROTO, "POSITION: one was left out", 0);
-	assert_int_equal(vcs_bridge_deliver_all(bridge, records, 3), -ENOMEM);
+	assert_int_equal(vcs_bridge_deliver_all(bridge, msgs, 3), -ENOMEM);
 
-	/* One that is too long takes the others with it, and nothing else. */
-	records[0].len = 1 << 17;
-	assert_int_equal(vcs_bridge_deliver_all(bridge, records, 3), -EMSGSIZE);
+	/* An oversized message fails the whole batch, but does not affect later calls. */
+	msgs[0].len = 1 << 17;
+	assert_int_equal(vcs_bridge_deliver_all(bridge, msgs, 3), -EMSGSIZE);
 	assert_int_equal(fake_nr_sent(), before + 3);
 	fake_push_error(0, NULL, 0);
 	assert_int_equal(vcs_bridge_ping(bridge), 0);
-	assert_int_equal(fake_sent()->nlmsg_flags,
-			 NLM_F_REQUEST | NLM_F_ACK);
+	assert_int_equal(fake_sent()->nlmsg_flags, NLM_F_REQUEST | NLM_F_ACK);
 	vcs_bridge_close(bridge);
 }
 
-static void info_says_how_it_fares(void **state)
+static void info_returns_the_bridge_state(void **state)
 {
 	struct vcs_bridge *bridge = open_bridge();
 	struct nl_msg *msg = fake_msg(VCS_UB_CMD_GET, true);
@@ -701,14 +683,14 @@ static void info_says_how_it_fares(void **state)
 	vcs_bridge_close(bridge);
 }
 
-/* What mlockall() and a machine without memory ask for. */
+/* A daemon that uses mlockall() relies on this under memory pressure. */
 static void nothing_allocates_after_open(void **state)
 {
 	struct vcs_bridge_member self = { .nodeid = 1, .votes = 1 };
 	struct vcs_bridge_view view = {
 		.generation = 2, .nr_members = 1, .members = &self,
 	};
-	struct vcs_bridge_msg record = {
+	struct vcs_bridge_msg msg = {
 		.generation = 2, .position = 1, .from = 1, .data = "x",
 		.len = 1,
 	};
@@ -728,12 +710,11 @@ static void nothing_allocates_after_open(void **state)
 	assert_true(before);
 	vcs_bridge_claim(bridge, 3000, NULL);
 	vcs_bridge_view(bridge, &view);
-	vcs_bridge_quorate(bridge, lifetime, 2, true, "because");
+	vcs_bridge_quorate(bridge, uuid, 2, true, "because");
 	vcs_bridge_dispatch(bridge);
-	vcs_bridge_deliver(bridge, &record);
+	vcs_bridge_deliver(bridge, &msg);
 	assert_int_equal(allocations, before);
-	assert_string_equal(heard,
-			    "my join 1 abc nodeid=1,color=red;submit 2 2 x;");
+	assert_string_equal(calls_seen, "my join 1 abc nodeid=1,color=red;submit 2 2 x;");
 	vcs_bridge_close(bridge);
 }
 
@@ -756,7 +737,7 @@ static void flags_and_failures_are_not_altered(void **state)
 		.expected_votes = 5, .quorum = 3, .nr_members = 1, .members = &member,
 		.nr_departed = 1, .departed = &departed,
 	};
-	struct vcs_bridge *bridge = claimed();
+	struct vcs_bridge *bridge = open_and_claim();
 
 	fake_set_responder(acknowledge);
 	assert_int_equal(vcs_bridge_view(bridge, &view), 0);
@@ -766,7 +747,7 @@ static void flags_and_failures_are_not_altered(void **state)
 			 VCS_LEAVE_FAILED);
 	assert_int_equal(vcs_bridge_may_join(bridge, 3, false), 0);
 	assert_null(fake_sent_attr(VCS_UB_A_PREV_FENCED));
-	assert_int_equal(vcs_bridge_resume(bridge, lifetime, 3, false, NULL), 0);
+	assert_int_equal(vcs_bridge_resume(bridge, uuid, 3, false, NULL), 0);
 	assert_int_equal(nla_get_u8(fake_sent_attr(VCS_UB_A_QUORATE)), 0);
 	assert_int_equal(vcs_bridge_fence(bridge, 3, 0xdef, 99, 400), 0);
 	assert_int_equal(nla_get_u64(fake_sent_attr(VCS_UB_A_INCARNATION)), 0xdef);
@@ -777,23 +758,23 @@ static void flags_and_failures_are_not_altered(void **state)
 int main(void)
 {
 	static const struct CMUnitTest tests[] = {
-		cmocka_unit_test(opening_needs_ops_a_name_and_the_module),
-		cmocka_unit_test(claim_tells_what_the_kernel_believes),
-		cmocka_unit_test(a_belief_without_sense_is_refused),
-		cmocka_unit_test(requests_are_called_back_in_order),
-		cmocka_unit_test(the_longest_options_arrive),
-		cmocka_unit_test(a_request_before_an_answer_is_kept),
-		cmocka_unit_test(a_view_voids_earlier_submits),
-		cmocka_unit_test(what_is_for_others_is_dropped),
-		cmocka_unit_test(a_refusal_has_words_and_an_attribute),
-		cmocka_unit_test(no_cluster_is_not_no_module),
-		cmocka_unit_test(a_full_socket_loses_no_request),
-		cmocka_unit_test(too_many_requests_are_noticed),
-		cmocka_unit_test(a_dispatch_ends),
-		cmocka_unit_test(the_longest_view_fits),
-		cmocka_unit_test(each_message_says_what_it_means),
-		cmocka_unit_test(records_go_in_one_packet),
-		cmocka_unit_test(info_says_how_it_fares),
+		cmocka_unit_test(open_requires_ops_name_and_module),
+		cmocka_unit_test(claim_returns_the_kernel_snapshot),
+		cmocka_unit_test(invalid_snapshot_is_refused),
+		cmocka_unit_test(requests_are_dispatched_in_order),
+		cmocka_unit_test(longest_options_are_delivered),
+		cmocka_unit_test(request_before_reply_is_queued),
+		cmocka_unit_test(new_view_discards_earlier_submits),
+		cmocka_unit_test(foreign_and_stale_requests_are_dropped),
+		cmocka_unit_test(error_has_text_and_attribute),
+		cmocka_unit_test(missing_cluster_differs_from_missing_module),
+		cmocka_unit_test(socket_overrun_loses_no_request),
+		cmocka_unit_test(queue_overflow_is_reported),
+		cmocka_unit_test(dispatch_is_bounded),
+		cmocka_unit_test(largest_view_fits),
+		cmocka_unit_test(each_call_sends_its_command),
+		cmocka_unit_test(deliveries_are_batched),
+		cmocka_unit_test(info_returns_the_bridge_state),
 		cmocka_unit_test(nothing_allocates_after_open),
 		cmocka_unit_test(flags_and_failures_are_not_altered),
 	};

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-only */
-/* The C library's own, behind those that bridge_test puts in their place. */
+/* The allocators of the C library, which the replacements in bridge_test.c call. */
 #ifndef VCS_TOOLS_BRIDGE_TEST_H
 #define VCS_TOOLS_BRIDGE_TEST_H
 

@@ -1,8 +1,5 @@
 // SPDX-License-Identifier: GPL-2.0-only
-/*
- * libvcs, the switch and the families that come and go: the kernel's part is
- * played by fake_kernel.c.
- */
+/* The client and watch APIs of libvcs, against the kernel that fake_kernel.c simulates. */
 #include <errno.h>
 #include <libvcs.h>
 #include <linux/genetlink.h>
@@ -12,7 +9,7 @@
 #include "fake_kernel.h"
 #include "test.h"
 
-static char heard[1024];
+static char received[1024];
 
 static struct vcs_client *open_client(void)
 {
@@ -20,17 +17,17 @@ static struct vcs_client *open_client(void)
 	struct vcs_error e = { 0 };
 
 	fake_reset();
-	heard[0] = '\0';
+	received[0] = '\0';
 	vcs_client_open(&client, &e);
 	assert_string_equal(e.text, "");
 	return client;
 }
 
-static void hear(const struct vcs_message *message, void *arg)
+static void log_message(const struct vcs_message *message, void *arg)
 {
-	size_t at = strlen(heard);
+	size_t used = strlen(received);
 
-	snprintf(heard + at, sizeof(heard) - at, "%s%d %s %d;", (char *)arg,
+	snprintf(received + used, sizeof(received) - used, "%s%d %s %d;", (char *)arg,
 		 vcs_message_cmd(message),
 		 vcs_message_string(message, VCS_A_CLUSTER),
 		 (int)vcs_message_u64(message, VCS_A_EVENT_SEQ));
@@ -45,7 +42,7 @@ static void push_event(int seq)
 	fake_push(msg);
 }
 
-static void without_a_module_nothing_opens(void **state)
+static void open_fails_without_the_module(void **state)
 {
 	struct vcs_client *client;
 	struct vcs_error e;
@@ -75,7 +72,7 @@ static void check_values(const struct vcs_message *m, void *arg)
 	data = vcs_message_data(m, VCS_A_UUID, &len);
 	assert_int_equal(len, 3);
 	assert_memory_equal(data, "abc", 3);
-	/* Not there, or of another length than asked for. */
+	/* Attributes that are absent or have the wrong length. */
 	assert_int_equal(vcs_message_u32(m, VCS_A_GENERATION), 0);
 	assert_int_equal(vcs_message_u64(m, VCS_A_STATE), 0);
 	assert_string_equal(vcs_message_string(m, VCS_A_UUID), "");
@@ -85,7 +82,7 @@ static void check_values(const struct vcs_message *m, void *arg)
 	assert_int_equal(len, 0);
 }
 
-static void an_answer_has_values(void **state)
+static void reply_attributes_are_readable(void **state)
 {
 	struct vcs_client *client = open_client();
 	struct nl_msg *msg = fake_msg(VCS_CMD_GET_CLUSTER, true);
@@ -107,14 +104,14 @@ static void an_answer_has_values(void **state)
 	vcs_client_close(client);
 }
 
-static void a_dump_is_whole_or_says_so(void **state)
+static void interrupted_dump_is_reported(void **state)
 {
 	struct vcs_client *client = open_client();
 	struct nl_msg *msg;
 	int i, interrupted;
 
 	for (interrupted = 0; interrupted < 2; interrupted++) {
-		heard[0] = '\0';
+		received[0] = '\0';
 		for (i = 1; i < 3; i++) {
 			msg = fake_msg(VCS_CMD_GET_CLUSTER, true);
 			nla_put_u64(msg, VCS_A_EVENT_SEQ, i);
@@ -124,16 +121,15 @@ static void a_dump_is_whole_or_says_so(void **state)
 		}
 		fake_push_done();
 		vcs_client_begin(client, VCS_CMD_GET_CLUSTER);
-		assert_int_equal(vcs_client_dump(client, hear, ""),
+		assert_int_equal(vcs_client_dump(client, log_message, ""),
 				 interrupted ? -EINTR : 0);
-		assert_int_equal(fake_sent()->nlmsg_flags & NLM_F_DUMP,
-				 NLM_F_DUMP);
-		assert_string_equal(heard, "4  1;4  2;");
+		assert_int_equal(fake_sent()->nlmsg_flags & NLM_F_DUMP, NLM_F_DUMP);
+		assert_string_equal(received, "4  1;4  2;");
 	}
 	vcs_client_close(client);
 }
 
-static void a_refusal_names_the_attribute(void **state)
+static void error_names_the_attribute(void **state)
 {
 	struct vcs_client *client = open_client();
 
@@ -143,65 +139,63 @@ static void a_refusal_names_the_attribute(void **state)
 	assert_int_equal(vcs_client_call(client, NULL, NULL), -EINVAL);
 	assert_int_equal(vcs_client_error(client)->err, EINVAL);
 	assert_string_equal(vcs_client_error(client)->attr, "NODEID");
-	assert_string_equal(vcs_client_error(client)->text,
-			    "NODEID: no such thing");
+	assert_string_equal(vcs_client_error(client)->text, "NODEID: no such thing");
 	vcs_client_begin(client, VCS_CMD_JOIN);
-	vcs_client_put_data(client, VCS_A_KEY, heard, 70000);
+	vcs_client_put_data(client, VCS_A_KEY, received, 70000);
 	assert_int_equal(vcs_client_call(client, NULL, NULL), -EMSGSIZE);
 	vcs_client_close(client);
 }
 
-/* Calls back for one event, and asks something meanwhile. */
+/* The results of the calls that are made from inside an event callback. */
 struct nested {
 	struct vcs_client *client;
 	int dispatch, ping;
 };
 
-static void nest(const struct vcs_message *message, void *arg)
+static void call_from_callback(const struct vcs_message *message, void *arg)
 {
 	struct nested *nested = arg;
 
-	nested->dispatch = vcs_client_dispatch(nested->client, hear, "");
+	nested->dispatch = vcs_client_dispatch(nested->client, log_message, "");
 	fake_push_error(0, NULL, 0);
 	vcs_client_begin(nested->client, VCS_CMD_FENCE);
 	nested->ping = vcs_client_call(nested->client, NULL, NULL);
 }
 
-static void events_come_and_may_be_lost(void **state)
+static void events_and_overruns_are_reported(void **state)
 {
 	struct vcs_client *client = open_client();
 	struct nested nested = { .client = client };
 
 	assert_int_equal(vcs_client_fd(client), -1);
-	assert_int_equal(vcs_client_dispatch(client, hear, ""), -ENOTCONN);
+	assert_int_equal(vcs_client_dispatch(client, log_message, ""), -ENOTCONN);
 	assert_int_equal(vcs_client_subscribe(client, "nonsense"), -ENOENT);
 	assert_non_null(strstr(vcs_client_error(client)->text, "nonsense"));
-	assert_int_equal(vcs_client_subscribe(client, VCS_GENL_GROUP_EVENTS),
-			 0);
+	assert_int_equal(vcs_client_subscribe(client, VCS_GENL_GROUP_EVENTS), 0);
 	assert_int_not_equal(vcs_client_fd(client), -1);
 
 	push_event(1);
 	push_event(2);
-	assert_int_equal(vcs_client_dispatch(client, hear, ""), 0);
-	assert_string_equal(heard, "14 alpha 1;14 alpha 2;");
-	assert_int_equal(vcs_client_dispatch(client, hear, ""), 0);
+	assert_int_equal(vcs_client_dispatch(client, log_message, ""), 0);
+	assert_string_equal(received, "14 alpha 1;14 alpha 2;");
+	assert_int_equal(vcs_client_dispatch(client, log_message, ""), 0);
 
-	heard[0] = '\0';
+	received[0] = '\0';
 	push_event(3);
 	fake_push_errno(ENOBUFS);
 	push_event(9);
-	assert_int_equal(vcs_client_dispatch(client, hear, "-"), -ENOBUFS);
-	assert_string_equal(heard, "-14 alpha 3;-14 alpha 9;");
-	assert_int_equal(vcs_client_dispatch(client, hear, ""), 0);
+	assert_int_equal(vcs_client_dispatch(client, log_message, "-"), -ENOBUFS);
+	assert_string_equal(received, "-14 alpha 3;-14 alpha 9;");
+	assert_int_equal(vcs_client_dispatch(client, log_message, ""), 0);
 
 	push_event(10);
-	assert_int_equal(vcs_client_dispatch(client, nest, &nested), 0);
+	assert_int_equal(vcs_client_dispatch(client, call_from_callback, &nested), 0);
 	assert_int_equal(nested.dispatch, -EDEADLK);
 	assert_int_equal(nested.ping, 0);
 	vcs_client_close(client);
 }
 
-static void a_fence_host_accepts_and_answers(void **state)
+static void fence_request_is_accepted_and_completed(void **state)
 {
 	struct vcs_client *client = open_client();
 	struct nl_msg *msg = fake_msg(VCS_CMD_FENCE_ACCEPT, true);
@@ -217,8 +211,7 @@ static void a_fence_host_accepts_and_answers(void **state)
 	nla_put_string(msg, VCS_A_REASON, "failed");
 	fake_push(msg);
 	fake_push_error(0, NULL, 0);
-	assert_int_equal(vcs_client_fence_accept(client, "alpha", 5, &accepted),
-			 0);
+	assert_int_equal(vcs_client_fence_accept(client, "alpha", 5, &accepted), 0);
 	assert_int_equal(fake_sent_cmd(), VCS_CMD_FENCE_ACCEPT);
 	assert_int_equal(nla_get_u64(fake_sent_attr(VCS_A_REQUEST)), 5);
 	assert_int_equal(accepted.request, 5);
@@ -234,18 +227,14 @@ static void a_fence_host_accepts_and_answers(void **state)
 	memset(text, 'x', sizeof(text));
 	text[sizeof(text) - 1] = '\0';
 	fake_push_error(0, NULL, 0);
-	assert_int_equal(vcs_client_fence_done(client, &accepted,
-					       VCS_FENCE_FAILED, text), 0);
+	assert_int_equal(vcs_client_fence_done(client, &accepted, VCS_FENCE_FAILED, text), 0);
 	assert_int_equal(fake_sent_cmd(), VCS_CMD_FENCE_DONE);
 	assert_int_equal(nla_get_u64(fake_sent_attr(VCS_A_COOKIE)), 77);
-	assert_int_equal(nla_get_u32(fake_sent_attr(VCS_A_RESULT)),
-			 VCS_FENCE_FAILED);
-	assert_int_equal(nla_len(fake_sent_attr(VCS_A_TEXT)),
-			 VCS_TEXT_MAX + 1);
+	assert_int_equal(nla_get_u32(fake_sent_attr(VCS_A_RESULT)), VCS_FENCE_FAILED);
+	assert_int_equal(nla_len(fake_sent_attr(VCS_A_TEXT)), VCS_TEXT_MAX + 1);
 
 	fake_push_error(-EBUSY, "somebody else has it", 0);
-	assert_int_equal(vcs_client_fence_accept(client, "alpha", 6, &accepted),
-			 -EBUSY);
+	assert_int_equal(vcs_client_fence_accept(client, "alpha", 6, &accepted), -EBUSY);
 	/* No reply at all, and then a late error of an earlier request. */
 	assert_int_equal(vcs_client_fence_accept(client, "alpha", 6, &accepted), -ENOBUFS);
 	fake_push_error_of(2, -EBUSY, NULL, 0);
@@ -254,7 +243,7 @@ static void a_fence_host_accepts_and_answers(void **state)
 	vcs_client_close(client);
 }
 
-static void push_news(int cmd, const char *name)
+static void push_notification(int cmd, const char *name)
 {
 	struct nl_msg *msg = nlmsg_alloc();
 
@@ -263,7 +252,7 @@ static void push_news(int cmd, const char *name)
 	fake_push(msg);
 }
 
-static void a_family_comes_and_goes(void **state)
+static void watch_reports_load_and_unload(void **state)
 {
 	struct vcs_watch *watch;
 
@@ -273,29 +262,29 @@ static void a_family_comes_and_goes(void **state)
 	assert_true(vcs_watch_present(watch));
 	assert_int_equal(vcs_watch_dispatch(watch), 0);
 
-	/* Another one. */
-	push_news(CTRL_CMD_DELFAMILY, VCS_UB_GENL_NAME);
+	/* An unrelated family. */
+	push_notification(CTRL_CMD_DELFAMILY, VCS_UB_GENL_NAME);
 	assert_int_equal(vcs_watch_dispatch(watch), 0);
-	/* Gone. */
+	/* The module is unloaded. */
 	fake_family(0);
-	push_news(CTRL_CMD_DELFAMILY, VCS_GENL_NAME);
+	push_notification(CTRL_CMD_DELFAMILY, VCS_GENL_NAME);
 	assert_int_equal(vcs_watch_dispatch(watch), 1);
 	assert_false(vcs_watch_present(watch));
 	assert_int_equal(vcs_watch_dispatch(watch), 0);
-	/* Back. */
+	/* The module is loaded again. */
 	fake_family(FAKE_FAMILY + 1);
-	push_news(CTRL_CMD_NEWFAMILY, VCS_GENL_NAME);
+	push_notification(CTRL_CMD_NEWFAMILY, VCS_GENL_NAME);
 	assert_int_equal(vcs_watch_dispatch(watch), 1);
 	assert_true(vcs_watch_present(watch));
-	/* Gone and back, and it got the old number. */
-	push_news(CTRL_CMD_DELFAMILY, VCS_GENL_NAME);
-	push_news(CTRL_CMD_NEWFAMILY, VCS_GENL_NAME);
+	/* The module is reloaded and gets the same family ID. */
+	push_notification(CTRL_CMD_DELFAMILY, VCS_GENL_NAME);
+	push_notification(CTRL_CMD_NEWFAMILY, VCS_GENL_NAME);
 	assert_int_equal(vcs_watch_dispatch(watch), 1);
 	assert_true(vcs_watch_present(watch));
-	/* News were lost, and there were none. */
+	/* An overrun, during which nothing changed. */
 	fake_push_errno(ENOBUFS);
 	assert_int_equal(vcs_watch_dispatch(watch), 0);
-	/* And with some. */
+	/* An overrun, during which the module was reloaded. */
 	fake_push_errno(ENOBUFS);
 	fake_family(FAKE_FAMILY + 2);
 	assert_int_equal(vcs_watch_dispatch(watch), 1);
@@ -315,8 +304,7 @@ static void each_attribute_has_a_name(void **state)
 		assert_non_null(vcs_attr_info(type)->name);
 	}
 	assert_string_equal(vcs_attr_info(VCS_A_LOG_SEQ)->key, "log_seq");
-	assert_string_equal(vcs_enum_name(VCS_A_STATE, VCS_CLUSTER_SUSPENDED),
-			    "suspended");
+	assert_string_equal(vcs_enum_name(VCS_A_STATE, VCS_CLUSTER_SUSPENDED), "suspended");
 	assert_string_equal(vcs_enum_name(VCS_A_STATE, 99), "unknown");
 	assert_string_equal(vcs_enum_name(4000, 1), "unknown");
 }
@@ -324,13 +312,13 @@ static void each_attribute_has_a_name(void **state)
 int main(void)
 {
 	static const struct CMUnitTest tests[] = {
-		cmocka_unit_test(without_a_module_nothing_opens),
-		cmocka_unit_test(an_answer_has_values),
-		cmocka_unit_test(a_dump_is_whole_or_says_so),
-		cmocka_unit_test(a_refusal_names_the_attribute),
-		cmocka_unit_test(events_come_and_may_be_lost),
-		cmocka_unit_test(a_fence_host_accepts_and_answers),
-		cmocka_unit_test(a_family_comes_and_goes),
+		cmocka_unit_test(open_fails_without_the_module),
+		cmocka_unit_test(reply_attributes_are_readable),
+		cmocka_unit_test(interrupted_dump_is_reported),
+		cmocka_unit_test(error_names_the_attribute),
+		cmocka_unit_test(events_and_overruns_are_reported),
+		cmocka_unit_test(fence_request_is_accepted_and_completed),
+		cmocka_unit_test(watch_reports_load_and_unload),
 		cmocka_unit_test(each_attribute_has_a_name),
 	};
 

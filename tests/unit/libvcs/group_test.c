@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: GPL-2.0-only
-/* libvcs, a program in a group: what the kernel asks for, and what it is told. */
+/* The group API of libvcs: the callbacks from the kernel, and the operations sent in reply. */
 #include <errno.h>
 #include <libvcs.h>
 #include <stdio.h>
@@ -7,22 +7,22 @@
 #include "fake_kernel.h"
 #include "test.h"
 
-static char heard[1024];
-static const enum vcs_listener_cb *due;		/* VCS_LISTENER_CB_NONE ends it */
-static uint64_t number;				/* of the last call */
-static int refusal;				/* of what the program says */
-static int stop_answer, start_answer;
+static char trace[1024];
+static const enum vcs_listener_cb *pending;	/* terminated by VCS_LISTENER_CB_NONE */
+static uint64_t callback_seq;			/* of the last callback */
+static int op_error;				/* the result of each operation */
+static int stop_result, start_result;
 static const struct vcs_group_options *options;
 
-static const char *const words[] = {
+static const char *const op_names[] = {
 	[VCS_LISTENER_OP_STOPPED] = "stopped", [VCS_LISTENER_OP_DONE] = "done",
 	[VCS_LISTENER_OP_SEND] = "send", [VCS_LISTENER_OP_LEAVE] = "leave",
-	[VCS_LISTENER_OP_SET_WAITING_FOR] = "waits for", [VCS_LISTENER_OP_SET_DIRTY] = "hold",
-	[VCS_LISTENER_OP_WITHDRAW] = "withdraw",
+	[VCS_LISTENER_OP_SET_WAITING_FOR] = "waiting for",
+	[VCS_LISTENER_OP_SET_DIRTY] = "set dirty", [VCS_LISTENER_OP_WITHDRAW] = "withdraw",
 };
 
-#define hear(...)							\
-	snprintf(heard + strlen(heard), sizeof(heard) - strlen(heard),	\
+#define trace_add(...)							\
+	snprintf(trace + strlen(trace), sizeof(trace) - strlen(trace),	\
 		 __VA_ARGS__)
 
 static void put_member(struct nl_msg *msg, uint32_t nodeid, uint32_t phase)
@@ -36,16 +36,16 @@ static void put_member(struct nl_msg *msg, uint32_t nodeid, uint32_t phase)
 	nla_nest_end(msg, nest);
 }
 
-static void answer_next(void)
+static void push_next_callback(void)
 {
 	struct nl_msg *msg = fake_msg(VCS_CMD_LISTENER_NEXT, true);
 
-	hear("next %d;", (int)nla_get_u64(fake_sent_attr(VCS_A_CALLBACK_SEQ)));
-	nla_put_u32(msg, VCS_A_CALLBACK, *due);
-	nla_put_u64(msg, VCS_A_CALLBACK_SEQ, ++number);
-	if (*due == VCS_LISTENER_CB_START || *due == VCS_LISTENER_CB_FINISH)
+	trace_add("next %d;", (int)nla_get_u64(fake_sent_attr(VCS_A_CALLBACK_SEQ)));
+	nla_put_u32(msg, VCS_A_CALLBACK, *pending);
+	nla_put_u64(msg, VCS_A_CALLBACK_SEQ, ++callback_seq);
+	if (*pending == VCS_LISTENER_CB_START || *pending == VCS_LISTENER_CB_FINISH)
 		nla_put_u64(msg, VCS_A_RECOVERY_SEQ, 7);
-	if (*due == VCS_LISTENER_CB_START) {
+	if (*pending == VCS_LISTENER_CB_START) {
 		nla_put_u32(msg, VCS_A_LOCAL_NODE, 1);
 		put_member(msg, 1, VCS_GROUP_RUNNING);
 		put_member(msg, 2, VCS_GROUP_JOINING);
@@ -53,20 +53,20 @@ static void answer_next(void)
 		put_member(msg, 4, VCS_GROUP_FAILED);
 		put_member(msg, 5, VCS_GROUP_WITHDRAWN);
 	}
-	if (*due == VCS_LISTENER_CB_MESSAGE) {
+	if (*pending == VCS_LISTENER_CB_MESSAGE) {
 		nla_put_u32(msg, VCS_A_NODEID, 2);
 		nla_put(msg, VCS_A_DATA, 5, "words");
 	}
-	if (*due != VCS_LISTENER_CB_NONE)
-		due++;
+	if (*pending != VCS_LISTENER_CB_NONE)
+		pending++;
 	fake_push(msg);
 	fake_push_error(0, NULL, 0);
 }
 
-static void answer(void)
+static void reply_to_request(void)
 {
-	struct nlattr *round = fake_sent_attr(VCS_A_RECOVERY_SEQ);
-	struct nlattr *waits = fake_sent_attr(VCS_A_WAITING_FOR);
+	struct nlattr *seq = fake_sent_attr(VCS_A_RECOVERY_SEQ);
+	struct nlattr *waiting_for = fake_sent_attr(VCS_A_WAITING_FOR);
 	struct nl_msg *msg;
 
 	assert_true(fake_sent_cmd() == VCS_CMD_LISTEN ||
@@ -81,26 +81,25 @@ static void answer(void)
 		fake_push_error(0, NULL, 0);
 		break;
 	case VCS_CMD_LISTENER_NEXT:
-		answer_next();
+		push_next_callback();
 		break;
 	default:
-		hear("%s ", words[nla_get_u32(fake_sent_attr(VCS_A_OP))]);
-		if (waits)
-			hear("\"%s\";", nla_get_string(waits));
+		trace_add("%s ", op_names[nla_get_u32(fake_sent_attr(VCS_A_OP))]);
+		if (waiting_for)
+			trace_add("\"%s\";", nla_get_string(waiting_for));
 		else
-			hear("%d;", round ? (int)nla_get_u64(round) : 0);
-		fake_push_error(refusal, NULL, 0);
+			trace_add("%d;", seq ? (int)nla_get_u64(seq) : 0);
+		fake_push_error(op_error, NULL, 0);
 	}
 }
 
 static int on_stop(struct vcs_group *group, void *arg)
 {
-	hear("%sstop;", (char *)arg);
-	return stop_answer;
+	trace_add("%sstop;", (char *)arg);
+	return stop_result;
 }
 
-static int on_start(struct vcs_group *group,
-		    const struct vcs_group_change *change, void *arg)
+static int on_start(struct vcs_group *group, const struct vcs_group_change *change, void *arg)
 {
 	assert_int_equal(change->nr_members, 2);
 	assert_int_equal(change->nr_left, 1);
@@ -110,29 +109,29 @@ static int on_start(struct vcs_group *group,
 	assert_int_equal(change->members[1].joined_seq, 202);
 	assert_false(change->first);
 	assert_false(change->members[0].joined);
-	hear("%sstart %d: %u, new %u, left %u, failed %u;", (char *)arg,
-	     (int)change->recovery_seq, change->members[0].nodeid,
-	     change->members[1].joined ? change->members[1].nodeid : 0,
-	     change->left[0].nodeid, change->failed[0].nodeid);
-	return start_answer;
+	trace_add("%sstart %d: %u, new %u, left %u, failed %u;", (char *)arg,
+		  (int)change->recovery_seq, change->members[0].nodeid,
+		  change->members[1].joined ? change->members[1].nodeid : 0,
+		  change->left[0].nodeid, change->failed[0].nodeid);
+	return start_result;
 }
 
-static void on_finish(struct vcs_group *group, uint64_t round, void *arg)
+static void on_finish(struct vcs_group *group, uint64_t seq, void *arg)
 {
-	/* From a callback only what does not wait for another one. */
+	/* A callback must not dispatch recursively. */
 	assert_int_equal(vcs_group_dispatch(group), -EDEADLK);
-	hear("%sfinish %d;", (char *)arg, (int)round);
+	trace_add("%sfinish %d;", (char *)arg, (int)seq);
 }
 
 static void on_message(struct vcs_group *group, uint32_t from, const void *data,
 		       size_t len, void *arg)
 {
-	hear("%s%u says %.*s;", (char *)arg, from, (int)len, (const char *)data);
+	trace_add("%s%u sends %.*s;", (char *)arg, from, (int)len, (const char *)data);
 }
 
 static void on_evicted(struct vcs_group *group, void *arg)
 {
-	hear("%sevicted;", (char *)arg);
+	trace_add("%sevicted;", (char *)arg);
 	assert_int_equal(vcs_group_leave(group), 0);
 }
 
@@ -147,19 +146,19 @@ static struct vcs_group *open_group(const enum vcs_listener_cb *calls)
 	struct vcs_group *group;
 
 	fake_reset();
-	fake_set_responder(answer);
-	due = calls;
-	heard[0] = '\0';
-	number = 0;
-	refusal = 0;
-	stop_answer = 0;
-	start_answer = 0;
+	fake_set_responder(reply_to_request);
+	pending = calls;
+	trace[0] = '\0';
+	callback_seq = 0;
+	op_error = 0;
+	stop_result = 0;
+	start_result = 0;
 	vcs_group_open(&group, "alpha", "g", options, &ops, ">", &e);
 	assert_string_equal(e.text, "");
 	return group;
 }
 
-static void each_call_is_answered(void **state)
+static void each_callback_is_acknowledged(void **state)
 {
 	static const enum vcs_listener_cb calls[] = {
 		VCS_LISTENER_CB_STOP, VCS_LISTENER_CB_START, VCS_LISTENER_CB_FINISH,
@@ -170,52 +169,51 @@ static void each_call_is_answered(void **state)
 	assert_int_equal(vcs_group_last_change(group)->recovery_seq, 5);
 	assert_int_equal(vcs_group_last_change(group)->nr_members, 1);
 	assert_int_equal(vcs_group_dispatch(group), 0);
-	assert_string_equal(heard,
+	assert_string_equal(trace,
 			    "next 0;>stop;stopped 0;"
 			    "next 1;>start 7: 1, new 2, left 3, failed 4;done 7;"
-			    "next 2;>finish 7;next 3;>2 says words;next 4;");
+			    "next 2;>finish 7;next 3;>2 sends words;next 4;");
 	vcs_group_close(group);
 }
 
-static void a_call_may_take_time(void **state)
+static void callbacks_may_complete_later(void **state)
 {
 	static const enum vcs_listener_cb calls[] = {
 		VCS_LISTENER_CB_STOP, VCS_LISTENER_CB_START, VCS_LISTENER_CB_NONE,
 	};
 	struct vcs_group *group = open_group(calls);
 
-	stop_answer = -EINPROGRESS;
-	start_answer = -EINPROGRESS;
+	stop_result = -EINPROGRESS;
+	start_result = -EINPROGRESS;
 	assert_int_equal(vcs_group_dispatch(group), 0);
-	assert_null(strstr(heard, "stopped"));
-	assert_null(strstr(heard, "done"));
-	heard[0] = '\0';
+	assert_null(strstr(trace, "stopped"));
+	assert_null(strstr(trace, "done"));
+	trace[0] = '\0';
 	assert_int_equal(vcs_group_stopped(group), 0);
 	assert_int_equal(vcs_group_send(group, 7, "x", 1), 0);
 	assert_int_equal(vcs_group_done(group, 7), 0);
 	assert_int_equal(vcs_group_send(group, 0, "x", 1), 0);
-	assert_int_equal(vcs_group_send(group, 0, heard, VCS_GROUP_MESSAGE_MAX + 1),
-			 -EMSGSIZE);
-	assert_string_equal(heard, "stopped 0;send 7;done 7;send 0;");
+	assert_int_equal(vcs_group_send(group, 0, trace, VCS_GROUP_MESSAGE_MAX + 1), -EMSGSIZE);
+	assert_string_equal(trace, "stopped 0;send 7;done 7;send 0;");
 	vcs_group_close(group);
 }
 
-/* Another round was faster than the answer: that is no error of the program. */
-static void what_is_void_is_no_error(void **state)
+/* A newer recovery has superseded the reply, which is not an error of the client. */
+static void stale_reply_is_not_an_error(void **state)
 {
 	static const enum vcs_listener_cb calls[] = {
 		VCS_LISTENER_CB_START, VCS_LISTENER_CB_FINISH, VCS_LISTENER_CB_NONE,
 	};
 	struct vcs_group *group = open_group(calls);
 
-	refusal = -ESTALE;
+	op_error = -ESTALE;
 	assert_int_equal(vcs_group_dispatch(group), 0);
-	assert_non_null(strstr(heard, "finish"));
+	assert_non_null(strstr(trace, "finish"));
 	assert_int_equal(vcs_group_done(group, 7), -ESTALE);
 	vcs_group_close(group);
 }
 
-static void nothing_follows_the_end(void **state)
+static void no_callback_follows_eviction(void **state)
 {
 	static const enum vcs_listener_cb calls[] = {
 		VCS_LISTENER_CB_EVICTED, VCS_LISTENER_CB_STOP, VCS_LISTENER_CB_NONE,
@@ -223,22 +221,22 @@ static void nothing_follows_the_end(void **state)
 	struct vcs_group *group = open_group(calls);
 
 	assert_int_equal(vcs_group_dispatch(group), 0);
-	assert_string_equal(heard, "next 0;>evicted;leave 0;");
+	assert_string_equal(trace, "next 0;>evicted;leave 0;");
 	vcs_group_close(group);
 }
 
-static void what_it_waits_for_is_shown(void **state)
+static void wait_cause_reaches_the_kernel(void **state)
 {
 	static const enum vcs_listener_cb calls[] = { VCS_LISTENER_CB_NONE };
 	struct vcs_group *group = open_group(calls);
 
 	assert_int_equal(vcs_group_set_waiting_for(group, "tcp:2"), 0);
 	assert_int_equal(vcs_group_set_waiting_for(group, NULL), 0);
-	assert_string_equal(heard, "waits for \"tcp:2\";waits for \"\";");
+	assert_string_equal(trace, "waiting for \"tcp:2\";waiting for \"\";");
 	vcs_group_close(group);
 }
 
-/* S4, S7, G6: the kernel decides by these how to fence the node and whether to restart it. */
+/* S4, S7, G6: these flags determine how the node is fenced and whether it reboots itself. */
 static void options_reach_the_kernel(void **state)
 {
 	for (unsigned int set = 0; set < 8; set++) {
@@ -257,7 +255,7 @@ static void options_reach_the_kernel(void **state)
 		assert_int_equal(vcs_group_set_dirty(group, given.start_clean), 0);
 		assert_int_equal(nla_get_u32(fake_sent_attr(VCS_A_DIRTY)), given.start_clean);
 		assert_int_equal(vcs_group_withdraw(group), 0);
-		assert_string_equal(heard, "hold 0;withdraw 0;");
+		assert_string_equal(trace, "set dirty 0;withdraw 0;");
 		vcs_group_close(group);
 	}
 }
@@ -265,11 +263,11 @@ static void options_reach_the_kernel(void **state)
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
-		cmocka_unit_test(each_call_is_answered),
-		cmocka_unit_test(a_call_may_take_time),
-		cmocka_unit_test(what_is_void_is_no_error),
-		cmocka_unit_test(nothing_follows_the_end),
-		cmocka_unit_test(what_it_waits_for_is_shown),
+		cmocka_unit_test(each_callback_is_acknowledged),
+		cmocka_unit_test(callbacks_may_complete_later),
+		cmocka_unit_test(stale_reply_is_not_an_error),
+		cmocka_unit_test(no_callback_follows_eviction),
+		cmocka_unit_test(wait_cause_reaches_the_kernel),
 		cmocka_unit_test(options_reach_the_kernel),
 	};
 

@@ -12,10 +12,8 @@ json_t *__wrap_vcsctl_try_dump(struct vcsctl *ctl, enum vcs_cmd cmd,
 			       const char *cluster, struct vcs_error *e);
 void __wrap_vcs_client_close(struct vcs_client *closed);
 int __wrap_vcs_client_fd(const struct vcs_client *of);
-int __wrap_vcs_client_dispatch(struct vcs_client *of, vcs_message_fn fn,
-			       void *arg);
-int __wrap_vcs_watch_open(struct vcs_watch **opened, const char *family,
-			  struct vcs_error *e);
+int __wrap_vcs_client_dispatch(struct vcs_client *of, vcs_message_fn fn, void *arg);
+int __wrap_vcs_watch_open(struct vcs_watch **opened, const char *family, struct vcs_error *e);
 int __wrap_vcs_watch_fd(const struct vcs_watch *of);
 bool __wrap_vcs_watch_present(const struct vcs_watch *of);
 int __wrap_vcs_watch_dispatch(struct vcs_watch *of);

@@ -512,13 +512,15 @@ static void fence_spares_another_incarnation(void **state)
 /* The node rejoins after vcsctl's last check, so the kernel refuses. */
 static void fence_of_another_incarnation_is_refused(void **state)
 {
+	const char *error =
+		"vcsctl: node 2: another incarnation of this node is the member; vcsctl nodes";
+
 	(void)state;
 	world.fence_err = -ESTALE;
 	world.err_text =
 		"INCARNATION: another incarnation of this node is the member; GET_NODE lists it";
 	assert_int_equal(vcsctl(&cmd_fence, "alpha 2", "2\n"), VCSCTL_ERROR);
-	assert_output("vcsctl: node 2: another incarnation of this node is the member; "
-		      "vcsctl nodes");
+	assert_output(error);
 }
 
 static void fence_refuses_invalid_targets(void **state)
@@ -740,6 +742,9 @@ static void confirm_is_refused_for_a_running_node(void **state)
 
 static void check_probes_other_nodes(void **state)
 {
+	const char *mtu_error =
+		"FAIL  node 2    127.0.0.2 is reachable, but not with packets of the local MTU, 65535";
+
 	(void)state;
 	write_conf("[node 2]\naddress = 127.0.0.2\n");
 	write_key();
@@ -751,8 +756,7 @@ static void check_probes_other_nodes(void **state)
 	node_2.clock_offset_ms = -1999;
 	path_mtu = 1500;
 	assert_int_equal(vcsctl(&cmd_check, conf_path, ""), VCSCTL_ERROR);
-	assert_output("FAIL  node 2    127.0.0.2 is reachable, "
-		      "but not with packets of the local MTU, 65535");
+	assert_output(mtu_error);
 	assert_null(strstr(output, "clock of node 2"));
 	node_2.replied = false;
 	vcsctl(&cmd_check, conf_path, "");
@@ -820,6 +824,9 @@ static bool reported_as_modified(time_t changed_s)
 
 static void check_reports_cluster_state(void **state)
 {
+	const char *remedy =
+		"PDU; make sure that the node is powered off, then run \"vcsctl confirm alpha 3\"";
+
 	(void)state;
 	write_conf("");
 	write_key();
@@ -841,8 +848,7 @@ static void check_reports_cluster_state(void **state)
 	world.pending[3] = 0xabc;
 	assert_int_equal(vcsctl(&cmd_check, conf_path, ""), VCSCTL_ERROR);
 	assert_output("FAIL  node 3    recovery is blocked by a fence pending for 2 min");
-	assert_output("PDU; make sure that the node is powered off, "
-		      "then run \"vcsctl confirm alpha 3\"");
+	assert_output(remedy);
 	world.pending[3] = 0;
 	world.waiting_for = "stop:2";
 	assert_int_equal(vcsctl(&cmd_check, conf_path, ""), VCSCTL_ERROR);

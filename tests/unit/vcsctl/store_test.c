@@ -15,6 +15,7 @@
 	"[node 1]\n# The old one.\naddress = 192.0.2.1\n\n" \
 	"[node 2]\nname = b\naddress=192.0.2.2"
 #define FENCE	"[default]\nagent = /bin/true\n\n[node 1]\nplug = 1\n\n[node 2]\nplug = 2\n"
+#define NODE_3	"{\"3\": {\"name\": \"c\", \"fence\": {\"node\": \"plug = 3\\n\"}, \"at\": 1}}"
 
 static char directory[32];
 static struct conf conf;
@@ -70,8 +71,7 @@ static int setup(void **state)
 	add_node(1);
 	add_node(2);
 	add_node(3);
-	set_user_data("{\"3\": {\"name\": \"c\", "
-		      "\"fence\": {\"node\": \"plug = 3\\n\"}, \"at\": 1}}");
+	set_user_data(NODE_3);
 	return 0;
 }
 

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: GPL-2.0-only
-/* Which of three nodes is fenced for a closed port, by a switch that this test plays. */
+/* Which of three nodes is fenced when the DLM port is blocked. The core is simulated. */
 #include <libvcs.h>
 #include <stdlib.h>
 #include "vcs-dlmd/evict.h"
@@ -15,9 +15,9 @@ struct vcs_message {
 static uint32_t quorum, fenced, votes_of_first = 1;
 static uint64_t lossy;
 
-void fatal_error(const char *space, const char *why)
+void fatal_error(const char *ls_name, const char *reason)
 {
-	fail_msg("%s", why);
+	fail_msg("%s", reason);
 	abort();
 }
 
@@ -39,7 +39,7 @@ void vcs_client_put_string(struct vcs_client *client, enum vcs_attr attr, const 
 {
 }
 
-/* Only a request to fence names a node. */
+/* Only a fence request has a node ID. */
 void vcs_client_put_u32(struct vcs_client *client, enum vcs_attr attr, uint32_t value)
 {
 	assert_int_equal(attr, VCS_A_NODEID);
@@ -93,33 +93,33 @@ static const struct link nodes[NODES] = {
 	{ .incarnation = 3, .nodeid = 3 },
 };
 
-/* A bit for each nodeid that one of the nodes has fenced. */
-static uint32_t expel_on_all(const uint64_t *broken, const uint64_t *due)
+/* Runs the eviction on every node. Returns the bitmap of the fenced node IDs. */
+static uint32_t evict_on_all(const uint64_t *broken, const uint64_t *expired)
 {
 	size_t local;
 
 	fenced = 0;
 	for (local = 0; local < NODES; local++)
-		evict_partitioned(nodes, NODES, local, broken, due, 0, lossy);
+		evict_partitioned(nodes, NODES, local, broken, expired, 0, lossy);
 	return fenced;
 }
 
-static void test_quorum_stays(void **state)
+static void test_eviction_preserves_quorum(void **state)
 {
 	static const uint64_t third[NODES] = { 4, 4, 3 };
 
 	quorum = 2;
-	assert_int_equal(expel_on_all(third, third), 1 << 3);
+	assert_int_equal(evict_on_all(third, third), 1 << 3);
 	quorum = 3;
-	assert_int_equal(expel_on_all(third, third), 0);
+	assert_int_equal(evict_on_all(third, third), 0);
 }
 
-static void test_none_goes_in_vain(void **state)
+static void test_futile_eviction_is_skipped(void **state)
 {
 	static const uint64_t all[NODES] = { 6, 5, 3 }, first[NODES] = { 2 };
 
 	quorum = 2;
-	assert_int_equal(expel_on_all(all, first), 0);
+	assert_int_equal(evict_on_all(all, first), 0);
 }
 
 static void test_deadlock_costs_no_quorum(void **state)
@@ -134,24 +134,24 @@ static void test_deadlock_costs_no_quorum(void **state)
 	assert_int_equal(fenced, 1 << 3);
 }
 
-static void test_peers_go_for_a_blocked_port_but_not_for_packet_loss(void **state)
+static void test_packet_loss_does_not_evict_all_peers(void **state)
 {
 	static const uint64_t first[NODES] = { 6, 1, 1 };
 
 	votes_of_first = 3;
 	quorum = 3;
-	assert_int_equal(expel_on_all(first, first), 1 << 2 | 1 << 3);
+	assert_int_equal(evict_on_all(first, first), 1 << 2 | 1 << 3);
 	lossy = 7;
-	assert_int_equal(expel_on_all(first, first), 0);
+	assert_int_equal(evict_on_all(first, first), 0);
 }
 
 int main(void)
 {
 	static const struct CMUnitTest tests[] = {
-		cmocka_unit_test(test_quorum_stays),
-		cmocka_unit_test(test_none_goes_in_vain),
+		cmocka_unit_test(test_eviction_preserves_quorum),
+		cmocka_unit_test(test_futile_eviction_is_skipped),
 		cmocka_unit_test(test_deadlock_costs_no_quorum),
-		cmocka_unit_test(test_peers_go_for_a_blocked_port_but_not_for_packet_loss),
+		cmocka_unit_test(test_packet_loss_does_not_evict_all_peers),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);

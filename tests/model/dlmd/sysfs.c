@@ -1,0 +1,278 @@
+// SPDX-License-Identifier: GPL-2.0-only
+/* The configfs and sysfs files of the DLM and GFS2, as vcs-dlmd uses them. */
+#include <inttypes.h>
+#include <stdarg.h>
+#include <stdlib.h>
+#include <string.h>
+#include "vcs-dlmd/sysfs.h"
+#include "vcs-dlmd/fs_health.h"
+#include "dlmd.h"
+
+#define CONFIG	"/sys/kernel/config/dlm/cluster"
+#define SYSFS	"/sys/kernel/dlm"
+#define GFS2	"/sys/fs/gfs2/" CLUSTER
+
+/* The object that a path names; at most one pointer is set. */
+struct target {
+	struct comm *comm;
+	struct config_space *config;
+	struct config_node *member;
+	struct lockspace *ls;
+	struct gfs2 *fs;
+	char file[32];			/* "" for the directory itself */
+};
+
+static unsigned int ls_index(const char *ls_name)
+{
+	unsigned int i = 0;
+
+	while (i < LOCKSPACES - 1 && strcmp(ls_names[i], ls_name))
+		i++;
+	return i;
+}
+
+static struct target resolve_path(const char *path)
+{
+	struct node *node = current_node();
+	struct target target = { 0 };
+	char ls_name[64];
+	uint32_t nodeid;
+
+	if (sscanf(path, CONFIG "/comms/%" SCNu32 "/%31s", &nodeid, target.file) >= 1)
+		target.comm = &node->dlm.comms[nodeid - 1];
+	else if (sscanf(path, CONFIG "/spaces/%63[^/]/nodes/%" SCNu32 "/%31s", ls_name,
+			&nodeid, target.file) >= 2)
+		target.member = &node->dlm.config[ls_index(ls_name)].nodes[nodeid - 1];
+	else if (sscanf(path, CONFIG "/spaces/%63[^/]", ls_name) == 1)
+		target.config = &node->dlm.config[ls_index(ls_name)];
+	else if (sscanf(path, SYSFS "/%63[^/]/%31s", ls_name, target.file) >= 1)
+		target.ls = &node->dlm.lockspaces[ls_index(ls_name)];
+	else if (sscanf(path, GFS2 ":%63[^/]/%31s", ls_name, target.file) >= 1)
+		target.fs = &node->gfs2[ls_index(ls_name)];
+	return target;
+}
+
+/* D2: the daemon cannot continue after such an error. */
+static bool inject_fatal_error(uint32_t weight)
+{
+	bool fails = random_chance(weight * libvcs_failure_rate);
+
+	process_current()->may_fail |= fails;
+	return fails;
+}
+
+static bool write_comm(struct node *node, struct comm *comm, const char *file, const char *text)
+{
+	if (!strcmp(file, "nodeid"))
+		comm->nodeid = strtoul(text, NULL, 10);
+	else if (!strcmp(file, "addr") && comm->nodeid)
+		node->dlm.addresses[comm->nodeid - 1] = true;
+	return comm->exists;
+}
+
+static bool write_lockspace(struct lockspace *ls, const char *file, const char *text)
+{
+	if (!ls->exists || (!strcmp(file, "control") && inject_fatal_error(2)))
+		return false;
+	if (!strcmp(file, "id"))
+		ls->id = strtoul(text, NULL, 10);
+	else if (!strcmp(file, "event_done"))
+		dlm_event_done(ls, atoi(text));
+	else if (*text == '0')
+		dlm_stop(ls);
+	else if (ls->node->gfs2[ls->number].unblocked)
+		model_fail("node %u starts its DLM with GFS2 unblocked", ls->node->nodeid);
+	else
+		dlm_start(ls);
+	return true;
+}
+
+static bool write_gfs2(struct gfs2 *fs, const char *file, const char *text)
+{
+	if (!strcmp(file, "lock_module/block") && *text == '1' && inject_fatal_error(20))
+		return false;
+	if (!strcmp(file, "lock_module/withdraw"))
+		fs->acknowledged = true;
+	else if (!strcmp(file, "lock_module/block"))
+		gfs2_block(fs, *text != '0');
+	else if (strtoul(text, NULL, 10) < JOURNALS)
+		gfs2_replay(fs, atoi(text));
+	else
+		model_fail("node %u is asked to replay journal %s", fs->node->nodeid, text);
+	return true;
+}
+
+bool sysfs_write(const void *data, size_t len, const char *fmt, ...)
+{
+	struct node *node = current_node();
+	char path[PATH_LEN], text[32] = "";
+	struct target target;
+	va_list args;
+
+	va_start(args, fmt);
+	vsnprintf(path, sizeof(path), fmt, args);
+	va_end(args);
+	if (len < sizeof(text))
+		memcpy(text, data, len);
+	task_delay();
+	target = resolve_path(path);
+	if (target.comm)
+		return write_comm(node, target.comm, target.file, text);
+	if (target.member) {
+		target.member->nodeid = atoi(text);
+		target.member->comm_seq = dlm_comm_seq(node, target.member->nodeid);
+		return target.member->exists;
+	}
+	if (target.ls)
+		return write_lockspace(target.ls, target.file, text);
+	return !target.fs || write_gfs2(target.fs, target.file, text);
+}
+
+bool sysfs_write_str(const char *text, const char *path)
+{
+	return sysfs_write(text, strlen(text), "%s", path);
+}
+
+bool sysfs_write_int(int64_t number, const char *dir, const char *file)
+{
+	char text[24];
+
+	return sysfs_write(text, snprintf(text, sizeof(text), "%" PRId64, number),
+			   "%s/%s", dir, file);
+}
+
+static void read_gfs2(const struct gfs2 *fs, const char *file, char *text, size_t size)
+{
+	if (!strcmp(file, "withdraw"))
+		snprintf(text, size, "%d\n", fs->state >= WITHDRAWING);
+	else if (!strcmp(file, "status"))
+		snprintf(text, size, "Journal Checked: %d\nSpectator: 0\nNo Journal ID: %d\n",
+			 fs->checked, !fs->joined);
+	else if (!strcmp(file, "freeze"))
+		snprintf(text, size, "%d\n", fs->freezing && fs->state == MOUNTED);
+	else if (!strcmp(file, "id"))
+		snprintf(text, size, "8:%u\n", fs->number);
+	else if (!strcmp(file, "lock_module/block"))
+		snprintf(text, size, "%d\n", fs->blocked);
+	else
+		snprintf(text, size, "%d\n", fs->journal);
+}
+
+void sysfs_read(char *text, size_t size, const char *dir, const char *file)
+{
+	char path[PATH_LEN + 32];
+	struct target target;
+
+	snprintf(path, sizeof(path), "%s/%s", dir, file);
+	*text = '\0';
+	task_delay();
+	target = resolve_path(path);
+	if (target.ls && target.ls->exists && !strcmp(target.file, "id"))
+		snprintf(text, size, "%" PRIu32 "\n", target.ls->id);
+	else if (target.ls && target.ls->exists)
+		snprintf(text, size, "%x\n", target.ls->status);
+	else if (target.fs && target.fs->state != NOT_MOUNTED &&
+		 !random_chance(10 * libvcs_failure_rate))
+		read_gfs2(target.fs, target.file, text, size);
+}
+
+static bool path_exists(const char *path)
+{
+	struct target target = resolve_path(path);
+
+	task_delay();
+	if (target.ls)
+		return target.ls->exists;
+	if (target.fs)
+		return target.fs->state != NOT_MOUNTED;
+	if (target.config)
+		return target.config->exists;
+	return !target.member;	/* since Linux 6.18: its file release_recover */
+}
+
+/* The lookup may fail for lack of memory. */
+bool sysfs_exists(const char *path)
+{
+	return path_exists(path) && !(resolve_path(path).fs && random_chance(libvcs_failure_rate));
+}
+
+bool sysfs_may_exist(const char *path)
+{
+	return path_exists(path);
+}
+
+bool sysfs_mkdir(const char *path)
+{
+	struct dlm *dlm = &current_node()->dlm;
+	struct target target;
+
+	task_delay();
+	if (inject_fatal_error(1))
+		return false;
+	target = resolve_path(path);
+	if (target.comm && !target.comm->exists)
+		*target.comm = (struct comm){ .exists = true, .seq = ++dlm->last_seq };
+	if (target.member && !target.member->exists)
+		*target.member = (struct config_node){ .exists = true, .is_new = true };
+	if (target.config)
+		target.config->exists = true;
+	return true;
+}
+
+/* Otherwise the two DLMs would ignore each other from now on. */
+static void check_comm_removal(const struct node *node, const struct node *other)
+{
+	uint32_t session = node->dlm.sessions[other - nodes];
+
+	if (session && other->host->on && other->host->member && node->host->member &&
+	    other->dlm.sessions[node - nodes] == session)
+		model_fail("node %u forgets node %u, whose DLM keeps their sequence numbers",
+			   node->nodeid, other->nodeid);
+}
+
+bool sysfs_rmdir(const char *path)
+{
+	struct target target;
+
+	task_delay();
+	target = resolve_path(path);
+	if (target.comm) {
+		struct dlm *dlm = &current_node()->dlm;
+
+		check_comm_removal(current_node(), &nodes[target.comm - dlm->comms]);
+		target.comm->exists = false;
+		dlm->sessions[target.comm - dlm->comms] = 0;
+	}
+	if (target.member)
+		target.member->exists = false;
+	if (target.config)
+		target.config->exists = false;
+	return true;
+}
+
+bool sysfs_walk_dirs(const char *path, void (*fn)(const char *name, void *arg), void *arg)
+{
+	struct dlm *dlm = &current_node()->dlm;
+	struct target target = resolve_path(path);
+	char name[16];
+	unsigned int i;
+
+	task_delay();
+	for (i = 0; i < NODES; i++) {
+		snprintf(name, sizeof(name), "%u", i + 1);
+		if (target.config ? target.config->nodes[i].exists :
+				!strcmp(path, CONFIG "/comms") && dlm->comms[i].exists)
+			fn(name, arg);
+	}
+	for (i = 0; i < LOCKSPACES; i++)
+		if (!strcmp(path, SYSFS) ? dlm->lockspaces[i].exists :
+		    !strcmp(path, CONFIG "/spaces") && dlm->config[i].exists)
+			fn(ls_names[i], arg);
+	return true;
+}
+
+/* The result is only displayed, so the model need not produce it. */
+enum stall fs_health_sample(const char *cluster)
+{
+	return STALL_NONE;
+}

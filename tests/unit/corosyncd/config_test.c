@@ -1,0 +1,250 @@
+// SPDX-License-Identifier: GPL-2.0-only
+/* The configuration derived from corosync, the frame format, and the detection of lost nodes. */
+#include "vcs-corosyncd/frame.h"
+#include "vcs-corosyncd/liveness.h"
+#include "vcs-corosyncd/config.h"
+#include "test.h"
+
+#define GRACE_MS 10000
+
+static struct corosync_conf three_nodes(void)
+{
+	struct corosync_conf conf = { .nodeid = 7 };
+
+	conf_add_node(&conf, 7, 1);
+	conf_add_node(&conf, 9, 2);
+	conf_add_node(&conf, 3, 1);
+	return conf;
+}
+
+static struct cman_config config;
+static char reason[CONFIG_ERROR_MAX];
+
+static void assert_refused(const struct corosync_conf *conf, const char *options, const char *text)
+{
+	assert_false(config_build(&config, conf, options, GRACE_MS, reason));
+	if (!strstr(reason, text))
+		fail_msg("got \"%s\", expected \"%s\"", reason, text);
+}
+
+static void valid_configuration_is_accepted(void **state)
+{
+	struct corosync_conf conf = three_nodes();
+
+	conf.wait_for_all = true;
+	assert_true(config_build(&config, &conf, "nodeid=7,fence_delay=100", GRACE_MS, reason));
+	assert_int_equal(config.nodes.nr, 3);
+	assert_int_equal(config.nodes.node[0].nodeid, 3);
+	assert_int_equal(config.nodes.node[1].nodeid, 7);
+	assert_int_equal(config.nodes.node[2].nodeid, 9);
+	assert_int_equal(config.nodes.node[2].votes, 2);
+	assert_int_equal(config.nodeid, 7);
+	assert_int_equal(config.fence_delay_ms, 100);
+	assert_true(config.wait_for_all);
+	assert_false(config.reboot_fences);
+	/* The other nodes must wait longer than this node takes to stop. */
+	assert_true(config.hold_ms > BRIDGE_DEADLINE_MS + GRACE_MS);
+	assert_true(config.single_decision);
+	assert_true(config.discard_on_view_change);
+	assert_true(config.early_delivery);
+	assert_true(config_build(&config, &conf, "", GRACE_MS, reason));
+	assert_int_equal(config.join_wait_ms, 60000);
+	assert_true(config_build(&config, &conf, "join_wait=5", GRACE_MS, reason));
+	assert_int_equal(config.join_wait_ms, 5000);
+	assert_true(config_build(&config, &conf, "reboot_fences=1", GRACE_MS, reason));
+	assert_true(config.reboot_fences);
+}
+
+static void digest_covers_nodes_and_grace(void **state)
+{
+	struct corosync_conf conf = three_nodes(), other = three_nodes();
+	u64 digest;
+
+	assert_true(config_build(&config, &conf, "", GRACE_MS, reason));
+	digest = config.nodelist_digest;
+	conf.nodeid = 9;
+	assert_true(config_build(&config, &conf, "", GRACE_MS, reason));
+	assert_true(config.nodelist_digest == digest);
+	assert_true(config_build(&config, &conf, "", GRACE_MS + 1, reason));
+	assert_false(config.nodelist_digest == digest);
+	other.nodes.node[1].votes = 3;
+	assert_true(config_build(&config, &other, "", GRACE_MS, reason));
+	assert_false(config.nodelist_digest == digest);
+	conf_add_node(&conf, 11, 1);
+	assert_true(config_build(&config, &conf, "", GRACE_MS, reason));
+	assert_false(config.nodelist_digest == digest);
+}
+
+static void invalid_configuration_is_refused(void **state)
+{
+	struct corosync_conf conf = three_nodes(), none = { .nodeid = 7 };
+	u32 i;
+
+	assert_refused(&none, "", "no nodelist");
+	none.reload_failed = true;
+	assert_refused(&none, "", "last reload failed");
+	assert_refused(&conf, "nodeid=8", "nodeid=8 differs from corosync's node ID 7");
+	assert_refused(&conf, "two_node=1", "unknown option \"two_node=1\"");
+	assert_refused(&conf, "fence_delay=60001", "unknown option");
+	assert_refused(&conf, "fence_delay=", "unknown option");
+	assert_refused(&conf, "fence_delay=1x", "unknown option");
+	assert_refused(&conf, "reboot_fences=2", "unknown option");
+	conf.expected_votes = 4;
+	assert_true(config_build(&config, &conf, "", GRACE_MS, reason));
+	conf.expected_votes = 3;
+	assert_refused(&conf, "", "expected_votes is 3, but the nodelist has 4 votes");
+	conf.expected_votes = 0;
+	conf.unsupported_option = "last_man_standing";
+	assert_refused(&conf, "", "last_man_standing can lower the quorum");
+	conf.unsupported_option = NULL;
+	conf.two_node = true;
+	assert_refused(&conf, "", "two_node");
+	conf.two_node = false;
+	conf.nodeid = 8;
+	assert_refused(&conf, "", "nodeid: not in the nodelist");
+	conf.nodeid = 7;
+	conf_add_node(&conf, 7, 1);
+	assert_refused(&conf, "", "duplicate or unsorted node IDs");
+	conf = three_nodes();
+	conf_add_node(&conf, 0, 1);
+	assert_refused(&conf, "", "has no nodeid");
+	conf = three_nodes();
+	for (i = 0; i < CMAN_NODES_MAX; i++)
+		conf_add_node(&conf, 100 + i, 1);
+	assert_refused(&conf, "", "more than 64 nodes");
+}
+
+static void ring_change_yields_lost_nodes(void **state)
+{
+	struct corosync_conf conf = three_nodes();
+	const u32 all[] = { 3, 7, 9 }, two[] = { 7, 9, 77 };
+	struct ring_departure departure = { .nodeid = 3, .reason = RING_NODE_DOWN };
+
+	assert_true(config_build(&config, &conf, "", GRACE_MS, reason));
+	assert_int_equal(ring_absent_nodes(&config, all, 3), 0);
+	assert_int_equal(ring_absent_nodes(&config, two, 3), 1);
+	assert_int_equal(ring_absent_nodes(&config, NULL, 0), 5);
+	assert_int_equal(ring_lost_nodes(&config, two, 3, &departure, 1), 1);
+	/* Only the daemon has died: the incarnation may continue with a new daemon. */
+	departure.reason = RING_PROC_DOWN;
+	assert_int_equal(ring_lost_nodes(&config, two, 3, &departure, 1), 0);
+	departure.reason = RING_LEFT;
+	assert_int_equal(ring_lost_nodes(&config, two, 3, &departure, 1), 1);
+	/* Another daemon of that node is still in the group. */
+	assert_int_equal(ring_lost_nodes(&config, all, 3, &departure, 1), 0);
+	departure.nodeid = 7;
+	assert_int_equal(ring_lost_nodes(&config, NULL, 0, &departure, 1), 0);
+	departure.nodeid = 77;
+	assert_int_equal(ring_lost_nodes(&config, NULL, 0, &departure, 1), 0);
+}
+
+static void frame_is_validated(void **state)
+{
+	struct frame in = { .dst = 5, .digest = 77, .incarnation = 99 }, out;
+	u8 buf[FRAME_HEADER_LEN + 1];
+
+	frame_encode_header(&in, buf);
+	buf[FRAME_HEADER_LEN] = CMAN_MSG_ACCEPT;
+	assert_true(frame_decode(&out, buf, sizeof(buf)));
+	assert_int_equal(out.dst, 5);
+	assert_int_equal(out.incarnation, 99);
+	assert_int_equal(out.len, 1);
+	assert_true(frame_is_for(&out, 0, true));
+	assert_false(frame_is_for(&out, 1, true));
+	/*
+	 * A destination set is meaningless with a different nodelist, but a HELLO is for all nodes.
+	 */
+	assert_false(frame_is_for(&out, 0, false));
+	buf[FRAME_HEADER_LEN] = CMAN_MSG_HELLO;
+	assert_true(frame_decode(&out, buf, sizeof(buf)));
+	assert_true(frame_is_for(&out, 1, false));
+	assert_false(frame_decode(&out, buf, FRAME_HEADER_LEN));
+	assert_false(frame_decode(&out, buf, 3));
+	buf[4]++;
+	assert_false(frame_decode(&out, buf, sizeof(buf)));
+	buf[4]--;
+	buf[0]++;
+	assert_false(frame_decode(&out, buf, sizeof(buf)));
+	in.incarnation = 0;
+	frame_encode_header(&in, buf);
+	assert_false(frame_decode(&out, buf, sizeof(buf)));
+}
+
+/* Sends one message per heartbeat, which returns @delay heartbeats later. */
+static u32 beats_until_stall(struct loopback *loopback, u32 nr, u32 delay)
+{
+	u32 n;
+
+	for (n = 0; n < nr; n++) {
+		loopback->sent++;
+		if (n >= delay)
+			assert_false(loopback_received(loopback));
+		if (loopback_tick(loopback))
+			return n;
+	}
+	return nr;
+}
+
+static void loopback_detects_stall(void **state)
+{
+	struct loopback loopback;
+	u32 n;
+
+	loopback_init(&loopback, 10);
+	assert_false(loopback_past_barrier(&loopback));
+	assert_int_equal(beats_until_stall(&loopback, 100, 5), 100);
+	assert_true(loopback_past_barrier(&loopback));
+	/*
+	 * corosync stalls: messages that were queued before the stall are ignored when they arrive.
+	 */
+	for (n = 1; n < 10; n++)
+		assert_int_equal(loopback_tick(&loopback), n == 9);
+	assert_true(loopback_is_stalled(&loopback));
+	assert_false(loopback_tick(&loopback));
+	loopback.sent += 3;
+	for (n = 0; n < 5; n++) {
+		assert_false(loopback_received(&loopback));
+		assert_false(loopback_past_barrier(&loopback));
+	}
+	assert_true(loopback_is_stalled(&loopback));
+	assert_true(loopback_received(&loopback));
+	assert_true(loopback_past_barrier(&loopback));
+	assert_false(loopback_is_stalled(&loopback));
+	assert_false(loopback_received(&loopback));
+	/* corosync accepts no message, so none returns. */
+	loopback_init(&loopback, 10);
+	for (n = 1; n <= 10; n++)
+		assert_int_equal(loopback_tick(&loopback), n == 10);
+}
+
+static void barrier_skips_all_earlier_messages(void **state)
+{
+	struct loopback loopback;
+	u32 n;
+
+	loopback_init(&loopback, 10);
+	loopback.sent = 300;
+	loopback_set_barrier(&loopback);
+	loopback.sent++;
+	for (n = 0; n < 300; n++) {
+		loopback_received(&loopback);
+		assert_false(loopback_past_barrier(&loopback));
+	}
+	loopback_received(&loopback);
+	assert_true(loopback_past_barrier(&loopback));
+}
+
+int main(void)
+{
+	const struct CMUnitTest tests[] = {
+		cmocka_unit_test(valid_configuration_is_accepted),
+		cmocka_unit_test(digest_covers_nodes_and_grace),
+		cmocka_unit_test(invalid_configuration_is_refused),
+		cmocka_unit_test(ring_change_yields_lost_nodes),
+		cmocka_unit_test(frame_is_validated),
+		cmocka_unit_test(loopback_detects_stall),
+		cmocka_unit_test(barrier_skips_all_earlier_messages),
+	};
+
+	return cmocka_run_group_tests(tests, NULL, NULL);
+}

@@ -1,0 +1,1010 @@
+// SPDX-License-Identifier: GPL-2.0-only
+/*
+ * POSIX lock replication between three nodes, driven by a model of their kernels. Multithreaded
+ * processes lock, wait, unlock, close the file and are killed, while messages are in flight,
+ * recoveries start and daemons are replaced. Conflicting locks must never be granted, every waiter
+ * must have a blocker, and dead processes must leave nothing behind.
+ */
+#include <errno.h>
+#include <limits.h>
+#include <signal.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/socket.h>
+#include <unistd.h>
+#include "vcs-dlmd/errors.h"
+#include "vcs-dlmd/plock_sync.h"
+#include "vcs-dlmd/procfs.h"
+#include "test.h"
+
+#define NODES		3
+#define PROCESSES	3	/* of each node */
+#define THREADS		3	/* of each process */
+#define BYTES		8	/* of the only file */
+#define OPS		(PROCESSES * THREADS * 2)
+#define MESSAGES	4096
+#define IN_FLIGHT	8
+
+#define WORLDS		300
+#define STEPS		1500
+
+struct thread {
+	bool waiting;			/* for the reply to @request */
+	bool replied;
+	int result;
+	bool cancelling;		/* also waits for the reply to a cancellation */
+	bool uncertain[BYTES];		/* another thread unlocks them concurrently */
+	struct dlm_plock_info request;
+};
+
+struct process {
+	bool killed;
+	int pid;			/* also its lock owner ID */
+	unsigned char held[BYTES];	/* in the VFS: 0 no lock, 1 shared, 2 exclusive */
+	bool uncertain[BYTES];		/* a lock and an unlock have raced */
+	bool raced;			/* there was such a race, so the VFS may hold more */
+	struct thread threads[THREADS];
+};
+
+/* A request of the kernel that awaits its reply. */
+struct op {
+	struct thread *thread;
+	struct dlm_plock_info info;
+};
+
+static struct node {
+	struct plock_sync sync;
+	bool old_kernel;		/* its kernel predates Linux 6.6 */
+	struct process processes[PROCESSES];
+	struct op ops[OPS];
+	size_t nr_ops;
+	size_t delivered;		/* messages */
+	size_t in_flight;
+} nodes[NODES];
+
+static struct message {
+	size_t from;
+	uint64_t recovery_seq;		/* 0: sent outside a recovery */
+	size_t len;
+	unsigned char data[1024];
+} messages[MESSAGES];
+
+static size_t nr_messages;
+static uint64_t current_seq;
+static bool in_recovery;
+static bool drained;			/* no message is in flight */
+static unsigned int per_user = 2;	/* consecutive PIDs that share a UID */
+static bool unreadable;			/* reading /proc/locks fails */
+static unsigned int misreads;		/* reads of it that will return no line */
+static unsigned int repeats;		/* reads that will return each line twice */
+static uint64_t last_owner;		/* of the last request */
+static struct node *last_node;		/* of the last request */
+static int last_pid, kernel;		/* @kernel: the kernel's end of /dev/dlm_plock */
+
+/* Replacements for the functions that the daemon calls */
+
+_Noreturn void fatal_error(const char *ls_name, const char *reason)
+{
+	printf("%s: %s\n", ls_name, reason);
+	abort();
+}
+
+static struct node *node_of(const struct vcs_group *group)
+{
+	return (struct node *)group;
+}
+
+int vcs_group_send(struct vcs_group *group, uint64_t seq, const void *data, size_t len)
+{
+	struct node *node = node_of(group);
+	struct message *message = &messages[nr_messages];
+	static unsigned int calls;
+
+	if (seq && seq != current_seq)
+		return -ESTALE;
+	if (seq && !(++calls % 3))
+		return -ENOBUFS;
+	/* Outside a recovery, at most IN_FLIGHT messages of a node may be in flight. */
+	if (!seq && (in_recovery || node->in_flight == IN_FLIGHT))
+		return -EAGAIN;
+	assert_in_range(nr_messages, 0, MESSAGES - 1);
+	assert_in_range(len, 1, VCS_GROUP_MESSAGE_MAX);
+	*message = (struct message){ .from = node - nodes, .recovery_seq = seq, .len = len };
+	memcpy(message->data, data, len);
+	nr_messages++;
+	node->in_flight += !seq;
+	return 0;
+}
+
+static struct process *find_process(int pid)
+{
+	size_t i;
+
+	for (i = 0; i < NODES * PROCESSES; i++)
+		if (nodes[i / PROCESSES].processes[i % PROCESSES].pid == pid)
+			return &nodes[i / PROCESSES].processes[i % PROCESSES];
+	return NULL;
+}
+
+/*
+ * If threads of another owner have raced, lists the daemon's view; gfs2.rst documents that limit.
+ */
+static int listed_mode(const struct node *node, const struct process *process, uint64_t byte)
+{
+	struct dlm_plock_info range = { .owner = process->pid, .start = byte, .end = byte };
+	const struct dlm_plock_info *held = plock_table_find_owned(&node->sync.own, &range);
+
+	if (byte == BYTES)
+		return 0;
+	if (!process->raced || range.owner == last_owner)
+		return process->held[byte];
+	return held ? 1 + held->ex : 0;
+}
+
+/* Adjacent bytes that a process holds in the same mode form one lock. */
+static void list_locks(const struct node *node, const struct process *process,
+		       void (*fn)(const struct dlm_plock_info *lock, void *arg), void *arg)
+{
+	struct dlm_plock_info lock = { 0 };
+	int mode;
+
+	for (; lock.end < BYTES; lock.end++) {
+		mode = listed_mode(node, process, lock.end);
+		if (mode == listed_mode(node, process, lock.end + 1))
+			continue;
+		lock.ex = mode == 2;
+		if (mode)
+			fn(&lock, arg);
+		lock.start = lock.end + 1;
+	}
+}
+
+bool proc_walk_locks(dev_t device, uint64_t until_ms,
+		     void (*fn)(const struct dlm_plock_info *lock, void *arg), void *arg)
+{
+	const struct node *node = &nodes[device - 1];
+	bool complete = !unreadable || misreads;
+	size_t i;
+
+	assert_in_range(device, 1, NODES);
+	for (i = 0; i < (misreads ? 0 : repeats ? 2 : 1) * PROCESSES; i++)
+		list_locks(node, &node->processes[i % PROCESSES], fn, arg);
+	misreads -= !!misreads;
+	repeats -= !!repeats;
+	return complete;
+}
+
+bool kernel_reports_kill_as_close(void)
+{
+	return last_node->old_kernel;
+}
+
+uid_t proc_get_uid(unsigned int pid)
+{
+	return pid / per_user;
+}
+
+static struct plock_sync *find_sync(uint32_t id)
+{
+	return &nodes[id].sync;
+}
+
+/* The kernel's side */
+
+/* The daemon reads the request immediately. */
+static void send_request(struct node *node, struct thread *thread,
+			 const struct dlm_plock_info *info)
+{
+	struct dlm_plock_info request = *info;
+
+	request.fsid = node - nodes;
+	last_owner = info->owner;
+	last_node = node;
+	if (thread) {
+		assert_in_range(node->nr_ops, 0, OPS - 1);
+		node->ops[node->nr_ops++] = (struct op){ thread, request };
+	}
+	assert_int_equal(write(kernel, &request, sizeof(request)), sizeof(request));
+	plock_sync_read_device(find_sync);
+}
+
+static void forget_op(struct node *node, struct op *op)
+{
+	node->nr_ops--;
+	memmove(op, op + 1, (char *)&node->ops[node->nr_ops] - (char *)op);
+}
+
+/* Matches a reply to a request as dev_write() in fs/dlm/plock.c does. */
+static struct op *find_op(struct node *node, const struct dlm_plock_info *reply)
+{
+	struct op *op;
+
+	for (op = node->ops; op < node->ops + node->nr_ops; op++) {
+		if (!reply->wait && !op->info.wait)
+			break;
+		if (reply->wait && op->info.wait &&
+		    op->info.owner == reply->owner &&
+		    op->info.pid == reply->pid &&
+		    op->info.start == reply->start &&
+		    op->info.end == reply->end && op->info.ex == reply->ex)
+			break;
+	}
+	if (op == node->ops + node->nr_ops)
+		return NULL;
+	assert_int_equal(op->info.optype, reply->optype);
+	assert_int_equal(op->info.owner, reply->owner);
+	return op;
+}
+
+/*
+ * A thread has requested a downgrade, which may have been granted without the kernel knowing yet.
+ */
+static bool is_downgrading(const struct process *process, uint64_t byte)
+{
+	const struct thread *thread;
+
+	for (thread = process->threads; thread < process->threads + THREADS; thread++)
+		if (thread->waiting && !thread->request.ex &&
+		    thread->request.optype == DLM_PLOCK_OP_LOCK &&
+		    thread->request.start <= byte && byte <= thread->request.end)
+			return true;
+	return false;
+}
+
+/* Returns the lock mode that other processes must respect. */
+static int held_mode(const struct process *process, uint64_t byte)
+{
+	if (drained)
+		return process->held[byte];
+	/* A thread that is killed while it gets a lock releases all locks of its process. */
+	if (process->killed || process->uncertain[byte])
+		return 0;
+	return process->held[byte] == 2 && is_downgrading(process, byte) ?
+	       1 : process->held[byte];
+}
+
+static bool has_conflict(const struct process *process, uint64_t byte, int mode)
+{
+	size_t i;
+
+	for (i = 0; i < NODES * PROCESSES; i++) {
+		const struct process *other =
+			&nodes[i / PROCESSES].processes[i % PROCESSES];
+
+		if (other != process && held_mode(other, byte) &&
+		    held_mode(other, byte) + mode > 2)
+			return true;
+	}
+	return false;
+}
+
+static struct process *owner_of(const struct dlm_plock_info *info)
+{
+	return find_process(info->owner);
+}
+
+static void on_granted(const struct thread *thread, const struct dlm_plock_info *info)
+{
+	struct process *process = owner_of(info);
+	uint64_t byte;
+
+	for (byte = info->start; byte <= info->end; byte++) {
+		process->held[byte] = 1 + info->ex;
+		process->uncertain[byte] = thread->uncertain[byte];
+		process->raced |= thread->uncertain[byte];
+		assert_false(has_conflict(process, byte, held_mode(process, byte)));
+	}
+}
+
+static void on_cancelled(struct node *node, struct thread *thread, int rv)
+{
+	struct op *op = node->ops;
+
+	thread->cancelling = false;
+	if (rv) {
+		assert_int_equal(rv, -ENOENT);
+		thread->waiting = !thread->replied;
+		return;
+	}
+	thread->waiting = false;
+	/* The kernel treats -EINTR like a successful cancellation. */
+	if (thread->replied && thread->result == -EINTR)
+		return;
+	assert_false(thread->replied);
+	while (op->thread != thread)
+		op++;
+	forget_op(node, op);
+}
+
+static void read_replies(void)
+{
+	struct dlm_plock_info reply;
+
+	while (read(kernel, &reply, sizeof(reply)) == sizeof(reply)) {
+		struct node *node = &nodes[reply.fsid];
+		struct op *op = find_op(node, &reply);
+		struct thread *thread;
+
+		if (!op)
+			continue;
+		thread = op->thread;
+		forget_op(node, op);
+		if (reply.optype == PLOCK_CANCEL) {
+			on_cancelled(node, thread, reply.rv);
+			continue;
+		}
+		/* A waiter gets its lock even if another thread closes the file. */
+		if (reply.wait && !owner_of(&reply)->killed &&
+		    !owner_of(&reply)->raced)
+			assert_int_equal(reply.rv, 0);
+		if (reply.optype == DLM_PLOCK_OP_LOCK && !reply.rv &&
+		    !reply.number)
+			on_granted(thread, &reply);
+		thread->replied = true;
+		thread->result = reply.rv;
+		thread->waiting = thread->cancelling;
+	}
+}
+
+static bool release_range(struct process *process, uint64_t start, uint64_t end, bool is_close)
+{
+	struct thread *thread = process->threads;
+	bool had = false;
+
+	for (; start <= end; start++) {
+		had |= process->held[start];
+		process->held[start] = 0;
+		for (thread = process->threads;
+		     thread < process->threads + THREADS; thread++)
+			thread->uncertain[start] |= !is_close || !thread->request.wait;
+	}
+	return had;
+}
+
+static struct dlm_plock_info close_request(const struct process *process)
+{
+	return (struct dlm_plock_info){
+		.optype = DLM_PLOCK_OP_UNLOCK, .flags = DLM_PLOCK_FL_CLOSE,
+		.pid = process->pid, .owner = process->pid, .end = INT64_MAX,
+	};
+}
+
+static void close_file(struct node *node, struct process *process)
+{
+	struct dlm_plock_info info = close_request(process);
+
+	if (release_range(process, 0, BYTES - 1, true))
+		send_request(node, NULL, &info);
+}
+
+static void random_request(struct node *node, struct process *process, struct thread *thread)
+{
+	struct dlm_plock_info info = {
+		.optype = 1 + random() % 3, .ex = random() % 2,
+		.pid = process->pid, .owner = process->pid,
+		.start = random() % BYTES,
+	};
+
+	info.end = info.start + random() % (BYTES - info.start);
+	if (info.optype == DLM_PLOCK_OP_GET && random() % 2)
+		return close_file(node, process);
+	if (info.optype == DLM_PLOCK_OP_LOCK)
+		info.wait = random() % 2;
+	if (info.optype == DLM_PLOCK_OP_UNLOCK &&
+	    !release_range(process, info.start, info.end, false))
+		return;
+	*thread = (struct thread){ .waiting = true, .request = info };
+	send_request(node, thread, &info);
+}
+
+/* Delivers a signal to a thread that waits for a lock. */
+static void signal_thread(struct node *node, struct process *process, struct thread *thread)
+{
+	struct dlm_plock_info info = thread->request;
+	struct op *op = node->ops;
+
+	if (!thread->waiting || !info.wait || thread->cancelling)
+		return;
+	if (!node->old_kernel) {
+		thread->cancelling = true;
+		info.optype = PLOCK_CANCEL;
+		info.wait = 0;
+		return send_request(node, thread, &info);
+	}
+	if (!process->killed)
+		return;
+	while (op->thread != thread)
+		op++;
+	forget_op(node, op);
+	thread->waiting = false;
+	info = close_request(process);
+	send_request(node, NULL, &info);
+}
+
+static void run_process(struct node *node, struct process *process)
+{
+	struct thread *thread = &process->threads[random() % THREADS];
+	int i;
+
+	if (process->killed) {
+		for (i = 0; i < THREADS; i++)
+			if (process->threads[i].waiting)
+				return signal_thread(node, process, &process->threads[i]);
+		close_file(node, process);
+		*process = (struct process){ .pid = ++last_pid };
+	} else if (!thread->waiting) {
+		random_request(node, process, thread);
+	} else if (!(random() % 8)) {
+		signal_thread(node, process, thread);
+	} else if (!(random() % 32)) {
+		process->killed = true;
+	}
+}
+
+/* The group */
+
+static void deliver_next(struct node *node)
+{
+	const struct message *message = &messages[node->delivered];
+
+	if (node->delivered == nr_messages)
+		return;
+	node->delivered++;
+	if (message->from == (size_t)(node - nodes))
+		node->in_flight -= !message->recovery_seq;
+	if (!message->recovery_seq || message->recovery_seq == current_seq)
+		plock_sync_receive(&node->sync, message->data, message->len);
+}
+
+static bool is_quiet(void)
+{
+	size_t i;
+
+	for (i = 0; i < NODES; i++)
+		if (nodes[i].delivered < nr_messages || nodes[i].sync.ops.unsent)
+			return false;
+	return true;
+}
+
+static void run_daemon(struct node *node)
+{
+	plock_sync_send(&node->sync);
+	deliver_next(node);
+	read_replies();
+}
+
+static void run_recovery(void)
+{
+	struct vcs_group_change change = { .nr_members = NODES };
+	size_t delivered = 0, i;
+
+	/*
+	 * All nodes deliver the same messages before the recovery; the rest arrive later as stale.
+	 */
+	for (i = 0; i < NODES; i++)
+		if (nodes[i].delivered > delivered)
+			delivered = nodes[i].delivered;
+	for (i = 0; i < NODES; i++)
+		while (nodes[i].delivered < delivered)
+			deliver_next(&nodes[i]);
+	read_replies();
+	change.recovery_seq = ++current_seq;
+	in_recovery = true;
+	for (i = 0; i < NODES; i++) {
+		change.local = i + 1;
+		plock_sync_start_recovery(&nodes[i].sync, &change);
+	}
+	for (i = 0; i < NODES; i++)
+		while (!plock_sync_state_sent(&nodes[i].sync))
+			run_daemon(&nodes[i]);
+	for (i = 0; i < NODES; i++)
+		while (nodes[i].delivered < nr_messages)
+			deliver_next(&nodes[i]);
+	in_recovery = false;
+}
+
+static void replace_daemon(struct node *node)
+{
+	struct handover h;
+
+	assert_true(handover_open_save(&h));
+	plock_sync_transfer(&node->sync, &h);
+	fflush(h.file);
+	plock_table_clear(&node->sync.all);
+	plock_table_clear(&node->sync.own);
+	while (node->sync.ops.nr)
+		op_queue_remove(&node->sync.ops, TAILQ_FIRST(&node->sync.ops.all));
+	free(node->sync.snapshot);
+	plock_sync_init(&node->sync, "test");
+	node->sync.group = (struct vcs_group *)node;
+	handover_open_load(&h, fileno(h.file));
+	plock_sync_transfer(&node->sync, &h);
+	assert_true(handover_is_complete(&h));
+	fclose(h.file);
+	run_recovery();
+}
+
+static void start_world(int seed)
+{
+	size_t i, j;
+
+	srandom(seed);
+	nr_messages = 0;
+	memset(nodes, 0, sizeof(nodes));
+	for (i = 0; i < NODES; i++) {
+		nodes[i].old_kernel = !seed || random() % 2;
+		plock_sync_init(&nodes[i].sync, "test");
+		nodes[i].sync.group = (struct vcs_group *)&nodes[i];
+		nodes[i].sync.device = i + 1;
+		for (j = 0; j < PROCESSES; j++)
+			nodes[i].processes[j].pid = ++last_pid;
+	}
+	run_recovery();
+}
+
+static void drain_group(void)
+{
+	size_t i;
+
+	do {
+		for (i = 0; i < NODES; i++)
+			run_daemon(&nodes[i]);
+	} while (!is_quiet());
+	nr_messages = 0;
+	for (i = 0; i < NODES; i++)
+		nodes[i].delivered = 0;
+}
+
+/* Runs the killed processes until they have exited. With @all, kills every process first. */
+static void reap_processes(bool all)
+{
+	size_t i;
+
+	for (i = 0; i < NODES * PROCESSES; i++) {
+		struct node *node = &nodes[i / PROCESSES];
+		struct process *process = &node->processes[i % PROCESSES];
+		int pid = process->pid;
+
+		process->killed |= all;
+		while (process->killed && process->pid == pid) {
+			run_process(node, process);
+			drain_group();
+		}
+	}
+}
+
+/* Every waiter must be blocked by a conflicting lock. */
+static void check_waits(void)
+{
+	size_t i, j;
+
+	for (i = 0; i < NODES * PROCESSES; i++) {
+		const struct process *process =
+			&nodes[i / PROCESSES].processes[i % PROCESSES];
+
+		for (j = 0; j < THREADS; j++) {
+			const struct dlm_plock_info *info = &process->threads[j].request;
+			uint64_t byte = info->start;
+
+			if (!process->threads[j].waiting)
+				continue;
+			assert_true(info->wait);
+			while (byte <= info->end && !has_conflict(process, byte, 1 + info->ex))
+				byte++;
+			assert_in_range(byte, info->start, info->end);
+		}
+	}
+}
+
+static void end_world(void)
+{
+	size_t i;
+
+	drain_group();
+	reap_processes(false);
+	drained = true;
+	check_waits();
+	drained = false;
+	reap_processes(true);
+	for (i = 0; i < NODES; i++) {
+		assert_int_equal(nodes[i].sync.own.nr_held, 0);
+		assert_int_equal(nodes[i].sync.ops.nr, 0);
+		assert_null(nodes[i].sync.all.files);
+		assert_null(nodes[i].sync.accounts.owners);
+		assert_null(nodes[i].sync.accounts.users);
+		plock_sync_destroy(&nodes[i].sync);
+	}
+}
+
+static void random_workload_is_consistent(void **state)
+{
+	int seed, step;
+
+	for (seed = 0; seed < WORLDS; seed++) {
+		start_world(seed);
+		for (step = 0; step < STEPS; step++) {
+			struct node *node = &nodes[random() % NODES];
+			int dice = random() % 1000;
+
+			if (dice < 300)
+				run_process(node, &node->processes[random() % PROCESSES]);
+			else if (dice < 997)
+				run_daemon(node);
+			else if (dice < 999)
+				run_recovery();
+			else
+				replace_daemon(node);
+		}
+		end_world();
+	}
+}
+
+static int killed;
+
+int __wrap_kill(pid_t pid, int signal)
+{
+	assert_int_equal(signal, SIGKILL);
+	killed = pid;
+	return 0;
+}
+
+/*
+ * A waiting thread is killed, but its lock owner survives: another thread has called execve(), or
+ * the lock is an OFD lock. With @early, the other nodes grant the lock before they learn of the
+ * kill.
+ */
+static void kill_waiting_thread(bool early)
+{
+	struct process *owner = nodes[0].processes, *holder = nodes[1].processes;
+	struct dlm_plock_info info = {
+		.optype = DLM_PLOCK_OP_LOCK, .ex = 1, .wait = 1, .start = 1, .end = 1,
+		.pid = holder->pid, .owner = holder->pid,
+	};
+
+	send_request(&nodes[1], holder->threads, &info);
+	drain_group();
+	info.pid = owner->pid;
+	info.owner = owner->pid;
+	send_request(&nodes[0], owner->threads, &info);
+	send_request(&nodes[0], owner->threads + 2, &info);
+	info.start = 0;
+	info.end = 0;
+	send_request(&nodes[0], owner->threads + 1, &info);
+	drain_group();
+	if (early) {
+		close_file(&nodes[1], holder);
+		plock_sync_send(&nodes[1].sync);
+	}
+	forget_op(&nodes[0], nodes[0].ops);
+	forget_op(&nodes[0], nodes[0].ops);
+	info = close_request(owner);
+	/* Once for each thread. */
+	send_request(&nodes[0], NULL, &info);
+	send_request(&nodes[0], NULL, &info);
+	drain_group();
+	close_file(&nodes[1], holder);
+	drain_group();
+
+	info.nodeid = 1;
+	info.end = 0;
+	assert_true(plock_table_find_owned(&nodes[2].sync.all, &info));
+	info.start = 1;
+	info.end = 1;
+	assert_false(plock_table_find_owned(&nodes[2].sync.all, &info));
+	assert_int_equal(nodes[0].sync.own.nr_held, 1);
+	assert_int_equal(nodes[0].sync.ops.nr, 0);
+
+	/* The next request is a real close, which does not require reading /proc/locks. */
+	unreadable = true;
+	close_file(&nodes[0], owner);
+	unreadable = false;
+	assert_int_equal(nodes[0].sync.own.nr_held, 0);
+}
+
+/* Two processes share an open file. One is killed while it waits, and the other calls F_SETLK. */
+static void other_process_tries(size_t threads)
+{
+	struct process *owner = nodes[0].processes;
+	struct dlm_plock_info info = { .optype = DLM_PLOCK_OP_LOCK, .ex = 1, .wait = 1, .end = 1 };
+	size_t i;
+
+	start_world(0);
+	info.pid = owner->pid;
+	info.owner = owner->pid;
+	for (i = 0; i < threads; i++)
+		send_request(&nodes[0], NULL, &info);
+	info.pid++;
+	info.wait = 0;
+	send_request(&nodes[0], owner->threads, &info);
+	info = close_request(owner);
+	for (i = 0; i < threads; i++)
+		send_request(&nodes[0], NULL, &info);
+	drain_group();
+	assert_true(owner->held[0]);
+	assert_int_equal(nodes[1].sync.all.nr_held, 1);
+}
+
+/* The other process gets its lock before the kernel reports the second killed thread. */
+static void other_process_is_faster(bool reloaded)
+{
+	struct process *owner = nodes[0].processes;
+	struct dlm_plock_info info = { .optype = DLM_PLOCK_OP_LOCK, .ex = 1, .wait = 1, .end = 1 };
+	struct dlm_plock_info killed;
+
+	start_world(0);
+	info.pid = owner->pid;
+	info.owner = owner->pid;
+	killed = close_request(owner);
+	send_request(&nodes[0], NULL, &info);
+	send_request(&nodes[0], NULL, &info);
+	send_request(&nodes[0], NULL, &killed);
+	info.pid++;
+	info.wait = 0;
+	send_request(&nodes[0], owner->threads, &info);
+	drain_group();
+	if (reloaded)
+		replace_daemon(&nodes[0]);
+	send_request(&nodes[0], NULL, &killed);
+	drain_group();
+	assert_true(owner->held[0]);
+	assert_int_equal(nodes[1].sync.all.nr_held, 1);
+}
+
+static void take_lock(struct node *node, struct process *process, struct thread *thread, bool ex,
+		      uint64_t byte)
+{
+	struct dlm_plock_info info = {
+		.optype = DLM_PLOCK_OP_LOCK, .ex = ex, .wait = 1, .start = byte, .end = byte,
+		.pid = process->pid, .owner = process->pid,
+	};
+
+	send_request(node, thread, &info);
+	drain_group();
+}
+
+/* The kernel reports two more threads late, while other owners close files or are killed too. */
+static void late_kill_reports_keep_locks(void **state)
+{
+	struct process *owner = nodes[0].processes;
+	struct dlm_plock_info info = {
+		.optype = DLM_PLOCK_OP_LOCK, .ex = 1, .wait = 1, .start = 7, .end = 7,
+	};
+	struct dlm_plock_info killed;
+	int i;
+
+	start_world(0);
+	take_lock(&nodes[1], nodes[1].processes, nodes[1].processes->threads, true, 7);
+	take_lock(&nodes[0], owner, owner->threads, true, 0);
+	for (i = 0; i < 6; i++) {
+		info.pid = owner[i % 2].pid;
+		info.owner = info.pid;
+		send_request(&nodes[0], NULL, &info);
+	}
+	killed = close_request(owner);
+	send_request(&nodes[0], NULL, &killed);
+	info = close_request(owner + 1);
+	send_request(&nodes[0], NULL, &info);
+	info = killed;
+	info.number++;
+	send_request(&nodes[0], NULL, &info);
+	send_request(&nodes[0], NULL, &killed);
+	send_request(&nodes[0], NULL, &killed);
+	drain_group();
+	assert_int_equal(nodes[0].sync.own.nr_held, 1);
+}
+
+static void kill_keeps_locks_of_sharing_process(void **state)
+{
+	other_process_tries(1);
+	other_process_tries(2);
+	other_process_is_faster(false);
+	other_process_is_faster(true);
+}
+
+static void kill_keeps_locks_of_surviving_owner(void **state)
+{
+	start_world(0);
+	kill_waiting_thread(false);
+	start_world(0);
+	kill_waiting_thread(true);
+}
+
+/*
+ * Two owners hold read locks on bytes 0 and 1. A thread of the first waits for byte 7, and then is
+ * killed or its owner closes the file. Returns the number of locks that the node has left.
+ */
+static size_t beside_a_reader(bool is_killed)
+{
+	struct process *owner = nodes[0].processes, *reader = owner + 1;
+	struct dlm_plock_info info;
+	uint64_t byte;
+
+	start_world(0);
+	take_lock(&nodes[1], nodes[1].processes, nodes[1].processes->threads, true, 7);
+	for (byte = 0; byte < 2; byte++) {
+		take_lock(&nodes[0], owner, owner->threads, false, byte);
+		take_lock(&nodes[0], reader, reader->threads, false, byte);
+	}
+	take_lock(&nodes[0], owner, NULL, true, 7);
+	info = close_request(owner);
+	if (!is_killed)
+		release_range(owner, 0, BYTES - 1, true);
+	send_request(&nodes[0], NULL, &info);
+	drain_group();
+	return nodes[2].sync.all.nr_held - 1;
+}
+
+static void kill_differs_from_close_beside_a_reader(void **state)
+{
+	assert_int_equal(beside_a_reader(true), 2);
+	assert_int_equal(beside_a_reader(false), 1);
+	misreads = 3;
+	assert_int_equal(beside_a_reader(true), 2);
+	repeats = 3;
+	assert_int_equal(beside_a_reader(false), 1);
+}
+
+/* Another process of the owner is killed while it waits, before its request has been read. */
+static void kill_before_read_keeps_locks(void **state)
+{
+	struct process *owner = nodes[0].processes;
+	struct dlm_plock_info info;
+
+	start_world(0);
+	take_lock(&nodes[0], owner, owner->threads, true, 0);
+	info = close_request(owner);
+	info.pid++;
+	send_request(&nodes[0], NULL, &info);
+	drain_group();
+	assert_int_equal(nodes[1].sync.all.nr_held, 1);
+
+	/* Two reads miss the lock. The third shows it, but is incomplete. */
+	misreads = 2;
+	unreadable = true;
+	send_request(&nodes[0], NULL, &info);
+	assert_int_equal(nodes[0].sync.own.nr_held, 1);
+
+	release_range(owner, 0, BYTES - 1, true);
+	send_request(&nodes[0], NULL, &info);
+	unreadable = false;
+	assert_int_equal(nodes[0].sync.own.nr_held, 1);
+	send_request(&nodes[0], NULL, &info);
+	drain_group();
+	assert_int_equal(nodes[1].sync.all.nr_held, 0);
+}
+
+/* Returns the result of a request for a file that the model does not track. */
+static int result_of(struct process *process, int optype, uint64_t start, uint64_t end)
+{
+	struct dlm_plock_info info = {
+		.optype = optype, .number = 1, .pid = process->pid,
+		.owner = process->pid, .start = start, .end = end,
+	};
+
+	send_request(&nodes[0], process->threads, &info);
+	drain_group();
+	return process->threads[0].result;
+}
+
+/* A user's requests above the limit are refused locally. */
+static void user_limit_is_enforced(void **state)
+{
+	struct process *one = &nodes[0].processes[0], *other = one + 1;
+	const struct plock_sync *sync = &nodes[0].sync;
+	uint64_t byte = 0;
+
+	per_user = UINT_MAX;
+	start_world(0);
+	while (!result_of(one, DLM_PLOCK_OP_LOCK, byte, byte))
+		byte += 2;
+	assert_in_range(byte, 10000, 1000000);
+	assert_int_equal(result_of(one, DLM_PLOCK_OP_LOCK, byte, byte), -ENOLCK);
+	assert_int_equal(result_of(other, DLM_PLOCK_OP_LOCK, byte, byte), -ENOLCK);
+	assert_int_equal(nodes[1].sync.all.nr_held, byte / 2);
+	assert_int_equal(result_of(one, DLM_PLOCK_OP_UNLOCK, 0, 0), 0);
+	assert_int_equal(result_of(one, DLM_PLOCK_OP_LOCK, 0, INT64_MAX), 0);
+	assert_int_equal(nodes[1].sync.all.nr_held, 1);
+
+	/* An unlock cannot fail, but may split a lock. Only the user above the limit is killed. */
+	per_user = 1;
+	assert_int_equal(result_of(other, DLM_PLOCK_OP_LOCK, 0, 9), 0);
+	for (byte = 1; sync->own.nr_held <= 20000; byte += 2)
+		assert_int_equal(result_of(one, DLM_PLOCK_OP_UNLOCK, byte, byte), 0);
+	assert_int_equal(result_of(other, DLM_PLOCK_OP_UNLOCK, 5, 5), 0);
+	assert_int_equal(killed, 0);
+	assert_int_equal(result_of(one, DLM_PLOCK_OP_UNLOCK, byte, byte), 0);
+	assert_int_equal(killed, one->pid);
+}
+
+/* Users have separate limits, even after a handover, within a limit for the whole node. */
+static void users_have_separate_limits(void **state)
+{
+	struct process *process = nodes[0].processes;
+	uint64_t byte = 0;
+	int user;
+
+	per_user = 1;
+	start_world(0);
+	for (user = 1; user <= 3; user++, process++) {
+		while (!result_of(process, DLM_PLOCK_OP_LOCK, byte, byte))
+			byte += 2;
+		assert_int_equal(nodes[0].sync.own.nr_held, user * 10000);
+	}
+	process = nodes[0].processes;
+	process->pid = ++last_pid;
+	assert_int_equal(result_of(process, DLM_PLOCK_OP_LOCK, byte, byte), -ENOLCK);
+	assert_int_equal(result_of(process + 1, DLM_PLOCK_OP_UNLOCK, 0, byte), 0);
+	replace_daemon(&nodes[0]);
+	assert_int_equal(nodes[1].sync.all.nr_held, 20000);
+	assert_int_equal(result_of(process + 2, DLM_PLOCK_OP_LOCK, byte, byte), -ENOLCK);
+	assert_int_equal(result_of(process, DLM_PLOCK_OP_LOCK, byte, byte), 0);
+}
+
+/* One person may control many UIDs. */
+static void node_limit_covers_many_users(void **state)
+{
+	struct process *process = nodes[0].processes;
+	uint64_t byte;
+	int first = last_pid + 100;
+
+	per_user = 1;
+	killed = 0;
+	start_world(0);
+	for (process->pid = first; process->pid < first + 5; process->pid++) {
+		byte = process->pid * 100000ULL;
+		assert_int_equal(result_of(process, DLM_PLOCK_OP_LOCK, byte, byte + 99999), 0);
+	}
+	for (process->pid = first; process->pid < first + 4; process->pid++)
+		for (byte = 1; byte < 38000 && !killed; byte += 2)
+			result_of(process, DLM_PLOCK_OP_UNLOCK, process->pid * 100000ULL + byte,
+				  process->pid * 100000ULL + byte);
+	assert_int_equal(killed, first + 3);
+	byte = process->pid * 100000ULL + 1;
+	result_of(process, DLM_PLOCK_OP_UNLOCK, byte, byte);
+	assert_int_equal(killed, first + 3);
+}
+
+static struct plock_sync *find_no_sync(uint32_t id)
+{
+	return NULL;
+}
+
+static void no_grant_without_lockspace(void **state)
+{
+	struct dlm_plock_info info = { .optype = DLM_PLOCK_OP_LOCK, .ex = 1 };
+	int i;
+
+	start_world(0);
+	send_request(&nodes[0], NULL, &info);
+	plock_sync_destroy(&nodes[0].sync);
+	assert_int_equal(write(kernel, &info, sizeof(info)), sizeof(info));
+	plock_sync_read_device(find_no_sync);
+	for (i = 0; i < 2; i++) {
+		assert_int_equal(read(kernel, &info, sizeof(info)), sizeof(info));
+		assert_int_equal(info.rv, -ENOLCK);
+	}
+}
+
+int main(void)
+{
+	const struct CMUnitTest tests[] = {
+		cmocka_unit_test(random_workload_is_consistent),
+		cmocka_unit_test(kill_keeps_locks_of_surviving_owner),
+		cmocka_unit_test(kill_keeps_locks_of_sharing_process),
+		cmocka_unit_test(late_kill_reports_keep_locks),
+		cmocka_unit_test(kill_differs_from_close_beside_a_reader),
+		cmocka_unit_test(kill_before_read_keeps_locks),
+		cmocka_unit_test(user_limit_is_enforced),
+		cmocka_unit_test(users_have_separate_limits),
+		cmocka_unit_test(node_limit_covers_many_users),
+		cmocka_unit_test(no_grant_without_lockspace),
+	};
+	int ends[2];
+
+	if (socketpair(AF_UNIX, SOCK_SEQPACKET | SOCK_NONBLOCK, 0, ends))
+		return 1;
+	kernel = ends[0];
+	plock_sync_set_device(ends[1]);
+	return cmocka_run_group_tests(tests, NULL, NULL);
+}
