@@ -740,11 +740,11 @@ static void confirm_is_refused_for_a_running_node(void **state)
 	assert_int_equal(confirmed, 0);
 }
 
+static const char mtu_error[] =
+	"FAIL  node 2    127.0.0.2 is reachable, but not with packets of the local MTU, 65535";
+
 static void check_probes_other_nodes(void **state)
 {
-	const char *mtu_error =
-		"FAIL  node 2    127.0.0.2 is reachable, but not with packets of the local MTU, 65535";
-
 	(void)state;
 	write_conf("[node 2]\naddress = 127.0.0.2\n");
 	write_key();
