@@ -115,9 +115,9 @@ static void fence_methods_test(struct kunit *test)
 
 	cluster = fake_joining(test, "fence=ups+manual+kunit");
 	KUNIT_EXPECT_EQ(test, 1,
-			count_in_log(cluster, "no fence method \"ups\""));
+			count_in_log(cluster, "fence method \"ups\" not found"));
 	KUNIT_EXPECT_EQ(test, 1,
-			count_in_log(cluster, "no fence method \"kunit\""));
+			count_in_log(cluster, "fence method \"kunit\" not found"));
 	KUNIT_EXPECT_EQ(test, 2, count_in_log(cluster, "not found; it cannot be used"));
 	expect_attr(test, "fence_methods/ups/priority", "1\n");
 	expect_attr(test, "fence_methods/ups/registered", "0\n");
