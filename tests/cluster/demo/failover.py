@@ -116,7 +116,7 @@ class FailoverDemo:
             print(f'  {time - self.failure_time:6.2f} s  {step}')
         print(f'From the new view to the fence request: {self._fence_request_ms():.0f} ms')
         command = f'vcsctl log --node {VICTIM}'
-        print(f'\nEach survivor can explain what happened:\n# {command}\n'
+        print(f'\nThe cluster log on each survivor shows what happened:\n# {command}\n'
               f'{self.lab.hosts[SURVIVORS[0]].run(command)}')
 
     def _fence_request_ms(self):
@@ -165,7 +165,7 @@ class Gfs2Demo(FailoverDemo):
             self.filesystem.wait_writes(f'node{nodeid}', 20)
 
     def verify(self, keep):
-        self.narrator.headline('is every synced write on the disk?')
+        self.narrator.headline('verifying the synced writes')
         count = self.filesystem.verify(SURVIVORS[1])
         print(f'verified {count} synced writes from {len(self.lab.nodeids)} nodes: none lost')
         picture = Picture(self.failure_time, -0.5, self.steps[-1][1] - self.failure_time + 0.5)

@@ -23,8 +23,8 @@ MESSAGES = {
         (r'dlm: \S+: dlm_recover \d+ generation \d+ done', 'has recovered its locks'),
     ),
     'power': (
-        (r'^off (\d+) requested', 'asks the fence device to power off node {1}'),
-        (r'^off (\d+) replied ok', 'fence device: node {1} is off'),
+        (r'^off (\d+) requested', 'sends a power-off request for node {1}'),
+        (r'^off (\d+) replied ok', 'fence device: node {1} is powered off'),
         (r'^off (\d+) replied (.*)', 'fence device: {2}'),
     ),
     'corosync': (

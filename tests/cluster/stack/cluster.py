@@ -21,7 +21,7 @@ class Cluster:
     detection      how soon a silent node fails: "test" (fast), "default", "slow"
                    (a node can reboot meanwhile) or "virtual" (cman's profile)
     options        further join options, such as "on_eviction=reboot"
-    join_wait  seconds that a majority waits for the rest before it forms
+    join_wait      seconds that a majority waits for the rest before it forms
     node_class     in place of the lab's provider
     """
 
