@@ -271,7 +271,7 @@ def start_in_order(lab, nodeids, command, source):
     for nodeid in nodeids:
         since = lab.cursor()
         jobs[nodeid] = lab.hosts[nodeid].spawn(command, source)
-        lab.wait_for('here|waits', nodeid, source, since)
+        lab.wait_for('running on|acquired|released', nodeid, source, since)
     return jobs
 
 
