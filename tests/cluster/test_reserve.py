@@ -94,7 +94,7 @@ def test_exactly_one_of_two_nodes_survives_a_partition(lab):
         exited = lab.hosts[loser].wait_exit(10)
         off = cluster.wait_decided(winner, off_entry(loser), start)
         fenced = cluster.check_fenced(loser, start)
-        requested = cluster.decided(winner, 'provider .*fenced', start)
+        requested = cluster.decided(winner, 'provider .*(fenced|pre-quorum fence)', start)
         assert cluster.wait_lines_after([winner], fenced) - requested <= WRITES_AFTER_VIEW
         assert exited < off <= fenced + reserve.OFF_AFTER_FENCE
         cluster.join(loser, options='two_node = 1')

@@ -55,7 +55,7 @@ def test_disk_with_a_foreign_key_is_refused(lab):
     cluster.down()
     assert not cluster.san.keys()
     for key, reason in ((0xa1, 'another cluster has registered key 0xa1'),
-                        (own ^ 0x1000, 'another host is also node 3 of lab'),
+                        (own ^ 0x1000, 'duplicate node ID: another host is also node 3 of lab'),
                         (own ^ 4 << 32, 'node 7 of another cluster named lab')):
         lab.hosts[1].run(register.format(key))
         lab.run_on_all('vcsctl join lab -K /etc/vcs/lab.key --no-wait -o nodeid=$NODEID,'
