@@ -17,6 +17,7 @@
 
 #define QCOW2_MAGIC	"QFI\xfb"
 #define QCOW2_NAME_MAX	1023
+#define DOMAIN_END	"</domain>"
 #define CHAIN_MAX	200	/* as in libvirt */
 
 struct qcow2_header {
@@ -120,6 +121,77 @@ bool images_are_shared(const struct shared_mounts *shared, const char *xml, char
 		all_shared = chain_is_shared(shared, disk, error);
 	xmlFreeDoc(doc);
 	return all_shared;
+}
+
+static bool is_same_file(const char *a, const char *b)
+{
+	struct stat first, second;
+
+	return !strcmp(a, b) || (!stat(a, &first) && !stat(b, &second) &&
+				 first.st_dev == second.st_dev && first.st_ino == second.st_ino);
+}
+
+/* Whether @user has the image of @written as a disk or a backing file, without sharing it. */
+static bool uses_written_image(xmlDoc *user, xmlNode *written, const char *path)
+{
+	struct chain chain;
+	xmlNode *disk;
+
+	for (int i = 0; (disk = xml_node(user, "/domain/devices/disk", i)); i++) {
+		if (xml_node(disk, "shareable", 0) && xml_node(written, "shareable", 0))
+			continue;
+		chain.depth = 0;
+		for (bool more = chain_enter(&chain, disk); more; more = chain_next(&chain))
+			if (is_same_file(chain.path, path))
+				return true;
+	}
+	return false;
+}
+
+static bool check_writer(xmlDoc *writer, xmlDoc *user, const char *listed, char *error)
+{
+	struct chain top;
+	xmlNode *disk;
+
+	for (int i = 0; (disk = xml_node(writer, WRITABLE_DISKS, i)); i++)
+		if (chain_enter(&top, disk) && uses_written_image(user, disk, top.path))
+			return set_error(error,
+					 "guest %s also uses the writable disk %s: copy the image, or mark it <shareable/> in both guests",
+					 listed ?: "without a name", top.path);
+	return true;
+}
+
+static bool check_listed_guest(xmlDoc *doc, const char *text, size_t len, char *error)
+{
+	char *xml = strndup(text, len), *name;
+	xmlDoc *listed;
+	bool exclusive;
+
+	if (!xml)
+		return set_error(error, "out of memory");
+	listed = xml_parse(xml);
+	name = xml_string(listed, "/domain/name");
+	exclusive = check_writer(doc, listed, name, error) &&
+		    check_writer(listed, doc, name, error);
+	free(name);
+	xmlFreeDoc(listed);
+	free(xml);
+	return exclusive;
+}
+
+bool images_are_exclusive(const struct shared_mounts *shared, const char *name, const char *xml,
+			  char *error)
+{
+	char *others = store_read_others(shared, name);
+	bool exclusive = others || set_error(error, "out of memory");
+	const char *start, *end = others;
+	xmlDoc *doc = xml_parse(xml);
+
+	while (exclusive && (start = strstr(end, "<domain")) && (end = strstr(start, DOMAIN_END)))
+		exclusive = check_listed_guest(doc, start, end + strlen(DOMAIN_END) - start, error);
+	xmlFreeDoc(doc);
+	free(others);
+	return exclusive;
 }
 
 static bool is_before(const struct timespec *a, const struct timespec *b)

@@ -244,7 +244,8 @@ static void save_definitions(struct worker *w, const struct definitions *xml)
 		events_watch_firmware(&w->shared, w->job->slot, w->guest->name, xml->live);
 		write_files(w, xml, next, root);
 		correct_persistent(w, xml);
-	} else if (is_safe && correct_persistent(w, xml)) {
+	} else if (is_safe && images_are_exclusive(&w->shared, w->guest->name, next, w->error) &&
+		   correct_persistent(w, xml)) {
 		write_files(w, xml, next, root);
 	}
 	free(next);
@@ -458,6 +459,22 @@ static bool scan_has_guest(const struct host_scan *scan, const char *name)
 	return false;
 }
 
+/* Such a guest does not fail over, and keeps a drain from unmounting the filesystem. */
+static void note_if_on_gfs2(struct worker *w, virDomainPtr domain)
+{
+	char *xml = virDomainGetXMLDesc(domain, 0), *names = w->job->scan.unlisted;
+	char ignored[TEXT_SIZE];
+	const char *root = NULL;
+	size_t len = strlen(names);
+
+	if (xml)
+		disks_check(&w->shared, xml, &root, ignored);
+	if (root)
+		snprintf(names + len, TEXT_SIZE - len, "%s%s", len ? ", " : "",
+			 virDomainGetName(domain));
+	free(xml);
+}
+
 /* The capacity excludes the host's reserve and the memory of running unlisted guests. */
 static bool measure_capacity(struct worker *w)
 {
@@ -477,6 +494,9 @@ static bool measure_capacity(struct worker *w)
 		if (!scan_has_guest(scan, virDomainGetName(domains[nr]))) {
 			mib -= domain_memory_mib(domains[nr]);
 			scan->has_unknown_qemu = true;
+			/* After an error, the scan is incomplete and the filesystem may hang. */
+			if (!*w->error)
+				note_if_on_gfs2(w, domains[nr]);
 		}
 		virDomainFree(domains[nr]);
 	}

@@ -27,6 +27,7 @@ struct job {
 		bool storage_failed;
 		bool has_unknown_qemu;	/* a domain without a guest file is running */
 		char load_error[TEXT_SIZE];	/* describes an unreadable file, or is empty */
+		char unlisted[TEXT_SIZE];	/* names of the unknown domains that use GFS2 */
 		size_t nr_files;
 		struct guest *files;	/* freed by the node */
 	} scan;

@@ -277,6 +277,7 @@ static void send_guest_list(const struct node *node, const struct job_context *c
 	json_object_set_new(all, "draining", json_boolean(node->self.draining));
 	json_object_set_new(all, "drain_blocked", blocked_guests(node));
 	json_object_set_new(all, "load_error", json_string(node->scan.load_error));
+	json_object_set_new(all, "unlisted_guests", sanitized_json(node->scan.unlisted));
 	send_reply(ctx->client, all);
 }
 

@@ -113,6 +113,12 @@ bool firmware_restore(const struct shared_mounts *shared, const char *directory,
 /* Checks that all backing files are on GFS2, including those named only in image headers. */
 bool images_are_shared(const struct shared_mounts *shared, const char *xml, char *error);
 /*
+ * Fails if guest @name and a listed guest use the same image and one of them writes to it, unless
+ * both mark it as shareable.
+ */
+bool images_are_exclusive(const struct shared_mounts *shared, const char *name, const char *xml,
+			  char *error);
+/*
  * Runs disks_check(), firmware_check() and images_are_shared() before guest @name boots. Also fails
  * if a writable image has a newer backing file, or a newer overlay on a shared filesystem.
  */

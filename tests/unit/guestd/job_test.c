@@ -24,6 +24,9 @@
 #define BASE	DISK("base", "vda")
 #define OVERLAY	DISK("overlay", "vda")
 #define MORE	DISK("more", "vdb")
+#define MARKED(file, mark) \
+	"<disk type='file'><source file='/proc/self/cwd/" file "'/><target dev='vdb'/>" mark \
+	"</disk>"
 #define LOCAL	"<disk type='file'><source file='/proc/version'/><target dev='vdb'/></disk>"
 #define BLOCK	"<disk type='block'><source dev='/dev/sdb'/><target dev='vdb'/></disk>"
 #define BACKED	"<disk type='file'><source file='/proc/self/cwd/more'/><target dev='vdb'/>" \
@@ -817,6 +820,51 @@ static void the_dry_run_detects_an_unmigratable_guest(void **state)
 	assert_non_null(strstr(run_job(JOB_CHECK_MIGRATION)->error, "managed save image"));
 }
 
+/* The file of "web" becomes that of another listed guest. */
+static void list_other_guest(const char *disks)
+{
+	define_domain(disks);
+	assert_string_equal(run_job(JOB_SAVE)->error, "");
+	assert_false(rename("vcs-guests/web.xml", "vcs-guests/other.xml"));
+}
+
+static bool is_refused_as_shared(const char *disks)
+{
+	define_domain(disks);
+	if (strstr(run_job(JOB_ADD)->error, "also uses the writable disk"))
+		return true;
+	assert_false(unlink("vcs-guests/web.xml"));
+	return false;
+}
+
+static void two_guests_do_not_write_to_one_image(void **state)
+{
+	save_guest();
+	close(creat("base", 0600));
+	assert_false(symlink("base", "link"));
+	list_other_guest(BASE MARKED("more", "<shareable/>"));
+	assert_true(is_refused_as_shared(BASE));
+	assert_true(is_refused_as_shared(DISK("link", "vda")));
+	assert_true(is_refused_as_shared(QCOW2("overlay", ON_BASE)));
+	assert_true(is_refused_as_shared(OVERLAY MORE));
+	assert_true(is_refused_as_shared(OVERLAY MARKED("base", "<shareable/>")));
+	assert_false(is_refused_as_shared(OVERLAY MARKED("more", "<shareable/>")));
+
+	list_other_guest(OVERLAY MARKED("base", "<readonly/>"));
+	assert_true(is_refused_as_shared(BASE));
+	assert_false(is_refused_as_shared(DISK("more", "vda") MARKED("base", "<readonly/>")));
+}
+
+/* The test driver also runs a domain "test", which has no disk on GFS2. */
+static void an_unlisted_guest_on_gfs2_is_reported(void **state)
+{
+	save_guest();
+	assert_false(virDomainCreate(domain));
+	assert_string_equal(run_job(JOB_SCAN)->scan.unlisted, "");
+	assert_string_equal(run_job(JOB_ERASE)->error, "");
+	assert_string_equal(run_job(JOB_SCAN)->scan.unlisted, "web");
+}
+
 static int set_up(void **state)
 {
 	ctx.cluster = "none";
@@ -890,6 +938,8 @@ int main(void)
 		TEST(firmware_state_is_found_where_libvirt_keeps_it),
 		TEST(a_withdrawal_loses_only_the_disks_on_that_filesystem),
 		TEST(the_dry_run_detects_an_unmigratable_guest),
+		TEST(two_guests_do_not_write_to_one_image),
+		TEST(an_unlisted_guest_on_gfs2_is_reported),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);
