@@ -195,11 +195,15 @@ def remove_two_nodes(nodes):
     nodes.start(1, 2, 3)
     nodes.wait_quorate(1, 2, 3)
     with nodes.unplugged(4):
-        for arguments in '4', '4 --powered-off --yes':
+        for arguments in '4 --yes', '4 --powered-off --yes':
             since = nodes.lab.cursor()
             removal = nodes.spawn(1, 'remove', arguments)
             nodes.lab.wait_for('a node while its fence is pending', 1, 'remove', since)
-            removal.kill()
+            if arguments == '4 --yes':
+                assert removal.wait(60) and 'four is already in force' in removal.text()
+            else:
+                removal.kill()
+        nodes.command(2, 'check', error='node 4    its removal is incomplete')
         assert nodes.vcsctl(1, 'confirm alpha 4 --yes')[0] == 0
     nodes.command(2, 'remove', '4')
 
@@ -244,6 +248,12 @@ def remove_majority(nodes):
     nodes.run('ip link set v2 down; ip link set v3 down')
     nodes.wait_status(1, 'NOT quorate')
     nodes.command(1, 'set', 'two votes=0', error='is not quorate, so the nodelist')
+    nodes.wait_status(1, 'if they are permanently lost, see "vcsctl remove -h"')
+    nodes.lab.poll(lambda: nodes.vcsctl(1, 'nodes alpha')[1].count('suspect') == 2,
+                   what='node 1 to suspect the others')
+    nodes.command(1, 'remove', 'two', error='two (node 2) is not responding')
+    assert 'cannot restore quorum' in nodes.vcsctl(1, 'confirm alpha 2 --yes')[1]
+    nodes.command(1, 'remove', 'two --powered-off --yes', error='name all lost nodes')
     nodes.remove_silent(1, 'two three')
     nodes.wait_quorate(1)
     for nodeid in 2, 3:
@@ -266,7 +276,7 @@ def grow_to_two_nodes(nodes, nodeid):
 def remove_absent_one_of_two(nodes):
     """One of two nodes has quorum, but no majority."""
     nodes.stop(2)
-    nodes.command(1, 'remove', 'two', error='both nodes of alpha are needed')
+    nodes.command(1, 'remove', 'two --yes', error='both nodes of alpha are needed')
     nodes.command(1, 'remove', 'two --powered-off --yes', error='10.78.0.2 replies to ping')
     with nodes.unplugged(2):
         nodes.remove_silent(1, 'two')
@@ -409,7 +419,7 @@ def test_gfs2_stays_mounted_while_nodes_are_added_and_removed(lab):
     filesystem.leave_entry_in_journal(4)
     lab.hosts[4].kill()
     cluster.wait_fenced(4, since)
-    first.run('vcsctl remove lab node4 && vcsctl key lab')
+    first.run('vcsctl remove lab node4 --yes && vcsctl key lab')
     filesystem.write_on_all([1, 2, 3])
 
     for nodeid in 2, 3:

@@ -245,6 +245,31 @@ def test_drain_and_check_report_the_loss_of_redundancy(lab):
 
 
 @pytest.mark.slow
+def test_concurrent_drains_keep_quorum(lab):
+    """Afterwards the drained node returns with a mistyped address."""
+    first = start_from_files(lab)[1]
+    lab.run_on_all('mkdir -p /lib/modules/99/kernel')
+    drains = {nodeid: lab.hosts[nodeid].start('exec vcsctl drain') for nodeid in (2, 3)}
+    drained, = (nodeid for nodeid, job in drains.items() if job.wait() == 0)
+    assert 'CANNOT REJOIN after a reboot' in drains[drained].text()
+    configuration.wait_members(first.host, [1, 5 - drained])
+    status, output = lab.hosts[5 - drained].try_run('exec vcsctl drain')
+    assert status and 'would have 1 of the 2 votes' in output
+
+    host = lab.hosts[drained]
+    assert 'FAIL  state     this node has left' in host.try_run('exec vcsctl check lab')[1]
+    first.vcsctl_must_fail(f'remove lab node{drained}', 'may only be rebooting')
+
+    configuration.start_unit(host)
+    configuration.wait_members(first.host, [1, 2, 3])
+    host.run(f'vcsctl set lab {drained} address=10.77.0.33 && vcsctl drain')
+    configuration.start_unit(host)
+    configuration.wait_output(host, 'status', 'member, quorate')
+    assert 'FAIL  GFS2      cannot be mounted' in host.try_run(
+        'modprobe dlm; exec vcsctl check lab')[1]
+
+
+@pytest.mark.slow
 @pytest.mark.parametrize('nodes', ['10.77.0.1 10.77.0.2 10.77.0.3',
                                    'a=10.77.0.1 b=10.77.0.2 c=10.77.0.3'],
                          ids=['addresses', 'aliases'])

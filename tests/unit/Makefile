@@ -61,7 +61,7 @@ $(unit)/vcsctl/monitor_test: mocked += vcsctl_subscribe vcsctl_try_subscribe \
 $(unit)/vcsctl/override_test: mocked += vcsctl_try_dump vcsctl_get_cluster nodelist_get \
 	icmp_find_reachable poll journal_activity_find distrust_lookup agent_run
 $(unit)/vcsctl/prompt_test: mocked += isatty icmp_probe_nodes icmp_find_reachable conf_locate \
-	override_verify_off override_verify_alone
+	override_verify_off override_verify_alone module_missing_after_reboot
 $(unit)/vcsctl/status_test: mocked += vcsctl_get_cluster vcsctl_try_dump vcsctl_print_json
 
 # world.c replaces the kernel and corosync.

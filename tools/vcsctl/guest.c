@@ -8,7 +8,9 @@
 #include <unistd.h>
 #include "lib/clock.h"
 #include "lib/guestd_client.h"
+#include "cluster_lock.h"
 #include "guest.h"
+#include "module.h"
 
 #define GUEST_TIMEOUT_MS	30000
 
@@ -259,14 +261,21 @@ const struct vcsctl_cmd cmd_guest = {
 
 /* vcsctl drain: migrate the guests away, unmount GFS2, and leave the cluster. */
 
-static bool guestd_is_in_group(struct vcsctl *ctl, const char *cluster)
+#define DRAIN_LOCK	"drain"
+/*
+ * A node can leave the cluster only after it has released the lock. This is the time that the
+ * previous holder gets to do so, before its vote is counted.
+ */
+#define DRAIN_SETTLE_S	2
+
+static bool has_listener(struct vcsctl *ctl, const char *cluster, const char *name)
 {
 	json_t *listeners = vcsctl_dump(ctl, VCS_CMD_GET_LISTENER, cluster), *listener;
 	bool found = false;
 	size_t i;
 
 	json_array_foreach(listeners, i, listener)
-		found |= !strcmp(vcs_json_str(listener, "listener"), GUESTD_GROUP);
+		found |= !strcmp(vcs_json_str(listener, "listener"), name);
 	json_decref(listeners);
 	return found;
 }
@@ -326,6 +335,10 @@ static int find_immobile_guests(json_t *immobile)
 	const char *name;
 	size_t i;
 
+	if (*vcs_json_str(guest_list, "unlisted_guests"))
+		ret = vcsctl_fail(VCSCTL_ERROR,
+				  "not drained: GFS2 is in use by unmanaged guests: %s; shut them down, or run \"vcsctl guest add\"",
+				  vcs_json_str(guest_list, "unlisted_guests"));
 	json_array_foreach(json_object_get(guest_list, "guests"), i, guest) {
 		if (ret || vcs_json_int(guest, "host") != vcs_json_int(guest_list, "local_node"))
 			continue;
@@ -396,7 +409,7 @@ static int drain_guests(struct vcsctl *ctl, const char *cluster, bool forced)
 		       local_unavailable_reason(first));
 	fflush(stdout);
 	before = json_incref(first);
-	while (!ret && guestd_is_in_group(ctl, cluster)) {
+	while (!ret && has_listener(ctl, cluster, GUESTD_GROUP)) {
 		usleep(GUEST_POLL_US);
 		now = guestd_request("list", "", 0);
 		if (!now)
@@ -434,12 +447,72 @@ static int check_quorum_survives(struct vcsctl *ctl, const char *name)
 	return ret;
 }
 
+/* A drain need not be followed by a reboot, so without a terminal only print the warning. */
+static int check_next_kernel(bool forced)
+{
+	const char *release = module_missing_after_reboot(), *input;
+	char line[16];
+
+	if (!release)
+		return VCSCTL_OK;
+	fprintf(stderr, "This host CANNOT REJOIN after a reboot: %s\n",
+		module_not_installed_text(release));
+	if (forced || !isatty(STDIN_FILENO))
+		return VCSCTL_OK;
+	input = vcsctl_prompt("Type yes to drain it anyway: ", line, sizeof(line));
+	return input && !strcmp(input, "yes") ? VCSCTL_OK :
+						vcsctl_fail(VCSCTL_ERROR, "not drained");
+}
+
+/* Two concurrent drains would each count on the vote of the other node. */
+static int drain_lock(struct vcsctl *ctl, const char *cluster, struct cluster_lock *lock)
+{
+	int ret;
+
+	/* No group starts without quorum, and there is no quorum to protect. */
+	if (!vcsctl_is_quorate(ctl, cluster))
+		return VCSCTL_OK;
+	ret = cluster_lock_try(lock, cluster, DRAIN_LOCK);
+	if (ret)
+		return ret;
+	sleep(DRAIN_SETTLE_S);
+	return check_quorum_survives(ctl, cluster);
+}
+
+/* The kernel refuses to leave the cluster until the group has agreed on the release. */
+static void drain_unlock(struct vcsctl *ctl, const char *cluster, struct cluster_lock *lock)
+{
+	uint64_t end_ms = now_ms() + GUEST_TIMEOUT_MS;
+
+	if (!lock->group)
+		return;
+	cluster_lock_release(lock);
+	while (has_listener(ctl, cluster, DRAIN_LOCK) && now_ms() < end_ms)
+		usleep(GUEST_POLL_US);
+}
+
+static int drain_host(struct vcsctl *ctl, const char *cluster, bool forced)
+{
+	int ret = VCSCTL_OK;
+
+	if (has_listener(ctl, cluster, GUESTD_GROUP))
+		ret = drain_guests(ctl, cluster, forced);
+	if (ret)
+		return ret;
+	if (system("umount -a -t gfs2"))
+		return vcsctl_fail(VCSCTL_ERROR,
+				   "all managed guests have been moved, but a GFS2 filesystem is still in use; see \"virsh list\" and \"fuser -vm\"");
+	/* Another node may have failed during the migrations. */
+	return forced ? VCSCTL_OK : check_quorum_survives(ctl, cluster);
+}
+
 static int drain_main(struct vcsctl *ctl, int argc, char **argv)
 {
 	static const struct option options[] = {
 		{ "force", no_argument, NULL, 'f' },
 		{ 0 }
 	};
+	struct cluster_lock lock = { 0 };
 	const char *cluster;
 	bool forced = false;
 	int ret;
@@ -447,15 +520,12 @@ static int drain_main(struct vcsctl *ctl, int argc, char **argv)
 	while (vcsctl_getopt(ctl, argc, argv, "f", options) != -1)
 		forced = true;
 	cluster = vcsctl_cluster_arg(ctl, argc, argv, 0);
-	ret = forced ? VCSCTL_OK : check_quorum_survives(ctl, cluster);
-	if (!ret && guestd_is_in_group(ctl, cluster))
-		ret = drain_guests(ctl, cluster, forced);
-	if (ret)
-		return ret;
-	if (system("umount -a -t gfs2"))
-		return vcsctl_fail(VCSCTL_ERROR,
-				   "all managed guests have been moved, but a GFS2 filesystem is still in use; see \"virsh list\" and \"fuser -vm\"");
-	ret = vcsctl_leave(ctl, cluster);
+	ret = check_next_kernel(forced);
+	if (!ret && !forced)
+		ret = drain_lock(ctl, cluster, &lock);
+	ret = ret ?: drain_host(ctl, cluster, forced);
+	drain_unlock(ctl, cluster, &lock);
+	ret = ret ?: vcsctl_leave(ctl, cluster);
 	if (!ret)
 		puts(ctl->json ? "{}" : "this host is drained and can be rebooted");
 	return ret;
@@ -468,9 +538,10 @@ const struct vcsctl_cmd cmd_drain = {
 	.options =
 "Guests are live-migrated. The command prompts before shutting down a guest that\n"
 "cannot migrate. The drain continues if the command is interrupted; restart\n"
-"vcs-guestd to cancel it.\n"
+"vcs-guestd to cancel it. Only one host is drained at a time.\n"
 "\n"
 "  -f, --force           shut such guests down without prompting, and drain even\n"
-"                        if the other nodes will lose quorum\n",
+"                        if the other nodes will lose quorum, or another host is\n"
+"                        being drained\n",
 	.run = drain_main,
 };

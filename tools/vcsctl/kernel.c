@@ -323,6 +323,15 @@ bool vcsctl_is_member(struct vcsctl *ctl, const char *cluster, uint32_t nodeid)
 	return found;
 }
 
+bool vcsctl_is_suspect(struct vcsctl *ctl, const char *cluster, uint32_t nodeid)
+{
+	json_t *member = vcsctl_get_member(ctl, cluster, nodeid);
+	bool suspect = !strcmp(vcs_json_str(member, "node_state"), "suspect");
+
+	json_decref(member);
+	return suspect;
+}
+
 void vcsctl_put_incarnation(struct vcsctl *ctl, const json_t *object)
 {
 	const char *incarnation = vcs_json_str(object, "incarnation");

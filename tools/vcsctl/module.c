@@ -4,6 +4,8 @@
  * is run again here to obtain the error.
  */
 #include <errno.h>
+#include <glob.h>
+#include <libgen.h>
 #include <limits.h>
 #include <stdbool.h>
 #include <stdio.h>
@@ -65,6 +67,27 @@ bool module_available(const char *release)
 		 "/sbin/modinfo -k '%s' vcs vcs_cman vcs_userbridge vcs_reserve >/dev/null 2>&1",
 		 release);
 	return run_command(command, line, sizeof(line));
+}
+
+/* The boot loader chooses the newest kernel. */
+const char *module_missing_after_reboot(void)
+{
+	static char newest[NAME_MAX + 1];
+	struct utsname running;
+	const char *release;
+	glob_t kernels;
+
+	uname(&running);
+	snprintf(newest, sizeof(newest), "%s", running.release);
+	if (glob("/lib/modules/*/kernel", 0, NULL, &kernels))
+		return NULL;
+	for (size_t i = 0; i < kernels.gl_pathc; i++) {
+		release = basename(dirname(kernels.gl_pathv[i]));
+		if (strverscmp(release, newest) > 0)
+			snprintf(newest, sizeof(newest), "%s", release);
+	}
+	globfree(&kernels);
+	return strcmp(newest, running.release) && !module_available(newest) ? newest : NULL;
 }
 
 const char *module_not_installed_text(const char *release)

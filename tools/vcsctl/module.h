@@ -7,6 +7,8 @@
 
 /* Whether all cluster modules are installed for this kernel release. */
 bool module_available(const char *release);
+/* The newest installed kernel, if it is not the running one and lacks the modules; or NULL. */
+const char *module_missing_after_reboot(void);
 /* Both return "" if there is no such module. */
 const char *module_loaded_version(void);
 const char *module_installed_version(void);

@@ -22,7 +22,7 @@
 #include <unistd.h>
 #include "lib/daemon.h"
 #include "lib/subreaper.h"
-#include "vcsctl.h"
+#include "cluster_lock.h"
 
 enum { NOT_EXECUTABLE = 126, NOT_FOUND, SIGNALLED };
 
@@ -36,23 +36,12 @@ struct run_state {
 	bool evicted;
 };
 
-static bool command_runs_here(const struct vcs_group_change *change, uint32_t *nodeid)
-{
-	const struct vcs_group_member *m, *oldest = change->members;
-
-	for (m = change->members; m < change->members + change->nr_members; m++)
-		if (m->joined_seq < oldest->joined_seq)
-			oldest = m;
-	*nodeid = oldest->nodeid;
-	return *nodeid == change->local;
-}
-
 static int on_start(struct vcs_group *group, const struct vcs_group_change *change, void *arg)
 {
 	struct run_state *run = arg;
-	uint32_t nodeid;
+	uint32_t nodeid = group_oldest_member(change);
 
-	if (!command_runs_here(change, &nodeid)) {
+	if (nodeid != change->local) {
 		fprintf(stderr, "%s: running on node %u; this node is on standby\n",
 			run->name, nodeid);
 	} else if (run->start_fd >= 0 && !vcs_group_set_dirty(group, true)) {

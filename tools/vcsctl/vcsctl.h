@@ -135,6 +135,8 @@ json_t *vcsctl_pending_fences(struct vcsctl *ctl, const char *cluster, uint32_t 
 /* The entry of @log for the last attempt to fence @nodeid, or NULL. */
 const json_t *vcsctl_last_fence_attempt(const json_t *log, uint32_t nodeid);
 bool vcsctl_is_member(struct vcsctl *ctl, const char *cluster, uint32_t nodeid);
+/* Whether @nodeid is still in the view, but has stopped responding. */
+bool vcsctl_is_suspect(struct vcsctl *ctl, const char *cluster, uint32_t nodeid);
 bool vcsctl_is_quorate(struct vcsctl *ctl, const char *name);
 /* Returns NULL if @nodeid is not in the current view. */
 json_t *vcsctl_get_member(struct vcsctl *ctl, const char *cluster, uint32_t nodeid);

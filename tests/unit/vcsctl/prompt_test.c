@@ -753,6 +753,7 @@ static void check_probes_other_nodes(void **state)
 	assert_int_equal(vcsctl(&cmd_check, conf_path, ""), VCSCTL_ERROR);
 	assert_output("OK    node 2    127.0.0.2 is reachable, MTU 65535");
 	assert_output("FAIL  clock     the clock of node 2 is 1 h 0 min ahead of the local clock");
+	assert_output("the local clock, ignoring the date");
 	node_2.clock_offset_ms = -1999;
 	path_mtu = 1500;
 	assert_int_equal(vcsctl(&cmd_check, conf_path, ""), VCSCTL_ERROR);
@@ -849,6 +850,7 @@ static void check_reports_cluster_state(void **state)
 	assert_int_equal(vcsctl(&cmd_check, conf_path, ""), VCSCTL_ERROR);
 	assert_output("FAIL  node 3    recovery is blocked by a fence pending for 2 min");
 	assert_output(remedy);
+	assert_output("whose checks can take a minute");
 	world.pending[3] = 0;
 	world.waiting_for = "stop:2";
 	assert_int_equal(vcsctl(&cmd_check, conf_path, ""), VCSCTL_ERROR);
@@ -860,6 +862,7 @@ static void check_reports_cluster_state(void **state)
 	world.quorate = false;
 	assert_int_equal(vcsctl(&cmd_check, conf_path, ""), VCSCTL_ERROR);
 	assert_output("FAIL  state     NOT quorate, filesystems are blocked: 1 vote is heard of;");
+	assert_output("if they are permanently lost, see \"vcsctl remove -h\"");
 	world.joining = true;
 	assert_int_equal(vcsctl(&cmd_check, conf_path, ""), VCSCTL_ERROR);
 	assert_output("FAIL  state     joining: 1 vote is heard of");
@@ -948,7 +951,7 @@ static void status_shows_wait_cause_and_duration(void **state)
 	(void)state;
 	world.quorate = false;
 	assert_int_equal(vcsctl(&cmd_status, "alpha", ""), VCSCTL_INQUORATE);
-	assert_output("2 of 3, 2 needed: NOT quorate: 1 vote is heard of");
+	assert_output("2 of 3 in the last view, 2 needed: NOT quorate: 1 vote is heard of");
 	assert_output("waiting for  quorum, for 2 min 5 s");
 	world.quorate = true;
 	world.waiting_for = "tcp:2";
@@ -992,6 +995,20 @@ static void log_filters_by_node(void **state)
 	assert_output("no route to the PDU");
 }
 
+const char *__wrap_module_missing_after_reboot(void)
+{
+	return "99";
+}
+
+static void drain_prompts_if_next_kernel_lacks_modules(void **state)
+{
+	(void)state;
+	world.member[3] = 0x13;
+	assert_int_equal(vcsctl(&cmd_drain, "alpha", "no\n"), VCSCTL_ERROR);
+	assert_output("CANNOT REJOIN after a reboot: module vcs is not installed for kernel 99");
+	assert_output("not drained");
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
@@ -1027,6 +1044,7 @@ int main(void)
 		cmocka_unit_test_setup(status_shows_wait_cause_and_duration, setup),
 		cmocka_unit_test_setup(nodes_shows_no_view_after_eviction, setup),
 		cmocka_unit_test_setup(status_shows_remaining_grace_period, setup),
+		cmocka_unit_test_setup(drain_prompts_if_next_kernel_lacks_modules, setup),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);

@@ -53,6 +53,8 @@ def test_check_describes_a_valid_cluster(check):
     assert ('WARN  node 2    fence device: ok, the node is on; '
             'never tested from this node, run "vcsctl fence --test 2"') in output
     assert 'WARN  fencing   vcs-fenced is not running' in output
+    assert 'on the host whose fence.conf is correct' in output
+    assert 'for GFS2, see "df -t gfs2"' in output or 'FAIL  disk' in output
 
 
 def test_cluster_file_checksum_covers_comments(check, shell):

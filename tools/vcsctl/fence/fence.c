@@ -8,6 +8,7 @@
 #include <stdlib.h>
 #include <string.h>
 #include <time.h>
+#include "vcsctl/status/status.h"
 #include "fence_test.h"
 #include "override.h"
 
@@ -286,6 +287,10 @@ static void confirm_print_warning(struct vcsctl *ctl, const char *cluster, uint3
 
 static int confirm_fail_not_pending(struct vcsctl *ctl, const char *cluster, uint32_t nodeid)
 {
+	if (vcsctl_is_suspect(ctl, cluster, nodeid) && !vcsctl_is_quorate(ctl, cluster))
+		return vcsctl_fail(VCSCTL_INQUORATE,
+				   "%s: node %u is not responding, but a confirmation cannot restore quorum; "
+				   QUORUM_REMEDY, cluster, nodeid);
 	return vcsctl_fail(VCSCTL_UNKNOWN,
 			   "%s: node %u is %s and has no pending fence, so there is nothing to confirm; see \"vcsctl fence -l\"",
 			   cluster, nodeid,
@@ -470,6 +475,8 @@ const struct vcsctl_cmd cmd_confirm = {
 "The command fails if the network or the shared disks show that the node is\n"
 "running. It then tries to POWER OFF the node, and fails if the node stays on.\n"
 "Without quorum, it never powers off a node that may be part of a majority.\n"
+"The checks take about 5 s plus the time of the fence agents, and up to 35 s\n"
+"more if no fence device reports \"off\".\n"
 "\n"
 "  -y, --yes             do not prompt; the safety checks still run\n",
 	.run = confirm_main,

@@ -323,8 +323,16 @@ static int remove_verify_off(struct change *change, const struct remove_args *ar
 	return override_verify_off(change->ctl, change->conf.path, nodeids, nr);
 }
 
-/* A drained node is not a member, so naming a member is most likely a mistake. */
-static int remove_prompt_members(struct change *change, const struct remove_args *args)
+static const char *remove_describe_node(struct change *change, uint32_t nodeid)
+{
+	if (!change_is_member(change, nodeid))
+		return "is not a member now, but may only be rebooting";
+	return vcsctl_is_suspect(change->ctl, change->conf.cluster, nodeid) ?
+	       "is not responding" : "is an active member";
+}
+
+/* Completing an earlier removal needs no confirmation. */
+static int remove_prompt(struct change *change, const struct remove_args *args)
 {
 	int ret = VCSCTL_OK;
 	uint32_t nodeid;
@@ -332,12 +340,11 @@ static int remove_prompt_members(struct change *change, const struct remove_args
 
 	for (i = 0; i < args->nr && !ret; i++) {
 		nodeid = args->nodeids[i];
-		if (nodelist_find(&change->nodelist, nodeid)->state != VCS_NODELIST_ACTIVE ||
-		    !change_is_member(change, nodeid))
+		if (nodelist_find(&change->nodelist, nodeid)->state != VCS_NODELIST_ACTIVE)
 			continue;
-		fprintf(stderr,
-			"%s (node %u) is an active member. Its removal cannot be undone.\n",
-			change_node_name(change, nodeid), nodeid);
+		fprintf(stderr, "%s (node %u) %s. Its removal cannot be undone.\n",
+			change_node_name(change, nodeid), nodeid,
+			remove_describe_node(change, nodeid));
 		vcsctl_need_terminal(change->ctl);
 		ret = vcsctl_prompt_nodeid("remove", "removed", nodeid);
 	}
@@ -373,6 +380,19 @@ static void remove_print_next_steps(const struct change *change, const struct re
 			      "Two nodes remain; either may continue alone after fencing the other.\n");
 }
 
+/* The first step stays in force if the second one fails. */
+static void remove_print_incomplete(const struct change *change, const struct remove_args *args)
+{
+	const struct nodelist_entry *node;
+
+	nodelist_for_each(node, &change->nodelist)
+		if (node->state == VCS_NODELIST_REMOVED && remove_includes(args, node->nodeid))
+			fprintf(stderr,
+				"The removal of %s is already in force: it has no vote and cannot rejoin.\n"
+				"Run this command again to complete it.\n",
+				change_node_name(change, node->nodeid));
+}
+
 static int remove_nodes(struct change *change, struct remove_args *args, bool yes)
 {
 	int ret = VCSCTL_OK;
@@ -383,7 +403,7 @@ static int remove_nodes(struct change *change, struct remove_args *args, bool ye
 				   change_node_name(change, change->nodelist.self));
 	if (!yes)
 		ret = args->powered_off ? remove_prompt_forced(change, args) :
-					  remove_prompt_members(change, args);
+					  remove_prompt(change, args);
 	if (!ret && args->powered_off)
 		ret = remove_verify_off(change, args);
 	change->force = args->powered_off;
@@ -392,6 +412,8 @@ static int remove_nodes(struct change *change, struct remove_args *args, bool ye
 	ret = ret ?: change_apply(change, remove_edit_tombstone, args);
 	if (!ret)
 		remove_print_next_steps(change, args);
+	else
+		remove_print_incomplete(change, args);
 	return ret;
 }
 

@@ -395,7 +395,10 @@ static int change_submit(struct change *change, struct nodelist *next)
 				   "%s is not quorate, so the nodelist cannot be changed; start more nodes or, if most are permanently lost, see \"vcsctl remove -h\"",
 				   change->conf.cluster);
 	case ENOLINK:
-		if (!cur->two_node || change->force)
+		if (change->force)
+			return vcsctl_fail(VCSCTL_ERROR,
+					   "too few of the nodes that would remain are present; start them or, if they are permanently lost too, name all lost nodes in one command");
+		if (!cur->two_node)
 			return vcsctl_fail_error(e);
 		return vcsctl_fail(VCSCTL_ERROR,
 				   "both nodes of %s are needed for a change; start the other node or, if it is permanently lost, see \"vcsctl remove -h\"",

@@ -91,6 +91,7 @@ static const char *check_node_name(uint32_t nodeid)
 #define LISTENER_STALL_MS	10000
 #define RESAMPLE_SECONDS	1
 
+/* Without @cluster, this may be the check that precedes the first join. */
 static void check_not_joined(struct check *check, const json_t *cluster)
 {
 	const char *name = check->conf->cluster;
@@ -99,6 +100,10 @@ static void check_not_joined(struct check *check, const json_t *cluster)
 		check_report(check, CHECK_FAIL, "state",
 			     "this node is no longer a member: %s; run \"systemctl restart vcs@%s\" to rejoin",
 			     vcs_json_str(cluster, "reason"), name);
+	else if (cluster)
+		check_report(check, CHECK_FAIL, "state",
+			     "this node has left the cluster; to rejoin, run \"systemctl start vcs@%s\", then mount its filesystems and start vcs-guestd, if used",
+			     name);
 	else
 		check_report(check, CHECK_WARN, "state",
 			     "this node is not in the cluster; run \"systemctl enable --now vcs@%s\"",
@@ -119,8 +124,7 @@ static void check_membership(struct check *check, const json_t *cluster)
 			     vcs_json_str(cluster, "state"), *reason ? ": " : "", reason);
 	else if (!vcs_json_true(cluster, "quorate"))
 		check_report(check, CHECK_FAIL, "state",
-			     "NOT quorate, filesystems are blocked: %s; bring the missing nodes back",
-			     reason);
+			     "NOT quorate, filesystems are blocked: %s; " QUORUM_REMEDY, reason);
 	else if (votes <= vcs_json_int(cluster, "quorum") &&
 		 votes < vcs_json_int(cluster, "expected_votes"))
 		check_report(check, CHECK_WARN, "state",
@@ -175,7 +179,7 @@ static void check_pending_fences(struct check *check)
 		attempt = vcsctl_last_fence_attempt(log, nodeid);
 		last = vcs_json_str(attempt, "text");
 		check_report(check, CHECK_FAIL, check_node_name(nodeid),
-			     "recovery is blocked by a fence pending for %s%s%s; make sure that the node is powered off, then run \"vcsctl confirm %s %u\"",
+			     "recovery is blocked by a fence pending for %s%s%s; make sure that the node is powered off, then run \"vcsctl confirm %s %u\", whose checks can take a minute or more",
 			     age_text(vcs_json_int(fence, "since_ms"), age, sizeof(age)),
 			     *last ? ": " : "", last, name, nodeid);
 		if (!strcmp(vcs_json_str(attempt, "log_code"), "fence-success") &&
@@ -245,7 +249,7 @@ static void check_stall(struct check *check)
 	json_decref(cluster);
 }
 
-static void check_nodelist_stored(struct check *check)
+static void check_nodelist(struct check *check)
 {
 	const char *name = check->conf->cluster;
 	const struct nodelist_entry *node;
@@ -253,6 +257,10 @@ static void check_nodelist_stored(struct check *check)
 
 	nodelist_get(check->ctl, name, &nodelist);
 	nodelist_for_each(node, &nodelist) {
+		if (node->state == VCS_NODELIST_REMOVED)
+			check_report(check, CHECK_FAIL, check_node_name(node->nodeid),
+				     "its removal is incomplete: it has no vote and cannot rejoin; run \"vcsctl remove %s %u\"",
+				     name, node->nodeid);
 		if (!nodelist.config_version || node->has_stored)
 			continue;
 		if (vcsctl_is_member(check->ctl, name, node->nodeid))
@@ -283,7 +291,7 @@ static void check_state(struct check *check)
 	check_pending_fences(check);
 	if (!check_listeners(check))
 		check_stall(check);
-	check_nodelist_stored(check);
+	check_nodelist(check);
 }
 
 static void check_unfence_method(void *check, const char *state, const char *line)
@@ -435,7 +443,7 @@ static void check_report_fence_digest(struct check *check, const struct config *
 		target_free(target);
 	}
 	check_report(check, CHECK_OK, "fencing",
-		     "device checksum %08x; if it differs between nodes, run \"vcsctl set NODE fence\"",
+		     "device checksum %08x; compare it between nodes, and if it differs, run \"vcsctl set NODE fence\" on the host whose fence.conf is correct",
 		     (uint32_t)(sum ^ sum >> 32));
 }
 
@@ -588,6 +596,19 @@ static bool link_port_is_closed(const struct peer_link *link)
 	       errno == ECONNREFUSED;
 }
 
+static bool node_is_being_removed(struct check *check, uint32_t nodeid)
+{
+	const struct nodelist_entry *node;
+	struct nodelist nodelist;
+	bool removed;
+
+	nodelist_get(check->ctl, check->conf->cluster, &nodelist);
+	node = nodelist_find(&nodelist, nodeid);
+	removed = node && node->state == VCS_NODELIST_REMOVED;
+	nodelist_free(&nodelist);
+	return removed;
+}
+
 /* Report a node that responds to ping but is not a member. */
 static void check_absent_node(struct check *check, const struct peer_link *link,
 			      const char *name, const char *address)
@@ -621,6 +642,7 @@ static bool node_is_live_member(struct check *check, const struct conf_node *nod
 	return live;
 }
 
+/* An ICMP timestamp has only the time of day. */
 static void check_clock_offset(struct check *check, const char *name, int32_t offset_ms)
 {
 	char text[32];
@@ -628,7 +650,7 @@ static void check_clock_offset(struct check *check, const char *name, int32_t of
 	if (offset_ms == ICMP_NO_TIME || abs(offset_ms) < CLOCK_SKEW_MAX_MS)
 		return;
 	check_report(check, CHECK_FAIL, "clock",
-		     "the clock of %s is %s %s the local clock; synchronize both with chrony",
+		     "the clock of %s is %s %s the local clock, ignoring the date; synchronize both with chrony",
 		     name, age_text(abs(offset_ms), text, sizeof(text)),
 		     offset_ms < 0 ? "behind" : "ahead of");
 }
@@ -654,7 +676,8 @@ static void check_node_link(const struct network_check *net, size_t i)
 		check_report(check, CHECK_FAIL, name,
 			     "%s is reachable, but not with packets of the local MTU, %d bytes; set the same MTU on every node and switch",
 			     address, link->mtu);
-	else if (check->cluster && !node_is_live_member(check, node))
+	else if (check->cluster && !node_is_live_member(check, node) &&
+		 !node_is_being_removed(check, node->nodeid))
 		check_absent_node(check, link, name, address);
 	else
 		check_report(check, CHECK_OK, name, "%s is reachable, MTU %d", address, link->mtu);
@@ -792,6 +815,12 @@ static void check_dlm(struct check *check)
 	if (!dlm_probe_init(&probe, check->ctl->client, check->conf->cluster))
 		return;
 	err = reach_probe(&probe.local_addr, probe.nodes, probe.nr, DLM_PROBE_MS);
+	if (err == -EADDRNOTAVAIL) {
+		check_report(check, CHECK_FAIL, "GFS2",
+			     "cannot be mounted, because this node's address in \"vcsctl nodes\" is not configured on this host; configure it, or run \"vcsctl set %s %u address=ADDRESS\" and rejoin",
+			     check->conf->cluster, probe.local);
+		return;
+	}
 	if (err) {
 		check_report(check, CHECK_WARN, "GFS2", "TCP port %d was not tested: %s%s",
 			     REACH_PORT, strerror(-err), err == -EPERM ? "; run as root" : "");
@@ -819,6 +848,10 @@ static void check_guest_list(struct check *check, const json_t *guest_list)
 	if (*vcs_json_str(guest_list, "load_error"))
 		check_report(check, CHECK_FAIL, "guests", "%s",
 			     vcs_json_str(guest_list, "load_error"));
+	if (*vcs_json_str(guest_list, "unlisted_guests"))
+		check_report(check, CHECK_WARN, "guests",
+			     "running here on GFS2, but not managed, so without failover: %s; see \"vcsctl guest add\"",
+			     vcs_json_str(guest_list, "unlisted_guests"));
 	json_array_foreach(guests, i, entry)
 		if (*vcs_json_str(entry, "message"))
 			check_report(check, guest_has_failed(entry) ? CHECK_FAIL : CHECK_WARN,
@@ -912,7 +945,10 @@ static void check_other_kernels(struct check *check, const char *running)
 	globfree(&kernels);
 }
 
-/* A full filesystem breaks logging, daemon startup and updates. */
+/*
+ * A full filesystem breaks logging, daemon startup and updates. GFS2 is left out, because statfs()
+ * can block on a cluster lock.
+ */
 static void check_free_space(struct check *check)
 {
 	static const char *const paths[] = { "/", "/var", "/var/log", "/run", "/tmp" };
@@ -938,7 +974,8 @@ static void check_free_space(struct check *check)
 			     disk.f_files && !disk.f_favail ? "df -i" : "df -h", paths[i]);
 	}
 	if (!full)
-		check_report(check, CHECK_OK, "disk", "enough free space");
+		check_report(check, CHECK_OK, "disk",
+			     "/, /var, /var/log, /run and /tmp have free space; for GFS2, see \"df -t gfs2\"");
 }
 
 static void check_clock_sync(struct check *check)

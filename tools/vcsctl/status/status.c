@@ -361,9 +361,11 @@ static void print_view(const json_t *c)
 	printf("  uuid         %s\n", vcs_json_str(c, "uuid"));
 	if (cluster_in_state(c, "left"))
 		return;
-	printf("  votes        %" PRId64 " of %" PRId64 ", %" PRId64
-	       " needed: %s%s%s\n",
+	/* Without quorum there is no new view, so the old one still counts the silent nodes. */
+	printf("  votes        %" PRId64 " of %" PRId64 "%s, %" PRId64 " needed: %s%s%s\n",
 	       vcs_json_int(c, "votes"), vcs_json_int(c, "expected_votes"),
+	       !quorate && vcs_json_int(c, "votes") >= vcs_json_int(c, "quorum") ?
+	       " in the last view" : "",
 	       vcs_json_int(c, "quorum"),
 	       quorate ? "quorate" : "NOT quorate", *reason ? ": " : "", reason);
 }
@@ -454,6 +456,8 @@ static void print_full_status(struct vcsctl *ctl, json_t *cluster)
 	if (cluster_in_state(cluster, "member"))
 		unfence_report_methods(ctl, cluster, print_unfence_method, NULL);
 	print_absent_nodes(ctl, cluster);
+	if (*inquorate_reason(cluster) && !strcmp(vcs_json_str(cluster, "provider"), "cman"))
+		puts("  next step    " QUORUM_REMEDY);
 }
 
 static int status_show_one(struct vcsctl *ctl, const char *name)

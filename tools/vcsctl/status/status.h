@@ -5,6 +5,9 @@
 
 #include "vcsctl/config/conf.h"
 
+#define QUORUM_REMEDY \
+	"bring the missing nodes back or, if they are permanently lost, see \"vcsctl remove -h\""
+
 /* @code is the code of the log entry that @reason comes from. Both are NULL if unknown. */
 typedef void (*absent_node_fn)(void *arg, const struct conf_node *node,
 			       const char *code, const char *reason);

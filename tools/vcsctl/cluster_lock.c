@@ -1,0 +1,120 @@
+// SPDX-License-Identifier: GPL-2.0-only
+/*
+ * An advisory cluster-wide lock. The group member never becomes dirty, so no node is fenced if the
+ * process is killed. A thread answers the group's events, so the holder is free to block.
+ */
+#include <errno.h>
+#include <poll.h>
+#include <sys/eventfd.h>
+#include <unistd.h>
+#include "lib/clock.h"
+#include "cluster_lock.h"
+
+#define LOCK_TIMEOUT_S	30
+
+uint32_t group_oldest_member(const struct vcs_group_change *change)
+{
+	const struct vcs_group_member *m, *oldest = change->members;
+
+	for (m = change->members; m < change->members + change->nr_members; m++)
+		if (m->joined_seq < oldest->joined_seq)
+			oldest = m;
+	return oldest->nodeid;
+}
+
+static int lock_on_start(struct vcs_group *group, const struct vcs_group_change *change, void *arg)
+{
+	struct cluster_lock *lock = arg;
+
+	(void)group;
+	lock->holder = group_oldest_member(change);
+	lock->is_local = lock->holder == change->local;
+	return 0;
+}
+
+static int lock_on_stop(struct vcs_group *group, void *arg)
+{
+	(void)group;
+	(void)arg;
+	return 0;
+}
+
+static void lock_on_evicted(struct vcs_group *group, void *arg)
+{
+	(void)arg;
+	vcs_group_leave(group);
+}
+
+static void *lock_thread(void *arg)
+{
+	struct cluster_lock *lock = arg;
+	struct pollfd fds[] = {
+		{ .fd = vcs_group_fd(lock->group), .events = POLLIN },
+		{ .fd = lock->release_fd, .events = POLLIN },
+	};
+
+	while (!fds[1].revents && vcs_group_dispatch(lock->group) != -ESTALE)
+		poll(fds, 2, -1);
+	return NULL;
+}
+
+static int lock_acquire(struct cluster_lock *lock, const char *cluster, const char *name)
+{
+	struct pollfd fd = { .fd = vcs_group_fd(lock->group), .events = POLLIN };
+	uint64_t end = now_ms() + LOCK_TIMEOUT_S * 1000, now;
+
+	while (vcs_group_dispatch(lock->group) != -ESTALE && !lock->holder &&
+	       (now = now_ms()) < end)
+		poll(&fd, 1, end - now);
+	if (!lock->holder)
+		return vcsctl_fail(VCSCTL_TIMEOUT,
+				   "cannot check whether another node is running \"vcsctl %s\"; see \"vcsctl status %s\"",
+				   name, cluster);
+	if (!lock->is_local)
+		return vcsctl_fail(VCSCTL_ERROR,
+				   "node %u is running \"vcsctl %s\"; try again when it has finished",
+				   lock->holder, name);
+	lock->release_fd = eventfd(0, EFD_CLOEXEC);
+	if (lock->release_fd >= 0 && !pthread_create(&lock->thread, NULL, lock_thread, lock))
+		return VCSCTL_OK;
+	close(lock->release_fd);
+	return vcsctl_fail(VCSCTL_ERROR, "cannot start a thread");
+}
+
+static void lock_close(struct cluster_lock *lock)
+{
+	vcs_group_leave(lock->group);
+	vcs_group_close(lock->group);
+	lock->group = NULL;
+}
+
+int cluster_lock_try(struct cluster_lock *lock, const char *cluster, const char *name)
+{
+	static const struct vcs_group_options options = {
+		.size = sizeof(options), .level = VCS_LEVEL_USER, .start_clean = true,
+	};
+	static const struct vcs_group_ops ops = {
+		.size = sizeof(ops), .stop = lock_on_stop, .start = lock_on_start,
+		.evicted = lock_on_evicted,
+	};
+	struct vcs_error e;
+	int ret;
+
+	*lock = (struct cluster_lock){ 0 };
+	if (vcs_group_open(&lock->group, cluster, name, &options, &ops, lock, &e))
+		return vcsctl_fail_error(&e);
+	ret = lock_acquire(lock, cluster, name);
+	if (ret)
+		lock_close(lock);
+	return ret;
+}
+
+void cluster_lock_release(struct cluster_lock *lock)
+{
+	if (!lock->group)
+		return;
+	eventfd_write(lock->release_fd, 1);
+	pthread_join(lock->thread, NULL);
+	close(lock->release_fd);
+	lock_close(lock);
+}

@@ -1,0 +1,26 @@
+/* SPDX-License-Identifier: GPL-2.0-only */
+/* An advisory cluster-wide lock. It is held by the oldest member of a group. */
+#ifndef VCSCTL_CLUSTER_LOCK_H
+#define VCSCTL_CLUSTER_LOCK_H
+
+#include <pthread.h>
+#include "vcsctl.h"
+
+/* While the lock is held, only @thread uses the other fields. */
+struct cluster_lock {
+	struct vcs_group *group;	/* NULL unless the lock is held */
+	uint32_t holder;		/* node ID; 0 until the group has started */
+	bool is_local;
+	int release_fd;			/* eventfd that ends @thread */
+	pthread_t thread;
+};
+
+/* Returns the node ID of the member that has been in the group for the longest time. */
+uint32_t group_oldest_member(const struct vcs_group_change *change);
+
+/* Fails if another node holds the lock. @name is the locking command. Returns an exit code. */
+int cluster_lock_try(struct cluster_lock *lock, const char *cluster, const char *name);
+/* Does nothing if the lock is not held. The lock is also released when the process ends. */
+void cluster_lock_release(struct cluster_lock *lock);
+
+#endif
