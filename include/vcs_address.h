@@ -18,7 +18,7 @@ static inline int vcs_address_check(const struct nlattr *attr,
 	return -EINVAL;
 }
 
-/* @addr must be zeroed, and @attr must have passed vcs_address_check(). */
+/* Converts @attr, which must have passed vcs_address_check(), and @port into the zeroed @addr. */
 static inline void vcs_address_get(struct sockaddr_storage *addr,
 				   const struct nlattr *attr, u16 port)
 {
@@ -36,7 +36,7 @@ static inline void vcs_address_get(struct sockaddr_storage *addr,
 	}
 }
 
-/* Adds no attribute if the address is unknown. */
+/* Adds @addr as an attribute of @type. Adds nothing if the address is unknown. */
 static inline int vcs_address_put(struct sk_buff *skb, int type,
 				  const struct sockaddr_storage *addr)
 {

@@ -149,7 +149,7 @@ struct vcs_view_update {
 
 enum vcs_leave_how {
 	VCS_LEAVE_HOW_CLEAN,	/* notify the other nodes and wait for their decision */
-	VCS_LEAVE_HOW_FAIL,	/* stateful listeners remain; appear to have failed */
+	VCS_LEAVE_HOW_FAIL,	/* make the other nodes see this node fail */
 };
 
 /**
@@ -185,7 +185,7 @@ enum vcs_leave_how {
  *                -EPROTONOSUPPORT (a member does not store nodelists) or -ENOLINK (too few of its
  *                nodes are present). With @force also -EISCONN (a majority is present), -EADDRINUSE
  *                (a node that should be off is reachable) or -EIDRM (this node was removed).
- * @nodelist_stored: The blob of @config_version is on the local disk. Return 0 or -ESTALE.
+ * @nodelist_stored: Record that nodelist @config_version is on the local disk. Return 0 or -ESTALE.
  * @show: Optional. Print "key: value" lines for the debugfs file vcs/CLUSTER@NAMESPACE. Called
  *        after a successful @join and before @leave, possibly concurrently, with no core lock held.
  *        May sleep, but only briefly, because it delays @leave.
@@ -406,7 +406,7 @@ void vcs_leave_unacked(struct vcs_cluster *cluster);
  *
  * If memory is short, this waits until some is available or the cluster is left.
  *
- * Context: Process context. May sleep indefinitely, so do not call it while a reply is awaited.
+ * Context: Process context. May sleep indefinitely, so do not call it while handling a request.
  * Return: As for vcs_try_publish_view(), but never -ENOMEM.
  */
 int vcs_publish_view(struct vcs_cluster *cluster,
@@ -792,16 +792,16 @@ void vcs_unfence_report(struct vcs_unfence *unfence, enum vcs_unfence_state stat
 			const char *text);
 
 /**
- * vcs_fence_renew_lease() - renew the local lease through the majority while a disk is unresponsive
+ * vcs_fence_renew_lease() - renew the local lease over the network while a disk is unresponsive
  * @unfence: as passed to unfence(); valid until unfence_end()
  * @silent_ms: how long one of the disks has been unresponsive, or 0 if all respond
  *
  * Call this twice a second. While a disk is unresponsive, each call sends an agreed message. If
- * another member can reach all its disks for 30 seconds during that time, it has this node fenced.
+ * this lasts for 30 seconds while another member can reach all its disks, this node is fenced.
  *
  * Context: Process context. May sleep.
- * Return: A CLOCK_BOOTTIME time at which no fence of this node had been agreed, or 0 if there is
- * none.
+ * Return: The CLOCK_BOOTTIME of the last renewal, in ms, or 0 if there was none. No fence of this
+ * node had been agreed at that time.
  */
 u64 vcs_fence_renew_lease(struct vcs_unfence *unfence, u64 silent_ms);
 
@@ -811,8 +811,8 @@ u64 vcs_fence_renew_lease(struct vcs_unfence *unfence, u64 silent_ms);
  * @nodeid: node ID
  *
  * Context: Process context. May sleep.
- * Return: true if so. false for a removed node, and for a non-member if the provider has no
- * nodelist or allocation fails.
+ * Return: true if the node is a member or in the nodelist. false for a tombstone, and for a
+ * non-member if the provider has no nodelist or allocation fails.
  */
 bool vcs_cluster_has_node(struct vcs_cluster *cluster, u32 nodeid);
 

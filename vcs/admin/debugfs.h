@@ -7,9 +7,9 @@ struct vcs_cluster;
 
 void vcs_debugfs_init(void);
 void vcs_debugfs_exit(void);
-/* Errors are ignored. */
+/* Creates the debugfs file of @cluster. Errors are ignored. */
 void vcs_debugfs_add(struct vcs_cluster *cluster);
-/* Waits for running calls of the provider's show(). */
+/* Removes the file, and waits for running calls of the provider's show(). */
 void vcs_debugfs_del(struct vcs_cluster *cluster);
 
 #endif /* _VCS_DEBUGFS_H */

@@ -12,7 +12,7 @@
 #include "listener/listener.h"
 #include "listing.h"
 
-/* Allows for rows that are added between counting and copying. */
+/* Extra capacity for rows that are added between counting and copying. */
 #define SPARE_ROWS	8
 
 #define COLUMN(_row, _member, _attr, _format, _file)			\
@@ -115,7 +115,7 @@ static u32 copy_nodes(struct vcs_cluster *cluster, void *rows, u32 capacity)
 	return nr;
 }
 
-/* The name omits the incarnation, so a node that rejoins keeps its sysfs directory. */
+/* Formats the sysfs directory name. It omits the incarnation, so it survives a rejoin. */
 static void node_row_name(const void *row, char *name)
 {
 	const struct node_info *info = row;

@@ -16,8 +16,8 @@
 
 enum vcs_format {
 	VCS_FORMAT_U32,
-	VCS_FORMAT_FLAGS,	/* u32 */
-	VCS_FORMAT_NODE_STATE,	/* this and the next four are enums; sysfs shows names */
+	VCS_FORMAT_FLAGS,	/* u32, shown in hex */
+	VCS_FORMAT_NODE_STATE,	/* this and the next four are enums, shown by name in sysfs */
 	VCS_FORMAT_LEVEL,
 	VCS_FORMAT_PHASE,
 	VCS_FORMAT_FENCE_STATE,
@@ -29,7 +29,7 @@ enum vcs_format {
 };
 
 struct vcs_column {
-	struct attribute file;		/* not shown in sysfs if the name is NULL */
+	struct attribute file;		/* the sysfs file; omitted if its name is NULL */
 	enum vcs_attr attr;
 	enum vcs_format format;
 	size_t offset;			/* offset of the value in the row */

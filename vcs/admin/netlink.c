@@ -46,7 +46,7 @@ static const char *extack_quote(const char *prefix, const char *str, const char 
 	return to;
 }
 
-/* @bad_opt is the option that the core rejected, or "". */
+/* Sets the extack for @err and returns @err. @bad_opt is the rejected option, or "". */
 static int join_error(struct genl_info *info, int err, const char *bad_opt)
 {
 	struct nlattr *cluster = info->attrs[VCS_A_CLUSTER];
@@ -74,7 +74,7 @@ static int join_error(struct genl_info *info, int err, const char *bad_opt)
 	}
 }
 
-/* The caller must kvfree() request->nodes. */
+/* Parses the NODE attributes into request->nodes, which the caller must kvfree(). */
 static int join_parse_nodes(struct genl_info *info, struct vcs_join_request *request)
 {
 	int count = vcs_nl_parse_nodes(info, NULL, VCS_MEMBERS_MAX);
@@ -113,7 +113,7 @@ static int join_submit(struct sk_buff *skb, struct genl_info *info)
 		request.blob = nla_data(attrs[VCS_A_NODELIST_BLOB]);
 		request.blob_len = nla_len(attrs[VCS_A_NODELIST_BLOB]);
 	}
-	/* Checks the socket's opener too, in case it passed the socket to a privileged process. */
+	/* Require the capability of both the sender and the process that opened the socket. */
 	request.cap_sys_boot = netlink_capable(skb, CAP_SYS_BOOT);
 
 	err = join_parse_nodes(info, &request);

@@ -28,7 +28,7 @@ static inline int vcs_nl_put_u64(struct sk_buff *skb, enum vcs_attr type, u64 va
 /* Sets the extack message and the offending attribute, and returns @err. */
 int vcs_nl_error(struct netlink_ext_ack *extack, const struct nlattr *attr,
 		 int err, const char *text);
-/* Returns 0 if @attrs contains @type, or -EINVAL with an extack message that names it. */
+/* Returns 0 if @attrs contains @type; otherwise reports it as missing and returns -EINVAL. */
 int vcs_nl_require(struct nlattr **attrs, struct netlink_ext_ack *extack,
 		   enum vcs_attr type);
 /* Returns a reference to the cluster named by VCS_A_CLUSTER, or an ERR_PTR() with @extack set. */

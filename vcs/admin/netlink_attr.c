@@ -33,7 +33,7 @@ static bool is_provider_char(char c)
 	return isascii(c) && (islower(c) || isdigit(c) || strchr("_-", c));
 }
 
-/* Bytes above 127 are allowed, for UTF-8. */
+/* Returns true unless @c is a control character. Bytes above 127 are allowed, for UTF-8. */
 static bool is_text_char(char c)
 {
 	return (unsigned char)c >= ' ' && c != 0x7f;

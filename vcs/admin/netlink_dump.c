@@ -19,7 +19,7 @@
 /* Dump context, stored in cb->args[0]. */
 struct dump {
 	struct vcs_cluster *cluster;	/* NULL unless the dump is for one cluster */
-	struct vcs_cluster **clusters;	/* holds a reference to each */
+	struct vcs_cluster **clusters;	/* holds a reference to each cluster */
 	const struct vcs_listing *listing;
 	void *rows;			/* freed with kvfree() */
 	u32 nr;
@@ -94,7 +94,7 @@ static int dump_error(struct netlink_callback *cb)
 	return vcs_nl_error(cb->extack, NULL, dump_ctx(cb)->err, dump_ctx(cb)->errmsg);
 }
 
-/* Netlink does not call done() after a failed start(), so clean up here. */
+/* Returns the result for start(). Cleans up on failure, because done() is not called then. */
 static int dump_start_result(struct netlink_callback *cb, bool allocated)
 {
 	if (allocated)

@@ -164,7 +164,9 @@ int vcs_nl_fence_accept_doit(struct sk_buff *skb, struct genl_info *info)
 		return err;
 	cluster = nla_data(info->attrs[VCS_A_CLUSTER]);
 
-	/* Allocate first, so that an accepted request cannot fail for lack of memory. */
+	/*
+	 * Allocate the reply first, so that no allocation can fail after the request is accepted.
+	 */
 	reply = genlmsg_new(GENLMSG_DEFAULT_SIZE, GFP_KERNEL);
 	owner = acceptor_get(NETLINK_CB(skb).sk);
 	err = -ENOMEM;
@@ -220,7 +222,7 @@ static int done_error(struct genl_info *info, int err)
 	}
 }
 
-/* Log a late result too: the agent may have fenced the node, and an administrator needs to know. */
+/* Logs a result that arrived after cancellation, because the agent may have fenced the node. */
 static void log_late_result(struct genl_info *info, u32 owner, const char *text)
 {
 	struct nlattr **attrs = info->attrs;

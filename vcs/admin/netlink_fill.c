@@ -27,7 +27,7 @@ static void first_listener_wait_cause(struct vcs_cluster *cluster, char *text)
 	}
 }
 
-/* Returns the node ID of the first suspect member, or 0. Consumers may be blocked on its locks. */
+/* Returns the node ID of the first suspect member, or 0 if there is none. */
 static u32 first_suspect_locked(struct vcs_cluster *cluster)
 {
 	const struct vcs_view *view = vcs_view_locked(cluster);
@@ -91,7 +91,7 @@ static int fill_view(struct sk_buff *skb, const struct vcs_view *view)
 	return 0;
 }
 
-/* For a member, REASON explains the quorum status; otherwise it explains the cluster state. */
+/* Returns the reason for the quorum status if this node is a member, else for the cluster state. */
 static const char *cluster_reason_locked(const struct vcs_cluster *cluster)
 {
 	if (cluster->state == VCS_CLUSTER_MEMBER && cluster->quorum_reason[0])

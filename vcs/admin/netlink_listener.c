@@ -17,10 +17,10 @@
 #include "vcs_address.h"
 
 #define DEFAULT_CLIENT_TIMEOUT_MS	10000	/* time for a new client to take over */
-/* Fits a change with the maximum number of both members and departed nodes. */
+/* Reply size that fits a start callback with the maximum number of members and departed nodes. */
 #define REPLY_MAX	(32 * 1024)
 
-/* @m is NULL if the node has departed or may have departed. */
+/* Adds a MEMBER attribute. @m is NULL if the node has departed or may have departed. */
 static int put_member(struct sk_buff *skb, u32 nodeid, u64 incarnation,
 		      enum vcs_group_phase phase, const struct vcs_member *m)
 {

@@ -210,7 +210,10 @@ static int nodelist_from_attrs(struct genl_info *info, struct vcs_nodelist *node
 	return 0;
 }
 
-/* T3: a tombstone is not fenced when the cluster next forms, so its pending fence would be lost. */
+/*
+ * Returns true if @nodelist turns a node with a pending fence into a tombstone. The fence could
+ * then be lost, because tombstones are not fenced when the cluster next forms (T3).
+ */
 static bool drops_pending_fence_locked(struct vcs_cluster *cluster,
 				       const struct vcs_nodelist *nodelist)
 {
@@ -246,7 +249,7 @@ static int nodelist_set(struct genl_info *info, struct vcs_nodelist *nodelist)
 	return nodelist_error(info, err);
 }
 
-/* A nodelist is too large for the stack, and contains keys that must be wiped. */
+/* Calls @fn with a zeroed nodelist on the heap, and wipes it afterwards because it holds keys. */
 static int with_nodelist_buffer(struct genl_info *info,
 				int (*fn)(struct genl_info *, struct vcs_nodelist *))
 {

@@ -36,7 +36,7 @@
 
 #define PRINT_INTERVAL	(10 * HZ)
 
-/* A view change that fences 64 nodes produces about 200 membership entries. */
+/* Rate limits for the kernel log. Fencing 64 nodes produces about 200 membership entries. */
 static struct ratelimit_state print_limits[VCS_LOG_CATEGORIES] = {
 	[VCS_LOG_CAT_MEMBERSHIP] = RATELIMIT_STATE_INIT(membership, PRINT_INTERVAL, 300),
 	[VCS_LOG_CAT_FENCING] = RATELIMIT_STATE_INIT(fencing, PRINT_INTERVAL, 100),
@@ -112,14 +112,16 @@ static int event_put_header(struct event *event, struct vcs_cluster *cluster,
 	return 0;
 }
 
-/* Without subscribers, events are dropped and no sequence number is consumed. */
+/*
+ * Returns true if any socket subscribes to events. If none does, events are not numbered or sent.
+ */
 static bool events_have_subscribers(struct vcs_cluster *cluster)
 {
 	return genl_has_listeners(&vcs_genl_family, read_pnet(&cluster->net),
 				  VCS_NL_GROUP_EVENTS);
 }
 
-/* Returns false if there are no subscribers or no memory. */
+/* Allocates an event and adds its header. Returns false without subscribers or memory. */
 static bool event_begin(struct event *event, struct vcs_cluster *cluster,
 			enum vcs_event_kind kind, u64 time_ns)
 {
@@ -272,7 +274,7 @@ static void send_new_log_entries(struct vcs_cluster *cluster)
 	struct vcs_log_entry entry;
 
 	while (vcs_log_read(cluster, *sent + 1, &entry)) {
-		/* The preceding entries were overwritten before they could be sent. */
+		/* Report a gap if the preceding entries were overwritten before being sent. */
 		if (entry.seq != *sent + 1 && events_have_subscribers(cluster))
 			events_lost(vcs_net(read_pnet(&cluster->net)), 1);
 		send_log_entry(cluster, &entry);
@@ -332,7 +334,7 @@ static void send_uevent(struct vcs_cluster *cluster, const char *event, const ch
 	kobject_uevent_env(&cluster->kobj, KOBJ_CHANGE, env);
 }
 
-/* @kinds is a bitmap of the event kinds that have occurred. */
+/* Sends the uevents for @kinds, a bitmap of the event kinds that have occurred. */
 static void send_uevents(struct vcs_cluster *cluster, unsigned long kinds)
 {
 	char state[48], generation[48] = "VCS_GENERATION=0", quorate[48];

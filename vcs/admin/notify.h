@@ -6,7 +6,7 @@
 #ifndef _VCS_NOTIFY_H
 #define _VCS_NOTIFY_H
 
-/* Call before the first possible event and after the last, respectively. */
+/* Call vcs_notify_init() before any event can occur, and vcs_notify_exit() after the last one. */
 int vcs_notify_init(void);
 void vcs_notify_exit(void);
 

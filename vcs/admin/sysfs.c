@@ -31,7 +31,7 @@ struct listing_dir {
 	struct kobject *kobj;		/* holds a reference; NULL if creation failed */
 	struct list_head items;
 	const struct vcs_listing *listing;
-	struct vcs_cluster *cluster;	/* passed to the listing */
+	struct vcs_cluster *cluster;	/* argument for listing->copy() */
 };
 
 struct row_dir {
@@ -187,15 +187,15 @@ static void listing_dir_del(struct listing_dir *dir)
 }
 
 struct vcs_sysfs_net {
-	struct kobject kobj;		/* "providers" */
-	struct list_head node;		/* under nets_lock */
-	struct net *net;		/* not referenced; valid until vcs_sysfs_net_del() */
+	struct kobject kobj;		/* the providers/ directory */
+	struct list_head node;		/* protected by nets_lock */
+	struct net *net;		/* holds no reference; valid until vcs_sysfs_net_del() */
 	struct listing_dir dir;
 };
 
 static DEFINE_MUTEX(nets_lock);
 static LIST_HEAD(nets);
-static struct kset *root;		/* /sys/cluster; set before the first namespace */
+static struct kset *root;		/* /sys/cluster; created before any namespace is added */
 
 static void net_release(struct kobject *kobj)
 {
@@ -297,7 +297,7 @@ static struct cluster_attr _name##_attr = {				\
 	.show = _name##_show,						\
 }
 
-/* @_value is an expression that may refer to the variable "cluster". */
+/* Defines a read-only file that prints @_value, which may refer to the variable "cluster". */
 #define CLUSTER_VALUE(_name, _format, _value)				\
 static ssize_t _name##_show(struct vcs_cluster *cluster, char *buf)	\
 {									\
@@ -305,7 +305,7 @@ static ssize_t _name##_show(struct vcs_cluster *cluster, char *buf)	\
 }									\
 CLUSTER_ATTR(_name)
 
-/* Before the first view, all view attributes read as 0. */
+/* Returns the current view, or an all-zero view if there is none yet. */
 static const struct vcs_view *view_or_empty_locked(struct vcs_cluster *cluster)
 {
 	static const struct vcs_view empty;
@@ -444,7 +444,9 @@ void vcs_sysfs_cluster_del(struct vcs_cluster *cluster)
 	kobject_put(&cluster->kobj);
 }
 
-/* Called from the notify work. A directory stays out of date if memory allocation fails. */
+/*
+ * Updates the cluster's subdirectories. Called from the notify work; allocation errors are ignored.
+ */
 void vcs_sysfs_sync(struct vcs_cluster *cluster)
 {
 	struct vcs_sysfs *sysfs = cluster->notify.sysfs;

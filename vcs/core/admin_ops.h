@@ -25,14 +25,14 @@ struct vcs_admin_ops {
 	/* Called after the provider's join() and before its leave(), with no lock held. */
 	void (*provider_joined)(struct vcs_cluster *cluster);
 	void (*provider_leaving)(struct vcs_cluster *cluster);
-	/* A provider was registered or unregistered. Any context. */
+	/* Called when a provider is registered or unregistered. Any context. */
 	void (*providers_changed)(void);
 	/* Notify the fence daemons. Called with no lock held. */
 	void (*fence_ready)(struct net *net, const char *cluster, u64 request,
 			    u32 nodeid);
 	void (*fence_cancelled)(struct net *net, const char *cluster,
 				u64 request, u32 nodeid);
-	bool (*fence_has_daemon)(struct net *net);	/* any context */
+	bool (*fence_has_daemon)(struct net *net);	/* callable in any context */
 	/*
 	 * Notifies the client at @port of a pending callback. Returns 0, -ENOMEM, or another error
 	 * if the client has disconnected.

@@ -14,8 +14,8 @@
  * Lifetime: a cluster is reference counted. It is on its namespace's list and has a kobject from
  * its creation until it reaches VCS_CLUSTER_LEFT; afterwards it is on the list of ended clusters,
  * for queries only. It holds no reference to its namespace, because namespace exit ends all
- * clusters first. An evicted cluster stays listed until its stateful listeners have unregistered,
- * so its name remains in use and their references keep the namespace alive.
+ * clusters first. An evicted cluster stays registered until its stateful listeners have
+ * unregistered, so its name remains in use and their references keep the namespace alive.
  */
 #ifndef _VCS_CLUSTER_H
 #define _VCS_CLUSTER_H
@@ -41,18 +41,18 @@
  * is waiting for a view, and thus for the lock.
  */
 #define VCS_GFP_LOCKED	(GFP_KERNEL | __GFP_NORETRY | __GFP_NOWARN)
-#define VCS_NOMEM_RETRY_MS 20	/* delay before a retry, with the lock dropped */
+#define VCS_NOMEM_RETRY_MS 20	/* delay before retrying a failed allocation */
 
-#define VCS_DEPARTED_MAX VCS_MEMBERS_MAX	/* a single view may remove this many */
+#define VCS_DEPARTED_MAX VCS_MEMBERS_MAX	/* most departures in a single view */
 #define VCS_SUBSYS_MAX	8	/* at least the number of vcs_subsys_add() callers */
 
-/* Pending notifications for user space (event.h). Notification is disabled while this is zeroed. */
+/* Pending notifications for user space (event.h). An all-zero struct means disabled. */
 struct vcs_notify {
-	spinlock_t lock;		/* any context; protects the next five fields */
+	spinlock_t lock;		/* protects the next five fields; IRQ-safe */
 	bool enabled;
 	unsigned long pending;			/* bitmap of enum vcs_pending */
 	struct vcs_queued_event *events;	/* ring buffer */
-	u64 nr_queued;				/* total since creation */
+	u64 nr_queued;				/* total number of events ever queued */
 	u64 nr_dequeued;			/* events read or overwritten */
 
 	struct delayed_work work;	/* this and the fields below belong to admin/ */
@@ -64,27 +64,29 @@ struct vcs_cluster {
 	/* Constant once the cluster is registered. */
 	char name[VCS_NAME_MAX + 1];
 	char provider_name[VCS_NAME_MAX + 1];
-	u64 incarnation;		/* of the local node */
+	u64 incarnation;		/* incarnation of the local node */
 	struct vcs_options options;
 	const struct vcs_subsys *subsys[VCS_SUBSYS_MAX];
 	u32 nr_subsys;
 	bool may_load;			/* may load provider and fence method modules */
-	bool may_reboot;		/* the joining process was allowed to reboot */
+	/* the process that requested the join may reboot the host */
+	bool may_reboot;
 
 	struct kref ref;
 	struct rcu_head rcu;
-	struct list_head node;		/* vcs_net.lock; in vcs_net.clusters or .ended */
-	possible_net_t net;		/* not referenced; NULL once the cluster has ended */
+	/* in vcs_net.clusters or .ended; protected by vcs_net.lock */
+	struct list_head node;
+	possible_net_t net;		/* holds no reference; NULL once the cluster has ended */
 	struct mutex lock;
 
 	/* core/ */
 	enum vcs_cluster_state state;
-	int error;			/* cause of the teardown, or 0 */
+	int error;			/* errno that caused the teardown, or 0 */
 	u64 state_time_ns;		/* CLOCK_REALTIME of the last state change */
 	char state_reason[VCS_REASON_MAX + 1];
-	struct vcs_view __rcu *view;	/* written under lock */
+	struct vcs_view __rcu *view;	/* current view; updates are protected by @lock */
 	struct vcs_view *spare_view;	/* preallocated; used if an allocation fails */
-	u32 spare_members;		/* capacity of spare_view */
+	u32 spare_members;		/* number of members that @spare_view can hold */
 	u32 local_nodeid;		/* 0 before the first view; read locklessly */
 	struct vcs_incarnation local;
 	struct vcs_log_ring *log;
@@ -99,12 +101,12 @@ struct vcs_cluster {
 
 	/* membership/join.c */
 	struct work_struct join_work;	/* loads the provider and calls join() */
-	u64 request_digest;		/* vcs_net.lock; detects a repeated join request */
+	u64 request_digest;		/* hash of the join request; protected by vcs_net.lock */
 	u8 *key;			/* secret; freed once join() has returned */
 	char *join_options;		/* the options to pass to the provider */
 	struct vcs_nodelist_entry *join_nodes;
 	u32 nr_join_nodes;
-	u8 *blob;			/* serialized nodelist; handled like @key */
+	u8 *blob;			/* serialized nodelist; secret, freed after join() */
 	u32 blob_len;
 	struct vcs_provider *provider;	/* holds a module reference; NULL while loading */
 	void *provider_data;		/* constant from join() to leave() */
@@ -112,14 +114,14 @@ struct vcs_cluster {
 	bool provider_joined;		/* ops->join() succeeded; leave() must be called */
 
 	/* membership/provider.c */
-	unsigned long *suspects;	/* bitmap, indexed like view->members */
+	unsigned long *suspects;	/* bitmap of suspects, indexed like view->members */
 	struct vcs_departed *departed;	/* ring of recently departed incarnations */
-	u32 nr_departed;		/* total since creation */
+	u32 nr_departed;		/* total number of entries ever added to @departed */
 
 	/* membership/state.c */
-	bool quorate;			/* written under lock, read locklessly */
-	bool provider_quorate;		/* as last reported; overridden while suspended */
-	u64 quorate_generation;		/* the view that provider_quorate refers to */
+	bool quorate;			/* written with @lock held, read locklessly */
+	bool provider_quorate;		/* quorum state last reported by the provider */
+	u64 quorate_generation;		/* generation that @provider_quorate refers to */
 	ktime_t quorate_since;		/* when @quorate last became true */
 	u64 grace_ends_ms;		/* end of the provider's grace period; 0 if unknown */
 	char quorum_reason[VCS_REASON_MAX + 1];
@@ -129,27 +131,27 @@ struct vcs_cluster {
 	struct completion leave_ready;	/* wakes leave_work during a deferred leave */
 	enum vcs_leave_how leave_how;
 	const char *self_evict_reason;	/* if set, this node must evict itself */
-	bool leave_deferred;		/* leave requested; waiting to send state first */
-	bool leaving;			/* teardown has begun; no new listeners */
+	bool leave_deferred;		/* a requested leave is waiting for state to be sent */
+	bool leaving;			/* teardown has begun; new listeners are rejected */
 	bool upcalls_closed;		/* teardown has begun; upcalls are rejected */
 	atomic_t reboot_waiting;	/* the reboot notifier is waiting for this cluster */
 
 	/* admin/ */
 	struct kobject kobj;
 	bool kobj_added;
-	struct dentry *debug;		/* set by join_work, removed by leave_work */
+	struct dentry *debug;		/* debugfs file; see admin/debugfs.c */
 };
 
 struct vcs_net {
 	struct mutex lock;		/* taken before cluster.lock */
-	struct list_head clusters;	/* under lock */
-	struct list_head ended;		/* under lock; recently ended clusters */
-	u32 nr_ended;			/* under lock */
-	bool dead;			/* under lock; pre_exit has run */
+	struct list_head clusters;	/* active clusters; protected by @lock */
+	struct list_head ended;		/* recently ended clusters; protected by @lock */
+	u32 nr_ended;			/* length of @ended; protected by @lock */
+	bool dead;			/* the namespace is exiting; protected by @lock */
 	atomic_t leaving;		/* number of leave_work items using this struct */
-	struct mutex event_lock;	/* orders netlink events; innermost */
-	u64 event_seq;			/* under event_lock; number of the last event */
-	struct vcs_sysfs_net *sysfs;	/* admin/sysfs.c */
+	struct mutex event_lock;	/* keeps netlink events in order; innermost lock */
+	u64 event_seq;			/* number of the last event; protected by @event_lock */
+	struct vcs_sysfs_net *sysfs;	/* private to admin/sysfs.c */
 };
 
 extern unsigned int vcs_net_id;

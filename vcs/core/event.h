@@ -12,7 +12,7 @@
 
 #include "cluster.h"
 
-/* @kind selects the valid union members; see enum vcs_event_kind. */
+/* An event in the ring. @kind selects the valid union members; see enum vcs_event_kind. */
 struct vcs_queued_event {
 	u64 time_ns;			/* CLOCK_REALTIME */
 	union {
@@ -42,11 +42,11 @@ struct vcs_queued_event {
 	char text[VCS_TEXT_MAX + 1];	/* reason or wait condition */
 };
 
-/* The caller of these functions holds cluster.lock. */
+/* These functions post an event. The caller holds cluster.lock. */
 void vcs_event_state(struct vcs_cluster *cluster);
 void vcs_event_view(struct vcs_cluster *cluster, const struct vcs_view *view);
 void vcs_event_quorum(struct vcs_cluster *cluster, const char *reason);
-/* @kind is one of VCS_EVENT_NODE_*. */
+/* Posts a membership event; @kind is one of VCS_EVENT_NODE_*. */
 void vcs_event_member(struct vcs_cluster *cluster, enum vcs_event_kind kind,
 		      u32 nodeid, u64 incarnation, const char *reason);
 void vcs_event_suspect(struct vcs_cluster *cluster, u32 nodeid,
@@ -57,9 +57,11 @@ void vcs_event_listener(struct vcs_cluster *cluster, const char *name,
 			enum vcs_level level, enum vcs_phase phase,
 			u64 recovery_seq, const char *waiting_for);
 
-/* Call after adding a cluster log entry. Any context; the caller holds a cluster reference. */
+/* Schedules sending of new log entries. Any context; the caller holds a cluster reference. */
 void vcs_event_log(struct vcs_cluster *cluster);
-/* Call after adding or removing an object that has a sysfs directory. Same context as above. */
+/*
+ * Schedules an update of the sysfs directories. Any context; the caller holds a cluster reference.
+ */
 void vcs_sysfs_refresh(struct vcs_cluster *cluster);
 
 /* Tasks for the notify work. */
@@ -72,7 +74,7 @@ enum vcs_pending {
 int vcs_events_setup(struct vcs_cluster *cluster);
 /* Returns and clears the bitmap of pending tasks. */
 unsigned long vcs_events_take_pending(struct vcs_cluster *cluster);
-/* Returns false if the queue is empty. @lost is set to the number of overwritten events. */
+/* Takes the oldest event, or returns false. Sets *@lost to the number of overwritten events. */
 bool vcs_event_dequeue(struct vcs_cluster *cluster, struct vcs_queued_event *ev,
 		       u64 *lost);
 

@@ -39,7 +39,7 @@ void vcs_load_id_generate(void)
 	} while (!id);
 	spin_lock(&incarnations_lock);
 	load_id = id;
-	/* S6: after a VM restore or clone, the history describes the original VM. */
+	/* S6: clear the history, which after a VM restore or clone describes the original VM. */
 	memset(history, 0, sizeof(history));
 	spin_unlock(&incarnations_lock);
 }
@@ -76,7 +76,7 @@ void vcs_incarnation_joined(struct vcs_cluster *cluster)
 	spin_unlock(&incarnations_lock);
 }
 
-/* An unknown node ID matches any node. */
+/* Returns true if @other is another incarnation of the same node. Node ID 0 matches any node. */
 static bool is_other_incarnation(const struct vcs_cluster *other,
 				 const struct vcs_cluster *cluster)
 {
@@ -85,7 +85,10 @@ static bool is_other_incarnation(const struct vcs_cluster *other,
 		other->local.nodeid == cluster->local.nodeid);
 }
 
-/* S5: while this is true, the node must not assert that its earlier incarnations have ended. */
+/*
+ * Returns true if another incarnation of this node on this host may be doing I/O. The node must
+ * then not claim that its earlier incarnations have ended (S5).
+ */
 static bool other_incarnation_has_io_locked(const struct vcs_cluster *cluster)
 {
 	const struct vcs_cluster *other;

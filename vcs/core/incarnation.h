@@ -14,16 +14,17 @@ struct vcs_incarnation {
 	u32 nodeid;			/* 0 if unknown */
 	bool may_do_io;			/* a stateful listener is registered */
 	bool joined;			/* has been a member, so listeners may have started */
-	bool superseded;		/* a newer incarnation joined; no new stateful listeners */
+	bool superseded;		/* a newer incarnation has joined on this host */
 	u64 prev_incarnations[VCS_PREV_INCARNATIONS_MAX];	/* see struct vcs_join_info */
 };
 
 /* Gives the running kernel a new identity and forgets all previous incarnations. */
 void vcs_load_id_generate(void);
-/* Call when a stateful listener registers. Returns -ESHUTDOWN if a newer incarnation has joined. */
+/* Records that a stateful listener may do I/O. Returns -ESHUTDOWN if a newer incarnation joined. */
 int vcs_incarnation_io_begin(struct vcs_cluster *cluster);
-void vcs_incarnation_io_end(struct vcs_cluster *cluster);	/* no stateful listener remains */
-/* Writes may still be in flight, so the next incarnation must not assert that this one ended. */
+/* call after the last stateful listener */
+void vcs_incarnation_io_end(struct vcs_cluster *cluster);
+/* Prevents the next incarnation from claiming that this one ended, as writes may be in flight. */
 void vcs_incarnation_mark_unsafe(struct vcs_cluster *cluster);
 /* Records that this incarnation became a member, for the join information of the next one. */
 void vcs_incarnation_joined(struct vcs_cluster *cluster);

@@ -7,7 +7,7 @@
 #include <linux/spinlock.h>
 #include <linux/vcs_provider.h>
 
-#define VCS_LOG_ENTRIES 512	/* per category */
+#define VCS_LOG_ENTRIES 512	/* ring capacity for each category */
 
 struct vcs_log_entry {
 	u64 seq;
@@ -20,7 +20,7 @@ struct vcs_log_entry {
 	char text[VCS_TEXT_MAX + 1];
 };
 
-/* Each category has its own ring, so a flood in one cannot overwrite entries of another. */
+/* Log categories. Each has its own ring, so a flood in one cannot overwrite the others. */
 enum vcs_log_category {
 	VCS_LOG_CAT_MEMBERSHIP,	/* membership changes and fence decisions */
 	VCS_LOG_CAT_FENCING,	/* fence attempts */
@@ -30,10 +30,10 @@ enum vcs_log_category {
 	VCS_LOG_CATEGORIES
 };
 
-/* Shared by successive clusters with the same name. */
+/* Storage for the cluster log, shared by successive clusters with the same name. */
 struct vcs_log_ring {
 	struct kref ref;
-	spinlock_t lock;		/* innermost; any context */
+	spinlock_t lock;		/* protects the fields below; IRQ-safe, innermost */
 	u64 next;			/* seq of the next entry; the first is 1 */
 	u64 nr[VCS_LOG_CATEGORIES];	/* total entries added per category */
 	struct vcs_log_entry entries[VCS_LOG_CATEGORIES * VCS_LOG_ENTRIES];

@@ -13,7 +13,7 @@
 
 #include "cluster.h"
 
-/* An identical entry counts as a repeat if it is within both of these limits. */
+/* An entry counts as a repeat if an identical one was logged within both of these windows. */
 #define REPEAT_WINDOW_NS	(10ULL * 60 * NSEC_PER_SEC)
 #define REPEAT_WINDOW_ENTRIES	64
 

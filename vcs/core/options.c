@@ -175,8 +175,8 @@ static int parse_options(struct vcs_options *options, char *text, char *rest,
 	}
 	*end++ = '\0';
 	/*
-	 * The value fits behind the string in @rest, because the disks= option was not copied
-	 * there.
+	 * Store the disks= value after the string in @rest. It fits, because that option was not
+	 * copied to @rest.
 	 */
 	if (options->disks)
 		options->disks = memcpy(end, options->disks, strlen(options->disks) + 1);

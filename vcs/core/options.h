@@ -19,7 +19,7 @@ enum vcs_on_eviction {
 enum vcs_timeout_policy {
 	VCS_TIMEOUT_POLICY_REPORT,
 	VCS_TIMEOUT_POLICY_EVICT,	/* the node evicts itself if it delays other members */
-	VCS_TIMEOUT_POLICY_FENCE,	/* the other members fence it if they keep quorum */
+	VCS_TIMEOUT_POLICY_FENCE,	/* the other members fence the node if quorum allows */
 };
 
 struct vcs_options {
@@ -28,8 +28,10 @@ struct vcs_options {
 	u32 callback_timeout_ms;
 	enum vcs_timeout_policy timeout_policy;
 	u8 machine_id[VCS_MACHINE_ID_LEN];
-	bool unfence_agent;	/* wait for user space to report agent unfencing */
-	const char *disks;	/* "A+B" or NULL; stored behind the provider's options */
+	/* wait for user space to report that the agents unfenced this node */
+	bool unfence_agent;
+	/* disk names joined by '+', or NULL; points into the *@rest buffer */
+	const char *disks;
 	u32 nr_methods;
 	char methods[VCS_FENCE_METHODS_MAX][VCS_NAME_MAX + 1];
 };

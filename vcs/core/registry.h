@@ -6,7 +6,7 @@
 #include <linux/string.h>
 #include <linux/vcs_provider.h>
 
-/* Provider and fence method names become module aliases, so uppercase and dots are not allowed. */
+/* Returns true if @name is valid for a provider or fence method, and thus as a module alias. */
 static inline bool vcs_plugin_name_valid(const char *name)
 {
 	size_t len = name ? strnlen(name, VCS_NAME_MAX + 1) : 0;

@@ -16,7 +16,7 @@ struct vcs_subsys {
 	void (*destroy)(struct vcs_cluster *cluster);
 };
 
-/* Call before @cluster is registered. */
+/* Adds @subsys to @cluster. Call before @cluster is registered. */
 void vcs_subsys_add(struct vcs_cluster *cluster, const struct vcs_subsys *subsys);
 void vcs_subsys_destroy_all(struct vcs_cluster *cluster);
 /* Calls changed_locked() of every subsystem. The caller holds cluster.lock. */

@@ -76,8 +76,8 @@ void vcs_view_put(const struct vcs_view *view)
 EXPORT_SYMBOL_GPL(vcs_view_put);
 
 /*
- * Node IDs are strictly ascending, so a member's index is at most the difference between its node
- * ID and the first one. If the IDs are consecutive, the first probe finds the member.
+ * Returns the member with @nodeid, or NULL. Node IDs are strictly ascending, so its index is at
+ * most @nodeid minus the first ID. The search starts there and goes backwards.
  */
 static const struct vcs_member *member_find(const struct vcs_member *members,
 					    u32 nr, u32 nodeid)
@@ -148,7 +148,7 @@ static int view_reject(const char **reason, const char *text, int err)
 	return err;
 }
 
-/* Checks that do not depend on the previous view. */
+/* Performs the checks of @update that do not depend on the previous view. */
 static int check_members(const struct vcs_view_update *update, const char **reason)
 {
 	const struct vcs_member *m;
@@ -191,7 +191,7 @@ static bool incarnation_is_duplicate(const struct vcs_view_update *update, u32 i
 	return false;
 }
 
-/* Existing members must keep their joined generation, and joining members must be new. */
+/* Checks that existing members keep their joined generation, and that joining members are new. */
 static int check_continuity(const struct vcs_view *old,
 			    const struct vcs_view_update *update,
 			    const char **reason)
@@ -258,8 +258,8 @@ static int check_departed_one(const struct vcs_view *old,
 }
 
 /*
- * The departed list must match the difference between the two views. This cannot be checked for a
- * node's first view, which carries the same list that the existing members received.
+ * Checks that the departed list matches the difference between the two views. The comparison is
+ * skipped for a node's first view, which carries the same list that the existing members received.
  */
 static int check_departed(const struct vcs_view *old,
 			  const struct vcs_view_update *update,
@@ -291,7 +291,7 @@ static int check_departed(const struct vcs_view *old,
 	return 0;
 }
 
-/* A member cannot be listed as fenced: it can do I/O even if its earlier incarnations cannot. */
+/* Checks that the fenced list is sorted and contains no member, since a member can do I/O. */
 static int check_fenced(const struct vcs_view_update *update, const char **reason)
 {
 	u32 i, last = 0;
@@ -323,7 +323,7 @@ static int check_order(const struct vcs_view *old,
 	return 0;
 }
 
-/* The local node must be in the view, with an unchanged node ID. */
+/* Checks that the local node is in the view, with an unchanged node ID. */
 static int check_local(const struct vcs_view *old,
 		       const struct vcs_view_update *update, u64 incarnation,
 		       const char **reason)

@@ -5,7 +5,7 @@
 
 #include <linux/vcs_provider.h>
 
-/* The generation forms the upper 32 bits of a recovery sequence number. */
+/* Limited to 32 bits, because it forms the upper half of a recovery sequence number. */
 #define VCS_GENERATION_MAX	((u64)U32_MAX)
 
 /* Returns a zeroed view with capacity for @nr_members, or NULL if out of memory. */

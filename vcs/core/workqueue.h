@@ -8,9 +8,9 @@
 
 #include <linux/workqueue.h>
 
-/* Work may wait only for work on a queue that is listed before its own. */
+/* To avoid deadlock, a work item may wait only for work on a queue declared above its own. */
 extern struct workqueue_struct *vcs_callback_wq;	/* listener callbacks */
-extern struct workqueue_struct *vcs_wq;			/* state machines; never waits */
+extern struct workqueue_struct *vcs_wq;			/* state machines; never waits for work */
 extern struct workqueue_struct *vcs_notify_wq;		/* user-space notification */
 extern struct workqueue_struct *vcs_join_wq;		/* module loading and join() */
 extern struct workqueue_struct *vcs_leave_wq;		/* teardown and leave() */

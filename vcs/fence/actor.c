@@ -20,7 +20,9 @@
 #include "actor.h"
 #include "request.h"
 
-/* There is no notification when a fence daemon starts or exits, so poll. */
+/*
+ * Intervals for polling the fence methods; nothing signals that a fence daemon started or exited.
+ */
 #define POLL_MS		500
 #define POLL_IDLE_MS	1000
 /* Delay before retrying, once every capable member has failed to fence a node. */
@@ -28,10 +30,10 @@
 #define BACKOFF_MAX_MS	10000
 /* Extra time for an actor to start or finish its attempt before the attempt times out. */
 #define ACTOR_GRACE_MS	3000
-/* The next actor reports a timeout first; the other members wait this much longer. */
+/* Extra delay before members other than the next actor report that an attempt has timed out. */
 #define BYSTANDER_GRACE_MS	1000
 #define WARN_INTERVAL_MS	30000
-/* Give the members of a new view time to send FENCE_CAPABLE before warning. */
+/* Delay before warning that no member can fence, so that FENCE_CAPABLE messages can arrive. */
 #define NO_ACTOR_WARN_DELAY_MS	2000
 /* Announce a longer attempt duration only if it has grown by more than this. */
 #define EXTEND_MIN_MS	1500
@@ -91,8 +93,8 @@ static bool actor_may_act_locked(struct vcs_cluster *cluster)
 }
 
 /*
- * An attempt continues while the quorum state of a new view is still unknown. It is cancelled once
- * quorum is lost, because the quorate partition may complete the fence and readmit the target.
+ * Return true if the attempt should continue, as it does while a new view's quorum state is
+ * unknown. Loss of quorum cancels it: the quorate partition may fence and readmit the target.
  */
 static bool fence_op_wanted_locked(struct vcs_fence_job *job)
 {
@@ -135,7 +137,7 @@ static const struct vcs_fence_job_ops fence_op_job_ops = {
 	.done_locked = fence_op_done_locked,
 };
 
-/* Every member tracks the target's lease, because this node may fail before the lease expires. */
+/* Send the target's lease time to all members, because this node may fail before it expires. */
 static int fence_op_send_lease_locked(struct vcs_fencing *fencing, const struct vcs_fence_op *op)
 {
 	struct vcs_msg msg = {
@@ -148,7 +150,7 @@ static int fence_op_send_lease_locked(struct vcs_fencing *fencing, const struct 
 	return msg.time_ms ? vcs_outbox_send_locked(fencing->cluster, &msg) : 0;
 }
 
-/* Send once per view, because a view change may drop the message. */
+/* Send a message of @type for @op, once in each view, because a view change may drop it. */
 static void fence_op_send_locked(struct vcs_fencing *fencing,
 				 struct vcs_fence_op *op,
 				 enum vcs_msg_type type)
@@ -225,7 +227,9 @@ static void fence_op_advance_locked(struct vcs_fencing *fencing, struct vcs_fenc
 	}
 }
 
-/* Back off exponentially each time all capable members have failed in turn. */
+/*
+ * Return the delay before the next attempt. It doubles each time all capable members have failed.
+ */
 static u64 attempt_backoff_ms(const struct vcs_fence_list *list,
 			      const struct vcs_fence_entry *entry)
 {
@@ -335,7 +339,7 @@ static u64 actor_scan_entry_locked(struct vcs_fencing *fencing,
 	return fence_op_start_locked(fencing, entry);
 }
 
-/* Keep the members informed of whether this node can fence, ahead of any failure. */
+/* Advertise whether this node can fence, so that the members know before any node fails. */
 static void actor_send_capable_locked(struct vcs_fencing *fencing, bool capable)
 {
 	struct vcs_cluster *cluster = fencing->cluster;
@@ -348,7 +352,7 @@ static void actor_send_capable_locked(struct vcs_fencing *fencing, bool capable)
 	const struct vcs_member *self;
 	bool advertised;
 
-	/* Rely on a message sent in this view; one from an earlier view may have been lost. */
+	/* If FENCE_CAPABLE was not sent in this view, it may have been lost; check the list. */
 	self = vcs_view_member(list->view, cluster->local_nodeid);
 	advertised = fencing->capable_generation == generation ? fencing->capable_sent :
 		test_bit(self - list->view->members, list->capable);
@@ -360,7 +364,7 @@ static void actor_send_capable_locked(struct vcs_fencing *fencing, bool capable)
 	fencing->capable_sent = capable;
 }
 
-/* Returns the delay until the next scan in ms, or 0 if no scan needs to be scheduled. */
+/* Advance all fences. Returns the delay until the next scan in ms, or 0 if none is needed. */
 static u64 actor_scan_locked(struct vcs_fencing *fencing, bool capable)
 {
 	struct vcs_cluster *cluster = fencing->cluster;

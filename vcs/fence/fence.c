@@ -73,7 +73,7 @@ static void fence_entry_notify_locked(struct vcs_cluster *cluster,
 		vcs_log(cluster, VCS_LOG_FENCE_CLAIM, entry->nodeid,
 			entry->incarnation, "fence attempt started by node %u",
 			entry->actor);
-	/* This node is fenced but still running. The other members are recovering its state. */
+	/* If this node was fenced but is still running, evict it: its state is being recovered. */
 	if (entry->state == VCS_FENCE_FENCED &&
 	    entry->nodeid == cluster->local_nodeid &&
 	    entry->incarnation == cluster->incarnation)
@@ -139,7 +139,10 @@ static void fence_add_departed_locked(struct vcs_cluster *cluster,
 	}
 }
 
-/* R6: each member starts its timer now, after the storage fence, so none can expire early. */
+/*
+ * Start timing the target's lease. Each member starts only after the storage fence, so no timer can
+ * expire before the lease does (R6).
+ */
 static void fence_start_lease_timer_locked(struct vcs_fencing *fencing, u32 nodeid, u64 incarnation,
 					   u32 ms)
 {
@@ -150,8 +153,8 @@ static void fence_start_lease_timer_locked(struct vcs_fencing *fencing, u32 node
 }
 
 /*
- * A pre-quorum storage fence is accepted only in a two-node cluster. The node that performed it is
- * then the only member, so using local state here cannot make the members diverge.
+ * Record the pre-quorum fence of @nodeid in the fence list. A storage fence is accepted only in a
+ * two-node cluster, where the survivor is the only member, so it is safe to use local state here.
  */
 static void fence_apply_prequorum_locked(struct vcs_fencing *fencing, u32 nodeid)
 {
@@ -218,7 +221,7 @@ static void receive_fence_request_locked(struct vcs_cluster *cluster, u32 from,
 	fence_add_locked(cluster, msg->nodeid, msg->incarnation, order, msg->reason);
 }
 
-/* S3: only an explicit success completes a fence. Any member may report it. */
+/* Apply a FENCE_RESULT from any member. Only an explicit success completes the fence (S3). */
 static void receive_fence_result_locked(struct vcs_cluster *cluster, u32 from,
 					const struct vcs_msg *msg)
 {
@@ -340,7 +343,9 @@ static int sync_send_entry_locked(struct vcs_cluster *cluster, u64 generation,
 	return vcs_outbox_send_locked(cluster, &msg);
 }
 
-/* Send SYNC_CAPABLE first, because applying it after an entry could change the entry's actor. */
+/*
+ * Send the fence state. SYNC_CAPABLE goes first, as it could change the actor of an existing entry.
+ */
 static int fence_sync_send_locked(struct vcs_cluster *cluster, u64 generation, u32 *cursor)
 {
 	const struct vcs_fence_list *list = &cluster->fences->list;
@@ -531,7 +536,7 @@ int vcs_fence_info_locked(struct vcs_cluster *cluster, u32 index,
 	info->state = fence_entry_public_state(entry);
 	info->actor = entry->actor;
 	info->attempts = entry->local.attempts;
-	/* For a pending fence, report the time across all attempts. */
+	/* For a pending fence, report the total time since it became pending. */
 	info->since_ms = vcs_fence_now_ms() -
 			 (entry->state == VCS_FENCE_FENCED ?
 			  entry->local.since_ms : entry->local.pending_since_ms);

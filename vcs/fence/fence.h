@@ -47,7 +47,7 @@ struct vcs_fence_info {
 	u64 incarnation;
 	u64 request;		/* request ID if a local fence method is running, else 0 */
 	u64 since_ms;		/* time since the fence became pending, or since it completed */
-	u32 left_ms;		/* time left for the running local method, else 0 */
+	u32 left_ms;		/* time until the running local method times out, or 0 */
 	u32 nodeid;
 	u32 actor;		/* node ID of the actor; 0 if no member can fence */
 	u32 attempts;		/* fence method calls made by this node */
@@ -59,7 +59,9 @@ struct vcs_fence_info {
 /* Describe the fence list entry at @index. Returns -ENOENT past the end of the list. */
 int vcs_fence_info_locked(struct vcs_cluster *cluster, u32 index,
 			  struct vcs_fence_info *info);
-/* Like vcs_fence_info_locked(), but the list is followed by the pending pre-quorum fences. */
+/*
+ * Like vcs_fence_info_locked(), but also enumerates the pending pre-quorum fences after the list.
+ */
 int vcs_fence_show_locked(struct vcs_cluster *cluster, u32 index,
 			  struct vcs_fence_info *info);
 

@@ -98,7 +98,9 @@ static void job_end_method(struct vcs_fence_job *job, const char *reason)
 {
 	struct vcs_fence_method *method = job->method;
 
-	/* Accept a reply until cancel() returns, because its sender is told that it counted. */
+	/*
+	 * Accept a reply until cancel() returns, because the daemon is told that it was accepted.
+	 */
 	if (!job_has_reply(job))
 		method->cancel(&job->request);
 	if (job_close_reply(job))
@@ -109,7 +111,7 @@ static void job_end_method(struct vcs_fence_job *job, const char *reason)
 	vcs_fence_method_put(method);
 }
 
-/* Returns 0 if the method has timed out or has replied. */
+/* Return the time until the method times out, or 0 if it has timed out or replied. */
 static unsigned long job_method_jiffies_left(struct vcs_fence_job *job)
 {
 	long left = 0;
@@ -140,7 +142,7 @@ static bool job_poll_method(struct vcs_fence_job *job)
 		job_end_method(job, "cancelled because it is no longer needed");
 		return true;
 	}
-	/* Not mod_delayed_work(): a reply may just have queued the work to run immediately. */
+	/* Avoid mod_delayed_work(), which would postpone work that a reply has just queued. */
 	queue_delayed_work(vcs_fence_wq, &job->work, left);
 	return false;
 }
@@ -174,8 +176,8 @@ static bool job_select_method_locked(struct vcs_fence_job *job)
 }
 
 /*
- * In a fence race, the fence delay lets the target fence this node first. Unless the method
- * implements the delay itself, postpone the call and return true.
+ * Apply the fence delay, which lets the target win a fence race. Returns true if the call was
+ * postponed, and false if no delay remains or the method implements the delay itself.
  */
 static bool job_apply_fence_delay(struct vcs_fence_job *job,
 				  const struct vcs_fence_method *method)
@@ -227,14 +229,16 @@ static bool job_begin_method(struct vcs_fence_job *job)
 		return false;
 	}
 	job->method = method;
-	/* begin() may have changed the timeout, or the deadline may already have been extended. */
+	/*
+	 * Set the deadline only now, as begin() may change the timeout. A later deadline is kept.
+	 */
 	vcs_fence_extend(&job->request, job->request.timeout_ms);
 	queue_delayed_work(vcs_fence_wq, &job->work,
 			   msecs_to_jiffies(job->request.timeout_ms));
 	return true;
 }
 
-/* Returns true if the method failed immediately and the next one should be tried. */
+/* Start the next method or end the job. Returns true if the method failed immediately. */
 static bool job_try_next_method(struct vcs_fence_job *job)
 {
 	struct vcs_cluster *cluster = job->cluster;
@@ -349,7 +353,7 @@ void vcs_fence_extend(struct vcs_fence_request *request, u32 timeout_ms)
 	unsigned long deadline = jiffies + msecs_to_jiffies(timeout_ms);
 	unsigned long flags;
 
-	/* The work still runs at the old deadline, and then requeues itself for the new one. */
+	/* No need to requeue: the work runs at the old deadline and requeues itself. */
 	spin_lock_irqsave(&job->lock, flags);
 	if (time_after(deadline, job->deadline))
 		job->deadline = deadline;

@@ -38,10 +38,10 @@ struct vcs_fence_job {
 	u64 since_ms;
 	u64 not_before_ms;	/* end of the fence delay */
 	bool need_power_off;	/* storage fencing is not sufficient */
-	bool fence_race;	/* overrides @need_power_off for a method that resolves races */
+	bool fence_race;	/* a method with resolves_race may ignore @need_power_off */
 	u32 attempts;
 	enum vcs_fence_result result;	/* best result so far */
-	/* the result is a storage fence, and no more was required */
+	/* the target was storage-fenced, and no power fence is required */
 	bool storage_fence_suffices;
 	char method_name[VCS_NAME_MAX + 1];
 	char text[VCS_TEXT_MAX + 1];	/* the method's message for @result */
@@ -69,7 +69,7 @@ void vcs_fence_job_start_locked(struct vcs_fence_job *job, u32 nodeid,
 				u64 incarnation, bool need_power_off, const char *reason);
 /* Make the job recheck whether it is still wanted. */
 void vcs_fence_job_kick_locked(struct vcs_fence_job *job);
-/* To shut down, first prevent new method calls, then cancel the running one without the lock. */
+/* Stop a job in two steps: prevent new method calls, then, unlocked, cancel the running call. */
 void vcs_fence_job_stop_locked(struct vcs_fence_job *job);
 void vcs_fence_job_stop(struct vcs_fence_job *job);
 /* Time left for the running method, or 0 if there is none. */
@@ -85,6 +85,6 @@ void vcs_fence_extend(struct vcs_fence_request *request, u32 timeout_ms);
  * tried and the error is logged. Call with no lock held. May sleep.
  */
 bool vcs_fence_methods_ready(struct vcs_cluster *cluster);
-u64 vcs_fence_now_ms(void);	/* CLOCK_MONOTONIC */
+u64 vcs_fence_now_ms(void);	/* current CLOCK_MONOTONIC time */
 
 #endif /* _VCS_FENCE_JOB_H */

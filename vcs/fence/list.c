@@ -167,7 +167,7 @@ static void entry_remove(struct vcs_fence_list *list, struct vcs_fence_entry *en
 	list->nr--;
 }
 
-/* Storage-fenced entries do not qualify: the node may still be running, so they must be kept. */
+/* Return the oldest entry whose target is powered off (not just storage-fenced), or NULL. */
 static struct vcs_fence_entry *oldest_complete_entry(struct vcs_fence_list *list)
 {
 	struct vcs_fence_entry *entry;

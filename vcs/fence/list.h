@@ -26,21 +26,21 @@ struct vcs_fence_local {
 	u64 pending_since_ms;	/* when the fence became pending */
 	u64 warned_ms;		/* time of the last warning that no member can fence */
 	u64 lease_end_ms;	/* when the target's lease expires; 0 if unknown */
-	u64 timeout_generation;	/* view in which this node sent FENCE_TIMEOUT */
-	u32 timeout_attempt;	/* attempt for which it was sent */
+	u64 timeout_generation;	/* generation in which this node sent FENCE_TIMEOUT */
+	u32 timeout_attempt;	/* attempt for which FENCE_TIMEOUT was sent */
 	u32 attempts;		/* fence method calls made by this node */
 };
 
 struct vcs_fence_entry {
 	u64 incarnation;	/* 0 means all incarnations before @order */
-	u64 order;		/* when the entry was added; see vcs_fence_order() */
+	u64 order;		/* sort key; see vcs_fence_order() */
 	u64 actor_incarnation;
 	u32 nodeid;
 	u32 actor;		/* node ID of the actor; 0 if no member can fence */
 	u32 last_actor;		/* actor of the last unsuccessful attempt */
 	u32 attempt;		/* number of the current attempt */
 	u32 failures;		/* number of attempts that failed or timed out */
-	u32 time_ms;		/* maximum duration announced by the actor */
+	u32 time_ms;		/* maximum duration of the attempt, set by the actor */
 	enum vcs_fence_state state;	/* CLAIMED once the actor has started */
 	bool storage_fenced;	/* the target has lost storage access but may be running */
 	bool changed;		/* not yet returned by vcs_fence_list_next_changed() */
@@ -51,7 +51,7 @@ struct vcs_fence_entry {
 
 struct vcs_fence_list {
 	const struct vcs_view *view;	/* the current view; not reference-counted here */
-	DECLARE_BITMAP(capable, VCS_MEMBERS_MAX);	/* indexed like view->members */
+	DECLARE_BITMAP(capable, VCS_MEMBERS_MAX);	/* members that can fence, by view index */
 	u32 nr;
 	u32 capacity;
 	bool overflow;
@@ -59,9 +59,9 @@ struct vcs_fence_list {
 };
 
 /*
- * A view contains at most one incarnation of a node. In one generation, therefore, at most one
- * incarnation of the node departs, and at most one is the target of a request. The generation and
- * @requested thus give a node's entries a total order that is the same on all members.
+ * Return the sort key of a new entry. In one generation, at most one incarnation of a node departs,
+ * and at most one is the target of a request. The generation and @requested thus give a node's
+ * entries a total order that is the same on all members.
  */
 static inline u64 vcs_fence_order(u64 generation, bool requested)
 {
@@ -94,7 +94,7 @@ struct vcs_fence_entry *vcs_fence_list_add(struct vcs_fence_list *list,
 					   u32 nodeid, u64 incarnation,
 					   u64 order, const char *reason);
 void vcs_fence_list_set_capable(struct vcs_fence_list *list, u32 nodeid, bool capable);
-/* Actor @from starts or extends @attempt. Returns false if the attempt or the actor is stale. */
+/* Record that actor @from started or extended @attempt. Returns false if either is stale. */
 bool vcs_fence_list_claim(struct vcs_fence_list *list, u32 nodeid,
 			  u64 incarnation, u32 attempt, u32 from, u32 time_ms);
 /* End @attempt as failed and select the next actor. Returns false if it had already ended. */
@@ -105,21 +105,20 @@ const struct vcs_member *
 vcs_fence_list_next_actor(const struct vcs_fence_list *list,
 			  const struct vcs_fence_entry *entry);
 /*
- * S4: a successful fence completes the entry of this incarnation and the node's earlier entries,
- * but never a later one. Returns the number of entries completed.
+ * Complete the entry of this incarnation and the node's earlier entries, but never a later one
+ * (S4). Returns the number of entries completed.
  */
 u32 vcs_fence_list_complete(struct vcs_fence_list *list, u32 nodeid,
 			    u64 incarnation, const char *method);
 /*
- * Mark this and the node's earlier entries as storage-fenced. After vcs_fence_list_reopen(), the
- * node must be powered off, so another storage fence fails @attempt instead. Returns false if
- * nothing changed.
+ * Mark this and the node's earlier entries as storage-fenced. If the entry was reopened to have the
+ * node powered off, count @attempt as failed instead. Returns false if nothing changed.
  */
 bool vcs_fence_list_storage_fenced(struct vcs_fence_list *list, u32 nodeid,
 				   u64 incarnation, u32 attempt, const char *method);
 /* Make a storage-fenced entry pending again so that the node is powered off. */
 void vcs_fence_list_reopen(struct vcs_fence_list *list, struct vcs_fence_entry *entry);
-/* Complete all entries of @nodeid other than that of incarnation @except, if nonzero. */
+/* Complete all entries of @nodeid. If @except is nonzero, skip that incarnation. */
 void vcs_fence_list_complete_node(struct vcs_fence_list *list, u32 nodeid,
 				  u64 except, const char *method);
 

@@ -30,7 +30,7 @@ static void manual_cancel(struct vcs_fence_request *request)
 {
 }
 
-/* A confirmation needs no actor, so this method does not make a node capable of fencing. */
+/* Never report this method as ready, because a manual confirmation needs no fence actor. */
 static bool manual_ready(struct vcs_cluster *cluster)
 {
 	return false;

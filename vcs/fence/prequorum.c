@@ -27,7 +27,7 @@
 #include "core/event.h"
 #include "prequorum.h"
 
-/* A provider that still needs a fence repeats its request within this time. */
+/* A pre-quorum fence expires unless the provider requests it again within this time. */
 #define PREQUORUM_EXPIRY_MS	30000ULL
 /* The method name that is recorded for a manual confirmation. */
 #define CONFIRMED	"confirmed"
@@ -74,7 +74,7 @@ static bool target_is_reachable_again(const struct vcs_prequorum *pq)
 	       !node_is_suspect(pq->job.cluster, pq->nodeid);
 }
 
-/* A request expires with its view, because the next view may contain a new incarnation. */
+/* True if @pq was requested in the current view. A later view may contain a new incarnation. */
 static bool prequorum_is_current(const struct vcs_prequorum *pq)
 {
 	return pq->generation ==
@@ -91,9 +91,9 @@ static bool prequorum_wanted_locked(struct vcs_fence_job *job)
 }
 
 /*
- * Quorum is not required: the provider has decided that this node may fence. But in a fence race, a
- * node with an unresponsive disk may already have lost the race on that disk. It must not go on to
- * power off the winner with another method.
+ * Return true if another method may be tried; quorum is not required. In a fence race, a node with
+ * an unresponsive disk gets only one method: it may already have lost the race on that disk, and
+ * must not go on to power off the winner.
  */
 static bool prequorum_may_begin_locked(struct vcs_fence_job *job)
 {
@@ -121,7 +121,7 @@ static void prequorum_done_locked(struct vcs_fence_job *job)
 		strscpy(job->text, pq->fenced_by, sizeof(job->text));
 	}
 	pq->fenced_by = NULL;
-	/* After a view change, a new, unfenced incarnation may be a member. */
+	/* Discard the result if the view has changed: a new incarnation may be a member now. */
 	pq->reply = prequorum_is_current(pq) ? job->result :
 					       VCS_FENCE_UNKNOWN;
 	vcs_log(cluster, VCS_LOG_FENCE_RESULT, job->nodeid, job->incarnation,

@@ -15,7 +15,7 @@ void vcs_prequorum_init(struct vcs_fencing *fencing);
 void vcs_prequorum_recheck_locked(struct vcs_fencing *fencing);
 /* True if a pre-quorum fence job is running against @nodeid. */
 bool vcs_prequorum_busy(struct vcs_fencing *fencing, u32 nodeid);
-/* Return the fence that was reported as a success although @nodeid was only storage-fenced. */
+/* Return the successful pre-quorum fence of @nodeid if it was only a storage fence, or NULL. */
 const struct vcs_prequorum *vcs_prequorum_find_storage_fenced(struct vcs_fencing *fencing,
 							      u32 nodeid);
 /*
@@ -25,8 +25,8 @@ const struct vcs_prequorum *vcs_prequorum_find_storage_fenced(struct vcs_fencing
 u32 vcs_prequorum_confirm_locked(struct vcs_fencing *fencing, u32 nodeid,
 				 const u64 *incarnation, bool *pending);
 /*
- * A member, or a joining node if @incarnation is 0, is known to be alive. Discard any manual
- * confirmation: it was either wrong or meant for an earlier incarnation.
+ * Discard any manual confirmation for a node that turns out to be alive; it was either wrong or
+ * meant for an earlier incarnation. @incarnation is 0 for a joining node.
  */
 void vcs_prequorum_node_alive_locked(struct vcs_cluster *cluster, u32 nodeid,
 				     u64 incarnation);

@@ -14,7 +14,7 @@
 #include "list.h"
 #include "unfence.h"
 
-#define VCS_FENCE_OPS_MAX	16	/* concurrent local fence operations */
+#define VCS_FENCE_OPS_MAX	16	/* limit on concurrent local fence operations */
 #define VCS_PREQUORUM_MAX	16
 #define VCS_FENCE_REQUESTS_MAX	32
 
@@ -34,7 +34,7 @@ struct vcs_fence_op {
 	u32 attempt;
 	u32 time_ms;		/* maximum duration, as announced to the members */
 	u64 incarnation;
-	u64 sent_generation;	/* view in which the message was sent; 0 if unsent */
+	u64 sent_generation;	/* generation in which the message was sent, or 0 */
 	char method[VCS_NAME_MAX + 1];
 	char text[VCS_REASON_MAX + 1];	/* the method's result message */
 };
@@ -44,15 +44,15 @@ struct vcs_prequorum {
 	struct vcs_fence_job job;
 	u32 nodeid;		/* 0 if this slot is free */
 	u64 incarnation;	/* 0 means all incarnations that predate the request */
-	u64 generation;		/* the request is valid only in this view */
+	u64 generation;		/* the request is valid only in this generation */
 	u64 cookie;
 	bool reply_pending;	/* the provider is waiting for fenced() */
 	bool cancel_if_alive;	/* cancel if the suspect becomes reachable again */
-	const char *fenced_by;	/* set if the target is already fenced, so no method is run */
+	const char *fenced_by;	/* method that already fenced the target, or NULL */
 	enum vcs_fence_result reply;
-	/* success was only a storage fence; kept until the member departs */
+	/* the target was only storage-fenced; cleared when it departs */
 	bool storage_only;
-	u32 lease_ms;		/* the target's lease time after that storage fence */
+	u32 lease_ms;		/* the target's lease time, if @storage_only */
 	u64 requested_ms;	/* time of the latest request */
 	u64 cancelled_ms;	/* when @cancel_if_alive last took effect, or 0 */
 	u64 confirmed_ms;	/* time of a manual confirmation saved for the next request, or 0 */
@@ -64,7 +64,7 @@ struct vcs_queued_request {
 	enum vcs_msg_type type;		/* FENCE_REQUEST, FENCE_CONFIRM or FENCE_RESULT */
 	u32 nodeid;
 	u64 incarnation;
-	u64 sent_generation;	/* view in which the message was sent; 0 if unsent */
+	u64 sent_generation;	/* generation in which the message was sent, or 0 */
 	char reason[VCS_REASON_MAX + 1];
 };
 
@@ -77,9 +77,9 @@ struct vcs_fencing {
 	struct vcs_unfencing unfencing;
 	struct delayed_work actor;
 	struct delayed_work expiry;	/* expires idle pre-quorum fences */
-	u64 capable_generation;	/* view in which FENCE_CAPABLE was last sent */
-	bool capable_sent;	/* the value last advertised */
-	u64 may_act_since_ms;	/* 0 unless this node is a quorate, synchronized member */
+	u64 capable_generation;	/* generation in which FENCE_CAPABLE was last sent */
+	bool capable_sent;	/* whether this node last advertised that it can fence */
+	u64 may_act_since_ms;	/* when this node became quorate and synchronized, or 0 */
 	bool stopped;
 	u64 events;		/* change counter; waiters read it without the lock */
 	wait_queue_head_t waiters;

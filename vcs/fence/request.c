@@ -245,7 +245,7 @@ static int queue_confirmation_locked(struct vcs_fencing *fencing, u32 nodeid,
 	return err;
 }
 
-/* No fences are pending before the cluster has formed, but formation may be waiting for @nodeid. */
+/* Tell the provider that @nodeid is powered off, so that the cluster can form without it. */
 static int confirm_off_while_joining_locked(struct vcs_cluster *cluster, u32 nodeid)
 {
 	const struct vcs_provider *provider = cluster->provider;

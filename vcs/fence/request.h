@@ -15,7 +15,7 @@ u64 vcs_fence_check_lease_locked(struct vcs_fencing *fencing, const struct vcs_f
 
 /*
  * Like vcs_fence_node(), but for the incarnation of @nodeid that is currently a member. Returns
- * -ESTALE if @incarnation is not NULL and names a different one.
+ * -ESTALE if @incarnation is not NULL and differs from the member's incarnation.
  */
 int vcs_fence_member_locked(struct vcs_cluster *cluster, u32 nodeid,
 			    const u64 *incarnation, const char *reason);

@@ -22,7 +22,7 @@
 #include "request.h"
 #include "unfence.h"
 
-/* Long enough for a storage array to fail over. */
+/* How long a member may lack a disk before it is fenced; allows for a storage array failover. */
 #define DISKS_LOST_MS	30000
 
 static u64 boottime_ms(void)
@@ -91,7 +91,7 @@ static enum vcs_unfence_end unfence_end_mode_locked(struct vcs_cluster *cluster)
 
 	if (cluster->leave_how != VCS_LEAVE_HOW_CLEAN)
 		return VCS_UNFENCE_END_FAILED;
-	/* The other members did not acknowledge the leave. */
+	/* Keep the storage registration if the other members did not acknowledge the leave. */
 	if (cluster->error)
 		return VCS_UNFENCE_END_KEEP;
 	for (i = 0; i < list->nr; i++)
@@ -121,7 +121,7 @@ void vcs_unfence_stop(struct vcs_cluster *cluster)
 	}
 }
 
-/* If disks are configured, some method needs unfencing, so wait for all until each reports. */
+/* True if the method has yet to unfence this node. With disks=, so does one not yet started. */
 static bool unfence_is_pending(const struct vcs_cluster *cluster, u32 index)
 {
 	const struct vcs_unfence_method *um = &cluster->fences->unfencing.methods[index];

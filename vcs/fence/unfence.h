@@ -10,7 +10,7 @@ struct vcs_msg;
 /* Unfencing state of one fence method. Protected by cluster.lock. */
 struct vcs_unfence_method {
 	struct vcs_unfence shared;
-	/* holds a reference; NULL until unfence() is called */
+	/* holds a reference; NULL until its unfence() is called */
 	struct vcs_fence_method *method;
 	enum vcs_unfence_state state;
 	char text[VCS_TEXT_MAX + 1];
@@ -21,8 +21,8 @@ struct vcs_unfencing {
 	struct vcs_unfence_method methods[VCS_FENCE_METHODS_MAX];
 	bool agent_unfenced;
 	bool disk_unresponsive;
-	u64 lease_renewed_ms;	/* CLOCK_BOOTTIME; 0 if never renewed */
-	u64 disks_ok_since_ms;	/* CLOCK_BOOTTIME; 0 unless all disks are responding */
+	u64 lease_renewed_ms;	/* CLOCK_BOOTTIME of the last lease renewal, or 0 */
+	u64 disks_ok_since_ms;	/* CLOCK_BOOTTIME since which all disks respond, or 0 */
 };
 
 /* A snapshot of one fence method, for netlink and sysfs. */
@@ -34,9 +34,11 @@ struct vcs_fence_method_info {
 	enum vcs_unfence_state unfence_state;
 };
 
-/* Called by the actor work once this node is a quorate member, with no lock held. May sleep. */
+/* Start unfencing with each method. Call on a quorate member, with no lock held. May sleep. */
 void vcs_unfence_start(struct vcs_cluster *cluster);
-/* Call after the provider's leave(), with no lock held. May sleep. */
+/*
+ * End unfencing with each method. Call after the provider's leave(), with no lock held. May sleep.
+ */
 void vcs_unfence_stop(struct vcs_cluster *cluster);
 /* Return the name of a method, or "agent", that has yet to unfence this node; otherwise NULL. */
 const char *vcs_unfence_pending_locked(struct vcs_cluster *cluster);

@@ -30,9 +30,9 @@
 #define CANCELLED_MAX	16
 
 struct upcall {
-	struct list_head node;		/* sorted by request ID */
+	struct list_head node;		/* entry in upcalls, sorted by request ID */
 	struct vcs_fence_request *request;
-	struct net *net;		/* for comparison only */
+	struct net *net;		/* only compared, never dereferenced */
 	unsigned long deadline;
 	u64 cookie;
 	u32 owner;			/* socket that claimed the request; 0 if unclaimed */
@@ -40,7 +40,7 @@ struct upcall {
 
 /* A request that was cancelled after being claimed, kept to validate a late result. */
 struct cancelled_upcall {
-	struct net *net;		/* for comparison only */
+	struct net *net;		/* only compared, never dereferenced */
 	u64 id;				/* 0 if the entry is unused */
 	u64 cookie;
 	u64 incarnation;
@@ -84,7 +84,7 @@ static void upcall_insert_locked(struct upcall *upcall)
 	list_add(&upcall->node, &other->node);
 }
 
-/* Called when no daemon is left to claim the request. */
+/* End the request with an unknown result if it is unclaimed. Called when no daemon is left. */
 static void upcall_fail_if_unclaimed(struct net *net, const char *cluster, u64 id)
 {
 	struct upcall *upcall;
@@ -125,7 +125,7 @@ static int upcall_begin(struct vcs_fence_request *request)
 	spin_unlock_bh(&upcalls_lock);
 	/* The cluster remains valid until the request has completed or been cancelled. */
 	vcs_event_fence_ready(net, vcs_cluster_name(request->cluster), id, nodeid);
-	/* The last daemon may have exited before the request was added to the list. */
+	/* Check again, because the last daemon may have exited before the request was queued. */
 	if (!vcs_event_fence_has_daemon(net))
 		upcall_fail_if_unclaimed(net, vcs_cluster_name(request->cluster), id);
 	return 0;
@@ -219,7 +219,9 @@ int vcs_fence_upcall_accept(struct net *net, const char *cluster, u64 id,
 		goto unlock;
 	}
 	request = upcall->request;
-	/* The daemon waits for the fence delay before it runs its agents. */
+	/*
+	 * Extend the timeout by the fence delay, which the daemon waits out before its agents run.
+	 */
 	timeout_ms += request->delay_ms;
 	if (timeout_ms > upcall_ms_left(upcall)) {
 		upcall->deadline = jiffies + msecs_to_jiffies(timeout_ms);

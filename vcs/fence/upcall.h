@@ -44,7 +44,7 @@ int vcs_fence_upcall_get_target(struct net *net, const char *cluster, u64 id,
 /* Look up and forget a cancelled request that @owner had claimed. Returns false if not found. */
 bool vcs_fence_upcall_take_cancelled(struct net *net, u64 id, u64 cookie, u32 owner,
 				     u32 *nodeid, u64 *incarnation);
-/* The socket @owner was closed; offer the requests that it had claimed to other daemons. */
+/* Offer the requests claimed by the closed socket @owner to the other daemons. */
 void vcs_fence_upcall_release(struct net *net, u32 owner);
 /* If no daemon is listening any more, end all unclaimed requests. */
 void vcs_fence_upcall_fail_unclaimed(struct net *net);

@@ -29,7 +29,7 @@ struct vcs_change_buf *vcs_change_alloc_group(gfp_t gfp)
 	return vcs_change_alloc(2 * VCS_GROUP_MEMBERS_MAX, VCS_GROUP_SLOTS, gfp);
 }
 
-/* Clean leaves fill the array from the front, and failures fill it from the back. */
+/* Add a departed node. Clean leaves fill the array from the front, and failures from the back. */
 static void change_add_departed(struct vcs_change_buf *buf, u32 nodeid,
 				u64 incarnation, u32 reason)
 {

@@ -41,8 +41,8 @@ const struct vcs_slot *vcs_group_find_lagging(const struct vcs_group *group,
 }
 
 /*
- * Every member must report again that it has stopped, because it may have started since its last
- * report. A member that joins with this recovery has never started, so it counts as stopped.
+ * Begin a recovery. Every member must report again that it has stopped, because it may have started
+ * since its last report. A joining member has never started, so it counts as stopped.
  */
 static void group_begin_recovery(struct vcs_groups *groups, struct vcs_group *group)
 {
@@ -70,7 +70,9 @@ static void group_free_departed(struct vcs_groups *groups, struct vcs_group *gro
 	}
 }
 
-/* G5: keep departed members until now, because an aborted recovery must report them again. */
+/*
+ * Finish the recovery. Only now free departed slots: an aborted recovery reports them again (G5).
+ */
 static void group_finish_recovery(struct vcs_groups *groups, struct vcs_group *group)
 {
 	struct vcs_slot *slot;
@@ -83,7 +85,7 @@ static void group_finish_recovery(struct vcs_groups *groups, struct vcs_group *g
 		slot->is_new = false;
 }
 
-/* Returns true if any listener was admitted. New members do not receive held-back messages. */
+/* Make all joining listeners members, and return true if there were any. */
 static bool group_admit_joiners(struct vcs_group *group)
 {
 	struct vcs_slot *slot;
@@ -236,7 +238,7 @@ int vcs_groups_join(struct vcs_groups *groups, const char *name, u32 level,
 	return 0;
 }
 
-/* Returns true if the slot held a member, in which case the group needs a recovery. */
+/* Mark a member as departed, or free a joining slot. Returns true if a recovery is needed. */
 static bool slot_depart(struct vcs_groups *groups, struct vcs_slot *slot,
 			enum vcs_slot_state how)
 {
@@ -423,8 +425,8 @@ void vcs_group_set_read(const struct vcs_group *group, struct vcs_slot *slot, u6
 }
 
 /*
- * S2: a failed member may do I/O until it is fenced. The former members of a new group are unknown,
- * so its first recovery waits for all pending fences.
+ * True if @group must wait for a fence, because a failed member may still do I/O (S2). The former
+ * members of a new group are unknown, so its first recovery waits for all pending fences.
  */
 static bool group_waits_for_fence(const struct vcs_group *group,
 				  struct vcs_fence_list *fences, u32 *nodeid)

@@ -50,8 +50,8 @@ struct vcs_slot {
 	u8 state;		/* enum vcs_slot_state */
 	u8 step;		/* enum vcs_slot_step */
 	bool is_new;		/* has not been a member of a finished recovery */
-	u64 joined_seq;		/* the recovery in which the member joined */
-	u64 read;		/* last reported number of messages read */
+	u64 joined_seq;		/* sequence number of the member's first recovery */
+	u64 read;		/* number of messages that the member has reported as read */
 	bool withdrawn;		/* not replicated: the local listener has withdrawn */
 };
 
@@ -59,25 +59,25 @@ struct vcs_group {
 	char name[VCS_LISTENER_NAME_MAX + 1];	/* empty if this entry is unused */
 	u32 level;		/* enum vcs_level */
 	bool storage_fence_ok;	/* see struct vcs_listener */
-	u64 recovery_seq;	/* the latest recovery that has begun */
-	u64 finished_seq;	/* the latest recovery that has finished, or 0 */
+	u64 recovery_seq;	/* sequence number of the latest recovery */
+	u64 finished_seq;	/* sequence number of the latest finished recovery, or 0 */
 	u64 messages;		/* total number of messages made available to members */
-	u32 held;		/* messages held back until the recovery finishes */
+	u32 held;		/* number of messages held back until the recovery finishes */
 	struct vcs_slot slots[VCS_GROUP_SLOTS];
 };
 
-/* Reserve the other groups for locks and filesystems, so that clients cannot block mounts. */
+/* Limit on user-level groups, so that clients cannot use up the groups that mounts need. */
 #define VCS_USER_GROUPS_MAX	64
 
 struct vcs_groups {
 	/* The latest recovery sequence number. All groups share one sequence. */
 	u64 last_seq;
-	/* counts freed groups and slots; rejected joins retry when it changes */
+	/* total number of freed groups and slots; rejected joins are retried when it changes */
 	u64 nr_freed;
 	struct vcs_group groups[VCS_GROUPS_MAX];
 };
 
-/* The upper half of a recovery sequence number is the generation in which the recovery began. */
+/* Return the first recovery sequence number of @generation, which forms the upper 32 bits. */
 static inline u64 vcs_first_recovery_seq(u64 generation)
 {
 	return generation << 32;
@@ -101,7 +101,7 @@ static inline bool vcs_group_is_running(const struct vcs_group *group)
 struct vcs_group *vcs_groups_find(struct vcs_groups *groups, const char *name);
 /* Return the slot of a member or a joining listener, or NULL. */
 struct vcs_slot *vcs_group_find_slot(struct vcs_group *group, u32 nodeid, u64 incarnation);
-/* Return the slot of a listener that is a member, and store its group in *@group; or NULL. */
+/* Return the slot of a member listener and store its group in *@group, or return NULL. */
 struct vcs_slot *vcs_groups_find_member(struct vcs_groups *groups, u32 nodeid,
 					u64 incarnation, u32 listener,
 					struct vcs_group **group);
@@ -126,7 +126,7 @@ int vcs_groups_leave(struct vcs_groups *groups, u32 nodeid, u64 incarnation,
 /* Record that a member has reached @step. Returns -ESTALE unless recovery @seq is in progress. */
 int vcs_groups_set_step(struct vcs_groups *groups, u64 seq, u32 nodeid,
 			u64 incarnation, enum vcs_slot_step step);
-/* Begin a recovery that treats a member as new, because a new client has taken it over. */
+/* Begin a recovery that treats a member as new, after a new client has taken over its listener. */
 void vcs_group_resync(struct vcs_groups *groups, struct vcs_group *group,
 		      struct vcs_slot *slot);
 /*
@@ -148,7 +148,7 @@ void vcs_groups_new_view(struct vcs_groups *groups, u64 generation,
  * it arrives during a recovery, all members hold it back until the recovery finishes.
  */
 
-/* Return the first member with too many unread messages, or NULL. It blocks all senders. */
+/* Return the first member whose unread messages block all senders, or NULL. */
 const struct vcs_slot *vcs_group_slow_reader(const struct vcs_group *group);
 bool vcs_group_may_send(const struct vcs_group *group, u64 seq);
 /* Account for a delivered message. Returns -ESTALE if its recovery is no longer in progress. */
@@ -175,7 +175,7 @@ enum vcs_wait_cond vcs_group_wait_cond(const struct vcs_groups *groups,
 enum vcs_next_cb {
 	VCS_NEXT_NONE,
 	VCS_NEXT_STOP,
-	VCS_NEXT_START,		/* once no wait condition applies */
+	VCS_NEXT_START,		/* call start() once no wait condition applies */
 	VCS_NEXT_FINISH,
 };
 
@@ -190,7 +190,7 @@ enum vcs_next_cb vcs_member_next_cb(enum vcs_phase phase, u64 seq,
 enum vcs_slot_step vcs_member_step_to_report(enum vcs_phase phase, u64 seq,
 					     const struct vcs_group *group,
 					     const struct vcs_slot *slot);
-/* An observer has no group; its recovery sequence number, @view_seq, follows from the view. */
+/* Return the next callback for an observer. @view_seq is the current view's sequence number. */
 enum vcs_next_cb vcs_observer_next_cb(enum vcs_phase phase, u64 seq, u64 view_seq);
 
 #endif /* _VCS_LISTENER_GROUP_H */

@@ -153,7 +153,7 @@ u32 vcs_groups_info_locked(struct vcs_cluster *cluster,
 	u32 nr = 0;
 
 	lockdep_assert_held(&cluster->lock);
-	if (cluster->leaving) /* the state is no longer kept up to date */
+	if (cluster->leaving) /* the group state is stale during teardown */
 		return 0;
 	vcs_groups_for_each(group, cluster->groups) {
 		vcs_group_for_each(slot, group) {
@@ -242,7 +242,7 @@ static void receive_leaves_locked(struct vcs_cluster *cluster,
 	}
 }
 
-/* Reports for an earlier recovery are ignored. */
+/* Apply a batch of recovery progress reports. Reports for an earlier recovery are ignored. */
 static void receive_steps_locked(struct vcs_cluster *cluster,
 				 const struct vcs_member *from,
 				 const struct vcs_bytes *bytes)
@@ -257,7 +257,7 @@ static void receive_steps_locked(struct vcs_cluster *cluster,
 	}
 }
 
-/* Drop the earlier messages: the state that the new client receives already includes them. */
+/* Complete a resync, and drop the earlier messages, which the new client's state will include. */
 static void complete_resync_locked(struct vcs_cluster *cluster, u32 listener)
 {
 	struct vcs_listener_state *st = vcs_listener_find_locked(cluster, listener);
@@ -268,7 +268,7 @@ static void complete_resync_locked(struct vcs_cluster *cluster, u32 listener)
 	st->needs_resync = false;
 }
 
-/* Once a local batch has been delivered, the next batch of that type may be sent. */
+/* If the delivered batch came from this node, allow the next batch of that type to be sent. */
 static void batch_delivered_locked(const struct vcs_cluster *cluster, u32 nodeid,
 				   u64 *generation)
 {
@@ -568,7 +568,9 @@ static int batch_send_locked(struct vcs_cluster *cluster,
 	return vcs_outbox_send_locked(cluster, &msg);
 }
 
-/* After a rejection, retry only when the view has changed or a group or slot has been freed. */
+/*
+ * Add a join request. A rejected join is retried only after a view change or a freed slot or group.
+ */
 static void report_join_locked(struct vcs_listener_state *st, u64 generation,
 			       struct group_batch *joins)
 {
@@ -591,7 +593,7 @@ static void report_step_locked(struct vcs_listener_state *st,
 		batch_add_step(steps, group->recovery_seq, step);
 }
 
-/* Report at half of the flow control limit, so that senders are not normally blocked. */
+/* Report the read count each time it advances by half the limit, so that senders rarely block. */
 static void report_read_locked(struct vcs_listener_state *st, u64 generation,
 			       const struct vcs_group *group,
 			       const struct vcs_slot *slot)
@@ -648,7 +650,7 @@ static void report_listeners_locked(struct vcs_cluster *cluster, u64 generation)
 		listeners->steps_generation = generation;
 }
 
-/* A withdrawn listener may still start I/O until its running callback has returned. */
+/* True if the listener is registered and has not withdrawn, or is still running a callback. */
 static bool listener_may_do_io_locked(struct vcs_cluster *cluster, u32 number)
 {
 	const struct vcs_listener_state *st;
@@ -658,7 +660,8 @@ static bool listener_may_do_io_locked(struct vcs_cluster *cluster, u32 number)
 }
 
 /*
- * Shutdown removes devices first. After that, an I/O error does not prove that the I/O has ended.
+ * True during system shutdown. Devices are removed first, so an I/O error then does not prove that
+ * the I/O has ended.
  */
 static bool system_is_shutting_down(void)
 {

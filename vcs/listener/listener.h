@@ -24,12 +24,12 @@ struct vcs_listener_info {
 	char name[VCS_LISTENER_NAME_MAX + 1];
 	enum vcs_level level;
 	enum vcs_phase phase;
-	u64 recovery_seq;	/* of the last start(), or 0 */
-	u64 since_ms;		/* time spent in this phase, or in the client's wait */
+	u64 recovery_seq;	/* sequence number of the last start(), or 0 */
+	u64 since_ms;		/* time spent in this phase, or in the client's wait condition */
 	/*
-	 * Empty; the listener's own "stop", "start" or "release"; "client"; a wait condition set by
-	 * the client; "read:N" for a slow reader; or a condition from
-	 * listener_is_blocked_locked().
+	 * What the listener waits for: "" for nothing; "stop", "start" or "release" for its own
+	 * callback; "client"; a wait condition set by the client; "read:N" for a slow reader; or a
+	 * condition from listener_is_blocked_locked().
 	 */
 	char waiting_for[VCS_LISTENER_NAME_MAX + 16];
 };

@@ -31,7 +31,7 @@ void vcs_messages_purge_locked(struct vcs_listener_state *st);
 /* Empty the inbox, except for held-back messages. @group may be NULL. */
 void vcs_messages_resync_locked(struct vcs_listener_state *st,
 				const struct vcs_group *group);
-/* Call before start(). */
+/* Drop the messages of aborted recoveries and departed members. Call before start(). */
 void vcs_messages_drop_stale_locked(struct vcs_listener_state *st,
 				    const struct vcs_group *group);
 

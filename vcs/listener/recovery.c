@@ -29,7 +29,7 @@
 #include "message.h"
 #include "recovery.h"
 
-/* G2: quorum that was reported for an earlier view does not apply to the current one. */
+/* True if quorum was reported for the current view; an earlier report does not count (G2). */
 static bool view_is_quorate_locked(struct vcs_cluster *cluster)
 {
 	return cluster->quorate &&
@@ -170,12 +170,14 @@ static void fence_unstopped_member_locked(struct vcs_listener_state *st)
 		"%s, but not fenced because the cluster would lose quorum", reason);
 }
 
-/* A blocked listener's wait condition can change, so recheck it periodically. */
+/*
+ * Interval for rechecking a blocked listener after its timeout, as its wait condition can change.
+ */
 #define TIMEOUT_RECHECK_MS	1000
 
 /*
- * When waiting for other members, measure from the start of the current recovery, for which they
- * must stop again. Time without quorum does not count, because they cannot report then.
+ * Return the time until @st times out. A wait for other members is measured from the start of the
+ * current recovery. Time without quorum does not count, because they cannot report progress then.
  */
 static s64 timeout_remaining_ms(const struct vcs_listener_state *st)
 {
@@ -198,7 +200,7 @@ static void timeout_schedule_locked(struct vcs_cluster *cluster)
 		vcs_cluster_put(cluster);
 }
 
-/* Use mod_delayed_work(), because the work may already be queued for a later time. */
+/* Run the timeout work in @ms, even if it is already queued for a later time. */
 static void timeout_reschedule_locked(struct vcs_cluster *cluster, s64 ms)
 {
 	vcs_cluster_hold(cluster);
@@ -228,7 +230,7 @@ static bool listener_blocks_group(const struct vcs_listener_state *st)
 	       (st->in_callback || st->phase != VCS_PHASE_STARTING);
 }
 
-/* Returns the delay until the next scan in ms, or 0 if none is needed. */
+/* Handle expired timeouts. Returns the delay until the next scan in ms, or 0 if none is needed. */
 static s64 timeout_scan_locked(struct vcs_cluster *cluster, bool *blocks_group)
 {
 	struct vcs_listener_state *st;
@@ -349,7 +351,7 @@ void vcs_listener_cancel_start_locked(struct vcs_listener_state *st)
 		listener_revoke_start_locked(st);
 }
 
-/* This is the last log entry for a failure; its timestamp shows how long the group was blocked. */
+/* Log the recovery from each failed node. The timestamp shows how long the group was blocked. */
 static void log_recovered_locked(const struct vcs_listener_state *st)
 {
 	const struct vcs_change *change = &st->change->change;
@@ -361,7 +363,7 @@ static void log_recovered_locked(const struct vcs_listener_state *st)
 			"listener %s has recovered from the node's failure", st->name);
 }
 
-/* For an observer, the finished view becomes the base of the next change. */
+/* Enter the running phase. An observer saves the view as the base of its next change. */
 static void listener_finish_locked(struct vcs_listener_state *st)
 {
 	if (vcs_is_observer(st)) {
@@ -399,7 +401,7 @@ static enum vcs_call listener_begin_call_locked(struct vcs_listener_state *st)
 	enum vcs_call call = st->unregistering ? VCS_CALL_NONE : st->call;
 
 	if (!st->unregistering && message_precedes_call_locked(st, call)) {
-		if (st->reading) /* resumed by vcs_listener_message_done() */
+		if (st->reading) /* wait for vcs_listener_message_done() */
 			return VCS_CALL_NONE;
 		st->reading = vcs_message_next_locked(st);
 		list_del(&st->reading->node);
@@ -540,7 +542,7 @@ static void listener_run_callbacks(struct vcs_listener_state *st)
 	memalloc_noio_restore(noio);
 }
 
-/* Returns true, once, if the listener unregistered from within a callback. */
+/* Returns true if the listener unregistered from within a callback, and clears that flag. */
 static bool test_and_clear_self_unregistered(struct vcs_listener_state *st)
 {
 	bool in_callback;
@@ -653,7 +655,7 @@ static enum vcs_next_cb listener_next_cb_locked(struct vcs_listener_state *st)
 	return vcs_member_next_cb(st->phase, st->recovery_seq, group, slot);
 }
 
-/* A withdrawn listener's slot is freed when the other members have recovered its state. */
+/* Queue finish() for a withdrawn listener once the other members have recovered its state. */
 static void advance_withdrawn_locked(struct vcs_listener_state *st)
 {
 	struct vcs_cluster *cluster = st->cluster;
@@ -695,7 +697,7 @@ static int listener_advance_locked(struct vcs_listener_state *st)
 	return 0;
 }
 
-/* Returns -ENOMEM if the caller must retry. */
+/* Advance all listeners and report their progress. Returns -ENOMEM if the caller must retry. */
 static int listeners_advance_locked(struct vcs_cluster *cluster)
 {
 	struct vcs_listener_state *st;

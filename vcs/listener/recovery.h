@@ -6,7 +6,7 @@
 #include "state.h"
 
 void vcs_listener_work(struct vcs_callback_work *work);
-/* A new client has taken over the listener: stop it and begin a recovery in which it is new. */
+/* After a new client has taken over, stop the listener and have it recover as a new member. */
 void vcs_listener_resync(struct vcs_listener *listener);
 /* Set the wait condition that is shown for the listener's client; "" clears it. */
 void vcs_listener_set_client_wait(struct vcs_listener *listener, const char *wait_cond);

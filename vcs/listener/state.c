@@ -14,7 +14,7 @@
 #include "core/subsys.h"
 #include "state.h"
 
-/* Shorter waits for a reader are normal flow control. */
+/* How long a slow reader must block the outbox before this is shown as a wait condition. */
 #define BLOCKED_MS	1000
 
 bool vcs_listener_name_valid(const char *name)
@@ -130,7 +130,7 @@ struct vcs_slot *vcs_groups_local_slot_locked(struct vcs_cluster *cluster,
 	return slot && slot->listener == listener ? slot : NULL;
 }
 
-/* While the listener waits for the cluster, the core's wait condition takes precedence. */
+/* True if the client's wait condition is shown. That of a blocked listener takes precedence. */
 static bool client_wait_applies(const struct vcs_listener_state *st)
 {
 	bool blocked = st->phase == VCS_PHASE_BLOCKED ||
@@ -145,7 +145,7 @@ static const char *listener_wait_cond(const struct vcs_listener_state *st)
 }
 
 /*
- * The node whose unread messages have blocked the outbox of @st for at least a second, or 0.
+ * Return the node whose unread messages have blocked the outbox of @st for at least a second, or 0.
  * Sets @since to when the oldest message was queued.
  */
 static u32 outbox_blocked_by_locked(const struct vcs_listener_state *st, ktime_t *since)

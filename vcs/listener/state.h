@@ -28,7 +28,7 @@ struct vcs_group_message {
 	struct list_head node;
 	u64 recovery_seq;		/* 0 for an ordinary message */
 	u64 order;			/* outbox: per-listener sequence number */
-	u64 sent_generation;		/* outbox: view in which it was submitted, or 0 */
+	u64 sent_generation;		/* outbox: generation in which it was submitted, or 0 */
 	u64 after_seq;			/* inbox: deliver after this recovery has finished */
 	u64 incarnation;		/* inbox: the sender's incarnation */
 	ktime_t queued;			/* outbox: when it was queued */
@@ -44,14 +44,14 @@ struct vcs_listener_state {
 	struct vcs_listener *listener;	/* owned by the consumer; valid until release() */
 	const struct vcs_listener_ops *ops;
 	struct module *owner;
-	struct net *net;		/* active reference; NULL for an observer */
+	struct net *net;		/* holds a reference; NULL for an observer */
 	char name[VCS_LISTENER_NAME_MAX + 1];
 	enum vcs_level level;
 	bool storage_fence_ok;
 	bool self_fence;
 	u32 number;			/* registration number, as in vcs_slot.listener */
 	struct vcs_callback_work work;	/* holds a reference while queued */
-	struct lockdep_map calls;	/* held across callbacks */
+	struct lockdep_map calls;	/* lockdep annotation, held across callbacks */
 
 	/* The remaining fields are protected by cluster.lock. */
 	struct list_head node;
@@ -62,20 +62,20 @@ struct vcs_listener_state {
 	bool timed_out;			/* a timeout was handled in this phase */
 	bool unregistering;		/* no further callback may begin */
 	bool unregistered_in_callback;
-	bool recovered;			/* after a withdrawal: finish() was queued or called */
+	bool recovered;			/* the other members have recovered from its withdrawal */
 	bool needs_resync;		/* a client took over; GROUP_RESYNC is not delivered yet */
-	u64 recovery_seq;		/* of the last start() */
-	u64 finished_seq;		/* of the last finish(); reset to 0 by stop() */
+	u64 recovery_seq;		/* sequence number of the last start() */
+	u64 finished_seq;		/* sequence number of the last finish(); 0 after stop() */
 	u64 seen_seq;			/* the group's recovery_seq when last checked */
 	ktime_t seen_since;		/* when @seen_seq last changed */
-	struct vcs_change_buf *change;	/* in use by the consumer during a start */
+	struct vcs_change_buf *change;	/* argument of start(); in use until the start ends */
 	char waiting_for[VCS_LISTENER_NAME_MAX + 16];
 	/* The wait condition set by a user-space client, or "client" if no client is attached. */
 	char client_wait[VCS_NAME_MAX + 1];
 	ktime_t client_wait_since;
 
 	/* Group messages; see message.c. */
-	struct list_head outbox;	/* sent, but not yet delivered locally */
+	struct list_head outbox;	/* messages sent but not yet delivered locally */
 	struct list_head inbox;
 	struct vcs_group_message *reading;	/* passed to message() and not completed yet */
 	u64 nr_sent;
@@ -84,11 +84,11 @@ struct vcs_listener_state {
 	const struct vcs_view *last_view;
 
 	/* Progress of the reports to the group; see group_proto.c. */
-	u64 rejected_generation;	/* view in which the join was rejected */
-	u64 rejected_nr_freed;		/* vcs_groups.nr_freed at that time */
-	u64 reported_read_generation;	/* view in which @reported_read was sent */
+	u64 rejected_generation;	/* generation in which the join was rejected */
+	u64 rejected_nr_freed;		/* vcs_groups.nr_freed when the join was rejected */
+	u64 reported_read_generation;	/* generation in which @reported_read was sent */
 	u64 reported_read;
-	u64 resync_generation;		/* view in which GROUP_RESYNC was sent */
+	u64 resync_generation;		/* generation in which GROUP_RESYNC was sent */
 };
 
 struct vcs_listeners {
@@ -96,7 +96,7 @@ struct vcs_listeners {
 	struct list_head list;		/* sorted by name */
 	u32 nr_registered;		/* total number of registrations so far */
 	u32 nr_stateful;		/* stateful listeners that have not been released */
-	/* For each batch type, the view in which a batch is in flight, or 0. */
+	/* For each batch type, the generation in which the undelivered batch was sent, or 0. */
 	u64 joins_generation;
 	u64 leaves_generation;
 	u64 steps_generation;

@@ -24,8 +24,8 @@
 
 #define NOTIFY_RETRY_MS	20
 /*
- * The client timeout is counted in ticks. If the whole machine is paused, as a VM can be, the jump
- * in time then costs the client only one tick.
+ * The watchdog runs this many times per client timeout. It counts its runs ("ticks") instead of
+ * elapsed time, so a paused VM uses up only one interval.
  */
 #define WATCHDOG_TICKS	10
 
@@ -39,7 +39,7 @@ enum client_state {
 
 struct vcs_user {
 	struct kref ref;
-	struct list_head node;		/* users_lock; empty once unregistered */
+	struct list_head node;		/* protected by users_lock; empty once unregistered */
 	struct vcs_listener listener;
 	struct vcs_cluster *cluster;	/* holds a reference */
 	char name[VCS_LISTENER_NAME_MAX + 1];
@@ -48,7 +48,7 @@ struct vcs_user {
 
 	struct mutex client_lock;	/* protects the next two fields */
 	bool dirty;			/* the client has state that needs recovery */
-	u32 idle_ticks;			/* watchdog ticks without a client operation */
+	u32 idle_ticks;			/* watchdog runs since the last client operation */
 
 	struct mutex lock;		/* protects the remaining fields */
 	u32 timeout_ms;
@@ -57,11 +57,11 @@ struct vcs_user {
 	u64 cookie;
 	bool notified;			/* a notification was sent since the last fetch */
 	enum client_state client_state;
-	bool withdrawn;			/* only finish() or evicted() follows */
+	bool withdrawn;			/* withdrew; only finish() or evicted() may follow */
 	bool evicted;
 	unsigned long pending;		/* bitmap of unacknowledged enum vcs_listener_cb */
-	enum vcs_listener_cb unacked;	/* fetched but not yet acknowledged */
-	u64 number;			/* number of the last callback fetched */
+	enum vcs_listener_cb unacked;	/* callback fetched but not yet acknowledged */
+	u64 number;			/* sequence number of the last callback fetched */
 	u64 finished_seq;
 	const struct vcs_change *change;	/* valid until the start completes or is aborted */
 	u32 from;
@@ -142,7 +142,7 @@ static int user_stop(struct vcs_listener *listener)
 	__clear_bit(VCS_LISTENER_CB_START, &user->pending);
 	user->change = NULL;
 	stopped = user->client_state == CLIENT_STOPPED || user->withdrawn;
-	/* A pending message belongs to a recovery whose start the client never fetched. */
+	/* Drop a pending message if the client never fetched the start of its recovery. */
 	stale = stopped && __test_and_clear_bit(VCS_LISTENER_CB_MESSAGE, &user->pending);
 	if (stale && user->unacked == VCS_LISTENER_CB_MESSAGE)
 		user->unacked = VCS_LISTENER_CB_NONE;
@@ -167,7 +167,7 @@ static int user_start(struct vcs_listener *listener, const struct vcs_change *ch
 	return -EINPROGRESS;
 }
 
-/* Without a client, drop the callback; the next client resyncs. */
+/* Queue finish() for the client. Without a client, drop it; the next client resynchronizes. */
 static void user_finish(struct vcs_listener *listener, u64 seq)
 {
 	struct vcs_user *user = to_user(listener);
@@ -238,7 +238,7 @@ static void user_unregister(struct vcs_user *user)
 	mutex_lock(&user->lock);
 	user->pending = 0;
 	mutex_unlock(&user->lock);
-	/* The module may be unloaded from here on, so leave no delayed work behind. */
+	/* Cancel the delayed work, because the module may be unloaded from here on. */
 	if (cancel_delayed_work(&user->notify_work))
 		user_put(user);
 	if (cancel_delayed_work(&user->watchdog_work))
@@ -246,7 +246,7 @@ static void user_unregister(struct vcs_user *user)
 	user_put(user);
 }
 
-/* A listener whose clients never fetched a start callback has no state to recover. */
+/* True if the client is dirty and a start was fetched; otherwise there is no state to recover. */
 static bool user_is_dirty(struct vcs_user *user)
 {
 	bool started;
@@ -431,7 +431,7 @@ static bool match_orphan_locked(const struct vcs_user *user, const void *cluster
 	return user->cluster == cluster && !user->sk;
 }
 
-/* Enforce the group limits early: excess listeners could never join, and would slow down scans. */
+/* True if another listener fits the group limits. Excess listeners could never join a group. */
 static bool user_within_limits(const struct vcs_cluster *cluster, enum vcs_level level)
 {
 	const struct vcs_user *user;
@@ -491,7 +491,7 @@ int vcs_user_listen(struct vcs_cluster *cluster, const char *name,
 		   user->listener.self_fence != options->self_fence) {
 		err = -EINVAL;
 	} else if (!user->listener.state) {
-		err = -EAGAIN;	/* being unregistered */
+		err = -EAGAIN;	/* the listener is being unregistered */
 	} else {
 		user_take_over(user, options->timeout_ms, sk, port, cookie, last_start);
 	}
@@ -745,7 +745,7 @@ int vcs_user_leave(u64 cookie)
 }
 EXPORT_SYMBOL_IF_KUNIT(vcs_user_leave);
 
-/* Drop any pending message; the state that the next client receives includes its effect. */
+/* Detach a client whose socket is closed. Drop its pending message; the next client resyncs. */
 static void user_client_closed(struct vcs_user *user)
 {
 	struct sock *sk = NULL;
@@ -796,7 +796,7 @@ u32 vcs_users_release_orphans(struct vcs_cluster *cluster)
 	while ((user = user_find_get(match_orphan_locked, cluster))) {
 		mutex_lock(&user->client_lock);
 		if (user_is_orphan(user)) {
-			/* S5: I/O that the client started may still be in progress. */
+			/* S5: the client's I/O may still be in progress, so require a fence. */
 			vcs_incarnation_mark_unsafe(cluster);
 			user_unregister(user);
 			nr++;

@@ -21,7 +21,8 @@ struct vcs_user_options {
 	enum vcs_level level;
 	bool storage_fence_ok;		/* see struct vcs_listener */
 	bool self_fence;		/* see struct vcs_listener */
-	bool dirty;			/* initial value; takes effect with the first start() */
+	/* initial dirty state; takes effect with the first start() */
+	bool dirty;
 	u32 timeout_ms;			/* time allowed for the client to respond or be replaced */
 };
 
@@ -29,9 +30,9 @@ struct vcs_user_options {
 struct vcs_user_call {
 	enum vcs_listener_cb call;
 	u64 number;
-	u64 recovery_seq;			/* START, FINISH */
-	const struct vcs_change *change;	/* START */
-	u32 nodeid;				/* MESSAGE: the sender */
+	u64 recovery_seq;			/* for START and FINISH */
+	const struct vcs_change *change;	/* for START */
+	u32 nodeid;				/* for MESSAGE: the sender */
 	const void *data;
 	size_t len;
 };

@@ -2,12 +2,12 @@
 /*
  * Joining a cluster: from the request to the call of the provider's join().
  *
- * Locking: cluster names are unique within a namespace, under vcs_net.lock. A cluster becomes
- * VCS_CLUSTER_LEFT and is unlisted in a single critical section of that lock. Everything else is
- * under cluster.lock, which join_work drops to load a module or call the provider.
+ * Locking: vcs_net.lock keeps cluster names unique within a namespace. A cluster becomes
+ * VCS_CLUSTER_LEFT and is unregistered in a single critical section of that lock. cluster.lock
+ * protects everything else; join_work drops it to load a module or call the provider.
  *
- * In the LOADING state, join_work owns nothing but its cluster reference, and teardown does not
- * wait for it, because the module being loaded may itself be waiting for a namespace to exit.
+ * In the LOADING state, join_work owns nothing but its cluster reference. Teardown does not wait
+ * for the work then, because the module being loaded may itself be waiting for a namespace to exit.
  */
 #include <linux/capability.h>
 #include <linux/mm.h>
@@ -87,8 +87,8 @@ static int provider_join(struct vcs_cluster *cluster, const struct vcs_join_args
 }
 
 /*
- * A missing fence method is not an error, because its module can be loaded later. Log it anyway, or
- * a misspelled name would go unnoticed until the first fence. May load modules.
+ * Loads the configured fence methods and logs those that are missing, so that a misspelled name is
+ * noticed before the first fence. This is not an error, because the module can be loaded later.
  */
 static void check_fence_methods(struct vcs_cluster *cluster)
 {
@@ -129,7 +129,7 @@ static void join_work(struct work_struct *work)
 	if (join_begin(cluster, provider)) {
 		provider = NULL;
 		err = provider_join(cluster, &args);
-		/* The provider's leave() is not called before join_end(). */
+		/* This cannot race with the provider's leave(), which waits for join_end(). */
 		if (!err)
 			vcs_admin_ops()->provider_joined(cluster);
 		join_end(cluster, err);
@@ -142,7 +142,7 @@ static void join_work(struct work_struct *work)
 	vcs_cluster_put(cluster);
 }
 
-/* On failure, the final vcs_cluster_put() frees the subsystems that were set up. */
+/* Sets up all subsystems. On failure, the final vcs_cluster_put() frees those already set up. */
 static int cluster_setup_subsys(struct vcs_cluster *cluster)
 {
 	int err;
@@ -275,7 +275,7 @@ static int name_conflict_errno(const struct vcs_cluster *cluster,
 	}
 }
 
-/* On success the cluster is visible, pins this module, and is unregistered by its teardown. */
+/* Makes the cluster visible and queues its join. It then pins this module until its teardown. */
 static int cluster_register_locked(struct vcs_net *vn, struct vcs_cluster *cluster)
 {
 	struct vcs_cluster *other, *ended;

@@ -4,8 +4,8 @@
  *
  * All of these take the same path. vcs_cluster_teardown_locked() blocks upcalls and new listeners,
  * atomically with the check for stateful listeners. leave_work then shuts down the subsystems,
- * calls the provider's teardown_run() and releases the provider. Once no stateful listener remains,
- * the cluster becomes VCS_CLUSTER_LEFT and is removed from the namespace's list and from sysfs. If
+ * calls the provider's leave() and releases the provider. Once no stateful listener remains, the
+ * cluster becomes VCS_CLUSTER_LEFT and is removed from the namespace's list and from sysfs. If
  * there are stateful listeners, the provider leaves first, so that the other members see this node
  * fail, and the cluster name stays in use until those listeners have unregistered.
  *
@@ -14,8 +14,8 @@
  * this node remains a member, but accepts neither new listeners nor joining nodes.
  *
  * An ended cluster is kept with its log, so that an administrator can investigate an eviction. It
- * is dropped when its name is joined again, when newer ones fill the list, or with its namespace.
- * Only queries find it, and it does not pin the module.
+ * is dropped when a cluster of that name is joined again, when newer ended clusters fill the list,
+ * or when its namespace exits. Only queries find it, and it does not pin the module.
  *
  * Locking: cluster.lock protects the flags and the state. vcs_net.lock, taken first, protects the
  * lists, which hold a reference to each cluster. The provider is called with neither lock held.
@@ -155,7 +155,7 @@ void vcs_cluster_teardown_locked(struct vcs_cluster *cluster,
 	cluster->leaving = true;
 	complete(&cluster->leave_ready);
 	cluster->upcalls_closed = true;
-	/* G6: the other members must see this node fail, so that they recover its state. */
+	/* G6: if there is state to recover, make the other members see this node fail. */
 	cluster->leave_how = stateful || vcs_groups_withdrawal_pending_locked(cluster) ?
 			     VCS_LEAVE_HOW_FAIL : how;
 	WRITE_ONCE(cluster->quorate, false);
@@ -249,7 +249,9 @@ bool vcs_cluster_is_stateful(struct vcs_cluster *cluster)
 }
 EXPORT_SYMBOL_IF_KUNIT(vcs_cluster_is_stateful);
 
-/* Print the reason on the console, because no log will be flushed after this. */
+/*
+ * Panics or reboots. Prints the reason to the console first, because no log is flushed afterwards.
+ */
 static void self_fence(enum vcs_on_eviction policy, const char *cluster,
 		       const char *reason)
 {
@@ -297,9 +299,8 @@ void vcs_cluster_evict_locked(struct vcs_cluster *cluster, const char *reason)
 }
 
 /*
- * S7: a stopped consumer may still write back its caches. In a restored or cloned VM, those caches
- * belong to a node that was fenced or is running elsewhere, so reboot unless on_eviction= specifies
- * otherwise.
+ * S7: reboot unless on_eviction= specifies otherwise. A stopped consumer may still write back its
+ * caches, and in a restored or cloned VM they belong to a node that was fenced or runs elsewhere.
  */
 void vcs_cluster_vmfork_locked(struct vcs_cluster *cluster)
 {
@@ -308,7 +309,7 @@ void vcs_cluster_vmfork_locked(struct vcs_cluster *cluster)
 	if (policy == VCS_ON_EVICTION_DEFAULT)
 		policy = cluster->may_reboot ? VCS_ON_EVICTION_REBOOT :
 					       VCS_ON_EVICTION_STOP;
-	/* If the VM was saved after an eviction, remaining listeners may have dirty caches. */
+	/* Self-fence even if already evicted: the remaining listeners may have dirty caches. */
 	if (cluster->leaving && policy != VCS_ON_EVICTION_STOP &&
 	    vcs_listeners_nr_stateful_locked(cluster))
 		vcs_self_fence(policy, cluster->name,
@@ -343,7 +344,7 @@ static void provider_leave(struct vcs_cluster *cluster)
 	vcs_provider_put(provider);
 }
 
-/* Returns false if stateful listeners remain, or if the cluster has already ended. */
+/* Enters the LEFT state. Returns false if stateful listeners remain or it has already ended. */
 static bool cluster_set_left(struct vcs_cluster *cluster, bool net_exiting)
 {
 	bool left;
@@ -361,7 +362,9 @@ static bool cluster_set_left(struct vcs_cluster *cluster, bool net_exiting)
 	return left;
 }
 
-/* vn->lock is held throughout, so a join that reacts to the LEFT event finds the name unused. */
+/*
+ * Ends the cluster under vn->lock, so a join that reacts to the LEFT event finds the name unused.
+ */
 static void cluster_unregister(struct vcs_net *vn, struct vcs_cluster *cluster,
 			       bool net_exiting)
 {
@@ -387,7 +390,7 @@ static void cluster_unregister(struct vcs_net *vn, struct vcs_cluster *cluster,
 		module_put(THIS_MODULE);
 }
 
-/* Returns true once teardown has begun, which requeues leave_work. */
+/* Begins teardown, which requeues leave_work. Returns false if state must be sent first. */
 static bool teardown_try_begin_locked(struct vcs_cluster *cluster, bool timed_out)
 {
 	bool unsent = !cluster->leaving && has_unsent_state_locked(cluster);
@@ -505,7 +508,7 @@ void vcs_clusters_net_exit(struct vcs_net *vn)
 		cluster_unregister(vn, cluster, true);
 		vcs_cluster_put(cluster);
 	}
-	/* The work that unlisted the last cluster may still be unlocking vn->lock. */
+	/* Wait for the work that unregistered the last cluster, which may still be using @vn. */
 	wait_var_event(&vn->leaving, !atomic_read(&vn->leaving));
 	vcs_ended_drop_all(vn);
 }

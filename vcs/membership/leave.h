@@ -12,7 +12,7 @@ void vcs_ended_drop_locked(struct vcs_net *vn, struct vcs_cluster *cluster);
 struct vcs_cluster *vcs_cluster_get_or_ended(struct net *net, const char *name);
 void vcs_ended_drop_all(struct vcs_net *vn);
 
-/* Makes vcs_reboot_wait() wait for @cluster to end. Returns false if it already does. */
+/* Makes vcs_reboot_wait() wait for @cluster to end. Returns false if it was already added. */
 bool vcs_reboot_wait_add(struct vcs_cluster *cluster);
 /* Stops waiting for @cluster, because it has ended or cannot be left. */
 void vcs_reboot_wait_del(struct vcs_cluster *cluster);

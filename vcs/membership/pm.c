@@ -39,7 +39,7 @@ static void for_all_clusters(cluster_fn fn, void *arg)
 	up_read(&net_rwsem);
 }
 
-/* -ESHUTDOWN means that a leave is already in progress, so wait for that one too. */
+/* Starts a leave for the reboot to wait for. -ESHUTDOWN means that one is already in progress. */
 static void leave_for_reboot(struct vcs_cluster *cluster, void *arg)
 {
 	int err;
@@ -84,7 +84,7 @@ static int suspend_notify(struct notifier_block *nb, unsigned long action, void 
 {
 	bool stateful = false;
 
-	/* Restoring a hibernation image replaces the running kernel. */
+	/* Also veto restoring a hibernation image, which replaces the running kernel. */
 	if (action == PM_SUSPEND_PREPARE || action == PM_HIBERNATION_PREPARE ||
 	    action == PM_RESTORE_PREPARE)
 		for_all_clusters(check_suspend_allowed, &stateful);
@@ -104,9 +104,9 @@ static void evict_after_vmfork(struct vcs_cluster *cluster, void *arg)
 }
 
 /*
- * S6: this VM is a copy of the member. The original may still be running, or the cluster has fenced
- * it and moved on. Only a storage reservation can block the writes that were queued in the snapshot
- * or issued since the restore.
+ * Evict this node from all clusters, because the VM is now a copy of the member (S6). The original
+ * may still be running, or may have been fenced. Only a storage reservation can block the writes
+ * that were queued in the snapshot or issued since the restore.
  */
 static int vmfork_notify(struct notifier_block *nb, unsigned long action, void *data)
 {

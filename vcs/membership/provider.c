@@ -178,7 +178,7 @@ static int view_validate_locked(struct vcs_cluster *cluster,
 	return err;
 }
 
-/* -ENOMEM may be retried; any other error is final. */
+/* Validates and installs a view. -ENOMEM may be retried; any other error is final. */
 static int view_publish_locked(struct vcs_cluster *cluster,
 			       const struct vcs_view_update *update,
 			       struct vcs_view **fresh, const char **reason)
@@ -215,7 +215,7 @@ int vcs_try_publish_view(struct vcs_cluster *cluster,
 	if (err == -ENOMEM)
 		*reason = "out of memory; publish the same view again";
 	vcs_view_put(fresh);
-	/* Best effort: without a spare view, the next view change may have to wait for memory. */
+	/* Replenish the spare view. If this fails, the next view change may wait for memory. */
 	vcs_view_reserve(cluster, nr);
 	memalloc_noio_restore(noio);
 	return err;

@@ -17,10 +17,10 @@
 #define HEADER_LEN	3
 #define F_END		0
 
-/* FIELD_REST must come last; it covers the remainder of the message. */
+/* Wire types of fields. FIELD_REST covers the rest of the message, so it must be the last field. */
 enum field_type { FIELD_U8, FIELD_U32, FIELD_U64, FIELD_STRING, FIELD_REST };
 
-/* FIELD_U8 and FIELD_U32 are both stored as a u32 or an enum in struct vcs_msg. */
+/* Describes a field of struct vcs_msg. In memory, FIELD_U8 and FIELD_U32 are a u32 or an enum. */
 struct field {
 	enum field_type type;
 	u16 offset;
@@ -253,7 +253,7 @@ int vcs_msg_encode(const struct vcs_msg *msg, u8 format, void *data, size_t size
 	return pos;
 }
 
-/* Replace control characters: text from other nodes ends up on terminals. */
+/* Copy a string, replacing control characters, because text from other nodes reaches terminals. */
 static void copy_printable(char *to, const u8 *from, size_t len)
 {
 	size_t i;
@@ -263,7 +263,7 @@ static void copy_printable(char *to, const u8 *from, size_t len)
 	to[len] = '\0';
 }
 
-/* Return the number of bytes consumed, or -EPROTO if the field is invalid. */
+/* Decode one field. Returns the number of bytes consumed, or -EPROTO if the field is invalid. */
 static int field_decode(const struct field *field, void *value, const u8 *in, size_t left)
 {
 	struct vcs_bytes *rest = value;

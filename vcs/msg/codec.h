@@ -38,8 +38,8 @@ enum vcs_msg_type {
 
 /* Values of vcs_msg.flags; the meaning depends on the message type. */
 #define VCS_SYNC_INCOMPLETE		1	/* SYNC_END: the sender's state is incomplete */
-#define VCS_SYNC_STORAGE_FENCED		1	/* SYNC_FENCE */
-#define VCS_SYNC_STORAGE_FENCE_OK	1	/* SYNC_GROUP */
+#define VCS_SYNC_STORAGE_FENCED		1	/* SYNC_FENCE: the target is storage-fenced */
+#define VCS_SYNC_STORAGE_FENCE_OK	1	/* SYNC_GROUP: storage fencing is sufficient */
 
 /* A borrowed buffer. After decoding, @data points into the decoder's input. */
 struct vcs_bytes {
@@ -55,7 +55,7 @@ struct vcs_msg {
 	enum vcs_fence_state state;
 	enum vcs_fence_result result;
 	u32 flags;			/* VCS_SYNC_* */
-	u32 capable;			/* 0 or 1 */
+	u32 capable;			/* 1 if the sender can fence */
 	u32 nodeid;
 	u32 actor;
 	u32 last_actor;
@@ -65,11 +65,11 @@ struct vcs_msg {
 	u64 incarnation;
 	u64 actor_incarnation;
 	u64 order;
-	u64 generation;			/* view in which the message was sent */
+	u64 generation;			/* generation in which the message was sent */
 	u32 index;			/* index in vcs_groups.groups */
 	u32 level;
 	u32 listener;
-	u32 failed;			/* 0 or 1 */
+	u32 failed;			/* 1 if the target of the request has already failed */
 	u64 recovery_seq;
 	u64 finished_seq;
 	u64 messages;

@@ -38,13 +38,13 @@ struct vcs_outbox {
 	struct delayed_work work;
 	spinlock_t lock;		/* protects @stopped */
 	bool stopped;
-	mempool_t *pool;		/* of struct outbox_item */
+	mempool_t *pool;		/* pool of struct outbox_item */
 
 	/* Protected by cluster.lock: */
 	struct list_head queue;
 	u32 nr;
 	u64 view_seq;			/* incremented on each view change */
-	u8 max_format[VCS_MEMBERS_MAX];	/* indexed like view->members; 0 if unknown */
+	u8 max_format[VCS_MEMBERS_MAX];	/* newest format of each member, or 0 if unknown */
 	bool needs_wakeup;		/* a sender was rejected and needs to retry */
 };
 
@@ -74,7 +74,7 @@ static void outbox_schedule(struct vcs_outbox *outbox, unsigned int delay_ms)
 	unsigned long flags;
 
 	spin_lock_irqsave(&outbox->lock, flags);
-	/* A delayed request must not postpone work that is already queued. */
+	/* With a delay, use queue_delayed_work(), so that queued work is not postponed. */
 	if (!outbox->stopped && delay_ms)
 		queue_delayed_work(vcs_wq, &outbox->work, msecs_to_jiffies(delay_ms));
 	else if (!outbox->stopped)
@@ -240,7 +240,7 @@ int vcs_outbox_send_locked(struct vcs_cluster *cluster, const struct vcs_msg *ms
 	int len;
 
 	lockdep_assert_held(&cluster->lock);
-	/* The first view may arrive before the provider's join() has returned. */
+	/* Check provider, not provider_joined: the first view may arrive during join(). */
 	if (!cluster->provider || cluster->upcalls_closed ||
 	    !vcs_view_locked(cluster))
 		return -ENOTCONN;
@@ -307,7 +307,7 @@ static int sync_send_end_locked(struct vcs_cluster *cluster)
 		.generation = cluster->sync->rule.generation,
 	};
 
-	/* G4: tell the members that the list of required fences has been lost. */
+	/* G4: if the list of required fences was lost, flag the state as incomplete. */
 	if (!cluster->sync->rule.have_state || sync_state_lost_locked(cluster))
 		msg.flags |= VCS_SYNC_INCOMPLETE;
 	return vcs_outbox_send_locked(cluster, &msg);
@@ -318,7 +318,7 @@ static void sync_send_locked(struct vcs_cluster *cluster)
 {
 	struct vcs_sync *sync = cluster->sync;
 
-	/* A new view may be installed before vcs_sync_new_view_locked() is called for it. */
+	/* Send nothing until vcs_sync_new_view_locked() has been called for the current view. */
 	if (!sync->sending ||
 	    sync->rule.generation != vcs_view_locked(cluster)->generation)
 		return;

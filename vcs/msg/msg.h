@@ -18,7 +18,7 @@ void vcs_outbox_shutdown(struct vcs_cluster *cluster);
 int vcs_outbox_send_locked(struct vcs_cluster *cluster, const struct vcs_msg *msg);
 /* Discard all queued messages. Call before passing the view to fencing and state transfer. */
 void vcs_outbox_new_view_locked(struct vcs_cluster *cluster);
-void vcs_outbox_kick(struct vcs_cluster *cluster);	/* for vcs_submit_ready() */
+void vcs_outbox_kick(struct vcs_cluster *cluster);	/* resume submitting queued messages */
 
 /* Decode and dispatch a message. Returns 0, -EPROTO if it is malformed, or -ENOMEM (retry). */
 int vcs_msg_deliver_locked(struct vcs_cluster *cluster, u32 from,
@@ -30,7 +30,7 @@ struct vcs_msg_handler {
 	/* Apply a non-SYNC message. After -ENOMEM, nothing has changed and it is redelivered. */
 	int (*deliver_locked)(struct vcs_cluster *cluster, u32 from,
 			      const struct vcs_msg *msg);
-	/* Called after every such message, including those of other handlers. */
+	/* Called after every non-SYNC message, including those of other handlers. */
 	void (*post_deliver_locked)(struct vcs_cluster *cluster);
 	/*
 	 * Queue the state as SYNC messages, starting at *@cursor. Return 0 when done, or an error
@@ -45,8 +45,8 @@ struct vcs_msg_handler {
 };
 
 /*
- * Call after vcs_sync_setup() and before @cluster is published. State is transferred in the order
- * of registration.
+ * Register @handler, after vcs_sync_setup() and before @cluster is published. State is transferred
+ * in the order of registration.
  */
 void vcs_msg_register_handler(struct vcs_cluster *cluster,
 			      const struct vcs_msg_handler *handler);
