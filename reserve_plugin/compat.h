@@ -7,7 +7,7 @@
 #include <linux/version.h>
 #include <scsi/scsi_device.h>
 
-/* pr_ops can read keys since 6.5, and a block device is opened as a file since 6.9. */
+/* NVMe support needs pr_read_keys() (Linux 6.5) and bdev_file_open_by_path() (6.9). */
 #define RESERVE_HAS_NVME	(LINUX_VERSION_CODE >= KERNEL_VERSION(6, 9, 0))
 
 #if LINUX_VERSION_CODE < KERNEL_VERSION(6, 4, 0)
@@ -16,7 +16,7 @@
 #define RESERVE_ADD_DEV_ARGS	struct device *dev
 #endif
 
-/* Send a command once, without retries. The command passes even if other I/O is blocked. */
+/* Send a command once, without retries. It is sent even while other I/O is blocked. */
 static inline int reserve_scsi_execute(struct scsi_device *sdev, const u8 *cdb, bool writes,
 				       void *data, size_t len, struct scsi_sense_hdr *sense,
 				       int timeout, int *resid)

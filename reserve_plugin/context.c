@@ -48,7 +48,7 @@ static const char *ctx_parse_disks(struct reserve_ctx *ctx, const char *names)
 	return NULL;
 }
 
-/* On failure, returns NULL and sets @reason. */
+/* Allocate a context for the configured disks. On failure, returns NULL and sets @reason. */
 static struct reserve_ctx *ctx_alloc(const struct vcs_unfence *unfence, const char **reason)
 {
 	struct reserve_ctx *ctx;
@@ -88,7 +88,7 @@ static void ctx_kill_locked(struct reserve_ctx *ctx, enum reserve_ctx_state stat
 		reserve_disk_wake_locked(disk);
 }
 
-/* The node has rejoined, so its previous incarnation no longer needs a fence or a lease. */
+/* Tear down and return the previous incarnation's context, whose lease is obsolete on rejoin. */
 static struct reserve_ctx *ctx_kill_previous_locked(const char *cluster)
 {
 	struct reserve_ctx *ctx;
@@ -175,7 +175,7 @@ void reserve_unfence_end(struct vcs_unfence *unfence, enum vcs_unfence_end how)
 	}
 	reserve_ctx_put(ctx);
 
-	/* A dead path can take minutes to time out, and pins the context until then. */
+	/* Limit the wait: a command on a dead path can pin the context for minutes. */
 	wait_for_completion_timeout(&freed, msecs_to_jiffies(TEARDOWN_TIMEOUT_MS));
 	mutex_lock(&reserve_lock);
 	if (!completion_done(&freed))

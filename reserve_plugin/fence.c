@@ -13,7 +13,7 @@
 
 /* Fail the request if the disks do not respond in this time, so that another node can try. */
 #define READ_KEYS_TIMEOUT_MS	2000
-/* In a fence race, one node waits this long. Otherwise both nodes could lose. */
+/* Maximum delay of one node in a fence race. Without a delay, both nodes could lose. */
 #define FENCE_DELAY_MAX_MS	300
 
 static void fence_poll_workfn(struct work_struct *work);
@@ -50,7 +50,7 @@ int reserve_fence_step_relock(struct reserve_path *path)
 		err = reserve_path_read_keys_relock(path);
 		key = err ? 0 : reserve_keys_find(path->keys, ctx->key, fence->nodeid,
 						  fence->incarnation);
-		/* If the request has ended meanwhile, the key may belong to a new member. */
+		/* Ignore the keys if the request has ended: they may be a new member's. */
 		if (!err && fence->request && fence->request->id == request &&
 		    reserve_preempt_keys_read(&fence->preempt, disk, key)) {
 			bool was_aborted = fence->preempt.disks[disk].aborted;
@@ -106,7 +106,8 @@ static void fence_fail_locked(struct reserve_ctx *ctx, struct reserve_fence *fen
 }
 
 /*
- * R6. The lease wait restarts with each request, because the majority may have renewed the victim's
+ * R6. Report a successful preempt. If the request needs the victim powered off, first wait for its
+ * lease to expire. That wait restarts with each request, because the majority may have renewed the
  * lease between two requests.
  */
 static void fence_report_preempted_locked(struct reserve_fence *fence, u64 now)
@@ -188,7 +189,7 @@ static struct reserve_fence *fence_get_slot_locked(struct reserve_ctx *ctx,
 	struct reserve_fence *fence, *oldest = NULL;
 
 	reserve_for_each_fence(fence, ctx) {
-		/* Do not reuse a slot for incarnation 0 ("any"), which may now cover newer ones. */
+		/* Do not match incarnation 0 ("any"): the node may have rejoined since. */
 		if (request->incarnation && fence->incarnation == request->incarnation &&
 		    fence->nodeid == request->nodeid)
 			return fence->request ? NULL : fence;

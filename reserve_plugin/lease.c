@@ -32,7 +32,7 @@ static int watchdog_ping(struct file *file)
 	return file->f_op->unlocked_ioctl(file, WDIOC_KEEPALIVE, 0);
 }
 
-/* Limit the load on the array: probe one disk per tick, round robin, as long as all respond. */
+/* Probe one disk per run, round robin, to limit the load. If a probe is late, probe all disks. */
 static void lease_probe_disks_locked(struct reserve_ctx *ctx)
 {
 	bool all = reserve_now_ms() - ctx->disk_renewed_ms > TICK_MS + PROBE_TIMEOUT_MS;
@@ -52,7 +52,7 @@ static void lease_renew_by_quorum_locked(struct reserve_ctx *ctx)
 	ctx->quorum_renewed_ms = vcs_fence_renew_lease(ctx->unfence, silent_ms);
 }
 
-/* From then on, peers can fence this node, even if a pending path still delays unfencing. */
+/* Return true if peers can fence this node. Unfencing may still be waiting for a path. */
 static bool ctx_registered_on_all_disks(const struct reserve_ctx *ctx)
 {
 	const struct reserve_disk *disk;
@@ -143,7 +143,7 @@ static int watchdog_param_set(const char *text, const struct kernel_param *param
 	unsigned int fd;
 	int err;
 
-	/* The parameter cannot be set at module load time. */
+	/* Reject a value given at module load time, when lease_wq does not exist yet. */
 	if (!lease_wq || kstrtouint(text, 10, &fd))
 		return -EINVAL;
 	if (!capable(CAP_SYS_BOOT))
@@ -180,7 +180,7 @@ int reserve_lease_init(void)
 
 void reserve_lease_exit(void)
 {
-	/* The parameter can still be written while the module exits. */
+	/* Lock out writes to the parameter, which are still possible during module exit. */
 	kernel_param_lock(THIS_MODULE);
 	mutex_lock(&reserve_lock);
 	reserve_lease_release_watchdog_locked();

@@ -1,14 +1,14 @@
 /* SPDX-License-Identifier: GPL-2.0-only */
 /*
  * R6. A node with a watchdog sets a bit in its key to guarantee that it has stopped RESERVE_OFF_MS
- * after the key was preempted. The lease starts when the last probe that a disk or the majority
- * confirmed was sent:
+ * after the key was preempted. The lease is renewed by probes that a disk or the majority confirms,
+ * and runs from the time at which the last such probe was sent:
  *
- *	0	the probe is sent; it succeeds, so any fence happens later
- *	1.5 s	the watchdog is pinged for the last time
- *	7 s	the kernel reboots the node, if it is still able to
- *	8.5 s	the watchdog resets the node
- *	9.5 s	the other nodes consider the node powered off
+ * 	0	the probe is sent; it succeeds, so any fence happens later
+ * 	1.5 s	the watchdog is pinged for the last time
+ * 	7 s	the kernel reboots the node, if it is still able to
+ * 	8.5 s	the watchdog resets the node
+ * 	9.5 s	the other nodes consider the node powered off
  */
 #ifndef RESERVE_LEASE_H
 #define RESERVE_LEASE_H

@@ -31,7 +31,7 @@ static int __init reserve_init(void)
 {
 	int err;
 
-	/* The workers of all paths may be blocked on their disks at the same time. */
+	/* Allow maximum concurrency, because all path workers may block at the same time. */
 	reserve_wq = alloc_workqueue("vcs_reserve", WQ_UNBOUND | WQ_MEM_RECLAIM | WQ_HIGHPRI,
 				     WQ_MAX_ACTIVE);
 	if (!reserve_wq)

@@ -78,7 +78,7 @@ void reserve_path_block_locked(struct reserve_path *path, bool block)
 
 int reserve_path_read_keys_relock(struct reserve_path *path)
 {
-	/* Sample first: a slow path may return a key list from before another path registered. */
+	/* Read the flag first: a slow path may return keys from before the disk was unfenced. */
 	bool was_unfenced = path->disk->unfenced;
 	int err = call_unlocked(path->transport->read_keys(path->device, path->keys));
 

@@ -6,7 +6,7 @@
 #include "reserve.h"
 
 void reserve_reboot(const struct reserve_ctx *ctx, const char *reason, const char *disk);
-/* The local key is missing from @disk. Reboots, or returns an error if the context is dying. */
+/* Reboot because @disk has lost the local key. A dying context gets -ESHUTDOWN instead. */
 int reserve_disk_key_lost_locked(struct reserve_disk *disk);
 /* Return the disk that has been unresponsive longest, or NULL if none has been for at least @ms. */
 const struct reserve_disk *reserve_unresponsive_disk_locked(const struct reserve_ctx *ctx, u64 ms);

@@ -26,7 +26,7 @@
 #include "register.h"
 
 #define VERIFY_POLL_MS	20
-/* Unfencing normally completes within this time, so report no problems earlier. */
+/* Problems are reported only after this delay, within which unfencing normally completes. */
 #define REPORT_DELAY_MS	1000
 
 static __printf(2, 3) int disk_set_error(struct reserve_disk *disk, const char *fmt, ...)
@@ -50,7 +50,7 @@ static int disk_set_errno(struct reserve_disk *disk, int err)
 	return disk_set_error(disk, "a reservation command failed (%d); retrying", err);
 }
 
-/* R7. This check is the last protection against two clusters that use the same disk. */
+/* R7. Fail if @key belongs to another cluster, or to another host with the local node ID. */
 static int disk_check_key_locked(struct reserve_disk *disk, u64 key)
 {
 	struct reserve_ctx *ctx = disk->ctx;
@@ -90,7 +90,7 @@ static int path_check_keys_relock(struct reserve_path *path)
 	return err;
 }
 
-/* An older member may be writing without a key, and a reservation would make its writes fail. */
+/* Fail if a member that joined earlier has no key: a reservation would make its writes fail. */
 static int disk_check_older_members_locked(struct reserve_disk *disk)
 {
 	struct reserve_ctx *ctx = disk->ctx;
@@ -110,7 +110,10 @@ static int disk_check_older_members_locked(struct reserve_disk *disk)
 	return err;
 }
 
-/* Remove one key of an earlier incarnation: the initiator names may have changed with a reboot. */
+/*
+ * Preempt one key of an earlier local incarnation, which may have used other initiator names.
+ * Returns -EAGAIN if a key was removed, or 0 if none is left.
+ */
 static int path_preempt_stale_key_relock(struct reserve_path *path)
 {
 	u64 key;
@@ -125,7 +128,7 @@ static int path_preempt_stale_key_relock(struct reserve_path *path)
 	return 0;
 }
 
-/* Called after REGISTER. Check the keys again, as another cluster may have registered meanwhile. */
+/* Reserve the disk after REGISTER. Recheck the keys first: another cluster may have registered. */
 static int path_take_reservation_relock(struct reserve_path *path)
 {
 	int err = path_check_keys_relock(path), attempts = 0;
@@ -154,7 +157,7 @@ static int path_unfence_disk_relock(struct reserve_path *path)
 	err = path_check_keys_relock(path) ?: disk_check_older_members_locked(disk);
 	if (err || disk->unfencing || disk->unfenced)
 		return err;
-	/* R5. Without quorum, this node may have been fenced by a preempt of an older key. */
+	/* R5. Do not register without quorum, because this node may have been fenced. */
 	if (!vcs_is_quorate(disk->ctx->unfence->cluster))
 		return disk_set_error(disk, "waiting for quorum");
 	disk->unfencing = true;
@@ -228,15 +231,15 @@ static int path_drain_and_register_relock(struct reserve_path *path)
 	mutex_lock(&reserve_lock);
 	path->register_sent = true;
 	err = reserve_path_register_relock(path, 0, path->disk->ctx->key);
-	/* After any other error, the registration may have succeeded or may still do so. */
+	/* Only these two errors prove that REGISTER has had no effect. */
 	if (err == RESERVE_CONFLICT || err == -EOPNOTSUPP)
 		path->register_sent = was_sent;
 	return err ?: reserve_path_reserve_relock(path);
 }
 
 /*
- * A path that rejects commands can start working at any time, so it has to stay blocked. To keep
- * processes from hanging on the path, let the queued commands through; the target rejects them too.
+ * Let the queued commands through, so that processes do not hang on a path that rejects commands;
+ * the target rejects them too. Then block the path again, because it may start working at any time.
  */
 static void path_unblock_briefly_relock(struct reserve_path *path)
 {
@@ -306,7 +309,7 @@ static enum vcs_unfence_state ctx_format_status_locked(const struct reserve_ctx 
 	return disk ? VCS_UNFENCE_NO_STORAGE : VCS_UNFENCE_DEGRADED;
 }
 
-/* A disk is also pending while a working path has yet to register: its writes would fail. */
+/* Return the first disk that is not unfenced or has a working path that is not yet registered. */
 static const struct reserve_disk *ctx_first_pending_disk_locked(const struct reserve_ctx *ctx)
 {
 	const struct reserve_disk *disk;

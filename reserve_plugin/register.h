@@ -5,7 +5,7 @@
 
 #include "reserve.h"
 
-/* Take the next step towards a verified key. Returns 0, -ENODATA if idle, or a command's error. */
+/* Run the next step of registering the key. Returns 0, -ENODATA if idle, or a command's error. */
 int reserve_register_step_relock(struct reserve_path *path);
 /* R5. Return true if the path may have been registered after this node was fenced. */
 bool reserve_key_is_unverified_locked(const struct reserve_path *path);

@@ -28,17 +28,17 @@
 
 struct reserve_path {
 	struct list_head node;		/* in reserve_disk.paths */
-	struct reserve_disk *disk;	/* constant, like the next three; pins the context */
+	struct reserve_disk *disk;	/* holds a context reference; never changes */
 	const struct reserve_transport *transport;
 	void *device;
-	struct reserve_keys *keys;	/* result of the last READ KEYS; worker only */
+	struct reserve_keys *keys;	/* last READ KEYS result; used only by the worker */
 	struct delayed_work work;
-	bool key_verified;		/* R5: registered, and provably not after a fence */
+	bool key_verified;		/* R5: key is known to predate any fence */
 	bool io_blocked;		/* R5: I/O on this path is blocked */
 	bool register_sent;		/* R5: REGISTER was sent and may have taken effect */
 	bool register_failed;		/* failed to register on an already unfenced disk */
 	bool probe_needed;		/* a probe must be sent to renew the lease */
-	u64 key_seen_ns;		/* R5: when found registered or removed; 0 if not yet */
+	u64 key_seen_ns;		/* R5: when verification started; 0 if not yet */
 	u64 found_ms;
 	u64 retry_at_ms;		/* end of the back-off after a failed command */
 };
@@ -55,8 +55,8 @@ struct reserve_disk {
 };
 
 /*
- * The fence of another node. The slot outlives the request because a successful abort cannot be
- * repeated once the key has been removed.
+ * A slot for fencing another node. It outlives the request to remember successful aborts, which
+ * cannot be repeated once the key has been removed.
  */
 struct reserve_fence {
 	struct vcs_fence_request *request;	/* NULL if no request is pending */
@@ -72,7 +72,7 @@ enum reserve_ctx_state {
 	RESERVE_CTX_MEMBER,
 	RESERVE_CTX_LEASE_ONLY,		/* no longer a member, but may still be fenced */
 	RESERVE_CTX_DYING,
-	RESERVE_CTX_UNREGISTERING,	/* like DYING, and the paths unregister the key */
+	RESERVE_CTX_UNREGISTERING,	/* like DYING, but also unregisters the key */
 };
 
 struct reserve_ctx {
@@ -82,7 +82,7 @@ struct reserve_ctx {
 	enum reserve_ctx_state state;
 	struct completion *freed;	/* if set, completed when the context is freed */
 	char cluster[VCS_NAME_MAX + 1];
-	u64 key;			/* constant */
+	u64 key;			/* local reservation key; never changes */
 	u64 created_ms;
 	bool unfenced;			/* all disks are unfenced */
 	bool scan_needed;		/* a new path may have appeared */

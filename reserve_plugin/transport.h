@@ -53,10 +53,10 @@ struct reserve_transport {
 typedef bool (*reserve_found_fn)(void *arg, const char *disk,
 				 const struct reserve_transport *transport, void *device);
 
-/* Watch for new SCSI devices. A device cannot be used until @before_add has returned. */
+/* Watch for new SCSI devices. Each device is unusable until @before_add has returned for it. */
 int reserve_scsi_init(void (*before_add)(const char *disk), void (*after_add)(void));
 void reserve_scsi_exit(void);
-/* Call @found for every path of every SCSI disk, named as in /sys/block/sdX/device/wwid. */
+/* Call @found for every path of every SCSI disk. Disks are identified by their sysfs wwid. */
 void reserve_scsi_find(reserve_found_fn found, void *arg);
 
 #define RESERVE_NVME_PREFIX	"nvme-"

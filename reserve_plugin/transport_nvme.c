@@ -42,7 +42,7 @@ static int nvme_path_read_keys(void *file, struct reserve_keys *keys)
 		if (err || nr > RESERVE_KEYS_MAX)
 			return err ?: -E2BIG;
 	} while (nr > capacity);
-	/* Linux cannot unregister a host, so a host that has left is listed with key 0. */
+	/* Skip zero keys: Linux cannot unregister a host, so a departed host has key 0. */
 	for (i = 0; i < nr; i++)
 		if (keys->keys[i])
 			keys->keys[kept++] = keys->keys[i];
@@ -55,7 +55,7 @@ static int nvme_path_register(void *file, u64 old, u64 new)
 	return pr_errno(pr_ops_of(file)->pr_register(file_bdev(file), old, new, 0));
 }
 
-/* The driver issues a Replace action if the old key is nonzero. */
+/* Register @key. If the host already has a key, replace it by passing a nonzero old key. */
 static int nvme_path_register_ignore(void *file, u64 key)
 {
 	int err = nvme_path_register(file, 0, key);
@@ -65,7 +65,10 @@ static int nvme_path_register_ignore(void *file, u64 key)
 	return pr_errno(pr_ops_of(file)->pr_register(file_bdev(file), key, key, PR_FL_IGNORE_KEY));
 }
 
-/* Some controllers fail the command for all hosts but the first, although all are holders. */
+/*
+ * Take the reservation. Some controllers report a conflict to every host but the first, so after a
+ * conflict, succeed if the reservation exists and @key is registered.
+ */
 static int nvme_path_reserve(void *file, u64 key, struct reserve_keys *keys)
 {
 	int err = pr_errno(pr_ops_of(file)->pr_reserve(file_bdev(file), key, PR_TYPE, 0));
@@ -95,7 +98,7 @@ static const char *nvme_path_name(void *file)
 	return file_bdev(file)->bd_disk->disk_name;
 }
 
-/* Device-mapper devices also have pr_ops, but they ignore the abort flag of a preempt. */
+/* Accept only NVMe namespaces: the pr_ops of device mapper ignore a preempt's abort flag. */
 static const char *nvme_path_check_support(void *file)
 {
 	if (str_has_prefix(nvme_path_name(file), "nvme") && pr_ops_of(file) &&

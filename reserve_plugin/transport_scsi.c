@@ -49,7 +49,7 @@ struct pr_read_keys_data {
 	__be64 keys[RESERVE_KEYS_MAX];
 };
 
-/* @resid returns the number of bytes that were not transferred. */
+/* Send a command, retrying on unit attention. Sets @resid to the untransferred byte count. */
 static int pr_execute(struct scsi_device *sdev, const u8 *cdb, bool writes, void *data, size_t len,
 		      int *resid)
 {
@@ -100,7 +100,7 @@ static int scsi_path_read_keys(void *sdev, struct reserve_keys *keys)
 	nr = be32_to_cpu(list->len) / sizeof(*list->keys);
 	if (err || nr > RESERVE_KEYS_MAX)
 		return err ?: -E2BIG;
-	/* A truncated list would make a registered key appear to be missing. */
+	/* Reject a truncated list, in which a registered key could appear to be missing. */
 	if (resid > (RESERVE_KEYS_MAX - nr) * sizeof(*list->keys))
 		return -EIO;
 	for (i = 0; i < nr; i++)
@@ -136,7 +136,7 @@ static enum reserve_link scsi_path_link_state(void *device)
 
 	if (state == SDEV_CANCEL || state == SDEV_DEL)
 		return RESERVE_LINK_GONE;
-	/* sd sets queue->dev before it adds the disk. Until then, blocked I/O would busy-loop. */
+	/* Report the link as down until sd sets queue->dev, or blocked I/O would busy-loop. */
 	return state == SDEV_RUNNING && READ_ONCE(sdev->request_queue->dev) ? RESERVE_LINK_UP :
 									      RESERVE_LINK_DOWN;
 }
@@ -148,7 +148,7 @@ static const char *scsi_path_name(void *device)
 	return dev_name(&sdev->sdev_gendev);
 }
 
-/* LIO tags commands with the reservation holder's key, so it aborts none of a preempted node. */
+/* Reject LIO, which tags commands with the holder's key and so cannot abort a victim's writes. */
 static const char *scsi_path_check_support(void *device)
 {
 	struct scsi_device *sdev = device;
@@ -199,7 +199,7 @@ static void (*after_add_fn)(void);
 static void (*before_add_fn)(const char *disk);
 static typeof_member(struct device, bus) bus;	/* protected by the mutex of the device class */
 
-/* Called for a new device before sd binds to it. I/O cannot be blocked yet: sd would busy-loop. */
+/* Call before_add_fn() before sd binds to a new device. Blocking I/O here would make sd spin. */
 static int sdev_bus_notify(struct notifier_block *notifier, unsigned long action, void *dev)
 {
 	char disk[RESERVE_NAME_MAX + 1];

@@ -18,9 +18,9 @@
 #include "register.h"
 #include "worker.h"
 
-/* There is no notification when a link comes back, and multipathd will soon use the path. */
+/* Interval for polling a link that is down. There is no notification when it comes back. */
 #define LINK_POLL_MS		20
-/* Poll faster after discovery: the driver binds soon, and udev then uses the path. */
+/* How long a new device is polled at a faster rate, because udev will soon use it. */
 #define NEW_DEVICE_MS		2000
 #define RETRY_MS		100
 #define RETRY_REGISTER_MS	500
@@ -41,7 +41,7 @@ void reserve_ctx_put(struct reserve_ctx *ctx)
 	kref_put_mutex(&ctx->ref, ctx_free, &reserve_lock);
 }
 
-/* R6. A reply only proves that the key was registered at some time after the probe was sent. */
+/* R6. Probe the disk to renew the lease. The renewal dates from when the probe was sent. */
 static int path_probe_relock(struct reserve_path *path)
 {
 	struct reserve_disk *disk = path->disk;
@@ -52,14 +52,14 @@ static int path_probe_relock(struct reserve_path *path)
 	err = reserve_path_reserve_relock(path);
 	if (err == RESERVE_CONFLICT)
 		return reserve_disk_key_lost_locked(disk);
-	/* If there is no reservation, some disks report a missing key with a different error. */
+	/* Check the keys: without a reservation, some disks report a lost key as another error. */
 	if (err)
 		return reserve_path_read_keys_relock(path) ?: err;
 	disk->probe_pending_ms = 0;
 	disk->confirmed_ns = max(disk->confirmed_ns, sent_ns);
 	disk->ctx->disk_renewed_ms = max(disk->ctx->disk_renewed_ms,
 					 div_u64(sent_ns, NSEC_PER_MSEC));
-	/* A new path may be waiting for this probe to verify its key. */
+	/* Wake the other paths, which may be waiting for this probe to verify their keys. */
 	reserve_disk_wake_locked(disk);
 	return 0;
 }
@@ -111,7 +111,7 @@ static long path_run_relock(struct reserve_path *path)
 		if (link == RESERVE_LINK_GONE)
 			reserve_request_verify_locked(path);
 		if (link != RESERVE_LINK_UP) {
-			/* A deleted device takes no writes; blocking would stall removal. */
+			/* Never block a deleted device: that would stall its removal. */
 			reserve_path_block_locked(path, unverified && link == RESERVE_LINK_DOWN);
 			if (path->key_verified)
 				return 0;

@@ -5,7 +5,7 @@
 
 #include "reserve.h"
 
-/* Call without reserve_lock. */
+/* Drop a reference to @ctx. The caller must not hold reserve_lock. */
 void reserve_ctx_put(struct reserve_ctx *ctx);
 void reserve_scan_queue(void);
 /* Queue a scan if a path may have appeared or if a disk has no path. */

@@ -35,7 +35,7 @@ static bool wait_if_enomem(int ret)
 	return ret == -ENOMEM;
 }
 
-/* A cluster that forms from scratch gets a new random UUID. */
+/* Form a new single-node cluster with a random UUID, and report it as quorate. */
 static void on_join(struct vcs_bridge *bridge, uint64_t seq,
 		    uint64_t incarnation, const char *options, void *arg)
 {
@@ -67,8 +67,8 @@ static void on_join(struct vcs_bridge *bridge, uint64_t seq,
 }
 
 /*
- * With a single node, the order of submission is the agreed order. Delivery fails harmlessly if the
- * node has started to leave in the meantime.
+ * Deliver the message immediately: with a single node, submission order is the agreed order.
+ * Delivery fails harmlessly if the node has started to leave in the meantime.
  */
 static void on_submit(struct vcs_bridge *bridge, uint64_t seq,
 		      uint64_t generation, const void *data, size_t len,

@@ -26,7 +26,7 @@ struct minigfs_bdev {
 #endif
 };
 
-/* The open is exclusive, which prevents any other mount of the device on this node. */
+/* Open the device exclusively, which prevents any other mount of it on this node. */
 static inline int minigfs_bdev_open(struct minigfs_bdev *bdev, const char *path, void *holder)
 {
 #if LINUX_VERSION_CODE >= KERNEL_VERSION(6, 9, 0)

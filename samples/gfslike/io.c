@@ -22,8 +22,9 @@ static u32 minigfs_crc(union minigfs_block *block)
 }
 
 /*
- * No I/O may start after an eviction, an unmount or a disk error. Checking the phase and setting
- * @in_flight under one lock means that, after such a phase is set, at most one request remains.
+ * Return true if I/O may start, which it may not after an eviction, an unmount or a disk error. The
+ * phase is checked and @in_flight is set under one lock, so minigfs_io_drain() cannot miss a
+ * request.
  */
 static bool minigfs_io_begin(struct minigfs *fs)
 {

@@ -105,9 +105,7 @@ int minigfs_read_metadata(struct minigfs *fs)
 	return err;
 }
 
-/*
- * A record is valid if it has the expected sequence number and was written by the journal's owner.
- */
+/* Return true if @record has sequence number @seq and was written by the journal's owner. */
 static bool minigfs_record_is_valid(const struct minigfs *fs,
 				    const struct minigfs_journal *header,
 				    const struct minigfs_record *record, u64 seq)
@@ -145,7 +143,7 @@ static int minigfs_apply_record(struct minigfs *fs, u32 index, const struct mini
 	return minigfs_slot_write(fs, index, &entry) ?: 1;
 }
 
-/* Replay journal @index idempotently. @head returns its last sequence number. */
+/* Replay journal @index idempotently, and store its last sequence number in @head. */
 static int minigfs_replay(struct minigfs *fs, u32 index, u64 *head, u32 *count, u32 *applied)
 {
 	const struct minigfs_journal *header = &fs->journals[index].journal;
@@ -282,7 +280,7 @@ static int minigfs_load_range(struct minigfs *fs, u32 index)
 		fs->slot_cache[slot].value = le64_to_cpu(block.slot.value);
 	}
 	set_bit(index, fs->loaded_ranges);
-	/* Write the new range first: its slots have been unavailable until now. */
+	/* Use the new range next, because its slots have been unavailable until now. */
 	fs->next_slot = index * fs->range_slots;
 	return 0;
 }
@@ -421,7 +419,7 @@ int minigfs_recover(struct minigfs *fs)
 	return err || !fs->is_recoverer ? err : minigfs_recover_departed(fs);
 }
 
-/* Return adopted ranges whose home node has rejoined. */
+/* Give adopted ranges back to their home nodes if those have rejoined. */
 static int minigfs_return_ranges(struct minigfs *fs)
 {
 	const struct minigfs_identity *home;
@@ -440,7 +438,7 @@ static int minigfs_return_ranges(struct minigfs *fs)
 	return err;
 }
 
-/* A member's range is never reassigned by another node, so a changed owner means corruption. */
+/* Fail with -EUCLEAN if a loaded range has changed owner, which only corruption can cause. */
 static int minigfs_check_ranges(struct minigfs *fs)
 {
 	u32 i;

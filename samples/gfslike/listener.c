@@ -44,7 +44,7 @@ static int minigfs_node_to_jid(const struct minigfs *fs, u32 nodeid)
 	return -1;
 }
 
-/* Choose the first member with a journal, preferring members that are not new. All agree on it. */
+/* Return the first member with a journal, preferring existing members over new ones. */
 static u32 minigfs_choose_recoverer(const struct minigfs *fs, const struct vcs_change *change)
 {
 	u32 i, nodeid, first = 0;
@@ -116,13 +116,13 @@ static int minigfs_start(struct vcs_listener *listener, const struct vcs_change 
 		minigfs_set_phase_locked(fs, fs->jid < 0 ? MINIGFS_SPECTATOR : MINIGFS_RECOVERING);
 		mod_delayed_work(fs->wq, &fs->work, 0);
 	}
-	/* A mount that is about to leave never completes start(); leaving aborts the recovery. */
+	/* A mount that is about to leave never completes start(); its leave ends the recovery. */
 	ret = fs->phase == MINIGFS_SPECTATOR ? 0 : -EINPROGRESS;
 	spin_unlock(&fs->lock);
 	return ret;
 }
 
-/* All members have completed recovery, so normal I/O can resume. */
+/* Resume normal I/O, now that all members have completed recovery. */
 static void minigfs_finish(struct vcs_listener *listener, u64 recovery_seq)
 {
 	struct minigfs *fs = listener_to_minigfs(listener);
@@ -137,7 +137,7 @@ static void minigfs_finish(struct vcs_listener *listener, u64 recovery_seq)
 		mod_delayed_work(fs->wq, &fs->work, 0);
 }
 
-/* Another node will replay the local journal, so the cached state must never be written. */
+/* Stop all I/O without writing back cached state: another node will replay the local journal. */
 static void minigfs_evicted(struct vcs_listener *listener)
 {
 	struct minigfs *fs = listener_to_minigfs(listener);
@@ -214,9 +214,7 @@ static bool minigfs_step_end(struct minigfs *fs, enum minigfs_phase old_phase,
 	return stopped;
 }
 
-/*
- * Commit one transaction. While the home range is missing, check for newly assigned ranges first.
- */
+/* Commit one transaction. If the home range is not loaded, first check for new ranges. */
 static int minigfs_run_workload(struct minigfs *fs, unsigned int *delay_ms)
 {
 	int err;
@@ -257,7 +255,7 @@ static bool minigfs_step_run(struct minigfs *fs, enum minigfs_phase phase,
 	memalloc_noio_restore(noio);
 	stopped = minigfs_step_end(fs, phase, closing, err);
 	if (minigfs_is_disk_error(err)) {
-		/* No I/O is in flight and none can start, so the other members may recover. */
+		/* Withdraw so that the other members can recover. All local I/O has ended. */
 		vcs_listener_withdraw(&fs->listener);
 		return false;
 	}

@@ -98,7 +98,7 @@ static int __init minigfs_alloc_tables(struct minigfs *fs)
 	return -ENOMEM;
 }
 
-/* mkfs assigns each journal to a node permanently, so the assignment is read only once. */
+/* Read the node ID of each journal. mkfs assigns these permanently, so once is enough. */
 static int __init minigfs_read_journal_nodeids(struct minigfs *fs)
 {
 	int err;
@@ -213,7 +213,7 @@ err_free:
 }
 module_init(minigfs_init);
 
-/* Have the work item close the journal, if it still may, and then block all further I/O. */
+/* Have the work item close the journal, unless I/O is disabled, and then block all further I/O. */
 static void minigfs_unmount(struct minigfs *fs)
 {
 	spin_lock(&fs->lock);
@@ -238,7 +238,7 @@ static void __exit minigfs_exit(void)
 	struct minigfs *fs = minigfs_mounted;
 
 	minigfs_unmount(fs);
-	/* All I/O has ended, so another node can safely replay a dirty journal. */
+	/* Withdraw if the journal is still dirty, so that another node replays it. */
 	if (fs->mounted)
 		vcs_listener_withdraw(&fs->listener);
 	vcs_unregister_listener(&fs->listener);

@@ -6,8 +6,8 @@
  * I/O is in flight while the work item is idle. The listener callbacks only record membership
  * changes, and start or stop the work item; see listener.c.
  *
- * Locking: fs->lock protects the fields marked "lock". The other mutable fields belong to the work
- * item and may be accessed elsewhere only while it is idle. The statistics are an exception.
+ * Locking: fs->lock protects the five fields that follow it. The other mutable fields, except for
+ * the statistics, belong to the work item and may be accessed elsewhere only while it is idle.
  */
 #ifndef MINIGFS_H
 #define MINIGFS_H
@@ -30,7 +30,7 @@ enum minigfs_phase {
 	MINIGFS_RECOVERY_DONE,	/* waiting for the other members to recover */
 	MINIGFS_OPENING,	/* finish() was called */
 	MINIGFS_RUNNING,
-	/* The mount never returns to normal operation from these phases. */
+	/* The mount never returns to normal operation from the phases below. */
 	MINIGFS_SPECTATOR,	/* this node has no journal */
 	MINIGFS_FAILED,		/* withdrawn after an I/O error or corruption */
 	MINIGFS_EVICTED,
@@ -80,12 +80,12 @@ struct minigfs {
 	u32 batch;
 	u32 rate;
 
-	spinlock_t lock;		/* protects the fields marked "lock" */
-	enum minigfs_phase phase;	/* lock; may be read locklessly */
-	bool busy;			/* lock; the work item is running a step */
-	bool stop_pending;		/* lock; stop() returned -EINPROGRESS */
-	bool in_flight;			/* lock; a bio is in flight */
-	bool unmounting;		/* lock */
+	spinlock_t lock;		/* protects the next five fields */
+	enum minigfs_phase phase;	/* may be read without the lock */
+	bool busy;			/* the work item is running a step */
+	bool stop_pending;		/* stop() returned -EINPROGRESS */
+	bool in_flight;			/* a bio is in flight */
+	bool unmounting;
 	struct completion unmounted;
 	wait_queue_head_t wait;		/* woken on stop, eviction and I/O completion */
 	struct workqueue_struct *wq;

@@ -107,7 +107,7 @@ struct minigfs_slot {
 	__le64 count;		/* number of transactions applied to this slot */
 	__le64 value;
 	__le64 seq;		/* sequence number of the last transaction */
-	__le32 journal;		/* index of the journal that holds it */
+	__le32 journal;		/* journal that holds the last transaction */
 	__le32 reserved;
 };
 

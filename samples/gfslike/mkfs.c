@@ -68,7 +68,7 @@ static int write_journals_and_ranges(const struct layout *layout)
 	return ret;
 }
 
-/* Sequence number 0 is never valid, so an empty record ends a replay. */
+/* Write empty records. Their sequence number, 0, is never valid, so a replay stops there. */
 static int write_records(const struct layout *layout)
 {
 	__u64 at = 1 + 2 * layout->nr_journals;

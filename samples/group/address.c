@@ -19,7 +19,7 @@
 static const char *cidr, *device;
 static char address[64];
 
-/* Bypass the shell, so that the arguments need no quoting. */
+/* Run @program without a shell, and return its wait status or -1. */
 static int run_command(const char *program, const char *a, const char *b, const char *c,
 		       const char *d, const char *e, const char *f)
 {
@@ -37,14 +37,14 @@ static int address_acquire(void)
 {
 	if (run_command("ip", "address", "replace", cidr, "dev", device, NULL))
 		return -1;
-	/* Without gratuitous ARP, neighbours would have to wait for their ARP caches to expire. */
+	/* Send gratuitous ARP, so that neighbours update their ARP caches immediately. */
 	if (run_command("arping", "-U", "-c3", "-I", device, address, NULL))
 		warnx("cannot announce %s: is arping installed?", address);
 	printf("address %s acquired\n", address);
 	return 0;
 }
 
-/* Succeeds even if the address is not configured. */
+/* Remove the address from the device. Succeeds even if the address is not configured. */
 static int address_release(void)
 {
 	if (run_command("ip", "address", "flush", "to", address, "dev", device))
@@ -53,7 +53,7 @@ static int address_release(void)
 	return 0;
 }
 
-/* The owner can keep the address: no other node takes it until the owner has left or is fenced. */
+/* Nothing to stop: no other node takes the address until its owner has left or is fenced. */
 static int on_stop(struct vcs_group *group, void *arg)
 {
 	(void)group;
@@ -75,7 +75,7 @@ static int on_start(struct vcs_group *group, const struct vcs_group_change *chan
 	is_owner = oldest->nodeid == change->local;
 	if (is_owner == was_owner)
 		return 0;
-	/* The member must be dirty for as long as the address may be configured. */
+	/* Keep this member marked dirty for as long as the address may be configured. */
 	if (is_owner)
 		vcs_group_set_dirty(group, true);
 	if (is_owner ? address_acquire() : address_release()) {

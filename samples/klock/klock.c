@@ -40,7 +40,7 @@ enum klock_op {
 };
 
 struct klock_msg {
-	__le64 recovery_seq;	/* the message is ignored after the next start() */
+	__le64 recovery_seq;	/* recovery in which the message was sent */
 	__le32 op;
 	__le32 id;		/* request ID, unique for each sender */
 	char name[NAME_SIZE];
@@ -274,9 +274,7 @@ static const struct vcs_listener_ops ops = {
 	.evicted = klock_evicted,
 };
 
-/*
- * A lock can protect any resource, so storage fencing is not enough: leave storage_fence_ok unset.
- */
+/* Leave storage_fence_ok unset: a lock can protect any resource, not only storage. */
 static struct vcs_listener listener = {
 	.name = "klock",
 	.level = VCS_LEVEL_LOCK,
@@ -404,7 +402,7 @@ static char *cluster;
 module_param(cluster, charp, 0444);
 MODULE_PARM_DESC(cluster, "name of the cluster; this node must be a member or joining");
 
-/* The device is not open, so any remaining requests are unsent releases and can be discarded. */
+/* Unregister and free everything. The device is closed, so only unsent releases can remain. */
 static void klock_cleanup(void)
 {
 	struct klock_request *req, *next;

@@ -60,7 +60,7 @@ static void template_publish(struct work_struct *work)
 	vcs_set_quorate(t->cluster, &update.uuid, update.generation, true, "single-node cluster");
 }
 
-/* The only option is nodeid=N, which defaults to 1. */
+/* Parse the only option, nodeid=N, which defaults to 1. */
 static int template_parse_options(struct vcs_cluster *cluster, const char *options, u32 *nodeid)
 {
 	char reason[VCS_REASON_MAX + 1];
@@ -103,7 +103,7 @@ static int template_join(struct vcs_cluster *cluster, const struct vcs_join_args
 	return 0;
 }
 
-/* With a single node, a clean leave and a failure need the same handling. */
+/* Ignore @how: with a single node, a clean leave and a failure need the same handling. */
 static void template_leave(struct vcs_cluster *cluster, enum vcs_leave_how how)
 {
 	struct template *t = vcs_provider_data(cluster);
