@@ -22,7 +22,7 @@ struct vcs_incarnation {
 void vcs_load_id_generate(void);
 /* Records that a stateful listener may do I/O. Returns -ESHUTDOWN if a newer incarnation joined. */
 int vcs_incarnation_io_begin(struct vcs_cluster *cluster);
-/* call after the last stateful listener */
+/* Records that the last stateful listener has unregistered. */
 void vcs_incarnation_io_end(struct vcs_cluster *cluster);
 /* Prevents the next incarnation from claiming that this one ended, as writes may be in flight. */
 void vcs_incarnation_mark_unsafe(struct vcs_cluster *cluster);
