@@ -12,7 +12,7 @@ static inline bool cman_addr_equal(const union cman_addr *a, const union cman_ad
 	return !memcmp(a, b, sizeof(*a));
 }
 
-/* Link-local addresses are rejected as well, because they would need an interface index. */
+/* Return true if @addr is unicast and not link-local, which would need an interface index. */
 static inline bool cman_addr_is_unicast(const union cman_addr *addr)
 {
 	__be32 v4 = addr->in.sin_addr.s_addr;
@@ -25,7 +25,7 @@ static inline bool cman_addr_is_unicast(const union cman_addr *addr)
 	       !ipv4_is_lbcast(v4);
 }
 
-/* An unknown address is encoded with port 0. */
+/* Convert @addr to the wire format. An unknown address is encoded with port 0. */
 static inline void cman_addr_to_wire(struct cman_endpoint *where, const union cman_addr *addr)
 {
 	struct in6_addr ip;

@@ -196,7 +196,7 @@ enum cman_drop cman_keys_open(struct cman_keys *keys, const struct cman_outer *o
 	unsigned int nr = copy_keys(keys, key);
 	enum cman_drop drop;
 
-	/* A failed decryption leaves the packet unmodified. */
+	/* Try each key in turn. A failed decryption leaves the packet unmodified. */
 	drop = cman_open(&key[0], outer, packet, packet_len, len);
 	*next = drop && nr > 1;
 	if (*next)
@@ -232,7 +232,7 @@ static void firmware_wipe(const struct firmware *file)
 	size_t len;
 	void *page;
 
-	/* Built-in firmware has no priv, and may also lie in the vmalloc range. */
+	/* Skip built-in firmware. It may also lie in the vmalloc range, but has no priv. */
 	if (!file->priv || !is_vmalloc_addr(data))
 		return;
 	for (; data < end; data += len) {
@@ -243,7 +243,7 @@ static void firmware_wipe(const struct firmware *file)
 	}
 }
 
-/* key_lock is needed because concurrent requests for a file share the buffer that is wiped. */
+/* Take key_lock, because concurrent requests for a file share the buffer that is wiped. */
 int cman_key_load(const char *cluster, struct cman_key *key, const char **reason)
 {
 	char name[sizeof("vcs/.key") + VCS_NAME_MAX];

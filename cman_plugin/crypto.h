@@ -40,7 +40,7 @@ u64 cman_cluster_digest(const char *name);
 void cman_seal(const struct cman_key *key, struct cman_outer *outer,
 	       u8 *packet, size_t len);
 
-/* On success, the decrypted message is at @packet + CMAN_OUTER_LEN and is *@len bytes long. */
+/* Authenticate and decrypt @packet. The message is then the *@len bytes after the header. */
 enum cman_drop cman_open(const struct cman_key *key,
 			 const struct cman_outer *outer, u8 *packet,
 			 size_t packet_len, size_t *len);
@@ -63,7 +63,7 @@ struct cman_keys {
 	struct cman_key key[2];
 	u32 nr;
 	u32 tx_index;		/* index of the key used for sending */
-	u64 quiet_until_ms;	/* until then, use of the retired key is not reported */
+	u64 quiet_until_ms;	/* no key mismatch is reported before this time */
 };
 
 void cman_keys_init(struct cman_keys *keys, const struct cman_key *key);

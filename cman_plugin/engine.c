@@ -38,7 +38,7 @@ static size_t action_payload(const struct cman_action *action, const void **data
 	}
 }
 
-/* Handle an internal overflow. Stopping is safer than delivering only some of the actions. */
+/* Stop the engine after a queue overflow, which is safer than delivering only some actions. */
 static void engine_set_broken_locked(struct cman_engine *engine)
 {
 	engine->running = false;
@@ -59,7 +59,7 @@ static void queue_action_locked(struct cman_engine *engine,
 	kfifo_in(&engine->queue, (const u8 *)data, len);
 }
 
-/* Log entries may use only the space that is not reserved for other actions. */
+/* Queue a log entry, or drop it if it would use the space reserved for other actions. */
 static void queue_log_locked(struct cman_engine *engine,
 			     const struct cman_action *action)
 {
@@ -100,7 +100,7 @@ static void engine_step_locked(struct cman_engine *engine, struct cman_event *ev
 		queue_work(engine->wq, &engine->upcalls);
 }
 
-/* Returns false if the engine has stopped and the event was ignored. */
+/* Pass @event to the state machine. Returns false, and ignores it, if the engine has stopped. */
 static bool engine_handle_event(struct cman_engine *engine, struct cman_event *event,
 				int *result)
 {
@@ -132,7 +132,7 @@ int cman_engine_submit(struct cman_engine *engine, const void *data, size_t len)
 	return engine_handle_event(engine, &event, &result) ? result : -ENOTCONN;
 }
 
-/* Pass the result of a fence that the state machine requested with @cookie. */
+/* Report to the state machine the result of the fence that it requested with @cookie. */
 void cman_engine_fenced(struct cman_engine *engine, u64 cookie, bool success)
 {
 	struct cman_event event = {
@@ -143,7 +143,7 @@ void cman_engine_fenced(struct cman_engine *engine, u64 cookie, bool success)
 	engine_handle_event(engine, &event, NULL);
 }
 
-/* Pass the core's decision on the admission check that was requested with @cookie. */
+/* Report to the state machine the core's reply to the admission query with @cookie. */
 void cman_engine_admit(struct cman_engine *engine, u64 cookie, bool allowed)
 {
 	struct cman_event event = {
@@ -155,9 +155,9 @@ void cman_engine_admit(struct cman_engine *engine, u64 cookie, bool allowed)
 }
 
 /*
- * Record an administrator's confirmation that a node is powered off; it remains valid until a
- * cluster has formed. Returns 0, -EINVAL for the local node, -ENOENT if the node is not in the
- * nodelist, or -EADDRINUSE if the node is still sending authentic packets.
+ * Record an administrator's confirmation that a node is powered off. The confirmation is valid
+ * until a cluster has formed. Returns 0, -EINVAL for the local node, -ENOENT if the node is not in
+ * the nodelist, or -EADDRINUSE if authenticated packets still arrive from the node.
  */
 int cman_engine_confirm_off(struct cman_engine *engine, u32 nodeid)
 {
@@ -239,7 +239,10 @@ void cman_engine_tick(struct cman_ticker *ticker, u32 late_ms)
 		queue_work(cman_wq, &engine->maintenance);
 }
 
-/* Lockless, to keep unauthenticated senders off the lock. The result is rechecked later. */
+/*
+ * Return the index of @nodeid, or CMAN_NO_INDEX. The lookup is lockless so that unauthenticated
+ * senders cannot contend for engine->lock; the result is rechecked under the lock.
+ */
 static u32 remote_index(const struct cman_engine *engine, u32 nodeid)
 {
 	u32 index = 0;
@@ -275,7 +278,7 @@ static enum cman_drop receive_packet_locked(struct cman_engine *engine,
 		},
 	};
 
-	/* The nodelist may have changed since the sender was looked up. */
+	/* Recheck the sender's index, as the nodelist may have changed since the lookup. */
 	if (!engine->running ||
 	    (!packet->foreign && packet->index != remote_index(engine, packet->outer.nodeid)))
 		return CMAN_DROP_STATE;
@@ -311,9 +314,9 @@ static enum cman_drop receive_packet_locked(struct cman_engine *engine,
 }
 
 /*
- * P9: handle a packet from a node that has the key but is not in the nodelist. Such a node gets a
- * reply, as it would otherwise never receive anything from this node. Only its identity and its
- * nodelist are of interest, since the node may have been added in a newer nodelist.
+ * P9: handle a packet from a node that has the key but is not in the nodelist. Reply to its HELLO,
+ * since it would otherwise never receive anything from this node. Accept only probes, HELLOs and
+ * its nodelist: the node may have been added in a newer nodelist.
  */
 static void receive_unknown_node(struct cman_engine *engine,
 				 const struct cman_packet *packet)
@@ -330,7 +333,7 @@ static void receive_unknown_node(struct cman_engine *engine,
 	cman_tx_flush(engine);
 }
 
-/* Handle an authentic packet from another host whose node ID is in the nodelist. */
+/* Handle an authenticated packet from another host whose node ID is in the nodelist. */
 static enum cman_drop receive_peer(struct cman_engine *engine,
 				   const struct cman_packet *packet)
 {
@@ -354,9 +357,9 @@ static enum cman_drop receive_peer(struct cman_engine *engine,
 }
 
 /*
- * T3. Reply to a removal notice with a heartbeat. If the sender still has this node's key, it
- * responds with the nodelist so that this node can store it. The replies are not rate limited,
- * because replayed notices could exhaust the limit.
+ * T3: handle a removal notice and reply with a heartbeat. If the sender still has this node's key,
+ * it then sends the nodelist for this node to store. The replies are not rate limited, because
+ * replayed notices could exhaust the limit.
  */
 static enum cman_drop receive_notice(struct cman_engine *engine, const struct cman_packet *packet,
 				     const struct cman_removal_notice *notice)
@@ -366,7 +369,7 @@ static enum cman_drop receive_notice(struct cman_engine *engine, const struct cm
 	enum cman_drop drop = CMAN_DROP_STATE;
 	bool had_notice;
 
-	/* The notice may be meant for a node that previously had this address. */
+	/* Ignore a notice that is meant for a node that previously had this address. */
 	if (!cman_keys_verify_notice(&engine->keys, cman_identity(engine), config->nodeid, notice))
 		return CMAN_DROP_STALE;
 	spin_lock(&engine->lock);
@@ -391,7 +394,7 @@ static void count_packet(struct cman_engine *engine, enum cman_drop drop)
 	atomic_long_inc(drop ? &engine->stats.dropped[drop] : &engine->stats.received);
 }
 
-/* Find the configuration mismatch, if any, that explains a packet that is not from a valid peer. */
+/* Return the configuration mismatch, if any, that explains why @packet was rejected. */
 static enum cman_mismatch classify_mismatch(const struct cman_engine *engine,
 					    const struct cman_packet *packet,
 					    enum cman_drop drop)
@@ -406,7 +409,7 @@ static enum cman_mismatch classify_mismatch(const struct cman_engine *engine,
 		    /* No lock is needed, as this only selects the log message. */
 		    !(data_race(engine->sm->all) & cman_bit(packet->index)))
 			return CMAN_MISMATCH_REMOVED;
-		/* After a key rotation, other nodes may use the old key for a short time. */
+		/* Do not report a key mismatch just after a rotation, as other nodes may lag. */
 		return cman_now_ms() < READ_ONCE(engine->keys.quiet_until_ms) ?
 		       CMAN_MISMATCH_NONE : CMAN_MISMATCH_KEY;
 	case CMAN_DROP_NONE:
@@ -416,12 +419,12 @@ static enum cman_mismatch classify_mismatch(const struct cman_engine *engine,
 	}
 	if (packet->outer.nodeid != engine->config.nodeid)
 		return CMAN_MISMATCH_UNKNOWN_NODE;
-	/* This node's own packet, which was either sent to a local address or reflected. */
+	/* This node sent the packet. Report that only if it was sent to a local address. */
 	return memcmp(packet->from, packet->to, sizeof(*packet->from)) ?
 	       CMAN_MISMATCH_NONE : CMAN_MISMATCH_SELF;
 }
 
-/* Return true if the packet is authentic and was not sent by the local incarnation. */
+/* Return true if the packet is authenticated and was not sent by the local incarnation. */
 static bool is_from_other_node(const struct cman_engine *engine,
 			       const struct cman_packet *packet)
 {
@@ -429,7 +432,7 @@ static bool is_from_other_node(const struct cman_engine *engine,
 	       packet->outer.incarnation != engine->incarnation;
 }
 
-/* The data is untrusted. Only counters and the mismatch log change before it is authenticated. */
+/* Handle an untrusted packet. Until it is authenticated, only counters and mismatches change. */
 void cman_engine_receive(struct cman_transport *transport,
 			 const union cman_addr *from, const union cman_addr *to,
 			 u8 *data, size_t len)
@@ -446,7 +449,7 @@ void cman_engine_receive(struct cman_transport *transport,
 	enum cman_mismatch mismatch;
 	struct cman_removal_notice notice;
 
-	/* The sockets are opened shortly before the nodelist is applied. */
+	/* Drop packets that arrive between opening the sockets and applying the nodelist. */
 	if (!READ_ONCE(engine->applied_digest))
 		return;
 	if (cman_removal_notice_decode(&notice, data, len)) {

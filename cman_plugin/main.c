@@ -39,7 +39,7 @@ static void engine_maintenance_workfn(struct work_struct *work)
 	}
 }
 
-/* This digest is part of the protocol and must not change while CMAN_VERSION stays the same. */
+/* Hash the node IDs and votes. Changing this hash requires a new CMAN_VERSION. */
 static u64 initial_nodelist_digest(const struct cman_nodelist *nodes)
 {
 	static const siphash_key_t digest_key;
@@ -52,7 +52,7 @@ static u64 initial_nodelist_digest(const struct cman_nodelist *nodes)
 	return digest;
 }
 
-/* Returns NULL on success, or an error message. */
+/* Fill in @config from the join options. Returns NULL on success, or an error message. */
 static const char *engine_fill_config(struct cman_config *config, const struct cman_join_opts *opts)
 {
 	u32 i;
@@ -69,7 +69,7 @@ static const char *engine_fill_config(struct cman_config *config, const struct c
 	config->dead_threshold = opts->dead_threshold;
 	config->stall_ms = opts->stall_ms;
 	config->fence_delay_ms = opts->fence_delay_ms;
-	/* Longer than it takes to detect a failure and agree on a new view. */
+	/* Wait longer than an existing cluster needs to detect a failure and change its view. */
 	config->formation_wait_ms = opts->heartbeat_ms * (opts->dead_threshold + 5);
 	config->join_wait_ms = opts->join_wait * MSEC_PER_SEC;
 	config->two_node = opts->two_node;
@@ -142,7 +142,7 @@ static void engine_start_sm(struct cman_engine *engine, bool is_stored)
 	spin_unlock_bh(&engine->lock);
 }
 
-/* Allocate an engine; @key is copied. May return an ERR_PTR(); -EINVAL sets @reason. */
+/* Allocate an engine and copy @key. Returns an ERR_PTR() on failure; -EINVAL sets @reason. */
 static struct cman_engine *cman_engine_new(struct vcs_cluster *cluster,
 					   const struct cman_join_opts *opts,
 					   const struct cman_key *key, const char **reason)
@@ -243,7 +243,7 @@ static void cman_engine_free(struct cman_engine *engine)
 			cman_path_clear(&engine->remotes[i].verified[j].path);
 	}
 	kvfree(engine->queue.kfifo.data);
-	/* These buffers may contain a nodelist, which includes keys. */
+	/* Wipe these buffers, because they may contain a nodelist, which includes keys. */
 	kvfree_sensitive(engine->reassembly,
 			 ARRAY_SIZE(engine->remotes) * sizeof(*engine->reassembly));
 	kvfree_sensitive(engine->actions, sizeof(*engine->actions));

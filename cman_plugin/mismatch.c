@@ -12,7 +12,7 @@
 #include "engine.h"
 #include "send.h"
 
-/* A mismatch is active for this long after its last packet. Nodes send several per second. */
+/* How long a mismatch stays active after the last packet that showed it. */
 #define MISMATCH_ACTIVE_MS	5000
 
 /*
@@ -145,7 +145,7 @@ static bool mismatch_record(struct cman_engine *engine, enum cman_mismatch type,
 	return notify;
 }
 
-/* Prefer entries from authenticated packets, and then more recent entries. */
+/* Return true if @a ranks above @b: authenticated entries first, then more recent entries. */
 static bool entry_is_preferred(const struct cman_mismatch_entry *a,
 			       const struct cman_mismatch_entry *b)
 {
@@ -198,14 +198,17 @@ void cman_mismatch_report(struct cman_engine *engine, enum cman_mismatch type,
 	u32 peer = nodeid_by_addr(engine, packet->from);
 	u32 limit = peer ? CMAN_MISMATCHES_MAX : CMAN_MISMATCHES_MAX / 2;
 
-	/* A forged node ID must not lead an administrator to delete the files of a live node. */
+	/*
+	 * Report REMOVED only if the address matches the node ID. A forged ID must not lead an
+	 * administrator to delete the files of a live node.
+	 */
 	if (type == CMAN_MISMATCH_REMOVED && peer != packet->outer.nodeid)
 		type = CMAN_MISMATCH_KEY;
 	if (!mismatch_record(engine, type, false, packet,
 			     packet->authentic ? packet->outer.nodeid : peer, limit) ||
 	    (packet->outer.flags & CMAN_OUTER_MISMATCH))
 		return;
-	/* A node in the nodelist receives heartbeats, and detects the mismatch from those. */
+	/* Send no report to a node in the nodelist, which detects the mismatch from heartbeats. */
 	if (peer && !mismatch_texts[type].remote)
 		return;
 	spin_lock(&engine->lock);
@@ -215,7 +218,7 @@ void cman_mismatch_report(struct cman_engine *engine, enum cman_mismatch type,
 	cman_tx_flush(engine);
 }
 
-/* Handle an authentic mismatch report from another node. Returns the drop reason. */
+/* Handle an authenticated mismatch report from another node. Returns the drop reason. */
 enum cman_drop cman_mismatch_recv(struct cman_engine *engine,
 				  const struct cman_packet *packet)
 {

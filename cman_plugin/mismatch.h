@@ -36,7 +36,7 @@ struct cman_mismatch_entry {
 	enum cman_mismatch type;	/* CMAN_MISMATCH_NONE if unused */
 	bool remote;			/* reported by the other node */
 	u32 nodeid;
-	union cman_addr addr;		/* with the port set to 0 */
+	union cman_addr addr;		/* source address, with the port set to 0 */
 	u64 seen_ms;			/* time of the latest occurrence */
 	u64 notified_ms;
 };

@@ -20,14 +20,14 @@
 #include "proto/members.h"
 #include "nodelist.h"
 
-/* Independent of CMAN_VERSION: a release with a new protocol must still read stored nodelists. */
+/* Version of the stored format, which must stay readable when CMAN_VERSION changes. */
 #define BLOB_FORMAT	1
 
 static_assert(CMAN_NODES_MAX == VCS_NODELIST_MAX_NODES);
 static_assert((int)CMAN_NODE_REMOVED == VCS_NODELIST_REMOVED);
 static_assert((int)CMAN_NODE_TOMBSTONE == VCS_NODELIST_TOMBSTONE);
 
-/* A node that was never a member may adopt a nodelist that assigns this index to another node. */
+/* Assign @remote to @nodeid. An index can change owner if this node has never been a member. */
 static void remote_reset(struct cman_remote *remote, u32 nodeid)
 {
 	u32 i;
@@ -55,7 +55,7 @@ void cman_engine_apply_nodelist_locked(struct cman_engine *engine)
 		if (remote->nodeid != nodes->node[i].nodeid)
 			remote_reset(remote, nodes->node[i].nodeid);
 		cman_addr_from_wire(&conf_addr, &nodes->node[i].addr);
-		/* A member keeps its local address, because its peers are using it. */
+		/* Do not change the local address of a member, because its peers are using it. */
 		if (!cman_addr_equal(&conf_addr, &remote->conf_addr) &&
 		    (i != sm->self || sm->role != CMAN_ROLE_MEMBER))
 			cman_remote_set_addr_locked(engine, remote, &conf_addr);
@@ -136,7 +136,7 @@ void cman_engine_get_nodelist(struct cman_engine *engine, struct vcs_nodelist *n
 	spin_unlock_bh(&engine->lock);
 }
 
-/* Test the local sockets; the other nodes have sockets of the same address families. */
+/* Return true if @addr is unicast and this node, like all others, has a socket of its family. */
 static bool addr_is_usable(const struct cman_engine *engine, const union cman_addr *addr)
 {
 	return cman_addr_is_unicast(addr) && addr->in.sin_port &&
@@ -179,7 +179,10 @@ static int prepare_nodes(struct cman_engine *engine, const struct vcs_nodelist *
 	return 0;
 }
 
-/* If the nodelist changes after this check, the state machine rejects the stale config_version. */
+/*
+ * Put @nr keys into the proposed nodelist. If the current nodelist changes afterwards, the state
+ * machine rejects the proposal because its config_version is stale.
+ */
 static int prepare_keys_locked(struct cman_engine *engine, u32 nr)
 {
 	const struct cman_keys *keys = &engine->keys;
@@ -199,8 +202,8 @@ static int prepare_keys_locked(struct cman_engine *engine, u32 nr)
 }
 
 /*
- * Authenticate each new notice with the first key, which the removed node has even if it has been
- * down for a long time.
+ * Create a removal notice for each new tombstone. Its MAC uses the first key, which the removed
+ * node has even if it has been down for a long time.
  */
 static void prepare_notices_locked(struct cman_engine *engine)
 {

@@ -297,7 +297,7 @@ static int parse_option(struct cman_parser *p, char *text)
 	if (p->seen & BIT(opt))
 		return parse_error(p, "\"%s\": option is specified twice", text);
 	p->seen |= BIT(opt);
-	value = args[0].from;	/* extends to the end of @text */
+	value = args[0].from;	/* the value extends to the end of @text */
 	if (opt < NR_NUMERIC_OPTS)
 		return parse_number(p, opt, text, value);
 	return parse_string(p, opt, text, value);
@@ -338,7 +338,7 @@ static int check_peers(struct cman_parser *p)
 	return 0;
 }
 
-/* With bind=, only a socket of that address family is opened. */
+/* Reject peers of another address family than bind=, since only one socket is opened. */
 static int check_bind(struct cman_parser *p)
 {
 	const struct cman_join_opts *opts = p->opts;

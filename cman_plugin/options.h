@@ -30,8 +30,8 @@
 #include "proto/types.h"
 
 /*
- * This port is unassigned, and does not collide with corosync (5404 to 5412) or the DLM (21064),
- * which may run on the same hosts.
+ * The default UDP port. It is unassigned, and does not collide with corosync (5404 to 5412) or the
+ * DLM (21064), which may run on the same hosts.
  */
 #define CMAN_PORT_DEFAULT	5440
 

@@ -1,14 +1,14 @@
 // SPDX-License-Identifier: GPL-2.0-only
 /*
- * Verification that a remote node is alive, and at which address.
+ * Probes, which verify that a remote node is alive and reachable at an address.
  *
- * An attacker can replay or forward any authentic packet. Packets from a node are therefore
+ * An attacker can replay or forward any authenticated packet. Packets from a node are therefore
  * accepted, and an address is used for sending, only after the node has replied to a recent probe
  * sent to that address.
  *
  * A probe includes its destination address. A node that receives the probe on a different address
  * does not reply, because otherwise the forwarder would receive all traffic for that node. Probes
- * to the address in the nodelist omit the address: it is trusted, and may be subject to NAT. No
+ * to the address in the nodelist omit the address, which is trusted and may be subject to NAT. No
  * state is kept for an outstanding probe, since the reply echoes the probe together with its MAC.
  *
  * All functions are called with engine->lock held.
@@ -20,9 +20,9 @@
 #include "engine.h"
 #include "send.h"
 
-#define RATELIMIT_MS	5	/* shorter than any heartbeat interval */
+#define RATELIMIT_MS	5	/* minimum interval between identical probes or replies */
 
-/* The MAC covers all fields between the type and the MAC itself. */
+/* Compute the MAC of a probe, over all fields between the type and the MAC itself. */
 static u64 probe_mac(const struct cman_engine *engine, const struct cman_link *link)
 {
 	u8 buf[CMAN_LINK_LEN];
@@ -34,8 +34,8 @@ static u64 probe_mac(const struct cman_engine *engine, const struct cman_link *l
 }
 
 /*
- * Replayed packets can arrive at line rate, and replying to each one would starve all other work.
- * Send an identical message at most once every RATELIMIT_MS.
+ * Return true if a message with @hash was sent within the last RATELIMIT_MS. Replayed packets can
+ * arrive at line rate, and replying to each one would starve all other work.
  */
 static bool is_ratelimited(struct cman_ratelimit *limit, u64 hash)
 {
@@ -66,7 +66,7 @@ static void probe_send(struct cman_engine *engine, u64 incarnation,
 	cman_tx_link_locked(engine, addr, &link);
 }
 
-/* Probe the sender of an authentic @packet that has a new source address or may be a replay. */
+/* Probe the sender of an authenticated @packet that has a new source address or may be a replay. */
 void cman_remote_probe_locked(struct cman_engine *engine,
 			      const struct cman_packet *packet)
 {
@@ -90,7 +90,7 @@ static struct cman_verified_addr *find_verified_addr(struct cman_remote *remote,
 	return NULL;
 }
 
-/* Note the arrival of a fresh @packet, and probe its source address if that is not verified. */
+/* Record the arrival of an accepted @packet, and probe its source address if it is unverified. */
 void cman_remote_note_rx_locked(struct cman_engine *engine,
 				const struct cman_packet *packet)
 {
@@ -146,7 +146,7 @@ const union cman_addr *cman_remote_addr_locked(struct cman_engine *engine,
 	return &remote->conf_addr;
 }
 
-/* Reply only if the probe is for this incarnation and arrived at the address it was sent to. */
+/* Reply to a probe if it is for this incarnation and arrived at the address it was sent to. */
 static enum cman_drop probe_recv(struct cman_engine *engine,
 				 const struct cman_packet *packet,
 				 struct cman_link *link)
@@ -164,7 +164,7 @@ static enum cman_drop probe_recv(struct cman_engine *engine,
 		return CMAN_DROP_REPLAY;
 	link->type = CMAN_LINK_PROBE_REPLY;
 	cman_tx_link_locked(engine, packet->from, link);
-	/* The probing node has dropped the last HELLO, so send that again. */
+	/* Resend the last HELLO, which the probing node has dropped as unverified. */
 	if (packet->index != CMAN_NO_INDEX)
 		cman_tx_resend_hello_locked(engine, cman_bit(packet->index));
 	return CMAN_DROP_NONE;
@@ -198,7 +198,7 @@ static enum cman_drop probe_recv_reply(struct cman_engine *engine,
 	return CMAN_DROP_NONE;
 }
 
-/* Handle a probe or reply, which is authentic but may be a replay. Returns the drop reason. */
+/* Handle an authenticated, possibly replayed probe or probe reply. Returns the drop reason. */
 enum cman_drop cman_remote_recv_link_locked(struct cman_engine *engine,
 					    const struct cman_packet *packet)
 {

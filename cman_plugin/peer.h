@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-only */
-/* Verification that a remote node is alive, and at which address. */
+/* Probes, which verify that a remote node is alive and reachable at an address. */
 #ifndef _CMAN_PEER_H
 #define _CMAN_PEER_H
 
@@ -12,11 +12,14 @@ struct cman_engine;
 struct cman_packet;
 struct cman_remote;
 
-/* The address at which one incarnation of a remote node has replied to a probe. */
+/*
+ * The address at which one incarnation of a remote node has replied to a probe. @addr and
+ * @addr_changed are protected by engine->lock.
+ */
 struct cman_verified_addr {
-	union cman_addr addr;		/* engine->lock; sa_family 0: use the nodelist address */
-	bool addr_changed;		/* engine->lock; @path has yet to be updated */
-	struct cman_path path;		/* engine->send_lock */
+	union cman_addr addr;		/* sa_family is 0 if the nodelist address is used */
+	bool addr_changed;		/* @path does not reflect @addr yet */
+	struct cman_path path;		/* protected by engine->send_lock */
 };
 
 /* The time at which each message was last sent, indexed by a hash of the message. */

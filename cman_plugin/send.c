@@ -10,7 +10,7 @@
 #include "engine.h"
 #include "send.h"
 
-#define TX_QUEUE_MAX	1024	/* half of the queue is reserved for heartbeats */
+#define TX_QUEUE_MAX	1024	/* limit in packets; half is reserved for heartbeats */
 
 /* The recipients of a packet: one set for nodelist addresses, and one per verified address. */
 struct cman_targets {
@@ -37,7 +37,7 @@ static struct cman_tx_cb *tx_cb(struct sk_buff *skb)
 	return (struct cman_tx_cb *)skb->cb;
 }
 
-/* Requires send_lock. */
+/* Send @skb, which is NULL if allocation failed, and count the result. Requires send_lock. */
 static void send_on_path(struct cman_engine *engine, struct cman_path *path,
 			 struct sk_buff *skb)
 {
@@ -203,9 +203,9 @@ static struct sk_buff *new_packet_locked(struct cman_engine *engine,
 }
 
 /*
- * Send to each live incarnation at its verified address. For a silent node, use both the nodelist
- * address and the last verified addresses: the node may have restarted at the former, or may still
- * be at the latter during a network outage.
+ * Return the addresses to send to: normally the verified address of each live incarnation. For a
+ * silent node, use the nodelist address, where it may have restarted, and also the last verified
+ * addresses, where it may still be running during a network outage.
  */
 static struct cman_targets resolve_targets_locked(const struct cman_engine *engine, cman_set nodes)
 {
@@ -217,7 +217,7 @@ static struct cman_targets resolve_targets_locked(const struct cman_engine *engi
 		const struct cman_remote *remote = &engine->remotes[node];
 		u64 verified_mask = 0, live_mask = 0;
 
-		/* Another host that uses the local node ID receives only probes. */
+		/* Skip the local node ID; another host that uses it is sent only probes. */
 		if (remote->nodeid == engine->config.nodeid)
 			continue;
 		for (i = 0; i < CMAN_SENDERS; i++) {
@@ -276,7 +276,7 @@ void cman_tx_message_locked(struct cman_engine *engine,
 	send_message_locked(engine, action->send.dst, data, len);
 }
 
-/* Reply to @packet with the last heartbeat. For senders that receive no regular heartbeats. */
+/* Reply to @packet with the last heartbeat, for a sender that gets no regular heartbeats. */
 void cman_tx_hello_reply_locked(struct cman_engine *engine,
 				const struct cman_packet *packet)
 {
@@ -301,7 +301,7 @@ void cman_tx_hello_reply_locked(struct cman_engine *engine,
  */
 void cman_tx_resend_hello_locked(struct cman_engine *engine, cman_set nodes)
 {
-	/* A node whose timer has stalled must not appear to be alive. */
+	/* Do not resend an old heartbeat: a node whose timer has stalled must not appear alive. */
 	if (!engine->hello_len || cman_now_ms() - engine->hello_ms >
 				  engine->config.heartbeat_ms)
 		return;

@@ -38,7 +38,7 @@
 #define TIMER_SLOW_NS		(100 * NSEC_PER_MSEC)
 #define TIMER_FAST_NS		NSEC_PER_MSEC
 #define TIMER_FAST_DURATION_NS	(250 * NSEC_PER_MSEC)
-/* After this many tasklets have run in another task, assume that softirqs are always deferred. */
+/* Number of deferred tasklets after which all softirqs are assumed to run in ksoftirqd. */
 #define TIMER_DEFERRED_MAX	4
 
 struct cman_cpu_timer {
@@ -47,16 +47,16 @@ struct cman_cpu_timer {
 	u64 fast_until_ns;
 	/* task that the timer interrupted; never dereferenced */
 	struct task_struct *interrupted;
-	u32 deferred;				/* see detect_deferred_softirq() */
+	u32 deferred;				/* number of tasklets that were deferred */
 };
 
 struct workqueue_struct *cman_wq;
 
 static DEFINE_PER_CPU(struct cman_cpu_timer, cpu_timers);
 static DEFINE_MUTEX(tickers_lock);
-static LIST_HEAD(tickers);			/* tickers_lock for writing, RCU for reading */
+static LIST_HEAD(tickers);			/* written under tickers_lock, read under RCU */
 static u64 timer_period_ns;			/* period of the per-CPU timers */
-static bool softirqs_deferred;			/* never cleared; see TIMER_DEFERRED_MAX */
+static bool softirqs_deferred;			/* softirqs run only in ksoftirqd; never cleared */
 static enum cpuhp_state timer_cpuhp_state;	/* protected by tickers_lock */
 
 /* Called in hard interrupt context. Returns true if a real-time task delays NET_RX on this CPU. */
@@ -83,9 +83,9 @@ static enum hrtimer_restart cman_timer_fire(struct hrtimer *timer)
 }
 
 /*
- * With threaded interrupts, all softirqs are deferred to ksoftirqd, and nothing can prevent that. A
- * module cannot read the threadirqs setting, but it can observe the effect: normally a tasklet runs
- * in the task that the timer interrupted, unless that task had softirqs disabled.
+ * Detect threaded interrupts, which unavoidably defer all softirqs to ksoftirqd. A module cannot
+ * read the threadirqs setting, but it can observe the effect: normally a tasklet runs in the task
+ * that the timer interrupted, unless that task had softirqs disabled.
  */
 static void detect_deferred_softirq(struct cman_cpu_timer *ct)
 {
@@ -249,7 +249,7 @@ u32 cman_progress_age_ms(void)
 	return age > 0 ? min_t(u64, div_u64(age, NSEC_PER_MSEC), U32_MAX) : 0;
 }
 
-/* Call after the last ticker has been removed. */
+/* Cancel the progress work. Call after the last ticker has been removed. */
 void cman_progress_stop(void)
 {
 	cancel_work_sync(&progress_work);

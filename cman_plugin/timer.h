@@ -38,7 +38,7 @@ void cman_ticker_del(struct cman_ticker *ticker);
 /* Return NULL, or the kernel feature that allows CPU load to block the timer. Any context. */
 const char *cman_timer_degraded(void);
 
-void cman_progress_touch(void);		/* records progress; process context */
+void cman_progress_touch(void);		/* record that processes are still running */
 void cman_progress_stop(void);
 
 /* Queue the progress work and return the time since it last ran. Called from each tick. */

@@ -90,7 +90,7 @@ static enum cman_drop copy_out(const struct sk_buff *skb, u8 *buffer, size_t *le
 	return CMAN_DROP_NONE;
 }
 
-/* Runs in softirq context and consumes @skb, whose data starts at the UDP header. */
+/* Receive one packet in softirq context. Consumes @skb, whose data starts at the UDP header. */
 static int cman_encap_rcv(struct sock *sk, struct sk_buff *skb)
 {
 	struct cman_transport *transport = rcu_dereference_sk_user_data(sk);
@@ -208,7 +208,7 @@ void cman_transport_close(struct cman_transport *transport)
 	close_socket(transport->sock6);
 	transport->sock4 = NULL;
 	transport->sock6 = NULL;
-	/* The encapsulation hook runs in an RCU read-side critical section. */
+	/* Wait for the encapsulation hook, which runs in an RCU read-side critical section. */
 	synchronize_rcu();
 	skb_queue_purge(&transport->pool);
 }

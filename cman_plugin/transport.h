@@ -20,12 +20,12 @@ struct cman_path {
 };
 
 struct cman_transport {
-	struct net *net;		/* not referenced; clusters are left on netns exit */
+	struct net *net;		/* no reference is held; netns exit leaves the cluster */
 	struct socket *sock4;
 	struct socket *sock6;
 	__be16 port;
 	union cman_addr bind;
-	union cman_addr conf_addr;	/* local nodelist address; serialized with sending */
+	union cman_addr conf_addr;	/* this node's nodelist address; under the send lock */
 	struct sk_buff_head pool;	/* emergency buffers for when memory is low */
 	u32 nr_nodes;			/* determines the size of @pool; lockless */
 	/*

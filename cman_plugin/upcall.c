@@ -50,7 +50,7 @@ static void engine_halt(struct cman_engine *engine, const char *reason, int err)
 	complete_all(&engine->left);
 }
 
-/* Clear the port, which is specific to cman and meaningless to users of the view. */
+/* Fill in the members' addresses, without the cman port, which is meaningless to view users. */
 static void fill_addresses(struct cman_engine *engine, struct cman_view *view)
 {
 	union cman_addr addr;
@@ -104,7 +104,7 @@ static void deliver_msg(struct cman_engine *engine)
 	err = vcs_deliver_msg(engine->cluster, &engine->uuid,
 			      action->agreed.generation, action->agreed.from,
 			      engine->payload.data, action->agreed.len);
-	/* A message that the core cannot parse is ignored on all nodes alike. */
+	/* Only log the error: all nodes alike ignore a message that the core cannot parse. */
 	if (err && err != -ESHUTDOWN)
 		vcs_log(engine->cluster, VCS_LOG_PROVIDER, action->agreed.from,
 			0, "the core rejected an agreed message (%d)", err);
@@ -165,7 +165,7 @@ static void report_join_refused(struct cman_engine *engine)
 	complete_all(&engine->left);
 }
 
-/* An active mismatch explains a wait better than its symptoms. Returns false if there is none. */
+/* Describe the active mismatch that explains the current wait. Returns false if there is none. */
 static bool format_mismatch(struct cman_engine *engine, char *text, size_t len)
 {
 	const struct cman_action *action = &engine->action;

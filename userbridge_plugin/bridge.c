@@ -4,8 +4,8 @@
  * daemon. Locking is described in bridge.h.
  *
  * A socket is released in the exit path of a process, so the release only records the loss. The
- * core is notified by the tick work or by the next CLAIM, whichever runs first. The tick is
- * scheduled for the next deadline in the state. Its workqueue has WQ_MEM_RECLAIM because a
+ * core is notified by the next CLAIM or by the tick, whichever runs first. The tick is a delayed
+ * work item that is scheduled for the next deadline. Its workqueue has WQ_MEM_RECLAIM because a
  * filesystem that is reclaiming memory may be waiting for the suspension to end.
  */
 #include <linux/ktime.h>
@@ -89,9 +89,9 @@ void ub_bridge_schedule_locked(struct ub_bridge *bridge)
 	if (bridge->resend_needed)
 		next = min(next, now + RESEND_MS);
 	/*
-	 * Every command from the daemon extends its deadline, so leave an earlier tick in place; it
-	 * will reschedule itself. Do requeue a tick whose time has passed, because jiffies do not
-	 * advance during system suspend.
+	 * Every command extends the daemon's deadline, so do not postpone the tick work; it will
+	 * reschedule itself. Do requeue the work if it is overdue, because jiffies do not advance
+	 * during system suspend.
 	 */
 	if (next == U64_MAX || (bridge->next_tick_ms > now && next >= bridge->next_tick_ms))
 		return;
@@ -152,7 +152,7 @@ static int send_request(struct ub_bridge *bridge, const struct ub_request *reque
 	struct sk_buff *skb;
 	void *hdr;
 
-	/* The largest payload is an agreed message or the options, plus some integers. */
+	/* Allocate for the largest payload (an agreed message or the options) plus headers. */
 	skb = genlmsg_new(VCS_OPTIONS_MAX + VCS_NAME_MAX + 256, UB_GFP);
 	if (!skb)
 		return -ENOMEM;
@@ -207,7 +207,7 @@ void ub_bridge_disconnect_locked(struct ub_bridge *bridge, const char *reason)
 	sock_put(sk);
 }
 
-/* Unlike after a repeated CLAIM, no daemon remains to acknowledge a LEAVE, so stop waiting. */
+/* Disconnect a lost daemon. It cannot acknowledge a pending LEAVE, so complete the leave now. */
 static void bridge_daemon_lost_locked(struct ub_bridge *bridge, const char *reason)
 {
 	ub_bridge_disconnect_locked(bridge, reason);

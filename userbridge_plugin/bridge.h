@@ -36,19 +36,19 @@ struct ub_bridge {
 	struct kref ref;
 	struct list_head node;		/* protected by bridges_lock */
 
-	/* Constant. */
+	/* These fields do not change after the bridge is created. */
 	struct vcs_cluster *cluster;	/* valid until @dead is set */
 	struct net *net;		/* valid until @dead is set */
 	char *options;			/* join options to pass to the daemon */
 
 	struct mutex cmd_lock;		/* serializes commands */
-	bool dead;			/* no more upcalls; written under both locks */
+	bool dead;			/* the bridge is stopped; written under both locks */
 
 	struct mutex lock;		/* protects the following fields, except @tick */
 	struct ub_state state;
-	struct sock *sk;		/* the owner's socket (referenced), or NULL */
+	struct sock *sk;		/* the daemon's socket (reference held), or NULL */
 	u32 portid;			/* netlink port ID of @sk */
-	const char *lost_reason;	/* a loss not yet reported to the core, or NULL */
+	const char *lost_reason;	/* why the daemon was lost; NULL once reported */
 	bool resend_needed;		/* sending failed with -ENOMEM */
 	u32 saved_state_len;
 	u8 *saved_state;		/* data from STORE; VCS_USERBRIDGE_STATE_MAX bytes */
@@ -68,9 +68,9 @@ struct ub_bridge *ub_bridge_get(struct net *net, const char *cluster);
 struct ub_bridge *ub_bridge_nth(struct net *net, unsigned int skip,
 				unsigned int *seq);
 void ub_bridge_put(struct ub_bridge *bridge);
-/* A socket in @net was released: disconnect any daemon that was using it. */
+/* Disconnect any daemon in @net whose socket has been released. */
 void ub_bridges_check_sockets(struct net *net);
-/* Reschedule all ticks after a system suspend, during which jiffies did not advance. */
+/* Reschedule each bridge's tick work after a system suspend, which stops jiffies. */
 void ub_bridges_reschedule(void);
 /* Handle expired deadlines and report a lost daemon to the core. Requires cmd_lock. */
 void ub_bridge_check_timeouts(struct ub_bridge *bridge);

@@ -102,7 +102,7 @@ static struct notifier_block netlink_notifier = {
 	.notifier_call = netlink_event,
 };
 
-/* A daemon's deadline may have passed while the system was suspended. */
+/* Recheck the deadlines on resume, since one may have passed while the system was suspended. */
 static int bridge_pm_notify(struct notifier_block *nb, unsigned long action,
 			    void *data)
 {

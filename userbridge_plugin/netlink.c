@@ -2,7 +2,7 @@
 /*
  * The generic netlink family of the userbridge: the commands that a daemon sends, and GET.
  *
- * Each error is reported as an errno together with an extended ack that names the attribute and the
+ * Each error is reported as an errno together with an extended ack that gives the attribute and the
  * remedy. This file checks the syntax of a command and the ownership of the cluster. The core
  * validates the contents of views.
  *
@@ -97,7 +97,7 @@ static int ub_nl_state_error(struct genl_info *info, int err, const struct ub_er
 					 error->text) : err;
 }
 
-/* Explain an error from the core. @attr is the attribute to blame for -ESTALE. */
+/* Set the extended ack for an error from the core. -ESTALE is attributed to @attr. */
 static int ub_nl_core_error(struct genl_info *info, enum vcs_ub_attr attr, int err)
 {
 	switch (err) {
@@ -140,7 +140,7 @@ static u64 ub_owner_id(const struct sock *sk)
 	return (unsigned long)sk;
 }
 
-/* Send pending requests and schedule the tick for the next deadline. */
+/* Send pending requests and schedule the tick work for the next deadline. */
 static void ub_command_finish(struct ub_bridge *bridge)
 {
 	bool unblocked;
@@ -151,7 +151,7 @@ static void ub_command_finish(struct ub_bridge *bridge)
 	ub_bridge_schedule_locked(bridge);
 	unblocked = ub_submit_unblocked(&bridge->state);
 	mutex_unlock(&bridge->lock);
-	/* Submit slots become free when a message is delivered or a new view discards it. */
+	/* Let the core submit again if a delivery or a new view has freed enough slots. */
 	if (unblocked)
 		vcs_submit_ready(bridge->cluster);
 }
@@ -208,7 +208,7 @@ static int put_join_info(struct sk_buff *skb, struct ub_bridge *bridge)
 }
 
 /*
- * Allocate no more than necessary, because a daemon often restarts while memory is low.
+ * Return a tight size for the CLAIM reply, because a daemon often restarts while memory is low.
  * saved_state_len is stable here: only STORE changes it, and STORE also runs under cmd_lock.
  */
 static size_t ub_claim_size(const struct ub_bridge *bridge, const struct vcs_view *view)
@@ -219,7 +219,7 @@ static size_t ub_claim_size(const struct ub_bridge *bridge, const struct vcs_vie
 	       (view ? view->nr_members * 80 : 0);
 }
 
-/* The reply reports the core's own view, so it cannot differ from the view that is in effect. */
+/* Fill in the CLAIM reply. @view comes from the core, so it is always the view in effect. */
 static int ub_fill_claim(struct sk_buff *skb, struct ub_bridge *bridge, const struct vcs_view *view)
 {
 	const struct ub_state *state = &bridge->state;
@@ -265,7 +265,7 @@ static int ub_fill_info(struct sk_buff *skb, struct ub_bridge *bridge)
 	return 0;
 }
 
-/* @cb is NULL unless this is a dump. */
+/* Add a GET reply for @bridge to @skb. @cb is NULL unless this is a dump. */
 static int fill_get(struct sk_buff *skb, struct ub_bridge *bridge, u32 portid,
 		    u32 seq, struct netlink_callback *cb)
 {
@@ -371,7 +371,7 @@ static int claim_bridge_locked(struct ub_bridge *bridge, struct sk_buff *skb,
 	return 0;
 }
 
-/* Take ownership and reply under one hold of the lock, so that no request overtakes the reply. */
+/* Take ownership and reply without dropping the lock, so that no request overtakes the reply. */
 static int claim_and_reply(struct ub_bridge *bridge, struct sk_buff *skb,
 			   struct genl_info *info)
 {
@@ -391,7 +391,7 @@ static int claim_and_reply(struct ub_bridge *bridge, struct sk_buff *skb,
 		goto unlock;
 	}
 	err = genlmsg_reply(reply, info);
-	/* A daemon that did not receive the cookie must not lock out other daemons. */
+	/* Disconnect a daemon that did not get its cookie, or it would lock out other daemons. */
 	if (err) {
 		ub_bridge_disconnect_locked(bridge, "failed to send the CLAIM reply to the daemon");
 		ub_nl_error(info, VCS_UB_A_CLUSTER, err,
@@ -405,8 +405,8 @@ put_view:
 }
 
 /*
- * The owner may send CLAIM again to resynchronize. This ends its previous claim and suspends the
- * cluster, so that nothing started under the previous claim continues.
+ * If the sender already owns the cluster, it is resynchronizing. End its previous claim and suspend
+ * the cluster, so that nothing started under that claim continues.
  */
 static void claim_drop_previous(struct ub_bridge *bridge, struct sk_buff *skb)
 {
@@ -620,7 +620,7 @@ static int ub_run_resume(struct ub_bridge *bridge, struct genl_info *info)
 			      ub_get_reason(info));
 	if (err)
 		return ub_nl_core_error(info, VCS_UB_A_GENERATION, err);
-	/* Update the state first, so that losing the owner from now on suspends the core again. */
+	/* Update the state first, so that a new loss of the daemon suspends the cluster again. */
 	mutex_lock(&bridge->lock);
 	ub_resumed(&bridge->state);
 	mutex_unlock(&bridge->lock);
@@ -765,7 +765,7 @@ static int ub_run_deliver(struct ub_bridge *bridge, struct genl_info *info)
 			      ub_get_u64(info, VCS_UB_A_GENERATION),
 			      ub_get_u32(info, VCS_UB_A_FROM), nla_data(data),
 			      nla_len(data));
-	/* A message that the core cannot parse is ignored on all nodes, so it counts as done. */
+	/* Count an unparsable message (-EPROTO) as delivered, since all nodes ignore it. */
 	if (err && err != -EPROTO)
 		return ub_nl_core_error(info, VCS_UB_A_GENERATION, err);
 	mutex_lock(&bridge->lock);
@@ -877,8 +877,8 @@ static int check_owner(struct ub_bridge *bridge, struct sk_buff *skb,
 }
 
 /*
- * @required is a mask of UB_A() bits. If @before_resume is set, the command is also allowed while
- * the cluster is suspended or leaving.
+ * Check that the sender owns the cluster, then call @run. @required is a mask of UB_A() bits. If
+ * @before_resume is set, the command is also allowed while the cluster is suspended or leaving.
  */
 static int owner_doit(struct sk_buff *skb, struct genl_info *info, u64 required, bool before_resume,
 		      int (*run)(struct ub_bridge *bridge, struct genl_info *info))
@@ -892,7 +892,7 @@ static int owner_doit(struct sk_buff *skb, struct genl_info *info, u64 required,
 	bridge = ub_find_bridge(info);
 	if (!bridge)
 		return -ENOENT;
-	/* The lock can be held for long: the core stops its listeners while it installs a view. */
+	/* Wait killably: the lock is held while the core stops its listeners for a new view. */
 	err = mutex_lock_killable(&bridge->cmd_lock);
 	if (err)
 		goto put_bridge;

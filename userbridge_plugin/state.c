@@ -78,7 +78,7 @@ static u64 owner_deadline(const struct ub_state *state)
 
 bool ub_drop_owner(struct ub_state *state, u64 now)
 {
-	/* Other nodes time out from the daemon's last activity, however late this runs. */
+	/* Start the grace period at the deadline at the latest, even if this runs late. */
 	u64 lost_ms = min(now, owner_deadline(state));
 	u32 i;
 

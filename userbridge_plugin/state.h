@@ -13,7 +13,7 @@
 
 #define UB_SUBMITS_MAX	32
 #define UB_FENCES_MAX	16
-/* Two additional slots are reserved for JOIN and LEAVE. */
+/* Total number of request slots, including one each for JOIN and LEAVE. */
 #define UB_REQUESTS_MAX	(UB_SUBMITS_MAX + UB_FENCES_MAX + 2)
 
 /* Error details for the extended ack. @text is a string constant. */
@@ -28,7 +28,7 @@ struct ub_request {
 	bool ready;		/* may be sent; false for FENCED until the result is known */
 	bool sent;		/* was sent to the current owner */
 	u64 generation;		/* SUBMIT: the view that the message belongs to */
-	u64 incarnation;	/* FENCED: this and the next two identify the fence */
+	u64 incarnation;	/* FENCED: the incarnation of the target, @nodeid */
 	u64 fence_cookie;
 	u32 nodeid;
 	u32 value;		/* FENCED: the result; LEAVE: enum vcs_ub_how */
@@ -52,7 +52,7 @@ struct ub_state {
 	/* The view that the core has accepted. */
 	struct vcs_uuid uuid;
 	u64 generation;		/* 0 before the first view */
-	u64 position;		/* of the last message delivered in this view */
+	u64 position;		/* position of the last message delivered in this view */
 	u64 proposed;		/* generation of the view being published, or 0 */
 
 	u64 last_seq;
@@ -111,7 +111,7 @@ int ub_check_deliver(const struct ub_state *state, u64 generation, u64 position,
 /* Check that a local message being delivered is the oldest pending SUBMIT, and is unmodified. */
 int ub_check_own_msg(const struct ub_state *state, u64 seq, const void *data,
 		     u32 len, struct ub_error *error);
-/* @seq identifies the SUBMIT of a local message, and is 0 for a message from another node. */
+/* Record a delivery. @seq identifies the SUBMIT of a local message, and is 0 otherwise. */
 void ub_msg_delivered(struct ub_state *state, u64 seq);
 
 #endif /* _VCS_UB_STATE_H */

@@ -57,8 +57,8 @@ cman_set cman_joiners_blocked(const struct cman_sm *sm)
 }
 
 /*
- * P6: an agreed message that was decided after the query may start a fence of the joiner, and only
- * the core can interpret that message. The result is therefore valid for one slot only.
+ * P6: the core's permission is valid for one Paxos slot only. An agreed message that is decided
+ * after the query may start a fence of the joiner, and only the core can interpret that message.
  */
 bool cman_joiner_is_admitted(const struct cman_sm *sm, u32 index)
 {
@@ -79,7 +79,7 @@ static bool machine_id_is_shared(const struct cman_sm *sm, u32 index)
 	cman_for_each(i, set) {
 		const struct cman_entry *entry = &sm->state.members[sm->entry_of[i]];
 
-		/* One kernel may host several nodes. */
+		/* Ignore members with the same load_id: one kernel may host several nodes. */
 		if (entry->load_id != join_info->load_id &&
 		    !memcmp(entry->machine_id, join_info->machine_id,
 			    VCS_MACHINE_ID_LEN))
@@ -89,8 +89,8 @@ static bool machine_id_is_shared(const struct cman_sm *sm, u32 index)
 }
 
 /*
- * S5: a clone made from a memory snapshot has the same load_id as the original, but does not know
- * the incarnations that started after the snapshot.
+ * S5: return true if @join_info lists @incarnation as a predecessor. A clone made from a memory
+ * snapshot has the original's load_id, but lacks the incarnations that started after the snapshot.
  */
 static bool remembers_incarnation(const struct vcs_join_info *join_info, u64 incarnation)
 {
@@ -103,7 +103,8 @@ static bool remembers_incarnation(const struct vcs_join_info *join_info, u64 inc
 }
 
 /*
- * True if the joiner runs the same kernel with nothing mounted, or is the same host after a reboot.
+ * Return true if @incarnation can no longer do I/O: the joiner runs the same kernel instance with
+ * nothing mounted, or (with reboot_fences) is the same host after a reboot.
  */
 static bool prev_incarnation_is_inactive(const struct cman_sm *sm, u32 index, u64 incarnation,
 					 u64 load_id, const u8 *machine_id)
@@ -132,8 +133,8 @@ const struct cman_former_member *cman_find_former_member(const struct cman_sm *s
 }
 
 /*
- * A node that was never a member has no recorded incarnation to compare with. It is sufficient that
- * its host has no stateful listener left from any incarnation.
+ * A node that was never a member has no recorded incarnation to compare with. For such a node,
+ * return true if its host has no stateful listener left from any incarnation.
  */
 bool cman_joiner_asserts_no_io(const struct cman_sm *sm, u32 index)
 {
@@ -166,8 +167,8 @@ bool cman_joiner_prev_fenced(const struct cman_sm *sm, u32 index)
 static void admit_query_core(struct cman_sm *sm, u32 index);
 
 /*
- * Normally only the leader sends challenges, so that a joiner responds to a single node. The
- * exception is a coordinator that needs the joiners' votes to become leader.
+ * Return true if this node may send challenges. Normally only the leader may, so that a joiner
+ * responds to a single node. A coordinator that needs the joiners' votes to become leader also may.
  */
 static bool may_challenge_joiners(const struct cman_sm *sm)
 {
@@ -235,7 +236,7 @@ static void admit_send_refused(struct cman_sm *sm, const struct cman_from *from,
 	cman_send(sm, cman_bit(from->index), &msg);
 }
 
-/* P5: an incarnation that has left the view may never rejoin. */
+/* P5: return true if the sender's incarnation has left the view, and so may never rejoin. */
 static bool was_member(const struct cman_sm *sm, const struct cman_from *from)
 {
 	const struct cman_former_member *former =
@@ -244,7 +245,7 @@ static bool was_member(const struct cman_sm *sm, const struct cman_from *from)
 	return former && former->incarnation == from->incarnation;
 }
 
-/* Return NULL while another incarnation of the same node is also trying to join. */
+/* Return the sender's joiner state, or NULL while another incarnation of that node is joining. */
 static struct cman_joiner *find_joiner(struct cman_sm *sm, const struct cman_from *from)
 {
 	struct cman_joiner *joiner = &sm->admit.joiners[from->index];
@@ -282,9 +283,9 @@ static bool nodeid_in_use(const struct cman_sm *sm, u32 index)
 }
 
 /*
- * Two coordinators that can reach the joiner but not each other would keep invalidating each
- * other's challenges, and neither could rely on the joiner for the duration of a fence. Back off
- * exponentially so that the other coordinator can finish.
+ * Delay the next challenge of @joiner exponentially, so that a competing coordinator can finish.
+ * Two coordinators that can reach the joiner but not each other would otherwise keep invalidating
+ * each other's challenges, and neither could rely on the joiner for the duration of a fence.
  */
 static void admit_back_off(struct cman_sm *sm, struct cman_joiner *joiner)
 {
@@ -296,9 +297,8 @@ static void admit_back_off(struct cman_sm *sm, struct cman_joiner *joiner)
 }
 
 /*
- * Each JOIN carries the number of challenges that the joiner has responded to, and the nonce of the
- * latest. If that challenge came from another coordinator, that coordinator may admit the joiner,
- * so all responses received here become invalid.
+ * Invalidate the joiner's responses if its latest one went to another coordinator, which may then
+ * admit the joiner. Each JOIN carries the number of responses and the latest challenge nonce.
  */
 static void admit_track_responses(struct cman_sm *sm, const struct cman_from *from,
 				  const struct cman_msg *msg)
@@ -328,7 +328,7 @@ static void admit_accept_response(struct cman_sm *sm, u32 index,
 
 	if (!joiner->answered) {
 		cman_log(sm, CMAN_LOG_JOIN_READY, index, 0, 0);
-		/* This is a new incarnation, so the node was not continuously present. */
+		/* Flag the node as not continuously present, since this is a new incarnation. */
 		sm->admit.unbound = cman_bit(index);
 	}
 	joiner->bound = true;
@@ -388,7 +388,7 @@ enum cman_drop cman_admit_recv_join(struct cman_sm *sm,
 		admit_track_responses(sm, from, msg);
 	}
 	if (!may_challenge_joiners(sm)) {
-		/* The joiner must respond to the current leader's challenge instead. */
+		/* Discard the joiner's response; it must respond to the current leader instead. */
 		joiner->fresh = false;
 		return CMAN_DROP_STATE;
 	}
@@ -423,7 +423,7 @@ static cman_set members_without_link(const struct cman_sm *sm, u32 index)
 	cman_for_each(i, staying & ~cman_self(sm)) {
 		const struct cman_track *track = &sm->detect.peers[i].member;
 
-		/* An old HELLO may predate the joiner. */
+		/* Use only a recent HELLO, since an old one may predate the joiner. */
 		if (track->unreachable & bit &&
 		    sm->now - track->last_rx_ms < 3 * sm->config.heartbeat_ms)
 			no_link |= cman_bit(i);
@@ -431,7 +431,7 @@ static cman_set members_without_link(const struct cman_sm *sm, u32 index)
 	return no_link;
 }
 
-/* Log a missing link only after a detection time, since links need time to come up. */
+/* Return true if the joiner lacks a link to a member. Log this after a detection time. */
 static bool admit_check_partitioned(struct cman_sm *sm, u32 index)
 {
 	struct cman_joiner *joiner = &sm->admit.joiners[index];
@@ -448,9 +448,9 @@ static bool admit_check_partitioned(struct cman_sm *sm, u32 index)
 }
 
 /*
- * A previous incarnation that is still in the view must be removed first, unless it has ended or
- * counts as fenced. A joiner that asserts that its previous incarnations do no I/O also waits until
- * their heartbeats have timed out, which avoids a fence.
+ * Return true if the joiner's admission may proceed. A previous incarnation that is still in the
+ * view must be removed first, unless it has ended or counts as fenced. If the joiner asserts that
+ * its previous incarnations do no I/O, wait until their heartbeats time out, which avoids a fence.
  */
 static bool admit_may_proceed(struct cman_sm *sm, u32 index)
 {
@@ -469,7 +469,7 @@ static bool admit_may_proceed(struct cman_sm *sm, u32 index)
 	return false;
 }
 
-/* Query the core for permission to admit the joiner. A pending fence of the node blocks it. */
+/* Query the core for permission to admit the joiner. The core refuses while a fence is pending. */
 static void admit_query_core(struct cman_sm *sm, u32 index)
 {
 	struct cman_joiner *joiner = &sm->admit.joiners[index];

@@ -5,11 +5,14 @@
 
 #include "state.h"
 
-/* Nodes that are still sending JOINs and have responded to: */
-cman_set cman_joiners_verified(const struct cman_sm *sm);	/* any challenge of ours */
-cman_set cman_joiners_present(const struct cman_sm *sm);	/* our latest challenge */
-cman_set cman_joiners_bound(const struct cman_sm *sm);	/* ours, and no other since */
-/* Joiners that are blocked by a pending fence. Without quorum, recover.c must request it. */
+/*
+ * Return the active joiners that have responded to any challenge from this node (verified), to its
+ * latest challenge (present), or to this node and to no other node since (bound).
+ */
+cman_set cman_joiners_verified(const struct cman_sm *sm);
+cman_set cman_joiners_present(const struct cman_sm *sm);
+cman_set cman_joiners_bound(const struct cman_sm *sm);
+/* Return the joiners that wait for a fence. Without quorum, recover.c must request that fence. */
 cman_set cman_joiners_blocked(const struct cman_sm *sm);
 
 /* Return the last incarnation of a node that has left the view, or NULL. */

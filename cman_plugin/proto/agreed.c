@@ -16,7 +16,7 @@ static struct cman_submit *agreed_pending_at(struct cman_sm *sm, u32 n)
 	return &own->submits[(own->first_submit + n) % CMAN_SUBMIT_MAX];
 }
 
-/* Encode as many pending local messages as fit into a batch. Return the length, 0 if none. */
+/* Encode as many pending local messages as fit into a batch. Return the length, or 0 if none. */
 static u32 agreed_build_local_batch(struct cman_sm *sm, u8 *buf)
 {
 	size_t len = cman_batch_start(buf);
@@ -86,9 +86,9 @@ void cman_agreed_tick(struct cman_sm *sm)
 }
 
 /*
- * Resend the messages that were queued on the coordinator. With discard_on_view_change, drop them
- * instead and reuse their sequence numbers, which is safe because nothing more can be decided in
- * the old view.
+ * After a view change, resend the undelivered local messages. With discard_on_view_change, drop
+ * them instead and reuse their sequence numbers, which is safe because nothing more can be decided
+ * in the old view.
  */
 void cman_agreed_view_changed(struct cman_sm *sm)
 {
@@ -129,7 +129,7 @@ u32 cman_agreed_next_batch(struct cman_sm *sm, u8 *buf, size_t max)
 	cman_set first = ~cman_set_below((u32)sm->paxos.slot % sm->config.nodes.nr);
 	u32 i;
 
-	/* A message of the maximum size must fit. */
+	/* Build no batch unless a message of the maximum size would fit. */
 	if (max < CMAN_BATCH_MAX)
 		return 0;
 	max = min_t(size_t, max, sm->config.large_batches ? CMAN_LARGE_BATCH_MAX :
@@ -163,7 +163,7 @@ static void agreed_complete_local(struct cman_sm *sm, u64 seq)
 		own->first_submit = (own->first_submit + 1) % CMAN_SUBMIT_MAX;
 		own->nr_submits--;
 	}
-	/* The message may have been submitted before the daemon restarted. */
+	/* Skip past @seq, which may have been assigned before the daemon restarted. */
 	own->next_seq = max_t(u64, own->next_seq, seq + 1);
 }
 

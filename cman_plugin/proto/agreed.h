@@ -5,7 +5,7 @@
 
 #include "state.h"
 
-/* Return 0, -EAGAIN, -ENOTCONN or -EMSGSIZE; see struct cman_actions. */
+/* Queue a local message. Return 0, -EAGAIN, -ENOTCONN or -EMSGSIZE; see struct cman_actions. */
 int cman_agreed_submit(struct cman_sm *sm, const u8 *data, size_t len);
 void cman_agreed_tick(struct cman_sm *sm);
 /* Handle a SUBMIT on the coordinator. */

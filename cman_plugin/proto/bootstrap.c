@@ -14,7 +14,7 @@
 #include "emit.h"
 #include "liveness.h"
 
-#define REPORT_INTERVAL_MS 1000	/* between reports of the wait status */
+#define REPORT_INTERVAL_MS 1000	/* interval between reports of the wait status */
 
 static int form_ballot_cmp(const struct cman_form_ballot *a, const struct cman_form_ballot *b)
 {
@@ -47,8 +47,8 @@ static bool bootstrap_accept(struct cman_sm *sm, const struct cman_form_ballot *
 }
 
 /*
- * A peer that cannot receive our heartbeats is ignored. If it had the lowest index, all nodes would
- * otherwise wait for it to propose.
+ * Return true if node @index is looking for a cluster. Ignore a peer that cannot receive our
+ * heartbeats: if it had the lowest index, all nodes would wait for it to propose.
  */
 static bool node_is_discovering(const struct cman_sm *sm, u32 index)
 {
@@ -88,7 +88,7 @@ static cman_set partitioned_nodes(const struct cman_sm *sm, cman_set nodes)
 	return found;
 }
 
-/* A single-node nodelist may be a configuration error, so the node still waits for peers. */
+/* Return true if the initial nodelist has only this node, which may be a configuration error. */
 static bool is_single_node(const struct cman_sm *sm)
 {
 	return sm->all == cman_self(sm) && !sm->config.nodes.version;
@@ -155,9 +155,9 @@ static bool wait_is_bounded(const struct cman_sm *sm, enum cman_form_wait reason
 }
 
 /*
- * After a power failure the nodes boot at different times. Nodes that are absent from the first
- * view get fenced, so a majority waits join_wait for them. P9: the view must list every node that
- * may write, so an unknown node prevents formation.
+ * Return true if the nodes in @set may form a cluster now. Absent nodes get fenced, so a majority
+ * waits join_wait for nodes that boot late. P9: the first view must list every node that may write,
+ * so an unknown node prevents formation.
  */
 static bool bootstrap_may_form(const struct cman_sm *sm, cman_set set)
 {
@@ -183,8 +183,8 @@ static void bootstrap_send_ballot(struct cman_sm *sm, cman_set dst, u8 type)
 }
 
 /*
- * An incarnation can be a founder only after the options in its HELLO have been compared with ours,
- * and only if no other incarnation of the node is alive.
+ * Check that the sender can be a founder: the options in its HELLO must match ours, and no other
+ * incarnation of the node may be alive.
  */
 static enum cman_drop bootstrap_check_sender(const struct cman_sm *sm, const struct cman_from *from)
 {
@@ -241,14 +241,14 @@ static void add_founder(struct cman_sm *sm, u32 index)
 	memcpy(entry->machine_id, join_info->machine_id, VCS_MACHINE_ID_LEN);
 }
 
-/* P8: the nodes that promised are the founders; all other nodes must be fenced. */
+/* Build the first view. P8: nodes that promised are the founders; all others must be fenced. */
 static void bootstrap_build_view(struct cman_sm *sm)
 {
 	struct vcs_departed *departed;
 	u32 i;
 
 	sm->next.uuid = sm->new_uuid;
-	/* Every proposal must have a different UUID. */
+	/* Randomize the UUID, so that every proposal has a different one. */
 	for (i = 0; i < 8; i++)
 		sm->next.uuid.id[i] ^= (u8)(sm->random >> (8 * i));
 	sm->next.generation = 1;
@@ -343,7 +343,7 @@ static void bootstrap_decide(struct cman_sm *sm, struct cman_msg *msg)
 	sm->bootstrap.not_before_ms = sm->now + cman_detection_ms(sm);
 }
 
-/* To avoid livelock between proposers, nodes with a lower index retry sooner. */
+/* Abandon the ballot and retry later. To avoid livelock, nodes with a lower index retry sooner. */
 static void bootstrap_back_off(struct cman_sm *sm)
 {
 	u32 rank = cman_set_weight(candidate_founders(sm) & cman_set_below(sm->self));
@@ -448,8 +448,8 @@ static u64 discovery_time_ms(const struct cman_sm *sm, cman_set found)
 }
 
 /*
- * The node in @found with the lowest index proposes first. Each following node waits one more
- * detection time, in case the nodes before it started late or cannot receive.
+ * Return true if it is this node's turn to propose. The lowest index in @found goes first. Each
+ * following node waits one more detection time, in case earlier nodes are late or cannot receive.
  */
 static bool bootstrap_may_propose(const struct cman_sm *sm, cman_set found)
 {
@@ -457,7 +457,7 @@ static bool bootstrap_may_propose(const struct cman_sm *sm, cman_set found)
 	u32 rank = 0;
 	u32 i;
 
-	/* Only this node knows that a peer is confirmed to be powered off. */
+	/* Propose immediately: only this node knows that a peer is confirmed as powered off. */
 	if (sm->bootstrap.powered_off)
 		return true;
 	cman_for_each(i, found & cman_set_below(sm->self))
@@ -512,7 +512,7 @@ void cman_bootstrap_tick(struct cman_sm *sm)
 	if (sm->role != CMAN_ROLE_DISCOVERING)
 		return;
 	found = candidate_founders(sm);
-	/* Restart join_wait once an unknown node's nodelist has been corrected. */
+	/* Do not run the join_wait timer while an unknown node is present. */
 	enough = cman_is_majority(sm, found) && !cman_any_unknown_node(sm);
 	update_since(&form->majority_ms, enough, sm->now);
 	update_since(&form->all_ms, all_nodes_present(sm, found), sm->now);

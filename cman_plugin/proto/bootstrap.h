@@ -14,11 +14,11 @@ enum cman_drop cman_bootstrap_recv(struct cman_sm *sm,
 				   const struct cman_msg *msg);
 /* Abandon the current ballot, for example because an existing cluster was found. */
 void cman_bootstrap_abort(struct cman_sm *sm);
-/* The administrator confirms that a node is powered off. Errors: see struct cman_actions. */
+/* Record a manual confirmation that a node is off. For errors, see struct cman_actions. */
 int cman_bootstrap_confirm_off(struct cman_sm *sm, u32 nodeid);
-/* Start over with a new nodelist. @off: the nodes that are confirmed to be powered off. */
+/* Restart the bootstrap after a nodelist change. @off is the set of nodes confirmed as off. */
 void cman_bootstrap_reset(struct cman_sm *sm, cman_set off);
-/* A heartbeat from a node cancels the confirmation that it is powered off. */
+/* Cancel any confirmation that node @index is powered off, because it has sent a heartbeat. */
 void cman_bootstrap_node_alive(struct cman_sm *sm, u32 index);
 
 #endif /* _CMAN_PROTO_BOOTSTRAP_H */

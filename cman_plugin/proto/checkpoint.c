@@ -95,8 +95,8 @@ static void put_non_member_state(struct cman_writer *w, const struct cman_sm *sm
 }
 
 /*
- * Return the slot after which batches are saved. It is no earlier than the current view, and no
- * earlier than any member can lag.
+ * Return the slot after which batches are saved: the slot of the current view, or the oldest slot
+ * at which a lagging member can be, whichever is later.
  */
 static u64 checkpoint_base_slot(const struct cman_sm *sm)
 {
@@ -237,13 +237,13 @@ static enum cman_drop get_non_member_state(struct cman_sm *sm, struct cman_reade
 	if (!get_accepted_value(sm, r, 0, form->accepted.ballot, form->value, &form->len))
 		return CMAN_DROP_RANGE;
 	form->ballot_nr = form->promised.ballot >> 32;
-	/* The cluster that this node was joining may still admit it. */
+	/* Restart the join timers: the cluster that this node was joining may still admit it. */
 	sm->join.cluster_rx_ms = sm->now;
 	sm->join.since_ms = sm->now;
 	return CMAN_DROP_NONE;
 }
 
-/* The view's decision can be rebuilt only if no batch has been decided since. */
+/* Rebuild the decision of the current view, unless a batch has been decided since. */
 static void restore_view_decision(struct cman_sm *sm)
 {
 	size_t len = cman_state_encode(&sm->state, sm->buf, CMAN_VALUE_MAX);
@@ -334,7 +334,7 @@ static enum cman_drop get_member_state(struct cman_sm *sm, struct cman_reader *r
 	    acceptor->ballot > acceptor->promised)
 		return CMAN_DROP_RANGE;
 	sm->consensus.ended = cman_set_from_u64(cman_get_u64(r)) & sm->members & ~cman_self(sm);
-	/* Never reuse a ballot: the value proposed under it was not saved. */
+	/* Continue after the promised ballot. Its value was not saved, so it must not be reused. */
 	sm->paxos.leader.ballot_nr = acceptor->promised >> 32;
 	sm->agreed.next_seq = cman_member_entry(sm, sm->self)->msg_seq + 1;
 	sm->quorate.last_ms = sm->now;

@@ -14,7 +14,7 @@
 
 #include "sm.h"
 
-/* The current and the accepted view (64 nodes and a nodelist each), batches and counters. */
+/* Maximum checkpoint size: two views of 64 nodes with their nodelists, batches and counters. */
 #define CMAN_CHECKPOINT_MAX	(2 * (5163 + 1878) + CMAN_RING_BYTES + 128)
 
 /* The state at the last checkpoint, to detect whether a new one is needed. */
@@ -22,7 +22,7 @@ struct cman_checkpoint_mark {
 	enum cman_role role;
 	u64 slot;
 	u64 nodelist;
-	bool can_store;		/* saved by the caller; see cman_checkpoint_restore() */
+	bool can_store;		/* reconfig.stored was nonzero; the caller saves this */
 	u32 nr_responses;
 	u64 promised;
 	u64 accepted;
@@ -35,8 +35,8 @@ void cman_checkpoint_set_mark(const struct cman_sm *sm, struct cman_checkpoint_m
 bool cman_checkpoint_needed(const struct cman_sm *sm, const struct cman_checkpoint_mark *mark);
 
 /*
- * Return the length, or 0 if @max is too small. The checkpoint includes the recent decisions, which
- * the restarted daemon must be able to send to lagging members.
+ * Write a checkpoint to @buf and return its length, or 0 if @max is too small. It includes the
+ * recent decisions, which the restarted daemon must be able to send to lagging members.
  */
 size_t cman_checkpoint_save(struct cman_sm *sm, u8 *buf, size_t max);
 

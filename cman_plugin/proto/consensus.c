@@ -44,7 +44,7 @@ void cman_consensus_propose(struct cman_sm *sm)
 	consensus_send_ballot(sm, sm->members, CMAN_MSG_ACCEPT);
 }
 
-/* P4: first propose any value that a previous leader may have had decided. */
+/* Become leader. P4: first propose any value that may have been decided under an earlier ballot. */
 static void consensus_become_leader(struct cman_sm *sm)
 {
 	u64 ballot = cman_paxos_lead(&sm->paxos);
@@ -72,7 +72,7 @@ bool cman_consensus_can_propose(const struct cman_sm *sm)
 	       !sm->paxos.leader.proposing && cman_coordinator(sm) == sm->self;
 }
 
-/* The ring of recent decisions must cover the member that lags the most. */
+/* Limit the batch so that the ring keeps every decision that the slowest member still needs. */
 size_t cman_consensus_max_batch_len(const struct cman_sm *sm)
 {
 	u64 slot = sm->paxos.slot;
@@ -90,9 +90,9 @@ size_t cman_consensus_max_batch_len(const struct cman_sm *sm)
 }
 
 /*
- * The proposer accepts its own proposal. If it forms a majority with one other acceptor, that
- * acceptor knows that the value is decided as soon as it accepts. This does not apply once an
- * acceptor has ended, because only the proposer can then evaluate the quorum.
+ * Return true if this node and node @index form a majority for the batch @value. The proposer
+ * accepts its own proposal, so the other node knows that the batch is decided once it accepts.
+ * Return false if any acceptor has ended, because only the proposer can then evaluate the quorum.
  */
 static bool pair_is_majority(const struct cman_sm *sm, u32 index, const u8 *value)
 {
@@ -111,7 +111,7 @@ static cman_set decide_recipients(const struct cman_sm *sm)
 	cman_set recipients = 0;
 	u32 i;
 
-	/* A view must also reach the nodes that it admits. */
+	/* Send a view to all nodes, because it must also reach the nodes that it admits. */
 	if (value[0] == CMAN_VALUE_VIEW)
 		return sm->all;
 	cman_for_each(i, sm->members)
@@ -152,7 +152,7 @@ void cman_consensus_tick(struct cman_sm *sm)
 {
 	const struct cman_leader *leader = &sm->paxos.leader;
 	cman_set missing;
-	/* An acceptor that delivered early would reply to a retransmission with a DECIDE. */
+	/* Do not retransmit too soon: after early delivery, acceptors would reply with a DECIDE. */
 	bool in_flight = sm->config.early_delivery && !sm->config.always_send_decide &&
 			 sm->now - sm->consensus.started_ms <
 				 sm->config.heartbeat_ms;
@@ -312,7 +312,7 @@ enum cman_drop cman_consensus_recv(struct cman_sm *sm,
 
 /*
  * An ACCEPT may overtake the DECIDE for the previous slot, so it carries the last slot decided
- * under its ballot. This is subject to the same checks as a DECIDE.
+ * under its ballot. Apply the same checks to this implied decision as to a DECIDE.
  */
 bool cman_consensus_implies_decision(const struct cman_sm *sm,
 				     const struct cman_from *from,
@@ -368,9 +368,9 @@ void cman_consensus_view_changed(struct cman_sm *sm)
 }
 
 /*
- * With two_node, each node may have storage-fenced the other while both keep running. If the peer
- * has a different view of the same generation, each has removed the other, and neither may
- * continue. This holds regardless of the packet's age.
+ * Return true if, with two_node, each node has storage-fenced the other and both are still running.
+ * The peer then has a different view of the same generation, and neither node may continue. This
+ * conclusion is valid even if the packet is old.
  */
 static bool is_mutually_fenced(const struct cman_sm *sm, const struct cman_from *from,
 			       const struct cman_msg *msg)
@@ -403,8 +403,8 @@ bool cman_learn_recv_hello(struct cman_sm *sm, const struct cman_from *from,
 	    (!sm->config.two_node && !from->member && in_generation)) {
 		/*
 		 * The peer is in another cluster, or in a conflicting view of this generation that
-		 * resulted from fencing. One side must leave. EVICTED names the incarnation, so a
-		 * replayed packet cannot evict a later one.
+		 * resulted from fencing. Evict the peer if only this side is quorate. EVICTED
+		 * includes the incarnation, so a replayed packet cannot evict a later incarnation.
 		 */
 		if (sm->quorate.is_quorate && !(msg->flags & CMAN_HELLO_QUORATE))
 			cman_send_evicted(sm, from);
@@ -412,7 +412,7 @@ bool cman_learn_recv_hello(struct cman_sm *sm, const struct cman_from *from,
 		cman_send_evicted(sm, from);
 		return true;
 	} else if (from->member && (ended & cman_bit(from->index))) {
-		/* The member was fenced but is still running, and is otherwise ignored. */
+		/* Notify a member that was fenced but is still running of its eviction. */
 		cman_send_evicted(sm, from);
 	} else if (msg->slot > sm->paxos.slot) {
 		cman_request_decisions(sm, from->index);
@@ -420,7 +420,7 @@ bool cman_learn_recv_hello(struct cman_sm *sm, const struct cman_from *from,
 		cman_send_evicted(sm, from);
 	} else if (in_generation && sm->paxos.leader.phase == CMAN_LEADING &&
 		   msg->ballot > sm->paxos.leader.ballot) {
-		/* Another node has started a higher ballot and then abandoned it. */
+		/* Step down: another node has started a higher ballot and then abandoned it. */
 		cman_paxos_step_down(&sm->paxos);
 	}
 	return false;
@@ -449,10 +449,10 @@ static bool nodeid_is_member(struct cman_sm *sm, u32 nodeid, u64 incarnation)
 }
 
 /*
- * Check that a decision follows from the local view. If all nodes that learned a view have ended,
- * its generation is decided again, and decisions made under the first version are invalid. Neither
- * a replayed packet nor a storage-fenced node may reintroduce them. So a batch must come from a
- * member, and a view (in sm->next) must account for every current member.
+ * Return true if a decision follows from the local view: a batch must come from a member, and a
+ * view (in sm->next) must account for every current member. If all nodes that learned a view have
+ * ended, its generation is decided again, and decisions made in the lost view are invalid. Neither
+ * a replayed packet nor a storage-fenced node may reintroduce those decisions.
  */
 static bool decision_follows_view(struct cman_sm *sm, const struct cman_from *from,
 				  const struct cman_msg *msg)

@@ -9,7 +9,7 @@
 void cman_consensus_try_lead(struct cman_sm *sm);
 /* True if this node is the leader and has no proposal in progress. */
 bool cman_consensus_can_propose(const struct cman_sm *sm);
-/* Return the size limit of the next batch, which keeps lagging members able to catch up. */
+/* Return the largest size of the next batch that still lets lagging members catch up. */
 size_t cman_consensus_max_batch_len(const struct cman_sm *sm);
 /* Propose paxos.leader.value for the next slot. */
 void cman_consensus_propose(struct cman_sm *sm);

@@ -73,7 +73,7 @@ static inline void cman_put_u64(struct cman_writer *w, u64 v)
 		put_unaligned_le64(v, p);
 }
 
-/* Unsigned LEB128: seven bits per byte, least significant first. */
+/* Write @v as unsigned LEB128: seven bits per byte, least significant first. */
 static inline void cman_put_varint(struct cman_writer *w, u64 v)
 {
 	for (; v > 0x7f; v >>= 7)
@@ -132,7 +132,7 @@ static inline u64 cman_get_u64(struct cman_reader *r)
 	return p ? get_unaligned_le64(p) : 0;
 }
 
-/* Values above @max and overlong encodings are errors, so each value has one encoding. */
+/* Read a varint. Reject values above @max, and overlong forms so that each encoding is unique. */
 static inline u64 cman_get_varint(struct cman_reader *r, u64 max)
 {
 	u64 v = 0, bits;

@@ -12,7 +12,7 @@
 #include "emit.h"
 #include "liveness.h"
 
-/* Eviction sets up to this size are found by exhaustive search, in 2^EXACT_MAX steps. */
+/* The largest eviction set that is found by exhaustive search, which takes 2^EXACT_MAX steps. */
 #define EXACT_MAX 8
 
 cman_set cman_find_dead(const struct cman_evidence *evidence)
@@ -65,7 +65,7 @@ static bool find_broken_link(const cman_set *links, cman_set nodes, u32 *a, u32 
 	return false;
 }
 
-/* Prefer to evict fewer nodes, then fewer votes, then nodes later in the nodelist. */
+/* Return true if @a has fewer nodes than @b, or else fewer votes, or else higher indexes. */
 static bool is_cheaper_to_evict(const struct cman_nodelist *nodelist, cman_set a, cman_set b)
 {
 	u32 na = cman_set_weight(a), nb = cman_set_weight(b);
@@ -78,7 +78,7 @@ static bool is_cheaper_to_evict(const struct cman_nodelist *nodelist, cman_set a
 	return cman_set_to_u64(a) > cman_set_to_u64(b);
 }
 
-/* Evict one end of each broken link; bit n of @path selects the end of the nth link. */
+/* Return a set with one end of each broken link; bit n of @path selects the end of link n. */
 static cman_set evictions_for_path(const cman_set *links, cman_set nodes, u32 path)
 {
 	cman_set evicted = 0;
@@ -171,7 +171,7 @@ static void update_track(struct cman_sm *sm, u32 index, struct cman_track *track
 	track->version = msg->version;
 	track->stored = msg->stored;
 	mismatch = cman_options_compare(&sm->options, &msg->options);
-	/* Nodelists with the same origin use the same indexes, and are not a mismatch. */
+	/* Do not log another version of the same nodelist; its indexes are still valid here. */
 	if (mismatch == CMAN_OPT_NODELIST && cman_has_same_origin(sm, track)) {
 		track->mismatch = mismatch;
 		return;
@@ -179,7 +179,7 @@ static void update_track(struct cman_sm *sm, u32 index, struct cman_track *track
 	if (mismatch && mismatch != track->mismatch)
 		cman_log(sm, CMAN_LOG_REFUSED, index, mismatch, cman_pack_timing(track));
 	track->mismatch = mismatch;
-	/* The peer's indexes refer to different nodes, so its sets are meaningless here. */
+	/* Discard the peer's node sets, because its indexes refer to different nodes. */
 	if (mismatch == CMAN_OPT_NODELIST) {
 		track->unreachable = 0;
 		track->duplicates = 0;
@@ -234,12 +234,12 @@ int cman_detect_confirm_off(struct cman_sm *sm, u32 nodeid)
 	return 0;
 }
 
-/* A configured node counts as unknown while its nodelist is unrelated, newer or conflicting. */
+/* Treat a configured node as unknown while its nodelist is unrelated, newer or conflicting. */
 static void check_peer_nodelist(struct cman_sm *sm, u32 index, const struct cman_msg *msg)
 {
 	u32 nodeid = cman_nodeid(sm, index);
 	const struct cman_nodelist *own = &sm->config.nodes;
-	/* Two different nodelists were forced with the same version. */
+	/* A conflict arises if two different nodelists were forced with the same version. */
 	bool conflict = msg->version == own->version && !cman_is_joint(own) &&
 			msg->options.nodelist_digest != sm->options.nodelist_digest;
 
@@ -269,7 +269,7 @@ void cman_detect_nodelist_changed(struct cman_sm *sm, cman_set renumbered)
 	struct cman_unknown_nodes *unknown = &sm->detect.unknown;
 	u32 i;
 
-	/* P9 also waits for silent unknown nodes, but forcing asserts that they are off. */
+	/* P9: forget silent unknown nodes, since a forced nodelist asserts that they are off. */
 	if (sm->config.nodes.forced && !cman_is_recent(sm, unknown->unlisted_ms))
 		unknown->nr_members = 0;
 	cman_for_each(i, renumbered)
@@ -281,7 +281,7 @@ void cman_detect_nodelist_changed(struct cman_sm *sm, cman_set renumbered)
 		/* Assume a mismatch until the peer's next HELLO. */
 		if (other->nodelist_digest != sm->options.nodelist_digest)
 			other->mismatch = CMAN_OPT_NODELIST;
-		/* The node is now configured, so P8 ensures that it is fenced. */
+		/* A configured node is no longer unknown; P8 ensures that it is fenced. */
 		if (sm->all & cman_bit(i))
 			forget_unknown_node(unknown, cman_nodeid(sm, i));
 	}
@@ -309,7 +309,7 @@ void cman_detect_view_changed(struct cman_sm *sm)
 				*member = peer->other;
 				memset(&peer->other, 0, sizeof(peer->other));
 			}
-			/* It has sent a heartbeat as a joiner since the connection was lost. */
+			/* A new member that has sent a heartbeat as a joiner is no longer lost. */
 			if (member->last_rx_ms)
 				sm->detect.lost &= ~cman_bit(i);
 			peer->suspect = false;
@@ -458,10 +458,9 @@ static bool quorum_regained_within(const struct cman_sm *sm, u64 ms)
 }
 
 /*
- * A rebooting network switch brings its ports up one at a time, so members that were unreachable
- * during a loss of quorum get a grace period to return. A long outage suggests a switch reboot and
- * a short one a failover, and a node that has really failed blocks the cluster while we wait. The
- * grace period is therefore twice the duration of the outage so far.
+ * Return how long members may take to return after a loss of quorum: twice the outage so far. A
+ * long outage suggests the reboot of a network switch, whose ports come up one at a time. A short
+ * outage suggests a failover, and waiting long for a failed node would block the cluster.
  */
 static u32 grace_period_ms(const struct cman_sm *sm)
 {
@@ -470,7 +469,7 @@ static u32 grace_period_ms(const struct cman_sm *sm)
 	return (u32)min_t(u64, ms, QUORUM_HOLDOFF_MS + sm->config.join_wait_ms);
 }
 
-/* Members that have ended or restarted get no grace period. */
+/* Return the members in their grace period, excluding any that have ended or restarted. */
 static cman_set find_members_in_grace(const struct cman_sm *sm)
 {
 	cman_set found = 0;
@@ -484,7 +483,7 @@ static cman_set find_members_in_grace(const struct cman_sm *sm)
 	return found & ~cman_ended_acceptors(sm);
 }
 
-/* Each member that returns restarts the grace period for the remaining ones. */
+/* Start the grace period when quorum returns, and restart it each time another member returns. */
 static void update_grace_period(struct cman_sm *sm)
 {
 	struct cman_detect *detect = &sm->detect;
@@ -511,8 +510,8 @@ static void update_grace_period(struct cman_sm *sm)
 }
 
 /*
- * Honor the grace periods that any member reports, since this node may have joined recently or may
- * have been paused during the outage.
+ * Return the members that are in a grace period according to any member. This node's own state is
+ * not enough, since it may have joined recently or may have been paused during the outage.
  */
 static cman_set members_in_grace_anywhere(const struct cman_sm *sm)
 {
@@ -541,7 +540,7 @@ static cman_set find_accusers(const struct cman_evidence *evidence, u32 i)
 	return set;
 }
 
-/* Delay logging an eviction: until all members notice a failure, it resembles a broken link. */
+/* Log a failure once. Log evictions late, as a node failure initially resembles a broken link. */
 static void log_failed_member(struct cman_sm *sm, u32 i, bool silent,
 			      const struct cman_evidence *evidence)
 {

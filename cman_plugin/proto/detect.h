@@ -29,18 +29,21 @@ void cman_detect_recv_hello(struct cman_sm *sm, const struct cman_from *from,
 void cman_detect_unknown_node(struct cman_sm *sm, u32 nodeid, enum cman_role role);
 /* Record a HELLO from a tombstoned node that has an older nodelist. */
 void cman_detect_tombstoned_node(struct cman_sm *sm, u32 nodeid, enum cman_role role);
-/* Confirm that a tombstoned node is powered off. -EADDRINUSE if an unlisted node is alive. */
+/*
+ * Record that tombstoned node @nodeid is powered off. Returns -EADDRINUSE if any node that is not
+ * in the nodelist has sent a HELLO recently.
+ */
 int cman_detect_confirm_off(struct cman_sm *sm, u32 nodeid);
 /* Record that a member has learned all decisions up to @slot. */
 void cman_detect_update_slot(struct cman_sm *sm, u32 index, u64 slot);
 /* The transport has lost its connection to @nodes; discard their earlier heartbeats. */
 void cman_detect_nodes_lost(struct cman_sm *sm, cman_set nodes);
-/* This node was paused for @late_ms, which must not count as silence of its peers. */
+/* Extend the peers' timeouts after this node was paused for @late_ms. */
 void cman_detect_after_pause(struct cman_sm *sm, u32 late_ms);
 void cman_detect_tick(struct cman_sm *sm);
 /* Give every member of the new view a full timeout for its next heartbeat. */
 void cman_detect_view_changed(struct cman_sm *sm);
-/* @renumbered: the indexes that refer to different nodes in the new nodelist. */
+/* Reset the state of the @renumbered indexes, which the new nodelist assigns to other nodes. */
 void cman_detect_nodelist_changed(struct cman_sm *sm, cman_set renumbered);
 cman_set cman_detect_members_to_remove(const struct cman_sm *sm);
 

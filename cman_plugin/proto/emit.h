@@ -11,7 +11,7 @@ static inline u64 cman_pack_timing(const struct cman_track *track)
 	return (u64)track->heartbeat_ms << 32 | track->dead_threshold;
 }
 
-/* Append an action. On NULL, the caller must leave its state unchanged and retry later. */
+/* Append an action. If this returns NULL, the caller must keep its state and retry later. */
 struct cman_action *cman_emit(struct cman_sm *sm, enum cman_action_type type);
 void cman_log(struct cman_sm *sm, enum cman_log_code code, u32 index, u64 a, u64 b);
 /* Initialize @msg. A member also fills in its cluster UUID, generation and slot. */

@@ -40,9 +40,9 @@ static void join_send_request(struct cman_sm *sm, cman_set dst)
 }
 
 /*
- * A working cluster challenges every joiner, at the latest after replacing a failed coordinator. A
- * member that can send but not receive never does, and neither do replayed packets. Time out so
- * that these cannot block this node forever.
+ * Return true if the JOINs have gone unanswered for too long. A working cluster challenges every
+ * joiner, at the latest after replacing a failed coordinator. Without this timeout, a member that
+ * cannot receive, or replayed heartbeats, could block this node forever.
  */
 static bool join_is_unanswered(const struct cman_sm *sm)
 {
@@ -53,7 +53,7 @@ static void join_restart_discovery(struct cman_sm *sm)
 {
 	sm->role = CMAN_ROLE_DISCOVERING;
 	sm->join.discovery_start_ms = sm->now;
-	/* Reject any view that the cluster has decided on the old challenge. */
+	/* Abandon the old challenge, so that a view that is based on it is rejected. */
 	if (sm->join.bound)
 		sm->join.nr_responses++;
 	sm->join.bound = 0;
@@ -135,9 +135,9 @@ static const struct cman_entry *find_own_entry(const struct cman_sm *sm,
 }
 
 /*
- * P5: accept the view only if it was proposed on the last challenge that this node responded to,
- * because the coordinator that sent a later challenge relies on the response. T2: also reject the
- * view if this node has adopted a newer nodelist in the meantime.
+ * P5: accept the view only if it is based on the last challenge that this node responded to,
+ * because the coordinator that sent that challenge relies on the response. T2: also reject the view
+ * if this node has adopted a newer nodelist in the meantime.
  */
 enum cman_drop cman_join_check_first_view(struct cman_sm *sm, const struct cman_msg *msg)
 {

@@ -2,13 +2,13 @@
 /*
  * Leaving the cluster. A voluntary leave is an ordinary view change, after which the node lingers
  * until the remaining members have learned the view. A node also leaves when a peer reports that it
- * was evicted, or when it finds a stronger cluster with the same key.
+ * was evicted, or when it finds a stronger cluster (see other_cluster_is_stronger()).
  */
 #include "emit.h"
 #include "leave.h"
 #include "liveness.h"
 
-/* Short enough for a leave to complete within two seconds. */
+/* How long a node that has left keeps resending the new view. A leave must take less than 2 s. */
 #define LINGER_MS 1200
 
 void cman_leave_start(struct cman_sm *sm)
@@ -44,8 +44,8 @@ void cman_leave_recv_request(struct cman_sm *sm, u32 index)
 }
 
 /*
- * A quorate member of another cluster, or of a conflicting view, has sent EVICTED. Comply unless
- * this node was quorate recently.
+ * Handle EVICTED from a quorate member of another cluster or of a conflicting view. Leave the
+ * cluster unless this node was quorate recently.
  */
 static enum cman_drop leave_self_evict(struct cman_sm *sm)
 {
@@ -78,7 +78,7 @@ enum cman_drop cman_leave_recv_evicted(struct cman_sm *sm, const struct cman_fro
 		sm->leave.mutually_fenced = true;
 		return CMAN_DROP_NONE;
 	}
-	/* The same generation is valid: this node may have been fenced for the next view. */
+	/* Accept the current generation too: this node may have been fenced for the next view. */
 	if (msg->generation < sm->state.generation)
 		return CMAN_DROP_STALE;
 	if (sm->leave.requested && msg->code == VCS_LEAVE_CLEAN)
@@ -88,14 +88,14 @@ enum cman_drop cman_leave_recv_evicted(struct cman_sm *sm, const struct cman_fro
 	return CMAN_DROP_NONE;
 }
 
-/* The quorate cluster wins, then the one with more votes, then the one with the lower UUID. */
+/* Return true if the sender's cluster wins: by quorum, then by more votes, then by lower UUID. */
 static bool other_cluster_is_stronger(const struct cman_sm *sm, const struct cman_msg *msg)
 {
 	bool quorate = msg->flags & CMAN_HELLO_QUORATE;
 
 	if (quorate != sm->quorate.is_quorate)
 		return quorate;
-	/* Older releases do not report their votes and never yield. */
+	/* Yield to a quorate older release, which reports no votes and never yields itself. */
 	if (quorate && !msg->votes)
 		return true;
 	if (msg->votes != sm->quorate.votes)
@@ -104,10 +104,10 @@ static bool other_cluster_is_stronger(const struct cman_sm *sm, const struct cma
 }
 
 /*
- * P10: when two clusters meet, the weaker one dissolves. Both may be quorate and writing, if their
- * nodelists differ or a node was wrongly confirmed as powered off. Or both may lack quorum, if
- * founders rebooted during bootstrap. A node that was paused reports stale quorum for one detection
- * time, so the condition must last for two.
+ * P10: if two clusters share a key, the members of the weaker one leave. Both may be quorate and
+ * writing, if their nodelists differ or a node was wrongly confirmed as powered off. Both may also
+ * lack quorum, if founders rebooted during bootstrap. Wait two detection times before leaving,
+ * because a node that was paused reports stale quorum for one detection time.
  */
 void cman_leave_if_weaker_cluster(struct cman_sm *sm, const struct cman_msg *msg)
 {

@@ -6,8 +6,8 @@
 #include "liveness.h"
 
 /*
- * An admitted incarnation may miss its first view and form another cluster with other nodes. It
- * then never acts as a member of this cluster.
+ * Return true if the peer is a member of another cluster. An admitted incarnation may miss its
+ * first view and form a cluster with other nodes; it then never acts as a member of this one.
  */
 bool cman_in_other_cluster(const struct cman_sm *sm, const struct cman_track *track)
 {
@@ -37,7 +37,7 @@ cman_set cman_live_nodes(const struct cman_sm *sm)
 	return live;
 }
 
-/* detect.unreachable is unsuitable here: it includes stalled members, which still run. */
+/* Do not use detect.unreachable here: it includes stalled members, which are still running. */
 bool cman_prev_incarnation_alive(const struct cman_sm *sm, u32 index)
 {
 	const struct cman_peer *peer = &sm->detect.peers[index];
@@ -77,7 +77,7 @@ bool cman_prev_incarnation_silent(const struct cman_sm *sm, u32 index)
 	return true;
 }
 
-/* An unknown node that was in a cluster never expires: it may keep writing while silent. */
+/* An unknown node that was a cluster member is remembered even if silent, as it may still write. */
 u32 cman_local_unknown_node(const struct cman_sm *sm)
 {
 	const struct cman_unknown_nodes *unknown = &sm->detect.unknown;
@@ -134,8 +134,8 @@ u64 cman_member_slot(const struct cman_sm *sm, u32 index)
 }
 
 /*
- * With hold_ms, a member may be silent for a detection time without being suspect yet. Such a
- * member must not be the coordinator.
+ * Return the members that have been silent for a detection time. With hold_ms they may not be
+ * suspect yet, but they must not be the coordinator.
  */
 static cman_set silent_members(const struct cman_sm *sm)
 {

@@ -109,7 +109,7 @@ enum cman_drop cman_next_view_check(const struct cman_sm *sm)
 
 	if (sm->next.nodes.version > nodes->version) {
 		nodes = &sm->next.nodes;
-		/* A caller that does not store nodelists cannot accept a new one. */
+		/* Reject an incompatible nodelist, or any new one if the caller cannot store it. */
 		if (!sm->reconfig.stored || nodes->origin != cman_origin(sm) ||
 		    cman_index(nodes, sm->config.nodeid) == CMAN_NO_INDEX ||
 		    (sm->role == CMAN_ROLE_MEMBER &&

@@ -35,8 +35,8 @@ static inline bool cman_is_removed(const struct cman_sm *sm)
 }
 
 /*
- * T3: true if this node has received a removal notice that its nodelist does not contain. Comparing
- * with the nodelist's version would not work, since that may have been forced.
+ * T3: true if this node has received a removal notice that its nodelist does not contain. The
+ * nodelist's own version cannot be used for the comparison, because forcing a nodelist inflates it.
  */
 static inline bool cman_has_removal_notice(const struct cman_sm *sm)
 {
@@ -61,7 +61,7 @@ static inline cman_set cman_ended_acceptors(const struct cman_sm *sm)
 	return sm->recover.ended | sm->consensus.ended;
 }
 
-/* @index must be in sm->members. */
+/* Return the view entry of member @index, which must be in sm->members. */
 static inline struct cman_entry *cman_member_entry(struct cman_sm *sm, u32 index)
 {
 	return &sm->state.members[sm->entry_of[index]];

@@ -51,7 +51,7 @@ static const char *check_node(const struct cman_nodelist *nodes, u32 i)
 	       check_votes(node->old_votes, node->old_state);
 }
 
-/* For a joint nodelist, this checks the new configuration. */
+/* Return an error message unless two_node is valid for @nodes (if joint, for its new half). */
 const char *cman_two_node_check(const struct cman_nodelist *nodes)
 {
 	u32 nr = 0, ones = 0, i;
@@ -85,7 +85,7 @@ const char *cman_nodelist_check(const struct cman_nodelist *nodes)
 		       "votes: at least one node must have a vote";
 }
 
-/* The digest only detects misconfiguration; the cluster key provides authentication. */
+/* Add @value to an FNV digest. The digest only detects misconfiguration and is not secure. */
 static u64 digest_add_u64(u64 digest, u64 value)
 {
 	u8 bytes[sizeof(value)];
@@ -112,7 +112,7 @@ u64 cman_nodelist_digest(const struct cman_nodelist *nodes, u64 seed)
 
 	for (node = nodes->node; node < nodes->node + nodes->nr; node++) {
 		digest = digest_add_u64(digest_add_u64(digest, node->nodeid), node->votes);
-		/* In version 0, the addresses may differ from node to node. */
+		/* Omit the addresses in version 0, where they may differ from node to node. */
 		if (!nodes->version)
 			continue;
 		digest = digest_add_u64(digest, node->state << 16 | node->addr.port);

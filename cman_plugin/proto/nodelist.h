@@ -15,8 +15,8 @@
 #include "cursor.h"
 #include "set.h"
 
-#define CMAN_NO_INDEX	CMAN_NODES_MAX	/* the node is not in the nodelist */
-#define CMAN_VOTES_MAX	1000		/* per node */
+#define CMAN_NO_INDEX	CMAN_NODES_MAX	/* index of a node that is not in the nodelist */
+#define CMAN_VOTES_MAX	1000		/* maximum votes of one node */
 #define CMAN_DELAY_MAX_MS 60000
 /* Maximum encoded size in bytes. The serialized blob adds a format tag and a checksum. */
 #define CMAN_NODELIST_MAX	(VCS_NODELIST_BLOB_MAX - 16)
@@ -29,7 +29,7 @@ struct cman_endpoint {
 
 enum cman_node_state {
 	CMAN_NODE_ACTIVE,
-	/* T3: cannot vote or join, but is still fenced */
+	/* T3: may not vote or join, but can still be a fence target */
 	CMAN_NODE_REMOVED,
 	CMAN_NODE_TOMBSTONE,	/* deleted; only reserves the index */
 };
@@ -46,11 +46,11 @@ struct cman_removal_notice {
 struct cman_node {
 	u32 nodeid;
 	u32 votes;
-	u32 old_votes;		/* joint nodelist only, otherwise 0 */
+	u32 old_votes;		/* votes before the change; 0 unless the nodelist is joint */
 	u8 state;
-	u8 old_state;		/* joint nodelist only, otherwise 0 */
+	u8 old_state;		/* state before the change; 0 unless the nodelist is joint */
 	struct cman_endpoint addr;
-	struct cman_removal_notice notice;	/* if tombstoned, even if re-added */
+	struct cman_removal_notice notice;	/* set when tombstoned; kept if re-added */
 };
 
 /**
@@ -91,7 +91,7 @@ bool cman_nodelist_add(struct cman_nodelist *nodes, u32 nodeid, u32 votes);
 /* Return NULL if the nodelist is valid, otherwise an error in the form "option: problem". */
 const char *cman_nodelist_check(const struct cman_nodelist *nodes);
 const char *cman_two_node_check(const struct cman_nodelist *nodes);
-/* @seed covers other settings that must match. The module has its own digest for version 0. */
+/* Hash @nodes and @seed, a digest of other settings. The module hashes version 0 differently. */
 u64 cman_nodelist_digest(const struct cman_nodelist *nodes, u64 seed);
 /* Version 0 is never encoded. Decoding returns false if the nodelist is invalid. */
 void cman_nodelist_encode(struct cman_writer *w, const struct cman_nodelist *nodes);
@@ -102,7 +102,7 @@ u32 cman_index(const struct cman_nodelist *nodes, u32 nodeid);
 bool cman_is_tombstone(const struct cman_nodelist *nodes, u32 nodeid);
 /* All nodes except tombstones. */
 cman_set cman_configured_nodes(const struct cman_nodelist *nodes);
-/* The nodes that may become members. A joint nodelist admits the same nodes as the old one. */
+/* Return the nodes that may become members; for a joint nodelist, those of its old half. */
 cman_set cman_eligible_nodes(const struct cman_nodelist *nodes);
 /* T4: true if every node in @nodes has the same index in @next. */
 bool cman_preserves_indexes(const struct cman_nodelist *next, const struct cman_nodelist *nodes);

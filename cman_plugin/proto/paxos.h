@@ -24,7 +24,7 @@
 
 #include "types.h"
 
-#define CMAN_RING 8	/* recent decisions kept for lagging members */
+#define CMAN_RING 8	/* number of recent decisions kept for lagging members */
 
 enum cman_leader_phase {
 	CMAN_IDLE,
@@ -93,13 +93,13 @@ const struct cman_decision *cman_paxos_decide_proposal(struct cman_paxos *paxos,
 const struct cman_decision *cman_paxos_decide(struct cman_paxos *paxos,
 					      u64 generation, const u8 *value,
 					      u32 len);
-/* Return NULL if the decision for @slot is no longer in the ring. */
+/* Return the decision for @slot, or NULL if it is no longer in the ring. */
 const struct cman_decision *cman_paxos_get_decision(const struct cman_paxos *paxos, u64 slot);
 /* Record a decision from a first view or a checkpoint, and continue after @slot. */
 const struct cman_decision *cman_paxos_learn(struct cman_paxos *paxos, u64 slot,
 					     u64 generation, const u8 *value,
 					     u32 len);
-/* The set of acceptors has changed, so all promises are discarded. */
+/* Discard all promises and ballots, because the set of acceptors has changed. */
 void cman_paxos_new_generation(struct cman_paxos *paxos);
 
 #endif /* _CMAN_PROTO_PAXOS_H */

@@ -41,7 +41,7 @@ bool cman_quorum_rejects_msg(const struct cman_sm *sm, const struct cman_from *f
 
 /* Emit CMAN_ACT_QUORATE if the state has changed. The state is advisory, not a lease. */
 void cman_quorate_update(struct cman_sm *sm);
-/* The caller has reported a quorum change on its own; earlier admission results are stale. */
+/* Invalidate earlier admission results after the caller has reported a quorum change itself. */
 void cman_quorate_invalidate(struct cman_sm *sm);
 void cman_quorate_after_pause(struct cman_sm *sm, u32 late_ms);
 /* Evaluate the quorum now, regardless of what was last reported. */

@@ -17,7 +17,7 @@
 #include "liveness.h"
 #include "reconfig.h"
 
-/* Skips any version that the powered-off nodes can have reached. Two forced versions may tie. */
+/* Version increment of a forced nodelist, larger than the powered-off nodes can have advanced. */
 #define FORCED_VERSION_STEP	0x10000
 
 static bool is_majority_of(const struct cman_nodelist *nodes, cman_set set)
@@ -36,7 +36,7 @@ cman_set cman_reconfig_stored_by(const struct cman_sm *sm, u64 version)
 	return set;
 }
 
-/* T2: a majority must have stored the current nodelist before the next step. */
+/* T2: return true if a majority has stored the current nodelist, as the next step requires. */
 static bool stored_by_majority(const struct cman_sm *sm)
 {
 	const struct cman_nodelist *own = &sm->config.nodes;
@@ -44,13 +44,13 @@ static bool stored_by_majority(const struct cman_sm *sm)
 	return is_majority_of(own, cman_reconfig_stored_by(sm, own->version));
 }
 
-/* Older releases do not store nodelists, and cannot decode a view that contains one. */
+/* Return true if all members store nodelists. Older releases cannot decode a view with one. */
 static bool all_can_store(const struct cman_sm *sm)
 {
 	return cman_reconfig_stored_by(sm, 0) == sm->members;
 }
 
-/* Check that @joint keeps the quorum. Non-members that already have it count: they will join. */
+/* Return true if @joint would be quorate, counting non-members that have it and so will join. */
 static bool keeps_quorum(const struct cman_sm *sm, const struct cman_nodelist *joint)
 {
 	u64 digest = cman_nodelist_digest(joint, joint->origin);
@@ -66,7 +66,7 @@ static bool keeps_quorum(const struct cman_sm *sm, const struct cman_nodelist *j
 	return is_majority_of(joint, present & cman_eligible_nodes(joint));
 }
 
-/* T4: indexes are preserved. T3: a node is tombstoned only after it was removed and has left. */
+/* Check that @next preserves indexes (T4) and tombstones only removed non-members (T3). */
 static bool is_valid_successor(const struct cman_sm *sm, const struct cman_nodelist *next)
 {
 	cman_set dropped = sm->all & ~cman_configured_nodes(next);
@@ -121,7 +121,7 @@ static void reconfig_send_nodelist(struct cman_sm *sm, u32 index, u8 type,
 	cman_send(sm, cman_bit(index), &msg);
 }
 
-/* The request expires after one detection time; the requester must then repeat it. */
+/* Record a requested change. It expires after one detection time unless it is repeated. */
 static void reconfig_set_request(struct cman_sm *sm, const struct cman_nodelist *joint)
 {
 	sm->reconfig.requested = *joint;
@@ -151,7 +151,7 @@ static int reconfig_start(struct cman_sm *sm, struct cman_nodelist *next)
 	return 0;
 }
 
-/* A node that has just started or was paused does not know yet which peers are alive. */
+/* Return true if this node has run long enough since a start or pause to know its live peers. */
 static bool discovery_time_elapsed(const struct cman_sm *sm)
 {
 	u64 since_ms = sm->role == CMAN_ROLE_MEMBER ? sm->quorate.last_ms :
@@ -162,8 +162,8 @@ static bool discovery_time_elapsed(const struct cman_sm *sm)
 }
 
 /*
- * The administrator asserts that only the nodes that remain in @next are running. They must all be
- * alive and must not be ahead of this node, so that no decision known to a running node is lost.
+ * Prepare @next as a forced nodelist; the administrator asserts that all other nodes are off. Its
+ * nodes must all be alive and not ahead of this node, so that no known decision is lost.
  */
 static int reconfig_force(struct cman_sm *sm, struct cman_nodelist *next)
 {
@@ -171,7 +171,7 @@ static int reconfig_force(struct cman_sm *sm, struct cman_nodelist *next)
 	u64 version = sm->config.nodes.version;
 	u32 i;
 
-	/* With two_node, a single member is quorate but lacks the majority for a normal change. */
+	/* Refuse if a normal change is possible. A lone two_node member has no majority for one. */
 	if (sm->quorate.is_quorate && cman_is_majority(sm, sm->members))
 		return -EISCONN;
 	if (cman_has_removal_notice(sm))
@@ -202,7 +202,7 @@ static bool nodelist_fits(struct cman_sm *sm, const struct cman_nodelist *nodes)
 	u32 nr = cman_set_weight(sm->all | cman_configured_nodes(nodes));
 	u32 max_len = min_t(u32, CMAN_VALUE_MAX - CMAN_VIEW_MAX(nr, nodes->nr - nr),
 			    CMAN_NODELIST_MAX);
-	/* The joint nodelist may need one more byte per node, and a longer version number. */
+	/* Leave space for the joint form: one more byte per node, and a longer version number. */
 	struct cman_writer w = { .p = sm->buf, .max = max_len - nodes->nr - sizeof(u64) };
 
 	cman_nodelist_encode(&w, nodes);
@@ -234,7 +234,7 @@ const struct cman_nodelist *cman_reconfig_request(struct cman_sm *sm,
 	return force && !*result ? next : NULL;
 }
 
-/* By replaying removal notices, an attacker can make a tombstoned node send HELLOs at any rate. */
+/* Rate limit replies to tombstoned nodes, whose HELLOs an attacker can trigger at any rate. */
 static bool reply_ratelimit_ok(struct cman_sm *sm, u32 index)
 {
 	struct cman_reconfig *reconfig = &sm->reconfig;
@@ -258,7 +258,7 @@ void cman_reconfig_recv_hello(struct cman_sm *sm, u32 index, const struct cman_m
 	/* Do not disclose a new key to a removed node. */
 	if (own->nr_keys > 1 && !(sm->eligible & cman_bit(index)))
 		return;
-	/* Members receive nodelists through views. */
+	/* Send nothing to another member, which receives unforced nodelists through views. */
 	if (sm->role == CMAN_ROLE_MEMBER && msg->role == CMAN_ROLE_MEMBER && !own->forced)
 		return;
 	if (reply_ratelimit_ok(sm, index))
@@ -303,7 +303,7 @@ enum cman_drop cman_reconfig_recv_nodelist(struct cman_sm *sm, const struct cman
 			return CMAN_DROP_STATE;
 		*adopt = next;
 	} else if (next->forced && sm->quorate.is_quorate) {
-		/* The nodelist was forced by mistake: this cluster is still running. */
+		/* Ignore a nodelist that was forced by mistake while this cluster is quorate. */
 		cman_log(sm, CMAN_LOG_FORCE_IGNORED, sm->self, next->version, 0);
 		return CMAN_DROP_STATE;
 	} else if (is_valid_successor(sm, next) && next->forced) {

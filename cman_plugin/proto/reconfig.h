@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-only */
-/* Online changes of the nodelist. Functions that return a nodelist leave it to sm.c to install. */
+/* Online changes of the nodelist. The caller installs any nodelist that these functions return. */
 #ifndef _CMAN_PROTO_RECONFIG_H
 #define _CMAN_PROTO_RECONFIG_H
 

@@ -16,7 +16,7 @@ static bool is_superseded(struct cman_sm *sm, u32 index)
 	       cman_joiner_prev_fenced(sm, index);
 }
 
-/* Another partition may have admitted a new incarnation of a fenced node. */
+/* Clear fenced_all, because another partition may have admitted a fenced node's new incarnation. */
 static void invalidate_fenced_all(struct cman_sm *sm)
 {
 	u32 i;
@@ -26,7 +26,7 @@ static void invalidate_fenced_all(struct cman_sm *sm)
 	sm->recover.fenced_all = 0;
 }
 
-/* Called on a view change, and when a majority has returned without fencing. */
+/* Discard the pre-quorum fences, on a view change or when a majority returns without fencing. */
 static void forget_fences(struct cman_sm *sm)
 {
 	u32 i;
@@ -39,7 +39,7 @@ static void forget_fences(struct cman_sm *sm)
 		fence->cookie = 0;
 	}
 	invalidate_fenced_all(sm);
-	/* The next view removes the ended acceptors, and must list those that were fenced. */
+	/* Keep the fences of ended acceptors, because the next view must list them. */
 	sm->recover.fenced &= sm->recover.ended;
 	sm->recover.base = 0;
 }
@@ -55,9 +55,9 @@ static bool fences_depend_on_base(const struct cman_sm *sm)
 }
 
 /*
- * A fence does not cover the node's next incarnation, which another partition could admit. The base
- * is a majority that responds only to this node, so no other partition can admit a node while the
- * base lasts. If the base is lost, @fenced_all is cleared and those fences are repeated. @ended and
+ * Update the base: a majority of nodes that respond only to this node. A fence does not cover the
+ * target's next incarnation, but no other partition can admit that incarnation while the base
+ * lasts. If the base is lost, @fenced_all is cleared and those fences are repeated. @ended and
  * @fenced remain valid, because they refer to known incarnations. With two_node there is no third
  * node that could admit the peer, so no base is needed.
  */
@@ -81,9 +81,9 @@ static void update_base(struct cman_sm *sm, cman_set silent)
 }
 
 /*
- * An acceptor may have admitted other nodes before it ended. Whenever another acceptor ends, all
- * other nodes must therefore prove again that they are not members, or be fenced again. Return the
- * nodes to challenge, which is either all or none.
+ * Record newly ended acceptors, and return the nodes to challenge again: all or none. An acceptor
+ * may have admitted other nodes before it ended, so all other nodes must then prove again that they
+ * are not members, or be fenced again.
  */
 static cman_set update_ended_acceptors(struct cman_sm *sm, cman_set silent)
 {
@@ -111,7 +111,7 @@ static cman_set update_ended_acceptors(struct cman_sm *sm, cman_set silent)
 }
 
 /*
- * With two_node, both nodes may fence each other. The node with the higher ID waits, and does so on
+ * Return the fence delay that decides a two_node fence race. The node with the higher ID waits on
  * every attempt, because the fence devices of both nodes may recover at the same time.
  */
 static u32 fence_race_delay_ms(const struct cman_sm *sm)
@@ -144,8 +144,8 @@ static void request_prequorum_fence(struct cman_sm *sm, u32 index, u64 incarnati
 }
 
 /*
- * Except with two_node, no other partition can have enough votes to fence this node. There is no
- * race, so give rebooting nodes time to return without being fenced.
+ * Return true if fencing may start. Only two_node has a fence race; in all other clusters, give
+ * rebooting nodes time to return without being fenced.
  */
 static bool time_to_fence(const struct cman_sm *sm)
 {
@@ -225,7 +225,7 @@ cman_set cman_recover_tick(struct cman_sm *sm)
 	if (cman_coordinator(sm) != sm->self ||
 	    (sm->config.two_node && !silent) ||
 	    cman_is_majority(sm, sm->members & ~silent)) {
-		/* Fences can only have been requested if the majority was lost. */
+		/* Discard any fences that were requested while the majority was lost. */
 		if (recover->lost_since_ms && !sm->config.two_node)
 			forget_fences(sm);
 		recover->lost_since_ms = 0;
@@ -291,8 +291,8 @@ void cman_recover_after_pause(struct cman_sm *sm, u32 late_ms)
 }
 
 /*
- * A member that still sends heartbeats was not fenced; the administrator may have confirmed the
- * fence by mistake. Discard the fence, unless this node has already acted on it.
+ * Discard the fence of a member that still sends heartbeats, unless this node has already acted on
+ * the fence. The administrator may have confirmed it by mistake.
  */
 void cman_recover_member_alive(struct cman_sm *sm, u32 index)
 {

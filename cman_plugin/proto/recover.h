@@ -10,11 +10,11 @@ cman_set cman_recover_tick(struct cman_sm *sm);
 cman_set cman_recover_fence_result(struct cman_sm *sm, u64 cookie, bool success);
 /* Handle a heartbeat from a member, which may have been reported as fenced. */
 void cman_recover_member_alive(struct cman_sm *sm, u32 index);
-/* The nodes in @set have not been continuously present. */
+/* Remove @set from recover.base, the nodes that have been continuously present. */
 void cman_recover_remove_from_base(struct cman_sm *sm, cman_set set);
 void cman_recover_after_pause(struct cman_sm *sm, u32 late_ms);
 void cman_recover_view_changed(struct cman_sm *sm);
-/* The administrator has asserted that @members are powered off. */
+/* Treat @members as ended, because the administrator has asserted that they are powered off. */
 void cman_recover_mark_ended(struct cman_sm *sm, cman_set members);
 
 #endif /* _CMAN_PROTO_RECOVER_H */

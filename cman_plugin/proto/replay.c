@@ -55,8 +55,8 @@ static struct cman_sender *replay_find_sender(struct cman_replay *replay, u64 in
 }
 
 /*
- * The fastest packet gives the offset between the two clocks. Drift of up to 1 ms per packet is
- * absorbed; a larger drift is corrected by the next probe.
+ * Return true if the packet took more than @late_ms longer than the fastest one, which gives the
+ * clock offset. Drift of up to 1 ms per packet is absorbed; the next probe corrects larger drift.
  */
 static bool packet_is_delayed(struct cman_sender *sender, u32 sent_ms, u64 now_ms, u32 late_ms)
 {

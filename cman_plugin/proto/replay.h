@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-only */
 /*
- * Replay protection. An attacker can record an authentic packet and resend it to any node at any
- * time. Therefore:
+ * Replay protection. An attacker can record a valid packet and resend it to any node at any time.
+ * Therefore:
  *
  *  - an incarnation's packets are accepted only after it has replied to a recent probe, and
  *    only if they were sent after that reply;
@@ -23,15 +23,15 @@ struct cman_sender {
 	u64 incarnation;	/* 0 if unused */
 	u64 top;		/* highest sequence number seen */
 	u64 seen[CMAN_REPLAY_BITS / 64];	/* bit n represents @top - n */
-	u64 latest_seq;		/* newest time-sensitive packet */
+	u64 latest_seq;		/* sequence number of the newest time-sensitive packet */
 	u32 clock_offset_ms;	/* minimum of receive time minus send time */
-	u64 verified_ms;	/* time of its first probe reply */
+	u64 verified_ms;	/* time of the first probe reply */
 	u64 last_rx_ms;
 };
 
 #define CMAN_SENDERS 2
 
-/* Tracks the member's incarnation and one other, which may be about to replace it. */
+/* Replay windows of one node: for its incarnation in the view, and for a possible successor. */
 struct cman_replay {
 	struct cman_sender senders[CMAN_SENDERS];
 	u32 next;		/* entry to reuse next */

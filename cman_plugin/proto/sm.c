@@ -32,7 +32,7 @@
 #include "sm.h"
 #include "view.h"
 
-/* Bounds the length of the action list. */
+/* Limit on the decisions made for one event, which bounds the length of the action list. */
 #define MAX_DECISIONS_PER_EVENT 4
 
 void cman_sm_init(struct cman_sm *sm, const struct cman_config *config,
@@ -115,7 +115,7 @@ static cman_set sm_adopt_nodelist(struct cman_sm *sm, const struct cman_nodelist
 		return 0;
 	off = sm->eligible & ~cman_eligible_nodes(nodes);
 	sm_set_nodelist(sm, nodes);
-	/* As in P7, decisions of these nodes may still be in flight. */
+	/* As in P7, ignore these nodes from now on: their decisions may still be in flight. */
 	cman_recover_mark_ended(sm, off & sm->members & ~cman_self(sm));
 	cman_consensus_mark_ended(sm, off & sm->members & ~cman_self(sm));
 	if (nodes->forced || cman_is_removed(sm))
@@ -168,7 +168,7 @@ static void sm_apply_decision(struct cman_sm *sm, const struct cman_decision *de
 		cman_agreed_deliver_batch(sm, decided->value, decided->len);
 	else if (!cman_value_check(sm, decided->generation, decided->value, decided->len))
 		sm_install_view(sm);
-	else	/* The view contains a node that our forced nodelist lacks. */
+	else	/* Leave, since the view contains a node that our forced nodelist lacks. */
 		cman_terminate(sm, CMAN_ACT_EVICTED, VCS_LEAVE_INCONSISTENT);
 }
 
@@ -214,7 +214,7 @@ static enum cman_drop sm_recv_hello(struct cman_sm *sm, const struct cman_from *
 	return CMAN_DROP_NONE;
 }
 
-/* Only the HELLO of an unknown node is of interest. */
+/* Record a HELLO from a node that is not in the nodelist, and drop any other message. */
 static enum cman_drop sm_recv_from_unknown(struct cman_sm *sm, u32 nodeid,
 					   const struct cman_msg *msg)
 {
@@ -225,7 +225,10 @@ static enum cman_drop sm_recv_from_unknown(struct cman_sm *sm, u32 nodeid,
 	return CMAN_DROP_SENDER;
 }
 
-/* P9: a tombstoned node is never fenced, so it is unknown unless it can adopt our nodelist. */
+/*
+ * P9: treat a tombstoned node as unknown unless it can adopt our nodelist, because such a node is
+ * never fenced.
+ */
 static enum cman_drop sm_recv_from_tombstone(struct cman_sm *sm, const struct cman_from *from,
 					     const struct cman_msg *msg)
 {
@@ -380,7 +383,7 @@ static enum cman_drop sm_handle_packet(struct cman_sm *sm, const struct cman_eve
 	return sm_dispatch_msg(sm, &from, &msg);
 }
 
-/* Time during which this node was paused does not count toward any timeout. */
+/* Extend all timeouts by the time for which this node was paused. */
 static void sm_compensate_pause(struct cman_sm *sm, u32 late_ms)
 {
 	if (late_ms <= 2 * sm->config.heartbeat_ms)
@@ -391,7 +394,7 @@ static void sm_compensate_pause(struct cman_sm *sm, u32 late_ms)
 	cman_bootstrap_after_pause(sm, late_ms);
 }
 
-/* Time during which the whole host was paused does not count as a process stall. */
+/* Update the time since processes last ran, excluding time in which the whole host was paused. */
 static void sm_update_progress(struct cman_sm *sm, u32 age_ms, u32 late_ms)
 {
 	if (age_ms < sm->last_progress_age_ms)
@@ -477,7 +480,7 @@ static void sm_handle_event(struct cman_sm *sm, const struct cman_event *event)
 	}
 }
 
-/* A pending view change takes priority over agreed messages. */
+/* Propose a view if a change is pending, and otherwise a batch of agreed messages. */
 static void sm_propose_next(struct cman_sm *sm)
 {
 	struct cman_leader *leader = &sm->paxos.leader;

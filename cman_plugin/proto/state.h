@@ -14,7 +14,7 @@
 #include "value.h"
 #include "wire.h"
 
-#define CMAN_RING_BYTES (CMAN_RING * CMAN_BATCH_MAX)	/* limit for retained batches */
+#define CMAN_RING_BYTES (CMAN_RING * CMAN_BATCH_MAX)	/* total size of retained batches */
 
 /* The sender of the packet being processed. */
 struct cman_from {
@@ -28,7 +28,7 @@ struct cman_track {
 	u64 incarnation;	/* 0 if unused */
 	u64 last_rx_ms;		/* time of the last HELLO */
 	u64 since_ms;		/* time of the first HELLO */
-	u64 deadline_ms;	/* when it becomes suspect */
+	u64 deadline_ms;	/* when the peer becomes suspect */
 	struct vcs_uuid uuid;
 	u64 generation;
 	u64 slot;
@@ -50,24 +50,24 @@ struct cman_track {
 
 struct cman_peer {
 	struct cman_track member;	/* the incarnation in the view */
-	struct cman_track other;	/* the latest other incarnation */
+	struct cman_track other;	/* the latest incarnation not in the view */
 	u64 prev_other_rx_ms;	/* last HELLO from the predecessor of @other */
-	u64 failed_since_ms;	/* since when it is due for removal */
+	u64 failed_since_ms;	/* when the member was found dead or due for eviction */
 	bool failure_logged;
 	bool suspect;		/* as last reported to the core */
 	bool unreported;	/* @suspect is unknown after a daemon restart */
 };
 
 /*
- * P9: an unknown node has the cluster key, but is either missing from the local nodelist (unlisted)
- * or has an incompatible nodelist.
+ * P9: an unknown node has the cluster key, but is either missing from the local nodelist or has an
+ * incompatible nodelist.
  */
 struct cman_unknown_nodes {
-	u32 members[CMAN_NODES_MAX];	/* IDs of those last seen in a cluster */
+	u32 members[CMAN_NODES_MAX];	/* IDs of unknown nodes that are in a cluster */
 	u32 nr_members;
-	u32 discovering;		/* ID of the latest non-member, or 0 */
+	u32 discovering;		/* ID of the latest unknown non-member, or 0 */
 	u64 discovering_ms;
-	u64 unlisted_ms;		/* last HELLO from an unlisted node */
+	u64 unlisted_ms;		/* last HELLO from a node not in the nodelist */
 };
 
 /* Reachability of the peers, and the conclusions drawn from the reports of all members. */
@@ -79,12 +79,12 @@ struct cman_detect {
 	cman_set duplicates;	/* nodes with two live incarnations */
 	cman_set dead;		/* members that most reporters cannot reach */
 	cman_set evict;		/* members to evict because of broken links */
-	u64 starved_ms;		/* time of the last late tick */
+	u64 starved_ms;		/* when the heartbeat timer last ran late */
 	u64 regained_ms;	/* when quorum, or a @missed member, last returned */
 	u64 outage_start_ms;	/* start of the latest loss of quorum */
 	u32 grace_ms;		/* grace period, counted from @regained_ms */
 	cman_set missed;	/* members unreachable since the outage */
-	cman_set in_grace;	/* those of @missed still in their grace period */
+	cman_set in_grace;	/* members in @missed that are still in their grace period */
 };
 
 /* The coordinator's state for a node that is joining. */
@@ -95,18 +95,18 @@ struct cman_joiner {
 	struct vcs_join_info join_info;
 
 	u64 nonce;		/* the current challenge */
-	u64 prev_nonce;		/* the previous one; a response may be in flight */
+	u64 prev_nonce;		/* the previous challenge; a response may be in flight */
 	bool answered;		/* has responded to any of our challenges */
 	bool fresh;		/* has responded to the current challenge */
-	u32 nr_responses;	/* response count in its last JOIN */
-	bool bound;		/* its latest response was to this node */
-	u32 lost;		/* times it switched to another coordinator */
-	u64 wait_ms;		/* do not challenge it again before this time */
+	u32 nr_responses;	/* number of responses, from the last JOIN */
+	bool bound;		/* the joiner's latest response was to this node */
+	u32 lost;		/* number of switches to another coordinator */
+	u64 wait_ms;		/* earliest time for the next challenge */
 
-	u64 admit_cookie;	/* of the pending admission query; 0 if none */
+	u64 admit_cookie;	/* cookie of the pending admission query; 0 if none */
 	bool admitted;		/* the core granted admission */
 	bool blocked;		/* the core denied admission */
-	bool prev_fenced;	/* the query stated that it counts as fenced */
+	bool prev_fenced;	/* the query declared earlier incarnations fenced */
 	u64 admit_ms;		/* time of the core's reply */
 	u64 next_query_ms;	/* earliest time for another query */
 	u64 query_slot;		/* paxos.slot at the time of the query */
@@ -118,13 +118,13 @@ struct cman_joiner {
 
 struct cman_admit {
 	struct cman_joiner joiners[CMAN_NODES_MAX];
-	cman_set unbound;	/* see cman_admit_recv_join() */
+	cman_set unbound;	/* joiners that another coordinator may have admitted */
 };
 
 /* A fence that must complete before a view without the node can be decided. */
 struct cman_prequorum_fence {
 	u64 incarnation;	/* 0 for all previous incarnations */
-	u64 cookie;		/* of the pending request; 0 if none */
+	u64 cookie;		/* cookie of the pending request; 0 if none */
 	u64 retry_ms;
 	bool covers_all;	/* success adds the node to @fenced_all */
 };
@@ -134,7 +134,7 @@ struct cman_recover {
 	u64 lost_since_ms;	/* when the majority was lost; 0 if it is present */
 	cman_set ended;		/* silent acceptors that are fenced or superseded */
 	u64 ended_ms;		/* when @ended last grew */
-	cman_set base;		/* continuously present since before @fenced_all */
+	cman_set base;		/* nodes present throughout the fences in @fenced_all */
 	cman_set fenced;	/* nodes whose known incarnations are fenced */
 	cman_set fenced_all;	/* nodes whose previous incarnations are all fenced */
 	struct cman_prequorum_fence fences[CMAN_NODES_MAX];
@@ -164,13 +164,14 @@ struct cman_agreed {
 	u32 first_submit;
 	bool submit_full;
 	struct cman_submit submits[CMAN_SUBMIT_MAX];
-	struct cman_batch batches[CMAN_NODES_MAX];	/* per sender, on the coordinator */
+	/* each sender's queue, on the coordinator */
+	struct cman_batch batches[CMAN_NODES_MAX];
 };
 
 struct cman_leave {
 	bool requested;		/* this node wants to leave */
 	cman_set leavers;	/* members that requested to leave */
-	bool lingering;		/* has left; still sends the view to lagging members */
+	bool lingering;		/* this node has left, but still resends the new view */
 	u64 until_ms;		/* end of lingering */
 	bool mutually_fenced;	/* two_node: each node has fenced the other */
 	u64 stronger_rx_ms;	/* last HELLO from a stronger cluster (P10) */
@@ -195,7 +196,7 @@ struct cman_joining {
 	u64 since_ms;		/* start of the current join attempt */
 	bool no_reply;		/* the cluster ignores our JOINs, so bootstrap is allowed */
 	u64 bound;		/* nonce of the last challenge responded to, or 0 */
-	u32 nr_responses;	/* number of changes of @bound */
+	u32 nr_responses;	/* number of challenges responded to or abandoned */
 };
 
 /* A bootstrap ballot. The incarnation keeps ballots unique across restarts of the proposer. */
@@ -217,13 +218,13 @@ struct cman_bootstrap {
 	u64 not_before_ms;
 	u64 started_ms;
 	u32 ballot_nr;
-	u32 need;		/* votes that must accept */
+	u32 need;		/* votes required to decide the first view */
 	u32 proposal_len;
 	u8 proposal[CMAN_VALUE_MAX];
 	struct vcs_join_info join_info[CMAN_NODES_MAX];
 	u64 incarnation[CMAN_NODES_MAX];
 	/* Which nodes are present, and since when. */
-	cman_set powered_off;			/* as confirmed by the administrator */
+	cman_set powered_off;			/* nodes that the administrator confirmed as off */
 	u64 majority_ms;			/* since when a majority is present, or 0 */
 	u64 all_ms;				/* since when all nodes are present, or 0 */
 	struct cman_wait_status reported;	/* last reported status */
@@ -235,7 +236,7 @@ struct cman_reconfig {
 	u64 removed_in;		/* highest version in a received removal notice */
 	cman_set answered;	/* tombstoned nodes that were sent the nodelist */
 	u64 answered_ms;	/* start of the rate limit interval for @answered */
-	struct cman_nodelist requested;	/* joint nodelist, on the coordinator */
+	struct cman_nodelist requested;	/* requested joint nodelist, on the coordinator */
 	u64 until_ms;		/* when @requested expires */
 	struct cman_nodelist scratch;
 };
@@ -244,7 +245,7 @@ struct cman_sm {
 	struct cman_config config;
 	struct cman_options options;
 	struct vcs_join_info join_info;
-	struct vcs_uuid new_uuid;	/* used if this node forms the cluster */
+	struct vcs_uuid new_uuid;	/* cluster UUID to use if this node forms the cluster */
 	u64 incarnation;
 	u32 self;		/* index of the local node */
 	u32 quorum;		/* a majority of the configured votes */
@@ -261,17 +262,17 @@ struct cman_sm {
 	struct cman_actions *out;
 
 	enum cman_role role;
-	u32 last_progress_age_ms;	/* as given in the last tick */
+	u32 last_progress_age_ms;	/* progress_age_ms of the last CMAN_EV_TICK */
 	u32 paused_ms;			/* time the host was paused since the last progress */
-	u64 progress_age_ms;		/* time without progress, excluding @paused_ms */
+	u64 progress_age_ms;		/* time since processes last ran, less @paused_ms */
 	u64 cookie;			/* last cookie issued */
 	u64 learn_request_ms;		/* time of the last LEARN request */
 
 	/* The current view, maintained by members.c. */
 	struct cman_state state;
-	u64 view_slot;		/* slot in which it was decided */
+	u64 view_slot;		/* Paxos slot in which the view was decided */
 	cman_set members;
-	u8 entry_of[CMAN_NODES_MAX];	/* nodelist index to index in @state.members */
+	u8 entry_of[CMAN_NODES_MAX];	/* maps a nodelist index to an index in @state.members */
 
 	struct cman_paxos paxos;
 	struct cman_consensus consensus;

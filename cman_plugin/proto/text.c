@@ -387,7 +387,7 @@ void cman_log_text(const struct cman_config *config,
 	text[used] = '\0';
 }
 
-/* Every retry uses a new ballot, which does not make the entry a different one. */
+/* Return true if argument b is a ballot, which is ignored when comparing log entries. */
 static bool has_ballot(enum cman_log_code code)
 {
 	return code == CMAN_LOG_PREPARE || code == CMAN_LOG_RECOVERED ||

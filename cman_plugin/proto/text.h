@@ -15,14 +15,14 @@ void cman_evicted_text(const struct cman_action *action, char *text, size_t len)
 /* Describe what a node that is not yet a member is waiting for. */
 void cman_wait_status_text(const struct cman_config *config,
 			   const struct cman_wait_status *wait, char *text, size_t len);
-/* Also returns the error code to pass to vcs_join_failed(). */
+/* Describe why the join was refused, and return the error code for vcs_join_failed(). */
 int cman_refusal_text(const struct cman_action *action, char *text, size_t len);
 void cman_log_text(const struct cman_config *config,
 		   const struct cman_action *action, char *text, size_t len);
 /* Format @set as a list of node IDs such as "1,3,4", or as "none". */
 void cman_set_text(const struct cman_config *config, cman_set set, char *text, size_t len);
 
-/* Enough for two recurring log entries per node. */
+/* Number of distinct log entries that are tracked for repeats: two per node. */
 #define CMAN_REPEATS_MAX	(2 * CMAN_NODES_MAX)
 /* An entry that has not recurred for this long counts as new. */
 #define CMAN_REPEAT_FORGET_MS	60000

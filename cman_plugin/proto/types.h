@@ -21,12 +21,12 @@
 
 #include "nodelist.h"
 
-#define CMAN_VALUE_MAX 7168		/* an encoded view of 64 nodes */
-#define CMAN_MSG_MAX (CMAN_VALUE_MAX + 128)	/* an encoded message */
-#define CMAN_BATCH_MAX 1280		/* an encoded batch, in bytes */
-#define CMAN_LARGE_BATCH_MAX (3 * CMAN_BATCH_MAX)	/* with config.large_batches */
-#define CMAN_BATCH_MAX_MSGS 48		/* messages per batch */
-#define CMAN_SUBMIT_MAX 16		/* undelivered local messages */
+#define CMAN_VALUE_MAX 7168		/* maximum size of a Paxos value: a view of 64 nodes */
+#define CMAN_MSG_MAX (CMAN_VALUE_MAX + 128)	/* maximum size of an encoded message */
+#define CMAN_BATCH_MAX 1280		/* maximum size of an encoded batch */
+#define CMAN_LARGE_BATCH_MAX (3 * CMAN_BATCH_MAX)	/* limit with config.large_batches */
+#define CMAN_BATCH_MAX_MSGS 48		/* maximum number of messages in a batch */
+#define CMAN_SUBMIT_MAX 16		/* maximum number of undelivered local messages */
 
 /**
  * struct cman_config - join parameters; only the nodelist and values derived from it change later
@@ -77,7 +77,7 @@ struct cman_config {
 /* The reason for refusing a join, usually an option that must match on all nodes. */
 enum cman_option {
 	CMAN_OPT_NONE,
-	CMAN_OPT_NODELIST,		/* node IDs or votes */
+	CMAN_OPT_NODELIST,		/* the node IDs or votes differ */
 	CMAN_OPT_HEARTBEAT,
 	CMAN_OPT_DEAD_THRESHOLD,
 	CMAN_OPT_STALL,
@@ -86,7 +86,7 @@ enum cman_option {
 	CMAN_OPT_WAIT_FOR_ALL,
 	CMAN_OPT_REBOOT_FENCES,
 	/* Reasons other than options: */
-	CMAN_OPT_NODEID_IN_USE,		/* by another running node */
+	CMAN_OPT_NODEID_IN_USE,		/* another running node has this node ID */
 	CMAN_OPT_INCARNATION_ENDED,	/* the node must rejoin as a new incarnation */
 	CMAN_OPT_COUNT
 };
@@ -189,8 +189,8 @@ enum cman_quorum_reason {
 enum cman_form_wait {
 	CMAN_FORM_VOTES,	/* a majority of the votes is required */
 	CMAN_FORM_ALL,		/* all nodes are required */
-	CMAN_FORM_LATE,		/* waiting join_wait for absent nodes */
-	CMAN_FORM_SINGLE_NODE,	/* waiting join_wait for unlisted nodes */
+	CMAN_FORM_LATE,		/* waiting up to join_wait for absent nodes */
+	CMAN_FORM_SINGLE_NODE,	/* no peers are configured; waiting for join_wait */
 	CMAN_FORM_DUPLICATE,	/* another incarnation with our node ID is alive */
 	CMAN_FORM_PARTITIONED,	/* all nodes are present, but links are missing */
 	CMAN_FORM_JOINING,	/* waiting to be admitted to a cluster */
@@ -202,19 +202,19 @@ enum cman_form_wait {
 
 struct cman_wait_status {
 	enum cman_form_wait reason;
-	cman_set missing;	/* for JOINING, a member of the cluster */
+	cman_set missing;	/* awaited nodes; for JOINING, a cluster member */
 	u32 unknown_nodeid;	/* only for UNKNOWN_NODE */
 	u32 left_ms;		/* remaining time, if the wait is bounded */
 };
 
 enum cman_suspect_reason {
 	CMAN_SUSPECT_NONE,
-	CMAN_SUSPECT_SILENT,	/* its heartbeats timed out */
-	CMAN_SUSPECT_STALLED,	/* its processes make no progress */
+	CMAN_SUSPECT_SILENT,	/* the peer's heartbeats timed out */
+	CMAN_SUSPECT_STALLED,	/* the peer's processes make no progress */
 	CMAN_SUSPECT_LOST,	/* the transport has lost the connection */
 };
 
-/* Entries of the cluster log. The comments describe the arguments; text.c has the messages. */
+/* Cluster log entries. Each comment lists the fields of action.log in use; text.c has the text. */
 enum cman_log_code {
 	CMAN_LOG_CLUSTER_FOUND,		/* nodeid: a member of that cluster */
 	CMAN_LOG_FORM_WAITING,		/* a: missing nodes or unknown node ID, b: reason */
@@ -340,7 +340,7 @@ struct cman_action {
 		struct {
 			enum cman_option option;
 			u32 by;		/* ID of the refusing node */
-			u64 timing;	/* its heartbeat_ms << 32 | dead_threshold */
+			u64 timing;	/* that node's heartbeat_ms << 32 | dead_threshold */
 		} refused;
 		struct cman_wait_status wait;
 		struct {
@@ -353,7 +353,7 @@ struct cman_action {
 	};
 };
 
-/* Worst case for one event. The simulator fails if these limits are exceeded. */
+/* Limits on the output of one event. The simulator fails if they are exceeded. */
 #define CMAN_ACTIONS_MAX 384
 #define CMAN_ARENA_SIZE (6 * CMAN_MSG_MAX + 16384)
 #define CMAN_VIEWS_PER_EVENT 2

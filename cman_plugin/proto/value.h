@@ -5,7 +5,7 @@
 
 #include "types.h"
 
-/* Encoded size of a view without its nodelist. A node may both depart and join in one view. */
+/* Maximum encoded size of a view of @nr nodes and @gone tombstones, excluding the nodelist. */
 #define CMAN_VIEW_MAX(nr, gone)	(36 + (nr) * (64 + 16) + (gone) * 37)
 
 /* The first byte of a value: a view, or a batch of agreed messages. */

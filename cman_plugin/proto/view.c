@@ -35,7 +35,7 @@ static cman_set admitted_joiners(const struct cman_sm *sm)
 	return ready;
 }
 
-/* P6: an admission must be renewed, and nothing may be decided in the meantime. */
+/* P6: return true if a joiner's admission is in progress. Nothing else may be decided meanwhile. */
 static bool admission_is_pending(const struct cman_sm *sm)
 {
 	u32 i;
@@ -83,8 +83,8 @@ static cman_set returning_members(const struct cman_sm *sm)
 }
 
 /*
- * A previous incarnation that is still a member must first be removed in a separate view, unless it
- * has ended or is superseded.
+ * Return the admitted joiners to add now. A previous incarnation that is still a member must first
+ * be removed in a separate view, unless it has ended or is superseded.
  */
 static cman_set joiners_to_add(const struct cman_sm *sm)
 {
@@ -104,7 +104,7 @@ static cman_set members_to_remove(const struct cman_sm *sm, cman_set failed)
 	return remove;
 }
 
-/* P3: every remaining member must have learned all decisions so far. */
+/* P3: return true if every member in @kept has learned all decisions so far. */
 static bool members_caught_up(const struct cman_sm *sm, cman_set kept)
 {
 	u32 i;
@@ -173,7 +173,7 @@ static void build_next_view(struct cman_sm *sm, cman_set kept, cman_set join,
 	sm->next.nr_members = 0;
 	sm->next.nr_departed = 0;
 	sm->next.nr_former = 0;
-	/* P5 also applies to tombstoned nodes, since they may be added again. */
+	/* Include tombstoned nodes: they may be added again, so P5 applies to them too. */
 	cman_for_each_by_nodeid(i, nodes, cman_set_below(sm->config.nodes.nr)) {
 		cman_set bit = cman_bit(i);
 		bool departs = sm->members & ~kept & bit;
@@ -202,8 +202,8 @@ static bool removal_is_allowed(const struct cman_sm *sm, cman_set remove, cman_s
 }
 
 /*
- * A removal that is not allowed is postponed, possibly until a link recovers. While the reachable
- * members have a majority, all other changes proceed without that removal.
+ * Return the members to remove. If removing the @failed members is not allowed yet and the
+ * reachable members have a majority, omit the failed members so that other changes can proceed.
  */
 static cman_set choose_removals(const struct cman_sm *sm, cman_set failed, cman_set join)
 {
@@ -222,7 +222,7 @@ bool cman_view_build_next(struct cman_sm *sm, cman_set failed, const struct cman
 	cman_set join = joiners_to_add(sm), remove = choose_removals(sm, failed, join);
 	cman_set kept = sm->members & ~remove;
 
-	/* Postpone a nodelist change until the membership is stable, or it could block messages. */
+	/* Postpone a nodelist change until membership is stable, or it may block messages. */
 	if (remove || join || (sm->members & sm->detect.unreachable))
 		nodelist = NULL;
 	*pending = remove || join || nodelist || admission_is_pending(sm);

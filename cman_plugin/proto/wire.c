@@ -137,7 +137,7 @@ enum cman_option cman_options_compare(const struct cman_options *a, const struct
 	return CMAN_OPT_NONE;
 }
 
-/* Older releases neither send nor parse these fields. Trailing zeros are omitted. */
+/* Write the HELLO fields that older releases neither send nor parse, omitting trailing zeros. */
 static void put_hello_extensions(struct cman_writer *w, const struct cman_msg *msg)
 {
 	const u64 ext[] = {
@@ -354,7 +354,7 @@ enum cman_drop cman_msg_decode(struct cman_msg *msg, const u8 *buf, size_t len)
 	get_fields(&r, fields, msg);
 	if (r.error)
 		return r.out_of_range ? CMAN_DROP_RANGE : CMAN_DROP_SHORT;
-	/* Newer releases may append fields to a HELLO. */
+	/* Allow trailing bytes only in a HELLO, to which newer releases may append fields. */
 	if (r.len && msg->type != CMAN_MSG_HELLO)
 		return CMAN_DROP_LONG;
 	return msg_is_out_of_range(fields, msg) ? CMAN_DROP_RANGE : CMAN_DROP_NONE;

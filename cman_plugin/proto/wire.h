@@ -18,8 +18,8 @@
 #define CMAN_TAG_LEN		16
 #define CMAN_OUTER_LEN		64
 /*
- * Small enough for any path: every IPv4 host must accept datagrams of 576 bytes, and Linux ignores
- * a path MTU below 552.
+ * Maximum packet size, small enough for any path: every IPv4 host must accept datagrams of 576
+ * bytes, and Linux ignores a path MTU below 552.
  */
 #define CMAN_PACKET_MAX		512
 
@@ -207,7 +207,7 @@ enum cman_drop cman_msg_decode(struct cman_msg *msg, const u8 *buf, size_t len);
  * A removal notice is a complete, unencrypted packet. It has its own magic number, so that a host
  * that has since taken over the address does not mistake it for cluster traffic.
  */
-#define CMAN_REMOVAL_NOTICE_LEN		320	/* padded to exceed the HELLO sent in reply */
+#define CMAN_REMOVAL_NOTICE_LEN		320	/* padded to be longer than the HELLO in reply */
 #define CMAN_REMOVAL_NOTICE_MAGIC	0x656e6f67U	/* "gone" */
 
 /*
@@ -251,14 +251,14 @@ bool cman_removal_notice_decode(struct cman_removal_notice *notice, const u8 *bu
 
 /* A partially received message. */
 struct cman_frag_buf {
-	u64 incarnation;	/* the sender; 0 if unused */
+	u64 incarnation;	/* the sender's incarnation; 0 if unused */
 	u64 first;		/* sequence number of the first fragment */
-	u32 received;		/* bitmap of fragments */
+	u32 received;		/* bitmap of the fragments received */
 	size_t len;		/* total length; 0 until the last fragment arrives */
 	u8 data[CMAN_MSG_MAX];
 };
 
-/* Two buffers, because the packets of consecutive messages may be reordered. */
+/* Reassembly state of one peer. It has two buffers because consecutive messages may interleave. */
 struct cman_reassembly {
 	struct cman_frag_buf bufs[2];
 	u32 next;		/* buffer to reuse next */
