@@ -239,7 +239,7 @@ static void unlisted_attr_test(struct kunit *test)
 		  { A(NODEID), A(ADDRESS), A(PORT), A(VOTES), A(NODELIST_STATE), A(HAS_STORED) } },
 		{ vcs_set_nodelist_nl_policy,
 		  { A(CLUSTER), A(CONFIG_VERSION), A(TWO_NODE), A(NR_KEYS), A(USER_DATA),
-		    A(NODE), A(FORCE), A(DELAY_MS) } },
+		    A(NODE), A(OVERRIDE_QUORUM), A(DELAY_MS) } },
 		{ vcs_nodelist_stored_nl_policy, { A(CLUSTER), A(CONFIG_VERSION) } },
 		{ vcs_unfence_done_nl_policy, { A(CLUSTER), A(INCARNATION) } },
 		{ vcs_leave_nl_policy, { A(CLUSTER), A(FORCE) } },

@@ -102,6 +102,7 @@ static const struct vcs_attr_info core_attrs[] = {
 	ATTR(PRIORITY, "priority", U32),
 	ATTR(REGISTERED, "registered", U32),
 	ATTR(AGENT_UNFENCE_PENDING, "agent_unfence_pending", BOOL),
+	ATTR(OVERRIDE_QUORUM, "override_quorum", BOOL),
 };
 
 const struct vcs_attr_info *vcs_attr_info(unsigned int type)

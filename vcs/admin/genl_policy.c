@@ -106,7 +106,7 @@ const struct nla_policy vcs_set_nodelist_nl_policy[VCS_A_MAX + 1] = {
 	[VCS_A_NR_KEYS] = NLA_POLICY_RANGE(NLA_U32, 1, 2),
 	[VCS_A_USER_DATA] = NLA_POLICY_RANGE(NLA_BINARY, 0, VCS_USER_DATA_MAX),
 	[VCS_A_NODE] = NLA_POLICY_NESTED(vcs_nodelist_entry_nl_policy),
-	[VCS_A_FORCE] = { .type = NLA_FLAG, },
+	[VCS_A_OVERRIDE_QUORUM] = { .type = NLA_FLAG, },
 };
 
 const struct nla_policy vcs_nodelist_stored_nl_policy[VCS_A_MAX + 1] = {

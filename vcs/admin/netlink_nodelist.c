@@ -228,7 +228,7 @@ static bool drops_pending_fence_locked(struct vcs_cluster *cluster,
 
 static int nodelist_set(struct genl_info *info, struct vcs_nodelist *nodelist)
 {
-	bool force = nla_get_flag(info->attrs[VCS_A_FORCE]);
+	bool force = nla_get_flag(info->attrs[VCS_A_OVERRIDE_QUORUM]);
 	struct vcs_cluster *cluster;
 	int err;
 

@@ -445,7 +445,7 @@ attribute-sets:
       -
         name: force
         type: flag
-        doc: Override the safety check that would refuse the command.
+        doc: Leave although the cluster is in use or recovering.
       -
         name: features
         type: u32
@@ -768,6 +768,12 @@ attribute-sets:
         name: agent-unfence-pending
         type: flag
         doc: The node is waiting for unfence-done.
+      -
+        name: override-quorum
+        type: flag
+        doc: |
+          Change the nodelist without a majority. The sender asserts that there
+          is none, and that all nodes are powered off except those that remain.
   -
     name: nodelist-entry
     subset-of: vcs
@@ -1279,10 +1285,9 @@ operations:
         Propose a new nodelist: send the reply of get-nodelist with the changes,
         with new nodes last and without has-stored. Setting nr-keys to 2
         generates a new key, which is accepted along with the old one; setting
-        it back to 1 retires the old key. The optional force asserts that there
-        is no majority and that all nodes are powered off except those that
-        remain. Success only means that the change is being attempted: check
-        with get-nodelist, and retry.
+        it back to 1 retires the old key. Override-quorum is optional.
+        Success only means that the change is being attempted: check with
+        get-nodelist, and retry.
 
         Errors: those of set_nodelist in struct vcs_provider_ops; EAGAIN, a node
         would become a tombstone while its fence is pending.
@@ -1298,7 +1303,7 @@ operations:
             - nr-keys
             - user-data
             - node
-            - force
+            - override-quorum
     -
       name: nodelist-stored
       doc: |

@@ -112,7 +112,7 @@ static int nodelist_set(struct vcsctl *ctl, const char *cluster, const struct no
 		vcs_client_put_u32(ctl->client, VCS_A_DELAY_MS, nodelist->fence_delay_ms);
 	}
 	if (force)
-		vcs_client_put_data(ctl->client, VCS_A_FORCE, "", 0);
+		vcs_client_put_data(ctl->client, VCS_A_OVERRIDE_QUORUM, "", 0);
 	if (json_object_size(nodelist->user_data))
 		vcs_client_put_data(ctl->client, VCS_A_USER_DATA, user_data, len);
 	nodelist_for_each(node, nodelist)

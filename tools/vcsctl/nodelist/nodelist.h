@@ -77,7 +77,7 @@ struct change {
 	struct conf conf;
 	struct nodelist nodelist;	/* as last read from the kernel */
 	uint64_t base_version;		/* config_version before this command */
-	bool force;			/* set VCS_A_FORCE in the request */
+	bool force;			/* set VCS_A_OVERRIDE_QUORUM in the request */
 	bool was_forced;		/* the kernel has accepted a forced change */
 	uint64_t start_ms;		/* when change_apply() was called */
 	char wait_reason[512];
