@@ -184,7 +184,7 @@ static void cluster_attrs_test(struct kunit *test)
 			0x8877665544332211);
 	KUNIT_EXPECT_EQ(test, filled_u64(VCS_A_GENERATION),
 			0x1122334455667788);
-	KUNIT_EXPECT_EQ(test, filled_u32(VCS_A_VOTES), 7);
+	KUNIT_EXPECT_EQ(test, filled_u32(VCS_A_TOTAL_VOTES), 7);
 	KUNIT_EXPECT_EQ(test, filled_u32(VCS_A_EXPECTED_VOTES), 9);
 	KUNIT_EXPECT_EQ(test, filled_u32(VCS_A_QUORUM), 5);
 	KUNIT_EXPECT_EQ(test, filled_u32(VCS_A_NR_MEMBERS), 2);

@@ -103,6 +103,7 @@ static const struct vcs_attr_info core_attrs[] = {
 	ATTR(REGISTERED, "registered", U32),
 	ATTR(AGENT_UNFENCE_PENDING, "agent_unfence_pending", BOOL),
 	ATTR(OVERRIDE_QUORUM, "override_quorum", BOOL),
+	ATTR(TOTAL_VOTES, "total_votes", U32),
 };
 
 const struct vcs_attr_info *vcs_attr_info(unsigned int type)

@@ -349,7 +349,7 @@ const char *vcsctl_incarnation_text(const json_t *object)
 
 int64_t vcsctl_inquorate_votes(const json_t *cluster, const json_t *node)
 {
-	int64_t remaining = vcs_json_int(cluster, "votes") -
+	int64_t remaining = vcs_json_int(cluster, "total_votes") -
 			    vcs_json_int(node, "votes");
 
 	if (!vcs_json_true(cluster, "quorate") ||

@@ -83,7 +83,7 @@ static int fill_view(struct sk_buff *skb, const struct vcs_view *view)
 {
 	if (nla_put(skb, VCS_A_UUID, VCS_UUID_LEN, view->uuid.id) ||
 	    vcs_nl_put_u64(skb, VCS_A_GENERATION, view->generation) ||
-	    nla_put_u32(skb, VCS_A_VOTES, vcs_view_votes(view)) ||
+	    nla_put_u32(skb, VCS_A_TOTAL_VOTES, vcs_view_votes(view)) ||
 	    nla_put_u32(skb, VCS_A_EXPECTED_VOTES, view->expected_votes) ||
 	    nla_put_u32(skb, VCS_A_QUORUM, view->quorum) ||
 	    nla_put_u32(skb, VCS_A_NR_MEMBERS, view->nr_members))

@@ -483,6 +483,7 @@ attribute-sets:
       -
         name: votes
         type: u32
+        doc: The votes of one node.
       -
         name: expected-votes
         type: u32
@@ -774,6 +775,10 @@ attribute-sets:
         doc: |
           Change the nodelist without a majority. The sender asserts that there
           is none, and that all nodes are powered off except those that remain.
+      -
+        name: total-votes
+        type: u32
+        doc: The sum of the votes of the members in the view.
   -
     name: nodelist-entry
     subset-of: vcs
@@ -889,7 +894,7 @@ operations:
             - generation
             - quorate
             - reason
-            - votes
+            - total-votes
             - expected-votes
             - quorum
             - local-node

@@ -118,7 +118,7 @@ static void push_cluster(const char *name)
 	if (world.agent_unfence_pending)
 		nla_put_flag(msg, VCS_A_AGENT_UNFENCE_PENDING);
 	nla_put_u8(msg, VCS_A_QUORATE, world.quorate);
-	nla_put_u32(msg, VCS_A_VOTES, votes);
+	nla_put_u32(msg, VCS_A_TOTAL_VOTES, votes);
 	nla_put_u32(msg, VCS_A_EXPECTED_VOTES, 3);
 	nla_put_u32(msg, VCS_A_QUORUM, 2);
 	nla_put_u32(msg, VCS_A_NR_MEMBERS, votes);

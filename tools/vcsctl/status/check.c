@@ -113,7 +113,8 @@ static void check_not_joined(struct check *check, const json_t *cluster)
 static void check_membership(struct check *check, const json_t *cluster)
 {
 	const char *reason = vcs_json_str(cluster, "reason");
-	int nr = vcs_json_int(cluster, "nr_members"), votes = vcs_json_int(cluster, "votes");
+	int nr = vcs_json_int(cluster, "nr_members");
+	int votes = vcs_json_int(cluster, "total_votes");
 
 	if (cluster_in_state(cluster, "evicted"))
 		check_report(check, CHECK_FAIL, "state",

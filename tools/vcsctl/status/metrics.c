@@ -52,7 +52,7 @@ static double metric_generation(const json_t *cluster)
 
 static double metric_votes(const json_t *cluster)
 {
-	return value_if_member(cluster, vcs_json_int(cluster, "votes"));
+	return value_if_member(cluster, vcs_json_int(cluster, "total_votes"));
 }
 
 static double metric_votes_expected(const json_t *cluster)

@@ -363,8 +363,8 @@ static void print_view(const json_t *c)
 		return;
 	/* Without quorum there is no new view, so the old one still counts the silent nodes. */
 	printf("  votes        %" PRId64 " of %" PRId64 "%s, %" PRId64 " needed: %s%s%s\n",
-	       vcs_json_int(c, "votes"), vcs_json_int(c, "expected_votes"),
-	       !quorate && vcs_json_int(c, "votes") >= vcs_json_int(c, "quorum") ?
+	       vcs_json_int(c, "total_votes"), vcs_json_int(c, "expected_votes"),
+	       !quorate && vcs_json_int(c, "total_votes") >= vcs_json_int(c, "quorum") ?
 	       " in the last view" : "",
 	       vcs_json_int(c, "quorum"),
 	       quorate ? "quorate" : "NOT quorate", *reason ? ": " : "", reason);
