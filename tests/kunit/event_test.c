@@ -108,7 +108,7 @@ static void view_events_test(struct kunit *test)
 		    vcs_cluster_incarnation(cluster));
 	await_event(test, VCS_EVENT_QUORUM);
 	KUNIT_EXPECT_EQ(test, nla_get_u8(nl.attrs[VCS_A_QUORATE]), 1);
-	KUNIT_EXPECT_STREQ(test, get_string(VCS_A_REASON), "test");
+	KUNIT_EXPECT_STREQ(test, get_string(VCS_A_QUORUM_REASON), "test");
 	fake_add(2);
 	fake_add(3);
 	fake_step(test);

@@ -35,6 +35,11 @@ u64 vcs_grace_left_locked(const struct vcs_cluster *cluster)
 	return core.grace_left;
 }
 
+const char *vcs_quorum_reason_locked(const struct vcs_cluster *cluster)
+{
+	return cluster->quorum_reason;
+}
+
 bool vcs_sync_done_locked(struct vcs_cluster *cluster)
 {
 	return core.synced;
@@ -126,7 +131,6 @@ static void waiting_for_test(struct kunit *test)
 	}
 }
 
-/* REASON explains the quorum while the node is a member, and the state otherwise. */
 static void reason_test(struct kunit *test)
 {
 	strscpy(cluster->quorum_reason, "two of three",
@@ -135,13 +139,7 @@ static void reason_test(struct kunit *test)
 		sizeof(cluster->state_reason));
 	cluster->state = VCS_CLUSTER_MEMBER;
 	refill_cluster(test);
-	KUNIT_EXPECT_STREQ(test, filled_string(VCS_A_REASON), "two of three");
-	cluster->state = VCS_CLUSTER_EVICTED;
-	refill_cluster(test);
-	KUNIT_EXPECT_STREQ(test, filled_string(VCS_A_REASON), "forced leave");
-	cluster->quorum_reason[0] = '\0';
-	cluster->state = VCS_CLUSTER_MEMBER;
-	refill_cluster(test);
+	KUNIT_EXPECT_STREQ(test, filled_string(VCS_A_QUORUM_REASON), "two of three");
 	KUNIT_EXPECT_STREQ(test, filled_string(VCS_A_REASON), "forced leave");
 }
 

@@ -104,6 +104,7 @@ static const struct vcs_attr_info core_attrs[] = {
 	ATTR(AGENT_UNFENCE_PENDING, "agent_unfence_pending", BOOL),
 	ATTR(OVERRIDE_QUORUM, "override_quorum", BOOL),
 	ATTR(TOTAL_VOTES, "total_votes", U32),
+	ATTR(QUORUM_REASON, "quorum_reason", STRING),
 };
 
 const struct vcs_attr_info *vcs_attr_info(unsigned int type)

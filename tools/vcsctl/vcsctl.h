@@ -193,4 +193,14 @@ static inline bool cluster_in_state(const json_t *cluster, const char *state)
 	return !strcmp(vcs_json_str(cluster, "state"), state);
 }
 
+/* Returns the reason to display for a status or an event. For a member, quorum matters most. */
+static inline const char *cluster_reason(const json_t *update)
+{
+	const char *quorum_reason = vcs_json_str(update, "quorum_reason");
+
+	if (*quorum_reason && (cluster_in_state(update, "member") || cluster_in_state(update, "")))
+		return quorum_reason;
+	return vcs_json_str(update, "reason");
+}
+
 #endif

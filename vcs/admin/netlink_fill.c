@@ -91,14 +91,6 @@ static int fill_view(struct sk_buff *skb, const struct vcs_view *view)
 	return 0;
 }
 
-/* Returns the reason for the quorum status if this node is a member, else for the cluster state. */
-static const char *cluster_reason_locked(const struct vcs_cluster *cluster)
-{
-	if (cluster->state == VCS_CLUSTER_MEMBER && cluster->quorum_reason[0])
-		return cluster->quorum_reason;
-	return cluster->state_reason;
-}
-
 int vcs_nl_fill_cluster_locked(struct sk_buff *skb, struct vcs_cluster *cluster)
 {
 	const struct vcs_view *view = vcs_view_locked(cluster);
@@ -110,8 +102,9 @@ int vcs_nl_fill_cluster_locked(struct sk_buff *skb, struct vcs_cluster *cluster)
 	    nla_put_string(skb, VCS_A_PROVIDER, cluster->provider_name) ||
 	    nla_put_u32(skb, VCS_A_STATE, cluster->state) ||
 	    vcs_nl_put_u64(skb, VCS_A_TIME_NS, cluster->state_time_ns) ||
+	    nla_put_string(skb, VCS_A_REASON, cluster->state_reason) ||
 	    nla_put_u8(skb, VCS_A_QUORATE, cluster->quorate) ||
-	    nla_put_string(skb, VCS_A_REASON, cluster_reason_locked(cluster)) ||
+	    nla_put_string(skb, VCS_A_QUORUM_REASON, vcs_quorum_reason_locked(cluster)) ||
 	    nla_put_u32(skb, VCS_A_LOCAL_NODE, cluster->local_nodeid) ||
 	    vcs_nl_put_u64(skb, VCS_A_INCARNATION, cluster->incarnation) ||
 	    nla_put_s32(skb, VCS_A_ERROR, cluster->error) ||

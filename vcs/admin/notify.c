@@ -200,7 +200,7 @@ static void event_put_payload(struct event *event, const struct vcs_queued_event
 	case VCS_EVENT_QUORUM:
 		if (!event->err)
 			event->err = nla_put_u8(event->skb, VCS_A_QUORATE, ev->quorate);
-		event_string(event, VCS_A_REASON, ev->text);
+		event_string(event, VCS_A_QUORUM_REASON, ev->text);
 		break;
 	case VCS_EVENT_NODE_JOINED:
 	case VCS_EVENT_NODE_LEFT:

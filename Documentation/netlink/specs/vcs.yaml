@@ -360,7 +360,7 @@ definitions:
         doc: generation, nr-members, uuid
       -
         name: quorum
-        doc: quorate, reason
+        doc: quorate, quorum-reason
       -
         name: node-joined
         doc: nodeid, incarnation
@@ -477,7 +477,9 @@ attribute-sets:
       -
         name: reason
         type: string
-        doc: Human-readable; programs must not interpret it.
+        doc: |
+          Why the cluster, node or fence is in the reported state.
+          Human-readable; programs must not interpret it.
         checks:
           max-len: reason-max
       -
@@ -779,6 +781,14 @@ attribute-sets:
         name: total-votes
         type: u32
         doc: The sum of the votes of the members in the view.
+      -
+        name: quorum-reason
+        type: string
+        doc: |
+          Why this node has or lacks quorum. Human-readable; programs must not
+          interpret it.
+        checks:
+          max-len: reason-max
   -
     name: nodelist-entry
     subset-of: vcs
@@ -892,8 +902,9 @@ operations:
             - time-ns
             - uuid
             - generation
-            - quorate
             - reason
+            - quorate
+            - quorum-reason
             - total-votes
             - expected-votes
             - quorum
@@ -1111,6 +1122,7 @@ operations:
           - nr-members
           - uuid
           - quorate
+          - quorum-reason
           - nodeid
           - incarnation
           - node-state

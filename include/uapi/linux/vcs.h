@@ -247,7 +247,7 @@ enum vcs_leave_reason {
  * enum vcs_event_kind - The event types, with their attributes.
  * @VCS_EVENT_CLUSTER_STATE: state, error, reason
  * @VCS_EVENT_VIEW: generation, nr-members, uuid
- * @VCS_EVENT_QUORUM: quorate, reason
+ * @VCS_EVENT_QUORUM: quorate, quorum-reason
  * @VCS_EVENT_NODE_JOINED: nodeid, incarnation
  * @VCS_EVENT_NODE_LEFT: nodeid, incarnation, reason
  * @VCS_EVENT_NODE_FAILED: nodeid, incarnation, reason
@@ -372,6 +372,7 @@ enum vcs_attr {
 	VCS_A_AGENT_UNFENCE_PENDING,
 	VCS_A_OVERRIDE_QUORUM,
 	VCS_A_TOTAL_VOTES,
+	VCS_A_QUORUM_REASON,
 
 	__VCS_A_MAX,
 	VCS_A_MAX = (__VCS_A_MAX - 1)

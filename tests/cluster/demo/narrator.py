@@ -84,7 +84,8 @@ def _describe_monitor_event(fields):
     if name == 'view':
         return f'view {fields["generation"]}: {fields["nr_members"]} members'
     if name == 'quorum':
-        return 'is quorate' if fields['quorate'] else f'is NOT quorate: {fields.get("reason", "")}'
+        reason = fields.get('quorum_reason', '')
+        return 'is quorate' if fields['quorate'] else f'is NOT quorate: {reason}'
     if name == 'suspect' and fields.get('node_state') == 'suspect':
         return f'suspects node {nodeid}: {fields.get("text", "")}'.rstrip(': ')
     if name == 'node-failed':

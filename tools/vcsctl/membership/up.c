@@ -125,7 +125,7 @@ static void service_on_log(const json_t *event)
 static int service_check_membership(const json_t *update, const void *arg)
 {
 	const char *state = vcs_json_str(update, "state");
-	const char *reason = vcs_json_str(update, "reason");
+	const char *reason = cluster_reason(update);
 	int64_t error = vcs_json_int(update, "error");
 	const struct join_request *join = arg;
 	const char *cluster = join->cluster;

@@ -112,7 +112,7 @@ static void check_not_joined(struct check *check, const json_t *cluster)
 
 static void check_membership(struct check *check, const json_t *cluster)
 {
-	const char *reason = vcs_json_str(cluster, "reason");
+	const char *reason = cluster_reason(cluster);
 	int nr = vcs_json_int(cluster, "nr_members");
 	int votes = vcs_json_int(cluster, "total_votes");
 

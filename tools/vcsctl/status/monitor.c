@@ -87,7 +87,7 @@ static void describe_event(const json_t *e)
 
 static void print_event(const struct monitor *m, const json_t *event)
 {
-	const char *reason = vcs_json_str(event, "reason");
+	const char *reason = cluster_reason(event);
 	const char *text = vcs_json_str(event, "text");
 	char when[48];
 

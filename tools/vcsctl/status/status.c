@@ -338,13 +338,12 @@ const char *stall_describe(const char *cause, int64_t age_ms, char text[STALL_TE
 	return text;
 }
 
-/* On a member, the "reason" field explains the lack of quorum. */
 static const char *inquorate_reason(const json_t *c)
 {
 	if (!cluster_in_state(c, "member") || vcs_json_true(c, "quorate") ||
 	    !vcs_json_int(c, "nr_members"))
 		return "";
-	return vcs_json_str(c, "reason");
+	return vcs_json_str(c, "quorum_reason");
 }
 
 static void print_view(const json_t *c)
@@ -395,8 +394,8 @@ void vcsctl_print_status(const json_t *c, int64_t waited_ms)
 	printf("  provider     %s\n", vcs_json_str(c, "provider"));
 	if (vcs_json_int(c, "nr_members"))
 		print_view(c);
-	if (*vcs_json_str(c, "reason") && !*inquorate_reason(c))
-		printf("  reason       %s\n", vcs_json_str(c, "reason"));
+	if (*cluster_reason(c) && !*inquorate_reason(c))
+		printf("  reason       %s\n", cluster_reason(c));
 	if (!cluster_in_state(c, "left"))
 		print_waits(c, waited_ms);
 	if (error)
