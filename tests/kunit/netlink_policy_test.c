@@ -201,13 +201,13 @@ static void integer_ranges_test(struct kunit *test)
 		{ vcs_fence_done_nl_policy, VCS_A_RESULT, 0, VCS_FENCE_STORAGE },
 		{ vcs_fence_accept_nl_policy, VCS_A_TIMEOUT_MS, 0, VCS_FENCE_TIMEOUT_MAX_MS },
 		{ vcs_listen_nl_policy, VCS_A_LEVEL, 0, VCS_LEVEL_USER },
-		{ vcs_listen_nl_policy, VCS_A_DIRTY, 0, 1 },
 		{ vcs_listen_nl_policy, VCS_A_CLIENT_TIMEOUT_MS, 1000, VCS_FENCE_TIMEOUT_MAX_MS },
 		{ vcs_set_nodelist_nl_policy, VCS_A_NR_KEYS, 1, 2 },
 	};
 	const struct nla_policy *accept = vcs_fence_accept_nl_policy;
 	const struct attr_range *r;
 	u64 id = 1;
+	u8 dirty;
 
 	for (r = ranges; r < ranges + ARRAY_SIZE(ranges); r++) {
 		KUNIT_EXPECT_EQ(test, 0, parse_u32(r->policy, r->type, r->min));
@@ -220,6 +220,9 @@ static void integer_ranges_test(struct kunit *test)
 	}
 	KUNIT_EXPECT_EQ(test, 0, parse_one(accept, VCS_A_REQUEST, &id, sizeof(id)));
 	KUNIT_EXPECT_NE(test, 0, parse_one(accept, VCS_A_REQUEST, &id, sizeof(u32)));
+	for (dirty = 0; dirty <= 2; dirty++)
+		KUNIT_EXPECT_EQ(test, dirty <= 1 ? 0 : -ERANGE,
+				parse_one(vcs_listen_nl_policy, VCS_A_DIRTY, &dirty, 1));
 	KUNIT_EXPECT_EQ(test, 0, parse_one(vcs_leave_nl_policy, VCS_A_FORCE, NULL, 0));
 	KUNIT_EXPECT_NE(test, 0, parse_one(vcs_leave_nl_policy, VCS_A_FORCE, &id, 1));
 }

@@ -141,7 +141,7 @@ static int group_register(struct vcs_group *group, const char *cluster,
 	if (options.self_fence)
 		vcsi_put(s, VCS_A_SELF_FENCE, NULL, 0);
 	if (options.start_clean)
-		vcsi_put_u32(s, VCS_A_DIRTY, 0);
+		vcsi_put_u8(s, VCS_A_DIRTY, 0);
 	if (options.timeout_ms)
 		vcsi_put_u32(s, VCS_A_CLIENT_TIMEOUT_MS, options.timeout_ms);
 	return group_copy_error(group, s, vcsi_call(s, group_parse_reply, group));
@@ -241,7 +241,7 @@ int vcs_group_set_dirty(struct vcs_group *group, bool dirty)
 {
 	group_begin_msg(group, VCS_CMD_LISTENER_OP);
 	vcsi_put_u32(&group->calls, VCS_A_OP, VCS_LISTENER_OP_SET_DIRTY);
-	vcsi_put_u32(&group->calls, VCS_A_DIRTY, dirty);
+	vcsi_put_u8(&group->calls, VCS_A_DIRTY, dirty);
 	return vcsi_call(&group->calls, NULL, NULL);
 }
 

@@ -100,7 +100,7 @@ static const struct vcs_attr_info core_attrs[] = {
 	ATTR(ENDED, "ended", BOOL),
 	ATTR_ENUM(UNFENCE_STATE, "unfence_state", ENUM, unfence_state_names),
 	ATTR(PRIORITY, "priority", U32),
-	ATTR(REGISTERED, "registered", U32),
+	ATTR(REGISTERED, "registered", BOOL),
 	ATTR(AGENT_UNFENCE_PENDING, "agent_unfence_pending", BOOL),
 	ATTR(OVERRIDE_QUORUM, "override_quorum", BOOL),
 	ATTR(TOTAL_VOTES, "total_votes", U32),

@@ -268,7 +268,7 @@ static void fence_method_row_name(const void *row, char *name)
 static const struct vcs_column fence_method_columns[] = {
 	{ COLUMN(vcs_fence_method_info, name, METHOD, TEXT, NULL) },
 	{ COLUMN(vcs_fence_method_info, priority, PRIORITY, U32, "priority") },
-	{ COLUMN(vcs_fence_method_info, registered, REGISTERED, U32, "registered") },
+	{ COLUMN(vcs_fence_method_info, registered, REGISTERED, BOOL, "registered") },
 	{ COLUMN(vcs_fence_method_info, unfence_state, UNFENCE_STATE, UNFENCE_STATE,
 		 "unfence_state") },
 	{ COLUMN(vcs_fence_method_info, text, TEXT, TEXT, "unfence_detail") },

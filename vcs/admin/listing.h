@@ -15,6 +15,7 @@
 #define VCS_ROW_NAME_SIZE	(VCS_LISTENER_NAME_MAX + 1)
 
 enum vcs_format {
+	VCS_FORMAT_BOOL,
 	VCS_FORMAT_U32,
 	VCS_FORMAT_FLAGS,	/* u32, shown in hex */
 	VCS_FORMAT_NODE_STATE,	/* this and the next four are enums, shown by name in sysfs */

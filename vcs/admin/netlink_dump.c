@@ -167,6 +167,8 @@ static int put_column(struct sk_buff *skb, const struct vcs_column *column, cons
 	const void *value = row + column->offset;
 
 	switch (column->format) {
+	case VCS_FORMAT_BOOL:
+		return nla_put_u8(skb, column->attr, *(const bool *)value);
 	case VCS_FORMAT_U32:
 	case VCS_FORMAT_FLAGS:
 	case VCS_FORMAT_NODE_STATE:

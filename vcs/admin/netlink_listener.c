@@ -132,7 +132,7 @@ static int listener_attach(struct vcs_cluster *cluster, struct sk_buff *skb,
 		.level = attr_u32_default(info, VCS_A_LEVEL, VCS_LEVEL_USER),
 		.storage_fence_ok = nla_get_flag(info->attrs[VCS_A_STORAGE_FENCE_OK]),
 		.self_fence = nla_get_flag(info->attrs[VCS_A_SELF_FENCE]),
-		.dirty = attr_u32_default(info, VCS_A_DIRTY, 1),
+		.dirty = !info->attrs[VCS_A_DIRTY] || nla_get_u8(info->attrs[VCS_A_DIRTY]),
 		.timeout_ms = attr_u32_default(info, VCS_A_CLIENT_TIMEOUT_MS,
 					       DEFAULT_CLIENT_TIMEOUT_MS),
 	};
@@ -264,7 +264,7 @@ static int listener_op_dispatch(struct nlattr **attrs, u64 cookie, enum vcs_list
 	case VCS_LISTENER_OP_LEAVE:
 		return vcs_user_leave(cookie);
 	case VCS_LISTENER_OP_SET_DIRTY:
-		return vcs_user_set_dirty(cookie, nla_get_u32(attrs[VCS_A_DIRTY]));
+		return vcs_user_set_dirty(cookie, nla_get_u8(attrs[VCS_A_DIRTY]));
 	case VCS_LISTENER_OP_SET_WAITING_FOR:
 		return vcs_user_set_wait(cookie, nla_data(attrs[VCS_A_WAITING_FOR]));
 	}

@@ -47,6 +47,8 @@ static ssize_t column_emit(const struct vcs_column *column, const void *row, cha
 	const void *value = row + column->offset;
 
 	switch (column->format) {
+	case VCS_FORMAT_BOOL:
+		return sysfs_emit(buf, "%d\n", *(const bool *)value);
 	case VCS_FORMAT_U32:
 		return sysfs_emit(buf, "%u\n", *(const u32 *)value);
 	case VCS_FORMAT_FLAGS:

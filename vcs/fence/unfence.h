@@ -30,7 +30,7 @@ struct vcs_fence_method_info {
 	char name[VCS_NAME_MAX + 1];
 	char text[VCS_TEXT_MAX + 1];
 	u32 priority;
-	u32 registered;
+	bool registered;
 	enum vcs_unfence_state unfence_state;
 };
 

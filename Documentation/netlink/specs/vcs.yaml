@@ -728,7 +728,7 @@ attribute-sets:
         doc: Storage fencing of a failed member is sufficient for recovery.
       -
         name: dirty
-        type: u32
+        type: u8
         doc: |
           1 if the client has, or is about to have, state that the other members
           would need to recover; otherwise 0.
@@ -764,7 +764,7 @@ attribute-sets:
         doc: The position of a fence method in fence=; 1 is tried first.
       -
         name: registered
-        type: u32
+        type: u8
         doc: |
           1 if the module of a fence method is loaded, otherwise 0.
       -

@@ -253,7 +253,7 @@ static void options_reach_the_kernel(void **state)
 		assert_int_equal(!!fake_sent_attr(VCS_A_SELF_FENCE), given.self_fence);
 		assert_int_equal(!!fake_sent_attr(VCS_A_DIRTY), given.start_clean);
 		assert_int_equal(vcs_group_set_dirty(group, given.start_clean), 0);
-		assert_int_equal(nla_get_u32(fake_sent_attr(VCS_A_DIRTY)), given.start_clean);
+		assert_int_equal(nla_get_u8(fake_sent_attr(VCS_A_DIRTY)), given.start_clean);
 		assert_int_equal(vcs_group_withdraw(group), 0);
 		assert_string_equal(trace, "set dirty 0;withdraw 0;");
 		vcs_group_close(group);
