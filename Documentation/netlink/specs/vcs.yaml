@@ -677,7 +677,7 @@ attribute-sets:
       -
         name: callback-timeout-ms
         type: u32
-        doc: How long other nodes' callbacks may keep this node waiting.
+        doc: The timeout of listener callbacks, in milliseconds.
       -
         name: config-version
         type: u64
@@ -694,7 +694,7 @@ attribute-sets:
       -
         name: has-stored
         type: flag
-        doc: The node is a member and has this nodelist on disk.
+        doc: This member has stored this config-version.
       -
         name: two-node
         type: flag
@@ -770,7 +770,7 @@ attribute-sets:
       -
         name: agent-unfence-pending
         type: flag
-        doc: The node is waiting for unfence-done.
+        doc: Fence agents must unfence this node; send unfence-done afterwards.
       -
         name: override-quorum
         type: flag
