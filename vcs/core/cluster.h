@@ -164,6 +164,13 @@ struct vcs_cluster *vcs_cluster_hold(struct vcs_cluster *cluster);
 struct vcs_cluster *vcs_cluster_find_locked(struct vcs_net *vn, const char *name);
 bool vcs_name_valid(const char *name);
 
+/* G2: quorum that was reported for an earlier view does not apply to the current one. */
+static inline bool vcs_view_is_quorate_locked(struct vcs_cluster *cluster)
+{
+	return cluster->quorate &&
+	       cluster->quorate_generation == vcs_view_locked(cluster)->generation;
+}
+
 static inline bool vcs_has_agreed_msgs(const struct vcs_cluster *cluster)
 {
 	return cluster->provider &&

@@ -86,10 +86,8 @@ static struct vcs_fence_entry *fence_op_entry(struct vcs_fencing *fencing,
 
 static bool actor_may_act_locked(struct vcs_cluster *cluster)
 {
-	return vcs_sync_done_locked(cluster) &&
-	       cluster->state == VCS_CLUSTER_MEMBER && cluster->quorate &&
-	       cluster->quorate_generation ==
-	       vcs_fence_generation_locked(cluster);
+	return vcs_sync_done_locked(cluster) && cluster->state == VCS_CLUSTER_MEMBER &&
+	       vcs_view_is_quorate_locked(cluster);
 }
 
 /*

@@ -29,13 +29,6 @@
 #include "message.h"
 #include "recovery.h"
 
-/* True if quorum was reported for the current view; an earlier report does not count (G2). */
-static bool view_is_quorate_locked(struct vcs_cluster *cluster)
-{
-	return cluster->quorate &&
-	       cluster->quorate_generation == vcs_view_locked(cluster)->generation;
-}
-
 static void format_start_wait_locked(struct vcs_cluster *cluster,
 				     const struct vcs_group *group, char *wait_cond,
 				     size_t size)
@@ -101,7 +94,7 @@ static bool listener_is_blocked_locked(const struct vcs_listener_state *st, char
 		strscpy(wait_cond, "provider", size);
 	else if (!vcs_sync_done_locked(cluster)) /* G4 */
 		strscpy(wait_cond, "sync", size);
-	else if (!view_is_quorate_locked(cluster))
+	else if (!vcs_view_is_quorate_locked(cluster))
 		strscpy(wait_cond, "quorum", size);
 	else if (!slot && not_unfenced)
 		snprintf(wait_cond, size, "unfence:%s", not_unfenced);
