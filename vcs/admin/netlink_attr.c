@@ -103,8 +103,7 @@ int vcs_nl_validate_string(const struct nlattr *attr, struct netlink_ext_ack *ex
 	for (i = 0; i < len; i++)
 		if (!rule->allowed(text[i]))
 			return vcs_nl_error(extack, attr, -EINVAL, rule->bad_char);
-	if (nla_type(attr) == VCS_A_CLUSTER &&
-	    (!strcmp(text, ".") || !strcmp(text, "..") || !strcmp(text, "providers")))
+	if (nla_type(attr) == VCS_A_CLUSTER && vcs_cluster_name_reserved(text))
 		return vcs_nl_error(extack, attr, -EINVAL,
 				    "CLUSTER: '.', '..' and 'providers' are reserved; choose another name");
 	return 0;

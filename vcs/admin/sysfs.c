@@ -245,7 +245,7 @@ int vcs_sysfs_net_add(struct net *net)
 	sn->net = net;
 	sn->dir.listing = &vcs_provider_listing;
 	INIT_LIST_HEAD(&sn->dir.items);
-	err = kobject_init_and_add(&sn->kobj, &net_type, &root->kobj, "providers");
+	err = kobject_init_and_add(&sn->kobj, &net_type, &root->kobj, VCS_PROVIDERS_DIR);
 	if (err) {
 		kobject_put(&sn->kobj);
 		return err;

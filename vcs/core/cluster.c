@@ -28,12 +28,12 @@ bool vcs_name_valid(const char *name)
 	size_t len = strnlen(name, VCS_NAME_MAX + 1);
 
 	return len && len <= VCS_NAME_MAX && strspn(name, valid_chars) == len &&
-	       strcmp(name, ".") && strcmp(name, "..");
+	       !vcs_name_is_dot_or_dotdot(name);
 }
 
 int vcs_check_name(const char *name)
 {
-	return vcs_name_valid(name) && strcmp(name, "providers") ? 0 : -EINVAL;
+	return vcs_name_valid(name) && !vcs_cluster_name_reserved(name) ? 0 : -EINVAL;
 }
 EXPORT_SYMBOL_GPL(vcs_check_name);
 

@@ -26,6 +26,7 @@
 #include <linux/list.h>
 #include <linux/mutex.h>
 #include <linux/spinlock.h>
+#include <linux/string.h>
 #include <linux/workqueue.h>
 #include <net/net_namespace.h>
 #include <linux/vcs_provider.h>
@@ -163,6 +164,19 @@ struct vcs_cluster *vcs_cluster_alloc(struct net *net, const char *name,
 struct vcs_cluster *vcs_cluster_hold(struct vcs_cluster *cluster);
 struct vcs_cluster *vcs_cluster_find_locked(struct vcs_net *vn, const char *name);
 bool vcs_name_valid(const char *name);
+
+/* The directory in /sys/cluster that is not a cluster. */
+#define VCS_PROVIDERS_DIR	"providers"
+
+static inline bool vcs_name_is_dot_or_dotdot(const char *name)
+{
+	return !strcmp(name, ".") || !strcmp(name, "..");
+}
+
+static inline bool vcs_cluster_name_reserved(const char *name)
+{
+	return vcs_name_is_dot_or_dotdot(name) || !strcmp(name, VCS_PROVIDERS_DIR);
+}
 
 /* G2: quorum that was reported for an earlier view does not apply to the current one. */
 static inline bool vcs_view_is_quorate_locked(struct vcs_cluster *cluster)
