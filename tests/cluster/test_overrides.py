@@ -10,6 +10,7 @@ from stack.cluster import Cluster
 pytestmark = pytest.mark.lab(providers=['cman'])
 
 REMOVE_OTHERS = 'remove lab node2 node3 --powered-off --yes'
+REBOOTING_FENCE_CONF = '[default]\nagent = /usr/sbin/fence_lab\nretries = 0\naction = reboot\n'
 MEMBERSHIP_PORT = {'cman': 5440, 'userbridge': 5405}
 
 
@@ -67,6 +68,53 @@ def test_isolated_node_cannot_remove_a_running_majority(lab):
     gfs2.start_dlmd(cluster, 1)
     filesystem.mount(1)
     assert filesystem.verify(1)
+
+
+@pytest.mark.slow
+@pytest.mark.lab(hosts=4, portable=False)
+def test_fence_does_not_power_on_removed_nodes(lab):
+    """Node 1 fences first, and knows of the command on node 2 only from the nodelist."""
+    cluster = start_from_files(lab)
+    for node in cluster.select([1, 2]):
+        node.host.put(configuration.FENCE_CONF, REBOOTING_FENCE_CONF, 0o600)
+    lab.network.partition([1, 2], [3, 4])
+    for nodeid in 3, 4:
+        lab.hosts[nodeid].kill()
+    lab.poll(lambda: [node['node_state'] for node in cluster[2].query('nodes')] ==
+             ['member', 'member', 'suspect', 'suspect'], what='node 2 to suspect the others')
+    since = lab.cursor()
+    lab.hosts[2].run('vcsctl remove lab node3 node4 --powered-off --yes')
+    lab.sleep(5)
+    assert not lab.events.find('^on [34] requested', source='power', since=since)
+    assert lab.hosts[3].state == lab.hosts[4].state == 'off'
+
+
+@pytest.mark.slow
+@pytest.mark.lab(portable=False)
+def test_fence_does_not_power_on_a_confirmed_node(lab):
+    cluster = Cluster(lab, wait_for_all=False, join_wait=3).start()
+    first, record = cluster[1], '/var/lib/vcs/lab.3.off'
+    first.host.put(configuration.FENCE_CONF, REBOOTING_FENCE_CONF, 0o600)
+    cluster[2].fenced.kill()
+    cluster[2].fenced.wait()
+    lab.power.set_mode('failing')
+    since = lab.cursor()
+    lab.hosts[3].kill()
+    lab.wait_for('off 3 replied error', source='power', since=since)
+    first.host.run('vcsctl confirm lab 3 --yes')
+    cluster.wait_replay(3, since)
+
+    # A cluster that forms again fences the absent node.
+    cluster.unmount(1, 2)
+    cluster.leave(1, 2)
+    lab.power.set_mode('normal')
+    cluster.join(1, 2)
+    lab.wait_for('node 3 stays powered off', 1, 'fenced', since)
+    assert lab.hosts[3].state == 'off'
+
+    first.host.run(f'test -e {record}')
+    cluster.rejoin(3, mount=False)
+    lab.poll(lambda: first.host.try_run(f'test -e {record}')[0], what='the record to be removed')
 
 
 @pytest.mark.lab(providers=['cman', 'userbridge'])

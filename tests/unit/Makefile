@@ -59,7 +59,8 @@ $(unit)/vcsctl/monitor_test: mocked += vcsctl_subscribe vcsctl_try_subscribe \
 	vcsctl_try_dump poll vcs_client_close vcs_client_fd vcs_client_dispatch \
 	vcs_watch_open vcs_watch_fd vcs_watch_present vcs_watch_dispatch
 $(unit)/vcsctl/override_test: mocked += vcsctl_try_dump vcsctl_get_cluster nodelist_get \
-	icmp_find_reachable poll journal_activity_find distrust_lookup agent_run
+	icmp_find_reachable poll journal_activity_find distrust_lookup agent_run \
+	declared_off_add declared_off_lookup
 $(unit)/vcsctl/prompt_test: mocked += isatty icmp_probe_nodes icmp_find_reachable conf_locate \
 	override_verify_off override_verify_alone module_missing_after_reboot
 $(unit)/vcsctl/status_test: mocked += vcsctl_get_cluster vcsctl_try_dump vcsctl_print_json

@@ -16,6 +16,7 @@
 #include <string.h>
 #include <syslog.h>
 #include "lib/clock.h"
+#include "lib/declared_off.h"
 #include "lib/file.h"
 #include "lib/log.h"
 #include "lib/packet.h"
@@ -240,8 +241,19 @@ static void check_next_device(void)
 	monitor.target = NULL;
 }
 
+/* A node without power may remain in the view, but its state is then "suspect". */
+static void forget_declared_off(const struct member *member)
+{
+	char state[16];
+
+	read_node_attribute(member, "state", state, sizeof(state));
+	if (!strcmp(state, "member"))
+		declared_off_remove(member->cluster, member->nodeid);
+}
+
 static void check_member(struct member *member)
 {
+	forget_declared_off(member);
 	monitor.last_check_ms = now_ms();
 	member->checked_ms = monitor.last_check_ms;
 	monitor.target = fenced_load_target(monitor.fenced, member->cluster, member->nodeid);

@@ -16,6 +16,8 @@ struct job_ops {
 	void (*attempt_failed)(void *arg, const char *text);
 	/* Called once. For action=reboot, the job restores power after this call. */
 	void (*report)(void *arg, enum vcs_fence_result result, const char *text);
+	/* Called before each "on" action. Returning true leaves the node powered off. */
+	bool (*must_stay_off)(void *arg, const struct vcs_fence_request *req);
 	/* Called last, after the job has been freed. */
 	void (*destroyed)(void *arg);
 };

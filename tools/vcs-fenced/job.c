@@ -254,6 +254,8 @@ static void job_power_on(struct job *job)
 		device = &job->target->devices[job->cur];
 		if (!device->storage && !strcmp(device->action, "reboot") &&
 		    !device_is_reboot_only(device)) {
+			if (job->ops->must_stay_off(job->arg, &job->req))
+				break;
 			job_run_agent(job, "on", power_on_done);
 			return;
 		}

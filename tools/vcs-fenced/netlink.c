@@ -10,6 +10,7 @@
 #include <stdlib.h>
 #include <string.h>
 #include <syslog.h>
+#include "lib/declared_off.h"
 #include "lib/log.h"
 #include "lib/text.h"
 #include "fenced.h"
@@ -335,10 +336,56 @@ static const char *check_target(struct fenced *f, const char *cluster, const str
 	return NULL;
 }
 
+struct removal_search {
+	uint32_t nodeid;
+	bool removed;
+};
+
+static void match_removed_node(const struct vcs_message *node, void *arg)
+{
+	struct removal_search *search = arg;
+
+	if (vcs_message_u32(node, VCS_A_NODEID) == search->nodeid)
+		search->removed = vcs_message_u32(node, VCS_A_NODELIST_STATE) !=
+				  VCS_NODELIST_ACTIVE;
+}
+
+static void search_nodelist(const struct vcs_message *message, void *arg)
+{
+	vcs_message_for_each(message, VCS_A_NODE, match_removed_node, arg);
+}
+
+/* Returns NULL, or the reason why the node must not be powered on. */
+static const char *reason_to_stay_off(struct fenced *f, const struct vcs_fence_request *req)
+{
+	struct removal_search search = { .nodeid = req->nodeid };
+
+	if (declared_off_lookup(req->cluster, req->nodeid))
+		return "an administrator has declared it powered off";
+	vcs_client_begin(f->client, VCS_CMD_GET_NODELIST);
+	vcs_client_put_string(f->client, VCS_A_CLUSTER, req->cluster);
+	if (is_transient_error(vcs_client_call(f->client, search_nodelist, &search)))
+		return "cannot read the nodelist; power it on manually unless it was removed";
+	return search.removed ? "it was removed from the cluster" : NULL;
+}
+
+/* Removed hosts that boot with their old nodelist could form a second cluster. */
+static bool node_must_stay_off(void *arg, const struct vcs_fence_request *req)
+{
+	struct fence_op *op = arg;
+	const char *reason = reason_to_stay_off(op->fenced, req);
+
+	if (reason)
+		log_text(LOG_NOTICE, "%s: node %u stays powered off: %s", req->cluster, req->nodeid,
+			 reason);
+	return reason;
+}
+
 static const struct job_ops job_ops = {
 	.is_pending = request_is_pending,
 	.attempt_failed = on_attempt_failed,
 	.report = on_job_result,
+	.must_stay_off = node_must_stay_off,
 	.destroyed = on_job_destroyed,
 };
 

@@ -424,9 +424,14 @@ static void on_destroyed(void *arg)
 	loop_stop(loop);
 }
 
+static bool must_stay_off(void *arg, const struct vcs_fence_request *req)
+{
+	return false;
+}
+
 static const struct job_ops ops = {
 	.is_pending = is_pending, .attempt_failed = on_attempt_failed, .report = on_report,
-	.destroyed = on_destroyed,
+	.must_stay_off = must_stay_off, .destroyed = on_destroyed,
 };
 
 /* The fence delay, which lets the other node win a fence race. */

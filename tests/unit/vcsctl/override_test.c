@@ -15,6 +15,7 @@
 static char directory[32];
 static const char *distrusted_device;
 static unsigned int watched_seconds;
+static uint32_t declared_off;
 static char agent_runs[256];
 
 json_t *__wrap_vcsctl_try_dump(struct vcsctl *ctl, enum vcs_cmd cmd, const char *cluster,
@@ -58,10 +59,23 @@ const char *__wrap_distrust_lookup(const char *cluster, uint32_t nodeid,
 	return strcmp(device->name, distrusted_device) ? NULL : "1";
 }
 
+bool __wrap_declared_off_lookup(const char *cluster, uint32_t nodeid)
+{
+	return false;
+}
+
+bool __wrap_declared_off_add(const char *cluster, uint32_t nodeid)
+{
+	declared_off = nodeid;
+	return true;
+}
+
 struct agent_result __wrap_agent_run(const struct device *device, const char *action)
 {
 	struct agent_result result = { .end = AGENT_EXITED, .code = 1 };
 
+	/* Otherwise vcs-fenced could undo the "off". */
+	assert_int_equal(declared_off, 3);
 	sprintf(agent_runs + strlen(agent_runs), "%s %s;", device->name, action);
 	if (!strcmp(device->plug, "off"))
 		result.code = strcmp(action, "status") ? 0 : 2;
@@ -81,6 +95,7 @@ static void verify_node(const char *left, const char *right, const char *distrus
 	fclose(file);
 	distrusted_device = distrusted;
 	agent_runs[0] = '\0';
+	declared_off = 0;
 	assert_int_equal(override_verify_off(&ctl, "./alpha.conf", &nodeid, 1), VCSCTL_OK);
 }
 

@@ -16,6 +16,7 @@
 #include <string.h>
 #include <sys/param.h>
 #include <unistd.h>
+#include "lib/declared_off.h"
 #include "lib/fence_agent.h"
 #include "lib/fence_distrust.h"
 #include "lib/packet.h"
@@ -40,6 +41,8 @@ struct override {
 	bool fence_conf_outdated;
 	/* At least one node has no fence level whose devices all reported "off". */
 	bool unverified;
+	/* This override has added the node's record of lib/declared_off.h. */
+	bool recorded[VCS_NODELIST_MAX_NODES];
 };
 
 static int refuse_running_node(const struct conf_node *node, const char *evidence,
@@ -275,6 +278,25 @@ static int load_targets(struct override *override)
 	return VCSCTL_OK;
 }
 
+/* vcs-fenced may complete a fence of these nodes at any time, and must then leave them off. */
+static void record_declared_off(struct override *override)
+{
+	const char *cluster = override->conf.cluster;
+	uint32_t nodeid;
+	size_t i;
+
+	for (i = 0; i < override->nr_nodes; i++) {
+		nodeid = override->nodes[i].nodeid;
+		if (declared_off_lookup(cluster, nodeid))
+			continue;
+		override->recorded[i] = declared_off_add(cluster, nodeid);
+		if (!override->recorded[i])
+			fprintf(stderr,
+				"node %u: cannot record that it is off: %m; a fence with action=reboot may power it on\n",
+				nodeid);
+	}
+}
+
 static int fence_nodes(struct override *override)
 {
 	int ret = load_targets(override) ?: check_other_partition(override);
@@ -411,6 +433,7 @@ static int check_and_fence(struct override *override)
 {
 	struct journal_activity activity;
 
+	record_declared_off(override);
 	fputs("checking the network and the shared disks for activity ...\n", stderr);
 	if (check_ping(override) || check_packets(override) ||
 	    check_filesystems(override, &activity) || fence_nodes(override))
@@ -431,8 +454,11 @@ int override_verify_off(struct vcsctl *ctl, const char *cluster, const uint32_t 
 	conf_locate(&override.conf, cluster);
 	ret = load_nodes(&override, ctl, nodeids) ?: check_membership(&override) ?:
 	      check_and_fence(&override);
-	while (nr--)
+	while (nr--) {
+		if (ret && override.recorded[nr])
+			declared_off_remove(override.conf.cluster, nodeids[nr]);
 		target_free(override.targets[nr]);
+	}
 	json_decref(override.snapshot.journal_ids);
 	json_decref(override.snapshot.groups);
 	json_decref(override.snapshot.members);

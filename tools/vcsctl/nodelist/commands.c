@@ -294,7 +294,7 @@ static void remove_print_warning(struct change *change, const struct remove_args
 	fprintf(stderr,
 		"\nIf a removed node keeps running, data will be LOST OR CORRUPTED.\n"
 		"This includes any node that was added while this node was down and is not listed.\n"
-		"A fence with action=reboot powers a host on again, so disconnect their power.\n"
+		"Keep the removed hosts powered off until their cluster files are deleted.\n"
 		"Nothing is powered off if the hosts that are still on could form a quorum.\n");
 }
 

@@ -1,0 +1,14 @@
+/* SPDX-License-Identifier: GPL-2.0-only */
+/* The nodes that an administrator has declared powered off on this host. */
+#ifndef LIB_DECLARED_OFF_H
+#define LIB_DECLARED_OFF_H
+
+#include <stdbool.h>
+#include <stdint.h>
+
+/* Returns false with errno if the record cannot be stored. */
+bool declared_off_add(const char *cluster, uint32_t nodeid);
+void declared_off_remove(const char *cluster, uint32_t nodeid);
+bool declared_off_lookup(const char *cluster, uint32_t nodeid);
+
+#endif
