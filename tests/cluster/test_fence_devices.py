@@ -16,6 +16,13 @@ action=status*) rm /tmp/fail 2>/dev/null && exit 1 ;;
 esac
 echo "$input" | /tmp/fence_lab
 '''
+AGENT_THAT_REPORTS_NODE_3_OFF = '''#!/bin/sh
+input=$(cat)
+case $input in
+action=status*port=3*) exit 2 ;;
+esac
+echo "$input" | /tmp/fence_lab
+'''
 
 
 def start_with_plug_of_spare(lab, spare_is_off):
@@ -88,7 +95,7 @@ def test_device_that_is_off_when_its_node_joins_is_no_proof(lab):
 
 @pytest.mark.slow
 @pytest.mark.lab(hosts=4, providers=['cman'], portable=False)
-def test_device_that_goes_off_later_is_no_proof_until_its_node_rejoins(lab):
+def test_device_that_goes_off_later_is_no_proof_even_after_its_node_rejoins(lab):
     cluster = start_with_plug_of_spare(lab, spare_is_off=False)
     for nodeid in 1, 2:
         lab.wait_for(f'status {SPARE} replied ok on', nodeid, 'power status')
@@ -106,9 +113,51 @@ def test_device_that_goes_off_later_is_no_proof_until_its_node_rejoins(lab):
     lab.network.heal()
     lab.boot(SPARE)
     cluster.rejoin(3)
+    # The spare is on again, but the plug is still the wrong one.
+    lab.sleep(5)
     for nodeid in 1, 2:
-        lab.wait_for('node 3: .* is trusted again', nodeid, 'fenced', since)
-    lab.hosts[1].run('vcs-fenced -t')
+        status, output = lab.hosts[nodeid].try_run('exec vcs-fenced -t')
+        assert status and DISTRUSTED in output and 'vcsctl fence --test' in output
+
+
+@pytest.mark.slow
+@pytest.mark.lab(providers=['cman'], portable=False)
+def test_passed_fence_test_clears_the_distrust_on_every_host(lab):
+    files = configuration.create(lab)
+    cluster = Cluster(lab).start()
+    first, second, third = cluster.select([1, 2, 3])
+
+    def report_off_once():
+        since = lab.cursor()
+        stop_fenced(first)
+        first.host.run('mount --bind /tmp/agent /usr/sbin/fence_lab')
+        spawn_fenced(first)
+        for nodeid in 1, 2:
+            lab.wait_for(f'node 3: .*{DISTRUSTED}', nodeid, 'fenced', since)
+        first.host.run('umount -l /usr/sbin/fence_lab')
+
+    first.host.run('cp /usr/sbin/fence_lab /tmp')
+    first.host.put('/tmp/agent', AGENT_THAT_REPORTS_NODE_3_OFF, 0o755)
+    report_off_once()
+
+    # Node 2 misses the test, and then announces its finding again.
+    stop_fenced(second)
+    cluster.unmount()
+    cluster.leave(3)
+    configuration.install(first.host, files)
+    assert 'is trusted again' in first.host.run('exec vcsctl fence lab 3 --test --yes', 300)
+    third.host.wait_up()
+    cluster.prepare(3)
+    cluster.join(3)
+    since = lab.cursor()
+    spawn_fenced(second)
+    lab.wait_for('node 3: .* is trusted again', 2, 'fenced', since)
+    lab.poll(lambda: not any('distrust:' in node.host.run('vcsctl listeners lab')
+                             for node in (first, second)), what='the announcements to end')
+    assert not lab.events.find(DISTRUSTED, source='fenced', since=since)
+
+    # The clearance does not cover a new finding.
+    report_off_once()
 
 
 @pytest.mark.lab(providers=['cman'], portable=False)

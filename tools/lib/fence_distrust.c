@@ -5,6 +5,9 @@
  * A record is a symlink, because a symlink is created atomically. Its name identifies the node and
  * the device, so changing the agent, address or plug in fence.conf invalidates the record. Its
  * target is the incarnation of the node.
+ *
+ * A clearance is an empty file whose name also contains that incarnation. A fence test ends the
+ * node's incarnation, so a clearance never matches a finding that is made after the test.
  */
 #include <err.h>
 #include <glob.h>
@@ -14,6 +17,7 @@
 #include <sys/stat.h>
 #include <syslog.h>
 #include <unistd.h>
+#include "file.h"
 #include "log.h"
 #include "fence_distrust.h"
 
@@ -38,6 +42,13 @@ static void record_path(char *path, const char *directory, const char *cluster, 
 {
 	snprintf(path, PATH_LEN, "%s/%s.%u.%016" PRIx64 ".distrusted", directory, cluster, nodeid,
 		 device_address_digest(device));
+}
+
+static void clearance_path(char *path, const char *directory, const char *cluster, uint32_t nodeid,
+			   const struct device *device, const char *incarnation)
+{
+	snprintf(path, PATH_LEN, "%s/%s.%u.%016" PRIx64 ".%s.cleared", directory, cluster, nodeid,
+		 device_address_digest(device), incarnation);
 }
 
 /* Returns the list pointer that refers to the record, or the final NULL pointer. */
@@ -128,4 +139,36 @@ void distrust_remove(const char *cluster, uint32_t nodeid, const struct device *
 		record_path(path, directories[i], cluster, nodeid, device);
 		unlink(path);
 	}
+}
+
+void distrust_clear(const char *cluster, uint32_t nodeid, const struct device *device,
+		    const char *incarnation)
+{
+	char path[PATH_LEN];
+	const char *known;
+	size_t i;
+
+	for (i = 0; i < NR_DIRECTORIES; i++) {
+		mkdir(directories[i], 0755);
+		clearance_path(path, directories[i], cluster, nodeid, device, incarnation);
+		if (access(path, F_OK) && !file_write_new(path, 0644, "", 0))
+			log_text(LOG_ERR, "cannot create %s: %m", path);
+	}
+	known = distrust_lookup(cluster, nodeid, device);
+	if (known && !strcmp(known, incarnation))
+		distrust_remove(cluster, nodeid, device);
+}
+
+bool distrust_is_cleared(const char *cluster, uint32_t nodeid, const struct device *device,
+			 const char *incarnation)
+{
+	char path[PATH_LEN];
+	size_t i;
+
+	for (i = 0; i < NR_DIRECTORIES; i++) {
+		clearance_path(path, directories[i], cluster, nodeid, device, incarnation);
+		if (!access(path, F_OK))
+			return true;
+	}
+	return false;
 }

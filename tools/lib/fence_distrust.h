@@ -6,7 +6,7 @@
 #include "fence_conf.h"
 
 #define DISTRUST_REASON	"reported \"off\" while the node was running"
-#define DISTRUST_REMEDY	"correct fence.conf, or fix the cabling and reboot the node"
+#define DISTRUST_REMEDY	"correct fence.conf, or check the cabling and pass vcsctl fence --test"
 
 #define DISTRUST_INCARNATION_SIZE	32
 
@@ -15,7 +15,7 @@
 #define DISTRUST_ANNOUNCE_MS	3000
 
 /*
- * Returns NULL if the device is trusted, or else the incarnation of the node during which it last
+ * Returns NULL if the device is trusted, or else the incarnation of the node during which it
  * reported "off". The string is valid until the next call. A NULL @cluster matches any.
  */
 const char *distrust_lookup(const char *cluster, uint32_t nodeid, const struct device *device);
@@ -23,5 +23,13 @@ const char *distrust_lookup(const char *cluster, uint32_t nodeid, const struct d
 void distrust_add(const char *cluster, uint32_t nodeid, const struct device *device,
 		  const char *incarnation);
 void distrust_remove(const char *cluster, uint32_t nodeid, const struct device *device);
+/*
+ * Clears the finding from @incarnation after a passed fence test. The clearance is stored, so that
+ * the finding is not imported again from a host that still has it. Later findings are unaffected.
+ */
+void distrust_clear(const char *cluster, uint32_t nodeid, const struct device *device,
+		    const char *incarnation);
+bool distrust_is_cleared(const char *cluster, uint32_t nodeid, const struct device *device,
+			 const char *incarnation);
 
 #endif

@@ -195,35 +195,22 @@ static void self_test_done(void *arg, const struct agent_result *result)
 }
 
 /*
- * A storage device legitimately reports "off" until its node is unfenced. A device that reported
- * "off" during this incarnation stays distrusted regardless of later replies.
+ * A storage device legitimately reports "off" until its node is unfenced. A distrusted device stays
+ * distrusted regardless of later replies, because the wrong machine may be powered on as well.
  */
 static bool needs_query(const struct member *member, const struct device *device)
 {
-	const char *incarnation = distrust_lookup(member->cluster, member->nodeid, device);
-
-	return !device->storage && (!incarnation || strcmp(incarnation, member->incarnation));
+	return !device->storage && !distrust_lookup(member->cluster, member->nodeid, device);
 }
 
 static void first_status_done(void *arg, const struct agent_result *result)
 {
-	const struct member *member = &monitor.member;
-	enum vcs_fence_result status = result_of_status(result);
-
 	(void)arg;
 	monitor.agent = NULL;
-	if (status == VCS_FENCE_SUCCESS) {
+	if (result_of_status(result) == VCS_FENCE_SUCCESS)
 		query_device("monitor", self_test_done);
-		return;
-	}
-	/* Another node may have announced a record while the agent was running. */
-	if (status == VCS_FENCE_FAILED && needs_query(member, monitor.device) &&
-	    distrust_lookup(member->cluster, member->nodeid, monitor.device)) {
-		distrust_remove(member->cluster, member->nodeid, monitor.device);
-		log_device(LOG_NOTICE,
-			   "is trusted again: the node has rejoined and the device reports \"on\"");
-	}
-	check_next_device();
+	else
+		check_next_device();
 }
 
 static void check_next_device(void)

@@ -8,6 +8,10 @@
  *
  * A node cannot leave the cluster while it is in a group, so an announcement lasts only a few
  * seconds, or while the device's node is waiting to be fenced. The device monitor repeats it.
+ *
+ * A passed fence test clears a record on one host. A host that has stored the clearance replies to
+ * each announcement of that record with the same name plus CLEARED_SUFFIX. The clearance thus also
+ * reaches the hosts that were down during the test, and is not announced once all hosts have it.
  */
 #include <glob.h>
 #include <inttypes.h>
@@ -19,6 +23,8 @@
 #include "lib/log.h"
 #include "lib/fence_distrust.h"
 #include "fenced.h"
+
+#define CLEARED_SUFFIX	":cleared"
 
 struct announcement {
 	struct watch watch;		/* must be first: the callback casts it */
@@ -150,41 +156,32 @@ static void end_announcements(uint64_t expired_by_ms)
 	}
 }
 
+static void announce_record(struct fenced *f, const char *cluster, uint32_t nodeid,
+			    const struct device *device, const char *incarnation, bool cleared)
+{
+	char name[VCS_LISTENER_NAME_MAX + 1];
+
+	snprintf(name, sizeof(name), DISTRUST_GROUP_PREFIX "%u:%016" PRIx64 ":%s%s", nodeid,
+		 device_address_digest(device), incarnation, cleared ? CLEARED_SUFFIX : "");
+	start_or_extend_announcement(f->loop, cluster, name);
+}
+
 void distrust_announce(struct fenced *f, const char *cluster, uint32_t nodeid)
 {
 	struct target *target = fenced_load_target(f, cluster, nodeid);
-	char name[VCS_LISTENER_NAME_MAX + 1];
 	const char *incarnation;
 	size_t i;
 
 	for (i = 0; target && i < target->nr_devices; i++) {
 		incarnation = distrust_lookup(cluster, nodeid, &target->devices[i]);
-		if (!incarnation)
-			continue;
-		snprintf(name, sizeof(name), DISTRUST_GROUP_PREFIX "%u:%016" PRIx64 ":%s", nodeid,
-			 device_address_digest(&target->devices[i]), incarnation);
-		start_or_extend_announcement(f->loop, cluster, name);
+		if (incarnation)
+			announce_record(f, cluster, nodeid, &target->devices[i], incarnation,
+					false);
 	}
 	target_free(target);
 }
 
-/*
- * Ignore records from an earlier incarnation of a member. This node may have cleared such a record
- * already, and would otherwise keep importing it again.
- */
-static bool is_new_record(const char *cluster, uint32_t nodeid, const struct device *device,
-			  const char *incarnation)
-{
-	const char *known = distrust_lookup(cluster, nodeid, device);
-	char current[DISTRUST_INCARNATION_SIZE];
-
-	if (!file_read_line(current, sizeof(current), "/sys/cluster/%s/nodes/%u/incarnation",
-			    cluster, nodeid))
-		return !known;
-	return !strcmp(incarnation, current) && (!known || strcmp(known, current));
-}
-
-/* A node never queries its own fence devices, so it could never clear a record for them. */
+/* A node never fences itself, so it keeps no records for its own devices. */
 static bool is_local_node(const char *cluster, uint32_t nodeid)
 {
 	char local[16];
@@ -193,35 +190,60 @@ static bool is_local_node(const char *cluster, uint32_t nodeid)
 	return strtoul(local, NULL, 10) == nodeid;
 }
 
+static void import_record(const struct exchange *exchange, uint32_t sender, uint32_t nodeid,
+			  const struct device *device, const char *incarnation)
+{
+	const char *cluster = exchange->cluster;
+
+	if (distrust_is_cleared(cluster, nodeid, device, incarnation)) {
+		announce_record(exchange->fenced, cluster, nodeid, device, incarnation, true);
+	} else if (!distrust_lookup(cluster, nodeid, device)) {
+		distrust_add(cluster, nodeid, device, incarnation);
+		log_text(LOG_ERR,
+			 "%s: node %u: according to node %u, the fence device %s (plug %s) %s",
+			 cluster, nodeid, sender, device->name ?: device->agent, device->plug,
+			 DISTRUST_REASON " and will not be used: " DISTRUST_REMEDY);
+	}
+}
+
+static void import_clearance(const char *cluster, uint32_t sender, uint32_t nodeid,
+			     const struct device *device, const char *incarnation)
+{
+	bool was_distrusted = distrust_lookup(cluster, nodeid, device);
+
+	distrust_clear(cluster, nodeid, device, incarnation);
+	if (was_distrusted && !distrust_lookup(cluster, nodeid, device))
+		log_text(LOG_NOTICE,
+			 "%s: node %u: the fence device %s (plug %s) is trusted again: according to node %u, it has passed a fence test",
+			 cluster, nodeid, device->name ?: device->agent, device->plug, sender);
+}
+
 static void import_announcement(const struct vcs_message *member, void *arg)
 {
+	const char *name = vcs_message_string(member, VCS_A_LISTENER);
+	uint32_t sender = vcs_message_u32(member, VCS_A_NODEID), nodeid;
 	char incarnation[DISTRUST_INCARNATION_SIZE];
 	const struct exchange *exchange = arg;
 	const char *cluster = exchange->cluster;
 	const struct device *device;
 	struct target *target;
 	uint64_t digest;
-	uint32_t nodeid;
 	size_t i;
+	int end;
 
-	if (sscanf(vcs_message_string(member, VCS_A_LISTENER),
-		   DISTRUST_GROUP_PREFIX "%u:%" SCNx64 ":%16[0-9a-f]", &nodeid, &digest,
-		   incarnation) != 3 ||
-	    is_local_node(cluster, nodeid) ||
-	    is_local_node(cluster, vcs_message_u32(member, VCS_A_NODEID)))
+	if (sscanf(name, DISTRUST_GROUP_PREFIX "%u:%" SCNx64 ":%16[0-9a-f]%n", &nodeid, &digest,
+		   incarnation, &end) != 3 ||
+	    is_local_node(cluster, nodeid) || is_local_node(cluster, sender))
 		return;
 	target = fenced_load_target(exchange->fenced, cluster, nodeid);
 	for (i = 0; target && i < target->nr_devices; i++) {
 		device = &target->devices[i];
-		if (device_address_digest(device) != digest ||
-		    !is_new_record(cluster, nodeid, device, incarnation))
+		if (device_address_digest(device) != digest)
 			continue;
-		distrust_add(cluster, nodeid, device, incarnation);
-		log_text(LOG_ERR,
-			 "%s: node %u: according to node %u, the fence device %s (plug %s) %s",
-			 cluster, nodeid, vcs_message_u32(member, VCS_A_NODEID),
-			 device->name ?: device->agent, device->plug,
-			 DISTRUST_REASON " and will not be used: " DISTRUST_REMEDY);
+		if (strcmp(name + end, CLEARED_SUFFIX))
+			import_record(exchange, sender, nodeid, device, incarnation);
+		else
+			import_clearance(cluster, sender, nodeid, device, incarnation);
 	}
 	target_free(target);
 }

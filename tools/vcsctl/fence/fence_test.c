@@ -24,6 +24,7 @@
 #include <sys/wait.h>
 #include <unistd.h>
 #include "lib/clock.h"
+#include "lib/fence_distrust.h"
 #include "vcsctl/config/conf.h"
 #include "vcsctl/nodelist/nodelist.h"
 #include "vcsctl/probe.h"
@@ -430,6 +431,19 @@ static int restore_device(struct fence_test *test, const struct device *device)
 	return VCSCTL_OK;
 }
 
+/* S10: the test has shown that the device controls this node. vcs-fenced informs the others. */
+static void clear_distrust(const struct fence_test *test, const struct device *device)
+{
+	const char *known = distrust_lookup(test->cluster, test->node->nodeid, device);
+	char incarnation[DISTRUST_INCARNATION_SIZE];
+
+	if (!known)
+		return;
+	snprintf(incarnation, sizeof(incarnation), "%s", known);
+	distrust_clear(test->cluster, test->node->nodeid, device, incarnation);
+	printf("%s, plug %s, is trusted again\n", device->name ?: device->agent, device->plug);
+}
+
 static void set_termination_handler(sighandler_t handler)
 {
 	signal(SIGHUP, handler);
@@ -463,12 +477,16 @@ static int test_devices(struct fence_test *test)
 			restore_ret = restore_device(test, device) ?: restore_ret;
 	set_termination_handler(SIG_DFL);
 	ret = ret ?: restore_ret ?: wait_for_target_return(test);
-	for_each_tested_device(device, test)
+	if (ret)
+		return ret;
+	for_each_tested_device(device, test) {
+		clear_distrust(test, device);
 		ret = ret ?: fence_test_record(test->cluster, test->node->nodeid, device);
+	}
 	return ret;
 }
 
-/* Select the device called @name or, if @name is NULL, the least recently tested one. */
+/* Select the device called @name, or else a distrusted or the least recently tested one. */
 static int choose_device(struct fence_test *test, const char *name)
 {
 	const struct device *device = test->target->devices;
@@ -476,6 +494,8 @@ static int choose_device(struct fence_test *test, const char *name)
 
 	for (; device < test->target->devices + test->target->nr_devices; device++) {
 		when = fence_test_last_passed(test->cluster, test->node->nodeid, device);
+		if (distrust_lookup(test->cluster, test->node->nodeid, device))
+			when = -1;
 		if ((name && strcmp(name, device->name ?: "")) || (test->device && when >= oldest))
 			continue;
 		oldest = when;
