@@ -174,6 +174,9 @@ def return_from_backup(nodes):
     nodes.stop(3)
     nodes.restore_backup(3)
     nodes.run('cp /tmp/1/alpha.key /tmp/3')
+    nodes.command(3, 'up', error='omits node 4')
+    # A backup of the whole host lacks that record as well.
+    nodes.run('rm /var/lib/vcs/alpha.bootstrapped')
     since = nodes.lab.cursor()
     nodes.start(3)
     nodes.lab.wait_for('are outdated; copy fence.conf', 1, 'unit 3', since)

@@ -71,6 +71,43 @@ def test_isolated_node_cannot_remove_a_running_majority(lab):
 
 
 @pytest.mark.slow
+@pytest.mark.lab(**gfs2.NEEDS, portable=False)
+def test_shortened_nodelist_forms_no_cluster_beside_idle_nodes(lab):
+    cluster = start_from_files(lab)
+    first, state = cluster[1], '/var/lib/vcs/lab.bootstrapped'
+    gfs2.start_dlmd(cluster, 2, 3)
+    filesystem = gfs2.Gfs2(cluster)
+    filesystem.mkfs()
+    filesystem.mount(2, 3)
+    filesystem.start_writer(2, 'idle', count=3).result()
+    lab.poll(lambda: not first.host.try_run(f'test -s {state}')[0], what='the bootstrap record')
+    first.host.run('vcsctl down lab')
+    lab.network.partition([1], [2, 3])
+
+    first.host.run(f"sed -i '/node 3/,$d' {configuration.CONF}")
+    first.vcsctl_must_fail('up lab --no-wait', 'omits node 3 (10.77.0.3)')
+    first.host.run(f"sed -i '/node 2/,$d' {configuration.CONF}")
+    first.vcsctl_must_fail('up lab --no-wait', 'omits node 2 (10.77.0.2)')
+
+    # Without the record, the fence devices and the journals are the evidence.
+    first.host.run(f'rm {state}')
+    first.host.put(configuration.FENCE_CONF, configuration.fence_conf(1, 2, 3), 0o600)
+
+    def refused_although_idle():
+        output = first.vcsctl_must_fail('up lab --no-wait', 'refused: ')
+        return 'node 2 of /etc/vcs/fence.conf is powered on' in output
+
+    # GFS2 may still flush its journal, which is refused for another reason.
+    lab.poll(refused_although_idle, what='the journals to become idle')
+
+    # A single node may start with unclean journals if the other hosts are off.
+    lab.power.set_mode('failing')
+    for nodeid in 2, 3:
+        lab.hosts[nodeid].kill()
+    first.host.run('vcsctl up lab --no-wait')
+
+
+@pytest.mark.slow
 @pytest.mark.lab(hosts=4, portable=False)
 def test_fence_does_not_power_on_removed_nodes(lab):
     """Node 1 fences first, and knows of the command on node 2 only from the nodelist."""

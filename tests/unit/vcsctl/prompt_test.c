@@ -67,9 +67,10 @@ int __wrap_override_verify_off(struct vcsctl *ctl, const char *cluster,
 	return node_is_running ? VCSCTL_ERROR : VCSCTL_OK;
 }
 
-int __wrap_override_verify_alone(const char *cluster)
+int __wrap_override_verify_alone(const char *cluster, uint32_t self)
 {
 	(void)cluster;
+	(void)self;
 	return VCSCTL_OK;
 }
 

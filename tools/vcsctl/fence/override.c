@@ -467,11 +467,53 @@ int override_verify_off(struct vcsctl *ctl, const char *cluster, const uint32_t 
 	return ret;
 }
 
-int override_verify_alone(const char *cluster)
+/* Returns a node other than @self that has a section in fence.conf and is powered on, or 0. */
+static uint32_t find_powered_node(struct override *override, uint32_t self)
 {
-	const struct journal_watch watch = { .cluster = cluster, .seconds = JOURNAL_WATCH_SHORT_S };
-	struct journal_activity activity;
+	const struct conf *conf = &override->conf;
+	char error[CONFIG_ERROR_MAX];
+	struct config *config = config_load(conf->fence_path, error);
+	struct target *target;
+	uint32_t powered = 0;
+	size_t i;
 
-	return watch_journals(&watch, &activity,
-			      "The nodelist has only this node: copy /etc/vcs from a member");
+	if (!config)
+		return 0;
+	override->several_clusters = conf_has_other_clusters(conf);
+	for (i = 0; i < config->nr_nodes && !powered && config_serves(config, conf->cluster); i++) {
+		target = config_target(config, conf->cluster, config->nodes[i].nodeid);
+		if (target && target->nodeid != self &&
+		    !target_ambiguity(override, config, target) &&
+		    query_node(override, target) == POWER_ON)
+			powered = target->nodeid;
+		target_free(target);
+	}
+	config_free(config);
+	return powered;
+}
+
+/*
+ * Neither finding is enough by itself: a single node leaves an unclean journal when it crashes, and
+ * fence.conf may list nodes that are yet to be added. A stored nodelist is not edited by hand.
+ */
+int override_verify_alone(const char *cluster, uint32_t self)
+{
+	struct journal_watch watch = { .seconds = JOURNAL_WATCH_SHORT_S };
+	struct journal_activity activity;
+	struct override override = { 0 };
+	uint32_t powered;
+	int ret;
+
+	conf_locate(&override.conf, cluster);
+	watch.cluster = override.conf.cluster;
+	ret = watch_journals(&watch, &activity,
+			     "The nodelist has only this node: copy /etc/vcs from a member");
+	if (ret || !activity.unclean[0] || !access(override.conf.nodelist_path, F_OK))
+		return ret;
+	powered = find_powered_node(&override, self);
+	if (!powered)
+		return VCSCTL_OK;
+	return vcsctl_fail(VCSCTL_ERROR,
+			   "refused: the nodelist has only this node, but node %u of %s is powered on, and a journal of the GFS2 %s is in use or was not unmounted. Restore the full nodelist; to continue without the other nodes, power them off and run \"vcsctl remove --powered-off\". If node %u has never been a member, delete its section",
+			   powered, override.conf.fence_path, activity.unclean, powered);
 }

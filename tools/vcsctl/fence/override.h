@@ -18,8 +18,10 @@ int override_verify_off(struct vcsctl *ctl, const char *cluster,
 
 /*
  * A single-node nodelist is always quorate and never fences, so joining with it overrides both
- * quorum and fencing. Refuse it if another host is writing to a GFS2 of @cluster.
+ * quorum and fencing. Refuse it if another host is writing to a GFS2 of @cluster, or if a journal
+ * is unclean and fence.conf lists a node other than @self that is powered on. @cluster is a cluster
+ * name or the path of its configuration file.
  */
-int override_verify_alone(const char *cluster);
+int override_verify_alone(const char *cluster, uint32_t self);
 
 #endif

@@ -546,20 +546,24 @@ static void join_print_refusal(const json_t *event)
 			vcs_json_str(event, "text"));
 }
 
-static bool join_is_single_node(const struct join_request *join)
+static int join_check_single_node(const struct join_request *join)
 {
 	const char *peers = strstr(join->options, "peers=");
+	const struct conf *conf = join->conf;
 
-	if (join->conf)
-		return join->conf->nr_nodes == 1;
-	return peers && peers[strcspn(peers, "+,")] != '+';
+	if (conf && conf->nr_nodes == 1)
+		return override_verify_alone(conf->path, conf->nodes->nodeid);
+	if (!conf && peers && peers[strcspn(peers, "+,")] != '+')
+		return override_verify_alone(join->cluster,
+					     strtoul(peers + strlen("peers="), NULL, 10));
+	return VCSCTL_OK;
 }
 
 int join_run(struct vcsctl *ctl, struct join_request *join)
 {
 	int ret, attempts = 0;
 
-	if (join_is_single_node(join) && override_verify_alone(join->cluster))
+	if (join_check_single_node(join))
 		return VCSCTL_ERROR;
 	if (!join->on_log)
 		join->on_log = join_print_refusal;

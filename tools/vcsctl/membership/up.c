@@ -5,6 +5,7 @@
 #include <stdlib.h>
 #include <string.h>
 #include <sys/stat.h>
+#include <unistd.h>
 #include "lib/daemon.h"
 #include "lib/file.h"
 #include "vcsctl/config/conf.h"
@@ -20,6 +21,9 @@
  * /var/lib/vcs/NAME.bootstrapped records the boot ID and the nodes of that first complete
  * membership. If the file is missing or lacks a node, the join waits for all nodes. This affects
  * only availability: absent nodes are always fenced before any I/O starts.
+ *
+ * The file also reveals a nodelist that was shortened by hand. The omitted nodes would neither
+ * count for quorum nor be fenced, so such a nodelist is refused.
  */
 
 #define STATE_DIR	"/var/lib/vcs"
@@ -93,6 +97,47 @@ static void bootstrap_record(const struct conf *conf, const json_t *cluster)
 		fprintf(stderr,
 			STATE_DIR "/%s.bootstrapped: %s; the next boot will wait for all nodes\n",
 			conf->cluster, strerror(errno));
+}
+
+/* A node that was only renumbered, or only given another address, is still listed. */
+static bool conf_lists_node(const struct conf *conf, uint32_t nodeid, const char *address)
+{
+	const struct conf_node *node;
+	char text[INET6_ADDRSTRLEN];
+
+	for (node = conf->nodes; node < conf->nodes + conf->nr_nodes; node++) {
+		conf_format_address(node->family, &node->addr, text, sizeof(text));
+		if (node->nodeid == nodeid || !strcmp(text, address))
+			return true;
+	}
+	return false;
+}
+
+/* "vcsctl remove" leaves a stored nodelist, which takes precedence over the nodes in @conf. */
+static int bootstrap_check_omitted_nodes(const struct conf *conf)
+{
+	char line[128], address[INET6_ADDRSTRLEN];
+	bool omitted = false;
+	uint32_t nodeid;
+	FILE *file;
+
+	if (!conf->nr_nodes || !access(conf->nodelist_path, F_OK))
+		return VCSCTL_OK;
+	file = bootstrap_file_open(conf, "re");
+	if (!file)
+		return VCSCTL_OK;
+	/* The first line is the boot ID. */
+	if (fgets(line, sizeof(line), file))
+		while (!omitted && fgets(line, sizeof(line), file))
+			omitted = strchr(line, '\n') &&
+				  sscanf(line, "%u %45s", &nodeid, address) == 2 &&
+				  !conf_lists_node(conf, nodeid, address);
+	fclose(file);
+	if (!omitted)
+		return VCSCTL_OK;
+	return vcsctl_fail(VCSCTL_USAGE,
+			   "refused: %s omits node %u (%s), which was a member of this cluster and may still be running. Copy /etc/vcs from a member, or restore the full nodelist; to continue without that node, run \"vcsctl remove\", with --powered-off if there is no quorum. If every node of the old cluster has left it or is powered off, delete %s/%s.bootstrapped",
+			   conf->path, nodeid, address, STATE_DIR, conf->cluster);
 }
 
 /*
@@ -249,7 +294,7 @@ static int up_join(struct vcsctl *ctl, struct join_request *join, const char *na
 	int ret;
 
 	conf_locate(&conf, name);
-	ret = conf_load(&conf);
+	ret = conf_load(&conf) ?: bootstrap_check_omitted_nodes(&conf);
 	if (ret) {
 		conf_free(&conf);
 		return ret;
