@@ -41,6 +41,7 @@ static struct {
 	struct fenced *fenced;
 	struct watch tick;
 	uint64_t generations;	/* sum over all clusters when @members was read */
+	size_t nr_listed;	/* node directories in sysfs at that time */
 	struct member *members;	/* excluding the local node */
 	size_t nr_members;
 	uint64_t last_check_ms;
@@ -74,6 +75,18 @@ static uint64_t sum_generations(void)
 			sum += strtoull(text, NULL, 10);
 	globfree(&paths);
 	return sum;
+}
+
+/* The directory of a new member may appear in sysfs later than the generation that admits it. */
+static size_t count_listed_nodes(void)
+{
+	glob_t paths = { 0 };
+	size_t nr;
+
+	glob("/sys/cluster/*/nodes/*", GLOB_NOSORT, NULL, &paths);
+	nr = paths.gl_pathc;
+	globfree(&paths);
+	return nr;
 }
 
 /* Returns false for the local node and for a node that has just left. */
@@ -265,8 +278,8 @@ static void on_tick(struct watch *tick)
 {
 	bool interval_elapsed = now_ms() - monitor.last_check_ms >= INTERVAL_MS;
 	struct member *member;
+	size_t nr_listed, i;
 	uint64_t generations;
-	size_t i;
 
 	loop_timer(monitor.fenced->loop, tick, TICK_MS, on_tick);
 	distrust_share_poll(monitor.fenced);
@@ -274,7 +287,9 @@ static void on_tick(struct watch *tick)
 	if (monitor.target || monitor.fenced->nr_fence_ops)
 		return;
 	generations = sum_generations();
-	if (generations != monitor.generations || interval_elapsed) {
+	nr_listed = count_listed_nodes();
+	if (generations != monitor.generations || nr_listed != monitor.nr_listed ||
+	    interval_elapsed) {
 		read_members();
 		/* Repeat announcements for nodes that have just joined or missed them. */
 		for (i = 0; i < monitor.nr_members; i++)
@@ -282,6 +297,7 @@ static void on_tick(struct watch *tick)
 					  monitor.members[i].nodeid);
 	}
 	monitor.generations = generations;
+	monitor.nr_listed = nr_listed;
 	member = least_recently_checked();
 	if (member && (!member->checked_ms || interval_elapsed))
 		check_member(member);
