@@ -72,7 +72,7 @@ $(unit)/corosyncd/reload_test: mocked += fsync
 $(unit)/dlmd/disk_list_test: mocked += fopen realpath open ioctl
 $(unit)/dlmd/disk_test: mocked += fopen open fdatasync
 $(unit)/dlmd/gfs2_sysfs_test: mocked += sysfs_read sysfs_may_exist sysfs_write \
-	sysfs_write_int sysfs_mkdir sysfs_rmdir recvfrom
+	sysfs_write_int configfs_mkdir configfs_rmdir recvfrom
 $(unit)/dlmd/lockspace_test: mocked += fatal_error dlm_ls_progress gfs2_get_device disks_are_listed \
 	dlm_add_comm port_filter_attach orphans_count_journals orphans_replay comms_sync_if_needed \
 	vcs_group_done vcs_group_open

@@ -23,7 +23,7 @@ static void remove_subdir(const char *name, void *dir)
 	char path[2 * PATH_LEN];
 
 	snprintf(path, sizeof(path), "%s/%s", (const char *)dir, name);
-	sysfs_rmdir(path);
+	configfs_rmdir(path);
 }
 
 static void clear_members_cb(const char *ls_name, void *arg)
@@ -41,7 +41,7 @@ bool dlm_init_cluster(const char *cluster)
 	/* Remove stale entries of a previous daemon, which exited with no lockspace in use. */
 	sysfs_walk_dirs(SPACES, clear_members_cb, NULL);
 	sysfs_walk_dirs(COMMS, remove_subdir, COMMS);
-	return sysfs_mkdir(CONFIG "/cluster") &&
+	return configfs_mkdir(CONFIG "/cluster") &&
 	       sysfs_write_str("1", CONFIG "/cluster/recover_callbacks") &&
 	       sysfs_write_str(cluster, CONFIG "/cluster/cluster_name");
 }
@@ -67,7 +67,7 @@ void dlm_del_comm(uint32_t nodeid)
 	char path[PATH_LEN];
 
 	comm_path(path, nodeid);
-	sysfs_rmdir(path);
+	configfs_rmdir(path);
 }
 
 bool dlm_add_comm(uint32_t nodeid, const struct sockaddr_storage *addr, bool local)
@@ -75,11 +75,11 @@ bool dlm_add_comm(uint32_t nodeid, const struct sockaddr_storage *addr, bool loc
 	char path[PATH_LEN];
 
 	comm_path(path, nodeid);
-	if (sysfs_mkdir(path) && sysfs_write_int(nodeid, path, "nodeid") &&
+	if (configfs_mkdir(path) && sysfs_write_int(nodeid, path, "nodeid") &&
 	    sysfs_write(addr, sizeof(*addr), "%s/addr", path) &&
 	    (!local || sysfs_write_int(1, path, "local")))
 		return true;
-	sysfs_rmdir(path);
+	configfs_rmdir(path);
 	return false;
 }
 
@@ -156,7 +156,7 @@ static void member_path(char *path, const char *ls_name, uint32_t nodeid)
 /* Before Linux 6.13, the DLM does not derive the node ID from the directory name. */
 static bool create_member(const char *path, uint32_t nodeid)
 {
-	return sysfs_mkdir(path) && sysfs_write_int(nodeid, path, "nodeid");
+	return configfs_mkdir(path) && sysfs_write_int(nodeid, path, "nodeid");
 }
 
 static const struct vcs_group_member *
@@ -189,7 +189,7 @@ static bool remove_member(const char *ls_name, const struct dlm_members *new_mem
 		log_text(LOG_ERR,
 			 "%s: cannot recover the journal of node %" PRIu32 ": unmount on all nodes",
 			 ls_name, m->nodeid);
-	return sysfs_rmdir(path);
+	return configfs_rmdir(path);
 }
 
 /*
@@ -205,7 +205,7 @@ static bool set_member(const char *ls_name, const struct dlm_members *old_member
 	if (old && (old->joined_seq == m->joined_seq || local))
 		return true;
 	member_path(path, ls_name, m->nodeid);
-	return sysfs_rmdir(path) && create_member(path, m->nodeid);
+	return configfs_rmdir(path) && create_member(path, m->nodeid);
 }
 
 static bool set_members(const char *ls_name, const struct dlm_members *old_members,
@@ -232,7 +232,7 @@ bool dlm_ls_start(const char *ls_name, const struct dlm_members *old_members,
 	char path[PATH_LEN];
 
 	snprintf(path, sizeof(path), SPACES "/%s", ls_name);
-	return sysfs_mkdir(path) && ls_write_attr(ls_name, "id", dlm_ls_global_id(ls_name)) &&
+	return configfs_mkdir(path) && ls_write_attr(ls_name, "id", dlm_ls_global_id(ls_name)) &&
 	       set_members(ls_name, old_members, change) && ls_write_attr(ls_name, "control", 1);
 }
 
@@ -261,7 +261,7 @@ void dlm_ls_clear_members(const char *ls_name)
 	members_path(path, ls_name);
 	sysfs_walk_dirs(path, remove_subdir, path);
 	snprintf(path, sizeof(path), SPACES "/%s", ls_name);
-	sysfs_rmdir(path);
+	configfs_rmdir(path);
 }
 
 bool dlm_ls_has_members(const char *ls_name)

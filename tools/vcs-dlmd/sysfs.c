@@ -73,7 +73,7 @@ bool sysfs_may_exist(const char *path)
 	return sysfs_exists(path) || errno != ENOENT;
 }
 
-bool sysfs_mkdir(const char *path)
+bool configfs_mkdir(const char *path)
 {
 	if (!mkdir(path, 0755) || errno == EEXIST)
 		return true;
@@ -81,7 +81,7 @@ bool sysfs_mkdir(const char *path)
 	return false;
 }
 
-bool sysfs_rmdir(const char *path)
+bool configfs_rmdir(const char *path)
 {
 	if (!rmdir(path) || errno == ENOENT)
 		return true;

@@ -21,8 +21,8 @@ bool sysfs_exists(const char *path);
 bool sysfs_may_exist(const char *path);
 
 /* These two also succeed if there is nothing to do. */
-bool sysfs_mkdir(const char *path);
-bool sysfs_rmdir(const char *path);
+bool configfs_mkdir(const char *path);
+bool configfs_rmdir(const char *path);
 /* Call @fn for each subdirectory; @fn may remove it. Returns false if @path cannot be listed. */
 bool sysfs_walk_dirs(const char *path, void (*fn)(const char *name, void *arg), void *arg);
 

@@ -201,7 +201,7 @@ bool sysfs_may_exist(const char *path)
 	return path_exists(path);
 }
 
-bool sysfs_mkdir(const char *path)
+bool configfs_mkdir(const char *path)
 {
 	struct dlm *dlm = &current_node()->dlm;
 	struct target target;
@@ -230,7 +230,7 @@ static void check_comm_removal(const struct node *node, const struct node *other
 			   node->nodeid, other->nodeid);
 }
 
-bool sysfs_rmdir(const char *path)
+bool configfs_rmdir(const char *path)
 {
 	struct target target;
 

@@ -69,12 +69,12 @@ bool __wrap_sysfs_write(const void *data, size_t len, const char *fmt, ...)
 	return record("%s=%.*s ", strrchr(fmt, '/') + 1, (int)len, (const char *)data);
 }
 
-bool __wrap_sysfs_mkdir(const char *path)
+bool __wrap_configfs_mkdir(const char *path)
 {
 	return record("+%s ", strrchr(path, '/') + 1);
 }
 
-bool __wrap_sysfs_rmdir(const char *path)
+bool __wrap_configfs_rmdir(const char *path)
 {
 	return record("-%s ", strrchr(path, '/') + 1);
 }

@@ -242,8 +242,8 @@ static void test_file_errors_are_reported(void **state)
 {
 	assert_false(sysfs_write_int(0, "/dev", "full"));
 	assert_false(sysfs_write_int(0, "/dev/null", "control"));
-	assert_false(sysfs_mkdir("/dev/null/1"));
-	assert_false(sysfs_rmdir("/dev/null/1"));
+	assert_false(configfs_mkdir("/dev/null/1"));
+	assert_false(configfs_rmdir("/dev/null/1"));
 	assert_true(sysfs_may_exist("/dev/null/1"));
 }
 
