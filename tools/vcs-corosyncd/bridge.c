@@ -22,13 +22,13 @@ void node_abort(struct node *node, const char *what)
 
 	node_log(node, "%s: %s%s%s; reclaiming the cluster", what, e->attr,
 		 *e->attr ? ": " : "", e->err ? e->text : "inconsistent state");
-	/* If the incarnation has ended, let the other nodes see the daemon leave the group. */
+	/* Stay in the CPG group only if the incarnation is still active. */
 	if (node->phase != NODE_UNCLAIMED)
 		node->reclaiming = node->phase == NODE_ACTIVE;
 	node->phase = NODE_UNCLAIMED;
 }
 
-/* Match precisely: the other nodes treat leaving the group as the end of the incarnation. */
+/* Return true only if the cluster is certainly gone, because the daemon then leaves the group. */
 static bool cluster_is_gone(const struct node *node, int ret)
 {
 	return ret == -ENOPROTOOPT ||
@@ -40,7 +40,7 @@ bool node_check_result(struct node *node, int ret, const char *what)
 {
 	if (!ret)
 		return true;
-	/* A LEAVE request has arrived or will arrive, and the other nodes must be notified. */
+	/* The kernel is leaving. Keep running, so that the other nodes can be notified. */
 	if (ret == -ESHUTDOWN) {
 		node->closing = true;
 		return true;
@@ -71,7 +71,7 @@ void node_evict(struct node *node, enum vcs_leave_reason reason, const char *why
 	node_check_result(node, vcs_bridge_evicted(node->bridge, reason, why), "EVICTED");
 }
 
-/* Messages that were submitted in an earlier view are not delivered. */
+/* Drop the messages that were submitted in an earlier view. */
 static void drop_stale_submits(struct node *node)
 {
 	while (node->nr_submits && node_submit_at(node, 0)->generation < node->generation) {
@@ -91,7 +91,7 @@ static const struct sockaddr_storage *lookup_address(struct node *node, u32 node
 	return addr;
 }
 
-/* A node that is added again may have a different address. */
+/* Forget the addresses of non-members, which may have changed by the time they rejoin. */
 static void drop_stale_addresses(struct node *node)
 {
 	u32 i;
@@ -164,12 +164,12 @@ static u64 pop_submit(struct node *node, u32 from)
 	return seq;
 }
 
-/* @data must stay valid until node_deliver_msgs(). */
+/* Queue a decided message for the kernel. @data must stay valid until node_deliver_msgs(). */
 void node_queue_msg(struct node *node, u32 from, const u8 *data, size_t len)
 {
 	struct vcs_bridge_msg *msg;
 
-	/* The kernel discards its submits when it starts to leave. */
+	/* Only count the message: a kernel that is leaving has discarded its submits. */
 	if (node->closing) {
 		node->position++;
 		return;
@@ -192,14 +192,13 @@ void node_queue_msg(struct node *node, u32 from, const u8 *data, size_t len)
 	memcpy(msg->uuid, node->uuid.id, VCS_UUID_LEN);
 }
 
-/* Upper bound, in case the last decision was delayed. */
+/* Maximum time for which a decision waits for more messages. */
 #define GATHER_MAX_MS	20
 
 /*
- * Batching of agreed messages. The leader has its own messages immediately, while those of other
- * nodes take one token rotation. If it proposed its own alone, the rest would always need a second
- * decision. Nodes that had messages in the last decision usually have more for the next, so wait
- * for them, but no longer than that decision took: by then their replies have arrived.
+ * Make the next decision wait for the senders of the last one, which usually have more messages.
+ * Wait no longer than the last decision took. Messages of other nodes take one token rotation to
+ * arrive, so without the wait, the leader would decide its own alone and need a second decision.
  */
 static void node_start_batch(struct node *node)
 {
@@ -331,7 +330,7 @@ static void leave_complete(struct node *node)
 		node_check_result(node, vcs_bridge_result(node->bridge, node->leave_seq), "RESULT");
 }
 
-/* Suspicion is advisory and the removal of a node does not depend on it, so ignore most errors. */
+/* Report a suspect node. The report is only advisory, so ignore all errors but a lost claim. */
 static void report_suspect(struct node *node, const struct cman_action *action)
 {
 	int ret = vcs_bridge_suspect(node->bridge, action->suspect.nodeid,
@@ -363,8 +362,8 @@ static void write_log(struct node *node, const struct cman_action *action)
 }
 
 /*
- * A SUBMIT packet contains all undelivered messages and is rebuilt for each new one. So keep only
- * one in flight; the next token rotation carries everything that has accumulated.
+ * Send a packet, but hold back a SUBMIT for node_send_submit(). Each SUBMIT packet contains all
+ * undelivered messages, so only the latest is needed, and only one is kept in flight.
  */
 static void send_message(struct node *node, const struct cman_action *action)
 {
@@ -435,13 +434,13 @@ static void run_action(struct node *node, const struct cman_action *action)
 		break;
 	case CMAN_ACT_STORE_NODELIST:
 		drop_stale_addresses(node);
-		/* The next tick stores the nodelist. */
+		/* node_save_nodelist() stores the nodelist at the next heartbeat. */
 		break;
 	case CMAN_ACT_WAITING:
-		/* The protocol logs the same information. */
+		/* Nothing to do: CMAN_ACT_LOG reports the same information. */
 		break;
 	case CMAN_ACT_SUBMIT_READY:
-		/* node_flush() retries the submits. */
+		/* Nothing to do: node_flush() retries the submits. */
 		break;
 	}
 }

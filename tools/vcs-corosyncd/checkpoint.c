@@ -9,7 +9,7 @@
 #include "node_int.h"
 
 #define CHECKPOINT_VERSION	3
-/* Excludes the nodes of config_version 0, which are smaller than the nodelist they replace. */
+/* Header size without its node entries, which appear only in place of the larger nodelist. */
 #define CHECKPOINT_HEADER_LEN	30
 
 _Static_assert(CHECKPOINT_HEADER_LEN + CMAN_CHECKPOINT_MAX <= VCS_USERBRIDGE_STATE_MAX,
@@ -45,7 +45,7 @@ static void encode_header(struct cman_writer *w, const struct node *node, u64 po
 	cman_put_u64(w, position);
 }
 
-/* @position is the kernel's message position after all decisions have been applied. */
+/* Store a checkpoint in the kernel. @position is the message position after all decisions. */
 bool node_checkpoint(struct node *node, u64 position)
 {
 	struct cman_writer w = { .p = node->checkpoint, .max = sizeof(node->checkpoint) };
@@ -57,7 +57,7 @@ bool node_checkpoint(struct node *node, u64 position)
 		node_abort(node, "checkpoint too large");
 		return false;
 	}
-	/* Nothing may be sent that depends on a checkpoint which the kernel has not stored. */
+	/* Fail unless the checkpoint was stored, so that no packet that relies on it is sent. */
 	return node_check_result(node, vcs_bridge_store(node->bridge, node->checkpoint,
 							w.len + len), "STORE") &&
 	       node->phase == NODE_ACTIVE;
@@ -193,7 +193,7 @@ static void load_snapshot(struct node *node, const struct vcs_bridge_snapshot *s
 	node->grace_mismatch_logged = false;
 }
 
-/* An incarnation that has lost its promises must not act as if it had made none. */
+/* Restore the checkpoint. If it is lost or invalid, evict the node, whose promises are unknown. */
 static void restore_incarnation(struct node *node, const struct vcs_bridge_snapshot *snapshot)
 {
 	bool restored = snapshot->state && restore_checkpoint(node, snapshot->state,
@@ -219,12 +219,12 @@ void node_claim(struct node *node)
 	int ret = vcs_bridge_claim(node->bridge, BRIDGE_DEADLINE_MS, &snapshot);
 
 	if (ret) {
-		/* It is normal that the cluster does not exist yet. */
+		/* Do not log -ENOENT: it is normal that the cluster does not exist yet. */
 		if (ret != -ENOENT && !node->error_logged)
 			node_log(node, "cannot claim the cluster: %s",
 				 vcs_bridge_error(node->bridge)->text);
 		node->error_logged = ret != -ENOENT;
-		/* Without the bridge module, the cluster is gone too. */
+		/* Stop reclaiming if the cluster or the bridge module is gone. */
 		node->reclaiming &= ret != -ENOENT && ret != -ENOPROTOOPT;
 		return;
 	}

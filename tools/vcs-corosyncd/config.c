@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: GPL-2.0-only
-/* Validation of corosync's configuration, join options, and nodelist changes. Pure. */
+/* Validation of corosync's configuration, join options, and nodelist changes. Does no I/O. */
 #include <stdlib.h>
 #include "../../cman_plugin/proto/sm.h"
 #include "../../include/vcs_fnv.h"
@@ -32,7 +32,7 @@ void config_set_derived(struct cman_config *config, u32 grace_ms)
 	config->discard_on_view_change = true;
 	config->early_delivery = true;
 	config->large_batches = true;
-	/* Nodes with different grace periods would not wait long enough for each other. */
+	/* Include the grace period in the digest, because it must be equal on all nodes. */
 	config->nodelist_digest = cman_nodelist_digest(&config->nodes, grace_ms);
 }
 

@@ -5,12 +5,12 @@
 
 #include "../../cman_plugin/proto/checkpoint.h"
 
-/* All protocol timeouts derive from these two. */
+/* The heartbeat interval, and the number of missed heartbeats after which a node is dead. */
 #define HEARTBEAT_MS		200
 #define DEAD_THRESHOLD		10
 /* The kernel revokes the claim of a daemon that is silent for this long. */
 #define BRIDGE_DEADLINE_MS	3000
-/* Allowance for a node that stops later than it should. */
+/* Extra time allowed for a node that stops late. */
 #define STOP_MARGIN_MS		2000
 
 #define CONFIG_ERROR_MAX	128
@@ -60,7 +60,7 @@ bool config_build(struct cman_config *config,
 
 /* Return true if @conf is supported. Otherwise fill in @error (CONFIG_ERROR_MAX bytes). */
 bool conf_check(const struct corosync_conf *conf, char *error);
-/* The digest is equal on nodes that have the same target nodelist. */
+/* Return a digest of the nodelist that @conf specifies, for comparison between nodes. */
 u64 conf_digest(const struct corosync_conf *conf);
 /* Return true if @conf has a node that is not active in @nodes. */
 bool nodelist_lacks_nodes(const struct cman_nodelist *nodes, const struct corosync_conf *conf);
@@ -85,7 +85,7 @@ size_t nodelist_encode(const struct cman_config *config, u8 *buf);
 /* Replace the nodelist of @config with that of a file. Returns false if the file is corrupt. */
 bool nodelist_decode(struct cman_config *config, const u8 *buf, size_t len, u32 grace_ms);
 
-/* Set the derived fields, which must be identical on all nodes. */
+/* Set the timeouts, protocol flags and nodelist digest, which must be identical on all nodes. */
 void config_set_derived(struct cman_config *config, u32 grace_ms);
 
 #endif

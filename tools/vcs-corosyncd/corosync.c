@@ -21,7 +21,7 @@ static const struct {
 	{ "quorum.expected_votes_tracking", "expected_votes_tracking" },
 };
 
-/* Corosync does not guarantee the value type. Returns false if the key is unset. */
+/* Read a number from a cmap key of any integer or string type. Returns false if it is unset. */
 static bool conf_get_number(cmap_handle_t cmap, const char *key, u32 *value)
 {
 	union {
@@ -90,7 +90,7 @@ static void conf_read_nodes(cmap_handle_t cmap, struct corosync_conf *conf)
 	char key[CMAP_KEYNAME_MAXLEN + 1];
 	unsigned int i;
 
-	/* A reload may leave gaps in the indexes. */
+	/* Scan beyond the node limit, because a reload may leave gaps in the indexes. */
 	for (i = 0; i < 2 * CMAN_NODES_MAX; i++) {
 		u32 nodeid = 0, votes = 1;
 
@@ -143,11 +143,11 @@ bool corosync_read_conf(struct corosync *corosync, struct corosync_conf *conf)
 	conf->ring_ms = corosync_ring_ms(cmap);
 	conf_get_number(cmap, "config.reload_status", &status);
 	conf->reload_failed = status != CS_OK;
-	/* If corosync has exited meanwhile, the result is incomplete. */
+	/* Check that corosync is still running; otherwise the result is incomplete. */
 	return conf_has_prefix(cmap, "runtime.config.");
 }
 
-/* A process has only one cmap connection. */
+/* Set when a tracked cmap key changes. Global, because there is only one cmap connection. */
 static bool cmap_changed;
 
 static void on_cmap_change(cmap_handle_t cmap, cmap_track_handle_t track_prefix, int32_t event,
@@ -221,7 +221,7 @@ bool corosync_cluster_name(char *name, size_t size)
  * node is in a cluster, because it would be fenced. A forced shutdown ignores the reply.
  */
 
-/* The callback has no context argument, and a process has only one connection. */
+/* Context for on_shutdown(), which has no context argument. */
 static struct corosync *cfg_context;
 
 static void on_shutdown(corosync_cfg_handle_t handle, corosync_cfg_shutdown_flags_t flags)
@@ -289,7 +289,7 @@ static void log_error_once(struct corosync *corosync, const char *text)
 	corosync->error_logged = true;
 }
 
-/* Report the nodes outside the ring, unless the current incarnation already knows them. */
+/* Report the nodes outside the ring as lost, once for each ring change or claim. */
 static void report_ring(struct corosync *corosync)
 {
 	if (corosync->ring_reported || !corosync->joined || !corosync->nr_ring ||
@@ -454,7 +454,7 @@ static bool quorum_connect(struct corosync *corosync)
 	return false;
 }
 
-/* Without corosync, no other node is reachable. */
+/* Close all connections to corosync, and report all other nodes as lost. */
 static void corosync_disconnect(struct corosync *corosync)
 {
 	if (corosync->quorum_fd >= 0)
@@ -471,7 +471,7 @@ static void corosync_disconnect(struct corosync *corosync)
 	report_all_lost(corosync);
 }
 
-/* A CPG handle that has left a group cannot join again. */
+/* Replace the CPG handle if it has left the group, because such a handle cannot join again. */
 static bool cpg_reconnect(struct corosync *corosync)
 {
 	if (!corosync->has_left)
@@ -514,10 +514,10 @@ static void update_group_membership(struct corosync *corosync)
 	node_corosync_quorate(corosync->node, corosync->quorate);
 }
 
-/* A stalled corosync reports nothing, while the other nodes continue without this one. */
+/* Report all other nodes as lost if corosync has stopped delivering local messages. */
 static void check_loopback(struct corosync *corosync)
 {
-	/* A single-node cluster sends no messages. */
+	/* Skip a single-node cluster, which sends no messages. */
 	if (cman_set_weight(corosync->node->sm.all) == 1)
 		return;
 	if (!corosync->joined || !node_is_active(corosync->node) ||
@@ -547,7 +547,7 @@ void corosync_tick(struct corosync *corosync)
 		corosync->error_logged = false;
 		loopback_init(&corosync->loopback, 0);
 	}
-	/* This is also true after connecting. A larger ring takes longer to form. */
+	/* After a reload or a connect, recompute the stall limit, which grows with the ring. */
 	if (cmap_has_changed(corosync)) {
 		corosync->loopback.limit = (corosync_ring_ms(corosync->cmap) + STOP_MARGIN_MS) /
 					HEARTBEAT_MS;

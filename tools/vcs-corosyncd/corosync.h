@@ -21,7 +21,7 @@ struct corosync {
 
 	cpg_handle_t cpg;
 	int cpg_fd;		/* -1 while disconnected */
-	bool joined;		/* in the CPG group */
+	bool joined;		/* the daemon is in the CPG group */
 	bool has_left;		/* this handle has left the group */
 	quorum_handle_t quorum;
 	int quorum_fd;
@@ -37,7 +37,7 @@ struct corosync {
 	/* The latest ring membership. */
 	u32 ring[CPG_MEMBERS_MAX];
 	size_t nr_ring;
-	bool ring_reported;	/* to the incarnation, since its last claim */
+	bool ring_reported;	/* @ring was reported to the node since the last claim */
 };
 
 void corosync_init(struct corosync *corosync, struct node *node,

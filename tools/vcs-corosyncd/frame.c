@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: GPL-2.0-only
-/* Encoding and decoding of the frame header. Pure. */
+/* Encoding and decoding of the frame header. */
 #include "../../cman_plugin/proto/cursor.h"
 #include "frame.h"
 
@@ -33,7 +33,7 @@ bool frame_decode(struct frame *frame, const u8 *buf, size_t len)
 	return good && !r.error && r.len && r.len <= CMAN_MSG_MAX && frame->incarnation;
 }
 
-/* The digest of config_version 0 includes the grace period; an origin may include an older one. */
+/* Add the grace period, except at config_version 0, whose digest already includes it. */
 u64 frame_digest(const struct cman_config *config, u32 grace_ms)
 {
 	return config->nodes.version ? config->nodes.origin + grace_ms : config->nodelist_digest;
@@ -44,7 +44,7 @@ bool frame_is_compatible(const struct frame *frame, u64 origin, u32 grace_ms)
 	return frame->digest == origin || frame->digest == origin + grace_ms;
 }
 
-/* HELLO and nodelist messages are for all nodes, even those that cannot interpret @dst. */
+/* Return true if the frame is for node @index. HELLO and nodelist packets are for all nodes. */
 bool frame_is_for(const struct frame *frame, u32 index, bool compatible)
 {
 	if (frame->data[0] == CMAN_MSG_HELLO || frame->data[0] == CMAN_MSG_NODELIST)

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-only */
 /*
  * Framing of protocol packets in the CPG group. CPG delivers every message to all nodes, so the
- * frame names its recipients. Corosync itself identifies the sender.
+ * frame lists its recipients. Corosync itself identifies the sender.
  */
 #ifndef COROSYNCD_FRAME_H
 #define COROSYNCD_FRAME_H
@@ -13,7 +13,7 @@
 #define FRAME_HEADER_LEN	32
 #define FRAME_MAX		(FRAME_HEADER_LEN + CMAN_MSG_MAX)
 
-/* The daemon's own packet type, followed by the digest of the nodelist that the sender wants. */
+/* Type of the packet that announces the digest of the nodelist in the sender's corosync.conf. */
 #define FRAME_TARGET	0x80
 
 /*
@@ -35,7 +35,7 @@ struct frame {
 void frame_encode_header(const struct frame *frame, u8 *buf);
 /* Returns false unless @buf is a valid frame of this version. */
 bool frame_decode(struct frame *frame, const u8 *buf, size_t len);
-/* The digest is the same for all nodelists that share an origin, because indexes never change. */
+/* Return a digest that is equal for all nodelists with the same origin, and so the same indexes. */
 u64 frame_digest(const struct cman_config *config, u32 grace_ms);
 /* Return true if the sender has the same grace period and a nodelist with the same origin. */
 bool frame_is_compatible(const struct frame *frame, u64 origin, u32 grace_ms);

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: GPL-2.0-only */
 /*
- * Rules for which nodes are reachable through corosync. Pure.
+ * Rules for which nodes are reachable through corosync. They do no I/O.
  *
  * A node that is in the ring but whose daemon has died is not lost: its kernel has suspended the
  * cluster, and a new daemon may continue the incarnation.
@@ -13,7 +13,7 @@
 /* Why a daemon left the CPG group. */
 enum ring_leave_reason {
 	RING_PROC_DOWN,		/* only the process has died */
-	RING_LEFT,		/* it left on purpose: the incarnation has ended */
+	RING_LEFT,		/* the daemon left because the incarnation ended */
 	RING_NODE_DOWN,
 };
 
@@ -35,14 +35,14 @@ cman_set ring_lost_nodes(const struct cman_config *config, const u32 *members, s
  * given local message is older, and may have been queued for arbitrarily long.
  */
 struct loopback {
-	u64 sent;		/* local messages since the group was joined */
+	u64 sent;		/* local messages sent since the group was joined */
 	u64 returned;
-	u64 barrier;		/* messages before this local one are stale */
+	u64 barrier;		/* value of @returned at which delivery is current */
 	u32 missed_ticks;	/* heartbeats since the last loopback */
-	u32 limit;		/* missed ticks that indicate a stall */
+	u32 limit;		/* value of @missed_ticks that indicates a stall */
 };
 
-/* Call after joining the group, with no message in flight. */
+/* Reset @lb. Call after joining the group, with no message in flight. */
 void loopback_init(struct loopback *lb, u32 limit);
 /* Treat all messages sent so far, by any node, as stale. */
 void loopback_set_barrier(struct loopback *lb);

@@ -26,7 +26,7 @@
 
 enum { EXIT_USAGE = 2 };
 
-/* In the order in which they are served. */
+/* Indexes into the poll set, in the order in which they are served. */
 enum {
 	FD_SIGNALS, FD_BRIDGE, FD_CPG, FD_QUORUM, FD_CFG, FD_TIMER, FD_COUNT
 };
@@ -50,7 +50,7 @@ static u64 get_time_ms(void *arg)
 	return now_ms();
 }
 
-/* The values identify incarnations and serve as challenges, so they must be unpredictable. */
+/* Return an unpredictable value, as cluster UUIDs and challenges require. */
 static u64 get_random(void *arg)
 {
 	u64 value;
@@ -123,7 +123,7 @@ static void prefault_stack(void)
 	explicit_bzero(stack, sizeof(stack));
 }
 
-/* Freed memory stays in the process, and stays locked. */
+/* Grow the heap in advance, and keep malloc() from returning that memory to the kernel. */
 static void prefault_heap(void)
 {
 	char *heap;
@@ -150,7 +150,7 @@ static int open_timer(void)
 	return fd;
 }
 
-/* Report how late the tick is. Missed heartbeats are not made up. */
+/* Run the heartbeat and tell the node how late it is. Missed heartbeats are skipped. */
 static void on_timer(int fd)
 {
 	static u64 deadline;

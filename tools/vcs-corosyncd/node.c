@@ -3,7 +3,7 @@
 #include "../../cman_plugin/proto/members.h"
 #include "node_int.h"
 
-/* A node that returns to the ring within this time has not failed. */
+/* How long fencing is delayed after corosync regains quorum, so that nodes can return. */
 #define REJOIN_MS	(HEARTBEAT_MS * DEAD_THRESHOLD)
 
 void node_init(struct node *node, const struct node_env *env)
@@ -113,7 +113,7 @@ void node_tick(struct node *node, u32 late_ms)
 
 	if (node->phase == NODE_UNCLAIMED) {
 		node_claim(node);
-		/* The kernel repeats its pending submits, some of which may be decided already. */
+		/* Read the resent submits now, because some may already be decided. */
 		if (node->phase == NODE_ACTIVE)
 			node_dispatch(node);
 	} else if (!node_check_result(node, vcs_bridge_ping(node->bridge), "PING")) {
@@ -121,7 +121,7 @@ void node_tick(struct node *node, u32 late_ms)
 		return;
 	}
 	node_start(node);
-	/* The last SUBMIT packet may have been lost. */
+	/* Allow another SUBMIT packet, in case the last one was lost. */
 	node->submit_in_flight = false;
 	node_save_nodelist(node);
 	node_step(node, &event);
@@ -137,7 +137,7 @@ static void on_join(struct vcs_bridge *bridge, uint64_t seq,
 
 	(void)bridge;
 	(void)seq;
-	/* A previous daemon has already started this join. */
+	/* Ignore a join that a previous daemon has already started. */
 	if (node->phase != NODE_IDLE || incarnation != node->incarnation)
 		return;
 	scnprintf(node->options, sizeof(node->options), "%s", options);

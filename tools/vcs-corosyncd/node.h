@@ -27,18 +27,18 @@ struct node_env {
 	void (*send)(void *arg, const struct node *node, cman_set dst, const u8 *data, size_t len);
 	u64 (*now_ms)(void *arg);
 	u64 (*random)(void *arg);
-	/* Returns false if corosync is not available yet. */
+	/* Read corosync's configuration. Returns false if corosync is not available yet. */
 	bool (*conf)(void *arg, struct corosync_conf *conf);
 	/* Get a node's corosync address. @addr is unchanged if there is none. */
 	void (*address)(void *arg, u32 nodeid, struct sockaddr_storage *addr);
 	/* Read the nodelist file. Returns its length or a negative errno. */
 	int (*load)(void *arg, u8 *data, size_t max);
-	/* Start replacing that file. saved() returns -EINPROGRESS, then 0 or a negative errno. */
+	/* Start writing the nodelist file. saved() returns -EINPROGRESS, then 0 or -errno. */
 	void (*save)(void *arg, const u8 *data, size_t len);
 	int (*saved)(void *arg);
-	const char *file;	/* its path, for log messages */
+	const char *file;	/* path of the nodelist file, for log messages */
 	void (*log)(void *arg, const char *text);
-	/* The cluster was claimed, so packets that were sent earlier must be discarded. */
+	/* Called after each claim, to discard the packets that were sent before it. */
 	void (*claimed)(void *arg);
 	void *arg;
 };
@@ -47,7 +47,7 @@ enum node_phase {
 	NODE_UNCLAIMED,
 	NODE_IDLE,		/* claimed, but the protocol has not started */
 	NODE_ACTIVE,
-	NODE_ENDED,		/* until the kernel has noticed */
+	NODE_ENDED,		/* the incarnation has ended; waiting for the kernel */
 };
 
 /* An agreed message that the kernel has submitted. */
@@ -61,10 +61,10 @@ struct node_submit {
 /* The state of writing the nodelist to disk. */
 struct nodelist_save {
 	bool in_progress;
-	u64 digest;		/* of the nodelist in the current or last write */
-	bool done;		/* since the last claim */
+	u64 digest;		/* digest of the nodelist in the latest write */
+	bool done;		/* the nodelist was stored since the last claim */
 	u64 retry_ms;
-	int err;		/* of the last write */
+	int err;		/* result of the last write */
 };
 
 /* The state of synchronizing the nodelist with corosync.conf. */
@@ -76,8 +76,8 @@ struct nodelist_sync {
 		u64 digest;
 		u64 until_ms;
 	} targets[CMAN_NODES_MAX];
-	cman_set quorate;	/* from each node's last HELLO; tracked only by a new node */
-	u64 refuse_ms;		/* when a join fails because the members' nodelist differs */
+	cman_set quorate;	/* nodes whose last HELLO reported quorum */
+	u64 refuse_ms;		/* when to fail the join for a nodelist mismatch, or 0 */
 };
 
 struct node {
@@ -87,7 +87,7 @@ struct node {
 	bool error_logged;	/* a failed claim was logged */
 	bool reclaiming;	/* NODE_UNCLAIMED, but the incarnation continues */
 
-	/* From the claim. */
+	/* Information that the kernel provides with the claim and its requests. */
 	u64 incarnation;
 	u32 grace_ms;
 	struct vcs_join_info join_info;
@@ -96,20 +96,20 @@ struct node {
 	u64 leave_seq;		/* 0 unless the kernel has requested a leave */
 	bool closing;		/* the kernel is leaving and accepts no more decisions */
 
-	/* The kernel's state. */
+	/* The daemon's copy of the kernel's state. */
 	struct vcs_uuid uuid;
 	u64 generation;		/* 0 if there is no view */
 	u64 position;
 	bool suspended;
-	u64 suspended_until_ms;	/* resume by then, even without quorum */
-	u32 nr_missing_msgs;	/* from the last decision, not yet delivered */
+	u64 suspended_until_ms;	/* deadline for resuming, even without quorum */
+	u32 nr_missing_msgs;	/* undelivered messages of the last decision */
 	bool missing_view;
 
 	/* Quorum according to the protocol and to corosync, and as reported to the kernel. */
 	bool quorate;
 	bool corosync_quorate;
 	u64 last_loopback_ms;	/* when corosync last delivered a local message */
-	u64 may_fence_ms;	/* fencing is allowed from then on, if corosync stays healthy */
+	u64 may_fence_ms;	/* earliest time at which this node may fence */
 	bool reported_quorate;
 	u64 reported_generation;	/* 0 if nothing was reported for this view */
 	char reason[VCS_REASON_MAX + 1];
@@ -120,7 +120,7 @@ struct node {
 	char last_status[NODE_LINE_MAX];	/* the last log message about the nodelist */
 	bool grace_mismatch_logged;	/* @last_status reports a grace= mismatch */
 
-	/* By nodelist index. Looked up when a node first appears in a view after the claim. */
+	/* Node addresses by nodelist index, looked up when a node first appears in a view. */
 	struct sockaddr_storage addrs[CMAN_NODES_MAX];
 	struct cman_sm sm;
 	struct cman_actions actions;
@@ -157,21 +157,21 @@ struct node {
 extern const struct vcs_bridge_ops node_ops;
 
 void node_init(struct node *node, const struct node_env *env);
-/* Call every HEARTBEAT_MS. */
+/* Run the periodic work. Call every HEARTBEAT_MS; @late_ms is how late the call is. */
 void node_tick(struct node *node, u32 late_ms);
 /* Process a raw CPG message. */
 void node_packet(struct node *node, u32 nodeid, const void *data, size_t len);
-/* Call when the bridge's descriptor is readable. */
+/* Handle the kernel's requests. Call when the bridge's descriptor is readable. */
 void node_dispatch(struct node *node);
 /* Report nodes that corosync cannot reach. */
 void node_lost(struct node *node, cman_set nodes);
 /*
- * Call after all ready events have been processed. Decisions are made only here, so that each one
- * covers as much as possible. Returns the time in ms after which to call it again, or -1 if there
- * is nothing to do until the next event.
+ * Make the pending decisions. Call after all ready events have been processed, so that each
+ * decision covers as much as possible. Returns the time in ms after which to call it again, or -1
+ * if there is nothing to do until the next event.
  */
 int node_flush(struct node *node);
-/* Corosync's nodelist may have changed. */
+/* Notify the node that corosync has reloaded its configuration. */
 void node_reloaded(struct node *node);
 void node_corosync_quorate(struct node *node, bool quorate);
 bool node_is_active(const struct node *node);

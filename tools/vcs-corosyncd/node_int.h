@@ -16,7 +16,7 @@ static inline struct node_submit *node_submit_at(struct node *node, u32 n)
 /* bridge.c */
 __attribute__((format(printf, 2, 3)))
 void node_log(struct node *node, const char *fmt, ...);
-/* Drop the claim. The next tick reclaims the cluster and continues from the checkpoint. */
+/* Drop the claim. The next node_tick() reclaims the cluster and restores the checkpoint. */
 void node_abort(struct node *node, const char *what);
 /* Handle the result of a bridge call. Returns false if the claim is lost. */
 bool node_check_result(struct node *node, int ret, const char *what);
@@ -44,7 +44,7 @@ int node_step(struct node *node, struct cman_event *event);
 /* nodelist.c */
 bool node_load_nodelist(struct node *node, struct cman_config *config);
 void node_save_nodelist(struct node *node);
-/* Returns false if the protocol must not see the packet. */
+/* Check a packet for a nodelist mismatch. Returns false if the packet must be dropped. */
 bool node_filter_packet(struct node *node, u32 nodeid, const struct frame *frame, bool compatible);
 void node_sync_nodelist(struct node *node);
 void node_receive_target(struct node *node, u32 nodeid, const struct frame *frame);

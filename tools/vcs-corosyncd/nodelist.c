@@ -11,10 +11,10 @@
 #include "../../cman_plugin/proto/members.h"
 #include "node_int.h"
 
-/* Lifetime of an announcement, and settling time after a reload, which takes many steps. */
+/* How long a target announcement is valid, and the delay before each attempt at a change. */
 #define PERIOD_MS	1000
 #define RETRY_MS	1000
-/* Members send their nodelist, or announce their target, with every heartbeat. */
+/* How long a joining node waits for a usable nodelist before the join fails. */
 #define REFUSE_MS	(HEARTBEAT_MS * DEAD_THRESHOLD)
 
 /* Log a message unless it repeats the previous one from this function. */
@@ -50,7 +50,7 @@ static bool fail_join_bad_file(struct node *node, int err, const char *what)
 	return false;
 }
 
-/* Initialize the protocol with the stored nodelist, if any. On false, the join has failed. */
+/* Initialize the protocol with the stored nodelist, if any. Returns false if the join failed. */
 bool node_load_nodelist(struct node *node, struct cman_config *config)
 {
 	u8 file[NODELIST_FILE_MAX];
@@ -67,7 +67,7 @@ bool node_load_nodelist(struct node *node, struct cman_config *config)
 	if (cman_index(&config->nodes, config->nodeid) == CMAN_NO_INDEX)
 		return fail_join_bad_file(node, -EINVAL, "the local node ID is not listed");
 	node_init_sm(node, config);
-	/* The last write may be incomplete, so a member writes the file again. */
+	/* Do not report the version as stored yet, because the last write may be incomplete. */
 	node->sm.reconfig.stored = 1;
 	node_log(node, "starting with nodelist version %llu from %s", config->nodes.version,
 		 node->env.file);
@@ -91,7 +91,7 @@ static void save_complete(struct node *node, int err)
 	report_stored(node, node->sm.config.nodes.version);
 }
 
-/* Called on every heartbeat. Only a nodelist from a view is stored, or (T3) a removal notice. */
+/* Store the nodelist if it has changed and this node is a member or (T3) has been removed. */
 void node_save_nodelist(struct node *node)
 {
 	const struct cman_sm *sm = &node->sm;
@@ -131,8 +131,8 @@ static void note_quorate(struct node *node, u32 nodeid, bool quorate)
 }
 
 /*
- * An inquorate node may have an old nodelist. If that lacks a node from corosync.conf, a cluster
- * formed with it might fail to fence that node.
+ * Return true if this node may adopt @nodes. Reject an inquorate node's nodelist that lacks a node
+ * from corosync.conf: it may be old, and a cluster formed with it might fail to fence that node.
  */
 static bool may_adopt(struct node *node, u32 nodeid, const struct cman_nodelist *nodes)
 {
@@ -146,7 +146,7 @@ static bool may_adopt(struct node *node, u32 nodeid, const struct cman_nodelist 
 	return false;
 }
 
-/* A new node received a nodelist. If the origin is the same, the protocol adopts it by itself. */
+/* Adopt a received nodelist on a new node. The protocol handles one with the same origin itself. */
 static void adopt_nodelist(struct node *node, u32 nodeid, const struct cman_msg *msg)
 {
 	struct cman_reader r = { .p = msg->value, .len = msg->value_len };
@@ -155,7 +155,7 @@ static void adopt_nodelist(struct node *node, u32 nodeid, const struct cman_msg 
 	if (!cman_nodelist_decode(&r, &config.nodes) || !may_adopt(node, nodeid, &config.nodes))
 		return;
 	if (config.nodes.origin != cman_origin(&node->sm)) {
-		/* P5: a cluster may rely on a reply that this node has already sent. */
+		/* P5: keep the nodelist if a cluster may rely on a reply from this node. */
 		if (node->sm.join.nr_responses)
 			return;
 		node_init_sm(node, &config);
@@ -178,8 +178,9 @@ static void send_nodelist(struct node *node)
 }
 
 /*
- * A new node has a different nodelist. It forms no cluster while it receives heartbeats from this
- * node (P9). So if it is not listed, it need not prevent this node from forming the cluster.
+ * Send the nodelist to a new node that has a different one. Returns false to drop that node's
+ * packet. A new node forms no cluster while it receives heartbeats from this node (P9), so if it is
+ * not in the nodelist, it can safely be ignored.
  */
 static bool handle_new_node(struct node *node, u32 nodeid)
 {
@@ -190,11 +191,11 @@ static bool handle_new_node(struct node *node, u32 nodeid)
 		return false;
 	if (nodes->version)
 		send_nodelist(node);
-	/* A member would reject the node for the nodelist that it is about to replace. */
+	/* A member drops the packet, or it would reject the node for its outdated nodelist. */
 	return node->sm.role != CMAN_ROLE_MEMBER && (cman_eligible_nodes(nodes) & cman_bit(index));
 }
 
-/* A quorate cluster with another nodelist will not admit this node, and may not know it. */
+/* Fail the join after REFUSE_MS, because a quorate cluster has a different nodelist. */
 static void handle_quorate_cluster(struct node *node, u32 nodeid)
 {
 	u64 now = node->env.now_ms(node->env.arg);
@@ -214,7 +215,7 @@ static void handle_quorate_cluster(struct node *node, u32 nodeid)
 	node_fail_join(node, -EINVAL, reason);
 }
 
-/* Only the peer's heartbeats arrive. Treat it as absent, or every ballot would wait for it. */
+/* Log a grace= mismatch and drop the packet, or every ballot would wait for that peer. */
 static bool handle_grace_mismatch(struct node *node, u32 nodeid)
 {
 	if (!node->grace_mismatch_logged)
@@ -275,7 +276,7 @@ static bool log_wait_for(struct node *node, cman_set nodes, const char *what)
 void node_reloaded(struct node *node)
 {
 	node->sync.known = false;
-	/* A change that is stuck on one disk may need every member, so test the disk first. */
+	/* Store the nodelist again, to detect a failed disk before a change depends on it. */
 	node->save.done = false;
 }
 
@@ -338,7 +339,7 @@ static cman_set removed_nodes(const struct cman_sm *sm)
 	return sm->all & ~cman_eligible_nodes(&sm->config.nodes);
 }
 
-/* T3: the kernel would admit these nodes, so no fence is pending for them. */
+/* T3: return the removed nodes with no pending fence, which are those the kernel would admit. */
 static cman_set removable_nodes(struct node *node)
 {
 	const struct cman_sm *sm = &node->sm;
@@ -382,7 +383,7 @@ static void log_proposal_result(struct node *node, int err)
 				"check the votes and two_node");
 }
 
-/* Called when all members have the same target. */
+/* Propose the next nodelist. Called when all members have the same target. */
 static void start_change(struct node *node)
 {
 	const struct cman_sm *sm = &node->sm;
@@ -442,7 +443,7 @@ static void try_change(struct node *node)
 		start_change(node);
 }
 
-/* Called on every heartbeat. */
+/* Move the cluster's nodelist towards that of corosync.conf. Called on every heartbeat. */
 void node_sync_nodelist(struct node *node)
 {
 	struct nodelist_sync *list = &node->sync;

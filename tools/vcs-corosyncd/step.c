@@ -26,15 +26,15 @@ static bool loopback_timed_out(const struct node *node, u64 now)
 }
 
 /*
- * If corosync is inquorate, absent or stalled, the local node is probably the isolated one. It must
- * not fence the other nodes, which may be healthy.
+ * Return true if this node may be the isolated one, because corosync is inquorate, absent or
+ * stalled. It must then not fence the other nodes, which may be healthy.
  */
 static bool may_be_isolated(const struct node *node, u64 now)
 {
 	return !node->corosync_quorate || loopback_timed_out(node, now) || now < node->may_fence_ms;
 }
 
-/* After a stall, allow one heartbeat for the delayed messages of other nodes to arrive. */
+/* Record a looped-back message. After a stall, delay fencing until late messages can arrive. */
 void node_note_loopback(struct node *node)
 {
 	u64 now = node->env.now_ms(node->env.arg);
@@ -44,7 +44,7 @@ void node_note_loopback(struct node *node)
 	node->last_loopback_ms = now;
 }
 
-/* Returns the protocol's result for events that have one, such as CMAN_EV_SUBMIT. */
+/* Process one event. Returns the protocol's result for events such as CMAN_EV_SUBMIT. */
 static int step_once(struct node *node, struct cman_event *event)
 {
 	struct cman_checkpoint_mark mark;
@@ -115,7 +115,7 @@ static void submit_msgs(struct node *node)
 		submit = node_submit_at(node, node->nr_given);
 		event.submit.data = submit->data;
 		event.submit.len = submit->len;
-		/* Count it first, because it may be delivered within this step. */
+		/* Count the message first, because this step may already deliver it. */
 		node->nr_given++;
 		if (node_step(node, &event)) {
 			node->nr_given--;
@@ -135,7 +135,7 @@ int node_flush(struct node *node)
 	wait_ms = node_batch_wait_ms(node);
 	if (wait_ms)
 		return wait_ms;
-	/* Each event makes at most one decision, which may free space for more messages. */
+	/* Repeat while decisions are made: each may free space for more messages. */
 	do {
 		slot = node->sm.paxos.slot;
 		submit_msgs(node);

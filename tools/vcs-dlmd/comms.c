@@ -9,7 +9,7 @@
 #include "dlm.h"
 #include "port_filter.h"
 
-#define MEMBERS_MAX	1024	/* in a view */
+#define MEMBERS_MAX	1024	/* maximum number of members in a view */
 #define FENCED_MAX	VCS_GROUP_MEMBERS_MAX
 
 struct member {
@@ -20,7 +20,7 @@ struct member {
 
 struct view {
 	uint32_t state;
-	uint64_t local;		/* incarnation */
+	uint64_t local;		/* incarnation of the local node */
 	size_t nr;
 	struct member members[MEMBERS_MAX];
 };
@@ -90,7 +90,7 @@ static int query_core(enum vcs_cmd cmd, vcs_message_fn fn, struct view *view)
 					 vcs_client_call(client, fn, view);
 }
 
-/* Returns false if the query fails; the caller must then change nothing. */
+/* Read the current view from the core. Returns false, leaving @view unusable, on failure. */
 static bool get_view(struct view *view)
 {
 	int ret = query_core(VCS_CMD_GET_CLUSTER, on_cluster, view);
@@ -99,7 +99,7 @@ static bool get_view(struct view *view)
 		view->state = VCS_CLUSTER_LEFT;
 		return true;
 	}
-	/* A cluster that was left still reports its last view. */
+	/* Skip the members after a leave, because the core still reports the last view. */
 	if (!ret && view->state == VCS_CLUSTER_LEFT)
 		return true;
 	if (!ret)
@@ -146,7 +146,7 @@ static void del_departed_locked(const struct view *view)
 			del_comm_locked(m);
 }
 
-/* Returns false if the caller must retry later. Each problem is logged only once. */
+/* Add a node's address to the DLM. Returns false if the caller must retry later. */
 static bool add_comm_locked(const struct member *member, bool local)
 {
 	struct member *m = find_comm_locked(member->nodeid);
@@ -194,7 +194,7 @@ static bool comms_sync_locked(void)
 
 	view.nr = 0;
 	in_sync = false;
-	/* The DLM must not lose its own address while it has a lockspace. */
+	/* After a leave, keep the addresses for as long as the DLM has a lockspace. */
 	return get_view(&view) && (view.state != VCS_CLUSTER_LEFT || !dlm_has_lockspaces()) &&
 	       apply_view_locked(&view);
 }
@@ -231,8 +231,9 @@ static bool has_members_locked(const struct vcs_group_change *change)
 }
 
 /*
- * Nodes are added only from the view. A member of @change may have failed since, and adding it
- * again would make the DLM request the replay of a journal whose ID it has lost.
+ * Take missing addresses from the view, never from @change. A member of @change may have failed
+ * since, and adding it again would make the DLM request the replay of a journal whose ID it has
+ * lost.
  */
 bool comms_ensure_members(const struct vcs_group_change *change)
 {

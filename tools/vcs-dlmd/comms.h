@@ -6,13 +6,13 @@
 #include <libvcs.h>
 #include "handover.h"
 
-/* @is_used returns true if a lockspace still needs an incarnation. Failures are logged. */
+/* Connect to the core. @is_used must return true while a lockspace needs an incarnation. */
 bool comms_init(const char *cluster, bool (*is_used)(uint64_t incarnation));
-/* Apply the current view. Returns false unless the local node is a member with a known address. */
+/* Update the addresses from the view. Returns true if the local node's address is configured. */
 bool comms_sync(void);
 /* Repeat comms_sync() if it was incomplete, for example because a lockspace still used a node. */
 void comms_sync_if_needed(void);
-/* The DLM needs the addresses of all members before a lockspace starts. Retry on false. */
+/* Add the addresses of all members of @change. Returns false if the caller must retry. */
 bool comms_ensure_members(const struct vcs_group_change *change);
 /*
  * Remove a fenced incarnation, even if it is still in the view. The missing address is how the DLM
@@ -23,7 +23,7 @@ bool comms_remove_fenced(uint32_t nodeid, uint64_t incarnation);
 /* Reset the DLM's messaging state for an incarnation that is in no lockspace. */
 void comms_reset_node(uint32_t nodeid, uint64_t incarnation);
 
-/* For the handover: block all changes until comms_resume(). */
+/* Block all address changes until comms_resume(). Used during a handover. */
 void comms_pause(void);
 void comms_resume(void);
 void comms_transfer(struct handover *h);

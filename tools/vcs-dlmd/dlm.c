@@ -113,7 +113,7 @@ bool dlm_has_lockspaces(void)
 
 uint32_t dlm_ls_global_id(const char *ls_name)
 {
-	/* ID 0 marks a lockspace that was never started. */
+	/* Avoid ID 0, which marks a lockspace that was never started. */
 	return crc32(0, (const Bytef *)ls_name, strlen(ls_name)) ?: 1;
 }
 
@@ -126,7 +126,7 @@ bool dlm_ls_is_new(const char *ls_name)
 	return *text && !strtoul(text, NULL, 10);
 }
 
-/* The lockspace may disappear at any time. Fails only if it still exists after an error. */
+/* Write a sysfs attribute of the lockspace. Also succeeds if the lockspace has disappeared. */
 static bool ls_write_attr(const char *ls_name, const char *file, int64_t number)
 {
 	char path[PATH_LEN];
@@ -153,7 +153,7 @@ static void member_path(char *path, const char *ls_name, uint32_t nodeid)
 	snprintf(path, PATH_LEN, SPACES "/%s/nodes/%" PRIu32, ls_name, nodeid);
 }
 
-/* Before Linux 6.13, the DLM does not derive the node ID from the directory name. */
+/* Create a member's directory and write its node ID, which Linux before 6.13 requires. */
 static bool create_member(const char *path, uint32_t nodeid)
 {
 	return configfs_mkdir(path) && sysfs_write_int(nodeid, path, "nodeid");
@@ -171,9 +171,9 @@ find_member(const struct dlm_members *list, uint32_t nodeid)
 }
 
 /*
- * Since Linux 6.18, the DLM has to see the member's directory being removed, and it loses that
- * event if it is stopped right afterwards. Repeat the removal in every recovery that reports the
- * departure.
+ * Remove @m unless it is in @new_members. Create its directory first: since Linux 6.18, the DLM has
+ * to see the removal, and loses that event if it is stopped right afterwards. The removal is
+ * therefore repeated in every recovery that reports the departure.
  */
 static bool remove_member(const char *ls_name, const struct dlm_members *new_members,
 			  const struct vcs_group_member *m)
@@ -193,8 +193,8 @@ static bool remove_member(const char *ls_name, const struct dlm_members *new_mem
 }
 
 /*
- * A continuing member must not be recreated, or the DLM would drop its locks. A remote member that
- * has left and rejoined in the meantime must be recreated.
+ * Create the entry of a new member, or recreate that of a remote member that has left and rejoined.
+ * Leave a continuing member alone, or the DLM would drop its locks.
  */
 static bool set_member(const char *ls_name, const struct dlm_members *old_members,
 		       const struct vcs_group_member *m, bool local)

@@ -12,11 +12,11 @@
 
 typedef void (*dlm_ls_fn)(const char *name, void *arg);
 
-/* Call at startup, with no lockspace in use. @cluster is the name given to "mkfs.gfs2 -t". */
+/* Configure the DLM at startup, with no lockspace in use. @cluster is as in "mkfs.gfs2 -t". */
 bool dlm_init_cluster(const char *cluster);
 bool dlm_cluster_name_is(const char *cluster);
 
-/* No lockspace can be created until the local node has been added. */
+/* Add a node's address. No lockspace can be created until the local node has been added. */
 bool dlm_add_comm(uint32_t nodeid, const struct sockaddr_storage *addr, bool local);
 void dlm_del_comm(uint32_t nodeid);
 
@@ -28,7 +28,7 @@ bool dlm_ls_is_new(const char *ls_name);
 /* The cluster-wide ID that identifies the lockspace in DLM messages and plock requests. */
 uint32_t dlm_ls_global_id(const char *ls_name);
 
-/* Stop granting locks, after the requests in progress. On failure, grants may continue. */
+/* Stop granting locks once the requests in progress complete. On failure, grants may continue. */
 bool dlm_ls_stop(const char *ls_name);
 
 struct dlm_members {
@@ -43,7 +43,7 @@ bool dlm_ls_start(const char *ls_name, const struct dlm_members *old_members,
 enum dlm_progress {
 	DLM_PINGING_MEMBERS,	/* departed members are already removed */
 	DLM_RECOVERING,
-	DLM_RECOVERED,		/* on this node */
+	DLM_RECOVERED,		/* recovery is complete on this node */
 };
 
 enum dlm_progress dlm_ls_progress(const char *ls_name);
@@ -52,13 +52,13 @@ enum dlm_progress dlm_ls_progress(const char *ls_name);
  * Call this exactly once for each wait, or the next wait ends immediately.
  */
 void dlm_ls_event_done(const char *ls_name, int err);
-/* A lockspace has members in configfs from dlm_ls_start() until this call. */
+/* Remove the lockspace and its members from configfs. */
 void dlm_ls_clear_members(const char *ls_name);
 bool dlm_ls_has_members(const char *ls_name);
 
 /*
- * Since Linux 6.18, the DLM can make the other members recover the journal of a node that leaves
- * the lockspace but stays in the cluster. @nodeid must be a member.
+ * Return true if the DLM (Linux 6.18 and later) can make the other members recover the journal of a
+ * node that leaves the lockspace but stays in the cluster. @nodeid must be a member.
  */
 bool dlm_has_release_recover(const char *ls_name, uint32_t nodeid);
 

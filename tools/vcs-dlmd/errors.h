@@ -11,7 +11,7 @@
  * process knew the granted POSIX locks, so the core evicts the node and reboots it.
  */
 _Noreturn void fatal_error(const char *name, const char *reason);
-/* Log an error to the kernel log too, where administrators look when a mount fails or hangs. */
+/* Log an error, and copy it to the kernel log, where administrators look if a mount fails. */
 __attribute__((format(printf, 1, 2)))
 void log_kmsg_error(const char *fmt, ...);
 

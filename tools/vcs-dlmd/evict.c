@@ -14,7 +14,7 @@ struct view {
 	size_t nr;
 	uint64_t victims;	/* subset of @nodes to evict */
 	uint64_t members;
-	uint32_t votes;		/* of the cluster members that would remain */
+	uint32_t votes;		/* votes of the members that would remain */
 	uint32_t quorum;
 	uint32_t timeout_ms;
 	uint64_t suspects, lossy;
@@ -119,7 +119,7 @@ static void request_fence(const struct link *node, const char *reason)
 		log_text(LOG_ERR, "%s", vcs_client_error(client)->text);
 }
 
-/* Return the nodes to evict to resolve @to_resolve, or 0 if the rest would lose quorum. */
+/* Return the nodes to evict for the bad links in @to_resolve, or 0 if quorum would be lost. */
 static uint64_t choose_victims(struct view *view, const uint64_t *broken,
 			       const uint64_t *to_resolve)
 {
@@ -129,10 +129,10 @@ static uint64_t choose_victims(struct view *view, const uint64_t *broken,
 
 	if (keeps_quorum(view, victims))
 		return victims;
-	/* A lossy link still makes some progress, so do not sacrifice a healthy node for it. */
+	/* Do not evict a healthy node instead of a lossy one, which still makes some progress. */
 	if (victims & view->lossy)
 		return 0;
-	/* Evict the opposite ends instead, unless both ends of a link were chosen. */
+	/* Evict the other end of each link instead, unless both ends of a link are victims. */
 	for (i = 0; i < view->nr; i++)
 		if ((victims & BIT(i)) && (to_resolve[i] & victims))
 			return 0;
@@ -140,13 +140,13 @@ static uint64_t choose_victims(struct view *view, const uint64_t *broken,
 	return keeps_quorum(view, victims) ? victims : 0;
 }
 
-/* If a node has already dropped out of the cluster, its removal may resolve the problem. */
+/* Return true if all nodes are still cluster members. If not, a fence may be unnecessary. */
 static bool all_are_members(const struct view *view)
 {
 	return view->members == UINT64_MAX >> (GROUP_NODES_MAX - view->nr);
 }
 
-/* The first surviving node requests the fences. */
+/* Request the fences of @victims if the local node is the first surviving node. */
 static void fence_victims(const struct view *view, size_t local, uint64_t victims,
 			  const char *reason)
 {
@@ -190,7 +190,7 @@ void evict_deadlocked(const struct link *nodes, size_t nr, size_t local, size_t 
 
 	if (!query_cluster(&view) || !keeps_quorum(&view, BIT(index)) || !all_are_members(&view))
 		return;
-	/* No other member uses the DLM, and a node cannot request its own fence. */
+	/* A node cannot request its own fence, so the only DLM node exits to force a reboot. */
 	if (nr == 1)
 		fatal_error(cluster, reason);
 	fence_victims(&view, local, BIT(index), reason);

@@ -13,13 +13,13 @@ bool evict_init(const char *cluster);
 /* Return the cluster's callback timeout, or UINT32_MAX if it is unknown. */
 uint32_t evict_timeout_ms(void);
 /*
- * Every node in @nodes calls this with the same sets; see partition_choose_victims(). One node then
- * requests the fences, unless the survivors would lose quorum. @local is the index of the local
- * node, and @lossy contains both ends of every link that loses packets.
+ * Evict nodes to resolve broken links, unless the survivors would lose quorum. Every node in @nodes
+ * calls this with the same sets (see partition_choose_victims()), and one requests the fences.
+ * @local is the index of the local node, and @lossy contains both ends of every lossy link.
  */
 void evict_partitioned(const struct link *nodes, size_t nr, size_t local, const uint64_t *broken,
 		       const uint64_t *expired, uint64_t suspects, uint64_t lossy);
-/* Likewise for a deadlocked node at @index. The only node in @nodes exits and reboots. */
+/* Evict the deadlocked node at @index. If it is the only node, exit, which causes a reboot. */
 void evict_deadlocked(const struct link *nodes, size_t nr, size_t local, size_t index);
 /* Find the cluster members that are not among @nodes. */
 void evict_find_witnesses(const struct link *nodes, size_t nr, struct witnesses *witnesses);

@@ -14,7 +14,7 @@
 #include "gfs2.h"
 #include "sysfs.h"
 
-/* Three samples in a row. */
+/* A disk is hung if it completes no I/O for this long, which spans three samples. */
 #define HUNG_MS		1500
 /* The kernel's limit on groups; each lockspace needs one. */
 #define DISKS_MAX	128
@@ -23,7 +23,7 @@ enum { READS, WRITES, LOG_FLUSH, IO_KINDS };
 
 struct io_progress {
 	uint64_t completed;
-	uint64_t pending_since_ms;	/* with @completed unchanged; 0 if nothing is pending */
+	uint64_t pending_since_ms;	/* start of the wait for a completion; 0 if idle */
 };
 
 struct disk_state {
@@ -56,7 +56,7 @@ static bool io_is_hung(struct io_progress *io, uint64_t completed, bool pending,
 	return pending && now - io->pending_since_ms >= HUNG_MS;
 }
 
-/* Requests that wait in a queue, such as that of multipath without a path, are not in flight. */
+/* Return true during a log flush. This reveals I/O that multipath has queued, not submitted. */
 static bool is_flushing_log(const char *gfs2)
 {
 	static const char key[] = "sd_log_flush_lock:";
@@ -68,7 +68,7 @@ static bool is_flushing_log(const char *gfs2)
 	return line && atoi(line + strlen(key));
 }
 
-/* Reads and writes are checked separately: an array may serve one kind but not the other. */
+/* Check for a hung disk, separately for reads and writes: an array may serve only one kind. */
 static void sample_disk(struct disk_state *disk, const char *gfs2)
 {
 	struct disk_activity counters;
@@ -105,7 +105,7 @@ static void sample_filesystem(const char *name, void *arg)
 	sample_disk(&disk, gfs2);
 	current.disks[current.nr_disks++] = disk;
 
-	/* The lockspace exists until the withdrawal has released the locks. */
+	/* A withdrawn filesystem holds its locks for as long as its lockspace exists. */
 	if (gfs2_is_withdrawn(current.cluster, name))
 		note_stall(STALL_WITHDRAW);
 }

@@ -24,7 +24,7 @@ bool gfs2_exists(const char *cluster, const char *ls_name)
 }
 
 #define RETRY_MS	10
-/* During an unmount, the attributes disappear shortly before their directory. */
+/* Failed reads before an error is logged. An unmount causes a few failed reads. */
 #define QUIET_READS	100
 
 /*
@@ -144,7 +144,7 @@ enum gfs2_lock_state gfs2_check_locks(const char *cluster, const char *ls_name)
 	if (blocked == '1')
 		return withdrawn == '1' && gfs2_unblock(cluster, ls_name) ? GFS2_LOCKS_UNBLOCKED :
 									    GFS2_LOCKS_BLOCKED;
-	/* A mount blocks its locks shortly after DLM recovery, before it has a journal ID. */
+	/* A mount without a journal ID is about to block its locks, so treat it as blocked. */
 	if (gfs2_read_status(cluster, ls_name, "No Journal ID:") > 0)
 		return GFS2_LOCKS_BLOCKED;
 	return gfs2_is_ready(cluster, ls_name) && withdrawn == '0' ? GFS2_LOCKS_RECOVERED :
@@ -181,7 +181,7 @@ bool gfs2_start_replay(const char *cluster, const char *ls_name, uint32_t jid)
 {
 	char dir[PATH_LEN];
 
-	/* A spectator treats every journal ID as that of the first journal. */
+	/* Do not use a spectator mount, which treats every journal ID as the first journal's. */
 	if (!gfs2_is_ready(cluster, ls_name) ||
 	    gfs2_read_status(cluster, ls_name, "Spectator:") > 0)
 		return false;

@@ -21,7 +21,7 @@ struct disk_activity {
 };
 
 bool disk_get_activity(dev_t device, struct disk_activity *activity);
-/* GFS2 waits for a withdraw helper to isolate the disk. No helper is used, so just acknowledge. */
+/* Acknowledge a withdrawal, so that GFS2 does not wait for a helper to isolate the disk. */
 void gfs2_ack_withdraw(const char *cluster, const char *ls_name);
 
 enum gfs2_lock_state {
@@ -31,8 +31,8 @@ enum gfs2_lock_state {
 };
 
 /*
- * After DLM recovery, GFS2 blocks its locks until the journals of failed nodes are replayed. A
- * filesystem that withdraws meanwhile would stay blocked forever, so this function unblocks it.
+ * Return whether GFS2 blocks its locks, as it does after DLM recovery until the journals of failed
+ * nodes are replayed. Unblock a withdrawn filesystem, which would otherwise stay blocked forever.
  */
 enum gfs2_lock_state gfs2_check_locks(const char *cluster, const char *ls_name);
 /*
@@ -45,12 +45,12 @@ bool gfs2_mount_is_blocked(const char *cluster, const char *ls_name);
 bool gfs2_waits_for_replay(const char *cluster, const char *ls_name);
 bool gfs2_unblock(const char *cluster, const char *ls_name);
 /*
- * GFS2 freezes the glocks that it is granted while blocked, and its thaw can miss a grant that
- * arrives concurrently. Thaw again; a blocked filesystem stays blocked. Only the thread that stops
- * the lockspace may call this, because a concurrent stop would be undone.
+ * Thaw the glocks again, unless GFS2 is blocked. GFS2 freezes the glocks that it is granted while
+ * blocked, and its own thaw can miss a concurrent grant. Only the thread that stops the lockspace
+ * may call this, because a concurrent stop would be undone.
  */
 void gfs2_thaw_glocks(const char *cluster, const char *ls_name);
-/* On failure GFS2 may still use its locks. */
+/* Block GFS2's locks. Returns false on failure, in which case GFS2 may still use them. */
 bool gfs2_block(const char *cluster, const char *ls_name);
 /* Return true if GFS2 has its own journal and can replay those of other nodes. */
 bool gfs2_is_ready(const char *cluster, const char *ls_name);

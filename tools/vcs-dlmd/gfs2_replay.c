@@ -10,13 +10,13 @@
 #include "gfs2_replay.h"
 
 #define WINDOW_SIZE	(1u << 20)	/* bytes read at a time */
-#define PROBE_SIZE	(1u << 16)	/* the same while searching for the log head */
+#define PROBE_SIZE	(1u << 16)	/* bytes read at a time in the log head search */
 #define REVOKED		UINT32_MAX
 
 /* A filesystem block, and the journal position of its latest copy. */
 struct logged_block {
 	uint64_t block;
-	uint32_t at;		/* or REVOKED */
+	uint32_t at;		/* position in the journal, or REVOKED */
 };
 
 struct log_head {
@@ -66,7 +66,7 @@ static bool flush_writes(struct replay_ctx *ctx)
 	return !nr || disk->write(disk, ctx->writes, nr, ctx->layout.block_size);
 }
 
-/* Read up to @max bytes that are contiguous on disk. */
+/* Fill the window with up to @max physically contiguous bytes, starting at journal block @blk. */
 static bool read_window(struct replay_ctx *ctx, uint32_t blk, size_t max)
 {
 	uint32_t size = ctx->layout.block_size;
@@ -87,7 +87,7 @@ static bool read_window(struct replay_ctx *ctx, uint32_t blk, size_t max)
 	return false;
 }
 
-/* The result is valid until the next call. Returns NULL on an I/O error. */
+/* Return journal block @blk, which is valid until the next call, or NULL on an I/O error. */
 static void *get_block(struct replay_ctx *ctx, uint32_t blk, size_t max)
 {
 	if (blk - ctx->first >= ctx->nr && !read_window(ctx, blk, max))
@@ -220,7 +220,7 @@ static void free_copies(struct replay_ctx *ctx)
 	munmap(ctx->copies, sizeof(*ctx->copies) << ctx->copies_bits);
 }
 
-/* Scanning the log, which consists of headers and of descriptors followed by their blocks */
+/* Log scanning. The log consists of headers, and of descriptors followed by their blocks. */
 
 struct scan_ops {
 	/* Called for each logged block. Returns NULL or an error message. */

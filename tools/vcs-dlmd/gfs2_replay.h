@@ -14,7 +14,7 @@
 #include "lib/gfs2_disk.h"
 
 struct replay_stats {
-	unsigned int journals;	/* that were dirty */
+	unsigned int journals;	/* number of dirty journals that were replayed */
 	unsigned int blocks;
 };
 

@@ -16,7 +16,7 @@
 #include "lib/log.h"
 #include "handover.h"
 
-#define DRY_RUN_TIMEOUT_MS	3000	/* filesystems are blocked meanwhile */
+#define DRY_RUN_TIMEOUT_MS	3000	/* kept short, because lockspaces are paused meanwhile */
 
 static char exe_path[PATH_MAX];
 
@@ -70,7 +70,7 @@ bool handover_is_complete(struct handover *h)
 	return !h->failed && fgetc(h->file) == EOF && feof(h->file);
 }
 
-/* Kills the child on timeout. */
+/* Return true if the child exits successfully in time. On timeout, kill it. */
 static bool child_succeeds(pid_t pid)
 {
 	struct pollfd pfd = { .fd = pidfd_open(pid, 0), .events = POLLIN };
@@ -83,7 +83,7 @@ static bool child_succeeds(pid_t pid)
 	return waitpid(pid, &status, 0) == pid && WIFEXITED(status) && !WEXITSTATUS(status);
 }
 
-/* The new binary may lack a library or expect a different state format. */
+/* Return true if the new binary runs and can load the saved state. */
 static bool dry_run_succeeds(char *state, const char *cluster)
 {
 	char *const argv[] = { exe_path, "--try", state, (char *)cluster, NULL };

@@ -26,7 +26,7 @@ void handover_init(void);
 void handover_transfer(struct handover *h, void *data, size_t len);
 #define TRANSFER(h, variable) handover_transfer(h, &(variable), sizeof(variable))
 
-/* Returns false after logging an error. */
+/* Create the memory file for saving the state. Returns false after logging an error. */
 bool handover_open_save(struct handover *h);
 /*
  * Exec the installed binary, which inherits @fds, provided that it can load the state in a dry run.
@@ -34,7 +34,7 @@ bool handover_open_save(struct handover *h);
  */
 void handover_exec(struct handover *h, const char *cluster, const int *fds, size_t nr_fds);
 
-/* @fd is the descriptor that the previous daemon passed on the command line. */
+/* Prepare to load the state from @fd, which the previous daemon passed on the command line. */
 void handover_open_load(struct handover *h, int fd);
 /* Return true if every field was loaded and no data is left over. */
 bool handover_is_complete(struct handover *h);

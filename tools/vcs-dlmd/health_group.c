@@ -38,8 +38,8 @@
 #define RETRY_MS		50
 #define LEAVE_POLL_MS		5
 #define SHUTDOWN_WARN_CHECKS	10
-#define ABSENT_MS		2000	/* an unmount or a reload takes less */
-#define FROZEN_MS		2000	/* a shorter freeze is not reported */
+#define ABSENT_MS		2000	/* how long a peer's daemon may be absent unreported */
+#define FROZEN_MS		2000	/* minimum duration of a freeze that is reported */
 
 /* The group message. Sets have one bit for each member, indexed as in the current recovery. */
 struct health_report {
@@ -50,7 +50,7 @@ struct health_report {
 	uint64_t claims;	/* peers for whose link the sender claims the reset token */
 	uint64_t lossy;		/* see links_find_lossy() */
 	uint64_t suspects;	/* see links_find_suspects() */
-	uint32_t delayed_by_loss;	/* true for any of the sender's links */
+	uint32_t delayed_by_loss;	/* packet loss delays one of the sender's links */
 	uint16_t stall;		/* enum stall */
 	uint16_t stall_expired;	/* the sender's deadlock has lasted long enough for an eviction */
 };
@@ -66,18 +66,18 @@ static bool (*is_listed)(uint64_t incarnation);
 static enum stall (*local_stall)(void);
 static int wake_fd;		/* eventfd, signaled when @users changes */
 static bool should_join;
-static struct vcs_group *group;	/* NULL while not joined */
+static struct vcs_group *group;	/* NULL while not in the group */
 static struct link links[GROUP_NODES_MAX];
 static size_t nr_links, local;
-/* Nodes that left this group at since_ms, but are still in a lockspace. */
+/* Nodes that have left this group but are still in a lockspace; since_ms is when they left. */
 static struct link absent[GROUP_NODES_MAX];
 static size_t nr_absent;
 static struct health_report reports[GROUP_NODES_MAX];
 static struct health_report local_report;	/* becomes reports[local] on delivery */
-static bool reports_changed;		/* since the last report_cause() */
+static bool reports_changed;		/* a report arrived after the last report_cause() */
 static uint64_t last_report_ms;
 static uint64_t recovery_seq;		/* current or most recent recovery */
-static uint64_t unreported;		/* members that have not reported in that recovery */
+static uint64_t unreported;		/* members yet to report in @recovery_seq */
 static bool admit_on_finish;
 
 /* The first five phases are the steps of a recovery. */
@@ -115,7 +115,7 @@ static int on_stop(struct vcs_group *g, void *arg)
 	return 0;
 }
 
-/* A continuing member keeps its link state, including the address that its DLM started with. */
+/* Initialize the link to @m. A continuing member keeps its old state and address. */
 static void link_init(struct link *link, const struct vcs_group_member *m, const struct link *old)
 {
 	size_t i;
@@ -136,7 +136,7 @@ static void link_init(struct link *link, const struct vcs_group_member *m, const
 		    link->host, sizeof(link->host), NULL, 0, NI_NUMERICHOST);
 }
 
-/* This group loses a member as soon as its daemon exits; a lockspace keeps it. */
+/* Track the nodes that have left this group. They may still be members of a lockspace. */
 static void note_absent(const struct vcs_group_change *change)
 {
 	const struct vcs_group_member *m;
@@ -164,7 +164,7 @@ static int on_start(struct vcs_group *g, const struct vcs_group_change *change, 
 	nr_links = change->nr_members;
 	for (i = 0; i < nr_links; i++) {
 		link_init(&links[i], &change->members[i], old);
-		/* The previous daemon may just have used the token. */
+		/* Treat the token as in use: the previous daemon may have just used it. */
 		if (after_handover)
 			links[i].token = (struct reset_token){ TOKEN_USED, now_ms() };
 		if (change->members[i].nodeid == change->local)
@@ -214,16 +214,16 @@ static void admit_new_nodes(void)
 		set_join_status(-EHOSTUNREACH);
 	}
 	admit_on_finish = !(rejected & BIT(local));
-	/* A new node restarts its DLM sequence numbers; the local DLM may not know that. */
+	/* Reset the local DLM's state for each new node, whose sequence numbers restart. */
 	for (i = 0; i < nr_links; i++)
 		if (i != local && (new_nodes & BIT(i)) && !is_listed(links[i].incarnation))
 			comms_reset_node(links[i].nodeid, links[i].incarnation);
-	/* No lockspace uses the links to rejected nodes. */
+	/* Forget the broken links: they lead to rejected nodes, which no lockspace uses. */
 	for (i = 0; i < nr_links; i++)
 		reports[i].broken = 0;
 }
 
-/* Admit only now, when every peer has reset its DLM messaging state for the local node. */
+/* Admit the local node, now that every peer has reset its DLM messaging state for it. */
 static void on_finish(struct vcs_group *g, uint64_t finished, void *arg)
 {
 	(void)g;
@@ -310,7 +310,7 @@ static void on_message(struct vcs_group *g, uint32_t nodeid, const void *data,
 	phase = PHASE_SEND_DONE;
 }
 
-/* The node is about to reboot or leave the cluster. */
+/* Stop monitoring, because the node is about to reboot or leave the cluster. */
 static void on_evicted(struct vcs_group *g, void *arg)
 {
 	(void)g;
@@ -409,7 +409,10 @@ static uint64_t local_token_claims(void)
 	return claims;
 }
 
-/* A new node also measures loss, or a node evicted for loss would stall the others again. */
+/*
+ * Test the connections to all peers. A new node also measures packet loss, so that a node that was
+ * evicted for loss cannot rejoin and stall the others again.
+ */
 static void probe_for_recovery(void)
 {
 	struct witnesses none = { .nr = 0 };
@@ -440,7 +443,7 @@ static void advance_recovery(void)
 	own.admitted = !join_status;
 	leaving = rejoin_needed;
 	pthread_mutex_unlock(&lock);
-	/* Do not report while leaving: peers would reset their DLM state before the shutdown. */
+	/* Do not report while leaving, or peers would reset connections the DLM is closing. */
 	if (phase == PHASE_SEND_REPORT && !leaving)
 		send_report(&own, recovery_seq);
 	if (phase == PHASE_SEND_DONE && !is_transient_error(vcs_group_done(group, recovery_seq)))
@@ -474,7 +477,7 @@ static size_t most_stalled(void)
 	return worst;
 }
 
-/* A cluster member whose vcs-dlmd has exited with a filesystem mounted; 0 if there is none. */
+/* Return a member whose vcs-dlmd has exited with a filesystem mounted, or 0 if there is none. */
 static uint32_t node_without_daemon(void)
 {
 	for (size_t i = nr_absent; i--; )
@@ -508,7 +511,7 @@ static void report_cause(void)
 	reports_changed = false;
 }
 
-/* A tenth of the timeout is left for the time that it takes to detect a fault and to fence. */
+/* Return true after 90% of the timeout. The rest allows for detecting the fault and fencing. */
 static bool has_timed_out(uint64_t elapsed_ms, uint32_t timeout_ms)
 {
 	return elapsed_ms >= timeout_ms - timeout_ms / 10;
@@ -522,7 +525,7 @@ static bool any_link_is_broken(void)
 	return false;
 }
 
-/* Probe every link, since victims are chosen by count. Returns false if a recovery has begun. */
+/* Probe all links and record the results in @own. Returns false if a recovery has begun. */
 static bool check_links(struct health_report *own)
 {
 	bool was_broken = false, loss_delays_dlm = false;
@@ -534,9 +537,9 @@ static bool check_links(struct health_report *own)
 	for (i = 0; i < nr_links; i++)
 		was_broken |= !!links[i].fault;
 	evict_find_witnesses(links, nr_links, &witnesses);
-	/* The first report has to be quick; those that lead to an eviction have to be right. */
+	/* Probe quickly for the first report, and thoroughly for those that may evict a node. */
 	links_probe(links, nr_links, local, &witnesses, was_broken);
-	/* A peer that did not reply may have left or failed. */
+	/* Process group events first: a peer that did not reply may have left or failed. */
 	dispatch_group();
 	if (phase != PHASE_RUNNING)
 		return false;
@@ -571,7 +574,7 @@ static void check_filesystems(struct health_report *own)
 	enum stall stall = local_stall(), health = fs_health_sample(cluster);
 	uint64_t now = now_ms();
 
-	/* A recovery that waits for the network looks like a deadlock on a frozen node. */
+	/* Ignore an apparent deadlock while a link is broken: recovery may just be waiting. */
 	if (stall == STALL_DEADLOCK && any_link_is_broken())
 		stall = STALL_NONE;
 	if (stall != previous) {
@@ -607,15 +610,16 @@ static void run_health_check(void)
 		send_report(&own, 0);
 }
 
-/* After the last lockspace, the DLM closes its connections, and the unmount waits for that. */
+/* Return true while the DLM closes its connections after the last unmount has begun. */
 static bool dlm_is_shutting_down(void)
 {
 	return !group && !should_join && dlm_has_lockspaces();
 }
 
 /*
- * The shutdown cannot be sped up: meanwhile the DLM accepts no connection and the kernel removes no
- * node. If it times out, admit_new_nodes() on the peers cleans up at the next mount.
+ * Warn if the DLM is slow to close its connections. The daemon cannot speed this up, because the
+ * DLM accepts no connection and removes no node meanwhile. After a timeout, admit_new_nodes() on
+ * the peers cleans up at the next mount.
  */
 static void check_dlm_shutdown(void)
 {
@@ -725,7 +729,7 @@ int health_group_join_status(void)
 	return ret;
 }
 
-/* If the next daemon joined as a new node, the peers would reset their DLM sequence numbers. */
+/* Hand over the admission, or peers would see a new node and reset their DLM sequence numbers. */
 void health_group_transfer(struct handover *h)
 {
 	bool admitted = !health_group_join_status();

@@ -14,18 +14,18 @@
 #include "stall.h"
 
 /*
- * @listed returns true if an incarnation is in a local lockspace, and @stall returns why the local
- * node holds up a filesystem. Returns false after logging an error.
+ * Start the health thread. @listed returns true if an incarnation is in a local lockspace, and
+ * @stall returns why the local node stalls a filesystem. Returns false after logging an error.
  */
 bool health_group_init(const char *cluster, bool (*listed)(uint64_t incarnation),
 		       enum stall (*stall)(void));
 /* Take a reference for a lockspace. @admitted is true if the lockspace was handed over. */
 void health_group_get(bool admitted);
-/* The last put waits until the node has left the group, so that it can leave the cluster. */
+/* Drop a reference. If it is the last, wait until the node has left the group. */
 void health_group_put(void);
 /*
- * Return 0 if lockspaces may join their groups, or -EAGAIN while admission is in progress. For any
- * other error, the log names the port, the host and the remedy.
+ * Return 0 if lockspaces may join their groups, or -EAGAIN while admission is in progress. Any
+ * other error means that admission has failed; the reason has been logged.
  */
 int health_group_join_status(void);
 void health_group_transfer(struct handover *h);

@@ -264,7 +264,7 @@ void orphans_receive(struct orphans *orphans, uint64_t replaying, const void *da
 	orphans->ready |= msg->ready;
 	if (msg->jid >= 0 && msg->jid < LAYOUT_JOURNALS_MAX)
 		orphans->used |= 1ull << msg->jid;
-	/* The journal's owner has failed, and its locks would be granted before the replay ends. */
+	/* Fatal: the journal's owner has failed, so its locks would be granted mid-replay. */
 	if (!orphans->nr_unreported && replaying & ~orphans->used)
 		fatal_error(orphans->ls_name, concurrent_replay_text);
 }
@@ -287,7 +287,7 @@ bool orphans_send(struct orphans *orphans)
 	msg.jid = gfs2_get_jid(orphans->cluster, orphans->ls_name);
 	if (msg.jid == JID_UNKNOWN)
 		fatal_error(orphans->ls_name, "cannot determine the local journal ID");
-	/* That replay would not finish before other nodes are granted the locks. */
+	/* Fatal: the failed node's locks would be granted before GFS2 finishes its replay. */
 	if (gfs2_in_remote_withdraw(orphans->cluster, orphans->ls_name))
 		fatal_error(orphans->ls_name, concurrent_replay_text);
 	msg.ready = gfs2_is_ready(orphans->cluster, orphans->ls_name);
@@ -337,7 +337,7 @@ bool journal_map_announce(struct journal_map *map, struct vcs_group *group, int 
 {
 	const struct jid_msg msg = { .type = MSG_JOURNAL_ID, .journal = journal };
 
-	/* The lockspaces of LVM have no journals. */
+	/* Send nothing for a lockspace without journals, such as those of LVM. */
 	if (journal != JID_UNKNOWN && vcs_group_send(group, 0, &msg, sizeof(msg)))
 		return false;
 	map->announce_pending = false;

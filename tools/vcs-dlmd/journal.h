@@ -17,28 +17,28 @@
 #include <stdio.h>
 #include "handover.h"
 
-/* No more journals are in use than there are nodes. */
+/* A journal's bit in a 64-bit set. No more journals are in use than there are nodes. */
 #define JOURNAL_BIT(number)	(1ull << (number) % VCS_GROUP_MEMBERS_MAX)
 
 struct journal {
 	const char *cluster;
 	const char *ls_name;
 	struct vcs_group *group;
-	bool requested;			/* replay of the local journal, in this recovery */
+	bool requested;			/* this node requested a replay in this recovery */
 	unsigned int nr_requests;
 	uint64_t requested_ms;		/* time of the last request */
 	bool accepted;			/* GFS2 on another node has started the replay */
 	bool replayed;			/* another node has completed the replay */
 	uint64_t requesters;		/* members that requested a replay in this recovery */
-	/* Bitmaps of the journals that other members asked this node to replay: */
+	/* Bitmaps of the journals that other members asked this node to replay. */
 	uint64_t replaying;
 	uint64_t unsent_accepted;	/* MSG_REPLAY_ACCEPTED is pending */
 	uint64_t unsent_replayed;	/* MSG_REPLAY_DONE is pending */
-	/* The journals of all failed nodes, in the current recovery: */
+	/* Progress of replaying the journals of all failed nodes in the current recovery. */
 	uint64_t recovery_seq;
 	bool mount_blocked;		/* MSG_WAITING_FOR_ALL is pending */
 	bool has_waiters;		/* other members wait for the replay */
-	bool recovered;			/* the local GFS2 has seen all of them replayed */
+	bool recovered;			/* the local GFS2 has seen all journals replayed */
 	bool all_replayed;		/* a member has sent MSG_ALL_REPLAYED */
 };
 
@@ -53,9 +53,9 @@ bool journal_request_replay(struct journal *journal, size_t nr_members);
 bool journal_request_timed_out(const struct journal *journal);
 /* Record the journals that the local GFS2 has replayed, and those that it has skipped. */
 void journal_note_results(struct journal *journal, uint64_t replayed, uint64_t skipped);
-/* @member is the sender's index in the member list. */
+/* Handle a group message. @member is the sender's index in the member list. */
 void journal_receive(struct journal *journal, size_t member, const void *data, size_t len);
-/* Returns false if a message could not be sent; call it again later. */
+/* Send the pending messages. Returns false if the caller must retry later. */
 bool journal_send(struct journal *journal);
 /* Hand over the state that outlives a recovery. */
 void journal_transfer(struct journal *journal, struct handover *h);
@@ -75,9 +75,9 @@ struct orphans {
 	const char *cluster;
 	const char *ls_name;
 	struct vcs_group *group;
-	unsigned int journals;	/* lower bound on those known to GFS2; 0 if unknown */
+	unsigned int journals;	/* minimum number of journals GFS2 knows; 0 if unknown */
 	bool seen_excess;	/* there have been more members than @journals */
-	/* In the current recovery: */
+	/* The fields below are reset for each recovery. */
 	uint64_t recovery_seq;
 	bool jids_requested;	/* some member needs the journal IDs of all members */
 	bool jid_sent;
@@ -88,18 +88,18 @@ struct orphans {
 	bool excess_members;	/* a member has sent MSG_EXCESS_MEMBERS */
 };
 
-/* Call before joining the group, and so before GFS2 reads its index. Fails on a disk error. */
+/* Read the journal count from disk, before GFS2 reads it. Returns false on a disk error. */
 bool orphans_count_journals(struct orphans *orphans);
 void orphans_start_recovery(struct orphans *orphans, const struct vcs_group_change *change);
 /* Request the journal IDs of all members. Returns true once all have arrived. */
 bool orphans_query_jids(struct orphans *orphans);
 /* Replay every journal that no member has reported. A failure is fatal. */
 void orphans_replay(struct orphans *orphans);
-/* The same for journals that GFS2 can replay too; after an error they are left to GFS2. */
+/* Like orphans_replay(), but after an error, leave the replay to GFS2. */
 void orphans_try_replay(struct orphans *orphans);
-/* @replaying is the bitmap of journals that the local GFS2 may be replaying for other members. */
+/* Handle a group message. @replaying is the set of journals that GFS2 may be replaying locally. */
 void orphans_receive(struct orphans *orphans, uint64_t replaying, const void *data, size_t len);
-/* Returns false if a message could not be sent; call it again later. */
+/* Send the pending messages. Returns false if the caller must retry later. */
 bool orphans_send(struct orphans *orphans);
 
 /*
@@ -110,11 +110,11 @@ bool orphans_send(struct orphans *orphans);
  * every member announces its own after each mount. An ID does not change until the unmount.
  */
 struct journal_map_entry {
-	/* These three identify one mount. */
+	/* The next three fields identify one mount. */
 	uint64_t incarnation;
 	uint64_t joined_seq;
 	uint32_t nodeid;
-	int journal;		/* or JID_NONE, or JID_UNKNOWN */
+	int journal;		/* journal ID, JID_NONE or JID_UNKNOWN */
 };
 
 struct journal_map {
@@ -128,7 +128,7 @@ void journal_map_set_members(struct journal_map *map, const struct vcs_group_cha
 /* Send the local result of gfs2_get_jid(). Returns false if the call must be retried. */
 bool journal_map_announce(struct journal_map *map, struct vcs_group *group, int journal);
 void journal_map_receive(struct journal_map *map, uint32_t nodeid, const void *data, size_t len);
-/* Write "journal LOCKSPACE INCARNATION ID" for each member that has announced; -1 for none. */
+/* Print "journal LOCKSPACE INCARNATION ID" for each known ID; -1 means no journal. */
 void journal_map_show(const struct journal_map *map, const char *lockspace, FILE *out);
 
 #endif

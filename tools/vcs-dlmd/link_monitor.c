@@ -10,12 +10,12 @@
 #include "partition.h"
 #include "tcp_conn.h"
 
-#define CONNECT_TIMEOUT_MS	2000	/* a peer may stall briefly */
+#define CONNECT_TIMEOUT_MS	2000	/* long enough for a peer that stalls briefly */
 #define RECOVERED_MS		5000
-/* For late replies. Real-time load on the peer can delay a receive queue by a second. */
+/* How long to wait for late probe replies. Real-time load can delay a peer by a second. */
 #define LATE_MS		200
 #define LATE_THOROUGH_MS 1200
-/* In percent of round trips. */
+/* Packet loss thresholds, in percent of round trips. */
 #define LOSS_SIGNIFICANT 3
 #define LOSS_SEVERE	15
 
@@ -64,7 +64,7 @@ void links_probe(struct link *links, size_t nr, size_t local, struct witnesses *
 		if (i == local)
 			continue;
 		links[i].loss = node++->loss;
-		/* Under such loss, a connection test would be slow and its result random. */
+		/* Skip the connection test, which is slow and unreliable under severe loss. */
 		if (link_has_severe_loss(&links[i]))
 			links[i].reach = REACH_ALL;
 		else
@@ -137,7 +137,7 @@ uint64_t links_find_stalled(struct link *links, size_t nr, size_t local)
 	return stalled;
 }
 
-/* Request a reset of stalled connections: TCP backs off, and a firewall may have lost its state. */
+/* Return why a connection on @link is stalled, or NULL. Request a reset if one may help. */
 static const char *link_check_conns(struct link *link, int nr_conns)
 {
 	const char *reason = NULL;
@@ -146,7 +146,7 @@ static const char *link_check_conns(struct link *link, int nr_conns)
 	for (j = 0; j < nr_conns; j++) {
 		if (!conns[j].stalled || !ip_address_equal(&conns[j].peer, &link->addr))
 			continue;
-		/* Given time, TCP finds a working segment size by itself. */
+		/* Do not reset: TCP will find a working segment size by itself. */
 		if (link->reach == REACH_SMALL)
 			return link_probe_error(link);
 		link->zero_window = conns[j].zero_window;
@@ -169,7 +169,7 @@ static void link_update_state(struct link *link, const char *reason)
 	bool network_ok = !link_has_network_fault(link);
 	uint64_t now = now_ms();
 
-	/* Links are not monitored while the cluster lacks quorum, and that time does not count. */
+	/* Restart the timeout after a gap in monitoring, such as a loss of quorum. */
 	if (reason && now - link->last_ms > 2 * RECOVERED_MS)
 		link->since_ms = now;
 	if (reason)
@@ -177,7 +177,7 @@ static void link_update_state(struct link *link, const char *reason)
 	/* Do not evict a node for a link that the first reset may repair. */
 	if (network_ok && link->token.state != TOKEN_NONE && !link->token_used)
 		link->since_ms = link->last_ms;
-	/* Delay reporting a recovery, because the new connection may stall too. */
+	/* Wait before reporting the link as repaired: the new connection may stall too. */
 	if (reason == link->fault || (!reason && now - link->last_ms < RECOVERED_MS))
 		return;
 	if (reason)
@@ -186,7 +186,7 @@ static void link_update_state(struct link *link, const char *reason)
 	else
 		log_text(LOG_NOTICE, "TCP port %d of node %u (%s) is reachable again",
 			 REACH_PORT, link->nodeid, link->host);
-	/* The symptoms of a bad link vary. Only a repair restarts the timeout. */
+	/* Restart the timeout for a new fault, but not when a network fault changes symptoms. */
 	if (!link->fault || network_ok) {
 		link->since_ms = now;
 		link->token_used = false;
@@ -194,13 +194,16 @@ static void link_update_state(struct link *link, const char *reason)
 	link->fault = reason;
 }
 
-/* At the first check, the DLM may just be about to connect. */
+/* Return true if two checks in a row found no connection. After one, the DLM may be connecting. */
 static bool link_lacks_conn(const struct link *link)
 {
 	return link->missed > 1;
 }
 
-/* Return true to trigger a reconnect. Back off: newer kernels connect only to send data. */
+/*
+ * Count a failed check, and return true if a reconnect is needed. Back off exponentially, because
+ * newer kernels connect only when they have data to send.
+ */
 static bool link_note_missing_conn(struct link *link)
 {
 	if (++link->missed == 2)
@@ -249,7 +252,7 @@ uint64_t links_find_lossy(const struct link *links, size_t nr, size_t local)
 	return lossy;
 }
 
-/* One good link clears the local node. Without any, two bad links point to the local node. */
+/* Suspect the peers on bad links if any link is good, or the local node if several are all bad. */
 uint64_t links_find_suspects(const struct link *links, size_t nr, size_t local,
 			     const struct witnesses *witnesses)
 {
@@ -280,7 +283,7 @@ uint64_t links_find_suspects(const struct link *links, size_t nr, size_t local,
 	return not_reading | (bad > 1 ? BIT(local) : 0);
 }
 
-/* The DLM reconnects when any connection with the peer breaks. Returns false if there is none. */
+/* Reset connections to the peer so that the DLM reconnects. Returns false if none exists. */
 static bool link_reset_conns(const struct link *link, int nr_conns)
 {
 	const struct tcp_conn *conn;
@@ -308,7 +311,7 @@ void links_reconnect(struct link *links, size_t nr, size_t local)
 		if (!token_use(&link->token, now_ms()))
 			continue;
 		link->token_used = true;
-		/* A reset by the other end may already have repaired the link. */
+		/* Check again, because a reset by the peer may have repaired the link. */
 		nr_conns = dump_conns(links[local].addr.ss_family);
 		if (link_is_stuck(link, nr_conns) && !link_reset_conns(link, nr_conns) &&
 		    link_lacks_conn(link))

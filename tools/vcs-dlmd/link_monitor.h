@@ -40,7 +40,7 @@ static inline bool token_is_claimed(const struct reset_token *token, uint64_t no
 	return token->state != TOKEN_NONE;
 }
 
-/* Call after each report. @own and @other are true if that end's last report had a claim. */
+/* Update the token after a report. @own and @other are true if that end currently claims it. */
 static inline void token_update(struct reset_token *token, bool own, bool other)
 {
 	if (token->state == TOKEN_REQUESTED && own && !other)
@@ -49,14 +49,14 @@ static inline void token_update(struct reset_token *token, bool own, bool other)
 		token->state = TOKEN_NONE;
 }
 
-/* A recovery discards the order of claims. Only a token that is in use survives. */
+/* Drop any claim at the start of a recovery, unless the token is already in use. */
 static inline void token_start_recovery(struct reset_token *token)
 {
 	if (token->state != TOKEN_USED)
 		token->state = TOKEN_NONE;
 }
 
-/* Return true once for each grant: the caller may reset connections now. */
+/* Use the token if it has been granted. Returns true if the caller may now reset connections. */
 static inline bool token_use(struct reset_token *token, uint64_t now_ms)
 {
 	if (token->state != TOKEN_GRANTED)
@@ -78,9 +78,9 @@ struct link {
 	uint64_t since_ms;		/* when the fault was first seen */
 	uint64_t last_ms;		/* when the fault was last seen */
 	bool is_needed;			/* the peer is a member of a local lockspace */
-	unsigned int missed;		/* checks that found the peer reachable but unconnected */
+	unsigned int missed;		/* consecutive checks that found no connection */
 	struct reset_token token;
-	bool token_used;		/* since the link broke */
+	bool token_used;		/* the token was used since the link broke */
 };
 
 /* Cluster members without a lockspace. Their packet loss shows which end of a link is at fault. */

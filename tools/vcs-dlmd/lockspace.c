@@ -31,14 +31,14 @@
 
 #define PREFIX		"dlm:"
 #define STACK_SIZE	(256 * 1024)	/* small, because it is locked in memory */
-#define POLL_MIN_MS	10		/* no event signals the end of DLM recovery */
+#define POLL_MIN_MS	10		/* initial interval for polling DLM recovery */
 #define RETRY_MS	50
 #define POLL_MAX_MS	400
-#define STATUS_QUERY_MS	2500		/* status queries may arrive this long after a recovery */
-#define PEER_STOP_MS	500		/* for the other nodes to stop their DLMs */
-#define THAW_MS		1000		/* by then GFS2 has stopped freezing glocks */
-#define CHECK_MS	5000		/* no event signals the start of a withdrawal */
-#define WITHDRAW_MS	60000		/* GFS2 itself waits for up to 15 s in a withdrawal */
+#define STATUS_QUERY_MS	2500		/* how long after a recovery peers may query the DLM */
+#define PEER_STOP_MS	500		/* time allowed for peers to stop their DLMs */
+#define THAW_MS		1000		/* delay before gfs2_thaw_glocks() */
+#define CHECK_MS	5000		/* interval between checks for a withdrawal */
+#define WITHDRAW_MS	60000		/* limit on a withdrawal; GFS2 itself may wait 15 s */
 
 /* A deep copy of the membership change that the start callback reported. */
 struct saved_change {
@@ -63,7 +63,7 @@ struct lockspace {
 	char name[DLM_NAME_MAX + 1];
 	int wake_fd;			/* eventfd that wakes the thread */
 
-	/* Written under lockspaces_lock: */
+	/* The next group of fields is written under lockspaces_lock. */
 	struct lockspace *next;
 	enum ls_state state;
 	bool waiting;			/* the thread is in ls_wait() */
@@ -82,19 +82,19 @@ struct lockspace {
 	struct stall_monitor monitor;
 	struct saved_change saved;
 
-	/* Reasons for the daemon to replay journals itself, in LS_PREPARING: */
+	/* Reasons for the daemon to replay journals itself in LS_PREPARING. */
 	bool jid_lost;			/* the DLM has lost the journal ID of a failed member */
 	bool mount_blocked;		/* see gfs2_mount_is_blocked() */
 	bool freeze_active;		/* a replay by GFS2 would deadlock */
 
 	bool member_failed;		/* some member has failed since this node joined */
-	bool excess_members;		/* reported in the last recovery; see struct orphans */
+	bool excess_members;		/* more members than journals; see struct orphans */
 	bool unblock_needed;		/* the daemon replayed the journals for a blocked mount */
 	bool unblocked_by_daemon;	/* the next stop must block GFS2 explicitly */
 	bool wait_reported;		/* the cluster status shows the wait for journals */
 	bool withdraw_done;		/* the other members have recovered from the withdrawal */
 	int poll_ms;			/* current polling interval */
-	uint64_t queried_until_ms;	/* until then, other DLMs may send status queries */
+	uint64_t queried_until_ms;	/* other DLMs may send status queries until this time */
 	uint64_t check_at_ms;		/* time of the next ls_check_gfs2() */
 	unsigned int withdrawn_ms;	/* duration of the withdrawal, excluding recoveries */
 };
@@ -177,10 +177,9 @@ static int on_stop(struct vcs_group *group, void *arg)
 }
 
 /*
- * The DLM makes GFS2 replay the journal of a member whose address was removed. If the DLM has lost
- * that journal ID, GFS2 would write out of bounds, so the address must stay until the DLM has
- * dropped the member. A withdrawn member's node is alive, and its other lockspaces continue.
- * Returns false if the caller must retry.
+ * Remove the addresses of failed members, which makes GFS2 replay their journals. Keep an address
+ * if the DLM has lost the journal ID, because GFS2 would write out of bounds. Also keep that of a
+ * withdrawn member, whose node is alive. Returns false if the caller must retry.
  */
 static bool ls_remove_failed_nodes(const struct lockspace *ls)
 {
@@ -211,12 +210,12 @@ static void ls_start_dlm(struct lockspace *ls)
 	pthread_mutex_unlock(&lockspaces_lock);
 	if (!fits || !dlm_ls_start(ls->name, &before, change))
 		fatal_error(ls->name, "cannot start the DLM");
-	/* Reply only after the start: a new daemon would reply again to an unstarted lockspace. */
+	/* Complete the join only now, or a new daemon could complete it a second time. */
 	if (!before.nr)
 		dlm_ls_event_done(ls->name, 0);
 }
 
-/* S8. Returns false while the journal IDs of other members are missing. */
+/* S8. Replay orphaned journals if needed. Returns false while journal IDs are still missing. */
 static bool ls_replay_orphans(struct lockspace *ls)
 {
 	if (!ls->jid_lost && !ls->mount_blocked && !ls->freeze_active)
@@ -245,7 +244,7 @@ static void ls_prepare(struct lockspace *ls)
 	ls_start_dlm(ls);
 }
 
-/* By the time the DLM has pinged its members, it has dropped the departed ones. */
+/* Forget the departed members once the DLM has dropped them, which it does before pinging. */
 static void ls_check_departed(struct lockspace *ls)
 {
 	if (!ls->member_list.nr_departed || !ls->member_list.started ||
@@ -340,7 +339,7 @@ static void on_message(struct vcs_group *group, uint32_t nodeid,
 	pthread_mutex_unlock(&lockspaces_lock);
 }
 
-/* The core reboots the node, because GFS2 would keep writing from its caches. */
+/* Only log the eviction. The core reboots the node, because GFS2 would keep writing. */
 static void on_evicted(struct vcs_group *group, void *arg)
 {
 	struct lockspace *ls = arg;
@@ -367,7 +366,7 @@ static void ls_set_waiting(struct lockspace *ls, bool waiting)
 	pthread_mutex_unlock(&lockspaces_lock);
 }
 
-/* This is the only point at which a handover can happen; see lockspaces_try_pause(). */
+/* Wait for an event or for @ms. A handover can happen only here; see lockspaces_try_pause(). */
 static void ls_wait(struct lockspace *ls, int ms)
 {
 	struct pollfd fds[2] = {
@@ -477,8 +476,8 @@ static void ls_leave_as_failed(struct lockspace *ls)
 }
 
 /*
- * A status query from a peer aborts the DLM's connection shutdown, and Linux 6.1 then waits for
- * three minutes. Peers stop querying once they learn of the leave. Only the unmount is delayed.
+ * Give peers time to stop their DLMs before the unmount completes. A status query from a peer
+ * aborts the DLM's connection shutdown, and Linux 6.1 then waits for three minutes.
  */
 static void ls_wait_for_status_queries(const struct lockspace *ls)
 {
@@ -511,7 +510,7 @@ static void ls_check_recovery(struct lockspace *ls)
 		ls_set_state(ls, LS_WAIT_FINISH);
 }
 
-/* Check whether GFS2 still waits for a replay, which never ends if no node may write. */
+/* Check whether GFS2 still waits for a journal replay, and report that in the cluster status. */
 static void ls_check_journals(struct lockspace *ls)
 {
 	bool blocked = ls->state == LS_WAIT_JOURNALS;
@@ -535,7 +534,7 @@ static void ls_check_journals(struct lockspace *ls)
 		ls->wait_reported = blocked;
 }
 
-/* The journal ID is known once GFS2 is unblocked. Returns false if a retry is needed. */
+/* Announce the local journal ID once GFS2 is unblocked. Returns false if a retry is needed. */
 static bool ls_announce_jid(struct lockspace *ls)
 {
 	if (!ls->journal_map.announce_pending || !ls_is_unblocked(ls))
@@ -548,12 +547,12 @@ static void ls_monitor_replay(struct lockspace *ls)
 	struct disk_activity disk;
 	struct stall_sample sample;
 
-	/* Without statistics, a disk would seem idle during a replay. */
+	/* Skip a disk without I/O statistics, which would seem idle during a replay. */
 	if (ls->state == LS_WAIT_JOURNALS && gfs2_is_ready(cluster, ls->name) &&
 	    disk_get_activity(ls->plocks.device, &disk) && disk.reads_completed) {
 		sample.now_ms = now_ms();
 		sample.in_flight = disk.reads_in_flight || disk.writes_in_flight;
-		/* A freeze that has completed has found all journals clean. */
+		/* Ignore a completed freeze, which has found all journals clean. */
 		sample.freezing = gfs2_is_freezing(cluster, ls->name) &&
 				  !gfs2_is_freeze_initiator(cluster, ls->name);
 		stall_note_sample(&ls->monitor, &sample);
@@ -567,7 +566,7 @@ static void ls_monitor_replay(struct lockspace *ls)
 	pthread_mutex_unlock(&lockspaces_lock);
 }
 
-/* GFS2 can hang silently, on a frozen glock or in a withdrawal that keeps its locks. */
+/* Handle two silent GFS2 hangs: a glock left frozen, and a withdrawal that keeps its locks. */
 static void ls_check_gfs2(struct lockspace *ls)
 {
 	if (!ls_is_unblocked(ls) || now_ms() < ls->check_at_ms)
@@ -605,7 +604,7 @@ static int ms_until(uint64_t at_ms)
  */
 static int ls_poll_timeout_ms(struct lockspace *ls, bool idle)
 {
-	/* Other nodes are waiting for this one. */
+	/* Poll quickly while other nodes are waiting for this node. */
 	bool urgent = ls->state == LS_PREPARING || ls->state == LS_RECOVERING ||
 		      (ls->state == LS_WAIT_JOURNALS && ls->journal.has_waiters) ||
 		      stall_is_suspected(&ls->monitor, now_ms());
@@ -621,8 +620,9 @@ static int ls_poll_timeout_ms(struct lockspace *ls, bool idle)
 }
 
 /*
- * The kernel removes a lockspace without a uevent if the previous daemon rejected it, or if no
- * process held the DLM's monitor device open. A new mount may already have reused the name.
+ * Return true if the kernel has removed the lockspace without a uevent, even if a new mount has
+ * reused the name. This happens if the previous daemon rejected the lockspace, or if no process
+ * held the DLM's monitor device open.
  */
 static bool ls_has_vanished(const struct lockspace *ls)
 {
@@ -682,7 +682,7 @@ static void *ls_thread(void *arg)
 	for (pos = &lockspaces; *pos != ls; pos = &(*pos)->next)
 		;
 	*pos = ls->next;
-	/* lockspace_join() mistook the new mount for the lockspace that vanished. */
+	/* Join for a new mount of the same name, which lockspace_join() has ignored. */
 	if (vanished && dlm_ls_is_new(ls->name))
 		ls_join_locked(ls->name);
 	pthread_mutex_unlock(&lockspaces_lock);
@@ -745,7 +745,7 @@ static struct lockspace *ls_alloc(void)
 	return NULL;
 }
 
-/* The new thread cannot remove its entry until the caller releases lockspaces_lock. */
+/* Create a lockspace and start its thread. The caller must hold lockspaces_lock. */
 static bool ls_create_locked(const char *name)
 {
 	struct lockspace *ls = ls_alloc();
@@ -915,8 +915,8 @@ void lockspaces_resume(void)
 }
 
 /*
- * The group starts a new recovery for the next daemon, so of the states only LS_WAIT_JOURNALS is
- * handed over: GFS2 stays blocked until then, and needs to be monitored.
+ * Save or load a lockspace. The next daemon begins with a new recovery, so the only state that it
+ * needs is LS_WAIT_JOURNALS, in which GFS2 is still blocked and must be monitored.
  */
 static void ls_transfer(struct lockspace *ls, struct handover *h)
 {
@@ -972,7 +972,7 @@ void lockspaces_transfer(struct handover *h)
 			ls_load(h);
 }
 
-/* No daemon knows the POSIX locks of such a lockspace, so other nodes could be granted them. */
+/* Exit if the lockspace is in use: its POSIX locks were lost with the previous daemon. */
 static void fail_if_in_use(const char *name, void *arg)
 {
 	(void)arg;
@@ -980,7 +980,7 @@ static void fail_if_in_use(const char *name, void *arg)
 		fatal_error(name, "the previous vcs-dlmd exited with this lockspace in use");
 }
 
-/* The previous daemon died late in an unmount, and the DLM still needs its node addresses. */
+/* Complete an unmount that the previous daemon left unfinished, and wait for it to end. */
 static void finish_unmount(const char *name, void *arg)
 {
 	(void)arg;

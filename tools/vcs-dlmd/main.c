@@ -34,15 +34,15 @@ enum { EXIT_USAGE = 2 };
 enum { FD_SIGNALS, FD_CLUSTER, FD_UEVENTS, FD_PLOCKS, FD_QUERY, FD_COUNT };
 
 #define EXIT_POLL_MS	100
-#define PAUSE_RETRY_MS	5	/* until all lockspace threads are waiting */
-#define WATCHDOG_MS	1000	/* for systemd's watchdog */
+#define PAUSE_RETRY_MS	5	/* interval between attempts to pause for a handover */
+#define WATCHDOG_MS	1000	/* maximum interval between systemd watchdog pings */
 #define UNMOUNT_US	"180000000"	/* how long "systemctl stop" waits for the last unmount */
 
 /* Descriptors that the next daemon inherits in a handover. */
 static struct {
-	int monitor;	/* the DLM requires this to be held open by its control daemon */
+	int monitor;	/* /dev/dlm-monitor, which the DLM requires to be open */
 	int uevents;
-	int plocks;	/* POSIX lock requests; the running daemon holds a lock on it */
+	int plocks;	/* /dev/dlm_plock; also locked to exclude a second daemon */
 } kernel;
 
 static const char *cluster;
@@ -59,7 +59,7 @@ static const char usage_text[] = "usage: vcs-dlmd [-f] CLUSTER\n"
 "  -f, --foreground      run in the foreground and log to the terminal\n"
 "  -h, --help            show this help\n";
 
-/* The systemd unit is ready as soon as filesystems can be mounted. */
+/* Update the node addresses, and notify systemd once filesystems can be mounted. */
 static void sync_with_view(void)
 {
 	if (!comms_sync() || ready)
@@ -126,7 +126,7 @@ static void process_signals(int fd)
 	}
 }
 
-/* vcsctl connects to this socket and reads the output of lockspaces_show(). Returns -1 on error. */
+/* Open the socket from which vcsctl reads the output of lockspaces_show(). Returns -1 on error. */
 static int query_socket_open(void)
 {
 	int fd = socket(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC | SOCK_NONBLOCK, 0);
@@ -143,7 +143,7 @@ static int query_socket_open(void)
 	return -1;
 }
 
-/* Never blocks: output that does not fit in the socket buffer is dropped. */
+/* Reply to one query without blocking. Output that does not fit the socket buffer is dropped. */
 static void query_socket_reply(int fd)
 {
 	int peer = accept4(fd, NULL, NULL, SOCK_CLOEXEC | SOCK_NONBLOCK);
@@ -166,7 +166,7 @@ static void transfer_state(struct handover *h)
 	lockspaces_transfer(h);
 }
 
-/* Returns only if the handover has failed or must be retried. */
+/* Hand over to the installed binary. Returns only if the handover has failed or must be retried. */
 static void try_handover(void)
 {
 	const int fds[] = { kernel.monitor, kernel.uevents, kernel.plocks };
@@ -188,7 +188,7 @@ static int poll_timeout_ms(void)
 {
 	if (handover_requested)
 		return PAUSE_RETRY_MS;
-	/* No event signals the removal of the last lockspace. */
+	/* Poll while exiting, because no event signals the removal of the last lockspace. */
 	return exit_requested ? EXIT_POLL_MS : WATCHDOG_MS;
 }
 
@@ -211,7 +211,7 @@ static void main_loop(int signals)
 			process_signals(fds[FD_SIGNALS].fd);
 		if (fds[FD_CLUSTER].revents)
 			process_cluster_events();
-		/* The previous attempt may have failed for lack of kernel memory. */
+		/* Retry until ready: an attempt can fail for lack of kernel memory. */
 		else if (!ready)
 			sync_with_view();
 		if (fds[FD_UEVENTS].revents)
@@ -275,7 +275,7 @@ static bool setup_kernel(void)
 	return kernel.monitor >= 0 && kernel.uevents >= 0;
 }
 
-/* Returns false if the previous daemon's state is incomplete. */
+/* Load the previous daemon's state from @fd. Returns false if the state is incomplete. */
 static bool load_state(int fd)
 {
 	struct handover h;
@@ -284,7 +284,7 @@ static bool load_state(int fd)
 	handover_open_load(&h, fd);
 	transfer_state(&h);
 	complete = handover_is_complete(&h);
-	/* Otherwise each handover would leak one more descriptor. */
+	/* Close the file, or each handover would leak a descriptor. */
 	if (h.file)
 		fclose(h.file);
 	return complete;
@@ -311,7 +311,7 @@ static int run_daemon(bool foreground, int state)
 	pid_t pid;
 
 	daemon_init("vcs-dlmd", foreground);
-	/* Block the signals before creating threads, where they would kill the process. */
+	/* Block the signals before creating threads, so that all threads inherit the mask. */
 	signals = daemon_open_signalfd(true);
 	handover_init();
 	if (state >= 0 && !load_state(state))

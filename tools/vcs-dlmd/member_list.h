@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-only */
 /*
  * The member list that the DLM of a lockspace was last given. The DLM discards its mapping from
- * members to GFS2 journal IDs when a recovery starts, and rebuilds it by the end. Pure.
+ * members to GFS2 journal IDs when a recovery starts, and rebuilds it by the end. Does no I/O.
  */
 #ifndef DLMD_MEMBER_LIST_H
 #define DLMD_MEMBER_LIST_H
@@ -14,7 +14,7 @@ struct member_list {
 	bool started;		/* the DLM is running with @members */
 	struct vcs_group_member members[VCS_GROUP_MEMBERS_MAX];
 	size_t nr_members;
-	bool jids_known;	/* the DLM knows their journal IDs, or there are no journals */
+	bool jids_known;	/* the DLM knows the members' journal IDs, if any */
 	/* Former members that the DLM may still list, and whose journal IDs it has lost. */
 	uint64_t departed[DEPARTED_MAX];
 	size_t nr_departed;

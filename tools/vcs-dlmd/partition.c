@@ -23,7 +23,7 @@ static uint64_t bad_peers(const uint64_t *links, size_t nr, size_t node)
 	return peers & ~BIT(node);
 }
 
-/* A node scores highest if it has an expired link whose other end cannot be evicted. */
+/* Count @node's broken links, plus a bonus if an expired link's other end cannot be evicted. */
 static int victim_score(const uint64_t *broken, const uint64_t *expired, size_t nr, size_t node,
 			uint64_t candidates, uint64_t victims)
 {

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-only */
-/* Resolution of partial connectivity between nodes. Pure. */
+/* Choice of the nodes to evict when only some nodes can reach each other. Does no I/O. */
 #ifndef DLMD_PARTITION_H
 #define DLMD_PARTITION_H
 

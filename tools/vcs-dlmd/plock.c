@@ -12,7 +12,7 @@
  * is also in an interval tree, which is balanced by random priorities (a treap).
  */
 struct lock_set {
-	struct held_lock *shared;	/* interval trees */
+	struct held_lock *shared;	/* roots of the two interval trees */
 	struct held_lock *exclusive;
 	void *by_owner;			/* tsearch() tree of all locks */
 	size_t nr;
@@ -28,8 +28,8 @@ struct held_lock {
 	struct dlm_plock_info info;	/* must be first: tsearch() keys have this type */
 	struct held_lock *left;		/* locks that start earlier */
 	struct held_lock *right;
-	uint32_t priority;		/* at least that of either child */
-	bool multiple_owners;		/* in this subtree */
+	uint32_t priority;		/* treap priority; never below a child's */
+	bool multiple_owners;		/* this subtree has locks of several owners */
 	uint64_t max_end;		/* last locked byte in this subtree */
 };
 
@@ -73,7 +73,7 @@ static void tree_split(struct held_lock *tree, const struct held_lock *at,
 	}
 }
 
-/* Every lock in @left must sort before every lock in @right. */
+/* Join two trees. Every lock in @left must sort before every lock in @right. */
 static struct held_lock *tree_join(struct held_lock *left, struct held_lock *right)
 {
 	if (!left || !right)
@@ -184,7 +184,7 @@ static const struct dlm_plock_info *lock_set_find_owned(const struct lock_set *s
 	return found ? &(*found)->info : NULL;
 }
 
-/* Returns false if there is no memory to split a lock. */
+/* Remove the owner's locks in @range. Returns false if there is no memory to split a lock. */
 static bool lock_set_unlock(struct lock_set *set, const struct dlm_plock_info *range)
 {
 	struct held_lock **found;
@@ -221,7 +221,7 @@ static void lock_set_coalesce(struct lock_set *set, struct dlm_plock_info *lock,
 	lock_set_unlink(set, *found);
 }
 
-/* @lock replaces its owner's existing locks in that range. Returns false if out of memory. */
+/* Add @lock, replacing its owner's locks in that range. Returns false if out of memory. */
 static bool lock_set_add(struct lock_set *set, const struct dlm_plock_info *lock)
 {
 	struct dlm_plock_info merged = *lock;

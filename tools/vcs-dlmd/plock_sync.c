@@ -25,7 +25,7 @@ enum {
 
 struct plock_msg {
 	uint64_t type;
-	uint64_t recovery_seq;	/* in which the operation was sent */
+	uint64_t recovery_seq;	/* recovery in which the operation was sent */
 	struct dlm_plock_info requests[PER_MESSAGE];
 };
 
@@ -37,16 +37,16 @@ struct plock_msg {
  */
 #define USER_LOCKS_MAX	10000
 #define NODE_LOCKS_MAX	30000
-#define FEW_LOCKS	100	/* a user with so few is never blamed for a full node */
+#define FEW_LOCKS	100	/* a user with at most this many locks is never killed */
 
 /*
- * /proc/locks is not read atomically. Under heavy lock traffic, about one read in fifty misses a
- * given line, and others repeat it. This many reads must agree.
+ * Number of reads of /proc/locks that must agree. The file is not read atomically: under heavy lock
+ * traffic, about one read in fifty misses a given line, and others repeat it.
  */
 #define PROC_READS	4
-#define PROC_TIMEOUT_MS	1000	/* any user can make the file long, and all lockspaces wait */
+#define PROC_TIMEOUT_MS	1000	/* time limit for these reads, which block all lockspaces */
 
-/* The kernel expects no reply. Other nodes treat the operation as an ordinary unlock. */
+/* Marks a request for which the kernel expects no reply. Other nodes ignore the flag. */
 #define FL_NO_REPLY	0x80
 
 /* Protects the lock tables, the operation queues, and I/O on the device. */
@@ -283,7 +283,7 @@ static struct plock_op *add_request_locked(struct plock_sync *ps, const struct d
 
 /* Completions */
 
-/* @other is the conflicting lock that DLM_PLOCK_OP_GET found, if any. */
+/* Complete @request and reply to the kernel. @other is the conflict found by a GET, if any. */
 static void complete_op_locked(struct plock_sync *ps, struct plock_op *request,
 			       int rv, const struct dlm_plock_info *other)
 {
@@ -309,8 +309,8 @@ static void complete_op_locked(struct plock_sync *ps, struct plock_op *request,
 }
 
 /*
- * If the owner closed the file while this request was waiting, the other nodes may process the
- * close after the grant and release this lock too. The kernel would keep it, so request it again.
+ * Complete a granted request, or send it again if its owner closed the file while it was waiting.
+ * The other nodes may process that close after the grant, and release a lock that the kernel keeps.
  */
 static void op_granted_locked(struct plock_sync *ps, struct plock_op *request)
 {
@@ -351,8 +351,8 @@ static size_t nr_locks_locked(const struct plock_sync *ps)
 }
 
 /*
- * Unlocking the middle of a lock splits it in two. The kernel has already done so and the request
- * cannot be refused, so kill a process that goes far over the limit. Other users are not affected.
+ * Kill a process that goes far over the lock limit by unlocking the middle of its locks, which
+ * splits them. Such a request cannot be refused, because the kernel has already applied it.
  */
 static void limit_splits_locked(const struct plock_sync *ps, const struct dlm_plock_info *info)
 {
@@ -366,7 +366,7 @@ static void limit_splits_locked(const struct plock_sync *ps, const struct dlm_pl
 	kill(info->pid, SIGKILL);
 }
 
-/* The kernel releases the range before it reports the unlock. */
+/* Record an unlock immediately, because the kernel has already released the range. */
 static void note_unlock_locked(struct plock_sync *ps, struct dlm_plock_info *info)
 {
 	size_t held = ps->own.nr_held;
@@ -404,8 +404,8 @@ static void submit_op_locked(struct plock_sync *ps, struct dlm_plock_info *info)
 }
 
 /*
- * The lock may be granted before the cancellation is delivered. So also send an unlock, unless that
- * would release another lock of the same owner.
+ * Cancel a waiting request. It may be granted before the cancellation is delivered, so also send an
+ * unlock, unless the unlock would release another lock of the same owner.
  */
 static void cancel_waiter_locked(struct plock_sync *ps, struct plock_op *wait)
 {
@@ -444,8 +444,8 @@ static void count_overlap(const struct dlm_plock_info *lock, void *arg)
 }
 
 /*
- * /proc/locks does not show owners. The owner of @close still holds locks if the file lists more in
- * its ranges than the other owners account for. If in doubt, keep the locks: that is safer.
+ * Return true if the owner of @close still holds locks, or if in doubt. /proc/locks does not show
+ * owners, so check whether it lists more locks in the owner's ranges than other owners hold.
  */
 static bool still_holds_locked(const struct plock_sync *ps, const struct dlm_plock_info *close)
 {
@@ -492,10 +492,10 @@ static bool consume_kill_record_locked(struct plock_sync *ps, const struct dlm_p
 }
 
 /*
- * Before Linux 6.6, a close and the kill of a thread that waits for a lock produce the same
- * request. The killed thread's owner may survive with its other locks, which only /proc/locks
- * reveals. The kernel retracts requests that were not read yet, so a close from a process other
- * than the lock holder may be a kill too. Returns true if /proc/locks was read.
+ * Handle a close request. Before Linux 6.6, killing a thread that waits for a lock produces the
+ * same request, but the owner may survive with its other locks, which only /proc/locks reveals. The
+ * kernel retracts unread requests, so a close from a process other than the lock holder may be a
+ * kill too. Returns true if /proc/locks was read.
  */
 static bool handle_close_locked(struct plock_sync *ps, struct dlm_plock_info *info)
 {
@@ -506,14 +506,14 @@ static bool handle_close_locked(struct plock_sync *ps, struct dlm_plock_info *in
 	bool is_unclear = may_be_kill && held && (was_waiting || held->pid != info->pid);
 	size_t nr;
 
-	/* The owner holds nothing, and an unlock would undo its pending lock request. */
+	/* Ignore the close: the owner holds nothing, and an unlock would undo its request. */
 	if (!wait && !held && op_queue_has_trylock(&ps->ops, info))
 		return false;
 	if (is_unclear ? !still_holds_locked(ps, info) : !wait) {
 		submit_op_locked(ps, info);
 		return is_unclear;
 	}
-	/* All threads of a process are killed together, and the kernel sends a close for each. */
+	/* Cancel all waiting threads of the process, and expect one close for each of them. */
 	for (nr = 0; wait; wait = op_queue_find_waiter(&ps->ops, info), nr++)
 		cancel_waiter_locked(ps, wait);
 	if (nr > 1)
@@ -712,14 +712,14 @@ void plock_sync_receive(struct plock_sync *ps, const void *data, size_t len)
 	const struct plock_msg *message = data;
 	size_t i, nr;
 
-	/* The sender may run a different version of the daemon. */
+	/* Ignore a message of unexpected size, which another daemon version may send. */
 	if (len < MSG_HEADER_LEN || (len - MSG_HEADER_LEN) % sizeof(*message->requests))
 		return;
 	nr = (len - MSG_HEADER_LEN) / sizeof(*message->requests);
 	pthread_mutex_lock(&plock_mutex);
 	switch (message->type) {
 	case MSG_PLOCK_OP:
-		/* Operations from an earlier recovery are sent again. */
+		/* Ignore operations from an earlier recovery; they will be sent again. */
 		if (message->recovery_seq == ps->recovery_seq)
 			check_alloc(plock_table_apply(&ps->all, message->requests));
 		break;

@@ -55,12 +55,12 @@ struct accounts {
 };
 
 struct account {
-	__u64 id;		/* owner or UID */
+	__u64 id;		/* lock owner or UID */
 	ssize_t nr;
-	struct account *user;	/* set in an owner's account */
+	struct account *user;	/* for an owner, the user that is charged */
 };
 
-#define KILL_RECORDS_MAX	256	/* the oldest record is overwritten */
+#define KILL_RECORDS_MAX	256	/* ring size; the oldest record is overwritten */
 
 /* Killed threads of one process for which the kernel may still send a close. */
 struct kill_record {
@@ -70,19 +70,19 @@ struct kill_record {
 
 struct plock_sync {
 	const char *ls_name;
-	dev_t device;			/* of the filesystem, or 0; set before the first lock */
+	dev_t device;			/* filesystem's block device, or 0 if none */
 	struct vcs_group *group;
-	uint32_t local;			/* node ID */
+	uint32_t local;			/* local node ID */
 	struct plock_table all;
-	uint64_t recovery_seq;		/* in which @all was rebuilt */
+	uint64_t recovery_seq;		/* recovery in which @all was rebuilt */
 	struct dlm_plock_info *snapshot;	/* local locks to send; NULL once they are sent */
 	size_t snapshot_len;
 	size_t snapshot_pos;
 
-	/* Protected by plock_mutex: */
+	/* The fields below are protected by plock_mutex. */
 	struct plock_table own;		/* locks that the local kernel holds */
 	struct op_queue ops;
-	struct accounts accounts;	/* covers @own and @ops */
+	struct accounts accounts;	/* counts the locks in @own and @ops */
 	struct kill_record kills[KILL_RECORDS_MAX];
 	size_t next_kill;
 	bool limit_logged;
@@ -100,7 +100,7 @@ void plock_sync_start_recovery(struct plock_sync *ps, const struct vcs_group_cha
  */
 bool plock_sync_state_sent(const struct plock_sync *ps);
 void plock_sync_receive(struct plock_sync *ps, const void *data, size_t len);
-/* Returns false if data remains; call it again after the next message or a short delay. */
+/* Send the snapshot and pending requests. Returns false if the caller must retry later. */
 bool plock_sync_send(struct plock_sync *ps);
 
 /* The remaining functions are for the main thread. @fd is /dev/dlm_plock. */

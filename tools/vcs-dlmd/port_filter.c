@@ -16,7 +16,7 @@
 #include "lib/tcp_probe.h"
 #include "port_filter.h"
 
-#define ADDRESSES_MAX	8192	/* node addresses are never removed */
+#define ADDRESSES_MAX	8192	/* map size; entries are never removed */
 
 /* Key of the map. The field of the unused address family is zero. */
 struct address {

@@ -8,9 +8,9 @@
 
 #include <sys/socket.h>
 
-/* Filter until the daemon exits. On failure, log a warning and leave the port open. */
+/* Attach the filter until the daemon exits. On failure, log a warning and leave the port open. */
 void port_filter_attach(void);
-/* Call this before adding the node to the DLM. */
+/* Allow connections from @addr. Call this before adding the node to the DLM. */
 void port_filter_allow(const struct sockaddr_storage *addr);
 
 #endif

@@ -20,7 +20,7 @@ bool proc_walk_locks(dev_t device, uint64_t until_ms,
 	if (!locks)
 		return false;
 	while (now_ms() < until_ms && fgets(line, sizeof(line), locks)) {
-		lock.end = INT64_MAX;	/* kept if the range ends at "EOF" */
+		lock.end = INT64_MAX;	/* default for a range that ends at "EOF" */
 		if (sscanf(line, "%*u: %c%*s ADVISORY %c%*s %*d %x:%x:%llu %llu %llu", &kind, &mode,
 			   &major, &minor, &lock.number, &lock.start, &lock.end) < 6 ||
 		    kind == 'F' /* FLOCK */ || (device && device != makedev(major, minor)))

@@ -1,10 +1,10 @@
 /* SPDX-License-Identifier: GPL-2.0-only */
 /*
- * Rules that distinguish a stalled journal recovery from a slow one. Pure.
+ * Rules that distinguish a stalled journal recovery from a slow one. They do no I/O.
  *
  * While GFS2 blocks its locks, each node that is not replaying the journal retries every second and
  * reports the result in a uevent. A node without such uevents is doing the replay, and should keep
- * its disk busy. A hung disk counts as busy here; fs_health.c detects that.
+ * its disk busy. A hung disk counts as busy here; fs_health.c detects hung disks.
  */
 #ifndef DLMD_STALL_H
 #define DLMD_STALL_H
@@ -14,7 +14,7 @@
 
 #define STALL_WINDOW_MS	3000
 
-/* Why a node holds up a filesystem, in ascending order of severity. */
+/* Why a node stalls a filesystem, in ascending order of severity. */
 enum stall {
 	STALL_NONE,
 	STALL_FROZEN,		/* fsfreeze was run on this node */
@@ -25,24 +25,24 @@ enum stall {
 
 struct stall_sample {
 	uint64_t now_ms;
-	bool in_flight;		/* the disk has a request */
+	bool in_flight;		/* the disk has a request in flight */
 	bool freezing;		/* a freeze has begun, and has not completed here */
 };
 
-/* Zeroed at the start of each recovery. */
+/* The samples taken during one journal recovery. Zeroed at the start of each recovery. */
 struct stall_monitor {
 	enum stall stall;
-	bool freeze_seen;	/* latched: a freeze that retries thaws in between */
-	uint64_t quiet_ms;	/* first sample since the last uevent */
+	bool freeze_seen;	/* stays set, because a retrying freeze thaws briefly */
+	uint64_t quiet_ms;	/* time of the first sample after the last uevent */
 	uint64_t window_ms;	/* start of the current window */
-	unsigned int samples;	/* in this window */
+	unsigned int samples;	/* number of samples in the current window */
 	unsigned int busy;	/* samples with a request in flight */
 };
 
-/* GFS2 has reported the result of a replay attempt. */
+/* Restart the monitoring, because GFS2 has reported the result of a replay attempt. */
 void stall_note_uevent(struct stall_monitor *monitor);
 void stall_note_sample(struct stall_monitor *monitor, const struct stall_sample *sample);
-/* Return true once an expected retry is late. From then on, sample frequently. */
+/* Return true if GFS2's next retry is late, so that the caller should sample frequently. */
 bool stall_is_suspected(const struct stall_monitor *monitor, uint64_t now_ms);
 
 #endif

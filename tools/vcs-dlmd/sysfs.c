@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: GPL-2.0-only
-/* Access to sysfs and configfs files. The vcs-dlmd model replaces this file. */
+/* Access to sysfs and configfs files. The model in tests/model/dlmd replaces this file. */
 #include <dirent.h>
 #include <errno.h>
 #include <fcntl.h>
@@ -26,7 +26,7 @@ bool sysfs_write(const void *data, size_t len, const char *fmt, ...)
 	fd = open(path, O_WRONLY | O_CLOEXEC);
 	ok = fd >= 0 && write(fd, data, len) == (ssize_t)len;
 	err = errno;
-	/* EBUSY means that the operation is already in progress. */
+	/* Do not log EBUSY, which means that the operation is already in progress. */
 	if (!ok && err != EBUSY)
 		log_text(LOG_ERR, "%s: %m", path);
 	if (fd >= 0)

@@ -13,14 +13,14 @@ __attribute__((format(printf, 3, 4)))
 bool sysfs_write(const void *data, size_t len, const char *fmt, ...);
 bool sysfs_write_str(const char *text, const char *path);
 bool sysfs_write_int(int64_t number, const char *dir, const char *file);
-/* @text is empty if the file cannot be read. */
+/* Read @dir/@file into @text, which is left empty on failure. */
 void sysfs_read(char *text, size_t size, const char *dir, const char *file);
 
 bool sysfs_exists(const char *path);
-/* Also returns true if the check itself fails. */
+/* Like sysfs_exists(), but also returns true if the check itself fails. */
 bool sysfs_may_exist(const char *path);
 
-/* These two also succeed if there is nothing to do. */
+/* Create or remove a directory. Succeeds if it already exists or is already gone, respectively. */
 bool configfs_mkdir(const char *path);
 bool configfs_rmdir(const char *path);
 /* Call @fn for each subdirectory; @fn may remove it. Returns false if @path cannot be listed. */

@@ -33,21 +33,21 @@ struct tcp_counters {
 	uint32_t tcpi_snd_wnd;
 };
 
-/* Longer than the 950 ms for which real-time throttling lets a task starve the peer. */
+/* A connection is stalled after this long. Real-time tasks can starve a peer for 950 ms. */
 #define STALL_MS	1500
 #define RECENT_MS	2500
-#define ACCEPT_WAIT_MS	1000	/* the DLM must accept the connection before the reset */
+#define ACCEPT_WAIT_MS	1000	/* time for the DLM to accept before the reset */
 
 /*
- * TCP's count of consecutive retransmissions cannot show a stall: packet loss inflates the RTT
- * estimate until even the first timeout takes many seconds.
+ * A socket's progress between dumps. TCP's own retransmission count cannot show a stall, because
+ * packet loss inflates the RTT estimate until even the first timeout takes many seconds.
  */
 struct progress {
 	uint32_t cookie[2];		/* identifies the socket */
 	uint64_t bytes_acked;
 	uint32_t total_retrans;
-	uint64_t waiting_since_ms;	/* 0 if nothing is queued */
-	uint64_t retransmitted_ms;	/* 0 if never */
+	uint64_t waiting_since_ms;	/* start of the wait for an ACK; 0 if idle */
+	uint64_t retransmitted_ms;	/* time of the last retransmission, or 0 */
 };
 
 struct conn_list {
@@ -70,7 +70,7 @@ static void set_peer(struct tcp_conn *conn, const struct inet_diag_msg *info)
 		memcpy(&in6->sin6_addr, info->id.idiag_dst, sizeof(in6->sin6_addr));
 }
 
-/* As sk_stream_is_writeable() in the kernel. */
+/* Return true if the send buffer is full, using the test of sk_stream_is_writeable(). */
 static bool sndbuf_is_full(struct nlmsghdr *header)
 {
 	struct nlattr *attr = nlmsg_find_attr(header, sizeof(struct inet_diag_msg),
@@ -122,7 +122,7 @@ static int add_conn(struct nl_msg *message, void *arg)
 	conn.stalled = progress.waiting_since_ms && now - progress.waiting_since_ms >= STALL_MS;
 	conn.retransmitting = progress.retransmitted_ms &&
 			      now - progress.retransmitted_ms < RECENT_MS;
-	/* One window probe may be in flight. */
+	/* Allow one unanswered window probe, which may still be in flight. */
 	conn.zero_window = established && !tcp.tcpi_snd_wnd && tcp.tcpi_probes <= 1;
 	conn.sndbuf_full = sndbuf_is_full(header);
 	set_peer(&conn, info);
@@ -131,7 +131,7 @@ static int add_conn(struct nl_msg *message, void *arg)
 	return NL_OK;
 }
 
-/* @code is an optional inet_diag filter. */
+/* Send a request and collect any replies in @list. @code is an optional inet_diag filter. */
 static int sock_diag_request(int type, int flags, const struct inet_diag_req_v2 *request,
 			     const void *code, size_t code_len, struct conn_list *list)
 {
@@ -190,10 +190,10 @@ int tcp_conn_reset(const struct tcp_conn *conn)
 	return sock_diag_request(SOCK_DESTROY, NLM_F_ACK, &request, NULL, 0, NULL);
 }
 
-/* Return the socket, or -1. The port has the same offset in both address families. */
+/* Start connecting and return the socket, or -1. sin_port has the same offset in IPv6. */
 static int start_connect(struct sockaddr_storage from, struct sockaddr_storage to)
 {
-	/* The DLM retransmits the messages that it sent here only after a reset. */
+	/* Close with a reset, so that the DLM retransmits what it sent on this connection. */
 	static const struct linger reset = { .l_onoff = 1 };
 	int fd = socket(from.ss_family, SOCK_STREAM | SOCK_CLOEXEC | SOCK_NONBLOCK, 0);
 

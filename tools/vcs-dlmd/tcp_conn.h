@@ -12,7 +12,8 @@
 #include <stddef.h>
 #include <sys/socket.h>
 
-#define TCP_CONNS_MAX	(4 * VCS_GROUP_MEMBERS_MAX)	/* an old and a new one from each end */
+/* per peer, an old and a new one each way */
+#define TCP_CONNS_MAX	(4 * VCS_GROUP_MEMBERS_MAX)
 
 struct tcp_conn {
 	struct sockaddr_storage peer;
@@ -21,20 +22,20 @@ struct tcp_conn {
 	bool used_for_tx;
 	/* no queued data was acknowledged for 1.5 s */
 	bool stalled;
-	/* within the last few seconds */
+	/* TCP has retransmitted within the last few seconds */
 	bool retransmitting;
 	/* the peer responds, but its DLM does not read */
 	bool zero_window;
-	/* The DLM waits for buffer space. Since Linux 6.3 it would then miss a reset. */
+	/* the DLM waits for buffer space, and since Linux 6.3 would not notice a reset */
 	bool sndbuf_full;
 };
 
 /*
- * Returns the number of connections, or a negative libnl error. Progress is measured between
- * calls, so call it regularly, and from one thread only.
+ * Fill @conns with the DLM's connections and return their number, or a negative libnl error.
+ * Progress is measured between calls, so call it regularly, and from one thread only.
  */
 int tcp_conns_dump(sa_family_t family, struct tcp_conn *conns, size_t max);
-/* Returns 0 or a libnl error. The DLM reconnects and retransmits unacknowledged messages. */
+/* Reset @conn, which makes the DLM reconnect and retransmit. Returns 0 or a libnl error. */
 int tcp_conn_reset(const struct tcp_conn *conn);
 /*
  * Make the DLMs of @peers connect to the DLM at @from; takes one second. In Linux 6.1, the DLM

@@ -9,7 +9,7 @@
 #include "lib/log.h"
 #include "uevent.h"
 
-#define RCVBUF_SIZE	(4 * 1024 * 1024)	/* booting produces bursts of uevents */
+#define RCVBUF_SIZE	(4 * 1024 * 1024)	/* large enough for the burst at boot */
 
 int uevent_open(void)
 {
@@ -26,7 +26,7 @@ int uevent_open(void)
 	return -1;
 }
 
-/* A uevent is "ACTION@PATH", followed by NUL-terminated "KEY=VALUE" strings. */
+/* Return the value of @key among the uevent's NUL-terminated "KEY=VALUE" strings, or "". */
 static const char *uevent_get_value(const char *text, const char *end, const char *key)
 {
 	size_t len = strlen(key);
