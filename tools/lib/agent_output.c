@@ -34,7 +34,7 @@ void agent_output_append(struct agent_output *output, const char *data, size_t l
 	}
 }
 
-/* A line that was cut may contain part of a secret, which redaction would not recognize. */
+/* Drops the lines cut by truncation, because redaction would miss a partial secret in them. */
 static void drop_partial_lines(struct agent_output *output)
 {
 	char *head = output->text + AGENT_OUTPUT_HEAD, *rest = head;
@@ -48,7 +48,7 @@ static void drop_partial_lines(struct agent_output *output)
 	output->len -= rest - head;
 }
 
-/* Many agents start each line with a timestamp such as "2026-12-20 00:38:41,287 ". */
+/* Skips a leading timestamp such as "2026-12-20 00:38:41,287 ", which many agents print. */
 static char *skip_timestamp(char *line)
 {
 	static const char form[] = "0000-00-00 00:00:00";
@@ -106,7 +106,7 @@ static bool is_error_line(const char *line)
 	};
 	size_t i;
 
-	/* The ClusterLabs agents print this for every kind of failure. */
+	/* Ignore this generic line, which the ClusterLabs agents print for every failure. */
 	if (strstr(line, "Unable to obtain correct plug status"))
 		return false;
 	for (i = 0; i < sizeof(keywords) / sizeof(*keywords); i++)
@@ -295,7 +295,7 @@ static struct match match_secret(const char *text, size_t at, const char *secret
 		match.len = match_base64(text + at, secret, shift);
 		if (!match.len)
 			continue;
-		/* The adjacent characters encode some bits of the secret. */
+		/* Also mask the adjacent characters, which encode some bits of the secret. */
 		match.before = shift && at && base64_value(text[at - 1]) >= 0;
 		match.len += base64_value(text[at + match.len]) >= 0;
 		break;

@@ -24,7 +24,7 @@
 
 void daemon_init(const char *name, bool foreground)
 {
-	/* If stderr is the journal, each message would appear there twice. */
+	/* Do not log to stderr if it is the journal, or each message would appear twice. */
 	bool terminal = foreground && !fd_is_journal(STDERR_FILENO);
 
 	if (!foreground && daemon(0, 0))
@@ -33,10 +33,10 @@ void daemon_init(const char *name, bool foreground)
 }
 
 /*
- * Not a real-time policy: a real-time task of equal or higher priority would starve the daemon
- * completely, because real-time throttling reserves its share of the CPU for normal tasks.
- * systemd and the kernel's listener timeout run in that share, and would find the daemon stalled.
- * At nice -20 it runs whenever they do, like the workqueues of vcs.ko.
+ * Sets nice -20, like the workqueues of vcs.ko. A real-time policy would be worse: a real-time task
+ * of equal or higher priority could starve the daemon completely. systemd and the kernel's listener
+ * timeout would still run, in the CPU share reserved for normal tasks, and would find the daemon
+ * stalled.
  */
 static bool raise_priority(void)
 {
@@ -123,8 +123,8 @@ static int notify_socket_open(void)
 }
 
 /*
- * Keep the socket open. If /run were emptied, a new connection would fail, and systemd would kill
- * the daemon for missing its watchdog.
+ * Sends a notification. The socket is kept open: if /run were emptied, a new connection would fail,
+ * and systemd would kill the daemon for missing its watchdog.
  */
 static void notify_send(const char *text, int flags)
 {

@@ -11,8 +11,8 @@ void daemon_init(const char *name, bool foreground);
 
 /*
  * Lock the daemon's memory, keep its allocations from waiting for cluster I/O, exempt it from the
- * OOM killer and set nice -20. Failures are logged. Threads and processes that it creates later
- * inherit the nice value; those that run other programs choose their own.
+ * OOM killer and set nice -20. Failures are logged. New threads and child processes inherit the
+ * nice value, so they must set their own before running another program.
  */
 void daemon_protect(void);
 

@@ -24,9 +24,9 @@
 #include "subreaper.h"
 
 #define EXIT_NO_EXEC	127
-/* How long agent_abort() waits. An agent in uninterruptible sleep cannot exit. */
+/* How long agent_abort() waits for a killed agent, which may be in uninterruptible sleep. */
 #define ABORT_MS	1000
-/* Unkillable agents use memory, so only this many are abandoned. Further ones are waited for. */
+/* Limit on abandoned unkillable agents, which use memory. Beyond it, the daemon keeps waiting. */
 #define ABANDONED_MAX	16
 
 struct agent {
@@ -52,7 +52,7 @@ static bool write_parameter(FILE *file, const char *name, const char *value)
 	return fprintf(file, "%s=%s\n", name, value) > 0;
 }
 
-/* A partial write must fail: with a truncated line, the agent could fence the wrong node. */
+/* Writes the agent's parameters. Fails on a partial write, which could fence the wrong node. */
 static bool write_input(FILE *file, const struct device *device, const char *action)
 {
 	bool ok;
@@ -177,7 +177,7 @@ static void agent_exited(struct watch *watch)
 	agent_free(agent);
 }
 
-/* If the agent exits later, agent_exited() frees it. */
+/* Stops waiting for an unkillable agent. If the agent exits later, agent_exited() frees it. */
 static void agent_abandon(struct agent *agent)
 {
 	log_text(LOG_ERR,
@@ -187,7 +187,7 @@ static void agent_abandon(struct agent *agent)
 	nr_abandoned++;
 }
 
-/* The agent is stuck in the kernel, possibly on storage I/O. Let the caller try another device. */
+/* Reports a timeout for an agent stuck in the kernel, so the caller can try another device. */
 static void agent_report_unkillable(struct agent *agent)
 {
 	struct agent_result result = { .end = AGENT_TIMEOUT };

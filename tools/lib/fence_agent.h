@@ -14,7 +14,7 @@
 
 struct agent_output {
 	size_t len;
-	bool truncated;		/* data was dropped after the head */
+	bool truncated;		/* output after the first AGENT_OUTPUT_HEAD bytes was dropped */
 	/* Once sanitized: NUL-terminated lines, followed by an empty string. */
 	char text[AGENT_OUTPUT_MAX + 2];
 };
@@ -36,7 +36,7 @@ void redact_secrets(char *text, const struct device *device);
 
 enum agent_end {
 	AGENT_EXITED,
-	AGENT_KILLED,		/* by a signal from another process */
+	AGENT_KILLED,		/* killed by a signal from another process */
 	AGENT_TIMEOUT,		/* killed because it timed out */
 	AGENT_NO_START,
 };
@@ -63,10 +63,10 @@ struct agent;
  */
 typedef void (*agent_done)(void *arg, const struct agent_result *result);
 
-/* The agent gets SIGTERM after @limit_ms, and SIGKILL after another AGENT_GRACE_MS. */
+/* Starts an agent, which gets SIGTERM after @limit_ms, and SIGKILL AGENT_GRACE_MS later. */
 struct agent *agent_start(struct loop *loop, const struct device *device,
 			  const char *action, uint64_t limit_ms, agent_done done, void *arg);
-/* For queries that no recovery waits for. Uses normal priority and the device's timeout. */
+/* Like agent_start(), but at normal priority and with the device's timeout. Not for fencing. */
 struct agent *agent_start_background(struct loop *loop, const struct device *device,
 				     const char *action, agent_done done);
 /* Runs an agent synchronously with the device's timeout. The result's @output is NULL. */
@@ -80,7 +80,7 @@ struct device_status {
 	const struct target *target;
 	const struct device *device;
 	bool ok;
-	const char *text;	/* "ok, the node is on", or the problem */
+	const char *text;	/* "ok, the node is on", or an error message */
 	const char *details;	/* further output, in the format of struct agent_output */
 };
 

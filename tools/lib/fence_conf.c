@@ -106,19 +106,19 @@ bool device_is_same(const struct device *a, const struct device *b)
 	return strings_equal(a->agent, b->agent) && has_options_of(a, b) && has_options_of(b, a);
 }
 
-/* Includes the terminating NUL, which separates the strings. */
+/* Hashes @text with its terminating NUL, which keeps consecutive strings distinct. */
 static uint64_t hash_string(uint64_t hash, const char *text)
 {
 	return fnv1a_64(hash, text, strlen(text) + 1);
 }
 
-/* Passwords are excluded, because a new password does not make it a different device. */
+/* Hashes the device settings except passwords, whose change does not make a different device. */
 uint64_t device_digest(const struct device *device)
 {
 	uint64_t hash = hash_string(hash_string(FNV64_BASIS, device->agent), device->plug);
 	const struct option_pair *option = device->options;
 
-	/* A successful test as a storage device does not validate it as a power device. */
+	/* Hash the type: a test passed as a storage device does not validate a power device. */
 	if (device->storage)
 		hash = hash_string(hash, "storage");
 	for (; option < device->options + device->nr_options; option++)
@@ -140,7 +140,10 @@ uint64_t device_address_digest(const struct device *device)
 	return hash;
 }
 
-/* If the sections give no plug or address, the node ID is the plug, so the machines differ. */
+/*
+ * Returns true if both devices control the same machine. Devices without a plug or address never
+ * match, because their plug defaults to the node ID.
+ */
 static bool select_same_machine(const struct device *a, const struct device *b)
 {
 	return (a->plug || device_get_option(a, "ip") || device_get_option(a, "ipaddr") ||
@@ -291,7 +294,7 @@ bool device_is_reboot_only(const struct device *device)
 	return !strcmp(agent_name(device), "fence_sbd");
 }
 
-/* These agents revoke storage access and leave the node powered on. */
+/* Returns true if the agent is known to revoke storage access and leave the node powered on. */
 static bool is_storage_agent(const struct device *device)
 {
 	static const char *const names[] = {
@@ -333,7 +336,7 @@ static bool lacks_plug(const struct device *device,
 	return false;
 }
 
-/* fence_sbd waits up to power_timeout seconds for the node to read its message. */
+/* Validates a fence_sbd device. Defaults power_timeout, its wait for the node, to the timeout. */
 static bool prepare_sbd(struct device *device, struct build_error *error)
 {
 	char seconds[16];
@@ -409,7 +412,7 @@ static bool add_unnamed_device(struct target *target, const struct section *sect
 	return device_finalize(device, section, config, target->nodeid, error);
 }
 
-/* With fence levels, a setting without a device name would be ambiguous. */
+/* Rejects settings without a device name, which are ambiguous if fence levels are used. */
 static bool check_no_unnamed_device(const struct section *section, struct build_error *error)
 {
 	const struct device *own = &section->own;
@@ -444,7 +447,7 @@ static bool add_levels(struct target *target, const struct section *from,
 	return ok;
 }
 
-/* The devices come from either the node's section or [default], never from both. */
+/* Adds the devices from the node's section or, if that defines none, from [default]. */
 static bool add_devices(struct target *target, const struct section *section,
 			const struct config *config, struct build_error *error)
 {
@@ -585,7 +588,7 @@ struct walk {
 	int links;
 };
 
-/* Returns NULL if the file is safe. A sticky directory protects the entries that root owns. */
+/* Returns why other users could modify the file, or NULL. A sticky directory counts as safe. */
 static const char *permission_problem(const struct stat *st)
 {
 	if (st->st_uid && st->st_uid != geteuid())
@@ -668,7 +671,7 @@ bool path_is_root_only(const char *path, char *reason, size_t len)
 	return true;
 }
 
-/* Options may name key files and scripts. A script's path may be followed by arguments. */
+/* Returns true if an option value begins with the path of a regular file, and sets @path. */
 static bool option_names_file(const char *value, char *path)
 {
 	struct stat st;

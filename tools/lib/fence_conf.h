@@ -23,7 +23,7 @@ struct option_pair {
 struct device {
 	char *name;		/* NULL for a node's unnamed device */
 	unsigned int level;	/* fence level, starting at 1 */
-	unsigned int line;	/* line of its first mention */
+	unsigned int line;	/* first line of fence.conf that mentions the device */
 	char *agent;		/* absolute path */
 	char *plug;		/* identifies the node to the agent */
 	char *action;		/* "off" or "reboot" */
@@ -70,8 +70,9 @@ struct config {
 /* The fully resolved fence configuration of one node. */
 struct target {
 	uint32_t nodeid;
-	char *cluster;			/* as in struct section */
-	uint32_t duplicate_nodeid;	/* another node that selects the same machine, or 0 */
+	char *cluster;			/* from [node CLUSTER/N], or NULL */
+	/* another node whose device controls the same machine, or 0 */
+	uint32_t duplicate_nodeid;
 	int retries;
 	int retry_delay;	/* seconds */
 	size_t nr_devices;
@@ -99,11 +100,11 @@ void target_free(struct target *target);
  * Thus recovery need not wait for power-on, and redundant supplies are off at the same time.
  */
 const char *target_action(const struct target *target, size_t device);
-/* The "key" option of fence_scsi is secret too, but it identifies a node. */
+/* Returns true for any secret option except "key", by which fence_scsi identifies a node. */
 bool option_is_password(const struct option_pair *option);
 /* Compares the agents and options, ignoring plugs and passwords. */
 bool device_is_same(const struct device *a, const struct device *b);
-/* Identifies a device and its plug, regardless of passwords. */
+/* Returns a hash that identifies a device and its plug, regardless of passwords. */
 uint64_t device_digest(const struct device *device);
 /* Like device_digest(), but covers only the options that select a machine. */
 uint64_t device_address_digest(const struct device *device);
@@ -132,7 +133,7 @@ void device_clear(struct device *device);
  * symlinks on the way. If not, fills in @reason. A missing file passes the check.
  */
 bool path_is_root_only(const char *path, char *reason, size_t len);
-/* Applies path_is_root_only() to the agent and to each file that the options name. */
+/* Applies path_is_root_only() to the agent and to each file that an option refers to. */
 bool device_files_are_root_only(const struct device *device, char *reason, size_t len);
 
 #endif

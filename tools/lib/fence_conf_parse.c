@@ -112,7 +112,7 @@ static int set_type(struct parser *p, struct device *device, const char *value)
 	return 0;
 }
 
-/* @key includes its prefix: "option.NAME" or "secret.NAME". */
+/* Adds an agent option to @device. @key is "option.NAME" or "secret.NAME". */
 static int set_option(struct parser *p, struct device *device, const char *key, const char *value)
 {
 	static const char *const reserved[] = {
@@ -164,7 +164,7 @@ static int unknown_key(struct parser *p, const char *key)
 			   ini_file_safe_name(key), p->file.section, section_keys, keys);
 }
 
-/* @shared: the section applies to several nodes, so it cannot set a plug. */
+/* Parses a device setting. If the section is @shared by several nodes, "plug" is rejected. */
 static int parse_device_key(struct parser *p, struct device *device, const char *key,
 			    const char *value, bool shared)
 {
@@ -279,7 +279,7 @@ static int parse_daemon_key(struct parser *p, const char *key, const char *value
 	return ret;
 }
 
-/* @text is "N" or "CLUSTER/N". */
+/* Starts a [node ...] section. @text is "N" or "CLUSTER/N". */
 static int enter_node(struct parser *p, const char *text)
 {
 	struct config *config = p->config;

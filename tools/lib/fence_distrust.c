@@ -23,7 +23,7 @@
 
 #define PATH_LEN	128
 
-/* The first works with a full or read-only disk, and the second survives a reboot. */
+/* Records go to both: /run works with a full or read-only disk, and /var survives a reboot. */
 static const char *const directories[] = { "/run/vcs", "/var/lib/vcs" };
 
 #define NR_DIRECTORIES	(sizeof(directories) / sizeof(*directories))
@@ -31,7 +31,7 @@ static const char *const directories[] = { "/run/vcs", "/var/lib/vcs" };
 /* A record that could not be written to either directory. */
 struct unsaved_record {
 	struct unsaved_record *next;
-	char path[PATH_LEN];	/* in the first directory */
+	char path[PATH_LEN];	/* the record's path under /run/vcs */
 	char incarnation[DISTRUST_INCARNATION_SIZE];
 };
 

@@ -10,7 +10,7 @@
 
 #define DISTRUST_INCARNATION_SIZE	32
 
-/* vcs-fenced announces a record by joining a group with this prefix for this long. */
+/* vcs-fenced announces a distrusted device by joining a group with this prefix for this long. */
 #define DISTRUST_GROUP_PREFIX	"distrust:"
 #define DISTRUST_ANNOUNCE_MS	3000
 
@@ -19,7 +19,7 @@
  * reported "off". The string is valid until the next call. A NULL @cluster matches any.
  */
 const char *distrust_lookup(const char *cluster, uint32_t nodeid, const struct device *device);
-/* If the record cannot be stored, logs an error and keeps it in memory. */
+/* Marks a device as distrusted. If that cannot be stored, logs an error and keeps it in memory. */
 void distrust_add(const char *cluster, uint32_t nodeid, const struct device *device,
 		  const char *incarnation);
 void distrust_remove(const char *cluster, uint32_t nodeid, const struct device *device);

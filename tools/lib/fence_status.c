@@ -10,7 +10,7 @@
 #include "fence_distrust.h"
 
 #define STATUS_OFF	"ok, the node is OFF"
-#define PARALLEL_MAX	8	/* limits the memory used by agents */
+#define PARALLEL_MAX	8	/* concurrent agents; limits memory use */
 #define POWER_LOSS_DETECT_MS	5000	/* time for the cluster to notice a power loss */
 
 enum query_state {
@@ -24,7 +24,7 @@ struct query {
 	struct query_batch *batch;
 	const struct target *target;
 	const struct device *device;
-	struct device verbose;	/* for the second run */
+	struct device verbose;	/* @device with verbose output, for the agent's second run */
 	enum query_state state;
 	bool is_off;		/* the first run reported "off" */
 	const char *ok_text;		/* result text, or NULL on failure */
@@ -41,7 +41,7 @@ struct query_batch {
 	void *arg;
 };
 
-/* Only one agent at a time may use a device. */
+/* Returns true if no agent is using @device, and fewer than PARALLEL_MAX agents are running. */
 static bool device_is_available(const struct query_batch *batch, const struct device *device)
 {
 	size_t i, running = 0;
@@ -56,7 +56,7 @@ static bool device_is_available(const struct query_batch *batch, const struct de
 	return running < PARALLEL_MAX;
 }
 
-/* A node without power may remain in the view, but its state is then "suspect". */
+/* Returns true if the node is a member and is not suspect, as it would be after a power loss. */
 static bool node_is_reachable(const struct target *target)
 {
 	char path[128], state[16];
@@ -154,8 +154,9 @@ static void query_recheck_expired(struct watch *timer)
 }
 
 /*
- * An agent without a "status" action may still support "monitor". Exit code 2 means "off", but
- * interpreters also exit with 2 if they cannot read the script, so the second run rules that out.
+ * Evaluates the agent's second run. If "status" failed, the agent may still support "monitor". If
+ * "status" exited with 2 ("off"), "monitor" must not: an interpreter also exits with 2 if it cannot
+ * read the script.
  */
 static void second_run_done(void *arg, const struct agent_result *result)
 {

@@ -7,7 +7,7 @@
 #include <stddef.h>
 #include <sys/types.h>
 
-/* Read the first line of the file that @format names. On failure, @line is empty. */
+/* Read the first line of the file whose path is given by @format. On failure, @line is empty. */
 __attribute__((format(printf, 3, 4)))
 bool file_read_line(char *line, size_t size, const char *format, ...);
 /* Find the first line that begins with @key, and copy the rest of that line to @value. */

@@ -85,7 +85,7 @@ static bool sync_device(struct disk *disk)
 	return !fdatasync(disk->fd);
 }
 
-/* Avoid /dev/block/, which exists only if udev is running. */
+/* Looks up the device's path in sysfs, because /dev/block/ exists only if udev is running. */
 static bool find_device(char *path, size_t size, dev_t device)
 {
 	char uevent[64], name[200];

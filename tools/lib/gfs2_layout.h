@@ -15,7 +15,7 @@ struct layout {
 	uint64_t blocks;	/* size of the device */
 	bool unreadable;	/* a read has failed */
 	unsigned int nr_journals;
-	uint64_t journals[LAYOUT_JOURNALS_MAX];	/* block addresses of their inodes */
+	uint64_t journals[LAYOUT_JOURNALS_MAX];	/* inode block address of each journal */
 };
 
 /* An open journal. Its logical blocks are numbered from 0. */

@@ -12,7 +12,7 @@ struct gfs2_mount {
 	const char *device;
 	const char *path;
 	bool subtree;		/* a bind mount of a part of the filesystem */
-	bool read_only;		/* the filesystem, not just this mount */
+	bool read_only;		/* the whole filesystem is read-only, not just this mount */
 };
 
 /* Call @fn for each mount, oldest first, until it returns true. Returns whether it did. */

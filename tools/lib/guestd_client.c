@@ -9,7 +9,7 @@
 
 const struct sockaddr_un guestd_address = { AF_UNIX, "/run/vcs-guestd.socket" };
 
-/* json_loadfd() would read one byte at a time. */
+/* Read callback for jansson, used because json_loadfd() would read one byte at a time. */
 static size_t read_reply(void *buffer, size_t size, void *fd)
 {
 	return read(*(int *)fd, buffer, size);
@@ -17,7 +17,7 @@ static size_t read_reply(void *buffer, size_t size, void *fd)
 
 json_t *guestd_request(const char *command, const char *guest, unsigned int prefer)
 {
-	/* Longer than the daemon's own request timeout of 30 s. */
+	/* The reply timeout must exceed the daemon's own request timeout of 30 s. */
 	static const struct timeval limit = { .tv_sec = 60 };
 	json_t *request = json_pack("{s:s, s:s, s:I}", "command", command, "guest", guest,
 				    "prefer", (json_int_t)prefer);

@@ -99,7 +99,7 @@ static char *read_line(char *line, int size, void *arg)
 	len = strlen(line);
 	if (len && line[len - 1] != '\n' && !feof(ini->file))
 		ini_file_fail(ini, "the line is longer than %d characters", size - 2);
-	/* inih would treat this as a continuation of the previous value. */
+	/* Reject an indented line, which inih would append to the previous value. */
 	else if ((line[0] == ' ' || line[0] == '\t') && line[strspn(line, " \t\r\n")])
 		ini_file_fail(ini, "a line must not begin with whitespace");
 	else if (line[0] == '[')

@@ -53,7 +53,7 @@ static bool send_line(int priority, const char *text)
 		      (struct sockaddr *)&out.to, sizeof(out.to)) == len;
 }
 
-/* A writable pipe has space for at least one line, so this does not block. */
+/* Writes a line to stderr, unless the write could block. */
 static void write_to_terminal(const char *text)
 {
 	struct pollfd fd = { .fd = STDERR_FILENO, .events = POLLOUT };

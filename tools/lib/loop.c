@@ -78,7 +78,7 @@ void loop_close(struct loop *loop, struct watch *watch)
 void loop_timer(struct loop *loop, struct watch *timer, uint64_t ms,
 		void (*ready)(struct watch *timer))
 {
-	/* A zero timeout would disarm the timer. */
+	/* Use at least 1 ns, because a zero timeout would disarm the timer. */
 	uint64_t ns = ms ? ms * 1000000 : 1;
 	struct itimerspec spec = {
 		.it_value = { ns / 1000000000, ns % 1000000000 },

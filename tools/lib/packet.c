@@ -18,7 +18,7 @@ struct program {
 	unsigned short len;
 };
 
-/* Drop the packet unless the comparison of a 32-bit field yields @equal. */
+/* Append BPF code that passes a packet only if (field at @offset == @value) matches @equal. */
 static void require_field(struct program *program, uint32_t offset, uint32_t value, bool equal)
 {
 	const struct sock_filter code[] = {

@@ -3,7 +3,7 @@
 #ifndef LIB_PACKET_H
 #define LIB_PACKET_H
 
-/* How long to listen. This is longer than any practical heartbeat interval. */
+/* How long to listen for packets; longer than any practical heartbeat interval. */
 #define PACKET_LISTEN_MS	2000
 
 /*

@@ -12,7 +12,7 @@
 
 #define DISK_REASON_MAX	320
 
-/* Returns false, with the remedy in @reason, if a disk under @device is missing from the list. */
+/* Returns false, and sets @reason, if a disk under @device is not listed as a cluster disk. */
 bool disks_are_listed(const char *cluster, dev_t device, char *reason);
 
 #endif

@@ -18,7 +18,7 @@
 #include <unistd.h>
 #include "subreaper.h"
 
-/* Returns 0 if the process does not exist. */
+/* Returns the parent PID of @pid, or 0 if the process does not exist. */
 static pid_t parent_of(pid_t pid)
 {
 	char name[32], text[128] = "";
@@ -71,12 +71,15 @@ static void kill_descendants(void)
 static void kill_command_tree(pid_t command)
 {
 	kill(-command, SIGKILL);
-	/* The command may not have called setsid() yet. */
+	/* Also kill the command by PID, in case it has not called setsid() yet. */
 	kill(command, SIGKILL);
 	kill_descendants();
 }
 
-/* Reaps other children, but not the command, so that its process group ID is not reused. */
+/*
+ * Returns true if the command has exited. Reaps other children, but not the command, so that its
+ * process group ID is not reused.
+ */
 static bool command_has_exited(pid_t command, siginfo_t *info)
 {
 	for (;;) {
@@ -88,7 +91,7 @@ static bool command_has_exited(pid_t command, siginfo_t *info)
 	}
 }
 
-/* Repeats the scan because a descendant may have forked in the meantime. */
+/* Scans /proc repeatedly, because a descendant may fork during a scan. */
 void subreaper_kill_all(void)
 {
 	do
@@ -111,7 +114,7 @@ static _Noreturn void exit_with_same_status(const siginfo_t *info)
 
 	if (info->si_code == CLD_EXITED)
 		_exit(info->si_status);
-	/* A core dump would contain the parent's passwords. */
+	/* Disable core dumps, which would contain the parent's passwords. */
 	prctl(PR_SET_DUMPABLE, 0);
 	signal(info->si_status, SIG_DFL);
 	raise(info->si_status);
@@ -140,7 +143,7 @@ static _Noreturn void supervise_command(pid_t command, pid_t parent_pid,
 		killed |= sig == SUBREAPER_SIGKILL || sig == SIGTERM;
 	}
 	kill(-command, SIGKILL);
-	/* A surviving child of a fence agent could power off a node that has rejoined. */
+	/* Kill all survivors: a fence agent's child could power off a node that has rejoined. */
 	if (killed)
 		kill_descendants();
 	waitpid(command, NULL, 0);
@@ -202,7 +205,10 @@ int subreaper_fork(pid_t parent_pid, const struct subreaper *subreaper)
 		dup2(alive[1], 0);
 		close_range(1, ~0U, 0);
 	}
-	/* Escape a killall of the parent. Avoid swapping, which would delay timeouts. */
+	/*
+	 * Rename the process, so that a killall of the parent misses it. Lock its memory, because
+	 * swapping would delay timeouts.
+	 */
 	prctl(PR_SET_NAME, subreaper->name);
 	mlockall(MCL_CURRENT);
 	supervise_command(command, parent_pid, subreaper, &all);

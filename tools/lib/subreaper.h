@@ -11,7 +11,7 @@
 #include <sys/types.h>
 
 /* The subreaper forwards SIGTERM to the command's process group. */
-#define SUBREAPER_SIGKILL	SIGUSR1	/* makes it kill the command and all descendants */
+#define SUBREAPER_SIGKILL	SIGUSR1	/* tells it to kill the command and all descendants */
 
 struct subreaper {
 	const char *name;	/* process name; must differ from the parent's */

@@ -14,7 +14,7 @@
 
 #define RETRY_MIN_MS		50	/* initial retransmission interval, doubled each time */
 #define RETRY_MAX_MS		400	/* maximum retransmission interval */
-/* timeout for full-size probes, from the first reply */
+/* How long to wait for a reply to full-size probes, measured from a node's first reply. */
 #define FULL_SIZE_TIMEOUT_MS	1000
 #define PACKET_MAX		65535
 #define MSS_DEFAULT		536
@@ -24,7 +24,7 @@
  * limit. Each has its own source port, below the ephemeral range: connection tracking lets only
  * one reset through for each pair of ports.
  */
-#define LOSS_PROBES	64	/* one bit each in prober.replies */
+#define LOSS_PROBES	64	/* number of probes; one bit each in prober.replies */
 #define LOSS_PORT	(1024 - LOSS_PROBES)
 #define LOSS_WAIT_MS	5	/* timeout for the replies to one probe */
 #define LOSS_SILENT	16	/* stop waiting for a silent node after this many probes */
@@ -47,7 +47,7 @@ struct prober {
 			  const struct tcphdr *header, size_t len);
 };
 
-/* The port is at the same offset for IPv4 and IPv6. */
+/* Returns a pointer to the port, which is at the same offset for IPv4 and IPv6. */
 static uint16_t *port_of(struct sockaddr_storage *addr)
 {
 	return &((struct sockaddr_in *)addr)->sin_port;
@@ -76,7 +76,7 @@ static uint32_t checksum_add(const void *data, size_t len, uint32_t sum)
 	return sum;
 }
 
-/* IPv4 only; the kernel computes the IPv6 checksum. The payload must be all zeros. */
+/* Returns the checksum of an IPv4 segment with an all-zero payload. The kernel handles IPv6. */
 static uint16_t tcp_checksum(const struct prober *prober, const struct sockaddr_storage *to,
 			     const struct tcphdr *header, size_t len)
 {
@@ -118,7 +118,7 @@ static size_t full_len(const struct prober *prober, size_t i)
 	return mtu > ip + sizeof(struct tcphdr) && mtu - ip < len ? mtu - ip : len;
 }
 
-/* Errors are ignored, because the caller retransmits. */
+/* Sends a SYN probe to node @i. Errors are ignored, because the caller retransmits. */
 static void send_syn(struct prober *prober, size_t i)
 {
 	static const unsigned char zeros[PACKET_MAX];
@@ -325,7 +325,7 @@ static bool all_have_results(const struct prober *prober)
 	return i == prober->nr;
 }
 
-/* Reads replies once more after the deadline, in case this thread was not scheduled. */
+/* Collects replies for up to @ms, and once more at the end in case this thread was delayed. */
 static void await_syn_replies(struct prober *prober, unsigned int ms)
 {
 	struct pollfd fd = { .fd = prober->raw_fd, .events = POLLIN };
@@ -356,7 +356,7 @@ int reach_probe(const struct sockaddr_storage *from, struct reach_node *nodes,
 	for (i = 0; i < prober.nr; i++) {
 		nodes[i].reach = ip_address_equal(&nodes[i].addr, from) ? REACH_ALL : REACH_NONE;
 		nodes[i].refused = false;
-		*port_of(&nodes[i].addr) = 0;	/* a raw IPv6 socket reads this as the protocol */
+		*port_of(&nodes[i].addr) = 0;	/* a raw IPv6 socket takes the port as a protocol */
 	}
 	/* Count the waits, not wall time, so that CPU load does not look like packet loss. */
 	while (!err && ms && !all_have_results(&prober)) {
@@ -429,7 +429,7 @@ static void await_loss_replies(struct prober *prober, uint64_t probes, bool incl
 	}
 }
 
-/* Only gaps between replies count: a node that pauses, or an outage, is not packet loss. */
+/* Returns the loss between the first and last reply, so that a pause or outage does not count. */
 static int loss_percent(uint64_t replies)
 {
 	int span;

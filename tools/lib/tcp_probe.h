@@ -28,7 +28,7 @@ struct reach_node {
 	enum reach reach;
 	bool refused;		/* with REACH_NONE: the port is closed */
 	/* Set by reach_measure_loss(): */
-	int loss;		/* percent of round trips, or REACH_LOSS_UNKNOWN */
+	int loss;		/* percentage of probes lost, or REACH_LOSS_UNKNOWN */
 };
 
 /* Compares two addresses, ignoring their ports. */

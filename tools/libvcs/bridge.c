@@ -24,7 +24,7 @@ static struct vcsi_request *request_queue_tail(struct vcs_bridge *bridge)
 	return &bridge->requests[(bridge->head + bridge->nr_queued) % VCSI_REQUESTS_MAX];
 }
 
-/* Returns false if the data is too long, which a correct kernel never causes. */
+/* Copies the payload. Returns false if it is too long, which indicates a kernel bug. */
 static bool request_copy_data(struct vcsi_request *request, const struct nlattr *attr)
 {
 	request->len = attr ? nla_len(attr) : 0;
@@ -58,7 +58,7 @@ static bool request_parse(struct vcsi_request *request, struct nlattr **attrs)
 	}
 }
 
-/* Ignores requests addressed to a previous owner that used the same netlink port ID. */
+/* Queues a kernel request, unless it is for a previous owner with the same netlink port ID. */
 static void bridge_queue_request(const struct nlmsghdr *nlh, void *arg)
 {
 	struct nlattr *attrs[VCS_UB_A_MAX + 1];
@@ -419,7 +419,7 @@ int vcs_bridge_claim(struct vcs_bridge *bridge, uint32_t deadline_ms,
 	int ret;
 
 	bridge_drop_ownership(bridge);
-	/* The family ID changes if the module was reloaded. */
+	/* Resolve the family ID again, because it changes when the module is reloaded. */
 	ret = vcsi_resolve_family(&bridge->socket, false);
 	if (ret)
 		return ret;

@@ -6,17 +6,18 @@
 #include "socket.h"
 
 /*
- * The kernel has at most 50 requests outstanding. A LEAVE makes it discard one JOIN and 32 SUBMITs
- * that may already be queued here, after which it can send as many new ones.
+ * Capacity of the request queue. The kernel has at most 50 requests outstanding. On a LEAVE it
+ * discards one JOIN and 32 SUBMITs that may already be queued here, and can then send as many
+ * again.
  */
 #define VCSI_REQUESTS_MAX	128
 
 struct vcsi_request {
 	uint64_t seq;
 	int cmd;
-	uint64_t generation;	/* SUBMIT */
-	uint64_t incarnation;	/* JOIN, FENCED */
-	uint64_t fence_cookie;	/* FENCED (also @nodeid) */
+	uint64_t generation;	/* set for SUBMIT */
+	uint64_t incarnation;	/* set for JOIN and FENCED */
+	uint64_t fence_cookie;	/* set for FENCED, as is @nodeid */
 	uint32_t nodeid;
 	uint32_t value;		/* FENCED: the result; LEAVE: enum vcs_ub_how */
 	size_t len;
@@ -29,7 +30,7 @@ struct vcs_bridge {
 	void *arg;
 	char cluster[VCS_NAME_MAX + 1];
 	uint64_t cookie;	/* ownership cookie; 0 if not the owner */
-	uint64_t generation;	/* of the last view that the kernel accepted */
+	uint64_t generation;	/* generation of the last view that the kernel accepted */
 	bool dispatching;
 
 	/* The descriptor that the daemon polls. It contains the socket and @event_fd. */

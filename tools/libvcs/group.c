@@ -20,7 +20,7 @@ struct vcs_group {
 	struct vcs_group_ops ops;
 	void *arg;
 	uint64_t cookie;
-	uint64_t callback_seq;		/* of the last callback fetched */
+	uint64_t callback_seq;		/* sequence number of the last callback fetched */
 	bool dispatching;
 	bool has_left;
 
@@ -266,7 +266,7 @@ int vcs_group_leave(struct vcs_group *group)
 	return ret;
 }
 
-/* It is not an error if a callback was superseded before its completion was reported. */
+/* Returns 0 instead of the error for completing a callback that has been superseded. */
 static int ignore_if_stale(int ret)
 {
 	return ret == -ESTALE || ret == -EINVAL ? 0 : ret;

@@ -107,7 +107,7 @@ struct vcs_bridge_view {
 
 /* The kernel's state at the time of a claim. Pointers are valid until the next claim or close. */
 struct vcs_bridge_snapshot {
-	uint64_t incarnation;	/* of the local node */
+	uint64_t incarnation;	/* incarnation of the local node */
 	uint64_t load_id;
 	uint64_t prev_incarnations[2];	/* earlier local incarnations on this kernel */
 	uint8_t machine_id[16];
@@ -115,7 +115,7 @@ struct vcs_bridge_snapshot {
 	bool drained;		/* listeners of earlier local incarnations have ended all I/O */
 	bool suspended;		/* the daemon must call vcs_bridge_resume() first */
 	struct vcs_bridge_view view;	/* generation 0 if no view was ever accepted */
-	uint64_t position;	/* of the last message delivered in @view */
+	uint64_t position;	/* position of the last message delivered in @view */
 	const void *state;	/* saved by vcs_bridge_store(), or NULL */
 	size_t state_len;
 };
@@ -123,8 +123,8 @@ struct vcs_bridge_snapshot {
 struct vcs_bridge_msg {
 	uint8_t uuid[VCS_UUID_LEN];
 	uint64_t generation;
-	uint64_t position;	/* in the agreed order; starts at 1 in each generation */
-	uint64_t seq;		/* passed to submit() if the local node is the sender; else 0 */
+	uint64_t position;	/* position in the agreed order; starts at 1 in each generation */
+	uint64_t seq;		/* the @seq passed to submit() for a local message; otherwise 0 */
 	uint32_t from;		/* node ID of the sender */
 	const void *data;
 	size_t len;		/* 1 to VCS_USERBRIDGE_DATA_MAX bytes */
@@ -779,7 +779,7 @@ struct vcs_group;
 
 struct vcs_group_member {
 	uint64_t incarnation;
-	uint64_t joined_seq;	/* its first recovery; lowest for the oldest member; 0 if unknown */
+	uint64_t joined_seq;	/* recovery in which it joined (lowest is oldest); 0 if unknown */
 	uint32_t nodeid;
 	bool joined;		/* new since the last finished recovery; has no group state yet */
 	bool withdrawn;		/* failed by withdrawing; its node may still be in the cluster */
@@ -790,7 +790,8 @@ struct vcs_group_member {
 struct vcs_group_change {
 	uint64_t recovery_seq;	/* increasing, and the same on all members */
 	uint32_t local;		/* ID of the local node */
-	bool first;		/* no recovery has finished yet; previous users are unknown */
+	/* the group has not finished a recovery yet; earlier users of the resource are unknown */
+	bool first;
 	size_t nr_members;
 	const struct vcs_group_member *members;	/* sorted by node ID */
 	/* Members that have departed since the last finished recovery. */
@@ -807,8 +808,9 @@ struct vcs_group_change {
 struct vcs_group_ops {
 	size_t size;		/* sizeof(struct vcs_group_ops) */
 	/*
-	 * Stop starting work that depends on the membership. Return 0, or return -EINPROGRESS and
-	 * call vcs_group_stopped() later. Do not wait for another node, which could deadlock.
+	 * Do not start any more work that depends on the membership. Return 0, or return
+	 * -EINPROGRESS and call vcs_group_stopped() later. Do not wait for another node, which
+	 * could deadlock.
 	 */
 	int (*stop)(struct vcs_group *group, void *arg);
 	/*
@@ -830,9 +832,9 @@ struct vcs_group_ops {
 };
 
 /*
- * @level and @storage_fence_ok must be the same on all nodes. Set @self_fence if the client serves
- * something that cannot be stopped from writing back its caches, such as a mounted GFS2. The node
- * then reboots when it is evicted.
+ * @level and @storage_fence_ok must be the same on all nodes. Set @self_fence to make the node
+ * reboot when it is evicted. This is needed if the client's resource cannot be stopped from writing
+ * back its caches, as with a mounted GFS2.
  */
 struct vcs_group_options {
 	size_t size;		/* sizeof(struct vcs_group_options) */

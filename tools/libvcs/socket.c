@@ -19,7 +19,7 @@
 
 #include "socket.h"
 
-/* Large enough for all outstanding requests of a bridge, including overhead. */
+/* Receive buffer size: enough for all outstanding requests of a bridge, including overhead. */
 #define RCVBUF_SIZE		(1 << 20)
 #define RESOLVE_ATTEMPTS	16
 
@@ -63,14 +63,14 @@ static int socket_set_option(struct vcsi_socket *s, int option, int value)
 	return setsockopt(s->fd, SOL_SOCKET, option, &value, sizeof(value));
 }
 
-/* Failures are ignored: without extended ACKs, error messages are merely less detailed. */
+/* Set the socket options. Failures are ignored; without extended ACKs, errors have less detail. */
 static void socket_init_options(struct vcsi_socket *s)
 {
 	int one = 1;
 
 	setsockopt(s->fd, SOL_NETLINK, NETLINK_EXT_ACK, &one, sizeof(one));
 	setsockopt(s->fd, SOL_NETLINK, NETLINK_CAP_ACK, &one, sizeof(one));
-	/* The send buffer size limits the length of a message. */
+	/* Enlarge the send buffer, because its size limits the length of a message. */
 	if (socket_set_option(s, SO_SNDBUFFORCE, VCSI_BUFFER_SIZE))
 		socket_set_option(s, SO_SNDBUF, VCSI_BUFFER_SIZE);
 }
@@ -142,7 +142,7 @@ void vcsi_set_dump(struct vcsi_socket *s)
 	nlmsg_hdr(s->tx)->nlmsg_flags |= NLM_F_DUMP;
 }
 
-/* On overflow, @batch_len stays above the limit, so that sending the batch fails. */
+/* Append @s->tx to the batch. On overflow, @batch_len exceeds the limit, so the send fails. */
 static void batch_append(struct vcsi_socket *s)
 {
 	const struct nlmsghdr *nlh = nlmsg_hdr(s->tx);
@@ -241,7 +241,7 @@ static struct nlmsghdr *socket_find_sent_msg(struct vcsi_socket *s, uint32_t seq
 	return nlmsg_hdr(s->tx);
 }
 
-/* Name the attribute at @offset in the rejected message; it may be a nested attribute. */
+/* Record the name of the (possibly nested) attribute at @offset in the rejected message. */
 static void error_set_attr_name(struct vcsi_socket *s, uint32_t seq, uint32_t offset)
 {
 	struct nlmsghdr *nlh = socket_find_sent_msg(s, seq);
@@ -266,7 +266,7 @@ static const char *error_default_text(int err)
 	return vcsi_strerror(err);
 }
 
-/* The kernel pads messages that quote the request with spaces. */
+/* Remove the spaces with which the kernel pads error messages that quote the request. */
 static void trim_trailing_spaces(char *text)
 {
 	size_t len = strlen(text);

@@ -12,7 +12,7 @@
 
 #include "libvcs.h"
 
-/* The largest message, a view or a claim reply for 1024 nodes, takes 103 KiB. */
+/* Buffer size. The largest message, a view or a claim reply for 1024 nodes, takes 103 KiB. */
 #define VCSI_BUFFER_SIZE	(128 * 1024)
 
 /* Handles one message from the kernel. */
@@ -52,10 +52,10 @@ struct vcsi_socket {
 	struct vcs_error error;
 };
 
-/* The caller must call vcsi_close() even if this fails. */
+/* Open the socket. The caller must call vcsi_close() even on failure. */
 int vcsi_open(struct vcsi_socket *s, const struct vcsi_names *names);
 void vcsi_close(struct vcsi_socket *s);
-/* With @force, try to exceed net.core.rmem_max. */
+/* Enlarge the receive buffer. With @force, try to exceed net.core.rmem_max. */
 void vcsi_grow_rcvbuf(struct vcsi_socket *s, bool force);
 /* Resolve a multicast group into @s->group_id. Fails if the family ID has changed. */
 int vcsi_resolve_group(struct vcsi_socket *s, const char *group);
@@ -95,7 +95,7 @@ int vcsi_parse(const struct nlmsghdr *nlh, struct nlattr **attrs, int max);
 uint32_t vcsi_get_u32(const struct nlattr *attr);
 uint64_t vcsi_get_u64(const struct nlattr *attr);
 
-/* Adds nothing if the address family is not set. */
+/* Add an IP address attribute, unless the address family is unset. */
 void vcsi_put_address(struct vcsi_socket *s, int type, const struct sockaddr_storage *addr);
 /* Returns a zeroed address if @attr is missing or is neither 4 nor 16 bytes long. */
 struct sockaddr_storage vcsi_get_address(const struct nlattr *attr);

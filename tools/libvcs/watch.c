@@ -11,10 +11,10 @@
 
 struct vcs_watch {
 	struct vcsi_socket socket;
-	struct vcsi_names names;	/* of the controller during setup, then of the family */
+	struct vcsi_names names;	/* family to resolve; "nlctrl" during setup */
 	int family;			/* family ID; 0 if not registered */
 	bool notified;			/* the family has changed and must be resolved again */
-	bool unregistered;		/* at least once during this dispatch */
+	bool unregistered;		/* the family was unregistered during this dispatch */
 };
 
 static void watch_handle_notification(const struct nlmsghdr *nlh, void *arg)
@@ -38,7 +38,7 @@ static int watch_resolve_family(struct vcs_watch *watch)
 {
 	int ret;
 
-	/* A notification received during the query may be newer than the reply. */
+	/* Repeat the query if a notification arrives, because it may be newer than the reply. */
 	do {
 		watch->notified = false;
 		ret = vcsi_resolve_family(&watch->socket, false);

@@ -8,7 +8,7 @@
 #include "lib/log.h"
 #include "fenced.h"
 
-/* Runs at startup and on reload, because a warning at fence time would come too late. */
+/* Logs the problems of @section in advance, because a warning at fence time would be too late. */
 static void warn_section(const struct fenced *f, const struct section *section, char *last)
 {
 	struct target *target = config_target(f->config, section->cluster, section->nodeid);
@@ -30,7 +30,7 @@ static void warn_section(const struct fenced *f, const struct section *section, 
 
 void fenced_warn_config(const struct fenced *f)
 {
-	char last[CONFIG_ERROR_MAX] = "";	/* suppresses repeats for a shared agent */
+	char last[CONFIG_ERROR_MAX] = "";	/* last reason logged, to suppress repeats */
 	size_t i;
 
 	if (f->config->readable_by_others)

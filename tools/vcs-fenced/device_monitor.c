@@ -40,9 +40,9 @@ struct member {
 static struct {
 	struct fenced *fenced;
 	struct watch tick;
-	uint64_t generations;	/* sum over all clusters when @members was read */
+	uint64_t generations;	/* sum of all view generations when @members was read */
 	size_t nr_listed;	/* node directories in sysfs at that time */
-	struct member *members;	/* excluding the local node */
+	struct member *members;	/* all members except the local node */
 	size_t nr_members;
 	uint64_t last_check_ms;
 	/* The check in progress, valid if @target is set: */
@@ -77,7 +77,7 @@ static uint64_t sum_generations(void)
 	return sum;
 }
 
-/* The directory of a new member may appear in sysfs later than the generation that admits it. */
+/* Counts the node directories in sysfs, which may appear after the generation has changed. */
 static size_t count_listed_nodes(void)
 {
 	glob_t paths = { 0 };
@@ -89,7 +89,7 @@ static size_t count_listed_nodes(void)
 	return nr;
 }
 
-/* Returns false for the local node and for a node that has just left. */
+/* Reads a member from sysfs. Returns false for the local node, or a node that has just left. */
 static bool read_member(const char *path, struct member *member)
 {
 	const struct member *old;
@@ -145,7 +145,9 @@ static void second_status_done(void *arg, const struct agent_result *result)
 {
 	(void)arg;
 	monitor.agent = NULL;
-	/* If the device now reports "on", the node may have been powered on meanwhile. */
+	/*
+	 * Drop the record if the device now reports "on": the node may just have been powered on.
+	 */
 	if (result_of_status(result) == VCS_FENCE_FAILED) {
 		distrust_remove(monitor.member.cluster, monitor.member.nodeid, monitor.device);
 	} else {
@@ -161,7 +163,7 @@ static void stop_listening(void)
 	loop_close(monitor.fenced->loop, &monitor.timer);
 }
 
-/* Record the device immediately, because a fence request may precede the second reply. */
+/* Distrusts the device immediately, because a fence request may precede the second "off" reply. */
 static void packet_received(struct watch *watch)
 {
 	(void)watch;
@@ -196,7 +198,7 @@ static void start_listening(struct watch *timer)
 	loop_timer(monitor.fenced->loop, timer, PACKET_LISTEN_MS, node_is_silent);
 }
 
-/* An agent that exits with 2 for every action is broken, and has not reported "off". */
+/* Skips the device if "monitor" also exits with 2: the agent is broken, not reporting "off". */
 static void self_test_done(void *arg, const struct agent_result *result)
 {
 	(void)arg;
@@ -208,8 +210,9 @@ static void self_test_done(void *arg, const struct agent_result *result)
 }
 
 /*
- * A storage device legitimately reports "off" until its node is unfenced. A distrusted device stays
- * distrusted regardless of later replies, because the wrong machine may be powered on as well.
+ * Returns true if @device should be queried. Storage devices are skipped, because they legitimately
+ * report "off" until the node is unfenced. So are distrusted devices: a later "on" proves nothing,
+ * because the wrong machine may be powered on as well.
  */
 static bool needs_query(const struct member *member, const struct device *device)
 {
@@ -283,7 +286,7 @@ static void on_tick(struct watch *tick)
 
 	loop_timer(monitor.fenced->loop, tick, TICK_MS, on_tick);
 	distrust_share_poll(monitor.fenced);
-	/* Some devices accept only one session, and fencing has priority. */
+	/* Start no check during another check or a fence: some devices accept only one session. */
 	if (monitor.target || monitor.fenced->nr_fence_ops)
 		return;
 	generations = sum_generations();

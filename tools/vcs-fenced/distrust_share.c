@@ -248,7 +248,7 @@ static void import_announcement(const struct vcs_message *member, void *arg)
 	target_free(target);
 }
 
-/* Any node may become the next fence actor, including one that has just started. */
+/* Announces a fence target's distrusted devices, because any node may be the next fence actor. */
 static void announce_if_fence_pending(const struct vcs_message *fence, void *arg)
 {
 	uint32_t state = vcs_message_u32(fence, VCS_A_FENCE_STATE);
@@ -259,7 +259,7 @@ static void announce_if_fence_pending(const struct vcs_message *fence, void *arg
 				  vcs_message_u32(fence, VCS_A_NODEID));
 }
 
-/* Errors are ignored, because the next poll retries. */
+/* Passes each object of a dump to @callback. Errors are ignored, because the next poll retries. */
 static void dump_cluster(struct exchange *exchange, enum vcs_cmd cmd, vcs_message_fn callback)
 {
 	struct vcs_client *client = exchange->fenced->client;

@@ -14,7 +14,9 @@ struct job_ops {
 	bool (*is_pending)(void *arg, const struct vcs_fence_request *req);
 	/* An attempt has failed and will be retried. */
 	void (*attempt_failed)(void *arg, const char *text);
-	/* Called once. For action=reboot, the job restores power after this call. */
+	/*
+	 * Called once with the result. For action=reboot, the job restores power after this call.
+	 */
 	void (*report)(void *arg, enum vcs_fence_result result, const char *text);
 	/* Called before each "on" action. Returning true leaves the node powered off. */
 	bool (*must_stay_off)(void *arg, const struct vcs_fence_request *req);
@@ -25,7 +27,7 @@ struct job_ops {
 /* Returns how long the kernel must wait for the result. */
 uint32_t job_timeout_ms(const struct target *target);
 
-/* Takes ownership of @target. */
+/* Starts a job for @req. Takes ownership of @target. */
 struct job *job_start(struct loop *loop, const struct vcs_fence_request *req,
 		      struct target *target, const struct job_ops *ops, void *arg);
 /*
@@ -58,7 +60,7 @@ struct fenced {
 	const char *path;	/* absolute path of fence.conf */
 	struct config *config;
 	/* Owned by netlink.c: */
-	char cluster[VCS_NAME_MAX + 1];	/* the cluster that unqualified sections apply to */
+	char cluster[VCS_NAME_MAX + 1];	/* cluster that plain [node N] sections apply to */
 	struct vcs_client *client;	/* NULL while vcs.ko is not loaded */
 	struct vcs_watch *family;
 	struct watch events_watch;
@@ -78,7 +80,10 @@ void netlink_scan_requests(struct fenced *f);
 /* Handles the queued netlink notifications. */
 void netlink_dispatch(struct fenced *f);
 
-/* config.c. On failure, logs an error; the old @f->config must then not be used for fencing. */
+/*
+ * config.c. Reloads fence.conf. On failure, logs an error and returns false; the old @f->config
+ * must then not be used for fencing.
+ */
 bool fenced_load_config(struct fenced *f);
 /* Handles SIGHUP. */
 void fenced_reload(struct fenced *f);

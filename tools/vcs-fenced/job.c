@@ -176,7 +176,7 @@ static void job_finish_cancelled(struct job *job, enum vcs_fence_result result)
 	job_finish(job, result);
 }
 
-/* There is no retry after an agent timeout, because another node may succeed sooner. */
+/* Retries a failed attempt, except after an agent timeout: another node may then be faster. */
 static void job_retry_or_finish(struct job *job, enum vcs_fence_result result)
 {
 	uint64_t delay = job->target->retry_delay * 1000ULL;
@@ -263,7 +263,7 @@ static void job_power_on(struct job *job)
 	job_destroy(job);
 }
 
-/* All devices of the current level have succeeded. */
+/* Reports the fence as successful, then restores power on the devices with action=reboot. */
 static void job_level_succeeded(struct job *job)
 {
 	const struct device *devices = job->target->devices;
@@ -315,7 +315,7 @@ static void device_done(struct job *job, enum vcs_fence_result result,
 	} else if (!job_next_device(job, true)) {
 		job_level_succeeded(job);
 	} else if (job->cancelled) {
-		/* The node is not off until all devices of the level are. */
+		/* The level is incomplete, so the node may still have power. */
 		job_finish_cancelled(job, VCS_FENCE_UNKNOWN);
 	} else {
 		job_fence_device(job);
@@ -422,7 +422,7 @@ static void fence_delay_query_done(void *arg, const struct agent_result *run_res
 	}
 }
 
-/* The status query is limited to the fence delay, so it never slows down the fence. */
+/* Queries the power status, for no longer than the fence delay, so the fence is not slowed. */
 static void fence_delay_query(struct watch *timer)
 {
 	struct job *job = watch_owner(timer, struct job, timer);
@@ -430,7 +430,7 @@ static void fence_delay_query(struct watch *timer)
 	job_run_agent_timeout(job, "status", job->req.delay_ms, fence_delay_query_done);
 }
 
-/* The fence delay applies to every attempt, because the peer may be retrying too. */
+/* Starts an attempt. The fence delay applies each time, because the peer may be retrying too. */
 static void attempt_begin(struct watch *timer)
 {
 	struct job *job = watch_owner(timer, struct job, timer);

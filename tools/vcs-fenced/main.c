@@ -76,7 +76,7 @@ static void test_add_node(struct test_targets *list, const char *cluster, uint32
 	list->targets[list->nr++] = target;
 }
 
-/* Syntax errors in a cluster's file are ignored here; vcsctl reports them. */
+/* Adds the nodes of a cluster file that have no fence.conf section. Ignores syntax errors. */
 static void test_add_cluster_file(struct test_targets *list, const char *path)
 {
 	const struct config *config = list->config;
@@ -204,7 +204,7 @@ int main(int argc, char **argv)
 	int c;
 
 	open_standard_fds();
-	/* If SIGCHLD were inherited as ignored, the exit status of agents would be lost. */
+	/* Reset SIGCHLD: if it were inherited as ignored, agent exit statuses would be lost. */
 	signal(SIGCHLD, SIG_DFL);
 	while ((c = getopt_long(argc, argv, "c:fth", options, NULL)) != -1) {
 		switch (c) {

@@ -68,7 +68,7 @@ static void fence_op_free(struct fence_op *op)
 	free(op);
 }
 
-/* Returns 0, or logs and returns a negative errno. */
+/* Sends a fence result to the kernel. Returns 0, or logs the error and returns its errno (< 0). */
 static int send_result(struct fenced *f, const struct vcs_fence_request *req,
 		       enum vcs_fence_result result, const char *text)
 {
@@ -83,7 +83,7 @@ static int send_result(struct fenced *f, const struct vcs_fence_request *req,
 	return ret;
 }
 
-/* Resending a result is safe: the kernel rejects a duplicate. */
+/* Returns true if the call should be retried. The kernel safely rejects a duplicate result. */
 static bool is_transient_error(int err)
 {
 	return err == -ENOBUFS || err == -EAGAIN || err == -ENOMEM;
@@ -242,7 +242,7 @@ static bool request_is_pending(void *arg, const struct vcs_fence_request *req)
 
 static void fence_op_cancel(struct fence_op *op)
 {
-	/* The result has been reported, but the job may still be restoring power. */
+	/* With a result there is nothing to cancel; let the job finish restoring power. */
 	if (op->has_result)
 		return;
 	log_text(LOG_NOTICE, "%s: node %u: no longer needs to be fenced; killing its agent",
@@ -258,7 +258,7 @@ static void on_cancelled(struct fenced *f, const char *cluster, uint64_t request
 		fence_op_cancel(op);
 }
 
-/* Called after an overrun, which may have dropped cancellations. */
+/* Cancels the operations whose request is gone. An overrun may have dropped the cancellation. */
 static void cancel_stale_ops(struct fenced *f)
 {
 	struct fence_op *op;
@@ -269,9 +269,10 @@ static void cancel_stale_ops(struct fenced *f)
 }
 
 /*
- * The same node ID may be a different machine in each cluster, and fencing the wrong one would
- * appear to succeed. So unless clusters= is set, sections without a cluster name apply only to the
- * first cluster that requests a fence while it is the only one.
+ * Returns true if @target may be used for @cluster. The same node ID may be a different machine in
+ * each cluster, and fencing the wrong machine would appear to succeed. So unless clusters= is set,
+ * a plain [node N] section applies to one cluster only: the first to request a fence while no other
+ * cluster is joined.
  */
 static bool target_applies_to(struct fenced *f, const struct target *target, const char *cluster)
 {
@@ -282,7 +283,7 @@ static bool target_applies_to(struct fenced *f, const struct target *target, con
 	return !strcmp(f->cluster, cluster);
 }
 
-/* vcsctl defines the format of the user data. Data that cannot be parsed counts as new. */
+/* Sets *@arg if the user data (see vcsctl) has unstored fence.conf sections, or is unparsable. */
 static void check_user_data(const struct vcs_message *message, void *arg)
 {
 	json_int_t stored = vcs_message_u64(message, VCS_A_STORED_VERSION);
@@ -302,8 +303,8 @@ static void check_user_data(const struct vcs_message *message, void *arg)
 }
 
 /*
- * The user data of the nodelist carries sections of fence.conf. Until they are stored, a plug in
- * the local file may belong to another machine.
+ * Returns true if the nodelist may carry fence.conf sections that are not stored yet. Until they
+ * are stored, a plug in the local file may belong to another machine.
  */
 static bool config_is_outdated(struct fenced *f, const char *cluster)
 {
@@ -318,7 +319,7 @@ static bool config_is_outdated(struct fenced *f, const char *cluster)
 /* Reloads fence.conf. Returns NULL, or the reason why it cannot be used for @cluster. */
 static const char *load_config_for(struct fenced *f, const char *cluster)
 {
-	/* The order matters: vcsctl writes the file before it reports the nodelist as stored. */
+	/* Check before loading: vcsctl writes the file before it reports the nodelist as stored. */
 	if (config_is_outdated(f, cluster))
 		return "fence.conf may be outdated: the nodelist is not stored; see vcsctl check";
 	return fenced_load_config(f) ? NULL : "fence.conf is invalid: see vcs-fenced -t";
@@ -389,7 +390,7 @@ static const struct job_ops job_ops = {
 	.destroyed = on_job_destroyed,
 };
 
-/* Takes ownership of @target, which may be NULL. @config_error is from load_config_for(). */
+/* Starts a fence, or fails it with @config_error. Takes ownership of @target (may be NULL). */
 static void fence_op_start(struct fenced *f, const struct vcs_fence_request *req,
 			   struct target *target, const char *config_error)
 {
@@ -411,7 +412,7 @@ static void fence_op_start(struct fenced *f, const struct vcs_fence_request *req
 		fence_op_free_if_done(op);
 		return;
 	}
-	distrust_exchange(f, req->cluster);	/* S10 */
+	distrust_exchange(f, req->cluster);	/* S10: import distrust records first */
 	op->job = job_start(f->loop, req, target, &job_ops, op);
 }
 
@@ -435,8 +436,8 @@ static void rescan_later(struct fenced *f)
 }
 
 /*
- * Only one operation runs per target. The kernel may have timed out an attempt whose agent is still
- * running, and the next request then has to wait.
+ * Accepts and starts a request, or defers it if an operation for the same node is running. That
+ * happens if the kernel has timed out an attempt whose agent has not exited yet.
  */
 static void handle_request(struct fenced *f, const char *cluster, uint64_t request, uint32_t nodeid)
 {
@@ -448,7 +449,7 @@ static void handle_request(struct fenced *f, const char *cluster, uint64_t reque
 	if (fence_op_find(f, request))
 		return;
 	config_error = load_config_for(f, cluster);
-	/* Another daemon may serve it. */
+	/* Leave the request unaccepted, because another daemon may serve this cluster. */
 	if (!config_serves(f->config, cluster)) {
 		log_text(LOG_WARNING,
 			 "%s: node %u: not fenced by this daemon: clusters= in %s does not list %s",
@@ -665,7 +666,7 @@ static void family_ready(struct watch *watch)
 	if (f->client)
 		log_text(LOG_INFO, "the vcs module was unloaded");
 	disconnect_family(f);
-	/* Exit as at startup, so that systemd restarts the daemon. */
+	/* If reconnecting fails, exit so that systemd restarts the daemon. */
 	if (vcs_watch_present(f->family) && connect_family(f))
 		exit(1);
 }
@@ -699,6 +700,6 @@ void fenced_reload(struct fenced *f)
 		log_text(LOG_INFO, "%s: reloaded", f->path);
 		fenced_warn_config(f);
 	}
-	/* The new file may list additional clusters. */
+	/* Rescan, because the new file may list additional clusters. */
 	netlink_scan_requests(f);
 }

@@ -64,7 +64,7 @@ char *xml_query(const char *text, const char *xpath)
 
 /* Disks */
 
-/* Includes backing files and the targets of block jobs. An empty drive has no such attribute. */
+/* Selects all storage sources, including backing files and block job targets, not empty drives. */
 #define SOURCES		"/domain/devices/disk//source" \
 			"[@file or @dev or @dir or @volume or @protocol or @type]" \
 			"| /domain/devices/filesystem/source[@dir]" \
@@ -113,7 +113,7 @@ static bool check_sources(const struct shared_mounts *shared, xmlDoc *doc, const
 	return i ? all_shared : set_error(error, "the guest has no disk: add a disk image on GFS2");
 }
 
-/* The DLM does not recover the locks of O_DIRECT: see gfs2.rst. */
+/* Rejects unsafe devices, such as O_DIRECT disks, whose locks the DLM cannot recover: gfs2.rst. */
 static bool check_devices(xmlDoc *doc, char *error)
 {
 	char *direct = xml_string(doc, DIRECT_DISK), *tpm = xml_string(doc, HOST_TPM);
@@ -192,8 +192,9 @@ static xmlNode *find_disk_with_target(xmlDoc *doc, xmlNode *live_disk)
 }
 
 /*
- * An edit for the next boot may have changed a disk's target, and a snapshot may have changed its
- * image. If both happened, the persistent definition names a backing file of the live disk.
+ * Returns the disk in @doc that corresponds to @live_disk, or NULL. An edit for the next boot may
+ * have changed the disk's target, and a snapshot may have changed its image. If both happened, the
+ * persistent definition refers to a backing file of the live disk.
  */
 static xmlNode *find_disk(xmlDoc *doc, xmlNode *live_disk)
 {
@@ -204,7 +205,7 @@ static xmlNode *find_disk(xmlDoc *doc, xmlNode *live_disk)
 	return disk ?: find_disk_with_target(doc, live_disk);
 }
 
-/* A definition may omit the end of a chain, which libvirt then reads from the images. */
+/* Compares two backing chains. @disk may omit the end, which libvirt reads from the images. */
 static bool chain_differs(xmlNode *disk, xmlNode *live_disk)
 {
 	xmlNode *source;
@@ -238,7 +239,7 @@ static void remove_nodes(xmlNode *parent, const char *xpath)
 	}
 }
 
-/* @xpath selects children or attributes. */
+/* Replaces the children or attributes of @to that @xpath selects with those of @from. */
 static bool replace_nodes(xmlNode *to, xmlNode *from, const char *xpath)
 {
 	xmlNode *node;
@@ -264,7 +265,7 @@ static bool add_disk(xmlDoc *doc, xmlNode *live_disk)
 	xmlNode *disk = xmlAddChild(xml_node(doc, "/domain/devices", 0),
 				    xmlDocCopyNode(live_disk, doc, 1));
 
-	/* The persistent definition may use these for another device. */
+	/* Drop the settings that the persistent definition may have given to another device. */
 	remove_nodes(disk, "address | alias | boot");
 	return disk;
 }

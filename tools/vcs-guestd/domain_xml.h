@@ -25,7 +25,7 @@ char *xml_query(const char *text, const char *xpath);
  * persistent definition may differ from it.
  */
 
-/* The disks that a guest writes to. libvirt discards the overlay of a transient one. */
+/* Selects the writable disks, except transient ones, whose changes libvirt discards. */
 #define WRITABLE_DISKS	"/domain/devices/disk[not(readonly | transient)][source]"
 
 /*
@@ -44,7 +44,7 @@ bool disks_differ(const char *xml, const char *live);
  * hot-plugged disks, and records the targets of block jobs.
  */
 char *disks_merge(const char *xml, const char *live, bool for_failover);
-/* Fails if disks_merge() has recorded a block job in @xml, which may have pivoted since. */
+/* Fails if disks_merge() recorded a block job in @xml: the job may have switched images since. */
 bool disks_check_block_jobs(const char *xml, char *error);
 /* A hash of the writable disks, their images and their block jobs; never 0. */
 uint32_t disks_fingerprint(const char *xml);

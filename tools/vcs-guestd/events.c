@@ -19,7 +19,7 @@
 #define PROBE_MS	15000
 
 #define FIRMWARE_POLL_MS	100
-#define FIRMWARE_REPORT_MS	1000	/* the sustained rate of reports for one file */
+#define FIRMWARE_REPORT_MS	1000	/* average interval between reports for one file */
 #define FIRMWARE_BURST		10
 
 static int inotify_fd;
@@ -30,8 +30,8 @@ static pthread_mutex_t firmware_lock = PTHREAD_MUTEX_INITIALIZER;
 static struct firmware_file {
 	char guest[NAME_SIZE];	/* protected by firmware_lock */
 	char *path;		/* protected by firmware_lock; NULL if unused */
-	struct timespec mtime;	/* event thread only */
-	uint64_t refilled_ms;	/* event thread only; when a full burst is allowed again */
+	struct timespec mtime;	/* accessed only by the event thread */
+	uint64_t refilled_ms;	/* when a full burst is allowed again (event thread only) */
 } firmware_files[GUESTS_MAX][FIRMWARE_KINDS];
 
 static void post_event(int kind, const char *text)
@@ -54,8 +54,8 @@ static int on_lifecycle(virConnectPtr libvirt, virDomainPtr domain, int event, i
 }
 
 /*
- * libvirt sends no event for a snapshot or the start of a block job, but it rewrites the file with
- * the live definition after every change.
+ * Posts an event for each rewritten definition file. libvirt sends no event for a snapshot or the
+ * start of a block job, but it rewrites the live definition file after every change.
  */
 static void on_definition(int watch_id, int fd, int events, void *arg)
 {
@@ -94,7 +94,10 @@ void events_watch_firmware(const struct shared_mounts *shared, uint32_t slot, co
 	}
 }
 
-/* Rate-limited: each report restarts the save, which a drain and other changes wait for. */
+/*
+ * Reports a changed firmware file. Reports are rate-limited, because each one restarts the save
+ * that a drain and other changes wait for.
+ */
 static void poll_firmware(struct firmware_file *file, uint64_t now)
 {
 	char path[PATH_MAX], guest[NAME_SIZE];
@@ -132,7 +135,7 @@ static void on_error(void *arg, virErrorPtr error)
 	(void)error;
 }
 
-/* libvirtd loads hooks only at startup. Without the hook, any "virsh start" would succeed. */
+/* Returns true if libvirtd, which loads hooks only at startup, calls the vcs-guestd hook. */
 static bool verify_hook(virConnectPtr libvirt, char *error)
 {
 	const unsigned int flags = VIR_DOMAIN_START_PAUSED | VIR_DOMAIN_START_AUTODESTROY;
@@ -147,7 +150,7 @@ static bool verify_hook(virConnectPtr libvirt, char *error)
 			 "libvirt does not call /etc/libvirt/hooks/qemu.d/vcs: systemctl restart libvirtd");
 }
 
-/* Returns when the connection is lost. */
+/* Monitors libvirt until the connection is lost, then sets @error. */
 static void monitor_connection(virConnectPtr libvirt, char *error)
 {
 	int id = virConnectDomainEventRegisterAny(libvirt, NULL, VIR_DOMAIN_EVENT_ID_LIFECYCLE,

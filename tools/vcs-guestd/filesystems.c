@@ -114,7 +114,10 @@ const char *shared_root_of(const struct shared_mounts *shared, const char *path)
 	return stat(dir, &status) ? NULL : root_of_device(shared, status.st_dev);
 }
 
-/* GFS2 withdraws only when it fails to write metadata, which a guest may never cause. */
+/*
+ * Reads from the device. GFS2 itself withdraws only after a failed metadata write, which a guest
+ * may never cause.
+ */
 static bool device_is_unreadable(const char *device)
 {
 	char block[PROBE_SIZE] __attribute__((aligned(PROBE_SIZE)));

@@ -19,7 +19,7 @@ static const char *const suffixes[FIRMWARE_KINDS] = {
 	[FIRMWARE_NVRAM] = "nvram", [FIRMWARE_TPM] = "tpm",
 };
 
-/* With firmware='efi', libvirt 9.0 names the file only while the guest runs. */
+/* Returns the NVRAM path. With firmware='efi', libvirt 9.0 omits it unless the guest runs. */
 static char *nvram_path(xmlDoc *doc)
 {
 	return xml_string(doc, "/domain/os/nvram/source/@file") ?:
@@ -67,7 +67,7 @@ bool firmware_check(const struct shared_mounts *shared, const char *xml, char *e
 	return true;
 }
 
-/* After a power failure this host relies on its local file, which QEMU and swtpm do not sync. */
+/* Syncs the local file, which this host needs after a power failure. QEMU and swtpm do not. */
 static void sync_local(const char *local)
 {
 	char directory[PATH_MAX];
@@ -107,7 +107,7 @@ bool firmware_save(const struct shared_mounts *shared, const char *directory,
 	return true;
 }
 
-/* Uses the same mode as libvirt, because QEMU and swtpm do not run as root. */
+/* Creates the parent directories with libvirt's mode, because QEMU and swtpm are not root. */
 static void make_parents(const char *path)
 {
 	char parent[PATH_MAX], *slash = strcpy(parent, path);
@@ -120,7 +120,7 @@ static void make_parents(const char *path)
 	}
 }
 
-/* Writes in place, because a paused QEMU may have the file open. The owner is the directory's. */
+/* Overwrites the file in place, as a paused QEMU may have it open. Uses the directory's owner. */
 static bool write_local(const char *local, const char *data, size_t len)
 {
 	char copy[PATH_MAX];

@@ -77,7 +77,7 @@ bool guest_may_claim(const struct guest *guest, uint32_t nodeid)
 {
 	if (guest->peer == nodeid || guest->host == nodeid)
 		return true;
-	/* A migration would leave GUEST_STOPPING, and the shutdown would then look deliberate. */
+	/* Refuse to migrate a stopping guest, or its shutdown would later look deliberate. */
 	return !guest->peer && guest->state != GUEST_STOPPING;
 }
 
@@ -94,7 +94,7 @@ static void guest_set_state(struct guest *guest, uint32_t host, enum guest_state
 	guest->seq++;
 }
 
-/* The host's QEMU is gone. The migration peer, if any, becomes the host. */
+/* Makes the migration peer, if any, the guest's host, once the old host's QEMU is gone. */
 static void guest_hand_over(struct guest *guest, enum move_reason reason, uint64_t time)
 {
 	guest->reason = reason;
@@ -118,7 +118,7 @@ static bool apply_discovered(struct guest_list *list, const struct guest_msg *ms
 	struct guest *guest = list->guests;
 	const struct host *host;
 
-	/* The file may belong to a guest that was removed after the scan. */
+	/* Ignore a scan that predates a removal: the file may belong to the removed guest. */
 	if (msg->number != list->removals || guest_lookup(list, msg->guest.name))
 		return false;
 	while (guest < list->guests + list->nr_guests && *guest->name)
@@ -136,13 +136,13 @@ static bool apply_discovered(struct guest_list *list, const struct guest_msg *ms
 	};
 	strcpy(guest->name, msg->guest.name);
 	strcpy(guest->uuid, msg->guest.uuid);
-	/* If all daemons restarted together, the guest may be running on any host. */
+	/* Make every host check: after all daemons restart, the guest may be running anywhere. */
 	for_each_host(host, list)
 		guest->unchecked |= 1ULL << (host - list->hosts);
 	return true;
 }
 
-/* A status update also lets the host retry the guests that failed to start there. */
+/* Records a host's status, and lets the host retry the guests that failed to start there. */
 static void apply_host_status(struct guest_list *list, struct host *host,
 			      const struct guest_msg *msg)
 {
@@ -161,7 +161,7 @@ static bool apply_start(struct guest *guest, uint32_t nodeid, uint64_t time)
 {
 	if (!guest_may_start(guest, nodeid))
 		return false;
-	/* Automatic restarts have stopped, so this is a manual start. */
+	/* Automatic restarts have stopped, so this is a manual start: reset the crash count. */
 	if (guest->crashes > RESTARTS_MAX)
 		guest->crashes = 0;
 	guest->reserved = true;
@@ -206,7 +206,7 @@ static void apply_exited(struct guest *guest, enum domain_state exit_state, uint
 	/* No member claimed the guest, so it has migrated out of the cluster. */
 	if (exit_state == DOMAIN_MIGRATED && old_state != GUEST_MIGRATING)
 		guest->want_running = false;
-	/* The administrator has undefined it. In other states, a migration may be the cause. */
+	/* Treat this as an undefine by the administrator, unless a migration may be the cause. */
 	if (exit_state == DOMAIN_ABSENT &&
 	    (old_state == GUEST_STOPPED || old_state == GUEST_RUNNING))
 		guest->removed = true;
@@ -235,7 +235,7 @@ static void apply_host_report(struct guest_list *list, struct guest *guest,
 		break;
 	case GMSG_UPDATE:
 		guest->memory_mib = msg->guest.memory_mib;
-		/* Other hosts may have failed because the file was stale. */
+		/* The guest file is current again, so retry the hosts on which the start failed. */
 		if (guest->unsaved && !msg->guest.unsaved)
 			guest->failed_on = 0;
 		guest->unsaved = msg->guest.unsaved;
@@ -308,7 +308,7 @@ void guest_list_remove_host(struct guest_list *list, uint32_t nodeid, enum move_
 		return;
 	for_each_guest(guest, list) {
 		guest_release(guest, nodeid, host_bit(list, nodeid));
-		/* The cause of earlier start failures may have left with that host. */
+		/* Retry all hosts: the departed host may have caused the earlier start failures. */
 		guest->failed_on = 0;
 		if (guest->host == nodeid)
 			guest_hand_over(guest, reason, time);

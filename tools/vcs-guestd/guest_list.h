@@ -30,9 +30,10 @@
 
 enum guest_state {
 	GUEST_UNASSIGNED,
-	GUEST_ASSIGNED,		/* its host must define it from the file */
+	GUEST_ASSIGNED,		/* the host must define the guest from its guest file */
 	GUEST_INCOMING,		/* like ASSIGNED, but a QEMU may already exist */
-	GUEST_STOPPED,		/* from here on, the host's libvirt definition is authoritative */
+	/* in this and later states, the host's libvirt definition is authoritative */
+	GUEST_STOPPED,
 	GUEST_RUNNING,
 	GUEST_MIGRATING,	/* the migration has failed if there is no @peer */
 	GUEST_STOPPING,		/* vcs-guestd is stopping it, to restart it elsewhere */
@@ -41,7 +42,7 @@ enum guest_state {
 
 /* Why a guest left its previous host, guest.from. */
 enum move_reason {
-	MOVE_DISCOVERED,	/* its file names that node as the last host */
+	MOVE_DISCOVERED,	/* the guest file gives that node as the last host */
 	MOVE_HOST_FAILED,
 	MOVE_HOST_LEFT,
 	MOVE_MIGRATED,
@@ -58,25 +59,25 @@ struct guest {
 	char uuid[UUID_SIZE];
 	char error[TEXT_SIZE];		/* the last error */
 	uint64_t since;			/* last state change, in seconds since the epoch */
-	uint64_t unchecked;		/* hosts that have yet to report whether they run it */
+	uint64_t unchecked;		/* hosts yet to report whether they run the guest */
 	uint64_t failed_on;		/* hosts that failed to define or start it */
 	uint32_t seq;			/* incremented when @host, @peer or @state changes */
 	uint32_t host, peer;		/* node IDs, or 0; @peer is the migration target */
 	uint32_t state;
 	uint32_t last_host;		/* the last host that defined it, or 0 */
-	uint32_t unsaved;		/* disk fingerprint while its file is stale, else 0 */
+	uint32_t unsaved;		/* disk fingerprint if the guest file is stale, else 0 */
 	uint32_t reason, from;
 	uint32_t prefer;
 	uint32_t memory_mib;
 	uint32_t crashes;
 	uint8_t want_running;
 	uint8_t reserved;		/* memory is reserved for it on its host */
-	uint16_t removed;		/* its host must erase the file */
+	uint16_t removed;		/* the host must erase the guest file */
 };
 
 struct host {
 	uint32_t nodeid;		/* 0 if the slot is free */
-	uint32_t capacity_mib;		/* memory available to listed guests */
+	uint32_t capacity_mib;		/* memory available to the guests in the guest list */
 	uint16_t draining;
 	uint16_t storage_failed;	/* a GFS2 filesystem has withdrawn or lost its device */
 	char unavailable[TEXT_SIZE];	/* why it accepts no guests, or empty */
@@ -100,7 +101,7 @@ struct guest_list {
 /* The state of a domain in the local libvirt. */
 enum domain_state {
 	DOMAIN_ABSENT,
-	DOMAIN_SHUT_DOWN,	/* deliberately */
+	DOMAIN_SHUT_DOWN,	/* shut down deliberately */
 	DOMAIN_MIGRATED,
 	DOMAIN_CRASHED,
 	DOMAIN_TRANSITION,	/* starting up, or paused for a migration */
@@ -128,11 +129,11 @@ enum guest_msg_kind {
 	GMSG_STOPPING,
 	GMSG_EXITED,	/* @number is an enum domain_state */
 	GMSG_FAILED,
-	GMSG_ERASED,	/* the file has been erased */
+	GMSG_ERASED,	/* the guest file has been erased */
 	GMSG_KINDS
 };
 
-/* Change this with the message layout or the rules. It also detects a different byte order. */
+/* Change this whenever the message layout or the rules change. It also detects byte order. */
 #define GMSG_MAGIC	0x76677536
 
 struct guest_msg {
@@ -147,7 +148,7 @@ struct guest_msg {
 	};
 };
 
-/* A guest name must also be a valid file name. */
+/* Returns true if @name is a valid guest name, which must also be usable as a file name. */
 bool guest_name_is_valid(const char *name);
 /* A message must pass this check before it is applied. */
 bool guest_msg_is_valid(const struct guest_msg *msg);
@@ -164,12 +165,12 @@ bool guest_may_claim(const struct guest *guest, uint32_t nodeid);
 
 /* Returns false, without changing anything, if the message is stale or not allowed. */
 bool guest_list_apply(struct guest_list *list, uint32_t nodeid, const struct guest_msg *msg);
-/* @reason is MOVE_HOST_FAILED or MOVE_HOST_LEFT. */
+/* Removes a host and releases its guests. @reason is MOVE_HOST_FAILED or MOVE_HOST_LEFT. */
 void guest_list_remove_host(struct guest_list *list, uint32_t nodeid, enum move_reason reason,
 			    uint64_t time);
 void guest_list_add_host(struct guest_list *list, uint32_t nodeid);
 
-/* Fills in one value per host slot. Manual starts can overcommit a host and make it negative. */
+/* Sets each host slot's free memory, which is negative if manual starts overcommit the host. */
 void hosts_free_memory(const struct guest_list *list, int64_t *free_mib);
 /* Returns the best host outside @excluded that has enough memory for @guest, or 0. */
 uint32_t guest_pick_host(const struct guest_list *list, const struct guest *guest,
@@ -199,7 +200,7 @@ struct recovery {
 
 void recovery_start(struct recovery *rec, struct guest_list *list,
 		    const struct vcs_group_change *change);
-/* While @rec->sending: build the next message, and acknowledge it once it has been sent. */
+/* While @rec->sending, call the first to build a message, and the second once it is sent. */
 void recovery_next_msg(struct recovery *rec, const struct guest_list *list, struct guest_msg *msg);
 void recovery_msg_sent(struct recovery *rec, const struct guest_msg *msg);
 /* Returns true when the transfer is complete. */

@@ -10,23 +10,23 @@ struct job_context {
 	struct job job;
 	const char *cluster;
 	const char *scheme;		/* libvirt URI scheme for reaching other hosts */
-	char address[INET6_ADDRSTRLEN + 2];	/* of job.target, in URI syntax */
+	char address[INET6_ADDRSTRLEN + 2];	/* address of job.target, in URI syntax */
 	int client;			/* the socket of the waiting client */
 };
 
-/* Stores the results in @ctx->job. May block for a long time on libvirt or a filesystem. */
+/* Runs @ctx->job and stores its results there. May block on libvirt or a filesystem. */
 void job_run(struct job_context *ctx);
 
 /*
  * The main thread must never block, because the group and the libvirt hook wait for it. Blocking
- * work runs in other threads, which share no memory with the node and post events through a pipe.
+ * work runs in other threads, which never access struct node and post events through a pipe.
  */
 
 struct event {
 	enum {
 		EVENT_JOB_DONE,
 		EVENT_LIFECYCLE,	/* a domain was defined, started or stopped */
-		EVENT_LIVE_CHANGE,	/* its live XML or firmware state changed */
+		EVENT_LIVE_CHANGE,	/* a domain's live XML or firmware state changed */
 		EVENT_LIBVIRT_STATUS,
 	} kind;
 	struct job_context *ctx;	/* the finished job; the reader frees it */

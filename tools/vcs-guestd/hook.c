@@ -10,7 +10,7 @@
 #include "lib/json.h"
 #include "guestd.h"
 
-#define TIMEOUT_MS	10000	/* allows for a restart of the daemon */
+#define TIMEOUT_MS	10000	/* how long to retry; allows for a restart of the daemon */
 #define RETRY_US	200000
 
 #define NOT_LISTED	"this cluster guest is not in the guest list: see \"vcsctl guest\""
@@ -34,7 +34,7 @@ static int hook_reject(const char *text)
 	return 1;
 }
 
-/* libvirt passes the definition on standard input. */
+/* Runs the pre-boot checks on the definition that libvirt passes on standard input. */
 static bool check_boot(const char *name, char *error)
 {
 	struct shared_mounts shared;
@@ -65,7 +65,7 @@ int hook_run(const char *name, const char *operation)
 		return hook_reject(HOOK_PROBE_ANSWER);
 	for (;; usleep(RETRY_US)) {
 		reply = guestd_request(command, name, 0);
-		/* Only the daemon can tell a boot from an incoming migration. */
+		/* The daemon requests the checks for a boot, but not for an incoming migration. */
 		if (vcs_json_true(reply, "needs_check")) {
 			json_decref(reply);
 			if (!check_boot(name, error))
@@ -75,7 +75,9 @@ int hook_run(const char *name, const char *operation)
 		}
 		if (reply && !vcs_json_true(reply, "unknown"))
 			break;
-		/* The guest is not known to be listed. Without a guest file, it is unmanaged. */
+		/*
+		 * The daemon is down or does not know the guest. Allow it if it has no guest file.
+		 */
 		if (!guest_file_exists(name))
 			return 0;
 		if (now_ms() >= end_ms)

@@ -18,7 +18,7 @@
 #define QCOW2_MAGIC	"QFI\xfb"
 #define QCOW2_NAME_MAX	1023
 #define DOMAIN_END	"</domain>"
-#define CHAIN_MAX	200	/* as in libvirt */
+#define CHAIN_MAX	200	/* maximum length of a backing chain, as in libvirt */
 
 struct qcow2_header {
 	char magic[4];
@@ -54,7 +54,7 @@ static bool follow_header(char *path)
 	size_t prefix;
 	int fd;
 
-	/* A guest can forge a header in a raw image, and opening a device has side effects. */
+	/* Open only regular files: a guest can forge a header to point at a device node. */
 	if (stat(path, &status) || !S_ISREG(status.st_mode))
 		return false;
 	fd = open(path, O_RDONLY | O_CLOEXEC | O_NONBLOCK | O_NOATIME);
@@ -84,7 +84,7 @@ static bool chain_enter(struct chain *chain, xmlNode *element)
 	return *chain->path;
 }
 
-/* As in libvirt, the XML overrides the image headers, and a raw image has no backing file. */
+/* Advances to the backing file. As in libvirt, the XML overrides the qcow2 headers. */
 static bool chain_next(struct chain *chain)
 {
 	xmlNode *backing = xml_node(chain->element, "backingStore", 0);
@@ -131,7 +131,7 @@ static bool is_same_file(const char *a, const char *b)
 				 first.st_dev == second.st_dev && first.st_ino == second.st_ino);
 }
 
-/* Whether @user has the image of @written as a disk or a backing file, without sharing it. */
+/* Returns true if @user uses @path, the image of disk @written, unless both disks are shareable. */
 static bool uses_written_image(xmlDoc *user, xmlNode *written, const char *path)
 {
 	struct chain chain;
@@ -199,7 +199,7 @@ static bool is_before(const struct timespec *a, const struct timespec *b)
 	return a->tv_sec != b->tv_sec ? a->tv_sec < b->tv_sec : a->tv_nsec < b->tv_nsec;
 }
 
-/* Equal times count as newer, because filesystem timestamps are coarse. */
+/* Returns true if @path is at least as new as @image; equal times count, as mtimes are coarse. */
 static bool is_newer_file(const char *path, const struct stat *image)
 {
 	struct stat status;
@@ -208,7 +208,7 @@ static bool is_newer_file(const char *path, const struct stat *image)
 	       !is_before(&status.st_mtim, &image->st_mtim);
 }
 
-/* On success, leaves @chain at the newer backing file. */
+/* Returns true if a backing file is newer than @image, and leaves @chain at that file. */
 static bool find_newer_backing_file(struct chain *chain, const struct stat *image)
 {
 	while (chain_next(chain))
@@ -278,7 +278,7 @@ static bool check_directory(struct search *search, const char *directory, char *
 	return current;
 }
 
-/* The search is bounded, or millions of files would delay every failover by minutes. */
+/* Searches @fs for a newer overlay. The search is bounded, so that it cannot stall a failover. */
 static bool check_filesystem(struct search search, const struct filesystem *fs, char *error)
 {
 	char directory[PATH_MAX];
@@ -308,7 +308,7 @@ static bool check_overlays(const struct shared_mounts *shared, const char *path,
 
 	if (!check_directory(&search, dirname(strcpy(copy, path)), error))
 		return false;
-	/* Access to a withdrawn filesystem may hang. */
+	/* Skip withdrawn filesystems, because access to them may hang. */
 	for (size_t i = 0; i < shared->nr; i++)
 		if (!shared->all[i].withdrawn && !check_filesystem(search, &shared->all[i], error))
 			return false;
@@ -341,7 +341,7 @@ bool images_check_boot(const struct shared_mounts *shared, const char *name, con
 	char *others;
 	xmlDoc *doc;
 
-	/* A local file with the same path may be a different disk. */
+	/* Require shared storage: a local file with the same path may be a different disk. */
 	if (!disks_check(shared, xml, &root, error) || !firmware_check(shared, xml, error) ||
 	    !images_are_shared(shared, xml, error))
 		return false;
@@ -354,7 +354,7 @@ bool images_check_boot(const struct shared_mounts *shared, const char *name, con
 	return all_current;
 }
 
-/* If this fails, a later start may be refused, which is safe. */
+/* Advances the image's mtime if needed. A failure is safe: at worst, a later start is refused. */
 static void mark_disk(xmlNode *disk, const struct timespec *time, bool changed)
 {
 	const struct timespec times[] = { { .tv_nsec = UTIME_OMIT }, *time };

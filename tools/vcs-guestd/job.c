@@ -29,7 +29,7 @@ struct worker {
 	virDomainPtr domain;	/* NULL if the domain is not defined */
 };
 
-/* Ignores a domain with the same name but a different UUID. */
+/* Looks up the guest's domain, ignoring one with the same name but a different UUID. */
 static bool find_domain(struct worker *w)
 {
 	char uuid[VIR_UUID_STRING_BUFLEN] = "";
@@ -164,7 +164,7 @@ static bool read_definitions(struct worker *w, struct definitions *xml)
 	return xml->persistent || set_error(w->error, "out of memory");
 }
 
-/* Checks what QEMU has open, and what the next start would use. */
+/* Checks that both the live definition and @next, which the next start would use, are safe. */
 static bool check_definitions(struct worker *w, const struct definitions *xml, const char *next,
 			      const char **root)
 {
@@ -178,14 +178,14 @@ static bool check_definitions(struct worker *w, const struct definitions *xml, c
 	       firmware_check(&w->shared, next, w->error);
 }
 
-/* The next start on this host must not revert to the images from before a snapshot. */
+/* Updates the persistent definition to the live images, so a restart cannot undo a snapshot. */
 static bool correct_persistent(struct worker *w, const struct definitions *xml)
 {
 	if (!disks_differ(xml->persistent, xml->live))
 		return true;
 	if (w->job->kind == JOB_ADD)
 		return set_error(w->error,
-				 "the guest is running on different images than its definition names: compare \"virsh domblklist\" with and without --inactive");
+				 "the running guest's disks differ from its persistent definition: compare \"virsh domblklist\" with and without --inactive");
 	log_text(LOG_WARNING,
 		 "%s: updated its definition to the images that the running guest uses; shut it down to change an image",
 		 w->guest->name);
@@ -193,8 +193,9 @@ static bool correct_persistent(struct worker *w, const struct definitions *xml)
 }
 
 /*
- * Sets guest->unsaved on failure, which keeps other hosts from starting the guest with stale files.
- * The value is also written to the file, because the list is lost if all daemons restart.
+ * Saves the guest file and the firmware state. On failure, sets guest->unsaved, which keeps other
+ * hosts from starting the guest with stale files. That value is also written to the file header,
+ * because the guest list is lost if all daemons restart.
  */
 static void write_files(struct worker *w, const struct definitions *xml, const char *next,
 			const char *root)
@@ -210,8 +211,8 @@ static void write_files(struct worker *w, const struct definitions *xml, const c
 	guest->unsaved = 0;
 	if (!firmware_save(&w->shared, directory, guest, xml->live, w->error)) {
 		/*
-		 * Use a fingerprint that no definition has. After an I/O error the disks are lost
-		 * too, so the last copy still matches them.
+		 * Block failover with a fingerprint that no definition has. EIO is exempt: the
+		 * disks are then lost too, so the last firmware copy still matches them.
 		 */
 		if (errno != EIO)
 			guest->unsaved = ~fingerprint ?: 1;
@@ -219,7 +220,7 @@ static void write_files(struct worker *w, const struct definitions *xml, const c
 			return;
 	}
 	changed = !store_is_current(directory, guest, next);
-	/* Do this first, so that the following write also commits the new times to the journal. */
+	/* Set the mtimes first, so that the write below also commits them to the journal. */
 	if (xml->running)
 		images_mark_current(xml->live, &xml->time, changed);
 	if (!changed || store_write(directory, guest, next, is_new, w->error) || is_new)
@@ -228,7 +229,7 @@ static void write_files(struct worker *w, const struct definitions *xml, const c
 	store_update_header(&w->shared, guest);
 }
 
-/* A listed guest is saved even if it is unsafe, because its old definition has stale disks. */
+/* Saves the guest. An already managed guest is saved even if unsafe, to avoid stale disks. */
 static void save_definitions(struct worker *w, const struct definitions *xml)
 {
 	char *next = disks_merge(xml->persistent, xml->live, true);
@@ -279,7 +280,7 @@ static bool job_add(struct worker *w)
 	return true;
 }
 
-/* Rereads the definition, because libvirt may have added the path of the file. */
+/* Restores a firmware file. Rereads the definition, to which libvirt may have added the path. */
 static bool restore_firmware(struct worker *w, enum firmware_kind kind, bool overwrite)
 {
 	char directory[PATH_MAX], *xml = virDomainGetXMLDesc(w->domain, 0);
@@ -293,7 +294,7 @@ static bool restore_firmware(struct worker *w, enum firmware_kind kind, bool ove
 	return done;
 }
 
-/* After a migration, QEMU writes the UEFI variables to the local file only when it resumes. */
+/* Restores the UEFI variables of a paused guest: after a migration, QEMU writes them on resume. */
 static bool restore_nvram_if_paused(struct worker *w)
 {
 	int state;
@@ -303,7 +304,7 @@ static bool restore_nvram_if_paused(struct worker *w)
 	return state != VIR_DOMAIN_PAUSED || restore_firmware(w, FIRMWARE_NVRAM, true);
 }
 
-/* Only the live XML has the current disks. The file and the persistent definition may be stale. */
+/* Defines a running guest with the disks of its live XML, because @xml may be stale. */
 static bool define_running(struct worker *w, const char *xml)
 {
 	char *live =
@@ -327,7 +328,7 @@ static bool refuse_stale_file(struct worker *w, const char *file, const struct g
 {
 	struct guest last = *w->guest;
 
-	/* A host that has lost its storage can record a failed save only in the guest list. */
+	/* Copy the failed save to the file, which a host without storage could not update. */
 	last.host = last.last_host ?: header->host;
 	if (!matches_unsaved(&last, file))
 		store_update_header(&w->shared, &last);
@@ -351,7 +352,7 @@ static bool define_stopped(struct worker *w, const char *xml, const char *file,
 		return false;
 	if (is_last && !header->want_running)
 		return true;
-	/* A managed save image from an earlier run here no longer matches the disks. */
+	/* Discard a managed save image from an earlier run: it no longer matches the disks. */
 	if (virDomainHasManagedSaveImage(w->domain, 0)) {
 		log_text(LOG_WARNING, "%s: discarding its outdated managed save image",
 			 w->guest->name);
@@ -364,14 +365,14 @@ static bool define_stopped(struct worker *w, const char *xml, const char *file,
 		store_write(directory, w->guest, xml, false, w->error));
 }
 
-/* Check both, because either the list or the file may have missed a failed save. */
+/* Checks @xml against the guest list and the file header; either may have missed a failed save. */
 static bool has_current_disks(const struct guest *guest, const struct guest *header,
 			      const char *xml)
 {
 	return xml && matches_unsaved(guest, xml) && matches_unsaved(header, xml);
 }
 
-/* For a host other than the last one. @own is valid only if a migration brought it. */
+/* Returns the definition to use on a new host, or NULL. @own counts only after a migration. */
 static const char *choose_definition(const struct guest *guest, const struct guest *header,
 				     const char *file, const char *own, bool running)
 {
@@ -380,7 +381,7 @@ static const char *choose_definition(const struct guest *guest, const struct gue
 	return running && has_current_disks(guest, header, own) ? own : NULL;
 }
 
-/* A guest is never defined with stale disks, so its host's definition is always safe to save. */
+/* Defines the guest, but never with stale disks, so the host's definition is safe to save. */
 static bool job_define(struct worker *w)
 {
 	struct guest header = { 0 };
@@ -403,7 +404,7 @@ static bool job_define(struct worker *w)
 	return done;
 }
 
-/* The hook repeats these checks, but libvirt's prefix would truncate its error in the list. */
+/* Starts the guest. The hook repeats the checks, but libvirt's prefix would truncate its error. */
 static bool job_start(struct worker *w)
 {
 	char *xml = get_persistent_xml(w->domain);
@@ -415,7 +416,7 @@ static bool job_start(struct worker *w)
 	return !*w->error;
 }
 
-/* @scheme is for the migration data connection. Leaves libvirt's last error set. */
+/* Live-migrates the guest, using @scheme for the data. Leaves libvirt's last error set. */
 static bool migrate_domain(struct worker *w, const char *scheme)
 {
 	const struct job_context *ctx = w->ctx;
@@ -423,7 +424,7 @@ static bool migrate_domain(struct worker *w, const char *scheme)
 	char uri[URI_SIZE], data_uri[URI_SIZE];
 
 	snprintf(uri, sizeof(uri), "%s://%s/system", ctx->scheme, ctx->address);
-	/* Without this, libvirt would connect to the target's hostname. */
+	/* Pass the address explicitly, or libvirt would connect to the target's hostname. */
 	snprintf(data_uri, sizeof(data_uri), "%s://%s", scheme, ctx->address);
 	data.value.s = data_uri;
 	return !virDomainMigrateToURI3(w->domain, uri, &data, 1,
@@ -459,7 +460,7 @@ static bool scan_has_guest(const struct host_scan *scan, const char *name)
 	return false;
 }
 
-/* Such a guest does not fail over, and keeps a drain from unmounting the filesystem. */
+/* Records an unmanaged guest on GFS2: it does not fail over, and blocks the unmount in a drain. */
 static void note_if_on_gfs2(struct worker *w, virDomainPtr domain)
 {
 	char *xml = virDomainGetXMLDesc(domain, 0), *names = w->job->scan.unlisted;
@@ -475,7 +476,7 @@ static void note_if_on_gfs2(struct worker *w, virDomainPtr domain)
 	free(xml);
 }
 
-/* The capacity excludes the host's reserve and the memory of running unlisted guests. */
+/* Sets the capacity: the memory minus the host's reserve and that of running unmanaged guests. */
 static bool measure_capacity(struct worker *w)
 {
 	struct host_scan *scan = &w->job->scan;
@@ -494,7 +495,7 @@ static bool measure_capacity(struct worker *w)
 		if (!scan_has_guest(scan, virDomainGetName(domains[nr]))) {
 			mib -= domain_memory_mib(domains[nr]);
 			scan->has_unknown_qemu = true;
-			/* After an error, the scan is incomplete and the filesystem may hang. */
+			/* Skip this after an error: the scan is incomplete, and GFS2 may hang. */
 			if (!*w->error)
 				note_if_on_gfs2(w, domains[nr]);
 		}
@@ -520,7 +521,7 @@ static uint32_t count_members(const char *cluster)
 
 static bool run_domain_job(struct worker *w)
 {
-	/* This fails for a domain with snapshots, but the hook keeps it from starting. */
+	/* Undefining fails for a domain with snapshots, but the hook keeps it from starting. */
 	const unsigned int keep = VIR_DOMAIN_UNDEFINE_MANAGED_SAVE |
 				  VIR_DOMAIN_UNDEFINE_KEEP_NVRAM | VIR_DOMAIN_UNDEFINE_KEEP_TPM;
 
@@ -569,7 +570,7 @@ static void job_scan(struct worker *w)
 
 	scan->nr_members = count_members(w->ctx->cluster);
 	scan->storage_failed = !shared_probe(&w->shared, w->error);
-	/* Access to a failed filesystem may hang. */
+	/* Do not scan if a filesystem has failed, because access to it may hang. */
 	if (!scan->storage_failed)
 		store_scan(&w->shared, scan, w->error);
 	/* If libvirt does not reply, assume that a guest is running. */

@@ -20,7 +20,7 @@
 #include "lib/daemon.h"
 #include "guestd.h"
 
-#define RESTART_TIMEOUT_MS	30000	/* allows for a libvirtd restart between two daemons */
+#define RESTART_TIMEOUT_MS	30000	/* time allowed for restarting the daemon and libvirtd */
 
 enum { EXIT_USAGE = 2, EXIT_RESTART };
 
@@ -29,7 +29,7 @@ enum { FD_SIGNALS, FD_GROUP, FD_EVENTS, FD_CLIENTS, FD_COUNT };
 static struct node node;
 static struct vcs_group *group;
 static struct job_context job_template = { .scheme = "qemu+ssh" };
-static uint64_t done_seq;	/* not yet reported to the kernel, or 0 */
+static uint64_t done_seq;	/* completed recovery still to be reported to the kernel, or 0 */
 
 static const char usage_text[] = "usage: vcs-guestd [-f] [-s SCHEME] CLUSTER\n"
 "\n"
@@ -98,7 +98,7 @@ static void on_message(struct vcs_group *group, uint32_t nodeid, const void *dat
 		return;
 	log_text(LOG_ERR, "invalid message from node %u: it may be running a newer vcs-guestd",
 		 nodeid);
-	/* The list may diverge from now on. After a restart, it is fetched from another member. */
+	/* The guest list may now diverge, so restart and fetch it from another member. */
 	if (((struct node *)node)->has_list)
 		_exit(EXIT_RESTART);
 	snprintf(what, sizeof(what), "unreadable:%u", nodeid);
@@ -169,7 +169,7 @@ static void handle_job_done(struct job_context *ctx)
 		server_job_done(&node, ctx);
 		return;
 	}
-	/* The errors of all other jobs appear in the guest list. */
+	/* Log a failed undefine; the errors of all other jobs appear in the guest list. */
 	if (job->kind == JOB_UNDEFINE && *job->error &&
 	    strcmp(job->error, node.locals[job->slot].status.error))
 		log_text(LOG_NOTICE, "%s: cannot remove its old definition from this host: %s",

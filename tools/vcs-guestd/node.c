@@ -9,10 +9,11 @@
 #define TICK_MS		250
 #define BLOCKED_MS	20
 #define RECHECK_MS	15000
-#define STARTUP_WAIT_MS	30000	/* wait for other hosts, or the first would get all guests */
+#define STARTUP_WAIT_MS	30000	/* wait for other hosts, so that guests are spread out */
 #define HANDOVER_MS	30000	/* how long a drain waits for a guest's next host */
 #define TRANSITION_MS	1000
-#define MIGRATE_MS	60000	/* then a drain also starts the next migration */
+/* how long a drain waits for a migration before it starts the next in parallel */
+#define MIGRATE_MS	60000
 
 void node_init(struct node *node, uint64_t tag, uint64_t now_ms)
 {
@@ -86,7 +87,7 @@ enum reply_code node_expect_migration(struct node *node, const char *name)
 
 	if (!guest)
 		return REPLY_NO_GUEST;
-	/* The definition would arrive on a host that does not own it, and be undefined. */
+	/* Refuse an offline migration: the target is not the guest's host and would undefine it. */
 	if (guest->state < GUEST_RUNNING && guest->state != GUEST_INCOMING)
 		return REPLY_ERROR;
 	node_local(node, guest)->incoming_ms = node->now_ms + INCOMING_MS;
@@ -105,7 +106,7 @@ void request_submit(struct node *node, int id, enum guest_msg_kind kind, const c
 		return;
 	}
 	local = node_local(node, guest);
-	/* An earlier query would wrongly show that there is no QEMU here. */
+	/* Query libvirt again: an earlier result would wrongly show that there is no QEMU here. */
 	local->info_valid = false;
 	if (kind == GMSG_START) {
 		kind = node->now_ms < local->incoming_ms ? GMSG_CLAIM : GMSG_START;
@@ -208,7 +209,7 @@ static void sync_local_guest(struct node *node, struct local_guest *local,
 	}
 	if (old->want_running != guest->want_running || old->prefer != guest->prefer)
 		status->done &= ~JOB_BIT(JOB_SAVE);
-	/* The failure is now recorded in the list. */
+	/* Clear the local failure once the guest list has recorded it. */
 	if (guest->failed_on & bit)
 		status->failed &= ~(JOB_BIT(JOB_START) | JOB_BIT(JOB_DEFINE));
 	if (old->host != guest->host)
@@ -276,7 +277,7 @@ bool node_receive(struct node *node, uint32_t nodeid, const void *data, size_t l
 	accepted = guest_list_apply(&node->list, nodeid, &msg);
 	schedule_guests(&node->list, msg.time);
 	sync_local_guests(node, true);
-	/* Messages from the previous daemon on this node have different tags. */
+	/* Ignore the tags of other nodes, and of the previous daemon on this node. */
 	if (nodeid != node->self.nodeid || msg.tag != node->delivered_tag + 1)
 		return true;
 	node->delivered_tag++;
@@ -340,7 +341,7 @@ static void scan_start_if_needed(struct node *node)
 	node->scan_removals = node->list.removals;
 }
 
-/* Returns true if the list already has the current status of this host. */
+/* Sends this host's status if needed. Returns true if the guest list already has it. */
 static bool publish_host_status(struct node *node)
 {
 	const struct host *host = host_lookup(&node->list, node->self.nodeid);
@@ -394,7 +395,7 @@ void node_domain_changed(struct node *node, const char *name)
 		local->info_valid = false;
 		local->status.done &= ~(JOB_BIT(JOB_SAVE) | JOB_BIT(JOB_UNDEFINE));
 		local->status.failed &= ~JOB_BIT(JOB_SAVE);
-		/* After an offline migration, the definition arrives but no start follows. */
+		/* Stop expecting a migration: an offline one brings a definition, but no start. */
 		local->incoming_ms = 0;
 	}
 	if (!name || !guest_lookup(&node->list, name))
@@ -419,11 +420,11 @@ void node_rescan_now(struct node *node)
 
 static void query_done(struct node *node, struct local_guest *local, const struct domain_info *info)
 {
-	/* The final save is needed even if libvirt's event has not arrived yet. */
+	/* The QEMU has exited: request a final save without waiting for libvirt's event. */
 	if (local->status.info.state >= DOMAIN_TRANSITION && info->state < DOMAIN_TRANSITION)
 		local->status.done &= ~JOB_BIT(JOB_SAVE);
 	local->status.info = *info;
-	/* The start job lost a race with a manual start. */
+	/* Clear the failure of a start job that lost a race with a manual start. */
 	if (info->state >= DOMAIN_TRANSITION && local->status.failed & JOB_BIT(JOB_START)) {
 		local->status.failed &= ~JOB_BIT(JOB_START);
 		*local->status.error = '\0';
@@ -494,7 +495,7 @@ static void execute_step(struct node *node, const struct guest *guest, struct st
 static void update_guest_timers(struct node *node, const struct guest *guest,
 				struct local_guest *local)
 {
-	/* libvirt does not report every change, and a guest may miss an ACPI shutdown request. */
+	/* Start over periodically: libvirt omits some events, and guests miss ACPI requests. */
 	if (local->recheck_ms && node->now_ms >= local->recheck_ms) {
 		local->info_valid = false;
 		local->status.done &= JOB_BIT(JOB_DEFINE) | JOB_BIT(JOB_ERASE);
@@ -577,7 +578,9 @@ static bool guest_delays_drain(const struct node *node, const struct guest *gues
 		return true;
 	if (guest->host == node->self.nodeid)
 		return guest->state != GUEST_STOPPED;
-	/* A leftover definition could be started, or deleted along with its disks. */
+	/*
+	 * Wait until the local definition is gone: it could be started, or deleted with its disks.
+	 */
 	return guest->host && local->status.info.state != DOMAIN_ABSENT && !local->status.failed &&
 	       node->now_ms - local->seq_ms < HANDOVER_MS;
 }
@@ -589,10 +592,10 @@ const char *node_drain_waits_for(const struct node *node)
 	for_each_guest(guest, &node->list)
 		if (guest_delays_drain(node, guest))
 			return guest->name;
-	/* The list may lack a guest whose file this daemon has never been able to read. */
+	/* Keep waiting: an unknown QEMU may belong to a guest whose file was never readable. */
 	if (!node->knows_all_guests && node->scan.has_unknown_qemu)
 		return "";
-	/* A guest that is not in the list yet may be running here. */
+	/* Wait for the scan to be published: a guest not yet in the list may be running here. */
 	if (!node->has_scanned || node->scan_running || !node->next_scan_ms ||
 	    node->scan.nr_files || node->tag != node->delivered_tag || node->send_blocked)
 		return "";

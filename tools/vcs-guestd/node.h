@@ -8,28 +8,28 @@
 
 #include "reconcile.h"
 
-#define JOBS_MAX	16	/* libvirtd has 20 worker threads */
+#define JOBS_MAX	16	/* concurrent jobs; libvirtd has 20 worker threads */
 #define REQUESTS_MAX	64
 
 struct job {
 	enum job_kind kind;
 	struct guest guest;
-	uint32_t target;		/* JOB_MIGRATE, JOB_CHECK_MIGRATION */
+	uint32_t target;		/* target node of JOB_MIGRATE or JOB_CHECK_MIGRATION */
 	uint32_t slot;			/* index in the guest list */
-	bool storage_failed;		/* JOB_QUERY: the result of the last scan */
+	bool storage_failed;		/* input to JOB_QUERY: the last scan found a failure */
 
 	/* Results. */
 	char error[TEXT_SIZE];		/* empty on success */
-	struct domain_info info;	/* JOB_QUERY */
+	struct domain_info info;	/* result of JOB_QUERY */
 	struct host_scan {
 		uint32_t capacity_mib;
-		uint32_t nr_members;	/* cluster members */
+		uint32_t nr_members;	/* number of cluster members */
 		bool storage_failed;
 		bool has_unknown_qemu;	/* a domain without a guest file is running */
 		char load_error[TEXT_SIZE];	/* describes an unreadable file, or is empty */
-		char unlisted[TEXT_SIZE];	/* names of the unknown domains that use GFS2 */
+		char unlisted[TEXT_SIZE];	/* names of the unmanaged domains that use GFS2 */
 		size_t nr_files;
-		struct guest *files;	/* freed by the node */
+		struct guest *files;	/* guest file headers; freed by node.c */
 	} scan;
 };
 
@@ -42,7 +42,7 @@ struct local_guest {
 	uint64_t tag;		/* tag of the message in flight, or 0 */
 	uint64_t recheck_ms;	/* when to query again and retry failed jobs, or 0 */
 	uint64_t seq_ms;	/* when guest.seq last changed */
-	uint64_t incoming_ms;	/* until then, a start is an incoming migration */
+	uint64_t incoming_ms;	/* a start before this time is an incoming migration */
 };
 
 /* A client request. It is answered when its message has been delivered and accepted. */
@@ -57,9 +57,9 @@ struct node {
 	struct self self;
 	uint64_t now_ms, time;
 	uint64_t start_ms;
-	uint64_t migration_end_ms;	/* a drain waits for its migration until then */
-	uint64_t tag, delivered_tag;	/* last message sent, and last one delivered */
-	uint64_t status_tag;		/* last GMSG_HOST_STATUS sent */
+	uint64_t migration_end_ms;	/* when a drain stops waiting for its migration */
+	uint64_t tag, delivered_tag;	/* tags of the last message sent and delivered */
+	uint64_t status_tag;		/* tag of the last GMSG_HOST_STATUS sent */
 	bool has_list;
 	bool is_stopped;		/* a recovery is in progress */
 	bool send_blocked;		/* the last send failed */
@@ -68,7 +68,7 @@ struct node {
 
 	char libvirt[TEXT_SIZE];	/* why libvirt is unusable, or empty */
 	char scan_error[TEXT_SIZE];	/* why the last scan failed, or empty */
-	struct host_scan scan;		/* @scan.files are yet to be published */
+	struct host_scan scan;		/* last scan; its @files are yet to be published */
 	uint32_t scan_removals;
 	uint64_t next_scan_ms;
 	bool scan_running;
@@ -82,21 +82,21 @@ struct node {
 	struct guest_list list;
 };
 
-/* @node must be zeroed. @tag must exceed all message tags of earlier daemons. */
+/* Initializes a zeroed @node. @tag must exceed all message tags of earlier daemons. */
 void node_init(struct node *node, uint64_t tag, uint64_t now_ms);
-/* Call after every event. Returns the time in ms until it must be called again. */
+/* Performs pending work; call after every event. Returns the ms until the next call is due. */
 int node_run(struct node *node, uint64_t now_ms, uint64_t time);
 
 /* Group callbacks. */
 void node_recovery_stop(struct node *node);
 void node_recovery_start(struct node *node, const struct vcs_group_change *change);
 void node_recovery_finish(struct node *node);
-/* Returns false if the message is malformed. */
+/* Applies a group message. Returns false if the message is malformed. */
 bool node_receive(struct node *node, uint32_t nodeid, const void *data, size_t len);
 
-/* A job from env_queue_job() has finished. */
+/* Records the result of a job that was started by env_queue_job(). */
 void node_job_done(struct node *node, const struct job *job);
-/* The domain has changed in libvirt. A NULL @name stands for all domains. */
+/* Records that domain @name, or every domain if @name is NULL, has changed in libvirt. */
 void node_domain_changed(struct node *node, const char *name);
 void node_set_libvirt_error(struct node *node, const char *error);
 /* Scans for guest files without waiting for other hosts, for example after a guest was added. */
@@ -130,7 +130,7 @@ void env_recovery_done(struct node *node, uint64_t seq);
 bool env_queue_job(struct node *node, const struct job *job);
 /* Replies to a request. @text explains REPLY_ERROR. */
 void env_reply(struct node *node, int id, enum reply_code code, const char *text);
-/* An entry of the list has changed. Either version may be a free slot. */
+/* Called when a guest list entry has changed. @before or @guest may be a free slot. */
 void env_guest_changed(struct node *node, const struct guest *before, const struct guest *guest);
 
 #endif

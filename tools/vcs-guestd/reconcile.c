@@ -4,7 +4,7 @@
 #include "reconcile.h"
 
 #define SHUT_DOWN_MS	120000
-#define STRANDED_MS	30000	/* libvirt has timed out the migration peer by then */
+#define STRANDED_MS	30000	/* time after which libvirt has given up on a migration peer */
 
 #define NO_STEP			((struct step){ 0 })
 #define SEND(kind)		((struct step){ .msg = (kind) })
@@ -38,7 +38,7 @@ static struct step run_once(const struct local_status *status, enum job_kind job
 static struct step reconcile_foreign(const struct guest *guest, const struct local_status *status,
 				     uint32_t nodeid, bool unchecked)
 {
-	/* A start that the hook rejects is briefly in DOMAIN_TRANSITION. */
+	/* Normally ignore DOMAIN_TRANSITION: a start that the hook rejects passes through it. */
 	if (status->info.state == DOMAIN_RUNNING || (has_qemu(status) && unchecked))
 		return guest_may_claim(guest, nodeid) ? SEND(GMSG_CLAIM) : NO_STEP;
 	if (unchecked)
@@ -50,7 +50,7 @@ static struct step reconcile_foreign(const struct guest *guest, const struct loc
 	return NO_STEP;
 }
 
-/* A paused QEMU whose migration peer is gone must not resume: the peer may have written. */
+/* Returns true if the migration peer is gone. It may have written, so QEMU must not resume. */
 static bool is_stranded(const struct guest *guest, const struct local_status *status)
 {
 	return (guest->state == GUEST_MIGRATING || guest->state == GUEST_INCOMING) &&
@@ -63,7 +63,9 @@ static struct step reconcile_undefined(const struct guest *guest, const struct l
 
 	if (status->info.state == DOMAIN_TRANSITION)
 		return is_stranded(guest, status) ? run_once(status, JOB_DESTROY) : NO_STEP;
-	/* libvirt's shutoff reason may be from an earlier run here, or from a failed migration. */
+	/*
+	 * Distrust libvirt's shutoff reason: it may be from an earlier run or a failed migration.
+	 */
 	if (!has_qemu(status) && (guest->peer || guest->state == GUEST_INCOMING))
 		return SEND_EXITED(defined && guest->state == GUEST_INCOMING ? status->info.state :
 				   DOMAIN_ABSENT);
@@ -119,7 +121,7 @@ static struct step reconcile_drain(const struct guest_list *list, const struct g
 	return target ? (struct step){ .job = JOB_MIGRATE, .number = target } : SEND(GMSG_STOPPING);
 }
 
-/* The next host of the guest needs its latest firmware state. */
+/* Returns true if a stopped guest's firmware state must still be saved for its next host. */
 static bool needs_final_save(const struct guest *guest, const struct local_status *status)
 {
 	return (status->info.state == DOMAIN_SHUT_DOWN || status->info.state == DOMAIN_CRASHED) &&
@@ -187,7 +189,7 @@ struct step reconcile_guest(const struct guest_list *list, const struct guest *g
 	if (guest->host != self->nodeid)
 		return reconcile_foreign(guest, status, self->nodeid,
 					 guest->unchecked & host_bit(list, self->nodeid));
-	/* Report this first, so that no other host starts the guest from a stale file. */
+	/* Report a change of @unsaved first, so that no host starts the guest from a stale file. */
 	if (status->unsaved != guest->unsaved)
 		return SEND(GMSG_UPDATE);
 	step = reconcile_own(list, guest, status, self);

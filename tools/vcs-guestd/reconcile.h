@@ -11,9 +11,9 @@
 enum job_kind {
 	JOB_NONE,
 	JOB_QUERY,
-	JOB_DEFINE,	/* define the domain from its file */
-	JOB_SAVE,	/* write the domain's definition to its file */
-	JOB_ERASE,	/* erase the file */
+	JOB_DEFINE,	/* define the domain from its guest file */
+	JOB_SAVE,	/* write the domain's definition to its guest file */
+	JOB_ERASE,	/* erase the guest file */
 	JOB_UNDEFINE,
 	JOB_START,
 	JOB_MIGRATE,
@@ -49,7 +49,7 @@ struct self {
 	uint32_t nodeid;
 	bool draining;
 	bool forced;		/* the drain may shut down any guest that cannot migrate */
-	bool migrating;		/* a drain migrates one guest at a time */
+	bool migrating;		/* the drain is waiting for a migration to finish */
 };
 
 /* A job to run or a message to send. Both are 0 if there is nothing to do. */

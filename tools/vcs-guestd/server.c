@@ -50,7 +50,7 @@ static bool any_host_available(const struct guest_list *list)
 	return false;
 }
 
-/* Explains the state of a guest where necessary. Usually the result is empty. */
+/* Formats an explanation of the guest's state, or an empty string if none is needed. */
 static void format_guest_message(const struct guest_list *list, const struct guest *guest,
 				 char *text)
 {
@@ -95,7 +95,7 @@ static void format_move_reason(const struct guest *guest, char *text)
 		set_error(text, "node %u %s%s", guest->from, causes[guest->reason], preferred);
 }
 
-/* The text comes from another node, and JSON requires valid UTF-8. */
+/* Converts @text to a JSON string. Text from another node may not be valid UTF-8. */
 static json_t *sanitized_json(const char *text)
 {
 	char copy[TEXT_SIZE];

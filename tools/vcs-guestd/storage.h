@@ -14,13 +14,13 @@ struct shared_mounts {
 	struct filesystem {
 		dev_t dev;
 		char *root;
-		char *device;		/* path, or NULL if unknown */
+		char *device;		/* device path, or NULL if unknown */
 		bool withdrawn;
 		bool unreadable;	/* set by shared_probe() */
 	} *all;
 };
 
-/* Does not access the filesystems, so it never blocks. @cluster may be "*". */
+/* Lists the filesystems of @cluster, which may be "*". Never accesses them, so it never blocks. */
 void shared_list(struct shared_mounts *shared, const char *cluster);
 void shared_free(struct shared_mounts *shared);
 /* Returns the mount point of the shared filesystem that contains @path, or NULL. */
@@ -39,7 +39,7 @@ bool shared_path_is_lost(const struct shared_mounts *shared, const char *path);
 
 #define STORE_DIR	"vcs-guests"
 
-/* Sets @path and returns the number of copies. An I/O error counts as 1 if there is no copy. */
+/* Finds the guest file and sets @path. Returns the number of copies; 1 if only I/O errors occur. */
 int store_find(const struct shared_mounts *shared, const char *name, char *path);
 /* Fills in @scan->files and @scan->load_error. Returns false if a directory is unreadable. */
 bool store_scan(const struct shared_mounts *shared, struct host_scan *scan, char *error);
@@ -63,7 +63,7 @@ bool store_write(const char *directory, const struct guest *guest, const char *x
  * because the callers are already reporting a failed save and will be retried.
  */
 void store_update_header(const struct shared_mounts *shared, const struct guest *guest);
-/* Syncs the definitions of libvirt, which this host relies on after a power failure. */
+/* Syncs libvirt's definition directory, which this host relies on after a power failure. */
 void store_sync_libvirt(void);
 /* Renames the file to NAME.xml.removed, because it may be the only copy of the definition. */
 bool store_erase(const struct shared_mounts *shared, const char *name, char *error);
@@ -91,7 +91,7 @@ enum firmware_kind { FIRMWARE_NVRAM, FIRMWARE_TPM, FIRMWARE_KINDS };
 /* Sets @path to the local file. Returns false if the guest has no such file, or it is on GFS2. */
 bool firmware_path(const struct shared_mounts *shared, const char *xml, enum firmware_kind kind,
 		   char *path);
-/* Fails if one of the files is on GFS2. */
+/* Fails if a firmware file of the guest is on GFS2. */
 bool firmware_check(const struct shared_mounts *shared, const char *xml, char *error);
 /* Updates the copies in @directory. Sets errno on failure. */
 bool firmware_save(const struct shared_mounts *shared, const char *directory,
@@ -125,8 +125,9 @@ bool images_are_exclusive(const struct shared_mounts *shared, const char *name, 
 bool images_check_boot(const struct shared_mounts *shared, const char *name, const char *xml,
 		       char *error);
 /*
- * Records that QEMU had the images of @live open at @time, by advancing their mtime. This is done
- * if a backing file is newer, or if @changed, because a block commit leaves its overlay behind.
+ * Records that QEMU had the images of @live open at @time, by advancing their mtime. An image is
+ * updated if one of its backing files is newer, or if the definition has @changed: a block commit
+ * leaves a newer overlay behind.
  */
 void images_mark_current(const char *live, const struct timespec *time, bool changed);
 

@@ -16,7 +16,7 @@
 #include "virt.h"
 
 #define SUFFIX		".xml"
-#define FILE_MAX	(64 << 20)	/* the size of an Arm guest's UEFI variable store */
+#define FILE_MAX	(64 << 20)	/* file size limit; fits an Arm UEFI variable store */
 #define HEADER(uuid, wanted) \
 	"<!-- vcs-guestd: uuid=" uuid " wanted=" wanted \
 	" host=%u prefer=%u memory_mib=%u unsaved=%u -->"
@@ -71,13 +71,13 @@ char *store_load(const char *path, struct stat *status)
 	return data;
 }
 
-/* Only root may be able to write a definition, because it can run any program as root. */
+/* Returns true if only root can write the file. A definition can run any program as root. */
 static bool is_trusted(const struct stat *status)
 {
 	return !status->st_uid && !(status->st_mode & 0022);
 }
 
-/* Returns NULL with errno. */
+/* Returns the contents of a file that only root can write, or NULL with errno. */
 static char *read_text(const char *path)
 {
 	struct stat status;
@@ -235,9 +235,9 @@ void store_sync_libvirt(void)
 }
 
 /*
- * The update is atomic even if this host crashes. The file is exchanged with a per-host spare, so
- * that no inode is deleted: a deletion could hang the unmount on a host that has just been drained.
- * See "At boot and at shutdown" in gfs2.rst.
+ * Writes a file atomically, even if this host crashes. The file is exchanged with a per-host spare,
+ * so that no inode is deleted: a deletion could hang the unmount on a host that has just been
+ * drained. See "At boot and at shutdown" in gfs2.rst.
  */
 static bool write_file_atomic(const char *path, const char *data, size_t len,
 			      const struct guest *guest, bool exists, char *error)
@@ -356,7 +356,7 @@ bool store_erase(const struct shared_mounts *shared, const char *name, char *err
 	char path[PATH_MAX], new_path[PATH_MAX + 8];
 	int left = store_find(shared, name, path);
 
-	/* store_find() reports a failed filesystem only once no other one has the file. */
+	/* Rename every copy, calling store_find() again to get the path of the next one. */
 	while (left-- && store_find(shared, name, path)) {
 		snprintf(new_path, sizeof(new_path), "%s.removed", path);
 		if (rename(path, new_path) || !file_sync(dirname(new_path)))

@@ -12,7 +12,7 @@
 #include <unistd.h>
 #include "guestd.h"
 
-#define STACK_SIZE	(512 << 10)	/* small, because all memory is locked */
+#define STACK_SIZE	(512 << 10)	/* thread stack size; small, because all memory is locked */
 
 _Static_assert(sizeof(struct event) <= PIPE_BUF, "pipe writes must be atomic");
 
@@ -70,7 +70,7 @@ static void format_uri_address(char *text, uint32_t nodeid)
 
 static void *worker_main(void *ctx)
 {
-	/* For this thread only. libvirt may start ssh, which must not inherit nice -20. */
+	/* Reset this thread's priority: libvirt may start ssh, which must not inherit nice -20. */
 	setpriority(PRIO_PROCESS, 0, 0);
 	job_run(ctx);
 	threads_post_event(&(struct event){ .kind = EVENT_JOB_DONE, .ctx = ctx });

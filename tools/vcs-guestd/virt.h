@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-only */
-/* libvirt headers and paths, and error messages of TEXT_SIZE bytes that fit into the list. */
+/* libvirt headers and paths, and helpers that format error messages of up to TEXT_SIZE bytes. */
 #ifndef GUESTD_VIRT_H
 #define GUESTD_VIRT_H
 
@@ -10,7 +10,7 @@
 #include "lib/text.h"
 #include "guest_list.h"
 
-/* Always returns false, for use in "return set_error(...)". */
+/* Formats a message into @error. Always returns false, for use in "return set_error(...)". */
 __attribute__((format(printf, 2, 3)))
 static inline bool set_error(char *error, const char *fmt, ...)
 {

@@ -35,7 +35,7 @@ static void print_error(int code, const char *where, const char *text)
 		return;
 	error = json_pack("{s:{s:i, s:s}}", "error", "code", code, "message",
 			  text);
-	/* The message is not valid UTF-8; it has been printed on stderr anyway. */
+	/* Omit a message that is not valid UTF-8; it has already been printed on stderr. */
 	if (!error)
 		error = json_pack("{s:{s:i}}", "error", "code", code);
 	json_dumpf(error, stdout, JSON_COMPACT);
@@ -101,7 +101,7 @@ int vcsctl_getopt(struct vcsctl *ctl, int argc, char **argv,
 			print_help(ctl, stdout);
 			exit(VCSCTL_OK);
 		case '?':
-			/* getopt has already named the offending option. */
+			/* getopt has already reported the offending option. */
 			print_help(ctl, stderr);
 			if (errors_as_json)
 				print_error(VCSCTL_USAGE, ctl->cmd->name, "invalid command line");

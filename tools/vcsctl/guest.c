@@ -263,8 +263,8 @@ const struct vcsctl_cmd cmd_guest = {
 
 #define DRAIN_LOCK	"drain"
 /*
- * A node can leave the cluster only after it has released the lock. This is the time that the
- * previous holder gets to do so, before its vote is counted.
+ * Time that the previous holder of the drain lock gets to leave the cluster, before the votes are
+ * counted. A node can leave only after it has released the lock.
  */
 #define DRAIN_SETTLE_S	2
 
@@ -309,7 +309,7 @@ static const char *local_unavailable_reason(const json_t *guest_list)
 			    "unavailable_reason");
 }
 
-/* The caller has already listed the guests that cannot migrate. */
+/* Prompt before shutting down the guests that cannot migrate, which the caller has printed. */
 static int confirm_shutdown(const char *refusal)
 {
 	const char *input;
@@ -374,7 +374,7 @@ static int drain_begin(json_t **guest_list)
 	return ret;
 }
 
-/* A migration can fail after a successful dry run, for example on an incompatible CPU. */
+/* Prompt to shut down guests that failed to migrate despite a successful dry run. */
 static int drain_unblock(const json_t *guest_list)
 {
 	static const char incomplete[] =
@@ -397,7 +397,7 @@ static int drain_unblock(const json_t *guest_list)
 	return VCSCTL_OK;
 }
 
-/* vcs-guestd leaves its group and exits once it has no guests left. */
+/* Start the drain, and wait until vcs-guestd has no guests left and leaves its group. */
 static int drain_guests(struct vcsctl *ctl, const char *cluster, bool forced)
 {
 	json_t *first = NULL, *before, *now;
@@ -416,7 +416,7 @@ static int drain_guests(struct vcsctl *ctl, const char *cluster, bool forced)
 			continue;
 		if (!vcs_json_true(now, "draining"))
 			ret = vcsctl_fail(VCSCTL_ERROR,
-					  "vcs-guestd has restarted and accepts guests again; run this command again");
+					  "drain cancelled because vcs-guestd restarted; run this command again");
 		if (!ctl->json)
 			drain_print_progress(first, before, now);
 		ret = ret ?: drain_unblock(now);
@@ -428,7 +428,7 @@ static int drain_guests(struct vcsctl *ctl, const char *cluster, bool forced)
 	return ret;
 }
 
-/* Without quorum, the guests would stall on their new hosts. */
+/* Fail if quorum would be lost without this node: the guests would stall on their new hosts. */
 static int check_quorum_survives(struct vcsctl *ctl, const char *name)
 {
 	struct vcs_error e;
@@ -447,7 +447,7 @@ static int check_quorum_survives(struct vcsctl *ctl, const char *name)
 	return ret;
 }
 
-/* A drain need not be followed by a reboot, so without a terminal only print the warning. */
+/* Warn if the next kernel lacks the modules. Prompt only on a terminal: no reboot may follow. */
 static int check_next_kernel(bool forced)
 {
 	const char *release = module_missing_after_reboot(), *input;
@@ -464,12 +464,12 @@ static int check_next_kernel(bool forced)
 						vcsctl_fail(VCSCTL_ERROR, "not drained");
 }
 
-/* Two concurrent drains would each count on the vote of the other node. */
+/* Take the drain lock, then check quorum. Concurrent drains would count on each other's votes. */
 static int drain_lock(struct vcsctl *ctl, const char *cluster, struct cluster_lock *lock)
 {
 	int ret;
 
-	/* No group starts without quorum, and there is no quorum to protect. */
+	/* Skip the lock without quorum: its group cannot start, and no quorum can be lost. */
 	if (!vcsctl_is_quorate(ctl, cluster))
 		return VCSCTL_OK;
 	ret = cluster_lock_try(lock, cluster, DRAIN_LOCK);
@@ -479,7 +479,7 @@ static int drain_lock(struct vcsctl *ctl, const char *cluster, struct cluster_lo
 	return check_quorum_survives(ctl, cluster);
 }
 
-/* The kernel refuses to leave the cluster until the group has agreed on the release. */
+/* Release the drain lock and wait until its listener is gone, or the leave would be refused. */
 static void drain_unlock(struct vcsctl *ctl, const char *cluster, struct cluster_lock *lock)
 {
 	uint64_t end_ms = now_ms() + GUEST_TIMEOUT_MS;
@@ -502,7 +502,7 @@ static int drain_host(struct vcsctl *ctl, const char *cluster, bool forced)
 	if (system("umount -a -t gfs2"))
 		return vcsctl_fail(VCSCTL_ERROR,
 				   "all managed guests have been moved, but a GFS2 filesystem is still in use; see \"virsh list\" and \"fuser -vm\"");
-	/* Another node may have failed during the migrations. */
+	/* Check quorum again, because another node may have failed during the migrations. */
 	return forced ? VCSCTL_OK : check_quorum_survives(ctl, cluster);
 }
 

@@ -58,7 +58,7 @@ static const struct {
 	{ "KEY", "key", VCS_A_KEY },
 };
 
-/* Returns the number of characters of @text consumed. */
+/* Translate a leading attribute name into @buf. Returns the number of characters consumed. */
 static size_t translate_subject(const char *text, char *buf, size_t len)
 {
 	const char *value;
@@ -144,7 +144,7 @@ static void append_message(const struct vcs_message *message, void *arg)
 	json_array_append_new(arg, vcs_json(message));
 }
 
-/* With @ended, dump only the clusters that have ended. */
+/* Returns a dump as a JSON array, or NULL. With @ended, dump only the clusters that have ended. */
 static json_t *dump_with_retry(struct vcsctl *ctl, enum vcs_cmd cmd,
 			       const char *cluster, bool ended, struct vcs_error *e)
 {
@@ -455,7 +455,7 @@ static void wait_on_message(const struct vcs_message *message, void *arg)
 	json_decref(event);
 }
 
-/* A cluster that no longer exists counts as left. */
+/* Read the cluster state and evaluate it. A cluster that no longer exists counts as left. */
 static void wait_poll_state(struct wait_state *wait)
 {
 	struct vcs_error e;

@@ -69,7 +69,7 @@ bool module_available(const char *release)
 	return run_command(command, line, sizeof(line));
 }
 
-/* The boot loader chooses the newest kernel. */
+/* Only the newest kernel is checked, because the boot loader chooses it. */
 const char *module_missing_after_reboot(void)
 {
 	static char newest[NAME_MAX + 1];

@@ -9,7 +9,7 @@
 bool module_available(const char *release);
 /* The newest installed kernel, if it is not the running one and lacks the modules; or NULL. */
 const char *module_missing_after_reboot(void);
-/* Both return "" if there is no such module. */
+/* Return the version of the loaded or the installed module, or "" if there is none. */
 const char *module_loaded_version(void);
 const char *module_installed_version(void);
 /* Explain why the module is not loaded, and how to fix that. */

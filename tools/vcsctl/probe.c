@@ -99,7 +99,7 @@ struct icmp_session {
 	char data[65536];
 };
 
-/* ICMP timestamps are milliseconds since midnight UTC. */
+/* Returns the current time as an ICMP timestamp: milliseconds since midnight UTC. */
 static int32_t ms_since_midnight(void)
 {
 	struct timespec now;
@@ -108,7 +108,7 @@ static int32_t ms_since_midnight(void)
 	return now.tv_sec % 86400 * 1000 + now.tv_nsec / 1000000;
 }
 
-/* Needed only for IPv4; the kernel computes ICMPv6 checksums. */
+/* Returns the checksum of an ICMPv4 message. The kernel computes ICMPv6 checksums. */
 static uint16_t icmp_checksum(const void *data, size_t len)
 {
 	uint32_t sum = 0;
@@ -124,7 +124,7 @@ static uint16_t icmp_checksum(const void *data, size_t len)
 	return ~(sum + (sum >> 16));
 }
 
-/* The sequence number carries the node index @i, which the reply echoes. */
+/* Send a request to node @i. The sequence number carries @i, and the reply echoes it. */
 static void icmp_send(struct icmp_session *session, size_t i, uint8_t type, size_t len)
 {
 	const struct conf_node *node = &session->conf->nodes[i];
@@ -169,7 +169,7 @@ static bool icmp_send_requests(struct icmp_session *session)
 	return any;
 }
 
-/* Assumes that the remote timestamp was taken halfway through the round trip. */
+/* Returns the remote clock's offset, assuming that it was read halfway through the round trip. */
 static int32_t icmp_clock_offset_ms(const struct icmp_packet *packet)
 {
 	int32_t sent = ntohl(packet->ms[0]), remote = ntohl(packet->ms[2]);
@@ -274,16 +274,16 @@ int icmp_find_reachable(const struct conf_node *nodes, size_t nr)
 	return err;
 }
 
-#define HEARTBEAT_LISTEN_MS	1000		/* several heartbeat intervals */
+#define HEARTBEAT_LISTEN_MS	1000		/* listen time; several heartbeat intervals */
 #define CMAN_MAGIC		0x636d616e	/* "cman", the first word of every packet */
 
-/* The cluster may use any port, so match on the magic number. */
+/* Open a socket that receives cman packets on any port, by matching their magic number. */
 static int heartbeat_socket_open(int family)
 {
 	return raw_open(family, IPPROTO_UDP, sizeof(struct udphdr), UINT32_MAX, CMAN_MAGIC);
 }
 
-/* If the port is bound, this host has already joined that cluster, and may create another. */
+/* Returns true if @port is bound here, so this host has already joined the sender's cluster. */
 static bool udp_port_in_use(int family, in_port_t port)
 {
 	/* sockaddr_in and sockaddr_in6 have the port at the same offset. */
@@ -326,9 +326,9 @@ bool cluster_detect_heartbeat(char *address, size_t len)
 #define PING_REQUEST		0x7663733f	/* "vcs?" */
 #define PING_SYN_SENT		0x76637321	/* "vcs!" */
 #define ICMP_ID_OFFSET		4
-#define TCP_FLAGS_OFFSET	10	/* of the 32-bit word that ends with the flags */
+#define TCP_FLAGS_OFFSET	10	/* offset of the 32-bit word that ends with the flags */
 #define DLM_PROBE_RETRY_MS	400
-#define RESPONDER_PAUSE_MS	20	/* rate limit, in case of a flood */
+#define RESPONDER_PAUSE_MS	20	/* pause between requests, in case of a flood */
 
 static void dlm_probe_parse_cluster(const struct vcs_message *message, void *arg)
 {
@@ -337,7 +337,7 @@ static void dlm_probe_parse_cluster(const struct vcs_message *message, void *arg
 	probe->local = vcs_message_u32(message, VCS_A_LOCAL_NODE);
 }
 
-/* Skip suspect members, whose problem is not limited to this port. */
+/* Record a member's address. Skip suspect members, whose problem is not limited to this port. */
 static void dlm_probe_parse_member(const struct vcs_message *message, void *arg)
 {
 	struct sockaddr_storage addr = vcs_message_address(message, VCS_A_ADDRESS);
@@ -407,7 +407,7 @@ static void dlm_probe_record(struct dlm_probe *probe, const struct sockaddr_stor
 			probe->inbound[i] = state;
 }
 
-/* Returns false if every inbound direction is already known to be open. */
+/* Ask each peer for a SYN, unless one has arrived from it. Returns false if none was asked. */
 static bool dlm_probe_send_requests(const struct dlm_probe *probe)
 {
 	bool any = false;
@@ -452,7 +452,7 @@ void dlm_probe_inbound(struct dlm_probe *probe, unsigned int ms)
 	close(tcp);
 }
 
-/* Respond only to members. */
+/* Respond to a probe request with a SYN and a ping, but only if the sender is a member. */
 static void responder_handle_request(int fd, const char *cluster)
 {
 	struct sockaddr_storage from;

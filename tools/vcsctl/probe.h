@@ -10,7 +10,7 @@
 #include "vcsctl/config/conf.h"
 
 #define ICMP_NO_TIME	INT32_MAX
-#define ICMP_PING_BYTES	100	/* fits any MTU */
+#define ICMP_PING_BYTES	100	/* ping size that fits any MTU */
 
 struct icmp_probe {
 	int size;		/* packet size including headers; 0 to skip the node */

@@ -96,7 +96,7 @@ static int command_spawn(struct run_state *run)
 	pid_t self = getpid();
 	int pipe_fds[2];
 
-	/* An inherited SIG_IGN would discard the command's exit status. */
+	/* Reset SIGCHLD, because an inherited SIG_IGN would discard the command's exit status. */
 	signal(SIGCHLD, SIG_DFL);
 	/* Adopt the command's orphans if the subreaper is killed. */
 	prctl(PR_SET_CHILD_SUBREAPER, 1);
@@ -176,7 +176,7 @@ static int run_command(struct run_state *run)
 
 	if (vcs_group_open(&run->group, run->cluster, run->name, &options, &ops, run, &e))
 		return vcsctl_fail_error(&e);
-	/* A stopped member would block the recovery of the whole group. */
+	/* Ignore job control signals: a stopped process would block the group's recovery. */
 	signal(SIGTSTP, SIG_IGN);
 	signal(SIGTTIN, SIG_IGN);
 	signal(SIGTTOU, SIG_IGN);

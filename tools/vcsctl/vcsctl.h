@@ -109,7 +109,7 @@ void vcsctl_print_json(const json_t *value);
  * arguments. It defaults to the only joined cluster; exits if there is none or more than one.
  */
 const char *vcsctl_cluster_arg(struct vcsctl *ctl, int argc, char **argv, int nr_other_args);
-/* The same for read-only commands: if no cluster is joined, default to one that has ended. */
+/* Like vcsctl_cluster_arg(), but if no cluster is joined, default to one that has ended. */
 const char *vcsctl_cluster_arg_or_ended(struct vcsctl *ctl, int argc, char **argv);
 
 /* Returns a JSON array, or NULL with @e filled in. vcsctl_dump() exits on failure instead. */
@@ -126,8 +126,8 @@ void vcsctl_need_terminal(const struct vcsctl *ctl);
 /* Read a line into @line and return it without surrounding whitespace, or NULL on EOF. */
 const char *vcsctl_prompt(const char *prompt, char *line, int len);
 /*
- * Make the user retype @nodeid. @verb and @done are like "fence" and "fenced". Returns an exit
- * code.
+ * Make the user retype @nodeid. @verb and @done are the action and its past participle, such as
+ * "fence" and "fenced". Returns an exit code.
  */
 int vcsctl_prompt_nodeid(const char *verb, const char *done, uint32_t nodeid);
 /* The fences of @nodeid, or of all nodes if it is 0, that have not reached the state "fenced". */
@@ -138,7 +138,7 @@ bool vcsctl_is_member(struct vcsctl *ctl, const char *cluster, uint32_t nodeid);
 /* Whether @nodeid is still in the view, but has stopped responding. */
 bool vcsctl_is_suspect(struct vcsctl *ctl, const char *cluster, uint32_t nodeid);
 bool vcsctl_is_quorate(struct vcsctl *ctl, const char *name);
-/* Returns NULL if @nodeid is not in the current view. */
+/* Returns the member's JSON object, or NULL if @nodeid is not in the current view. */
 json_t *vcsctl_get_member(struct vcsctl *ctl, const char *cluster, uint32_t nodeid);
 /* Add the incarnation of @object to the request, so that it cannot affect a newer one. */
 void vcsctl_put_incarnation(struct vcsctl *ctl, const json_t *object);
@@ -146,7 +146,7 @@ const char *vcsctl_incarnation_text(const json_t *object);
 /* If losing @node would cost the other members their quorum, returns their votes; otherwise -1. */
 int64_t vcsctl_inquorate_votes(const json_t *cluster, const json_t *node);
 
-/* @waited_ms is the age of the current wait, or -1 if unknown. */
+/* Print a cluster's status. @waited_ms is the age of the current wait, or -1 if unknown. */
 void vcsctl_print_status(const json_t *cluster, int64_t waited_ms);
 
 /* Describes what vcsctl_wait() waits for. */
@@ -154,8 +154,8 @@ struct vcsctl_wait_spec {
 	const char *cluster;
 	const char *activity;	/* for the timeout message, such as "joining" */
 	/*
-	 * @update is the cluster, or a state or quorum event. Returns an exit code to end the wait,
-	 * or -1 to continue.
+	 * @update is the cluster's status object, a state event or a quorum event. Returns an exit
+	 * code to end the wait, or -1 to continue.
 	 */
 	int (*check)(const json_t *update, const void *arg);
 	const void *arg;
@@ -167,7 +167,7 @@ struct vcsctl_wait_spec {
 	unsigned int poll_s;	/* interval for polling the state; 0 for the default */
 	int signals;		/* signalfd that ends the wait; 0 for none */
 	bool new_incarnation;	/* ignore the end of an earlier incarnation */
-	bool check_first;	/* the condition may already hold */
+	bool check_first;	/* check the current state before waiting for an event */
 };
 
 /* Not an exit code: a signal has interrupted the wait. */
@@ -175,7 +175,7 @@ struct vcsctl_wait_spec {
 
 /*
  * Subscribe to events; do this before sending the request to wait for. On failure,
- * vcsctl_try_subscribe() closes the client and returns a negative errno, and vcsctl_try_subscribe()
+ * vcsctl_try_subscribe() closes the client and returns a negative errno, and vcsctl_subscribe()
  * exits.
  */
 int vcsctl_try_subscribe(struct vcsctl *ctl, struct vcs_error *e);

@@ -561,7 +561,7 @@ static void live_devices_are_checked(void **state)
 		assert_non_null(strstr(run_job(JOB_ADD)->error, cases[i].error));
 	}
 	live_disks = OVERLAY;
-	assert_non_null(strstr(run_job(JOB_ADD)->error, "running on different images"));
+	assert_non_null(strstr(run_job(JOB_ADD)->error, "disks differ from its persistent"));
 	assert_true(is_defined_with("base") && access("vcs-guests/web.xml", F_OK));
 }
 

@@ -18,7 +18,7 @@
 #include "conf.h"
 
 #define SUFFIX		".conf"
-#define FENCE_CONF	"fence"		/* belongs to vcs-fenced */
+#define FENCE_CONF	"fence"		/* not a cluster: fence.conf belongs to vcs-fenced */
 
 struct conf_parser {
 	struct ini_file file;		/* must be first: the callbacks cast it */
@@ -160,7 +160,7 @@ static int parse_cluster_key(struct ini_file *file, struct conf *conf,
 	if (!strcmp(key, "peers"))
 		return ini_file_fail(file,
 				     "\"peers\" is not allowed here; add a section [node N] for each node");
-	/* This file is world-readable, and the kernel logs unknown options. */
+	/* Reject secrets: this file is world-readable, and the kernel logs unknown options. */
 	if (is_secret_name(key))
 		return ini_file_fail(file, "the cluster key belongs in a separate file, %s",
 				     conf->key_path);
@@ -203,7 +203,7 @@ static int parse_key(struct ini_file *file, const char *key, const char *value)
 			 parse_cluster_key(file, r->conf, key, value);
 }
 
-/* Checks that need the complete section. */
+/* Run the checks on node @i that are possible only once its whole section has been parsed. */
 static int validate_node(struct ini_file *file, const struct conf *conf, size_t i)
 {
 	const struct conf_node *node = &conf->nodes[i], *other;

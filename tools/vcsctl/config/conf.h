@@ -12,7 +12,7 @@
 
 #define CONF_DIR	"/etc/vcs"
 #define CONF_PORT	5440	/* default cman port */
-/* Same limit as in the kernel. */
+/* Maximum number of nodes, the same as in the kernel. */
 #define CONF_NODES_MAX	1024
 
 struct conf_node {
@@ -51,7 +51,7 @@ struct conf {
  * a configuration file, or NULL for the only configured cluster.
  */
 void conf_locate(struct conf *conf, const char *name);
-/* Returns an exit code. Error messages include the line number. */
+/* Load and validate the file at @conf->path. Returns an exit code. */
 int conf_load(struct conf *conf);
 int conf_parse(struct conf *conf, FILE *file, char *error, size_t len);
 /* Free the nodes and options. The paths remain valid, so conf_load() may follow. */
@@ -98,12 +98,12 @@ struct host {
 	char address[INET6_ADDRSTRLEN];
 };
 
-/* Returns an exit code. */
+/* Parse a node argument, resolving the host name if necessary. Returns an exit code. */
 int host_parse(const char *text, struct host *host);
 
 /* Read a key file. Returns NULL or an error message. */
 const char *vcsctl_try_read_key(const char *path, unsigned char *key);
-/* The same, but returns an exit code. */
+/* Read a key file. Returns an exit code. */
 int vcsctl_read_key(const char *path, unsigned char *key);
 
 #endif

@@ -33,7 +33,7 @@ static void write_conf(FILE *file, const struct conf *conf, const struct host *h
 	}
 }
 
-/* Never overwrites an existing file. */
+/* Create a new file. Prints an error and returns NULL on failure, or if the file exists. */
 static FILE *create_file(const char *path, mode_t mode)
 {
 	static const char exists_hint[] =
@@ -77,7 +77,7 @@ static int create_key(const char *path)
 	return finish_file(file, path);
 }
 
-/* Nodes with different keys can neither communicate with nor fence each other. */
+/* Fail if the cluster is running: nodes with different keys cannot communicate or fence. */
 static int refuse_if_cluster_exists(const char *cluster)
 {
 	static const char danger[] =

@@ -160,7 +160,7 @@ void edit_set_key(char **text, const char *title, const char *key, const char *v
 	text_splice(text, line, line < end ? next_line(line) : end, entry);
 }
 
-/* With several clusters, an unqualified [node 4] may refer to another host. */
+/* Returns the node's section title. With several clusters, it must be "node CLUSTER/N". */
 static const char *node_section_title(const struct conf *conf, const char *text, uint32_t nodeid)
 {
 	static char title[VCS_NAME_MAX + 20];
@@ -174,7 +174,7 @@ static const char *node_section_title(const struct conf *conf, const char *text,
 	return title;
 }
 
-/* Returns NULL and fills in @error if vcs-fenced would reject @text. */
+/* Parse @text as fence.conf. Returns NULL and fills in @error if vcs-fenced would reject it. */
 static struct config *fence_conf_parse_text(const struct conf *conf, char *text, char *error)
 {
 	FILE *file = fmemopen(text, strlen(text), "r");
@@ -206,8 +206,8 @@ static uint32_t find_unfenceable_node(const struct conf *conf, const struct conf
 }
 
 /*
- * Without node sections, the plug is the node ID. After a removal, the ID of a new node no longer
- * matches its position, so that default cannot be trusted.
+ * Returns true if the node needs its own section. Without node sections, the plug is the node ID.
+ * That default is unsafe after a removal, when a new node's ID no longer matches its position.
  */
 static bool node_needs_section(const struct conf *conf, const struct config *config,
 			       uint32_t nodeid)
@@ -215,7 +215,7 @@ static bool node_needs_section(const struct conf *conf, const struct config *con
 	return config->nr_nodes || (!conf_node(conf, nodeid) && nodeid != conf->nr_nodes + 1);
 }
 
-/* @target is NULL if the node has no agent. Returns NULL if the text is not valid UTF-8. */
+/* Pack the sections as JSON; NULL on invalid UTF-8. @target is NULL if the node has no agent. */
 static json_t *fence_sections_pack(const struct target *target, const char *text, const char *body)
 {
 	char title[64], *lines = edit_get_section(text, "default");
@@ -282,7 +282,7 @@ static int fence_conf_io_error(const struct conf *conf, char *error)
 	return -1;
 }
 
-/* @body comes from another host, and must not be able to start a new section. */
+/* Returns true if @body, which comes from another host, cannot start a new section. */
 static bool section_body_is_safe(const char *body)
 {
 	return body && *body != '[' && !strstr(body, "\n[") &&
@@ -296,7 +296,7 @@ static bool section_is_distributable(const char *title)
 		strlen(title) <= 64);
 }
 
-/* A NULL @body deletes the section. Returns true if @text has changed. */
+/* Replace a section, or delete it if @body is NULL. Returns true if @text has changed. */
 static bool section_replace(char **text, const char *title, const char *body)
 {
 	char *old = edit_get_section(*text, title);
@@ -308,7 +308,7 @@ static bool section_replace(char **text, const char *title, const char *body)
 	return changed;
 }
 
-/* Returns 1 if @text has changed, 0 if it has not, or -1 with @error filled in. */
+/* Apply @sections to @text. Returns 1 if it changed, 0 if not, or -1 with @error filled in. */
 static int fence_sections_unpack(const struct conf *conf, char **text, uint32_t nodeid,
 				 json_t *sections, char *error)
 {
@@ -339,7 +339,10 @@ static int fence_sections_unpack(const struct conf *conf, char **text, uint32_t 
 	return changed;
 }
 
-/* @was_complete: every node could be fenced before. Returns 0, or -1 with @error filled in. */
+/*
+ * Validate @text and write it to fence.conf. If every node could be fenced before (@was_complete),
+ * that must remain true. Returns 0, or -1 with @error filled in.
+ */
 static int fence_conf_write_checked(const struct conf *conf, char *text, bool was_complete,
 				    char *error)
 {
@@ -357,7 +360,7 @@ static int fence_conf_write_checked(const struct conf *conf, char *text, bool wa
 			 reason);
 		return -1;
 	}
-	/* The new sections may contain a password. */
+	/* Restrict the mode first, because the new sections may contain a password. */
 	if (chmod(conf->fence_path, 0600) || edit_write(conf->fence_path, text, strlen(text)))
 		return fence_conf_io_error(conf, error);
 	return 0;

@@ -36,9 +36,9 @@ void edit_set_key(char **text, const char *title, const char *key, const char *v
  *	{ "node": "pdu.plug = 4\n", "default": "", "device pdu": "option.ip = 192.0.2.9\n" }
  */
 
-/* Sets @sections to NULL if fence.conf is missing or has no node sections. Returns an exit code. */
+/* Export a node's sections. @sections is set to NULL if there are none. Returns an exit code. */
 int fence_sections_export(const struct conf *conf, uint32_t nodeid, json_t **sections);
-/* Returns 0, or -1 with @error filled in. */
+/* Apply received @sections to the local fence.conf. Returns 0, or -1 with @error filled in. */
 int fence_sections_import(const struct conf *conf, uint32_t nodeid, json_t *sections,
 			  char error[INI_FILE_ERROR_MAX]);
 

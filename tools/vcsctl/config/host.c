@@ -24,7 +24,7 @@
 /* Maximum number of addresses or nodes listed in an error message. */
 #define LISTED_MAX	8
 
-/* "node1" matches "node1.example.org", but "node1.example.com" does not. */
+/* Compare host names. "node1.example.org" matches "node1", but not "node1.example.com". */
 static bool host_names_match(const char *a, const char *b)
 {
 	size_t len = strcspn(a, ".");
@@ -149,7 +149,7 @@ const struct conf_node *conf_match_host(const struct conf *conf,
 	return NULL;
 }
 
-/* Loopback and link-local addresses are not unique to a host. */
+/* Returns false for loopback and link-local addresses, which are not unique to a host. */
 static bool address_identifies_host(const struct conf_addr *addr)
 {
 	if (addr->family == AF_INET)
@@ -212,7 +212,7 @@ const struct conf_node *conf_local_node(const struct conf *conf)
 
 #define STATE_DIR	"/var/lib/vcs"
 
-/* Other network namespaces on the same host may be different nodes. */
+/* Returns true in the network namespace of init. Other namespaces may be different nodes. */
 static bool in_host_namespace(void)
 {
 	struct stat own, init;

@@ -152,7 +152,7 @@ static int fence_report_error(struct vcsctl *ctl, const char *name, uint32_t nod
 	return local ? fence_fail_local_node(nodeid) : vcsctl_fail_error(&e);
 }
 
-/* @node selects the incarnation that was displayed; NULL selects the current one. */
+/* Request a fence of the incarnation in @node, or of the current one if @node is NULL. */
 static int fence_request(struct vcsctl *ctl, const char *cluster, uint32_t nodeid,
 			 const json_t *node, const char *reason)
 {
@@ -245,8 +245,8 @@ const struct vcsctl_cmd cmd_fence = {
 
 /*
  * vcsctl confirm: the administrator asserts that a node can no longer do I/O. The kernel trusts
- * that assertion, so the command prompts first. The request names the incarnations that were
- * displayed, and applies to no others.
+ * that assertion, so the command prompts first. The request applies only to the incarnations that
+ * were displayed.
  */
 
 static void confirm_print_fence(const json_t *fence)
@@ -332,7 +332,7 @@ static int confirm_prompt(struct vcsctl *ctl, const char *cluster, uint32_t node
 	return ret;
 }
 
-/* @fence selects an incarnation; NULL confirms whichever is pending. */
+/* Confirm the incarnation in @fence, or whichever is pending if @fence is NULL. */
 static int confirm_send(struct vcsctl *ctl, const char *cluster, uint32_t nodeid,
 			const json_t *fence)
 {
@@ -345,8 +345,8 @@ static int confirm_send(struct vcsctl *ctl, const char *cluster, uint32_t nodeid
 }
 
 /*
- * A storage-fenced node cannot write. In that case the administrator confirms that it has rebooted,
- * so it is expected to be running.
+ * Returns true if all @pending fences are storage-fenced. The administrator then confirms that the
+ * node has rebooted, so it is expected to be running.
  */
 static bool is_storage_fenced(const json_t *pending)
 {
@@ -359,7 +359,7 @@ static bool is_storage_fenced(const json_t *pending)
 	return true;
 }
 
-/* The checks take time, so confirm only the incarnations in @shown. */
+/* Run the safety checks, then confirm only the incarnations in @shown, not any newer ones. */
 static int confirm_fences(struct vcsctl *ctl, const char *cluster, uint32_t nodeid,
 			  const json_t *shown)
 {
@@ -384,7 +384,7 @@ static int confirm_fences(struct vcsctl *ctl, const char *cluster, uint32_t node
 	return VCSCTL_OK;
 }
 
-/* Returns NULL unless this node is waiting for its first view. */
+/* Returns the cluster's status if this node is waiting for its first view, otherwise NULL. */
 static json_t *get_cluster_if_joining(struct vcsctl *ctl, const char *name)
 {
 	struct vcs_error e;
@@ -396,7 +396,7 @@ static json_t *get_cluster_if_joining(struct vcsctl *ctl, const char *name)
 	return NULL;
 }
 
-/* No fence exists before the cluster has formed, but formation may be waiting for the node. */
+/* Confirm that a node is off before the cluster has formed, so that it can form without it. */
 static int confirm_while_joining(struct vcsctl *ctl, const json_t *waiting, uint32_t nodeid,
 				 bool yes)
 {

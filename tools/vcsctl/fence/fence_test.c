@@ -35,7 +35,7 @@
 #define REMOTE_UNKNOWN	255	/* as in ssh: the exit status is unknown */
 
 #define SSH			"ssh", "-n", "-oBatchMode=yes", "-oConnectTimeout=20"
-#define REMOTE_TIMEOUT_MS	180000	/* multipath retries a lost disk for a minute */
+#define REMOTE_TIMEOUT_MS	180000	/* remote command timeout; multipath retries for a minute */
 
 static int spawn_and_wait(const char *const *argv)
 {
@@ -55,7 +55,7 @@ static int spawn_and_wait(const char *const *argv)
 	return WIFEXITED(status) ? WEXITSTATUS(status) : REMOTE_UNKNOWN;
 }
 
-/* Names come from other members, so reject any that ssh would parse as a user or a port. */
+/* Returns false if ssh would parse part of @name, which is untrusted, as a user or a port. */
 static bool is_host_name(const char *name)
 {
 	return *name && !strpbrk(name, "@:/");
@@ -93,7 +93,7 @@ struct liveness {
 	char *write_script;	/* shell script that counts writable disks; NULL to ping */
 };
 
-#define DISKS_MAX	125	/* the shell reserves higher exit codes */
+#define DISKS_MAX	125	/* the count is an exit code, and the shell reserves higher ones */
 
 /*
  * A reservation still lets a fenced node read, so the test must write. GFS2 never uses the first 64
@@ -104,7 +104,7 @@ struct liveness {
 	"dd if=$d of=$d bs=4096 skip=15 seek=15 count=1 iflag=direct oflag=direct " \
 	"conv=notrunc,fsync 2>/dev/null && n=$((n + 1)); done; exit $n"
 
-/* GFS2 prints the UUID in upper case and udev in lower case. Returns false if just unmounted. */
+/* Append a filesystem's UUID in lower case, as udev has it. Returns false if just unmounted. */
 static bool script_add_uuid(FILE *script, const char *path)
 {
 	FILE *file = fopen(path, "re");
@@ -235,11 +235,12 @@ static int fence_test_record(const char *cluster, uint32_t nodeid, const struct 
 
 #define FENCE_CONF		CONF_DIR "/fence.conf"
 #define LOCK_FILE		"/run/vcs-fence-test.lock"
-#define POWER_OFF_TIMEOUT_S	20	/* an agent with action=reboot may return early */
-#define WRITE_ATTEMPTS		3	/* multipath may switch paths after a failed write */
+#define POWER_OFF_TIMEOUT_S	20	/* wait for power-off; a reboot agent may return early */
+/* write checks; multipath may switch paths after a failure */
+#define WRITE_ATTEMPTS		3
 #define UNMOUNT			"umount -a -t gfs2"
-#define RETURN_TIMEOUT_S	900	/* a server's memory test can take minutes */
-#define FENCE_DELAY_MAX_S 60	/* the kernel's limit */
+#define RETURN_TIMEOUT_S	900	/* wait for the node to boot, which can take minutes */
+#define FENCE_DELAY_MAX_S 60	/* the kernel's limit on the fence delay */
 
 struct fence_test {
 	struct vcsctl *ctl;
@@ -257,8 +258,9 @@ struct fence_test {
 };
 
 /*
- * The devices of one level are tested together. Power and storage devices are tested separately,
- * because the write access of a powered-off node cannot be checked.
+ * Returns the next device that is tested together with test->device: one of the same level and
+ * type. Power and storage devices are tested separately, because the write access of a powered-off
+ * node cannot be checked.
  */
 static const struct device *next_tested_device(const struct fence_test *test,
 					       const struct device *device)
@@ -354,7 +356,7 @@ static int fence_delay_edit(struct change *change, struct nodelist *nodelist, vo
 	return VCSCTL_OK;
 }
 
-/* A nodelist change needs both nodes, so wait for the target to rejoin. */
+/* Wait for the target to rejoin, as a nodelist change needs both nodes, then set the delay. */
 static int fence_delay_commit(struct change *change, uint32_t nodeid, uint32_t ms)
 {
 	uint64_t end = now_ms() + RETURN_TIMEOUT_S * 1000;
@@ -423,7 +425,7 @@ static int restore_device(struct fence_test *test, const struct device *device)
 {
 	if (!device->storage)
 		return device_is_reboot_only(device) ? VCSCTL_OK : run_agent(test, device, "on");
-	/* Running "on" here would make fence_scsi register the target's key for this host. */
+	/* Do not run "on" here: fence_scsi would register the target's key for this host. */
 	printf("%s, plug %s, remains off.\n"
 	       "Run that agent with \"-o on\" on the node that lost its disk access.\n"
 	       "If GFS2 is still mounted there, reboot that node first.\n",
@@ -460,7 +462,7 @@ static int test_devices(struct fence_test *test)
 	int ret = VCSCTL_OK, restore_ret = VCSCTL_OK;
 	uint64_t begin = now_ms();
 
-	/* Being interrupted here would leave the node powered off. */
+	/* Ignore signals, because an interruption would leave the node powered off. */
 	set_termination_handler(SIG_IGN);
 	for_each_tested_device(device, test) {
 		last = device;
@@ -508,7 +510,7 @@ static int choose_device(struct fence_test *test, const char *name)
 	return liveness_init(&test->liveness, test->device->storage);
 }
 
-/* An inquorate node has no reliable view of the membership. */
+/* Fail unless the cluster is quorate, and will remain so without the target. */
 static int check_quorum(const struct fence_test *test)
 {
 	json_t *member = vcsctl_get_member(test->ctl, test->cluster, test->node->nodeid);
@@ -525,7 +527,7 @@ static int check_quorum(const struct fence_test *test)
 			    test->cluster, test->node->nodeid);
 }
 
-/* The node remains a member, because leaving would deactivate its shared logical volumes. */
+/* Unmount GFS2 on the target. It stays a member: leaving would deactivate its shared volumes. */
 static int target_unmount(const struct fence_test *test)
 {
 	printf("running on node %u, using ssh: " UNMOUNT "\n", test->node->nodeid);
@@ -536,7 +538,7 @@ static int target_unmount(const struct fence_test *test)
 			   test->node->nodeid);
 }
 
-/* A clean leave avoids data loss, and keeps the cluster from fencing the node. */
+/* Make the target leave cleanly, which avoids data loss and a fence by the cluster. */
 static int target_leave(const struct fence_test *test)
 {
 	uint32_t nodeid = test->node->nodeid;
@@ -577,7 +579,7 @@ static int test_prompt(const struct fence_test *test)
 	return vcsctl_prompt_nodeid("test it", "tested", test->node->nodeid);
 }
 
-/* The target must be healthy beforehand, or the test cannot show that the fence worked. */
+/* Measure the nodes before the fence. The test proves nothing unless the target is healthy. */
 static int test_measure_baseline(struct fence_test *test)
 {
 	const struct conf *conf = &test->conf;
@@ -604,12 +606,12 @@ static int target_vacate(struct fence_test *test)
 {
 	if (test->device->storage)
 		return target_unmount(test);
-	/* Check again afterwards, because a manual leave can take a long time. */
+	/* Check quorum again after the leave, which can take a long time if done manually. */
 	return check_quorum(test) ?: target_leave(test) ?: check_quorum(test) ?:
 	       test_measure_baseline(test);
 }
 
-/* Concurrent tests would disturb each other's measurements. The lock is released at exit. */
+/* Take a lock until exit, because concurrent tests would disturb each other's measurements. */
 static int test_lock(void)
 {
 	int fd = open(LOCK_FILE, O_RDONLY | O_CREAT | O_CLOEXEC, 0600);

@@ -7,7 +7,10 @@
 #include "lib/fence_agent.h"
 #include "vcsctl/vcsctl.h"
 
-/* @device may be NULL, and @yes skips the prompt. Returns an exit code. */
+/*
+ * Test the fence device of a node. @device may be NULL; @yes skips the prompt. Returns an exit
+ * code.
+ */
 int fence_test_run(struct vcsctl *ctl, const char *cluster, uint32_t nodeid, const char *device,
 		   bool yes);
 

@@ -61,7 +61,7 @@ json_t *journal_ids_query(void)
 
 	if (!reply)
 		return ids;
-	/* A reply that does not fit into the socket may end in the middle of a number. */
+	/* Ignore an incomplete last line: a truncated reply may end in the middle of a number. */
 	while (fgets(line, sizeof(line), reply) && strchr(line, '\n') &&
 	       sscanf(line, "journal %64s %16s %d", filesystem, incarnation, &journal) == 3) {
 		snprintf(key, sizeof(key), "%s %s", filesystem, incarnation);
@@ -100,7 +100,7 @@ static bool member_in_phase(const json_t *member, const char *phase)
 	return !strcmp(vcs_json_str(member, "group_phase"), phase);
 }
 
-/* Returns false if the journal ID of @member is unknown. */
+/* Add the journal of @member to @peers. Returns false if its journal ID is unknown. */
 static bool peers_add_journal(struct journal_peers *peers, const json_t *ids, const json_t *member)
 {
 	char key[KEY_MAX];
@@ -145,7 +145,7 @@ static struct journal_peers journal_peers_find(const struct cluster_snapshot *sn
 			unidentified++;
 		}
 	}
-	/* If no missing node has the filesystem mounted, an override recovers nothing on it. */
+	/* Tolerate unidentified peers only if no missing node has the filesystem mounted. */
 	peers.tolerated = used_by_missing_node ? 0 : unidentified;
 	return peers;
 }
@@ -189,7 +189,7 @@ static struct log_header next_log_header(struct layout_journal *journal, uint32_
 	return (struct log_header){ 0 };
 }
 
-/* The journal is a ring: sequence numbers rise up to the head and then drop, so bisect. */
+/* Find the newest log header by bisection: sequence numbers rise up to the head, then drop. */
 static struct log_header journal_find_head(struct layout *layout, unsigned int number)
 {
 	struct layout_journal journal;
@@ -333,7 +333,7 @@ static int report_device(const char *sysfs, size_t index, const struct journal_w
 	struct disk device, disk;
 	char text[32];
 
-	/* A child that hangs must not keep the caller's output open. */
+	/* Close the output streams, so that a hung child does not keep them open. */
 	close(STDOUT_FILENO);
 	close(STDERR_FILENO);
 	if (!file_read_line(text, sizeof(text), "%s/dev", sysfs) ||

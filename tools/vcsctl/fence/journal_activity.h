@@ -26,8 +26,8 @@ struct journal_peers {
 };
 
 /*
- * Query the local vcs-dlmd, which knows only the filesystems that are mounted here. Returns {
- * "FILESYSTEM INCARNATION": ID }, which is empty if the daemon does not reply.
+ * Query the local vcs-dlmd for the journal IDs of the filesystems that are mounted here. Returns
+ * { "FILESYSTEM INCARNATION": ID }, which is empty if the daemon does not reply.
  */
 json_t *journal_ids_query(void);
 
@@ -36,9 +36,9 @@ bool snapshot_has_live_peer(const struct cluster_snapshot *snapshot, int64_t nod
 /* The lockspace name of an entry of @groups, or NULL if its group is not a lockspace. */
 const char *group_lockspace(const json_t *member);
 
-/* Long enough to detect a writer that calls fsync(). */
+/* Watch time that is long enough to detect a writer that calls fsync(). */
 #define JOURNAL_WATCH_SHORT_S	2
-/* Without fsync(), GFS2 commits every 30 seconds by default. */
+/* Watch time for a writer that never syncs: GFS2 commits every 30 seconds by default. */
 #define JOURNAL_WATCH_LONG_S	35
 
 struct journal_watch {

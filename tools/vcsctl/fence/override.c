@@ -32,7 +32,7 @@ struct override {
 	struct conf conf;
 	/* The nodes declared powered off; family is 0 if the address is unknown. */
 	struct conf_node nodes[VCS_NODELIST_MAX_NODES];
-	/* Their fence devices; NULL for a node that has no usable device. */
+	/* The fence devices of each of @nodes; NULL for a node that has no usable device. */
 	struct target *targets[VCS_NODELIST_MAX_NODES];
 	size_t nr_nodes;
 	struct cluster_snapshot snapshot;
@@ -52,7 +52,7 @@ static int refuse_running_node(const struct conf_node *node, const char *evidenc
 			   node->nodeid, evidence, remedy);
 }
 
-/* If the cluster was joined without a configuration file, only the kernel has the addresses. */
+/* Load the cluster state and the node addresses, preferring the kernel's nodelist to the file. */
 static int load_nodes(struct override *override, struct vcsctl *ctl, const uint32_t *nodeids)
 {
 	struct conf *conf = &override->conf;
@@ -134,7 +134,7 @@ static enum power_state query_device(const struct device *device)
 	return result.code;
 }
 
-/* A node counts as powered on if any of its devices reports "on". */
+/* Returns the power state of a node, which is "on" if any of its devices reports "on". */
 static enum power_state query_node(const struct override *override, const struct target *target)
 {
 	enum power_state node = POWER_UNKNOWN, state;
@@ -152,8 +152,9 @@ static enum power_state query_node(const struct override *override, const struct
 }
 
 /*
- * An inquorate node cannot distinguish hung nodes from a healthy majority that it is partitioned
- * from. While this node is joining, the kernel reports a quorum of 0.
+ * Refuse if this node is inquorate and the missing nodes that may be on could form a quorum: it
+ * cannot distinguish hung nodes from a healthy majority in another partition. While this node is
+ * joining, the kernel reports a quorum of 0.
  */
 static int check_other_partition(const struct override *override)
 {
@@ -181,7 +182,7 @@ static int check_other_partition(const struct override *override)
 				   "Nothing was powered off, because this node is not quorate and the missing nodes may be. Run \"vcsctl status\" on them; if they are hung, power them off manually");
 }
 
-/* Unlike vcs-fenced, never power the node on again, because it has been declared off. */
+/* Turn a device off and return its state. Unlike vcs-fenced, never turn it on again. */
 static enum power_state fence_with_device(const struct override *override,
 					  const struct target *target, size_t index)
 {
@@ -204,7 +205,7 @@ static enum power_state fence_with_device(const struct override *override,
 	return query_device(device);
 }
 
-/* Unlike vcs-fenced, try every level: any device that still reports "on" is evidence. */
+/* Fence a node with the devices of every level, and refuse if any still reports "on". */
 static int fence_node(struct override *override, size_t index)
 {
 	const struct target *target = override->targets[index];
@@ -382,7 +383,7 @@ static void report_unchecked_filesystems(const struct override *override, json_t
 
 	json_array_foreach(override->snapshot.groups, i, member) {
 		name = group_lockspace(member);
-		/* lvmlockd has lockspaces too. */
+		/* Skip the lockspaces of lvmlockd, which are not filesystems. */
 		if (name && strncmp(name, "lvm_", 4) && !json_object_get(found, name))
 			json_object_set_new(found, name, json_null());
 	}
@@ -408,9 +409,7 @@ static int check_journals(const struct override *override, unsigned int seconds,
 
 	if (watch_journals(&watch, activity, "Power off the missing nodes"))
 		return VCSCTL_ERROR;
-	/*
-	 * A host that has lost both its network and its storage would see no other evidence either.
-	 */
+	/* Refuse: a host without network and storage would see no evidence of running nodes. */
 	if (activity->unreadable[0])
 		return vcsctl_fail(VCSCTL_ERROR,
 				   "refused: cannot read the block device %s, so other nodes may be writing to it. Restore access to it; if the cluster does not use it, remove it from this host",

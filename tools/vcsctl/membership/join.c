@@ -2,9 +2,9 @@
 /*
  * vcsctl join, and the join procedure that it shares with vcsctl up.
  *
- * The procedure waits for quorum, which follows the first view by a heartbeat, so that a script can
- * use the cluster immediately. It subscribes to events before sending the request, so it cannot
- * miss the result.
+ * The procedure waits for quorum, which is reached one heartbeat after the first view, so that a
+ * script can use the cluster immediately. It subscribes to events before sending the request, so it
+ * cannot miss the result.
  */
 #include <errno.h>
 #include <fcntl.h>
@@ -111,7 +111,7 @@ static const char *watchdog_try_device(const char *name)
 	if (*nowayout == '1')
 		return "nowayout would reset the host after a leave";
 	snprintf(path, sizeof(path), "/dev/%s", name);
-	/* After a leave, the kernel closes the device asynchronously. */
+	/* Retry on EBUSY, because after a leave the kernel closes the device asynchronously. */
 	while ((fd = open(path, O_WRONLY | O_CLOEXEC)) < 0 && errno == EBUSY && retries--)
 		usleep(WATCHDOG_RETRY_US);
 	if (fd < 0 && errno == EBUSY)
@@ -178,7 +178,7 @@ static bool node_has_storage_device(const struct config *config, const char *clu
 	return found;
 }
 
-/* Check all nodes, because with corosync the local node ID is not known yet. */
+/* Returns true if any node has a storage fence device; the local ID may not be known yet. */
 static bool has_storage_agents(const struct join_request *join)
 {
 	char error[CONFIG_ERROR_MAX];
@@ -381,7 +381,7 @@ bool join_has_option(const struct join_request *join, const char *key)
 	return false;
 }
 
-/* The machine ID lets the other nodes recognize this host after a reboot. It is optional. */
+/* Add the machine ID, if any, so that the other nodes recognize this host after a reboot. */
 static void join_add_machine_id(const struct vcsctl *ctl, struct join_request *join)
 {
 	char id[40], option[64];
@@ -454,7 +454,7 @@ static int join_report_error(const struct join_request *join, const struct vcs_e
 {
 	const char *where = join_error_location(join, e->text);
 
-	/* The files legitimately differ from the original join after a nodelist change. */
+	/* Only warn if already joined: a nodelist change legitimately alters the files. */
 	if (e->err == EEXIST && join->conf &&
 	    (join->adopt_existing || !access(join->conf->nodelist_path, F_OK))) {
 		fprintf(stderr,

@@ -15,7 +15,7 @@ struct join_request {
 	struct conf *conf;		/* NULL when joining without a configuration file */
 	bool wait;
 	unsigned int seconds;		/* timeout; 0 for none */
-	int signals;			/* passed to vcsctl_wait(), like the callbacks */
+	int signals;			/* signalfd; passed to vcsctl_wait() with the callbacks */
 	void (*on_log)(const json_t *event);
 	bool (*on_wakeup)(struct vcsctl *ctl, const void *join);
 	bool adopt_existing;		/* accept an existing membership with other options */

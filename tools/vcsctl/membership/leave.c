@@ -22,7 +22,7 @@ static int leave_check_result(const json_t *update, const void *arg)
 	return VCSCTL_OK;
 }
 
-/* A forced leave stays in the state "evicted" until all stateful listeners have unregistered. */
+/* Also accept "evicted", which lasts until all stateful listeners have unregistered. */
 static int leave_check_forced_result(const json_t *update, const void *arg)
 {
 	return strcmp(vcs_json_str(update, "state"), "evicted") ?
@@ -53,8 +53,8 @@ static int send_leave(struct vcsctl *ctl, const char *cluster, bool force)
 }
 
 /*
- * vcs-fenced briefly joins a group to announce a distrusted device, which blocks
- * a leave. That may begin or end between any two calls.
+ * Send the leave request, and retry while vcs-fenced is in a group to announce a distrusted device,
+ * which blocks a leave. An announcement may begin or end between any two calls.
  */
 static int leave_request(struct vcsctl *ctl, const char *cluster, bool force)
 {
@@ -72,8 +72,8 @@ static int leave_request(struct vcsctl *ctl, const char *cluster, bool force)
 }
 
 /*
- * This also happens when a script shuts down the whole cluster, so without a terminal only print
- * the warning.
+ * Warn that quorum will be lost. Prompt only on a terminal, because a script that shuts down the
+ * whole cluster also loses quorum.
  */
 static int leave_prompt_quorum_loss(const char *name, int64_t remaining, int64_t quorum)
 {
@@ -91,7 +91,7 @@ static int leave_prompt_quorum_loss(const char *name, int64_t remaining, int64_t
 	return VCSCTL_OK;
 }
 
-/* Errors are ignored here, because the leave request reports them. */
+/* Warn if the leave would lose quorum. Query errors are left for the leave request to report. */
 static int leave_check_quorum(struct vcsctl *ctl, const char *name)
 {
 	struct vcs_error e;
@@ -136,7 +136,7 @@ static void leave_print_result(struct vcsctl *ctl, const struct leave_args *args
 		printf("%s: %s\n", name, args->wait ? "left" : "leaving");
 }
 
-/* @leaving: a leave is already in progress, so only wait for it. */
+/* Leave cluster @name. If a leave is already in progress (@leaving), only wait for it. */
 static int leave_cluster(struct vcsctl *ctl, const struct leave_args *args, const char *name,
 			 bool leaving)
 {
@@ -171,7 +171,7 @@ static bool no_cluster_joined(struct vcsctl *ctl)
 	return none;
 }
 
-/* Succeeds if this node is not in the cluster. The kernel still lists a cluster that has ended. */
+/* Leave the cluster, or succeed if this node has not joined it or has already left. */
 static int leave_if_joined(struct vcsctl *ctl, const struct leave_args *args, const char *name)
 {
 	struct vcs_error e = { .err = ENOENT };
@@ -230,7 +230,7 @@ int vcsctl_leave(struct vcsctl *ctl, const char *cluster)
 	return leave_if_joined(ctl, &args, cluster);
 }
 
-/* Continue after a failure. If the module is not loaded, there is nothing to leave. */
+/* Leave every cluster, even if one leave fails. Succeeds if the module is not loaded. */
 static int leave_all(struct vcsctl *ctl, const struct leave_args *args)
 {
 	struct vcs_error e;
@@ -255,7 +255,7 @@ static int leave_all(struct vcsctl *ctl, const struct leave_args *args)
 
 enum { OPT_WAIT = 256, OPT_NO_WAIT };
 
-/* Handles both commands. Unlike "leave", "down" succeeds if there is nothing to leave. */
+/* Handles "leave" and "down". Only "down" succeeds if there is nothing to leave. */
 static int leave_main(struct vcsctl *ctl, int argc, char **argv)
 {
 	static const struct option options[] = {

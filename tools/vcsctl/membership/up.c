@@ -147,7 +147,7 @@ static int bootstrap_check_omitted_nodes(const struct conf *conf)
  * nodelist and responds to the port probes of "vcsctl check" on other members.
  */
 
-/* Polling is only a fallback for lost events. */
+/* Interval for polling the cluster state, which is only a fallback for lost events. */
 #define SERVICE_POLL_S	60
 
 static void service_set_status(const char *status, const char *reason)
@@ -166,7 +166,7 @@ static void service_on_log(const json_t *event)
 	service_set_status("joining", text);
 }
 
-/* @update contains a state, a quorum flag, or both. */
+/* Update the unit status from @update. Returns an exit code once the membership ends, or -1. */
 static int service_check_membership(const json_t *update, const void *arg)
 {
 	const char *state = vcs_json_str(update, "state");
@@ -198,7 +198,7 @@ static int service_check_membership(const json_t *update, const void *arg)
 	return -1;
 }
 
-/* T3: a removed node leaves. The kernel refuses while the cluster is in use; the caller retries. */
+/* T3: try to leave after this node's removal. The caller retries while the cluster is in use. */
 static void service_leave_removed(struct vcsctl *ctl, const char *cluster)
 {
 	static bool logged;

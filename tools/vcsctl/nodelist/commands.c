@@ -12,10 +12,10 @@ struct add_args {
 	struct host host;
 	uint32_t nodeid;
 	uint32_t votes;
-	json_t *fence;		/* its fence.conf sections; NULL if it needs none */
+	json_t *fence;		/* the node's fence.conf sections; NULL if it needs none */
 };
 
-/* A repeated command reuses the ID of its node. Otherwise, IDs are never reused (T4). */
+/* Choose an ID that was never used (T4), or the node's own ID if the command is repeated. */
 static int add_choose_nodeid(struct change *change, struct add_args *args)
 {
 	char address[INET6_ADDRSTRLEN];
@@ -136,7 +136,7 @@ static int add_node(struct change *change, struct add_args *args)
 	int ret = add_choose_nodeid(change, args) ?:
 		  change_get_fence_sections(change, args->nodeid, &args->fence);
 
-	/* A second vote would cost a single node its quorum until the new node has joined. */
+	/* Add a second node without a vote, or the first would lose quorum until it joins. */
 	args->votes = nodelist_total_votes(&change->nodelist) > 1;
 	ret = ret ?: change_apply(change, add_edit, args);
 	ret = ret ?: journals_ensure(change->conf.cluster,
@@ -192,7 +192,7 @@ enum { OPT_OFF = 256 };
 struct remove_args {
 	size_t nr;
 	uint32_t nodeids[VCS_NODELIST_MAX_NODES];
-	/* confirm its fence after a forced change */
+	/* For each node, whether to confirm its fence after a forced change. */
 	bool to_confirm[VCS_NODELIST_MAX_NODES];
 	bool powered_off;
 };
@@ -217,8 +217,8 @@ static int remove_edit_revoke_votes(struct change *change, struct nodelist *node
 }
 
 /*
- * The first view after a forced change reports the removed nodes as failed. Returns true if a
- * pending fence was confirmed.
+ * Confirm the fence of a removed node, which the first view after a forced change reports as
+ * failed. Returns true if a pending fence was confirmed.
  */
 static bool remove_confirm_fence(struct change *change, uint32_t nodeid)
 {
@@ -274,7 +274,7 @@ static bool remove_includes(const struct remove_args *args, uint32_t nodeid)
 	return false;
 }
 
-/* --powered-off also covers the nodes that lost their vote earlier. */
+/* Returns true if --powered-off covers @node: it is being removed, now or from an earlier run. */
 static bool is_declared_off(const struct remove_args *args, const struct nodelist_entry *node)
 {
 	return node->state == VCS_NODELIST_REMOVED || remove_includes(args, node->nodeid);
@@ -331,7 +331,7 @@ static const char *remove_describe_node(struct change *change, uint32_t nodeid)
 	       "is not responding" : "is an active member";
 }
 
-/* Completing an earlier removal needs no confirmation. */
+/* Prompt for each node, except those whose earlier removal is only being completed. */
 static int remove_prompt(struct change *change, const struct remove_args *args)
 {
 	int ret = VCSCTL_OK;
@@ -380,7 +380,7 @@ static void remove_print_next_steps(const struct change *change, const struct re
 			      "Two nodes remain; either may continue alone after fencing the other.\n");
 }
 
-/* The first step stays in force if the second one fails. */
+/* Report the nodes that have lost their vote, but whose removal could not be completed. */
 static void remove_print_incomplete(const struct change *change, const struct remove_args *args)
 {
 	const struct nodelist_entry *node;
@@ -417,7 +417,7 @@ static int remove_nodes(struct change *change, struct remove_args *args, bool ye
 	return ret;
 }
 
-/* The kernel validates a forced change only for nodes that the nodelist could still admit. */
+/* Returns true if the nodelist could still admit the node, so a forced change covers it. */
 static bool remove_can_confirm(struct nodelist *nodelist, uint32_t nodeid)
 {
 	return nodelist->config_version % 2 ||
@@ -488,7 +488,7 @@ static int set_edit(struct change *change, struct nodelist *nodelist, void *arg)
 		node->votes = args->votes;
 	if (args->has_fence) {
 		change_attach_fence_sections(change, nodelist, node->nodeid, args->fence);
-		/* The measured delay no longer applies: the new device may be slower. */
+		/* Reset the measured fence delay, because the new device may be slower. */
 		nodelist->fence_delay_ms = 0;
 	}
 	return args->address ? change_set_address(change, nodelist, node, args->address) :
@@ -611,7 +611,7 @@ static int key_edit_add_new(struct change *change, struct nodelist *nodelist, vo
 	const struct nodelist_entry *node;
 
 	(void)unused;
-	/* A node that is being removed may still be a member, and would receive the new key. */
+	/* Refuse during a removal: the node may still be a member and would get the new key. */
 	nodelist_for_each(node, nodelist)
 		if (node->state == VCS_NODELIST_REMOVED)
 			return vcsctl_fail(VCSCTL_ERROR,

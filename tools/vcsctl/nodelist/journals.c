@@ -28,7 +28,7 @@
 
 #define SYSFS	"/sys/fs/gfs2/"
 #define MB	(1u << 20)
-/* The minimum for gfs2_jadd, although mkfs.gfs2 allows smaller journals. */
+/* Minimum journal size for gfs2_jadd, although mkfs.gfs2 allows smaller journals. */
 #define MIN_MB	32
 
 struct journal_job {
@@ -44,7 +44,7 @@ struct filesystem {
 	bool read_only;
 };
 
-/* Only the first failure is reported as JSON, because the output must be a single object. */
+/* Report an error. Only the first is also printed as JSON, which must be a single object. */
 __attribute__((format(printf, 3, 4))) static void journals_fail(struct journal_job *job,
 								const struct filesystem *fs,
 								const char *fmt, ...)
@@ -73,7 +73,7 @@ static const char *shell_quote(const char *path)
 	return buf;
 }
 
-/* @id is SYSFS "LOCKTABLE/id". Returns false if the filesystem has just been unmounted. */
+/* Fill in @fs from the sysfs file @id. Returns false if the filesystem was just unmounted. */
 static bool filesystem_identify(struct filesystem *fs, const char *id)
 {
 	return sscanf(id, SYSFS "%255[^/]", fs->lock_table) == 1 &&
@@ -90,7 +90,7 @@ static bool match_mount(const struct gfs2_mount *mount, void *arg)
 		return false;
 	snprintf(fs->path, sizeof(fs->path), "%s", mount->path);
 	fs->read_only = mount->read_only;
-	/* Another filesystem may be mounted over it. */
+	/* Skip a mount point that has another filesystem mounted over it. */
 	return !stat(fs->path, &st) && st.st_dev == fs->device;
 }
 
@@ -114,7 +114,7 @@ static int is_journal(const struct dirent *entry)
 	return !strncmp(entry->d_name, "journal", strlen("journal"));
 }
 
-/* Returns -1 and sets errno on failure. */
+/* Returns the number of journals, or -1 with errno set. */
 static int journals_count(const struct filesystem *fs)
 {
 	int meta = mount_meta(fs), nr, i;
@@ -156,7 +156,7 @@ static const char *journals_get_size(const struct filesystem *fs, unsigned int *
 	return NULL;
 }
 
-/* Returns 0, or an errno if gfs2_jadd could not be started. It prints its own errors. */
+/* Run gfs2_jadd, which prints its own errors. Returns 0, or an errno if it could not start. */
 static int run_jadd(struct filesystem *fs, unsigned int missing, unsigned int mb)
 {
 	char number[16], size[16];

@@ -182,7 +182,7 @@ bool nodelist_missed_update(const struct nodelist *nodelist)
 /* The kernel sends no event when a member has stored the nodelist, so poll for it. */
 #define CHANGE_POLL_MS		100
 #define CHANGE_PROGRESS_MS	3000
-#define CHANGE_QUORUM_WAIT_MS	2000	/* a new view is briefly inquorate */
+#define CHANGE_QUORUM_WAIT_MS	2000	/* wait for quorum: a new view is briefly inquorate */
 
 static int change_refresh(struct change *change)
 {
@@ -380,7 +380,7 @@ static int change_submit(struct change *change, struct nodelist *next)
 	case ESTALE:
 		return CHANGE_RETRY;
 	case EPROTONOSUPPORT:
-		/* A new member announces nodelist support only in a later heartbeat. */
+		/* Retry: a new member announces nodelist support only in a later heartbeat. */
 		vcsctl_translate(e->text, change->wait_reason, sizeof(change->wait_reason));
 		return CHANGE_RETRY;
 	case EBUSY:
@@ -424,7 +424,7 @@ static int change_step(struct change *change, change_edit_fn edit, void *arg)
 	next = *cur;
 	next.user_data = json_deep_copy(cur->user_data);
 	ret = edit(change, &next, arg);
-	/* A change that is stuck in its joint configuration must be forced even if it is equal. */
+	/* Submit even an unchanged nodelist if a change is stuck in its joint configuration. */
 	if (!ret && nodelist_equal(&next, cur) && cur->config_version % 2 == 0) {
 		ret = change_check_stored(change);
 	} else if (!ret) {

@@ -30,7 +30,7 @@ struct nodelist_entry {
 
 struct nodelist {
 	uint64_t config_version;	/* odd while a change is in progress */
-	int64_t stored_version;		/* on the local disk; -1 if this node does not store it */
+	int64_t stored_version;		/* version on the local disk; -1 if not stored here */
 	uint32_t self;
 	uint32_t nr_keys;
 	bool two_node;
@@ -47,15 +47,15 @@ struct nodelist {
 #define nodelist_for_each(node, nodelist) \
 	for (node = (nodelist)->nodes; node < (nodelist)->nodes + (nodelist)->nr; node++)
 
-/* Returns 0, or a negative errno with the details in ctl->client. */
+/* Read the kernel's nodelist. Returns 0, or a negative errno with the details in ctl->client. */
 int nodelist_get(struct vcsctl *ctl, const char *cluster, struct nodelist *nodelist);
-/* Also wipes the key. */
+/* Free the user data and wipe the key. */
 void nodelist_free(struct nodelist *nodelist);
 /* Returns NULL if @nodeid was never in the nodelist. Tombstones are found too. */
 struct nodelist_entry *nodelist_find(struct nodelist *nodelist, uint32_t nodeid);
 /* Returns NULL if the node has no user data under @key. */
 json_t *nodelist_user_data_get(const struct nodelist *nodelist, uint32_t nodeid, const char *key);
-/* Steals the reference to @value. */
+/* Set a node's user data under @key. Steals the reference to @value. */
 void nodelist_user_data_set(struct nodelist *nodelist, uint32_t nodeid, const char *key,
 			    json_t *value);
 /* Returns the user data that replaces that of @nodelist once every node has stored it. */
@@ -75,7 +75,7 @@ bool nodelist_missed_update(const struct nodelist *nodelist);
 struct change {
 	struct vcsctl *ctl;
 	struct conf conf;
-	struct nodelist nodelist;	/* as last read from the kernel */
+	struct nodelist nodelist;	/* the nodelist as last read from the kernel */
 	uint64_t base_version;		/* config_version before this command */
 	bool force;			/* set VCS_A_OVERRIDE_QUORUM in the request */
 	bool was_forced;		/* the kernel has accepted a forced change */
@@ -86,9 +86,9 @@ struct change {
 /* Edit @nodelist; must be idempotent. Returns an exit code or CHANGE_RETRY. */
 typedef int (*change_edit_fn)(struct change *change, struct nodelist *nodelist, void *arg);
 
-/* Consume argv[optind] if it names a cluster. Exits unless the cluster is running here. */
+/* Start a change. Consumes argv[optind] if it is a cluster. Exits unless the cluster runs here. */
 void change_open(struct change *change, struct vcsctl *ctl, char **argv);
-/* Retry until the change is committed and stored by every member. Returns an exit code. */
+/* Apply @edit until the change is committed and stored by every member. Returns an exit code. */
 int change_apply(struct change *change, change_edit_fn edit, void *arg);
 /* Release @change, after printing the nodelist if @ret is 0 and --json is set. Returns @ret. */
 int change_close(struct change *change, int ret);

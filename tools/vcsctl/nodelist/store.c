@@ -63,7 +63,7 @@ static bool file_has_contents(const char *path, const void *data, size_t len)
 	return same;
 }
 
-/* Do not rewrite a file that is already up to date, because the disk may be full. */
+/* Write and sync a file. An up-to-date file is only synced, because the disk may be full. */
 static int file_update(const char *path, const void *data, size_t len)
 {
 	if (file_has_contents(path, data, len) ? edit_sync(path) : edit_write(path, data, len))
@@ -116,7 +116,7 @@ static int store_fences(const struct conf *conf, const struct nodelist *nodelist
 {
 	int64_t version = nodelist->stored_version > 0 ? nodelist->stored_version : 0;
 
-	/* Agents run as root, and without a key the user data is not authenticated. */
+	/* Apply nothing without a key: the data is unauthenticated, and agents run as root. */
 	while (!conf->no_key && (version = next_sections_version(nodelist, version)))
 		if (store_fences_at(conf, nodelist, version))
 			return -1;
@@ -226,9 +226,9 @@ static bool local_node_is_removed(struct nodelist *nodelist)
 }
 
 /*
- * Files restored from a backup may name a plug that now powers another host. vcs-fenced refuses to
- * fence until the nodelist is stored. A tombstoned node is exempt (T3): it never fences, and must
- * store its removal.
+ * Returns true if this node has missed a fence.conf update, as after a restore from backup. A plug
+ * in its file may then power another host, so vcs-fenced refuses to fence until the nodelist is
+ * stored. A tombstoned node is exempt (T3): it never fences, and must store its removal.
  */
 static bool local_files_are_stale(const struct conf *conf, struct nodelist *nodelist)
 {
@@ -277,7 +277,7 @@ static enum store_result store_and_acknowledge(struct vcsctl *ctl, struct conf *
 
 enum store_result store_sync(struct vcsctl *ctl, struct conf *conf)
 {
-	/* Run step 3 at every startup, even if the nodelist is already on disk. */
+	/* Regenerate NAME.key and NAME.conf at every startup, even if the nodelist is on disk. */
 	static bool stored_once;
 	enum store_result result = STORE_DONE;
 	struct nodelist nodelist;

@@ -31,7 +31,7 @@ enum store_result {
 int store_put_blob(struct vcsctl *ctl, const struct conf *conf, bool will_store);
 /* Store the kernel's nodelist if it is new, and update @conf to match. */
 enum store_result store_sync(struct vcsctl *ctl, struct conf *conf);
-/* Steps 1 to 3. Returns 0, or -1 with the reason in store_error(). */
+/* Write the files (steps 1 to 3 above). Returns 0, or -1 with the reason in store_error(). */
 int store_files(struct conf *conf, struct nodelist *nodelist);
 const char *store_error(void);
 

@@ -45,7 +45,7 @@ struct check {
 	struct vcsctl *ctl;
 	const struct conf *conf;
 	const struct conf_node *self;	/* NULL if the file lists no nodes */
-	json_t *cluster;	/* from the kernel; NULL if this node has not joined */
+	json_t *cluster;	/* status from the kernel; NULL if this node has not joined */
 	json_t *results;
 	bool failed;
 };
@@ -87,11 +87,11 @@ static const char *check_node_name(uint32_t nodeid)
 	return text;
 }
 
-/* Longer than a normal recovery. */
+/* A listener that waits this long is stalled; a normal recovery takes less. */
 #define LISTENER_STALL_MS	10000
 #define RESAMPLE_SECONDS	1
 
-/* Without @cluster, this may be the check that precedes the first join. */
+/* Report that this node is not a member. Only warn if it may never have joined (no @cluster). */
 static void check_not_joined(struct check *check, const json_t *cluster)
 {
 	const char *name = check->conf->cluster;
@@ -135,7 +135,7 @@ static void check_membership(struct check *check, const json_t *cluster)
 			     nr, nr == 1 ? "" : "s");
 }
 
-/* A member without a vote adds no redundancy, although it appears to. */
+/* Report members without a vote, if the failure of a single node would lose quorum. */
 static void check_votes(struct check *check, const json_t *cluster)
 {
 	const char *name = check->conf->cluster;
@@ -192,14 +192,14 @@ static void check_pending_fences(struct check *check)
 	json_decref(fences);
 }
 
-/* Other checks report these causes, along with their remedies. */
+/* Returns true if another check reports @cause, along with its remedy. */
 static bool is_reported_elsewhere(const char *cause)
 {
 	return !strcmp(cause, "quorum") || !strncmp(cause, "unfence:", 8) ||
 	       (!strncmp(cause, "fence:", 6) && strcmp(cause, "fence:0"));
 }
 
-/* Returns true if it has reported a listener. */
+/* Report the stalled listeners. Returns true if there are any. */
 static bool check_listeners(struct check *check)
 {
 	json_t *listeners = vcsctl_dump(check->ctl, VCS_CMD_GET_LISTENER, check->conf->cluster);
@@ -226,8 +226,8 @@ static bool check_listeners(struct check *check)
 }
 
 /*
- * One stall may pass through several causes, so the age of the current one says little. Instead,
- * ignore the brief waits of a mount or a join by sampling twice.
+ * Report a stall of this node. One stall may pass through several causes, so the age of the current
+ * cause says little. Instead, sample twice to ignore the brief waits of a mount or a join.
  */
 static void check_stall(struct check *check)
 {
@@ -303,7 +303,7 @@ static void check_unfence_method(void *check, const char *state, const char *lin
 	check_report(check, status, "fencing", "%s", line);
 }
 
-/* A volume may have been extended onto another disk since it was mounted. */
+/* Check that fencing covers a filesystem's disks; the volume may have grown since the mount. */
 static void check_filesystem_disks(struct check *check, const char *path)
 {
 	char reason[DISK_REASON_MAX];
@@ -333,7 +333,7 @@ static void check_unfencing(struct check *check)
 	globfree(&ids);
 }
 
-/* Sets @reason to "" if the configuration of @target looks usable. */
+/* Check that the agents of @target can run. Sets @reason to the problem, or to "". */
 static void target_find_error(const struct target *target, const char *path, char *reason,
 			      size_t len)
 {
@@ -370,7 +370,7 @@ static bool fenced_is_running(void)
 	return running;
 }
 
-/* Only a warning, because another node that runs vcs-fenced can do the fencing. */
+/* Warn if vcs-fenced is not running. That is not a failure, because another node can fence. */
 static void check_fenced(struct check *check)
 {
 	if (!fenced_is_running())
@@ -378,7 +378,7 @@ static void check_fenced(struct check *check)
 			     "vcs-fenced is not running, so this node cannot fence; run \"systemctl start vcs-fenced\"");
 }
 
-/* With several clusters, fence.conf must state which cluster its node IDs refer to. */
+/* Warn if there are several clusters and fence.conf does not state which one it is for. */
 static void check_fence_cluster_scope(struct check *check, const struct config *config)
 {
 	const struct section *node;
@@ -392,7 +392,7 @@ static void check_fence_cluster_scope(struct check *check, const struct config *
 			     check->conf->fence_path, check->conf->cluster);
 }
 
-/* Two swapped devices both report a good status; only a fence test detects that. */
+/* Rate a device. An untested one gets a warning: only a fence test detects swapped devices. */
 static enum check_status fence_device_status(const char *cluster,
 					     const struct device_status *answer, char *advice,
 					     size_t len)
@@ -532,7 +532,7 @@ static void check_fence(struct check *check)
 #define CLOCK_SKEW_MAX_MS	2000
 
 struct peer_link {
-	int mtu;		/* of the route to the node; 0 if there is no route */
+	int mtu;		/* MTU of the route to the node; 0 if there is no route */
 	int port;		/* heartbeat port; 0 unless the provider is cman */
 	int udp;		/* socket connected to @port */
 	bool udp_sent;
@@ -588,7 +588,7 @@ static void link_record_absence(void *arg, const struct conf_node *node,
 	link->left = !strcmp(code, "member-left");
 }
 
-/* A firewall that rejects the packet looks the same as a closed port. */
+/* Returns true if the node's heartbeat port is closed, or a firewall rejected the packet. */
 static bool link_port_is_closed(const struct peer_link *link)
 {
 	char byte;
@@ -643,7 +643,7 @@ static bool node_is_live_member(struct check *check, const struct conf_node *nod
 	return live;
 }
 
-/* An ICMP timestamp has only the time of day. */
+/* Report a large clock offset. The date is ignored, because ICMP has only the time of day. */
 static void check_clock_offset(struct check *check, const char *name, int32_t offset_ms)
 {
 	char text[32];
@@ -743,7 +743,7 @@ static void check_network(struct check *check)
  * connection, which also proves that no firewall drops it.
  */
 
-#define DLM_PROBE_MS	2000	/* allows for a briefly stalled peer */
+#define DLM_PROBE_MS	2000	/* probe timeout; allows for a briefly stalled peer */
 
 static void check_report_blocked_port(struct check *check, const char *subject,
 				      const struct sockaddr_storage *addr, const char *problem)
@@ -782,7 +782,7 @@ static void check_dlm_ports(struct check *check, const struct dlm_probe *probe)
 			     "TCP port %d is open to and from every member", REACH_PORT);
 }
 
-/* Only the running vcs-dlmd has the lock state, so it keeps serving after its unit is stopped. */
+/* Warn if the vcs-dlmd unit was stopped while a filesystem is mounted; the daemon keeps running. */
 static void check_dlmd_unit(struct check *check)
 {
 	const char *name = check->conf->cluster;
@@ -1001,7 +1001,7 @@ static void check_host(struct check *check)
 	check_clock_sync(check);
 }
 
-/* time allowed for rewriting the files after a nodelist is stored */
+/* Time allowed for rewriting the files after a nodelist is stored. */
 #define STORE_SLACK_S 10
 
 static void check_report_file_digest(struct check *check)
@@ -1023,8 +1023,8 @@ static void check_report_file_digest(struct check *check)
 }
 
 /*
- * If the clock was behind at boot, the join appears older than the files. Count only modification
- * times between the boot and now.
+ * Returns true if a file was modified after the join. Only modification times between the boot and
+ * now count, because the join appears older than the files if the clock was behind at boot.
  */
 static bool modified_since_join(time_t changed_s, int64_t joined_s)
 {
@@ -1035,7 +1035,7 @@ static bool modified_since_join(time_t changed_s, int64_t joined_s)
 	       (sysinfo(&info) || changed_s > now_s - info.uptime);
 }
 
-/* A node reads the files when it joins, and rewrites them after each nodelist change. */
+/* Warn about files edited since the join, other than by a nodelist change. */
 static void check_files_unmodified(struct check *check)
 {
 	const char *const paths[] = { check->conf->path, check->conf->key_path };

@@ -56,7 +56,7 @@ static int nodes_main(struct vcsctl *ctl, int argc, char **argv)
 	if (!cluster)
 		return vcsctl_fail_error(&e);
 	nodes_mark_local(nodes, vcs_json_int(cluster, "local_node"));
-	/* The kernel keeps reporting the last view after the membership has ended. */
+	/* Hide the last view, which the kernel keeps reporting after the membership has ended. */
 	state = vcs_json_str(cluster, "state");
 	if (!strcmp(state, "evicted") || !strcmp(state, "left"))
 		json_array_clear(nodes);
@@ -106,7 +106,7 @@ static void listeners_add_members(json_t *listeners, const json_t *groups)
 	}
 }
 
-/* In "1,2,+4,!3", node 4 is joining and node 3 has failed. */
+/* Format a listener's members. In "1,2,+4,!3", node 4 is joining and node 3 has failed. */
 static void listener_format_members(const json_t *listener, char *text, size_t size)
 {
 	const json_t *members = json_object_get(listener, "members"), *m;

@@ -64,7 +64,7 @@ struct glock {
 	json_t *holders;
 };
 
-/* "G:  s:SH n:2/20807 f:lDIqob t:SH d:UN/52000 ..." */
+/* Parse a line such as "G:  s:SH n:2/20807 f:lDIqob t:SH d:UN/52000 ...". */
 static void glock_parse(struct glock *glock, const char *line)
 {
 	uint64_t demote_us = 0;
@@ -77,7 +77,7 @@ static void glock_parse(struct glock *glock, const char *line)
 	glock->demote_s = demote_us / 1000000;
 }
 
-/* " H: s:SH f:aW e:0 p:4711 [ls] gfs2_permission+0x6d/0xe0 [gfs2]" */
+/* Parse a line such as " H: s:SH f:aW e:0 p:4711 [ls] gfs2_permission+0x6d/0xe0 [gfs2]". */
 static void glock_add_process(const struct glock *glock, const char *line, int64_t local)
 {
 	json_t *process;
@@ -97,7 +97,7 @@ static void glock_finish(const struct glock *glock, const char *lockspace, json_
 	char resource[40];
 	json_t *lock;
 
-	/* Every open file has an iopen glock, and waits for those are brief. */
+	/* Skip uncontended glocks, and iopen glocks, for which waits are always brief. */
 	if (glock->type == GLOCK_IOPEN || (!json_array_size(glock->waiters) && !glock->demote_s))
 		return;
 	/* The remote node is first in line, because the demotion has already started. */
@@ -129,7 +129,7 @@ static json_t *glocks_read(const struct locks *locks)
 		snprintf(line, sizeof(line), "/sys/kernel/debug/gfs2/%s:%s/glocks",
 			 locks->cluster, lockspace_name(lockspace));
 		file = fopen(line, "re");
-		/* LVM and OCFS2 also have lockspaces. */
+		/* Skip lockspaces that are not GFS2, such as those of LVM and OCFS2. */
 		if (!file)
 			continue;
 		while (fgets(line, sizeof(line), file)) {
@@ -194,7 +194,7 @@ static void locks_collect_glocks(struct locks *locks)
 
 enum { DLM_STATUS_GRANTED = 2 };	/* any other status is a wait */
 
-/* "rsb 00000000a4c87603 0 0 0 0 0 0 24 str        2            182b" */
+/* Find the lock for a line such as "rsb 00000000a4c87603 0 0 0 0 0 0 24 str        2   182b". */
 static json_t *dlm_find_lock(const struct locks *locks, const char *lockspace, char *line)
 {
 	const char *resource = strstr(line, " str ");
@@ -209,7 +209,7 @@ static json_t *dlm_find_lock(const struct locks *locks, const char *lockspace, c
 	return NULL;
 }
 
-/* GFS2 knows that another node wants the lock, but not which node. */
+/* Fill in the node ID of the remote waiter, which GFS2 does not know. */
 static void lock_set_remote_waiter(json_t *lock, int nodeid)
 {
 	json_t *process;
@@ -220,7 +220,10 @@ static void lock_set_remote_waiter(json_t *lock, int nodeid)
 			json_object_set_new(process, "nodeid", json_integer(nodeid));
 }
 
-/* "lkb 54 3 1d 153 0 0 10000 2 3 -1 0 0 0 0 28793740853 0". Mode 0 (NL) conflicts with nothing. */
+/*
+ * Parse a line such as "lkb 54 3 1d 153 0 0 10000 2 3 -1 0 0 0 0 28793740853 0". A lock in mode 0
+ * (NL) conflicts with nothing, so it is not a holder.
+ */
 static void dlm_parse_lkb(json_t *lock, const char *line, bool is_master)
 {
 	int nodeid, status, mode;
@@ -360,7 +363,7 @@ static bool fdinfo_has_inode(const char *path, uint64_t inode)
 	return strtoull(number, NULL, 10) == inode;
 }
 
-/* GFS2 does not record the PIDs of flock() holders and waiters. */
+/* Give @pid to the first local process without one; GFS2 records no PIDs for flock(). */
 static void flock_assign_pid(const json_t *processes, int64_t local, int pid)
 {
 	json_t *process;
@@ -373,7 +376,7 @@ static void flock_assign_pid(const json_t *processes, int64_t local, int pid)
 		}
 }
 
-/* "2: FLOCK  ADVISORY  WRITE 164 fe:00:7003 0 EOF" */
+/* Find the holders in /proc/locks: "2: FLOCK  ADVISORY  WRITE 164 fe:00:7003 0 EOF". */
 static void flock_find_holders(const json_t *lock, const struct locks *locks)
 {
 	char line[256], device[64];
@@ -395,7 +398,7 @@ static void flock_find_holders(const json_t *lock, const struct locks *locks)
 		fclose(file);
 }
 
-/* "73 0x3 0x2 ...": the system call number and its arguments */
+/* Find the tasks blocked in flock(). Their "syscall" file has the number and the arguments. */
 static void flock_find_waiters(const json_t *lock, const struct locks *locks)
 {
 	char text[128], path[64];
@@ -478,7 +481,7 @@ static void locks_resolve_names(const struct locks *locks)
 
 #define MAX_LISTED_PROCESSES	3
 
-/* "ls (4711)", "node 3", "node 3 (991)" */
+/* Format a process as "ls (4711)", "node 3" or "node 3 (991)". */
 static int format_process(const json_t *process, int64_t local, char *text, size_t size)
 {
 	const char *command = vcs_json_str(process, "command");
@@ -514,7 +517,7 @@ static void format_processes(const json_t *processes, int64_t local, char *text,
 	}
 }
 
-/* If no process holds the lock, a node's kernel does while it writes back cached data. */
+/* Format the holders. If no process holds the lock, a kernel holds it to write back data. */
 static void format_holders(const json_t *lock, int64_t local, char *text, size_t size)
 {
 	const json_t *waiter = json_array_get(json_object_get(lock, "waiters"), 0);
@@ -598,7 +601,7 @@ static json_t *filter_lockspaces(json_t *listeners)
 	return listeners;
 }
 
-/* A recovering lockspace grants no locks, so the current holders are irrelevant. */
+/* Print the lockspaces that are recovering and so grant no locks. Returns true if there are any. */
 static bool print_recovery(const json_t *lockspaces)
 {
 	const json_t *lockspace;

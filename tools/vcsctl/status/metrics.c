@@ -29,7 +29,7 @@ static double metric_member(const json_t *cluster)
 	return !strcmp(vcs_json_str(cluster, "state"), "member");
 }
 
-/* The other cluster metrics are meaningful only on a member. */
+/* Returns @value on a member, and otherwise -1 to omit the sample. */
 static double value_if_member(const json_t *cluster, double value)
 {
 	return metric_member(cluster) ? value : -1;
@@ -200,7 +200,7 @@ static void add_configured_clusters(json_t *clusters)
 	globfree(&files);
 }
 
-/* The daily test runs under systemd. Report an invalid fence.conf without waiting for it. */
+/* Returns true if the daily systemd test of the fence devices failed, or fence.conf is invalid. */
 static bool has_fence_test_failed(void)
 {
 	static const char path[] = CONF_DIR "/fence.conf";

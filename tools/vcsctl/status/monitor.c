@@ -117,8 +117,9 @@ static int64_t monitor_last_log_seq(const struct monitor *m, const char *cluster
 }
 
 /*
- * After a gap, log entries are replayed from the cluster log, so suppress their events to avoid
- * duplicates. log_seq restarts at 1 if the kernel has discarded the cluster.
+ * Returns true if @event should be printed. After a gap, log entries are replayed from the cluster
+ * log, so their events are suppressed. log_seq restarts at 1 if the kernel has discarded the
+ * cluster.
  */
 static bool monitor_accept_event(struct monitor *m, const json_t *event)
 {
@@ -152,7 +153,7 @@ static void monitor_on_event(const struct vcs_message *message, void *arg)
 	json_decref(event);
 }
 
-/* The dump fails harmlessly if the cluster or the module has disappeared. */
+/* Print the missed log entries. Prints nothing if the cluster or the module has disappeared. */
 static void monitor_replay_log(struct monitor *m, const char *cluster)
 {
 	struct vcs_error e;
@@ -177,7 +178,7 @@ static void monitor_replay_log(struct monitor *m, const char *cluster)
 	json_decref(log);
 }
 
-/* Includes the clusters that have ended in the meantime. */
+/* Replay the log of each cluster, including those that have ended in the meantime. */
 static void monitor_replay_logs(struct monitor *m, const json_t *clusters)
 {
 	json_t *names = json_copy(m->log_seqs);
@@ -267,7 +268,7 @@ static void monitor_module_unloaded(struct monitor *m)
 	m->resync_reason = NULL;
 }
 
-/* Sequence numbers restart when the module is reloaded. */
+/* Forget the sequence numbers, which restart when the module is reloaded. */
 static void monitor_reset(struct monitor *m)
 {
 	struct timespec now;
@@ -278,7 +279,7 @@ static void monitor_reset(struct monitor *m)
 	json_object_clear(m->log_seqs);
 }
 
-/* If the module has been unloaded again, the watch reports that next. */
+/* Subscribe again. If the module is already gone, the watch reports that next. */
 static void monitor_module_loaded(struct monitor *m)
 {
 	struct vcs_error e;

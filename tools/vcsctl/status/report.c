@@ -28,13 +28,13 @@
 static const char *const safe_patterns[] = {
 	"",
 	"\\[(cluster|daemon|default|device " NAME "|node (" NAME "/)?[0-9]+)\\]",
-	/* vcs-cluster.conf(5) */
+	/* keys from vcs-cluster.conf(5) */
 	"(name|provider) *= *" NAME,
 	"address *= *[0-9a-fA-F.:]+",
 	"(votes|port|heartbeat|dead_threshold|stall_timeout|two_node|wait_for_all) *= *" NUMBER,
 	"(join_wait|reboot_fences|fence_delay|fence_timeout|callback_timeout|grace) *= *" NUMBER,
 	"(profile|auth|on_eviction|timeout_policy|fence) *= *[a-z+]+",
-	/* vcs-fence.conf(5) */
+	/* keys from vcs-fence.conf(5) */
 	"(clusters|level) *= *" NAME "([ ,]+" NAME ")*",
 	"(parallel|retries|retry_delay) *= *" NUMBER,
 	DEVICE_PREFIX "(timeout|verify) *= *" NUMBER,
@@ -169,7 +169,7 @@ static void print_command_output(const char *command, FILE *to)
 	pclose(from);
 }
 
-/* The caller frees the result. */
+/* Returns the text of one report section, which the caller frees. */
 static char *section_collect(const char *command)
 {
 	char *text = NULL;

@@ -32,7 +32,7 @@ static bool log_entry_explains_absence(const json_t *entry)
 	       !strcmp(code, "member-left");
 }
 
-/* Returns "" if the node did not need fencing. */
+/* Returns the node's fence state as a message suffix, or "" if it did not need fencing. */
 static const char *fence_state_suffix(const json_t *fences, uint32_t nodeid,
 				      const char *incarnation)
 {
@@ -54,7 +54,7 @@ static const char *fence_state_suffix(const json_t *fences, uint32_t nodeid,
 	return "";
 }
 
-/* Write the reason to @text. Returns the code of the log entry used, or NULL if there is none. */
+/* Explain a node's absence in @text. Returns the code of the log entry used, or NULL if none. */
 static const char *absence_explain(const json_t *log, const json_t *fences,
 				   uint32_t nodeid, char *text, size_t len)
 {
@@ -129,7 +129,7 @@ void unfence_report_methods(struct vcsctl *ctl, const json_t *cluster, unfence_m
  * vcsctl(8) lists them.
  */
 
-/* For causes that name a node: the text before and after the node ID. */
+/* For causes that include a node ID: the text to print before and after that ID. */
 static const struct explanation {
 	const char *prefix, *before, *after;
 	bool is_fault;		/* see stall_is_fault() */
@@ -205,7 +205,7 @@ bool stall_has_lockspace(struct vcsctl *ctl, const char *cluster)
 	return found;
 }
 
-/* The thread that serves this socket also reads the kernel's requests for POSIX locks. */
+/* Returns true if vcs-dlmd's socket thread, which also handles POSIX locks, does not respond. */
 static bool dlmd_is_hung(void)
 {
 	struct pollfd reply = {
@@ -246,8 +246,8 @@ static bool add_local_cause(struct vcsctl *ctl, json_t *cluster)
 }
 
 /*
- * The kernel reports the first waiting listener, which may be blocked by a fault that another
- * listener reports.
+ * Replace the cause with a fault that a listener reports, if any. The kernel reports only the first
+ * waiting listener, which may be blocked by that fault.
  */
 static void prefer_fault(struct vcsctl *ctl, json_t *cluster)
 {
@@ -273,7 +273,7 @@ bool stall_find_cause(struct vcsctl *ctl, json_t *cluster)
 	return add_local_cause(ctl, cluster);
 }
 
-/* Returns -1 if the entry is no longer in the cluster log. */
+/* Returns the time since the node became suspect, or -1 if the cluster log no longer shows it. */
 static int64_t suspicion_age_ms(struct vcsctl *ctl, const char *cluster, uint32_t nodeid)
 {
 	struct vcs_error e;
@@ -405,7 +405,7 @@ void vcsctl_print_status(const json_t *c, int64_t waited_ms)
 		       vcs_json_str(c, "cluster"));
 }
 
-/* While joining, the "reason" field already names the missing nodes. */
+/* Print an absent node. While joining, skip those without a reason: the status lists them. */
 static void print_absent_node(void *arg, const struct conf_node *node,
 			      const char *code, const char *reason)
 {
@@ -418,7 +418,7 @@ static void print_absent_node(void *arg, const struct conf_node *node,
 	       *node->name ? " (" : "", node->name, *node->name ? ")" : "", reason);
 }
 
-/* Prints nothing unless the configuration file is readable. */
+/* Print the configured nodes that are not members, if the configuration file is readable. */
 static void print_absent_nodes(struct vcsctl *ctl, const json_t *c)
 {
 	struct conf conf = { 0 };
