@@ -26,7 +26,7 @@ static inline bool cman_addr_is_unicast(const union cman_addr *addr)
 }
 
 /* Convert @addr to the wire format. An unknown address is encoded with port 0. */
-static inline void cman_addr_to_wire(struct cman_endpoint *where, const union cman_addr *addr)
+static inline void cman_addr_to_wire(struct cman_endpoint *endpoint, const union cman_addr *addr)
 {
 	struct in6_addr ip;
 
@@ -34,17 +34,17 @@ static inline void cman_addr_to_wire(struct cman_endpoint *where, const union cm
 		ip = addr->in6.sin6_addr;
 	else
 		ipv6_addr_set_v4mapped(addr->in.sin_addr.s_addr, &ip);
-	memcpy(where->ip, &ip, sizeof(where->ip));
-	where->port = ntohs(addr->in.sin_port);
+	memcpy(endpoint->ip, &ip, sizeof(endpoint->ip));
+	endpoint->port = ntohs(addr->in.sin_port);
 }
 
-static inline void cman_addr_from_wire(union cman_addr *addr, const struct cman_endpoint *where)
+static inline void cman_addr_from_wire(union cman_addr *addr, const struct cman_endpoint *endpoint)
 {
 	struct in6_addr ip;
 
-	memcpy(&ip, where->ip, sizeof(ip));
+	memcpy(&ip, endpoint->ip, sizeof(ip));
 	memset(addr, 0, sizeof(*addr));
-	if (!where->port)
+	if (!endpoint->port)
 		return;
 	if (ipv6_addr_v4mapped(&ip)) {
 		addr->in.sin_family = AF_INET;
@@ -53,7 +53,7 @@ static inline void cman_addr_from_wire(union cman_addr *addr, const struct cman_
 		addr->in6.sin6_family = AF_INET6;
 		addr->in6.sin6_addr = ip;
 	}
-	addr->in.sin_port = htons(where->port);
+	addr->in.sin_port = htons(endpoint->port);
 }
 
 #endif /* _CMAN_ADDR_H */
