@@ -1,51 +1,10 @@
 // SPDX-License-Identifier: GPL-2.0-only
-/*
- * Module-wide setup of fencing, and the fence method "manual".
- *
- * The manual method comes last in a cluster's method list. It logs instructions for the
- * administrator and times out quickly, so that the other methods and members are retried. It never
- * succeeds by itself: VCS_CMD_FENCE_CONFIRM completes the fence, whether or not the method is
- * running.
- */
-#include <linux/module.h>
+/* Module-wide setup of fencing: the workqueue and the built-in fence methods. */
 #include <linux/workqueue.h>
 
 #include "job.h"
 #include "methods.h"
 #include "upcall.h"
-
-#define MANUAL_TIMEOUT_MS	1000
-
-static int manual_begin(struct vcs_fence_request *request)
-{
-	vcs_log(request->cluster, VCS_LOG_FENCE_ATTEMPT, request->nodeid,
-		request->incarnation,
-		"verify that the node is powered off, then run: vcsctl confirm %s %u",
-		vcs_cluster_name(request->cluster), request->nodeid);
-	request->timeout_ms = MANUAL_TIMEOUT_MS;
-	return 0;
-}
-
-static void manual_cancel(struct vcs_fence_request *request)
-{
-}
-
-/* Never report this method as ready, because a manual confirmation needs no fence actor. */
-static bool manual_ready(struct vcs_cluster *cluster)
-{
-	return false;
-}
-
-static struct vcs_fence_method vcs_fence_manual = {
-	.name = "manual",
-	.owner = THIS_MODULE,
-	.api = VCS_PROVIDER_API,
-	.size = sizeof(struct vcs_fence_method),
-	.begin = manual_begin,
-	.cancel = manual_cancel,
-	.ready = manual_ready,
-	.handles_delay = true,
-};
 
 /* Separate from the listeners' workqueue, because a blocked listener may be waiting for a fence. */
 struct workqueue_struct *vcs_fence_wq;

@@ -3,6 +3,8 @@
 #ifndef _VCS_FENCE_METHODS_H
 #define _VCS_FENCE_METHODS_H
 
+extern struct vcs_fence_method vcs_fence_manual;
+
 int vcs_fence_methods_init(void);
 void vcs_fence_methods_exit(void);	/* call after all clusters have ended */
 
