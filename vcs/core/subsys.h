@@ -10,7 +10,10 @@
 struct vcs_cluster;
 
 struct vcs_subsys {
-	/* Re-evaluates the state, or queues work to do so. Must not modify shared state. */
+	/*
+	 * Re-evaluates the subsystem's state, or queues work to do so. Must not modify the view,
+	 * the quorum or another subsystem's state, because earlier subsystems would miss it.
+	 */
 	void (*changed_locked)(struct vcs_cluster *cluster);
 	/* Called when the cluster is freed, in reverse order of vcs_subsys_add(). */
 	void (*destroy)(struct vcs_cluster *cluster);
