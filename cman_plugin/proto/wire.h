@@ -10,9 +10,9 @@
 #ifndef _CMAN_PROTO_WIRE_H
 #define _CMAN_PROTO_WIRE_H
 
+#include "magic.h"
 #include "types.h"
 
-#define CMAN_MAGIC		0x6e616d63U	/* "cman" */
 #define CMAN_VERSION		5
 #define CMAN_NONCE_LEN		24
 #define CMAN_TAG_LEN		16

@@ -3,6 +3,7 @@
  * Network probes on raw sockets: ICMP echo and timestamp requests, detection of cluster heartbeats,
  * and the two-way test of the DLM port.
  */
+#include <byteswap.h>
 #include <errno.h>
 #include <linux/filter.h>
 #include <netdb.h>
@@ -22,6 +23,7 @@
 #include <sys/socket.h>
 #include <time.h>
 #include <unistd.h>
+#include "../../cman_plugin/proto/magic.h"
 #include "lib/clock.h"
 #include "probe.h"
 
@@ -275,12 +277,13 @@ int icmp_find_reachable(const struct conf_node *nodes, size_t nr)
 }
 
 #define HEARTBEAT_LISTEN_MS	1000		/* listen time; several heartbeat intervals */
-#define CMAN_MAGIC		0x636d616e	/* "cman", the first word of every packet */
 
 /* Open a socket that receives cman packets on any port, by matching their magic number. */
 static int heartbeat_socket_open(int family)
 {
-	return raw_open(family, IPPROTO_UDP, sizeof(struct udphdr), UINT32_MAX, CMAN_MAGIC);
+	/* The filter loads big-endian values. */
+	return raw_open(family, IPPROTO_UDP, sizeof(struct udphdr), UINT32_MAX,
+			bswap_32(CMAN_MAGIC));
 }
 
 /* Returns true if @port is bound here, so this host has already joined the sender's cluster. */
