@@ -17,6 +17,7 @@
 #include <syslog.h>
 #include <unistd.h>
 #include "lib/clock.h"
+#include "lib/dlm_group.h"
 #include "lib/log.h"
 #include "lib/reserved_disks.h"
 #include "comms.h"
@@ -29,7 +30,6 @@
 #include "member_list.h"
 #include "plock_sync.h"
 
-#define PREFIX		"dlm:"
 #define STACK_SIZE	(256 * 1024)	/* small, because it is locked in memory */
 #define POLL_MIN_MS	10		/* initial interval for polling DLM recovery */
 #define RETRY_MS	50
@@ -409,7 +409,7 @@ static int ls_join_group(struct lockspace *ls)
 		.storage_fence_ok = true,
 		.self_fence = true,
 	};
-	char name[sizeof(PREFIX) + DLM_NAME_MAX], reason[DISK_REASON_MAX];
+	char name[sizeof(DLM_GROUP_PREFIX) + DLM_NAME_MAX], reason[DISK_REASON_MAX];
 	struct vcs_error e;
 	int ret;
 
@@ -429,7 +429,7 @@ static int ls_join_group(struct lockspace *ls)
 			return -EIO;
 		}
 	}
-	snprintf(name, sizeof(name), PREFIX "%s", ls->name);
+	snprintf(name, sizeof(name), DLM_GROUP_PREFIX "%s", ls->name);
 	while (is_transient_error(ret = vcs_group_open(&ls->group, cluster, name,
 						       &options, &ops, ls, &e)))
 		ls_wait(ls, RETRY_MS);

@@ -19,6 +19,7 @@
 #include <sys/time.h>
 #include <sys/wait.h>
 #include <unistd.h>
+#include "lib/dlm_group.h"
 #include "lib/dlmd_socket.h"
 #include "lib/file.h"
 #include "lib/gfs2_layout.h"
@@ -92,7 +93,7 @@ const char *group_lockspace(const json_t *member)
 {
 	const char *group = vcs_json_str(member, "listener");
 
-	return strncmp(group, "dlm:", 4) ? NULL : group + 4;
+	return dlm_group_lockspace(group);
 }
 
 static bool member_in_phase(const json_t *member, const char *phase)

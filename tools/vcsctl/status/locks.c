@@ -10,6 +10,7 @@
 #include <sys/sysmacros.h>
 #include <time.h>
 #include <unistd.h>
+#include "lib/dlm_group.h"
 #include "lib/dlmd_socket.h"
 #include "lib/file.h"
 #include "lib/text.h"
@@ -45,7 +46,7 @@ static void lock_update_wait_time(json_t *lock, int64_t seconds)
 
 static const char *lockspace_name(const json_t *lockspace)
 {
-	return vcs_json_str(lockspace, "listener") + strlen("dlm:");
+	return vcs_json_str(lockspace, "listener") + strlen(DLM_GROUP_PREFIX);
 }
 
 /*
@@ -596,7 +597,7 @@ static json_t *filter_lockspaces(json_t *listeners)
 	size_t i;
 
 	for (i = json_array_size(listeners); i--; )
-		if (strncmp(vcs_json_str(json_array_get(listeners, i), "listener"), "dlm:", 4))
+		if (!dlm_group_lockspace(vcs_json_str(json_array_get(listeners, i), "listener")))
 			json_array_remove(listeners, i);
 	return listeners;
 }

@@ -8,6 +8,7 @@
 #include <string.h>
 #include <time.h>
 #include <unistd.h>
+#include "lib/dlm_group.h"
 #include "lib/dlmd_socket.h"
 #include "lib/file.h"
 #include "status.h"
@@ -200,7 +201,7 @@ bool stall_has_lockspace(struct vcsctl *ctl, const char *cluster)
 	size_t i;
 
 	json_array_foreach(listeners, i, listener)
-		found |= !strncmp(vcs_json_str(listener, "listener"), "dlm:", 4);
+		found |= !!dlm_group_lockspace(vcs_json_str(listener, "listener"));
 	json_decref(listeners);
 	return found;
 }

@@ -1,0 +1,18 @@
+/* SPDX-License-Identifier: GPL-2.0-only */
+/* vcs-dlmd joins one cluster group for each lockspace, and names the group after it. */
+#ifndef LIB_DLM_GROUP_H
+#define LIB_DLM_GROUP_H
+
+#include <string.h>
+
+#define DLM_GROUP_PREFIX	"dlm:"
+
+/* Returns the name of the lockspace, or NULL if @group does not belong to a lockspace. */
+static inline const char *dlm_group_lockspace(const char *group)
+{
+	size_t len = strlen(DLM_GROUP_PREFIX);
+
+	return strncmp(group, DLM_GROUP_PREFIX, len) ? NULL : group + len;
+}
+
+#endif
