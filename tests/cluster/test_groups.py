@@ -319,13 +319,13 @@ def test_exclusive_service_moves_after_release_or_fence(lab):
     cluster.leave(1, 3)
 
 
-def test_detached_process_of_a_command_ends_when_its_guard_is_killed(lab):
+def test_detached_process_of_a_command_ends_when_its_subreaper_is_killed(lab):
     Cluster(lab).form()
     start_in_order(lab, [1, 2], 'exec vcsctl run --group job lab -- '
                    'sh -c "setsid sleep 1000 & wait"', 'job')
     first, second = lab.hosts[1], lab.hosts[2]
     lab.poll(lambda: first.try_run('pidof sleep')[1], what='the command to start')
-    first.run('kill -9 $(grep -lx vcs-guard /proc/[0-9]*/comm | cut -d/ -f3)')
+    first.run('kill -9 $(grep -lx vcs-subreaper /proc/[0-9]*/comm | cut -d/ -f3)')
     lab.poll(lambda: second.try_run('pidof sleep')[1], what='the command to move')
     assert not first.try_run('pidof sleep')[1]
 

@@ -92,7 +92,7 @@ static int create_input_file(const struct device *device, const char *action)
 static void agent_exec(const struct agent *agent, int in, int out, pid_t daemon)
 {
 	const struct device *device = agent->device;
-	static const struct subreaper subreaper = { .name = "fence-guard" };
+	static const struct subreaper subreaper = { .name = "fence-subreaper" };
 	char *const argv[] = { device->agent, NULL };
 	char reason[CONFIG_ERROR_MAX];
 

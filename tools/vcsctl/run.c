@@ -90,8 +90,8 @@ static _Noreturn void command_exec(const struct run_state *run, int start_fd)
 
 static int command_spawn(struct run_state *run)
 {
-	const struct subreaper guard = {
-		.name = "vcs-guard", .ended = reaper_leave_group, .arg = run->group,
+	const struct subreaper subreaper = {
+		.name = "vcs-subreaper", .ended = reaper_leave_group, .arg = run->group,
 	};
 	pid_t self = getpid();
 	int pipe_fds[2];
@@ -107,7 +107,7 @@ static int command_spawn(struct run_state *run)
 		return -errno;
 	if (!run->reaper) {
 		close(pipe_fds[1]);
-		if (!subreaper_fork(self, &guard))
+		if (!subreaper_fork(self, &subreaper))
 			command_exec(run, pipe_fds[0]);
 		fprintf(stderr, "vcsctl run: cannot start the command: %s\n", strerror(errno));
 		_exit(NOT_EXECUTABLE);
