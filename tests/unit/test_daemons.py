@@ -50,7 +50,7 @@ def datagram_socket(address):
     ('vcs-guestd -h', 0, 'usage: vcs-guestd'),
     ('vcs-guestd', 2, 'expected one cluster name'),
     ('vcs-guestd --hook not-listed prepare', 0, ''),
-    ('vcs-guestd --hook vcs-guestd-probe prepare', 1, 'this is only a test'),
+    ('vcs-guestd --hook vcs-guestd-probe prepare', 1, 'vcs-hook-probe-ok'),
     ('vcs-corosyncd -h', 0, 'usage: vcs-corosyncd'),
     ('vcs-corosyncd --frob', 2, 'usage: vcs-corosyncd'),
     ('vcs-corosyncd x', 2, 'is an unexpected argument'),

@@ -143,7 +143,7 @@ static bool verify_hook(virConnectPtr libvirt, char *error)
 
 	*error = '\0';
 	if (!domain)
-		return strstr(virGetLastErrorMessage(), HOOK_PROBE_ANSWER) || set_virt_error(error);
+		return strstr(virGetLastErrorMessage(), HOOK_PROBE_TOKEN) || set_virt_error(error);
 	virDomainDestroy(domain);
 	virDomainFree(domain);
 	return set_error(error,

@@ -66,7 +66,8 @@ void log_guest_change(const struct guest_list *list, const struct guest *before,
 
 /* The daemon tries to start a domain with this name, to verify that libvirt calls the hook. */
 #define HOOK_PROBE		"vcs-guestd-probe"
-#define HOOK_PROBE_ANSWER	"this is only a test, and it has passed"
+/* The hook rejects that domain with this token, which libvirt includes in its error message. */
+#define HOOK_PROBE_TOKEN	"vcs-hook-probe-ok"
 
 /* @operation is libvirt's hook operation. Returns the exit status; 0 allows the operation. */
 int hook_run(const char *name, const char *operation);

@@ -62,7 +62,7 @@ int hook_run(const char *name, const char *operation)
 	if (!command || !guest_name_is_valid(name))
 		return 0;
 	if (!strcmp(name, HOOK_PROBE))
-		return hook_reject(HOOK_PROBE_ANSWER);
+		return hook_reject(HOOK_PROBE_TOKEN);
 	for (;; usleep(RETRY_US)) {
 		reply = guestd_request(command, name, 0);
 		/* The daemon requests the checks for a boot, but not for an incoming migration. */
