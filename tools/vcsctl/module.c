@@ -114,7 +114,7 @@ const char *module_diagnose(void)
 	uname(&kernel);
 	if (!*module_installed_version())
 		return module_not_installed_text(kernel.release);
-	if (run_command("/sbin/modprobe vcs 2>&1", output, sizeof(output)))
+	if (run_command("LC_ALL=C /sbin/modprobe vcs 2>&1", output, sizeof(output)))
 		snprintf(reason, sizeof(reason), "module vcs has just been loaded; try again");
 	else if (strstr(output, strerror(EKEYREJECTED)) || strstr(output, strerror(ENOKEY)))
 		snprintf(reason, sizeof(reason), "%s", SECURE_BOOT);
