@@ -1,4 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-only */
+/* The clock that the tools use for timeouts and intervals. */
 #ifndef LIB_CLOCK_H
 #define LIB_CLOCK_H
 
