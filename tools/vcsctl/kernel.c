@@ -111,7 +111,7 @@ int vcsctl_fail_error(const struct vcs_error *e)
 		return vcsctl_fail(VCSCTL_TIMEOUT, "%s", text);
 	case ENOPROTOOPT:
 		return vcsctl_fail(VCSCTL_ERROR,
-				   "the cluster switch is not available: %s",
+				   "vcs.ko is not available: %s",
 				   module_diagnose());
 	default:
 		return vcsctl_fail(VCSCTL_ERROR, "%s", text);
