@@ -394,14 +394,14 @@ static void check_fence_cluster_scope(struct check *check, const struct config *
 
 /* Rate a device. An untested one gets a warning: only a fence test detects swapped devices. */
 static enum check_status fence_device_status(const char *cluster,
-					     const struct device_status *answer, char *advice,
+					     const struct device_status *result, char *advice,
 					     size_t len)
 {
-	uint32_t nodeid = answer->target->nodeid;
-	time_t when = fence_test_last_passed(cluster, nodeid, answer->device);
+	uint32_t nodeid = result->target->nodeid;
+	time_t when = fence_test_last_passed(cluster, nodeid, result->device);
 
 	*advice = '\0';
-	if (!answer->ok) {
+	if (!result->ok) {
 		snprintf(advice, len, "; correct fence.conf and verify it with \"vcs-fenced -t\"");
 		return CHECK_FAIL;
 	}
@@ -414,16 +414,16 @@ static enum check_status fence_device_status(const char *cluster,
 	return CHECK_OK;
 }
 
-static void check_report_fence_device(void *arg, const struct device_status *answer)
+static void check_report_fence_device(void *arg, const struct device_status *result)
 {
-	const char *name = answer->device->name;
+	const char *name = result->device->name;
 	struct check *check = arg;
 	char advice[100];
-	enum check_status status = fence_device_status(check->conf->cluster, answer, advice,
+	enum check_status status = fence_device_status(check->conf->cluster, result, advice,
 						       sizeof(advice));
 
-	check_report(check, status, check_node_name(answer->target->nodeid),
-		     "fence device%s%s: %s%s", name ? " " : "", name ?: "", answer->text, advice);
+	check_report(check, status, check_node_name(result->target->nodeid),
+		     "fence device%s%s: %s%s", name ? " " : "", name ?: "", result->text, advice);
 }
 
 /*
