@@ -15,7 +15,7 @@
 static void fence_print_table(const json_t *fences)
 {
 	static const char *const titles[] = {
-		">NODE", "INCARNATION", "STATE", ">FOR", ">ACTOR", "METHOD",
+		">NODE", "INCARNATION", "STATE", ">TIME", ">ACTOR", "METHOD",
 		">ATTEMPTS", ">LEFT", "REASON", NULL
 	};
 	struct table *table = table_new(titles);
