@@ -37,6 +37,8 @@ def plant(tmp_path):
 ERRORS = [
     (test_sources.test_spdx, {'notes.rst': 'Notes'}, 'notes.rst:1: no SPDX'),
     (test_sources.test_no_unfinished_work, {'notes.rst': 'fixme'.upper()}, 'notes.rst:1: FIX'),
+    (test_sources.test_vocabulary, {'bad.c': 'int dlm_ros' + 'ter_size;'}, 'use: member list'),
+    (test_sources.test_vocabulary, {'bad.c': '/* The decision\n * log */'}, 'use: cluster log'),
     (test_sources.test_shell, {'bad.sh': 'if true; do'}, 'syntax error'),
     (test_sources.test_shell, {'bad': '#!/bin/bash\nrm -rf "$nothing"/'}, 'SC2154'),
     (test_sources.test_maintainers_patterns_match_files, {'MAINTAINERS': 'F:\tmodules/'},

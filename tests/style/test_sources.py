@@ -21,6 +21,29 @@ pytestmark = pytest.mark.slow
 WITHOUT_SPDX = re.compile(r'LICENSES/|.*\.(json|png|svg)$|'
                           r'debian/(changelog|copyright|source/format)$')
 
+# Regular expression -> the term to use instead. Words with an ordinary meaning cannot be listed.
+RETIRED_TERMS = {
+    'vouch': 'renew the lease, confirm or assert',
+    'attest': 'join information',
+    'overdue': 'timed out',
+    'enrol(?!l)': 'register',  # "enroll" is the term of Secure Boot
+    'cannot_stop': 'self_fence',
+    'seeker': 'discovery',
+    'outsider|stranger': 'unknown node or non-member',
+    'rival': 'duplicate node ID',
+    'roster': 'member list',
+    'folder': 'directory',
+    '(stands?|standing|stood) still': 'stalled or hung',
+    r'puts? out\b': 'evicted',
+    r'(lets?|letting) go\b': 'release or unregister',
+    'head start': 'fence delay',
+    'for people': 'human-readable',
+    'table of nodes|node table': 'nodelist',
+    'decision log': 'cluster log',
+    'fence-first': 'pre-quorum fencing',
+    'VCS_WORD_': 'VCS_LISTENER_OP_',
+}
+
 
 def grep(tree, regex, *patterns):
     """Yield "FILE:LINE" and the match for each match in the tracked files."""
@@ -41,6 +64,23 @@ def test_no_unfinished_work(tree=TOP):
     # The brackets keep this line from matching itself.
     expect_none(f'{place}: {match[0]}' for place, match in
                 grep(tree, r'\b(TO[D]O|FIX[M]E|X[X]X|HA[C]K)\b', ':!LICENSES'))
+
+
+def test_vocabulary(tree=TOP):
+    """A term may be part of an identifier or a file name, or continue on the next line."""
+    regex = re.compile('(?<![a-z])(?:%s)' % '|'.join(
+        f'(?P<term{index}>{term})'.replace(' ', r'[-_\s*#]+')
+        for index, term in enumerate(RETIRED_TERMS)), re.IGNORECASE)
+    replacements = {f'term{index}': term for index, term in enumerate(RETIRED_TERMS.values())}
+    findings = []
+    for name in tracked(tree, ':!LICENSES', ':!tests/style/test_sources.py'):
+        # The file name counts as line 0.
+        text = f'{name}\n{read(tree, name)}'
+        for match in regex.finditer(text) if '\0' not in text else ():
+            line = text.count('\n', 0, match.start())
+            findings.append(f'{name}:{line}: instead of {match[0]!r}, '
+                            f'use: {replacements[match.lastgroup]}')
+    expect_none(findings)
 
 
 def test_maintainers_patterns_match_files(tree=TOP):
