@@ -63,11 +63,12 @@ def test_isolated_node_cannot_remove_a_running_majority(lab):
     lab.hosts[2].pause(clock_runs=True)
     isolated.vcsctl_must_fail(REMOVE_OTHERS, '(/usr/sbin/fence_lab, plug 2) reports "on"')
     lab.power.set_mode('normal')
+    isolated.host.put(configuration.FENCE_CONF, REBOOTING_FENCE_CONF, 0o600)
     isolated.host.run(f'vcsctl {REMOVE_OTHERS}')
-    assert lab.hosts[2].state == 'off'
     gfs2.start_dlmd(cluster, 1)
     filesystem.mount(1)
     assert filesystem.verify(1)
+    assert lab.hosts[2].state == lab.hosts[3].state == 'off'
 
 
 @pytest.mark.slow
@@ -108,22 +109,22 @@ def test_shortened_nodelist_forms_no_cluster_beside_idle_nodes(lab):
 
 
 @pytest.mark.slow
-@pytest.mark.lab(hosts=4, portable=False)
-def test_fence_does_not_power_on_removed_nodes(lab):
-    """Node 1 fences first, and knows of the command on node 2 only from the nodelist."""
+@pytest.mark.lab(portable=False)
+def test_fence_does_not_power_on_a_removed_node(lab):
+    """The members know of the removal only from the nodelist."""
     cluster = start_from_files(lab)
     for node in cluster.select([1, 2]):
         node.host.put(configuration.FENCE_CONF, REBOOTING_FENCE_CONF, 0o600)
-    lab.network.partition([1, 2], [3, 4])
-    for nodeid in 3, 4:
-        lab.hosts[nodeid].kill()
-    lab.poll(lambda: [node['node_state'] for node in cluster[2].query('nodes')] ==
-             ['member', 'member', 'suspect', 'suspect'], what='node 2 to suspect the others')
+    # A node that is in a group cannot leave, and is fenced when it fails.
+    lab.hosts[3].run('exec vcsctl run --group spare lab -- sleep 1000 >/dev/null 2>&1 &')
+    configuration.wait_output(lab.hosts[3], 'listeners lab', 'spare')
     since = lab.cursor()
-    lab.hosts[2].run('vcsctl remove lab node3 node4 --powered-off --yes')
-    lab.sleep(5)
-    assert not lab.events.find('^on [34] requested', source='power', since=since)
-    assert lab.hosts[3].state == lab.hosts[4].state == 'off'
+    removal = lab.hosts[2].spawn('exec vcsctl remove lab node3 --yes', 'remove')
+    lab.wait_for('has lost its vote', 2, 'remove', since)
+    removal.kill()
+    lab.hosts[3].kill()
+    lab.wait_for('node 3 stays powered off: it was removed', source='fenced', since=since)
+    assert lab.hosts[3].state == 'off'
 
 
 @pytest.mark.slow
