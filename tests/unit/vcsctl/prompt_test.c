@@ -124,6 +124,8 @@ static void push_cluster(const char *name)
 	nla_put_u32(msg, VCS_A_QUORUM, 2);
 	nla_put_u32(msg, VCS_A_NR_MEMBERS, votes);
 	nla_put_u32(msg, VCS_A_LOCAL_NODE, 1);
+	if (!world.quorate && (world.joining || world.evicted || world.grace_left_ms))
+		nla_put_string(msg, VCS_A_REASON, "1 vote is heard of");
 	nla_put_string(msg, VCS_A_QUORUM_REASON, world.quorate ? "" : "1 vote is heard of");
 	nla_put_string(msg, VCS_A_WAITING_FOR, world.joining ? "view" :
 		       world.waiting_for ?: world.quorate ? "" : "quorum");
