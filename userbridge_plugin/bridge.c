@@ -90,8 +90,8 @@ void ub_bridge_schedule_locked(struct ub_bridge *bridge)
 		next = min(next, now + RESEND_MS);
 	/*
 	 * Every command extends the daemon's deadline, so do not postpone the tick work; it will
-	 * reschedule itself. Do requeue the work if it is overdue, because jiffies do not advance
-	 * during system suspend.
+	 * reschedule itself. Do requeue the work if its time has passed, because jiffies do not
+	 * advance during system suspend.
 	 */
 	if (next == U64_MAX || (bridge->next_tick_ms > now && next >= bridge->next_tick_ms))
 		return;

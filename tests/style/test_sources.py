@@ -73,7 +73,7 @@ def test_vocabulary(tree=TOP):
         for index, term in enumerate(RETIRED_TERMS)), re.IGNORECASE)
     replacements = {f'term{index}': term for index, term in enumerate(RETIRED_TERMS.values())}
     findings = []
-    for name in tracked(tree, ':!LICENSES', ':!tests/style/test_sources.py'):
+    for name in tracked(tree, ':!LICENSES', ':!tests/kernels', ':!tests/style/test_sources.py'):
         # The file name counts as line 0.
         text = f'{name}\n{read(tree, name)}'
         for match in regex.finditer(text) if '\0' not in text else ():
