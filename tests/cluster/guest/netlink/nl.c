@@ -172,7 +172,7 @@ static void format_error(struct call *call, int err, struct nlattr **tlv)
 		attr = attr_at(call->request, nla_get_u32(tlv[NLMSGERR_ATTR_OFFS]));
 
 	if (!text && err == EPERM)
-		text = "needs CAP_SYS_ADMIN and CAP_NET_ADMIN in the initial user namespace";
+		text = "requires CAP_SYS_ADMIN and CAP_NET_ADMIN in the initial user namespace";
 	if (!text)
 		text = strerror(err);
 	if (attr && !strstr(text, attr))
