@@ -21,7 +21,7 @@
 
 static char *join;
 
-/* Like a charp parameter, but without its limit of 1024 characters. */
+/* Store the value as param_set_charp() does, but without the limit of 1024 characters. */
 static int join_param_set(const char *value, const struct kernel_param *kp)
 {
 	char *copy = kstrdup(value, GFP_KERNEL);

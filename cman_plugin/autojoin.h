@@ -5,7 +5,7 @@
 
 #include <linux/init.h>
 
-int __init cman_autojoin_check(void);	/* logs the reason if it returns -EINVAL */
+int __init cman_autojoin_check(void);	/* validates "join"; logs the reason for -EINVAL */
 void __init cman_autojoin_start(void);
 void cman_autojoin_stop(void);
 

@@ -11,7 +11,7 @@
 #include <linux/version.h>
 #include <net/udp_tunnel.h>
 
-/* Newer kernels may not include this header from linux/kernel.h. */
+/* Since 6.12, linux/kernel.h cannot be relied on to include linux/hex.h. */
 #if LINUX_VERSION_CODE >= KERNEL_VERSION(6, 12, 0)
 #include <linux/hex.h>
 #endif
@@ -55,7 +55,7 @@ static inline void cman_release_tunnel(struct socket *socket)
 						   void(struct sock *), socket));
 }
 
-/* Since 6.17 these functions take IP control block flags, which cman does not need. */
+/* Since 6.17 the UDP tunnel xmit functions take IP control block flags; cman passes 0. */
 #if LINUX_VERSION_CODE < KERNEL_VERSION(6, 17, 0)
 #define cman_udp_tunnel_xmit_skb udp_tunnel_xmit_skb
 #define cman_udp_tunnel6_xmit_skb udp_tunnel6_xmit_skb

@@ -65,7 +65,7 @@ const char *cman_key_parse(struct cman_key *key, const void *data, size_t len)
 
 u64 cman_cluster_digest(const char *name)
 {
-	/* The digest is public. It only distinguishes clusters; the key provides the security. */
+	/* The hash key is all zeros: the digest only identifies a cluster and is not secret. */
 	static const siphash_key_t digest_key;
 
 	return siphash(name, strlen(name), &digest_key);
@@ -232,7 +232,7 @@ static void firmware_wipe(const struct firmware *file)
 	size_t len;
 	void *page;
 
-	/* Skip built-in firmware. It may also lie in the vmalloc range, but has no priv. */
+	/* Skip built-in firmware, which has no priv but may also be in the vmalloc range. */
 	if (!file->priv || !is_vmalloc_addr(data))
 		return;
 	for (; data < end; data += len) {
@@ -243,7 +243,7 @@ static void firmware_wipe(const struct firmware *file)
 	}
 }
 
-/* Take key_lock, because concurrent requests for a file share the buffer that is wiped. */
+/* key_lock serializes loads: concurrent loads would share the buffer that gets wiped. */
 int cman_key_load(const char *cluster, struct cman_key *key, const char **reason)
 {
 	char name[sizeof("vcs/.key") + VCS_NAME_MAX];

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-only */
 /*
  * Cluster keys and packet encryption. A packet consists of the outer header, the message and the
- * authentication tag, and is sealed and opened in place.
+ * authentication tag. Packets are encrypted (sealed) and decrypted (opened) in place.
  */
 #ifndef _CMAN_CRYPTO_H
 #define _CMAN_CRYPTO_H
@@ -30,7 +30,7 @@ void cman_key_wipe(struct cman_key *key);
 const char *cman_key_parse(struct cman_key *key, const void *data, size_t len);
 bool cman_key_is_usable(const struct cman_key *key);
 
-/* Return the hash of the cluster name that is carried in each packet. */
+/* Return the hash of cluster name @name. Every packet header carries this hash. */
 u64 cman_cluster_digest(const char *name);
 
 /*
@@ -51,15 +51,16 @@ u64 cman_notice_mac(const struct cman_key *key, u64 cluster, u32 nodeid, u64 con
 /*
  * The keys currently in use. Key rotation takes two nodelist changes:
  *
- *	old  -->  old and new: both are accepted, the old key is used for sending  -->  new
+ * 1. The new key is added. Both keys are accepted, and the old key is used for sending.
+ * 2. The old key is removed. Only the new key is accepted.
  *
- * After the second change a node accepts only the new key. A node that lags behind therefore starts
- * sending with the new key as soon as it receives a packet sealed with that key.
+ * A node that has not applied step 2 yet must still be understood by the nodes that have. It
+ * therefore switches to the new key as soon as it receives a packet sealed with the new key.
  *
  * All functions are called with BHs disabled. Writers also hold engine->lock.
  */
 struct cman_keys {
-	seqlock_t lock;		/* protects all but @quiet_until_ms; innermost lock */
+	seqlock_t lock;		/* innermost lock; protects @key, @nr and @tx_index */
 	struct cman_key key[2];
 	u32 nr;
 	u32 tx_index;		/* index of the key used for sending */
@@ -71,7 +72,7 @@ void cman_keys_init(struct cman_keys *keys, const struct cman_key *key);
 void cman_keys_update(struct cman_keys *keys, const struct cman_nodelist *nodes,
 		      u64 quiet_until_ms);
 void cman_keys_use_next(struct cman_keys *keys);
-/* Like cman_seal() and cman_open(). @next is set if the packet was tried with the second key. */
+/* cman_seal() and cman_open() with the current keys. *@next is set if key[1] was tried. */
 void cman_keys_seal(struct cman_keys *keys, struct cman_outer *outer, u8 *packet, size_t len);
 enum cman_drop cman_keys_open(struct cman_keys *keys, const struct cman_outer *outer, u8 *packet,
 			      size_t packet_len, size_t *len, bool *next);

@@ -22,7 +22,7 @@
 
 static_assert(CMAN_QUEUE_SIZE >= 2 * CMAN_ACTIONS_SPACE);
 
-/* Return the data that an action references by pointer, which must be queued along with it. */
+/* Set *@data to the payload that must be queued along with @action, and return its length. */
 static size_t action_payload(const struct cman_action *action, const void **data)
 {
 	switch (action->type) {
@@ -100,7 +100,7 @@ static void engine_step_locked(struct cman_engine *engine, struct cman_event *ev
 		queue_work(engine->wq, &engine->upcalls);
 }
 
-/* Pass @event to the state machine. Returns false, and ignores it, if the engine has stopped. */
+/* Pass @event to the state machine. If the engine has stopped, drop @event and return false. */
 static bool engine_handle_event(struct cman_engine *engine, struct cman_event *event,
 				int *result)
 {
@@ -132,7 +132,7 @@ int cman_engine_submit(struct cman_engine *engine, const void *data, size_t len)
 	return engine_handle_event(engine, &event, &result) ? result : -ENOTCONN;
 }
 
-/* Report to the state machine the result of the fence that it requested with @cookie. */
+/* Pass the result of fence request @cookie to the state machine. */
 void cman_engine_fenced(struct cman_engine *engine, u64 cookie, bool success)
 {
 	struct cman_event event = {
@@ -143,7 +143,7 @@ void cman_engine_fenced(struct cman_engine *engine, u64 cookie, bool success)
 	engine_handle_event(engine, &event, NULL);
 }
 
-/* Report to the state machine the core's reply to the admission query with @cookie. */
+/* Pass the core's reply to admission query @cookie (may a node join?) to the state machine. */
 void cman_engine_admit(struct cman_engine *engine, u64 cookie, bool allowed)
 {
 	struct cman_event event = {
@@ -188,7 +188,7 @@ int cman_engine_set_nodelist(struct cman_engine *engine, const struct vcs_nodeli
 	return result;
 }
 
-/* Record that a nodelist is stored on disk. Returns -ESTALE if storing it was never requested. */
+/* Record that @config_version is on disk. Returns -ESTALE if no such store was requested. */
 int cman_engine_nodelist_stored(struct cman_engine *engine, u64 config_version)
 {
 	struct cman_event event = {
@@ -252,7 +252,7 @@ static u32 remote_index(const struct cman_engine *engine, u32 nodeid)
 	return index;
 }
 
-/* Return the complete message, or NULL if the packet is a fragment and others are still missing. */
+/* Return the complete message, or NULL if some of its fragments have not arrived yet. */
 static const u8 *reassemble_message_locked(struct cman_engine *engine,
 					   const struct cman_packet *packet, size_t *len)
 {
@@ -283,8 +283,8 @@ static enum cman_drop receive_packet_locked(struct cman_engine *engine,
 	    (!packet->foreign && packet->index != remote_index(engine, packet->outer.nodeid)))
 		return CMAN_DROP_STATE;
 	/*
-	 * Switch keys before sending any probe, which the peer could not decrypt otherwise. Even a
-	 * replayed packet proves that the new key is in use.
+	 * If the peer uses the new key, switch to that key before sending a probe, because the peer
+	 * no longer accepts the old key. Even a replayed packet proves that the new key is in use.
 	 */
 	if (packet->next_key && !packet->foreign)
 		cman_keys_use_next(&engine->keys);
@@ -314,9 +314,9 @@ static enum cman_drop receive_packet_locked(struct cman_engine *engine,
 }
 
 /*
- * P9: handle a packet from a node that has the key but is not in the nodelist. Reply to its HELLO,
- * since it would otherwise never receive anything from this node. Accept only probes, HELLOs and
- * its nodelist: the node may have been added in a newer nodelist.
+ * Handle a packet from a node that has the cluster key but is not in our nodelist (safety.rst, P9).
+ * Accept only probes, HELLOs and nodelists; a newer nodelist may include the sender. Reply to each
+ * HELLO, because the sender gets no regular heartbeats from this node.
  */
 static void receive_unknown_node(struct cman_engine *engine,
 				 const struct cman_packet *packet)
@@ -357,9 +357,9 @@ static enum cman_drop receive_peer(struct cman_engine *engine,
 }
 
 /*
- * T3: handle a removal notice and reply with a heartbeat. If the sender still has this node's key,
- * it then sends the nodelist for this node to store. The replies are not rate limited, because
- * replayed notices could exhaust the limit.
+ * Handle a notice that this node was removed (safety.rst, T3), and reply with a heartbeat. A sender
+ * that can still decrypt the heartbeat responds with the current nodelist, which this node stores.
+ * The replies are not rate limited, because replayed notices could exhaust the limit.
  */
 static enum cman_drop receive_notice(struct cman_engine *engine, const struct cman_packet *packet,
 				     const struct cman_removal_notice *notice)
@@ -369,7 +369,7 @@ static enum cman_drop receive_notice(struct cman_engine *engine, const struct cm
 	enum cman_drop drop = CMAN_DROP_STATE;
 	bool had_notice;
 
-	/* Ignore a notice that is meant for a node that previously had this address. */
+	/* Ignore a notice that is forged or is meant for a previous user of this address. */
 	if (!cman_keys_verify_notice(&engine->keys, cman_identity(engine), config->nodeid, notice))
 		return CMAN_DROP_STALE;
 	spin_lock(&engine->lock);
@@ -406,7 +406,7 @@ static enum cman_mismatch classify_mismatch(const struct cman_engine *engine,
 		return CMAN_MISMATCH_NAME;
 	case CMAN_DROP_AUTH:
 		if (packet->index != CMAN_NO_INDEX &&
-		    /* No lock is needed, as this only selects the log message. */
+		    /* The race is harmless: the value only selects the log message. */
 		    !(data_race(engine->sm->all) & cman_bit(packet->index)))
 			return CMAN_MISMATCH_REMOVED;
 		/* Do not report a key mismatch just after a rotation, as other nodes may lag. */
@@ -419,7 +419,7 @@ static enum cman_mismatch classify_mismatch(const struct cman_engine *engine,
 	}
 	if (packet->outer.nodeid != engine->config.nodeid)
 		return CMAN_MISMATCH_UNKNOWN_NODE;
-	/* This node sent the packet. Report that only if it was sent to a local address. */
+	/* This node received its own packet. Report that only if source equals destination. */
 	return memcmp(packet->from, packet->to, sizeof(*packet->from)) ?
 	       CMAN_MISMATCH_NONE : CMAN_MISMATCH_SELF;
 }
@@ -432,7 +432,7 @@ static bool is_from_other_node(const struct cman_engine *engine,
 	       packet->outer.incarnation != engine->incarnation;
 }
 
-/* Handle an untrusted packet. Until it is authenticated, only counters and mismatches change. */
+/* Handle a received packet. An unauthenticated packet affects only counters and mismatch logs. */
 void cman_engine_receive(struct cman_transport *transport,
 			 const union cman_addr *from, const union cman_addr *to,
 			 u8 *data, size_t len)

@@ -142,7 +142,7 @@ static void engine_start_sm(struct cman_engine *engine, bool is_stored)
 	spin_unlock_bh(&engine->lock);
 }
 
-/* Allocate an engine and copy @key. Returns an ERR_PTR() on failure; -EINVAL sets @reason. */
+/* Allocate an engine and copy @key. Returns an ERR_PTR() on failure; sets @reason on -EINVAL. */
 static struct cman_engine *cman_engine_new(struct vcs_cluster *cluster,
 					   const struct cman_join_opts *opts,
 					   const struct cman_key *key, const char **reason)
@@ -223,7 +223,7 @@ static void cman_engine_stop(struct cman_engine *engine)
 	cancel_work_sync(&engine->upcalls);
 	cancel_work_sync(&engine->maintenance);
 
-	/* Disable sending first: a packet on one socket may trigger a reply on the other. */
+	/* Disable sending first, or a packet on one socket could trigger a send on a closed one. */
 	spin_lock_bh(&engine->send_lock);
 	engine->may_send = false;
 	spin_unlock_bh(&engine->send_lock);

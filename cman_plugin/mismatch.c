@@ -12,7 +12,7 @@
 #include "engine.h"
 #include "send.h"
 
-/* How long a mismatch stays active after the last packet that showed it. */
+/* How long a mismatch counts as active after the last packet in which it was detected. */
 #define MISMATCH_ACTIVE_MS	5000
 
 /*
@@ -77,7 +77,7 @@ static bool entry_is_expired(const struct cman_mismatch_entry *entry, u64 now_ms
 	       now_ms - entry->seen_ms >= CMAN_MISMATCH_EXPIRE_MS;
 }
 
-/* Return the matching entry, or a free one among the first @limit entries, or NULL. */
+/* Return the entry that matches @key, else a free entry with an index below @limit, else NULL. */
 static struct cman_mismatch_entry *entry_find_or_alloc(struct cman_mismatch_log *log,
 						       const struct cman_mismatch_entry *key,
 						       u32 limit)
@@ -108,8 +108,8 @@ static void entry_format(const struct cman_mismatch_entry *entry, u32 nodeid, ch
 }
 
 /*
- * Record a mismatch and log it if it is new. Returns true if the other node should be notified now.
- * @nodeid is 0 if the sender is unauthenticated and unknown; there is then one entry per address.
+ * Record a mismatch, and log it if it is new. Returns true if the sender should be notified now.
+ * @nodeid is 0 for an unauthenticated, unknown sender. Such senders get one entry per address.
  */
 static bool mismatch_record(struct cman_engine *engine, enum cman_mismatch type, bool remote,
 			    const struct cman_packet *packet, u32 nodeid, u32 limit)
@@ -154,7 +154,7 @@ static bool entry_is_preferred(const struct cman_mismatch_entry *a,
 	return a->seen_ms > b->seen_ms;
 }
 
-/* Find the preferred active entry for @nodeid, or for any node if @nodeid is 0. */
+/* Copy the highest-ranked active mismatch of @nodeid (0: any node) to @best, or return false. */
 static bool mismatch_find_active(struct cman_engine *engine, u32 nodeid,
 				 struct cman_mismatch_entry *best)
 {
@@ -184,8 +184,8 @@ bool cman_mismatch_text(struct cman_engine *engine, u32 nodeid, char *text,
 }
 
 /*
- * Log the mismatch that @packet shows, and notify its sender if necessary. For VERSION, NAME, KEY
- * and REMOVED, the packet is unauthenticated.
+ * Log a mismatch that was detected in @packet, and notify the sender if necessary. For the types
+ * VERSION, NAME, KEY and REMOVED, @packet is unauthenticated.
  */
 void cman_mismatch_report(struct cman_engine *engine, enum cman_mismatch type,
 			  const struct cman_packet *packet)
@@ -208,7 +208,7 @@ void cman_mismatch_report(struct cman_engine *engine, enum cman_mismatch type,
 			     packet->authentic ? packet->outer.nodeid : peer, limit) ||
 	    (packet->outer.flags & CMAN_OUTER_MISMATCH))
 		return;
-	/* Send no report to a node in the nodelist, which detects the mismatch from heartbeats. */
+	/* A node in the nodelist needs no report if it can detect the mismatch from heartbeats. */
 	if (peer && !mismatch_texts[type].remote)
 		return;
 	spin_lock(&engine->lock);

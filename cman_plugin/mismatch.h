@@ -26,8 +26,8 @@ enum cman_mismatch {
 };
 
 /*
- * Anyone can send packets that look like a mismatch, so logging stops when the list is full, until
- * entries expire after an hour. Half of the list is reserved for addresses in the nodelist.
+ * Size of the mismatch list. Mismatches can be forged, so no new ones are logged while the list is
+ * full. Entries expire after an hour. Half of the list is reserved for addresses in the nodelist.
  */
 #define CMAN_MISMATCHES_MAX	16
 #define CMAN_MISMATCH_EXPIRE_MS	3600000
@@ -46,7 +46,7 @@ struct cman_mismatch_log {
 	struct cman_mismatch_entry list[CMAN_MISMATCHES_MAX];
 };
 
-/* Call these two with BHs disabled and without engine->lock. */
+/* Call the next two functions with BHs disabled and without engine->lock. */
 void cman_mismatch_report(struct cman_engine *engine, enum cman_mismatch type,
 			  const struct cman_packet *packet);
 enum cman_drop cman_mismatch_recv(struct cman_engine *engine,

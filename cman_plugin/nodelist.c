@@ -20,14 +20,14 @@
 #include "proto/members.h"
 #include "nodelist.h"
 
-/* Version of the stored format, which must stay readable when CMAN_VERSION changes. */
+/* Version of the on-disk format. Stored nodelists must stay readable if CMAN_VERSION changes. */
 #define BLOB_FORMAT	1
 
 static_assert(CMAN_NODES_MAX == VCS_NODELIST_MAX_NODES);
 static_assert((int)CMAN_NODE_REMOVED == VCS_NODELIST_REMOVED);
 static_assert((int)CMAN_NODE_TOMBSTONE == VCS_NODELIST_TOMBSTONE);
 
-/* Assign @remote to @nodeid. An index can change owner if this node has never been a member. */
+/* Reset @remote for node @nodeid. Until this node is a member, indexes can be reassigned. */
 static void remote_reset(struct cman_remote *remote, u32 nodeid)
 {
 	u32 i;
@@ -55,7 +55,7 @@ void cman_engine_apply_nodelist_locked(struct cman_engine *engine)
 		if (remote->nodeid != nodes->node[i].nodeid)
 			remote_reset(remote, nodes->node[i].nodeid);
 		cman_addr_from_wire(&conf_addr, &nodes->node[i].addr);
-		/* Do not change the local address of a member, because its peers are using it. */
+		/* While this node is a member, keep its own address: its peers are using it. */
 		if (!cman_addr_equal(&conf_addr, &remote->conf_addr) &&
 		    (i != sm->self || sm->role != CMAN_ROLE_MEMBER))
 			cman_remote_set_addr_locked(engine, remote, &conf_addr);
@@ -136,7 +136,7 @@ void cman_engine_get_nodelist(struct cman_engine *engine, struct vcs_nodelist *n
 	spin_unlock_bh(&engine->lock);
 }
 
-/* Return true if @addr is unicast and this node, like all others, has a socket of its family. */
+/* Return true if @addr is unicast, has a port, and this node has a socket for its family. */
 static bool addr_is_usable(const struct cman_engine *engine, const union cman_addr *addr)
 {
 	return cman_addr_is_unicast(addr) && addr->in.sin_port &&
@@ -202,8 +202,8 @@ static int prepare_keys_locked(struct cman_engine *engine, u32 nr)
 }
 
 /*
- * Create a removal notice for each new tombstone. Its MAC uses the first key, which the removed
- * node has even if it has been down for a long time.
+ * Create a removal notice for each new tombstone. The MAC uses key[0], the older key during a key
+ * rotation, so that a node that has been down for a long time can still verify the notice.
  */
 static void prepare_notices_locked(struct cman_engine *engine)
 {

@@ -199,7 +199,7 @@ static int parse_peers(struct cman_parser *p, char *value)
 	return 0;
 }
 
-/* Use the nodelist that was passed with the join in binary form, as an alternative to peers=. */
+/* Copy the binary nodelist in @args, which a join may provide instead of peers=. */
 static int copy_nodelist(struct cman_parser *p, const struct vcs_join_args *args)
 {
 	const struct vcs_nodelist_entry *node;
@@ -338,7 +338,7 @@ static int check_peers(struct cman_parser *p)
 	return 0;
 }
 
-/* Reject peers of another address family than bind=, since only one socket is opened. */
+/* Reject peers whose address family differs from that of bind=: only one socket is opened. */
 static int check_bind(struct cman_parser *p)
 {
 	const struct cman_join_opts *opts = p->opts;
@@ -355,8 +355,8 @@ static int check_bind(struct cman_parser *p)
 }
 
 /*
- * Add the local node, without an address, if it is not listed. If it is listed, listen on the port
- * in its entry, because the other nodes send to that port.
+ * If the local node is not in peers=, add it without an address. Otherwise, listen on the port in
+ * the local node's entry, because the other nodes send to that port.
  */
 static int add_local_node(struct cman_parser *p)
 {

@@ -42,7 +42,7 @@ union cman_addr {
 };
 
 struct cman_peer_option {
-	union cman_addr addr;		/* sa_family is 0 if the local node was not listed */
+	union cman_addr addr;		/* sa_family is 0 for a local node not in peers= */
 	u32 nodeid;
 	u32 votes;
 };

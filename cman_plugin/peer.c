@@ -7,9 +7,9 @@
  * sent to that address.
  *
  * A probe includes its destination address. A node that receives the probe on a different address
- * does not reply, because otherwise the forwarder would receive all traffic for that node. Probes
- * to the address in the nodelist omit the address, which is trusted and may be subject to NAT. No
- * state is kept for an outstanding probe, since the reply echoes the probe together with its MAC.
+ * does not reply. Otherwise, an attacker who forwards the probe would attract all traffic for that
+ * node. Probes to the nodelist address omit the address, which is trusted and may be subject to
+ * NAT. No state is kept for an outstanding probe, since the reply echoes the probe and its MAC.
  *
  * All functions are called with engine->lock held.
  */
@@ -66,7 +66,7 @@ static void probe_send(struct cman_engine *engine, u64 incarnation,
 	cman_tx_link_locked(engine, addr, &link);
 }
 
-/* Probe the sender of an authenticated @packet that has a new source address or may be a replay. */
+/* Probe the sender of @packet, because the source address is new or @packet may be a replay. */
 void cman_remote_probe_locked(struct cman_engine *engine,
 			      const struct cman_packet *packet)
 {
@@ -78,7 +78,7 @@ void cman_remote_probe_locked(struct cman_engine *engine,
 		probe_send(engine, packet->outer.incarnation, packet->from, true);
 }
 
-/* Return the verified address of an incarnation, or NULL if it uses the address in the nodelist. */
+/* Return the verified address of @incarnation, or NULL if its nodelist address is used. */
 static struct cman_verified_addr *find_verified_addr(struct cman_remote *remote, u64 incarnation)
 {
 	u32 i;
@@ -146,7 +146,7 @@ const union cman_addr *cman_remote_addr_locked(struct cman_engine *engine,
 	return &remote->conf_addr;
 }
 
-/* Reply to a probe if it is for this incarnation and arrived at the address it was sent to. */
+/* Reply to a probe, unless the probe names another incarnation or another destination address. */
 static enum cman_drop probe_recv(struct cman_engine *engine,
 				 const struct cman_packet *packet,
 				 struct cman_link *link)
@@ -164,7 +164,7 @@ static enum cman_drop probe_recv(struct cman_engine *engine,
 		return CMAN_DROP_REPLAY;
 	link->type = CMAN_LINK_PROBE_REPLY;
 	cman_tx_link_locked(engine, packet->from, link);
-	/* Resend the last HELLO, which the probing node has dropped as unverified. */
+	/* Resend the last HELLO: the peer dropped it because this node was not yet verified. */
 	if (packet->index != CMAN_NO_INDEX)
 		cman_tx_resend_hello_locked(engine, cman_bit(packet->index));
 	return CMAN_DROP_NONE;

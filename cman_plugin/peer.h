@@ -18,7 +18,7 @@ struct cman_remote;
  */
 struct cman_verified_addr {
 	union cman_addr addr;		/* sa_family is 0 if the nodelist address is used */
-	bool addr_changed;		/* @path does not reflect @addr yet */
+	bool addr_changed;		/* @path must be updated from @addr */
 	struct cman_path path;		/* protected by engine->send_lock */
 };
 

@@ -12,7 +12,7 @@
 
 #define TX_QUEUE_MAX	1024	/* limit in packets; half is reserved for heartbeats */
 
-/* The recipients of a packet: one set for nodelist addresses, and one per verified address. */
+/* The recipients of a packet, by address: cman_remote.conf_addr or cman_remote.verified[i]. */
 struct cman_targets {
 	cman_set conf_addr;
 	cman_set verified[CMAN_SENDERS];
@@ -22,7 +22,7 @@ struct cman_targets {
 struct cman_tx_cb {
 	u64 seq;
 	bool heartbeat;
-	bool notice;			/* a removal notice, which is sent unsealed */
+	bool notice;			/* a removal notice, which is sent unencrypted */
 	bool to_addr;			/* send to @addr instead of the nodes in @to */
 	u8 flags;			/* CMAN_OUTER_* */
 	union {
@@ -37,7 +37,7 @@ static struct cman_tx_cb *tx_cb(struct sk_buff *skb)
 	return (struct cman_tx_cb *)skb->cb;
 }
 
-/* Send @skb, which is NULL if allocation failed, and count the result. Requires send_lock. */
+/* Send @skb and update the statistics. A NULL @skb counts as no_buffer. Requires send_lock. */
 static void send_on_path(struct cman_engine *engine, struct cman_path *path,
 			 struct sk_buff *skb)
 {
@@ -172,7 +172,7 @@ void cman_tx_flush(struct cman_engine *engine)
 				kfree_skb(skb);
 		}
 		spin_unlock(&engine->send_lock);
-		/* Order the unlock before the recheck, to see packets whose trylock failed. */
+		/* Order the unlock before the queue check, to see packets queued by other CPUs. */
 		smp_mb();
 	} while (budget && !skb_queue_empty_lockless(&engine->outgoing));
 }
@@ -203,9 +203,9 @@ static struct sk_buff *new_packet_locked(struct cman_engine *engine,
 }
 
 /*
- * Return the addresses to send to: normally the verified address of each live incarnation. For a
- * silent node, use the nodelist address, where it may have restarted, and also the last verified
- * addresses, where it may still be running during a network outage.
+ * Choose the destination addresses for @nodes. Normally, use the verified address of each live
+ * incarnation. For a silent node, use its nodelist address, in case it has restarted, and also its
+ * last verified addresses, in case it is still running behind a network outage.
  */
 static struct cman_targets resolve_targets_locked(const struct cman_engine *engine, cman_set nodes)
 {
@@ -217,7 +217,7 @@ static struct cman_targets resolve_targets_locked(const struct cman_engine *engi
 		const struct cman_remote *remote = &engine->remotes[node];
 		u64 verified_mask = 0, live_mask = 0;
 
-		/* Skip the local node ID; another host that uses it is sent only probes. */
+		/* Skip the local node. A host with a duplicate of our node ID gets only probes. */
 		if (remote->nodeid == engine->config.nodeid)
 			continue;
 		for (i = 0; i < CMAN_SENDERS; i++) {
@@ -260,7 +260,7 @@ static void send_message_locked(struct cman_engine *engine, cman_set nodes,
 	}
 }
 
-/* Queue a copy of the message of a send action. */
+/* Queue the message in a CMAN_ACT_SEND action. The message is copied. */
 void cman_tx_message_locked(struct cman_engine *engine,
 			    const struct cman_action *action)
 {
@@ -276,13 +276,13 @@ void cman_tx_message_locked(struct cman_engine *engine,
 	send_message_locked(engine, action->send.dst, data, len);
 }
 
-/* Reply to @packet with the last heartbeat, for a sender that gets no regular heartbeats. */
+/* Reply to @packet with our last heartbeat. Used for senders that get no regular heartbeats. */
 void cman_tx_hello_reply_locked(struct cman_engine *engine,
 				const struct cman_packet *packet)
 {
 	struct sk_buff *skb;
 
-	/* Never reply to a reply, or two nodes would do so endlessly. */
+	/* Never reply to a reply, because two nodes would then exchange packets endlessly. */
 	if (!engine->hello_len || packet->outer.flags & CMAN_OUTER_MISMATCH)
 		return;
 	skb = new_packet_locked(engine, false);
@@ -296,8 +296,8 @@ void cman_tx_hello_reply_locked(struct cman_engine *engine,
 }
 
 /*
- * Resend the last heartbeat to @nodes, which have dropped it. Each node gets it only once more,
- * because the copy may trigger another probe.
+ * Resend the last heartbeat to @nodes, which have dropped it. Each heartbeat is resent to a node at
+ * most once, because the resent heartbeat may trigger another probe.
  */
 void cman_tx_resend_hello_locked(struct cman_engine *engine, cman_set nodes)
 {
@@ -328,9 +328,9 @@ void cman_tx_link_locked(struct cman_engine *engine,
 }
 
 /*
- * T3: send removal notices to the last addresses of removed nodes. This continues indefinitely,
- * because a host may return from repair much later. The interval ensures that a starting node
- * receives several notices before it would form a cluster.
+ * Send removal notices to the last known addresses of removed nodes (safety.rst, T3). The notices
+ * never stop, because a host may return from repair much later. The interval is short enough for a
+ * starting node to receive several notices before it would form a cluster.
  */
 void cman_tx_removal_notices_locked(struct cman_engine *engine)
 {

@@ -1,13 +1,13 @@
 // SPDX-License-Identifier: GPL-2.0-only
 /*
- * The heartbeat timer shared by all clusters, which also keeps packet reception running under
- * real-time load, and the check that the kernel still schedules processes.
+ * The heartbeat timer, which is shared by all clusters and keeps packet reception running under
+ * real-time load. This file also checks that the kernel still schedules processes.
  *
- * Once ksoftirqd is awake, softirqs including NET_RX are left to it, and a real-time task can
- * starve ksoftirqd. A pending high-priority tasklet overrides this on its CPU: all softirqs then
- * run on return from the interrupt. Any CPU may handle network interrupts, so every CPU has a
- * pinned timer that fires in hard interrupt context and schedules such a tasklet. The first tasklet
- * to find that a ticker has expired runs that ticker.
+ * Once ksoftirqd is awake, it handles all softirqs, including NET_RX, and a real-time task can
+ * starve ksoftirqd. However, if a high-priority tasklet is pending on a CPU, all softirqs of that
+ * CPU run on return from the interrupt. Any CPU may handle network interrupts, so every CPU has a
+ * pinned timer that fires in hard interrupt context and schedules a high-priority tasklet. A ticker
+ * (a periodic callback) is run by the first tasklet that finds it expired.
  *
  * While a real-time task blocks reception, the receive queue is drained only when the timer fires.
  * NIC queues are short, so the affected CPU temporarily fires its timer every millisecond.
@@ -34,11 +34,11 @@
 #include "compat.h"
 #include "timer.h"
 
-/* The longest timer period, which bounds the delay until a new ticker's period takes effect. */
+/* Maximum timer period. It limits how long a new ticker waits for its period to take effect. */
 #define TIMER_SLOW_NS		(100 * NSEC_PER_MSEC)
 #define TIMER_FAST_NS		NSEC_PER_MSEC
 #define TIMER_FAST_DURATION_NS	(250 * NSEC_PER_MSEC)
-/* Number of deferred tasklets after which all softirqs are assumed to run in ksoftirqd. */
+/* After this many tasklet runs in another task, assume that all softirqs run in ksoftirqd. */
 #define TIMER_DEFERRED_MAX	4
 
 struct cman_cpu_timer {
@@ -47,7 +47,7 @@ struct cman_cpu_timer {
 	u64 fast_until_ns;
 	/* task that the timer interrupted; never dereferenced */
 	struct task_struct *interrupted;
-	u32 deferred;				/* number of tasklets that were deferred */
+	u32 deferred;				/* tasklet runs outside @interrupted */
 };
 
 struct workqueue_struct *cman_wq;
@@ -113,7 +113,7 @@ VISIBLE_IF_KUNIT void cman_ticker_run(struct cman_ticker *ticker, u64 now)
 
 	if ((s64)now < due)
 		return;
-	/* Keep the phase, but do not catch up on missed ticks. */
+	/* Schedule relative to the due time, to avoid drift, but skip missed ticks. */
 	next = due + ticker->period_ns;
 	if (next <= now)
 		next = now + ticker->period_ns;
@@ -223,9 +223,9 @@ const char *cman_timer_degraded(void)
 }
 
 /*
- * Heartbeats are sent from interrupt context, so they do not prove that the node can run processes.
- * Each tick therefore queues a work item on a workqueue like those used for recovery. The time
- * since that work item last ran is included in every heartbeat.
+ * When the progress work item last ran. Heartbeats are sent from interrupt context, so they do not
+ * prove that the node can run processes. Each tick therefore queues this work item, on the same
+ * kind of workqueue as recovery uses. Every heartbeat includes the age of this timestamp.
  */
 static atomic64_t progress_ns;
 

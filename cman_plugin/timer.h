@@ -35,7 +35,7 @@ struct cman_ticker {
 int cman_ticker_add(struct cman_ticker *ticker);
 void cman_ticker_del(struct cman_ticker *ticker);
 
-/* Return NULL, or the kernel feature that allows CPU load to block the timer. Any context. */
+/* Name the kernel feature that lets CPU load block the timer, or return NULL. Any context. */
 const char *cman_timer_degraded(void);
 
 void cman_progress_touch(void);		/* record that processes are still running */

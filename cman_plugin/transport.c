@@ -31,9 +31,9 @@
 #include "transport.h"
 
 /*
- * Size of the emergency buffer pool, in buffers per node. The pool is refilled once one round of
- * heartbeats has been used, and half of it is reserved for heartbeats. Heartbeats may also use the
- * kernel's memory reserves, because a silent node gets fenced.
+ * Size of the emergency buffer pool, in buffers per node. The pool is refilled when more than one
+ * buffer per node has been used. Half of the pool is reserved for heartbeats. Heartbeats may also
+ * use the kernel's memory reserves, because a silent node gets fenced.
  */
 #define POOL_PER_NODE	6
 #define POOL_RESERVED_PER_NODE	3
@@ -359,7 +359,7 @@ int cman_transport_send(struct cman_transport *transport,
 	int err = -EAFNOSUPPORT;
 
 	skb->priority = TC_PRIO_CONTROL;
-	/* Confirm the neighbour entry of a peer that is sending, to avoid needless ARP or ND. */
+	/* Confirm the neighbour entry if the peer has sent a packet, to avoid ARP or ND. */
 	skb_set_dst_pending_confirm(skb, READ_ONCE(path->rx_seen));
 	WRITE_ONCE(path->rx_seen, false);
 	if (v6 && transport->sock6)

@@ -12,7 +12,7 @@
 struct net;
 struct socket;
 
-/* A destination address and its cached route. Accesses are serialized with sending. */
+/* A destination address and its cached route. Protected by engine->send_lock unless noted. */
 struct cman_path {
 	union cman_addr addr;		/* sa_family is 0 if the address is unknown */
 	struct dst_cache cache;
@@ -20,7 +20,7 @@ struct cman_path {
 };
 
 struct cman_transport {
-	struct net *net;		/* no reference is held; netns exit leaves the cluster */
+	struct net *net;		/* not refcounted; netns exit closes the transport */
 	struct socket *sock4;
 	struct socket *sock6;
 	__be16 port;

@@ -31,8 +31,8 @@ static bool dequeue_action(struct cman_engine *engine)
 
 /*
  * Stop the engine because the core and the state machine are inconsistent. The other nodes will see
- * the heartbeats stop and treat this node as failed. A member therefore loses quorum and is
- * suspended, and a join in progress fails.
+ * the heartbeats stop and treat this node as failed. If this node is a member, report it as
+ * inquorate and suspended. If it is still joining, fail the join.
  */
 static void engine_halt(struct cman_engine *engine, const char *reason, int err)
 {
@@ -50,7 +50,7 @@ static void engine_halt(struct cman_engine *engine, const char *reason, int err)
 	complete_all(&engine->left);
 }
 
-/* Fill in the members' addresses, without the cman port, which is meaningless to view users. */
+/* Fill in the members' addresses. Clear the UDP port, which is of no use outside cman. */
 static void fill_addresses(struct cman_engine *engine, struct cman_view *view)
 {
 	union cman_addr addr;
@@ -104,7 +104,7 @@ static void deliver_msg(struct cman_engine *engine)
 	err = vcs_deliver_msg(engine->cluster, &engine->uuid,
 			      action->agreed.generation, action->agreed.from,
 			      engine->payload.data, action->agreed.len);
-	/* Only log the error: all nodes alike ignore a message that the core cannot parse. */
+	/* Only log the error. Every node ignores an unparsable message, so all stay consistent. */
 	if (err && err != -ESHUTDOWN)
 		vcs_log(engine->cluster, VCS_LOG_PROVIDER, action->agreed.from,
 			0, "the core rejected an agreed message (%d)", err);
@@ -165,7 +165,7 @@ static void report_join_refused(struct cman_engine *engine)
 	complete_all(&engine->left);
 }
 
-/* Describe the active mismatch that explains the current wait. Returns false if there is none. */
+/* Format the configuration mismatch that blocks the join. Returns false if there is none. */
 static bool format_mismatch(struct cman_engine *engine, char *text, size_t len)
 {
 	const struct cman_action *action = &engine->action;
@@ -203,7 +203,7 @@ static void report_waiting(struct cman_engine *engine)
 	vcs_report_waiting(engine->cluster, reason);
 }
 
-/* Log a repeated message only on its 1st, 2nd, 4th, 8th, ... occurrence. */
+/* Write a log action to the cluster log, but only its 1st, 2nd, 4th, 8th, ... occurrence. */
 static void write_log(struct cman_engine *engine)
 {
 	const struct cman_action *action = &engine->action;

@@ -16,7 +16,7 @@
 #define RESERVE_ADD_DEV_ARGS	struct device *dev
 #endif
 
-/* Send a command once, without retries. It is sent even while other I/O is blocked. */
+/* Send a SCSI command without retries. The command bypasses blk_set_pm_only() on the queue. */
 static inline int reserve_scsi_execute(struct scsi_device *sdev, const u8 *cdb, bool writes,
 				       void *data, size_t len, struct scsi_sense_hdr *sense,
 				       int timeout, int *resid)

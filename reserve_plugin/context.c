@@ -77,7 +77,7 @@ static struct reserve_ctx *ctx_alloc(const struct vcs_unfence *unfence, const ch
 	return NULL;
 }
 
-/* Unlink the context and stop its paths. The caller must drop the list's reference. */
+/* Unlink the context and stop its path workers. The caller must drop the list's reference. */
 static void ctx_kill_locked(struct reserve_ctx *ctx, enum reserve_ctx_state state)
 {
 	struct reserve_disk *disk;
@@ -88,7 +88,7 @@ static void ctx_kill_locked(struct reserve_ctx *ctx, enum reserve_ctx_state stat
 		reserve_disk_wake_locked(disk);
 }
 
-/* Tear down and return the previous incarnation's context, whose lease is obsolete on rejoin. */
+/* On rejoin, tear down the previous incarnation's context. Returns that context, or NULL. */
 static struct reserve_ctx *ctx_kill_previous_locked(const char *cluster)
 {
 	struct reserve_ctx *ctx;

@@ -13,7 +13,7 @@
 
 /* Fail the request if the disks do not respond in this time, so that another node can try. */
 #define READ_KEYS_TIMEOUT_MS	2000
-/* Maximum delay of one node in a fence race. Without a delay, both nodes could lose. */
+/* Upper limit of the fence delay. Without a delay, both nodes could lose a fence race. */
 #define FENCE_DELAY_MAX_MS	300
 
 static void fence_poll_workfn(struct work_struct *work);
@@ -50,7 +50,7 @@ int reserve_fence_step_relock(struct reserve_path *path)
 		err = reserve_path_read_keys_relock(path);
 		key = err ? 0 : reserve_keys_find(path->keys, ctx->key, fence->nodeid,
 						  fence->incarnation);
-		/* Ignore the keys if the request has ended: they may be a new member's. */
+		/* Ignore the keys if the request has ended: the victim may have rejoined. */
 		if (!err && fence->request && fence->request->id == request &&
 		    reserve_preempt_keys_read(&fence->preempt, disk, key)) {
 			bool was_aborted = fence->preempt.disks[disk].aborted;
@@ -106,9 +106,9 @@ static void fence_fail_locked(struct reserve_ctx *ctx, struct reserve_fence *fen
 }
 
 /*
- * R6. Report a successful preempt. If the request needs the victim powered off, first wait for its
- * lease to expire. That wait restarts with each request, because the majority may have renewed the
- * lease between two requests.
+ * Complete a fence request whose preempt has succeeded. If the request needs the victim powered
+ * off, first wait for the victim's lease to expire (reserve.rst, R6). The wait restarts with each
+ * request, because the majority may have renewed the lease between two requests.
  */
 static void fence_report_preempted_locked(struct reserve_fence *fence, u64 now)
 {
@@ -131,7 +131,7 @@ static void fence_report_preempted_locked(struct reserve_fence *fence, u64 now)
 	}
 }
 
-/* Return the time of the next poll, or 0 if polling is needed only after a path makes progress. */
+/* Advance a fence request. Returns when to poll again, or 0 if no timed poll is needed. */
 static u64 fence_poll_locked(struct reserve_ctx *ctx, struct reserve_fence *fence, u64 now)
 {
 	struct reserve_disk *disk;
@@ -155,7 +155,7 @@ static u64 fence_poll_locked(struct reserve_ctx *ctx, struct reserve_fence *fenc
 	return found ? 0 : fence->start_ms + READ_KEYS_TIMEOUT_MS;
 }
 
-/* The timer wheel can be late by one eighth of a delay, so split long waits. */
+/* Maximum sleep between polls. A long timer can fire late by one eighth of its delay. */
 #define WAIT_MAX_MS	200
 
 static void fence_poll_workfn(struct work_struct *work)
@@ -189,7 +189,7 @@ static struct reserve_fence *fence_get_slot_locked(struct reserve_ctx *ctx,
 	struct reserve_fence *fence, *oldest = NULL;
 
 	reserve_for_each_fence(fence, ctx) {
-		/* Do not match incarnation 0 ("any"): the node may have rejoined since. */
+		/* Never match incarnation 0 ("any"): the node may have rejoined since then. */
 		if (request->incarnation && fence->incarnation == request->incarnation &&
 		    fence->nodeid == request->nodeid)
 			return fence->request ? NULL : fence;

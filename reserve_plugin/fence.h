@@ -10,7 +10,7 @@ int reserve_fence_begin(struct vcs_fence_request *request);
 void reserve_fence_cancel(struct vcs_fence_request *request);
 bool reserve_fence_ready(struct vcs_cluster *cluster);
 
-/* Run the next fence command on a verified path. Returns 0, -ENODATA if idle, or its error. */
+/* Run the next fence step on a verified path. Returns 0, -ENODATA if idle, or another errno. */
 int reserve_fence_step_relock(struct reserve_path *path);
 void reserve_fence_stop(void);
 

@@ -72,8 +72,8 @@ u64 reserve_key_make(const struct reserve_key_fields *fields);
 enum reserve_key_origin reserve_key_classify(u64 own, u64 key);
 bool reserve_keys_contain(const struct reserve_keys *keys, u64 key);
 /*
- * Return the key of node @nodeid in the same cluster as the key @own, or 0 if there is none. An
- * @incarnation of 0 matches any incarnation.
+ * Find the key of node @nodeid in @keys, or return 0. @own is the local key, which identifies the
+ * cluster. An @incarnation of 0 matches any incarnation.
  */
 u64 reserve_keys_find(const struct reserve_keys *keys, u64 own, u32 nodeid, u64 incarnation);
 

@@ -32,7 +32,7 @@ static int watchdog_ping(struct file *file)
 	return file->f_op->unlocked_ioctl(file, WDIOC_KEEPALIVE, 0);
 }
 
-/* Probe one disk per run, round robin, to limit the load. If a probe is late, probe all disks. */
+/* Probe one disk per call, round robin, to limit the load. If renewal is overdue, probe all. */
 static void lease_probe_disks_locked(struct reserve_ctx *ctx)
 {
 	bool all = reserve_now_ms() - ctx->disk_renewed_ms > TICK_MS + PROBE_TIMEOUT_MS;
@@ -52,7 +52,7 @@ static void lease_renew_by_quorum_locked(struct reserve_ctx *ctx)
 	ctx->quorum_renewed_ms = vcs_fence_renew_lease(ctx->unfence, silent_ms);
 }
 
-/* Return true if peers can fence this node. Unfencing may still be waiting for a path. */
+/* Return true if the key is on every disk, so that peers can fence this node. */
 static bool ctx_registered_on_all_disks(const struct reserve_ctx *ctx)
 {
 	const struct reserve_disk *disk;

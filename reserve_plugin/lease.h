@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-only */
 /*
- * R6. A node with a watchdog sets a bit in its key to guarantee that it has stopped RESERVE_OFF_MS
- * after the key was preempted. The lease is renewed by probes that a disk or the majority confirms,
- * and runs from the time at which the last such probe was sent:
+ * The lease (reserve.rst, R6). A node with a watchdog sets a bit in its key. The bit guarantees
+ * that the node stops within RESERVE_OFF_MS after its key is preempted. A probe renews the lease if
+ * a disk or the majority confirms the probe. Times count from sending the last confirmed probe:
  *
  * 	0	the probe is sent; it succeeds, so any fence happens later
  * 	1.5 s	the watchdog is pinged for the last time

@@ -20,7 +20,6 @@ void reserve_preempt_restart(struct reserve_preempt *op)
 						      RESERVE_PREEMPT_UNREAD;
 }
 
-/* Implements rule R3; see preempt.h. */
 u64 reserve_preempt_victim_key(const struct reserve_preempt *op)
 {
 	const struct reserve_preempt_disk *disk;
@@ -48,7 +47,7 @@ static bool disk_may_preempt(const struct reserve_preempt *op,
 		return false;
 	while (!disk_has_key(first, disk->key))
 		first++;
-	return first == disk || first->state == RESERVE_PREEMPT_DONE; /* rule R4 */
+	return first == disk || first->state == RESERVE_PREEMPT_DONE; /* reserve.rst, R4 */
 }
 
 bool reserve_preempt_needs_read(const struct reserve_preempt *op, u32 index)
@@ -64,7 +63,7 @@ bool reserve_preempt_keys_read(struct reserve_preempt *op, u32 index, u64 key)
 
 	if (disk->state >= RESERVE_PREEMPT_BUSY)
 		return false;
-	if (disk->aborted && !key) { /* rule R2 */
+	if (disk->aborted && !key) { /* reserve.rst, R2 */
 		disk->state = RESERVE_PREEMPT_DONE;
 		return false;
 	}

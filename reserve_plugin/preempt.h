@@ -1,23 +1,24 @@
 /* SPDX-License-Identifier: GPL-2.0-only */
 /*
  * Tracks the removal of one node's reservation key from all disks, and decides which disk needs a
- * command next. The states of each disk are:
+ * command next. R2 to R4 are rules in reserve.rst. The states of each disk are:
  *
- *	UNREAD --READ KEYS--> FOUND --PREEMPT AND ABORT--> BUSY --> FOUND --READ KEYS--> DONE
- *	   |                    |                                 (aborted)
- *	   +-----READ KEYS------+--> NO_KEY
+ * 	UNREAD --READ KEYS--> FOUND --PREEMPT AND ABORT--> BUSY --> FOUND --READ KEYS--> DONE
+ * 	   |                    |                                 (aborted)
+ * 	   +-----READ KEYS------+--> NO_KEY
  *
  * R2. Only a successful PREEMPT AND ABORT of a registered key proves that the victim's writes have
- * ended. A missing key does not: another node may be preempting the key while the victim's writes
- * are still in flight.
+ * ended. A missing key is no proof: another node may be preempting the key while the victim's
+ * writes are still in flight.
  *
  * R3. A key encodes the number of disks on which it is registered. No disk is preempted until the
- * key has been found on that many disks, so a node that cannot complete the fence leaves the keys
- * in place for a node that can. If the victim's incarnation is unknown, all disks are read first,
- * because with two different keys it is impossible to tell which is in use.
+ * key has been found on that many disks. A node that cannot reach all disks thus leaves the keys in
+ * place, and another node can still fence the victim. If the victim's incarnation is unknown, all
+ * disks are read first. If the victim then has two different keys, the fence fails, because either
+ * key may be in use.
  *
- * R4. The first disk is preempted before all others. Two nodes that fence each other therefore race
- * on the same disk, and only one of them wins.
+ * R4. The first disk in name order is preempted before all other disks. Two nodes that fence each
+ * other therefore race on the same disk, and only one of them wins.
  */
 #ifndef RESERVE_PREEMPT_H
 #define RESERVE_PREEMPT_H
@@ -38,7 +39,7 @@ struct reserve_preempt {
 	struct reserve_preempt_disk {
 		u64 key;	/* valid in FOUND and later states */
 		enum reserve_preempt_state state;
-		bool aborted;	/* the disk has confirmed that the writes of @key were aborted */
+		bool aborted;	/* a PREEMPT AND ABORT of @key has succeeded */
 	} disks[RESERVE_DISKS_MAX];
 };
 
@@ -55,7 +56,7 @@ bool reserve_preempt_needs_read(const struct reserve_preempt *op, u32 disk);
 bool reserve_preempt_keys_read(struct reserve_preempt *op, u32 disk, u64 key);
 void reserve_preempt_cmd_done(struct reserve_preempt *op, u32 disk, bool aborted);
 bool reserve_preempt_is_done(const struct reserve_preempt *op);
-/* Return true if all disks have been read and the key was not found on enough of them. */
+/* Return true if all disks have been read, and the victim's key is missing or ambiguous. */
 bool reserve_preempt_has_failed(const struct reserve_preempt *op);
 
 #endif

@@ -5,12 +5,12 @@
  * The first path to a disk unfences the disk: it checks the existing keys, registers the local key
  * and takes the reservation.
  *
- * R5. Any initiator may register, so a node that has just been fenced could regain access through
- * an additional path. I/O on such a path is therefore blocked, and its key counts as unverified.
- * Once the new path is known to be registered, an already verified path probes the disk. A preempt
- * removes a key from all paths atomically, so if the verified path is still registered, no fence
- * has happened yet, and a later fence will remove both registrations. If no verified path responds,
- * a lease renewal by the majority gives the same guarantee.
+ * Any initiator may register, so a node that has just been fenced could regain access through an
+ * additional path (reserve.rst, R5). I/O on a new path is therefore blocked until its key has been
+ * verified. Once the new path is known to be registered, an already verified path probes the disk.
+ * A preempt removes a key from all paths atomically. So if the verified path is still registered,
+ * no fence has happened yet, and a later fence will remove both registrations. If no verified path
+ * responds, a lease renewal by the majority gives the same guarantee.
  *
  * A path can be removed while its key is unverified. If it were discovered again, it would be
  * registered but not blocked. New devices for that disk are therefore delayed until verification
@@ -26,7 +26,7 @@
 #include "register.h"
 
 #define VERIFY_POLL_MS	20
-/* Problems are reported only after this delay, within which unfencing normally completes. */
+/* Delay before problems are reported. Unfencing normally completes within this time. */
 #define REPORT_DELAY_MS	1000
 
 static __printf(2, 3) int disk_set_error(struct reserve_disk *disk, const char *fmt, ...)
@@ -50,7 +50,7 @@ static int disk_set_errno(struct reserve_disk *disk, int err)
 	return disk_set_error(disk, "a reservation command failed (%d); retrying", err);
 }
 
-/* R7. Fail if @key belongs to another cluster, or to another host with the local node ID. */
+/* Fail if @key belongs to another cluster or to a duplicate of this node (reserve.rst, R7). */
 static int disk_check_key_locked(struct reserve_disk *disk, u64 key)
 {
 	struct reserve_ctx *ctx = disk->ctx;
@@ -90,7 +90,7 @@ static int path_check_keys_relock(struct reserve_path *path)
 	return err;
 }
 
-/* Fail if a member that joined earlier has no key: a reservation would make its writes fail. */
+/* Fail if an older member has no key, because a reservation would block that member's writes. */
 static int disk_check_older_members_locked(struct reserve_disk *disk)
 {
 	struct reserve_ctx *ctx = disk->ctx;
@@ -111,8 +111,8 @@ static int disk_check_older_members_locked(struct reserve_disk *disk)
 }
 
 /*
- * Preempt one key of an earlier local incarnation, which may have used other initiator names.
- * Returns -EAGAIN if a key was removed, or 0 if none is left.
+ * Preempt one key that an earlier incarnation of this node left behind, possibly under another
+ * initiator name. Returns -EAGAIN if a key was removed, 0 if no stale key is left, or an error.
  */
 static int path_preempt_stale_key_relock(struct reserve_path *path)
 {
@@ -153,11 +153,11 @@ static int path_unfence_disk_relock(struct reserve_path *path)
 	u64 start_ms = reserve_now_ms();
 	int err;
 
-	/* All paths read the keys concurrently. The first to get a reply unfences the disk. */
+	/* All paths read the keys concurrently. The path that finishes first unfences the disk. */
 	err = path_check_keys_relock(path) ?: disk_check_older_members_locked(disk);
 	if (err || disk->unfencing || disk->unfenced)
 		return err;
-	/* R5. Do not register without quorum, because this node may have been fenced. */
+	/* Without quorum this node may have been fenced, so do not register (reserve.rst, R5). */
 	if (!vcs_is_quorate(disk->ctx->unfence->cluster))
 		return disk_set_error(disk, "waiting for quorum");
 	disk->unfencing = true;
@@ -238,8 +238,9 @@ static int path_drain_and_register_relock(struct reserve_path *path)
 }
 
 /*
- * Let the queued commands through, so that processes do not hang on a path that rejects commands;
- * the target rejects them too. Then block the path again, because it may start working at any time.
+ * Unblock a failing path for a moment, so that processes do not hang on their queued I/O. This is
+ * safe because the target rejects that I/O. Block the path again afterwards, because it may start
+ * working at any time.
  */
 static void path_unblock_briefly_relock(struct reserve_path *path)
 {
@@ -257,8 +258,8 @@ static int path_add_relock(struct reserve_path *path)
 	/* Block I/O immediately, because writes through an unregistered path would fail. */
 	reserve_path_block_locked(path, true);
 	/*
-	 * Treat any error as "not registered": LIO fails RESERVE on a new session but accepts its
-	 * writes.
+	 * Test with RESERVE whether the path is registered. Treat any error as "not registered",
+	 * because LIO fails RESERVE on a new session even though it accepts writes on that session.
 	 */
 	if (!path->key_seen_ns && reserve_path_reserve_relock(path))
 		err = path_drain_and_register_relock(path);
@@ -309,7 +310,7 @@ static enum vcs_unfence_state ctx_format_status_locked(const struct reserve_ctx 
 	return disk ? VCS_UNFENCE_NO_STORAGE : VCS_UNFENCE_DEGRADED;
 }
 
-/* Return the first disk that is not unfenced or has a working path that is not yet registered. */
+/* Return the first disk that still needs unfencing or has a working path to verify, or NULL. */
 static const struct reserve_disk *ctx_first_pending_disk_locked(const struct reserve_ctx *ctx)
 {
 	const struct reserve_disk *disk;

@@ -7,11 +7,11 @@
 
 /* Run the next step of registering the key. Returns 0, -ENODATA if idle, or a command's error. */
 int reserve_register_step_relock(struct reserve_path *path);
-/* R5. Return true if the path may have been registered after this node was fenced. */
+/* Return true if the path may have been registered after this node was fenced. */
 bool reserve_key_is_unverified_locked(const struct reserve_path *path);
-/* R5. Start verifying the key of a path that is now registered or has been removed. */
+/* Start checking that this node was not fenced before @path was registered or removed. */
 void reserve_request_verify_locked(struct reserve_path *path);
-/* R5. Wait until a new device for disk @name may be added. Call without reserve_lock. */
+/* Wait until disk @name has no removed path with an unverified key. Takes reserve_lock. */
 void reserve_wait_for_verify(const char *name);
 /* Report the node as unfenced to the core if all disks are now ready. */
 void reserve_check_unfenced_locked(struct reserve_ctx *ctx);

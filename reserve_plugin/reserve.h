@@ -28,17 +28,17 @@
 
 struct reserve_path {
 	struct list_head node;		/* in reserve_disk.paths */
-	struct reserve_disk *disk;	/* holds a context reference; never changes */
+	struct reserve_disk *disk;	/* constant; the path holds a reference on disk->ctx */
 	const struct reserve_transport *transport;
 	void *device;
 	struct reserve_keys *keys;	/* last READ KEYS result; used only by the worker */
 	struct delayed_work work;
-	bool key_verified;		/* R5: key is known to predate any fence */
-	bool io_blocked;		/* R5: I/O on this path is blocked */
-	bool register_sent;		/* R5: REGISTER was sent and may have taken effect */
+	bool key_verified;		/* registered before any fence (reserve.rst, R5) */
+	bool io_blocked;		/* all other I/O on this path is blocked */
+	bool register_sent;		/* REGISTER was sent and may have taken effect */
 	bool register_failed;		/* failed to register on an already unfenced disk */
 	bool probe_needed;		/* a probe must be sent to renew the lease */
-	u64 key_seen_ns;		/* R5: when verification started; 0 if not yet */
+	u64 key_seen_ns;		/* when key verification started; 0 if it has not */
 	u64 found_ms;
 	u64 retry_at_ms;		/* end of the back-off after a failed command */
 };
@@ -55,8 +55,8 @@ struct reserve_disk {
 };
 
 /*
- * A slot for fencing another node. It outlives the request to remember successful aborts, which
- * cannot be repeated once the key has been removed.
+ * The state of fencing one other node. The slot is kept after the request ends, to remember which
+ * preempts have succeeded: a preempt cannot be repeated once the key has been removed.
  */
 struct reserve_fence {
 	struct vcs_fence_request *request;	/* NULL if no request is pending */
@@ -64,13 +64,13 @@ struct reserve_fence {
 	u32 users;			/* paths with a command in flight for this slot */
 	u64 incarnation;
 	u64 start_ms;
-	u64 preempted_ms;		/* when this request found the preempt done, or 0 */
+	u64 preempted_ms;		/* start of the wait for the victim's lease, or 0 */
 	struct reserve_preempt preempt;
 };
 
 enum reserve_ctx_state {
 	RESERVE_CTX_MEMBER,
-	RESERVE_CTX_LEASE_ONLY,		/* no longer a member, but may still be fenced */
+	RESERVE_CTX_LEASE_ONLY,		/* this node has failed and may still be fenced */
 	RESERVE_CTX_DYING,
 	RESERVE_CTX_UNREGISTERING,	/* like DYING, but also unregisters the key */
 };
@@ -78,7 +78,7 @@ enum reserve_ctx_state {
 struct reserve_ctx {
 	struct list_head node;		/* in reserve_contexts until teardown starts */
 	struct kref ref;		/* held by the list, each path and a running scan */
-	struct vcs_unfence *unfence;	/* valid in RESERVE_CTX_MEMBER */
+	struct vcs_unfence *unfence;	/* NULL unless @state is RESERVE_CTX_MEMBER */
 	enum reserve_ctx_state state;
 	struct completion *freed;	/* if set, completed when the context is freed */
 	char cluster[VCS_NAME_MAX + 1];
@@ -89,7 +89,7 @@ struct reserve_ctx {
 	bool scanning;
 	u64 disk_renewed_ms;		/* send time of the last successful probe of any disk */
 	u32 probe_index;		/* round-robin position in @disks */
-	DECLARE_BITMAP(peers, RESERVE_NODEID_MAX + 1);	/* nodes whose keys were seen */
+	DECLARE_BITMAP(peers, RESERVE_NODEID_MAX + 1);	/* node IDs with a key on a disk */
 	u64 quorum_renewed_ms;		/* time of the last lease renewal by the majority */
 	struct reserve_fence fences[RESERVE_FENCES_MAX];
 	u32 nr_disks;

@@ -49,7 +49,7 @@ struct reserve_transport {
 	void (*put)(void *device);
 };
 
-/* Called for each path that a scan finds. Returns true if it keeps the reference on @device. */
+/* Called for each path that a scan finds. Returns true to take over the reference on @device. */
 typedef bool (*reserve_found_fn)(void *arg, const char *disk,
 				 const struct reserve_transport *transport, void *device);
 

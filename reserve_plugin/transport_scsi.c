@@ -136,7 +136,7 @@ static enum reserve_link scsi_path_link_state(void *device)
 
 	if (state == SDEV_CANCEL || state == SDEV_DEL)
 		return RESERVE_LINK_GONE;
-	/* Report the link as down until sd sets queue->dev, or blocked I/O would busy-loop. */
+	/* The link is down until sd sets queue->dev: blocked I/O would busy-loop before that. */
 	return state == SDEV_RUNNING && READ_ONCE(sdev->request_queue->dev) ? RESERVE_LINK_UP :
 									      RESERVE_LINK_DOWN;
 }
@@ -148,7 +148,7 @@ static const char *scsi_path_name(void *device)
 	return dev_name(&sdev->sdev_gendev);
 }
 
-/* Reject LIO, which tags commands with the holder's key and so cannot abort a victim's writes. */
+/* Reject LIO targets, on which PREEMPT AND ABORT fails to abort the victim's writes. */
 static const char *scsi_path_check_support(void *device)
 {
 	struct scsi_device *sdev = device;
@@ -158,7 +158,7 @@ static const char *scsi_path_check_support(void *device)
 	return "LIO targets do not abort the writes of a fenced node; see reserve.rst";
 }
 
-/* Like scsi_device_quiesce(), except that the device state is unchanged and that calls may nest. */
+/* Block or unblock I/O like scsi_device_quiesce(), but keep the device state. Calls may nest. */
 static void scsi_path_block_io(void *device, bool block)
 {
 	struct scsi_device *sdev = device;
@@ -199,7 +199,7 @@ static void (*after_add_fn)(void);
 static void (*before_add_fn)(const char *disk);
 static typeof_member(struct device, bus) bus;	/* protected by the mutex of the device class */
 
-/* Call before_add_fn() before sd binds to a new device. Blocking I/O here would make sd spin. */
+/* Call before_add_fn() before sd binds to a new device. Do not block I/O here: sd would spin. */
 static int sdev_bus_notify(struct notifier_block *notifier, unsigned long action, void *dev)
 {
 	char disk[RESERVE_NAME_MAX + 1];

@@ -20,7 +20,7 @@
 
 /* Interval for polling a link that is down. There is no notification when it comes back. */
 #define LINK_POLL_MS		20
-/* How long a new device is polled at a faster rate, because udev will soon use it. */
+/* How long a new device is polled every millisecond, so that it is ready when udev opens it. */
 #define NEW_DEVICE_MS		2000
 #define RETRY_MS		100
 #define RETRY_REGISTER_MS	500
@@ -41,7 +41,7 @@ void reserve_ctx_put(struct reserve_ctx *ctx)
 	kref_put_mutex(&ctx->ref, ctx_free, &reserve_lock);
 }
 
-/* R6. Probe the disk to renew the lease. The renewal dates from when the probe was sent. */
+/* Probe the disk. Success renews the lease as of the time of sending (reserve.rst, R6). */
 static int path_probe_relock(struct reserve_path *path)
 {
 	struct reserve_disk *disk = path->disk;
@@ -52,7 +52,7 @@ static int path_probe_relock(struct reserve_path *path)
 	err = reserve_path_reserve_relock(path);
 	if (err == RESERVE_CONFLICT)
 		return reserve_disk_key_lost_locked(disk);
-	/* Check the keys: without a reservation, some disks report a lost key as another error. */
+	/* Read the keys: on an unreserved disk, a lost key may not be reported as a conflict. */
 	if (err)
 		return reserve_path_read_keys_relock(path) ?: err;
 	disk->probe_pending_ms = 0;
@@ -91,7 +91,7 @@ static void path_remove_relock(struct reserve_path *path)
 	ctx->scan_needed = true;
 }
 
-/* Returns the ms until the next run, 0 to wait for a wakeup, or -1 if the path was removed. */
+/* Run the steps of @path. Returns the ms until the next run, 0 if idle, or -1 after removal. */
 static long path_run_relock(struct reserve_path *path)
 {
 	enum reserve_link link;
@@ -155,7 +155,7 @@ static void path_workfn(struct work_struct *work)
 	reserve_ctx_put(ctx);
 }
 
-/* Return the disk to which @device would be a new path, or NULL. */
+/* Return the disk named @name, or NULL if it is not in use or @device is already a path to it. */
 static struct reserve_disk *disk_for_new_path_locked(struct reserve_ctx *ctx, const char *name,
 						     const void *device)
 {
@@ -221,7 +221,7 @@ static struct reserve_ctx *scan_next_ctx(void)
 	return found;
 }
 
-/* Runs on the system workqueue because it may block on allocations and on lookups in /dev. */
+/* Scan for new paths. Uses a system workqueue, as allocations and /dev lookups may block. */
 static void scan_workfn(struct work_struct *work)
 {
 	struct reserve_ctx *ctx;

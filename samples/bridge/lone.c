@@ -16,7 +16,7 @@
 #define DEADLINE_MS	3000
 
 static uint32_t nodeid;
-static struct vcs_bridge_msg last;	/* current view and last delivered position */
+static struct vcs_bridge_msg last;	/* current view and position of the last message */
 
 static void exit_on_error(struct vcs_bridge *bridge, int ret)
 {
@@ -24,10 +24,7 @@ static void exit_on_error(struct vcs_bridge *bridge, int ret)
 		errx(1, "kernel request failed: %s", vcs_bridge_error(bridge)->text);
 }
 
-/*
- * Returns true, after a short delay, if the kernel was out of memory and the call should be
- * retried.
- */
+/* If @ret is -ENOMEM, sleep briefly and return true, so that the caller retries. */
 static bool wait_if_enomem(int ret)
 {
 	if (ret == -ENOMEM)
@@ -100,7 +97,7 @@ static void on_leave(struct vcs_bridge *bridge, uint64_t seq, enum vcs_ub_how ho
 	exit_on_error(bridge, vcs_bridge_result(bridge, seq));
 }
 
-/* Continue where a previous daemon stopped. With a single node, the view cannot have changed. */
+/* Claim the cluster and resume any previous daemon's view, which is still valid with one node. */
 static void claim_cluster(struct vcs_bridge *bridge)
 {
 	struct vcs_bridge_snapshot snapshot;

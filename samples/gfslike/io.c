@@ -22,9 +22,9 @@ static u32 minigfs_crc(union minigfs_block *block)
 }
 
 /*
- * Return true if I/O may start, which it may not after an eviction, an unmount or a disk error. The
- * phase is checked and @in_flight is set under one lock, so minigfs_io_drain() cannot miss a
- * request.
+ * Mark an I/O request as in flight. Returns false after an eviction, an unmount or a disk error.
+ * The phase is checked and @in_flight is set under the same lock, so minigfs_io_drain() cannot miss
+ * a request.
  */
 static bool minigfs_io_begin(struct minigfs *fs)
 {
@@ -63,9 +63,9 @@ static int minigfs_io(struct minigfs *fs, u64 block, blk_opf_t opf)
 }
 
 /*
- * Wait uninterruptibly and without a timeout, because a hung disk may still execute the request.
- * This cannot deadlock: only the unmount waits for the caller, and completing the request does not
- * depend on minigfs.
+ * Wait for the request in flight. The wait is uninterruptible and has no timeout, because a hung
+ * disk may still execute the request. This cannot deadlock: only an unmount waits for the caller,
+ * and the request completes independently of minigfs.
  */
 void minigfs_io_drain(struct minigfs *fs)
 {

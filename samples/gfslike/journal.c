@@ -116,7 +116,7 @@ static bool minigfs_record_is_valid(const struct minigfs *fs,
 	       le32_to_cpu(record->slot) < fs->nr_journals * fs->range_slots;
 }
 
-/* Returns 1 if the record was applied, 0 if the slot already contained it, or a negative errno. */
+/* Apply @record to its slot. Returns 1, 0 if it was already applied, or a negative errno. */
 static int minigfs_apply_record(struct minigfs *fs, u32 index, const struct minigfs_record *record)
 {
 	struct minigfs_pending entry = {
@@ -285,7 +285,10 @@ static int minigfs_load_range(struct minigfs *fs, u32 index)
 	return 0;
 }
 
-/* Assign a range to @owner, or free it if @owner is NULL. The caller must be the range's writer. */
+/*
+ * Assign a range to @owner, or free it if @owner is NULL. This node must be allowed to write the
+ * range block; see minigfs_format.h.
+ */
 static int minigfs_range_set_owner(struct minigfs *fs, u32 index,
 				   const struct minigfs_identity *owner)
 {
@@ -326,8 +329,8 @@ int minigfs_load_ranges(struct minigfs *fs)
 }
 
 /*
- * Unmount cleanly: leave nothing to replay, and free all ranges. This includes adopted ranges that
- * were never loaded, so that other nodes can claim them immediately.
+ * Write back all transactions, free this node's ranges and mark the journal clean. Adopted ranges
+ * that were never loaded are freed too, so that other nodes can claim them immediately.
  */
 int minigfs_journal_close(struct minigfs *fs)
 {
@@ -366,7 +369,7 @@ static int minigfs_recover_journal(struct minigfs *fs, u32 index)
 	return minigfs_journal_write(fs, index, header);
 }
 
-/* Assign an orphaned range to its home node if that has rejoined, or else adopt it. */
+/* Assign an orphaned range to its home node if that node has rejoined, or else to this node. */
 static int minigfs_reassign_range(struct minigfs *fs, u32 index)
 {
 	const struct minigfs_identity *home = minigfs_find_member(fs, fs->nodeids[index]);
@@ -419,7 +422,7 @@ int minigfs_recover(struct minigfs *fs)
 	return err || !fs->is_recoverer ? err : minigfs_recover_departed(fs);
 }
 
-/* Give adopted ranges back to their home nodes if those have rejoined. */
+/* Return each adopted range whose home node has rejoined. */
 static int minigfs_return_ranges(struct minigfs *fs)
 {
 	const struct minigfs_identity *home;

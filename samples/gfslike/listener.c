@@ -44,7 +44,7 @@ static int minigfs_node_to_jid(const struct minigfs *fs, u32 nodeid)
 	return -1;
 }
 
-/* Return the first member with a journal, preferring existing members over new ones. */
+/* Choose the first member that has a journal. Prefer members that have not just joined. */
 static u32 minigfs_choose_recoverer(const struct minigfs *fs, const struct vcs_change *change)
 {
 	u32 i, nodeid, first = 0;
@@ -61,7 +61,7 @@ static u32 minigfs_choose_recoverer(const struct minigfs *fs, const struct vcs_c
 	return first;
 }
 
-/* @change belongs to the core, so copy what the work item needs. */
+/* Copy what the work item needs from @change, which is valid only during start(). */
 static void minigfs_save_change(struct minigfs *fs, const struct vcs_change *change)
 {
 	u32 i;
@@ -116,7 +116,7 @@ static int minigfs_start(struct vcs_listener *listener, const struct vcs_change 
 		minigfs_set_phase_locked(fs, fs->jid < 0 ? MINIGFS_SPECTATOR : MINIGFS_RECOVERING);
 		mod_delayed_work(fs->wq, &fs->work, 0);
 	}
-	/* A mount that is about to leave never completes start(); its leave ends the recovery. */
+	/* A departing mount never completes start(); the recovery continues once it has left. */
 	ret = fs->phase == MINIGFS_SPECTATOR ? 0 : -EINPROGRESS;
 	spin_unlock(&fs->lock);
 	return ret;
@@ -160,8 +160,8 @@ const struct vcs_listener_ops minigfs_listener_ops = {
 };
 
 /*
- * Returns true if a step may run. An unmount writes only this node's blocks, so it may run even
- * while the group is stopped.
+ * Begin a step, or return false if no step may run. An unmount may run even while the group is
+ * stopped, because it writes only this node's blocks.
  */
 static bool minigfs_step_begin(struct minigfs *fs, enum minigfs_phase *phase, bool *closing)
 {
@@ -195,7 +195,7 @@ static bool minigfs_step_end(struct minigfs *fs, enum minigfs_phase old_phase,
 	fs->busy = false;
 	stopped = fs->stop_pending;
 	fs->stop_pending = false;
-	if (fs->phase == old_phase) {	/* unless evicted in the meantime */
+	if (fs->phase == old_phase) {	/* an eviction may have changed the phase */
 		if (err && err != -EINTR)
 			minigfs_set_phase_locked(fs, MINIGFS_FAILED);
 		else if (closing)

@@ -98,7 +98,7 @@ static int __init minigfs_alloc_tables(struct minigfs *fs)
 	return -ENOMEM;
 }
 
-/* Read the node ID of each journal. mkfs assigns these permanently, so once is enough. */
+/* Read the node ID of each journal. The IDs never change after mkfs. */
 static int __init minigfs_read_journal_nodeids(struct minigfs *fs)
 {
 	int err;

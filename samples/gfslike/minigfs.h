@@ -26,9 +26,9 @@
 
 enum minigfs_phase {
 	MINIGFS_STOPPED,	/* no I/O while the membership changes */
-	MINIGFS_RECOVERING,	/* start() was called */
+	MINIGFS_RECOVERING,	/* recovering after start() */
 	MINIGFS_RECOVERY_DONE,	/* waiting for the other members to recover */
-	MINIGFS_OPENING,	/* finish() was called */
+	MINIGFS_OPENING,	/* opening the journal after finish() */
 	MINIGFS_RUNNING,
 	/* The mount never returns to normal operation from the phases below. */
 	MINIGFS_SPECTATOR,	/* this node has no journal */

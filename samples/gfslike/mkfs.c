@@ -98,7 +98,7 @@ static int write_slots(const struct layout *layout)
 	return ret;
 }
 
-/* The superblock is written last, so that a partly formatted disk cannot be mounted. */
+/* Write the superblock. Call this last, so that a partly formatted disk cannot be mounted. */
 static int write_super(const struct layout *layout)
 {
 	union minigfs_block super = {

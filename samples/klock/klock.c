@@ -35,7 +35,7 @@
 
 enum klock_op {
 	KLOCK_OP_WAIT,		/* append the request to the queue */
-	KLOCK_OP_HOLD,		/* held before this recovery: insert at the head */
+	KLOCK_OP_HOLD,		/* the lock is already held: insert at the head of the queue */
 	KLOCK_OP_DROP,		/* remove the request from the queue */
 };
 
@@ -49,9 +49,9 @@ struct klock_msg {
 /* A lock that a local open file holds or is waiting for. */
 struct klock_request {
 	struct list_head node;
-	struct file *file;	/* NULL once released; KLOCK_OP_DROP is still to be sent */
+	struct file *file;	/* NULL if released and KLOCK_OP_DROP is not yet sent */
 	u32 id;
-	u32 nr_waiters;		/* tasks in klock_lock(); they keep the request alive */
+	u32 nr_waiters;		/* tasks waiting for this request in klock_lock() */
 	bool sent;		/* sent to the group since the last start() */
 	bool held;
 	char name[NAME_SIZE];
@@ -71,7 +71,7 @@ enum klock_phase {
 	KLOCK_RUNNING,		/* the queue is complete; locks may be granted */
 };
 
-/* Protects the state below. The callbacks take it, so allocations under it must not start I/O. */
+/* Protects the state below. Listener callbacks take this mutex, so use GFP_NOIO under it. */
 static DEFINE_MUTEX(klock_mutex);
 static LIST_HEAD(requests);
 static LIST_HEAD(queue);
@@ -117,7 +117,7 @@ static void klock_send_requests(struct work_struct *work)
 	list_for_each_entry_safe(req, next, &requests, node) {
 		if (req->file && req->sent)
 			continue;
-		/* Retry if too many messages are in flight. A new recovery resends everything. */
+		/* Sending fails if too many messages are in flight, so retry later. */
 		if (request_send(req)) {
 			queue_delayed_work(wq, to_delayed_work(work), 1);
 			goto out;
@@ -230,7 +230,7 @@ static void queue_apply_locked(u32 nodeid, const struct klock_msg *msg)
 		}
 		return;
 	}
-	/* Must not fail, or this replica would diverge from the others. */
+	/* The allocation must not fail, or this node's queue would differ from its peers'. */
 	entry = kmalloc(sizeof(*entry), GFP_NOIO | __GFP_NOFAIL);
 	entry->nodeid = nodeid;
 	entry->id = id;
@@ -241,7 +241,7 @@ static void queue_apply_locked(u32 nodeid, const struct klock_msg *msg)
 		list_add_tail(&entry->node, &queue);
 }
 
-/* Ignore messages from before this recovery: their senders have resent all live requests. */
+/* Apply a message to the queue. Skip those of earlier recoveries; live requests were resent. */
 static int klock_message(struct vcs_listener *l, u32 nodeid, const void *data, size_t len)
 {
 	const struct klock_msg *msg = data;
@@ -427,7 +427,7 @@ static int __init klock_init(void)
 		vcs = vcs_cluster_get(&init_net, cluster);
 	if (!vcs)
 		return -ENODEV;
-	/* Other nodes wait for this work, so it must make progress under memory pressure. */
+	/* Other nodes wait for send_work, so it must make progress under memory pressure. */
 	wq = alloc_ordered_workqueue("klock", WQ_MEM_RECLAIM);
 	if (wq)
 		err = vcs_register_listener(vcs, &listener);
