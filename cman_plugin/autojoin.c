@@ -55,7 +55,7 @@ MODULE_PARM_DESC(join,
 		 "Clusters to join: NAME,nodeid=N,peers=ID@ADDRESS+...[,option=value...][;NAME,...]");
 
 /* Take the next "NAME,OPTIONS" entry from *@rest. Returns false at the end of the list. */
-static bool autojoin_next(char **rest, char **name, char **options)
+static bool autojoin_parse_next(char **rest, char **name, char **options)
 {
 	do {
 		*options = strsep(rest, ";");
@@ -115,7 +115,7 @@ static int autojoin_for_each(join_fn fn)
 	if (!copy)
 		return -ENOMEM;
 	rest = copy;
-	while (!err && autojoin_next(&rest, &name, &options))
+	while (!err && autojoin_parse_next(&rest, &name, &options))
 		err = fn(name, options);
 	kfree(copy);
 	return err;

@@ -235,7 +235,7 @@ void cman_engine_tick(struct cman_ticker *ticker, u32 late_ms)
 
 	engine_handle_event(engine, &event, NULL);
 	if (cman_transport_needs_refill(&engine->transport) ||
-	    (!READ_ONCE(engine->degraded_logged) && cman_timer_degraded()))
+	    (!READ_ONCE(engine->degraded_logged) && cman_timer_degraded_reason()))
 		queue_work(cman_wq, &engine->maintenance);
 }
 
@@ -289,7 +289,7 @@ static enum cman_drop receive_packet_locked(struct cman_engine *engine,
 	if (packet->next_key && !packet->foreign)
 		cman_keys_use_next(&engine->keys);
 	if (type == CMAN_LINK_PROBE || type == CMAN_LINK_PROBE_REPLY)
-		return cman_remote_recv_link_locked(engine, packet);
+		return cman_remote_recv_probe_locked(engine, packet);
 	switch (cman_replay_check(&remote->replay, &packet->outer,
 				  cman_msg_is_time_sensitive(type), cman_now_ms(),
 				  cman_max_delay_ms(engine))) {
@@ -318,8 +318,8 @@ static enum cman_drop receive_packet_locked(struct cman_engine *engine,
  * Accept only probes, HELLOs and nodelists; a newer nodelist may include the sender. Reply to each
  * HELLO, because the sender gets no regular heartbeats from this node.
  */
-static void receive_unknown_node(struct cman_engine *engine,
-				 const struct cman_packet *packet)
+static void receive_from_unknown_node(struct cman_engine *engine,
+				      const struct cman_packet *packet)
 {
 	u8 type = packet->data[0];
 	bool is_nodelist = type == CMAN_MSG_NODELIST || type == CMAN_LINK_FRAGMENT;
@@ -334,8 +334,8 @@ static void receive_unknown_node(struct cman_engine *engine,
 }
 
 /* Handle an authenticated packet from another host whose node ID is in the nodelist. */
-static enum cman_drop receive_peer(struct cman_engine *engine,
-				   const struct cman_packet *packet)
+static enum cman_drop receive_from_peer(struct cman_engine *engine,
+					const struct cman_packet *packet)
 {
 	struct cman_remote *remote = &engine->remotes[packet->index];
 	enum cman_drop drop;
@@ -466,10 +466,10 @@ void cman_engine_receive(struct cman_transport *transport,
 	packet.authentic = !auth_drop;
 	drop = drop ?: auth_drop;
 	if (is_from_other_node(engine, &packet) && packet.index != CMAN_NO_INDEX) {
-		drop = receive_peer(engine, &packet);
+		drop = receive_from_peer(engine, &packet);
 	} else {
 		if (is_from_other_node(engine, &packet))
-			receive_unknown_node(engine, &packet);
+			receive_from_unknown_node(engine, &packet);
 		mismatch = classify_mismatch(engine, &packet, drop);
 		if (mismatch)
 			cman_mismatch_report(engine, mismatch, &packet);

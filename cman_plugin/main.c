@@ -28,7 +28,7 @@ static void engine_maintenance_workfn(struct work_struct *work)
 {
 	struct cman_engine *engine = container_of(work, struct cman_engine,
 						  maintenance);
-	const char *degraded = cman_timer_degraded();
+	const char *degraded = cman_timer_degraded_reason();
 
 	cman_transport_refill(&engine->transport);
 	if (degraded && !engine->degraded_logged) {
@@ -251,8 +251,8 @@ static void cman_engine_free(struct cman_engine *engine)
 	kvfree_sensitive(engine, sizeof(*engine));
 }
 
-static void show_set(struct cman_engine *engine, struct seq_file *seq,
-		     const char *name, cman_set set)
+static void show_node_set(struct cman_engine *engine, struct seq_file *seq,
+			  const char *name, cman_set set)
 {
 	char text[256];
 
@@ -278,10 +278,10 @@ static void show_status(struct cman_engine *engine, struct seq_file *seq)
 		   status.uuid.id);
 	seq_printf(seq, "generation: %llu\n", status.generation);
 	seq_printf(seq, "decisions: %llu\n", status.slot);
-	show_set(engine, seq, "members", status.members);
-	show_set(engine, seq, "reachable", status.live);
-	show_set(engine, seq, "unreachable", status.unreachable);
-	show_set(engine, seq, "joining", status.joining);
+	show_node_set(engine, seq, "members", status.members);
+	show_node_set(engine, seq, "reachable", status.live);
+	show_node_set(engine, seq, "unreachable", status.unreachable);
+	show_node_set(engine, seq, "joining", status.joining);
 }
 
 static void show_stats(struct cman_engine *engine, struct seq_file *seq)
@@ -304,7 +304,7 @@ static void show_stats(struct cman_engine *engine, struct seq_file *seq)
 /* Print the state and counters for debugfs as "key: value" lines. */
 static void cman_engine_show(struct cman_engine *engine, struct seq_file *seq)
 {
-	const char *degraded = cman_timer_degraded();
+	const char *degraded = cman_timer_degraded_reason();
 
 	show_status(engine, seq);
 	seq_printf(seq, "heartbeat_ms: %u\n", engine->config.heartbeat_ms);
@@ -364,8 +364,8 @@ static int join_get_key(struct vcs_cluster *cluster, const struct cman_join_opts
 			 "the key contains only zeros; generate one with vcsctl create");
 }
 
-static int join_fail_start(struct vcs_cluster *cluster,
-			   const struct cman_join_opts *opts, int err)
+static int join_report_start_error(struct vcs_cluster *cluster,
+				   const struct cman_join_opts *opts, int err)
 {
 	switch (err) {
 	case -EADDRINUSE:
@@ -412,7 +412,7 @@ static int join_start_engine(struct vcs_cluster *cluster,
 		cman_engine_stop(engine);
 		vcs_set_provider_data(cluster, NULL);
 		cman_engine_free(engine);
-		return join_fail_start(cluster, opts, err);
+		return join_report_start_error(cluster, opts, err);
 	}
 	return 0;
 }

@@ -96,7 +96,7 @@ bool cman_blob_decode(struct cman_nodelist *nodes, const u8 *blob, size_t len)
 	       r.len == sizeof(u64) && cman_get_u64(&r) == blob_checksum(blob, len - sizeof(u64));
 }
 
-static void get_nodes_locked(const struct cman_sm *sm, struct vcs_nodelist *nodelist)
+static void copy_node_entries_locked(const struct cman_sm *sm, struct vcs_nodelist *nodelist)
 {
 	const struct cman_nodelist *nodes = &sm->config.nodes;
 	cman_set stored = cman_reconfig_stored_by(sm, nodes->version);
@@ -126,7 +126,7 @@ void cman_engine_get_nodelist(struct cman_engine *engine, struct vcs_nodelist *n
 	nodelist->nr_keys = max_t(u32, nodes->nr_keys, 1);
 	nodelist->user_data_len = nodes->user_data_len;
 	memcpy(nodelist->user_data, nodes->user_data, nodes->user_data_len);
-	get_nodes_locked(engine->sm, nodelist);
+	copy_node_entries_locked(engine->sm, nodelist);
 	nodelist->local.nodeid = config->nodeid;
 	nodelist->local.stored = engine->sm->reconfig.stored;
 	nodelist->local.has_key = nodes->nr_keys;
@@ -155,7 +155,7 @@ static bool addr_is_duplicate(const struct cman_nodelist *nodes, u32 index)
 	return false;
 }
 
-static int prepare_nodes(struct cman_engine *engine, const struct vcs_nodelist *nodelist)
+static int proposal_set_nodes(struct cman_engine *engine, const struct vcs_nodelist *nodelist)
 {
 	struct cman_nodelist *proposed = &engine->proposed;
 	u32 i;
@@ -183,7 +183,7 @@ static int prepare_nodes(struct cman_engine *engine, const struct vcs_nodelist *
  * Put @nr keys into the proposed nodelist. If the current nodelist changes afterwards, the state
  * machine rejects the proposal because its config_version is stale.
  */
-static int prepare_keys_locked(struct cman_engine *engine, u32 nr)
+static int proposal_set_keys_locked(struct cman_engine *engine, u32 nr)
 {
 	const struct cman_keys *keys = &engine->keys;
 	struct cman_nodelist *proposed = &engine->proposed;
@@ -205,7 +205,7 @@ static int prepare_keys_locked(struct cman_engine *engine, u32 nr)
  * Create a removal notice for each new tombstone. The MAC uses key[0], the older key during a key
  * rotation, so that a node that has been down for a long time can still verify the notice.
  */
-static void prepare_notices_locked(struct cman_engine *engine)
+static void proposal_set_notices_locked(struct cman_engine *engine)
 {
 	struct cman_nodelist *proposed = &engine->proposed;
 	u32 i;
@@ -234,12 +234,12 @@ int cman_engine_prepare_nodelist(struct cman_engine *engine, const struct vcs_no
 	proposed->fence_delay_ms = nodelist->fence_delay_ms;
 	proposed->user_data_len = nodelist->user_data_len;
 	memcpy(proposed->user_data, nodelist->user_data, nodelist->user_data_len);
-	err = prepare_nodes(engine, nodelist);
+	err = proposal_set_nodes(engine, nodelist);
 	if (err)
 		return err;
 	spin_lock_bh(&engine->lock);
-	prepare_notices_locked(engine);
-	err = prepare_keys_locked(engine, nodelist->nr_keys);
+	proposal_set_notices_locked(engine);
+	err = proposal_set_keys_locked(engine, nodelist->nr_keys);
 	spin_unlock_bh(&engine->lock);
 	return err;
 }

@@ -268,8 +268,8 @@ static int parse_bind(struct cman_parser *p, const char *text,
 	return 0;
 }
 
-static int parse_string(struct cman_parser *p, enum cman_opt opt,
-			const char *text, char *value)
+static int parse_string_option(struct cman_parser *p, enum cman_opt opt,
+			       const char *text, char *value)
 {
 	switch (opt) {
 	case OPT_PEERS:
@@ -300,7 +300,7 @@ static int parse_option(struct cman_parser *p, char *text)
 	value = args[0].from;	/* the value extends to the end of @text */
 	if (opt < NR_NUMERIC_OPTS)
 		return parse_number(p, opt, text, value);
-	return parse_string(p, opt, text, value);
+	return parse_string_option(p, opt, text, value);
 }
 
 static int compare_peers(const void *a, const void *b)
@@ -312,7 +312,7 @@ static int compare_peers(const void *a, const void *b)
 	return x->nodeid < y->nodeid ? -1 : 1;
 }
 
-static bool same_address(const union cman_addr *a, const union cman_addr *b)
+static bool is_same_address(const union cman_addr *a, const union cman_addr *b)
 {
 	return a->sa.sa_family && cman_addr_equal(a, b);
 }
@@ -329,7 +329,7 @@ static int check_peers(struct cman_parser *p)
 			if (peers[i].nodeid == peers[j].nodeid)
 				return parse_error(p, "\"peers=\": duplicate node ID %u",
 						   peers[i].nodeid);
-			if (same_address(&peers[i].addr, &peers[j].addr))
+			if (is_same_address(&peers[i].addr, &peers[j].addr))
 				return parse_error(p,
 						   "\"peers=\": entries %u and %u have the same address",
 						   j + 1, i + 1);

@@ -199,8 +199,8 @@ static enum cman_drop probe_recv_reply(struct cman_engine *engine,
 }
 
 /* Handle an authenticated, possibly replayed probe or probe reply. Returns the drop reason. */
-enum cman_drop cman_remote_recv_link_locked(struct cman_engine *engine,
-					    const struct cman_packet *packet)
+enum cman_drop cman_remote_recv_probe_locked(struct cman_engine *engine,
+					     const struct cman_packet *packet)
 {
 	struct cman_link link;
 	enum cman_drop drop = cman_link_decode(&link, packet->data, packet->len);

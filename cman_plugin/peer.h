@@ -35,7 +35,7 @@ const union cman_addr *cman_remote_addr_locked(struct cman_engine *engine,
 					       u32 nodeid, u64 incarnation);
 void cman_remote_note_rx_locked(struct cman_engine *engine,
 				const struct cman_packet *packet);
-enum cman_drop cman_remote_recv_link_locked(struct cman_engine *engine,
-					    const struct cman_packet *packet);
+enum cman_drop cman_remote_recv_probe_locked(struct cman_engine *engine,
+					     const struct cman_packet *packet);
 
 #endif /* _CMAN_PEER_H */

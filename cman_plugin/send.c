@@ -63,8 +63,8 @@ static struct sk_buff *copy_packet(struct cman_engine *engine,
 }
 
 /* Remove one destination from @to and return its path, or NULL if there are none left. */
-static struct cman_path *next_path(struct cman_engine *engine,
-				   struct cman_targets *to)
+static struct cman_path *targets_pop_path(struct cman_engine *engine,
+					  struct cman_targets *to)
 {
 	u32 i, node;
 
@@ -88,10 +88,10 @@ static void send_to_nodes(struct cman_engine *engine, struct sk_buff *skb)
 {
 	struct cman_targets to = tx_cb(skb)->to;
 	bool heartbeat = tx_cb(skb)->heartbeat;
-	struct cman_path *path = next_path(engine, &to), *next;
+	struct cman_path *path = targets_pop_path(engine, &to), *next;
 
 	for (; path; path = next) {
-		next = next_path(engine, &to);
+		next = targets_pop_path(engine, &to);
 		send_on_path(engine, path,
 			     next ? copy_packet(engine, skb, heartbeat) : skb);
 	}
@@ -237,8 +237,8 @@ static struct cman_targets resolve_targets_locked(const struct cman_engine *engi
 	return to;
 }
 
-static void send_message_locked(struct cman_engine *engine, cman_set nodes,
-				const u8 *data, size_t len)
+static void queue_message_locked(struct cman_engine *engine, cman_set nodes,
+				 const u8 *data, size_t len)
 {
 	u32 nr, nr_frags = cman_frag_count(len);
 	struct cman_targets to = resolve_targets_locked(engine, nodes);
@@ -273,7 +273,7 @@ void cman_tx_message_locked(struct cman_engine *engine,
 		engine->hello_ms = cman_now_ms();
 		engine->hello_resent = 0;
 	}
-	send_message_locked(engine, action->send.dst, data, len);
+	queue_message_locked(engine, action->send.dst, data, len);
 }
 
 /* Reply to @packet with our last heartbeat. Used for senders that get no regular heartbeats. */
@@ -307,7 +307,7 @@ void cman_tx_resend_hello_locked(struct cman_engine *engine, cman_set nodes)
 		return;
 	nodes &= ~engine->hello_resent;
 	engine->hello_resent |= nodes;
-	send_message_locked(engine, nodes, engine->hello, engine->hello_len);
+	queue_message_locked(engine, nodes, engine->hello, engine->hello_len);
 }
 
 /* Queue a link message (a probe, a probe reply or a mismatch report) for a single address. */

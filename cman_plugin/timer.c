@@ -213,7 +213,7 @@ void cman_ticker_del(struct cman_ticker *ticker)
 	synchronize_rcu();
 }
 
-const char *cman_timer_degraded(void)
+const char *cman_timer_degraded_reason(void)
 {
 	if (IS_ENABLED(CONFIG_PREEMPT_RT))
 		return "PREEMPT_RT";

@@ -36,7 +36,7 @@ int cman_ticker_add(struct cman_ticker *ticker);
 void cman_ticker_del(struct cman_ticker *ticker);
 
 /* Name the kernel feature that lets CPU load block the timer, or return NULL. Any context. */
-const char *cman_timer_degraded(void);
+const char *cman_timer_degraded_reason(void);
 
 void cman_progress_touch(void);		/* record that processes are still running */
 void cman_progress_stop(void);

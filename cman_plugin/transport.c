@@ -78,7 +78,7 @@ static void read_addresses(const struct sk_buff *skb, const struct sock *sk,
 	}
 }
 
-static enum cman_drop copy_out(const struct sk_buff *skb, u8 *buffer, size_t *len)
+static enum cman_drop copy_udp_payload(const struct sk_buff *skb, u8 *buffer, size_t *len)
 {
 	if (skb->len <= sizeof(struct udphdr))
 		return CMAN_DROP_SHORT;
@@ -101,7 +101,7 @@ static int cman_encap_rcv(struct sock *sk, struct sk_buff *skb)
 
 	if (!transport)
 		goto out;
-	drop = copy_out(skb, buffer, &len);
+	drop = copy_udp_payload(skb, buffer, &len);
 	if (drop) {
 		transport->receive_bad(transport, drop);
 		goto out;
@@ -156,7 +156,7 @@ static void close_socket(struct socket *sock)
 	cman_release_tunnel(sock);
 }
 
-static bool wants_family(const struct cman_join_opts *opts, sa_family_t family)
+static bool uses_address_family(const struct cman_join_opts *opts, sa_family_t family)
 {
 	u32 i;
 
@@ -194,9 +194,9 @@ int cman_transport_open(struct cman_transport *transport, struct net *net,
 	skb_queue_head_init(&transport->pool);
 	cman_transport_refill(transport);
 
-	if (wants_family(opts, AF_INET) || !wants_family(opts, AF_INET6))
+	if (uses_address_family(opts, AF_INET) || !uses_address_family(opts, AF_INET6))
 		err = open_socket(transport, AF_INET, &transport->sock4);
-	if (!err && wants_family(opts, AF_INET6))
+	if (!err && uses_address_family(opts, AF_INET6))
 		err = open_socket(transport, AF_INET6, &transport->sock6);
 	return err;
 }

@@ -136,7 +136,7 @@ static void request_fence(struct cman_engine *engine)
 		cman_engine_fenced(engine, action->fence.cookie, false);
 }
 
-static void check_may_join(struct cman_engine *engine)
+static void answer_admit_query(struct cman_engine *engine)
 {
 	const struct cman_action *action = &engine->action;
 
@@ -243,7 +243,7 @@ static void perform_action(struct cman_engine *engine)
 		request_fence(engine);
 		break;
 	case CMAN_ACT_QUERY_ADMIT:
-		check_may_join(engine);
+		answer_admit_query(engine);
 		break;
 	case CMAN_ACT_SUSPECT:
 		vcs_report_suspect(engine->cluster, action->suspect.nodeid,

@@ -52,7 +52,7 @@ int reserve_fence_step_relock(struct reserve_path *path)
 						  fence->incarnation);
 		/* Ignore the keys if the request has ended: the victim may have rejoined. */
 		if (!err && fence->request && fence->request->id == request &&
-		    reserve_preempt_keys_read(&fence->preempt, disk, key)) {
+		    reserve_preempt_record_key(&fence->preempt, disk, key)) {
 			bool was_aborted = fence->preempt.disks[disk].aborted;
 
 			err = reserve_path_preempt_relock(path, key);

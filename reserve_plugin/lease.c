@@ -53,7 +53,7 @@ static void lease_renew_by_quorum_locked(struct reserve_ctx *ctx)
 }
 
 /* Return true if the key is on every disk, so that peers can fence this node. */
-static bool ctx_registered_on_all_disks(const struct reserve_ctx *ctx)
+static bool ctx_is_registered_on_all_disks(const struct reserve_ctx *ctx)
 {
 	const struct reserve_disk *disk;
 
@@ -63,9 +63,9 @@ static bool ctx_registered_on_all_disks(const struct reserve_ctx *ctx)
 	return true;
 }
 
-static bool lease_is_binding(const struct reserve_ctx *ctx)
+static bool lease_is_enforced(const struct reserve_ctx *ctx)
 {
-	return (ctx->key & RESERVE_KEY_LEASE) && ctx_registered_on_all_disks(ctx);
+	return (ctx->key & RESERVE_KEY_LEASE) && ctx_is_registered_on_all_disks(ctx);
 }
 
 /* Reboot if the lease has expired. Returns true if the watchdog may be pinged. */
@@ -73,7 +73,7 @@ static bool lease_enforce_locked(const struct reserve_ctx *ctx)
 {
 	u64 age_ms = reserve_now_ms() - max(ctx->disk_renewed_ms, ctx->quorum_renewed_ms);
 
-	if (!lease_is_binding(ctx))
+	if (!lease_is_enforced(ctx))
 		return true;
 	if (age_ms >= RESERVE_LEASE_MS)
 		reserve_reboot(ctx, "lease expired: no disk responds and no majority is reachable",
@@ -88,7 +88,7 @@ static void lease_tick(struct work_struct *work)
 
 	mutex_lock(&reserve_lock);
 	list_for_each_entry(ctx, &reserve_contexts, node) {
-		if (ctx->unfence && ctx_registered_on_all_disks(ctx))
+		if (ctx->unfence && ctx_is_registered_on_all_disks(ctx))
 			lease_renew_by_quorum_locked(ctx);
 		lease_probe_disks_locked(ctx);
 		reserve_scan_if_needed_locked(ctx);
@@ -99,7 +99,7 @@ static void lease_tick(struct work_struct *work)
 		may_ping &= lease_enforce_locked(ctx);
 	if (may_ping && watchdog && watchdog_ping(watchdog))
 		list_for_each_entry(ctx, &reserve_contexts, node)
-			if (lease_is_binding(ctx))
+			if (lease_is_enforced(ctx))
 				reserve_reboot(ctx, "the watchdog has failed", "");
 	if (watchdog || !list_empty(&reserve_contexts))
 		queue_delayed_work(lease_wq, &lease_work, msecs_to_jiffies(TICK_MS));

@@ -30,7 +30,7 @@ void reserve_reboot(const struct reserve_ctx *ctx, const char *reason, const cha
 	emergency_restart();
 }
 
-int reserve_disk_key_lost_locked(struct reserve_disk *disk)
+int reserve_handle_lost_key_locked(struct reserve_disk *disk)
 {
 	if (disk->ctx->state < RESERVE_CTX_DYING)
 		reserve_reboot(disk->ctx, "this node was fenced: its key was removed from ",
@@ -83,7 +83,7 @@ int reserve_path_read_keys_relock(struct reserve_path *path)
 	int err = call_unlocked(path->transport->read_keys(path->device, path->keys));
 
 	if (!err && was_unfenced && !reserve_keys_contain(path->keys, path->disk->ctx->key))
-		return reserve_disk_key_lost_locked(path->disk);
+		return reserve_handle_lost_key_locked(path->disk);
 	return err;
 }
 

@@ -7,7 +7,7 @@
 
 void reserve_reboot(const struct reserve_ctx *ctx, const char *reason, const char *disk);
 /* Reboot because @disk has lost the local key. During teardown, return -ESHUTDOWN instead. */
-int reserve_disk_key_lost_locked(struct reserve_disk *disk);
+int reserve_handle_lost_key_locked(struct reserve_disk *disk);
 /* Return the disk with the oldest unanswered probe if that is at least @ms old, else NULL. */
 const struct reserve_disk *reserve_unresponsive_disk_locked(const struct reserve_ctx *ctx, u64 ms);
 

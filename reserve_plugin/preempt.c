@@ -57,7 +57,7 @@ bool reserve_preempt_needs_read(const struct reserve_preempt *op, u32 index)
 	return disk->state == RESERVE_PREEMPT_UNREAD || disk_may_preempt(op, disk);
 }
 
-bool reserve_preempt_keys_read(struct reserve_preempt *op, u32 index, u64 key)
+bool reserve_preempt_record_key(struct reserve_preempt *op, u32 index, u64 key)
 {
 	struct reserve_preempt_disk *disk = &op->disks[index];
 

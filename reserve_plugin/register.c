@@ -39,7 +39,7 @@ static __printf(2, 3) int disk_set_error(struct reserve_disk *disk, const char *
 	return -EPERM;
 }
 
-static int disk_set_errno(struct reserve_disk *disk, int err)
+static int disk_set_error_from_errno(struct reserve_disk *disk, int err)
 {
 	if (err == -EOPNOTSUPP)
 		return disk_set_error(disk,
@@ -82,7 +82,7 @@ static int path_check_keys_relock(struct reserve_path *path)
 	u32 i;
 
 	if (err)
-		return disk_set_errno(path->disk, err);
+		return disk_set_error_from_errno(path->disk, err);
 	if (path->disk->ctx->state != RESERVE_CTX_MEMBER)
 		return -ESHUTDOWN;
 	for (i = 0; i < path->keys->nr && !err; i++)
@@ -137,14 +137,14 @@ static int path_take_reservation_relock(struct reserve_path *path)
 		return err;
 	err = reserve_path_reserve_relock(path);
 	if (err)
-		return disk_set_errno(path->disk, err);
+		return disk_set_error_from_errno(path->disk, err);
 	while ((err = path_preempt_stale_key_relock(path)) == -EAGAIN &&
 	       attempts++ < RESERVE_KEYS_MAX) {
 		err = path_check_keys_relock(path);
 		if (err)
 			return err;
 	}
-	return err ? disk_set_errno(path->disk, err) : 0;
+	return err ? disk_set_error_from_errno(path->disk, err) : 0;
 }
 
 static int path_unfence_disk_relock(struct reserve_path *path)
@@ -162,7 +162,7 @@ static int path_unfence_disk_relock(struct reserve_path *path)
 		return disk_set_error(disk, "waiting for quorum");
 	disk->unfencing = true;
 	err = reserve_path_register_ignore_relock(path);
-	err = err ? disk_set_errno(disk, err) : path_take_reservation_relock(path);
+	err = err ? disk_set_error_from_errno(disk, err) : path_take_reservation_relock(path);
 	if (err)
 		reserve_path_register_relock(path, disk->ctx->key, 0);
 	disk->unfencing = false;
@@ -251,7 +251,7 @@ static void path_unblock_briefly_relock(struct reserve_path *path)
 	reserve_path_block_locked(path, true);
 }
 
-static int path_add_relock(struct reserve_path *path)
+static int path_register_and_verify_relock(struct reserve_path *path)
 {
 	int err = 0;
 
@@ -327,7 +327,7 @@ static const struct reserve_disk *ctx_first_pending_disk_locked(const struct res
 	return NULL;
 }
 
-void reserve_check_unfenced_locked(struct reserve_ctx *ctx)
+void reserve_report_if_unfenced_locked(struct reserve_ctx *ctx)
 {
 	char text[VCS_TEXT_MAX + 1];
 
@@ -357,7 +357,7 @@ void reserve_report_status_locked(struct reserve_ctx *ctx)
 
 	if (!ctx->unfence)
 		return;
-	reserve_check_unfenced_locked(ctx);
+	reserve_report_if_unfenced_locked(ctx);
 	disk = ctx_first_pending_disk_locked(ctx);
 	if (ctx->unfenced)
 		state = ctx_format_status_locked(ctx, text, sizeof(text));
@@ -378,7 +378,8 @@ int reserve_register_step_relock(struct reserve_path *path)
 		return disk_set_error(disk, "%s", unsupported);
 	if (!disk->unfenced && (disk->unfencing || disk->ctx->state != RESERVE_CTX_MEMBER))
 		return -ENODATA;
-	err = disk->unfenced ? path_add_relock(path) : path_unfence_disk_relock(path);
-	reserve_check_unfenced_locked(disk->ctx);
+	err = disk->unfenced ? path_register_and_verify_relock(path) :
+			       path_unfence_disk_relock(path);
+	reserve_report_if_unfenced_locked(disk->ctx);
 	return err;
 }

@@ -14,7 +14,7 @@ void reserve_request_verify_locked(struct reserve_path *path);
 /* Wait until disk @name has no removed path with an unverified key. Takes reserve_lock. */
 void reserve_wait_for_verify(const char *name);
 /* Report the node as unfenced to the core if all disks are now ready. */
-void reserve_check_unfenced_locked(struct reserve_ctx *ctx);
+void reserve_report_if_unfenced_locked(struct reserve_ctx *ctx);
 /* Report the current unfence state, including any problem, to the core. Called periodically. */
 void reserve_report_status_locked(struct reserve_ctx *ctx);
 

@@ -51,7 +51,7 @@ static int path_probe_relock(struct reserve_path *path)
 	path->probe_needed = false;
 	err = reserve_path_reserve_relock(path);
 	if (err == RESERVE_CONFLICT)
-		return reserve_disk_key_lost_locked(disk);
+		return reserve_handle_lost_key_locked(disk);
 	/* Read the keys: on an unreserved disk, a lost key may not be reported as a conflict. */
 	if (err)
 		return reserve_path_read_keys_relock(path) ?: err;
@@ -204,7 +204,7 @@ static bool path_create(void *arg, const char *name,
 	return disk;
 }
 
-static struct reserve_ctx *scan_next_ctx(void)
+static struct reserve_ctx *get_next_ctx_to_scan(void)
 {
 	struct reserve_ctx *ctx, *found = NULL;
 
@@ -227,14 +227,14 @@ static void scan_workfn(struct work_struct *work)
 	struct reserve_ctx *ctx;
 	struct reserve_disk *disk;
 
-	while ((ctx = scan_next_ctx())) {
+	while ((ctx = get_next_ctx_to_scan())) {
 		reserve_scsi_find(path_create, ctx);
 		reserve_for_each_disk(disk, ctx)
 			if (reserve_disk_is_nvme(disk) && list_empty(&disk->paths))
 				reserve_nvme_find(disk->name, path_create, ctx);
 		mutex_lock(&reserve_lock);
 		ctx->scanning = false;
-		reserve_check_unfenced_locked(ctx);
+		reserve_report_if_unfenced_locked(ctx);
 		mutex_unlock(&reserve_lock);
 		reserve_ctx_put(ctx);
 	}

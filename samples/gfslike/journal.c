@@ -30,7 +30,7 @@ static const struct minigfs_identity *minigfs_find_member(const struct minigfs *
 }
 
 /* True if @owner is no longer a member, and therefore can no longer write. */
-static bool minigfs_owner_departed(const struct minigfs *fs, const struct minigfs_owner *owner)
+static bool minigfs_owner_has_departed(const struct minigfs *fs, const struct minigfs_owner *owner)
 {
 	const struct minigfs_identity *id;
 
@@ -170,7 +170,7 @@ static int minigfs_replay(struct minigfs *fs, u32 index, u64 *head, u32 *count, 
 }
 
 /* Replay a journal that this incarnation mounted earlier and did not unmount cleanly. */
-static int minigfs_replay_own(struct minigfs *fs)
+static int minigfs_replay_own_journal(struct minigfs *fs)
 {
 	u32 count, applied;
 	int err;
@@ -191,7 +191,7 @@ static int minigfs_journal_open(struct minigfs *fs)
 	if (le32_to_cpu(header->state) == MINIGFS_DIRTY) {
 		if (!minigfs_owner_is_self(fs, &header->owner))
 			return -EUCLEAN;
-		err = minigfs_replay_own(fs);
+		err = minigfs_replay_own_journal(fs);
 		if (err)
 			return err;
 	}
@@ -394,7 +394,7 @@ static bool minigfs_journal_needs_replay(const struct minigfs *fs, u32 index)
 	const struct minigfs_journal *header = &fs->journals[index].journal;
 
 	return le32_to_cpu(header->state) == MINIGFS_DIRTY &&
-	       minigfs_owner_departed(fs, &header->owner);
+	       minigfs_owner_has_departed(fs, &header->owner);
 }
 
 static int minigfs_recover_departed(struct minigfs *fs)
@@ -410,7 +410,7 @@ static int minigfs_recover_departed(struct minigfs *fs)
 			err = -EINTR;
 	}
 	for (i = 0; i < fs->nr_journals && !err; i++)
-		if (minigfs_owner_departed(fs, &fs->ranges[i].range.owner))
+		if (minigfs_owner_has_departed(fs, &fs->ranges[i].range.owner))
 			err = minigfs_reassign_range(fs, i);
 	return err;
 }

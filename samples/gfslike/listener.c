@@ -21,10 +21,10 @@ void minigfs_set_phase_locked(struct minigfs *fs, enum minigfs_phase phase)
 {
 	lockdep_assert_held(&fs->lock);
 	WRITE_ONCE(fs->phase, phase);
-	minigfs_phase_changed(fs);
+	minigfs_notify_phase(fs);
 }
 
-static bool minigfs_has_joined(const struct vcs_change *change, u32 nodeid)
+static bool minigfs_is_new_member(const struct vcs_change *change, u32 nodeid)
 {
 	u32 i;
 
@@ -53,7 +53,7 @@ static u32 minigfs_choose_recoverer(const struct minigfs *fs, const struct vcs_c
 		nodeid = change->members[i].nodeid;
 		if (minigfs_node_to_jid(fs, nodeid) < 0)
 			continue;
-		if (!minigfs_has_joined(change, nodeid))
+		if (!minigfs_is_new_member(change, nodeid))
 			return nodeid;
 		if (!first)
 			first = nodeid;
@@ -62,7 +62,7 @@ static u32 minigfs_choose_recoverer(const struct minigfs *fs, const struct vcs_c
 }
 
 /* Copy what the work item needs from @change, which is valid only during start(). */
-static void minigfs_save_change(struct minigfs *fs, const struct vcs_change *change)
+static void minigfs_copy_membership(struct minigfs *fs, const struct vcs_change *change)
 {
 	u32 i;
 
@@ -112,7 +112,7 @@ static int minigfs_start(struct vcs_listener *listener, const struct vcs_change 
 	spin_lock(&fs->lock);
 	if (fs->phase == MINIGFS_STOPPED && !fs->unmounting) {
 		/* The work item is idle, so its fields can be updated safely. */
-		minigfs_save_change(fs, change);
+		minigfs_copy_membership(fs, change);
 		minigfs_set_phase_locked(fs, fs->jid < 0 ? MINIGFS_SPECTATOR : MINIGFS_RECOVERING);
 		mod_delayed_work(fs->wq, &fs->work, 0);
 	}

@@ -121,7 +121,7 @@ extern struct minigfs *minigfs_mounted;
 /* stats.c */
 int minigfs_stats_add(struct minigfs *fs);
 void minigfs_stats_del(struct minigfs *fs);
-void minigfs_phase_changed(struct minigfs *fs);
+void minigfs_notify_phase(struct minigfs *fs);
 
 /* listener.c */
 extern const struct vcs_listener_ops minigfs_listener_ops;

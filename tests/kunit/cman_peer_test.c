@@ -114,7 +114,7 @@ static enum cman_drop receive_link(struct cman_engine *engine, const struct cman
 	};
 
 	cman_link_encode(link, data);
-	return cman_remote_recv_link_locked(engine, &packet);
+	return cman_remote_recv_probe_locked(engine, &packet);
 }
 
 static enum cman_drop receive_probe(struct cman_engine *engine, u64 mac)

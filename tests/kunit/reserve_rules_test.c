@@ -66,13 +66,13 @@ static struct reserve_preempt *alloc_preempt(struct kunit *test, u32 nr_disks)
 
 static void preempt_disk(struct kunit *test, struct reserve_preempt *op, u32 disk, u64 key)
 {
-	KUNIT_EXPECT_TRUE(test, reserve_preempt_keys_read(op, disk, key));
+	KUNIT_EXPECT_TRUE(test, reserve_preempt_record_key(op, disk, key));
 	/* Another path has read the keys meanwhile. */
-	KUNIT_EXPECT_FALSE(test, reserve_preempt_keys_read(op, disk, 0));
+	KUNIT_EXPECT_FALSE(test, reserve_preempt_record_key(op, disk, 0));
 	reserve_preempt_cmd_done(op, disk, true);
 	KUNIT_EXPECT_FALSE(test, reserve_preempt_is_done(op));
 	KUNIT_EXPECT_TRUE(test, reserve_preempt_needs_read(op, disk));
-	KUNIT_EXPECT_FALSE(test, reserve_preempt_keys_read(op, disk, 0));
+	KUNIT_EXPECT_FALSE(test, reserve_preempt_record_key(op, disk, 0));
 }
 
 /* R3, R4: the victim has no key on the first disk, and the last disk does not respond. */
@@ -81,16 +81,16 @@ static void preempt_order_test(struct kunit *test)
 	struct reserve_preempt *op = alloc_preempt(test, 4);
 	u64 key = make_key("alpha", 3, 3, 7, 2);
 
-	KUNIT_EXPECT_FALSE(test, reserve_preempt_keys_read(op, 0, 0));
-	KUNIT_EXPECT_FALSE(test, reserve_preempt_keys_read(op, 1, key));
-	KUNIT_EXPECT_FALSE(test, reserve_preempt_keys_read(op, 2, key));
+	KUNIT_EXPECT_FALSE(test, reserve_preempt_record_key(op, 0, 0));
+	KUNIT_EXPECT_FALSE(test, reserve_preempt_record_key(op, 1, key));
+	KUNIT_EXPECT_FALSE(test, reserve_preempt_record_key(op, 2, key));
 	KUNIT_EXPECT_FALSE(test, reserve_preempt_needs_read(op, 2));
 	preempt_disk(test, op, 1, key);
 	KUNIT_EXPECT_FALSE(test, reserve_preempt_is_done(op));
 	/* A successful abort remains valid in the next attempt. */
 	reserve_preempt_restart(op);
-	KUNIT_EXPECT_FALSE(test, reserve_preempt_keys_read(op, 2, key));
-	KUNIT_EXPECT_FALSE(test, reserve_preempt_keys_read(op, 1, 0));
+	KUNIT_EXPECT_FALSE(test, reserve_preempt_record_key(op, 2, key));
+	KUNIT_EXPECT_FALSE(test, reserve_preempt_record_key(op, 1, 0));
 	preempt_disk(test, op, 2, key);
 	KUNIT_EXPECT_TRUE(test, reserve_preempt_is_done(op));
 }
@@ -99,9 +99,9 @@ static void key_on_too_few_disks_test(struct kunit *test)
 {
 	struct reserve_preempt *op = alloc_preempt(test, 2);
 
-	KUNIT_EXPECT_FALSE(test, reserve_preempt_keys_read(op, 0, make_key("alpha", 3, 3, 7, 2)));
+	KUNIT_EXPECT_FALSE(test, reserve_preempt_record_key(op, 0, make_key("alpha", 3, 3, 7, 2)));
 	KUNIT_EXPECT_FALSE(test, reserve_preempt_has_failed(op));
-	KUNIT_EXPECT_FALSE(test, reserve_preempt_keys_read(op, 1, make_key("alpha", 3, 3, 8, 2)));
+	KUNIT_EXPECT_FALSE(test, reserve_preempt_record_key(op, 1, make_key("alpha", 3, 3, 8, 2)));
 	KUNIT_EXPECT_TRUE(test, reserve_preempt_has_failed(op));
 	KUNIT_EXPECT_FALSE(test, reserve_preempt_is_done(op));
 }
@@ -112,8 +112,8 @@ static void stale_key_test(struct kunit *test)
 	struct reserve_preempt *op = alloc_preempt(test, 2);
 
 	op->any_incarnation = true;
-	KUNIT_EXPECT_FALSE(test, reserve_preempt_keys_read(op, 0, make_key("alpha", 3, 3, 7, 1)));
-	KUNIT_EXPECT_FALSE(test, reserve_preempt_keys_read(op, 1, make_key("alpha", 3, 3, 8, 1)));
+	KUNIT_EXPECT_FALSE(test, reserve_preempt_record_key(op, 0, make_key("alpha", 3, 3, 7, 1)));
+	KUNIT_EXPECT_FALSE(test, reserve_preempt_record_key(op, 1, make_key("alpha", 3, 3, 8, 1)));
 	KUNIT_EXPECT_TRUE(test, reserve_preempt_has_failed(op));
 }
 
@@ -123,11 +123,11 @@ static void lost_preempt_reply_test(struct kunit *test)
 	struct reserve_preempt *op = alloc_preempt(test, 1);
 
 	/* The abort of another key proves nothing about this one. */
-	KUNIT_EXPECT_TRUE(test, reserve_preempt_keys_read(op, 0, make_key("alpha", 3, 3, 6, 1)));
+	KUNIT_EXPECT_TRUE(test, reserve_preempt_record_key(op, 0, make_key("alpha", 3, 3, 6, 1)));
 	reserve_preempt_cmd_done(op, 0, true);
-	KUNIT_EXPECT_TRUE(test, reserve_preempt_keys_read(op, 0, make_key("alpha", 3, 3, 7, 1)));
+	KUNIT_EXPECT_TRUE(test, reserve_preempt_record_key(op, 0, make_key("alpha", 3, 3, 7, 1)));
 	reserve_preempt_cmd_done(op, 0, false);
-	KUNIT_EXPECT_FALSE(test, reserve_preempt_keys_read(op, 0, 0));
+	KUNIT_EXPECT_FALSE(test, reserve_preempt_record_key(op, 0, 0));
 	KUNIT_EXPECT_FALSE(test, reserve_preempt_is_done(op));
 	KUNIT_EXPECT_TRUE(test, reserve_preempt_has_failed(op));
 }
@@ -137,7 +137,7 @@ static void surviving_key_preempted_again_test(struct kunit *test)
 	struct reserve_preempt *op = alloc_preempt(test, 1);
 	u64 key = make_key("alpha", 3, 3, 7, 1);
 
-	KUNIT_EXPECT_TRUE(test, reserve_preempt_keys_read(op, 0, key));
+	KUNIT_EXPECT_TRUE(test, reserve_preempt_record_key(op, 0, key));
 	reserve_preempt_cmd_done(op, 0, true);
 	preempt_disk(test, op, 0, key);
 	KUNIT_EXPECT_TRUE(test, reserve_preempt_is_done(op));
