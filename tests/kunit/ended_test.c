@@ -123,7 +123,7 @@ static void fail_to_join(struct kunit *test, const char *name)
 
 	KUNIT_ASSERT_EQ(test, 0,
 			vcs_join_cluster(&init_net, name, "nosuch", NULL, NULL));
-	cluster = vcs_cluster_get_or_ended(&init_net, name);
+	cluster = vcs_cluster_get_active_or_ended(&init_net, name);
 	KUNIT_ASSERT_NOT_NULL(test, cluster);
 	fake_await_state(test, cluster, VCS_CLUSTER_LEFT);
 	vcs_cluster_put(cluster);
@@ -143,7 +143,7 @@ static void oldest_is_dropped_test(struct kunit *test)
 	KUNIT_EXPECT_GT(test, count_in_log("c", "no such provider"), 0);
 	fail_to_join(test, "c");
 	KUNIT_EXPECT_EQ(test, 4, nr_ended(test));
-	vcs_ended_drop_all(vcs_net(&init_net));
+	vcs_ended_list_clear(vcs_net(&init_net));
 	KUNIT_EXPECT_EQ(test, 0, nr_ended(test));
 }
 

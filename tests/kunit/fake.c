@@ -162,7 +162,7 @@ int fake_provider_register_with(u32 features)
 	INIT_WORK(&fake.deliver, deliver_work);
 	fake_provider.features = features;
 	/* Do not inherit the cluster log of an earlier test. */
-	vcs_ended_drop_all(vcs_net(&init_net));
+	vcs_ended_list_clear(vcs_net(&init_net));
 	return vcs_register_provider(&fake_provider);
 }
 
@@ -337,7 +337,7 @@ void fake_await_drained(struct kunit *test, struct vcs_cluster *cluster)
 	int ms;
 
 	for (ms = 0; ms < TIMEOUT_MS; ms++) {
-		if (!vcs_cluster_is_stateful(cluster))
+		if (!vcs_has_stateful_listeners(cluster))
 			return;
 		usleep_range(900, 1100);
 	}

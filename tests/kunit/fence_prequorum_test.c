@@ -120,7 +120,7 @@ static void storage_fence_test(struct kunit *test)
 		form_view(world, table[i].members);
 		node->view->expected_votes = 2;
 		node->view->quorum = table[i].quorum;
-		vcs_fence_method_find("agent", false)->resolves_race = table[i].resolves_race;
+		vcs_fence_method_get("agent", false)->resolves_race = table[i].resolves_race;
 		KUNIT_EXPECT_EQ(test, 0, table[i].request(world, i));
 		KUNIT_ASSERT_TRUE(test, world_until(world, READ_ONCE(node->attempt)));
 		node->attempt->lease_ms = 2000;

@@ -30,7 +30,7 @@ static struct {
 
 static struct vcs_cluster cluster = { .name = "alpha" };
 
-bool vcs_event_fence_has_daemon(struct net *net)
+bool vcs_has_fence_daemon(struct net *net)
 {
 	if (seen.daemon_exits) {
 		seen.daemon_exits = false;

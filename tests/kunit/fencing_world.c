@@ -82,12 +82,12 @@ void vcs_sysfs_refresh(struct vcs_cluster *cluster)
 {
 }
 
-void vcs_event_log(struct vcs_cluster *cluster)
+void vcs_schedule_log_notify(struct vcs_cluster *cluster)
 {
 }
 
-void vcs_event_fence(struct vcs_cluster *cluster, u32 nodeid, u64 incarnation,
-		     enum vcs_fence_state state, u32 actor, const char *text)
+void vcs_event_post_fence(struct vcs_cluster *cluster, u32 nodeid, u64 incarnation,
+			  enum vcs_fence_state state, u32 actor, const char *text)
 {
 }
 
@@ -99,7 +99,7 @@ void vcs_event_fence_cancelled(struct net *net, const char *cluster, u64 request
 {
 }
 
-bool vcs_event_fence_has_daemon(struct net *net)
+bool vcs_has_fence_daemon(struct net *net)
 {
 	return false;
 }
@@ -176,7 +176,7 @@ static struct vcs_fence_method agent = {
 	.ready = agent_ready,
 };
 
-struct vcs_fence_method *vcs_fence_method_find(const char *name, bool load)
+struct vcs_fence_method *vcs_fence_method_get(const char *name, bool load)
 {
 	return strcmp(name, agent.name) ? NULL : &agent;
 }

@@ -22,7 +22,7 @@ static void listeners_test(struct kunit *test)
 	struct spy *spies;
 	u32 i, nr;
 
-	infos = vcs_listing_rows(&vcs_listener_listing, cluster, &nr);
+	infos = vcs_listing_snapshot(&vcs_listener_listing, cluster, &nr);
 	KUNIT_ASSERT_NOT_NULL(test, infos);
 	KUNIT_EXPECT_EQ(test, nr, 0);
 	kvfree(infos);
@@ -30,7 +30,7 @@ static void listeners_test(struct kunit *test)
 	spies = test_alloc(test, NR_SPIES * sizeof(*spies));
 	for (i = 0; i < NR_SPIES; i++)
 		spy_join(test, cluster, &spies[i], names[i], VCS_LEVEL_FS);
-	infos = vcs_listing_rows(&vcs_listener_listing, cluster, &nr);
+	infos = vcs_listing_snapshot(&vcs_listener_listing, cluster, &nr);
 	KUNIT_ASSERT_NOT_NULL(test, infos);
 	KUNIT_EXPECT_EQ(test, nr, NR_SPIES);
 	for (i = 0; i < nr; i++) {
@@ -49,14 +49,14 @@ static void fences_test(struct kunit *test)
 	struct vcs_fence_info *infos;
 	u32 nr;
 
-	infos = vcs_listing_rows(&vcs_fence_listing, cluster, &nr);
+	infos = vcs_listing_snapshot(&vcs_fence_listing, cluster, &nr);
 	KUNIT_ASSERT_NOT_NULL(test, infos);
 	KUNIT_EXPECT_EQ(test, nr, 0);
 	kvfree(infos);
 
 	fake_step_add(test, 2);
 	fake_step_fail(test, 2);
-	infos = vcs_listing_rows(&vcs_fence_listing, cluster, &nr);
+	infos = vcs_listing_snapshot(&vcs_fence_listing, cluster, &nr);
 	KUNIT_ASSERT_NOT_NULL(test, infos);
 	KUNIT_EXPECT_EQ(test, nr, 1);
 	KUNIT_EXPECT_EQ(test, infos[0].nodeid, 2);
@@ -72,7 +72,7 @@ static void providers_test(struct kunit *test)
 	struct vcs_provider_info *infos;
 	u32 i, nr;
 
-	infos = vcs_listing_rows(&vcs_provider_listing, NULL, &nr);
+	infos = vcs_listing_snapshot(&vcs_provider_listing, NULL, &nr);
 	KUNIT_ASSERT_NOT_NULL(test, infos);
 	for (i = 0; i < nr; i++)
 		if (!strcmp(infos[i].name, FAKE_PROVIDER))

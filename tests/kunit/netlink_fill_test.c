@@ -30,7 +30,7 @@ u32 vcs_listeners_nr_stateful_locked(struct vcs_cluster *cluster)
 	return core.stateful;
 }
 
-u64 vcs_grace_left_locked(const struct vcs_cluster *cluster)
+u64 vcs_grace_remaining_ms_locked(const struct vcs_cluster *cluster)
 {
 	return core.grace_left;
 }

@@ -114,17 +114,17 @@ static void provider_lookup_test(struct kunit *test)
 	provider.features = VCS_FEATURE_AGREED_MSGS;
 	KUNIT_ASSERT_EQ(test, 0, vcs_register_provider(&provider));
 	KUNIT_EXPECT_EQ(test, -EEXIST, vcs_register_provider(&copy));
-	KUNIT_EXPECT_NULL(test, vcs_provider_find("kunit-b", false));
-	found = vcs_provider_find("kunit-a", false);
+	KUNIT_EXPECT_NULL(test, vcs_provider_get("kunit-b", false));
+	found = vcs_provider_get("kunit-a", false);
 	KUNIT_EXPECT_PTR_EQ(test, found, &provider);
 	KUNIT_EXPECT_EQ(test, listed_users(), 2);
 	vcs_provider_put(found);
 	KUNIT_EXPECT_EQ(test, listed_users(), 1);
 	vcs_unregister_provider(&provider);
 	KUNIT_EXPECT_EQ(test, listed_users(), 0);
-	KUNIT_EXPECT_NULL(test, vcs_provider_find("kunit-a", false));
+	KUNIT_EXPECT_NULL(test, vcs_provider_get("kunit-a", false));
 	/* This requests a module, which does not exist. */
-	KUNIT_EXPECT_NULL(test, vcs_provider_find("kunit-a", true));
+	KUNIT_EXPECT_NULL(test, vcs_provider_get("kunit-a", true));
 }
 
 static void lookup_pins_module_test(struct kunit *test)
@@ -136,8 +136,8 @@ static void lookup_pins_module_test(struct kunit *test)
 	KUNIT_ASSERT_EQ(test, 0, vcs_register_provider(&provider));
 	KUNIT_ASSERT_EQ(test, 0, vcs_register_fence_method(&method));
 	KUNIT_EXPECT_EQ(test, module_refcount(THIS_MODULE), before);
-	vcs_provider_find("kunit-a", false);
-	vcs_fence_method_find("kunit-a", false);
+	vcs_provider_get("kunit-a", false);
+	vcs_fence_method_get("kunit-a", false);
 	KUNIT_EXPECT_EQ(test, module_refcount(THIS_MODULE), before + 2);
 	vcs_provider_put(&provider);
 	vcs_fence_method_put(&method);
@@ -160,12 +160,12 @@ static void unregister_waits_test(struct kunit *test)
 	struct vcs_provider *found;
 
 	KUNIT_ASSERT_EQ(test, 0, vcs_register_provider(&provider));
-	found = vcs_provider_find("kunit-a", false);
+	found = vcs_provider_get("kunit-a", false);
 	KUNIT_ASSERT_NOT_NULL(test, found);
 	kthread_run(unregister_thread, &done, "unregister");
 	msleep(50);
 	KUNIT_EXPECT_FALSE(test, completion_done(&done));
-	KUNIT_EXPECT_NULL(test, vcs_provider_find("kunit-a", false));
+	KUNIT_EXPECT_NULL(test, vcs_provider_get("kunit-a", false));
 	vcs_provider_put(found);
 	wait_for_completion(&done);
 }
@@ -185,11 +185,11 @@ static void method_lookup_test(struct kunit *test)
 	copy.cancel = cancel_op;
 	copy.size--;
 	KUNIT_EXPECT_EQ(test, -EINVAL, vcs_register_fence_method(&copy));
-	found = vcs_fence_method_find("kunit-a", false);
+	found = vcs_fence_method_get("kunit-a", false);
 	KUNIT_EXPECT_PTR_EQ(test, found, &method);
 	vcs_fence_method_put(found);
 	vcs_unregister_fence_method(&method);
-	KUNIT_EXPECT_NULL(test, vcs_fence_method_find("kunit-a", true));
+	KUNIT_EXPECT_NULL(test, vcs_fence_method_get("kunit-a", true));
 }
 
 static struct kunit_case cases[] = {

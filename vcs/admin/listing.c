@@ -22,7 +22,7 @@
 	.offset = offsetof(struct _row, _member)
 
 /* Allocates without holding the lock, and retries if the listing has outgrown the buffer. */
-void *vcs_listing_rows(const struct vcs_listing *listing, struct vcs_cluster *cluster, u32 *nr)
+void *vcs_listing_snapshot(const struct vcs_listing *listing, struct vcs_cluster *cluster, u32 *nr)
 {
 	void *rows;
 	u32 capacity;
@@ -38,7 +38,7 @@ void *vcs_listing_rows(const struct vcs_listing *listing, struct vcs_cluster *cl
 		kvfree(rows);
 	}
 }
-EXPORT_SYMBOL_IF_KUNIT(vcs_listing_rows);
+EXPORT_SYMBOL_IF_KUNIT(vcs_listing_snapshot);
 
 struct provider_copy {
 	struct vcs_provider_info *rows;

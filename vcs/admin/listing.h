@@ -63,6 +63,6 @@ extern const struct vcs_listing vcs_fence_method_listing;
  * Returns a consistent snapshot of *@nr rows, to be freed with kvfree(), or NULL if out of memory.
  * Takes cluster.lock or the registry lock.
  */
-void *vcs_listing_rows(const struct vcs_listing *listing, struct vcs_cluster *cluster, u32 *nr);
+void *vcs_listing_snapshot(const struct vcs_listing *listing, struct vcs_cluster *cluster, u32 *nr);
 
 #endif /* _VCS_LISTING_H */

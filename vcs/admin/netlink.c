@@ -35,7 +35,7 @@
 static char quotes[QUOTE_SLOTS][QUOTE_LEN];
 static atomic_t next_quote;
 
-static const char *extack_quote(const char *prefix, const char *str, const char *suffix)
+static const char *extack_format_quoted(const char *prefix, const char *str, const char *suffix)
 {
 	unsigned int slot = atomic_inc_return(&next_quote);
 	char *to = quotes[slot % QUOTE_SLOTS];
@@ -47,7 +47,7 @@ static const char *extack_quote(const char *prefix, const char *str, const char 
 }
 
 /* Sets the extack for @err and returns @err. @bad_opt is the rejected option, or "". */
-static int join_error(struct genl_info *info, int err, const char *bad_opt)
+static int report_join_error(struct genl_info *info, int err, const char *bad_opt)
 {
 	struct nlattr *cluster = info->attrs[VCS_A_CLUSTER];
 
@@ -64,8 +64,8 @@ static int join_error(struct genl_info *info, int err, const char *bad_opt)
 	case -EINVAL:
 		return vcs_nl_error(info->extack,
 				    info->attrs[VCS_A_OPTIONS], err,
-				    extack_quote("OPTIONS: ", bad_opt,
-						 " is not accepted; see vcsctl(8)"));
+				    extack_format_quoted("OPTIONS: ", bad_opt,
+							 " is not accepted; see vcsctl(8)"));
 	case -ESHUTDOWN:
 		return vcs_nl_error(info->extack, cluster, err,
 				    "CLUSTER: the network namespace is being destroyed; join from another namespace");
@@ -119,7 +119,7 @@ static int join_submit(struct sk_buff *skb, struct genl_info *info)
 	err = join_parse_nodes(info, &request);
 	if (!err) {
 		err = vcs_cluster_join(genl_info_net(info), &request, bad_opt, sizeof(bad_opt));
-		err = join_error(info, err, bad_opt);
+		err = report_join_error(info, err, bad_opt);
 	}
 	kvfree(request.nodes);
 	return err;
@@ -148,7 +148,7 @@ int vcs_nl_join_doit(struct sk_buff *skb, struct genl_info *info)
 	return err;
 }
 
-static int leave_error(struct genl_info *info, int err, bool evicted)
+static int report_leave_error(struct genl_info *info, int err, bool evicted)
 {
 	struct nlattr *cluster = info->attrs[VCS_A_CLUSTER];
 
@@ -177,19 +177,19 @@ int vcs_nl_leave_doit(struct sk_buff *skb, struct genl_info *info)
 	bool evicted;
 	int err;
 
-	cluster = vcs_nl_cluster(genl_info_net(info), info->attrs, info->extack);
+	cluster = vcs_nl_lookup_cluster(genl_info_net(info), info->attrs, info->extack);
 	if (IS_ERR(cluster))
 		return PTR_ERR(cluster);
 	err = vcs_cluster_leave(cluster, force);
 	if (force && vcs_users_release_orphans(cluster) && err == -EBUSY &&
-	    !vcs_cluster_is_stateful(cluster))
+	    !vcs_has_stateful_listeners(cluster))
 		err = 0;
 	evicted = READ_ONCE(cluster->state) == VCS_CLUSTER_EVICTED;
 	vcs_cluster_put(cluster);
-	return err ? leave_error(info, err, evicted) : 0;
+	return err ? report_leave_error(info, err, evicted) : 0;
 }
 
-static int fence_error(struct genl_info *info, int err)
+static int report_fence_error(struct genl_info *info, int err)
 {
 	struct nlattr *nodeid = info->attrs[VCS_A_NODEID];
 	struct nlattr *cluster = info->attrs[VCS_A_CLUSTER];
@@ -219,7 +219,7 @@ static int fence_error(struct genl_info *info, int err)
 }
 
 /* Stores the request's INCARNATION in @incarnation and returns that pointer, or NULL if absent. */
-static const u64 *optional_incarnation(struct genl_info *info, u64 *incarnation)
+static const u64 *get_optional_incarnation(struct genl_info *info, u64 *incarnation)
 {
 	struct nlattr *attr = info->attrs[VCS_A_INCARNATION];
 
@@ -239,13 +239,13 @@ int vcs_nl_fence_doit(struct sk_buff *skb, struct genl_info *info)
 	err = vcs_nl_require(info->attrs, info->extack, VCS_A_NODEID);
 	if (err)
 		return err;
-	cluster = vcs_nl_cluster(genl_info_net(info), info->attrs, info->extack);
+	cluster = vcs_nl_lookup_cluster(genl_info_net(info), info->attrs, info->extack);
 	if (IS_ERR(cluster))
 		return PTR_ERR(cluster);
 	mutex_lock(&cluster->lock);
 	err = vcs_fence_member_locked(cluster,
 				      nla_get_u32(info->attrs[VCS_A_NODEID]),
-				      optional_incarnation(info, &incarnation),
+				      get_optional_incarnation(info, &incarnation),
 				      reason ? nla_data(reason) :
 					       "requested by an administrator");
 	mutex_unlock(&cluster->lock);
@@ -254,10 +254,10 @@ int vcs_nl_fence_doit(struct sk_buff *skb, struct genl_info *info)
 		return vcs_nl_error(info->extack,
 				    info->attrs[VCS_A_INCARNATION], err,
 				    "INCARNATION: the current member has a different incarnation; see GET_NODE");
-	return err ? fence_error(info, err) : 0;
+	return err ? report_fence_error(info, err) : 0;
 }
 
-static int confirm_error(struct genl_info *info, int err)
+static int report_confirm_error(struct genl_info *info, int err)
 {
 	switch (err) {
 	case -EOPNOTSUPP:
@@ -279,7 +279,7 @@ static int confirm_error(struct genl_info *info, int err)
 				    info->attrs[VCS_A_INCARNATION], err,
 				    "INCARNATION: the pending fence is for a different incarnation; see GET_FENCE");
 	default:
-		return fence_error(info, err);
+		return report_fence_error(info, err);
 	}
 }
 
@@ -293,16 +293,16 @@ int vcs_nl_fence_confirm_doit(struct sk_buff *skb, struct genl_info *info)
 	err = vcs_nl_require(attrs, info->extack, VCS_A_NODEID);
 	if (err)
 		return err;
-	cluster = vcs_nl_cluster(genl_info_net(info), attrs, info->extack);
+	cluster = vcs_nl_lookup_cluster(genl_info_net(info), attrs, info->extack);
 	if (IS_ERR(cluster))
 		return PTR_ERR(cluster);
 	mutex_lock(&cluster->lock);
 	err = vcs_fence_confirm_locked(cluster,
 				       nla_get_u32(attrs[VCS_A_NODEID]),
-				       optional_incarnation(info, &incarnation));
+				       get_optional_incarnation(info, &incarnation));
 	mutex_unlock(&cluster->lock);
 	vcs_cluster_put(cluster);
-	return err ? confirm_error(info, err) : 0;
+	return err ? report_confirm_error(info, err) : 0;
 }
 
 int vcs_nl_unfence_done_doit(struct sk_buff *skb, struct genl_info *info)
@@ -314,7 +314,7 @@ int vcs_nl_unfence_done_doit(struct sk_buff *skb, struct genl_info *info)
 	err = vcs_nl_require(attrs, info->extack, VCS_A_INCARNATION);
 	if (err)
 		return err;
-	cluster = vcs_nl_cluster(genl_info_net(info), attrs, info->extack);
+	cluster = vcs_nl_lookup_cluster(genl_info_net(info), attrs, info->extack);
 	if (IS_ERR(cluster))
 		return PTR_ERR(cluster);
 	mutex_lock(&cluster->lock);

@@ -32,12 +32,12 @@ int vcs_nl_error(struct netlink_ext_ack *extack, const struct nlattr *attr,
 int vcs_nl_require(struct nlattr **attrs, struct netlink_ext_ack *extack,
 		   enum vcs_attr type);
 /* Returns a reference to the cluster named by VCS_A_CLUSTER, or an ERR_PTR() with @extack set. */
-struct vcs_cluster *vcs_nl_cluster(struct net *net, struct nlattr **attrs,
-				   struct netlink_ext_ack *extack);
-/* Like vcs_nl_cluster(), but falls back to the ended cluster with that name. For queries. */
-struct vcs_cluster *vcs_nl_cluster_or_ended(struct net *net,
-					    struct nlattr **attrs,
-					    struct netlink_ext_ack *extack);
+struct vcs_cluster *vcs_nl_lookup_cluster(struct net *net, struct nlattr **attrs,
+					  struct netlink_ext_ack *extack);
+/* Like vcs_nl_lookup_cluster(), but falls back to the ended cluster with that name. For queries. */
+struct vcs_cluster *vcs_nl_lookup_active_or_ended(struct net *net,
+						  struct nlattr **attrs,
+						  struct netlink_ext_ack *extack);
 
 /* netlink_nodelist.c */
 /*

@@ -23,12 +23,12 @@ static bool is_name_char(char c)
 	return isascii(c) && (isalnum(c) || strchr("._-", c));
 }
 
-static bool is_listener_char(char c)
+static bool is_listener_name_char(char c)
 {
 	return is_name_char(c) || c == ':';
 }
 
-static bool is_provider_char(char c)
+static bool is_provider_name_char(char c)
 {
 	return isascii(c) && (islower(c) || isdigit(c) || strchr("_-", c));
 }
@@ -46,7 +46,7 @@ static const struct string_rule string_rules[VCS_A_MAX + 1] = {
 		"CLUSTER: use letters, digits, '.', '_' and '-' only", .nonempty = true,
 	},
 	[VCS_A_PROVIDER] = {
-		VCS_NAME_MAX, is_provider_char,
+		VCS_NAME_MAX, is_provider_name_char,
 		"PROVIDER must be 1 to 31 characters",
 		"PROVIDER: use a-z, 0-9, '_' and '-' only", .nonempty = true,
 	},
@@ -57,12 +57,12 @@ static const struct string_rule string_rules[VCS_A_MAX + 1] = {
 		"OPTIONS: control characters are not allowed",
 	},
 	[VCS_A_LISTENER] = {
-		VCS_LISTENER_NAME_MAX, is_listener_char,
+		VCS_LISTENER_NAME_MAX, is_listener_name_char,
 		"LISTENER must be 1 to 80 characters",
 		"LISTENER: use letters, digits, '.', '_', ':' and '-' only", .nonempty = true,
 	},
 	[VCS_A_WAITING_FOR] = {
-		VCS_NAME_MAX, is_listener_char,
+		VCS_NAME_MAX, is_listener_name_char,
 		"WAITING_FOR must be at most 31 characters",
 		"WAITING_FOR: use letters, digits, '.', '_', ':' and '-' only",
 	},
@@ -103,7 +103,7 @@ int vcs_nl_validate_string(const struct nlattr *attr, struct netlink_ext_ack *ex
 	for (i = 0; i < len; i++)
 		if (!rule->allowed(text[i]))
 			return vcs_nl_error(extack, attr, -EINVAL, rule->bad_char);
-	if (nla_type(attr) == VCS_A_CLUSTER && vcs_cluster_name_reserved(text))
+	if (nla_type(attr) == VCS_A_CLUSTER && vcs_cluster_name_is_reserved(text))
 		return vcs_nl_error(extack, attr, -EINVAL,
 				    "CLUSTER: '.', '..' and 'providers' are reserved; choose another name");
 	return 0;
@@ -159,15 +159,15 @@ static struct vcs_cluster *find_cluster(struct net *net, struct nlattr **attrs,
 	return ERR_PTR(-ENOENT);
 }
 
-struct vcs_cluster *vcs_nl_cluster(struct net *net, struct nlattr **attrs,
-				   struct netlink_ext_ack *extack)
+struct vcs_cluster *vcs_nl_lookup_cluster(struct net *net, struct nlattr **attrs,
+					  struct netlink_ext_ack *extack)
 {
 	return find_cluster(net, attrs, extack, vcs_cluster_get);
 }
 
-struct vcs_cluster *vcs_nl_cluster_or_ended(struct net *net,
-					    struct nlattr **attrs,
-					    struct netlink_ext_ack *extack)
+struct vcs_cluster *vcs_nl_lookup_active_or_ended(struct net *net,
+						  struct nlattr **attrs,
+						  struct netlink_ext_ack *extack)
 {
-	return find_cluster(net, attrs, extack, vcs_cluster_get_or_ended);
+	return find_cluster(net, attrs, extack, vcs_cluster_get_active_or_ended);
 }

@@ -78,8 +78,8 @@ static struct dump *dump_begin_cluster(struct netlink_callback *cb)
 
 	if (IS_ERR(dump))
 		return dump;
-	cluster = vcs_nl_cluster_or_ended(sock_net(cb->skb->sk),
-					  vcs_dump_attrs(cb), &extack);
+	cluster = vcs_nl_lookup_active_or_ended(sock_net(cb->skb->sk),
+						vcs_dump_attrs(cb), &extack);
 	if (!IS_ERR(cluster)) {
 		dump->cluster = cluster;
 		return dump;
@@ -89,13 +89,13 @@ static struct dump *dump_begin_cluster(struct netlink_callback *cb)
 	return dump;
 }
 
-static int dump_error(struct netlink_callback *cb)
+static int dump_report_saved_error(struct netlink_callback *cb)
 {
 	return vcs_nl_error(cb->extack, NULL, dump_ctx(cb)->err, dump_ctx(cb)->errmsg);
 }
 
 /* Returns the result for start(). Cleans up on failure, because done() is not called then. */
-static int dump_start_result(struct netlink_callback *cb, bool allocated)
+static int dump_finish_start(struct netlink_callback *cb, bool allocated)
 {
 	if (allocated)
 		return 0;
@@ -128,7 +128,7 @@ static int dump_all(struct sk_buff *skb, struct netlink_callback *cb, fill_fn fi
 	int err;
 
 	if (dump->err)
-		return dump_error(cb);
+		return dump_report_saved_error(cb);
 	for (; dump->next < dump->nr; dump->next++) {
 		err = dump_one(skb, cb, fill, dump->next);
 		if (err)
@@ -158,8 +158,8 @@ int vcs_nl_listing_start(struct netlink_callback *cb)
 	if (dump->err)
 		return 0;
 	dump->listing = listings[dump_cmd(cb)];
-	dump->rows = vcs_listing_rows(dump->listing, dump->cluster, &dump->nr);
-	return dump_start_result(cb, dump->rows);
+	dump->rows = vcs_listing_snapshot(dump->listing, dump->cluster, &dump->nr);
+	return dump_finish_start(cb, dump->rows);
 }
 
 static int put_column(struct sk_buff *skb, const struct vcs_column *column, const void *row)
@@ -220,7 +220,7 @@ int vcs_nl_get_cluster_doit(struct sk_buff *skb, struct genl_info *info)
 	void *hdr;
 	int err;
 
-	cluster = vcs_nl_cluster_or_ended(genl_info_net(info), info->attrs, info->extack);
+	cluster = vcs_nl_lookup_active_or_ended(genl_info_net(info), info->attrs, info->extack);
 	if (IS_ERR(cluster))
 		return PTR_ERR(cluster);
 
@@ -282,7 +282,7 @@ int vcs_nl_cluster_start(struct netlink_callback *cb)
 	capacity = count_clusters(vn, list);
 	dump->clusters = kvcalloc(capacity + 1, sizeof(*dump->clusters), GFP_KERNEL);
 	if (!dump->clusters)
-		return dump_start_result(cb, false);
+		return dump_finish_start(cb, false);
 
 	mutex_lock(&vn->lock);
 	list_for_each_entry(cluster, list, node)
@@ -334,7 +334,7 @@ int vcs_nl_get_log_dumpit(struct sk_buff *skb, struct netlink_callback *cb)
 	void *hdr;
 
 	if (dump->err)
-		return dump_error(cb);
+		return dump_report_saved_error(cb);
 	while (vcs_log_read(dump->cluster, dump->log_next, &entry) &&
 	       entry.seq < dump->log_end) {
 		hdr = genlmsg_put(skb, NETLINK_CB(cb->skb).portid,

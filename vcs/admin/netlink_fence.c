@@ -30,7 +30,7 @@ static DEFINE_MUTEX(acceptors_lock);
 static LIST_HEAD(acceptors);
 static u32 last_owner;
 
-static u32 acceptor_find_locked(const struct sock *sk)
+static u32 owner_id_find_locked(const struct sock *sk)
 {
 	struct acceptor *a;
 
@@ -41,17 +41,17 @@ static u32 acceptor_find_locked(const struct sock *sk)
 	return 0;
 }
 
-static u32 acceptor_find(const struct sock *sk)
+static u32 owner_id_find(const struct sock *sk)
 {
 	u32 owner;
 
 	mutex_lock(&acceptors_lock);
-	owner = acceptor_find_locked(sk);
+	owner = owner_id_find_locked(sk);
 	mutex_unlock(&acceptors_lock);
 	return owner;
 }
 
-static bool owner_used_locked(u32 owner)
+static bool owner_id_is_in_use_locked(u32 owner)
 {
 	struct acceptor *a;
 
@@ -63,7 +63,7 @@ static bool owner_used_locked(u32 owner)
 }
 
 /* Returns the owner ID of @sk, assigning one on first use, or 0 if out of memory. */
-static u32 acceptor_get(struct sock *sk)
+static u32 owner_id_get_or_assign(struct sock *sk)
 {
 	struct acceptor *new = kzalloc(sizeof(*new), GFP_KERNEL);
 	u32 owner;
@@ -71,11 +71,11 @@ static u32 acceptor_get(struct sock *sk)
 	if (!new)
 		return 0;
 	mutex_lock(&acceptors_lock);
-	owner = acceptor_find_locked(sk);
+	owner = owner_id_find_locked(sk);
 	if (!owner) {
 		do {
 			owner = ++last_owner;
-		} while (owner_used_locked(owner));
+		} while (owner_id_is_in_use_locked(owner));
 		sock_hold(sk);
 		new->sk = sk;
 		new->owner = owner;
@@ -87,8 +87,8 @@ static u32 acceptor_get(struct sock *sk)
 	return owner;
 }
 
-static int fill_ticket(struct sk_buff *skb, const char *cluster,
-		       const struct vcs_fence_ticket *ticket)
+static int fill_accept_reply(struct sk_buff *skb, const char *cluster,
+			     const struct vcs_fence_ticket *ticket)
 {
 	if (nla_put_string(skb, VCS_A_CLUSTER, cluster) ||
 	    vcs_nl_put_u64(skb, VCS_A_REQUEST, ticket->id) ||
@@ -103,7 +103,7 @@ static int fill_ticket(struct sk_buff *skb, const char *cluster,
 	return 0;
 }
 
-static int accept_error(struct genl_info *info, int err)
+static int report_accept_error(struct genl_info *info, int err)
 {
 	struct nlattr *attr = info->attrs[VCS_A_REQUEST];
 
@@ -123,8 +123,8 @@ static int accept_error(struct genl_info *info, int err)
  * The daemon did not receive its cookie and so cannot report a result. End the attempt with an
  * unknown result instead of letting it time out.
  */
-static void accept_undo(struct net *net, const char *cluster, u32 owner,
-			const struct vcs_fence_ticket *ticket)
+static void abort_accepted_request(struct net *net, const char *cluster, u32 owner,
+				   const struct vcs_fence_ticket *ticket)
 {
 	vcs_fence_upcall_done(net, cluster, ticket->id, ticket->cookie, owner,
 			      VCS_FENCE_UNKNOWN,
@@ -168,7 +168,7 @@ int vcs_nl_fence_accept_doit(struct sk_buff *skb, struct genl_info *info)
 	 * Allocate the reply first, so that no allocation can fail after the request is accepted.
 	 */
 	reply = genlmsg_new(GENLMSG_DEFAULT_SIZE, GFP_KERNEL);
-	owner = acceptor_get(NETLINK_CB(skb).sk);
+	owner = owner_id_get_or_assign(NETLINK_CB(skb).sk);
 	err = -ENOMEM;
 	if (!reply || !owner)
 		goto free_reply;
@@ -182,10 +182,10 @@ int vcs_nl_fence_accept_doit(struct sk_buff *skb, struct genl_info *info)
 				      timeout ? nla_get_u32(timeout) : 0,
 				      &ticket);
 	if (err) {
-		err = accept_error(info, err);
+		err = report_accept_error(info, err);
 		goto free_reply;
 	}
-	err = fill_ticket(reply, cluster, &ticket);
+	err = fill_accept_reply(reply, cluster, &ticket);
 	if (err) {
 		nlmsg_free(reply);
 	} else {
@@ -193,7 +193,7 @@ int vcs_nl_fence_accept_doit(struct sk_buff *skb, struct genl_info *info)
 		err = genlmsg_reply(reply, info);
 	}
 	if (err)
-		accept_undo(genl_info_net(info), cluster, owner, &ticket);
+		abort_accepted_request(genl_info_net(info), cluster, owner, &ticket);
 	else
 		log_attempt(info, ticket.nodeid, ticket.incarnation,
 			    "fence daemon accepted the request");
@@ -205,7 +205,7 @@ free_reply:
 	return err;
 }
 
-static int done_error(struct genl_info *info, int err)
+static int report_done_error(struct genl_info *info, int err)
 {
 	switch (err) {
 	case -ENOENT:
@@ -256,7 +256,7 @@ static int log_progress(struct genl_info *info, u32 owner)
 					  nla_get_u64(attrs[VCS_A_COOKIE]), owner,
 					  &nodeid, &incarnation);
 	if (err)
-		return done_error(info, err);
+		return report_done_error(info, err);
 	log_attempt(info, nodeid, incarnation, nla_data(attrs[VCS_A_TEXT]));
 	return 0;
 }
@@ -267,7 +267,7 @@ int vcs_nl_fence_done_doit(struct sk_buff *skb, struct genl_info *info)
 		VCS_A_CLUSTER, VCS_A_REQUEST, VCS_A_COOKIE,
 	};
 	struct nlattr **attrs = info->attrs;
-	u32 owner = acceptor_find(NETLINK_CB(skb).sk);
+	u32 owner = owner_id_find(NETLINK_CB(skb).sk);
 	const char *text = "";
 	int i, err;
 
@@ -277,7 +277,7 @@ int vcs_nl_fence_done_doit(struct sk_buff *skb, struct genl_info *info)
 			return err;
 	}
 	if (!owner)
-		return done_error(info, -EPERM);
+		return report_done_error(info, -EPERM);
 	if (!attrs[VCS_A_RESULT])
 		return log_progress(info, owner);
 	if (attrs[VCS_A_TEXT])
@@ -289,7 +289,7 @@ int vcs_nl_fence_done_doit(struct sk_buff *skb, struct genl_info *info)
 				    nla_get_u32(attrs[VCS_A_RESULT]), text);
 	if (err == -ESTALE)
 		log_late_result(info, owner, text);
-	return err ? done_error(info, err) : 0;
+	return err ? report_done_error(info, err) : 0;
 }
 
 /* Unlinks and returns an acceptor in @net whose socket is closed, or NULL. */

@@ -14,7 +14,7 @@
 
 #define WAITING_LEN (VCS_LISTENER_NAME_MAX + 16)
 
-static void first_listener_wait_cause(struct vcs_cluster *cluster, char *text)
+static void get_listener_wait_cause(struct vcs_cluster *cluster, char *text)
 {
 	struct vcs_listener_info info;
 	u32 i;
@@ -40,7 +40,7 @@ static u32 first_suspect_locked(struct vcs_cluster *cluster)
 }
 
 /* Writes what the cluster as a whole is waiting for to @text, or "" if it is not blocked. */
-static void cluster_wait_cause_locked(struct vcs_cluster *cluster, char *text)
+static void get_cluster_wait_cause_locked(struct vcs_cluster *cluster, char *text)
 {
 	u32 suspect = first_suspect_locked(cluster);
 
@@ -72,7 +72,7 @@ static void cluster_wait_cause_locked(struct vcs_cluster *cluster, char *text)
 			snprintf(text, WAITING_LEN, "unfence:%s",
 				 vcs_unfence_pending_locked(cluster));
 		else
-			first_listener_wait_cause(cluster, text);
+			get_listener_wait_cause(cluster, text);
 		break;
 	case VCS_CLUSTER_LEFT:
 		break;
@@ -94,10 +94,10 @@ static int fill_view(struct sk_buff *skb, const struct vcs_view *view)
 int vcs_nl_fill_cluster_locked(struct sk_buff *skb, struct vcs_cluster *cluster)
 {
 	const struct vcs_view *view = vcs_view_locked(cluster);
-	u64 left = vcs_grace_left_locked(cluster);
+	u64 left = vcs_grace_remaining_ms_locked(cluster);
 	char waiting[WAITING_LEN];
 
-	cluster_wait_cause_locked(cluster, waiting);
+	get_cluster_wait_cause_locked(cluster, waiting);
 	if (nla_put_string(skb, VCS_A_CLUSTER, cluster->name) ||
 	    nla_put_string(skb, VCS_A_PROVIDER, cluster->provider_name) ||
 	    nla_put_u32(skb, VCS_A_STATE, cluster->state) ||

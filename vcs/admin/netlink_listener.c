@@ -36,7 +36,7 @@ static int put_member(struct sk_buff *skb, u32 nodeid, u64 incarnation,
 	return 0;
 }
 
-static bool has_joined(const struct vcs_change *change, u32 nodeid)
+static bool is_new_member(const struct vcs_change *change, u32 nodeid)
 {
 	u32 i;
 
@@ -55,7 +55,7 @@ static int put_change(struct sk_buff *skb, const struct vcs_change *change)
 	for (i = 0; i < change->nr_members && !err; i++) {
 		m = &change->members[i];
 		err = put_member(skb, m->nodeid, m->incarnation,
-				 has_joined(change, m->nodeid) ?
+				 is_new_member(change, m->nodeid) ?
 				 VCS_GROUP_JOINING : VCS_GROUP_STOPPED, m);
 	}
 	for (i = 0; i < change->nr_left && !err; i++)
@@ -86,7 +86,7 @@ static int put_last_recovery(struct sk_buff *skb, const struct vcs_user_last_sta
 	return err;
 }
 
-static int listen_error(struct genl_info *info, int err)
+static int report_listen_error(struct genl_info *info, int err)
 {
 	struct nlattr *cluster = info->attrs[VCS_A_CLUSTER];
 	struct nlattr *listener = info->attrs[VCS_A_LISTENER];
@@ -143,7 +143,7 @@ static int listener_attach(struct vcs_cluster *cluster, struct sk_buff *skb,
 			      &options, NETLINK_CB(skb).sk, info->snd_portid,
 			      &cookie, last);
 	if (err)
-		return listen_error(info, err);
+		return report_listen_error(info, err);
 	/* The reply is large enough, so these calls cannot fail. */
 	err = vcs_nl_put_u64(reply, VCS_A_COOKIE, cookie);
 	if (!err)
@@ -166,7 +166,7 @@ int vcs_nl_listen_doit(struct sk_buff *skb, struct genl_info *info)
 	if (!net_eq(genl_info_net(info), &init_net))
 		return vcs_nl_error(info->extack, NULL, -EPERM,
 				    "listeners are supported only in the initial network namespace");
-	cluster = vcs_nl_cluster(genl_info_net(info), info->attrs, info->extack);
+	cluster = vcs_nl_lookup_cluster(genl_info_net(info), info->attrs, info->extack);
 	if (IS_ERR(cluster))
 		return PTR_ERR(cluster);
 	/* Allocate first, so that no allocation can fail after the client is attached. */
@@ -203,13 +203,13 @@ static int put_callback(const struct vcs_user_call *call, void *arg)
 	return 0;
 }
 
-static int stale_cookie_error(struct genl_info *info)
+static int report_stale_cookie(struct genl_info *info)
 {
 	return vcs_nl_error(info->extack, info->attrs[VCS_A_COOKIE], -ESTALE,
 			    "COOKIE: unknown client; it has left or was stalled for too long");
 }
 
-static int reply_next(struct genl_info *info, u64 cookie, size_t size)
+static int reply_with_next_callback(struct genl_info *info, u64 cookie, size_t size)
 {
 	struct sk_buff *reply = genlmsg_new(size, GFP_KERNEL);
 	struct nlattr *received = info->attrs[VCS_A_CALLBACK_SEQ];
@@ -241,10 +241,10 @@ int vcs_nl_listener_next_doit(struct sk_buff *skb, struct genl_info *info)
 	if (err)
 		return err;
 	cookie = nla_get_u64(info->attrs[VCS_A_COOKIE]);
-	err = reply_next(info, cookie, NLMSG_GOODSIZE);
+	err = reply_with_next_callback(info, cookie, NLMSG_GOODSIZE);
 	if (err == -EMSGSIZE)
-		err = reply_next(info, cookie, REPLY_MAX);
-	return err == -ESTALE ? stale_cookie_error(info) : err;
+		err = reply_with_next_callback(info, cookie, REPLY_MAX);
+	return err == -ESTALE ? report_stale_cookie(info) : err;
 }
 
 static int listener_op_dispatch(struct nlattr **attrs, u64 cookie, enum vcs_listener_op op)
@@ -271,7 +271,7 @@ static int listener_op_dispatch(struct nlattr **attrs, u64 cookie, enum vcs_list
 	return -EINVAL;
 }
 
-static int listener_op_error(struct genl_info *info, int err)
+static int report_listener_op_error(struct genl_info *info, int err)
 {
 	struct nlattr **attrs = info->attrs;
 
@@ -281,7 +281,7 @@ static int listener_op_error(struct genl_info *info, int err)
 			return vcs_nl_error(info->extack, attrs[VCS_A_RECOVERY_SEQ],
 					    err,
 					    "RECOVERY_SEQ: this recovery has already completed or was aborted");
-		return stale_cookie_error(info);
+		return report_stale_cookie(info);
 	case -EAGAIN:
 		return vcs_nl_error(info->extack, attrs[VCS_A_DATA], err,
 				    "DATA: eight messages are in flight; retry after one has been delivered");
@@ -319,7 +319,7 @@ int vcs_nl_listener_op_doit(struct sk_buff *skb, struct genl_info *info)
 	if (err)
 		return err;
 	err = listener_op_dispatch(attrs, nla_get_u64(attrs[VCS_A_COOKIE]), op);
-	return err ? listener_op_error(info, err) : 0;
+	return err ? report_listener_op_error(info, err) : 0;
 }
 
 int vcs_nl_listener_ready(struct net *net, u32 port, const char *cluster,

@@ -38,7 +38,7 @@ static const struct {
 	{ -EIDRM, "this node was removed from the cluster; run the command on a remaining node" },
 };
 
-static int nodelist_error(struct genl_info *info, int err)
+static int report_nodelist_error(struct genl_info *info, int err)
 {
 	size_t i;
 
@@ -96,12 +96,12 @@ int vcs_nl_parse_nodes(struct genl_info *info, struct vcs_nodelist_entry *nodes,
  * Returns the referenced and locked cluster if its provider has joined and supports nodelists, or
  * an ERR_PTR() with the extack set.
  */
-static struct vcs_cluster *lock_cluster(struct genl_info *info)
+static struct vcs_cluster *cluster_get_and_lock(struct genl_info *info)
 {
 	struct vcs_cluster *cluster;
 	int err;
 
-	cluster = vcs_nl_cluster(genl_info_net(info), info->attrs, info->extack);
+	cluster = vcs_nl_lookup_cluster(genl_info_net(info), info->attrs, info->extack);
 	if (IS_ERR(cluster))
 		return cluster;
 	mutex_lock(&cluster->lock);
@@ -113,10 +113,10 @@ static struct vcs_cluster *lock_cluster(struct genl_info *info)
 		return cluster;
 	mutex_unlock(&cluster->lock);
 	vcs_cluster_put(cluster);
-	return ERR_PTR(nodelist_error(info, err));
+	return ERR_PTR(report_nodelist_error(info, err));
 }
 
-static void unlock_cluster(struct vcs_cluster *cluster)
+static void cluster_unlock_and_put(struct vcs_cluster *cluster)
 {
 	mutex_unlock(&cluster->lock);
 	vcs_cluster_put(cluster);
@@ -179,12 +179,12 @@ static int nodelist_reply(struct genl_info *info, const struct vcs_nodelist *nod
 
 static int nodelist_get(struct genl_info *info, struct vcs_nodelist *nodelist)
 {
-	struct vcs_cluster *cluster = lock_cluster(info);
+	struct vcs_cluster *cluster = cluster_get_and_lock(info);
 
 	if (IS_ERR(cluster))
 		return PTR_ERR(cluster);
 	cluster->provider->ops->get_nodelist(cluster, nodelist);
-	unlock_cluster(cluster);
+	cluster_unlock_and_put(cluster);
 	return nodelist_reply(info, nodelist);
 }
 
@@ -214,8 +214,8 @@ static int nodelist_from_attrs(struct genl_info *info, struct vcs_nodelist *node
  * Returns true if @nodelist turns a node with a pending fence into a tombstone. The fence could
  * then be lost, because tombstones are not fenced when the cluster next forms (T3).
  */
-static bool drops_pending_fence_locked(struct vcs_cluster *cluster,
-				       const struct vcs_nodelist *nodelist)
+static bool would_lose_pending_fence_locked(struct vcs_cluster *cluster,
+					    const struct vcs_nodelist *nodelist)
 {
 	const struct vcs_nodelist_entry *node;
 
@@ -235,18 +235,18 @@ static int nodelist_set(struct genl_info *info, struct vcs_nodelist *nodelist)
 	err = nodelist_from_attrs(info, nodelist);
 	if (err)
 		return err;
-	cluster = lock_cluster(info);
+	cluster = cluster_get_and_lock(info);
 	if (IS_ERR(cluster))
 		return PTR_ERR(cluster);
-	if (!force && drops_pending_fence_locked(cluster, nodelist))
+	if (!force && would_lose_pending_fence_locked(cluster, nodelist))
 		err = -EAGAIN;
 	else
 		err = cluster->provider->ops->set_nodelist(cluster, nodelist, force);
 	if (force && !err)
 		vcs_log(cluster, VCS_LOG_QUORUM, 0, 0,
 			"forced nodelist change: an administrator confirmed that the removed nodes are powered off");
-	unlock_cluster(cluster);
-	return nodelist_error(info, err);
+	cluster_unlock_and_put(cluster);
+	return report_nodelist_error(info, err);
 }
 
 /* Calls @fn with a zeroed nodelist on the heap, and wipes it afterwards because it holds keys. */
@@ -282,10 +282,10 @@ int vcs_nl_nodelist_stored_doit(struct sk_buff *skb, struct genl_info *info)
 	err = vcs_nl_require(info->attrs, info->extack, VCS_A_CONFIG_VERSION);
 	if (err)
 		return err;
-	cluster = lock_cluster(info);
+	cluster = cluster_get_and_lock(info);
 	if (IS_ERR(cluster))
 		return PTR_ERR(cluster);
 	err = cluster->provider->ops->nodelist_stored(cluster, nla_get_u64(version));
-	unlock_cluster(cluster);
-	return nodelist_error(info, err);
+	cluster_unlock_and_put(cluster);
+	return report_nodelist_error(info, err);
 }

@@ -85,7 +85,7 @@ struct event {
 	int err;	/* first error while adding attributes */
 };
 
-static void events_lost(struct vcs_net *vn, u64 nr)
+static void skip_event_seq(struct vcs_net *vn, u64 nr)
 {
 	mutex_lock(&vn->event_lock);
 	vn->event_seq += nr;
@@ -131,20 +131,20 @@ static bool event_begin(struct event *event, struct vcs_cluster *cluster,
 	event->vn = vcs_net(event->net);
 	event->skb = genlmsg_new(GENLMSG_DEFAULT_SIZE, EVENT_GFP);
 	if (!event->skb) {
-		events_lost(event->vn, 1);
+		skip_event_seq(event->vn, 1);
 		return false;
 	}
 	event->err = event_put_header(event, cluster, kind, time_ns);
 	return true;
 }
 
-static void event_end(struct event *event)
+static void event_send(struct event *event)
 {
 	u64 seq;
 
 	if (event->err) {
 		nlmsg_free(event->skb);
-		events_lost(event->vn, 1);
+		skip_event_seq(event->vn, 1);
 		return;
 	}
 	genlmsg_end(event->skb, event->hdr);
@@ -156,25 +156,25 @@ static void event_end(struct event *event)
 	mutex_unlock(&event->vn->event_lock);
 }
 
-static void event_string(struct event *event, enum vcs_attr type, const char *text)
+static void event_put_string(struct event *event, enum vcs_attr type, const char *text)
 {
 	if (!event->err && text)
 		event->err = nla_put_string(event->skb, type, text);
 }
 
-static void event_u32(struct event *event, enum vcs_attr type, u32 value)
+static void event_put_u32(struct event *event, enum vcs_attr type, u32 value)
 {
 	if (!event->err)
 		event->err = nla_put_u32(event->skb, type, value);
 }
 
-static void event_u64(struct event *event, enum vcs_attr type, u64 value)
+static void event_put_u64(struct event *event, enum vcs_attr type, u64 value)
 {
 	if (!event->err)
 		event->err = vcs_nl_put_u64(event->skb, type, value);
 }
 
-static void event_s32(struct event *event, enum vcs_attr type, s32 value)
+static void event_put_s32(struct event *event, enum vcs_attr type, s32 value)
 {
 	if (!event->err)
 		event->err = nla_put_s32(event->skb, type, value);
@@ -185,13 +185,13 @@ static void event_put_payload(struct event *event, const struct vcs_queued_event
 {
 	switch (ev->kind) {
 	case VCS_EVENT_CLUSTER_STATE:
-		event_u32(event, VCS_A_STATE, ev->state);
-		event_s32(event, VCS_A_ERROR, ev->error);
-		event_string(event, VCS_A_REASON, ev->text);
+		event_put_u32(event, VCS_A_STATE, ev->state);
+		event_put_s32(event, VCS_A_ERROR, ev->error);
+		event_put_string(event, VCS_A_REASON, ev->text);
 		break;
 	case VCS_EVENT_VIEW:
-		event_u64(event, VCS_A_GENERATION, ev->generation);
-		event_u32(event, VCS_A_NR_MEMBERS, ev->nr_members);
+		event_put_u64(event, VCS_A_GENERATION, ev->generation);
+		event_put_u32(event, VCS_A_NR_MEMBERS, ev->nr_members);
 		if (!event->err)
 			event->err = nla_put(event->skb, VCS_A_UUID,
 					     VCS_UUID_LEN,
@@ -200,33 +200,33 @@ static void event_put_payload(struct event *event, const struct vcs_queued_event
 	case VCS_EVENT_QUORUM:
 		if (!event->err)
 			event->err = nla_put_u8(event->skb, VCS_A_QUORATE, ev->quorate);
-		event_string(event, VCS_A_QUORUM_REASON, ev->text);
+		event_put_string(event, VCS_A_QUORUM_REASON, ev->text);
 		break;
 	case VCS_EVENT_NODE_JOINED:
 	case VCS_EVENT_NODE_LEFT:
 	case VCS_EVENT_NODE_FAILED:
-		event_u32(event, VCS_A_NODEID, ev->nodeid);
-		event_u64(event, VCS_A_INCARNATION, ev->incarnation);
-		event_string(event, VCS_A_REASON, ev->text);
+		event_put_u32(event, VCS_A_NODEID, ev->nodeid);
+		event_put_u64(event, VCS_A_INCARNATION, ev->incarnation);
+		event_put_string(event, VCS_A_REASON, ev->text);
 		break;
 	case VCS_EVENT_SUSPECT:
-		event_u32(event, VCS_A_NODEID, ev->nodeid);
-		event_u32(event, VCS_A_NODE_STATE, ev->node_state);
-		event_string(event, VCS_A_TEXT, ev->text);
+		event_put_u32(event, VCS_A_NODEID, ev->nodeid);
+		event_put_u32(event, VCS_A_NODE_STATE, ev->node_state);
+		event_put_string(event, VCS_A_TEXT, ev->text);
 		break;
 	case VCS_EVENT_FENCE:
-		event_u32(event, VCS_A_NODEID, ev->nodeid);
-		event_u64(event, VCS_A_INCARNATION, ev->incarnation);
-		event_u32(event, VCS_A_FENCE_STATE, ev->fence_state);
-		event_u32(event, VCS_A_ACTOR, ev->actor);
-		event_string(event, VCS_A_TEXT, ev->text);
+		event_put_u32(event, VCS_A_NODEID, ev->nodeid);
+		event_put_u64(event, VCS_A_INCARNATION, ev->incarnation);
+		event_put_u32(event, VCS_A_FENCE_STATE, ev->fence_state);
+		event_put_u32(event, VCS_A_ACTOR, ev->actor);
+		event_put_string(event, VCS_A_TEXT, ev->text);
 		break;
 	case VCS_EVENT_LISTENER:
-		event_string(event, VCS_A_LISTENER, ev->listener);
-		event_u32(event, VCS_A_LEVEL, ev->level);
-		event_u32(event, VCS_A_PHASE, ev->phase);
-		event_u64(event, VCS_A_RECOVERY_SEQ, ev->recovery_seq);
-		event_string(event, VCS_A_WAITING_FOR, ev->text);
+		event_put_string(event, VCS_A_LISTENER, ev->listener);
+		event_put_u32(event, VCS_A_LEVEL, ev->level);
+		event_put_u32(event, VCS_A_PHASE, ev->phase);
+		event_put_u64(event, VCS_A_RECOVERY_SEQ, ev->recovery_seq);
+		event_put_string(event, VCS_A_WAITING_FOR, ev->text);
 		break;
 	case VCS_EVENT_LOG:
 		break;
@@ -242,13 +242,13 @@ static unsigned long send_queued_events(struct vcs_cluster *cluster)
 
 	while (vcs_event_dequeue(cluster, &ev, &lost)) {
 		if (lost && events_have_subscribers(cluster))
-			events_lost(vcs_net(read_pnet(&cluster->net)), lost);
+			skip_event_seq(vcs_net(read_pnet(&cluster->net)), lost);
 		/* The lost events may have been of any kind. */
 		kinds |= lost ? ~0UL : BIT(ev.kind);
 		if (!event_begin(&event, cluster, ev.kind, ev.time_ns))
 			continue;
 		event_put_payload(&event, &ev);
-		event_end(&event);
+		event_send(&event);
 	}
 	return kinds;
 }
@@ -259,13 +259,13 @@ static void send_log_entry(struct vcs_cluster *cluster, const struct vcs_log_ent
 
 	if (!event_begin(&event, cluster, VCS_EVENT_LOG, entry->time_ns))
 		return;
-	event_u64(&event, VCS_A_LOG_SEQ, entry->seq);
-	event_u32(&event, VCS_A_LOG_CODE, entry->code);
-	event_u32(&event, VCS_A_NODEID, entry->nodeid);
-	event_u64(&event, VCS_A_INCARNATION, entry->incarnation);
-	event_u64(&event, VCS_A_GENERATION, entry->generation);
-	event_string(&event, VCS_A_TEXT, entry->text);
-	event_end(&event);
+	event_put_u64(&event, VCS_A_LOG_SEQ, entry->seq);
+	event_put_u32(&event, VCS_A_LOG_CODE, entry->code);
+	event_put_u32(&event, VCS_A_NODEID, entry->nodeid);
+	event_put_u64(&event, VCS_A_INCARNATION, entry->incarnation);
+	event_put_u64(&event, VCS_A_GENERATION, entry->generation);
+	event_put_string(&event, VCS_A_TEXT, entry->text);
+	event_send(&event);
 }
 
 static void send_new_log_entries(struct vcs_cluster *cluster)
@@ -276,7 +276,7 @@ static void send_new_log_entries(struct vcs_cluster *cluster)
 	while (vcs_log_read(cluster, *sent + 1, &entry)) {
 		/* Report a gap if the preceding entries were overwritten before being sent. */
 		if (entry.seq != *sent + 1 && events_have_subscribers(cluster))
-			events_lost(vcs_net(read_pnet(&cluster->net)), 1);
+			skip_event_seq(vcs_net(read_pnet(&cluster->net)), 1);
 		send_log_entry(cluster, &entry);
 		log_entry_print(cluster, &entry);
 		*sent = entry.seq;
@@ -318,7 +318,7 @@ static void vcs_nl_fence_cancelled(struct net *net, const char *cluster, u64 req
 	fence_multicast(net, VCS_CMD_FENCE_CANCELLED, cluster, request, nodeid);
 }
 
-static bool vcs_nl_fence_has_daemon(struct net *net)
+static bool vcs_nl_has_fence_daemon(struct net *net)
 {
 	return genl_has_listeners(&vcs_genl_family, net, VCS_NL_GROUP_FENCE) > 0;
 }
@@ -419,7 +419,7 @@ static const struct vcs_admin_ops admin_ops = {
 	.providers_changed = vcs_sysfs_providers_changed,
 	.fence_ready = vcs_nl_fence_ready,
 	.fence_cancelled = vcs_nl_fence_cancelled,
-	.fence_has_daemon = vcs_nl_fence_has_daemon,
+	.fence_has_daemon = vcs_nl_has_fence_daemon,
 	.listener_ready = vcs_nl_listener_ready,
 };
 

@@ -88,7 +88,7 @@ static ssize_t row_dir_show(struct kobject *kobj, struct attribute *attr, char *
 
 	/* kobject_del() waits for this reader, so reclaim must not enter a blocked filesystem. */
 	noio = memalloc_noio_save();
-	rows = vcs_listing_rows(item->listing, item->cluster, &nr);
+	rows = vcs_listing_snapshot(item->listing, item->cluster, &nr);
 	memalloc_noio_restore(noio);
 	if (!rows)
 		return -ENOMEM;
@@ -136,7 +136,7 @@ static void row_dir_add(struct listing_dir *dir, const char *name)
 		list_add_tail(&item->node, &dir->items);
 }
 
-static void row_dir_mark_or_add(struct listing_dir *dir, const void *row)
+static void row_dir_ensure_present(struct listing_dir *dir, const void *row)
 {
 	char name[VCS_ROW_NAME_SIZE];
 	struct row_dir *item;
@@ -158,7 +158,7 @@ static void listing_dir_update(struct listing_dir *dir, const void *row, u32 nr)
 	list_for_each_entry(item, &dir->items, node)
 		item->present = false;
 	for (; nr--; row += dir->listing->row_size)
-		row_dir_mark_or_add(dir, row);
+		row_dir_ensure_present(dir, row);
 	list_for_each_entry_safe(item, next, &dir->items, node) {
 		if (item->present)
 			continue;
@@ -175,7 +175,7 @@ static void listing_dir_sync(struct listing_dir *dir)
 
 	if (!dir->kobj)
 		return;
-	rows = vcs_listing_rows(dir->listing, dir->cluster, &nr);
+	rows = vcs_listing_snapshot(dir->listing, dir->cluster, &nr);
 	if (rows)
 		listing_dir_update(dir, rows, nr);
 	kvfree(rows);
@@ -199,23 +199,23 @@ static DEFINE_MUTEX(nets_lock);
 static LIST_HEAD(nets);
 static struct kset *root;		/* /sys/cluster; created before any namespace is added */
 
-static void net_release(struct kobject *kobj)
+static void providers_dir_release(struct kobject *kobj)
 {
 	kfree(container_of(kobj, struct vcs_sysfs_net, kobj));
 }
 
-static vcs_kobj_ns_ptr net_namespace(vcs_kobj_const struct kobject *kobj)
+static vcs_kobj_ns_ptr providers_dir_namespace(vcs_kobj_const struct kobject *kobj)
 {
 	return vcs_kobj_ns(container_of(kobj, struct vcs_sysfs_net, kobj)->net);
 }
 
 static const struct kobj_type net_type = {
 	.sysfs_ops = &kobj_sysfs_ops,
-	.release = net_release,
-	.namespace = net_namespace,
+	.release = providers_dir_release,
+	.namespace = providers_dir_namespace,
 };
 
-static void providers_sync(struct work_struct *work)
+static void providers_dirs_sync(struct work_struct *work)
 {
 	unsigned int noio = memalloc_noio_save();
 	struct vcs_sysfs_net *sn;
@@ -227,7 +227,7 @@ static void providers_sync(struct work_struct *work)
 	memalloc_noio_restore(noio);
 }
 
-static DECLARE_WORK(providers_work, providers_sync);
+static DECLARE_WORK(providers_work, providers_dirs_sync);
 
 void vcs_sysfs_providers_changed(void)
 {

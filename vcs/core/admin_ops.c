@@ -29,7 +29,7 @@ void vcs_event_fence_cancelled(struct net *net, const char *cluster,
 	admin_ops->fence_cancelled(net, cluster, request, nodeid);
 }
 
-bool vcs_event_fence_has_daemon(struct net *net)
+bool vcs_has_fence_daemon(struct net *net)
 {
 	return admin_ops->fence_has_daemon(net);
 }

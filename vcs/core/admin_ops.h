@@ -53,6 +53,6 @@ void vcs_event_fence_cancelled(struct net *net, const char *cluster,
 int vcs_event_listener_ready(struct net *net, u32 port, const char *cluster,
 			     const char *listener);
 /* Returns true if a fence daemon in @net is subscribed to requests. Any context. */
-bool vcs_event_fence_has_daemon(struct net *net);
+bool vcs_has_fence_daemon(struct net *net);
 
 #endif /* _VCS_ADMIN_OPS_H */

@@ -21,7 +21,7 @@ struct vcs_net *vcs_net(struct net *net)
 }
 EXPORT_SYMBOL_IF_KUNIT(vcs_net);
 
-bool vcs_name_valid(const char *name)
+bool vcs_name_is_valid(const char *name)
 {
 	static const char valid_chars[] =
 		"ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789._-";
@@ -33,7 +33,7 @@ bool vcs_name_valid(const char *name)
 
 int vcs_check_name(const char *name)
 {
-	return vcs_name_valid(name) && !vcs_cluster_name_reserved(name) ? 0 : -EINVAL;
+	return vcs_name_is_valid(name) && !vcs_cluster_name_is_reserved(name) ? 0 : -EINVAL;
 }
 EXPORT_SYMBOL_GPL(vcs_check_name);
 

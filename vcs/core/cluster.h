@@ -163,7 +163,7 @@ struct vcs_cluster *vcs_cluster_alloc(struct net *net, const char *name,
 				      const char *provider);
 struct vcs_cluster *vcs_cluster_hold(struct vcs_cluster *cluster);
 struct vcs_cluster *vcs_cluster_find_locked(struct vcs_net *vn, const char *name);
-bool vcs_name_valid(const char *name);
+bool vcs_name_is_valid(const char *name);
 
 /* The directory in /sys/cluster that is not a cluster. */
 #define VCS_PROVIDERS_DIR	"providers"
@@ -173,7 +173,7 @@ static inline bool vcs_name_is_dot_or_dotdot(const char *name)
 	return !strcmp(name, ".") || !strcmp(name, "..");
 }
 
-static inline bool vcs_cluster_name_reserved(const char *name)
+static inline bool vcs_cluster_name_is_reserved(const char *name)
 {
 	return vcs_name_is_dot_or_dotdot(name) || !strcmp(name, VCS_PROVIDERS_DIR);
 }

@@ -60,7 +60,7 @@ static void notify_schedule(struct vcs_cluster *cluster, enum vcs_pending what,
 		vcs_cluster_put(cluster);
 }
 
-void vcs_event_log(struct vcs_cluster *cluster)
+void vcs_schedule_log_notify(struct vcs_cluster *cluster)
 {
 	notify_schedule(cluster, VCS_PENDING_LOG, NULL);
 }
@@ -109,7 +109,7 @@ static void event_enqueue(struct vcs_cluster *cluster, struct vcs_queued_event *
 	notify_schedule(cluster, VCS_PENDING_EVENTS, ev);
 }
 
-void vcs_event_state(struct vcs_cluster *cluster)
+void vcs_event_post_state(struct vcs_cluster *cluster)
 {
 	struct vcs_queued_event ev = {
 		.kind = VCS_EVENT_CLUSTER_STATE,
@@ -120,7 +120,7 @@ void vcs_event_state(struct vcs_cluster *cluster)
 	event_enqueue(cluster, &ev, cluster->state_reason);
 }
 
-void vcs_event_view(struct vcs_cluster *cluster, const struct vcs_view *view)
+void vcs_event_post_view(struct vcs_cluster *cluster, const struct vcs_view *view)
 {
 	struct vcs_queued_event ev = {
 		.kind = VCS_EVENT_VIEW,
@@ -133,7 +133,7 @@ void vcs_event_view(struct vcs_cluster *cluster, const struct vcs_view *view)
 	event_enqueue(cluster, &ev, NULL);
 }
 
-void vcs_event_quorum(struct vcs_cluster *cluster, const char *reason)
+void vcs_event_post_quorum(struct vcs_cluster *cluster, const char *reason)
 {
 	struct vcs_queued_event ev = {
 		.kind = VCS_EVENT_QUORUM,
@@ -157,8 +157,8 @@ static const char *member_event_name(enum vcs_event_kind kind)
 	}
 }
 
-void vcs_event_member(struct vcs_cluster *cluster, enum vcs_event_kind kind,
-		      u32 nodeid, u64 incarnation, const char *reason)
+void vcs_event_post_member(struct vcs_cluster *cluster, enum vcs_event_kind kind,
+			   u32 nodeid, u64 incarnation, const char *reason)
 {
 	struct vcs_queued_event ev = {
 		.kind = kind,
@@ -171,8 +171,8 @@ void vcs_event_member(struct vcs_cluster *cluster, enum vcs_event_kind kind,
 	event_enqueue(cluster, &ev, reason);
 }
 
-void vcs_event_suspect(struct vcs_cluster *cluster, u32 nodeid,
-		       u64 incarnation, bool suspect, const char *reason)
+void vcs_event_post_suspect(struct vcs_cluster *cluster, u32 nodeid,
+			    u64 incarnation, bool suspect, const char *reason)
 {
 	struct vcs_queued_event ev = {
 		.kind = VCS_EVENT_SUSPECT,
@@ -185,8 +185,8 @@ void vcs_event_suspect(struct vcs_cluster *cluster, u32 nodeid,
 	event_enqueue(cluster, &ev, reason);
 }
 
-void vcs_event_fence(struct vcs_cluster *cluster, u32 nodeid, u64 incarnation,
-		     enum vcs_fence_state fence, u32 actor, const char *text)
+void vcs_event_post_fence(struct vcs_cluster *cluster, u32 nodeid, u64 incarnation,
+			  enum vcs_fence_state fence, u32 actor, const char *text)
 {
 	struct vcs_queued_event ev = {
 		.kind = VCS_EVENT_FENCE,
@@ -201,9 +201,9 @@ void vcs_event_fence(struct vcs_cluster *cluster, u32 nodeid, u64 incarnation,
 	event_enqueue(cluster, &ev, text);
 }
 
-void vcs_event_listener(struct vcs_cluster *cluster, const char *name,
-			enum vcs_level level, enum vcs_phase phase,
-			u64 recovery_seq, const char *waiting_for)
+void vcs_event_post_listener(struct vcs_cluster *cluster, const char *name,
+			     enum vcs_level level, enum vcs_phase phase,
+			     u64 recovery_seq, const char *waiting_for)
 {
 	struct vcs_queued_event ev = {
 		.kind = VCS_EVENT_LISTENER,

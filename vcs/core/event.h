@@ -43,22 +43,22 @@ struct vcs_queued_event {
 };
 
 /* These functions post an event. The caller holds cluster.lock. */
-void vcs_event_state(struct vcs_cluster *cluster);
-void vcs_event_view(struct vcs_cluster *cluster, const struct vcs_view *view);
-void vcs_event_quorum(struct vcs_cluster *cluster, const char *reason);
+void vcs_event_post_state(struct vcs_cluster *cluster);
+void vcs_event_post_view(struct vcs_cluster *cluster, const struct vcs_view *view);
+void vcs_event_post_quorum(struct vcs_cluster *cluster, const char *reason);
 /* Posts a membership event; @kind is one of VCS_EVENT_NODE_*. */
-void vcs_event_member(struct vcs_cluster *cluster, enum vcs_event_kind kind,
-		      u32 nodeid, u64 incarnation, const char *reason);
-void vcs_event_suspect(struct vcs_cluster *cluster, u32 nodeid,
-		       u64 incarnation, bool suspect, const char *reason);
-void vcs_event_fence(struct vcs_cluster *cluster, u32 nodeid, u64 incarnation,
-		     enum vcs_fence_state fence, u32 actor, const char *text);
-void vcs_event_listener(struct vcs_cluster *cluster, const char *name,
-			enum vcs_level level, enum vcs_phase phase,
-			u64 recovery_seq, const char *waiting_for);
+void vcs_event_post_member(struct vcs_cluster *cluster, enum vcs_event_kind kind,
+			   u32 nodeid, u64 incarnation, const char *reason);
+void vcs_event_post_suspect(struct vcs_cluster *cluster, u32 nodeid,
+			    u64 incarnation, bool suspect, const char *reason);
+void vcs_event_post_fence(struct vcs_cluster *cluster, u32 nodeid, u64 incarnation,
+			  enum vcs_fence_state fence, u32 actor, const char *text);
+void vcs_event_post_listener(struct vcs_cluster *cluster, const char *name,
+			     enum vcs_level level, enum vcs_phase phase,
+			     u64 recovery_seq, const char *waiting_for);
 
 /* Schedules sending of new log entries. Any context; the caller holds a cluster reference. */
-void vcs_event_log(struct vcs_cluster *cluster);
+void vcs_schedule_log_notify(struct vcs_cluster *cluster);
 /*
  * Schedules an update of the sysfs directories. Any context; the caller holds a cluster reference.
  */

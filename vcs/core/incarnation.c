@@ -44,7 +44,7 @@ void vcs_load_id_generate(void)
 	spin_unlock(&incarnations_lock);
 }
 
-static struct node_history *history_get_locked(const struct vcs_cluster *cluster)
+static struct node_history *history_find_or_add_locked(const struct vcs_cluster *cluster)
 {
 	struct node_history *p;
 
@@ -61,17 +61,17 @@ static struct node_history *history_get_locked(const struct vcs_cluster *cluster
 
 static void history_record_locked(struct vcs_cluster *cluster)
 {
-	struct node_history *p = history_get_locked(cluster);
+	struct node_history *p = history_find_or_add_locked(cluster);
 
 	cluster->local.prev_incarnations[0] = p->last_member;
 	cluster->local.prev_incarnations[1] = p->last;
 	p->last = cluster->incarnation;
 }
 
-void vcs_incarnation_joined(struct vcs_cluster *cluster)
+void vcs_incarnation_mark_joined(struct vcs_cluster *cluster)
 {
 	spin_lock(&incarnations_lock);
-	history_get_locked(cluster)->last_member = cluster->incarnation;
+	history_find_or_add_locked(cluster)->last_member = cluster->incarnation;
 	cluster->local.joined = true;
 	spin_unlock(&incarnations_lock);
 }
@@ -99,7 +99,7 @@ static bool other_incarnation_has_io_locked(const struct vcs_cluster *cluster)
 	return false;
 }
 
-static void supersede_others_locked(const struct vcs_cluster *cluster)
+static void mark_others_superseded_locked(const struct vcs_cluster *cluster)
 {
 	struct vcs_cluster *other;
 
@@ -117,7 +117,7 @@ int vcs_set_local_node(struct vcs_cluster *cluster, u32 nodeid)
 	if (other_incarnation_has_io_locked(cluster)) {
 		err = -EBUSY;
 	} else {
-		supersede_others_locked(cluster);
+		mark_others_superseded_locked(cluster);
 		history_record_locked(cluster);
 		list_move(&cluster->local.node, &incarnations);
 	}
@@ -151,7 +151,7 @@ void vcs_incarnation_mark_unsafe(struct vcs_cluster *cluster)
 	struct node_history *p;
 
 	spin_lock(&incarnations_lock);
-	p = history_get_locked(cluster);
+	p = history_find_or_add_locked(cluster);
 	p->last_member = 0;
 	p->last = 0;
 	spin_unlock(&incarnations_lock);

@@ -27,7 +27,7 @@ void vcs_incarnation_io_end(struct vcs_cluster *cluster);
 /* Prevents the next incarnation from claiming that this one ended, as writes may be in flight. */
 void vcs_incarnation_mark_unsafe(struct vcs_cluster *cluster);
 /* Records that this incarnation became a member, for the join information of the next one. */
-void vcs_incarnation_joined(struct vcs_cluster *cluster);
+void vcs_incarnation_mark_joined(struct vcs_cluster *cluster);
 void vcs_incarnation_del(struct vcs_cluster *cluster);
 
 #endif /* _VCS_INCARNATION_H */

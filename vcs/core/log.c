@@ -42,7 +42,7 @@ void vcs_log(struct vcs_cluster *cluster, enum vcs_log_code code, u32 nodeid,
 
 	vcs_log_add(cluster, &entry);
 	trace_vcs_log_line(cluster->name, &entry);
-	vcs_event_log(cluster);
+	vcs_schedule_log_notify(cluster);
 }
 EXPORT_SYMBOL_GPL(vcs_log);
 

@@ -42,7 +42,7 @@ static int parse_seconds(const char *value, u32 *ms)
 	return 0;
 }
 
-static int parse_methods(struct vcs_options *options, const char *value)
+static int parse_fence_methods(struct vcs_options *options, const char *value)
 {
 	char *method;
 	size_t len;
@@ -56,7 +56,7 @@ static int parse_methods(struct vcs_options *options, const char *value)
 			return -EINVAL;
 		method = options->methods[options->nr_methods];
 		strscpy(method, value, len + 1);
-		if (!vcs_plugin_name_valid(method))
+		if (!vcs_plugin_name_is_valid(method))
 			return -EINVAL;
 		for (i = 0; i < options->nr_methods; i++)
 			if (!strcmp(options->methods[i], method))
@@ -124,7 +124,7 @@ static const struct option {
 	int (*parse)(struct vcs_options *options, const char *value);
 } core_options[] = {
 	{ "on_eviction=",	parse_on_eviction },
-	{ "fence=",		parse_methods },
+	{ "fence=",		parse_fence_methods },
 	{ "fence_timeout=",	parse_fence_timeout },
 	{ "disks=",		parse_disks },
 	{ "unfence_agent=",	parse_unfence_agent },

@@ -97,7 +97,7 @@ static struct vcs_registration *registry_get_or_load(const struct registry *regi
 {
 	struct vcs_registration *r = registry_get(registry, name);
 
-	if (!r && load && vcs_plugin_name_valid(name)) {
+	if (!r && load && vcs_plugin_name_is_valid(name)) {
 		request_module("%s%s", registry->alias_prefix, name);
 		r = registry_get(registry, name);
 	}
@@ -121,7 +121,7 @@ static int provider_check(const struct vcs_provider *provider)
 	const struct vcs_provider_ops *ops = provider->ops;
 
 	if (provider->api != VCS_PROVIDER_API ||
-	    provider->size != sizeof(*ops) || !vcs_plugin_name_valid(provider->name))
+	    provider->size != sizeof(*ops) || !vcs_plugin_name_is_valid(provider->name))
 		return -EINVAL;
 	if (!ops || !ops->join || !ops->leave)
 		return -EINVAL;
@@ -157,13 +157,13 @@ void vcs_unregister_provider(struct vcs_provider *provider)
 }
 EXPORT_SYMBOL_GPL(vcs_unregister_provider);
 
-struct vcs_provider *vcs_provider_find(const char *name, bool load)
+struct vcs_provider *vcs_provider_get(const char *name, bool load)
 {
 	struct vcs_registration *r = registry_get_or_load(&providers, name, load);
 
 	return r ? container_of(r, struct vcs_provider, registration) : NULL;
 }
-EXPORT_SYMBOL_IF_KUNIT(vcs_provider_find);
+EXPORT_SYMBOL_IF_KUNIT(vcs_provider_get);
 
 void vcs_provider_put(struct vcs_provider *provider)
 {
@@ -192,7 +192,7 @@ EXPORT_SYMBOL_IF_KUNIT(vcs_provider_for_each);
 int vcs_register_fence_method(struct vcs_fence_method *method)
 {
 	if (method->api != VCS_PROVIDER_API || method->size != sizeof(*method) ||
-	    !vcs_plugin_name_valid(method->name) || !method->begin || !method->cancel ||
+	    !vcs_plugin_name_is_valid(method->name) || !method->begin || !method->cancel ||
 	    (method->unfence && !method->unfence_end))
 		return -EINVAL;
 	return registry_add(&methods, &method->registration, method->name, method->owner);
@@ -205,13 +205,13 @@ void vcs_unregister_fence_method(struct vcs_fence_method *method)
 }
 EXPORT_SYMBOL_GPL(vcs_unregister_fence_method);
 
-struct vcs_fence_method *vcs_fence_method_find(const char *name, bool load)
+struct vcs_fence_method *vcs_fence_method_get(const char *name, bool load)
 {
 	struct vcs_registration *r = registry_get_or_load(&methods, name, load);
 
 	return r ? container_of(r, struct vcs_fence_method, registration) : NULL;
 }
-EXPORT_SYMBOL_IF_KUNIT(vcs_fence_method_find);
+EXPORT_SYMBOL_IF_KUNIT(vcs_fence_method_get);
 
 void vcs_fence_method_put(struct vcs_fence_method *method)
 {

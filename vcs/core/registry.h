@@ -7,7 +7,7 @@
 #include <linux/vcs_provider.h>
 
 /* Returns true if @name is valid for a provider or fence method, and thus as a module alias. */
-static inline bool vcs_plugin_name_valid(const char *name)
+static inline bool vcs_plugin_name_is_valid(const char *name)
 {
 	size_t len = name ? strnlen(name, VCS_NAME_MAX + 1) : 0;
 
@@ -20,9 +20,9 @@ static inline bool vcs_plugin_name_valid(const char *name)
  * they may call request_module(), which is allowed only from a work item; see
  * Documentation/provider.rst.
  */
-struct vcs_provider *vcs_provider_find(const char *name, bool load);
+struct vcs_provider *vcs_provider_get(const char *name, bool load);
 void vcs_provider_put(struct vcs_provider *provider);
-struct vcs_fence_method *vcs_fence_method_find(const char *name, bool load);
+struct vcs_fence_method *vcs_fence_method_get(const char *name, bool load);
 void vcs_fence_method_put(struct vcs_fence_method *method);
 
 /* Calls @fn for each provider, under the registry lock, until @fn returns nonzero. */

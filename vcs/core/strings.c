@@ -47,14 +47,14 @@ const char *vcs_level_str(enum vcs_level level)
 	return ENUM_NAME(names, level);
 }
 
-const char *vcs_leave_str(enum vcs_leave_reason reason)
+const char *vcs_leave_reason_str(enum vcs_leave_reason reason)
 {
 	static const char *const names[] = { VCS_LEAVE_REASON_NAMES };
 
 	return ENUM_NAME(names, reason);
 }
 
-const char *vcs_leave_text(enum vcs_leave_reason reason)
+const char *vcs_leave_reason_text(enum vcs_leave_reason reason)
 {
 	switch (reason) {
 	case VCS_LEAVE_CLEAN:
@@ -72,7 +72,7 @@ const char *vcs_leave_text(enum vcs_leave_reason reason)
 	case VCS_LEAVE_WITHDRAWN:
 		return "withdrawn: stopped with state that needs recovery";
 	}
-	return vcs_leave_str(reason);
+	return vcs_leave_reason_str(reason);
 }
 
 const char *vcs_fence_state_str(enum vcs_fence_state state)

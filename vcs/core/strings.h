@@ -10,9 +10,9 @@ const char *vcs_node_state_str(enum vcs_node_state state);
 const char *vcs_unfence_state_str(enum vcs_unfence_state state);
 const char *vcs_phase_str(enum vcs_phase phase);
 const char *vcs_level_str(enum vcs_level level);
-const char *vcs_leave_str(enum vcs_leave_reason reason);
+const char *vcs_leave_reason_str(enum vcs_leave_reason reason);
 /* Returns a description of @reason for log messages. */
-const char *vcs_leave_text(enum vcs_leave_reason reason);
+const char *vcs_leave_reason_text(enum vcs_leave_reason reason);
 const char *vcs_fence_state_str(enum vcs_fence_state state);
 const char *vcs_fence_result_str(enum vcs_fence_result result);
 /* Returns a phrase that follows the name of the fence actor in a log message. */

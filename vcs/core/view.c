@@ -98,8 +98,8 @@ const struct vcs_member *vcs_view_member(const struct vcs_view *view, u32 nodeid
 }
 EXPORT_SYMBOL_GPL(vcs_view_member);
 
-const struct vcs_member *vcs_view_incarnation(const struct vcs_view *view,
-					      u64 incarnation)
+const struct vcs_member *vcs_view_find_incarnation(const struct vcs_view *view,
+						   u64 incarnation)
 {
 	const struct vcs_member *m;
 
@@ -192,9 +192,9 @@ static bool incarnation_is_duplicate(const struct vcs_view_update *update, u32 i
 }
 
 /* Checks that existing members keep their joined generation, and that joining members are new. */
-static int check_continuity(const struct vcs_view *old,
-			    const struct vcs_view_update *update,
-			    const char **reason)
+static int check_member_continuity(const struct vcs_view *old,
+				   const struct vcs_view_update *update,
+				   const char **reason)
 {
 	const struct vcs_member *m, *old_member;
 	u32 i;
@@ -215,7 +215,7 @@ static int check_continuity(const struct vcs_view *old,
 		if (m->joined_generation != update->generation)
 			return view_reject(reason, "new member has the wrong joined generation",
 					   -EPROTO);
-		if (vcs_view_incarnation(old, m->incarnation))
+		if (vcs_view_find_incarnation(old, m->incarnation))
 			return view_reject(reason, "incarnation changed its node ID",
 					   -EPROTO);
 	}
@@ -234,9 +234,9 @@ static bool departed_is_duplicate(const struct vcs_view_update *update, u32 inde
 	return false;
 }
 
-static int check_departed_one(const struct vcs_view *old,
-			      const struct vcs_view_update *update,
-			      const struct vcs_departed *d, const char **reason)
+static int check_departed_entry(const struct vcs_view *old,
+				const struct vcs_view_update *update,
+				const struct vcs_departed *d, const char **reason)
 {
 	const struct vcs_member *member;
 
@@ -261,9 +261,9 @@ static int check_departed_one(const struct vcs_view *old,
  * Checks that the departed list matches the difference between the two views. The comparison is
  * skipped for a node's first view, which carries the same list that the existing members received.
  */
-static int check_departed(const struct vcs_view *old,
-			  const struct vcs_view_update *update,
-			  const char **reason)
+static int check_departed_list(const struct vcs_view *old,
+			       const struct vcs_view_update *update,
+			       const char **reason)
 {
 	const struct vcs_member *m, *member;
 	u32 i, missing = 0;
@@ -272,7 +272,7 @@ static int check_departed(const struct vcs_view *old,
 	if (update->nr_departed > VCS_MEMBERS_MAX)
 		return view_reject(reason, "too many departed nodes", -EINVAL);
 	for (i = 0; i < update->nr_departed; i++) {
-		err = check_departed_one(old, update, &update->departed[i], reason);
+		err = check_departed_entry(old, update, &update->departed[i], reason);
 		if (err)
 			return err;
 		if (departed_is_duplicate(update, i))
@@ -292,7 +292,7 @@ static int check_departed(const struct vcs_view *old,
 }
 
 /* Checks that the fenced list is sorted and contains no member, since a member can do I/O. */
-static int check_fenced(const struct vcs_view_update *update, const char **reason)
+static int check_fenced_list(const struct vcs_view_update *update, const char **reason)
 {
 	u32 i, last = 0;
 
@@ -309,8 +309,8 @@ static int check_fenced(const struct vcs_view_update *update, const char **reaso
 	return 0;
 }
 
-static int check_order(const struct vcs_view *old,
-		       const struct vcs_view_update *update, const char **reason)
+static int check_successor(const struct vcs_view *old,
+			   const struct vcs_view_update *update, const char **reason)
 {
 	if (!old)
 		return 0;
@@ -324,9 +324,9 @@ static int check_order(const struct vcs_view *old,
 }
 
 /* Checks that the local node is in the view, with an unchanged node ID. */
-static int check_local(const struct vcs_view *old,
-		       const struct vcs_view_update *update, u64 incarnation,
-		       const char **reason)
+static int check_local_node(const struct vcs_view *old,
+			    const struct vcs_view_update *update, u64 incarnation,
+			    const char **reason)
 {
 	const struct vcs_member *old_member;
 	u32 i;
@@ -336,7 +336,7 @@ static int check_local(const struct vcs_view *old,
 			break;
 	if (i == update->nr_members)
 		return view_reject(reason, "local node missing", -EPROTO);
-	old_member = old ? vcs_view_incarnation(old, incarnation) : NULL;
+	old_member = old ? vcs_view_find_incarnation(old, incarnation) : NULL;
 	if (old_member && old_member->nodeid != update->members[i].nodeid)
 		return view_reject(reason, "local node ID changed", -EPROTO);
 	return 0;
@@ -350,20 +350,20 @@ int vcs_view_check(const struct vcs_view *old,
 
 	err = check_members(update, reason);
 	if (!err)
-		err = check_order(old, update, reason);
+		err = check_successor(old, update, reason);
 	if (!err)
-		err = check_local(old, update, incarnation, reason);
+		err = check_local_node(old, update, incarnation, reason);
 	if (!err)
-		err = check_continuity(old, update, reason);
+		err = check_member_continuity(old, update, reason);
 	if (!err)
-		err = check_departed(old, update, reason);
+		err = check_departed_list(old, update, reason);
 	if (!err)
-		err = check_fenced(update, reason);
+		err = check_fenced_list(update, reason);
 	return err;
 }
 EXPORT_SYMBOL_IF_KUNIT(vcs_view_check);
 
-int vcs_view_reserve(struct vcs_cluster *cluster, u32 nr_members)
+int vcs_view_prealloc_spare(struct vcs_cluster *cluster, u32 nr_members)
 {
 	u32 capacity = clamp(nr_members + nr_members / 4, SPARE_MEMBERS_MIN,
 			     VCS_MEMBERS_MAX);
@@ -416,7 +416,7 @@ struct vcs_view *vcs_view_replace_locked(struct vcs_cluster *cluster,
 {
 	const struct vcs_member *local;
 
-	local = vcs_view_incarnation(new, cluster->incarnation);
+	local = vcs_view_find_incarnation(new, cluster->incarnation);
 	WRITE_ONCE(cluster->local_nodeid, local->nodeid);
 	return rcu_replace_pointer(cluster->view, new, lockdep_is_held(&cluster->lock));
 }

@@ -20,8 +20,8 @@ int vcs_view_check(const struct vcs_view *old,
 		   const struct vcs_view_update *update, u64 incarnation,
 		   const char **reason);
 
-const struct vcs_member *vcs_view_incarnation(const struct vcs_view *view,
-					      u64 incarnation);
+const struct vcs_member *vcs_view_find_incarnation(const struct vcs_view *view,
+						   u64 incarnation);
 /* Returns true if this exact incarnation of @nodeid is a member. */
 bool vcs_view_has(const struct vcs_view *view, u32 nodeid, u64 incarnation);
 
@@ -46,7 +46,7 @@ bool vcs_view_is_current_locked(struct vcs_cluster *cluster,
  * Preallocates the spare view for @nr_members plus some headroom. Call without cluster.lock.
  * Returns 0, or -ENOMEM, in which case the old spare view is kept.
  */
-int vcs_view_reserve(struct vcs_cluster *cluster, u32 nr_members);
+int vcs_view_prealloc_spare(struct vcs_cluster *cluster, u32 nr_members);
 /* Fills *@fresh, or else the spare view, from @update. Returns NULL if neither is usable. */
 struct vcs_view *vcs_view_build_locked(struct vcs_cluster *cluster,
 				       const struct vcs_view_update *update,

@@ -78,10 +78,10 @@ static void fence_entry_notify_locked(struct vcs_cluster *cluster,
 	    entry->nodeid == cluster->local_nodeid &&
 	    entry->incarnation == cluster->incarnation)
 		cluster->self_evict_reason = "this node was fenced";
-	vcs_event_fence(cluster, entry->nodeid, entry->incarnation,
-			fence_entry_public_state(entry), entry->actor,
-			entry->state == VCS_FENCE_FENCED ? entry->method :
-							   entry->reason);
+	vcs_event_post_fence(cluster, entry->nodeid, entry->incarnation,
+			     fence_entry_public_state(entry), entry->actor,
+			     entry->state == VCS_FENCE_FENCED ? entry->method :
+								entry->reason);
 }
 
 static void fence_notify_changes_locked(struct vcs_cluster *cluster)
@@ -132,7 +132,7 @@ static void fence_add_departed_locked(struct vcs_cluster *cluster,
 		    !test_bit(d - update->departed, stateful))
 			continue;
 		fence_add_locked(cluster, d->nodeid, d->incarnation, order,
-				 vcs_leave_str(d->reason));
+				 vcs_leave_reason_str(d->reason));
 		if (d->reason == VCS_LEAVE_POWERED_OFF)
 			vcs_fence_list_complete(list, d->nodeid,
 						d->incarnation, "confirmed");

@@ -202,7 +202,7 @@ static bool job_begin_method(struct vcs_fence_job *job)
 	 * Do not load the module; the join already did. The disk that holds it may be blocked by
 	 * this very fence, and stopping the job must not have to wait for modprobe.
 	 */
-	method = vcs_fence_method_find(job->method_name, false);
+	method = vcs_fence_method_get(job->method_name, false);
 	if (!method) {
 		job_record_result(job, VCS_FENCE_UNKNOWN, "unknown fence method");
 		return false;
@@ -368,7 +368,7 @@ bool vcs_fence_methods_ready(struct vcs_cluster *cluster)
 	u32 i;
 
 	for (i = 0; i < options->nr_methods && !ready; i++) {
-		method = vcs_fence_method_find(options->methods[i], false);
+		method = vcs_fence_method_get(options->methods[i], false);
 		ready = !method || !method->ready || method->ready(cluster);
 		if (method)
 			vcs_fence_method_put(method);

@@ -127,10 +127,10 @@ static void prequorum_done_locked(struct vcs_fence_job *job)
 	vcs_log(cluster, VCS_LOG_FENCE_RESULT, job->nodeid, job->incarnation,
 		"this node %s: %s", vcs_fence_result_text(pq->reply),
 		job->text);
-	vcs_event_fence(cluster, job->nodeid, job->incarnation,
-			pq->reply == VCS_FENCE_SUCCESS ?
-			VCS_FENCE_FENCED : VCS_FENCE_PENDING,
-			cluster->local_nodeid, job->text);
+	vcs_event_post_fence(cluster, job->nodeid, job->incarnation,
+			     pq->reply == VCS_FENCE_SUCCESS ?
+			     VCS_FENCE_FENCED : VCS_FENCE_PENDING,
+			     cluster->local_nodeid, job->text);
 	vcs_sysfs_refresh(cluster);
 	if (pq->storage_only && prequorum_is_current(pq))
 		pq->reply = VCS_FENCE_SUCCESS;

@@ -52,7 +52,7 @@ static void unfence_start_method(struct vcs_cluster *cluster, u32 index)
 	struct vcs_unfence_method *um = &cluster->fences->unfencing.methods[index];
 	struct vcs_fence_method *method;
 
-	method = vcs_fence_method_find(cluster->options.methods[index], false);
+	method = vcs_fence_method_get(cluster->options.methods[index], false);
 	mutex_lock(&cluster->lock);
 	if (method && method->unfence) {
 		um->method = method;
@@ -150,7 +150,7 @@ void vcs_fence_method_info_locked(struct vcs_cluster *cluster, u32 index,
 {
 	const struct vcs_unfence_method *um = &cluster->fences->unfencing.methods[index];
 	const char *name = cluster->options.methods[index];
-	struct vcs_fence_method *method = vcs_fence_method_find(name, false);
+	struct vcs_fence_method *method = vcs_fence_method_get(name, false);
 
 	lockdep_assert_held(&cluster->lock);
 	strscpy(info->name, name, sizeof(info->name));

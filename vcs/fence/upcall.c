@@ -110,7 +110,7 @@ static int upcall_begin(struct vcs_fence_request *request)
 	u32 nodeid = request->nodeid;
 	struct upcall *upcall;
 
-	if (!vcs_event_fence_has_daemon(net))
+	if (!vcs_has_fence_daemon(net))
 		return -ESRCH;
 	upcall = mempool_alloc(pool, GFP_NOWAIT);
 	if (!upcall)
@@ -126,7 +126,7 @@ static int upcall_begin(struct vcs_fence_request *request)
 	/* The cluster remains valid until the request has completed or been cancelled. */
 	vcs_event_fence_ready(net, vcs_cluster_name(request->cluster), id, nodeid);
 	/* Check again, because the last daemon may have exited before the request was queued. */
-	if (!vcs_event_fence_has_daemon(net))
+	if (!vcs_has_fence_daemon(net))
 		upcall_fail_if_unclaimed(net, vcs_cluster_name(request->cluster), id);
 	return 0;
 }
@@ -169,7 +169,7 @@ static void upcall_cancel(struct vcs_fence_request *request)
 
 static bool upcall_ready(struct vcs_cluster *cluster)
 {
-	return vcs_event_fence_has_daemon(vcs_cluster_net(cluster));
+	return vcs_has_fence_daemon(vcs_cluster_net(cluster));
 }
 
 struct vcs_fence_method vcs_fence_upcall = {
@@ -342,7 +342,7 @@ void vcs_fence_upcall_release(struct net *net, u32 owner)
 		spin_unlock_bh(&upcalls_lock);
 		if (!found)
 			return;
-		if (vcs_event_fence_has_daemon(net))
+		if (vcs_has_fence_daemon(net))
 			vcs_event_fence_ready(net, cluster, id, nodeid);
 		else
 			upcall_fail_if_unclaimed(net, cluster, id);
@@ -355,7 +355,7 @@ void vcs_fence_upcall_fail_unclaimed(struct net *net)
 	u32 nodeid;
 	u64 id = 0;
 
-	while (!vcs_event_fence_has_daemon(net) &&
+	while (!vcs_has_fence_daemon(net) &&
 	       vcs_fence_upcall_next_unclaimed(net, id, cluster, &id, &nodeid))
 		upcall_fail_if_unclaimed(net, cluster, id);
 }

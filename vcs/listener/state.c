@@ -190,8 +190,8 @@ void vcs_listener_info_fill_locked(const struct vcs_listener_state *st,
 void vcs_listener_notify_locked(struct vcs_listener_state *st)
 {
 	if (st->cluster->state != VCS_CLUSTER_LEFT)
-		vcs_event_listener(st->cluster, st->name, st->level, st->phase,
-				   st->recovery_seq, listener_wait_cond(st));
+		vcs_event_post_listener(st->cluster, st->name, st->level, st->phase,
+					st->recovery_seq, listener_wait_cond(st));
 }
 
 void vcs_listener_release(struct vcs_listener_state *st)

@@ -73,7 +73,7 @@ static int provider_join(struct vcs_cluster *cluster, const struct vcs_join_args
 				"this provider does not accept a nodelist; join without one");
 		return -EOPNOTSUPP;
 	}
-	if (!vcs_has_agreed_msgs(cluster) && vcs_cluster_is_stateful(cluster)) {
+	if (!vcs_has_agreed_msgs(cluster) && vcs_has_stateful_listeners(cluster)) {
 		vcs_join_failed(cluster, -EOPNOTSUPP,
 				"a stateful listener is registered, but this provider does not support agreed messages");
 		return -EOPNOTSUPP;
@@ -90,7 +90,7 @@ static int provider_join(struct vcs_cluster *cluster, const struct vcs_join_args
  * Loads the configured fence methods and logs those that are missing, so that a misspelled name is
  * noticed before the first fence. This is not an error, because the module can be loaded later.
  */
-static void check_fence_methods(struct vcs_cluster *cluster)
+static void preload_fence_methods(struct vcs_cluster *cluster)
 {
 	const struct vcs_options *options = &cluster->options;
 	struct vcs_fence_method *method;
@@ -98,7 +98,7 @@ static void check_fence_methods(struct vcs_cluster *cluster)
 
 	vcs_sysfs_refresh(cluster);
 	for (i = 0; i < options->nr_methods; i++) {
-		method = vcs_fence_method_find(options->methods[i], cluster->may_load);
+		method = vcs_fence_method_get(options->methods[i], cluster->may_load);
 		vcs_fence_method_put(method);
 		if (method)
 			continue;
@@ -123,9 +123,9 @@ static void join_work(struct work_struct *work)
 	struct vcs_provider *provider;
 	int err;
 
-	provider = vcs_provider_find(cluster->provider_name, cluster->may_load);
+	provider = vcs_provider_get(cluster->provider_name, cluster->may_load);
 	if (provider)
-		check_fence_methods(cluster);
+		preload_fence_methods(cluster);
 	if (join_begin(cluster, provider)) {
 		provider = NULL;
 		err = provider_join(cluster, &args);
@@ -151,7 +151,7 @@ static int cluster_setup_subsys(struct vcs_cluster *cluster)
 	if (!err)
 		err = vcs_events_setup(cluster);
 	if (!err)
-		err = vcs_view_reserve(cluster, 0);
+		err = vcs_view_prealloc_spare(cluster, 0);
 	if (!err)
 		err = vcs_outbox_setup(cluster);
 	if (!err)
@@ -216,7 +216,7 @@ static u64 request_digest(const struct vcs_join_request *request)
 			    &secret);
 }
 
-static int copy_nodes(struct vcs_cluster *cluster, const struct vcs_join_request *request)
+static int copy_join_nodelist(struct vcs_cluster *cluster, const struct vcs_join_request *request)
 {
 	size_t size = request->nr_nodes * sizeof(*request->nodes);
 
@@ -254,7 +254,7 @@ static int cluster_configure(struct vcs_cluster *cluster,
 			return -ENOMEM;
 		cluster->blob_len = request->blob_len;
 	}
-	err = copy_nodes(cluster, request);
+	err = copy_join_nodelist(cluster, request);
 	if (err)
 		return err;
 	cluster->request_digest = request_digest(request);
@@ -289,7 +289,7 @@ static int cluster_register_locked(struct vcs_net *vn, struct vcs_cluster *clust
 		return name_conflict_errno(cluster, other);
 	if (!try_module_get(THIS_MODULE))
 		return -ESHUTDOWN;
-	ended = vcs_ended_find_locked(vn, cluster->name);
+	ended = vcs_ended_list_find_locked(vn, cluster->name);
 	if (ended)
 		vcs_log_inherit(cluster, ended);
 	err = vcs_admin_ops()->cluster_add(cluster);
@@ -298,7 +298,7 @@ static int cluster_register_locked(struct vcs_net *vn, struct vcs_cluster *clust
 		return err;
 	}
 	if (ended)
-		vcs_ended_drop_locked(vn, ended);
+		vcs_ended_list_del_locked(vn, ended);
 	vcs_log(cluster, VCS_LOG_JOIN, 0, cluster->incarnation,
 		"joining with provider %s", cluster->provider_name);
 	list_add_tail(&vcs_cluster_hold(cluster)->node, &vn->clusters);
@@ -318,7 +318,7 @@ int vcs_cluster_join(struct net *net, const struct vcs_join_request *request,
 
 	if (bad_opt_len)
 		*bad_opt = '\0';
-	if (vcs_check_name(name) || !vcs_name_valid(provider))
+	if (vcs_check_name(name) || !vcs_name_is_valid(provider))
 		return -EINVAL;
 	cluster = cluster_alloc(net, name, provider);
 	if (!cluster)

@@ -52,7 +52,7 @@
 static atomic_t nr_reboot_waiting;
 static DECLARE_WAIT_QUEUE_HEAD(reboot_waitq);
 
-struct vcs_cluster *vcs_ended_find_locked(struct vcs_net *vn, const char *name)
+struct vcs_cluster *vcs_ended_list_find_locked(struct vcs_net *vn, const char *name)
 {
 	struct vcs_cluster *cluster;
 
@@ -63,7 +63,7 @@ struct vcs_cluster *vcs_ended_find_locked(struct vcs_net *vn, const char *name)
 	return NULL;
 }
 
-void vcs_ended_drop_locked(struct vcs_net *vn, struct vcs_cluster *cluster)
+void vcs_ended_list_del_locked(struct vcs_net *vn, struct vcs_cluster *cluster)
 {
 	lockdep_assert_held(&vn->lock);
 	list_del_init(&cluster->node);
@@ -71,41 +71,41 @@ void vcs_ended_drop_locked(struct vcs_net *vn, struct vcs_cluster *cluster)
 	vcs_cluster_put(cluster);
 }
 
-static void ended_add_locked(struct vcs_net *vn, struct vcs_cluster *cluster)
+static void ended_list_add_locked(struct vcs_net *vn, struct vcs_cluster *cluster)
 {
 	lockdep_assert_held(&vn->lock);
 	list_add_tail(&cluster->node, &vn->ended);
 	if (++vn->nr_ended > ENDED_MAX)
-		vcs_ended_drop_locked(vn, list_first_entry(&vn->ended,
-							   struct vcs_cluster,
-							   node));
+		vcs_ended_list_del_locked(vn, list_first_entry(&vn->ended,
+							       struct vcs_cluster,
+							       node));
 }
 
-struct vcs_cluster *vcs_cluster_get_or_ended(struct net *net, const char *name)
+struct vcs_cluster *vcs_cluster_get_active_or_ended(struct net *net, const char *name)
 {
 	struct vcs_net *vn = vcs_net(net);
 	struct vcs_cluster *cluster;
 
 	mutex_lock(&vn->lock);
 	cluster = vcs_cluster_find_locked(vn, name) ?:
-		  vcs_ended_find_locked(vn, name);
+		  vcs_ended_list_find_locked(vn, name);
 	if (cluster)
 		vcs_cluster_hold(cluster);
 	mutex_unlock(&vn->lock);
 	return cluster;
 }
-EXPORT_SYMBOL_IF_KUNIT(vcs_cluster_get_or_ended);
+EXPORT_SYMBOL_IF_KUNIT(vcs_cluster_get_active_or_ended);
 
-void vcs_ended_drop_all(struct vcs_net *vn)
+void vcs_ended_list_clear(struct vcs_net *vn)
 {
 	struct vcs_cluster *cluster, *next;
 
 	mutex_lock(&vn->lock);
 	list_for_each_entry_safe(cluster, next, &vn->ended, node)
-		vcs_ended_drop_locked(vn, cluster);
+		vcs_ended_list_del_locked(vn, cluster);
 	mutex_unlock(&vn->lock);
 }
-EXPORT_SYMBOL_IF_KUNIT(vcs_ended_drop_all);
+EXPORT_SYMBOL_IF_KUNIT(vcs_ended_list_clear);
 
 bool vcs_reboot_wait_add(struct vcs_cluster *cluster)
 {
@@ -190,7 +190,7 @@ static void leave_cleanly_locked(struct vcs_cluster *cluster, bool force)
  * Kicks leave_work when this node must evict itself, when a deferred leave has no more state to
  * send, or when the last stateful listener of an evicted cluster has unregistered.
  */
-static void leave_changed_locked(struct vcs_cluster *cluster)
+static void leave_reevaluate_locked(struct vcs_cluster *cluster)
 {
 	if (!cluster->leaving && cluster->self_evict_reason)
 		vcs_cluster_queue_leave(cluster);
@@ -203,7 +203,7 @@ static void leave_changed_locked(struct vcs_cluster *cluster)
 }
 
 static const struct vcs_subsys leave_subsys = {
-	.changed_locked = leave_changed_locked,
+	.changed_locked = leave_reevaluate_locked,
 };
 
 void vcs_leave_setup(struct vcs_cluster *cluster)
@@ -238,7 +238,7 @@ int vcs_cluster_leave(struct vcs_cluster *cluster, bool force)
 }
 EXPORT_SYMBOL_IF_KUNIT(vcs_cluster_leave);
 
-bool vcs_cluster_is_stateful(struct vcs_cluster *cluster)
+bool vcs_has_stateful_listeners(struct vcs_cluster *cluster)
 {
 	bool stateful;
 
@@ -247,7 +247,7 @@ bool vcs_cluster_is_stateful(struct vcs_cluster *cluster)
 	mutex_unlock(&cluster->lock);
 	return stateful;
 }
-EXPORT_SYMBOL_IF_KUNIT(vcs_cluster_is_stateful);
+EXPORT_SYMBOL_IF_KUNIT(vcs_has_stateful_listeners);
 
 /*
  * Panics or reboots. Prints the reason to the console first, because no log is flushed afterwards.
@@ -302,7 +302,7 @@ void vcs_cluster_evict_locked(struct vcs_cluster *cluster, const char *reason)
  * S7: reboot unless on_eviction= specifies otherwise. A stopped consumer may still write back its
  * caches, and in a restored or cloned VM they belong to a node that was fenced or runs elsewhere.
  */
-void vcs_cluster_vmfork_locked(struct vcs_cluster *cluster)
+void vcs_evict_after_vmfork_locked(struct vcs_cluster *cluster)
 {
 	enum vcs_on_eviction policy = cluster->options.on_eviction;
 
@@ -345,7 +345,7 @@ static void provider_leave(struct vcs_cluster *cluster)
 }
 
 /* Enters the LEFT state. Returns false if stateful listeners remain or it has already ended. */
-static bool cluster_set_left(struct vcs_cluster *cluster, bool net_exiting)
+static bool cluster_try_enter_left_state(struct vcs_cluster *cluster, bool net_exiting)
 {
 	bool left;
 
@@ -372,7 +372,7 @@ static void cluster_unregister(struct vcs_net *vn, struct vcs_cluster *cluster,
 	bool left;
 
 	mutex_lock(&vn->lock);
-	left = cluster_set_left(cluster, net_exiting);
+	left = cluster_try_enter_left_state(cluster, net_exiting);
 	if (left) {
 		vcs_listeners_shutdown(cluster);
 		vcs_admin_ops()->cluster_del(cluster);
@@ -382,7 +382,7 @@ static void cluster_unregister(struct vcs_net *vn, struct vcs_cluster *cluster,
 		write_pnet(&cluster->net, NULL);
 		mutex_unlock(&cluster->lock);
 		vcs_reboot_wait_del(cluster);
-		ended_add_locked(vn, cluster);
+		ended_list_add_locked(vn, cluster);
 	}
 	mutex_unlock(&vn->lock);
 	memalloc_noio_restore(noio);
@@ -409,7 +409,7 @@ static bool teardown_try_begin_locked(struct vcs_cluster *cluster, bool timed_ou
 	return true;
 }
 
-static void teardown_wait_and_begin(struct vcs_cluster *cluster)
+static void teardown_begin_when_ready(struct vcs_cluster *cluster)
 {
 	unsigned long timeout = msecs_to_jiffies(LEAVE_SYNC_MS);
 	bool begun;
@@ -455,7 +455,7 @@ void vcs_cluster_leave_work(struct work_struct *work)
 	joining = cluster->joining;
 	mutex_unlock(&cluster->lock);
 	if (!leaving)
-		teardown_wait_and_begin(cluster);
+		teardown_begin_when_ready(cluster);
 	else if (!joining) /* otherwise join_end() requeues this work */
 		teardown_run(cluster);
 	vcs_cluster_put(cluster);
@@ -510,6 +510,6 @@ void vcs_clusters_net_exit(struct vcs_net *vn)
 	}
 	/* Wait for the work that unregistered the last cluster, which may still be using @vn. */
 	wait_var_event(&vn->leaving, !atomic_read(&vn->leaving));
-	vcs_ended_drop_all(vn);
+	vcs_ended_list_clear(vn);
 }
 EXPORT_SYMBOL_IF_KUNIT(vcs_clusters_net_exit);

@@ -6,11 +6,11 @@
 #include "core/cluster.h"
 
 /* Returns the ended cluster named @name, without taking a reference, or NULL. */
-struct vcs_cluster *vcs_ended_find_locked(struct vcs_net *vn, const char *name);
-void vcs_ended_drop_locked(struct vcs_net *vn, struct vcs_cluster *cluster);
+struct vcs_cluster *vcs_ended_list_find_locked(struct vcs_net *vn, const char *name);
+void vcs_ended_list_del_locked(struct vcs_net *vn, struct vcs_cluster *cluster);
 /* Like vcs_cluster_get(), but falls back to the ended cluster with that name. */
-struct vcs_cluster *vcs_cluster_get_or_ended(struct net *net, const char *name);
-void vcs_ended_drop_all(struct vcs_net *vn);
+struct vcs_cluster *vcs_cluster_get_active_or_ended(struct net *net, const char *name);
+void vcs_ended_list_clear(struct vcs_net *vn);
 
 /* Makes vcs_reboot_wait() wait for @cluster to end. Returns false if it was already added. */
 bool vcs_reboot_wait_add(struct vcs_cluster *cluster);
@@ -43,8 +43,8 @@ bool vcs_may_reboot(const struct net *net, bool cap_sys_boot);
 /* Handles the eviction of this node, and applies the on_eviction policy. */
 void vcs_cluster_evict_locked(struct vcs_cluster *cluster, const char *reason);
 /* Evicts this node because the VM was restored from a snapshot or cloned. */
-void vcs_cluster_vmfork_locked(struct vcs_cluster *cluster);
-bool vcs_cluster_is_stateful(struct vcs_cluster *cluster);
+void vcs_evict_after_vmfork_locked(struct vcs_cluster *cluster);
+bool vcs_has_stateful_listeners(struct vcs_cluster *cluster);
 void vcs_cluster_queue_leave(struct vcs_cluster *cluster);
 void vcs_cluster_leave_work(struct work_struct *work);
 

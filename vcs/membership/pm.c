@@ -68,11 +68,11 @@ VISIBLE_IF_KUNIT struct notifier_block vcs_reboot_notifier = {
 };
 EXPORT_SYMBOL_IF_KUNIT(vcs_reboot_notifier);
 
-static void check_suspend_allowed(struct vcs_cluster *cluster, void *arg)
+static void veto_suspend_if_in_use(struct vcs_cluster *cluster, void *arg)
 {
 	bool *stateful = arg;
 
-	if (!vcs_cluster_is_stateful(cluster))
+	if (!vcs_has_stateful_listeners(cluster))
 		return;
 	*stateful = true;
 	pr_warn_ratelimited("cluster %s is in use; refusing to suspend, hibernate or restore\n",
@@ -87,7 +87,7 @@ static int suspend_notify(struct notifier_block *nb, unsigned long action, void 
 	/* Also veto restoring a hibernation image, which replaces the running kernel. */
 	if (action == PM_SUSPEND_PREPARE || action == PM_HIBERNATION_PREPARE ||
 	    action == PM_RESTORE_PREPARE)
-		for_all_clusters(check_suspend_allowed, &stateful);
+		for_all_clusters(veto_suspend_if_in_use, &stateful);
 	return notifier_from_errno(stateful ? -EBUSY : 0);
 }
 
@@ -99,7 +99,7 @@ EXPORT_SYMBOL_IF_KUNIT(vcs_suspend_notifier);
 static void evict_after_vmfork(struct vcs_cluster *cluster, void *arg)
 {
 	mutex_lock(&cluster->lock);
-	vcs_cluster_vmfork_locked(cluster);
+	vcs_evict_after_vmfork_locked(cluster);
 	mutex_unlock(&cluster->lock);
 }
 

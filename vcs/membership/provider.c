@@ -23,9 +23,9 @@
 #include "state.h"
 
 /* Remaps the suspect bitmap from the member indices of @old to those of @new. */
-static void move_suspects_locked(struct vcs_cluster *cluster,
-				 const struct vcs_view *old,
-				 const struct vcs_view *new)
+static void remap_suspects_locked(struct vcs_cluster *cluster,
+				  const struct vcs_view *old,
+				  const struct vcs_view *new)
 {
 	DECLARE_BITMAP(moved, VCS_MEMBERS_MAX) = { 0 };
 	const struct vcs_member *m, *old_member;
@@ -57,9 +57,9 @@ static void log_view_locked(struct vcs_cluster *cluster, const struct vcs_view *
 		view->generation, members);
 }
 
-static void log_joined_locked(struct vcs_cluster *cluster,
-			      const struct vcs_view *old,
-			      const struct vcs_view *new)
+static void log_joined_members_locked(struct vcs_cluster *cluster,
+				      const struct vcs_view *old,
+				      const struct vcs_view *new)
 {
 	const struct vcs_member *m;
 
@@ -69,8 +69,8 @@ static void log_joined_locked(struct vcs_cluster *cluster,
 		vcs_log(cluster, VCS_LOG_MEMBER_JOINED, m->nodeid,
 			m->incarnation, "%s", m->flags & VCS_MEMBER_PREV_FENCED ?
 			"joined; previous incarnations need no fencing" : "joined");
-		vcs_event_member(cluster, VCS_EVENT_NODE_JOINED, m->nodeid,
-				 m->incarnation, "");
+		vcs_event_post_member(cluster, VCS_EVENT_NODE_JOINED, m->nodeid,
+				      m->incarnation, "");
 	}
 }
 
@@ -84,14 +84,14 @@ static void log_departed_locked(struct vcs_cluster *cluster,
 	for (d = update->departed; d < update->departed + update->nr_departed;
 	     d++) {
 		clean = d->reason == VCS_LEAVE_CLEAN;
-		reason = vcs_leave_str(d->reason);
+		reason = vcs_leave_reason_str(d->reason);
 		vcs_log(cluster, clean ? VCS_LOG_MEMBER_LEFT :
 					 VCS_LOG_MEMBER_FAILED,
 			d->nodeid, d->incarnation, "%s",
-			vcs_leave_text(d->reason));
-		vcs_event_member(cluster, clean ? VCS_EVENT_NODE_LEFT :
-						  VCS_EVENT_NODE_FAILED,
-				 d->nodeid, d->incarnation, reason);
+			vcs_leave_reason_text(d->reason));
+		vcs_event_post_member(cluster, clean ? VCS_EVENT_NODE_LEFT :
+						       VCS_EVENT_NODE_FAILED,
+				      d->nodeid, d->incarnation, reason);
 	}
 }
 
@@ -106,9 +106,9 @@ static void record_departed_locked(struct vcs_cluster *cluster,
 				update->departed[i];
 }
 
-static bool readmits_departed_locked(struct vcs_cluster *cluster,
-				     const struct vcs_view *old,
-				     const struct vcs_view_update *update)
+static bool has_departed_incarnation_locked(struct vcs_cluster *cluster,
+					    const struct vcs_view *old,
+					    const struct vcs_view_update *update)
 {
 	u32 i, j, nr = min_t(u32, cluster->nr_departed, VCS_DEPARTED_MAX);
 	const struct vcs_member *m;
@@ -131,13 +131,13 @@ static void view_commit_locked(struct vcs_cluster *cluster, struct vcs_view *new
 	struct vcs_view *old = vcs_view_locked(cluster);
 	DECLARE_BITMAP(holders, VCS_MEMBERS_MAX) = { 0 };
 
-	move_suspects_locked(cluster, old, new);
+	remap_suspects_locked(cluster, old, new);
 	record_departed_locked(cluster, update);
 	vcs_view_replace_locked(cluster, new);
 	log_view_locked(cluster, new);
 	log_departed_locked(cluster, update);
-	log_joined_locked(cluster, old, new);
-	vcs_event_view(cluster, new);
+	log_joined_members_locked(cluster, old, new);
+	vcs_event_post_view(cluster, new);
 
 	vcs_outbox_new_view_locked(cluster);
 	vcs_listeners_cancel_starts_locked(cluster);
@@ -147,7 +147,7 @@ static void view_commit_locked(struct vcs_cluster *cluster, struct vcs_view *new
 	vcs_sync_new_view_locked(cluster, new);
 
 	if (cluster->state == VCS_CLUSTER_JOINING) {
-		vcs_incarnation_joined(cluster);
+		vcs_incarnation_mark_joined(cluster);
 		strscpy(cluster->quorum_reason,
 			"the provider has not yet reported quorum for this view",
 			sizeof(cluster->quorum_reason));
@@ -171,7 +171,7 @@ static int view_validate_locked(struct vcs_cluster *cluster,
 		return -EINVAL;
 	}
 	err = vcs_view_check(old, update, cluster->incarnation, reason);
-	if (!err && readmits_departed_locked(cluster, old, update)) {
+	if (!err && has_departed_incarnation_locked(cluster, old, update)) {
 		*reason = "departed incarnation cannot rejoin";
 		err = -EPROTO;
 	}
@@ -216,7 +216,7 @@ int vcs_try_publish_view(struct vcs_cluster *cluster,
 		*reason = "out of memory; publish the same view again";
 	vcs_view_put(fresh);
 	/* Replenish the spare view. If this fails, the next view change may wait for memory. */
-	vcs_view_reserve(cluster, nr);
+	vcs_view_prealloc_spare(cluster, nr);
 	memalloc_noio_restore(noio);
 	return err;
 }
@@ -339,7 +339,7 @@ static void set_suspect_locked(struct vcs_cluster *cluster, u32 nodeid,
 	__assign_bit(index, cluster->suspects, suspect);
 	vcs_log(cluster, VCS_LOG_SUSPECT, nodeid, m->incarnation, "%s: %s",
 		suspect ? "suspected" : "cleared", reason);
-	vcs_event_suspect(cluster, nodeid, m->incarnation, suspect, reason);
+	vcs_event_post_suspect(cluster, nodeid, m->incarnation, suspect, reason);
 	vcs_sysfs_refresh(cluster);
 	if (!suspect)
 		vcs_prequorum_node_alive_locked(cluster, nodeid, m->incarnation);
@@ -387,7 +387,7 @@ void vcs_report_evicted(struct vcs_cluster *cluster,
 	char text[VCS_REASON_MAX + 1];
 
 	snprintf(text, sizeof(text), "evicted by the cluster: %s%s%s",
-		 vcs_leave_text(reason), detail ? "; " : "", detail ?: "");
+		 vcs_leave_reason_text(reason), detail ? "; " : "", detail ?: "");
 	mutex_lock(&cluster->lock);
 	vcs_cluster_evict_locked(cluster, text);
 	mutex_unlock(&cluster->lock);

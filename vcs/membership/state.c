@@ -37,7 +37,7 @@ void vcs_cluster_set_state_locked(struct vcs_cluster *cluster,
 		strscpy(cluster->state_reason, reason ? reason : "",
 			sizeof(cluster->state_reason));
 	log_state_locked(cluster);
-	vcs_event_state(cluster);
+	vcs_event_post_state(cluster);
 	vcs_sysfs_refresh(cluster);
 }
 
@@ -59,7 +59,7 @@ const char *vcs_quorum_reason_locked(const struct vcs_cluster *cluster)
 }
 
 /* Updates the effective quorum state: as the provider reported it, but false while suspended. */
-static void apply_quorum_locked(struct vcs_cluster *cluster)
+static void update_quorate_locked(struct vcs_cluster *cluster)
 {
 	bool quorate = cluster->provider_quorate &&
 		       cluster->state == VCS_CLUSTER_MEMBER;
@@ -72,7 +72,7 @@ static void apply_quorum_locked(struct vcs_cluster *cluster)
 		vcs_log(cluster, VCS_LOG_QUORUM, 0, 0, "%s%s%s",
 			quorate ? "quorate" : "not quorate",
 			*reason ? ": " : "", reason);
-		vcs_event_quorum(cluster, reason);
+		vcs_event_post_quorum(cluster, reason);
 		vcs_sysfs_refresh(cluster);
 	}
 	vcs_changed_locked(cluster);
@@ -103,7 +103,7 @@ int vcs_set_quorate(struct vcs_cluster *cluster,
 			sizeof(cluster->quorum_reason));
 		if (!quorate)
 			vcs_listeners_cancel_starts_locked(cluster);
-		apply_quorum_locked(cluster);
+		update_quorate_locked(cluster);
 	}
 	mutex_unlock(&cluster->lock);
 	return err;
@@ -115,7 +115,7 @@ static u64 now_ms(void)
 	return ktime_to_ms(ktime_get_boottime());
 }
 
-u64 vcs_grace_left_locked(const struct vcs_cluster *cluster)
+u64 vcs_grace_remaining_ms_locked(const struct vcs_cluster *cluster)
 {
 	u64 now = now_ms();
 
@@ -140,7 +140,7 @@ static void provider_lost_locked(struct vcs_cluster *cluster, u64 grace_ms,
 	cluster->grace_ends_ms = grace_ms ? now_ms() + grace_ms : 0;
 	vcs_cluster_set_state_locked(cluster, VCS_CLUSTER_SUSPENDED, 0, reason);
 	vcs_listeners_cancel_starts_locked(cluster);
-	apply_quorum_locked(cluster);
+	update_quorate_locked(cluster);
 }
 
 void vcs_provider_lost(struct vcs_cluster *cluster, u64 grace_ms, const char *reason)
@@ -161,7 +161,7 @@ static void provider_recovered_locked(struct vcs_cluster *cluster)
 		return;
 	}
 	vcs_cluster_set_state_locked(cluster, VCS_CLUSTER_MEMBER, 0, NULL);
-	apply_quorum_locked(cluster);
+	update_quorate_locked(cluster);
 }
 
 void vcs_provider_recovered(struct vcs_cluster *cluster)

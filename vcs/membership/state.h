@@ -11,7 +11,7 @@ void vcs_cluster_set_state_locked(struct vcs_cluster *cluster,
 				  const char *reason);
 
 /* Returns the ms left for a disconnected provider to reconnect, or 0 if expired or unknown. */
-u64 vcs_grace_left_locked(const struct vcs_cluster *cluster);
+u64 vcs_grace_remaining_ms_locked(const struct vcs_cluster *cluster);
 /* Returns the reason for the current quorum state. The string is valid under cluster.lock. */
 const char *vcs_quorum_reason_locked(const struct vcs_cluster *cluster);
 
