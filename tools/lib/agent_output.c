@@ -34,7 +34,7 @@ void agent_output_append(struct agent_output *output, const char *data, size_t l
 	}
 }
 
-/* Drops the lines cut by truncation, because redaction would miss a partial secret in them. */
+/* Drops lines that truncation has cut, because redaction cannot recognize a partial secret. */
 static void drop_partial_lines(struct agent_output *output)
 {
 	char *head = output->text + AGENT_OUTPUT_HEAD, *rest = head;
@@ -115,7 +115,7 @@ static bool is_error_line(const char *line)
 	return false;
 }
 
-/* Selects the last lines that fit into @space, but at least one. Returns their number. */
+/* Marks in @chosen the last lines that fit into @space (at least one). Returns the count. */
 static size_t select_last_lines(const char *const lines[], size_t nr, size_t space,
 				bool errors_only, bool chosen[])
 {
@@ -159,9 +159,9 @@ void agent_output_summarize(const struct agent_output *output, char *line, size_
 /* Redaction. An agent may print a secret verbatim, or with shell, URL, HTML or base64 encoding. */
 
 #define MASK		"***"
-/* Shorter secrets match only as whole words, to avoid false positives. */
+/* A secret shorter than this is masked only as a whole word, to avoid false positives. */
 #define SUBSTRING_MIN	4
-/* Shorter base64 matches are likely to be accidental. */
+/* A base64 match shorter than this is ignored, because it is likely to be accidental. */
 #define BASE64_MIN	5
 
 bool is_secret_name(const char *name)
@@ -254,9 +254,9 @@ static int base64_value(char c)
 }
 
 /*
- * Returns the length of the base64-encoded @secret at the start of @text, or 0. The secret may be
- * part of a longer string such as "user:password", so its first @shift bits may share a character
- * with the preceding data. Only characters that encode nothing but the secret match.
+ * Returns the length of the base64-encoded @secret at the start of @text, or 0. In a string such as
+ * "user:password", the secret may begin inside a base64 character. The first @shift bits of the
+ * secret are therefore skipped. An incomplete last character is not counted either.
  */
 static size_t match_base64(const char *text, const char *secret, size_t shift)
 {
@@ -278,7 +278,7 @@ static bool is_word_char(char c)
 }
 
 struct match {
-	size_t before;		/* preceding characters that must also be masked */
+	size_t before;		/* number of characters before the match to mask as well */
 	size_t len;
 };
 
@@ -303,7 +303,7 @@ static struct match match_secret(const char *text, size_t at, const char *secret
 	return match;
 }
 
-/* Returns the longest match at offset @at. */
+/* Returns the longest match of any secret of @device at offset @at of @text. */
 static struct match match_any_secret(const char *text, size_t at, const struct device *device)
 {
 	struct match longest = { 0 }, match;
@@ -338,9 +338,9 @@ static bool ends_with_secret_name(const char *text, size_t at)
 }
 
 /*
- * Detects assignments such as password=x and "password": "x". The agent may have read such a secret
- * from a file, so its value may be unknown here. Returns the length of the operator and the opening
- * quote at offset @from, or 0.
+ * Detects password=x or "password": "x", so that even a secret that the agent read from a file is
+ * masked. The name ends at offset @to, and the "=" or ":" is at offset @from. Returns the number of
+ * characters from @from to the start of the value, or 0 if there is no such assignment.
  */
 static size_t assignment_length(const char *text, size_t from, size_t to)
 {
@@ -360,7 +360,7 @@ static size_t value_length(const char *value)
 	return strcspn(value, is_quote(value[-1]) ? end : " \t\r\n\"'&,;)>");
 }
 
-/* Writes at most @len bytes, so that the text never grows. Returns the new offset. */
+/* Writes up to @len bytes of MASK at offset @to of @text. Returns the offset after the mask. */
 static size_t write_mask(char *text, size_t to, size_t len)
 {
 	size_t i;

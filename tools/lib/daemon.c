@@ -33,10 +33,9 @@ void daemon_init(const char *name, bool foreground)
 }
 
 /*
- * Sets nice -20, like the workqueues of vcs.ko. A real-time policy would be worse: a real-time task
- * of equal or higher priority could starve the daemon completely. systemd and the kernel's listener
- * timeout would still run, in the CPU share reserved for normal tasks, and would find the daemon
- * stalled.
+ * Sets nice -20, the priority of the workqueues of vcs.ko. A real-time policy is avoided, because
+ * other real-time tasks could then starve the daemon completely. systemd and the kernel's listener
+ * timeout run as normal tasks, so they would keep running and treat the daemon as stalled.
  */
 static bool raise_priority(void)
 {

@@ -16,7 +16,10 @@ void daemon_init(const char *name, bool foreground);
  */
 void daemon_protect(void);
 
-/* Ignores SIGPIPE. Returns a signalfd for SIGINT, SIGTERM and, with @hangup, SIGHUP, or exits. */
+/*
+ * Returns a signalfd for SIGINT, SIGTERM and (if @hangup) SIGHUP. Also ignores SIGPIPE. Exits on
+ * failure.
+ */
 int daemon_open_signalfd(bool hangup);
 
 /* Sends a notification such as "READY=1". Does nothing if not started by systemd. */

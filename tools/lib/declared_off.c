@@ -11,12 +11,12 @@
 #include "declared_off.h"
 #include "file.h"
 
-/* The first works with a full or read-only disk, and the second survives a reboot. */
+/* Records go to both: /run works with a full or read-only disk, and /var survives a reboot. */
 static const char *const directories[] = { "/run/vcs", "/var/lib/vcs" };
 
 #define NR_DIRECTORIES	(sizeof(directories) / sizeof(*directories))
 
-/* The string is valid until the next call. */
+/* Returns the path of a node's record, in a static buffer. */
 static const char *record_path(const char *directory, const char *cluster, uint32_t nodeid)
 {
 	static char path[PATH_MAX];

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-only */
-/* The nodes that an administrator has declared powered off on this host. */
+/* This host's records of the nodes that an administrator has declared powered off. */
 #ifndef LIB_DECLARED_OFF_H
 #define LIB_DECLARED_OFF_H
 

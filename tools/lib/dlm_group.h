@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-only */
-/* vcs-dlmd joins one cluster group for each lockspace, and names the group after it. */
+/* Naming of the cluster groups that vcs-dlmd joins, one group per lockspace. */
 #ifndef LIB_DLM_GROUP_H
 #define LIB_DLM_GROUP_H
 

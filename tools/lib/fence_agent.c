@@ -26,7 +26,7 @@
 #define EXIT_NO_EXEC	127
 /* How long agent_abort() waits for a killed agent, which may be in uninterruptible sleep. */
 #define ABORT_MS	1000
-/* Limit on abandoned unkillable agents, which use memory. Beyond it, the daemon keeps waiting. */
+/* Maximum number of unkillable agents to abandon. The limit bounds their memory use. */
 #define ABANDONED_MAX	16
 
 struct agent {
@@ -52,7 +52,7 @@ static bool write_parameter(FILE *file, const char *name, const char *value)
 	return fprintf(file, "%s=%s\n", name, value) > 0;
 }
 
-/* Writes the agent's parameters. Fails on a partial write, which could fence the wrong node. */
+/* Writes the agent's parameters to @file. Incomplete input could fence the wrong node. */
 static bool write_input(FILE *file, const struct device *device, const char *action)
 {
 	bool ok;
@@ -103,8 +103,8 @@ static void agent_exec(const struct agent *agent, int in, int out, pid_t daemon)
 		dprintf(2, "refusing to run: %s\n", reason);
 	} else {
 		/*
-		 * Recovery waits for the fence, so give the agent a high priority. Do not do so
-		 * after a failure, because an agent that fails in a loop could starve corosync.
+		 * Run the agent at high priority, because recovery waits for it. If the last agent
+		 * failed, use normal priority: a failure loop could starve corosync.
 		 */
 		setpriority(PRIO_PROCESS, 0, last_failed || agent->background ? 0 : PRIO_MIN);
 		execv(device->agent, argv);
@@ -187,7 +187,7 @@ static void agent_abandon(struct agent *agent)
 	nr_abandoned++;
 }
 
-/* Reports a timeout for an agent stuck in the kernel, so the caller can try another device. */
+/* Reports an unkillable agent as timed out, so that the caller can try another device. */
 static void agent_report_unkillable(struct agent *agent)
 {
 	struct agent_result result = { .end = AGENT_TIMEOUT };
@@ -223,7 +223,7 @@ static void agent_timed_out(struct watch *watch)
 	loop_timer(agent->loop, &agent->timer, AGENT_GRACE_MS, agent_grace_expired);
 }
 
-/* Reports a failed start from the event loop, like any other result. */
+/* Timer callback: reports that the agent could not be started, and frees the agent. */
 static void agent_report_not_started(struct watch *watch)
 {
 	struct agent *agent = watch_owner(watch, struct agent, timer);
@@ -369,7 +369,7 @@ struct agent_result agent_run(const struct device *device, const char *action)
 
 void agent_kill(struct agent *agent)
 {
-	/* An agent that failed to start already has its report scheduled. */
+	/* If the agent never started, there is no process, and the callback is scheduled. */
 	if (agent->process.fd >= 0)
 		agent_send_sigkill(agent);
 }

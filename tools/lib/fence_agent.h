@@ -14,7 +14,7 @@
 
 struct agent_output {
 	size_t len;
-	bool truncated;		/* output after the first AGENT_OUTPUT_HEAD bytes was dropped */
+	bool truncated;		/* the middle of the output was dropped */
 	/* Once sanitized: NUL-terminated lines, followed by an empty string. */
 	char text[AGENT_OUTPUT_MAX + 2];
 };
@@ -25,12 +25,12 @@ void agent_output_sanitize(struct agent_output *output, const struct device *dev
 /* Joins the most relevant lines of sanitized output into one line of at most @size bytes. */
 void agent_output_summarize(const struct agent_output *output, char *line, size_t size);
 
-/* Returns true if an option with this name holds a secret, as opposed to the path of one. */
+/* Returns true if option @name holds a secret. Options that name a file or script do not. */
 bool is_secret_name(const char *name);
 /* Masks the secrets of @device in @text, including their quoted and encoded forms. */
 void redact_secrets(char *text, const struct device *device);
 
-#define AGENT_TEXT_MAX	191	/* the longest text that the kernel accepts */
+#define AGENT_TEXT_MAX	191	/* maximum length of a fence result text in the kernel */
 /* How long an agent gets to exit after SIGTERM, and again after SIGKILL. */
 #define AGENT_GRACE_MS	2000
 
@@ -59,7 +59,7 @@ const struct device *device_verbose(const struct device *device, struct device *
 struct agent;
 /*
  * Called once from the event loop, when the agent has exited or is stuck in the kernel after
- * SIGKILL. In either case it executes no more user-space code.
+ * SIGKILL. In both cases, the agent can no longer execute user-space code.
  */
 typedef void (*agent_done)(void *arg, const struct agent_result *result);
 
@@ -81,14 +81,14 @@ struct device_status {
 	const struct device *device;
 	bool ok;
 	const char *text;	/* "ok, the node is on", or an error message */
-	const char *details;	/* further output, in the format of struct agent_output */
+	const char *details;	/* full agent output, formatted like agent_output.text */
 };
 
 typedef void (*device_status_fn)(void *arg, const struct device_status *status);
 
 /*
- * Calls @report for each device of each target, in order. Devices are queried in parallel, except
- * that nodes that share a device are queried one at a time.
+ * Queries the power status from each fence device of @targets, and passes the results to @report in
+ * order. The queries run in parallel, but each device handles only one query at a time.
  */
 void fence_query_devices(struct target *const *targets, size_t nr, device_status_fn report,
 			 void *arg);

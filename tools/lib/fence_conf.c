@@ -112,13 +112,12 @@ static uint64_t hash_string(uint64_t hash, const char *text)
 	return fnv1a_64(hash, text, strlen(text) + 1);
 }
 
-/* Hashes the device settings except passwords, whose change does not make a different device. */
 uint64_t device_digest(const struct device *device)
 {
 	uint64_t hash = hash_string(hash_string(FNV64_BASIS, device->agent), device->plug);
 	const struct option_pair *option = device->options;
 
-	/* Hash the type: a test passed as a storage device does not validate a power device. */
+	/* Include the type: a fence test with type=storage is not valid for type=power. */
 	if (device->storage)
 		hash = hash_string(hash, "storage");
 	for (; option < device->options + device->nr_options; option++)
@@ -152,7 +151,7 @@ static bool select_same_machine(const struct device *a, const struct device *b)
 	       device_is_same(a, b);
 }
 
-/* Detects a section that was copied from another node without adjusting a device. */
+/* Returns true if two node sections have a device that controls the same machine. */
 static bool sections_share_machine(const struct section *a, const struct section *b)
 {
 	size_t i, j;
@@ -228,7 +227,7 @@ static void inherit_number(int *to, int from)
 		*to = from;
 }
 
-/* Inherits the settings that do not depend on the kind of device. */
+/* Copies action, timeout, verify and type from @from, where they are unset in @to. */
 static void inherit_policy(struct device *to, const struct device *from)
 {
 	inherit_string(&to->action, from->action);
@@ -237,7 +236,7 @@ static void inherit_policy(struct device *to, const struct device *from)
 	inherit_number(&to->storage, from->storage);
 }
 
-/* Returns false if there are too many options. */
+/* Copies all settings that are unset in @to. Returns false if there are too many options. */
 static bool inherit_all(struct device *to, const struct device *from)
 {
 	size_t i;
@@ -309,15 +308,15 @@ static bool is_storage_agent(const struct device *device)
 	return false;
 }
 
-/* Returns the settings of @section for device @name, or for its unnamed device if NULL. */
+/* Returns @section's settings for device @name. A NULL @name selects the unnamed device. */
 static const struct device *section_device(const struct section *section, const char *name)
 {
 	return name ? find_device(section->devices, section->nr_devices, name) : &section->own;
 }
 
 /*
- * Detects a forgotten plug: other nodes have a plug on this device, but this node has neither a
- * plug nor any setting of its own, such as a BMC address.
+ * Returns true if the plug of this node was probably forgotten. That is assumed if other nodes have
+ * a plug on @device, and this node has no plug, agent or option (such as a BMC address) for it.
  */
 static bool lacks_plug(const struct device *device,
 		       const struct section *section, const struct config *config)
@@ -336,7 +335,7 @@ static bool lacks_plug(const struct device *device,
 	return false;
 }
 
-/* Validates a fence_sbd device. Defaults power_timeout, its wait for the node, to the timeout. */
+/* Validates a fence_sbd device. Sets the power_timeout option, if absent, to @device->timeout. */
 static bool prepare_sbd(struct device *device, struct build_error *error)
 {
 	char seconds[16];
@@ -412,7 +411,7 @@ static bool add_unnamed_device(struct target *target, const struct section *sect
 	return device_finalize(device, section, config, target->nodeid, error);
 }
 
-/* Rejects settings without a device name, which are ambiguous if fence levels are used. */
+/* Fails if @section sets an agent, plug or option without a device name, which levels require. */
 static bool check_no_unnamed_device(const struct section *section, struct build_error *error)
 {
 	const struct device *own = &section->own;
@@ -447,7 +446,7 @@ static bool add_levels(struct target *target, const struct section *from,
 	return ok;
 }
 
-/* Adds the devices from the node's section or, if that defines none, from [default]. */
+/* Adds the devices of @section to @target. If @section has no devices, uses [default]. */
 static bool add_devices(struct target *target, const struct section *section,
 			const struct config *config, struct build_error *error)
 {
@@ -588,7 +587,7 @@ struct walk {
 	int links;
 };
 
-/* Returns why other users could modify the file, or NULL. A sticky directory counts as safe. */
+/* Returns a message if other users could modify the file, or NULL. Sticky directories are safe. */
 static const char *permission_problem(const struct stat *st)
 {
 	if (st->st_uid && st->st_uid != geteuid())

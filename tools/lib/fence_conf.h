@@ -11,7 +11,7 @@
 
 #define CONFIG_OPTIONS_MAX	64
 #define CONFIG_ERROR_MAX	INI_FILE_ERROR_MAX
-#define CONFIG_UNSET		(-1)	/* a numeric setting that is absent */
+#define CONFIG_UNSET		(-1)	/* value of a numeric setting that is not set */
 
 struct option_pair {
 	char *name;
@@ -29,14 +29,14 @@ struct device {
 	char *action;		/* "off" or "reboot" */
 	int timeout;		/* seconds per run of the agent */
 	int verify;		/* confirm the result with the "status" action */
-	int storage;		/* revokes storage access instead of power */
+	int storage;		/* revokes storage access instead of cutting power */
 	size_t nr_options;
 	struct option_pair options[CONFIG_OPTIONS_MAX];
 };
 
 /* A fence level: a set of devices that must all succeed. */
 struct level {
-	char *names;		/* separated by spaces or commas */
+	char *names;		/* device names, separated by spaces or commas */
 	unsigned int line;
 };
 
@@ -58,7 +58,7 @@ struct config {
 	bool readable_by_others;	/* the file is group- or world-readable */
 	bool cycle_ignored;		/* the file contains method=cycle */
 	int parallel;			/* maximum number of concurrent fences */
-	size_t nr_clusters;		/* 0 means all clusters */
+	size_t nr_clusters;		/* number of clusters served; 0 means all */
 	char **clusters;
 	struct section defaults;
 	size_t nr_nodes;
@@ -71,7 +71,7 @@ struct config {
 struct target {
 	uint32_t nodeid;
 	char *cluster;			/* from [node CLUSTER/N], or NULL */
-	/* another node whose device controls the same machine, or 0 */
+	/* ID of another node that is configured with the same device and plug, or 0 */
 	uint32_t duplicate_nodeid;
 	int retries;
 	int retry_delay;	/* seconds */
@@ -96,13 +96,14 @@ const struct section *config_section(const struct config *config,
 struct target *config_target(const struct config *config, const char *cluster, uint32_t nodeid);
 void target_free(struct target *target);
 /*
- * Returns the first action to run on a device. action=reboot is split into "off" and a later "on".
- * Thus recovery need not wait for power-on, and redundant supplies are off at the same time.
+ * Returns the agent action that fences with @device. Where possible, action=reboot runs as "off"
+ * and a later "on". Recovery then does not wait for the power-on, and redundant power supplies are
+ * off at the same time.
  */
 const char *target_action(const struct target *target, size_t device);
-/* Returns true for any secret option except "key", by which fence_scsi identifies a node. */
+/* Returns true if @option is secret, unless it is "key", the node's reservation key. */
 bool option_is_password(const struct option_pair *option);
-/* Compares the agents and options, ignoring plugs and passwords. */
+/* Returns true if @a and @b have the same agent and options. Ignores plugs and passwords. */
 bool device_is_same(const struct device *a, const struct device *b);
 /* Returns a hash that identifies a device and its plug, regardless of passwords. */
 uint64_t device_digest(const struct device *device);
@@ -112,7 +113,7 @@ uint64_t device_address_digest(const struct device *device);
 bool device_is_reboot_only(const struct device *device);
 /* Returns true if the level that contains @device consists only of storage devices. */
 bool target_level_is_storage(const struct target *target, size_t device);
-/* Returns the maximum duration of one attempt through all levels. */
+/* Returns the maximum duration of one fence attempt that tries all levels. */
 uint64_t target_attempt_ms(const struct target *target);
 
 struct config *config_parse(FILE *file, const char *name, char *error);
@@ -122,7 +123,7 @@ struct build_error {
 	char text[CONFIG_ERROR_MAX / 2];
 };
 
-/* Returns NULL on failure. @error->text is empty if the node merely has no device. */
+/* Builds the target for @section, or returns NULL. An empty @error->text means "no device". */
 struct target *target_build(const struct config *config,
 			    const struct section *section, uint32_t nodeid,
 			    struct build_error *error);

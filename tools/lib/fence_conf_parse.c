@@ -16,7 +16,7 @@
 struct parser {
 	struct ini_file file;		/* must be first: the callbacks cast it */
 	struct config *config;
-	/* The current section. Both are NULL in [daemon]. */
+	/* The section being parsed. In [daemon], both @section and @device are NULL. */
 	struct section *section;	/* [default] or [node N] */
 	struct device *device;		/* [device NAME] */
 };
@@ -164,7 +164,7 @@ static int unknown_key(struct parser *p, const char *key)
 			   ini_file_safe_name(key), p->file.section, section_keys, keys);
 }
 
-/* Parses a device setting. If the section is @shared by several nodes, "plug" is rejected. */
+/* Parses a device setting. @shared means a section for all nodes, where "plug" is invalid. */
 static int parse_device_key(struct parser *p, struct device *device, const char *key,
 			    const char *value, bool shared)
 {

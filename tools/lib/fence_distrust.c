@@ -1,13 +1,14 @@
 // SPDX-License-Identifier: GPL-2.0-only
 /*
- * S10: records the fence devices that have reported "off" while their node was running.
+ * Records the fence devices that have reported "off" while their node was running. Such a device is
+ * distrusted (safety.rst, S10).
  *
- * A record is a symlink, because a symlink is created atomically. Its name identifies the node and
- * the device, so changing the agent, address or plug in fence.conf invalidates the record. Its
- * target is the incarnation of the node.
+ * A distrust record is a symlink, because a symlink is created atomically. The symlink points to
+ * the node's incarnation number. Its name identifies the node and the device, so changing the
+ * agent, address or plug in fence.conf invalidates the record.
  *
- * A clearance is an empty file whose name also contains that incarnation. A fence test ends the
- * node's incarnation, so a clearance never matches a finding that is made after the test.
+ * A clearance is an empty file that cancels the record for one incarnation after a passed fence
+ * test. The test ends that incarnation, so the clearance cannot cancel a later record.
  */
 #include <err.h>
 #include <glob.h>
@@ -51,7 +52,7 @@ static void clearance_path(char *path, const char *directory, const char *cluste
 		 device_address_digest(device), incarnation);
 }
 
-/* Returns the list pointer that refers to the record, or the final NULL pointer. */
+/* Returns the link that points to the device's unsaved record, or the link at the list's end. */
 static struct unsaved_record **find_unsaved(const char *cluster, uint32_t nodeid,
 					    const struct device *device)
 {

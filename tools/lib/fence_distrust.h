@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-only */
-/* S10: the fence devices that have reported "off" while their node was running. */
+/* Fence devices that have reported "off" while their node was running (safety.rst, S10). */
 #ifndef LIB_FENCE_DISTRUST_H
 #define LIB_FENCE_DISTRUST_H
 
@@ -10,13 +10,13 @@
 
 #define DISTRUST_INCARNATION_SIZE	32
 
-/* vcs-fenced announces a distrusted device by joining a group with this prefix for this long. */
+/* Name prefix and lifetime of the group that vcs-fenced joins to announce a distrusted device. */
 #define DISTRUST_GROUP_PREFIX	"distrust:"
 #define DISTRUST_ANNOUNCE_MS	3000
 
 /*
- * Returns NULL if the device is trusted, or else the incarnation of the node during which it
- * reported "off". The string is valid until the next call. A NULL @cluster matches any.
+ * Returns NULL if @device is trusted. Otherwise, returns the incarnation that the node had when the
+ * device wrongly reported "off", in a static buffer. A NULL @cluster matches any cluster.
  */
 const char *distrust_lookup(const char *cluster, uint32_t nodeid, const struct device *device);
 /* Marks a device as distrusted. If that cannot be stored, logs an error and keeps it in memory. */
@@ -24,8 +24,8 @@ void distrust_add(const char *cluster, uint32_t nodeid, const struct device *dev
 		  const char *incarnation);
 void distrust_remove(const char *cluster, uint32_t nodeid, const struct device *device);
 /*
- * Clears the finding from @incarnation after a passed fence test. The clearance is stored, so that
- * the finding is not imported again from a host that still has it. Later findings are unaffected.
+ * Deletes the distrust record for @incarnation after a passed fence test. Also stores a clearance,
+ * which prevents that record from being imported again from another host.
  */
 void distrust_clear(const char *cluster, uint32_t nodeid, const struct device *device,
 		    const char *incarnation);

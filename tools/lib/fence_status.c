@@ -26,7 +26,7 @@ struct query {
 	const struct device *device;
 	struct device verbose;	/* @device with verbose output, for the agent's second run */
 	enum query_state state;
-	bool is_off;		/* the first run reported "off" */
+	bool is_off;		/* the "status" action reported "off" */
 	const char *ok_text;		/* result text, or NULL on failure */
 	char failure[2 * AGENT_TEXT_MAX];
 	struct agent_output output;
@@ -56,7 +56,7 @@ static bool device_is_available(const struct query_batch *batch, const struct de
 	return running < PARALLEL_MAX;
 }
 
-/* Returns true if the node is a member and is not suspect, as it would be after a power loss. */
+/* Returns true if the node is a member and is not suspect. A power loss makes a node suspect. */
 static bool node_is_reachable(const struct target *target)
 {
 	char path[128], state[16];
@@ -109,7 +109,7 @@ static void query_report(struct query_batch *batch, const struct query *q)
 
 static void query_start(struct query *q);
 
-/* Reports finished queries in order, and starts those that can run. */
+/* Reports the finished queries in order, and starts queued queries whose device is available. */
 static void batch_advance(struct query_batch *batch)
 {
 	size_t i;
@@ -154,9 +154,10 @@ static void query_recheck_expired(struct watch *timer)
 }
 
 /*
- * Evaluates the agent's second run. If "status" failed, the agent may still support "monitor". If
- * "status" exited with 2 ("off"), "monitor" must not: an interpreter also exits with 2 if it cannot
- * read the script.
+ * Handles the follow-up run after "status" exited with a nonzero code. After an error, the
+ * follow-up tests whether the agent works at all. After exit code 2 ("off"), the follow-up is
+ * "monitor". If "monitor" also exits with 2, the agent is broken: interpreters use that code for an
+ * unreadable script.
  */
 static void second_run_done(void *arg, const struct agent_result *result)
 {

@@ -15,9 +15,9 @@ bool file_read_value(char *value, size_t size, const char *path, const char *key
 /* Read a device number, "MAJOR:MINOR". */
 bool file_read_device(dev_t *device, const char *path);
 
-/* Create a file, replacing a stale one, and sync it. Returns false with errno. */
+/* Create or replace a file, and sync it. On failure, returns false and sets errno. */
 bool file_write_new(const char *path, mode_t mode, const void *data, size_t len);
-/* Sync a file or directory. Returns false with errno. */
+/* Sync a file or directory. On failure, returns false and sets errno. */
 bool file_sync(const char *path);
 
 #endif

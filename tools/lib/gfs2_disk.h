@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-only */
-/* Access to the block device of a filesystem. Other nodes write to it, so caches are bypassed. */
+/* Uncached access to the block device of a filesystem that other nodes may be writing to. */
 #ifndef LIB_GFS2_DISK_H
 #define LIB_GFS2_DISK_H
 

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: GPL-2.0-only
-/* Lists GFS2 mounts with libmount. It does not access the filesystems, which may be blocked. */
+/* Lists GFS2 mounts with libmount, without accessing the filesystems, which may be blocked. */
 #include <libmount.h>
 #include <stdio.h>
 #include <string.h>

@@ -6,7 +6,7 @@
 #include <stdbool.h>
 #include <sys/types.h>
 
-/* The strings are valid only during the callback. */
+/* A GFS2 mount. The strings are valid only during the gfs2_mounts_find() callback. */
 struct gfs2_mount {
 	dev_t dev;
 	const char *device;
@@ -15,7 +15,7 @@ struct gfs2_mount {
 	bool read_only;		/* the whole filesystem is read-only, not just this mount */
 };
 
-/* Call @fn for each mount, oldest first, until it returns true. Returns whether it did. */
+/* Calls @fn for each GFS2 mount, oldest first. Stops and returns true when @fn returns true. */
 bool gfs2_mounts_find(bool (*fn)(const struct gfs2_mount *mount, void *arg), void *arg);
 
 #endif

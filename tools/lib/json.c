@@ -42,7 +42,7 @@ static json_t *address_json(const void *data, size_t len)
 	return json_string(text);
 }
 
-/* If jansson rejects the string as invalid UTF-8, its non-ASCII bytes are replaced. */
+/* Converts @string to a JSON string. If it is not valid UTF-8, non-ASCII bytes become '?'. */
 static json_t *text_json(const char *string)
 {
 	char text[1100];

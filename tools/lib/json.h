@@ -6,10 +6,10 @@
 #include <jansson.h>
 #include <libvcs.h>
 
-/* Returns a new object with the attributes of @message, except keys and cookies. */
+/* Returns a new object with the attributes of @message, except secret keys and cookies. */
 json_t *vcs_json(const struct vcs_message *message);
 
-/* These return "", 0 or false if the member is missing. */
+/* Accessors that return "", 0 or false if @object has no @key. */
 const char *vcs_json_str(const json_t *object, const char *key);
 int64_t vcs_json_int(const json_t *object, const char *key);
 bool vcs_json_true(const json_t *object, const char *key);

@@ -10,7 +10,7 @@
 
 #define LOG_SOCKET	"/dev/log"
 
-/* @name must remain valid. @path is the syslog socket. @terminal also logs to stderr. */
+/* Opens the syslog socket @path. @name is not copied. With @terminal, also logs to stderr. */
 void log_open(const char *name, const char *path, bool terminal);
 __attribute__((format(printf, 2, 3)))
 void log_text(int priority, const char *fmt, ...);

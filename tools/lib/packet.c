@@ -18,7 +18,7 @@ struct program {
 	unsigned short len;
 };
 
-/* Append BPF code that passes a packet only if (field at @offset == @value) matches @equal. */
+/* Append BPF code that requires the word at @offset to equal @value (to differ, if !@equal). */
 static void require_field(struct program *program, uint32_t offset, uint32_t value, bool equal)
 {
 	const struct sock_filter code[] = {

@@ -7,8 +7,8 @@
 #define PACKET_LISTEN_MS	2000
 
 /*
- * Returns a socket that becomes readable when a packet from @address arrives on
- * any interface, even if the firewall drops it; or -1 with errno.
+ * Returns a socket that becomes readable when a packet from @address arrives on any interface, even
+ * a packet that the firewall drops. On failure, returns -1 and sets errno.
  */
 int packet_listen(int family, const void *address);
 

@@ -28,11 +28,11 @@
 
 struct walk {
 	const char *cluster;
-	char list[VCS_OPTIONS_MAX + 3];	/* "+A+B+", or "+" if no disks are configured */
+	char list[VCS_OPTIONS_MAX + 3];	/* the cluster disks as "+A+B+", or "+" if none */
 	char *reason;
 };
 
-/* Checks for the reservation type that vcs_reserve uses. Returns false for a failed path. */
+/* Returns true if the disk is online and has the reservation type that vcs_reserve uses. */
 static bool is_reserved(const char *sysfs_dir)
 {
 	unsigned char cdb[10] = { PERSISTENT_RESERVE_IN, READ_RESERVATION, [8] = REPLY_LEN };

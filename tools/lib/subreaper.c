@@ -67,7 +67,7 @@ static void kill_descendants(void)
 		closedir(proc);
 }
 
-/* Kills the process group atomically, then the descendants that have left it. */
+/* Kills the command's process group, then any descendants outside that group. */
 static void kill_command_tree(pid_t command)
 {
 	kill(-command, SIGKILL);
@@ -91,7 +91,7 @@ static bool command_has_exited(pid_t command, siginfo_t *info)
 	}
 }
 
-/* Scans /proc repeatedly, because a descendant may fork during a scan. */
+/* Repeats the /proc scan until no child is left, because a descendant may fork during a scan. */
 void subreaper_kill_all(void)
 {
 	do
@@ -120,7 +120,7 @@ static _Noreturn void exit_with_same_status(const siginfo_t *info)
 	raise(info->si_status);
 	sigemptyset(&set);
 	sigprocmask(SIG_SETMASK, &set, NULL);
-	/* Never exit with a success status. */
+	/* If the signal above did not kill this process, still exit as a failure. */
 	raise(SIGKILL);
 	_exit(EXIT_FAILURE);
 }
@@ -206,8 +206,8 @@ int subreaper_fork(pid_t parent_pid, const struct subreaper *subreaper)
 		close_range(1, ~0U, 0);
 	}
 	/*
-	 * Rename the process, so that a killall of the parent misses it. Lock its memory, because
-	 * swapping would delay timeouts.
+	 * Rename the subreaper, so that "killall" with the parent's name does not kill it. Lock its
+	 * memory, because swapping would delay killing the command.
 	 */
 	prctl(PR_SET_NAME, subreaper->name);
 	mlockall(MCL_CURRENT);

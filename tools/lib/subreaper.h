@@ -10,23 +10,26 @@
 #include <signal.h>
 #include <sys/types.h>
 
-/* The subreaper forwards SIGTERM to the command's process group. */
-#define SUBREAPER_SIGKILL	SIGUSR1	/* tells it to kill the command and all descendants */
+/*
+ * Send this signal to a subreaper to kill the command and all its descendants. In contrast, SIGTERM
+ * is only forwarded to the command's process group.
+ */
+#define SUBREAPER_SIGKILL	SIGUSR1
 
 struct subreaper {
 	const char *name;	/* process name; must differ from the parent's */
 	/*
-	 * Optional. Called once the command and all its descendants are gone. If it is set, the
-	 * subreaper keeps its inherited file descriptors open.
+	 * Optional callback, called after the command and all its descendants have exited. With
+	 * this callback, the subreaper keeps its inherited file descriptors open.
 	 */
 	void (*ended)(void *arg);
 	void *arg;
 };
 
 /*
- * Turns the calling process, a child of @parent_pid, into a subreaper, and forks. Returns 0 in the
- * new process, which is a session leader, or -1 with errno. The subreaper does not return: it exits
- * with the status of the command.
+ * Turns the calling process, a child of @parent_pid, into a subreaper, and forks the process for
+ * the command. Returns 0 in the command's process, which is a session leader. The subreaper never
+ * returns: it exits with the command's status. On failure, returns -1 and sets errno.
  */
 int subreaper_fork(pid_t parent_pid, const struct subreaper *subreaper);
 /* Kills and reaps all descendants of the calling process. */

@@ -20,9 +20,9 @@
 #define MSS_DEFAULT		536
 
 /*
- * A loss probe is a stray ACK, which the peer's kernel answers with a reset, without state or rate
- * limit. Each has its own source port, below the ephemeral range: connection tracking lets only
- * one reset through for each pair of ports.
+ * A loss probe is a stray ACK. The peer's kernel replies with a reset, which needs no state and is
+ * not rate-limited. Each probe has its own source port, below the ephemeral range, because
+ * connection tracking passes only one reset per pair of ports.
  */
 #define LOSS_PROBES	64	/* number of probes; one bit each in prober.replies */
 #define LOSS_PORT	(1024 - LOSS_PROBES)
@@ -76,7 +76,7 @@ static uint32_t checksum_add(const void *data, size_t len, uint32_t sum)
 	return sum;
 }
 
-/* Returns the checksum of an IPv4 segment with an all-zero payload. The kernel handles IPv6. */
+/* Returns the TCP checksum for IPv4, assuming a zero payload. The kernel computes it for IPv6. */
 static uint16_t tcp_checksum(const struct prober *prober, const struct sockaddr_storage *to,
 			     const struct tcphdr *header, size_t len)
 {
@@ -235,7 +235,7 @@ static int reserve_port(struct prober *prober, int size)
 	return 0;
 }
 
-/* A raw socket receives all TCP packets. Accept only two ranges of @count local ports each. */
+/* Limits the raw socket to @count local ports from @first and @count ports from @second. */
 static int attach_port_filter(const struct prober *prober, uint16_t first, uint16_t second,
 			      uint16_t count)
 {
@@ -325,7 +325,7 @@ static bool all_have_results(const struct prober *prober)
 	return i == prober->nr;
 }
 
-/* Collects replies for up to @ms, and once more at the end in case this thread was delayed. */
+/* Collects replies for up to @ms. Always reads after the last poll, in case of a delay. */
 static void await_syn_replies(struct prober *prober, unsigned int ms)
 {
 	struct pollfd fd = { .fd = prober->raw_fd, .events = POLLIN };
@@ -356,9 +356,9 @@ int reach_probe(const struct sockaddr_storage *from, struct reach_node *nodes,
 	for (i = 0; i < prober.nr; i++) {
 		nodes[i].reach = ip_address_equal(&nodes[i].addr, from) ? REACH_ALL : REACH_NONE;
 		nodes[i].refused = false;
-		*port_of(&nodes[i].addr) = 0;	/* a raw IPv6 socket takes the port as a protocol */
+		*port_of(&nodes[i].addr) = 0;	/* raw IPv6 treats the port as a protocol */
 	}
-	/* Count the waits, not wall time, so that CPU load does not look like packet loss. */
+	/* Charge only the planned waits to @ms, so that CPU load cannot cause a timeout. */
 	while (!err && ms && !all_have_results(&prober)) {
 		for (i = 0; i < prober.nr; i++)
 			if (!node_has_result(&prober, i))
@@ -429,7 +429,10 @@ static void await_loss_replies(struct prober *prober, uint64_t probes, bool incl
 	}
 }
 
-/* Returns the loss between the first and last reply, so that a pause or outage does not count. */
+/*
+ * Returns the percentage of probes lost. Losses before the first reply or after the last reply do
+ * not count, because they indicate a pause or an outage.
+ */
 static int loss_percent(uint64_t replies)
 {
 	int span;

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: GPL-2.0-only
 /*
- * Loads fence.conf. The file is reread for every request, because "vcsctl check" and fence tests
- * validate the current file, and a cached older version could power off the wrong machine.
+ * Loads fence.conf. The file is reread for every fence request, so that the daemon uses the version
+ * that "vcsctl check" has validated. A cached version could power off the wrong machine.
  */
 #include <string.h>
 #include <syslog.h>

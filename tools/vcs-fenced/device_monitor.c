@@ -1,13 +1,13 @@
 // SPDX-License-Identifier: GPL-2.0-only
 /*
- * S10: detects power devices that report "off" while their node is running.
+ * Detects power devices that report "off" while their node is running (safety.rst, S10).
  *
- * At fence time, a device that is wired to a different, powered-off machine looks exactly like a
- * node that has lost power. They can be told apart only while the node is known to be running. So a
- * member's devices are queried when it joins, and then one member is rechecked each minute.
+ * At fence time, "off" may mean that the node has lost power, or that the device is wired to
+ * another machine. Miswiring can be detected only while the node is known to be running. A member's
+ * devices are therefore queried when it joins. After that, one member is rechecked each minute.
  *
- * Membership does not prove that a node is running, because it outlasts a power loss. The proof is
- * a packet from the node that arrives between two "off" replies.
+ * Membership does not prove that a node is running, because a node remains a member for a while
+ * after a power loss. The proof is a packet from the node between two "off" replies.
  */
 #include <arpa/inet.h>
 #include <err.h>
@@ -31,7 +31,7 @@
 struct member {
 	char cluster[VCS_NAME_MAX + 1];
 	uint32_t nodeid;
-	/* Offset from the local node ID, so that each node starts with a different device. */
+	/* @nodeid minus the local node ID. Makes each node check a different member first. */
 	uint32_t distance;
 	char incarnation[DISTRUST_INCARNATION_SIZE];
 	uint64_t checked_ms;	/* 0 if not checked in this incarnation */
@@ -41,7 +41,7 @@ static struct {
 	struct fenced *fenced;
 	struct watch tick;
 	uint64_t generations;	/* sum of all view generations when @members was read */
-	size_t nr_listed;	/* node directories in sysfs at that time */
+	size_t nr_listed;	/* number of sysfs node directories when @members was read */
 	struct member *members;	/* all members except the local node */
 	size_t nr_members;
 	uint64_t last_check_ms;
@@ -77,7 +77,7 @@ static uint64_t sum_generations(void)
 	return sum;
 }
 
-/* Counts the node directories in sysfs, which may appear after the generation has changed. */
+/* Counts the node directories in sysfs. They can lag behind a change of the generation. */
 static size_t count_listed_nodes(void)
 {
 	glob_t paths = { 0 };
@@ -145,9 +145,7 @@ static void second_status_done(void *arg, const struct agent_result *result)
 {
 	(void)arg;
 	monitor.agent = NULL;
-	/*
-	 * Drop the record if the device now reports "on": the node may just have been powered on.
-	 */
+	/* If the device now reports "on", trust it again: the node may just have booted. */
 	if (result_of_status(result) == VCS_FENCE_FAILED) {
 		distrust_remove(monitor.member.cluster, monitor.member.nodeid, monitor.device);
 	} else {
@@ -163,7 +161,7 @@ static void stop_listening(void)
 	loop_close(monitor.fenced->loop, &monitor.timer);
 }
 
-/* Distrusts the device immediately, because a fence request may precede the second "off" reply. */
+/* The node is running, so distrust the device now. A fence may start before the recheck ends. */
 static void packet_received(struct watch *watch)
 {
 	(void)watch;
@@ -198,7 +196,7 @@ static void start_listening(struct watch *timer)
 	loop_timer(monitor.fenced->loop, timer, PACKET_LISTEN_MS, node_is_silent);
 }
 
-/* Skips the device if "monitor" also exits with 2: the agent is broken, not reporting "off". */
+/* Handles the result of "monitor". Exit code 2 here means a broken agent, so skip the device. */
 static void self_test_done(void *arg, const struct agent_result *result)
 {
 	(void)arg;
@@ -210,9 +208,9 @@ static void self_test_done(void *arg, const struct agent_result *result)
 }
 
 /*
- * Returns true if @device should be queried. Storage devices are skipped, because they legitimately
- * report "off" until the node is unfenced. So are distrusted devices: a later "on" proves nothing,
- * because the wrong machine may be powered on as well.
+ * Returns true if @device should be queried. Storage devices are skipped, because they correctly
+ * report "off" until the node is unfenced. Distrusted devices are skipped too: an "on" reply could
+ * come from the wrong machine, so it would prove nothing.
  */
 static bool needs_query(const struct member *member, const struct device *device)
 {
@@ -244,7 +242,7 @@ static void check_next_device(void)
 	monitor.target = NULL;
 }
 
-/* A node without power may remain in the view, but its state is then "suspect". */
+/* Deletes the "declared powered off" record of @member, unless the member is suspect. */
 static void forget_declared_off(const struct member *member)
 {
 	char state[16];
@@ -286,7 +284,7 @@ static void on_tick(struct watch *tick)
 
 	loop_timer(monitor.fenced->loop, tick, TICK_MS, on_tick);
 	distrust_share_poll(monitor.fenced);
-	/* Start no check during another check or a fence: some devices accept only one session. */
+	/* Wait for a running check or fence to end: some devices accept only one session. */
 	if (monitor.target || monitor.fenced->nr_fence_ops)
 		return;
 	generations = sum_generations();
@@ -294,7 +292,7 @@ static void on_tick(struct watch *tick)
 	if (generations != monitor.generations || nr_listed != monitor.nr_listed ||
 	    interval_elapsed) {
 		read_members();
-		/* Repeat announcements for nodes that have just joined or missed them. */
+		/* Announce the distrusted devices again, for nodes that missed them. */
 		for (i = 0; i < monitor.nr_members; i++)
 			distrust_announce(monitor.fenced, monitor.members[i].cluster,
 					  monitor.members[i].nodeid);

@@ -1,17 +1,18 @@
 // SPDX-License-Identifier: GPL-2.0-only
 /*
- * S10: propagates records of distrusted fence devices to all nodes.
+ * Propagates the records of distrusted fence devices to all nodes (safety.rst, S10).
  *
  * A node announces a record by joining a group whose name encodes the record. The kernel replicates
  * the list of groups to every member, with any provider and even while a fence is pending. The
  * other nodes read that list every second and before each fence, and store a copy of the record.
  *
- * A node cannot leave the cluster while it is in a group, so an announcement lasts only a few
- * seconds, or while the device's node is waiting to be fenced. The device monitor repeats it.
+ * A node cannot leave the cluster while it is in a group. An announcement therefore ends after a
+ * few seconds, unless the device's node is waiting to be fenced. The device monitor repeats
+ * announcements periodically.
  *
- * A passed fence test clears a record on one host. A host that has stored the clearance replies to
- * each announcement of that record with the same name plus CLEARED_SUFFIX. The clearance thus also
- * reaches the hosts that were down during the test, and is not announced once all hosts have it.
+ * A passed fence test stores a clearance on one host. When that host sees an announcement of the
+ * cleared record, it announces the same group name plus CLEARED_SUFFIX. The clearance thus also
+ * reaches the hosts that were down during the test.
  */
 #include <glob.h>
 #include <inttypes.h>
@@ -181,7 +182,7 @@ void distrust_announce(struct fenced *f, const char *cluster, uint32_t nodeid)
 	target_free(target);
 }
 
-/* A node never fences itself, so it keeps no records for its own devices. */
+/* Returns true if @nodeid is this node, which never fences itself or distrusts its own devices. */
 static bool is_local_node(const char *cluster, uint32_t nodeid)
 {
 	char local[16];

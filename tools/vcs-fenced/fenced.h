@@ -10,13 +10,11 @@ struct job;
 
 /* A job executes one accepted fence request. Its callbacks run from the event loop. */
 struct job_ops {
-	/* Called before each retry. Returning false ends the job. */
+	/* Called before each retry. Returns false if the fence is no longer needed. */
 	bool (*is_pending)(void *arg, const struct vcs_fence_request *req);
 	/* An attempt has failed and will be retried. */
 	void (*attempt_failed)(void *arg, const char *text);
-	/*
-	 * Called once with the result. For action=reboot, the job restores power after this call.
-	 */
+	/* Called once with the result, before the "on" step of action=reboot. */
 	void (*report)(void *arg, enum vcs_fence_result result, const char *text);
 	/* Called before each "on" action. Returning true leaves the node powered off. */
 	bool (*must_stay_off)(void *arg, const struct vcs_fence_request *req);
@@ -24,7 +22,7 @@ struct job_ops {
 	void (*destroyed)(void *arg);
 };
 
-/* Returns how long the kernel must wait for the result. */
+/* Returns the maximum time that fencing @target can take, including all retries. */
 uint32_t job_timeout_ms(const struct target *target);
 
 /* Starts a job for @req. Takes ownership of @target. */
@@ -32,13 +30,13 @@ struct job *job_start(struct loop *loop, const struct vcs_fence_request *req,
 		      struct target *target, const struct job_ops *ops, void *arg);
 /*
  * Kills the agent and stops retrying. The result is reported only after the agent has exited,
- * because it may already have acted.
+ * because the agent may already have fenced the node.
  */
 void job_cancel(struct job *job);
 /* Kills the agent and frees the job without calling any callback. */
 void job_abort(struct job *job);
 
-/* Interpret an agent's exit code. Success is 0 for an action, and 2 ("off") for "status". */
+/* Convert an agent's result. Exit code 0 is success for an action, and 2 ("off") for "status". */
 enum vcs_fence_result result_of_action(const struct agent_result *result);
 enum vcs_fence_result result_of_status(const struct agent_result *result);
 
@@ -59,20 +57,20 @@ struct fenced {
 	struct loop *loop;
 	const char *path;	/* absolute path of fence.conf */
 	struct config *config;
-	/* Owned by netlink.c: */
-	char cluster[VCS_NAME_MAX + 1];	/* cluster that plain [node N] sections apply to */
+	/* The remaining fields are managed by netlink.c. */
+	char cluster[VCS_NAME_MAX + 1];	/* cluster for [node N] sections without CLUSTER/ */
 	struct vcs_client *client;	/* NULL while vcs.ko is not loaded */
 	struct vcs_watch *family;
 	struct watch events_watch;
 	struct watch family_watch;
 	struct fence_op *fence_ops;	/* accepted requests */
 	int nr_fence_ops;
-	bool requests_deferred;	/* rescan when an operation finishes */
+	bool requests_deferred;	/* requests are waiting for a fence operation to end */
 	struct watch rescan_watch;
 	uint64_t rescan_ms;	/* current retry delay; 0 after a successful scan */
 };
 
-/* netlink.c. netlink_start() returns 0, or logs an error and returns -1. */
+/* Starts listening for fence requests. Returns 0, or logs an error and returns -1. */
 int netlink_start(struct fenced *f);
 void netlink_stop(struct fenced *f);
 /* Accepts all pending requests that this daemon is responsible for. */
@@ -81,26 +79,25 @@ void netlink_scan_requests(struct fenced *f);
 void netlink_dispatch(struct fenced *f);
 
 /*
- * config.c. Reloads fence.conf. On failure, logs an error and returns false; the old @f->config
- * must then not be used for fencing.
+ * Reloads fence.conf into @f->config. On failure, logs an error and returns false. The old
+ * @f->config must then not be used for fencing.
  */
 bool fenced_load_config(struct fenced *f);
-/* Handles SIGHUP. */
+/* Reloads fence.conf and rescans the fence requests. Called on SIGHUP. */
 void fenced_reload(struct fenced *f);
 /* Logs the non-fatal problems of the configuration. */
 void fenced_warn_config(const struct fenced *f);
-/* Rereads the file. Returns a target to be freed, or NULL if the node cannot be fenced. */
+/* Rereads fence.conf. Returns the node's target, which the caller frees, or NULL if it has none. */
 struct target *fenced_load_target(const struct fenced *f, const char *cluster, uint32_t nodeid);
 
-/* distrust_share.c. Announces the distrusted devices of a node to the cluster. */
+/* Announces the distrusted fence devices of node @nodeid to the cluster. */
 void distrust_announce(struct fenced *f, const char *cluster, uint32_t nodeid);
-/* Imports the announcements of other nodes, and announces records for pending fences. */
+/* Imports distrust records from other nodes, and announces the records of nodes being fenced. */
 void distrust_exchange(struct fenced *f, const char *cluster);
 /* Call every second. Runs distrust_exchange() for all clusters, and expires announcements. */
 void distrust_share_poll(struct fenced *f);
 void distrust_share_stop(void);
 
-/* device_monitor.c */
 void device_monitor_start(struct fenced *f);
 void device_monitor_stop(void);
 

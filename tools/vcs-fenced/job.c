@@ -1,12 +1,12 @@
 // SPDX-License-Identifier: GPL-2.0-only
 /*
  * Executes one fence request. Each attempt tries the node's fence levels in order. A level succeeds
- * when all its devices have completed their action and, with verify=1, confirmed it. The kernel
- * knows the total timeout, so an agent is killed only by its own timeout or a cancellation.
+ * when all its devices have completed their action and, with verify=1, confirmed the result. An
+ * agent is killed only when its own timeout expires or the request is cancelled.
  *
  * In a fence race the kernel gives one of the two nodes a fence delay. That node first queries the
- * power status, and skips the delay if its peer is already off. The status alone never completes a
- * fence (S3), because many programs exit with 2 when they fail.
+ * power status, and skips the delay if its peer is already off. The fence action still runs,
+ * because exit code 2 ("off") may also come from a failing agent (safety.rst, S3).
  */
 #include <err.h>
 #include <stdio.h>
@@ -26,7 +26,7 @@ struct job {
 	struct vcs_fence_request req;
 	struct target *target;
 	size_t cur;		/* index of the current device */
-	struct device verbose;	/* that device with verbose options, for retries */
+	struct device verbose;	/* the current device with verbose options, for retries */
 	struct agent *agent;
 	struct watch timer;
 	uint64_t start_ms;	/* start of this attempt, from now_ms() */
@@ -164,8 +164,8 @@ static void job_run_agent(struct job *job, const char *action, agent_done done)
 static void attempt_begin(struct watch *timer);
 
 /*
- * S3: a cancelled job does not restore power. Another node may be fencing the same target, and an
- * "on" from here could fall between its "off" actions on two power supplies.
+ * Finishes a cancelled job without restoring power. Another node may be fencing the same target,
+ * and an "on" could keep the target's two power supplies from being off together (safety.rst, S3).
  */
 static void job_finish_cancelled(struct job *job, enum vcs_fence_result result)
 {
@@ -176,7 +176,10 @@ static void job_finish_cancelled(struct job *job, enum vcs_fence_result result)
 	job_finish(job, result);
 }
 
-/* Retries a failed attempt, except after an agent timeout: another node may then be faster. */
+/*
+ * Schedules a retry, or finishes the job. There is no retry after an agent timeout, because another
+ * node may be able to fence sooner.
+ */
 static void job_retry_or_finish(struct job *job, enum vcs_fence_result result)
 {
 	uint64_t delay = job->target->retry_delay * 1000ULL;
@@ -194,7 +197,7 @@ static void job_retry_or_finish(struct job *job, enum vcs_fence_result result)
 	}
 }
 
-/* Skips storage levels if the request requires a power-off. Returns false if no level is left. */
+/* Skips storage levels at *@at if a power-off is required. Returns false if no level is left. */
 static bool skip_storage_levels(struct job *job, size_t *at)
 {
 	while (*at < job->target->nr_devices && job->req.need_power_off &&
@@ -203,7 +206,10 @@ static bool skip_storage_levels(struct job *job, size_t *at)
 	return *at < job->target->nr_devices;
 }
 
-/* Advances to the next device of this level, or to the next level. Returns false at the end. */
+/*
+ * Advances to the next device in this level if @same_level, or else to the next level. Returns
+ * false if there is no such device or level.
+ */
 static bool job_next_device(struct job *job, bool same_level)
 {
 	const struct target *target = job->target;
@@ -243,8 +249,9 @@ static void power_on_done(void *arg, const struct agent_result *run_result)
 }
 
 /*
- * Restores power on each device with action=reboot, in order, and stops at the first failure. If
- * the node is fenced again, a late "on" must not fall between the "off" actions of that fence.
+ * Runs the "on" action for the next device of this level that has action=reboot. Frees the job if
+ * no such device is left, or if the node must stay off. A failed "on" also ends the job, because a
+ * late "on" could interfere with a new fence of the same node.
  */
 static void job_power_on(struct job *job)
 {
@@ -301,7 +308,7 @@ static void job_record_distrust(struct job *job)
 static void device_done(struct job *job, enum vcs_fence_result result,
 			const struct agent_result *run_result)
 {
-	/* S10: the device may have become distrusted while its agent was running. */
+	/* The device may have become distrusted while its agent ran (safety.rst, S10). */
 	if (result == VCS_FENCE_SUCCESS && is_distrusted(job)) {
 		job_record_distrust(job);
 		result = VCS_FENCE_FAILED;
@@ -356,7 +363,7 @@ static void action_done(void *arg, const struct agent_result *run_result)
 	device_done(job, result, run_result);
 }
 
-/* S10: do not run the agent, because it might power off a different, healthy machine. */
+/* Fails a distrusted device without using it: it may control another machine (safety.rst, S10). */
 static void skip_distrusted(struct job *job)
 {
 	const struct agent_result not_started = { .end = AGENT_NO_START };
@@ -422,7 +429,7 @@ static void fence_delay_query_done(void *arg, const struct agent_result *run_res
 	}
 }
 
-/* Queries the power status, for no longer than the fence delay, so the fence is not slowed. */
+/* Queries the target's power status during the fence delay. The query ends with the delay. */
 static void fence_delay_query(struct watch *timer)
 {
 	struct job *job = watch_owner(timer, struct job, timer);
@@ -430,7 +437,7 @@ static void fence_delay_query(struct watch *timer)
 	job_run_agent_timeout(job, "status", job->req.delay_ms, fence_delay_query_done);
 }
 
-/* Starts an attempt. The fence delay applies each time, because the peer may be retrying too. */
+/* Starts an attempt. Every attempt has the fence delay, because the target may also be retrying. */
 static void attempt_begin(struct watch *timer)
 {
 	struct job *job = watch_owner(timer, struct job, timer);

@@ -76,7 +76,7 @@ static void test_add_node(struct test_targets *list, const char *cluster, uint32
 	list->targets[list->nr++] = target;
 }
 
-/* Adds the nodes of a cluster file that have no fence.conf section. Ignores syntax errors. */
+/* Adds each node that is in the cluster file @path but has no section in fence.conf. */
 static void test_add_cluster_file(struct test_targets *list, const char *path)
 {
 	const struct config *config = list->config;
@@ -110,7 +110,7 @@ static void test_add_cluster_files(struct test_targets *list, const char *path)
 	globfree(&files);
 }
 
-/* Warns if [default] defines a device that cannot fence nodes without a section. */
+/* Warns if a node without a [node N] section could not be fenced by the [default] device. */
 static void warn_unlisted_nodes(const struct config *config)
 {
 	struct target *target = config_target(config, NULL, 0);
@@ -143,7 +143,7 @@ int test_devices(const char *path, const struct config *config)
 	return failed;
 }
 
-/* Ensure that descriptors 0 to 2 are in use, because they are replaced when an agent starts. */
+/* Opens /dev/null on any closed descriptor 0 to 2, because starting an agent overwrites them. */
 static void open_standard_fds(void)
 {
 	int fd;
@@ -230,7 +230,7 @@ int main(int argc, char **argv)
 			argv[optind], usage_text);
 		return EXIT_USAGE;
 	}
-	/* The path must be absolute, because the daemon rereads it after changing directory. */
+	/* Make the path absolute, because the daemon rereads the file after chdir("/"). */
 	fenced.path = config_path(path);
 	fenced.config = config_load(fenced.path, error);
 	if (!fenced.config)

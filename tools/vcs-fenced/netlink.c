@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: GPL-2.0-only
 /*
  * Receives fence requests from the kernel and reports their results. Requests arrive on the
- * multicast group "fence", and from a dump at startup and after an overrun. A cancellation may be
- * lost too, so each retry first checks that the request is still pending. The daemon reconnects
- * when vcs.ko is reloaded.
+ * multicast group "fence". They are also read with a dump at startup and after a socket overrun. An
+ * overrun can drop a cancellation, so each retry first checks that the request is still pending.
+ * The daemon reconnects when vcs.ko is reloaded.
  */
 #include <errno.h>
 #include <jansson.h>
@@ -68,7 +68,7 @@ static void fence_op_free(struct fence_op *op)
 	free(op);
 }
 
-/* Sends a fence result to the kernel. Returns 0, or logs the error and returns its errno (< 0). */
+/* Sends a fence result to the kernel. Returns 0, or logs an error and returns a negative errno. */
 static int send_result(struct fenced *f, const struct vcs_fence_request *req,
 		       enum vcs_fence_result result, const char *text)
 {
@@ -83,7 +83,7 @@ static int send_result(struct fenced *f, const struct vcs_fence_request *req,
 	return ret;
 }
 
-/* Returns true if the call should be retried. The kernel safely rejects a duplicate result. */
+/* Returns true if a netlink call that failed with @err should be retried. */
 static bool is_transient_error(int err)
 {
 	return err == -ENOBUFS || err == -EAGAIN || err == -ENOMEM;
@@ -102,7 +102,7 @@ static void fence_op_report(struct fence_op *op)
 		op->reported = true;
 }
 
-/* Frees @op if its job has finished and its result is reported. Returns true if so. */
+/* Frees @op and returns true if its job has finished and its result has been reported. */
 static bool fence_op_free_if_done(struct fence_op *op)
 {
 	if (op->job || !op->reported)
@@ -174,7 +174,7 @@ static void on_job_destroyed(void *arg)
 		resume_deferred_requests(f);
 }
 
-/* Returns 0, -EBUSY if another client has the request, -ENOENT if it is gone, or another error. */
+/* Accepts a fence request. Returns -EBUSY if another client has it, or -ENOENT if it has ended. */
 static int accept_request(struct fenced *f, const char *cluster,
 			  uint64_t request, const struct target *target,
 			  struct vcs_fence_request *req)
@@ -217,7 +217,7 @@ static void match_request(const struct vcs_message *message, void *arg)
 		search->found = true;
 }
 
-/* Returns true if the kernel no longer lists the request, and false if the query fails. */
+/* Returns true if the kernel no longer lists @request. A failed query counts as still listed. */
 static bool request_is_gone(struct fenced *f, const char *cluster, uint64_t request)
 {
 	struct search search = { .request = request };
@@ -242,7 +242,7 @@ static bool request_is_pending(void *arg, const struct vcs_fence_request *req)
 
 static void fence_op_cancel(struct fence_op *op)
 {
-	/* With a result there is nothing to cancel; let the job finish restoring power. */
+	/* If the result is known, the job is only restoring power; let it finish. */
 	if (op->has_result)
 		return;
 	log_text(LOG_NOTICE, "%s: node %u: no longer needs to be fenced; killing its agent",
@@ -258,7 +258,7 @@ static void on_cancelled(struct fenced *f, const char *cluster, uint64_t request
 		fence_op_cancel(op);
 }
 
-/* Cancels the operations whose request is gone. An overrun may have dropped the cancellation. */
+/* Cancels the operations whose request has ended, in case an overrun dropped the notification. */
 static void cancel_stale_ops(struct fenced *f)
 {
 	struct fence_op *op;
@@ -269,10 +269,10 @@ static void cancel_stale_ops(struct fenced *f)
 }
 
 /*
- * Returns true if @target may be used for @cluster. The same node ID may be a different machine in
- * each cluster, and fencing the wrong machine would appear to succeed. So unless clusters= is set,
- * a plain [node N] section applies to one cluster only: the first to request a fence while no other
- * cluster is joined.
+ * Returns true if @target may be used for @cluster. A node ID can mean a different machine in each
+ * cluster. Unless clusters= is set, [node N] sections without a cluster name therefore apply to a
+ * single cluster. That cluster is chosen at the first fence request that arrives while this node is
+ * in exactly one cluster.
  */
 static bool target_applies_to(struct fenced *f, const struct target *target, const char *cluster)
 {
@@ -283,7 +283,10 @@ static bool target_applies_to(struct fenced *f, const struct target *target, con
 	return !strcmp(f->cluster, cluster);
 }
 
-/* Sets *@arg if the user data (see vcsctl) has unstored fence.conf sections, or is unparsable. */
+/*
+ * Sets the bool at @arg if the nodelist's user data carries fence.conf sections that vcsctl has not
+ * written to the local file yet. Unparsable user data is treated the same way.
+ */
 static void check_user_data(const struct vcs_message *message, void *arg)
 {
 	json_int_t stored = vcs_message_u64(message, VCS_A_STORED_VERSION);
@@ -303,8 +306,8 @@ static void check_user_data(const struct vcs_message *message, void *arg)
 }
 
 /*
- * Returns true if the nodelist may carry fence.conf sections that are not stored yet. Until they
- * are stored, a plug in the local file may belong to another machine.
+ * Returns true if the local fence.conf may lack changes that were distributed with the nodelist. A
+ * plug in such an outdated file may belong to another machine.
  */
 static bool config_is_outdated(struct fenced *f, const char *cluster)
 {
@@ -319,7 +322,7 @@ static bool config_is_outdated(struct fenced *f, const char *cluster)
 /* Reloads fence.conf. Returns NULL, or the reason why it cannot be used for @cluster. */
 static const char *load_config_for(struct fenced *f, const char *cluster)
 {
-	/* Check before loading: vcsctl writes the file before it reports the nodelist as stored. */
+	/* Check first, then load: vcsctl updates fence.conf before the stored version. */
 	if (config_is_outdated(f, cluster))
 		return "fence.conf may be outdated: the nodelist is not stored; see vcsctl check";
 	return fenced_load_config(f) ? NULL : "fence.conf is invalid: see vcs-fenced -t";
@@ -370,7 +373,7 @@ static const char *reason_to_stay_off(struct fenced *f, const struct vcs_fence_r
 	return search.removed ? "it was removed from the cluster" : NULL;
 }
 
-/* Removed hosts that boot with their old nodelist could form a second cluster. */
+/* Returns true if the node must stay off. Rebooted removed nodes could form a second cluster. */
 static bool node_must_stay_off(void *arg, const struct vcs_fence_request *req)
 {
 	struct fence_op *op = arg;
@@ -390,7 +393,7 @@ static const struct job_ops job_ops = {
 	.destroyed = on_job_destroyed,
 };
 
-/* Starts a fence, or fails it with @config_error. Takes ownership of @target (may be NULL). */
+/* Starts fencing, or reports @config_error if set. Takes ownership of @target (may be NULL). */
 static void fence_op_start(struct fenced *f, const struct vcs_fence_request *req,
 			   struct target *target, const char *config_error)
 {
@@ -412,7 +415,7 @@ static void fence_op_start(struct fenced *f, const struct vcs_fence_request *req
 		fence_op_free_if_done(op);
 		return;
 	}
-	distrust_exchange(f, req->cluster);	/* S10: import distrust records first */
+	distrust_exchange(f, req->cluster);	/* learn of distrusted devices before fencing */
 	op->job = job_start(f->loop, req, target, &job_ops, op);
 }
 
@@ -436,8 +439,8 @@ static void rescan_later(struct fenced *f)
 }
 
 /*
- * Accepts and starts a request, or defers it if an operation for the same node is running. That
- * happens if the kernel has timed out an attempt whose agent has not exited yet.
+ * Accepts and starts a fence request. The request is deferred if too many operations are running,
+ * or if the agent of a timed-out request for the same node has not exited yet.
  */
 static void handle_request(struct fenced *f, const char *cluster, uint64_t request, uint32_t nodeid)
 {
@@ -482,7 +485,7 @@ static void on_message(const struct vcs_message *message, void *arg)
 			     vcs_message_u64(message, VCS_A_REQUEST));
 }
 
-/* Requests are collected first, and accepted after the dump has finished. */
+/* A fence request found in a dump. It is accepted only after the dump has finished. */
 struct request {
 	uint64_t id;
 	uint32_t nodeid;
@@ -493,7 +496,7 @@ struct scan {
 	size_t nr_clusters;
 	struct request *requests;
 	size_t nr_requests;
-	bool no_memory;		/* the lists are incomplete */
+	bool no_memory;		/* an allocation failed, so the arrays are incomplete */
 };
 
 /* Grows @array to @nr + 1 elements. On failure, sets @scan->no_memory and returns NULL. */
@@ -638,7 +641,7 @@ static int connect_family(struct fenced *f)
 	struct vcs_error e;
 	int ret;
 
-	/* Opening the client may load the module. Repeat until the family stops changing. */
+	/* Opening the client may load vcs.ko. Reopen after each netlink family event. */
 	do {
 		vcs_client_close(f->client);
 		ret = open_client(f, &e);

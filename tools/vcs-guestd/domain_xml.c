@@ -64,7 +64,7 @@ char *xml_query(const char *text, const char *xpath)
 
 /* Disks */
 
-/* Selects all storage sources, including backing files and block job targets, not empty drives. */
+/* XPath for all storage sources, including backing files and block job targets. */
 #define SOURCES		"/domain/devices/disk//source" \
 			"[@file or @dev or @dir or @volume or @protocol or @type]" \
 			"| /domain/devices/filesystem/source[@dir]" \
@@ -113,7 +113,7 @@ static bool check_sources(const struct shared_mounts *shared, xmlDoc *doc, const
 	return i ? all_shared : set_error(error, "the guest has no disk: add a disk image on GFS2");
 }
 
-/* Rejects unsafe devices, such as O_DIRECT disks, whose locks the DLM cannot recover: gfs2.rst. */
+/* Rejects O_DIRECT disks (see gfs2.rst), host TPMs, and guests with only shareable disks. */
 static bool check_devices(xmlDoc *doc, char *error)
 {
 	char *direct = xml_string(doc, DIRECT_DISK), *tpm = xml_string(doc, HOST_TPM);
@@ -192,9 +192,9 @@ static xmlNode *find_disk_with_target(xmlDoc *doc, xmlNode *live_disk)
 }
 
 /*
- * Returns the disk in @doc that corresponds to @live_disk, or NULL. An edit for the next boot may
- * have changed the disk's target, and a snapshot may have changed its image. If both happened, the
- * persistent definition refers to a backing file of the live disk.
+ * Returns the disk in @doc that corresponds to @live_disk, or NULL. The target name may differ
+ * after an edit, and the image may differ after a snapshot. The search therefore tries the image,
+ * then the target name, then the backing files of @live_disk.
  */
 static xmlNode *find_disk(xmlDoc *doc, xmlNode *live_disk)
 {
@@ -205,7 +205,7 @@ static xmlNode *find_disk(xmlDoc *doc, xmlNode *live_disk)
 	return disk ?: find_disk_with_target(doc, live_disk);
 }
 
-/* Compares two backing chains. @disk may omit the end, which libvirt reads from the images. */
+/* Returns true if the backing chains differ. The chain of @disk may be a prefix of the live one. */
 static bool chain_differs(xmlNode *disk, xmlNode *live_disk)
 {
 	xmlNode *source;
@@ -239,7 +239,7 @@ static void remove_nodes(xmlNode *parent, const char *xpath)
 	}
 }
 
-/* Replaces the children or attributes of @to that @xpath selects with those of @from. */
+/* Replaces the nodes that @xpath selects in @to with copies of the nodes it selects in @from. */
 static bool replace_nodes(xmlNode *to, xmlNode *from, const char *xpath)
 {
 	xmlNode *node;
@@ -265,7 +265,7 @@ static bool add_disk(xmlDoc *doc, xmlNode *live_disk)
 	xmlNode *disk = xmlAddChild(xml_node(doc, "/domain/devices", 0),
 				    xmlDocCopyNode(live_disk, doc, 1));
 
-	/* Drop the settings that the persistent definition may have given to another device. */
+	/* Drop the address, alias and boot order, which may conflict with another device. */
 	remove_nodes(disk, "address | alias | boot");
 	return disk;
 }

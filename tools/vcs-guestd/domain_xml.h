@@ -13,7 +13,7 @@ xmlDocPtr xml_parse(const char *text);
 /* Returns the text of @doc, which the caller frees, or NULL. */
 char *xml_format(xmlDoc *doc);
 
-/* @node is an xmlNode or an xmlDoc. Returns match number @index, or NULL. */
+/* Returns the @index-th match of @xpath under @node (an xmlNode or xmlDoc), or NULL. */
 xmlNode *xml_node(void *node, const char *xpath, int index);
 /* Returns the string value of @xpath, which the caller frees, or NULL if it is empty. */
 char *xml_string(void *node, const char *xpath);
@@ -29,8 +29,8 @@ char *xml_query(const char *text, const char *xpath);
 #define WRITABLE_DISKS	"/domain/devices/disk[not(readonly | transient)][source]"
 
 /*
- * Checks that another host can run this definition safely. Even on failure, @root is set to the
- * filesystem of the first shared disk, or to NULL.
+ * Checks that another host can safely run the domain @xml. Even on failure, @root is set to the
+ * mount point of the first disk that is on shared storage, or to NULL.
  */
 bool disks_check(const struct shared_mounts *shared, const char *xml, const char **root,
 		 char *error);
@@ -40,11 +40,11 @@ bool disks_are_lost(const struct shared_mounts *shared, const char *xml);
 /* Returns true if a disk has a different image or backing chain in @xml than in @live. */
 bool disks_differ(const char *xml, const char *live);
 /*
- * Returns @xml with the images of @live, or NULL if out of memory. @for_failover also adds
- * hot-plugged disks, and records the targets of block jobs.
+ * Returns a copy of @xml whose disks use the images of @live, or NULL if out of memory. With
+ * @for_failover, the copy also includes hot-plugged disks and the targets of running block jobs.
  */
 char *disks_merge(const char *xml, const char *live, bool for_failover);
-/* Fails if disks_merge() recorded a block job in @xml: the job may have switched images since. */
+/* Fails if @xml records a running block job, which may have switched the guest to a new image. */
 bool disks_check_block_jobs(const char *xml, char *error);
 /* A hash of the writable disks, their images and their block jobs; never 0. */
 uint32_t disks_fingerprint(const char *xml);

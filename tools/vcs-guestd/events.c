@@ -19,19 +19,19 @@
 #define PROBE_MS	15000
 
 #define FIRMWARE_POLL_MS	100
-#define FIRMWARE_REPORT_MS	1000	/* average interval between reports for one file */
+#define FIRMWARE_REPORT_MS	1000	/* rate limit: one change event per file in this time */
 #define FIRMWARE_BURST		10
 
 static int inotify_fd;
 static int state_watch;		/* inotify watch on VIRT_STATE_DIR */
 
 static pthread_mutex_t firmware_lock = PTHREAD_MUTEX_INITIALIZER;
-/* Indexed by the slot in the guest list. */
+/* The monitored firmware files, indexed by guest list slot and firmware kind. */
 static struct firmware_file {
 	char guest[NAME_SIZE];	/* protected by firmware_lock */
 	char *path;		/* protected by firmware_lock; NULL if unused */
 	struct timespec mtime;	/* accessed only by the event thread */
-	uint64_t refilled_ms;	/* when a full burst is allowed again (event thread only) */
+	uint64_t refilled_ms;	/* when the rate limit has fully recovered; event thread only */
 } firmware_files[GUESTS_MAX][FIRMWARE_KINDS];
 
 static void post_event(int kind, const char *text)
@@ -95,8 +95,8 @@ void events_watch_firmware(const struct shared_mounts *shared, uint32_t slot, co
 }
 
 /*
- * Reports a changed firmware file. Reports are rate-limited, because each one restarts the save
- * that a drain and other changes wait for.
+ * Posts an event if @file has changed. The events are rate-limited: each event triggers a new
+ * JOB_SAVE, and continuous saves would delay a drain and other work on the guest.
  */
 static void poll_firmware(struct firmware_file *file, uint64_t now)
 {
@@ -117,7 +117,7 @@ static void poll_firmware(struct firmware_file *file, uint64_t now)
 	post_event(EVENT_LIVE_CHANGE, guest);
 }
 
-/* Poll, because UEFI writes its variables byte by byte, and inotify misses swtpm's mmap writes. */
+/* Polls the firmware files. inotify would fire for each UEFI byte, and miss swtpm's mmap writes. */
 static void on_tick(int timer, void *arg)
 {
 	uint64_t now = now_ms();
@@ -196,7 +196,7 @@ static void *event_thread_main(void *arg)
 			set_virt_error(error);
 		}
 		post_event(EVENT_LIBVIRT_STATUS, error);
-		/* Run the event loop once so that it frees closed connections. */
+		/* Run libvirt's event loop once, so that libvirt frees the closed connection. */
 		virEventRunDefaultImpl();
 	}
 	return arg;

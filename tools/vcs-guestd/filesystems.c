@@ -105,7 +105,7 @@ const char *shared_root_of(const struct shared_mounts *shared, const char *path)
 
 	if (!stat(path, &status))
 		return root_of_device(shared, status.st_dev);
-	/* The file may not exist yet: libvirt creates the NVRAM file at the first start. */
+	/* Use the parent directory, because libvirt creates an NVRAM file only at first boot. */
 	snprintf(dir, sizeof(dir), "%s", path);
 	slash = strrchr(dir, '/');
 	if (!slash)
@@ -115,8 +115,8 @@ const char *shared_root_of(const struct shared_mounts *shared, const char *path)
 }
 
 /*
- * Reads from the device. GFS2 itself withdraws only after a failed metadata write, which a guest
- * may never cause.
+ * Returns true if reading @device fails with EIO. A withdrawal alone is not a reliable sign,
+ * because GFS2 withdraws only after a failed metadata write, which a guest may never cause.
  */
 static bool device_is_unreadable(const char *device)
 {

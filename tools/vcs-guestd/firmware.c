@@ -19,7 +19,7 @@ static const char *const suffixes[FIRMWARE_KINDS] = {
 	[FIRMWARE_NVRAM] = "nvram", [FIRMWARE_TPM] = "tpm",
 };
 
-/* Returns the NVRAM path. With firmware='efi', libvirt 9.0 omits it unless the guest runs. */
+/* Returns the NVRAM path. Falls back to the default, which libvirt 9.0 omits for stopped guests. */
 static char *nvram_path(xmlDoc *doc)
 {
 	return xml_string(doc, "/domain/os/nvram/source/@file") ?:
@@ -67,7 +67,7 @@ bool firmware_check(const struct shared_mounts *shared, const char *xml, char *e
 	return true;
 }
 
-/* Syncs the local file, which this host needs after a power failure. QEMU and swtpm do not. */
+/* Syncs a local firmware file and its directory, because QEMU and swtpm never sync them. */
 static void sync_local(const char *local)
 {
 	char directory[PATH_MAX];
@@ -107,7 +107,7 @@ bool firmware_save(const struct shared_mounts *shared, const char *directory,
 	return true;
 }
 
-/* Creates the parent directories with libvirt's mode, because QEMU and swtpm are not root. */
+/* Creates the parent directories of @path with mode 0711, so that QEMU and swtpm can enter. */
 static void make_parents(const char *path)
 {
 	char parent[PATH_MAX], *slash = strcpy(parent, path);
@@ -120,7 +120,10 @@ static void make_parents(const char *path)
 	}
 }
 
-/* Overwrites the file in place, as a paused QEMU may have it open. Uses the directory's owner. */
+/*
+ * Writes a local firmware file in place, because a paused QEMU may have the file open. The file
+ * gets the same owner as its directory.
+ */
 static bool write_local(const char *local, const char *data, size_t len)
 {
 	char copy[PATH_MAX];

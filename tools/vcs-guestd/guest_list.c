@@ -77,14 +77,14 @@ bool guest_may_claim(const struct guest *guest, uint32_t nodeid)
 {
 	if (guest->peer == nodeid || guest->host == nodeid)
 		return true;
-	/* Refuse to migrate a stopping guest, or its shutdown would later look deliberate. */
+	/* A stopping guest must not migrate: the new host would see a deliberate shutdown. */
 	return !guest->peer && guest->state != GUEST_STOPPING;
 }
 
 static void guest_set_state(struct guest *guest, uint32_t host, enum guest_state state,
 			    uint64_t time)
 {
-	/* Keep the start time across transitions in which the guest keeps running. */
+	/* Do not reset @since while the guest keeps running on the same host. */
 	if (host != guest->host || state < GUEST_RUNNING || guest->state < GUEST_RUNNING)
 		guest->since = time;
 	if (state >= GUEST_STOPPED)
@@ -94,7 +94,7 @@ static void guest_set_state(struct guest *guest, uint32_t host, enum guest_state
 	guest->seq++;
 }
 
-/* Makes the migration peer, if any, the guest's host, once the old host's QEMU is gone. */
+/* Called when the host's QEMU is gone. The migration peer, if any, becomes the new host. */
 static void guest_hand_over(struct guest *guest, enum move_reason reason, uint64_t time)
 {
 	guest->reason = reason;
@@ -118,7 +118,7 @@ static bool apply_discovered(struct guest_list *list, const struct guest_msg *ms
 	struct guest *guest = list->guests;
 	const struct host *host;
 
-	/* Ignore a scan that predates a removal: the file may belong to the removed guest. */
+	/* Ignore a scan from before the latest guest removal: it could re-add that guest. */
 	if (msg->number != list->removals || guest_lookup(list, msg->guest.name))
 		return false;
 	while (guest < list->guests + list->nr_guests && *guest->name)
@@ -136,7 +136,7 @@ static bool apply_discovered(struct guest_list *list, const struct guest_msg *ms
 	};
 	strcpy(guest->name, msg->guest.name);
 	strcpy(guest->uuid, msg->guest.uuid);
-	/* Make every host check: after all daemons restart, the guest may be running anywhere. */
+	/* The guest may already be running, so every host must report whether it runs it. */
 	for_each_host(host, list)
 		guest->unchecked |= 1ULL << (host - list->hosts);
 	return true;
@@ -166,8 +166,8 @@ static bool apply_start(struct guest *guest, uint32_t nodeid, uint64_t time)
 		guest->crashes = 0;
 	guest->reserved = true;
 	/*
-	 * After a migration whose peer is gone, this may be the same guest
-	 * migrating back. libvirt may then have no persistent definition.
+	 * A start in state MIGRATING may be the guest migrating back from a peer that is gone. Use
+	 * INCOMING then, because libvirt may have no persistent definition.
 	 */
 	guest_set_state(guest, nodeid,
 			guest->state == GUEST_MIGRATING ? GUEST_INCOMING : GUEST_RUNNING, time);
@@ -206,7 +206,7 @@ static void apply_exited(struct guest *guest, enum domain_state exit_state, uint
 	/* No member claimed the guest, so it has migrated out of the cluster. */
 	if (exit_state == DOMAIN_MIGRATED && old_state != GUEST_MIGRATING)
 		guest->want_running = false;
-	/* Treat this as an undefine by the administrator, unless a migration may be the cause. */
+	/* Outside a migration, a missing domain means that the administrator undefined it. */
 	if (exit_state == DOMAIN_ABSENT &&
 	    (old_state == GUEST_STOPPED || old_state == GUEST_RUNNING))
 		guest->removed = true;
@@ -327,7 +327,7 @@ void guest_list_add_host(struct guest_list *list, uint32_t nodeid)
 	*host = (struct host){ .nodeid = nodeid, .unavailable = "vcs-guestd is starting" };
 }
 
-/* Scheduling. Even a guest that cannot run gets a host, where it can be edited and started. */
+/* Scheduling. Stopped guests also get a host, so that they can be edited and started there. */
 
 static void reserve_memory(const struct guest_list *list, int64_t *free_mib, uint32_t nodeid,
 			   uint32_t mib)
@@ -353,7 +353,7 @@ void hosts_free_memory(const struct guest_list *list, int64_t *free_mib)
 	}
 }
 
-/* Picks the preferred host, else the current or last host, else the one with most free memory. */
+/* Picks a host: the preferred host, else the current or previous host, else by most free memory. */
 static uint32_t pick_best_host(const struct guest_list *list, const int64_t *free_mib,
 			       const struct guest *guest, uint64_t excluded, int64_t need_mib)
 {
@@ -435,7 +435,7 @@ static void schedule_idle(struct guest_list *list, int64_t *free_mib, struct gue
 	if (guest->host && reason == MOVE_NO_MEMORY)
 		return;
 	host = pick_best_host(list, free_mib, guest, guest->failed_on, INT64_MIN);
-	/* A defined guest that is not about to start moves only during a drain. */
+	/* Move a stopped guest that is already defined only if its host is draining. */
 	if (guest->state != GUEST_STOPPED || (host && reason == MOVE_DRAINED))
 		guest_assign(list, guest, host, time);
 }
@@ -450,7 +450,7 @@ void schedule_guests(struct guest_list *list, uint64_t time)
 		    (!guest_should_run(guest) || reason_to_move(list, guest) != MOVE_NO_MEMORY))
 			guest->reserved = false;
 	hosts_free_memory(list, free_mib);
-	/* Guests with a preferred host go first, before other guests use up its memory. */
+	/* Schedule guests with a preferred host first, while that host has free memory. */
 	for_each_guest(guest, list)
 		if (guest->prefer)
 			schedule_runnable(list, free_mib, guest, time);

@@ -32,17 +32,17 @@ enum guest_state {
 	GUEST_UNASSIGNED,
 	GUEST_ASSIGNED,		/* the host must define the guest from its guest file */
 	GUEST_INCOMING,		/* like ASSIGNED, but a QEMU may already exist */
-	/* in this and later states, the host's libvirt definition is authoritative */
+	/* From this state on, the definition in the host's libvirt is authoritative. */
 	GUEST_STOPPED,
 	GUEST_RUNNING,
-	GUEST_MIGRATING,	/* the migration has failed if there is no @peer */
-	GUEST_STOPPING,		/* vcs-guestd is stopping it, to restart it elsewhere */
+	GUEST_MIGRATING,	/* without a guest.peer, the migration has failed */
+	GUEST_STOPPING,		/* being shut down for a restart on another host */
 	GUEST_STATES
 };
 
-/* Why a guest left its previous host, guest.from. */
+/* Why a guest left its previous host (the node in guest.from). */
 enum move_reason {
-	MOVE_DISCOVERED,	/* the guest file gives that node as the last host */
+	MOVE_DISCOVERED,	/* no move: guest.from was read from the guest file */
 	MOVE_HOST_FAILED,
 	MOVE_HOST_LEFT,
 	MOVE_MIGRATED,
@@ -53,26 +53,27 @@ enum move_reason {
 	MOVE_REASONS
 };
 
-/* Host sets are bitmaps, indexed by the slot in guest_list.hosts. */
+/* An entry of the guest list. @unchecked and @failed_on are bitmaps of guest_list.hosts slots. */
 struct guest {
 	char name[NAME_SIZE];		/* empty if the slot is free */
 	char uuid[UUID_SIZE];
 	char error[TEXT_SIZE];		/* the last error */
 	uint64_t since;			/* last state change, in seconds since the epoch */
 	uint64_t unchecked;		/* hosts yet to report whether they run the guest */
-	uint64_t failed_on;		/* hosts that failed to define or start it */
+	uint64_t failed_on;		/* hosts that failed to define or start the guest */
 	uint32_t seq;			/* incremented when @host, @peer or @state changes */
 	uint32_t host, peer;		/* node IDs, or 0; @peer is the migration target */
 	uint32_t state;
-	uint32_t last_host;		/* the last host that defined it, or 0 */
-	uint32_t unsaved;		/* disk fingerprint if the guest file is stale, else 0 */
+	uint32_t last_host;		/* last host on which the guest was defined, or 0 */
+	/* nonzero after a failed JOB_SAVE: the fingerprint of the current disks */
+	uint32_t unsaved;
 	uint32_t reason, from;
 	uint32_t prefer;
 	uint32_t memory_mib;
 	uint32_t crashes;
 	uint8_t want_running;
-	uint8_t reserved;		/* memory is reserved for it on its host */
-	uint16_t removed;		/* the host must erase the guest file */
+	uint8_t reserved;		/* the guest's memory is reserved on @host */
+	uint16_t removed;		/* being removed; @host must erase the guest file */
 };
 
 struct host {
@@ -80,7 +81,7 @@ struct host {
 	uint32_t capacity_mib;		/* memory available to the guests in the guest list */
 	uint16_t draining;
 	uint16_t storage_failed;	/* a GFS2 filesystem has withdrawn or lost its device */
-	char unavailable[TEXT_SIZE];	/* why it accepts no guests, or empty */
+	char unavailable[TEXT_SIZE];	/* why the host accepts no guests, or empty */
 };
 
 struct guest_list {
@@ -109,20 +110,21 @@ enum domain_state {
 };
 
 enum guest_msg_kind {
-	/* Sent by the oldest member during a recovery. */
-	GMSG_SYNC_HOST,		/* @number is the slot */
-	GMSG_SYNC_GUEST,	/* @number is the slot */
+	/* GMSG_SYNC_*: the oldest member sends these to copy the guest list in a recovery. */
+	GMSG_SYNC_HOST,		/* @number is the index in guest_list.hosts */
+	GMSG_SYNC_GUEST,	/* @number is the index in guest_list.guests */
 	GMSG_SYNC_END,		/* @number is guest_list.removals */
 
-	GMSG_HOST_STATUS,	/* the sender's struct host */
-	GMSG_DISCOVERED,	/* @number is guest_list.removals before the scan */
+	GMSG_HOST_STATUS,	/* @host is the sender's current status */
+	/* a guest file was found; @number is guest_list.removals at scan start */
+	GMSG_DISCOVERED,
 	GMSG_PREFER,
 	GMSG_REMOVE,
 	GMSG_START,	/* libvirt requests permission to start the guest */
-	GMSG_CLAIM,	/* the sender has a QEMU, or expects one by migration */
+	GMSG_CLAIM,	/* the sender runs the guest, or is about to receive it by migration */
 
-	/* Reports of the libvirt state. They are ignored if guest.seq has changed since. */
-	GMSG_RELEASE,	/* the sender is not the host and has no QEMU */
+	/* The rest report libvirt's state, and are ignored if their guest.seq is outdated. */
+	GMSG_RELEASE,	/* the sender is not the guest's host and does not run the guest */
 	GMSG_DEFINED,
 	GMSG_RUNNING,
 	GMSG_UPDATE,	/* updates @memory_mib, @error and @unsaved */
@@ -133,13 +135,13 @@ enum guest_msg_kind {
 	GMSG_KINDS
 };
 
-/* Change this whenever the message layout or the rules change. It also detects byte order. */
+/* Protocol version and byte order check. Change it when the message layout or semantics change. */
 #define GMSG_MAGIC	0x76677536
 
 struct guest_msg {
 	uint32_t magic;
 	uint32_t kind;
-	uint64_t tag;	/* the sender's message number, or the recovery sequence number */
+	uint64_t tag;	/* per-sender sequence number; recovery_seq in GMSG_SYNC_* */
 	uint64_t time;	/* seconds since the epoch */
 	uint64_t number;
 	union {
@@ -150,38 +152,38 @@ struct guest_msg {
 
 /* Returns true if @name is a valid guest name, which must also be usable as a file name. */
 bool guest_name_is_valid(const char *name);
-/* A message must pass this check before it is applied. */
+/* Returns true if @msg is well-formed. Call this before applying a message. */
 bool guest_msg_is_valid(const struct guest_msg *msg);
 
-/* These return NULL or 0 if there is no such entry. */
+/* Lookups that return NULL (host_bit(): 0) if the guest or host is not in @list. */
 struct guest *guest_lookup(const struct guest_list *list, const char *name);
 struct host *host_lookup(const struct guest_list *list, uint32_t nodeid);
 uint64_t host_bit(const struct guest_list *list, uint32_t nodeid);
 
 bool guest_should_run(const struct guest *guest);
-/* These predict whether GMSG_START or GMSG_CLAIM from @nodeid would be accepted. */
+/* Return true if GMSG_START or GMSG_CLAIM, respectively, would be accepted from @nodeid. */
 bool guest_may_start(const struct guest *guest, uint32_t nodeid);
 bool guest_may_claim(const struct guest *guest, uint32_t nodeid);
 
-/* Returns false, without changing anything, if the message is stale or not allowed. */
+/* Applies @msg from @nodeid. Returns false and changes nothing if @msg is stale or not allowed. */
 bool guest_list_apply(struct guest_list *list, uint32_t nodeid, const struct guest_msg *msg);
 /* Removes a host and releases its guests. @reason is MOVE_HOST_FAILED or MOVE_HOST_LEFT. */
 void guest_list_remove_host(struct guest_list *list, uint32_t nodeid, enum move_reason reason,
 			    uint64_t time);
 void guest_list_add_host(struct guest_list *list, uint32_t nodeid);
 
-/* Sets each host slot's free memory, which is negative if manual starts overcommit the host. */
+/* Fills @free_mib with the free memory of each host slot. An overcommitted host is negative. */
 void hosts_free_memory(const struct guest_list *list, int64_t *free_mib);
 /* Returns the best host outside @excluded that has enough memory for @guest, or 0. */
 uint32_t guest_pick_host(const struct guest_list *list, const struct guest *guest,
 			 uint64_t excluded);
-/* Assigns hosts to the guests without a QEMU. Call after every change to the list. */
+/* Assigns a host to each guest that is not running. Call after every change to @list. */
 void schedule_guests(struct guest_list *list, uint64_t time);
 
 /*
  * In a recovery, the oldest member sends the guest list to the joining members, including restarted
- * daemons. If all members are new, the list starts empty. Existing members change their list only
- * when the recovery finishes, because it may be aborted.
+ * daemons. If all members are new, the list starts empty. A recovery can be aborted, so existing
+ * members change their list only when the recovery finishes.
  */
 
 struct nodeids {
@@ -192,7 +194,7 @@ struct nodeids {
 struct recovery {
 	uint64_t number;	/* recovery sequence number; 0 if none is in progress */
 	uint64_t time;
-	bool needs_sync;	/* this member is receiving the list */
+	bool needs_sync;	/* this member is joining and receives the guest list */
 	bool sending;		/* this member has messages left to send */
 	unsigned int slot;	/* next slot to send: hosts, then guests */
 	struct nodeids members, left, failed;
@@ -200,10 +202,10 @@ struct recovery {
 
 void recovery_start(struct recovery *rec, struct guest_list *list,
 		    const struct vcs_group_change *change);
-/* While @rec->sending, call the first to build a message, and the second once it is sent. */
+/* While @rec->sending, build a message, send it, then call recovery_msg_sent(). */
 void recovery_next_msg(struct recovery *rec, const struct guest_list *list, struct guest_msg *msg);
 void recovery_msg_sent(struct recovery *rec, const struct guest_msg *msg);
-/* Returns true when the transfer is complete. */
+/* Handles a GMSG_SYNC_* message. Returns true once the whole guest list has been received. */
 bool recovery_receive(struct recovery *rec, struct guest_list *list, const struct guest_msg *msg);
 void recovery_finish(struct recovery *rec, struct guest_list *list);
 

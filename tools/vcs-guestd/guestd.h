@@ -14,12 +14,13 @@ struct job_context {
 	int client;			/* the socket of the waiting client */
 };
 
-/* Runs @ctx->job and stores its results there. May block on libvirt or a filesystem. */
+/* Runs @ctx->job and stores the results in it. May block on libvirt or a filesystem. */
 void job_run(struct job_context *ctx);
 
 /*
- * The main thread must never block, because the group and the libvirt hook wait for it. Blocking
- * work runs in other threads, which never access struct node and post events through a pipe.
+ * The main thread must never block, because group recovery and the libvirt hook depend on it.
+ * Blocking work runs in other threads. They post events through a pipe, and never access struct
+ * node.
  */
 
 struct event {
@@ -29,8 +30,8 @@ struct event {
 		EVENT_LIVE_CHANGE,	/* a domain's live XML or firmware state changed */
 		EVENT_LIBVIRT_STATUS,
 	} kind;
-	struct job_context *ctx;	/* the finished job; the reader frees it */
-	char text[TEXT_SIZE];		/* a guest name, or a libvirt error that may be empty */
+	struct job_context *ctx;	/* the finished job; freed by the main thread */
+	char text[TEXT_SIZE];		/* guest name, or libvirt error (empty if libvirt works) */
 };
 
 /* Returns the file descriptor from which to read events. Exits on failure. */
@@ -39,12 +40,12 @@ bool threads_start(void *(*run)(void *arg), void *arg);
 void threads_post_event(const struct event *event);
 /* Records the addresses of the hosts, for migrations. */
 void threads_set_members(const struct vcs_group_change *change);
-/* Runs a copy of @ctx in a new thread, after filling in the address of the target. */
+/* Runs a copy of the job @ctx in a new thread. Fills in the address of a migration target. */
 bool threads_queue_job(const struct job_context *ctx);
 
 /* events.c: monitors libvirt in a thread. */
 
-/* Must be called before any other use of libvirt. */
+/* Initializes libvirt and starts the event thread. Call before any other use of libvirt. */
 bool events_start(void);
 /* Starts monitoring the firmware files of the guest in @slot. May be called from any thread. */
 void events_watch_firmware(const struct shared_mounts *shared, uint32_t slot, const char *name,
@@ -52,7 +53,7 @@ void events_watch_firmware(const struct shared_mounts *shared, uint32_t slot, co
 
 /* server.c: the control socket. A client is identified by its file descriptor. */
 
-/* Returns a file descriptor to poll, or logs an error and returns -1. */
+/* Opens the control socket. Returns a descriptor to poll, or logs an error and returns -1. */
 int server_open(void);
 /* Handles one socket event. @ctx is the template for new jobs. */
 void server_dispatch(struct node *node, const struct job_context *ctx);
@@ -66,10 +67,10 @@ void log_guest_change(const struct guest_list *list, const struct guest *before,
 
 /* The daemon tries to start a domain with this name, to verify that libvirt calls the hook. */
 #define HOOK_PROBE		"vcs-guestd-probe"
-/* The hook rejects that domain with this token, which libvirt includes in its error message. */
+/* The hook rejects HOOK_PROBE with this text, which libvirt includes in its error message. */
 #define HOOK_PROBE_TOKEN	"vcs-hook-probe-ok"
 
-/* @operation is libvirt's hook operation. Returns the exit status; 0 allows the operation. */
+/* Runs the libvirt hook for guest @name. Returns the exit status; 0 allows @operation. */
 int hook_run(const char *name, const char *operation);
 
 #endif

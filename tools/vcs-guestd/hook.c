@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: GPL-2.0-only
-/* The libvirt hook. libvirt includes its standard error in the message for a failed start. */
+/* The libvirt hook. If the hook rejects a start, libvirt reports the hook's stderr to the user. */
 #include <limits.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -58,14 +58,14 @@ int hook_run(const char *name, const char *operation)
 	char error[TEXT_SIZE];
 	json_t *reply;
 
-	/* Never fail other operations: for some of them, libvirt would destroy a running guest. */
+	/* Allow all other operations: if the hook failed, libvirt might kill a running guest. */
 	if (!command || !guest_name_is_valid(name))
 		return 0;
 	if (!strcmp(name, HOOK_PROBE))
 		return hook_reject(HOOK_PROBE_TOKEN);
 	for (;; usleep(RETRY_US)) {
 		reply = guestd_request(command, name, 0);
-		/* The daemon requests the checks for a boot, but not for an incoming migration. */
+		/* The daemon sets "needs_check" for a boot, but not for an incoming migration. */
 		if (vcs_json_true(reply, "needs_check")) {
 			json_decref(reply);
 			if (!check_boot(name, error))
@@ -75,9 +75,7 @@ int hook_run(const char *name, const char *operation)
 		}
 		if (reply && !vcs_json_true(reply, "unknown"))
 			break;
-		/*
-		 * The daemon is down or does not know the guest. Allow it if it has no guest file.
-		 */
+		/* A guest without a guest file is not managed, so it may always start. */
 		if (!guest_file_exists(name))
 			return 0;
 		if (now_ms() >= end_ms)

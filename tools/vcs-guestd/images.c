@@ -29,7 +29,7 @@ struct qcow2_header {
 
 /* A position in the backing chain of a disk. */
 struct chain {
-	xmlNode *element;	/* <disk> or <backingStore>; NULL past the end of the XML */
+	xmlNode *element;	/* <disk> or <backingStore>; NULL if found in a qcow2 header */
 	unsigned int depth;
 	char path[PATH_MAX];
 };
@@ -39,13 +39,14 @@ struct search {
 	const char *path;	/* the disk's image */
 	struct stat image;
 	const char *others;	/* the definitions of all other guests */
-	dev_t dev;		/* the filesystem whose subdirectories are queued, or 0 */
+	/* device of the filesystem to search recursively; 0: no recursion */
+	dev_t dev;
 	unsigned int budget;	/* remaining directory entries to examine */
 	char *queue;		/* an argz vector of directories */
 	size_t queue_size;
 };
 
-/* Replaces @path with the path of its backing file. Returns false if it is not a qcow2 overlay. */
+/* Replaces @path with its backing file's path. Returns false if @path is not a qcow2 overlay. */
 static bool follow_header(char *path)
 {
 	char name[QCOW2_NAME_MAX + 1] = "", *slash = strrchr(path, '/');
@@ -66,7 +67,7 @@ static bool follow_header(char *path)
 	    pread(fd, name, be32toh(header.backing_size), be64toh(header.backing_offset)) < 0)
 		*name = '\0';
 	close(fd);
-	/* A name with a protocol is not relative to the directory of the overlay. */
+	/* Prefix a relative name with the overlay's directory, unless it has a protocol. */
 	prefix = !slash || *name == '/' || name[strcspn(name, ":/")] == ':' ? 0 : slash + 1 - path;
 	if (!*name || prefix + strlen(name) >= PATH_MAX)
 		return false;
@@ -131,7 +132,10 @@ static bool is_same_file(const char *a, const char *b)
 				 first.st_dev == second.st_dev && first.st_ino == second.st_ino);
 }
 
-/* Returns true if @user uses @path, the image of disk @written, unless both disks are shareable. */
+/*
+ * Returns true if domain @user has @path in the backing chain of a disk. @path is the image of the
+ * writable disk @written. A disk does not count if both it and @written are shareable.
+ */
 static bool uses_written_image(xmlDoc *user, xmlNode *written, const char *path)
 {
 	struct chain chain;
@@ -199,7 +203,7 @@ static bool is_before(const struct timespec *a, const struct timespec *b)
 	return a->tv_sec != b->tv_sec ? a->tv_sec < b->tv_sec : a->tv_nsec < b->tv_nsec;
 }
 
-/* Returns true if @path is at least as new as @image; equal times count, as mtimes are coarse. */
+/* Returns true if the mtime of @path is not older than that of @image. (mtimes are coarse.) */
 static bool is_newer_file(const char *path, const struct stat *image)
 {
 	struct stat status;
@@ -242,7 +246,7 @@ static bool check_entry(struct search *search, const char *path, char *error)
 {
 	struct stat status;
 
-	/* Skip the disks of other guests: stat() would take their glocks from the writing hosts. */
+	/* Skip the disks of other guests: stat() would revoke the GFS2 locks of their hosts. */
 	if (is_named_in(search->others, path))
 		return true;
 	search->budget--;
@@ -354,7 +358,7 @@ bool images_check_boot(const struct shared_mounts *shared, const char *name, con
 	return all_current;
 }
 
-/* Advances the image's mtime if needed. A failure is safe: at worst, a later start is refused. */
+/* Sets the mtime of @disk's image to @time if needed. An error can only block a later start. */
 static void mark_disk(xmlNode *disk, const struct timespec *time, bool changed)
 {
 	const struct timespec times[] = { { .tv_nsec = UTIME_OMIT }, *time };

@@ -29,7 +29,7 @@ struct worker {
 	virDomainPtr domain;	/* NULL if the domain is not defined */
 };
 
-/* Looks up the guest's domain, ignoring one with the same name but a different UUID. */
+/* Sets @w->domain to the guest's domain, or to NULL if no domain has the guest's name and UUID. */
 static bool find_domain(struct worker *w)
 {
 	char uuid[VIR_UUID_STRING_BUFLEN] = "";
@@ -137,12 +137,12 @@ static bool define_with_live_images(struct worker *w, const char *xml, const cha
 	return done;
 }
 
-/* The two definitions of a guest. */
+/* The persistent and live XML definitions of a guest. */
 struct definitions {
 	char *persistent;
 	char *live;		/* equal to @persistent unless @running */
 	bool running;
-	struct timespec time;	/* file system time just before @live was read */
+	struct timespec time;	/* coarse wall-clock time just before @live was read */
 };
 
 static bool read_definitions(struct worker *w, struct definitions *xml)
@@ -164,7 +164,7 @@ static bool read_definitions(struct worker *w, struct definitions *xml)
 	return xml->persistent || set_error(w->error, "out of memory");
 }
 
-/* Checks that both the live definition and @next, which the next start would use, are safe. */
+/* Checks that the live definition and @next, the XML for the next start, can fail over safely. */
 static bool check_definitions(struct worker *w, const struct definitions *xml, const char *next,
 			      const char **root)
 {
@@ -178,7 +178,7 @@ static bool check_definitions(struct worker *w, const struct definitions *xml, c
 	       firmware_check(&w->shared, next, w->error);
 }
 
-/* Updates the persistent definition to the live images, so a restart cannot undo a snapshot. */
+/* Copies the live disk images into the persistent definition, so a restart keeps a snapshot. */
 static bool correct_persistent(struct worker *w, const struct definitions *xml)
 {
 	if (!disks_differ(xml->persistent, xml->live))
@@ -193,9 +193,9 @@ static bool correct_persistent(struct worker *w, const struct definitions *xml)
 }
 
 /*
- * Saves the guest file and the firmware state. On failure, sets guest->unsaved, which keeps other
- * hosts from starting the guest with stale files. That value is also written to the file header,
- * because the guest list is lost if all daemons restart.
+ * Writes the guest file and the firmware state to GFS2. On failure, sets guest->unsaved, which
+ * keeps other hosts from starting the guest with stale files. guest->unsaved is also written to the
+ * header of the guest file, because the guest list is lost if all daemons restart.
  */
 static void write_files(struct worker *w, const struct definitions *xml, const char *next,
 			const char *root)
@@ -211,8 +211,9 @@ static void write_files(struct worker *w, const struct definitions *xml, const c
 	guest->unsaved = 0;
 	if (!firmware_save(&w->shared, directory, guest, xml->live, w->error)) {
 		/*
-		 * Block failover with a fingerprint that no definition has. EIO is exempt: the
-		 * disks are then lost too, so the last firmware copy still matches them.
+		 * Prevent a failover by recording a fingerprint that matches no definition. This is
+		 * not needed after EIO: the disks have failed too, so the old firmware copy is
+		 * valid.
 		 */
 		if (errno != EIO)
 			guest->unsaved = ~fingerprint ?: 1;
@@ -220,7 +221,7 @@ static void write_files(struct worker *w, const struct definitions *xml, const c
 			return;
 	}
 	changed = !store_is_current(directory, guest, next);
-	/* Set the mtimes first, so that the write below also commits them to the journal. */
+	/* Set the image mtimes first, so that the fsync in store_write() commits them too. */
 	if (xml->running)
 		images_mark_current(xml->live, &xml->time, changed);
 	if (!changed || store_write(directory, guest, next, is_new, w->error) || is_new)
@@ -229,7 +230,10 @@ static void write_files(struct worker *w, const struct definitions *xml, const c
 	store_update_header(&w->shared, guest);
 }
 
-/* Saves the guest. An already managed guest is saved even if unsafe, to avoid stale disks. */
+/*
+ * Writes the guest's XML definition to its guest file. For a guest that is already managed, this is
+ * done even if the safety checks fail, so that a failover does not use an outdated disk list.
+ */
 static void save_definitions(struct worker *w, const struct definitions *xml)
 {
 	char *next = disks_merge(xml->persistent, xml->live, true);
@@ -280,7 +284,7 @@ static bool job_add(struct worker *w)
 	return true;
 }
 
-/* Restores a firmware file. Rereads the definition, to which libvirt may have added the path. */
+/* Restores a firmware file from GFS2. Rereads the XML, because libvirt may have added the path. */
 static bool restore_firmware(struct worker *w, enum firmware_kind kind, bool overwrite)
 {
 	char directory[PATH_MAX], *xml = virDomainGetXMLDesc(w->domain, 0);
@@ -294,7 +298,7 @@ static bool restore_firmware(struct worker *w, enum firmware_kind kind, bool ove
 	return done;
 }
 
-/* Restores the UEFI variables of a paused guest: after a migration, QEMU writes them on resume. */
+/* Restores the UEFI variables of a paused guest. A migrated QEMU writes them only on resume. */
 static bool restore_nvram_if_paused(struct worker *w)
 {
 	int state;
@@ -304,7 +308,7 @@ static bool restore_nvram_if_paused(struct worker *w)
 	return state != VIR_DOMAIN_PAUSED || restore_firmware(w, FIRMWARE_NVRAM, true);
 }
 
-/* Defines a running guest with the disks of its live XML, because @xml may be stale. */
+/* Defines a running guest in libvirt from @xml, but with the disk images that QEMU is using. */
 static bool define_running(struct worker *w, const char *xml)
 {
 	char *live =
@@ -328,7 +332,7 @@ static bool refuse_stale_file(struct worker *w, const char *file, const struct g
 {
 	struct guest last = *w->guest;
 
-	/* Copy the failed save to the file, which a host without storage could not update. */
+	/* Record the failed JOB_SAVE in the file header, which the last host could not write. */
 	last.host = last.last_host ?: header->host;
 	if (!matches_unsaved(&last, file))
 		store_update_header(&w->shared, &last);
@@ -343,7 +347,7 @@ static bool define_stopped(struct worker *w, const char *xml, const char *file,
 
 	if (!xml)
 		return refuse_stale_file(w, file, header);
-	/* If the disks differ, the local libvirt has recorded the end of the block job. */
+	/* A block job in @file matters only if @xml still has the images from before that job. */
 	if (!disks_differ(xml, file) && !disks_check_block_jobs(file, w->error))
 		return false;
 	if ((!is_last && !define_domain(w, xml)) ||
@@ -359,20 +363,24 @@ static bool define_stopped(struct worker *w, const char *xml, const char *file,
 		if (virDomainManagedSaveRemove(w->domain, 0))
 			return set_virt_error(w->error);
 	}
-	/* The last host may have a managed save image. Update the file so that it is discarded. */
+	/* Rewrite the guest file, so that the previous host discards any managed save image. */
 	return header->want_running ||
 	       (store_locate(&w->shared, NULL, w->guest->name, false, directory, w->error) &&
 		store_write(directory, w->guest, xml, false, w->error));
 }
 
-/* Checks @xml against the guest list and the file header; either may have missed a failed save. */
+/* Returns true if @xml matches each disk fingerprint in @guest->unsaved and @header->unsaved. */
 static bool has_current_disks(const struct guest *guest, const struct guest *header,
 			      const char *xml)
 {
 	return xml && matches_unsaved(guest, xml) && matches_unsaved(header, xml);
 }
 
-/* Returns the definition to use on a new host, or NULL. @own counts only after a migration. */
+/*
+ * Returns the XML to define on a new host: the guest file @file if its disks are current.
+ * Otherwise, returns the local definition @own if that is current and the guest is @running here,
+ * or else NULL.
+ */
 static const char *choose_definition(const struct guest *guest, const struct guest *header,
 				     const char *file, const char *own, bool running)
 {
@@ -381,13 +389,13 @@ static const char *choose_definition(const struct guest *guest, const struct gue
 	return running && has_current_disks(guest, header, own) ? own : NULL;
 }
 
-/* Defines the guest, but never with stale disks, so the host's definition is safe to save. */
+/* Defines the guest in the local libvirt. Fails rather than define it with stale disks. */
 static bool job_define(struct worker *w)
 {
 	struct guest header = { 0 };
 	char *file = store_read(&w->shared, w->guest->name, &header, w->error);
 	char *own = w->domain ? get_persistent_xml(w->domain) : NULL;
-	/* If this was the last host, the local definition is at least as new as the file. */
+	/* On the guest's last host, libvirt's definition is at least as new as the guest file. */
 	bool is_last = own && (w->guest->last_host ?: header.host) == w->guest->host;
 	bool running = own && virDomainIsActive(w->domain);
 	const char *xml = is_last ? own : choose_definition(w->guest, &header, file, own, running);
@@ -404,7 +412,7 @@ static bool job_define(struct worker *w)
 	return done;
 }
 
-/* Starts the guest. The hook repeats the checks, but libvirt's prefix would truncate its error. */
+/* Starts the guest. Runs the hook's checks first, because libvirt truncates hook errors. */
 static bool job_start(struct worker *w)
 {
 	char *xml = get_persistent_xml(w->domain);
@@ -416,7 +424,7 @@ static bool job_start(struct worker *w)
 	return !*w->error;
 }
 
-/* Live-migrates the guest, using @scheme for the data. Leaves libvirt's last error set. */
+/* Live-migrates the guest. @scheme is the URI scheme of the migration data stream. */
 static bool migrate_domain(struct worker *w, const char *scheme)
 {
 	const struct job_context *ctx = w->ctx;
@@ -435,8 +443,8 @@ static bool migrate_domain(struct worker *w, const char *scheme)
 }
 
 /*
- * libvirt has no dry run for migration. With an unknown scheme, however, it checks all migration
- * blockers and connects to the target, and then fails without having changed anything.
+ * Tests whether the guest can migrate. libvirt has no dry run, so request a migration with an
+ * unknown URI scheme. libvirt rejects the scheme only after all other checks have passed.
  */
 static bool job_check_migration(struct worker *w)
 {
@@ -460,7 +468,7 @@ static bool scan_has_guest(const struct host_scan *scan, const char *name)
 	return false;
 }
 
-/* Records an unmanaged guest on GFS2: it does not fail over, and blocks the unmount in a drain. */
+/* Adds the unmanaged @domain to scan.unlisted if it has a disk on GFS2. */
 static void note_if_on_gfs2(struct worker *w, virDomainPtr domain)
 {
 	char *xml = virDomainGetXMLDesc(domain, 0), *names = w->job->scan.unlisted;
@@ -476,7 +484,7 @@ static void note_if_on_gfs2(struct worker *w, virDomainPtr domain)
 	free(xml);
 }
 
-/* Sets the capacity: the memory minus the host's reserve and that of running unmanaged guests. */
+/* Sets scan.capacity_mib: total memory minus the host's reserve and running unmanaged guests. */
 static bool measure_capacity(struct worker *w)
 {
 	struct host_scan *scan = &w->job->scan;
@@ -495,7 +503,7 @@ static bool measure_capacity(struct worker *w)
 		if (!scan_has_guest(scan, virDomainGetName(domains[nr]))) {
 			mib -= domain_memory_mib(domains[nr]);
 			scan->has_unknown_qemu = true;
-			/* Skip this after an error: the scan is incomplete, and GFS2 may hang. */
+			/* After a scan error, do not access GFS2, which may hang. */
 			if (!*w->error)
 				note_if_on_gfs2(w, domains[nr]);
 		}
@@ -521,7 +529,10 @@ static uint32_t count_members(const char *cluster)
 
 static bool run_domain_job(struct worker *w)
 {
-	/* Undefining fails for a domain with snapshots, but the hook keeps it from starting. */
+	/*
+	 * Flags for JOB_UNDEFINE, which keep the firmware state. A domain with snapshots cannot be
+	 * undefined, but the hook prevents that domain from starting.
+	 */
 	const unsigned int keep = VIR_DOMAIN_UNDEFINE_MANAGED_SAVE |
 				  VIR_DOMAIN_UNDEFINE_KEEP_NVRAM | VIR_DOMAIN_UNDEFINE_KEEP_TPM;
 

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: GPL-2.0-only
 /*
- * vcs-guestd: keeps each listed libvirt guest running on one host of the cluster. This file has the
- * main loop. For the design, read guest_list.h, then reconcile.h and node.h.
+ * vcs-guestd: keeps each managed libvirt guest running on one host of the cluster. This file has
+ * the main loop. For the design, read guest_list.h, then reconcile.h and node.h.
  */
 #include <errno.h>
 #include <getopt.h>
@@ -29,7 +29,7 @@ enum { FD_SIGNALS, FD_GROUP, FD_EVENTS, FD_CLIENTS, FD_COUNT };
 static struct node node;
 static struct vcs_group *group;
 static struct job_context job_template = { .scheme = "qemu+ssh" };
-static uint64_t done_seq;	/* completed recovery still to be reported to the kernel, or 0 */
+static uint64_t done_seq;	/* recovery_seq to pass to vcs_group_done(), or 0 */
 
 static const char usage_text[] = "usage: vcs-guestd [-f] [-s SCHEME] CLUSTER\n"
 "\n"
@@ -98,7 +98,7 @@ static void on_message(struct vcs_group *group, uint32_t nodeid, const void *dat
 		return;
 	log_text(LOG_ERR, "invalid message from node %u: it may be running a newer vcs-guestd",
 		 nodeid);
-	/* The guest list may now diverge, so restart and fetch it from another member. */
+	/* The local guest list may now be wrong. Restart to fetch it from another member. */
 	if (((struct node *)node)->has_list)
 		_exit(EXIT_RESTART);
 	snprintf(what, sizeof(what), "unreadable:%u", nodeid);
@@ -203,7 +203,7 @@ static void handle_events(int fd)
 	}
 }
 
-/* Tries to leave the group. Returns true if the drain is complete. */
+/* If the drain is complete, leaves the group and returns true. Otherwise, reports the wait. */
 static bool try_finish_drain(void)
 {
 	static char last_status[NAME_SIZE + 64];

@@ -9,10 +9,10 @@
 #define TICK_MS		250
 #define BLOCKED_MS	20
 #define RECHECK_MS	15000
-#define STARTUP_WAIT_MS	30000	/* wait for other hosts, so that guests are spread out */
-#define HANDOVER_MS	30000	/* how long a drain waits for a guest's next host */
+#define STARTUP_WAIT_MS	30000	/* startup wait for other hosts, to spread the guests */
+#define HANDOVER_MS	30000	/* how long a drain waits for a guest to be taken over */
 #define TRANSITION_MS	1000
-/* how long a drain waits for a migration before it starts the next in parallel */
+/* How long a drain waits for a migration before it starts another migration in parallel. */
 #define MIGRATE_MS	60000
 
 void node_init(struct node *node, uint64_t tag, uint64_t now_ms)
@@ -87,7 +87,7 @@ enum reply_code node_expect_migration(struct node *node, const char *name)
 
 	if (!guest)
 		return REPLY_NO_GUEST;
-	/* Refuse an offline migration: the target is not the guest's host and would undefine it. */
+	/* Refuse to receive a stopped guest: this node is not its host and would undefine it. */
 	if (guest->state < GUEST_RUNNING && guest->state != GUEST_INCOMING)
 		return REPLY_ERROR;
 	node_local(node, guest)->incoming_ms = node->now_ms + INCOMING_MS;
@@ -106,7 +106,7 @@ void request_submit(struct node *node, int id, enum guest_msg_kind kind, const c
 		return;
 	}
 	local = node_local(node, guest);
-	/* Query libvirt again: an earlier result would wrongly show that there is no QEMU here. */
+	/* Invalidate the cached domain state, because libvirt may be about to start a QEMU. */
 	local->info_valid = false;
 	if (kind == GMSG_START) {
 		kind = node->now_ms < local->incoming_ms ? GMSG_CLAIM : GMSG_START;
@@ -209,7 +209,7 @@ static void sync_local_guest(struct node *node, struct local_guest *local,
 	}
 	if (old->want_running != guest->want_running || old->prefer != guest->prefer)
 		status->done &= ~JOB_BIT(JOB_SAVE);
-	/* Clear the local failure once the guest list has recorded it. */
+	/* Once the guest list records this host's failure, the local flags are not needed. */
 	if (guest->failed_on & bit)
 		status->failed &= ~(JOB_BIT(JOB_START) | JOB_BIT(JOB_DEFINE));
 	if (old->host != guest->host)
@@ -248,7 +248,7 @@ void node_recovery_start(struct node *node, const struct vcs_group_change *chang
 
 void node_recovery_finish(struct node *node)
 {
-	/* Ignore the finish of a recovery that the previous daemon took part in. */
+	/* Ignore finish() for a recovery that started before this daemon did. */
 	if (!node->recovery.number)
 		return;
 	recovery_finish(&node->recovery, &node->list);
@@ -277,7 +277,7 @@ bool node_receive(struct node *node, uint32_t nodeid, const void *data, size_t l
 	accepted = guest_list_apply(&node->list, nodeid, &msg);
 	schedule_guests(&node->list, msg.time);
 	sync_local_guests(node, true);
-	/* Ignore the tags of other nodes, and of the previous daemon on this node. */
+	/* The rest applies only to messages that this daemon process sent. */
 	if (nodeid != node->self.nodeid || msg.tag != node->delivered_tag + 1)
 		return true;
 	node->delivered_tag++;
@@ -332,7 +332,7 @@ static void scan_start_if_needed(struct node *node)
 
 	if (node->scan_running || node->now_ms < node->next_scan_ms || !node_queue_job(node, &job))
 		return;
-	/* Retry failed guests only on periodic scans. Triggered scans would cause a busy loop. */
+	/* Retry failed guests only on periodic scans; retrying on every scan would busy-loop. */
 	if (node->next_scan_ms && has_failed_guests(node))
 		node->resend_status = true;
 	node->scan_running = true;
@@ -341,7 +341,7 @@ static void scan_start_if_needed(struct node *node)
 	node->scan_removals = node->list.removals;
 }
 
-/* Sends this host's status if needed. Returns true if the guest list already has it. */
+/* Sends this host's status if it has changed. Returns true if the guest list is up to date. */
 static bool publish_host_status(struct node *node)
 {
 	const struct host *host = host_lookup(&node->list, node->self.nodeid);
@@ -395,7 +395,7 @@ void node_domain_changed(struct node *node, const char *name)
 		local->info_valid = false;
 		local->status.done &= ~(JOB_BIT(JOB_SAVE) | JOB_BIT(JOB_UNDEFINE));
 		local->status.failed &= ~JOB_BIT(JOB_SAVE);
-		/* Stop expecting a migration: an offline one brings a definition, but no start. */
+		/* Stop expecting an incoming migration. An offline migration never starts QEMU. */
 		local->incoming_ms = 0;
 	}
 	if (!name || !guest_lookup(&node->list, name))
@@ -420,7 +420,7 @@ void node_rescan_now(struct node *node)
 
 static void query_done(struct node *node, struct local_guest *local, const struct domain_info *info)
 {
-	/* The QEMU has exited: request a final save without waiting for libvirt's event. */
+	/* QEMU has exited, so run JOB_SAVE once more without waiting for libvirt's event. */
 	if (local->status.info.state >= DOMAIN_TRANSITION && info->state < DOMAIN_TRANSITION)
 		local->status.done &= ~JOB_BIT(JOB_SAVE);
 	local->status.info = *info;
@@ -452,7 +452,7 @@ void node_job_done(struct node *node, const struct job *job)
 	if (job->kind == JOB_SAVE)
 		status->unsaved = job->guest.unsaved;
 	if (*job->error) {
-		/* If the definition changed during a failed save, retry immediately. */
+		/* Delay the retry, unless this was a JOB_SAVE and the domain has changed since. */
 		if (job->kind != JOB_SAVE || status->done & JOB_BIT(JOB_SAVE))
 			status->failed |= JOB_BIT(job->kind);
 		status->done &= ~JOB_BIT(job->kind);
@@ -495,7 +495,7 @@ static void execute_step(struct node *node, const struct guest *guest, struct st
 static void update_guest_timers(struct node *node, const struct guest *guest,
 				struct local_guest *local)
 {
-	/* Start over periodically: libvirt omits some events, and guests miss ACPI requests. */
+	/* Periodically requery and repeat jobs: libvirt events and ACPI requests can be lost. */
 	if (local->recheck_ms && node->now_ms >= local->recheck_ms) {
 		local->info_valid = false;
 		local->status.done &= JOB_BIT(JOB_DEFINE) | JOB_BIT(JOB_ERASE);
@@ -545,7 +545,7 @@ int node_run(struct node *node, uint64_t now_ms, uint64_t time)
 	requests_process(node);
 	if (node->has_list)
 		scan_start_if_needed(node);
-	/* Publish the capacity first: a guest is scheduled as soon as all hosts have checked it. */
+	/* Publish this host's capacity before its guest reports, which can trigger scheduling. */
 	if (node->has_scanned && publish_host_status(node)) {
 		publish_guest_files(node);
 		for_each_guest(guest, &node->list)
@@ -578,9 +578,7 @@ static bool guest_delays_drain(const struct node *node, const struct guest *gues
 		return true;
 	if (guest->host == node->self.nodeid)
 		return guest->state != GUEST_STOPPED;
-	/*
-	 * Wait until the local definition is gone: it could be started, or deleted with its disks.
-	 */
+	/* Wait until the stale local definition is removed, so that nobody can use it. */
 	return guest->host && local->status.info.state != DOMAIN_ABSENT && !local->status.failed &&
 	       node->now_ms - local->seq_ms < HANDOVER_MS;
 }
@@ -592,10 +590,10 @@ const char *node_drain_waits_for(const struct node *node)
 	for_each_guest(guest, &node->list)
 		if (guest_delays_drain(node, guest))
 			return guest->name;
-	/* Keep waiting: an unknown QEMU may belong to a guest whose file was never readable. */
+	/* An unknown QEMU may be a managed guest whose guest file could not be read. */
 	if (!node->knows_all_guests && node->scan.has_unknown_qemu)
 		return "";
-	/* Wait for the scan to be published: a guest not yet in the list may be running here. */
+	/* Wait until the scan results are in the guest list: a new guest may be running here. */
 	if (!node->has_scanned || node->scan_running || !node->next_scan_ms ||
 	    node->scan.nr_files || node->tag != node->delivered_tag || node->send_blocked)
 		return "";

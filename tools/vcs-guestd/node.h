@@ -1,7 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-only */
 /*
- * The control logic of one daemon, free of I/O so that tests/model can run several in one process.
- * The node_*() functions record events, and node_run() acts through env_*(). None of them blocks.
+ * The control logic of vcs-guestd. It does no I/O and never blocks, so that tests/model can run
+ * several nodes in one process. The node_*() functions record events. node_run() then acts on the
+ * events by calling the env_*() functions.
  */
 #ifndef GUESTD_NODE_H
 #define GUESTD_NODE_H
@@ -16,9 +17,9 @@ struct job {
 	struct guest guest;
 	uint32_t target;		/* target node of JOB_MIGRATE or JOB_CHECK_MIGRATION */
 	uint32_t slot;			/* index in the guest list */
-	bool storage_failed;		/* input to JOB_QUERY: the last scan found a failure */
+	bool storage_failed;		/* input to JOB_QUERY: the last scan found failed storage */
 
-	/* Results. */
+	/* The remaining fields are the results of the job. */
 	char error[TEXT_SIZE];		/* empty on success */
 	struct domain_info info;	/* result of JOB_QUERY */
 	struct host_scan {
@@ -26,26 +27,26 @@ struct job {
 		uint32_t nr_members;	/* number of cluster members */
 		bool storage_failed;
 		bool has_unknown_qemu;	/* a domain without a guest file is running */
-		char load_error[TEXT_SIZE];	/* describes an unreadable file, or is empty */
+		char load_error[TEXT_SIZE];	/* error for an unreadable guest file, or empty */
 		char unlisted[TEXT_SIZE];	/* names of the unmanaged domains that use GFS2 */
 		size_t nr_files;
 		struct guest *files;	/* guest file headers; freed by node.c */
 	} scan;
 };
 
-/* Local state for each slot of the guest list. */
+/* This host's private state for one guest. */
 struct local_guest {
-	struct guest last_seen;	/* copy of the entry, to detect changes */
+	struct guest last_seen;	/* previous guest list entry, to detect changes */
 	struct local_status status;
-	bool info_valid;	/* nothing has changed since the last JOB_QUERY started */
+	bool info_valid;	/* status.info is current, or a JOB_QUERY is refreshing it */
 	bool job_running;
-	uint64_t tag;		/* tag of the message in flight, or 0 */
-	uint64_t recheck_ms;	/* when to query again and retry failed jobs, or 0 */
+	uint64_t tag;		/* tag of this guest's undelivered message, or 0 */
+	uint64_t recheck_ms;	/* when to query libvirt and retry failed jobs, or 0 */
 	uint64_t seq_ms;	/* when guest.seq last changed */
-	uint64_t incoming_ms;	/* a start before this time is an incoming migration */
+	uint64_t incoming_ms;	/* until this time, a QEMU start is an incoming migration */
 };
 
-/* A client request. It is answered when its message has been delivered and accepted. */
+/* A client request. The reply is sent once @msg has been applied to the guest list. */
 struct request {
 	int id;			/* 0 if unused */
 	uint64_t tag;
@@ -57,8 +58,8 @@ struct node {
 	struct self self;
 	uint64_t now_ms, time;
 	uint64_t start_ms;
-	uint64_t migration_end_ms;	/* when a drain stops waiting for its migration */
-	uint64_t tag, delivered_tag;	/* tags of the last message sent and delivered */
+	uint64_t migration_end_ms;	/* when a drain may start another migration */
+	uint64_t tag, delivered_tag;	/* of the last message sent, and the last delivered */
 	uint64_t status_tag;		/* tag of the last GMSG_HOST_STATUS sent */
 	bool has_list;
 	bool is_stopped;		/* a recovery is in progress */
@@ -68,12 +69,12 @@ struct node {
 
 	char libvirt[TEXT_SIZE];	/* why libvirt is unusable, or empty */
 	char scan_error[TEXT_SIZE];	/* why the last scan failed, or empty */
-	struct host_scan scan;		/* last scan; its @files are yet to be published */
+	struct host_scan scan;		/* last scan result; holds the unpublished guest files */
 	uint32_t scan_removals;
 	uint64_t next_scan_ms;
 	bool scan_running;
-	bool is_ready;			/* no longer waiting for other hosts to start */
-	bool knows_all_guests;		/* the files of a complete scan have been published */
+	bool is_ready;			/* the startup wait for other hosts has ended */
+	bool knows_all_guests;		/* all guest files have been sent as GMSG_DISCOVERED */
 	bool resend_status;
 	bool has_scanned;
 
@@ -82,9 +83,9 @@ struct node {
 	struct guest_list list;
 };
 
-/* Initializes a zeroed @node. @tag must exceed all message tags of earlier daemons. */
+/* Initializes a zeroed @node. @tag must exceed all message tags that this host has used before. */
 void node_init(struct node *node, uint64_t tag, uint64_t now_ms);
-/* Performs pending work; call after every event. Returns the ms until the next call is due. */
+/* Performs pending work. Call after every event, and again within the returned number of ms. */
 int node_run(struct node *node, uint64_t now_ms, uint64_t time);
 
 /* Group callbacks. */
@@ -99,12 +100,15 @@ void node_job_done(struct node *node, const struct job *job);
 /* Records that domain @name, or every domain if @name is NULL, has changed in libvirt. */
 void node_domain_changed(struct node *node, const char *name);
 void node_set_libvirt_error(struct node *node, const char *error);
-/* Scans for guest files without waiting for other hosts, for example after a guest was added. */
+/* Triggers a scan for guest files, and ends the startup wait for other hosts. */
 void node_rescan_now(struct node *node);
 
-/* Starts a drain, or retries its failed migrations. @forced is as in struct self. */
+/* Starts a drain, or retries failed migrations. @forced: shut down guests that cannot migrate. */
 void node_drain(struct node *node, bool forced);
-/* Returns the guest that delays the drain, "" for another cause, or NULL if the node may leave. */
+/*
+ * Returns NULL if the drain is complete. Otherwise, returns the name of a guest that the drain is
+ * waiting for, or "" if it is waiting for something else.
+ */
 const char *node_drain_waits_for(const struct node *node);
 
 struct local_guest *node_local(struct node *node, const struct guest *guest);
@@ -112,10 +116,10 @@ struct local_guest *node_local(struct node *node, const struct guest *guest);
 /* Submits GMSG_START, GMSG_REMOVE or GMSG_PREFER. env_reply() is called with the nonzero @id. */
 void request_submit(struct node *node, int id, enum guest_msg_kind kind, const char *name,
 		    uint32_t prefer);
-/* Treats the next start of the guest as an incoming migration, if one is allowed. */
+/* Treats the next start of guest @name as an incoming migration. Fails for a stopped guest. */
 enum reply_code node_expect_migration(struct node *node, const char *name);
 
-/* The environment of a node. The daemon and the model each implement the env_*() functions. */
+/* The I/O interface of a node. vcs-guestd and tests/model each implement the env_*() functions. */
 
 enum reply_code {
 	REPLY_OK,
@@ -123,14 +127,14 @@ enum reply_code {
 	REPLY_NO_GUEST,
 };
 
-/* Equivalent to vcs_group_send() and vcs_group_done(). */
+/* These correspond to vcs_group_send() and vcs_group_done(), respectively. */
 int env_send_msg(struct node *node, uint64_t seq, const struct guest_msg *msg);
 void env_recovery_done(struct node *node, uint64_t seq);
-/* Copies and starts the job. If it returns true, node_job_done() is called later. */
+/* Starts a copy of @job. On success, returns true and calls node_job_done() later. */
 bool env_queue_job(struct node *node, const struct job *job);
 /* Replies to a request. @text explains REPLY_ERROR. */
 void env_reply(struct node *node, int id, enum reply_code code, const char *text);
-/* Called when a guest list entry has changed. @before or @guest may be a free slot. */
+/* Called when a guest list entry has changed. An empty name means that the slot is or was free. */
 void env_guest_changed(struct node *node, const struct guest *before, const struct guest *guest);
 
 #endif

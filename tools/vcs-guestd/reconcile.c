@@ -4,7 +4,7 @@
 #include "reconcile.h"
 
 #define SHUT_DOWN_MS	120000
-#define STRANDED_MS	30000	/* time after which libvirt has given up on a migration peer */
+#define STRANDED_MS	30000	/* by this time, libvirt has aborted a migration to a dead peer */
 
 #define NO_STEP			((struct step){ 0 })
 #define SEND(kind)		((struct step){ .msg = (kind) })
@@ -38,7 +38,10 @@ static struct step run_once(const struct local_status *status, enum job_kind job
 static struct step reconcile_foreign(const struct guest *guest, const struct local_status *status,
 				     uint32_t nodeid, bool unchecked)
 {
-	/* Normally ignore DOMAIN_TRANSITION: a start that the hook rejects passes through it. */
+	/*
+	 * Claim a guest that runs here. DOMAIN_TRANSITION counts only in this host's initial check,
+	 * because a start that the hook rejects also passes through that state.
+	 */
 	if (status->info.state == DOMAIN_RUNNING || (has_qemu(status) && unchecked))
 		return guest_may_claim(guest, nodeid) ? SEND(GMSG_CLAIM) : NO_STEP;
 	if (unchecked)
@@ -50,7 +53,10 @@ static struct step reconcile_foreign(const struct guest *guest, const struct loc
 	return NO_STEP;
 }
 
-/* Returns true if the migration peer is gone. It may have written, so QEMU must not resume. */
+/*
+ * Returns true if a migration has been without its peer for STRANDED_MS. The peer may have written
+ * to the disks, so the local QEMU must not resume.
+ */
 static bool is_stranded(const struct guest *guest, const struct local_status *status)
 {
 	return (guest->state == GUEST_MIGRATING || guest->state == GUEST_INCOMING) &&
@@ -63,9 +69,7 @@ static struct step reconcile_undefined(const struct guest *guest, const struct l
 
 	if (status->info.state == DOMAIN_TRANSITION)
 		return is_stranded(guest, status) ? run_once(status, JOB_DESTROY) : NO_STEP;
-	/*
-	 * Distrust libvirt's shutoff reason: it may be from an earlier run or a failed migration.
-	 */
+	/* Unless we just defined the domain, libvirt's shutoff reason may be from an old run. */
 	if (!has_qemu(status) && (guest->peer || guest->state == GUEST_INCOMING))
 		return SEND_EXITED(defined && guest->state == GUEST_INCOMING ? status->info.state :
 				   DOMAIN_ABSENT);
@@ -189,7 +193,7 @@ struct step reconcile_guest(const struct guest_list *list, const struct guest *g
 	if (guest->host != self->nodeid)
 		return reconcile_foreign(guest, status, self->nodeid,
 					 guest->unchecked & host_bit(list, self->nodeid));
-	/* Report a change of @unsaved first, so that no host starts the guest from a stale file. */
+	/* Send a changed @unsaved first, so that no host starts the guest from a stale file. */
 	if (status->unsaved != guest->unsaved)
 		return SEND(GMSG_UPDATE);
 	step = reconcile_own(list, guest, status, self);

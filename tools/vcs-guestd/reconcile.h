@@ -20,7 +20,7 @@ enum job_kind {
 	JOB_SHUT_DOWN,
 	JOB_DESTROY,
 	JOB_SCAN,
-	/* These run on behalf of a client. */
+	/* The remaining jobs are requested by clients. */
 	JOB_ADD,
 	JOB_CHECK_MIGRATION,
 };
@@ -33,15 +33,16 @@ struct domain_info {
 	bool disks_lost;	/* a disk is on a filesystem that has failed here */
 };
 
-/* The state of a guest on this host, which is not replicated. */
+/* The local, non-replicated state of a guest. */
 struct local_status {
 	struct domain_info info;
-	unsigned int done;	/* jobs started since guest.seq changed, and not failed */
-	unsigned int failed;		/* jobs that must not be retried yet */
+	/* JOB_BIT()s of jobs started since guest.seq changed, except failed jobs */
+	unsigned int done;
+	unsigned int failed;		/* JOB_BIT()s of failed jobs, not to be retried yet */
 	uint64_t migration_failed;	/* hosts to which a migration has failed */
 	uint64_t age_ms;		/* time since guest.seq changed */
-	uint32_t unsaved;		/* as in struct guest */
-	bool may_shut_down;		/* the administrator allows the drain to shut it down */
+	uint32_t unsaved;		/* local value of guest.unsaved */
+	bool may_shut_down;		/* the administrator lets a drain shut the guest down */
 	char error[TEXT_SIZE];
 };
 
@@ -52,7 +53,7 @@ struct self {
 	bool migrating;		/* the drain is waiting for a migration to finish */
 };
 
-/* A job to run or a message to send. Both are 0 if there is nothing to do. */
+/* A job to run or a message to send. @job and @msg are both 0 if there is nothing to do. */
 struct step {
 	enum job_kind job;
 	enum guest_msg_kind msg;
@@ -61,7 +62,7 @@ struct step {
 
 struct step reconcile_guest(const struct guest_list *list, const struct guest *guest,
 			    const struct local_status *status, const struct self *self);
-/* Returns true if the guest cannot migrate and the drain lacks permission to shut it down. */
+/* Returns true if @guest cannot migrate and the drain lacks permission to shut the guest down. */
 bool drain_is_blocked(const struct guest_list *list, const struct guest *guest,
 		      const struct local_status *status, const struct self *self);
 

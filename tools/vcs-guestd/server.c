@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: GPL-2.0-only
-/* The control socket, which only root can use, and the presentation of the guest list. */
+/* The root-only control socket, and the formatting of the guest list as JSON and log messages. */
 #include <fcntl.h>
 #include <stdlib.h>
 #include <string.h>
@@ -218,7 +218,7 @@ int server_open(void)
 	return -1;
 }
 
-/* Enlarge the socket buffer to fit the reply, so that a slow client cannot block the daemon. */
+/* Sends @object and closes @client. The socket buffer is enlarged so that the reply fits. */
 static void send_reply(int client, json_t *object)
 {
 	char *text = json_dumps(object, JSON_COMPACT);
@@ -248,7 +248,7 @@ void env_reply(struct node *node, int id, enum reply_code code, const char *text
 					 "vcs-guestd has not received the guest list yet"));
 }
 
-/* The names of the guests that the drain will not shut down without permission. */
+/* Returns the names of the guests that cannot migrate and need permission to be shut down. */
 static json_t *blocked_guests(const struct node *node)
 {
 	json_t *names = json_array();
@@ -257,7 +257,7 @@ static json_t *blocked_guests(const struct node *node)
 	for_each_guest(guest, &node->list) {
 		const struct local_guest *local = &node->locals[guest - node->list.guests];
 
-		/* Wait until the list shows why the migration failed. */
+		/* Report the guest only after its migration error has reached the guest list. */
 		if (!strcmp(guest->error, local->status.error) &&
 		    drain_is_blocked(&node->list, guest, &local->status, &node->self))
 			json_array_append_new(names, json_string(guest->name));
@@ -315,7 +315,7 @@ void server_job_done(struct node *node, const struct job_context *ctx)
 	send_guest_list(node, ctx);
 }
 
-/* Returns where a drain would move @guest, allowing for this host's other guests, or 0. */
+/* Simulates a drain of this host. Returns the node ID to which @guest would move, or 0. */
 static uint32_t drain_target(const struct node *node, const struct guest *guest)
 {
 	static struct guest_list after;
@@ -342,7 +342,7 @@ static void handle_check_migration(struct node *node, struct job_context ctx,
 		send_error(ctx.client, "out of memory");
 }
 
-/* Returns true if a start here would be a boot, not an incoming migration or a rejected start. */
+/* Returns true if @guest is assigned to this host and no incoming migration is expected. */
 static bool would_boot(struct node *node, const struct guest *guest)
 {
 	return guest && guest->host == node->self.nodeid &&

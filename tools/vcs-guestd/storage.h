@@ -20,37 +20,41 @@ struct shared_mounts {
 	} *all;
 };
 
-/* Lists the filesystems of @cluster, which may be "*". Never accesses them, so it never blocks. */
+/* Lists the mounted filesystems of @cluster ("*" for all) without accessing them. Never blocks. */
 void shared_list(struct shared_mounts *shared, const char *cluster);
 void shared_free(struct shared_mounts *shared);
 /* Returns the mount point of the shared filesystem that contains @path, or NULL. */
 const char *shared_root_of(const struct shared_mounts *shared, const char *path);
 
-/* Reads from each device, and may block. Returns false if a filesystem has failed. */
+/* Test-reads the device of each filesystem. May block. Returns false if a filesystem has failed. */
 bool shared_probe(struct shared_mounts *shared, char *error);
 /* Returns true if @path is on a failed filesystem. Call shared_probe() first. */
 bool shared_path_is_lost(const struct shared_mounts *shared, const char *path);
 
 /*
- * Each listed guest has a file vcs-guests/NAME.xml at the root of the filesystem of its first disk.
- * The file has a one-line header with the persistent part of the guest's entry, followed by the
- * domain XML. Only the guest's host writes it.
+ * Each managed guest has a guest file, vcs-guests/NAME.xml, on the filesystem of its first disk.
+ * The file has a one-line header with the persistent fields of struct guest, followed by the domain
+ * XML. Only the guest's host writes the file.
  */
 
 #define STORE_DIR	"vcs-guests"
 
-/* Finds the guest file and sets @path. Returns the number of copies; 1 if only I/O errors occur. */
+/*
+ * Sets @path to the guest file of @name. Returns the number of filesystems that have such a file.
+ * If there is none but a lookup failed with an I/O error, returns 1.
+ */
 int store_find(const struct shared_mounts *shared, const char *name, char *path);
 /* Fills in @scan->files and @scan->load_error. Returns false if a directory is unreadable. */
 bool store_scan(const struct shared_mounts *shared, struct host_scan *scan, char *error);
-/* Returns the XML, which the caller frees, and fills in @header. On failure, returns NULL. */
+/* Reads a guest file. Fills in @header, and returns the XML (to be freed) or NULL on failure. */
 char *store_read(const struct shared_mounts *shared, const char *name, struct guest *header,
 		 char *error);
-/* Returns the concatenated files of all other guests, to be freed, or NULL if out of memory. */
+/* Returns all guest files except that of @name as one string to be freed; NULL if out of memory. */
 char *store_read_others(const struct shared_mounts *shared, const char *name);
 /*
- * Sets @directory to the location of the file, or to its default location under @root, which may be
- * NULL. With @is_new, fails if the file exists.
+ * Sets @directory to the directory that holds the guest file of @name. If there is no such file,
+ * uses STORE_DIR under @root, or fails if @root is NULL. With @is_new, an existing file is an
+ * error.
  */
 bool store_locate(const struct shared_mounts *shared, const char *root, const char *name,
 		  bool is_new, char *directory, char *error);
@@ -59,52 +63,52 @@ bool store_is_current(const char *directory, const struct guest *guest, const ch
 bool store_write(const char *directory, const struct guest *guest, const char *xml, bool is_new,
 		 char *error);
 /*
- * Overwrites only the header, in place, which also works on a full filesystem. Errors are ignored,
- * because the callers are already reporting a failed save and will be retried.
+ * Overwrites the header of the guest file in place, which works even on a full filesystem. Errors
+ * are ignored, because the caller is already reporting a failed job, which will be retried.
  */
 void store_update_header(const struct shared_mounts *shared, const struct guest *guest);
-/* Syncs libvirt's definition directory, which this host relies on after a power failure. */
+/* Syncs libvirt's directory of persistent definitions, so that they survive a power failure. */
 void store_sync_libvirt(void);
-/* Renames the file to NAME.xml.removed, because it may be the only copy of the definition. */
+/* Renames the guest file to NAME.xml.removed. It is kept because it may be the only definition. */
 bool store_erase(const struct shared_mounts *shared, const char *name, char *error);
 
 /* Returns the NUL-terminated contents of a file, to be freed, or NULL with errno. */
 char *store_load(const char *path, struct stat *status);
 /* Returns true if the file has exactly these contents and only root can write to it. */
 bool store_file_equals(const char *path, const char *data, size_t len);
-/* Atomically and durably writes a file of @guest in its directory. Sets errno on failure. */
+/* Atomically and durably replaces @path, a file of @guest. Sets errno on failure. */
 bool store_replace(const char *path, const char *data, size_t len, const struct guest *guest,
 		   char *error);
 
 /*
- * The UEFI variables and the TPM state of a guest. They stay in libvirt's local directories, and
- * a live migration carries them. For a failover, the host of the guest keeps a copy of each
- * beside the definition on GFS2.
+ * Firmware state: the UEFI variables and the TPM state of a guest. The files stay in libvirt's
+ * local directories, and libvirt transfers them in a live migration. For a failover, the guest's
+ * host keeps a copy of each file next to the guest file on GFS2.
  *
- * They must not be on GFS2 themselves. QEMU and swtpm do not sync them, so changes would stay in
- * the page cache far longer than the copy takes. Also, libvirt refuses to migrate TPM state on
- * shared storage with swtpm 0.7, and deletes it when any host undefines the guest.
+ * The originals must not be on GFS2. QEMU and swtpm never sync them, so a host failure would lose
+ * recent changes. Also, libvirt with swtpm 0.7 refuses to migrate TPM state on shared storage, and
+ * deletes that state when any host undefines the guest.
  */
 
 enum firmware_kind { FIRMWARE_NVRAM, FIRMWARE_TPM, FIRMWARE_KINDS };
 
-/* Sets @path to the local file. Returns false if the guest has no such file, or it is on GFS2. */
+/* Sets @path to the guest's firmware file of @kind. Returns true if there is one outside GFS2. */
 bool firmware_path(const struct shared_mounts *shared, const char *xml, enum firmware_kind kind,
 		   char *path);
 /* Fails if a firmware file of the guest is on GFS2. */
 bool firmware_check(const struct shared_mounts *shared, const char *xml, char *error);
-/* Updates the copies in @directory. Sets errno on failure. */
+/* Copies the guest's local firmware files to @directory on GFS2. Sets errno on failure. */
 bool firmware_save(const struct shared_mounts *shared, const char *directory,
 		   const struct guest *guest, const char *xml, char *error);
-/* Restores a local file from its copy; without @overwrite, only if it is missing or empty. */
+/* Restores a local firmware file from @directory. A nonempty file is kept unless @overwrite. */
 bool firmware_restore(const struct shared_mounts *shared, const char *directory,
 		      const struct guest *guest, const char *xml, enum firmware_kind kind,
 		      bool overwrite, char *error);
 
 /*
- * Detects stale disks from the image files. QEMU switches a disk to another image before libvirt or
- * this daemon can record the change, so any stored definition may be stale after a failure.
- * However, the image that a guest last wrote to is newer than its backing files and overlays.
+ * Detection of stale disks. QEMU switches a disk to another image before libvirt or this daemon can
+ * record the change, so any stored definition may be stale after a failure. The mtimes reveal this:
+ * the image that a guest last wrote to is newer than its backing files and overlays.
  */
 
 /* Maximum number of directory entries per filesystem to search for overlays. */
@@ -113,8 +117,8 @@ bool firmware_restore(const struct shared_mounts *shared, const char *directory,
 /* Checks that all backing files are on GFS2, including those named only in image headers. */
 bool images_are_shared(const struct shared_mounts *shared, const char *xml, char *error);
 /*
- * Fails if guest @name and a listed guest use the same image and one of them writes to it, unless
- * both mark it as shareable.
+ * Fails if guest @name shares an image with another managed guest and either guest writes to the
+ * image. An image that both guests mark as shareable is allowed.
  */
 bool images_are_exclusive(const struct shared_mounts *shared, const char *name, const char *xml,
 			  char *error);
@@ -125,9 +129,9 @@ bool images_are_exclusive(const struct shared_mounts *shared, const char *name, 
 bool images_check_boot(const struct shared_mounts *shared, const char *name, const char *xml,
 		       char *error);
 /*
- * Records that QEMU had the images of @live open at @time, by advancing their mtime. An image is
- * updated if one of its backing files is newer, or if the definition has @changed: a block commit
- * leaves a newer overlay behind.
+ * Marks the images of @live as current by advancing their mtime to @time. This is done for an image
+ * that has a newer backing file. If the definition has @changed, it is done for all images, because
+ * a block commit may have left a newer overlay behind.
  */
 void images_mark_current(const char *live, const struct timespec *time, bool changed);
 

@@ -20,7 +20,7 @@
 #define HEADER(uuid, wanted) \
 	"<!-- vcs-guestd: uuid=" uuid " wanted=" wanted \
 	" host=%u prefer=%u memory_mib=%u unsaved=%u -->"
-#define HEADER_SIZE	160	/* padded with spaces, including the newline */
+#define HEADER_SIZE	160	/* including space padding and the final newline */
 
 int store_find(const struct shared_mounts *shared, const char *name, char *path)
 {
@@ -71,7 +71,7 @@ char *store_load(const char *path, struct stat *status)
 	return data;
 }
 
-/* Returns true if only root can write the file. A definition can run any program as root. */
+/* Returns true if only root can write the file. Domain XML can make libvirt run code as root. */
 static bool is_trusted(const struct stat *status)
 {
 	return !status->st_uid && !(status->st_mode & 0022);
@@ -235,9 +235,9 @@ void store_sync_libvirt(void)
 }
 
 /*
- * Writes a file atomically, even if this host crashes. The file is exchanged with a per-host spare,
- * so that no inode is deleted: a deletion could hang the unmount on a host that has just been
- * drained. See "At boot and at shutdown" in gfs2.rst.
+ * Writes a file atomically, even if this host crashes. The data goes to a per-host spare file,
+ * which is then exchanged with @path. No inode is deleted, because a deletion could hang the
+ * unmount on a drained host. See "At boot and at shutdown" in gfs2.rst.
  */
 static bool write_file_atomic(const char *path, const char *data, size_t len,
 			      const struct guest *guest, bool exists, char *error)
@@ -253,7 +253,7 @@ static bool write_file_atomic(const char *path, const char *data, size_t len,
 	fd = open(spare, O_WRONLY | O_CREAT | O_TRUNC | O_CLOEXEC | O_NOFOLLOW | O_NONBLOCK, 0600);
 	if (fd < 0)
 		return set_error(error, "%s: %m", spare);
-	/* A short write sets no errno. Reset the owner and mode, which may have been changed. */
+	/* A short write does not set errno, so preset it. */
 	errno = ENOSPC;
 	done = !fchown(fd, 0, 0) && !fchmod(fd, 0600) && write(fd, data, len) == (ssize_t)len &&
 	       !fsync(fd) && !renameat2(AT_FDCWD, spare, AT_FDCWD, path, how) &&
@@ -286,7 +286,7 @@ bool store_locate(const struct shared_mounts *shared, const char *root, const ch
 	return found || root || set_error(error, "the guest's filesystem is not mounted");
 }
 
-/* Fills HEADER_SIZE bytes, without a NUL. */
+/* Formats the header line of a guest file: exactly HEADER_SIZE bytes, not NUL-terminated. */
 static void format_header(const struct guest *guest, char *header)
 {
 	int len = snprintf(header, HEADER_SIZE, HEADER("%.39s", "%s"), guest->uuid,
@@ -297,7 +297,7 @@ static void format_header(const struct guest *guest, char *header)
 	header[HEADER_SIZE - 1] = '\n';
 }
 
-/* Sets @path. Returns the contents of the file, to be freed, or NULL. */
+/* Returns the text of @guest's guest file (to be freed) or NULL. Sets @path to its location. */
 static char *format_file(const char *directory, const struct guest *guest, const char *xml,
 			 char *path)
 {
@@ -343,7 +343,7 @@ void store_update_header(const struct shared_mounts *shared, const struct guest 
 	if (fd < 0)
 		return;
 	format_header(guest, header);
-	/* The line lies within one sector, so it is written atomically. */
+	/* The header lies within one sector, so the write is atomic. */
 	if (read(fd, old, HEADER_SIZE) == HEADER_SIZE &&
 	    memchr(old, '\n', HEADER_SIZE) == &old[HEADER_SIZE - 1] &&
 	    pwrite(fd, header, HEADER_SIZE, 0) == HEADER_SIZE)
@@ -356,7 +356,7 @@ bool store_erase(const struct shared_mounts *shared, const char *name, char *err
 	char path[PATH_MAX], new_path[PATH_MAX + 8];
 	int left = store_find(shared, name, path);
 
-	/* Rename every copy, calling store_find() again to get the path of the next one. */
+	/* Rename the guest file on every filesystem that has a copy. */
 	while (left-- && store_find(shared, name, path)) {
 		snprintf(new_path, sizeof(new_path), "%s.removed", path);
 		if (rename(path, new_path) || !file_sync(dirname(new_path)))
