@@ -202,7 +202,7 @@ static size_t match_hex_escape(const char *text, const char *prefix, size_t digi
 }
 
 /* Returns the length of the longest encoding of @c at the start of @text, or 0. */
-static size_t match_char(const char *text, char c)
+static size_t match_encoded_char(const char *text, char c)
 {
 	static const struct escape escapes[] = {
 		{ '\'', "'\"'\"'" }, { '\'', "'\\''" }, { '\'', "&#39;" },
@@ -234,7 +234,7 @@ static size_t match_escaped(const char *text, const char *secret)
 	if (!strncmp(text, secret, len))
 		return len;
 	for (; *secret; secret++) {
-		step = match_char(text + at, *secret);
+		step = match_encoded_char(text + at, *secret);
 		if (!step)
 			return 0;
 		at += step;
@@ -342,7 +342,7 @@ static bool ends_with_secret_name(const char *text, size_t at)
  * masked. The name ends at offset @to, and the "=" or ":" is at offset @from. Returns the number of
  * characters from @from to the start of the value, or 0 if there is no such assignment.
  */
-static size_t assignment_length(const char *text, size_t from, size_t to)
+static size_t match_secret_assignment(const char *text, size_t from, size_t to)
 {
 	const char *sign = text + from;
 	size_t len = *sign == ':' ? 1 + strspn(sign + 1, " ") : *sign == '=';
@@ -353,7 +353,7 @@ static size_t assignment_length(const char *text, size_t from, size_t to)
 	return len + is_quote(sign[len]);
 }
 
-static size_t value_length(const char *value)
+static size_t assigned_value_length(const char *value)
 {
 	const char end[] = { value[-1], '\0' };
 
@@ -382,13 +382,13 @@ void redact_secrets(char *text, const struct device *device)
 			to = write_mask(text, to - match.before, match.before + match.len);
 			continue;
 		}
-		value = assignment_length(text, from, to);
+		value = match_secret_assignment(text, from, to);
 		len = value ?: 1;
 		memmove(text + to, text + from, len);
 		from += len;
 		to += len;
 		if (value) {
-			len = value_length(text + from);
+			len = assigned_value_length(text + from);
 			from += len;
 			to = write_mask(text, to, len);
 		}

@@ -53,7 +53,7 @@ static bool write_parameter(FILE *file, const char *name, const char *value)
 }
 
 /* Writes the agent's parameters to @file. Incomplete input could fence the wrong node. */
-static bool write_input(FILE *file, const struct device *device, const char *action)
+static bool write_parameters(FILE *file, const struct device *device, const char *action)
 {
 	bool ok;
 	size_t i;
@@ -74,7 +74,7 @@ static int create_input_file(const struct device *device, const char *action)
 	int fd = memfd_create("fence-agent", MFD_CLOEXEC);
 	int copy = fd < 0 ? -1 : fcntl(fd, F_DUPFD_CLOEXEC, 3);
 	FILE *file = copy < 0 ? NULL : fdopen(copy, "w");
-	bool ok = file && write_input(file, device, action);
+	bool ok = file && write_parameters(file, device, action);
 	int error = errno;
 
 	if (file)
@@ -126,7 +126,7 @@ static bool read_output(struct agent *agent)
 	return len > 0;
 }
 
-static void output_ready(struct watch *watch)
+static void on_output_readable(struct watch *watch)
 {
 	read_output(watch_owner(watch, struct agent, pipe));
 }
@@ -255,7 +255,7 @@ static int agent_spawn(struct agent *agent, const char *action)
 		return -1;
 	}
 	fcntl(out[0], F_SETFL, O_NONBLOCK);
-	loop_watch(agent->loop, &agent->pipe, out[0], output_ready);
+	loop_watch(agent->loop, &agent->pipe, out[0], on_output_readable);
 	pidfd = pidfd_open(agent->pid, 0);
 	if (pidfd < 0)
 		err(1, "pidfd_open");

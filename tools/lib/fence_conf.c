@@ -90,7 +90,7 @@ static const char *device_get_option(const struct device *device, const char *na
 	return NULL;
 }
 
-static bool has_options_of(const struct device *a, const struct device *b)
+static bool has_all_options_of(const struct device *a, const struct device *b)
 {
 	const struct option_pair *option;
 
@@ -103,7 +103,8 @@ static bool has_options_of(const struct device *a, const struct device *b)
 
 bool device_is_same(const struct device *a, const struct device *b)
 {
-	return strings_equal(a->agent, b->agent) && has_options_of(a, b) && has_options_of(b, a);
+	return strings_equal(a->agent, b->agent) && has_all_options_of(a, b) &&
+	       has_all_options_of(b, a);
 }
 
 /* Hashes @text with its terminating NUL, which keeps consecutive strings distinct. */
@@ -143,7 +144,7 @@ uint64_t device_address_digest(const struct device *device)
  * Returns true if both devices control the same machine. Devices without a plug or address never
  * match, because their plug defaults to the node ID.
  */
-static bool select_same_machine(const struct device *a, const struct device *b)
+static bool devices_share_machine(const struct device *a, const struct device *b)
 {
 	return (a->plug || device_get_option(a, "ip") || device_get_option(a, "ipaddr") ||
 		device_get_option(a, "key")) &&
@@ -158,9 +159,9 @@ static bool sections_share_machine(const struct section *a, const struct section
 
 	for (i = 0; i < a->nr_devices; i++)
 		for (j = 0; j < b->nr_devices; j++)
-			if (select_same_machine(&a->devices[i], &b->devices[j]))
+			if (devices_share_machine(&a->devices[i], &b->devices[j]))
 				return true;
-	return select_same_machine(&a->own, &b->own);
+	return devices_share_machine(&a->own, &b->own);
 }
 
 static const struct section *effective_section(const struct config *config, const char *cluster,
@@ -228,7 +229,7 @@ static void inherit_number(int *to, int from)
 }
 
 /* Copies action, timeout, verify and type from @from, where they are unset in @to. */
-static void inherit_policy(struct device *to, const struct device *from)
+static void inherit_common_settings(struct device *to, const struct device *from)
 {
 	inherit_string(&to->action, from->action);
 	inherit_number(&to->timeout, from->timeout);
@@ -237,11 +238,11 @@ static void inherit_policy(struct device *to, const struct device *from)
 }
 
 /* Copies all settings that are unset in @to. Returns false if there are too many options. */
-static bool inherit_all(struct device *to, const struct device *from)
+static bool inherit_all_settings(struct device *to, const struct device *from)
 {
 	size_t i;
 
-	inherit_policy(to, from);
+	inherit_common_settings(to, from);
 	inherit_string(&to->agent, from->agent);
 	inherit_string(&to->plug, from->plug);
 	for (i = 0; i < from->nr_options; i++) {
@@ -359,15 +360,15 @@ static bool device_finalize(struct device *device, const struct section *section
 	};
 	char plug[16];
 
-	inherit_policy(device, &section->own);
-	inherit_policy(device, &config->defaults.own);
+	inherit_common_settings(device, &section->own);
+	inherit_common_settings(device, &config->defaults.own);
 	if (!device->agent)
 		return build_fail(error, device->line, "[device %s] has no agent", device->name);
 	if (device->storage == CONFIG_UNSET && is_storage_agent(device))
 		return build_fail(error, device->line,
 				  "%s does not power off the node: set type = storage",
 				  agent_name(device));
-	inherit_policy(device, &builtin);
+	inherit_common_settings(device, &builtin);
 	/* Node ID 0 is used only to validate [default]. */
 	if (nodeid && lacks_plug(device, section, config))
 		return build_fail(error, device->line,
@@ -391,7 +392,8 @@ static bool add_named_device(struct target *target, unsigned int level,
 				  "level: a listed device has no [device NAME] section");
 	device = add_device(target, level, line);
 	device->name = xstrdup(name);
-	if ((node_settings && !inherit_all(device, node_settings)) || !inherit_all(device, shared))
+	if ((node_settings && !inherit_all_settings(device, node_settings)) ||
+	    !inherit_all_settings(device, shared))
 		return build_fail(error, line,
 				  "device %.31s has more than %d options, including those in its [device] section",
 				  name, CONFIG_OPTIONS_MAX);
@@ -404,7 +406,8 @@ static bool add_unnamed_device(struct target *target, const struct section *sect
 {
 	struct device *device = add_device(target, 1, section->line);
 
-	if (!inherit_all(device, &section->own) || !inherit_all(device, &config->defaults.own))
+	if (!inherit_all_settings(device, &section->own) ||
+	    !inherit_all_settings(device, &config->defaults.own))
 		return build_fail(error, section->line,
 				  "more than %d options, including those in [default]",
 				  CONFIG_OPTIONS_MAX);
@@ -671,7 +674,7 @@ bool path_is_root_only(const char *path, char *reason, size_t len)
 }
 
 /* Returns true if an option value begins with the path of a regular file, and sets @path. */
-static bool option_names_file(const char *value, char *path)
+static bool option_is_file_path(const char *value, char *path)
 {
 	struct stat st;
 
@@ -689,7 +692,7 @@ bool device_files_are_root_only(const struct device *device, char *reason, size_
 	if (!path_is_root_only(device->agent, reason, len))
 		return false;
 	for (i = 0; i < device->nr_options; i++)
-		if (option_names_file(device->options[i].value, path) &&
+		if (option_is_file_path(device->options[i].value, path) &&
 		    !path_is_root_only(path, reason, len))
 			return false;
 	return true;

@@ -149,7 +149,7 @@ static int set_option(struct parser *p, struct device *device, const char *key, 
 	return 0;
 }
 
-static int unknown_key(struct parser *p, const char *key)
+static int fail_unknown_key(struct parser *p, const char *key)
 {
 	const char *section_keys = "", *keys =
 		"agent, action, type, timeout, verify, option.NAME and secret.NAME";
@@ -182,7 +182,7 @@ static int parse_device_key(struct parser *p, struct device *device, const char 
 		return set_number(p, &device->verify, key, value, 0, 1);
 	if (!strcmp(key, "plug") && !shared)
 		return set_string(p, &device->plug, key, value);
-	return unknown_key(p, key);
+	return fail_unknown_key(p, key);
 }
 
 static struct device *find_device(struct device *devices, size_t nr, const char *name, size_t len)
@@ -242,7 +242,7 @@ static int parse_section_key(struct parser *p, const char *key, const char *valu
 	return parse_device_key(p, &section->own, key, value, !section->nodeid);
 }
 
-static int cluster_name_too_long(struct parser *p)
+static int fail_cluster_name_too_long(struct parser *p)
 {
 	return parse_error(p, "cluster name is longer than %d characters", VCS_NAME_MAX);
 }
@@ -252,7 +252,7 @@ static int add_cluster(struct parser *p, const char *name)
 	struct config *config = p->config;
 
 	if (strlen(name) > VCS_NAME_MAX)
-		return cluster_name_too_long(p);
+		return fail_cluster_name_too_long(p);
 	config->clusters = array_append(config->clusters, &config->nr_clusters,
 					sizeof(*config->clusters));
 	config->clusters[config->nr_clusters - 1] = xstrdup(name);
@@ -267,7 +267,7 @@ static int parse_daemon_key(struct parser *p, const char *key, const char *value
 	if (!strcmp(key, "parallel"))
 		return set_number(p, &p->config->parallel, key, value, 1, 1000);
 	if (strcmp(key, "clusters"))
-		return unknown_key(p, key);
+		return fail_unknown_key(p, key);
 	if (p->config->nr_clusters)
 		return ini_file_duplicate_key(&p->file, key);
 	names = xstrdup(value);
@@ -280,7 +280,7 @@ static int parse_daemon_key(struct parser *p, const char *key, const char *value
 }
 
 /* Starts a [node ...] section. @text is "N" or "CLUSTER/N". */
-static int enter_node(struct parser *p, const char *text)
+static int begin_node_section(struct parser *p, const char *text)
 {
 	struct config *config = p->config;
 	const char *slash = strchr(text, '/');
@@ -291,7 +291,7 @@ static int enter_node(struct parser *p, const char *text)
 		return parse_error(p,
 				   "expected a node ID of 1 or more, as in [node 1] or [node CLUSTER/1]");
 	if (slash > text + VCS_NAME_MAX)
-		return cluster_name_too_long(p);
+		return fail_cluster_name_too_long(p);
 	if (slash)
 		cluster = check_alloc(strndup(text, slash - text));
 	if (config_section(config, cluster, nodeid)) {
@@ -307,7 +307,7 @@ static int enter_node(struct parser *p, const char *text)
 	return 0;
 }
 
-static int enter_device(struct parser *p, const char *name)
+static int begin_device_section(struct parser *p, const char *name)
 {
 	struct config *config = p->config;
 	size_t len = 0;
@@ -343,9 +343,9 @@ static int parse_section_title(struct ini_file *file, const char *title)
 		return 0;
 	}
 	if (!strncmp(title, "node ", 5))
-		return enter_node(p, title + 5);
+		return begin_node_section(p, title + 5);
 	if (!strncmp(title, "device ", 7))
-		return enter_device(p, title + 7);
+		return begin_device_section(p, title + 7);
 	return ini_file_unknown_section(file, title);
 }
 

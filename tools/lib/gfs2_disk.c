@@ -86,7 +86,7 @@ static bool sync_device(struct disk *disk)
 }
 
 /* Looks up the device's path in sysfs, because /dev/block/ exists only if udev is running. */
-static bool find_device(char *path, size_t size, dev_t device)
+static bool find_device_path(char *path, size_t size, dev_t device)
 {
 	char uevent[64], name[200];
 
@@ -105,7 +105,7 @@ bool disk_open(struct disk *disk, dev_t device, bool writable)
 
 	*disk = (struct disk){ .fd = -1, .read = read_device,
 			       .write = write_device, .sync = sync_device };
-	if (!find_device(path, sizeof(path), device))
+	if (!find_device_path(path, sizeof(path), device))
 		return false;
 	disk->fd = open(path, (writable ? O_RDWR : O_RDONLY) | O_DIRECT | O_CLOEXEC);
 	if (disk->fd < 0)

@@ -84,14 +84,16 @@ static const char *read_directory(struct layout *layout, uint64_t at,
 	return NULL;
 }
 
-static bool find_index(const struct gfs2_dirent *entry, const char *name, size_t len, void *arg)
+static bool match_jindex_entry(const struct gfs2_dirent *entry, const char *name, size_t len,
+			       void *arg)
 {
 	if (len == strlen("jindex") && !memcmp(name, "jindex", len))
 		*(uint64_t *)arg = be64toh(entry->de_inum.no_addr);
 	return true;
 }
 
-static bool find_journal(const struct gfs2_dirent *entry, const char *name, size_t len, void *arg)
+static bool add_journal_entry(const struct gfs2_dirent *entry, const char *name, size_t len,
+			      void *arg)
 {
 	struct layout *layout = arg;
 	char expected[16];
@@ -121,9 +123,9 @@ const char *layout_read(struct layout *layout, struct disk *disk)
 	*layout = (struct layout){ .disk = disk };
 	error = read_super(layout, &master);
 	if (!error)
-		error = read_directory(layout, master, find_index, &index);
+		error = read_directory(layout, master, match_jindex_entry, &index);
 	if (!error)
-		error = read_directory(layout, index, find_journal, layout);
+		error = read_directory(layout, index, add_journal_entry, layout);
 	if (error)
 		return error;
 	for (i = 0; i < layout->nr_journals; i++)

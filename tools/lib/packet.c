@@ -19,7 +19,8 @@ struct program {
 };
 
 /* Append BPF code that requires the word at @offset to equal @value (to differ, if !@equal). */
-static void require_field(struct program *program, uint32_t offset, uint32_t value, bool equal)
+static void filter_require_field(struct program *program, uint32_t offset, uint32_t value,
+				 bool equal)
 {
 	const struct sock_filter code[] = {
 		BPF_STMT(BPF_LD | BPF_W | BPF_ABS, offset),
@@ -40,11 +41,12 @@ static int attach_filter(int fd, int family, const void *address)
 	struct sock_fprog filter;
 	uint32_t word;
 
-	require_field(&program, SKF_AD_OFF + SKF_AD_PKTTYPE, PACKET_OUTGOING, false);
-	require_field(&program, SKF_AD_OFF + SKF_AD_PROTOCOL, ipv4 ? ETH_P_IP : ETH_P_IPV6, true);
+	filter_require_field(&program, SKF_AD_OFF + SKF_AD_PKTTYPE, PACKET_OUTGOING, false);
+	filter_require_field(&program, SKF_AD_OFF + SKF_AD_PROTOCOL, ipv4 ? ETH_P_IP : ETH_P_IPV6,
+			     true);
 	for (i = 0; i < len; i += sizeof(word)) {
 		memcpy(&word, (const char *)address + i, sizeof(word));
-		require_field(&program, source + i, ntohl(word), true);
+		filter_require_field(&program, source + i, ntohl(word), true);
 	}
 	program.code[program.len++] = (struct sock_filter)BPF_STMT(BPF_RET | BPF_K, 1);
 	filter = (struct sock_fprog){ .len = program.len, .filter = program.code };

@@ -19,7 +19,7 @@
 #include "subreaper.h"
 
 /* Returns the parent PID of @pid, or 0 if the process does not exist. */
-static pid_t parent_of(pid_t pid)
+static pid_t get_parent_pid(pid_t pid)
 {
 	char name[32], text[128] = "";
 	const char *end;
@@ -42,7 +42,7 @@ static bool is_descendant(pid_t pid)
 	pid_t self = getpid();
 
 	do {
-		pid = parent_of(pid);
+		pid = get_parent_pid(pid);
 	} while (pid > 0 && pid != self);
 	return pid == self;
 }

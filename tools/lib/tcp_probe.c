@@ -48,7 +48,7 @@ struct prober {
 };
 
 /* Returns a pointer to the port, which is at the same offset for IPv4 and IPv6. */
-static uint16_t *port_of(struct sockaddr_storage *addr)
+static uint16_t *sockaddr_port_ptr(struct sockaddr_storage *addr)
 {
 	return &((struct sockaddr_in *)addr)->sin_port;
 }
@@ -109,7 +109,7 @@ static size_t route_mtu(const struct sockaddr_storage *to)
 }
 
 /* Returns the length of the largest segment that the DLM would send to node @i. */
-static size_t full_len(const struct prober *prober, size_t i)
+static size_t full_segment_len(const struct prober *prober, size_t i)
 {
 	size_t ip = prober->from->ss_family == AF_INET6 ? 40 : 20;
 	size_t len = prober->mss[i] + sizeof(struct tcphdr);
@@ -132,7 +132,7 @@ static void send_syn(struct prober *prober, size_t i)
 		.th_flags = TH_SYN,
 		.th_win = UINT16_MAX,
 	};
-	size_t len = size == SMALL ? sizeof(header) : full_len(prober, i);
+	size_t len = size == SMALL ? sizeof(header) : full_segment_len(prober, i);
 	struct iovec parts[] = {
 		{ &header, sizeof(header) },
 		{ (void *)zeros, len - sizeof(header) },
@@ -227,11 +227,11 @@ static int reserve_port(struct prober *prober, int size)
 	int fd = socket(addr.ss_family, SOCK_STREAM | SOCK_CLOEXEC, 0);
 
 	prober->port_fds[size] = fd;
-	*port_of(&addr) = 0;
+	*sockaddr_port_ptr(&addr) = 0;
 	if (fd < 0 || bind(fd, (struct sockaddr *)&addr, len) ||
 	    getsockname(fd, (struct sockaddr *)&addr, &len))
 		return -errno;
-	prober->ports[size] = *port_of(&addr);
+	prober->ports[size] = *sockaddr_port_ptr(&addr);
 	return 0;
 }
 
@@ -278,7 +278,7 @@ static int open_raw_socket(struct prober *prober)
 	struct sockaddr_storage addr = *prober->from;
 
 	prober->raw_fd = socket(addr.ss_family, SOCK_RAW | SOCK_CLOEXEC, IPPROTO_TCP);
-	*port_of(&addr) = 0;
+	*sockaddr_port_ptr(&addr) = 0;
 	if (prober->raw_fd < 0 || bind(prober->raw_fd, (struct sockaddr *)&addr, sizeof(addr)))
 		return -errno;
 	return set_packet_options(prober);
@@ -356,7 +356,7 @@ int reach_probe(const struct sockaddr_storage *from, struct reach_node *nodes,
 	for (i = 0; i < prober.nr; i++) {
 		nodes[i].reach = ip_address_equal(&nodes[i].addr, from) ? REACH_ALL : REACH_NONE;
 		nodes[i].refused = false;
-		*port_of(&nodes[i].addr) = 0;	/* raw IPv6 treats the port as a protocol */
+		*sockaddr_port_ptr(&nodes[i].addr) = 0;	/* raw IPv6 treats the port as a protocol */
 	}
 	/* Charge only the planned waits to @ms, so that CPU load cannot cause a timeout. */
 	while (!err && ms && !all_have_results(&prober)) {
@@ -386,7 +386,7 @@ static void send_loss_probe(const struct prober *prober, size_t i, unsigned int 
 		.th_win = UINT16_MAX,
 	};
 
-	*port_of(&to) = 0;
+	*sockaddr_port_ptr(&to) = 0;
 	if (to.ss_family == AF_INET)
 		header.th_sum = tcp_checksum(prober, &to, &header, sizeof(header));
 	sendto(prober->raw_fd, &header, sizeof(header), MSG_DONTWAIT, (struct sockaddr *)&to,

@@ -9,7 +9,7 @@
 #include "fenced.h"
 
 /* Logs the problems of @section in advance, because a warning at fence time would be too late. */
-static void warn_section(const struct fenced *f, const struct section *section, char *last)
+static void log_section_problems(const struct fenced *f, const struct section *section, char *last)
 {
 	struct target *target = config_target(f->config, section->cluster, section->nodeid);
 	char reason[CONFIG_ERROR_MAX];
@@ -38,8 +38,8 @@ void fenced_warn_config(const struct fenced *f)
 	if (f->config->cycle_ignored)
 		log_text(LOG_WARNING, "%s: " CONFIG_MSG_CYCLE, f->path);
 	for (i = 0; i < f->config->nr_nodes; i++)
-		warn_section(f, &f->config->nodes[i], last);
-	warn_section(f, &f->config->defaults, last);
+		log_section_problems(f, &f->config->nodes[i], last);
+	log_section_problems(f, &f->config->defaults, last);
 }
 
 bool fenced_load_config(struct fenced *f)

@@ -78,7 +78,7 @@ static uint64_t sum_generations(void)
 }
 
 /* Counts the node directories in sysfs. They can lag behind a change of the generation. */
-static size_t count_listed_nodes(void)
+static size_t count_sysfs_nodes(void)
 {
 	glob_t paths = { 0 };
 	size_t nr;
@@ -134,7 +134,7 @@ static void query_device(const char *action, agent_done done)
 	monitor.agent = agent_start_background(monitor.fenced->loop, monitor.device, action, done);
 }
 
-static void log_device(int priority, const char *text)
+static void log_device_message(int priority, const char *text)
 {
 	log_text(priority, "%s: node %u: the fence device %s (plug %s) %s", monitor.member.cluster,
 		 monitor.member.nodeid, monitor.device->name ?: monitor.device->agent,
@@ -150,7 +150,8 @@ static void second_status_done(void *arg, const struct agent_result *result)
 		distrust_remove(monitor.member.cluster, monitor.member.nodeid, monitor.device);
 	} else {
 		distrust_announce(monitor.fenced, monitor.member.cluster, monitor.member.nodeid);
-		log_device(LOG_ERR, DISTRUST_REASON " and will not be used: " DISTRUST_REMEDY);
+		log_device_message(LOG_ERR,
+				   DISTRUST_REASON " and will not be used: " DISTRUST_REMEDY);
 	}
 	check_next_device();
 }
@@ -171,7 +172,7 @@ static void packet_received(struct watch *watch)
 	query_device("status", second_status_done);
 }
 
-static void node_is_silent(struct watch *watch)
+static void listen_timed_out(struct watch *watch)
 {
 	(void)watch;
 	stop_listening();
@@ -193,11 +194,11 @@ static void start_listening(struct watch *timer)
 	}
 	if (fd >= 0)
 		loop_watch(monitor.fenced->loop, &monitor.packets, fd, packet_received);
-	loop_timer(monitor.fenced->loop, timer, PACKET_LISTEN_MS, node_is_silent);
+	loop_timer(monitor.fenced->loop, timer, PACKET_LISTEN_MS, listen_timed_out);
 }
 
 /* Handles the result of "monitor". Exit code 2 here means a broken agent, so skip the device. */
-static void self_test_done(void *arg, const struct agent_result *result)
+static void monitor_action_done(void *arg, const struct agent_result *result)
 {
 	(void)arg;
 	monitor.agent = NULL;
@@ -222,7 +223,7 @@ static void first_status_done(void *arg, const struct agent_result *result)
 	(void)arg;
 	monitor.agent = NULL;
 	if (result_of_status(result) == VCS_FENCE_SUCCESS)
-		query_device("monitor", self_test_done);
+		query_device("monitor", monitor_action_done);
 	else
 		check_next_device();
 }
@@ -243,7 +244,7 @@ static void check_next_device(void)
 }
 
 /* Deletes the "declared powered off" record of @member, unless the member is suspect. */
-static void forget_declared_off(const struct member *member)
+static void clear_declared_off_if_alive(const struct member *member)
 {
 	char state[16];
 
@@ -254,7 +255,7 @@ static void forget_declared_off(const struct member *member)
 
 static void check_member(struct member *member)
 {
-	forget_declared_off(member);
+	clear_declared_off_if_alive(member);
 	monitor.last_check_ms = now_ms();
 	member->checked_ms = monitor.last_check_ms;
 	monitor.target = fenced_load_target(monitor.fenced, member->cluster, member->nodeid);
@@ -288,7 +289,7 @@ static void on_tick(struct watch *tick)
 	if (monitor.target || monitor.fenced->nr_fence_ops)
 		return;
 	generations = sum_generations();
-	nr_listed = count_listed_nodes();
+	nr_listed = count_sysfs_nodes();
 	if (generations != monitor.generations || nr_listed != monitor.nr_listed ||
 	    interval_elapsed) {
 		read_members();

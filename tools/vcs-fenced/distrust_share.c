@@ -261,7 +261,8 @@ static void announce_if_fence_pending(const struct vcs_message *fence, void *arg
 }
 
 /* Passes each object of a dump to @callback. Errors are ignored, because the next poll retries. */
-static void dump_cluster(struct exchange *exchange, enum vcs_cmd cmd, vcs_message_fn callback)
+static void dump_cluster_objects(struct exchange *exchange, enum vcs_cmd cmd,
+				 vcs_message_fn callback)
 {
 	struct vcs_client *client = exchange->fenced->client;
 
@@ -274,8 +275,8 @@ void distrust_exchange(struct fenced *f, const char *cluster)
 {
 	struct exchange exchange = { .fenced = f, .cluster = cluster };
 
-	dump_cluster(&exchange, VCS_CMD_GET_GROUP, import_announcement);
-	dump_cluster(&exchange, VCS_CMD_GET_FENCE, announce_if_fence_pending);
+	dump_cluster_objects(&exchange, VCS_CMD_GET_GROUP, import_announcement);
+	dump_cluster_objects(&exchange, VCS_CMD_GET_FENCE, announce_if_fence_pending);
 }
 
 void distrust_share_poll(struct fenced *f)

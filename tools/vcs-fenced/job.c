@@ -144,8 +144,8 @@ static void job_record_result(struct job *job, enum vcs_fence_result result,
 		job_log_output(job, run_result);
 }
 
-static void job_run_agent_timeout(struct job *job, const char *action, uint64_t limit_ms,
-				  agent_done done)
+static void job_run_agent_with_timeout(struct job *job, const char *action, uint64_t limit_ms,
+				       agent_done done)
 {
 	const struct device *device = &job->target->devices[job->cur];
 
@@ -158,10 +158,10 @@ static void job_run_agent_timeout(struct job *job, const char *action, uint64_t 
 
 static void job_run_agent(struct job *job, const char *action, agent_done done)
 {
-	job_run_agent_timeout(job, action, UINT64_MAX, done);
+	job_run_agent_with_timeout(job, action, UINT64_MAX, done);
 }
 
-static void attempt_begin(struct watch *timer);
+static void attempt_begin_with_delay(struct watch *timer);
 
 /*
  * Finishes a cancelled job without restoring power. Another node may be fencing the same target,
@@ -193,7 +193,7 @@ static void job_retry_or_finish(struct job *job, enum vcs_fence_result result)
 		job_finish(job, result);
 	} else {
 		job->ops->attempt_failed(job->arg, job->text);
-		loop_timer(job->loop, &job->timer, delay, attempt_begin);
+		loop_timer(job->loop, &job->timer, delay, attempt_begin_with_delay);
 	}
 }
 
@@ -291,12 +291,12 @@ static void job_level_succeeded(struct job *job)
 
 static void job_fence_device(struct job *job);
 
-static bool is_distrusted(const struct job *job)
+static bool current_device_is_distrusted(const struct job *job)
 {
 	return distrust_lookup(job->req.cluster, job->req.nodeid, &job->target->devices[job->cur]);
 }
 
-static void job_record_distrust(struct job *job)
+static void job_append_distrust_text(struct job *job)
 {
 	char text[2 * AGENT_TEXT_MAX];
 
@@ -309,8 +309,8 @@ static void device_done(struct job *job, enum vcs_fence_result result,
 			const struct agent_result *run_result)
 {
 	/* The device may have become distrusted while its agent ran (safety.rst, S10). */
-	if (result == VCS_FENCE_SUCCESS && is_distrusted(job)) {
-		job_record_distrust(job);
+	if (result == VCS_FENCE_SUCCESS && current_device_is_distrusted(job)) {
+		job_append_distrust_text(job);
 		result = VCS_FENCE_FAILED;
 	}
 	job->timed_out |= run_result->end == AGENT_TIMEOUT;
@@ -364,18 +364,18 @@ static void action_done(void *arg, const struct agent_result *run_result)
 }
 
 /* Fails a distrusted device without using it: it may control another machine (safety.rst, S10). */
-static void skip_distrusted(struct job *job)
+static void skip_distrusted_device(struct job *job)
 {
 	const struct agent_result not_started = { .end = AGENT_NO_START };
 
-	job_record_distrust(job);
+	job_append_distrust_text(job);
 	device_done(job, VCS_FENCE_FAILED, &not_started);
 }
 
 static void job_fence_device(struct job *job)
 {
-	if (is_distrusted(job))
-		skip_distrusted(job);
+	if (current_device_is_distrusted(job))
+		skip_distrusted_device(job);
 	else
 		job_run_agent(job, target_action(job->target, job->cur), action_done);
 }
@@ -415,7 +415,7 @@ static void fence_delay_query_done(void *arg, const struct agent_result *run_res
 	job->agent = NULL;
 	if (job->cancelled) {
 		job_finish(job, VCS_FENCE_UNKNOWN);
-	} else if (result != VCS_FENCE_SUCCESS || is_distrusted(job)) {
+	} else if (result != VCS_FENCE_SUCCESS || current_device_is_distrusted(job)) {
 		fence_delay_wait(job);
 	} else {
 		if (!job->reported_off)
@@ -434,11 +434,11 @@ static void fence_delay_query(struct watch *timer)
 {
 	struct job *job = watch_owner(timer, struct job, timer);
 
-	job_run_agent_timeout(job, "status", job->req.delay_ms, fence_delay_query_done);
+	job_run_agent_with_timeout(job, "status", job->req.delay_ms, fence_delay_query_done);
 }
 
 /* Starts an attempt. Every attempt has the fence delay, because the target may also be retrying. */
-static void attempt_begin(struct watch *timer)
+static void attempt_begin_with_delay(struct watch *timer)
 {
 	struct job *job = watch_owner(timer, struct job, timer);
 
@@ -455,7 +455,7 @@ static void attempt_begin(struct watch *timer)
 		attempt_run(timer);
 }
 
-static void job_cancel_timer(struct watch *timer)
+static void job_cancel_timer_expired(struct watch *timer)
 {
 	struct job *job = watch_owner(timer, struct job, timer);
 
@@ -478,7 +478,7 @@ struct job *job_start(struct loop *loop, const struct vcs_fence_request *req,
 	snprintf(job->text, sizeof(job->text), "cancelled before it started");
 	job->ops = ops;
 	job->arg = arg;
-	loop_timer(loop, &job->timer, 0, attempt_begin);
+	loop_timer(loop, &job->timer, 0, attempt_begin_with_delay);
 	return job;
 }
 
@@ -490,7 +490,7 @@ void job_cancel(struct job *job)
 	if (job->agent)
 		agent_kill(job->agent);
 	else
-		loop_timer(job->loop, &job->timer, 0, job_cancel_timer);
+		loop_timer(job->loop, &job->timer, 0, job_cancel_timer_expired);
 }
 
 void job_abort(struct job *job)

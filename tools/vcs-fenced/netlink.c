@@ -30,7 +30,7 @@ static struct fence_op *fence_op_find(struct fenced *f, uint64_t request)
 	return NULL;
 }
 
-static bool target_is_busy(const struct fenced *f, uint32_t nodeid)
+static bool node_has_fence_op(const struct fenced *f, uint32_t nodeid)
 {
 	const struct fence_op *op;
 
@@ -189,7 +189,7 @@ static int accept_request(struct fenced *f, const char *cluster,
 	return ret;
 }
 
-static void count_joined(const struct vcs_message *message, void *arg)
+static void count_joined_cluster(const struct vcs_message *message, void *arg)
 {
 	(void)message;
 	++*(unsigned int *)arg;
@@ -201,7 +201,7 @@ static bool has_single_cluster(struct fenced *f)
 	unsigned int joined = 0;
 
 	vcs_client_begin(f->client, VCS_CMD_GET_CLUSTER);
-	return !vcs_client_dump(f->client, count_joined, &joined) && joined == 1;
+	return !vcs_client_dump(f->client, count_joined_cluster, &joined) && joined == 1;
 }
 
 struct search {
@@ -274,7 +274,8 @@ static void cancel_stale_ops(struct fenced *f)
  * single cluster. That cluster is chosen at the first fence request that arrives while this node is
  * in exactly one cluster.
  */
-static bool target_applies_to(struct fenced *f, const struct target *target, const char *cluster)
+static bool target_applies_to_cluster(struct fenced *f, const struct target *target,
+				      const char *cluster)
 {
 	if (target->cluster || f->config->nr_clusters)
 		return true;
@@ -287,7 +288,7 @@ static bool target_applies_to(struct fenced *f, const struct target *target, con
  * Sets the bool at @arg if the nodelist's user data carries fence.conf sections that vcsctl has not
  * written to the local file yet. Unparsable user data is treated the same way.
  */
-static void check_user_data(const struct vcs_message *message, void *arg)
+static void detect_unstored_fence_conf(const struct vcs_message *message, void *arg)
 {
 	json_int_t stored = vcs_message_u64(message, VCS_A_STORED_VERSION);
 	size_t len = 0;
@@ -315,7 +316,8 @@ static bool config_is_outdated(struct fenced *f, const char *cluster)
 
 	vcs_client_begin(f->client, VCS_CMD_GET_NODELIST);
 	vcs_client_put_string(f->client, VCS_A_CLUSTER, cluster);
-	return is_transient_error(vcs_client_call(f->client, check_user_data, &outdated)) ||
+	return is_transient_error(
+		       vcs_client_call(f->client, detect_unstored_fence_conf, &outdated)) ||
 	       outdated;
 }
 
@@ -335,7 +337,7 @@ static const char *check_target(struct fenced *f, const char *cluster, const str
 		return "no agent is configured for this node";
 	if (target->duplicate_nodeid)
 		return "fence.conf has the same device for another node: see vcs-fenced -t";
-	if (!target_applies_to(f, target, cluster))
+	if (!target_applies_to_cluster(f, target, cluster))
 		return "fence.conf does not name the cluster: use [node CLUSTER/N] or clusters=";
 	return NULL;
 }
@@ -459,7 +461,7 @@ static void handle_request(struct fenced *f, const char *cluster, uint64_t reque
 			 cluster, nodeid, f->path, cluster);
 		return;
 	}
-	if (f->nr_fence_ops >= f->config->parallel || target_is_busy(f, nodeid)) {
+	if (f->nr_fence_ops >= f->config->parallel || node_has_fence_op(f, nodeid)) {
 		f->requests_deferred = true;
 		return;
 	}
@@ -509,7 +511,7 @@ static void *scan_grow_array(struct scan *scan, void *array, size_t nr, size_t s
 	return larger;
 }
 
-static void on_cluster(const struct vcs_message *message, void *arg)
+static void scan_add_cluster(const struct vcs_message *message, void *arg)
 {
 	const char *name = vcs_message_string(message, VCS_A_CLUSTER);
 	struct scan *scan = arg;
@@ -522,7 +524,7 @@ static void on_cluster(const struct vcs_message *message, void *arg)
 	snprintf(scan->clusters[scan->nr_clusters++], VCS_NAME_MAX + 1, "%s", name);
 }
 
-static void on_fence(const struct vcs_message *message, void *arg)
+static void scan_add_request(const struct vcs_message *message, void *arg)
 {
 	struct scan *scan = arg;
 	struct request request = {
@@ -548,7 +550,7 @@ static void scan_cluster(struct fenced *f, struct scan *scan, const char *cluste
 	scan->nr_requests = 0;
 	vcs_client_begin(f->client, VCS_CMD_GET_FENCE);
 	vcs_client_put_string(f->client, VCS_A_CLUSTER, cluster);
-	ret = vcs_client_dump(f->client, on_fence, scan);
+	ret = vcs_client_dump(f->client, scan_add_request, scan);
 	if (ret && ret != -ENOENT) {
 		log_text(LOG_ERR, "%s: cannot list the fences: %s", cluster,
 			 vcs_client_error(f->client)->text);
@@ -566,7 +568,7 @@ void netlink_scan_requests(struct fenced *f)
 	if (!f->client)
 		return;
 	vcs_client_begin(f->client, VCS_CMD_GET_CLUSTER);
-	if (vcs_client_dump(f->client, on_cluster, &scan)) {
+	if (vcs_client_dump(f->client, scan_add_cluster, &scan)) {
 		log_text(LOG_ERR, "cannot list the clusters: %s",
 			 vcs_client_error(f->client)->text);
 		rescan_later(f);
@@ -594,7 +596,7 @@ void netlink_dispatch(struct fenced *f)
 	}
 }
 
-static void events_ready(struct watch *watch)
+static void on_events_readable(struct watch *watch)
 {
 	netlink_dispatch(watch_owner(watch, struct fenced, events_watch));
 }
@@ -651,13 +653,13 @@ static int connect_family(struct fenced *f)
 		log_text(ret == -ENOPROTOOPT ? LOG_INFO : LOG_ERR, "%s", e.text);
 		return ret == -ENOPROTOOPT ? 0 : -1;
 	}
-	loop_watch(f->loop, &f->events_watch, vcs_client_fd(f->client), events_ready);
+	loop_watch(f->loop, &f->events_watch, vcs_client_fd(f->client), on_events_readable);
 	log_text(LOG_INFO, "listening for fence requests");
 	netlink_scan_requests(f);
 	return 0;
 }
 
-static void family_ready(struct watch *watch)
+static void on_family_event(struct watch *watch)
 {
 	struct fenced *f = watch_owner(watch, struct fenced, family_watch);
 	int ret = vcs_watch_dispatch(f->family);
@@ -685,7 +687,7 @@ int netlink_start(struct fenced *f)
 		log_text(LOG_ERR, "%s", e.text);
 		return -1;
 	}
-	loop_watch(f->loop, &f->family_watch, vcs_watch_fd(f->family), family_ready);
+	loop_watch(f->loop, &f->family_watch, vcs_watch_fd(f->family), on_family_event);
 	return connect_family(f);
 }
 

@@ -79,7 +79,8 @@ char *xml_query(const char *text, const char *xpath)
 #define IMAGE_NAME	"concat(@file, @dev, @dir, @volume, @name)"
 #define IDENTITY	"concat(target/@dev, ' ', source/@file, ' ', mirror/source/@file)"
 
-static const char *source_root(const struct shared_mounts *shared, xmlNode *source, char *error)
+static const char *source_mount_point(const struct shared_mounts *shared, xmlNode *source,
+				      char *error)
 {
 	char *path = xml_string(source, SOURCE_PATH), *name = xml_string(source, SOURCE_NAME);
 	const char *root = path ? shared_root_of(shared, path) : NULL;
@@ -105,7 +106,7 @@ static bool check_sources(const struct shared_mounts *shared, xmlDoc *doc, const
 
 	*root = NULL;
 	for (i = 0; (source = xml_node(doc, SOURCES, i)); i++) {
-		const char *own_root = source_root(shared, source, error);
+		const char *own_root = source_mount_point(shared, source, error);
 
 		*root = *root ?: own_root;
 		all_shared &= !!own_root;
@@ -196,7 +197,7 @@ static xmlNode *find_disk_with_target(xmlDoc *doc, xmlNode *live_disk)
  * after an edit, and the image may differ after a snapshot. The search therefore tries the image,
  * then the target name, then the backing files of @live_disk.
  */
-static xmlNode *find_disk(xmlDoc *doc, xmlNode *live_disk)
+static xmlNode *find_matching_disk(xmlDoc *doc, xmlNode *live_disk)
 {
 	xmlNode *source, *disk = NULL;
 
@@ -223,13 +224,13 @@ bool disks_differ(const char *xml, const char *live)
 	xmlNode *live_disk;
 
 	for (int i = 0; !differ && (live_disk = xml_node(live_doc, WRITABLE_DISKS, i)); i++)
-		differ = chain_differs(find_disk(doc, live_disk), live_disk);
+		differ = chain_differs(find_matching_disk(doc, live_disk), live_disk);
 	xmlFreeDoc(doc);
 	xmlFreeDoc(live_doc);
 	return differ;
 }
 
-static void remove_nodes(xmlNode *parent, const char *xpath)
+static void remove_xml_nodes(xmlNode *parent, const char *xpath)
 {
 	xmlNode *node;
 
@@ -240,11 +241,11 @@ static void remove_nodes(xmlNode *parent, const char *xpath)
 }
 
 /* Replaces the nodes that @xpath selects in @to with copies of the nodes it selects in @from. */
-static bool replace_nodes(xmlNode *to, xmlNode *from, const char *xpath)
+static bool replace_xml_nodes(xmlNode *to, xmlNode *from, const char *xpath)
 {
 	xmlNode *node;
 
-	remove_nodes(to, xpath);
+	remove_xml_nodes(to, xpath);
 	for (int i = 0; (node = xml_node(from, xpath, i)); i++)
 		if (!xmlAddChild(to, xmlDocCopyNode(node, to->doc, 1)))
 			return false;
@@ -255,9 +256,9 @@ static bool replace_image(xmlNode *disk, xmlNode *live_disk)
 {
 	xmlNode *driver = xml_node(disk, "driver", 0);
 
-	return replace_nodes(disk, live_disk, "@type | source | backingStore") &&
-	       (driver ? replace_nodes(driver, xml_node(live_disk, "driver", 0), "@type") :
-			 replace_nodes(disk, live_disk, "driver"));
+	return replace_xml_nodes(disk, live_disk, "@type | source | backingStore") &&
+	       (driver ? replace_xml_nodes(driver, xml_node(live_disk, "driver", 0), "@type") :
+			 replace_xml_nodes(disk, live_disk, "driver"));
 }
 
 static bool add_disk(xmlDoc *doc, xmlNode *live_disk)
@@ -266,19 +267,19 @@ static bool add_disk(xmlDoc *doc, xmlNode *live_disk)
 				    xmlDocCopyNode(live_disk, doc, 1));
 
 	/* Drop the address, alias and boot order, which may conflict with another device. */
-	remove_nodes(disk, "address | alias | boot");
+	remove_xml_nodes(disk, "address | alias | boot");
 	return disk;
 }
 
 static bool merge_disk(xmlDoc *doc, xmlNode *live_disk, bool for_failover)
 {
-	xmlNode *disk = find_disk(doc, live_disk);
+	xmlNode *disk = find_matching_disk(doc, live_disk);
 
 	if (!disk)
 		return !for_failover || add_disk(doc, live_disk);
 	if (chain_differs(disk, live_disk) && !replace_image(disk, live_disk))
 		return false;
-	return !for_failover || replace_nodes(disk, live_disk, "mirror");
+	return !for_failover || replace_xml_nodes(disk, live_disk, "mirror");
 }
 
 char *disks_merge(const char *xml, const char *live, bool for_failover)

@@ -57,7 +57,7 @@ static int on_lifecycle(virConnectPtr libvirt, virDomainPtr domain, int event, i
  * Posts an event for each rewritten definition file. libvirt sends no event for a snapshot or the
  * start of a block job, but it rewrites the live definition file after every change.
  */
-static void on_definition(int watch_id, int fd, int events, void *arg)
+static void on_definition_file_changed(int watch_id, int fd, int events, void *arg)
 {
 	char buffer[4096] __attribute__((aligned(8))), *at, *dot;
 	ssize_t len = read(fd, buffer, sizeof(buffer));
@@ -118,7 +118,7 @@ static void poll_firmware(struct firmware_file *file, uint64_t now)
 }
 
 /* Polls the firmware files. inotify would fire for each UEFI byte, and miss swtpm's mmap writes. */
-static void on_tick(int timer, void *arg)
+static void poll_firmware_files(int timer, void *arg)
 {
 	uint64_t now = now_ms();
 
@@ -129,7 +129,7 @@ static void on_tick(int timer, void *arg)
 			poll_firmware(&firmware_files[slot][kind], now);
 }
 
-static void on_error(void *arg, virErrorPtr error)
+static void ignore_libvirt_error(void *arg, virErrorPtr error)
 {
 	(void)arg;
 	(void)error;
@@ -205,11 +205,11 @@ static void *event_thread_main(void *arg)
 bool events_start(void)
 {
 	xmlInitParser();
-	virSetErrorFunc(NULL, on_error);
+	virSetErrorFunc(NULL, ignore_libvirt_error);
 	inotify_fd = inotify_init1(IN_CLOEXEC | IN_NONBLOCK);
 	return inotify_fd >= 0 && !virInitialize() && !virEventRegisterDefaultImpl() &&
-	       virEventAddTimeout(FIRMWARE_POLL_MS, on_tick, NULL, NULL) >= 0 &&
-	       virEventAddHandle(inotify_fd, VIR_EVENT_HANDLE_READABLE, on_definition, NULL,
-				 NULL) >= 0 &&
+	       virEventAddTimeout(FIRMWARE_POLL_MS, poll_firmware_files, NULL, NULL) >= 0 &&
+	       virEventAddHandle(inotify_fd, VIR_EVENT_HANDLE_READABLE, on_definition_file_changed,
+				 NULL, NULL) >= 0 &&
 	       threads_start(event_thread_main, NULL);
 }

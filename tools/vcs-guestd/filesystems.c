@@ -29,7 +29,7 @@ static bool attribute_equals(const char *dir, const char *name, const char *valu
 	return file_read_line(line, sizeof(line), "%s/%s", dir, name) && !strcmp(line, value);
 }
 
-static const char *sysfs_directory(const glob_t *dirs, dev_t dev)
+static const char *find_sysfs_directory(const glob_t *dirs, dev_t dev)
 {
 	char id[32];
 	size_t i;
@@ -41,7 +41,7 @@ static const char *sysfs_directory(const glob_t *dirs, dev_t dev)
 	return NULL;
 }
 
-static const char *root_of_device(const struct shared_mounts *shared, dev_t dev)
+static const char *device_mount_point(const struct shared_mounts *shared, dev_t dev)
 {
 	size_t i;
 
@@ -58,9 +58,9 @@ static bool add_mount(const struct gfs2_mount *mount, void *arg)
 	struct filesystem *all;
 	const char *sysfs;
 
-	if (mount->subtree || root_of_device(shared, mount->dev))
+	if (mount->subtree || device_mount_point(shared, mount->dev))
 		return false;
-	sysfs = sysfs_directory(&scan->dirs, mount->dev);
+	sysfs = find_sysfs_directory(&scan->dirs, mount->dev);
 	/* A filesystem that is mounted with lock_nolock is not shared. */
 	if (!sysfs || !attribute_equals(sysfs, "lock_module/proto_name", "lock_dlm"))
 		return false;
@@ -104,14 +104,14 @@ const char *shared_root_of(const struct shared_mounts *shared, const char *path)
 	struct stat status;
 
 	if (!stat(path, &status))
-		return root_of_device(shared, status.st_dev);
+		return device_mount_point(shared, status.st_dev);
 	/* Use the parent directory, because libvirt creates an NVRAM file only at first boot. */
 	snprintf(dir, sizeof(dir), "%s", path);
 	slash = strrchr(dir, '/');
 	if (!slash)
 		return NULL;
 	slash[1] = '\0';
-	return stat(dir, &status) ? NULL : root_of_device(shared, status.st_dev);
+	return stat(dir, &status) ? NULL : device_mount_point(shared, status.st_dev);
 }
 
 /*

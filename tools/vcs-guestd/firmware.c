@@ -68,7 +68,7 @@ bool firmware_check(const struct shared_mounts *shared, const char *xml, char *e
 }
 
 /* Syncs a local firmware file and its directory, because QEMU and swtpm never sync them. */
-static void sync_local(const char *local)
+static void sync_local_file(const char *local)
 {
 	char directory[PATH_MAX];
 
@@ -86,7 +86,7 @@ static bool save_file(const char *local, const char *copy, const struct guest *g
 	if (!data)
 		return errno == ENOENT || set_error(error, "%s: %m", local);
 	if (status.st_size && !store_file_equals(copy, data, status.st_size)) {
-		sync_local(local);
+		sync_local_file(local);
 		saved = store_replace(copy, data, status.st_size, guest, error);
 	}
 	free(data);
@@ -108,7 +108,7 @@ bool firmware_save(const struct shared_mounts *shared, const char *directory,
 }
 
 /* Creates the parent directories of @path with mode 0711, so that QEMU and swtpm can enter. */
-static void make_parents(const char *path)
+static void make_parent_dirs(const char *path)
 {
 	char parent[PATH_MAX], *slash = strcpy(parent, path);
 
@@ -124,7 +124,7 @@ static void make_parents(const char *path)
  * Writes a local firmware file in place, because a paused QEMU may have the file open. The file
  * gets the same owner as its directory.
  */
-static bool write_local(const char *local, const char *data, size_t len)
+static bool write_local_file(const char *local, const char *data, size_t len)
 {
 	char copy[PATH_MAX];
 	const char *directory = dirname(strcpy(copy, local));
@@ -132,7 +132,7 @@ static bool write_local(const char *local, const char *data, size_t len)
 	bool written;
 	int fd;
 
-	make_parents(local);
+	make_parent_dirs(local);
 	fd = open(local, O_WRONLY | O_CREAT | O_CLOEXEC | O_NOFOLLOW | O_NONBLOCK, 0600);
 	if (fd < 0)
 		return false;
@@ -160,7 +160,7 @@ bool firmware_restore(const struct shared_mounts *shared, const char *directory,
 	data = store_load(copy, &status);
 	if (!data)
 		return errno == ENOENT || set_error(error, "%s: %m", copy);
-	restored = write_local(local, data, status.st_size) ||
+	restored = write_local_file(local, data, status.st_size) ||
 		   set_error(error, "cannot write %s: %m", local);
 	free(data);
 	return restored;

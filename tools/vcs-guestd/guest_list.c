@@ -104,7 +104,7 @@ static void guest_hand_over(struct guest *guest, enum move_reason reason, uint64
 	guest->peer = 0;
 }
 
-static void guest_release(struct guest *guest, uint32_t nodeid, uint64_t bit)
+static void guest_drop_host_claim(struct guest *guest, uint32_t nodeid, uint64_t bit)
 {
 	guest->unchecked &= ~bit;
 	if (guest->peer == nodeid) {
@@ -113,7 +113,7 @@ static void guest_release(struct guest *guest, uint32_t nodeid, uint64_t bit)
 	}
 }
 
-static bool apply_discovered(struct guest_list *list, const struct guest_msg *msg)
+static bool apply_guest_discovered(struct guest_list *list, const struct guest_msg *msg)
 {
 	struct guest *guest = list->guests;
 	const struct host *host;
@@ -273,7 +273,7 @@ bool guest_list_apply(struct guest_list *list, uint32_t nodeid, const struct gue
 		return true;
 	}
 	if (msg->kind == GMSG_DISCOVERED)
-		return apply_discovered(list, msg);
+		return apply_guest_discovered(list, msg);
 	guest = guest_lookup(list, msg->guest.name);
 	if (!guest)
 		return false;
@@ -292,7 +292,7 @@ bool guest_list_apply(struct guest_list *list, uint32_t nodeid, const struct gue
 	if (msg->guest.seq != guest->seq)
 		return false;
 	if (msg->kind == GMSG_RELEASE)
-		guest_release(guest, nodeid, bit);
+		guest_drop_host_claim(guest, nodeid, bit);
 	else if (guest->host == nodeid)
 		apply_host_report(list, guest, msg);
 	return true;
@@ -307,7 +307,7 @@ void guest_list_remove_host(struct guest_list *list, uint32_t nodeid, enum move_
 	if (!host)
 		return;
 	for_each_guest(guest, list) {
-		guest_release(guest, nodeid, host_bit(list, nodeid));
+		guest_drop_host_claim(guest, nodeid, host_bit(list, nodeid));
 		/* Retry all hosts: the departed host may have caused the earlier start failures. */
 		guest->failed_on = 0;
 		if (guest->host == nodeid)
@@ -384,7 +384,7 @@ uint32_t guest_pick_host(const struct guest_list *list, const struct guest *gues
 	return pick_best_host(list, free_mib, guest, excluded, guest->memory_mib);
 }
 
-static bool has_no_qemu(const struct guest *guest)
+static bool guest_has_no_qemu(const struct guest *guest)
 {
 	return !guest->unchecked && !guest->peer &&
 	       guest->state <= GUEST_STOPPED && guest->state != GUEST_INCOMING;
@@ -411,12 +411,12 @@ static void guest_assign(struct guest_list *list, struct guest *guest, uint32_t 
 	guest_set_state(guest, host, host ? GUEST_ASSIGNED : GUEST_UNASSIGNED, time);
 }
 
-static void schedule_runnable(struct guest_list *list, int64_t *free_mib, struct guest *guest,
-			      uint64_t time)
+static void schedule_runnable_guest(struct guest_list *list, int64_t *free_mib, struct guest *guest,
+				    uint64_t time)
 {
 	uint32_t host;
 
-	if (guest->reserved || !has_no_qemu(guest) || !guest_should_run(guest))
+	if (guest->reserved || !guest_has_no_qemu(guest) || !guest_should_run(guest))
 		return;
 	host = pick_best_host(list, free_mib, guest, guest->failed_on, guest->memory_mib);
 	if (!host)
@@ -426,8 +426,8 @@ static void schedule_runnable(struct guest_list *list, int64_t *free_mib, struct
 	reserve_memory(list, free_mib, host, guest->memory_mib);
 }
 
-static void schedule_idle(struct guest_list *list, int64_t *free_mib, struct guest *guest,
-			  uint64_t time)
+static void schedule_idle_guest(struct guest_list *list, int64_t *free_mib, struct guest *guest,
+				uint64_t time)
 {
 	enum move_reason reason = reason_to_move(list, guest);
 	uint32_t host;
@@ -446,19 +446,19 @@ void schedule_guests(struct guest_list *list, uint64_t time)
 	struct guest *guest;
 
 	for_each_guest(guest, list)
-		if (has_no_qemu(guest) &&
+		if (guest_has_no_qemu(guest) &&
 		    (!guest_should_run(guest) || reason_to_move(list, guest) != MOVE_NO_MEMORY))
 			guest->reserved = false;
 	hosts_free_memory(list, free_mib);
 	/* Schedule guests with a preferred host first, while that host has free memory. */
 	for_each_guest(guest, list)
 		if (guest->prefer)
-			schedule_runnable(list, free_mib, guest, time);
+			schedule_runnable_guest(list, free_mib, guest, time);
 	for_each_guest(guest, list)
-		schedule_runnable(list, free_mib, guest, time);
+		schedule_runnable_guest(list, free_mib, guest, time);
 	for_each_guest(guest, list)
-		if (has_no_qemu(guest))
-			schedule_idle(list, free_mib, guest, time);
+		if (guest_has_no_qemu(guest))
+			schedule_idle_guest(list, free_mib, guest, time);
 }
 
 /* Group recovery */

@@ -35,7 +35,7 @@ static int hook_reject(const char *text)
 }
 
 /* Runs the pre-boot checks on the definition that libvirt passes on standard input. */
-static bool check_boot(const char *name, char *error)
+static bool run_preboot_checks(const char *name, char *error)
 {
 	struct shared_mounts shared;
 	char *xml = NULL;
@@ -68,7 +68,7 @@ int hook_run(const char *name, const char *operation)
 		/* The daemon sets "needs_check" for a boot, but not for an incoming migration. */
 		if (vcs_json_true(reply, "needs_check")) {
 			json_decref(reply);
-			if (!check_boot(name, error))
+			if (!run_preboot_checks(name, error))
 				return hook_reject(error);
 			command = "start-checked";
 			reply = guestd_request(command, name, 0);

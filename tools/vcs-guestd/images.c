@@ -47,7 +47,7 @@ struct search {
 };
 
 /* Replaces @path with its backing file's path. Returns false if @path is not a qcow2 overlay. */
-static bool follow_header(char *path)
+static bool qcow2_get_backing_path(char *path)
 {
 	char name[QCOW2_NAME_MAX + 1] = "", *slash = strrchr(path, '/');
 	struct qcow2_header header;
@@ -75,7 +75,7 @@ static bool follow_header(char *path)
 	return true;
 }
 
-static bool chain_enter(struct chain *chain, xmlNode *element)
+static bool chain_set_element(struct chain *chain, xmlNode *element)
 {
 	char *path = xml_string(element, "source/@file");
 
@@ -93,18 +93,18 @@ static bool chain_next(struct chain *chain)
 	if (++chain->depth > CHAIN_MAX)
 		return false;
 	if (backing)
-		return chain_enter(chain, backing);
+		return chain_set_element(chain, backing);
 	if (chain->element && !xml_node(chain->element, "(driver | format)[@type = 'qcow2']", 0))
 		return false;
 	chain->element = NULL;
-	return follow_header(chain->path);
+	return qcow2_get_backing_path(chain->path);
 }
 
 static bool chain_is_shared(const struct shared_mounts *shared, xmlNode *disk, char *error)
 {
 	struct chain chain = { 0 };
 
-	for (bool more = chain_enter(&chain, disk); more; more = chain_next(&chain))
+	for (bool more = chain_set_element(&chain, disk); more; more = chain_next(&chain))
 		if (!shared_root_of(shared, chain.path))
 			return set_error(error,
 					 "backing file %s is not on a GFS2 filesystem of the cluster: move it there, and run \"qemu-img rebase -u\"",
@@ -145,27 +145,27 @@ static bool uses_written_image(xmlDoc *user, xmlNode *written, const char *path)
 		if (xml_node(disk, "shareable", 0) && xml_node(written, "shareable", 0))
 			continue;
 		chain.depth = 0;
-		for (bool more = chain_enter(&chain, disk); more; more = chain_next(&chain))
+		for (bool more = chain_set_element(&chain, disk); more; more = chain_next(&chain))
 			if (is_same_file(chain.path, path))
 				return true;
 	}
 	return false;
 }
 
-static bool check_writer(xmlDoc *writer, xmlDoc *user, const char *listed, char *error)
+static bool check_write_conflicts(xmlDoc *writer, xmlDoc *user, const char *listed, char *error)
 {
 	struct chain top;
 	xmlNode *disk;
 
 	for (int i = 0; (disk = xml_node(writer, WRITABLE_DISKS, i)); i++)
-		if (chain_enter(&top, disk) && uses_written_image(user, disk, top.path))
+		if (chain_set_element(&top, disk) && uses_written_image(user, disk, top.path))
 			return set_error(error,
 					 "guest %s also uses the writable disk %s: copy the image, or mark it <shareable/> in both guests",
 					 listed ?: "without a name", top.path);
 	return true;
 }
 
-static bool check_listed_guest(xmlDoc *doc, const char *text, size_t len, char *error)
+static bool check_image_conflicts(xmlDoc *doc, const char *text, size_t len, char *error)
 {
 	char *xml = strndup(text, len), *name;
 	xmlDoc *listed;
@@ -175,8 +175,8 @@ static bool check_listed_guest(xmlDoc *doc, const char *text, size_t len, char *
 		return set_error(error, "out of memory");
 	listed = xml_parse(xml);
 	name = xml_string(listed, "/domain/name");
-	exclusive = check_writer(doc, listed, name, error) &&
-		    check_writer(listed, doc, name, error);
+	exclusive = check_write_conflicts(doc, listed, name, error) &&
+		    check_write_conflicts(listed, doc, name, error);
 	free(name);
 	xmlFreeDoc(listed);
 	free(xml);
@@ -192,13 +192,14 @@ bool images_are_exclusive(const struct shared_mounts *shared, const char *name, 
 	xmlDoc *doc = xml_parse(xml);
 
 	while (exclusive && (start = strstr(end, "<domain")) && (end = strstr(start, DOMAIN_END)))
-		exclusive = check_listed_guest(doc, start, end + strlen(DOMAIN_END) - start, error);
+		exclusive = check_image_conflicts(doc, start, end + strlen(DOMAIN_END) - start,
+						  error);
 	xmlFreeDoc(doc);
 	free(others);
 	return exclusive;
 }
 
-static bool is_before(const struct timespec *a, const struct timespec *b)
+static bool timespec_is_before(const struct timespec *a, const struct timespec *b)
 {
 	return a->tv_sec != b->tv_sec ? a->tv_sec < b->tv_sec : a->tv_nsec < b->tv_nsec;
 }
@@ -209,7 +210,7 @@ static bool is_newer_file(const char *path, const struct stat *image)
 	struct stat status;
 
 	return !stat(path, &status) && S_ISREG(status.st_mode) &&
-	       !is_before(&status.st_mtim, &image->st_mtim);
+	       !timespec_is_before(&status.st_mtim, &image->st_mtim);
 }
 
 /* Returns true if a backing file is newer than @image, and leaves @chain at that file. */
@@ -234,7 +235,7 @@ static bool is_overlay_of(const char *path, const struct stat *image)
 	return false;
 }
 
-static bool is_named_in(const char *definitions, const char *path)
+static bool path_is_in_definitions(const char *definitions, const char *path)
 {
 	char attribute[PATH_MAX + 2];
 
@@ -242,12 +243,12 @@ static bool is_named_in(const char *definitions, const char *path)
 	return strstr(definitions, attribute);
 }
 
-static bool check_entry(struct search *search, const char *path, char *error)
+static bool check_entry_for_overlay(struct search *search, const char *path, char *error)
 {
 	struct stat status;
 
 	/* Skip the disks of other guests: stat() would revoke the GFS2 locks of their hosts. */
-	if (is_named_in(search->others, path))
+	if (path_is_in_definitions(search->others, path))
 		return true;
 	search->budget--;
 	/* Follow symlinks only in the disk's own directory. */
@@ -256,7 +257,8 @@ static bool check_entry(struct search *search, const char *path, char *error)
 	if (S_ISDIR(status.st_mode) && status.st_dev == search->dev)
 		return !argz_add(&search->queue, &search->queue_size, path) ||
 		       set_error(error, "out of memory");
-	if (!S_ISREG(status.st_mode) || is_before(&status.st_mtim, &search->image.st_mtim) ||
+	if (!S_ISREG(status.st_mode) ||
+	    timespec_is_before(&status.st_mtim, &search->image.st_mtim) ||
 	    !is_overlay_of(path, &search->image))
 		return true;
 	return set_error(error,
@@ -264,7 +266,7 @@ static bool check_entry(struct search *search, const char *path, char *error)
 			 path, search->path);
 }
 
-static bool check_directory(struct search *search, const char *directory, char *error)
+static bool check_dir_for_overlays(struct search *search, const char *directory, char *error)
 {
 	DIR *dir = opendir(directory);
 	const struct dirent *entry;
@@ -277,23 +279,24 @@ static bool check_directory(struct search *search, const char *directory, char *
 		if (strcmp(entry->d_name, ".") && strcmp(entry->d_name, "..") &&
 		    strcmp(entry->d_name, STORE_DIR) &&
 		    snprintf(path, PATH_MAX, "%s/%s", directory, entry->d_name) < PATH_MAX)
-			current = check_entry(search, path, error);
+			current = check_entry_for_overlay(search, path, error);
 	closedir(dir);
 	return current;
 }
 
 /* Searches @fs for a newer overlay. The search is bounded, so that it cannot stall a failover. */
-static bool check_filesystem(struct search search, const struct filesystem *fs, char *error)
+static bool check_fs_for_overlays(struct search search, const struct filesystem *fs, char *error)
 {
 	char directory[PATH_MAX];
 	bool current;
 
 	search.dev = fs->dev;
 	search.budget = IMAGES_SEARCH_MAX;
-	current = check_directory(&search, fs->root, error);
+	current = check_dir_for_overlays(&search, fs->root, error);
 	for (size_t at = 0; current && search.budget && at < search.queue_size;
 	     at += strlen(directory) + 1)
-		current = check_directory(&search, strcpy(directory, search.queue + at), error);
+		current = check_dir_for_overlays(&search, strcpy(directory, search.queue + at),
+						 error);
 	free(search.queue);
 	if (current && !search.budget)
 		log_text(LOG_WARNING,
@@ -302,19 +305,20 @@ static bool check_filesystem(struct search search, const struct filesystem *fs, 
 	return current;
 }
 
-static bool check_overlays(const struct shared_mounts *shared, const char *path,
-			   const struct stat *image, const char *others, char *error)
+static bool check_no_newer_overlay(const struct shared_mounts *shared, const char *path,
+				   const struct stat *image, const char *others, char *error)
 {
 	struct search search = {
 		.path = path, .image = *image, .others = others, .budget = UINT_MAX,
 	};
 	char copy[PATH_MAX];
 
-	if (!check_directory(&search, dirname(strcpy(copy, path)), error))
+	if (!check_dir_for_overlays(&search, dirname(strcpy(copy, path)), error))
 		return false;
 	/* Skip withdrawn filesystems, because access to them may hang. */
 	for (size_t i = 0; i < shared->nr; i++)
-		if (!shared->all[i].withdrawn && !check_filesystem(search, &shared->all[i], error))
+		if (!shared->all[i].withdrawn &&
+		    !check_fs_for_overlays(search, &shared->all[i], error))
 			return false;
 	return true;
 }
@@ -326,14 +330,14 @@ static bool disk_is_current(const struct shared_mounts *shared, xmlNode *disk, c
 	struct stat image;
 
 	/* Leave it to libvirt to report a missing image. */
-	if (!chain_enter(&top, disk) || stat(top.path, &image))
+	if (!chain_set_element(&top, disk) || stat(top.path, &image))
 		return true;
 	backing = top;
 	if (find_newer_backing_file(&backing, &image))
 		return set_error(error,
 				 "disk %s is older than its backing file %s: see \"Stale disks\" in guests.rst",
 				 top.path, backing.path);
-	return check_overlays(shared, top.path, &image, others, error);
+	return check_no_newer_overlay(shared, top.path, &image, others, error);
 }
 
 bool images_check_boot(const struct shared_mounts *shared, const char *name, const char *xml,
@@ -359,13 +363,14 @@ bool images_check_boot(const struct shared_mounts *shared, const char *name, con
 }
 
 /* Sets the mtime of @disk's image to @time if needed. An error can only block a later start. */
-static void mark_disk(xmlNode *disk, const struct timespec *time, bool changed)
+static void update_image_mtime(xmlNode *disk, const struct timespec *time, bool changed)
 {
 	const struct timespec times[] = { { .tv_nsec = UTIME_OMIT }, *time };
 	struct chain top = { 0 }, backing;
 	struct stat image;
 
-	if (!chain_enter(&top, disk) || stat(top.path, &image) || !is_before(&image.st_mtim, time))
+	if (!chain_set_element(&top, disk) || stat(top.path, &image) ||
+	    !timespec_is_before(&image.st_mtim, time))
 		return;
 	backing = top;
 	if (changed || find_newer_backing_file(&backing, &image))
@@ -378,6 +383,6 @@ void images_mark_current(const char *live, const struct timespec *time, bool cha
 	xmlNode *disk;
 
 	for (int i = 0; (disk = xml_node(doc, WRITABLE_DISKS, i)); i++)
-		mark_disk(disk, time, changed);
+		update_image_mtime(disk, time, changed);
 	xmlFreeDoc(doc);
 }

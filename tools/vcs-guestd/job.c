@@ -179,7 +179,7 @@ static bool check_definitions(struct worker *w, const struct definitions *xml, c
 }
 
 /* Copies the live disk images into the persistent definition, so a restart keeps a snapshot. */
-static bool correct_persistent(struct worker *w, const struct definitions *xml)
+static bool update_persistent_disks(struct worker *w, const struct definitions *xml)
 {
 	if (!disks_differ(xml->persistent, xml->live))
 		return true;
@@ -197,8 +197,8 @@ static bool correct_persistent(struct worker *w, const struct definitions *xml)
  * keeps other hosts from starting the guest with stale files. guest->unsaved is also written to the
  * header of the guest file, because the guest list is lost if all daemons restart.
  */
-static void write_files(struct worker *w, const struct definitions *xml, const char *next,
-			const char *root)
+static void write_guest_files(struct worker *w, const struct definitions *xml, const char *next,
+			      const char *root)
 {
 	uint32_t fingerprint = disks_fingerprint(next);
 	bool is_new = w->job->kind == JOB_ADD, changed;
@@ -247,16 +247,16 @@ static void save_definitions(struct worker *w, const struct definitions *xml)
 	is_safe = check_definitions(w, xml, next, &root);
 	if (is_listed) {
 		events_watch_firmware(&w->shared, w->job->slot, w->guest->name, xml->live);
-		write_files(w, xml, next, root);
-		correct_persistent(w, xml);
+		write_guest_files(w, xml, next, root);
+		update_persistent_disks(w, xml);
 	} else if (is_safe && images_are_exclusive(&w->shared, w->guest->name, next, w->error) &&
-		   correct_persistent(w, xml)) {
-		write_files(w, xml, next, root);
+		   update_persistent_disks(w, xml)) {
+		write_guest_files(w, xml, next, root);
 	}
 	free(next);
 }
 
-static bool job_save(struct worker *w)
+static bool job_save_definition(struct worker *w)
 {
 	struct definitions xml = { 0 };
 
@@ -278,7 +278,7 @@ static bool job_add(struct worker *w)
 		return set_error(w->error,
 				 "the guest has a managed save image on this host: start it first");
 	w->guest->want_running = virDomainIsActive(w->domain) == 1;
-	if (!job_save(w))
+	if (!job_save_definition(w))
 		return false;
 	virDomainSetAutostart(w->domain, 0);
 	return true;
@@ -309,7 +309,7 @@ static bool restore_nvram_if_paused(struct worker *w)
 }
 
 /* Defines a running guest in libvirt from @xml, but with the disk images that QEMU is using. */
-static bool define_running(struct worker *w, const char *xml)
+static bool define_running_guest(struct worker *w, const char *xml)
 {
 	char *live =
 		virDomainGetXMLDesc(w->domain, VIR_DOMAIN_XML_MIGRATABLE | VIR_DOMAIN_XML_SECURE);
@@ -323,7 +323,7 @@ static bool define_running(struct worker *w, const char *xml)
 	return done;
 }
 
-static bool matches_unsaved(const struct guest *guest, const char *xml)
+static bool matches_disk_fingerprint(const struct guest *guest, const char *xml)
 {
 	return !guest->unsaved || disks_fingerprint(xml) == guest->unsaved;
 }
@@ -334,14 +334,14 @@ static bool refuse_stale_file(struct worker *w, const char *file, const struct g
 
 	/* Record the failed JOB_SAVE in the file header, which the last host could not write. */
 	last.host = last.last_host ?: header->host;
-	if (!matches_unsaved(&last, file))
+	if (!matches_disk_fingerprint(&last, file))
 		store_update_header(&w->shared, &last);
 	return set_error(w->error,
 			 "the last host could not save the guest's current disks or firmware state: bring that host back, or see \"Stale disks\" in guests.rst");
 }
 
-static bool define_stopped(struct worker *w, const char *xml, const char *file,
-			   const struct guest *header, bool is_last)
+static bool define_stopped_guest(struct worker *w, const char *xml, const char *file,
+				 const struct guest *header, bool is_last)
 {
 	char directory[PATH_MAX];
 
@@ -373,7 +373,7 @@ static bool define_stopped(struct worker *w, const char *xml, const char *file,
 static bool has_current_disks(const struct guest *guest, const struct guest *header,
 			      const char *xml)
 {
-	return xml && matches_unsaved(guest, xml) && matches_unsaved(header, xml);
+	return xml && matches_disk_fingerprint(guest, xml) && matches_disk_fingerprint(header, xml);
 }
 
 /*
@@ -404,9 +404,9 @@ static bool job_define(struct worker *w)
 	if (w->domain && !own)
 		done = set_virt_error(w->error);
 	else if (running)
-		done = define_running(w, xml) && (is_last || restore_nvram_if_paused(w));
+		done = define_running_guest(w, xml) && (is_last || restore_nvram_if_paused(w));
 	else
-		done = file && define_stopped(w, xml, file, &header, is_last);
+		done = file && define_stopped_guest(w, xml, file, &header, is_last);
 	free(file);
 	free(own);
 	return done;
@@ -469,7 +469,7 @@ static bool scan_has_guest(const struct host_scan *scan, const char *name)
 }
 
 /* Adds the unmanaged @domain to scan.unlisted if it has a disk on GFS2. */
-static void note_if_on_gfs2(struct worker *w, virDomainPtr domain)
+static void record_unmanaged_guest(struct worker *w, virDomainPtr domain)
 {
 	char *xml = virDomainGetXMLDesc(domain, 0), *names = w->job->scan.unlisted;
 	char ignored[TEXT_SIZE];
@@ -485,7 +485,7 @@ static void note_if_on_gfs2(struct worker *w, virDomainPtr domain)
 }
 
 /* Sets scan.capacity_mib: total memory minus the host's reserve and running unmanaged guests. */
-static bool measure_capacity(struct worker *w)
+static bool measure_memory_capacity(struct worker *w)
 {
 	struct host_scan *scan = &w->job->scan;
 	virDomainPtr *domains;
@@ -505,7 +505,7 @@ static bool measure_capacity(struct worker *w)
 			scan->has_unknown_qemu = true;
 			/* After a scan error, do not access GFS2, which may hang. */
 			if (!*w->error)
-				note_if_on_gfs2(w, domains[nr]);
+				record_unmanaged_guest(w, domains[nr]);
 		}
 		virDomainFree(domains[nr]);
 	}
@@ -540,7 +540,7 @@ static bool run_domain_job(struct worker *w)
 		return true;
 	switch (w->job->kind) {
 	case JOB_SAVE:
-		return job_save(w);
+		return job_save_definition(w);
 	case JOB_MIGRATE:
 		return migrate_domain(w, "tcp");
 	case JOB_CHECK_MIGRATION:
@@ -563,7 +563,7 @@ static bool run_libvirt_job(struct worker *w)
 		return set_virt_error(w->error);
 	switch (w->job->kind) {
 	case JOB_SCAN:
-		return measure_capacity(w);
+		return measure_memory_capacity(w);
 	case JOB_DEFINE:
 		return find_domain(w) && job_define(w);
 	case JOB_QUERY:

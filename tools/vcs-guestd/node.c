@@ -125,7 +125,8 @@ void request_submit(struct node *node, int id, enum guest_msg_kind kind, const c
 	req->msg.guest.prefer = prefer;
 }
 
-static bool would_be_accepted(const struct guest *guest, uint32_t nodeid, enum guest_msg_kind kind)
+static bool msg_would_be_accepted(const struct guest *guest, uint32_t nodeid,
+				  enum guest_msg_kind kind)
 {
 	if (kind == GMSG_START)
 		return guest_may_start(guest, nodeid);
@@ -156,11 +157,11 @@ static void request_process(struct node *node, struct request *req)
 	else if (kind == GMSG_CLAIM && guest->state == GUEST_STOPPING)
 		request_fail(node, req, "%s is being shut down by a drain, and cannot migrate",
 			     guest->name);
-	else if (would_be_accepted(guest, nodeid, kind) && node_broadcast(node, &req->msg))
+	else if (msg_would_be_accepted(guest, nodeid, kind) && node_broadcast(node, &req->msg))
 		req->tag = req->msg.tag;
 }
 
-static void requests_process(struct node *node)
+static void process_all_requests(struct node *node)
 {
 	struct request *req;
 
@@ -542,7 +543,7 @@ int node_run(struct node *node, uint64_t now_ms, uint64_t time)
 	node->time = time;
 	node->send_blocked = false;
 	send_guest_list(node);
-	requests_process(node);
+	process_all_requests(node);
 	if (node->has_list)
 		scan_start_if_needed(node);
 	/* Publish this host's capacity before its guest reports, which can trigger scheduling. */

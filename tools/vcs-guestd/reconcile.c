@@ -30,13 +30,14 @@ static bool job_is_pending(const struct local_status *status, enum job_kind job)
 	return !job_is_done(status, job) && !job_has_failed(status, job);
 }
 
-static struct step run_once(const struct local_status *status, enum job_kind job)
+static struct step job_step_if_pending(const struct local_status *status, enum job_kind job)
 {
 	return (struct step){ .job = job_is_pending(status, job) ? job : JOB_NONE };
 }
 
-static struct step reconcile_foreign(const struct guest *guest, const struct local_status *status,
-				     uint32_t nodeid, bool unchecked)
+static struct step reconcile_remote_guest(const struct guest *guest,
+					  const struct local_status *status, uint32_t nodeid,
+					  bool unchecked)
 {
 	/*
 	 * Claim a guest that runs here. DOMAIN_TRANSITION counts only in this host's initial check,
@@ -49,7 +50,7 @@ static struct step reconcile_foreign(const struct guest *guest, const struct loc
 	/* Remove the stale definition, so that it is not edited by mistake. */
 	if (!has_qemu(status) && status->info.state != DOMAIN_ABSENT &&
 	    guest->state >= GUEST_STOPPED && !guest->removed)
-		return run_once(status, JOB_UNDEFINE);
+		return job_step_if_pending(status, JOB_UNDEFINE);
 	return NO_STEP;
 }
 
@@ -57,7 +58,7 @@ static struct step reconcile_foreign(const struct guest *guest, const struct loc
  * Returns true if a migration has been without its peer for STRANDED_MS. The peer may have written
  * to the disks, so the local QEMU must not resume.
  */
-static bool is_stranded(const struct guest *guest, const struct local_status *status)
+static bool migration_is_orphaned(const struct guest *guest, const struct local_status *status)
 {
 	return (guest->state == GUEST_MIGRATING || guest->state == GUEST_INCOMING) &&
 	       !guest->peer && status->age_ms >= STRANDED_MS;
@@ -68,7 +69,9 @@ static struct step reconcile_undefined(const struct guest *guest, const struct l
 	bool defined = job_is_done(status, JOB_DEFINE);
 
 	if (status->info.state == DOMAIN_TRANSITION)
-		return is_stranded(guest, status) ? run_once(status, JOB_DESTROY) : NO_STEP;
+		return migration_is_orphaned(guest, status) ?
+			       job_step_if_pending(status, JOB_DESTROY) :
+			       NO_STEP;
 	/* Unless we just defined the domain, libvirt's shutoff reason may be from an old run. */
 	if (!has_qemu(status) && (guest->peer || guest->state == GUEST_INCOMING))
 		return SEND_EXITED(defined && guest->state == GUEST_INCOMING ? status->info.state :
@@ -77,7 +80,7 @@ static struct step reconcile_undefined(const struct guest *guest, const struct l
 		return SEND(has_qemu(status) ? GMSG_RUNNING : GMSG_DEFINED);
 	if (job_has_failed(status, JOB_DEFINE) && !has_qemu(status))
 		return SEND(GMSG_FAILED);
-	return run_once(status, JOB_DEFINE);
+	return job_step_if_pending(status, JOB_DEFINE);
 }
 
 static struct step reconcile_stopped(const struct guest *guest, const struct local_status *status,
@@ -90,8 +93,8 @@ static struct step reconcile_stopped(const struct guest *guest, const struct loc
 	if (job_has_failed(status, JOB_START))
 		return SEND(GMSG_FAILED);
 	if (guest->reserved && guest_may_start(guest, self->nodeid) && !self->draining)
-		return run_once(status, JOB_START);
-	return run_once(status, JOB_SAVE);
+		return job_step_if_pending(status, JOB_START);
+	return job_step_if_pending(status, JOB_SAVE);
 }
 
 static uint32_t drain_target(const struct guest_list *list, const struct guest *guest,
@@ -114,11 +117,12 @@ static struct step reconcile_drain(const struct guest_list *list, const struct g
 	uint32_t target;
 
 	if (guest->state == GUEST_STOPPING && status->age_ms >= SHUT_DOWN_MS)
-		return self->draining ? run_once(status, JOB_DESTROY) : SEND(GMSG_RUNNING);
+		return self->draining ? job_step_if_pending(status, JOB_DESTROY) :
+					SEND(GMSG_RUNNING);
 	if (!self->draining)
 		return NO_STEP;
 	if (guest->state == GUEST_STOPPING)
-		return run_once(status, JOB_SHUT_DOWN);
+		return job_step_if_pending(status, JOB_SHUT_DOWN);
 	if (self->migrating || drain_is_blocked(list, guest, status, self))
 		return NO_STEP;
 	target = drain_target(list, guest, status);
@@ -140,32 +144,32 @@ static struct step reconcile_running(const struct guest_list *list, const struct
 	if (state == DOMAIN_CRASHED && job_has_failed(status, JOB_START) && !guest->peer)
 		return SEND(GMSG_FAILED);
 	if (!has_qemu(status))
-		return needs_final_save(guest, status) ? run_once(status, JOB_SAVE) :
+		return needs_final_save(guest, status) ? job_step_if_pending(status, JOB_SAVE) :
 							 SEND_EXITED(state);
 	if (state == DOMAIN_TRANSITION && guest->state == GUEST_STOPPING)
-		return run_once(status, JOB_DESTROY);
+		return job_step_if_pending(status, JOB_DESTROY);
 	if (state == DOMAIN_TRANSITION)
-		return is_stranded(guest, status) ? SEND(GMSG_STOPPING) : NO_STEP;
+		return migration_is_orphaned(guest, status) ? SEND(GMSG_STOPPING) : NO_STEP;
 	/* The guest was started manually, or has survived a failed migration. */
 	if (!guest->want_running || (guest->state == GUEST_MIGRATING && !guest->peer))
 		return SEND(GMSG_RUNNING);
 	if (job_is_pending(status, JOB_SAVE))
-		return run_once(status, JOB_SAVE);
+		return job_step_if_pending(status, JOB_SAVE);
 	if (guest->peer)
 		return NO_STEP;
 	/* Without its disks, the guest can neither shut down nor migrate. */
 	if (status->info.disks_lost)
-		return guest->state == GUEST_STOPPING ? run_once(status, JOB_DESTROY) :
+		return guest->state == GUEST_STOPPING ? job_step_if_pending(status, JOB_DESTROY) :
 							SEND(GMSG_STOPPING);
 	return reconcile_drain(list, guest, status, self);
 }
 
-static struct step reconcile_own(const struct guest_list *list, const struct guest *guest,
-				 const struct local_status *status, const struct self *self)
+static struct step reconcile_local_guest(const struct guest_list *list, const struct guest *guest,
+					 const struct local_status *status, const struct self *self)
 {
 	if (guest->removed)
 		return job_is_done(status, JOB_ERASE) ? SEND(GMSG_ERASED) :
-							run_once(status, JOB_ERASE);
+							job_step_if_pending(status, JOB_ERASE);
 	if (guest->state < GUEST_STOPPED)
 		return reconcile_undefined(guest, status);
 	if (guest->state == GUEST_STOPPED)
@@ -173,7 +177,7 @@ static struct step reconcile_own(const struct guest_list *list, const struct gue
 	return reconcile_running(list, guest, status, self);
 }
 
-static bool needs_update(const struct guest *guest, const struct local_status *status)
+static bool needs_update_msg(const struct guest *guest, const struct local_status *status)
 {
 	if (status->info.memory_mib && status->info.memory_mib != guest->memory_mib)
 		return true;
@@ -191,11 +195,11 @@ struct step reconcile_guest(const struct guest_list *list, const struct guest *g
 	if (guest->peer == self->nodeid)
 		return has_qemu(status) ? NO_STEP : SEND(GMSG_RELEASE);
 	if (guest->host != self->nodeid)
-		return reconcile_foreign(guest, status, self->nodeid,
-					 guest->unchecked & host_bit(list, self->nodeid));
+		return reconcile_remote_guest(guest, status, self->nodeid,
+					      guest->unchecked & host_bit(list, self->nodeid));
 	/* Send a changed @unsaved first, so that no host starts the guest from a stale file. */
 	if (status->unsaved != guest->unsaved)
 		return SEND(GMSG_UPDATE);
-	step = reconcile_own(list, guest, status, self);
-	return !step.job && !step.msg && needs_update(guest, status) ? SEND(GMSG_UPDATE) : step;
+	step = reconcile_local_guest(list, guest, status, self);
+	return !step.job && !step.msg && needs_update_msg(guest, status) ? SEND(GMSG_UPDATE) : step;
 }

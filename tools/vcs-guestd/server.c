@@ -249,7 +249,7 @@ void env_reply(struct node *node, int id, enum reply_code code, const char *text
 }
 
 /* Returns the names of the guests that cannot migrate and need permission to be shut down. */
-static json_t *blocked_guests(const struct node *node)
+static json_t *drain_blocked_guests_json(const struct node *node)
 {
 	json_t *names = json_array();
 	const struct guest *guest;
@@ -275,7 +275,7 @@ static void send_guest_list(const struct node *node, const struct job_context *c
 	json_object_set_new(all, "recovering", json_boolean(node->is_stopped || !node->has_list));
 	json_object_set_new(all, "ready", json_boolean(node->is_ready));
 	json_object_set_new(all, "draining", json_boolean(node->self.draining));
-	json_object_set_new(all, "drain_blocked", blocked_guests(node));
+	json_object_set_new(all, "drain_blocked", drain_blocked_guests_json(node));
 	json_object_set_new(all, "load_error", json_string(node->scan.load_error));
 	json_object_set_new(all, "unlisted_guests", sanitized_json(node->scan.unlisted));
 	send_reply(ctx->client, all);
@@ -343,7 +343,7 @@ static void handle_check_migration(struct node *node, struct job_context ctx,
 }
 
 /* Returns true if @guest is assigned to this host and no incoming migration is expected. */
-static bool would_boot(struct node *node, const struct guest *guest)
+static bool start_is_cold_boot(struct node *node, const struct guest *guest)
 {
 	return guest && guest->host == node->self.nodeid &&
 	       node->now_ms >= node_local(node, guest)->incoming_ms;
@@ -373,7 +373,7 @@ static void handle_request(struct node *node, struct job_context ctx, const json
 		request_submit(node, client, GMSG_REMOVE, name, 0);
 	} else if (!strcmp(command, "prefer")) {
 		request_submit(node, client, GMSG_PREFER, name, prefer);
-	} else if (!strcmp(command, "start") && would_boot(node, guest)) {
+	} else if (!strcmp(command, "start") && start_is_cold_boot(node, guest)) {
 		send_reply(client, json_pack("{s:b}", "needs_check", true));
 	} else if (!strcmp(command, "start") || !strcmp(command, "start-checked")) {
 		request_submit(node, client, GMSG_START, name, 0);

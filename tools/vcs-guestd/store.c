@@ -72,18 +72,18 @@ char *store_load(const char *path, struct stat *status)
 }
 
 /* Returns true if only root can write the file. Domain XML can make libvirt run code as root. */
-static bool is_trusted(const struct stat *status)
+static bool file_is_root_only(const struct stat *status)
 {
 	return !status->st_uid && !(status->st_mode & 0022);
 }
 
 /* Returns the contents of a file that only root can write, or NULL with errno. */
-static char *read_text(const char *path)
+static char *read_trusted_file(const char *path)
 {
 	struct stat status;
 	char *text = store_load(path, &status);
 
-	if (!text || is_trusted(&status))
+	if (!text || file_is_root_only(&status))
 		return text;
 	free(text);
 	errno = EPERM;
@@ -94,7 +94,7 @@ bool store_file_equals(const char *path, const char *data, size_t len)
 {
 	struct stat status;
 	char *old = store_load(path, &status);
-	bool same = old && is_trusted(&status) && (size_t)status.st_size == len &&
+	bool same = old && file_is_root_only(&status) && (size_t)status.st_size == len &&
 		    !memcmp(old, data, len);
 
 	free(old);
@@ -115,7 +115,7 @@ static bool parse_header(const char *text, struct guest *guest)
 
 static bool read_header(const char *path, struct guest *guest, char *error)
 {
-	char *text = read_text(path);
+	char *text = read_trusted_file(path);
 	bool valid = text && parse_header(text, guest);
 
 	if (!text && errno != ENOENT)
@@ -130,7 +130,7 @@ static bool read_header(const char *path, struct guest *guest, char *error)
 	return valid;
 }
 
-static bool add_file(struct host_scan *scan, const char *directory, const char *file)
+static bool scan_add_guest_file(struct host_scan *scan, const char *directory, const char *file)
 {
 	size_t len = strlen(file) - strlen(SUFFIX);
 	struct guest guest = { 0 }, *files;
@@ -163,7 +163,7 @@ static bool scan_filesystem(const char *root, struct host_scan *scan, char *erro
 	do {
 		errno = 0;
 		entry = readdir(dir);
-	} while (entry && add_file(scan, directory, entry->d_name));
+	} while (entry && scan_add_guest_file(scan, directory, entry->d_name));
 	if (errno)
 		set_error(error, "%s: %m", directory);
 	closedir(dir);
@@ -193,7 +193,7 @@ char *store_read(const struct shared_mounts *shared, const char *name, struct gu
 	}
 	if (reject_duplicate(found, path, error))
 		return NULL;
-	text = read_text(path);
+	text = read_trusted_file(path);
 	if (!text)
 		set_error(error, "%s: %m", path);
 	else if (!parse_header(text, header))
@@ -219,7 +219,9 @@ char *store_read_others(const struct shared_mounts *shared, const char *name)
 			 shared->all[i].root);
 		glob(pattern, GLOB_NOSORT, NULL, &files);
 		for (size_t j = 0; j < files.gl_pathc; j++) {
-			text = strcmp(files.gl_pathv[j], own) ? read_text(files.gl_pathv[j]) : NULL;
+			text = strcmp(files.gl_pathv[j], own) ?
+				       read_trusted_file(files.gl_pathv[j]) :
+				       NULL;
 			fputs(text ?: "", stream);
 			free(text);
 		}
@@ -298,8 +300,8 @@ static void format_header(const struct guest *guest, char *header)
 }
 
 /* Returns the text of @guest's guest file (to be freed) or NULL. Sets @path to its location. */
-static char *format_file(const char *directory, const struct guest *guest, const char *xml,
-			 char *path)
+static char *format_guest_file(const char *directory, const struct guest *guest, const char *xml,
+			       char *path)
 {
 	char header[HEADER_SIZE], *text;
 
@@ -310,7 +312,7 @@ static char *format_file(const char *directory, const struct guest *guest, const
 
 bool store_is_current(const char *directory, const struct guest *guest, const char *xml)
 {
-	char path[PATH_MAX], *text = format_file(directory, guest, xml, path);
+	char path[PATH_MAX], *text = format_guest_file(directory, guest, xml, path);
 	bool current = text && store_file_equals(path, text, strlen(text));
 
 	free(text);
@@ -320,7 +322,7 @@ bool store_is_current(const char *directory, const struct guest *guest, const ch
 bool store_write(const char *directory, const struct guest *guest, const char *xml, bool is_new,
 		 char *error)
 {
-	char path[PATH_MAX], *text = format_file(directory, guest, xml, path);
+	char path[PATH_MAX], *text = format_guest_file(directory, guest, xml, path);
 	bool done;
 
 	if (!text)
