@@ -18,7 +18,7 @@ static inline int vcs_address_check(const struct nlattr *attr,
 	return -EINVAL;
 }
 
-/* Converts @attr, which must have passed vcs_address_check(), and @port into the zeroed @addr. */
+/* Fills the zeroed @addr from @attr and @port. @attr must have passed vcs_address_check(). */
 static inline void vcs_address_get(struct sockaddr_storage *addr,
 				   const struct nlattr *attr, u16 port)
 {

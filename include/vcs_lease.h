@@ -3,7 +3,7 @@
 #ifndef VCS_LEASE_H
 #define VCS_LEASE_H
 
-/* Timeout, in seconds, of the watchdog that vcsctl passes to vcs_reserve. */
+/* Timeout of the watchdog device in seconds, which is also the duration of the lease. */
 #define VCS_WATCHDOG_S	7
 
 #endif

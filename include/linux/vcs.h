@@ -34,8 +34,8 @@ struct vcs_uuid {
  * struct vcs_member - a member of a view or of a group
  * @incarnation: random ID, new each time the node joins; compare only for equality
  * @joined_generation: generation of the first view that contained this incarnation
- * @joined_seq: in a group, the sequence number of the member's first recovery, finished or not; 0
- *              in a view. The oldest member has the lowest value; the lowest node ID breaks a tie.
+ * @joined_seq: in a group, the recovery_seq of the recovery that added this member, even if it was
+ *              aborted; 0 in a view. The oldest member has the lowest value, then the lowest ID.
  * @nodeid: node ID; nonzero, and not necessarily consecutive
  * @votes: quorum votes; may be 0
  * @flags: VCS_MEMBER_* flags
@@ -53,8 +53,8 @@ struct vcs_member {
 };
 
 /*
- * The provider has proved, under the rules for a rejoining node, that no earlier incarnation of
- * this node can still do I/O.
+ * The provider has proved that no earlier incarnation of this member's node can still do I/O. See
+ * "Rejoining nodes" in provider.rst.
  */
 #define VCS_MEMBER_PREV_FENCED	(1U << 0)
 
@@ -86,7 +86,7 @@ struct vcs_view {
 
 /**
  * struct vcs_departed - a node that is no longer in the view or group
- * @incarnation: the incarnation that departed; 0 means all earlier incarnations
+ * @incarnation: the incarnation that departed; 0 means all past incarnations of the node
  * @nodeid: node ID
  * @reason: enum vcs_leave_reason
  */
@@ -108,9 +108,9 @@ struct vcs_departed {
  * @local: the local node's entry in @members
  * @joined: members that are new since the last finished recovery and have no group state yet
  * @left: members that unregistered cleanly and left nothing to recover
- * @failed: members whose state needs recovery; they can no longer do I/O on it. A node with the
- *          reason VCS_LEAVE_WITHDRAWN may still be in the cluster, and even in @members if it has
- *          registered again. Its old state must be recovered regardless.
+ * @failed: members whose state needs recovery; they can no longer access that state. A node with
+ *          the reason VCS_LEAVE_WITHDRAWN may still be in the cluster. If its listener has
+ *          registered again, the node is also in @members, but its old state still needs recovery.
  * @view: the local node's current view, which may be newer than this recovery
  * @nr_members: number of entries in @members
  * @nr_joined: number of entries in @joined
@@ -118,7 +118,7 @@ struct vcs_departed {
  * @nr_failed: number of entries in @failed
  *
  * Except for @local and @view, the contents are identical on all members, including new ones. If a
- * recovery is aborted, the next one reports all of its changes again.
+ * recovery is aborted, the next recovery reports the aborted recovery's changes again.
  *
  * An observer instead receives the changes since its own last finish(), omitting nodes that both
  * joined and departed in between. For an observer, the nodes in @failed may still be doing I/O.
@@ -143,39 +143,39 @@ struct vcs_change {
 
 /**
  * struct vcs_listener_ops - listener callbacks
- * @stop: Required. Start no new work that depends on the membership. Must not wait for I/O on
- *        cluster state, another listener, another node, a lock grant or a fence. Return 0 if
+ * @stop: Required. Stop issuing new work that depends on the membership. Must not wait for another
+ *        listener, another node, a lock grant, a fence, or I/O on cluster state. Return 0 if
  *        stopped, or -EINPROGRESS and call vcs_listener_stopped() later. Any other error is logged
  *        and treated as 0.
  * @start: Required. All members have stopped; recover from @change, then resume. Return 0 if done,
  *         or -EINPROGRESS and call vcs_listener_done() later. Any other error is logged, and the
- *         group waits for this listener until the next recovery, which the listener can trigger by
- *         withdrawing or unregistering. If stop() is called while a start is in progress, that
+ *         group then stays blocked until the next recovery. The listener can trigger that recovery
+ *         by withdrawing or unregistering. If stop() is called while a start is in progress, that
  *         start is aborted.
  * @finish: Optional. All members have completed recovery @recovery_seq. After
- *          vcs_listener_withdraw(), called with 0 once the other members, if any, have recovered
- *          this listener's state.
+ *          vcs_listener_withdraw(), finish() is called with a @recovery_seq of 0 once the other
+ *          members, if any, have recovered this listener's state.
  * @message: Optional. Member @nodeid, possibly the local node, sent @data with vcs_listener_send().
- *           All members receive the same messages in the same order. Must not wait for anything
- *           that @stop must not wait for; GFP_NOIO allocations are allowed. Return 0 if the message
- *           is processed, or -EINPROGRESS and call vcs_listener_message_done() later. Until then
- *           @data stays valid, and further messages and any finish() or stop() ordered after this
- *           message are held back. Any other error is logged and treated as 0.
+ *           All members receive the same messages in the same order. The restrictions on waiting
+ *           are the same as for @stop; GFP_NOIO allocations are allowed. Return 0 if the message is
+ *           processed, or -EINPROGRESS and call vcs_listener_message_done() later. Until then @data
+ *           stays valid, and further messages and any finish() or stop() ordered after this message
+ *           are held back. Any other error is logged and treated as 0.
  * @evicted: Required except for observers. The other nodes have removed this node and are
  *           recovering without it, or the cluster was torn down. Discard cached state without
  *           writing it back, then unregister. No stop(), start() or finish() follows.
  * @cluster_ended: Optional, for observers. The cluster has ended; only @release follows.
  * @release: Optional. Called exactly once after unregistration, when no callback is running or can
- *           run. Required if the listener unregisters from a callback, because its memory must not
- *           be freed earlier.
+ *           run. Required if the listener unregisters from a callback, because the listener must
+ *           not be freed before this call.
  *
  * Callbacks run in process context on a WQ_MEM_RECLAIM workqueue, in a memalloc_noio scope, with no
  * core lock held and with the owner module pinned. The callbacks of one listener never run
  * concurrently. @release may also be called directly by vcs_unregister_listener().
  *
- * Waiting for a fence or a recovery phase in a callback fails with -EDEADLK. A callback that
- * depends on another node must return -EINPROGRESS instead of blocking, because a blocked listener
- * cannot be stopped.
+ * In a callback, a call that would wait for a fence or a recovery phase fails with -EDEADLK. A
+ * callback that depends on another node must return -EINPROGRESS instead of blocking, because a
+ * blocked listener cannot be stopped.
  */
 struct vcs_listener_ops {
 	int (*stop)(struct vcs_listener *listener);
@@ -193,10 +193,10 @@ struct vcs_listener_ops {
  * struct vcs_listener - a consumer's registration with a cluster
  * @name: group name, shown to administrators and unique on this node; up to VCS_LISTENER_NAME_MAX
  *        characters from [A-Za-z0-9._:-]
- * @level: recovery order; must match on all members. After a failure, a group waits for the
- *         lower-level groups that lost the same node. A VCS_LEVEL_OBSERVER listener belongs to no
- *         group, and neither waits for nor delays a recovery. All other listeners are stateful:
- *         they hold state that the surviving members must recover.
+ * @level: recovery order; must match on all members. After a failure, a group starts only after the
+ *         lower-level groups that lost the same node have recovered. A VCS_LEVEL_OBSERVER listener
+ *         belongs to no group, and neither waits for nor delays a recovery. All other listeners are
+ *         stateful: they hold state that the surviving members must recover.
  * @storage_fence_ok: the members share nothing but storage, so storage fencing of a failed member
  *                    is sufficient; must match on all members. By default, power fencing is
  *                    required.
@@ -207,8 +207,8 @@ struct vcs_listener_ops {
  * @ops: callbacks
  * @state: private to the core; must be NULL before registration
  *
- * The consumer owns this structure. It must stay valid until vcs_unregister_listener() returns or,
- * if that is called from a callback, until @ops->release() is called.
+ * The consumer owns this structure. It must stay valid until vcs_unregister_listener() returns. If
+ * the listener is unregistered from a callback, it must stay valid until release() is called.
  */
 struct vcs_listener {
 	const char *name;
@@ -245,10 +245,11 @@ void vcs_cluster_put(struct vcs_cluster *cluster);
  * @cluster: referenced by the caller; the listener takes its own reference
  * @listener: initialized and owned by the caller
  *
- * A new listener is considered stopped, so its first callback is start(). It joins its group once
- * this node is a member and the group is not recovering. That start() is delayed while a fence is
- * pending for a member of the group or, if the group is new, for any node. Callbacks may run before
- * this function returns. @listener may be reused after an error or after unregistration.
+ * A new listener is considered stopped, so its first callback is start(). The listener joins its
+ * group once this node is a cluster member and the group is not recovering. The first start() waits
+ * for the pending fences of the group's members. In a new group, it waits for all pending fences.
+ * Callbacks may run before this function returns. @listener may be reused after an error or after
+ * unregistration.
  *
  * A group that is full (VCS_GROUP_MEMBERS_MAX) or has a different level may reject the listener
  * after this function has returned 0. "vcsctl listeners" then shows the listener waiting for
@@ -274,9 +275,9 @@ int vcs_register_listener(struct vcs_cluster *cluster,
  * Call this only after the consumer's last I/O has completed; a start may be in progress. The other
  * members see a clean leave. If there is state to recover, call vcs_listener_withdraw() first.
  *
- * Outside a callback of @listener, this waits for any running callback and calls release() before
- * it returns. Inside one, it returns immediately, and the only further callback is release(),
- * called once after the current callback has returned.
+ * This function waits for any running callback, calls release() and then returns. If it is called
+ * from a callback of @listener, it returns immediately instead. The only further callback is then
+ * release(), which is called after the current callback has returned.
  *
  * Context: Process context. May sleep. Do not hold a lock that a callback takes. Call exactly once
  * per registration, and not concurrently with another function on @listener. Do not call from
@@ -299,8 +300,8 @@ int vcs_listener_stopped(struct vcs_listener *listener);
  * @recovery_seq: from the change that was passed to start()
  *
  * Context: Process context. May sleep. Allowed in a callback, and before start() has returned.
- * Return: 0 on success, or -ESTALE if that start is not in progress: it has already completed, or a
- * stop has aborted it.
+ * Return: 0 on success, or -ESTALE if the start() with @recovery_seq has already completed or was
+ * aborted by a stop().
  */
 int vcs_listener_done(struct vcs_listener *listener, u64 recovery_seq);
 
@@ -314,18 +315,18 @@ int vcs_listener_done(struct vcs_listener *listener, u64 recovery_seq);
  * All members, including the sender, receive the same messages exactly once and in the same order.
  * Messages from one member are delivered in the order in which they were sent.
  *
- * If @recovery_seq is 0, the message is delivered between two recoveries: on all members before the
- * same stop(), or after the same finish(). It can be lost only if the sender departs. Otherwise the
- * message is delivered within that recovery, after start() and before finish(). If that recovery is
- * aborted, some members may have received the message while others never do.
+ * If @recovery_seq is 0, the message is delivered outside of a recovery, and between the same two
+ * recoveries on all members. It can be lost only if the sender departs. If @recovery_seq is not 0,
+ * the message is delivered during that recovery, after start() and before finish(). If that
+ * recovery is aborted, some members may have received the message while others never do.
  *
  * No message from a member is delivered after the start() that reports its departure.
  *
  * Context: Process context. May sleep; allocates with GFP_NOIO. Allowed in a callback, and while
  * holding a lock that callbacks take.
  * Return: 0 on success, or
- * -EAGAIN if eight messages of this kind (with or without @recovery_seq) are in flight; retry after
- * one of them has been delivered locally;
+ * -EAGAIN if eight messages are in flight (messages with and without @recovery_seq are counted
+ * separately); retry after one of the eight has been delivered locally;
  * -ESTALE if no start with @recovery_seq is in progress;
  * -EINVAL if @len is 0; -EMSGSIZE if it is too large; -EOPNOTSUPP for an observer;
  * -ESHUTDOWN if the listener has withdrawn, or this node is out of the cluster (evicted() follows);
@@ -344,22 +345,23 @@ int vcs_listener_send(struct vcs_listener *listener, u64 recovery_seq,
 int vcs_listener_message_done(struct vcs_listener *listener);
 
 /**
- * vcs_listener_withdraw() - leave the group and have the other members recover local state
+ * vcs_listener_withdraw() - leave the group and let the other members recover our state
  * @listener: a registered listener, not an observer
  *
  * For a consumer that cannot continue, or must unregister with work unfinished. The other members
  * recover as if this node had failed, but the node is not fenced and stays in the cluster.
  *
- * No stop() or start() follows, but evicted() may. finish() is called when the other members have
- * recovered, or when there are none; in that case recovery is left to the listener that creates the
- * group again. The listener may be unregistered before or after finish(). Do not wait for finish()
- * in a module's exit function, where it is no longer called.
+ * After this call, stop() and start() are not called again, but evicted() may be. finish() is
+ * called once the other members have recovered this listener's state. It is also called if there
+ * are no other members; the next listener that creates the group must then recover the state. The
+ * listener may be unregistered before or after finish(). Do not wait for finish() in a module's
+ * exit function: the core does not call finish() in a module that is being unloaded.
  *
  * Withdraw only if no write from this node can still reach the storage. A write that has failed may
  * still be in flight; in that case the node must leave the cluster by force and be fenced.
  *
- * Outside a callback of @listener, this waits for any running callback, so no start() is running
- * when it returns.
+ * Unless called from a callback of @listener, this function waits for any running callback, so no
+ * start() is running when it returns.
  *
  * Context: Process context. May sleep. Allowed in a callback. Do not hold a lock that a callback
  * takes.
@@ -380,7 +382,7 @@ bool vcs_is_member(struct vcs_cluster *cluster, u32 nodeid);
  * vcs_is_quorate() - test whether the cluster is quorate, as far as this node knows
  * @cluster: referenced by the caller
  *
- * The result is advisory, not a lease. Only a listener's callbacks authorize I/O.
+ * The result is advisory and may be stale immediately. Use a listener to decide when I/O is safe.
  *
  * Context: Any context. Takes no lock.
  * Return: The quorum state that the provider last reported; false while the cluster is suspended
@@ -441,9 +443,9 @@ const struct vcs_member *vcs_view_member(const struct vcs_view *view,
  * @incarnation: the target's incarnation in the view
  * @reason: human-readable reason, or NULL
  *
- * Returns immediately; use vcs_fence_wait() to wait for the result. Repeating a request is
- * harmless, except that a target that was only storage-fenced is then also powered off. A node that
- * leaves cleanly before the request reaches the other members is not fenced.
+ * Returns immediately; use vcs_fence_wait() to wait for the result. A request may be repeated. If
+ * the target was only storage-fenced, a repeated request also powers it off. A node that leaves
+ * cleanly before the request reaches the other members is not fenced.
  *
  * Context: Process context. May sleep. Allowed in a listener callback.
  * Return: 0 on success, or

@@ -3,8 +3,8 @@
  * Virtual Cluster Switch: the API for membership providers and fence methods.
  *
  * A provider never interacts with consumers directly. It implements struct vcs_provider_ops and
- * reports to the core through the upcalls below. Unless stated otherwise, a provider may pass its
- * cluster to these functions from the call of its join op until its leave op returns.
+ * reports to the core through the upcalls below. Unless stated otherwise, a provider may call these
+ * functions for a cluster from the moment its join() is called until its leave() returns.
  */
 #ifndef _LINUX_VCS_PROVIDER_H
 #define _LINUX_VCS_PROVIDER_H
@@ -38,19 +38,19 @@ struct vcs_nodelist_entry {
 
 /**
  * struct vcs_nodelist - a nodelist that can be changed while the cluster is running
- * @config_version: 0 for the nodelist that the administrator wrote; odd during a change
+ * @config_version: 0 for the initial, hand-written nodelist; odd while a change is in progress
  * @two_node: either of two nodes may continue alone after fencing the other
- * @fence_delay_ms: with @two_node, the fence delay that lets the lower node ID win a fence race; 0
- *                  selects the value given at join
+ * @fence_delay_ms: with @two_node, the fence delay that lets the node with the lower ID win a fence
+ *                  race; 0 means the delay from the join options
  * @nr_keys: 2 while both the old and a new key are accepted, otherwise 1
  * @nr_nodes: number of entries in @nodes
  * @user_data_len: length of @user_data
  * @nodes: current and former nodes; an entry never changes its index
- * @user_data: opaque data for user space on every node; user space removes it once all nodes have
- *             stored it
+ * @user_data: opaque data that is replicated to user space on every node; user space clears this
+ *             field once all nodes have stored the data
  * @local: state of the local node; set only by get_nodelist()
  * @local.nodeid: local node ID
- * @local.stored: config_version of the nodelist on disk plus 1, or 0 if this node stores none
+ * @local.stored: 1 + the config_version of the nodelist on disk; 0 if this node stores no nodelist
  * @local.has_key: @local.key has replaced the key given at join
  * @local.key: the cluster key; secret
  * @local.blob_len: length of @local.blob; 0 if this nodelist is not to be stored
@@ -79,7 +79,7 @@ struct vcs_nodelist {
  * struct vcs_join_args - the parameters of a join request
  * @options: the comma-separated key=value options that the core did not consume; never NULL. The
  *           provider must reject unknown options.
- * @key: the VCS_KEY_LEN byte secret key, or NULL; the core wipes it after join()
+ * @key: the secret cluster key (VCS_KEY_LEN bytes), or NULL; the core wipes it after join()
  * @nodes: the nodelist as given, which may contain duplicate IDs or addresses; only with
  *         VCS_FEATURE_NODELIST; valid until join() returns
  * @nr_nodes: number of entries in @nodes; 0 if no nodelist was given
@@ -101,11 +101,12 @@ struct vcs_join_args {
 /**
  * struct vcs_join_info - what a joining node reports about its earlier incarnations
  * @load_id: random ID generated when vcs.ko was loaded; 0 if unknown
- * @prev_incarnations: of this node's incarnations on the running kernel, the last one that was a
- *                     member and the most recent one; 0 if none. The report covers only these,
- *                     because a restored memory snapshot does not know of later incarnations.
+ * @prev_incarnations: two earlier incarnations of this node on the running kernel: [0] is the last
+ *                     that became a member, [1] the last that tried to join; 0 if none. The report
+ *                     applies only to these two, because a kernel that was restored from a memory
+ *                     snapshot does not know about incarnations after the snapshot.
  * @machine_id: identifies the host; all zeroes if unknown
- * @drained: no earlier incarnation that was a member still has a stateful listener on this host
+ * @drained: all earlier member incarnations on this host have unregistered their stateful listeners
  * @reserved: must be zero
  */
 struct vcs_join_info {
@@ -124,12 +125,13 @@ struct vcs_join_info {
  * @expected_votes: total votes of all configured nodes
  * @quorum: votes required for quorum
  * @members: sorted by node ID; must include the local incarnation
- * @departed: every (node ID, incarnation) of the previous view that is not in this one, with the
- *            decided reason. When the cluster forms, also every absent configured node, with
- *            incarnation 0 and VCS_LEAVE_ABSENT, or VCS_LEAVE_POWERED_OFF if it needs no fence.
- * @fenced: ascending IDs of non-members for which vcs_provider_fence() succeeded before this view
- *          was decided, so that none of their departed incarnations can do I/O; must be identical
- *          on every node
+ * @departed: every member of the previous view that is not in this view, with the agreed reason.
+ *            When the cluster forms, @departed lists every absent configured node, with incarnation
+ *            0. The reason is then VCS_LEAVE_ABSENT, or VCS_LEAVE_POWERED_OFF if the node needs no
+ *            fence.
+ * @fenced: IDs of the non-members that vcs_provider_fence() fenced before this view was decided, in
+ *          ascending order. No departed incarnation of these nodes can do I/O. The list must be
+ *          identical on every node.
  * @nr_members: number of entries in @members
  * @nr_departed: number of entries in @departed
  * @nr_fenced: number of entries in @fenced
@@ -148,8 +150,8 @@ struct vcs_view_update {
 };
 
 enum vcs_leave_how {
-	VCS_LEAVE_HOW_CLEAN,	/* notify the other nodes and wait for their decision */
-	VCS_LEAVE_HOW_FAIL,	/* make the other nodes see this node fail */
+	VCS_LEAVE_HOW_CLEAN,	/* announce the leave and wait for its acknowledgement */
+	VCS_LEAVE_HOW_FAIL,	/* leave so that the other nodes treat this node as failed */
 };
 
 /**
@@ -158,12 +160,13 @@ enum vcs_leave_how {
  *        contains the local node, or failure with vcs_join_failed(). Return 0, -EINVAL (bad option;
  *        describe it with vcs_join_failed() first), -ENOMEM, -EADDRINUSE or a socket error; a
  *        positive value is treated as -EPROTO. Upcalls are allowed before this op returns, but not
- *        after it has failed. An error ends the cluster, as an eviction if a view was published and
- *        stateful listeners are registered. No core lock is held.
- * @leave: Required. Drain all upcalls and free what @join allocated; no upcall may follow. Must
- *         return within two seconds. If a clean leave is not acknowledged by then, call
- *         vcs_leave_unacked(). Called exactly once per successful @join, with no core lock held, on
- *         a WQ_MEM_RECLAIM workqueue; any workqueue that it flushes needs that flag too.
+ *        after it has failed. An error ends the cluster. If a view was already published and
+ *        stateful listeners are registered, the error counts as an eviction. No core lock is held.
+ * @leave: Required. Wait for running upcalls to return, and free what @join allocated; no upcall
+ *         may follow. Must return within two seconds. If a clean leave is not acknowledged by then,
+ *         call vcs_leave_unacked(). Called exactly once per successful @join, with no core lock
+ *         held, on a WQ_MEM_RECLAIM workqueue; any workqueue that this op flushes must also be
+ *         WQ_MEM_RECLAIM.
  * @submit: Required with VCS_FEATURE_AGREED_MSGS. Copy @data and deliver it in the agreed order to
  *          every member, including the local node, with vcs_deliver_msg(). Return 0, -EAGAIN (queue
  *          full; call vcs_submit_ready() later), -ENOTCONN or -EMSGSIZE. May sleep. No core lock is
@@ -171,20 +174,21 @@ enum vcs_leave_how {
  * @fenced: Required with VCS_FEATURE_PREQUORUM_FENCE. Reports the result of a vcs_provider_fence()
  *          call, exactly once, unless @leave is called first.
  * @confirm_off: Optional. The administrator confirms that @nodeid is powered off and will stay off
- *               until the cluster has formed. The cluster may then form without it, with the reason
- *               VCS_LEAVE_POWERED_OFF. Discard the confirmation if the node appears. Return 0,
- *               -EINVAL (the local node), -ENOENT (unknown node) or -EADDRINUSE (the node is
- *               reachable). Called only between @join and the first view.
+ *               until the cluster has formed. The cluster may then form without the node, and list
+ *               it as departed with VCS_LEAVE_POWERED_OFF. Discard the confirmation if the node
+ *               appears. Return 0, -EINVAL (the local node), -ENOENT (unknown node) or -EADDRINUSE
+ *               (the node is reachable). Called only between @join and the first view.
  * @get_nodelist: Optional; requires @set_nodelist and @nodelist_stored. Fill in the zeroed
  *                @nodelist. The provider must call vcs_log() whenever the nodelist changes.
- * @set_nodelist: Propose @nodelist, for a short time, as the successor of the nodelist with the
- *                same config_version. With @force, the administrator asserts that all nodes are
- *                powered off except those that remain. Return 0, -ESTALE (config_version is not
- *                current), -EBUSY (retry later), -EINVAL (not a valid successor), -E2BIG,
- *                -EAFNOSUPPORT (bad address), -ENOKEY (no key to change), -ENOTCONN (no quorum),
- *                -EPROTONOSUPPORT (a member does not store nodelists) or -ENOLINK (too few of its
- *                nodes are present). With @force also -EISCONN (a majority is present), -EADDRINUSE
- *                (a node that should be off is reachable) or -EIDRM (this node was removed).
+ * @set_nodelist: Propose @nodelist as the next nodelist. Its config_version is the version to be
+ *                replaced. The proposal expires after a short time. With @force, the administrator
+ *                asserts that all nodes that do not remain in @nodelist are powered off. Return 0,
+ *                -ESTALE (config_version is not current), -EBUSY (retry later), -EINVAL (not a
+ *                valid successor), -E2BIG, -EAFNOSUPPORT (bad address), -ENOKEY (no key to change),
+ *                -ENOTCONN (no quorum), -EPROTONOSUPPORT (a member does not store nodelists) or
+ *                -ENOLINK (too few nodes of @nodelist are present). With @force also -EISCONN (a
+ *                majority is present), -EADDRINUSE (a node that should be off is reachable) or
+ *                -EIDRM (this node was removed).
  * @nodelist_stored: Record that nodelist @config_version is on the local disk. Return 0 or -ESTALE.
  * @show: Optional. Print "key: value" lines for the debugfs file vcs/CLUSTER@NAMESPACE. Called
  *        after a successful @join and before @leave, possibly concurrently, with no core lock held.
@@ -250,7 +254,7 @@ struct vcs_provider {
  * vcs_register_provider() - register a membership provider
  * @provider: owned by the caller; must not change while it is registered
  *
- * Call this last in module init, because join() may be called before it returns.
+ * Call this last in module init, because join() may be called even before this function returns.
  *
  * Context: Process context. May sleep.
  * Return: 0 on success, or
@@ -264,8 +268,9 @@ int vcs_register_provider(struct vcs_provider *provider);
  * vcs_unregister_provider() - unregister a membership provider
  * @provider: a registered provider
  *
- * New joins no longer find the provider. Clusters pin their provider's module, so this never waits
- * when called from module exit. For a provider without a module, it waits until no cluster uses it.
+ * New joins no longer find the provider. Clusters pin their provider's module, so this function
+ * never waits when called from module exit. If the provider has no module, this function waits
+ * until no cluster uses the provider.
  *
  * Context: Process context. May sleep. Do not call from an op of @provider.
  */
@@ -287,7 +292,7 @@ const char *vcs_cluster_name(const struct vcs_cluster *cluster);
  * @cluster: the provider's cluster
  *
  * Context: Any context.
- * Return: The namespace. No reference is taken, but it outlives the provider's leave op.
+ * Return: The namespace. No reference is taken; it is valid until the provider's leave() returns.
  */
 struct net *vcs_cluster_net(const struct vcs_cluster *cluster);
 
@@ -305,9 +310,9 @@ u64 vcs_cluster_incarnation(const struct vcs_cluster *cluster);
  * @cluster: the cluster being joined
  * @nodeid: node ID; 0 if it is not known yet and this host runs only one node
  *
- * Call this from join() before contacting any other node, because the other nodes may then assume
- * that this node's earlier incarnations can no longer do I/O. After this call, none of those
- * incarnations can register a stateful listener on this host.
+ * Call this from join() before contacting any other node. Once contacted, the other nodes may
+ * assume that this node's earlier incarnations can no longer do I/O. After this call, no earlier
+ * incarnation can register a stateful listener on this host.
  *
  * Context: Process context.
  * Return: 0 on success, or -EBUSY if an earlier incarnation in another network namespace still has
@@ -342,7 +347,7 @@ void vcs_set_provider_data(struct vcs_cluster *cluster, void *data);
  */
 void *vcs_provider_data(const struct vcs_cluster *cluster);
 
-/* Joining from the kernel, for example from a module parameter */
+/* Joining from inside the kernel, for example as configured by a module parameter */
 
 /**
  * vcs_join_cluster() - start joining a cluster
@@ -351,7 +356,7 @@ void *vcs_provider_data(const struct vcs_cluster *cluster);
  * @provider: provider name; its module is autoloaded if the caller has CAP_NET_ADMIN in the initial
  *            user namespace
  * @options: comma-separated options for the core and the provider, or NULL
- * @key: the VCS_KEY_LEN byte secret key, which is copied, or NULL
+ * @key: the secret cluster key (VCS_KEY_LEN bytes), or NULL; the key is copied
  *
  * The join is asynchronous. Its outcome is reported by an event and by the cluster state.
  *
@@ -390,13 +395,13 @@ int vcs_check_options(const char *text, char **rest, char *bad, size_t bad_len);
  * vcs_leave_unacked() - report that the other nodes did not acknowledge a clean leave
  * @cluster: the cluster being left
  *
- * The leave still completes, and is reported as unacknowledged unless there are no other nodes.
+ * The leave still completes. If the view has other members, the cluster's error becomes -ETIMEDOUT.
  *
- * Context: The provider's leave op, during a clean leave. May sleep.
+ * Context: Call from the provider's leave op, during a clean leave. May sleep.
  */
 void vcs_leave_unacked(struct vcs_cluster *cluster);
 
-/* Upcalls */
+/* Upcalls: calls from the provider into the core */
 
 /**
  * vcs_publish_view() - publish a decided view, waiting for memory if necessary
@@ -404,7 +409,7 @@ void vcs_leave_unacked(struct vcs_cluster *cluster);
  * @update: the view and the departed nodes; owned by the caller
  * @reason: as for vcs_try_publish_view(); may be NULL
  *
- * If memory is short, this waits until some is available or the cluster is left.
+ * If allocation fails, this function retries until it succeeds or this node leaves the cluster.
  *
  * Context: Process context. May sleep indefinitely, so do not call it while handling a request.
  * Return: As for vcs_try_publish_view(), but never -ENOMEM.
@@ -419,9 +424,9 @@ int vcs_publish_view(struct vcs_cluster *cluster,
  * @reason: if the view is rejected, receives a static string that explains why
  *
  * The first view that contains the local node completes the join. On success, lookups see the new
- * view, and groups that lost a member will be stopped. They start again only after
- * vcs_set_quorate() for this generation. A view that is not a valid successor of the previous one
- * changes nothing. If allocation fails, a preallocated reserve is used.
+ * view, and groups that lost a member will be stopped. Those groups start again only after
+ * vcs_set_quorate() is called for this generation. A view that is not a valid successor of the
+ * previous view is rejected. If allocation fails, a preallocated spare view is used.
  *
  * Context: Process context. May sleep.
  * Return: 0 on success, or
@@ -440,13 +445,13 @@ int vcs_try_publish_view(struct vcs_cluster *cluster,
  * @quorate: the quorum state
  * @reason: human-readable explanation, or NULL
  *
- * Call this after every view and whenever the state changes; a report for an earlier generation
- * unblocks no listener. Loss of quorum keeps listeners from starting, but does not stop running
- * ones, because fencing protects the storage.
+ * Call this after publishing each view, and whenever the quorum state changes. Listeners start only
+ * once quorum is reported for the current view. Loss of quorum does not stop running listeners,
+ * because fencing protects the storage.
  *
  * Context: Process context. May sleep.
- * Return: 0 on success, -ESTALE if that is not the current view, or -ESHUTDOWN if this node is
- * leaving.
+ * Return: 0 on success, -ESTALE if @uuid and @generation are not those of the current view, or
+ * -ESHUTDOWN if this node is leaving.
  */
 int vcs_set_quorate(struct vcs_cluster *cluster,
 		    const struct vcs_uuid *uuid, u64 generation,
@@ -461,14 +466,14 @@ int vcs_set_quorate(struct vcs_cluster *cluster,
  * @data: the message; owned by the caller
  * @len: 1 to VCS_MSG_MAX bytes
  *
- * A suspended node accepts no messages: deliver those decided in the meantime, in order, after
- * vcs_provider_recovered(). If memory is short, this waits until some is available or the cluster
- * is left.
+ * Messages are rejected while the cluster is suspended. After vcs_provider_recovered(), deliver the
+ * messages that were decided during the suspension, in order. If allocation fails, this function
+ * retries until it succeeds or this node leaves the cluster.
  *
  * Context: Process context. May sleep.
  * Return: 0 on success, or
  * -EPROTO if the message is malformed or not from a member; -EMSGSIZE;
- * -ESTALE if that is not the current view; -EINVAL if the cluster is suspended;
+ * -ESTALE if the view is not current; -EINVAL if the cluster is suspended;
  * -EOPNOTSUPP without the feature; -ESHUTDOWN if this node is leaving;
  * -ENOMEM if the task was killed while waiting for memory.
  */
@@ -489,29 +494,31 @@ void vcs_submit_ready(struct vcs_cluster *cluster);
 /**
  * vcs_provider_fence() - fence a node before the next view is decided (pre-quorum fencing)
  * @cluster: the provider's cluster; requires VCS_FEATURE_PREQUORUM_FENCE and a view
- * @nodeid: the target: a member or, if @incarnation is 0, any node but the local one
+ * @nodeid: node ID of the target; must be a member unless @incarnation is 0
  * @incarnation: the member's incarnation, or 0 for all incarnations of the node that started before
  *               this call, whether members or not
  * @cookie: passed back to the fenced op
- * @delay_ms: fence delay that lets the target win a fence race; 0 if it cannot fence this node
+ * @delay_ms: fence delay that lets the target win a fence race; 0 if the target cannot fence us
  *
- * Makes one pass through the local fence methods. For each accepted call, the fenced op is called
- * exactly once, unless the leave op is called first. The pass is aborted, without success, if the
- * view changes or if a suspect target becomes reachable again.
+ * Tries each local fence method at most once. For each accepted call, the fenced op is called
+ * exactly once, unless the leave op is called first. The fence is aborted and fails if the view
+ * changes or if a suspect target becomes reachable again.
  *
  * If a member was fenced successfully and has not been reachable since, a second call in the same
  * view repeats the result without fencing again. A view that relies on a successful fence must list
  * the node in &vcs_view_update.fenced.
  *
- * Success proves nothing about an incarnation that starts after this call. Send such an incarnation
- * a new challenge after the success. If it replies, and had not been seen before, all earlier
- * incarnations of its node have ended, and the provider may set VCS_MEMBER_PREV_FENCED.
+ * A successful fence does not cover an incarnation that starts after this call. To admit a new
+ * incarnation, send it a fresh challenge after the fence has succeeded. If the incarnation replies
+ * and was not seen before, all earlier incarnations of that node have ended. The provider may then
+ * set VCS_MEMBER_PREV_FENCED.
  *
- * Context: Process context. May sleep. Do not call from the fenced op with a lock that it takes.
+ * Context: Process context. May sleep. In the fenced op, call this only after dropping the locks
+ * that the op takes.
  * Return: 0 if the result will be reported, or
  * -EALREADY if a request with @cookie is pending; -EINVAL if the target is the local node;
  * -ENOENT if the incarnation is not a member or there is no view yet;
- * -EAGAIN if a pass for the same target, or too many others, are in progress;
+ * -EAGAIN if the target is already being fenced, or too many fences are in progress;
  * -EOPNOTSUPP without the feature; -ESHUTDOWN if this node is leaving.
  */
 int vcs_provider_fence(struct vcs_cluster *cluster, u32 nodeid, u64 incarnation,
@@ -521,18 +528,18 @@ int vcs_provider_fence(struct vcs_cluster *cluster, u32 nodeid, u64 incarnation,
  * vcs_may_join() - check whether a node may be proposed as a member
  * @cluster: the provider's cluster
  * @nodeid: node ID of the joining node
- * @prev_fenced: the provider will set VCS_MEMBER_PREV_FENCED, having proved by the rules for a
- *               rejoining node or by vcs_provider_fence() that no earlier incarnation can do I/O
+ * @prev_fenced: the provider has proved that no earlier incarnation of the node can do I/O, and
+ *               will set VCS_MEMBER_PREV_FENCED (see "Rejoining nodes" in provider.rst)
  *
- * The result holds only for the moment. A later agreed message may announce that a member has begun
- * to fence the node, and only the view that completes the fence rules that out. Check again if a
- * message was delivered, or quorum was reported, between this call and the view.
+ * The result can become stale: until the new view is installed, any agreed message may announce
+ * that a member has begun to fence the joining node. Call this function again if a message is
+ * delivered, or quorum is reported, before that view is decided.
  *
  * Context: Process context. May sleep.
  * Return: 0 if the node may join, -ESHUTDOWN if this node is leaving, or -EAGAIN to delay the join
- * and retry. -EAGAIN means that a fence of the node is pending (with @prev_fenced: that an agent
- * may be acting on it now); that this node has just joined and does not have the fence state yet;
- * or, without @prev_fenced, that an earlier incarnation is still a member and must be fenced first.
+ * and retry. -EAGAIN is returned if the local node has not yet received the fence state. With
+ * @prev_fenced, it is also returned if an agent may be fencing the joining node right now. Without
+ * @prev_fenced, it is also returned if the joining node has a pending fence or is still a member.
  */
 int vcs_may_join(struct vcs_cluster *cluster, u32 nodeid, bool prev_fenced);
 
@@ -543,8 +550,8 @@ int vcs_may_join(struct vcs_cluster *cluster, u32 nodeid, bool prev_fenced);
  * @suspect: the new state
  * @reason: human-readable explanation, or NULL
  *
- * The mark is shown to administrators. Clearing it also cancels a vcs_provider_fence() request for
- * that incarnation, unless another request was cancelled very recently.
+ * The mark is shown to administrators. Clearing the mark also cancels a pending
+ * vcs_provider_fence() of the member, unless another pre-quorum fence was cancelled very recently.
  *
  * Context: Process context. May sleep.
  */
@@ -556,8 +563,8 @@ void vcs_report_suspect(struct vcs_cluster *cluster, u32 nodeid, bool suspect,
  * @cluster: the provider's cluster
  * @reason: human-readable explanation; truncated to VCS_REASON_MAX characters
  *
- * Shown as the reason for the cluster state until the first view. This neither logs nor sends an
- * event, so call it whenever the reason changes.
+ * Until the first view, @reason is shown with the cluster state. This function neither logs nor
+ * sends an event, so it may be called as often as the reason changes.
  *
  * Context: Process context. May sleep.
  */
@@ -591,16 +598,17 @@ void vcs_report_evicted(struct vcs_cluster *cluster,
 			enum vcs_leave_reason reason, const char *detail);
 
 /**
- * vcs_provider_lost() - suspend the cluster because the provider temporarily cannot decide
+ * vcs_provider_lost() - suspend the cluster while the provider is temporarily unavailable
  * @cluster: the provider's cluster
  * @grace_ms: time until the provider will report loss of quorum unless it recovers, or 0 if
  *            unknown; only shown to administrators
  * @reason: human-readable explanation, or NULL
  *
  * While the cluster is suspended, no listener starts, vcs_is_quorate() returns false, and views and
- * agreed messages are rejected. Running listeners continue. Before the other nodes can act on this
- * node's absence, the provider must call vcs_provider_recovered() or report loss of quorum with
- * vcs_set_quorate(). Only a member can be suspended; before the first view, use vcs_join_failed().
+ * agreed messages are rejected. Running listeners continue. The provider must either call
+ * vcs_provider_recovered() or report loss of quorum with vcs_set_quorate(), and must do so before
+ * the other nodes can remove this node. Only a member can be suspended; before the first view, use
+ * vcs_join_failed().
  *
  * Context: Process context. May sleep.
  */
@@ -638,15 +646,15 @@ void vcs_log(struct vcs_cluster *cluster, enum vcs_log_code code, u32 nodeid,
  * @list: for use by the method while it holds the request
  * @cluster: valid until the attempt ends
  * @nodeid: node ID of the target
- * @incarnation: the target's incarnation; 0 means all earlier incarnations
+ * @incarnation: the target's incarnation; 0 means all past incarnations of the node
  * @id: request ID, unique since vcs.ko was loaded
  * @timeout_ms: time after which the core records VCS_FENCE_UNKNOWN; begin() may shorten it
  * @need_power_off: storage fencing is not sufficient; the target must be powered off
- * @delay_ms: fence delay. The target may be fencing this node and should win the race, so wait this
- *            long unless the target is already off. Always 0 for methods without handles_delay.
- * @lease_ms: set by the method before it reports VCS_FENCE_STORAGE: the target is certain to be
- *            powered off this long after the report. All members time the lease. 0 if the target
- *            may keep running.
+ * @delay_ms: how long to wait before fencing, so that the target wins a fence race with this node.
+ *            Do not wait if the target is already off. Always 0 for methods without handles_delay.
+ * @lease_ms: time from a VCS_FENCE_STORAGE result until the target is certain to be powered off, or
+ *            0 if the target may keep running. The method sets this field before it reports the
+ *            result. Every member runs its own timer for the lease.
  * @reason: human-readable reason for the fence
  */
 struct vcs_fence_request {
@@ -682,9 +690,9 @@ struct vcs_unfence {
  * enum vcs_unfence_end - how the local node's membership ended
  * @VCS_UNFENCE_END_LEFT: the other nodes know that this node has left, and will not fence it
  * @VCS_UNFENCE_END_KEEP: this node has left and holds no state, but its registration on the storage
- *                     must be kept. Either that registration locks out a failed node that may still
- *                     be running, or the other nodes missed the leave and need it to fence this
- *                     node.
+ *                        must be kept. Either the registration locks out a failed node that may
+ *                        still be running, or the other nodes missed the leave and need the
+ *                        registration in order to fence this node.
  * @VCS_UNFENCE_END_FAILED: this node may still write, and the other nodes may still fence it
  */
 enum vcs_unfence_end {
@@ -699,18 +707,18 @@ enum vcs_unfence_end {
  * @owner: THIS_MODULE
  * @api: VCS_PROVIDER_API
  * @size: sizeof(struct vcs_fence_method) when the method was compiled
- * @begin: Required. Start an attempt and return immediately. After returning 0, call
- *         vcs_fence_done() exactly once unless @cancel is called first. Otherwise return -ESRCH (no
- *         agent), -EOPNOTSUPP (cannot fence this target) or -ENOMEM; the result is then
+ * @begin: Required. Start an attempt and return immediately. On success, return 0 and later call
+ *         vcs_fence_done() exactly once, unless @cancel is called first. On failure, return -ESRCH
+ *         (no agent), -EOPNOTSUPP (cannot fence this target) or -ENOMEM; the result is then
  *         VCS_FENCE_UNKNOWN. No core lock is held.
  * @cancel: Required. Abandon the request. The method must not hold or access it after returning.
  * @ready: Optional; the default is true. Return whether an attempt from this node could succeed
  *         now. A node with no ready method leaves fencing to the other nodes.
- * @unfence: Optional. This node has become a quorate member. Start preparing it to be fenced by the
- *           other nodes, and return immediately. The node joins no group until the method calls
- *           vcs_unfence_report(). The cluster pins the method until @unfence_end. No core lock is
- *           held.
- * @unfence_end: Required with @unfence, and called once for each call of it, when no attempt is in
+ * @unfence: Optional. Called when this node has become a quorate member. Start the setup that lets
+ *           the other nodes fence this node, and return immediately. The node joins no group until
+ *           the method calls vcs_unfence_report(). The cluster pins the method until @unfence_end.
+ *           No core lock is held.
+ * @unfence_end: Required with @unfence. Called once per @unfence call, when no fence attempt is in
  *               progress. Must return within two seconds. Runs on a WQ_MEM_RECLAIM workqueue with
  *               no core lock held.
  * @resolves_race: if two nodes fence each other with this method, at most one succeeds, and the
@@ -754,8 +762,8 @@ int vcs_register_fence_method(struct vcs_fence_method *method);
  * vcs_unregister_fence_method() - unregister a fence method
  * @method: a registered method
  *
- * Waits for the method's attempts in progress. An attempt pins the method's module, so this never
- * waits when called from module exit.
+ * Waits for the method's attempts in progress. An attempt pins the method's module, so this
+ * function never waits when called from module exit.
  *
  * Context: Process context. May sleep. Do not call from an op of @method.
  */
@@ -781,8 +789,8 @@ void vcs_fence_done(struct vcs_fence_request *request,
  * vcs_unfence_report() - report whether the other nodes can fence this node with a method
  * @unfence: as passed to unfence(); valid until unfence_end()
  * @state: any state but VCS_UNFENCE_NONE. The node may join groups unless the state is
- *         VCS_UNFENCE_PENDING; returning to that state does not remove it from any group.
- * @text: human-readable: what is missing and the remedy, or what was unfenced; may be ""
+ *         VCS_UNFENCE_PENDING; a return to that state does not remove the node from any group.
+ * @text: human-readable status: what was unfenced, or what is missing and how to fix it; may be ""
  *
  * Call this whenever the state or text changes. Identical consecutive reports are logged once.
  *
@@ -796,12 +804,13 @@ void vcs_unfence_report(struct vcs_unfence *unfence, enum vcs_unfence_state stat
  * @unfence: as passed to unfence(); valid until unfence_end()
  * @silent_ms: how long one of the disks has been unresponsive, or 0 if all respond
  *
- * Call this twice a second. While a disk is unresponsive, each call sends an agreed message. If
- * this lasts for 30 seconds while another member can reach all its disks, this node is fenced.
+ * Call this twice a second. While a disk is unresponsive, each call sends an agreed message, whose
+ * delivery renews the lease. This node is fenced if the disk stays unresponsive for 30 seconds
+ * while another member can reach all its disks.
  *
  * Context: Process context. May sleep.
- * Return: The CLOCK_BOOTTIME of the last renewal, in ms, or 0 if there was none. No fence of this
- * node had been agreed at that time.
+ * Return: The time of the last renewal (CLOCK_BOOTTIME, in ms), or 0 if there was none. At that
+ * time, the cluster had not yet agreed to fence this node.
  */
 u64 vcs_fence_renew_lease(struct vcs_unfence *unfence, u64 silent_ms);
 
@@ -811,8 +820,8 @@ u64 vcs_fence_renew_lease(struct vcs_unfence *unfence, u64 silent_ms);
  * @nodeid: node ID
  *
  * Context: Process context. May sleep.
- * Return: true if the node is a member or in the nodelist. false for a tombstone, and for a
- * non-member if the provider has no nodelist or allocation fails.
+ * Return: true if the node is a member or in the nodelist. A tombstone does not count. If the
+ * provider has no nodelist or allocation fails, only members count.
  */
 bool vcs_cluster_has_node(struct vcs_cluster *cluster, u32 nodeid);
 

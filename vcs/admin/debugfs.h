@@ -9,7 +9,7 @@ void vcs_debugfs_init(void);
 void vcs_debugfs_exit(void);
 /* Creates the debugfs file of @cluster. Errors are ignored. */
 void vcs_debugfs_add(struct vcs_cluster *cluster);
-/* Removes the file, and waits for running calls of the provider's show(). */
+/* Removes the debugfs file, and waits until all calls of the provider's show() have returned. */
 void vcs_debugfs_del(struct vcs_cluster *cluster);
 
 #endif /* _VCS_DEBUGFS_H */

@@ -1,5 +1,8 @@
 // SPDX-License-Identifier: GPL-2.0-only
-/* Listing definitions. To expose a new value, add a member to the row and a COLUMN() here. */
+/*
+ * The listings (see listing.h). To expose a new value, add a field to the listing's row struct and
+ * a COLUMN() entry to its column array.
+ */
 #include <kunit/visibility.h>
 #include <linux/mm.h>
 #include <linux/module.h>
@@ -21,7 +24,7 @@
 	.format = VCS_FORMAT_##_format,					\
 	.offset = offsetof(struct _row, _member)
 
-/* Allocates without holding the lock, and retries if the listing has outgrown the buffer. */
+/* The buffer is allocated without locks, so retry if the number of rows grows beyond its size. */
 void *vcs_listing_snapshot(const struct vcs_listing *listing, struct vcs_cluster *cluster, u32 *nr)
 {
 	void *rows;
@@ -115,7 +118,7 @@ static u32 copy_nodes(struct vcs_cluster *cluster, void *rows, u32 capacity)
 	return nr;
 }
 
-/* Formats the sysfs directory name. It omits the incarnation, so it survives a rejoin. */
+/* A node's sysfs directory is named by node ID alone, so that a rejoin does not change its path. */
 static void node_row_name(const void *row, char *name)
 {
 	const struct node_info *info = row;

@@ -18,7 +18,7 @@ enum vcs_format {
 	VCS_FORMAT_BOOL,
 	VCS_FORMAT_U32,
 	VCS_FORMAT_FLAGS,	/* u32, shown in hex */
-	VCS_FORMAT_NODE_STATE,	/* this and the next four are enums, shown by name in sysfs */
+	VCS_FORMAT_NODE_STATE,	/* NODE_STATE to UNFENCE_STATE: enums, shown by name in sysfs */
 	VCS_FORMAT_LEVEL,
 	VCS_FORMAT_PHASE,
 	VCS_FORMAT_FENCE_STATE,
@@ -30,7 +30,7 @@ enum vcs_format {
 };
 
 struct vcs_column {
-	struct attribute file;		/* the sysfs file; omitted if its name is NULL */
+	struct attribute file;		/* sysfs file of this column; none if file.name is NULL */
 	enum vcs_attr attr;
 	enum vcs_format format;
 	size_t offset;			/* offset of the value in the row */
@@ -38,7 +38,7 @@ struct vcs_column {
 
 struct vcs_listing {
 	size_t row_size;
-	/* Copies at most @capacity rows, and returns the total number of rows. */
+	/* Copies up to @capacity rows to @rows. Returns how many rows exist, which may be more. */
 	u32 (*copy)(struct vcs_cluster *cluster, void *rows, u32 capacity);
 	/* Writes the name of the row's sysfs directory, at most VCS_ROW_NAME_SIZE bytes. */
 	void (*name)(const void *row, char *name);
@@ -52,7 +52,7 @@ struct vcs_provider_info {
 	u32 in_use;
 };
 
-extern const struct vcs_listing vcs_provider_listing;	/* global; ignores @cluster */
+extern const struct vcs_listing vcs_provider_listing;	/* not per cluster; ignores @cluster */
 extern const struct vcs_listing vcs_node_listing;
 extern const struct vcs_listing vcs_listener_listing;
 extern const struct vcs_listing vcs_group_listing;
@@ -60,8 +60,8 @@ extern const struct vcs_listing vcs_fence_listing;
 extern const struct vcs_listing vcs_fence_method_listing;
 
 /*
- * Returns a consistent snapshot of *@nr rows, to be freed with kvfree(), or NULL if out of memory.
- * Takes cluster.lock or the registry lock.
+ * Returns a consistent copy of all rows of @listing and sets *@nr to their number, or returns NULL
+ * if out of memory. Free the copy with kvfree(). Takes cluster.lock or the registry lock.
  */
 void *vcs_listing_snapshot(const struct vcs_listing *listing, struct vcs_cluster *cluster, u32 *nr);
 

@@ -6,8 +6,8 @@
  * need CAP_NET_ADMIN and CAP_SYS_ADMIN in the initial user namespace (netlink_perm.h), so root in
  * another user namespace has read-only access.
  *
- * JOIN only queues work, because a provider module may register its own netlink family when it is
- * loaded, and that registration waits for all running handlers.
+ * JOIN loads the provider module from a work item. Loading it in the handler could deadlock: the
+ * module may register a netlink family, and that registration waits for all running handlers.
  *
  * Locking: none here. Handlers run in parallel.
  */
@@ -25,9 +25,9 @@
 #include "netlink_perm.h"
 
 /*
- * In Linux 6.1 an extack message must outlive the handler, so messages that quote the request are
- * formatted into a ring of static buffers. All are padded to the same length: if another request
- * reuses a slot, the text may be garbled but its length does not change.
+ * In Linux 6.1, an extack message must stay valid after the handler returns. Messages that quote
+ * part of the request are therefore formatted into a ring of static buffers. Every message is
+ * padded to the same length, so a concurrent reuse of its buffer can garble it but not resize it.
  */
 #define QUOTE_SLOTS	16
 #define QUOTE_LEN	120
@@ -46,7 +46,7 @@ static const char *extack_format_quoted(const char *prefix, const char *str, con
 	return to;
 }
 
-/* Sets the extack for @err and returns @err. @bad_opt is the rejected option, or "". */
+/* Sets the extack message for @err and returns @err. @bad_opt is the rejected option, or "". */
 static int report_join_error(struct genl_info *info, int err, const char *bad_opt)
 {
 	struct nlattr *cluster = info->attrs[VCS_A_CLUSTER];
@@ -113,7 +113,7 @@ static int join_submit(struct sk_buff *skb, struct genl_info *info)
 		request.blob = nla_data(attrs[VCS_A_NODELIST_BLOB]);
 		request.blob_len = nla_len(attrs[VCS_A_NODELIST_BLOB]);
 	}
-	/* Require the capability of both the sender and the process that opened the socket. */
+	/* netlink_capable() checks both the sender and the process that opened the socket. */
 	request.cap_sys_boot = netlink_capable(skb, CAP_SYS_BOOT);
 
 	err = join_parse_nodes(info, &request);
@@ -126,9 +126,10 @@ static int join_submit(struct sk_buff *skb, struct genl_info *info)
 }
 
 /*
- * The key must not be left in freed memory or echoed in an error reply. The key cannot be located
- * in a malformed request, so the request is parsed here and then wiped entirely. Requests that
- * genetlink itself rejects (missing capability, dump flag) never reach this handler.
+ * Handles JOIN, and then wipes the request so that the cluster key is neither left in freed memory
+ * nor echoed in an error reply. The request is parsed here, not by genetlink, so that a malformed
+ * request is wiped too. This does not cover requests that genetlink rejects before calling the
+ * handler (missing capability, dump flag).
  */
 int vcs_nl_join_doit(struct sk_buff *skb, struct genl_info *info)
 {
@@ -218,7 +219,7 @@ static int report_fence_error(struct genl_info *info, int err)
 	}
 }
 
-/* Stores the request's INCARNATION in @incarnation and returns that pointer, or NULL if absent. */
+/* Copies the INCARNATION attribute to *@incarnation. Returns @incarnation, or NULL if absent. */
 static const u64 *get_optional_incarnation(struct genl_info *info, u64 *incarnation)
 {
 	struct nlattr *attr = info->attrs[VCS_A_INCARNATION];
@@ -379,5 +380,5 @@ void vcs_netlink_exit(void)
 	vcs_nl_fence_exit();
 }
 
-/* Resolving the family name autoloads the module. */
+/* Autoload this module when user space looks up the netlink family by name. */
 MODULE_ALIAS_GENL_FAMILY(VCS_GENL_NAME);

@@ -28,13 +28,13 @@ static inline int vcs_nl_put_u64(struct sk_buff *skb, enum vcs_attr type, u64 va
 /* Sets the extack message and the offending attribute, and returns @err. */
 int vcs_nl_error(struct netlink_ext_ack *extack, const struct nlattr *attr,
 		 int err, const char *text);
-/* Returns 0 if @attrs contains @type; otherwise reports it as missing and returns -EINVAL. */
+/* Returns 0 if @attrs contains attribute @type. Otherwise sets @extack and returns -EINVAL. */
 int vcs_nl_require(struct nlattr **attrs, struct netlink_ext_ack *extack,
 		   enum vcs_attr type);
 /* Returns a reference to the cluster named by VCS_A_CLUSTER, or an ERR_PTR() with @extack set. */
 struct vcs_cluster *vcs_nl_lookup_cluster(struct net *net, struct nlattr **attrs,
 					  struct netlink_ext_ack *extack);
-/* Like vcs_nl_lookup_cluster(), but falls back to the ended cluster with that name. For queries. */
+/* Like vcs_nl_lookup_cluster(), but also finds a cluster that has ended. For GET commands. */
 struct vcs_cluster *vcs_nl_lookup_active_or_ended(struct net *net,
 						  struct nlattr **attrs,
 						  struct netlink_ext_ack *extack);
@@ -42,7 +42,7 @@ struct vcs_cluster *vcs_nl_lookup_active_or_ended(struct net *net,
 /* netlink_nodelist.c */
 /*
  * Parses the NODE attributes into the zeroed array @nodes, or only counts them if @nodes is NULL.
- * Returns their number or a negative errno.
+ * Returns the number of nodes or a negative errno.
  */
 int vcs_nl_parse_nodes(struct genl_info *info, struct vcs_nodelist_entry *nodes, u32 max);
 

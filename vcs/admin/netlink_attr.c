@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: GPL-2.0-only
 /*
- * Request checks that the generated policies cannot express: the syntax of
- * strings, required attributes, and the lookup of the named cluster. Handlers
- * trust the values that have passed. No state, no locks.
+ * Request checks that the generated netlink policies cannot express: string syntax, required
+ * attributes, and the existence of the named cluster. The command handlers do not repeat these
+ * checks. No state, no locks.
  */
 #include <linux/ctype.h>
 #include <linux/stringify.h>

@@ -4,8 +4,8 @@
  * it is consistent and never needs a restart. Only the log is read incrementally, up to the entry
  * that was newest at the start; an entry overwritten meanwhile leaves a gap in LOG_SEQ.
  *
- * In Linux 6.1 the start callback cannot return an extack message, so it saves its error, and the
- * first dumpit call reports it.
+ * In Linux 6.1 the start callback cannot return an extack message, so errors are saved in the dump
+ * context and reported by the first dumpit call.
  *
  * Locking: the callbacks briefly take vcs_net.lock or cluster.lock. No lock is held between calls.
  */
@@ -19,14 +19,14 @@
 /* Dump context, stored in cb->args[0]. */
 struct dump {
 	struct vcs_cluster *cluster;	/* NULL unless the dump is for one cluster */
-	struct vcs_cluster **clusters;	/* holds a reference to each cluster */
+	struct vcs_cluster **clusters;	/* clusters to dump, each with a reference held */
 	const struct vcs_listing *listing;
-	void *rows;			/* freed with kvfree() */
+	void *rows;			/* snapshot of the listing; freed with kvfree() */
 	u32 nr;
 	u32 next;
 	u64 log_next;
 	u64 log_end;
-	int err;			/* error saved by the start callback */
+	int err;			/* set by the start callback, reported by dumpit */
 	const char *errmsg;
 };
 
@@ -69,7 +69,7 @@ static struct dump *dump_begin(struct netlink_callback *cb)
 	return dump ?: ERR_PTR(-ENOMEM);
 }
 
-/* Begins a dump for the cluster named in the request. A lookup error is saved in the context. */
+/* Begins a dump for the cluster named in the request. If the lookup fails, sets dump->err. */
 static struct dump *dump_begin_cluster(struct netlink_callback *cb)
 {
 	struct netlink_ext_ack extack = {};
@@ -94,7 +94,10 @@ static int dump_report_saved_error(struct netlink_callback *cb)
 	return vcs_nl_error(cb->extack, NULL, dump_ctx(cb)->err, dump_ctx(cb)->errmsg);
 }
 
-/* Returns the result for start(). Cleans up on failure, because done() is not called then. */
+/*
+ * Returns 0 if @allocated. Otherwise frees the dump context and returns -ENOMEM, because netlink
+ * does not call done() after a failed start().
+ */
 static int dump_finish_start(struct netlink_callback *cb, bool allocated)
 {
 	if (allocated)

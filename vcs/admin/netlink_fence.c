@@ -3,12 +3,12 @@
  * Netlink commands for fence daemons: FENCE_ACCEPT, FENCE_DONE, and cleanup when a daemon closes
  * its socket.
  *
- * The daemon that accepted a request is identified by its socket, not its port ID. A port ID is
- * freed before NETLINK_URELEASE is sent, so by then a restarted daemon may have reused it and
- * accepted another request. Each accepting socket is therefore referenced and given an owner ID,
- * and counts as closed once SOCK_DEAD is set.
+ * The daemon that accepted a request is identified by its socket, not by its netlink port ID. The
+ * port ID is freed before the NETLINK_URELEASE notifier runs, so a restarted daemon may already be
+ * using the same port ID. A struct acceptor therefore holds a reference to each socket that accepts
+ * a request, and gives it an owner ID. The socket counts as closed once SOCK_DEAD is set.
  *
- * Locking: acceptors_lock protects the list. It is not held across calls into the upcall method.
+ * Locking: acceptors_lock protects the acceptors list, and is not held across vcs_fence_upcall_*().
  */
 #include <linux/list.h>
 #include <linux/mutex.h>
@@ -22,8 +22,8 @@
 
 struct acceptor {
 	struct list_head node;
-	struct sock *sk;	/* holds a reference */
-	u32 owner;		/* owner ID; nonzero */
+	struct sock *sk;	/* the fence daemon's socket; a reference is held */
+	u32 owner;		/* nonzero ID that identifies @sk to the "upcall" fence method */
 };
 
 static DEFINE_MUTEX(acceptors_lock);
@@ -62,7 +62,7 @@ static bool owner_id_is_in_use_locked(u32 owner)
 	return !owner;
 }
 
-/* Returns the owner ID of @sk, assigning one on first use, or 0 if out of memory. */
+/* Returns the owner ID of @sk, which is assigned on the first call. Returns 0 if out of memory. */
 static u32 owner_id_get_or_assign(struct sock *sk)
 {
 	struct acceptor *new = kzalloc(sizeof(*new), GFP_KERNEL);
@@ -120,8 +120,8 @@ static int report_accept_error(struct genl_info *info, int err)
 }
 
 /*
- * The daemon did not receive its cookie and so cannot report a result. End the attempt with an
- * unknown result instead of letting it time out.
+ * Ends an accepted fence request with an unknown result, after the FENCE_ACCEPT reply could not be
+ * sent. The daemon cannot report a result without that reply, so the request would time out.
  */
 static void abort_accepted_request(struct net *net, const char *cluster, u32 owner,
 				   const struct vcs_fence_ticket *ticket)
@@ -222,7 +222,7 @@ static int report_done_error(struct genl_info *info, int err)
 	}
 }
 
-/* Logs a result that arrived after cancellation, because the agent may have fenced the node. */
+/* Logs the result of an already cancelled request, because the agent may have fenced the node. */
 static void log_late_result(struct genl_info *info, u32 owner, const char *text)
 {
 	struct nlattr **attrs = info->attrs;
@@ -240,7 +240,7 @@ static void log_late_result(struct genl_info *info, u32 owner, const char *text)
 	log_attempt(info, nodeid, incarnation, msg);
 }
 
-/* Logs the progress of a request that is still running, to show why it is taking long. */
+/* Handles a FENCE_DONE without RESULT, which is a progress report: logs its TEXT. */
 static int log_progress(struct genl_info *info, u32 owner)
 {
 	struct nlattr **attrs = info->attrs;
@@ -292,7 +292,7 @@ int vcs_nl_fence_done_doit(struct sk_buff *skb, struct genl_info *info)
 	return err ? report_done_error(info, err) : 0;
 }
 
-/* Unlinks and returns an acceptor in @net whose socket is closed, or NULL. */
+/* Finds an acceptor in @net whose socket is closed, unlinks it and returns it. NULL if none. */
 static struct acceptor *acceptor_unlink_dead(struct net *net)
 {
 	struct acceptor *a;
@@ -341,7 +341,7 @@ int vcs_nl_fence_init(void)
 	return netlink_register_notifier(&netlink_notifier);
 }
 
-/* Called after the family is unregistered, so no FENCE_ACCEPT can race with it. */
+/* Needs no lock: the netlink family is already unregistered, so no FENCE_ACCEPT can be running. */
 void vcs_nl_fence_exit(void)
 {
 	struct acceptor *a, *next;

@@ -27,7 +27,7 @@ static void get_listener_wait_cause(struct vcs_cluster *cluster, char *text)
 	}
 }
 
-/* Returns the node ID of the first suspect member, or 0 if there is none. */
+/* Returns the lowest node ID among the suspect members, or 0 if no member is suspect. */
 static u32 first_suspect_locked(struct vcs_cluster *cluster)
 {
 	const struct vcs_view *view = vcs_view_locked(cluster);
@@ -39,7 +39,7 @@ static u32 first_suspect_locked(struct vcs_cluster *cluster)
 	return index < view->nr_members ? view->members[index].nodeid : 0;
 }
 
-/* Writes what the cluster as a whole is waiting for to @text, or "" if it is not blocked. */
+/* Writes the cluster's WAITING_FOR value, such as "quorum", to @text; "" if it is not waiting. */
 static void get_cluster_wait_cause_locked(struct vcs_cluster *cluster, char *text)
 {
 	u32 suspect = first_suspect_locked(cluster);

@@ -2,8 +2,9 @@
 /*
  * Netlink commands for user-space listeners, which are implemented in listener/.
  *
- * They are limited to the initial network namespace. In any other namespace, the cluster would end
- * with the client's last process instead of waiting for a new client.
+ * User-space listeners are allowed only in the initial network namespace. Any other namespace is
+ * destroyed when its last process exits. The cluster would then end when the client dies, instead
+ * of waiting for the client to be restarted.
  *
  * Locking: none here.
  */
@@ -16,11 +17,11 @@
 #include "netlink.h"
 #include "vcs_address.h"
 
-#define DEFAULT_CLIENT_TIMEOUT_MS	10000	/* time for a new client to take over */
+#define DEFAULT_CLIENT_TIMEOUT_MS	10000	/* time allowed for a client to restart */
 /* Reply size that fits a start callback with the maximum number of members and departed nodes. */
 #define REPLY_MAX	(32 * 1024)
 
-/* Adds a MEMBER attribute. @m is NULL if the node has departed or may have departed. */
+/* Adds a MEMBER attribute. If @m is not NULL, the attribute includes its joined_seq and address. */
 static int put_member(struct sk_buff *skb, u32 nodeid, u64 incarnation,
 		      enum vcs_group_phase phase, const struct vcs_member *m)
 {
@@ -169,7 +170,7 @@ int vcs_nl_listen_doit(struct sk_buff *skb, struct genl_info *info)
 	cluster = vcs_nl_lookup_cluster(genl_info_net(info), info->attrs, info->extack);
 	if (IS_ERR(cluster))
 		return PTR_ERR(cluster);
-	/* Allocate first, so that no allocation can fail after the client is attached. */
+	/* Allocate the reply first, so that no allocation can fail after the client is attached. */
 	last = kzalloc(sizeof(*last), GFP_KERNEL);
 	reply = genlmsg_new(NLMSG_GOODSIZE, GFP_KERNEL);
 	hdr = reply ? genlmsg_put_reply(reply, info, &vcs_genl_family, 0,

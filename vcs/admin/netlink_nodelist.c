@@ -11,7 +11,7 @@
 #include "netlink.h"
 #include "vcs_address.h"
 
-/* The attributes of one node take less than 128 bytes. */
+/* Size of a GET_NODELIST reply. The attributes of one node take less than 128 bytes. */
 #define REPLY_SIZE	(GENLMSG_DEFAULT_SIZE + VCS_NODELIST_MAX_NODES * 128 + VCS_USER_DATA_MAX + \
 			 VCS_NODELIST_BLOB_MAX)
 
@@ -93,8 +93,8 @@ int vcs_nl_parse_nodes(struct genl_info *info, struct vcs_nodelist_entry *nodes,
 }
 
 /*
- * Returns the referenced and locked cluster if its provider has joined and supports nodelists, or
- * an ERR_PTR() with the extack set.
+ * Looks up the cluster named in the request, takes a reference and locks it. Returns an ERR_PTR()
+ * and sets the extack if the lookup fails, or if the provider is inactive or has no nodelist ops.
  */
 static struct vcs_cluster *cluster_get_and_lock(struct genl_info *info)
 {
@@ -211,8 +211,8 @@ static int nodelist_from_attrs(struct genl_info *info, struct vcs_nodelist *node
 }
 
 /*
- * Returns true if @nodelist turns a node with a pending fence into a tombstone. The fence could
- * then be lost, because tombstones are not fenced when the cluster next forms (T3).
+ * Returns true if @nodelist has a tombstone for a node whose fence is still pending. That fence
+ * could be lost, because a cluster that forms later does not fence tombstones (safety.rst, T3).
  */
 static bool would_lose_pending_fence_locked(struct vcs_cluster *cluster,
 					    const struct vcs_nodelist *nodelist)
@@ -249,7 +249,7 @@ static int nodelist_set(struct genl_info *info, struct vcs_nodelist *nodelist)
 	return report_nodelist_error(info, err);
 }
 
-/* Calls @fn with a zeroed nodelist on the heap, and wipes it afterwards because it holds keys. */
+/* Calls @fn with a temporary, zeroed nodelist. Wipes the nodelist afterwards, as it holds keys. */
 static int with_nodelist_buffer(struct genl_info *info,
 				int (*fn)(struct genl_info *, struct vcs_nodelist *))
 {

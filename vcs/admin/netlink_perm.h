@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-only */
 /*
- * Permission check for netlink commands that change state. Any of them can cause a node that is
- * still writing to be treated as fenced. Containers on the host network often have CAP_NET_ADMIN,
- * so CAP_SYS_ADMIN is required as well.
+ * Permission check for netlink commands that change state. Misusing these commands can make the
+ * cluster treat a node as fenced while it is still writing. CAP_NET_ADMIN is not sufficient,
+ * because containers on the host network often have it, so CAP_SYS_ADMIN is required as well.
  */
 #ifndef _VCS_NETLINK_PERM_H
 #define _VCS_NETLINK_PERM_H
@@ -11,7 +11,7 @@
 #include <linux/netlink.h>
 #include "core/compat.h"
 
-/* The pre_doit hook of the core and userbridge families. Genetlink has checked CAP_NET_ADMIN. */
+/* pre_doit hook: requires CAP_SYS_ADMIN. Genetlink has already checked CAP_NET_ADMIN. */
 static inline int vcs_nl_check_perm(const struct vcs_genl_op *op,
 				    struct sk_buff *skb,
 				    struct genl_info *info)

@@ -9,9 +9,9 @@
  * time the work runs, so several changes may be coalesced.
  *
  * The cluster log is copied to the kernel log so that journald preserves it across a reboot without
- * a daemon of our own, and so that a console or netconsole captures why a node rebooted itself. The
- * ring keeps every entry, so printing backs off for repeated messages and is rate-limited per
- * category.
+ * a daemon of our own, and so that a console or netconsole captures why a node rebooted itself.
+ * Printing is rate-limited per category, and backs off exponentially for repeated messages. Entries
+ * that are not printed are still in the cluster log.
  *
  * Locking: the work does not run after notify_cluster_del(), and the network namespace exists until
  * then. vcs_net.event_lock ensures that events are delivered in the order of their sequence
@@ -36,7 +36,10 @@
 
 #define PRINT_INTERVAL	(10 * HZ)
 
-/* Rate limits for the kernel log. Fencing 64 nodes produces about 200 membership entries. */
+/*
+ * Rate limits for printing to the kernel log. The membership limit allows for the roughly 200
+ * entries that are logged when 64 nodes are fenced.
+ */
 static struct ratelimit_state print_limits[VCS_LOG_CATEGORIES] = {
 	[VCS_LOG_CAT_MEMBERSHIP] = RATELIMIT_STATE_INIT(membership, PRINT_INTERVAL, 300),
 	[VCS_LOG_CAT_FENCING] = RATELIMIT_STATE_INIT(fencing, PRINT_INTERVAL, 100),
@@ -73,7 +76,7 @@ static void log_entry_print(const struct vcs_cluster *cluster, const struct vcs_
 			  repeats);
 }
 
-/* Teardown flushes the notify work, so event allocations must not block. */
+/* Event allocations must not block, because cluster teardown waits for the notify work. */
 #define EVENT_GFP	(GFP_NOWAIT | __GFP_NOWARN)
 
 struct event {
@@ -81,8 +84,8 @@ struct event {
 	struct net *net;
 	struct sk_buff *skb;
 	void *hdr;
-	void *seq;	/* payload of EVENT_SEQ, filled in when sending */
-	int err;	/* first error while adding attributes */
+	void *seq;	/* points to the value of the EVENT_SEQ attribute; set by event_send() */
+	int err;	/* first error from adding an attribute, or 0 */
 };
 
 static void skip_event_seq(struct vcs_net *vn, u64 nr)
@@ -112,16 +115,14 @@ static int event_put_header(struct event *event, struct vcs_cluster *cluster,
 	return 0;
 }
 
-/*
- * Returns true if any socket subscribes to events. If none does, events are not numbered or sent.
- */
+/* Returns true if any socket is subscribed to the "events" multicast group. */
 static bool events_have_subscribers(struct vcs_cluster *cluster)
 {
 	return genl_has_listeners(&vcs_genl_family, read_pnet(&cluster->net),
 				  VCS_NL_GROUP_EVENTS);
 }
 
-/* Allocates an event and adds its header. Returns false without subscribers or memory. */
+/* Starts an event message. Returns false if there are no subscribers or allocation fails. */
 static bool event_begin(struct event *event, struct vcs_cluster *cluster,
 			enum vcs_event_kind kind, u64 time_ns)
 {
@@ -180,7 +181,7 @@ static void event_put_s32(struct event *event, enum vcs_attr type, s32 value)
 		event->err = nla_put_s32(event->skb, type, value);
 }
 
-/* Adds the attributes that enum vcs_event_kind documents for each kind. */
+/* Adds the attributes that are specific to ev->kind; see enum vcs_event_kind. */
 static void event_put_payload(struct event *event, const struct vcs_queued_event *ev)
 {
 	switch (ev->kind) {
@@ -243,7 +244,7 @@ static unsigned long send_queued_events(struct vcs_cluster *cluster)
 	while (vcs_event_dequeue(cluster, &ev, &lost)) {
 		if (lost && events_have_subscribers(cluster))
 			skip_event_seq(vcs_net(read_pnet(&cluster->net)), lost);
-		/* The lost events may have been of any kind. */
+		/* The kinds of lost events are unknown, so assume that all kinds occurred. */
 		kinds |= lost ? ~0UL : BIT(ev.kind);
 		if (!event_begin(&event, cluster, ev.kind, ev.time_ns))
 			continue;
@@ -274,7 +275,7 @@ static void send_new_log_entries(struct vcs_cluster *cluster)
 	struct vcs_log_entry entry;
 
 	while (vcs_log_read(cluster, *sent + 1, &entry)) {
-		/* Report a gap if the preceding entries were overwritten before being sent. */
+		/* If log entries were overwritten unsent, leave a gap in the event numbers. */
 		if (entry.seq != *sent + 1 && events_have_subscribers(cluster))
 			skip_event_seq(vcs_net(read_pnet(&cluster->net)), 1);
 		send_log_entry(cluster, &entry);
@@ -284,7 +285,7 @@ static void send_new_log_entries(struct vcs_cluster *cluster)
 	}
 }
 
-/* Multicasts to the group "fence". If allocation fails, the daemons receive ENOBUFS instead. */
+/* Sends @cmd to the "fence" multicast group. If out of memory, the subscribers get ENOBUFS. */
 static void fence_multicast(struct net *net, enum vcs_cmd cmd,
 			    const char *cluster, u64 request, u32 nodeid)
 {

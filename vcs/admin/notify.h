@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-only */
 /*
- * Notification through netlink, uevents and sysfs. It is asynchronous and best effort, and never
- * makes a state change fail.
+ * Notification of user space through netlink, uevents and sysfs. Notification is asynchronous and
+ * best effort; a failure to notify never makes a state change fail.
  */
 #ifndef _VCS_NOTIFY_H
 #define _VCS_NOTIFY_H

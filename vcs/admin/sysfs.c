@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: GPL-2.0-only
 /*
  * /sys/cluster: one directory per cluster, plus providers/. All files are read-only and hold one
- * value. /sys/cluster is a kset, because clusters send uevents, and has its own kobj_type so that
- * its children are tagged by network namespace.
+ * value. /sys/cluster is a kset, because clusters send uevents. The kset has its own kobj_type so
+ * that its children are tagged by network namespace.
  *
  * Directories such as nodes/ and providers/ mirror a listing, with one subdirectory per row. A
  * subdirectory stores no values. Its files look up the row when they are read, and fail with
@@ -28,17 +28,17 @@
 #include "sysfs.h"
 
 struct listing_dir {
-	struct kobject *kobj;		/* holds a reference; NULL if creation failed */
+	struct kobject *kobj;		/* the directory; referenced; NULL if its creation failed */
 	struct list_head items;
 	const struct vcs_listing *listing;
 	struct vcs_cluster *cluster;	/* argument for listing->copy() */
 };
 
 struct row_dir {
-	struct kobject kobj;		/* named after the row */
+	struct kobject kobj;		/* directory for one row, named by listing->name() */
 	struct list_head node;
 	const struct vcs_listing *listing;
-	struct vcs_cluster *cluster;	/* outlives this directory */
+	struct vcs_cluster *cluster;	/* no reference held; the cluster outlives @kobj */
 	bool present;
 };
 
@@ -86,7 +86,10 @@ static ssize_t row_dir_show(struct kobject *kobj, struct attribute *attr, char *
 	void *rows, *row;
 	u32 nr;
 
-	/* kobject_del() waits for this reader, so reclaim must not enter a blocked filesystem. */
+	/*
+	 * Avoid I/O in reclaim: it could block on a filesystem that is waiting for the cluster, and
+	 * kobject_del() waits for this function to return.
+	 */
 	noio = memalloc_noio_save();
 	rows = vcs_listing_snapshot(item->listing, item->cluster, &nr);
 	memalloc_noio_restore(noio);
@@ -190,8 +193,8 @@ static void listing_dir_del(struct listing_dir *dir)
 
 struct vcs_sysfs_net {
 	struct kobject kobj;		/* the providers/ directory */
-	struct list_head node;		/* protected by nets_lock */
-	struct net *net;		/* holds no reference; valid until vcs_sysfs_net_del() */
+	struct list_head node;		/* entry in the list "nets"; protected by nets_lock */
+	struct net *net;		/* no reference held; valid until vcs_sysfs_net_del() */
 	struct listing_dir dir;
 };
 
@@ -299,7 +302,7 @@ static struct cluster_attr _name##_attr = {				\
 	.show = _name##_show,						\
 }
 
-/* Defines a read-only file that prints @_value, which may refer to the variable "cluster". */
+/* Defines a read-only sysfs file that shows @_value, an expression that may use "cluster". */
 #define CLUSTER_VALUE(_name, _format, _value)				\
 static ssize_t _name##_show(struct vcs_cluster *cluster, char *buf)	\
 {									\
@@ -446,9 +449,7 @@ void vcs_sysfs_cluster_del(struct vcs_cluster *cluster)
 	kobject_put(&cluster->kobj);
 }
 
-/*
- * Updates the cluster's subdirectories. Called from the notify work; allocation errors are ignored.
- */
+/* Updates the cluster's sysfs subdirectories to match its listings. Ignores allocation errors. */
 void vcs_sysfs_sync(struct vcs_cluster *cluster)
 {
 	struct vcs_sysfs *sysfs = cluster->notify.sysfs;

@@ -8,13 +8,13 @@
 int vcs_sysfs_init(void);
 void vcs_sysfs_exit(void);
 
-/* The directory of a cluster. The calling rules are those of struct vcs_admin_ops. */
+/* Manage /sys/cluster/NAME. For the calling rules, see cluster_init() in struct vcs_admin_ops. */
 void vcs_sysfs_cluster_init(struct vcs_cluster *cluster);
 int vcs_sysfs_cluster_add(struct vcs_cluster *cluster);
 void vcs_sysfs_cluster_del(struct vcs_cluster *cluster);
 void vcs_sysfs_sync(struct vcs_cluster *cluster);
 
-/* A namespace's providers/ directory. Add it before the first cluster, delete it after the last. */
+/* Create and delete providers/ for @net. The directory must exist while @net has clusters. */
 int vcs_sysfs_net_add(struct net *net);
 void vcs_sysfs_net_del(struct net *net);
 /* Schedules an update of providers/ in all namespaces. Any context. */

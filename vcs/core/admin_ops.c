@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: GPL-2.0-only
-/* Dispatch to the admin layer. No locking: the ops are set once, during module initialization. */
+/* Wrappers for struct vcs_admin_ops. No locking: the ops are set once, at module init. */
 #include <kunit/visibility.h>
 #include <linux/export.h>
 

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-only */
 /*
- * Hooks through which the lower layers call admin/. They are set before the first network namespace
- * is initialized, and stay valid until the last one has exited.
+ * Hooks through which the rest of the core calls admin/ (netlink, sysfs and debugfs). The hooks are
+ * set before any network namespace is initialized, and stay valid until all namespaces have exited.
  */
 #ifndef _VCS_ADMIN_OPS_H
 #define _VCS_ADMIN_OPS_H
@@ -13,16 +13,16 @@ struct vcs_cluster;
 
 struct vcs_admin_ops {
 	/*
-	 * cluster_init() is called right after allocation and takes a cluster reference.
-	 * cluster_add() makes the cluster visible and enables events. cluster_del() must be called
-	 * exactly once after cluster_init(), even if the cluster was never added; it flushes and
-	 * disables events and drops the reference. Call cluster_add() and cluster_del() without
-	 * cluster.lock.
+	 * cluster_init() is called right after allocation, and takes a cluster reference.
+	 * cluster_add() makes the cluster visible to user space and enables events. cluster_del()
+	 * flushes and disables events, and drops the reference. Every cluster_init() needs exactly
+	 * one cluster_del(), even if cluster_add() was never called. Call cluster_add() and
+	 * cluster_del() without cluster.lock.
 	 */
 	void (*cluster_init)(struct vcs_cluster *cluster);
 	int (*cluster_add)(struct vcs_cluster *cluster);
 	void (*cluster_del)(struct vcs_cluster *cluster);
-	/* Called after the provider's join() and before its leave(), with no lock held. */
+	/* Called after the provider's join() and before its leave(), respectively. No lock held. */
 	void (*provider_joined)(struct vcs_cluster *cluster);
 	void (*provider_leaving)(struct vcs_cluster *cluster);
 	/* Called when a provider is registered or unregistered. Any context. */
@@ -34,8 +34,8 @@ struct vcs_admin_ops {
 				u64 request, u32 nodeid);
 	bool (*fence_has_daemon)(struct net *net);	/* callable in any context */
 	/*
-	 * Notifies the client at @port of a pending callback. Returns 0, -ENOMEM, or another error
-	 * if the client has disconnected.
+	 * Notifies the client with netlink port ID @port that a callback is pending. Returns 0,
+	 * -ENOMEM, or another error if the client has disconnected.
 	 */
 	int (*listener_ready)(struct net *net, u32 port, const char *cluster,
 			      const char *listener);
@@ -49,10 +49,10 @@ void vcs_event_fence_ready(struct net *net, const char *cluster, u64 request, u3
 /* Announces that a fence request was cancelled. Process context, no lock held. */
 void vcs_event_fence_cancelled(struct net *net, const char *cluster,
 			       u64 request, u32 nodeid);
-/* Calls listener_ready() above. Process context. */
+/* Notifies a client of a pending callback; see vcs_admin_ops.listener_ready. Process context. */
 int vcs_event_listener_ready(struct net *net, u32 port, const char *cluster,
 			     const char *listener);
-/* Returns true if a fence daemon in @net is subscribed to requests. Any context. */
+/* Returns true if a fence daemon in @net is listening for fence requests. Any context. */
 bool vcs_has_fence_daemon(struct net *net);
 
 #endif /* _VCS_ADMIN_OPS_H */

@@ -14,8 +14,8 @@
  * Lifetime: a cluster is reference counted. It is on its namespace's list and has a kobject from
  * its creation until it reaches VCS_CLUSTER_LEFT; afterwards it is on the list of ended clusters,
  * for queries only. It holds no reference to its namespace, because namespace exit ends all
- * clusters first. An evicted cluster stays registered until its stateful listeners have
- * unregistered, so its name remains in use and their references keep the namespace alive.
+ * clusters first. An evicted cluster stays registered, and its name stays in use, until its
+ * stateful listeners have unregistered. Those listeners keep the namespace alive.
  */
 #ifndef _VCS_CLUSTER_H
 #define _VCS_CLUSTER_H
@@ -38,106 +38,107 @@
 #include "view.h"
 
 /*
- * Allocations under cluster.lock must not wait for reclaim, which may depend on a filesystem that
- * is waiting for a view, and thus for the lock.
+ * GFP flags for allocations under cluster.lock, which must not wait for memory reclaim. Reclaim may
+ * wait for a filesystem that needs a new view, and installing a view takes cluster.lock.
  */
 #define VCS_GFP_LOCKED	(GFP_KERNEL | __GFP_NORETRY | __GFP_NOWARN)
 #define VCS_NOMEM_RETRY_MS 20	/* delay before retrying a failed allocation */
 
-#define VCS_DEPARTED_MAX VCS_MEMBERS_MAX	/* most departures in a single view */
-#define VCS_SUBSYS_MAX	8	/* at least the number of vcs_subsys_add() callers */
+#define VCS_DEPARTED_MAX VCS_MEMBERS_MAX	/* maximum departed nodes in one view */
+#define VCS_SUBSYS_MAX	8	/* maximum number of subsystems per cluster */
 
-/* Pending notifications for user space (event.h). An all-zero struct means disabled. */
+/* Pending notifications for user space (see event.h). Notification is disabled while zeroed. */
 struct vcs_notify {
-	spinlock_t lock;		/* protects the next five fields; IRQ-safe */
+	spinlock_t lock;		/* protects @enabled to @nr_dequeued; IRQ-safe */
 	bool enabled;
 	unsigned long pending;			/* bitmap of enum vcs_pending */
-	struct vcs_queued_event *events;	/* ring buffer */
+	struct vcs_queued_event *events;	/* ring buffer of queued events */
 	u64 nr_queued;				/* total number of events ever queued */
-	u64 nr_dequeued;			/* events read or overwritten */
+	u64 nr_dequeued;			/* total number of events read or overwritten */
 
-	struct delayed_work work;	/* this and the fields below belong to admin/ */
+	struct delayed_work work;	/* @work, @sysfs and @log_sent are managed by admin/ */
 	struct vcs_sysfs *sysfs;
 	u64 log_sent;
 };
 
 struct vcs_cluster {
-	/* Constant once the cluster is registered. */
+	/* The fields in this block are constant once the cluster is registered. */
 	char name[VCS_NAME_MAX + 1];
 	char provider_name[VCS_NAME_MAX + 1];
 	u64 incarnation;		/* incarnation of the local node */
 	struct vcs_options options;
 	const struct vcs_subsys *subsys[VCS_SUBSYS_MAX];
 	u32 nr_subsys;
-	bool may_load;			/* may load provider and fence method modules */
-	/* the process that requested the join may reboot the host */
+	bool may_load;			/* provider and fence method modules may be autoloaded */
+	/* the process that requested the join was permitted to reboot the host */
 	bool may_reboot;
 
 	struct kref ref;
 	struct rcu_head rcu;
-	/* in vcs_net.clusters or .ended; protected by vcs_net.lock */
+	/* entry in vcs_net.clusters or vcs_net.ended; protected by vcs_net.lock */
 	struct list_head node;
-	possible_net_t net;		/* holds no reference; NULL once the cluster has ended */
+	possible_net_t net;		/* no reference held; NULL once the cluster has ended */
 	struct mutex lock;
 
-	/* core/ */
+	/* Fields used by core/ */
 	enum vcs_cluster_state state;
 	int error;			/* errno that caused the teardown, or 0 */
 	u64 state_time_ns;		/* CLOCK_REALTIME of the last state change */
 	char state_reason[VCS_REASON_MAX + 1];
 	struct vcs_view __rcu *view;	/* current view; updates are protected by @lock */
-	struct vcs_view *spare_view;	/* preallocated; used if an allocation fails */
+	struct vcs_view *spare_view;	/* preallocated; used if allocating a view fails */
 	u32 spare_members;		/* number of members that @spare_view can hold */
-	u32 local_nodeid;		/* 0 before the first view; read locklessly */
+	u32 local_nodeid;		/* 0 until the first view is installed; read locklessly */
 	struct vcs_incarnation local;
 	struct vcs_log_ring *log;
 	struct vcs_notify notify;
 
-	/* Private state of the higher layers. */
+	/* Private state of the subsystems in msg/, fence/ and listener/ */
 	struct vcs_outbox *outbox;
 	struct vcs_sync *sync;
 	struct vcs_fencing *fences;
 	struct vcs_groups *groups;
 	struct vcs_listeners *listeners;
 
-	/* membership/join.c */
+	/* Fields used by membership/join.c */
 	struct work_struct join_work;	/* loads the provider and calls join() */
 	u64 request_digest;		/* hash of the join request; protected by vcs_net.lock */
-	u8 *key;			/* secret; freed once join() has returned */
+	u8 *key;			/* secret cluster key; freed once join() has returned */
 	char *join_options;		/* the options to pass to the provider */
 	struct vcs_nodelist_entry *join_nodes;
 	u32 nr_join_nodes;
 	u8 *blob;			/* serialized nodelist; secret, freed after join() */
 	u32 blob_len;
 	struct vcs_provider *provider;	/* holds a module reference; NULL while loading */
-	void *provider_data;		/* constant from join() to leave() */
+	/* provider's private data; constant from join() to leave() */
+	void *provider_data;
 	bool joining;			/* ops->join() is running */
 	bool provider_joined;		/* ops->join() succeeded; leave() must be called */
 
-	/* membership/provider.c */
-	unsigned long *suspects;	/* bitmap of suspects, indexed like view->members */
-	struct vcs_departed *departed;	/* ring of recently departed incarnations */
+	/* Fields used by membership/provider.c */
+	unsigned long *suspects;	/* bitmap of suspect members, indexed like view->members */
+	struct vcs_departed *departed;	/* ring buffer of recently departed incarnations */
 	u32 nr_departed;		/* total number of entries ever added to @departed */
 
-	/* membership/state.c */
+	/* Fields used by membership/state.c */
 	bool quorate;			/* written with @lock held, read locklessly */
 	bool provider_quorate;		/* quorum state last reported by the provider */
 	u64 quorate_generation;		/* generation that @provider_quorate refers to */
 	ktime_t quorate_since;		/* when @quorate last became true */
-	u64 grace_ends_ms;		/* end of the provider's grace period; 0 if unknown */
+	u64 grace_ends_ms;		/* deadline for the provider to reconnect; 0 if unknown */
 	char quorum_reason[VCS_REASON_MAX + 1];
 
-	/* membership/leave.c */
+	/* Fields used by membership/leave.c */
 	struct work_struct leave_work;	/* runs the teardown and calls leave() */
-	struct completion leave_ready;	/* wakes leave_work during a deferred leave */
+	struct completion leave_ready;	/* wakes leave_work while @leave_deferred is set */
 	enum vcs_leave_how leave_how;
-	const char *self_evict_reason;	/* if set, this node must evict itself */
-	bool leave_deferred;		/* a requested leave is waiting for state to be sent */
+	const char *self_evict_reason;	/* why this node must evict itself, or NULL */
+	bool leave_deferred;		/* leave postponed until the other members have our state */
 	bool leaving;			/* teardown has begun; new listeners are rejected */
 	bool upcalls_closed;		/* teardown has begun; upcalls are rejected */
-	atomic_t reboot_waiting;	/* the reboot notifier is waiting for this cluster */
+	atomic_t reboot_waiting;	/* the reboot notifier is waiting for this cluster to end */
 
-	/* admin/ */
+	/* Fields used by admin/ */
 	struct kobject kobj;
 	bool kobj_added;
 	struct dentry *debug;		/* debugfs file; see admin/debugfs.c */
@@ -149,23 +150,24 @@ struct vcs_net {
 	struct list_head ended;		/* recently ended clusters; protected by @lock */
 	u32 nr_ended;			/* length of @ended; protected by @lock */
 	bool dead;			/* the namespace is exiting; protected by @lock */
-	atomic_t leaving;		/* number of leave_work items using this struct */
+	/* number of running leave_work items that use this struct */
+	atomic_t leaving;
 	struct mutex event_lock;	/* keeps netlink events in order; innermost lock */
-	u64 event_seq;			/* number of the last event; protected by @event_lock */
+	u64 event_seq;			/* last event sequence number; protected by @event_lock */
 	struct vcs_sysfs_net *sysfs;	/* private to admin/sysfs.c */
 };
 
 extern unsigned int vcs_net_id;
 struct vcs_net *vcs_net(struct net *net);
 
-/* Returns an unregistered cluster with one reference, or NULL if out of memory. */
+/* Allocates a cluster with one reference, without registering it. NULL if out of memory. */
 struct vcs_cluster *vcs_cluster_alloc(struct net *net, const char *name,
 				      const char *provider);
 struct vcs_cluster *vcs_cluster_hold(struct vcs_cluster *cluster);
 struct vcs_cluster *vcs_cluster_find_locked(struct vcs_net *vn, const char *name);
 bool vcs_name_is_valid(const char *name);
 
-/* The directory in /sys/cluster that is not a cluster. */
+/* /sys/cluster/providers lists the providers, so no cluster may have this name. */
 #define VCS_PROVIDERS_DIR	"providers"
 
 static inline bool vcs_name_is_dot_or_dotdot(const char *name)
@@ -178,7 +180,7 @@ static inline bool vcs_cluster_name_is_reserved(const char *name)
 	return vcs_name_is_dot_or_dotdot(name) || !strcmp(name, VCS_PROVIDERS_DIR);
 }
 
-/* G2: quorum that was reported for an earlier view does not apply to the current one. */
+/* Returns true if the provider has reported quorum for the current view (safety.rst, G2). */
 static inline bool vcs_view_is_quorate_locked(struct vcs_cluster *cluster)
 {
 	return cluster->quorate &&

@@ -8,7 +8,7 @@
 #include <net/genetlink.h>
 #include <net/net_namespace.h>
 
-/* Newer kernels do not include this from linux/kernel.h. */
+/* In newer kernels, linux/kernel.h no longer includes linux/hex.h. */
 #if LINUX_VERSION_CODE >= KERNEL_VERSION(6, 12, 0)
 #include <linux/hex.h>
 #endif
@@ -20,7 +20,7 @@
 #define vcs_kobj_const const
 #endif
 
-/* The namespace tag of a kobject: a void pointer in older kernels, an ns_common in newer ones. */
+/* Type of a kobject's namespace tag: void * in older kernels, struct ns_common * in newer ones. */
 #define vcs_kobj_ns_ptr typeof(((const struct kobj_type *)NULL)->namespace(NULL))
 
 static inline vcs_kobj_ns_ptr vcs_kobj_ns(struct net *net)

@@ -12,7 +12,7 @@
 
 #include "cluster.h"
 
-/* An event in the ring. @kind selects the valid union members; see enum vcs_event_kind. */
+/* An event in the ring buffer. @kind determines which union members are valid. */
 struct vcs_queued_event {
 	u64 time_ns;			/* CLOCK_REALTIME */
 	union {
@@ -39,10 +39,10 @@ struct vcs_queued_event {
 		struct vcs_uuid uuid;
 		char listener[VCS_LISTENER_NAME_MAX + 1];
 	};
-	char text[VCS_TEXT_MAX + 1];	/* reason or wait condition */
+	char text[VCS_TEXT_MAX + 1];	/* reason, or a listener's WAITING_FOR value */
 };
 
-/* These functions post an event. The caller holds cluster.lock. */
+/* The vcs_event_post_*() functions queue an event for user space. The caller holds cluster.lock. */
 void vcs_event_post_state(struct vcs_cluster *cluster);
 void vcs_event_post_view(struct vcs_cluster *cluster, const struct vcs_view *view);
 void vcs_event_post_quorum(struct vcs_cluster *cluster, const char *reason);
@@ -57,14 +57,14 @@ void vcs_event_post_listener(struct vcs_cluster *cluster, const char *name,
 			     enum vcs_level level, enum vcs_phase phase,
 			     u64 recovery_seq, const char *waiting_for);
 
-/* Schedules sending of new log entries. Any context; the caller holds a cluster reference. */
+/* Schedules sending new log entries to user space. Any context; needs a cluster reference. */
 void vcs_schedule_log_notify(struct vcs_cluster *cluster);
 /*
- * Schedules an update of the sysfs directories. Any context; the caller holds a cluster reference.
+ * Schedules an update of the cluster's sysfs directories. Any context; needs a cluster reference.
  */
 void vcs_sysfs_refresh(struct vcs_cluster *cluster);
 
-/* Tasks for the notify work. */
+/* What the notify work has to do on its next run; bit numbers in vcs_notify.pending. */
 enum vcs_pending {
 	VCS_PENDING_EVENTS,
 	VCS_PENDING_LOG,
@@ -72,9 +72,12 @@ enum vcs_pending {
 };
 
 int vcs_events_setup(struct vcs_cluster *cluster);
-/* Returns and clears the bitmap of pending tasks. */
+/* Returns vcs_notify.pending and clears it. */
 unsigned long vcs_events_take_pending(struct vcs_cluster *cluster);
-/* Takes the oldest event, or returns false. Sets *@lost to the number of overwritten events. */
+/*
+ * Moves the oldest queued event to @ev, or returns false if the queue is empty. Sets *@lost to the
+ * number of events that were overwritten since the previous call.
+ */
 bool vcs_event_dequeue(struct vcs_cluster *cluster, struct vcs_queued_event *ev,
 		       u64 *lost);
 

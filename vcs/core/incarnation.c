@@ -3,9 +3,9 @@
  * Tracking of the node incarnations on this host.
  *
  * A joining node asserts that its earlier incarnations do no I/O and will start none. The other
- * members rely on this and do not fence them. Such an incarnation may still be running on this
- * host: a deleted network namespace lives on while a filesystem is mounted in it, and another
- * namespace can take over its address and use the same storage.
+ * members then do not fence those incarnations. However, an earlier incarnation may still be
+ * running on this host, because a deleted network namespace lives on while a filesystem is mounted
+ * in it. A new namespace can meanwhile take over the node's address and use the same storage.
  *
  * Locking: incarnations_lock, a leaf spinlock, protects load_id, the history and the list of
  * incarnations of all network namespaces.
@@ -17,9 +17,9 @@
 
 static DEFINE_SPINLOCK(incarnations_lock);
 static LIST_HEAD(incarnations);
-static u64 load_id;	/* identifies this running kernel; never 0 */
+static u64 load_id;	/* random ID of this load of vcs.ko; never 0 */
 
-/* Number of nodes whose previous incarnations are remembered; the oldest entry is reused first. */
+/* Maximum number of nodes in the incarnation history. If it is full, the oldest entry is reused. */
 #define HISTORY_MAX	128
 
 static struct node_history {
@@ -28,7 +28,7 @@ static struct node_history {
 	u64 last_member;	/* latest incarnation that became a member */
 	u64 last;		/* latest incarnation that attempted to join */
 } history[HISTORY_MAX];
-static u32 nr_history;		/* total number of entries created */
+static u32 nr_history;		/* total number of history entries ever created */
 
 void vcs_load_id_generate(void)
 {
@@ -39,7 +39,7 @@ void vcs_load_id_generate(void)
 	} while (!id);
 	spin_lock(&incarnations_lock);
 	load_id = id;
-	/* S6: clear the history, which after a VM restore or clone describes the original VM. */
+	/* After a VM restore or clone, the history belongs to the original VM (safety.rst, S6). */
 	memset(history, 0, sizeof(history));
 	spin_unlock(&incarnations_lock);
 }
@@ -76,7 +76,7 @@ void vcs_incarnation_mark_joined(struct vcs_cluster *cluster)
 	spin_unlock(&incarnations_lock);
 }
 
-/* Returns true if @other is another incarnation of the same node. Node ID 0 matches any node. */
+/* Returns true if @other and @cluster are two incarnations of one node. Node ID 0 is a wildcard. */
 static bool is_other_incarnation(const struct vcs_cluster *other,
 				 const struct vcs_cluster *cluster)
 {
@@ -86,8 +86,8 @@ static bool is_other_incarnation(const struct vcs_cluster *other,
 }
 
 /*
- * Returns true if another incarnation of this node on this host may be doing I/O. The node must
- * then not claim that its earlier incarnations have ended (S5).
+ * Returns true if another incarnation of this node on this host may be doing I/O. In that case,
+ * this node must not report that its earlier incarnations have ended (safety.rst, S5).
  */
 static bool other_incarnation_has_io_locked(const struct vcs_cluster *cluster)
 {

@@ -11,22 +11,28 @@ struct vcs_cluster;
 /* An incarnation of the local node. Private to incarnation.c. */
 struct vcs_incarnation {
 	struct list_head node;
-	u32 nodeid;			/* 0 if unknown */
+	u32 nodeid;			/* node ID; 0 if unknown */
 	bool may_do_io;			/* a stateful listener is registered */
-	bool joined;			/* has been a member, so listeners may have started */
+	bool joined;			/* this incarnation is or was a cluster member */
 	bool superseded;		/* a newer incarnation has joined on this host */
 	u64 prev_incarnations[VCS_PREV_INCARNATIONS_MAX];	/* see struct vcs_join_info */
 };
 
-/* Gives the running kernel a new identity and forgets all previous incarnations. */
+/* Generates a new vcs_join_info.load_id, and clears the history of earlier incarnations. */
 void vcs_load_id_generate(void);
-/* Records that a stateful listener may do I/O. Returns -ESHUTDOWN if a newer incarnation joined. */
+/*
+ * Records that a stateful listener has registered and may do I/O. Returns -ESHUTDOWN if a newer
+ * incarnation of this node has joined on this host.
+ */
 int vcs_incarnation_io_begin(struct vcs_cluster *cluster);
 /* Records that the last stateful listener has unregistered. */
 void vcs_incarnation_io_end(struct vcs_cluster *cluster);
-/* Prevents the next incarnation from claiming that this one ended, as writes may be in flight. */
+/*
+ * Records that writes of this incarnation may still be in flight. The next incarnation of this node
+ * then does not list it in vcs_join_info.prev_incarnations.
+ */
 void vcs_incarnation_mark_unsafe(struct vcs_cluster *cluster);
-/* Records that this incarnation became a member, for the join information of the next one. */
+/* Records that this incarnation became a member; see vcs_join_info.prev_incarnations. */
 void vcs_incarnation_mark_joined(struct vcs_cluster *cluster);
 void vcs_incarnation_del(struct vcs_cluster *cluster);
 

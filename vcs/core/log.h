@@ -7,7 +7,7 @@
 #include <linux/spinlock.h>
 #include <linux/vcs_provider.h>
 
-#define VCS_LOG_ENTRIES 512	/* ring capacity for each category */
+#define VCS_LOG_ENTRIES 512	/* number of entries kept per log category */
 
 struct vcs_log_entry {
 	u64 seq;
@@ -16,11 +16,11 @@ struct vcs_log_entry {
 	u64 generation;
 	u32 nodeid;
 	u32 code;		/* enum vcs_log_code */
-	u32 count;		/* recent occurrences, including this one */
+	u32 count;		/* how often this message was logged recently; at least 1 */
 	char text[VCS_TEXT_MAX + 1];
 };
 
-/* Log categories. Each has its own ring, so a flood in one cannot overwrite the others. */
+/* Log categories. Each category has its own ring, so a flood affects no other category. */
 enum vcs_log_category {
 	VCS_LOG_CAT_MEMBERSHIP,	/* membership changes and fence decisions */
 	VCS_LOG_CAT_FENCING,	/* fence attempts */
@@ -30,12 +30,12 @@ enum vcs_log_category {
 	VCS_LOG_CATEGORIES
 };
 
-/* Storage for the cluster log, shared by successive clusters with the same name. */
+/* Storage for the cluster log. After a rejoin, the new struct vcs_cluster shares this storage. */
 struct vcs_log_ring {
 	struct kref ref;
 	spinlock_t lock;		/* protects the fields below; IRQ-safe, innermost */
-	u64 next;			/* seq of the next entry; the first is 1 */
-	u64 nr[VCS_LOG_CATEGORIES];	/* total entries added per category */
+	u64 next;			/* sequence number of the next entry; starts at 1 */
+	u64 nr[VCS_LOG_CATEGORIES];	/* number of entries ever added, per category */
 	struct vcs_log_entry entries[VCS_LOG_CATEGORIES * VCS_LOG_ENTRIES];
 };
 
@@ -45,13 +45,13 @@ int vcs_upcall_reject(struct vcs_cluster *cluster, const char *upcall,
 
 /* log_ring.c */
 int vcs_log_setup(struct vcs_cluster *cluster);
-/* Makes @cluster, which is not yet registered, continue the log of @prev. */
+/* Makes the not yet registered @cluster share the log of @prev, an ended cluster of that name. */
 void vcs_log_inherit(struct vcs_cluster *cluster, const struct vcs_cluster *prev);
 void vcs_log_destroy(struct vcs_cluster *cluster);
 enum vcs_log_category vcs_log_code_category(enum vcs_log_code code);
-/* Appends @entry, and sets its seq and count. */
+/* Appends @entry to the log, after setting entry->seq and entry->count. */
 void vcs_log_add(struct vcs_cluster *cluster, struct vcs_log_entry *entry);
-/* Copies the first entry with seq >= @seq. Returns false if there is none. */
+/* Copies the oldest entry whose sequence number is >= @seq. Returns false if there is none. */
 bool vcs_log_read(struct vcs_cluster *cluster, u64 seq, struct vcs_log_entry *entry);
 
 #endif /* _VCS_LOG_H */

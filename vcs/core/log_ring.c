@@ -13,7 +13,7 @@
 
 #include "cluster.h"
 
-/* An entry counts as a repeat if an identical one was logged within both of these windows. */
+/* A log entry is a repeat if an identical entry is within both this time and this many entries. */
 #define REPEAT_WINDOW_NS	(10ULL * 60 * NSEC_PER_SEC)
 #define REPEAT_WINDOW_ENTRIES	64
 
@@ -95,7 +95,7 @@ static bool entry_is_repeat(const struct vcs_log_entry *prev,
 	       !strcmp(prev->text, entry->text);
 }
 
-/* Returns the number of recent occurrences of @entry. Counts only fence attempts and rejections. */
+/* Returns how often @entry was logged recently, if it is a fence attempt or a rejection; else 0. */
 static u32 repeat_count_locked(struct vcs_log_ring *ring, enum vcs_log_category category,
 			       const struct vcs_log_entry *entry)
 {

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: GPL-2.0-only
 /*
- * Parser for the join options that the core handles. Unknown options are passed on to the provider,
- * which rejects those that it does not know either. No locks and no global state.
+ * Parser for the join options that the core handles. All other options are passed to the provider,
+ * which must reject any unknown option. No locks and no global state.
  */
 #include <linux/errno.h>
 #include <linux/export.h>
@@ -175,8 +175,9 @@ static int parse_options(struct vcs_options *options, char *text, char *rest,
 	}
 	*end++ = '\0';
 	/*
-	 * Store the disks= value after the string in @rest. It fits, because that option was not
-	 * copied to @rest.
+	 * The caller frees @text, so copy the disks= value into the @rest buffer, after the
+	 * terminating NUL. There is enough space, because the disks= option was not copied to
+	 * @rest.
 	 */
 	if (options->disks)
 		options->disks = memcpy(end, options->disks, strlen(options->disks) + 1);

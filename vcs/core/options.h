@@ -12,14 +12,14 @@ enum vcs_on_eviction {
 	VCS_ON_EVICTION_STOP,
 	VCS_ON_EVICTION_REBOOT,
 	VCS_ON_EVICTION_PANIC,
-	VCS_ON_EVICTION_DEFAULT,	/* not specified; resolved in membership/leave.c */
+	VCS_ON_EVICTION_DEFAULT,	/* on_eviction= not given; see membership/leave.c */
 };
 
 /* What happens when a listener callback times out. The timeout is always reported. */
 enum vcs_timeout_policy {
 	VCS_TIMEOUT_POLICY_REPORT,
-	VCS_TIMEOUT_POLICY_EVICT,	/* the node evicts itself if it delays other members */
-	VCS_TIMEOUT_POLICY_FENCE,	/* the other members fence the node if quorum allows */
+	VCS_TIMEOUT_POLICY_EVICT,	/* the late node evicts itself if it delays other members */
+	VCS_TIMEOUT_POLICY_FENCE,	/* the other members fence the late node if quorum allows */
 };
 
 struct vcs_options {
@@ -28,9 +28,9 @@ struct vcs_options {
 	u32 callback_timeout_ms;
 	enum vcs_timeout_policy timeout_policy;
 	u8 machine_id[VCS_MACHINE_ID_LEN];
-	/* wait for user space to report that the agents unfenced this node */
+	/* wait until user space reports that the fence agents have unfenced this node */
 	bool unfence_agent;
-	/* disk names joined by '+', or NULL; points into the *@rest buffer */
+	/* '+'-separated disk names, or NULL; stored in the *@rest buffer of vcs_options_parse() */
 	const char *disks;
 	u32 nr_methods;
 	char methods[VCS_FENCE_METHODS_MAX][VCS_NAME_MAX + 1];

@@ -3,8 +3,8 @@
  * The registry of providers and fence methods.
  *
  * A lookup pins the owner module and increments a user count. Unregistration removes the name and
- * then waits for the count to drop to zero, which covers built-in code and tests, where there is no
- * module to pin.
+ * then waits for the count to drop to zero. The wait is needed for built-in code and tests, which
+ * have no module to pin.
  *
  * Locking: registry_lock, a leaf lock, protects both lists and all user counts. It is not held
  * while a module is loading.
@@ -73,7 +73,7 @@ static void registry_remove(struct vcs_registration *r)
 	list_del_init(&r->node);
 	mutex_unlock(&registry_lock);
 	wait_event(unregister_wait, !READ_ONCE(r->users));
-	/* Wait for the last registry_put() to finish its wake-up. */
+	/* Take the lock to ensure that the last registry_put() has left its critical section. */
 	mutex_lock(&registry_lock);
 	mutex_unlock(&registry_lock);
 }

@@ -6,7 +6,7 @@
 #include <linux/string.h>
 #include <linux/vcs_provider.h>
 
-/* Returns true if @name is valid for a provider or fence method, and thus as a module alias. */
+/* Returns true if @name is a valid provider or fence method name, safe to use in a module alias. */
 static inline bool vcs_plugin_name_is_valid(const char *name)
 {
 	size_t len = name ? strnlen(name, VCS_NAME_MAX + 1) : 0;
@@ -16,9 +16,9 @@ static inline bool vcs_plugin_name_is_valid(const char *name)
 }
 
 /*
- * The find functions take a module reference, and return NULL if the name is unknown. With @load
- * they may call request_module(), which is allowed only from a work item; see
- * Documentation/provider.rst.
+ * The get functions look up a provider or fence method by name and pin its module. They return NULL
+ * if the name is unknown. If @load is true, they may call request_module() and must be called from
+ * a work item; see Documentation/provider.rst.
  */
 struct vcs_provider *vcs_provider_get(const char *name, bool load);
 void vcs_provider_put(struct vcs_provider *provider);

@@ -15,7 +15,7 @@ const char *vcs_leave_reason_str(enum vcs_leave_reason reason);
 const char *vcs_leave_reason_text(enum vcs_leave_reason reason);
 const char *vcs_fence_state_str(enum vcs_fence_state state);
 const char *vcs_fence_result_str(enum vcs_fence_result result);
-/* Returns a phrase that follows the name of the fence actor in a log message. */
+/* Returns a verb phrase for @result, such as "power-fenced the node", for use in log messages. */
 const char *vcs_fence_result_text(enum vcs_fence_result result);
 const char *vcs_log_code_str(enum vcs_log_code code);
 

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: GPL-2.0-only
-/* The subsystems of a cluster. No locking: the list is constant once the cluster is registered. */
+/* The list of a cluster's subsystems. No locking: it is constant once the cluster is registered. */
 #include <linux/bug.h>
 
 #include "cluster.h"

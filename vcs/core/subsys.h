@@ -12,10 +12,11 @@ struct vcs_cluster;
 struct vcs_subsys {
 	/*
 	 * Re-evaluates the subsystem's state, or queues work to do so. Must not modify the view,
-	 * the quorum or another subsystem's state, because earlier subsystems would miss it.
+	 * the quorum or another subsystem's state: subsystems that were already called would miss
+	 * the change.
 	 */
 	void (*changed_locked)(struct vcs_cluster *cluster);
-	/* Called when the cluster is freed, in reverse order of vcs_subsys_add(). */
+	/* Called when the cluster is freed, for the most recently added subsystem first. */
 	void (*destroy)(struct vcs_cluster *cluster);
 };
 

@@ -18,7 +18,7 @@ struct vcs_view *vcs_view_alloc(u32 nr_members)
 {
 	struct vcs_view *view;
 
-	/* Fail rather than stall the provider in reclaim; the spare view is the fallback. */
+	/* Do not block the provider in memory reclaim. On failure, the spare view is used. */
 	view = kvzalloc(struct_size(view, members, nr_members),
 			GFP_KERNEL | __GFP_NORETRY | __GFP_NOWARN);
 	if (view)
@@ -76,8 +76,8 @@ void vcs_view_put(const struct vcs_view *view)
 EXPORT_SYMBOL_GPL(vcs_view_put);
 
 /*
- * Returns the member with @nodeid, or NULL. Node IDs are strictly ascending, so its index is at
- * most @nodeid minus the first ID. The search starts there and goes backwards.
+ * Returns the member with @nodeid, or NULL. Node IDs are strictly ascending, so the member's index
+ * is at most @nodeid - members[0].nodeid. The search goes backwards from that index.
  */
 static const struct vcs_member *member_find(const struct vcs_member *members,
 					    u32 nr, u32 nodeid)
@@ -148,7 +148,7 @@ static int view_reject(const char **reason, const char *text, int err)
 	return err;
 }
 
-/* Performs the checks of @update that do not depend on the previous view. */
+/* Checks the generation, quorum and members of @update, without reference to the previous view. */
 static int check_members(const struct vcs_view_update *update, const char **reason)
 {
 	const struct vcs_member *m;
@@ -191,7 +191,10 @@ static bool incarnation_is_duplicate(const struct vcs_view_update *update, u32 i
 	return false;
 }
 
-/* Checks that existing members keep their joined generation, and that joining members are new. */
+/*
+ * Checks the members of @update against @old. An existing member must keep its joined_generation. A
+ * new member must have an unused incarnation, and must join in the generation of @update.
+ */
 static int check_member_continuity(const struct vcs_view *old,
 				   const struct vcs_view_update *update,
 				   const char **reason)
@@ -258,8 +261,8 @@ static int check_departed_entry(const struct vcs_view *old,
 }
 
 /*
- * Checks that the departed list matches the difference between the two views. The comparison is
- * skipped for a node's first view, which carries the same list that the existing members received.
+ * Checks that update->departed lists exactly the members of @old that are not in @update. For this
+ * node's first view, @old is NULL and the entries are only checked for validity.
  */
 static int check_departed_list(const struct vcs_view *old,
 			       const struct vcs_view_update *update,
@@ -291,7 +294,7 @@ static int check_departed_list(const struct vcs_view *old,
 	return 0;
 }
 
-/* Checks that the fenced list is sorted and contains no member, since a member can do I/O. */
+/* Checks that update->fenced is sorted and lists no current member, as members can do I/O. */
 static int check_fenced_list(const struct vcs_view_update *update, const char **reason)
 {
 	u32 i, last = 0;

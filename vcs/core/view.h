@@ -5,7 +5,7 @@
 
 #include <linux/vcs_provider.h>
 
-/* Limited to 32 bits, because it forms the upper half of a recovery sequence number. */
+/* A generation must fit in 32 bits, because it is the upper half of a recovery sequence number. */
 #define VCS_GENERATION_MAX	((u64)U32_MAX)
 
 /* Returns a zeroed view with capacity for @nr_members, or NULL if out of memory. */
@@ -22,7 +22,7 @@ int vcs_view_check(const struct vcs_view *old,
 
 const struct vcs_member *vcs_view_find_incarnation(const struct vcs_view *view,
 						   u64 incarnation);
-/* Returns true if this exact incarnation of @nodeid is a member. */
+/* Returns true if @view has a member with both this @nodeid and this @incarnation. */
 bool vcs_view_has(const struct vcs_view *view, u32 nodeid, u64 incarnation);
 
 /* Returns the total votes of all members. */
@@ -43,15 +43,18 @@ bool vcs_view_is_current_locked(struct vcs_cluster *cluster,
 				u64 generation);
 
 /*
- * Preallocates the spare view for @nr_members plus some headroom. Call without cluster.lock.
- * Returns 0, or -ENOMEM, in which case the old spare view is kept.
+ * Preallocates cluster->spare_view, with space for @nr_members plus some headroom. Call without
+ * cluster.lock. Returns 0 or -ENOMEM. On failure, the existing spare view is kept.
  */
 int vcs_view_prealloc_spare(struct vcs_cluster *cluster, u32 nr_members);
-/* Fills *@fresh, or else the spare view, from @update. Returns NULL if neither is usable. */
+/*
+ * Builds a view from @update and returns it. Takes over the allocation in *@fresh or, if *@fresh is
+ * NULL, the spare view. Returns NULL if the spare view is needed but is missing or too small.
+ */
 struct vcs_view *vcs_view_build_locked(struct vcs_cluster *cluster,
 				       const struct vcs_view_update *update,
 				       struct vcs_view **fresh);
-/* Makes @new the current view. Returns the old view, whose reference passes to the caller. */
+/* Makes @new the current view. Returns the previous view, which the caller must put. */
 struct vcs_view *vcs_view_replace_locked(struct vcs_cluster *cluster,
 					 struct vcs_view *new);
 

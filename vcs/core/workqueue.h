@@ -8,9 +8,10 @@
 
 #include <linux/workqueue.h>
 
-/* To avoid deadlock, a work item may wait only for work on a queue declared above its own. */
+/* To avoid deadlock, a work item may wait only for queues that precede its own in this list. */
 extern struct workqueue_struct *vcs_callback_wq;	/* listener callbacks */
-extern struct workqueue_struct *vcs_wq;			/* state machines; never waits for work */
+/* state machines; must not flush other work */
+extern struct workqueue_struct *vcs_wq;
 extern struct workqueue_struct *vcs_notify_wq;		/* user-space notification */
 extern struct workqueue_struct *vcs_join_wq;		/* module loading and join() */
 extern struct workqueue_struct *vcs_leave_wq;		/* teardown and leave() */

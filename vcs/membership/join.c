@@ -6,8 +6,8 @@
  * VCS_CLUSTER_LEFT and is unregistered in a single critical section of that lock. cluster.lock
  * protects everything else; join_work drops it to load a module or call the provider.
  *
- * In the LOADING state, join_work owns nothing but its cluster reference. Teardown does not wait
- * for the work then, because the module being loaded may itself be waiting for a namespace to exit.
+ * Teardown does not wait for join_work in the LOADING state, because the module being loaded may be
+ * waiting for a namespace to exit. This is safe: in that state, join_work holds only a reference.
  */
 #include <linux/capability.h>
 #include <linux/mm.h>
@@ -30,7 +30,7 @@
 #include "msg/msg.h"
 #include "state.h"
 
-/* Returns true if join() should be called: the provider exists and teardown has not begun. */
+/* Enters the JOINING state and returns true, unless @provider is NULL or teardown has begun. */
 static bool join_begin(struct vcs_cluster *cluster, struct vcs_provider *provider)
 {
 	bool proceed;
@@ -87,8 +87,8 @@ static int provider_join(struct vcs_cluster *cluster, const struct vcs_join_args
 }
 
 /*
- * Loads the configured fence methods and logs those that are missing, so that a misspelled name is
- * noticed before the first fence. This is not an error, because the module can be loaded later.
+ * Loads the modules of the configured fence methods. Logs each missing method, so that a misspelled
+ * name is noticed before a fence is needed. The join continues, as a module can be loaded later.
  */
 static void preload_fence_methods(struct vcs_cluster *cluster)
 {
@@ -129,7 +129,7 @@ static void join_work(struct work_struct *work)
 	if (join_begin(cluster, provider)) {
 		provider = NULL;
 		err = provider_join(cluster, &args);
-		/* This cannot race with the provider's leave(), which waits for join_end(). */
+		/* No race with the provider's leave(): it is not called before join_end(). */
 		if (!err)
 			vcs_admin_ops()->provider_joined(cluster);
 		join_end(cluster, err);
@@ -142,7 +142,7 @@ static void join_work(struct work_struct *work)
 	vcs_cluster_put(cluster);
 }
 
-/* Sets up all subsystems. On failure, the final vcs_cluster_put() frees those already set up. */
+/* Sets up all subsystems. After a failure, the final vcs_cluster_put() does the cleanup. */
 static int cluster_setup_subsys(struct vcs_cluster *cluster)
 {
 	int err;
@@ -197,8 +197,8 @@ static int check_eviction_policy(struct vcs_cluster *cluster, bool cap_sys_boot,
 }
 
 /*
- * Returns a digest for recognizing an identical join request. The input includes the cluster key,
- * so the hash is keyed and the result is never exposed.
+ * Returns a hash of @request, which is used to detect a repeated identical join request. The input
+ * includes the cluster key, so a keyed hash is used and the result is never shown to user space.
  */
 static u64 request_digest(const struct vcs_join_request *request)
 {
@@ -261,7 +261,7 @@ static int cluster_configure(struct vcs_cluster *cluster,
 	return cluster_setup_subsys(cluster);
 }
 
-/* Returns the error for a join of @cluster when @other already has its name. */
+/* Returns the errno for a join of @cluster whose name is already in use by the cluster @other. */
 static int name_conflict_errno(const struct vcs_cluster *cluster,
 			       const struct vcs_cluster *other)
 {
@@ -275,7 +275,7 @@ static int name_conflict_errno(const struct vcs_cluster *cluster,
 	}
 }
 
-/* Makes the cluster visible and queues its join. It then pins this module until its teardown. */
+/* Adds @cluster to its namespace and sysfs, and queues join_work. Pins vcs.ko until teardown. */
 static int cluster_register_locked(struct vcs_net *vn, struct vcs_cluster *cluster)
 {
 	struct vcs_cluster *other, *ended;
@@ -325,7 +325,7 @@ int vcs_cluster_join(struct net *net, const struct vcs_join_request *request,
 		return -ENOMEM;
 	err = cluster_configure(cluster, request, bad_opt, bad_opt_len);
 	if (!err) {
-		/* Avoid I/O in reclaim: fencing for other clusters also takes this lock. */
+		/* Avoid I/O in reclaim under vn->lock: fencing in other clusters needs it. */
 		noio = memalloc_noio_save();
 		mutex_lock(&vn->lock);
 		err = cluster_register_locked(vn, cluster);

@@ -9,8 +9,8 @@
 struct vcs_join_request {
 	const char *name;
 	const char *provider;
-	const char *options;		/* may be NULL */
-	const u8 *key;			/* may be NULL */
+	const char *options;		/* comma-separated join options, or NULL */
+	const u8 *key;			/* secret cluster key, or NULL */
 	const struct vcs_nodelist_entry *nodes;
 	u32 nr_nodes;
 	const u8 *blob;			/* serialized nodelist; may be NULL */
@@ -18,7 +18,7 @@ struct vcs_join_request {
 	bool cap_sys_boot;		/* the requester has CAP_SYS_BOOT */
 };
 
-/* Like vcs_join_cluster(), but also copies an invalid option to @bad_opt. */
+/* Like vcs_join_cluster(). If an option is invalid, also copies that option to @bad_opt. */
 int vcs_cluster_join(struct net *net, const struct vcs_join_request *request,
 		     char *bad_opt, size_t bad_opt_len);
 

@@ -10,8 +10,9 @@
  * fail, and the cluster name stays in use until those listeners have unregistered.
  *
  * A clean leave is deferred by up to LEAVE_SYNC_MS while the other members lack state that only
- * this node has: the state transfer for a new member, or the withdrawal of a listener. Meanwhile
- * this node remains a member, but accepts neither new listeners nor joining nodes.
+ * this node has: the state to be sent to a new member, or the announcement that a listener has
+ * withdrawn. Meanwhile this node remains a member, but accepts neither new listeners nor joining
+ * nodes.
  *
  * An ended cluster is kept with its log, so that an administrator can investigate an eviction. It
  * is dropped when a cluster of that name is joined again, when newer ended clusters fill the list,
@@ -20,8 +21,8 @@
  * Locking: cluster.lock protects the flags and the state. vcs_net.lock, taken first, protects the
  * lists, which hold a reference to each cluster. The provider is called with neither lock held.
  * leave_work never runs concurrently with itself, and has its own workqueue because it waits for
- * work on the other queues. provider, provider_joined and leave_how are stable once teardown has
- * begun and join() has returned.
+ * work on the other queues. The fields provider, provider_joined and leave_how are stable once
+ * teardown has begun and join() has returned.
  */
 #define pr_fmt(fmt) KBUILD_MODNAME ": " fmt
 
@@ -155,7 +156,7 @@ void vcs_cluster_teardown_locked(struct vcs_cluster *cluster,
 	cluster->leaving = true;
 	complete(&cluster->leave_ready);
 	cluster->upcalls_closed = true;
-	/* G6: if there is state to recover, make the other members see this node fail. */
+	/* If there is state to recover, leave as a failed node, not cleanly (safety.rst, G6). */
 	cluster->leave_how = stateful || vcs_groups_withdrawal_pending_locked(cluster) ?
 			     VCS_LEAVE_HOW_FAIL : how;
 	WRITE_ONCE(cluster->quorate, false);
@@ -166,14 +167,14 @@ void vcs_cluster_teardown_locked(struct vcs_cluster *cluster,
 		vcs_listeners_end_locked(cluster);
 	else
 		vcs_listeners_cancel_starts_locked(cluster);
-	/* If join() is running, join_end() queues the work. */
+	/* If the provider's join() is still running, join_end() queues leave_work instead. */
 	if (!cluster->joining)
 		vcs_cluster_queue_leave(cluster);
 }
 
 static void leave_cleanly_locked(struct vcs_cluster *cluster, bool force)
 {
-	/* Do not defer while join() is running: leave_work must not be queued before join_end(). */
+	/* Deferring queues leave_work, which is not allowed while the provider's join() runs. */
 	if (!force && !cluster->joining &&
 	    cluster->state == VCS_CLUSTER_MEMBER && has_unsent_state_locked(cluster)) {
 		vcs_log(cluster, VCS_LOG_LEAVE, 0, 0,
@@ -187,8 +188,8 @@ static void leave_cleanly_locked(struct vcs_cluster *cluster, bool force)
 }
 
 /*
- * Kicks leave_work when this node must evict itself, when a deferred leave has no more state to
- * send, or when the last stateful listener of an evicted cluster has unregistered.
+ * Queues or wakes leave_work in three cases: this node must evict itself; a deferred leave has no
+ * more state to send; or the last stateful listener of an evicted cluster has unregistered.
  */
 static void leave_reevaluate_locked(struct vcs_cluster *cluster)
 {
@@ -221,7 +222,7 @@ int vcs_cluster_leave(struct vcs_cluster *cluster, bool force)
 	if (cluster->leaving) {
 		err = stateful ? -EBUSY : -ESHUTDOWN;
 	} else if (cluster->leave_deferred && !force) {
-		/* A deferred leave is already in progress. */
+		/* Nothing to do: a leave was already requested and is deferred. */
 	} else if (stateful && !force) {
 		err = vcs_listeners_recovering_locked(cluster) ? -EAGAIN :
 								 -EBUSY;
@@ -249,9 +250,7 @@ bool vcs_has_stateful_listeners(struct vcs_cluster *cluster)
 }
 EXPORT_SYMBOL_IF_KUNIT(vcs_has_stateful_listeners);
 
-/*
- * Panics or reboots. Prints the reason to the console first, because no log is flushed afterwards.
- */
+/* Panics or reboots this host. Prints @reason to the console, as the logs will not be flushed. */
 static void self_fence(enum vcs_on_eviction policy, const char *cluster,
 		       const char *reason)
 {
@@ -287,7 +286,7 @@ static void evict_with_policy_locked(struct vcs_cluster *cluster, const char *re
 		vcs_self_fence(policy, cluster->name, reason);
 }
 
-/* S7: by default, reboot only if a listener has self_fence set. on_eviction= overrides this. */
+/* Unless on_eviction= is given, reboot only if a listener has self_fence set (safety.rst, S7). */
 void vcs_cluster_evict_locked(struct vcs_cluster *cluster, const char *reason)
 {
 	enum vcs_on_eviction policy = cluster->options.on_eviction;
@@ -299,8 +298,9 @@ void vcs_cluster_evict_locked(struct vcs_cluster *cluster, const char *reason)
 }
 
 /*
- * S7: reboot unless on_eviction= specifies otherwise. A stopped consumer may still write back its
- * caches, and in a restored or cloned VM they belong to a node that was fenced or runs elsewhere.
+ * The default policy here is to reboot, if permitted (safety.rst, S7). Even a stopped consumer may
+ * write back its caches. In a restored or cloned VM those caches are stale, because the original
+ * node has been fenced or is still running elsewhere.
  */
 void vcs_evict_after_vmfork_locked(struct vcs_cluster *cluster)
 {
@@ -309,7 +309,7 @@ void vcs_evict_after_vmfork_locked(struct vcs_cluster *cluster)
 	if (policy == VCS_ON_EVICTION_DEFAULT)
 		policy = cluster->may_reboot ? VCS_ON_EVICTION_REBOOT :
 					       VCS_ON_EVICTION_STOP;
-	/* Self-fence even if already evicted: the remaining listeners may have dirty caches. */
+	/* Self-fence even if teardown has begun: registered listeners may have dirty caches. */
 	if (cluster->leaving && policy != VCS_ON_EVICTION_STOP &&
 	    vcs_listeners_nr_stateful_locked(cluster))
 		vcs_self_fence(policy, cluster->name,
@@ -344,7 +344,10 @@ static void provider_leave(struct vcs_cluster *cluster)
 	vcs_provider_put(provider);
 }
 
-/* Enters the LEFT state. Returns false if stateful listeners remain or it has already ended. */
+/*
+ * Sets the state to VCS_CLUSTER_LEFT and returns true. Returns false if the cluster is already in
+ * that state, or if stateful listeners remain and the namespace is not exiting.
+ */
 static bool cluster_try_enter_left_state(struct vcs_cluster *cluster, bool net_exiting)
 {
 	bool left;
@@ -363,7 +366,8 @@ static bool cluster_try_enter_left_state(struct vcs_cluster *cluster, bool net_e
 }
 
 /*
- * Ends the cluster under vn->lock, so a join that reacts to the LEFT event finds the name unused.
+ * Sets the state to VCS_CLUSTER_LEFT and moves @cluster to the list of ended clusters. Both happen
+ * under vn->lock, so that a join triggered by the state event finds the cluster name free.
  */
 static void cluster_unregister(struct vcs_net *vn, struct vcs_cluster *cluster,
 			       bool net_exiting)
@@ -390,7 +394,10 @@ static void cluster_unregister(struct vcs_net *vn, struct vcs_cluster *cluster,
 		module_put(THIS_MODULE);
 }
 
-/* Begins teardown, which requeues leave_work. Returns false if state must be sent first. */
+/*
+ * Begins teardown and returns true; leave_work is then queued again to complete the teardown.
+ * Returns false if a deferred leave must keep waiting for state to be sent to the other members.
+ */
 static bool teardown_try_begin_locked(struct vcs_cluster *cluster, bool timed_out)
 {
 	bool unsent = !cluster->leaving && has_unsent_state_locked(cluster);
@@ -434,11 +441,11 @@ static void teardown_run(struct vcs_cluster *cluster)
 		atomic_inc(&vn->leaving);
 	}
 	mutex_unlock(&cluster->lock);
-	/* Namespace exit waits for vn->leaving, so @vn stays valid. */
+	/* @vn stays valid, because namespace exit waits until vn->leaving drops to 0. */
 	if (vn) {
 		provider_leave(cluster);
 		cluster_unregister(vn, cluster, false);
-		/* @vn may be freed after the decrement; wake_up_var() uses only the address. */
+		/* @vn may be freed after the decrement; wake_up_var() does not dereference it. */
 		if (atomic_dec_and_test(&vn->leaving))
 			wake_up_var(&vn->leaving);
 	}
@@ -456,7 +463,7 @@ void vcs_cluster_leave_work(struct work_struct *work)
 	mutex_unlock(&cluster->lock);
 	if (!leaving)
 		teardown_begin_when_ready(cluster);
-	else if (!joining) /* otherwise join_end() requeues this work */
+	else if (!joining) /* if join() is running, join_end() queues this work again */
 		teardown_run(cluster);
 	vcs_cluster_put(cluster);
 }
@@ -490,8 +497,8 @@ static struct vcs_cluster *cluster_get_first(struct vcs_net *vn)
 }
 
 /*
- * Waits for running calls of join() and for the teardown of all clusters, but not for a join that
- * is still loading a module.
+ * Completes the teardown of all clusters in an exiting namespace. Waits for running calls of the
+ * provider's join(), but not for a join_work that is still loading a module.
  */
 void vcs_clusters_net_exit(struct vcs_net *vn)
 {
@@ -508,7 +515,7 @@ void vcs_clusters_net_exit(struct vcs_net *vn)
 		cluster_unregister(vn, cluster, true);
 		vcs_cluster_put(cluster);
 	}
-	/* Wait for the work that unregistered the last cluster, which may still be using @vn. */
+	/* A leave_work may still be using @vn after unregistering its cluster, so wait for it. */
 	wait_var_event(&vn->leaving, !atomic_read(&vn->leaving));
 	vcs_ended_list_clear(vn);
 }

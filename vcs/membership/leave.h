@@ -5,36 +5,36 @@
 
 #include "core/cluster.h"
 
-/* Returns the ended cluster named @name, without taking a reference, or NULL. */
+/* Returns the ended cluster named @name, or NULL. Takes no reference. */
 struct vcs_cluster *vcs_ended_list_find_locked(struct vcs_net *vn, const char *name);
 void vcs_ended_list_del_locked(struct vcs_net *vn, struct vcs_cluster *cluster);
-/* Like vcs_cluster_get(), but falls back to the ended cluster with that name. */
+/* Like vcs_cluster_get(), but also finds a cluster that has ended. */
 struct vcs_cluster *vcs_cluster_get_active_or_ended(struct net *net, const char *name);
 void vcs_ended_list_clear(struct vcs_net *vn);
 
-/* Makes vcs_reboot_wait() wait for @cluster to end. Returns false if it was already added. */
+/* Adds @cluster to the clusters that vcs_reboot_wait() waits for. False if already added. */
 bool vcs_reboot_wait_add(struct vcs_cluster *cluster);
-/* Stops waiting for @cluster, because it has ended or cannot be left. */
+/* Undoes vcs_reboot_wait_add(). Called when @cluster has ended, or when its leave was refused. */
 void vcs_reboot_wait_del(struct vcs_cluster *cluster);
 void vcs_reboot_wait(unsigned int timeout_ms);
 
 void vcs_leave_setup(struct vcs_cluster *cluster);
 /*
- * Starts a leave. Returns 0, -EBUSY if there are stateful listeners, -EAGAIN if they are
- * recovering, or -ESHUTDOWN if teardown has already begun. With @force, stateful listeners are
- * evicted and the leave is not deferred for a state transfer.
+ * Starts leaving @cluster. Returns 0, -EBUSY if there are stateful listeners, -EAGAIN if those
+ * listeners are recovering, or -ESHUTDOWN if teardown has already begun. With @force, stateful
+ * listeners are evicted, and the leave does not wait until state has been sent to other members.
  */
 int vcs_cluster_leave(struct vcs_cluster *cluster, bool force);
 
 /*
- * Begins teardown: rejects further upcalls and listeners, and leaves the rest to leave_work. If
+ * Begins teardown: rejects further upcalls and new listeners, and queues leave_work to finish. If
  * there are stateful listeners, they are evicted and the other members see this node fail,
- * regardless of @how. Otherwise the state becomes LEAVING. Further calls do nothing.
+ * regardless of @how. Otherwise the state becomes LEAVING. Does nothing if teardown has begun.
  */
 void vcs_cluster_teardown_locked(struct vcs_cluster *cluster,
 				 enum vcs_leave_how how, int error,
 				 const char *reason);
-/* Reboots or panics. Tests override this pointer. */
+/* The function that reboots or panics this host. It is a pointer so that tests can replace it. */
 #if IS_ENABLED(CONFIG_KUNIT)
 extern void (*vcs_self_fence)(enum vcs_on_eviction policy,
 			      const char *cluster, const char *reason);
@@ -48,7 +48,7 @@ bool vcs_has_stateful_listeners(struct vcs_cluster *cluster);
 void vcs_cluster_queue_leave(struct vcs_cluster *cluster);
 void vcs_cluster_leave_work(struct work_struct *work);
 
-/* The two phases of namespace exit. Call with no lock held. */
+/* Namespace exit: pre_exit begins the teardown of all clusters, exit waits for it. No lock held. */
 void vcs_clusters_net_pre_exit(struct vcs_net *vn);
 void vcs_clusters_net_exit(struct vcs_net *vn);
 

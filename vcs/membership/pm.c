@@ -39,7 +39,10 @@ static void for_all_clusters(cluster_fn fn, void *arg)
 	up_read(&net_rwsem);
 }
 
-/* Starts a leave for the reboot to wait for. -ESHUTDOWN means that one is already in progress. */
+/*
+ * Starts leaving @cluster, and makes the reboot wait for the leave. The reboot also waits after
+ * -ESHUTDOWN, which means that a leave is already in progress.
+ */
 static void leave_for_reboot(struct vcs_cluster *cluster, void *arg)
 {
 	int err;
@@ -52,8 +55,8 @@ static void leave_for_reboot(struct vcs_cluster *cluster, void *arg)
 }
 
 /*
- * Leave the clusters that have no stateful listeners. A stateful listener may do I/O until the host
- * stops, so in that case the other members must see this node fail.
+ * Before a reboot, cleanly leave each cluster that has no stateful listeners. Stay in the other
+ * clusters: a stateful listener may do I/O until the host stops, so this node must be seen to fail.
  */
 static int reboot_notify(struct notifier_block *nb, unsigned long action, void *data)
 {
@@ -79,7 +82,7 @@ static void veto_suspend_if_in_use(struct vcs_cluster *cluster, void *arg)
 			    cluster->name);
 }
 
-/* A suspended node would be fenced, so veto the suspend while there are stateful listeners. */
+/* Vetoes system suspend while there are stateful listeners, because this node would be fenced. */
 static int suspend_notify(struct notifier_block *nb, unsigned long action, void *data)
 {
 	bool stateful = false;
@@ -104,9 +107,9 @@ static void evict_after_vmfork(struct vcs_cluster *cluster, void *arg)
 }
 
 /*
- * Evict this node from all clusters, because the VM is now a copy of the member (S6). The original
- * may still be running, or may have been fenced. Only a storage reservation can block the writes
- * that were queued in the snapshot or issued since the restore.
+ * Called after this VM was restored from a snapshot or cloned. Evicts this node from all clusters,
+ * because the original VM may still be running or may have been fenced (safety.rst, S6). Eviction
+ * cannot stop writes that were already queued or issued; only a storage reservation blocks those.
  */
 static int vmfork_notify(struct notifier_block *nb, unsigned long action, void *data)
 {
@@ -130,7 +133,7 @@ int vcs_pm_init(void)
 	err = register_pm_notifier(&vcs_suspend_notifier);
 	if (err)
 		goto unregister_reboot;
-	/* This notifier is never called without CONFIG_VMGENID. */
+	/* The vmfork notifier is called only in kernels with CONFIG_VMGENID. */
 	err = register_random_vmfork_notifier(&vcs_vmfork_notifier);
 	if (err)
 		goto unregister_pm;

@@ -5,8 +5,8 @@
  *
  * Locking: every upcall takes cluster.lock, so the upcalls of a cluster are serialized, and none is
  * accepted once teardown has begun (upcalls_closed). A view is committed in a single critical
- * section: lockless readers see it first, then the subsystems, then user space. Nothing can fail
- * after the commit.
+ * section. It becomes visible first to lockless readers, then to the subsystems, and last to user
+ * space. Nothing can fail after the commit.
  */
 #include <linux/delay.h>
 #include <linux/sched/mm.h>
@@ -22,7 +22,7 @@
 #include "msg/msg.h"
 #include "state.h"
 
-/* Remaps the suspect bitmap from the member indices of @old to those of @new. */
+/* Converts cluster->suspects, which is indexed by member position, from view @old to view @new. */
 static void remap_suspects_locked(struct vcs_cluster *cluster,
 				  const struct vcs_view *old,
 				  const struct vcs_view *new)
@@ -178,7 +178,7 @@ static int view_validate_locked(struct vcs_cluster *cluster,
 	return err;
 }
 
-/* Validates and installs a view. -ENOMEM may be retried; any other error is final. */
+/* Validates and installs a view. The caller may retry after -ENOMEM, but not after other errors. */
 static int view_publish_locked(struct vcs_cluster *cluster,
 			       const struct vcs_view_update *update,
 			       struct vcs_view **fresh, const char **reason)
@@ -215,7 +215,7 @@ int vcs_try_publish_view(struct vcs_cluster *cluster,
 	if (err == -ENOMEM)
 		*reason = "out of memory; publish the same view again";
 	vcs_view_put(fresh);
-	/* Replenish the spare view. If this fails, the next view change may wait for memory. */
+	/* Replace the spare view if it was used. On failure, the next view may wait for memory. */
 	vcs_view_prealloc_spare(cluster, nr);
 	memalloc_noio_restore(noio);
 	return err;

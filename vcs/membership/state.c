@@ -58,7 +58,7 @@ const char *vcs_quorum_reason_locked(const struct vcs_cluster *cluster)
 	}
 }
 
-/* Updates the effective quorum state: as the provider reported it, but false while suspended. */
+/* Sets cluster->quorate to the value that the provider reported, or to false while suspended. */
 static void update_quorate_locked(struct vcs_cluster *cluster)
 {
 	bool quorate = cluster->provider_quorate &&

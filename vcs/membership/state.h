@@ -10,9 +10,9 @@ void vcs_cluster_set_state_locked(struct vcs_cluster *cluster,
 				  enum vcs_cluster_state state, int error,
 				  const char *reason);
 
-/* Returns the ms left for a disconnected provider to reconnect, or 0 if expired or unknown. */
+/* Returns the time in ms left for the provider to reconnect, or 0 if expired or unknown. */
 u64 vcs_grace_remaining_ms_locked(const struct vcs_cluster *cluster);
-/* Returns the reason for the current quorum state. The string is valid under cluster.lock. */
+/* Returns why the cluster is or is not quorate. The string is valid while cluster.lock is held. */
 const char *vcs_quorum_reason_locked(const struct vcs_cluster *cluster);
 
 #endif /* _VCS_STATE_H */
