@@ -57,8 +57,8 @@ cman_set cman_joiners_blocked(const struct cman_sm *sm)
 }
 
 /*
- * P6: the core's permission is valid for one Paxos slot only. An agreed message that is decided
- * after the query may start a fence of the joiner, and only the core can interpret that message.
+ * The core's permission to admit a joiner expires with the next Paxos decision (safety.rst, P6).
+ * That decision may be an agreed message that starts a fence of the joiner.
  */
 bool cman_joiner_is_admitted(const struct cman_sm *sm, u32 index)
 {
@@ -69,7 +69,7 @@ bool cman_joiner_is_admitted(const struct cman_sm *sm, u32 index)
 	       joiner->query_slot == sm->paxos.slot;
 }
 
-/* Return true if another running node has the joiner's machine ID, as cloned images do. */
+/* Return true if a running member has the joiner's machine ID, as with cloned disk images. */
 static bool machine_id_is_shared(const struct cman_sm *sm, u32 index)
 {
 	const struct vcs_join_info *join_info = &sm->admit.joiners[index].join_info;
@@ -89,8 +89,9 @@ static bool machine_id_is_shared(const struct cman_sm *sm, u32 index)
 }
 
 /*
- * S5: return true if @join_info lists @incarnation as a predecessor. A clone made from a memory
- * snapshot has the original's load_id, but lacks the incarnations that started after the snapshot.
+ * Return true if @join_info lists @incarnation as a previous incarnation. This exposes a clone made
+ * from a memory snapshot: the clone has the same load_id as the original, but does not know the
+ * incarnations that started after the snapshot (safety.rst, S5).
  */
 static bool remembers_incarnation(const struct vcs_join_info *join_info, u64 incarnation)
 {
@@ -103,8 +104,9 @@ static bool remembers_incarnation(const struct vcs_join_info *join_info, u64 inc
 }
 
 /*
- * Return true if @incarnation can no longer do I/O: the joiner runs the same kernel instance with
- * nothing mounted, or (with reboot_fences) is the same host after a reboot.
+ * Return true if @incarnation, a previous incarnation of joiner @index, can no longer do I/O. This
+ * is the case if the joiner runs on the same kernel instance and has nothing mounted. With
+ * reboot_fences, it is also the case if the joiner is the same host and has rebooted.
  */
 static bool prev_incarnation_is_inactive(const struct cman_sm *sm, u32 index, u64 incarnation,
 					 u64 load_id, const u8 *machine_id)
@@ -133,8 +135,8 @@ const struct cman_former_member *cman_find_former_member(const struct cman_sm *s
 }
 
 /*
- * A node that was never a member has no recorded incarnation to compare with. For such a node,
- * return true if its host has no stateful listener left from any incarnation.
+ * A node that was never a member has no recorded incarnation to check. In that case, return true if
+ * the joiner reports that no stateful listener remains on its host.
  */
 bool cman_joiner_asserts_no_io(const struct cman_sm *sm, u32 index)
 {
@@ -167,8 +169,9 @@ bool cman_joiner_prev_fenced(const struct cman_sm *sm, u32 index)
 static void admit_query_core(struct cman_sm *sm, u32 index);
 
 /*
- * Return true if this node may send challenges. Normally only the leader may, so that a joiner
- * responds to a single node. A coordinator that needs the joiners' votes to become leader also may.
+ * Return true if this node may send challenges to joiners. Normally only the Paxos leader may, so
+ * that a joiner responds to a single node. The exception is a coordinator that cannot become leader
+ * without the joiners' votes.
  */
 static bool may_challenge_joiners(const struct cman_sm *sm)
 {
@@ -236,7 +239,7 @@ static void admit_send_refused(struct cman_sm *sm, const struct cman_from *from,
 	cman_send(sm, cman_bit(from->index), &msg);
 }
 
-/* P5: return true if the sender's incarnation has left the view, and so may never rejoin. */
+/* Return true if the sender's incarnation has left the view. It cannot rejoin (safety.rst, P5). */
 static bool was_member(const struct cman_sm *sm, const struct cman_from *from)
 {
 	const struct cman_former_member *former =
@@ -245,7 +248,7 @@ static bool was_member(const struct cman_sm *sm, const struct cman_from *from)
 	return former && former->incarnation == from->incarnation;
 }
 
-/* Return the sender's joiner state, or NULL while another incarnation of that node is joining. */
+/* Find or create the sender's joiner state. Return NULL if a different incarnation is joining. */
 static struct cman_joiner *find_joiner(struct cman_sm *sm, const struct cman_from *from)
 {
 	struct cman_joiner *joiner = &sm->admit.joiners[from->index];
@@ -283,9 +286,9 @@ static bool nodeid_in_use(const struct cman_sm *sm, u32 index)
 }
 
 /*
- * Delay the next challenge of @joiner exponentially, so that a competing coordinator can finish.
- * Two coordinators that can reach the joiner but not each other would otherwise keep invalidating
- * each other's challenges, and neither could rely on the joiner for the duration of a fence.
+ * Delay the next challenge to @joiner with exponential backoff, so that a competing coordinator can
+ * finish admitting the joiner. Without the delay, two coordinators that cannot reach each other
+ * would keep invalidating each other's challenges, and neither would make progress.
  */
 static void admit_back_off(struct cman_sm *sm, struct cman_joiner *joiner)
 {
@@ -297,8 +300,9 @@ static void admit_back_off(struct cman_sm *sm, struct cman_joiner *joiner)
 }
 
 /*
- * Invalidate the joiner's responses if its latest one went to another coordinator, which may then
- * admit the joiner. Each JOIN carries the number of responses and the latest challenge nonce.
+ * Check whether the joiner has responded to another coordinator, using the response count and the
+ * nonce in the JOIN @msg. If so, discard the joiner's responses to this node, because the other
+ * coordinator may now admit the joiner.
  */
 static void admit_track_responses(struct cman_sm *sm, const struct cman_from *from,
 				  const struct cman_msg *msg)
@@ -328,7 +332,7 @@ static void admit_accept_response(struct cman_sm *sm, u32 index,
 
 	if (!joiner->answered) {
 		cman_log(sm, CMAN_LOG_JOIN_READY, index, 0, 0);
-		/* Flag the node as not continuously present, since this is a new incarnation. */
+		/* This incarnation is new, so have the caller remove the node from recover.base. */
 		sm->admit.unbound = cman_bit(index);
 	}
 	joiner->bound = true;
@@ -349,7 +353,7 @@ static enum cman_drop admit_process_join(struct cman_sm *sm, const struct cman_f
 	admit_track_responses(sm, from, msg);
 	if (peer->other.incarnation != from->incarnation)
 		return CMAN_DROP_STATE;
-	/* T2: wait until the joiner and the cluster have the same nodelist. */
+	/* Defer the join until the joiner has the cluster's nodelist (safety.rst, T2). */
 	if (peer->other.mismatch == CMAN_OPT_NODELIST && cman_has_same_origin(sm, &peer->other)) {
 		if (sm->now - joiner->since_ms >= 2 * cman_detection_ms(sm) &&
 		    !joiner->nodelist_logged)
@@ -388,7 +392,7 @@ enum cman_drop cman_admit_recv_join(struct cman_sm *sm,
 		admit_track_responses(sm, from, msg);
 	}
 	if (!may_challenge_joiners(sm)) {
-		/* Discard the joiner's response; it must respond to the current leader instead. */
+		/* Discard the joiner's response, because this node may not admit joiners now. */
 		joiner->fresh = false;
 		return CMAN_DROP_STATE;
 	}
@@ -404,11 +408,12 @@ enum cman_drop cman_admit_recv_join(struct cman_sm *sm,
 }
 
 /*
- * Return the members that lack a working link to or from the joiner. Admitting the joiner would get
- * one end of the link fenced, and this would repeat after every reboot.
+ * Return the members that lack a working link to or from joiner @index. If the joiner were
+ * admitted, a node at one end of the broken link would be fenced, again after every reboot.
  *
- * The check is skipped without quorum, when the joiner's vote matters more than a link, and while a
- * previous incarnation is in the view, because the members' reports then refer to that incarnation.
+ * Return the empty set if there is no quorum, because the joiner's vote then matters more. Also
+ * return the empty set while a previous incarnation of the joiner is in the view, because the
+ * members' reachability reports refer to that incarnation.
  */
 static cman_set members_without_link(const struct cman_sm *sm, u32 index)
 {
@@ -423,7 +428,7 @@ static cman_set members_without_link(const struct cman_sm *sm, u32 index)
 	cman_for_each(i, staying & ~cman_self(sm)) {
 		const struct cman_track *track = &sm->detect.peers[i].member;
 
-		/* Use only a recent HELLO, since an old one may predate the joiner. */
+		/* Ignore an old HELLO, which may have been sent before the joiner started. */
 		if (track->unreachable & bit &&
 		    sm->now - track->last_rx_ms < 3 * sm->config.heartbeat_ms)
 			no_link |= cman_bit(i);
@@ -431,7 +436,7 @@ static cman_set members_without_link(const struct cman_sm *sm, u32 index)
 	return no_link;
 }
 
-/* Return true if the joiner lacks a link to a member. Log this after a detection time. */
+/* Return true if the joiner has no link to some member. Log the problem if it persists. */
 static bool admit_check_partitioned(struct cman_sm *sm, u32 index)
 {
 	struct cman_joiner *joiner = &sm->admit.joiners[index];
@@ -448,9 +453,10 @@ static bool admit_check_partitioned(struct cman_sm *sm, u32 index)
 }
 
 /*
- * Return true if the joiner's admission may proceed. A previous incarnation that is still in the
- * view must be removed first, unless it has ended or counts as fenced. If the joiner asserts that
- * its previous incarnations do no I/O, wait until their heartbeats time out, which avoids a fence.
+ * Return true if the core may be queried about admitting joiner @index. That is always allowed if
+ * the joiner's previous incarnations count as fenced. Otherwise, wait while a previous incarnation
+ * is in the view and has not ended. Also wait if the joiner asserts that its previous incarnations
+ * do no I/O: they will count as fenced when their heartbeats time out.
  */
 static bool admit_may_proceed(struct cman_sm *sm, u32 index)
 {
@@ -469,7 +475,7 @@ static bool admit_may_proceed(struct cman_sm *sm, u32 index)
 	return false;
 }
 
-/* Query the core for permission to admit the joiner. The core refuses while a fence is pending. */
+/* Request the core's permission to admit the joiner. The core refuses while a fence is pending. */
 static void admit_query_core(struct cman_sm *sm, u32 index)
 {
 	struct cman_joiner *joiner = &sm->admit.joiners[index];

@@ -1,18 +1,20 @@
 /* SPDX-License-Identifier: GPL-2.0-only */
-/* Admission of joining nodes, and queries about the joiners that the coordinator knows. */
+/* Admission of joining nodes (joiners) by the coordinator, and queries about their state. */
 #ifndef _CMAN_PROTO_ADMIT_H
 #define _CMAN_PROTO_ADMIT_H
 
 #include "state.h"
 
 /*
- * Return the active joiners that have responded to any challenge from this node (verified), to its
- * latest challenge (present), or to this node and to no other node since (bound).
+ * These functions return subsets of the joiners that are still sending JOINs:
+ *  - verified: the joiner has responded to at least one challenge from this node;
+ *  - present: the joiner has responded to the latest challenge from this node;
+ *  - bound: the joiner's latest response went to this node, not to another coordinator.
  */
 cman_set cman_joiners_verified(const struct cman_sm *sm);
 cman_set cman_joiners_present(const struct cman_sm *sm);
 cman_set cman_joiners_bound(const struct cman_sm *sm);
-/* Return the joiners that wait for a fence. Without quorum, recover.c must request that fence. */
+/* Return the joiners that the core refuses to admit until a fence has completed. */
 cman_set cman_joiners_blocked(const struct cman_sm *sm);
 
 /* Return the last incarnation of a node that has left the view, or NULL. */
@@ -21,12 +23,12 @@ const struct cman_former_member *cman_find_former_member(const struct cman_sm *s
 bool cman_joiner_is_admitted(const struct cman_sm *sm, u32 index);
 /* True if the joiner asserts that its previous incarnations can no longer do I/O. */
 bool cman_joiner_asserts_no_io(const struct cman_sm *sm, u32 index);
-/* S5: true if the joiner's previous incarnations count as fenced. */
+/* True if the joiner's previous incarnations count as fenced (safety.rst, S5). */
 bool cman_joiner_prev_fenced(const struct cman_sm *sm, u32 index);
 
 /*
- * Handle a JOIN. On return, admit.unbound contains the sender if another coordinator may have
- * admitted it since its previous JOIN.
+ * Handle a JOIN. On return, sm->admit.unbound contains the sender if another coordinator may have
+ * admitted the sender since its previous JOIN.
  */
 enum cman_drop cman_admit_recv_join(struct cman_sm *sm,
 				    const struct cman_from *from,

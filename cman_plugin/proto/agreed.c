@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: GPL-2.0-only
 /*
- * Agreed (totally ordered) messages. Each node numbers its own messages and resends the undelivered
- * ones to the coordinator on every tick. The coordinator proposes the next messages of each sender
- * as a batch. Every view includes each member's last delivered sequence number, so all members
- * discard the same duplicates.
+ * Agreed (totally ordered) messages. Each node numbers its own messages. On every tick, the node
+ * resends its undelivered messages to the coordinator, which proposes them in batches. Every view
+ * records the last delivered sequence number of each member, so all members discard the same
+ * duplicates.
  */
 #include "agreed.h"
 #include "emit.h"
@@ -16,7 +16,7 @@ static struct cman_submit *agreed_pending_at(struct cman_sm *sm, u32 n)
 	return &own->submits[(own->first_submit + n) % CMAN_SUBMIT_MAX];
 }
 
-/* Encode as many pending local messages as fit into a batch. Return the length, or 0 if none. */
+/* Encode pending local messages into a batch in @buf. Return its length, or 0 if it is empty. */
 static u32 agreed_build_local_batch(struct cman_sm *sm, u8 *buf)
 {
 	size_t len = cman_batch_start(buf);
@@ -37,7 +37,7 @@ static u32 agreed_build_local_batch(struct cman_sm *sm, u8 *buf)
 	return n ? (u32)len : 0;
 }
 
-/* Send pending messages to the coordinator. The coordinator queues its own directly. */
+/* Send the pending local messages to the coordinator, or queue them if that is this node. */
 static void agreed_send_pending(struct cman_sm *sm)
 {
 	u32 coordinator = cman_coordinator(sm);
@@ -86,9 +86,9 @@ void cman_agreed_tick(struct cman_sm *sm)
 }
 
 /*
- * After a view change, resend the undelivered local messages. With discard_on_view_change, drop
- * them instead and reuse their sequence numbers, which is safe because nothing more can be decided
- * in the old view.
+ * After a view change, resend the undelivered local messages. With discard_on_view_change, drop the
+ * messages instead and reuse their sequence numbers. The reuse is safe because nothing more can be
+ * decided in the old view.
  */
 void cman_agreed_view_changed(struct cman_sm *sm)
 {
@@ -104,7 +104,7 @@ void cman_agreed_view_changed(struct cman_sm *sm)
 	agreed_send_pending(sm);
 }
 
-/* Move the next in-sequence messages of one sender from its queue into the batch. */
+/* Move the queued messages of sender @index into the batch in @buf, in sequence order. */
 static void agreed_append_from_sender(struct cman_sm *sm, u32 index, u8 *buf, size_t *len,
 				      size_t max)
 {
@@ -129,12 +129,12 @@ u32 cman_agreed_next_batch(struct cman_sm *sm, u8 *buf, size_t max)
 	cman_set first = ~cman_set_below((u32)sm->paxos.slot % sm->config.nodes.nr);
 	u32 i;
 
-	/* Build no batch unless a message of the maximum size would fit. */
+	/* Wait until @max is large enough for a message of the maximum size. */
 	if (max < CMAN_BATCH_MAX)
 		return 0;
 	max = min_t(size_t, max, sm->config.large_batches ? CMAN_LARGE_BATCH_MAX :
 							    CMAN_BATCH_MAX);
-	/* For fairness, start with a different sender in each slot. */
+	/* For fairness, start with a different sender in each Paxos slot. */
 	cman_for_each(i, sm->members & first)
 		agreed_append_from_sender(sm, i, buf, &len, max);
 	cman_for_each(i, sm->members & ~first)
@@ -154,7 +154,7 @@ static void agreed_deliver_msg(struct cman_sm *sm, const struct cman_agreed_msg 
 	action->agreed.len = amsg->len;
 }
 
-/* Release the local messages up to @seq, which have been delivered. */
+/* Remove the delivered local messages, up to sequence number @seq, from the pending queue. */
 static void agreed_complete_local(struct cman_sm *sm, u64 seq)
 {
 	struct cman_agreed *own = &sm->agreed;
@@ -163,7 +163,7 @@ static void agreed_complete_local(struct cman_sm *sm, u64 seq)
 		own->first_submit = (own->first_submit + 1) % CMAN_SUBMIT_MAX;
 		own->nr_submits--;
 	}
-	/* Skip past @seq, which may have been assigned before the daemon restarted. */
+	/* Do not reuse @seq. After a daemon restart, next_seq may be lower than @seq. */
 	own->next_seq = max_t(u64, own->next_seq, seq + 1);
 }
 

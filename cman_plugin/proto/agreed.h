@@ -10,7 +10,7 @@ int cman_agreed_submit(struct cman_sm *sm, const u8 *data, size_t len);
 void cman_agreed_tick(struct cman_sm *sm);
 /* Handle a SUBMIT on the coordinator. */
 enum cman_drop cman_agreed_recv_submit(struct cman_sm *sm, u32 index, const struct cman_msg *msg);
-/* Build the next batch in @buf. Return its length, or 0 if no message is queued or fits. */
+/* Build the next batch in @buf. Return its length, or 0 if no message can be proposed now. */
 u32 cman_agreed_next_batch(struct cman_sm *sm, u8 *buf, size_t max);
 /* Deliver a decided batch. The emitted actions point into @value. */
 void cman_agreed_deliver_batch(struct cman_sm *sm, const u8 *value, u32 len);

@@ -2,12 +2,13 @@
 /*
  * Bootstrap: non-members run Paxos to agree on the first view of a new cluster.
  *
- * The nodes that promise a ballot are its founders. The view is decided once founders with a
- * majority of the configured votes have accepted it. A view that was accepted under an earlier
- * ballot is proposed again if enough of its founders are still present.
+ * The members of the first view, called founders, are the nodes that promised the proposer's
+ * ballot. The view is decided once founders with a majority of the configured votes have accepted
+ * it. A view that was accepted under an earlier ballot is proposed again if enough of its founders
+ * are still present.
  *
  * A node that reboots forgets what it accepted, so two clusters may be formed in succession. The
- * first view therefore lists all other configured nodes as needing a fence. See
+ * first view therefore lists every configured node that is not a founder as needing a fence. See
  * Documentation/protocol.rst.
  */
 #include "bootstrap.h"
@@ -47,8 +48,8 @@ static bool bootstrap_accept(struct cman_sm *sm, const struct cman_form_ballot *
 }
 
 /*
- * Return true if node @index is looking for a cluster. Ignore a peer that cannot receive our
- * heartbeats: if it had the lowest index, all nodes would wait for it to propose.
+ * Return true if node @index is looking for a cluster and can receive our heartbeats. A peer that
+ * cannot receive must not count, because all nodes might wait for that peer to propose a view.
  */
 static bool node_is_discovering(const struct cman_sm *sm, u32 index)
 {
@@ -62,8 +63,8 @@ static bool node_is_discovering(const struct cman_sm *sm, u32 index)
 }
 
 /*
- * Return the discovering nodes that could be founders. S5: a node is excluded while any peer still
- * receives heartbeats from another of its incarnations.
+ * Return the nodes that are looking for a cluster and could be members of its first view. A node is
+ * excluded while any peer receives heartbeats from a second incarnation of it (safety.rst, S5).
  */
 static cman_set candidate_founders(const struct cman_sm *sm)
 {
@@ -77,7 +78,7 @@ static cman_set candidate_founders(const struct cman_sm *sm)
 	return found;
 }
 
-/* Return those of @nodes that are unreachable from another node in @nodes. */
+/* Return the nodes in @nodes that at least one peer in @nodes cannot reach. */
 static cman_set partitioned_nodes(const struct cman_sm *sm, cman_set nodes)
 {
 	cman_set found = 0;
@@ -101,8 +102,8 @@ static cman_set missing_nodes(const struct cman_sm *sm, cman_set set)
 }
 
 /*
- * True if every node is in @set or powered off, and the nodes in @set are fully connected. A link
- * may come up late; forming without it would get a node evicted and fenced immediately.
+ * Return true if every node is in @set or powered off, and all nodes in @set can reach each other.
+ * Forming a cluster while a link is still down would get a node evicted and fenced.
  */
 static bool all_nodes_present(const struct cman_sm *sm, cman_set set)
 {
@@ -110,7 +111,7 @@ static bool all_nodes_present(const struct cman_sm *sm, cman_set set)
 	       cman_has_needed_votes(sm, set);
 }
 
-/* True if a peer has a different joint nodelist with the same version. */
+/* True if our nodelist is joint, and a peer has a different nodelist with the same version. */
 static bool has_joint_nodelist_tie(const struct cman_sm *sm)
 {
 	u32 i;
@@ -146,7 +147,7 @@ static u64 join_wait_deadline(const struct cman_sm *sm)
 	return sm->bootstrap.majority_ms + sm->config.join_wait_ms;
 }
 
-/* True if a majority forms the cluster after join_wait in spite of @reason. */
+/* Return true if a wait for @reason ends when join_wait expires. */
 static bool wait_is_bounded(const struct cman_sm *sm, enum cman_form_wait reason)
 {
 	return reason == CMAN_FORM_LATE || reason == CMAN_FORM_SINGLE_NODE ||
@@ -155,9 +156,9 @@ static bool wait_is_bounded(const struct cman_sm *sm, enum cman_form_wait reason
 }
 
 /*
- * Return true if the nodes in @set may form a cluster now. Absent nodes get fenced, so a majority
- * waits join_wait for nodes that boot late. P9: the first view must list every node that may write,
- * so an unknown node prevents formation.
+ * Return true if the nodes in @set may form a cluster now. Absent nodes will be fenced, so a
+ * majority first waits up to join_wait for nodes that boot late. An unknown node prevents
+ * formation, because the first view could not list that node for fencing (safety.rst, P9).
  */
 static bool bootstrap_may_form(const struct cman_sm *sm, cman_set set)
 {
@@ -183,8 +184,8 @@ static void bootstrap_send_ballot(struct cman_sm *sm, cman_set dst, u8 type)
 }
 
 /*
- * Check that the sender can be a founder: the options in its HELLO must match ours, and no other
- * incarnation of the node may be alive.
+ * Check that the sender can be a member of the first view. The options in its HELLO must match
+ * ours, and no other incarnation of the sender may be alive.
  */
 static enum cman_drop bootstrap_check_sender(const struct cman_sm *sm, const struct cman_from *from)
 {
@@ -241,14 +242,17 @@ static void add_founder(struct cman_sm *sm, u32 index)
 	memcpy(entry->machine_id, join_info->machine_id, VCS_MACHINE_ID_LEN);
 }
 
-/* Build the first view. P8: nodes that promised are the founders; all others must be fenced. */
+/*
+ * Build the first view. Its members are the nodes that promised our ballot. Every other configured
+ * node is listed as departed, to be fenced (safety.rst, P8).
+ */
 static void bootstrap_build_view(struct cman_sm *sm)
 {
 	struct vcs_departed *departed;
 	u32 i;
 
 	sm->next.uuid = sm->new_uuid;
-	/* Randomize the UUID, so that every proposal has a different one. */
+	/* Randomize the UUID, so that no two proposals have the same UUID. */
 	for (i = 0; i < 8; i++)
 		sm->next.uuid.id[i] ^= (u8)(sm->random >> (8 * i));
 	sm->next.generation = 1;
@@ -272,7 +276,7 @@ static void bootstrap_build_view(struct cman_sm *sm)
 							    CMAN_VALUE_MAX);
 }
 
-/* True if the local incarnation is a member of sm->next. */
+/* True if this incarnation is a member of the proposed first view in sm->next. */
 static bool is_founder(const struct cman_sm *sm)
 {
 	u32 i;
@@ -283,7 +287,7 @@ static bool is_founder(const struct cman_sm *sm)
 	return false;
 }
 
-/* Return the members of sm->next that have promised, matched by incarnation. */
+/* Return the members of the view in sm->next whose listed incarnation has promised our ballot. */
 static cman_set promised_founders(const struct cman_sm *sm)
 {
 	cman_set present = 0;
@@ -407,7 +411,7 @@ static struct cman_wait_status bootstrap_wait_status(const struct cman_sm *sm, c
 	return wait;
 }
 
-/* Report why no cluster has formed yet, when the reason changes and periodically. */
+/* Report why no cluster has formed yet. Repeat the report periodically and on every change. */
 static void bootstrap_report_wait(struct cman_sm *sm, cman_set found)
 {
 	struct cman_wait_status wait = bootstrap_wait_status(sm, found),
@@ -438,8 +442,9 @@ static void update_since(u64 *since_ms, bool cond, u64 now)
 }
 
 /*
- * Return how long to look for an existing cluster. If all nodes are present there can be none, and
- * one detection time is enough to find duplicate node IDs (S5).
+ * Return how long to look for an existing cluster before forming a new cluster. If all configured
+ * nodes are in @found, no cluster can exist. The wait then only has to detect duplicate node IDs
+ * (safety.rst, S5), which takes one failure detection time.
  */
 static u64 discovery_time_ms(const struct cman_sm *sm, cman_set found)
 {
@@ -448,8 +453,9 @@ static u64 discovery_time_ms(const struct cman_sm *sm, cman_set found)
 }
 
 /*
- * Return true if it is this node's turn to propose. The lowest index in @found goes first. Each
- * following node waits one more detection time, in case earlier nodes are late or cannot receive.
+ * Return true if this node may propose a first view now. The node with the lowest index in @found
+ * proposes immediately. Every other node waits one failure detection time per node with a lower
+ * index, and then takes over in case those nodes have failed to propose.
  */
 static bool bootstrap_may_propose(const struct cman_sm *sm, cman_set found)
 {
@@ -628,7 +634,7 @@ static enum cman_drop bootstrap_recv_reply(struct cman_sm *sm,
 
 	if (msg->type == CMAN_MSG_FORM_NACK) {
 		form->ballot_nr = max_t(u32, form->ballot_nr, msg->ballot >> 32);
-		/* Ignore a delayed NACK for an earlier ballot. */
+		/* Back off, unless the NACK is stale and has no higher ballot than ours. */
 		if (form->phase != CMAN_IDLE && form_ballot_cmp(ballot, &own) > 0)
 			bootstrap_back_off(sm);
 		return CMAN_DROP_NONE;

@@ -7,18 +7,18 @@
 
 void cman_bootstrap_tick(struct cman_sm *sm);
 void cman_bootstrap_after_pause(struct cman_sm *sm, u32 late_ms);
-/* Return true if the first view has been decided and @decision was sent to all nodes. */
+/* Advance the bootstrap. Return true if the first view was decided; @decision is its DECIDE. */
 bool cman_bootstrap_advance(struct cman_sm *sm, struct cman_msg *decision);
 enum cman_drop cman_bootstrap_recv(struct cman_sm *sm,
 				   const struct cman_from *from,
 				   const struct cman_msg *msg);
 /* Abandon the current ballot, for example because an existing cluster was found. */
 void cman_bootstrap_abort(struct cman_sm *sm);
-/* Record a manual confirmation that a node is off. For errors, see struct cman_actions. */
+/* Record that the administrator confirmed @nodeid as powered off. Errors: see cman_actions. */
 int cman_bootstrap_confirm_off(struct cman_sm *sm, u32 nodeid);
-/* Restart the bootstrap after a nodelist change. @off is the set of nodes confirmed as off. */
+/* Restart the bootstrap after a nodelist change. @off: the nodes confirmed as powered off. */
 void cman_bootstrap_reset(struct cman_sm *sm, cman_set off);
-/* Cancel any confirmation that node @index is powered off, because it has sent a heartbeat. */
+/* Handle a heartbeat from node @index: cancel any confirmation that the node is powered off. */
 void cman_bootstrap_node_alive(struct cman_sm *sm, u32 index);
 
 #endif /* _CMAN_PROTO_BOOTSTRAP_H */

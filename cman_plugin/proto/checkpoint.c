@@ -36,7 +36,7 @@ static bool form_ballot_equal(const struct cman_form_ballot *a, const struct cma
 
 bool cman_checkpoint_needed(const struct cman_sm *sm, const struct cman_checkpoint_mark *mark)
 {
-	/* An incarnation that has ended is never restored. */
+	/* No checkpoint is needed after a leave or eviction, as it would never be restored. */
 	if (sm->role == CMAN_ROLE_ENDED || sm->leave.lingering)
 		return false;
 	return mark->role != sm->role || mark->slot != sm->paxos.slot ||
@@ -95,8 +95,8 @@ static void put_non_member_state(struct cman_writer *w, const struct cman_sm *sm
 }
 
 /*
- * Return the slot after which batches are saved: the slot of the current view, or the oldest slot
- * at which a lagging member can be, whichever is later.
+ * Return the Paxos slot after which the checkpoint includes the decided batches. This is the slot
+ * of the current view or, if later, the oldest slot from which a member can still catch up.
  */
 static u64 checkpoint_base_slot(const struct cman_sm *sm)
 {
@@ -137,7 +137,7 @@ static void rewind_batch(struct cman_state *state, const struct cman_decision *b
 	}
 }
 
-/* Reconstruct in sm->next the state as of slot @base. */
+/* Reconstruct in sm->next the replicated state as it was at Paxos slot @base. */
 static void rewind_view(struct cman_sm *sm, u64 base)
 {
 	u64 slot;
@@ -208,7 +208,7 @@ static const u8 *get_value(struct cman_reader *r, u32 *len)
 	return cman_get_ptr(r, *len);
 }
 
-/* Read a value that was accepted under @ballot. Return false if it is invalid. */
+/* Read the value that was accepted under @ballot. Return false if the value is invalid. */
 static bool get_accepted_value(struct cman_sm *sm, struct cman_reader *r, u64 generation,
 			       u64 ballot, u8 *value, u32 *len)
 {
@@ -243,7 +243,7 @@ static enum cman_drop get_non_member_state(struct cman_sm *sm, struct cman_reade
 	return CMAN_DROP_NONE;
 }
 
-/* Rebuild the decision of the current view, unless a batch has been decided since. */
+/* If the current view is the latest decision, put that decision back into the Paxos ring. */
 static void restore_view_decision(struct cman_sm *sm)
 {
 	size_t len = cman_state_encode(&sm->state, sm->buf, CMAN_VALUE_MAX);
@@ -291,7 +291,7 @@ static enum cman_drop get_decisions(struct cman_sm *sm, struct cman_reader *r)
 	return drop;
 }
 
-/* Install the nodelist in sm->next if it is newer. Return false if it lacks this node. */
+/* Install sm->next.nodes if it is newer. Return false if this node is not in the nodelist. */
 static bool restore_nodelist(struct cman_sm *sm)
 {
 	if (sm->next.nodes.version > sm->config.nodes.version)
@@ -334,7 +334,7 @@ static enum cman_drop get_member_state(struct cman_sm *sm, struct cman_reader *r
 	    acceptor->ballot > acceptor->promised)
 		return CMAN_DROP_RANGE;
 	sm->consensus.ended = cman_set_from_u64(cman_get_u64(r)) & sm->members & ~cman_self(sm);
-	/* Continue after the promised ballot. Its value was not saved, so it must not be reused. */
+	/* Never reuse the promised ballot: the value proposed under it was not saved. */
 	sm->paxos.leader.ballot_nr = acceptor->promised >> 32;
 	sm->agreed.next_seq = cman_member_entry(sm, sm->self)->msg_seq + 1;
 	sm->quorate.last_ms = sm->now;

@@ -1,13 +1,13 @@
 /* SPDX-License-Identifier: GPL-2.0-only */
 /*
  * Checkpoints of the protocol state, for a user-space daemon that may restart while its node
- * remains a member. The kernel module does not use them.
+ * remains a member. The kernel module does not use checkpoints.
  *
- * The caller saves a checkpoint after each event that changed the state, before it performs any of
- * the event's actions (see config.single_decision). No peer can therefore know more than the
- * checkpoint contains, and the restarted daemon is the same Paxos acceptor. The daemon rediscovers
- * reachability, joiners, pending fences and the leader, and the caller resubmits undelivered local
- * messages.
+ * The caller saves a checkpoint after each event that changed the state, before performing any of
+ * the event's actions (see config.single_decision). The checkpoint thus covers everything that was
+ * sent to peers, and the restarted daemon can continue as the same Paxos acceptor. Reachability,
+ * joiners, pending fences and the leader are not saved, but rediscovered. The caller resubmits
+ * undelivered local messages.
  */
 #ifndef _CMAN_PROTO_CHECKPOINT_H
 #define _CMAN_PROTO_CHECKPOINT_H
@@ -17,12 +17,12 @@
 /* Maximum checkpoint size: two views of 64 nodes with their nodelists, batches and counters. */
 #define CMAN_CHECKPOINT_MAX	(2 * (5163 + 1878) + CMAN_RING_BYTES + 128)
 
-/* The state at the last checkpoint, to detect whether a new one is needed. */
+/* A summary of the state at the last checkpoint, used to detect changes. */
 struct cman_checkpoint_mark {
 	enum cman_role role;
 	u64 slot;
 	u64 nodelist;
-	bool can_store;		/* reconfig.stored was nonzero; the caller saves this */
+	bool can_store;		/* reconfig.stored was nonzero; the caller must persist this flag */
 	u32 nr_responses;
 	u64 promised;
 	u64 accepted;
@@ -35,8 +35,8 @@ void cman_checkpoint_set_mark(const struct cman_sm *sm, struct cman_checkpoint_m
 bool cman_checkpoint_needed(const struct cman_sm *sm, const struct cman_checkpoint_mark *mark);
 
 /*
- * Write a checkpoint to @buf and return its length, or 0 if @max is too small. It includes the
- * recent decisions, which the restarted daemon must be able to send to lagging members.
+ * Write a checkpoint to @buf and return its length, or 0 if @max is too small. The checkpoint
+ * includes the recent decisions, so that the restarted daemon can send them to lagging members.
  */
 size_t cman_checkpoint_save(struct cman_sm *sm, u8 *buf, size_t max);
 
@@ -56,13 +56,13 @@ enum cman_drop cman_checkpoint_restore(struct cman_sm *sm, const u8 *buf, size_t
 				       u64 now_ms, u64 random);
 
 /*
- * Return the last decision, which the previous process may not have acted on, or NULL. If it is not
- * a batch, cman_checkpoint_get_view() returns the decoded view.
+ * Return the value of the last decision, or NULL. The previous process may have exited before
+ * acting on that decision. If the value is a view, cman_checkpoint_get_view() returns it decoded.
  */
 const u8 *cman_checkpoint_last_decision(const struct cman_sm *sm, u32 *len);
 void cman_checkpoint_get_view(const struct cman_sm *sm, struct cman_view *view);
 
-/* Return the current quorum state, even if it could not be reported yet. */
+/* Return true if this node is quorate now, even if CMAN_ACT_QUORATE has not been emitted yet. */
 bool cman_checkpoint_is_quorate(const struct cman_sm *sm);
 /* True if a peer has a newer view than the restored one. */
 bool cman_checkpoint_is_behind(const struct cman_sm *sm);

@@ -44,7 +44,7 @@ void cman_consensus_propose(struct cman_sm *sm)
 	consensus_send_ballot(sm, sm->members, CMAN_MSG_ACCEPT);
 }
 
-/* Become leader. P4: first propose any value that may have been decided under an earlier ballot. */
+/* Become leader, and re-propose any value accepted under an earlier ballot (safety.rst, P4). */
 static void consensus_become_leader(struct cman_sm *sm)
 {
 	u64 ballot = cman_paxos_lead(&sm->paxos);
@@ -72,7 +72,7 @@ bool cman_consensus_can_propose(const struct cman_sm *sm)
 	       !sm->paxos.leader.proposing && cman_coordinator(sm) == sm->self;
 }
 
-/* Limit the batch so that the ring keeps every decision that the slowest member still needs. */
+/* The limit ensures that paxos.ring retains every decision that the slowest member needs. */
 size_t cman_consensus_max_batch_len(const struct cman_sm *sm)
 {
 	u64 slot = sm->paxos.slot;
@@ -90,9 +90,10 @@ size_t cman_consensus_max_batch_len(const struct cman_sm *sm)
 }
 
 /*
- * Return true if this node and node @index form a majority for the batch @value. The proposer
- * accepts its own proposal, so the other node knows that the batch is decided once it accepts.
- * Return false if any acceptor has ended, because only the proposer can then evaluate the quorum.
+ * Return true if this node and node @index together are a majority that allows early delivery of
+ * the batch @value. One of the two nodes is the proposer, which has already accepted the batch, so
+ * the batch is decided as soon as the second node accepts it. Early delivery is disabled once an
+ * acceptor has ended, because only the proposer can then evaluate the quorum.
  */
 static bool pair_is_majority(const struct cman_sm *sm, u32 index, const u8 *value)
 {
@@ -111,7 +112,7 @@ static cman_set decide_recipients(const struct cman_sm *sm)
 	cman_set recipients = 0;
 	u32 i;
 
-	/* Send a view to all nodes, because it must also reach the nodes that it admits. */
+	/* Send a decided view to all configured nodes, so that it also reaches the joiners. */
 	if (value[0] == CMAN_VALUE_VIEW)
 		return sm->all;
 	cman_for_each(i, sm->members)
@@ -152,7 +153,7 @@ void cman_consensus_tick(struct cman_sm *sm)
 {
 	const struct cman_leader *leader = &sm->paxos.leader;
 	cman_set missing;
-	/* Do not retransmit too soon: after early delivery, acceptors would reply with a DECIDE. */
+	/* An acceptor that has delivered the batch early would answer a resend with a DECIDE. */
 	bool in_flight = sm->config.early_delivery && !sm->config.always_send_decide &&
 			 sm->now - sm->consensus.started_ms <
 				 sm->config.heartbeat_ms;
@@ -311,8 +312,8 @@ enum cman_drop cman_consensus_recv(struct cman_sm *sm,
 }
 
 /*
- * An ACCEPT may overtake the DECIDE for the previous slot, so it carries the last slot decided
- * under its ballot. Apply the same checks to this implied decision as to a DECIDE.
+ * An ACCEPT may overtake the DECIDE for the previous slot. Each ACCEPT therefore names the last
+ * slot that was decided under its ballot. This implied decision is checked like a DECIDE.
  */
 bool cman_consensus_implies_decision(const struct cman_sm *sm,
 				     const struct cman_from *from,
@@ -322,15 +323,15 @@ bool cman_consensus_implies_decision(const struct cman_sm *sm,
 	    !cman_paxos_implies_decision(&sm->paxos, msg->ballot, msg->decided) ||
 	    (u32)msg->ballot != cman_nodeid(sm, from->index))
 		return false;
-	/* Only a batch is possible here, since every view starts a new ballot. */
+	/* The implied decision must be a batch, because a new view starts a new ballot. */
 	return sm->paxos.acceptor.value[0] == CMAN_VALUE_BATCH &&
 	       !cman_quorum_rejects_msg(sm, from, msg) && !sm->busy &&
 	       !sm->config.single_decision;
 }
 
 /*
- * A node that accepts a value for a slot has learned all earlier slots. Late replies count too;
- * otherwise a node that always replies last would appear to make no progress.
+ * A node that accepts a value for a slot has learned all earlier slots. An ACCEPTED counts even if
+ * its slot is already decided. Otherwise, the slowest node would appear to make no progress.
  */
 bool cman_consensus_proves_progress(const struct cman_sm *sm,
 				    const struct cman_from *from,
@@ -368,9 +369,9 @@ void cman_consensus_view_changed(struct cman_sm *sm)
 }
 
 /*
- * Return true if, with two_node, each node has storage-fenced the other and both are still running.
- * The peer then has a different view of the same generation, and neither node may continue. This
- * conclusion is valid even if the packet is old.
+ * Return true if the two nodes of a two_node cluster have storage-fenced each other and both are
+ * still running. The sign of this is a peer that has our generation but is not in our view. Neither
+ * node may then continue. Even a delayed packet is sufficient evidence.
  */
 static bool is_mutually_fenced(const struct cman_sm *sm, const struct cman_from *from,
 			       const struct cman_msg *msg)
@@ -379,7 +380,7 @@ static bool is_mutually_fenced(const struct cman_sm *sm, const struct cman_from 
 	       msg->generation == sm->state.generation;
 }
 
-/* Resend the current view to a member that missed the decision that admitted it. */
+/* If the sender is in the view but has not learned of its admission, resend the view to it. */
 static void resend_first_view(struct cman_sm *sm, const struct cman_from *from)
 {
 	u32 coordinator = cman_coordinator(sm);
@@ -402,9 +403,9 @@ bool cman_learn_recv_hello(struct cman_sm *sm, const struct cman_from *from,
 	if (!cman_uuid_equal(&msg->uuid, &sm->state.uuid) ||
 	    (!sm->config.two_node && !from->member && in_generation)) {
 		/*
-		 * The peer is in another cluster, or in a conflicting view of this generation that
-		 * resulted from fencing. Evict the peer if only this side is quorate. EVICTED
-		 * includes the incarnation, so a replayed packet cannot evict a later incarnation.
+		 * The peer is in another cluster, or has a conflicting view with our generation.
+		 * Evict the peer if this node is quorate and the peer is not. EVICTED names the
+		 * incarnation, so a replayed packet cannot evict a later incarnation.
 		 */
 		if (sm->quorate.is_quorate && !(msg->flags & CMAN_HELLO_QUORATE))
 			cman_send_evicted(sm, from);
@@ -412,7 +413,7 @@ bool cman_learn_recv_hello(struct cman_sm *sm, const struct cman_from *from,
 		cman_send_evicted(sm, from);
 		return true;
 	} else if (from->member && (ended & cman_bit(from->index))) {
-		/* Notify a member that was fenced but is still running of its eviction. */
+		/* The member was fenced but is still running. Notify it that it is evicted. */
 		cman_send_evicted(sm, from);
 	} else if (msg->slot > sm->paxos.slot) {
 		cman_request_decisions(sm, from->index);
@@ -420,7 +421,7 @@ bool cman_learn_recv_hello(struct cman_sm *sm, const struct cman_from *from,
 		cman_send_evicted(sm, from);
 	} else if (in_generation && sm->paxos.leader.phase == CMAN_LEADING &&
 		   msg->ballot > sm->paxos.leader.ballot) {
-		/* Step down: another node has started a higher ballot and then abandoned it. */
+		/* The peer has promised a higher ballot than ours, so stop leading. */
 		cman_paxos_step_down(&sm->paxos);
 	}
 	return false;
@@ -449,10 +450,12 @@ static bool nodeid_is_member(struct cman_sm *sm, u32 nodeid, u64 incarnation)
 }
 
 /*
- * Return true if a decision follows from the local view: a batch must come from a member, and a
- * view (in sm->next) must account for every current member. If all nodes that learned a view have
- * ended, its generation is decided again, and decisions made in the lost view are invalid. Neither
- * a replayed packet nor a storage-fenced node may reintroduce those decisions.
+ * Return true if the decision in @msg is consistent with the local view. A batch must come from a
+ * member. A new view (in sm->next) must list every current member as remaining or departed.
+ *
+ * The check is needed because a generation is decided again if all nodes that learned its view have
+ * ended. The decisions made in the lost view are then invalid, but a replayed packet or a
+ * storage-fenced node could still deliver them.
  */
 static bool decision_follows_view(struct cman_sm *sm, const struct cman_from *from,
 				  const struct cman_msg *msg)

@@ -5,17 +5,17 @@
 
 #include "state.h"
 
-/* Start phase 1 if this node is the coordinator, and lead once a quorum has promised. */
+/* On the coordinator, start Paxos phase 1, and become leader once a quorum has promised. */
 void cman_consensus_try_lead(struct cman_sm *sm);
 /* True if this node is the leader and has no proposal in progress. */
 bool cman_consensus_can_propose(const struct cman_sm *sm);
-/* Return the largest size of the next batch that still lets lagging members catch up. */
+/* Return the maximum size of the next batch. The limit lets lagging members catch up. */
 size_t cman_consensus_max_batch_len(const struct cman_sm *sm);
 /* Propose paxos.leader.value for the next slot. */
 void cman_consensus_propose(struct cman_sm *sm);
-/* If a quorum has accepted the proposal, send DECIDE and return true; the caller applies it. */
+/* If a quorum has accepted our value, send DECIDE and return true. The caller applies the value. */
 bool cman_consensus_try_decide(struct cman_sm *sm);
-/* Send a deferred DECIDE, unless a new proposal already implies it. */
+/* Send the deferred DECIDE, unless the ACCEPT of a new proposal has announced the decision. */
 void cman_consensus_flush_decision(struct cman_sm *sm);
 void cman_consensus_tick(struct cman_sm *sm);
 
@@ -23,7 +23,7 @@ void cman_consensus_tick(struct cman_sm *sm);
 enum cman_drop cman_consensus_recv(struct cman_sm *sm,
 				   const struct cman_from *from,
 				   const struct cman_msg *msg);
-/* Call before cman_consensus_recv(). True if @msg implies that our accepted value is decided. */
+/* True if @msg shows that the value we accepted is decided. Call before cman_consensus_recv(). */
 bool cman_consensus_implies_decision(const struct cman_sm *sm,
 				     const struct cman_from *from,
 				     const struct cman_msg *msg);
@@ -31,7 +31,7 @@ bool cman_consensus_implies_decision(const struct cman_sm *sm,
 bool cman_consensus_proves_progress(const struct cman_sm *sm,
 				    const struct cman_from *from,
 				    const struct cman_msg *msg);
-/* Call after cman_consensus_recv(). True if accepting @msg has decided its value. */
+/* True if our acceptance of @msg completed a majority. Call after cman_consensus_recv(). */
 bool cman_consensus_can_deliver_early(const struct cman_sm *sm,
 				      const struct cman_from *from,
 				      const struct cman_msg *msg);
@@ -50,7 +50,7 @@ bool cman_learn_recv_hello(struct cman_sm *sm, const struct cman_from *from,
 enum cman_drop cman_learn_recv_request(struct cman_sm *sm,
 				       const struct cman_from *from,
 				       const struct cman_msg *msg);
-/* Return CMAN_DROP_NONE if @msg decides the next slot. A view is decoded into sm->next. */
+/* Validate a DECIDE for the next slot. If its value is a view, decode the view into sm->next. */
 enum cman_drop cman_learn_check_decision(struct cman_sm *sm,
 					 const struct cman_from *from,
 					 const struct cman_msg *msg);

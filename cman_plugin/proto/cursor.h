@@ -132,7 +132,7 @@ static inline u64 cman_get_u64(struct cman_reader *r)
 	return p ? get_unaligned_le64(p) : 0;
 }
 
-/* Read a varint. Reject values above @max, and overlong forms so that each encoding is unique. */
+/* Read a varint. Reject values above @max and encodings that are longer than necessary. */
 static inline u64 cman_get_varint(struct cman_reader *r, u64 max)
 {
 	u64 v = 0, bits;

@@ -1,8 +1,9 @@
 // SPDX-License-Identifier: GPL-2.0-only
 /*
- * Failure detection: tracks the heartbeats of all peers, and combines the reports of all members to
- * decide which members are dead and which must be evicted because of broken links. The same reports
- * give the same result on every node.
+ * Failure detection. Each node tracks the heartbeats of all peers, and reports in its own
+ * heartbeats which peers it cannot reach. The combined reports determine which members are dead and
+ * which must be evicted because of broken links. The same reports give the same result on every
+ * node.
  *
  * The incarnation in the view is tracked separately from any other incarnation of the same node, so
  * that the heartbeats of a rebooted node never keep the old member alive. Every node monitors every
@@ -12,7 +13,7 @@
 #include "emit.h"
 #include "liveness.h"
 
-/* The largest eviction set that is found by exhaustive search, which takes 2^EXACT_MAX steps. */
+/* Maximum size of an eviction set in the exhaustive search, which takes 2^EXACT_MAX steps. */
 #define EXACT_MAX 8
 
 cman_set cman_find_dead(const struct cman_evidence *evidence)
@@ -65,7 +66,7 @@ static bool find_broken_link(const cman_set *links, cman_set nodes, u32 *a, u32 
 	return false;
 }
 
-/* Return true if @a has fewer nodes than @b, or else fewer votes, or else higher indexes. */
+/* Compare two eviction sets. Prefer fewer nodes, then fewer votes, then higher indexes. */
 static bool is_cheaper_to_evict(const struct cman_nodelist *nodelist, cman_set a, cman_set b)
 {
 	u32 na = cman_set_weight(a), nb = cman_set_weight(b);
@@ -78,7 +79,10 @@ static bool is_cheaper_to_evict(const struct cman_nodelist *nodelist, cman_set a
 	return cman_set_to_u64(a) > cman_set_to_u64(b);
 }
 
-/* Return a set with one end of each broken link; bit n of @path selects the end of link n. */
+/*
+ * Return a candidate eviction set that contains one endpoint of every broken link. Bit n of @path
+ * selects the endpoint in step n. Return 0 if the set would exceed EXACT_MAX nodes.
+ */
 static cman_set evictions_for_path(const cman_set *links, cman_set nodes, u32 path)
 {
 	cman_set evicted = 0;
@@ -136,8 +140,8 @@ cman_set cman_choose_evictions(const struct cman_nodelist *nodelist,
 }
 
 /*
- * No member is removed for this long after quorum is regained: a hypervisor resumes its guests one
- * at a time, and the links of a returning node do not all come up together.
+ * No member is removed for this long after quorum is regained. More members may be about to return:
+ * a hypervisor resumes guests one at a time, and network links come up at different times.
  */
 #define QUORUM_HOLDOFF_MS	3000
 
@@ -171,7 +175,7 @@ static void update_track(struct cman_sm *sm, u32 index, struct cman_track *track
 	track->version = msg->version;
 	track->stored = msg->stored;
 	mismatch = cman_options_compare(&sm->options, &msg->options);
-	/* Do not log another version of the same nodelist; its indexes are still valid here. */
+	/* If only the nodelist version differs, log nothing and keep the peer's node sets. */
 	if (mismatch == CMAN_OPT_NODELIST && cman_has_same_origin(sm, track)) {
 		track->mismatch = mismatch;
 		return;
@@ -179,7 +183,7 @@ static void update_track(struct cman_sm *sm, u32 index, struct cman_track *track
 	if (mismatch && mismatch != track->mismatch)
 		cman_log(sm, CMAN_LOG_REFUSED, index, mismatch, cman_pack_timing(track));
 	track->mismatch = mismatch;
-	/* Discard the peer's node sets, because its indexes refer to different nodes. */
+	/* Discard the peer's node sets, because they use the indexes of an unrelated nodelist. */
 	if (mismatch == CMAN_OPT_NODELIST) {
 		track->unreachable = 0;
 		track->duplicates = 0;
@@ -234,7 +238,7 @@ int cman_detect_confirm_off(struct cman_sm *sm, u32 nodeid)
 	return 0;
 }
 
-/* Treat a configured node as unknown while its nodelist is unrelated, newer or conflicting. */
+/* Record peer @index as an unknown node if its nodelist is unrelated, newer or conflicting. */
 static void check_peer_nodelist(struct cman_sm *sm, u32 index, const struct cman_msg *msg)
 {
 	u32 nodeid = cman_nodeid(sm, index);
@@ -259,7 +263,7 @@ void cman_detect_recv_hello(struct cman_sm *sm, const struct cman_from *from,
 	update_track(sm, from->index, from->member ? &peer->member : &peer->other,
 		     from->incarnation, msg);
 	check_peer_nodelist(sm, from->index, msg);
-	/* A heartbeat from another incarnation does not make a lost member reachable. */
+	/* If the node is a member, only its incarnation in the view can clear the lost flag. */
 	if (from->member || !(sm->members & cman_bit(from->index)))
 		sm->detect.lost &= ~cman_bit(from->index);
 }
@@ -269,7 +273,7 @@ void cman_detect_nodelist_changed(struct cman_sm *sm, cman_set renumbered)
 	struct cman_unknown_nodes *unknown = &sm->detect.unknown;
 	u32 i;
 
-	/* P9: forget silent unknown nodes, since a forced nodelist asserts that they are off. */
+	/* Forcing a nodelist asserts that silent unknown nodes are powered off (safety.rst, P9). */
 	if (sm->config.nodes.forced && !cman_is_recent(sm, unknown->unlisted_ms))
 		unknown->nr_members = 0;
 	cman_for_each(i, renumbered)
@@ -281,7 +285,7 @@ void cman_detect_nodelist_changed(struct cman_sm *sm, cman_set renumbered)
 		/* Assume a mismatch until the peer's next HELLO. */
 		if (other->nodelist_digest != sm->options.nodelist_digest)
 			other->mismatch = CMAN_OPT_NODELIST;
-		/* A configured node is no longer unknown; P8 ensures that it is fenced. */
+		/* A configured node is not unknown: it is fenced if absent (safety.rst, P8). */
 		if (sm->all & cman_bit(i))
 			forget_unknown_node(unknown, cman_nodeid(sm, i));
 	}
@@ -309,7 +313,7 @@ void cman_detect_view_changed(struct cman_sm *sm)
 				*member = peer->other;
 				memset(&peer->other, 0, sizeof(peer->other));
 			}
-			/* A new member that has sent a heartbeat as a joiner is no longer lost. */
+			/* Clear the lost flag if this new member sent a heartbeat while joining. */
 			if (member->last_rx_ms)
 				sm->detect.lost &= ~cman_bit(i);
 			peer->suspect = false;
@@ -343,9 +347,9 @@ void cman_detect_nodes_lost(struct cman_sm *sm, cman_set nodes)
 }
 
 /*
- * Extend all deadlines by the length of the pause. Also restart the removal timers, so that fresh
- * heartbeats can arrive first. Do that only for the first of a series of pauses, because a node
- * that is always late must still be able to remove dead members.
+ * Extend all heartbeat deadlines by the length of the pause. Also restart the removal timers, so
+ * that new heartbeats can arrive before a member is removed. If pauses follow each other closely,
+ * restart the timers only once. Otherwise, an overloaded node could never remove dead members.
  */
 void cman_detect_after_pause(struct cman_sm *sm, u32 late_ms)
 {
@@ -450,7 +454,7 @@ static bool majority_is_reachable(const struct cman_sm *sm)
 	return cman_is_majority(sm, reachable);
 }
 
-/* True if quorum was regained, or another member returned, within the last @ms. */
+/* Return true if quorum was regained, or a missing member returned, within the last @ms. */
 static bool quorum_regained_within(const struct cman_sm *sm, u64 ms)
 {
 	return sm->detect.regained_ms &&
@@ -458,9 +462,10 @@ static bool quorum_regained_within(const struct cman_sm *sm, u64 ms)
 }
 
 /*
- * Return how long members may take to return after a loss of quorum: twice the outage so far. A
- * long outage suggests the reboot of a network switch, whose ports come up one at a time. A short
- * outage suggests a failover, and waiting long for a failed node would block the cluster.
+ * Return how long to wait for missing members after a loss of quorum: twice the length of the
+ * outage, within limits. A long outage suggests that a network switch rebooted, and its ports come
+ * up one at a time. After a short outage, a missing node has more likely failed, and a long wait
+ * would only block the cluster.
  */
 static u32 grace_period_ms(const struct cman_sm *sm)
 {
@@ -469,7 +474,7 @@ static u32 grace_period_ms(const struct cman_sm *sm)
 	return (u32)min_t(u64, ms, QUORUM_HOLDOFF_MS + sm->config.join_wait_ms);
 }
 
-/* Return the members in their grace period, excluding any that have ended or restarted. */
+/* Return the missing members that still have time to return and have not ended or restarted. */
 static cman_set find_members_in_grace(const struct cman_sm *sm)
 {
 	cman_set found = 0;
@@ -483,13 +488,13 @@ static cman_set find_members_in_grace(const struct cman_sm *sm)
 	return found & ~cman_ended_acceptors(sm);
 }
 
-/* Start the grace period when quorum returns, and restart it each time another member returns. */
+/* Start the grace period when quorum is regained. Restart it whenever a missing member returns. */
 static void update_grace_period(struct cman_sm *sm)
 {
 	struct cman_detect *detect = &sm->detect;
 	bool majority = majority_is_reachable(sm);
 
-	/* Another loss of quorum within the grace period belongs to the same outage. */
+	/* Start a new outage, unless quorum was lost again during the grace period. */
 	if (!majority && !quorum_regained_within(sm, detect->grace_ms))
 		detect->outage_start_ms = sm->now;
 	if (!majority)
@@ -510,8 +515,8 @@ static void update_grace_period(struct cman_sm *sm)
 }
 
 /*
- * Return the members that are in a grace period according to any member. This node's own state is
- * not enough, since it may have joined recently or may have been paused during the outage.
+ * Return the members that are in a grace period according to this node or any reachable member. The
+ * local state alone is not enough, because this node may have missed the outage.
  */
 static cman_set members_in_grace_anywhere(const struct cman_sm *sm)
 {
@@ -540,7 +545,10 @@ static cman_set find_accusers(const struct cman_evidence *evidence, u32 i)
 	return set;
 }
 
-/* Log a failure once. Log evictions late, as a node failure initially resembles a broken link. */
+/*
+ * Log the failure of member @i once. An eviction is logged only after two heartbeat intervals,
+ * because a node failure initially looks like a broken link.
+ */
 static void log_failed_member(struct cman_sm *sm, u32 i, bool silent,
 			      const struct cman_evidence *evidence)
 {
@@ -577,7 +585,7 @@ static void evaluate_members(struct cman_sm *sm)
 	cman_for_each(i, sm->members) {
 		struct cman_peer *peer = &detect->peers[i];
 
-		/* Restart the timer if the member has recovered, or now only has a broken link. */
+		/* Reset the removal timer if the member is healthy, or has ceased to be dead. */
 		if (!(failed & cman_bit(i)) || (was_dead & ~detect->dead & cman_bit(i)))
 			peer->failed_since_ms = 0;
 		if ((failed & cman_bit(i)) && !peer->failed_since_ms) {
@@ -613,10 +621,10 @@ static bool any_failed_for(const struct cman_sm *sm, cman_set set, u64 age_ms)
 }
 
 /*
- * All dead members are removed together, one heartbeat after the first is declared dead. Evictions
- * wait longer, because a broken link may recover or turn out to be a node failure that some members
- * have not detected yet. The holdoff does not apply without quorum, since every silent member must
- * then end or return anyway.
+ * Return the failed members to remove now. All dead members are removed together, one heartbeat
+ * interval after the first of them was declared dead. Evictions wait longer, because a broken link
+ * may recover or turn out to be a node failure. QUORUM_HOLDOFF_MS applies only while a majority is
+ * reachable; without a majority, every silent member must end or return anyway.
  */
 cman_set cman_detect_members_to_remove(const struct cman_sm *sm)
 {

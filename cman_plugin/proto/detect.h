@@ -17,7 +17,7 @@ struct cman_evidence {
 	cman_set unreachable[CMAN_NODES_MAX];
 };
 
-/* Return the members that more than half of the other reporters cannot reach. */
+/* Return each member that is unreachable for more than half of the reporters besides itself. */
 cman_set cman_find_dead(const struct cman_evidence *evidence);
 /* Return the smallest set to evict, in addition to @dead, so that no broken link remains. */
 cman_set cman_choose_evictions(const struct cman_nodelist *nodelist,
@@ -36,14 +36,14 @@ void cman_detect_tombstoned_node(struct cman_sm *sm, u32 nodeid, enum cman_role 
 int cman_detect_confirm_off(struct cman_sm *sm, u32 nodeid);
 /* Record that a member has learned all decisions up to @slot. */
 void cman_detect_update_slot(struct cman_sm *sm, u32 index, u64 slot);
-/* The transport has lost its connection to @nodes; discard their earlier heartbeats. */
+/* Mark @nodes as disconnected by the transport, and discard their earlier heartbeats. */
 void cman_detect_nodes_lost(struct cman_sm *sm, cman_set nodes);
 /* Extend the peers' timeouts after this node was paused for @late_ms. */
 void cman_detect_after_pause(struct cman_sm *sm, u32 late_ms);
 void cman_detect_tick(struct cman_sm *sm);
 /* Give every member of the new view a full timeout for its next heartbeat. */
 void cman_detect_view_changed(struct cman_sm *sm);
-/* Reset the state of the @renumbered indexes, which the new nodelist assigns to other nodes. */
+/* Adjust to a new nodelist. Reset the peer state at the indexes in @renumbered. */
 void cman_detect_nodelist_changed(struct cman_sm *sm, cman_set renumbered);
 cman_set cman_detect_members_to_remove(const struct cman_sm *sm);
 

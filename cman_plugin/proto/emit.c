@@ -1,8 +1,5 @@
 // SPDX-License-Identifier: GPL-2.0-only
-/*
- * Helpers that append actions to the output of the current event: log entries, packets and the end
- * of the incarnation.
- */
+/* Helpers that append actions, such as log entries and packets, to the current event's output. */
 #include "emit.h"
 #include "members.h"
 
@@ -57,10 +54,10 @@ void cman_send(struct cman_sm *sm, cman_set dst, const struct cman_msg *msg)
 	struct cman_action *action;
 	size_t len;
 
-	/* T3: a tombstoned node only receives messages that notify it of its removal. */
+	/* Only NODELIST and EVICTED may be sent to a tombstoned node (safety.rst, T3). */
 	if (msg->type != CMAN_MSG_NODELIST && msg->type != CMAN_MSG_EVICTED)
 		dst &= sm->all & ~cman_self(sm);
-	/* Emit a HELLO even without recipients: the caller may echo it to unknown nodes. */
+	/* Emit a HELLO even if @dst is empty, because the caller may send it to unknown nodes. */
 	if (!dst && msg->type != CMAN_MSG_HELLO)
 		return;
 	len = cman_msg_encode(msg, out->arena + out->used, CMAN_ARENA_SIZE - out->used);

@@ -11,10 +11,10 @@ static inline u64 cman_pack_timing(const struct cman_track *track)
 	return (u64)track->heartbeat_ms << 32 | track->dead_threshold;
 }
 
-/* Append an action. If this returns NULL, the caller must keep its state and retry later. */
+/* Append an action to the output. Return NULL if that is not possible now; retry later. */
 struct cman_action *cman_emit(struct cman_sm *sm, enum cman_action_type type);
 void cman_log(struct cman_sm *sm, enum cman_log_code code, u32 index, u64 a, u64 b);
-/* Initialize @msg. A member also fills in its cluster UUID, generation and slot. */
+/* Initialize @msg. If this node is a member, also set the cluster UUID, generation and slot. */
 void cman_msg_init(struct cman_sm *sm, struct cman_msg *msg, u8 type);
 void cman_send(struct cman_sm *sm, cman_set dst, const struct cman_msg *msg);
 
@@ -23,7 +23,7 @@ void cman_terminate(struct cman_sm *sm, enum cman_action_type type, enum vcs_lea
 /* Emit CMAN_ACT_JOIN_REFUSED and stop permanently. @index is the node that refused. */
 void cman_terminate_refused(struct cman_sm *sm, enum cman_option option, u32 index);
 
-/* Request the decisions after the local slot from node @index. Rate limited. */
+/* Request from node @index the decisions that this node has not learned yet. Rate limited. */
 void cman_request_decisions(struct cman_sm *sm, u32 index);
 /* Send a limited number of the decisions after @slot to the nodes in @dst. */
 void cman_send_decisions(struct cman_sm *sm, cman_set dst, u64 slot);

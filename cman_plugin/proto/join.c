@@ -40,9 +40,9 @@ static void join_send_request(struct cman_sm *sm, cman_set dst)
 }
 
 /*
- * Return true if the JOINs have gone unanswered for too long. A working cluster challenges every
- * joiner, at the latest after replacing a failed coordinator. Without this timeout, a member that
- * cannot receive, or replayed heartbeats, could block this node forever.
+ * Return true if no member has replied to our JOINs for too long. A working cluster challenges
+ * every joiner, even if it must first replace a failed coordinator. Without this timeout, replayed
+ * heartbeats or a member that cannot receive packets could keep this node waiting forever.
  */
 static bool join_is_unanswered(const struct cman_sm *sm)
 {
@@ -53,7 +53,7 @@ static void join_restart_discovery(struct cman_sm *sm)
 {
 	sm->role = CMAN_ROLE_DISCOVERING;
 	sm->join.discovery_start_ms = sm->now;
-	/* Abandon the old challenge, so that a view that is based on it is rejected. */
+	/* Abandon the last challenge, so that a view that admits us on its basis is rejected. */
 	if (sm->join.bound)
 		sm->join.nr_responses++;
 	sm->join.bound = 0;
@@ -75,14 +75,15 @@ void cman_join_tick(struct cman_sm *sm)
 	}
 	if (!cluster_alive)
 		sm->join.no_reply = false;
-	/* Keep sending JOINs during discovery, since the link may recover. */
+	/* After a join timeout, keep sending JOINs, because the link to the cluster may recover. */
 	if (sm->role == CMAN_ROLE_JOINING || sm->join.no_reply)
 		join_send_request(sm, sm->all);
 }
 
 /*
- * Respond only to a challenge that was issued for our latest JOIN. This node then never returns to
- * an older challenge, and the challenger knows about all earlier responses.
+ * Respond to a challenge, but only if it echoes the response count of our latest JOIN. This ensures
+ * that we never respond to an outdated challenge, and that the challenger knows how many responses
+ * we have sent.
  */
 static enum cman_drop join_recv_challenge(struct cman_sm *sm,
 					  const struct cman_from *from,
@@ -135,9 +136,9 @@ static const struct cman_entry *find_own_entry(const struct cman_sm *sm,
 }
 
 /*
- * P5: accept the view only if it is based on the last challenge that this node responded to,
- * because the coordinator that sent that challenge relies on the response. T2: also reject the view
- * if this node has adopted a newer nodelist in the meantime.
+ * Accept the view only if it contains the nonce of the last challenge that this node responded to.
+ * The coordinator that sent that challenge relies on this node joining no other view (safety.rst,
+ * P5). Also reject the view if this node has since adopted a newer nodelist (safety.rst, T2).
  */
 enum cman_drop cman_join_check_first_view(struct cman_sm *sm, const struct cman_msg *msg)
 {

@@ -12,7 +12,7 @@ void cman_join_tick(struct cman_sm *sm);
 enum cman_drop cman_join_recv(struct cman_sm *sm,
 			      const struct cman_from *from,
 			      const struct cman_msg *msg);
-/* Return CMAN_DROP_NONE if @msg is this node's first view, which is decoded into sm->next. */
+/* Check that @msg is a valid view that admits this node. The view is decoded into sm->next. */
 enum cman_drop cman_join_check_first_view(struct cman_sm *sm, const struct cman_msg *msg);
 
 #endif /* _CMAN_PROTO_JOIN_H */

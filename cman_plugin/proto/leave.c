@@ -1,14 +1,14 @@
 // SPDX-License-Identifier: GPL-2.0-only
 /*
- * Leaving the cluster. A voluntary leave is an ordinary view change, after which the node lingers
- * until the remaining members have learned the view. A node also leaves when a peer reports that it
- * was evicted, or when it finds a stronger cluster (see other_cluster_is_stronger()).
+ * Leaving the cluster. A voluntary leave is an ordinary view change. The departed node then
+ * lingers: it resends the new view until the remaining members have learned it. A node also leaves
+ * when it receives EVICTED, or when it finds a conflicting cluster that takes precedence.
  */
 #include "emit.h"
 #include "leave.h"
 #include "liveness.h"
 
-/* How long a node that has left keeps resending the new view. A leave must take less than 2 s. */
+/* How long a node that has left keeps resending the new view. A whole leave must fit in 2 s. */
 #define LINGER_MS 1200
 
 void cman_leave_start(struct cman_sm *sm)
@@ -20,7 +20,7 @@ void cman_leave_start(struct cman_sm *sm)
 		cman_terminate(sm, CMAN_ACT_LEFT, VCS_LEAVE_CLEAN);
 }
 
-/* Send LEAVE to the coordinator, and repeat it on every tick. */
+/* If this node is leaving, send or resend LEAVE to the coordinator. */
 void cman_leave_tick(struct cman_sm *sm)
 {
 	u32 coordinator = cman_coordinator(sm);
@@ -44,8 +44,8 @@ void cman_leave_recv_request(struct cman_sm *sm, u32 index)
 }
 
 /*
- * Handle EVICTED from a quorate member of another cluster or of a conflicting view. Leave the
- * cluster unless this node was quorate recently.
+ * Handle EVICTED from a quorate node that is in another cluster or has a conflicting view. Leave
+ * the cluster, unless this node is quorate or was quorate recently.
  */
 static enum cman_drop leave_self_evict(struct cman_sm *sm)
 {
@@ -78,7 +78,7 @@ enum cman_drop cman_leave_recv_evicted(struct cman_sm *sm, const struct cman_fro
 		sm->leave.mutually_fenced = true;
 		return CMAN_DROP_NONE;
 	}
-	/* Accept the current generation too: this node may have been fenced for the next view. */
+	/* EVICTED with our own generation is valid: a pre-quorum fence precedes the next view. */
 	if (msg->generation < sm->state.generation)
 		return CMAN_DROP_STALE;
 	if (sm->leave.requested && msg->code == VCS_LEAVE_CLEAN)
@@ -88,14 +88,17 @@ enum cman_drop cman_leave_recv_evicted(struct cman_sm *sm, const struct cman_fro
 	return CMAN_DROP_NONE;
 }
 
-/* Return true if the sender's cluster wins: by quorum, then by more votes, then by lower UUID. */
+/*
+ * Return true if the sender's cluster takes precedence over ours. A quorate cluster wins. Ties go
+ * to the cluster with more votes, and then to the cluster with the lower UUID.
+ */
 static bool other_cluster_is_stronger(const struct cman_sm *sm, const struct cman_msg *msg)
 {
 	bool quorate = msg->flags & CMAN_HELLO_QUORATE;
 
 	if (quorate != sm->quorate.is_quorate)
 		return quorate;
-	/* Yield to a quorate older release, which reports no votes and never yields itself. */
+	/* An older release reports no votes and never backs down, so let it win if quorate. */
 	if (quorate && !msg->votes)
 		return true;
 	if (msg->votes != sm->quorate.votes)
@@ -104,10 +107,11 @@ static bool other_cluster_is_stronger(const struct cman_sm *sm, const struct cma
 }
 
 /*
- * P10: if two clusters share a key, the members of the weaker one leave. Both may be quorate and
- * writing, if their nodelists differ or a node was wrongly confirmed as powered off. Both may also
- * lack quorum, if founders rebooted during bootstrap. Wait two detection times before leaving,
- * because a node that was paused reports stale quorum for one detection time.
+ * Leave if @msg comes from another cluster that has our key and takes precedence (safety.rst, P10).
+ * Two quorate clusters can exist if their nodelists differ, or if a node was wrongly confirmed as
+ * powered off. Two inquorate clusters can exist if nodes rebooted during bootstrap. Leave only
+ * after two failure detection times, because a node that was paused reports an outdated quorum
+ * state for one failure detection time.
  */
 void cman_leave_if_weaker_cluster(struct cman_sm *sm, const struct cman_msg *msg)
 {

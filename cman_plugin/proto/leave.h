@@ -11,7 +11,7 @@ void cman_leave_tick(struct cman_sm *sm);
 void cman_leave_recv_request(struct cman_sm *sm, u32 index);
 enum cman_drop cman_leave_recv_evicted(struct cman_sm *sm, const struct cman_from *from,
 				       const struct cman_msg *msg);
-/* P10: handle a HELLO that may come from another cluster with the same key. */
+/* Handle a HELLO that may come from another cluster with the same key (safety.rst, P10). */
 void cman_leave_if_weaker_cluster(struct cman_sm *sm, const struct cman_msg *msg);
 /* Handle a decided view that no longer contains this node. */
 void cman_leave_handle_removal(struct cman_sm *sm);

@@ -1,13 +1,13 @@
 // SPDX-License-Identifier: GPL-2.0-only
 /*
- * Read-only queries about the peer state that detect.c maintains: which incarnations are alive, how
- * far each member has learned, and which member is the coordinator.
+ * Read-only queries about the peer state that detect.c maintains: which incarnations are alive,
+ * which decisions each member has learned, and which member is the coordinator.
  */
 #include "liveness.h"
 
 /*
- * Return true if the peer is a member of another cluster. An admitted incarnation may miss its
- * first view and form a cluster with other nodes; it then never acts as a member of this one.
+ * Return true if the peer is a member of another cluster. This can be true even for a peer in our
+ * view, if the peer never learned of its admission and formed a cluster with other nodes.
  */
 bool cman_in_other_cluster(const struct cman_sm *sm, const struct cman_track *track)
 {
@@ -51,9 +51,9 @@ bool cman_prev_incarnation_alive(const struct cman_sm *sm, u32 index)
 }
 
 /*
- * A new incarnation does not prove that the previous one has ended, because another host may use
- * the same node ID. The previous incarnation must have been silent for a detection time, both here
- * and on every reachable node.
+ * The previous incarnation must have been silent for the failure detection time, as seen by this
+ * node and by every reachable node. The appearance of a new incarnation is not enough, because a
+ * second host may be using the same node ID.
  */
 bool cman_prev_incarnation_silent(const struct cman_sm *sm, u32 index)
 {
@@ -77,12 +77,12 @@ bool cman_prev_incarnation_silent(const struct cman_sm *sm, u32 index)
 	return true;
 }
 
-/* An unknown node that was a cluster member is remembered even if silent, as it may still write. */
+/* An unknown node that was in a cluster counts even after it falls silent: it may still write. */
 u32 cman_local_unknown_node(const struct cman_sm *sm)
 {
 	const struct cman_unknown_nodes *unknown = &sm->detect.unknown;
 
-	/* Report this node itself, so that peers with its old nodelist do not bootstrap either. */
+	/* If this node was removed, report its own ID to stop bootstrap with the old nodelist. */
 	if (cman_has_removal_notice(sm) && !cman_is_removed(sm))
 		return sm->config.nodeid;
 	if (unknown->nr_members)
@@ -116,8 +116,8 @@ u64 cman_min_reachable_slot(const struct cman_sm *sm)
 }
 
 /*
- * Also use the progress that other members report for node @index, so that a single broken link
- * does not stall the cluster.
+ * Other members' reports about node @index count too, so that a single broken link between this
+ * node and node @index does not stall the cluster.
  */
 u64 cman_member_slot(const struct cman_sm *sm, u32 index)
 {
@@ -134,8 +134,9 @@ u64 cman_member_slot(const struct cman_sm *sm, u32 index)
 }
 
 /*
- * Return the members that have been silent for a detection time. With hold_ms they may not be
- * suspect yet, but they must not be the coordinator.
+ * Return the members that have been silent for the failure detection time, but may not be suspect
+ * yet because of hold_ms. These members cannot be the coordinator. The set is empty if hold_ms adds
+ * no delay.
  */
 static cman_set silent_members(const struct cman_sm *sm)
 {

@@ -5,13 +5,13 @@
 
 #include "members.h"
 
-/* The detection time: a node that is silent for this long is suspect. */
+/* Return the failure detection time. A node that is silent for this long becomes suspect. */
 static inline u64 cman_detection_ms(const struct cman_sm *sm)
 {
 	return (u64)sm->config.heartbeat_ms * sm->config.dead_threshold;
 }
 
-/* The detection time, or hold_ms if that is longer; see struct cman_config. */
+/* Return the failure detection time or config.hold_ms, whichever is longer. */
 static inline u64 cman_hold_ms(const struct cman_sm *sm)
 {
 	return max_t(u64, sm->config.hold_ms, cman_detection_ms(sm));
@@ -22,25 +22,25 @@ static inline bool cman_is_recent(const struct cman_sm *sm, u64 last_rx_ms)
 	return last_rx_ms && sm->now - last_rx_ms < cman_hold_ms(sm);
 }
 
-/* Advance the timestamp @since_ms by the time that this node was paused. */
+/* Return the timestamp @since_ms moved forward by @late_ms, the length of a local pause. */
 static inline u64 cman_postpone(const struct cman_sm *sm, u64 since_ms, u32 late_ms)
 {
 	return since_ms ? min_t(u64, since_ms + late_ms, sm->now) : 0;
 }
 
-/* The nodes whose heartbeats this node monitors: all other configured nodes. */
+/* Return the nodes whose heartbeats this node monitors: all configured nodes except itself. */
 static inline cman_set cman_monitored_nodes(const struct cman_sm *sm)
 {
 	return sm->all & ~cman_self(sm);
 }
 
-/* The reachable members, excluding this node. */
+/* Return the reachable members, excluding this node. */
 static inline cman_set cman_reachable_members(const struct cman_sm *sm)
 {
 	return sm->members & cman_monitored_nodes(sm) & ~sm->detect.unreachable;
 }
 
-/* True if the peer's nodelist and ours descend from the same version 0. */
+/* True if the peer's nodelist and ours derive from the same initial nodelist (version 0). */
 static inline bool cman_has_same_origin(const struct cman_sm *sm, const struct cman_track *track)
 {
 	return track->origin == cman_origin(sm);
@@ -48,24 +48,24 @@ static inline bool cman_has_same_origin(const struct cman_sm *sm, const struct c
 
 bool cman_in_other_cluster(const struct cman_sm *sm, const struct cman_track *track);
 bool cman_in_same_view(const struct cman_sm *sm, const struct cman_track *track);
-/* This node, and all nodes from which any incarnation has recently sent a heartbeat. */
+/* Return this node and every node that has recently sent a heartbeat, from any incarnation. */
 cman_set cman_live_nodes(const struct cman_sm *sm);
 /* True if this node still receives heartbeats from an older incarnation of node @index. */
 bool cman_prev_incarnation_alive(const struct cman_sm *sm, u32 index);
-/* P9: return the ID of an unknown node seen locally that prevents bootstrap, or 0. */
+/* Return the ID of a locally seen unknown node that blocks bootstrap (safety.rst, P9), or 0. */
 u32 cman_local_unknown_node(const struct cman_sm *sm);
 /* Like cman_local_unknown_node(), but include the reports of other discovering nodes. */
 u32 cman_any_unknown_node(const struct cman_sm *sm);
-/* S5: true if the node's older incarnations have timed out here and on all reachable peers. */
+/* True if all older incarnations of node @index have stopped sending (safety.rst, S5). */
 bool cman_prev_incarnation_silent(const struct cman_sm *sm, u32 index);
-/* The highest slot that all reachable members have learned. */
+/* Return the highest Paxos slot that all reachable members have learned. */
 u64 cman_min_reachable_slot(const struct cman_sm *sm);
-/* The last slot that member @index is known to have learned. */
+/* Return the last Paxos slot that member @index is known to have learned. */
 u64 cman_member_slot(const struct cman_sm *sm, u32 index);
 
 /*
- * Return the index of the first member that is not dead, silent, stalled or about to be evicted, or
- * CMAN_NO_INDEX. A member that is leaving can still be the coordinator.
+ * Return the index of the coordinator, or CMAN_NO_INDEX. The coordinator is the member with the
+ * lowest index that is not dead, silent, stalled or about to be evicted. It may be leaving.
  */
 u32 cman_coordinator(const struct cman_sm *sm);
 

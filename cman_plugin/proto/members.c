@@ -109,7 +109,7 @@ enum cman_drop cman_next_view_check(const struct cman_sm *sm)
 
 	if (sm->next.nodes.version > nodes->version) {
 		nodes = &sm->next.nodes;
-		/* Reject an incompatible nodelist, or any new one if the caller cannot store it. */
+		/* Reject the new nodelist if it is incompatible or this node cannot store it. */
 		if (!sm->reconfig.stored || nodes->origin != cman_origin(sm) ||
 		    cman_index(nodes, sm->config.nodeid) == CMAN_NO_INDEX ||
 		    (sm->role == CMAN_ROLE_MEMBER &&

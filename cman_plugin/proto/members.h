@@ -15,7 +15,7 @@ static inline u32 cman_nodeid(const struct cman_sm *sm, u32 index)
 	return sm->config.nodes.node[index].nodeid;
 }
 
-/* The digest of the initial nodelist (version 0), which the administrator wrote. */
+/* Return the digest of the initial nodelist (version 0), which the administrator wrote. */
 static inline u64 cman_config_origin(const struct cman_config *config)
 {
 	return config->nodes.version ? config->nodes.origin : config->nodelist_digest;
@@ -26,7 +26,7 @@ static inline u64 cman_origin(const struct cman_sm *sm)
 	return cman_config_origin(&sm->config);
 }
 
-/* T3: true if a completed reconfiguration has removed this node. */
+/* True if a completed nodelist change has removed this node (safety.rst, T3). */
 static inline bool cman_is_removed(const struct cman_sm *sm)
 {
 	const struct cman_nodelist *nodes = &sm->config.nodes;
@@ -35,8 +35,9 @@ static inline bool cman_is_removed(const struct cman_sm *sm)
 }
 
 /*
- * T3: true if this node has received a removal notice that its nodelist does not contain. The
- * nodelist's own version cannot be used for the comparison, because forcing a nodelist inflates it.
+ * Return true if this node has received a removal notice that is newer than the notice, if any, in
+ * its own nodelist entry (safety.rst, T3). Comparing with the version of the nodelist would be
+ * wrong, because forcing a nodelist raises its version by a large step.
  */
 static inline bool cman_has_removal_notice(const struct cman_sm *sm)
 {
@@ -55,7 +56,7 @@ static inline bool cman_has_needed_votes(const struct cman_sm *sm, cman_set set)
 	return cman_has_votes(&sm->config.nodes, set, sm->need);
 }
 
-/* Acceptors that have ended, as determined locally or stated in an accepted proposal. */
+/* Return the acceptors known to have ended, from local evidence or from an accepted proposal. */
 static inline cman_set cman_ended_acceptors(const struct cman_sm *sm)
 {
 	return sm->recover.ended | sm->consensus.ended;
@@ -76,7 +77,7 @@ bool cman_is_member(struct cman_sm *sm, u32 index, u64 incarnation);
 /* Return the incarnation of @nodeid that is in the view, or 0. */
 u64 cman_member_incarnation(const struct cman_sm *sm, u32 nodeid);
 
-/* Validate a value for a decision in @generation. A view is decoded into sm->next. */
+/* Validate a Paxos value proposed in @generation. If it is a view, decode it into sm->next. */
 enum cman_drop cman_value_check(struct cman_sm *sm, u64 generation, const u8 *value, size_t len);
 /* Validate the view in sm->next against the nodelist. */
 enum cman_drop cman_next_view_check(const struct cman_sm *sm);
@@ -85,7 +86,7 @@ void cman_members_set_nodelist(struct cman_sm *sm, const struct cman_nodelist *n
 bool cman_next_has_our_nodelist(const struct cman_sm *sm);
 /* Install sm->next as the current view. */
 void cman_members_install_view(struct cman_sm *sm);
-/* Convert the current view to the form in which it is published. */
+/* Fill @view with the current view, in the format of CMAN_ACT_VIEW. */
 void cman_view_fill(const struct cman_sm *sm, struct cman_view *view);
 
 #endif /* _CMAN_PROTO_MEMBERS_H */

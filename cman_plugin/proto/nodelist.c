@@ -51,7 +51,7 @@ static const char *check_node(const struct cman_nodelist *nodes, u32 i)
 	       check_votes(node->old_votes, node->old_state);
 }
 
-/* Return an error message unless two_node is valid for @nodes (if joint, for its new half). */
+/* Return NULL if @nodes allows two_node, or an error message. Only the new votes are checked. */
 const char *cman_two_node_check(const struct cman_nodelist *nodes)
 {
 	u32 nr = 0, ones = 0, i;
@@ -112,7 +112,7 @@ u64 cman_nodelist_digest(const struct cman_nodelist *nodes, u64 seed)
 
 	for (node = nodes->node; node < nodes->node + nodes->nr; node++) {
 		digest = digest_add_u64(digest_add_u64(digest, node->nodeid), node->votes);
-		/* Omit the addresses in version 0, where they may differ from node to node. */
+		/* Do not hash the addresses of version 0, which may differ from node to node. */
 		if (!nodes->version)
 			continue;
 		digest = digest_add_u64(digest, node->state << 16 | node->addr.port);

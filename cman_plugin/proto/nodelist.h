@@ -3,11 +3,11 @@
  * The nodelist: the nodes of a cluster and their votes.
  *
  * A node's index in the nodelist is its bit in every cman_set and its index in every per-node
- * array. T4: the index never changes, and remains as a tombstone when the node is deleted.
+ * array. The index never changes; a deleted node leaves a tombstone in its place (safety.rst, T4).
  *
  * The administrator writes version 0. Each reconfiguration takes two steps (see reconfig.c):
  *
- *	version 0  -->  version 1 (joint: both 0 and 2)  -->  version 2
+ * 	version 0  -->  version 1 (joint: both 0 and 2)  -->  version 2
  */
 #ifndef _CMAN_PROTO_NODELIST_H
 #define _CMAN_PROTO_NODELIST_H
@@ -29,17 +29,17 @@ struct cman_endpoint {
 
 enum cman_node_state {
 	CMAN_NODE_ACTIVE,
-	/* T3: may not vote or join, but can still be a fence target */
+	/* cannot vote or join, but can still be fenced (safety.rst, T3) */
 	CMAN_NODE_REMOVED,
 	CMAN_NODE_TOMBSTONE,	/* deleted; only reserves the index */
 };
 
 /*
- * T3: notifies a tombstoned node of its removal. The cluster key may have changed by the time that
- * node runs again, so the caller computes the proof in advance and the nodelist stores it.
+ * A removal notice proves to a tombstoned node that it was removed (safety.rst, T3). The cluster
+ * key may change before that node runs again, so the nodelist holds a precomputed @proof.
  */
 struct cman_removal_notice {
-	u64 version;		/* nodelist that removed the node; 0 if no notice */
+	u64 version;		/* nodelist version that removed the node, or 0 */
 	u64 proof;
 };
 
@@ -50,7 +50,7 @@ struct cman_node {
 	u8 state;
 	u8 old_state;		/* state before the change; 0 unless the nodelist is joint */
 	struct cman_endpoint addr;
-	struct cman_removal_notice notice;	/* set when tombstoned; kept if re-added */
+	struct cman_removal_notice notice;	/* set on deletion; kept if the node is re-added */
 };
 
 /**
@@ -86,33 +86,36 @@ static inline bool cman_is_joint(const struct cman_nodelist *nodes)
 	return nodes->version & 1;
 }
 
-/* Add a node to version 0. Return false if full; cman_nodelist_check() does all other checks. */
+/* Add a node to an initial nodelist, without validation. Return false if the nodelist is full. */
 bool cman_nodelist_add(struct cman_nodelist *nodes, u32 nodeid, u32 votes);
 /* Return NULL if the nodelist is valid, otherwise an error in the form "option: problem". */
 const char *cman_nodelist_check(const struct cman_nodelist *nodes);
 const char *cman_two_node_check(const struct cman_nodelist *nodes);
-/* Hash @nodes and @seed, a digest of other settings. The module hashes version 0 differently. */
+/* Return a digest of @nodes and @seed. The kernel module has its own digest for version 0. */
 u64 cman_nodelist_digest(const struct cman_nodelist *nodes, u64 seed);
-/* Version 0 is never encoded. Decoding returns false if the nodelist is invalid. */
+/* Encode or decode a nodelist whose version is not 0. Decoding returns false on invalid input. */
 void cman_nodelist_encode(struct cman_writer *w, const struct cman_nodelist *nodes);
 bool cman_nodelist_decode(struct cman_reader *r, struct cman_nodelist *nodes);
 
 /* Return the index of @nodeid, which may be a tombstone, or CMAN_NO_INDEX. */
 u32 cman_index(const struct cman_nodelist *nodes, u32 nodeid);
 bool cman_is_tombstone(const struct cman_nodelist *nodes, u32 nodeid);
-/* All nodes except tombstones. */
+/* Return all nodes except tombstones. */
 cman_set cman_configured_nodes(const struct cman_nodelist *nodes);
-/* Return the nodes that may become members; for a joint nodelist, those of its old half. */
+/* Return the nodes that may become members. In a joint nodelist, the old node states apply. */
 cman_set cman_eligible_nodes(const struct cman_nodelist *nodes);
-/* T4: true if every node in @nodes has the same index in @next. */
+/* True if every node in @nodes has the same index in @next (safety.rst, T4). */
 bool cman_preserves_indexes(const struct cman_nodelist *next, const struct cman_nodelist *nodes);
 /* Return the index of the node with the lowest ID in @set, which must not be empty. */
 u32 cman_lowest_nodeid(const struct cman_nodelist *nodes, cman_set set);
 
 u32 cman_votes(const struct cman_nodelist *nodes, cman_set set);
-/* Return the smallest majority of the votes of @set. */
+/* Return the number of votes that is more than half of the total votes of @set. */
 u32 cman_majority(const struct cman_nodelist *nodes, cman_set set);
-/* True if @set has @need votes. T1: a joint nodelist also requires a majority of the old votes. */
+/*
+ * Return true if @set has at least @need votes. In a joint nodelist, @set must also have a majority
+ * of the old votes (safety.rst, T1).
+ */
 bool cman_has_votes(const struct cman_nodelist *nodes, cman_set set, u32 need);
 
 /* Like cman_for_each(), but in order of node ID. */

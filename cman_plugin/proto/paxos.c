@@ -24,7 +24,7 @@ bool cman_paxos_accept(struct cman_paxos *paxos, u64 ballot, const u8 *value, u3
 	return true;
 }
 
-/* Comparing ballots is sufficient, because a ballot proposes only one value per slot. */
+/* Comparing ballots is sufficient, because only one value is proposed per ballot and slot. */
 bool cman_paxos_implies_decision(const struct cman_paxos *paxos, u64 ballot, u64 slot)
 {
 	return slot == paxos->slot + 1 && ballot == paxos->acceptor.ballot;
@@ -135,7 +135,7 @@ const struct cman_decision *cman_paxos_decide(struct cman_paxos *paxos,
 	paxos->acceptor.ballot = 0;
 	paxos->acceptor.len = 0;
 	paxos->leader.proposing = false;
-	/* Abandon phase 1: its promises apply to the decided slot, not to the next one. */
+	/* Abandon phase 1, because the promises collected so far were for the slot just decided. */
 	if (paxos->leader.phase == CMAN_PREPARING)
 		cman_paxos_step_down(paxos);
 	return decided;

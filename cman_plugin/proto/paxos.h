@@ -33,7 +33,7 @@ enum cman_leader_phase {
 };
 
 struct cman_acceptor {
-	u64 promised;		/* P1: lower ballots are rejected */
+	u64 promised;		/* lower ballots are rejected (safety.rst, P1) */
 	u64 ballot;		/* ballot of the accepted @value; 0 if none */
 	u32 len;
 	u8 value[CMAN_VALUE_MAX];
@@ -41,10 +41,10 @@ struct cman_acceptor {
 
 struct cman_leader {
 	enum cman_leader_phase phase;
-	bool proposing;		/* @value is proposed for the next slot */
+	bool proposing;		/* @value has been proposed and is not decided yet */
 	u64 ballot;
-	cman_set answered;	/* acceptors that promised, or accepted @value */
-	u64 best;		/* P4: highest accepted ballot among the promises */
+	cman_set answered;	/* acceptors that replied in the current phase */
+	u64 best;		/* highest accepted ballot in any promise (safety.rst, P4) */
 	u64 decided;		/* last slot decided under @ballot; 0 if none */
 	u32 ballot_nr;		/* highest ballot number seen */
 	u32 len;
@@ -53,31 +53,31 @@ struct cman_leader {
 
 struct cman_decision {
 	u64 slot;
-	u64 generation;		/* view whose members made the decision */
+	u64 generation;		/* generation of the view in which the value was decided */
 	u32 len;
 	u8 value[CMAN_VALUE_MAX];
 };
 
 struct cman_paxos {
 	u32 self;		/* index of the local node */
-	u32 nodeid;		/* the low 32 bits of local ballots */
+	u32 nodeid;		/* local node ID; forms the low 32 bits of our ballots */
 	u64 slot;		/* last decided slot */
 	struct cman_acceptor acceptor;
 	struct cman_leader leader;
 	struct cman_decision ring[CMAN_RING];	/* indexed by slot % CMAN_RING */
 };
 
-/* Acceptor. Both functions return false if a higher ballot has been promised. */
+/* Acceptor side. Both functions return false if a ballot above @ballot has been promised. */
 bool cman_paxos_promise(struct cman_paxos *paxos, u64 ballot);
 bool cman_paxos_accept(struct cman_paxos *paxos, u64 ballot, const u8 *value, u32 len);
-/* Given that @ballot has decided @slot, return true if our accepted value is that decision. */
+/* Return true if the value we accepted is the one that was decided for @slot under @ballot. */
 bool cman_paxos_implies_decision(const struct cman_paxos *paxos, u64 ballot, u64 slot);
 
-/* Proposer. These functions return false if the ballot or the reply is stale. */
+/* Proposer side. These functions return false if the ballot or the reply is stale. */
 bool cman_paxos_prepare(struct cman_paxos *paxos);
 bool cman_paxos_recv_promise(struct cman_paxos *paxos, u32 index, u64 ballot,
 			     u64 accepted, const u8 *value, u32 len);
-/* Become leader. Return the ballot of a value in leader.value that must be proposed, or 0. */
+/* Become leader. If leader.value must be re-proposed, return its accepted ballot, otherwise 0. */
 u64 cman_paxos_lead(struct cman_paxos *paxos);
 /* Propose the value that the caller has stored in leader.value. */
 bool cman_paxos_propose(struct cman_paxos *paxos);
@@ -88,14 +88,14 @@ bool cman_paxos_recv_nack(struct cman_paxos *paxos, u64 ballot);
 void cman_paxos_observe_ballot(struct cman_paxos *paxos, u64 ballot);
 void cman_paxos_step_down(struct cman_paxos *paxos);
 
-/* Learner. Both functions decide the next slot and return its entry in the ring. */
+/* Learner side. Both functions record the decision for the next slot and return its ring entry. */
 const struct cman_decision *cman_paxos_decide_proposal(struct cman_paxos *paxos, u64 generation);
 const struct cman_decision *cman_paxos_decide(struct cman_paxos *paxos,
 					      u64 generation, const u8 *value,
 					      u32 len);
 /* Return the decision for @slot, or NULL if it is no longer in the ring. */
 const struct cman_decision *cman_paxos_get_decision(const struct cman_paxos *paxos, u64 slot);
-/* Record a decision from a first view or a checkpoint, and continue after @slot. */
+/* Record the decision for @slot, which becomes the last decided slot. Slots may be skipped. */
 const struct cman_decision *cman_paxos_learn(struct cman_paxos *paxos, u64 slot,
 					     u64 generation, const u8 *value,
 					     u32 len);

@@ -36,7 +36,7 @@
 #include <linux/types.h>
 #include <uapi/linux/vcs.h>
 
-/* __bitwise comes from linux/types.h. */
+/* linux/types.h defines __bitwise, but not __force. */
 #ifdef __CHECKER__
 #define __force __attribute__((force))
 #else

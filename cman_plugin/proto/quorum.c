@@ -6,22 +6,22 @@
 #include "quorum.h"
 
 /*
- * P2: acceptors with a majority of all configured votes can decide, because any two majorities
- * intersect.
+ * Return true if the acceptors that replied may decide a value. Acceptors with a majority of all
+ * configured votes always may, because any two majorities intersect (safety.rst, P2).
  *
- * P7: a minority can decide if no other node knows, or can learn, what the missing acceptors
- * decided. recover.c establishes the conditions for this:
+ * A minority may decide if no other node knows, or can learn, what the missing acceptors decided
+ * (safety.rst, P7). recover.c establishes the three conditions for this:
  *
  *  - Every acceptor that did not reply has ended.
- *  - Their decisions are then known only to nodes that they admitted. So every other node has
- *    since proved that it is not a member, or had all its incarnations fenced, including any
- *    later incarnations of the acceptors.
- *  - The nodes that are present hold a majority of the votes, so no other partition can do the
- *    same. They have been present since before the first of those fences was requested;
- *    otherwise another partition could have admitted a node after its fence.
+ *  - No node that the ended acceptors may have admitted is still a member. Every node that did not
+ *    reply has either proved since then that it is not a member, or had all its incarnations
+ *    fenced. This includes later incarnations of the ended acceptors.
+ *  - The nodes that are present hold a majority of the votes, so no other partition can decide.
+ *    These nodes have been present since before those fences were requested. Otherwise, another
+ *    partition could have admitted a node after that node was fenced.
  *
- * With two_node there are no other nodes, and one vote is enough. Documentation/protocol.rst has
- * the proof.
+ * With two_node there is no third node, and one vote is enough. Documentation/protocol.rst has the
+ * proof.
  */
 bool cman_may_decide(const struct cman_config *config, const struct cman_vote_count *count)
 {
@@ -60,9 +60,9 @@ bool cman_quorum_reached(const struct cman_sm *sm, cman_set answered)
 }
 
 /*
- * After accepting a value that excludes ended acceptors, this node must not learn what those
- * acceptors decided, either from them or from nodes that they admitted. A decision for the value
- * that it accepted itself may come from any node.
+ * Once this node has accepted a proposal that lists ended acceptors, it must not learn what those
+ * acceptors decided. Reject messages from the ended acceptors, and from non-members, which they may
+ * have admitted. A non-member's message is allowed only if it carries the value that we accepted.
  */
 bool cman_quorum_rejects_msg(const struct cman_sm *sm, const struct cman_from *from,
 			     const struct cman_msg *msg)
@@ -84,7 +84,7 @@ static bool is_live_member(const struct cman_sm *sm, const struct cman_track *tr
 	       cman_uuid_equal(&track->uuid, &sm->state.uuid);
 }
 
-/* Return the members that are alive, are not stalled, and know that they are members. */
+/* Return the members that are alive, are not stalled, and advertise themselves as members. */
 static cman_set present_members(const struct cman_sm *sm)
 {
 	cman_set present = cman_self(sm);

@@ -6,18 +6,18 @@
 #include "state.h"
 
 /**
- * struct cman_vote_count - input to the quorum rule
+ * struct cman_vote_count - input to cman_may_decide()
  * @all: the configured nodes
- * @acceptors: members of the current view, by exact incarnation
+ * @acceptors: members of the current view
  * @answered: acceptors that replied to this ballot
- * @ended: silent acceptors that are known to be fenced or superseded
- * @present: non-members that responded to a challenge after @ended last grew
- * @fenced_all: nodes whose previous incarnations are all fenced, by requests that were made after
- *              @ended last grew and while @base was present
- * @base: acceptors and non-members that have been continuously present. While they hold a majority,
- *        no other partition can admit a node.
- * @quorum: votes of acceptors that are required for a normal decision
- * @need: votes that must be present in any case
+ * @ended: silent acceptors that were fenced, or replaced by a new incarnation
+ * @present: non-members that have responded to a challenge since the last addition to @ended
+ * @fenced_all: nodes whose previous incarnations are all fenced. A fence counts only if it was
+ *              requested after the last addition to @ended, while the nodes in @base were present.
+ * @base: acceptors and non-members that have been continuously present. While these nodes hold a
+ *        majority, no other partition can admit a node.
+ * @quorum: votes that the acceptors need for a normal decision
+ * @need: votes that must be present for a decision by a minority of the acceptors
  */
 struct cman_vote_count {
 	cman_set all;
@@ -33,18 +33,18 @@ struct cman_vote_count {
 
 bool cman_may_decide(const struct cman_config *config, const struct cman_vote_count *count);
 
-/* True if the replies from @answered are sufficient for a decision (P2, P7). */
+/* True if the replies from @answered are sufficient for a decision (safety.rst, P2 and P7). */
 bool cman_quorum_reached(const struct cman_sm *sm, cman_set answered);
 /* True if @msg must be ignored because it may originate from an acceptor that has ended. */
 bool cman_quorum_rejects_msg(const struct cman_sm *sm, const struct cman_from *from,
 			     const struct cman_msg *msg);
 
-/* Emit CMAN_ACT_QUORATE if the state has changed. The state is advisory, not a lease. */
+/* Emit CMAN_ACT_QUORATE if the quorum state has changed. Quorum is advisory; it is not a lease. */
 void cman_quorate_update(struct cman_sm *sm);
-/* Invalidate earlier admission results after the caller has reported a quorum change itself. */
+/* Invalidate the core's join permissions. Call after reporting a quorum change to the core. */
 void cman_quorate_invalidate(struct cman_sm *sm);
 void cman_quorate_after_pause(struct cman_sm *sm, u32 late_ms);
-/* Evaluate the quorum now, regardless of what was last reported. */
+/* Return true if this node is quorate now, regardless of what was last reported. */
 bool cman_is_quorate(const struct cman_sm *sm);
 /* True if a live peer has a newer view. */
 bool cman_is_behind(const struct cman_sm *sm);

@@ -1,23 +1,24 @@
 // SPDX-License-Identifier: GPL-2.0-only
 /*
- * Online changes of the nodelist, using a joint configuration as in Raft. Each of the two steps is
- * carried by a view.
+ * Online changes of the nodelist, using a joint configuration as in Raft. A change takes two steps,
+ * and each step is decided as a new view.
  *
- *	any member		coordinator			all members
- *	request() -- joint -->	recv_nodelist()
- *				view with the joint nodelist --> install and store
- *				<-- HELLO with the stored version --
- *				view with the new nodelist ----> install and store
+ * 	any member		coordinator			all members
+ * 	request() -- joint -->	recv_nodelist()
+ * 				view with the joint nodelist --> install and store
+ * 				<-- HELLO with the stored version --
+ * 				view with the new nodelist ----> install and store
  *
- * T1: a joint nodelist requires a majority of both the old and the new nodelist, and admits no new
- * node. T2: a nodelist is created only after a majority has stored its predecessor. A non-member
- * adopts any newer nodelist, and joins or bootstraps only with nodes that have the same one.
+ * While the nodelist is joint, decisions need a majority of both the old and the new votes, and
+ * added nodes cannot join yet (safety.rst, T1). A new version is created only after a majority has
+ * stored the previous version (safety.rst, T2). A non-member adopts any newer nodelist, and joins
+ * or bootstraps only with nodes that have the same nodelist.
  */
 #include "emit.h"
 #include "liveness.h"
 #include "reconfig.h"
 
-/* Version increment of a forced nodelist, larger than the powered-off nodes can have advanced. */
+/* Forcing a nodelist raises its version by this much, to exceed that of any powered-off node. */
 #define FORCED_VERSION_STEP	0x10000
 
 static bool is_majority_of(const struct cman_nodelist *nodes, cman_set set)
@@ -36,7 +37,7 @@ cman_set cman_reconfig_stored_by(const struct cman_sm *sm, u64 version)
 	return set;
 }
 
-/* T2: return true if a majority has stored the current nodelist, as the next step requires. */
+/* Return true if a majority has stored the current nodelist on disk (safety.rst, T2). */
 static bool stored_by_majority(const struct cman_sm *sm)
 {
 	const struct cman_nodelist *own = &sm->config.nodes;
@@ -44,13 +45,13 @@ static bool stored_by_majority(const struct cman_sm *sm)
 	return is_majority_of(own, cman_reconfig_stored_by(sm, own->version));
 }
 
-/* Return true if all members store nodelists. Older releases cannot decode a view with one. */
+/* Return true if all members can store nodelists, which older releases do not support. */
 static bool all_can_store(const struct cman_sm *sm)
 {
 	return cman_reconfig_stored_by(sm, 0) == sm->members;
 }
 
-/* Return true if @joint would be quorate, counting non-members that have it and so will join. */
+/* Return true if @joint would have quorum. Non-members that already use @joint count as present. */
 static bool keeps_quorum(const struct cman_sm *sm, const struct cman_nodelist *joint)
 {
 	u64 digest = cman_nodelist_digest(joint, joint->origin);
@@ -66,7 +67,10 @@ static bool keeps_quorum(const struct cman_sm *sm, const struct cman_nodelist *j
 	return is_majority_of(joint, present & cman_eligible_nodes(joint));
 }
 
-/* Check that @next preserves indexes (T4) and tombstones only removed non-members (T3). */
+/*
+ * Return true if @next may replace the current nodelist. Every node must keep its index, and only
+ * removed nodes that are no longer members may become tombstones (safety.rst, T3 and T4).
+ */
 static bool is_valid_successor(const struct cman_sm *sm, const struct cman_nodelist *next)
 {
 	cman_set dropped = sm->all & ~cman_configured_nodes(next);
@@ -121,7 +125,7 @@ static void reconfig_send_nodelist(struct cman_sm *sm, u32 index, u8 type,
 	cman_send(sm, cman_bit(index), &msg);
 }
 
-/* Record a requested change. It expires after one detection time unless it is repeated. */
+/* Record a requested change. Unless repeated, it expires after the failure detection time. */
 static void reconfig_set_request(struct cman_sm *sm, const struct cman_nodelist *joint)
 {
 	sm->reconfig.requested = *joint;
@@ -151,7 +155,7 @@ static int reconfig_start(struct cman_sm *sm, struct cman_nodelist *next)
 	return 0;
 }
 
-/* Return true if this node has run long enough since a start or pause to know its live peers. */
+/* True if this node has had time to discover its live peers since it started or was paused. */
 static bool discovery_time_elapsed(const struct cman_sm *sm)
 {
 	u64 since_ms = sm->role == CMAN_ROLE_MEMBER ? sm->quorate.last_ms :
@@ -162,8 +166,9 @@ static bool discovery_time_elapsed(const struct cman_sm *sm)
 }
 
 /*
- * Prepare @next as a forced nodelist; the administrator asserts that all other nodes are off. Its
- * nodes must all be alive and not ahead of this node, so that no known decision is lost.
+ * Prepare @next as a forced nodelist. The administrator asserts that the nodes excluded from @next
+ * are powered off. Every active node in @next must be alive, and must not know a later decision or
+ * nodelist than this node, so that no known decision is lost.
  */
 static int reconfig_force(struct cman_sm *sm, struct cman_nodelist *next)
 {
@@ -171,7 +176,7 @@ static int reconfig_force(struct cman_sm *sm, struct cman_nodelist *next)
 	u64 version = sm->config.nodes.version;
 	u32 i;
 
-	/* Refuse if a normal change is possible. A lone two_node member has no majority for one. */
+	/* Refuse if an unforced change is possible. That needs a majority, even with two_node. */
 	if (sm->quorate.is_quorate && cman_is_majority(sm, sm->members))
 		return -EISCONN;
 	if (cman_has_removal_notice(sm))
@@ -196,7 +201,7 @@ static int reconfig_force(struct cman_sm *sm, struct cman_nodelist *next)
 	return 0;
 }
 
-/* Check that the nodelist fits into the largest possible view and into the stored blob. */
+/* Return true if @nodes fits into the largest possible view and into the serialized nodelist. */
 static bool nodelist_fits(struct cman_sm *sm, const struct cman_nodelist *nodes)
 {
 	u32 nr = cman_set_weight(sm->all | cman_configured_nodes(nodes));
@@ -234,7 +239,10 @@ const struct cman_nodelist *cman_reconfig_request(struct cman_sm *sm,
 	return force && !*result ? next : NULL;
 }
 
-/* Rate limit replies to tombstoned nodes, whose HELLOs an attacker can trigger at any rate. */
+/*
+ * Return true if node @index may be sent a reply now. Only tombstoned nodes are rate limited,
+ * because an attacker can trigger their HELLOs at any rate.
+ */
 static bool reply_ratelimit_ok(struct cman_sm *sm, u32 index)
 {
 	struct cman_reconfig *reconfig = &sm->reconfig;
@@ -258,7 +266,7 @@ void cman_reconfig_recv_hello(struct cman_sm *sm, u32 index, const struct cman_m
 	/* Do not disclose a new key to a removed node. */
 	if (own->nr_keys > 1 && !(sm->eligible & cman_bit(index)))
 		return;
-	/* Send nothing to another member, which receives unforced nodelists through views. */
+	/* Members learn a new nodelist from a view, so send them only a forced nodelist. */
 	if (sm->role == CMAN_ROLE_MEMBER && msg->role == CMAN_ROLE_MEMBER && !own->forced)
 		return;
 	if (reply_ratelimit_ok(sm, index))
@@ -279,9 +287,9 @@ static bool is_derived_from(const struct cman_nodelist *joint, const struct cman
 }
 
 /*
- * A joint nodelist may also come from a node that stored it just before a power failure, after
- * which the other nodes formed a cluster without that node. A stored version is never rolled back,
- * so the cluster completes that change.
+ * A member also treats a joint nodelist from a non-member as a change request. The sender may have
+ * stored that nodelist just before a power failure, and the cluster may then have formed without
+ * the sender. A stored version is never rolled back, so the cluster completes the change.
  */
 enum cman_drop cman_reconfig_recv_nodelist(struct cman_sm *sm, const struct cman_msg *msg,
 					   const struct cman_nodelist **adopt)
@@ -303,7 +311,7 @@ enum cman_drop cman_reconfig_recv_nodelist(struct cman_sm *sm, const struct cman
 			return CMAN_DROP_STATE;
 		*adopt = next;
 	} else if (next->forced && sm->quorate.is_quorate) {
-		/* Ignore a nodelist that was forced by mistake while this cluster is quorate. */
+		/* This cluster is quorate, so the nodelist was forced by mistake. Ignore it. */
 		cman_log(sm, CMAN_LOG_FORCE_IGNORED, sm->self, next->version, 0);
 		return CMAN_DROP_STATE;
 	} else if (is_valid_successor(sm, next) && next->forced) {
@@ -338,7 +346,7 @@ const struct cman_nodelist *cman_reconfig_next_nodelist(struct cman_sm *sm)
 
 bool cman_reconfig_is_outdated(const struct cman_sm *sm)
 {
-	/* A silent member may return when the network recovers, unless it has restarted. */
+	/* Check only the silent members, if any: they can restore quorum unless they restarted. */
 	cman_set silent = sm->members & sm->detect.unreachable;
 	u32 i;
 

@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: GPL-2.0-only
 /*
- * Recovery from the loss of a majority (P7). The coordinator accounts for every silent acceptor:
- * either the node has returned and its previous incarnation counts as fenced, or the coordinator
- * requests a pre-quorum fence. two_node is the simplest case. quorum.c determines when the
- * remaining acceptors may decide.
+ * Recovery from the loss of a majority (safety.rst, P7). The coordinator must establish that every
+ * silent acceptor has ended. Either the node has restarted and its previous incarnation counts as
+ * fenced, or the coordinator requests a pre-quorum fence. quorum.c determines when the remaining
+ * acceptors may decide.
  */
 #include "admit.h"
 #include "emit.h"
@@ -16,7 +16,7 @@ static bool is_superseded(struct cman_sm *sm, u32 index)
 	       cman_joiner_prev_fenced(sm, index);
 }
 
-/* Clear fenced_all, because another partition may have admitted a fenced node's new incarnation. */
+/* Clear recover.fenced_all: a fenced node may have rebooted and joined another partition. */
 static void invalidate_fenced_all(struct cman_sm *sm)
 {
 	u32 i;
@@ -26,7 +26,7 @@ static void invalidate_fenced_all(struct cman_sm *sm)
 	sm->recover.fenced_all = 0;
 }
 
-/* Discard the pre-quorum fences, on a view change or when a majority returns without fencing. */
+/* Discard the pre-quorum fence state after a view change, or when the majority has returned. */
 static void forget_fences(struct cman_sm *sm)
 {
 	u32 i;
@@ -55,11 +55,11 @@ static bool fences_depend_on_base(const struct cman_sm *sm)
 }
 
 /*
- * Update the base: a majority of nodes that respond only to this node. A fence does not cover the
- * target's next incarnation, but no other partition can admit that incarnation while the base
- * lasts. If the base is lost, @fenced_all is cleared and those fences are repeated. @ended and
- * @fenced remain valid, because they refer to known incarnations. With two_node there is no third
- * node that could admit the peer, so no base is needed.
+ * Update recover.base, a majority of nodes that respond only to this coordinator. A fenced node may
+ * reboot, but no other partition can admit its new incarnation while the base is present. If the
+ * base loses its majority, recover.fenced_all is cleared and those fences are repeated.
+ * recover.ended and recover.fenced remain valid, because they refer to known incarnations. With
+ * two_node, no third node could admit the peer, so no base is needed.
  */
 static void update_base(struct cman_sm *sm, cman_set silent)
 {
@@ -73,7 +73,7 @@ static void update_base(struct cman_sm *sm, cman_set silent)
 	recover->base &= present;
 	if (!cman_has_needed_votes(sm, recover->base))
 		invalidate_fenced_all(sm);
-	/* The base may grow as long as no fence depends on it. */
+	/* Add nodes to recover.base only while no fence relies on the current base. */
 	if (!fences_depend_on_base(sm))
 		recover->base = present;
 	if (!cman_has_needed_votes(sm, recover->base))
@@ -81,9 +81,9 @@ static void update_base(struct cman_sm *sm, cman_set silent)
 }
 
 /*
- * Record newly ended acceptors, and return the nodes to challenge again: all or none. An acceptor
- * may have admitted other nodes before it ended, so all other nodes must then prove again that they
- * are not members, or be fenced again.
+ * Add the @silent acceptors that have ended to recover.ended. If any were added, return all nodes
+ * as needing a new challenge; otherwise, return the empty set. An acceptor may have admitted nodes
+ * before it ended, so every node must prove again that it is not a member, or be fenced again.
  */
 static cman_set update_ended_acceptors(struct cman_sm *sm, cman_set silent)
 {
@@ -103,7 +103,7 @@ static cman_set update_ended_acceptors(struct cman_sm *sm, cman_set silent)
 		return 0;
 	recover->ended |= newly_ended;
 	recover->ended_ms = sm->now;
-	/* A proposal lists the ended acceptors, so one in progress must be restarted. */
+	/* Restart a proposal in progress, because its list of ended acceptors is outdated. */
 	if (sm->paxos.leader.proposing)
 		cman_paxos_step_down(&sm->paxos);
 	invalidate_fenced_all(sm);
@@ -111,8 +111,9 @@ static cman_set update_ended_acceptors(struct cman_sm *sm, cman_set silent)
 }
 
 /*
- * Return the fence delay that decides a two_node fence race. The node with the higher ID waits on
- * every attempt, because the fence devices of both nodes may recover at the same time.
+ * Return this node's fence delay. With two_node, the node with the higher ID waits so that its peer
+ * wins the fence race. The delay applies to every attempt, because the fence devices of both nodes
+ * may recover from a fault at the same time.
  */
 static u32 fence_race_delay_ms(const struct cman_sm *sm)
 {
@@ -144,8 +145,8 @@ static void request_prequorum_fence(struct cman_sm *sm, u32 index, u64 incarnati
 }
 
 /*
- * Return true if fencing may start. Only two_node has a fence race; in all other clusters, give
- * rebooting nodes time to return without being fenced.
+ * Return true if pre-quorum fencing may start. With two_node, it starts immediately because of the
+ * fence race. Other clusters first give rebooting nodes time to return without being fenced.
  */
 static bool time_to_fence(const struct cman_sm *sm)
 {
@@ -170,8 +171,8 @@ static void fence_all_incarnations(struct cman_sm *sm, cman_set set)
 }
 
 /*
- * Return the joiners whose votes are needed, but which are blocked until a previous incarnation has
- * been fenced.
+ * Return the joiners whose votes are needed, but which cannot be admitted until their previous
+ * incarnations have been fenced.
  */
 static cman_set needed_blocked_joiners(const struct cman_sm *sm, cman_set present)
 {
@@ -210,7 +211,7 @@ static void request_needed_fences(struct cman_sm *sm, cman_set silent)
 		fence_all_incarnations(sm, blocked);
 		return;
 	}
-	/* Step 4 is needed only if an acceptor is silent. Give the nodes time to respond first. */
+	/* If an acceptor is silent, give the absent nodes time to reply, then fence them. */
 	if (silent && !sm->config.two_node &&
 	    sm->now - sm->recover.ended_ms >= 2 * cman_detection_ms(sm))
 		fence_all_incarnations(sm, sm->all & ~present & ~sm->recover.fenced_all);
@@ -263,7 +264,7 @@ cman_set cman_recover_fence_result(struct cman_sm *sm, u64 cookie, bool success)
 		sm->recover.fenced |= cman_bit(i);
 		if (!fence->covers_all)
 			continue;
-		/* Challenge all nodes, to verify that the base was present throughout the fence. */
+		/* Challenge all nodes, to verify that recover.base was present during the fence. */
 		rechallenge = sm->all;
 		sm->recover.fenced_all |= cman_bit(i);
 	}
@@ -291,8 +292,8 @@ void cman_recover_after_pause(struct cman_sm *sm, u32 late_ms)
 }
 
 /*
- * Discard the fence of a member that still sends heartbeats, unless this node has already acted on
- * the fence. The administrator may have confirmed it by mistake.
+ * A member that still sends heartbeats no longer counts as fenced, because the administrator may
+ * have confirmed the fence by mistake. The exception is a member that is already marked as ended.
  */
 void cman_recover_member_alive(struct cman_sm *sm, u32 index)
 {

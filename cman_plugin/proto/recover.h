@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-only */
-/* Recovery from the loss of a majority (P7), including pre-quorum fencing. */
+/* Recovery from the loss of a majority, including pre-quorum fencing (safety.rst, P7). */
 #ifndef _CMAN_PROTO_RECOVER_H
 #define _CMAN_PROTO_RECOVER_H
 
@@ -8,7 +8,7 @@
 /* Both functions return the nodes to pass to cman_admit_rechallenge(). */
 cman_set cman_recover_tick(struct cman_sm *sm);
 cman_set cman_recover_fence_result(struct cman_sm *sm, u64 cookie, bool success);
-/* Handle a heartbeat from a member, which may have been reported as fenced. */
+/* Handle a heartbeat from member @index, which may disprove an earlier fence result. */
 void cman_recover_member_alive(struct cman_sm *sm, u32 index);
 /* Remove @set from recover.base, the nodes that have been continuously present. */
 void cman_recover_remove_from_base(struct cman_sm *sm, cman_set set);

@@ -22,24 +22,25 @@
 struct cman_sender {
 	u64 incarnation;	/* 0 if unused */
 	u64 top;		/* highest sequence number seen */
-	u64 seen[CMAN_REPLAY_BITS / 64];	/* bit n represents @top - n */
+	/* bit n is set if sequence number @top - n was seen */
+	u64 seen[CMAN_REPLAY_BITS / 64];
 	u64 latest_seq;		/* sequence number of the newest time-sensitive packet */
-	u32 clock_offset_ms;	/* minimum of receive time minus send time */
+	u32 clock_offset_ms;	/* lowest receive time minus send time seen so far */
 	u64 verified_ms;	/* time of the first probe reply */
 	u64 last_rx_ms;
 };
 
 #define CMAN_SENDERS 2
 
-/* Replay windows of one node: for its incarnation in the view, and for a possible successor. */
+/* A node's two replay windows: for its incarnation in the view, and for a new incarnation. */
 struct cman_replay {
 	struct cman_sender senders[CMAN_SENDERS];
-	u32 next;		/* entry to reuse next */
+	u32 next;		/* index of the entry in @senders to reuse next */
 };
 
 enum cman_replay_verdict {
 	CMAN_REPLAY_ACCEPT,
-	CMAN_REPLAY_DROP,	/* duplicate or superseded */
+	CMAN_REPLAY_DROP,	/* a duplicate, or older than an accepted packet */
 	CMAN_REPLAY_PROBE,	/* drop the packet and probe its sender */
 };
 
@@ -68,8 +69,8 @@ u32 cman_replay_add_sender(struct cman_replay *replay, u64 member,
 			   const struct cman_outer *outer, u64 now_ms);
 
 /*
- * True if two hosts use this node ID: two incarnations are alive, and each kept sending for more
- * than @dead_ms after the other appeared.
+ * Return true if two hosts are using this node ID. That is the case if two incarnations are alive,
+ * and each has kept sending for more than @dead_ms after the other incarnation appeared.
  */
 bool cman_replay_is_duplicate_nodeid(const struct cman_replay *replay, u64 now_ms, u32 dead_ms);
 

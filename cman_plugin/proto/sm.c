@@ -70,7 +70,7 @@ static void sm_publish_view(struct cman_sm *sm)
 	cman_view_fill(sm, view);
 }
 
-/* Return the indexes that are added, dropped or assigned to another node by @nodes. */
+/* Return the nodelist indexes whose node is added, dropped or replaced by the nodelist @nodes. */
 static cman_set renumbered_indexes(const struct cman_sm *sm, const struct cman_nodelist *nodes)
 {
 	cman_set same = 0;
@@ -102,10 +102,10 @@ static void sm_store_nodelist(struct cman_sm *sm)
 }
 
 /*
- * Adopt a nodelist that did not arrive in a view. A non-member normally stores it only with its
- * first view, so that only decided nodelists reach the disk. A forced nodelist, or one that removes
- * this node (T3), is stored immediately. Return the nodes that are no longer eligible; for a forced
- * nodelist, these are asserted to be powered off.
+ * Adopt a nodelist that did not arrive in a view. Return the nodes that may no longer be members;
+ * forcing a nodelist asserts that these nodes are powered off. The nodelist is stored immediately
+ * only if it is forced or removes this node (safety.rst, T3). Any other nodelist is stored when
+ * this node installs its first view, so that only decided nodelists reach the disk.
  */
 static cman_set sm_adopt_nodelist(struct cman_sm *sm, const struct cman_nodelist *nodes)
 {
@@ -115,7 +115,7 @@ static cman_set sm_adopt_nodelist(struct cman_sm *sm, const struct cman_nodelist
 		return 0;
 	off = sm->eligible & ~cman_eligible_nodes(nodes);
 	sm_set_nodelist(sm, nodes);
-	/* As in P7, ignore these nodes from now on: their decisions may still be in flight. */
+	/* Ignore the excluded members, whose decisions may still be in flight (safety.rst, P7). */
 	cman_recover_mark_ended(sm, off & sm->members & ~cman_self(sm));
 	cman_consensus_mark_ended(sm, off & sm->members & ~cman_self(sm));
 	if (nodes->forced || cman_is_removed(sm))
@@ -138,7 +138,7 @@ static void sm_handle_reconfig(struct cman_sm *sm, const struct cman_event *even
 		cman_bootstrap_reset(sm, sm_adopt_nodelist(sm, forced));
 }
 
-/* Install the decided view in sm->next. */
+/* Install sm->next, which has been decided, as the current view. */
 static void sm_install_view(struct cman_sm *sm)
 {
 	u64 version = sm->next.nodes.version;
@@ -168,7 +168,7 @@ static void sm_apply_decision(struct cman_sm *sm, const struct cman_decision *de
 		cman_agreed_deliver_batch(sm, decided->value, decided->len);
 	else if (!cman_value_check(sm, decided->generation, decided->value, decided->len))
 		sm_install_view(sm);
-	else	/* Leave, since the view contains a node that our forced nodelist lacks. */
+	else	/* The view has a node that is not in our forced nodelist, so leave the cluster. */
 		cman_terminate(sm, CMAN_ACT_EVICTED, VCS_LEAVE_INCONSISTENT);
 }
 
@@ -178,7 +178,7 @@ static void sm_decide(struct cman_sm *sm, const u8 *value, size_t len)
 						(u32)len));
 }
 
-/* Handle a DECIDE on a non-member, which becomes a member if this is its first view. */
+/* Handle a DECIDE on a non-member. This node becomes a member if the decided view admits it. */
 static enum cman_drop sm_become_member(struct cman_sm *sm, const struct cman_msg *msg)
 {
 	enum cman_drop drop = cman_has_removal_notice(sm) ? CMAN_DROP_STATE :
@@ -226,8 +226,8 @@ static enum cman_drop sm_recv_from_unknown(struct cman_sm *sm, u32 nodeid,
 }
 
 /*
- * P9: treat a tombstoned node as unknown unless it can adopt our nodelist, because such a node is
- * never fenced.
+ * Handle a message from a tombstoned node. Unless the sender can adopt our nodelist, treat it as an
+ * unknown node, because tombstoned nodes are never fenced (safety.rst, P9).
  */
 static enum cman_drop sm_recv_from_tombstone(struct cman_sm *sm, const struct cman_from *from,
 					     const struct cman_msg *msg)
@@ -243,7 +243,7 @@ static enum cman_drop sm_recv_from_tombstone(struct cman_sm *sm, const struct cm
 	return CMAN_DROP_SENDER;
 }
 
-/* T3: a member that receives a removal notice leaves immediately. */
+/* Handle a removal notice. If this node is a member, it leaves immediately (safety.rst, T3). */
 static enum cman_drop sm_recv_removal_notice(struct cman_sm *sm,
 					     const struct cman_removal_notice *notice)
 {
@@ -394,7 +394,7 @@ static void sm_compensate_pause(struct cman_sm *sm, u32 late_ms)
 	cman_bootstrap_after_pause(sm, late_ms);
 }
 
-/* Update the time since processes last ran, excluding time in which the whole host was paused. */
+/* Update how long processes have been stalled. Time in which the host was paused is excluded. */
 static void sm_update_progress(struct cman_sm *sm, u32 age_ms, u32 late_ms)
 {
 	if (age_ms < sm->last_progress_age_ms)
@@ -518,7 +518,7 @@ static void sm_update_quorate(struct cman_sm *sm)
 		cman_quorate_update(sm);
 }
 
-/* Make all progress that the new state allows. @start_slot is the slot before the event. */
+/* Propose and apply decisions while possible. @start_slot is paxos.slot from before the event. */
 static void sm_advance(struct cman_sm *sm, u64 start_slot)
 {
 	struct cman_msg decision;

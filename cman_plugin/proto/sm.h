@@ -34,7 +34,7 @@ struct cman_status {
 	bool quorate;
 	bool leading;		/* a quorum has promised our ballot */
 	bool leaving;
-	u32 coordinator;	/* node ID; 0 if none */
+	u32 coordinator;	/* node ID of the coordinator; 0 if none */
 	struct vcs_uuid uuid;
 	u64 generation;
 	u64 slot;		/* last decided slot */

@@ -14,13 +14,13 @@
 #include "value.h"
 #include "wire.h"
 
-#define CMAN_RING_BYTES (CMAN_RING * CMAN_BATCH_MAX)	/* total size of retained batches */
+#define CMAN_RING_BYTES (CMAN_RING * CMAN_BATCH_MAX)	/* byte limit for batches in paxos.ring */
 
 /* The sender of the packet being processed. */
 struct cman_from {
 	u32 index;
 	u64 incarnation;
-	bool member;		/* this incarnation is in the local view */
+	bool member;		/* the sender's incarnation is in the local view */
 };
 
 /* One incarnation of a peer. Most fields are copied from its last HELLO; see struct cman_msg. */
@@ -51,39 +51,40 @@ struct cman_track {
 struct cman_peer {
 	struct cman_track member;	/* the incarnation in the view */
 	struct cman_track other;	/* the latest incarnation not in the view */
-	u64 prev_other_rx_ms;	/* last HELLO from the predecessor of @other */
-	u64 failed_since_ms;	/* when the member was found dead or due for eviction */
+	/* time of the last HELLO from the incarnation that @other replaced */
+	u64 prev_other_rx_ms;
+	u64 failed_since_ms;	/* when the member was declared dead or chosen for eviction */
 	bool failure_logged;
-	bool suspect;		/* as last reported to the core */
-	bool unreported;	/* @suspect is unknown after a daemon restart */
+	bool suspect;		/* the member was last reported to the core as suspect */
+	bool unreported;	/* the daemon restarted, so @suspect must be reported again */
 };
 
 /*
- * P9: an unknown node has the cluster key, but is either missing from the local nodelist or has an
- * incompatible nodelist.
+ * The unknown nodes that this node has seen (safety.rst, P9). An unknown node has the cluster key,
+ * but is either missing from the local nodelist or has an incompatible nodelist.
  */
 struct cman_unknown_nodes {
 	u32 members[CMAN_NODES_MAX];	/* IDs of unknown nodes that are in a cluster */
 	u32 nr_members;
 	u32 discovering;		/* ID of the latest unknown non-member, or 0 */
 	u64 discovering_ms;
-	u64 unlisted_ms;		/* last HELLO from a node not in the nodelist */
+	u64 unlisted_ms;		/* time of the last HELLO from outside the nodelist */
 };
 
 /* Reachability of the peers, and the conclusions drawn from the reports of all members. */
 struct cman_detect {
 	struct cman_peer peers[CMAN_NODES_MAX];
 	struct cman_unknown_nodes unknown;
-	cman_set lost;		/* reported as disconnected by the transport */
-	cman_set unreachable;	/* timed out, stalled or lost, as seen locally */
+	cman_set lost;		/* nodes that the transport reported as disconnected */
+	cman_set unreachable;	/* peers that timed out, are stalled, or are in @lost */
 	cman_set duplicates;	/* nodes with two live incarnations */
-	cman_set dead;		/* members that most reporters cannot reach */
+	cman_set dead;		/* members that most other members cannot reach */
 	cman_set evict;		/* members to evict because of broken links */
 	u64 starved_ms;		/* when the heartbeat timer last ran late */
-	u64 regained_ms;	/* when quorum, or a @missed member, last returned */
+	u64 regained_ms;	/* when quorum was last regained or a @missed member returned */
 	u64 outage_start_ms;	/* start of the latest loss of quorum */
 	u32 grace_ms;		/* grace period, counted from @regained_ms */
-	cman_set missed;	/* members unreachable since the outage */
+	cman_set missed;	/* members that have not returned since quorum was lost */
 	cman_set in_grace;	/* members in @missed that are still in their grace period */
 };
 
@@ -94,23 +95,24 @@ struct cman_joiner {
 	u64 last_rx_ms;		/* time of the last JOIN */
 	struct vcs_join_info join_info;
 
-	u64 nonce;		/* the current challenge */
-	u64 prev_nonce;		/* the previous challenge; a response may be in flight */
-	bool answered;		/* has responded to any of our challenges */
-	bool fresh;		/* has responded to the current challenge */
-	u32 nr_responses;	/* number of responses, from the last JOIN */
+	u64 nonce;		/* nonce of the current challenge */
+	/* nonce of the previous challenge, whose response may be in flight */
+	u64 prev_nonce;
+	bool answered;		/* the joiner has responded to a challenge from this node */
+	bool fresh;		/* the joiner has responded to the current challenge */
+	u32 nr_responses;	/* response count that the joiner reported in its last JOIN */
 	bool bound;		/* the joiner's latest response was to this node */
-	u32 lost;		/* number of switches to another coordinator */
+	u32 lost;		/* how often the joiner switched to another coordinator */
 	u64 wait_ms;		/* earliest time for the next challenge */
 
 	u64 admit_cookie;	/* cookie of the pending admission query; 0 if none */
 	bool admitted;		/* the core granted admission */
 	bool blocked;		/* the core denied admission */
-	bool prev_fenced;	/* the query declared earlier incarnations fenced */
+	bool prev_fenced;	/* the query told the core that previous incarnations are fenced */
 	u64 admit_ms;		/* time of the core's reply */
-	u64 next_query_ms;	/* earliest time for another query */
-	u64 query_slot;		/* paxos.slot at the time of the query */
-	u64 query_quorate_seq;	/* quorate.seq at the time of the query */
+	u64 next_query_ms;	/* earliest time for the next admission query */
+	u64 query_slot;		/* paxos.slot at the time of the admission query */
+	u64 query_quorate_seq;	/* quorate.seq at the time of the admission query */
 	bool partition_logged;
 	bool nodelist_logged;
 	bool duplicate_logged;
@@ -121,20 +123,20 @@ struct cman_admit {
 	cman_set unbound;	/* joiners that another coordinator may have admitted */
 };
 
-/* A fence that must complete before a view without the node can be decided. */
+/* A pre-quorum fence, which must succeed before a view without its target can be decided. */
 struct cman_prequorum_fence {
-	u64 incarnation;	/* 0 for all previous incarnations */
+	u64 incarnation;	/* target incarnation; 0 for all previous incarnations */
 	u64 cookie;		/* cookie of the pending request; 0 if none */
 	u64 retry_ms;
-	bool covers_all;	/* success adds the node to @fenced_all */
+	bool covers_all;	/* on success, add the target to recover.fenced_all */
 };
 
 /* State for deciding without a majority; see also struct cman_vote_count. */
 struct cman_recover {
 	u64 lost_since_ms;	/* when the majority was lost; 0 if it is present */
-	cman_set ended;		/* silent acceptors that are fenced or superseded */
-	u64 ended_ms;		/* when @ended last grew */
-	cman_set base;		/* nodes present throughout the fences in @fenced_all */
+	cman_set ended;		/* silent acceptors that were fenced or replaced by a restart */
+	u64 ended_ms;		/* when a node was last added to @ended */
+	cman_set base;		/* nodes that stayed present during all fences in @fenced_all */
 	cman_set fenced;	/* nodes whose known incarnations are fenced */
 	cman_set fenced_all;	/* nodes whose previous incarnations are all fenced */
 	struct cman_prequorum_fence fences[CMAN_NODES_MAX];
@@ -142,9 +144,9 @@ struct cman_recover {
 
 struct cman_consensus {
 	u64 not_before_ms;	/* end of the backoff after losing to a higher ballot */
-	u64 started_ms;		/* start of the current ballot or proposal */
+	u64 started_ms;		/* when the current ballot or proposal started */
 	cman_set ended;		/* ended acceptors listed in accepted proposals */
-	cman_set unnotified;	/* members with a deferred DECIDE; 0 between events */
+	cman_set unnotified;	/* members still to be sent a DECIDE; empty between events */
 };
 
 struct cman_submit {
@@ -164,7 +166,7 @@ struct cman_agreed {
 	u32 first_submit;
 	bool submit_full;
 	struct cman_submit submits[CMAN_SUBMIT_MAX];
-	/* each sender's queue, on the coordinator */
+	/* on the coordinator: the messages submitted by each member */
 	struct cman_batch batches[CMAN_NODES_MAX];
 };
 
@@ -172,14 +174,14 @@ struct cman_leave {
 	bool requested;		/* this node wants to leave */
 	cman_set leavers;	/* members that requested to leave */
 	bool lingering;		/* this node has left, but still resends the new view */
-	u64 until_ms;		/* end of lingering */
-	bool mutually_fenced;	/* two_node: each node has fenced the other */
-	u64 stronger_rx_ms;	/* last HELLO from a stronger cluster (P10) */
+	u64 until_ms;		/* when to stop resending the new view */
+	bool mutually_fenced;	/* with two_node, the nodes have fenced each other */
+	u64 stronger_rx_ms;	/* time of the last HELLO from a cluster that takes precedence */
 	u64 stronger_since_ms;
 	u32 evicted_by;		/* ID of the node that sent EVICTED */
 };
 
-/* The quorum state as last reported. */
+/* The quorum state as last reported to the core. */
 struct cman_quorate {
 	bool is_quorate;
 	enum cman_quorum_reason reason;
@@ -192,11 +194,11 @@ struct cman_quorate {
 /* State of a non-member that is discovering or joining a cluster. */
 struct cman_joining {
 	u64 discovery_start_ms;
-	u64 cluster_rx_ms;	/* last HELLO from a member of any cluster */
-	u64 since_ms;		/* start of the current join attempt */
+	u64 cluster_rx_ms;	/* time of the last HELLO from a member of any cluster */
+	u64 since_ms;		/* when the current join attempt started */
 	bool no_reply;		/* the cluster ignores our JOINs, so bootstrap is allowed */
-	u64 bound;		/* nonce of the last challenge responded to, or 0 */
-	u32 nr_responses;	/* number of challenges responded to or abandoned */
+	u64 bound;		/* nonce of the last challenge that this node responded to, or 0 */
+	u32 nr_responses;	/* number of challenges that this node responded to or abandoned */
 };
 
 /* A bootstrap ballot. The incarnation keeps ballots unique across restarts of the proposer. */
@@ -223,18 +225,17 @@ struct cman_bootstrap {
 	u8 proposal[CMAN_VALUE_MAX];
 	struct vcs_join_info join_info[CMAN_NODES_MAX];
 	u64 incarnation[CMAN_NODES_MAX];
-	/* Which nodes are present, and since when. */
-	cman_set powered_off;			/* nodes that the administrator confirmed as off */
-	u64 majority_ms;			/* since when a majority is present, or 0 */
-	u64 all_ms;				/* since when all nodes are present, or 0 */
-	struct cman_wait_status reported;	/* last reported status */
+	cman_set powered_off;			/* nodes manually confirmed as powered off */
+	u64 majority_ms;			/* when a majority became present, or 0 */
+	u64 all_ms;				/* when all nodes became present, or 0 */
+	struct cman_wait_status reported;	/* last reported wait status */
 	u64 reported_ms;
 };
 
 struct cman_reconfig {
-	u64 stored;		/* stored nodelist version plus 1; 0 if unknown */
-	u64 removed_in;		/* highest version in a received removal notice */
-	cman_set answered;	/* tombstoned nodes that were sent the nodelist */
+	u64 stored;		/* version of the nodelist on disk, plus 1; 0 if unknown */
+	u64 removed_in;		/* highest nodelist version in any removal notice received */
+	cman_set answered;	/* tombstoned nodes that were recently sent the nodelist */
 	u64 answered_ms;	/* start of the rate limit interval for @answered */
 	struct cman_nodelist requested;	/* requested joint nodelist, on the coordinator */
 	u64 until_ms;		/* when @requested expires */
@@ -248,8 +249,8 @@ struct cman_sm {
 	struct vcs_uuid new_uuid;	/* cluster UUID to use if this node forms the cluster */
 	u64 incarnation;
 	u32 self;		/* index of the local node */
-	u32 quorum;		/* a majority of the configured votes */
-	u32 need;		/* votes that must be present; 1 with two_node */
+	u32 quorum;		/* number of votes that make a majority */
+	u32 need;		/* votes needed to operate: @quorum, or 1 with two_node */
 	cman_set all;		/* the configured nodes */
 	cman_set eligible;	/* configured nodes that may become members */
 
@@ -263,8 +264,8 @@ struct cman_sm {
 
 	enum cman_role role;
 	u32 last_progress_age_ms;	/* progress_age_ms of the last CMAN_EV_TICK */
-	u32 paused_ms;			/* time the host was paused since the last progress */
-	u64 progress_age_ms;		/* time since processes last ran, less @paused_ms */
+	u32 paused_ms;			/* time the host spent paused since processes last ran */
+	u64 progress_age_ms;		/* time since processes last ran, minus @paused_ms */
 	u64 cookie;			/* last cookie issued */
 	u64 learn_request_ms;		/* time of the last LEARN request */
 

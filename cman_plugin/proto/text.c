@@ -191,7 +191,7 @@ static const char *option_text(enum cman_option option)
 	}
 }
 
-/* Format a peer's packed @timing as options. Return false if @option is not about timing. */
+/* Format a peer's packed @timing as join options. Return false for a non-timing @option. */
 static bool timing_text(enum cman_option option, u64 timing, char *text, size_t len)
 {
 	u32 heartbeat_ms = timing >> 32, dead = (u32)timing, i;
@@ -284,8 +284,8 @@ static void refused_text(const struct cman_action *action, char *text, size_t le
 }
 
 /*
- * Placeholders: $n is the node ID, $a is argument a as a number, $b is argument b as a ballot, and
- * $A and $B are the arguments as node sets. cman_log_text() handles the remaining codes.
+ * Message templates. $n expands to log.nodeid, $a to log.a as a number, and $b to log.b as a
+ * ballot. $A and $B expand to log.a and log.b as node sets. cman_log_text() handles unlisted codes.
  */
 static const char * const log_lines[] = {
 	[CMAN_LOG_CLUSTER_FOUND] =
@@ -387,7 +387,7 @@ void cman_log_text(const struct cman_config *config,
 	text[used] = '\0';
 }
 
-/* Return true if argument b is a ballot, which is ignored when comparing log entries. */
+/* Return true if log.b holds a ballot for @code. Ballots are ignored when detecting repeats. */
 static bool has_ballot(enum cman_log_code code)
 {
 	return code == CMAN_LOG_PREPARE || code == CMAN_LOG_RECOVERED ||
@@ -402,7 +402,7 @@ static bool log_entry_equal(const struct cman_action *x, const struct cman_actio
 	       (x->log.b == y->log.b || has_ballot(x->log.code));
 }
 
-/* Return the slot that matches @line, or else recycle the least recently used slot. */
+/* Return the repeat counter for @line. If there is none, reuse the least recently used counter. */
 static struct cman_repeat *repeat_lookup(struct cman_repeats *repeats,
 					 const struct cman_action *line)
 {

@@ -24,7 +24,7 @@ void cman_set_text(const struct cman_config *config, cman_set set, char *text, s
 
 /* Number of distinct log entries that are tracked for repeats: two per node. */
 #define CMAN_REPEATS_MAX	(2 * CMAN_NODES_MAX)
-/* An entry that has not recurred for this long counts as new. */
+/* A log entry that has not recurred for this long counts as new. */
 #define CMAN_REPEAT_FORGET_MS	60000
 
 struct cman_repeat {

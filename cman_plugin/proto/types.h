@@ -10,9 +10,9 @@
  *  - SEND: immediately after unlocking, in any order. Packets may be lost.
  *  - VIEW, DELIVER, QUORATE, FENCE, QUERY_ADMIT, SUSPECT, EVICTED, LEFT, JOIN_REFUSED and
  *    SUBMIT_READY: strictly in order, so queue them for a single worker before unlocking. While
- *    the queue has less than CMAN_ACTIONS_SPACE free, set @busy in events to suppress them.
- *  - STORE_NODELIST: soon. A later one may supersede it.
- *  - LOG: at any time. These are informational and may be dropped.
+ *    the queue has less than CMAN_ACTIONS_SPACE free, set event.busy to suppress these actions.
+ *  - STORE_NODELIST: soon. The caller may skip a nodelist if a newer nodelist is waiting.
+ *  - LOG: at any time. Log entries are informational and may be dropped.
  *
  * Data that an action points to is valid until the next event.
  */
@@ -24,7 +24,7 @@
 #define CMAN_VALUE_MAX 7168		/* maximum size of a Paxos value: a view of 64 nodes */
 #define CMAN_MSG_MAX (CMAN_VALUE_MAX + 128)	/* maximum size of an encoded message */
 #define CMAN_BATCH_MAX 1280		/* maximum size of an encoded batch */
-#define CMAN_LARGE_BATCH_MAX (3 * CMAN_BATCH_MAX)	/* limit with config.large_batches */
+#define CMAN_LARGE_BATCH_MAX (3 * CMAN_BATCH_MAX)	/* batch size with large_batches */
 #define CMAN_BATCH_MAX_MSGS 48		/* maximum number of messages in a batch */
 #define CMAN_SUBMIT_MAX 16		/* maximum number of undelivered local messages */
 
@@ -108,9 +108,9 @@ enum cman_event_type {
 /*
  * struct cman_event - an input to the state machine
  * @type: selects the member of the union
- * @busy: the queue of ordered actions is full
- * @more_events: another event is pending, so defer new proposals. An event without this flag must
- *               follow, if necessary an empty CMAN_EV_LOST.
+ * @busy: the caller's queue of ordered actions is full
+ * @more_events: another event is pending, so defer new proposals. The caller must follow up with an
+ *               event that has this flag clear; a CMAN_EV_LOST with no nodes will do.
  * @link_unstable: the transport suspects that this node is isolated, or peers are just
  *                 reconnecting; do not remove or fence any node
  * @now_ms: monotonic time
@@ -120,14 +120,14 @@ enum cman_event_type {
  * @packet: an authenticated message that passed the replay check. @other_cluster means that the
  *          sender has our key but a different cluster name.
  * @submit: an agreed message of 1 to VCS_MSG_MAX bytes, which is copied
- * @fenced: reply to the CMAN_ACT_FENCE with this cookie; @success requires explicit confirmation
+ * @fenced: reply to the CMAN_ACT_FENCE with this cookie. Set @success only for a confirmed fence.
  * @admit: reply to the CMAN_ACT_QUERY_ADMIT with this cookie
- * @powered_off: the administrator confirms that this node stays off until a cluster has formed
- * @reconfig: replace the nodelist that has version @nodes->version with @nodes. @force does so
- *            without a majority, and asserts that the removed nodes are powered off.
- * @stored: this nodelist version is on disk. The nodelist cannot change before the first report.
+ * @powered_off: the administrator confirms that @nodeid stays off until a cluster has formed
+ * @reconfig: replace the nodelist that has version @nodes->version with @nodes. With @force, no
+ *            majority is needed, and the removed nodes are assumed to be powered off.
+ * @stored: nodelist @version is on disk. The nodelist cannot change until this event has occurred.
  * @notice: a removal notice for this node, verified by the caller. It may be a replay.
- * @lost: the transport has lost these nodes, until their next heartbeat. May be empty.
+ * @lost: nodes that count as disconnected until their next heartbeat. May be empty.
  */
 struct cman_event {
 	enum cman_event_type type;
@@ -192,19 +192,19 @@ enum cman_form_wait {
 	CMAN_FORM_LATE,		/* waiting up to join_wait for absent nodes */
 	CMAN_FORM_SINGLE_NODE,	/* no peers are configured; waiting for join_wait */
 	CMAN_FORM_DUPLICATE,	/* another incarnation with our node ID is alive */
-	CMAN_FORM_PARTITIONED,	/* all nodes are present, but links are missing */
+	CMAN_FORM_PARTITIONED,	/* all nodes are present, but some cannot reach each other */
 	CMAN_FORM_JOINING,	/* waiting to be admitted to a cluster */
 	CMAN_FORM_NO_REPLY,	/* a cluster exists but does not reply */
-	CMAN_FORM_UNKNOWN_NODE,	/* P9: an unknown node was seen */
+	CMAN_FORM_UNKNOWN_NODE,	/* an unknown node was seen (safety.rst, P9) */
 	CMAN_FORM_TIE,		/* peers have a conflicting joint nodelist */
-	CMAN_FORM_REMOVED,	/* T3: this node was removed from the nodelist */
+	CMAN_FORM_REMOVED,	/* this node was removed from the nodelist (safety.rst, T3) */
 };
 
 struct cman_wait_status {
 	enum cman_form_wait reason;
-	cman_set missing;	/* awaited nodes; for JOINING, a cluster member */
-	u32 unknown_nodeid;	/* only for UNKNOWN_NODE */
-	u32 left_ms;		/* remaining time, if the wait is bounded */
+	cman_set missing;	/* nodes being waited for; with CMAN_FORM_JOINING, a member */
+	u32 unknown_nodeid;	/* valid only with CMAN_FORM_UNKNOWN_NODE */
+	u32 left_ms;		/* remaining wait time, if the wait has a timeout */
 };
 
 enum cman_suspect_reason {
@@ -214,31 +214,34 @@ enum cman_suspect_reason {
 	CMAN_SUSPECT_LOST,	/* the transport has lost the connection */
 };
 
-/* Cluster log entries. Each comment lists the fields of action.log in use; text.c has the text. */
+/*
+ * Codes of cluster log entries; text.c has their text. The comment on each code lists the fields of
+ * action.log (nodeid, a, b) that the entry uses.
+ */
 enum cman_log_code {
-	CMAN_LOG_CLUSTER_FOUND,		/* nodeid: a member of that cluster */
+	CMAN_LOG_CLUSTER_FOUND,		/* nodeid: a member of the cluster that was found */
 	CMAN_LOG_FORM_WAITING,		/* a: missing nodes or unknown node ID, b: reason */
-	CMAN_LOG_FORM_PROPOSE,		/* a: founders, b: ballot */
+	CMAN_LOG_FORM_PROPOSE,		/* a: members of the first view, b: ballot */
 	CMAN_LOG_FORM_RECOVERED,	/* b: ballot of the recovered view */
 	CMAN_LOG_PREPARE,		/* a: generation, b: ballot */
 	CMAN_LOG_RECOVERED,		/* a: slot, b: ballot of the recovered value */
 	CMAN_LOG_PROPOSE_VIEW,		/* a: generation, b: removed nodes */
-	CMAN_LOG_DEAD,			/* nodeid; a: members that cannot reach it */
+	CMAN_LOG_DEAD,			/* nodeid; a: members that cannot reach the node */
 	CMAN_LOG_GRACE_PERIOD,		/* a: seconds, b: members that may return */
 	CMAN_LOG_EVICT,			/* nodeid; a: locally unreachable nodes */
 	CMAN_LOG_QUORUM_LOST,		/* a: silent acceptors */
 	CMAN_LOG_PREQUORUM_FENCE,	/* nodeid; a: incarnation */
 	CMAN_LOG_SUPERSEDED,		/* nodeid */
 	CMAN_LOG_JOIN_BLOCKED,		/* nodeid */
-	CMAN_LOG_JOIN_PARTITIONED,	/* nodeid; a: members without a link to it */
+	CMAN_LOG_JOIN_PARTITIONED,	/* nodeid; a: members with no link to the node */
 	CMAN_LOG_JOIN_DUPLICATE,	/* nodeid */
 	CMAN_LOG_JOIN_READY,		/* nodeid */
-	CMAN_LOG_REFUSED,		/* nodeid; a: enum cman_option, b: its packed timing */
+	CMAN_LOG_REFUSED,		/* nodeid; a: enum cman_option, b: cman_pack_timing() */
 	CMAN_LOG_STARVED,		/* a: delay in ms */
 	CMAN_LOG_JOIN_NO_REPLY,
 	CMAN_LOG_SELF_EVICT,
 	CMAN_LOG_NODELIST,		/* a: version, b: eligible nodes */
-	CMAN_LOG_JOIN_NODELIST,		/* nodeid; a: version of its nodelist */
+	CMAN_LOG_JOIN_NODELIST,		/* nodeid; a: the joiner's nodelist version */
 	CMAN_LOG_FORCE_IGNORED,		/* a: version of the forced nodelist */
 	CMAN_LOG_OUTDATED,
 };
@@ -260,7 +263,7 @@ enum cman_action_type {
 	CMAN_ACT_STORE_NODELIST,
 };
 
-/* Corresponds field by field to struct vcs_view_update. */
+/* A view to publish. The fields correspond to those of struct vcs_view_update. */
 struct cman_view {
 	struct vcs_uuid uuid;
 	u64 generation;
@@ -313,7 +316,7 @@ struct cman_action {
 			u64 generation;
 			u32 have;
 			u32 need;
-			u32 nodeid;	/* the peer, for CMAN_Q_WAIT_FENCE */
+			u32 nodeid;	/* the unfenced peer, with CMAN_Q_WAIT_FENCE */
 			cman_set silent;	/* absent members */
 		} quorate;
 		struct {
@@ -340,7 +343,7 @@ struct cman_action {
 		struct {
 			enum cman_option option;
 			u32 by;		/* ID of the refusing node */
-			u64 timing;	/* that node's heartbeat_ms << 32 | dead_threshold */
+			u64 timing;	/* the refusing node's cman_pack_timing() */
 		} refused;
 		struct cman_wait_status wait;
 		struct {
@@ -357,7 +360,7 @@ struct cman_action {
 #define CMAN_ACTIONS_MAX 384
 #define CMAN_ARENA_SIZE (6 * CMAN_MSG_MAX + 16384)
 #define CMAN_VIEWS_PER_EVENT 2
-/* Maximum size of the ordered actions of one event, including their views and messages. */
+/* Maximum bytes that one event adds to the caller's action queue, including views and messages. */
 #define CMAN_ACTIONS_SPACE (CMAN_ACTIONS_MAX * sizeof(struct cman_action) + \
 			    CMAN_VIEWS_PER_EVENT * sizeof(struct cman_view) + \
 			    16384)

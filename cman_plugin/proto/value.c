@@ -81,7 +81,7 @@ size_t cman_state_encode(const struct cman_state *state, u8 *buf, size_t max)
 	return w.error ? 0 : w.len;
 }
 
-/* Decode the node lists of a view. Return false unless each is strictly sorted by node ID. */
+/* Decode a view's member, departed and former lists. Return false if invalid or unsorted. */
 static bool get_lists(struct cman_reader *r, struct cman_state *state)
 {
 	u32 last, i;

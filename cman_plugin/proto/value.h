@@ -8,14 +8,14 @@
 /* Maximum encoded size of a view of @nr nodes and @gone tombstones, excluding the nodelist. */
 #define CMAN_VIEW_MAX(nr, gone)	(36 + (nr) * (64 + 16) + (gone) * 37)
 
-/* The first byte of a value: a view, or a batch of agreed messages. */
+/* The first byte of a Paxos value gives its type: a view, or a batch of agreed messages. */
 #define CMAN_VALUE_VIEW		1
 #define CMAN_VALUE_BATCH	2
 
 /*
  * struct cman_entry - the replicated state of one member
- * @msg_seq: sequence number of its last decided message
- * @nonce: the challenge on which it was admitted (P5); 0 for a founder
+ * @msg_seq: sequence number of the member's last decided agreed message
+ * @nonce: nonce of the member's join challenge (safety.rst, P5); 0 if it was in the first view
  */
 struct cman_entry {
 	u32 nodeid;
@@ -31,7 +31,7 @@ struct cman_entry {
 /* The last incarnation of a node that is no longer a member. */
 struct cman_former_member {
 	u32 nodeid;
-	bool clean;		/* it left cleanly and needs no fence */
+	bool clean;		/* the incarnation left cleanly and needs no fence */
 	u64 incarnation;
 	u64 load_id;
 	u8 machine_id[VCS_MACHINE_ID_LEN];
@@ -73,7 +73,7 @@ struct cman_agreed_msg {
 
 /*
  * To build a batch, call cman_batch_start() and then cman_batch_add() for each message. If the
- * batch is full, cman_batch_add() returns false and leaves it unchanged.
+ * message does not fit, cman_batch_add() returns false and leaves the batch unchanged.
  */
 size_t cman_batch_start(u8 *buf);
 bool cman_batch_add(u8 *buf, size_t *len, size_t max, const struct cman_agreed_msg *amsg);

@@ -16,8 +16,8 @@ static u32 departure_reason(const struct cman_sm *sm, u32 index)
 }
 
 /*
- * Return the joiners that the core has admitted and that have sent a JOIN since. That JOIN is
- * required because the fence that a joiner waited for may have powered it off.
+ * Return the joiners that have the core's permission to join and have sent a JOIN since it was
+ * granted. The JOIN proves that the joiner was not powered off by a fence that it was waiting for.
  */
 static cman_set admitted_joiners(const struct cman_sm *sm)
 {
@@ -35,7 +35,7 @@ static cman_set admitted_joiners(const struct cman_sm *sm)
 	return ready;
 }
 
-/* P6: return true if a joiner's admission is in progress. Nothing else may be decided meanwhile. */
+/* True if a joiner holds a join permission, which expires at the next decision (safety.rst, P6). */
 static bool admission_is_pending(const struct cman_sm *sm)
 {
 	u32 i;
@@ -47,8 +47,8 @@ static bool admission_is_pending(const struct cman_sm *sm)
 }
 
 /*
- * Return the members that restarted before their failure was detected and that count as fenced. A
- * single view replaces the old incarnation with the new one, so that no member starts to fence a
+ * Return the members that have restarted and whose old incarnation counts as fenced. A single view
+ * replaces the old incarnation with the new incarnation, so that no member starts to fence the
  * running node.
  */
 static cman_set superseded_members(const struct cman_sm *sm)
@@ -63,8 +63,8 @@ static cman_set superseded_members(const struct cman_sm *sm)
 }
 
 /*
- * Return the failed members that have restarted and may soon count as fenced. Removing them now
- * would fence a running node, so they get one more detection time to be superseded instead.
+ * Return the failed members that have restarted and whose old incarnation may soon count as fenced.
+ * Their removal is delayed by one failure detection time, because it would fence a running node.
  */
 static cman_set returning_members(const struct cman_sm *sm)
 {
@@ -83,8 +83,9 @@ static cman_set returning_members(const struct cman_sm *sm)
 }
 
 /*
- * Return the admitted joiners to add now. A previous incarnation that is still a member must first
- * be removed in a separate view, unless it has ended or is superseded.
+ * Return the admitted joiners to add to the next view. If a joiner's previous incarnation is still
+ * a member, the joiner must wait for a later view, unless that incarnation has ended or counts as
+ * fenced.
  */
 static cman_set joiners_to_add(const struct cman_sm *sm)
 {
@@ -104,7 +105,7 @@ static cman_set members_to_remove(const struct cman_sm *sm, cman_set failed)
 	return remove;
 }
 
-/* P3: return true if every member in @kept has learned all decisions so far. */
+/* Return true if every member in @kept has learned all decisions so far (safety.rst, P3). */
 static bool members_caught_up(const struct cman_sm *sm, cman_set kept)
 {
 	u32 i;
@@ -139,7 +140,7 @@ static void add_departed(struct cman_sm *sm, u32 index)
 	departed->reason = departure_reason(sm, index);
 }
 
-/* Record the incarnation that departs now, or carry over the node's existing entry. */
+/* Add node @index to sm->next.former if it @departs now or is already a former member. */
 static void add_former_member(struct cman_sm *sm, u32 index, bool departs)
 {
 	struct cman_former_member *former = &sm->next.former[sm->next.nr_former];
@@ -173,7 +174,7 @@ static void build_next_view(struct cman_sm *sm, cman_set kept, cman_set join,
 	sm->next.nr_members = 0;
 	sm->next.nr_departed = 0;
 	sm->next.nr_former = 0;
-	/* Include tombstoned nodes: they may be added again, so P5 applies to them too. */
+	/* Include tombstones: a re-added node must not reuse an incarnation (safety.rst, P5). */
 	cman_for_each_by_nodeid(i, nodes, cman_set_below(sm->config.nodes.nr)) {
 		cman_set bit = cman_bit(i);
 		bool departs = sm->members & ~kept & bit;
@@ -189,7 +190,7 @@ static void build_next_view(struct cman_sm *sm, cman_set kept, cman_set join,
 	}
 }
 
-/* True if the view can be decided and its members have enough votes to continue. */
+/* True if a view without @remove and with @join can be decided and would have enough votes. */
 static bool removal_is_allowed(const struct cman_sm *sm, cman_set remove, cman_set join)
 {
 	cman_set forced = remove & ~sm->leave.leavers;
@@ -202,8 +203,8 @@ static bool removal_is_allowed(const struct cman_sm *sm, cman_set remove, cman_s
 }
 
 /*
- * Return the members to remove. If removing the @failed members is not allowed yet and the
- * reachable members have a majority, omit the failed members so that other changes can proceed.
+ * Return the members to remove in the next view. The @failed members are not included if their
+ * removal is not allowed yet and a majority is reachable. Joins and leaves can then still proceed.
  */
 static cman_set choose_removals(const struct cman_sm *sm, cman_set failed, cman_set join)
 {
@@ -222,7 +223,7 @@ bool cman_view_build_next(struct cman_sm *sm, cman_set failed, const struct cman
 	cman_set join = joiners_to_add(sm), remove = choose_removals(sm, failed, join);
 	cman_set kept = sm->members & ~remove;
 
-	/* Postpone a nodelist change until membership is stable, or it may block messages. */
+	/* Defer a nodelist change while membership is unstable; it could block agreed messages. */
 	if (remove || join || (sm->members & sm->detect.unreachable))
 		nodelist = NULL;
 	*pending = remove || join || nodelist || admission_is_pending(sm);

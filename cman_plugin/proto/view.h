@@ -6,9 +6,10 @@
 #include "state.h"
 
 /*
- * Return true if a new view was encoded into paxos.leader.value. The view omits the @failed members
- * if that is allowed, and carries @nodelist unless that is NULL. *@pending is set if a view change
- * is needed; the caller must then propose nothing else, so that all members can catch up.
+ * Build the next view in paxos.leader.value, and return true if it is ready to be proposed. The
+ * view omits the @failed members if their removal is allowed, and carries @nodelist if not NULL.
+ * *@pending is set if a view change is needed. The caller must then propose no batch, so that all
+ * members can catch up.
  */
 bool cman_view_build_next(struct cman_sm *sm, cman_set failed, const struct cman_nodelist *nodelist,
 			  bool *pending);

@@ -111,7 +111,7 @@ void cman_options_from_config(struct cman_options *options, const struct cman_co
 	options->stall_ms = config->stall_ms;
 	options->formation_wait_ms = config->formation_wait_ms;
 	options->flags = (config->two_node ? CMAN_OPTF_TWO_NODE : 0) |
-			 /* Only older releases compare this flag. */
+			 /* Only older releases require wait_for_all to match on all nodes. */
 			 (config->wait_for_all ? CMAN_OPTF_WAIT_FOR_ALL : 0) |
 			 (config->reboot_fences ? CMAN_OPTF_REBOOT_FENCES : 0);
 }
@@ -137,7 +137,7 @@ enum cman_option cman_options_compare(const struct cman_options *a, const struct
 	return CMAN_OPT_NONE;
 }
 
-/* Write the HELLO fields that older releases neither send nor parse, omitting trailing zeros. */
+/* Write the optional HELLO fields, which older releases ignore. Omit trailing zero fields. */
 static void put_hello_extensions(struct cman_writer *w, const struct cman_msg *msg)
 {
 	const u64 ext[] = {
@@ -308,7 +308,7 @@ static bool ballot_is_invalid(u64 ballot, bool may_be_none)
 	return !(u32)ballot || !number || number > CMAN_BALLOT_MAX;
 }
 
-/* Slots start at 1. Only a HELLO may carry slot 0, if the sender knows no decision. */
+/* Slots start at 1. Slot 0 is valid only in a HELLO, from a sender that knows no decision. */
 static bool slot_or_ballot_is_invalid(u16 fields, const struct cman_msg *msg)
 {
 	bool hello = fields & F_HELLO;
@@ -320,7 +320,7 @@ static bool slot_or_ballot_is_invalid(u16 fields, const struct cman_msg *msg)
 	return (fields & F_ACCEPTED) && ballot_is_invalid(msg->accepted, true);
 }
 
-/* Detect values that a correct node never sends. */
+/* Return true if @msg contains a value that a correct node never sends. */
 static bool msg_is_out_of_range(u16 fields, const struct cman_msg *msg)
 {
 	if (slot_or_ballot_is_invalid(fields, msg))

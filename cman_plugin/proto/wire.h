@@ -18,8 +18,8 @@
 #define CMAN_TAG_LEN		16
 #define CMAN_OUTER_LEN		64
 /*
- * Maximum packet size, small enough for any path: every IPv4 host must accept datagrams of 576
- * bytes, and Linux ignores a path MTU below 552.
+ * Maximum packet size, small enough for any network path: every IPv4 host must accept datagrams of
+ * 576 bytes, and Linux ignores a path MTU below 552.
  */
 #define CMAN_PACKET_MAX		512
 
@@ -45,10 +45,10 @@ struct cman_outer {
 	u8 nonce[CMAN_NONCE_LEN];
 };
 
-/* The packet is a mismatch report, and must not trigger a mismatch report in return. */
+/* The packet reports a configuration mismatch. The receiver must not send a report in return. */
 #define CMAN_OUTER_MISMATCH	(1U << 0)
 
-/* Write CMAN_OUTER_LEN bytes, always with the current CMAN_VERSION. */
+/* Write the header (CMAN_OUTER_LEN bytes) to @buf. The version is always CMAN_VERSION. */
 void cman_outer_encode(const struct cman_outer *outer, u8 *buf);
 /*
  * Decode the header and check it against @cluster. After CMAN_DROP_VERSION or CMAN_DROP_CLUSTER,
@@ -93,8 +93,9 @@ enum cman_link_type {
 };
 
 /*
- * True for messages that describe the sender's current state, and would mislead if delayed. All
- * others refer to a specific ballot, decision or incarnation, and are safe at any time.
+ * Return true if messages of @type describe the sender's current state, and so are misleading when
+ * delayed. The remaining types refer to a specific ballot, decision or incarnation, and are safe to
+ * process at any time.
  */
 static inline bool cman_msg_is_time_sensitive(u8 type)
 {
@@ -207,7 +208,7 @@ enum cman_drop cman_msg_decode(struct cman_msg *msg, const u8 *buf, size_t len);
  * A removal notice is a complete, unencrypted packet. It has its own magic number, so that a host
  * that has since taken over the address does not mistake it for cluster traffic.
  */
-#define CMAN_REMOVAL_NOTICE_LEN		320	/* padded to be longer than the HELLO in reply */
+#define CMAN_REMOVAL_NOTICE_LEN		320	/* padded to exceed the HELLO that it triggers */
 #define CMAN_REMOVAL_NOTICE_MAGIC	0x656e6f67U	/* "gone" */
 
 /*
@@ -228,16 +229,16 @@ struct cman_link {
 	u64 mac;
 };
 
-/* The encoded length is CMAN_LINK_LEN. */
+/* Encode or decode a link-level message of CMAN_LINK_LEN bytes. */
 void cman_link_encode(const struct cman_link *link, u8 *buf);
 enum cman_drop cman_link_decode(struct cman_link *link, const u8 *buf, size_t len);
-/* The encoded length is CMAN_REMOVAL_NOTICE_LEN. Decoding returns false for other packets. */
+/* Encode or decode CMAN_REMOVAL_NOTICE_LEN bytes. Decoding returns false for other packet types. */
 void cman_removal_notice_encode(const struct cman_removal_notice *notice, u8 *buf);
 bool cman_removal_notice_decode(struct cman_removal_notice *notice, const u8 *buf, size_t len);
 
 /*
- * Messages that exceed a packet are fragmented here, because many networks drop IP fragments and
- * path MTU discovery is unreliable. Each fragment is encrypted and authenticated separately. The
+ * The protocol fragments large messages itself, because many networks drop IP fragments and path
+ * MTU discovery is unreliable. Each fragment is encrypted and authenticated separately. The
  * fragments of a message have consecutive sequence numbers, and all but the last are full.
  *
  * The caller keeps one zero-initialized struct cman_reassembly per peer, provides the locking, and
@@ -261,7 +262,7 @@ struct cman_frag_buf {
 /* Reassembly state of one peer. It has two buffers because consecutive messages may interleave. */
 struct cman_reassembly {
 	struct cman_frag_buf bufs[2];
-	u32 next;		/* buffer to reuse next */
+	u32 next;		/* index of the entry in @bufs to reuse next */
 };
 
 /* Return the number of packets for a message of @len bytes; 1 means no fragmentation. */
