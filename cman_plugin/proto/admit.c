@@ -93,7 +93,7 @@ static bool machine_id_is_shared(const struct cman_sm *sm, u32 index)
  * from a memory snapshot: the clone has the same load_id as the original, but does not know the
  * incarnations that started after the snapshot (safety.rst, S5).
  */
-static bool remembers_incarnation(const struct vcs_join_info *join_info, u64 incarnation)
+static bool join_info_has_incarnation(const struct vcs_join_info *join_info, u64 incarnation)
 {
 	u32 i;
 
@@ -117,7 +117,7 @@ static bool prev_incarnation_is_inactive(const struct cman_sm *sm, u32 index, u6
 	if (!info->load_id || !load_id)
 		return false;
 	if (info->load_id == load_id)
-		return info->drained && remembers_incarnation(info, incarnation);
+		return info->drained && join_info_has_incarnation(info, incarnation);
 	return sm->config.reboot_fences &&
 	       !memcmp(info->machine_id, machine_id, VCS_MACHINE_ID_LEN) &&
 	       memcmp(machine_id, unknown, VCS_MACHINE_ID_LEN) &&
@@ -156,11 +156,11 @@ bool cman_joiner_asserts_no_io(const struct cman_sm *sm, u32 index)
 					    former->machine_id);
 }
 
-bool cman_joiner_prev_fenced(const struct cman_sm *sm, u32 index)
+bool cman_joiner_prev_is_fenced(const struct cman_sm *sm, u32 index)
 {
 	if (sm->recover.fenced & cman_bit(index))
 		return true;
-	return cman_joiner_asserts_no_io(sm, index) && cman_prev_incarnation_silent(sm, index);
+	return cman_joiner_asserts_no_io(sm, index) && cman_prev_incarnation_is_silent(sm, index);
 }
 
 /* The backoff in admit_back_off() is at most 2^BACKOFF_SHIFT_MAX detection times. */
@@ -240,7 +240,7 @@ static void admit_send_refused(struct cman_sm *sm, const struct cman_from *from,
 }
 
 /* Return true if the sender's incarnation has left the view. It cannot rejoin (safety.rst, P5). */
-static bool was_member(const struct cman_sm *sm, const struct cman_from *from)
+static bool sender_is_former_member(const struct cman_sm *sm, const struct cman_from *from)
 {
 	const struct cman_former_member *former =
 		cman_find_former_member(sm, cman_nodeid(sm, from->index));
@@ -249,7 +249,7 @@ static bool was_member(const struct cman_sm *sm, const struct cman_from *from)
 }
 
 /* Find or create the sender's joiner state. Return NULL if a different incarnation is joining. */
-static struct cman_joiner *find_joiner(struct cman_sm *sm, const struct cman_from *from)
+static struct cman_joiner *find_or_create_joiner(struct cman_sm *sm, const struct cman_from *from)
 {
 	struct cman_joiner *joiner = &sm->admit.joiners[from->index];
 
@@ -278,7 +278,7 @@ static void admit_send_challenge(struct cman_sm *sm, const struct cman_from *fro
 }
 
 /* True if the member with this node ID kept sending heartbeats after the joiner appeared. */
-static bool nodeid_in_use(const struct cman_sm *sm, u32 index)
+static bool nodeid_is_in_use(const struct cman_sm *sm, u32 index)
 {
 	return (sm->members & cman_bit(index)) &&
 	       sm->detect.peers[index].member.last_rx_ms >
@@ -345,7 +345,7 @@ static enum cman_drop admit_process_join(struct cman_sm *sm, const struct cman_f
 					 const struct cman_msg *msg)
 {
 	const struct cman_peer *peer = &sm->detect.peers[from->index];
-	struct cman_joiner *joiner = find_joiner(sm, from);
+	struct cman_joiner *joiner = find_or_create_joiner(sm, from);
 
 	if (!joiner)
 		return CMAN_DROP_STALE;
@@ -362,7 +362,7 @@ static enum cman_drop admit_process_join(struct cman_sm *sm, const struct cman_f
 		joiner->fresh = false;
 		return CMAN_DROP_STATE;
 	}
-	if (peer->other.mismatch || nodeid_in_use(sm, from->index)) {
+	if (peer->other.mismatch || nodeid_is_in_use(sm, from->index)) {
 		joiner->fresh = false;
 		admit_send_refused(sm, from, peer->other.mismatch ?
 				   peer->other.mismatch : CMAN_OPT_NODEID_IN_USE);
@@ -400,7 +400,7 @@ enum cman_drop cman_admit_recv_join(struct cman_sm *sm,
 		cman_send_decisions(sm, cman_bit(from->index), sm->view_slot - 1);
 		return CMAN_DROP_NONE;
 	}
-	if (was_member(sm, from)) {
+	if (sender_is_former_member(sm, from)) {
 		cman_send_evicted(sm, from);
 		return CMAN_DROP_STALE;
 	}
@@ -437,7 +437,7 @@ static cman_set members_without_link(const struct cman_sm *sm, u32 index)
 }
 
 /* Return true if the joiner has no link to some member. Log the problem if it persists. */
-static bool admit_check_partitioned(struct cman_sm *sm, u32 index)
+static bool joiner_is_partitioned(struct cman_sm *sm, u32 index)
 {
 	struct cman_joiner *joiner = &sm->admit.joiners[index];
 	cman_set members = members_without_link(sm, index);
@@ -463,11 +463,11 @@ static bool admit_may_proceed(struct cman_sm *sm, u32 index)
 	struct cman_joiner *joiner = &sm->admit.joiners[index];
 	bool in_view = sm->members & ~sm->recover.ended & cman_bit(index);
 
-	if (cman_joiner_prev_fenced(sm, index))
+	if (cman_joiner_prev_is_fenced(sm, index))
 		return true;
 	if (!in_view && !cman_joiner_asserts_no_io(sm, index))
 		return true;
-	if (!joiner->duplicate_logged && !cman_prev_incarnation_silent(sm, index) &&
+	if (!joiner->duplicate_logged && !cman_prev_incarnation_is_silent(sm, index) &&
 	    sm->now - joiner->since_ms >= 2 * cman_hold_ms(sm)) {
 		joiner->duplicate_logged = true;
 		cman_log(sm, CMAN_LOG_JOIN_DUPLICATE, index, 0, 0);
@@ -483,7 +483,7 @@ static void admit_query_core(struct cman_sm *sm, u32 index)
 
 	if (!joiner->fresh || joiner->admit_cookie)
 		return;
-	if (admit_check_partitioned(sm, index)) {
+	if (joiner_is_partitioned(sm, index)) {
 		joiner->admitted = false;
 		return;
 	}
@@ -497,7 +497,7 @@ static void admit_query_core(struct cman_sm *sm, u32 index)
 	action = cman_emit(sm, CMAN_ACT_QUERY_ADMIT);
 	if (!action)
 		return;
-	joiner->prev_fenced = cman_joiner_prev_fenced(sm, index);
+	joiner->prev_fenced = cman_joiner_prev_is_fenced(sm, index);
 	joiner->admit_cookie = ++sm->cookie;
 	joiner->query_slot = sm->paxos.slot;
 	joiner->query_quorate_seq = sm->quorate.seq;

@@ -24,7 +24,7 @@ bool cman_joiner_is_admitted(const struct cman_sm *sm, u32 index);
 /* True if the joiner asserts that its previous incarnations can no longer do I/O. */
 bool cman_joiner_asserts_no_io(const struct cman_sm *sm, u32 index);
 /* True if the joiner's previous incarnations count as fenced (safety.rst, S5). */
-bool cman_joiner_prev_fenced(const struct cman_sm *sm, u32 index);
+bool cman_joiner_prev_is_fenced(const struct cman_sm *sm, u32 index);
 
 /*
  * Handle a JOIN. On return, sm->admit.unbound contains the sender if another coordinator may have

@@ -9,7 +9,7 @@
 #include "emit.h"
 #include "liveness.h"
 
-static struct cman_submit *agreed_pending_at(struct cman_sm *sm, u32 n)
+static struct cman_submit *agreed_nth_pending_msg(struct cman_sm *sm, u32 n)
 {
 	struct cman_agreed *own = &sm->agreed;
 
@@ -23,7 +23,7 @@ static u32 agreed_build_local_batch(struct cman_sm *sm, u8 *buf)
 	u32 n;
 
 	for (n = 0; n < sm->agreed.nr_submits; n++) {
-		const struct cman_submit *submit = agreed_pending_at(sm, n);
+		const struct cman_submit *submit = agreed_nth_pending_msg(sm, n);
 		struct cman_agreed_msg amsg = {
 			.nodeid = sm->config.nodeid,
 			.seq = submit->seq,
@@ -69,7 +69,7 @@ int cman_agreed_submit(struct cman_sm *sm, const u8 *data, size_t len)
 		sm->agreed.submit_full = true;
 		return -EAGAIN;
 	}
-	submit = agreed_pending_at(sm, sm->agreed.nr_submits++);
+	submit = agreed_nth_pending_msg(sm, sm->agreed.nr_submits++);
 	submit->seq = sm->agreed.next_seq++;
 	submit->len = (u32)len;
 	memcpy(submit->data, data, len);
@@ -155,11 +155,11 @@ static void agreed_deliver_msg(struct cman_sm *sm, const struct cman_agreed_msg 
 }
 
 /* Remove the delivered local messages, up to sequence number @seq, from the pending queue. */
-static void agreed_complete_local(struct cman_sm *sm, u64 seq)
+static void agreed_release_delivered(struct cman_sm *sm, u64 seq)
 {
 	struct cman_agreed *own = &sm->agreed;
 
-	while (own->nr_submits && agreed_pending_at(sm, 0)->seq <= seq) {
+	while (own->nr_submits && agreed_nth_pending_msg(sm, 0)->seq <= seq) {
 		own->first_submit = (own->first_submit + 1) % CMAN_SUBMIT_MAX;
 		own->nr_submits--;
 	}
@@ -185,7 +185,7 @@ void cman_agreed_deliver_batch(struct cman_sm *sm, const u8 *value, u32 len)
 		entry->msg_seq = amsg.seq;
 		agreed_deliver_msg(sm, &amsg);
 		if (index == sm->self) {
-			agreed_complete_local(sm, amsg.seq);
+			agreed_release_delivered(sm, amsg.seq);
 			own = true;
 		}
 	}

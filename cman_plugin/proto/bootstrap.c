@@ -17,7 +17,7 @@
 
 #define REPORT_INTERVAL_MS 1000	/* interval between reports of the wait status */
 
-static int form_ballot_cmp(const struct cman_form_ballot *a, const struct cman_form_ballot *b)
+static int bootstrap_ballot_cmp(const struct cman_form_ballot *a, const struct cman_form_ballot *b)
 {
 	if (a->ballot != b->ballot)
 		return a->ballot < b->ballot ? -1 : 1;
@@ -28,7 +28,7 @@ static int form_ballot_cmp(const struct cman_form_ballot *a, const struct cman_f
 
 static bool bootstrap_promise(struct cman_sm *sm, const struct cman_form_ballot *ballot)
 {
-	if (form_ballot_cmp(ballot, &sm->bootstrap.promised) < 0)
+	if (bootstrap_ballot_cmp(ballot, &sm->bootstrap.promised) < 0)
 		return false;
 	sm->bootstrap.promised = *ballot;
 	if (ballot->incarnation != sm->incarnation)
@@ -66,13 +66,13 @@ static bool node_is_discovering(const struct cman_sm *sm, u32 index)
  * Return the nodes that are looking for a cluster and could be members of its first view. A node is
  * excluded while any peer receives heartbeats from a second incarnation of it (safety.rst, S5).
  */
-static cman_set candidate_founders(const struct cman_sm *sm)
+static cman_set first_view_candidates(const struct cman_sm *sm)
 {
 	cman_set found = 0;
 	u32 i;
 
 	cman_for_each(i, sm->eligible) {
-		if (node_is_discovering(sm, i) && cman_prev_incarnation_silent(sm, i))
+		if (node_is_discovering(sm, i) && cman_prev_incarnation_is_silent(sm, i))
 			found |= cman_bit(i);
 	}
 	return found;
@@ -105,14 +105,14 @@ static cman_set missing_nodes(const struct cman_sm *sm, cman_set set)
  * Return true if every node is in @set or powered off, and all nodes in @set can reach each other.
  * Forming a cluster while a link is still down would get a node evicted and fenced.
  */
-static bool all_nodes_present(const struct cman_sm *sm, cman_set set)
+static bool all_nodes_are_present(const struct cman_sm *sm, cman_set set)
 {
 	return !missing_nodes(sm, set) && !is_single_node(sm) && !partitioned_nodes(sm, set) &&
 	       cman_has_needed_votes(sm, set);
 }
 
 /* True if our nodelist is joint, and a peer has a different nodelist with the same version. */
-static bool has_joint_nodelist_tie(const struct cman_sm *sm)
+static bool has_joint_nodelist_conflict(const struct cman_sm *sm)
 {
 	u32 i;
 
@@ -133,7 +133,7 @@ static enum cman_form_wait bootstrap_wait_reason(const struct cman_sm *sm, cman_
 		return CMAN_FORM_DUPLICATE;
 	if (is_single_node(sm))
 		return CMAN_FORM_SINGLE_NODE;
-	if (!cman_is_majority(sm, set) && has_joint_nodelist_tie(sm))
+	if (!cman_is_majority(sm, set) && has_joint_nodelist_conflict(sm))
 		return CMAN_FORM_TIE;
 	if (!missing_nodes(sm, set) && partitioned_nodes(sm, set))
 		return CMAN_FORM_PARTITIONED;
@@ -148,7 +148,7 @@ static u64 join_wait_deadline(const struct cman_sm *sm)
 }
 
 /* Return true if a wait for @reason ends when join_wait expires. */
-static bool wait_is_bounded(const struct cman_sm *sm, enum cman_form_wait reason)
+static bool wait_has_timeout(const struct cman_sm *sm, enum cman_form_wait reason)
 {
 	return reason == CMAN_FORM_LATE || reason == CMAN_FORM_SINGLE_NODE ||
 	       (reason == CMAN_FORM_PARTITIONED && !sm->config.wait_for_all &&
@@ -164,8 +164,8 @@ static bool bootstrap_may_form(const struct cman_sm *sm, cman_set set)
 {
 	if (cman_any_unknown_node(sm) || !(sm->eligible & cman_self(sm)))
 		return false;
-	return all_nodes_present(sm, set) ||
-	       (wait_is_bounded(sm, bootstrap_wait_reason(sm, set)) && sm->bootstrap.majority_ms &&
+	return all_nodes_are_present(sm, set) ||
+	       (wait_has_timeout(sm, bootstrap_wait_reason(sm, set)) && sm->bootstrap.majority_ms &&
 		sm->now >= join_wait_deadline(sm));
 }
 
@@ -192,7 +192,7 @@ static enum cman_drop bootstrap_check_sender(const struct cman_sm *sm, const str
 	const struct cman_track *other = &sm->detect.peers[from->index].other;
 
 	if (other->incarnation != from->incarnation ||
-	    !cman_prev_incarnation_silent(sm, from->index) ||
+	    !cman_prev_incarnation_is_silent(sm, from->index) ||
 	    ((cman_bit(from->index) | cman_self(sm)) & ~sm->eligible))
 		return CMAN_DROP_STATE;
 	return other->mismatch ? CMAN_DROP_OPTIONS : CMAN_DROP_NONE;
@@ -217,7 +217,7 @@ static void bootstrap_prepare(struct cman_sm *sm)
 	if (!bootstrap_promise(sm, &ballot))
 		return;
 	cman_log(sm, CMAN_LOG_FORM_PROPOSE, sm->self,
-		 cman_set_to_u64(candidate_founders(sm)), form->ballot);
+		 cman_set_to_u64(first_view_candidates(sm)), form->ballot);
 	form->phase = CMAN_PREPARING;
 	form->started_ms = sm->now;
 	form->answered = cman_self(sm);
@@ -229,7 +229,7 @@ static void bootstrap_prepare(struct cman_sm *sm)
 	bootstrap_send_ballot(sm, sm->all, CMAN_MSG_FORM_PREPARE);
 }
 
-static void add_founder(struct cman_sm *sm, u32 index)
+static void first_view_add_member(struct cman_sm *sm, u32 index)
 {
 	const struct vcs_join_info *join_info = &sm->bootstrap.join_info[index];
 	struct cman_entry *entry = &sm->next.members[sm->next.nr_members++];
@@ -263,7 +263,7 @@ static void bootstrap_build_view(struct cman_sm *sm)
 	sm->next.nr_former = 0;
 	cman_for_each_by_nodeid(i, &sm->config.nodes, sm->all) {
 		if (sm->bootstrap.answered & cman_bit(i)) {
-			add_founder(sm, i);
+			first_view_add_member(sm, i);
 			continue;
 		}
 		departed = &sm->next.departed[sm->next.nr_departed++];
@@ -277,7 +277,7 @@ static void bootstrap_build_view(struct cman_sm *sm)
 }
 
 /* True if this incarnation is a member of the proposed first view in sm->next. */
-static bool is_founder(const struct cman_sm *sm)
+static bool is_in_first_view(const struct cman_sm *sm)
 {
 	u32 i;
 
@@ -288,7 +288,7 @@ static bool is_founder(const struct cman_sm *sm)
 }
 
 /* Return the members of the view in sm->next whose listed incarnation has promised our ballot. */
-static cman_set promised_founders(const struct cman_sm *sm)
+static cman_set promised_first_view_members(const struct cman_sm *sm)
 {
 	cman_set present = 0;
 	u32 i;
@@ -305,13 +305,13 @@ static cman_set promised_founders(const struct cman_sm *sm)
 }
 
 /* True if a first view that was accepted under an earlier ballot can still be decided. */
-static bool bootstrap_can_resume(struct cman_sm *sm)
+static bool bootstrap_can_repropose(struct cman_sm *sm)
 {
 	if (!sm->bootstrap.best.ballot ||
 	    cman_value_check(sm, 0, sm->bootstrap.proposal, sm->bootstrap.proposal_len) ||
-	    !cman_next_has_our_nodelist(sm))
+	    !cman_next_view_has_our_nodelist(sm))
 		return false;
-	return cman_is_majority(sm, promised_founders(sm));
+	return cman_is_majority(sm, promised_first_view_members(sm));
 }
 
 static void bootstrap_propose(struct cman_sm *sm)
@@ -319,14 +319,14 @@ static void bootstrap_propose(struct cman_sm *sm)
 	struct cman_bootstrap *form = &sm->bootstrap;
 	struct cman_form_ballot ballot = own_ballot(sm);
 
-	if (bootstrap_can_resume(sm))
+	if (bootstrap_can_repropose(sm))
 		cman_log(sm, CMAN_LOG_FORM_RECOVERED, sm->self, 0, form->best.ballot);
 	else
 		bootstrap_build_view(sm);
 	/* With two_node, one vote is enough if the peer is powered off. */
 	form->need = form->powered_off ? sm->need : sm->quorum;
 	form->answered = 0;
-	if (is_founder(sm)) {
+	if (is_in_first_view(sm)) {
 		if (!bootstrap_accept(sm, &ballot, form->proposal, form->proposal_len))
 			return;
 		form->answered = cman_self(sm);
@@ -350,7 +350,7 @@ static void bootstrap_decide(struct cman_sm *sm, struct cman_msg *msg)
 /* Abandon the ballot and retry later. To avoid livelock, nodes with a lower index retry sooner. */
 static void bootstrap_back_off(struct cman_sm *sm)
 {
-	u32 rank = cman_set_weight(candidate_founders(sm) & cman_set_below(sm->self));
+	u32 rank = cman_set_weight(first_view_candidates(sm) & cman_set_below(sm->self));
 
 	sm->bootstrap.phase = CMAN_IDLE;
 	sm->bootstrap.not_before_ms = sm->now + (1 + (u32)(sm->random & 7)) *
@@ -360,7 +360,7 @@ static void bootstrap_back_off(struct cman_sm *sm)
 bool cman_bootstrap_advance(struct cman_sm *sm, struct cman_msg *decision)
 {
 	struct cman_bootstrap *form = &sm->bootstrap;
-	cman_set missing = candidate_founders(sm) & ~form->answered;
+	cman_set missing = first_view_candidates(sm) & ~form->answered;
 	u64 age = sm->now - form->started_ms;
 
 	if (form->phase == CMAN_PREPARING && bootstrap_may_form(sm, form->answered) &&
@@ -406,7 +406,7 @@ static struct cman_wait_status bootstrap_wait_status(const struct cman_sm *sm, c
 		wait.missing = missing_nodes(sm, found);
 	else if (!wait.unknown_nodeid)
 		wait.missing = sm->all & ~found;
-	if (wait_is_bounded(sm, wait.reason) && join_wait_deadline(sm) > sm->now)
+	if (wait_has_timeout(sm, wait.reason) && join_wait_deadline(sm) > sm->now)
 		wait.left_ms = (u32)(join_wait_deadline(sm) - sm->now);
 	return wait;
 }
@@ -433,7 +433,7 @@ static void bootstrap_report_wait(struct cman_sm *sm, cman_set found)
 		action->wait = wait;
 }
 
-static void update_since(u64 *since_ms, bool cond, u64 now)
+static void update_condition_timestamp(u64 *since_ms, bool cond, u64 now)
 {
 	if (!cond)
 		*since_ms = 0;
@@ -459,7 +459,8 @@ static u64 discovery_time_ms(const struct cman_sm *sm, cman_set found)
  */
 static bool bootstrap_may_propose(const struct cman_sm *sm, cman_set found)
 {
-	u64 since = all_nodes_present(sm, found) ? sm->bootstrap.all_ms : join_wait_deadline(sm);
+	u64 since = all_nodes_are_present(sm, found) ? sm->bootstrap.all_ms :
+						       join_wait_deadline(sm);
 	u32 rank = 0;
 	u32 i;
 
@@ -498,15 +499,15 @@ void cman_bootstrap_reset(struct cman_sm *sm, cman_set off)
 	sm->bootstrap.all_ms = 0;
 }
 
-void cman_bootstrap_node_alive(struct cman_sm *sm, u32 index)
+void cman_bootstrap_note_heartbeat(struct cman_sm *sm, u32 index)
 {
 	sm->bootstrap.powered_off &= ~cman_bit(index);
 }
 
 void cman_bootstrap_after_pause(struct cman_sm *sm, u32 late_ms)
 {
-	sm->bootstrap.majority_ms = cman_postpone(sm, sm->bootstrap.majority_ms, late_ms);
-	sm->bootstrap.all_ms = cman_postpone(sm, sm->bootstrap.all_ms, late_ms);
+	sm->bootstrap.majority_ms = cman_shift_timestamp(sm, sm->bootstrap.majority_ms, late_ms);
+	sm->bootstrap.all_ms = cman_shift_timestamp(sm, sm->bootstrap.all_ms, late_ms);
 }
 
 void cman_bootstrap_tick(struct cman_sm *sm)
@@ -517,11 +518,11 @@ void cman_bootstrap_tick(struct cman_sm *sm)
 
 	if (sm->role != CMAN_ROLE_DISCOVERING)
 		return;
-	found = candidate_founders(sm);
+	found = first_view_candidates(sm);
 	/* Do not run the join_wait timer while an unknown node is present. */
 	enough = cman_is_majority(sm, found) && !cman_any_unknown_node(sm);
-	update_since(&form->majority_ms, enough, sm->now);
-	update_since(&form->all_ms, all_nodes_present(sm, found), sm->now);
+	update_condition_timestamp(&form->majority_ms, enough, sm->now);
+	update_condition_timestamp(&form->all_ms, all_nodes_are_present(sm, found), sm->now);
 	if (form->phase != CMAN_IDLE) {
 		if (sm->now - form->started_ms > cman_detection_ms(sm))
 			bootstrap_back_off(sm);
@@ -583,7 +584,7 @@ static enum cman_drop bootstrap_recv_request(struct cman_sm *sm, const struct cm
 		drop = cman_value_check(sm, 0, msg->value, msg->value_len);
 		if (drop || msg->value[0] != CMAN_VALUE_VIEW)
 			return drop ? drop : CMAN_DROP_RANGE;
-		if (!is_founder(sm) || !cman_next_has_our_nodelist(sm))
+		if (!is_in_first_view(sm) || !cman_next_view_has_our_nodelist(sm))
 			return CMAN_DROP_STATE;
 		ok = bootstrap_accept(sm, ballot, msg->value, (u32)msg->value_len);
 	}
@@ -610,7 +611,7 @@ static enum cman_drop bootstrap_recv_promise(struct cman_sm *sm,
 		return drop;
 	if (form->phase != CMAN_PREPARING)
 		return CMAN_DROP_STALE;
-	if (msg->accepted && form_ballot_cmp(&accepted, &form->best) > 0) {
+	if (msg->accepted && bootstrap_ballot_cmp(&accepted, &form->best) > 0) {
 		drop = cman_value_check(sm, 0, msg->value, msg->value_len);
 		if (drop || msg->value[0] != CMAN_VALUE_VIEW)
 			return drop ? drop : CMAN_DROP_RANGE;
@@ -635,7 +636,7 @@ static enum cman_drop bootstrap_recv_reply(struct cman_sm *sm,
 	if (msg->type == CMAN_MSG_FORM_NACK) {
 		form->ballot_nr = max_t(u32, form->ballot_nr, msg->ballot >> 32);
 		/* Back off, unless the NACK is stale and has no higher ballot than ours. */
-		if (form->phase != CMAN_IDLE && form_ballot_cmp(ballot, &own) > 0)
+		if (form->phase != CMAN_IDLE && bootstrap_ballot_cmp(ballot, &own) > 0)
 			bootstrap_back_off(sm);
 		return CMAN_DROP_NONE;
 	}

@@ -29,12 +29,13 @@ void cman_checkpoint_set_mark(const struct cman_sm *sm, struct cman_checkpoint_m
 	mark->form_accepted = sm->bootstrap.accepted;
 }
 
-static bool form_ballot_equal(const struct cman_form_ballot *a, const struct cman_form_ballot *b)
+static bool bootstrap_ballot_equal(const struct cman_form_ballot *a,
+				   const struct cman_form_ballot *b)
 {
 	return a->ballot == b->ballot && a->incarnation == b->incarnation;
 }
 
-bool cman_checkpoint_needed(const struct cman_sm *sm, const struct cman_checkpoint_mark *mark)
+bool cman_checkpoint_is_needed(const struct cman_sm *sm, const struct cman_checkpoint_mark *mark)
 {
 	/* No checkpoint is needed after a leave or eviction, as it would never be restored. */
 	if (sm->role == CMAN_ROLE_ENDED || sm->leave.lingering)
@@ -46,8 +47,8 @@ bool cman_checkpoint_needed(const struct cman_sm *sm, const struct cman_checkpoi
 	       mark->promised != sm->paxos.acceptor.promised ||
 	       mark->accepted != sm->paxos.acceptor.ballot ||
 	       mark->ended != sm->consensus.ended ||
-	       !form_ballot_equal(&mark->form_promised, &sm->bootstrap.promised) ||
-	       !form_ballot_equal(&mark->form_accepted, &sm->bootstrap.accepted);
+	       !bootstrap_ballot_equal(&mark->form_promised, &sm->bootstrap.promised) ||
+	       !bootstrap_ballot_equal(&mark->form_accepted, &sm->bootstrap.accepted);
 }
 
 const u8 *cman_checkpoint_last_decision(const struct cman_sm *sm, u32 *len)
@@ -75,13 +76,13 @@ bool cman_checkpoint_is_behind(const struct cman_sm *sm)
 	return is_member(sm) && cman_is_behind(sm);
 }
 
-static void put_value(struct cman_writer *w, const u8 *value, u32 len)
+static void encode_value(struct cman_writer *w, const u8 *value, u32 len)
 {
 	cman_put_u16(w, (u16)len);
 	cman_put_bytes(w, value, len);
 }
 
-static void put_non_member_state(struct cman_writer *w, const struct cman_sm *sm)
+static void save_non_member_state(struct cman_writer *w, const struct cman_sm *sm)
 {
 	const struct cman_bootstrap *form = &sm->bootstrap;
 
@@ -91,7 +92,7 @@ static void put_non_member_state(struct cman_writer *w, const struct cman_sm *sm
 	cman_put_u64(w, form->promised.incarnation);
 	cman_put_u64(w, form->accepted.ballot);
 	cman_put_u64(w, form->accepted.incarnation);
-	put_value(w, form->value, form->accepted.ballot ? form->len : 0);
+	encode_value(w, form->value, form->accepted.ballot ? form->len : 0);
 }
 
 /*
@@ -113,7 +114,7 @@ static u64 checkpoint_base_slot(const struct cman_sm *sm)
 	return slot;
 }
 
-static struct cman_entry *find_entry(struct cman_state *state, u32 nodeid)
+static struct cman_entry *find_member_entry(struct cman_state *state, u32 nodeid)
 {
 	u32 i;
 
@@ -124,30 +125,30 @@ static struct cman_entry *find_entry(struct cman_state *state, u32 nodeid)
 }
 
 /* Reset the delivered sequence numbers in @state to their values before @batch. */
-static void rewind_batch(struct cman_state *state, const struct cman_decision *batch)
+static void undo_batch_seqs(struct cman_state *state, const struct cman_decision *batch)
 {
 	struct cman_agreed_msg amsg;
 	struct cman_entry *entry;
 	size_t pos = 0;
 
 	while (cman_batch_next(batch->value, batch->len, &pos, &amsg)) {
-		entry = find_entry(state, amsg.nodeid);
+		entry = find_member_entry(state, amsg.nodeid);
 		if (entry)
 			entry->msg_seq = min_t(u64, entry->msg_seq, amsg.seq - 1);
 	}
 }
 
 /* Reconstruct in sm->next the replicated state as it was at Paxos slot @base. */
-static void rewind_view(struct cman_sm *sm, u64 base)
+static void rewind_state_to_slot(struct cman_sm *sm, u64 base)
 {
 	u64 slot;
 
 	sm->next = sm->state;
 	for (slot = sm->paxos.slot; slot > base; slot--)
-		rewind_batch(&sm->next, cman_paxos_get_decision(&sm->paxos, slot));
+		undo_batch_seqs(&sm->next, cman_paxos_get_decision(&sm->paxos, slot));
 }
 
-static void put_view(struct cman_writer *w, const struct cman_state *state)
+static void encode_view(struct cman_writer *w, const struct cman_state *state)
 {
 	u8 *len = cman_put_reserve(w, 2);
 	size_t view = 0;
@@ -162,24 +163,24 @@ static void put_view(struct cman_writer *w, const struct cman_state *state)
 	w->len += view;
 }
 
-static void put_member_state(struct cman_writer *w, struct cman_sm *sm)
+static void save_member_state(struct cman_writer *w, struct cman_sm *sm)
 {
 	const struct cman_acceptor *acceptor = &sm->paxos.acceptor;
 	const struct cman_decision *batch;
 	u64 slot = checkpoint_base_slot(sm);
 
-	rewind_view(sm, slot);
-	put_view(w, &sm->next);
+	rewind_state_to_slot(sm, slot);
+	encode_view(w, &sm->next);
 	cman_put_u64(w, sm->view_slot);
 	cman_put_u64(w, slot);
 	cman_put_u8(w, (u8)(sm->paxos.slot - slot));
 	while (slot < sm->paxos.slot) {
 		batch = cman_paxos_get_decision(&sm->paxos, ++slot);
-		put_value(w, batch->value, batch->len);
+		encode_value(w, batch->value, batch->len);
 	}
 	cman_put_u64(w, acceptor->promised);
 	cman_put_u64(w, acceptor->ballot);
-	put_value(w, acceptor->value, acceptor->ballot ? acceptor->len : 0);
+	encode_value(w, acceptor->value, acceptor->ballot ? acceptor->len : 0);
 	cman_put_u64(w, cman_set_to_u64(sm->consensus.ended));
 }
 
@@ -194,13 +195,13 @@ size_t cman_checkpoint_save(struct cman_sm *sm, u8 *buf, size_t max)
 	if (has_nodelist)
 		cman_nodelist_encode(&w, &sm->config.nodes);
 	if (is_member(sm))
-		put_member_state(&w, sm);
+		save_member_state(&w, sm);
 	else
-		put_non_member_state(&w, sm);
+		save_non_member_state(&w, sm);
 	return w.error ? 0 : w.len;
 }
 
-static const u8 *get_value(struct cman_reader *r, u32 *len)
+static const u8 *decode_value(struct cman_reader *r, u32 *len)
 {
 	*len = cman_get_u16(r);
 	if (*len > CMAN_VALUE_MAX)
@@ -209,10 +210,10 @@ static const u8 *get_value(struct cman_reader *r, u32 *len)
 }
 
 /* Read the value that was accepted under @ballot. Return false if the value is invalid. */
-static bool get_accepted_value(struct cman_sm *sm, struct cman_reader *r, u64 generation,
-			       u64 ballot, u8 *value, u32 *len)
+static bool restore_accepted_value(struct cman_sm *sm, struct cman_reader *r, u64 generation,
+				   u64 ballot, u8 *value, u32 *len)
 {
-	const u8 *from = get_value(r, len);
+	const u8 *from = decode_value(r, len);
 
 	if (!from || !ballot != !*len)
 		return false;
@@ -224,7 +225,7 @@ static bool get_accepted_value(struct cman_sm *sm, struct cman_reader *r, u64 ge
 	return true;
 }
 
-static enum cman_drop get_non_member_state(struct cman_sm *sm, struct cman_reader *r)
+static enum cman_drop restore_non_member_state(struct cman_sm *sm, struct cman_reader *r)
 {
 	struct cman_bootstrap *form = &sm->bootstrap;
 
@@ -234,7 +235,7 @@ static enum cman_drop get_non_member_state(struct cman_sm *sm, struct cman_reade
 	form->promised.incarnation = cman_get_u64(r);
 	form->accepted.ballot = cman_get_u64(r);
 	form->accepted.incarnation = cman_get_u64(r);
-	if (!get_accepted_value(sm, r, 0, form->accepted.ballot, form->value, &form->len))
+	if (!restore_accepted_value(sm, r, 0, form->accepted.ballot, form->value, &form->len))
 		return CMAN_DROP_RANGE;
 	form->ballot_nr = form->promised.ballot >> 32;
 	/* Restart the join timers: the cluster that this node was joining may still admit it. */
@@ -253,7 +254,7 @@ static void restore_view_decision(struct cman_sm *sm)
 				 sm->state.generation - 1, sm->buf, (u32)len);
 }
 
-static enum cman_drop get_batch(struct cman_sm *sm, struct cman_reader *r)
+static enum cman_drop restore_batch(struct cman_sm *sm, struct cman_reader *r)
 {
 	struct cman_agreed_msg amsg;
 	struct cman_entry *entry;
@@ -261,12 +262,12 @@ static enum cman_drop get_batch(struct cman_sm *sm, struct cman_reader *r)
 	size_t pos = 0;
 	u32 len;
 
-	batch = get_value(r, &len);
+	batch = decode_value(r, &len);
 	if (!batch || cman_batch_check(batch, len))
 		return CMAN_DROP_RANGE;
 	cman_paxos_learn(&sm->paxos, sm->paxos.slot + 1, sm->state.generation, batch, len);
 	while (cman_batch_next(batch, len, &pos, &amsg)) {
-		entry = find_entry(&sm->state, amsg.nodeid);
+		entry = find_member_entry(&sm->state, amsg.nodeid);
 		if (entry)
 			entry->msg_seq = amsg.seq;
 	}
@@ -274,7 +275,7 @@ static enum cman_drop get_batch(struct cman_sm *sm, struct cman_reader *r)
 }
 
 /* Restore the recent decisions, which lagging members may request. */
-static enum cman_drop get_decisions(struct cman_sm *sm, struct cman_reader *r)
+static enum cman_drop restore_decisions(struct cman_sm *sm, struct cman_reader *r)
 {
 	enum cman_drop drop = CMAN_DROP_NONE;
 	u8 nr;
@@ -287,7 +288,7 @@ static enum cman_drop get_decisions(struct cman_sm *sm, struct cman_reader *r)
 		return CMAN_DROP_RANGE;
 	restore_view_decision(sm);
 	while (nr-- && !drop)
-		drop = get_batch(sm, r);
+		drop = restore_batch(sm, r);
 	return drop;
 }
 
@@ -299,12 +300,12 @@ static bool restore_nodelist(struct cman_sm *sm)
 	return sm->self != CMAN_NO_INDEX;
 }
 
-static enum cman_drop get_view(struct cman_sm *sm, struct cman_reader *r)
+static enum cman_drop restore_view(struct cman_sm *sm, struct cman_reader *r)
 {
 	const u8 *view;
 	u32 len;
 
-	view = get_value(r, &len);
+	view = decode_value(r, &len);
 	if (!view)
 		return CMAN_DROP_SHORT;
 	if (cman_state_decode(&sm->next, view, len) || !restore_nodelist(sm) ||
@@ -316,21 +317,21 @@ static enum cman_drop get_view(struct cman_sm *sm, struct cman_reader *r)
 	return CMAN_DROP_NONE;
 }
 
-static enum cman_drop get_member_state(struct cman_sm *sm, struct cman_reader *r)
+static enum cman_drop restore_member_state(struct cman_sm *sm, struct cman_reader *r)
 {
 	struct cman_acceptor *acceptor = &sm->paxos.acceptor;
-	enum cman_drop drop = get_view(sm, r);
+	enum cman_drop drop = restore_view(sm, r);
 	u32 i;
 
 	if (drop)
 		return drop;
-	drop = get_decisions(sm, r);
+	drop = restore_decisions(sm, r);
 	if (drop)
 		return drop;
 	acceptor->promised = cman_get_u64(r);
 	acceptor->ballot = cman_get_u64(r);
-	if (!get_accepted_value(sm, r, sm->state.generation, acceptor->ballot,
-				acceptor->value, &acceptor->len) ||
+	if (!restore_accepted_value(sm, r, sm->state.generation, acceptor->ballot,
+				    acceptor->value, &acceptor->len) ||
 	    acceptor->ballot > acceptor->promised)
 		return CMAN_DROP_RANGE;
 	sm->consensus.ended = cman_set_from_u64(cman_get_u64(r)) & sm->members & ~cman_self(sm);
@@ -365,8 +366,8 @@ enum cman_drop cman_checkpoint_restore(struct cman_sm *sm, const u8 *buf, size_t
 	sm->now = now_ms;
 	sm->cookie = random;
 	sm->role = role;
-	drop = role == CMAN_ROLE_MEMBER ? get_member_state(sm, &r) :
-					  get_non_member_state(sm, &r);
+	drop = role == CMAN_ROLE_MEMBER ? restore_member_state(sm, &r) :
+					  restore_non_member_state(sm, &r);
 	if (drop)
 		return drop;
 	if (r.error)

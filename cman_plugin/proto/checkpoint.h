@@ -32,7 +32,7 @@ struct cman_checkpoint_mark {
 };
 
 void cman_checkpoint_set_mark(const struct cman_sm *sm, struct cman_checkpoint_mark *mark);
-bool cman_checkpoint_needed(const struct cman_sm *sm, const struct cman_checkpoint_mark *mark);
+bool cman_checkpoint_is_needed(const struct cman_sm *sm, const struct cman_checkpoint_mark *mark);
 
 /*
  * Write a checkpoint to @buf and return its length, or 0 if @max is too small. The checkpoint

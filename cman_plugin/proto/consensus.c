@@ -80,7 +80,7 @@ size_t cman_consensus_max_batch_len(const struct cman_sm *sm)
 	u32 i;
 
 	cman_for_each(i, sm->members & ~cman_self(sm))
-		slot = min_t(u64, slot, cman_member_slot(sm, i));
+		slot = min_t(u64, slot, cman_member_learned_slot(sm, i));
 	if (slot + CMAN_RING <= sm->paxos.slot)
 		return 0;
 	slot = max_t(u64, slot, sm->view_slot);
@@ -106,7 +106,7 @@ static bool pair_is_majority(const struct cman_sm *sm, u32 index, const u8 *valu
 }
 
 /* Return the nodes that cannot infer the decision themselves and need a DECIDE. */
-static cman_set decide_recipients(const struct cman_sm *sm)
+static cman_set nodes_needing_decide(const struct cman_sm *sm)
 {
 	const u8 *value = sm->paxos.leader.value;
 	cman_set recipients = 0;
@@ -130,7 +130,7 @@ bool cman_consensus_try_decide(struct cman_sm *sm)
 	if (leader->phase != CMAN_LEADING || !leader->proposing ||
 	    !cman_quorum_reached(sm, leader->answered))
 		return false;
-	recipients = decide_recipients(sm);
+	recipients = nodes_needing_decide(sm);
 	cman_msg_init(sm, &msg, CMAN_MSG_DECIDE);
 	msg.slot = sm->paxos.slot + 1;
 	msg.value = leader->value;
@@ -281,8 +281,8 @@ static enum cman_drop consensus_dispatch(struct cman_sm *sm, const struct cman_f
 	}
 }
 
-static bool sender_in_same_view(const struct cman_sm *sm, const struct cman_from *from,
-				const struct cman_msg *msg)
+static bool sender_is_in_same_view(const struct cman_sm *sm, const struct cman_from *from,
+				   const struct cman_msg *msg)
 {
 	return sm->role == CMAN_ROLE_MEMBER && from->member &&
 	       cman_uuid_equal(&msg->uuid, &sm->state.uuid) &&
@@ -319,7 +319,7 @@ bool cman_consensus_implies_decision(const struct cman_sm *sm,
 				     const struct cman_from *from,
 				     const struct cman_msg *msg)
 {
-	if (msg->type != CMAN_MSG_ACCEPT || !sender_in_same_view(sm, from, msg) ||
+	if (msg->type != CMAN_MSG_ACCEPT || !sender_is_in_same_view(sm, from, msg) ||
 	    !cman_paxos_implies_decision(&sm->paxos, msg->ballot, msg->decided) ||
 	    (u32)msg->ballot != cman_nodeid(sm, from->index))
 		return false;
@@ -339,7 +339,7 @@ bool cman_consensus_proves_progress(const struct cman_sm *sm,
 {
 	const struct cman_leader *leader = &sm->paxos.leader;
 
-	if (!sender_in_same_view(sm, from, msg) || cman_quorum_rejects_msg(sm, from, msg))
+	if (!sender_is_in_same_view(sm, from, msg) || cman_quorum_rejects_msg(sm, from, msg))
 		return false;
 	if (msg->slot <= sm->paxos.slot)
 		return msg->type == CMAN_MSG_ACCEPTED &&
@@ -381,7 +381,7 @@ static bool is_mutually_fenced(const struct cman_sm *sm, const struct cman_from 
 }
 
 /* If the sender is in the view but has not learned of its admission, resend the view to it. */
-static void resend_first_view(struct cman_sm *sm, const struct cman_from *from)
+static void resend_view_to_joiner(struct cman_sm *sm, const struct cman_from *from)
 {
 	u32 coordinator = cman_coordinator(sm);
 
@@ -397,7 +397,7 @@ bool cman_learn_recv_hello(struct cman_sm *sm, const struct cman_from *from,
 	bool in_generation = msg->generation == sm->state.generation;
 
 	if (msg->role != CMAN_ROLE_MEMBER) {
-		resend_first_view(sm, from);
+		resend_view_to_joiner(sm, from);
 		return false;
 	}
 	if (!cman_uuid_equal(&msg->uuid, &sm->state.uuid) ||
@@ -457,8 +457,8 @@ static bool nodeid_is_member(struct cman_sm *sm, u32 nodeid, u64 incarnation)
  * ended. The decisions made in the lost view are then invalid, but a replayed packet or a
  * storage-fenced node could still deliver them.
  */
-static bool decision_follows_view(struct cman_sm *sm, const struct cman_from *from,
-				  const struct cman_msg *msg)
+static bool decision_is_valid_for_view(struct cman_sm *sm, const struct cman_from *from,
+				       const struct cman_msg *msg)
 {
 	const struct cman_state *next = &sm->next;
 	u32 nr_matched = next->nr_departed, i;
@@ -500,5 +500,5 @@ enum cman_drop cman_learn_check_decision(struct cman_sm *sm,
 	drop = cman_value_check(sm, msg->generation, msg->value, msg->value_len);
 	if (drop)
 		return drop;
-	return decision_follows_view(sm, from, msg) ? CMAN_DROP_NONE : CMAN_DROP_STALE;
+	return decision_is_valid_for_view(sm, from, msg) ? CMAN_DROP_NONE : CMAN_DROP_STALE;
 }

@@ -7,7 +7,8 @@
  *
  * The incarnation in the view is tracked separately from any other incarnation of the same node, so
  * that the heartbeats of a rebooted node never keep the old member alive. Every node monitors every
- * other node; to scale further, change cman_monitored_nodes() and cman_member_slot().
+ * other node; to scale further, change cman_monitored_nodes() and
+ * cman_member_learned_slot().
  */
 #include "detect.h"
 #include "emit.h"
@@ -16,7 +17,7 @@
 /* Maximum size of an eviction set in the exhaustive search, which takes 2^EXACT_MAX steps. */
 #define EXACT_MAX 8
 
-cman_set cman_find_dead(const struct cman_evidence *evidence)
+cman_set cman_find_dead_members(const struct cman_evidence *evidence)
 {
 	cman_set dead = 0;
 	u32 i, k;
@@ -83,7 +84,7 @@ static bool is_cheaper_to_evict(const struct cman_nodelist *nodelist, cman_set a
  * Return a candidate eviction set that contains one endpoint of every broken link. Bit n of @path
  * selects the endpoint in step n. Return 0 if the set would exceed EXACT_MAX nodes.
  */
-static cman_set evictions_for_path(const cman_set *links, cman_set nodes, u32 path)
+static cman_set candidate_eviction_set(const cman_set *links, cman_set nodes, u32 path)
 {
 	cman_set evicted = 0;
 	u32 a, b, n;
@@ -132,7 +133,7 @@ cman_set cman_choose_evictions(const struct cman_nodelist *nodelist,
 	if (!find_broken_link(links, nodes, &a, &b))
 		return 0;
 	for (path = 0; path < 1U << EXACT_MAX; path++) {
-		evicted = evictions_for_path(links, nodes, path);
+		evicted = candidate_eviction_set(links, nodes, path);
 		if (evicted && (!best || is_cheaper_to_evict(nodelist, evicted, best)))
 			best = evicted;
 	}
@@ -145,8 +146,8 @@ cman_set cman_choose_evictions(const struct cman_nodelist *nodelist,
  */
 #define QUORUM_HOLDOFF_MS	3000
 
-static void update_track(struct cman_sm *sm, u32 index, struct cman_track *track,
-			 u64 incarnation, const struct cman_msg *msg)
+static void track_update_from_hello(struct cman_sm *sm, u32 index, struct cman_track *track,
+				    u64 incarnation, const struct cman_msg *msg)
 {
 	enum cman_option mismatch;
 
@@ -216,16 +217,16 @@ static void record_unknown_node(struct cman_sm *sm, u32 nodeid, enum cman_role r
 	}
 }
 
-void cman_detect_unknown_node(struct cman_sm *sm, u32 nodeid, enum cman_role role)
+void cman_detect_record_unknown(struct cman_sm *sm, u32 nodeid, enum cman_role role)
 {
 	sm->detect.unknown.unlisted_ms = sm->now;
 	record_unknown_node(sm, nodeid, role);
 }
 
-void cman_detect_tombstoned_node(struct cman_sm *sm, u32 nodeid, enum cman_role role)
+void cman_detect_record_tombstoned(struct cman_sm *sm, u32 nodeid, enum cman_role role)
 {
 	if (role == CMAN_ROLE_MEMBER)
-		cman_detect_unknown_node(sm, nodeid, role);
+		cman_detect_record_unknown(sm, nodeid, role);
 	else
 		forget_unknown_node(&sm->detect.unknown, nodeid);
 }
@@ -260,8 +261,8 @@ void cman_detect_recv_hello(struct cman_sm *sm, const struct cman_from *from,
 
 	if (!from->member && peer->other.incarnation != from->incarnation)
 		peer->prev_other_rx_ms = peer->other.last_rx_ms;
-	update_track(sm, from->index, from->member ? &peer->member : &peer->other,
-		     from->incarnation, msg);
+	track_update_from_hello(sm, from->index, from->member ? &peer->member : &peer->other,
+				from->incarnation, msg);
 	check_peer_nodelist(sm, from->index, msg);
 	/* If the node is a member, only its incarnation in the view can clear the lost flag. */
 	if (from->member || !(sm->members & cman_bit(from->index)))
@@ -364,7 +365,7 @@ void cman_detect_after_pause(struct cman_sm *sm, u32 late_ms)
 		if (first)
 			peer->failed_since_ms = 0;
 	}
-	sm->detect.regained_ms = cman_postpone(sm, sm->detect.regained_ms, late_ms);
+	sm->detect.regained_ms = cman_shift_timestamp(sm, sm->detect.regained_ms, late_ms);
 	if (first)
 		cman_log(sm, CMAN_LOG_STARVED, sm->self, late_ms, 0);
 	sm->detect.starved_ms = sm->now;
@@ -381,7 +382,7 @@ static cman_set find_unreachable(const struct cman_sm *sm)
 
 		if (member)
 			track = &sm->detect.peers[i].member;
-		if ((member && cman_in_other_cluster(sm, track)) ||
+		if ((member && cman_is_in_other_cluster(sm, track)) ||
 		    !track->deadline_ms || sm->now >= track->deadline_ms ||
 		    track->stalled || (sm->detect.lost & cman_bit(i)))
 			unreachable |= cman_bit(i);
@@ -390,14 +391,14 @@ static cman_set find_unreachable(const struct cman_sm *sm)
 }
 
 /* Find nodes with two live incarnations: a duplicate node ID, or a very recent restart. */
-static cman_set find_duplicates(const struct cman_sm *sm)
+static cman_set find_duplicate_nodeids(const struct cman_sm *sm)
 {
 	cman_set duplicates = 0;
 	u32 i;
 
 	cman_for_each(i, cman_monitored_nodes(sm)) {
 		if (cman_is_recent(sm, sm->detect.peers[i].other.last_rx_ms) &&
-		    cman_prev_incarnation_alive(sm, i))
+		    cman_prev_incarnation_is_alive(sm, i))
 			duplicates |= cman_bit(i);
 	}
 	return duplicates;
@@ -430,7 +431,7 @@ static void report_suspects(struct cman_sm *sm)
 }
 
 /* Collect the reports of all reachable members that are in the same view as this node. */
-static void gather_evidence(const struct cman_sm *sm, struct cman_evidence *evidence)
+static void collect_reachability_reports(const struct cman_sm *sm, struct cman_evidence *evidence)
 {
 	u32 i;
 
@@ -440,7 +441,7 @@ static void gather_evidence(const struct cman_sm *sm, struct cman_evidence *evid
 	cman_for_each(i, cman_reachable_members(sm)) {
 		const struct cman_track *track = &sm->detect.peers[i].member;
 
-		if (!cman_in_same_view(sm, track))
+		if (!cman_is_in_same_view(sm, track))
 			continue;
 		evidence->reporters |= cman_bit(i);
 		evidence->unreachable[i] = track->unreachable & sm->members;
@@ -518,7 +519,7 @@ static void update_grace_period(struct cman_sm *sm)
  * Return the members that are in a grace period according to this node or any reachable member. The
  * local state alone is not enough, because this node may have missed the outage.
  */
-static cman_set members_in_grace_anywhere(const struct cman_sm *sm)
+static cman_set members_reported_in_grace(const struct cman_sm *sm)
 {
 	cman_set in_grace = sm->detect.in_grace;
 	u32 i;
@@ -528,13 +529,13 @@ static cman_set members_in_grace_anywhere(const struct cman_sm *sm)
 	cman_for_each(i, cman_reachable_members(sm)) {
 		const struct cman_track *track = &sm->detect.peers[i].member;
 
-		if (cman_in_same_view(sm, track))
+		if (cman_is_in_same_view(sm, track))
 			in_grace |= track->in_grace;
 	}
 	return in_grace;
 }
 
-static cman_set find_accusers(const struct cman_evidence *evidence, u32 i)
+static cman_set reporters_unable_to_reach(const struct cman_evidence *evidence, u32 i)
 {
 	cman_set set = 0;
 	u32 k;
@@ -557,7 +558,8 @@ static void log_failed_member(struct cman_sm *sm, u32 i, bool silent,
 	if (peer->failure_logged)
 		return;
 	if (silent)
-		cman_log(sm, CMAN_LOG_DEAD, i, cman_set_to_u64(find_accusers(evidence, i)), 0);
+		cman_log(sm, CMAN_LOG_DEAD, i,
+			 cman_set_to_u64(reporters_unable_to_reach(evidence, i)), 0);
 	else if ((sm->detect.evict & cman_bit(i)) &&
 		 sm->now - peer->failed_since_ms >= 2 * sm->config.heartbeat_ms)
 		cman_log(sm, CMAN_LOG_EVICT, i, cman_set_to_u64(sm->detect.unreachable), 0);
@@ -566,7 +568,7 @@ static void log_failed_member(struct cman_sm *sm, u32 i, bool silent,
 	peer->failure_logged = true;
 }
 
-static void evaluate_members(struct cman_sm *sm)
+static void update_failed_members(struct cman_sm *sm)
 {
 	struct cman_detect *detect = &sm->detect;
 	cman_set ended = cman_ended_acceptors(sm);
@@ -575,12 +577,12 @@ static void evaluate_members(struct cman_sm *sm)
 	u32 i;
 
 	update_grace_period(sm);
-	gather_evidence(sm, &evidence);
-	silent = cman_find_dead(&evidence);
+	collect_reachability_reports(sm, &evidence);
+	silent = cman_find_dead_members(&evidence);
 	detect->dead = silent | (sm->members & ended);
 	/* Links to a member in its grace period do not count as broken. */
 	detect->evict = cman_choose_evictions(&sm->config.nodes, &evidence,
-					      detect->dead | members_in_grace_anywhere(sm));
+					      detect->dead | members_reported_in_grace(sm));
 	failed = detect->dead | detect->evict;
 	cman_for_each(i, sm->members) {
 		struct cman_peer *peer = &detect->peers[i];
@@ -600,14 +602,14 @@ static void evaluate_members(struct cman_sm *sm)
 void cman_detect_tick(struct cman_sm *sm)
 {
 	sm->detect.unreachable = find_unreachable(sm);
-	sm->detect.duplicates = find_duplicates(sm);
+	sm->detect.duplicates = find_duplicate_nodeids(sm);
 	if (sm->role != CMAN_ROLE_MEMBER)
 		return;
 	report_suspects(sm);
-	evaluate_members(sm);
+	update_failed_members(sm);
 }
 
-static bool any_failed_for(const struct cman_sm *sm, cman_set set, u64 age_ms)
+static bool any_member_has_failed_for(const struct cman_sm *sm, cman_set set, u64 age_ms)
 {
 	u32 i;
 
@@ -631,14 +633,14 @@ cman_set cman_detect_members_to_remove(const struct cman_sm *sm)
 	const struct cman_detect *detect = &sm->detect;
 	u32 heartbeat_ms = sm->config.heartbeat_ms;
 	u64 link_ms = (u64)heartbeat_ms * (sm->config.dead_threshold / 2 + 3);
-	cman_set dead = detect->dead & ~members_in_grace_anywhere(sm), remove = 0;
+	cman_set dead = detect->dead & ~members_reported_in_grace(sm), remove = 0;
 
 	if (majority_is_reachable(sm) &&
 	    (sm->link_unstable || quorum_regained_within(sm, QUORUM_HOLDOFF_MS)))
 		return 0;
-	if (any_failed_for(sm, dead, heartbeat_ms))
+	if (any_member_has_failed_for(sm, dead, heartbeat_ms))
 		remove |= dead;
-	if (any_failed_for(sm, detect->evict, link_ms))
+	if (any_member_has_failed_for(sm, detect->evict, link_ms))
 		remove |= detect->evict;
 	return remove;
 }

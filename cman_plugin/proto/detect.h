@@ -18,7 +18,7 @@ struct cman_evidence {
 };
 
 /* Return each member that is unreachable for more than half of the reporters besides itself. */
-cman_set cman_find_dead(const struct cman_evidence *evidence);
+cman_set cman_find_dead_members(const struct cman_evidence *evidence);
 /* Return the smallest set to evict, in addition to @dead, so that no broken link remains. */
 cman_set cman_choose_evictions(const struct cman_nodelist *nodelist,
 			       const struct cman_evidence *evidence, cman_set dead);
@@ -26,9 +26,9 @@ cman_set cman_choose_evictions(const struct cman_nodelist *nodelist,
 void cman_detect_recv_hello(struct cman_sm *sm, const struct cman_from *from,
 			    const struct cman_msg *msg);
 /* Record a HELLO from an unknown node; see struct cman_unknown_nodes. */
-void cman_detect_unknown_node(struct cman_sm *sm, u32 nodeid, enum cman_role role);
+void cman_detect_record_unknown(struct cman_sm *sm, u32 nodeid, enum cman_role role);
 /* Record a HELLO from a tombstoned node that has an older nodelist. */
-void cman_detect_tombstoned_node(struct cman_sm *sm, u32 nodeid, enum cman_role role);
+void cman_detect_record_tombstoned(struct cman_sm *sm, u32 nodeid, enum cman_role role);
 /*
  * Record that tombstoned node @nodeid is powered off. Returns -EADDRINUSE if any node that is not
  * in the nodelist has sent a HELLO recently.

@@ -7,7 +7,7 @@
 #include "invariants.h"
 #include "liveness.h"
 
-static const char *check_ended(const struct cman_sm *sm)
+static const char *check_ended_acceptors(const struct cman_sm *sm)
 {
 	const struct cman_recover *recover = &sm->recover;
 	cman_set others = sm->members & ~cman_self(sm);
@@ -21,7 +21,7 @@ static const char *check_ended(const struct cman_sm *sm)
 	return NULL;
 }
 
-static const char *check_fenced(const struct cman_sm *sm)
+static const char *check_fenced_nodes(const struct cman_sm *sm)
 {
 	const struct cman_recover *recover = &sm->recover;
 	u32 i;
@@ -38,7 +38,7 @@ static const char *check_fenced(const struct cman_sm *sm)
 	return NULL;
 }
 
-static const char *check_present(const struct cman_sm *sm)
+static const char *check_present_joiners(const struct cman_sm *sm)
 {
 	cman_set set = cman_joiners_present(sm);
 	u32 i;
@@ -57,8 +57,8 @@ const char *cman_check_invariants(const struct cman_sm *sm)
 
 	if (sm->role != CMAN_ROLE_MEMBER || sm->leave.lingering)
 		return NULL;
-	violation = check_ended(sm);
+	violation = check_ended_acceptors(sm);
 	if (!violation)
-		violation = check_fenced(sm);
-	return violation ? violation : check_present(sm);
+		violation = check_fenced_nodes(sm);
+	return violation ? violation : check_present_joiners(sm);
 }

@@ -151,7 +151,7 @@ enum cman_drop cman_join_check_first_view(struct cman_sm *sm, const struct cman_
 	if (!entry)
 		return CMAN_DROP_STATE;
 	if (entry->nonce != sm->join.bound || (sm->next.nodes.version <= sm->config.nodes.version &&
-					       !cman_next_has_our_nodelist(sm))) {
+					       !cman_next_view_has_our_nodelist(sm))) {
 		cman_terminate_refused(sm, CMAN_OPT_INCARNATION_ENDED, CMAN_NO_INDEX);
 		return CMAN_DROP_STALE;
 	}

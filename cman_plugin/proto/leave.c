@@ -47,7 +47,7 @@ void cman_leave_recv_request(struct cman_sm *sm, u32 index)
  * Handle EVICTED from a quorate node that is in another cluster or has a conflicting view. Leave
  * the cluster, unless this node is quorate or was quorate recently.
  */
-static enum cman_drop leave_self_evict(struct cman_sm *sm)
+static enum cman_drop leave_unless_recently_quorate(struct cman_sm *sm)
 {
 	if (sm->quorate.is_quorate ||
 	    sm->now - sm->quorate.last_ms < 2 * cman_detection_ms(sm))
@@ -70,11 +70,11 @@ enum cman_drop cman_leave_recv_evicted(struct cman_sm *sm, const struct cman_fro
 	}
 	sm->leave.evicted_by = cman_nodeid(sm, from->index);
 	if (!cman_uuid_equal(&msg->uuid, &sm->state.uuid))
-		return leave_self_evict(sm);
+		return leave_unless_recently_quorate(sm);
 	if (!from->member && msg->generation == sm->state.generation) {
 		/* The peer has a conflicting view: each side has fenced the other. */
 		if (!sm->config.two_node)
-			return leave_self_evict(sm);
+			return leave_unless_recently_quorate(sm);
 		sm->leave.mutually_fenced = true;
 		return CMAN_DROP_NONE;
 	}
@@ -92,7 +92,7 @@ enum cman_drop cman_leave_recv_evicted(struct cman_sm *sm, const struct cman_fro
  * Return true if the sender's cluster takes precedence over ours. A quorate cluster wins. Ties go
  * to the cluster with more votes, and then to the cluster with the lower UUID.
  */
-static bool other_cluster_is_stronger(const struct cman_sm *sm, const struct cman_msg *msg)
+static bool other_cluster_has_precedence(const struct cman_sm *sm, const struct cman_msg *msg)
 {
 	bool quorate = msg->flags & CMAN_HELLO_QUORATE;
 
@@ -113,14 +113,14 @@ static bool other_cluster_is_stronger(const struct cman_sm *sm, const struct cma
  * after two failure detection times, because a node that was paused reports an outdated quorum
  * state for one failure detection time.
  */
-void cman_leave_if_weaker_cluster(struct cman_sm *sm, const struct cman_msg *msg)
+void cman_leave_on_cluster_conflict(struct cman_sm *sm, const struct cman_msg *msg)
 {
 	struct cman_leave *leave = &sm->leave;
 
 	if (sm->role != CMAN_ROLE_MEMBER || leave->lingering ||
 	    msg->role != CMAN_ROLE_MEMBER ||
 	    cman_uuid_equal(&msg->uuid, &sm->state.uuid) ||
-	    !other_cluster_is_stronger(sm, msg))
+	    !other_cluster_has_precedence(sm, msg))
 		return;
 	if (sm->now - leave->stronger_rx_ms >= cman_hold_ms(sm))
 		leave->stronger_since_ms = sm->now;

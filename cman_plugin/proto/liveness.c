@@ -9,16 +9,16 @@
  * Return true if the peer is a member of another cluster. This can be true even for a peer in our
  * view, if the peer never learned of its admission and formed a cluster with other nodes.
  */
-bool cman_in_other_cluster(const struct cman_sm *sm, const struct cman_track *track)
+bool cman_is_in_other_cluster(const struct cman_sm *sm, const struct cman_track *track)
 {
 	return track->role == CMAN_ROLE_MEMBER &&
 	       !cman_uuid_equal(&track->uuid, &sm->state.uuid);
 }
 
-bool cman_in_same_view(const struct cman_sm *sm, const struct cman_track *track)
+bool cman_is_in_same_view(const struct cman_sm *sm, const struct cman_track *track)
 {
 	return track->role == CMAN_ROLE_MEMBER &&
-	       !cman_in_other_cluster(sm, track) &&
+	       !cman_is_in_other_cluster(sm, track) &&
 	       track->generation == sm->state.generation;
 }
 
@@ -38,7 +38,7 @@ cman_set cman_live_nodes(const struct cman_sm *sm)
 }
 
 /* Do not use detect.unreachable here: it includes stalled members, which are still running. */
-bool cman_prev_incarnation_alive(const struct cman_sm *sm, u32 index)
+bool cman_prev_incarnation_is_alive(const struct cman_sm *sm, u32 index)
 {
 	const struct cman_peer *peer = &sm->detect.peers[index];
 	cman_set bit = cman_bit(index);
@@ -55,12 +55,12 @@ bool cman_prev_incarnation_alive(const struct cman_sm *sm, u32 index)
  * node and by every reachable node. The appearance of a new incarnation is not enough, because a
  * second host may be using the same node ID.
  */
-bool cman_prev_incarnation_silent(const struct cman_sm *sm, u32 index)
+bool cman_prev_incarnation_is_silent(const struct cman_sm *sm, u32 index)
 {
 	cman_set bit = cman_bit(index), set;
 	u32 i;
 
-	if (cman_prev_incarnation_alive(sm, index))
+	if (cman_prev_incarnation_is_alive(sm, index))
 		return false;
 	set = cman_monitored_nodes(sm) & ~sm->detect.unreachable & ~bit;
 	cman_for_each(i, set) {
@@ -70,7 +70,7 @@ bool cman_prev_incarnation_silent(const struct cman_sm *sm, u32 index)
 
 		if (track->duplicates & bit)
 			return false;
-		if ((sm->members & bit) && cman_in_same_view(sm, track) &&
+		if ((sm->members & bit) && cman_is_in_same_view(sm, track) &&
 		    !(track->unreachable & bit))
 			return false;
 	}
@@ -119,7 +119,7 @@ u64 cman_min_reachable_slot(const struct cman_sm *sm)
  * Other members' reports about node @index count too, so that a single broken link between this
  * node and node @index does not stall the cluster.
  */
-u64 cman_member_slot(const struct cman_sm *sm, u32 index)
+u64 cman_member_learned_slot(const struct cman_sm *sm, u32 index)
 {
 	u64 slot = sm->detect.peers[index].member.slot;
 	u32 i;
@@ -127,7 +127,7 @@ u64 cman_member_slot(const struct cman_sm *sm, u32 index)
 	cman_for_each(i, sm->members & cman_monitored_nodes(sm)) {
 		const struct cman_track *track = &sm->detect.peers[i].member;
 
-		if (cman_in_same_view(sm, track) && !(track->unreachable & cman_bit(index)))
+		if (cman_is_in_same_view(sm, track) && !(track->unreachable & cman_bit(index)))
 			slot = max_t(u64, slot, track->min_slot);
 	}
 	return slot;

@@ -23,7 +23,7 @@ static inline bool cman_is_recent(const struct cman_sm *sm, u64 last_rx_ms)
 }
 
 /* Return the timestamp @since_ms moved forward by @late_ms, the length of a local pause. */
-static inline u64 cman_postpone(const struct cman_sm *sm, u64 since_ms, u32 late_ms)
+static inline u64 cman_shift_timestamp(const struct cman_sm *sm, u64 since_ms, u32 late_ms)
 {
 	return since_ms ? min_t(u64, since_ms + late_ms, sm->now) : 0;
 }
@@ -46,22 +46,22 @@ static inline bool cman_has_same_origin(const struct cman_sm *sm, const struct c
 	return track->origin == cman_origin(sm);
 }
 
-bool cman_in_other_cluster(const struct cman_sm *sm, const struct cman_track *track);
-bool cman_in_same_view(const struct cman_sm *sm, const struct cman_track *track);
+bool cman_is_in_other_cluster(const struct cman_sm *sm, const struct cman_track *track);
+bool cman_is_in_same_view(const struct cman_sm *sm, const struct cman_track *track);
 /* Return this node and every node that has recently sent a heartbeat, from any incarnation. */
 cman_set cman_live_nodes(const struct cman_sm *sm);
 /* True if this node still receives heartbeats from an older incarnation of node @index. */
-bool cman_prev_incarnation_alive(const struct cman_sm *sm, u32 index);
+bool cman_prev_incarnation_is_alive(const struct cman_sm *sm, u32 index);
 /* Return the ID of a locally seen unknown node that blocks bootstrap (safety.rst, P9), or 0. */
 u32 cman_local_unknown_node(const struct cman_sm *sm);
 /* Like cman_local_unknown_node(), but include the reports of other discovering nodes. */
 u32 cman_any_unknown_node(const struct cman_sm *sm);
 /* True if all older incarnations of node @index have stopped sending (safety.rst, S5). */
-bool cman_prev_incarnation_silent(const struct cman_sm *sm, u32 index);
+bool cman_prev_incarnation_is_silent(const struct cman_sm *sm, u32 index);
 /* Return the highest Paxos slot that all reachable members have learned. */
 u64 cman_min_reachable_slot(const struct cman_sm *sm);
 /* Return the last Paxos slot that member @index is known to have learned. */
-u64 cman_member_slot(const struct cman_sm *sm, u32 index);
+u64 cman_member_learned_slot(const struct cman_sm *sm, u32 index);
 
 /*
  * Return the index of the coordinator, or CMAN_NO_INDEX. The coordinator is the member with the

@@ -36,7 +36,7 @@ void cman_members_set_nodelist(struct cman_sm *sm, const struct cman_nodelist *n
 	sm->need = config->two_node ? 1 : sm->quorum;
 }
 
-bool cman_next_has_our_nodelist(const struct cman_sm *sm)
+bool cman_next_view_has_our_nodelist(const struct cman_sm *sm)
 {
 	const struct cman_nodelist *nodes = &sm->next.nodes;
 

@@ -83,7 +83,7 @@ enum cman_drop cman_value_check(struct cman_sm *sm, u64 generation, const u8 *va
 enum cman_drop cman_next_view_check(const struct cman_sm *sm);
 /* Install @nodes, which must contain this node, as the current nodelist. */
 void cman_members_set_nodelist(struct cman_sm *sm, const struct cman_nodelist *nodes);
-bool cman_next_has_our_nodelist(const struct cman_sm *sm);
+bool cman_next_view_has_our_nodelist(const struct cman_sm *sm);
 /* Install sm->next as the current view. */
 void cman_members_install_view(struct cman_sm *sm);
 /* Fill @view with the current view, in the format of CMAN_ACT_VIEW. */

@@ -130,7 +130,8 @@ bool cman_is_quorate(const struct cman_sm *sm)
 	return quorum_reason(sm, present_members(sm)) == CMAN_Q_OK;
 }
 
-static void quorate_report(struct cman_sm *sm, enum cman_quorum_reason reason, cman_set present)
+static void report_quorum_change(struct cman_sm *sm, enum cman_quorum_reason reason,
+				 cman_set present)
 {
 	struct cman_action *action;
 	cman_set missing = sm->members & ~present;
@@ -159,17 +160,17 @@ void cman_quorate_update(struct cman_sm *sm)
 	cman_set present = present_members(sm);
 
 	sm->quorate.votes = cman_votes(&sm->config.nodes, present);
-	quorate_report(sm, quorum_reason(sm, present), present);
+	report_quorum_change(sm, quorum_reason(sm, present), present);
 	if (sm->quorate.is_quorate)
 		sm->quorate.last_ms = sm->now;
 }
 
-void cman_quorate_invalidate(struct cman_sm *sm)
+void cman_invalidate_join_permissions(struct cman_sm *sm)
 {
 	sm->quorate.seq++;
 }
 
 void cman_quorate_after_pause(struct cman_sm *sm, u32 late_ms)
 {
-	sm->quorate.last_ms = cman_postpone(sm, sm->quorate.last_ms, late_ms);
+	sm->quorate.last_ms = cman_shift_timestamp(sm, sm->quorate.last_ms, late_ms);
 }

@@ -38,7 +38,7 @@ cman_set cman_reconfig_stored_by(const struct cman_sm *sm, u64 version)
 }
 
 /* Return true if a majority has stored the current nodelist on disk (safety.rst, T2). */
-static bool stored_by_majority(const struct cman_sm *sm)
+static bool nodelist_is_stored_by_majority(const struct cman_sm *sm)
 {
 	const struct cman_nodelist *own = &sm->config.nodes;
 
@@ -46,13 +46,13 @@ static bool stored_by_majority(const struct cman_sm *sm)
 }
 
 /* Return true if all members can store nodelists, which older releases do not support. */
-static bool all_can_store(const struct cman_sm *sm)
+static bool all_members_can_store_nodelist(const struct cman_sm *sm)
 {
 	return cman_reconfig_stored_by(sm, 0) == sm->members;
 }
 
 /* Return true if @joint would have quorum. Non-members that already use @joint count as present. */
-static bool keeps_quorum(const struct cman_sm *sm, const struct cman_nodelist *joint)
+static bool joint_nodelist_has_quorum(const struct cman_sm *sm, const struct cman_nodelist *joint)
 {
 	u64 digest = cman_nodelist_digest(joint, joint->origin);
 	cman_set present = sm->members & ~sm->detect.unreachable;
@@ -79,7 +79,7 @@ static bool is_valid_successor(const struct cman_sm *sm, const struct cman_nodel
 	       !(dropped & (sm->members | sm->eligible));
 }
 
-static void make_plain(struct cman_nodelist *nodes, u64 version)
+static void nodelist_make_non_joint(struct cman_nodelist *nodes, u64 version)
 {
 	u32 i;
 
@@ -101,7 +101,7 @@ static u8 node_state_at(const struct cman_nodelist *nodes, u32 index)
 	return index < nodes->nr ? nodes->node[index].state : CMAN_NODE_TOMBSTONE;
 }
 
-static void make_joint(struct cman_nodelist *nodes, const struct cman_nodelist *old)
+static void nodelist_make_joint(struct cman_nodelist *nodes, const struct cman_nodelist *old)
 {
 	u32 i;
 
@@ -139,14 +139,15 @@ static int reconfig_start(struct cman_sm *sm, struct cman_nodelist *next)
 
 	if (sm->role != CMAN_ROLE_MEMBER || !sm->quorate.is_quorate)
 		return -ENOTCONN;
-	if (!all_can_store(sm))
+	if (!all_members_can_store_nodelist(sm))
 		return -EPROTONOSUPPORT;
 	if (!cman_is_majority(sm, sm->members))
 		return -ENOLINK;
-	if (cman_is_joint(own) || !stored_by_majority(sm) || coordinator == CMAN_NO_INDEX)
+	if (cman_is_joint(own) || !nodelist_is_stored_by_majority(sm) ||
+	    coordinator == CMAN_NO_INDEX)
 		return -EBUSY;
-	make_joint(next, own);
-	if (!keeps_quorum(sm, next))
+	nodelist_make_joint(next, own);
+	if (!joint_nodelist_has_quorum(sm, next))
 		return -ENOLINK;
 	if (coordinator == sm->self)
 		reconfig_set_request(sm, next);
@@ -156,7 +157,7 @@ static int reconfig_start(struct cman_sm *sm, struct cman_nodelist *next)
 }
 
 /* True if this node has had time to discover its live peers since it started or was paused. */
-static bool discovery_time_elapsed(const struct cman_sm *sm)
+static bool discovery_time_has_elapsed(const struct cman_sm *sm)
 {
 	u64 since_ms = sm->role == CMAN_ROLE_MEMBER ? sm->quorate.last_ms :
 						      sm->join.discovery_start_ms;
@@ -181,7 +182,7 @@ static int reconfig_force(struct cman_sm *sm, struct cman_nodelist *next)
 		return -EISCONN;
 	if (cman_has_removal_notice(sm))
 		return -EIDRM;
-	if (!discovery_time_elapsed(sm))
+	if (!discovery_time_has_elapsed(sm))
 		return -EBUSY;
 	if ((live & sm->eligible & ~staying) ||
 	    cman_is_recent(sm, sm->detect.unknown.unlisted_ms))
@@ -226,7 +227,7 @@ const struct cman_nodelist *cman_reconfig_request(struct cman_sm *sm,
 		return NULL;
 	}
 	*next = *requested;
-	make_plain(next, 2);
+	nodelist_make_non_joint(next, 2);
 	next->origin = cman_origin(sm);
 	if (requested->version != own->version)
 		*result = -ESTALE;
@@ -273,7 +274,8 @@ void cman_reconfig_recv_hello(struct cman_sm *sm, u32 index, const struct cman_m
 		reconfig_send_nodelist(sm, index, CMAN_MSG_NODELIST, own);
 }
 
-static bool is_derived_from(const struct cman_nodelist *joint, const struct cman_nodelist *own)
+static bool joint_is_derived_from(const struct cman_nodelist *joint,
+				  const struct cman_nodelist *own)
 {
 	u32 i;
 
@@ -316,7 +318,7 @@ enum cman_drop cman_reconfig_recv_nodelist(struct cman_sm *sm, const struct cman
 		return CMAN_DROP_STATE;
 	} else if (is_valid_successor(sm, next) && next->forced) {
 		*adopt = next;
-	} else if (is_valid_successor(sm, next) && is_derived_from(next, own)) {
+	} else if (is_valid_successor(sm, next) && joint_is_derived_from(next, own)) {
 		reconfig_set_request(sm, next);
 	} else {
 		return CMAN_DROP_STATE;
@@ -332,14 +334,15 @@ const struct cman_nodelist *cman_reconfig_next_nodelist(struct cman_sm *sm)
 	if (own->forced && own->version != sm->state.nodes.version)
 		return own;
 	if (cman_is_joint(own)) {
-		if (!stored_by_majority(sm))
+		if (!nodelist_is_stored_by_majority(sm))
 			return NULL;
 		reconfig->scratch = *own;
-		make_plain(&reconfig->scratch, own->version + 1);
+		nodelist_make_non_joint(&reconfig->scratch, own->version + 1);
 		return &reconfig->scratch;
 	}
 	if (sm->now >= reconfig->until_ms || reconfig->requested.version != own->version + 1 ||
-	    !all_can_store(sm) || !keeps_quorum(sm, &reconfig->requested))
+	    !all_members_can_store_nodelist(sm) ||
+	    !joint_nodelist_has_quorum(sm, &reconfig->requested))
 		return NULL;
 	return &reconfig->requested;
 }

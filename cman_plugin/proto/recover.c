@@ -10,10 +10,10 @@
 #include "liveness.h"
 #include "recover.h"
 
-static bool is_superseded(struct cman_sm *sm, u32 index)
+static bool member_is_superseded(struct cman_sm *sm, u32 index)
 {
 	return (cman_joiners_verified(sm) & cman_bit(index)) &&
-	       cman_joiner_prev_fenced(sm, index);
+	       cman_joiner_prev_is_fenced(sm, index);
 }
 
 /* Clear recover.fenced_all: a fenced node may have rebooted and joined another partition. */
@@ -61,7 +61,7 @@ static bool fences_depend_on_base(const struct cman_sm *sm)
  * recover.ended and recover.fenced remain valid, because they refer to known incarnations. With
  * two_node, no third node could admit the peer, so no base is needed.
  */
-static void update_base(struct cman_sm *sm, cman_set silent)
+static void update_base_majority(struct cman_sm *sm, cman_set silent)
 {
 	struct cman_recover *recover = &sm->recover;
 	cman_set present = (sm->members & ~silent) | cman_joiners_bound(sm);
@@ -94,7 +94,7 @@ static cman_set update_ended_acceptors(struct cman_sm *sm, cman_set silent)
 	cman_for_each(i, silent & ~recover->ended) {
 		if ((recover->fenced | sm->consensus.ended) & cman_bit(i)) {
 			newly_ended |= cman_bit(i);
-		} else if (is_superseded(sm, i)) {
+		} else if (member_is_superseded(sm, i)) {
 			cman_log(sm, CMAN_LOG_SUPERSEDED, i, 0, 0);
 			newly_ended |= cman_bit(i);
 		}
@@ -148,7 +148,7 @@ static void request_prequorum_fence(struct cman_sm *sm, u32 index, u64 incarnati
  * Return true if pre-quorum fencing may start. With two_node, it starts immediately because of the
  * fence race. Other clusters first give rebooting nodes time to return without being fenced.
  */
-static bool time_to_fence(const struct cman_sm *sm)
+static bool may_start_fencing(const struct cman_sm *sm)
 {
 	return sm->config.two_node ||
 	       sm->now - sm->recover.lost_since_ms >= 2 * cman_detection_ms(sm);
@@ -200,7 +200,7 @@ static void request_needed_fences(struct cman_sm *sm, cman_set silent)
 	cman_set set = silent & ~sm->recover.ended;
 	cman_set blocked;
 
-	if (sm->link_unstable || !time_to_fence(sm) || !cman_has_needed_votes(sm, present))
+	if (sm->link_unstable || !may_start_fencing(sm) || !cman_has_needed_votes(sm, present))
 		return;
 	if (set) {
 		fence_members(sm, set & ~answered ? set & ~answered : set);
@@ -238,7 +238,7 @@ cman_set cman_recover_tick(struct cman_sm *sm)
 		cman_log(sm, CMAN_LOG_QUORUM_LOST, sm->self, cman_set_to_u64(silent), 0);
 	}
 	rechallenge = update_ended_acceptors(sm, silent);
-	update_base(sm, silent);
+	update_base_majority(sm, silent);
 	if (recover->base)
 		request_needed_fences(sm, silent);
 	return rechallenge;
@@ -287,15 +287,15 @@ void cman_recover_after_pause(struct cman_sm *sm, u32 late_ms)
 {
 	struct cman_recover *recover = &sm->recover;
 
-	recover->lost_since_ms = cman_postpone(sm, recover->lost_since_ms, late_ms);
-	recover->ended_ms = cman_postpone(sm, recover->ended_ms, late_ms);
+	recover->lost_since_ms = cman_shift_timestamp(sm, recover->lost_since_ms, late_ms);
+	recover->ended_ms = cman_shift_timestamp(sm, recover->ended_ms, late_ms);
 }
 
 /*
  * A member that still sends heartbeats no longer counts as fenced, because the administrator may
  * have confirmed the fence by mistake. The exception is a member that is already marked as ended.
  */
-void cman_recover_member_alive(struct cman_sm *sm, u32 index)
+void cman_recover_note_heartbeat(struct cman_sm *sm, u32 index)
 {
 	sm->recover.fenced &= ~cman_bit(index) | cman_ended_acceptors(sm);
 	sm->recover.fenced_all &= sm->recover.fenced;

@@ -9,7 +9,7 @@
 cman_set cman_recover_tick(struct cman_sm *sm);
 cman_set cman_recover_fence_result(struct cman_sm *sm, u64 cookie, bool success);
 /* Handle a heartbeat from member @index, which may disprove an earlier fence result. */
-void cman_recover_member_alive(struct cman_sm *sm, u32 index);
+void cman_recover_note_heartbeat(struct cman_sm *sm, u32 index);
 /* Remove @set from recover.base, the nodes that have been continuously present. */
 void cman_recover_remove_from_base(struct cman_sm *sm, cman_set set);
 void cman_recover_after_pause(struct cman_sm *sm, u32 late_ms);

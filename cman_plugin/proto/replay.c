@@ -2,7 +2,7 @@
 /* Sliding windows for replay protection. */
 #include "replay.h"
 
-static bool window_test(const struct cman_sender *sender, u64 age)
+static bool window_has_seen(const struct cman_sender *sender, u64 age)
 {
 	return sender->seen[age / 64] & BIT_ULL(age % 64);
 }
@@ -38,7 +38,7 @@ static bool window_accept_seq(struct cman_sender *sender, u64 seq)
 		return true;
 	}
 	age = sender->top - seq;
-	if (age >= CMAN_REPLAY_BITS || window_test(sender, age))
+	if (age >= CMAN_REPLAY_BITS || window_has_seen(sender, age))
 		return false;
 	sender->seen[age / 64] |= BIT_ULL(age % 64);
 	return true;

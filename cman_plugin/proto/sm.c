@@ -71,7 +71,8 @@ static void sm_publish_view(struct cman_sm *sm)
 }
 
 /* Return the nodelist indexes whose node is added, dropped or replaced by the nodelist @nodes. */
-static cman_set renumbered_indexes(const struct cman_sm *sm, const struct cman_nodelist *nodes)
+static cman_set changed_nodelist_indexes(const struct cman_sm *sm,
+					 const struct cman_nodelist *nodes)
 {
 	cman_set same = 0;
 	u32 i;
@@ -84,7 +85,7 @@ static cman_set renumbered_indexes(const struct cman_sm *sm, const struct cman_n
 
 static void sm_set_nodelist(struct cman_sm *sm, const struct cman_nodelist *nodes)
 {
-	cman_set renumbered = renumbered_indexes(sm, nodes);
+	cman_set renumbered = changed_nodelist_indexes(sm, nodes);
 
 	cman_admit_forget_joiners(sm, renumbered);
 	cman_members_set_nodelist(sm, nodes);
@@ -198,9 +199,9 @@ static enum cman_drop sm_recv_hello(struct cman_sm *sm, const struct cman_from *
 				    const struct cman_msg *msg)
 {
 	cman_detect_recv_hello(sm, from, msg);
-	cman_bootstrap_node_alive(sm, from->index);
+	cman_bootstrap_note_heartbeat(sm, from->index);
 	if (from->member)
-		cman_recover_member_alive(sm, from->index);
+		cman_recover_note_heartbeat(sm, from->index);
 	cman_paxos_observe_ballot(&sm->paxos, msg->ballot);
 	if (sm->role != CMAN_ROLE_MEMBER) {
 		if (msg->role == CMAN_ROLE_MEMBER && !cman_is_removed(sm) &&
@@ -209,7 +210,7 @@ static enum cman_drop sm_recv_hello(struct cman_sm *sm, const struct cman_from *
 	} else if (cman_learn_recv_hello(sm, from, msg)) {
 		sm->leave.mutually_fenced = true;
 	} else {
-		cman_leave_if_weaker_cluster(sm, msg);
+		cman_leave_on_cluster_conflict(sm, msg);
 	}
 	return CMAN_DROP_NONE;
 }
@@ -219,8 +220,8 @@ static enum cman_drop sm_recv_from_unknown(struct cman_sm *sm, u32 nodeid,
 					   const struct cman_msg *msg)
 {
 	if (msg->type == CMAN_MSG_HELLO) {
-		cman_detect_unknown_node(sm, nodeid, msg->role);
-		cman_leave_if_weaker_cluster(sm, msg);
+		cman_detect_record_unknown(sm, nodeid, msg->role);
+		cman_leave_on_cluster_conflict(sm, msg);
 	}
 	return CMAN_DROP_SENDER;
 }
@@ -237,7 +238,7 @@ static enum cman_drop sm_recv_from_tombstone(struct cman_sm *sm, const struct cm
 	if (msg->type != CMAN_MSG_HELLO || msg->origin != cman_origin(sm) ||
 	    msg->version > sm->config.nodes.version)
 		return sm_recv_from_unknown(sm, nodeid, msg);
-	cman_detect_tombstoned_node(sm, nodeid, msg->role);
+	cman_detect_record_tombstoned(sm, nodeid, msg->role);
 	if (msg->role == CMAN_ROLE_MEMBER && sm->quorate.is_quorate)
 		cman_send_evicted(sm, from);
 	return CMAN_DROP_SENDER;
@@ -305,9 +306,9 @@ static enum cman_drop sm_recv_join(struct cman_sm *sm, const struct cman_from *f
 }
 
 /* Handle SUBMIT and LEAVE, which members send to the coordinator. */
-static enum cman_drop sm_recv_request(struct cman_sm *sm,
-				      const struct cman_from *from,
-				      const struct cman_msg *msg)
+static enum cman_drop sm_recv_submit_or_leave(struct cman_sm *sm,
+					      const struct cman_from *from,
+					      const struct cman_msg *msg)
 {
 	if (sm->role != CMAN_ROLE_MEMBER || !from->member)
 		return CMAN_DROP_STATE;
@@ -349,7 +350,7 @@ static enum cman_drop sm_dispatch_msg(struct cman_sm *sm,
 		return cman_leave_recv_evicted(sm, from, msg);
 	case CMAN_MSG_LEAVE:
 	case CMAN_MSG_SUBMIT:
-		return sm_recv_request(sm, from, msg);
+		return sm_recv_submit_or_leave(sm, from, msg);
 	default:
 		return cman_bootstrap_recv(sm, from, msg);
 	}
@@ -395,7 +396,7 @@ static void sm_compensate_pause(struct cman_sm *sm, u32 late_ms)
 }
 
 /* Update how long processes have been stalled. Time in which the host was paused is excluded. */
-static void sm_update_progress(struct cman_sm *sm, u32 age_ms, u32 late_ms)
+static void sm_update_stall_time(struct cman_sm *sm, u32 age_ms, u32 late_ms)
 {
 	if (age_ms < sm->last_progress_age_ms)
 		sm->paused_ms = 0;
@@ -408,7 +409,7 @@ static void sm_handle_tick(struct cman_sm *sm, const struct cman_event *event)
 {
 	u32 late_ms = event->tick.late_ms;
 
-	sm_update_progress(sm, event->tick.progress_age_ms, late_ms);
+	sm_update_stall_time(sm, event->tick.progress_age_ms, late_ms);
 	if (sm->leave.lingering) {
 		cman_leave_linger(sm);
 		return;

@@ -263,7 +263,7 @@ static void quorum_lost_text(const struct cman_config *config, cman_set silent,
 		  set);
 }
 
-static void refused_text(const struct cman_action *action, char *text, size_t len)
+static void refused_log_text(const struct cman_action *action, char *text, size_t len)
 {
 	u32 nodeid = action->log.nodeid;
 	u64 option = action->log.a;
@@ -371,7 +371,7 @@ void cman_log_text(const struct cman_config *config,
 		return;
 	}
 	if (code == CMAN_LOG_REFUSED) {
-		refused_text(action, text, len);
+		refused_log_text(action, text, len);
 		return;
 	}
 	if (code < ARRAY_SIZE(log_lines) && log_lines[code])
@@ -388,7 +388,7 @@ void cman_log_text(const struct cman_config *config,
 }
 
 /* Return true if log.b holds a ballot for @code. Ballots are ignored when detecting repeats. */
-static bool has_ballot(enum cman_log_code code)
+static bool log_code_has_ballot(enum cman_log_code code)
 {
 	return code == CMAN_LOG_PREPARE || code == CMAN_LOG_RECOVERED ||
 	       code == CMAN_LOG_FORM_PROPOSE || code == CMAN_LOG_FORM_RECOVERED;
@@ -399,12 +399,12 @@ static bool log_entry_equal(const struct cman_action *x, const struct cman_actio
 	return x->log.code == y->log.code && x->log.nodeid == y->log.nodeid &&
 	       x->log.incarnation == y->log.incarnation &&
 	       x->log.a == y->log.a &&
-	       (x->log.b == y->log.b || has_ballot(x->log.code));
+	       (x->log.b == y->log.b || log_code_has_ballot(x->log.code));
 }
 
 /* Return the repeat counter for @line. If there is none, reuse the least recently used counter. */
-static struct cman_repeat *repeat_lookup(struct cman_repeats *repeats,
-					 const struct cman_action *line)
+static struct cman_repeat *find_repeat_counter(struct cman_repeats *repeats,
+					       const struct cman_action *line)
 {
 	struct cman_repeat *repeat, *oldest = repeats->list;
 
@@ -432,7 +432,7 @@ static struct cman_repeat *repeat_lookup(struct cman_repeats *repeats,
  */
 u32 cman_repeats_count(struct cman_repeats *repeats, const struct cman_action *line, u64 now_ms)
 {
-	struct cman_repeat *repeat = repeat_lookup(repeats, line);
+	struct cman_repeat *repeat = find_repeat_counter(repeats, line);
 
 	if (now_ms - repeat->last_rx_ms >= CMAN_REPEAT_FORGET_MS)
 		repeat->count = 0;

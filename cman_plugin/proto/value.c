@@ -7,7 +7,7 @@
 #define BATCH_HDR_LEN 3
 #define MSG_HDR_LEN 14
 
-static void put_entry(struct cman_writer *w, const struct cman_entry *entry)
+static void put_member_entry(struct cman_writer *w, const struct cman_entry *entry)
 {
 	cman_put_u32(w, entry->nodeid);
 	cman_put_u32(w, entry->flags);
@@ -19,7 +19,7 @@ static void put_entry(struct cman_writer *w, const struct cman_entry *entry)
 	cman_put_bytes(w, entry->machine_id, VCS_MACHINE_ID_LEN);
 }
 
-static bool get_entry(struct cman_reader *r, struct cman_entry *entry)
+static bool get_member_entry(struct cman_reader *r, struct cman_entry *entry)
 {
 	entry->nodeid = cman_get_u32(r);
 	entry->flags = cman_get_u32(r);
@@ -68,7 +68,7 @@ size_t cman_state_encode(const struct cman_state *state, u8 *buf, size_t max)
 	cman_put_u8(&w, (u8)state->nr_departed);
 	cman_put_u8(&w, (u8)state->nr_former);
 	for (i = 0; i < state->nr_members; i++)
-		put_entry(&w, &state->members[i]);
+		put_member_entry(&w, &state->members[i]);
 	for (i = 0; i < state->nr_departed; i++) {
 		cman_put_u32(&w, state->departed[i].nodeid);
 		cman_put_u32(&w, state->departed[i].reason);
@@ -82,12 +82,12 @@ size_t cman_state_encode(const struct cman_state *state, u8 *buf, size_t max)
 }
 
 /* Decode a view's member, departed and former lists. Return false if invalid or unsorted. */
-static bool get_lists(struct cman_reader *r, struct cman_state *state)
+static bool get_view_node_lists(struct cman_reader *r, struct cman_state *state)
 {
 	u32 last, i;
 
 	for (i = 0, last = 0; i < state->nr_members; i++) {
-		if (!get_entry(r, &state->members[i]) || state->members[i].nodeid <= last)
+		if (!get_member_entry(r, &state->members[i]) || state->members[i].nodeid <= last)
 			return false;
 		last = state->members[i].nodeid;
 	}
@@ -130,7 +130,7 @@ enum cman_drop cman_state_decode(struct cman_state *state, const u8 *buf, size_t
 	    state->nr_departed > CMAN_NODES_MAX ||
 	    state->nr_former > CMAN_NODES_MAX)
 		return CMAN_DROP_RANGE;
-	ok = get_lists(&r, state);
+	ok = get_view_node_lists(&r, state);
 	if (r.error)
 		return CMAN_DROP_SHORT;
 	if (!ok)

@@ -29,7 +29,7 @@ static cman_set admitted_joiners(const struct cman_sm *sm)
 
 		if (cman_joiner_is_admitted(sm, i) &&
 		    joiner->last_rx_ms > joiner->admit_ms &&
-		    (!joiner->prev_fenced || cman_joiner_prev_fenced(sm, i)))
+		    (!joiner->prev_fenced || cman_joiner_prev_is_fenced(sm, i)))
 			ready |= cman_bit(i);
 	}
 	return ready;
@@ -66,7 +66,7 @@ static cman_set superseded_members(const struct cman_sm *sm)
  * Return the failed members that have restarted and whose old incarnation may soon count as fenced.
  * Their removal is delayed by one failure detection time, because it would fence a running node.
  */
-static cman_set returning_members(const struct cman_sm *sm)
+static cman_set restarted_failed_members(const struct cman_sm *sm)
 {
 	cman_set set, back = 0;
 	u32 i;
@@ -106,12 +106,12 @@ static cman_set members_to_remove(const struct cman_sm *sm, cman_set failed)
 }
 
 /* Return true if every member in @kept has learned all decisions so far (safety.rst, P3). */
-static bool members_caught_up(const struct cman_sm *sm, cman_set kept)
+static bool members_have_caught_up(const struct cman_sm *sm, cman_set kept)
 {
 	u32 i;
 
 	cman_for_each(i, kept & ~cman_self(sm))
-		if (cman_member_slot(sm, i) < sm->paxos.slot)
+		if (cman_member_learned_slot(sm, i) < sm->paxos.slot)
 			return false;
 	return true;
 }
@@ -208,7 +208,7 @@ static bool removal_is_allowed(const struct cman_sm *sm, cman_set remove, cman_s
  */
 static cman_set choose_removals(const struct cman_sm *sm, cman_set failed, cman_set join)
 {
-	cman_set remove = members_to_remove(sm, failed & ~returning_members(sm));
+	cman_set remove = members_to_remove(sm, failed & ~restarted_failed_members(sm));
 	cman_set reachable = sm->members & ~sm->detect.unreachable;
 
 	if (removal_is_allowed(sm, remove, join) || !cman_is_majority(sm, reachable))
@@ -229,7 +229,7 @@ bool cman_view_build_next(struct cman_sm *sm, cman_set failed, const struct cman
 	*pending = remove || join || nodelist || admission_is_pending(sm);
 	if (!remove && !join && !nodelist)
 		return false;
-	if (!removal_is_allowed(sm, remove, join) || !members_caught_up(sm, kept))
+	if (!removal_is_allowed(sm, remove, join) || !members_have_caught_up(sm, kept))
 		return false;
 	build_next_view(sm, kept, join, nodelist ?: &sm->config.nodes);
 	leader->len = (u32)cman_state_encode(&sm->next, leader->value, CMAN_VALUE_MAX);

@@ -260,7 +260,7 @@ size_t cman_msg_encode(const struct cman_msg *msg, u8 *buf, size_t max)
 	return w.error ? 0 : w.len;
 }
 
-static void get_fields(struct cman_reader *r, u16 fields, struct cman_msg *msg)
+static void get_msg_fields(struct cman_reader *r, u16 fields, struct cman_msg *msg)
 {
 	if (fields & F_UUID)
 		cman_get_bytes(r, msg->uuid.id, VCS_UUID_LEN);
@@ -351,7 +351,7 @@ enum cman_drop cman_msg_decode(struct cman_msg *msg, const u8 *buf, size_t len)
 	fields = msg->type < CMAN_MSG_END ? msg_fields[msg->type] : 0;
 	if (!fields)
 		return CMAN_DROP_TYPE;
-	get_fields(&r, fields, msg);
+	get_msg_fields(&r, fields, msg);
 	if (r.error)
 		return r.out_of_range ? CMAN_DROP_RANGE : CMAN_DROP_SHORT;
 	/* Allow trailing bytes only in a HELLO, to which newer releases may append fields. */

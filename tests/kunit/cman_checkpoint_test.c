@@ -76,7 +76,7 @@ static void expect_stored(struct sm_world *w, u8 *field, const char *name)
 
 	cman_checkpoint_set_mark(node->sm, &mark);
 	*field = value;
-	KUNIT_EXPECT_TRUE_MSG(w->test, cman_checkpoint_needed(node->sm, &mark), "%s", name);
+	KUNIT_EXPECT_TRUE_MSG(w->test, cman_checkpoint_is_needed(node->sm, &mark), "%s", name);
 	saved = save_checkpoint(w, 1);
 	KUNIT_EXPECT_EQ(w->test,
 			restore_checkpoint(w, 1, node->incarnation, saved.bytes, saved.len), 0);
@@ -136,15 +136,15 @@ static void write_triggers_test(struct kunit *test)
 	struct cman_checkpoint_mark mark;
 
 	cman_checkpoint_set_mark(sm, &mark);
-	KUNIT_EXPECT_FALSE(test, cman_checkpoint_needed(sm, &mark));
+	KUNIT_EXPECT_FALSE(test, cman_checkpoint_is_needed(sm, &mark));
 	sm->paxos.slot++;
-	KUNIT_EXPECT_TRUE(test, cman_checkpoint_needed(sm, &mark));
+	KUNIT_EXPECT_TRUE(test, cman_checkpoint_is_needed(sm, &mark));
 	cman_checkpoint_set_mark(sm, &mark);
 	sm->config.nodes.version++;
-	KUNIT_EXPECT_TRUE(test, cman_checkpoint_needed(sm, &mark));
+	KUNIT_EXPECT_TRUE(test, cman_checkpoint_is_needed(sm, &mark));
 	cman_checkpoint_set_mark(sm, &mark);
 	sm->reconfig.stored = 1;
-	KUNIT_EXPECT_TRUE(test, cman_checkpoint_needed(sm, &mark));
+	KUNIT_EXPECT_TRUE(test, cman_checkpoint_is_needed(sm, &mark));
 }
 
 static void invalid_checkpoint_test(struct kunit *test)

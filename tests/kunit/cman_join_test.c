@@ -390,8 +390,8 @@ static void alive_on_another_member_test(struct kunit *test)
 	w->cut[2] = BIT(0);
 	sm_ticks(w, 13);
 	KUNIT_ASSERT_EQ(test, sm_status_of(&w->nodes[0]).members, 7);
-	KUNIT_ASSERT_FALSE(test, cman_prev_incarnation_alive(w->nodes[0].sm, 2));
-	KUNIT_EXPECT_FALSE(test, cman_prev_incarnation_silent(w->nodes[0].sm, 2));
+	KUNIT_ASSERT_FALSE(test, cman_prev_incarnation_is_alive(w->nodes[0].sm, 2));
+	KUNIT_EXPECT_FALSE(test, cman_prev_incarnation_is_silent(w->nodes[0].sm, 2));
 }
 
 /* S5: the previous incarnation sends a heartbeat between the admission and the view. */

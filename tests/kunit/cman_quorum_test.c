@@ -190,7 +190,7 @@ static void evict_test(struct kunit *test)
 		u64 dead;
 
 		memcpy(evidence.unreachable, c->unreachable, sizeof(c->unreachable));
-		dead = cman_find_dead(&evidence);
+		dead = cman_find_dead_members(&evidence);
 		KUNIT_EXPECT_EQ_MSG(test, c->dead, dead, "%s", c->name);
 		KUNIT_EXPECT_EQ_MSG(test, c->evict,
 				    cman_choose_evictions(&config->nodes, &evidence, dead), "%s",

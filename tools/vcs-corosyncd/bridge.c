@@ -257,7 +257,7 @@ void node_report_quorate(struct node *node)
 	    (quorate || !strcmp(node->reported_reason, reason)))
 		return;
 	if (node->reported_quorate != quorate)
-		cman_quorate_invalidate(&node->sm);
+		cman_invalidate_join_permissions(&node->sm);
 	node->reported_generation = node->generation;
 	node->reported_quorate = quorate;
 	scnprintf(node->reported_reason, sizeof(node->reported_reason), "%s", reason);

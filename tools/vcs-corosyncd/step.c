@@ -59,7 +59,7 @@ static int step_once(struct node *node, struct cman_event *event)
 		node_abort(node, "action list overflow");
 		return -EOVERFLOW;
 	}
-	if (cman_checkpoint_needed(&node->sm, &mark) &&
+	if (cman_checkpoint_is_needed(&node->sm, &mark) &&
 	    !node_checkpoint(node, position_after_actions(node)))
 		return -EPERM;
 	node_run_actions(node);

@@ -10,7 +10,7 @@ void sim_daemon_checkpoint(struct sim_inc *inc, const struct cman_checkpoint_mar
 {
 	if (inc->sm->paxos.slot > mark->slot + 1 && mark->role == CMAN_ROLE_MEMBER)
 		model_fail("incarnation %u: two decisions in one event", inc->id);
-	inc->just_saved = cman_checkpoint_needed(inc->sm, mark);
+	inc->just_saved = cman_checkpoint_is_needed(inc->sm, mark);
 	if (!inc->just_saved)
 		return;
 	inc->checkpoint_len = cman_checkpoint_save(inc->sm, inc->checkpoint,
