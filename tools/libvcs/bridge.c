@@ -2,9 +2,9 @@
 /*
  * struct vcs_bridge: the provider daemon's interface to vcs_userbridge.
  *
- * A request from the kernel can arrive while the library is reading the reply to a call. Running a
- * callback in the middle of a call would surprise the daemon, so the request is queued. The socket
- * is then no longer readable, so an eventfd wakes the daemon instead.
+ * A request from the kernel can arrive while the library is reading the reply to a call. The daemon
+ * does not expect callbacks during a call, so the request is queued. Reading the request has
+ * emptied the socket, so an eventfd signals the queued request to the daemon's poll().
  */
 #include <errno.h>
 #include <stdlib.h>
@@ -24,7 +24,7 @@ static struct vcsi_request *request_queue_tail(struct vcs_bridge *bridge)
 	return &bridge->requests[(bridge->head + bridge->nr_queued) % VCSI_REQUESTS_MAX];
 }
 
-/* Copies the payload. Returns false if it is too long, which indicates a kernel bug. */
+/* Copy @attr into @request. Returns false if @attr is too long, which indicates a kernel bug. */
 static bool request_copy_data(struct vcsi_request *request, const struct nlattr *attr)
 {
 	request->len = attr ? nla_len(attr) : 0;
@@ -58,7 +58,7 @@ static bool request_parse(struct vcsi_request *request, struct nlattr **attrs)
 	}
 }
 
-/* Queues a kernel request, unless it is for a previous owner with the same netlink port ID. */
+/* Queue a kernel request. Drop requests that carry the ownership cookie of a previous claim. */
 static void bridge_queue_request(const struct nlmsghdr *nlh, void *arg)
 {
 	struct nlattr *attrs[VCS_UB_A_MAX + 1];
@@ -100,7 +100,10 @@ static void bridge_run_callback(struct vcs_bridge *bridge, struct vcsi_request *
 
 	switch (request->cmd) {
 	case VCS_UB_CMD_JOIN:
-		/* The options are NUL-terminated, or absent. */
+		/*
+		 * Ensure that the options string is NUL-terminated, even if the attribute was
+		 * absent.
+		 */
 		request->data[request->len ? request->len - 1 : 0] = '\0';
 		ops->join(bridge, request->seq, request->incarnation,
 			  (char *)request->data, bridge->arg);
@@ -124,7 +127,7 @@ static void bridge_run_callback(struct vcs_bridge *bridge, struct vcsi_request *
 	}
 }
 
-/* Keep the eventfd readable exactly while requests are queued. */
+/* Make the eventfd readable if requests are queued, and not readable otherwise. */
 static void bridge_update_event_fd(struct vcs_bridge *bridge)
 {
 	bool pending = bridge->nr_queued || bridge->overflow;
@@ -133,7 +136,7 @@ static void bridge_update_event_fd(struct vcs_bridge *bridge)
 
 	if (bridge->dispatching || pending == bridge->event_fd_set)
 		return;
-	/* The counter is only ever 0 or 1, so neither call can fail. */
+	/* The eventfd counter is only ever 0 or 1, so the write() and read() cannot fail. */
 	if (pending)
 		done = write(bridge->event_fd, &count, sizeof(count));
 	else
@@ -158,7 +161,7 @@ static int bridge_dispatch_batch(struct vcs_bridge *bridge)
 		return vcsi_fail(&bridge->socket, EOVERFLOW,
 				 "request queue overflow; claim the cluster again");
 	}
-	/* After an overrun, the kernel holds back requests until the owner sends a message. */
+	/* After a receive buffer overrun, the kernel sends no requests until we send a message. */
 	if (bridge->socket.overrun)
 		return vcs_bridge_ping(bridge);
 	if (ret && ret != -EAGAIN)
@@ -224,7 +227,7 @@ static int bridge_create_epoll(struct vcs_bridge *bridge)
 static int bridge_set_args(struct vcs_bridge *bridge, const char *cluster,
 			   const struct vcs_bridge_ops *ops)
 {
-	/* The caller may have been built against an older or newer struct. */
+	/* The caller may have been compiled with a smaller or larger struct vcs_bridge_ops. */
 	memcpy(&bridge->ops, ops, ops->size < sizeof(*ops) ? ops->size : sizeof(*ops));
 	if (!bridge->ops.join || !bridge->ops.leave || !bridge->ops.submit)
 		return vcsi_fail(&bridge->socket, EINVAL,

@@ -6,9 +6,9 @@
 #include "socket.h"
 
 /*
- * Capacity of the request queue. The kernel has at most 50 requests outstanding. On a LEAVE it
- * discards one JOIN and 32 SUBMITs that may already be queued here, and can then send as many
- * again.
+ * Capacity of the request queue. The kernel has at most 50 requests outstanding. The queue needs
+ * extra space for requests that the kernel has cancelled: a LEAVE cancels up to one JOIN and 32
+ * SUBMITs, which may still be queued here when new requests arrive.
  */
 #define VCSI_REQUESTS_MAX	128
 
@@ -17,7 +17,7 @@ struct vcsi_request {
 	int cmd;
 	uint64_t generation;	/* set for SUBMIT */
 	uint64_t incarnation;	/* set for JOIN and FENCED */
-	uint64_t fence_cookie;	/* set for FENCED, as is @nodeid */
+	uint64_t fence_cookie;	/* @fence_cookie and @nodeid are set for FENCED */
 	uint32_t nodeid;
 	uint32_t value;		/* FENCED: the result; LEAVE: enum vcs_ub_how */
 	size_t len;
@@ -33,7 +33,7 @@ struct vcs_bridge {
 	uint64_t generation;	/* generation of the last view that the kernel accepted */
 	bool dispatching;
 
-	/* The descriptor that the daemon polls. It contains the socket and @event_fd. */
+	/* The epoll descriptor that the daemon polls. It monitors the socket and @event_fd. */
 	int epoll_fd;
 	int event_fd;		/* readable while requests are queued */
 	bool event_fd_set;
@@ -50,7 +50,10 @@ struct vcs_bridge {
 	unsigned char state[VCS_USERBRIDGE_STATE_MAX];
 };
 
-/* Start a message with the attributes common to all commands; send it and read the reply. */
+/*
+ * vcsi_bridge_begin() starts a message and adds the attributes common to all commands.
+ * vcsi_bridge_call() sends the message and passes the reply to @fn.
+ */
 void vcsi_bridge_begin(struct vcs_bridge *bridge, int cmd);
 int vcsi_bridge_call(struct vcs_bridge *bridge, vcsi_msg_fn fn, void *arg);
 

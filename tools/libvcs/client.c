@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: LGPL-2.1-or-later
 /*
- * struct vcs_client: queries, commands, events and fence requests of the core.
+ * struct vcs_client: sends queries and commands to vcs.ko, and receives events and fence requests.
  *
  * A client has one socket for requests and replies. The first subscription opens a second socket
- * for events, so that a flood of events cannot displace a reply.
+ * for events, so that a flood of events cannot cause a reply to be dropped.
  */
 #include <errno.h>
 #include <linux/genetlink.h>
@@ -15,7 +15,7 @@
 #include "socket.h"
 
 struct vcs_client {
-	struct vcsi_socket calls;	/* also holds the client's last error */
+	struct vcsi_socket calls;	/* request socket; also holds the client's last error */
 	struct vcsi_socket events;
 	bool subscribed;
 	bool dispatching;
@@ -218,7 +218,7 @@ int vcs_client_subscribe(struct vcs_client *client, const char *group)
 		vcsi_grow_rcvbuf(&client->events, false);
 		client->subscribed = true;
 	}
-	/* Send no request on the event socket: it may hold unread events. */
+	/* Copy the family ID: a lookup on the event socket would discard unread events. */
 	client->events.family = client->calls.family;
 	return client_copy_event_error(client, vcsi_join_group(&client->events, group,
 							       client->calls.group_id));

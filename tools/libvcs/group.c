@@ -2,8 +2,8 @@
 /*
  * struct vcs_group: a user-space listener.
  *
- * One socket fetches pending callbacks and sends operations. The other identifies the client to the
- * kernel, and receives only notifications that a callback is pending.
+ * The "calls" socket fetches pending callbacks and sends operations. The "notify" socket identifies
+ * the client to the kernel, and receives only notifications that a callback is pending.
  */
 #include <errno.h>
 #include <linux/genetlink.h>
@@ -15,7 +15,7 @@
 #define DEPARTED_MAX	(2 * VCS_GROUP_MEMBERS_MAX)
 
 struct vcs_group {
-	struct vcsi_socket calls;	/* also holds the group's last error */
+	struct vcsi_socket calls;	/* request socket; also holds the group's last error */
 	struct vcsi_socket notify;
 	struct vcs_group_ops ops;
 	void *arg;
@@ -266,7 +266,7 @@ int vcs_group_leave(struct vcs_group *group)
 	return ret;
 }
 
-/* Returns 0 instead of the error for completing a callback that has been superseded. */
+/* Map to 0 the errors that the kernel returns when a superseded stop() or start() completes. */
 static int ignore_if_stale(int ret)
 {
 	return ret == -ESTALE || ret == -EINVAL ? 0 : ret;

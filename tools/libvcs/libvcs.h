@@ -114,9 +114,9 @@ struct vcs_bridge_snapshot {
 	uint32_t grace_ms;
 	bool drained;		/* listeners of earlier local incarnations have ended all I/O */
 	bool suspended;		/* the daemon must call vcs_bridge_resume() first */
-	struct vcs_bridge_view view;	/* generation 0 if no view was ever accepted */
-	uint64_t position;	/* position of the last message delivered in @view */
-	const void *state;	/* saved by vcs_bridge_store(), or NULL */
+	struct vcs_bridge_view view;	/* view.generation is 0 if there is no view yet */
+	uint64_t position;	/* position in the agreed order of the last delivered message */
+	const void *state;	/* daemon state saved by vcs_bridge_store(), or NULL */
 	size_t state_len;
 };
 
@@ -134,7 +134,7 @@ struct vcs_bridge_fenced {
 	uint64_t incarnation;
 	uint64_t fence_cookie;	/* as passed to vcs_bridge_fence() */
 	uint32_t nodeid;
-	enum vcs_fence_result result;	/* only VCS_FENCE_SUCCESS means fenced */
+	enum vcs_fence_result result;	/* the node is fenced only if VCS_FENCE_SUCCESS */
 };
 
 /* The status of a bridge, available without owning the cluster. */
@@ -151,13 +151,14 @@ struct vcs_bridge_info {
 };
 
 /*
- * Requests from the kernel. vcs_bridge_dispatch() calls these in the order of the requests. @seq
- * increases, except that the @seq of fenced() was assigned when the fence started.
+ * Callbacks for the kernel's requests. vcs_bridge_dispatch() calls them in the order in which the
+ * requests were sent. @seq increases from one request to the next. The exception is fenced(), whose
+ * @seq was assigned when the fence started.
  *
  * A callback may call any function on @bridge except vcs_bridge_dispatch() and vcs_bridge_close().
- * It may reply immediately, or save @seq and reply later. Pointer arguments are valid until it
- * returns. Each owner receives a request once; unanswered requests are resent to the next owner
- * with the same @seq.
+ * It may reply immediately, or save @seq and reply later. Pointer arguments are valid until the
+ * callback returns. Each owner of the cluster receives a request once; unanswered requests are
+ * resent to the next owner with the same @seq.
  */
 struct vcs_bridge_ops {
 	size_t size;		/* sizeof(struct vcs_bridge_ops) */
@@ -183,8 +184,9 @@ struct vcs_bridge_ops {
 		       uint64_t generation, const void *data, size_t len,
 		       void *arg);
 	/*
-	 * The result of a vcs_bridge_fence() by this or a previous owner. Record it, then reply
-	 * with vcs_bridge_result(). May be NULL if no owner ever requests a fence.
+	 * Receives the result of a vcs_bridge_fence() call, which a previous owner may have made.
+	 * Record the result, then reply with vcs_bridge_result(). May be NULL if vcs_bridge_fence()
+	 * is never used.
 	 */
 	void (*fenced)(struct vcs_bridge *bridge, uint64_t seq,
 		       const struct vcs_bridge_fenced *fenced, void *arg);
@@ -511,7 +513,7 @@ struct sockaddr_storage vcs_message_address(const struct vcs_message *message, e
 void vcs_message_for_each(const struct vcs_message *message, enum vcs_attr attr, vcs_message_fn fn,
 			  void *arg);
 
-/* How to decode and print an attribute, for programs that print arbitrary messages. */
+/* The type of an attribute, which tells a program how to decode and print its value. */
 enum vcs_kind {
 	VCS_KIND_NONE,		/* must not be printed */
 	VCS_KIND_STRING,
@@ -701,7 +703,7 @@ int vcs_client_dispatch(struct vcs_client *client, vcs_message_fn fn, void *arg)
 /* A fence request that this client has accepted. */
 struct vcs_fence_request {
 	uint64_t request;
-	uint64_t cookie;	/* identifies this acceptance */
+	uint64_t cookie;	/* token that proves this client accepted the request */
 	uint64_t incarnation;
 	uint32_t nodeid;
 	uint32_t timeout_ms;	/* time left to report the result */
@@ -779,10 +781,10 @@ struct vcs_group;
 
 struct vcs_group_member {
 	uint64_t incarnation;
-	uint64_t joined_seq;	/* recovery in which it joined (lowest is oldest); 0 if unknown */
+	uint64_t joined_seq;	/* recovery_seq of its join; lower is older; 0 if unknown */
 	uint32_t nodeid;
 	bool joined;		/* new since the last finished recovery; has no group state yet */
-	bool withdrawn;		/* failed by withdrawing; its node may still be in the cluster */
+	bool withdrawn;		/* has withdrawn; its node may still be in the cluster */
 	struct sockaddr_storage addr;	/* cluster address with port 0; zeroed if unknown */
 };
 
@@ -790,15 +792,17 @@ struct vcs_group_member {
 struct vcs_group_change {
 	uint64_t recovery_seq;	/* increasing, and the same on all members */
 	uint32_t local;		/* ID of the local node */
-	/* the group has not finished a recovery yet; earlier users of the resource are unknown */
+	/*
+	 * True until the group's first recovery finishes; past users of the resource are unknown.
+	 */
 	bool first;
 	size_t nr_members;
 	const struct vcs_group_member *members;	/* sorted by node ID */
 	/* Members that have departed since the last finished recovery. */
 	size_t nr_left;
-	const struct vcs_group_member *left;	/* left cleanly; nothing to recover */
+	const struct vcs_group_member *left;	/* members that left cleanly; nothing to recover */
 	size_t nr_failed;
-	const struct vcs_group_member *failed;	/* can no longer write; need recovery */
+	const struct vcs_group_member *failed;	/* failed members; they can no longer write */
 };
 
 /*
@@ -814,12 +818,13 @@ struct vcs_group_ops {
 	 */
 	int (*stop)(struct vcs_group *group, void *arg);
 	/*
-	 * All members have stopped: recover, then resume work. Return 0, or return -EINPROGRESS and
-	 * call vcs_group_done() later. A stop() before then aborts the recovery, and the next
-	 * start() reports the same changes again.
+	 * Called when all members have stopped. Perform recovery, then resume work. Return 0, or
+	 * return -EINPROGRESS and call vcs_group_done() later. If stop() is called before
+	 * vcs_group_done(), the recovery is aborted, and the next start() reports the same changes
+	 * again.
 	 */
 	int (*start)(struct vcs_group *group, const struct vcs_group_change *change, void *arg);
-	/* All members have completed start(). Optional. */
+	/* Called when all members have completed start(). Optional. */
 	void (*finish)(struct vcs_group *group, uint64_t recovery_seq, void *arg);
 	/* Receive a message sent with vcs_group_send(). Optional. */
 	void (*message)(struct vcs_group *group, uint32_t nodeid,
@@ -832,16 +837,16 @@ struct vcs_group_ops {
 };
 
 /*
- * @level and @storage_fence_ok must be the same on all nodes. Set @self_fence to make the node
- * reboot when it is evicted. This is needed if the client's resource cannot be stopped from writing
- * back its caches, as with a mounted GFS2.
+ * Options for vcs_group_open(). @level and @storage_fence_ok must be the same on all nodes. Set
+ * @self_fence to make the node reboot when it is evicted. A reboot is needed if the client cannot
+ * stop its resource from writing back cached data, as with a mounted GFS2.
  */
 struct vcs_group_options {
 	size_t size;		/* sizeof(struct vcs_group_options) */
 	enum vcs_level level;	/* groups at lower levels recover first */
 	bool storage_fence_ok;	/* members share only storage, so storage fencing is enough */
 	uint32_t timeout_ms;	/* client timeout, at least 1000; 0 for the default of 10 s */
-	bool start_clean;	/* the member is clean until vcs_group_set_dirty() */
+	bool start_clean;	/* not dirty until vcs_group_set_dirty() is called */
 	bool self_fence;
 };
 

@@ -19,7 +19,7 @@
 
 #include "socket.h"
 
-/* Receive buffer size: enough for all outstanding requests of a bridge, including overhead. */
+/* Receive buffer size: enough for all requests that the kernel can have pending for a bridge. */
 #define RCVBUF_SIZE		(1 << 20)
 #define RESOLVE_ATTEMPTS	16
 
@@ -142,7 +142,7 @@ void vcsi_set_dump(struct vcsi_socket *s)
 	nlmsg_hdr(s->tx)->nlmsg_flags |= NLM_F_DUMP;
 }
 
-/* Append @s->tx to the batch. On overflow, @batch_len exceeds the limit, so the send fails. */
+/* Append @s->tx to the batch. If it does not fit, mark the batch as too long, so sending fails. */
 static void batch_append(struct vcsi_socket *s)
 {
 	const struct nlmsghdr *nlh = nlmsg_hdr(s->tx);
@@ -266,7 +266,7 @@ static const char *error_default_text(int err)
 	return vcsi_strerror(err);
 }
 
-/* Remove the spaces with which the kernel pads error messages that quote the request. */
+/* Remove trailing spaces, which the kernel adds as padding to some extended ACK messages. */
 static void trim_trailing_spaces(char *text)
 {
 	size_t len = strlen(text);
@@ -306,8 +306,9 @@ static void extack_parse(const struct nlmsghdr *nlh, size_t skip, struct nlattr 
 /*
  * Handle the final status of a message. Extended ACK attributes start at offset @skip.
  *
- * In a batch, only the last message is always acknowledged, and the first error is reported. The
- * kernel continues after -EALREADY, so a later error replaces that one.
+ * In a batch, the kernel acknowledges the last message and every message that fails. The first
+ * error becomes the result of the call, except that -EALREADY is replaced by any later error,
+ * because the kernel continues the batch after -EALREADY.
  */
 static void call_complete(struct call_state *call, const struct nlmsghdr *nlh, int error,
 			  size_t skip)
@@ -458,7 +459,7 @@ static int socket_call(struct vcsi_socket *s, vcsi_msg_fn fn, void *arg)
 
 static int socket_fail_no_family(struct vcsi_socket *s)
 {
-	/* Never send with family 0: the kernel would acknowledge the message as a no-op. */
+	/* Family ID 0 makes vcsi_call() fail without sending; the kernel would just ACK ID 0. */
 	s->family = 0;
 	return vcsi_fail(s, ENOPROTOOPT, "%s", s->names->missing_text);
 }
@@ -473,7 +474,7 @@ int vcsi_call(struct vcsi_socket *s, vcsi_msg_fn fn, void *arg)
 		return socket_fail_no_family(s);
 	if (ret != -ENOENT || s->has_extack_msg)
 		return ret;
-	/* -ENOENT without an error message may mean that the family itself is gone. */
+	/* -ENOENT without an extended ACK message may mean that the module was unloaded. */
 	vcsi_wipe_tx(s);
 	ret = vcsi_resolve_family(s, false);
 	if (ret)
@@ -536,9 +537,9 @@ static int family_query(struct vcsi_socket *s, bool load)
 }
 
 /*
- * Looking up a family by name autoloads its module. That is wanted when opening a handle, but a
- * later check must not reload a module that the administrator removed, so it dumps all families
- * instead. The dump is interrupted if any family is added or removed meanwhile.
+ * With @load, look up the family by name, which autoloads its module. Without @load, search a dump
+ * of all families, so that a module that the administrator removed is not reloaded. Retry if the
+ * dump is interrupted, which happens when any family is added or removed.
  */
 int vcsi_resolve_family(struct vcsi_socket *s, bool load)
 {

@@ -34,7 +34,7 @@ struct vcsi_socket {
 	struct nl_sock *nl;
 	int fd;
 	int family;		/* family ID; 0 if not resolved */
-	int notify_type;	/* message type of notifications; 0 means @family */
+	int notify_type;	/* nlmsg_type of notifications; 0 to use @family */
 	const char *group_name;	/* multicast group to resolve into @group_id, or NULL */
 	uint32_t group_id;
 	uint32_t first_seq;	/* sequence number of the first message in the batch */
@@ -43,7 +43,7 @@ struct vcsi_socket {
 	struct nl_msg *tx;
 	void *rx;
 	char *batch;		/* messages to be sent in one datagram */
-	size_t batch_len;	/* 0 if only @tx is to be sent */
+	size_t batch_len;	/* bytes in @batch; 0 if there is no batch */
 	bool tx_overflow;	/* the message being built does not fit */
 	bool has_extack_msg;	/* the last error came with an extended ACK message */
 	bool overrun;		/* the receive buffer has overflowed */
@@ -80,18 +80,18 @@ struct nlattr *vcsi_nest(struct vcsi_socket *s, int type);
 void vcsi_nest_end(struct vcsi_socket *s, struct nlattr *nest);
 /* Turn the current message into a dump request. */
 void vcsi_set_dump(struct vcsi_socket *s);
-/* Queue the current message to be sent with the next one. It is acknowledged only on error. */
+/* Add the current message to the batch that vcsi_call() sends. It gets an ACK only on error. */
 void vcsi_batch_add(struct vcsi_socket *s);
 /* Send the message and pass each reply to @fn, which may be NULL. */
 int vcsi_call(struct vcsi_socket *s, vcsi_msg_fn fn, void *arg);
 /* Zero the payload of the current message. */
 void vcsi_wipe_tx(struct vcsi_socket *s);
-/* Pass the notifications in one datagram to @s->notify_fn. Returns -EAGAIN if there is none. */
+/* Read one datagram and pass its notifications to @s->notify_fn. -EAGAIN if nothing is queued. */
 int vcsi_receive(struct vcsi_socket *s);
 
 /* Parse the attributes of a message. Returns -EPROTO if it is malformed. */
 int vcsi_parse(const struct nlmsghdr *nlh, struct nlattr **attrs, int max);
-/* These return 0 if @attr is missing or has the wrong length. */
+/* Return the value of @attr, or 0 if @attr is missing or has the wrong length. */
 uint32_t vcsi_get_u32(const struct nlattr *attr);
 uint64_t vcsi_get_u64(const struct nlattr *attr);
 

@@ -13,7 +13,7 @@ struct vcs_watch {
 	struct vcsi_socket socket;
 	struct vcsi_names names;	/* family to resolve; "nlctrl" during setup */
 	int family;			/* family ID; 0 if not registered */
-	bool notified;			/* the family has changed and must be resolved again */
+	bool notified;			/* a notification arrived; look up the family ID again */
 	bool unregistered;		/* the family was unregistered during this dispatch */
 };
 
@@ -38,7 +38,7 @@ static int watch_resolve_family(struct vcs_watch *watch)
 {
 	int ret;
 
-	/* Repeat the query if a notification arrives, because it may be newer than the reply. */
+	/* Query again if a notification arrived meanwhile, because the reply may be outdated. */
 	do {
 		watch->notified = false;
 		ret = vcsi_resolve_family(&watch->socket, false);

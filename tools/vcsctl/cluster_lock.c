@@ -1,7 +1,8 @@
 // SPDX-License-Identifier: GPL-2.0-only
 /*
- * An advisory cluster-wide lock. The group member never becomes dirty, so no node is fenced if the
- * process is killed. A thread answers the group's events, so the holder is free to block.
+ * An advisory cluster-wide lock, implemented as a group. The member is never marked dirty, so its
+ * node is not fenced if the process is killed. A separate thread runs the group's callbacks, so the
+ * lock holder may block.
  */
 #include <errno.h>
 #include <poll.h>

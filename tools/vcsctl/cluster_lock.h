@@ -6,12 +6,12 @@
 #include <pthread.h>
 #include "vcsctl.h"
 
-/* While the lock is held, only @thread uses the other fields. */
+/* While the lock is held, @thread has exclusive use of the group handle and the lock state. */
 struct cluster_lock {
 	struct vcs_group *group;	/* NULL unless the lock is held */
-	uint32_t holder;		/* node ID; 0 until the group has started */
+	uint32_t holder;		/* holder's node ID; 0 until the group has started */
 	bool is_local;
-	int release_fd;			/* eventfd that ends @thread */
+	int release_fd;			/* eventfd that tells @thread to exit */
 	pthread_t thread;
 };
 

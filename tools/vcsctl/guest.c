@@ -40,7 +40,7 @@ static int guest_request(const char *verb, const char *name, uint32_t prefer, js
 	return ret;
 }
 
-/* Search the reply to a "list" request. Returns NULL if there is no match. */
+/* Returns guest @name from @guest_list, which is the reply to a "list" request, or NULL. */
 static json_t *guest_find(const json_t *guest_list, const char *name)
 {
 	json_t *guest;
@@ -263,8 +263,8 @@ const struct vcsctl_cmd cmd_guest = {
 
 #define DRAIN_LOCK	"drain"
 /*
- * Time that the previous holder of the drain lock gets to leave the cluster, before the votes are
- * counted. A node can leave only after it has released the lock.
+ * How long to wait between taking the drain lock and counting the votes. The previous holder leaves
+ * the cluster only after releasing the lock, and its vote must not be counted.
  */
 #define DRAIN_SETTLE_S	2
 
@@ -285,7 +285,7 @@ static bool member_differs(const json_t *a, const json_t *b, const char *key)
 	return !json_equal(json_object_get(a, key), json_object_get(b, key));
 }
 
-/* Print what has changed for the guests that were on this host in @first. */
+/* Print the changes from @before to @now for each guest that was local when the drain began. */
 static void drain_print_progress(const json_t *first, const json_t *before, const json_t *now)
 {
 	const json_t *guest, *old, *cur;
@@ -309,7 +309,7 @@ static const char *local_unavailable_reason(const json_t *guest_list)
 			    "unavailable_reason");
 }
 
-/* Prompt before shutting down the guests that cannot migrate, which the caller has printed. */
+/* Prompt before shutting down guests that cannot migrate. The caller has already listed them. */
 static int confirm_shutdown(const char *refusal)
 {
 	const char *input;
@@ -356,7 +356,7 @@ static int find_immobile_guests(json_t *immobile)
 	return ret;
 }
 
-/* Do a dry run first, and change nothing unless the administrator accepts its result. */
+/* Start the drain. If a dry run finds guests that cannot migrate, prompt before starting. */
 static int drain_begin(json_t **guest_list)
 {
 	json_t *immobile = json_object(), *reason;
@@ -428,7 +428,7 @@ static int drain_guests(struct vcsctl *ctl, const char *cluster, bool forced)
 	return ret;
 }
 
-/* Fail if quorum would be lost without this node: the guests would stall on their new hosts. */
+/* Fail if the cluster would lose quorum without this node, which would block the moved guests. */
 static int check_quorum_survives(struct vcsctl *ctl, const char *name)
 {
 	struct vcs_error e;
@@ -447,7 +447,7 @@ static int check_quorum_survives(struct vcsctl *ctl, const char *name)
 	return ret;
 }
 
-/* Warn if the next kernel lacks the modules. Prompt only on a terminal: no reboot may follow. */
+/* Warn if the kernel that boots next lacks the modules. On a terminal, also ask to continue. */
 static int check_next_kernel(bool forced)
 {
 	const char *release = module_missing_after_reboot(), *input;
@@ -464,12 +464,12 @@ static int check_next_kernel(bool forced)
 						vcsctl_fail(VCSCTL_ERROR, "not drained");
 }
 
-/* Take the drain lock, then check quorum. Concurrent drains would count on each other's votes. */
+/* Take the drain lock, then check quorum. Two concurrent drains could together lose quorum. */
 static int drain_lock(struct vcsctl *ctl, const char *cluster, struct cluster_lock *lock)
 {
 	int ret;
 
-	/* Skip the lock without quorum: its group cannot start, and no quorum can be lost. */
+	/* Without quorum, the lock cannot be acquired, and there is no quorum to protect. */
 	if (!vcsctl_is_quorate(ctl, cluster))
 		return VCSCTL_OK;
 	ret = cluster_lock_try(lock, cluster, DRAIN_LOCK);
@@ -479,7 +479,7 @@ static int drain_lock(struct vcsctl *ctl, const char *cluster, struct cluster_lo
 	return check_quorum_survives(ctl, cluster);
 }
 
-/* Release the drain lock and wait until its listener is gone, or the leave would be refused. */
+/* Release the drain lock and wait for its listener to unregister, since it would block a leave. */
 static void drain_unlock(struct vcsctl *ctl, const char *cluster, struct cluster_lock *lock)
 {
 	uint64_t end_ms = now_ms() + GUEST_TIMEOUT_MS;

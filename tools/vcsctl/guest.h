@@ -7,7 +7,7 @@
 
 #define GUEST_POLL_US	100000
 
-/* Add the members that do not run vcs-guestd to the hosts in @guest_list. */
+/* Add each member that does not run vcs-guestd to @guest_list, as an unavailable host. */
 void guest_add_members(struct vcsctl *ctl, json_t *guest_list);
 
 #endif

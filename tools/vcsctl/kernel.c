@@ -32,7 +32,7 @@ const char *vcsctl_attr_text(enum vcs_attr attr)
 	return attr_texts[attr] ? attr_texts[attr] : "";
 }
 
-/* For display only: the vcsctl equivalents of the UAPI identifiers in an extended ack. */
+/* UAPI identifiers that occur in kernel error messages, and the text to display instead. */
 static const struct {
 	const char *kernel, *cli;
 } uapi_names[] = {
@@ -44,7 +44,7 @@ static const struct {
 	{ "FORCE", "--force" },
 };
 
-/* Attribute names that may start an extended ack. The value that was sent is appended. */
+/* Attribute names that may start a kernel error message: "NODEID: ..." becomes "node 3: ...". */
 static const struct {
 	const char *kernel, *cli;
 	enum vcs_attr attr;
@@ -58,7 +58,7 @@ static const struct {
 	{ "KEY", "key", VCS_A_KEY },
 };
 
-/* Translate a leading attribute name into @buf. Returns the number of characters consumed. */
+/* If @text starts with an attribute name, put its translation in @buf. Returns the name length. */
 static size_t translate_subject(const char *text, char *buf, size_t len)
 {
 	const char *value;
@@ -144,7 +144,7 @@ static void append_message(const struct vcs_message *message, void *arg)
 	json_array_append_new(arg, vcs_json(message));
 }
 
-/* Returns a dump as a JSON array, or NULL. With @ended, dump only the clusters that have ended. */
+/* Returns a netlink dump as a JSON array, or NULL. @ended selects clusters this node has left. */
 static json_t *dump_with_retry(struct vcsctl *ctl, enum vcs_cmd cmd,
 			       const char *cluster, bool ended, struct vcs_error *e)
 {
@@ -360,8 +360,8 @@ int64_t vcsctl_inquorate_votes(const json_t *cluster, const json_t *node)
 }
 
 /*
- * Waiting for a join or leave. Event delivery is best effort, and the lost event may be the final
- * one, so the state is also polled periodically and after each gap.
+ * Waiting for a join or leave to complete. Events can be lost, so the cluster state is also polled,
+ * both periodically and after a gap in the event sequence numbers.
  */
 
 #define WAIT_POLL_S 2
@@ -401,8 +401,8 @@ void vcsctl_subscribe(struct vcsctl *ctl)
 }
 
 /*
- * The "left" event of an earlier incarnation may arrive after the new join request. In that case,
- * evaluate the current state instead and return true.
+ * Detect a stale "left" event, which belongs to an earlier incarnation but arrived after the new
+ * join request. If @event is stale, pass the current state to check() instead and return true.
  */
 static bool wait_skip_stale_leave(struct wait_state *wait, const json_t *event)
 {
@@ -455,7 +455,7 @@ static void wait_on_message(const struct vcs_message *message, void *arg)
 	json_decref(event);
 }
 
-/* Read the cluster state and evaluate it. A cluster that no longer exists counts as left. */
+/* Pass the current cluster state to check(). A nonexistent cluster is reported as "left". */
 static void wait_poll_state(struct wait_state *wait)
 {
 	struct vcs_error e;

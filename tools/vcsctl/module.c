@@ -17,7 +17,7 @@
 
 #define VERSION_FILE	"/sys/module/vcs/version"
 #define DKMS_BUILD	"/usr/lib/vcs/dkms-build"
-/* dkms-build leaves a message here for each kernel that it failed to build for. */
+/* dkms-build writes an error file here for each kernel for which the build failed. */
 #define BUILD_ERROR_DIR	"/var/lib/vcs/not-built/"
 
 #define SECURE_BOOT \
@@ -31,7 +31,7 @@ static const char *read_line(FILE *file, char *line, int len)
 	return line;
 }
 
-/* Store the last line of output in @line. Returns true if @command succeeds. */
+/* Run @command and store the last line of its output in @line. Returns true on success. */
 static bool run_command(const char *command, char *line, int len)
 {
 	FILE *file = popen(command, "re");
@@ -69,7 +69,7 @@ bool module_available(const char *release)
 	return run_command(command, line, sizeof(line));
 }
 
-/* Only the newest kernel is checked, because the boot loader chooses it. */
+/* Only the newest kernel is checked, because the boot loader boots it by default. */
 const char *module_missing_after_reboot(void)
 {
 	static char newest[NAME_MAX + 1];

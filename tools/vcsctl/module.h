@@ -7,7 +7,7 @@
 
 /* Whether all cluster modules are installed for this kernel release. */
 bool module_available(const char *release);
-/* The newest installed kernel, if it is not the running one and lacks the modules; or NULL. */
+/* Returns the release of the newest kernel if it is not running and lacks the modules, or NULL. */
 const char *module_missing_after_reboot(void);
 /* Return the version of the loaded or the installed module, or "" if there is none. */
 const char *module_loaded_version(void);

@@ -35,12 +35,12 @@ union raw_header {
 	uint8_t bytes[8];
 };
 
-#define RAW_FLUSH_MAX 1000	/* more packets than a socket can queue */
+#define RAW_FLUSH_MAX 1000	/* limit on packets to discard; exceeds a socket's queue */
 
 /*
- * Open a raw socket that receives the packets whose 32-bit word at @offset in the transport header,
- * masked with @mask, equals @value. It sees only packets that have passed the firewall, truncated
- * after union raw_header. Returns -1 on failure.
+ * Open a raw socket with a packet filter, or return -1. A packet matches if the 32-bit word at
+ * @offset in its transport header, ANDed with @mask, equals @value. The socket receives only
+ * packets that pass the firewall, truncated after the first 8 bytes of the transport header.
  */
 static int raw_open(int family, int protocol, uint32_t offset, uint32_t mask, uint32_t value)
 {
@@ -126,7 +126,7 @@ static uint16_t icmp_checksum(const void *data, size_t len)
 	return ~(sum + (sum >> 16));
 }
 
-/* Send a request to node @i. The sequence number carries @i, and the reply echoes it. */
+/* Send an ICMP request to the node with index @i. The sequence number @i identifies the reply. */
 static void icmp_send(struct icmp_session *session, size_t i, uint8_t type, size_t len)
 {
 	const struct conf_node *node = &session->conf->nodes[i];
@@ -150,7 +150,7 @@ static void icmp_send(struct icmp_session *session, size_t i, uint8_t type, size
 	sendto(session->fd4, session->data, len, 0, (void *)&in, sizeof(in));
 }
 
-/* Send to each node that has not replied yet. Returns false if there is none. */
+/* Ping each node that has not replied yet. Returns false if no such node is left. */
 static bool icmp_send_requests(struct icmp_session *session)
 {
 	struct icmp_probe *node = session->nodes;
@@ -171,7 +171,7 @@ static bool icmp_send_requests(struct icmp_session *session)
 	return any;
 }
 
-/* Returns the remote clock's offset, assuming that it was read halfway through the round trip. */
+/* Returns remote minus local time, assuming equal network delays in both directions. */
 static int32_t icmp_clock_offset_ms(const struct icmp_packet *packet)
 {
 	int32_t sent = ntohl(packet->ms[0]), remote = ntohl(packet->ms[2]);
@@ -276,17 +276,17 @@ int icmp_find_reachable(const struct conf_node *nodes, size_t nr)
 	return err;
 }
 
-#define HEARTBEAT_LISTEN_MS	1000		/* listen time; several heartbeat intervals */
+#define HEARTBEAT_LISTEN_MS	1000		/* covers several heartbeat intervals */
 
 /* Open a socket that receives cman packets on any port, by matching their magic number. */
 static int heartbeat_socket_open(int family)
 {
-	/* The filter loads big-endian values. */
+	/* Swap the magic number, because BPF loads packet data as big-endian. */
 	return raw_open(family, IPPROTO_UDP, sizeof(struct udphdr), UINT32_MAX,
 			bswap_32(CMAN_MAGIC));
 }
 
-/* Returns true if @port is bound here, so this host has already joined the sender's cluster. */
+/* Returns true if a socket on this host is bound to UDP @port, as it is after a join. */
 static bool udp_port_in_use(int family, in_port_t port)
 {
 	/* sockaddr_in and sockaddr_in6 have the port at the same offset. */
@@ -325,13 +325,13 @@ bool cluster_detect_heartbeat(char *address, size_t len)
 	return found;
 }
 
-/* Tags for the two pings of the DLM port probe, in the ICMP identifier and sequence fields. */
+/* Magic values that the DLM port probe puts in the ICMP identifier and sequence fields. */
 #define PING_REQUEST		0x7663733f	/* "vcs?" */
 #define PING_SYN_SENT		0x76637321	/* "vcs!" */
 #define ICMP_ID_OFFSET		4
-#define TCP_FLAGS_OFFSET	10	/* offset of the 32-bit word that ends with the flags */
+#define TCP_FLAGS_OFFSET	10	/* offset of the 32-bit word whose last byte is the flags */
 #define DLM_PROBE_RETRY_MS	400
-#define RESPONDER_PAUSE_MS	20	/* pause between requests, in case of a flood */
+#define RESPONDER_PAUSE_MS	20	/* pause after each request, to limit the reply rate */
 
 static void dlm_probe_parse_cluster(const struct vcs_message *message, void *arg)
 {
@@ -340,7 +340,7 @@ static void dlm_probe_parse_cluster(const struct vcs_message *message, void *arg
 	probe->local = vcs_message_u32(message, VCS_A_LOCAL_NODE);
 }
 
-/* Record a member's address. Skip suspect members, whose problem is not limited to this port. */
+/* Record a member's address. Skip suspect members, which are probably not reachable at all. */
 static void dlm_probe_parse_member(const struct vcs_message *message, void *arg)
 {
 	struct sockaddr_storage addr = vcs_message_address(message, VCS_A_ADDRESS);
@@ -379,7 +379,7 @@ static uint8_t echo_type(const struct sockaddr_storage *addr)
 	return addr->ss_family == AF_INET6 ? ICMP6_ECHO_REQUEST : ICMP_ECHO;
 }
 
-/* Returns false if no packet is queued, or if it is an echo reply rather than a request. */
+/* Read one packet. Returns true, with the sender in @from, if it is an ICMP echo request. */
 static bool tagged_ping_read(int fd, struct sockaddr_storage *from)
 {
 	union raw_header header;
@@ -394,7 +394,7 @@ static void tagged_ping_send(const struct dlm_probe *probe, size_t i, uint32_t t
 	int fd = tagged_ping_open(to->ss_family, 0);
 
 	header.checksum = icmp_checksum(&header, sizeof(header));
-	/* Send from the address by which the peer knows this node. */
+	/* Use this node's cluster address as the source, so that the peer recognizes it. */
 	if (!bind(fd, (const struct sockaddr *)&probe->local_addr, sizeof(probe->local_addr)))
 		sendto(fd, &header, sizeof(header), 0, (const struct sockaddr *)to, sizeof(*to));
 	close(fd);
@@ -410,7 +410,7 @@ static void dlm_probe_record(struct dlm_probe *probe, const struct sockaddr_stor
 			probe->inbound[i] = state;
 }
 
-/* Ask each peer for a SYN, unless one has arrived from it. Returns false if none was asked. */
+/* Request a TCP SYN from each peer whose SYN has not arrived. Returns false if all have. */
 static bool dlm_probe_send_requests(const struct dlm_probe *probe)
 {
 	bool any = false;
@@ -489,7 +489,7 @@ static void *responder_thread(void *cluster)
 	return NULL;
 }
 
-/* If the thread cannot start, "vcsctl check" on other nodes reports the direction as untested. */
+/* Errors are ignored: "vcsctl check" on other nodes then reports its inbound test as not done. */
 void dlm_probe_start_responder(const char *cluster)
 {
 	static char name[VCS_NAME_MAX + 1];

@@ -19,13 +19,13 @@ struct icmp_probe {
 };
 
 /*
- * Ping all nodes of @conf in parallel; @nodes is parallel to conf->nodes. Takes one second if any
- * node does not reply. Returns 0 or a negative errno, such as -EPERM if not run as root.
+ * Ping all nodes of @conf concurrently. @nodes has one entry for each of conf->nodes. Takes one
+ * second if any node does not reply. Returns 0 or a negative errno, such as -EPERM without root.
  */
 int icmp_probe_nodes(const struct conf *conf, struct icmp_probe *nodes);
 /*
- * Ping those of @nodes that have an address. Returns 1 + the index of the first
- * that replies, 0 if none does, or a negative errno.
+ * Ping each of @nodes that has an address. Returns the 1-based index of the first listed node that
+ * replied, 0 if no node replied, or a negative errno.
  */
 int icmp_find_reachable(const struct conf_node *nodes, size_t nr);
 
@@ -62,9 +62,9 @@ struct dlm_probe {
 	enum inbound_state inbound[REACH_MAX];
 };
 
-/* Collect the live peers. Returns false if there are none. */
+/* Fill in @probe with the other members that are not suspect. Returns false if there are none. */
 bool dlm_probe_init(struct dlm_probe *probe, struct vcs_client *client, const char *cluster);
-/* Fill in @probe->inbound, taking at most @ms. */
+/* Test whether each peer can reach the local DLM port, within @ms. Sets @probe->inbound. */
 void dlm_probe_inbound(struct dlm_probe *probe, unsigned int ms);
 /* Start a thread that responds to the probes of other members. */
 void dlm_probe_start_responder(const char *cluster);

@@ -1,12 +1,12 @@
 // SPDX-License-Identifier: GPL-2.0-only
 /*
  * vcsctl run: run a command on one node at a time, like a cluster-wide flock(1). The oldest member
- * of the group runs the command, and the others wait.
+ * of the group runs the command, and the other members wait.
  *
- * The command's process is forked at startup under a subreaper, and blocks until it is released.
+ * The command's process is forked at startup under a subreaper, and waits on a pipe before exec.
  * When the command exits or vcsctl is killed, the subreaper kills all descendants of the command
- * and leaves the group. If the subreaper is killed too after the command has started, the group
- * slot stays occupied until another client takes it over.
+ * and leaves the group. If both vcsctl and the subreaper are killed while the command runs, this
+ * node stays in the group until another client takes over its listener.
  */
 #include <errno.h>
 #include <fcntl.h>
@@ -32,7 +32,7 @@ struct run_state {
 	char **command;
 	struct vcs_group *group;
 	pid_t reaper;
-	int start_fd;		/* writing a byte starts the command; -1 once closed */
+	int start_fd;		/* pipe on which a byte starts the command; -1 once closed */
 	bool evicted;
 };
 
@@ -54,7 +54,7 @@ static int on_start(struct vcs_group *group, const struct vcs_group_change *chan
 	return 0;
 }
 
-/* The command may keep running: no other node starts it until this node has left or is fenced. */
+/* Nothing needs to stop: no other node starts the command until this node has left or is fenced. */
 static int on_stop(struct vcs_group *group, void *arg)
 {
 	(void)group;

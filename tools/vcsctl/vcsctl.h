@@ -71,7 +71,7 @@ int vcsctl_getopt(struct vcsctl *ctl, int argc, char **argv,
 		  const char *short_options, const struct option *options);
 /* Exit with a usage error if more than @max arguments follow the options. */
 void vcsctl_limit_arguments(const struct vcsctl *ctl, int argc, char **argv, int max);
-/* Print a usage error and exit with VCSCTL_USAGE. vcsctl_parse_number() does so on bad input. */
+/* Print a usage error and exit with VCSCTL_USAGE. */
 void vcsctl_usage(const struct vcsctl *ctl, const char *fmt, ...)
 	__attribute__((noreturn, format(printf, 2, 3)));
 uint32_t vcsctl_parse_number(const struct vcsctl *ctl, const char *what,
@@ -83,7 +83,7 @@ uint32_t vcsctl_parse_number(const struct vcsctl *ctl, const char *what,
  */
 int vcsctl_fail(enum vcsctl_exit code, const char *fmt, ...)
 	__attribute__((format(printf, 2, 3)));
-/* Scan for --json in advance, so that errors in earlier arguments are reported as JSON too. */
+/* Scan @argv for --json before parsing, so that all usage errors are also reported as JSON. */
 void vcsctl_errors_as_json(int argc, char **argv);
 /* Flush stdout. Returns @code, or VCSCTL_ERROR if @code is 0 and output was lost. */
 int vcsctl_flush(int code);
@@ -105,20 +105,21 @@ int vcsctl_call(struct vcsctl *ctl);
 void vcsctl_print_json(const json_t *value);
 
 /*
- * Consume and return the optional cluster argument, which precedes @nr_other_args mandatory
- * arguments. It defaults to the only joined cluster; exits if there is none or more than one.
+ * Return the optional cluster argument and advance optind past it. @nr_other_args mandatory
+ * arguments follow it. If it is omitted, return the only joined cluster, or exit if there is not
+ * exactly one.
  */
 const char *vcsctl_cluster_arg(struct vcsctl *ctl, int argc, char **argv, int nr_other_args);
-/* Like vcsctl_cluster_arg(), but if no cluster is joined, default to one that has ended. */
+/* Like vcsctl_cluster_arg(), but if no cluster is joined, default to a cluster that was left. */
 const char *vcsctl_cluster_arg_or_ended(struct vcsctl *ctl, int argc, char **argv);
 
-/* Returns a JSON array, or NULL with @e filled in. vcsctl_dump() exits on failure instead. */
+/* Returns a netlink dump as a JSON array, or NULL with @e set. vcsctl_dump() exits on failure. */
 json_t *vcsctl_try_dump(struct vcsctl *ctl, enum vcs_cmd cmd,
 			const char *cluster, struct vcs_error *e);
 json_t *vcsctl_dump(struct vcsctl *ctl, enum vcs_cmd cmd, const char *cluster);
-/* Dump the clusters that have ended but are still known to the kernel. */
+/* Dump the clusters that this node has left, but whose status the kernel still keeps. */
 json_t *vcsctl_dump_ended(struct vcsctl *ctl);
-/* Get one cluster, even if it has ended. Returns NULL with @e filled in on failure. */
+/* Returns the status of @cluster, even if this node has left it, or NULL with @e filled in. */
 json_t *vcsctl_get_cluster(struct vcsctl *ctl, const char *cluster, struct vcs_error *e);
 
 /* Exit with a usage error unless stdin is a terminal. */
@@ -130,7 +131,7 @@ const char *vcsctl_prompt(const char *prompt, char *line, int len);
  * "fence" and "fenced". Returns an exit code.
  */
 int vcsctl_prompt_nodeid(const char *verb, const char *done, uint32_t nodeid);
-/* The fences of @nodeid, or of all nodes if it is 0, that have not reached the state "fenced". */
+/* Returns the fences of @nodeid (0 for all nodes) that have not reached the state "fenced". */
 json_t *vcsctl_pending_fences(struct vcsctl *ctl, const char *cluster, uint32_t nodeid);
 /* The entry of @log for the last attempt to fence @nodeid, or NULL. */
 const json_t *vcsctl_last_fence_attempt(const json_t *log, uint32_t nodeid);
@@ -140,10 +141,10 @@ bool vcsctl_is_suspect(struct vcsctl *ctl, const char *cluster, uint32_t nodeid)
 bool vcsctl_is_quorate(struct vcsctl *ctl, const char *name);
 /* Returns the member's JSON object, or NULL if @nodeid is not in the current view. */
 json_t *vcsctl_get_member(struct vcsctl *ctl, const char *cluster, uint32_t nodeid);
-/* Add the incarnation of @object to the request, so that it cannot affect a newer one. */
+/* Add the incarnation in @object to the request, so that a newer incarnation is not affected. */
 void vcsctl_put_incarnation(struct vcsctl *ctl, const json_t *object);
 const char *vcsctl_incarnation_text(const json_t *object);
-/* If losing @node would cost the other members their quorum, returns their votes; otherwise -1. */
+/* Returns the votes that would remain without @node if that would lose quorum, or -1 if not. */
 int64_t vcsctl_inquorate_votes(const json_t *cluster, const json_t *node);
 
 /* Print a cluster's status. @waited_ms is the age of the current wait, or -1 if unknown. */
@@ -161,30 +162,30 @@ struct vcsctl_wait_spec {
 	const void *arg;
 	/* Optional; called for each new cluster log entry. */
 	void (*on_log)(const json_t *event);
-	/* Optional; called before each sleep. Returns true to be called again soon. */
+	/* Optional; called before each sleep. Returns true to shorten the sleep, for a retry. */
 	bool (*on_wakeup)(struct vcsctl *ctl, const void *arg);
 	unsigned int seconds;	/* timeout; 0 for none */
 	unsigned int poll_s;	/* interval for polling the state; 0 for the default */
 	int signals;		/* signalfd that ends the wait; 0 for none */
-	bool new_incarnation;	/* ignore the end of an earlier incarnation */
+	bool new_incarnation;	/* ignore "left" events of an earlier incarnation */
 	bool check_first;	/* check the current state before waiting for an event */
 };
 
-/* Not an exit code: a signal has interrupted the wait. */
+/* Internal result of vcsctl_wait(): a signal interrupted the wait. */
 #define VCSCTL_SIGNALLED 257
 
 /*
- * Subscribe to events; do this before sending the request to wait for. On failure,
- * vcsctl_try_subscribe() closes the client and returns a negative errno, and vcsctl_subscribe()
- * exits.
+ * Subscribe to events. Call this before sending a request whose result vcsctl_wait() will wait for.
+ * On failure, vcsctl_try_subscribe() closes the client and returns a negative errno, whereas
+ * vcsctl_subscribe() exits.
  */
 int vcsctl_try_subscribe(struct vcsctl *ctl, struct vcs_error *e);
 void vcsctl_subscribe(struct vcsctl *ctl);
 int vcsctl_wait(struct vcsctl *ctl, const struct vcsctl_wait_spec *spec);
 
 /*
- * Leave once the other nodes no longer need the local vote, or after two minutes, and wait for
- * completion. Returns an exit code.
+ * Leave the cluster and wait for completion. The leave is delayed for up to two minutes while other
+ * nodes need this node's vote. Returns an exit code.
  */
 int vcsctl_leave(struct vcsctl *ctl, const char *cluster);
 
@@ -193,7 +194,7 @@ static inline bool cluster_in_state(const json_t *cluster, const char *state)
 	return !strcmp(vcs_json_str(cluster, "state"), state);
 }
 
-/* Returns the reason to display for a status or an event. For a member, quorum matters most. */
+/* Returns the reason text of a status or event. For a member, the quorum reason is preferred. */
 static inline const char *cluster_reason(const json_t *update)
 {
 	const char *quorum_reason = vcs_json_str(update, "quorum_reason");

@@ -18,12 +18,12 @@
 #include "conf.h"
 
 #define SUFFIX		".conf"
-#define FENCE_CONF	"fence"		/* not a cluster: fence.conf belongs to vcs-fenced */
+#define FENCE_CONF	"fence"		/* fence.conf configures vcs-fenced, not a cluster */
 
 struct conf_parser {
-	struct ini_file file;		/* must be first: the callbacks cast it */
+	struct ini_file file;		/* must be first: callbacks cast it to conf_parser */
 	struct conf *conf;
-	struct conf_node *node;		/* NULL while in [cluster] */
+	struct conf_node *node;		/* node being parsed; NULL in [cluster] */
 	bool in_cluster;
 };
 
@@ -203,7 +203,7 @@ static int parse_key(struct ini_file *file, const char *key, const char *value)
 			 parse_cluster_key(file, r->conf, key, value);
 }
 
-/* Run the checks on node @i that are possible only once its whole section has been parsed. */
+/* Check that node @i has an address, and that no preceding node has the same address or name. */
 static int validate_node(struct ini_file *file, const struct conf *conf, size_t i)
 {
 	const struct conf_node *node = &conf->nodes[i], *other;
@@ -390,7 +390,7 @@ static int conf_set_paths(struct conf *conf, const char *path)
 	return 0;
 }
 
-/* Select the only cluster configuration in /etc/vcs, or exit. */
+/* Set up @conf for the only cluster in /etc/vcs. Exits unless there is exactly one. */
 static void conf_locate_default(struct conf *conf)
 {
 	char names[400] = "";

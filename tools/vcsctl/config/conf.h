@@ -18,11 +18,11 @@
 struct conf_node {
 	uint32_t nodeid;
 	uint32_t votes;
-	uint16_t port;		/* host byte order; 0 for the cluster's port */
+	uint16_t port;		/* UDP port in host byte order; 0 to use conf_port() */
 	int line;		/* line of the section header */
-	int family;		/* 0 if the node has no address */
+	int family;		/* address family; 0 if the node has no address */
 	struct in6_addr addr;	/* AF_INET uses the first 4 bytes */
-	char name[256];		/* may be empty */
+	char name[256];		/* host name; may be empty */
 };
 
 /* An entry of [cluster], which is passed to the kernel as a join option. */
@@ -35,13 +35,13 @@ struct conf {
 	char cluster[VCS_NAME_MAX + 1];
 	char path[4096];
 	char key_path[4096];
-	char nodelist_path[4096];	/* see nodelist/store.h */
+	char nodelist_path[4096];	/* the stored nodelist; see nodelist/store.h */
 	char fence_path[4096];
 	char provider[VCS_NAME_MAX + 1];
-	bool no_key;		/* auth=none, or the provider uses no key */
+	bool no_key;		/* no cluster key: auth=none, or the provider is not cman */
 	size_t nr_options;
 	struct conf_option *options;
-	char *disks;		/* the "disk =" lines as one option, disks=A+B; or NULL */
+	char *disks;		/* all "disk =" lines joined as "disks=A+B"; NULL if none */
 	size_t nr_nodes;
 	struct conf_node *nodes;
 };
@@ -56,14 +56,14 @@ int conf_load(struct conf *conf);
 int conf_parse(struct conf *conf, FILE *file, char *error, size_t len);
 /* Free the nodes and options. The paths remain valid, so conf_load() may follow. */
 void conf_free(struct conf *conf);
-/* Whether the directory of @conf has the configurations of several clusters. */
+/* Returns true if the directory of @conf contains more than one cluster configuration. */
 bool conf_has_other_clusters(const struct conf *conf);
-/* The port of nodes that do not set their own. */
+/* Returns the cluster's default UDP port, for nodes whose section has no "port" key. */
 uint16_t conf_port(const struct conf *conf);
 /* Returns NULL if @nodeid is not configured. */
 const struct conf_node *conf_node(const struct conf *conf, uint32_t nodeid);
 const char *conf_format_address(int family, const void *addr, char *text, size_t len);
-/* The line of the option that the kernel error @text quotes, or 0. */
+/* Returns the line number of the option that is quoted in the kernel error @text, or 0. */
 int conf_error_line(const struct conf *conf, const char *text);
 
 /* Identify the local node. Prints an error and returns NULL on failure. */
@@ -85,9 +85,9 @@ const struct conf_node *conf_match_host(const struct conf *conf,
 					char *error, size_t len);
 
 /*
- * Record that this host joins as @self. Fails if the host previously had another node ID, so that
- * an address change cannot give it another node's fence device. This is needed only if the
- * configuration does not identify the host by name. Returns an exit code.
+ * Record on disk that this host joins as node @self. Fails if the host last joined as a different
+ * configured node, because after an address mix-up the wrong host would be fenced. Does nothing if
+ * the configuration identifies this host by name. Returns an exit code.
  */
 int last_nodeid_claim(const struct conf *conf, const struct conf_node *self);
 
@@ -101,7 +101,7 @@ struct host {
 /* Parse a node argument, resolving the host name if necessary. Returns an exit code. */
 int host_parse(const char *text, struct host *host);
 
-/* Read a key file. Returns NULL or an error message. */
+/* Read a key file into @key. Returns NULL on success, or an error message. */
 const char *vcsctl_try_read_key(const char *path, unsigned char *key);
 /* Read a key file. Returns an exit code. */
 int vcsctl_read_key(const char *path, unsigned char *key);

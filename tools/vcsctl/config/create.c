@@ -77,7 +77,7 @@ static int create_key(const char *path)
 	return finish_file(file, path);
 }
 
-/* Fail if the cluster is running: nodes with different keys cannot communicate or fence. */
+/* Fail if the cluster is already running, because a new key would create a second cluster. */
 static int refuse_if_cluster_exists(const char *cluster)
 {
 	static const char danger[] =

@@ -80,8 +80,8 @@ static bool line_is_entry(const char *line)
 }
 
 /*
- * Returns the header line of section @title, or NULL. @end is set past its last entry, because any
- * comments after that belong to the next section.
+ * Returns the header line of section @title, or NULL. Sets *@end to just after the section's last
+ * "key = value" line. Any comments that follow are treated as part of the next section.
  */
 static const char *section_find(const char *text, const char *title, const char **end)
 {
@@ -160,7 +160,7 @@ void edit_set_key(char **text, const char *title, const char *key, const char *v
 	text_splice(text, line, line < end ? next_line(line) : end, entry);
 }
 
-/* Returns the node's section title. With several clusters, it must be "node CLUSTER/N". */
+/* Returns the title of a node's section in fence.conf: "node N" or "node CLUSTER/N". */
 static const char *node_section_title(const struct conf *conf, const char *text, uint32_t nodeid)
 {
 	static char title[VCS_NAME_MAX + 20];
@@ -188,8 +188,8 @@ static struct config *fence_conf_parse_text(const struct conf *conf, char *text,
 }
 
 /*
- * Returns a node that has no fence device, or 0. Once any node has an explicit plug, nodes without
- * one cannot be fenced.
+ * Returns the ID of a node that has no fence device, or 0. This happens if fence.conf sets "plug"
+ * for some nodes but not for all.
  */
 static uint32_t find_unfenceable_node(const struct conf *conf, const struct config *config)
 {
@@ -206,8 +206,9 @@ static uint32_t find_unfenceable_node(const struct conf *conf, const struct conf
 }
 
 /*
- * Returns true if the node needs its own section. Without node sections, the plug is the node ID.
- * That default is unsafe after a removal, when a new node's ID no longer matches its position.
+ * Returns true if @nodeid needs its own section in fence.conf. If the file has no node sections,
+ * the plug number defaults to the node ID. That default is unsafe for a node that is added after a
+ * removal, because the node IDs then have a gap.
  */
 static bool node_needs_section(const struct conf *conf, const struct config *config,
 			       uint32_t nodeid)
@@ -215,7 +216,7 @@ static bool node_needs_section(const struct conf *conf, const struct config *con
 	return config->nr_nodes || (!conf_node(conf, nodeid) && nodeid != conf->nr_nodes + 1);
 }
 
-/* Pack the sections as JSON; NULL on invalid UTF-8. @target is NULL if the node has no agent. */
+/* Returns a node's fence.conf sections as JSON, or NULL on invalid UTF-8. @target may be NULL. */
 static json_t *fence_sections_pack(const struct target *target, const char *text, const char *body)
 {
 	char title[64], *lines = edit_get_section(text, "default");
@@ -282,7 +283,7 @@ static int fence_conf_io_error(const struct conf *conf, char *error)
 	return -1;
 }
 
-/* Returns true if @body, which comes from another host, cannot start a new section. */
+/* Returns true if inserting the untrusted @body cannot add or damage a section header. */
 static bool section_body_is_safe(const char *body)
 {
 	return body && *body != '[' && !strstr(body, "\n[") &&
@@ -308,7 +309,7 @@ static bool section_replace(char **text, const char *title, const char *body)
 	return changed;
 }
 
-/* Apply @sections to @text. Returns 1 if it changed, 0 if not, or -1 with @error filled in. */
+/* Apply @sections to @text. Returns 1 if @text changed, 0 if not, or -1 with @error set. */
 static int fence_sections_unpack(const struct conf *conf, char **text, uint32_t nodeid,
 				 json_t *sections, char *error)
 {
@@ -340,8 +341,8 @@ static int fence_sections_unpack(const struct conf *conf, char **text, uint32_t 
 }
 
 /*
- * Validate @text and write it to fence.conf. If every node could be fenced before (@was_complete),
- * that must remain true. Returns 0, or -1 with @error filled in.
+ * Validate @text and write it to fence.conf. With @was_complete, also require that every node still
+ * has a fence device. Returns 0, or -1 with @error filled in.
  */
 static int fence_conf_write_checked(const struct conf *conf, char *text, bool was_complete,
 				    char *error)
@@ -360,7 +361,7 @@ static int fence_conf_write_checked(const struct conf *conf, char *text, bool wa
 			 reason);
 		return -1;
 	}
-	/* Restrict the mode first, because the new sections may contain a password. */
+	/* Make the file private before writing, because the new sections may contain a password. */
 	if (chmod(conf->fence_path, 0600) || edit_write(conf->fence_path, text, strlen(text)))
 		return fence_conf_io_error(conf, error);
 	return 0;
@@ -378,7 +379,7 @@ int fence_sections_import(const struct conf *conf, uint32_t nodeid, json_t *sect
 	if (!text)
 		return errno == ENOENT ? 0 : fence_conf_io_error(conf, error);
 	before = fence_conf_parse_text(conf, text, error);
-	/* Empty @sections remove a node, which @conf still lists. */
+	/* Empty @sections delete a node's section, so do not require a device for every node. */
 	was_complete = before && json_object_size(sections) && !find_unfenceable_node(conf, before);
 	config_free(before);
 	ret = fence_sections_unpack(conf, &text, nodeid, sections, error);

@@ -29,14 +29,14 @@ void edit_set_section(char **text, const char *title, const char *body);
 void edit_set_key(char **text, const char *title, const char *key, const char *value);
 
 /*
- * A node's fence configuration is distributed with the nodelist, as JSON. It consists of the node's
- * own section of fence.conf, [default], and the devices that fence the node. Each replaces the
- * corresponding section on the receiver. If "node" is missing, the node's section is deleted.
+ * A node's fence configuration is distributed with the nodelist, as a JSON object that holds
+ * sections of fence.conf: the node's own section, [default], and the node's fence devices. The
+ * receiver replaces its copy of each section. If "node" is missing, it deletes the node's section.
  *
- *	{ "node": "pdu.plug = 4\n", "default": "", "device pdu": "option.ip = 192.0.2.9\n" }
+ * 	{ "node": "pdu.plug = 4\n", "default": "", "device pdu": "option.ip = 192.0.2.9\n" }
  */
 
-/* Export a node's sections. @sections is set to NULL if there are none. Returns an exit code. */
+/* Set *@sections to the node's fence.conf sections, or to NULL if none. Returns an exit code. */
 int fence_sections_export(const struct conf *conf, uint32_t nodeid, json_t **sections);
 /* Apply received @sections to the local fence.conf. Returns 0, or -1 with @error filled in. */
 int fence_sections_import(const struct conf *conf, uint32_t nodeid, json_t *sections,

@@ -2,9 +2,9 @@
 /*
  * Mapping hosts to nodes, and parsing host arguments.
  *
- * The local node is the one that has an address of this host. If no node or several nodes match,
- * the host name decides. The node ID selects a fence device, so the address and the name must not
- * contradict each other.
+ * The local node is the node whose address is configured on this host. If no node or several nodes
+ * match, the host name decides. If the address and the host name match different nodes, that is an
+ * error, because a wrong node ID would cause the wrong host to be fenced.
  */
 #include <arpa/inet.h>
 #include <errno.h>
@@ -98,7 +98,7 @@ static void format_match_error(const struct conf *conf, const struct conf_host *
 		    host->name);
 }
 
-/* Returns @node, or NULL if the host name belongs to another node. */
+/* Returns @node, or NULL with @error filled in if host name @name belongs to a different node. */
 static const struct conf_node *check_host_name(const struct conf *conf, const char *name,
 					       const struct conf_node *node,
 					       char *error, size_t len)
@@ -174,7 +174,6 @@ static void host_add_address(struct conf_host *host, const struct sockaddr *sa)
 		host->addrs[host->nr_addrs++] = addr;
 }
 
-/* Whether the name of @node is the local host name. */
 static bool conf_has_host_name(const struct conf_node *node)
 {
 	char name[256] = "";
@@ -212,7 +211,7 @@ const struct conf_node *conf_local_node(const struct conf *conf)
 
 #define STATE_DIR	"/var/lib/vcs"
 
-/* Returns true in the network namespace of init. Other namespaces may be different nodes. */
+/* Returns true in the network namespace of PID 1. Any other namespace may be a separate node. */
 static bool in_host_namespace(void)
 {
 	struct stat own, init;

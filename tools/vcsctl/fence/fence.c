@@ -108,7 +108,7 @@ static void fence_print_warning(const json_t *cluster, const json_t *node)
 			left, vcs_json_int(cluster, "quorum"));
 }
 
-/* Returns VCSCTL_OK if the user agrees and the member is still the incarnation in @node. */
+/* Prompt for confirmation. Fails if the user declines, or the node left or rejoined meanwhile. */
 static int fence_prompt(struct vcsctl *ctl, const char *name, uint32_t nodeid, const json_t *node)
 {
 	json_t *cluster = get_cluster_or_exit(ctl, name);
@@ -135,7 +135,7 @@ static int fence_prompt(struct vcsctl *ctl, const char *name, uint32_t nodeid, c
 	return ret;
 }
 
-/* Translate the kernel's error into the terms of the command line. */
+/* Print why the kernel rejected the fence request. Returns an exit code. */
 static int fence_report_error(struct vcsctl *ctl, const char *name, uint32_t nodeid)
 {
 	struct vcs_error e = *vcs_client_error(ctl->client);
@@ -152,7 +152,7 @@ static int fence_report_error(struct vcsctl *ctl, const char *name, uint32_t nod
 	return local ? fence_fail_local_node(nodeid) : vcsctl_fail_error(&e);
 }
 
-/* Request a fence of the incarnation in @node, or of the current one if @node is NULL. */
+/* Ask the kernel to fence @nodeid. If @node is not NULL, fence only the incarnation in @node. */
 static int fence_request(struct vcsctl *ctl, const char *cluster, uint32_t nodeid,
 			 const json_t *node, const char *reason)
 {
@@ -310,7 +310,7 @@ static bool same_incarnations(const json_t *a, const json_t *b)
 	return true;
 }
 
-/* Returns VCSCTL_OK if the user agrees and the pending fences are still those in @shown. */
+/* Prompt for confirmation. Fails if the user declines, or the pending fences changed meanwhile. */
 static int confirm_prompt(struct vcsctl *ctl, const char *cluster, uint32_t nodeid,
 			  const json_t *shown)
 {
@@ -332,7 +332,7 @@ static int confirm_prompt(struct vcsctl *ctl, const char *cluster, uint32_t node
 	return ret;
 }
 
-/* Confirm the incarnation in @fence, or whichever is pending if @fence is NULL. */
+/* Confirm the fence of @nodeid. If @fence is not NULL, confirm only the incarnation in @fence. */
 static int confirm_send(struct vcsctl *ctl, const char *cluster, uint32_t nodeid,
 			const json_t *fence)
 {
@@ -345,8 +345,8 @@ static int confirm_send(struct vcsctl *ctl, const char *cluster, uint32_t nodeid
 }
 
 /*
- * Returns true if all @pending fences are storage-fenced. The administrator then confirms that the
- * node has rebooted, so it is expected to be running.
+ * Returns true if all @pending fences are in the state "storage-fenced". Confirming these fences
+ * asserts that the node has rebooted, not that it is powered off.
  */
 static bool is_storage_fenced(const json_t *pending)
 {
@@ -396,7 +396,7 @@ static json_t *get_cluster_if_joining(struct vcsctl *ctl, const char *name)
 	return NULL;
 }
 
-/* Confirm that a node is off before the cluster has formed, so that it can form without it. */
+/* Declare @nodeid powered off while this node is joining, so the cluster can form without it. */
 static int confirm_while_joining(struct vcsctl *ctl, const json_t *waiting, uint32_t nodeid,
 				 bool yes)
 {

@@ -2,9 +2,9 @@
 /*
  * vcsctl fence --test: verify that a node's fence device affects that node and no other.
  *
- * Two devices that are swapped in fence.conf both report a good status, but a real fence would
- * power off a healthy node and treat the failed one as fenced. The test makes the node leave,
- * fences it with one level of its devices, and checks which nodes lose power or write access.
+ * If two devices are swapped in fence.conf, both still report a good status. A real fence would
+ * then power off a healthy node and leave the failed node running. The test makes the target leave,
+ * runs the devices of one fence level, and checks which nodes lose power or write access.
  */
 #include <ctype.h>
 #include <errno.h>
@@ -30,12 +30,12 @@
 #include "vcsctl/probe.h"
 #include "fence_test.h"
 
-/* Remote commands use the administrator's ssh access. The cluster key never authorizes them. */
+/* Commands on other nodes run over the administrator's ssh login, not with the cluster key. */
 
-#define REMOTE_UNKNOWN	255	/* as in ssh: the exit status is unknown */
+#define REMOTE_UNKNOWN	255	/* ssh failed, so the remote exit status is unknown */
 
 #define SSH			"ssh", "-n", "-oBatchMode=yes", "-oConnectTimeout=20"
-#define REMOTE_TIMEOUT_MS	180000	/* remote command timeout; multipath retries for a minute */
+#define REMOTE_TIMEOUT_MS	180000	/* long enough for multipath's one minute of retries */
 
 static int spawn_and_wait(const char *const *argv)
 {
@@ -70,7 +70,7 @@ static int remote_run(const struct conf_node *node, bool is_local, const char *c
 	if (is_local)
 		return spawn_and_wait((const char *[]){ "sh", "-c", command, NULL });
 	conf_format_address(node->family, &node->addr, address, sizeof(address));
-	/* Verify the address first, because the name may resolve to another host. */
+	/* The remote script first checks the host's address, in case the name resolves wrongly. */
 	if (asprintf(&script,
 		     "ip -o address | grep -q ' %s[/ ]' || { echo \"$(uname -n) has no address %s\" >&2; exit %d; }; %s",
 		     address, address, REMOTE_UNKNOWN, command) < 0)
@@ -81,9 +81,9 @@ static int remote_run(const struct conf_node *node, bool is_local, const char *c
 }
 
 /*
- * A node's liveness score measures what a fence should take away. For a power fence it is 1 if the
- * node responds to ping. For a storage fence it is the number of disks that the node can write to,
- * among those of the cluster filesystems that are mounted here.
+ * A node's liveness score drops to 0 when the node is fenced. For a power fence, the score is 1 if
+ * the node responds to ping. For a storage fence, the score is the number of disks that the node
+ * can write to. Only the disks of locally mounted cluster filesystems are tested.
  */
 
 struct liveness {
@@ -93,7 +93,7 @@ struct liveness {
 	char *write_script;	/* shell script that counts writable disks; NULL to ping */
 };
 
-#define DISKS_MAX	125	/* the count is an exit code, and the shell reserves higher ones */
+#define DISKS_MAX	125	/* the script exits with the disk count; 126 and up are reserved */
 
 /*
  * A reservation still lets a fenced node read, so the test must write. GFS2 never uses the first 64
@@ -104,7 +104,7 @@ struct liveness {
 	"dd if=$d of=$d bs=4096 skip=15 seek=15 count=1 iflag=direct oflag=direct " \
 	"conv=notrunc,fsync 2>/dev/null && n=$((n + 1)); done; exit $n"
 
-/* Append a filesystem's UUID in lower case, as udev has it. Returns false if just unmounted. */
+/* Append the UUID in sysfs file @path to @script, in lower case. False if the file is gone. */
 static bool script_add_uuid(FILE *script, const char *path)
 {
 	FILE *file = fopen(path, "re");
@@ -196,8 +196,9 @@ static bool liveness_is_restored(const struct liveness *liveness, const struct c
 }
 
 /*
- * A passed test is recorded as the mtime of an empty file, which cannot be partially written. The
- * file name includes a digest of the device settings, so changing them invalidates the record.
+ * The time of the last passed test is stored as the mtime of an empty file, so the record cannot be
+ * partially written. The file name includes a digest of the device settings, so changing the
+ * settings invalidates the record.
  */
 
 #define STAMP_DIR "/var/lib/vcs/fence-tests"
@@ -235,11 +236,13 @@ static int fence_test_record(const char *cluster, uint32_t nodeid, const struct 
 
 #define FENCE_CONF		CONF_DIR "/fence.conf"
 #define LOCK_FILE		"/run/vcs-fence-test.lock"
-#define POWER_OFF_TIMEOUT_S	20	/* wait for power-off; a reboot agent may return early */
-/* write checks; multipath may switch paths after a failure */
+#define POWER_OFF_TIMEOUT_S	20	/* time allowed for the target to go down */
+/*
+ * Number of times to check write access, because multipath may switch to a path that still works.
+ */
 #define WRITE_ATTEMPTS		3
 #define UNMOUNT			"umount -a -t gfs2"
-#define RETURN_TIMEOUT_S	900	/* wait for the node to boot, which can take minutes */
+#define RETURN_TIMEOUT_S	900	/* time allowed for the target to boot */
 #define FENCE_DELAY_MAX_S 60	/* the kernel's limit on the fence delay */
 
 struct fence_test {
@@ -250,17 +253,17 @@ struct fence_test {
 	const struct conf_node *node;	/* the node under test */
 	struct config *config;
 	struct target *target;
-	const struct device *device;	/* selects the level and type under test */
+	const struct device *device;	/* selected device; see next_tested_device() */
 	uint64_t took_ms;		/* how long the agents took to fence the node */
 	struct liveness liveness;
-	/* liveness scores, parallel to conf.nodes */
+	/* Liveness scores before and after the fence, indexed like conf.nodes. */
 	int before[CONF_NODES_MAX], now[CONF_NODES_MAX];
 };
 
 /*
- * Returns the next device that is tested together with test->device: one of the same level and
- * type. Power and storage devices are tested separately, because the write access of a powered-off
- * node cannot be checked.
+ * Returns the first device at or after @device that has the same fence level and type as
+ * test->device, or NULL. Power and storage devices are tested separately, because the write access
+ * of a powered-off node cannot be checked.
  */
 static const struct device *next_tested_device(const struct fence_test *test,
 					       const struct device *device)
@@ -281,7 +284,7 @@ static int target_score(const struct fence_test *test, const int *scores)
 	return scores[test->node - test->conf.nodes];
 }
 
-/* Measure all nodes, and fail if any node other than the target was affected. */
+/* Update all liveness scores. Fails if the score of a node other than the target has dropped. */
 static int test_measure(struct fence_test *test, const char *loss)
 {
 	const struct conf *conf = &test->conf;
@@ -356,7 +359,7 @@ static int fence_delay_edit(struct change *change, struct nodelist *nodelist, vo
 	return VCSCTL_OK;
 }
 
-/* Wait for the target to rejoin, as a nodelist change needs both nodes, then set the delay. */
+/* Wait for the target to rejoin, then set the fence delay. The change needs both nodes. */
 static int fence_delay_commit(struct change *change, uint32_t nodeid, uint32_t ms)
 {
 	uint64_t end = now_ms() + RETURN_TIMEOUT_S * 1000;
@@ -368,7 +371,7 @@ static int fence_delay_commit(struct change *change, uint32_t nodeid, uint32_t m
 	return change_apply(change, fence_delay_edit, &ms);
 }
 
-/* Whether the test covered the whole first fence level, and that level only cuts power. */
+/* Returns true if the tested fence level is the first level and has only power devices. */
 static bool test_timed_first_level(const struct fence_test *test)
 {
 	const struct target *target = test->target;
@@ -381,8 +384,9 @@ static bool test_timed_first_level(const struct fence_test *test)
 }
 
 /*
- * In a two-node fence race, the node with the higher ID waits for the fence delay. Set it to the
- * time that the other node needs to power it off, plus a margin because this is a single sample.
+ * Set the fence delay of a two-node cluster from the measured fence time. In a fence race, the node
+ * with the higher ID waits for this delay, so that its peer has time to power it off. Add a margin,
+ * because there is only one measurement.
  */
 static int fence_delay_update(const struct fence_test *test)
 {
@@ -433,7 +437,7 @@ static int restore_device(struct fence_test *test, const struct device *device)
 	return VCSCTL_OK;
 }
 
-/* S10: the test has shown that the device controls this node. vcs-fenced informs the others. */
+/* Trust @device again after a passed test (safety.rst, S10). vcs-fenced informs other nodes. */
 static void clear_distrust(const struct fence_test *test, const struct device *device)
 {
 	const char *known = distrust_lookup(test->cluster, test->node->nodeid, device);
@@ -455,7 +459,10 @@ static void set_termination_handler(sighandler_t handler)
 	signal(SIGTERM, handler);
 }
 
-/* Turn all devices off before restoring any. Restore a failed device too: it may have acted. */
+/*
+ * Fence the target with all tested devices, verify the effect, then restore the devices. A device
+ * whose agent failed is also restored, because the device may have switched off anyway.
+ */
 static int test_devices(struct fence_test *test)
 {
 	const struct device *device, *last = NULL;
@@ -488,7 +495,10 @@ static int test_devices(struct fence_test *test)
 	return ret;
 }
 
-/* Select the device called @name, or else a distrusted or the least recently tested one. */
+/*
+ * Select the device called @name. If @name is NULL, select a distrusted device if there is one, or
+ * else the least recently tested device.
+ */
 static int choose_device(struct fence_test *test, const char *name)
 {
 	const struct device *device = test->target->devices;
@@ -527,7 +537,7 @@ static int check_quorum(const struct fence_test *test)
 			    test->cluster, test->node->nodeid);
 }
 
-/* Unmount GFS2 on the target. It stays a member: leaving would deactivate its shared volumes. */
+/* Unmount GFS2 on the target, but keep it a member: leaving would deactivate its shared LVs. */
 static int target_unmount(const struct fence_test *test)
 {
 	printf("running on node %u, using ssh: " UNMOUNT "\n", test->node->nodeid);
@@ -579,7 +589,7 @@ static int test_prompt(const struct fence_test *test)
 	return vcsctl_prompt_nodeid("test it", "tested", test->node->nodeid);
 }
 
-/* Measure the nodes before the fence. The test proves nothing unless the target is healthy. */
+/* Record the liveness scores before the fence. Fails if the target is not fully healthy. */
 static int test_measure_baseline(struct fence_test *test)
 {
 	const struct conf *conf = &test->conf;
@@ -611,7 +621,7 @@ static int target_vacate(struct fence_test *test)
 	       test_measure_baseline(test);
 }
 
-/* Take a lock until exit, because concurrent tests would disturb each other's measurements. */
+/* Lock out other fence tests until this process exits; they would distort the results. */
 static int test_lock(void)
 {
 	int fd = open(LOCK_FILE, O_RDONLY | O_CREAT | O_CLOEXEC, 0600);

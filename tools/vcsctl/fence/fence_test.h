@@ -15,8 +15,8 @@ int fence_test_run(struct vcsctl *ctl, const char *cluster, uint32_t nodeid, con
 		   bool yes);
 
 /*
- * When @device, as currently configured, last passed a test from this node; 0 if never. This is
- * informational only.
+ * Returns the time at which @device, with its current settings, last passed a test that was run
+ * from this node, or 0 if never. The result does not affect real fencing.
  */
 time_t fence_test_last_passed(const char *cluster, uint32_t nodeid, const struct device *device);
 

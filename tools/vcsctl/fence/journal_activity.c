@@ -27,9 +27,9 @@
 #include "journal_activity.h"
 
 /*
- * Attributing journals to live peers. The kernel knows which nodes have a filesystem mounted, and
- * vcs-dlmd knows their journal IDs. Counting active journals would not be enough: a peer that is
- * idle, or blocked on a missing node's lock, would mask the writes of that missing node.
+ * Mapping journals to the live peers that own them. The kernel knows which nodes have a filesystem
+ * mounted, and vcs-dlmd knows their journal IDs. Comparing the number of active journals with the
+ * number of live peers would not work: a live peer may be idle while a missing node is writing.
  */
 
 #define KEY_MAX	128
@@ -123,7 +123,7 @@ static bool peers_add_journal(struct journal_peers *peers, const json_t *ids, co
 static struct journal_peers journal_peers_find(const struct cluster_snapshot *snapshot,
 					       const char *filesystem)
 {
-	/* Without quorum, the missing nodes may have mounted it since they were last seen. */
+	/* Without quorum, assume that a missing node has the filesystem mounted. */
 	bool used_by_missing_node = !vcs_json_true(snapshot->cluster, "quorate");
 	struct journal_peers peers = { 0 };
 	unsigned int unidentified = 0;
@@ -146,18 +146,22 @@ static struct journal_peers journal_peers_find(const struct cluster_snapshot *sn
 			unidentified++;
 		}
 	}
-	/* Tolerate unidentified peers only if no missing node has the filesystem mounted. */
+	/*
+	 * Each peer with an unknown journal ID may own one active journal, but only rely on that if
+	 * no missing node has the filesystem mounted.
+	 */
 	peers.tolerated = used_by_missing_node ? 0 : unidentified;
 	return peers;
 }
 
 #define DISK_TIMEOUT_S		30
-/* 1 MiB, the minimum size of a journal. */
+/* Skip devices smaller than 1 MiB, the minimum size of a journal. */
 #define MIN_DEVICE_SECTORS	2048
 
 struct device_report {
 	size_t index;		/* index of the device */
-	char lock_table[GFS2_LOCKNAME_LEN];	/* empty unless it is a GFS2 of the cluster */
+	/* empty unless the device holds a GFS2 of this cluster */
+	char lock_table[GFS2_LOCKNAME_LEN];
 	bool journals_located;
 	struct journal_activity activity;
 };
@@ -190,7 +194,7 @@ static struct log_header next_log_header(struct layout_journal *journal, uint32_
 	return (struct log_header){ 0 };
 }
 
-/* Find the newest log header by bisection: sequence numbers rise up to the head, then drop. */
+/* Find the newest log header by binary search. The journal is a ring of rising sequence numbers. */
 static struct log_header journal_find_head(struct layout *layout, unsigned int number)
 {
 	struct layout_journal journal;
@@ -250,8 +254,8 @@ static bool has_journal_id(const char *lock_table)
 }
 
 /*
- * Returns the journal ID of the local mount, or -1. A mount that is waiting for a fence shows ID 0
- * although it has none yet.
+ * Returns the journal ID of the local mount, or -1. Call has_journal_id() first, because sysfs
+ * shows ID 0 for a mount that is still waiting for its ID.
  */
 static int local_journal(const char *lock_table)
 {
@@ -324,8 +328,8 @@ static bool read_or_exit(struct disk *disk, uint64_t offset, void *data, size_t 
 }
 
 /*
- * Runs in a child process, which writes a report only if all its reads succeed. A report is smaller
- * than PIPE_BUF, so the write is atomic.
+ * Examine one block device and write a struct device_report to the pipe @fd. Runs in a child
+ * process, and writes nothing if a read fails. The write is atomic, being smaller than PIPE_BUF.
  */
 static int report_device(const char *sysfs, size_t index, const struct journal_watch *watch, int fd)
 {
@@ -362,8 +366,9 @@ static bool sysfs_has(const char *sysfs, const char *pattern)
 }
 
 /*
- * Skip devices that have holders; they are examined through the device stacked on top. A single
- * path of a multipath device, or its partitions, may fail while the disk is still readable.
+ * Returns true if the block device should be examined. A device that has holders, or whose parent
+ * has holders, is examined through the device on top instead. This matters for multipath, where one
+ * path may fail while the disk is still readable.
  */
 static bool may_hold_filesystem(const char *sysfs)
 {
@@ -374,7 +379,7 @@ static bool may_hold_filesystem(const char *sysfs)
 	       !sysfs_has(sysfs, "holders/*") && !sysfs_has(sysfs, "../holders/*");
 }
 
-/* Clear @pending for each device that reports. Stops at the first active filesystem. */
+/* Read the children's reports and clear their @pending flags. Stop once a writer is found. */
 static void collect_reports(int fd, bool *pending, const struct journal_watch *watch,
 			    struct journal_activity *activity)
 {

@@ -21,7 +21,7 @@ struct journal_peers {
 	uint64_t journals;
 	/* A live peer that has the filesystem mounted with an unknown journal; 0 if none. */
 	uint32_t unidentified_node;
-	/* Number of additional journals that may be active without indicating a rogue writer. */
+	/* Number of active journals outside @journals that can be attributed to live peers. */
 	unsigned int tolerated;
 };
 
@@ -31,29 +31,31 @@ struct journal_peers {
  */
 json_t *journal_ids_query(void);
 
-/* Whether @nodeid is another member that is sending heartbeats. */
+/* Returns true if @nodeid is a remote member that is not suspect. */
 bool snapshot_has_live_peer(const struct cluster_snapshot *snapshot, int64_t nodeid);
-/* The lockspace name of an entry of @groups, or NULL if its group is not a lockspace. */
+/* Returns the DLM lockspace name of @member's group, or NULL if the group is not a lockspace. */
 const char *group_lockspace(const json_t *member);
 
-/* Watch time that is long enough to detect a writer that calls fsync(). */
+/* How long to watch a journal in order to detect a writer that calls fsync(). */
 #define JOURNAL_WATCH_SHORT_S	2
-/* Watch time for a writer that never syncs: GFS2 commits every 30 seconds by default. */
+/* How long to watch for a writer that never syncs. GFS2 commits every 30 seconds by default. */
 #define JOURNAL_WATCH_LONG_S	35
 
 struct journal_watch {
 	const char *cluster;
-	/* Watch time for filesystems with unclean journals; the others get the short time. */
+	/* How long to watch if a journal is unclean; otherwise JOURNAL_WATCH_SHORT_S is used. */
 	unsigned int seconds;
-	/* Identifies the peers that are allowed to write; NULL if none is. */
+	/* Identifies the live peers, whose writes are expected. NULL if no peer may write. */
 	const struct cluster_snapshot *snapshot;
-	/* Optional. Receives { "FILESYSTEM": whether its journals were located }. */
+	/* Optional output. Maps each filesystem name to whether its journals could be located. */
 	json_t *found;
 };
 
-/* Each string is empty if there is no such finding. A lock table is "CLUSTER:FILESYSTEM". */
+/* Result of journal_activity_find(). Unset strings are empty. A lock table is "CLUSTER:FSNAME". */
 struct journal_activity {
-	/* Lock table of a filesystem in which @journal has advanced and has no known owner. */
+	/*
+	 * Lock table of a filesystem whose journal number @journal is written by an unknown node.
+	 */
 	char active[GFS2_LOCKNAME_LEN];
 	unsigned int journal;
 	/* A live peer whose journal ID is unknown, and which may own @journal; 0 if none. */
@@ -65,9 +67,9 @@ struct journal_activity {
 };
 
 /*
- * Watch all of the cluster's filesystems that this host can read, mounted or not. The journal of a
- * local mount is ignored. If an active filesystem is found, the other findings are incomplete.
- * Returns 0 or a negative errno.
+ * Watch the journals of all of the cluster's filesystems that this host can read, mounted or not.
+ * The journal of a local mount is ignored. The search stops as soon as @activity->active is set, so
+ * the remaining fields may then be incomplete. Returns 0 or a negative errno.
  */
 int journal_activity_find(const struct journal_watch *watch, struct journal_activity *activity);
 

@@ -2,13 +2,14 @@
 /*
  * Safety checks before a manual override of quorum or fencing.
  *
- * An override lets the cluster recover a node's data without fencing it. If the node is still
- * running, there are then two writers. Any evidence that it is running therefore refuses the
- * override, and no option skips the checks. If there is no such evidence, its fence devices are
- * tried. They come last, so that a mistyped name does not power off a visibly healthy host. If they
- * fail, the journals are watched long enough to detect a writer that never syncs.
+ * An override lets the cluster recover a node's data without fencing the node, which corrupts data
+ * if the node is still running. The checks cannot be skipped, and run in this order:
  *
- * A lack of evidence proves nothing, so the administrator remains responsible in that case.
+ * 1. Refuse the override if the network or the GFS2 journals show that the node is running.
+ * 2. Try the node's fence devices. Step 1 keeps a mistyped name from powering off a healthy host.
+ * 3. If the devices fail, watch the journals long enough to detect a writer that never syncs.
+ *
+ * Passing the checks does not prove that the node is off; the administrator remains responsible.
  */
 #include <arpa/inet.h>
 #include <errno.h>
@@ -37,11 +38,11 @@ struct override {
 	size_t nr_nodes;
 	struct cluster_snapshot snapshot;
 	bool several_clusters;
-	/* This node has not stored a nodelist change that may update fence.conf. */
+	/* The local fence.conf may be outdated, because the latest nodelist is not stored yet. */
 	bool fence_conf_outdated;
-	/* At least one node has no fence level whose devices all reported "off". */
+	/* For at least one node, the fence devices did not confirm the power-off. */
 	bool unverified;
-	/* This override has added the node's record of lib/declared_off.h. */
+	/* For each of @nodes, whether this command recorded it with declared_off_add(). */
 	bool recorded[VCS_NODELIST_MAX_NODES];
 };
 
@@ -52,7 +53,7 @@ static int refuse_running_node(const struct conf_node *node, const char *evidenc
 			   node->nodeid, evidence, remedy);
 }
 
-/* Load the cluster state and the node addresses, preferring the kernel's nodelist to the file. */
+/* Load the cluster state and the node addresses. The kernel's nodelist overrides NAME.conf. */
 static int load_nodes(struct override *override, struct vcsctl *ctl, const uint32_t *nodeids)
 {
 	struct conf *conf = &override->conf;
@@ -152,9 +153,10 @@ static enum power_state query_node(const struct override *override, const struct
 }
 
 /*
- * Refuse if this node is inquorate and the missing nodes that may be on could form a quorum: it
- * cannot distinguish hung nodes from a healthy majority in another partition. While this node is
- * joining, the kernel reports a quorum of 0.
+ * Refuse the override if this node is inquorate and the missing nodes could form a quorum. They
+ * might be a healthy majority in another partition, which must not be powered off. Nodes whose
+ * fence devices report "off" are not counted. While this node is joining, the kernel reports a
+ * quorum of 0, so any powered-on node causes a refusal.
  */
 static int check_other_partition(const struct override *override)
 {
@@ -182,7 +184,7 @@ static int check_other_partition(const struct override *override)
 				   "Nothing was powered off, because this node is not quorate and the missing nodes may be. Run \"vcsctl status\" on them; if they are hung, power them off manually");
 }
 
-/* Turn a device off and return its state. Unlike vcs-fenced, never turn it on again. */
+/* Run the "off" action of a device and return the resulting power state. Never runs "on". */
 static enum power_state fence_with_device(const struct override *override,
 					  const struct target *target, size_t index)
 {
@@ -205,7 +207,7 @@ static enum power_state fence_with_device(const struct override *override,
 	return query_device(device);
 }
 
-/* Fence a node with the devices of every level, and refuse if any still reports "on". */
+/* Fence a node with its devices of all levels. Fails if any device still reports "on". */
 static int fence_node(struct override *override, size_t index)
 {
 	const struct target *target = override->targets[index];
@@ -235,7 +237,10 @@ static int fence_node(struct override *override, size_t index)
 				   "Power it off, or correct fence.conf if that device controls another host");
 }
 
-/* Returns why @target may refer to another host, or NULL. vcs-fenced applies the same rules. */
+/*
+ * Returns a reason why the devices of @target might control the wrong host, or NULL if they are
+ * safe to use. vcs-fenced applies the same rules.
+ */
 static const char *target_ambiguity(const struct override *override, const struct config *config,
 				    const struct target *target)
 {
@@ -279,7 +284,7 @@ static int load_targets(struct override *override)
 	return VCSCTL_OK;
 }
 
-/* vcs-fenced may complete a fence of these nodes at any time, and must then leave them off. */
+/* Record the nodes as declared off, so that vcs-fenced does not power them on after a fence. */
 static void record_declared_off(struct override *override)
 {
 	const char *cluster = override->conf.cluster;
@@ -409,7 +414,7 @@ static int check_journals(const struct override *override, unsigned int seconds,
 
 	if (watch_journals(&watch, activity, "Power off the missing nodes"))
 		return VCSCTL_ERROR;
-	/* Refuse: a host without network and storage would see no evidence of running nodes. */
+	/* Refuse if a disk is unreadable, because a running node's writes would go unnoticed. */
 	if (activity->unreadable[0])
 		return vcsctl_fail(VCSCTL_ERROR,
 				   "refused: cannot read the block device %s, so other nodes may be writing to it. Restore access to it; if the cluster does not use it, remove it from this host",
@@ -466,7 +471,7 @@ int override_verify_off(struct vcsctl *ctl, const char *cluster, const uint32_t 
 	return ret;
 }
 
-/* Returns a node other than @self that has a section in fence.conf and is powered on, or 0. */
+/* Returns the ID of a node in fence.conf, other than @self, that is powered on; 0 if none. */
 static uint32_t find_powered_node(struct override *override, uint32_t self)
 {
 	const struct conf *conf = &override->conf;
@@ -492,8 +497,9 @@ static uint32_t find_powered_node(struct override *override, uint32_t self)
 }
 
 /*
- * Neither finding is enough by itself: a single node leaves an unclean journal when it crashes, and
- * fence.conf may list nodes that are yet to be added. A stored nodelist is not edited by hand.
+ * An unclean journal is a reason to refuse only together with a powered-on node. The journal alone
+ * may be left from a crash of this node, and fence.conf may list nodes that were never added. This
+ * check is skipped if the nodelist is stored, because it then cannot have been shortened by hand.
  */
 int override_verify_alone(const char *cluster, uint32_t self)
 {

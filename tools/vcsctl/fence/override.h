@@ -17,10 +17,10 @@ int override_verify_off(struct vcsctl *ctl, const char *cluster,
 			const uint32_t *nodeids, size_t nr);
 
 /*
- * A single-node nodelist is always quorate and never fences, so joining with it overrides both
- * quorum and fencing. Refuse it if another host is writing to a GFS2 of @cluster, or if a journal
- * is unclean and fence.conf lists a node other than @self that is powered on. @cluster is a cluster
- * name or the path of its configuration file.
+ * Check that it is safe to join with a nodelist that contains only @self. A single node is always
+ * quorate and never fences, so this amounts to an override. Fails if another host is writing to a
+ * GFS2 of @cluster. Also fails if a journal is unclean and another node in fence.conf is powered
+ * on. @cluster is a cluster name or the path of its configuration file. Returns an exit code.
  */
 int override_verify_alone(const char *cluster, uint32_t self);
 

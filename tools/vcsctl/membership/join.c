@@ -2,9 +2,8 @@
 /*
  * vcsctl join, and the join procedure that it shares with vcsctl up.
  *
- * The procedure waits for quorum, which is reached one heartbeat after the first view, so that a
- * script can use the cluster immediately. It subscribes to events before sending the request, so it
- * cannot miss the result.
+ * A join waits for quorum, not just for the first view, so that a script can use the cluster
+ * immediately. Events are subscribed to before the request is sent, so the result cannot be missed.
  */
 #include <errno.h>
 #include <fcntl.h>
@@ -24,8 +23,8 @@
 #include "join.h"
 
 /*
- * Unless failure detection is configured explicitly, choose a timing profile. A hypervisor may
- * pause a virtual machine for seconds, which must not count as a failure.
+ * Choosing a default timing profile. Virtual machines get longer failure detection timeouts,
+ * because a hypervisor may pause them for seconds.
  */
 
 static bool host_is_virtual(char *type, int size)
@@ -66,10 +65,10 @@ static void join_choose_profile(const struct vcsctl *ctl, struct join_request *j
 }
 
 /*
- * With vcs_reserve, a fenced node is considered powered off once its lease has expired. That holds
- * only if a hardware watchdog resets a host whose kernel hangs. A software watchdog hangs with the
- * kernel, and a virtual watchdog is paused along with its virtual machine. A node without a
- * watchdog can still join.
+ * Passing a watchdog to vcs_reserve, which considers a fenced node powered off once its lease has
+ * expired. This requires a hardware watchdog that resets the host if its kernel hangs. A software
+ * watchdog hangs with the kernel, and a virtual watchdog is paused along with its virtual machine.
+ * A node without a watchdog can still join.
  */
 
 #define WATCHDOG_PARAM		"/sys/module/vcs_reserve/parameters/watchdog"
@@ -77,7 +76,7 @@ static void join_choose_profile(const struct vcsctl *ctl, struct join_request *j
 #define WATCHDOG_OPEN_RETRIES	20
 #define WATCHDOG_RETRY_US	10000
 
-/* This function and the next two return NULL on success, or the reason for the failure. */
+/* Pass the open watchdog @fd to vcs_reserve. Returns NULL on success, or an error message. */
 static const char *watchdog_pass_to_kernel(int fd)
 {
 	int seconds = VCS_WATCHDOG_S, parameter;
@@ -85,8 +84,8 @@ static const char *watchdog_pass_to_kernel(int fd)
 	bool given;
 
 	/*
-	 * Magic close: the watchdog stops when its last user closes it, which a hung kernel never
-	 * does.
+	 * Write the magic close character, so that the watchdog stops on the last close. A hung
+	 * kernel never closes the device, so the host is still reset.
 	 */
 	if (write(fd, "V", 1) != 1 || ioctl(fd, WDIOC_GETSUPPORT, &info))
 		return strerror(errno);
@@ -154,10 +153,10 @@ static void watchdog_hand_over(bool verbose)
 }
 
 /*
- * Unfencing. A storage fence agent must grant a node access before the node can use the disks. That
- * must happen after the node has become a member, because it may have been fenced, and before it
- * enters a group, because a new fence could race with the agent. The kernel therefore keeps the
- * node out of all groups until it receives VCS_CMD_UNFENCE_DONE.
+ * Unfencing: a storage fence agent must grant a node access before the node can use the disks. The
+ * agent must run after the node has become a member, when earlier fences of the node are complete.
+ * It must finish before the node enters a group, or a new fence could race with the agent. The
+ * kernel therefore keeps the node out of all groups until VCS_CMD_UNFENCE_DONE.
  */
 
 static const char *join_fence_path(const struct join_request *join)
@@ -178,7 +177,7 @@ static bool node_has_storage_device(const struct config *config, const char *clu
 	return found;
 }
 
-/* Returns true if any node has a storage fence device; the local ID may not be known yet. */
+/* Returns true if any node has a storage fence device. (The local node ID may be unknown here.) */
 static bool has_storage_agents(const struct join_request *join)
 {
 	char error[CONFIG_ERROR_MAX];
@@ -295,7 +294,7 @@ static const struct {
 
 #define TIMEOUT_LOG_LINES 8
 
-/* Print the latest provider messages of this join. Returns true if one of them is a refusal. */
+/* Print the provider's recent log entries for this join. Returns true if a node was refused. */
 static bool print_provider_log(struct vcsctl *ctl, const char *cluster)
 {
 	struct vcs_error e;
@@ -351,7 +350,7 @@ static void join_explain_timeout(struct vcsctl *ctl, const struct join_request *
 }
 
 #define MACHINE_ID	"/etc/machine-id"
-/* Not an exit code: the cluster lost quorum while admitting this node. */
+/* Internal result: retry the join, because the cluster lost quorum while admitting this node. */
 #define JOIN_AGAIN	256
 #define JOIN_ATTEMPTS	3
 
@@ -397,7 +396,7 @@ static void join_add_machine_id(const struct vcsctl *ctl, struct join_request *j
 
 /*
  * Returns "FILE:LINE: " if the kernel error @text is about an option from the configuration file,
- * and "" otherwise. Such errors exit with VCSCTL_USAGE, so that vcs@.service does not retry.
+ * and "" otherwise. Callers return VCSCTL_USAGE for these errors, so vcs@.service does not retry.
  */
 static const char *join_error_location(const struct join_request *join, const char *text)
 {
@@ -454,7 +453,10 @@ static int join_report_error(const struct join_request *join, const struct vcs_e
 {
 	const char *where = join_error_location(join, e->text);
 
-	/* Only warn if already joined: a nodelist change legitimately alters the files. */
+	/*
+	 * Already joined with different options. Only warn if a nodelist change may be the cause,
+	 * or if the caller accepts an existing membership.
+	 */
 	if (e->err == EEXIST && join->conf &&
 	    (join->adopt_existing || !access(join->conf->nodelist_path, F_OK))) {
 		fprintf(stderr,
@@ -538,7 +540,7 @@ static int join_once(struct vcsctl *ctl, const struct join_request *join)
 	return join->wait && !ret ? vcsctl_wait(ctl, &spec) : ret;
 }
 
-/* Report refusals immediately instead of after the timeout. */
+/* Print a "refused" log entry as soon as it arrives, instead of after the join times out. */
 static void join_print_refusal(const json_t *event)
 {
 	if (!strcmp(vcs_json_str(event, "log_code"), "refused"))

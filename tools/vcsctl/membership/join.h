@@ -15,10 +15,10 @@ struct join_request {
 	struct conf *conf;		/* NULL when joining without a configuration file */
 	bool wait;
 	unsigned int seconds;		/* timeout; 0 for none */
-	int signals;			/* signalfd; passed to vcsctl_wait() with the callbacks */
+	int signals;			/* signalfd that interrupts the wait; 0 for none */
 	void (*on_log)(const json_t *event);
 	bool (*on_wakeup)(struct vcsctl *ctl, const void *join);
-	bool adopt_existing;		/* accept an existing membership with other options */
+	bool adopt_existing;		/* succeed if already joined with different options */
 };
 
 /* Append comma-separated options. Exits if they do not fit. */

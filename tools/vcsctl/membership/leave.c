@@ -22,7 +22,7 @@ static int leave_check_result(const json_t *update, const void *arg)
 	return VCSCTL_OK;
 }
 
-/* Also accept "evicted", which lasts until all stateful listeners have unregistered. */
+/* A forced leave is also complete in state "evicted", which lasts while listeners remain. */
 static int leave_check_forced_result(const json_t *update, const void *arg)
 {
 	return strcmp(vcs_json_str(update, "state"), "evicted") ?
@@ -53,8 +53,9 @@ static int send_leave(struct vcsctl *ctl, const char *cluster, bool force)
 }
 
 /*
- * Send the leave request, and retry while vcs-fenced is in a group to announce a distrusted device,
- * which blocks a leave. An announcement may begin or end between any two calls.
+ * Send the leave request. vcs-fenced briefly joins a group to announce a distrusted fence device,
+ * which makes a leave fail, so retry until the announcement is over. Always retry at least once,
+ * because the announcement may have ended just after the failed request.
  */
 static int leave_request(struct vcsctl *ctl, const char *cluster, bool force)
 {
@@ -72,8 +73,8 @@ static int leave_request(struct vcsctl *ctl, const char *cluster, bool force)
 }
 
 /*
- * Warn that quorum will be lost. Prompt only on a terminal, because a script that shuts down the
- * whole cluster also loses quorum.
+ * Warn that quorum will be lost, and prompt if stdin is a terminal. Scripts are not blocked,
+ * because losing quorum is expected when they shut down the whole cluster.
  */
 static int leave_prompt_quorum_loss(const char *name, int64_t remaining, int64_t quorum)
 {
@@ -91,7 +92,7 @@ static int leave_prompt_quorum_loss(const char *name, int64_t remaining, int64_t
 	return VCSCTL_OK;
 }
 
-/* Warn if the leave would lose quorum. Query errors are left for the leave request to report. */
+/* Warn if leaving would make the cluster lose quorum. Errors in the query are ignored. */
 static int leave_check_quorum(struct vcsctl *ctl, const char *name)
 {
 	struct vcs_error e;
@@ -128,7 +129,7 @@ struct leave_args {
 
 static void leave_print_result(struct vcsctl *ctl, const struct leave_args *args, const char *name)
 {
-	/* After a forced leave, the remaining listeners keep the cluster name in use. */
+	/* After a forced leave, the state is "evicted" until all listeners have unregistered. */
 	if (args->wait && cluster_has_state(ctl, name, "evicted"))
 		printf("%s: evicted; the leave completes once everything in \"vcsctl listeners\" has stopped\n",
 		       name);
@@ -190,7 +191,7 @@ static int leave_if_joined(struct vcsctl *ctl, const struct leave_args *args, co
 	return VCSCTL_OK;
 }
 
-/* Whether another node is in a group that would be blocked without the local vote. */
+/* Returns true if leaving would cost the cluster its quorum while other nodes are in groups. */
 static bool local_vote_is_needed(struct vcsctl *ctl, const char *name)
 {
 	struct vcs_error e;
@@ -213,8 +214,8 @@ static bool local_vote_is_needed(struct vcsctl *ctl, const char *name)
 }
 
 /*
- * When the whole cluster shuts down, the last nodes need quorum to unmount, so keep the vote
- * available for a while. The wait is bounded, because the other nodes may not be shutting down.
+ * Delay the leave while other nodes need this node's vote: during a cluster-wide shutdown, they
+ * need quorum to unmount. The delay is limited, because they may not be shutting down at all.
  */
 int vcsctl_leave(struct vcsctl *ctl, const char *cluster)
 {
@@ -287,7 +288,7 @@ static int leave_main(struct vcsctl *ctl, int argc, char **argv)
 	if (all && optind < argc)
 		vcsctl_usage(ctl, "unexpected argument \"%s\": --all does not take a cluster",
 			     argv[optind]);
-	/* Let leave_all() report that no cluster is joined. */
+	/* If "down" has no cluster to leave, use leave_all(), which reports that and succeeds. */
 	all |= ctl->cmd == &cmd_down && argc == optind && no_cluster_joined(ctl);
 	name = all ? NULL : vcsctl_cluster_arg(ctl, argc, argv, 0);
 	if (all)

@@ -14,16 +14,16 @@
 #include "join.h"
 
 /*
- * Bootstrap tracking. Until all nodes have been members at the same time, the cluster forms only
- * with every node present, because a node that is still being installed would otherwise be fenced.
- * From the next boot on, a majority is enough.
+ * Bootstrap tracking. A new cluster waits for all nodes before it forms, so that a node that is
+ * still being installed is not fenced. Once all nodes have been members at the same time, a
+ * majority is enough after the next reboot.
  *
- * /var/lib/vcs/NAME.bootstrapped records the boot ID and the nodes of that first complete
- * membership. If the file is missing or lacks a node, the join waits for all nodes. This affects
- * only availability: absent nodes are always fenced before any I/O starts.
+ * /var/lib/vcs/NAME.bootstrapped records the boot ID and the nodes of the first complete
+ * membership. If the file is missing or lacks a node, the join waits for all nodes. Safety does not
+ * depend on this wait: absent nodes are always fenced before any I/O starts.
  *
- * The file also reveals a nodelist that was shortened by hand. The omitted nodes would neither
- * count for quorum nor be fenced, so such a nodelist is refused.
+ * The file is also used to detect nodes that were deleted from NAME.conf by hand. They would
+ * neither count for quorum nor be fenced, so the join is refused.
  */
 
 #define STATE_DIR	"/var/lib/vcs"
@@ -99,7 +99,7 @@ static void bootstrap_record(const struct conf *conf, const json_t *cluster)
 			conf->cluster, strerror(errno));
 }
 
-/* A node that was only renumbered, or only given another address, is still listed. */
+/* Returns true if @conf has a node that matches either @nodeid or @address. */
 static bool conf_lists_node(const struct conf *conf, uint32_t nodeid, const char *address)
 {
 	const struct conf_node *node;
@@ -113,7 +113,10 @@ static bool conf_lists_node(const struct conf *conf, uint32_t nodeid, const char
 	return false;
 }
 
-/* "vcsctl remove" leaves a stored nodelist, which takes precedence over the nodes in @conf. */
+/*
+ * Fail if @conf omits a node that NAME.bootstrapped lists. The check is skipped if there is a
+ * stored nodelist, as after "vcsctl remove", because that nodelist overrides @conf.
+ */
 static int bootstrap_check_omitted_nodes(const struct conf *conf)
 {
 	char line[128], address[INET6_ADDRSTRLEN];
@@ -141,10 +144,10 @@ static int bootstrap_check_omitted_nodes(const struct conf *conf)
 }
 
 /*
- * With --foreground, as run by vcs@.service, the process lives as long as the membership, so that
- * the service manager notices an eviction and can rejoin. Kernel messages during the join go to the
- * journal, and the latest becomes the unit status. While running, the process stores each new
- * nodelist and responds to the port probes of "vcsctl check" on other members.
+ * With --foreground, which vcs@.service uses, the process runs until this node leaves or is
+ * evicted, so that systemd can restart it to rejoin. Cluster log entries during the join are logged
+ * and shown as the unit status. The process also stores each new nodelist, and responds to the DLM
+ * port probes that "vcsctl check" sends from other members.
  */
 
 /* Interval for polling the cluster state, which is only a fallback for lost events. */
@@ -166,7 +169,7 @@ static void service_on_log(const json_t *event)
 	service_set_status("joining", text);
 }
 
-/* Update the unit status from @update. Returns an exit code once the membership ends, or -1. */
+/* Update the systemd unit status. Returns -1 while this node is joined, then an exit code. */
 static int service_check_membership(const json_t *update, const void *arg)
 {
 	const char *state = vcs_json_str(update, "state");
@@ -198,7 +201,10 @@ static int service_check_membership(const json_t *update, const void *arg)
 	return -1;
 }
 
-/* T3: try to leave after this node's removal. The caller retries while the cluster is in use. */
+/*
+ * Try to leave after this node was removed from the nodelist (safety.rst, T3). The leave fails
+ * while the cluster is in use, so the caller retries.
+ */
 static void service_leave_removed(struct vcsctl *ctl, const char *cluster)
 {
 	static bool logged;

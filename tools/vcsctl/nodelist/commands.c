@@ -15,7 +15,10 @@ struct add_args {
 	json_t *fence;		/* the node's fence.conf sections; NULL if it needs none */
 };
 
-/* Choose an ID that was never used (T4), or the node's own ID if the command is repeated. */
+/*
+ * Choose a node ID that was never used (safety.rst, T4). If the host is already in the nodelist,
+ * because the command is being repeated, choose its existing ID.
+ */
 static int add_choose_nodeid(struct change *change, struct add_args *args)
 {
 	char address[INET6_ADDRSTRLEN];
@@ -136,7 +139,10 @@ static int add_node(struct change *change, struct add_args *args)
 	int ret = add_choose_nodeid(change, args) ?:
 		  change_get_fence_sections(change, args->nodeid, &args->fence);
 
-	/* Add a second node without a vote, or the first would lose quorum until it joins. */
+	/*
+	 * When adding to a one-node cluster, give the new node no vote yet. Otherwise the existing
+	 * node would be inquorate until the new node joins.
+	 */
 	args->votes = nodelist_total_votes(&change->nodelist) > 1;
 	ret = ret ?: change_apply(change, add_edit, args);
 	ret = ret ?: journals_ensure(change->conf.cluster,
@@ -182,9 +188,10 @@ const struct vcsctl_cmd cmd_add = {
 };
 
 /*
- * vcsctl remove takes two steps (T3). First the node loses its vote and is notified. Once it has
- * left, it becomes a tombstone and is no longer fenced. --powered-off forces the first step, based
- * on the administrator's assertion.
+ * vcsctl remove takes two steps (safety.rst, T3). First the node loses its vote and is notified.
+ * Once the node has left, its entry becomes a tombstone, and it is no longer fenced. With
+ * --powered-off, the administrator asserts that the node is off, and the first step needs no
+ * quorum.
  */
 
 enum { OPT_OFF = 256 };
@@ -217,8 +224,8 @@ static int remove_edit_revoke_votes(struct change *change, struct nodelist *node
 }
 
 /*
- * Confirm the fence of a removed node, which the first view after a forced change reports as
- * failed. Returns true if a pending fence was confirmed.
+ * Manually confirm the pending fence of a node that was removed with --powered-off. The fence is
+ * pending because the next view reports the node as failed. Returns true if one was confirmed.
  */
 static bool remove_confirm_fence(struct change *change, uint32_t nodeid)
 {
@@ -274,7 +281,7 @@ static bool remove_includes(const struct remove_args *args, uint32_t nodeid)
 	return false;
 }
 
-/* Returns true if --powered-off covers @node: it is being removed, now or from an earlier run. */
+/* Returns true if @node is named in this command, or its earlier removal is still incomplete. */
 static bool is_declared_off(const struct remove_args *args, const struct nodelist_entry *node)
 {
 	return node->state == VCS_NODELIST_REMOVED || remove_includes(args, node->nodeid);
@@ -331,7 +338,7 @@ static const char *remove_describe_node(struct change *change, uint32_t nodeid)
 	       "is not responding" : "is an active member";
 }
 
-/* Prompt for each node, except those whose earlier removal is only being completed. */
+/* Ask for confirmation of each node, except nodes whose removal has already begun. */
 static int remove_prompt(struct change *change, const struct remove_args *args)
 {
 	int ret = VCSCTL_OK;
@@ -417,7 +424,10 @@ static int remove_nodes(struct change *change, struct remove_args *args, bool ye
 	return ret;
 }
 
-/* Returns true if the nodelist could still admit the node, so a forced change covers it. */
+/*
+ * Returns true if this command may confirm the fence of @nodeid after a forced change. Returns
+ * false if an earlier, completed change has already marked the node as removed.
+ */
 static bool remove_can_confirm(struct nodelist *nodelist, uint32_t nodeid)
 {
 	return nodelist->config_version % 2 ||
@@ -525,7 +535,7 @@ static int set_load_fence_sections(const struct change *change, struct set_args 
 	return ret;
 }
 
-/* Show what was distributed: running the command on the wrong host reverts a correction. */
+/* Print the distributed fence settings, so that the user notices if they were outdated. */
 static void set_print_fence_devices(struct change *change, uint32_t nodeid)
 {
 	char error[CONFIG_ERROR_MAX];
@@ -611,7 +621,7 @@ static int key_edit_add_new(struct change *change, struct nodelist *nodelist, vo
 	const struct nodelist_entry *node;
 
 	(void)unused;
-	/* Refuse during a removal: the node may still be a member and would get the new key. */
+	/* Refuse while a node is being removed, because it could still receive the new key. */
 	nodelist_for_each(node, nodelist)
 		if (node->state == VCS_NODELIST_REMOVED)
 			return vcsctl_fail(VCSCTL_ERROR,
@@ -661,8 +671,8 @@ static int key_main(struct vcsctl *ctl, int argc, char **argv)
 							 "cluster \"%s\" not found in %s",
 							 argv[optind], CONF_DIR));
 	/*
-	 * Finish any earlier key change first: its key may be known to a node that was removed
-	 * since.
+	 * Complete any unfinished key change, then start a new one. The key from the unfinished
+	 * change is not enough, because a node that has since been removed may know it.
 	 */
 	ret = change_apply(&change, key_edit_drop_old, &force)	    ?:
 		      change_apply(&change, key_edit_add_new, NULL) ?:

@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: GPL-2.0-only
 /*
- * Adding GFS2 journals for new nodes. Journals are counted through the meta filesystem, as
- * gfs2_jadd does, because a new journal is not visible on disk while the change is only in a node's
- * log.
+ * Adding GFS2 journals for new nodes. Like gfs2_jadd, this code counts journals through a gfs2meta
+ * mount. Reading the disk directly would miss a journal whose creation has been committed but not
+ * yet written back.
  */
 #include <dirent.h>
 #include <errno.h>
@@ -44,7 +44,7 @@ struct filesystem {
 	bool read_only;
 };
 
-/* Report an error. Only the first is also printed as JSON, which must be a single object. */
+/* Print an error. With --json, only the first error goes to stdout, to keep it a single object. */
 __attribute__((format(printf, 3, 4))) static void journals_fail(struct journal_job *job,
 								const struct filesystem *fs,
 								const char *fmt, ...)
@@ -133,9 +133,9 @@ static int journals_count(const struct filesystem *fs)
 }
 
 /*
- * Get the size of the first journal, which never changes. Returns NULL or an error message. Avoid
- * stat(): it keeps the inode cached, and a withdrawing GFS2 waits until its journal inode is
- * evicted.
+ * Set *@mb to the size for new journals, based on journal 0. Returns NULL or an error message. Read
+ * the disk instead of calling stat(), which would keep the journal inode cached and so block a GFS2
+ * withdraw.
  */
 static const char *journals_get_size(const struct filesystem *fs, unsigned int *mb)
 {

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-only */
-/* GFS2 needs one journal per node. */
+/* Adding GFS2 journals when the cluster grows. Each node needs its own journal. */
 #ifndef VCSCTL_JOURNALS_H
 #define VCSCTL_JOURNALS_H
 

@@ -182,7 +182,7 @@ bool nodelist_missed_update(const struct nodelist *nodelist)
 /* The kernel sends no event when a member has stored the nodelist, so poll for it. */
 #define CHANGE_POLL_MS		100
 #define CHANGE_PROGRESS_MS	3000
-#define CHANGE_QUORUM_WAIT_MS	2000	/* wait for quorum: a new view is briefly inquorate */
+#define CHANGE_QUORUM_WAIT_MS	2000	/* time for a new view to become quorate */
 
 static int change_refresh(struct change *change)
 {
@@ -283,8 +283,8 @@ void change_attach_fence_sections(const struct change *change, struct nodelist *
 		return;
 	nodelist_user_data_set(nodelist, nodeid, "fence", json_incref(sections));
 	/*
-	 * Use the final (even) version: after a power failure, two different joint configurations
-	 * may have the same version.
+	 * Tag the sections with the version that completes this change. The odd version of the
+	 * joint configuration is not unique, because it may be reused after a power failure.
 	 */
 	nodelist_user_data_set(nodelist, nodeid, "at", json_integer(nodelist->config_version + 2));
 }
@@ -370,7 +370,7 @@ static int change_submit(struct change *change, struct nodelist *next)
 	const struct vcs_error *e = vcs_client_error(change->ctl->client);
 	const struct nodelist *cur = &change->nodelist;
 
-	/* Enable two_node as "vcsctl create" does, unless it was deliberately left off. */
+	/* Enable two_node for two voting nodes, unless they already run without it. */
 	next->two_node = nodelist_has_two_voters(next) &&
 			 (cur->two_node || !nodelist_has_two_voters(cur));
 	switch (-nodelist_set(change->ctl, change->conf.cluster, next, change->force)) {
@@ -380,7 +380,7 @@ static int change_submit(struct change *change, struct nodelist *next)
 	case ESTALE:
 		return CHANGE_RETRY;
 	case EPROTONOSUPPORT:
-		/* Retry: a new member announces nodelist support only in a later heartbeat. */
+		/* A member that just joined may not have announced nodelist support yet. */
 		vcsctl_translate(e->text, change->wait_reason, sizeof(change->wait_reason));
 		return CHANGE_RETRY;
 	case EBUSY:
@@ -424,11 +424,14 @@ static int change_step(struct change *change, change_edit_fn edit, void *arg)
 	next = *cur;
 	next.user_data = json_deep_copy(cur->user_data);
 	ret = edit(change, &next, arg);
-	/* Submit even an unchanged nodelist if a change is stuck in its joint configuration. */
+	/*
+	 * If the edit changed nothing, only wait for the members to store the nodelist. An odd
+	 * version means that a change is unfinished, so submit the nodelist anyway.
+	 */
 	if (!ret && nodelist_equal(&next, cur) && cur->config_version % 2 == 0) {
 		ret = change_check_stored(change);
 	} else if (!ret) {
-		/* Prune the user data that every node has stored. */
+		/* If every node has stored the user data, drop that data and redo the edit. */
 		if (nodelist_stored_by_all(cur)) {
 			nodelist_free(&next);
 			next = *cur;

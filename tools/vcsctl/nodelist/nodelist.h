@@ -2,16 +2,17 @@
 /*
  * The nodelist of a running cluster, as read from and written to the kernel.
  *
- * Its user data carries the settings that the kernel does not interpret, until every node has
- * stored them:
+ * The nodelist's user data distributes the settings that the kernel does not interpret. It is a
+ * JSON object keyed by node ID:
  *
- *	{ "4": { "name": "node4", "fence": { "node": "plug = 4\n" }, "at": 1 } }
+ * 	{ "4": { "name": "node4", "fence": { "node": "plug = 4\n" }, "at": 1 } }
  *
- * config/edit.h describes "fence". "at" is the config_version that introduced these sections; a
- * node applies them only if its stored version is older.
+ * "fence" holds fence.conf sections; see config/edit.h. "at" is the config_version that introduced
+ * the sections. A node applies them only if its stored version is lower than "at".
  *
- * Pruning leaves { "dropped": 6 }, the highest "at" that was removed. A node that joins with an
- * older version was restored from a backup, and cannot catch up.
+ * Once every node has stored the user data, it is pruned to { "dropped": N }, where N is the
+ * highest "at" that was pruned. A node that joins with a version below N was restored from a
+ * backup, and cannot catch up.
  */
 #ifndef VCSCTL_NODELIST_H
 #define VCSCTL_NODELIST_H
@@ -30,7 +31,7 @@ struct nodelist_entry {
 
 struct nodelist {
 	uint64_t config_version;	/* odd while a change is in progress */
-	int64_t stored_version;		/* version on the local disk; -1 if not stored here */
+	int64_t stored_version;		/* version on the local disk; -1 if none was reported */
 	uint32_t self;
 	uint32_t nr_keys;
 	bool two_node;
@@ -40,7 +41,7 @@ struct nodelist {
 	json_t *user_data;
 	bool has_key;
 	unsigned char key[VCS_KEY_LEN];
-	size_t blob_len;	/* 0 if this version must not be stored */
+	size_t blob_len;	/* size of @blob; 0 if this version must not be stored */
 	unsigned char blob[VCS_NODELIST_BLOB_MAX];
 };
 
@@ -51,26 +52,26 @@ struct nodelist {
 int nodelist_get(struct vcsctl *ctl, const char *cluster, struct nodelist *nodelist);
 /* Free the user data and wipe the key. */
 void nodelist_free(struct nodelist *nodelist);
-/* Returns NULL if @nodeid was never in the nodelist. Tombstones are found too. */
+/* Returns the entry for @nodeid, which may be a tombstone, or NULL if there is none. */
 struct nodelist_entry *nodelist_find(struct nodelist *nodelist, uint32_t nodeid);
-/* Returns NULL if the node has no user data under @key. */
+/* Returns the value of @key in the node's user data, or NULL if it is not set. */
 json_t *nodelist_user_data_get(const struct nodelist *nodelist, uint32_t nodeid, const char *key);
 /* Set a node's user data under @key. Steals the reference to @value. */
 void nodelist_user_data_set(struct nodelist *nodelist, uint32_t nodeid, const char *key,
 			    json_t *value);
-/* Returns the user data that replaces that of @nodelist once every node has stored it. */
+/* Returns new, pruned user data for @nodelist, which has only the "dropped" key, if any. */
 json_t *nodelist_user_data_pruned(const struct nodelist *nodelist);
-/* Whether a fence.conf update was pruned before this node stored it. */
+/* Returns true if a fence.conf update was pruned from the user data before this node stored it. */
 bool nodelist_missed_update(const struct nodelist *nodelist);
 
 /*
- * Nodelist changes. A command describes the desired nodelist with an edit callback, which is
- * reapplied until the kernel's nodelist matches: another change may intervene, or the coordinator
- * may fail. This also makes it safe to repeat an interrupted command.
+ * Nodelist changes. A command describes the desired nodelist with an edit callback. The callback is
+ * applied repeatedly until the kernel's nodelist matches, because a concurrent change or a
+ * coordinator failure can abort an attempt. An interrupted command is therefore safe to repeat.
  */
 
 #define CHANGE_TIMEOUT_S	30
-#define CHANGE_RETRY		(-1)	/* not an exit code: retry later; see @wait_reason */
+#define CHANGE_RETRY		(-1)	/* internal result: retry; wait_reason says why */
 
 struct change {
 	struct vcsctl *ctl;
@@ -86,16 +87,19 @@ struct change {
 /* Edit @nodelist; must be idempotent. Returns an exit code or CHANGE_RETRY. */
 typedef int (*change_edit_fn)(struct change *change, struct nodelist *nodelist, void *arg);
 
-/* Start a change. Consumes argv[optind] if it is a cluster. Exits unless the cluster runs here. */
+/*
+ * Start a change. If argv[optind] names a cluster, use that cluster and advance optind. Exits
+ * unless this node has joined the cluster and can store nodelists.
+ */
 void change_open(struct change *change, struct vcsctl *ctl, char **argv);
 /* Apply @edit until the change is committed and stored by every member. Returns an exit code. */
 int change_apply(struct change *change, change_edit_fn edit, void *arg);
-/* Release @change, after printing the nodelist if @ret is 0 and --json is set. Returns @ret. */
+/* Free @change and return @ret. With --json, first print the nodelist if @ret is 0. */
 int change_close(struct change *change, int ret);
 
 /* Look up a node by name, address or ID. Exits if there is none. */
 uint32_t change_find_node(struct change *change, const char *name);
-/* Returns a display name in one of four static buffers, which are reused in turn. */
+/* Returns the node's name for messages. The static buffer is reused after four calls. */
 const char *change_node_name(const struct change *change, uint32_t nodeid);
 bool change_is_member(struct change *change, uint32_t nodeid);
 /* Like fence_sections_export(), but fails if the local fence.conf may be outdated. */

@@ -63,7 +63,7 @@ static bool file_has_contents(const char *path, const void *data, size_t len)
 	return same;
 }
 
-/* Write and sync a file. An up-to-date file is only synced, because the disk may be full. */
+/* Write and sync a file. Skip the write if the contents are unchanged, in case the disk is full. */
 static int file_update(const char *path, const void *data, size_t len)
 {
 	if (file_has_contents(path, data, len) ? edit_sync(path) : edit_write(path, data, len))
@@ -76,7 +76,7 @@ static int64_t sections_version(const struct nodelist *nodelist, const struct no
 	return json_integer_value(nodelist_user_data_get(nodelist, node->nodeid, "at"));
 }
 
-/* The lowest config_version above @version that carries fence.conf sections, or 0. */
+/* Returns the lowest config_version above @version that has a fence.conf update, or 0. */
 static int64_t next_sections_version(const struct nodelist *nodelist, int64_t version)
 {
 	const struct nodelist_entry *node;
@@ -100,8 +100,8 @@ static int store_fences_at(const struct conf *conf, const struct nodelist *nodel
 		if (!json_is_object(sections) || sections_version(nodelist, node) != version)
 			continue;
 		/*
-		 * During the joint configuration, a node that is being removed must remain
-		 * fenceable.
+		 * Keep the section of a node that is being removed until the change is complete,
+		 * because the node may still have to be fenced.
 		 */
 		if (nodelist->config_version % 2 && !json_object_size(sections))
 			continue;
@@ -111,12 +111,12 @@ static int store_fences_at(const struct conf *conf, const struct nodelist *nodel
 	return 0;
 }
 
-/* Apply the oldest sections first, because several updates may contain the same device. */
+/* Apply the new fence.conf updates in version order, since several may change the same device. */
 static int store_fences(const struct conf *conf, const struct nodelist *nodelist)
 {
 	int64_t version = nodelist->stored_version > 0 ? nodelist->stored_version : 0;
 
-	/* Apply nothing without a key: the data is unauthenticated, and agents run as root. */
+	/* Without a cluster key, ignore updates: they could be forged, and agents run as root. */
 	while (!conf->no_key && (version = next_sections_version(nodelist, version)))
 		if (store_fences_at(conf, nodelist, version))
 			return -1;
@@ -226,9 +226,10 @@ static bool local_node_is_removed(struct nodelist *nodelist)
 }
 
 /*
- * Returns true if this node has missed a fence.conf update, as after a restore from backup. A plug
- * in its file may then power another host, so vcs-fenced refuses to fence until the nodelist is
- * stored. A tombstoned node is exempt (T3): it never fences, and must store its removal.
+ * Returns true if this node has missed a fence.conf update, as after a restore from backup. Its
+ * fence.conf could then power off the wrong host, so the nodelist is not stored, which keeps
+ * vcs-fenced from fencing. Returns false on a tombstoned node, which never fences and must be able
+ * to store its own removal (safety.rst, T3).
  */
 static bool local_files_are_stale(const struct conf *conf, struct nodelist *nodelist)
 {
@@ -249,7 +250,7 @@ int store_files(struct conf *conf, struct nodelist *nodelist)
 	if (file_update(conf->nodelist_path, nodelist->blob, nodelist->blob_len) ||
 	    (nodelist->has_key && store_key(conf, nodelist)))
 		return -1;
-	/* A removed node keeps its NAME.conf, in which it must still be able to identify itself. */
+	/* Do not update NAME.conf during a change, or on a removed node, which needs its entry. */
 	return nodelist->config_version % 2 || local_node_is_removed(nodelist) ?
 		       0 :
 		       store_conf(conf, nodelist);
@@ -277,7 +278,7 @@ static enum store_result store_and_acknowledge(struct vcsctl *ctl, struct conf *
 
 enum store_result store_sync(struct vcsctl *ctl, struct conf *conf)
 {
-	/* Regenerate NAME.key and NAME.conf at every startup, even if the nodelist is on disk. */
+	/* The first call always writes the files, to regenerate NAME.key and NAME.conf. */
 	static bool stored_once;
 	enum store_result result = STORE_DONE;
 	struct nodelist nodelist;

@@ -44,7 +44,7 @@ enum check_status {
 struct check {
 	struct vcsctl *ctl;
 	const struct conf *conf;
-	const struct conf_node *self;	/* NULL if the file lists no nodes */
+	const struct conf_node *self;	/* the local node; NULL if @conf has no nodes */
 	json_t *cluster;	/* status from the kernel; NULL if this node has not joined */
 	json_t *results;
 	bool failed;
@@ -87,11 +87,11 @@ static const char *check_node_name(uint32_t nodeid)
 	return text;
 }
 
-/* A listener that waits this long is stalled; a normal recovery takes less. */
+/* A listener that has waited this long counts as stalled; a normal recovery is faster. */
 #define LISTENER_STALL_MS	10000
 #define RESAMPLE_SECONDS	1
 
-/* Report that this node is not a member. Only warn if it may never have joined (no @cluster). */
+/* Report that this node is not a member: WARN if it may never have joined, otherwise FAIL. */
 static void check_not_joined(struct check *check, const json_t *cluster)
 {
 	const char *name = check->conf->cluster;
@@ -192,7 +192,7 @@ static void check_pending_fences(struct check *check)
 	json_decref(fences);
 }
 
-/* Returns true if another check reports @cause, along with its remedy. */
+/* Returns true if the wait cause @cause is already reported by a more specific check. */
 static bool is_reported_elsewhere(const char *cause)
 {
 	return !strcmp(cause, "quorum") || !strncmp(cause, "unfence:", 8) ||
@@ -213,7 +213,7 @@ static bool check_listeners(struct check *check)
 	json_array_foreach(listeners, i, listener) {
 		cause = vcs_json_str(listener, "waiting_for");
 		age_ms = vcs_json_int(listener, "since_ms");
-		/* vcs-dlmd reports only persistent faults, so their age does not matter. */
+		/* Report faults from vcs-dlmd immediately; it has already filtered brief ones. */
 		if (!*cause || is_reported_elsewhere(cause) ||
 		    (age_ms < LISTENER_STALL_MS && !stall_is_fault(cause)))
 			continue;
@@ -226,8 +226,8 @@ static bool check_listeners(struct check *check)
 }
 
 /*
- * Report a stall of this node. One stall may pass through several causes, so the age of the current
- * cause says little. Instead, sample twice to ignore the brief waits of a mount or a join.
+ * Report if this node is stalled. To ignore the brief waits of a mount or a join, read the state
+ * twice. The age of the wait cause is not a usable test, since the cause may change during a stall.
  */
 static void check_stall(struct check *check)
 {
@@ -303,7 +303,7 @@ static void check_unfence_method(void *check, const char *state, const char *lin
 	check_report(check, status, "fencing", "%s", line);
 }
 
-/* Check that fencing covers a filesystem's disks; the volume may have grown since the mount. */
+/* Check that fencing covers all disks of a filesystem, including disks added since the mount. */
 static void check_filesystem_disks(struct check *check, const char *path)
 {
 	char reason[DISK_REASON_MAX];
@@ -333,7 +333,7 @@ static void check_unfencing(struct check *check)
 	globfree(&ids);
 }
 
-/* Check that the agents of @target can run. Sets @reason to the problem, or to "". */
+/* Check that the agents of @target can run. Sets @reason to an error, or to "" on success. */
 static void target_find_error(const struct target *target, const char *path, char *reason,
 			      size_t len)
 {
@@ -361,7 +361,7 @@ static bool fenced_is_running(void)
 
 	if (glob("/proc/[0-9]*/comm", 0, NULL, &names))
 		return false;
-	/* Check the owner too, because any user can give a process that name. */
+	/* Require the process to be owned by root, because any user can choose a process name. */
 	for (i = 0; i < names.gl_pathc; i++)
 		running |= file_read_line(name, sizeof(name), "%s", names.gl_pathv[i]) &&
 			!strcmp(name, "vcs-fenced") &&
@@ -378,7 +378,7 @@ static void check_fenced(struct check *check)
 			     "vcs-fenced is not running, so this node cannot fence; run \"systemctl start vcs-fenced\"");
 }
 
-/* Warn if there are several clusters and fence.conf does not state which one it is for. */
+/* Warn if there are several clusters and fence.conf does not say which cluster it applies to. */
 static void check_fence_cluster_scope(struct check *check, const struct config *config)
 {
 	const struct section *node;
@@ -392,7 +392,7 @@ static void check_fence_cluster_scope(struct check *check, const struct config *
 			     check->conf->fence_path, check->conf->cluster);
 }
 
-/* Rate a device. An untested one gets a warning: only a fence test detects swapped devices. */
+/* Returns the verdict for a fence device: WARN if it works but has never passed a fence test. */
 static enum check_status fence_device_status(const char *cluster,
 					     const struct device_status *result, char *advice,
 					     size_t len)
@@ -427,8 +427,8 @@ static void check_report_fence_device(void *arg, const struct device_status *res
 }
 
 /*
- * Any member may have to fence, and local edits of fence.conf are not distributed automatically, so
- * print a checksum that can be compared between nodes.
+ * Print a checksum of the fence devices, for comparison between nodes. Every member must have the
+ * same settings, but manual edits of fence.conf are not distributed automatically.
  */
 static void check_report_fence_digest(struct check *check, const struct config *config)
 {
@@ -523,9 +523,9 @@ static void check_fence(struct check *check)
 }
 
 /*
- * Network checks. Each peer is pinged with a small packet and with one of the route's full MTU. It
- * is also sent one byte on the heartbeat port, which returns an ICMP error if the port is closed.
- * The cluster does not need synchronized clocks, but comparing logs does.
+ * Network checks. Each peer gets a small ping and a ping of the full route MTU. A one-byte UDP
+ * packet to its heartbeat port reveals, by an ICMP error, whether that port is closed. Clock
+ * offsets are also checked, although they matter only for comparing logs.
  */
 
 #define SMALL_PING_BYTES	100
@@ -536,14 +536,14 @@ struct peer_link {
 	int port;		/* heartbeat port; 0 unless the provider is cman */
 	int udp;		/* socket connected to @port */
 	bool udp_sent;
-	char *absence_reason;	/* why it is not a member; NULL if it is one, or if unknown */
+	char *absence_reason;	/* why the node is not a member; NULL if member or unknown */
 	bool refused;		/* absent because of a configuration mismatch */
 	bool left;		/* absent because it left cleanly */
 };
 
 struct network_check {
 	struct check *check;
-	/* Arrays parallel to conf->nodes. */
+	/* Arrays with one entry for each of conf->nodes. */
 	struct peer_link *links;
 	struct icmp_probe *small, *large;
 };
@@ -623,7 +623,7 @@ static void check_absent_node(struct check *check, const struct peer_link *link,
 		snprintf(port, sizeof(port),
 			 ", and if that hangs, open UDP port %d on both nodes",
 			 link->port);
-	/* Until the cluster forms there are no members, so this node may be working fine. */
+	/* Before the cluster has formed, even a healthy node is not a member, so only warn. */
 	if (*port && !link->absence_reason && !vcs_json_int(check->cluster, "nr_members"))
 		check_report(check, CHECK_WARN, name,
 			     "%s is reachable; if the state line above reports it missing, open UDP port %d on both nodes",
@@ -643,7 +643,7 @@ static bool node_is_live_member(struct check *check, const struct conf_node *nod
 	return live;
 }
 
-/* Report a large clock offset. The date is ignored, because ICMP has only the time of day. */
+/* Report a large clock offset. ICMP timestamps have no date, so only the time is compared. */
 static void check_clock_offset(struct check *check, const char *name, int32_t offset_ms)
 {
 	char text[32];
@@ -739,8 +739,8 @@ static void check_network(struct check *check)
 }
 
 /*
- * GFS2 needs TCP connectivity between the DLMs of all members. A node without mounts refuses the
- * connection, which also proves that no firewall drops it.
+ * DLM checks. GFS2 needs TCP connectivity between the DLMs of all members. A refused connection
+ * counts as success: a node without mounts does not listen, and the reset passed the firewall.
  */
 
 #define DLM_PROBE_MS	2000	/* probe timeout; allows for a briefly stalled peer */
@@ -782,7 +782,7 @@ static void check_dlm_ports(struct check *check, const struct dlm_probe *probe)
 			     "TCP port %d is open to and from every member", REACH_PORT);
 }
 
-/* Warn if the vcs-dlmd unit was stopped while a filesystem is mounted; the daemon keeps running. */
+/* Warn if the vcs-dlmd unit was stopped, but the daemon keeps running because of a mount. */
 static void check_dlmd_unit(struct check *check)
 {
 	const char *name = check->conf->cluster;
@@ -793,7 +793,7 @@ static void check_dlmd_unit(struct check *check)
 	pipe = popen(command, "re");
 	if (!pipe)
 		return;
-	/* "activating" also matches "deactivating". */
+	/* The strstr() matches both "activating" and "deactivating". */
 	if (fgets(state, sizeof(state), pipe) && stall_has_lockspace(check->ctl, name) &&
 	    (strstr(state, "activating") || !strcmp(state, "failed\n")))
 		check_report(check, CHECK_WARN, "GFS2",
@@ -831,7 +831,7 @@ static void check_dlm(struct check *check)
 	check_dlm_ports(check, &probe);
 }
 
-/* Whether a guest that should be running is down, or could not fail over. */
+/* Returns true if a guest that should be running is waiting, has crashed, or has an error. */
 static bool guest_has_failed(const json_t *guest)
 {
 	const char *state = vcs_json_str(guest, "state");
@@ -883,7 +883,7 @@ static void check_guests(struct check *check)
 	if (!check->cluster)
 		return;
 	guest_list = guestd_request("list", "", 0);
-	/* The socket outlives the daemon, so ENOENT means that it has not run since boot. */
+	/* ENOENT means that vcs-guestd has not run since boot, as it never deletes its socket. */
 	if (!guest_list && errno != ENOENT)
 		check_report(check, CHECK_WARN, "guests", "vcs-guestd does not respond: %m");
 	if (!strcmp(vcs_json_str(guest_list, "cluster"), check->conf->cluster)) {
@@ -924,9 +924,9 @@ static void check_module_version(struct check *check, const char *running)
 }
 
 /*
- * Without the modules, the node cannot rejoin after a reboot. Check what is installed, because a
- * build may never have been attempted. The boot loader chooses the newest kernel, so an older one
- * only gets a warning.
+ * Report installed kernels that lack the modules, because this node could not rejoin after booting
+ * them. A kernel newer than the running one is a failure, since it boots by default. An older
+ * kernel is only a warning.
  */
 static void check_other_kernels(struct check *check, const char *running)
 {
@@ -947,8 +947,8 @@ static void check_other_kernels(struct check *check, const char *running)
 }
 
 /*
- * A full filesystem breaks logging, daemon startup and updates. GFS2 is left out, because statfs()
- * can block on a cluster lock.
+ * Report full system filesystems, which break logging, daemon startup and updates. GFS2 is not
+ * checked, because statfs() can block on a cluster lock.
  */
 static void check_free_space(struct check *check)
 {
@@ -1001,7 +1001,7 @@ static void check_host(struct check *check)
 	check_clock_sync(check);
 }
 
-/* Time allowed for rewriting the files after a nodelist is stored. */
+/* NAME.conf and NAME.key may be rewritten up to this long after the nodelist file. */
 #define STORE_SLACK_S 10
 
 static void check_report_file_digest(struct check *check)
@@ -1023,8 +1023,8 @@ static void check_report_file_digest(struct check *check)
 }
 
 /*
- * Returns true if a file was modified after the join. Only modification times between the boot and
- * now count, because the join appears older than the files if the clock was behind at boot.
+ * Returns true if the modification time @changed_s is after the join time @joined_s. Times before
+ * the boot or in the future are ignored, because they indicate that the clock was wrong.
  */
 static bool modified_since_join(time_t changed_s, int64_t joined_s)
 {

@@ -128,7 +128,7 @@ static void listener_format_members(const json_t *listener, char *text, size_t s
 	}
 }
 
-/* Enough for a full group plus as many departed members, with ten-digit node IDs. */
+/* Buffer size for a full group plus an equal number of departed members, with ten-digit IDs. */
 #define MEMBERS_LEN	(2 * VCS_GROUP_MEMBERS_MAX * 12)
 
 static void listeners_print(const json_t *listeners)

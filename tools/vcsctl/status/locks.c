@@ -60,7 +60,7 @@ enum { GLOCK_INODE = 2, GLOCK_IOPEN = 5, GLOCK_FLOCK = 6 };
 struct glock {
 	unsigned int type;
 	uint64_t number;
-	unsigned int demote_s;	/* age of another node's demote request */
+	unsigned int demote_s;	/* seconds since another node requested a demotion */
 	json_t *waiters;
 	json_t *holders;
 };
@@ -101,10 +101,10 @@ static void glock_finish(const struct glock *glock, const char *lockspace, json_
 	/* Skip uncontended glocks, and iopen glocks, for which waits are always brief. */
 	if (glock->type == GLOCK_IOPEN || (!json_array_size(glock->waiters) && !glock->demote_s))
 		return;
-	/* The remote node is first in line, because the demotion has already started. */
+	/* Put a placeholder for the remote node that requested the demotion first in the list. */
 	if (glock->demote_s)
 		json_array_insert_new(glock->waiters, 0, json_object());
-	/* Format the name as the DLM does. */
+	/* Build the glock's DLM resource name, for matching against the DLM's debugfs file. */
 	snprintf(resource, sizeof(resource), "%8x%16" PRIx64, glock->type, glock->number);
 	lock = json_pack("{s:s, s:s, s:s, s:o, s:o}", "filesystem", lockspace, "lock",
 			 glock->type == GLOCK_INODE ? "inode" :
@@ -155,7 +155,7 @@ static bool lock_field_equal(const json_t *lock, const json_t *other, const char
 	return json_equal(json_object_get(lock, key), json_object_get(other, key));
 }
 
-/* Whether any waiter of @lock was already waiting for it in @before. */
+/* Returns true if a waiter of @lock was also waiting for it in the earlier sample @before. */
 static bool lock_has_same_waiter(const json_t *before, const json_t *lock)
 {
 	const json_t *other, *process, *earlier;
@@ -193,7 +193,7 @@ static void locks_collect_glocks(struct locks *locks)
  * resource knows the locks of all nodes; other nodes know only their own.
  */
 
-enum { DLM_STATUS_GRANTED = 2 };	/* any other status is a wait */
+enum { DLM_STATUS_GRANTED = 2 };	/* any other lock status means waiting */
 
 /* Find the lock for a line such as "rsb 00000000a4c87603 0 0 0 0 0 0 24 str        2   182b". */
 static json_t *dlm_find_lock(const struct locks *locks, const char *lockspace, char *line)
@@ -286,14 +286,14 @@ static void locks_add_dlm_info(const struct locks *locks)
 	}
 }
 
-/* POSIX (fcntl) locks come from vcs-dlmd, which knows those of all nodes. */
+/* POSIX (fcntl) locks are queried from vcs-dlmd, which tracks the locks of all nodes. */
 
 static json_t *process_to_json(int nodeid, int pid)
 {
 	return json_pack("{s:i, s:i}", "nodeid", nodeid, "pid", pid);
 }
 
-/* Consume @lock. Returns the last entry of @all if it is the same lock, else appends @lock. */
+/* Append @lock to @all unless it equals the last entry. Consumes @lock; returns the entry. */
 static json_t *posix_merge_lock(json_t *all, json_t *lock)
 {
 	static const char *const keys[] = {
@@ -352,8 +352,8 @@ static void locks_collect_posix(const struct locks *locks)
 }
 
 /*
- * Commands and paths come from /proc. The processes may be hung, so never access their files or
- * memory (as ps does for the arguments): that would hang too.
+ * Command names and file paths are read from /proc. The processes may be hung, so avoid anything
+ * that accesses their files or memory, such as /proc/PID/cmdline, which would also hang.
  */
 
 static bool fdinfo_has_inode(const char *path, uint64_t inode)
@@ -364,7 +364,7 @@ static bool fdinfo_has_inode(const char *path, uint64_t inode)
 	return strtoull(number, NULL, 10) == inode;
 }
 
-/* Give @pid to the first local process without one; GFS2 records no PIDs for flock(). */
+/* Assign @pid to the first local entry that has no PID. GFS2 records no PIDs for flock(). */
 static void flock_assign_pid(const json_t *processes, int64_t local, int pid)
 {
 	json_t *process;
@@ -399,7 +399,7 @@ static void flock_find_holders(const json_t *lock, const struct locks *locks)
 		fclose(file);
 }
 
-/* Find the tasks blocked in flock(). Their "syscall" file has the number and the arguments. */
+/* Find the tasks that are blocked in flock(), by reading /proc/PID/task/TID/syscall. */
 static void flock_find_waiters(const json_t *lock, const struct locks *locks)
 {
 	char text[128], path[64];
@@ -518,7 +518,7 @@ static void format_processes(const json_t *processes, int64_t local, char *text,
 	}
 }
 
-/* Format the holders. If no process holds the lock, a kernel holds it to write back data. */
+/* Format the holders of @lock. If no process holds it, name the node to look at, if known. */
 static void format_holders(const json_t *lock, int64_t local, char *text, size_t size)
 {
 	const json_t *waiter = json_array_get(json_object_get(lock, "waiters"), 0);

@@ -20,7 +20,7 @@ struct metric {
 	const char *name;
 	const char *help;
 	enum vcs_cmd dump_cmd;
-	double (*value)(const json_t *object);	/* negative to omit the sample */
+	double (*value)(const json_t *object);	/* returns a negative value to omit the sample */
 	const char *labels[3];		/* JSON keys to export as labels, besides "cluster" */
 };
 
@@ -29,7 +29,7 @@ static double metric_member(const json_t *cluster)
 	return !strcmp(vcs_json_str(cluster, "state"), "member");
 }
 
-/* Returns @value on a member, and otherwise -1 to omit the sample. */
+/* Returns @value if this node is a member of @cluster, or -1 to omit the sample. */
 static double value_if_member(const json_t *cluster, double value)
 {
 	return metric_member(cluster) ? value : -1;
@@ -218,7 +218,7 @@ static void metrics_print(struct vcsctl *ctl, FILE *out)
 	json_t *clusters = vcsctl_try_dump(ctl, VCS_CMD_GET_CLUSTER, NULL, &e);
 	size_t i;
 
-	/* Without the module, no cluster is joined. */
+	/* The dump fails if the module is not loaded. Treat that as no joined clusters. */
 	if (!clusters)
 		clusters = json_array();
 	add_configured_clusters(clusters);
@@ -242,7 +242,7 @@ static int metrics_write_file(struct vcsctl *ctl, const char *path)
 
 	if (snprintf(tmp_path, sizeof(tmp_path), "%s.part", path) >= (int)sizeof(tmp_path))
 		return vcsctl_fail(VCSCTL_USAGE, "the path is too long");
-	/* Another user may own the directory, so never follow a symlink there. */
+	/* Unlink and use O_EXCL, so that a symlink planted by another user is not followed. */
 	unlink(tmp_path);
 	fd = open(tmp_path, O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, 0644);
 	out = fd < 0 ? NULL : fdopen(fd, "w");

@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: GPL-2.0-only
 /*
- * vcsctl monitor: print the state of each cluster, followed by one line per event. Event delivery
- * is best effort, so after a gap the missed cluster log entries are replayed and the state is
- * printed again. The state is also printed after the module has been reloaded.
+ * vcsctl monitor: print the state of each cluster, followed by one line per event. If events are
+ * lost, the missed cluster log entries are printed, followed by the current state. The state is
+ * also printed after the module has been reloaded.
  */
 #include <errno.h>
 #include <inttypes.h>
@@ -117,9 +117,9 @@ static int64_t monitor_last_log_seq(const struct monitor *m, const char *cluster
 }
 
 /*
- * Returns true if @event should be printed. After a gap, log entries are replayed from the cluster
- * log, so their events are suppressed. log_seq restarts at 1 if the kernel has discarded the
- * cluster.
+ * Returns true if @event should be printed. Log events are skipped if monitor_replay_log() has
+ * printed them or is about to. A log_seq of 1 is never a duplicate, because numbering restarts when
+ * the kernel discards a cluster's log.
  */
 static bool monitor_accept_event(struct monitor *m, const json_t *event)
 {
@@ -178,7 +178,7 @@ static void monitor_replay_log(struct monitor *m, const char *cluster)
 	json_decref(log);
 }
 
-/* Replay the log of each cluster, including those that have ended in the meantime. */
+/* Print the missed log entries of each cluster, including clusters that this node has left. */
 static void monitor_replay_logs(struct monitor *m, const json_t *clusters)
 {
 	json_t *names = json_copy(m->log_seqs);
@@ -279,7 +279,7 @@ static void monitor_reset(struct monitor *m)
 	json_object_clear(m->log_seqs);
 }
 
-/* Subscribe again. If the module is already gone, the watch reports that next. */
+/* Subscribe again after a module load. If it was already unloaded again, wait for the next load. */
 static void monitor_module_loaded(struct monitor *m)
 {
 	struct vcs_error e;
@@ -339,7 +339,7 @@ static int monitor_loop(struct monitor *m)
 		monitor_check_module(m);
 		if (m->resync_reason)
 			monitor_resync(m);
-		/* Stop when the reader has gone; SIGPIPE may be ignored. */
+		/* Stop if stdout was closed. SIGPIPE does not end the process if ignored. */
 		if (ferror(stdout))
 			return VCSCTL_ERROR;
 	}
@@ -359,7 +359,7 @@ static int monitor_main(struct vcsctl *ctl, int argc, char **argv)
 	monitor_reset(&m);
 	if (vcs_watch_open(&m.watch, VCS_GENL_NAME, &e))
 		return vcsctl_fail_error(&e);
-	/* Subscribing may load the module. Repeat until the module state is stable. */
+	/* Subscribing may load the module, so repeat until no load or unload is reported. */
 	do {
 		vcs_client_close(ctl->client);
 		ctl->client = NULL;

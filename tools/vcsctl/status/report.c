@@ -17,8 +17,8 @@
 #include "report.h"
 
 /*
- * Bug reports often involve malformed files, in which any line may contain a password or the key. A
- * line is therefore shown only if both its key and the form of its value are known to be safe.
+ * A malformed configuration file may have a password or the cluster key on any line. A line is
+ * therefore included in the report only if it matches one of the known-safe patterns below.
  */
 
 #define NUMBER		"[0-9]{1,6}"
@@ -115,7 +115,7 @@ static void print_conf_files(FILE *to)
 	globfree(&found);
 }
 
-/* Shell commands, in which $VCSCTL is this program. NULL selects print_conf_files(). */
+/* Each section's shell command; $VCSCTL is this program. NULL means call print_conf_files(). */
 static const struct {
 	const char *title, *command;
 } sections[] = {

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: GPL-2.0-only
 /*
- * Diagnosing stalls. A cause is a keyword, optionally followed by a colon and a node ID or name;
- * vcsctl(8) lists them.
+ * Diagnosing stalls. A "cause" names what a node is waiting for. It is a keyword, optionally
+ * followed by a colon and a node ID or name, such as "fence:2". vcsctl(8) lists the causes.
  */
 #include <errno.h>
 #include <glob.h>
@@ -133,8 +133,8 @@ static bool add_local_cause(struct vcsctl *ctl, json_t *cluster)
 }
 
 /*
- * Replace the cause with a fault that a listener reports, if any. The kernel reports only the first
- * waiting listener, which may be blocked by that fault.
+ * If @cluster is waiting for a recovery and any listener reports a fault, make that fault the wait
+ * cause. The kernel reports only the first waiting listener, whose wait may be just a symptom.
  */
 static void prefer_fault(struct vcsctl *ctl, json_t *cluster)
 {

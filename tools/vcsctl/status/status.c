@@ -48,7 +48,7 @@ static const char *fence_state_suffix(const json_t *fences, uint32_t nodeid,
 	return "";
 }
 
-/* Explain a node's absence in @text. Returns the code of the log entry used, or NULL if none. */
+/* Write the reason for a node's absence to @text. Returns its log code, or NULL if unknown. */
 static const char *absence_explain(const json_t *log, const json_t *fences,
 				   uint32_t nodeid, char *text, size_t len)
 {
@@ -140,7 +140,7 @@ static void print_view(const json_t *c)
 	printf("  uuid         %s\n", vcs_json_str(c, "uuid"));
 	if (cluster_in_state(c, "left"))
 		return;
-	/* Without quorum there is no new view, so the old one still counts the silent nodes. */
+	/* Without quorum no new view forms, so total_votes still includes unreachable nodes. */
 	printf("  votes        %" PRId64 " of %" PRId64 "%s, %" PRId64 " needed: %s%s%s\n",
 	       vcs_json_int(c, "total_votes"), vcs_json_int(c, "expected_votes"),
 	       !quorate && vcs_json_int(c, "total_votes") >= vcs_json_int(c, "quorum") ?
@@ -185,7 +185,7 @@ void vcsctl_print_status(const json_t *c, int64_t waited_ms)
 		       vcs_json_str(c, "cluster"));
 }
 
-/* Print an absent node. While joining, skip those without a reason: the status lists them. */
+/* Print why a node is absent. While joining, print nothing if the reason is unknown. */
 static void print_absent_node(void *arg, const struct conf_node *node,
 			      const char *code, const char *reason)
 {

@@ -8,11 +8,11 @@
 #define QUORUM_REMEDY \
 	"bring the missing nodes back or, if they are permanently lost, see \"vcsctl remove -h\""
 
-/* @code is the code of the log entry that @reason comes from. Both are NULL if unknown. */
+/* @reason says why @node is absent, and @code is its cluster log code. Both are NULL if unknown. */
 typedef void (*absent_node_fn)(void *arg, const struct conf_node *node,
 			       const char *code, const char *reason);
 
-/* Call @report for each node in @conf, other than the local one, that is not in @cluster. */
+/* Call @report for each remote node that is listed in @conf but is not a member of @cluster. */
 void absent_nodes_report(struct vcsctl *ctl, const json_t *cluster,
 			 const struct conf *conf, absent_node_fn report, void *arg);
 
@@ -29,14 +29,14 @@ bool stall_has_lockspace(struct vcsctl *ctl, const char *cluster);
 /* Whether @cause is a fault that vcs-dlmd reports, such as "tcp:2", rather than a normal wait. */
 bool stall_is_fault(const char *cause);
 /*
- * Set "waiting_for" in @cluster to the most specific cause: a fault that blocks a recovery or, if
- * the kernel reports no wait, a local cause that the kernel cannot see. Returns true in the latter
- * case. May take two seconds.
+ * Set "waiting_for" in @cluster to the most specific cause. If the kernel reports a wait, look for
+ * a fault that blocks the recovery. Otherwise, look for a local cause that the kernel cannot see,
+ * and return true if there is one. May block for two seconds.
  */
 bool stall_find_cause(struct vcsctl *ctl, json_t *cluster);
-/* How long @cluster has been waiting for its current cause; -1 if unknown. */
+/* Returns how long the wait named by "waiting_for" in @cluster has lasted, or -1 if unknown. */
 int64_t stall_age_ms(struct vcsctl *ctl, const json_t *cluster);
-/* Format the cause, its age (unless negative) and an explanation. Returns @text. */
+/* Write @cause, its age (omitted if negative) and an explanation to @text. Returns @text. */
 const char *stall_describe(const char *cause, int64_t age_ms, char text[STALL_TEXT_MAX]);
 
 #endif
