@@ -367,7 +367,7 @@ static int claim_bridge_locked(struct ub_bridge *bridge, struct sk_buff *skb,
 	}
 	genlmsg_end(reply, hdr);
 	vcs_log(bridge->cluster, VCS_LOG_PROVIDER, 0, 0,
-		"claimed by the daemon at port %u", bridge->portid);
+		"bridge claimed by the daemon (netlink port ID %u)", bridge->portid);
 	return 0;
 }
 

@@ -492,7 +492,8 @@ static int set_edit(struct change *change, struct nodelist *nodelist, void *arg)
 	struct nodelist_entry *node = nodelist_find(nodelist, args->nodeid);
 
 	if (!node || node->state != VCS_NODELIST_ACTIVE)
-		return vcsctl_fail(VCSCTL_UNKNOWN, "%s was removed",
+		return vcsctl_fail(VCSCTL_UNKNOWN,
+				   "cannot change %s: it is no longer an active node in the nodelist",
 				   change_node_name(change, args->nodeid));
 	if (args->has_votes)
 		node->votes = args->votes;
