@@ -15,7 +15,7 @@
 
 #include "bridge.h"
 
-static struct vcsi_request *request_queue_tail(struct vcs_bridge *bridge)
+static struct vcsi_request *request_queue_next_slot(struct vcs_bridge *bridge)
 {
 	if (bridge->nr_queued == VCSI_REQUESTS_MAX) {
 		bridge->overflow = true;
@@ -68,7 +68,7 @@ static void bridge_queue_request(const struct nlmsghdr *nlh, void *arg)
 	if (vcsi_parse(nlh, attrs, VCS_UB_A_MAX) || !bridge->cookie ||
 	    vcsi_get_u64(attrs[VCS_UB_A_COOKIE]) != bridge->cookie)
 		return;
-	request = request_queue_tail(bridge);
+	request = request_queue_next_slot(bridge);
 	if (!request)
 		return;
 	request->cmd = ((struct genlmsghdr *)nlmsg_data(nlh))->cmd;
@@ -494,9 +494,9 @@ int vcs_bridge_ping(struct vcs_bridge *bridge)
 	return bridge_send(bridge);
 }
 
-static int bridge_send_quorate(struct vcs_bridge *bridge, int cmd,
-			       const uint8_t *uuid, uint64_t generation,
-			       bool quorate, const char *reason)
+static int bridge_send_quorum_state(struct vcs_bridge *bridge, int cmd,
+				    const uint8_t *uuid, uint64_t generation,
+				    bool quorate, const char *reason)
 {
 	vcsi_bridge_begin(bridge, cmd);
 	bridge_put_view_id(bridge, uuid, generation);
@@ -508,13 +508,15 @@ static int bridge_send_quorate(struct vcs_bridge *bridge, int cmd,
 int vcs_bridge_resume(struct vcs_bridge *bridge, const uint8_t *uuid,
 		      uint64_t generation, bool quorate, const char *reason)
 {
-	return bridge_send_quorate(bridge, VCS_UB_CMD_RESUME, uuid, generation, quorate, reason);
+	return bridge_send_quorum_state(bridge, VCS_UB_CMD_RESUME, uuid, generation, quorate,
+					reason);
 }
 
 int vcs_bridge_quorate(struct vcs_bridge *bridge, const uint8_t *uuid,
 		       uint64_t generation, bool quorate, const char *reason)
 {
-	return bridge_send_quorate(bridge, VCS_UB_CMD_QUORATE, uuid, generation, quorate, reason);
+	return bridge_send_quorum_state(bridge, VCS_UB_CMD_QUORATE, uuid, generation, quorate,
+					reason);
 }
 
 static void bridge_put_member(struct vcsi_socket *s, const struct vcs_bridge_member *member)
@@ -563,7 +565,7 @@ int vcs_bridge_view(struct vcs_bridge *bridge, const struct vcs_bridge_view *vie
 	return ret;
 }
 
-static void bridge_build_deliver(struct vcs_bridge *bridge, const struct vcs_bridge_msg *msg)
+static void bridge_build_deliver_msg(struct vcs_bridge *bridge, const struct vcs_bridge_msg *msg)
 {
 	struct vcsi_socket *s = &bridge->socket;
 
@@ -578,14 +580,14 @@ static void bridge_build_deliver(struct vcs_bridge *bridge, const struct vcs_bri
 
 int vcs_bridge_deliver(struct vcs_bridge *bridge, const struct vcs_bridge_msg *msg)
 {
-	bridge_build_deliver(bridge, msg);
+	bridge_build_deliver_msg(bridge, msg);
 	return bridge_send(bridge);
 }
 
 int vcs_bridge_deliver_all(struct vcs_bridge *bridge, const struct vcs_bridge_msg *msgs, size_t nr)
 {
 	for (; nr > 1; nr--) {
-		bridge_build_deliver(bridge, msgs++);
+		bridge_build_deliver_msg(bridge, msgs++);
 		vcsi_batch_add(&bridge->socket);
 	}
 	return vcs_bridge_deliver(bridge, msgs);

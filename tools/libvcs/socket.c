@@ -310,8 +310,8 @@ static void extack_parse(const struct nlmsghdr *nlh, size_t skip, struct nlattr 
  * error becomes the result of the call, except that -EALREADY is replaced by any later error,
  * because the kernel continues the batch after -EALREADY.
  */
-static void call_complete(struct call_state *call, const struct nlmsghdr *nlh, int error,
-			  size_t skip)
+static void call_handle_status(struct call_state *call, const struct nlmsghdr *nlh, int error,
+			       size_t skip)
 {
 	struct nlattr *tlv[NLMSGERR_ATTR_MAX + 1];
 
@@ -335,7 +335,7 @@ static void call_handle_ack(struct call_state *call, const struct nlmsghdr *nlh)
 	}
 	if (e->error && !(nlh->nlmsg_flags & NLM_F_CAPPED))
 		skip += NLMSG_ALIGN(e->msg.nlmsg_len) - NLMSG_HDRLEN;
-	call_complete(call, nlh, e->error, skip);
+	call_handle_status(call, nlh, e->error, skip);
 }
 
 static void call_handle_done(struct call_state *call, const struct nlmsghdr *nlh)
@@ -344,7 +344,7 @@ static void call_handle_done(struct call_state *call, const struct nlmsghdr *nlh
 
 	if (nlmsg_datalen(nlh) >= (int)sizeof(error))
 		memcpy(&error, nlmsg_data(nlh), sizeof(error));
-	call_complete(call, nlh, error, NLMSG_ALIGN(sizeof(error)));
+	call_handle_status(call, nlh, error, NLMSG_ALIGN(sizeof(error)));
 }
 
 static void call_handle_reply(struct call_state *call, const struct nlmsghdr *nlh)

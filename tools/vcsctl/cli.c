@@ -16,7 +16,7 @@
 
 static bool errors_as_json;
 
-void vcsctl_errors_as_json(int argc, char **argv)
+void vcsctl_detect_json_option(int argc, char **argv)
 {
 	int i;
 
@@ -128,7 +128,7 @@ void vcsctl_usage(const struct vcsctl *ctl, const char *fmt, ...)
 	exit(VCSCTL_USAGE);
 }
 
-void vcsctl_limit_arguments(const struct vcsctl *ctl, int argc, char **argv, int max)
+void vcsctl_check_max_args(const struct vcsctl *ctl, int argc, char **argv, int max)
 {
 	if (argc - optind > max)
 		vcsctl_usage(ctl, "unexpected argument \"%s\"", argv[optind + max]);
@@ -151,7 +151,7 @@ void vcsctl_print_json(const json_t *value)
 	putchar('\n');
 }
 
-void vcsctl_need_terminal(const struct vcsctl *ctl)
+void vcsctl_require_terminal(const struct vcsctl *ctl)
 {
 	if (!isatty(STDIN_FILENO))
 		vcsctl_usage(ctl, "confirmation requires a terminal; use --yes to skip it");

@@ -146,7 +146,7 @@ static json_t *guest_find_host(const json_t *guest_list, int64_t nodeid)
 	return NULL;
 }
 
-void guest_add_members(struct vcsctl *ctl, json_t *guest_list)
+void guest_list_add_missing_hosts(struct vcsctl *ctl, json_t *guest_list)
 {
 	json_t *nodes, *node;
 	size_t i;
@@ -170,7 +170,7 @@ static int guest_show_list(struct vcsctl *ctl)
 	int ret = guest_request("list", "", 0, &guest_list);
 
 	if (!ret)
-		guest_add_members(ctl, guest_list);
+		guest_list_add_missing_hosts(ctl, guest_list);
 	if (!ret && ctl->json)
 		vcsctl_print_json(guest_list);
 	else if (!ret)
@@ -280,7 +280,7 @@ static bool has_listener(struct vcsctl *ctl, const char *cluster, const char *na
 	return found;
 }
 
-static bool member_differs(const json_t *a, const json_t *b, const char *key)
+static bool json_field_differs(const json_t *a, const json_t *b, const char *key)
 {
 	return !json_equal(json_object_get(a, key), json_object_get(b, key));
 }
@@ -295,11 +295,12 @@ static void drain_print_progress(const json_t *first, const json_t *before, cons
 		old = guest_find(before, vcs_json_str(guest, "guest"));
 		cur = guest_find(now, vcs_json_str(guest, "guest"));
 		if (vcs_json_int(guest, "host") == vcs_json_int(first, "local_node") && cur &&
-		    (member_differs(old, cur, "state") || member_differs(old, cur, "host") ||
-		     member_differs(old, cur, "message")))
+		    (json_field_differs(old, cur, "state") ||
+		     json_field_differs(old, cur, "host") ||
+		     json_field_differs(old, cur, "message")))
 			guest_print(cur);
 	}
-	if (vcs_json_true(now, "recovering") && member_differs(before, now, "recovering"))
+	if (vcs_json_true(now, "recovering") && json_field_differs(before, now, "recovering"))
 		puts("waiting for a host to join or leave; see \"vcsctl listeners\"");
 }
 
@@ -328,7 +329,7 @@ static int confirm_shutdown(const char *refusal)
 }
 
 /* Add each local guest that cannot migrate to @immobile, with the reason. */
-static int find_immobile_guests(json_t *immobile)
+static int find_unmigratable_guests(json_t *immobile)
 {
 	json_t *guest_list, *guest, *reply;
 	int ret = guest_request("list", "", 0, &guest_list);
@@ -360,7 +361,7 @@ static int find_immobile_guests(json_t *immobile)
 static int drain_begin(json_t **guest_list)
 {
 	json_t *immobile = json_object(), *reason;
-	int ret = find_immobile_guests(immobile);
+	int ret = find_unmigratable_guests(immobile);
 	const char *name;
 
 	json_object_foreach(immobile, name, reason)
@@ -375,7 +376,7 @@ static int drain_begin(json_t **guest_list)
 }
 
 /* Prompt to shut down guests that failed to migrate despite a successful dry run. */
-static int drain_unblock(const json_t *guest_list)
+static int drain_prompt_blocked_guests(const json_t *guest_list)
 {
 	static const char incomplete[] =
 		"the drain is incomplete; run it again, or restart vcs-guestd to cancel it";
@@ -419,7 +420,7 @@ static int drain_guests(struct vcsctl *ctl, const char *cluster, bool forced)
 					  "drain cancelled because vcs-guestd restarted; run this command again");
 		if (!ctl->json)
 			drain_print_progress(first, before, now);
-		ret = ret ?: drain_unblock(now);
+		ret = ret ?: drain_prompt_blocked_guests(now);
 		json_decref(before);
 		before = now;
 	}
@@ -435,7 +436,7 @@ static int check_quorum_survives(struct vcsctl *ctl, const char *name)
 	json_t *cluster = vcsctl_get_cluster(ctl, name, &e);
 	json_t *self = cluster ? vcsctl_get_member(ctl, name, vcs_json_int(cluster, "local_node")) :
 				 NULL;
-	int64_t remaining = self ? vcsctl_inquorate_votes(cluster, self) : -1;
+	int64_t remaining = self ? vcsctl_votes_if_quorum_lost(cluster, self) : -1;
 	int ret = VCSCTL_OK;
 
 	if (remaining >= 0)

@@ -8,6 +8,6 @@
 #define GUEST_POLL_US	100000
 
 /* Add each member that does not run vcs-guestd to @guest_list, as an unavailable host. */
-void guest_add_members(struct vcsctl *ctl, json_t *guest_list);
+void guest_list_add_missing_hosts(struct vcsctl *ctl, json_t *guest_list);
 
 #endif

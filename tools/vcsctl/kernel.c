@@ -59,7 +59,7 @@ static const struct {
 };
 
 /* If @text starts with an attribute name, put its translation in @buf. Returns the name length. */
-static size_t translate_subject(const char *text, char *buf, size_t len)
+static size_t translate_attr_prefix(const char *text, char *buf, size_t len)
 {
 	const char *value;
 	size_t i, n;
@@ -76,11 +76,11 @@ static size_t translate_subject(const char *text, char *buf, size_t len)
 	return 0;
 }
 
-void vcsctl_translate(const char *text, char *buf, size_t len)
+void vcsctl_translate_error(const char *text, char *buf, size_t len)
 {
 	size_t at, i;
 
-	text += translate_subject(text, buf, len);
+	text += translate_attr_prefix(text, buf, len);
 	at = strlen(buf);
 	while (*text && at + 1 < len) {
 		for (i = 0; i < sizeof(uapi_names) / sizeof(*uapi_names); i++)
@@ -100,7 +100,7 @@ int vcsctl_fail_error(const struct vcs_error *e)
 {
 	char text[sizeof(e->text) + 256];
 
-	vcsctl_translate(e->text, text, sizeof(text));
+	vcsctl_translate_error(e->text, text, sizeof(text));
 	switch (e->err) {
 	case ENOENT:
 		return vcsctl_fail(VCSCTL_UNKNOWN, "%s", text);
@@ -347,7 +347,7 @@ const char *vcsctl_incarnation_text(const json_t *object)
 							 "all previous";
 }
 
-int64_t vcsctl_inquorate_votes(const json_t *cluster, const json_t *node)
+int64_t vcsctl_votes_if_quorum_lost(const json_t *cluster, const json_t *node)
 {
 	int64_t remaining = vcs_json_int(cluster, "total_votes") -
 			    vcs_json_int(node, "votes");

@@ -47,7 +47,7 @@ int main(int argc, char **argv)
 		print_commands(stderr);
 		return VCSCTL_USAGE;
 	}
-	vcsctl_errors_as_json(argc, argv);
+	vcsctl_detect_json_option(argc, argv);
 	name = argv[1];
 	if (!strcmp(name, "-h") || !strcmp(name, "--help") || !strcmp(name, "help")) {
 		print_commands(stdout);

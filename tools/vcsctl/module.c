@@ -59,7 +59,7 @@ const char *module_installed_version(void)
 	return version;
 }
 
-bool module_available(const char *release)
+bool modules_are_installed(const char *release)
 {
 	char command[NAME_MAX + 100], line[2];
 
@@ -87,7 +87,7 @@ const char *module_missing_after_reboot(void)
 			snprintf(newest, sizeof(newest), "%s", release);
 	}
 	globfree(&kernels);
-	return strcmp(newest, running.release) && !module_available(newest) ? newest : NULL;
+	return strcmp(newest, running.release) && !modules_are_installed(newest) ? newest : NULL;
 }
 
 const char *module_not_installed_text(const char *release)

@@ -6,7 +6,7 @@
 #include <stdbool.h>
 
 /* Whether all cluster modules are installed for this kernel release. */
-bool module_available(const char *release);
+bool modules_are_installed(const char *release);
 /* Returns the release of the newest kernel if it is not running and lacks the modules, or NULL. */
 const char *module_missing_after_reboot(void);
 /* Return the version of the loaded or the installed module, or "" if there is none. */

@@ -42,7 +42,7 @@ union raw_header {
  * @offset in its transport header, ANDed with @mask, equals @value. The socket receives only
  * packets that pass the firewall, truncated after the first 8 bytes of the transport header.
  */
-static int raw_open(int family, int protocol, uint32_t offset, uint32_t mask, uint32_t value)
+static int raw_socket_open(int family, int protocol, uint32_t offset, uint32_t mask, uint32_t value)
 {
 	struct sock_filter code[] = {
 		BPF_STMT(BPF_LDX | BPF_B | BPF_MSH, 0),	/* X = IPv4 header length */
@@ -71,7 +71,7 @@ static int raw_open(int family, int protocol, uint32_t offset, uint32_t mask, ui
 	return fd;
 }
 
-static bool raw_read(int fd, struct sockaddr_storage *from, union raw_header *header)
+static bool raw_socket_read(int fd, struct sockaddr_storage *from, union raw_header *header)
 {
 	socklen_t from_len = sizeof(*from);
 	char packet[128];
@@ -282,12 +282,12 @@ int icmp_find_reachable(const struct conf_node *nodes, size_t nr)
 static int heartbeat_socket_open(int family)
 {
 	/* Swap the magic number, because BPF loads packet data as big-endian. */
-	return raw_open(family, IPPROTO_UDP, sizeof(struct udphdr), UINT32_MAX,
-			bswap_32(CMAN_MAGIC));
+	return raw_socket_open(family, IPPROTO_UDP, sizeof(struct udphdr), UINT32_MAX,
+			       bswap_32(CMAN_MAGIC));
 }
 
 /* Returns true if a socket on this host is bound to UDP @port, as it is after a join. */
-static bool udp_port_in_use(int family, in_port_t port)
+static bool udp_port_is_in_use(int family, in_port_t port)
 {
 	/* sockaddr_in and sockaddr_in6 have the port at the same offset. */
 	const struct sockaddr_in6 any = { .sin6_family = family, .sin6_port = port };
@@ -303,7 +303,8 @@ static bool heartbeat_receive(int fd, char *address, size_t len)
 	struct sockaddr_storage from;
 	union raw_header udp;
 
-	return raw_read(fd, &from, &udp) && !udp_port_in_use(from.ss_family, udp.to_port) &&
+	return raw_socket_read(fd, &from, &udp) &&
+	       !udp_port_is_in_use(from.ss_family, udp.to_port) &&
 	       !getnameinfo((struct sockaddr *)&from, sizeof(from), address, len, NULL, 0,
 			    NI_NUMERICHOST);
 }
@@ -370,11 +371,11 @@ bool dlm_probe_init(struct dlm_probe *probe, struct vcs_client *client, const ch
 
 static int tagged_ping_open(int family, uint32_t tag)
 {
-	return raw_open(family, family == AF_INET6 ? (int)IPPROTO_ICMPV6 : IPPROTO_ICMP,
-			ICMP_ID_OFFSET, UINT32_MAX, tag);
+	return raw_socket_open(family, family == AF_INET6 ? (int)IPPROTO_ICMPV6 : IPPROTO_ICMP,
+			       ICMP_ID_OFFSET, UINT32_MAX, tag);
 }
 
-static uint8_t echo_type(const struct sockaddr_storage *addr)
+static uint8_t icmp_echo_request_type(const struct sockaddr_storage *addr)
 {
 	return addr->ss_family == AF_INET6 ? ICMP6_ECHO_REQUEST : ICMP_ECHO;
 }
@@ -384,13 +385,14 @@ static bool tagged_ping_read(int fd, struct sockaddr_storage *from)
 {
 	union raw_header header;
 
-	return raw_read(fd, from, &header) && header.bytes[0] == echo_type(from);
+	return raw_socket_read(fd, from, &header) &&
+	       header.bytes[0] == icmp_echo_request_type(from);
 }
 
 static void tagged_ping_send(const struct dlm_probe *probe, size_t i, uint32_t tag)
 {
 	const struct sockaddr_storage *to = &probe->nodes[i].addr;
-	struct icmphdr header = { .type = echo_type(to), .un.gateway = htonl(tag) };
+	struct icmphdr header = { .type = icmp_echo_request_type(to), .un.gateway = htonl(tag) };
 	int fd = tagged_ping_open(to->ss_family, 0);
 
 	header.checksum = icmp_checksum(&header, sizeof(header));
@@ -400,8 +402,9 @@ static void tagged_ping_send(const struct dlm_probe *probe, size_t i, uint32_t t
 	close(fd);
 }
 
-static void dlm_probe_record(struct dlm_probe *probe, const struct sockaddr_storage *from,
-			     enum inbound_state state)
+static void dlm_probe_set_inbound_state(struct dlm_probe *probe,
+					const struct sockaddr_storage *from,
+					enum inbound_state state)
 {
 	size_t i;
 
@@ -425,7 +428,7 @@ static bool dlm_probe_send_requests(const struct dlm_probe *probe)
 	return any;
 }
 
-static void dlm_probe_collect(struct dlm_probe *probe, int tcp, int pings)
+static void dlm_probe_collect_replies(struct dlm_probe *probe, int tcp, int pings)
 {
 	struct pollfd fds[] = {
 		{ .fd = tcp, .events = POLLIN },
@@ -437,20 +440,20 @@ static void dlm_probe_collect(struct dlm_probe *probe, int tcp, int pings)
 
 	while ((now = now_ms()) < end && poll(fds, 2, end - now) > 0) {
 		if (tagged_ping_read(pings, &from))
-			dlm_probe_record(probe, &from, INBOUND_BLOCKED);
-		if (raw_read(tcp, &from, &header) && header.to_port == htons(REACH_PORT))
-			dlm_probe_record(probe, &from, INBOUND_OPEN);
+			dlm_probe_set_inbound_state(probe, &from, INBOUND_BLOCKED);
+		if (raw_socket_read(tcp, &from, &header) && header.to_port == htons(REACH_PORT))
+			dlm_probe_set_inbound_state(probe, &from, INBOUND_OPEN);
 	}
 }
 
-void dlm_probe_inbound(struct dlm_probe *probe, unsigned int ms)
+void dlm_probe_test_inbound(struct dlm_probe *probe, unsigned int ms)
 {
 	int family = probe->local_addr.ss_family, pings = tagged_ping_open(family, PING_SYN_SENT);
-	int tcp = raw_open(family, IPPROTO_TCP, TCP_FLAGS_OFFSET, TH_SYN | TH_ACK, TH_SYN);
+	int tcp = raw_socket_open(family, IPPROTO_TCP, TCP_FLAGS_OFFSET, TH_SYN | TH_ACK, TH_SYN);
 
 	for (; tcp >= 0 && ms >= DLM_PROBE_RETRY_MS && dlm_probe_send_requests(probe);
 	     ms -= DLM_PROBE_RETRY_MS)
-		dlm_probe_collect(probe, tcp, pings);
+		dlm_probe_collect_replies(probe, tcp, pings);
 	close(pings);
 	close(tcp);
 }

@@ -65,7 +65,7 @@ struct dlm_probe {
 /* Fill in @probe with the other members that are not suspect. Returns false if there are none. */
 bool dlm_probe_init(struct dlm_probe *probe, struct vcs_client *client, const char *cluster);
 /* Test whether each peer can reach the local DLM port, within @ms. Sets @probe->inbound. */
-void dlm_probe_inbound(struct dlm_probe *probe, unsigned int ms);
+void dlm_probe_test_inbound(struct dlm_probe *probe, unsigned int ms);
 /* Start a thread that responds to the probes of other members. */
 void dlm_probe_start_responder(const char *cluster);
 

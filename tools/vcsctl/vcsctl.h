@@ -70,7 +70,7 @@ extern const struct vcsctl_cmd cmd_metrics;
 int vcsctl_getopt(struct vcsctl *ctl, int argc, char **argv,
 		  const char *short_options, const struct option *options);
 /* Exit with a usage error if more than @max arguments follow the options. */
-void vcsctl_limit_arguments(const struct vcsctl *ctl, int argc, char **argv, int max);
+void vcsctl_check_max_args(const struct vcsctl *ctl, int argc, char **argv, int max);
 /* Print a usage error and exit with VCSCTL_USAGE. */
 void vcsctl_usage(const struct vcsctl *ctl, const char *fmt, ...)
 	__attribute__((noreturn, format(printf, 2, 3)));
@@ -84,13 +84,13 @@ uint32_t vcsctl_parse_number(const struct vcsctl *ctl, const char *what,
 int vcsctl_fail(enum vcsctl_exit code, const char *fmt, ...)
 	__attribute__((format(printf, 2, 3)));
 /* Scan @argv for --json before parsing, so that all usage errors are also reported as JSON. */
-void vcsctl_errors_as_json(int argc, char **argv);
+void vcsctl_detect_json_option(int argc, char **argv);
 /* Flush stdout. Returns @code, or VCSCTL_ERROR if @code is 0 and output was lost. */
 int vcsctl_flush(int code);
 /* Like vcsctl_fail(), for an error from libvcs. The exit code is derived from the errno. */
 int vcsctl_fail_error(const struct vcs_error *e);
 /* Replace the UAPI identifiers in a kernel error message with their vcsctl equivalents. */
-void vcsctl_translate(const char *text, char *buf, size_t len);
+void vcsctl_translate_error(const char *text, char *buf, size_t len);
 /* Start a netlink request. Exits if the module is not available. */
 void vcsctl_begin(struct vcsctl *ctl, enum vcs_cmd cmd);
 /*
@@ -123,7 +123,7 @@ json_t *vcsctl_dump_ended(struct vcsctl *ctl);
 json_t *vcsctl_get_cluster(struct vcsctl *ctl, const char *cluster, struct vcs_error *e);
 
 /* Exit with a usage error unless stdin is a terminal. */
-void vcsctl_need_terminal(const struct vcsctl *ctl);
+void vcsctl_require_terminal(const struct vcsctl *ctl);
 /* Read a line into @line and return it without surrounding whitespace, or NULL on EOF. */
 const char *vcsctl_prompt(const char *prompt, char *line, int len);
 /*
@@ -145,7 +145,7 @@ json_t *vcsctl_get_member(struct vcsctl *ctl, const char *cluster, uint32_t node
 void vcsctl_put_incarnation(struct vcsctl *ctl, const json_t *object);
 const char *vcsctl_incarnation_text(const json_t *object);
 /* Returns the votes that would remain without @node if that would lose quorum, or -1 if not. */
-int64_t vcsctl_inquorate_votes(const json_t *cluster, const json_t *node);
+int64_t vcsctl_votes_if_quorum_lost(const json_t *cluster, const json_t *node);
 
 /* Print a cluster's status. @waited_ms is the age of the current wait, or -1 if unknown. */
 void vcsctl_print_status(const json_t *cluster, int64_t waited_ms);

@@ -71,20 +71,20 @@ static void kernel_errors_are_translated(void **state)
 {
 	char text[64];
 
-	vcsctl_translate("NODEID: no such member; GET_NODE lists them", text,
-			 sizeof(text));
+	vcsctl_translate_error("NODEID: no such member; GET_NODE lists them", text,
+			       sizeof(text));
 	assert_string_equal(text,
 			    "node: no such member; vcsctl nodes lists them");
-	vcsctl_translate("CLUSTER must be 1 to 31 characters",
-			 text, sizeof(text));
+	vcsctl_translate_error("CLUSTER must be 1 to 31 characters",
+			       text, sizeof(text));
 	assert_string_equal(text, "cluster must be 1 to 31 characters");
-	vcsctl_translate("CLUSTERS of stars", text, sizeof(text));
+	vcsctl_translate_error("CLUSTERS of stars", text, sizeof(text));
 	assert_string_equal(text, "CLUSTERS of stars");
-	vcsctl_translate("NODEID: no", text, 3);
+	vcsctl_translate_error("NODEID: no", text, 3);
 	assert_string_equal(text, "no");
-	vcsctl_translate("stop it, or use FORCE", text, sizeof(text));
+	vcsctl_translate_error("stop it, or use FORCE", text, sizeof(text));
 	assert_string_equal(text, "stop it, or use --force");
-	vcsctl_translate("or use FORCE", text, 8);
+	vcsctl_translate_error("or use FORCE", text, 8);
 	assert_string_equal(text, "or use ");
 }
 

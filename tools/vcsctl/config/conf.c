@@ -89,8 +89,8 @@ static int parse_node_address(struct ini_file *file, struct conf_node *node, con
 	return 0;
 }
 
-static int parse_node_key(struct ini_file *file, struct conf_node *node,
-			  const char *key, const char *value)
+static int parse_node_entry(struct ini_file *file, struct conf_node *node,
+			    const char *key, const char *value)
 {
 	uint32_t port;
 
@@ -143,8 +143,8 @@ static int parse_disk(struct ini_file *file, struct conf *conf, const char *name
 	return 0;
 }
 
-static int parse_cluster_key(struct ini_file *file, struct conf *conf,
-			     const char *key, const char *value)
+static int parse_cluster_entry(struct ini_file *file, struct conf *conf,
+			       const char *key, const char *value)
 {
 	static const char *const per_node_keys[] = {
 		"nodeid", "machine_id", "bind",
@@ -195,12 +195,12 @@ static int parse_cluster_key(struct ini_file *file, struct conf *conf,
 	return 0;
 }
 
-static int parse_key(struct ini_file *file, const char *key, const char *value)
+static int parse_entry(struct ini_file *file, const char *key, const char *value)
 {
 	struct conf_parser *r = (struct conf_parser *)file;
 
-	return r->node ? parse_node_key(file, r->node, key, value) :
-			 parse_cluster_key(file, r->conf, key, value);
+	return r->node ? parse_node_entry(file, r->node, key, value) :
+			 parse_cluster_entry(file, r->conf, key, value);
 }
 
 /* Check that node @i has an address, and that no preceding node has the same address or name. */
@@ -256,7 +256,7 @@ int conf_parse(struct conf *conf, FILE *stream, char *error, size_t len)
 		.file = {
 			.name = conf->path, .file = stream,
 			.sections = "[cluster] and [node N]",
-			.on_section = parse_section, .on_key = parse_key,
+			.on_section = parse_section, .on_key = parse_entry,
 		},
 		.conf = conf,
 	};
@@ -451,13 +451,13 @@ void conf_locate(struct conf *conf, const char *name)
 
 static char key_error[400];
 
-static int key_reject(const char *path, const char *reason)
+static int key_set_error(const char *path, const char *reason)
 {
 	snprintf(key_error, sizeof(key_error), "key file %.200s: %s", path, reason);
 	return -1;
 }
 
-static int hex_digit(char c)
+static int hex_digit_value(char c)
 {
 	static const char digits[] = "0123456789abcdef";
 	const char *at = memchr(digits, c | 0x20, 16);
@@ -472,8 +472,8 @@ static int key_from_hex(const char *text, unsigned char *key)
 	int i, high, low;
 
 	for (i = 0; i < VCS_KEY_LEN; i++) {
-		high = hex_digit(text[2 * i]);
-		low = hex_digit(text[2 * i + 1]);
+		high = hex_digit_value(text[2 * i]);
+		low = hex_digit_value(text[2 * i + 1]);
 		if (high < 0 || low < 0)
 			return -1;
 		key[i] = high << 4 | low;
@@ -497,14 +497,14 @@ static int key_check_permissions(int fd, const char *path)
 	struct stat st;
 
 	if (fstat(fd, &st))
-		return key_reject(path, strerror(errno));
+		return key_set_error(path, strerror(errno));
 	if (!S_ISREG(st.st_mode))
-		return key_reject(path, "not a regular file");
+		return key_set_error(path, "not a regular file");
 	if (st.st_mode & 077)
-		return key_reject(path,
-				  "accessible by other users; chmod it to 600, and change the key if it may have leaked");
+		return key_set_error(path,
+				     "accessible by other users; chmod it to 600, and change the key if it may have leaked");
 	if (st.st_uid && st.st_uid != geteuid())
-		return key_reject(path, "owned by another user; chown it to root");
+		return key_set_error(path, "owned by another user; chown it to root");
 	return 0;
 }
 
@@ -518,20 +518,20 @@ const char *vcsctl_try_read_key(const char *path, unsigned char *key)
 	/* O_NONBLOCK, so that opening a FIFO does not hang. */
 	fd = open(path, O_RDONLY | O_CLOEXEC | O_NOCTTY | O_NONBLOCK);
 	if (fd < 0) {
-		key_reject(path, errno != ENOENT ? strerror(errno) :
-			   "No such file; copy it from another node, or create one with \"vcsctl create\"");
+		key_set_error(path, errno != ENOENT ? strerror(errno) :
+			      "No such file; copy it from another node, or create one with \"vcsctl create\"");
 		return key_error;
 	}
 	ret = key_check_permissions(fd, path);
 	if (!ret) {
 		len = read(fd, buf, sizeof(buf));
 		if (len < 0)
-			ret = key_reject(path, strerror(errno));
+			ret = key_set_error(path, strerror(errno));
 		else if (key_decode(buf, len, key))
-			ret = key_reject(path,
-					 "must contain 32 bytes or 64 hexadecimal digits; copy it from another node");
+			ret = key_set_error(path,
+					    "must contain 32 bytes or 64 hexadecimal digits; copy it from another node");
 		else if (!memcmp(key, zeros, VCS_KEY_LEN))
-			ret = key_reject(path, "contains only zeros; copy it from another node");
+			ret = key_set_error(path, "contains only zeros; copy it from another node");
 		explicit_bzero(buf, sizeof(buf));
 	}
 	close(fd);

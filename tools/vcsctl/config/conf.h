@@ -89,7 +89,7 @@ const struct conf_node *conf_match_host(const struct conf *conf,
  * configured node, because after an address mix-up the wrong host would be fenced. Does nothing if
  * the configuration identifies this host by name. Returns an exit code.
  */
-int last_nodeid_claim(const struct conf *conf, const struct conf_node *self);
+int nodeid_check_and_record(const struct conf *conf, const struct conf_node *self);
 
 /* A node argument on the command line: HOST, ADDRESS or HOST=ADDRESS. */
 

@@ -48,7 +48,7 @@ static FILE *create_file(const char *path, mode_t mode)
 }
 
 /* Sync and close @file, and delete it if that fails. */
-static int finish_file(FILE *file, const char *path)
+static int sync_and_close_file(FILE *file, const char *path)
 {
 	bool ok = !fflush(file) && !fsync(fileno(file));
 
@@ -74,7 +74,7 @@ static int create_key(const char *path)
 		fprintf(file, "%02x", key[i]);
 	fputc('\n', file);
 	explicit_bzero(key, sizeof(key));
-	return finish_file(file, path);
+	return sync_and_close_file(file, path);
 }
 
 /* Fail if the cluster is already running, because a new key would create a second cluster. */
@@ -111,7 +111,7 @@ static int create_cluster_files(const struct conf *conf, const struct host *host
 	file = create_file(conf->path, 0644);
 	if (file) {
 		write_conf(file, conf, hosts, nr);
-		ret = finish_file(file, conf->path);
+		ret = sync_and_close_file(file, conf->path);
 	}
 	if (file && !ret)
 		return VCSCTL_OK;

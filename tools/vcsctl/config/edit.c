@@ -310,8 +310,8 @@ static bool section_replace(char **text, const char *title, const char *body)
 }
 
 /* Apply @sections to @text. Returns 1 if @text changed, 0 if not, or -1 with @error set. */
-static int fence_sections_unpack(const struct conf *conf, char **text, uint32_t nodeid,
-				 json_t *sections, char *error)
+static int fence_sections_apply(const struct conf *conf, char **text, uint32_t nodeid,
+				json_t *sections, char *error)
 {
 	bool changed = section_replace(text, node_section_title(conf, *text, nodeid),
 				       json_string_value(json_object_get(sections, "node")));
@@ -382,7 +382,7 @@ int fence_sections_import(const struct conf *conf, uint32_t nodeid, json_t *sect
 	/* Empty @sections delete a node's section, so do not require a device for every node. */
 	was_complete = before && json_object_size(sections) && !find_unfenceable_node(conf, before);
 	config_free(before);
-	ret = fence_sections_unpack(conf, &text, nodeid, sections, error);
+	ret = fence_sections_apply(conf, &text, nodeid, sections, error);
 	if (ret > 0)
 		ret = fence_conf_write_checked(conf, text, was_complete, error);
 	free(text);

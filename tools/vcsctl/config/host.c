@@ -174,7 +174,7 @@ static void host_add_address(struct conf_host *host, const struct sockaddr *sa)
 		host->addrs[host->nr_addrs++] = addr;
 }
 
-static bool conf_has_host_name(const struct conf_node *node)
+static bool node_has_local_host_name(const struct conf_node *node)
 {
 	char name[256] = "";
 
@@ -212,7 +212,7 @@ const struct conf_node *conf_local_node(const struct conf *conf)
 #define STATE_DIR	"/var/lib/vcs"
 
 /* Returns true in the network namespace of PID 1. Any other namespace may be a separate node. */
-static bool in_host_namespace(void)
+static bool is_in_init_netns(void)
 {
 	struct stat own, init;
 
@@ -220,12 +220,12 @@ static bool in_host_namespace(void)
 	       own.st_ino == init.st_ino;
 }
 
-int last_nodeid_claim(const struct conf *conf, const struct conf_node *self)
+int nodeid_check_and_record(const struct conf *conf, const struct conf_node *self)
 {
 	char path[sizeof(STATE_DIR) + VCS_NAME_MAX + 16], text[16];
 	uint32_t last;
 
-	if (conf_has_host_name(self) || !in_host_namespace())
+	if (node_has_local_host_name(self) || !is_in_init_netns())
 		return VCSCTL_OK;
 	snprintf(path, sizeof(path), STATE_DIR "/%s.nodeid", conf->cluster);
 	file_read_line(text, sizeof(text), "%s", path);

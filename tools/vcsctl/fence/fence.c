@@ -95,7 +95,7 @@ static int fence_fail_not_member(struct vcsctl *ctl, const char *cluster, uint32
 static void fence_print_warning(const json_t *cluster, const json_t *node)
 {
 	uint32_t nodeid = vcs_json_int(node, "nodeid");
-	int64_t left = vcsctl_inquorate_votes(cluster, node);
+	int64_t left = vcsctl_votes_if_quorum_lost(cluster, node);
 
 	fprintf(stderr, "%s: node %u is a member, incarnation %s, state %s\n"
 			"It will be fenced without a clean shutdown, normally by cutting its power.\n",
@@ -215,7 +215,7 @@ static int fence_main(struct vcsctl *ctl, int argc, char **argv)
 		return fence_list(ctl, cluster, all);
 	nodeid = vcsctl_parse_number(ctl, "node ID", argv[optind], 1, UINT32_MAX);
 	if (!yes)
-		vcsctl_need_terminal(ctl);
+		vcsctl_require_terminal(ctl);
 	if (test)
 		return fence_test_run(ctl, cluster, nodeid, device, yes);
 	if (!yes) {
@@ -297,7 +297,7 @@ static int confirm_fail_not_pending(struct vcsctl *ctl, const char *cluster, uin
 			   vcsctl_is_member(ctl, cluster, nodeid) ? "a member" : "not a member");
 }
 
-static bool same_incarnations(const json_t *a, const json_t *b)
+static bool fences_have_same_incarnations(const json_t *a, const json_t *b)
 {
 	size_t i, nr = json_array_size(a);
 
@@ -324,7 +324,7 @@ static int confirm_prompt(struct vcsctl *ctl, const char *cluster, uint32_t node
 		ret = vcsctl_fail(VCSCTL_UNKNOWN,
 				  "not confirmed: node %u no longer has a pending fence",
 				  nodeid);
-	else if (!ret && !same_incarnations(shown, now))
+	else if (!ret && !fences_have_same_incarnations(shown, now))
 		ret = vcsctl_fail(VCSCTL_ERROR,
 				  "not confirmed: the pending fence is now for another incarnation of node %u; check again",
 				  nodeid);
@@ -445,7 +445,7 @@ static int confirm_main(struct vcsctl *ctl, int argc, char **argv)
 	cluster = vcsctl_cluster_arg(ctl, argc, argv, 1);
 	nodeid = vcsctl_parse_number(ctl, "node ID", argv[optind], 1, UINT32_MAX);
 	if (!yes)
-		vcsctl_need_terminal(ctl);
+		vcsctl_require_terminal(ctl);
 	waiting = get_cluster_if_joining(ctl, cluster);
 	if (waiting) {
 		ret = confirm_while_joining(ctl, waiting, nodeid, yes);

@@ -203,8 +203,8 @@ static bool liveness_is_restored(const struct liveness *liveness, const struct c
 
 #define STAMP_DIR "/var/lib/vcs/fence-tests"
 
-static void stamp_path(char *path, size_t len, const char *cluster,
-		       uint32_t nodeid, const struct device *device)
+static void test_record_path(char *path, size_t len, const char *cluster,
+			     uint32_t nodeid, const struct device *device)
 {
 	snprintf(path, len, STAMP_DIR "/%s.%u.%016" PRIx64, cluster, nodeid, device_digest(device));
 }
@@ -214,7 +214,7 @@ time_t fence_test_last_passed(const char *cluster, uint32_t nodeid, const struct
 	char path[128];
 	struct stat st;
 
-	stamp_path(path, sizeof(path), cluster, nodeid, device);
+	test_record_path(path, sizeof(path), cluster, nodeid, device);
 	return stat(path, &st) ? 0 : st.st_mtime;
 }
 
@@ -225,7 +225,7 @@ static int fence_test_record(const char *cluster, uint32_t nodeid, const struct 
 
 	mkdir("/var/lib/vcs", 0755);
 	mkdir(STAMP_DIR, 0700);
-	stamp_path(path, sizeof(path), cluster, nodeid, device);
+	test_record_path(path, sizeof(path), cluster, nodeid, device);
 	fd = open(path, O_WRONLY | O_CREAT | O_CLOEXEC, 0600);
 	if (fd < 0 || futimens(fd, NULL))
 		return vcsctl_fail(VCSCTL_ERROR, "cannot record the test result: %s: %s",
@@ -279,13 +279,13 @@ static const struct device *next_tested_device(const struct fence_test *test,
 	for (device = next_tested_device(test, (test)->target->devices); device; \
 	     device = next_tested_device(test, (device) + 1))
 
-static int target_score(const struct fence_test *test, const int *scores)
+static int target_liveness_score(const struct fence_test *test, const int *scores)
 {
 	return scores[test->node - test->conf.nodes];
 }
 
 /* Update all liveness scores. Fails if the score of a node other than the target has dropped. */
-static int test_measure(struct fence_test *test, const char *loss)
+static int test_measure_liveness(struct fence_test *test, const char *loss)
 {
 	const struct conf *conf = &test->conf;
 	size_t i;
@@ -306,9 +306,9 @@ static int verify_power_fence(struct fence_test *test)
 	uint64_t end = now_ms() + POWER_OFF_TIMEOUT_S * 1000;
 
 	for (; now_ms() < end; sleep(1)) {
-		if (test_measure(test, "stopped responding"))
+		if (test_measure_liveness(test, "stopped responding"))
 			return VCSCTL_ERROR;
-		if (!target_score(test, test->now)) {
+		if (!target_liveness_score(test, test->now)) {
 			printf("only node %u stopped responding\n", test->node->nodeid);
 			return VCSCTL_OK;
 		}
@@ -324,12 +324,13 @@ static int verify_storage_fence(struct fence_test *test)
 
 	for (i = 0; i < WRITE_ATTEMPTS; i++) {
 		sleep(2 * i);
-		if (test_measure(test, "lost write access"))
+		if (test_measure_liveness(test, "lost write access"))
 			return VCSCTL_ERROR;
-		if (target_score(test, test->now))
+		if (target_liveness_score(test, test->now))
 			return vcsctl_fail(VCSCTL_ERROR,
 					   "FAILED: node %u can still write to %d of %d disks: %s has the wrong key or port for it, or omits a disk. Correct the file on every node immediately",
-					   test->node->nodeid, target_score(test, test->now),
+					   test->node->nodeid,
+					   target_liveness_score(test, test->now),
 					   test->liveness.healthy_score, FENCE_CONF);
 	}
 	printf("only node %u lost write access\n", test->node->nodeid);
@@ -372,7 +373,7 @@ static int fence_delay_commit(struct change *change, uint32_t nodeid, uint32_t m
 }
 
 /* Returns true if the tested fence level is the first level and has only power devices. */
-static bool test_timed_first_level(const struct fence_test *test)
+static bool tested_level_is_first_power_level(const struct fence_test *test)
 {
 	const struct target *target = test->target;
 	size_t i;
@@ -396,7 +397,7 @@ static int fence_delay_update(const struct fence_test *test)
 	int ret = VCSCTL_OK;
 
 	if (test->conf.nr_nodes != 2 || nodeid < test->self->nodeid ||
-	    !test_timed_first_level(test))
+	    !tested_level_is_first_power_level(test))
 		return VCSCTL_OK;
 	printf("node %u was powered off after %.1f s\n", nodeid, test->took_ms / 1000.0);
 	if (nodelist_get(test->ctl, test->cluster, &change.nodelist) ||
@@ -463,7 +464,7 @@ static void set_termination_handler(sighandler_t handler)
  * Fence the target with all tested devices, verify the effect, then restore the devices. A device
  * whose agent failed is also restored, because the device may have switched off anyway.
  */
-static int test_devices(struct fence_test *test)
+static int test_fence_and_restore(struct fence_test *test)
 {
 	const struct device *device, *last = NULL;
 	int ret = VCSCTL_OK, restore_ret = VCSCTL_OK;
@@ -527,7 +528,7 @@ static int check_quorum(const struct fence_test *test)
 	struct vcs_error e;
 	json_t *cluster = vcsctl_get_cluster(test->ctl, test->cluster, &e);
 	bool quorate = vcs_json_true(cluster, "quorate") &&
-		       (!member || vcsctl_inquorate_votes(cluster, member) < 0);
+		       (!member || vcsctl_votes_if_quorum_lost(cluster, member) < 0);
 
 	json_decref(cluster);
 	json_decref(member);
@@ -601,7 +602,7 @@ static int test_measure_baseline(struct fence_test *test)
 			      vcsctl_is_member(test->ctl, test->cluster, conf->nodes[i].nodeid);
 	if (liveness_measure(&test->liveness, selected, test->before))
 		return VCSCTL_ERROR;
-	if (target_score(test, test->before) == test->liveness.healthy_score)
+	if (target_liveness_score(test, test->before) == test->liveness.healthy_score)
 		return VCSCTL_OK;
 	if (test->device->storage)
 		return vcsctl_fail(VCSCTL_ERROR,
@@ -612,7 +613,7 @@ static int test_measure_baseline(struct fence_test *test)
 			   test->node->nodeid);
 }
 
-static int target_vacate(struct fence_test *test)
+static int target_prepare_for_fence(struct fence_test *test)
 {
 	if (test->device->storage)
 		return target_unmount(test);
@@ -622,7 +623,7 @@ static int target_vacate(struct fence_test *test)
 }
 
 /* Lock out other fence tests until this process exits; they would distort the results. */
-static int test_lock(void)
+static int test_take_lock(void)
 {
 	int fd = open(LOCK_FILE, O_RDONLY | O_CREAT | O_CLOEXEC, 0600);
 
@@ -671,8 +672,11 @@ int fence_test_run(struct vcsctl *ctl, const char *cluster, uint32_t nodeid, con
 	ret = conf_load(&test.conf) ?: test_prepare(&test, nodeid) ?: choose_device(&test, device);
 	if (!ret && !yes)
 		ret = test_prompt(&test);
-	ret = ret ?: test_lock() ?: test_measure_baseline(&test) ?: target_vacate(&test);
-	ret = ret ?: test_devices(&test);
+	ret = ret				   ?:
+		      test_take_lock()		   ?:
+		      test_measure_baseline(&test) ?:
+						     target_prepare_for_fence(&test);
+	ret = ret ?: test_fence_and_restore(&test);
 	if (!ret) {
 		printf("%s: node %u is back; the test passed and was recorded%s\n", cluster, nodeid,
 		       test.device->storage ? "; mount its filesystems again" : "");

@@ -72,7 +72,7 @@ json_t *journal_ids_query(void)
 	return ids;
 }
 
-static bool snapshot_is_local(const struct cluster_snapshot *snapshot, int64_t nodeid)
+static bool node_is_local(const struct cluster_snapshot *snapshot, int64_t nodeid)
 {
 	return nodeid == vcs_json_int(snapshot->cluster, "local_node");
 }
@@ -85,7 +85,7 @@ bool snapshot_has_live_peer(const struct cluster_snapshot *snapshot, int64_t nod
 	json_array_foreach(snapshot->members, i, member)
 		if (vcs_json_int(member, "nodeid") == nodeid &&
 		    !strcmp(vcs_json_str(member, "node_state"), "member"))
-			return !snapshot_is_local(snapshot, nodeid);
+			return !node_is_local(snapshot, nodeid);
 	return false;
 }
 
@@ -96,7 +96,7 @@ const char *group_lockspace(const json_t *member)
 	return dlm_group_lockspace(group);
 }
 
-static bool member_in_phase(const json_t *member, const char *phase)
+static bool member_is_in_phase(const json_t *member, const char *phase)
 {
 	return !strcmp(vcs_json_str(member, "group_phase"), phase);
 }
@@ -135,12 +135,12 @@ static struct journal_peers journal_peers_find(const struct cluster_snapshot *sn
 		int64_t nodeid = vcs_json_int(member, "nodeid");
 
 		if (!lockspace || strcmp(lockspace, filesystem) ||
-		    snapshot_is_local(snapshot, nodeid) || member_in_phase(member, "left"))
+		    node_is_local(snapshot, nodeid) || member_is_in_phase(member, "left"))
 			continue;
-		if (member_in_phase(member, "failed") ||
+		if (member_is_in_phase(member, "failed") ||
 		    !snapshot_has_live_peer(snapshot, nodeid)) {
 			used_by_missing_node = true;
-		} else if (!member_in_phase(member, "joining") &&
+		} else if (!member_is_in_phase(member, "joining") &&
 			   !peers_add_journal(&peers, snapshot->journal_ids, member)) {
 			peers.unidentified_node = peers.unidentified_node ?: nodeid;
 			unidentified++;
@@ -257,7 +257,7 @@ static bool has_journal_id(const char *lock_table)
  * Returns the journal ID of the local mount, or -1. Call has_journal_id() first, because sysfs
  * shows ID 0 for a mount that is still waiting for its ID.
  */
-static int local_journal(const char *lock_table)
+static int local_journal_id(const char *lock_table)
 {
 	char text[16];
 
@@ -273,7 +273,7 @@ static void watch_journals(struct layout *layout, const char *lock_table,
 	unsigned int unclean = 0, elapsed = 0, nr_foreign = 0, advanced, i;
 	struct log_header before[LAYOUT_JOURNALS_MAX];
 	unsigned int foreign[LAYOUT_JOURNALS_MAX];
-	int local = local_journal(lock_table);
+	int local = local_journal_id(lock_table);
 	struct journal_peers peers = { 0 };
 
 	if (watch->snapshot)
@@ -331,7 +331,8 @@ static bool read_or_exit(struct disk *disk, uint64_t offset, void *data, size_t 
  * Examine one block device and write a struct device_report to the pipe @fd. Runs in a child
  * process, and writes nothing if a read fails. The write is atomic, being smaller than PIPE_BUF.
  */
-static int report_device(const char *sysfs, size_t index, const struct journal_watch *watch, int fd)
+static int examine_device_in_child(const char *sysfs, size_t index,
+				   const struct journal_watch *watch, int fd)
 {
 	struct device_report report = { .index = index };
 	unsigned int major, minor;
@@ -353,7 +354,7 @@ static int report_device(const char *sysfs, size_t index, const struct journal_w
 	return write(fd, &report, sizeof(report)) < 0 ? EXIT_FAILURE : EXIT_SUCCESS;
 }
 
-static bool sysfs_has(const char *sysfs, const char *pattern)
+static bool sysfs_has_file(const char *sysfs, const char *pattern)
 {
 	char path[PATH_MAX];
 	glob_t found;
@@ -375,8 +376,8 @@ static bool may_hold_filesystem(const char *sysfs)
 	char text[32];
 
 	return file_read_line(text, sizeof(text), "%s/size", sysfs) &&
-	       strtoull(text, NULL, 10) >= MIN_DEVICE_SECTORS && sysfs_has(sysfs, "dev") &&
-	       !sysfs_has(sysfs, "holders/*") && !sysfs_has(sysfs, "../holders/*");
+	       strtoull(text, NULL, 10) >= MIN_DEVICE_SECTORS && sysfs_has_file(sysfs, "dev") &&
+	       !sysfs_has_file(sysfs, "holders/*") && !sysfs_has_file(sysfs, "../holders/*");
 }
 
 /* Read the children's reports and clear their @pending flags. Stop once a writer is found. */
@@ -417,7 +418,7 @@ static int examine_devices(const glob_t *devices, bool *pending,
 			continue;
 		pid = fork();
 		if (!pid)
-			_exit(report_device(devices->gl_pathv[i], i, watch, fds[1]));
+			_exit(examine_device_in_child(devices->gl_pathv[i], i, watch, fds[1]));
 		if (pid < 0)
 			err = -errno;
 	}

@@ -105,7 +105,7 @@ static bool member_is_live(const json_t *member)
 	return !strcmp(vcs_json_str(member, "node_state"), "member");
 }
 
-static int check_membership(const struct override *override)
+static int check_not_live_members(const struct override *override)
 {
 	const struct conf_node *node;
 
@@ -126,7 +126,7 @@ static bool is_distrusted(const struct override *override, const struct target *
 	return distrust_lookup(override->conf.cluster, target->nodeid, device);
 }
 
-static enum power_state query_device(const struct device *device)
+static enum power_state query_device_power(const struct device *device)
 {
 	struct agent_result result = agent_run(device, "status");
 
@@ -136,7 +136,8 @@ static enum power_state query_device(const struct device *device)
 }
 
 /* Returns the power state of a node, which is "on" if any of its devices reports "on". */
-static enum power_state query_node(const struct override *override, const struct target *target)
+static enum power_state query_node_power(const struct override *override,
+					 const struct target *target)
 {
 	enum power_state node = POWER_UNKNOWN, state;
 	size_t i;
@@ -145,7 +146,7 @@ static enum power_state query_node(const struct override *override, const struct
 		if (target->devices[i].storage ||
 		    is_distrusted(override, target, &target->devices[i]))
 			continue;
-		state = query_device(&target->devices[i]);
+		state = query_device_power(&target->devices[i]);
 		if (state != POWER_UNKNOWN)
 			node = state;
 	}
@@ -172,7 +173,7 @@ static int check_other_partition(const struct override *override)
 		if (member_is_live(member))
 			votes -= vcs_json_int(member, "votes");
 	for (i = 0; i < override->nr_nodes; i++) {
-		state = query_node(override, override->targets[i]);
+		state = query_node_power(override, override->targets[i]);
 		if (state == POWER_OFF)
 			votes -= override->nodes[i].votes;
 		else if (state == POWER_ON && !powered)
@@ -204,7 +205,7 @@ static enum power_state fence_with_device(const struct override *override,
 		fputs("done\n", stderr);
 	else
 		fprintf(stderr, "failed: %s\n", agent_describe_result(&result, text, sizeof(text)));
-	return query_device(device);
+	return query_device_power(device);
 }
 
 /* Fence a node with its devices of all levels. Fails if any device still reports "on". */
@@ -241,8 +242,8 @@ static int fence_node(struct override *override, size_t index)
  * Returns a reason why the devices of @target might control the wrong host, or NULL if they are
  * safe to use. vcs-fenced applies the same rules.
  */
-static const char *target_ambiguity(const struct override *override, const struct config *config,
-				    const struct target *target)
+static const char *target_unsafe_reason(const struct override *override,
+					const struct config *config, const struct target *target)
 {
 	if (target->duplicate_nodeid)
 		return "another node has the same device";
@@ -271,7 +272,7 @@ static int load_targets(struct override *override)
 				   error);
 	for (i = 0; i < override->nr_nodes && config_serves(config, conf->cluster); i++) {
 		target = config_target(config, conf->cluster, override->nodes[i].nodeid);
-		ambiguity = target ? target_ambiguity(override, config, target) : NULL;
+		ambiguity = target ? target_unsafe_reason(override, config, target) : NULL;
 		if (ambiguity) {
 			fprintf(stderr, "node %u: its fence device is NOT used: %s\n",
 				target->nodeid, ambiguity);
@@ -313,7 +314,7 @@ static int fence_nodes(struct override *override)
 	return ret;
 }
 
-static int refuse_address(const struct conf_node *node, const char *activity)
+static int refuse_active_address(const struct conf_node *node, const char *activity)
 {
 	char address[INET6_ADDRSTRLEN], evidence[128];
 
@@ -324,7 +325,7 @@ static int refuse_address(const struct conf_node *node, const char *activity)
 				   "Power it off or, if another host has taken this address, remove the address from that host");
 }
 
-static int check_packets(const struct override *override)
+static int check_no_packets(const struct override *override)
 {
 	struct pollfd fds[VCS_NODELIST_MAX_NODES];
 	const struct conf_node *node;
@@ -344,20 +345,21 @@ static int check_packets(const struct override *override)
 		ret = vcsctl_fail(VCSCTL_ERROR, "cannot listen for packets: %m");
 	for (i = 0; i < nr; i++) {
 		if (!ret && fds[i].revents)
-			ret = refuse_address(&override->nodes[i], "sends packets");
+			ret = refuse_active_address(&override->nodes[i], "sends packets");
 		if (fds[i].fd >= 0)
 			close(fds[i].fd);
 	}
 	return ret;
 }
 
-static int check_ping(const struct override *override)
+static int check_no_ping_reply(const struct override *override)
 {
 	int found = icmp_find_reachable(override->nodes, override->nr_nodes);
 
 	if (found < 0)
 		return vcsctl_fail(VCSCTL_ERROR, "cannot ping: %s", strerror(-found));
-	return found ? refuse_address(&override->nodes[found - 1], "replies to ping") : VCSCTL_OK;
+	return found ? refuse_active_address(&override->nodes[found - 1], "replies to ping") :
+		       VCSCTL_OK;
 }
 
 static int watch_journals(const struct journal_watch *watch, struct journal_activity *activity,
@@ -439,7 +441,7 @@ static int check_and_fence(struct override *override)
 
 	record_declared_off(override);
 	fputs("checking the network and the shared disks for activity ...\n", stderr);
-	if (check_ping(override) || check_packets(override) ||
+	if (check_no_ping_reply(override) || check_no_packets(override) ||
 	    check_filesystems(override, &activity) || fence_nodes(override))
 		return VCSCTL_ERROR;
 	if (!override->unverified || !activity.unclean[0])
@@ -456,7 +458,7 @@ int override_verify_off(struct vcsctl *ctl, const char *cluster, const uint32_t 
 	int ret;
 
 	conf_locate(&override.conf, cluster);
-	ret = load_nodes(&override, ctl, nodeids) ?: check_membership(&override) ?:
+	ret = load_nodes(&override, ctl, nodeids) ?: check_not_live_members(&override) ?:
 	      check_and_fence(&override);
 	while (nr--) {
 		if (ret && override.recorded[nr])
@@ -487,8 +489,8 @@ static uint32_t find_powered_node(struct override *override, uint32_t self)
 	for (i = 0; i < config->nr_nodes && !powered && config_serves(config, conf->cluster); i++) {
 		target = config_target(config, conf->cluster, config->nodes[i].nodeid);
 		if (target && target->nodeid != self &&
-		    !target_ambiguity(override, config, target) &&
-		    query_node(override, target) == POWER_ON)
+		    !target_unsafe_reason(override, config, target) &&
+		    query_node_power(override, target) == POWER_ON)
 			powered = target->nodeid;
 		target_free(target);
 	}
@@ -501,7 +503,7 @@ static uint32_t find_powered_node(struct override *override, uint32_t self)
  * may be left from a crash of this node, and fence.conf may list nodes that were never added. This
  * check is skipped if the nodelist is stored, because it then cannot have been shortened by hand.
  */
-int override_verify_alone(const char *cluster, uint32_t self)
+int override_verify_single_node(const char *cluster, uint32_t self)
 {
 	struct journal_watch watch = { .seconds = JOURNAL_WATCH_SHORT_S };
 	struct journal_activity activity;

@@ -122,7 +122,7 @@ static const char *watchdog_try_device(const char *name)
 	return reason;
 }
 
-static const char *watchdog_find_device(void)
+static const char *watchdog_try_all_devices(void)
 {
 	const char *reason = "no device found; load this host's watchdog driver";
 	char path[32], kind[32], current[32];
@@ -142,9 +142,9 @@ static const char *watchdog_find_device(void)
 	return reason;
 }
 
-static void watchdog_hand_over(bool verbose)
+static void watchdog_setup(bool verbose)
 {
-	const char *reason = watchdog_find_device();
+	const char *reason = watchdog_try_all_devices();
 
 	if (reason && verbose)
 		fprintf(stderr,
@@ -200,7 +200,7 @@ static void unfence_prepare(const struct vcsctl *ctl, struct join_request *join)
 	if (join_has_option(join, "disks") && !join_has_option(join, "fence"))
 		join_add_options(ctl, join, "fence=reserve+upcall+manual");
 	if (join_has_option(join, "disks") && strstr(join->options, "reserve"))
-		watchdog_hand_over(!ctl->json);
+		watchdog_setup(!ctl->json);
 	if (!join_has_option(join, "unfence_agent") && has_storage_agents(join))
 		join_add_options(ctl, join, "unfence_agent=1");
 }
@@ -496,7 +496,7 @@ static int join_send(struct vcsctl *ctl, const struct join_request *join, bool *
 	for (i = 0; conf && i < conf->nr_nodes; i++)
 		join_put_node(ctl->client, &conf->nodes[i]);
 	if (conf && conf->nr_nodes)
-		ret = store_put_blob(ctl, conf, join->on_wakeup);
+		ret = store_put_nodelist_attr(ctl, conf, join->on_wakeup);
 	if (ret)
 		return ret;
 	if (!vcs_client_call(ctl->client, NULL, NULL))
@@ -554,10 +554,10 @@ static int join_check_single_node(const struct join_request *join)
 	const struct conf *conf = join->conf;
 
 	if (conf && conf->nr_nodes == 1)
-		return override_verify_alone(conf->path, conf->nodes->nodeid);
+		return override_verify_single_node(conf->path, conf->nodes->nodeid);
 	if (!conf && peers && peers[strcspn(peers, "+,")] != '+')
-		return override_verify_alone(join->cluster,
-					     strtoul(peers + strlen("peers="), NULL, 10));
+		return override_verify_single_node(join->cluster,
+						   strtoul(peers + strlen("peers="), NULL, 10));
 	return VCSCTL_OK;
 }
 

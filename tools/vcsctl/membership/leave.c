@@ -57,7 +57,7 @@ static int send_leave(struct vcsctl *ctl, const char *cluster, bool force)
  * which makes a leave fail, so retry until the announcement is over. Always retry at least once,
  * because the announcement may have ended just after the failed request.
  */
-static int leave_request(struct vcsctl *ctl, const char *cluster, bool force)
+static int send_leave_with_retry(struct vcsctl *ctl, const char *cluster, bool force)
 {
 	int retries = 3 * DISTRUST_ANNOUNCE_MS / 1000;
 	int ret = send_leave(ctl, cluster, force);
@@ -104,7 +104,7 @@ static int leave_check_quorum(struct vcsctl *ctl, const char *name)
 	if (cluster)
 		node = vcsctl_get_member(ctl, name, vcs_json_int(cluster, "local_node"));
 	if (node)
-		remaining = vcsctl_inquorate_votes(cluster, node);
+		remaining = vcsctl_votes_if_quorum_lost(cluster, node);
 	if (remaining >= 0)
 		ret = leave_prompt_quorum_loss(name, remaining, vcs_json_int(cluster, "quorum"));
 	json_decref(node);
@@ -154,7 +154,7 @@ static int leave_cluster(struct vcsctl *ctl, const struct leave_args *args, cons
 	if (args->wait)
 		vcsctl_subscribe(ctl);
 	if (!leaving)
-		ret = leave_request(ctl, name, args->force);
+		ret = send_leave_with_retry(ctl, name, args->force);
 	if (args->wait && !ret)
 		ret = vcsctl_wait(ctl, &spec);
 	if (!ret && !ctl->json)
@@ -162,7 +162,7 @@ static int leave_cluster(struct vcsctl *ctl, const struct leave_args *args, cons
 	return ret;
 }
 
-static bool no_cluster_joined(struct vcsctl *ctl)
+static bool has_no_joined_cluster(struct vcsctl *ctl)
 {
 	struct vcs_error e;
 	json_t *clusters = vcsctl_try_dump(ctl, VCS_CMD_GET_CLUSTER, NULL, &e);
@@ -176,8 +176,8 @@ static bool no_cluster_joined(struct vcsctl *ctl)
 static int leave_if_joined(struct vcsctl *ctl, const struct leave_args *args, const char *name)
 {
 	struct vcs_error e = { .err = ENOENT };
-	json_t *cluster = no_cluster_joined(ctl) ? NULL :
-						   vcsctl_get_cluster(ctl, name, &e);
+	json_t *cluster = has_no_joined_cluster(ctl) ? NULL :
+						       vcsctl_get_cluster(ctl, name, &e);
 	bool leaving = !strcmp(vcs_json_str(cluster, "state"), "leaving");
 	bool joined = cluster && strcmp(vcs_json_str(cluster, "state"), "left");
 
@@ -203,7 +203,7 @@ static bool local_vote_is_needed(struct vcsctl *ctl, const char *name)
 	bool needed = false;
 	size_t i;
 
-	if (node && vcsctl_inquorate_votes(cluster, node) >= 0)
+	if (node && vcsctl_votes_if_quorum_lost(cluster, node) >= 0)
 		members = vcsctl_try_dump(ctl, VCS_CMD_GET_GROUP, name, &e);
 	json_array_foreach(members, i, member)
 		needed |= vcs_json_int(member, "nodeid") != local;
@@ -289,7 +289,7 @@ static int leave_main(struct vcsctl *ctl, int argc, char **argv)
 		vcsctl_usage(ctl, "unexpected argument \"%s\": --all does not take a cluster",
 			     argv[optind]);
 	/* If "down" has no cluster to leave, use leave_all(), which reports that and succeeds. */
-	all |= ctl->cmd == &cmd_down && argc == optind && no_cluster_joined(ctl);
+	all |= ctl->cmd == &cmd_down && argc == optind && has_no_joined_cluster(ctl);
 	name = all ? NULL : vcsctl_cluster_arg(ctl, argc, argv, 0);
 	if (all)
 		ret = leave_all(ctl, &args);

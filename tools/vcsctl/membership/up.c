@@ -100,7 +100,8 @@ static void bootstrap_record(const struct conf *conf, const json_t *cluster)
 }
 
 /* Returns true if @conf has a node that matches either @nodeid or @address. */
-static bool conf_lists_node(const struct conf *conf, uint32_t nodeid, const char *address)
+static bool conf_has_node_id_or_address(const struct conf *conf, uint32_t nodeid,
+					const char *address)
 {
 	const struct conf_node *node;
 	char text[INET6_ADDRSTRLEN];
@@ -134,7 +135,7 @@ static int bootstrap_check_omitted_nodes(const struct conf *conf)
 		while (!omitted && fgets(line, sizeof(line), file))
 			omitted = strchr(line, '\n') &&
 				  sscanf(line, "%u %45s", &nodeid, address) == 2 &&
-				  !conf_lists_node(conf, nodeid, address);
+				  !conf_has_node_id_or_address(conf, nodeid, address);
 	fclose(file);
 	if (!omitted)
 		return VCSCTL_OK;
@@ -205,7 +206,7 @@ static int service_check_membership(const json_t *update, const void *arg)
  * Try to leave after this node was removed from the nodelist (safety.rst, T3). The leave fails
  * while the cluster is in use, so the caller retries.
  */
-static void service_leave_removed(struct vcsctl *ctl, const char *cluster)
+static void service_leave_after_removal(struct vcsctl *ctl, const char *cluster)
 {
 	static bool logged;
 
@@ -229,7 +230,7 @@ static bool service_store_nodelist(struct vcsctl *ctl, const void *arg)
 	if (result == STORE_FAILED)
 		service_set_status("cannot store the nodelist", store_error());
 	if (result == STORE_REMOVED)
-		service_leave_removed(ctl, join->cluster);
+		service_leave_after_removal(ctl, join->cluster);
 	return result != STORE_DONE;
 }
 
@@ -307,7 +308,7 @@ static int up_join(struct vcsctl *ctl, struct join_request *join, const char *na
 	}
 	if (conf.nr_nodes)
 		self = conf_local_node(&conf);
-	if (conf.nr_nodes && (!self || last_nodeid_claim(&conf, self))) {
+	if (conf.nr_nodes && (!self || nodeid_check_and_record(&conf, self))) {
 		ret = VCSCTL_ERROR;
 	} else {
 		join_request_from_conf(ctl, join, &conf, self);
@@ -340,7 +341,7 @@ static int up_main(struct vcsctl *ctl, int argc, char **argv)
 							   "number of seconds",
 							   optarg, 0, 86400);
 	}
-	vcsctl_limit_arguments(ctl, argc, argv, 1);
+	vcsctl_check_max_args(ctl, argc, argv, 1);
 	return up_join(ctl, &join, argv[optind], foreground);
 }
 

@@ -62,7 +62,7 @@ static uint32_t nodelist_total_votes(const struct nodelist *nodelist)
 	return votes;
 }
 
-static unsigned int nodelist_count_others(const struct nodelist *nodelist, uint32_t nodeid)
+static unsigned int nodelist_count_other_nodes(const struct nodelist *nodelist, uint32_t nodeid)
 {
 	const struct nodelist_entry *node;
 	unsigned int nr = 0;
@@ -72,7 +72,7 @@ static unsigned int nodelist_count_others(const struct nodelist *nodelist, uint3
 	return nr;
 }
 
-static int add_edit(struct change *change, struct nodelist *nodelist, void *arg)
+static int add_edit_nodelist(struct change *change, struct nodelist *nodelist, void *arg)
 {
 	const struct add_args *args = arg;
 	struct nodelist_entry *node = nodelist_find(nodelist, args->nodeid), old;
@@ -144,9 +144,11 @@ static int add_node(struct change *change, struct add_args *args)
 	 * node would be inquorate until the new node joins.
 	 */
 	args->votes = nodelist_total_votes(&change->nodelist) > 1;
-	ret = ret ?: change_apply(change, add_edit, args);
-	ret = ret ?: journals_ensure(change->conf.cluster,
-				     nodelist_count_others(&change->nodelist, args->nodeid) + 1);
+	ret = ret ?: change_apply(change, add_edit_nodelist, args);
+	ret = ret   ?:
+		      journals_ensure(change->conf.cluster,
+				      nodelist_count_other_nodes(&change->nodelist, args->nodeid) +
+					      1);
 	if (!ret)
 		add_print_next_steps(change, args);
 	json_decref(args->fence);
@@ -271,7 +273,7 @@ static int remove_edit_tombstone(struct change *change, struct nodelist *nodelis
 	return VCSCTL_OK;
 }
 
-static bool remove_includes(const struct remove_args *args, uint32_t nodeid)
+static bool remove_args_has_node(const struct remove_args *args, uint32_t nodeid)
 {
 	size_t i;
 
@@ -284,7 +286,7 @@ static bool remove_includes(const struct remove_args *args, uint32_t nodeid)
 /* Returns true if @node is named in this command, or its earlier removal is still incomplete. */
 static bool is_declared_off(const struct remove_args *args, const struct nodelist_entry *node)
 {
-	return node->state == VCS_NODELIST_REMOVED || remove_includes(args, node->nodeid);
+	return node->state == VCS_NODELIST_REMOVED || remove_args_has_node(args, node->nodeid);
 }
 
 static void remove_print_warning(struct change *change, const struct remove_args *args)
@@ -311,7 +313,7 @@ static int remove_prompt_forced(struct change *change, const struct remove_args 
 	const char *input;
 	char line[64];
 
-	vcsctl_need_terminal(change->ctl);
+	vcsctl_require_terminal(change->ctl);
 	remove_print_warning(change, args);
 	input = vcsctl_prompt("\nType \"all others are off\" to continue: ", line, sizeof(line));
 	return input && !strcmp(input, expected) ? VCSCTL_OK :
@@ -352,7 +354,7 @@ static int remove_prompt(struct change *change, const struct remove_args *args)
 		fprintf(stderr, "%s (node %u) %s. Its removal cannot be undone.\n",
 			change_node_name(change, nodeid), nodeid,
 			remove_describe_node(change, nodeid));
-		vcsctl_need_terminal(change->ctl);
+		vcsctl_require_terminal(change->ctl);
 		ret = vcsctl_prompt_nodeid("remove", "removed", nodeid);
 	}
 	return ret;
@@ -393,7 +395,7 @@ static void remove_print_incomplete(const struct change *change, const struct re
 	const struct nodelist_entry *node;
 
 	nodelist_for_each(node, &change->nodelist)
-		if (node->state == VCS_NODELIST_REMOVED && remove_includes(args, node->nodeid))
+		if (node->state == VCS_NODELIST_REMOVED && remove_args_has_node(args, node->nodeid))
 			fprintf(stderr,
 				"The removal of %s is already in force: it has no vote and cannot rejoin.\n"
 				"Run this command again to complete it.\n",
@@ -404,7 +406,7 @@ static int remove_nodes(struct change *change, struct remove_args *args, bool ye
 {
 	int ret = VCSCTL_OK;
 
-	if (remove_includes(args, change->nodelist.self))
+	if (remove_args_has_node(args, change->nodelist.self))
 		return vcsctl_fail(VCSCTL_USAGE,
 				   "%s is the local node; run the command on a node that stays in the cluster",
 				   change_node_name(change, change->nodelist.self));
@@ -428,7 +430,7 @@ static int remove_nodes(struct change *change, struct remove_args *args, bool ye
  * Returns true if this command may confirm the fence of @nodeid after a forced change. Returns
  * false if an earlier, completed change has already marked the node as removed.
  */
-static bool remove_can_confirm(struct nodelist *nodelist, uint32_t nodeid)
+static bool remove_can_confirm_fence(struct nodelist *nodelist, uint32_t nodeid)
 {
 	return nodelist->config_version % 2 ||
 	       nodelist_find(nodelist, nodeid)->state == VCS_NODELIST_ACTIVE;
@@ -454,7 +456,7 @@ static int remove_main(struct vcsctl *ctl, int argc, char **argv)
 	change_open(&change, ctl, argv);
 	for (; optind < argc; optind++) {
 		nodeid = change_find_node(&change, argv[optind]);
-		args.to_confirm[args.nr] = remove_can_confirm(&change.nodelist, nodeid);
+		args.to_confirm[args.nr] = remove_can_confirm_fence(&change.nodelist, nodeid);
 		args.nodeids[args.nr++] = nodeid;
 	}
 	if (!args.nr)
@@ -486,7 +488,7 @@ struct set_args {
 	json_t *fence;
 };
 
-static int set_edit(struct change *change, struct nodelist *nodelist, void *arg)
+static int set_edit_nodelist(struct change *change, struct nodelist *nodelist, void *arg)
 {
 	const struct set_args *args = arg;
 	struct nodelist_entry *node = nodelist_find(nodelist, args->nodeid);
@@ -597,7 +599,7 @@ static int set_main(struct vcsctl *ctl, int argc, char **argv)
 		set_parse_arg(ctl, &args, argv[optind]);
 	if (args.has_fence)
 		ret = set_load_fence_sections(&change, &args);
-	ret = ret ?: change_apply(&change, set_edit, &args);
+	ret = ret ?: change_apply(&change, set_edit_nodelist, &args);
 	if (!ret)
 		set_print_result(&change, &args);
 	json_decref(args.fence);

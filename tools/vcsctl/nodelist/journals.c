@@ -45,9 +45,9 @@ struct filesystem {
 };
 
 /* Print an error. With --json, only the first error goes to stdout, to keep it a single object. */
-__attribute__((format(printf, 3, 4))) static void journals_fail(struct journal_job *job,
-								const struct filesystem *fs,
-								const char *fmt, ...)
+__attribute__((format(printf, 3, 4))) static void journals_report_error(struct journal_job *job,
+									const struct filesystem *fs,
+									const char *fmt, ...)
 {
 	char text[600];
 	va_list ap;
@@ -176,21 +176,21 @@ static int run_jadd(struct filesystem *fs, unsigned int missing, unsigned int mb
 	return err;
 }
 
-static void journals_fail_count(struct journal_job *job, const struct filesystem *fs,
-				const char *reason)
+static void journals_report_count_error(struct journal_job *job, const struct filesystem *fs,
+					const char *reason)
 {
-	journals_fail(job, fs,
-		      "cannot count the journals: %s. %u are needed: on a node with a healthy mount, list them with \"gfs2_edit -p jindex DEVICE\" and run \"gfs2_jadd -j 1 MOUNTPOINT\" for each missing one",
-		      reason, job->needed);
+	journals_report_error(job, fs,
+			      "cannot count the journals: %s. %u are needed: on a node with a healthy mount, list them with \"gfs2_edit -p jindex DEVICE\" and run \"gfs2_jadd -j 1 MOUNTPOINT\" for each missing one",
+			      reason, job->needed);
 }
 
-static void journals_fail_add(struct journal_job *job, const struct filesystem *fs,
-			      unsigned int present, unsigned int mb, const char *reason)
+static void journals_report_add_error(struct journal_job *job, const struct filesystem *fs,
+				      unsigned int present, unsigned int mb, const char *reason)
 {
-	journals_fail(job, fs,
-		      "only %u of %u journals exist, and %s run \"gfs2_jadd -j %u -J %u %s\"",
-		      present, job->needed, reason, job->needed - present, mb,
-		      shell_quote(fs->path));
+	journals_report_error(job, fs,
+			      "only %u of %u journals exist, and %s run \"gfs2_jadd -j %u -J %u %s\"",
+			      present, job->needed, reason, job->needed - present, mb,
+			      shell_quote(fs->path));
 }
 
 static void journals_add(struct journal_job *job, struct filesystem *fs, unsigned int before,
@@ -208,11 +208,11 @@ static void journals_add(struct journal_job *job, struct filesystem *fs, unsigne
 	present = journals_count(fs);
 	job->changed |= present > (int)before;
 	if (present < 0)
-		journals_fail_count(job, fs, strerror(errno));
+		journals_report_count_error(job, fs, strerror(errno));
 	else if (present < (int)job->needed)
-		journals_fail_add(job, fs, present, mb, err == ENOENT ?
-				  "gfs2_jadd is not installed; install gfs2-utils and" :
-				  "gfs2_jadd failed; check the free space and");
+		journals_report_add_error(job, fs, present, mb, err == ENOENT ?
+					  "gfs2_jadd is not installed; install gfs2-utils and" :
+					  "gfs2_jadd failed; check the free space and");
 }
 
 static void journals_try_add(struct journal_job *job, struct filesystem *fs, unsigned int present)
@@ -224,27 +224,27 @@ static void journals_try_add(struct journal_job *job, struct filesystem *fs, uns
 	if (error) {
 		snprintf(reason, sizeof(reason),
 			 "their size cannot be read (%s); to add journals of %u MiB,", error, mb);
-		journals_fail_add(job, fs, present, mb, reason);
+		journals_report_add_error(job, fs, present, mb, reason);
 	} else if (fs->read_only) {
-		journals_fail_add(job, fs, present, mb,
-				  "this is a read-only or spectator mount; on a node with a writable mount,");
+		journals_report_add_error(job, fs, present, mb,
+					  "this is a read-only or spectator mount; on a node with a writable mount,");
 	} else {
 		journals_add(job, fs, present, mb);
 	}
 }
 
-static void journals_ensure_one(struct journal_job *job, struct filesystem *fs)
+static void journals_ensure_on_fs(struct journal_job *job, struct filesystem *fs)
 {
 	int present;
 
 	if (!gfs2_mounts_find(match_mount, fs)) {
-		journals_fail_count(job, fs,
-				    "the filesystem has withdrawn, or its mount point is hidden");
+		journals_report_count_error(job, fs,
+					    "the filesystem has withdrawn, or its mount point is hidden");
 		return;
 	}
 	present = journals_count(fs);
 	if (present < 0)
-		journals_fail_count(job, fs, strerror(errno));
+		journals_report_count_error(job, fs, strerror(errno));
 	else if (present < (int)job->needed)
 		journals_try_add(job, fs, present);
 }
@@ -262,7 +262,7 @@ int journals_ensure(const char *cluster, unsigned int nr)
 	glob(pattern, 0, NULL, &ids);
 	for (i = 0; i < ids.gl_pathc; i++)
 		if (filesystem_identify(&fs, ids.gl_pathv[i]))
-			journals_ensure_one(&job, &fs);
+			journals_ensure_on_fs(&job, &fs);
 	globfree(&ids);
 	if (job.changed)
 		fprintf(stderr,

@@ -173,7 +173,7 @@ json_t *nodelist_user_data_pruned(const struct nodelist *nodelist)
 	return last ? json_pack("{sI}", "dropped", last) : json_object();
 }
 
-bool nodelist_missed_update(const struct nodelist *nodelist)
+bool nodelist_has_missed_update(const struct nodelist *nodelist)
 {
 	return nodelist_pruned_version(nodelist) >
 	       (nodelist->stored_version > 0 ? nodelist->stored_version : 0);
@@ -184,7 +184,7 @@ bool nodelist_missed_update(const struct nodelist *nodelist)
 #define CHANGE_PROGRESS_MS	3000
 #define CHANGE_QUORUM_WAIT_MS	2000	/* time for a new view to become quorate */
 
-static int change_refresh(struct change *change)
+static int change_reload_nodelist(struct change *change)
 {
 	nodelist_free(&change->nodelist);
 	if (nodelist_get(change->ctl, change->conf.cluster, &change->nodelist))
@@ -208,7 +208,7 @@ void change_open(struct change *change, struct vcsctl *ctl, char **argv)
 	memset(change, 0, sizeof(*change));
 	change->ctl = ctl;
 	conf_locate(&change->conf, cluster);
-	ret = conf_load(&change->conf) ?: change_refresh(change);
+	ret = conf_load(&change->conf) ?: change_reload_nodelist(change);
 	change->base_version = change->nodelist.config_version +
 			       change->nodelist.config_version % 2;
 	if (!ret && change->nodelist.stored_version < 0)
@@ -332,7 +332,7 @@ static bool nodelist_has_two_voters(const struct nodelist *nodelist)
 	return nr == 2;
 }
 
-static bool nodelist_stored_by_all(const struct nodelist *nodelist)
+static bool nodelist_is_stored_by_all(const struct nodelist *nodelist)
 {
 	const struct nodelist_entry *node;
 
@@ -381,11 +381,11 @@ static int change_submit(struct change *change, struct nodelist *next)
 		return CHANGE_RETRY;
 	case EPROTONOSUPPORT:
 		/* A member that just joined may not have announced nodelist support yet. */
-		vcsctl_translate(e->text, change->wait_reason, sizeof(change->wait_reason));
+		vcsctl_translate_error(e->text, change->wait_reason, sizeof(change->wait_reason));
 		return CHANGE_RETRY;
 	case EBUSY:
 	case EAGAIN:
-		vcsctl_translate(e->text, change->wait_reason, sizeof(change->wait_reason));
+		vcsctl_translate_error(e->text, change->wait_reason, sizeof(change->wait_reason));
 		change_check_stored(change);
 		return CHANGE_RETRY;
 	case ENOTCONN:
@@ -432,7 +432,7 @@ static int change_step(struct change *change, change_edit_fn edit, void *arg)
 		ret = change_check_stored(change);
 	} else if (!ret) {
 		/* If every node has stored the user data, drop that data and redo the edit. */
-		if (nodelist_stored_by_all(cur)) {
+		if (nodelist_is_stored_by_all(cur)) {
 			nodelist_free(&next);
 			next = *cur;
 			next.user_data = nodelist_user_data_pruned(cur);
@@ -450,7 +450,8 @@ int change_apply(struct change *change, change_edit_fn edit, void *arg)
 	int ret;
 
 	change->start_ms = now_ms();
-	while ((ret = change_refresh(change) ?: change_step(change, edit, arg)) == CHANGE_RETRY) {
+	while ((ret = change_reload_nodelist(change) ?: change_step(change, edit, arg)) ==
+	       CHANGE_RETRY) {
 		if (now_ms() - change->start_ms > CHANGE_TIMEOUT_S * 1000)
 			return vcsctl_fail(VCSCTL_TIMEOUT, "%s. Then run this command again",
 					   change->wait_reason);

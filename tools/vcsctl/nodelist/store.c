@@ -26,7 +26,7 @@ static int store_io_error(const char *path)
 	return -1;
 }
 
-int store_put_blob(struct vcsctl *ctl, const struct conf *conf, bool will_store)
+int store_put_nodelist_attr(struct vcsctl *ctl, const struct conf *conf, bool will_store)
 {
 	size_t len = 0;
 	char *blob = edit_read(conf->nodelist_path, &len);
@@ -71,7 +71,8 @@ static int file_update(const char *path, const void *data, size_t len)
 	return 0;
 }
 
-static int64_t sections_version(const struct nodelist *nodelist, const struct nodelist_entry *node)
+static int64_t fence_sections_version(const struct nodelist *nodelist,
+				      const struct nodelist_entry *node)
 {
 	return json_integer_value(nodelist_user_data_get(nodelist, node->nodeid, "at"));
 }
@@ -83,21 +84,21 @@ static int64_t next_sections_version(const struct nodelist *nodelist, int64_t ve
 	int64_t next = 0;
 
 	nodelist_for_each(node, nodelist)
-		if (sections_version(nodelist, node) > version &&
-		    (!next || sections_version(nodelist, node) < next))
-			next = sections_version(nodelist, node);
+		if (fence_sections_version(nodelist, node) > version &&
+		    (!next || fence_sections_version(nodelist, node) < next))
+			next = fence_sections_version(nodelist, node);
 	return next;
 }
 
-static int store_fences_at(const struct conf *conf, const struct nodelist *nodelist,
-			   int64_t version)
+static int store_fence_sections_of_version(const struct conf *conf, const struct nodelist *nodelist,
+					   int64_t version)
 {
 	const struct nodelist_entry *node;
 	json_t *sections;
 
 	nodelist_for_each(node, nodelist) {
 		sections = nodelist_user_data_get(nodelist, node->nodeid, "fence");
-		if (!json_is_object(sections) || sections_version(nodelist, node) != version)
+		if (!json_is_object(sections) || fence_sections_version(nodelist, node) != version)
 			continue;
 		/*
 		 * Keep the section of a node that is being removed until the change is complete,
@@ -112,13 +113,13 @@ static int store_fences_at(const struct conf *conf, const struct nodelist *nodel
 }
 
 /* Apply the new fence.conf updates in version order, since several may change the same device. */
-static int store_fences(const struct conf *conf, const struct nodelist *nodelist)
+static int store_fence_sections(const struct conf *conf, const struct nodelist *nodelist)
 {
 	int64_t version = nodelist->stored_version > 0 ? nodelist->stored_version : 0;
 
 	/* Without a cluster key, ignore updates: they could be forged, and agents run as root. */
 	while (!conf->no_key && (version = next_sections_version(nodelist, version)))
-		if (store_fences_at(conf, nodelist, version))
+		if (store_fence_sections_of_version(conf, nodelist, version))
 			return -1;
 	return 0;
 }
@@ -136,8 +137,8 @@ static int store_key(const struct conf *conf, const struct nodelist *nodelist)
 	return ret;
 }
 
-static void edit_number(char **text, const char *title, const char *key, uint32_t value,
-			uint32_t default_value)
+static void edit_set_number(char **text, const char *title, const char *key, uint32_t value,
+			    uint32_t default_value)
 {
 	char digits[16];
 
@@ -158,8 +159,8 @@ static void edit_node(char **text, const struct conf *conf, const struct nodelis
 		edit_set_key(text, title, "name", name);
 	edit_set_key(text, title, "address",
 		     conf_format_address(node->family, &node->addr, address, sizeof(address)));
-	edit_number(text, title, "port", node->port, conf_port(conf));
-	edit_number(text, title, "votes", node->votes, 1);
+	edit_set_number(text, title, "port", node->port, conf_port(conf));
+	edit_set_number(text, title, "votes", node->votes, 1);
 }
 
 static void edit_nodes(char **text, const struct conf *conf, struct nodelist *nodelist)
@@ -177,7 +178,7 @@ static void edit_nodes(char **text, const struct conf *conf, struct nodelist *no
 	nodelist_for_each(node, nodelist)
 		if (node->state != VCS_NODELIST_TOMBSTONE)
 			edit_node(text, conf, nodelist, node);
-	edit_number(text, "cluster", "two_node", nodelist->two_node, 0);
+	edit_set_number(text, "cluster", "two_node", nodelist->two_node, 0);
 }
 
 /* Replace @conf with the result of parsing @text. On failure, @conf is unchanged. */
@@ -233,7 +234,7 @@ static bool local_node_is_removed(struct nodelist *nodelist)
  */
 static bool local_files_are_stale(const struct conf *conf, struct nodelist *nodelist)
 {
-	if (!nodelist_missed_update(nodelist) ||
+	if (!nodelist_has_missed_update(nodelist) ||
 	    nodelist_find(nodelist, nodelist->self)->state == VCS_NODELIST_TOMBSTONE ||
 	    file_has_contents(conf->nodelist_path, nodelist->blob, nodelist->blob_len))
 		return false;
@@ -245,7 +246,7 @@ static bool local_files_are_stale(const struct conf *conf, struct nodelist *node
 
 int store_files(struct conf *conf, struct nodelist *nodelist)
 {
-	if (local_files_are_stale(conf, nodelist) || store_fences(conf, nodelist))
+	if (local_files_are_stale(conf, nodelist) || store_fence_sections(conf, nodelist))
 		return -1;
 	if (file_update(conf->nodelist_path, nodelist->blob, nodelist->blob_len) ||
 	    (nodelist->has_key && store_key(conf, nodelist)))

@@ -27,7 +27,7 @@ enum store_result {
  * Add the stored nodelist to a join request. Set @will_store if the caller will store future
  * nodelists with store_sync(). Returns an exit code.
  */
-int store_put_blob(struct vcsctl *ctl, const struct conf *conf, bool will_store);
+int store_put_nodelist_attr(struct vcsctl *ctl, const struct conf *conf, bool will_store);
 /* Store the kernel's nodelist if it is new, and update @conf to match. */
 enum store_result store_sync(struct vcsctl *ctl, struct conf *conf);
 /* Write @nodelist and the files derived from it. Returns 0, or -1; see store_error(). */

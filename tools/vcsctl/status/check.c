@@ -79,7 +79,7 @@ static void check_report(struct check *check, enum check_status status, const ch
 					"subject", subject, "message", text, ""));
 }
 
-static const char *check_node_name(uint32_t nodeid)
+static const char *node_label(uint32_t nodeid)
 {
 	static char text[32];
 
@@ -92,7 +92,7 @@ static const char *check_node_name(uint32_t nodeid)
 #define RESAMPLE_SECONDS	1
 
 /* Report that this node is not a member: WARN if it may never have joined, otherwise FAIL. */
-static void check_not_joined(struct check *check, const json_t *cluster)
+static void check_report_not_joined(struct check *check, const json_t *cluster)
 {
 	const char *name = check->conf->cluster;
 
@@ -144,14 +144,14 @@ static void check_votes(struct check *check, const json_t *cluster)
 	size_t i;
 
 	json_array_foreach(members, i, member)
-		if (vcsctl_inquorate_votes(cluster, member) >= 0)
+		if (vcsctl_votes_if_quorum_lost(cluster, member) >= 0)
 			critical = vcs_json_int(member, "nodeid");
 	json_array_foreach(members, i, member) {
 		if (!critical || vcs_json_int(member, "votes"))
 			continue;
 		nodeid = vcs_json_int(member, "nodeid");
 		check_report(check, json_array_size(members) > 2 ? CHECK_FAIL : CHECK_WARN,
-			     check_node_name(nodeid),
+			     node_label(nodeid),
 			     "has no vote, and the cluster loses quorum if node %u fails; unless it is being removed, run \"vcsctl set %s %u votes=1\"",
 			     critical, name, nodeid);
 	}
@@ -179,13 +179,13 @@ static void check_pending_fences(struct check *check)
 		nodeid = vcs_json_int(fence, "nodeid");
 		attempt = vcsctl_last_fence_attempt(log, nodeid);
 		last = vcs_json_str(attempt, "text");
-		check_report(check, CHECK_FAIL, check_node_name(nodeid),
+		check_report(check, CHECK_FAIL, node_label(nodeid),
 			     "recovery is blocked by a fence pending for %s%s%s; make sure that the node is powered off, then run \"vcsctl confirm %s %u\", whose checks can take a minute or more",
 			     age_text(vcs_json_int(fence, "since_ms"), age, sizeof(age)),
 			     *last ? ": " : "", last, name, nodeid);
 		if (!strcmp(vcs_json_str(attempt, "log_code"), "fence-success") &&
 		    replies_to_ping(check->conf, nodeid))
-			check_report(check, CHECK_FAIL, check_node_name(nodeid),
+			check_report(check, CHECK_FAIL, node_label(nodeid),
 				     "responds to ping although its fence agent reported success; unless it has rebooted, fence.conf points to ANOTHER HOST");
 	}
 	json_decref(log);
@@ -259,13 +259,13 @@ static void check_nodelist(struct check *check)
 	nodelist_get(check->ctl, name, &nodelist);
 	nodelist_for_each(node, &nodelist) {
 		if (node->state == VCS_NODELIST_REMOVED)
-			check_report(check, CHECK_FAIL, check_node_name(node->nodeid),
+			check_report(check, CHECK_FAIL, node_label(node->nodeid),
 				     "its removal is incomplete: it has no vote and cannot rejoin; run \"vcsctl remove %s %u\"",
 				     name, node->nodeid);
 		if (!nodelist.config_version || node->has_stored)
 			continue;
 		if (vcsctl_is_member(check->ctl, name, node->nodeid))
-			check_report(check, CHECK_FAIL, check_node_name(node->nodeid),
+			check_report(check, CHECK_FAIL, node_label(node->nodeid),
 				     "has not stored the nodelist, and may refuse to fence; see \"systemctl status vcs@%s\" on that node",
 				     name);
 	}
@@ -282,7 +282,7 @@ static void check_state(struct check *check)
 		return;
 	cluster = vcsctl_get_cluster(check->ctl, check->conf->cluster, &e);
 	if (!cluster || cluster_in_state(cluster, "left")) {
-		check_not_joined(check, cluster);
+		check_report_not_joined(check, cluster);
 		json_decref(cluster);
 		return;
 	}
@@ -334,8 +334,8 @@ static void check_unfencing(struct check *check)
 }
 
 /* Check that the agents of @target can run. Sets @reason to an error, or to "" on success. */
-static void target_find_error(const struct target *target, const char *path, char *reason,
-			      size_t len)
+static void target_check_agents(const struct target *target, const char *path, char *reason,
+				size_t len)
 {
 	const struct device *device;
 
@@ -351,7 +351,7 @@ static void target_find_error(const struct target *target, const char *path, cha
 	}
 }
 
-static bool fenced_is_running(void)
+static bool fence_daemon_is_running(void)
 {
 	bool running = false;
 	char name[16];
@@ -371,9 +371,9 @@ static bool fenced_is_running(void)
 }
 
 /* Warn if vcs-fenced is not running. That is not a failure, because another node can fence. */
-static void check_fenced(struct check *check)
+static void check_fence_daemon(struct check *check)
 {
-	if (!fenced_is_running())
+	if (!fence_daemon_is_running())
 		check_report(check, CHECK_WARN, "fencing",
 			     "vcs-fenced is not running, so this node cannot fence; run \"systemctl start vcs-fenced\"");
 }
@@ -422,7 +422,7 @@ static void check_report_fence_device(void *arg, const struct device_status *res
 	enum check_status status = fence_device_status(check->conf->cluster, result, advice,
 						       sizeof(advice));
 
-	check_report(check, status, check_node_name(result->target->nodeid),
+	check_report(check, status, node_label(result->target->nodeid),
 		     "fence device%s%s: %s%s", name ? " " : "", name ?: "", result->text, advice);
 }
 
@@ -464,13 +464,13 @@ static void check_fence_targets(struct check *check, const struct config *config
 			continue;
 		target = config_target(config, conf->cluster, node->nodeid);
 		if (target)
-			target_find_error(target, conf->fence_path, reason, sizeof(reason));
+			target_check_agents(target, conf->fence_path, reason, sizeof(reason));
 		else
 			snprintf(reason, sizeof(reason),
 				 "%.200s has no agent for this node; add a section [node %u]",
 				 conf->fence_path, node->nodeid);
 		if (*reason) {
-			check_report(check, CHECK_FAIL, check_node_name(node->nodeid), "%s",
+			check_report(check, CHECK_FAIL, node_label(node->nodeid), "%s",
 				     reason);
 			target_free(target);
 		} else {
@@ -511,7 +511,7 @@ static void check_fence(struct check *check)
 		check_report(check, CHECK_WARN, "fencing", "%s: %s", path, CONFIG_MSG_READABLE);
 	if (config->cycle_ignored)
 		check_report(check, CHECK_WARN, "fencing", "%s: %s", path, CONFIG_MSG_CYCLE);
-	check_fenced(check);
+	check_fence_daemon(check);
 	check_fence_cluster_scope(check, config);
 	if (config_serves(config, check->conf->cluster))
 		check_fence_targets(check, config);
@@ -553,7 +553,7 @@ static int node_heartbeat_port(const struct conf *conf, const struct conf_node *
 	return strcmp(conf->provider, "cman") ? 0 : node->port ?: conf_port(conf);
 }
 
-static void link_open(struct peer_link *link, const struct conf_node *node)
+static void link_open_udp_probe(struct peer_link *link, const struct conf_node *node)
 {
 	in_port_t port = htons(link->port ?: 9);
 	struct sockaddr_in6 in6 = { .sin6_family = AF_INET6, .sin6_port = port,
@@ -611,8 +611,8 @@ static bool node_is_being_removed(struct check *check, uint32_t nodeid)
 }
 
 /* Report a node that responds to ping but is not a member. */
-static void check_absent_node(struct check *check, const struct peer_link *link,
-			      const char *name, const char *address)
+static void check_report_absent_node(struct check *check, const struct peer_link *link,
+				     const char *name, const char *address)
 {
 	char start[100] = "", port[100] = "";
 
@@ -661,7 +661,7 @@ static void check_node_link(const struct network_check *net, size_t i)
 	struct check *check = net->check;
 	const struct conf_node *node = &check->conf->nodes[i];
 	const struct peer_link *link = &net->links[i];
-	const char *name = check_node_name(node->nodeid);
+	const char *name = node_label(node->nodeid);
 	char address[INET6_ADDRSTRLEN];
 
 	conf_format_address(node->family, &node->addr, address, sizeof(address));
@@ -679,7 +679,7 @@ static void check_node_link(const struct network_check *net, size_t i)
 			     address, link->mtu);
 	else if (check->cluster && !node_is_live_member(check, node) &&
 		 !node_is_being_removed(check, node->nodeid))
-		check_absent_node(check, link, name, address);
+		check_report_absent_node(check, link, name, address);
 	else
 		check_report(check, CHECK_OK, name, "%s is reachable, MTU %d", address, link->mtu);
 	check_clock_offset(check, name, net->small[i].clock_offset_ms);
@@ -696,7 +696,7 @@ static int network_probe(struct network_check *net)
 		if (&conf->nodes[i] == net->check->self)
 			continue;
 		net->links[i].port = node_heartbeat_port(conf, &conf->nodes[i]);
-		link_open(&net->links[i], &conf->nodes[i]);
+		link_open_udp_probe(&net->links[i], &conf->nodes[i]);
 		net->small[i].size = net->links[i].mtu ? SMALL_PING_BYTES : 0;
 	}
 	err = icmp_probe_nodes(conf, net->small);
@@ -827,7 +827,7 @@ static void check_dlm(struct check *check)
 			     REACH_PORT, strerror(-err), err == -EPERM ? "; run as root" : "");
 		return;
 	}
-	dlm_probe_inbound(&probe, DLM_PROBE_MS);
+	dlm_probe_test_inbound(&probe, DLM_PROBE_MS);
 	check_dlm_ports(check, &probe);
 }
 
@@ -887,7 +887,7 @@ static void check_guests(struct check *check)
 	if (!guest_list && errno != ENOENT)
 		check_report(check, CHECK_WARN, "guests", "vcs-guestd does not respond: %m");
 	if (!strcmp(vcs_json_str(guest_list, "cluster"), check->conf->cluster)) {
-		guest_add_members(check->ctl, guest_list);
+		guest_list_add_missing_hosts(check->ctl, guest_list);
 		check_guest_list(check, guest_list);
 	}
 	json_decref(guest_list);
@@ -938,7 +938,7 @@ static void check_other_kernels(struct check *check, const char *running)
 		return;
 	for (i = 0; i < kernels.gl_pathc; i++) {
 		release = basename(dirname(kernels.gl_pathv[i]));
-		if (strcmp(release, running) && !module_available(release))
+		if (strcmp(release, running) && !modules_are_installed(release))
 			check_report(check,
 				     strverscmp(release, running) > 0 ? CHECK_FAIL : CHECK_WARN,
 				     "module", "%s", module_not_installed_text(release));
@@ -1026,7 +1026,7 @@ static void check_report_file_digest(struct check *check)
  * Returns true if the modification time @changed_s is after the join time @joined_s. Times before
  * the boot or in the future are ignored, because they indicate that the clock was wrong.
  */
-static bool modified_since_join(time_t changed_s, int64_t joined_s)
+static bool is_modified_since_join(time_t changed_s, int64_t joined_s)
 {
 	time_t now_s = time(NULL);
 	struct sysinfo info;
@@ -1052,7 +1052,7 @@ static void check_files_unmodified(struct check *check)
 	if (!stat(check->conf->nodelist_path, &file) && file.st_mtime >= joined_s)
 		joined_s = file.st_mtime + STORE_SLACK_S;
 	for (i = 0; i < 2; i++)
-		if (!stat(paths[i], &file) && modified_since_join(file.st_mtime, joined_s))
+		if (!stat(paths[i], &file) && is_modified_since_join(file.st_mtime, joined_s))
 			check_report(check, CHECK_WARN, "files",
 				     "%s was modified after this node joined, and the change is not in effect; see vcs-cluster.conf(5) for how to apply it",
 				     paths[i]);
@@ -1112,7 +1112,7 @@ static int check_main(struct vcsctl *ctl, int argc, char **argv)
 	int ret;
 
 	vcsctl_getopt(ctl, argc, argv, "", NULL);
-	vcsctl_limit_arguments(ctl, argc, argv, 1);
+	vcsctl_check_max_args(ctl, argc, argv, 1);
 	conf_locate(&conf, argv[optind]);
 	ret = conf_load(&conf) ?: check_all(ctl, &conf);
 	conf_free(&conf);

@@ -228,7 +228,7 @@ static int providers_main(struct vcsctl *ctl, int argc, char **argv)
 	json_t *providers;
 
 	vcsctl_getopt(ctl, argc, argv, "", NULL);
-	vcsctl_limit_arguments(ctl, argc, argv, 0);
+	vcsctl_check_max_args(ctl, argc, argv, 0);
 	providers = vcsctl_dump(ctl, VCS_CMD_GET_PROVIDER, NULL);
 	if (ctl->json)
 		vcsctl_print_json(providers);

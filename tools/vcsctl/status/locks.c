@@ -93,7 +93,7 @@ static void glock_add_process(const struct glock *glock, const char *line, int64
 	json_array_append_new(strchr(flags, 'W') ? glock->waiters : glock->holders, process);
 }
 
-static void glock_finish(const struct glock *glock, const char *lockspace, json_t *all)
+static void glock_add_if_contended(const struct glock *glock, const char *lockspace, json_t *all)
 {
 	char resource[40];
 	json_t *lock;
@@ -135,13 +135,13 @@ static json_t *glocks_read(const struct locks *locks)
 			continue;
 		while (fgets(line, sizeof(line), file)) {
 			if (*line == 'G') {
-				glock_finish(&glock, lockspace_name(lockspace), all);
+				glock_add_if_contended(&glock, lockspace_name(lockspace), all);
 				glock_parse(&glock, line);
 			} else if (!strncmp(line, " H:", 3) && glock.type != GLOCK_IOPEN) {
 				glock_add_process(&glock, line, locks->local);
 			}
 		}
-		glock_finish(&glock, lockspace_name(lockspace), all);
+		glock_add_if_contended(&glock, lockspace_name(lockspace), all);
 		glock_parse(&glock, "");
 		fclose(file);
 	}
@@ -603,7 +603,7 @@ static json_t *filter_lockspaces(json_t *listeners)
 }
 
 /* Print the lockspaces that are recovering and so grant no locks. Returns true if there are any. */
-static bool print_recovery(const json_t *lockspaces)
+static bool print_recovering_lockspaces(const json_t *lockspaces)
 {
 	const json_t *lockspace;
 	bool found = false;
@@ -638,7 +638,7 @@ static int locks_main(struct vcsctl *ctl, int argc, char **argv)
 	locks.local = vcs_json_int(cluster, "local_node");
 	json_decref(cluster);
 	locks.lockspaces = filter_lockspaces(vcsctl_dump(ctl, VCS_CMD_GET_LISTENER, locks.cluster));
-	if (!ctl->json && print_recovery(locks.lockspaces))
+	if (!ctl->json && print_recovering_lockspaces(locks.lockspaces))
 		return VCSCTL_OK;
 	locks_collect_glocks(&locks);
 	locks_add_dlm_info(&locks);

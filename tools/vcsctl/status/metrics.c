@@ -24,7 +24,7 @@ struct metric {
 	const char *labels[3];		/* JSON keys to export as labels, besides "cluster" */
 };
 
-static double metric_member(const json_t *cluster)
+static double metric_is_member(const json_t *cluster)
 {
 	return !strcmp(vcs_json_str(cluster, "state"), "member");
 }
@@ -32,7 +32,7 @@ static double metric_member(const json_t *cluster)
 /* Returns @value if this node is a member of @cluster, or -1 to omit the sample. */
 static double value_if_member(const json_t *cluster, double value)
 {
-	return metric_member(cluster) ? value : -1;
+	return metric_is_member(cluster) ? value : -1;
 }
 
 static double metric_quorate(const json_t *cluster)
@@ -86,7 +86,7 @@ static double metric_fence_pending_seconds(const json_t *fence)
 
 static const struct metric metrics[] = {
 	{ "vcs_member", "Whether this node is a member of the cluster.",
-	  VCS_CMD_GET_CLUSTER, metric_member, { NULL } },
+	  VCS_CMD_GET_CLUSTER, metric_is_member, { NULL } },
 	{ "vcs_quorate", "Whether the cluster is quorate.",
 	  VCS_CMD_GET_CLUSTER, metric_quorate, { NULL } },
 	{ "vcs_members", "Number of members.",
@@ -201,7 +201,7 @@ static void add_configured_clusters(json_t *clusters)
 }
 
 /* Returns true if the daily systemd test of the fence devices failed, or fence.conf is invalid. */
-static bool has_fence_test_failed(void)
+static bool fence_test_has_failed(void)
 {
 	static const char path[] = CONF_DIR "/fence.conf";
 	char error[CONFIG_ERROR_MAX];
@@ -226,7 +226,7 @@ static void metrics_print(struct vcsctl *ctl, FILE *out)
 		print_metric(out, ctl, &metrics[i], clusters);
 	print_metadata(out, "vcs_fence_test_failed",
 		       "Whether the daily fence device test failed or fence.conf is invalid.");
-	fprintf(out, "vcs_fence_test_failed %d\n", has_fence_test_failed());
+	fprintf(out, "vcs_fence_test_failed %d\n", fence_test_has_failed());
 	print_metadata(out, "vcs_version", "Installed version; the value is always 1.");
 	fprintf(out, "vcs_version{version=\"" VCS_VERSION "\"} 1\n# EOF\n");
 	json_decref(clusters);
@@ -260,7 +260,7 @@ static int metrics_write_file(struct vcsctl *ctl, const char *path)
 static int metrics_main(struct vcsctl *ctl, int argc, char **argv)
 {
 	vcsctl_getopt(ctl, argc, argv, "", NULL);
-	vcsctl_limit_arguments(ctl, argc, argv, 1);
+	vcsctl_check_max_args(ctl, argc, argv, 1);
 	if (optind < argc)
 		return metrics_write_file(ctl, argv[optind]);
 	metrics_print(ctl, stdout);

@@ -26,7 +26,7 @@ struct monitor {
 	json_t *log_seqs;		/* last log_seq printed, by cluster name */
 };
 
-static bool monitor_lost_events(const struct monitor *m)
+static bool monitor_has_lost_events(const struct monitor *m)
 {
 	return m->resync_reason && !strcmp(m->resync_reason, RESYNC_LOST);
 }
@@ -121,14 +121,14 @@ static int64_t monitor_last_log_seq(const struct monitor *m, const char *cluster
  * printed them or is about to. A log_seq of 1 is never a duplicate, because numbering restarts when
  * the kernel discards a cluster's log.
  */
-static bool monitor_accept_event(struct monitor *m, const json_t *event)
+static bool monitor_should_print_event(struct monitor *m, const json_t *event)
 {
 	const char *cluster = vcs_json_str(event, "cluster");
 	int64_t seq = vcs_json_int(event, "log_seq");
 
 	if (!seq)
 		return true;
-	if (monitor_lost_events(m) || (seq > 1 && seq <= monitor_last_log_seq(m, cluster)))
+	if (monitor_has_lost_events(m) || (seq > 1 && seq <= monitor_last_log_seq(m, cluster)))
 		return false;
 	json_object_set_new(m->log_seqs, cluster, json_integer(seq));
 	return true;
@@ -148,7 +148,7 @@ static void monitor_on_event(const struct vcs_message *message, void *arg)
 		m->resync_reason = RESYNC_LOST;
 	m->seq = seq;
 	if (monitor_wants_cluster(m, vcs_json_str(event, "cluster")) &&
-	    monitor_accept_event(m, event))
+	    monitor_should_print_event(m, event))
 		print_event(m, event);
 	json_decref(event);
 }
@@ -202,8 +202,8 @@ static void print_state(const struct monitor *m, const json_t *clusters)
 	const json_t *c;
 	size_t i;
 
-	printf("-- %s%scurrent state:\n", monitor_lost_events(m) ? "" : m->resync_reason,
-	       monitor_lost_events(m) ? "" : "; ");
+	printf("-- %s%scurrent state:\n", monitor_has_lost_events(m) ? "" : m->resync_reason,
+	       monitor_has_lost_events(m) ? "" : "; ");
 	json_array_foreach(clusters, i, c)
 		vcsctl_print_status(c, -1);
 	if (!json_array_size(clusters) && m->cluster)
@@ -213,7 +213,7 @@ static void print_state(const struct monitor *m, const json_t *clusters)
 	puts("--");
 }
 
-static void print_object(json_t *object)
+static void print_json_line(json_t *object)
 {
 	json_dumpf(object, stdout, JSON_COMPACT);
 	putchar('\n');
@@ -231,10 +231,10 @@ static void monitor_print_snapshot(const struct monitor *m, const json_t *cluste
 			json_array_append(shown, c);
 	}
 	if (m->ctl->json)
-		print_object(json_pack("{s:s, s:s, s:O}", "event",
-				       !strcmp(m->resync_reason, RESYNC_START) ? "begin" :
+		print_json_line(json_pack("{s:s, s:s, s:O}", "event",
+					  !strcmp(m->resync_reason, RESYNC_START) ? "begin" :
 								"resync",
-				       "text", m->resync_reason, "clusters", shown));
+					  "text", m->resync_reason, "clusters", shown));
 	else
 		print_state(m, shown);
 	json_decref(shown);
@@ -260,7 +260,7 @@ static void monitor_module_unloaded(struct monitor *m)
 		return;
 	monitor_dispatch(m);
 	if (m->ctl->json)
-		print_object(json_pack("{s:s}", "event", "unloaded"));
+		print_json_line(json_pack("{s:s}", "event", "unloaded"));
 	else
 		puts("-- module vcs was unloaded; waiting for it to be reloaded");
 	vcs_client_close(m->ctl->client);
@@ -310,7 +310,7 @@ static void monitor_resync(struct monitor *m)
 	json_t *clusters = vcsctl_try_dump(m->ctl, VCS_CMD_GET_CLUSTER, NULL, &e);
 
 	if (clusters) {
-		if (monitor_lost_events(m))
+		if (monitor_has_lost_events(m))
 			monitor_replay_logs(m, clusters);
 		monitor_print_snapshot(m, clusters);
 		m->resync_reason = NULL;
@@ -353,7 +353,7 @@ static int monitor_main(struct vcsctl *ctl, int argc, char **argv)
 	struct vcs_error e;
 
 	vcsctl_getopt(ctl, argc, argv, "", NULL);
-	vcsctl_limit_arguments(ctl, argc, argv, 1);
+	vcsctl_check_max_args(ctl, argc, argv, 1);
 	m.cluster = argv[optind];
 	setvbuf(stdout, NULL, _IOLBF, 0);
 	monitor_reset(&m);

@@ -230,7 +230,7 @@ static int report_main(struct vcsctl *ctl, int argc, char **argv)
 	size_t i;
 
 	vcsctl_getopt(ctl, argc, argv, "", NULL);
-	vcsctl_limit_arguments(ctl, argc, argv, 0);
+	vcsctl_check_max_args(ctl, argc, argv, 0);
 	if (geteuid())
 		return vcsctl_fail(VCSCTL_DENIED,
 				   "permission denied: the report must be run as root");

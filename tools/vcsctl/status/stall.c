@@ -113,7 +113,7 @@ static bool dlmd_is_hung(void)
 	return hung;
 }
 
-static bool add_local_cause(struct vcsctl *ctl, json_t *cluster)
+static bool set_cause_from_local_fault(struct vcsctl *ctl, json_t *cluster)
 {
 	const char *name = vcs_json_str(cluster, "cluster"), *keyword;
 
@@ -136,7 +136,7 @@ static bool add_local_cause(struct vcsctl *ctl, json_t *cluster)
  * If @cluster is waiting for a recovery and any listener reports a fault, make that fault the wait
  * cause. The kernel reports only the first waiting listener, whose wait may be just a symptom.
  */
-static void prefer_fault(struct vcsctl *ctl, json_t *cluster)
+static void set_cause_from_listener_fault(struct vcsctl *ctl, json_t *cluster)
 {
 	const char *cause = vcs_json_str(cluster, "waiting_for");
 	json_t *listeners, *listener;
@@ -156,8 +156,8 @@ static void prefer_fault(struct vcsctl *ctl, json_t *cluster)
 
 bool stall_find_cause(struct vcsctl *ctl, json_t *cluster)
 {
-	prefer_fault(ctl, cluster);
-	return add_local_cause(ctl, cluster);
+	set_cause_from_listener_fault(ctl, cluster);
+	return set_cause_from_local_fault(ctl, cluster);
 }
 
 /* Returns the time since the node became suspect, or -1 if the cluster log no longer shows it. */

@@ -149,7 +149,7 @@ static void print_view(const json_t *c)
 	       quorate ? "quorate" : "NOT quorate", *reason ? ": " : "", reason);
 }
 
-static void print_waits(const json_t *c, int64_t waited_ms)
+static void print_waiting_for(const json_t *c, int64_t waited_ms)
 {
 	const char *cause = vcs_json_str(c, "waiting_for");
 	char age[32], text[STALL_TEXT_MAX];
@@ -177,7 +177,7 @@ void vcsctl_print_status(const json_t *c, int64_t waited_ms)
 	if (*cluster_reason(c) && !*inquorate_reason(c))
 		printf("  reason       %s\n", cluster_reason(c));
 	if (!cluster_in_state(c, "left"))
-		print_waits(c, waited_ms);
+		print_waiting_for(c, waited_ms);
 	if (error)
 		printf("  last error   %s\n", strerror(-error));
 	if (error && cluster_in_state(c, "left"))
@@ -286,7 +286,7 @@ static int status_show_all(struct vcsctl *ctl)
 static int status_main(struct vcsctl *ctl, int argc, char **argv)
 {
 	vcsctl_getopt(ctl, argc, argv, "", NULL);
-	vcsctl_limit_arguments(ctl, argc, argv, 1);
+	vcsctl_check_max_args(ctl, argc, argv, 1);
 	return optind < argc ? status_show_one(ctl, argv[optind]) : status_show_all(ctl);
 }
 
