@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: GPL-2.0-only
-/* Execution of the protocol's actions, in order, mostly as calls to the kernel's user bridge. */
+/* Runs the actions that the protocol outputs, in order. Most are calls to the user bridge. */
 #include <stdarg.h>
 #include "../../cman_plugin/proto/members.h"
 #include "../../cman_plugin/proto/quorum.h"
@@ -28,7 +28,7 @@ void node_abort(struct node *node, const char *what)
 	node->phase = NODE_UNCLAIMED;
 }
 
-/* Return true only if the cluster is certainly gone, because the daemon then leaves the group. */
+/* Return true if @ret proves that the cluster is gone. In doubt, the daemon must stay in CPG. */
 static bool cluster_is_gone(const struct node *node, int ret)
 {
 	return ret == -ENOPROTOOPT ||
@@ -40,7 +40,7 @@ bool node_check_result(struct node *node, int ret, const char *what)
 {
 	if (!ret)
 		return true;
-	/* The kernel is leaving. Keep running, so that the other nodes can be notified. */
+	/* The kernel is leaving the cluster. Keep running the protocol, to notify the peers. */
 	if (ret == -ESHUTDOWN) {
 		node->closing = true;
 		return true;
@@ -55,7 +55,7 @@ bool node_check_result(struct node *node, int ret, const char *what)
 	return false;
 }
 
-/* Queue an event for processing after the current list of actions. */
+/* Queue @event, to be processed after the current list of actions has run. */
 static void node_defer_event(struct node *node, const struct cman_event *event)
 {
 	if (node->nr_deferred == NODE_DEFERRED_MAX)
@@ -91,7 +91,7 @@ static const struct sockaddr_storage *lookup_address(struct node *node, u32 node
 	return addr;
 }
 
-/* Forget the addresses of non-members, which may have changed by the time they rejoin. */
+/* Forget the cached addresses of non-members: a node may rejoin with a new address. */
 static void drop_stale_addresses(struct node *node)
 {
 	u32 i;
@@ -150,7 +150,7 @@ void node_report_view(struct node *node, const struct cman_view *from)
 	node_log(node, "view %llu: %u members", node->generation, from->nr_members);
 }
 
-/* Dequeue the submit for a decided message and return its seq, or 0 if the message is remote. */
+/* If @from is the local node, dequeue the oldest submit and return its seq. Otherwise return 0. */
 static u64 pop_submit(struct node *node, u32 from)
 {
 	u64 seq = node_submit_at(node, 0)->seq;
@@ -169,7 +169,7 @@ void node_queue_msg(struct node *node, u32 from, const u8 *data, size_t len)
 {
 	struct vcs_bridge_msg *msg;
 
-	/* Only count the message: a kernel that is leaving has discarded its submits. */
+	/* Skip the delivery: the kernel is leaving the cluster and has dropped its submits. */
 	if (node->closing) {
 		node->position++;
 		return;
@@ -192,13 +192,14 @@ void node_queue_msg(struct node *node, u32 from, const u8 *data, size_t len)
 	memcpy(msg->uuid, node->uuid.id, VCS_UUID_LEN);
 }
 
-/* Maximum time for which a decision waits for more messages. */
+/* Maximum time for which the leader delays a decision in order to batch more messages. */
 #define GATHER_MAX_MS	20
 
 /*
- * Make the next decision wait for the senders of the last one, which usually have more messages.
- * Wait no longer than the last decision took. Messages of other nodes take one token rotation to
- * arrive, so without the wait, the leader would decide its own alone and need a second decision.
+ * Record which nodes' messages the next decision waits for, and until when. The nodes that had
+ * messages in the last decision usually have more, but these take one token rotation to arrive.
+ * Without the wait, the leader would decide its own messages first and need a second decision. The
+ * wait is limited to the time that the last decision took.
  */
 static void node_start_batch(struct node *node)
 {
@@ -242,7 +243,10 @@ void node_deliver_msgs(struct node *node)
 				  "DELIVER");
 }
 
-/* Report quorum only if the protocol and corosync agree. While inquorate, update the reason. */
+/*
+ * Report a changed quorum state or reason to the kernel. The node is reported as quorate only if
+ * both the protocol and corosync are quorate.
+ */
 void node_report_quorate(struct node *node)
 {
 	bool quorate = node->quorate && node->corosync_quorate;
@@ -298,7 +302,7 @@ static void query_admission(struct node *node, const struct cman_action *action)
 	int ret = vcs_bridge_may_join(node->bridge, action->query_admit.nodeid,
 				      action->query_admit.prev_fenced);
 
-	/* -EBUSY and -ESHUTDOWN are refusals, not errors: a leaving node admits no one. */
+	/* -EBUSY and -ESHUTDOWN (this node is leaving) only mean that admission is refused. */
 	if (ret && ret != -EBUSY && ret != -ESHUTDOWN) {
 		node_check_result(node, ret, "MAY_JOIN");
 		return;
@@ -330,7 +334,7 @@ static void leave_complete(struct node *node)
 		node_check_result(node, vcs_bridge_result(node->bridge, node->leave_seq), "RESULT");
 }
 
-/* Report a suspect node. The report is only advisory, so ignore all errors but a lost claim. */
+/* Report a suspect node to the kernel. Errors are ignored, except -EPERM (the claim is lost). */
 static void report_suspect(struct node *node, const struct cman_action *action)
 {
 	int ret = vcs_bridge_suspect(node->bridge, action->suspect.nodeid,
@@ -341,7 +345,7 @@ static void report_suspect(struct node *node, const struct cman_action *action)
 		node_abort(node, "SUSPECT");
 }
 
-/* The protocol repeats log entries while a condition persists, so drop duplicates. */
+/* Log a protocol log entry, unless the entry is identical to the previous entry. */
 static void write_log(struct node *node, const struct cman_action *action)
 {
 	const struct cman_action *last = &node->last_log;
@@ -362,8 +366,8 @@ static void write_log(struct node *node, const struct cman_action *action)
 }
 
 /*
- * Send a packet, but hold back a SUBMIT for node_send_submit(). Each SUBMIT packet contains all
- * undelivered messages, so only the latest is needed, and only one is kept in flight.
+ * Send a packet. A SUBMIT packet is only buffered here, and is sent by node_send_submit(). Each
+ * SUBMIT contains all undelivered messages, so it replaces any SUBMIT that is already buffered.
  */
 static void send_message(struct node *node, const struct cman_action *action)
 {
@@ -445,7 +449,7 @@ static void run_action(struct node *node, const struct cman_action *action)
 	}
 }
 
-/* Run the current actions in order. Consecutive messages are delivered in one call. */
+/* Run the actions in node->actions. Consecutive deliveries are combined into one bridge call. */
 void node_run_actions(struct node *node)
 {
 	const struct cman_action *action = node->actions.list;

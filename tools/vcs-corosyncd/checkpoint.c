@@ -1,15 +1,15 @@
 // SPDX-License-Identifier: GPL-2.0-only
 /*
- * The checkpoint, which the kernel keeps across daemon restarts: the incarnation's configuration,
- * the message position, and the protocol's durable state. A new daemon restores it, delivers what
- * the kernel missed of the last decision, and resumes the cluster.
+ * The checkpoint, which the kernel keeps across daemon restarts. It holds the configuration, the
+ * message position, and the protocol's durable state. A new daemon restores the checkpoint, resumes
+ * the cluster, and delivers any part of the last decision that the kernel has not received.
  */
 #include "../../cman_plugin/proto/cursor.h"
 #include "../../cman_plugin/proto/sm.h"
 #include "node_int.h"
 
 #define CHECKPOINT_VERSION	3
-/* Header size without its node entries, which appear only in place of the larger nodelist. */
+/* Size of the header, excluding the node entries that it contains at config_version 0. */
 #define CHECKPOINT_HEADER_LEN	30
 
 _Static_assert(CHECKPOINT_HEADER_LEN + CMAN_CHECKPOINT_MAX <= VCS_USERBRIDGE_STATE_MAX,
@@ -45,7 +45,7 @@ static void encode_header(struct cman_writer *w, const struct node *node, u64 po
 	cman_put_u64(w, position);
 }
 
-/* Store a checkpoint in the kernel. @position is the message position after all decisions. */
+/* Store a checkpoint in the kernel. @position is the position of the last decided message. */
 bool node_checkpoint(struct node *node, u64 position)
 {
 	struct cman_writer w = { .p = node->checkpoint, .max = sizeof(node->checkpoint) };
@@ -57,7 +57,7 @@ bool node_checkpoint(struct node *node, u64 position)
 		node_abort(node, "checkpoint too large");
 		return false;
 	}
-	/* Fail unless the checkpoint was stored, so that no packet that relies on it is sent. */
+	/* Return false if the store fails, so that no packet reveals state that was not stored. */
 	return node_check_result(node, vcs_bridge_store(node->bridge, node->checkpoint,
 							w.len + len), "STORE") &&
 	       node->phase == NODE_ACTIVE;
@@ -88,7 +88,7 @@ static bool decode_header(struct cman_reader *r, struct cman_config *config,
 	*position = cman_get_u64(r);
 	config_set_derived(config, grace_ms);
 	config->hold_ms = hold_ms;
-	/* If the header has no nodes, the nodelist is part of the protocol's state. */
+	/* If the header lists no nodes, the nodelist is restored later with the protocol state. */
 	return !r->error && (!config->nodes.nr || !cman_config_check(config));
 }
 
@@ -103,7 +103,10 @@ static u32 count_msgs(const u8 *batch, u32 len)
 	return nr;
 }
 
-/* Find what the kernel missed of the last decision. Returns false if the states conflict. */
+/*
+ * Determine which view or messages of the last decision the kernel has not received. Returns false
+ * if the kernel's state contradicts the checkpoint.
+ */
 static bool find_missing(struct node *node, u64 position)
 {
 	const struct cman_state *state = &node->sm.state;
@@ -149,7 +152,7 @@ static bool restore_checkpoint(struct node *node, const u8 *data, size_t len)
 	if (!decode_header(&r, &config, node->grace_ms, &position, &has_stored))
 		return false;
 	node_init_sm(node, &config);
-	/* The stored config_version is unknown until the file has been written again. */
+	/* Record only that a nodelist file exists. Its version is known after the next write. */
 	node->sm.reconfig.stored = has_stored;
 	return !cman_checkpoint_restore(&node->sm, r.p, r.len, now,
 					node->env.random(node->env.arg)) &&
@@ -193,7 +196,7 @@ static void load_snapshot(struct node *node, const struct vcs_bridge_snapshot *s
 	node->grace_mismatch_logged = false;
 }
 
-/* Restore the checkpoint. If it is lost or invalid, evict the node, whose promises are unknown. */
+/* Restore the checkpoint. If it is lost or invalid, evict this node: its Paxos state is gone. */
 static void restore_incarnation(struct node *node, const struct vcs_bridge_snapshot *snapshot)
 {
 	bool restored = snapshot->state && restore_checkpoint(node, snapshot->state,
@@ -255,7 +258,7 @@ static void deliver_missing_msgs(struct node *node)
 	node->nr_missing_msgs = 0;
 }
 
-/* Resume the cluster in the kernel, and deliver the rest of the last decision. */
+/* Resume the suspended cluster, and deliver any decided view or messages that the kernel lacks. */
 void node_resume(struct node *node)
 {
 	bool quorate = node->corosync_quorate && !node->missing_view &&

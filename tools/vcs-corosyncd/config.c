@@ -24,7 +24,7 @@ void config_set_derived(struct cman_config *config, u32 grace_ms)
 {
 	config->heartbeat_ms = HEARTBEAT_MS;
 	config->dead_threshold = DEAD_THRESHOLD;
-	/* The daemon is single-threaded, so its heartbeats prove progress. */
+	/* The daemon has one event loop, so a stall also stops its heartbeats: use one timeout. */
 	config->stall_ms = HEARTBEAT_MS * DEAD_THRESHOLD;
 	config->formation_wait_ms = HEARTBEAT_MS * (DEAD_THRESHOLD + 5);
 	config->hold_ms = BRIDGE_DEADLINE_MS + grace_ms + STOP_MARGIN_MS;
@@ -65,7 +65,7 @@ bool conf_check(const struct corosync_conf *conf, char *error)
 	return false;
 }
 
-/* Parse "name=digits". Returns false for any other option. */
+/* If @opt is @name followed by a decimal number, store the number in @value and return true. */
 static bool parse_number(const char *opt, size_t len, const char *name, u32 *value)
 {
 	size_t skip = strlen(name);
@@ -179,7 +179,7 @@ bool nodelist_next(struct cman_nodelist *next, const struct cman_nodelist *cur,
 			index = next->nr++;
 		next->node[index] = conf->nodes.node[i];
 	}
-	/* two_node takes effect only after the third node has become a tombstone. */
+	/* Enable two_node only after every removed node has become a tombstone. */
 	next->two_node = conf->two_node && cman_configured_nodes(next) == cman_eligible_nodes(next);
 	return true;
 }

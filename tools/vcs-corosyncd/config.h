@@ -10,7 +10,7 @@
 #define DEAD_THRESHOLD		10
 /* The kernel revokes the claim of a daemon that is silent for this long. */
 #define BRIDGE_DEADLINE_MS	3000
-/* Extra time allowed for a node that stops late. */
+/* Safety margin that is added to timeouts, in case a node is slow to stop. */
 #define STOP_MARGIN_MS		2000
 
 #define CONFIG_ERROR_MAX	128
@@ -42,7 +42,7 @@ struct corosync_conf {
 	const char *unsupported_option;
 };
 
-/* Add a node in sorted order. @nodeid is 0 if the node has none. */
+/* Add a node to @conf->nodes, which is sorted. A @nodeid of 0 sets @conf->nodeid_missing. */
 void conf_add_node(struct corosync_conf *conf, u32 nodeid, u32 votes);
 
 /**
@@ -62,27 +62,27 @@ bool config_build(struct cman_config *config,
 bool conf_check(const struct corosync_conf *conf, char *error);
 /* Return a digest of the nodelist that @conf specifies, for comparison between nodes. */
 u64 conf_digest(const struct corosync_conf *conf);
-/* Return true if @conf has a node that is not active in @nodes. */
+/* Return true if a node that is listed in @conf is missing from @nodes or is not active there. */
 bool nodelist_lacks_nodes(const struct cman_nodelist *nodes, const struct corosync_conf *conf);
 
 /**
- * nodelist_next() - compute the next nodelist on the way to corosync's
- * @next: the result
+ * nodelist_next() - compute the next step from the current nodelist towards corosync.conf
+ * @next: the resulting nodelist
  * @cur: the current nodelist
  * @conf: corosync's configuration
  * @removable: the removed nodes that have left and need no fence
  *
- * Return: false if the new nodes do not fit.
+ * Return: false if the nodelist would have more than CMAN_NODES_MAX entries.
  */
 bool nodelist_next(struct cman_nodelist *next, const struct cman_nodelist *cur,
 		   const struct corosync_conf *conf, cman_set removable);
-/* Reduce @next to a change that only adds the new nodes, without votes. */
+/* Modify @next so that its only change from @cur is to add the new nodes, with zero votes. */
 void nodelist_add_nonvoting(struct cman_nodelist *next, const struct cman_nodelist *cur);
 bool nodelist_differs(const struct cman_nodelist *next, const struct cman_config *config);
 
 /* Serialize the nodelist of @config into at most NODELIST_FILE_MAX bytes; return the length. */
 size_t nodelist_encode(const struct cman_config *config, u8 *buf);
-/* Replace the nodelist of @config with that of a file. Returns false if the file is corrupt. */
+/* Load the nodelist of @config from the file contents in @buf. Returns false if @buf is corrupt. */
 bool nodelist_decode(struct cman_config *config, const u8 *buf, size_t len, u32 grace_ms);
 
 /* Set the timeouts, protocol flags and nodelist digest, which must be identical on all nodes. */

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: GPL-2.0-only
-/* Glue between corosync's libraries (cmap, cfg, cpg and quorum) and the node. */
+/* Glue between corosync's libraries (cmap, cfg, cpg and quorum) and struct node. */
 #include <stdlib.h>
 #include <unistd.h>
 #include "corosync.h"
@@ -143,7 +143,7 @@ bool corosync_read_conf(struct corosync *corosync, struct corosync_conf *conf)
 	conf->ring_ms = corosync_ring_ms(cmap);
 	conf_get_number(cmap, "config.reload_status", &status);
 	conf->reload_failed = status != CS_OK;
-	/* Check that corosync is still running; otherwise the result is incomplete. */
+	/* Fail if corosync has exited during the reads, because @conf may then be incomplete. */
 	return conf_has_prefix(cmap, "runtime.config.");
 }
 
@@ -217,8 +217,8 @@ bool corosync_cluster_name(char *name, size_t size)
 }
 
 /*
- * Corosync requests permission to shut down (corosync-cfgtool -H, systemctl stop). Refuse while the
- * node is in a cluster, because it would be fenced. A forced shutdown ignores the reply.
+ * Shutdown requests (cfg). Corosync asks for permission to shut down. The daemon refuses while the
+ * node is in a cluster, because the node would be fenced. A forced shutdown ignores the reply.
  */
 
 /* Context for on_shutdown(), which has no context argument. */
@@ -471,7 +471,7 @@ static void corosync_disconnect(struct corosync *corosync)
 	report_all_lost(corosync);
 }
 
-/* Replace the CPG handle if it has left the group, because such a handle cannot join again. */
+/* Open a new CPG handle if the current handle has left the group, since it cannot rejoin. */
 static bool cpg_reconnect(struct corosync *corosync)
 {
 	if (!corosync->has_left)
@@ -491,7 +491,7 @@ static void update_group_membership(struct corosync *corosync)
 	struct cpg_name name;
 	cs_error_t result;
 
-	/* Stay in the group while the node reclaims the cluster. */
+	/* Do not leave the CPG group while the daemon is reclaiming the bridge. */
 	if (wanted == corosync->joined || (!wanted && node_is_reclaiming(corosync->node)))
 		return;
 	if (wanted && corosync->nodeid != corosync->node->sm.config.nodeid) {
@@ -514,7 +514,7 @@ static void update_group_membership(struct corosync *corosync)
 	node_corosync_quorate(corosync->node, corosync->quorate);
 }
 
-/* Report all other nodes as lost if corosync has stopped delivering local messages. */
+/* Report all peers as lost if corosync no longer delivers this node's own messages back. */
 static void check_loopback(struct corosync *corosync)
 {
 	/* Skip a single-node cluster, which sends no messages. */
@@ -547,7 +547,7 @@ void corosync_tick(struct corosync *corosync)
 		corosync->error_logged = false;
 		loopback_init(&corosync->loopback, 0);
 	}
-	/* After a reload or a connect, recompute the stall limit, which grows with the ring. */
+	/* The configuration has changed. Recompute the loopback timeout from totem's timeouts. */
 	if (cmap_has_changed(corosync)) {
 		corosync->loopback.limit = (corosync_ring_ms(corosync->cmap) + STOP_MARGIN_MS) /
 					HEARTBEAT_MS;

@@ -22,7 +22,7 @@ struct corosync {
 	cpg_handle_t cpg;
 	int cpg_fd;		/* -1 while disconnected */
 	bool joined;		/* the daemon is in the CPG group */
-	bool has_left;		/* this handle has left the group */
+	bool has_left;		/* @cpg has left the group and cannot rejoin */
 	quorum_handle_t quorum;
 	int quorum_fd;
 	bool quorate;
@@ -37,21 +37,21 @@ struct corosync {
 	/* The latest ring membership. */
 	u32 ring[CPG_MEMBERS_MAX];
 	size_t nr_ring;
-	bool ring_reported;	/* @ring was reported to the node since the last claim */
+	bool ring_reported;	/* the nodes missing from @ring have been reported as lost */
 };
 
 void corosync_init(struct corosync *corosync, struct node *node,
 		   const char *cluster, void (*log)(const char *text));
-/* Call on every heartbeat: connect, and join or leave the group, as needed. */
+/* Connect to corosync and join or leave the CPG group as needed. Call on every heartbeat. */
 void corosync_tick(struct corosync *corosync);
-/* The cluster was claimed: report the ring again, and discard messages that were sent earlier. */
+/* Call after claiming the bridge. Discards older messages and reports the lost nodes again. */
 void corosync_on_claim(struct corosync *corosync);
 void corosync_dispatch_cpg(struct corosync *corosync);
 void corosync_dispatch_quorum(struct corosync *corosync);
 void corosync_dispatch_cfg(struct corosync *corosync);
 void corosync_send(struct corosync *corosync, const struct node *node, cman_set dst,
 		   const u8 *data, size_t len);
-/* Get a node's address on the first link. @addr is unchanged if corosync has none. */
+/* Get a node's address on corosync's first link. If there is none, @addr is left unchanged. */
 void corosync_address(struct corosync *corosync, u32 nodeid, struct sockaddr_storage *addr);
 
 /* Read the configuration from cmap. Returns false if corosync does not respond. */

@@ -13,7 +13,7 @@
 #define FRAME_HEADER_LEN	32
 #define FRAME_MAX		(FRAME_HEADER_LEN + CMAN_MSG_MAX)
 
-/* Type of the packet that announces the digest of the nodelist in the sender's corosync.conf. */
+/* Packet type: announces the digest of the nodelist in the sender's corosync.conf. */
 #define FRAME_TARGET	0x80
 
 /*
@@ -31,13 +31,16 @@ struct frame {
 	size_t len;
 };
 
-/* Write FRAME_HEADER_LEN bytes. The packet follows them. */
+/* Write the header of @frame, FRAME_HEADER_LEN bytes, to @buf. */
 void frame_encode_header(const struct frame *frame, u8 *buf);
-/* Returns false unless @buf is a valid frame of this version. */
+/* Parse @buf into @frame. Returns false if @buf is malformed or has a different FRAME_VERSION. */
 bool frame_decode(struct frame *frame, const u8 *buf, size_t len);
-/* Return a digest that is equal for all nodelists with the same origin, and so the same indexes. */
+/*
+ * Return a digest of @grace_ms and the nodelist's origin, which identifies its version 0. Nodes
+ * with equal digests assign the same index to each node.
+ */
 u64 frame_digest(const struct cman_config *config, u32 grace_ms);
-/* Return true if the sender has the same grace period and a nodelist with the same origin. */
+/* Return true if the sender's nodelist descends from @origin and its grace period is @grace_ms. */
 bool frame_is_compatible(const struct frame *frame, u64 origin, u32 grace_ms);
 bool frame_is_for(const struct frame *frame, u32 index, bool compatible);
 

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: GPL-2.0-only
-/* Detection of lost nodes from ring changes, and of a stalled corosync from its loopback. */
+/* Detects lost nodes from ring changes, and a stalled corosync from missing loopback messages. */
 #include "liveness.h"
 
 static bool list_contains(u32 nodeid, const u32 *list, size_t nr)
@@ -24,7 +24,7 @@ cman_set ring_absent_nodes(const struct cman_config *config, const u32 *ring, si
 	return absent;
 }
 
-/* A node is not lost if one daemon has left the group and another is still in it. */
+/* A node does not count as lost while another process on that node is still in the CPG group. */
 cman_set ring_lost_nodes(const struct cman_config *config, const u32 *members, size_t nr_members,
 			 const struct ring_departure *departed, size_t nr_departed)
 {

@@ -12,7 +12,7 @@
 
 /* Why a daemon left the CPG group. */
 enum ring_leave_reason {
-	RING_PROC_DOWN,		/* only the process has died */
+	RING_PROC_DOWN,		/* the daemon has died, but its node is still in the ring */
 	RING_LEFT,		/* the daemon left because the incarnation ended */
 	RING_NODE_DOWN,
 };
@@ -25,20 +25,20 @@ struct ring_departure {
 /* Return the configured nodes, other than the local node, that are not in the ring. */
 cman_set ring_absent_nodes(const struct cman_config *config, const u32 *ring, size_t nr);
 
-/* Return the configured nodes lost in a group change. @members are the remaining node IDs. */
+/* Return the nodes that are lost in a CPG membership change. @members is the new membership. */
 cman_set ring_lost_nodes(const struct cman_config *config, const u32 *members, size_t nr_members,
 			 const struct ring_departure *departed, size_t nr_departed);
 
 /*
- * Corosync delivers a node's own messages back to it, in total order with all other messages. This
- * loopback shows whether corosync works. It also provides a barrier: whatever is delivered before a
- * given local message is older, and may have been queued for arbitrarily long.
+ * Corosync delivers a node's own messages back to that node, in total order with all other
+ * messages. This loopback shows whether corosync works. A looped-back message also serves as a
+ * barrier: messages that are delivered before it may have been queued for a long time.
  */
 struct loopback {
 	u64 sent;		/* local messages sent since the group was joined */
 	u64 returned;
-	u64 barrier;		/* value of @returned at which delivery is current */
-	u32 missed_ticks;	/* heartbeats since the last loopback */
+	u64 barrier;		/* messages are stale until @returned reaches this value */
+	u32 missed_ticks;	/* heartbeats since a local message was last looped back */
 	u32 limit;		/* value of @missed_ticks that indicates a stall */
 };
 
@@ -46,7 +46,7 @@ struct loopback {
 void loopback_init(struct loopback *lb, u32 limit);
 /* Treat all messages sent so far, by any node, as stale. */
 void loopback_set_barrier(struct loopback *lb);
-/* Count a delivered local message. Returns true if it ends a stall. */
+/* Count a looped-back message. Returns true if corosync was stalled and has now recovered. */
 bool loopback_received(struct loopback *lb);
 /* Call on every heartbeat. Returns true when a stall is first detected. */
 bool loopback_tick(struct loopback *lb);

@@ -26,7 +26,7 @@
 
 enum { EXIT_USAGE = 2 };
 
-/* Indexes into the poll set, in the order in which they are served. */
+/* Indexes into the pollfd array, in the order in which the descriptors are handled. */
 enum {
 	FD_SIGNALS, FD_BRIDGE, FD_CPG, FD_QUORUM, FD_CFG, FD_TIMER, FD_COUNT
 };
@@ -50,7 +50,7 @@ static u64 get_time_ms(void *arg)
 	return now_ms();
 }
 
-/* Return an unpredictable value, as cluster UUIDs and challenges require. */
+/* Return a cryptographically secure random value, for cluster UUIDs and challenges. */
 static u64 get_random(void *arg)
 {
 	u64 value;
@@ -150,7 +150,7 @@ static int open_timer(void)
 	return fd;
 }
 
-/* Run the heartbeat and tell the node how late it is. Missed heartbeats are skipped. */
+/* Handle the heartbeat timer. Runs one tick, even if the timer has expired several times. */
 static void on_timer(int fd)
 {
 	static u64 deadline;
@@ -195,7 +195,7 @@ static void main_loop(void)
 		poll(fds, FD_COUNT, wait_ms);
 	}
 	notify_systemd("STOPPING=1");
-	/* The other nodes see the daemon exit, and wait for a new one. */
+	/* The peers see that the daemon has exited, and wait for it to be restarted. */
 	if (node_is_active(&node))
 		log_text(LOG_WARNING,
 			 "cluster suspended: unless the daemon restarts within %u s, this node will be evicted, and fenced if it is in use",

@@ -3,7 +3,7 @@
 #include "../../cman_plugin/proto/members.h"
 #include "node_int.h"
 
-/* How long fencing is delayed after corosync regains quorum, so that nodes can return. */
+/* After corosync regains quorum, fencing is delayed this long so that more nodes can rejoin. */
 #define REJOIN_MS	(HEARTBEAT_MS * DEAD_THRESHOLD)
 
 void node_init(struct node *node, const struct node_env *env)
@@ -113,15 +113,15 @@ void node_tick(struct node *node, u32 late_ms)
 
 	if (node->phase == NODE_UNCLAIMED) {
 		node_claim(node);
-		/* Read the resent submits now, because some may already be decided. */
+		/* Read the submits that the kernel resends: the last decision may contain them. */
 		if (node->phase == NODE_ACTIVE)
 			node_dispatch(node);
 	} else if (!node_check_result(node, vcs_bridge_ping(node->bridge), "PING")) {
-		/* A daemon that missed its deadline has lost the claim, and must not send. */
+		/* The claim is lost, for example after a missed deadline, so send nothing. */
 		return;
 	}
 	node_start(node);
-	/* Allow another SUBMIT packet, in case the last one was lost. */
+	/* Allow a new SUBMIT packet to be sent, in case the packet in flight was lost. */
 	node->submit_in_flight = false;
 	node_save_nodelist(node);
 	node_step(node, &event);
@@ -158,7 +158,7 @@ static void on_leave(struct vcs_bridge *bridge, uint64_t seq, enum vcs_ub_how ho
 		node_step(node, &event);
 		return;
 	}
-	/* Do not confirm a clean leave that the other nodes have not acknowledged. */
+	/* Do not report a clean leave as complete unless the peers have acknowledged it. */
 	if (node_is_reclaiming(node) ||
 	    (node->phase == NODE_ENDED && node->generation &&
 	     how == VCS_UB_HOW_CLEAN))

@@ -1,12 +1,12 @@
 /* SPDX-License-Identifier: GPL-2.0-only */
 /*
- * The local node of one cluster: runs the cman protocol between the kernel, which applies its
- * decisions, and the other nodes. The node has no descriptors, clock, randomness or allocations of
- * its own. The daemon feeds it events, and it calls only the bridge and struct node_env.
+ * The local node of one cluster. It runs the cman protocol with the other nodes and passes the
+ * decisions to the kernel. This code uses no descriptors, clock, randomness or allocations. The
+ * daemon feeds it events, and it calls only the bridge and struct node_env.
  *
  * Safety: when a protocol step changes durable state, a checkpoint is stored in the kernel before
- * any resulting action runs. If the kernel rejects the checkpoint, no action runs, and the daemon
- * reclaims the cluster and continues from the last one. See Documentation/corosync.rst.
+ * any resulting action runs. If the kernel rejects the checkpoint, no action runs. The daemon then
+ * claims the bridge again and restores the previous checkpoint. See Documentation/corosync.rst.
  */
 #ifndef COROSYNCD_NODE_H
 #define COROSYNCD_NODE_H
@@ -14,7 +14,7 @@
 #include <libvcs.h>
 #include "config.h"
 
-/* Twice the kernel's limit on pending submits, because some may already be stale. */
+/* Twice the kernel's limit on pending submits, to leave space for submits of an old view. */
 #define NODE_SUBMITS_MAX	64
 #define NODE_DEFERRED_MAX	64
 #define NODE_LINE_MAX		320
@@ -33,21 +33,21 @@ struct node_env {
 	void (*address)(void *arg, u32 nodeid, struct sockaddr_storage *addr);
 	/* Read the nodelist file. Returns its length or a negative errno. */
 	int (*load)(void *arg, u8 *data, size_t max);
-	/* Start writing the nodelist file. saved() returns -EINPROGRESS, then 0 or -errno. */
+	/* save() starts writing the nodelist file. saved() returns -EINPROGRESS, 0 or -errno. */
 	void (*save)(void *arg, const u8 *data, size_t len);
 	int (*saved)(void *arg);
 	const char *file;	/* path of the nodelist file, for log messages */
 	void (*log)(void *arg, const char *text);
-	/* Called after each claim, to discard the packets that were sent before it. */
+	/* Called after the bridge is claimed. Must discard all packets sent before the claim. */
 	void (*claimed)(void *arg);
 	void *arg;
 };
 
 enum node_phase {
 	NODE_UNCLAIMED,
-	NODE_IDLE,		/* claimed, but the protocol has not started */
+	NODE_IDLE,		/* the bridge is claimed, but the protocol has not started */
 	NODE_ACTIVE,
-	NODE_ENDED,		/* the incarnation has ended; waiting for the kernel */
+	NODE_ENDED,		/* left, evicted or failed to join; waiting for the kernel */
 };
 
 /* An agreed message that the kernel has submitted. */
@@ -58,20 +58,20 @@ struct node_submit {
 	u8 data[VCS_USERBRIDGE_DATA_MAX];
 };
 
-/* The state of writing the nodelist to disk. */
+/* Progress of writing the nodelist file. */
 struct nodelist_save {
 	bool in_progress;
 	u64 digest;		/* digest of the nodelist in the latest write */
-	bool done;		/* the nodelist was stored since the last claim */
+	bool done;		/* the file was written since the last claim or reload */
 	u64 retry_ms;
 	int err;		/* result of the last write */
 };
 
-/* The state of synchronizing the nodelist with corosync.conf. */
+/* Progress of changing the cluster's nodelist to match corosync.conf. */
 struct nodelist_sync {
 	bool known;		/* @conf was read after the last reload */
 	struct corosync_conf conf;
-	u64 next_ms;		/* time of the next attempt at a change */
+	u64 next_ms;		/* earliest time of the next attempt to change the nodelist */
 	struct {
 		u64 digest;
 		u64 until_ms;
@@ -85,7 +85,7 @@ struct node {
 	struct vcs_bridge *bridge;
 	enum node_phase phase;
 	bool error_logged;	/* a failed claim was logged */
-	bool reclaiming;	/* NODE_UNCLAIMED, but the incarnation continues */
+	bool reclaiming;	/* the claim was lost, but the incarnation is still active */
 
 	/* Information that the kernel provides with the claim and its requests. */
 	u64 incarnation;
@@ -102,16 +102,16 @@ struct node {
 	u64 position;
 	bool suspended;
 	u64 suspended_until_ms;	/* deadline for resuming, even without quorum */
-	u32 nr_missing_msgs;	/* undelivered messages of the last decision */
+	u32 nr_missing_msgs;	/* decided messages that the kernel has not received */
 	bool missing_view;
 
 	/* Quorum according to the protocol and to corosync, and as reported to the kernel. */
 	bool quorate;
 	bool corosync_quorate;
-	u64 last_loopback_ms;	/* when corosync last delivered a local message */
+	u64 last_loopback_ms;	/* when corosync last looped back one of our messages */
 	u64 may_fence_ms;	/* earliest time at which this node may fence */
 	bool reported_quorate;
-	u64 reported_generation;	/* 0 if nothing was reported for this view */
+	u64 reported_generation;	/* view of the last quorum report, or 0 */
 	char reason[VCS_REASON_MAX + 1];
 	char reported_reason[VCS_REASON_MAX + 1];
 
@@ -127,7 +127,7 @@ struct node {
 	struct cman_action last_log;
 	struct cman_view view;
 
-	/* Ring of undelivered submits. The first @nr_given have been passed to @sm. */
+	/* Ring buffer of undelivered submits. The oldest @nr_given have been passed to @sm. */
 	struct node_submit submits[NODE_SUBMITS_MAX];
 	u32 first_submit;
 	u32 nr_submits;
@@ -137,17 +137,17 @@ struct node {
 	struct vcs_bridge_msg msgs[CMAN_BATCH_MAX_MSGS];
 	u32 nr_msgs;
 
-	/* The nodes whose messages the next decision waits for, and the deadline. */
+	/* The next decision waits for messages from @batch_senders until @batch_until_ms. */
 	cman_set batch_senders;
 	u64 batch_until_ms;
 
-	/* The next SUBMIT packet, held until the ring has delivered the previous one. */
+	/* The next SUBMIT packet is buffered here while the previous SUBMIT is in flight. */
 	bool submit_in_flight;
 	u8 submit_buf[CMAN_MSG_MAX];
 	size_t submit_len;
 	cman_set submit_dst;
 
-	/* Events that arose while a list of actions was running. */
+	/* Events that were raised by an action, and are processed after the remaining actions. */
 	struct cman_event deferred[NODE_DEFERRED_MAX];
 	u32 nr_deferred;
 	u8 checkpoint[VCS_USERBRIDGE_STATE_MAX];
@@ -163,19 +163,19 @@ void node_tick(struct node *node, u32 late_ms);
 void node_packet(struct node *node, u32 nodeid, const void *data, size_t len);
 /* Handle the kernel's requests. Call when the bridge's descriptor is readable. */
 void node_dispatch(struct node *node);
-/* Report nodes that corosync cannot reach. */
+/* Notify the protocol that corosync cannot reach @nodes. */
 void node_lost(struct node *node, cman_set nodes);
 /*
- * Make the pending decisions. Call after all ready events have been processed, so that each
- * decision covers as much as possible. Returns the time in ms after which to call it again, or -1
- * if there is nothing to do until the next event.
+ * Let the protocol decide the pending proposals. Call this after all ready events have been
+ * processed, so that messages are batched. Returns the time in ms until the next call is needed, or
+ * -1 if there is nothing to do until the next event.
  */
 int node_flush(struct node *node);
 /* Notify the node that corosync has reloaded its configuration. */
 void node_reloaded(struct node *node);
 void node_corosync_quorate(struct node *node, bool quorate);
 bool node_is_active(const struct node *node);
-/* Return true if the node will be active again as soon as it has reclaimed the cluster. */
+/* Return true if the daemon has lost its claim on the bridge, but its incarnation is active. */
 bool node_is_reclaiming(const struct node *node);
 
 #endif

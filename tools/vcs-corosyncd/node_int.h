@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-only */
-/* Internal interfaces of the node. Each file calls only the files listed before it. */
+/* Functions shared by the files that implement struct node. A file calls only those above it. */
 #ifndef COROSYNCD_NODE_INT_H
 #define COROSYNCD_NODE_INT_H
 
@@ -16,9 +16,9 @@ static inline struct node_submit *node_submit_at(struct node *node, u32 n)
 /* bridge.c */
 __attribute__((format(printf, 2, 3)))
 void node_log(struct node *node, const char *fmt, ...);
-/* Drop the claim. The next node_tick() reclaims the cluster and restores the checkpoint. */
+/* Log @what and treat the claim as lost. node_tick() claims again and restores the checkpoint. */
 void node_abort(struct node *node, const char *what);
-/* Handle the result of a bridge call. Returns false if the claim is lost. */
+/* Check the result @ret of a bridge call. Returns false if the bridge is no longer claimed. */
 bool node_check_result(struct node *node, int ret, const char *what);
 void node_evict(struct node *node, enum vcs_leave_reason reason, const char *why);
 void node_fail_join(struct node *node, int err, const char *reason);

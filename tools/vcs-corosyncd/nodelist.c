@@ -1,23 +1,24 @@
 // SPDX-License-Identifier: GPL-2.0-only
 /*
- * The cluster's nodelist: storing it, adopting it from other nodes, and keeping it in step with
+ * The cluster's nodelist: storing it, adopting it from other nodes, and keeping it in sync with
  * corosync.conf.
  *
- * T2: a node stores the nodelist with its first view, and from then on starts with the stored one
- * regardless of corosync.conf. A node without that file is new. It starts with corosync's nodelist
- * as config_version 0, and adopts the nodelist of other nodes if it is listed there.
+ * A node stores the nodelist when it installs its first view. From then on, it starts with the
+ * stored nodelist and not with corosync.conf (safety.rst, T2). A "new" node has no stored nodelist.
+ * It starts with corosync's nodelist as config_version 0, and adopts a peer's nodelist that lists
+ * it.
  */
 #include <stdarg.h>
 #include "../../cman_plugin/proto/members.h"
 #include "node_int.h"
 
-/* How long a target announcement is valid, and the delay before each attempt at a change. */
+/* Lifetime of a received FRAME_TARGET packet, and interval between nodelist change attempts. */
 #define PERIOD_MS	1000
 #define RETRY_MS	1000
 /* How long a joining node waits for a usable nodelist before the join fails. */
 #define REFUSE_MS	(HEARTBEAT_MS * DEAD_THRESHOLD)
 
-/* Log a message unless it repeats the previous one from this function. */
+/* Log a nodelist status message, unless it is identical to the previous status message. */
 __attribute__((format(printf, 2, 3)))
 static void node_log_status(struct node *node, const char *fmt, ...)
 {
@@ -67,7 +68,7 @@ bool node_load_nodelist(struct node *node, struct cman_config *config)
 	if (cman_index(&config->nodes, config->nodeid) == CMAN_NO_INDEX)
 		return fail_join_bad_file(node, -EINVAL, "the local node ID is not listed");
 	node_init_sm(node, config);
-	/* Do not report the version as stored yet, because the last write may be incomplete. */
+	/* Record only that a file exists, not its version: the last write may not be durable. */
 	node->sm.reconfig.stored = 1;
 	node_log(node, "starting with nodelist version %llu from %s", config->nodes.version,
 		 node->env.file);
@@ -91,7 +92,7 @@ static void save_complete(struct node *node, int err)
 	report_stored(node, node->sm.config.nodes.version);
 }
 
-/* Store the nodelist if it has changed and this node is a member or (T3) has been removed. */
+/* Store a changed nodelist, if this node is a member or has been removed (safety.rst, T3). */
 void node_save_nodelist(struct node *node)
 {
 	const struct cman_sm *sm = &node->sm;
@@ -131,8 +132,9 @@ static void note_quorate(struct node *node, u32 nodeid, bool quorate)
 }
 
 /*
- * Return true if this node may adopt @nodes. Reject an inquorate node's nodelist that lacks a node
- * from corosync.conf: it may be old, and a cluster formed with it might fail to fence that node.
+ * Return true if this node may adopt @nodes, which node @nodeid has sent. If the sender is
+ * inquorate, @nodes must contain every node in corosync.conf. Otherwise @nodes may be outdated, and
+ * a cluster that is formed with it might never fence the missing nodes.
  */
 static bool may_adopt(struct node *node, u32 nodeid, const struct cman_nodelist *nodes)
 {
@@ -146,7 +148,10 @@ static bool may_adopt(struct node *node, u32 nodeid, const struct cman_nodelist 
 	return false;
 }
 
-/* Adopt a received nodelist on a new node. The protocol handles one with the same origin itself. */
+/*
+ * Adopt the nodelist in @msg, on a node that has no stored nodelist. If both nodelists have the
+ * same origin, the protocol itself switches to the received nodelist.
+ */
 static void adopt_nodelist(struct node *node, u32 nodeid, const struct cman_msg *msg)
 {
 	struct cman_reader r = { .p = msg->value, .len = msg->value_len };
@@ -155,7 +160,7 @@ static void adopt_nodelist(struct node *node, u32 nodeid, const struct cman_msg 
 	if (!cman_nodelist_decode(&r, &config.nodes) || !may_adopt(node, nodeid, &config.nodes))
 		return;
 	if (config.nodes.origin != cman_origin(&node->sm)) {
-		/* P5: keep the nodelist if a cluster may rely on a reply from this node. */
+		/* Do not reset the protocol after answering a challenge (safety.rst, P5). */
 		if (node->sm.join.nr_responses)
 			return;
 		node_init_sm(node, &config);
@@ -178,9 +183,9 @@ static void send_nodelist(struct node *node)
 }
 
 /*
- * Send the nodelist to a new node that has a different one. Returns false to drop that node's
- * packet. A new node forms no cluster while it receives heartbeats from this node (P9), so if it is
- * not in the nodelist, it can safely be ignored.
+ * Handle a packet from a new node whose nodelist differs, and send it our nodelist if possible.
+ * Returns false if the packet must be dropped. Ignoring a sender that is not in our nodelist is
+ * safe: the sender cannot form a cluster while it receives our heartbeats (safety.rst, P9).
  */
 static bool handle_new_node(struct node *node, u32 nodeid)
 {
@@ -191,11 +196,11 @@ static bool handle_new_node(struct node *node, u32 nodeid)
 		return false;
 	if (nodes->version)
 		send_nodelist(node);
-	/* A member drops the packet, or it would reject the node for its outdated nodelist. */
+	/* A member must drop the packet, or the protocol would refuse the sender's join. */
 	return node->sm.role != CMAN_ROLE_MEMBER && (cman_eligible_nodes(nodes) & cman_bit(index));
 }
 
-/* Fail the join after REFUSE_MS, because a quorate cluster has a different nodelist. */
+/* Handle a quorate peer whose nodelist differs: fail the join if that lasts for REFUSE_MS. */
 static void handle_quorate_cluster(struct node *node, u32 nodeid)
 {
 	u64 now = node->env.now_ms(node->env.arg);
@@ -215,7 +220,7 @@ static void handle_quorate_cluster(struct node *node, u32 nodeid)
 	node_fail_join(node, -EINVAL, reason);
 }
 
-/* Log a grace= mismatch and drop the packet, or every ballot would wait for that peer. */
+/* Log a grace= mismatch. Returns false to drop the packet, or ballots would wait for the peer. */
 static bool handle_grace_mismatch(struct node *node, u32 nodeid)
 {
 	if (!node->grace_mismatch_logged)
@@ -256,12 +261,12 @@ bool node_filter_packet(struct node *node, u32 nodeid, const struct frame *frame
 }
 
 /*
- * Reconfiguration. A member whose corosync.conf differs from the cluster's nodelist announces its
- * target nodelist with every heartbeat. It proposes a change only while all members have the same
- * target, so nodes with different files cannot switch the nodelist back and forth.
+ * Reconfiguration. A member's "target" is the nodelist in its corosync.conf. While the target
+ * differs from the cluster's nodelist, the member announces it with every heartbeat. A change is
+ * proposed only if all members have the same target, so the nodelist cannot flip back and forth.
  */
 
-/* Log that the change waits for @nodes. Returns false if the set is empty. */
+/* Log that the nodelist change is waiting for @nodes. Returns false if @nodes is empty. */
 static bool log_wait_for(struct node *node, cman_set nodes, const char *what)
 {
 	char set[128];
@@ -276,7 +281,7 @@ static bool log_wait_for(struct node *node, cman_set nodes, const char *what)
 void node_reloaded(struct node *node)
 {
 	node->sync.known = false;
-	/* Store the nodelist again, to detect a failed disk before a change depends on it. */
+	/* Rewrite the nodelist file, to detect a failed disk before a change is proposed. */
 	node->save.done = false;
 }
 
@@ -339,7 +344,7 @@ static cman_set removed_nodes(const struct cman_sm *sm)
 	return sm->all & ~cman_eligible_nodes(&sm->config.nodes);
 }
 
-/* T3: return the removed nodes with no pending fence, which are those the kernel would admit. */
+/* Return the removed nodes that have left and have no pending fence (safety.rst, T3). */
 static cman_set removable_nodes(struct node *node)
 {
 	const struct cman_sm *sm = &node->sm;
@@ -383,7 +388,7 @@ static void log_proposal_result(struct node *node, int err)
 				"check the votes and two_node");
 }
 
-/* Propose the next nodelist. Called when all members have the same target. */
+/* Propose the next nodelist. Called once all members have the same nodelist in corosync.conf. */
 static void start_change(struct node *node)
 {
 	const struct cman_sm *sm = &node->sm;
@@ -398,7 +403,7 @@ static void start_change(struct node *node)
 		return;
 	}
 	err = propose_nodelist(node, &next);
-	/* If the votes of the new nodes are needed, add the nodes first and their votes later. */
+	/* If the members alone would lack a majority, first add the new nodes without votes. */
 	if (err == -ENOLINK && nodelist_lacks_nodes(&sm->config.nodes, &node->sync.conf)) {
 		nodelist_add_nonvoting(&next, &sm->config.nodes);
 		err = propose_nodelist(node, &next);
@@ -443,7 +448,7 @@ static void try_change(struct node *node)
 		start_change(node);
 }
 
-/* Move the cluster's nodelist towards that of corosync.conf. Called on every heartbeat. */
+/* Take the next step to make the nodelist match corosync.conf. Called on every heartbeat. */
 void node_sync_nodelist(struct node *node)
 {
 	struct nodelist_sync *list = &node->sync;

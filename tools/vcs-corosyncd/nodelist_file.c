@@ -8,7 +8,7 @@
 #include "lib/file.h"
 #include "nodelist_file.h"
 
-/* Small, because it is locked in memory. */
+/* The writer thread's stack is kept small, because it is locked in memory. */
 #define STACK_SIZE	(256 * 1024)
 
 static bool sync_dir(const char *dir, const char *name)

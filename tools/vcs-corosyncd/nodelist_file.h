@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-only */
 /*
  * The file that stores the nodelist. A separate thread writes it, because disk I/O may take longer
- * than the kernel's deadline for the daemon. A power failure leaves the old or the new file.
+ * than BRIDGE_DEADLINE_MS. The file is replaced atomically, even if the power fails.
  */
 #ifndef COROSYNCD_NODELIST_FILE_H
 #define COROSYNCD_NODELIST_FILE_H
@@ -18,14 +18,14 @@ struct nodelist_file {
 	char path[NODELIST_PATH_MAX];
 	char tmp_path[NODELIST_PATH_MAX];
 	sem_t write_requested;
-	atomic_int result;	/* while -EINPROGRESS, the thread owns @data */
+	atomic_int result;	/* of the last write; -EINPROGRESS while @data is in use */
 	u8 data[NODELIST_FILE_MAX];
 	size_t len;
 };
 
 /* Start the writer thread. Returns 0 or a negative errno. */
 int nodelist_file_open(struct nodelist_file *file, const char *dir, const char *cluster);
-/* Return the length of the file, or a negative errno. */
+/* Read the file into @data. Returns the number of bytes read, or a negative errno. */
 int nodelist_file_load(const struct nodelist_file *file, u8 *data, size_t max);
 /* Start a write. Must not be called while @file->result is -EINPROGRESS. */
 void nodelist_file_save(struct nodelist_file *file, const u8 *data, size_t len);

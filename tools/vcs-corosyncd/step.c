@@ -2,7 +2,7 @@
 /* One step of the protocol: feed it an event, store the checkpoint, and then run the actions. */
 #include "node_int.h"
 
-/* A working ring delivers a message back to its sender within milliseconds. */
+/* Corosync is presumed stalled if none of our own messages has come back for this long. */
 #define LOOPBACK_TIMEOUT_MS	(HEARTBEAT_MS * 5)
 
 /* Return the kernel's message position after the current actions have run. */
@@ -26,15 +26,15 @@ static bool loopback_timed_out(const struct node *node, u64 now)
 }
 
 /*
- * Return true if this node may be the isolated one, because corosync is inquorate, absent or
- * stalled. It must then not fence the other nodes, which may be healthy.
+ * Return true if this node may be cut off: corosync is inquorate, stopped or stalled, or has only
+ * just recovered. This node must then not fence its peers, which may be healthy.
  */
 static bool may_be_isolated(const struct node *node, u64 now)
 {
 	return !node->corosync_quorate || loopback_timed_out(node, now) || now < node->may_fence_ms;
 }
 
-/* Record a looped-back message. After a stall, delay fencing until late messages can arrive. */
+/* Record a looped-back message. If it ends a stall, delay fencing by one heartbeat interval. */
 void node_note_loopback(struct node *node)
 {
 	u64 now = node->env.now_ms(node->env.arg);
@@ -66,7 +66,7 @@ static int step_once(struct node *node, struct cman_event *event)
 	return node->actions.result;
 }
 
-/* Resume once the kernel's view is known to be either current or stale, or at the deadline. */
+/* Resume a suspended cluster once it is quorate, its view is known to be stale, or time is up. */
 static void resume_if_ready(struct node *node)
 {
 	if (!node->suspended)
@@ -77,7 +77,7 @@ static void resume_if_ready(struct node *node)
 		node_resume(node);
 }
 
-/* Process an event and the events that it defers. @more is true if node_flush() will follow. */
+/* Process @event, then any deferred events. @more is true if node_flush() will be called later. */
 static int step_with_deferred(struct node *node, struct cman_event *event, bool more)
 {
 	int result;
@@ -104,7 +104,7 @@ int node_step(struct node *node, struct cman_event *event)
 	return step_with_deferred(node, event, true);
 }
 
-/* Pass on as many of the kernel's messages as the protocol accepts. */
+/* Submit the kernel's queued messages to the protocol, until the protocol refuses a message. */
 static void submit_msgs(struct node *node)
 {
 	const struct node_submit *submit;
@@ -115,7 +115,7 @@ static void submit_msgs(struct node *node)
 		submit = node_submit_at(node, node->nr_given);
 		event.submit.data = submit->data;
 		event.submit.len = submit->len;
-		/* Count the message first, because this step may already deliver it. */
+		/* Increment before the step, which may deliver the message and decrement again. */
 		node->nr_given++;
 		if (node_step(node, &event)) {
 			node->nr_given--;
@@ -135,7 +135,7 @@ int node_flush(struct node *node)
 	wait_ms = node_batch_wait_ms(node);
 	if (wait_ms)
 		return wait_ms;
-	/* Repeat while decisions are made: each may free space for more messages. */
+	/* Repeat after each decision, because the protocol may then accept more messages. */
 	do {
 		slot = node->sm.paxos.slot;
 		submit_msgs(node);

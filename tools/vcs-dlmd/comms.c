@@ -31,7 +31,7 @@ static const char *cluster;
 static bool (*is_used)(uint64_t incarnation);
 static struct member comms[MEMBERS_MAX];	/* the nodes configured in the DLM */
 static size_t nr_comms;
-static uint64_t fenced[FENCED_MAX];	/* ring of recently fenced incarnations */
+static uint64_t fenced[FENCED_MAX];	/* ring buffer of recently fenced incarnations */
 static size_t nr_fenced;
 static bool in_sync;			/* @comms matches the last view exactly */
 
@@ -99,7 +99,7 @@ static bool get_view(struct view *view)
 		view->state = VCS_CLUSTER_LEFT;
 		return true;
 	}
-	/* Skip the members after a leave, because the core still reports the last view. */
+	/* After a leave, do not read the members: the core would return its last view. */
 	if (!ret && view->state == VCS_CLUSTER_LEFT)
 		return true;
 	if (!ret)
@@ -194,7 +194,7 @@ static bool comms_sync_locked(void)
 
 	view.nr = 0;
 	in_sync = false;
-	/* After a leave, keep the addresses for as long as the DLM has a lockspace. */
+	/* After this node has left, keep the addresses while the DLM still has a lockspace. */
 	return get_view(&view) && (view.state != VCS_CLUSTER_LEFT || !dlm_has_lockspaces()) &&
 	       apply_view_locked(&view);
 }
@@ -231,9 +231,9 @@ static bool has_members_locked(const struct vcs_group_change *change)
 }
 
 /*
- * Take missing addresses from the view, never from @change. A member of @change may have failed
- * since, and adding it again would make the DLM request the replay of a journal whose ID it has
- * lost.
+ * Missing addresses are taken from the current view, never from @change. A member of @change may
+ * have failed in the meantime. If its address were added again, the DLM would later request a
+ * journal replay for a node whose journal ID it no longer knows.
  */
 bool comms_ensure_members(const struct vcs_group_change *change)
 {
@@ -251,7 +251,7 @@ bool comms_remove_fenced(uint32_t nodeid, uint64_t incarnation)
 {
 	struct member *m;
 
-	/* Wait until every lockspace that contains the node has stopped. */
+	/* The caller retries until every lockspace that contains the node has stopped. */
 	if (is_used(incarnation))
 		return false;
 	pthread_mutex_lock(&lock);

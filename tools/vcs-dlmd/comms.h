@@ -6,21 +6,21 @@
 #include <libvcs.h>
 #include "handover.h"
 
-/* Connect to the core. @is_used must return true while a lockspace needs an incarnation. */
+/* Connect to the core. @is_used must return true while a lockspace needs that node's address. */
 bool comms_init(const char *cluster, bool (*is_used)(uint64_t incarnation));
 /* Update the addresses from the view. Returns true if the local node's address is configured. */
 bool comms_sync(void);
-/* Repeat comms_sync() if it was incomplete, for example because a lockspace still used a node. */
+/* Call comms_sync() again if the last call could not add or remove every address. */
 void comms_sync_if_needed(void);
 /* Add the addresses of all members of @change. Returns false if the caller must retry. */
 bool comms_ensure_members(const struct vcs_group_change *change);
 /*
- * Remove a fenced incarnation, even if it is still in the view. The missing address is how the DLM
- * distinguishes a failed node from one that has left a lockspace. Returns false while the
- * incarnation is still in use.
+ * Remove the address of a fenced incarnation, even if it is still in the view. The DLM treats a
+ * departed member as failed only if its address is gone. Returns false while a lockspace still
+ * needs the address.
  */
 bool comms_remove_fenced(uint32_t nodeid, uint64_t incarnation);
-/* Reset the DLM's messaging state for an incarnation that is in no lockspace. */
+/* Delete and re-add the address of a node that is in no lockspace, to reset its DLM connection. */
 void comms_reset_node(uint32_t nodeid, uint64_t incarnation);
 
 /* Block all address changes until comms_resume(). Used during a handover. */

@@ -38,7 +38,7 @@ bool dlm_init_cluster(const char *cluster)
 		log_text(LOG_ERR, "%s not found: load the dlm module and mount configfs", CONFIG);
 		return false;
 	}
-	/* Remove stale entries of a previous daemon, which exited with no lockspace in use. */
+	/* Remove the configfs entries that a previous daemon has left behind. */
 	sysfs_walk_dirs(SPACES, clear_members_cb, NULL);
 	sysfs_walk_dirs(COMMS, remove_subdir, COMMS);
 	return configfs_mkdir(CONFIG "/cluster") &&
@@ -171,9 +171,9 @@ find_member(const struct dlm_members *list, uint32_t nodeid)
 }
 
 /*
- * Remove @m unless it is in @new_members. Create its directory first: since Linux 6.18, the DLM has
- * to see the removal, and loses that event if it is stopped right afterwards. The removal is
- * therefore repeated in every recovery that reports the departure.
+ * Remove @m from configfs, unless it is in @new_members. Since Linux 6.18, the DLM must see the
+ * rmdir, and forgets that event if it is stopped right afterwards. The directory is therefore
+ * created and removed again in every recovery that reports the departure.
  */
 static bool remove_member(const char *ls_name, const struct dlm_members *new_members,
 			  const struct vcs_group_member *m)
@@ -193,8 +193,8 @@ static bool remove_member(const char *ls_name, const struct dlm_members *new_mem
 }
 
 /*
- * Create the entry of a new member, or recreate that of a remote member that has left and rejoined.
- * Leave a continuing member alone, or the DLM would drop its locks.
+ * Create the configfs directory of a new member. Recreate it for a remote member that has left and
+ * rejoined. Do not touch a continuing member, or the DLM would drop that member's locks.
  */
 static bool set_member(const char *ls_name, const struct dlm_members *old_members,
 		       const struct vcs_group_member *m, bool local)

@@ -8,11 +8,11 @@
 
 #include <libvcs.h>
 
-#define DLM_NAME_MAX	64	/* maximum length of a lockspace name */
+#define DLM_NAME_MAX	64
 
 typedef void (*dlm_ls_fn)(const char *name, void *arg);
 
-/* Configure the DLM at startup, with no lockspace in use. @cluster is as in "mkfs.gfs2 -t". */
+/* Configure the DLM at startup. @cluster is the cluster name that was given to "mkfs.gfs2 -t". */
 bool dlm_init_cluster(const char *cluster);
 bool dlm_cluster_name_is(const char *cluster);
 
@@ -25,10 +25,10 @@ bool dlm_ls_exists(const char *ls_name);
 bool dlm_has_lockspaces(void);
 /* Return true if the lockspace has never been started. */
 bool dlm_ls_is_new(const char *ls_name);
-/* The cluster-wide ID that identifies the lockspace in DLM messages and plock requests. */
+/* Return the cluster-wide ID of the lockspace, as used in DLM messages and POSIX lock requests. */
 uint32_t dlm_ls_global_id(const char *ls_name);
 
-/* Stop granting locks once the requests in progress complete. On failure, grants may continue. */
+/* Stop the lockspace, after the requests in progress. On failure, locks may still be granted. */
 bool dlm_ls_stop(const char *ls_name);
 
 struct dlm_members {
@@ -41,7 +41,7 @@ bool dlm_ls_start(const char *ls_name, const struct dlm_members *old_members,
 		  const struct vcs_group_change *change);
 /* Progress of the local DLM's recovery since dlm_ls_start(). */
 enum dlm_progress {
-	DLM_PINGING_MEMBERS,	/* departed members are already removed */
+	DLM_PINGING_MEMBERS,	/* the DLM has dropped departed members and pings the rest */
 	DLM_RECOVERING,
 	DLM_RECOVERED,		/* recovery is complete on this node */
 };
@@ -49,7 +49,7 @@ enum dlm_progress {
 enum dlm_progress dlm_ls_progress(const char *ls_name);
 /*
  * Wake the kernel thread that waits for a join or leave to complete; a nonzero @err fails the join.
- * Call this exactly once for each wait, or the next wait ends immediately.
+ * Call this exactly once for each join or leave: an extra call would complete the next one early.
  */
 void dlm_ls_event_done(const char *ls_name, int err);
 /* Remove the lockspace and its members from configfs. */

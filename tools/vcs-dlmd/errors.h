@@ -7,8 +7,8 @@
 #include <stdbool.h>
 
 /*
- * Log @reason and exit with lockspaces in use. No new daemon can take over, because only this
- * process knew the granted POSIX locks, so the core evicts the node and reboots it.
+ * Log @reason and exit, even though lockspaces are in use. The core then evicts and reboots the
+ * node. A new daemon could not take over, because only this process knows the granted POSIX locks.
  */
 _Noreturn void fatal_error(const char *name, const char *reason);
 /* Log an error, and copy it to the kernel log, where administrators look if a mount fails. */

@@ -14,11 +14,11 @@ struct view {
 	size_t nr;
 	uint64_t victims;	/* subset of @nodes to evict */
 	uint64_t members;
-	uint32_t votes;		/* votes of the members that would remain */
+	uint32_t votes;		/* total votes of the members other than @victims */
 	uint32_t quorum;
 	uint32_t timeout_ms;
 	uint64_t suspects, lossy;
-	struct witnesses *witnesses;	/* optional output */
+	struct witnesses *witnesses;	/* if not NULL, receives the members not in @nodes */
 };
 
 static const char *cluster;
@@ -73,7 +73,7 @@ uint32_t evict_timeout_ms(void)
 {
 	struct view view = { 0 };
 
-	/* Modules from an older release, loaded until the next boot, do not report the timeout. */
+	/* After an upgrade, the old module may still be loaded and may not report the timeout. */
 	return query_cluster(&view) && view.timeout_ms ? view.timeout_ms : UINT32_MAX;
 }
 
@@ -129,10 +129,10 @@ static uint64_t choose_victims(struct view *view, const uint64_t *broken,
 
 	if (keeps_quorum(view, victims))
 		return victims;
-	/* Do not evict a healthy node instead of a lossy one, which still makes some progress. */
+	/* A lossy node still makes progress, so do not evict its healthy peer instead. */
 	if (victims & view->lossy)
 		return 0;
-	/* Evict the other end of each link instead, unless both ends of a link are victims. */
+	/* To keep quorum, evict the victims' peers instead, unless two victims share a bad link. */
 	for (i = 0; i < view->nr; i++)
 		if ((victims & BIT(i)) && (to_resolve[i] & victims))
 			return 0;
@@ -140,13 +140,13 @@ static uint64_t choose_victims(struct view *view, const uint64_t *broken,
 	return keeps_quorum(view, victims) ? victims : 0;
 }
 
-/* Return true if all nodes are still cluster members. If not, a fence may be unnecessary. */
+/* Return true if every node in @view->nodes is still a cluster member. */
 static bool all_are_members(const struct view *view)
 {
 	return view->members == UINT64_MAX >> (GROUP_NODES_MAX - view->nr);
 }
 
-/* Request the fences of @victims if the local node is the first surviving node. */
+/* Request fencing of @victims, but only on the surviving node with the lowest index. */
 static void fence_victims(const struct view *view, size_t local, uint64_t victims,
 			  const char *reason)
 {
@@ -167,7 +167,7 @@ void evict_partitioned(const struct link *nodes, size_t nr, size_t local, const 
 
 	if (!query_cluster(&view))
 		return;
-	/* Evict only if all broken links can be resolved, including those that expire later. */
+	/* Resolve the expired links only if resolving all broken links would keep quorum. */
 	victims = choose_victims(&view, broken, broken) ? choose_victims(&view, broken, expired) :
 							  0;
 	if (!all_are_members(&view))
@@ -190,7 +190,7 @@ void evict_deadlocked(const struct link *nodes, size_t nr, size_t local, size_t 
 
 	if (!query_cluster(&view) || !keeps_quorum(&view, BIT(index)) || !all_are_members(&view))
 		return;
-	/* A node cannot request its own fence, so the only DLM node exits to force a reboot. */
+	/* No peer can request the fence of the only DLM node, so exit to force a reboot. */
 	if (nr == 1)
 		fatal_error(cluster, reason);
 	fence_victims(&view, local, BIT(index), reason);

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-only */
 /*
- * Eviction of nodes whose DLM connections have been broken for callback_timeout=. As with a link
- * that loses heartbeats, one end has to leave the cluster.
+ * Eviction of nodes whose DLM connections have been broken for longer than callback_timeout=. One
+ * of the two nodes on a broken link must leave the cluster, just as if heartbeats were lost.
  */
 #ifndef DLMD_EVICT_H
 #define DLMD_EVICT_H
@@ -13,15 +13,15 @@ bool evict_init(const char *cluster);
 /* Return the cluster's callback timeout, or UINT32_MAX if it is unknown. */
 uint32_t evict_timeout_ms(void);
 /*
- * Evict nodes to resolve broken links, unless the survivors would lose quorum. Every node in @nodes
- * calls this with the same sets (see partition_choose_victims()), and one requests the fences.
+ * Evict nodes to resolve broken links, unless the survivors would lose quorum. All nodes call this
+ * with the same sets (see partition_choose_victims()), but only one node requests the fences.
  * @local is the index of the local node, and @lossy contains both ends of every lossy link.
  */
 void evict_partitioned(const struct link *nodes, size_t nr, size_t local, const uint64_t *broken,
 		       const uint64_t *expired, uint64_t suspects, uint64_t lossy);
-/* Evict the deadlocked node at @index. If it is the only node, exit, which causes a reboot. */
+/* Evict @nodes[@index], which is deadlocked. If @nr is 1, exit instead, which reboots this node. */
 void evict_deadlocked(const struct link *nodes, size_t nr, size_t local, size_t index);
-/* Find the cluster members that are not among @nodes. */
+/* Fill @witnesses with the addresses of the cluster members that are not in @nodes. */
 void evict_find_witnesses(const struct link *nodes, size_t nr, struct witnesses *witnesses);
 /* Return the subset of @nodes that are cluster members, or 0 if the query fails. */
 uint64_t evict_get_members(const struct link *nodes, size_t nr);

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: GPL-2.0-only
 /*
- * Detection of a hung disk or a withdrawal from sysfs, without any I/O to the shared disk.
+ * Detects a hung disk or a GFS2 withdrawal by reading sysfs, without I/O to the shared disk.
  *
  * Locking: none; all state belongs to the thread that calls fs_health_sample().
  */
@@ -14,9 +14,9 @@
 #include "gfs2.h"
 #include "sysfs.h"
 
-/* A disk is hung if it completes no I/O for this long, which spans three samples. */
+/* A disk is hung if it has requests pending but completes none for this long (three samples). */
 #define HUNG_MS		1500
-/* The kernel's limit on groups; each lockspace needs one. */
+/* Equal to the kernel's limit on groups, because each filesystem needs its own group. */
 #define DISKS_MAX	128
 
 enum { READS, WRITES, LOG_FLUSH, IO_KINDS };
@@ -56,7 +56,7 @@ static bool io_is_hung(struct io_progress *io, uint64_t completed, bool pending,
 	return pending && now - io->pending_since_ms >= HUNG_MS;
 }
 
-/* Return true during a log flush. This reveals I/O that multipath has queued, not submitted. */
+/* Return true while GFS2 flushes its log. This detects I/O that is stuck in multipath's queue. */
 static bool is_flushing_log(const char *gfs2)
 {
 	static const char key[] = "sd_log_flush_lock:";
@@ -68,7 +68,7 @@ static bool is_flushing_log(const char *gfs2)
 	return line && atoi(line + strlen(key));
 }
 
-/* Check for a hung disk, separately for reads and writes: an array may serve only one kind. */
+/* Check for a hung disk. Reads and writes are checked separately, since either can hang alone. */
 static void sample_disk(struct disk_state *disk, const char *gfs2)
 {
 	struct disk_activity counters;

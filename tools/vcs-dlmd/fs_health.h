@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-only */
 /*
- * Local conditions in which GFS2 keeps its locks and makes no progress. Other nodes see only
- * that a lock is not granted, so each node reports its own condition to them.
+ * Detection of local faults that make GFS2 hang while it holds locks. Other nodes see only that a
+ * lock is not granted, so each node must report its own faults to them.
  */
 #ifndef DLMD_FS_HEALTH_H
 #define DLMD_FS_HEALTH_H

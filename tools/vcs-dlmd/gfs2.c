@@ -24,7 +24,7 @@ bool gfs2_exists(const char *cluster, const char *ls_name)
 }
 
 #define RETRY_MS	10
-/* Failed reads before an error is logged. An unmount causes a few failed reads. */
+/* An error is logged only after this many failed reads, because an unmount causes a few. */
 #define QUIET_READS	100
 
 /*
@@ -47,7 +47,7 @@ static void gfs2_read_attr(char *text, size_t size, const char *cluster, const c
 	}
 }
 
-/* Return '0' or '1', or 0 if there is no GFS2 filesystem. */
+/* Return a boolean attribute as the character '0' or '1', or NUL if there is no GFS2 filesystem. */
 static char gfs2_read_flag(const char *cluster, const char *ls_name, const char *file)
 {
 	char text[16];
@@ -91,7 +91,7 @@ bool gfs2_is_freeze_initiator(const char *cluster, const char *ls_name)
 {
 	int initiator = gfs2_read_status(cluster, ls_name, "FS Freeze Initiator:");
 
-	/* Linux 6.1 calls this flag "FS Frozen"; later kernels use that name differently. */
+	/* In Linux 6.1 this flag is named "FS Frozen", which later kernels use differently. */
 	return (initiator < 0 ? gfs2_read_status(cluster, ls_name, "FS Frozen:") : initiator) > 0;
 }
 
@@ -181,7 +181,7 @@ bool gfs2_start_replay(const char *cluster, const char *ls_name, uint32_t jid)
 {
 	char dir[PATH_LEN];
 
-	/* Do not use a spectator mount, which treats every journal ID as the first journal's. */
+	/* Refuse on a spectator mount, which maps every journal ID to the first journal. */
 	if (!gfs2_is_ready(cluster, ls_name) ||
 	    gfs2_read_status(cluster, ls_name, "Spectator:") > 0)
 		return false;

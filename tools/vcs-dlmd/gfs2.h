@@ -11,7 +11,7 @@ bool gfs2_exists(const char *cluster, const char *ls_name);
 bool gfs2_is_withdrawn(const char *cluster, const char *ls_name);
 /* Return true if any node has requested a freeze, whether or not the freeze is complete. */
 bool gfs2_is_freezing(const char *cluster, const char *ls_name);
-/* Return true if a local fsfreeze has completed and has not been thawed. */
+/* Return true if fsfreeze was run on this node, and the filesystem is still frozen. */
 bool gfs2_is_freeze_initiator(const char *cluster, const char *ls_name);
 
 /* The request counters of a block device. All are 0 if its statistics are disabled. */
@@ -31,28 +31,28 @@ enum gfs2_lock_state {
 };
 
 /*
- * Return whether GFS2 blocks its locks, as it does after DLM recovery until the journals of failed
- * nodes are replayed. Unblock a withdrawn filesystem, which would otherwise stay blocked forever.
+ * Return whether GFS2 blocks lock requests, as it does until the journals of failed nodes have been
+ * replayed. As a side effect, unblock a withdrawn filesystem, which would stay blocked forever.
  */
 enum gfs2_lock_state gfs2_check_locks(const char *cluster, const char *ls_name);
 /*
- * Return true if a mount was still acquiring its journal when the DLM stopped. GFS2 then blocks its
- * locks until the journals of failed nodes are replayed, but cannot replay them before it has its
- * own. The mount hangs unless the daemon unblocks it after the replay.
+ * Return true if a mount is stuck because the DLM stopped before the mount had acquired a journal.
+ * GFS2 then blocks locking until the journals of failed nodes are replayed, but needs a journal of
+ * its own to replay them. The daemon must unblock such a mount after the replay.
  */
 bool gfs2_mount_is_blocked(const char *cluster, const char *ls_name);
-/* Return true if GFS2 blocks its locks only because journals await replay. */
+/* Return true if GFS2 has a journal ID and is blocking locking until journals are replayed. */
 bool gfs2_waits_for_replay(const char *cluster, const char *ls_name);
 bool gfs2_unblock(const char *cluster, const char *ls_name);
 /*
- * Thaw the glocks again, unless GFS2 is blocked. GFS2 freezes the glocks that it is granted while
- * blocked, and its own thaw can miss a concurrent grant. Only the thread that stops the lockspace
- * may call this, because a concurrent stop would be undone.
+ * Thaw any glocks that are still frozen, unless GFS2 is blocked. GFS2 freezes a glock that is
+ * granted while locking is blocked, and can miss that glock when it unblocks. Call this only from
+ * the thread that stops the lockspace, because it would undo a concurrent stop.
  */
 void gfs2_thaw_glocks(const char *cluster, const char *ls_name);
-/* Block GFS2's locks. Returns false on failure, in which case GFS2 may still use them. */
+/* Make GFS2 block lock requests. Returns false on failure; GFS2 may then continue locking. */
 bool gfs2_block(const char *cluster, const char *ls_name);
-/* Return true if GFS2 has its own journal and can replay those of other nodes. */
+/* Return true if GFS2 has acquired its own journal and can replay the journals of other nodes. */
 bool gfs2_is_ready(const char *cluster, const char *ls_name);
 /* Return the filesystem's block device, or 0 if there is no GFS2 filesystem. */
 dev_t gfs2_get_device(const char *cluster, const char *ls_name);
@@ -66,8 +66,8 @@ int gfs2_get_jid(const char *cluster, const char *ls_name);
 /* Return true while GFS2 replays journals because another node has withdrawn. */
 bool gfs2_in_remote_withdraw(const char *cluster, const char *ls_name);
 /*
- * Make GFS2 replay another node's journal; a uevent reports the result. Fails if GFS2 cannot replay
- * that journal, or if the mount is incomplete, in which case the write would block.
+ * Make GFS2 replay another node's journal; a uevent reports the result. Returns false if GFS2
+ * cannot replay that journal, or if the mount is incomplete (the sysfs write would block).
  */
 bool gfs2_start_replay(const char *cluster, const char *ls_name, uint32_t jid);
 

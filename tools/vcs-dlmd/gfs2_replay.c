@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: GPL-2.0-only
-/* GFS2 log replay: find the log head, validate the log, write its blocks, and mark it clean. */
+/* GFS2 journal replay: find the log head, validate and replay the log, mark the journal clean. */
 #include <endian.h>
 #include <linux/gfs2_ondisk.h>
 #include <string.h>
@@ -9,8 +9,8 @@
 #include "lib/gfs2_layout.h"
 #include "gfs2_replay.h"
 
-#define WINDOW_SIZE	(1u << 20)	/* bytes read at a time */
-#define PROBE_SIZE	(1u << 16)	/* bytes read at a time in the log head search */
+#define WINDOW_SIZE	(1u << 20)	/* size of a read while scanning the log */
+#define PROBE_SIZE	(1u << 16)	/* size of a read while searching for the log head */
 #define REVOKED		UINT32_MAX
 
 /* A filesystem block, and the journal position of its latest copy. */
@@ -36,13 +36,13 @@ struct replay_ctx {
 	struct disk_write writes[DISK_WRITES];
 	unsigned int nr_writes;
 	struct replay_stats stats;
-	/* The journal blocks that are cached in @window. */
+	/* @window caches @nr journal blocks, starting at block @first. */
 	uint32_t first;
 	uint32_t nr;
 	uint8_t window[WINDOW_SIZE] __attribute__((aligned(DISK_ALIGN)));
 };
 
-/* Allocate all pages now, so that a later page fault cannot fail. */
+/* Allocate memory and fault in all of its pages now, so that no later page fault can fail. */
 static void *alloc_populated(size_t size)
 {
 	void *memory = mmap(NULL, size, PROT_READ | PROT_WRITE, MAP_PRIVATE | MAP_ANONYMOUS, -1, 0);
@@ -66,7 +66,7 @@ static bool flush_writes(struct replay_ctx *ctx)
 	return !nr || disk->write(disk, ctx->writes, nr, ctx->layout.block_size);
 }
 
-/* Fill the window with up to @max physically contiguous bytes, starting at journal block @blk. */
+/* Read up to @max bytes into ctx->window, from journal block @blk to the end of its extent. */
 static bool read_window(struct replay_ctx *ctx, uint32_t blk, size_t max)
 {
 	uint32_t size = ctx->layout.block_size;
@@ -87,7 +87,7 @@ static bool read_window(struct replay_ctx *ctx, uint32_t blk, size_t max)
 	return false;
 }
 
-/* Return journal block @blk, which is valid until the next call, or NULL on an I/O error. */
+/* Return the data of journal block @blk, valid until the next call, or NULL on an I/O error. */
 static void *get_block(struct replay_ctx *ctx, uint32_t blk, size_t max)
 {
 	if (blk - ctx->first >= ctx->nr && !read_window(ctx, blk, max))
@@ -166,8 +166,8 @@ static bool find_header(struct replay_ctx *ctx, uint32_t blk, uint32_t end,
 }
 
 /*
- * Binary search for the most recent log header. The journal is circular: sequence numbers rise from
- * the first block to the head, and all later ones are lower.
+ * Find the most recent log header by binary search. The journal is circular: sequence numbers rise
+ * from block 0 to the head, and the headers after the head are older than all of those.
  */
 static const char *find_head(struct replay_ctx *ctx)
 {
@@ -206,7 +206,7 @@ static struct logged_block *find_copy(struct replay_ctx *ctx, uint64_t block)
 	return &ctx->copies[pos];
 }
 
-/* Size the table for twice the maximum number of entries. */
+/* Allocate the hash table for @max entries, so that it is at most half full. */
 static bool alloc_copies(struct replay_ctx *ctx, uint32_t max)
 {
 	for (ctx->copies_bits = 1; (uint32_t)1 << ctx->copies_bits < 2 * max;)
@@ -386,7 +386,7 @@ static void skip_revoke(struct replay_ctx *ctx, uint64_t block)
 
 static const struct scan_ops write_pass = { write_block, skip_revoke };
 
-/* Mark the journal clean, but only after all replayed blocks are on stable storage. */
+/* Flush the replayed blocks to disk, then write a log header that marks the journal clean. */
 static const char *write_head(struct replay_ctx *ctx, unsigned int jid)
 {
 	struct gfs2_log_header *header = (void *)ctx->window;

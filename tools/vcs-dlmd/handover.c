@@ -16,7 +16,8 @@
 #include "lib/log.h"
 #include "handover.h"
 
-#define DRY_RUN_TIMEOUT_MS	3000	/* kept short, because lockspaces are paused meanwhile */
+/* short, because lockspaces are paused during the dry run */
+#define DRY_RUN_TIMEOUT_MS	3000
 
 static char exe_path[PATH_MAX];
 
@@ -31,7 +32,7 @@ static bool transfer_bytes(const struct handover *h, void *data, size_t len)
 	return (h->saving ? fwrite(data, 1, len, h->file) : fread(data, 1, len, h->file)) == len;
 }
 
-/* Each field is prefixed with its length, to detect a different layout in another release. */
+/* Save or load one field. Its length is stored too, to detect a layout change between releases. */
 void handover_transfer(struct handover *h, void *data, size_t len)
 {
 	size_t stored = len;
@@ -70,7 +71,7 @@ bool handover_is_complete(struct handover *h)
 	return !h->failed && fgetc(h->file) == EOF && feof(h->file);
 }
 
-/* Return true if the child exits successfully in time. On timeout, kill it. */
+/* Wait for the child, killing it after DRY_RUN_TIMEOUT_MS. Returns true if it exited with 0. */
 static bool child_succeeds(pid_t pid)
 {
 	struct pollfd pfd = { .fd = pidfd_open(pid, 0), .events = POLLIN };

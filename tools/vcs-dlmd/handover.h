@@ -17,7 +17,7 @@
 struct handover {
 	FILE *file;
 	bool saving;
-	bool failed;	/* a field could not be saved or loaded; loads yield zeros */
+	bool failed;	/* a save or load has failed; further loads return zeros */
 };
 
 /* Record the executable's path. Call this early, before an upgrade can replace the file. */
@@ -29,8 +29,8 @@ void handover_transfer(struct handover *h, void *data, size_t len);
 /* Create the memory file for saving the state. Returns false after logging an error. */
 bool handover_open_save(struct handover *h);
 /*
- * Exec the installed binary, which inherits @fds, provided that it can load the state in a dry run.
- * Returns only on failure, which is logged; the caller then keeps running.
+ * Exec the installed binary, passing it @fds. A dry run first checks that the binary can load the
+ * state. Returns only on failure, which is logged; the current daemon then keeps running.
  */
 void handover_exec(struct handover *h, const char *cluster, const int *fds, size_t nr_fds);
 

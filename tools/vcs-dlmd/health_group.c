@@ -33,26 +33,26 @@
 #include "sysfs.h"
 
 #define GROUP			"dlm"
-#define STACK_SIZE		(256 * 1024)	/* small, because it is locked in memory */
+#define STACK_SIZE		(256 * 1024)	/* kept small: thread stacks are mlocked */
 #define CHECK_MS		1000
 #define RETRY_MS		50
 #define LEAVE_POLL_MS		5
 #define SHUTDOWN_WARN_CHECKS	10
-#define ABSENT_MS		2000	/* how long a peer's daemon may be absent unreported */
-#define FROZEN_MS		2000	/* minimum duration of a freeze that is reported */
+#define ABSENT_MS		2000	/* report a peer's daemon as missing after this long */
+#define FROZEN_MS		2000	/* report an fsfreeze only after this long */
 
-/* The group message. Sets have one bit for each member, indexed as in the current recovery. */
+/* The message that members exchange. In the node bitmaps, bit N stands for links[N]. */
 struct health_report {
 	uint64_t recovery_seq;
-	uint64_t admitted;	/* the sender has lockspaces, so it cannot be rejected */
+	uint64_t admitted;	/* boolean: the sender has already been admitted */
 	uint64_t broken;	/* peers with a broken link */
 	uint64_t expired;	/* peers whose link has been broken long enough for an eviction */
-	uint64_t claims;	/* peers for whose link the sender claims the reset token */
+	uint64_t claims;	/* peers whose reset token the sender claims */
 	uint64_t lossy;		/* see links_find_lossy() */
 	uint64_t suspects;	/* see links_find_suspects() */
-	uint32_t delayed_by_loss;	/* packet loss delays one of the sender's links */
+	uint32_t delayed_by_loss;	/* boolean: packet loss delays the sender's DLM */
 	uint16_t stall;		/* enum stall */
-	uint16_t stall_expired;	/* the sender's deadlock has lasted long enough for an eviction */
+	uint16_t stall_expired;	/* boolean: deadlocked long enough to be evicted */
 };
 
 static pthread_mutex_t lock = PTHREAD_MUTEX_INITIALIZER;
@@ -73,14 +73,14 @@ static size_t nr_links, local;
 static struct link absent[GROUP_NODES_MAX];
 static size_t nr_absent;
 static struct health_report reports[GROUP_NODES_MAX];
-static struct health_report local_report;	/* becomes reports[local] on delivery */
+static struct health_report local_report;	/* latest local state, maybe not yet sent */
 static bool reports_changed;		/* a report arrived after the last report_cause() */
 static uint64_t last_report_ms;
 static uint64_t recovery_seq;		/* current or most recent recovery */
-static uint64_t unreported;		/* members yet to report in @recovery_seq */
+static uint64_t unreported;		/* members that have not reported in this recovery */
 static bool admit_on_finish;
 
-/* The first five phases are the steps of a recovery. */
+/* A recovery passes through these phases in order. */
 static enum {
 	PHASE_STOPPED,
 	PHASE_PROBE,
@@ -115,7 +115,7 @@ static int on_stop(struct vcs_group *g, void *arg)
 	return 0;
 }
 
-/* Initialize the link to @m. A continuing member keeps its old state and address. */
+/* Initialize @link for member @m. If @m is in the array @old, copy its state from there. */
 static void link_init(struct link *link, const struct vcs_group_member *m, const struct link *old)
 {
 	size_t i;
@@ -136,7 +136,7 @@ static void link_init(struct link *link, const struct vcs_group_member *m, const
 		    link->host, sizeof(link->host), NULL, 0, NI_NUMERICHOST);
 }
 
-/* Track the nodes that have left this group. They may still be members of a lockspace. */
+/* Add the nodes that have left the health group to absent[], and remove those that rejoined. */
 static void note_absent(const struct vcs_group_change *change)
 {
 	const struct vcs_group_member *m;
@@ -164,7 +164,7 @@ static int on_start(struct vcs_group *g, const struct vcs_group_change *change, 
 	nr_links = change->nr_members;
 	for (i = 0; i < nr_links; i++) {
 		link_init(&links[i], &change->members[i], old);
-		/* Treat the token as in use: the previous daemon may have just used it. */
+		/* The previous daemon may have just reset this link, so mark its token as used. */
 		if (after_handover)
 			links[i].token = (struct reset_token){ TOKEN_USED, now_ms() };
 		if (change->members[i].nodeid == change->local)
@@ -179,7 +179,7 @@ static int on_start(struct vcs_group *g, const struct vcs_group_change *change, 
 	return -EINPROGRESS;
 }
 
-/* Log the first broken link that involves the local node. */
+/* Log why this node was rejected, by naming one broken link to or from this node. */
 static void log_admission_failure(void)
 {
 	size_t i;
@@ -198,7 +198,7 @@ static void log_admission_failure(void)
 	}
 }
 
-/* Reject new nodes that lack connectivity, in either direction, with any other node. */
+/* Decide which new nodes to admit. A new node is rejected if it has a broken link. */
 static void admit_new_nodes(void)
 {
 	uint64_t broken[GROUP_NODES_MAX], new_nodes = 0, rejected;
@@ -214,7 +214,7 @@ static void admit_new_nodes(void)
 		set_join_status(-EHOSTUNREACH);
 	}
 	admit_on_finish = !(rejected & BIT(local));
-	/* Reset the local DLM's state for each new node, whose sequence numbers restart. */
+	/* Reset the DLM's connection state for each new node: its sequence numbers start over. */
 	for (i = 0; i < nr_links; i++)
 		if (i != local && (new_nodes & BIT(i)) && !is_listed(links[i].incarnation))
 			comms_reset_node(links[i].nodeid, links[i].incarnation);
@@ -223,7 +223,7 @@ static void admit_new_nodes(void)
 		reports[i].broken = 0;
 }
 
-/* Admit the local node, now that every peer has reset its DLM messaging state for it. */
+/* Complete the local node's admission. By now, all peers have reset their DLM state for it. */
 static void on_finish(struct vcs_group *g, uint64_t finished, void *arg)
 {
 	(void)g;
@@ -232,7 +232,7 @@ static void on_finish(struct vcs_group *g, uint64_t finished, void *arg)
 		set_join_status(0);
 }
 
-/* Fill in the arguments of partition_choose_victims(), and return the suspects. */
+/* Copy the link bitmaps of all reports into the arrays. Returns the union of their suspects. */
 static uint64_t collect_link_reports(const struct health_report *own, uint64_t *impaired,
 				     uint64_t *broken, uint64_t *expired)
 {
@@ -261,7 +261,7 @@ static void evict_for_broken_links(void)
 	evict_partitioned(links, nr_links, local, impaired, expired, suspects, lossy);
 }
 
-/* Evict one node at a time: two deadlocked nodes must not fence each other. */
+/* Evict only the deadlocked node with the lowest index, so that no two nodes fence each other. */
 static void evict_first_deadlocked(void)
 {
 	size_t i = 0;
@@ -410,8 +410,8 @@ static uint64_t local_token_claims(void)
 }
 
 /*
- * Test the connections to all peers. A new node also measures packet loss, so that a node that was
- * evicted for loss cannot rejoin and stall the others again.
+ * Test the connections to all peers. A node that is not yet admitted also measures packet loss, so
+ * that a node that was evicted for packet loss cannot rejoin and stall the cluster again.
  */
 static void probe_for_recovery(void)
 {
@@ -443,14 +443,14 @@ static void advance_recovery(void)
 	own.admitted = !join_status;
 	leaving = rejoin_needed;
 	pthread_mutex_unlock(&lock);
-	/* Do not report while leaving, or peers would reset connections the DLM is closing. */
+	/* Send no report while leaving: peers would reset connections that the DLM is closing. */
 	if (phase == PHASE_SEND_REPORT && !leaving)
 		send_report(&own, recovery_seq);
 	if (phase == PHASE_SEND_DONE && !is_transient_error(vcs_group_done(group, recovery_seq)))
 		phase = PHASE_RUNNING;
 }
 
-/* Return the node that most likely causes the broken links, or 0 if none is broken. */
+/* Return the ID of the node that most likely causes the broken links, or 0 if all work. */
 static uint32_t node_with_broken_link(void)
 {
 	uint64_t impaired[GROUP_NODES_MAX], broken[GROUP_NODES_MAX], expired[GROUP_NODES_MAX];
@@ -466,7 +466,7 @@ static uint32_t node_with_broken_link(void)
 	return culprits ? links[__builtin_ctzll(culprits)].nodeid : 0;
 }
 
-/* Return the index of the first node with the most severe stall. */
+/* Return the index of the node with the most severe stall. The lowest index wins a tie. */
 static size_t most_stalled(void)
 {
 	size_t worst = 0;
@@ -477,7 +477,7 @@ static size_t most_stalled(void)
 	return worst;
 }
 
-/* Return a member whose vcs-dlmd has exited with a filesystem mounted, or 0 if there is none. */
+/* Return the ID of a member whose vcs-dlmd has exited with a filesystem mounted, or 0. */
 static uint32_t node_without_daemon(void)
 {
 	for (size_t i = nr_absent; i--; )
@@ -511,7 +511,7 @@ static void report_cause(void)
 	reports_changed = false;
 }
 
-/* Return true after 90% of the timeout. The rest allows for detecting the fault and fencing. */
+/* Return true once 90% of @timeout_ms has elapsed. The last 10% is for detection and fencing. */
 static bool has_timed_out(uint64_t elapsed_ms, uint32_t timeout_ms)
 {
 	return elapsed_ms >= timeout_ms - timeout_ms / 10;
@@ -537,7 +537,7 @@ static bool check_links(struct health_report *own)
 	for (i = 0; i < nr_links; i++)
 		was_broken |= !!links[i].fault;
 	evict_find_witnesses(links, nr_links, &witnesses);
-	/* Probe quickly for the first report, and thoroughly for those that may evict a node. */
+	/* Use the slower, thorough probe if a link is already broken: an eviction may follow. */
 	links_probe(links, nr_links, local, &witnesses, was_broken);
 	/* Process group events first: a peer that did not reply may have left or failed. */
 	dispatch_group();
@@ -550,7 +550,7 @@ static bool check_links(struct health_report *own)
 	members = evict_get_members(links, nr_links);
 	timeout_ms = evict_timeout_ms();
 	for (i = 0; i < nr_links; i++) {
-		/* For a node outside the cluster, the timeout starts only when it returns. */
+		/* Keep restarting the timeout while the peer is not a cluster member. */
 		if (!(members & BIT(i)))
 			links[i].since_ms = links[i].last_ms;
 		if (!links[i].fault)
@@ -574,7 +574,7 @@ static void check_filesystems(struct health_report *own)
 	enum stall stall = local_stall(), health = fs_health_sample(cluster);
 	uint64_t now = now_ms();
 
-	/* Ignore an apparent deadlock while a link is broken: recovery may just be waiting. */
+	/* A replay that looks deadlocked may just be waiting for a broken link. */
 	if (stall == STALL_DEADLOCK && any_link_is_broken())
 		stall = STALL_NONE;
 	if (stall != previous) {
@@ -604,22 +604,22 @@ static void run_health_check(void)
 	own.claims = local_token_claims();
 	local_report = own;
 	report_cause();
-	/* Repeat a report of expired links, because quorum may allow an eviction later. */
+	/* Report any change. Also repeat a timeout: quorum may have prevented the last eviction. */
 	if (memcmp(&own, &reports[local], sizeof(own)) || own.stall_expired ||
 	    (own.expired && now_ms() - last_report_ms >= evict_timeout_ms()))
 		send_report(&own, 0);
 }
 
-/* Return true while the DLM closes its connections after the last unmount has begun. */
+/* Return true during the last unmount, while the DLM is closing its connections. */
 static bool dlm_is_shutting_down(void)
 {
 	return !group && !should_join && dlm_has_lockspaces();
 }
 
 /*
- * Warn if the DLM is slow to close its connections. The daemon cannot speed this up, because the
- * DLM accepts no connection and removes no node meanwhile. After a timeout, admit_new_nodes() on
- * the peers cleans up at the next mount.
+ * Warn if the DLM is slow to close its connections. The daemon cannot help, because the DLM neither
+ * accepts connections nor removes nodes during shutdown. If the shutdown times out, the peers reset
+ * their state for this node at its next mount, in admit_new_nodes().
  */
 static void check_dlm_shutdown(void)
 {
@@ -729,7 +729,10 @@ int health_group_join_status(void)
 	return ret;
 }
 
-/* Hand over the admission, or peers would see a new node and reset their DLM sequence numbers. */
+/*
+ * Save or restore whether this node is admitted. Otherwise, peers would treat it as a new node
+ * after a handover, and reset their DLM sequence numbers.
+ */
 void health_group_transfer(struct handover *h)
 {
 	bool admitted = !health_group_join_status();

@@ -14,14 +14,14 @@
 #include "stall.h"
 
 /*
- * Start the health thread. @listed returns true if an incarnation is in a local lockspace, and
- * @stall returns why the local node stalls a filesystem. Returns false after logging an error.
+ * Start the health thread. @listed returns true if an incarnation is in a local lockspace. @stall
+ * returns the current stall cause on this node. Returns false after logging an error.
  */
 bool health_group_init(const char *cluster, bool (*listed)(uint64_t incarnation),
 		       enum stall (*stall)(void));
-/* Take a reference for a lockspace. @admitted is true if the lockspace was handed over. */
+/* Keep this node in the health group for one lockspace. Set @admitted after a handover. */
 void health_group_get(bool admitted);
-/* Drop a reference. If it is the last, wait until the node has left the group. */
+/* Undo health_group_get(). For the last lockspace, wait until this node has left the group. */
 void health_group_put(void);
 /*
  * Return 0 if lockspaces may join their groups, or -EAGAIN while admission is in progress. Any

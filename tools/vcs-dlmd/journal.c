@@ -10,7 +10,7 @@
 #include "gfs2_replay.h"
 #include "journal.h"
 
-/* Message types. Those of plock_sync.c have lower numbers. */
+/* Message types. The numbers below 16 are reserved for plock_sync.c. */
 enum {
 	MSG_REPLAY_REQUEST = 16,
 	MSG_REPLAY_DONE,
@@ -27,7 +27,8 @@ enum {
 
 struct journal_msg {
 	uint64_t type;
-	uint64_t number;	/* journal ID, or recovery_seq in messages about all journals */
+	/* journal ID; recovery_seq for MSG_WAITING_FOR_ALL, MSG_ALL_REPLAYED */
+	uint64_t number;
 };
 
 static bool journal_send_msg(struct journal *journal, uint64_t type, uint64_t number)
@@ -154,7 +155,7 @@ static const char concurrent_replay_text[] =
 
 struct orphans_msg {
 	uint64_t type;
-	int64_t jid;		/* negative if none */
+	int64_t jid;		/* the sender's journal ID, or negative if it has none */
 	uint64_t ready;		/* the sender's GFS2 can replay journals */
 };
 
@@ -264,7 +265,7 @@ void orphans_receive(struct orphans *orphans, uint64_t replaying, const void *da
 	orphans->ready |= msg->ready;
 	if (msg->jid >= 0 && msg->jid < LAYOUT_JOURNALS_MAX)
 		orphans->used |= 1ull << msg->jid;
-	/* Fatal: the journal's owner has failed, so its locks would be granted mid-replay. */
+	/* Exit if GFS2 is replaying a failed node's journal, before that node's locks are freed. */
 	if (!orphans->nr_unreported && replaying & ~orphans->used)
 		fatal_error(orphans->ls_name, concurrent_replay_text);
 }
@@ -287,7 +288,7 @@ bool orphans_send(struct orphans *orphans)
 	msg.jid = gfs2_get_jid(orphans->cluster, orphans->ls_name);
 	if (msg.jid == JID_UNKNOWN)
 		fatal_error(orphans->ls_name, "cannot determine the local journal ID");
-	/* Fatal: the failed node's locks would be granted before GFS2 finishes its replay. */
+	/* Exit, or the failed node's locks would be granted before GFS2 finishes its replay. */
 	if (gfs2_in_remote_withdraw(orphans->cluster, orphans->ls_name))
 		fatal_error(orphans->ls_name, concurrent_replay_text);
 	msg.ready = gfs2_is_ready(orphans->cluster, orphans->ls_name);

@@ -4,11 +4,11 @@
  * calls these functions, except for journal_map_show().
  *
  * A withdrawing filesystem keeps its locks until another node has replayed its journal, because the
- * locks protect data that exists only there. GFS2 requests the replay itself, but the DLM forwards
- * only the first such request of a filesystem. Since Linux 6.18 the DLM handles this.
+ * locks protect data that exists only in the journal. Before Linux 6.18, the DLM forwards only the
+ * first replay request that GFS2 makes for a filesystem, so the daemon sends the request itself.
  *
- * One node replays the journals of failed nodes. GFS2 on the other nodes finds them busy and
- * retries after a second, so the replaying node notifies them as soon as it has finished.
+ * One node replays the journals of failed nodes. GFS2 on the other nodes finds the journals busy
+ * and retries each second. To avoid that delay, the replaying node announces when it has finished.
  */
 #ifndef DLMD_JOURNAL_H
 #define DLMD_JOURNAL_H
@@ -17,39 +17,39 @@
 #include <stdio.h>
 #include "handover.h"
 
-/* A journal's bit in a 64-bit set. No more journals are in use than there are nodes. */
+/* The bit for a journal ID in a 64-bit bitmap. At most one journal is in use for each node. */
 #define JOURNAL_BIT(number)	(1ull << (number) % VCS_GROUP_MEMBERS_MAX)
 
 struct journal {
 	const char *cluster;
 	const char *ls_name;
 	struct vcs_group *group;
-	bool requested;			/* this node requested a replay in this recovery */
+	bool requested;			/* a replay of our journal was requested in this recovery */
 	unsigned int nr_requests;
 	uint64_t requested_ms;		/* time of the last request */
-	bool accepted;			/* GFS2 on another node has started the replay */
-	bool replayed;			/* another node has completed the replay */
+	bool accepted;			/* another node has started to replay our journal */
+	bool replayed;			/* another node has replayed our journal */
 	uint64_t requesters;		/* members that requested a replay in this recovery */
 	/* Bitmaps of the journals that other members asked this node to replay. */
 	uint64_t replaying;
-	uint64_t unsent_accepted;	/* MSG_REPLAY_ACCEPTED is pending */
-	uint64_t unsent_replayed;	/* MSG_REPLAY_DONE is pending */
+	uint64_t unsent_accepted;	/* MSG_REPLAY_ACCEPTED must still be sent */
+	uint64_t unsent_replayed;	/* MSG_REPLAY_DONE must still be sent */
 	/* Progress of replaying the journals of all failed nodes in the current recovery. */
 	uint64_t recovery_seq;
-	bool mount_blocked;		/* MSG_WAITING_FOR_ALL is pending */
-	bool has_waiters;		/* other members wait for the replay */
+	bool mount_blocked;		/* MSG_WAITING_FOR_ALL must still be sent */
+	bool has_waiters;		/* other members are waiting for MSG_ALL_REPLAYED */
 	bool recovered;			/* the local GFS2 has seen all journals replayed */
 	bool all_replayed;		/* a member has sent MSG_ALL_REPLAYED */
 };
 
 void journal_start_recovery(struct journal *journal, uint64_t recovery_seq);
 /*
- * Return true once another node has replayed the local journal. Until then, repeat the request
- * periodically, because a node that is still mounting cannot serve it. Also returns true if all
- * members have made a request; the next node to mount then replays all journals.
+ * Ask the other members to replay the local journal, and return true once that is done. The request
+ * is repeated periodically, because a node that is still mounting cannot serve it. Also returns
+ * true if all members are withdrawing; the next node to mount then replays all journals.
  */
 bool journal_request_replay(struct journal *journal, size_t nr_members);
-/* Return true if no other node has accepted any of the last ten requests. */
+/* Return true if REQUEST_LIMIT replay requests were sent, and no other node has accepted any. */
 bool journal_request_timed_out(const struct journal *journal);
 /* Record the journals that the local GFS2 has replayed, and those that it has skipped. */
 void journal_note_results(struct journal *journal, uint64_t replayed, uint64_t skipped);
@@ -57,34 +57,35 @@ void journal_note_results(struct journal *journal, uint64_t replayed, uint64_t s
 void journal_receive(struct journal *journal, size_t member, const void *data, size_t len);
 /* Send the pending messages. Returns false if the caller must retry later. */
 bool journal_send(struct journal *journal);
-/* Hand over the state that outlives a recovery. */
+/* Save or restore, in a handover, the fields that are not reset by each recovery. */
 void journal_transfer(struct journal *journal, struct handover *h);
 
 /*
- * Orphaned journals are those that no live node uses. During recovery the DLM does not know which
- * node has which journal, so if another node fails then, GFS2 would skip its replay. Instead, the
- * members exchange their journal IDs, and the daemon replays all other journals before it starts
- * the local DLM. Until then, no lock of a failed node is granted.
+ * An orphaned journal is a journal that no live node uses. During a recovery, the DLM does not know
+ * which node has which journal. If a node fails at that time, GFS2 does not replay its journal. So
+ * the members exchange their journal IDs, and the daemon replays all unreported journals before it
+ * starts the local DLM. Until then, no lock of a failed node is granted.
  *
  * GFS2 reads the journal index only at mount time. It waits forever for the replay of a journal
- * that was added later, or that a spectator lacks. DLM slots are numbered from 1, so this can
- * happen only after a filesystem has had more members than journals. A member that has seen such an
- * excess reports it in every recovery, and the journal IDs are then treated as unknown.
+ * that was added later, or that a spectator mount does not have. This can happen only after a
+ * filesystem has had more members than journals, because DLM slots are numbered from 1. A member
+ * that has seen more members than journals sends MSG_EXCESS_MEMBERS in every recovery. All members
+ * then act as if the DLM did not know the journal IDs.
  */
 struct orphans {
 	const char *cluster;
 	const char *ls_name;
 	struct vcs_group *group;
-	unsigned int journals;	/* minimum number of journals GFS2 knows; 0 if unknown */
-	bool seen_excess;	/* there have been more members than @journals */
+	unsigned int journals;	/* GFS2 knows at least this many journals; 0 if unknown */
+	bool seen_excess;	/* the member count has exceeded @journals at some time */
 	/* The fields below are reset for each recovery. */
 	uint64_t recovery_seq;
 	bool jids_requested;	/* some member needs the journal IDs of all members */
 	bool jid_sent;
-	size_t nr_unreported;	/* members whose journal ID is still missing */
+	size_t nr_unreported;	/* members that have not yet sent their journal ID */
 	uint64_t used;		/* bitmap of the reported journal IDs */
-	bool ready;		/* GFS2 on a reporting member can replay journals */
-	bool unsent_excess;	/* MSG_EXCESS_MEMBERS is pending */
+	bool ready;		/* some member has reported that its GFS2 can replay journals */
+	bool unsent_excess;	/* MSG_EXCESS_MEMBERS must still be sent */
 	bool excess_members;	/* a member has sent MSG_EXCESS_MEMBERS */
 };
 
@@ -93,7 +94,7 @@ bool orphans_count_journals(struct orphans *orphans);
 void orphans_start_recovery(struct orphans *orphans, const struct vcs_group_change *change);
 /* Request the journal IDs of all members. Returns true once all have arrived. */
 bool orphans_query_jids(struct orphans *orphans);
-/* Replay every journal that no member has reported. A failure is fatal. */
+/* Replay every journal that no member has reported as its own. A failure is fatal. */
 void orphans_replay(struct orphans *orphans);
 /* Like orphans_replay(), but after an error, leave the replay to GFS2. */
 void orphans_try_replay(struct orphans *orphans);
@@ -105,9 +106,9 @@ bool orphans_send(struct orphans *orphans);
 /*
  * The GFS2 journal ID of each member of a lockspace.
  *
- * vcsctl needs it to tell the writes of a live member from those of a missing node. No message
- * is delivered while a fence is pending or quorum is lost, so the IDs are exchanged in advance:
- * every member announces its own after each mount. An ID does not change until the unmount.
+ * vcsctl uses the IDs to distinguish writes by live members from writes by a missing node. No
+ * message is delivered while a fence is pending or quorum is lost, so every member announces its ID
+ * in advance, whenever a node mounts. An ID does not change until the unmount.
  */
 struct journal_map_entry {
 	/* The next three fields identify one mount. */
@@ -123,9 +124,9 @@ struct journal_map {
 	bool announce_pending;
 };
 
-/* At the start of a recovery, forget the members that have departed or mounted again. */
+/* Update the map for a new recovery. Members that have departed or remounted lose their IDs. */
 void journal_map_set_members(struct journal_map *map, const struct vcs_group_change *change);
-/* Send the local result of gfs2_get_jid(). Returns false if the call must be retried. */
+/* Send the local journal ID, @journal, to all members. Returns false if the caller must retry. */
 bool journal_map_announce(struct journal_map *map, struct vcs_group *group, int journal);
 void journal_map_receive(struct journal_map *map, uint32_t nodeid, const void *data, size_t len);
 /* Print "journal LOCKSPACE INCARNATION ID" for each known ID; -1 means no journal. */

@@ -96,7 +96,7 @@ static int dump_conns(sa_family_t family)
 	return nr;
 }
 
-/* Return true if a connection is stalled, or if the DLM lacks one to send on. */
+/* Return true if a connection on @link is stalled, or if a needed connection is missing. */
 static bool link_is_stuck(const struct link *link, int nr_conns)
 {
 	bool can_send = false;
@@ -137,7 +137,7 @@ uint64_t links_find_stalled(struct link *links, size_t nr, size_t local)
 	return stalled;
 }
 
-/* Return why a connection on @link is stalled, or NULL. Request a reset if one may help. */
+/* Return why a connection on @link is stalled, or NULL. Requests the reset token if useful. */
 static const char *link_check_conns(struct link *link, int nr_conns)
 {
 	const char *reason = NULL;
@@ -146,7 +146,7 @@ static const char *link_check_conns(struct link *link, int nr_conns)
 	for (j = 0; j < nr_conns; j++) {
 		if (!conns[j].stalled || !ip_address_equal(&conns[j].peer, &link->addr))
 			continue;
-		/* Do not reset: TCP will find a working segment size by itself. */
+		/* Only large packets are lost. Do not reset: TCP will reduce its segment size. */
 		if (link->reach == REACH_SMALL)
 			return link_probe_error(link);
 		link->zero_window = conns[j].zero_window;
@@ -169,12 +169,12 @@ static void link_update_state(struct link *link, const char *reason)
 	bool network_ok = !link_has_network_fault(link);
 	uint64_t now = now_ms();
 
-	/* Restart the timeout after a gap in monitoring, such as a loss of quorum. */
+	/* Restart the eviction timeout after a gap in monitoring, such as a loss of quorum. */
 	if (reason && now - link->last_ms > 2 * RECOVERED_MS)
 		link->since_ms = now;
 	if (reason)
 		link->last_ms = now;
-	/* Do not evict a node for a link that the first reset may repair. */
+	/* Hold back the eviction timeout until one connection reset has been tried. */
 	if (network_ok && link->token.state != TOKEN_NONE && !link->token_used)
 		link->since_ms = link->last_ms;
 	/* Wait before reporting the link as repaired: the new connection may stall too. */
@@ -186,7 +186,7 @@ static void link_update_state(struct link *link, const char *reason)
 	else
 		log_text(LOG_NOTICE, "TCP port %d of node %u (%s) is reachable again",
 			 REACH_PORT, link->nodeid, link->host);
-	/* Restart the timeout for a new fault, but not when a network fault changes symptoms. */
+	/* Restart the eviction timeout, unless only the symptom of a network fault has changed. */
 	if (!link->fault || network_ok) {
 		link->since_ms = now;
 		link->token_used = false;
@@ -194,15 +194,15 @@ static void link_update_state(struct link *link, const char *reason)
 	link->fault = reason;
 }
 
-/* Return true if two checks in a row found no connection. After one, the DLM may be connecting. */
+/* Return true if two consecutive checks found no connection. A single miss can be normal. */
 static bool link_lacks_conn(const struct link *link)
 {
 	return link->missed > 1;
 }
 
 /*
- * Count a failed check, and return true if a reconnect is needed. Back off exponentially, because
- * newer kernels connect only when they have data to send.
+ * Count a check that found no connection, and return true if a reconnect should be triggered. The
+ * attempts back off exponentially, because newer kernels connect only when they have data to send.
  */
 static bool link_note_missing_conn(struct link *link)
 {
@@ -230,8 +230,8 @@ void links_update(struct link *links, size_t nr, size_t local, bool loss_delays_
 		link->delayed_by_loss = severe &&
 					(reason || link_is_retransmitting(link, nr_conns));
 		/*
-		 * Under loss, short stalls move from one connection to the next and add up. So
-		 * every lossy path counts as broken for as long as any of them delays the DLM.
+		 * Packet loss causes short stalls on changing connections, which add up. So treat
+		 * every link with severe loss as broken while any such link delays the DLM.
 		 */
 		link_update_state(link, link->delayed_by_loss || (severe && loss_delays_dlm) ?
 					link_probe_error(link) : reason);
@@ -252,7 +252,10 @@ uint64_t links_find_lossy(const struct link *links, size_t nr, size_t local)
 	return lossy;
 }
 
-/* Suspect the peers on bad links if any link is good, or the local node if several are all bad. */
+/*
+ * If at least one link works, suspect the peers on the faulty links. If there are several links and
+ * all are faulty, suspect the local node. A peer whose DLM does not read is always suspected.
+ */
 uint64_t links_find_suspects(const struct link *links, size_t nr, size_t local,
 			     const struct witnesses *witnesses)
 {
@@ -283,7 +286,7 @@ uint64_t links_find_suspects(const struct link *links, size_t nr, size_t local,
 	return not_reading | (bad > 1 ? BIT(local) : 0);
 }
 
-/* Reset connections to the peer so that the DLM reconnects. Returns false if none exists. */
+/* Reset the unusable connections to the peer. Returns false if there is no connection at all. */
 static bool link_reset_conns(const struct link *link, int nr_conns)
 {
 	const struct tcp_conn *conn;

@@ -13,11 +13,11 @@
 #include "lib/tcp_probe.h"
 
 /*
- * Only the end of a link that holds the reset token may reset the DLM's connections. If both ends
- * reset them at once, each DLM connects twice, and Linux 6.1 may lose messages and wait forever.
+ * Each link has a reset token, and only the node that holds it may reset the link's connections. If
+ * both nodes reset at once, each DLM connects twice, and Linux 6.1 may lose messages and hang.
  *
- * An end claims the token in one group message and releases it in another. Both ends receive these
- * messages in the same order. The earlier claim gets the token, and the later claim waits.
+ * A node claims the token in one group message and releases it in another. Both nodes receive these
+ * messages in the same order. The node that claimed first gets the token, and its peer waits.
  */
 #define TOKEN_HOLD_MS	2000	/* time for the DLMs to reconnect and retransmit */
 
@@ -32,7 +32,7 @@ static inline void token_request(struct reset_token *token)
 		token->state = TOKEN_REQUESTED;
 }
 
-/* Return true while the local node's reports must claim the token. */
+/* Return true if the local node wants or holds the token, so that its reports must claim it. */
 static inline bool token_is_claimed(const struct reset_token *token, uint64_t now_ms)
 {
 	if (token->state == TOKEN_USED)
@@ -40,7 +40,7 @@ static inline bool token_is_claimed(const struct reset_token *token, uint64_t no
 	return token->state != TOKEN_NONE;
 }
 
-/* Update the token after a report. @own and @other are true if that end currently claims it. */
+/* Update the token after a report. @own is true if this node claims it, @other if the peer does. */
 static inline void token_update(struct reset_token *token, bool own, bool other)
 {
 	if (token->state == TOKEN_REQUESTED && own && !other)
@@ -49,7 +49,7 @@ static inline void token_update(struct reset_token *token, bool own, bool other)
 		token->state = TOKEN_NONE;
 }
 
-/* Drop any claim at the start of a recovery, unless the token is already in use. */
+/* Cancel the local claim at the start of a recovery, unless the token has already been used. */
 static inline void token_start_recovery(struct reset_token *token)
 {
 	if (token->state != TOKEN_USED)
@@ -73,7 +73,7 @@ struct link {
 	enum reach reach;		/* result of the last connection test */
 	int loss;			/* packet loss at the last probe, in percent */
 	bool delayed_by_loss;		/* the loss is severe, and the DLM retransmits */
-	bool zero_window;		/* stalled because the peer does not read */
+	bool zero_window;		/* a connection is stalled: the peer's DLM does not read */
 	const char *fault;		/* why the link is broken, or NULL */
 	uint64_t since_ms;		/* when the fault was first seen */
 	uint64_t last_ms;		/* when the fault was last seen */
@@ -83,17 +83,17 @@ struct link {
 	bool token_used;		/* the token was used since the link broke */
 };
 
-/* Cluster members without a lockspace. Their packet loss shows which end of a link is at fault. */
+/* Cluster members that do not run the DLM. Probing them shows which end of a link loses packets. */
 struct witnesses {
 	struct reach_node nodes[REACH_MAX];
 	size_t nr;
 };
 
-/* Try to connect to @targets. Takes two seconds if a peer does not respond. */
+/* Test TCP connectivity to the peers in @targets. Takes two seconds if a peer does not respond. */
 void links_test_connect(struct link *links, size_t nr, size_t local, uint64_t targets);
 /*
- * Measure the packet loss to all peers and witnesses, and then test the connection to the peers
- * that are not already known to be unusable. With @thorough, a late reply never counts as lost.
+ * Measure the packet loss to all peers and witnesses. Then test TCP connectivity to each peer that
+ * has no severe loss. With @thorough, wait long enough that late replies do not count as lost.
  */
 void links_probe(struct link *links, size_t nr, size_t local, struct witnesses *witnesses,
 		 bool thorough);
@@ -110,10 +110,10 @@ uint64_t links_find_stalled(struct link *links, size_t nr, size_t local);
 void links_update(struct link *links, size_t nr, size_t local, bool loss_delays_dlm);
 /* Return the peers to which the last probe found significant loss. */
 uint64_t links_find_lossy(const struct link *links, size_t nr, size_t local);
-/* Return the nodes that the last probe points to as the cause, possibly the local node. */
+/* Return the nodes that, by the last probe, probably cause the faults. May include this node. */
 uint64_t links_find_suspects(const struct link *links, size_t nr, size_t local,
 			     const struct witnesses *witnesses);
-/* Make the DLM reconnect on each link whose token was granted. May take a second. */
+/* Make the DLM reconnect on each link whose reset token this node holds. May take a second. */
 void links_reconnect(struct link *links, size_t nr, size_t local);
 
 #endif

@@ -2,9 +2,9 @@
 /*
  * The state machine of a lockspace, which drives the DLM and GFS2 through each group recovery.
  *
- * Locking: lockspaces_lock protects the list and the fields of struct lockspace that are marked
- * accordingly. It also makes replying to the kernel atomic with removing the lockspace from the
- * list. All other fields belong to the lockspace's thread.
+ * Locking: lockspaces_lock protects the list and the marked fields of struct lockspace. It is also
+ * held from the final reply to the kernel until the lockspace has been removed from the list. All
+ * other fields belong to the lockspace's thread.
  */
 #include <errno.h>
 #include <libvcs.h>
@@ -30,15 +30,15 @@
 #include "member_list.h"
 #include "plock_sync.h"
 
-#define STACK_SIZE	(256 * 1024)	/* small, because it is locked in memory */
+#define STACK_SIZE	(256 * 1024)	/* kept small: thread stacks are mlocked */
 #define POLL_MIN_MS	10		/* initial interval for polling DLM recovery */
 #define RETRY_MS	50
 #define POLL_MAX_MS	400
-#define STATUS_QUERY_MS	2500		/* how long after a recovery peers may query the DLM */
+#define STATUS_QUERY_MS	2500		/* peers may send status queries this long after finish */
 #define PEER_STOP_MS	500		/* time allowed for peers to stop their DLMs */
 #define THAW_MS		1000		/* delay before gfs2_thaw_glocks() */
 #define CHECK_MS	5000		/* interval between checks for a withdrawal */
-#define WITHDRAW_MS	60000		/* limit on a withdrawal; GFS2 itself may wait 15 s */
+#define WITHDRAW_MS	60000		/* maximum withdrawal time; GFS2 may need 15 s */
 
 /* A deep copy of the membership change that the start callback reported. */
 struct saved_change {
@@ -48,7 +48,7 @@ struct saved_change {
 	struct vcs_group_member failed[DEPARTED_MAX];
 };
 
-/* A recovery passes through these states in order. The stop callback resets to the first. */
+/* A recovery passes through these states in order. The stop callback returns to LS_WAIT_START. */
 enum ls_state {
 	LS_WAIT_START,		/* new, stopped, or just handed over */
 	LS_PREPARING,		/* replaying orphaned journals and updating node addresses */
@@ -63,17 +63,17 @@ struct lockspace {
 	char name[DLM_NAME_MAX + 1];
 	int wake_fd;			/* eventfd that wakes the thread */
 
-	/* The next group of fields is written under lockspaces_lock. */
+	/* The fields from @next to @journal_map are written under lockspaces_lock. */
 	struct lockspace *next;
 	enum ls_state state;
 	bool waiting;			/* the thread is in ls_wait() */
 	bool leave_requested;
 	bool withdrawing;
-	uint64_t replayed_jids;		/* bitmaps of replay results from uevents */
+	uint64_t replayed_jids;		/* bitmap of journals that GFS2 has replayed */
 	uint64_t skipped_jids;
 	struct member_list member_list;
 	enum stall stall;		/* a copy of monitor.stall for other threads */
-	struct journal_map journal_map;	/* only its entries need the lock */
+	struct journal_map journal_map;	/* only .entries needs the lock */
 
 	struct vcs_group *group;
 	struct plock_sync plocks;
@@ -85,13 +85,13 @@ struct lockspace {
 	/* Reasons for the daemon to replay journals itself in LS_PREPARING. */
 	bool jid_lost;			/* the DLM has lost the journal ID of a failed member */
 	bool mount_blocked;		/* see gfs2_mount_is_blocked() */
-	bool freeze_active;		/* a replay by GFS2 would deadlock */
+	bool freeze_active;		/* an fsfreeze would deadlock a replay by GFS2 */
 
 	bool member_failed;		/* some member has failed since this node joined */
 	bool excess_members;		/* more members than journals; see struct orphans */
-	bool unblock_needed;		/* the daemon replayed the journals for a blocked mount */
-	bool unblocked_by_daemon;	/* the next stop must block GFS2 explicitly */
-	bool wait_reported;		/* the cluster status shows the wait for journals */
+	bool unblock_needed;		/* the daemon must unblock the mount after its replay */
+	bool unblocked_by_daemon;	/* on_stop() must block GFS2 again */
+	bool wait_reported;		/* the core was told that we wait for "journals" */
 	bool withdraw_done;		/* the other members have recovered from the withdrawal */
 	int poll_ms;			/* current polling interval */
 	uint64_t queried_until_ms;	/* other DLMs may send status queries until this time */
@@ -159,8 +159,9 @@ bool lockspaces_have_member(uint64_t incarnation)
 }
 
 /*
- * S9. Stopping the DLM blocks GFS2's locks only if the DLM was running, which may be some time
- * after a recovery has finished. So if the daemon has unblocked GFS2, block it again explicitly.
+ * Stop the lockspace. If the daemon has unblocked GFS2, also block GFS2 again (safety.rst, S9).
+ * Stopping the DLM does that only if the DLM was already running, and the DLM may start running
+ * some time after a recovery has finished.
  */
 static int on_stop(struct vcs_group *group, void *arg)
 {
@@ -177,9 +178,9 @@ static int on_stop(struct vcs_group *group, void *arg)
 }
 
 /*
- * Remove the addresses of failed members, which makes GFS2 replay their journals. Keep an address
- * if the DLM has lost the journal ID, because GFS2 would write out of bounds. Also keep that of a
- * withdrawn member, whose node is alive. Returns false if the caller must retry.
+ * Remove the addresses of failed members from the DLM, which makes GFS2 replay their journals.
+ * Returns false if the caller must retry. A withdrawn member keeps its address, because its node is
+ * alive. So does a member whose journal ID the DLM has lost: GFS2 would write out of bounds.
  */
 static bool ls_remove_failed_nodes(const struct lockspace *ls)
 {
@@ -210,19 +211,22 @@ static void ls_start_dlm(struct lockspace *ls)
 	pthread_mutex_unlock(&lockspaces_lock);
 	if (!fits || !dlm_ls_start(ls->name, &before, change))
 		fatal_error(ls->name, "cannot start the DLM");
-	/* Complete the join only now, or a new daemon could complete it a second time. */
+	/* Complete the kernel's join after the first start, so that no new daemon can repeat it. */
 	if (!before.nr)
 		dlm_ls_event_done(ls->name, 0);
 }
 
-/* S8. Replay orphaned journals if needed. Returns false while journal IDs are still missing. */
+/*
+ * Replay the orphaned journals if necessary (safety.rst, S8). Returns false while some members have
+ * not yet sent their journal IDs.
+ */
 static bool ls_replay_orphans(struct lockspace *ls)
 {
 	if (!ls->jid_lost && !ls->mount_blocked && !ls->freeze_active)
 		return true;
 	if (!orphans_query_jids(&ls->orphans))
 		return false;
-	/* If no other node's GFS2 can replay the journals, the daemon must. */
+	/* If the local mount is blocked and no member's GFS2 can replay, the daemon has to. */
 	ls->unblock_needed = ls->mount_blocked && !ls->orphans.ready;
 	if (ls->jid_lost || ls->unblock_needed)
 		orphans_replay(&ls->orphans);
@@ -234,7 +238,7 @@ static bool ls_replay_orphans(struct lockspace *ls)
 	return true;
 }
 
-/* Start the DLM once all preconditions are met. The thread retries until then. */
+/* Start the DLM if journals and node addresses are ready. Otherwise, a later call will retry. */
 static void ls_prepare(struct lockspace *ls)
 {
 	if (ls->state != LS_PREPARING || !ls_replay_orphans(ls))
@@ -244,7 +248,7 @@ static void ls_prepare(struct lockspace *ls)
 	ls_start_dlm(ls);
 }
 
-/* Forget the departed members once the DLM has dropped them, which it does before pinging. */
+/* Clear the list of departed members once the DLM's recovery is past DLM_PINGING_MEMBERS. */
 static void ls_check_departed(struct lockspace *ls)
 {
 	if (!ls->member_list.nr_departed || !ls->member_list.started ||
@@ -279,7 +283,7 @@ static int on_start(struct vcs_group *group, const struct vcs_group_change *chan
 		if (!member_list_lost_jid(&ls->member_list, m->incarnation))
 			continue;
 		ls->jid_lost = true;
-		/* The DLM must not request a replay, because it has lost the journal ID. */
+		/* Skip release_recover for this member: the DLM has lost its journal ID. */
 		m->withdrawn = false;
 	}
 	plock_sync_start_recovery(&ls->plocks, change);
@@ -287,8 +291,8 @@ static int on_start(struct vcs_group *group, const struct vcs_group_change *chan
 	ls->member_failed |= change->nr_failed;
 	ls->mount_blocked = ls->member_failed && gfs2_mount_is_blocked(cluster, ls->name);
 	/*
-	 * A freeze holds sd_freeze_mutex while it waits for the failed node's locks, and GFS2
-	 * needs that mutex to replay a journal. A clean journal does not need the mutex.
+	 * A freeze holds sd_freeze_mutex while it waits for the failed node's locks. GFS2 needs
+	 * that mutex to replay a dirty journal, so the daemon must clean the journal first.
 	 */
 	ls->freeze_active = change->nr_failed && gfs2_is_freezing(cluster, ls->name);
 	ls->unblock_needed = false;
@@ -309,7 +313,7 @@ static void on_finish(struct vcs_group *group, uint64_t recovery_seq, void *arg)
 		ls->queried_until_ms = now_ms() + STATUS_QUERY_MS;
 	ls->withdraw_done |= !recovery_seq;
 	ls->excess_members = ls->orphans.excess_members;
-	ls->journal.nr_requests = 0;	/* no member received the requests during the recovery */
+	ls->journal.nr_requests = 0;	/* requests are not delivered during a recovery */
 	ls->poll_ms = RETRY_MS;
 	ls->journal.mount_blocked = !ls->unblock_needed && gfs2_mount_is_blocked(cluster, ls->name);
 	pthread_mutex_lock(&lockspaces_lock);
@@ -366,7 +370,7 @@ static void ls_set_waiting(struct lockspace *ls, bool waiting)
 	pthread_mutex_unlock(&lockspaces_lock);
 }
 
-/* Wait for an event or for @ms. A handover can happen only here; see lockspaces_try_pause(). */
+/* Wait up to @ms for an event. A handover can happen only while every thread is waiting here. */
 static void ls_wait(struct lockspace *ls, int ms)
 {
 	struct pollfd fds[2] = {
@@ -382,7 +386,7 @@ static void ls_wait(struct lockspace *ls, int ms)
 		log_text(LOG_ERR, "%s: eventfd: %m", ls->name);
 }
 
-/* Collect the events from the main thread. Returns true if the kernel wants to leave. */
+/* Process the uevents that the main thread has recorded. Returns true if a leave was requested. */
 static bool ls_collect_events(struct lockspace *ls)
 {
 	bool leaving;
@@ -400,7 +404,7 @@ static bool ls_collect_events(struct lockspace *ls)
 	return leaving;
 }
 
-/* Returns 0, or the error with which the mount must fail. */
+/* Join the lockspace's group. Returns 0, or the error with which the mount must fail. */
 static int ls_join_group(struct lockspace *ls)
 {
 	static const struct vcs_group_options options = {
@@ -454,7 +458,7 @@ static void ls_leave_group(struct lockspace *ls)
 	ls->group = NULL;
 }
 
-/* Return true if leaving makes the other members replay the local journal. */
+/* Return true if leaving as a failed member would make the peers replay the local journal. */
 static bool ls_can_leave_as_failed(const struct lockspace *ls)
 {
 	return dlm_has_release_recover(ls->name, ls->plocks.local) ||
@@ -462,8 +466,9 @@ static bool ls_can_leave_as_failed(const struct lockspace *ls)
 }
 
 /*
- * Leave as a failed member, and wait until the journal has been replayed. If this node rejoined in
- * the same recovery, the DLM would consider the journal to be in use.
+ * Leave as a failed member, and wait until the peers have replayed the local journal. Without the
+ * wait, this node could rejoin in the same recovery, and the DLM would regard the journal as in
+ * use.
  */
 static void ls_leave_as_failed(struct lockspace *ls)
 {
@@ -491,7 +496,7 @@ static void ls_leave(struct lockspace *ls)
 	if (ls->withdrawing && ls_can_leave_as_failed(ls))
 		ls_leave_as_failed(ls);
 	health_group_put();
-	/* Tell the next daemon that the lockspace is unused, in case this one crashes now. */
+	/* Clear configfs first, so that after a crash the next daemon sees an unused lockspace. */
 	dlm_ls_clear_members(ls->name);
 	ls_leave_group(ls);
 	ls_wait_for_status_queries(ls);
@@ -510,7 +515,7 @@ static void ls_check_recovery(struct lockspace *ls)
 		ls_set_state(ls, LS_WAIT_FINISH);
 }
 
-/* Check whether GFS2 still waits for a journal replay, and report that in the cluster status. */
+/* Track whether GFS2 waits for a journal replay, and unblock it once the replay is known done. */
 static void ls_check_journals(struct lockspace *ls)
 {
 	bool blocked = ls->state == LS_WAIT_JOURNALS;
@@ -552,7 +557,7 @@ static void ls_monitor_replay(struct lockspace *ls)
 	    disk_get_activity(ls->plocks.device, &disk) && disk.reads_completed) {
 		sample.now_ms = now_ms();
 		sample.in_flight = disk.reads_in_flight || disk.writes_in_flight;
-		/* Ignore a completed freeze, which has found all journals clean. */
+		/* Ignore a completed freeze: all journals were clean when it completed. */
 		sample.freezing = gfs2_is_freezing(cluster, ls->name) &&
 				  !gfs2_is_freeze_initiator(cluster, ls->name);
 		stall_note_sample(&ls->monitor, &sample);
@@ -566,7 +571,7 @@ static void ls_monitor_replay(struct lockspace *ls)
 	pthread_mutex_unlock(&lockspaces_lock);
 }
 
-/* Handle two silent GFS2 hangs: a glock left frozen, and a withdrawal that keeps its locks. */
+/* Handle two hangs that GFS2 does not report: a glock that stays frozen, and a stuck withdrawal. */
 static void ls_check_gfs2(struct lockspace *ls)
 {
 	if (!ls_is_unblocked(ls) || now_ms() < ls->check_at_ms)
@@ -599,8 +604,8 @@ static int ms_until(uint64_t at_ms)
 }
 
 /*
- * Poll with exponential backoff: there may be many lockspaces, and recovery needs the CPU. @idle
- * means that nothing remains to be sent and no leave is requested.
+ * Return the next poll timeout. It backs off exponentially, because many lockspaces may be polling
+ * while recovery needs the CPU. @idle means that nothing is left to send and no leave is requested.
  */
 static int ls_poll_timeout_ms(struct lockspace *ls, bool idle)
 {
@@ -673,7 +678,7 @@ static void *ls_thread(void *arg)
 		health_group_put();
 	else
 		ls_run(ls);
-	/* Hold the lock throughout: after the reply, a new lockspace may reuse the name. */
+	/* Reply and unlink under one lock, since a new mount may reuse the name after the reply. */
 	pthread_mutex_lock(&lockspaces_lock);
 	vanished = !err && !ls->leave_requested;
 	if (!vanished)
@@ -682,7 +687,7 @@ static void *ls_thread(void *arg)
 	for (pos = &lockspaces; *pos != ls; pos = &(*pos)->next)
 		;
 	*pos = ls->next;
-	/* Join for a new mount of the same name, which lockspace_join() has ignored. */
+	/* If a new mount has reused the name, join now: lockspace_join() ignored its uevent. */
 	if (vanished && dlm_ls_is_new(ls->name))
 		ls_join_locked(ls->name);
 	pthread_mutex_unlock(&lockspaces_lock);
@@ -745,7 +750,7 @@ static struct lockspace *ls_alloc(void)
 	return NULL;
 }
 
-/* Create a lockspace and start its thread. The caller must hold lockspaces_lock. */
+/* Create a lockspace and start its thread. */
 static bool ls_create_locked(const char *name)
 {
 	struct lockspace *ls = ls_alloc();
@@ -834,7 +839,7 @@ void lockspaces_read_plocks(void)
 	pthread_mutex_lock(&lockspaces_lock);
 	all = plock_sync_read_device(find_plocks_and_wake);
 	pthread_mutex_unlock(&lockspaces_lock);
-	/* The mutex is not fair, so give the lockspace threads a chance to take it. */
+	/* The mutex is not fair, so sleep to let the lockspace threads acquire it. */
 	if (!all)
 		poll(NULL, 0, POLL_MIN_MS);
 }
@@ -871,7 +876,7 @@ enum stall lockspaces_get_stall(void)
 	return worst;
 }
 
-/* Join only lockspaces that were never started: a started one may be leaving. */
+/* Join the lockspace if it was never started. A lockspace that was started may be leaving. */
 static void join_if_new(const char *name, void *arg)
 {
 	(void)arg;
@@ -915,8 +920,9 @@ void lockspaces_resume(void)
 }
 
 /*
- * Save or load a lockspace. The next daemon begins with a new recovery, so the only state that it
- * needs is LS_WAIT_JOURNALS, in which GFS2 is still blocked and must be monitored.
+ * Save or restore a lockspace in a handover. The next daemon begins with a new recovery, so
+ * ls->state is not preserved, except for LS_WAIT_JOURNALS: GFS2 is then blocked and must be
+ * monitored.
  */
 static void ls_transfer(struct lockspace *ls, struct handover *h)
 {

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: GPL-2.0-only
 /*
  * vcs-dlmd supplies the kernel's DLM, and thereby GFS2, with the membership of a VCS cluster.
- * Filesystems wait for the daemon, so it must never wait for a filesystem.
+ * Filesystem I/O can block on the daemon, so the daemon must never block on a filesystem.
  */
 #include <errno.h>
 #include <fcntl.h>
@@ -42,7 +42,7 @@ enum { FD_SIGNALS, FD_CLUSTER, FD_UEVENTS, FD_PLOCKS, FD_QUERY, FD_COUNT };
 static struct {
 	int monitor;	/* /dev/dlm-monitor, which the DLM requires to be open */
 	int uevents;
-	int plocks;	/* /dev/dlm_plock; also locked to exclude a second daemon */
+	int plocks;	/* /dev/dlm_plock; a lock on it excludes a second daemon */
 } kernel;
 
 static const char *cluster;
@@ -116,7 +116,7 @@ static void process_signals(int fd)
 			ready = false;
 			continue;
 		}
-		/* "systemctl restart" sends SIGINT, and must not wait for an unmount. */
+		/* Extend the timeout for "systemctl stop" (SIGTERM), but not "restart" (SIGINT). */
 		if (!exit_requested && info.ssi_signo == SIGTERM)
 			notify_systemd("EXTEND_TIMEOUT_USEC=" UNMOUNT_US);
 		exit_requested = true;
@@ -143,7 +143,7 @@ static int query_socket_open(void)
 	return -1;
 }
 
-/* Reply to one query without blocking. Output that does not fit the socket buffer is dropped. */
+/* Send lockspaces_show() to one client. Output that exceeds the socket buffer is dropped. */
 static void query_socket_reply(int fd)
 {
 	int peer = accept4(fd, NULL, NULL, SOCK_CLOEXEC | SOCK_NONBLOCK);
@@ -204,14 +204,14 @@ static void main_loop(int signals)
 
 	lockspaces_rescan();
 	sync_with_view();
-	/* Filesystems need a daemon until they are unmounted. */
+	/* Do not exit until all filesystems are unmounted. */
 	while (!exit_requested || dlm_has_lockspaces()) {
 		poll(fds, FD_COUNT, poll_timeout_ms());
 		if (fds[FD_SIGNALS].revents)
 			process_signals(fds[FD_SIGNALS].fd);
 		if (fds[FD_CLUSTER].revents)
 			process_cluster_events();
-		/* Retry until ready: an attempt can fail for lack of kernel memory. */
+		/* Retry the address setup, which can fail for lack of kernel memory. */
 		else if (!ready)
 			sync_with_view();
 		if (fds[FD_UEVENTS].revents)
@@ -226,7 +226,7 @@ static void main_loop(int signals)
 	}
 }
 
-/* Return the PID of the running daemon, which may be this process, or -1 after logging an error. */
+/* Take the single-instance lock. Returns the PID of its holder, or -1 after logging an error. */
 static pid_t lock_instance(bool handed_over)
 {
 	struct flock fl = { .l_type = F_WRLCK };
@@ -246,8 +246,8 @@ static pid_t lock_instance(bool handed_over)
 }
 
 /*
- * After "systemctl restart" the old daemon keeps running, because only it knows the locks. Make it
- * the unit's main process again, and have it exec the installed binary.
+ * Make the running daemon @pid the systemd unit's main process again, and have it exec the
+ * installed binary. A daemon survives "systemctl restart", because only it knows the POSIX locks.
  */
 static bool reattach_to_unit(pid_t pid)
 {
@@ -262,7 +262,7 @@ static bool reattach_to_unit(pid_t pid)
 	return !kill(pid, SIGHUP);
 }
 
-/* Start from scratch, without state from a previous daemon. */
+/* Configure the DLM and open the kernel interfaces. Not called after a handover. */
 static bool setup_kernel(void)
 {
 	lockspaces_check_unused();
@@ -284,7 +284,6 @@ static bool load_state(int fd)
 	handover_open_load(&h, fd);
 	transfer_state(&h);
 	complete = handover_is_complete(&h);
-	/* Close the file, or each handover would leak a descriptor. */
 	if (h.file)
 		fclose(h.file);
 	return complete;
@@ -323,7 +322,7 @@ static int run_daemon(bool foreground, int state)
 		return 1;
 	if (!open_client())
 		return 1;
-	/* Use a single heap for all threads, because all memory is locked. */
+	/* Use one malloc arena for all threads, because each arena would be locked in memory. */
 	mallopt(M_ARENA_MAX, 1);
 	daemon_protect();
 	if (!health_group_init(cluster, lockspaces_have_member, lockspaces_get_stall))
@@ -340,7 +339,7 @@ int main(int argc, char **argv)
 	static const struct option options[] = {
 		{ "foreground", no_argument, NULL, 'f' },
 		{ "help", no_argument, NULL, 'h' },
-		/* Internal options for the handover; the argument is the state's descriptor. */
+		/* Internal options for a handover. The argument is the fd of the saved state. */
 		{ "state", required_argument, NULL, 's' },
 		{ "try", required_argument, NULL, 't' },
 		{ 0 }

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: GPL-2.0-only
-/* Rules for the members that the DLM of a lockspace may still refer to. */
+/* Tracks which current and former members the DLM of a lockspace may still refer to. */
 #include <string.h>
 #include "member_list.h"
 

@@ -1,7 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-only */
 /*
- * The member list that the DLM of a lockspace was last given. The DLM discards its mapping from
- * members to GFS2 journal IDs when a recovery starts, and rebuilds it by the end. Does no I/O.
+ * The member list that was last written to the DLM for a lockspace. The DLM forgets the members'
+ * GFS2 journal IDs when a recovery starts, and knows them again when it ends. This file does no
+ * I/O.
  */
 #ifndef DLMD_MEMBER_LIST_H
 #define DLMD_MEMBER_LIST_H
@@ -14,7 +15,7 @@ struct member_list {
 	bool started;		/* the DLM is running with @members */
 	struct vcs_group_member members[VCS_GROUP_MEMBERS_MAX];
 	size_t nr_members;
-	bool jids_known;	/* the DLM knows the members' journal IDs, if any */
+	bool jids_known;	/* the DLM knows the journal IDs, or there are no journals */
 	/* Former members that the DLM may still list, and whose journal IDs it has lost. */
 	uint64_t departed[DEPARTED_MAX];
 	size_t nr_departed;
@@ -25,7 +26,7 @@ bool members_contain(const struct vcs_group_member *members, size_t nr, uint64_t
 bool member_list_contains(const struct member_list *list, uint64_t incarnation);
 bool member_list_needs_addr(const struct member_list *list, uint64_t incarnation);
 bool member_list_lost_jid(const struct member_list *list, uint64_t incarnation);
-/* Record a start of the DLM. Fails if too many members have departed without a full recovery. */
+/* Record that the DLM is started with the members of @change. Fails if @list->departed is full. */
 bool member_list_start(struct member_list *list, const struct vcs_group_change *change,
 		       bool has_journals);
 

@@ -23,7 +23,10 @@ static uint64_t bad_peers(const uint64_t *links, size_t nr, size_t node)
 	return peers & ~BIT(node);
 }
 
-/* Count @node's broken links, plus a bonus if an expired link's other end cannot be evicted. */
+/*
+ * Score @node for eviction: 0 if it has no expired link, otherwise the number of its broken links.
+ * A bonus is added if an expired link leads to a peer that is not in @candidates.
+ */
 static int victim_score(const uint64_t *broken, const uint64_t *expired, size_t nr, size_t node,
 			uint64_t candidates, uint64_t victims)
 {

@@ -12,11 +12,10 @@
 _Static_assert(GROUP_NODES_MAX == 64, "a set of members must fit in a uint64_t");
 
 /*
- * Return the set of nodes to evict. A set has one bit for each node index. @broken holds, for each
- * node, the peers that it cannot reach; a report from one end is enough. @expired is the subset of
- * those links that must be resolved now. The @candidates with the most broken links are chosen.
- * Ties go to one of @suspects, then to the highest index. A link with no candidate at either end
- * stays broken.
+ * Return the nodes to evict, as a bitmap of node indexes. @broken[i] holds the peers that node i
+ * cannot reach; a link is broken if either end reports it. @expired[i] is the subset of @broken[i]
+ * that requires an eviction now. Only nodes in @candidates are evicted, starting with the node that
+ * has the most broken links. In a tie, a node in @suspects is preferred, then the highest index.
  */
 uint64_t partition_choose_victims(const uint64_t *broken, const uint64_t *expired, size_t nr,
 				  uint64_t candidates, uint64_t suspects);

@@ -7,12 +7,12 @@
 #include "plock.h"
 
 /*
- * The granted locks of one file. Locks of the same owner never overlap, so a tsearch() tree finds a
- * lock by its owner and any of its bytes. Shared locks of different owners do overlap, so each lock
- * is also in an interval tree, which is balanced by random priorities (a treap).
+ * The granted locks of one file. Every lock is in two trees. @by_owner finds a lock by owner and
+ * byte offset, which works because the locks of one owner never overlap. An interval tree (a treap)
+ * finds conflicts, because the shared locks of different owners can overlap.
  */
 struct lock_set {
-	struct held_lock *shared;	/* roots of the two interval trees */
+	struct held_lock *shared;	/* interval trees, one for each lock mode */
 	struct held_lock *exclusive;
 	void *by_owner;			/* tsearch() tree of all locks */
 	size_t nr;
@@ -28,7 +28,7 @@ struct held_lock {
 	struct dlm_plock_info info;	/* must be first: tsearch() keys have this type */
 	struct held_lock *left;		/* locks that start earlier */
 	struct held_lock *right;
-	uint32_t priority;		/* treap priority; never below a child's */
+	uint32_t priority;		/* treap priority; a parent's is at least its children's */
 	bool multiple_owners;		/* this subtree has locks of several owners */
 	uint64_t max_end;		/* last locked byte in this subtree */
 };
@@ -45,7 +45,7 @@ static bool tree_has_only_owner(const struct held_lock *tree, const struct dlm_p
 	return !tree || (!tree->multiple_owners && plock_same_owner(&tree->info, owner));
 }
 
-/* Recompute the subtree summary of @lock after its children have changed. */
+/* Recompute @lock->max_end and @lock->multiple_owners after its children have changed. */
 static struct held_lock *tree_update(struct held_lock *lock)
 {
 	lock->max_end = lock->info.end;
@@ -105,7 +105,7 @@ static struct held_lock *tree_remove(struct held_lock *tree, const struct held_l
 	return tree_update(tree);
 }
 
-/* Find a lock of another owner that overlaps @request. */
+/* Find a lock that overlaps @request and belongs to a different owner. */
 static const struct dlm_plock_info *tree_find_conflict(const struct held_lock *tree,
 						       const struct dlm_plock_info *request)
 {
@@ -203,7 +203,7 @@ static bool lock_set_unlock(struct lock_set *set, const struct dlm_plock_info *r
 	return true;
 }
 
-/* As the kernel does, merge an adjacent lock of the same owner and mode at @byte into @lock. */
+/* If @lock's owner holds a lock of the same mode at the adjacent @byte, merge it into @lock. */
 static void lock_set_coalesce(struct lock_set *set, struct dlm_plock_info *lock, uint64_t byte)
 {
 	struct dlm_plock_info next = *lock;
@@ -269,7 +269,7 @@ TAILQ_HEAD(waiters, waiter);
 struct plock_file {
 	uint64_t number;
 	struct lock_set held;
-	size_t counted;		/* locks included in plock_table.nr_held */
+	size_t counted;		/* this file's share of plock_table.nr_held */
 	struct waiters waiting;	/* in order of arrival */
 };
 

@@ -15,7 +15,7 @@
 /* DLM_PLOCK_OP_CANCEL, since Linux 6.6: cancel a waiting request. */
 #define PLOCK_CANCEL	4
 
-/* Requests have the kernel's format, with nodeid set. A lock owner is a (nodeid, owner) pair. */
+/* A lock table. Requests must have nodeid set, because (nodeid, owner) identifies a lock owner. */
 struct plock_table {
 	void *files;		/* tsearch() tree, by inode number */
 	size_t nr_held;
@@ -32,7 +32,7 @@ struct plock_table {
 bool plock_table_apply(struct plock_table *table, const struct dlm_plock_info *request);
 /* Insert a lock that has already been granted, without checking for conflicts. */
 bool plock_table_insert(struct plock_table *table, const struct dlm_plock_info *request);
-/* Remove the owner's locks in @range, without granting any waiter. */
+/* Remove the locks that @range's owner holds within @range. Waiting requests are not granted. */
 bool plock_table_release(struct plock_table *table, const struct dlm_plock_info *range);
 /* Return any lock that the owner of @range holds in that range, or NULL. */
 const struct dlm_plock_info *plock_table_find_owned(const struct plock_table *table,

@@ -15,10 +15,9 @@
 #include "plock_sync.h"
 #include "procfs.h"
 
-/* Message types. */
 enum {
 	MSG_PLOCK_OP = 1,
-	MSG_PLOCK_STATE,	/* part of a member's snapshot */
+	MSG_PLOCK_STATE,	/* part of the list of locks that the sender holds */
 };
 
 #define PER_MESSAGE	((VCS_GROUP_MESSAGE_MAX - 16) / sizeof(struct dlm_plock_info))
@@ -32,19 +31,19 @@ struct plock_msg {
 #define MSG_HEADER_LEN	offsetof(struct plock_msg, requests)
 
 /*
- * Limits on held and requested locks for each filesystem. Every node stores the locks of all nodes,
- * and a recovery lasts until all members have sent theirs.
+ * Limits on held and requested locks for each filesystem. They are needed because every node stores
+ * the locks of all nodes, and each recovery has to resend all locks.
  */
 #define USER_LOCKS_MAX	10000
 #define NODE_LOCKS_MAX	30000
-#define FEW_LOCKS	100	/* a user with at most this many locks is never killed */
+#define FEW_LOCKS	100	/* limit_splits_locked() spares a user with this few locks */
 
 /*
- * Number of reads of /proc/locks that must agree. The file is not read atomically: under heavy lock
- * traffic, about one read in fifty misses a given line, and others repeat it.
+ * /proc/locks is read until this many reads give the same result. A read is not atomic: under heavy
+ * lock traffic, about one read in fifty misses a given line, and some reads show a line twice.
  */
 #define PROC_READS	4
-#define PROC_TIMEOUT_MS	1000	/* time limit for these reads, which block all lockspaces */
+#define PROC_TIMEOUT_MS	1000	/* total time for reading /proc/locks; all lockspaces wait */
 
 /* Marks a request for which the kernel expects no reply. Other nodes ignore the flag. */
 #define FL_NO_REPLY	0x80
@@ -132,7 +131,7 @@ static struct plock_op *op_queue_find(const struct op_queue *queue, int id)
 	return found ? *found : NULL;
 }
 
-/* Move an operation that was already sent to the tail, so that it is sent again. */
+/* Move @op, which was already sent, to the tail of the queue so that it is sent again. */
 static void op_queue_resend(struct op_queue *queue, struct plock_op *op)
 {
 	TAILQ_REMOVE(&queue->all, op, entry);
@@ -169,7 +168,7 @@ static bool op_queue_has_trylock(const struct op_queue *queue, const struct dlm_
 	return false;
 }
 
-/* Find the latest pending close of the file by the owner of @lock. */
+/* Find the most recent pending close request with the same file and owner as @lock. */
 static const struct plock_op *op_queue_find_close(const struct op_queue *queue,
 						  const struct dlm_plock_info *lock)
 {
@@ -223,7 +222,7 @@ static void account_adjust(void **root, struct account *account, ssize_t delta)
 	free(account);
 }
 
-/* Add @delta to the lock count of @request's owner and its user. Returns false if out of memory. */
+/* Add @delta to the lock counts of @request's owner and UID. Returns false if out of memory. */
 static bool accounts_charge(struct accounts *accounts, const struct dlm_plock_info *request,
 			    ssize_t delta)
 {
@@ -281,7 +280,7 @@ static struct plock_op *add_request_locked(struct plock_sync *ps, const struct d
 	return request;
 }
 
-/* Completions */
+/* Completion of requests */
 
 /* Complete @request and reply to the kernel. @other is the conflict found by a GET, if any. */
 static void complete_op_locked(struct plock_sync *ps, struct plock_op *request,
@@ -309,8 +308,9 @@ static void complete_op_locked(struct plock_sync *ps, struct plock_op *request,
 }
 
 /*
- * Complete a granted request, or send it again if its owner closed the file while it was waiting.
- * The other nodes may process that close after the grant, and release a lock that the kernel keeps.
+ * Complete a granted request. If the owner has closed the file while the request was waiting,
+ * resend the request instead. Otherwise the other nodes could process the close after the grant,
+ * and release a lock that the local kernel still holds.
  */
 static void op_granted_locked(struct plock_sync *ps, struct plock_op *request)
 {
@@ -320,7 +320,7 @@ static void op_granted_locked(struct plock_sync *ps, struct plock_op *request)
 		complete_op_locked(ps, request, 0, NULL);
 }
 
-/* Completion callback of the cluster-wide table. */
+/* Called with the result of each request that is applied to the cluster-wide table, ps->all. */
 static void on_result_locked(const struct dlm_plock_info *info, int rv,
 			     const struct dlm_plock_info *other, void *arg)
 {
@@ -351,8 +351,8 @@ static size_t nr_locks_locked(const struct plock_sync *ps)
 }
 
 /*
- * Kill a process that goes far over the lock limit by unlocking the middle of its locks, which
- * splits them. Such a request cannot be refused, because the kernel has already applied it.
+ * Kill the calling process if its unlock has split a lock and its user is far over the lock limit.
+ * The unlock cannot be refused instead, because the kernel has already applied it.
  */
 static void limit_splits_locked(const struct plock_sync *ps, const struct dlm_plock_info *info)
 {
@@ -404,8 +404,8 @@ static void submit_op_locked(struct plock_sync *ps, struct dlm_plock_info *info)
 }
 
 /*
- * Cancel a waiting request. It may be granted before the cancellation is delivered, so also send an
- * unlock, unless the unlock would release another lock of the same owner.
+ * Cancel a waiting request. The request may be granted before the cancellation is delivered, so
+ * also send an unlock, unless that would release another lock of the same owner.
  */
 static void cancel_waiter_locked(struct plock_sync *ps, struct plock_op *wait)
 {
@@ -420,7 +420,7 @@ static void cancel_waiter_locked(struct plock_sync *ps, struct plock_op *wait)
 		add_request_locked(ps, &info);
 }
 
-/* Counts the locks that overlap those of the owner of @close. */
+/* Counts of the locks that overlap a range held by the owner of @close. */
 struct overlaps {
 	const struct plock_sync *ps;
 	const struct dlm_plock_info *close;
@@ -444,8 +444,9 @@ static void count_overlap(const struct dlm_plock_info *lock, void *arg)
 }
 
 /*
- * Return true if the owner of @close still holds locks, or if in doubt. /proc/locks does not show
- * owners, so check whether it lists more locks in the owner's ranges than other owners hold.
+ * Return true if the kernel still holds locks for the owner of @close, or if that is uncertain.
+ * /proc/locks does not show owners. So count its entries that overlap the owner's ranges, and check
+ * whether there are more than the other owners account for.
  */
 static bool still_holds_locked(const struct plock_sync *ps, const struct dlm_plock_info *close)
 {
@@ -476,7 +477,7 @@ static bool still_holds_locked(const struct plock_sync *ps, const struct dlm_plo
 	return true;
 }
 
-/* Return true if this close may belong to a thread that was killed together with others. */
+/* If a kill record expects @close, decrement the record's count and return true. */
 static bool consume_kill_record_locked(struct plock_sync *ps, const struct dlm_plock_info *close)
 {
 	struct kill_record *record;
@@ -492,10 +493,12 @@ static bool consume_kill_record_locked(struct plock_sync *ps, const struct dlm_p
 }
 
 /*
- * Handle a close request. Before Linux 6.6, killing a thread that waits for a lock produces the
- * same request, but the owner may survive with its other locks, which only /proc/locks reveals. The
- * kernel retracts unread requests, so a close from a process other than the lock holder may be a
- * kill too. Returns true if /proc/locks was read.
+ * Handle a close request. Returns true if /proc/locks was read, which is slow.
+ *
+ * Before Linux 6.6, the kernel also sends a close request when a thread is killed while waiting for
+ * a lock. The owner may then keep its other locks, which only /proc/locks shows. The daemon may
+ * never have seen the lock request, because the kernel retracts unread requests. So a close from a
+ * process other than the lock holder may also be a kill.
  */
 static bool handle_close_locked(struct plock_sync *ps, struct dlm_plock_info *info)
 {
@@ -506,14 +509,14 @@ static bool handle_close_locked(struct plock_sync *ps, struct dlm_plock_info *in
 	bool is_unclear = may_be_kill && held && (was_waiting || held->pid != info->pid);
 	size_t nr;
 
-	/* Ignore the close: the owner holds nothing, and an unlock would undo its request. */
+	/* Ignore the close: the owner holds no lock, and an unlock would undo its trylock. */
 	if (!wait && !held && op_queue_has_trylock(&ps->ops, info))
 		return false;
 	if (is_unclear ? !still_holds_locked(ps, info) : !wait) {
 		submit_op_locked(ps, info);
 		return is_unclear;
 	}
-	/* Cancel all waiting threads of the process, and expect one close for each of them. */
+	/* Cancel all waiting requests of the process, and expect one close for each request. */
 	for (nr = 0; wait; wait = op_queue_find_waiter(&ps->ops, info), nr++)
 		cancel_waiter_locked(ps, wait);
 	if (nr > 1)
@@ -683,7 +686,7 @@ static bool send_requests_locked(struct plock_sync *ps)
 		struct dlm_plock_info info = request->info;
 
 		info.nodeid = ps->local;
-		/* A refused request must still complete in order, so send a harmless query. */
+		/* Send a refused request as a harmless GET, so that it still completes in order. */
 		if (request->refused)
 			info.optype = DLM_PLOCK_OP_GET;
 		if (send_plocks(ps, MSG_PLOCK_OP, 0, &info, 1))

@@ -46,8 +46,8 @@ struct op_queue {
 void op_queue_remove(struct op_queue *queue, struct plock_op *op);
 
 /*
- * The number of held and requested locks for each local owner and user. The kernel identifies only
- * the owner, whose locks are charged to the user that made its first request.
+ * The number of held and requested locks for each local lock owner and each user. A request has no
+ * UID, so all locks of an owner are charged to the user whose process made the first request.
  */
 struct accounts {
 	void *owners;	/* tsearch() trees of struct account */
@@ -57,14 +57,14 @@ struct accounts {
 struct account {
 	__u64 id;		/* lock owner or UID */
 	ssize_t nr;
-	struct account *user;	/* for an owner, the user that is charged */
+	struct account *user;	/* in an owner's account: the account of its user */
 };
 
-#define KILL_RECORDS_MAX	256	/* ring size; the oldest record is overwritten */
+#define KILL_RECORDS_MAX	256	/* ring buffer size; the oldest record is overwritten */
 
-/* Killed threads of one process for which the kernel may still send a close. */
+/* A process had several waiting threads killed, so up to @nr more close requests may follow. */
 struct kill_record {
-	struct dlm_plock_info close;	/* the request for the first thread */
+	struct dlm_plock_info close;	/* the close request that arrived first */
 	size_t nr;
 };
 
@@ -89,25 +89,26 @@ struct plock_sync {
 };
 
 void plock_sync_init(struct plock_sync *ps, const char *ls_name);
-/* Hand over the local locks and pending requests. No other thread may be running. */
+/* Save or restore the local locks and requests in a handover. No other thread may be running. */
 void plock_sync_transfer(struct plock_sync *ps, struct handover *h);
 void plock_sync_destroy(struct plock_sync *ps);
 
 void plock_sync_start_recovery(struct plock_sync *ps, const struct vcs_group_change *change);
 /*
- * Return true once the snapshot is sent, so that the recovery may be completed. A recovery finishes
- * only after all of its messages, so a member without locks sends nothing.
+ * Return true once the snapshot of the local locks has been sent. A member without locks sends no
+ * message: a recovery finishes only after all its messages are delivered, so no end marker is
+ * needed.
  */
 bool plock_sync_state_sent(const struct plock_sync *ps);
 void plock_sync_receive(struct plock_sync *ps, const void *data, size_t len);
 /* Send the snapshot and pending requests. Returns false if the caller must retry later. */
 bool plock_sync_send(struct plock_sync *ps);
 
-/* The remaining functions are for the main thread. @fd is /dev/dlm_plock. */
+/* Set the descriptor of /dev/dlm_plock. This and the functions below are for the main thread. */
 void plock_sync_set_device(int fd);
 /*
- * Queue the requests that are ready on the device. @find looks up a lockspace by its global ID and
- * may return NULL. Returns false if it stopped early to let other threads run.
+ * Read and queue the pending requests from /dev/dlm_plock. @find looks up a lockspace by its global
+ * ID and may return NULL. Returns false if reading stopped early to let other threads run.
  */
 bool plock_sync_read_device(struct plock_sync *(*find)(uint32_t id));
 /*

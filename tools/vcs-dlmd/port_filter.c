@@ -18,7 +18,7 @@
 
 #define ADDRESSES_MAX	8192	/* map size; entries are never removed */
 
-/* Key of the map. The field of the unused address family is zero. */
+/* Key of the BPF map. The field for the unused address family is zero. */
 struct address {
 	uint32_t v4;
 	uint32_t v6[4];
@@ -67,7 +67,7 @@ static int load_program(void)
 		OP(BPF_ALU64 | BPF_MOV | BPF_X, 2, 10, 0, 0),
 		OP(BPF_ALU64 | BPF_ADD | BPF_K, 2, 0, 0, -(int)sizeof(struct address)),
 		OP(BPF_JMP | BPF_CALL, 0, 0, 0, BPF_FUNC_map_lookup_elem),
-		OP(BPF_JMP | BPF_JEQ | BPF_K, 0, 0, 1, 0),	/* not found: SK_DROP */
+		OP(BPF_JMP | BPF_JEQ | BPF_K, 0, 0, 1, 0),	/* if not found, return SK_DROP */
 		OP(BPF_ALU64 | BPF_MOV | BPF_K, 0, 0, 0, SK_PASS),
 		OP(BPF_JMP | BPF_EXIT, 0, 0, 0, 0),
 	};
@@ -92,7 +92,7 @@ void port_filter_attach(void)
 	attr.link_create.prog_fd = map_fd < 0 ? -1 : load_program();
 	attr.link_create.target_fd = net;
 	attr.link_create.attach_type = BPF_SK_LOOKUP;
-	/* The filter stays attached for as long as the link's descriptor is open. */
+	/* The BPF link's descriptor is never closed, because that would detach the filter. */
 	if ((int)attr.link_create.prog_fd < 0 || sys_bpf(BPF_LINK_CREATE, &attr) < 0)
 		log_text(LOG_WARNING, "cannot restrict DLM port %d to cluster nodes: bpf: %m",
 			 REACH_PORT);

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-only */
 /*
- * Restrict the DLM's TCP port to cluster nodes. The DLM rejects unknown peers too, but it accepts
- * only one of several simultaneous connections, and the rest fill its listen queue.
+ * Restrict the DLM's TCP port to cluster nodes. The DLM itself rejects unknown peers, but if
+ * several connect at once, it accepts only one connection and the rest fill up its listen queue.
  */
 #ifndef DLMD_PORT_FILTER_H
 #define DLMD_PORT_FILTER_H

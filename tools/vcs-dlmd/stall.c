@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: GPL-2.0-only
-/* Classify a journal recovery from samples of its disk and its freeze state. */
+/* Detects a deadlock between a journal replay and a freeze, by sampling the disk's activity. */
 #include "stall.h"
 
 #define RETRY_LATE_MS	1500
@@ -21,7 +21,7 @@ void stall_note_sample(struct stall_monitor *monitor, const struct stall_sample 
 	monitor->samples++;
 	monitor->busy += sample->in_flight;
 
-	/* Do not require zero I/O: applications can still read, and a retrying freeze does I/O. */
+	/* Test for a mostly idle disk: even in a deadlock, reads and freeze retries cause I/O. */
 	if (now - monitor->window_ms >= STALL_WINDOW_MS) {
 		bool mostly_idle = 2 * monitor->busy < monitor->samples;
 

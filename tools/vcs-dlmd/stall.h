@@ -1,10 +1,10 @@
 /* SPDX-License-Identifier: GPL-2.0-only */
 /*
- * Rules that distinguish a stalled journal recovery from a slow one. They do no I/O.
+ * Rules that distinguish a stalled journal replay from a slow replay. This file does no I/O.
  *
- * While GFS2 blocks its locks, each node that is not replaying the journal retries every second and
- * reports the result in a uevent. A node without such uevents is doing the replay, and should keep
- * its disk busy. A hung disk counts as busy here; fs_health.c detects hung disks.
+ * While GFS2 blocks locking, one node replays the journal. Every other node tries to do so each
+ * second, and emits a uevent with the result. So a node without these uevents is the replaying
+ * node, and its disk should be busy. A hung disk counts as busy here; fs_health.c detects it.
  */
 #ifndef DLMD_STALL_H
 #define DLMD_STALL_H
@@ -26,15 +26,15 @@ enum stall {
 struct stall_sample {
 	uint64_t now_ms;
 	bool in_flight;		/* the disk has a request in flight */
-	bool freezing;		/* a freeze has begun, and has not completed here */
+	bool freezing;		/* a freeze is in progress and not complete on this node */
 };
 
 /* The samples taken during one journal recovery. Zeroed at the start of each recovery. */
 struct stall_monitor {
 	enum stall stall;
-	bool freeze_seen;	/* stays set, because a retrying freeze thaws briefly */
+	bool freeze_seen;	/* sticky, because a freeze thaws briefly between retries */
 	uint64_t quiet_ms;	/* time of the first sample after the last uevent */
-	uint64_t window_ms;	/* start of the current window */
+	uint64_t window_ms;	/* start of the current sampling window */
 	unsigned int samples;	/* number of samples in the current window */
 	unsigned int busy;	/* samples with a request in flight */
 };
@@ -42,7 +42,7 @@ struct stall_monitor {
 /* Restart the monitoring, because GFS2 has reported the result of a replay attempt. */
 void stall_note_uevent(struct stall_monitor *monitor);
 void stall_note_sample(struct stall_monitor *monitor, const struct stall_sample *sample);
-/* Return true if GFS2's next retry is late, so that the caller should sample frequently. */
+/* Return true if GFS2's once-a-second uevent is overdue. The caller should then sample often. */
 bool stall_is_suspected(const struct stall_monitor *monitor, uint64_t now_ms);
 
 #endif

@@ -20,7 +20,7 @@ bool sysfs_exists(const char *path);
 /* Like sysfs_exists(), but also returns true if the check itself fails. */
 bool sysfs_may_exist(const char *path);
 
-/* Create or remove a directory. Succeeds if it already exists or is already gone, respectively. */
+/* Create or remove a directory. EEXIST from mkdir and ENOENT from rmdir count as success. */
 bool configfs_mkdir(const char *path);
 bool configfs_rmdir(const char *path);
 /* Call @fn for each subdirectory; @fn may remove it. Returns false if @path cannot be listed. */

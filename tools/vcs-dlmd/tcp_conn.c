@@ -17,8 +17,8 @@
 enum { ESTABLISHED = 1, SYN_SENT };
 
 /*
- * Fields of the kernel's struct tcp_info. The C library's version is too short, and libnl includes
- * it, which rules out <linux/tcp.h>.
+ * The fields that are needed from the kernel's struct tcp_info. The C library's struct lacks some,
+ * and <linux/tcp.h> conflicts with the C library's header, which libnl includes.
  */
 struct tcp_counters {
 	uint8_t unused1[3];
@@ -33,14 +33,14 @@ struct tcp_counters {
 	uint32_t tcpi_snd_wnd;
 };
 
-/* A connection is stalled after this long. Real-time tasks can starve a peer for 950 ms. */
+/* A connection is stalled after this long without an ACK. RT tasks can delay a peer by 950 ms. */
 #define STALL_MS	1500
 #define RECENT_MS	2500
-#define ACCEPT_WAIT_MS	1000	/* time for the DLM to accept before the reset */
+#define ACCEPT_WAIT_MS	1000	/* time for the peer's DLM to accept() before we send a RST */
 
 /*
- * A socket's progress between dumps. TCP's own retransmission count cannot show a stall, because
- * packet loss inflates the RTT estimate until even the first timeout takes many seconds.
+ * The progress of one socket, tracked across dumps. TCP's count of timeouts cannot detect a stall:
+ * packet loss inflates the RTT estimate so much that even the first timeout takes many seconds.
  */
 struct progress {
 	uint32_t cookie[2];		/* identifies the socket */
@@ -90,7 +90,7 @@ static struct progress track_progress(const struct inet_diag_msg *info,
 	for (size_t i = 0; i < previous.nr; i++)
 		if (!memcmp(previous.progress[i].cookie, progress.cookie, sizeof(progress.cookie)))
 			progress = previous.progress[i];
-	/* The queue includes a SYN, and data that a local firewall or route holds back. */
+	/* idiag_wqueue also counts a SYN, and data that is blocked by a local firewall or route. */
 	if (!info->idiag_wqueue)
 		progress.waiting_since_ms = 0;
 	else if (!progress.waiting_since_ms || tcp->tcpi_bytes_acked != progress.bytes_acked)
@@ -156,7 +156,7 @@ static int sock_diag_request(int type, int flags, const struct inet_diag_req_v2 
 
 int tcp_conns_dump(sa_family_t family, struct tcp_conn *conns, size_t max)
 {
-	/* Match the source or destination port. The numbers are jump offsets for yes and no. */
+	/* Match REACH_PORT as source or destination. Each op is { code, yes jump, no jump }. */
 	static const struct inet_diag_bc_op code[] = {
 		{ INET_DIAG_BC_S_EQ, 8, 12 }, { .no = REACH_PORT },
 		{ INET_DIAG_BC_JMP, 4, 12 },
@@ -190,10 +190,13 @@ int tcp_conn_reset(const struct tcp_conn *conn)
 	return sock_diag_request(SOCK_DESTROY, NLM_F_ACK, &request, NULL, 0, NULL);
 }
 
-/* Start connecting and return the socket, or -1. sin_port has the same offset in IPv6. */
+/*
+ * Start a non-blocking connect to the DLM port of @to. Returns the socket, or -1. The casts also
+ * work for IPv6, because sin6_port has the same offset as sin_port.
+ */
 static int start_connect(struct sockaddr_storage from, struct sockaddr_storage to)
 {
-	/* Close with a reset, so that the DLM retransmits what it sent on this connection. */
+	/* Make close() send a RST, so that the peer's DLM retransmits what it has sent here. */
 	static const struct linger reset = { .l_onoff = 1 };
 	int fd = socket(from.ss_family, SOCK_STREAM | SOCK_CLOEXEC | SOCK_NONBLOCK, 0);
 

@@ -12,21 +12,21 @@
 #include <stddef.h>
 #include <sys/socket.h>
 
-/* per peer, an old and a new one each way */
+/* For each peer, an old and a new connection in each direction. */
 #define TCP_CONNS_MAX	(4 * VCS_GROUP_MEMBERS_MAX)
 
 struct tcp_conn {
 	struct sockaddr_storage peer;
 	struct inet_diag_sockid id;
-	/* established, and not a secondary receive-only connection */
+	/* the connection is established, and the DLM sends on it */
 	bool used_for_tx;
-	/* no queued data was acknowledged for 1.5 s */
+	/* data is queued, and none of it has been acknowledged for 1.5 s */
 	bool stalled;
 	/* TCP has retransmitted within the last few seconds */
 	bool retransmitting;
 	/* the peer responds, but its DLM does not read */
 	bool zero_window;
-	/* the DLM waits for buffer space, and since Linux 6.3 would not notice a reset */
+	/* the send buffer is full; since Linux 6.3, the DLM then does not notice a reset */
 	bool sndbuf_full;
 };
 
@@ -38,10 +38,10 @@ int tcp_conns_dump(sa_family_t family, struct tcp_conn *conns, size_t max);
 /* Reset @conn, which makes the DLM reconnect and retransmit. Returns 0 or a libnl error. */
 int tcp_conn_reset(const struct tcp_conn *conn);
 /*
- * Make the DLMs of @peers connect to the DLM at @from; takes one second. In Linux 6.1, the DLM
- * stops trying after a brief loss of its route, and retries only when a connection from that node
- * breaks. This function opens such a connection and resets it. Use it only for peers that have no
- * other connection with the local node.
+ * Make the DLMs of @peers connect to the local DLM at @from; takes one second. In Linux 6.1, a DLM
+ * stops reconnecting after a brief loss of its route to a node. It retries only when a connection
+ * from that node breaks, so this function opens a connection and resets it. Use it only for peers
+ * that have no other connection with the local node.
  */
 void tcp_trigger_reconnect(const struct sockaddr_storage *from,
 			   const struct sockaddr_storage *peers, size_t nr);

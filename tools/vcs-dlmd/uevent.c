@@ -9,7 +9,7 @@
 #include "lib/log.h"
 #include "uevent.h"
 
-#define RCVBUF_SIZE	(4 * 1024 * 1024)	/* large enough for the burst at boot */
+#define RCVBUF_SIZE	(4 * 1024 * 1024)	/* large enough for the burst of uevents at boot */
 
 int uevent_open(void)
 {
@@ -75,7 +75,7 @@ bool uevent_dispatch(int fd, const char *cluster, const struct uevent_ops *ops)
 		if (len < 0)
 			return errno != ENOBUFS;
 		text[len] = '\0';
-		/* Ignore messages from user space. */
+		/* Handle only messages from the kernel (port ID 0). */
 		if (!from.nl_pid)
 			uevent_handle(text, text + len, cluster, ops);
 	}
