@@ -16,7 +16,7 @@ void node_log(struct node *node, const char *fmt, ...)
 	node->env.log(node->env.arg, text);
 }
 
-void node_abort(struct node *node, const char *what)
+void node_drop_claim(struct node *node, const char *what)
 {
 	const struct vcs_error *e = vcs_bridge_error(node->bridge);
 
@@ -50,7 +50,7 @@ bool node_check_result(struct node *node, int ret, const char *what)
 		node->reclaiming = false;
 		node->phase = NODE_UNCLAIMED;
 	} else {
-		node_abort(node, what);
+		node_drop_claim(node, what);
 	}
 	return false;
 }
@@ -59,7 +59,7 @@ bool node_check_result(struct node *node, int ret, const char *what)
 static void node_defer_event(struct node *node, const struct cman_event *event)
 {
 	if (node->nr_deferred == NODE_DEFERRED_MAX)
-		node_abort(node, "too many deferred events");
+		node_drop_claim(node, "too many deferred events");
 	else
 		node->deferred[node->nr_deferred++] = *event;
 }
@@ -175,7 +175,7 @@ void node_queue_msg(struct node *node, u32 from, const u8 *data, size_t len)
 		return;
 	}
 	if (from == node->sm.config.nodeid && !node->nr_submits) {
-		node_abort(node, "decided message was not submitted by the kernel");
+		node_drop_claim(node, "decided message was not submitted by the kernel");
 		return;
 	}
 	if (node->nr_msgs == ARRAY_SIZE(node->msgs))
@@ -288,7 +288,7 @@ static void request_fence(struct node *node, const struct cman_action *action)
 				   action->fence.delay_ms);
 
 	if (ret == -EPERM)
-		node_abort(node, "FENCE");
+		node_drop_claim(node, "FENCE");
 	else if (ret)
 		node_defer_event(node, &event);
 }
@@ -318,7 +318,7 @@ void node_fail_join(struct node *node, int err, const char *reason)
 	node_check_result(node, vcs_bridge_join_failed(node->bridge, err, reason), "JOIN_FAILED");
 }
 
-static void join_refused(struct node *node, const struct cman_action *action)
+static void handle_join_refused(struct node *node, const struct cman_action *action)
 {
 	char reason[VCS_REASON_MAX + 1];
 	int err = cman_refusal_text(action, reason, sizeof(reason));
@@ -326,7 +326,7 @@ static void join_refused(struct node *node, const struct cman_action *action)
 	node_fail_join(node, err, reason);
 }
 
-static void leave_complete(struct node *node)
+static void handle_leave_complete(struct node *node)
 {
 	node_log(node, "left the cluster");
 	node->phase = NODE_ENDED;
@@ -342,7 +342,7 @@ static void report_suspect(struct node *node, const struct cman_action *action)
 				     cman_suspect_text(action->suspect.reason));
 
 	if (ret == -EPERM)
-		node_abort(node, "SUSPECT");
+		node_drop_claim(node, "SUSPECT");
 }
 
 /* Log a protocol log entry, unless the entry is identical to the previous entry. */
@@ -428,10 +428,10 @@ static void run_action(struct node *node, const struct cman_action *action)
 		report_eviction(node, action);
 		break;
 	case CMAN_ACT_LEFT:
-		leave_complete(node);
+		handle_leave_complete(node);
 		break;
 	case CMAN_ACT_JOIN_REFUSED:
-		join_refused(node, action);
+		handle_join_refused(node, action);
 		break;
 	case CMAN_ACT_LOG:
 		write_log(node, action);

@@ -46,7 +46,7 @@ static void encode_header(struct cman_writer *w, const struct node *node, u64 po
 }
 
 /* Store a checkpoint in the kernel. @position is the position of the last decided message. */
-bool node_checkpoint(struct node *node, u64 position)
+bool node_store_checkpoint(struct node *node, u64 position)
 {
 	struct cman_writer w = { .p = node->checkpoint, .max = sizeof(node->checkpoint) };
 	size_t len;
@@ -54,7 +54,7 @@ bool node_checkpoint(struct node *node, u64 position)
 	encode_header(&w, node, position);
 	len = cman_checkpoint_save(&node->sm, w.p + w.len, w.max - w.len);
 	if (w.error || !len) {
-		node_abort(node, "checkpoint too large");
+		node_drop_claim(node, "checkpoint too large");
 		return false;
 	}
 	/* Return false if the store fails, so that no packet reveals state that was not stored. */
@@ -107,7 +107,7 @@ static u32 count_msgs(const u8 *batch, u32 len)
  * Determine which view or messages of the last decision the kernel has not received. Returns false
  * if the kernel's state contradicts the checkpoint.
  */
-static bool find_missing(struct node *node, u64 position)
+static bool find_undelivered(struct node *node, u64 position)
 {
 	const struct cman_state *state = &node->sm.state;
 	u32 len = 0;
@@ -156,7 +156,7 @@ static bool restore_checkpoint(struct node *node, const u8 *data, size_t len)
 	node->sm.reconfig.stored = has_stored;
 	return !cman_checkpoint_restore(&node->sm, r.p, r.len, now,
 					node->env.random(node->env.arg)) &&
-	       find_missing(node, position);
+	       find_undelivered(node, position);
 }
 
 static void load_snapshot(struct node *node, const struct vcs_bridge_snapshot *snapshot)
@@ -216,7 +216,7 @@ static void restore_incarnation(struct node *node, const struct vcs_bridge_snaps
 		node_resume(node);
 }
 
-void node_claim(struct node *node)
+void node_claim_bridge(struct node *node)
 {
 	struct vcs_bridge_snapshot snapshot;
 	int ret = vcs_bridge_claim(node->bridge, BRIDGE_DEADLINE_MS, &snapshot);

@@ -184,7 +184,7 @@ bool nodelist_next(struct cman_nodelist *next, const struct cman_nodelist *cur,
 	return true;
 }
 
-void nodelist_add_nonvoting(struct cman_nodelist *next, const struct cman_nodelist *cur)
+void nodelist_only_add_nonvoting(struct cman_nodelist *next, const struct cman_nodelist *cur)
 {
 	u32 i;
 

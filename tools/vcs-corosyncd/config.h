@@ -77,7 +77,7 @@ bool nodelist_lacks_nodes(const struct cman_nodelist *nodes, const struct corosy
 bool nodelist_next(struct cman_nodelist *next, const struct cman_nodelist *cur,
 		   const struct corosync_conf *conf, cman_set removable);
 /* Modify @next so that its only change from @cur is to add the new nodes, with zero votes. */
-void nodelist_add_nonvoting(struct cman_nodelist *next, const struct cman_nodelist *cur);
+void nodelist_only_add_nonvoting(struct cman_nodelist *next, const struct cman_nodelist *cur);
 bool nodelist_differs(const struct cman_nodelist *next, const struct cman_config *config);
 
 /* Serialize the nodelist of @config into at most NODELIST_FILE_MAX bytes; return the length. */

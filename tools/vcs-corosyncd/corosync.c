@@ -198,7 +198,7 @@ static bool cmap_has_changed(struct corosync *corosync)
 	return was;
 }
 
-bool corosync_cluster_name(char *name, size_t size)
+bool corosync_get_cluster_name(char *name, size_t size)
 {
 	cmap_handle_t cmap;
 	bool found = false;
@@ -290,21 +290,21 @@ static void log_error_once(struct corosync *corosync, const char *text)
 }
 
 /* Report the nodes outside the ring as lost, once for each ring change or claim. */
-static void report_ring(struct corosync *corosync)
+static void report_nodes_outside_ring(struct corosync *corosync)
 {
 	if (corosync->ring_reported || !corosync->joined || !corosync->nr_ring ||
 	    !node_is_active(corosync->node))
 		return;
 	corosync->ring_reported = true;
-	node_lost(corosync->node,
-		  ring_absent_nodes(&corosync->node->sm.config, corosync->ring,
-				    corosync->nr_ring));
+	node_peers_lost(corosync->node,
+			ring_absent_nodes(&corosync->node->sm.config, corosync->ring,
+					  corosync->nr_ring));
 }
 
 static void report_all_lost(struct corosync *corosync)
 {
-	node_corosync_quorate(corosync->node, false);
-	node_lost(corosync->node, ring_absent_nodes(&corosync->node->sm.config, NULL, 0));
+	node_set_corosync_quorate(corosync->node, false);
+	node_peers_lost(corosync->node, ring_absent_nodes(&corosync->node->sm.config, NULL, 0));
 }
 
 static void on_loopback(struct corosync *corosync)
@@ -313,8 +313,8 @@ static void on_loopback(struct corosync *corosync)
 		return;
 	corosync->log("corosync is delivering messages again");
 	corosync->ring_reported = false;
-	report_ring(corosync);
-	node_corosync_quorate(corosync->node, corosync->quorate);
+	report_nodes_outside_ring(corosync);
+	node_set_corosync_quorate(corosync->node, corosync->quorate);
 }
 
 static void on_deliver(cpg_handle_t handle, const struct cpg_name *group,
@@ -329,11 +329,11 @@ static void on_deliver(cpg_handle_t handle, const struct cpg_name *group,
 	corosync = context;
 	if (nodeid == corosync->nodeid && pid == corosync->pid)
 		on_loopback(corosync);
-	if (loopback_past_barrier(&corosync->loopback))
-		node_packet(corosync->node, nodeid, msg, len);
+	if (loopback_is_past_barrier(&corosync->loopback))
+		node_receive_packet(corosync->node, nodeid, msg, len);
 }
 
-static enum ring_leave_reason leave_reason(uint32_t reason)
+static enum ring_leave_reason map_leave_reason(uint32_t reason)
 {
 	switch (reason) {
 	case CPG_REASON_PROCDOWN:
@@ -369,11 +369,11 @@ static void on_confchg(cpg_handle_t handle, const struct cpg_name *group,
 	for (i = 0; i < nr_left; i++)
 		departed[i] = (struct ring_departure){
 			.nodeid = left[i].nodeid,
-			.reason = leave_reason(left[i].reason),
+			.reason = map_leave_reason(left[i].reason),
 		};
-	node_lost(corosync->node,
-		  ring_lost_nodes(&corosync->node->sm.config, nodeids, nr_members, departed,
-				  nr_left));
+	node_peers_lost(corosync->node,
+			ring_lost_nodes(&corosync->node->sm.config, nodeids, nr_members, departed,
+					nr_left));
 }
 
 static void on_totem_confchg(cpg_handle_t handle, struct cpg_ring_id id, uint32_t nr,
@@ -389,7 +389,7 @@ static void on_totem_confchg(cpg_handle_t handle, struct cpg_ring_id id, uint32_
 	corosync->nr_ring = min_t(size_t, nr, CPG_MEMBERS_MAX);
 	memcpy(corosync->ring, nodeids, corosync->nr_ring * sizeof(corosync->ring[0]));
 	corosync->ring_reported = false;
-	report_ring(corosync);
+	report_nodes_outside_ring(corosync);
 }
 
 static void on_quorum(quorum_handle_t handle, uint32_t quorate,
@@ -405,7 +405,8 @@ static void on_quorum(quorum_handle_t handle, uint32_t quorate,
 		return;
 	corosync = (struct corosync *)context;
 	corosync->quorate = quorate;
-	node_corosync_quorate(corosync->node, quorate && !loopback_is_stalled(&corosync->loopback));
+	node_set_corosync_quorate(corosync->node,
+				  quorate && !loopback_is_stalled(&corosync->loopback));
 }
 
 static bool cpg_connect(struct corosync *corosync)
@@ -511,7 +512,7 @@ static void update_group_membership(struct corosync *corosync)
 	corosync->has_left = !wanted;
 	corosync->ring_reported = false;
 	loopback_init(&corosync->loopback, corosync->loopback.limit);
-	node_corosync_quorate(corosync->node, corosync->quorate);
+	node_set_corosync_quorate(corosync->node, corosync->quorate);
 }
 
 /* Report all peers as lost if corosync no longer delivers this node's own messages back. */
@@ -551,10 +552,10 @@ void corosync_tick(struct corosync *corosync)
 	if (cmap_has_changed(corosync)) {
 		corosync->loopback.limit = (corosync_ring_ms(corosync->cmap) + STOP_MARGIN_MS) /
 					HEARTBEAT_MS;
-		node_reloaded(corosync->node);
+		node_conf_reloaded(corosync->node);
 	}
 	update_group_membership(corosync);
-	report_ring(corosync);
+	report_nodes_outside_ring(corosync);
 	check_loopback(corosync);
 }
 
@@ -612,7 +613,7 @@ void corosync_send(struct corosync *corosync, const struct node *node, cman_set 
 		corosync->loopback.sent++;
 }
 
-void corosync_address(struct corosync *corosync, u32 nodeid, struct sockaddr_storage *addr)
+void corosync_get_address(struct corosync *corosync, u32 nodeid, struct sockaddr_storage *addr)
 {
 	corosync_cfg_node_address_t found = { 0 };
 	int nr = 0;

@@ -52,11 +52,11 @@ void corosync_dispatch_cfg(struct corosync *corosync);
 void corosync_send(struct corosync *corosync, const struct node *node, cman_set dst,
 		   const u8 *data, size_t len);
 /* Get a node's address on corosync's first link. If there is none, @addr is left unchanged. */
-void corosync_address(struct corosync *corosync, u32 nodeid, struct sockaddr_storage *addr);
+void corosync_get_address(struct corosync *corosync, u32 nodeid, struct sockaddr_storage *addr);
 
 /* Read the configuration from cmap. Returns false if corosync does not respond. */
 bool corosync_read_conf(struct corosync *corosync, struct corosync_conf *conf);
 /* Get totem.cluster_name. Returns false if it is unset or corosync does not respond. */
-bool corosync_cluster_name(char *name, size_t size);
+bool corosync_get_cluster_name(char *name, size_t size);
 
 #endif

@@ -60,7 +60,7 @@ bool loopback_received(struct loopback *lb)
 
 	lb->returned++;
 	/* Messages that were queued during the stall do not prove that it has ended. */
-	if (!loopback_past_barrier(lb))
+	if (!loopback_is_past_barrier(lb))
 		return false;
 	lb->missed_ticks = 0;
 	return was_stalled;
@@ -79,7 +79,7 @@ bool loopback_is_stalled(const struct loopback *lb)
 	return lb->missed_ticks >= lb->limit;
 }
 
-bool loopback_past_barrier(const struct loopback *lb)
+bool loopback_is_past_barrier(const struct loopback *lb)
 {
 	return lb->returned >= lb->barrier;
 }

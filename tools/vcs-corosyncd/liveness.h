@@ -51,6 +51,6 @@ bool loopback_received(struct loopback *lb);
 /* Call on every heartbeat. Returns true when a stall is first detected. */
 bool loopback_tick(struct loopback *lb);
 bool loopback_is_stalled(const struct loopback *lb);
-bool loopback_past_barrier(const struct loopback *lb);
+bool loopback_is_past_barrier(const struct loopback *lb);
 
 #endif

@@ -89,7 +89,7 @@ static bool get_conf(void *arg, struct corosync_conf *conf)
 static void get_address(void *arg, u32 nodeid, struct sockaddr_storage *addr)
 {
 	(void)arg;
-	corosync_address(&corosync, nodeid, addr);
+	corosync_get_address(&corosync, nodeid, addr);
 }
 
 static int load_nodelist(void *arg, u8 *data, size_t max)
@@ -104,7 +104,7 @@ static void save_nodelist(void *arg, const u8 *data, size_t len)
 	nodelist_file_save(&nodelist_file, data, len);
 }
 
-static int save_result(void *arg)
+static int get_save_result(void *arg)
 {
 	(void)arg;
 	return nodelist_file.result;
@@ -202,11 +202,11 @@ static void main_loop(void)
 			 node.grace_ms / 1000);
 }
 
-static void wait_for_name(char *name, size_t size)
+static void wait_for_cluster_name(char *name, size_t size)
 {
 	bool logged = false;
 
-	while (!corosync_cluster_name(name, size)) {
+	while (!corosync_get_cluster_name(name, size)) {
 		if (!logged)
 			log_text(LOG_NOTICE, "waiting for corosync and its cluster_name");
 		logged = true;
@@ -224,7 +224,7 @@ static int run_daemon(const char *name_arg, bool foreground)
 		.address = get_address,
 		.load = load_nodelist,
 		.save = save_nodelist,
-		.saved = save_result,
+		.saved = get_save_result,
 		.file = nodelist_file.path,
 		.log = env_log,
 		.claimed = on_claimed,
@@ -236,7 +236,7 @@ static int run_daemon(const char *name_arg, bool foreground)
 	if (name_arg)
 		scnprintf(name, sizeof(name), "%s", name_arg);
 	else
-		wait_for_name(name, sizeof(name));
+		wait_for_cluster_name(name, sizeof(name));
 	errno = -nodelist_file_open(&nodelist_file, NODELIST_DIR, name);
 	if (errno) {
 		log_text(LOG_ERR, "cannot create the thread that writes %s: %m",

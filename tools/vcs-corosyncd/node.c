@@ -22,7 +22,7 @@ bool node_is_reclaiming(const struct node *node)
 	return node->phase == NODE_UNCLAIMED && node->reclaiming;
 }
 
-void node_lost(struct node *node, cman_set nodes)
+void node_peers_lost(struct node *node, cman_set nodes)
 {
 	struct cman_event event = {
 		.type = CMAN_EV_LOST,
@@ -37,7 +37,7 @@ void node_lost(struct node *node, cman_set nodes)
 	node_step(node, &event);
 }
 
-void node_packet(struct node *node, u32 nodeid, const void *data, size_t len)
+void node_receive_packet(struct node *node, u32 nodeid, const void *data, size_t len)
 {
 	struct cman_event event = { .type = CMAN_EV_PACKET };
 	struct frame frame;
@@ -65,7 +65,7 @@ void node_packet(struct node *node, u32 nodeid, const void *data, size_t len)
 	node_step(node, &event);
 }
 
-void node_corosync_quorate(struct node *node, bool quorate)
+void node_set_corosync_quorate(struct node *node, bool quorate)
 {
 	if (quorate && !node->corosync_quorate)
 		node->may_fence_ms = node->env.now_ms(node->env.arg) + REJOIN_MS;
@@ -79,7 +79,7 @@ void node_dispatch(struct node *node)
 	int ret = vcs_bridge_dispatch(node->bridge);
 
 	if (ret && node->phase != NODE_UNCLAIMED)
-		node_abort(node, "requests");
+		node_drop_claim(node, "requests");
 }
 
 /* Start the protocol once the kernel has requested a join and corosync responds. */
@@ -112,7 +112,7 @@ void node_tick(struct node *node, u32 late_ms)
 	};
 
 	if (node->phase == NODE_UNCLAIMED) {
-		node_claim(node);
+		node_claim_bridge(node);
 		/* Read the submits that the kernel resends: the last decision may contain them. */
 		if (node->phase == NODE_ACTIVE)
 			node_dispatch(node);
@@ -181,7 +181,7 @@ static void on_submit(struct vcs_bridge *bridge, uint64_t seq,
 	if (node->phase != NODE_ACTIVE || generation < node->generation)
 		return;
 	if (node->nr_submits == NODE_SUBMITS_MAX) {
-		node_abort(node, "too many pending submits");
+		node_drop_claim(node, "too many pending submits");
 		return;
 	}
 	submit = node_submit_at(node, node->nr_submits++);

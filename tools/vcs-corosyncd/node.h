@@ -160,11 +160,11 @@ void node_init(struct node *node, const struct node_env *env);
 /* Run the periodic work. Call every HEARTBEAT_MS; @late_ms is how late the call is. */
 void node_tick(struct node *node, u32 late_ms);
 /* Process a raw CPG message. */
-void node_packet(struct node *node, u32 nodeid, const void *data, size_t len);
+void node_receive_packet(struct node *node, u32 nodeid, const void *data, size_t len);
 /* Handle the kernel's requests. Call when the bridge's descriptor is readable. */
 void node_dispatch(struct node *node);
 /* Notify the protocol that corosync cannot reach @nodes. */
-void node_lost(struct node *node, cman_set nodes);
+void node_peers_lost(struct node *node, cman_set nodes);
 /*
  * Let the protocol decide the pending proposals. Call this after all ready events have been
  * processed, so that messages are batched. Returns the time in ms until the next call is needed, or
@@ -172,8 +172,8 @@ void node_lost(struct node *node, cman_set nodes);
  */
 int node_flush(struct node *node);
 /* Notify the node that corosync has reloaded its configuration. */
-void node_reloaded(struct node *node);
-void node_corosync_quorate(struct node *node, bool quorate);
+void node_conf_reloaded(struct node *node);
+void node_set_corosync_quorate(struct node *node, bool quorate);
 bool node_is_active(const struct node *node);
 /* Return true if the daemon has lost its claim on the bridge, but its incarnation is active. */
 bool node_is_reclaiming(const struct node *node);

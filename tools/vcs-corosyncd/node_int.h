@@ -17,7 +17,7 @@ static inline struct node_submit *node_submit_at(struct node *node, u32 n)
 __attribute__((format(printf, 2, 3)))
 void node_log(struct node *node, const char *fmt, ...);
 /* Log @what and treat the claim as lost. node_tick() claims again and restores the checkpoint. */
-void node_abort(struct node *node, const char *what);
+void node_drop_claim(struct node *node, const char *what);
 /* Check the result @ret of a bridge call. Returns false if the bridge is no longer claimed. */
 bool node_check_result(struct node *node, int ret, const char *what);
 void node_evict(struct node *node, enum vcs_leave_reason reason, const char *why);
@@ -33,8 +33,8 @@ void node_run_actions(struct node *node);
 
 /* checkpoint.c */
 void node_init_sm(struct node *node, const struct cman_config *config);
-bool node_checkpoint(struct node *node, u64 position);
-void node_claim(struct node *node);
+bool node_store_checkpoint(struct node *node, u64 position);
+void node_claim_bridge(struct node *node);
 void node_resume(struct node *node);
 
 /* step.c */

@@ -136,7 +136,7 @@ static void note_quorate(struct node *node, u32 nodeid, bool quorate)
  * inquorate, @nodes must contain every node in corosync.conf. Otherwise @nodes may be outdated, and
  * a cluster that is formed with it might never fence the missing nodes.
  */
-static bool may_adopt(struct node *node, u32 nodeid, const struct cman_nodelist *nodes)
+static bool may_adopt_nodelist(struct node *node, u32 nodeid, const struct cman_nodelist *nodes)
 {
 	if (cman_index(nodes, node->sm.config.nodeid) == CMAN_NO_INDEX)
 		return false;
@@ -157,7 +157,8 @@ static void adopt_nodelist(struct node *node, u32 nodeid, const struct cman_msg 
 	struct cman_reader r = { .p = msg->value, .len = msg->value_len };
 	struct cman_config config = node->sm.config;
 
-	if (!cman_nodelist_decode(&r, &config.nodes) || !may_adopt(node, nodeid, &config.nodes))
+	if (!cman_nodelist_decode(&r, &config.nodes) ||
+	    !may_adopt_nodelist(node, nodeid, &config.nodes))
 		return;
 	if (config.nodes.origin != cman_origin(&node->sm)) {
 		/* Do not reset the protocol after answering a challenge (safety.rst, P5). */
@@ -267,7 +268,7 @@ bool node_filter_packet(struct node *node, u32 nodeid, const struct frame *frame
  */
 
 /* Log that the nodelist change is waiting for @nodes. Returns false if @nodes is empty. */
-static bool log_wait_for(struct node *node, cman_set nodes, const char *what)
+static bool log_if_waiting(struct node *node, cman_set nodes, const char *what)
 {
 	char set[128];
 
@@ -278,14 +279,14 @@ static bool log_wait_for(struct node *node, cman_set nodes, const char *what)
 	return true;
 }
 
-void node_reloaded(struct node *node)
+void node_conf_reloaded(struct node *node)
 {
 	node->sync.known = false;
 	/* Rewrite the nodelist file, to detect a failed disk before a change is proposed. */
 	node->save.done = false;
 }
 
-static void send_target(struct node *node)
+static void send_conf_digest(struct node *node)
 {
 	u8 buf[9] = { FRAME_TARGET };
 
@@ -313,7 +314,7 @@ void node_receive_target(struct node *node, u32 nodeid, const struct frame *fram
 	list->targets[index].until_ms = now + PERIOD_MS;
 }
 
-static cman_set members_with_other_target(const struct node *node)
+static cman_set members_with_other_conf(const struct node *node)
 {
 	u64 digest = conf_digest(&node->sync.conf);
 	cman_set set = 0;
@@ -327,7 +328,7 @@ static cman_set members_with_other_target(const struct node *node)
 }
 
 /* Return the members that have not stored config_version @version or later. */
-static cman_set members_not_stored(const struct cman_sm *sm, u64 version)
+static cman_set members_lacking_version(const struct cman_sm *sm, u64 version)
 {
 	cman_set set = 0;
 	u32 i;
@@ -372,11 +373,11 @@ static void log_proposal_result(struct node *node, int err)
 		node_log_status(node, "proposing nodelist version %llu to match corosync.conf",
 				(sm->config.nodes.version | 1) + 1);
 	else if (err == -EPROTONOSUPPORT)
-		log_wait_for(node, members_not_stored(sm, 0),
-			     "to store the nodelist: check its disk and software version");
+		log_if_waiting(node, members_lacking_version(sm, 0),
+			       "to store the nodelist: check its disk and software version");
 	else if (err == -EBUSY)
-		log_wait_for(node, members_not_stored(sm, sm->config.nodes.version),
-			     "to store the nodelist");
+		log_if_waiting(node, members_lacking_version(sm, sm->config.nodes.version),
+			       "to store the nodelist");
 	else if (err == -ENOLINK && sm->config.two_node && cman_set_weight(sm->members) == 1)
 		node_log_status(node, "nodelist change is waiting for the second node; %s",
 				"if that node is permanently gone, see FILES in vcs-corosyncd(8)");
@@ -389,7 +390,7 @@ static void log_proposal_result(struct node *node, int err)
 }
 
 /* Propose the next nodelist. Called once all members have the same nodelist in corosync.conf. */
-static void start_change(struct node *node)
+static void start_nodelist_change(struct node *node)
 {
 	const struct cman_sm *sm = &node->sm;
 	struct cman_nodelist next;
@@ -397,22 +398,22 @@ static void start_change(struct node *node)
 
 	nodelist_next(&next, &sm->config.nodes, &node->sync.conf, removable_nodes(node));
 	if (!nodelist_differs(&next, &sm->config)) {
-		if (!log_wait_for(node, removed_nodes(sm) & sm->members,
-				  "to leave: it was removed"))
-			log_wait_for(node, removed_nodes(sm), "to be fenced: it was removed");
+		if (!log_if_waiting(node, removed_nodes(sm) & sm->members,
+				    "to leave: it was removed"))
+			log_if_waiting(node, removed_nodes(sm), "to be fenced: it was removed");
 		return;
 	}
 	err = propose_nodelist(node, &next);
 	/* If the members alone would lack a majority, first add the new nodes without votes. */
 	if (err == -ENOLINK && nodelist_lacks_nodes(&sm->config.nodes, &node->sync.conf)) {
-		nodelist_add_nonvoting(&next, &sm->config.nodes);
+		nodelist_only_add_nonvoting(&next, &sm->config.nodes);
 		err = propose_nodelist(node, &next);
 	}
 	log_proposal_result(node, err);
 }
 
 /* Return true if corosync's nodelist is valid and the cluster has not fully adopted it. */
-static bool needs_change(struct node *node)
+static bool nodelist_needs_change(struct node *node)
 {
 	const struct cman_config *config = &node->sm.config;
 	struct cman_nodelist next;
@@ -432,20 +433,20 @@ static bool needs_change(struct node *node)
 	return false;
 }
 
-static void try_change(struct node *node)
+static void try_nodelist_change(struct node *node)
 {
 	const struct cman_sm *sm = &node->sm;
 
 	if (!sm->quorate.is_quorate)
 		node_log_status(node, "nodelist change is waiting for quorum");
 	else if (cman_is_joint(&sm->config.nodes))
-		log_wait_for(node, members_not_stored(sm, sm->config.nodes.version),
-			     "to store the nodelist");
+		log_if_waiting(node, members_lacking_version(sm, sm->config.nodes.version),
+			       "to store the nodelist");
 	else if (!node->save.done)
-		log_wait_for(node, cman_self(sm), "to store the nodelist");
-	else if (!log_wait_for(node, members_with_other_target(node),
-			       "to load the same corosync.conf or leave; check its disk space"))
-		start_change(node);
+		log_if_waiting(node, cman_self(sm), "to store the nodelist");
+	else if (!log_if_waiting(node, members_with_other_conf(node),
+				 "to load the same corosync.conf or leave; check its disk space"))
+		start_nodelist_change(node);
 }
 
 /* Take the next step to make the nodelist match corosync.conf. Called on every heartbeat. */
@@ -461,12 +462,12 @@ void node_sync_nodelist(struct node *node)
 		list->next_ms = now + PERIOD_MS;
 	}
 	if (!list->known || node->sm.role != CMAN_ROLE_MEMBER || node->closing ||
-	    !needs_change(node))
+	    !nodelist_needs_change(node))
 		return;
 	if (node->save.done || cman_is_joint(&node->sm.config.nodes))
-		send_target(node);
+		send_conf_digest(node);
 	if (node->suspended || now < list->next_ms)
 		return;
 	list->next_ms = now + PERIOD_MS;
-	try_change(node);
+	try_nodelist_change(node);
 }

@@ -56,11 +56,11 @@ static int step_once(struct node *node, struct cman_event *event)
 	cman_checkpoint_set_mark(&node->sm, &mark);
 	cman_sm_step(&node->sm, event, &node->actions);
 	if (node->actions.overflow) {
-		node_abort(node, "action list overflow");
+		node_drop_claim(node, "action list overflow");
 		return -EOVERFLOW;
 	}
 	if (cman_checkpoint_is_needed(&node->sm, &mark) &&
-	    !node_checkpoint(node, position_after_actions(node)))
+	    !node_store_checkpoint(node, position_after_actions(node)))
 		return -EPERM;
 	node_run_actions(node);
 	return node->actions.result;

@@ -286,10 +286,10 @@ void comms_resume(void)
 	pthread_mutex_unlock(&lock);
 }
 
-void comms_transfer(struct handover *h)
+void comms_save_or_restore(struct handover *h)
 {
-	TRANSFER(h, nr_comms);
-	TRANSFER(h, comms);
-	TRANSFER(h, nr_fenced);
-	TRANSFER(h, fenced);
+	SAVE_OR_RESTORE(h, nr_comms);
+	SAVE_OR_RESTORE(h, comms);
+	SAVE_OR_RESTORE(h, nr_fenced);
+	SAVE_OR_RESTORE(h, fenced);
 }

@@ -26,6 +26,6 @@ void comms_reset_node(uint32_t nodeid, uint64_t incarnation);
 /* Block all address changes until comms_resume(). Used during a handover. */
 void comms_pause(void);
 void comms_resume(void);
-void comms_transfer(struct handover *h);
+void comms_save_or_restore(struct handover *h);
 
 #endif

@@ -196,8 +196,8 @@ static bool remove_member(const char *ls_name, const struct dlm_members *new_mem
  * Create the configfs directory of a new member. Recreate it for a remote member that has left and
  * rejoined. Do not touch a continuing member, or the DLM would drop that member's locks.
  */
-static bool set_member(const char *ls_name, const struct dlm_members *old_members,
-		       const struct vcs_group_member *m, bool local)
+static bool configure_member(const char *ls_name, const struct dlm_members *old_members,
+			     const struct vcs_group_member *m, bool local)
 {
 	const struct vcs_group_member *old = find_member(old_members, m->nodeid);
 	char path[PATH_LEN];
@@ -208,8 +208,8 @@ static bool set_member(const char *ls_name, const struct dlm_members *old_member
 	return configfs_rmdir(path) && create_member(path, m->nodeid);
 }
 
-static bool set_members(const char *ls_name, const struct dlm_members *old_members,
-			const struct vcs_group_change *change)
+static bool configure_members(const char *ls_name, const struct dlm_members *old_members,
+			      const struct vcs_group_change *change)
 {
 	const struct dlm_members new_members = { change->members, change->nr_members };
 	const struct vcs_group_member *m;
@@ -222,7 +222,7 @@ static bool set_members(const char *ls_name, const struct dlm_members *old_membe
 	for (m = old_members->members; m < old_members->members + old_members->nr; m++)
 		ok &= remove_member(ls_name, &new_members, m);
 	for (m = new_members.members; m < new_members.members + new_members.nr; m++)
-		ok &= set_member(ls_name, old_members, m, m->nodeid == change->local);
+		ok &= configure_member(ls_name, old_members, m, m->nodeid == change->local);
 	return ok;
 }
 
@@ -233,7 +233,8 @@ bool dlm_ls_start(const char *ls_name, const struct dlm_members *old_members,
 
 	snprintf(path, sizeof(path), SPACES "/%s", ls_name);
 	return configfs_mkdir(path) && ls_write_attr(ls_name, "id", dlm_ls_global_id(ls_name)) &&
-	       set_members(ls_name, old_members, change) && ls_write_attr(ls_name, "control", 1);
+	       configure_members(ls_name, old_members, change) &&
+	       ls_write_attr(ls_name, "control", 1);
 }
 
 enum dlm_progress dlm_ls_progress(const char *ls_name)

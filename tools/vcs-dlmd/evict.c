@@ -86,13 +86,13 @@ static bool query_nodes(struct view *view)
 	return !vcs_client_dump(client, on_node, view);
 }
 
-static bool keeps_quorum(struct view *view, uint64_t victims)
+static bool is_quorate_without(struct view *view, uint64_t victims)
 {
 	view->victims = victims;
 	return query_nodes(view) && view->votes >= view->quorum;
 }
 
-uint64_t evict_get_members(const struct link *nodes, size_t nr)
+uint64_t evict_find_members(const struct link *nodes, size_t nr)
 {
 	struct view view = { .nodes = nodes, .nr = nr };
 
@@ -127,7 +127,7 @@ static uint64_t choose_victims(struct view *view, const uint64_t *broken,
 						    view->suspects);
 	size_t i;
 
-	if (keeps_quorum(view, victims))
+	if (is_quorate_without(view, victims))
 		return victims;
 	/* A lossy node still makes progress, so do not evict its healthy peer instead. */
 	if (victims & view->lossy)
@@ -137,7 +137,7 @@ static uint64_t choose_victims(struct view *view, const uint64_t *broken,
 		if ((victims & BIT(i)) && (to_resolve[i] & victims))
 			return 0;
 	victims = partition_choose_victims(broken, to_resolve, view->nr, ~victims, view->suspects);
-	return keeps_quorum(view, victims) ? victims : 0;
+	return is_quorate_without(view, victims) ? victims : 0;
 }
 
 /* Return true if every node in @view->nodes is still a cluster member. */
@@ -188,7 +188,8 @@ void evict_deadlocked(const struct link *nodes, size_t nr, size_t local, size_t 
 	static const char reason[] = "fsfreeze has deadlocked its journal replay";
 	struct view view = { .nodes = nodes, .nr = nr };
 
-	if (!query_cluster(&view) || !keeps_quorum(&view, BIT(index)) || !all_are_members(&view))
+	if (!query_cluster(&view) || !is_quorate_without(&view, BIT(index)) ||
+	    !all_are_members(&view))
 		return;
 	/* No peer can request the fence of the only DLM node, so exit to force a reboot. */
 	if (nr == 1)

@@ -24,6 +24,6 @@ void evict_deadlocked(const struct link *nodes, size_t nr, size_t local, size_t 
 /* Fill @witnesses with the addresses of the cluster members that are not in @nodes. */
 void evict_find_witnesses(const struct link *nodes, size_t nr, struct witnesses *witnesses);
 /* Return the subset of @nodes that are cluster members, or 0 if the query fails. */
-uint64_t evict_get_members(const struct link *nodes, size_t nr);
+uint64_t evict_find_members(const struct link *nodes, size_t nr);
 
 #endif

@@ -169,7 +169,7 @@ static bool find_header(struct replay_ctx *ctx, uint32_t blk, uint32_t end,
  * Find the most recent log header by binary search. The journal is circular: sequence numbers rise
  * from block 0 to the head, and the headers after the head are older than all of those.
  */
-static const char *find_head(struct replay_ctx *ctx)
+static const char *find_log_head(struct replay_ctx *ctx)
 {
 	uint32_t low, high = ctx->journal.blocks, middle;
 	struct log_head head;
@@ -196,7 +196,7 @@ static const char *find_head(struct replay_ctx *ctx)
 
 /* Hash table of logged blocks */
 
-static struct logged_block *find_copy(struct replay_ctx *ctx, uint64_t block)
+static struct logged_block *find_logged_block(struct replay_ctx *ctx, uint64_t block)
 {
 	size_t mask = ((size_t)1 << ctx->copies_bits) - 1;
 	size_t pos = block * 0x9e3779b97f4a7c15 >> (64 - ctx->copies_bits);
@@ -207,7 +207,7 @@ static struct logged_block *find_copy(struct replay_ctx *ctx, uint64_t block)
 }
 
 /* Allocate the hash table for @max entries, so that it is at most half full. */
-static bool alloc_copies(struct replay_ctx *ctx, uint32_t max)
+static bool alloc_block_table(struct replay_ctx *ctx, uint32_t max)
 {
 	for (ctx->copies_bits = 1; (uint32_t)1 << ctx->copies_bits < 2 * max;)
 		ctx->copies_bits++;
@@ -215,7 +215,7 @@ static bool alloc_copies(struct replay_ctx *ctx, uint32_t max)
 	return ctx->copies;
 }
 
-static void free_copies(struct replay_ctx *ctx)
+static void free_block_table(struct replay_ctx *ctx)
 {
 	munmap(ctx->copies, sizeof(*ctx->copies) << ctx->copies_bits);
 }
@@ -347,7 +347,7 @@ static const char *note_block(struct replay_ctx *ctx, uint64_t block, uint32_t b
 		return "logged block is outside the filesystem";
 	if (is_meta && be32toh(header->mh_magic) != GFS2_MAGIC)
 		return "corrupt metadata block";
-	copy = find_copy(ctx, block);
+	copy = find_logged_block(ctx, block);
 	copy->block = block;
 	copy->at = blk;
 	return NULL;
@@ -355,7 +355,7 @@ static const char *note_block(struct replay_ctx *ctx, uint64_t block, uint32_t b
 
 static void note_revoke(struct replay_ctx *ctx, uint64_t block)
 {
-	struct logged_block *copy = find_copy(ctx, block);
+	struct logged_block *copy = find_logged_block(ctx, block);
 
 	if (copy->block)
 		copy->at = REVOKED;
@@ -369,7 +369,7 @@ static const char *write_block(struct replay_ctx *ctx, uint64_t block, uint32_t 
 			       uint8_t *data, bool is_meta, bool escaped)
 {
 	(void)is_meta;
-	if (find_copy(ctx, block)->at != blk)
+	if (find_logged_block(ctx, block)->at != blk)
 		return NULL;
 	if (escaped)
 		*(__be32 *)data = htobe32(GFS2_MAGIC);
@@ -387,7 +387,7 @@ static void skip_revoke(struct replay_ctx *ctx, uint64_t block)
 static const struct scan_ops write_pass = { write_block, skip_revoke };
 
 /* Flush the replayed blocks to disk, then write a log header that marks the journal clean. */
-static const char *write_head(struct replay_ctx *ctx, unsigned int jid)
+static const char *write_clean_log_header(struct replay_ctx *ctx, unsigned int jid)
 {
 	struct gfs2_log_header *header = (void *)ctx->window;
 	uint32_t blk = next_block(ctx, ctx->head.at);
@@ -423,21 +423,21 @@ static const char *replay_journal(struct replay_ctx *ctx, unsigned int jid)
 	const struct log_head *head = &ctx->head;
 
 	if (!error)
-		error = find_head(ctx);
+		error = find_log_head(ctx);
 	if (error || head->flags & GFS2_LOG_HEAD_UNMOUNT)
 		return error;
 	if (head->tail >= ctx->journal.blocks || head->tail == next_block(ctx, head->at))
 		return "corrupt log head";
-	if (!alloc_copies(ctx, log_distance(ctx, head->tail, head->at) + 1))
+	if (!alloc_block_table(ctx, log_distance(ctx, head->tail, head->at) + 1))
 		return "out of memory";
 	error = scan_log(ctx, &validate_pass);
 	if (!error)
 		error = scan_log(ctx, &write_pass);
 	if (!error && !flush_writes(ctx))
 		error = "disk write failed";
-	free_copies(ctx);
+	free_block_table(ctx);
 	ctx->stats.journals++;
-	return error ? error : write_head(ctx, jid);
+	return error ? error : write_clean_log_header(ctx, jid);
 }
 
 const char *gfs2_replay_unused(struct disk *disk, uint64_t used, struct replay_stats *stats)

@@ -27,18 +27,18 @@ void handover_init(void)
 		log_text(LOG_ERR, "/proc/self/exe: %m");
 }
 
-static bool transfer_bytes(const struct handover *h, void *data, size_t len)
+static bool write_or_read_bytes(const struct handover *h, void *data, size_t len)
 {
 	return (h->saving ? fwrite(data, 1, len, h->file) : fread(data, 1, len, h->file)) == len;
 }
 
 /* Save or load one field. Its length is stored too, to detect a layout change between releases. */
-void handover_transfer(struct handover *h, void *data, size_t len)
+void handover_save_or_restore(struct handover *h, void *data, size_t len)
 {
 	size_t stored = len;
 
-	if (!h->failed && transfer_bytes(h, &stored, sizeof(stored)) && stored == len &&
-	    transfer_bytes(h, data, len))
+	if (!h->failed && write_or_read_bytes(h, &stored, sizeof(stored)) && stored == len &&
+	    write_or_read_bytes(h, data, len))
 		return;
 	h->failed = true;
 	if (!h->saving)
@@ -72,7 +72,7 @@ bool handover_is_complete(struct handover *h)
 }
 
 /* Wait for the child, killing it after DRY_RUN_TIMEOUT_MS. Returns true if it exited with 0. */
-static bool child_succeeds(pid_t pid)
+static bool wait_for_dry_run(pid_t pid)
 {
 	struct pollfd pfd = { .fd = pidfd_open(pid, 0), .events = POLLIN };
 	int status;
@@ -85,13 +85,13 @@ static bool child_succeeds(pid_t pid)
 }
 
 /* Return true if the new binary runs and can load the saved state. */
-static bool dry_run_succeeds(char *state, const char *cluster)
+static bool dry_run_new_binary(char *state, const char *cluster)
 {
 	char *const argv[] = { exe_path, "--try", state, (char *)cluster, NULL };
 	pid_t pid;
 
 	errno = posix_spawn(&pid, exe_path, NULL, NULL, argv, environ);
-	return !errno && child_succeeds(pid);
+	return !errno && wait_for_dry_run(pid);
 }
 
 static void set_inheritable(const int *fds, size_t nr_fds, bool inherit)
@@ -109,7 +109,7 @@ void handover_exec(struct handover *h, const char *cluster, const int *fds, size
 
 	h->failed |= fflush(h->file);
 	snprintf(state, sizeof(state), "%d", fileno(h->file));
-	if (!h->failed && dry_run_succeeds(state, cluster)) {
+	if (!h->failed && dry_run_new_binary(state, cluster)) {
 		set_inheritable(fds, nr_fds, true);
 		execv(exe_path, argv);
 		set_inheritable(fds, nr_fds, false);

@@ -4,8 +4,8 @@
  * which loads all of it or nothing. There is never a moment without a daemon, and no state file on
  * disk that could be missing, stale or truncated.
  *
- * The same code saves and loads the state: both daemons call handover_transfer() for each field, in
- * the same order.
+ * The same code saves and loads the state: both daemons call handover_save_or_restore() for each
+ * field, in the same order.
  */
 #ifndef DLMD_HANDOVER_H
 #define DLMD_HANDOVER_H
@@ -23,8 +23,8 @@ struct handover {
 /* Record the executable's path. Call this early, before an upgrade can replace the file. */
 void handover_init(void);
 
-void handover_transfer(struct handover *h, void *data, size_t len);
-#define TRANSFER(h, variable) handover_transfer(h, &(variable), sizeof(variable))
+void handover_save_or_restore(struct handover *h, void *data, size_t len);
+#define SAVE_OR_RESTORE(h, variable) handover_save_or_restore(h, &(variable), sizeof(variable))
 
 /* Create the memory file for saving the state. Returns false after logging an error. */
 bool handover_open_save(struct handover *h);

@@ -74,7 +74,7 @@ static struct link absent[GROUP_NODES_MAX];
 static size_t nr_absent;
 static struct health_report reports[GROUP_NODES_MAX];
 static struct health_report local_report;	/* latest local state, maybe not yet sent */
-static bool reports_changed;		/* a report arrived after the last report_cause() */
+static bool reports_changed;		/* a report arrived after the last report_stall_cause() */
 static uint64_t last_report_ms;
 static uint64_t recovery_seq;		/* current or most recent recovery */
 static uint64_t unreported;		/* members that have not reported in this recovery */
@@ -90,7 +90,7 @@ static enum {
 	PHASE_RUNNING,
 } phase;
 
-static void set_member(bool value)
+static void set_is_member(bool value)
 {
 	pthread_mutex_lock(&lock);
 	is_member = value;
@@ -137,7 +137,7 @@ static void link_init(struct link *link, const struct vcs_group_member *m, const
 }
 
 /* Add the nodes that have left the health group to absent[], and remove those that rejoined. */
-static void note_absent(const struct vcs_group_change *change)
+static void update_absent_nodes(const struct vcs_group_change *change)
 {
 	const struct vcs_group_member *m;
 
@@ -170,7 +170,7 @@ static int on_start(struct vcs_group *g, const struct vcs_group_change *change, 
 		if (change->members[i].nodeid == change->local)
 			local = i;
 	}
-	note_absent(change);
+	update_absent_nodes(change);
 	recovery_seq = change->recovery_seq;
 	local_report = (struct health_report){ 0 };
 	unreported = UINT64_MAX >> (GROUP_NODES_MAX - nr_links);
@@ -344,7 +344,7 @@ static void leave_group(void)
 	vcs_group_close(group);
 	group = NULL;
 	phase = PHASE_STOPPED;
-	set_member(false);
+	set_is_member(false);
 }
 
 static void join_group(bool admitted)
@@ -352,11 +352,11 @@ static void join_group(bool admitted)
 	struct vcs_error e;
 	int ret;
 
-	set_member(true);
+	set_is_member(true);
 	ret = vcs_group_open(&group, cluster, GROUP, &options, &ops, NULL, &e);
 	if (!ret)
 		return;
-	set_member(false);
+	set_is_member(false);
 	if (is_transient_error(ret) || admitted)
 		return;
 	log_kmsg_error("cannot mount: %s", e.text);
@@ -451,7 +451,7 @@ static void advance_recovery(void)
 }
 
 /* Return the ID of the node that most likely causes the broken links, or 0 if all work. */
-static uint32_t node_with_broken_link(void)
+static uint32_t find_link_fault_suspect(void)
 {
 	uint64_t impaired[GROUP_NODES_MAX], broken[GROUP_NODES_MAX], expired[GROUP_NODES_MAX];
 	uint64_t suspects = collect_link_reports(&local_report, impaired, broken, expired);
@@ -467,7 +467,7 @@ static uint32_t node_with_broken_link(void)
 }
 
 /* Return the index of the node with the most severe stall. The lowest index wins a tie. */
-static size_t most_stalled(void)
+static size_t find_most_stalled_node(void)
 {
 	size_t worst = 0;
 
@@ -478,26 +478,26 @@ static size_t most_stalled(void)
 }
 
 /* Return the ID of a member whose vcs-dlmd has exited with a filesystem mounted, or 0. */
-static uint32_t node_without_daemon(void)
+static uint32_t find_node_without_daemon(void)
 {
 	for (size_t i = nr_absent; i--; )
 		if (!is_listed(absent[i].incarnation))
 			absent[i] = absent[--nr_absent];
 		else if (now_ms() - absent[i].since_ms >= ABSENT_MS &&
-			 evict_get_members(&absent[i], 1))
+			 evict_find_members(&absent[i], 1))
 			return absent[i].nodeid;
 	return 0;
 }
 
 /* Publish the cause of a stall for "vcsctl status". */
-static void report_cause(void)
+static void report_stall_cause(void)
 {
 	static const char *const names[] = {
 		[STALL_FROZEN] = "frozen", [STALL_DISK] = "disk", [STALL_DEADLOCK] = "deadlock",
 		[STALL_WITHDRAW] = "withdraw",
 	};
-	uint32_t nodeid = node_with_broken_link(), exited = node_without_daemon();
-	size_t index = most_stalled();
+	uint32_t nodeid = find_link_fault_suspect(), exited = find_node_without_daemon();
+	size_t index = find_most_stalled_node();
 	enum stall stall = reports[index].stall;
 	char text[24] = "";
 
@@ -547,7 +547,7 @@ static bool check_links(struct health_report *own)
 		loss_delays_dlm |= reports[i].delayed_by_loss;
 	links_update(links, nr_links, local, loss_delays_dlm);
 
-	members = evict_get_members(links, nr_links);
+	members = evict_find_members(links, nr_links);
 	timeout_ms = evict_timeout_ms();
 	for (i = 0; i < nr_links; i++) {
 		/* Keep restarting the timeout while the peer is not a cluster member. */
@@ -603,7 +603,7 @@ static void run_health_check(void)
 	check_filesystems(&own);
 	own.claims = local_token_claims();
 	local_report = own;
-	report_cause();
+	report_stall_cause();
 	/* Report any change. Also repeat a timeout: quorum may have prevented the last eviction. */
 	if (memcmp(&own, &reports[local], sizeof(own)) || own.stall_expired ||
 	    (own.expired && now_ms() - last_report_ms >= evict_timeout_ms()))
@@ -671,7 +671,7 @@ static void *health_thread(void *arg)
 			checked_ms = now_ms();
 		}
 		if (phase == PHASE_RUNNING && admitted && reports_changed)
-			report_cause();
+			report_stall_cause();
 		if (phase == PHASE_RUNNING)
 			links_reconnect(links, nr_links, local);
 		check_dlm_shutdown();
@@ -733,11 +733,11 @@ int health_group_join_status(void)
  * Save or restore whether this node is admitted. Otherwise, peers would treat it as a new node
  * after a handover, and reset their DLM sequence numbers.
  */
-void health_group_transfer(struct handover *h)
+void health_group_save_or_restore(struct handover *h)
 {
 	bool admitted = !health_group_join_status();
 
-	TRANSFER(h, admitted);
+	SAVE_OR_RESTORE(h, admitted);
 	if (!h->saving && admitted)
 		set_join_status(0);
 }

@@ -28,6 +28,6 @@ void health_group_put(void);
  * other error means that admission has failed; the reason has been logged.
  */
 int health_group_join_status(void);
-void health_group_transfer(struct handover *h);
+void health_group_save_or_restore(struct handover *h);
 
 #endif

@@ -141,11 +141,11 @@ bool journal_send(struct journal *journal)
 	return true;
 }
 
-void journal_transfer(struct journal *journal, struct handover *h)
+void journal_save_or_restore(struct journal *journal, struct handover *h)
 {
-	TRANSFER(h, journal->replayed);
-	TRANSFER(h, journal->replaying);
-	TRANSFER(h, journal->unsent_replayed);
+	SAVE_OR_RESTORE(h, journal->replayed);
+	SAVE_OR_RESTORE(h, journal->replaying);
+	SAVE_OR_RESTORE(h, journal->unsent_replayed);
 }
 
 /* Orphaned journals */

@@ -58,7 +58,7 @@ void journal_receive(struct journal *journal, size_t member, const void *data, s
 /* Send the pending messages. Returns false if the caller must retry later. */
 bool journal_send(struct journal *journal);
 /* Save or restore, in a handover, the fields that are not reset by each recovery. */
-void journal_transfer(struct journal *journal, struct handover *h);
+void journal_save_or_restore(struct journal *journal, struct handover *h);
 
 /*
  * An orphaned journal is a journal that no live node uses. During a recovery, the DLM does not know

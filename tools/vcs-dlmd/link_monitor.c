@@ -195,7 +195,7 @@ static void link_update_state(struct link *link, const char *reason)
 }
 
 /* Return true if two consecutive checks found no connection. A single miss can be normal. */
-static bool link_lacks_conn(const struct link *link)
+static bool link_conn_is_missing(const struct link *link)
 {
 	return link->missed > 1;
 }
@@ -210,7 +210,7 @@ static bool link_note_missing_conn(struct link *link)
 		log_text(LOG_NOTICE,
 			 "the DLM has no connection to node %u (%s); triggering a reconnect",
 			 link->nodeid, link->host);
-	return link_lacks_conn(link) && !(link->missed & (link->missed - 1));
+	return link_conn_is_missing(link) && !(link->missed & (link->missed - 1));
 }
 
 void links_update(struct link *links, size_t nr, size_t local, bool loss_delays_dlm)
@@ -296,7 +296,7 @@ static bool link_reset_conns(const struct link *link, int nr_conns)
 		if (!ip_address_equal(&conn->peer, &link->addr))
 			continue;
 		if (conn->stalled ? !conn->sndbuf_full && link->reach == REACH_ALL :
-				    link_lacks_conn(link))
+				    link_conn_is_missing(link))
 			tcp_conn_reset(conn);
 		any = true;
 	}
@@ -317,7 +317,7 @@ void links_reconnect(struct link *links, size_t nr, size_t local)
 		/* Check again, because a reset by the peer may have repaired the link. */
 		nr_conns = dump_conns(links[local].addr.ss_family);
 		if (link_is_stuck(link, nr_conns) && !link_reset_conns(link, nr_conns) &&
-		    link_lacks_conn(link))
+		    link_conn_is_missing(link))
 			peers[nr_peers++] = link->addr;
 	}
 	if (nr_peers)

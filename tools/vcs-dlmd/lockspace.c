@@ -136,7 +136,8 @@ static bool ls_is_adding_locked(const struct lockspace *ls, uint64_t incarnation
 	       members_contain(ls->saved.members, ls->saved.change.nr_members, incarnation);
 }
 
-static bool any_lockspace(bool (*has)(const struct member_list *, uint64_t), uint64_t incarnation)
+static bool any_lockspace_has_node(bool (*has)(const struct member_list *, uint64_t),
+				   uint64_t incarnation)
 {
 	const struct lockspace *ls;
 	bool any = false;
@@ -150,12 +151,12 @@ static bool any_lockspace(bool (*has)(const struct member_list *, uint64_t), uin
 
 bool lockspaces_need_node(uint64_t incarnation)
 {
-	return any_lockspace(member_list_needs_addr, incarnation);
+	return any_lockspace_has_node(member_list_needs_addr, incarnation);
 }
 
 bool lockspaces_have_member(uint64_t incarnation)
 {
-	return any_lockspace(member_list_contains, incarnation);
+	return any_lockspace_has_node(member_list_contains, incarnation);
 }
 
 /*
@@ -190,7 +191,7 @@ static bool ls_remove_failed_nodes(const struct lockspace *ls)
 
 	for (m = change->failed; m < change->failed + change->nr_failed; m++)
 		removed &= m->withdrawn ||
-			   member_list_lost_jid(&ls->member_list, m->incarnation) ||
+			   member_list_jid_is_lost(&ls->member_list, m->incarnation) ||
 			   comms_remove_fenced(m->nodeid, m->incarnation);
 	return removed;
 }
@@ -206,7 +207,7 @@ static void ls_start_dlm(struct lockspace *ls)
 
 	memcpy(old, list->members, sizeof(old));
 	pthread_mutex_lock(&lockspaces_lock);
-	fits = member_list_start(list, change, has_journals);
+	fits = member_list_note_start(list, change, has_journals);
 	ls->state = LS_RECOVERING;
 	pthread_mutex_unlock(&lockspaces_lock);
 	if (!fits || !dlm_ls_start(ls->name, &before, change))
@@ -249,7 +250,7 @@ static void ls_prepare(struct lockspace *ls)
 }
 
 /* Clear the list of departed members once the DLM's recovery is past DLM_PINGING_MEMBERS. */
-static void ls_check_departed(struct lockspace *ls)
+static void ls_forget_departed(struct lockspace *ls)
 {
 	if (!ls->member_list.nr_departed || !ls->member_list.started ||
 	    dlm_ls_progress(ls->name) == DLM_PINGING_MEMBERS)
@@ -280,7 +281,7 @@ static int on_start(struct vcs_group *group, const struct vcs_group_change *chan
 	save_members(saved->failed, &saved->change.failed, change->nr_failed);
 	orphans_start_recovery(&ls->orphans, change);
 	for (m = saved->failed; m < saved->failed + change->nr_failed; m++) {
-		if (!member_list_lost_jid(&ls->member_list, m->incarnation))
+		if (!member_list_jid_is_lost(&ls->member_list, m->incarnation))
 			continue;
 		ls->jid_lost = true;
 		/* Skip release_recover for this member: the DLM has lost its journal ID. */
@@ -484,7 +485,7 @@ static void ls_leave_as_failed(struct lockspace *ls)
  * Give peers time to stop their DLMs before the unmount completes. A status query from a peer
  * aborts the DLM's connection shutdown, and Linux 6.1 then waits for three minutes.
  */
-static void ls_wait_for_status_queries(const struct lockspace *ls)
+static void ls_wait_for_peers_to_stop(const struct lockspace *ls)
 {
 	if (now_ms() < ls->queried_until_ms)
 		poll(NULL, 0, PEER_STOP_MS);
@@ -499,15 +500,15 @@ static void ls_leave(struct lockspace *ls)
 	/* Clear configfs first, so that after a crash the next daemon sees an unused lockspace. */
 	dlm_ls_clear_members(ls->name);
 	ls_leave_group(ls);
-	ls_wait_for_status_queries(ls);
+	ls_wait_for_peers_to_stop(ls);
 	comms_sync();
 }
 
-static void ls_check_recovery(struct lockspace *ls)
+static void ls_try_complete_recovery(struct lockspace *ls)
 {
 	int ret;
 
-	if (ls->state != LS_RECOVERING || !plock_sync_state_sent(&ls->plocks) ||
+	if (ls->state != LS_RECOVERING || !plock_sync_snapshot_is_sent(&ls->plocks) ||
 	    ls->orphans.unsent_excess || dlm_ls_progress(ls->name) != DLM_RECOVERED)
 		return;
 	ret = vcs_group_done(ls->group, ls->saved.change.recovery_seq);
@@ -547,7 +548,7 @@ static bool ls_announce_jid(struct lockspace *ls)
 	return journal_map_announce(&ls->journal_map, ls->group, gfs2_get_jid(cluster, ls->name));
 }
 
-static void ls_monitor_replay(struct lockspace *ls)
+static void ls_check_replay_stall(struct lockspace *ls)
 {
 	struct disk_activity disk;
 	struct stall_sample sample;
@@ -649,16 +650,16 @@ static void ls_run(struct lockspace *ls)
 		if (ret && !is_transient_error(ret))
 			fatal_error(ls->name, vcs_group_error(ls->group)->text);
 		ls_prepare(ls);
-		ls_check_departed(ls);
+		ls_forget_departed(ls);
 		ls_check_journals(ls);
-		ls_monitor_replay(ls);
+		ls_check_replay_stall(ls);
 		if (!leaving)
 			ls_check_gfs2(ls);
 		all_sent = plock_sync_send(&ls->plocks);
 		all_sent &= journal_send(&ls->journal);
 		all_sent &= orphans_send(&ls->orphans);
 		all_sent &= ls_announce_jid(ls);
-		ls_check_recovery(ls);
+		ls_try_complete_recovery(ls);
 		ls_wait(ls, ls_poll_timeout_ms(ls, all_sent && !leaving));
 	}
 	ls_leave(ls);
@@ -794,7 +795,7 @@ void lockspace_leave(const char *name)
 	pthread_mutex_unlock(&lockspaces_lock);
 }
 
-void lockspace_withdraw(const char *name)
+void lockspace_note_withdrawal(const char *name)
 {
 	struct lockspace *ls;
 
@@ -884,17 +885,17 @@ static void join_if_new(const char *name, void *arg)
 		lockspace_join(name);
 }
 
-static void withdraw_if_withdrawn(const char *name, void *arg)
+static void note_if_withdrawn(const char *name, void *arg)
 {
 	(void)arg;
 	if (gfs2_is_withdrawn(cluster, name))
-		lockspace_withdraw(name);
+		lockspace_note_withdrawal(name);
 }
 
 void lockspaces_rescan(void)
 {
 	dlm_walk_lockspaces(join_if_new, NULL);
-	dlm_walk_lockspaces(withdraw_if_withdrawn, NULL);
+	dlm_walk_lockspaces(note_if_withdrawn, NULL);
 }
 
 void lockspaces_init(const char *name)
@@ -924,29 +925,29 @@ void lockspaces_resume(void)
  * ls->state is not preserved, except for LS_WAIT_JOURNALS: GFS2 is then blocked and must be
  * monitored.
  */
-static void ls_transfer(struct lockspace *ls, struct handover *h)
+static void ls_save_or_restore(struct lockspace *ls, struct handover *h)
 {
 	bool wait_journals = ls->state == LS_WAIT_JOURNALS;
 
-	TRANSFER(h, ls->name);
-	TRANSFER(h, ls->leave_requested);
-	TRANSFER(h, ls->withdrawing);
-	TRANSFER(h, ls->replayed_jids);
-	TRANSFER(h, ls->skipped_jids);
-	TRANSFER(h, ls->member_list);
-	TRANSFER(h, ls->journal_map);
-	TRANSFER(h, ls->member_failed);
-	TRANSFER(h, ls->jid_lost);
-	TRANSFER(h, ls->unblocked_by_daemon);
-	TRANSFER(h, wait_journals);
+	SAVE_OR_RESTORE(h, ls->name);
+	SAVE_OR_RESTORE(h, ls->leave_requested);
+	SAVE_OR_RESTORE(h, ls->withdrawing);
+	SAVE_OR_RESTORE(h, ls->replayed_jids);
+	SAVE_OR_RESTORE(h, ls->skipped_jids);
+	SAVE_OR_RESTORE(h, ls->member_list);
+	SAVE_OR_RESTORE(h, ls->journal_map);
+	SAVE_OR_RESTORE(h, ls->member_failed);
+	SAVE_OR_RESTORE(h, ls->jid_lost);
+	SAVE_OR_RESTORE(h, ls->unblocked_by_daemon);
+	SAVE_OR_RESTORE(h, wait_journals);
 	if (!h->saving && wait_journals)
 		ls->state = LS_WAIT_JOURNALS;
-	TRANSFER(h, ls->wait_reported);
-	TRANSFER(h, ls->withdraw_done);
-	TRANSFER(h, ls->orphans.journals);
-	TRANSFER(h, ls->orphans.seen_excess);
-	journal_transfer(&ls->journal, h);
-	plock_sync_transfer(&ls->plocks, h);
+	SAVE_OR_RESTORE(h, ls->wait_reported);
+	SAVE_OR_RESTORE(h, ls->withdraw_done);
+	SAVE_OR_RESTORE(h, ls->orphans.journals);
+	SAVE_OR_RESTORE(h, ls->orphans.seen_excess);
+	journal_save_or_restore(&ls->journal, h);
+	plock_sync_save_or_restore(&ls->plocks, h);
 }
 
 static void ls_load(struct handover *h)
@@ -956,23 +957,23 @@ static void ls_load(struct handover *h)
 	h->failed |= !ls;
 	if (!ls)
 		return;
-	ls_transfer(ls, h);
+	ls_save_or_restore(ls, h);
 	ls->queried_until_ms = UINT64_MAX;	/* a recovery is about to start */
 	ls->next = lockspaces;
 	lockspaces = ls;
 }
 
-void lockspaces_transfer(struct handover *h)
+void lockspaces_save_or_restore(struct handover *h)
 {
 	struct lockspace *ls;
 	size_t nr = 0;
 
 	for (ls = lockspaces; ls; ls = ls->next)
 		nr++;
-	TRANSFER(h, nr);
+	SAVE_OR_RESTORE(h, nr);
 	if (h->saving)
 		for (ls = lockspaces; ls; ls = ls->next)
-			ls_transfer(ls, h);
+			ls_save_or_restore(ls, h);
 	else
 		for (; nr && !h->failed; nr--)
 			ls_load(h);

@@ -23,7 +23,7 @@ void lockspace_join(const char *name);
 /* Start leaving the lockspace's group, as requested by the kernel. */
 void lockspace_leave(const char *name);
 /* Record and acknowledge a GFS2 withdrawal. GFS2 leaves the lockspace once its I/O has ended. */
-void lockspace_withdraw(const char *name);
+void lockspace_note_withdrawal(const char *name);
 /* Record the result of an attempt by the local GFS2 to replay journal @jid. */
 void lockspace_replay_done(const char *name, uint32_t jid, bool success);
 /* Return true if the DLM needs the address of @incarnation for any lockspace. */
@@ -40,6 +40,6 @@ void lockspaces_show(FILE *out);
 /* Pause all threads for a handover, until lockspaces_resume(). Fails if any thread is busy. */
 bool lockspaces_try_pause(void);
 void lockspaces_resume(void);
-void lockspaces_transfer(struct handover *h);
+void lockspaces_save_or_restore(struct handover *h);
 
 #endif

@@ -91,7 +91,7 @@ static void process_uevents(int fd)
 	static const struct uevent_ops ops = {
 		.join = lockspace_join,
 		.leave = lockspace_leave,
-		.withdraw = lockspace_withdraw,
+		.withdraw = lockspace_note_withdrawal,
 		.replay_done = lockspace_replay_done,
 	};
 	bool lost = false;
@@ -157,13 +157,13 @@ static void query_socket_reply(int fd)
 	}
 }
 
-static void transfer_state(struct handover *h)
+static void save_or_restore_state(struct handover *h)
 {
-	TRANSFER(h, kernel);
-	TRANSFER(h, exit_requested);
-	comms_transfer(h);
-	health_group_transfer(h);
-	lockspaces_transfer(h);
+	SAVE_OR_RESTORE(h, kernel);
+	SAVE_OR_RESTORE(h, exit_requested);
+	comms_save_or_restore(h);
+	health_group_save_or_restore(h);
+	lockspaces_save_or_restore(h);
 }
 
 /* Hand over to the installed binary. Returns only if the handover has failed or must be retried. */
@@ -176,7 +176,7 @@ static void try_handover(void)
 	if (lockspaces_try_pause()) {
 		handover_requested = false;
 		if (handover_open_save(&h)) {
-			transfer_state(&h);
+			save_or_restore_state(&h);
 			handover_exec(&h, cluster, fds, 3);
 		}
 		lockspaces_resume();
@@ -249,7 +249,7 @@ static pid_t lock_instance(bool handed_over)
  * Make the running daemon @pid the systemd unit's main process again, and have it exec the
  * installed binary. A daemon survives "systemctl restart", because only it knows the POSIX locks.
  */
-static bool reattach_to_unit(pid_t pid)
+static bool reattach_to_systemd_unit(pid_t pid)
 {
 	char text[32];
 
@@ -263,7 +263,7 @@ static bool reattach_to_unit(pid_t pid)
 }
 
 /* Configure the DLM and open the kernel interfaces. Not called after a handover. */
-static bool setup_kernel(void)
+static bool setup_dlm(void)
 {
 	lockspaces_check_unused();
 	if (!dlm_init_cluster(cluster))
@@ -282,7 +282,7 @@ static bool load_state(int fd)
 	bool complete;
 
 	handover_open_load(&h, fd);
-	transfer_state(&h);
+	save_or_restore_state(&h);
 	complete = handover_is_complete(&h);
 	if (h.file)
 		fclose(h.file);
@@ -317,8 +317,8 @@ static int run_daemon(bool foreground, int state)
 		fatal_error(cluster, "the state handed over by the previous daemon is incomplete");
 	pid = lock_instance(state >= 0);
 	if (pid != getpid())
-		return pid < 0 || !reattach_to_unit(pid);
-	if (state < 0 && !setup_kernel())
+		return pid < 0 || !reattach_to_systemd_unit(pid);
+	if (state < 0 && !setup_dlm())
 		return 1;
 	if (!open_client())
 		return 1;

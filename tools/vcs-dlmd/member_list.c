@@ -28,7 +28,7 @@ bool member_list_needs_addr(const struct member_list *list, uint64_t incarnation
 	return (list->started || !list->jids_known) && member_list_contains(list, incarnation);
 }
 
-bool member_list_lost_jid(const struct member_list *list, uint64_t incarnation)
+bool member_list_jid_is_lost(const struct member_list *list, uint64_t incarnation)
 {
 	return !list->jids_known && member_list_contains(list, incarnation);
 }
@@ -49,8 +49,8 @@ static bool record_departed(struct member_list *list, const struct vcs_group_cha
 	return true;
 }
 
-bool member_list_start(struct member_list *list, const struct vcs_group_change *change,
-		       bool has_journals)
+bool member_list_note_start(struct member_list *list, const struct vcs_group_change *change,
+			    bool has_journals)
 {
 	if (!list->jids_known && !record_departed(list, change))
 		return false;

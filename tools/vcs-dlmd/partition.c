@@ -12,7 +12,7 @@ static int count_nodes(uint64_t set)
 }
 
 /* Return the peers to which @node has a bad link in either direction. */
-static uint64_t bad_peers(const uint64_t *links, size_t nr, size_t node)
+static uint64_t peers_with_bad_link(const uint64_t *links, size_t nr, size_t node)
 {
 	uint64_t peers = links[node];
 	size_t i;
@@ -30,11 +30,11 @@ static uint64_t bad_peers(const uint64_t *links, size_t nr, size_t node)
 static int victim_score(const uint64_t *broken, const uint64_t *expired, size_t nr, size_t node,
 			uint64_t candidates, uint64_t victims)
 {
-	uint64_t peers = bad_peers(expired, nr, node) & ~victims;
+	uint64_t peers = peers_with_bad_link(expired, nr, node) & ~victims;
 
 	if (!peers)
 		return 0;
-	return count_nodes(bad_peers(broken, nr, node) & ~victims) +
+	return count_nodes(peers_with_bad_link(broken, nr, node) & ~victims) +
 	       (peers & ~candidates ? GROUP_NODES_MAX : 0);
 }
 

@@ -121,7 +121,8 @@ static const struct dlm_plock_info *tree_find_conflict(const struct held_lock *t
 	return tree_find_conflict(tree->right, request);
 }
 
-static struct held_lock **lock_set_tree(struct lock_set *set, const struct dlm_plock_info *lock)
+static struct held_lock **lock_set_tree_for_mode(struct lock_set *set,
+						 const struct dlm_plock_info *lock)
 {
 	return lock->ex ? &set->exclusive : &set->shared;
 }
@@ -140,7 +141,7 @@ static int lock_compare(const void *a, const void *b)
 static bool lock_set_link(struct lock_set *set, const struct dlm_plock_info *info,
 			  uint64_t start, uint64_t end)
 {
-	struct held_lock **tree = lock_set_tree(set, info);
+	struct held_lock **tree = lock_set_tree_for_mode(set, info);
 	struct held_lock *lock = calloc(1, sizeof(*lock));
 
 	if (!lock)
@@ -160,7 +161,7 @@ static bool lock_set_link(struct lock_set *set, const struct dlm_plock_info *inf
 
 static void lock_set_unlink(struct lock_set *set, struct held_lock *lock)
 {
-	struct held_lock **tree = lock_set_tree(set, &lock->info);
+	struct held_lock **tree = lock_set_tree_for_mode(set, &lock->info);
 
 	tdelete(lock, &set->by_owner, lock_compare);
 	*tree = tree_remove(*tree, lock);
@@ -307,7 +308,7 @@ static struct plock_file *file_find_or_add(struct plock_table *table, uint64_t n
 }
 
 /* Update the table's lock count after a change, and free the file if it is unused. */
-static void file_update(struct plock_table *table, struct plock_file *file)
+static void file_recount_or_free(struct plock_table *table, struct plock_file *file)
 {
 	table->nr_held += file->held.nr - file->counted;
 	file->counted = file->held.nr;
@@ -413,7 +414,7 @@ bool plock_table_insert(struct plock_table *table, const struct dlm_plock_info *
 	bool ok = file && lock_set_add(&file->held, request);
 
 	if (file)
-		file_update(table, file);
+		file_recount_or_free(table, file);
 	return ok;
 }
 
@@ -423,7 +424,7 @@ bool plock_table_release(struct plock_table *table, const struct dlm_plock_info 
 	bool ok = !file || lock_set_unlock(&file->held, range);
 
 	if (file)
-		file_update(table, file);
+		file_recount_or_free(table, file);
 	return ok;
 }
 
@@ -463,7 +464,7 @@ bool plock_table_apply(struct plock_table *table, const struct dlm_plock_info *r
 		file->held.freed = false;
 		ok = grant_waiters(table, file);
 	}
-	file_update(table, file);
+	file_recount_or_free(table, file);
 	return ok;
 }
 

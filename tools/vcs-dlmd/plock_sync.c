@@ -255,7 +255,7 @@ static void accounts_clear(struct accounts *accounts)
 
 /* Locks held by the local kernel */
 
-static void own_insert_locked(struct plock_sync *ps, const struct dlm_plock_info *info)
+static void local_plock_insert_locked(struct plock_sync *ps, const struct dlm_plock_info *info)
 {
 	size_t held = ps->own.nr_held;
 
@@ -263,7 +263,7 @@ static void own_insert_locked(struct plock_sync *ps, const struct dlm_plock_info
 	check_alloc(accounts_charge(&ps->accounts, info, ps->own.nr_held - held));
 }
 
-static void own_release_locked(struct plock_sync *ps, const struct dlm_plock_info *info)
+static void local_plock_release_locked(struct plock_sync *ps, const struct dlm_plock_info *info)
 {
 	size_t held = ps->own.nr_held;
 
@@ -291,9 +291,9 @@ static void complete_op_locked(struct plock_sync *ps, struct plock_op *request,
 	op_queue_remove(&ps->ops, request);
 	info.rv = rv;
 	if (!rv && info.optype == DLM_PLOCK_OP_LOCK)
-		own_insert_locked(ps, &info);
+		local_plock_insert_locked(ps, &info);
 	if (!rv && info.optype == DLM_PLOCK_OP_UNLOCK)
-		own_release_locked(ps, &info);
+		local_plock_release_locked(ps, &info);
 	check_alloc(accounts_charge(&ps->accounts, &info, -(info.optype == DLM_PLOCK_OP_LOCK)));
 	if (other) {
 		info.ex = other->ex;
@@ -312,7 +312,7 @@ static void complete_op_locked(struct plock_sync *ps, struct plock_op *request,
  * resend the request instead. Otherwise the other nodes could process the close after the grant,
  * and release a lock that the local kernel still holds.
  */
-static void op_granted_locked(struct plock_sync *ps, struct plock_op *request)
+static void handle_grant_locked(struct plock_sync *ps, struct plock_op *request)
 {
 	if (request->info.wait && op_queue_find_close(&ps->ops, &request->info))
 		op_queue_resend(&ps->ops, request);
@@ -333,7 +333,7 @@ static void on_result_locked(const struct dlm_plock_info *info, int rv,
 	if (request && request->refused)
 		complete_op_locked(ps, request, -ENOLCK, NULL);
 	else if (request && !rv && info->optype == DLM_PLOCK_OP_LOCK)
-		op_granted_locked(ps, request);
+		handle_grant_locked(ps, request);
 	else if (request)
 		complete_op_locked(ps, request, rv, other);
 }
@@ -373,7 +373,7 @@ static void note_unlock_locked(struct plock_sync *ps, struct dlm_plock_info *inf
 
 	if (info->flags)
 		info->flags = FL_NO_REPLY;
-	own_release_locked(ps, info);
+	local_plock_release_locked(ps, info);
 	if (ps->own.nr_held > held)
 		limit_splits_locked(ps, info);
 }
@@ -448,7 +448,7 @@ static void count_overlap(const struct dlm_plock_info *lock, void *arg)
  * /proc/locks does not show owners. So count its entries that overlap the owner's ranges, and check
  * whether there are more than the other owners account for.
  */
-static bool still_holds_locked(const struct plock_sync *ps, const struct dlm_plock_info *close)
+static bool owner_has_plocks_locked(const struct plock_sync *ps, const struct dlm_plock_info *close)
 {
 	struct overlaps others = { ps, close, 0, 0 };
 	uint64_t until_ms = now_ms() + PROC_TIMEOUT_MS;
@@ -512,7 +512,7 @@ static bool handle_close_locked(struct plock_sync *ps, struct dlm_plock_info *in
 	/* Ignore the close: the owner holds no lock, and an unlock would undo its trylock. */
 	if (!wait && !held && op_queue_has_trylock(&ps->ops, info))
 		return false;
-	if (is_unclear ? !still_holds_locked(ps, info) : !wait) {
+	if (is_unclear ? !owner_has_plocks_locked(ps, info) : !wait) {
 		submit_op_locked(ps, info);
 		return is_unclear;
 	}
@@ -563,16 +563,16 @@ static void save_plock(const struct dlm_plock_info *info, void *arg)
 {
 	struct dlm_plock_info copy = *info;
 
-	TRANSFER((struct handover *)arg, copy);
+	SAVE_OR_RESTORE((struct handover *)arg, copy);
 }
 
 static void save_plocks(struct plock_sync *ps, struct handover *h)
 {
 	const struct plock_op *request;
 
-	TRANSFER(h, ps->own.nr_held);
+	SAVE_OR_RESTORE(h, ps->own.nr_held);
 	plock_table_walk(&ps->own, save_plock, h);
-	TRANSFER(h, ps->ops.nr);
+	SAVE_OR_RESTORE(h, ps->ops.nr);
 	TAILQ_FOREACH(request, &ps->ops.all, entry)
 		save_plock(&request->info, h);
 }
@@ -583,22 +583,22 @@ static void load_plocks(struct plock_sync *ps, struct handover *h)
 	size_t nr;
 
 	pthread_mutex_lock(&plock_mutex);
-	for (TRANSFER(h, nr); nr && !h->failed; nr--) {
-		TRANSFER(h, info);
-		own_insert_locked(ps, &info);
+	for (SAVE_OR_RESTORE(h, nr); nr && !h->failed; nr--) {
+		SAVE_OR_RESTORE(h, info);
+		local_plock_insert_locked(ps, &info);
 	}
-	for (TRANSFER(h, nr); nr && !h->failed; nr--) {
-		TRANSFER(h, info);
+	for (SAVE_OR_RESTORE(h, nr); nr && !h->failed; nr--) {
+		SAVE_OR_RESTORE(h, info);
 		add_request_locked(ps, &info);
 	}
 	pthread_mutex_unlock(&plock_mutex);
 }
 
-void plock_sync_transfer(struct plock_sync *ps, struct handover *h)
+void plock_sync_save_or_restore(struct plock_sync *ps, struct handover *h)
 {
-	TRANSFER(h, ps->device);
-	TRANSFER(h, ps->kills);
-	TRANSFER(h, ps->next_kill);
+	SAVE_OR_RESTORE(h, ps->device);
+	SAVE_OR_RESTORE(h, ps->kills);
+	SAVE_OR_RESTORE(h, ps->next_kill);
 	if (h->saving)
 		save_plocks(ps, h);
 	else
@@ -644,7 +644,7 @@ void plock_sync_start_recovery(struct plock_sync *ps, const struct vcs_group_cha
 	ps->snapshot_pos = 0;
 }
 
-bool plock_sync_state_sent(const struct plock_sync *ps)
+bool plock_sync_snapshot_is_sent(const struct plock_sync *ps)
 {
 	return !ps->snapshot;
 }

@@ -90,7 +90,7 @@ struct plock_sync {
 
 void plock_sync_init(struct plock_sync *ps, const char *ls_name);
 /* Save or restore the local locks and requests in a handover. No other thread may be running. */
-void plock_sync_transfer(struct plock_sync *ps, struct handover *h);
+void plock_sync_save_or_restore(struct plock_sync *ps, struct handover *h);
 void plock_sync_destroy(struct plock_sync *ps);
 
 void plock_sync_start_recovery(struct plock_sync *ps, const struct vcs_group_change *change);
@@ -99,7 +99,7 @@ void plock_sync_start_recovery(struct plock_sync *ps, const struct vcs_group_cha
  * message: a recovery finishes only after all its messages are delivered, so no end marker is
  * needed.
  */
-bool plock_sync_state_sent(const struct plock_sync *ps);
+bool plock_sync_snapshot_is_sent(const struct plock_sync *ps);
 void plock_sync_receive(struct plock_sync *ps, const void *data, size_t len);
 /* Send the snapshot and pending requests. Returns false if the caller must retry later. */
 bool plock_sync_send(struct plock_sync *ps);

@@ -191,9 +191,9 @@ static void loopback_detects_stall(void **state)
 	u32 n;
 
 	loopback_init(&loopback, 10);
-	assert_false(loopback_past_barrier(&loopback));
+	assert_false(loopback_is_past_barrier(&loopback));
 	assert_int_equal(beats_until_stall(&loopback, 100, 5), 100);
-	assert_true(loopback_past_barrier(&loopback));
+	assert_true(loopback_is_past_barrier(&loopback));
 	/*
 	 * corosync stalls: messages that were queued before the stall are ignored when they arrive.
 	 */
@@ -204,11 +204,11 @@ static void loopback_detects_stall(void **state)
 	loopback.sent += 3;
 	for (n = 0; n < 5; n++) {
 		assert_false(loopback_received(&loopback));
-		assert_false(loopback_past_barrier(&loopback));
+		assert_false(loopback_is_past_barrier(&loopback));
 	}
 	assert_true(loopback_is_stalled(&loopback));
 	assert_true(loopback_received(&loopback));
-	assert_true(loopback_past_barrier(&loopback));
+	assert_true(loopback_is_past_barrier(&loopback));
 	assert_false(loopback_is_stalled(&loopback));
 	assert_false(loopback_received(&loopback));
 	/* corosync accepts no message, so none returns. */
@@ -228,10 +228,10 @@ static void barrier_skips_all_earlier_messages(void **state)
 	loopback.sent++;
 	for (n = 0; n < 300; n++) {
 		loopback_received(&loopback);
-		assert_false(loopback_past_barrier(&loopback));
+		assert_false(loopback_is_past_barrier(&loopback));
 	}
 	loopback_received(&loopback);
-	assert_true(loopback_past_barrier(&loopback));
+	assert_true(loopback_is_past_barrier(&loopback));
 }
 
 int main(void)

@@ -566,12 +566,12 @@ static void quorum_follows_corosync(void **state)
 
 	world_form(3, false);
 	seq = world.nodes[0]->sm.quorate.seq;
-	node_corosync_quorate(world.nodes[0], false);
+	node_set_corosync_quorate(world.nodes[0], false);
 	assert_int_not_equal(world.nodes[0]->sm.quorate.seq, seq);
 	assert_false(kernel(0)->quorate);
 	world_beats(3);
 	assert_false(kernel(0)->quorate);
-	node_corosync_quorate(world.nodes[0], true);
+	node_set_corosync_quorate(world.nodes[0], true);
 	assert_true(kernel(0)->quorate);
 }
 
@@ -582,7 +582,7 @@ static void quorum_follows_corosync(void **state)
 static void node_with_broken_corosync_is_fenced(void **state)
 {
 	world_form(2, true);
-	node_corosync_quorate(world.nodes[0], false);
+	node_set_corosync_quorate(world.nodes[0], false);
 	world_isolate(1);
 	world_beats(20);
 	assert_int_equal(kernel(0)->fence_nodeid, 0);
@@ -604,7 +604,7 @@ static void full_partition_heals_without_eviction(void **state)
 
 	world_form(3, false);
 	for (n = 0; n < 3; n++)
-		node_corosync_quorate(world.nodes[n], false);
+		node_set_corosync_quorate(world.nodes[n], false);
 	for (n = 0; n < 3; n++)
 		world_isolate(n);
 	world_beats(10);
@@ -613,7 +613,7 @@ static void full_partition_heals_without_eviction(void **state)
 	world_beats(10);
 	memset(world.blocked, 0, sizeof(world.blocked));
 	for (n = 0; n < 3; n++)
-		node_corosync_quorate(world.nodes[n], true);
+		node_set_corosync_quorate(world.nodes[n], true);
 	world_beats(20);
 	for (n = 0; n < 3; n++) {
 		assert_int_equal(kernel(n)->view.generation, 1);
@@ -651,7 +651,7 @@ static void crash_before_resume_loses_no_message(void **state)
 static void quorum_reason_names_the_cause(void **state)
 {
 	world_form(3, false);
-	node_corosync_quorate(world.nodes[0], false);
+	node_set_corosync_quorate(world.nodes[0], false);
 	assert_non_null(strstr(kernel(0)->quorum_reason, "corosync"));
 	world_isolate(1);
 	world_isolate(2);
@@ -703,10 +703,10 @@ static void unsure_node_does_not_fence(void **state)
 	world_isolate(1);
 	world_beats(20);
 	assert_int_equal(kernel(0)->fence_nodeid, 0);
-	node_corosync_quorate(world.nodes[0], false);
+	node_set_corosync_quorate(world.nodes[0], false);
 	world.blocked[0] &= ~BIT_ULL(0);
 	world_beats(20);
-	node_corosync_quorate(world.nodes[0], true);
+	node_set_corosync_quorate(world.nodes[0], true);
 	world_beats(DEAD_THRESHOLD - 1);
 	assert_int_equal(kernel(0)->fence_nodeid, 0);
 	world_beats(20);
@@ -784,9 +784,9 @@ static void resume_does_not_imply_quorum(void **state)
 		world_beats(1);
 		world.blocked[1] = isolated;
 		world.blocked[2] = isolated;
-		node_corosync_quorate(world.nodes[0], isolated);
+		node_set_corosync_quorate(world.nodes[0], isolated);
 		world_beats(30);
-		node_corosync_quorate(world.nodes[0], isolated);
+		node_set_corosync_quorate(world.nodes[0], isolated);
 		assert_false(kernel(0)->suspended || kernel(0)->quorate);
 	}
 }

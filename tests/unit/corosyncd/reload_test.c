@@ -45,7 +45,7 @@ static void reload(u64 on, u64 nodelist)
 	cman_for_each(n, on) {
 		host(n)->nodelist = nodelist;
 		if (world.nodes[n])
-			node_reloaded(world.nodes[n]);
+			node_conf_reloaded(world.nodes[n]);
 	}
 }
 

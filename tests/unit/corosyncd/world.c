@@ -435,7 +435,8 @@ static void receive_packet(const struct packet *packet)
 		if (world.nodes[n] &&
 		    packet->data[FRAME_HEADER_LEN] != world.drop_type &&
 		    !(world.blocked[packet->from] & BIT_ULL(n)))
-			node_packet(world.nodes[n], packet->from + 1, packet->data, packet->len);
+			node_receive_packet(world.nodes[n], packet->from + 1, packet->data,
+					    packet->len);
 }
 
 /* Delivers packets until none is left. A node receives all queued packets before it flushes. */
@@ -492,7 +493,7 @@ void world_start(u32 n)
 	assert_non_null(world.nodes[n]);
 	node_init(world.nodes[n], &env);
 	world.nodes[n]->bridge = kernel;
-	node_corosync_quorate(world.nodes[n], true);
+	node_set_corosync_quorate(world.nodes[n], true);
 }
 
 void world_beats(u32 nr)
@@ -607,9 +608,9 @@ void world_isolate(u32 n)
 			continue;
 		world.blocked[n] |= BIT_ULL(other);
 		world.blocked[other] |= BIT_ULL(n);
-		node_lost(world.nodes[other], BIT_ULL(n));
+		node_peers_lost(world.nodes[other], BIT_ULL(n));
 		if (world.nodes[n])
-			node_lost(world.nodes[n], BIT_ULL(other));
+			node_peers_lost(world.nodes[n], BIT_ULL(other));
 	}
 	world_drain();
 }

@@ -29,8 +29,8 @@ static void write_state(struct handover *h)
 
 	if (!handover_open_save(h))
 		abort();
-	TRANSFER(h, state.number);
-	TRANSFER(h, state.text);
+	SAVE_OR_RESTORE(h, state.number);
+	SAVE_OR_RESTORE(h, state.text);
 	fflush(h->file);
 }
 
@@ -39,8 +39,8 @@ static bool is_complete(int fd, struct state *state)
 	struct handover h;
 
 	handover_open_load(&h, fd);
-	TRANSFER(&h, state->number);
-	TRANSFER(&h, state->text);
+	SAVE_OR_RESTORE(&h, state->number);
+	SAVE_OR_RESTORE(&h, state->text);
 	return handover_is_complete(&h);
 }
 
@@ -92,8 +92,8 @@ static void other_layout_is_refused(void **state)
 	struct handover h;
 
 	assert_true(handover_open_save(&h));
-	TRANSFER(&h, reordered.text);
-	TRANSFER(&h, reordered.number);
+	SAVE_OR_RESTORE(&h, reordered.text);
+	SAVE_OR_RESTORE(&h, reordered.number);
 	fflush(h.file);
 	assert_false(is_complete(dup(fileno(h.file)), &read));
 	fclose(h.file);

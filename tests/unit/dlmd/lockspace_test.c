@@ -108,7 +108,7 @@ static void test_handover_preserves_each_field(void **state)
 
 		memset((char *)old + field->offset, 1, field->size);
 		lockspaces = old;
-		load_state(lockspaces_transfer, save_state(lockspaces_transfer));
+		load_state(lockspaces_save_or_restore, save_state(lockspaces_save_or_restore));
 		assert_ptr_not_equal(lockspaces, old);
 		if (memcmp((char *)lockspaces + field->offset, (char *)old + field->offset,
 			   field->size))
@@ -122,7 +122,7 @@ static void test_handover_preserves_the_wait_for_journals(void **state)
 	for (enum ls_state old = LS_WAIT_START; old <= LS_RUNNING; old++) {
 		lockspaces = ls_alloc();
 		lockspaces->state = old;
-		load_state(lockspaces_transfer, save_state(lockspaces_transfer));
+		load_state(lockspaces_save_or_restore, save_state(lockspaces_save_or_restore));
 		assert_int_equal(lockspaces->state, old == LS_WAIT_JOURNALS ? old : LS_WAIT_START);
 	}
 }
@@ -141,7 +141,7 @@ static void test_recovery_waits_for_dlm_and_all_messages(void **state)
 		};
 
 		progress = pending & 4 ? DLM_RECOVERING : DLM_RECOVERED;
-		ls_check_recovery(&ls);
+		ls_try_complete_recovery(&ls);
 		assert_int_equal(ls.state, pending ? LS_RECOVERING : LS_WAIT_FINISH);
 	}
 }
@@ -203,18 +203,18 @@ static void test_fenced_node_is_not_added_again(void **state)
 	fake_reset();
 	fake_set_responder(reply_with_view);
 	assert_true(comms_init(cluster, lockspaces_need_node));
-	before_fence = save_state(comms_transfer);
+	before_fence = save_state(comms_save_or_restore);
 	assert_true(comms_remove_fenced(2, 9));
-	after_fence = save_state(comms_transfer);
-	load_state(comms_transfer, before_fence);
+	after_fence = save_state(comms_save_or_restore);
+	load_state(comms_save_or_restore, before_fence);
 	assert_true(comms_sync());
-	load_state(comms_transfer, after_fence);
+	load_state(comms_save_or_restore, after_fence);
 	assert_false(comms_sync());
 }
 
 static void transfer_joined(struct handover *h)
 {
-	TRANSFER(h, (bool){ true });
+	SAVE_OR_RESTORE(h, (bool){ true });
 }
 
 /* R1, D2 */
@@ -222,7 +222,7 @@ static void test_mount_preconditions(void **state)
 {
 	struct lockspace *ls = ls_alloc();
 
-	load_state(health_group_transfer, save_state(transfer_joined));
+	load_state(health_group_save_or_restore, save_state(transfer_joined));
 	assert_int_equal(health_group_join_status(), 0);
 	disk_readable = true;
 	assert_int_equal(ls_join_group(ls), -EPERM);

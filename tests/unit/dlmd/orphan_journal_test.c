@@ -177,10 +177,10 @@ static void test_replay_outlives_the_daemon(void **state)
 	struct handover h;
 
 	assert_true(handover_open_save(&h));
-	journal_transfer(&before, &h);
+	journal_save_or_restore(&before, &h);
 	fflush(h.file);
 	handover_open_load(&h, fileno(h.file));
-	journal_transfer(&after, &h);
+	journal_save_or_restore(&after, &h);
 	assert_true(handover_is_complete(&h));
 	report_jid(0, after.replaying);
 	if (setjmp(fatal_jump))

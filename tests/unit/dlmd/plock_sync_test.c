@@ -496,7 +496,7 @@ static void run_recovery(void)
 		plock_sync_start_recovery(&nodes[i].sync, &change);
 	}
 	for (i = 0; i < NODES; i++)
-		while (!plock_sync_state_sent(&nodes[i].sync))
+		while (!plock_sync_snapshot_is_sent(&nodes[i].sync))
 			run_daemon(&nodes[i]);
 	for (i = 0; i < NODES; i++)
 		while (nodes[i].delivered < nr_messages)
@@ -509,7 +509,7 @@ static void replace_daemon(struct node *node)
 	struct handover h;
 
 	assert_true(handover_open_save(&h));
-	plock_sync_transfer(&node->sync, &h);
+	plock_sync_save_or_restore(&node->sync, &h);
 	fflush(h.file);
 	plock_table_clear(&node->sync.all);
 	plock_table_clear(&node->sync.own);
@@ -519,7 +519,7 @@ static void replace_daemon(struct node *node)
 	plock_sync_init(&node->sync, "test");
 	node->sync.group = (struct vcs_group *)node;
 	handover_open_load(&h, fileno(h.file));
-	plock_sync_transfer(&node->sync, &h);
+	plock_sync_save_or_restore(&node->sync, &h);
 	assert_true(handover_is_complete(&h));
 	fclose(h.file);
 	run_recovery();
