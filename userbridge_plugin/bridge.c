@@ -47,7 +47,7 @@ void ub_bridge_put(struct ub_bridge *bridge)
 	kref_put(&bridge->ref, bridge_free);
 }
 
-struct ub_bridge *ub_bridge_get(struct net *net, const char *cluster)
+struct ub_bridge *ub_bridge_get_by_name(struct net *net, const char *cluster)
 {
 	struct ub_bridge *bridge, *found = NULL;
 
@@ -62,8 +62,8 @@ struct ub_bridge *ub_bridge_get(struct net *net, const char *cluster)
 	return found;
 }
 
-struct ub_bridge *ub_bridge_nth(struct net *net, unsigned int skip,
-				unsigned int *seq)
+struct ub_bridge *ub_bridge_get_by_index(struct net *net, unsigned int skip,
+					 unsigned int *seq)
 {
 	struct ub_bridge *bridge, *found = NULL;
 
@@ -80,7 +80,7 @@ struct ub_bridge *ub_bridge_nth(struct net *net, unsigned int skip,
 	return found;
 }
 
-void ub_bridge_schedule_locked(struct ub_bridge *bridge)
+void ub_schedule_tick_locked(struct ub_bridge *bridge)
 {
 	u64 next, now = ub_now_ms();
 
@@ -100,7 +100,7 @@ void ub_bridge_schedule_locked(struct ub_bridge *bridge)
 			 next > now ? msecs_to_jiffies(next - now) + 1 : 0);
 }
 
-static int fill_fenced(struct sk_buff *skb, const struct ub_request *request)
+static int fill_fenced_request(struct sk_buff *skb, const struct ub_request *request)
 {
 	if (nla_put_u32(skb, VCS_UB_A_NODEID, request->nodeid) ||
 	    ub_put_u64(skb, VCS_UB_A_INCARNATION, request->incarnation) ||
@@ -110,7 +110,7 @@ static int fill_fenced(struct sk_buff *skb, const struct ub_request *request)
 	return 0;
 }
 
-static int fill_join(struct sk_buff *skb, struct ub_bridge *bridge)
+static int fill_join_request(struct sk_buff *skb, struct ub_bridge *bridge)
 {
 	if (ub_put_u64(skb, VCS_UB_A_INCARNATION,
 		       vcs_cluster_incarnation(bridge->cluster)) ||
@@ -119,7 +119,7 @@ static int fill_join(struct sk_buff *skb, struct ub_bridge *bridge)
 	return 0;
 }
 
-static int fill_submit(struct sk_buff *skb, const struct ub_request *request)
+static int fill_submit_request(struct sk_buff *skb, const struct ub_request *request)
 {
 	if (ub_put_u64(skb, VCS_UB_A_GENERATION, request->generation) ||
 	    nla_put(skb, VCS_UB_A_DATA, request->len, request->data))
@@ -137,13 +137,13 @@ static int fill_request(struct sk_buff *skb, struct ub_bridge *bridge,
 		return -EMSGSIZE;
 	switch (request->cmd) {
 	case VCS_UB_CMD_JOIN:
-		return fill_join(skb, bridge);
+		return fill_join_request(skb, bridge);
 	case VCS_UB_CMD_LEAVE:
 		return nla_put_u32(skb, VCS_UB_A_HOW, request->value);
 	case VCS_UB_CMD_SUBMIT:
-		return fill_submit(skb, request);
+		return fill_submit_request(skb, request);
 	default:
-		return fill_fenced(skb, request);
+		return fill_fenced_request(skb, request);
 	}
 }
 
@@ -173,7 +173,7 @@ static int send_request(struct ub_bridge *bridge, const struct ub_request *reque
  * request that reaches such a process before SOCK_DEAD is set does no harm: the cookie is valid
  * only on the owner's socket, and the request is sent again to the next owner.
  */
-void ub_flush_locked(struct ub_bridge *bridge)
+void ub_send_requests_locked(struct ub_bridge *bridge)
 {
 	struct ub_request *request;
 	int err = 0;
@@ -188,7 +188,7 @@ void ub_flush_locked(struct ub_bridge *bridge)
 	}
 	if (err == -ENOMEM) {
 		bridge->resend_needed = true;
-		ub_bridge_schedule_locked(bridge);
+		ub_schedule_tick_locked(bridge);
 	}
 }
 
@@ -215,7 +215,7 @@ static void bridge_daemon_lost_locked(struct ub_bridge *bridge, const char *reas
 		complete_all(&bridge->leave_done);
 }
 
-static void bridge_report_lost(struct ub_bridge *bridge, const char *cause)
+static void bridge_report_daemon_lost(struct ub_bridge *bridge, const char *cause)
 {
 	char reason[VCS_REASON_MAX + 1];
 	u64 grace_left_ms;
@@ -258,7 +258,7 @@ void ub_bridge_check_timeouts(struct ub_bridge *bridge)
 	bridge->lost_reason = NULL;
 	mutex_unlock(&bridge->lock);
 	if (lost)
-		bridge_report_lost(bridge, lost);
+		bridge_report_daemon_lost(bridge, lost);
 	if (events & UB_GRACE_OVER)
 		bridge_report_grace_expired(bridge);
 }
@@ -273,8 +273,8 @@ static void bridge_tick(struct work_struct *work)
 		ub_bridge_check_timeouts(bridge);
 		mutex_lock(&bridge->lock);
 		bridge->next_tick_ms = U64_MAX;
-		ub_flush_locked(bridge);
-		ub_bridge_schedule_locked(bridge);
+		ub_send_requests_locked(bridge);
+		ub_schedule_tick_locked(bridge);
 		mutex_unlock(&bridge->lock);
 	}
 	mutex_unlock(&bridge->cmd_lock);
@@ -291,7 +291,7 @@ void ub_bridges_check_sockets(struct net *net)
 		mutex_lock(&bridge->lock);
 		if (bridge->sk && sock_flag(bridge->sk, SOCK_DEAD)) {
 			bridge_daemon_lost_locked(bridge, "the daemon has disconnected");
-			ub_bridge_schedule_locked(bridge);
+			ub_schedule_tick_locked(bridge);
 		}
 		mutex_unlock(&bridge->lock);
 	}
@@ -306,7 +306,7 @@ void ub_bridges_reschedule(void)
 	list_for_each_entry(bridge, &bridges, node) {
 		mutex_lock(&bridge->lock);
 		bridge->next_tick_ms = U64_MAX;
-		ub_bridge_schedule_locked(bridge);
+		ub_schedule_tick_locked(bridge);
 		mutex_unlock(&bridge->lock);
 	}
 	mutex_unlock(&bridges_lock);
@@ -411,9 +411,9 @@ static void bridge_request_leave(struct ub_bridge *bridge, enum vcs_leave_how ho
 	/* Wait for a CLAIM in progress, during which the bridge appears to have no daemon. */
 	mutex_lock(&bridge->cmd_lock);
 	mutex_lock(&bridge->lock);
-	ub_leave(&bridge->state, how == VCS_LEAVE_HOW_CLEAN ?
-		 VCS_UB_HOW_CLEAN : VCS_UB_HOW_FAIL);
-	ub_flush_locked(bridge);
+	ub_queue_leave(&bridge->state, how == VCS_LEAVE_HOW_CLEAN ?
+		       VCS_UB_HOW_CLEAN : VCS_UB_HOW_FAIL);
+	ub_send_requests_locked(bridge);
 	wait = bridge->sk && how == VCS_LEAVE_HOW_CLEAN;
 	mutex_unlock(&bridge->lock);
 	mutex_unlock(&bridge->cmd_lock);

@@ -63,10 +63,10 @@ extern struct workqueue_struct *ub_wq;
 
 int ub_bridge_start(struct vcs_cluster *cluster, const char *options);
 void ub_bridge_stop(struct ub_bridge *bridge, enum vcs_leave_how how);
-struct ub_bridge *ub_bridge_get(struct net *net, const char *cluster);
+struct ub_bridge *ub_bridge_get_by_name(struct net *net, const char *cluster);
 /* Get the bridge at index @skip in @net, or NULL. @seq returns the list's change counter. */
-struct ub_bridge *ub_bridge_nth(struct net *net, unsigned int skip,
-				unsigned int *seq);
+struct ub_bridge *ub_bridge_get_by_index(struct net *net, unsigned int skip,
+					 unsigned int *seq);
 void ub_bridge_put(struct ub_bridge *bridge);
 /* Disconnect any daemon in @net whose socket has been released. */
 void ub_bridges_check_sockets(struct net *net);
@@ -74,9 +74,9 @@ void ub_bridges_check_sockets(struct net *net);
 void ub_bridges_reschedule(void);
 /* Handle expired deadlines and report a lost daemon to the core. Requires cmd_lock. */
 void ub_bridge_check_timeouts(struct ub_bridge *bridge);
-void ub_bridge_schedule_locked(struct ub_bridge *bridge);
+void ub_schedule_tick_locked(struct ub_bridge *bridge);
 void ub_bridge_disconnect_locked(struct ub_bridge *bridge, const char *reason);
-void ub_flush_locked(struct ub_bridge *bridge);
+void ub_send_requests_locked(struct ub_bridge *bridge);
 u64 ub_now_ms(void);
 
 static inline int ub_put_u64(struct sk_buff *skb, int attr, u64 value)

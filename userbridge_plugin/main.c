@@ -39,7 +39,7 @@ static int bridge_submit(struct vcs_cluster *cluster, const void *data,
 
 	mutex_lock(&bridge->lock);
 	err = ub_submit(&bridge->state, data, len);
-	ub_flush_locked(bridge);
+	ub_send_requests_locked(bridge);
 	mutex_unlock(&bridge->lock);
 	return err;
 }
@@ -50,8 +50,8 @@ static void bridge_fenced(struct vcs_cluster *cluster, u64 cookie,
 	struct ub_bridge *bridge = vcs_provider_data(cluster);
 
 	mutex_lock(&bridge->lock);
-	ub_fence_result(&bridge->state, cookie, result);
-	ub_flush_locked(bridge);
+	ub_fence_set_result(&bridge->state, cookie, result);
+	ub_send_requests_locked(bridge);
 	mutex_unlock(&bridge->lock);
 }
 

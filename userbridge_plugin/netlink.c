@@ -126,8 +126,8 @@ static struct ub_bridge *ub_find_bridge(struct genl_info *info)
 {
 	struct ub_bridge *bridge;
 
-	bridge = ub_bridge_get(genl_info_net(info),
-			       nla_data(info->attrs[VCS_UB_A_CLUSTER]));
+	bridge = ub_bridge_get_by_name(genl_info_net(info),
+				       nla_data(info->attrs[VCS_UB_A_CLUSTER]));
 	if (!bridge)
 		ub_nl_error(info, VCS_UB_A_CLUSTER, -ENOENT,
 			    "CLUSTER: no such cluster; join it with the userbridge provider first");
@@ -147,9 +147,9 @@ static void ub_command_finish(struct ub_bridge *bridge)
 
 	lockdep_assert_held(&bridge->cmd_lock);
 	mutex_lock(&bridge->lock);
-	ub_flush_locked(bridge);
-	ub_bridge_schedule_locked(bridge);
-	unblocked = ub_submit_unblocked(&bridge->state);
+	ub_send_requests_locked(bridge);
+	ub_schedule_tick_locked(bridge);
+	unblocked = ub_try_unblock_submit(&bridge->state);
 	mutex_unlock(&bridge->lock);
 	/* Let the core submit again if a delivery or a new view has freed enough slots. */
 	if (unblocked)
@@ -211,7 +211,7 @@ static int put_join_info(struct sk_buff *skb, struct ub_bridge *bridge)
  * Return a tight size for the CLAIM reply, because a daemon often restarts while memory is low.
  * saved_state_len is stable here: only STORE changes it, and STORE also runs under cmd_lock.
  */
-static size_t ub_claim_size(const struct ub_bridge *bridge, const struct vcs_view *view)
+static size_t ub_claim_reply_size(const struct ub_bridge *bridge, const struct vcs_view *view)
 {
 	lockdep_assert_held(&bridge->cmd_lock);
 	/* A member takes 80 bytes including padding. */
@@ -220,7 +220,8 @@ static size_t ub_claim_size(const struct ub_bridge *bridge, const struct vcs_vie
 }
 
 /* Fill in the CLAIM reply. @view comes from the core, so it is always the view in effect. */
-static int ub_fill_claim(struct sk_buff *skb, struct ub_bridge *bridge, const struct vcs_view *view)
+static int ub_fill_claim_reply(struct sk_buff *skb, struct ub_bridge *bridge,
+			       const struct vcs_view *view)
 {
 	const struct ub_state *state = &bridge->state;
 
@@ -266,8 +267,8 @@ static int ub_fill_info(struct sk_buff *skb, struct ub_bridge *bridge)
 }
 
 /* Add a GET reply for @bridge to @skb. @cb is NULL unless this is a dump. */
-static int fill_get(struct sk_buff *skb, struct ub_bridge *bridge, u32 portid,
-		    u32 seq, struct netlink_callback *cb)
+static int fill_get_reply(struct sk_buff *skb, struct ub_bridge *bridge, u32 portid,
+			  u32 seq, struct netlink_callback *cb)
 {
 	void *hdr = genlmsg_put(skb, portid, seq, &ub_genl_family,
 				cb ? NLM_F_MULTI : 0, VCS_UB_CMD_GET);
@@ -303,8 +304,8 @@ int vcs_userbridge_nl_get_doit(struct sk_buff *skb, struct genl_info *info)
 	err = -ENOMEM;
 	reply = genlmsg_new(GENLMSG_DEFAULT_SIZE, GFP_KERNEL);
 	if (reply)
-		err = fill_get(reply, bridge, info->snd_portid, info->snd_seq,
-			       NULL);
+		err = fill_get_reply(reply, bridge, info->snd_portid, info->snd_seq,
+				     NULL);
 	ub_bridge_put(bridge);
 	if (!err)
 		return genlmsg_reply(reply, info);
@@ -326,10 +327,10 @@ int vcs_userbridge_nl_get_dumpit(struct sk_buff *skb, struct netlink_callback *c
 				    "CLUSTER: not valid in a dump; omit NLM_F_DUMP to query one cluster");
 		return -EINVAL;
 	}
-	while (!err && (bridge = ub_bridge_nth(sock_net(skb->sk), cb->args[0],
-					       &cb->seq))) {
-		err = fill_get(skb, bridge, NETLINK_CB(cb->skb).portid,
-			       cb->nlh->nlmsg_seq, cb);
+	while (!err && (bridge = ub_bridge_get_by_index(sock_net(skb->sk), cb->args[0],
+							&cb->seq))) {
+		err = fill_get_reply(skb, bridge, NETLINK_CB(cb->skb).portid,
+				     cb->nlh->nlmsg_seq, cb);
 		ub_bridge_put(bridge);
 		/* Skip a bridge that has just been stopped. */
 		if (err == -ENOENT)
@@ -360,7 +361,7 @@ static int claim_bridge_locked(struct ub_bridge *bridge, struct sk_buff *skb,
 	bridge->portid = info->snd_portid;
 	hdr = genlmsg_put_reply(reply, info, &ub_genl_family, 0,
 				VCS_UB_CMD_CLAIM);
-	if (!hdr || ub_fill_claim(reply, bridge, view)) {
+	if (!hdr || ub_fill_claim_reply(reply, bridge, view)) {
 		ub_bridge_disconnect_locked(bridge, "failed to send the CLAIM reply to the daemon");
 		return ub_nl_error(info, VCS_UB_A_CLUSTER, -EMSGSIZE,
 				   "CLUSTER: the kernel's state does not fit into the reply");
@@ -379,7 +380,7 @@ static int claim_and_reply(struct ub_bridge *bridge, struct sk_buff *skb,
 	struct sk_buff *reply;
 	int err = -ENOMEM;
 
-	reply = genlmsg_new(ub_claim_size(bridge, view), UB_GFP);
+	reply = genlmsg_new(ub_claim_reply_size(bridge, view), UB_GFP);
 	if (!reply) {
 		GENL_SET_ERR_MSG(info, "out of memory for the reply; retry CLAIM");
 		goto put_view;
@@ -408,7 +409,7 @@ put_view:
  * If the sender already owns the cluster, it is resynchronizing. End its previous claim and suspend
  * the cluster, so that nothing started under that claim continues.
  */
-static void claim_drop_previous(struct ub_bridge *bridge, struct sk_buff *skb)
+static void drop_previous_claim(struct ub_bridge *bridge, struct sk_buff *skb)
 {
 	mutex_lock(&bridge->lock);
 	if (bridge->sk && bridge->sk == NETLINK_CB(skb).sk)
@@ -434,7 +435,7 @@ int vcs_userbridge_nl_claim_doit(struct sk_buff *skb, struct genl_info *info)
 		err = ub_nl_error(info, VCS_UB_A_CLUSTER, -ENOENT,
 				  "CLUSTER: the node has just left this cluster");
 	} else {
-		claim_drop_previous(bridge, skb);
+		drop_previous_claim(bridge, skb);
 		ub_bridge_check_timeouts(bridge);
 		err = claim_and_reply(bridge, skb, info);
 		ub_command_finish(bridge);
@@ -602,7 +603,7 @@ static void ub_view_free(struct ub_view *view)
 	kvfree(view->fenced);
 }
 
-static int ub_run_resume(struct ub_bridge *bridge, struct genl_info *info)
+static int ub_cmd_resume(struct ub_bridge *bridge, struct genl_info *info)
 {
 	struct ub_error error = { 0 };
 	int err;
@@ -622,7 +623,7 @@ static int ub_run_resume(struct ub_bridge *bridge, struct genl_info *info)
 		return ub_nl_core_error(info, VCS_UB_A_GENERATION, err);
 	/* Update the state first, so that a new loss of the daemon suspends the cluster again. */
 	mutex_lock(&bridge->lock);
-	ub_resumed(&bridge->state);
+	ub_set_resumed(&bridge->state);
 	mutex_unlock(&bridge->lock);
 	vcs_provider_recovered(bridge->cluster);
 	return 0;
@@ -641,7 +642,7 @@ static enum vcs_ub_attr view_error_attr(int err)
 	}
 }
 
-static int ub_run_view(struct ub_bridge *bridge, struct genl_info *info)
+static int ub_cmd_view(struct ub_bridge *bridge, struct genl_info *info)
 {
 	const char *reason = NULL;
 	struct ub_view view;
@@ -664,7 +665,7 @@ free_view:
 	return err;
 }
 
-static int ub_run_quorate(struct ub_bridge *bridge, struct genl_info *info)
+static int ub_cmd_quorate(struct ub_bridge *bridge, struct genl_info *info)
 {
 	int err;
 
@@ -675,7 +676,7 @@ static int ub_run_quorate(struct ub_bridge *bridge, struct genl_info *info)
 	return err ? ub_nl_core_error(info, VCS_UB_A_GENERATION, err) : 0;
 }
 
-static int ub_run_join_failed(struct ub_bridge *bridge, struct genl_info *info)
+static int ub_cmd_join_failed(struct ub_bridge *bridge, struct genl_info *info)
 {
 	bool joined;
 
@@ -691,7 +692,7 @@ static int ub_run_join_failed(struct ub_bridge *bridge, struct genl_info *info)
 	return 0;
 }
 
-static int ub_run_evicted(struct ub_bridge *bridge, struct genl_info *info)
+static int ub_cmd_evicted(struct ub_bridge *bridge, struct genl_info *info)
 {
 	vcs_report_evicted(bridge->cluster,
 			   ub_get_u32(info, VCS_UB_A_LEAVE_REASON),
@@ -699,7 +700,7 @@ static int ub_run_evicted(struct ub_bridge *bridge, struct genl_info *info)
 	return 0;
 }
 
-static int ub_run_suspect(struct ub_bridge *bridge, struct genl_info *info)
+static int ub_cmd_suspect(struct ub_bridge *bridge, struct genl_info *info)
 {
 	if (!vcs_is_member(bridge->cluster, ub_get_u32(info, VCS_UB_A_NODEID)))
 		return ub_nl_error(info, VCS_UB_A_NODEID, -ENOENT,
@@ -728,8 +729,8 @@ static int deliver_get_seq(struct ub_bridge *bridge, struct genl_info *info, u64
 	return 0;
 }
 
-static int deliver_check(struct ub_bridge *bridge, struct genl_info *info,
-			 u64 *seq)
+static int check_deliver_cmd(struct ub_bridge *bridge, struct genl_info *info,
+			     u64 *seq)
 {
 	const struct nlattr *data = info->attrs[VCS_UB_A_DATA];
 	const struct ub_state *state = &bridge->state;
@@ -749,13 +750,13 @@ static int deliver_check(struct ub_bridge *bridge, struct genl_info *info,
 	return err ? ub_nl_state_error(info, err, &error) : 0;
 }
 
-static int ub_run_deliver(struct ub_bridge *bridge, struct genl_info *info)
+static int ub_cmd_deliver(struct ub_bridge *bridge, struct genl_info *info)
 {
 	const struct nlattr *data = info->attrs[VCS_UB_A_DATA];
 	u64 seq;
 	int err;
 
-	err = deliver_check(bridge, info, &seq);
+	err = check_deliver_cmd(bridge, info, &seq);
 	if (err)
 		return err;
 	if (!vcs_is_member(bridge->cluster, ub_get_u32(info, VCS_UB_A_FROM)))
@@ -774,7 +775,7 @@ static int ub_run_deliver(struct ub_bridge *bridge, struct genl_info *info)
 	return 0;
 }
 
-static int ub_run_result(struct ub_bridge *bridge, struct genl_info *info)
+static int ub_cmd_result(struct ub_bridge *bridge, struct genl_info *info)
 {
 	struct ub_error error = { 0 };
 	enum vcs_ub_cmd cmd;
@@ -789,7 +790,7 @@ static int ub_run_result(struct ub_bridge *bridge, struct genl_info *info)
 	return err ? ub_nl_state_error(info, err, &error) : 0;
 }
 
-static int fence_error(struct genl_info *info, int err)
+static int ub_nl_fence_error(struct genl_info *info, int err)
 {
 	switch (err) {
 	case -EINVAL:
@@ -806,7 +807,7 @@ static int fence_error(struct genl_info *info, int err)
 	}
 }
 
-static int ub_run_fence(struct ub_bridge *bridge, struct genl_info *info)
+static int ub_cmd_fence(struct ub_bridge *bridge, struct genl_info *info)
 {
 	u64 incarnation = ub_get_u64(info, VCS_UB_A_INCARNATION);
 	u64 cookie = ub_get_u64(info, VCS_UB_A_FENCE_COOKIE);
@@ -829,10 +830,10 @@ static int ub_run_fence(struct ub_bridge *bridge, struct genl_info *info)
 	mutex_lock(&bridge->lock);
 	ub_fence_cancel(&bridge->state, cookie);
 	mutex_unlock(&bridge->lock);
-	return fence_error(info, err);
+	return ub_nl_fence_error(info, err);
 }
 
-static int ub_run_may_join(struct ub_bridge *bridge, struct genl_info *info)
+static int ub_cmd_may_join(struct ub_bridge *bridge, struct genl_info *info)
 {
 	int err;
 
@@ -844,7 +845,7 @@ static int ub_run_may_join(struct ub_bridge *bridge, struct genl_info *info)
 			   "NODEID: a fence of this node is pending; delay its join and retry");
 }
 
-static int ub_run_store(struct ub_bridge *bridge, struct genl_info *info)
+static int ub_cmd_store(struct ub_bridge *bridge, struct genl_info *info)
 {
 	const struct nlattr *attr = info->attrs[VCS_UB_A_STATE];
 
@@ -855,7 +856,7 @@ static int ub_run_store(struct ub_bridge *bridge, struct genl_info *info)
 	return 0;
 }
 
-static int ub_run_ping(struct ub_bridge *bridge, struct genl_info *info)
+static int ub_cmd_ping(struct ub_bridge *bridge, struct genl_info *info)
 {
 	return 0;
 }
@@ -871,7 +872,7 @@ static int check_owner(struct ub_bridge *bridge, struct sk_buff *skb,
 			     ub_get_u64(info, VCS_UB_A_COOKIE), ub_now_ms(),
 			     &error);
 	if (!err && !before_resume)
-		err = ub_check_resumed(&bridge->state, &error);
+		err = ub_check_operational(&bridge->state, &error);
 	mutex_unlock(&bridge->lock);
 	return err ? ub_nl_state_error(info, err, &error) : 0;
 }
@@ -880,8 +881,9 @@ static int check_owner(struct ub_bridge *bridge, struct sk_buff *skb,
  * Check that the sender owns the cluster, then call @run. @required is a mask of UB_A() bits. If
  * @before_resume is set, the command is also allowed while the cluster is suspended or leaving.
  */
-static int owner_doit(struct sk_buff *skb, struct genl_info *info, u64 required, bool before_resume,
-		      int (*run)(struct ub_bridge *bridge, struct genl_info *info))
+static int owner_cmd_doit(struct sk_buff *skb, struct genl_info *info, u64 required,
+			  bool before_resume,
+			  int (*run)(struct ub_bridge *bridge, struct genl_info *info))
 {
 	struct ub_bridge *bridge;
 	int err;
@@ -916,23 +918,23 @@ put_bridge:
 #define OWNER_DOIT(op, required, before_resume, run)				\
 int vcs_userbridge_nl_##op##_doit(struct sk_buff *skb, struct genl_info *info)	\
 {										\
-	return owner_doit(skb, info, required, before_resume, run);		\
+	return owner_cmd_doit(skb, info, required, before_resume, run);		\
 }
 
 #define VIEW_ID		(UB_A(UUID) | UB_A(GENERATION))
 
-OWNER_DOIT(resume, VIEW_ID | UB_A(QUORATE), true, ub_run_resume)
-OWNER_DOIT(view, VIEW_ID | UB_A(EXPECTED_VOTES) | UB_A(QUORUM) | UB_A(MEMBER), false, ub_run_view)
-OWNER_DOIT(quorate, VIEW_ID | UB_A(QUORATE), false, ub_run_quorate)
-OWNER_DOIT(deliver, VIEW_ID | UB_A(POSITION) | UB_A(FROM) | UB_A(DATA), false, ub_run_deliver)
-OWNER_DOIT(result, UB_A(SEQ), true, ub_run_result)
-OWNER_DOIT(fence, UB_A(NODEID) | UB_A(INCARNATION) | UB_A(FENCE_COOKIE), false, ub_run_fence)
-OWNER_DOIT(may_join, UB_A(NODEID), false, ub_run_may_join)
-OWNER_DOIT(join_failed, UB_A(ERROR), true, ub_run_join_failed)
-OWNER_DOIT(evicted, UB_A(LEAVE_REASON), true, ub_run_evicted)
-OWNER_DOIT(suspect, UB_A(NODEID) | UB_A(SUSPECT), false, ub_run_suspect)
-OWNER_DOIT(store, UB_A(STATE), true, ub_run_store)
-OWNER_DOIT(ping, 0, true, ub_run_ping)
+OWNER_DOIT(resume, VIEW_ID | UB_A(QUORATE), true, ub_cmd_resume)
+OWNER_DOIT(view, VIEW_ID | UB_A(EXPECTED_VOTES) | UB_A(QUORUM) | UB_A(MEMBER), false, ub_cmd_view)
+OWNER_DOIT(quorate, VIEW_ID | UB_A(QUORATE), false, ub_cmd_quorate)
+OWNER_DOIT(deliver, VIEW_ID | UB_A(POSITION) | UB_A(FROM) | UB_A(DATA), false, ub_cmd_deliver)
+OWNER_DOIT(result, UB_A(SEQ), true, ub_cmd_result)
+OWNER_DOIT(fence, UB_A(NODEID) | UB_A(INCARNATION) | UB_A(FENCE_COOKIE), false, ub_cmd_fence)
+OWNER_DOIT(may_join, UB_A(NODEID), false, ub_cmd_may_join)
+OWNER_DOIT(join_failed, UB_A(ERROR), true, ub_cmd_join_failed)
+OWNER_DOIT(evicted, UB_A(LEAVE_REASON), true, ub_cmd_evicted)
+OWNER_DOIT(suspect, UB_A(NODEID) | UB_A(SUSPECT), false, ub_cmd_suspect)
+OWNER_DOIT(store, UB_A(STATE), true, ub_cmd_store)
+OWNER_DOIT(ping, 0, true, ub_cmd_ping)
 
 int vcs_userbridge_nl_validate_string(const struct nlattr *attr, struct netlink_ext_ack *extack)
 {

@@ -60,7 +60,7 @@ int ub_check_owner(struct ub_state *state, u64 owner, u64 cookie, u64 now,
 	return 0;
 }
 
-int ub_check_resumed(const struct ub_state *state, struct ub_error *error)
+int ub_check_operational(const struct ub_state *state, struct ub_error *error)
 {
 	if (state->leaving)
 		return ub_set_error(error, VCS_UB_A_CLUSTER, -ESHUTDOWN,
@@ -109,7 +109,7 @@ int ub_check_resume(const struct ub_state *state,
 	return 0;
 }
 
-void ub_resumed(struct ub_state *state)
+void ub_set_resumed(struct ub_state *state)
 {
 	state->suspended = false;
 	state->grace_expired = false;
@@ -181,7 +181,7 @@ static struct ub_request *request_alloc(struct ub_state *state, enum vcs_ub_cmd 
 	return request;
 }
 
-static struct ub_request *request_oldest(const struct ub_state *state, enum vcs_ub_cmd cmd)
+static struct ub_request *request_find_oldest(const struct ub_state *state, enum vcs_ub_cmd cmd)
 {
 	const struct ub_request *request, *oldest = NULL;
 	u32 i;
@@ -199,7 +199,7 @@ static void request_drop_all(struct ub_state *state, enum vcs_ub_cmd cmd)
 {
 	struct ub_request *request;
 
-	while ((request = request_oldest(state, cmd)))
+	while ((request = request_find_oldest(state, cmd)))
 		request->seq = 0;
 }
 
@@ -216,7 +216,7 @@ int ub_request_queue(struct ub_state *state, enum vcs_ub_cmd cmd, u32 value)
 	return 0;
 }
 
-void ub_leave(struct ub_state *state, u32 how)
+void ub_queue_leave(struct ub_state *state, u32 how)
 {
 	request_drop_all(state, VCS_UB_CMD_JOIN);
 	request_drop_all(state, VCS_UB_CMD_SUBMIT);
@@ -226,7 +226,7 @@ void ub_leave(struct ub_state *state, u32 how)
 
 bool ub_leave_is_pending(const struct ub_state *state)
 {
-	return request_oldest(state, VCS_UB_CMD_LEAVE);
+	return request_find_oldest(state, VCS_UB_CMD_LEAVE);
 }
 
 int ub_submit(struct ub_state *state, const void *data, size_t len)
@@ -251,7 +251,7 @@ int ub_submit(struct ub_state *state, const void *data, size_t len)
 	return 0;
 }
 
-bool ub_submit_unblocked(struct ub_state *state)
+bool ub_try_unblock_submit(struct ub_state *state)
 {
 	if (!state->submit_blocked ||
 	    request_count(state, VCS_UB_CMD_SUBMIT) > UB_SUBMITS_MAX / 2)
@@ -303,7 +303,7 @@ void ub_fence_cancel(struct ub_state *state, u64 fence_cookie)
 		request->seq = 0;
 }
 
-bool ub_fence_result(struct ub_state *state, u64 fence_cookie, u32 result)
+bool ub_fence_set_result(struct ub_state *state, u64 fence_cookie, u32 result)
 {
 	struct ub_request *request = request_find_fence(state, fence_cookie);
 
@@ -366,7 +366,7 @@ void ub_view_begin(struct ub_state *state, u64 generation)
 	state->proposed = generation;
 }
 
-static void submits_update_view(struct ub_state *state, bool accepted)
+static void discard_or_reassign_submits(struct ub_state *state, bool accepted)
 {
 	struct ub_request *request;
 	u32 i;
@@ -385,7 +385,7 @@ static void submits_update_view(struct ub_state *state, bool accepted)
 void ub_view_end(struct ub_state *state, const struct vcs_uuid *uuid,
 		 bool accepted)
 {
-	submits_update_view(state, accepted);
+	discard_or_reassign_submits(state, accepted);
 	if (accepted) {
 		state->uuid = *uuid;
 		state->generation = state->proposed;
@@ -424,7 +424,7 @@ int ub_check_own_msg(const struct ub_state *state, u64 seq, const void *data,
 	if (request->cmd != VCS_UB_CMD_SUBMIT)
 		return ub_set_error(error, VCS_UB_A_SEQ, -EINVAL,
 				    "SEQ: not a SUBMIT; DELIVER can only answer a SUBMIT");
-	if (request != request_oldest(state, VCS_UB_CMD_SUBMIT))
+	if (request != request_find_oldest(state, VCS_UB_CMD_SUBMIT))
 		return ub_set_error(error, VCS_UB_A_SEQ, -EPROTO,
 				    "SEQ: an earlier SUBMIT is still pending; deliver messages in order");
 	if (request->len != len || memcmp(request->data, data, len))

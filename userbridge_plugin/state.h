@@ -70,13 +70,13 @@ int ub_claim(struct ub_state *state, u64 owner, u64 cookie, u32 deadline_ms,
 	     u64 now, struct ub_error *error);
 int ub_check_owner(struct ub_state *state, u64 owner, u64 cookie, u64 now,
 		   struct ub_error *error);
-int ub_check_resumed(const struct ub_state *state, struct ub_error *error);
+int ub_check_operational(const struct ub_state *state, struct ub_error *error);
 /* Forget the owner. Returns true if the cluster has just become suspended. */
 bool ub_drop_owner(struct ub_state *state, u64 now);
 int ub_check_resume(const struct ub_state *state,
 		    const struct vcs_uuid *uuid, u64 generation,
 		    struct ub_error *error);
-void ub_resumed(struct ub_state *state);
+void ub_set_resumed(struct ub_state *state);
 unsigned int ub_tick(struct ub_state *state, u64 now);
 /* Return the time at which ub_tick() must next be called, or U64_MAX if there is no deadline. */
 u64 ub_next_tick(const struct ub_state *state);
@@ -84,17 +84,17 @@ u64 ub_grace_left(const struct ub_state *state, u64 now);
 
 int ub_request_queue(struct ub_state *state, enum vcs_ub_cmd cmd, u32 value);
 /* Discard pending JOIN and SUBMIT requests and queue a LEAVE. @how is an enum vcs_ub_how. */
-void ub_leave(struct ub_state *state, u32 how);
+void ub_queue_leave(struct ub_state *state, u32 how);
 /* Return true if a LEAVE is queued and not yet acknowledged. */
 bool ub_leave_is_pending(const struct ub_state *state);
 int ub_submit(struct ub_state *state, const void *data, size_t len);
 /* Return true, once, when enough slots are free again after ub_submit() returned -EAGAIN. */
-bool ub_submit_unblocked(struct ub_state *state);
+bool ub_try_unblock_submit(struct ub_state *state);
 int ub_fence_begin(struct ub_state *state, u32 nodeid, u64 incarnation,
 		   u64 fence_cookie, struct ub_error *error);
 /* Undo ub_fence_begin() after the core has rejected the fence. */
 void ub_fence_cancel(struct ub_state *state, u64 fence_cookie);
-bool ub_fence_result(struct ub_state *state, u64 fence_cookie, u32 result);
+bool ub_fence_set_result(struct ub_state *state, u64 fence_cookie, u32 result);
 /* Handle RESULT. @cmd returns the type of the request that was acknowledged. */
 int ub_request_complete(struct ub_state *state, u64 seq, enum vcs_ub_cmd *cmd,
 			struct ub_error *error);

@@ -607,7 +607,7 @@ static void peer_deliver(u32 nodeid, struct vcs_msg *msg, const char *name)
 	msg->listener = *name;
 	msg->generation = fake.generation;
 	mutex_lock(&fake.cluster->lock);
-	for (ms = 0; ms < TIMEOUT_MS && !vcs_sync_done_locked(fake.cluster); ms++) {
+	for (ms = 0; ms < TIMEOUT_MS && !vcs_sync_is_done_locked(fake.cluster); ms++) {
 		mutex_unlock(&fake.cluster->lock);
 		usleep_range(900, 1100);
 		mutex_lock(&fake.cluster->lock);

@@ -139,10 +139,10 @@ static void apply_event(struct kunit *test, struct vcs_fence_list *list, enum ev
 		vcs_fence_list_claim(list, TARGET, INCARNATION, 0, ACTOR, 7);
 		break;
 	case FAILED:
-		vcs_fence_list_fail(list, TARGET, INCARNATION, 1);
+		vcs_fence_list_fail_attempt(list, TARGET, INCARNATION, 1);
 		break;
 	case FAILED_STALE_ATTEMPT:
-		vcs_fence_list_fail(list, TARGET, INCARNATION, 0);
+		vcs_fence_list_fail_attempt(list, TARGET, INCARNATION, 0);
 		break;
 	case COMPLETE:
 		vcs_fence_list_complete(list, TARGET, INCARNATION, "test");
@@ -238,9 +238,11 @@ static void actor_rotation_test(struct kunit *test)
 			KUNIT_EXPECT_EQ(test, actors[i + 1],
 					vcs_fence_list_next_actor(list,
 								  entry)->nodeid);
-		KUNIT_EXPECT_TRUE(test, vcs_fence_list_fail(list, TARGET, INCARNATION, i + 1));
+		KUNIT_EXPECT_TRUE(test,
+				  vcs_fence_list_fail_attempt(list, TARGET, INCARNATION, i + 1));
 		/* An attempt can fail only once. */
-		KUNIT_EXPECT_FALSE(test, vcs_fence_list_fail(list, TARGET, INCARNATION, i + 1));
+		KUNIT_EXPECT_FALSE(test,
+				   vcs_fence_list_fail_attempt(list, TARGET, INCARNATION, i + 1));
 	}
 	/*
 	 * An actor that becomes incapable ends its attempt, but this does not count as a failure.
@@ -367,7 +369,7 @@ static void trim_keeps_pending_test(struct kunit *test)
 	for (i = 1; i <= nr; i++) {
 		add_pending(list, i, i, i);
 		if (i == 3)
-			vcs_fence_list_storage_fenced(list, i, i, 1, "test");
+			vcs_fence_list_set_storage_fenced(list, i, i, 1, "test");
 		else if (i != 2)
 			vcs_fence_list_complete(list, i, i, "test");
 	}
@@ -454,8 +456,8 @@ static void storage_fence_test(struct kunit *test)
 	add_pending(list, TARGET, NEXT_INCARNATION, GENERATION + 1);
 	add_pending(list, TARGET + 1, INCARNATION, GENERATION - 1);
 	expect_complete(test, list, false, false);
-	KUNIT_EXPECT_TRUE(test, vcs_fence_list_storage_fenced(list, TARGET, INCARNATION,
-							      1, "test"));
+	KUNIT_EXPECT_TRUE(test, vcs_fence_list_set_storage_fenced(list, TARGET, INCARNATION,
+								  1, "test"));
 	expect_complete(test, list, true, false);
 	entry = vcs_fence_list_find(list, TARGET, INCARNATION);
 	KUNIT_EXPECT_EQ(test, entry->state, VCS_FENCE_FENCED);
@@ -465,8 +467,8 @@ static void storage_fence_test(struct kunit *test)
 	/* Once a power fence is required, another storage fence counts as a failure. */
 	vcs_fence_list_reopen(list, entry);
 	KUNIT_EXPECT_EQ(test, entry->state, VCS_FENCE_PENDING);
-	KUNIT_EXPECT_TRUE(test, vcs_fence_list_storage_fenced(list, TARGET, INCARNATION,
-							      entry->attempt, "test"));
+	KUNIT_EXPECT_TRUE(test, vcs_fence_list_set_storage_fenced(list, TARGET, INCARNATION,
+								  entry->attempt, "test"));
 	KUNIT_EXPECT_EQ(test, entry->state, VCS_FENCE_PENDING);
 	KUNIT_EXPECT_EQ(test, entry->failures, 1);
 	expect_complete(test, list, true, false);

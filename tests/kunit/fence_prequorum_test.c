@@ -41,7 +41,7 @@ static void expect_result(struct world *world, u32 nr_results, u64 cookie, bool 
 static void report_alive(struct world_node *node)
 {
 	mutex_lock(&node->cluster.lock);
-	vcs_prequorum_node_alive_locked(&node->cluster, 2, WORLD_INCARNATION(2));
+	vcs_prequorum_mark_alive_locked(&node->cluster, 2, WORLD_INCARNATION(2));
 	mutex_unlock(&node->cluster.lock);
 }
 
@@ -394,7 +394,7 @@ static u32 count_listed(struct world_node *node, u32 nodeid, u64 incarnation,
 	u32 i, nr = 0;
 
 	mutex_lock(&node->cluster.lock);
-	for (i = 0; !vcs_fence_show_locked(&node->cluster, i, &info); i++) {
+	for (i = 0; !vcs_fence_info_all_locked(&node->cluster, i, &info); i++) {
 		if (info.nodeid != nodeid || info.incarnation != incarnation)
 			continue;
 		*to = info;

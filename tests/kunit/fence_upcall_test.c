@@ -61,7 +61,7 @@ void vcs_fence_done(struct vcs_fence_request *request,
 	seen.request = request;
 }
 
-void vcs_fence_extend(struct vcs_fence_request *request, u32 timeout_ms)
+void vcs_fence_extend_deadline(struct vcs_fence_request *request, u32 timeout_ms)
 {
 	seen.extended_ms = timeout_ms;
 }
@@ -292,9 +292,9 @@ static void closed_socket_requeues_test(struct kunit *test)
 	KUNIT_EXPECT_EQ(test, 0, accept_as(1, 7, &ticket));
 	KUNIT_EXPECT_EQ(test, 0, accept_as(2, 8, &other));
 	seen.ready = 0;
-	vcs_fence_upcall_release(OTHER_NET, 7);
+	vcs_fence_upcall_unclaim_all(OTHER_NET, 7);
 	KUNIT_EXPECT_EQ(test, seen.ready, 0);
-	vcs_fence_upcall_release(&init_net, 7);
+	vcs_fence_upcall_unclaim_all(&init_net, 7);
 	KUNIT_EXPECT_EQ(test, seen.ready, 1);
 	KUNIT_EXPECT_EQ(test, seen.ready_id, 1);
 	/* The old cookie is invalid, for both the old and the new owner. */
@@ -315,7 +315,7 @@ static void last_daemon_exits_test(struct kunit *test)
 	begin_request(test, 1);
 	KUNIT_EXPECT_EQ(test, 0, accept_as(1, 7, &ticket));
 	seen.has_daemon = false;
-	vcs_fence_upcall_release(&init_net, 7);
+	vcs_fence_upcall_unclaim_all(&init_net, 7);
 	KUNIT_EXPECT_EQ(test, seen.done, 1);
 	KUNIT_EXPECT_EQ(test, seen.result, VCS_FENCE_UNKNOWN);
 	KUNIT_EXPECT_EQ(test, -ENOENT, accept_as(1, 8, &ticket));

@@ -479,7 +479,7 @@ static void local_attempt_blocks_join_test(struct kunit *test)
 	EXPECT_UNTIL(world, READ_ONCE(node->attempt));
 	mutex_lock(&node->cluster.lock);
 	node->cluster.quorate = false;
-	KUNIT_EXPECT_TRUE(test, vcs_fence_active_locked(&node->cluster, 3));
+	KUNIT_EXPECT_TRUE(test, vcs_fence_is_active_locked(&node->cluster, 3));
 	vcs_changed_locked(&node->cluster);
 	mutex_unlock(&node->cluster.lock);
 	EXPECT_UNTIL(world, !join_blocked(world, 1, 3, true));
@@ -498,9 +498,9 @@ static void extend_timeout_test(struct kunit *test)
 	node->cluster.options.fence_timeout_ms = 500;
 	world_view(world, N1 | N2, VCS_LEAVE_FAILED);
 	EXPECT_UNTIL(world, READ_ONCE(node->attempt));
-	vcs_fence_extend(node->attempt, 60000);
+	vcs_fence_extend_deadline(node->attempt, 60000);
 	/* The timeout cannot be shortened. */
-	vcs_fence_extend(node->attempt, 100);
+	vcs_fence_extend_deadline(node->attempt, 100);
 	msleep(700);
 	KUNIT_EXPECT_EQ(test, node->cancelled, 0);
 	mutex_lock(&node->cluster.lock);

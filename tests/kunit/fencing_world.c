@@ -505,7 +505,7 @@ bool world_synced(struct world *world)
 
 	for_each_member(n, world) {
 		mutex_lock(&n->cluster.lock);
-		done &= vcs_sync_done_locked(&n->cluster);
+		done &= vcs_sync_is_done_locked(&n->cluster);
 		mutex_unlock(&n->cluster.lock);
 	}
 	return done;
@@ -545,7 +545,7 @@ static u32 count_complete(struct world *world, u32 nodeid, u64 incarnation, u32 
 	*members = 0;
 	for_each_member(n, world) {
 		mutex_lock(&n->cluster.lock);
-		nr_complete += vcs_fence_complete_locked(&n->cluster, nodeid, incarnation);
+		nr_complete += vcs_fence_is_complete_locked(&n->cluster, nodeid, incarnation);
 		mutex_unlock(&n->cluster.lock);
 		(*members)++;
 	}

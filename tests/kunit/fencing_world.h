@@ -163,8 +163,8 @@ static inline bool join_blocked(struct world *world, u32 by, u32 nodeid, bool pr
 	bool blocked;
 
 	mutex_lock(&cluster->lock);
-	blocked = prev_fenced ? vcs_fence_active_locked(cluster, nodeid) :
-				vcs_fence_pending_locked(cluster, nodeid);
+	blocked = prev_fenced ? vcs_fence_is_active_locked(cluster, nodeid) :
+				vcs_fence_is_pending_locked(cluster, nodeid);
 	mutex_unlock(&cluster->lock);
 	return blocked;
 }

@@ -75,7 +75,7 @@ bool vcs_fence_upcall_take_cancelled(struct net *net, u64 id, u64 cookie, u32 ow
 	return seen.cancelled && id == 7 && cookie == COOKIE && owner == seen.owner;
 }
 
-void vcs_fence_upcall_release(struct net *net, u32 owner)
+void vcs_fence_upcall_unclaim_all(struct net *net, u32 owner)
 {
 }
 

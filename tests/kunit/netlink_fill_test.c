@@ -40,17 +40,17 @@ const char *vcs_quorum_reason_locked(const struct vcs_cluster *cluster)
 	return cluster->quorum_reason;
 }
 
-bool vcs_sync_done_locked(struct vcs_cluster *cluster)
+bool vcs_sync_is_done_locked(struct vcs_cluster *cluster)
 {
 	return core.synced;
 }
 
-bool vcs_agent_unfence_pending_locked(const struct vcs_cluster *cluster)
+bool vcs_needs_agent_unfence_locked(const struct vcs_cluster *cluster)
 {
 	return false;
 }
 
-const char *vcs_unfence_pending_locked(struct vcs_cluster *cluster)
+const char *vcs_unfence_find_pending_locked(struct vcs_cluster *cluster)
 {
 	return NULL;
 }

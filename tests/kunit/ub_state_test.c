@@ -85,7 +85,7 @@ static void grace_test(struct kunit *test)
 	KUNIT_EXPECT_EQ(test, ub_next_tick(state), 500 + GRACE);
 	/* A daemon that claims and exits without resuming does not extend the grace period. */
 	claim_as(OTHER, 5000);
-	KUNIT_EXPECT_EQ(test, ub_check_resumed(state, &error), -EAGAIN);
+	KUNIT_EXPECT_EQ(test, ub_check_operational(state, &error), -EAGAIN);
 	KUNIT_EXPECT_FALSE(test, ub_drop_owner(state, 5500));
 	KUNIT_EXPECT_EQ(test, ub_tick(state, 499 + GRACE), 0);
 	KUNIT_EXPECT_EQ(test, ub_tick(state, 500 + GRACE), UB_GRACE_OVER);
@@ -120,8 +120,8 @@ static void resume_test(struct kunit *test)
 	KUNIT_EXPECT_EQ(test, error.attr, VCS_UB_A_GENERATION);
 	KUNIT_EXPECT_EQ(test, ub_check_resume(state, &uuid, 7, &error), 0);
 	ub_tick(state, 1 + GRACE);
-	ub_resumed(state);
-	KUNIT_EXPECT_EQ(test, ub_check_resumed(state, &error), 0);
+	ub_set_resumed(state);
+	KUNIT_EXPECT_EQ(test, ub_check_operational(state, &error), 0);
 	/* The next loss of the owner starts a new grace period. */
 	KUNIT_EXPECT_TRUE(test, ub_drop_owner(state, 900));
 	KUNIT_EXPECT_EQ(test, ub_grace_left(state, 900), GRACE);
@@ -157,16 +157,16 @@ static void queue_is_bounded_test(struct kunit *test)
 	KUNIT_EXPECT_EQ(test, ub_submit(state, "x", VCS_USERBRIDGE_DATA_MAX + 1), -EMSGSIZE);
 	for (i = 0; i < UB_SUBMITS_MAX; i++)
 		KUNIT_EXPECT_EQ(test, ub_submit(state, "x", 1), 0);
-	KUNIT_EXPECT_FALSE(test, ub_submit_unblocked(state));
+	KUNIT_EXPECT_FALSE(test, ub_try_unblock_submit(state));
 	KUNIT_EXPECT_EQ(test, ub_submit(state, "x", 1), -EAGAIN);
 	seq = state->last_seq - UB_SUBMITS_MAX + 1;
 	for (i = 0; i < UB_SUBMITS_MAX / 2; i++) {
-		KUNIT_EXPECT_FALSE(test, ub_submit_unblocked(state));
+		KUNIT_EXPECT_FALSE(test, ub_try_unblock_submit(state));
 		KUNIT_EXPECT_EQ(test, ub_check_own_msg(state, seq, "x", 1, &error), 0);
 		ub_msg_delivered(state, seq++);
 	}
-	KUNIT_EXPECT_TRUE(test, ub_submit_unblocked(state));
-	KUNIT_EXPECT_FALSE(test, ub_submit_unblocked(state));
+	KUNIT_EXPECT_TRUE(test, ub_try_unblock_submit(state));
+	KUNIT_EXPECT_FALSE(test, ub_try_unblock_submit(state));
 	KUNIT_EXPECT_EQ(test, state->position, UB_SUBMITS_MAX / 2);
 }
 
@@ -250,9 +250,9 @@ static void fence_requests_test(struct kunit *test)
 	KUNIT_EXPECT_EQ(test, ub_fence_begin(state, 3, 0x3a, 1, &error), -EALREADY);
 	/* Nothing is sent before the result is known, and only the first result counts. */
 	KUNIT_EXPECT_EQ(test, send_all(NULL), 0);
-	KUNIT_EXPECT_FALSE(test, ub_fence_result(state, 99, VCS_FENCE_SUCCESS));
-	KUNIT_EXPECT_TRUE(test, ub_fence_result(state, 5, VCS_FENCE_SUCCESS));
-	KUNIT_EXPECT_FALSE(test, ub_fence_result(state, 5, VCS_FENCE_FAILED));
+	KUNIT_EXPECT_FALSE(test, ub_fence_set_result(state, 99, VCS_FENCE_SUCCESS));
+	KUNIT_EXPECT_TRUE(test, ub_fence_set_result(state, 5, VCS_FENCE_SUCCESS));
+	KUNIT_EXPECT_FALSE(test, ub_fence_set_result(state, 5, VCS_FENCE_FAILED));
 	seq = ub_next_unsent(state)->seq;
 	KUNIT_EXPECT_EQ(test, ub_request_complete(state, seq, &cmd, &error), -ENOENT);
 	KUNIT_EXPECT_EQ(test, send_all(&seq), 1);

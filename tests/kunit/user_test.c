@@ -102,7 +102,7 @@ static int record_callback(const struct vcs_user_call *call, void *arg)
 /* Acknowledge the last callback and fetch the next one. Return false if none is pending. */
 static bool client_fetch(struct client *c)
 {
-	if (vcs_user_next(c->cookie, c->number, record_callback, c))
+	if (vcs_user_next_callback(c->cookie, c->number, record_callback, c))
 		return false;
 	if (!c->manual && c->call == VCS_LISTENER_CB_STOP)
 		vcs_user_stopped(c->cookie);

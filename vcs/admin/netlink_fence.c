@@ -325,7 +325,7 @@ static int fence_netlink_notify(struct notifier_block *nb, unsigned long event,
 	if (event != NETLINK_URELEASE || notify->protocol != NETLINK_GENERIC)
 		return NOTIFY_DONE;
 	while ((a = acceptor_unlink_dead(notify->net))) {
-		vcs_fence_upcall_release(notify->net, a->owner);
+		vcs_fence_upcall_unclaim_all(notify->net, a->owner);
 		acceptor_free(a);
 	}
 	vcs_fence_upcall_fail_unclaimed(notify->net);

@@ -66,11 +66,11 @@ static void get_cluster_wait_cause_locked(struct vcs_cluster *cluster, char *tex
 			strscpy(text, "quorum", WAITING_LEN);
 		else if (suspect)
 			snprintf(text, WAITING_LEN, "heartbeat:%u", suspect);
-		else if (!vcs_sync_done_locked(cluster))
+		else if (!vcs_sync_is_done_locked(cluster))
 			strscpy(text, "sync", WAITING_LEN);
-		else if (vcs_unfence_pending_locked(cluster))
+		else if (vcs_unfence_find_pending_locked(cluster))
 			snprintf(text, WAITING_LEN, "unfence:%s",
-				 vcs_unfence_pending_locked(cluster));
+				 vcs_unfence_find_pending_locked(cluster));
 		else
 			get_listener_wait_cause(cluster, text);
 		break;
@@ -110,7 +110,7 @@ int vcs_nl_fill_cluster_locked(struct sk_buff *skb, struct vcs_cluster *cluster)
 	    nla_put_s32(skb, VCS_A_ERROR, cluster->error) ||
 	    nla_put_string(skb, VCS_A_WAITING_FOR, waiting) ||
 	    nla_put_u32(skb, VCS_A_CALLBACK_TIMEOUT_MS, cluster->options.callback_timeout_ms) ||
-	    (vcs_agent_unfence_pending_locked(cluster) &&
+	    (vcs_needs_agent_unfence_locked(cluster) &&
 	     nla_put_flag(skb, VCS_A_AGENT_UNFENCE_PENDING)) ||
 	    (left && vcs_nl_put_u64(skb, VCS_A_GRACE_LEFT_MS, left)))
 		return -EMSGSIZE;

@@ -220,8 +220,8 @@ static int reply_with_next_callback(struct genl_info *info, u64 cookie, size_t s
 	if (!reply)
 		return -ENOMEM;
 	hdr = genlmsg_put_reply(reply, info, &vcs_genl_family, 0, VCS_CMD_LISTENER_NEXT);
-	err = hdr ? vcs_user_next(cookie, received ? nla_get_u64(received) : 0,
-				  put_callback, reply) : -EMSGSIZE;
+	err = hdr ? vcs_user_next_callback(cookie, received ? nla_get_u64(received) : 0,
+					   put_callback, reply) : -EMSGSIZE;
 	if (err) {
 		nlmsg_free(reply);
 		return err;

@@ -339,7 +339,7 @@ static ssize_t uuid_show(struct vcs_cluster *cluster, char *buf)
 }
 CLUSTER_ATTR(uuid);
 
-CLUSTER_VALUE(agent_unfence_pending, "%d", vcs_agent_unfence_pending_locked(cluster));
+CLUSTER_VALUE(agent_unfence_pending, "%d", vcs_needs_agent_unfence_locked(cluster));
 CLUSTER_VALUE(disks, "%s", cluster->options.disks ?: "");
 
 static struct attribute *cluster_attrs[] = {

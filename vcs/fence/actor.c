@@ -54,7 +54,7 @@ struct vcs_fence_op *vcs_fence_op_find(struct vcs_fencing *fencing,
 	return NULL;
 }
 
-bool vcs_fence_op_busy(struct vcs_fencing *fencing, u32 nodeid)
+bool vcs_fence_op_is_running(struct vcs_fencing *fencing, u32 nodeid)
 {
 	struct vcs_fence_op *op;
 
@@ -72,8 +72,8 @@ static bool is_local_actor(struct vcs_cluster *cluster, const struct vcs_fence_e
 }
 
 /* Return the list entry for @op, or NULL if @op is no longer the entry's current attempt. */
-static struct vcs_fence_entry *fence_op_entry(struct vcs_fencing *fencing,
-					      const struct vcs_fence_op *op)
+static struct vcs_fence_entry *fence_op_find_entry(struct vcs_fencing *fencing,
+						   const struct vcs_fence_op *op)
 {
 	struct vcs_fence_entry *entry;
 
@@ -84,9 +84,9 @@ static struct vcs_fence_entry *fence_op_entry(struct vcs_fencing *fencing,
 	return entry;
 }
 
-static bool actor_may_act_locked(struct vcs_cluster *cluster)
+static bool actor_may_fence_locked(struct vcs_cluster *cluster)
 {
-	return vcs_sync_done_locked(cluster) && cluster->state == VCS_CLUSTER_MEMBER &&
+	return vcs_sync_is_done_locked(cluster) && cluster->state == VCS_CLUSTER_MEMBER &&
 	       vcs_view_is_quorate_locked(cluster);
 }
 
@@ -94,18 +94,18 @@ static bool actor_may_act_locked(struct vcs_cluster *cluster)
  * Return true if the attempt should continue, as it does while a new view's quorum state is
  * unknown. Loss of quorum cancels it: the quorate partition may fence and readmit the target.
  */
-static bool fence_op_wanted_locked(struct vcs_fence_job *job)
+static bool fence_op_is_needed_locked(struct vcs_fence_job *job)
 {
 	struct vcs_fence_op *op = container_of(job, struct vcs_fence_op, job);
 	struct vcs_cluster *cluster = job->cluster;
 
-	return fence_op_entry(cluster->fences, op) && cluster->quorate &&
+	return fence_op_find_entry(cluster->fences, op) && cluster->quorate &&
 	       cluster->state == VCS_CLUSTER_MEMBER;
 }
 
 static bool fence_op_may_begin_locked(struct vcs_fence_job *job)
 {
-	return actor_may_act_locked(job->cluster);
+	return actor_may_fence_locked(job->cluster);
 }
 
 static void fence_op_done_locked(struct vcs_fence_job *job)
@@ -118,7 +118,7 @@ static void fence_op_done_locked(struct vcs_fence_job *job)
 	if (entry)
 		entry->local.attempts += job->attempts;
 	/* Without quorum, do not report a failure; the attempt restarts when quorum returns. */
-	if (job->result != VCS_FENCE_SUCCESS && !actor_may_act_locked(job->cluster))
+	if (job->result != VCS_FENCE_SUCCESS && !actor_may_fence_locked(job->cluster))
 		op->state = VCS_FENCE_OP_FREE;
 	else
 		op->state = VCS_FENCE_OP_REPORTING;
@@ -130,7 +130,7 @@ static void fence_op_done_locked(struct vcs_fence_job *job)
 }
 
 static const struct vcs_fence_job_ops fence_op_job_ops = {
-	.wanted_locked = fence_op_wanted_locked,
+	.wanted_locked = fence_op_is_needed_locked,
 	.may_begin_locked = fence_op_may_begin_locked,
 	.done_locked = fence_op_done_locked,
 };
@@ -177,7 +177,7 @@ static void fence_op_extend_locked(struct vcs_fencing *fencing,
 				   struct vcs_fence_op *op,
 				   const struct vcs_fence_entry *entry)
 {
-	u32 time_ms = vcs_fence_job_time_ms(&op->job);
+	u32 time_ms = vcs_fence_job_max_total_ms(&op->job);
 
 	if (time_ms > op->time_ms + EXTEND_MIN_MS) {
 		op->time_ms = time_ms;
@@ -189,7 +189,7 @@ static void fence_op_extend_locked(struct vcs_fencing *fencing,
 
 static void fence_op_advance_locked(struct vcs_fencing *fencing, struct vcs_fence_op *op)
 {
-	struct vcs_fence_entry *entry = fence_op_entry(fencing, op);
+	struct vcs_fence_entry *entry = fence_op_find_entry(fencing, op);
 
 	switch (op->state) {
 	case VCS_FENCE_OP_FREE:
@@ -373,16 +373,16 @@ static u64 actor_scan_locked(struct vcs_fencing *fencing, bool capable)
 
 	if (fencing->stopped || !vcs_has_agreed_msgs(cluster))
 		return 0;
-	if (!actor_may_act_locked(cluster))
+	if (!actor_may_fence_locked(cluster))
 		fencing->may_act_since_ms = 0;
 	else if (!fencing->may_act_since_ms)
 		fencing->may_act_since_ms = vcs_fence_now_ms();
 	/* Cancel obsolete operations now, because the state transfer may never complete. */
 	for_each_op(op, fencing)
 		if (op->state == VCS_FENCE_OP_RUNNING &&
-		    !fence_op_wanted_locked(&op->job))
+		    !fence_op_is_needed_locked(&op->job))
 			vcs_fence_job_kick_locked(&op->job);
-	if (!vcs_sync_done_locked(cluster))
+	if (!vcs_sync_is_done_locked(cluster))
 		return 0;
 	actor_send_capable_locked(fencing, capable);
 	for (i = 0; i < list->nr; i++)
@@ -409,11 +409,11 @@ static void actor_work(struct work_struct *work)
 	u64 next;
 
 	mutex_lock(&cluster->lock);
-	may_act = actor_may_act_locked(cluster);
+	may_act = actor_may_fence_locked(cluster);
 	mutex_unlock(&cluster->lock);
 	if (may_act)
 		vcs_unfence_start(cluster);
-	capable = vcs_fence_methods_ready(cluster);
+	capable = vcs_fence_has_ready_method(cluster);
 	mutex_lock(&cluster->lock);
 	next = actor_scan_locked(fencing, capable);
 	if (next && !fencing->stopped)

@@ -18,7 +18,7 @@
 #include "prequorum.h"
 
 /* Any change of cluster state may affect fencing, so wake up the waiters and the actor. */
-static void fence_changed_locked(struct vcs_cluster *cluster)
+static void fence_cluster_changed_locked(struct vcs_cluster *cluster)
 {
 	struct vcs_fencing *fencing = cluster->fences;
 
@@ -37,13 +37,13 @@ static void fence_destroy(struct vcs_cluster *cluster)
 }
 
 static const struct vcs_subsys fence_subsys = {
-	.changed_locked = fence_changed_locked,
+	.changed_locked = fence_cluster_changed_locked,
 	.destroy = fence_destroy,
 };
 
 static enum vcs_fence_state fence_entry_public_state(const struct vcs_fence_entry *entry)
 {
-	return vcs_fence_entry_storage_only(entry) ? VCS_FENCE_STORAGE_FENCED : entry->state;
+	return vcs_fence_entry_is_storage_only(entry) ? VCS_FENCE_STORAGE_FENCED : entry->state;
 }
 
 static void fence_entry_notify_locked(struct vcs_cluster *cluster,
@@ -57,10 +57,10 @@ static void fence_entry_notify_locked(struct vcs_cluster *cluster,
 	if (!known && entry->state != VCS_FENCE_FENCED)
 		vcs_log(cluster, VCS_LOG_FENCE_REQUEST, entry->nodeid,
 			entry->incarnation, "fence required: %s", entry->reason);
-	if (vcs_fence_entry_storage_only(entry) && entry->local.lease_end_ms)
+	if (vcs_fence_entry_is_storage_only(entry) && entry->local.lease_end_ms)
 		vcs_log(cluster, VCS_LOG_FENCE_COMPLETE, entry->nodeid, entry->incarnation,
 			"storage-fenced; considered powered off once its lease expires");
-	else if (vcs_fence_entry_storage_only(entry))
+	else if (vcs_fence_entry_is_storage_only(entry))
 		vcs_log(cluster, VCS_LOG_FENCE_COMPLETE, entry->nodeid,
 			entry->incarnation,
 			"storage-fenced but may still be running: reboot the node, then run: vcsctl confirm %s %u",
@@ -96,7 +96,7 @@ static void fence_notify_changes_locked(struct vcs_cluster *cluster)
 	vcs_changed_locked(cluster);
 }
 
-static void fence_set_lost_locked(struct vcs_cluster *cluster, const char *reason)
+static void fence_mark_incomplete_locked(struct vcs_cluster *cluster, const char *reason)
 {
 	cluster->fences->list.overflow = true;
 	vcs_log(cluster, VCS_LOG_FENCE_REQUEST, 0, 0,
@@ -104,7 +104,7 @@ static void fence_set_lost_locked(struct vcs_cluster *cluster, const char *reaso
 		reason);
 }
 
-bool vcs_fence_overflow_locked(struct vcs_cluster *cluster)
+bool vcs_fence_has_overflowed_locked(struct vcs_cluster *cluster)
 {
 	return cluster->fences->list.overflow;
 }
@@ -115,7 +115,7 @@ static void fence_add_locked(struct vcs_cluster *cluster, u32 nodeid,
 	struct vcs_fence_list *list = &cluster->fences->list;
 
 	if (!vcs_fence_list_add(list, nodeid, incarnation, order, reason))
-		fence_set_lost_locked(cluster, "too many entries");
+		fence_mark_incomplete_locked(cluster, "too many entries");
 }
 
 static void fence_add_departed_locked(struct vcs_cluster *cluster,
@@ -164,8 +164,8 @@ static void fence_apply_prequorum_locked(struct vcs_fencing *fencing, u32 nodeid
 		vcs_fence_list_complete_node(&fencing->list, nodeid, 0, "before-removal");
 		return;
 	}
-	vcs_fence_list_storage_fenced(&fencing->list, nodeid, fenced->incarnation, 0,
-				      "before-removal");
+	vcs_fence_list_set_storage_fenced(&fencing->list, nodeid, fenced->incarnation, 0,
+					  "before-removal");
 	fence_start_lease_timer_locked(fencing, nodeid, fenced->incarnation, fenced->lease_ms);
 }
 
@@ -204,7 +204,7 @@ static void receive_fence_request_locked(struct vcs_cluster *cluster, u32 from,
 
 	entry = vcs_fence_list_find(&cluster->fences->list, msg->nodeid, msg->incarnation);
 	if (entry) {
-		if (vcs_fence_entry_storage_only(entry))
+		if (vcs_fence_entry_is_storage_only(entry))
 			vcs_fence_escalate_locked(cluster, entry);
 		return;
 	}
@@ -233,12 +233,12 @@ static void receive_fence_result_locked(struct vcs_cluster *cluster, u32 from,
 						  msg->incarnation,
 						  msg->method);
 	else if (msg->result == VCS_FENCE_STORAGE)
-		changed = vcs_fence_list_storage_fenced(list, msg->nodeid,
-							msg->incarnation, msg->attempt,
-							msg->method);
+		changed = vcs_fence_list_set_storage_fenced(list, msg->nodeid,
+							    msg->incarnation, msg->attempt,
+							    msg->method);
 	else
-		changed = vcs_fence_list_fail(list, msg->nodeid,
-					      msg->incarnation, msg->attempt);
+		changed = vcs_fence_list_fail_attempt(list, msg->nodeid,
+						      msg->incarnation, msg->attempt);
 	if (changed)
 		vcs_log(cluster, VCS_LOG_FENCE_RESULT, msg->nodeid,
 			msg->incarnation, "node %u %s: %s", from,
@@ -248,8 +248,8 @@ static void receive_fence_result_locked(struct vcs_cluster *cluster, u32 from,
 static void receive_fence_timeout_locked(struct vcs_cluster *cluster, u32 from,
 					 const struct vcs_msg *msg)
 {
-	if (vcs_fence_list_fail(&cluster->fences->list, msg->nodeid,
-				msg->incarnation, msg->attempt))
+	if (vcs_fence_list_fail_attempt(&cluster->fences->list, msg->nodeid,
+					msg->incarnation, msg->attempt))
 		vcs_log(cluster, VCS_LOG_FENCE_RESULT, msg->nodeid,
 			msg->incarnation,
 			"fence attempt timed out (reported by node %u)", from);
@@ -388,7 +388,7 @@ static void fence_sync_apply_locked(struct vcs_cluster *cluster, const struct vc
 	strscpy(entry.method, msg->method, sizeof(entry.method));
 	strscpy(entry.reason, msg->reason, sizeof(entry.reason));
 	if (!vcs_fence_list_import(list, &entry))
-		fence_set_lost_locked(cluster, "too many entries");
+		fence_mark_incomplete_locked(cluster, "too many entries");
 	fence_notify_changes_locked(cluster);
 }
 
@@ -405,8 +405,8 @@ static const struct vcs_msg_handler fence_msg_handler = {
 	.deliver_locked = fence_deliver_locked,
 	.sync_send_locked = fence_sync_send_locked,
 	.sync_apply_locked = fence_sync_apply_locked,
-	.set_lost_locked = fence_set_lost_locked,
-	.is_lost_locked = vcs_fence_overflow_locked,
+	.set_lost_locked = fence_mark_incomplete_locked,
+	.is_lost_locked = vcs_fence_has_overflowed_locked,
 };
 
 int vcs_fence_setup(struct vcs_cluster *cluster)
@@ -457,7 +457,7 @@ void vcs_fence_shutdown(struct vcs_cluster *cluster)
 		vcs_fence_job_stop(&pq->job);
 }
 
-struct vcs_fence_list *vcs_fence_list_locked(struct vcs_cluster *cluster)
+struct vcs_fence_list *vcs_get_fence_list_locked(struct vcs_cluster *cluster)
 {
 	lockdep_assert_held(&cluster->lock);
 	return &cluster->fences->list;
@@ -473,10 +473,10 @@ void vcs_fence_escalate_locked(struct vcs_cluster *cluster, struct vcs_fence_ent
 	fence_notify_changes_locked(cluster);
 }
 
-static bool local_fence_active_locked(struct vcs_fencing *fencing, u32 nodeid)
+static bool local_fence_is_active_locked(struct vcs_fencing *fencing, u32 nodeid)
 {
-	return vcs_fence_op_busy(fencing, nodeid) ||
-	       vcs_prequorum_busy(fencing, nodeid) ||
+	return vcs_fence_op_is_running(fencing, nodeid) ||
+	       vcs_prequorum_is_running(fencing, nodeid) ||
 	       vcs_prequorum_find_storage_fenced(fencing, nodeid);
 }
 
@@ -484,20 +484,20 @@ static bool local_fence_active_locked(struct vcs_fencing *fencing, u32 nodeid)
  * Only the local node needs to have the fence list. Waiting for all members could deadlock, because
  * delivering the SYNC_END may require the vote of the node that wants to join.
  */
-bool vcs_fence_pending_locked(struct vcs_cluster *cluster, u32 nodeid)
+bool vcs_fence_is_pending_locked(struct vcs_cluster *cluster, u32 nodeid)
 {
 	struct vcs_fencing *fencing = cluster->fences;
 
 	lockdep_assert_held(&cluster->lock);
-	if (vcs_view_locked(cluster) && !vcs_sync_have_state_locked(cluster))
+	if (vcs_view_locked(cluster) && !vcs_sync_has_state_locked(cluster))
 		return true;
 	return fencing->list.overflow ||
 	       vcs_fence_list_last_pending(&fencing->list, nodeid) ||
-	       local_fence_active_locked(fencing, nodeid);
+	       local_fence_is_active_locked(fencing, nodeid);
 }
 
 /* True if the provider has reported that the current view is not quorate. */
-static bool quorum_lost_locked(struct vcs_cluster *cluster)
+static bool quorum_is_lost_locked(struct vcs_cluster *cluster)
 {
 	return !cluster->quorate && cluster->quorate_generation ==
 				    vcs_fence_generation_locked(cluster);
@@ -507,16 +507,16 @@ static bool quorum_lost_locked(struct vcs_cluster *cluster)
  * Without quorum, ignore claimed entries: the actor does not proceed, and no message can end the
  * attempt. Waiting for it could keep out the very nodes whose votes are needed for quorum.
  */
-bool vcs_fence_active_locked(struct vcs_cluster *cluster, u32 nodeid)
+bool vcs_fence_is_active_locked(struct vcs_cluster *cluster, u32 nodeid)
 {
 	struct vcs_fencing *fencing = cluster->fences;
 
 	lockdep_assert_held(&cluster->lock);
-	if (local_fence_active_locked(fencing, nodeid))
+	if (local_fence_is_active_locked(fencing, nodeid))
 		return true;
-	if (!vcs_view_locked(cluster) || quorum_lost_locked(cluster))
+	if (!vcs_view_locked(cluster) || quorum_is_lost_locked(cluster))
 		return false;
-	return !vcs_sync_have_state_locked(cluster) ||
+	return !vcs_sync_has_state_locked(cluster) ||
 	       vcs_fence_list_is_claimed(&fencing->list, nodeid);
 }
 
@@ -556,8 +556,8 @@ int vcs_fence_info_locked(struct vcs_cluster *cluster, u32 index,
  * If the provider is waiting for a pre-quorum fence of the same incarnation, report that in place
  * of the list entry, so that a newly started fence daemon can find the request.
  */
-int vcs_fence_show_locked(struct vcs_cluster *cluster, u32 index,
-			  struct vcs_fence_info *info)
+int vcs_fence_info_all_locked(struct vcs_cluster *cluster, u32 index,
+			      struct vcs_fence_info *info)
 {
 	struct vcs_fencing *fencing = cluster->fences;
 	struct vcs_prequorum *pq;

@@ -27,21 +27,21 @@ void vcs_fence_new_view_locked(struct vcs_cluster *cluster,
 			       const struct vcs_view_update *update,
 			       const unsigned long *stateful);
 
-struct vcs_fence_list *vcs_fence_list_locked(struct vcs_cluster *cluster);
+struct vcs_fence_list *vcs_get_fence_list_locked(struct vcs_cluster *cluster);
 /* Reopen a storage-fenced entry so that the node is also powered off. */
 void vcs_fence_escalate_locked(struct vcs_cluster *cluster, struct vcs_fence_entry *entry);
 /* True if the fence list is incomplete. No group can then start until a new cluster forms. */
-bool vcs_fence_overflow_locked(struct vcs_cluster *cluster);
+bool vcs_fence_has_overflowed_locked(struct vcs_cluster *cluster);
 /*
  * True if a join of @nodeid must wait because a fence of that node is pending, or because the local
  * node has not received the fence list yet.
  */
-bool vcs_fence_pending_locked(struct vcs_cluster *cluster, u32 nodeid);
+bool vcs_fence_is_pending_locked(struct vcs_cluster *cluster, u32 nodeid);
 /*
  * True if a fence agent may be acting on @nodeid now. The agent would also power off a new
  * incarnation, so the node's join must wait even if it proves that the earlier ones are fenced.
  */
-bool vcs_fence_active_locked(struct vcs_cluster *cluster, u32 nodeid);
+bool vcs_fence_is_active_locked(struct vcs_cluster *cluster, u32 nodeid);
 
 struct vcs_fence_info {
 	u64 incarnation;
@@ -62,7 +62,7 @@ int vcs_fence_info_locked(struct vcs_cluster *cluster, u32 index,
 /*
  * Like vcs_fence_info_locked(), but also enumerates the pending pre-quorum fences after the list.
  */
-int vcs_fence_show_locked(struct vcs_cluster *cluster, u32 index,
-			  struct vcs_fence_info *info);
+int vcs_fence_info_all_locked(struct vcs_cluster *cluster, u32 index,
+			      struct vcs_fence_info *info);
 
 #endif /* _VCS_FENCE_H */

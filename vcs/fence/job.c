@@ -34,17 +34,17 @@ static u64 new_request_id(void)
 	return atomic64_inc_return(&last);
 }
 
-static bool job_wanted_locked(struct vcs_fence_job *job)
+static bool job_is_needed_locked(struct vcs_fence_job *job)
 {
 	return !job->stopped && job->ops->wanted_locked(job);
 }
 
-static bool job_still_wanted(struct vcs_fence_job *job)
+static bool job_is_needed(struct vcs_fence_job *job)
 {
 	bool wanted;
 
 	mutex_lock(&job->cluster->lock);
-	wanted = job_wanted_locked(job);
+	wanted = job_is_needed_locked(job);
 	mutex_unlock(&job->cluster->lock);
 	return wanted;
 }
@@ -73,7 +73,7 @@ static void job_record_result(struct vcs_fence_job *job, enum vcs_fence_result r
 }
 
 /* Stop accepting a reply. Returns true if one has already arrived. */
-static bool job_close_reply(struct vcs_fence_job *job)
+static bool job_disable_replies(struct vcs_fence_job *job)
 {
 	bool replied;
 
@@ -103,7 +103,7 @@ static void job_end_method(struct vcs_fence_job *job, const char *reason)
 	 */
 	if (!job_has_reply(job))
 		method->cancel(&job->request);
-	if (job_close_reply(job))
+	if (job_disable_replies(job))
 		job_record_result(job, job->reply, job->reply_text);
 	else
 		job_record_result(job, VCS_FENCE_UNKNOWN, reason);
@@ -138,7 +138,7 @@ static bool job_poll_method(struct vcs_fence_job *job)
 		job_end_method(job, "no result within the timeout; will retry");
 		return true;
 	}
-	if (!job_still_wanted(job)) {
+	if (!job_is_needed(job)) {
 		job_end_method(job, "cancelled because it is no longer needed");
 		return true;
 	}
@@ -164,7 +164,7 @@ static bool job_select_method_locked(struct vcs_fence_job *job)
 		job->attempts--;
 	}
 	if (job->result == VCS_FENCE_SUCCESS || job->storage_fence_suffices ||
-	    job->next_method >= options->nr_methods || !job_wanted_locked(job) ||
+	    job->next_method >= options->nr_methods || !job_is_needed_locked(job) ||
 	    !job->ops->may_begin_locked(job))
 		return false;
 	strscpy(job->method_name, options->methods[job->next_method++],
@@ -221,7 +221,7 @@ static bool job_begin_method(struct vcs_fence_job *job)
 
 	err = method->begin(&job->request);
 	if (err) {
-		job_close_reply(job);
+		job_disable_replies(job);
 		vcs_fence_method_put(method);
 		job_record_result(job, VCS_FENCE_UNKNOWN,
 				  err == -ESRCH ? "no fence daemon is running" :
@@ -232,7 +232,7 @@ static bool job_begin_method(struct vcs_fence_job *job)
 	/*
 	 * Set the deadline only now, as begin() may change the timeout. A later deadline is kept.
 	 */
-	vcs_fence_extend(&job->request, job->request.timeout_ms);
+	vcs_fence_extend_deadline(&job->request, job->request.timeout_ms);
 	queue_delayed_work(vcs_fence_wq, &job->work,
 			   msecs_to_jiffies(job->request.timeout_ms));
 	return true;
@@ -323,7 +323,7 @@ void vcs_fence_job_stop(struct vcs_fence_job *job)
 {
 	cancel_delayed_work_sync(&job->work);
 	/* A reply may have requeued the work. Prevent further replies, then cancel again. */
-	job_close_reply(job);
+	job_disable_replies(job);
 	cancel_delayed_work_sync(&job->work);
 	if (job->method)
 		job_end_method(job, "cancelled because this node is leaving the cluster");
@@ -339,7 +339,7 @@ u32 vcs_fence_job_max_ms(const struct vcs_cluster *cluster)
 	return cluster->options.nr_methods * method_timeout_ms(cluster);
 }
 
-u32 vcs_fence_job_time_ms(struct vcs_fence_job *job)
+u32 vcs_fence_job_max_total_ms(struct vcs_fence_job *job)
 {
 	u32 nr_remaining = job->cluster->options.nr_methods - job->next_method;
 
@@ -347,7 +347,7 @@ u32 vcs_fence_job_time_ms(struct vcs_fence_job *job)
 	       nr_remaining * method_timeout_ms(job->cluster);
 }
 
-void vcs_fence_extend(struct vcs_fence_request *request, u32 timeout_ms)
+void vcs_fence_extend_deadline(struct vcs_fence_request *request, u32 timeout_ms)
 {
 	struct vcs_fence_job *job = container_of(request, struct vcs_fence_job, request);
 	unsigned long deadline = jiffies + msecs_to_jiffies(timeout_ms);
@@ -360,7 +360,7 @@ void vcs_fence_extend(struct vcs_fence_request *request, u32 timeout_ms)
 	spin_unlock_irqrestore(&job->lock, flags);
 }
 
-bool vcs_fence_methods_ready(struct vcs_cluster *cluster)
+bool vcs_fence_has_ready_method(struct vcs_cluster *cluster)
 {
 	const struct vcs_options *options = &cluster->options;
 	struct vcs_fence_method *method;

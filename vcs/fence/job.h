@@ -77,14 +77,14 @@ u32 vcs_fence_job_left_ms(struct vcs_fence_job *job);
 /* Maximum duration of a job with the configured methods and timeout. */
 u32 vcs_fence_job_max_ms(const struct vcs_cluster *cluster);
 /* Maximum duration of the running job, measured from its start. The caller holds cluster.lock. */
-u32 vcs_fence_job_time_ms(struct vcs_fence_job *job);
+u32 vcs_fence_job_max_total_ms(struct vcs_fence_job *job);
 /* Move the deadline of the running method to @timeout_ms from now, unless it is already later. */
-void vcs_fence_extend(struct vcs_fence_request *request, u32 timeout_ms);
+void vcs_fence_extend_deadline(struct vcs_fence_request *request, u32 timeout_ms);
 /*
  * True if any local fence method is ready. An unregistered method counts as ready, so that it is
  * tried and the error is logged. Call with no lock held. May sleep.
  */
-bool vcs_fence_methods_ready(struct vcs_cluster *cluster);
+bool vcs_fence_has_ready_method(struct vcs_cluster *cluster);
 u64 vcs_fence_now_ms(void);	/* current CLOCK_MONOTONIC time */
 
 #endif /* _VCS_FENCE_JOB_H */

@@ -14,7 +14,7 @@ static bool entry_is_fenced(const struct vcs_fence_entry *entry)
 	return entry->state == VCS_FENCE_FENCED;
 }
 
-bool vcs_fence_entry_complete(const struct vcs_fence_entry *entry, bool storage_ok)
+bool vcs_fence_entry_is_complete(const struct vcs_fence_entry *entry, bool storage_ok)
 {
 	return entry->storage_fenced ? storage_ok : entry_is_fenced(entry);
 }
@@ -37,7 +37,7 @@ struct vcs_fence_entry *vcs_fence_list_last_pending(struct vcs_fence_list *list,
 
 	for_each_entry(entry, list)
 		if (entry->nodeid == nodeid &&
-		    !vcs_fence_entry_complete(entry, false))
+		    !vcs_fence_entry_is_complete(entry, false))
 			latest = entry;
 	return latest;
 }
@@ -70,7 +70,7 @@ bool vcs_fence_list_is_complete(struct vcs_fence_list *list, u32 nodeid,
 		order = target->order;
 	for_each_entry(entry, list)
 		if (entry->nodeid == nodeid && entry->order <= order &&
-		    !vcs_fence_entry_complete(entry, storage_ok))
+		    !vcs_fence_entry_is_complete(entry, storage_ok))
 			return false;
 	return true;
 }
@@ -124,15 +124,15 @@ static void entry_begin_attempt(const struct vcs_fence_list *list,
 	entry->changed = true;
 }
 
-static void entry_end_attempt(const struct vcs_fence_list *list,
-			      struct vcs_fence_entry *entry)
+static void entry_move_to_next_actor(const struct vcs_fence_list *list,
+				     struct vcs_fence_entry *entry)
 {
 	entry->last_actor = entry->actor;
 	entry_begin_attempt(list, entry);
 }
 
 /* Convert the capable bitmap to the member indices of the new view. */
-static void remap_capable(struct vcs_fence_list *list, const struct vcs_view *view)
+static void remap_capable_bitmap(struct vcs_fence_list *list, const struct vcs_view *view)
 {
 	DECLARE_BITMAP(capable, VCS_MEMBERS_MAX) = { 0 };
 	const struct vcs_member *m, *old;
@@ -151,12 +151,12 @@ void vcs_fence_list_new_view(struct vcs_fence_list *list, const struct vcs_view 
 {
 	struct vcs_fence_entry *entry;
 
-	remap_capable(list, view);
+	remap_capable_bitmap(list, view);
 	list->view = view;
 	for_each_entry(entry, list)
 		if (!entry_is_fenced(entry) && entry->actor &&
 		    !incarnation_is_member(list, entry->actor, entry->actor_incarnation))
-			entry_end_attempt(list, entry);
+			entry_move_to_next_actor(list, entry);
 }
 
 static void entry_remove(struct vcs_fence_list *list, struct vcs_fence_entry *entry)
@@ -173,7 +173,7 @@ static struct vcs_fence_entry *oldest_complete_entry(struct vcs_fence_list *list
 	struct vcs_fence_entry *entry;
 
 	for_each_entry(entry, list)
-		if (vcs_fence_entry_complete(entry, false))
+		if (vcs_fence_entry_is_complete(entry, false))
 			return entry;
 	return NULL;
 }
@@ -235,12 +235,12 @@ void vcs_fence_list_set_capable(struct vcs_fence_list *list, u32 nodeid, bool ca
 		if (capable && !entry->actor)
 			entry_begin_attempt(list, entry);
 		else if (!capable && entry->actor == nodeid)
-			entry_end_attempt(list, entry);
+			entry_move_to_next_actor(list, entry);
 	}
 }
 
-static struct vcs_fence_entry *find_current_attempt(struct vcs_fence_list *list,
-						    u32 nodeid, u64 incarnation, u32 attempt)
+static struct vcs_fence_entry *find_entry_by_attempt(struct vcs_fence_list *list,
+						     u32 nodeid, u64 incarnation, u32 attempt)
 {
 	struct vcs_fence_entry *entry;
 
@@ -255,7 +255,7 @@ bool vcs_fence_list_claim(struct vcs_fence_list *list, u32 nodeid,
 {
 	struct vcs_fence_entry *entry;
 
-	entry = find_current_attempt(list, nodeid, incarnation, attempt);
+	entry = find_entry_by_attempt(list, nodeid, incarnation, attempt);
 	if (!entry || entry->actor != from)
 		return false;
 	entry->changed |= entry->state != VCS_FENCE_CLAIMED;
@@ -264,16 +264,16 @@ bool vcs_fence_list_claim(struct vcs_fence_list *list, u32 nodeid,
 	return true;
 }
 
-bool vcs_fence_list_fail(struct vcs_fence_list *list, u32 nodeid,
-			 u64 incarnation, u32 attempt)
+bool vcs_fence_list_fail_attempt(struct vcs_fence_list *list, u32 nodeid,
+				 u64 incarnation, u32 attempt)
 {
 	struct vcs_fence_entry *entry;
 
-	entry = find_current_attempt(list, nodeid, incarnation, attempt);
+	entry = find_entry_by_attempt(list, nodeid, incarnation, attempt);
 	if (!entry)
 		return false;
 	entry->failures++;
-	entry_end_attempt(list, entry);
+	entry_move_to_next_actor(list, entry);
 	return true;
 }
 
@@ -296,7 +296,7 @@ u32 vcs_fence_list_complete(struct vcs_fence_list *list, u32 nodeid,
 		return 0;
 	for_each_entry(entry, list) {
 		if (entry->nodeid != nodeid ||
-		    vcs_fence_entry_complete(entry, false) ||
+		    vcs_fence_entry_is_complete(entry, false) ||
 		    entry->order > target->order)
 			continue;
 		entry_set_fenced(entry, method);
@@ -305,8 +305,8 @@ u32 vcs_fence_list_complete(struct vcs_fence_list *list, u32 nodeid,
 	return nr;
 }
 
-bool vcs_fence_list_storage_fenced(struct vcs_fence_list *list, u32 nodeid,
-				   u64 incarnation, u32 attempt, const char *method)
+bool vcs_fence_list_set_storage_fenced(struct vcs_fence_list *list, u32 nodeid,
+				       u64 incarnation, u32 attempt, const char *method)
 {
 	struct vcs_fence_entry *entry, *target;
 	bool changed = false;
@@ -315,7 +315,7 @@ bool vcs_fence_list_storage_fenced(struct vcs_fence_list *list, u32 nodeid,
 	if (!target)
 		return false;
 	if (target->storage_fenced)
-		return vcs_fence_list_fail(list, nodeid, incarnation, attempt);
+		return vcs_fence_list_fail_attempt(list, nodeid, incarnation, attempt);
 	for_each_entry(entry, list) {
 		if (entry->nodeid != nodeid || entry_is_fenced(entry) ||
 		    entry->order > target->order)
@@ -339,7 +339,7 @@ void vcs_fence_list_complete_node(struct vcs_fence_list *list, u32 nodeid,
 
 	for_each_entry(entry, list)
 		if (entry->nodeid == nodeid &&
-		    !vcs_fence_entry_complete(entry, false) &&
+		    !vcs_fence_entry_is_complete(entry, false) &&
 		    (!except || entry->incarnation != except))
 			entry_set_fenced(entry, method);
 }
@@ -369,7 +369,7 @@ void vcs_fence_list_trim(struct vcs_fence_list *list)
 	u32 nr_complete = 0;
 
 	for_each_entry(entry, list)
-		nr_complete += vcs_fence_entry_complete(entry, false);
+		nr_complete += vcs_fence_entry_is_complete(entry, false);
 	for (; nr_complete > VCS_FENCE_HISTORY; nr_complete--)
 		entry_remove(list, oldest_complete_entry(list));
 }

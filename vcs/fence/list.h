@@ -69,9 +69,9 @@ static inline u64 vcs_fence_order(u64 generation, bool requested)
 }
 
 /* True if the target is powered off or, if @storage_ok is set, at least storage-fenced. */
-bool vcs_fence_entry_complete(const struct vcs_fence_entry *entry, bool storage_ok);
+bool vcs_fence_entry_is_complete(const struct vcs_fence_entry *entry, bool storage_ok);
 /* True if the target is storage-fenced and no power fence has been requested. */
-static inline bool vcs_fence_entry_storage_only(const struct vcs_fence_entry *entry)
+static inline bool vcs_fence_entry_is_storage_only(const struct vcs_fence_entry *entry)
 {
 	return entry->storage_fenced && entry->state == VCS_FENCE_FENCED;
 }
@@ -83,7 +83,7 @@ struct vcs_fence_entry *vcs_fence_list_last_pending(struct vcs_fence_list *list,
 						    u32 nodeid);
 /* True if an actor has started to fence any incarnation of @nodeid. */
 bool vcs_fence_list_is_claimed(const struct vcs_fence_list *list, u32 nodeid);
-/* True if vcs_fence_entry_complete() holds for this and all earlier incarnations of @nodeid. */
+/* True if vcs_fence_entry_is_complete() holds for this and all earlier incarnations of @nodeid. */
 bool vcs_fence_list_is_complete(struct vcs_fence_list *list, u32 nodeid,
 				u64 incarnation, bool storage_ok);
 
@@ -98,8 +98,8 @@ void vcs_fence_list_set_capable(struct vcs_fence_list *list, u32 nodeid, bool ca
 bool vcs_fence_list_claim(struct vcs_fence_list *list, u32 nodeid,
 			  u64 incarnation, u32 attempt, u32 from, u32 time_ms);
 /* End @attempt as failed and select the next actor. Returns false if it had already ended. */
-bool vcs_fence_list_fail(struct vcs_fence_list *list, u32 nodeid,
-			 u64 incarnation, u32 attempt);
+bool vcs_fence_list_fail_attempt(struct vcs_fence_list *list, u32 nodeid,
+				 u64 incarnation, u32 attempt);
 /* Return the member that would follow the current actor, or NULL if no other member can fence. */
 const struct vcs_member *
 vcs_fence_list_next_actor(const struct vcs_fence_list *list,
@@ -114,8 +114,8 @@ u32 vcs_fence_list_complete(struct vcs_fence_list *list, u32 nodeid,
  * Mark this and the node's earlier entries as storage-fenced. If the entry was reopened to have the
  * node powered off, count @attempt as failed instead. Returns false if nothing changed.
  */
-bool vcs_fence_list_storage_fenced(struct vcs_fence_list *list, u32 nodeid,
-				   u64 incarnation, u32 attempt, const char *method);
+bool vcs_fence_list_set_storage_fenced(struct vcs_fence_list *list, u32 nodeid,
+				       u64 incarnation, u32 attempt, const char *method);
 /* Make a storage-fenced entry pending again so that the node is powered off. */
 void vcs_fence_list_reopen(struct vcs_fence_list *list, struct vcs_fence_entry *entry);
 /* Complete all entries of @nodeid. If @except is nonzero, skip that incarnation. */

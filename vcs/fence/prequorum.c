@@ -54,7 +54,7 @@ static bool target_is_member(const struct vcs_prequorum *pq)
 }
 
 /* True if there are two members and each is quorate on its own. */
-static bool fence_race_possible(struct vcs_cluster *cluster, u64 incarnation)
+static bool fence_race_is_possible(struct vcs_cluster *cluster, u64 incarnation)
 {
 	const struct vcs_view *view = vcs_view_locked(cluster);
 
@@ -81,7 +81,7 @@ static bool prequorum_is_current(const struct vcs_prequorum *pq)
 	       vcs_fence_generation_locked(pq->job.cluster);
 }
 
-static bool prequorum_wanted_locked(struct vcs_fence_job *job)
+static bool prequorum_is_needed_locked(struct vcs_fence_job *job)
 {
 	struct vcs_prequorum *pq =
 		container_of(job, struct vcs_prequorum, job);
@@ -136,7 +136,7 @@ static void prequorum_done_locked(struct vcs_fence_job *job)
 		pq->reply = VCS_FENCE_SUCCESS;
 }
 
-static void prequorum_reply(struct vcs_fence_job *job)
+static void prequorum_notify_provider(struct vcs_fence_job *job)
 {
 	struct vcs_prequorum *pq =
 		container_of(job, struct vcs_prequorum, job);
@@ -158,10 +158,10 @@ static void prequorum_reply(struct vcs_fence_job *job)
 }
 
 static const struct vcs_fence_job_ops prequorum_job_ops = {
-	.wanted_locked = prequorum_wanted_locked,
+	.wanted_locked = prequorum_is_needed_locked,
 	.may_begin_locked = prequorum_may_begin_locked,
 	.done_locked = prequorum_done_locked,
-	.post_done = prequorum_reply,
+	.post_done = prequorum_notify_provider,
 };
 
 /* True if the provider is waiting for this fence or is expected to request it again. */
@@ -187,7 +187,7 @@ vcs_prequorum_find_locked(struct vcs_fencing *fencing, u32 nodeid,
 	return NULL;
 }
 
-bool vcs_prequorum_busy(struct vcs_fencing *fencing, u32 nodeid)
+bool vcs_prequorum_is_running(struct vcs_fencing *fencing, u32 nodeid)
 {
 	struct vcs_prequorum *pq;
 
@@ -331,7 +331,7 @@ static struct vcs_prequorum *prequorum_get_slot(struct vcs_fencing *fencing, u32
 }
 
 /* If the target is already known to be fenced, return the method name; otherwise NULL. */
-static const char *prequorum_prior_success(const struct vcs_prequorum *pq)
+static const char *prequorum_prior_fence_method(const struct vcs_prequorum *pq)
 {
 	if (expiry_left_ms(pq->confirmed_ms))
 		return CONFIRMED;
@@ -352,7 +352,7 @@ static int prequorum_start_locked(struct vcs_cluster *cluster, u32 nodeid, u64 i
 		return -EAGAIN;
 	if (pq->reply_pending)
 		return pq->cookie == cookie ? -EALREADY : -EAGAIN;
-	pq->fenced_by = prequorum_prior_success(pq);
+	pq->fenced_by = prequorum_prior_fence_method(pq);
 	pq->confirmed_ms = 0;
 	pq->reply_pending = true;
 	pq->cookie = cookie;
@@ -363,7 +363,7 @@ static int prequorum_start_locked(struct vcs_cluster *cluster, u32 nodeid, u64 i
 			      !expiry_left_ms(pq->cancelled_ms);
 	schedule_expiry_locked(fencing, PREQUORUM_EXPIRY_MS);
 	pq->job.not_before_ms = vcs_fence_now_ms() + delay_ms;
-	pq->job.fence_race = fence_race_possible(cluster, incarnation);
+	pq->job.fence_race = fence_race_is_possible(cluster, incarnation);
 	vcs_fence_job_start_locked(&pq->job, nodeid, incarnation, true,
 				   prequorum_reason(pq));
 	vcs_sysfs_refresh(cluster);
@@ -445,7 +445,7 @@ u32 vcs_prequorum_confirm_locked(struct vcs_fencing *fencing, u32 nodeid,
 	return nr;
 }
 
-void vcs_prequorum_node_alive_locked(struct vcs_cluster *cluster, u32 nodeid,
+void vcs_prequorum_mark_alive_locked(struct vcs_cluster *cluster, u32 nodeid,
 				     u64 incarnation)
 {
 	struct vcs_prequorum *pq;

@@ -14,7 +14,7 @@ void vcs_prequorum_init(struct vcs_fencing *fencing);
 /* After a state change, cancel the fences that have become obsolete. */
 void vcs_prequorum_recheck_locked(struct vcs_fencing *fencing);
 /* True if a pre-quorum fence job is running against @nodeid. */
-bool vcs_prequorum_busy(struct vcs_fencing *fencing, u32 nodeid);
+bool vcs_prequorum_is_running(struct vcs_fencing *fencing, u32 nodeid);
 /* Return the successful pre-quorum fence of @nodeid if it was only a storage fence, or NULL. */
 const struct vcs_prequorum *vcs_prequorum_find_storage_fenced(struct vcs_fencing *fencing,
 							      u32 nodeid);
@@ -28,7 +28,7 @@ u32 vcs_prequorum_confirm_locked(struct vcs_fencing *fencing, u32 nodeid,
  * Discard any manual confirmation for a node that turns out to be alive; it was either wrong or
  * meant for an earlier incarnation. @incarnation is 0 for a joining node.
  */
-void vcs_prequorum_node_alive_locked(struct vcs_cluster *cluster, u32 nodeid,
+void vcs_prequorum_mark_alive_locked(struct vcs_cluster *cluster, u32 nodeid,
 				     u64 incarnation);
 
 /* Return the pending fence of exactly this incarnation, or NULL. */

@@ -82,9 +82,9 @@ static bool request_is_resolved(struct vcs_fencing *fencing,
 
 	entry = vcs_fence_list_find(&fencing->list, req->nodeid, req->incarnation);
 	if (req->type != VCS_MSG_FENCE_REQUEST)
-		return !entry || vcs_fence_entry_complete(entry, false);
+		return !entry || vcs_fence_entry_is_complete(entry, false);
 	if (entry)
-		return !vcs_fence_entry_storage_only(entry);
+		return !vcs_fence_entry_is_storage_only(entry);
 	return !(incarnation_is_member(fencing->cluster, req->nodeid, req->incarnation) ||
 		 incarnation_has_failed(fencing->cluster, req->nodeid, req->incarnation));
 }
@@ -177,7 +177,7 @@ static int fence_request_locked(struct vcs_cluster *cluster, u32 nodeid,
 	if (!nodeid || nodeid == cluster->local_nodeid)
 		return -EINVAL;
 	entry = vcs_fence_list_find(&fencing->list, nodeid, incarnation);
-	if (entry && !vcs_fence_entry_storage_only(entry))
+	if (entry && !vcs_fence_entry_is_storage_only(entry))
 		return 0;
 	if (!entry && !incarnation_is_member(cluster, nodeid, incarnation))
 		return -ENOENT;
@@ -185,8 +185,8 @@ static int fence_request_locked(struct vcs_cluster *cluster, u32 nodeid,
 			     reason ?: "no reason given");
 }
 
-int vcs_fence_member_locked(struct vcs_cluster *cluster, u32 nodeid,
-			    const u64 *incarnation, const char *reason)
+int vcs_fence_request_member_locked(struct vcs_cluster *cluster, u32 nodeid,
+				    const u64 *incarnation, const char *reason)
 {
 	const struct vcs_view *view = vcs_view_locked(cluster);
 	const struct vcs_member *m;
@@ -202,7 +202,7 @@ int vcs_fence_member_locked(struct vcs_cluster *cluster, u32 nodeid,
 }
 
 /* Members with a pending or requested fence do not count towards quorum. */
-bool vcs_fence_keeps_quorum_locked(struct vcs_cluster *cluster, u32 nodeid)
+bool vcs_is_quorate_without_locked(struct vcs_cluster *cluster, u32 nodeid)
 {
 	const struct vcs_view *view = vcs_view_locked(cluster);
 	struct vcs_fencing *fencing = cluster->fences;
@@ -221,7 +221,7 @@ u64 vcs_fence_check_lease_locked(struct vcs_fencing *fencing, const struct vcs_f
 {
 	u64 now = vcs_fence_now_ms();
 
-	if (!entry->local.lease_end_ms || vcs_fence_entry_complete(entry, false))
+	if (!entry->local.lease_end_ms || vcs_fence_entry_is_complete(entry, false))
 		return 0;
 	if (now < entry->local.lease_end_ms)
 		return entry->local.lease_end_ms - now;
@@ -280,7 +280,7 @@ int vcs_fence_confirm_locked(struct vcs_cluster *cluster, u32 nodeid,
 		pending = true;
 	if (entry && incarnation)
 		entry = vcs_fence_list_find(&fencing->list, nodeid, *incarnation);
-	if (entry && !vcs_fence_entry_complete(entry, false))
+	if (entry && !vcs_fence_entry_is_complete(entry, false))
 		return queue_confirmation_locked(fencing, nodeid, entry->incarnation);
 	if (nr)
 		return 0;
@@ -300,10 +300,10 @@ int vcs_fence_node(struct vcs_cluster *cluster, u32 nodeid, u64 incarnation,
 EXPORT_SYMBOL_GPL(vcs_fence_node);
 
 /* No fence counts as complete until the state transfer is done. */
-bool vcs_fence_complete_locked(struct vcs_cluster *cluster, u32 nodeid, u64 incarnation)
+bool vcs_fence_is_complete_locked(struct vcs_cluster *cluster, u32 nodeid, u64 incarnation)
 {
 	lockdep_assert_held(&cluster->lock);
-	return vcs_sync_done_locked(cluster) &&
+	return vcs_sync_is_done_locked(cluster) &&
 	       vcs_fence_list_is_complete(&cluster->fences->list, nodeid,
 					  incarnation, false);
 }
@@ -318,9 +318,9 @@ static int fence_wait_status_locked(struct vcs_cluster *cluster, u32 nodeid,
 	err = check_cluster_usable_locked(cluster);
 	if (err)
 		return err;
-	if (!vcs_sync_done_locked(cluster) ||
+	if (!vcs_sync_is_done_locked(cluster) ||
 	    request_is_queued_locked(fencing, nodeid, incarnation) ||
-	    !vcs_fence_complete_locked(cluster, nodeid, incarnation))
+	    !vcs_fence_is_complete_locked(cluster, nodeid, incarnation))
 		return -EAGAIN;
 	if (incarnation_is_member(cluster, nodeid, incarnation) &&
 	    !vcs_fence_list_find(&fencing->list, nodeid, incarnation))

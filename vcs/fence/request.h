@@ -17,12 +17,12 @@ u64 vcs_fence_check_lease_locked(struct vcs_fencing *fencing, const struct vcs_f
  * Like vcs_fence_node(), but for the incarnation of @nodeid that is currently a member. Returns
  * -ESTALE if @incarnation is not NULL and differs from the member's incarnation.
  */
-int vcs_fence_member_locked(struct vcs_cluster *cluster, u32 nodeid,
-			    const u64 *incarnation, const char *reason);
+int vcs_fence_request_member_locked(struct vcs_cluster *cluster, u32 nodeid,
+				    const u64 *incarnation, const char *reason);
 /* S3, S4: true if this and all earlier incarnations are powered off or never needed a fence. */
-bool vcs_fence_complete_locked(struct vcs_cluster *cluster, u32 nodeid, u64 incarnation);
+bool vcs_fence_is_complete_locked(struct vcs_cluster *cluster, u32 nodeid, u64 incarnation);
 /* True if the cluster would remain quorate after @nodeid is fenced. */
-bool vcs_fence_keeps_quorum_locked(struct vcs_cluster *cluster, u32 nodeid);
+bool vcs_is_quorate_without_locked(struct vcs_cluster *cluster, u32 nodeid);
 /*
  * An administrator confirms that a node can no longer do I/O. This completes the node's currently
  * pending fences or, if @incarnation is not NULL, those up to that incarnation. Later failures are

@@ -95,7 +95,7 @@ static enum vcs_unfence_end unfence_end_mode_locked(struct vcs_cluster *cluster)
 	if (cluster->error)
 		return VCS_UNFENCE_END_KEEP;
 	for (i = 0; i < list->nr; i++)
-		if (!vcs_fence_entry_complete(&list->entries[i], false))
+		if (!vcs_fence_entry_is_complete(&list->entries[i], false))
 			return VCS_UNFENCE_END_KEEP;
 	return VCS_UNFENCE_END_LEFT;
 }
@@ -129,12 +129,12 @@ static bool unfence_is_pending(const struct vcs_cluster *cluster, u32 index)
 	return (um->method || cluster->options.disks) && um->state == VCS_UNFENCE_PENDING;
 }
 
-bool vcs_agent_unfence_pending_locked(const struct vcs_cluster *cluster)
+bool vcs_needs_agent_unfence_locked(const struct vcs_cluster *cluster)
 {
 	return cluster->options.unfence_agent && !cluster->fences->unfencing.agent_unfenced;
 }
 
-const char *vcs_unfence_pending_locked(struct vcs_cluster *cluster)
+const char *vcs_unfence_find_pending_locked(struct vcs_cluster *cluster)
 {
 	u32 i;
 
@@ -142,7 +142,7 @@ const char *vcs_unfence_pending_locked(struct vcs_cluster *cluster)
 	for (i = 0; i < cluster->options.nr_methods; i++)
 		if (unfence_is_pending(cluster, i))
 			return cluster->options.methods[i];
-	return vcs_agent_unfence_pending_locked(cluster) ? "agent" : NULL;
+	return vcs_needs_agent_unfence_locked(cluster) ? "agent" : NULL;
 }
 
 void vcs_fence_method_info_locked(struct vcs_cluster *cluster, u32 index,
@@ -166,7 +166,7 @@ int vcs_agent_unfence_done_locked(struct vcs_cluster *cluster, u64 incarnation)
 	lockdep_assert_held(&cluster->lock);
 	if (incarnation != cluster->incarnation || !vcs_view_locked(cluster) || cluster->leaving)
 		return -ESTALE;
-	if (vcs_agent_unfence_pending_locked(cluster))
+	if (vcs_needs_agent_unfence_locked(cluster))
 		vcs_log(cluster, VCS_LOG_JOIN, 0, 0, "agent: unfencing complete");
 	cluster->fences->unfencing.agent_unfenced = true;
 	vcs_changed_locked(cluster);
@@ -223,9 +223,9 @@ static void fence_if_disk_lost_locked(struct vcs_cluster *cluster, u32 nodeid,
 
 	if (msg->time_ms >= DISKS_LOST_MS && since_ms &&
 	    boottime_ms() - since_ms >= DISKS_LOST_MS &&
-	    vcs_fence_keeps_quorum_locked(cluster, nodeid))
-		vcs_fence_member_locked(cluster, nodeid, &msg->incarnation,
-					"lost access to a disk that other members can still access");
+	    vcs_is_quorate_without_locked(cluster, nodeid))
+		vcs_fence_request_member_locked(cluster, nodeid, &msg->incarnation,
+						"lost access to a disk that other members can still access");
 }
 
 void vcs_fence_receive_alive_locked(struct vcs_cluster *cluster, u32 from,

@@ -41,12 +41,12 @@ void vcs_unfence_start(struct vcs_cluster *cluster);
  */
 void vcs_unfence_stop(struct vcs_cluster *cluster);
 /* Return the name of a method, or "agent", that has yet to unfence this node; otherwise NULL. */
-const char *vcs_unfence_pending_locked(struct vcs_cluster *cluster);
+const char *vcs_unfence_find_pending_locked(struct vcs_cluster *cluster);
 /* Describe the method at @index, which must be less than options.nr_methods. */
 void vcs_fence_method_info_locked(struct vcs_cluster *cluster, u32 index,
 				  struct vcs_fence_method_info *info);
 /* True while the node waits for VCS_CMD_UNFENCE_DONE. */
-bool vcs_agent_unfence_pending_locked(const struct vcs_cluster *cluster);
+bool vcs_needs_agent_unfence_locked(const struct vcs_cluster *cluster);
 /* Handle VCS_CMD_UNFENCE_DONE. Returns -ESTALE unless @incarnation is the local member. */
 int vcs_agent_unfence_done_locked(struct vcs_cluster *cluster, u64 incarnation);
 void vcs_fence_receive_alive_locked(struct vcs_cluster *cluster, u32 from,

@@ -167,7 +167,7 @@ static void upcall_cancel(struct vcs_fence_request *request)
 	mempool_free(found, pool);
 }
 
-static bool upcall_ready(struct vcs_cluster *cluster)
+static bool upcall_is_ready(struct vcs_cluster *cluster)
 {
 	return vcs_has_fence_daemon(vcs_cluster_net(cluster));
 }
@@ -179,7 +179,7 @@ struct vcs_fence_method vcs_fence_upcall = {
 	.size = sizeof(struct vcs_fence_method),
 	.begin = upcall_begin,
 	.cancel = upcall_cancel,
-	.ready = upcall_ready,
+	.ready = upcall_is_ready,
 	.handles_delay = true,
 };
 
@@ -225,7 +225,7 @@ int vcs_fence_upcall_accept(struct net *net, const char *cluster, u64 id,
 	timeout_ms += request->delay_ms;
 	if (timeout_ms > upcall_ms_left(upcall)) {
 		upcall->deadline = jiffies + msecs_to_jiffies(timeout_ms);
-		vcs_fence_extend(request, timeout_ms);
+		vcs_fence_extend_deadline(request, timeout_ms);
 	}
 	upcall->owner = owner;
 	upcall->cookie = new_cookie();
@@ -329,7 +329,7 @@ static bool upcall_unclaim_one_locked(struct net *net, u32 owner, char *cluster,
 	return false;
 }
 
-void vcs_fence_upcall_release(struct net *net, u32 owner)
+void vcs_fence_upcall_unclaim_all(struct net *net, u32 owner)
 {
 	char cluster[VCS_NAME_MAX + 1];
 	u32 nodeid;

@@ -45,7 +45,7 @@ int vcs_fence_upcall_get_target(struct net *net, const char *cluster, u64 id,
 bool vcs_fence_upcall_take_cancelled(struct net *net, u64 id, u64 cookie, u32 owner,
 				     u32 *nodeid, u64 *incarnation);
 /* Offer the requests claimed by the closed socket @owner to the other daemons. */
-void vcs_fence_upcall_release(struct net *net, u32 owner);
+void vcs_fence_upcall_unclaim_all(struct net *net, u32 owner);
 /* If no daemon is listening any more, end all unclaimed requests. */
 void vcs_fence_upcall_fail_unclaimed(struct net *net);
 /* Find the first unclaimed request with an ID above @after. Returns false if there is none. */

@@ -239,8 +239,8 @@ int vcs_groups_join(struct vcs_groups *groups, const char *name, u32 level,
 }
 
 /* Mark a member as departed, or free a joining slot. Returns true if a recovery is needed. */
-static bool slot_depart(struct vcs_groups *groups, struct vcs_slot *slot,
-			enum vcs_slot_state how)
+static bool slot_mark_departed(struct vcs_groups *groups, struct vcs_slot *slot,
+			       enum vcs_slot_state how)
 {
 	bool was_member = slot->state == VCS_SLOT_MEMBER;
 
@@ -263,7 +263,7 @@ int vcs_groups_leave(struct vcs_groups *groups, u32 nodeid, u64 incarnation,
 		slot = vcs_group_find_slot(group, nodeid, incarnation);
 		if (!slot || slot->listener != listener)
 			continue;
-		group_advance(groups, group, slot_depart(groups, slot, how));
+		group_advance(groups, group, slot_mark_departed(groups, slot, how));
 		return 0;
 	}
 	return -ENOENT;
@@ -338,7 +338,7 @@ void vcs_groups_remove_fenced(struct vcs_groups *groups, u32 nodeid, u64 incarna
 		slot = vcs_group_find_slot(group, nodeid, incarnation);
 		if (slot)
 			group_advance(groups, group,
-				      slot_depart(groups, slot, VCS_SLOT_FAILED));
+				      slot_mark_departed(groups, slot, VCS_SLOT_FAILED));
 	}
 }
 
@@ -356,7 +356,7 @@ static enum vcs_slot_state slot_departure_state(const struct vcs_slot *slot,
 	return VCS_SLOT_FAILED;
 }
 
-static bool slot_in_members(const struct vcs_member *members, u32 nr_members,
+static bool slot_is_in_view(const struct vcs_member *members, u32 nr_members,
 			    const struct vcs_slot *slot)
 {
 	u32 i;
@@ -380,15 +380,15 @@ void vcs_groups_new_view(struct vcs_groups *groups, u64 generation,
 		restart = false;
 		vcs_group_for_each(slot, group)
 			if (slot_is_active(slot) &&
-			    !slot_in_members(members, nr_members, slot))
-				restart |= slot_depart(groups, slot,
-						       slot_departure_state(slot, departed,
-									    nr_departed));
+			    !slot_is_in_view(members, nr_members, slot))
+				restart |= slot_mark_departed(groups, slot,
+							      slot_departure_state(slot, departed,
+										   nr_departed));
 		group_advance(groups, group, restart);
 	}
 }
 
-const struct vcs_slot *vcs_group_slow_reader(const struct vcs_group *group)
+const struct vcs_slot *vcs_group_find_slow_reader(const struct vcs_group *group)
 {
 	const struct vcs_slot *slot;
 
@@ -404,7 +404,7 @@ bool vcs_group_may_send(const struct vcs_group *group, u64 seq)
 	/* Recovery messages are sent only during a recovery, and ordinary ones only outside. */
 	if (seq ? vcs_group_is_running(group) : !vcs_group_is_running(group))
 		return false;
-	return !vcs_group_slow_reader(group);
+	return !vcs_group_find_slow_reader(group);
 }
 
 int vcs_group_count_message(struct vcs_group *group, u64 seq)
@@ -418,7 +418,7 @@ int vcs_group_count_message(struct vcs_group *group, u64 seq)
 	return 0;
 }
 
-void vcs_group_set_read(const struct vcs_group *group, struct vcs_slot *slot, u64 read)
+void vcs_group_set_read_count(const struct vcs_group *group, struct vcs_slot *slot, u64 read)
 {
 	if (read > slot->read && read <= group->messages)
 		slot->read = read;
@@ -447,7 +447,7 @@ static bool group_waits_for_fence(const struct vcs_group *group,
 		return false;
 	for (i = 0; i < fences->nr; i++) {
 		*nodeid = fences->entries[i].nodeid;
-		if (!vcs_fence_entry_complete(&fences->entries[i], group->storage_fence_ok))
+		if (!vcs_fence_entry_is_complete(&fences->entries[i], group->storage_fence_ok))
 			return true;
 	}
 	*nodeid = 0;
@@ -458,8 +458,8 @@ static bool group_waits_for_fence(const struct vcs_group *group,
  * True if @lower is a lower-level group that is recovering from the same departure as @group. An
  * established group does not wait for the first recovery of @lower, which depends on all fences.
  */
-static bool group_waits_for_lower(const struct vcs_group *group,
-				  const struct vcs_group *lower)
+static bool group_waits_for_lower_level(const struct vcs_group *group,
+					const struct vcs_group *lower)
 {
 	const struct vcs_slot *a, *b;
 
@@ -492,7 +492,7 @@ enum vcs_wait_cond vcs_group_wait_cond(const struct vcs_groups *groups,
 	if (group_waits_for_fence(group, fences, nodeid))
 		return VCS_WAIT_FENCE;
 	vcs_groups_for_each(other, groups) {
-		if (!group_waits_for_lower(group, other))
+		if (!group_waits_for_lower_level(group, other))
 			continue;
 		*lower = other->name;
 		return VCS_WAIT_LOWER_LEVEL;

@@ -149,12 +149,12 @@ void vcs_groups_new_view(struct vcs_groups *groups, u64 generation,
  */
 
 /* Return the first member whose unread messages block all senders, or NULL. */
-const struct vcs_slot *vcs_group_slow_reader(const struct vcs_group *group);
+const struct vcs_slot *vcs_group_find_slow_reader(const struct vcs_group *group);
 bool vcs_group_may_send(const struct vcs_group *group, u64 seq);
 /* Account for a delivered message. Returns -ESTALE if its recovery is no longer in progress. */
 int vcs_group_count_message(struct vcs_group *group, u64 seq);
 /* Record that a member has read @read of the group's messages. */
-void vcs_group_set_read(const struct vcs_group *group, struct vcs_slot *slot, u64 read);
+void vcs_group_set_read_count(const struct vcs_group *group, struct vcs_slot *slot, u64 read);
 
 enum vcs_wait_cond {
 	VCS_WAIT_NONE,

@@ -56,12 +56,12 @@ struct wire_slot {
 /* The number of slots that fit in one SYNC_SLOTS message. */
 #define SLOTS_PER_MSG		28
 
-bool vcs_groups_withdrawal_pending_locked(struct vcs_cluster *cluster)
+bool vcs_groups_have_pending_withdrawal_locked(struct vcs_cluster *cluster)
 {
 	const struct vcs_group *group;
 	const struct vcs_slot *slot;
 
-	vcs_groups_for_each(group, vcs_groups_locked(cluster))
+	vcs_groups_for_each(group, vcs_get_groups_locked(cluster))
 		vcs_group_for_each(slot, group)
 			if (slot->withdrawn && slot->state == VCS_SLOT_MEMBER)
 				return true;
@@ -91,19 +91,19 @@ void vcs_groups_mark_stateful_locked(struct vcs_cluster *cluster,
  */
 static void groups_apply_fences_locked(struct vcs_cluster *cluster)
 {
-	struct vcs_fence_list *fences = vcs_fence_list_locked(cluster);
+	struct vcs_fence_list *fences = vcs_get_fence_list_locked(cluster);
 	struct vcs_fence_entry *entry;
 	u32 i;
 
 	for (i = 0; i < fences->nr; i++) {
 		entry = &fences->entries[i];
-		if (vcs_fence_entry_complete(entry, true) &&
+		if (vcs_fence_entry_is_complete(entry, true) &&
 		    vcs_view_has(vcs_view_locked(cluster), entry->nodeid,
 				 entry->incarnation))
 			vcs_groups_remove_fenced(cluster->groups, entry->nodeid,
 						 entry->incarnation,
 						 entry->storage_fenced);
-		if (vcs_fence_entry_storage_only(entry) &&
+		if (vcs_fence_entry_is_storage_only(entry) &&
 		    vcs_groups_need_power_off(cluster->groups, entry->nodeid,
 					      entry->incarnation))
 			vcs_fence_escalate_locked(cluster, entry);
@@ -118,7 +118,7 @@ void vcs_groups_new_view_locked(struct vcs_cluster *cluster,
 				const struct vcs_view_update *update)
 {
 	lockdep_assert_held(&cluster->lock);
-	if (!vcs_sync_have_state_locked(cluster))
+	if (!vcs_sync_has_state_locked(cluster))
 		memset(cluster->groups, 0, sizeof(*cluster->groups));
 	vcs_groups_new_view(cluster->groups, update->generation, update->members,
 			    update->nr_members, update->departed,
@@ -179,7 +179,7 @@ static void apply_join_locked(struct vcs_cluster *cluster,
 	int err = -ESHUTDOWN;
 
 	/* A node with a pending or completed fence must not join a group. */
-	if (!vcs_fence_list_find(vcs_fence_list_locked(cluster), from->nodeid,
+	if (!vcs_fence_list_find(vcs_get_fence_list_locked(cluster), from->nodeid,
 				 from->incarnation))
 		err = vcs_groups_join(cluster->groups, name, wire->level,
 				      wire->storage_fence_ok, from->nodeid,
@@ -264,7 +264,7 @@ static void complete_resync_locked(struct vcs_cluster *cluster, u32 listener)
 
 	if (!st)
 		return;
-	vcs_messages_resync_locked(st, vcs_groups_find(cluster->groups, st->name));
+	vcs_messages_purge_for_resync_locked(st, vcs_groups_find(cluster->groups, st->name));
 	st->needs_resync = false;
 }
 
@@ -318,7 +318,7 @@ static int groups_deliver_locked(struct vcs_cluster *cluster, u32 nodeid,
 		break;
 	case VCS_MSG_GROUP_READ:
 		if (member)
-			vcs_group_set_read(group, member, msg->messages);
+			vcs_group_set_read_count(group, member, msg->messages);
 		break;
 	default:
 		return 0;
@@ -571,32 +571,32 @@ static int batch_send_locked(struct vcs_cluster *cluster,
 /*
  * Add a join request. A rejected join is retried only after a view change or a freed slot or group.
  */
-static void report_join_locked(struct vcs_listener_state *st, u64 generation,
-			       struct group_batch *joins)
+static void batch_listener_join_locked(struct vcs_listener_state *st, u64 generation,
+				       struct group_batch *joins)
 {
 	if (st->rejected_generation != generation ||
-	    st->rejected_nr_freed != vcs_groups_locked(st->cluster)->nr_freed)
+	    st->rejected_nr_freed != vcs_get_groups_locked(st->cluster)->nr_freed)
 		batch_add_join(joins, st->name, st->level,
 			       st->storage_fence_ok, st->number);
 }
 
-static void report_step_locked(struct vcs_listener_state *st,
-			       const struct vcs_group *group,
-			       const struct vcs_slot *slot,
-			       struct group_batch *steps)
+static void batch_listener_step_locked(struct vcs_listener_state *st,
+				       const struct vcs_group *group,
+				       const struct vcs_slot *slot,
+				       struct group_batch *steps)
 {
 	enum vcs_slot_step step = vcs_member_step_to_report(st->phase, st->recovery_seq, group,
 							    slot);
 
 	if (step != VCS_STEP_NONE &&
-	    (step != VCS_STEP_DONE || !vcs_messages_in_flight_locked(st)))
+	    (step != VCS_STEP_DONE || !vcs_messages_are_in_flight_locked(st)))
 		batch_add_step(steps, group->recovery_seq, step);
 }
 
 /* Report the read count each time it advances by half the limit, so that senders rarely block. */
-static void report_read_locked(struct vcs_listener_state *st, u64 generation,
-			       const struct vcs_group *group,
-			       const struct vcs_slot *slot)
+static void report_read_count_locked(struct vcs_listener_state *st, u64 generation,
+				     const struct vcs_group *group,
+				     const struct vcs_slot *slot)
 {
 	u64 read = vcs_messages_nr_read_locked(st, group);
 	u64 known = slot->read;
@@ -610,10 +610,10 @@ static void report_read_locked(struct vcs_listener_state *st, u64 generation,
 	st->reported_read_generation = generation;
 }
 
-static void report_member_locked(struct vcs_listener_state *st, u64 generation,
-				 const struct vcs_group *group,
-				 const struct vcs_slot *slot,
-				 struct group_batch *steps)
+static void member_send_pending_locked(struct vcs_listener_state *st, u64 generation,
+				       const struct vcs_group *group,
+				       const struct vcs_slot *slot,
+				       struct group_batch *steps)
 {
 	if (st->needs_resync && st->resync_generation != generation &&
 	    !send_resync_locked(st->cluster, st->number))
@@ -621,11 +621,11 @@ static void report_member_locked(struct vcs_listener_state *st, u64 generation,
 	if (slot->state != VCS_SLOT_MEMBER)
 		return;
 	vcs_messages_submit_locked(st, group);
-	report_read_locked(st, generation, group, slot);
-	report_step_locked(st, group, slot, steps);
+	report_read_count_locked(st, generation, group, slot);
+	batch_listener_step_locked(st, group, slot, steps);
 }
 
-static void report_listeners_locked(struct vcs_cluster *cluster, u64 generation)
+static void listeners_send_pending_locked(struct vcs_cluster *cluster, u64 generation)
 {
 	struct vcs_listeners *listeners = cluster->listeners;
 	struct group_batch joins = { .len = 0 }, steps = { .len = 0 };
@@ -638,10 +638,10 @@ static void report_listeners_locked(struct vcs_cluster *cluster, u64 generation)
 			continue;
 		slot = vcs_groups_local_slot_locked(cluster, st->name, st->number, &group);
 		if (slot)
-			report_member_locked(st, generation, group, slot, &steps);
+			member_send_pending_locked(st, generation, group, slot, &steps);
 		else if (listeners->joins_generation != generation &&
-			 !vcs_unfence_pending_locked(cluster)) /* R1 */
-			report_join_locked(st, generation, &joins);
+			 !vcs_unfence_find_pending_locked(cluster)) /* R1 */
+			batch_listener_join_locked(st, generation, &joins);
 	}
 	if (joins.len && !batch_send_locked(cluster, VCS_MSG_GROUP_JOIN, &joins))
 		listeners->joins_generation = generation;
@@ -681,7 +681,7 @@ static void report_leaves_locked(struct vcs_cluster *cluster, u64 generation)
 	if (cluster->listeners->leaves_generation == generation ||
 	    system_is_shutting_down())
 		return;
-	vcs_groups_for_each(group, vcs_groups_locked(cluster)) {
+	vcs_groups_for_each(group, vcs_get_groups_locked(cluster)) {
 		slot = vcs_group_find_slot(group, cluster->local_nodeid,
 					   cluster->incarnation);
 		if (slot && !listener_may_do_io_locked(cluster, slot->listener))
@@ -691,15 +691,15 @@ static void report_leaves_locked(struct vcs_cluster *cluster, u64 generation)
 		cluster->listeners->leaves_generation = generation;
 }
 
-void vcs_listeners_report_locked(struct vcs_cluster *cluster)
+void vcs_groups_send_pending_locked(struct vcs_cluster *cluster)
 {
 	u64 generation;
 
 	lockdep_assert_held(&cluster->lock);
 	if (cluster->state != VCS_CLUSTER_MEMBER || !vcs_has_agreed_msgs(cluster) ||
-	    !vcs_sync_done_locked(cluster))
+	    !vcs_sync_is_done_locked(cluster))
 		return;
 	generation = vcs_view_locked(cluster)->generation;
 	report_leaves_locked(cluster, generation);
-	report_listeners_locked(cluster, generation);
+	listeners_send_pending_locked(cluster, generation);
 }

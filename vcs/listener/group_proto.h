@@ -20,7 +20,7 @@ void vcs_groups_mark_stateful_locked(struct vcs_cluster *cluster,
 void vcs_groups_new_view_locked(struct vcs_cluster *cluster,
 				const struct vcs_view_update *update);
 /* True if a local listener has withdrawn and the withdrawal has not been delivered yet. */
-bool vcs_groups_withdrawal_pending_locked(struct vcs_cluster *cluster);
+bool vcs_groups_have_pending_withdrawal_locked(struct vcs_cluster *cluster);
 
 /* A snapshot of one group member, for status output. */
 struct vcs_group_info {
@@ -36,6 +36,6 @@ u32 vcs_groups_info_locked(struct vcs_cluster *cluster,
 			   struct vcs_group_info *infos, u32 max_infos);
 
 /* Send any outstanding joins, leaves, progress reports and messages of the local listeners. */
-void vcs_listeners_report_locked(struct vcs_cluster *cluster);
+void vcs_groups_send_pending_locked(struct vcs_cluster *cluster);
 
 #endif /* _VCS_LISTENER_GROUP_PROTO_H */

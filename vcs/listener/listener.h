@@ -12,12 +12,12 @@ void vcs_listeners_shutdown(struct vcs_cluster *cluster);
 /* Cancel pending start() calls, after a change of view, quorum or provider state. */
 void vcs_listeners_cancel_starts_locked(struct vcs_cluster *cluster);
 /* Queue the final callback, evicted() or cluster_ended(), for each listener. Idempotent. */
-void vcs_listeners_end_locked(struct vcs_cluster *cluster);
+void vcs_listeners_queue_final_cb_locked(struct vcs_cluster *cluster);
 /* Return the number of listeners, other than observers, that have not been released. */
 u32 vcs_listeners_nr_stateful_locked(struct vcs_cluster *cluster);
 /* True if any listener has @self_fence set. */
 bool vcs_listeners_need_self_fence_locked(struct vcs_cluster *cluster);
-bool vcs_listeners_recovering_locked(struct vcs_cluster *cluster);
+bool vcs_listeners_are_recovering_locked(struct vcs_cluster *cluster);
 
 /* A snapshot of one listener, for netlink and sysfs. */
 struct vcs_listener_info {

@@ -15,7 +15,7 @@ void vcs_messages_submit_locked(struct vcs_listener_state *st,
  * report VCS_STEP_DONE until then, because that report could survive a view change that drops the
  * message.
  */
-bool vcs_messages_in_flight_locked(const struct vcs_listener_state *st);
+bool vcs_messages_are_in_flight_locked(const struct vcs_listener_state *st);
 /* Return the next message that @st may receive in its current phase, or NULL. */
 struct vcs_group_message *vcs_message_next_locked(const struct vcs_listener_state *st);
 /* Return how many of group->messages the listener has read. */
@@ -29,8 +29,8 @@ int vcs_message_deliver_locked(struct vcs_cluster *cluster,
 /* Empty the inbox. */
 void vcs_messages_purge_locked(struct vcs_listener_state *st);
 /* Empty the inbox, except for held-back messages. @group may be NULL. */
-void vcs_messages_resync_locked(struct vcs_listener_state *st,
-				const struct vcs_group *group);
+void vcs_messages_purge_for_resync_locked(struct vcs_listener_state *st,
+					  const struct vcs_group *group);
 /* Drop the messages of aborted recoveries and departed members. Call before start(). */
 void vcs_messages_drop_stale_locked(struct vcs_listener_state *st,
 				    const struct vcs_group *group);

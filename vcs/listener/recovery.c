@@ -36,8 +36,8 @@ static void format_start_wait_locked(struct vcs_cluster *cluster,
 	const char *lower;
 	u32 nodeid;
 
-	switch (vcs_group_wait_cond(vcs_groups_locked(cluster), group,
-				    vcs_fence_list_locked(cluster), &nodeid,
+	switch (vcs_group_wait_cond(vcs_get_groups_locked(cluster), group,
+				    vcs_get_fence_list_locked(cluster), &nodeid,
 				    &lower)) {
 	case VCS_WAIT_NONE:
 		break;
@@ -80,7 +80,7 @@ static void format_finish_wait(const struct vcs_group *group, char *wait_cond, s
 static bool listener_is_blocked_locked(const struct vcs_listener_state *st, char *wait_cond,
 				       size_t size)
 {
-	const char *not_unfenced = vcs_unfence_pending_locked(st->cluster);
+	const char *not_unfenced = vcs_unfence_find_pending_locked(st->cluster);
 	struct vcs_cluster *cluster = st->cluster;
 	const struct vcs_slot *slot;
 	struct vcs_group *group;
@@ -92,7 +92,7 @@ static bool listener_is_blocked_locked(const struct vcs_listener_state *st, char
 		strscpy(wait_cond, "join", size);
 	else if (cluster->state != VCS_CLUSTER_MEMBER)
 		strscpy(wait_cond, "provider", size);
-	else if (!vcs_sync_done_locked(cluster)) /* G4 */
+	else if (!vcs_sync_is_done_locked(cluster)) /* G4 */
 		strscpy(wait_cond, "sync", size);
 	else if (!vcs_view_is_quorate_locked(cluster))
 		strscpy(wait_cond, "quorum", size);
@@ -153,9 +153,9 @@ static void fence_unstopped_member_locked(struct vcs_listener_state *st)
 	if (!slot || slot->nodeid == cluster->local_nodeid || !cluster->quorate)
 		return;
 	snprintf(reason, sizeof(reason), "blocking the recovery of %s", st->name);
-	if (vcs_fence_keeps_quorum_locked(cluster, slot->nodeid)) {
-		st->timed_out = !vcs_fence_member_locked(cluster, slot->nodeid,
-							 &slot->incarnation, reason);
+	if (vcs_is_quorate_without_locked(cluster, slot->nodeid)) {
+		st->timed_out = !vcs_fence_request_member_locked(cluster, slot->nodeid,
+								 &slot->incarnation, reason);
 		return;
 	}
 	st->timed_out = true;
@@ -268,7 +268,7 @@ void vcs_listeners_timeout_work(struct work_struct *work)
 	vcs_cluster_put(cluster);
 }
 
-static void listener_set_wait_locked(struct vcs_listener_state *st, const char *wait_cond)
+static void listener_set_wait_cond_locked(struct vcs_listener_state *st, const char *wait_cond)
 {
 	if (!strcmp(st->waiting_for, wait_cond))
 		return;
@@ -328,7 +328,7 @@ static void listener_stop_locked(struct vcs_listener_state *st)
 	listener_queue_call_locked(st, VCS_CALL_STOP);
 }
 
-void vcs_listener_end_locked(struct vcs_listener_state *st)
+void vcs_listener_queue_final_cb_locked(struct vcs_listener_state *st)
 {
 	lockdep_assert_held(&st->cluster->lock);
 	if (st->phase == VCS_PHASE_EVICTED)
@@ -417,10 +417,10 @@ void vcs_listener_resync(struct vcs_listener *listener)
 
 	mutex_lock(&st->cluster->lock);
 	if (!vcs_listener_is_inactive(st)) {
-		group = vcs_groups_find(vcs_groups_locked(st->cluster), st->name);
+		group = vcs_groups_find(vcs_get_groups_locked(st->cluster), st->name);
 		st->needs_resync = true;
 		st->resync_generation = 0;
-		vcs_messages_resync_locked(st, group);
+		vcs_messages_purge_for_resync_locked(st, group);
 		vcs_listener_set_phase_locked(st, VCS_PHASE_STOPPING);
 		listener_queue_call_locked(st, VCS_CALL_STOP);
 		vcs_changed_locked(st->cluster);
@@ -442,8 +442,8 @@ void vcs_listener_set_client_wait(struct vcs_listener *listener, const char *wai
 	mutex_unlock(&st->cluster->lock);
 }
 
-static int listener_invoke(struct vcs_listener_state *st, enum vcs_call call,
-			   u64 seq, const struct vcs_group_message *message)
+static int listener_invoke_callback(struct vcs_listener_state *st, enum vcs_call call,
+				    u64 seq, const struct vcs_group_message *message)
 {
 	const struct vcs_listener_ops *ops = st->ops;
 
@@ -526,7 +526,7 @@ static void listener_run_callbacks(struct vcs_listener_state *st)
 		message = st->reading;
 		mutex_unlock(&cluster->lock);
 		lock_map_acquire(&st->calls);
-		err = listener_invoke(st, call, seq, message);
+		err = listener_invoke_callback(st, call, seq, message);
 		lock_map_release(&st->calls);
 		mutex_lock(&cluster->lock);
 		listener_end_call_locked(st, call, err);
@@ -578,7 +578,7 @@ void vcs_listener_work(struct vcs_callback_work *work)
 }
 
 /* Make an observer's buffer large enough for the change from its last view to @view. */
-static int reserve_change_locked(struct vcs_listener_state *st, const struct vcs_view *view)
+static int grow_change_buf_locked(struct vcs_listener_state *st, const struct vcs_view *view)
 {
 	u32 nr_departed = st->last_view ? st->last_view->nr_members : 0;
 	struct vcs_change_buf *buf = st->change;
@@ -601,9 +601,9 @@ static int listener_start_locked(struct vcs_listener_state *st)
 	struct vcs_cluster *cluster = st->cluster;
 	struct vcs_view *view = vcs_view_locked(cluster);
 	const struct vcs_group *group = vcs_is_observer(st) ? NULL :
-		vcs_groups_find(vcs_groups_locked(cluster), st->name);
+		vcs_groups_find(vcs_get_groups_locked(cluster), st->name);
 
-	if (vcs_is_observer(st) && reserve_change_locked(st, view))
+	if (vcs_is_observer(st) && grow_change_buf_locked(st, view))
 		return -ENOMEM;
 	vcs_view_put(st->change->change.view);
 	kref_get(&view->ref);
@@ -655,7 +655,7 @@ static void advance_withdrawn_locked(struct vcs_listener_state *st)
 	const struct vcs_slot *slot;
 	struct vcs_group *group;
 
-	group = vcs_groups_find(vcs_groups_locked(cluster), st->name);
+	group = vcs_groups_find(vcs_get_groups_locked(cluster), st->name);
 	if (st->recovered)
 		return;
 	if (group)
@@ -685,7 +685,7 @@ static int listener_advance_locked(struct vcs_listener_state *st)
 		if (!listener_is_blocked_locked(st, wait_cond, sizeof(wait_cond)) &&
 		    next_cb == VCS_NEXT_START && !st->needs_resync)
 			return listener_start_locked(st);
-		listener_set_wait_locked(st, wait_cond);
+		listener_set_wait_cond_locked(st, wait_cond);
 	}
 	return 0;
 }
@@ -706,7 +706,7 @@ static int listeners_advance_locked(struct vcs_cluster *cluster)
 		else if (listener_advance_locked(st))
 			err = -ENOMEM;
 	}
-	vcs_listeners_report_locked(cluster);
+	vcs_groups_send_pending_locked(cluster);
 	return err;
 }
 

@@ -13,7 +13,7 @@ void vcs_listener_set_client_wait(struct vcs_listener *listener, const char *wai
 /* Cancel a start() that is queued but has not been called yet. */
 void vcs_listener_cancel_start_locked(struct vcs_listener_state *st);
 /* Queue the listener's final callback, evicted() or cluster_ended(). */
-void vcs_listener_end_locked(struct vcs_listener_state *st);
+void vcs_listener_queue_final_cb_locked(struct vcs_listener_state *st);
 void vcs_listener_set_phase_locked(struct vcs_listener_state *st, enum vcs_phase phase);
 void vcs_listeners_recovery_work(struct work_struct *work);
 void vcs_listeners_timeout_work(struct work_struct *work);

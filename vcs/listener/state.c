@@ -111,7 +111,7 @@ struct vcs_listener_state *vcs_listener_find_locked(struct vcs_cluster *cluster,
 	return NULL;
 }
 
-struct vcs_groups *vcs_groups_locked(struct vcs_cluster *cluster)
+struct vcs_groups *vcs_get_groups_locked(struct vcs_cluster *cluster)
 {
 	lockdep_assert_held(&cluster->lock);
 	return cluster->groups;
@@ -123,7 +123,7 @@ struct vcs_slot *vcs_groups_local_slot_locked(struct vcs_cluster *cluster,
 {
 	struct vcs_slot *slot;
 
-	*group = vcs_groups_find(vcs_groups_locked(cluster), name);
+	*group = vcs_groups_find(vcs_get_groups_locked(cluster), name);
 	if (!*group)
 		return NULL;
 	slot = vcs_group_find_slot(*group, cluster->local_nodeid, cluster->incarnation);
@@ -148,7 +148,7 @@ static const char *listener_wait_cond(const struct vcs_listener_state *st)
  * Return the node whose unread messages have blocked the outbox of @st for at least a second, or 0.
  * Sets @since to when the oldest message was queued.
  */
-static u32 outbox_blocked_by_locked(const struct vcs_listener_state *st, ktime_t *since)
+static u32 outbox_find_blocker_locked(const struct vcs_listener_state *st, ktime_t *since)
 {
 	const struct vcs_slot *reader;
 	struct vcs_group *group;
@@ -160,7 +160,7 @@ static u32 outbox_blocked_by_locked(const struct vcs_listener_state *st, ktime_t
 	if (ktime_ms_delta(ktime_get(), *since) < BLOCKED_MS ||
 	    !vcs_groups_local_slot_locked(st->cluster, st->name, st->number, &group))
 		return 0;
-	reader = vcs_group_slow_reader(group);
+	reader = vcs_group_find_slow_reader(group);
 	return reader ? reader->nodeid : 0;
 }
 
@@ -180,7 +180,7 @@ void vcs_listener_info_fill_locked(const struct vcs_listener_state *st,
 	strscpy(info->waiting_for, listener_wait_cond(st), sizeof(info->waiting_for));
 	if (*info->waiting_for || st->phase != VCS_PHASE_RUNNING)
 		return;
-	reader = outbox_blocked_by_locked(st, &since);
+	reader = outbox_find_blocker_locked(st, &since);
 	if (reader) {
 		snprintf(info->waiting_for, sizeof(info->waiting_for), "read:%u", reader);
 		info->since_ms = ktime_ms_delta(ktime_get(), since);

@@ -126,7 +126,7 @@ void vcs_listener_state_put(struct vcs_listener_state *st);
 /* Look up a listener by registration number. Returns NULL if it has unregistered. */
 struct vcs_listener_state *vcs_listener_find_locked(struct vcs_cluster *cluster,
 						    u32 number);
-struct vcs_groups *vcs_groups_locked(struct vcs_cluster *cluster);
+struct vcs_groups *vcs_get_groups_locked(struct vcs_cluster *cluster);
 /* Return the slot of a local listener and store its group in *@group, or return NULL. */
 struct vcs_slot *vcs_groups_local_slot_locked(struct vcs_cluster *cluster,
 					      const char *name, u32 listener,

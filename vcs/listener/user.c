@@ -267,7 +267,7 @@ static bool user_is_orphan(struct vcs_user *user)
 	return orphan;
 }
 
-static void user_client_timed_out(struct vcs_user *user)
+static void user_handle_client_timeout(struct vcs_user *user)
 {
 	struct vcs_cluster *cluster = user->cluster;
 	bool orphan = user_is_orphan(user);
@@ -309,7 +309,7 @@ static void user_watchdog_work(struct work_struct *work)
 		user_start_watchdog_locked(user);
 	mutex_unlock(&user->lock);
 	if (timed_out)
-		user_client_timed_out(user);
+		user_handle_client_timeout(user);
 	mutex_unlock(&user->client_lock);
 	user_put(user);
 }
@@ -421,7 +421,7 @@ static bool match_cookie_locked(const struct vcs_user *user, const void *cookie)
 	return user->cookie && user->cookie == *(const u64 *)cookie;
 }
 
-static bool match_closed_locked(const struct vcs_user *user, const void *unused)
+static bool match_closed_socket_locked(const struct vcs_user *user, const void *unused)
 {
 	return user->sk && sock_flag(user->sk, SOCK_DEAD);
 }
@@ -432,7 +432,7 @@ static bool match_orphan_locked(const struct vcs_user *user, const void *cluster
 }
 
 /* True if another listener fits the group limits. Excess listeners could never join a group. */
-static bool user_within_limits(const struct vcs_cluster *cluster, enum vcs_level level)
+static bool user_is_within_limits(const struct vcs_cluster *cluster, enum vcs_level level)
 {
 	const struct vcs_user *user;
 	u32 nr = 0, nr_user_level = 0;
@@ -454,7 +454,7 @@ static int user_register(struct vcs_cluster *cluster, const char *name,
 	struct vcs_user *user;
 	int err;
 
-	if (!user_within_limits(cluster, options->level))
+	if (!user_is_within_limits(cluster, options->level))
 		return -ENOSPC;
 	user = user_alloc(cluster, name, options);
 	if (!user)
@@ -610,9 +610,9 @@ static void user_ack_call_locked(struct vcs_user *user)
 	user->unacked = VCS_LISTENER_CB_NONE;
 }
 
-int vcs_user_next(u64 cookie, u64 received,
-		  int (*fill)(const struct vcs_user_call *call, void *arg),
-		  void *arg)
+int vcs_user_next_callback(u64 cookie, u64 received,
+			   int (*fill)(const struct vcs_user_call *call, void *arg),
+			   void *arg)
 {
 	struct vcs_user *user = client_op_begin(cookie);
 	bool read = false;
@@ -633,7 +633,7 @@ int vcs_user_next(u64 cookie, u64 received,
 	mutex_unlock(&user->lock);
 	return client_op_end(user, err);
 }
-EXPORT_SYMBOL_IF_KUNIT(vcs_user_next);
+EXPORT_SYMBOL_IF_KUNIT(vcs_user_next_callback);
 
 void vcs_user_renotify(u64 cookie)
 {
@@ -746,7 +746,7 @@ int vcs_user_leave(u64 cookie)
 EXPORT_SYMBOL_IF_KUNIT(vcs_user_leave);
 
 /* Detach a client whose socket is closed. Drop its pending message; the next client resyncs. */
-static void user_client_closed(struct vcs_user *user)
+static void user_detach_closed_client(struct vcs_user *user)
 {
 	struct sock *sk = NULL;
 	bool deliver = false;
@@ -781,8 +781,8 @@ void vcs_users_reap_closed(void)
 {
 	struct vcs_user *user;
 
-	while ((user = user_find_get(match_closed_locked, NULL))) {
-		user_client_closed(user);
+	while ((user = user_find_get(match_closed_socket_locked, NULL))) {
+		user_detach_closed_client(user);
 		user_put(user);
 	}
 }

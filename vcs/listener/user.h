@@ -59,9 +59,9 @@ int vcs_user_listen(struct vcs_cluster *cluster, const char *name,
  * mutex. If @received is not the last callback fetched, that callback is repeated. This and the
  * following functions return -ESTALE if @cookie does not belong to a current client.
  */
-int vcs_user_next(u64 cookie, u64 received,
-		  int (*fill)(const struct vcs_user_call *call, void *arg),
-		  void *arg);
+int vcs_user_next_callback(u64 cookie, u64 received,
+			   int (*fill)(const struct vcs_user_call *call, void *arg),
+			   void *arg);
 /* Notify the client again, because the fetched callback could not be sent to it. */
 void vcs_user_renotify(u64 cookie);
 int vcs_user_stopped(u64 cookie);

@@ -141,7 +141,7 @@ void vcs_cluster_queue_leave(struct vcs_cluster *cluster)
 static bool has_unsent_state_locked(struct vcs_cluster *cluster)
 {
 	return vcs_sync_delays_leave_locked(cluster) ||
-	       vcs_groups_withdrawal_pending_locked(cluster);
+	       vcs_groups_have_pending_withdrawal_locked(cluster);
 }
 
 void vcs_cluster_teardown_locked(struct vcs_cluster *cluster,
@@ -157,14 +157,14 @@ void vcs_cluster_teardown_locked(struct vcs_cluster *cluster,
 	complete(&cluster->leave_ready);
 	cluster->upcalls_closed = true;
 	/* If there is state to recover, leave as a failed node, not cleanly (safety.rst, G6). */
-	cluster->leave_how = stateful || vcs_groups_withdrawal_pending_locked(cluster) ?
+	cluster->leave_how = stateful || vcs_groups_have_pending_withdrawal_locked(cluster) ?
 			     VCS_LEAVE_HOW_FAIL : how;
 	WRITE_ONCE(cluster->quorate, false);
 	vcs_cluster_set_state_locked(cluster, stateful ? VCS_CLUSTER_EVICTED :
 							 VCS_CLUSTER_LEAVING,
 				     error, reason);
 	if (stateful)
-		vcs_listeners_end_locked(cluster);
+		vcs_listeners_queue_final_cb_locked(cluster);
 	else
 		vcs_listeners_cancel_starts_locked(cluster);
 	/* If the provider's join() is still running, join_end() queues leave_work instead. */
@@ -224,8 +224,8 @@ int vcs_cluster_leave(struct vcs_cluster *cluster, bool force)
 	} else if (cluster->leave_deferred && !force) {
 		/* Nothing to do: a leave was already requested and is deferred. */
 	} else if (stateful && !force) {
-		err = vcs_listeners_recovering_locked(cluster) ? -EAGAIN :
-								 -EBUSY;
+		err = vcs_listeners_are_recovering_locked(cluster) ? -EAGAIN :
+								     -EBUSY;
 	} else if (stateful) {
 		vcs_log(cluster, VCS_LOG_LEAVE, 0, 0,
 			"forced leave with %u stateful listeners", stateful);
@@ -359,7 +359,7 @@ static bool cluster_try_enter_left_state(struct vcs_cluster *cluster, bool net_e
 		vcs_cluster_set_state_locked(cluster, VCS_CLUSTER_LEFT,
 					     cluster->error,
 					     cluster->state_reason);
-		vcs_listeners_end_locked(cluster);
+		vcs_listeners_queue_final_cb_locked(cluster);
 	}
 	mutex_unlock(&cluster->lock);
 	return left;

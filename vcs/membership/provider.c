@@ -310,13 +310,13 @@ int vcs_may_join(struct vcs_cluster *cluster, u32 nodeid, bool prev_fenced)
 	int err = 0;
 
 	mutex_lock(&cluster->lock);
-	vcs_prequorum_node_alive_locked(cluster, nodeid, 0);
+	vcs_prequorum_mark_alive_locked(cluster, nodeid, 0);
 	if (cluster->upcalls_closed || cluster->leave_deferred)
 		err = -ESHUTDOWN;
 	else if (!prev_fenced && is_member_locked(cluster, nodeid))
 		err = -EAGAIN;
-	else if (prev_fenced ? vcs_fence_active_locked(cluster, nodeid) :
-			       vcs_fence_pending_locked(cluster, nodeid))
+	else if (prev_fenced ? vcs_fence_is_active_locked(cluster, nodeid) :
+			       vcs_fence_is_pending_locked(cluster, nodeid))
 		err = -EAGAIN;
 	mutex_unlock(&cluster->lock);
 	return err;
@@ -342,7 +342,7 @@ static void set_suspect_locked(struct vcs_cluster *cluster, u32 nodeid,
 	vcs_event_post_suspect(cluster, nodeid, m->incarnation, suspect, reason);
 	vcs_sysfs_refresh(cluster);
 	if (!suspect)
-		vcs_prequorum_node_alive_locked(cluster, nodeid, m->incarnation);
+		vcs_prequorum_mark_alive_locked(cluster, nodeid, m->incarnation);
 	vcs_changed_locked(cluster);
 }
 

@@ -209,7 +209,7 @@ void vcs_outbox_shutdown(struct vcs_cluster *cluster)
 	cancel_delayed_work_sync(&outbox->work);
 }
 
-static int outbox_reject(struct vcs_outbox *outbox, int err)
+static int outbox_fail_and_schedule(struct vcs_outbox *outbox, int err)
 {
 	outbox->needs_wakeup = true;
 	outbox_schedule(outbox, RETRY_MS);
@@ -220,7 +220,7 @@ static int outbox_reject(struct vcs_outbox *outbox, int err)
  * Return the newest format that all members can decode. A member that has not sent anything in this
  * view is assumed to support only the oldest format.
  */
-static u8 common_format_locked(struct vcs_cluster *cluster)
+static u8 common_wire_format_locked(struct vcs_cluster *cluster)
 {
 	const struct vcs_view *view = vcs_view_locked(cluster);
 	u8 format = VCS_FORMAT_LAST;
@@ -247,12 +247,12 @@ int vcs_outbox_send_locked(struct vcs_cluster *cluster, const struct vcs_msg *ms
 	if (!vcs_has_agreed_msgs(cluster))
 		return -EOPNOTSUPP;
 	if (outbox->nr >= max)
-		return outbox_reject(outbox, -EAGAIN);
+		return outbox_fail_and_schedule(outbox, -EAGAIN);
 	/* Do not wait for memory: reclaim may itself depend on this message. */
 	item = mempool_alloc(outbox->pool, GFP_NOWAIT | __GFP_NOWARN);
 	if (!item)
-		return outbox_reject(outbox, -ENOMEM);
-	len = vcs_msg_encode(msg, common_format_locked(cluster), item->data,
+		return outbox_fail_and_schedule(outbox, -ENOMEM);
+	len = vcs_msg_encode(msg, common_wire_format_locked(cluster), item->data,
 			     sizeof(item->data));
 	if (len < 0) {
 		mempool_free(item, outbox->pool);
@@ -278,7 +278,7 @@ void vcs_outbox_kick(struct vcs_cluster *cluster)
 	outbox_schedule(cluster->outbox, 0);
 }
 
-static bool sync_state_lost_locked(struct vcs_cluster *cluster)
+static bool sync_state_is_lost_locked(struct vcs_cluster *cluster)
 {
 	const struct vcs_msg_handler *const *handler;
 
@@ -308,7 +308,7 @@ static int sync_send_end_locked(struct vcs_cluster *cluster)
 	};
 
 	/* G4: if the list of required fences was lost, flag the state as incomplete. */
-	if (!cluster->sync->rule.have_state || sync_state_lost_locked(cluster))
+	if (!cluster->sync->rule.have_state || sync_state_is_lost_locked(cluster))
 		msg.flags |= VCS_SYNC_INCOMPLETE;
 	return vcs_outbox_send_locked(cluster, &msg);
 }
@@ -400,7 +400,7 @@ static int msg_call_handler_locked(struct vcs_cluster *cluster, u32 from,
 	const struct vcs_msg_handler *const *handler;
 	int err;
 
-	if (!vcs_sync_done_locked(cluster) ||
+	if (!vcs_sync_is_done_locked(cluster) ||
 	    !vcs_view_member(vcs_view_locked(cluster), from))
 		return 0;
 	err = msg_find_handler(sync, msg)->deliver_locked(cluster, from, msg);
@@ -469,12 +469,12 @@ int vcs_msg_deliver_locked(struct vcs_cluster *cluster, u32 from,
 	 * The message may have been submitted in an earlier view. If any current member cannot
 	 * decode its format, all members ignore it, and the sender resends it in this view.
 	 */
-	if (msg.format > common_format_locked(cluster))
+	if (msg.format > common_wire_format_locked(cluster))
 		return 0;
 	return vcs_msg_dispatch_locked(cluster, from, &msg);
 }
 
-bool vcs_sync_done_locked(struct vcs_cluster *cluster)
+bool vcs_sync_is_done_locked(struct vcs_cluster *cluster)
 {
 	const struct vcs_view *view = vcs_view_locked(cluster);
 	const struct vcs_sync_rule *rule = &cluster->sync->rule;
@@ -483,7 +483,7 @@ bool vcs_sync_done_locked(struct vcs_cluster *cluster)
 	/* The generations differ until vcs_sync_new_view_locked() has been called for the view. */
 	return view && rule->done && rule->generation == view->generation;
 }
-EXPORT_SYMBOL_IF_KUNIT(vcs_sync_done_locked);
+EXPORT_SYMBOL_IF_KUNIT(vcs_sync_is_done_locked);
 
 bool vcs_sync_delays_leave_locked(struct vcs_cluster *cluster)
 {
@@ -493,7 +493,7 @@ bool vcs_sync_delays_leave_locked(struct vcs_cluster *cluster)
 	return view && vcs_sync_rule_delays_leave(&cluster->sync->rule, view);
 }
 
-bool vcs_sync_have_state_locked(struct vcs_cluster *cluster)
+bool vcs_sync_has_state_locked(struct vcs_cluster *cluster)
 {
 	lockdep_assert_held(&cluster->lock);
 	return !vcs_has_agreed_msgs(cluster) || cluster->sync->rule.have_state;

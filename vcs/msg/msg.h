@@ -59,12 +59,12 @@ int vcs_msg_dispatch_locked(struct vcs_cluster *cluster, u32 from,
 			    const struct vcs_msg *msg);
 
 /* True if this node has the replicated state, even if other members do not have it yet. */
-bool vcs_sync_have_state_locked(struct vcs_cluster *cluster);
+bool vcs_sync_has_state_locked(struct vcs_cluster *cluster);
 /*
  * True if all members have the state; no listener starts until then. Without agreed messages, true
  * as soon as there is a view.
  */
-bool vcs_sync_done_locked(struct vcs_cluster *cluster);
+bool vcs_sync_is_done_locked(struct vcs_cluster *cluster);
 /* True if this node must not leave yet because new members may need its state. */
 bool vcs_sync_delays_leave_locked(struct vcs_cluster *cluster);
 

@@ -256,8 +256,8 @@ int vcs_group_dispatch(struct vcs_group *group)
 			err = -ENOBUFS;
 			break;
 		}
-		err = group_call(group, vcs_user_next(group->cookie, group->call.number,
-						      copy_call, group));
+		err = group_call(group, vcs_user_next_callback(group->cookie, group->call.number,
+							       copy_call, group));
 		if (err)
 			model_fail("node %u: the core dropped the stalled listener %s",
 				   group->process->node->nodeid, group->name);

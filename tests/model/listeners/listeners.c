@@ -149,7 +149,8 @@ static void make_invalid_call(struct client *c)
 /* Returns false when the session is over. */
 static bool serve_one_call(struct client *c)
 {
-	if (vcs_user_next(c->cookie, c->number, receive_call, c) || (faults_over && c->withdrawn))
+	if (vcs_user_next_callback(c->cookie, c->number, receive_call, c) ||
+	    (faults_over && c->withdrawn))
 		return false;
 	sleep_up_to(c->call == VCS_LISTENER_CB_NONE ? 200 : 5);
 	if (!faults_over && c->group == ROGUE && one_in(4))
