@@ -3,10 +3,10 @@
  * The life cycle of a bridge, the sending of requests to its daemon, and the handling of a lost
  * daemon. Locking is described in bridge.h.
  *
- * A socket is released in the exit path of a process, so the release only records the loss. The
- * core is notified by the next CLAIM or by the tick, whichever runs first. The tick is a delayed
- * work item that is scheduled for the next deadline. Its workqueue has WQ_MEM_RECLAIM because a
- * filesystem that is reclaiming memory may be waiting for the suspension to end.
+ * A socket is released in the exit path of a process, so the release notifier only records that the
+ * daemon is lost. The next CLAIM or the tick work, whichever runs first, notifies the core. The
+ * tick work is scheduled for the next deadline. Its workqueue has WQ_MEM_RECLAIM, because memory
+ * reclaim may be waiting for a filesystem that is blocked until the cluster resumes.
  */
 #include <linux/ktime.h>
 #include <linux/mm.h>
@@ -24,7 +24,7 @@ struct workqueue_struct *ub_wq;
 
 static DEFINE_MUTEX(bridges_lock);
 static LIST_HEAD(bridges);
-static unsigned int bridges_seq = 1;	/* incremented whenever the list changes */
+static unsigned int bridges_seq = 1;	/* incremented whenever @bridges changes */
 
 u64 ub_now_ms(void)
 {
@@ -89,9 +89,9 @@ void ub_schedule_tick_locked(struct ub_bridge *bridge)
 	if (bridge->resend_needed)
 		next = min(next, now + RESEND_MS);
 	/*
-	 * Every command extends the daemon's deadline, so do not postpone the tick work; it will
-	 * reschedule itself. Do requeue the work if its time has passed, because jiffies do not
-	 * advance during system suspend.
+	 * Keep the current timer if it expires no later than @next; the tick work reschedules
+	 * itself. The exception is a timer that is already overdue, which can happen because
+	 * jiffies do not advance during system suspend.
 	 */
 	if (next == U64_MAX || (bridge->next_tick_ms > now && next >= bridge->next_tick_ms))
 		return;
@@ -167,11 +167,12 @@ static int send_request(struct ub_bridge *bridge, const struct ub_request *reque
 }
 
 /*
- * Send pending requests to the owner without blocking. If the socket's buffer is full, sending
- * resumes after the owner's next command; if memory is short, the tick retries. Another process can
- * take over the port ID once the owner's socket is closed, so nothing is sent to a dead socket. A
- * request that reaches such a process before SOCK_DEAD is set does no harm: the cookie is valid
- * only on the owner's socket, and the request is sent again to the next owner.
+ * Send pending requests to the daemon without blocking. If the socket's buffer is full, sending
+ * resumes after the daemon's next command. If memory is short, the tick work retries.
+ *
+ * Nothing is sent to a closed socket, because another process may reuse its netlink port ID. Before
+ * SOCK_DEAD is set, a request can still reach the wrong process. That is harmless: the cookie is
+ * valid only on the daemon's socket, and the request is sent again to the next daemon.
  */
 void ub_send_requests_locked(struct ub_bridge *bridge)
 {
@@ -207,7 +208,7 @@ void ub_bridge_disconnect_locked(struct ub_bridge *bridge, const char *reason)
 	sock_put(sk);
 }
 
-/* Disconnect a lost daemon. It cannot acknowledge a pending LEAVE, so complete the leave now. */
+/* Disconnect a lost daemon, and stop waiting for the daemon to acknowledge a pending LEAVE. */
 static void bridge_daemon_lost_locked(struct ub_bridge *bridge, const char *reason)
 {
 	ub_bridge_disconnect_locked(bridge, reason);
@@ -364,7 +365,7 @@ static struct ub_bridge *bridge_new(struct vcs_cluster *cluster)
 	return bridge;
 }
 
-/* Only the daemon knows the local node ID, so register with node ID 0. */
+/* Set the local node ID to 0 (unknown), because only the daemon knows the real ID. */
 static int bridge_set_local_node(struct vcs_cluster *cluster)
 {
 	int err = vcs_set_local_node(cluster, 0);
@@ -408,7 +409,7 @@ static void bridge_request_leave(struct ub_bridge *bridge, enum vcs_leave_how ho
 {
 	bool wait, acked;
 
-	/* Wait for a CLAIM in progress, during which the bridge appears to have no daemon. */
+	/* Take cmd_lock to wait for a running CLAIM, which briefly clears bridge->sk. */
 	mutex_lock(&bridge->cmd_lock);
 	mutex_lock(&bridge->lock);
 	ub_queue_leave(&bridge->state, how == VCS_LEAVE_HOW_CLEAN ?

@@ -5,11 +5,11 @@
  *	bridges_lock	 protects the list of bridges (bridge.c)
  *	bridge.cmd_lock	 serializes the daemon's commands and the handling of its loss. It is
  *			 held across upcalls into the core, so provider ops must not take it.
- *			 The exception is leave, during which the core rejects all upcalls.
+ *			 The exception is leave(), during which the core rejects all upcalls.
  *	bridge.lock	 protects the state; held briefly and never across an upcall
  *
  * bridges_lock is never held while cmd_lock is being taken. The core's cluster.lock nests inside
- * both.
+ * cmd_lock and bridge.lock.
  */
 #ifndef _VCS_UB_BRIDGE_H
 #define _VCS_UB_BRIDGE_H
@@ -42,7 +42,7 @@ struct ub_bridge {
 	char *options;			/* join options to pass to the daemon */
 
 	struct mutex cmd_lock;		/* serializes commands */
-	bool dead;			/* the bridge is stopped; written under both locks */
+	bool dead;			/* the bridge is stopped; set under @cmd_lock and @lock */
 
 	struct mutex lock;		/* protects the following fields, except @tick */
 	struct ub_state state;
@@ -51,7 +51,7 @@ struct ub_bridge {
 	const char *lost_reason;	/* why the daemon was lost; NULL once reported */
 	bool resend_needed;		/* sending failed with -ENOMEM */
 	u32 saved_state_len;
-	u8 *saved_state;		/* data from STORE; VCS_USERBRIDGE_STATE_MAX bytes */
+	u8 *saved_state;		/* data from the daemon's last STORE command */
 
 	struct delayed_work tick;
 	u64 next_tick_ms;		/* when @tick expires; U64_MAX if not scheduled */
@@ -64,13 +64,16 @@ extern struct workqueue_struct *ub_wq;
 int ub_bridge_start(struct vcs_cluster *cluster, const char *options);
 void ub_bridge_stop(struct ub_bridge *bridge, enum vcs_leave_how how);
 struct ub_bridge *ub_bridge_get_by_name(struct net *net, const char *cluster);
-/* Get the bridge at index @skip in @net, or NULL. @seq returns the list's change counter. */
+/*
+ * Return the bridge at index @skip in @net with a reference held, or NULL. Sets *@seq to a counter
+ * that changes whenever a bridge is added or removed.
+ */
 struct ub_bridge *ub_bridge_get_by_index(struct net *net, unsigned int skip,
 					 unsigned int *seq);
 void ub_bridge_put(struct ub_bridge *bridge);
 /* Disconnect any daemon in @net whose socket has been released. */
 void ub_bridges_check_sockets(struct net *net);
-/* Reschedule each bridge's tick work after a system suspend, which stops jiffies. */
+/* Reschedule each bridge's tick work on system resume, because jiffies stop during suspend. */
 void ub_bridges_reschedule(void);
 /* Handle expired deadlines and report a lost daemon to the core. Requires cmd_lock. */
 void ub_bridge_check_timeouts(struct ub_bridge *bridge);

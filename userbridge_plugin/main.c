@@ -1,10 +1,10 @@
 // SPDX-License-Identifier: GPL-2.0-only
 /*
- * The provider "userbridge": provider ops and module initialization. No op waits for the daemon
- * except leave, which waits for less than two seconds.
+ * The provider "userbridge": provider ops and module initialization. The only op that waits for the
+ * daemon is leave(), which waits for less than two seconds.
  *
- * The netlink family is registered before the provider, so that it is available as soon as a
- * cluster can exist. The core loads this module from a work item, never from a netlink handler.
+ * The netlink family is registered before the provider, so that the family is available as soon as
+ * a cluster can exist. The core loads this module from a work item, never from a netlink handler.
  */
 #include <linux/module.h>
 #include <linux/netlink.h>
@@ -102,7 +102,7 @@ static struct notifier_block netlink_notifier = {
 	.notifier_call = netlink_event,
 };
 
-/* Recheck the deadlines on resume, since one may have passed while the system was suspended. */
+/* Recheck the deadlines on system resume, because a deadline may have passed during suspend. */
 static int bridge_pm_notify(struct notifier_block *nb, unsigned long action,
 			    void *data)
 {

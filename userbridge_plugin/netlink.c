@@ -97,7 +97,7 @@ static int ub_nl_state_error(struct genl_info *info, int err, const struct ub_er
 					 error->text) : err;
 }
 
-/* Set the extended ack for an error from the core. -ESTALE is attributed to @attr. */
+/* Set the extended ack for an error from the core. For -ESTALE, @attr is the bad attribute. */
 static int ub_nl_core_error(struct genl_info *info, enum vcs_ub_attr attr, int err)
 {
 	switch (err) {
@@ -134,7 +134,7 @@ static struct ub_bridge *ub_find_bridge(struct genl_info *info)
 	return bridge;
 }
 
-/* Identify a socket by its address, which is unique while the bridge holds a reference. */
+/* Return the pointer @sk as an ID. The ID is unique while the bridge holds a reference to @sk. */
 static u64 ub_owner_id(const struct sock *sk)
 {
 	return (unsigned long)sk;
@@ -151,7 +151,7 @@ static void ub_command_finish(struct ub_bridge *bridge)
 	ub_schedule_tick_locked(bridge);
 	unblocked = ub_try_unblock_submit(&bridge->state);
 	mutex_unlock(&bridge->lock);
-	/* Let the core submit again if a delivery or a new view has freed enough slots. */
+	/* Enough SUBMIT slots are free again, so let the core resume submitting messages. */
 	if (unblocked)
 		vcs_submit_ready(bridge->cluster);
 }
@@ -208,8 +208,8 @@ static int put_join_info(struct sk_buff *skb, struct ub_bridge *bridge)
 }
 
 /*
- * Return a tight size for the CLAIM reply, because a daemon often restarts while memory is low.
- * saved_state_len is stable here: only STORE changes it, and STORE also runs under cmd_lock.
+ * Return the buffer size for the CLAIM reply. Keep it small, because a daemon often restarts while
+ * memory is low. saved_state_len cannot change here, because STORE also runs under cmd_lock.
  */
 static size_t ub_claim_reply_size(const struct ub_bridge *bridge, const struct vcs_view *view)
 {
@@ -219,7 +219,7 @@ static size_t ub_claim_reply_size(const struct ub_bridge *bridge, const struct v
 	       (view ? view->nr_members * 80 : 0);
 }
 
-/* Fill in the CLAIM reply. @view comes from the core, so it is always the view in effect. */
+/* Fill in the CLAIM reply. @view is the core's current view, or NULL if there is no view yet. */
 static int ub_fill_claim_reply(struct sk_buff *skb, struct ub_bridge *bridge,
 			       const struct vcs_view *view)
 {
@@ -372,7 +372,7 @@ static int claim_bridge_locked(struct ub_bridge *bridge, struct sk_buff *skb,
 	return 0;
 }
 
-/* Take ownership and reply without dropping the lock, so that no request overtakes the reply. */
+/* Make the sender the owner. Reply under bridge->lock, so that no request precedes the reply. */
 static int claim_and_reply(struct ub_bridge *bridge, struct sk_buff *skb,
 			   struct genl_info *info)
 {
@@ -392,7 +392,7 @@ static int claim_and_reply(struct ub_bridge *bridge, struct sk_buff *skb,
 		goto unlock;
 	}
 	err = genlmsg_reply(reply, info);
-	/* Disconnect a daemon that did not get its cookie, or it would lock out other daemons. */
+	/* Disconnect the daemon if the reply was lost, so that a new CLAIM can succeed. */
 	if (err) {
 		ub_bridge_disconnect_locked(bridge, "failed to send the CLAIM reply to the daemon");
 		ub_nl_error(info, VCS_UB_A_CLUSTER, err,
@@ -406,8 +406,8 @@ put_view:
 }
 
 /*
- * If the sender already owns the cluster, it is resynchronizing. End its previous claim and suspend
- * the cluster, so that nothing started under that claim continues.
+ * If the sender of a CLAIM already owns the cluster, end its previous claim and suspend the
+ * cluster. The daemon is resynchronizing, so nothing that began under the old claim may continue.
  */
 static void drop_previous_claim(struct ub_bridge *bridge, struct sk_buff *skb)
 {
@@ -455,7 +455,7 @@ struct ub_view {
 
 #define NODE_A(name)	BIT(VCS_UB_NODE_A_##name)
 
-/* Parse a nested node. All attributes in @required must be present; those in @optional may be. */
+/* Parse a nested node attribute. @required and @optional are masks of the allowed attributes. */
 static int parse_node(struct nlattr **tb, const struct nlattr *attr, u32 required,
 		      u32 optional, const char *error_text, struct genl_info *info)
 {
@@ -614,14 +614,17 @@ static int ub_cmd_resume(struct ub_bridge *bridge, struct genl_info *info)
 	mutex_unlock(&bridge->lock);
 	if (err)
 		return ub_nl_state_error(info, err, &error);
-	/* Set quorum first, so that the previous daemon's value does not take effect again. */
+	/* Set the quorum state before resuming, or the old daemon's value would take effect. */
 	err = vcs_set_quorate(bridge->cluster, ub_get_uuid(info),
 			      ub_get_u64(info, VCS_UB_A_GENERATION),
 			      nla_get_u8(info->attrs[VCS_UB_A_QUORATE]),
 			      ub_get_reason(info));
 	if (err)
 		return ub_nl_core_error(info, VCS_UB_A_GENERATION, err);
-	/* Update the state first, so that a new loss of the daemon suspends the cluster again. */
+	/*
+	 * Mark the bridge as resumed before notifying the core. If the daemon is lost in between,
+	 * the cluster is then suspended again.
+	 */
 	mutex_lock(&bridge->lock);
 	ub_set_resumed(&bridge->state);
 	mutex_unlock(&bridge->lock);
@@ -711,7 +714,7 @@ static int ub_cmd_suspect(struct ub_bridge *bridge, struct genl_info *info)
 	return 0;
 }
 
-/* Get the sequence number of a locally submitted message; 0 for a message from another node. */
+/* Set *@seq to the SEQ attribute of a DELIVER, or to 0 if another node sent the message. */
 static int deliver_get_seq(struct ub_bridge *bridge, struct genl_info *info, u64 *seq)
 {
 	bool own = ub_get_u32(info, VCS_UB_A_FROM) ==
@@ -816,7 +819,7 @@ static int ub_cmd_fence(struct ub_bridge *bridge, struct genl_info *info)
 	struct ub_error error = { 0 };
 	int err;
 
-	/* Allocate the FENCED request first: the result may arrive before the call returns. */
+	/* Reserve a slot for the result, which may arrive during vcs_provider_fence(). */
 	mutex_lock(&bridge->lock);
 	err = ub_fence_begin(&bridge->state, nodeid, incarnation, cookie,
 			     &error);
@@ -894,7 +897,7 @@ static int owner_cmd_doit(struct sk_buff *skb, struct genl_info *info, u64 requi
 	bridge = ub_find_bridge(info);
 	if (!bridge)
 		return -ENOENT;
-	/* Wait killably: the lock is held while the core stops its listeners for a new view. */
+	/* The wait may be long: cmd_lock is held while a new view stops the listeners. */
 	err = mutex_lock_killable(&bridge->cmd_lock);
 	if (err)
 		goto put_bridge;

@@ -1,18 +1,18 @@
 // SPDX-License-Identifier: GPL-2.0-only
 /*
- * The state of a bridge: its owner, its pending requests, and the current view. This file uses no
- * clock, locks, allocation or I/O.
+ * The state of a bridge: its owner (the daemon that has claimed it), its pending requests, and the
+ * current view. This file uses no clock, locks, allocation or I/O.
  *
  * When the owner is lost, the cluster is suspended immediately and loses quorum at the end of the
- * grace period. The grace period ends only with RESUME, not with CLAIM, so a daemon that repeatedly
- * claims and crashes cannot extend it.
+ * grace period. Only RESUME cancels the grace period. CLAIM does not, so a daemon that repeatedly
+ * claims and crashes cannot extend the period.
  *
- * A request stays queued until it is answered, and is sent once to each owner. Requests that must
- * not fail always have a slot; a fence reserves the slot for its result when it starts.
+ * A request stays queued until it is answered, and is sent once to each owner. JOIN and LEAVE
+ * always have a free request slot. The slot for a FENCED request is reserved when the fence starts.
  *
- * A message that is submitted while a view is being published could belong to either view. It is
- * assigned to the new view, so that it is not discarded with the old one. If the core rejects the
- * view, the message is reassigned to the old view.
+ * A message that is submitted while a new view is being published is assigned to the new view, so
+ * that it is not discarded together with the old view's messages. If the core rejects the new view,
+ * the message is reassigned to the old view.
  */
 #include <linux/errno.h>
 #include <linux/limits.h>
@@ -78,7 +78,7 @@ static u64 owner_deadline(const struct ub_state *state)
 
 bool ub_drop_owner(struct ub_state *state, u64 now)
 {
-	/* Start the grace period at the deadline at the latest, even if this runs late. */
+	/* If the daemon's deadline has already passed, the grace period began at that time. */
 	u64 lost_ms = min(now, owner_deadline(state));
 	u32 i;
 

@@ -25,10 +25,10 @@ struct ub_error {
 struct ub_request {
 	u64 seq;		/* 0 if the slot is free */
 	enum vcs_ub_cmd cmd;
-	bool ready;		/* may be sent; false for FENCED until the result is known */
+	bool ready;		/* can be sent; a FENCED request must wait for its result */
 	bool sent;		/* was sent to the current owner */
-	u64 generation;		/* SUBMIT: the view that the message belongs to */
-	u64 incarnation;	/* FENCED: the incarnation of the target, @nodeid */
+	u64 generation;		/* SUBMIT: generation of the message's view */
+	u64 incarnation;	/* FENCED: incarnation of the fence target */
 	u64 fence_cookie;
 	u32 nodeid;
 	u32 value;		/* FENCED: the result; LEAVE: enum vcs_ub_how */
@@ -37,7 +37,7 @@ struct ub_request {
 };
 
 struct ub_state {
-	/* The owning daemon. These fields are valid only while @owner is nonzero. */
+	/* The daemon that has claimed the bridge. Valid only while @owner is nonzero. */
 	u64 owner;		/* identifies the daemon's socket */
 	u64 cookie;
 	u64 last_rx_ms;
@@ -52,7 +52,7 @@ struct ub_state {
 	/* The view that the core has accepted. */
 	struct vcs_uuid uuid;
 	u64 generation;		/* 0 before the first view */
-	u64 position;		/* position of the last message delivered in this view */
+	u64 position;		/* number of messages delivered in this view */
 	u64 proposed;		/* generation of the view being published, or 0 */
 
 	u64 last_seq;
@@ -88,30 +88,30 @@ void ub_queue_leave(struct ub_state *state, u32 how);
 /* Return true if a LEAVE is queued and not yet acknowledged. */
 bool ub_leave_is_pending(const struct ub_state *state);
 int ub_submit(struct ub_state *state, const void *data, size_t len);
-/* Return true, once, when enough slots are free again after ub_submit() returned -EAGAIN. */
+/* If submitting was blocked and enough slots are free again, unblock it and return true. */
 bool ub_try_unblock_submit(struct ub_state *state);
 int ub_fence_begin(struct ub_state *state, u32 nodeid, u64 incarnation,
 		   u64 fence_cookie, struct ub_error *error);
 /* Undo ub_fence_begin() after the core has rejected the fence. */
 void ub_fence_cancel(struct ub_state *state, u64 fence_cookie);
 bool ub_fence_set_result(struct ub_state *state, u64 fence_cookie, u32 result);
-/* Handle RESULT. @cmd returns the type of the request that was acknowledged. */
+/* Handle a RESULT command. Sets *@cmd to the type of the request that was acknowledged. */
 int ub_request_complete(struct ub_state *state, u64 seq, enum vcs_ub_cmd *cmd,
 			struct ub_error *error);
 struct ub_request *ub_request_find(const struct ub_state *state, u64 seq);
 struct ub_request *ub_next_unsent(struct ub_state *state);
 u32 ub_nr_pending(const struct ub_state *state);
 
-/* Bracket the publication of a view. No requests are sent between these two calls. */
+/* Call these before and after publishing a view. No requests are sent in between. */
 void ub_view_begin(struct ub_state *state, u64 generation);
 void ub_view_end(struct ub_state *state, const struct vcs_uuid *uuid,
 		 bool accepted);
 int ub_check_deliver(const struct ub_state *state, u64 generation, u64 position,
 		     struct ub_error *error);
-/* Check that a local message being delivered is the oldest pending SUBMIT, and is unmodified. */
+/* Check that a delivered message from this node matches the oldest pending SUBMIT request. */
 int ub_check_own_msg(const struct ub_state *state, u64 seq, const void *data,
 		     u32 len, struct ub_error *error);
-/* Record a delivery. @seq identifies the SUBMIT of a local message, and is 0 otherwise. */
+/* Record a delivery. @seq identifies the message's SUBMIT, or is 0 if another node sent it. */
 void ub_msg_delivered(struct ub_state *state, u64 seq);
 
 #endif /* _VCS_UB_STATE_H */

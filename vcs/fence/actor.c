@@ -1,13 +1,13 @@
 // SPDX-License-Identifier: GPL-2.0-only
 /*
- * The local node as a fence actor. It advertises whether it can fence. When the fence list selects
- * it as the actor for an entry, it sends FENCE_BEGIN, runs the fence methods and sends
- * FENCE_RESULT.
+ * The local node as a fence actor. The node advertises whether it can fence. When the fence list
+ * selects this node as the actor for an entry, the node sends FENCE_BEGIN, runs the fence methods
+ * and sends FENCE_RESULT.
  *
- * One work item runs after every state change and at every deadline. It compares the fence list
- * with the local fence operations and advances each of them, so progress never depends on a single
- * event. A message lost in a view change is resent because the list does not reflect it. Duplicate
- * messages have no effect.
+ * One work item runs after every state change and at every deadline. The work compares the fence
+ * list with the local fence operations and advances each operation, so progress never depends on a
+ * single event. If a view change drops a message, the work finds the list unchanged and resends the
+ * message. Duplicate messages have no effect.
  *
  * Locking: the work holds cluster.lock. Fence methods run in jobs, without the lock.
  */
@@ -20,22 +20,20 @@
 #include "actor.h"
 #include "request.h"
 
-/*
- * Intervals for polling the fence methods; nothing signals that a fence daemon started or exited.
- */
+/* Polling intervals. Polling is needed to notice that a fence daemon has started or exited. */
 #define POLL_MS		500
 #define POLL_IDLE_MS	1000
-/* Delay before retrying, once every capable member has failed to fence a node. */
+/* Range of the retry delay after all members that can fence have tried and failed. */
 #define BACKOFF_MIN_MS	1000
 #define BACKOFF_MAX_MS	10000
 /* Extra time for an actor to start or finish its attempt before the attempt times out. */
 #define ACTOR_GRACE_MS	3000
-/* Extra delay before members other than the next actor report that an attempt has timed out. */
+/* Members other than the next actor wait this much longer before they send FENCE_TIMEOUT. */
 #define BYSTANDER_GRACE_MS	1000
 #define WARN_INTERVAL_MS	30000
 /* Delay before warning that no member can fence, so that FENCE_CAPABLE messages can arrive. */
 #define NO_ACTOR_WARN_DELAY_MS	2000
-/* Announce a longer attempt duration only if it has grown by more than this. */
+/* Announce an extension of a fence attempt only if the extension is longer than this. */
 #define EXTEND_MIN_MS	1500
 
 #define for_each_op(op, fencing)					\
@@ -91,8 +89,9 @@ static bool actor_may_fence_locked(struct vcs_cluster *cluster)
 }
 
 /*
- * Return true if the attempt should continue, as it does while a new view's quorum state is
- * unknown. Loss of quorum cancels it: the quorate partition may fence and readmit the target.
+ * Return true if the fence attempt should continue. It continues while the quorum state of a new
+ * view is unknown. It is cancelled if quorum is lost, because the quorate partition may fence and
+ * readmit the target in the meantime.
  */
 static bool fence_op_is_needed_locked(struct vcs_fence_job *job)
 {
@@ -135,7 +134,7 @@ static const struct vcs_fence_job_ops fence_op_job_ops = {
 	.done_locked = fence_op_done_locked,
 };
 
-/* Send the target's lease time to all members, because this node may fail before it expires. */
+/* Send the target's lease time to all members, in case this node fails before the lease ends. */
 static int fence_op_send_lease_locked(struct vcs_fencing *fencing, const struct vcs_fence_op *op)
 {
 	struct vcs_msg msg = {
@@ -148,7 +147,7 @@ static int fence_op_send_lease_locked(struct vcs_fencing *fencing, const struct 
 	return msg.time_ms ? vcs_outbox_send_locked(fencing->cluster, &msg) : 0;
 }
 
-/* Send a message of @type for @op, once in each view, because a view change may drop it. */
+/* Send a message of @type for @op, unless it has already been sent in the current view. */
 static void fence_op_send_locked(struct vcs_fencing *fencing,
 				 struct vcs_fence_op *op,
 				 enum vcs_msg_type type)
@@ -225,9 +224,7 @@ static void fence_op_advance_locked(struct vcs_fencing *fencing, struct vcs_fenc
 	}
 }
 
-/*
- * Return the delay before the next attempt. It doubles each time all capable members have failed.
- */
+/* Return the retry delay, which doubles after each round in which every actor has failed. */
 static u64 attempt_backoff_ms(const struct vcs_fence_list *list,
 			      const struct vcs_fence_entry *entry)
 {
@@ -279,7 +276,10 @@ static u64 attempt_deadline_ms(struct vcs_fencing *fencing,
 	return deadline + attempt_backoff_ms(&fencing->list, entry);
 }
 
-/* Report a timeout of another member's attempt. Only members that can fence do this. */
+/*
+ * Send FENCE_TIMEOUT if another member's attempt has timed out and this node is able to fence.
+ * Returns the delay until the next check, in ms.
+ */
 static u64 attempt_check_timeout_locked(struct vcs_fencing *fencing,
 					struct vcs_fence_entry *entry)
 {
@@ -337,7 +337,7 @@ static u64 actor_scan_entry_locked(struct vcs_fencing *fencing,
 	return fence_op_start_locked(fencing, entry);
 }
 
-/* Advertise whether this node can fence, so that the members know before any node fails. */
+/* Advertise whether this node can fence, so that an actor can be chosen when a node fails. */
 static void actor_send_capable_locked(struct vcs_fencing *fencing, bool capable)
 {
 	struct vcs_cluster *cluster = fencing->cluster;
@@ -350,7 +350,7 @@ static void actor_send_capable_locked(struct vcs_fencing *fencing, bool capable)
 	const struct vcs_member *self;
 	bool advertised;
 
-	/* If FENCE_CAPABLE was not sent in this view, it may have been lost; check the list. */
+	/* A FENCE_CAPABLE from an earlier view may have been lost, so check list->capable. */
 	self = vcs_view_member(list->view, cluster->local_nodeid);
 	advertised = fencing->capable_generation == generation ? fencing->capable_sent :
 		test_bit(self - list->view->members, list->capable);
@@ -377,7 +377,7 @@ static u64 actor_scan_locked(struct vcs_fencing *fencing, bool capable)
 		fencing->may_act_since_ms = 0;
 	else if (!fencing->may_act_since_ms)
 		fencing->may_act_since_ms = vcs_fence_now_ms();
-	/* Cancel obsolete operations now, because the state transfer may never complete. */
+	/* Cancel obsolete operations even during a state transfer, which may never complete. */
 	for_each_op(op, fencing)
 		if (op->state == VCS_FENCE_OP_RUNNING &&
 		    !fence_op_is_needed_locked(&op->job))

@@ -1,10 +1,10 @@
 // SPDX-License-Identifier: GPL-2.0-only
 /*
- * Maintains a cluster's fence list: applies views and agreed messages to the list, transfers it to
- * new members, and answers queries about it.
+ * Maintains a cluster's fence list: applies views and agreed messages to the list, sends the list
+ * to new members, and answers queries about it.
  *
- * Without agreed messages, the members could not agree that a fence is complete. The list of such a
- * cluster stays empty, and only observers can register.
+ * If the provider does not support agreed messages, the members cannot agree that a fence is
+ * complete. The fence list then stays empty, and the only listeners allowed are observers.
  *
  * Locking: cluster.lock.
  */
@@ -140,8 +140,8 @@ static void fence_add_departed_locked(struct vcs_cluster *cluster,
 }
 
 /*
- * Start timing the target's lease. Each member starts only after the storage fence, so no timer can
- * expire before the lease does (R6).
+ * Start a timer for the target's lease. Each member starts its timer only after the storage fence,
+ * so the timer cannot expire before the lease does (reserve.rst, R6).
  */
 static void fence_start_lease_timer_locked(struct vcs_fencing *fencing, u32 nodeid, u64 incarnation,
 					   u32 ms)
@@ -153,8 +153,9 @@ static void fence_start_lease_timer_locked(struct vcs_fencing *fencing, u32 node
 }
 
 /*
- * Record the pre-quorum fence of @nodeid in the fence list. A storage fence is accepted only in a
- * two-node cluster, where the survivor is the only member, so it is safe to use local state here.
+ * Record the pre-quorum fence of @nodeid in the fence list. Only this node knows whether it was a
+ * storage fence. The list still cannot diverge, because a pre-quorum storage fence is accepted only
+ * in a two-node cluster, where this node is the only remaining member.
  */
 static void fence_apply_prequorum_locked(struct vcs_fencing *fencing, u32 nodeid)
 {
@@ -209,8 +210,8 @@ static void receive_fence_request_locked(struct vcs_cluster *cluster, u32 from,
 		return;
 	}
 	/*
-	 * The target may have failed before the request arrived. If it was in no group, its failure
-	 * did not create an entry, so create one now.
+	 * Add an entry if the target is still a member or has already failed. A target that failed
+	 * while it was in no group has no entry yet.
 	 */
 	m = vcs_view_member(view, msg->nodeid);
 	if (m ? m->incarnation != msg->incarnation : !msg->failed)
@@ -221,7 +222,7 @@ static void receive_fence_request_locked(struct vcs_cluster *cluster, u32 from,
 	fence_add_locked(cluster, msg->nodeid, msg->incarnation, order, msg->reason);
 }
 
-/* Apply a FENCE_RESULT from any member. Only an explicit success completes the fence (S3). */
+/* Apply a FENCE_RESULT. Only an explicit success completes the fence (safety.rst, S3). */
 static void receive_fence_result_locked(struct vcs_cluster *cluster, u32 from,
 					const struct vcs_msg *msg)
 {
@@ -343,9 +344,7 @@ static int sync_send_entry_locked(struct vcs_cluster *cluster, u64 generation,
 	return vcs_outbox_send_locked(cluster, &msg);
 }
 
-/*
- * Send the fence state. SYNC_CAPABLE goes first, as it could change the actor of an existing entry.
- */
+/* Send the fence state. Send SYNC_CAPABLE first, so that it cannot alter an imported entry. */
 static int fence_sync_send_locked(struct vcs_cluster *cluster, u64 generation, u32 *cursor)
 {
 	const struct vcs_fence_list *list = &cluster->fences->list;
@@ -481,8 +480,8 @@ static bool local_fence_is_active_locked(struct vcs_fencing *fencing, u32 nodeid
 }
 
 /*
- * Only the local node needs to have the fence list. Waiting for all members could deadlock, because
- * delivering the SYNC_END may require the vote of the node that wants to join.
+ * Do not wait until all members have the fence list; it is enough that this node has it. Waiting
+ * could deadlock, because delivering SYNC_END may require the vote of the node that wants to join.
  */
 bool vcs_fence_is_pending_locked(struct vcs_cluster *cluster, u32 nodeid)
 {
@@ -504,8 +503,9 @@ static bool quorum_is_lost_locked(struct vcs_cluster *cluster)
 }
 
 /*
- * Without quorum, ignore claimed entries: the actor does not proceed, and no message can end the
- * attempt. Waiting for it could keep out the very nodes whose votes are needed for quorum.
+ * While the cluster is not quorate, another member's fence attempt does not count as active. The
+ * actor does not proceed without quorum, and no message can end its attempt. Waiting for the
+ * attempt could block the join of the nodes whose votes are needed for quorum.
  */
 bool vcs_fence_is_active_locked(struct vcs_cluster *cluster, u32 nodeid)
 {
@@ -553,8 +553,8 @@ int vcs_fence_info_locked(struct vcs_cluster *cluster, u32 index,
 }
 
 /*
- * If the provider is waiting for a pre-quorum fence of the same incarnation, report that in place
- * of the list entry, so that a newly started fence daemon can find the request.
+ * If an incarnation has both a list entry and a pending pre-quorum fence, describe the pre-quorum
+ * fence, so that a newly started fence daemon can find its request.
  */
 int vcs_fence_info_all_locked(struct vcs_cluster *cluster, u32 index,
 			      struct vcs_fence_info *info)

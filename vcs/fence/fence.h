@@ -28,7 +28,7 @@ void vcs_fence_new_view_locked(struct vcs_cluster *cluster,
 			       const unsigned long *stateful);
 
 struct vcs_fence_list *vcs_get_fence_list_locked(struct vcs_cluster *cluster);
-/* Reopen a storage-fenced entry so that the node is also powered off. */
+/* Make a storage-fenced entry pending again, to have its node powered off as well. */
 void vcs_fence_escalate_locked(struct vcs_cluster *cluster, struct vcs_fence_entry *entry);
 /* True if the fence list is incomplete. No group can then start until a new cluster forms. */
 bool vcs_fence_has_overflowed_locked(struct vcs_cluster *cluster);
@@ -39,18 +39,18 @@ bool vcs_fence_has_overflowed_locked(struct vcs_cluster *cluster);
 bool vcs_fence_is_pending_locked(struct vcs_cluster *cluster, u32 nodeid);
 /*
  * True if a fence agent may be acting on @nodeid now. The agent would also power off a new
- * incarnation, so the node's join must wait even if it proves that the earlier ones are fenced.
+ * incarnation, so the node must not join yet, even if its earlier incarnations are fenced.
  */
 bool vcs_fence_is_active_locked(struct vcs_cluster *cluster, u32 nodeid);
 
 struct vcs_fence_info {
 	u64 incarnation;
 	u64 request;		/* request ID if a local fence method is running, else 0 */
-	u64 since_ms;		/* time since the fence became pending, or since it completed */
+	u64 since_ms;		/* time since the fence was requested or, if complete, completed */
 	u32 left_ms;		/* time until the running local method times out, or 0 */
 	u32 nodeid;
 	u32 actor;		/* node ID of the actor; 0 if no member can fence */
-	u32 attempts;		/* fence method calls made by this node */
+	u32 attempts;		/* number of fence method calls made by this node */
 	enum vcs_fence_state state;
 	char method[VCS_NAME_MAX + 1];
 	char reason[VCS_REASON_MAX + 1];
@@ -59,9 +59,7 @@ struct vcs_fence_info {
 /* Describe the fence list entry at @index. Returns -ENOENT past the end of the list. */
 int vcs_fence_info_locked(struct vcs_cluster *cluster, u32 index,
 			  struct vcs_fence_info *info);
-/*
- * Like vcs_fence_info_locked(), but also enumerates the pending pre-quorum fences after the list.
- */
+/* Like vcs_fence_info_locked(), but indices past the list select pending pre-quorum fences. */
 int vcs_fence_info_all_locked(struct vcs_cluster *cluster, u32 index,
 			      struct vcs_fence_info *info);
 

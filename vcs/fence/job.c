@@ -1,11 +1,11 @@
 // SPDX-License-Identifier: GPL-2.0-only
 /*
- * Fence jobs. A job calls the configured fence methods in order, each with a timeout, until one
- * explicitly reports success (S3) or all have been tried.
+ * Fence jobs. A job calls the configured fence methods in order, each with a timeout, until a
+ * method explicitly reports success (safety.rst, S3) or all methods have been tried.
  *
  * Each job is driven by one work item. The work runs at the method's deadline, when the method
- * replies, and when the job may have become obsolete. A method call ends exactly once, by its reply
- * or by the work, whichever takes job.lock first. After a timeout the result is VCS_FENCE_UNKNOWN.
+ * replies, and when the job may have become obsolete. If a reply races with a timeout, job.lock
+ * ensures that only one of them ends the call. After a timeout the result is VCS_FENCE_UNKNOWN.
  *
  * Locking: cluster.lock protects the fields that other files read, and job.lock protects the reply.
  * Neither is held while a method is called.
@@ -72,7 +72,7 @@ static void job_record_result(struct vcs_fence_job *job, enum vcs_fence_result r
 		vcs_fence_result_str(result), text);
 }
 
-/* Stop accepting a reply. Returns true if one has already arrived. */
+/* Stop accepting replies from the fence method. Returns true if a reply has already arrived. */
 static bool job_disable_replies(struct vcs_fence_job *job)
 {
 	bool replied;
@@ -99,7 +99,8 @@ static void job_end_method(struct vcs_fence_job *job, const char *reason)
 	struct vcs_fence_method *method = job->method;
 
 	/*
-	 * Accept a reply until cancel() returns, because the daemon is told that it was accepted.
+	 * Keep accepting replies until cancel() returns. Until then, the fence daemon can still
+	 * report a result and be told that the result was accepted.
 	 */
 	if (!job_has_reply(job))
 		method->cancel(&job->request);
@@ -199,8 +200,8 @@ static bool job_begin_method(struct vcs_fence_job *job)
 	int err;
 
 	/*
-	 * Do not load the module; the join already did. The disk that holds it may be blocked by
-	 * this very fence, and stopping the job must not have to wait for modprobe.
+	 * Do not load the method's module here; it was loaded at join time. The module's disk may
+	 * be blocked until this fence completes, and stopping the job must not wait for modprobe.
 	 */
 	method = vcs_fence_method_get(job->method_name, false);
 	if (!method) {
@@ -229,16 +230,14 @@ static bool job_begin_method(struct vcs_fence_job *job)
 		return false;
 	}
 	job->method = method;
-	/*
-	 * Set the deadline only now, as begin() may change the timeout. A later deadline is kept.
-	 */
+	/* Set the deadline after begin(), which may have changed request.timeout_ms. */
 	vcs_fence_extend_deadline(&job->request, job->request.timeout_ms);
 	queue_delayed_work(vcs_fence_wq, &job->work,
 			   msecs_to_jiffies(job->request.timeout_ms));
 	return true;
 }
 
-/* Start the next method or end the job. Returns true if the method failed immediately. */
+/* Start the next method or end the job. Returns true if the caller should try another method. */
 static bool job_try_next_method(struct vcs_fence_job *job)
 {
 	struct vcs_cluster *cluster = job->cluster;
@@ -389,7 +388,7 @@ void vcs_fence_done(struct vcs_fence_request *request,
 		if (result > VCS_FENCE_UNKNOWN && result <= VCS_FENCE_STORAGE)
 			job->reply = result;
 		strscpy(job->reply_text, text ?: "", sizeof(job->reply_text));
-		/* Queue under the lock to synchronize with vcs_fence_job_stop(). */
+		/* Queue the work under job->lock, so that vcs_fence_job_stop() sees it. */
 		mod_delayed_work(vcs_fence_wq, &job->work, 0);
 	}
 	spin_unlock_irqrestore(&job->lock, flags);

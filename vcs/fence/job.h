@@ -38,9 +38,9 @@ struct vcs_fence_job {
 	u64 since_ms;
 	u64 not_before_ms;	/* end of the fence delay */
 	bool need_power_off;	/* storage fencing is not sufficient */
-	bool fence_race;	/* a method with resolves_race may ignore @need_power_off */
+	bool fence_race;	/* the target may be fencing this node at the same time */
 	u32 attempts;
-	enum vcs_fence_result result;	/* best result so far */
+	enum vcs_fence_result result;	/* best result of the methods tried so far */
 	/* the target was storage-fenced, and no power fence is required */
 	bool storage_fence_suffices;
 	char method_name[VCS_NAME_MAX + 1];
@@ -67,18 +67,18 @@ void vcs_fence_job_init(struct vcs_fence_job *job, struct vcs_cluster *cluster,
 /* Start a job that is neither busy nor stopped. */
 void vcs_fence_job_start_locked(struct vcs_fence_job *job, u32 nodeid,
 				u64 incarnation, bool need_power_off, const char *reason);
-/* Make the job recheck whether it is still wanted. */
+/* Queue the job's work, which cancels the job if the fence is no longer needed. */
 void vcs_fence_job_kick_locked(struct vcs_fence_job *job);
-/* Stop a job in two steps: prevent new method calls, then, unlocked, cancel the running call. */
+/* To stop a job, call the _locked function, then drop the lock and call vcs_fence_job_stop(). */
 void vcs_fence_job_stop_locked(struct vcs_fence_job *job);
 void vcs_fence_job_stop(struct vcs_fence_job *job);
-/* Time left for the running method, or 0 if there is none. */
+/* Return the time until the running fence method times out, or 0 if no method is running. */
 u32 vcs_fence_job_left_ms(struct vcs_fence_job *job);
 /* Maximum duration of a job with the configured methods and timeout. */
 u32 vcs_fence_job_max_ms(const struct vcs_cluster *cluster);
-/* Maximum duration of the running job, measured from its start. The caller holds cluster.lock. */
+/* Return the job's elapsed time plus its maximum remaining time. Requires cluster.lock. */
 u32 vcs_fence_job_max_total_ms(struct vcs_fence_job *job);
-/* Move the deadline of the running method to @timeout_ms from now, unless it is already later. */
+/* Extend the running method's deadline to @timeout_ms from now. Never shortens the deadline. */
 void vcs_fence_extend_deadline(struct vcs_fence_request *request, u32 timeout_ms);
 /*
  * True if any local fence method is ready. An unregistered method counts as ready, so that it is

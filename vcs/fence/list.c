@@ -54,8 +54,8 @@ bool vcs_fence_list_is_claimed(const struct vcs_fence_list *list, u32 nodeid)
 }
 
 /*
- * An incarnation that is not in the list either never needed a fence or has been dropped from the
- * history. Its position is then unknown, so all entries of the node must be complete.
+ * An incarnation that has no entry either never needed a fence or has been dropped from the
+ * history. It cannot be ordered against the node's entries, so all of those must be complete.
  */
 bool vcs_fence_list_is_complete(struct vcs_fence_list *list, u32 nodeid,
 				u64 incarnation, bool storage_ok)
@@ -83,7 +83,7 @@ static bool incarnation_is_member(const struct vcs_fence_list *list, u32 nodeid,
 	return m && m->incarnation == incarnation;
 }
 
-/* Return the next capable member after @nodeid, wrapping around and skipping the target. */
+/* Return the next member after @nodeid that can fence. Wraps around; skips the fence target. */
 static const struct vcs_member *
 next_capable_member(const struct vcs_fence_list *list,
 		    const struct vcs_fence_entry *entry, u32 nodeid)
@@ -131,7 +131,7 @@ static void entry_move_to_next_actor(const struct vcs_fence_list *list,
 	entry_begin_attempt(list, entry);
 }
 
-/* Convert the capable bitmap to the member indices of the new view. */
+/* Reindex list->capable, the bitmap of members that can fence, for the new view. */
 static void remap_capable_bitmap(struct vcs_fence_list *list, const struct vcs_view *view)
 {
 	DECLARE_BITMAP(capable, VCS_MEMBERS_MAX) = { 0 };

@@ -4,11 +4,12 @@
  * messages change the list, so it is identical on all members. The code uses no locks, allocation
  * or clock, and also runs in the simulator.
  *
- * Each pending entry has an actor: initially the capable member with the lowest node ID, and after
- * a failed attempt the next one. A member is capable if it has a fence method that is ready.
+ * A member is "capable" if it has a fence method that is ready. The actor of a pending entry is
+ * initially the capable member with the lowest node ID. After each failed attempt, the next capable
+ * member in node ID order becomes the actor.
  *
- * The capacity is fixed so that a view change needs no memory. It allows one pending entry for each
- * possible member, plus a history of completed fences. A pending entry is never dropped. If the
+ * The capacity is fixed so that a view change needs no memory. There is space for one pending entry
+ * per possible member, plus a history of completed fences. A pending entry is never dropped. If the
  * list overflows, no fence is ever reported as complete again.
  */
 #ifndef _VCS_FENCE_LIST_H
@@ -28,22 +29,22 @@ struct vcs_fence_local {
 	u64 lease_end_ms;	/* when the target's lease expires; 0 if unknown */
 	u64 timeout_generation;	/* generation in which this node sent FENCE_TIMEOUT */
 	u32 timeout_attempt;	/* attempt for which FENCE_TIMEOUT was sent */
-	u32 attempts;		/* fence method calls made by this node */
+	u32 attempts;		/* number of fence method calls made by this node */
 };
 
 struct vcs_fence_entry {
-	u64 incarnation;	/* 0 means all incarnations before @order */
+	u64 incarnation;	/* 0 means all of the node's incarnations that predate this entry */
 	u64 order;		/* sort key; see vcs_fence_order() */
 	u64 actor_incarnation;
 	u32 nodeid;
 	u32 actor;		/* node ID of the actor; 0 if no member can fence */
 	u32 last_actor;		/* actor of the last unsuccessful attempt */
-	u32 attempt;		/* number of the current attempt */
+	u32 attempt;		/* sequence number of the current attempt */
 	u32 failures;		/* number of attempts that failed or timed out */
 	u32 time_ms;		/* maximum duration of the attempt, set by the actor */
 	enum vcs_fence_state state;	/* CLAIMED once the actor has started */
 	bool storage_fenced;	/* the target has lost storage access but may be running */
-	bool changed;		/* not yet returned by vcs_fence_list_next_changed() */
+	bool changed;		/* the latest change has not been reported yet */
 	char reason[VCS_REASON_MAX + 1];
 	char method[VCS_NAME_MAX + 1];	/* method that completed the fence */
 	struct vcs_fence_local local;
@@ -59,9 +60,9 @@ struct vcs_fence_list {
 };
 
 /*
- * Return the sort key of a new entry. In one generation, at most one incarnation of a node departs,
- * and at most one is the target of a request. The generation and @requested thus give a node's
- * entries a total order that is the same on all members.
+ * Return the sort key of a new entry. @requested is true for a fence request, and false for a
+ * departure. Each node has at most one entry of each kind per generation, so the key puts a node's
+ * entries in the same total order on all members.
  */
 static inline u64 vcs_fence_order(u64 generation, bool requested)
 {
@@ -78,26 +79,26 @@ static inline bool vcs_fence_entry_is_storage_only(const struct vcs_fence_entry 
 
 struct vcs_fence_entry *vcs_fence_list_find(struct vcs_fence_list *list,
 					    u32 nodeid, u64 incarnation);
-/* Return the latest entry of @nodeid that is not known to be powered off, or NULL. */
+/* Return the latest entry of @nodeid whose target is not known to be powered off, or NULL. */
 struct vcs_fence_entry *vcs_fence_list_last_pending(struct vcs_fence_list *list,
 						    u32 nodeid);
 /* True if an actor has started to fence any incarnation of @nodeid. */
 bool vcs_fence_list_is_claimed(const struct vcs_fence_list *list, u32 nodeid);
-/* True if vcs_fence_entry_is_complete() holds for this and all earlier incarnations of @nodeid. */
+/* True if the fences of @incarnation and of all earlier incarnations of @nodeid are complete. */
 bool vcs_fence_list_is_complete(struct vcs_fence_list *list, u32 nodeid,
 				u64 incarnation, bool storage_ok);
 
-/* Apply a new view. Entries whose actor has departed get the next actor. */
+/* Apply a new view. Selects a new actor for each pending entry whose actor has departed. */
 void vcs_fence_list_new_view(struct vcs_fence_list *list, const struct vcs_view *view);
-/* Add a pending entry, or return the existing one unchanged. Returns NULL on overflow. */
+/* Add a pending entry unless it already exists. Returns the entry, or NULL on overflow. */
 struct vcs_fence_entry *vcs_fence_list_add(struct vcs_fence_list *list,
 					   u32 nodeid, u64 incarnation,
 					   u64 order, const char *reason);
 void vcs_fence_list_set_capable(struct vcs_fence_list *list, u32 nodeid, bool capable);
-/* Record that actor @from started or extended @attempt. Returns false if either is stale. */
+/* Record that @from began or extended @attempt. Returns false for a stale actor or attempt. */
 bool vcs_fence_list_claim(struct vcs_fence_list *list, u32 nodeid,
 			  u64 incarnation, u32 attempt, u32 from, u32 time_ms);
-/* End @attempt as failed and select the next actor. Returns false if it had already ended. */
+/* Record that @attempt failed and select the next actor. Returns false if @attempt is stale. */
 bool vcs_fence_list_fail_attempt(struct vcs_fence_list *list, u32 nodeid,
 				 u64 incarnation, u32 attempt);
 /* Return the member that would follow the current actor, or NULL if no other member can fence. */
@@ -105,27 +106,27 @@ const struct vcs_member *
 vcs_fence_list_next_actor(const struct vcs_fence_list *list,
 			  const struct vcs_fence_entry *entry);
 /*
- * Complete the entry of this incarnation and the node's earlier entries, but never a later one
- * (S4). Returns the number of entries completed.
+ * Mark the entries of @incarnation and of earlier incarnations of @nodeid as fenced. Later
+ * incarnations are not covered (safety.rst, S4). Returns the number of entries marked.
  */
 u32 vcs_fence_list_complete(struct vcs_fence_list *list, u32 nodeid,
 			    u64 incarnation, const char *method);
 /*
- * Mark this and the node's earlier entries as storage-fenced. If the entry was reopened to have the
- * node powered off, count @attempt as failed instead. Returns false if nothing changed.
+ * Mark the entries of @incarnation and of earlier incarnations as storage-fenced. If @incarnation
+ * already is storage-fenced, count @attempt as failed instead. Returns false if nothing changed.
  */
 bool vcs_fence_list_set_storage_fenced(struct vcs_fence_list *list, u32 nodeid,
 				       u64 incarnation, u32 attempt, const char *method);
-/* Make a storage-fenced entry pending again so that the node is powered off. */
+/* Make a storage-fenced entry pending again, to have its node powered off as well. */
 void vcs_fence_list_reopen(struct vcs_fence_list *list, struct vcs_fence_entry *entry);
-/* Complete all entries of @nodeid. If @except is nonzero, skip that incarnation. */
+/* Mark all entries of @nodeid as fenced. If @except is nonzero, skip that incarnation. */
 void vcs_fence_list_complete_node(struct vcs_fence_list *list, u32 nodeid,
 				  u64 except, const char *method);
 
 /* Add or replace an entry during state transfer. Returns false on overflow. */
 bool vcs_fence_list_import(struct vcs_fence_list *list, const struct vcs_fence_entry *from);
 void vcs_fence_list_trim(struct vcs_fence_list *list);
-/* Return a changed entry and clear its flag, or return NULL if there is none. */
+/* Return an entry that has @changed set, and clear the flag. Returns NULL if there is none. */
 struct vcs_fence_entry *
 vcs_fence_list_next_changed(struct vcs_fence_list *list);
 

@@ -6,7 +6,7 @@
 #include "methods.h"
 #include "upcall.h"
 
-/* Separate from the listeners' workqueue, because a blocked listener may be waiting for a fence. */
+/* Fencing has its own workqueue, because blocked listener work may be waiting for a fence. */
 struct workqueue_struct *vcs_fence_wq;
 
 int vcs_fence_methods_init(void)

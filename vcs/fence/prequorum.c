@@ -3,8 +3,8 @@
  * Pre-quorum fencing: fences that a provider needs before it can install the next view.
  *
  * In a two-node cluster, a successful fence substitutes for the other node's vote. Likewise, when
- * too few members remain to agree on a view, the provider needs the unreachable members fenced,
- * possibly including any incarnations that have started since (incarnation 0).
+ * too few members remain to agree on a view, the provider needs the unreachable members fenced. A
+ * request for incarnation 0 covers all incarnations of the node that started before the request.
  *
  * These fences are local, with no actor selection and no agreed messages. The methods run once, and
  * the provider receives the result and may retry. A request is valid only in the view in which it
@@ -12,8 +12,8 @@
  * view reports the fence to all members.
  *
  * A storage-fenced node could still vote, so the target must be powered off. The exception is a
- * two-node cluster, where the target can only continue by fencing this node. If the method rules
- * that out, storage fencing is sufficient.
+ * two-node cluster, where the target can continue only by fencing this node. There, storage fencing
+ * is sufficient if the method guarantees that only one node wins the fence race.
  *
  * If a suspect member becomes reachable again before the agent has acted, the fence is cancelled.
  * If the link fails again soon afterwards, the next fence is not cancelled, so that a flapping link
@@ -53,7 +53,7 @@ static bool target_is_member(const struct vcs_prequorum *pq)
 	return m && m->incarnation == pq->incarnation;
 }
 
-/* True if there are two members and each is quorate on its own. */
+/* True if the target may fence this node too: there are two members, and each is quorate alone. */
 static bool fence_race_is_possible(struct vcs_cluster *cluster, u64 incarnation)
 {
 	const struct vcs_view *view = vcs_view_locked(cluster);
@@ -74,7 +74,7 @@ static bool target_is_reachable_again(const struct vcs_prequorum *pq)
 	       !node_is_suspect(pq->job.cluster, pq->nodeid);
 }
 
-/* True if @pq was requested in the current view. A later view may contain a new incarnation. */
+/* True if the view has not changed since the pre-quorum fence @pq was requested. */
 static bool prequorum_is_current(const struct vcs_prequorum *pq)
 {
 	return pq->generation ==
@@ -91,9 +91,9 @@ static bool prequorum_is_needed_locked(struct vcs_fence_job *job)
 }
 
 /*
- * Return true if another method may be tried; quorum is not required. In a fence race, a node with
- * an unresponsive disk gets only one method: it may already have lost the race on that disk, and
- * must not go on to power off the winner.
+ * Return true if the job may start another fence method; quorum is not required. In a fence race, a
+ * node with an unresponsive disk may try only the first method. The node may already have lost the
+ * race on that disk, and must not use a second method to power off the winner.
  */
 static bool prequorum_may_begin_locked(struct vcs_fence_job *job)
 {
@@ -254,8 +254,8 @@ static void schedule_expiry_locked(struct vcs_fencing *fencing, u64 ms)
 }
 
 /*
- * Stop listing fences that the provider has not requested again, and discard manual confirmations
- * that no request has used.
+ * Expire the pre-quorum fences that the provider has not requested again. Also discard the manual
+ * confirmations that no request has used in time.
  */
 static void prequorum_expiry_work(struct work_struct *work)
 {
@@ -303,8 +303,8 @@ void vcs_prequorum_recheck_locked(struct vcs_fencing *fencing)
 }
 
 /*
- * Return the slot of this incarnation, or recycle the least recently used one. Returns NULL if all
- * slots are busy.
+ * Return the pre-quorum fence slot for @incarnation. If there is none, recycle the least recently
+ * used idle slot. Returns NULL if all slots are busy.
  */
 static struct vcs_prequorum *prequorum_get_slot(struct vcs_fencing *fencing, u32 nodeid,
 						u64 incarnation)
@@ -335,7 +335,7 @@ static const char *prequorum_prior_fence_method(const struct vcs_prequorum *pq)
 {
 	if (expiry_left_ms(pq->confirmed_ms))
 		return CONFIRMED;
-	/* The node may have rebooted since, so do not power it off a second time. */
+	/* Reuse a success from this view, so that a rebooted node is not powered off again. */
 	if (pq->incarnation && prequorum_is_current(pq) &&
 	    pq->reply == VCS_FENCE_SUCCESS)
 		return "fenced-before";
@@ -409,7 +409,10 @@ int vcs_provider_fence(struct vcs_cluster *cluster, u32 nodeid, u64 incarnation,
 }
 EXPORT_SYMBOL_GPL(vcs_provider_fence);
 
-/* Apply a manual confirmation to the running job, or save it briefly for the next request. */
+/*
+ * Apply a manual confirmation to the running job. If no job is running, keep the confirmation for
+ * the provider's next request, for up to PREQUORUM_EXPIRY_MS.
+ */
 static void prequorum_confirm_one_locked(struct vcs_prequorum *pq)
 {
 	struct vcs_cluster *cluster = pq->job.cluster;

@@ -15,23 +15,23 @@ void vcs_prequorum_init(struct vcs_fencing *fencing);
 void vcs_prequorum_recheck_locked(struct vcs_fencing *fencing);
 /* True if a pre-quorum fence job is running against @nodeid. */
 bool vcs_prequorum_is_running(struct vcs_fencing *fencing, u32 nodeid);
-/* Return the successful pre-quorum fence of @nodeid if it was only a storage fence, or NULL. */
+/* Return the pre-quorum fence that storage-fenced @nodeid without powering it off, or NULL. */
 const struct vcs_prequorum *vcs_prequorum_find_storage_fenced(struct vcs_fencing *fencing,
 							      u32 nodeid);
 /*
- * Manually confirm the pending fence of @incarnation or, if that is NULL, all pending fences of
- * @nodeid. Returns the number confirmed. Sets *@pending if any fence of @nodeid is pending.
+ * Manually confirm the pending pre-quorum fences of @nodeid, or only that of *@incarnation if
+ * given. Returns the number of fences confirmed. Sets *@pending if @nodeid has a pending fence.
  */
 u32 vcs_prequorum_confirm_locked(struct vcs_fencing *fencing, u32 nodeid,
 				 const u64 *incarnation, bool *pending);
 /*
- * Discard any manual confirmation for a node that turns out to be alive; it was either wrong or
- * meant for an earlier incarnation. @incarnation is 0 for a joining node.
+ * Record that a node is alive, and discard any manual confirmation of its fence. The confirmation
+ * was wrong or was meant for an earlier incarnation. @incarnation is 0 for a joining node.
  */
 void vcs_prequorum_mark_alive_locked(struct vcs_cluster *cluster, u32 nodeid,
 				     u64 incarnation);
 
-/* Return the pending fence of exactly this incarnation, or NULL. */
+/* Return the pending pre-quorum fence of @nodeid and @incarnation, or NULL. */
 struct vcs_prequorum *
 vcs_prequorum_find_locked(struct vcs_fencing *fencing, u32 nodeid,
 			  u64 incarnation);

@@ -4,7 +4,7 @@
  * manually, and waiting for a fence to complete.
  *
  * A view change may drop a message. Each request therefore stays queued and is resent in every view
- * until the fence list reflects it or it becomes obsolete.
+ * until the request has taken effect in the fence list or has become obsolete.
  *
  * Locking: cluster.lock.
  */
@@ -109,7 +109,7 @@ static void request_send_locked(struct vcs_fencing *fencing, struct vcs_queued_r
 		req->sent_generation = generation;
 }
 
-/* Tell the administrator if a manual confirmation had no effect. */
+/* Log a message if @req is a manual confirmation that had no effect. */
 static void log_unused_confirmation_locked(struct vcs_fencing *fencing,
 					   const struct vcs_queued_request *req)
 {

@@ -19,20 +19,23 @@ u64 vcs_fence_check_lease_locked(struct vcs_fencing *fencing, const struct vcs_f
  */
 int vcs_fence_request_member_locked(struct vcs_cluster *cluster, u32 nodeid,
 				    const u64 *incarnation, const char *reason);
-/* S3, S4: true if this and all earlier incarnations are powered off or never needed a fence. */
+/*
+ * True if @incarnation and all earlier incarnations of @nodeid are powered off or never needed a
+ * fence (safety.rst, S3 and S4).
+ */
 bool vcs_fence_is_complete_locked(struct vcs_cluster *cluster, u32 nodeid, u64 incarnation);
 /* True if the cluster would remain quorate after @nodeid is fenced. */
 bool vcs_is_quorate_without_locked(struct vcs_cluster *cluster, u32 nodeid);
 /*
- * An administrator confirms that a node can no longer do I/O. This completes the node's currently
- * pending fences or, if @incarnation is not NULL, those up to that incarnation. Later failures are
- * not covered. While the local node is joining, it instead tells the provider that @nodeid is
- * powered off, which remains valid until the cluster has formed.
+ * Apply an administrator's confirmation that @nodeid can no longer do I/O. This completes the
+ * node's pending fences or, if @incarnation is not NULL, its fences up to that incarnation. Later
+ * failures are not covered. If the local node is still joining, tell the provider instead that
+ * @nodeid is powered off; that confirmation remains valid until the cluster has formed.
  *
- * Returns 0, -ENOENT if no fence is pending for the node, -ESTALE if one is pending only for
+ * Returns 0, -ENOENT if no fence is pending for the node, -ESTALE if a fence is pending only for
  * another incarnation, -EAGAIN if too many requests are queued, or -ENOTCONN if the local node has
- * left. While joining, returns -EOPNOTSUPP if the provider cannot form a cluster without a node, or
- * -EINVAL if @nodeid is the local node.
+ * left. While joining, returns -EOPNOTSUPP if the provider has no confirm_off() op, or -EINVAL if
+ * @nodeid is the local node.
  */
 int vcs_fence_confirm_locked(struct vcs_cluster *cluster, u32 nodeid,
 			     const u64 *incarnation);

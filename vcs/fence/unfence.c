@@ -2,13 +2,13 @@
 /*
  * Unfencing and lease renewal.
  *
- * Some methods can only fence a node that has been set up for it; for example, persistent
- * reservations need the node's key on the disk. Unfencing does this setup. It runs only after the
- * node has become a member, because it also restores a fenced node's access to storage. The node
- * joins no group until it is unfenced (R1).
+ * Some fence methods need the target to be prepared in advance; for example, persistent
+ * reservations need the node's key on the disk. Unfencing is this preparation. It runs only after
+ * the node has become a member, because it also restores a fenced node's access to storage. The
+ * node joins no group until it is unfenced (reserve.rst, R1).
  *
- * Locking: cluster.lock. Methods are called without the lock, from the actor work and, after that
- * work has been cancelled, from the leave path.
+ * Locking: cluster.lock. Methods are called without the lock. They are called from the actor work,
+ * and from the leave path after that work has been cancelled.
  */
 #include <linux/export.h>
 #include <linux/ktime.h>
@@ -22,7 +22,7 @@
 #include "request.h"
 #include "unfence.h"
 
-/* How long a member may lack a disk before it is fenced; allows for a storage array failover. */
+/* Fence a member whose disk is unresponsive for this long. Allows for a storage array failover. */
 #define DISKS_LOST_MS	30000
 
 static u64 boottime_ms(void)
@@ -121,7 +121,10 @@ void vcs_unfence_stop(struct vcs_cluster *cluster)
 	}
 }
 
-/* True if the method has yet to unfence this node. With disks=, so does one not yet started. */
+/*
+ * True if fence method @index has yet to unfence this node. If the join option disks= is set, a
+ * method whose unfence() has not been called yet also counts as pending.
+ */
 static bool unfence_is_pending(const struct vcs_cluster *cluster, u32 index)
 {
 	const struct vcs_unfence_method *um = &cluster->fences->unfencing.methods[index];

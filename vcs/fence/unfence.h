@@ -10,7 +10,7 @@ struct vcs_msg;
 /* Unfencing state of one fence method. Protected by cluster.lock. */
 struct vcs_unfence_method {
 	struct vcs_unfence shared;
-	/* holds a reference; NULL until its unfence() is called */
+	/* holds a reference; NULL until method->unfence() is called */
 	struct vcs_fence_method *method;
 	enum vcs_unfence_state state;
 	char text[VCS_TEXT_MAX + 1];
@@ -22,7 +22,7 @@ struct vcs_unfencing {
 	bool agent_unfenced;
 	bool disk_unresponsive;
 	u64 lease_renewed_ms;	/* CLOCK_BOOTTIME of the last lease renewal, or 0 */
-	u64 disks_ok_since_ms;	/* CLOCK_BOOTTIME since which all disks respond, or 0 */
+	u64 disks_ok_since_ms;	/* CLOCK_BOOTTIME when all disks became responsive, or 0 */
 };
 
 /* A snapshot of one fence method, for netlink and sysfs. */
@@ -36,18 +36,16 @@ struct vcs_fence_method_info {
 
 /* Start unfencing with each method. Call on a quorate member, with no lock held. May sleep. */
 void vcs_unfence_start(struct vcs_cluster *cluster);
-/*
- * End unfencing with each method. Call after the provider's leave(), with no lock held. May sleep.
- */
+/* Call each method's unfence_end(). Call after the provider's leave(), unlocked. May sleep. */
 void vcs_unfence_stop(struct vcs_cluster *cluster);
-/* Return the name of a method, or "agent", that has yet to unfence this node; otherwise NULL. */
+/* Return the name of a method that has yet to unfence this node ("agent" for agents), or NULL. */
 const char *vcs_unfence_find_pending_locked(struct vcs_cluster *cluster);
 /* Describe the method at @index, which must be less than options.nr_methods. */
 void vcs_fence_method_info_locked(struct vcs_cluster *cluster, u32 index,
 				  struct vcs_fence_method_info *info);
 /* True while the node waits for VCS_CMD_UNFENCE_DONE. */
 bool vcs_needs_agent_unfence_locked(const struct vcs_cluster *cluster);
-/* Handle VCS_CMD_UNFENCE_DONE. Returns -ESTALE unless @incarnation is the local member. */
+/* Handle VCS_CMD_UNFENCE_DONE. Returns -ESTALE unless this node is a member as @incarnation. */
 int vcs_agent_unfence_done_locked(struct vcs_cluster *cluster, u64 incarnation);
 void vcs_fence_receive_alive_locked(struct vcs_cluster *cluster, u32 from,
 				    const struct vcs_msg *msg);

@@ -25,7 +25,7 @@
 #include "job.h"
 #include "upcall.h"
 
-/* Preallocate a few upcalls, because memory reclaim may be waiting for a fence. */
+/* Number of preallocated upcalls. Fencing must work while memory reclaim is waiting for it. */
 #define UPCALL_POOL_SIZE	8
 #define CANCELLED_MAX	16
 
@@ -35,10 +35,10 @@ struct upcall {
 	struct net *net;		/* only compared, never dereferenced */
 	unsigned long deadline;
 	u64 cookie;
-	u32 owner;			/* socket that claimed the request; 0 if unclaimed */
+	u32 owner;			/* ID of the claiming daemon's socket; 0 if unclaimed */
 };
 
-/* A request that was cancelled after being claimed, kept to validate a late result. */
+/* A request that was cancelled after a daemon claimed it. Used to validate a late result. */
 struct cancelled_upcall {
 	struct net *net;		/* only compared, never dereferenced */
 	u64 id;				/* 0 if the entry is unused */
@@ -51,7 +51,7 @@ struct cancelled_upcall {
 static DEFINE_SPINLOCK(upcalls_lock);
 static LIST_HEAD(upcalls);
 static struct cancelled_upcall cancelled[CANCELLED_MAX];	/* ring buffer */
-static u32 nr_cancelled;	/* total ever added to the ring */
+static u32 nr_cancelled;	/* total number of entries ever added to @cancelled */
 static mempool_t *pool;
 
 static bool upcall_matches(const struct upcall *upcall, struct net *net,
@@ -72,7 +72,7 @@ static struct upcall *upcall_find_locked(struct net *net, const char *cluster, u
 	return NULL;
 }
 
-/* Concurrent begin() calls may arrive out of order, so insert by request ID. */
+/* Insert @upcall in request ID order; concurrent begin() calls may arrive out of order. */
 static void upcall_insert_locked(struct upcall *upcall)
 {
 	struct upcall *other;
@@ -84,7 +84,7 @@ static void upcall_insert_locked(struct upcall *upcall)
 	list_add(&upcall->node, &other->node);
 }
 
-/* End the request with an unknown result if it is unclaimed. Called when no daemon is left. */
+/* End an unclaimed request with VCS_FENCE_UNKNOWN. Called when the last daemon has exited. */
 static void upcall_fail_if_unclaimed(struct net *net, const char *cluster, u64 id)
 {
 	struct upcall *upcall;
@@ -219,9 +219,7 @@ int vcs_fence_upcall_accept(struct net *net, const char *cluster, u64 id,
 		goto unlock;
 	}
 	request = upcall->request;
-	/*
-	 * Extend the timeout by the fence delay, which the daemon waits out before its agents run.
-	 */
+	/* Add the fence delay, because the daemon waits that long before running its agents. */
 	timeout_ms += request->delay_ms;
 	if (timeout_ms > upcall_ms_left(upcall)) {
 		upcall->deadline = jiffies + msecs_to_jiffies(timeout_ms);
@@ -309,7 +307,7 @@ bool vcs_fence_upcall_take_cancelled(struct net *net, u64 id, u64 cookie, u32 ow
 	return found;
 }
 
-/* Release one request that @owner has claimed. Returns false if there is none. */
+/* Mark one of the requests that @owner has claimed as unclaimed. Returns false if there is none. */
 static bool upcall_unclaim_one_locked(struct net *net, u32 owner, char *cluster, u64 *id,
 				      u32 *nodeid)
 {

@@ -13,8 +13,8 @@ void vcs_fence_upcall_exit(void);
 /*
  * The details of a claimed request. The daemon must present @cookie with its result.
  *
- * In the functions below, @owner is a nonzero ID for the daemon's socket. It is not the port ID,
- * because a new socket can reuse the port ID before the release of the old one is reported.
+ * In the functions below, @owner is a nonzero ID for the daemon's socket. The netlink port ID is
+ * not used, because a new socket can reuse it before the release of the old socket is reported.
  */
 struct vcs_fence_ticket {
 	u64 id;
@@ -38,10 +38,10 @@ int vcs_fence_upcall_accept(struct net *net, const char *cluster, u64 id,
 int vcs_fence_upcall_done(struct net *net, const char *cluster, u64 id,
 			  u64 cookie, u32 owner, enum vcs_fence_result result,
 			  const char *text);
-/* Look up the target of a claimed request without completing it. Errors are as above. */
+/* Look up the target of a claimed request. Fails in the same way as vcs_fence_upcall_done(). */
 int vcs_fence_upcall_get_target(struct net *net, const char *cluster, u64 id,
 				u64 cookie, u32 owner, u32 *nodeid, u64 *incarnation);
-/* Look up and forget a cancelled request that @owner had claimed. Returns false if not found. */
+/* Remove a cancelled request of @owner and report its target. Returns false if not found. */
 bool vcs_fence_upcall_take_cancelled(struct net *net, u64 id, u64 cookie, u32 owner,
 				     u32 *nodeid, u64 *incarnation);
 /* Offer the requests claimed by the closed socket @owner to the other daemons. */

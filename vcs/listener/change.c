@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: GPL-2.0-only
-/* Builds the struct vcs_change for start(), from a group or, for an observer, from two views. */
+/* Builds the struct vcs_change that is passed to a listener's start() callback. */
 #include <linux/mm.h>
 #include <linux/overflow.h>
 #include <linux/slab.h>

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: GPL-2.0-only
 /*
- * The group state machine that group.h describes, and the rules that derive a listener's next
- * callback from it. The code uses no locks, allocation or clock, and also runs in the simulator.
+ * The group state machine (see group.h), and the rules that determine a listener's next callback.
+ * The code uses no locks, allocation or clock, and also runs in the simulator.
  */
 #include <linux/errno.h>
 #include <linux/minmax.h>
@@ -42,7 +42,7 @@ const struct vcs_slot *vcs_group_find_lagging(const struct vcs_group *group,
 
 /*
  * Begin a recovery. Every member must report again that it has stopped, because it may have started
- * since its last report. A joining member has never started, so it counts as stopped.
+ * since its last report. A newly admitted member has never started, so it counts as stopped.
  */
 static void group_begin_recovery(struct vcs_groups *groups, struct vcs_group *group)
 {
@@ -71,7 +71,8 @@ static void group_free_departed(struct vcs_groups *groups, struct vcs_group *gro
 }
 
 /*
- * Finish the recovery. Only now free departed slots: an aborted recovery reports them again (G5).
+ * Finish the recovery and free the slots of departed members. The slots are kept until now so that
+ * a departure is reported again if a recovery is aborted (safety.rst, G5).
  */
 static void group_finish_recovery(struct vcs_groups *groups, struct vcs_group *group)
 {
@@ -85,7 +86,7 @@ static void group_finish_recovery(struct vcs_groups *groups, struct vcs_group *g
 		slot->is_new = false;
 }
 
-/* Make all joining listeners members, and return true if there were any. */
+/* Turn all joining listeners into members. Returns true if any listener was joining. */
 static bool group_admit_joiners(struct vcs_group *group)
 {
 	struct vcs_slot *slot;
@@ -104,9 +105,10 @@ static bool group_admit_joiners(struct vcs_group *group)
 }
 
 /*
- * Advance a group after a change; @restart aborts the current recovery and begins a new one. If no
- * member remains, joining listeners are admitted and recover the departed members. If none is
- * joining, the group is destroyed, and a later group of that name waits for all pending fences.
+ * Advance a group after a change. If @restart is set, abort the current recovery and begin a new
+ * one. If no member remains, admit the joining listeners, which then recover the departed members.
+ * If there are no joining listeners either, destroy the group. This is safe because a new group of
+ * the same name waits for all pending fences.
  */
 static void group_advance(struct vcs_groups *groups, struct vcs_group *group, bool restart)
 {
@@ -238,7 +240,7 @@ int vcs_groups_join(struct vcs_groups *groups, const char *name, u32 level,
 	return 0;
 }
 
-/* Mark a member as departed, or free a joining slot. Returns true if a recovery is needed. */
+/* Mark a member as departed, or free a joining listener's slot. Returns true for a member. */
 static bool slot_mark_departed(struct vcs_groups *groups, struct vcs_slot *slot,
 			       enum vcs_slot_state how)
 {
@@ -290,7 +292,7 @@ int vcs_groups_set_step(struct vcs_groups *groups, u64 seq, u32 nodeid,
 	slot = vcs_group_find_slot(group, nodeid, incarnation);
 	if (!slot || slot->state != VCS_SLOT_MEMBER)
 		return -ENOENT;
-	/* S1: no member can be done before all members have stopped. */
+	/* No member can be done before all members have stopped (safety.rst, S1). */
 	if (step > VCS_STEP_DONE || (u32)step != slot->step + 1U ||
 	    (step == VCS_STEP_DONE && vcs_group_find_lagging(group, VCS_STEP_STOPPED)))
 		return -EPROTO;
@@ -314,7 +316,7 @@ bool vcs_groups_need_power_off(const struct vcs_groups *groups, u32 nodeid, u64 
 	vcs_groups_for_each(group, groups) {
 		if (group->storage_fence_ok)
 			continue;
-		/* Until the first recovery finishes, any node may be a former member. */
+		/* In a group's first recovery, any node may be a former member. */
 		if (!group->finished_seq)
 			return true;
 		vcs_group_for_each(slot, group)
@@ -401,7 +403,7 @@ const struct vcs_slot *vcs_group_find_slow_reader(const struct vcs_group *group)
 
 bool vcs_group_may_send(const struct vcs_group *group, u64 seq)
 {
-	/* Recovery messages are sent only during a recovery, and ordinary ones only outside. */
+	/* Send recovery messages only during a recovery, and ordinary messages only after it. */
 	if (seq ? vcs_group_is_running(group) : !vcs_group_is_running(group))
 		return false;
 	return !vcs_group_find_slow_reader(group);
@@ -425,8 +427,8 @@ void vcs_group_set_read_count(const struct vcs_group *group, struct vcs_slot *sl
 }
 
 /*
- * True if @group must wait for a fence, because a failed member may still do I/O (S2). The former
- * members of a new group are unknown, so its first recovery waits for all pending fences.
+ * True if @group must wait for a fence, because a failed member may still do I/O (safety.rst, S2).
+ * A new group does not know its former members, so its first recovery waits for all pending fences.
  */
 static bool group_waits_for_fence(const struct vcs_group *group,
 				  struct vcs_fence_list *fences, u32 *nodeid)
@@ -455,8 +457,9 @@ static bool group_waits_for_fence(const struct vcs_group *group,
 }
 
 /*
- * True if @lower is a lower-level group that is recovering from the same departure as @group. An
- * established group does not wait for the first recovery of @lower, which depends on all fences.
+ * True if @group must wait for @lower, a lower-level group that is recovering from the same
+ * departure. A group's first recovery waits for all pending fences, even unrelated ones. A group
+ * that has finished a recovery therefore does not wait for the first recovery of @lower.
  */
 static bool group_waits_for_lower_level(const struct vcs_group *group,
 					const struct vcs_group *lower)
@@ -485,7 +488,7 @@ enum vcs_wait_cond vcs_group_wait_cond(const struct vcs_groups *groups,
 	const struct vcs_slot *slot = vcs_group_find_lagging(group, VCS_STEP_STOPPED);
 	const struct vcs_group *other;
 
-	if (slot) { /* S1 */
+	if (slot) { /* safety.rst, S1 */
 		*nodeid = slot->nodeid;
 		return VCS_WAIT_STOP;
 	}

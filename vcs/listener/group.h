@@ -23,16 +23,16 @@
 /* Departed members keep their slots until a recovery finishes. */
 #define VCS_GROUP_SLOTS		(2 * VCS_GROUP_MEMBERS_MAX)
 #endif
-/* Flow control: sending stops while any member has this many unread messages. */
+/* Flow control: no member may send while any member has this many unread messages. */
 #define VCS_GROUP_UNREAD_MAX	64
 
 enum vcs_slot_state {
 	VCS_SLOT_FREE,
-	VCS_SLOT_JOINING,	/* waiting for the current recovery to finish; has no state */
+	VCS_SLOT_JOINING,	/* to be admitted when the current recovery has finished */
 	VCS_SLOT_MEMBER,
 	/* Members that have departed since the last finished recovery: */
 	VCS_SLOT_LEFT,
-	VCS_SLOT_WITHDRAWN,	/* stopped its I/O, but left state to recover */
+	VCS_SLOT_WITHDRAWN,	/* has stopped its I/O, but its state needs recovery */
 	VCS_SLOT_FAILED,	/* may still be doing I/O until it is fenced */
 };
 
@@ -46,10 +46,11 @@ enum vcs_slot_step {
 struct vcs_slot {
 	u64 incarnation;
 	u32 nodeid;
-	u32 listener;		/* registration number of the listener on its node */
+	/* identifies the listener on its node; see vcs_listener_state.number */
+	u32 listener;
 	u8 state;		/* enum vcs_slot_state */
 	u8 step;		/* enum vcs_slot_step */
-	bool is_new;		/* has not been a member of a finished recovery */
+	bool is_new;		/* the member has not finished its first recovery yet */
 	u64 joined_seq;		/* sequence number of the member's first recovery */
 	u64 read;		/* number of messages that the member has reported as read */
 	bool withdrawn;		/* not replicated: the local listener has withdrawn */
@@ -61,23 +62,23 @@ struct vcs_group {
 	bool storage_fence_ok;	/* see struct vcs_listener */
 	u64 recovery_seq;	/* sequence number of the latest recovery */
 	u64 finished_seq;	/* sequence number of the latest finished recovery, or 0 */
-	u64 messages;		/* total number of messages made available to members */
+	u64 messages;		/* total number of group messages, excluding @held */
 	u32 held;		/* number of messages held back until the recovery finishes */
 	struct vcs_slot slots[VCS_GROUP_SLOTS];
 };
 
-/* Limit on user-level groups, so that clients cannot use up the groups that mounts need. */
+/* Limit on VCS_LEVEL_USER groups, so that user space cannot use up the groups for mounts. */
 #define VCS_USER_GROUPS_MAX	64
 
 struct vcs_groups {
 	/* The latest recovery sequence number. All groups share one sequence. */
 	u64 last_seq;
-	/* total number of freed groups and slots; rejected joins are retried when it changes */
+	/* Total number of groups and slots freed. Rejected joins are retried if it changes. */
 	u64 nr_freed;
 	struct vcs_group groups[VCS_GROUPS_MAX];
 };
 
-/* Return the first recovery sequence number of @generation, which forms the upper 32 bits. */
+/* Return the lowest recovery sequence number of the view with @generation. */
 static inline u64 vcs_first_recovery_seq(u64 generation)
 {
 	return generation << 32;
@@ -120,13 +121,13 @@ const struct vcs_slot *vcs_group_find_lagging(const struct vcs_group *group,
 int vcs_groups_join(struct vcs_groups *groups, const char *name, u32 level,
 		    bool storage_fence_ok, u32 nodeid, u64 incarnation,
 		    u32 listener);
-/* Remove a listener. @how is VCS_SLOT_LEFT, or VCS_SLOT_WITHDRAWN if it left state behind. */
+/* Remove a listener. @how is VCS_SLOT_LEFT, or VCS_SLOT_WITHDRAWN if its state needs recovery. */
 int vcs_groups_leave(struct vcs_groups *groups, u32 nodeid, u64 incarnation,
 		     u32 listener, enum vcs_slot_state how);
 /* Record that a member has reached @step. Returns -ESTALE unless recovery @seq is in progress. */
 int vcs_groups_set_step(struct vcs_groups *groups, u64 seq, u32 nodeid,
 			u64 incarnation, enum vcs_slot_step step);
-/* Begin a recovery that treats a member as new, after a new client has taken over its listener. */
+/* Begin a recovery in which @slot counts as a new member. Used when a new client takes over. */
 void vcs_group_resync(struct vcs_groups *groups, struct vcs_group *group,
 		      struct vcs_slot *slot);
 /*
@@ -144,16 +145,16 @@ void vcs_groups_new_view(struct vcs_groups *groups, u64 generation,
 			 const struct vcs_departed *departed, u32 nr_departed);
 
 /*
- * Group messages. A recovery message belongs to recovery @seq. An ordinary message has @seq 0; if
- * it arrives during a recovery, all members hold it back until the recovery finishes.
+ * Group messages. A "recovery message" is sent as part of recovery @seq. An "ordinary message" has
+ * @seq 0; if it arrives during a recovery, all members hold it back until the recovery finishes.
  */
 
-/* Return the first member whose unread messages block all senders, or NULL. */
+/* Return a member that has VCS_GROUP_UNREAD_MAX or more unread messages, or NULL. */
 const struct vcs_slot *vcs_group_find_slow_reader(const struct vcs_group *group);
 bool vcs_group_may_send(const struct vcs_group *group, u64 seq);
-/* Account for a delivered message. Returns -ESTALE if its recovery is no longer in progress. */
+/* Count a delivered group message. Returns -ESTALE if its recovery @seq has ended. */
 int vcs_group_count_message(struct vcs_group *group, u64 seq);
-/* Record that a member has read @read of the group's messages. */
+/* Record that the member in @slot has read a total of @read group messages. */
 void vcs_group_set_read_count(const struct vcs_group *group, struct vcs_slot *slot, u64 read);
 
 enum vcs_wait_cond {
@@ -164,8 +165,8 @@ enum vcs_wait_cond {
 };
 
 /*
- * Return what prevents the members of @group from starting. Sets *@nodeid (0 if unknown) or *@lower
- * to the node or group that they wait for.
+ * Return the condition that prevents the members of @group from starting. Sets *@nodeid to the node
+ * that @group waits for (0 if unknown), or *@lower to the name of the lower-level group.
  */
 enum vcs_wait_cond vcs_group_wait_cond(const struct vcs_groups *groups,
 				       const struct vcs_group *group,
@@ -186,11 +187,11 @@ enum vcs_next_cb {
 enum vcs_next_cb vcs_member_next_cb(enum vcs_phase phase, u64 seq,
 				    const struct vcs_group *group,
 				    const struct vcs_slot *slot);
-/* Return the step that the listener has to report, or VCS_STEP_NONE if the group is up to date. */
+/* Return the recovery step that the listener has reached but not reported, or VCS_STEP_NONE. */
 enum vcs_slot_step vcs_member_step_to_report(enum vcs_phase phase, u64 seq,
 					     const struct vcs_group *group,
 					     const struct vcs_slot *slot);
-/* Return the next callback for an observer. @view_seq is the current view's sequence number. */
+/* Return an observer's next callback. @view_seq is vcs_first_recovery_seq() of the view. */
 enum vcs_next_cb vcs_observer_next_cb(enum vcs_phase phase, u64 seq, u64 view_seq);
 
 #endif /* _VCS_LISTENER_GROUP_H */

@@ -1,10 +1,10 @@
 // SPDX-License-Identifier: GPL-2.0-only
 /*
- * The group protocol: replicates the group state (group.h) through agreed messages, transfers it to
- * new members, and reports the joins, leaves and recovery progress of the local listeners.
+ * The group protocol. It replicates the group state (group.h) through agreed messages, sends the
+ * state to new members, and reports the joins, leaves and recovery progress of the local listeners.
  *
- * A view change may drop a message. Each report is therefore repeated until the group state
- * reflects it, but not while an earlier message of the same type is still in flight.
+ * A view change may drop a message, so each report is repeated until it has taken effect in the
+ * group state. A report is not repeated while a message of the same type is still in flight.
  *
  * Locking: cluster.lock.
  */
@@ -86,8 +86,8 @@ void vcs_groups_mark_stateful_locked(struct vcs_cluster *cluster,
 }
 
 /*
- * S4: apply completed fences to the groups. A fenced node may still be in the view, for example if
- * it was only storage-fenced. Escalate a storage fence if a group needs the node powered off.
+ * Remove fenced incarnations from the groups (safety.rst, S4); a fenced node may still be in the
+ * view. If a node is only storage-fenced but a group needs it powered off, request a power fence.
  */
 static void groups_apply_fences_locked(struct vcs_cluster *cluster)
 {
@@ -111,8 +111,8 @@ static void groups_apply_fences_locked(struct vcs_cluster *cluster)
 }
 
 /*
- * If this node has not received the complete state, discard what an aborted transfer left behind.
- * The next transfer starts from scratch.
+ * If this node has not received the complete group state, discard the partial state from an aborted
+ * state transfer. The next state transfer starts from scratch.
  */
 void vcs_groups_new_view_locked(struct vcs_cluster *cluster,
 				const struct vcs_view_update *update)
@@ -257,7 +257,10 @@ static void receive_steps_locked(struct vcs_cluster *cluster,
 	}
 }
 
-/* Complete a resync, and drop the earlier messages, which the new client's state will include. */
+/*
+ * Handle the delivery of a local listener's GROUP_RESYNC. Drop the group messages that precede it,
+ * because their effect is included in the state that the new client receives.
+ */
 static void complete_resync_locked(struct vcs_cluster *cluster, u32 listener)
 {
 	struct vcs_listener_state *st = vcs_listener_find_locked(cluster, listener);
@@ -483,8 +486,8 @@ int vcs_groups_setup(struct vcs_cluster *cluster)
 }
 
 /*
- * A node may have many listeners, one per filesystem, so their reports are batched. Reports
- * accumulate while the previous batch is in flight. Whatever does not fit goes in a later batch.
+ * A batch of join, leave or progress reports. A node may have many listeners, one per filesystem.
+ * Reports accumulate while the previous batch is in flight; any excess goes in a later batch.
  */
 struct group_batch {
 	u8 data[900];
@@ -569,7 +572,8 @@ static int batch_send_locked(struct vcs_cluster *cluster,
 }
 
 /*
- * Add a join request. A rejected join is retried only after a view change or a freed slot or group.
+ * Add a join request for @st to @joins. After a rejection, retry only once the view has changed or
+ * a slot or group has been freed.
  */
 static void batch_listener_join_locked(struct vcs_listener_state *st, u64 generation,
 				       struct group_batch *joins)
@@ -593,7 +597,7 @@ static void batch_listener_step_locked(struct vcs_listener_state *st,
 		batch_add_step(steps, group->recovery_seq, step);
 }
 
-/* Report the read count each time it advances by half the limit, so that senders rarely block. */
+/* Send GROUP_READ after every VCS_GROUP_UNREAD_MAX / 2 messages, so senders rarely block. */
 static void report_read_count_locked(struct vcs_listener_state *st, u64 generation,
 				     const struct vcs_group *group,
 				     const struct vcs_slot *slot)
@@ -640,7 +644,7 @@ static void listeners_send_pending_locked(struct vcs_cluster *cluster, u64 gener
 		if (slot)
 			member_send_pending_locked(st, generation, group, slot, &steps);
 		else if (listeners->joins_generation != generation &&
-			 !vcs_unfence_find_pending_locked(cluster)) /* R1 */
+			 !vcs_unfence_find_pending_locked(cluster)) /* reserve.rst, R1 */
 			batch_listener_join_locked(st, generation, &joins);
 	}
 	if (joins.len && !batch_send_locked(cluster, VCS_MSG_GROUP_JOIN, &joins))
@@ -660,8 +664,8 @@ static bool listener_may_do_io_locked(struct vcs_cluster *cluster, u32 number)
 }
 
 /*
- * True during system shutdown. Devices are removed first, so an I/O error then does not prove that
- * the I/O has ended.
+ * True during system shutdown. Devices are removed early in the shutdown, so a listener may see an
+ * I/O error although its I/O is still in progress.
  */
 static bool system_is_shutting_down(void)
 {
@@ -669,8 +673,8 @@ static bool system_is_shutting_down(void)
 }
 
 /*
- * Unregistration does not wait for the other members, so report every local slot whose listener is
- * gone. During system shutdown, report nothing: the other members must treat this node as failed.
+ * Send GROUP_LEAVE for each local listener that has unregistered or withdrawn but still has a slot.
+ * Send nothing during system shutdown, because the other members must treat this node as failed.
  */
 static void report_leaves_locked(struct vcs_cluster *cluster, u64 generation)
 {

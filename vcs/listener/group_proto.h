@@ -10,8 +10,8 @@
 int vcs_groups_setup(struct vcs_cluster *cluster);
 
 /*
- * Set a bit in @stateful for each entry of update->departed that was a group member. Nodes that
- * were absent when the cluster formed also count. Call before vcs_groups_new_view_locked().
+ * Set a bit in @stateful for each node in update->departed that was a group member, or that was
+ * absent when the cluster formed. Call before vcs_groups_new_view_locked().
  */
 void vcs_groups_mark_stateful_locked(struct vcs_cluster *cluster,
 				     const struct vcs_view_update *update,
@@ -31,7 +31,7 @@ struct vcs_group_info {
 	enum vcs_group_phase phase;
 };
 
-/* Fill in at most @max_infos entries. Returns the total number of entries available. */
+/* Describe up to @max_infos group members in @infos. Returns the total number of members. */
 u32 vcs_groups_info_locked(struct vcs_cluster *cluster,
 			   struct vcs_group_info *infos, u32 max_infos);
 

@@ -24,8 +24,8 @@ struct vcs_listener_info {
 	char name[VCS_LISTENER_NAME_MAX + 1];
 	enum vcs_level level;
 	enum vcs_phase phase;
-	u64 recovery_seq;	/* sequence number of the last start(), or 0 */
-	u64 since_ms;		/* time spent in this phase, or in the client's wait condition */
+	u64 recovery_seq;	/* recovery sequence number of the last start(), or 0 */
+	u64 since_ms;		/* time since @phase or the client's wait condition began */
 	/*
 	 * What the listener waits for: "" for nothing; "stop", "start" or "release" for its own
 	 * callback; "client"; a wait condition set by the client; "read:N" for a slow reader; or a

@@ -7,28 +7,28 @@
 
 struct vcs_msg;
 
-/* Submit the messages in the outbox of @st, as far as flow control and recovery allow. */
+/* Submit the messages in the outbox of @st, except those that vcs_group_may_send() forbids. */
 void vcs_messages_submit_locked(struct vcs_listener_state *st,
 				const struct vcs_group *group);
 /*
- * True if a message of the current recovery has not been delivered yet. The listener must not
- * report VCS_STEP_DONE until then, because that report could survive a view change that drops the
- * message.
+ * True if @st has sent a message in the current recovery that has not been delivered yet. The
+ * listener must not report VCS_STEP_DONE in that case, because a view change could drop the message
+ * but not the report.
  */
 bool vcs_messages_are_in_flight_locked(const struct vcs_listener_state *st);
 /* Return the next message that @st may receive in its current phase, or NULL. */
 struct vcs_group_message *vcs_message_next_locked(const struct vcs_listener_state *st);
-/* Return how many of group->messages the listener has read. */
+/* Return the number of group messages that the listener has read. */
 u64 vcs_messages_nr_read_locked(const struct vcs_listener_state *st,
 				const struct vcs_group *group);
-/* Queue a received message for the local member of @group. Has no effect if it returns -ENOMEM. */
+/* Queue a received message for the local member of @group. On -ENOMEM, nothing is changed. */
 int vcs_message_deliver_locked(struct vcs_cluster *cluster,
 			       const struct vcs_member *from,
 			       struct vcs_group *group,
 			       const struct vcs_msg *msg);
 /* Empty the inbox. */
 void vcs_messages_purge_locked(struct vcs_listener_state *st);
-/* Empty the inbox, except for held-back messages. @group may be NULL. */
+/* Empty the inbox, but keep messages held back until the recovery finishes. @group may be NULL. */
 void vcs_messages_purge_for_resync_locked(struct vcs_listener_state *st,
 					  const struct vcs_group *group);
 /* Drop the messages of aborted recoveries and departed members. Call before start(). */

@@ -7,7 +7,7 @@
  * Each listener has its own work item for callbacks, so that a blocked callback does not delay
  * other listeners. The timeout work detects recoveries that take too long.
  *
- * st->call is the pending callback, and a later decision replaces it. For example, a pending
+ * st->call is the pending callback. It can be replaced until it is invoked. For example, a pending
  * start() is dropped if a new recovery begins or the provider disconnects.
  *
  * Locking: cluster.lock, which is never held across a callback. A work item is not reentrant, so
@@ -92,7 +92,7 @@ static bool listener_is_blocked_locked(const struct vcs_listener_state *st, char
 		strscpy(wait_cond, "join", size);
 	else if (cluster->state != VCS_CLUSTER_MEMBER)
 		strscpy(wait_cond, "provider", size);
-	else if (!vcs_sync_is_done_locked(cluster)) /* G4 */
+	else if (!vcs_sync_is_done_locked(cluster)) /* safety.rst, G4 */
 		strscpy(wait_cond, "sync", size);
 	else if (!vcs_view_is_quorate_locked(cluster))
 		strscpy(wait_cond, "quorum", size);
@@ -163,14 +163,12 @@ static void fence_unstopped_member_locked(struct vcs_listener_state *st)
 		"%s, but not fenced because the cluster would lose quorum", reason);
 }
 
-/*
- * Interval for rechecking a blocked listener after its timeout, as its wait condition can change.
- */
+/* Interval for rechecking a listener that is still blocked after the callback timeout. */
 #define TIMEOUT_RECHECK_MS	1000
 
 /*
  * Return the time until @st times out. A wait for other members is measured from the start of the
- * current recovery. Time without quorum does not count, because they cannot report progress then.
+ * current recovery. Time without quorum does not count, because members cannot report progress.
  */
 static s64 timeout_remaining_ms(const struct vcs_listener_state *st)
 {
@@ -214,8 +212,8 @@ static void timeout_report_locked(struct vcs_listener_state *st)
 }
 
 /*
- * True if the local listener itself causes the delay. An asynchronous start may legitimately wait
- * for another node, but a stop or a running callback may not.
+ * True if the timed-out listener @st is itself blocking its group. The only exception besides an
+ * observer is an asynchronous start, which may legitimately be waiting for another node.
  */
 static bool listener_blocks_group(const struct vcs_listener_state *st)
 {
@@ -344,7 +342,7 @@ void vcs_listener_cancel_start_locked(struct vcs_listener_state *st)
 		listener_revoke_start_locked(st);
 }
 
-/* Log the recovery from each failed node. The timestamp shows how long the group was blocked. */
+/* Log a "recovered" entry for each failed node, to show how long the group was blocked. */
 static void log_recovered_locked(const struct vcs_listener_state *st)
 {
 	const struct vcs_change *change = &st->change->change;
@@ -356,7 +354,7 @@ static void log_recovered_locked(const struct vcs_listener_state *st)
 			"listener %s has recovered from the node's failure", st->name);
 }
 
-/* Enter the running phase. An observer saves the view as the base of its next change. */
+/* Enter the running phase. For an observer, keep the view to compare the next view against. */
 static void listener_finish_locked(struct vcs_listener_state *st)
 {
 	if (vcs_is_observer(st)) {
@@ -373,7 +371,7 @@ static void listener_finish_locked(struct vcs_listener_state *st)
 }
 
 /*
- * True if a message must be delivered before @call. Recovery messages precede finish(), and
+ * True if a group message must be delivered before @call. Recovery messages precede finish(), and
  * ordinary messages precede stop(). A stop() during a recovery discards that recovery's messages.
  */
 static bool message_precedes_call_locked(const struct vcs_listener_state *st,
@@ -388,7 +386,7 @@ static bool message_precedes_call_locked(const struct vcs_listener_state *st,
 	return message && !(call == VCS_CALL_STOP && message->recovery_seq);
 }
 
-/* Dequeue the next callback. From here on it can no longer be cancelled. */
+/* Dequeue and return the next callback. A dequeued callback can no longer be cancelled. */
 static enum vcs_call listener_begin_call_locked(struct vcs_listener_state *st)
 {
 	enum vcs_call call = st->unregistering ? VCS_CALL_NONE : st->call;
@@ -492,7 +490,7 @@ static void listener_end_call_locked(struct vcs_listener_state *st, enum vcs_cal
 	if (call == VCS_CALL_STOP) {
 		if (failed)
 			log_callback_error_locked(st, "stop", err);
-		/* G1: a listener becomes eligible to start only after it has stopped. */
+		/* The listener must not start until it has stopped (safety.rst, G1). */
 		if (st->phase == VCS_PHASE_STOPPING && err != -EINPROGRESS)
 			vcs_listener_set_phase_locked(st, VCS_PHASE_BLOCKED);
 	} else if (call == VCS_CALL_START) {
@@ -535,7 +533,7 @@ static void listener_run_callbacks(struct vcs_listener_state *st)
 	memalloc_noio_restore(noio);
 }
 
-/* Returns true if the listener unregistered from within a callback, and clears that flag. */
+/* Return and clear the flag that says that the listener unregistered from within a callback. */
 static bool test_and_clear_self_unregistered(struct vcs_listener_state *st)
 {
 	bool in_callback;
@@ -558,9 +556,9 @@ static bool listener_is_unregistering(struct vcs_listener_state *st)
 }
 
 /*
- * If the work was queued twice, the listener may have unregistered and its module may be gone, so
- * check that first. Otherwise the module is valid, because unregistration waits for this work. If
- * the module is being unloaded, skip the callbacks; it is about to unregister.
+ * Run the listener's pending callbacks. Check for unregistration first: if this work was queued
+ * twice, the listener's module may already be gone. Otherwise the module still exists, because
+ * unregistration waits for this work. If the module is being unloaded, skip the callbacks.
  */
 void vcs_listener_work(struct vcs_callback_work *work)
 {
@@ -577,7 +575,7 @@ void vcs_listener_work(struct vcs_callback_work *work)
 	vcs_listener_state_put(st);
 }
 
-/* Make an observer's buffer large enough for the change from its last view to @view. */
+/* Make an observer's st->change large enough for the change from st->last_view to @view. */
 static int grow_change_buf_locked(struct vcs_listener_state *st, const struct vcs_view *view)
 {
 	u32 nr_departed = st->last_view ? st->last_view->nr_members : 0;

@@ -14,7 +14,7 @@
 #include "core/subsys.h"
 #include "state.h"
 
-/* How long a slow reader must block the outbox before this is shown as a wait condition. */
+/* Show the wait condition "read:N" once a slow reader has blocked the outbox for this long. */
 #define BLOCKED_MS	1000
 
 bool vcs_listener_name_valid(const char *name)
@@ -36,7 +36,7 @@ struct vcs_listener_state *vcs_listener_alloc(struct vcs_cluster *cluster,
 
 	if (!st)
 		return NULL;
-	/* An observer's buffer depends on the view, so it is allocated for each change. */
+	/* An observer's change buffer depends on the view size, so it is allocated later. */
 	if (listener->level != VCS_LEVEL_OBSERVER) {
 		st->change = vcs_change_alloc_group(GFP_KERNEL);
 		if (!st->change) {
@@ -130,7 +130,7 @@ struct vcs_slot *vcs_groups_local_slot_locked(struct vcs_cluster *cluster,
 	return slot && slot->listener == listener ? slot : NULL;
 }
 
-/* True if the client's wait condition is shown. That of a blocked listener takes precedence. */
+/* True if status shows the client's wait condition. A blocked listener shows its own instead. */
 static bool client_wait_applies(const struct vcs_listener_state *st)
 {
 	bool blocked = st->phase == VCS_PHASE_BLOCKED ||
@@ -145,8 +145,8 @@ static const char *listener_wait_cond(const struct vcs_listener_state *st)
 }
 
 /*
- * Return the node whose unread messages have blocked the outbox of @st for at least a second, or 0.
- * Sets @since to when the oldest message was queued.
+ * Return the ID of the node whose unread messages have blocked the outbox of @st for at least
+ * BLOCKED_MS, or 0. Sets *@since to the time at which the oldest message in the outbox was queued.
  */
 static u32 outbox_find_blocker_locked(const struct vcs_listener_state *st, ktime_t *since)
 {

@@ -28,10 +28,10 @@ struct vcs_group_message {
 	struct list_head node;
 	u64 recovery_seq;		/* 0 for an ordinary message */
 	u64 order;			/* outbox: per-listener sequence number */
-	u64 sent_generation;		/* outbox: generation in which it was submitted, or 0 */
+	u64 sent_generation;		/* outbox: generation of the last submission, or 0 */
 	u64 after_seq;			/* inbox: deliver after this recovery has finished */
 	u64 incarnation;		/* inbox: the sender's incarnation */
-	ktime_t queued;			/* outbox: when it was queued */
+	ktime_t queued;			/* outbox: when the message was queued */
 	u32 from;
 	u32 len;
 	u8 data[];
@@ -49,8 +49,8 @@ struct vcs_listener_state {
 	enum vcs_level level;
 	bool storage_fence_ok;
 	bool self_fence;
-	u32 number;			/* registration number, as in vcs_slot.listener */
-	struct vcs_callback_work work;	/* holds a reference while queued */
+	u32 number;			/* identifies the listener among those on this node */
+	struct vcs_callback_work work;	/* holds a reference to this object while queued */
 	struct lockdep_map calls;	/* lockdep annotation, held across callbacks */
 
 	/* The remaining fields are protected by cluster.lock. */
@@ -59,16 +59,17 @@ struct vcs_listener_state {
 	ktime_t since;			/* when @phase was entered */
 	enum vcs_call call;		/* pending callback */
 	bool in_callback;
-	bool timed_out;			/* a timeout was handled in this phase */
+	bool timed_out;			/* the timeout of this phase has already been handled */
 	bool unregistering;		/* no further callback may begin */
 	bool unregistered_in_callback;
-	bool recovered;			/* the other members have recovered from its withdrawal */
-	bool needs_resync;		/* a client took over; GROUP_RESYNC is not delivered yet */
-	u64 recovery_seq;		/* sequence number of the last start() */
-	u64 finished_seq;		/* sequence number of the last finish(); 0 after stop() */
+	/* the group has recovered from this listener's withdrawal */
+	bool recovered;
+	bool needs_resync;		/* a new client's GROUP_RESYNC awaits delivery */
+	u64 recovery_seq;		/* recovery sequence number of the last start() */
+	u64 finished_seq;		/* @recovery_seq at the last finish(); 0 after stop() */
 	u64 seen_seq;			/* the group's recovery_seq when last checked */
 	ktime_t seen_since;		/* when @seen_seq last changed */
-	struct vcs_change_buf *change;	/* argument of start(); in use until the start ends */
+	struct vcs_change_buf *change;	/* argument of start(); in use until start completes */
 	char waiting_for[VCS_LISTENER_NAME_MAX + 16];
 	/* The wait condition set by a user-space client, or "client" if no client is attached. */
 	char client_wait[VCS_NAME_MAX + 1];
@@ -77,13 +78,13 @@ struct vcs_listener_state {
 	/* Group messages; see message.c. */
 	struct list_head outbox;	/* messages sent but not yet delivered locally */
 	struct list_head inbox;
-	struct vcs_group_message *reading;	/* passed to message() and not completed yet */
+	struct vcs_group_message *reading;	/* message that the listener is processing */
 	u64 nr_sent;
 
-	/* Observers only: the view of the last finished change. */
+	/* Observers only: the view of the last start() that was followed by finish(). */
 	const struct vcs_view *last_view;
 
-	/* Progress of the reports to the group; see group_proto.c. */
+	/* Used to decide when to resend requests to the group; see group_proto.c. */
 	u64 rejected_generation;	/* generation in which the join was rejected */
 	u64 rejected_nr_freed;		/* vcs_groups.nr_freed when the join was rejected */
 	u64 reported_read_generation;	/* generation in which @reported_read was sent */
@@ -95,8 +96,8 @@ struct vcs_listeners {
 	struct vcs_cluster *cluster;
 	struct list_head list;		/* sorted by name */
 	u32 nr_registered;		/* total number of registrations so far */
-	u32 nr_stateful;		/* stateful listeners that have not been released */
-	/* For each batch type, the generation in which the undelivered batch was sent, or 0. */
+	u32 nr_stateful;		/* listeners, except observers, that are not released yet */
+	/* Generation in which the in-flight batch of each type was sent; 0 if there is none. */
 	u64 joins_generation;
 	u64 leaves_generation;
 	u64 steps_generation;
@@ -112,7 +113,7 @@ static inline bool vcs_is_observer(const struct vcs_listener_state *st)
 	return st->level == VCS_LEVEL_OBSERVER;
 }
 
-/* True if the listener is evicted or withdrawn, so that no stop() or start() follows. */
+/* True if the listener is evicted or withdrawn, and so receives no further stop() or start(). */
 static inline bool vcs_listener_is_inactive(const struct vcs_listener_state *st)
 {
 	return st->phase == VCS_PHASE_EVICTED ||
@@ -133,7 +134,7 @@ struct vcs_slot *vcs_groups_local_slot_locked(struct vcs_cluster *cluster,
 					      struct vcs_group **group);
 /* Queue the listener's work to invoke any pending callbacks. */
 void vcs_listener_wake_locked(struct vcs_listener_state *st);
-/* Complete unregistration and call release(). No callback may be running or able to start. */
+/* Complete unregistration and call release(). The caller ensures that no callback can run. */
 void vcs_listener_release(struct vcs_listener_state *st);
 void vcs_listener_info_fill_locked(const struct vcs_listener_state *st,
 				   struct vcs_listener_info *info);

@@ -24,14 +24,14 @@
 
 #define NOTIFY_RETRY_MS	20
 /*
- * The watchdog runs this many times per client timeout. It counts its runs ("ticks") instead of
- * elapsed time, so a paused VM uses up only one interval.
+ * Number of watchdog runs per client timeout. The watchdog counts its runs instead of measuring
+ * elapsed time, so that pausing a VM does not make the client time out.
  */
 #define WATCHDOG_TICKS	10
 
 /* The client's progress, which lags behind the listener's phase while a callback is pending. */
 enum client_state {
-	CLIENT_NEW,		/* has taken over a listener and must stop first */
+	CLIENT_NEW,		/* has taken over a listener and has not received a stop yet */
 	CLIENT_STOPPING,	/* has received a stop callback */
 	CLIENT_STOPPED,		/* has completed the stop, or has never started */
 	CLIENT_STARTED,		/* has fetched a start callback */
@@ -48,24 +48,25 @@ struct vcs_user {
 
 	struct mutex client_lock;	/* protects the next two fields */
 	bool dirty;			/* the client has state that needs recovery */
-	u32 idle_ticks;			/* watchdog runs since the last client operation */
+	u32 idle_ticks;			/* watchdog runs since the client's last request */
 
 	struct mutex lock;		/* protects the remaining fields */
 	u32 timeout_ms;
 	struct sock *sk;		/* holds a reference; NULL if no client is attached */
 	u32 port;
 	u64 cookie;
-	bool notified;			/* a notification was sent since the last fetch */
+	/* the client was notified since it last fetched a callback */
+	bool notified;
 	enum client_state client_state;
-	bool withdrawn;			/* withdrew; only finish() or evicted() may follow */
+	bool withdrawn;			/* if set, only finish() or evicted() may follow */
 	bool evicted;
-	unsigned long pending;		/* bitmap of unacknowledged enum vcs_listener_cb */
+	unsigned long pending;		/* unacknowledged callbacks: BIT(enum vcs_listener_cb) */
 	enum vcs_listener_cb unacked;	/* callback fetched but not yet acknowledged */
 	u64 number;			/* sequence number of the last callback fetched */
 	u64 finished_seq;
 	const struct vcs_change *change;	/* valid until the start completes or is aborted */
 	u32 from;
-	const void *data;		/* message payload; valid until acknowledged */
+	const void *data;		/* group message; valid until the client acknowledges it */
 	size_t len;
 	struct vcs_user_last_start last_start;
 };
@@ -142,7 +143,7 @@ static int user_stop(struct vcs_listener *listener)
 	__clear_bit(VCS_LISTENER_CB_START, &user->pending);
 	user->change = NULL;
 	stopped = user->client_state == CLIENT_STOPPED || user->withdrawn;
-	/* Drop a pending message if the client never fetched the start of its recovery. */
+	/* A client that is still stopped missed the aborted recovery, so drop its message. */
 	stale = stopped && __test_and_clear_bit(VCS_LISTENER_CB_MESSAGE, &user->pending);
 	if (stale && user->unacked == VCS_LISTENER_CB_MESSAGE)
 		user->unacked = VCS_LISTENER_CB_NONE;
@@ -167,7 +168,7 @@ static int user_start(struct vcs_listener *listener, const struct vcs_change *ch
 	return -EINPROGRESS;
 }
 
-/* Queue finish() for the client. Without a client, drop it; the next client resynchronizes. */
+/* Queue finish() for the client, if a client is attached. A later client resynchronizes. */
 static void user_finish(struct vcs_listener *listener, u64 seq)
 {
 	struct vcs_user *user = to_user(listener);
@@ -217,7 +218,7 @@ static const struct vcs_listener_ops user_ops = {
 	.evicted = user_evicted,
 };
 
-/* Returns false if the listener had already been removed from the list. */
+/* Remove @user from the list of user-space listeners. Returns false if it was not listed. */
 static bool user_unlink(struct vcs_user *user)
 {
 	bool linked;
@@ -246,7 +247,7 @@ static void user_unregister(struct vcs_user *user)
 	user_put(user);
 }
 
-/* True if the client is dirty and a start was fetched; otherwise there is no state to recover. */
+/* True if the client has state that needs recovery: it is dirty and has fetched a start(). */
 static bool user_is_dirty(struct vcs_user *user)
 {
 	bool started;
@@ -381,7 +382,7 @@ static void user_take_over(struct vcs_user *user, u32 timeout_ms, struct sock *s
 		user->name);
 }
 
-/* Return the first listener that matches, with a reference held, or NULL. */
+/* Return the first listener for which @match_locked is true, with a reference held, or NULL. */
 static struct vcs_user *user_find_get(bool (*match_locked)(const struct vcs_user *user,
 							   const void *arg),
 				      const void *arg)
@@ -431,7 +432,7 @@ static bool match_orphan_locked(const struct vcs_user *user, const void *cluster
 	return user->cluster == cluster && !user->sk;
 }
 
-/* True if another listener fits the group limits. Excess listeners could never join a group. */
+/* True if one more listener at @level would not exceed the limits on the number of groups. */
 static bool user_is_within_limits(const struct vcs_cluster *cluster, enum vcs_level level)
 {
 	const struct vcs_user *user;
@@ -501,7 +502,7 @@ int vcs_user_listen(struct vcs_cluster *cluster, const char *name,
 }
 EXPORT_SYMBOL_IF_KUNIT(vcs_user_listen);
 
-/* Look up a listener by cookie. Returns it referenced and with client_lock held, or NULL. */
+/* Return the listener for @cookie with a reference and its client_lock held, or NULL. */
 static struct vcs_user *client_op_begin(u64 cookie)
 {
 	struct vcs_user *found = user_find_get(match_cookie_locked, &cookie);
@@ -657,7 +658,7 @@ int vcs_user_stopped(u64 cookie)
 	mutex_lock(&user->lock);
 	if (user->unacked == VCS_LISTENER_CB_STOP)
 		user_ack_call_locked(user);
-	/* Reject the completion if there is a newer stop that the client has not received. */
+	/* Reject the "stopped" report if the client has not received the latest stop yet. */
 	stopped = user->client_state == CLIENT_STOPPING &&
 		  !test_bit(VCS_LISTENER_CB_STOP, &user->pending);
 	if (stopped)
@@ -745,7 +746,7 @@ int vcs_user_leave(u64 cookie)
 }
 EXPORT_SYMBOL_IF_KUNIT(vcs_user_leave);
 
-/* Detach a client whose socket is closed. Drop its pending message; the next client resyncs. */
+/* Detach a client whose socket is closed, and drop the callbacks that are pending for it. */
 static void user_detach_closed_client(struct vcs_user *user)
 {
 	struct sock *sk = NULL;
@@ -796,7 +797,7 @@ u32 vcs_users_release_orphans(struct vcs_cluster *cluster)
 	while ((user = user_find_get(match_orphan_locked, cluster))) {
 		mutex_lock(&user->client_lock);
 		if (user_is_orphan(user)) {
-			/* S5: the client's I/O may still be in progress, so require a fence. */
+			/* The client's I/O may continue, so require a fence (safety.rst, S5). */
 			vcs_incarnation_mark_unsafe(cluster);
 			user_unregister(user);
 			nr++;

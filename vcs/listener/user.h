@@ -1,12 +1,12 @@
 /* SPDX-License-Identifier: GPL-2.0-only */
 /*
- * User-space listeners. To its group, such a listener looks like any other. Its callbacks are
- * queued until the client fetches and completes them, one at a time.
+ * User-space listeners. Within its group, a user-space listener behaves like a kernel listener. Its
+ * callbacks are queued until the client fetches and completes them, one at a time.
  *
  * A listener outlives its client, because the client's state may persist in the kernel or on a
  * network interface. If a dirty client exits, a new client must take over within the timeout;
- * otherwise this node leaves the cluster and is fenced. A client that is idle for the same timeout
- * while a callback is pending is treated as if it had exited.
+ * otherwise this node leaves the cluster and is fenced. A client that does not respond to a pending
+ * callback within the same timeout is treated as if it had exited.
  *
  * Call these functions in process context, with no lock held.
  */
@@ -21,7 +21,7 @@ struct vcs_user_options {
 	enum vcs_level level;
 	bool storage_fence_ok;		/* see struct vcs_listener */
 	bool self_fence;		/* see struct vcs_listener */
-	/* initial dirty state; takes effect with the first start() */
+	/* the client has state that needs recovery, from its first start() onwards */
 	bool dirty;
 	u32 timeout_ms;			/* time allowed for the client to respond or be replaced */
 };
@@ -37,7 +37,7 @@ struct vcs_user_call {
 	size_t len;
 };
 
-/* The membership from the last start callback that a previous client fetched. */
+/* The group members in the last start callback that a client of this listener fetched. */
 struct vcs_user_last_start {
 	u64 recovery_seq;			/* 0 if there was no start */
 	u32 nr;
@@ -45,18 +45,18 @@ struct vcs_user_last_start {
 };
 
 /*
- * Register a listener for the client on @sk and @port, or take over an existing listener that has
- * no client. Sets *@cookie, which identifies the client in later calls, and *@last_start. Returns
- * -EBUSY if another client is attached, -EINVAL if the existing listener has a different level,
- * storage_fence_ok or self_fence, -ENOSPC if this node has too many listeners, or an error from
- * vcs_register_listener().
+ * Register a listener for the client on socket @sk with netlink port ID @port, or take over an
+ * existing listener that has no client. Sets *@last_start, and sets *@cookie, which identifies the
+ * client in later calls. Returns -EBUSY if another client is attached, -EINVAL if the existing
+ * listener has a different level, storage_fence_ok or self_fence, -ENOSPC if this node has too many
+ * listeners, or an error from vcs_register_listener().
  */
 int vcs_user_listen(struct vcs_cluster *cluster, const char *name,
 		    const struct vcs_user_options *options, struct sock *sk,
 		    u32 port, u64 *cookie, struct vcs_user_last_start *last_start);
 /*
  * Acknowledge callback number @received and pass the next callback to @fill, which runs under a
- * mutex. If @received is not the last callback fetched, that callback is repeated. This and the
+ * mutex. If the client has missed the last callback fetched, pass that callback again. This and the
  * following functions return -ESTALE if @cookie does not belong to a current client.
  */
 int vcs_user_next_callback(u64 cookie, u64 received,

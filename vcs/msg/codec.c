@@ -20,7 +20,7 @@
 /* Wire types of fields. FIELD_REST covers the rest of the message, so it must be the last field. */
 enum field_type { FIELD_U8, FIELD_U32, FIELD_U64, FIELD_STRING, FIELD_REST };
 
-/* Describes a field of struct vcs_msg. In memory, FIELD_U8 and FIELD_U32 are a u32 or an enum. */
+/* Describes a field of struct vcs_msg. FIELD_U8 and FIELD_U32 fields are both u32 in memory. */
 struct field {
 	enum field_type type;
 	u16 offset;
@@ -253,7 +253,7 @@ int vcs_msg_encode(const struct vcs_msg *msg, u8 format, void *data, size_t size
 	return pos;
 }
 
-/* Copy a string, replacing control characters, because text from other nodes reaches terminals. */
+/* Copy a string, replacing control characters with '?' so that it is safe to print. */
 static void copy_printable(char *to, const u8 *from, size_t len)
 {
 	size_t i;

@@ -15,7 +15,7 @@
 enum vcs_msg_type {
 	VCS_MSG_NONE,
 	VCS_MSG_FENCE_REQUEST,		/* request to fence an incarnation */
-	VCS_MSG_FENCE_CAPABLE,		/* whether the sender can fence other nodes */
+	VCS_MSG_FENCE_CAPABLE,		/* announces whether the sender can fence */
 	VCS_MSG_FENCE_BEGIN,		/* the actor starts its fence attempt */
 	VCS_MSG_FENCE_RESULT,		/* result of a fence attempt */
 	VCS_MSG_FENCE_TIMEOUT,		/* a fence attempt has timed out */
@@ -41,7 +41,7 @@ enum vcs_msg_type {
 #define VCS_SYNC_STORAGE_FENCED		1	/* SYNC_FENCE: the target is storage-fenced */
 #define VCS_SYNC_STORAGE_FENCE_OK	1	/* SYNC_GROUP: storage fencing is sufficient */
 
-/* A borrowed buffer. After decoding, @data points into the decoder's input. */
+/* A reference to bytes owned by the caller. After decoding, @data points into the input. */
 struct vcs_bytes {
 	const u8 *data;
 	u32 len;
@@ -54,7 +54,7 @@ struct vcs_msg {
 	u32 max_format;			/* set by the decoder: newest version the sender supports */
 	enum vcs_fence_state state;
 	enum vcs_fence_result result;
-	u32 flags;			/* VCS_SYNC_* */
+	u32 flags;			/* VCS_SYNC_INCOMPLETE or another flag defined above */
 	u32 capable;			/* 1 if the sender can fence */
 	u32 nodeid;
 	u32 actor;
@@ -69,7 +69,7 @@ struct vcs_msg {
 	u32 index;			/* index in vcs_groups.groups */
 	u32 level;
 	u32 listener;
-	u32 failed;			/* 1 if the target of the request has already failed */
+	u32 failed;			/* 1 if the fence target has already failed */
 	u64 recovery_seq;
 	u64 finished_seq;
 	u64 messages;
@@ -77,7 +77,7 @@ struct vcs_msg {
 	char name[VCS_LISTENER_NAME_MAX + 1];
 	char method[VCS_NAME_MAX + 1];
 	char reason[VCS_REASON_MAX + 1];
-	struct vcs_bytes bytes;		/* payload, encoded by the message's handler */
+	struct vcs_bytes bytes;		/* payload whose format is up to the message's handler */
 };
 
 int vcs_msg_encode(const struct vcs_msg *msg, u8 format, void *data, size_t size);

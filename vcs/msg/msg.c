@@ -6,13 +6,13 @@
  * outbox. Senders re-evaluate their state in each new view and resend whatever still applies, which
  * also covers messages that the provider lost in the view change.
  *
- * When a view contains members that lack the replicated state, the oldest member sends it (see
- * sync_rule.c). Until the SYNC_END for that view, all members ignore every other message, because a
- * new member could not process it. The state therefore cannot change during the transfer, even if
+ * When a view contains members that lack the replicated state, the oldest member sends the state
+ * (see sync_rule.c). Until the SYNC_END for that view, all members ignore non-SYNC messages, which
+ * a new member could not process. The state therefore cannot change during the transfer, even if
  * the transfer pauses for lack of memory or outbox space. Ignored messages are resent.
  *
- * Locking: cluster.lock. A single work item submits messages without holding that lock, which keeps
- * them in order. outbox.lock only prevents the work from being queued after shutdown.
+ * Locking: cluster.lock. Messages are submitted without that lock, but by a single work item, so
+ * they stay in order. outbox.lock only prevents the work from being queued after shutdown.
  */
 #include <kunit/visibility.h>
 #include <linux/mempool.h>
@@ -27,7 +27,7 @@
 #include "sync_rule.h"
 
 #define OUTBOX_MAX	256
-/* Group messages get only part of the outbox, so that they cannot hold up a recovery. */
+/* Group messages may fill only part of the outbox, so that they cannot delay a recovery. */
 #define OUTBOX_GROUP_MESSAGES_MAX	128
 /* Preallocated items: enough to complete a recovery under memory pressure. */
 #define OUTBOX_POOL_SIZE	16
@@ -44,8 +44,10 @@ struct vcs_outbox {
 	struct list_head queue;
 	u32 nr;
 	u64 view_seq;			/* incremented on each view change */
-	u8 max_format[VCS_MEMBERS_MAX];	/* newest format of each member, or 0 if unknown */
-	bool needs_wakeup;		/* a sender was rejected and needs to retry */
+	/* newest wire format that each member supports; 0 if unknown */
+	u8 max_format[VCS_MEMBERS_MAX];
+	/* a send failed; notify the senders when the queue is empty */
+	bool needs_wakeup;
 };
 
 struct outbox_item {
@@ -60,7 +62,7 @@ struct vcs_sync {
 	struct vcs_sync_rule rule;
 	bool sending;			/* this node has state left to send */
 	u32 next_handler;		/* index of the handler whose state is being sent */
-	u32 cursor;			/* that handler's position within its state */
+	u32 cursor;			/* resume position for that handler's sync_send_locked() */
 	const struct vcs_msg_handler *handlers[HANDLERS_MAX];
 	u32 nr_handlers;
 };
@@ -74,7 +76,7 @@ static void outbox_schedule(struct vcs_outbox *outbox, unsigned int delay_ms)
 	unsigned long flags;
 
 	spin_lock_irqsave(&outbox->lock, flags);
-	/* With a delay, use queue_delayed_work(), so that queued work is not postponed. */
+	/* Use mod_delayed_work() only without a delay, so that it never postpones the work. */
 	if (!outbox->stopped && delay_ms)
 		queue_delayed_work(vcs_wq, &outbox->work, msecs_to_jiffies(delay_ms));
 	else if (!outbox->stopped)
@@ -240,7 +242,7 @@ int vcs_outbox_send_locked(struct vcs_cluster *cluster, const struct vcs_msg *ms
 	int len;
 
 	lockdep_assert_held(&cluster->lock);
-	/* Check provider, not provider_joined: the first view may arrive during join(). */
+	/* Do not test provider_joined, because the first view may arrive during join(). */
 	if (!cluster->provider || cluster->upcalls_closed ||
 	    !vcs_view_locked(cluster))
 		return -ENOTCONN;
@@ -307,13 +309,13 @@ static int sync_send_end_locked(struct vcs_cluster *cluster)
 		.generation = cluster->sync->rule.generation,
 	};
 
-	/* G4: if the list of required fences was lost, flag the state as incomplete. */
+	/* Tell the new members if the fence list is incomplete (safety.rst, G4). */
 	if (!cluster->sync->rule.have_state || sync_state_is_lost_locked(cluster))
 		msg.flags |= VCS_SYNC_INCOMPLETE;
 	return vcs_outbox_send_locked(cluster, &msg);
 }
 
-/* Send the state, resuming where the previous call ran out of outbox space or memory. */
+/* Send the replicated state to new members. Resumes where a previous call had to stop. */
 static void sync_send_locked(struct vcs_cluster *cluster)
 {
 	struct vcs_sync *sync = cluster->sync;

@@ -11,12 +11,12 @@ int vcs_outbox_setup(struct vcs_cluster *cluster);
 /* Stop submitting messages. Call before the provider's leave(), with no lock held. May sleep. */
 void vcs_outbox_shutdown(struct vcs_cluster *cluster);
 /*
- * Queue a message. Returns 0, or -ENOMEM or -EAGAIN (vcs_changed_locked() is called when a retry
- * may succeed), -EOPNOTSUPP if the provider lacks agreed messages, or -ENOTCONN if there is no view
- * yet or the provider is gone.
+ * Queue a message. Returns 0, -EOPNOTSUPP if the provider lacks agreed messages, -ENOTCONN if there
+ * is no view yet or the provider is gone, or -ENOMEM or -EAGAIN on a temporary failure. After a
+ * temporary failure, vcs_changed_locked() is called when a retry may succeed.
  */
 int vcs_outbox_send_locked(struct vcs_cluster *cluster, const struct vcs_msg *msg);
-/* Discard all queued messages. Call before passing the view to fencing and state transfer. */
+/* Discard all queued messages. Call before the fencing and state transfer code sees a new view. */
 void vcs_outbox_new_view_locked(struct vcs_cluster *cluster);
 void vcs_outbox_kick(struct vcs_cluster *cluster);	/* resume submitting queued messages */
 
@@ -27,14 +27,14 @@ int vcs_msg_deliver_locked(struct vcs_cluster *cluster, u32 from,
 /* A subsystem with replicated state. All callbacks run under cluster.lock. */
 struct vcs_msg_handler {
 	u64 types;			/* mask of BIT_ULL(enum vcs_msg_type) */
-	/* Apply a non-SYNC message. After -ENOMEM, nothing has changed and it is redelivered. */
+	/* Apply a non-SYNC message. Change nothing and return -ENOMEM to have it redelivered. */
 	int (*deliver_locked)(struct vcs_cluster *cluster, u32 from,
 			      const struct vcs_msg *msg);
 	/* Called after every non-SYNC message, including those of other handlers. */
 	void (*post_deliver_locked)(struct vcs_cluster *cluster);
 	/*
-	 * Queue the state as SYNC messages, starting at *@cursor. Return 0 when done, or an error
-	 * to be called again later with the updated cursor.
+	 * Queue the replicated state as SYNC messages, starting at *@cursor, and advance *@cursor.
+	 * Return 0 when done. After an error, the callback is called again later.
 	 */
 	int (*sync_send_locked)(struct vcs_cluster *cluster, u64 generation, u32 *cursor);
 	/* Apply a SYNC message on a new member. */
@@ -61,8 +61,8 @@ int vcs_msg_dispatch_locked(struct vcs_cluster *cluster, u32 from,
 /* True if this node has the replicated state, even if other members do not have it yet. */
 bool vcs_sync_has_state_locked(struct vcs_cluster *cluster);
 /*
- * True if all members have the state; no listener starts until then. Without agreed messages, true
- * as soon as there is a view.
+ * True if all members have the replicated state; no listener starts until then. If the provider
+ * lacks agreed messages, true as soon as there is a view.
  */
 bool vcs_sync_is_done_locked(struct vcs_cluster *cluster);
 /* True if this node must not leave yet because new members may need its state. */

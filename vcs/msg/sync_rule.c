@@ -3,15 +3,17 @@
  * Rules for state transfer: whether a view needs a transfer, and which member sends the state.
  *
  * A member has the state if it formed the cluster or has received a SYNC_END since it joined. If
- * that is true of all members of a view, no transfer is needed. Otherwise the oldest member, the
- * one with the lowest (joined_generation, nodeid), sends the state.
+ * all members of a view have the state, no transfer is needed. Otherwise the sender is the oldest
+ * member, which is the member with the lowest (joined_generation, nodeid).
  *
  * All members reach the same decision from the views alone, because they have delivered the same
  * messages before each view. Any SYNC_END that one member received was also received by all older
- * members, so if any member has the state, the oldest does. If the oldest does not, all nodes that
- * had the state failed before they could transfer it. The required fences are then unknown, and the
- * SYNC_END is flagged as incomplete. No member has started a listener yet (G4), so all members
- * leave and form a new cluster, which fences every node that is absent from its first view.
+ * members, so if any member has the state, the oldest member has it.
+ *
+ * If the oldest member lacks the state, all nodes that had the state failed before sending it. The
+ * required fences are then unknown, and the SYNC_END is flagged as incomplete. No member has
+ * started a listener yet (safety.rst, G4), so all members leave and form a new cluster. The new
+ * cluster fences every node that is absent from its first view.
  *
  * No locking or allocation.
  */

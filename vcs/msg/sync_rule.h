@@ -8,7 +8,7 @@
 struct vcs_sync_rule {
 	u64 generation;		/* generation of the current view */
 	u64 synced_generation;	/* members that joined up to this generation have the state */
-	u32 sender;		/* node ID that sends the state; 0 before the first view */
+	u32 sender;		/* ID of the node that sends the state; 0 before the first view */
 	bool have_state;	/* this node has the replicated state */
 	bool done;		/* all members have the replicated state */
 };
