@@ -313,7 +313,7 @@ int vcs_listener_done(struct vcs_listener *listener, u64 recovery_seq);
  * @len: 1 to VCS_GROUP_MESSAGE_MAX bytes
  *
  * All members, including the sender, receive the same messages exactly once and in the same order.
- * Messages from one member are delivered in the order in which they were sent.
+ * Messages from one member with the same @recovery_seq are delivered in the order they were sent.
  *
  * If @recovery_seq is 0, the message is delivered outside of a recovery, and between the same two
  * recoveries on all members. It can be lost only if the sender departs. If @recovery_seq is not 0,

@@ -125,10 +125,10 @@ struct vcs_join_info {
  * @expected_votes: total votes of all configured nodes
  * @quorum: votes required for quorum
  * @members: sorted by node ID; must include the local incarnation
- * @departed: every member of the previous view that is not in this view, with the agreed reason.
- *            When the cluster forms, @departed lists every absent configured node, with incarnation
- *            0. The reason is then VCS_LEAVE_ABSENT, or VCS_LEAVE_POWERED_OFF if the node needs no
- *            fence.
+ * @departed: every member of the previous view whose incarnation is not in this view, even if its
+ *            node ID is, with the agreed reason. When the cluster forms, @departed lists every
+ *            absent configured node, with incarnation 0. The reason is then VCS_LEAVE_ABSENT, or
+ *            VCS_LEAVE_POWERED_OFF if the node needs no fence.
  * @fenced: IDs of the non-members that vcs_provider_fence() fenced before this view was decided, in
  *          ascending order. No departed incarnation of these nodes can do I/O. The list must be
  *          identical on every node.
@@ -518,7 +518,7 @@ void vcs_submit_ready(struct vcs_cluster *cluster);
  * Return: 0 if the result will be reported, or
  * -EALREADY if a request with @cookie is pending; -EINVAL if the target is the local node;
  * -ENOENT if the incarnation is not a member or there is no view yet;
- * -EAGAIN if the target is already being fenced, or too many fences are in progress;
+ * -EAGAIN if a request with another cookie is pending for the target, or too many are pending;
  * -EOPNOTSUPP without the feature; -ESHUTDOWN if this node is leaving.
  */
 int vcs_provider_fence(struct vcs_cluster *cluster, u32 nodeid, u64 incarnation,
@@ -551,7 +551,8 @@ int vcs_may_join(struct vcs_cluster *cluster, u32 nodeid, bool prev_fenced);
  * @reason: human-readable explanation, or NULL
  *
  * The mark is shown to administrators. Clearing the mark also cancels a pending
- * vcs_provider_fence() of the member, unless another pre-quorum fence was cancelled very recently.
+ * vcs_provider_fence() that was requested while the member was suspect, unless another such fence
+ * of that member was cancelled in the 30 seconds before the request.
  *
  * Context: Process context. May sleep.
  */
@@ -716,8 +717,8 @@ enum vcs_unfence_end {
  *         now. A node with no ready method leaves fencing to the other nodes.
  * @unfence: Optional. Called when this node has become a quorate member. Start the setup that lets
  *           the other nodes fence this node, and return immediately. The node joins no group until
- *           the method calls vcs_unfence_report(). The cluster pins the method until @unfence_end.
- *           No core lock is held.
+ *           the method reports success with vcs_unfence_report(). The cluster pins the method until
+ *           @unfence_end. No core lock is held.
  * @unfence_end: Required with @unfence. Called once per @unfence call, when no fence attempt is in
  *               progress. Must return within two seconds. Runs on a WQ_MEM_RECLAIM workqueue with
  *               no core lock held.
@@ -804,9 +805,10 @@ void vcs_unfence_report(struct vcs_unfence *unfence, enum vcs_unfence_state stat
  * @unfence: as passed to unfence(); valid until unfence_end()
  * @silent_ms: how long one of the disks has been unresponsive, or 0 if all respond
  *
- * Call this twice a second. While a disk is unresponsive, each call sends an agreed message, whose
- * delivery renews the lease. This node is fenced if the disk stays unresponsive for 30 seconds
- * while another member can reach all its disks.
+ * Call this twice a second. While a disk is unresponsive and the cluster is quorate, each call
+ * sends an agreed message, whose delivery renews the lease. This node is fenced if the disk stays
+ * unresponsive for 30 seconds while another member can reach all its disks, provided that the
+ * cluster is quorate without this node.
  *
  * Context: Process context. May sleep.
  * Return: The time of the last renewal (CLOCK_BOOTTIME, in ms), or 0 if there was none. At that
