@@ -168,14 +168,17 @@ static int user_start(struct vcs_listener *listener, const struct vcs_change *ch
 	return -EINPROGRESS;
 }
 
-/* Queue finish() for the client, if a client is attached. A later client resynchronizes. */
+/*
+ * Queue finish() for the client that took part in the recovery. A client that has just taken over
+ * resynchronizes instead: it would receive this finish() after its stop(), or after its start().
+ */
 static void user_finish(struct vcs_listener *listener, u64 seq)
 {
 	struct vcs_user *user = to_user(listener);
 
 	mutex_lock(&user->lock);
 	user->finished_seq = seq;
-	if (user->sk)
+	if (user->sk && (user->client_state != CLIENT_NEW || user->withdrawn))
 		user_set_pending_locked(user, VCS_LISTENER_CB_FINISH);
 	mutex_unlock(&user->lock);
 }
