@@ -25,7 +25,7 @@ static const struct {
 	bool unauthenticated;	/* the packet and its source address may be forged */
 } mismatch_texts[CMAN_MISMATCH_COUNT] = {
 	[CMAN_MISMATCH_VERSION] = {
-		"use a different protocol version; run the same release of vcs_cman on all nodes",
+		"use a different protocol version; run the same vcs_cman on all nodes",
 		.unauthenticated = true,
 	},
 	[CMAN_MISMATCH_NAME] = {
