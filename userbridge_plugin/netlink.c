@@ -103,7 +103,7 @@ static int ub_nl_core_error(struct genl_info *info, enum vcs_ub_attr attr, int e
 	switch (err) {
 	case -ESTALE:
 		return ub_nl_error(info, attr, err,
-				   "does not match the current view; use GET to query it");
+				   "the request does not match the current view; use GET to query it");
 	case -ESHUTDOWN:
 		return ub_nl_error(info, VCS_UB_A_CLUSTER, err,
 				   "CLUSTER: the node is leaving; acknowledge LEAVE");
@@ -364,7 +364,7 @@ static int claim_bridge_locked(struct ub_bridge *bridge, struct sk_buff *skb,
 	if (!hdr || ub_fill_claim_reply(reply, bridge, view)) {
 		ub_bridge_disconnect_locked(bridge, "failed to send the CLAIM reply to the daemon");
 		return ub_nl_error(info, VCS_UB_A_CLUSTER, -EMSGSIZE,
-				   "CLUSTER: the kernel's state does not fit into the reply");
+				   "CLUSTER: CLAIM failed, because the kernel's state does not fit into the reply");
 	}
 	genlmsg_end(reply, hdr);
 	vcs_log(bridge->cluster, VCS_LOG_PROVIDER, 0, 0,
@@ -535,7 +535,7 @@ static int count_nodes(struct ub_view *view, struct genl_info *info)
 			continue;
 		if (++*nr > VCS_MEMBERS_MAX)
 			return ub_nl_error_at(info, attr, -EINVAL,
-					      "MEMBER, DEPARTED, FENCED: at most 1024 of each");
+					      "MEMBER, DEPARTED, FENCED: too many attributes; a view has at most 1024 of each");
 	}
 	return 0;
 }
@@ -614,7 +614,7 @@ static int ub_cmd_resume(struct ub_bridge *bridge, struct genl_info *info)
 	mutex_unlock(&bridge->lock);
 	if (err)
 		return ub_nl_state_error(info, err, &error);
-	/* Set the quorum state before resuming, or the old daemon's value would take effect. */
+	/* Set the quorum state before resuming; otherwise the old daemon's value would apply. */
 	err = vcs_set_quorate(bridge->cluster, ub_get_uuid(info),
 			      ub_get_u64(info, VCS_UB_A_GENERATION),
 			      nla_get_u8(info->attrs[VCS_UB_A_QUORATE]),

@@ -68,7 +68,7 @@ int ub_check_operational(const struct ub_state *state, struct ub_error *error)
 	if (!state->suspended)
 		return 0;
 	return ub_set_error(error, VCS_UB_A_CLUSTER, -EAGAIN,
-			    "CLUSTER: suspended since its daemon was lost; send RESUME first");
+			    "CLUSTER: suspended because the daemon disconnected or timed out; send RESUME first");
 }
 
 static u64 owner_deadline(const struct ub_state *state)
@@ -99,10 +99,10 @@ int ub_check_resume(const struct ub_state *state,
 {
 	if (!state->suspended)
 		return ub_set_error(error, VCS_UB_A_CLUSTER, -EINVAL,
-				    "CLUSTER: not suspended; continue with VIEW or QUORATE");
+				    "CLUSTER: not suspended, so RESUME is not allowed; continue with VIEW or QUORATE");
 	if (memcmp(&state->uuid, uuid, sizeof(*uuid)))
 		return ub_set_error(error, VCS_UB_A_UUID, -ESTALE,
-				    "UUID: differs from the kernel's; send EVICTED if that cluster has ended");
+				    "UUID: differs from the kernel's; send EVICTED if the cluster with the old UUID no longer exists");
 	if (state->generation != generation)
 		return ub_set_error(error, VCS_UB_A_GENERATION, -ESTALE,
 				    "GENERATION: resume with the generation returned by CLAIM, then send each later VIEW");

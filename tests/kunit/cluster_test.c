@@ -248,9 +248,10 @@ static void upcall_in_wrong_state_test(struct kunit *test)
 	struct vcs_cluster *cluster = fake_joining(test, NULL);
 
 	vcs_provider_lost(cluster, 0, "test");
-	expect_refused(test, cluster, "provider lost: not a member (-22)");
+	expect_refused(test, cluster, "provider lost report: not a member (-22)");
 	vcs_provider_recovered(cluster);
-	expect_refused(test, cluster, "provider recovered: not suspended (-22)");
+	expect_refused(test, cluster,
+		       "provider recovered report: the cluster is not suspended (-22)");
 	KUNIT_EXPECT_EQ(test, -ESTALE, fake_quorate(true));
 	expect_refused(test, cluster, "quorum: not for the current view (-116)");
 	KUNIT_EXPECT_EQ(test, -ESTALE,
@@ -260,22 +261,24 @@ static void upcall_in_wrong_state_test(struct kunit *test)
 
 	fake_step_add(test, 1);
 	vcs_join_failed(cluster, -EPERM, "test");
-	expect_refused(test, cluster, "join failed: no join in progress (-1)");
+	expect_refused(test, cluster, "join failure report: no join in progress (-1)");
 	vcs_provider_recovered(cluster);
-	expect_refused(test, cluster, "provider recovered: not suspended (-22)");
+	expect_refused(test, cluster,
+		       "provider recovered report: the cluster is not suspended (-22)");
 	fake_step_add(test, 3);
 	fake_expect_log(test, cluster, VCS_LOG_SYNC,
 			"state transfer for generation 2 from node 1 is complete");
 	vcs_leave_unacked(cluster);
 	expect_refused(test, cluster,
-		       "unacknowledged leave: no clean leave in progress (-22)");
+		       "unacknowledged leave report: no clean leave in progress (-22)");
 	KUNIT_EXPECT_EQ(test, cluster->error, 0);
 	KUNIT_EXPECT_STREQ(test, cluster->state_reason, "");
 	KUNIT_EXPECT_EQ(test, cluster->state, VCS_CLUSTER_MEMBER);
 
 	vcs_provider_lost(cluster, 60000, "first");
 	vcs_provider_lost(cluster, 0, "second");
-	expect_refused(test, cluster, "provider lost: already suspended (-22)");
+	expect_refused(test, cluster,
+		       "provider lost report: the cluster is already suspended (-22)");
 	KUNIT_EXPECT_STREQ(test, cluster->state_reason, "first");
 	KUNIT_EXPECT_GE(test, cluster->grace_ends_ms, 60000);
 	KUNIT_EXPECT_EQ(test, -EINVAL,
@@ -301,9 +304,10 @@ static void without_agreed_msgs_test(struct kunit *test)
 	cluster = fake_member(test, NULL);
 	KUNIT_EXPECT_EQ(test, -EOPNOTSUPP,
 			vcs_deliver_msg(cluster, &fake.uuid, 1, 1, "", 1));
-	expect_refused(test, cluster, "message: feature not enabled (-95)");
+	expect_refused(test, cluster, "message: agreed-messages feature not enabled (-95)");
 	vcs_submit_ready(cluster);
-	expect_refused(test, cluster, "submit ready: feature not enabled (-95)");
+	expect_refused(test, cluster,
+		       "submit-ready notification: agreed-messages feature not enabled (-95)");
 	KUNIT_EXPECT_EQ(test, -EOPNOTSUPP,
 			vcs_fence_node(cluster, 2, 1, "test"));
 	fake_end(test, cluster);
@@ -336,7 +340,7 @@ static void invalid_upcalls_test(struct kunit *test)
 	KUNIT_EXPECT_EQ(test, -EMSGSIZE,
 			vcs_deliver_msg(cluster, &fake.uuid, 1, 1, data,
 					sizeof(data)));
-	expect_refused(test, cluster, "message: invalid length (-90)");
+	expect_refused(test, cluster, "message: invalid message length (-90)");
 	KUNIT_EXPECT_EQ(test, -EPROTO,
 			vcs_deliver_msg(cluster, &fake.uuid, 1, 1, data,
 					1));
@@ -346,7 +350,8 @@ static void invalid_upcalls_test(struct kunit *test)
 	fake.generation++;
 	fake_add(2);
 	KUNIT_EXPECT_EQ(test, -EPROTO, fake_publish());
-	expect_refused(test, cluster, "view: generation skipped (-71)");
+	expect_refused(test, cluster,
+		       "view: generation skipped: each view must increment it by 1 (-71)");
 	view = vcs_view_get(cluster);
 	KUNIT_EXPECT_EQ(test, view->generation, 1);
 	KUNIT_EXPECT_EQ(test, view->nr_members, 1);

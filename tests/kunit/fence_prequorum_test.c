@@ -180,7 +180,7 @@ static void invalid_arguments_test(struct kunit *test)
 	struct vcs_cluster *cluster = &world_node(world, 1)->cluster;
 
 	KUNIT_EXPECT_EQ(test, -ENOENT, fence_earlier(world, 1));
-	KUNIT_EXPECT_EQ(test, 1, world_count_log(cluster, "fence: no view yet"));
+	KUNIT_EXPECT_EQ(test, 1, world_count_log(cluster, "fence: no view has been published yet"));
 	form_view(world, N1 | N2);
 	KUNIT_EXPECT_EQ(test, -EINVAL, vcs_provider_fence(cluster, 0, 0, 1, 0));
 	KUNIT_EXPECT_EQ(test, -EINVAL, vcs_provider_fence(cluster, 1, WORLD_INCARNATION(1), 1, 0));

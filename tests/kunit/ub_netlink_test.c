@@ -61,11 +61,12 @@ static void invalid_views_test(struct kunit *test)
 	KUNIT_EXPECT_EQ(test, daemon_view(&one, 1, 0), -ESTALE);
 	KUNIT_EXPECT_STREQ(test, one.extack, "stale generation");
 	KUNIT_EXPECT_EQ(test, daemon_view(&one, 3, 3), -EPROTO);
-	KUNIT_EXPECT_STREQ(test, one.extack, "generation skipped");
+	KUNIT_EXPECT_STREQ(test, one.extack,
+			   "generation skipped: each view must increment it by 1");
 	daemon_begin_view(&one, 2);
 	daemon_put_member(2, NEXT_INCARNATION, 2);
 	KUNIT_EXPECT_EQ(test, daemon_send(&one), -EPROTO);
-	KUNIT_EXPECT_STREQ(test, one.extack, "local node missing");
+	KUNIT_EXPECT_STREQ(test, one.extack, "local node missing from the member list");
 	daemon_begin_view(&one, 2);
 	daemon_put_member(1, world_incarnation(), 1);
 	daemon_put_member(2, NEXT_INCARNATION, 2);
@@ -84,7 +85,7 @@ static void invalid_views_test(struct kunit *test)
 	daemon_put_member(2, NEXT_INCARNATION, 2);
 	nla_put_u32(daemon_out, VCS_UB_A_FENCED, 2);
 	KUNIT_EXPECT_EQ(test, daemon_send(&one), -EINVAL);
-	KUNIT_EXPECT_STREQ(test, one.extack, "fenced node is a member");
+	KUNIT_EXPECT_STREQ(test, one.extack, "a node in the fenced list is also a member");
 	/* A member without a node ID, then too many members. */
 	daemon_begin_view(&one, 2);
 	nla_nest_end(daemon_out, nla_nest_start(daemon_out, VCS_UB_A_MEMBER));
@@ -93,7 +94,8 @@ static void invalid_views_test(struct kunit *test)
 	for (i = 0; i <= VCS_MEMBERS_MAX; i++)
 		nla_nest_end(daemon_out, nla_nest_start(daemon_out, VCS_UB_A_MEMBER));
 	KUNIT_EXPECT_EQ(test, daemon_send(&one), -EINVAL);
-	KUNIT_EXPECT_STREQ(test, one.extack, "MEMBER, DEPARTED, FENCED: at most 1024 of each");
+	KUNIT_EXPECT_STREQ(test, one.extack,
+			   "MEMBER, DEPARTED, FENCED: too many attributes; a view has at most 1024 of each");
 	daemon_begin_view(&one, 2);
 	nest = nla_nest_start(daemon_out, VCS_UB_A_MEMBER);
 	nla_put(daemon_out, VCS_UB_NODE_A_ADDRESS, 5, "12345");

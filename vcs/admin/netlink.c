@@ -324,7 +324,7 @@ int vcs_nl_unfence_done_doit(struct sk_buff *skb, struct genl_info *info)
 	vcs_cluster_put(cluster);
 	if (err)
 		return vcs_nl_error(info->extack, attrs[VCS_A_INCARNATION], err,
-				    "INCARNATION: this incarnation is not a member");
+				    "INCARNATION: this incarnation is not a member, so its unfencing cannot be recorded");
 	return 0;
 }
 

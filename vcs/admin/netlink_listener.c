@@ -291,7 +291,7 @@ static int report_listener_op_error(struct genl_info *info, int err)
 				    "OP: the listener has withdrawn, or this node is no longer a member");
 	case -EINVAL:
 		return vcs_nl_error(info->extack, attrs[VCS_A_OP], err,
-				    "OP: no stop in progress");
+				    "OP: cannot report the listener as stopped: no stop in progress");
 	default:
 		return err;
 	}

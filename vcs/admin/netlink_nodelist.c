@@ -19,7 +19,8 @@ static const struct {
 	int err;
 	const char *text;
 } nodelist_errors[] = {
-	{ -EOPNOTSUPP, "CLUSTER: the provider has its own nodelist; change it there" },
+	{ -EOPNOTSUPP,
+	  "CLUSTER: the provider has its own nodelist; change it in the provider's configuration" },
 	{ -ENOTCONN, "CLUSTER: this node is not a quorate member; run the command on one that is" },
 	{ -ESTALE, "CONFIG_VERSION: the nodelist has changed in the meantime; see GET_NODELIST" },
 	{ -EBUSY,
@@ -33,8 +34,10 @@ static const struct {
 	{ -EPROTONOSUPPORT,
 	  "a member does not store the nodelist; upgrade it and start its systemd unit" },
 	{ -ENOLINK, "too few nodes of the new nodelist are present; start them first" },
-	{ -EISCONN, "a majority of the nodes is present, so the change need not be forced" },
-	{ -EADDRINUSE, "a node that should be powered off is still reachable; power it off" },
+	{ -EISCONN,
+	  "forced change refused: a majority of the nodes is present, so the change need not be forced" },
+	{ -EADDRINUSE,
+	  "forced change refused: a node that should be powered off is still reachable; power it off" },
 	{ -EIDRM, "this node was removed from the cluster; run the command on a remaining node" },
 };
 

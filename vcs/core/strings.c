@@ -99,7 +99,7 @@ const char *vcs_fence_result_text(enum vcs_fence_result result)
 	case VCS_FENCE_FAILED:
 		return "failed to fence the node";
 	default:
-		return "got an unknown fence result";
+		return "reported an unknown fence result";
 	}
 }
 

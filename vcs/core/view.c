@@ -166,7 +166,7 @@ static int check_members(const struct vcs_view_update *update, const char **reas
 			return view_reject(reason, "node IDs are not in ascending order", -EINVAL);
 		last = m->nodeid;
 		if (!m->incarnation)
-			return view_reject(reason, "incarnation is 0", -EINVAL);
+			return view_reject(reason, "a member's incarnation is 0", -EINVAL);
 		if (m->flags & ~VCS_MEMBER_PREV_FENCED)
 			return view_reject(reason, "unknown member flags", -EINVAL);
 		if (m->addr.ss_family != AF_UNSPEC &&
@@ -175,7 +175,8 @@ static int check_members(const struct vcs_view_update *update, const char **reas
 			return view_reject(reason, "unsupported address family", -EINVAL);
 		if (!m->joined_generation ||
 		    m->joined_generation > update->generation)
-			return view_reject(reason, "invalid joined generation", -EINVAL);
+			return view_reject(reason, "a member has an invalid joined generation",
+					   -EINVAL);
 	}
 	return 0;
 }
@@ -207,19 +208,21 @@ static int check_member_continuity(const struct vcs_view *old,
 		old_member = old ? vcs_view_member(old, m->nodeid) : NULL;
 		if (old_member && old_member->incarnation == m->incarnation) {
 			if (old_member->joined_generation != m->joined_generation)
-				return view_reject(reason, "joined generation changed",
+				return view_reject(reason,
+						   "an existing member's joined generation changed",
 						   -EPROTO);
 			continue;
 		}
 		if (incarnation_is_duplicate(update, i))
-			return view_reject(reason, "duplicate incarnation", -EINVAL);
+			return view_reject(reason, "duplicate incarnation in the member list",
+					   -EINVAL);
 		if (!old)
 			continue;
 		if (m->joined_generation != update->generation)
 			return view_reject(reason, "new member has the wrong joined generation",
 					   -EPROTO);
 		if (vcs_view_find_incarnation(old, m->incarnation))
-			return view_reject(reason, "incarnation changed its node ID",
+			return view_reject(reason, "a member's incarnation changed its node ID",
 					   -EPROTO);
 	}
 	return 0;
@@ -251,7 +254,8 @@ static int check_departed_entry(const struct vcs_view *old,
 		return view_reject(reason, "departed node is still a member", -EPROTO);
 	if (old) {
 		if (!vcs_view_has(old, d->nodeid, d->incarnation))
-			return view_reject(reason, "departed node was not a member",
+			return view_reject(reason,
+					   "departed node was not a member of the previous view",
 					   -EPROTO);
 		return 0;
 	}
@@ -307,7 +311,8 @@ static int check_fenced_list(const struct vcs_view_update *update, const char **
 					   -EINVAL);
 		last = update->fenced[i];
 		if (member_find(update->members, update->nr_members, last))
-			return view_reject(reason, "fenced node is a member", -EINVAL);
+			return view_reject(reason, "a node in the fenced list is also a member",
+					   -EINVAL);
 	}
 	return 0;
 }
@@ -322,7 +327,8 @@ static int check_successor(const struct vcs_view *old,
 	if (update->generation <= old->generation)
 		return view_reject(reason, "stale generation", -ESTALE);
 	if (update->generation != old->generation + 1)
-		return view_reject(reason, "generation skipped", -EPROTO);
+		return view_reject(reason, "generation skipped: each view must increment it by 1",
+				   -EPROTO);
 	return 0;
 }
 
@@ -338,7 +344,7 @@ static int check_local_node(const struct vcs_view *old,
 		if (update->members[i].incarnation == incarnation)
 			break;
 	if (i == update->nr_members)
-		return view_reject(reason, "local node missing", -EPROTO);
+		return view_reject(reason, "local node missing from the member list", -EPROTO);
 	old_member = old ? vcs_view_find_incarnation(old, incarnation) : NULL;
 	if (old_member && old_member->nodeid != update->members[i].nodeid)
 		return view_reject(reason, "local node ID changed", -EPROTO);

@@ -115,7 +115,7 @@ static void fence_add_locked(struct vcs_cluster *cluster, u32 nodeid,
 	struct vcs_fence_list *list = &cluster->fences->list;
 
 	if (!vcs_fence_list_add(list, nodeid, incarnation, order, reason))
-		fence_mark_incomplete_locked(cluster, "too many entries");
+		fence_mark_incomplete_locked(cluster, "too many entries in the fence list");
 }
 
 static void fence_add_departed_locked(struct vcs_cluster *cluster,
@@ -263,7 +263,7 @@ static void receive_fence_confirm_locked(struct vcs_cluster *cluster, u32 from,
 				    msg->incarnation, "confirmed"))
 		vcs_log(cluster, VCS_LOG_FENCE_RESULT, msg->nodeid,
 			msg->incarnation,
-			"confirmed by an administrator on node %u", from);
+			"fence confirmed by an administrator on node %u", from);
 }
 
 static int fence_deliver_locked(struct vcs_cluster *cluster, u32 from,
@@ -387,7 +387,7 @@ static void fence_sync_apply_locked(struct vcs_cluster *cluster, const struct vc
 	strscpy(entry.method, msg->method, sizeof(entry.method));
 	strscpy(entry.reason, msg->reason, sizeof(entry.reason));
 	if (!vcs_fence_list_import(list, &entry))
-		fence_mark_incomplete_locked(cluster, "too many entries");
+		fence_mark_incomplete_locked(cluster, "too many entries in the fence list");
 	fence_notify_changes_locked(cluster);
 }
 

@@ -140,7 +140,7 @@ static bool job_poll_method(struct vcs_fence_job *job)
 		return true;
 	}
 	if (!job_is_needed(job)) {
-		job_end_method(job, "cancelled because it is no longer needed");
+		job_end_method(job, "cancelled because the fence is no longer needed");
 		return true;
 	}
 	/* Avoid mod_delayed_work(), which would postpone work that a reply has just queued. */

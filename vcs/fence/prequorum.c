@@ -385,10 +385,11 @@ static int prequorum_validate_locked(struct vcs_cluster *cluster, u32 nodeid,
 					 "provider lacks the pre-quorum-fence feature",
 					 -EOPNOTSUPP);
 	if (!vcs_view_locked(cluster))
-		return vcs_upcall_reject(cluster, "fence", "no view yet", -ENOENT);
+		return vcs_upcall_reject(cluster, "fence", "no view has been published yet",
+					 -ENOENT);
 	if (!nodeid || nodeid == cluster->local_nodeid)
-		return vcs_upcall_reject(cluster, "fence", "target is node 0 or the local node",
-					 -EINVAL);
+		return vcs_upcall_reject(cluster, "fence",
+					 "the node to fence is node 0 or the local node", -EINVAL);
 	if (incarnation && (!m || m->incarnation != incarnation))
 		return vcs_upcall_reject(cluster, "fence", "target is not a member", -ENOENT);
 	return 0;

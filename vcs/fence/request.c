@@ -239,7 +239,7 @@ static int queue_confirmation_locked(struct vcs_fencing *fencing, u32 nodeid,
 
 	if (!err && !duplicate)
 		vcs_log(cluster, VCS_LOG_FENCE_REQUEST, nodeid, incarnation,
-			"confirmed by a local administrator; takes effect %s",
+			"fence confirmed by a local administrator; takes effect %s",
 			cluster->quorate ? "when delivered to all members" :
 					   "when the cluster is quorate");
 	return err;

@@ -160,7 +160,7 @@ static void fence_unstopped_member_locked(struct vcs_listener_state *st)
 	}
 	st->timed_out = true;
 	vcs_log(cluster, VCS_LOG_TIMEOUT, slot->nodeid, slot->incarnation,
-		"%s, but not fenced because the cluster would lose quorum", reason);
+		"the node is %s, but not fenced because the cluster would lose quorum", reason);
 }
 
 /* Interval for rechecking a listener that is still blocked after the callback timeout. */

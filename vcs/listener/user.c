@@ -277,7 +277,7 @@ static void user_handle_client_timeout(struct vcs_user *user)
 	bool orphan = user_is_orphan(user);
 
 	vcs_log(cluster, VCS_LOG_LISTENER, 0, 0, orphan ?
-		"listener %s: no new client attached in time" :
+		"listener %s: timed out waiting for a new client to attach" :
 		"listener %s: client stalled with callbacks pending",
 		user->name);
 	if (!user_is_dirty(user)) {

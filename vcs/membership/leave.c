@@ -174,7 +174,9 @@ void vcs_cluster_teardown_locked(struct vcs_cluster *cluster,
 
 static void leave_cleanly_locked(struct vcs_cluster *cluster, bool force)
 {
-	/* Deferring queues leave_work, which is not allowed while the provider's join() runs. */
+	/*
+	 * A deferred leave queues leave_work, which must not happen during the provider's join().
+	 */
 	if (!force && !cluster->joining &&
 	    cluster->state == VCS_CLUSTER_MEMBER && has_unsent_state_locked(cluster)) {
 		vcs_log(cluster, VCS_LOG_LEAVE, 0, 0,
@@ -228,7 +230,7 @@ int vcs_cluster_leave(struct vcs_cluster *cluster, bool force)
 								     -EBUSY;
 	} else if (stateful) {
 		vcs_log(cluster, VCS_LOG_LEAVE, 0, 0,
-			"forced leave with %u stateful listeners", stateful);
+			"forced leave with %u stateful listeners still registered", stateful);
 		vcs_cluster_teardown_locked(cluster, VCS_LEAVE_HOW_FAIL, -ECANCELED,
 					    "forced leave");
 	} else {
@@ -279,7 +281,7 @@ static void evict_with_policy_locked(struct vcs_cluster *cluster, const char *re
 		return;
 	stateful = vcs_listeners_nr_stateful_locked(cluster);
 	vcs_log(cluster, VCS_LOG_EVICTED, cluster->local_nodeid,
-		cluster->incarnation, "%s, with %u stateful listeners", reason,
+		cluster->incarnation, "%s, with %u stateful listeners still registered", reason,
 		stateful);
 	vcs_cluster_teardown_locked(cluster, VCS_LEAVE_HOW_FAIL, -ECANCELED, reason);
 	if (stateful && policy != VCS_ON_EVICTION_STOP)

@@ -245,7 +245,7 @@ static int msg_deliver_locked(struct vcs_cluster *cluster,
 	if (cluster->upcalls_closed)
 		return -ESHUTDOWN;
 	if (!vcs_has_agreed_msgs(cluster))
-		return vcs_upcall_reject(cluster, "message", "feature not enabled",
+		return vcs_upcall_reject(cluster, "message", "agreed-messages feature not enabled",
 					 -EOPNOTSUPP);
 	if (cluster->state == VCS_CLUSTER_SUSPENDED)
 		return vcs_upcall_reject(cluster, "message", "the provider is disconnected",
@@ -254,7 +254,7 @@ static int msg_deliver_locked(struct vcs_cluster *cluster,
 		return vcs_upcall_reject(cluster, "message", "not for the current view",
 					 -ESTALE);
 	if (!len || len > VCS_MSG_MAX)
-		return vcs_upcall_reject(cluster, "message", "invalid length", -EMSGSIZE);
+		return vcs_upcall_reject(cluster, "message", "invalid message length", -EMSGSIZE);
 	if (!vcs_view_member(vcs_view_locked(cluster), from))
 		return vcs_upcall_reject(cluster, "message", "sender is not a member",
 					 -EPROTO);
@@ -291,8 +291,8 @@ void vcs_submit_ready(struct vcs_cluster *cluster)
 		if (vcs_has_agreed_msgs(cluster))
 			vcs_outbox_kick(cluster);
 		else
-			vcs_upcall_reject(cluster, "submit ready", "feature not enabled",
-					  -EOPNOTSUPP);
+			vcs_upcall_reject(cluster, "submit-ready notification",
+					  "agreed-messages feature not enabled", -EOPNOTSUPP);
 	}
 	mutex_unlock(&cluster->lock);
 }
@@ -375,7 +375,7 @@ void vcs_join_failed(struct vcs_cluster *cluster, int error, const char *reason)
 	if (cluster->state == VCS_CLUSTER_JOINING)
 		vcs_cluster_teardown_locked(cluster, VCS_LEAVE_HOW_CLEAN, error, reason);
 	else
-		vcs_upcall_reject(cluster, "join failed", "no join in progress", error);
+		vcs_upcall_reject(cluster, "join failure report", "no join in progress", error);
 unlock:
 	mutex_unlock(&cluster->lock);
 }
@@ -400,8 +400,8 @@ static void leave_unacked_locked(struct vcs_cluster *cluster)
 
 	if (cluster->state != VCS_CLUSTER_LEAVING ||
 	    cluster->leave_how != VCS_LEAVE_HOW_CLEAN) {
-		vcs_upcall_reject(cluster, "unacknowledged leave", "no clean leave in progress",
-				  -EINVAL);
+		vcs_upcall_reject(cluster, "unacknowledged leave report",
+				  "no clean leave in progress", -EINVAL);
 		return;
 	}
 	if (!view || view->nr_members < 2)

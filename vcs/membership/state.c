@@ -132,9 +132,9 @@ static void provider_lost_locked(struct vcs_cluster *cluster, u64 grace_ms,
 	if (cluster->upcalls_closed)
 		return;
 	if (cluster->state != VCS_CLUSTER_MEMBER) {
-		vcs_upcall_reject(cluster, "provider lost",
+		vcs_upcall_reject(cluster, "provider lost report",
 				  cluster->state == VCS_CLUSTER_SUSPENDED ?
-				  "already suspended" : "not a member", -EINVAL);
+				  "the cluster is already suspended" : "not a member", -EINVAL);
 		return;
 	}
 	cluster->grace_ends_ms = grace_ms ? now_ms() + grace_ms : 0;
@@ -156,8 +156,8 @@ static void provider_recovered_locked(struct vcs_cluster *cluster)
 	if (cluster->upcalls_closed)
 		return;
 	if (cluster->state != VCS_CLUSTER_SUSPENDED) {
-		vcs_upcall_reject(cluster, "provider recovered", "not suspended",
-				  -EINVAL);
+		vcs_upcall_reject(cluster, "provider recovered report",
+				  "the cluster is not suspended", -EINVAL);
 		return;
 	}
 	vcs_cluster_set_state_locked(cluster, VCS_CLUSTER_MEMBER, 0, NULL);

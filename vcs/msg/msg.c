@@ -386,7 +386,7 @@ static void sync_complete_locked(struct vcs_cluster *cluster, const struct vcs_m
 		for_each_handler(handler, sync)
 			if ((*handler)->set_lost_locked)
 				(*handler)->set_lost_locked(cluster,
-							    "overflow on another member");
+							    "list overflow on another member");
 	} else {
 		vcs_log(cluster, VCS_LOG_SYNC, sync->rule.sender, 0,
 			"state transfer for generation %llu from node %u is complete",
