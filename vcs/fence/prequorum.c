@@ -75,7 +75,7 @@ static bool target_is_reachable_again(const struct vcs_prequorum *pq)
 }
 
 /* True if the view has not changed since the pre-quorum fence @pq was requested. */
-static bool prequorum_is_current(const struct vcs_prequorum *pq)
+static bool prequorum_view_is_current(const struct vcs_prequorum *pq)
 {
 	return pq->generation ==
 	       vcs_fence_generation_locked(pq->job.cluster);
@@ -86,7 +86,7 @@ static bool prequorum_is_needed_locked(struct vcs_fence_job *job)
 	struct vcs_prequorum *pq =
 		container_of(job, struct vcs_prequorum, job);
 
-	return !pq->fenced_by && prequorum_is_current(pq) &&
+	return !pq->fenced_by && prequorum_view_is_current(pq) &&
 	       !target_is_reachable_again(pq);
 }
 
@@ -122,8 +122,8 @@ static void prequorum_done_locked(struct vcs_fence_job *job)
 	}
 	pq->fenced_by = NULL;
 	/* Discard the result if the view has changed: a new incarnation may be a member now. */
-	pq->reply = prequorum_is_current(pq) ? job->result :
-					       VCS_FENCE_UNKNOWN;
+	pq->reply = prequorum_view_is_current(pq) ? job->result :
+						    VCS_FENCE_UNKNOWN;
 	vcs_log(cluster, VCS_LOG_FENCE_RESULT, job->nodeid, job->incarnation,
 		"this node %s: %s", vcs_fence_result_text(pq->reply),
 		job->text);
@@ -132,7 +132,7 @@ static void prequorum_done_locked(struct vcs_fence_job *job)
 			     VCS_FENCE_FENCED : VCS_FENCE_PENDING,
 			     cluster->local_nodeid, job->text);
 	vcs_sysfs_refresh(cluster);
-	if (pq->storage_only && prequorum_is_current(pq))
+	if (pq->storage_only && prequorum_view_is_current(pq))
 		pq->reply = VCS_FENCE_SUCCESS;
 }
 
@@ -170,7 +170,7 @@ static bool prequorum_is_pending(const struct vcs_prequorum *pq)
 	if (pq->reply_pending)
 		return true;
 	return pq->nodeid && pq->reply != VCS_FENCE_SUCCESS &&
-	       prequorum_is_current(pq) && !target_is_reachable_again(pq) &&
+	       prequorum_view_is_current(pq) && !target_is_reachable_again(pq) &&
 	       expiry_left_ms(pq->requested_ms);
 }
 
@@ -295,7 +295,7 @@ void vcs_prequorum_recheck_locked(struct vcs_fencing *fencing)
 
 	vcs_prequorum_for_each(pq, fencing) {
 		vcs_fence_job_kick_locked(&pq->job);
-		if (!prequorum_is_current(pq))
+		if (!prequorum_view_is_current(pq))
 			discard_confirmation_locked(pq, "the view has changed");
 		if (!target_is_member(pq))
 			pq->storage_only = false;
@@ -336,7 +336,7 @@ static const char *prequorum_prior_fence_method(const struct vcs_prequorum *pq)
 	if (expiry_left_ms(pq->confirmed_ms))
 		return CONFIRMED;
 	/* Reuse a success from this view, so that a rebooted node is not powered off again. */
-	if (pq->incarnation && prequorum_is_current(pq) &&
+	if (pq->incarnation && prequorum_view_is_current(pq) &&
 	    pq->reply == VCS_FENCE_SUCCESS)
 		return "fenced-before";
 	return NULL;

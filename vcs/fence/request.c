@@ -75,8 +75,8 @@ static bool incarnation_has_failed(struct vcs_cluster *cluster, u32 nodeid, u64 
 }
 
 /* True if the request has taken effect or has become obsolete. */
-static bool request_is_resolved(struct vcs_fencing *fencing,
-				const struct vcs_queued_request *req)
+static bool request_is_done_or_obsolete(struct vcs_fencing *fencing,
+					const struct vcs_queued_request *req)
 {
 	struct vcs_fence_entry *entry;
 
@@ -132,7 +132,7 @@ void vcs_fence_send_requests_locked(struct vcs_fencing *fencing)
 	for (req = fencing->requests; req < fencing->requests + VCS_FENCE_REQUESTS_MAX; req++) {
 		if (!req->used)
 			continue;
-		if (request_is_resolved(fencing, req)) {
+		if (request_is_done_or_obsolete(fencing, req)) {
 			log_unused_confirmation_locked(fencing, req);
 			req->used = false;
 		} else {
@@ -147,7 +147,7 @@ static bool request_is_queued_locked(struct vcs_fencing *fencing, u32 nodeid,
 	struct vcs_queued_request *req;
 
 	req = request_find(fencing, VCS_MSG_FENCE_REQUEST, nodeid, incarnation);
-	return req && !request_is_resolved(fencing, req);
+	return req && !request_is_done_or_obsolete(fencing, req);
 }
 
 static int check_cluster_usable_locked(struct vcs_cluster *cluster)

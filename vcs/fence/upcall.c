@@ -54,8 +54,8 @@ static struct cancelled_upcall cancelled[CANCELLED_MAX];	/* ring buffer */
 static u32 nr_cancelled;	/* total number of entries ever added to @cancelled */
 static mempool_t *pool;
 
-static bool upcall_matches(const struct upcall *upcall, struct net *net,
-			   const char *cluster)
+static bool upcall_is_for_cluster(const struct upcall *upcall, struct net *net,
+				  const char *cluster)
 {
 	return net_eq(upcall->net, net) &&
 	       !strcmp(vcs_cluster_name(upcall->request->cluster), cluster);
@@ -67,7 +67,7 @@ static struct upcall *upcall_find_locked(struct net *net, const char *cluster, u
 
 	lockdep_assert_held(&upcalls_lock);
 	list_for_each_entry(upcall, &upcalls, node)
-		if (upcall->request->id == id && upcall_matches(upcall, net, cluster))
+		if (upcall->request->id == id && upcall_is_for_cluster(upcall, net, cluster))
 			return upcall;
 	return NULL;
 }

@@ -676,7 +676,7 @@ static bool system_is_shutting_down(void)
  * Send GROUP_LEAVE for each local listener that has unregistered or withdrawn but still has a slot.
  * Send nothing during system shutdown, because the other members must treat this node as failed.
  */
-static void report_leaves_locked(struct vcs_cluster *cluster, u64 generation)
+static void send_group_leaves_locked(struct vcs_cluster *cluster, u64 generation)
 {
 	struct group_batch leaves = { .len = 0 };
 	const struct vcs_slot *slot;
@@ -704,6 +704,6 @@ void vcs_groups_send_pending_locked(struct vcs_cluster *cluster)
 	    !vcs_sync_is_done_locked(cluster))
 		return;
 	generation = vcs_view_locked(cluster)->generation;
-	report_leaves_locked(cluster, generation);
+	send_group_leaves_locked(cluster, generation);
 	listeners_send_pending_locked(cluster, generation);
 }

@@ -131,7 +131,7 @@ struct vcs_slot *vcs_groups_local_slot_locked(struct vcs_cluster *cluster,
 }
 
 /* True if status shows the client's wait condition. A blocked listener shows its own instead. */
-static bool client_wait_applies(const struct vcs_listener_state *st)
+static bool should_show_client_wait_cond(const struct vcs_listener_state *st)
 {
 	bool blocked = st->phase == VCS_PHASE_BLOCKED ||
 			st->phase == VCS_PHASE_DONE;
@@ -141,7 +141,7 @@ static bool client_wait_applies(const struct vcs_listener_state *st)
 
 static const char *listener_wait_cond(const struct vcs_listener_state *st)
 {
-	return client_wait_applies(st) ? st->client_wait : st->waiting_for;
+	return should_show_client_wait_cond(st) ? st->client_wait : st->waiting_for;
 }
 
 /*
@@ -175,7 +175,7 @@ void vcs_listener_info_fill_locked(const struct vcs_listener_state *st,
 	info->level = st->level;
 	info->phase = st->phase;
 	info->recovery_seq = st->recovery_seq;
-	info->since_ms = ktime_ms_delta(ktime_get(), client_wait_applies(st) ?
+	info->since_ms = ktime_ms_delta(ktime_get(), should_show_client_wait_cond(st) ?
 					st->client_wait_since : st->since);
 	strscpy(info->waiting_for, listener_wait_cond(st), sizeof(info->waiting_for));
 	if (*info->waiting_for || st->phase != VCS_PHASE_RUNNING)

@@ -293,7 +293,7 @@ static void user_handle_client_timeout(struct vcs_user *user)
 }
 
 /* True if callbacks are pending for the client, or if no client is attached. */
-static bool user_awaits_client_locked(const struct vcs_user *user)
+static bool user_is_waiting_for_client_locked(const struct vcs_user *user)
 {
 	return !user->evicted && (user->pending || !user->sk);
 }
@@ -306,7 +306,7 @@ static void user_watchdog_work(struct work_struct *work)
 
 	mutex_lock(&user->client_lock);
 	mutex_lock(&user->lock);
-	waiting = user->listener.state && user_awaits_client_locked(user);
+	waiting = user->listener.state && user_is_waiting_for_client_locked(user);
 	user->idle_ticks = waiting ? user->idle_ticks + 1 : 0;
 	timed_out = user->idle_ticks > WATCHDOG_TICKS;
 	if (waiting && !timed_out)
@@ -436,7 +436,7 @@ static bool match_orphan_locked(const struct vcs_user *user, const void *cluster
 }
 
 /* True if one more listener at @level would not exceed the limits on the number of groups. */
-static bool user_is_within_limits(const struct vcs_cluster *cluster, enum vcs_level level)
+static bool cluster_can_add_user_listener(const struct vcs_cluster *cluster, enum vcs_level level)
 {
 	const struct vcs_user *user;
 	u32 nr = 0, nr_user_level = 0;
@@ -458,7 +458,7 @@ static int user_register(struct vcs_cluster *cluster, const char *name,
 	struct vcs_user *user;
 	int err;
 
-	if (!user_is_within_limits(cluster, options->level))
+	if (!cluster_can_add_user_listener(cluster, options->level))
 		return -ENOSPC;
 	user = user_alloc(cluster, name, options);
 	if (!user)

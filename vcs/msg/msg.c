@@ -211,7 +211,7 @@ void vcs_outbox_shutdown(struct vcs_cluster *cluster)
 	cancel_delayed_work_sync(&outbox->work);
 }
 
-static int outbox_fail_and_schedule(struct vcs_outbox *outbox, int err)
+static int outbox_schedule_retry(struct vcs_outbox *outbox, int err)
 {
 	outbox->needs_wakeup = true;
 	outbox_schedule(outbox, RETRY_MS);
@@ -249,11 +249,11 @@ int vcs_outbox_send_locked(struct vcs_cluster *cluster, const struct vcs_msg *ms
 	if (!vcs_has_agreed_msgs(cluster))
 		return -EOPNOTSUPP;
 	if (outbox->nr >= max)
-		return outbox_fail_and_schedule(outbox, -EAGAIN);
+		return outbox_schedule_retry(outbox, -EAGAIN);
 	/* Do not wait for memory: reclaim may itself depend on this message. */
 	item = mempool_alloc(outbox->pool, GFP_NOWAIT | __GFP_NOWARN);
 	if (!item)
-		return outbox_fail_and_schedule(outbox, -ENOMEM);
+		return outbox_schedule_retry(outbox, -ENOMEM);
 	len = vcs_msg_encode(msg, common_wire_format_locked(cluster), item->data,
 			     sizeof(item->data));
 	if (len < 0) {

@@ -19,7 +19,7 @@
  */
 #include "sync_rule.h"
 
-static bool member_is_older(const struct vcs_member *a, const struct vcs_member *b)
+static bool member_joined_earlier(const struct vcs_member *a, const struct vcs_member *b)
 {
 	if (a->joined_generation != b->joined_generation)
 		return a->joined_generation < b->joined_generation;
@@ -42,7 +42,7 @@ void vcs_sync_rule_new_view(struct vcs_sync_rule *rule, const struct vcs_view *v
 	const struct vcs_member *m, *oldest = view->members;
 
 	vcs_view_for_each(m, view)
-		if (member_is_older(m, oldest))
+		if (member_joined_earlier(m, oldest))
 			oldest = m;
 	rule->generation = view->generation;
 	rule->sender = oldest->nodeid;
