@@ -223,7 +223,7 @@ static void cman_engine_stop(struct cman_engine *engine)
 	cancel_work_sync(&engine->upcalls);
 	cancel_work_sync(&engine->maintenance);
 
-	/* Disable sending first, or a packet on one socket could trigger a send on a closed one. */
+	/* Disable sending first, so that reception cannot cause a send on a closed socket. */
 	spin_lock_bh(&engine->send_lock);
 	engine->may_send = false;
 	spin_unlock_bh(&engine->send_lock);
@@ -374,7 +374,7 @@ static int join_report_start_error(struct vcs_cluster *cluster,
 				 opts->port);
 	case -EBUSY:
 		return join_fail(cluster, err,
-				 "node %u is still doing I/O in another network namespace on this host; unmount there",
+				 "node %u is still doing I/O in another network namespace on this host; unmount its filesystems in that namespace",
 				 opts->nodeid);
 	case -EADDRNOTAVAIL:
 		return join_fail(cluster, err,
@@ -384,7 +384,7 @@ static int join_report_start_error(struct vcs_cluster *cluster,
 		return join_fail(cluster, err,
 				 "this kernel does not support the address family used in peers= or bind=");
 	default:
-		return join_fail(cluster, err, "cannot start on UDP port %u",
+		return join_fail(cluster, err, "cannot start the cluster protocol on UDP port %u",
 				 opts->port);
 	}
 }

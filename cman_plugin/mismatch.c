@@ -29,7 +29,7 @@ static const struct {
 		.unauthenticated = true,
 	},
 	[CMAN_MISMATCH_NAME] = {
-		"use a different cluster name; join the same cluster, or give each its own port=",
+		"use a different cluster name; correct the name, or give each cluster its own port=",
 		.unauthenticated = true,
 	},
 	[CMAN_MISMATCH_KEY] = {

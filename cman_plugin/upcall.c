@@ -106,8 +106,9 @@ static void deliver_msg(struct cman_engine *engine)
 			      engine->payload.data, action->agreed.len);
 	/* Only log the error. Every node ignores an unparsable message, so all stay consistent. */
 	if (err && err != -ESHUTDOWN)
-		vcs_log(engine->cluster, VCS_LOG_PROVIDER, action->agreed.from,
-			0, "the core rejected an agreed message (%d)", err);
+		vcs_log(engine->cluster, VCS_LOG_PROVIDER, action->agreed.from, 0,
+			"the core rejected an agreed message (error %d); ignoring the message",
+			err);
 }
 
 static void set_quorate(struct cman_engine *engine)

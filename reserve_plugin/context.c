@@ -57,13 +57,15 @@ static struct reserve_ctx *ctx_alloc(const struct vcs_unfence *unfence, const ch
 	for (const char *c = unfence->disks; c && *c; c++)
 		nr += *c == '+';
 	if (!unfence->disks)
-		*reason = "no disks configured; add a \"disk =\" line for each (see reserve.rst)";
+		*reason =
+			"no disks configured; add a \"disk =\" line for each shared disk (see reserve.rst)";
 	else if (nr > RESERVE_DISKS_MAX)
 		*reason = "more than " __stringify(RESERVE_DISKS_MAX) " disks are configured";
 	else if (vcs_local_nodeid(unfence->cluster) > RESERVE_NODEID_MAX)
 		*reason = "node IDs above 65535 do not fit into a reservation key";
 	else if (!unfence->may_reboot)
-		*reason = "rebooting must be allowed; join as root, without on_eviction=stop";
+		*reason =
+			"vcs_reserve must be allowed to reboot this node; join as root, without on_eviction=stop";
 	if (*reason)
 		return NULL;
 	ctx = kvzalloc(struct_size(ctx, disks, nr), GFP_KERNEL);
@@ -170,7 +172,7 @@ void reserve_unfence_end(struct vcs_unfence *unfence, enum vcs_unfence_end how)
 	mutex_unlock(&reserve_lock);
 	if (keep_lease) {
 		vcs_log(unfence->cluster, VCS_LOG_LEAVE, 0, 0,
-			"the other nodes may still fence this node until it rejoins; if they do, it will reboot");
+			"the other nodes may still fence this node until it rejoins; if they do, this node will reboot");
 		return;
 	}
 	reserve_ctx_put(ctx);

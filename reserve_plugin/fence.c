@@ -127,7 +127,7 @@ static void fence_report_preempted_locked(struct reserve_fence *fence, u64 now)
 			       "preempted on %u disk%s; considered powered off once its lease has expired",
 			       nr, s);
 	} else if (now >= fence->preempted_ms + RESERVE_OFF_MS) {
-		fence_complete(fence, VCS_FENCE_SUCCESS, "its lease has expired");
+		fence_complete(fence, VCS_FENCE_SUCCESS, "the node's lease has expired");
 	}
 }
 

@@ -104,7 +104,7 @@ static int disk_check_older_members_locked(struct reserve_disk *disk)
 		if (!err && m->joined_generation < self->joined_generation &&
 		    (m->nodeid > RESERVE_NODEID_MAX || !test_bit(m->nodeid, ctx->peers)))
 			err = disk_set_error(disk,
-					     "node %u has no key on any disk; run vcsctl check on that node",
+					     "node %u has no reservation key on any disk; run vcsctl check on that node",
 					     m->nodeid);
 	vcs_view_put(view);
 	return err;
@@ -213,7 +213,7 @@ void reserve_wait_for_verify(const char *name)
 {
 	if (!unverified_path_was_removed(name))
 		return;
-	pr_warn("new path to %s is waiting for another path or quorum: node may be fenced\n",
+	pr_warn("new path to %s is waiting for another path or quorum to confirm that this node was not fenced\n",
 		name);
 	while (unverified_path_was_removed(name))
 		msleep(VERIFY_POLL_MS);
@@ -343,7 +343,7 @@ static const char *disk_error_text_locked(const struct reserve_disk *disk)
 	if (reserve_disk_is_nvme(disk) && !RESERVE_HAS_NVME)
 		return "NVMe reservations require Linux 6.9 or later";
 	if (list_empty(&disk->paths))
-		return "disk not found on this host; check the login to the target";
+		return "disk not found on this host; check the login to the storage target";
 	if (disk->unfenced)
 		return "one of the paths does not respond";
 	return *disk->error_text ? disk->error_text : "the disk does not respond";

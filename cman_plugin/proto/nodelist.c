@@ -46,7 +46,7 @@ static const char *check_node(const struct cman_nodelist *nodes, u32 i)
 	    (!nodes->version && i && node->nodeid < node[-1].nodeid))
 		return "nodes: duplicate or unsorted node IDs";
 	if (!cman_is_joint(nodes) && (node->old_votes || node->old_state))
-		return "nodes: old votes or states outside a joint configuration";
+		return "nodes: old votes or states are valid only in a joint configuration";
 	return check_votes(node->votes, node->state) ?:
 	       check_votes(node->old_votes, node->old_state);
 }

@@ -153,7 +153,7 @@ void cman_wait_status_text(const struct cman_config *config,
 		break;
 	case CMAN_FORM_TIE:
 		scnprintf(text, len,
-			  "no cluster yet: two interrupted changes left conflicting nodelists; force one of them");
+			  "no cluster yet: two interrupted changes left conflicting nodelists; force one of the nodelists");
 		break;
 	case CMAN_FORM_REMOVED:
 		scnprintf(text, len,
@@ -229,7 +229,7 @@ int cman_refusal_text(const struct cman_action *action, char *text, size_t len)
 		return -EADDRINUSE;
 	case CMAN_OPT_INCARNATION_ENDED:
 		scnprintf(text, len,
-			  "the cluster moved on without this incarnation (reported by node %u); join again",
+			  "the cluster has continued without this incarnation (reported by node %u); join again",
 			  action->refused.by);
 		return -ESTALE;
 	default:
@@ -254,7 +254,7 @@ static void quorum_lost_text(const struct cman_config *config, cman_set silent,
 
 	if (!silent) {
 		scnprintf(text, len,
-			  "the remaining members have no majority; decisions now require all of them");
+			  "the remaining members have no majority; decisions now require the agreement of every remaining member");
 		return;
 	}
 	cman_set_text(config, silent, set, sizeof(set));
@@ -292,9 +292,10 @@ static const char * const log_lines[] = {
 		"found an existing cluster on node $n; requesting to join",
 	[CMAN_LOG_FORM_PROPOSE] = "proposing a new cluster with nodes $A, $b",
 	[CMAN_LOG_FORM_RECOVERED] =
-		"proposing the first view that was accepted under $b",
+		"proposing the initial view that was already accepted under $b",
 	[CMAN_LOG_PREPARE] = "starting as coordinator of generation $a, $b",
-	[CMAN_LOG_RECOVERED] = "recovered the value for slot $a, accepted under $b",
+	[CMAN_LOG_RECOVERED] =
+		"recovered the proposal for consensus slot $a, accepted under $b",
 	[CMAN_LOG_PROPOSE_VIEW] = "proposing view $a; nodes to remove: $B",
 	[CMAN_LOG_DEAD] =
 		"node $n is unreachable from $A",
@@ -316,7 +317,7 @@ static const char * const log_lines[] = {
 	[CMAN_LOG_JOIN_NO_REPLY] =
 		"no member replies to join requests; restarting discovery",
 	[CMAN_LOG_SELF_EVICT] =
-		"found a conflicting cluster that takes precedence; leaving this one",
+		"found a conflicting cluster that takes precedence; leaving the current cluster",
 	[CMAN_LOG_NODELIST] = "adopted nodelist version $a; active nodes: $B",
 	[CMAN_LOG_JOIN_NODELIST] =
 		"node $n may not join yet: its nodelist (version $a) differs from the cluster's",

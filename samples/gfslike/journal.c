@@ -136,7 +136,7 @@ static int minigfs_apply_record(struct minigfs *fs, u32 index, const struct mini
 	if (count >= entry.count)
 		return 0;
 	if (count != le64_to_cpu(record->old_count)) {
-		pr_err("minigfs: slot %u has count %llu, but the journal of node %u expects %llu\n",
+		pr_err("minigfs: replay failed: slot %u has count %llu, but the journal of node %u expects %llu\n",
 		       entry.slot, count, fs->nodeids[index], le64_to_cpu(record->old_count));
 		return -EUCLEAN;
 	}
@@ -379,7 +379,7 @@ static int minigfs_reassign_range(struct minigfs *fs, u32 index)
 	if (err)
 		return err;
 	if (home) {
-		pr_info("minigfs: node %u reassigned the slots of node %u to its new incarnation\n",
+		pr_info("minigfs: node %u reassigned the slots of node %u to that node's new incarnation\n",
 			fs->self.nodeid, home->nodeid);
 	} else {
 		atomic64_inc(&fs->stats.adopted);
@@ -435,7 +435,7 @@ static int minigfs_return_ranges(struct minigfs *fs)
 			continue;
 		err = minigfs_range_set_owner(fs, i, home);
 		atomic64_inc(&fs->stats.returned);
-		pr_info("minigfs: node %u returned the slots of node %u\n",
+		pr_info("minigfs: node %u returned adopted slots to node %u, which has rejoined\n",
 			fs->self.nodeid, home->nodeid);
 	}
 	return err;

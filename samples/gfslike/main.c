@@ -60,7 +60,8 @@ static int __init minigfs_open_device(struct minigfs *fs)
 		return err;
 	}
 	if (bdev_logical_block_size(fs->bdev.dev) > MINIGFS_BLOCK) {
-		pr_err("minigfs: %s: logical block size exceeds %u bytes\n", device, MINIGFS_BLOCK);
+		pr_err("minigfs: %s: cannot mount: logical block size exceeds %u bytes\n", device,
+		       MINIGFS_BLOCK);
 		err = -EINVAL;
 		goto err_close;
 	}

@@ -230,7 +230,7 @@ static void queue_apply_locked(u32 nodeid, const struct klock_msg *msg)
 		}
 		return;
 	}
-	/* The allocation must not fail, or this node's queue would differ from its peers'. */
+	/* The allocation must not fail, because the queue must be identical on all nodes. */
 	entry = kmalloc(sizeof(*entry), GFP_NOIO | __GFP_NOFAIL);
 	entry->nodeid = nodeid;
 	entry->id = id;
