@@ -480,8 +480,8 @@ void cman_engine_receive(struct cman_transport *transport,
 	count_packet(engine, drop);
 }
 
-void cman_engine_receive_bad(struct cman_transport *transport,
-			     enum cman_drop drop)
+void cman_engine_count_drop(struct cman_transport *transport,
+			    enum cman_drop drop)
 {
 	count_packet(container_of(transport, struct cman_engine, transport), drop);
 }

@@ -171,7 +171,7 @@ static struct cman_engine *cman_engine_new(struct vcs_cluster *cluster,
 	INIT_WORK(&engine->maintenance, engine_maintenance_workfn);
 	init_completion(&engine->left);
 	engine->transport.receive = cman_engine_receive;
-	engine->transport.receive_bad = cman_engine_receive_bad;
+	engine->transport.receive_bad = cman_engine_count_drop;
 	engine->ticker.tick = cman_engine_tick;
 	engine->ticker.period_ns = (u64)opts->heartbeat_ms * NSEC_PER_MSEC;
 	err = engine_alloc_buffers(engine);

@@ -91,7 +91,7 @@ static int path_check_keys_relock(struct reserve_path *path)
 }
 
 /* Fail if an older member has no key, because a reservation would block that member's writes. */
-static int disk_check_older_members_locked(struct reserve_disk *disk)
+static int disk_check_older_member_keys_locked(struct reserve_disk *disk)
 {
 	struct reserve_ctx *ctx = disk->ctx;
 	const struct vcs_member *m, *self;
@@ -154,7 +154,7 @@ static int path_unfence_disk_relock(struct reserve_path *path)
 	int err;
 
 	/* All paths read the keys concurrently. The path that finishes first unfences the disk. */
-	err = path_check_keys_relock(path) ?: disk_check_older_members_locked(disk);
+	err = path_check_keys_relock(path) ?: disk_check_older_member_keys_locked(disk);
 	if (err || disk->unfencing || disk->unfenced)
 		return err;
 	/* Without quorum this node may have been fenced, so do not register (reserve.rst, R5). */

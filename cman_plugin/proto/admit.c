@@ -458,7 +458,7 @@ static bool joiner_is_partitioned(struct cman_sm *sm, u32 index)
  * is in the view and has not ended. Also wait if the joiner asserts that its previous incarnations
  * do no I/O: they will count as fenced when their heartbeats time out.
  */
-static bool admit_may_proceed(struct cman_sm *sm, u32 index)
+static bool admit_may_query_core(struct cman_sm *sm, u32 index)
 {
 	struct cman_joiner *joiner = &sm->admit.joiners[index];
 	bool in_view = sm->members & ~sm->recover.ended & cman_bit(index);
@@ -490,7 +490,7 @@ static void admit_query_core(struct cman_sm *sm, u32 index)
 	if (cman_joiner_is_admitted(sm, index) ||
 	    (!joiner->admitted && sm->now < joiner->next_query_ms))
 		return;
-	if (!admit_may_proceed(sm, index)) {
+	if (!admit_may_query_core(sm, index)) {
 		joiner->admitted = false;
 		return;
 	}

@@ -90,7 +90,7 @@ static cman_set partitioned_nodes(const struct cman_sm *sm, cman_set nodes)
 }
 
 /* Return true if the initial nodelist has only this node, which may be a configuration error. */
-static bool is_single_node(const struct cman_sm *sm)
+static bool initial_nodelist_is_single_node(const struct cman_sm *sm)
 {
 	return sm->all == cman_self(sm) && !sm->config.nodes.version;
 }
@@ -107,8 +107,8 @@ static cman_set missing_nodes(const struct cman_sm *sm, cman_set set)
  */
 static bool all_nodes_are_present(const struct cman_sm *sm, cman_set set)
 {
-	return !missing_nodes(sm, set) && !is_single_node(sm) && !partitioned_nodes(sm, set) &&
-	       cman_has_needed_votes(sm, set);
+	return !missing_nodes(sm, set) && !initial_nodelist_is_single_node(sm) &&
+	       !partitioned_nodes(sm, set) && cman_has_needed_votes(sm, set);
 }
 
 /* True if our nodelist is joint, and a peer has a different nodelist with the same version. */
@@ -131,7 +131,7 @@ static enum cman_form_wait bootstrap_wait_reason(const struct cman_sm *sm, cman_
 {
 	if (!(set & cman_self(sm)))
 		return CMAN_FORM_DUPLICATE;
-	if (is_single_node(sm))
+	if (initial_nodelist_is_single_node(sm))
 		return CMAN_FORM_SINGLE_NODE;
 	if (!cman_is_majority(sm, set) && has_joint_nodelist_conflict(sm))
 		return CMAN_FORM_TIE;
@@ -162,7 +162,7 @@ static bool wait_has_timeout(const struct cman_sm *sm, enum cman_form_wait reaso
  */
 static bool bootstrap_may_form(const struct cman_sm *sm, cman_set set)
 {
-	if (cman_any_unknown_node(sm) || !(sm->eligible & cman_self(sm)))
+	if (cman_find_any_unknown_node(sm) || !(sm->eligible & cman_self(sm)))
 		return false;
 	return all_nodes_are_present(sm, set) ||
 	       (wait_has_timeout(sm, bootstrap_wait_reason(sm, set)) && sm->bootstrap.majority_ms &&
@@ -288,7 +288,7 @@ static bool is_in_first_view(const struct cman_sm *sm)
 }
 
 /* Return the members of the view in sm->next whose listed incarnation has promised our ballot. */
-static cman_set promised_first_view_members(const struct cman_sm *sm)
+static cman_set first_view_members_that_promised(const struct cman_sm *sm)
 {
 	cman_set present = 0;
 	u32 i;
@@ -311,7 +311,7 @@ static bool bootstrap_can_repropose(struct cman_sm *sm)
 	    cman_value_check(sm, 0, sm->bootstrap.proposal, sm->bootstrap.proposal_len) ||
 	    !cman_next_view_has_our_nodelist(sm))
 		return false;
-	return cman_is_majority(sm, promised_first_view_members(sm));
+	return cman_is_majority(sm, first_view_members_that_promised(sm));
 }
 
 static void bootstrap_propose(struct cman_sm *sm)
@@ -367,7 +367,7 @@ bool cman_bootstrap_advance(struct cman_sm *sm, struct cman_msg *decision)
 	    (!missing || age > 3 * sm->config.heartbeat_ms))
 		bootstrap_propose(sm);
 	if (form->phase != CMAN_LEADING ||
-	    !cman_has_votes(&sm->config.nodes, form->answered, form->need))
+	    !cman_has_enough_votes(&sm->config.nodes, form->answered, form->need))
 		return false;
 	bootstrap_decide(sm, decision);
 	return true;
@@ -392,7 +392,7 @@ static cman_set nodes_without_link(const struct cman_sm *sm)
 
 static struct cman_wait_status bootstrap_wait_status(const struct cman_sm *sm, cman_set found)
 {
-	struct cman_wait_status wait = { .unknown_nodeid = cman_any_unknown_node(sm) };
+	struct cman_wait_status wait = { .unknown_nodeid = cman_find_any_unknown_node(sm) };
 
 	if (cman_is_removed(sm) || cman_has_removal_notice(sm))
 		return (struct cman_wait_status){ .reason = CMAN_FORM_REMOVED };
@@ -520,7 +520,7 @@ void cman_bootstrap_tick(struct cman_sm *sm)
 		return;
 	found = first_view_candidates(sm);
 	/* Do not run the join_wait timer while an unknown node is present. */
-	enough = cman_is_majority(sm, found) && !cman_any_unknown_node(sm);
+	enough = cman_is_majority(sm, found) && !cman_find_any_unknown_node(sm);
 	update_condition_timestamp(&form->majority_ms, enough, sm->now);
 	update_condition_timestamp(&form->all_ms, all_nodes_are_present(sm, found), sm->now);
 	if (form->phase != CMAN_IDLE) {
@@ -575,7 +575,7 @@ static enum cman_drop bootstrap_recv_request(struct cman_sm *sm, const struct cm
 	drop = bootstrap_check_sender(sm, from);
 	if (drop)
 		return drop;
-	if (cman_any_unknown_node(sm))
+	if (cman_find_any_unknown_node(sm))
 		return CMAN_DROP_STATE;
 	sm->bootstrap.ballot_nr = max_t(u32, sm->bootstrap.ballot_nr, msg->ballot >> 32);
 	if (is_prepare) {

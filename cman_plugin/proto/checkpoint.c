@@ -14,7 +14,7 @@ static bool is_member(const struct cman_sm *sm)
 	return sm->role == CMAN_ROLE_MEMBER;
 }
 
-void cman_checkpoint_set_mark(const struct cman_sm *sm, struct cman_checkpoint_mark *mark)
+void cman_checkpoint_fill_mark(const struct cman_sm *sm, struct cman_checkpoint_mark *mark)
 {
 	memset(mark, 0, sizeof(*mark));
 	mark->role = sm->role;
@@ -73,7 +73,7 @@ bool cman_checkpoint_is_quorate(const struct cman_sm *sm)
 
 bool cman_checkpoint_is_behind(const struct cman_sm *sm)
 {
-	return is_member(sm) && cman_is_behind(sm);
+	return is_member(sm) && cman_peer_has_newer_view(sm);
 }
 
 static void encode_value(struct cman_writer *w, const u8 *value, u32 len)

@@ -31,7 +31,7 @@ struct cman_checkpoint_mark {
 	struct cman_form_ballot form_accepted;
 };
 
-void cman_checkpoint_set_mark(const struct cman_sm *sm, struct cman_checkpoint_mark *mark);
+void cman_checkpoint_fill_mark(const struct cman_sm *sm, struct cman_checkpoint_mark *mark);
 bool cman_checkpoint_is_needed(const struct cman_sm *sm, const struct cman_checkpoint_mark *mark);
 
 /*

@@ -95,7 +95,7 @@ size_t cman_consensus_max_batch_len(const struct cman_sm *sm)
  * the batch is decided as soon as the second node accepts it. Early delivery is disabled once an
  * acceptor has ended, because only the proposer can then evaluate the quorum.
  */
-static bool pair_is_majority(const struct cman_sm *sm, u32 index, const u8 *value)
+static bool pair_allows_early_delivery(const struct cman_sm *sm, u32 index, const u8 *value)
 {
 	cman_set both = cman_self(sm) | cman_bit(index);
 
@@ -116,7 +116,7 @@ static cman_set nodes_needing_decide(const struct cman_sm *sm)
 	if (value[0] == CMAN_VALUE_VIEW)
 		return sm->all;
 	cman_for_each(i, sm->members)
-		if (!pair_is_majority(sm, i, value))
+		if (!pair_allows_early_delivery(sm, i, value))
 			recipients |= cman_bit(i);
 	return recipients;
 }
@@ -353,7 +353,7 @@ bool cman_consensus_can_deliver_early(const struct cman_sm *sm,
 				      const struct cman_msg *msg)
 {
 	return msg->type == CMAN_MSG_ACCEPT && !sm->busy &&
-	       pair_is_majority(sm, from->index, msg->value);
+	       pair_allows_early_delivery(sm, from->index, msg->value);
 }
 
 void cman_consensus_mark_ended(struct cman_sm *sm, cman_set members)

@@ -332,7 +332,7 @@ void cman_detect_view_changed(struct cman_sm *sm)
 	sm->detect.evict = 0;
 }
 
-void cman_detect_nodes_lost(struct cman_sm *sm, cman_set nodes)
+void cman_detect_mark_lost(struct cman_sm *sm, cman_set nodes)
 {
 	u32 i;
 

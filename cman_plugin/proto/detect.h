@@ -37,7 +37,7 @@ int cman_detect_confirm_off(struct cman_sm *sm, u32 nodeid);
 /* Record that a member has learned all decisions up to @slot. */
 void cman_detect_update_slot(struct cman_sm *sm, u32 index, u64 slot);
 /* Mark @nodes as disconnected by the transport, and discard their earlier heartbeats. */
-void cman_detect_nodes_lost(struct cman_sm *sm, cman_set nodes);
+void cman_detect_mark_lost(struct cman_sm *sm, cman_set nodes);
 /* Extend the peers' timeouts after this node was paused for @late_ms. */
 void cman_detect_after_pause(struct cman_sm *sm, u32 late_ms);
 void cman_detect_tick(struct cman_sm *sm);

@@ -78,7 +78,7 @@ bool cman_prev_incarnation_is_silent(const struct cman_sm *sm, u32 index)
 }
 
 /* An unknown node that was in a cluster counts even after it falls silent: it may still write. */
-u32 cman_local_unknown_node(const struct cman_sm *sm)
+u32 cman_find_local_unknown_node(const struct cman_sm *sm)
 {
 	const struct cman_unknown_nodes *unknown = &sm->detect.unknown;
 
@@ -91,9 +91,9 @@ u32 cman_local_unknown_node(const struct cman_sm *sm)
 	       unknown->discovering : 0;
 }
 
-u32 cman_any_unknown_node(const struct cman_sm *sm)
+u32 cman_find_any_unknown_node(const struct cman_sm *sm)
 {
-	u32 nodeid = cman_local_unknown_node(sm), i;
+	u32 nodeid = cman_find_local_unknown_node(sm), i;
 
 	cman_for_each(i, cman_monitored_nodes(sm)) {
 		const struct cman_track *track = &sm->detect.peers[i].other;

@@ -53,9 +53,9 @@ cman_set cman_live_nodes(const struct cman_sm *sm);
 /* True if this node still receives heartbeats from an older incarnation of node @index. */
 bool cman_prev_incarnation_is_alive(const struct cman_sm *sm, u32 index);
 /* Return the ID of a locally seen unknown node that blocks bootstrap (safety.rst, P9), or 0. */
-u32 cman_local_unknown_node(const struct cman_sm *sm);
-/* Like cman_local_unknown_node(), but include the reports of other discovering nodes. */
-u32 cman_any_unknown_node(const struct cman_sm *sm);
+u32 cman_find_local_unknown_node(const struct cman_sm *sm);
+/* Like cman_find_local_unknown_node(), but include the reports of other discovering nodes. */
+u32 cman_find_any_unknown_node(const struct cman_sm *sm);
 /* True if all older incarnations of node @index have stopped sending (safety.rst, S5). */
 bool cman_prev_incarnation_is_silent(const struct cman_sm *sm, u32 index);
 /* Return the highest Paxos slot that all reachable members have learned. */

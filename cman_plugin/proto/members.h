@@ -47,13 +47,13 @@ static inline bool cman_has_removal_notice(const struct cman_sm *sm)
 /* True if @set has more than half of all configured votes. */
 static inline bool cman_is_majority(const struct cman_sm *sm, cman_set set)
 {
-	return cman_has_votes(&sm->config.nodes, set, sm->quorum);
+	return cman_has_enough_votes(&sm->config.nodes, set, sm->quorum);
 }
 
 /* True if @set has enough votes to operate: a majority, or one vote with two_node. */
 static inline bool cman_has_needed_votes(const struct cman_sm *sm, cman_set set)
 {
-	return cman_has_votes(&sm->config.nodes, set, sm->need);
+	return cman_has_enough_votes(&sm->config.nodes, set, sm->need);
 }
 
 /* Return the acceptors known to have ended, from local evidence or from an accepted proposal. */

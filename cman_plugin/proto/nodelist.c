@@ -267,7 +267,7 @@ u32 cman_majority(const struct cman_nodelist *nodes, cman_set set)
 	return cman_votes(nodes, set) / 2 + 1;
 }
 
-bool cman_has_votes(const struct cman_nodelist *nodes, cman_set set, u32 need)
+bool cman_has_enough_votes(const struct cman_nodelist *nodes, cman_set set, u32 need)
 {
 	if (cman_is_joint(nodes) &&
 	    2 * sum_old_votes(nodes, set) <= sum_old_votes(nodes, cman_set_below(nodes->nr)))

@@ -116,7 +116,7 @@ u32 cman_majority(const struct cman_nodelist *nodes, cman_set set);
  * Return true if @set has at least @need votes. In a joint nodelist, @set must also have a majority
  * of the old votes (safety.rst, T1).
  */
-bool cman_has_votes(const struct cman_nodelist *nodes, cman_set set, u32 need);
+bool cman_has_enough_votes(const struct cman_nodelist *nodes, cman_set set, u32 need);
 
 /* Like cman_for_each(), but in order of node ID. */
 #define cman_for_each_by_nodeid(index, nodes, set)				\

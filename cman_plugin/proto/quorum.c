@@ -30,7 +30,7 @@ bool cman_may_decide(const struct cman_config *config, const struct cman_vote_co
 	cman_set unanswered = count->all & ~answered;
 	cman_set present = answered | count->present;
 
-	if (cman_has_votes(&config->nodes, answered, count->quorum))
+	if (cman_has_enough_votes(&config->nodes, answered, count->quorum))
 		return true;
 	if (silent & ~count->ended)
 		return false;
@@ -39,7 +39,7 @@ bool cman_may_decide(const struct cman_config *config, const struct cman_vote_co
 			return false;
 		present &= count->base;
 	}
-	return cman_has_votes(&config->nodes, present, count->need);
+	return cman_has_enough_votes(&config->nodes, present, count->need);
 }
 
 bool cman_quorum_reached(const struct cman_sm *sm, cman_set answered)
@@ -99,7 +99,7 @@ static cman_set present_members(const struct cman_sm *sm)
 	return present;
 }
 
-bool cman_is_behind(const struct cman_sm *sm)
+bool cman_peer_has_newer_view(const struct cman_sm *sm)
 {
 	u32 i;
 
@@ -117,7 +117,7 @@ bool cman_is_behind(const struct cman_sm *sm)
 
 static enum cman_quorum_reason quorum_reason(const struct cman_sm *sm, cman_set present)
 {
-	if (cman_is_behind(sm))
+	if (cman_peer_has_newer_view(sm))
 		return CMAN_Q_BEHIND;
 	/* With two_node, a node may continue alone only after fencing its peer. */
 	if (sm->config.two_node)

@@ -47,6 +47,6 @@ void cman_quorate_after_pause(struct cman_sm *sm, u32 late_ms);
 /* Return true if this node is quorate now, regardless of what was last reported. */
 bool cman_is_quorate(const struct cman_sm *sm);
 /* True if a live peer has a newer view. */
-bool cman_is_behind(const struct cman_sm *sm);
+bool cman_peer_has_newer_view(const struct cman_sm *sm);
 
 #endif /* _CMAN_PROTO_QUORUM_H */

@@ -23,7 +23,8 @@
 
 static bool is_majority_of(const struct cman_nodelist *nodes, cman_set set)
 {
-	return cman_has_votes(nodes, set, cman_majority(nodes, cman_configured_nodes(nodes)));
+	return cman_has_enough_votes(nodes, set,
+				     cman_majority(nodes, cman_configured_nodes(nodes)));
 }
 
 cman_set cman_reconfig_stored_by(const struct cman_sm *sm, u64 version)
@@ -203,7 +204,7 @@ static int reconfig_force(struct cman_sm *sm, struct cman_nodelist *next)
 }
 
 /* Return true if @nodes fits into the largest possible view and into the serialized nodelist. */
-static bool nodelist_fits(struct cman_sm *sm, const struct cman_nodelist *nodes)
+static bool nodelist_fits_size_limits(struct cman_sm *sm, const struct cman_nodelist *nodes)
 {
 	u32 nr = cman_set_weight(sm->all | cman_configured_nodes(nodes));
 	u32 max_len = min_t(u32, CMAN_VALUE_MAX - CMAN_VIEW_MAX(nr, nodes->nr - nr),
@@ -233,7 +234,7 @@ const struct cman_nodelist *cman_reconfig_request(struct cman_sm *sm,
 		*result = -ESTALE;
 	else if (cman_nodelist_check(next) || !is_valid_successor(sm, next))
 		*result = -EINVAL;
-	else if (!nodelist_fits(sm, next))
+	else if (!nodelist_fits_size_limits(sm, next))
 		*result = -E2BIG;
 	else
 		*result = force ? reconfig_force(sm, next) : reconfig_start(sm, next);
@@ -347,7 +348,7 @@ const struct cman_nodelist *cman_reconfig_next_nodelist(struct cman_sm *sm)
 	return &reconfig->requested;
 }
 
-bool cman_reconfig_is_outdated(const struct cman_sm *sm)
+bool cman_nodelist_is_outdated(const struct cman_sm *sm)
 {
 	/* Check only the silent members, if any: they can restore quorum unless they restarted. */
 	cman_set silent = sm->members & sm->detect.unreachable;

@@ -19,6 +19,6 @@ const struct cman_nodelist *cman_reconfig_next_nodelist(struct cman_sm *sm);
 /* Return the members that have stored nodelist @version or a later one. */
 cman_set cman_reconfig_stored_by(const struct cman_sm *sm, u64 version);
 /* True if this member lacks quorum and a node needed for quorum now has a different nodelist. */
-bool cman_reconfig_is_outdated(const struct cman_sm *sm);
+bool cman_nodelist_is_outdated(const struct cman_sm *sm);
 
 #endif /* _CMAN_PROTO_RECONFIG_H */

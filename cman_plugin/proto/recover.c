@@ -44,7 +44,7 @@ static void forget_fences(struct cman_sm *sm)
 	sm->recover.base = 0;
 }
 
-static bool fences_depend_on_base(const struct cman_sm *sm)
+static bool has_all_incarnations_fence(const struct cman_sm *sm)
 {
 	u32 i;
 
@@ -74,7 +74,7 @@ static void update_base_majority(struct cman_sm *sm, cman_set silent)
 	if (!cman_has_needed_votes(sm, recover->base))
 		invalidate_fenced_all(sm);
 	/* Add nodes to recover.base only while no fence relies on the current base. */
-	if (!fences_depend_on_base(sm))
+	if (!has_all_incarnations_fence(sm))
 		recover->base = present;
 	if (!cman_has_needed_votes(sm, recover->base))
 		recover->base = 0;
@@ -174,7 +174,7 @@ static void fence_all_incarnations(struct cman_sm *sm, cman_set set)
  * Return the joiners whose votes are needed, but which cannot be admitted until their previous
  * incarnations have been fenced.
  */
-static cman_set needed_blocked_joiners(const struct cman_sm *sm, cman_set present)
+static cman_set blocked_joiners_needed_for_quorum(const struct cman_sm *sm, cman_set present)
 {
 	cman_set blocked = cman_joiners_blocked(sm) & sm->eligible;
 
@@ -206,7 +206,7 @@ static void request_needed_fences(struct cman_sm *sm, cman_set silent)
 		fence_members(sm, set & ~answered ? set & ~answered : set);
 		return;
 	}
-	blocked = needed_blocked_joiners(sm, present);
+	blocked = blocked_joiners_needed_for_quorum(sm, present);
 	if (blocked) {
 		fence_all_incarnations(sm, blocked);
 		return;

@@ -422,7 +422,7 @@ static void sm_handle_tick(struct cman_sm *sm, const struct cman_event *event)
 		cman_consensus_tick(sm);
 		cman_agreed_tick(sm);
 		cman_leave_tick(sm);
-		if (cman_reconfig_is_outdated(sm)) {
+		if (cman_nodelist_is_outdated(sm)) {
 			cman_log(sm, CMAN_LOG_OUTDATED, sm->self, 0, 0);
 			cman_terminate(sm, CMAN_ACT_EVICTED, VCS_LEAVE_INCONSISTENT);
 		}
@@ -461,7 +461,7 @@ static void sm_handle_event(struct cman_sm *sm, const struct cman_event *event)
 		cman_admit_handle_result(sm, event->admit.cookie, event->admit.granted);
 		break;
 	case CMAN_EV_LOST:
-		cman_detect_nodes_lost(sm, event->lost.nodes);
+		cman_detect_mark_lost(sm, event->lost.nodes);
 		cman_admit_forget_joiners(sm, event->lost.nodes);
 		break;
 	case CMAN_EV_CONFIRM_OFF:
@@ -525,7 +525,7 @@ static void sm_advance(struct cman_sm *sm, u64 start_slot)
 	struct cman_msg decision;
 	u32 i;
 
-	if (sm->role == CMAN_ROLE_JOINING || cman_any_unknown_node(sm))
+	if (sm->role == CMAN_ROLE_JOINING || cman_find_any_unknown_node(sm))
 		cman_bootstrap_abort(sm);
 	for (i = 0; i < MAX_DECISIONS_PER_EVENT && !sm->busy; i++) {
 		u64 slot = sm->paxos.slot;
@@ -559,7 +559,7 @@ static void sm_send_hello(struct cman_sm *sm)
 	msg.min_slot = cman_min_reachable_slot(sm);
 	msg.votes = sm->quorate.votes;
 	msg.in_grace = sm->detect.in_grace;
-	msg.unknown_nodeid = sm->role == CMAN_ROLE_MEMBER ? 0 : cman_local_unknown_node(sm);
+	msg.unknown_nodeid = sm->role == CMAN_ROLE_MEMBER ? 0 : cman_find_local_unknown_node(sm);
 	msg.progress_age_ms = (u32)min_t(u64, sm->progress_age_ms, ~0U);
 	msg.options = sm->options;
 	msg.stored = sm->reconfig.stored;

@@ -423,7 +423,7 @@ int minigfs_recover(struct minigfs *fs)
 }
 
 /* Return each adopted range whose home node has rejoined. */
-static int minigfs_return_ranges(struct minigfs *fs)
+static int minigfs_return_adopted_ranges(struct minigfs *fs)
 {
 	const struct minigfs_identity *home;
 	int err = 0;
@@ -465,6 +465,6 @@ int minigfs_open_journal_and_ranges(struct minigfs *fs)
 	if (!err && !fs->mounted)
 		err = minigfs_journal_open(fs);
 	if (!err)
-		err = minigfs_return_ranges(fs);
+		err = minigfs_return_adopted_ranges(fs);
 	return err ?: minigfs_load_ranges(fs);
 }

@@ -53,7 +53,7 @@ static int step_once(struct node *node, struct cman_event *event)
 	event->random = node->env.random(node->env.arg);
 	event->busy = node->suspended;
 	event->link_unstable = may_be_isolated(node, event->now_ms);
-	cman_checkpoint_set_mark(&node->sm, &mark);
+	cman_checkpoint_fill_mark(&node->sm, &mark);
 	cman_sm_step(&node->sm, event, &node->actions);
 	if (node->actions.overflow) {
 		node_drop_claim(node, "action list overflow");
