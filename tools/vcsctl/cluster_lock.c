@@ -79,7 +79,7 @@ static int lock_acquire(struct cluster_lock *lock, const char *cluster, const ch
 	if (lock->release_fd >= 0 && !pthread_create(&lock->thread, NULL, lock_thread, lock))
 		return VCSCTL_OK;
 	close(lock->release_fd);
-	return vcsctl_fail(VCSCTL_ERROR, "cannot start a thread");
+	return vcsctl_fail(VCSCTL_ERROR, "cannot start a thread for the cluster-wide lock");
 }
 
 static void lock_close(struct cluster_lock *lock)

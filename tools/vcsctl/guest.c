@@ -25,7 +25,7 @@ static int guest_request(const char *verb, const char *name, uint32_t prefer, js
 				  "permission denied: only root can connect to vcs-guestd");
 	else if (!response && (errno == ENOENT || errno == ECONNREFUSED))
 		ret = vcsctl_fail(VCSCTL_ERROR,
-				  "vcs-guestd is not running; start its unit, which waits until the cluster is quorate");
+				  "vcs-guestd is not running; start its systemd unit, which waits until the cluster is quorate");
 	else if (!response)
 		ret = vcsctl_fail(VCSCTL_ERROR, "no reply from vcs-guestd: %m");
 	else if (*vcs_json_str(response, "error"))
@@ -204,7 +204,7 @@ static int guest_wait_for_change(const struct vcsctl *ctl, const char *name, boo
 	}
 	if (!ret && !guest_change_is_done(guest, is_removed))
 		ret = vcsctl_fail(VCSCTL_TIMEOUT,
-				  "%s: timed out, but the operation continues; see \"vcsctl guest\"",
+				  "%s: timed out waiting for the change, but the operation continues; see \"vcsctl guest\"",
 				  name);
 	else if (!ret && ctl->json)
 		vcsctl_print_json(guest ?: json_object());
@@ -367,7 +367,7 @@ static int drain_begin(json_t **guest_list)
 	json_object_foreach(immobile, name, reason)
 		fprintf(stderr, "%s: %s\n", name, json_string_value(reason));
 	if (!ret && json_object_size(immobile))
-		ret = confirm_shutdown("not drained");
+		ret = confirm_shutdown("drain cancelled");
 	ret = ret ?: guest_request("drain", "", 0, guest_list);
 	json_object_foreach(immobile, name, reason)
 		ret = ret ?: guest_request("allow-shutdown", name, 0, NULL);
@@ -379,7 +379,7 @@ static int drain_begin(json_t **guest_list)
 static int drain_prompt_blocked_guests(const json_t *guest_list)
 {
 	static const char incomplete[] =
-		"the drain is incomplete; run it again, or restart vcs-guestd to cancel it";
+		"the drain is incomplete; run this command again, or restart vcs-guestd to cancel it";
 	const char *name, *message;
 	json_t *entry;
 	size_t i;
@@ -462,7 +462,7 @@ static int check_next_kernel(bool forced)
 		return VCSCTL_OK;
 	input = vcsctl_prompt("Type yes to drain it anyway: ", line, sizeof(line));
 	return input && !strcmp(input, "yes") ? VCSCTL_OK :
-						vcsctl_fail(VCSCTL_ERROR, "not drained");
+						vcsctl_fail(VCSCTL_ERROR, "drain cancelled");
 }
 
 /* Take the drain lock, then check quorum. Two concurrent drains could together lose quorum. */

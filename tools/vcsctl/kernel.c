@@ -243,7 +243,7 @@ static const char *default_cluster(struct vcsctl *ctl, bool or_ended)
 		at += snprintf(names + at, sizeof(names) - at, " %s",
 			       vcs_json_str(json_array_get(clusters, i),
 					    "cluster"));
-	exit(vcsctl_fail(VCSCTL_USAGE, "specify a cluster:%s", names));
+	exit(vcsctl_fail(VCSCTL_USAGE, "specify a cluster, one of:%s", names));
 }
 
 static const char *parse_cluster_arg(struct vcsctl *ctl, int argc, char **argv,
@@ -360,8 +360,10 @@ int64_t vcsctl_votes_if_quorum_lost(const json_t *cluster, const json_t *node)
 }
 
 /*
- * Waiting for a join or leave to complete. Events can be lost, so the cluster state is also polled,
- * both periodically and after a gap in the event sequence numbers.
+ * Waiting for a join or leave to complete
+ *
+ * Events can be lost, so the cluster state is also polled, both periodically and after a gap in the
+ * event sequence numbers.
  */
 
 #define WAIT_POLL_S 2

@@ -1009,7 +1009,7 @@ static void drain_prompts_if_next_kernel_lacks_modules(void **state)
 	world.member[3] = 0x13;
 	assert_int_equal(vcsctl(&cmd_drain, "alpha", "no\n"), VCSCTL_ERROR);
 	assert_output("CANNOT REJOIN after a reboot: module vcs is not installed for kernel 99");
-	assert_output("not drained");
+	assert_output("drain cancelled");
 }
 
 int main(void)

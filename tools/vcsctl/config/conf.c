@@ -418,7 +418,7 @@ static void conf_locate_default(struct conf *conf)
 				 "no cluster configuration in %s; copy it from another node or, for a new cluster, run \"vcsctl create\" on one host only",
 				 CONF_DIR));
 	if (found > 1)
-		exit(vcsctl_fail(VCSCTL_USAGE, "specify a cluster:%s", names));
+		exit(vcsctl_fail(VCSCTL_USAGE, "specify a cluster, one of:%s", names));
 }
 
 void conf_locate(struct conf *conf, const char *name)

@@ -269,7 +269,7 @@ int fence_sections_export(const struct conf *conf, uint32_t nodeid, json_t **sec
 				  conf->fence_path, find_unfenceable_node(conf, config));
 	else if (!body && node_needs_section(conf, config, nodeid))
 		ret = vcsctl_fail(VCSCTL_USAGE,
-				  "no fence device is configured for the node; add a section [%s] to %s on this host, and it will be distributed",
+				  "no fence device is configured for the node; add a section [%s] to %s on this host, from where it is distributed to the other nodes",
 				  node_section_title(conf, text, nodeid), conf->fence_path);
 	config_free(config);
 	free(body);

@@ -179,7 +179,8 @@ static int liveness_measure_pings(const struct conf *conf, const int *selected, 
 	err = icmp_probe_nodes(conf, nodes);
 	for (i = 0; i < conf->nr_nodes; i++)
 		scores[i] = nodes[i].replied;
-	return err ? vcsctl_fail(VCSCTL_ERROR, "cannot ping: %s", strerror(-err)) : VCSCTL_OK;
+	return err ? vcsctl_fail(VCSCTL_ERROR, "cannot ping the nodes: %s", strerror(-err)) :
+		     VCSCTL_OK;
 }
 
 static int liveness_measure(const struct liveness *liveness, const int *selected, int *scores)
@@ -431,7 +432,7 @@ static int restore_device(struct fence_test *test, const struct device *device)
 	if (!device->storage)
 		return device_is_reboot_only(device) ? VCSCTL_OK : run_agent(test, device, "on");
 	/* Do not run "on" here: fence_scsi would register the target's key for this host. */
-	printf("%s, plug %s, remains off.\n"
+	printf("Storage access through %s, plug %s, remains off.\n"
 	       "Run that agent with \"-o on\" on the node that lost its disk access.\n"
 	       "If GFS2 is still mounted there, reboot that node first.\n",
 	       device->agent, device->plug);
@@ -448,7 +449,8 @@ static void clear_distrust(const struct fence_test *test, const struct device *d
 		return;
 	snprintf(incarnation, sizeof(incarnation), "%s", known);
 	distrust_clear(test->cluster, test->node->nodeid, device, incarnation);
-	printf("%s, plug %s, is trusted again\n", device->name ?: device->agent, device->plug);
+	printf("fence device %s, plug %s, is trusted again\n", device->name ?: device->agent,
+	       device->plug);
 }
 
 static void set_termination_handler(sighandler_t handler)
@@ -545,7 +547,7 @@ static int target_unmount(const struct fence_test *test)
 	if (!remote_run(test->node, false, UNMOUNT))
 		return VCSCTL_OK;
 	return vcsctl_fail(VCSCTL_ERROR,
-			   "node %u cannot unmount; stop the processes that use GFS2 on it",
+			   "node %u cannot unmount its filesystems; stop the processes that use GFS2 on it",
 			   test->node->nodeid);
 }
 
@@ -678,8 +680,8 @@ int fence_test_run(struct vcsctl *ctl, const char *cluster, uint32_t nodeid, con
 						     target_prepare_for_fence(&test);
 	ret = ret ?: test_fence_and_restore(&test);
 	if (!ret) {
-		printf("%s: node %u is back; the test passed and was recorded%s\n", cluster, nodeid,
-		       test.device->storage ? "; mount its filesystems again" : "");
+		printf("%s: node %u is back; the fence test passed and was recorded%s\n", cluster,
+		       nodeid, test.device->storage ? "; mount its filesystems again" : "");
 		ret = fence_delay_update(&test);
 	}
 	free(test.liveness.write_script);

@@ -27,9 +27,12 @@
 #include "journal_activity.h"
 
 /*
- * Mapping journals to the live peers that own them. The kernel knows which nodes have a filesystem
- * mounted, and vcs-dlmd knows their journal IDs. Comparing the number of active journals with the
- * number of live peers would not work: a live peer may be idle while a missing node is writing.
+ * Journal ownership
+ *
+ * Each journal is mapped to the live peer that owns it. The kernel knows which nodes have a
+ * filesystem mounted, and vcs-dlmd knows their journal IDs. Comparing the number of active journals
+ * with the number of live peers would not work: a live peer may be idle while a missing node is
+ * writing.
  */
 
 #define KEY_MAX	128

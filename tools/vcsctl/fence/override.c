@@ -182,7 +182,7 @@ static int check_other_partition(const struct override *override)
 	if (!powered || MAX(votes, 0) < vcs_json_int(override->snapshot.cluster, "quorum"))
 		return VCSCTL_OK;
 	return refuse_running_node(powered, "its fence device reports \"on\"",
-				   "Nothing was powered off, because this node is not quorate and the missing nodes may be. Run \"vcsctl status\" on them; if they are hung, power them off manually");
+				   "Nothing was powered off, because this node is not quorate and the missing nodes may be quorate. Run \"vcsctl status\" on them; if they are hung, power them off manually");
 }
 
 /* Run the "off" action of a device and return the resulting power state. Never runs "on". */
@@ -248,7 +248,7 @@ static const char *target_unsafe_reason(const struct override *override,
 	if (target->duplicate_nodeid)
 		return "another node has the same device";
 	if (override->several_clusters && !target->cluster && !config->nr_clusters)
-		return "its section may be for another cluster";
+		return "its fence.conf section may be for another cluster";
 	if (override->fence_conf_outdated)
 		return "this host has not stored the latest nodelist";
 	return NULL;
@@ -299,7 +299,7 @@ static void record_declared_off(struct override *override)
 		override->recorded[i] = declared_off_add(cluster, nodeid);
 		if (!override->recorded[i])
 			fprintf(stderr,
-				"node %u: cannot record that it is off: %m; a fence with action=reboot may power it on\n",
+				"node %u: cannot record that it is powered off: %m; a fence with action=reboot may power it on\n",
 				nodeid);
 	}
 }
@@ -339,10 +339,12 @@ static int check_no_packets(const struct override *override)
 			.events = POLLIN,
 		};
 		if (node->family && fds[nr].fd < 0)
-			ret = vcsctl_fail(VCSCTL_ERROR, "cannot listen for packets: %m");
+			ret = vcsctl_fail(VCSCTL_ERROR,
+					  "cannot check for cluster packets from the nodes: %m");
 	}
 	if (!ret && poll(fds, nr, PACKET_LISTEN_MS) < 0)
-		ret = vcsctl_fail(VCSCTL_ERROR, "cannot listen for packets: %m");
+		ret = vcsctl_fail(VCSCTL_ERROR,
+				  "cannot check for cluster packets from the nodes: %m");
 	for (i = 0; i < nr; i++) {
 		if (!ret && fds[i].revents)
 			ret = refuse_active_address(&override->nodes[i], "sends packets");
@@ -357,7 +359,7 @@ static int check_no_ping_reply(const struct override *override)
 	int found = icmp_find_reachable(override->nodes, override->nr_nodes);
 
 	if (found < 0)
-		return vcsctl_fail(VCSCTL_ERROR, "cannot ping: %s", strerror(-found));
+		return vcsctl_fail(VCSCTL_ERROR, "cannot ping the nodes: %s", strerror(-found));
 	return found ? refuse_active_address(&override->nodes[found - 1], "replies to ping") :
 		       VCSCTL_OK;
 }

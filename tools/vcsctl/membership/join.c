@@ -23,8 +23,10 @@
 #include "join.h"
 
 /*
- * Choosing a default timing profile. Virtual machines get longer failure detection timeouts,
- * because a hypervisor may pause them for seconds.
+ * Default timing profile
+ *
+ * Virtual machines get longer failure detection timeouts, because a hypervisor may pause them for
+ * seconds.
  */
 
 static bool host_is_virtual(char *type, int size)
@@ -65,10 +67,12 @@ static void join_choose_profile(const struct vcsctl *ctl, struct join_request *j
 }
 
 /*
- * Passing a watchdog to vcs_reserve, which considers a fenced node powered off once its lease has
- * expired. This requires a hardware watchdog that resets the host if its kernel hangs. A software
- * watchdog hangs with the kernel, and a virtual watchdog is paused along with its virtual machine.
- * A node without a watchdog can still join.
+ * Watchdog setup
+ *
+ * vcs_reserve considers a fenced node powered off once its lease has expired. This requires a
+ * hardware watchdog that resets the host if its kernel hangs. A software watchdog hangs with the
+ * kernel, and a virtual watchdog is paused along with its virtual machine. A node without a
+ * watchdog can still join.
  */
 
 #define WATCHDOG_PARAM		"/sys/module/vcs_reserve/parameters/watchdog"
@@ -155,8 +159,8 @@ static void watchdog_setup(bool verbose)
 /*
  * Unfencing: a storage fence agent must grant a node access before the node can use the disks. The
  * agent must run after the node has become a member, when earlier fences of the node are complete.
- * It must finish before the node enters a group, or a new fence could race with the agent. The
- * kernel therefore keeps the node out of all groups until VCS_CMD_UNFENCE_DONE.
+ * It must finish before the node enters a group; otherwise a new fence could race with the agent.
+ * The kernel therefore keeps the node out of all groups until VCS_CMD_UNFENCE_DONE.
  */
 
 static const char *join_fence_path(const struct join_request *join)
@@ -217,7 +221,7 @@ static int unfence_device(const struct device *device)
 		agent_describe_result(&result, failure, sizeof(failure));
 	}
 	return vcsctl_fail(VCSCTL_ERROR,
-			   "unfencing with %s failed: %s; this node is a member, but cannot mount until the command is repeated successfully",
+			   "unfencing with %s failed: %s; this node is a member, but cannot mount until this command is run again and succeeds",
 			   device->agent, failure);
 }
 
@@ -253,7 +257,8 @@ static int unfence_run_agents(struct vcsctl *ctl, const struct join_request *joi
 		return VCSCTL_OK;
 	}
 	if (strcmp(vcs_json_str(cluster, "state"), "member"))
-		ret = vcsctl_fail(VCSCTL_ERROR, "%s: this node is no longer a member; join again",
+		ret = vcsctl_fail(VCSCTL_ERROR,
+				  "%s: cannot unfence: this node is no longer a member; join again",
 				  join->cluster);
 	else
 		ret = unfence_all_devices(join, vcs_json_int(cluster, "local_node"));
@@ -362,7 +367,7 @@ void join_add_options(const struct vcsctl *ctl, struct join_request *join, const
 			   at ? "," : "", options);
 
 	if (len < 0 || at + len > VCS_OPTIONS_MAX)
-		vcsctl_usage(ctl, "the options exceed %d characters", VCS_OPTIONS_MAX);
+		vcsctl_usage(ctl, "the join options exceed %d characters", VCS_OPTIONS_MAX);
 }
 
 bool join_has_option(const struct join_request *join, const char *key)
@@ -460,7 +465,7 @@ static int join_report_error(const struct join_request *join, const struct vcs_e
 	if (e->err == EEXIST && join->conf &&
 	    (join->adopt_existing || !access(join->conf->nodelist_path, F_OK))) {
 		fprintf(stderr,
-			"vcsctl: %s was joined with options that differ from the current %s\n",
+			"vcsctl: warning: %s was joined with options that differ from the current %s\n",
 			join->cluster, join->conf->path);
 		return VCSCTL_OK;
 	}

@@ -88,7 +88,7 @@ static int leave_prompt_quorum_loss(const char *name, int64_t remaining, int64_t
 		return VCSCTL_OK;
 	input = vcsctl_prompt("Type yes to leave anyway: ", line, sizeof(line));
 	if (!input || strcmp(input, "yes"))
-		return vcsctl_fail(VCSCTL_ERROR, "did not leave %s", name);
+		return vcsctl_fail(VCSCTL_ERROR, "cancelled: did not leave %s", name);
 	return VCSCTL_OK;
 }
 

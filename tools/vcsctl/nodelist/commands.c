@@ -40,7 +40,7 @@ static int add_choose_nodeid(struct change *change, struct add_args *args)
 					   change->conf.cluster, node->nodeid);
 		if (!has_address || (!has_name && *args->host.name))
 			return vcsctl_fail(VCSCTL_USAGE,
-					   "%s already exists with address %s; use \"vcsctl set\" to change it",
+					   "node %s already exists with address %s; use \"vcsctl set\" to change it",
 					   change_node_name(change, node->nodeid), address);
 		args->nodeid = node->nodeid;
 		return VCSCTL_OK;
@@ -83,7 +83,7 @@ static int add_edit_nodelist(struct change *change, struct nodelist *nodelist, v
 		ret = change_set_address(change, nodelist, node, args->host.address);
 		if (!ret && memcmp(&old.addr, &node->addr, sizeof(old.addr)))
 			ret = vcsctl_fail(VCSCTL_ERROR,
-					  "node %u was added concurrently; run the command again",
+					  "node ID %u was taken by a node that was added concurrently; run the command again",
 					  args->nodeid);
 		return ret;
 	}
@@ -216,7 +216,7 @@ static int remove_edit_revoke_votes(struct change *change, struct nodelist *node
 		node = nodelist_find(nodelist, args->nodeids[i]);
 		if (!node)
 			return vcsctl_fail(VCSCTL_ERROR,
-					   "the nodelist of %s has changed; run the command again",
+					   "the nodelist of %s was changed concurrently; run the command again",
 					   change->conf.cluster);
 		if (node->state == VCS_NODELIST_ACTIVE)
 			node->state = VCS_NODELIST_REMOVED;
@@ -317,7 +317,7 @@ static int remove_prompt_forced(struct change *change, const struct remove_args 
 	remove_print_warning(change, args);
 	input = vcsctl_prompt("\nType \"all others are off\" to continue: ", line, sizeof(line));
 	return input && !strcmp(input, expected) ? VCSCTL_OK :
-		vcsctl_fail(VCSCTL_ERROR, "nothing was removed");
+		vcsctl_fail(VCSCTL_ERROR, "removal cancelled; nothing was removed");
 }
 
 static int remove_verify_off(struct change *change, const struct remove_args *args)

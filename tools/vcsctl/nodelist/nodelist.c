@@ -397,11 +397,11 @@ static int change_submit(struct change *change, struct nodelist *next)
 	case ENOLINK:
 		if (change->force)
 			return vcsctl_fail(VCSCTL_ERROR,
-					   "too few of the nodes that would remain are present; start them or, if they are permanently lost too, name all lost nodes in one command");
+					   "too few of the remaining nodes are online; start them or, if they are also permanently lost, name all lost nodes in one \"vcsctl remove\" command");
 		if (!cur->two_node)
 			return vcsctl_fail_error(e);
 		return vcsctl_fail(VCSCTL_ERROR,
-				   "both nodes of %s are needed for a change; start the other node or, if it is permanently lost, see \"vcsctl remove -h\"",
+				   "both nodes of %s are needed to change the nodelist; start the other node or, if it is permanently lost, see \"vcsctl remove -h\"",
 				   change->conf.cluster);
 	default:
 		return vcsctl_fail_error(e);
@@ -415,7 +415,7 @@ static int change_step(struct change *change, change_edit_fn edit, void *arg)
 	int ret;
 
 	snprintf(change->wait_reason, sizeof(change->wait_reason),
-		 "the members have not agreed on the change; see \"vcsctl status %s\"",
+		 "the members have not agreed on the nodelist change; see \"vcsctl status %s\"",
 		 change->conf.cluster);
 	if (cur->config_version % 2 && !change->force) {
 		change_check_stored(change);

@@ -517,7 +517,7 @@ static void check_fence(struct check *check)
 		check_fence_targets(check, config);
 	else
 		check_report(check, CHECK_FAIL, "fencing",
-			     "%s is for other clusters; add %s to clusters=",
+			     "%s is for other clusters only; add %s to clusters=",
 			     path, check->conf->cluster);
 	config_free(config);
 }
@@ -797,7 +797,7 @@ static void check_dlmd_unit(struct check *check)
 	if (fgets(state, sizeof(state), pipe) && stall_has_lockspace(check->ctl, name) &&
 	    (strstr(state, "activating") || !strcmp(state, "failed\n")))
 		check_report(check, CHECK_WARN, "GFS2",
-			     "vcs-dlmd@%s was stopped while a filesystem was mounted, and keeps running until all are unmounted; to cancel the stop, run \"systemctl start vcs-dlmd@%s\" within three minutes",
+			     "vcs-dlmd@%s was stopped while a filesystem was mounted, and keeps running until all are unmounted; to cancel the pending stop, run \"systemctl start vcs-dlmd@%s\" within three minutes",
 			     name, name);
 	pclose(pipe);
 }
@@ -851,7 +851,7 @@ static void check_guest_list(struct check *check, const json_t *guest_list)
 			     vcs_json_str(guest_list, "load_error"));
 	if (*vcs_json_str(guest_list, "unlisted_guests"))
 		check_report(check, CHECK_WARN, "guests",
-			     "running here on GFS2, but not managed, so without failover: %s; see \"vcsctl guest add\"",
+			     "these unmanaged guests use GFS2 on this host and will not fail over: %s; see \"vcsctl guest add\"",
 			     vcs_json_str(guest_list, "unlisted_guests"));
 	json_array_foreach(guests, i, entry)
 		if (*vcs_json_str(entry, "message"))

@@ -241,7 +241,7 @@ static int metrics_write_file(struct vcsctl *ctl, const char *path)
 	int fd;
 
 	if (snprintf(tmp_path, sizeof(tmp_path), "%s.part", path) >= (int)sizeof(tmp_path))
-		return vcsctl_fail(VCSCTL_USAGE, "the path is too long");
+		return vcsctl_fail(VCSCTL_USAGE, "the path of the output file is too long");
 	/* Unlink and use O_EXCL, so that a symlink planted by another user is not followed. */
 	unlink(tmp_path);
 	fd = open(tmp_path, O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, 0644);

@@ -333,9 +333,10 @@ static int monitor_loop(struct monitor *m)
 		/* poll() ignores a negative descriptor. */
 		fds[1].fd = m->ctl->client ? vcs_client_fd(m->ctl->client) : -1;
 		if (!m->resync_reason && poll(fds, 2, -1) < 0 && errno != EINTR)
-			return vcsctl_fail(VCSCTL_ERROR, "poll: %s", strerror(errno));
+			return vcsctl_fail(VCSCTL_ERROR, "cannot wait for events: %s",
+					   strerror(errno));
 		if (monitor_dispatch(m))
-			return vcsctl_fail(VCSCTL_ERROR, "cannot receive events");
+			return vcsctl_fail(VCSCTL_ERROR, "cannot receive events from the kernel");
 		monitor_check_module(m);
 		if (m->resync_reason)
 			monitor_resync(m);

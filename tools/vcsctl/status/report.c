@@ -236,7 +236,8 @@ static int report_main(struct vcsctl *ctl, int argc, char **argv)
 				   "permission denied: the report must be run as root");
 	if (readlink("/proc/self/exe", program, sizeof(program) - 1) < 0 ||
 	    setenv("VCSCTL", program, 1))
-		return vcsctl_fail(VCSCTL_ERROR, "cannot resolve /proc/self/exe");
+		return vcsctl_fail(VCSCTL_ERROR,
+				   "cannot locate the vcsctl executable through /proc/self/exe");
 	config = config_load(FENCE_CONF, error);
 	for (i = 0; i < NR_SECTIONS; i++) {
 		text = section_collect(sections[i].command);
