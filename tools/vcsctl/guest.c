@@ -268,7 +268,7 @@ const struct vcsctl_cmd cmd_guest = {
  */
 #define DRAIN_SETTLE_S	2
 
-static bool has_listener(struct vcsctl *ctl, const char *cluster, const char *name)
+static bool cluster_has_listener(struct vcsctl *ctl, const char *cluster, const char *name)
 {
 	json_t *listeners = vcsctl_dump(ctl, VCS_CMD_GET_LISTENER, cluster), *listener;
 	bool found = false;
@@ -410,7 +410,7 @@ static int drain_guests(struct vcsctl *ctl, const char *cluster, bool forced)
 		       local_unavailable_reason(first));
 	fflush(stdout);
 	before = json_incref(first);
-	while (!ret && has_listener(ctl, cluster, GUESTD_GROUP)) {
+	while (!ret && cluster_has_listener(ctl, cluster, GUESTD_GROUP)) {
 		usleep(GUEST_POLL_US);
 		now = guestd_request("list", "", 0);
 		if (!now)
@@ -488,7 +488,7 @@ static void drain_unlock(struct vcsctl *ctl, const char *cluster, struct cluster
 	if (!lock->group)
 		return;
 	cluster_lock_release(lock);
-	while (has_listener(ctl, cluster, DRAIN_LOCK) && now_ms() < end_ms)
+	while (cluster_has_listener(ctl, cluster, DRAIN_LOCK) && now_ms() < end_ms)
 		usleep(GUEST_POLL_US);
 }
 
@@ -496,7 +496,7 @@ static int drain_host(struct vcsctl *ctl, const char *cluster, bool forced)
 {
 	int ret = VCSCTL_OK;
 
-	if (has_listener(ctl, cluster, GUESTD_GROUP))
+	if (cluster_has_listener(ctl, cluster, GUESTD_GROUP))
 		ret = drain_guests(ctl, cluster, forced);
 	if (ret)
 		return ret;

@@ -43,7 +43,7 @@ char *edit_read(const char *path, size_t *len)
 	return text;
 }
 
-int edit_sync(const char *path)
+int edit_sync_file_and_dir(const char *path)
 {
 	char real[PATH_MAX];
 
@@ -61,7 +61,7 @@ int edit_write(const char *path, const void *data, size_t len)
 	snprintf(new, sizeof(new), "%s.new", real);
 	if (file_write_new(new, stat(real, &st) ? 0600 : st.st_mode & 0777, data, len) &&
 	    !rename(new, real))
-		return edit_sync(real);
+		return edit_sync_file_and_dir(real);
 	err = errno;
 	unlink(new);
 	errno = err;

@@ -21,7 +21,7 @@ char *edit_read(const char *path, size_t *len);
  */
 int edit_write(const char *path, const void *data, size_t len);
 /* Flush an existing file and its directory to disk. Returns 0, or -1 with errno set. */
-int edit_sync(const char *path);
+int edit_sync_file_and_dir(const char *path);
 
 /* Replace the entries of a section with @body, or delete the section if @body is NULL. */
 void edit_set_section(char **text, const char *title, const char *body);

@@ -321,7 +321,7 @@ static void watch_disk(struct disk *disk, const struct journal_watch *watch,
 		watch_journals(&layout, lock_table, watch, &report->activity);
 }
 
-static bool read_or_exit(struct disk *disk, uint64_t offset, void *data, size_t len)
+static bool disk_read_or_exit(struct disk *disk, uint64_t offset, void *data, size_t len)
 {
 	struct disk *device = disk->arg;
 
@@ -349,7 +349,9 @@ static int examine_device_in_child(const char *sysfs, size_t index,
 	    sscanf(text, "%u:%u", &major, &minor) != 2)
 		return EXIT_FAILURE;
 	if (disk_open(&device, makedev(major, minor), false)) {
-		disk = (struct disk){ .size = device.size, .read = read_or_exit, .arg = &device };
+		disk = (struct disk){ .size = device.size,
+				      .read = disk_read_or_exit,
+				      .arg = &device };
 		watch_disk(&disk, watch, &report);
 	} else if (errno != ENOMEDIUM && errno != EMEDIUMTYPE) {
 		return EXIT_FAILURE;

@@ -120,8 +120,8 @@ static int check_not_live_members(const struct override *override)
 	return VCSCTL_OK;
 }
 
-static bool is_distrusted(const struct override *override, const struct target *target,
-			  const struct device *device)
+static bool device_is_distrusted(const struct override *override, const struct target *target,
+				 const struct device *device)
 {
 	return distrust_lookup(override->conf.cluster, target->nodeid, device);
 }
@@ -144,7 +144,7 @@ static enum power_state query_node_power(const struct override *override,
 
 	for (i = 0; target && i < target->nr_devices && node != POWER_ON; i++) {
 		if (target->devices[i].storage ||
-		    is_distrusted(override, target, &target->devices[i]))
+		    device_is_distrusted(override, target, &target->devices[i]))
 			continue;
 		state = query_device_power(&target->devices[i]);
 		if (state != POWER_UNKNOWN)
@@ -193,7 +193,7 @@ static enum power_state fence_with_device(const struct override *override,
 	char text[2 * AGENT_TEXT_MAX];
 	struct agent_result result;
 
-	if (is_distrusted(override, target, device)) {
+	if (device_is_distrusted(override, target, device)) {
 		fprintf(stderr, "node %u: %s is NOT used: it " DISTRUST_REASON "\n",
 			target->nodeid, device->agent);
 		return POWER_UNKNOWN;

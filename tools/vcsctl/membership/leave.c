@@ -192,7 +192,7 @@ static int leave_if_joined(struct vcsctl *ctl, const struct leave_args *args, co
 }
 
 /* Returns true if leaving would cost the cluster its quorum while other nodes are in groups. */
-static bool local_vote_is_needed(struct vcsctl *ctl, const char *name)
+static bool quorum_needs_local_vote(struct vcsctl *ctl, const char *name)
 {
 	struct vcs_error e;
 	json_t *cluster = vcsctl_get_cluster(ctl, name, &e);
@@ -222,11 +222,11 @@ int vcsctl_leave(struct vcsctl *ctl, const char *cluster)
 	const struct leave_args args = { .wait = true, .seconds = LEAVE_TIMEOUT_S };
 	int seconds = VOTE_HOLD_S;
 
-	if (local_vote_is_needed(ctl, cluster))
+	if (quorum_needs_local_vote(ctl, cluster))
 		fprintf(stderr,
 			"%s: other nodes need this node's vote; delaying the leave for up to %d s\n",
 			cluster, VOTE_HOLD_S);
-	while (seconds-- && local_vote_is_needed(ctl, cluster))
+	while (seconds-- && quorum_needs_local_vote(ctl, cluster))
 		sleep(1);
 	return leave_if_joined(ctl, &args, cluster);
 }

@@ -95,7 +95,7 @@ static bool match_mount(const struct gfs2_mount *mount, void *arg)
 }
 
 /* Create a detached gfs2meta mount, which disappears when the returned descriptor is closed. */
-static int mount_meta(const struct filesystem *fs)
+static int mount_gfs2meta(const struct filesystem *fs)
 {
 	int context = fsopen("gfs2meta", FSOPEN_CLOEXEC), meta = -1;
 
@@ -117,7 +117,7 @@ static int is_journal(const struct dirent *entry)
 /* Returns the number of journals, or -1 with errno set. */
 static int journals_count(const struct filesystem *fs)
 {
-	int meta = mount_meta(fs), nr, i;
+	int meta = mount_gfs2meta(fs), nr, i;
 	struct dirent **entries;
 
 	if (meta < 0)

@@ -41,7 +41,7 @@ int store_put_nodelist_attr(struct vcsctl *ctl, const struct conf *conf, bool wi
 		ret = vcsctl_fail(VCSCTL_USAGE,
 				  "%s is accessible by other users; chmod it to 600, and change the key if it may have leaked",
 				  conf->nodelist_path);
-	else if (blob && edit_sync(conf->nodelist_path))
+	else if (blob && edit_sync_file_and_dir(conf->nodelist_path))
 		ret = vcsctl_fail(VCSCTL_ERROR, "%s: %s", conf->nodelist_path, strerror(errno));
 	else if (blob || will_store)
 		vcs_client_put_data(ctl->client, VCS_A_NODELIST_BLOB, blob ?: "", len);
@@ -66,7 +66,8 @@ static bool file_has_contents(const char *path, const void *data, size_t len)
 /* Write and sync a file. Skip the write if the contents are unchanged, in case the disk is full. */
 static int file_update(const char *path, const void *data, size_t len)
 {
-	if (file_has_contents(path, data, len) ? edit_sync(path) : edit_write(path, data, len))
+	if (file_has_contents(path, data, len) ? edit_sync_file_and_dir(path) :
+						 edit_write(path, data, len))
 		return store_io_error(path);
 	return 0;
 }

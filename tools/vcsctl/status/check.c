@@ -193,7 +193,7 @@ static void check_pending_fences(struct check *check)
 }
 
 /* Returns true if the wait cause @cause is already reported by a more specific check. */
-static bool is_reported_elsewhere(const char *cause)
+static bool cause_has_specific_check(const char *cause)
 {
 	return !strcmp(cause, "quorum") || !strncmp(cause, "unfence:", 8) ||
 	       (!strncmp(cause, "fence:", 6) && strcmp(cause, "fence:0"));
@@ -214,8 +214,8 @@ static bool check_listeners(struct check *check)
 		cause = vcs_json_str(listener, "waiting_for");
 		age_ms = vcs_json_int(listener, "since_ms");
 		/* Report faults from vcs-dlmd immediately; it has already filtered brief ones. */
-		if (!*cause || is_reported_elsewhere(cause) ||
-		    (age_ms < LISTENER_STALL_MS && !stall_is_fault(cause)))
+		if (!*cause || cause_has_specific_check(cause) ||
+		    (age_ms < LISTENER_STALL_MS && !stall_cause_is_fault(cause)))
 			continue;
 		check_report(check, CHECK_FAIL, vcs_json_str(listener, "listener"),
 			     "waiting for %s", stall_describe(cause, age_ms, text));
@@ -237,7 +237,7 @@ static void check_stall(struct check *check)
 	struct vcs_error e;
 	json_t *cluster;
 
-	if (!cluster_in_state(check->cluster, "member") || is_reported_elsewhere(cause))
+	if (!cluster_in_state(check->cluster, "member") || cause_has_specific_check(cause))
 		return;
 	if (stalled)
 		sleep(RESAMPLE_SECONDS);
@@ -794,7 +794,7 @@ static void check_dlmd_unit(struct check *check)
 	if (!pipe)
 		return;
 	/* The strstr() matches both "activating" and "deactivating". */
-	if (fgets(state, sizeof(state), pipe) && stall_has_lockspace(check->ctl, name) &&
+	if (fgets(state, sizeof(state), pipe) && cluster_has_lockspace(check->ctl, name) &&
 	    (strstr(state, "activating") || !strcmp(state, "failed\n")))
 		check_report(check, CHECK_WARN, "GFS2",
 			     "vcs-dlmd@%s was stopped while a filesystem was mounted, and keeps running until all are unmounted; to cancel the pending stop, run \"systemctl start vcs-dlmd@%s\" within three minutes",

@@ -19,7 +19,7 @@
 /* For causes that include a node ID: the text to print before and after that ID. */
 static const struct explanation {
 	const char *prefix, *before, *after;
-	bool is_fault;		/* see stall_is_fault() */
+	bool is_fault;		/* see stall_cause_is_fault() */
 } explanations[] = {
 	{ "fence:", "\"vcsctl log -n ", "\" shows why", false },
 	{ "heartbeat:", "node ",
@@ -56,7 +56,7 @@ static const struct explanation *find_explanation(const char *cause)
 	return NULL;
 }
 
-bool stall_is_fault(const char *cause)
+bool stall_cause_is_fault(const char *cause)
 {
 	const struct explanation *explanation = find_explanation(cause);
 
@@ -79,7 +79,7 @@ static bool has_withdrawn_filesystem(const char *cluster)
 	return withdrawn;
 }
 
-bool stall_has_lockspace(struct vcsctl *ctl, const char *cluster)
+bool cluster_has_lockspace(struct vcsctl *ctl, const char *cluster)
 {
 	struct vcs_error e;
 	json_t *listeners = vcsctl_try_dump(ctl, VCS_CMD_GET_LISTENER, cluster, &e), *listener;
@@ -120,7 +120,7 @@ static bool set_cause_from_local_fault(struct vcsctl *ctl, json_t *cluster)
 	if (*vcs_json_str(cluster, "waiting_for") ||
 	    strcmp(vcs_json_str(cluster, "state"), "member"))
 		return false;
-	if (stall_has_lockspace(ctl, name) && dlmd_is_hung())
+	if (cluster_has_lockspace(ctl, name) && dlmd_is_hung())
 		keyword = "daemon";
 	else if (has_withdrawn_filesystem(name))
 		keyword = "withdraw";
@@ -148,7 +148,7 @@ static void set_cause_from_listener_fault(struct vcsctl *ctl, json_t *cluster)
 	listeners = vcsctl_try_dump(ctl, VCS_CMD_GET_LISTENER,
 				    vcs_json_str(cluster, "cluster"), &e);
 	json_array_foreach(listeners, i, listener)
-		if (stall_is_fault(vcs_json_str(listener, "waiting_for")))
+		if (stall_cause_is_fault(vcs_json_str(listener, "waiting_for")))
 			json_object_set(cluster, "waiting_for",
 					json_object_get(listener, "waiting_for"));
 	json_decref(listeners);

@@ -25,9 +25,9 @@ void unfence_report_methods(struct vcsctl *ctl, const json_t *cluster, unfence_m
 #define STALL_TEXT_MAX	400
 
 /* Whether this node has a DLM lockspace in @cluster. */
-bool stall_has_lockspace(struct vcsctl *ctl, const char *cluster);
+bool cluster_has_lockspace(struct vcsctl *ctl, const char *cluster);
 /* Whether @cause is a fault that vcs-dlmd reports, such as "tcp:2", rather than a normal wait. */
-bool stall_is_fault(const char *cause);
+bool stall_cause_is_fault(const char *cause);
 /*
  * Set "waiting_for" in @cluster to the most specific cause. If the kernel reports a wait, look for
  * a fault that blocks the recovery. Otherwise, look for a local cause that the kernel cannot see,
