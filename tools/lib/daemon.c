@@ -24,7 +24,7 @@
 
 void daemon_init(const char *name, bool foreground)
 {
-	/* Do not log to stderr if it is the journal, or each message would appear twice. */
+	/* Do not log to stderr if it is the journal, because each message would appear twice. */
 	bool terminal = foreground && !fd_is_journal(STDERR_FILENO);
 
 	if (!foreground && daemon(0, 0))

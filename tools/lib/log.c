@@ -32,7 +32,7 @@ void log_open(const char *name, const char *path, bool terminal)
 	out.fd = socket(AF_UNIX, SOCK_DGRAM | SOCK_CLOEXEC | SOCK_NONBLOCK, 0);
 	out.terminal = terminal;
 	out.lost = 0;
-	/* Load the time zone now, or the first localtime_r() would read a file. */
+	/* Load the time zone now, so that the first localtime_r() does not read a file. */
 	tzset();
 }
 

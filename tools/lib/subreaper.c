@@ -200,7 +200,7 @@ int subreaper_fork(pid_t parent_pid, const struct subreaper *subreaper)
 		close(alive[1]);
 		return command_setup(self, alive[0]);
 	}
-	/* Close the parent's sockets, or the kernel would not notice the parent's exit. */
+	/* Close the parent's sockets, so that the kernel notices the parent's exit. */
 	if (!subreaper->ended) {
 		dup2(alive[1], 0);
 		close_range(1, ~0U, 0);

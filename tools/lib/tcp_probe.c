@@ -20,9 +20,9 @@
 #define MSS_DEFAULT		536
 
 /*
- * A loss probe is a stray ACK. The peer's kernel replies with a reset, which needs no state and is
- * not rate-limited. Each probe has its own source port, below the ephemeral range, because
- * connection tracking passes only one reset per pair of ports.
+ * Packet loss is measured with stray ACKs. The peer's kernel replies with a reset, which needs no
+ * state and is not rate-limited. Each probe has its own source port, below the ephemeral range,
+ * because connection tracking passes only one reset per pair of ports.
  */
 #define LOSS_PROBES	64	/* number of probes; one bit each in prober.replies */
 #define LOSS_PORT	(1024 - LOSS_PROBES)

@@ -236,7 +236,8 @@ int vcs_client_dispatch(struct vcs_client *client, vcs_message_fn fn, void *arg)
 	int ret = 0;
 
 	if (!client->subscribed)
-		return vcsi_fail(&client->calls, ENOTCONN, "not subscribed");
+		return vcsi_fail(&client->calls, ENOTCONN,
+				 "cannot dispatch: not subscribed to events");
 	if (client->dispatching)
 		return vcsi_fail(&client->calls, EDEADLK, "cannot dispatch from within a callback");
 	client->dispatching = true;
@@ -251,7 +252,8 @@ int vcs_client_dispatch(struct vcs_client *client, vcs_message_fn fn, void *arg)
 		return client_copy_event_error(client, ret);
 	client->calls.error.err = 0;
 	if (s->overrun)
-		return vcsi_fail(&client->calls, ENOBUFS, "events were lost");
+		return vcsi_fail(&client->calls, ENOBUFS,
+				 "events were lost: the receive buffer overflowed");
 	return 0;
 }
 

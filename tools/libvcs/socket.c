@@ -411,7 +411,7 @@ int vcsi_receive(struct vcsi_socket *s)
 	int ret = socket_recv(s, NULL);
 
 	if (ret && ret != -EAGAIN)
-		vcsi_fail(s, -ret, "cannot receive: %s", vcsi_strerror(-ret));
+		vcsi_fail(s, -ret, "cannot receive from the kernel: %s", vcsi_strerror(-ret));
 	return ret;
 }
 
@@ -432,7 +432,7 @@ static int socket_send(struct vcsi_socket *s)
 		ret = send(s->fd, data, len, MSG_DONTWAIT);
 	while (ret < 0 && errno == EINTR);
 	if (ret < 0)
-		return vcsi_fail(s, errno, "cannot send: %s", vcsi_strerror(errno));
+		return vcsi_fail(s, errno, "cannot send to the kernel: %s", vcsi_strerror(errno));
 	return 0;
 }
 
@@ -450,10 +450,11 @@ static int socket_call(struct vcsi_socket *s, vcsi_msg_fn fn, void *arg)
 		if (ret == -EAGAIN)
 			return vcsi_fail(s, ENOBUFS, "the reply was lost");
 		if (ret)
-			return vcsi_fail(s, -ret, "cannot receive: %s", vcsi_strerror(-ret));
+			return vcsi_fail(s, -ret, "cannot receive from the kernel: %s",
+					 vcsi_strerror(-ret));
 	}
 	if (!call.ret && call.interrupted)
-		return vcsi_fail(s, EINTR, "the dump was interrupted");
+		return vcsi_fail(s, EINTR, "the netlink dump was interrupted");
 	return call.ret;
 }
 

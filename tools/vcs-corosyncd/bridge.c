@@ -46,7 +46,7 @@ bool node_check_result(struct node *node, int ret, const char *what)
 		return true;
 	}
 	if (cluster_is_gone(node, ret)) {
-		node_log(node, "the kernel has left the cluster");
+		node_log(node, "the kernel has left the cluster on this node");
 		node->reclaiming = false;
 		node->phase = NODE_UNCLAIMED;
 	} else {
@@ -175,7 +175,7 @@ void node_queue_msg(struct node *node, u32 from, const u8 *data, size_t len)
 		return;
 	}
 	if (from == node->sm.config.nodeid && !node->nr_submits) {
-		node_drop_claim(node, "decided message was not submitted by the kernel");
+		node_drop_claim(node, "a local agreed message has no matching submit request");
 		return;
 	}
 	if (node->nr_msgs == ARRAY_SIZE(node->msgs))

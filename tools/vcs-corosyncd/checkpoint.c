@@ -210,7 +210,7 @@ static void restore_incarnation(struct node *node, const struct vcs_bridge_snaps
 	node->phase = restored ? NODE_ACTIVE : NODE_IDLE;
 	if (!restored)
 		return;
-	node_log(node, "continuing as node %u with view %llu",
+	node_log(node, "continuing as node %u with view %llu from the checkpoint",
 		 node->sm.config.nodeid, node->generation);
 	if (!node->suspended)
 		node_resume(node);

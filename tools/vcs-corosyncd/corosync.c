@@ -496,7 +496,8 @@ static void update_group_membership(struct corosync *corosync)
 	if (wanted == corosync->joined || (!wanted && node_is_reclaiming(corosync->node)))
 		return;
 	if (wanted && corosync->nodeid != corosync->node->sm.config.nodeid) {
-		log_error_once(corosync, "corosync's node ID has changed: leave the cluster first");
+		log_error_once(corosync,
+			       "corosync's node ID has changed: leave the cluster and join again");
 		return;
 	}
 	if (wanted && !cpg_reconnect(corosync))
@@ -524,7 +525,7 @@ static void check_loopback(struct corosync *corosync)
 	if (!corosync->joined || !node_is_active(corosync->node) ||
 	    !loopback_tick(&corosync->loopback))
 		return;
-	corosync->log("corosync is not delivering messages: it is stalled or rejects them");
+	corosync->log("corosync is not delivering messages: it is stalled or is rejecting them");
 	report_all_lost(corosync);
 }
 

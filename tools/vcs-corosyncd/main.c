@@ -208,7 +208,8 @@ static void wait_for_cluster_name(char *name, size_t size)
 
 	while (!corosync_get_cluster_name(name, size)) {
 		if (!logged)
-			log_text(LOG_NOTICE, "waiting for corosync and its cluster_name");
+			log_text(LOG_NOTICE,
+				 "waiting for corosync to start and report its cluster_name");
 		logged = true;
 		poll(NULL, 0, 1000);
 	}
@@ -245,7 +246,7 @@ static int run_daemon(const char *name_arg, bool foreground)
 	}
 	node_init(&node, &env);
 	if (vcs_bridge_open(&node.bridge, name, &node_ops, &node, &e)) {
-		log_text(LOG_ERR, "%s: %s", name, e.text);
+		log_text(LOG_ERR, "%s: cannot open the user bridge: %s", name, e.text);
 		return 1;
 	}
 	corosync_init(&corosync, &node, name, corosync_log);

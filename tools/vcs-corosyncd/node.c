@@ -33,7 +33,7 @@ void node_peers_lost(struct node *node, cman_set nodes)
 	if (node->phase != NODE_ACTIVE || !nodes)
 		return;
 	cman_set_text(&node->sm.config, nodes, text, sizeof(text));
-	node_log(node, "unreachable through corosync: %s", text);
+	node_log(node, "nodes unreachable through corosync: %s", text);
 	node_step(node, &event);
 }
 
@@ -165,7 +165,8 @@ static void on_leave(struct vcs_bridge *bridge, uint64_t seq, enum vcs_ub_how ho
 		return;
 	/* A forced leave sends no message; the other nodes see the daemon leave the group. */
 	if (node->phase == NODE_ACTIVE)
-		node_log(node, "leaving by force");
+		node_log(node,
+			 "forced leave: leaving the cluster without notifying the other nodes");
 	if (node->phase != NODE_UNCLAIMED)
 		node->phase = NODE_ENDED;
 	node_check_result(node, vcs_bridge_result(bridge, seq), "RESULT");
@@ -181,7 +182,7 @@ static void on_submit(struct vcs_bridge *bridge, uint64_t seq,
 	if (node->phase != NODE_ACTIVE || generation < node->generation)
 		return;
 	if (node->nr_submits == NODE_SUBMITS_MAX) {
-		node_drop_claim(node, "too many pending submits");
+		node_drop_claim(node, "too many pending submit requests");
 		return;
 	}
 	submit = node_submit_at(node, node->nr_submits++);

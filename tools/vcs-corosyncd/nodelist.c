@@ -144,7 +144,7 @@ static bool may_adopt_nodelist(struct node *node, u32 nodeid, const struct cman_
 	    !nodelist_lacks_nodes(nodes, &node->sync.conf))
 		return true;
 	node_log_status(node, "the nodelist of node %u lacks nodes from corosync.conf: %s", nodeid,
-			"waiting for a cluster to form without this node; leave until then");
+			"waiting for a cluster to form without this node; make it leave until then");
 	return false;
 }
 
@@ -197,7 +197,7 @@ static bool handle_new_node(struct node *node, u32 nodeid)
 		return false;
 	if (nodes->version)
 		send_nodelist(node);
-	/* A member must drop the packet, or the protocol would refuse the sender's join. */
+	/* A member must drop the packet; otherwise the protocol would refuse the sender's join. */
 	return node->sm.role != CMAN_ROLE_MEMBER && (cman_eligible_nodes(nodes) & cman_bit(index));
 }
 
@@ -221,7 +221,10 @@ static void handle_quorate_cluster(struct node *node, u32 nodeid)
 	node_fail_join(node, -EINVAL, reason);
 }
 
-/* Log a grace= mismatch. Returns false to drop the packet, or ballots would wait for the peer. */
+/*
+ * Log a grace= mismatch. Always returns false, so that the packet is dropped; otherwise ballots
+ * would wait for this peer.
+ */
 static bool handle_grace_mismatch(struct node *node, u32 nodeid)
 {
 	if (!node->grace_mismatch_logged)
@@ -257,7 +260,7 @@ bool node_filter_packet(struct node *node, u32 nodeid, const struct frame *frame
 	else if (!member && is_new && msg.stored && !msg.version)
 		node_log_status(node,
 				"other nodes have stored a nodelist that differs from corosync.conf: %s",
-				"leave until they have formed a cluster");
+				"make this node leave until they have formed a cluster");
 	return true;
 }
 
@@ -399,8 +402,9 @@ static void start_nodelist_change(struct node *node)
 	nodelist_next(&next, &sm->config.nodes, &node->sync.conf, removable_nodes(node));
 	if (!nodelist_differs(&next, &sm->config)) {
 		if (!log_if_waiting(node, removed_nodes(sm) & sm->members,
-				    "to leave: it was removed"))
-			log_if_waiting(node, removed_nodes(sm), "to be fenced: it was removed");
+				    "to leave: it was removed from corosync.conf"))
+			log_if_waiting(node, removed_nodes(sm),
+				       "to be fenced: it was removed from corosync.conf");
 		return;
 	}
 	err = propose_nodelist(node, &next);

@@ -105,7 +105,8 @@ static bool get_view(struct view *view)
 	if (!ret)
 		ret = query_core(VCS_CMD_GET_NODE, on_node, view);
 	if (ret)
-		log_text(LOG_ERR, "%s: %s", cluster, vcs_client_error(client)->text);
+		log_text(LOG_ERR, "%s: cannot read the cluster membership: %s", cluster,
+			 vcs_client_error(client)->text);
 	return !ret;
 }
 

@@ -194,7 +194,7 @@ static bool remove_member(const char *ls_name, const struct dlm_members *new_mem
 
 /*
  * Create the configfs directory of a new member. Recreate it for a remote member that has left and
- * rejoined. Do not touch a continuing member, or the DLM would drop that member's locks.
+ * rejoined. Do not touch a continuing member; otherwise the DLM would drop its locks.
  */
 static bool configure_member(const char *ls_name, const struct dlm_members *old_members,
 			     const struct vcs_group_member *m, bool local)

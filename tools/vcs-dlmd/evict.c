@@ -175,7 +175,7 @@ void evict_partitioned(const struct link *nodes, size_t nr, size_t local, const 
 	if (!victims && now_ms() >= next_log_ms) {
 		next_log_ms = now_ms() + view.timeout_ms;
 		log_text(LOG_ERR,
-			 "connections to TCP port %d are stalled, but no node can be fenced: the others would lose quorum",
+			 "connections to TCP port %d are stalled, but no node can be fenced: the remaining nodes would lose quorum",
 			 REACH_PORT);
 	}
 	snprintf(reason, sizeof(reason), "its DLM connections on TCP port %d are stalled",

@@ -627,7 +627,7 @@ static void check_dlm_shutdown(void)
 
 	nr_checks = dlm_is_shutting_down() ? nr_checks + 1 : 0;
 	if (nr_checks == SHUTDOWN_WARN_CHECKS)
-		log_kmsg_error("unmount is waiting for TCP port %d of a peer, up to three minutes",
+		log_kmsg_error("unmount is waiting for TCP port %d of a peer (at most three minutes)",
 			       REACH_PORT);
 }
 
@@ -750,7 +750,9 @@ static void enable_mtu_probing(void)
 
 	sysfs_read(text, sizeof(text), dir, file);
 	if (*text == '0' && sysfs_write_int(1, dir, file))
-		log_text(LOG_NOTICE, "changed net.ipv4.%s from 0 to 1", file);
+		log_text(LOG_NOTICE,
+			 "changed net.ipv4.%s from 0 to 1, so that DLM connections survive a path MTU mismatch",
+			 file);
 }
 
 bool health_group_init(const char *name, bool (*listed)(uint64_t incarnation),

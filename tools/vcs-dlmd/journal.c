@@ -58,7 +58,7 @@ static void journal_send_request(struct journal *journal)
 	journal->requested_ms = now_ms();
 	if (journal->requested && ++journal->nr_requests == REQUEST_LIMIT + 1)
 		log_text(LOG_WARNING,
-			 "%s: no other node has replayed the local journal: if a mount hangs on another node, reboot this one",
+			 "%s: no other node has replayed the local journal: if a mount hangs on another node, reboot the local node",
 			 journal->ls_name);
 }
 
@@ -176,7 +176,7 @@ bool orphans_count_journals(struct orphans *orphans)
 		orphans->journals = layout.nr_journals;
 	else if (!layout.unreadable)
 		log_text(LOG_WARNING,
-			 "%s: only GFS2 can replay the journals: %s; after gfs2_jadd, unmount and mount again on this node",
+			 "%s: only GFS2 can replay the journals: %s; after running gfs2_jadd, unmount and mount again on this node",
 			 orphans->ls_name, error);
 	return !layout.unreadable;
 }
@@ -192,14 +192,14 @@ void orphans_start_recovery(struct orphans *orphans, const struct vcs_group_chan
 	if (!orphans->seen_excess && orphans->journals && change->nr_members > orphans->journals) {
 		orphans->seen_excess = true;
 		log_text(LOG_WARNING,
-			 "%s: %zu nodes, but the local mount knows only %u journals: after gfs2_jadd, unmount and mount again on this node",
+			 "%s: %zu nodes have mounted the filesystem, but the local mount knows only %u journals: after gfs2_jadd, unmount and mount again on this node",
 			 orphans->ls_name, change->nr_members, orphans->journals);
 	}
 	orphans->unsent_excess = orphans->seen_excess;
 	orphans->excess_members = false;
 }
 
-/* Report progress, or a long replay would make the daemon look stalled. */
+/* Report progress, so that a long replay does not make the daemon look stalled. */
 static void report_replay_progress(void *group)
 {
 	vcs_group_set_waiting_for(group, "journals");
@@ -288,7 +288,7 @@ bool orphans_send(struct orphans *orphans)
 	msg.jid = gfs2_get_jid(orphans->cluster, orphans->ls_name);
 	if (msg.jid == JID_UNKNOWN)
 		fatal_error(orphans->ls_name, "cannot determine the local journal ID");
-	/* Exit, or the failed node's locks would be granted before GFS2 finishes its replay. */
+	/* Exit, so that the failed node's locks are not granted before the replay is complete. */
 	if (gfs2_in_remote_withdraw(orphans->cluster, orphans->ls_name))
 		fatal_error(orphans->ls_name, concurrent_replay_text);
 	msg.ready = gfs2_is_ready(orphans->cluster, orphans->ls_name);

@@ -384,7 +384,7 @@ static void ls_wait(struct lockspace *ls, int ms)
 	poll(fds, 2, ms);
 	ls_set_waiting(ls, false);
 	if (fds[0].revents && read(ls->wake_fd, &count, sizeof(count)) < 0)
-		log_text(LOG_ERR, "%s: eventfd: %m", ls->name);
+		log_text(LOG_ERR, "%s: cannot read the eventfd: %m", ls->name);
 }
 
 /* Process the uevents that the main thread has recorded. Returns true if a leave was requested. */
@@ -713,7 +713,7 @@ static void ls_wake(struct lockspace *ls)
 	static const uint64_t once = 1;
 
 	if (write(ls->wake_fd, &once, sizeof(once)) < 0)
-		log_text(LOG_ERR, "%s: eventfd: %m", ls->name);
+		log_text(LOG_ERR, "%s: cannot write to the eventfd: %m", ls->name);
 }
 
 static bool ls_start_thread(struct lockspace *ls)

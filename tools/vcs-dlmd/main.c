@@ -122,7 +122,8 @@ static void process_signals(int fd)
 		exit_requested = true;
 		notify_systemd("STOPPING=1");
 		if (dlm_has_lockspaces())
-			log_text(LOG_NOTICE, "will exit when all filesystems are unmounted");
+			log_text(LOG_NOTICE,
+				 "the daemon will exit when all filesystems are unmounted");
 	}
 }
 
@@ -137,7 +138,8 @@ static int query_socket_open(void)
 	if (!bind(fd, (const struct sockaddr *)&dlmd_socket_address, sizeof(dlmd_socket_address)) &&
 	    !listen(fd, 8))
 		return fd;
-	log_text(LOG_WARNING, "%s: %m: vcsctl cannot query POSIX locks or journal IDs",
+	log_text(LOG_WARNING,
+		 "cannot listen on %s: %m; vcsctl cannot query POSIX locks or journal IDs",
 		 dlmd_socket_address.sun_path);
 	close(fd);
 	return -1;
@@ -234,7 +236,7 @@ static pid_t lock_instance(bool handed_over)
 	if (!handed_over)
 		kernel.plocks = open("/dev/dlm_plock", O_RDWR | O_CLOEXEC);
 	if (kernel.plocks < 0) {
-		log_text(LOG_ERR, "/dev/dlm_plock: %m: load the dlm module");
+		log_text(LOG_ERR, "cannot open /dev/dlm_plock: %m: load the dlm module");
 		return -1;
 	}
 	if (!fcntl(kernel.plocks, F_SETLK, &fl) || handed_over)

@@ -361,7 +361,8 @@ static void limit_splits_locked(const struct plock_sync *ps, const struct dlm_pl
 
 	if (user->nr <= (node_is_full ? FEW_LOCKS : 2 * USER_LOCKS_MAX))
 		return;
-	log_text(LOG_ERR, "%s: killing process %u: user %llu has split POSIX locks into %zd ranges",
+	log_text(LOG_ERR,
+		 "%s: killing process %u: user %llu has split POSIX locks into %zd ranges, which exceeds the limit",
 		 ps->ls_name, info->pid, user->id, user->nr);
 	kill(info->pid, SIGKILL);
 }
@@ -470,7 +471,8 @@ static bool owner_has_plocks_locked(const struct plock_sync *ps, const struct dl
 	}
 	if (yes + no >= 2 && (yes < no || !others.shared))
 		return yes >= no;
-	log_text(LOG_WARNING, "%s: process %u may keep POSIX locks on inode %llu: /proc/locks %s",
+	log_text(LOG_WARNING,
+		 "%s: process %u may keep POSIX locks on inode %llu after closing it: /proc/locks %s",
 		 ps->ls_name, close->pid, close->number,
 		 yes + no >= 2 ? "does not distinguish the holders of shared locks" :
 				 "cannot be read in time");

@@ -118,5 +118,5 @@ void port_filter_allow(const struct sockaddr_storage *addr)
 	else
 		address.v4 = v4->sin_addr.s_addr;
 	if (map_fd >= 0 && sys_bpf(BPF_MAP_UPDATE_ELEM, &attr))
-		log_text(LOG_ERR, "cannot allow a node to connect to the DLM: %m");
+		log_text(LOG_ERR, "cannot add a node's address to the DLM port filter: %m");
 }

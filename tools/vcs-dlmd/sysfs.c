@@ -28,7 +28,7 @@ bool sysfs_write(const void *data, size_t len, const char *fmt, ...)
 	err = errno;
 	/* Do not log EBUSY, which means that the operation is already in progress. */
 	if (!ok && err != EBUSY)
-		log_text(LOG_ERR, "%s: %m", path);
+		log_text(LOG_ERR, "cannot write %s: %m", path);
 	if (fd >= 0)
 		close(fd);
 	errno = err;
@@ -77,7 +77,7 @@ bool configfs_mkdir(const char *path)
 {
 	if (!mkdir(path, 0755) || errno == EEXIST)
 		return true;
-	log_text(LOG_ERR, "%s: %m", path);
+	log_text(LOG_ERR, "cannot create %s: %m", path);
 	return false;
 }
 
@@ -85,7 +85,7 @@ bool configfs_rmdir(const char *path)
 {
 	if (!rmdir(path) || errno == ENOENT)
 		return true;
-	log_text(LOG_ERR, "%s: %m", path);
+	log_text(LOG_ERR, "cannot remove %s: %m", path);
 	return false;
 }
 

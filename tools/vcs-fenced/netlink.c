@@ -184,7 +184,7 @@ static int accept_request(struct fenced *f, const char *cluster,
 
 	text_clean(req->reason);
 	if (ret && ret != -EBUSY && ret != -ENOENT)
-		log_text(LOG_ERR, "%s: cannot accept a request: %s", cluster,
+		log_text(LOG_ERR, "%s: cannot accept a fence request: %s", cluster,
 			 vcs_client_error(f->client)->text);
 	return ret;
 }
@@ -334,7 +334,7 @@ static const char *load_config_for(struct fenced *f, const char *cluster)
 static const char *check_target(struct fenced *f, const char *cluster, const struct target *target)
 {
 	if (!target)
-		return "no agent is configured for this node";
+		return "no agent is configured for this node in fence.conf";
 	if (target->duplicate_nodeid)
 		return "fence.conf has the same device for another node: see vcs-fenced -t";
 	if (!target_applies_to_cluster(f, target, cluster))

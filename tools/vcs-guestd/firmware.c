@@ -84,7 +84,7 @@ static bool save_file(const char *local, const char *copy, const struct guest *g
 
 	/* The file does not exist before the first start. */
 	if (!data)
-		return errno == ENOENT || set_error(error, "%s: %m", local);
+		return errno == ENOENT || set_error(error, "cannot read %s: %m", local);
 	if (status.st_size && !store_file_equals(copy, data, status.st_size)) {
 		sync_local_file(local);
 		saved = store_replace(copy, data, status.st_size, guest, error);
@@ -159,7 +159,7 @@ bool firmware_restore(const struct shared_mounts *shared, const char *directory,
 	snprintf(copy, sizeof(copy), "%s/%s.%s", directory, guest->uuid, suffixes[kind]);
 	data = store_load(copy, &status);
 	if (!data)
-		return errno == ENOENT || set_error(error, "%s: %m", copy);
+		return errno == ENOENT || set_error(error, "cannot read %s: %m", copy);
 	restored = write_local_file(local, data, status.st_size) ||
 		   set_error(error, "cannot write %s: %m", local);
 	free(data);

@@ -274,7 +274,7 @@ static bool check_dir_for_overlays(struct search *search, const char *directory,
 	bool current = true;
 
 	if (!dir)
-		return errno == ENOENT || set_error(error, "%s: %m", directory);
+		return errno == ENOENT || set_error(error, "cannot open %s: %m", directory);
 	while (current && search->budget && (entry = readdir(dir)))
 		if (strcmp(entry->d_name, ".") && strcmp(entry->d_name, "..") &&
 		    strcmp(entry->d_name, STORE_DIR) &&

@@ -432,7 +432,7 @@ static bool migrate_domain(struct worker *w, const char *scheme)
 	char uri[URI_SIZE], data_uri[URI_SIZE];
 
 	snprintf(uri, sizeof(uri), "%s://%s/system", ctx->scheme, ctx->address);
-	/* Pass the address explicitly, or libvirt would connect to the target's hostname. */
+	/* Pass the address explicitly; otherwise libvirt would connect to the target's hostname. */
 	snprintf(data_uri, sizeof(data_uri), "%s://%s", scheme, ctx->address);
 	data.value.s = data_uri;
 	return !virDomainMigrateToURI3(w->domain, uri, &data, 1,

@@ -127,7 +127,7 @@ static bool join_group(void)
 
 	if (!vcs_group_open(&group, job_template.cluster, GUESTD_GROUP, &options, &ops, &node, &e))
 		return true;
-	log_text(LOG_ERR, "%s: %s", job_template.cluster, e.text);
+	log_text(LOG_ERR, "%s: cannot join the vcs-guestd group: %s", job_template.cluster, e.text);
 	return false;
 }
 
@@ -177,7 +177,7 @@ static void handle_job_done(struct job_context *ctx)
 	if (*job->scan.load_error && strcmp(job->scan.load_error, node.scan.load_error))
 		log_text(LOG_ERR, "%s", job->scan.load_error);
 	if (job->scan.storage_failed && strcmp(job->error, node.scan_error))
-		log_text(LOG_ERR, "stopping the guests on failed storage: %s", job->error);
+		log_text(LOG_ERR, "stopping the guests whose storage has failed: %s", job->error);
 	node_job_done(&node, job);
 }
 
@@ -259,7 +259,7 @@ static int run_daemon(bool foreground)
 	mallopt(M_ARENA_MAX, 1);
 	daemon_protect();
 	if (!events_start()) {
-		log_text(LOG_ERR, "cannot watch libvirt: %m");
+		log_text(LOG_ERR, "cannot start monitoring libvirt events: %m");
 		return 1;
 	}
 	if (!join_group())

@@ -173,7 +173,7 @@ void log_guest_change(const struct guest_list *list, const struct guest *before,
 	char reason[TEXT_SIZE], message[TEXT_SIZE];
 
 	if (!*guest->name) {
-		log_text(LOG_NOTICE, "%s: no longer listed", before->name);
+		log_text(LOG_NOTICE, "%s: removed from the cluster's guest list", before->name);
 		return;
 	}
 	if (guest->unchecked || (!before->unchecked && guest->host == before->host &&
@@ -214,7 +214,7 @@ int server_open(void)
 	if (!bind(listener, (const struct sockaddr *)&guestd_address, sizeof(guestd_address)) &&
 	    !listen(listener, REQUESTS_MAX) && poller_add(listener))
 		return poller;
-	log_text(LOG_ERR, "%s: %m", guestd_address.sun_path);
+	log_text(LOG_ERR, "cannot listen on %s: %m", guestd_address.sun_path);
 	return -1;
 }
 
@@ -244,7 +244,7 @@ void env_reply(struct node *node, int id, enum reply_code code, const char *text
 		send_error(id, text);
 	else
 		send_reply(id, json_pack("{s:b, s:s}", "unknown", true, "error", node->has_list ?
-					 "no such guest is listed" :
+					 "no such guest is listed in the cluster" :
 					 "vcs-guestd has not received the guest list yet"));
 }
 
@@ -297,7 +297,7 @@ static void handle_add(struct node *node, struct job_context ctx, const char *na
 	else if (*node->libvirt)
 		send_error(ctx.client, node->libvirt);
 	else if (guest_lookup(&node->list, name))
-		send_error(ctx.client, "the guest is already listed");
+		send_error(ctx.client, "the guest is already listed in the cluster");
 	else if (nr == GUESTS_MAX)
 		send_error(ctx.client, "the guest list is full");
 	else if (!threads_queue_job(&ctx))
@@ -388,7 +388,7 @@ static void handle_request(struct node *node, struct job_context ctx, const json
 		env_reply(node, client, guest ? REPLY_OK : REPLY_NO_GUEST, "");
 	} else if (!strcmp(command, "expect")) {
 		env_reply(node, client, node_expect_migration(node, name),
-			  "a listed guest can migrate only while it is running: start it first");
+			  "a cluster guest can migrate only while it is running: start it first");
 	} else {
 		send_error(client,
 			   "unknown command: restart vcs-guestd to load the installed version");

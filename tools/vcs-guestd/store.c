@@ -159,13 +159,13 @@ static bool scan_filesystem(const char *root, struct host_scan *scan, char *erro
 	snprintf(directory, sizeof(directory), "%s/" STORE_DIR, root);
 	dir = opendir(directory);
 	if (!dir)
-		return errno == ENOENT || set_error(error, "%s: %m", directory);
+		return errno == ENOENT || set_error(error, "cannot open %s: %m", directory);
 	do {
 		errno = 0;
 		entry = readdir(dir);
 	} while (entry && scan_add_guest_file(scan, directory, entry->d_name));
 	if (errno)
-		set_error(error, "%s: %m", directory);
+		set_error(error, "cannot read %s: %m", directory);
 	closedir(dir);
 	return !*error;
 }
@@ -195,7 +195,7 @@ char *store_read(const struct shared_mounts *shared, const char *name, struct gu
 		return NULL;
 	text = read_trusted_file(path);
 	if (!text)
-		set_error(error, "%s: %m", path);
+		set_error(error, "cannot read %s: %m", path);
 	else if (!parse_header(text, header))
 		header->host = 0;
 	else if (strchr(text, '\n'))
@@ -254,7 +254,7 @@ static bool write_file_atomic(const char *path, const char *data, size_t len,
 	snprintf(spare, sizeof(spare), "%s/.%s.%u", directory, guest->name, guest->host);
 	fd = open(spare, O_WRONLY | O_CREAT | O_TRUNC | O_CLOEXEC | O_NOFOLLOW | O_NONBLOCK, 0600);
 	if (fd < 0)
-		return set_error(error, "%s: %m", spare);
+		return set_error(error, "cannot create %s: %m", spare);
 	/* A short write does not set errno, so preset it. */
 	errno = ENOSPC;
 	done = !fchown(fd, 0, 0) && !fchmod(fd, 0600) && write(fd, data, len) == (ssize_t)len &&
@@ -362,7 +362,7 @@ bool store_erase(const struct shared_mounts *shared, const char *name, char *err
 	while (left-- && store_find(shared, name, path)) {
 		snprintf(new_path, sizeof(new_path), "%s.removed", path);
 		if (rename(path, new_path) || !file_sync(dirname(new_path)))
-			return set_error(error, "%s: %m", path);
+			return set_error(error, "cannot remove %s: %m", path);
 	}
 	return true;
 }
