@@ -285,7 +285,7 @@ const char *agent_describe_result(const struct agent_result *result, char *buf, 
 	return buf;
 }
 
-const struct device *device_verbose(const struct device *device, struct device *copy)
+const struct device *device_with_verbose_options(const struct device *device, struct device *copy)
 {
 	/* With verbose_level, fence_ipmilan distinguishes a wrong password from no reply. */
 	static const struct option_pair verbose_options[] = {

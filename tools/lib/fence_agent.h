@@ -54,7 +54,7 @@ const char *agent_describe_result(const struct agent_result *result, char *buf, 
  * Returns @device with verbose output enabled, using @copy as storage if needed. This is for a
  * retry: most agents explain a failure only in verbose mode.
  */
-const struct device *device_verbose(const struct device *device, struct device *copy);
+const struct device *device_with_verbose_options(const struct device *device, struct device *copy);
 
 struct agent;
 /*

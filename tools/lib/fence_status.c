@@ -42,7 +42,7 @@ struct query_batch {
 };
 
 /* Returns true if no agent is using @device, and fewer than PARALLEL_MAX agents are running. */
-static bool device_is_available(const struct query_batch *batch, const struct device *device)
+static bool device_can_be_queried_now(const struct query_batch *batch, const struct device *device)
 {
 	size_t i, running = 0;
 
@@ -121,7 +121,7 @@ static void batch_advance(struct query_batch *batch)
 	}
 	for (i = batch->nr_reported; i < batch->nr; i++)
 		if (batch->list[i].state == QUERY_QUEUED &&
-		    device_is_available(batch, batch->list[i].device))
+		    device_can_be_queried_now(batch, batch->list[i].device))
 			query_start(&batch->list[i]);
 	if (batch->nr_reported == batch->nr)
 		loop_stop(batch->loop);
@@ -140,7 +140,7 @@ static void query_complete(struct query *q, const char *ok_text, const struct ag
 	batch_advance(q->batch);
 }
 
-static bool exited_with(const struct agent_result *result, int code)
+static bool agent_exited_with(const struct agent_result *result, int code)
 {
 	return result->end == AGENT_EXITED && result->code == code;
 }
@@ -165,8 +165,8 @@ static void followup_run_done(void *arg, const struct agent_result *result)
 	const char *ok_text = NULL;
 
 	if (q->is_off)
-		ok_text = exited_with(result, 2) ? NULL : STATUS_OFF;
-	else if (exited_with(result, 0))
+		ok_text = agent_exited_with(result, 2) ? NULL : STATUS_OFF;
+	else if (agent_exited_with(result, 0))
 		ok_text = q->device->verify ? "ok, the node is on" :
 					      "ok, but the agent cannot report the power status";
 	if (q->is_off && ok_text && node_is_reachable(q->target))
@@ -180,12 +180,12 @@ static void status_run_done(void *arg, const struct agent_result *result)
 {
 	struct query *q = arg;
 
-	if (exited_with(result, 0)) {
+	if (agent_exited_with(result, 0)) {
 		query_complete(q, "ok, the node is on", result);
 		return;
 	}
-	q->is_off = exited_with(result, 2);
-	agent_start(q->batch->loop, device_verbose(q->device, &q->verbose),
+	q->is_off = agent_exited_with(result, 2);
+	agent_start(q->batch->loop, device_with_verbose_options(q->device, &q->verbose),
 		    q->device->verify && !q->is_off ? "status" : "monitor",
 		    q->device->timeout * 1000ULL, followup_run_done, q);
 }

@@ -33,7 +33,7 @@ struct walk {
 };
 
 /* Returns true if the disk is online and has the reservation type that vcs_reserve uses. */
-static bool is_reserved(const char *sysfs_dir)
+static bool disk_is_reserved(const char *sysfs_dir)
 {
 	unsigned char cdb[10] = { PERSISTENT_RESERVE_IN, READ_RESERVATION, [8] = REPLY_LEN };
 	unsigned char reply[REPLY_LEN] = { 0 };
@@ -65,7 +65,7 @@ static bool disk_is_listed(const struct walk *walk, const char *sysfs_dir)
 	char wwid[96], name[sizeof(wwid) + 8];
 	int len;
 
-	if (!walk->list[1] && (is_nvme || !is_reserved(sysfs_dir)))
+	if (!walk->list[1] && (is_nvme || !disk_is_reserved(sysfs_dir)))
 		return true;
 	if (!file_read_line(wwid, sizeof(wwid), "%s/%s", sysfs_dir,
 			    is_nvme ? "wwid" : "device/wwid")) {

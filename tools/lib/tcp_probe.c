@@ -316,7 +316,7 @@ static bool node_has_result(const struct prober *prober, size_t i)
 	       now_ms() - prober->first_ms[i] >= FULL_SIZE_TIMEOUT_MS);
 }
 
-static bool all_have_results(const struct prober *prober)
+static bool all_nodes_have_results(const struct prober *prober)
 {
 	size_t i;
 
@@ -335,7 +335,7 @@ static void await_syn_replies(struct prober *prober, unsigned int ms)
 		poll(&fd, 1, until - now);
 		now = now_ms();
 		receive_packets(prober);
-	} while (now < until && !all_have_results(prober));
+	} while (now < until && !all_nodes_have_results(prober));
 }
 
 int reach_probe(const struct sockaddr_storage *from, struct reach_node *nodes,
@@ -359,7 +359,7 @@ int reach_probe(const struct sockaddr_storage *from, struct reach_node *nodes,
 		*sockaddr_port_ptr(&nodes[i].addr) = 0;	/* raw IPv6 treats the port as a protocol */
 	}
 	/* Charge only the planned waits to @ms, so that CPU load cannot cause a timeout. */
-	while (!err && ms && !all_have_results(&prober)) {
+	while (!err && ms && !all_nodes_have_results(&prober)) {
 		for (i = 0; i < prober.nr; i++)
 			if (!node_has_result(&prober, i))
 				send_syn(&prober, i);
@@ -407,7 +407,7 @@ static void handle_loss_reply(struct prober *prober, const struct sockaddr_stora
 			prober->replies[i] |= 1ull << probe;
 }
 
-static bool lacks_replies(const struct prober *prober, uint64_t probes, bool include_silent)
+static bool probes_are_unanswered(const struct prober *prober, uint64_t probes, bool include_silent)
 {
 	for (size_t i = 0; i < prober->nr; i++)
 		if ((probes & ~prober->replies[i]) && (prober->replies[i] || include_silent))
@@ -422,7 +422,7 @@ static void await_loss_replies(struct prober *prober, uint64_t probes, bool incl
 	uint64_t now = now_ms(), until = now + ms;
 
 	receive_packets(prober);
-	while (now < until && lacks_replies(prober, probes, include_silent)) {
+	while (now < until && probes_are_unanswered(prober, probes, include_silent)) {
 		poll(&fd, 1, until - now);
 		now = now_ms();
 		receive_packets(prober);

@@ -301,7 +301,7 @@ static void report_nodes_outside_ring(struct corosync *corosync)
 					  corosync->nr_ring));
 }
 
-static void report_all_lost(struct corosync *corosync)
+static void report_all_peers_lost(struct corosync *corosync)
 {
 	node_set_corosync_quorate(corosync->node, false);
 	node_peers_lost(corosync->node, ring_absent_nodes(&corosync->node->sm.config, NULL, 0));
@@ -469,7 +469,7 @@ static void corosync_disconnect(struct corosync *corosync)
 	corosync->joined = false;
 	corosync->nr_ring = 0;
 	corosync->quorate = false;
-	report_all_lost(corosync);
+	report_all_peers_lost(corosync);
 }
 
 /* Open a new CPG handle if the current handle has left the group, since it cannot rejoin. */
@@ -526,7 +526,7 @@ static void check_loopback(struct corosync *corosync)
 	    !loopback_tick(&corosync->loopback))
 		return;
 	corosync->log("corosync is not delivering messages: it is stalled or is rejecting them");
-	report_all_lost(corosync);
+	report_all_peers_lost(corosync);
 }
 
 void corosync_on_claim(struct corosync *corosync)
@@ -560,7 +560,7 @@ void corosync_tick(struct corosync *corosync)
 	check_loopback(corosync);
 }
 
-static bool is_disconnected(cs_error_t result)
+static bool error_is_disconnect(cs_error_t result)
 {
 	return result != CS_OK && result != CS_ERR_TRY_AGAIN && result != CS_ERR_INTERRUPT;
 }
@@ -568,7 +568,7 @@ static bool is_disconnected(cs_error_t result)
 void corosync_dispatch_cpg(struct corosync *corosync)
 {
 	if (corosync->cpg_fd >= 0 &&
-	    is_disconnected(cpg_dispatch(corosync->cpg, CS_DISPATCH_ALL))) {
+	    error_is_disconnect(cpg_dispatch(corosync->cpg, CS_DISPATCH_ALL))) {
 		corosync->log("lost the connection to corosync (cpg)");
 		corosync_disconnect(corosync);
 	}
@@ -577,7 +577,7 @@ void corosync_dispatch_cpg(struct corosync *corosync)
 void corosync_dispatch_quorum(struct corosync *corosync)
 {
 	if (corosync->quorum_fd >= 0 &&
-	    is_disconnected(quorum_dispatch(corosync->quorum, CS_DISPATCH_ALL))) {
+	    error_is_disconnect(quorum_dispatch(corosync->quorum, CS_DISPATCH_ALL))) {
 		corosync->log("lost the connection to corosync (quorum)");
 		corosync_disconnect(corosync);
 	}
@@ -586,7 +586,7 @@ void corosync_dispatch_quorum(struct corosync *corosync)
 void corosync_dispatch_cfg(struct corosync *corosync)
 {
 	if (corosync->cfg_fd >= 0 &&
-	    is_disconnected(corosync_cfg_dispatch(corosync->cfg, CS_DISPATCH_ALL))) {
+	    error_is_disconnect(corosync_cfg_dispatch(corosync->cfg, CS_DISPATCH_ALL))) {
 		corosync->log("lost the connection to corosync (cfg)");
 		corosync_disconnect(corosync);
 	}

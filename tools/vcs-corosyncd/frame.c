@@ -45,7 +45,7 @@ bool frame_is_compatible(const struct frame *frame, u64 origin, u32 grace_ms)
 }
 
 /* Return true if the frame is for node @index. HELLO and nodelist packets are for all nodes. */
-bool frame_is_for(const struct frame *frame, u32 index, bool compatible)
+bool frame_is_for_node(const struct frame *frame, u32 index, bool compatible)
 {
 	if (frame->data[0] == CMAN_MSG_HELLO || frame->data[0] == CMAN_MSG_NODELIST)
 		return true;

@@ -42,6 +42,6 @@ bool frame_decode(struct frame *frame, const u8 *buf, size_t len);
 u64 frame_digest(const struct cman_config *config, u32 grace_ms);
 /* Return true if the sender's nodelist descends from @origin and its grace period is @grace_ms. */
 bool frame_is_compatible(const struct frame *frame, u64 origin, u32 grace_ms);
-bool frame_is_for(const struct frame *frame, u32 index, bool compatible);
+bool frame_is_for_node(const struct frame *frame, u32 index, bool compatible);
 
 #endif

@@ -51,11 +51,11 @@ void node_receive_packet(struct node *node, u32 nodeid, const void *data, size_t
 		return;
 	}
 	if (frame.data[0] == FRAME_TARGET) {
-		node_receive_target(node, nodeid, &frame);
+		node_receive_conf_digest(node, nodeid, &frame);
 		return;
 	}
 	compatible = frame_is_compatible(&frame, cman_origin(&node->sm), node->grace_ms);
-	if (!frame_is_for(&frame, node->sm.self, compatible) ||
+	if (!frame_is_for_node(&frame, node->sm.self, compatible) ||
 	    !node_filter_packet(node, nodeid, &frame, compatible))
 		return;
 	event.packet.nodeid = nodeid;

@@ -47,6 +47,6 @@ void node_save_nodelist(struct node *node);
 /* Check a packet for a nodelist mismatch. Returns false if the packet must be dropped. */
 bool node_filter_packet(struct node *node, u32 nodeid, const struct frame *frame, bool compatible);
 void node_sync_nodelist(struct node *node);
-void node_receive_target(struct node *node, u32 nodeid, const struct frame *frame);
+void node_receive_conf_digest(struct node *node, u32 nodeid, const struct frame *frame);
 
 #endif

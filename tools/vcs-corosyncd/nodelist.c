@@ -35,7 +35,7 @@ static void node_log_status(struct node *node, const char *fmt, ...)
 	node_log(node, "%s", text);
 }
 
-static void report_stored(struct node *node, u64 version)
+static void report_nodelist_stored(struct node *node, u64 version)
 {
 	struct cman_event event = { .type = CMAN_EV_STORED, .stored.version = version };
 
@@ -75,7 +75,7 @@ bool node_load_nodelist(struct node *node, struct cman_config *config)
 	return true;
 }
 
-static void save_complete(struct node *node, int err)
+static void nodelist_save_done(struct node *node, int err)
 {
 	struct nodelist_save *save = &node->save;
 
@@ -89,7 +89,7 @@ static void save_complete(struct node *node, int err)
 	if (!save->done)
 		return;
 	node_log(node, "stored nodelist version %llu", node->sm.config.nodes.version);
-	report_stored(node, node->sm.config.nodes.version);
+	report_nodelist_stored(node, node->sm.config.nodes.version);
 }
 
 /* Store a changed nodelist, if this node is a member or has been removed (safety.rst, T3). */
@@ -106,7 +106,7 @@ void node_save_nodelist(struct node *node)
 		err = node->env.saved(node->env.arg);
 		if (err == -EINPROGRESS)
 			return;
-		save_complete(node, err);
+		nodelist_save_done(node, err);
 	}
 	if ((sm->role != CMAN_ROLE_MEMBER && !cman_is_removed(sm)) || sm->now < save->retry_ms ||
 	    (save->done && save->digest == sm->config.nodelist_digest))
@@ -123,7 +123,7 @@ static cman_set nodeid_bit(const struct node *node, u32 nodeid)
 	return index == CMAN_NO_INDEX ? 0 : cman_bit(index);
 }
 
-static void note_quorate(struct node *node, u32 nodeid, bool quorate)
+static void record_peer_quorate(struct node *node, u32 nodeid, bool quorate)
 {
 	if (quorate)
 		node->sync.quorate |= nodeid_bit(node, nodeid);
@@ -169,7 +169,7 @@ static void adopt_nodelist(struct node *node, u32 nodeid, const struct cman_msg 
 			 nodeid);
 	}
 	node->sync.refuse_ms = 0;
-	report_stored(node, 0);
+	report_nodelist_stored(node, 0);
 }
 
 static void send_nodelist(struct node *node)
@@ -202,7 +202,7 @@ static bool handle_new_node(struct node *node, u32 nodeid)
 }
 
 /* Handle a quorate peer whose nodelist differs: fail the join if that lasts for REFUSE_MS. */
-static void handle_quorate_cluster(struct node *node, u32 nodeid)
+static void handle_quorate_peer_mismatch(struct node *node, u32 nodeid)
 {
 	u64 now = node->env.now_ms(node->env.arg);
 	char reason[VCS_REASON_MAX + 1];
@@ -246,7 +246,7 @@ bool node_filter_packet(struct node *node, u32 nodeid, const struct frame *frame
 	    cman_msg_decode(&msg, frame->data, frame->len))
 		return true;
 	if (msg.type == CMAN_MSG_HELLO)
-		note_quorate(node, nodeid, msg.flags & CMAN_HELLO_QUORATE);
+		record_peer_quorate(node, nodeid, msg.flags & CMAN_HELLO_QUORATE);
 	if (compatible && !is_nodelist)
 		return true;
 	if (is_nodelist)
@@ -254,7 +254,7 @@ bool node_filter_packet(struct node *node, u32 nodeid, const struct frame *frame
 	else if (!is_new && !msg.stored && msg.role != CMAN_ROLE_MEMBER)
 		return handle_new_node(node, nodeid);
 	else if (!member && (msg.flags & CMAN_HELLO_QUORATE))
-		handle_quorate_cluster(node, nodeid);
+		handle_quorate_peer_mismatch(node, nodeid);
 	else if (!member && msg.origin == cman_origin(&node->sm))
 		return handle_grace_mismatch(node, nodeid);
 	else if (!member && is_new && msg.stored && !msg.version)
@@ -297,7 +297,7 @@ static void send_conf_digest(struct node *node)
 	node->env.send(node->env.arg, node, node->sm.all, buf, sizeof(buf));
 }
 
-void node_receive_target(struct node *node, u32 nodeid, const struct frame *frame)
+void node_receive_conf_digest(struct node *node, u32 nodeid, const struct frame *frame)
 {
 	u32 index = cman_index(&node->sm.config.nodes, nodeid);
 	u64 now = node->env.now_ms(node->env.arg), digest;

@@ -59,7 +59,7 @@ static void on_cluster(const struct vcs_message *message, void *arg)
 	view->local = vcs_message_u64(message, VCS_A_INCARNATION);
 }
 
-static bool is_fenced(uint64_t incarnation)
+static bool incarnation_is_fenced(uint64_t incarnation)
 {
 	size_t i;
 
@@ -78,7 +78,7 @@ static void on_node(const struct vcs_message *message, void *arg)
 	};
 	struct view *view = arg;
 
-	if (view->nr < MEMBERS_MAX && !is_fenced(member.incarnation))
+	if (view->nr < MEMBERS_MAX && !incarnation_is_fenced(member.incarnation))
 		view->members[view->nr++] = member;
 }
 
@@ -218,7 +218,7 @@ void comms_sync_if_needed(void)
 	pthread_mutex_unlock(&lock);
 }
 
-static bool has_members_locked(const struct vcs_group_change *change)
+static bool all_members_have_comms_locked(const struct vcs_group_change *change)
 {
 	const struct vcs_group_member *m;
 	const struct member *comm;
@@ -241,9 +241,9 @@ bool comms_ensure_members(const struct vcs_group_change *change)
 	bool ok;
 
 	pthread_mutex_lock(&lock);
-	if (!has_members_locked(change))
+	if (!all_members_have_comms_locked(change))
 		comms_sync_locked();
-	ok = has_members_locked(change);
+	ok = all_members_have_comms_locked(change);
 	pthread_mutex_unlock(&lock);
 	return ok;
 }
@@ -256,7 +256,7 @@ bool comms_remove_fenced(uint32_t nodeid, uint64_t incarnation)
 	if (is_used(incarnation))
 		return false;
 	pthread_mutex_lock(&lock);
-	if (!is_fenced(incarnation))
+	if (!incarnation_is_fenced(incarnation))
 		fenced[nr_fenced++ % FENCED_MAX] = incarnation;
 	m = find_comm_locked(nodeid);
 	if (m && m->incarnation == incarnation)

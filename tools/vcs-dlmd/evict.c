@@ -141,7 +141,7 @@ static uint64_t choose_victims(struct view *view, const uint64_t *broken,
 }
 
 /* Return true if every node in @view->nodes is still a cluster member. */
-static bool all_are_members(const struct view *view)
+static bool all_nodes_are_members(const struct view *view)
 {
 	return view->members == UINT64_MAX >> (GROUP_NODES_MAX - view->nr);
 }
@@ -170,7 +170,7 @@ void evict_partitioned(const struct link *nodes, size_t nr, size_t local, const 
 	/* Resolve the expired links only if resolving all broken links would keep quorum. */
 	victims = choose_victims(&view, broken, broken) ? choose_victims(&view, broken, expired) :
 							  0;
-	if (!all_are_members(&view))
+	if (!all_nodes_are_members(&view))
 		return;
 	if (!victims && now_ms() >= next_log_ms) {
 		next_log_ms = now_ms() + view.timeout_ms;
@@ -189,7 +189,7 @@ void evict_deadlocked(const struct link *nodes, size_t nr, size_t local, size_t 
 	struct view view = { .nodes = nodes, .nr = nr };
 
 	if (!query_cluster(&view) || !is_quorate_without(&view, BIT(index)) ||
-	    !all_are_members(&view))
+	    !all_nodes_are_members(&view))
 		return;
 	/* No peer can request the fence of the only DLM node, so exit to force a reboot. */
 	if (nr == 1)

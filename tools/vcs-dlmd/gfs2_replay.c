@@ -335,8 +335,8 @@ static const char *scan_log(struct replay_ctx *ctx, const struct scan_ops *ops)
 
 /* First pass: validate the log and find the blocks to write */
 
-static const char *note_block(struct replay_ctx *ctx, uint64_t block, uint32_t blk,
-			      uint8_t *data, bool is_meta, bool escaped)
+static const char *record_logged_block(struct replay_ctx *ctx, uint64_t block, uint32_t blk,
+				       uint8_t *data, bool is_meta, bool escaped)
 {
 	const struct gfs2_meta_header *header = (const void *)data;
 	struct logged_block *copy;
@@ -361,7 +361,7 @@ static void note_revoke(struct replay_ctx *ctx, uint64_t block)
 		copy->at = REVOKED;
 }
 
-static const struct scan_ops validate_pass = { note_block, note_revoke };
+static const struct scan_ops validate_pass = { record_logged_block, note_revoke };
 
 /* Second pass: write the blocks */
 

@@ -512,7 +512,7 @@ static void report_stall_cause(void)
 }
 
 /* Return true once 90% of @timeout_ms has elapsed. The last 10% is for detection and fencing. */
-static bool has_timed_out(uint64_t elapsed_ms, uint32_t timeout_ms)
+static bool timeout_is_nearly_expired(uint64_t elapsed_ms, uint32_t timeout_ms)
 {
 	return elapsed_ms >= timeout_ms - timeout_ms / 10;
 }
@@ -557,7 +557,7 @@ static bool check_links(struct health_report *own)
 			continue;
 		own->broken |= BIT(i);
 		own->delayed_by_loss |= links[i].delayed_by_loss;
-		if (has_timed_out(links[i].last_ms - links[i].since_ms, timeout_ms))
+		if (timeout_is_nearly_expired(links[i].last_ms - links[i].since_ms, timeout_ms))
 			own->expired |= BIT(i);
 	}
 	if (any_link_is_broken()) {
@@ -588,7 +588,8 @@ static void check_filesystems(struct health_report *own)
 	if (health > own->stall)
 		own->stall = health;
 	own->stall_expired = stall == STALL_DEADLOCK &&
-			     has_timed_out(now - since_ms + STALL_WINDOW_MS, evict_timeout_ms());
+			     timeout_is_nearly_expired(now - since_ms + STALL_WINDOW_MS,
+						       evict_timeout_ms());
 }
 
 static void run_health_check(void)

@@ -130,7 +130,7 @@ static void ls_stop(struct lockspace *ls)
 }
 
 /* Return true if the DLM is about to be started with @incarnation as a member. */
-static bool ls_is_adding_locked(const struct lockspace *ls, uint64_t incarnation)
+static bool ls_is_adding_node_locked(const struct lockspace *ls, uint64_t incarnation)
 {
 	return ls->state == LS_PREPARING &&
 	       members_contain(ls->saved.members, ls->saved.change.nr_members, incarnation);
@@ -144,12 +144,13 @@ static bool any_lockspace_has_node(bool (*has)(const struct member_list *, uint6
 
 	pthread_mutex_lock(&lockspaces_lock);
 	for (ls = lockspaces; ls; ls = ls->next)
-		any |= has(&ls->member_list, incarnation) || ls_is_adding_locked(ls, incarnation);
+		any |= has(&ls->member_list, incarnation) ||
+		       ls_is_adding_node_locked(ls, incarnation);
 	pthread_mutex_unlock(&lockspaces_lock);
 	return any;
 }
 
-bool lockspaces_need_node(uint64_t incarnation)
+bool lockspaces_need_node_addr(uint64_t incarnation)
 {
 	return any_lockspace_has_node(member_list_needs_addr, incarnation);
 }
@@ -878,7 +879,7 @@ enum stall lockspaces_get_stall(void)
 }
 
 /* Join the lockspace if it was never started. A lockspace that was started may be leaving. */
-static void join_if_new(const char *name, void *arg)
+static void join_lockspace_if_new(const char *name, void *arg)
 {
 	(void)arg;
 	if (dlm_ls_is_new(name))
@@ -894,7 +895,7 @@ static void note_if_withdrawn(const char *name, void *arg)
 
 void lockspaces_rescan(void)
 {
-	dlm_walk_lockspaces(join_if_new, NULL);
+	dlm_walk_lockspaces(join_lockspace_if_new, NULL);
 	dlm_walk_lockspaces(note_if_withdrawn, NULL);
 }
 
@@ -980,7 +981,7 @@ void lockspaces_save_or_restore(struct handover *h)
 }
 
 /* Exit if the lockspace is in use: its POSIX locks were lost with the previous daemon. */
-static void fail_if_in_use(const char *name, void *arg)
+static void exit_if_lockspace_in_use(const char *name, void *arg)
 {
 	(void)arg;
 	if (!dlm_ls_is_new(name) && dlm_ls_has_members(name) && dlm_ls_exists(name))
@@ -1001,7 +1002,7 @@ static void finish_unmount(const char *name, void *arg)
 
 void lockspaces_check_unused(void)
 {
-	dlm_walk_lockspaces(fail_if_in_use, NULL);
+	dlm_walk_lockspaces(exit_if_lockspace_in_use, NULL);
 	dlm_walk_lockspaces(finish_unmount, NULL);
 }
 

@@ -27,7 +27,7 @@ void lockspace_note_withdrawal(const char *name);
 /* Record the result of an attempt by the local GFS2 to replay journal @jid. */
 void lockspace_replay_done(const char *name, uint32_t jid, bool success);
 /* Return true if the DLM needs the address of @incarnation for any lockspace. */
-bool lockspaces_need_node(uint64_t incarnation);
+bool lockspaces_need_node_addr(uint64_t incarnation);
 /* Return true if @incarnation is a member of any local lockspace, whether running or stopped. */
 bool lockspaces_have_member(uint64_t incarnation);
 /* Return the most severe stall cause among the local filesystems. */

@@ -303,7 +303,7 @@ static bool open_client(void)
 		log_text(LOG_ERR, "%s", vcs_client_error(client)->text);
 		return false;
 	}
-	return comms_init(cluster, lockspaces_need_node);
+	return comms_init(cluster, lockspaces_need_node_addr);
 }
 
 static int run_daemon(bool foreground, int state)

@@ -33,7 +33,7 @@ struct held_lock {
 	uint64_t max_end;		/* last locked byte in this subtree */
 };
 
-static bool tree_is_before(const struct held_lock *a, const struct held_lock *b)
+static bool lock_sorts_before(const struct held_lock *a, const struct held_lock *b)
 {
 	if (a->info.start != b->info.start)
 		return a->info.start < b->info.start;
@@ -64,7 +64,7 @@ static void tree_split(struct held_lock *tree, const struct held_lock *at,
 	if (!tree) {
 		*before = NULL;
 		*after = NULL;
-	} else if (tree_is_before(tree, at)) {
+	} else if (lock_sorts_before(tree, at)) {
 		tree_split(tree->right, at, &tree->right, after);
 		*before = tree_update(tree);
 	} else {
@@ -98,7 +98,7 @@ static struct held_lock *tree_remove(struct held_lock *tree, const struct held_l
 {
 	if (tree == lock)
 		return tree_join(tree->left, tree->right);
-	if (tree_is_before(lock, tree))
+	if (lock_sorts_before(lock, tree))
 		tree->left = tree_remove(tree->left, lock);
 	else
 		tree->right = tree_remove(tree->right, lock);

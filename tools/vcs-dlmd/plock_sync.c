@@ -36,7 +36,8 @@ struct plock_msg {
  */
 #define USER_LOCKS_MAX	10000
 #define NODE_LOCKS_MAX	30000
-#define FEW_LOCKS	100	/* limit_splits_locked() spares a user with this few locks */
+/* kill_if_over_split_limit_locked() spares a user with this few locks */
+#define FEW_LOCKS	100
 
 /*
  * /proc/locks is read until this many reads give the same result. A read is not atomic: under heavy
@@ -354,7 +355,8 @@ static size_t nr_locks_locked(const struct plock_sync *ps)
  * Kill the calling process if its unlock has split a lock and its user is far over the lock limit.
  * The unlock cannot be refused instead, because the kernel has already applied it.
  */
-static void limit_splits_locked(const struct plock_sync *ps, const struct dlm_plock_info *info)
+static void kill_if_over_split_limit_locked(const struct plock_sync *ps,
+					    const struct dlm_plock_info *info)
 {
 	const struct account *user = accounts_find_owner(&ps->accounts, info)->user;
 	bool node_is_full = nr_locks_locked(ps) > 2 * NODE_LOCKS_MAX;
@@ -376,7 +378,7 @@ static void note_unlock_locked(struct plock_sync *ps, struct dlm_plock_info *inf
 		info->flags = FL_NO_REPLY;
 	local_plock_release_locked(ps, info);
 	if (ps->own.nr_held > held)
-		limit_splits_locked(ps, info);
+		kill_if_over_split_limit_locked(ps, info);
 }
 
 static void check_limits_locked(struct plock_sync *ps, struct plock_op *request)

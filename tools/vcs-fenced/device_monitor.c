@@ -213,7 +213,7 @@ static void monitor_action_done(void *arg, const struct agent_result *result)
  * report "off" until the node is unfenced. Distrusted devices are skipped too: an "on" reply could
  * come from the wrong machine, so it would prove nothing.
  */
-static bool needs_query(const struct member *member, const struct device *device)
+static bool device_needs_status_query(const struct member *member, const struct device *device)
 {
 	return !device->storage && !distrust_lookup(member->cluster, member->nodeid, device);
 }
@@ -234,7 +234,7 @@ static void check_next_device(void)
 
 	monitor.device = monitor.device ? monitor.device + 1 : monitor.target->devices;
 	for (; monitor.device < end; monitor.device++) {
-		if (needs_query(&monitor.member, monitor.device)) {
+		if (device_needs_status_query(&monitor.member, monitor.device)) {
 			query_device("status", first_status_done);
 			return;
 		}
@@ -253,7 +253,7 @@ static void clear_declared_off_if_alive(const struct member *member)
 		declared_off_remove(member->cluster, member->nodeid);
 }
 
-static void check_member(struct member *member)
+static void check_member_devices(struct member *member)
 {
 	clear_declared_off_if_alive(member);
 	monitor.last_check_ms = now_ms();
@@ -302,7 +302,7 @@ static void on_tick(struct watch *tick)
 	monitor.nr_listed = nr_listed;
 	member = least_recently_checked();
 	if (member && (!member->checked_ms || interval_elapsed))
-		check_member(member);
+		check_member_devices(member);
 }
 
 void device_monitor_start(struct fenced *fenced)

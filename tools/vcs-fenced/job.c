@@ -152,7 +152,7 @@ static void job_run_agent_with_timeout(struct job *job, const char *action, uint
 	if (limit_ms > device->timeout * 1000ULL)
 		limit_ms = device->timeout * 1000ULL;
 	if (job->attempts > 1)
-		device = device_verbose(device, &job->verbose);
+		device = device_with_verbose_options(device, &job->verbose);
 	job->agent = agent_start(job->loop, device, action, limit_ms, done, job);
 }
 

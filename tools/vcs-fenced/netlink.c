@@ -322,7 +322,7 @@ static bool config_is_outdated(struct fenced *f, const char *cluster)
 }
 
 /* Reloads fence.conf. Returns NULL, or the reason why it cannot be used for @cluster. */
-static const char *load_config_for(struct fenced *f, const char *cluster)
+static const char *load_config_for_cluster(struct fenced *f, const char *cluster)
 {
 	/* Check first, then load: vcsctl updates fence.conf before the stored version. */
 	if (config_is_outdated(f, cluster))
@@ -453,7 +453,7 @@ static void handle_request(struct fenced *f, const char *cluster, uint64_t reque
 
 	if (fence_op_find(f, request))
 		return;
-	config_error = load_config_for(f, cluster);
+	config_error = load_config_for_cluster(f, cluster);
 	/* Leave the request unaccepted, because another daemon may serve this cluster. */
 	if (!config_serves(f->config, cluster)) {
 		log_text(LOG_WARNING,

@@ -162,7 +162,7 @@ bool disks_are_lost(const struct shared_mounts *shared, const char *xml)
 	return lost;
 }
 
-static bool values_match(xmlNode *a, xmlNode *b, const char *xpath)
+static bool xpath_values_match(xmlNode *a, xmlNode *b, const char *xpath)
 {
 	char *first = xml_string(a, xpath), *second = xml_string(b, xpath);
 	bool match = !strcmp(first ?: "", second ?: "");
@@ -177,7 +177,7 @@ static xmlNode *find_disk_with_image(xmlDoc *doc, xmlNode *source)
 	xmlNode *disk;
 
 	for (int i = 0; (disk = xml_node(doc, WRITABLE_DISKS, i)); i++)
-		if (values_match(xml_node(disk, "source", 0), source, IMAGE_NAME))
+		if (xpath_values_match(xml_node(disk, "source", 0), source, IMAGE_NAME))
 			break;
 	return disk;
 }
@@ -187,7 +187,7 @@ static xmlNode *find_disk_with_target(xmlDoc *doc, xmlNode *live_disk)
 	xmlNode *disk;
 
 	for (int i = 0; (disk = xml_node(doc, "/domain/devices/disk", i)); i++)
-		if (values_match(disk, live_disk, "target/@dev"))
+		if (xpath_values_match(disk, live_disk, "target/@dev"))
 			break;
 	return disk;
 }
@@ -207,12 +207,12 @@ static xmlNode *find_matching_disk(xmlDoc *doc, xmlNode *live_disk)
 }
 
 /* Returns true if the backing chains differ. The chain of @disk may be a prefix of the live one. */
-static bool chain_differs(xmlNode *disk, xmlNode *live_disk)
+static bool backing_chain_differs(xmlNode *disk, xmlNode *live_disk)
 {
 	xmlNode *source;
 
 	for (int i = 0; (source = xml_node(disk, CHAIN, i)); i++)
-		if (!values_match(source, xml_node(live_disk, CHAIN, i), IMAGE_NAME))
+		if (!xpath_values_match(source, xml_node(live_disk, CHAIN, i), IMAGE_NAME))
 			return true;
 	return false;
 }
@@ -224,7 +224,7 @@ bool disks_differ(const char *xml, const char *live)
 	xmlNode *live_disk;
 
 	for (int i = 0; !differ && (live_disk = xml_node(live_doc, WRITABLE_DISKS, i)); i++)
-		differ = chain_differs(find_matching_disk(doc, live_disk), live_disk);
+		differ = backing_chain_differs(find_matching_disk(doc, live_disk), live_disk);
 	xmlFreeDoc(doc);
 	xmlFreeDoc(live_doc);
 	return differ;
@@ -277,7 +277,7 @@ static bool merge_disk(xmlDoc *doc, xmlNode *live_disk, bool for_failover)
 
 	if (!disk)
 		return !for_failover || add_disk(doc, live_disk);
-	if (chain_differs(disk, live_disk) && !replace_image(disk, live_disk))
+	if (backing_chain_differs(disk, live_disk) && !replace_image(disk, live_disk))
 		return false;
 	return !for_failover || replace_xml_nodes(disk, live_disk, "mirror");
 }

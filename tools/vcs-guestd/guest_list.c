@@ -73,7 +73,7 @@ bool guest_may_start(const struct guest *guest, uint32_t nodeid)
 	       !guest->peer && !guest->unchecked;
 }
 
-bool guest_may_claim(const struct guest *guest, uint32_t nodeid)
+bool node_may_claim_guest(const struct guest *guest, uint32_t nodeid)
 {
 	if (guest->peer == nodeid || guest->host == nodeid)
 		return true;
@@ -95,7 +95,8 @@ static void guest_set_state(struct guest *guest, uint32_t host, enum guest_state
 }
 
 /* Called when the host's QEMU is gone. The migration peer, if any, becomes the new host. */
-static void guest_hand_over(struct guest *guest, enum move_reason reason, uint64_t time)
+static void guest_pass_to_migration_peer(struct guest *guest, enum move_reason reason,
+					 uint64_t time)
 {
 	guest->reason = reason;
 	guest->from = guest->host;
@@ -176,7 +177,7 @@ static bool apply_start(struct guest *guest, uint32_t nodeid, uint64_t time)
 
 static bool apply_claim(struct guest *guest, uint32_t nodeid, uint64_t bit, uint64_t time)
 {
-	if (!guest_may_claim(guest, nodeid))
+	if (!node_may_claim_guest(guest, nodeid))
 		return false;
 	guest->unchecked &= ~bit;
 	if (!guest->host || guest->host == nodeid) {
@@ -198,7 +199,7 @@ static void apply_exited(struct guest *guest, enum domain_state exit_state, uint
 	if (exit_state == DOMAIN_SHUT_DOWN && old_state != GUEST_STOPPING)
 		guest->want_running = false;
 	if (guest->peer) {
-		guest_hand_over(guest, MOVE_MIGRATED, time);
+		guest_pass_to_migration_peer(guest, MOVE_MIGRATED, time);
 		return;
 	}
 	if (exit_state == DOMAIN_CRASHED && old_state != GUEST_STOPPING)
@@ -311,7 +312,7 @@ void guest_list_remove_host(struct guest_list *list, uint32_t nodeid, enum move_
 		/* Retry all hosts: the departed host may have caused the earlier start failures. */
 		guest->failed_on = 0;
 		if (guest->host == nodeid)
-			guest_hand_over(guest, reason, time);
+			guest_pass_to_migration_peer(guest, reason, time);
 	}
 	memset(host, 0, sizeof(*host));
 }

@@ -163,7 +163,7 @@ uint64_t host_bit(const struct guest_list *list, uint32_t nodeid);
 bool guest_should_run(const struct guest *guest);
 /* Return true if GMSG_START or GMSG_CLAIM, respectively, would be accepted from @nodeid. */
 bool guest_may_start(const struct guest *guest, uint32_t nodeid);
-bool guest_may_claim(const struct guest *guest, uint32_t nodeid);
+bool node_may_claim_guest(const struct guest *guest, uint32_t nodeid);
 
 /* Applies @msg from @nodeid. Returns false and changes nothing if @msg is stale or not allowed. */
 bool guest_list_apply(struct guest_list *list, uint32_t nodeid, const struct guest_msg *msg);

@@ -186,7 +186,7 @@ static bool check_image_conflicts(xmlDoc *doc, const char *text, size_t len, cha
 bool images_are_exclusive(const struct shared_mounts *shared, const char *name, const char *xml,
 			  char *error)
 {
-	char *others = store_read_others(shared, name);
+	char *others = store_read_other_guests(shared, name);
 	bool exclusive = others || set_error(error, "out of memory");
 	const char *start, *end = others;
 	xmlDoc *doc = xml_parse(xml);
@@ -354,7 +354,7 @@ bool images_check_boot(const struct shared_mounts *shared, const char *name, con
 	    !images_are_shared(shared, xml, error))
 		return false;
 	doc = xml_parse(xml);
-	others = store_read_others(shared, name);
+	others = store_read_other_guests(shared, name);
 	for (int i = 0; all_current && (disk = xml_node(doc, WRITABLE_DISKS, i)); i++)
 		all_current = disk_is_current(shared, disk, others ?: "", error);
 	free(others);

@@ -47,7 +47,7 @@ static bool find_domain(struct worker *w)
 	return true;
 }
 
-static bool is_in_transition(int state, int reason)
+static bool domain_is_in_transition(int state, int reason)
 {
 	if (state == VIR_DOMAIN_RUNNING)
 		return reason == VIR_DOMAIN_RUNNING_POSTCOPY ||
@@ -60,7 +60,7 @@ static bool is_in_transition(int state, int reason)
 
 static enum domain_state to_domain_state(int state, int reason)
 {
-	if (is_in_transition(state, reason))
+	if (domain_is_in_transition(state, reason))
 		return DOMAIN_TRANSITION;
 	if (state != VIR_DOMAIN_SHUTOFF)
 		return DOMAIN_RUNNING;
@@ -124,7 +124,7 @@ static bool define_domain(struct worker *w, const char *xml)
 	if (w->domain)
 		virDomainFree(w->domain);
 	w->domain = domain;
-	store_sync_libvirt();
+	store_fsync_libvirt_dir();
 	return true;
 }
 
@@ -370,8 +370,8 @@ static bool define_stopped_guest(struct worker *w, const char *xml, const char *
 }
 
 /* Returns true if @xml matches each disk fingerprint in @guest->unsaved and @header->unsaved. */
-static bool has_current_disks(const struct guest *guest, const struct guest *header,
-			      const char *xml)
+static bool xml_has_current_disks(const struct guest *guest, const struct guest *header,
+				  const char *xml)
 {
 	return xml && matches_disk_fingerprint(guest, xml) && matches_disk_fingerprint(header, xml);
 }
@@ -384,9 +384,9 @@ static bool has_current_disks(const struct guest *guest, const struct guest *hea
 static const char *choose_definition(const struct guest *guest, const struct guest *header,
 				     const char *file, const char *own, bool running)
 {
-	if (has_current_disks(guest, header, file))
+	if (xml_has_current_disks(guest, header, file))
 		return file;
-	return running && has_current_disks(guest, header, own) ? own : NULL;
+	return running && xml_has_current_disks(guest, header, own) ? own : NULL;
 }
 
 /* Defines the guest in the local libvirt. Fails rather than define it with stale disks. */

@@ -130,7 +130,7 @@ static bool msg_would_be_accepted(const struct guest *guest, uint32_t nodeid,
 {
 	if (kind == GMSG_START)
 		return guest_may_start(guest, nodeid);
-	return kind != GMSG_CLAIM || guest_may_claim(guest, nodeid);
+	return kind != GMSG_CLAIM || node_may_claim_guest(guest, nodeid);
 }
 
 static void request_process(struct node *node, struct request *req)
@@ -185,7 +185,7 @@ static void request_delivered(struct node *node, uint64_t tag, bool accepted)
 
 /* Guest list changes */
 
-static bool is_host_or_peer(const struct node *node, const struct guest *guest)
+static bool node_is_host_or_migration_peer(const struct node *node, const struct guest *guest)
 {
 	return guest->host == node->self.nodeid || guest->peer == node->self.nodeid;
 }
@@ -206,7 +206,7 @@ static void sync_local_guest(struct node *node, struct local_guest *local,
 	if (old->seq != guest->seq) {
 		status->done = 0;
 		local->seq_ms = node->now_ms;
-		local->info_valid &= !is_host_or_peer(node, guest);
+		local->info_valid &= !node_is_host_or_migration_peer(node, guest);
 	}
 	if (old->want_running != guest->want_running || old->prefer != guest->prefer)
 		status->done &= ~JOB_BIT(JOB_SAVE);
@@ -297,7 +297,8 @@ static bool has_failed_guests(const struct node *node)
 	const struct guest *guest;
 
 	for_each_guest(guest, &node->list) {
-		if ((guest->failed_on & bit) && (!guest->host || is_host_or_peer(node, guest)))
+		if ((guest->failed_on & bit) &&
+		    (!guest->host || node_is_host_or_migration_peer(node, guest)))
 			return true;
 	}
 	return false;
@@ -503,7 +504,7 @@ static void update_guest_timers(struct node *node, const struct guest *guest,
 		local->status.failed = 0;
 		local->recheck_ms = 0;
 	}
-	if (!local->recheck_ms && is_host_or_peer(node, guest))
+	if (!local->recheck_ms && node_is_host_or_migration_peer(node, guest))
 		local->recheck_ms = node->now_ms + RECHECK_MS;
 	local->status.age_ms = node->now_ms - local->seq_ms;
 }

@@ -10,7 +10,7 @@
 #define SEND(kind)		((struct step){ .msg = (kind) })
 #define SEND_EXITED(state)	((struct step){ .msg = GMSG_EXITED, .number = (state) })
 
-static bool has_qemu(const struct local_status *status)
+static bool has_qemu_process(const struct local_status *status)
 {
 	return status->info.state >= DOMAIN_TRANSITION;
 }
@@ -43,12 +43,12 @@ static struct step reconcile_remote_guest(const struct guest *guest,
 	 * Claim a guest that runs here. DOMAIN_TRANSITION counts only in this host's initial check,
 	 * because a start that the hook rejects also passes through that state.
 	 */
-	if (status->info.state == DOMAIN_RUNNING || (has_qemu(status) && unchecked))
-		return guest_may_claim(guest, nodeid) ? SEND(GMSG_CLAIM) : NO_STEP;
+	if (status->info.state == DOMAIN_RUNNING || (has_qemu_process(status) && unchecked))
+		return node_may_claim_guest(guest, nodeid) ? SEND(GMSG_CLAIM) : NO_STEP;
 	if (unchecked)
 		return SEND(GMSG_RELEASE);
 	/* Remove the stale definition, so that it is not edited by mistake. */
-	if (!has_qemu(status) && status->info.state != DOMAIN_ABSENT &&
+	if (!has_qemu_process(status) && status->info.state != DOMAIN_ABSENT &&
 	    guest->state >= GUEST_STOPPED && !guest->removed)
 		return job_step_if_pending(status, JOB_UNDEFINE);
 	return NO_STEP;
@@ -73,12 +73,12 @@ static struct step reconcile_undefined(const struct guest *guest, const struct l
 			       job_step_if_pending(status, JOB_DESTROY) :
 			       NO_STEP;
 	/* Unless we just defined the domain, libvirt's shutoff reason may be from an old run. */
-	if (!has_qemu(status) && (guest->peer || guest->state == GUEST_INCOMING))
+	if (!has_qemu_process(status) && (guest->peer || guest->state == GUEST_INCOMING))
 		return SEND_EXITED(defined && guest->state == GUEST_INCOMING ? status->info.state :
 				   DOMAIN_ABSENT);
 	if (defined)
-		return SEND(has_qemu(status) ? GMSG_RUNNING : GMSG_DEFINED);
-	if (job_has_failed(status, JOB_DEFINE) && !has_qemu(status))
+		return SEND(has_qemu_process(status) ? GMSG_RUNNING : GMSG_DEFINED);
+	if (job_has_failed(status, JOB_DEFINE) && !has_qemu_process(status))
 		return SEND(GMSG_FAILED);
 	return job_step_if_pending(status, JOB_DEFINE);
 }
@@ -86,7 +86,7 @@ static struct step reconcile_undefined(const struct guest *guest, const struct l
 static struct step reconcile_stopped(const struct guest *guest, const struct local_status *status,
 				     const struct self *self)
 {
-	if (has_qemu(status))
+	if (has_qemu_process(status))
 		return status->info.state == DOMAIN_RUNNING ? SEND(GMSG_RUNNING) : NO_STEP;
 	if (guest->peer || status->info.state == DOMAIN_ABSENT)
 		return SEND_EXITED(DOMAIN_ABSENT);
@@ -143,7 +143,7 @@ static struct step reconcile_running(const struct guest_list *list, const struct
 
 	if (state == DOMAIN_CRASHED && job_has_failed(status, JOB_START) && !guest->peer)
 		return SEND(GMSG_FAILED);
-	if (!has_qemu(status))
+	if (!has_qemu_process(status))
 		return needs_final_save(guest, status) ? job_step_if_pending(status, JOB_SAVE) :
 							 SEND_EXITED(state);
 	if (state == DOMAIN_TRANSITION && guest->state == GUEST_STOPPING)
@@ -182,7 +182,7 @@ static bool needs_update_msg(const struct guest *guest, const struct local_statu
 	if (status->info.memory_mib && status->info.memory_mib != guest->memory_mib)
 		return true;
 	/* Keep the reason for a failed start in the list until the guest has started. */
-	if (!*status->error && !has_qemu(status) && guest_should_run(guest))
+	if (!*status->error && !has_qemu_process(status) && guest_should_run(guest))
 		return false;
 	return strcmp(status->error, guest->error);
 }
@@ -193,7 +193,7 @@ struct step reconcile_guest(const struct guest_list *list, const struct guest *g
 	struct step step;
 
 	if (guest->peer == self->nodeid)
-		return has_qemu(status) ? NO_STEP : SEND(GMSG_RELEASE);
+		return has_qemu_process(status) ? NO_STEP : SEND(GMSG_RELEASE);
 	if (guest->host != self->nodeid)
 		return reconcile_remote_guest(guest, status, self->nodeid,
 					      guest->unchecked & host_bit(list, self->nodeid));

@@ -50,7 +50,7 @@ bool store_scan(const struct shared_mounts *shared, struct host_scan *scan, char
 char *store_read(const struct shared_mounts *shared, const char *name, struct guest *header,
 		 char *error);
 /* Returns all guest files except that of @name as one string to be freed; NULL if out of memory. */
-char *store_read_others(const struct shared_mounts *shared, const char *name);
+char *store_read_other_guests(const struct shared_mounts *shared, const char *name);
 /*
  * Sets @directory to the directory that holds the guest file of @name. If there is no such file,
  * uses STORE_DIR under @root, or fails if @root is NULL. With @is_new, an existing file is an
@@ -68,7 +68,7 @@ bool store_write(const char *directory, const struct guest *guest, const char *x
  */
 void store_update_header(const struct shared_mounts *shared, const struct guest *guest);
 /* Syncs libvirt's directory of persistent definitions, so that they survive a power failure. */
-void store_sync_libvirt(void);
+void store_fsync_libvirt_dir(void);
 /* Renames the guest file to NAME.xml.removed. It is kept because it may be the only definition. */
 bool store_erase(const struct shared_mounts *shared, const char *name, char *error);
 

@@ -203,7 +203,7 @@ char *store_read(const struct shared_mounts *shared, const char *name, struct gu
 	return text;
 }
 
-char *store_read_others(const struct shared_mounts *shared, const char *name)
+char *store_read_other_guests(const struct shared_mounts *shared, const char *name)
 {
 	char pattern[PATH_MAX], own[PATH_MAX] = "", *all = NULL, *text;
 	size_t size;
@@ -231,7 +231,7 @@ char *store_read_others(const struct shared_mounts *shared, const char *name)
 	return all;
 }
 
-void store_sync_libvirt(void)
+void store_fsync_libvirt_dir(void)
 {
 	file_sync(VIRT_CONFIG_DIR);
 }
@@ -327,7 +327,7 @@ bool store_write(const char *directory, const struct guest *guest, const char *x
 
 	if (!text)
 		return set_error(error, "out of memory");
-	store_sync_libvirt();
+	store_fsync_libvirt_dir();
 	done = write_file_atomic(path, text, strlen(text), guest, !is_new && !access(path, F_OK),
 				 error);
 	free(text);

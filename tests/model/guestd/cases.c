@@ -371,7 +371,7 @@ static void a_migration_has_one_target(uint64_t seed)
 {
 	const struct guest guest = { .host = 1, .peer = 2, .state = GUEST_MIGRATING };
 
-	expect(guest_may_claim(&guest, 2) && !guest_may_claim(&guest, 3));
+	expect(node_may_claim_guest(&guest, 2) && !node_may_claim_guest(&guest, 3));
 }
 
 static void a_guest_does_not_start_during_its_migration(uint64_t seed)

@@ -149,15 +149,15 @@ static void frame_is_validated(void **state)
 	assert_int_equal(out.dst, 5);
 	assert_int_equal(out.incarnation, 99);
 	assert_int_equal(out.len, 1);
-	assert_true(frame_is_for(&out, 0, true));
-	assert_false(frame_is_for(&out, 1, true));
+	assert_true(frame_is_for_node(&out, 0, true));
+	assert_false(frame_is_for_node(&out, 1, true));
 	/*
 	 * A destination set is meaningless with a different nodelist, but a HELLO is for all nodes.
 	 */
-	assert_false(frame_is_for(&out, 0, false));
+	assert_false(frame_is_for_node(&out, 0, false));
 	buf[FRAME_HEADER_LEN] = CMAN_MSG_HELLO;
 	assert_true(frame_decode(&out, buf, sizeof(buf)));
-	assert_true(frame_is_for(&out, 1, false));
+	assert_true(frame_is_for_node(&out, 1, false));
 	assert_false(frame_decode(&out, buf, FRAME_HEADER_LEN));
 	assert_false(frame_decode(&out, buf, 3));
 	buf[4]++;

@@ -202,7 +202,7 @@ static void test_fenced_node_is_not_added_again(void **state)
 
 	fake_reset();
 	fake_set_responder(reply_with_view);
-	assert_true(comms_init(cluster, lockspaces_need_node));
+	assert_true(comms_init(cluster, lockspaces_need_node_addr));
 	before_fence = save_state(comms_save_or_restore);
 	assert_true(comms_remove_fenced(2, 9));
 	after_fence = save_state(comms_save_or_restore);
