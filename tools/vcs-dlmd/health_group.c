@@ -628,7 +628,7 @@ static void check_dlm_shutdown(void)
 
 	nr_checks = dlm_is_shutting_down() ? nr_checks + 1 : 0;
 	if (nr_checks == SHUTDOWN_WARN_CHECKS)
-		log_kmsg_error("unmount is waiting for TCP port %d of a peer (at most three minutes)",
+		log_kmsg_error("unmount is waiting for TCP port %d of a peer (at most 3 minutes)",
 			       REACH_PORT);
 }
 
