@@ -845,7 +845,7 @@ static int ub_cmd_may_join(struct ub_bridge *bridge, struct genl_info *info)
 	if (err != -EAGAIN)
 		return err ? ub_nl_core_error(info, VCS_UB_A_CLUSTER, err) : 0;
 	return ub_nl_error(info, VCS_UB_A_NODEID, -EBUSY,
-			   "NODEID: a fence of this node is pending; delay its join and retry");
+			   "NODEID: the joining node has a pending fence; delay its join and retry");
 }
 
 static int ub_cmd_store(struct ub_bridge *bridge, struct genl_info *info)

@@ -92,12 +92,12 @@ static void nodelist_make_non_joint(struct cman_nodelist *nodes, u64 version)
 	}
 }
 
-static u32 node_votes_at(const struct cman_nodelist *nodes, u32 index)
+static u32 node_votes_by_index(const struct cman_nodelist *nodes, u32 index)
 {
 	return index < nodes->nr ? nodes->node[index].votes : 0;
 }
 
-static u8 node_state_at(const struct cman_nodelist *nodes, u32 index)
+static u8 node_state_by_index(const struct cman_nodelist *nodes, u32 index)
 {
 	return index < nodes->nr ? nodes->node[index].state : CMAN_NODE_TOMBSTONE;
 }
@@ -108,8 +108,8 @@ static void nodelist_make_joint(struct cman_nodelist *nodes, const struct cman_n
 
 	nodes->version = old->version + 1;
 	cman_for_each(i, cman_set_below(nodes->nr)) {
-		nodes->node[i].old_votes = node_votes_at(old, i);
-		nodes->node[i].old_state = node_state_at(old, i);
+		nodes->node[i].old_votes = node_votes_by_index(old, i);
+		nodes->node[i].old_state = node_state_by_index(old, i);
 	}
 }
 
@@ -283,8 +283,8 @@ static bool joint_is_derived_from(const struct cman_nodelist *joint,
 	if (joint->version != own->version + 1 || !cman_is_joint(joint))
 		return false;
 	cman_for_each(i, cman_set_below(joint->nr))
-		if (joint->node[i].old_votes != node_votes_at(own, i) ||
-		    joint->node[i].old_state != node_state_at(own, i))
+		if (joint->node[i].old_votes != node_votes_by_index(own, i) ||
+		    joint->node[i].old_state != node_state_by_index(own, i))
 			return false;
 	return true;
 }

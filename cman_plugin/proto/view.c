@@ -203,8 +203,8 @@ static bool removal_is_allowed(const struct cman_sm *sm, cman_set remove, cman_s
 }
 
 /*
- * Return the members to remove in the next view. The @failed members are not included if their
- * removal is not allowed yet and a majority is reachable. Joins and leaves can then still proceed.
+ * Return the members to remove in the next view. If the @failed members may not be removed yet and
+ * a majority is reachable, they stay in the view, so that joins and leaves can still proceed.
  */
 static cman_set choose_removals(const struct cman_sm *sm, cman_set failed, cman_set join)
 {

@@ -171,7 +171,7 @@ static void fence_test(struct kunit *test)
 	KUNIT_EXPECT_EQ(test, -EINVAL, node_cmd(VCS_CMD_FENCE, 1));
 	expect_extack(test, "NODEID: cannot fence the local node");
 	KUNIT_EXPECT_EQ(test, -ENOENT, node_cmd(VCS_CMD_FENCE_CONFIRM, 2));
-	expect_extack(test, "NODEID: no fence is pending for this node");
+	expect_extack(test, "NODEID: no fence is pending for that node");
 	fake_step_fail(test, 2);
 	KUNIT_EXPECT_FALSE(test, vcs_is_fenced(cluster, 2, 1));
 	KUNIT_EXPECT_EQ(test, 0, node_cmd(VCS_CMD_FENCE_CONFIRM, 2));
@@ -196,7 +196,7 @@ static void fence_by_incarnation_test(struct kunit *test)
 	KUNIT_EXPECT_EQ(test, 0, incarnation_cmd(VCS_CMD_FENCE, 3, 2));
 	KUNIT_EXPECT_EQ(test, -ENOENT,
 			incarnation_cmd(VCS_CMD_FENCE_CONFIRM, 2, 1));
-	expect_extack(test, "NODEID: no fence is pending for this node");
+	expect_extack(test, "NODEID: no fence is pending for that node");
 	fake_step_fail(test, 2);
 	KUNIT_EXPECT_EQ(test, -ESTALE,
 			incarnation_cmd(VCS_CMD_FENCE_CONFIRM, 2, 2));

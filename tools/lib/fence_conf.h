@@ -47,7 +47,7 @@ struct section {
 	unsigned int line;
 	int retries;
 	int retry_delay;	/* seconds */
-	struct device own;	/* settings without a device name */
+	struct device own;	/* settings whose key has no NAME. prefix */
 	size_t nr_devices;
 	struct device *devices;	/* settings of the form NAME.key */
 	size_t nr_levels;

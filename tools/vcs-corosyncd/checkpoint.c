@@ -9,7 +9,7 @@
 #include "node_int.h"
 
 #define CHECKPOINT_VERSION	3
-/* Size of the header, excluding the node entries that it contains at config_version 0. */
+/* Fixed part of the header, in bytes. If config_version is 0, there is also one entry per node. */
 #define CHECKPOINT_HEADER_LEN	30
 
 _Static_assert(CHECKPOINT_HEADER_LEN + CMAN_CHECKPOINT_MAX <= VCS_USERBRIDGE_STATE_MAX,

@@ -90,7 +90,7 @@ static enum {
 	PHASE_RUNNING,
 } phase;
 
-static void set_is_member(bool value)
+static void health_group_set_joined(bool value)
 {
 	pthread_mutex_lock(&lock);
 	is_member = value;
@@ -344,7 +344,7 @@ static void leave_group(void)
 	vcs_group_close(group);
 	group = NULL;
 	phase = PHASE_STOPPED;
-	set_is_member(false);
+	health_group_set_joined(false);
 }
 
 static void join_group(bool admitted)
@@ -352,11 +352,11 @@ static void join_group(bool admitted)
 	struct vcs_error e;
 	int ret;
 
-	set_is_member(true);
+	health_group_set_joined(true);
 	ret = vcs_group_open(&group, cluster, GROUP, &options, &ops, NULL, &e);
 	if (!ret)
 		return;
-	set_is_member(false);
+	health_group_set_joined(false);
 	if (is_transient_error(ret) || admitted)
 		return;
 	log_kmsg_error("cannot mount: %s", e.text);

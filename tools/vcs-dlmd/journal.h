@@ -124,7 +124,7 @@ struct journal_map {
 	bool announce_pending;
 };
 
-/* Update the map for a new recovery. Members that have departed or remounted lose their IDs. */
+/* Update the map for a new recovery. Members that departed or mounted again lose their IDs. */
 void journal_map_set_members(struct journal_map *map, const struct vcs_group_change *change);
 /* Send the local journal ID, @journal, to all members. Returns false if the caller must retry. */
 bool journal_map_announce(struct journal_map *map, struct vcs_group *group, int journal);

@@ -49,7 +49,7 @@ static inline void token_update(struct reset_token *token, bool own, bool other)
 		token->state = TOKEN_NONE;
 }
 
-/* Cancel the local claim at the start of a recovery, unless the token has already been used. */
+/* When a recovery starts, give up the link's reset token, unless it has already been used. */
 static inline void token_start_recovery(struct reset_token *token)
 {
 	if (token->state != TOKEN_USED)

@@ -266,7 +266,7 @@ static int report_confirm_error(struct genl_info *info, int err)
 				    "the provider cannot form a cluster while a node is absent; remove the node from the provider's configuration");
 	case -EINVAL:
 		return vcs_nl_error(info->extack, info->attrs[VCS_A_NODEID], err,
-				    "NODEID: cannot confirm that the local node is powered off");
+				    "NODEID: is the local node; only another node can be confirmed as powered off");
 	case -EADDRINUSE:
 		return vcs_nl_error(info->extack, info->attrs[VCS_A_NODEID],
 				    err,
@@ -274,7 +274,7 @@ static int report_confirm_error(struct genl_info *info, int err)
 	case -ENOENT:
 		return vcs_nl_error(info->extack, info->attrs[VCS_A_NODEID],
 				    err,
-				    "NODEID: no fence is pending for this node, and no join is waiting for it; see GET_FENCE");
+				    "NODEID: no fence is pending for that node, and no join is waiting for it; see GET_FENCE");
 	case -ESTALE:
 		return vcs_nl_error(info->extack,
 				    info->attrs[VCS_A_INCARNATION], err,

@@ -456,7 +456,7 @@ void vcs_fence_shutdown(struct vcs_cluster *cluster)
 		vcs_fence_job_stop(&pq->job);
 }
 
-struct vcs_fence_list *vcs_get_fence_list_locked(struct vcs_cluster *cluster)
+struct vcs_fence_list *vcs_cluster_fences_locked(struct vcs_cluster *cluster)
 {
 	lockdep_assert_held(&cluster->lock);
 	return &cluster->fences->list;

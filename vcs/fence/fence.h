@@ -27,7 +27,7 @@ void vcs_fence_new_view_locked(struct vcs_cluster *cluster,
 			       const struct vcs_view_update *update,
 			       const unsigned long *stateful);
 
-struct vcs_fence_list *vcs_get_fence_list_locked(struct vcs_cluster *cluster);
+struct vcs_fence_list *vcs_cluster_fences_locked(struct vcs_cluster *cluster);
 /* Make a storage-fenced entry pending again, to have its node powered off as well. */
 void vcs_fence_escalate_locked(struct vcs_cluster *cluster, struct vcs_fence_entry *entry);
 /* True if the fence list is incomplete. No group can then start until a new cluster forms. */

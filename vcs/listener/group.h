@@ -63,7 +63,7 @@ struct vcs_group {
 	u64 recovery_seq;	/* sequence number of the latest recovery */
 	u64 finished_seq;	/* sequence number of the latest finished recovery, or 0 */
 	u64 messages;		/* total number of group messages, excluding @held */
-	u32 held;		/* number of messages held back until the recovery finishes */
+	u32 held;		/* number of messages deferred until the recovery finishes */
 	struct vcs_slot slots[VCS_GROUP_SLOTS];
 };
 

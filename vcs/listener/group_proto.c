@@ -61,7 +61,7 @@ bool vcs_groups_have_pending_withdrawal_locked(struct vcs_cluster *cluster)
 	const struct vcs_group *group;
 	const struct vcs_slot *slot;
 
-	vcs_groups_for_each(group, vcs_get_groups_locked(cluster))
+	vcs_groups_for_each(group, vcs_cluster_groups_locked(cluster))
 		vcs_group_for_each(slot, group)
 			if (slot->withdrawn && slot->state == VCS_SLOT_MEMBER)
 				return true;
@@ -91,7 +91,7 @@ void vcs_groups_mark_stateful_locked(struct vcs_cluster *cluster,
  */
 static void groups_apply_fences_locked(struct vcs_cluster *cluster)
 {
-	struct vcs_fence_list *fences = vcs_get_fence_list_locked(cluster);
+	struct vcs_fence_list *fences = vcs_cluster_fences_locked(cluster);
 	struct vcs_fence_entry *entry;
 	u32 i;
 
@@ -179,7 +179,7 @@ static void apply_join_locked(struct vcs_cluster *cluster,
 	int err = -ESHUTDOWN;
 
 	/* A node with a pending or completed fence must not join a group. */
-	if (!vcs_fence_list_find(vcs_get_fence_list_locked(cluster), from->nodeid,
+	if (!vcs_fence_list_find(vcs_cluster_fences_locked(cluster), from->nodeid,
 				 from->incarnation))
 		err = vcs_groups_join(cluster->groups, name, wire->level,
 				      wire->storage_fence_ok, from->nodeid,
@@ -579,7 +579,7 @@ static void batch_listener_join_locked(struct vcs_listener_state *st, u64 genera
 				       struct group_batch *joins)
 {
 	if (st->rejected_generation != generation ||
-	    st->rejected_nr_freed != vcs_get_groups_locked(st->cluster)->nr_freed)
+	    st->rejected_nr_freed != vcs_cluster_groups_locked(st->cluster)->nr_freed)
 		batch_add_join(joins, st->name, st->level,
 			       st->storage_fence_ok, st->number);
 }
@@ -685,7 +685,7 @@ static void send_group_leaves_locked(struct vcs_cluster *cluster, u64 generation
 	if (cluster->listeners->leaves_generation == generation ||
 	    system_is_shutting_down())
 		return;
-	vcs_groups_for_each(group, vcs_get_groups_locked(cluster)) {
+	vcs_groups_for_each(group, vcs_cluster_groups_locked(cluster)) {
 		slot = vcs_group_find_slot(group, cluster->local_nodeid,
 					   cluster->incarnation);
 		if (slot && !listener_may_do_io_locked(cluster, slot->listener))

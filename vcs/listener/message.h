@@ -28,7 +28,10 @@ int vcs_message_deliver_locked(struct vcs_cluster *cluster,
 			       const struct vcs_msg *msg);
 /* Empty the inbox. */
 void vcs_messages_purge_locked(struct vcs_listener_state *st);
-/* Empty the inbox, but keep messages held back until the recovery finishes. @group may be NULL. */
+/*
+ * Empty the inbox, except for messages whose delivery is deferred until the recovery finishes.
+ * If @group is NULL, drop those too.
+ */
 void vcs_messages_purge_for_resync_locked(struct vcs_listener_state *st,
 					  const struct vcs_group *group);
 /* Drop the messages of aborted recoveries and departed members. Call before start(). */

@@ -36,8 +36,8 @@ static void format_start_wait_locked(struct vcs_cluster *cluster,
 	const char *lower;
 	u32 nodeid;
 
-	switch (vcs_group_wait_cond(vcs_get_groups_locked(cluster), group,
-				    vcs_get_fence_list_locked(cluster), &nodeid,
+	switch (vcs_group_wait_cond(vcs_cluster_groups_locked(cluster), group,
+				    vcs_cluster_fences_locked(cluster), &nodeid,
 				    &lower)) {
 	case VCS_WAIT_NONE:
 		break;
@@ -415,7 +415,7 @@ void vcs_listener_resync(struct vcs_listener *listener)
 
 	mutex_lock(&st->cluster->lock);
 	if (!vcs_listener_is_inactive(st)) {
-		group = vcs_groups_find(vcs_get_groups_locked(st->cluster), st->name);
+		group = vcs_groups_find(vcs_cluster_groups_locked(st->cluster), st->name);
 		st->needs_resync = true;
 		st->resync_generation = 0;
 		vcs_messages_purge_for_resync_locked(st, group);
@@ -599,7 +599,7 @@ static int listener_start_locked(struct vcs_listener_state *st)
 	struct vcs_cluster *cluster = st->cluster;
 	struct vcs_view *view = vcs_view_locked(cluster);
 	const struct vcs_group *group = vcs_is_observer(st) ? NULL :
-		vcs_groups_find(vcs_get_groups_locked(cluster), st->name);
+		vcs_groups_find(vcs_cluster_groups_locked(cluster), st->name);
 
 	if (vcs_is_observer(st) && grow_change_buf_locked(st, view))
 		return -ENOMEM;
@@ -653,7 +653,7 @@ static void advance_withdrawn_locked(struct vcs_listener_state *st)
 	const struct vcs_slot *slot;
 	struct vcs_group *group;
 
-	group = vcs_groups_find(vcs_get_groups_locked(cluster), st->name);
+	group = vcs_groups_find(vcs_cluster_groups_locked(cluster), st->name);
 	if (st->recovered)
 		return;
 	if (group)

@@ -8,7 +8,7 @@
 void vcs_listener_work(struct vcs_callback_work *work);
 /* Stop the listener and restart it as a new group member. Call when a new client takes over. */
 void vcs_listener_resync(struct vcs_listener *listener);
-/* Set the wait condition that status output shows on behalf of the client; "" clears it. */
+/* Record what the client is waiting for, to be shown in status output; "" clears it. */
 void vcs_listener_set_client_wait(struct vcs_listener *listener, const char *wait_cond);
 /* Cancel a start() that is queued but has not been called yet. */
 void vcs_listener_cancel_start_locked(struct vcs_listener_state *st);

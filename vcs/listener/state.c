@@ -14,7 +14,7 @@
 #include "core/subsys.h"
 #include "state.h"
 
-/* Show the wait condition "read:N" once a slow reader has blocked the outbox for this long. */
+/* Set waiting_for to "read:N" once a slow reader has blocked the outbox for this long. */
 #define BLOCKED_MS	1000
 
 bool vcs_listener_name_valid(const char *name)
@@ -111,7 +111,7 @@ struct vcs_listener_state *vcs_listener_find_locked(struct vcs_cluster *cluster,
 	return NULL;
 }
 
-struct vcs_groups *vcs_get_groups_locked(struct vcs_cluster *cluster)
+struct vcs_groups *vcs_cluster_groups_locked(struct vcs_cluster *cluster)
 {
 	lockdep_assert_held(&cluster->lock);
 	return cluster->groups;
@@ -123,14 +123,14 @@ struct vcs_slot *vcs_groups_local_slot_locked(struct vcs_cluster *cluster,
 {
 	struct vcs_slot *slot;
 
-	*group = vcs_groups_find(vcs_get_groups_locked(cluster), name);
+	*group = vcs_groups_find(vcs_cluster_groups_locked(cluster), name);
 	if (!*group)
 		return NULL;
 	slot = vcs_group_find_slot(*group, cluster->local_nodeid, cluster->incarnation);
 	return slot && slot->listener == listener ? slot : NULL;
 }
 
-/* True if status shows the client's wait condition. A blocked listener shows its own instead. */
+/* True if status shows what the client waits for. A blocked listener shows why it is blocked. */
 static bool should_show_client_wait_cond(const struct vcs_listener_state *st)
 {
 	bool blocked = st->phase == VCS_PHASE_BLOCKED ||

@@ -71,7 +71,10 @@ struct vcs_listener_state {
 	ktime_t seen_since;		/* when @seen_seq last changed */
 	struct vcs_change_buf *change;	/* argument of start(); in use until start completes */
 	char waiting_for[VCS_LISTENER_NAME_MAX + 16];
-	/* The wait condition set by a user-space client, or "client" if no client is attached. */
+	/*
+	 * What the user-space client reports that it is waiting for. While no client is attached,
+	 * this is the literal string "client".
+	 */
 	char client_wait[VCS_NAME_MAX + 1];
 	ktime_t client_wait_since;
 
@@ -127,7 +130,7 @@ void vcs_listener_state_put(struct vcs_listener_state *st);
 /* Look up a listener by registration number. Returns NULL if it has unregistered. */
 struct vcs_listener_state *vcs_listener_find_locked(struct vcs_cluster *cluster,
 						    u32 number);
-struct vcs_groups *vcs_get_groups_locked(struct vcs_cluster *cluster);
+struct vcs_groups *vcs_cluster_groups_locked(struct vcs_cluster *cluster);
 /* Return the slot of a local listener and store its group in *@group, or return NULL. */
 struct vcs_slot *vcs_groups_local_slot_locked(struct vcs_cluster *cluster,
 					      const char *name, u32 listener,
@@ -138,7 +141,7 @@ void vcs_listener_wake_locked(struct vcs_listener_state *st);
 void vcs_listener_release(struct vcs_listener_state *st);
 void vcs_listener_info_fill_locked(const struct vcs_listener_state *st,
 				   struct vcs_listener_info *info);
-/* Send an event with the listener's phase and wait condition. */
+/* Send an event with the listener's phase and what it is waiting for. */
 void vcs_listener_notify_locked(struct vcs_listener_state *st);
 
 #endif /* _VCS_LISTENER_STATE_H */

@@ -69,7 +69,7 @@ int vcs_user_done(u64 cookie, u64 seq);
 int vcs_user_send(u64 cookie, u64 seq, const void *data, size_t len);
 /* Set whether the client has state that needs recovery. A clean client may exit at any time. */
 int vcs_user_set_dirty(u64 cookie, bool dirty);
-/* Set the wait condition that is shown to administrators; "" clears it. */
+/* Record what the client is waiting for, to be shown to administrators; "" clears it. */
 int vcs_user_set_wait(u64 cookie, const char *wait_cond);
 int vcs_user_withdraw(u64 cookie);
 int vcs_user_leave(u64 cookie);

@@ -409,11 +409,11 @@ static int confirm_while_joining(struct vcsctl *ctl, const json_t *waiting, uint
 				"The cluster may form without node %u, and recover that node's data.\n"
 				"If node %u is running, or starts before the cluster has formed, there may be\n"
 				"TWO CLUSTERS, and all data may be LOST OR CORRUPTED.\n"
-				"Make sure that it is powered off, and stays off until then.\n"
-				"Its fence device will be used to power it off.\n"
-				"The same applies to any node that was added while this node was down, and is\n"
-				"unknown here. If in doubt, copy /etc/vcs from the node that ran last.\n",
-			cluster, vcs_json_str(waiting, "reason"), nodeid, nodeid);
+				"vcsctl will try to power off node %u with its fence device, but YOU must make\n"
+				"sure that the node is off, and stays off until the cluster has formed.\n"
+				"Nodes that were added while the local node was down are unknown here, and must\n"
+				"also be off. If in doubt, copy /etc/vcs from the node that ran last.\n",
+			cluster, vcs_json_str(waiting, "reason"), nodeid, nodeid, nodeid);
 		ret = vcsctl_prompt_nodeid("confirm", "confirmed", nodeid);
 	}
 	ret = ret ?: override_verify_off(ctl, cluster, &nodeid, 1) ?:

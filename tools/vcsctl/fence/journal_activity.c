@@ -163,7 +163,7 @@ static struct journal_peers journal_peers_find(const struct cluster_snapshot *sn
 
 struct device_report {
 	size_t index;		/* index of the device */
-	/* empty unless the device holds a GFS2 of this cluster */
+	/* empty unless the device holds a GFS2 filesystem of this cluster */
 	char lock_table[GFS2_LOCKNAME_LEN];
 	bool journals_located;
 	struct journal_activity activity;
