@@ -48,6 +48,11 @@ static const char *ctx_parse_disks(struct reserve_ctx *ctx, const char *names)
 	return NULL;
 }
 
+#define REASON_NO_DISKS \
+	"no disks configured; add a \"disk =\" line for each shared disk (see reserve.rst)"
+#define REASON_NO_REBOOT \
+	"vcs_reserve must be allowed to reboot this node; join as root, without on_eviction=stop"
+
 /* Allocate a context for the configured disks. On failure, returns NULL and sets @reason. */
 static struct reserve_ctx *ctx_alloc(const struct vcs_unfence *unfence, const char **reason)
 {
@@ -57,15 +62,13 @@ static struct reserve_ctx *ctx_alloc(const struct vcs_unfence *unfence, const ch
 	for (const char *c = unfence->disks; c && *c; c++)
 		nr += *c == '+';
 	if (!unfence->disks)
-		*reason =
-			"no disks configured; add a \"disk =\" line for each shared disk (see reserve.rst)";
+		*reason = REASON_NO_DISKS;
 	else if (nr > RESERVE_DISKS_MAX)
 		*reason = "more than " __stringify(RESERVE_DISKS_MAX) " disks are configured";
 	else if (vcs_local_nodeid(unfence->cluster) > RESERVE_NODEID_MAX)
 		*reason = "node IDs above 65535 do not fit into a reservation key";
 	else if (!unfence->may_reboot)
-		*reason =
-			"vcs_reserve must be allowed to reboot this node; join as root, without on_eviction=stop";
+		*reason = REASON_NO_REBOOT;
 	if (*reason)
 		return NULL;
 	ctx = kvzalloc(struct_size(ctx, disks, nr), GFP_KERNEL);

@@ -32,7 +32,7 @@ static int watchdog_ping(struct file *file)
 	return file->f_op->unlocked_ioctl(file, WDIOC_KEEPALIVE, 0);
 }
 
-/* Probe one disk per call, round robin, to limit the load. If renewal is overdue, probe all. */
+/* Probe one disk per call, round robin, to limit the load. If renewal is late, probe all. */
 static void lease_probe_disks_locked(struct reserve_ctx *ctx)
 {
 	bool all = reserve_now_ms() - ctx->disk_renewed_ms > TICK_MS + PROBE_TIMEOUT_MS;

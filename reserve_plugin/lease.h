@@ -4,11 +4,11 @@
  * that the node stops within RESERVE_OFF_MS after its key is preempted. A probe renews the lease if
  * a disk or the majority confirms the probe. Times count from sending the last confirmed probe:
  *
- * 	0	the probe is sent; it succeeds, so any fence happens later
- * 	1.5 s	the watchdog is pinged for the last time
- * 	7 s	the kernel reboots the node, if it is still able to
- * 	8.5 s	the watchdog resets the node
- * 	9.5 s	the other nodes consider the node powered off
+ *	0	the probe is sent; it succeeds, so any fence happens later
+ *	1.5 s	the watchdog is pinged for the last time
+ *	7 s	the kernel reboots the node, if it is still able to
+ *	8.5 s	the watchdog resets the node
+ *	9.5 s	the other nodes consider the node powered off
  */
 #ifndef RESERVE_LEASE_H
 #define RESERVE_LEASE_H

@@ -3,9 +3,9 @@
  * Tracks the removal of one node's reservation key from all disks, and decides which disk needs a
  * command next. R2 to R4 are rules in reserve.rst. The states of each disk are:
  *
- * 	UNREAD --READ KEYS--> FOUND --PREEMPT AND ABORT--> BUSY --> FOUND --READ KEYS--> DONE
- * 	   |                    |                                 (aborted)
- * 	   +-----READ KEYS------+--> NO_KEY
+ *	UNREAD --READ KEYS--> FOUND --PREEMPT AND ABORT--> BUSY --> FOUND --READ KEYS--> DONE
+ *	   |                    |                                 (aborted)
+ *	   +-----READ KEYS------+--> NO_KEY
  *
  * R2. Only a successful PREEMPT AND ABORT of a registered key proves that the victim's writes have
  * ended. A missing key is no proof: another node may be preempting the key while the victim's

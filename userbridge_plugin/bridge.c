@@ -90,8 +90,8 @@ void ub_schedule_tick_locked(struct ub_bridge *bridge)
 		next = min(next, now + RESEND_MS);
 	/*
 	 * Keep the current timer if it expires no later than @next; the tick work reschedules
-	 * itself. The exception is a timer that is already overdue, which can happen because
-	 * jiffies do not advance during system suspend.
+	 * itself. The exception is a timer that should already have expired, which can happen
+	 * because jiffies do not advance during system suspend.
 	 */
 	if (next == U64_MAX || (bridge->next_tick_ms > now && next >= bridge->next_tick_ms))
 		return;

@@ -7,7 +7,7 @@
  *
  * The administrator writes version 0. Each reconfiguration takes two steps (see reconfig.c):
  *
- * 	version 0  -->  version 1 (joint: both 0 and 2)  -->  version 2
+ *	version 0  -->  version 1 (joint: both 0 and 2)  -->  version 2
  */
 #ifndef _CMAN_PROTO_NODELIST_H
 #define _CMAN_PROTO_NODELIST_H

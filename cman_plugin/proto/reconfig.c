@@ -3,11 +3,11 @@
  * Online changes of the nodelist, using a joint configuration as in Raft. A change takes two steps,
  * and each step is decided as a new view.
  *
- * 	any member		coordinator			all members
- * 	request() -- joint -->	recv_nodelist()
- * 				view with the joint nodelist --> install and store
- * 				<-- HELLO with the stored version --
- * 				view with the new nodelist ----> install and store
+ *	any member		coordinator			all members
+ *	request() -- joint -->	recv_nodelist()
+ *				view with the joint nodelist --> install and store
+ *				<-- HELLO with the stored version --
+ *				view with the new nodelist ----> install and store
  *
  * While the nodelist is joint, decisions need a majority of both the old and the new votes, and
  * added nodes cannot join yet (safety.rst, T1). A new version is created only after a majority has

@@ -23,9 +23,7 @@ void cman_sm_init(struct cman_sm *sm, const struct cman_config *config,
 		  u64 incarnation, const struct vcs_join_info *join_info,
 		  const struct vcs_uuid *uuid, u64 now_ms);
 
-/**
- * Process one event, and replace the contents of @actions with the resulting actions.
- */
+/* Process one event, and replace the contents of @actions with the resulting actions. */
 void cman_sm_step(struct cman_sm *sm, const struct cman_event *event, struct cman_actions *actions);
 
 /* A summary of the state, for status output and the simulator. */

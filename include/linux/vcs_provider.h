@@ -150,7 +150,7 @@ struct vcs_view_update {
 };
 
 enum vcs_leave_how {
-	VCS_LEAVE_HOW_CLEAN,	/* announce the leave and wait for its acknowledgement */
+	VCS_LEAVE_HOW_CLEAN,	/* announce the leave and wait for its acknowledgment */
 	VCS_LEAVE_HOW_FAIL,	/* leave so that the other nodes treat this node as failed */
 };
 

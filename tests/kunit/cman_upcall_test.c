@@ -379,9 +379,11 @@ static void log_text_test(struct kunit *test)
 	} lines[] = {
 		{ { .type = CMAN_ACT_LOG,
 		    .log = { .code = CMAN_LOG_RECOVERED, .a = 5, .b = 3ULL << 32 | 2 } },
-		  "recovered the proposal for consensus slot 5, accepted under ballot 3 of node 2" },
+		  "recovered the proposal for consensus slot 5, accepted under ballot 3 of node 2"
+		},
 		{ { .type = CMAN_ACT_LOG, .log = { .code = CMAN_LOG_QUORUM_LOST } },
-		  "the remaining members have no majority; decisions now require the agreement of every remaining member" },
+		  "the remaining members have no majority; decisions now require the agreement of every remaining member"
+		},
 	};
 	struct cman_engine *engine = test->priv;
 	int i;

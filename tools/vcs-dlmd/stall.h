@@ -42,7 +42,7 @@ struct stall_monitor {
 /* Restart the monitoring, because GFS2 has reported the result of a replay attempt. */
 void stall_note_uevent(struct stall_monitor *monitor);
 void stall_note_sample(struct stall_monitor *monitor, const struct stall_sample *sample);
-/* Return true if GFS2's once-a-second uevent is overdue. The caller should then sample often. */
+/* Return true if GFS2's once-a-second uevent is late. The caller should then sample often. */
 bool stall_is_suspected(const struct stall_monitor *monitor, uint64_t now_ms);
 
 #endif

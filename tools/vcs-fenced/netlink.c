@@ -313,12 +313,12 @@ static void detect_unstored_fence_conf(const struct vcs_message *message, void *
 static bool config_is_outdated(struct fenced *f, const char *cluster)
 {
 	bool outdated = false;
+	int err;
 
 	vcs_client_begin(f->client, VCS_CMD_GET_NODELIST);
 	vcs_client_put_string(f->client, VCS_A_CLUSTER, cluster);
-	return is_transient_error(
-		       vcs_client_call(f->client, detect_unstored_fence_conf, &outdated)) ||
-	       outdated;
+	err = vcs_client_call(f->client, detect_unstored_fence_conf, &outdated);
+	return is_transient_error(err) || outdated;
 }
 
 /* Reloads fence.conf. Returns NULL, or the reason why it cannot be used for @cluster. */

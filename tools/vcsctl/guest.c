@@ -375,11 +375,12 @@ static int drain_begin(json_t **guest_list)
 	return ret;
 }
 
+#define DRAIN_INCOMPLETE \
+	"the drain is incomplete; run this command again, or restart vcs-guestd to cancel it"
+
 /* Prompt to shut down guests that failed to migrate despite a successful dry run. */
 static int drain_prompt_blocked_guests(const json_t *guest_list)
 {
-	static const char incomplete[] =
-		"the drain is incomplete; run this command again, or restart vcs-guestd to cancel it";
 	const char *name, *message;
 	json_t *entry;
 	size_t i;
@@ -390,8 +391,8 @@ static int drain_prompt_blocked_guests(const json_t *guest_list)
 		message = vcs_json_str(guest_find(guest_list, name), "message");
 		fprintf(stderr, "%s: %s\n", name,
 			*message ? message : "no other host is available");
-		ret = confirm_shutdown(incomplete) ?:
-						     guest_request("allow-shutdown", name, 0, NULL);
+		ret = confirm_shutdown(DRAIN_INCOMPLETE) ?:
+		      guest_request("allow-shutdown", name, 0, NULL);
 		if (ret)
 			return ret;
 	}

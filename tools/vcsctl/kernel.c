@@ -221,6 +221,9 @@ bool vcsctl_is_quorate(struct vcsctl *ctl, const char *name)
 	return quorate;
 }
 
+#define NO_CLUSTER_ERROR \
+	"this node is not in any cluster; join one with \"vcsctl up\" or \"vcsctl join\""
+
 /* Returns the name of the only cluster, or exits. The string is never freed. */
 static const char *default_cluster(struct vcsctl *ctl, bool or_ended)
 {
@@ -237,8 +240,7 @@ static const char *default_cluster(struct vcsctl *ctl, bool or_ended)
 	if (nr == 1)
 		return vcs_json_str(json_array_get(clusters, 0), "cluster");
 	if (!nr)
-		exit(vcsctl_fail(VCSCTL_UNKNOWN,
-				 "this node is not in any cluster; join one with \"vcsctl up\" or \"vcsctl join\""));
+		exit(vcsctl_fail(VCSCTL_UNKNOWN, NO_CLUSTER_ERROR));
 	for (i = 0; i < nr && at < sizeof(names); i++)
 		at += snprintf(names + at, sizeof(names) - at, " %s",
 			       vcs_json_str(json_array_get(clusters, i),

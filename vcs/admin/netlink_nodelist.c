@@ -35,9 +35,11 @@ static const struct {
 	  "a member does not store the nodelist; upgrade it and start its systemd unit" },
 	{ -ENOLINK, "too few nodes of the new nodelist are present; start them first" },
 	{ -EISCONN,
-	  "forced change refused: a majority of the nodes is present, so the change need not be forced" },
+	  "forced change refused: a majority of the nodes is present, so the change need not be forced"
+	},
 	{ -EADDRINUSE,
-	  "forced change refused: a node that should be powered off is still reachable; power it off" },
+	  "forced change refused: a node that should be powered off is still reachable; power it off"
+	},
 	{ -EIDRM, "this node was removed from the cluster; run the command on a remaining node" },
 };
 

@@ -382,10 +382,10 @@ static void relative_path_survives_chdir(void **state)
 
 static void defaults_apply_to_named_devices(void **state)
 {
-	struct config *config = parse_valid(
-		"[device a]\nagent=/sbin/fence_sbd\naction=reboot\nverify=0\n"
-		"[device b]\nagent=/b\n"
-		"[default]\nlevel=a b\nverify=1\ntype=storage\ntimeout=9\n");
+	struct config *config =
+		parse_valid("[device a]\nagent=/sbin/fence_sbd\naction=reboot\nverify=0\n"
+			    "[device b]\nagent=/b\n"
+			    "[default]\nlevel=a b\nverify=1\ntype=storage\ntimeout=9\n");
 	struct target *t = config_target(config, "x", 3);
 
 	assert_true(t->devices[1].verify && t->devices[1].storage);

@@ -33,17 +33,18 @@ static void write_conf(FILE *file, const struct conf *conf, const struct host *h
 	}
 }
 
+#define EXISTS_HINT \
+	"; before deleting it, make sure that all nodes of the existing cluster have left or are powered off"
+
 /* Create a new file. Prints an error and returns NULL on failure, or if the file exists. */
 static FILE *create_file(const char *path, mode_t mode)
 {
-	static const char exists_hint[] =
-"; before deleting it, make sure that all nodes of the existing cluster have left or are powered off";
 	int fd = open(path, O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, mode);
 	FILE *file = fd < 0 ? NULL : fdopen(fd, "w");
 
 	if (!file)
 		vcsctl_fail(VCSCTL_ERROR, "%s: %s%s", path, strerror(errno),
-			    errno == EEXIST ? exists_hint : "");
+			    errno == EEXIST ? EXISTS_HINT : "");
 	return file;
 }
 

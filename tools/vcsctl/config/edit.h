@@ -33,7 +33,7 @@ void edit_set_key(char **text, const char *title, const char *key, const char *v
  * sections of fence.conf: the node's own section, [default], and the node's fence devices. The
  * receiver replaces its copy of each section. If "node" is missing, it deletes the node's section.
  *
- * 	{ "node": "pdu.plug = 4\n", "default": "", "device pdu": "option.ip = 192.0.2.9\n" }
+ *	{ "node": "pdu.plug = 4\n", "default": "", "device pdu": "option.ip = 192.0.2.9\n" }
  */
 
 /* Set *@sections to the node's fence.conf sections, or to NULL if none. Returns an exit code. */

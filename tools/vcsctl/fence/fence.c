@@ -379,7 +379,8 @@ static int confirm_fences(struct vcsctl *ctl, const char *cluster, uint32_t node
 	else if (vcsctl_is_quorate(ctl, cluster))
 		printf("%s: node %u is confirmed as fenced\n", cluster, nodeid);
 	else
-		printf("%s: confirmation accepted for node %u; it takes effect when the cluster is quorate\n",
+		printf("%s: confirmation accepted for node %u; "
+		       "it takes effect when the cluster is quorate\n",
 		       cluster, nodeid);
 	return VCSCTL_OK;
 }
@@ -423,7 +424,8 @@ static int confirm_while_joining(struct vcsctl *ctl, const json_t *waiting, uint
 	if (ctl->json)
 		printf("{}\n");
 	else
-		printf("%s: node %u is marked as powered off; the cluster forms without it once enough other nodes have joined\n",
+		printf("%s: node %u is marked as powered off; "
+		       "the cluster forms without it once enough other nodes have joined\n",
 		       cluster, nodeid);
 	return VCSCTL_OK;
 }

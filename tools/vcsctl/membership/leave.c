@@ -131,7 +131,8 @@ static void leave_print_result(struct vcsctl *ctl, const struct leave_args *args
 {
 	/* After a forced leave, the state is "evicted" until all listeners have unregistered. */
 	if (args->wait && cluster_has_state(ctl, name, "evicted"))
-		printf("%s: evicted; the leave completes once everything in \"vcsctl listeners\" has stopped\n",
+		printf("%s: evicted; "
+		       "the leave completes once everything in \"vcsctl listeners\" has stopped\n",
 		       name);
 	else
 		printf("%s: %s\n", name, args->wait ? "left" : "leaving");

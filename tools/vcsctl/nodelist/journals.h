@@ -3,7 +3,7 @@
 #ifndef VCSCTL_JOURNALS_H
 #define VCSCTL_JOURNALS_H
 
-/* Give each locally mounted GFS2 of @cluster at least @nr journals. Returns an exit code. */
+/* Give @cluster's locally mounted GFS2 filesystems at least @nr journals. Returns an exit code. */
 int journals_ensure(const char *cluster, unsigned int nr);
 
 #endif

@@ -221,8 +221,8 @@ void change_open(struct change *change, struct vcsctl *ctl, char **argv)
 
 const char *change_node_name(const struct change *change, uint32_t nodeid)
 {
-	const char *name = json_string_value(
-		nodelist_user_data_get(&change->nodelist, nodeid, "name"));
+	const char *name =
+		json_string_value(nodelist_user_data_get(&change->nodelist, nodeid, "name"));
 	const struct conf_node *node = conf_node(&change->conf, nodeid);
 	static char texts[4][80];
 	static unsigned int next;

@@ -5,7 +5,7 @@
  * The nodelist's user data distributes the settings that the kernel does not interpret. It is a
  * JSON object keyed by node ID:
  *
- * 	{ "4": { "name": "node4", "fence": { "node": "plug = 4\n" }, "at": 1 } }
+ *	{ "4": { "name": "node4", "fence": { "node": "plug = 4\n" }, "at": 1 } }
  *
  * "fence" holds fence.conf sections; see config/edit.h. "at" is the config_version that introduced
  * the sections. A node applies them only if its stored version is lower than "at".

@@ -150,8 +150,8 @@ static void edit_set_number(char **text, const char *title, const char *key, uin
 static void edit_node(char **text, const struct conf *conf, const struct nodelist *nodelist,
 		      const struct nodelist_entry *node)
 {
-	const char *name = json_string_value(
-		nodelist_user_data_get(nodelist, node->nodeid, "name"));
+	const char *name =
+		json_string_value(nodelist_user_data_get(nodelist, node->nodeid, "name"));
 	char title[32], address[INET6_ADDRSTRLEN];
 
 	snprintf(title, sizeof(title), "node %u", node->nodeid);

@@ -3,24 +3,24 @@
  * The verb "malformed" sends messages that libvcs would not send. They are built with the library's
  * internals because they must come from the owner's socket. Its argument is one of:
  *
- * 	cookie		a PING with a wrong cookie
- * 	no_cookie	a PING without a cookie
- * 	no_cluster	a PING without CLUSTER
- * 	unterminated	a PING whose CLUSTER has no NUL byte
- * 	extra		a PING with GENERATION, which is not valid there
- * 	unknown		a PING with an unknown attribute
- * 	request		a LEAVE, which only the kernel may send
- * 	command		a command that does not exist
- * 	missing		a VIEW without GENERATION
- * 	plain		a VIEW whose MEMBER is not marked as nested
- * 	deep		a VIEW whose MEMBER is in a MEMBER
- * 	unknown_nested	a VIEW whose MEMBER has an unknown attribute
- * 	empty_member	a VIEW whose MEMBER lacks all required attributes
- * 	both		a VIEW whose MEMBER also has a departure REASON
- * 	short_number	a VIEW whose NODEID has two bytes
- * 	long_member	a VIEW whose MEMBER is longer than the message
- * 	truncate=N	a valid VIEW without its last N bytes
- * 	many=N		a VIEW with N members
+ *	cookie		a PING with a wrong cookie
+ *	no_cookie	a PING without a cookie
+ *	no_cluster	a PING without CLUSTER
+ *	unterminated	a PING whose CLUSTER has no NUL byte
+ *	extra		a PING with GENERATION, which is not valid there
+ *	unknown		a PING with an unknown attribute
+ *	request		a LEAVE, which only the kernel may send
+ *	command		a command that does not exist
+ *	missing		a VIEW without GENERATION
+ *	plain		a VIEW whose MEMBER is not marked as nested
+ *	deep		a VIEW whose MEMBER is in a MEMBER
+ *	unknown_nested	a VIEW whose MEMBER has an unknown attribute
+ *	empty_member	a VIEW whose MEMBER lacks all required attributes
+ *	both		a VIEW whose MEMBER also has a departure REASON
+ *	short_number	a VIEW whose NODEID has two bytes
+ *	long_member	a VIEW whose MEMBER is longer than the message
+ *	truncate=N	a valid VIEW without its last N bytes
+ *	many=N		a VIEW with N members
  */
 #include <err.h>
 #include <string.h>

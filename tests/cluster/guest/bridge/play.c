@@ -5,21 +5,21 @@
  *
  * Verbs in addition to those of verbs.c and malformed.c:
  *
- * 	join OPTIONS		run "vcsctl join"; wait until the cluster can be claimed
- * 	await REQUEST [how=N] [gen=N] [cookie=N] [is=N]	wait for a kernel request
- * 	no_request REQUEST	no such request may be pending
- * 	deliver_all		deliver SUBMITs until none is pending
- * 	info [owner=NAME|nobody] [suspended|active] [gen=N] [pending=N] [left=MAX]
- * 	close			close the socket, as if the daemon had died
- * 	same_port		reopen until the socket has the closed one's port ID
- * 	state STATE		wait for this state of the cluster
- * 	quorum 0|1		wait until quorum is lost or gained
- * 	shows PATTERN VALUE	wait for a value in a sysfs file of the cluster
- * 	snapshot		save the output of vcsctl
- * 	unchanged		compare with that snapshot, ignoring the owner
- * 	sh COMMAND...		run a command, which must succeed
- * 	serving COMMAND...	the same, and deliver SUBMITs while it runs
- * 	flood VERB N ARGUMENT...	repeat a step N times
+ *	join OPTIONS		run "vcsctl join"; wait until the cluster can be claimed
+ *	await REQUEST [how=N] [gen=N] [cookie=N] [is=N]	wait for a kernel request
+ *	no_request REQUEST	no such request may be pending
+ *	deliver_all		deliver SUBMITs until none is pending
+ *	info [owner=NAME|nobody] [suspended|active] [gen=N] [pending=N] [left=MAX]
+ *	close			close the socket, as if the daemon had died
+ *	same_port		reopen until the socket has the closed one's port ID
+ *	state STATE		wait for this state of the cluster
+ *	quorum 0|1		wait until quorum is lost or gained
+ *	shows PATTERN VALUE	wait for a value in a sysfs file of the cluster
+ *	snapshot		save the output of vcsctl
+ *	unchanged		compare with that snapshot, ignoring the owner
+ *	sh COMMAND...		run a command, which must succeed
+ *	serving COMMAND...	the same, and deliver SUBMITs while it runs
+ *	flood VERB N ARGUMENT...	repeat a step N times
  */
 #include <err.h>
 #include <errno.h>

@@ -3,14 +3,14 @@
  * Timeline verbs that call libvcs. Omitted arguments default to what a correct daemon would send,
  * so a step names only the value that it falsifies.
  *
- * 	claim [deadline=MS]		resume|quorate [gen=N] [no] [uuid=TEXT]
- * 	view gen=N members=M[,M]... [departed=D[,D]...] [fenced=N] [votes=N]
- * 		[quorum=N] [uuid=TEXT]
- * 	deliver [gen=N] [at=N] [from=N] [seq=N] [data=TEXT]
- * 	result [of=REQUEST] [seq=N]
- * 	fence node=N [inc=N] cookie=N	may_join node=N [prev_fenced]
- * 	join_failed error=N		evicted		suspect node=N [no]
- * 	store state=TEXT		ping
+ *	claim [deadline=MS]		resume|quorate [gen=N] [no] [uuid=TEXT]
+ *	view gen=N members=M[,M]... [departed=D[,D]...] [fenced=N] [votes=N]
+ *		[quorum=N] [uuid=TEXT]
+ *	deliver [gen=N] [at=N] [from=N] [seq=N] [data=TEXT]
+ *	result [of=REQUEST] [seq=N]
+ *	fence node=N [inc=N] cookie=N	may_join node=N [prev_fenced]
+ *	join_failed error=N		evicted		suspect node=N [no]
+ *	store state=TEXT		ping
  *
  * M is NODEID:INCARNATION:JOINED[:s], D is NODEID:INCARNATION:REASON. "@" is the local node's
  * incarnation, and ":s" sets prev_fenced.

@@ -243,8 +243,8 @@ static void test_missed_deadline(void)
 	}
 	check_ret("ping after the deadline", vcs_bridge_ping(bridge), -EPERM, e);
 	check_ret("claim after the deadline", vcs_bridge_claim(bridge, 10000, &b), 0, e);
-	check_ret("resume after the deadline", vcs_bridge_resume(bridge, b.view.uuid, 1,
-						  true, NULL), 0, e);
+	check_ret("resume after the deadline",
+		  vcs_bridge_resume(bridge, b.view.uuid, 1, true, NULL), 0, e);
 
 	check("leave", !system("vcsctl leave alpha --no-wait"));
 	wait_for(bridge, &left);

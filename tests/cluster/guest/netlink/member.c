@@ -3,9 +3,9 @@
  * member CLUSTER GROUP: joins a group, prints a line for each callback, and reads commands from
  * standard input:
  *
- * 	hand		from now on, acknowledge stop() and start() only on command
- * 	stopped, done	these acknowledgements
- * 	send TEXT, flood N, withdraw, leave, quit
+ *	hand		from now on, acknowledge stop() and start() only on command
+ *	stopped, done	these acknowledgements
+ *	send TEXT, flood N, withdraw, leave, quit
  *
  * The members number all messages; a joining member receives the count during the recovery.
  */
