@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: GPL-2.0-only
 /* The root-only control socket, and the formatting of the guest list as JSON and log messages. */
+#include <errno.h>
 #include <fcntl.h>
 #include <stdlib.h>
 #include <string.h>
@@ -202,9 +203,13 @@ int server_open(void)
 {
 	int lock = open(LOCK, O_RDWR | O_CREAT | O_CLOEXEC, 0600);
 
+	if (lock < 0) {
+		log_text(LOG_ERR, "cannot open %s: %s; vcs-guestd must run as root", LOCK,
+			 strerror(errno));
+		return -1;
+	}
 	if (flock(lock, LOCK_EX | LOCK_NB)) {
-		log_text(LOG_ERR, lock < 0 ? "must be run as root" :
-			 "another vcs-guestd is running on this host");
+		log_text(LOG_ERR, "another vcs-guestd is running on this host");
 		return -1;
 	}
 	poller = epoll_create1(EPOLL_CLOEXEC);
