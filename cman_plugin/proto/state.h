@@ -108,7 +108,7 @@ struct cman_joiner {
 	u64 admit_cookie;	/* cookie of the pending admission query; 0 if none */
 	bool admitted;		/* the core granted admission */
 	bool blocked;		/* the core denied admission */
-	bool prev_fenced;	/* the query told the core that previous incarnations are fenced */
+	bool prev_fenced;	/* sent with the query: all previous incarnations are fenced */
 	u64 admit_ms;		/* time of the core's reply */
 	u64 next_query_ms;	/* earliest time for the next admission query */
 	u64 query_slot;		/* paxos.slot at the time of the admission query */

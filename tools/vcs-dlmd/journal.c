@@ -159,7 +159,7 @@ struct orphans_msg {
 	uint64_t ready;		/* the sender's GFS2 can replay journals */
 };
 
-bool orphans_count_journals(struct orphans *orphans)
+bool orphans_read_journal_count(struct orphans *orphans)
 {
 	dev_t device = gfs2_get_device(orphans->cluster, orphans->ls_name);
 	struct layout layout;

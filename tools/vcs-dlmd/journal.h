@@ -90,7 +90,7 @@ struct orphans {
 };
 
 /* Read the journal count from disk, before GFS2 reads it. Returns false on a disk error. */
-bool orphans_count_journals(struct orphans *orphans);
+bool orphans_read_journal_count(struct orphans *orphans);
 void orphans_start_recovery(struct orphans *orphans, const struct vcs_group_change *change);
 /* Request the journal IDs of all members. Returns true once all have arrived. */
 bool orphans_query_jids(struct orphans *orphans);

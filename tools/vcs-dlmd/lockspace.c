@@ -430,7 +430,7 @@ static int ls_join_group(struct lockspace *ls)
 			log_kmsg_error("%s: cannot mount: %s", ls->name, reason);
 			return -EPERM;
 		}
-		if (!orphans_count_journals(&ls->orphans)) {
+		if (!orphans_read_journal_count(&ls->orphans)) {
 			log_kmsg_error("%s: cannot mount: cannot read the disk", ls->name);
 			return -EIO;
 		}
@@ -878,7 +878,7 @@ enum stall lockspaces_get_stall(void)
 	return worst;
 }
 
-/* Join the lockspace if it was never started. A lockspace that was started may be leaving. */
+/* Join the lockspace only if it was never started, because a started one may be leaving. */
 static void join_lockspace_if_new(const char *name, void *arg)
 {
 	(void)arg;

@@ -62,7 +62,7 @@ bool firmware_check(const struct shared_mounts *shared, const char *xml, char *e
 	for (enum firmware_kind kind = 0; kind < FIRMWARE_KINDS; kind++)
 		if (!firmware_path(shared, xml, kind, path) && *path)
 			return set_error(error,
-					 "%s is on GFS2, where a host failure loses unsynced firmware state: move it to local storage, from which vcs-guestd copies it",
+					 "%s is on GFS2, where a host failure loses unsynced firmware state: move it to local storage (vcs-guestd keeps a copy on GFS2)",
 					 path);
 	return true;
 }

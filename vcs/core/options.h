@@ -19,7 +19,7 @@ enum vcs_on_eviction {
 enum vcs_timeout_policy {
 	VCS_TIMEOUT_POLICY_REPORT,
 	VCS_TIMEOUT_POLICY_EVICT,	/* the late node evicts itself if it delays other members */
-	VCS_TIMEOUT_POLICY_FENCE,	/* the other members fence the late node if quorum allows */
+	VCS_TIMEOUT_POLICY_FENCE,	/* also fence a node that times out, if quorum allows */
 };
 
 struct vcs_options {

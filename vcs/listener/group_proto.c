@@ -68,9 +68,9 @@ bool vcs_groups_have_pending_withdrawal_locked(struct vcs_cluster *cluster)
 	return false;
 }
 
-void vcs_groups_mark_stateful_locked(struct vcs_cluster *cluster,
-				     const struct vcs_view_update *update,
-				     unsigned long *stateful)
+void vcs_find_stateful_departed_locked(struct vcs_cluster *cluster,
+				       const struct vcs_view_update *update,
+				       unsigned long *stateful)
 {
 	const struct vcs_departed *d;
 	u32 i;

@@ -13,9 +13,9 @@ int vcs_groups_setup(struct vcs_cluster *cluster);
  * Set a bit in @stateful for each node in update->departed that was a group member, or that was
  * absent when the cluster formed. Call before vcs_groups_new_view_locked().
  */
-void vcs_groups_mark_stateful_locked(struct vcs_cluster *cluster,
-				     const struct vcs_view_update *update,
-				     unsigned long *stateful);
+void vcs_find_stateful_departed_locked(struct vcs_cluster *cluster,
+				       const struct vcs_view_update *update,
+				       unsigned long *stateful);
 /* Apply a new view. Call before vcs_sync_new_view_locked(). */
 void vcs_groups_new_view_locked(struct vcs_cluster *cluster,
 				const struct vcs_view_update *update);

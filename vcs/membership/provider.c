@@ -141,7 +141,7 @@ static void view_commit_locked(struct vcs_cluster *cluster, struct vcs_view *new
 
 	vcs_outbox_new_view_locked(cluster);
 	vcs_listeners_cancel_starts_locked(cluster);
-	vcs_groups_mark_stateful_locked(cluster, update, holders);
+	vcs_find_stateful_departed_locked(cluster, update, holders);
 	vcs_fence_new_view_locked(cluster, new, update, holders);
 	vcs_groups_new_view_locked(cluster, update);
 	vcs_sync_new_view_locked(cluster, new);

@@ -53,7 +53,7 @@ bool __wrap_disks_are_listed(const char *name, dev_t device, char *reason)
 	return disks_listed;
 }
 
-bool __wrap_orphans_count_journals(struct orphans *orphans)
+bool __wrap_orphans_read_journal_count(struct orphans *orphans)
 {
 	return disk_readable;
 }

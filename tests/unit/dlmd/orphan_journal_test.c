@@ -271,9 +271,9 @@ static void test_more_members_than_journals(void **state)
 {
 	assert_false(reports_excess(MEMBERS + 1));
 	disk_fails = true;
-	assert_false(orphans_count_journals(&orphans));
+	assert_false(orphans_read_journal_count(&orphans));
 	disk_fails = false;
-	assert_true(orphans_count_journals(&orphans));
+	assert_true(orphans_read_journal_count(&orphans));
 	assert_false(reports_excess(MEMBERS));
 	assert_true(reports_excess(MEMBERS + 1));
 	assert_true(reports_excess(MEMBERS));
@@ -283,11 +283,11 @@ static void test_journals_cannot_be_counted(void **state)
 {
 	orphans = (struct orphans){ .ls_name = "data" };
 	disk_missing = true;
-	assert_false(orphans_count_journals(&orphans));
+	assert_false(orphans_read_journal_count(&orphans));
 	disk_missing = false;
 	/* GFS2 may still understand the disk, so the mount continues with an unknown count. */
 	unknown_layout = true;
-	assert_true(orphans_count_journals(&orphans));
+	assert_true(orphans_read_journal_count(&orphans));
 	assert_int_equal(orphans.journals, 0);
 	unknown_layout = false;
 }

@@ -252,7 +252,10 @@ int store_files(struct conf *conf, struct nodelist *nodelist)
 	if (file_update(conf->nodelist_path, nodelist->blob, nodelist->blob_len) ||
 	    (nodelist->has_key && store_key(conf, nodelist)))
 		return -1;
-	/* Do not update NAME.conf during a change, or on a removed node, which needs its entry. */
+	/*
+	 * Do not rewrite NAME.conf while a nodelist change is in progress (odd config_version), or
+	 * on a removed node, which still needs its own [node] section.
+	 */
 	return nodelist->config_version % 2 || local_node_is_removed(nodelist) ?
 		       0 :
 		       store_conf(conf, nodelist);
