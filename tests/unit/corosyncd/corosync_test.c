@@ -34,6 +34,7 @@ cs_error_t cmap_get(cmap_handle_t handle, const char *key, void *value, size_t *
 cs_error_t cmap_iter_init(cmap_handle_t handle, const char *prefix, cmap_iter_handle_t *iter)
 {
 	iterated = prefix;
+	*iter = 0;
 	return CS_OK;
 }
 
