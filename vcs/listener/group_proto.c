@@ -494,7 +494,8 @@ struct group_batch {
 	u32 len;
 };
 
-static int send_resync_locked(struct vcs_cluster *cluster, u32 listener)
+/* Functions with a struct vcs_msg are noinline: their caller has two batches on its stack. */
+static noinline int send_resync_locked(struct vcs_cluster *cluster, u32 listener)
 {
 	struct vcs_msg msg = {
 		.type = VCS_MSG_GROUP_RESYNC,
@@ -505,7 +506,7 @@ static int send_resync_locked(struct vcs_cluster *cluster, u32 listener)
 	return vcs_outbox_send_locked(cluster, &msg);
 }
 
-static int send_read_count_locked(struct vcs_cluster *cluster, u32 listener, u64 read)
+static noinline int send_read_count_locked(struct vcs_cluster *cluster, u32 listener, u64 read)
 {
 	struct vcs_msg msg = {
 		.type = VCS_MSG_GROUP_READ,
@@ -559,9 +560,8 @@ static bool batch_add_step(struct group_batch *steps, u64 seq, enum vcs_slot_ste
 	return batch_append(steps, &wire, sizeof(wire));
 }
 
-static int batch_send_locked(struct vcs_cluster *cluster,
-			     enum vcs_msg_type type,
-			     const struct group_batch *batch)
+static noinline int batch_send_locked(struct vcs_cluster *cluster, enum vcs_msg_type type,
+				      const struct group_batch *batch)
 {
 	struct vcs_msg msg = {
 		.type = type,
