@@ -197,12 +197,12 @@ static void corrupt_field_test(struct kunit *test)
 static void longest_strings_test(struct kunit *test)
 {
 	struct vcs_msg msg = msgs[4], decoded;
-	u8 data[VCS_MSG_MAX];
+	u8 *data = test_alloc(test, VCS_MSG_MAX);
 	int len;
 
 	memset(msg.method, 'm', VCS_NAME_MAX);
 	memset(msg.reason, 'r', VCS_REASON_MAX);
-	len = encode(test, &msg, data, sizeof(data));
+	len = encode(test, &msg, data, VCS_MSG_MAX);
 	KUNIT_EXPECT_LE(test, len, 512);
 	KUNIT_EXPECT_EQ(test, 0, vcs_msg_decode(&decoded, data, len));
 	KUNIT_EXPECT_STREQ(test, decoded.reason, msg.reason);

@@ -207,7 +207,7 @@ static void no_memory_test(struct kunit *test)
 	one.nr_requests = 0;
 	fake_failslab(test, 100);
 	/* Block the periodic work, which would retry the send. */
-	mutex_lock(&bridge->order);
+	mutex_lock(&bridge->cmd_lock);
 	start = ktime_get_ns();
 	current->make_it_fail = 1;
 	KUNIT_EXPECT_EQ(test, world_submit(1), 0);
@@ -215,7 +215,7 @@ static void no_memory_test(struct kunit *test)
 	KUNIT_EXPECT_LE(test, ktime_get_ns() - start, NSEC_PER_SEC);
 	daemon_drain(&one);
 	KUNIT_EXPECT_EQ(test, one.nr_requests, 0);
-	mutex_unlock(&bridge->order);
+	mutex_unlock(&bridge->cmd_lock);
 	fake_failslab(test, 0);
 	daemon_await(test, &one, VCS_UB_CMD_SUBMIT);
 	KUNIT_EXPECT_EQ(test, one.nr_requests, 1);
