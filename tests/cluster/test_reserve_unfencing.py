@@ -97,7 +97,7 @@ def test_disks_are_not_reserved_against_a_member_without_a_key(lab):
     lab.wait_for(f'add "disk = {wwid(1)}"', 1, 'dlmd')
     cluster.down(3)
     cluster.up(2)
-    cluster.wait_unfence([2], '^pending.*node 1 has no key')
+    cluster.wait_unfence([2], '^pending.*node 1 has no reservation key')
     lab.hosts[1].run('dd if=/dev/zero of=/dev/mapper/disk1 bs=4k count=2 oflag=direct')
 
 
