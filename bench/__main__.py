@@ -30,7 +30,7 @@ def parse_arguments():
                         help='journal size; default: as in the README')
     parser.add_argument('--report-only', action='store_true', help='use the previous results')
     parser.add_argument('--document', action='store_true',
-                        help='update Documentation/performance.rst and its charts')
+                        help='update Documentation/reference/performance.rst and its charts')
     options = parser.parse_args()
     if unknown := set(options.parts) - set(PARTS):
         parser.error(f'unknown part "{unknown.pop()}": use one of {", ".join(PARTS)}')

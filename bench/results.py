@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-2.0-only
-"""Benchmark results, and their tables in Documentation/performance.rst."""
+"""Benchmark results, and their tables in Documentation/reference/performance.rst."""
 
 import json
 import re
@@ -8,7 +8,7 @@ import typing
 import support
 
 DIRECTORY = support.BUILD / 'bench'
-DOCUMENT = support.TOP / 'Documentation/performance.rst'
+DOCUMENT = support.TOP / 'Documentation/reference/performance.rst'
 
 
 class Part(typing.NamedTuple):

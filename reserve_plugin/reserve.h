@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: GPL-2.0-only */
 /*
- * Data structures of vcs_reserve. The rules R1 to R7 are defined in Documentation/reserve.rst.
+ * Data structures of vcs_reserve. The rules R1 to R7 are defined in Documentation/internals/reserve.rst.
  *
  *	context		one incarnation of the local node: its key, lease and fence operations
  *	  disk		one of the configured shared disks

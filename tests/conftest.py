@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-2.0-only
-"""Tiers, seeds and totals for all tests; see Documentation/testing.rst."""
+"""Tiers, seeds and totals for all tests; see Documentation/internals/testing.rst."""
 
 import collections
 import os

@@ -9,7 +9,7 @@
  *
  * A node that reboots forgets what it accepted, so two clusters may be formed in succession. The
  * first view therefore lists every configured node that is not a founder as needing a fence. See
- * Documentation/protocol.rst.
+ * Documentation/internals/protocol.rst.
  */
 #include "bootstrap.h"
 #include "emit.h"

@@ -20,7 +20,7 @@
  *    These nodes have been present since before those fences were requested. Otherwise, another
  *    partition could have admitted a node after that node was fenced.
  *
- * With two_node there is no third node, and one vote is enough. Documentation/protocol.rst has the
+ * With two_node there is no third node, and one vote is enough. Documentation/internals/protocol.rst has the
  * proof.
  */
 bool cman_may_decide(const struct cman_config *config, const struct cman_vote_count *count)

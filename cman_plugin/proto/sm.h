@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-only */
 /*
  * Entry points of the protocol state machine, for one node in one cluster. The caller serializes
- * all calls. Documentation/protocol.rst describes the protocol and why it is safe.
+ * all calls. Documentation/internals/protocol.rst describes the protocol and why it is safe.
  */
 #ifndef _CMAN_PROTO_SM_H
 #define _CMAN_PROTO_SM_H

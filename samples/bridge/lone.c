@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: GPL-2.0-only
 /*
  * A minimal provider daemon for vcs_userbridge, whose cluster has only the local node.
- * Documentation/userbridge.rst describes what a multi-node daemon must add.
+ * Documentation/api/userbridge.rst describes what a multi-node daemon must add.
  *
  * Usage: lone CLUSTER NODEID
  */

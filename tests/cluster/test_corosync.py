@@ -100,7 +100,7 @@ def fake_systemctl():
 
 @pytest.mark.slow
 def test_five_documented_commands_form_a_cluster(lab):
-    page = (support.TOP / 'Documentation/corosync.rst').read_text()
+    page = (support.TOP / 'Documentation/admin/corosync.rst').read_text()
     commands = re.search(r'in five commands\n=+\n.*?::\n\n(.*?)\n\n', page, re.S)[1].splitlines()
     assert len(commands) == 5
 

@@ -120,7 +120,7 @@ def test_cluster_lifecycle_from_installation_to_purge(lab):
     append(lab, [1, 2])
 
     # The filesystem records the name of its cluster, which can be changed.
-    (rename,), = guide('gfs2.rst', 'Migrating from corosync and dlm_controld')
+    (rename,), = guide('admin/gfs2.rst', 'Migrating from corosync and dlm_controld')
     lab.run_on_all('umount /srv', [1, 2], 120)
     enter(first, rename.replace('alpha', 'another'))
     assert not succeeds(first, 'mount /srv', 120)
@@ -166,7 +166,7 @@ def test_nodes_key_and_address_change_while_gfs2_is_in_use(lab):
     with writes_continue(lab, 'no change'):
         lab.wait_for('^synced ', 1, 'own file', timeout=300, count=51)
 
-    (add,), enable = guide('hosts.rst', 'Adding a node')
+    (add,), enable = guide('admin/nodes.rst', 'Adding a node')
     first.run("printf '[node 4]\\noption.rack = 4\\n' >>/etc/vcs/fence.conf")
     with writes_continue(lab, 'vcsctl add'):
         output = enter(first, add)
@@ -178,14 +178,14 @@ def test_nodes_key_and_address_change_while_gfs2_is_in_use(lab):
         append(lab, [4], '/srv/fourth')
     lab.run_on_all('grep "option.rack = 4" /etc/vcs/fence.conf && grep node4 /etc/vcs/alpha.conf')
 
-    (remove,), = guide('hosts.rst', 'Removing a node')
+    (remove,), = guide('admin/nodes.rst', 'Removing a node')
     with writes_continue(lab, 'node 4 unmounts'):
         fourth.run('umount /srv', 120)
     with writes_continue(lab, 'vcsctl remove'):
         enter(first, f'{remove} --yes')
     lab.run_on_all('! grep "node 4" /etc/vcs/fence.conf /etc/vcs/alpha.conf', founders)
 
-    (set_address, change_key, _), = guide('hosts.rst', 'Changing an address, key or fence device')
+    (set_address, change_key, _), = guide('admin/nodes.rst', 'Changing an address, key or fence device')
     old_key = first.run('cat /etc/vcs/alpha.key')
     with writes_continue(lab, 'vcsctl key'):
         enter(first, change_key)
@@ -236,7 +236,7 @@ def test_one_node_upgrades_its_packages_and_kernel(lab):
 
     # It leaves the cluster to load the new modules.
     stop(writer)
-    commands, = guide('install.rst', 'Upgrading')
+    commands, = guide('installation/install.rst', 'Upgrading')
     enter(host, *commands)
     assert host.run('cat /sys/module/vcs/version') != old_version
     writer = start_writer(3)
@@ -259,7 +259,7 @@ def test_one_node_upgrades_its_packages_and_kernel(lab):
     status, output = host.try_run('vcsctl status')
     assert status and 'the build failed' in output
     host.run(f'mv /opt/later {PREBUILT_MODULES}/{release}')
-    commands, = guide('install.rst', 'Installing a new kernel')
+    commands, = guide('installation/install.rst', 'Installing a new kernel')
     enter(host, *commands, timeout=1200)
     start_writer(3)
     wait_writes(1, 2, 3)
@@ -301,7 +301,7 @@ def test_guest_survives_maintenance_and_restarts_after_a_host_failure(lab):
     debian.prepare(lab)
     debian.create_gfs2(lab)
     start_libvirt(lab, *lab.nodeids)
-    install, (try_ssh,), add = guide('guests.rst', 'Adding the first guest')
+    install, (try_ssh,), add = guide('admin/guests.rst', 'Adding the first guest')
     enter_on_all(lab, install)
     enter(first, try_ssh)
     for host in lab.hosts.values():
@@ -318,7 +318,7 @@ def test_guest_survives_maintenance_and_restarts_after_a_host_failure(lab):
     assert wait_guest_runs(lab, observer=2, boots=1) is host
 
     # The first reboot follows a drain, and the second one does not.
-    (drain,), = guide('guests.rst', 'Draining a host')
+    (drain,), = guide('admin/guests.rst', 'Draining a host')
     enter(host, drain, timeout=NESTED_QEMU_TIMEOUT)
     for _ in range(2):
         reboot(host)
@@ -343,8 +343,8 @@ def test_lvmlockd_and_ocfs2_share_the_dlm_with_gfs2(lab):
     # The guide has a second disk; here it is a volume on the first.
     lab.run_on_all('ln -s /dev/pool/more /dev/san/more')
 
-    install, create_group, activate = guide('gfs2.rst', 'Shared LVM volume groups')
-    load_ocfs2, (mkfs_ocfs2, mount_ocfs2) = guide('gfs2.rst', 'OCFS2 and clustered MD')
+    install, create_group, activate = guide('admin/gfs2.rst', 'Shared LVM volume groups')
+    load_ocfs2, (mkfs_ocfs2, mount_ocfs2) = guide('admin/gfs2.rst', 'OCFS2 and clustered MD')
     enter_on_all(lab, [*install, 'grep "use_lvmlockd = 1" /etc/lvm/lvm.conf'])
     enter(first, *create_group)
     first.run('lvcreate -an -L 300M -n more pool', 120)

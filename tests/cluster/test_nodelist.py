@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-2.0-only
-"""Changing the nodelist and the key of a running cluster (Documentation/hosts.rst)."""
+"""Changing the nodelist and the key of a running cluster (Documentation/admin/nodes.rst)."""
 
 import contextlib
 

@@ -1,7 +1,7 @@
 # SPDX-License-Identifier: GPL-2.0-only
 """Fencing with persistent reservations, and the lease that follows the fence.
 
-R1 to R7 are the rules in Documentation/reserve.rst. Times are in seconds.
+R1 to R7 are the rules in Documentation/internals/reserve.rst. Times are in seconds.
 """
 
 import os

@@ -1,7 +1,7 @@
 # SPDX-License-Identifier: GPL-2.0-only
 """How vcs_reserve registers its key: at the join, and as paths come and go.
 
-R1 to R7 are the rules in Documentation/reserve.rst. On a host, sda and sdb are
+R1 to R7 are the rules in Documentation/internals/reserve.rst. On a host, sda and sdb are
 the two disks on the first path, and sdc and sdd on the second.
 """
 

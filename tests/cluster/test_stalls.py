@@ -133,7 +133,7 @@ class Site:
 
     def withdraw(self, nodeid):
         if gfs2.crashes_after_withdrawal(self.lab.hosts[nodeid]):
-            pytest.skip('this kernel crashes after a withdrawal; see Documentation/gfs2.rst')
+            pytest.skip('this kernel crashes after a withdrawal; see Documentation/admin/gfs2.rst')
         self.lab.hosts[nodeid].start('echo 1 >/sys/fs/gfs2/lab:gfs/withdraw')
 
 
@@ -278,7 +278,7 @@ def disk_hangs_during_recovery(site):
 @fault('withdraw:3|journals', tier='release', stalls=False)
 def disk_lost(site):
     if gfs2.crashes_after_withdrawal(site.lab.hosts[3]):
-        pytest.skip('this kernel crashes after a withdrawal; see Documentation/gfs2.rst')
+        pytest.skip('this kernel crashes after a withdrawal; see Documentation/admin/gfs2.rst')
     site.lab.disk.block(3)
 
 

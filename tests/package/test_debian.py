@@ -215,7 +215,7 @@ def test_new_kernel_gets_modules_beside_other_dkms_modules(machine, suite):
     machine.run(f'{APT} install vcs-dkms vcs-tools libvcs-dev')
     machine.run('vcsctl create alpha 192.0.2.1')
     kbuild, config, manual_build = (
-        '\n'.join([*lines, '']) for lines in guide('install.rst', 'Modules of your own'))
+        '\n'.join([*lines, '']) for lines in guide('installation/install.rst', 'Modules of your own'))
     sources = {'my.c': CONSUMER, 'Kbuild': kbuild}
     add_dkms_module(machine, 'my', {**sources, 'dkms.conf': config})
     add_dkms_module(machine, 'broken', {

@@ -4,7 +4,7 @@
  *
  * struct vcs_bridge is for provider daemons, which decide the membership of a cluster that uses the
  * "userbridge" provider. <linux/vcs_userbridge.h> describes the messages and errors, and
- * Documentation/userbridge.rst the guarantees that a daemon must give. See samples/bridge/lone.c.
+ * Documentation/api/userbridge.rst the guarantees that a daemon must give. See samples/bridge/lone.c.
  *
  * struct vcs_client is for programs that query or control the core, monitor its events, or run
  * fence agents. The netlink specification vcs.yaml describes the messages.
@@ -774,7 +774,7 @@ int vcs_client_fence_done(struct vcs_client *client,
  * Clients that register the same name, one on each node, form a group. Whenever a member joins,
  * leaves or fails, the group goes through a recovery: all members stop; once every failed node is
  * fenced, all members start; and when all are done, the recovery finishes. The rules are the same
- * as for kernel listeners; see Documentation/consumer.rst.
+ * as for kernel listeners; see Documentation/api/consumer.rst.
  */
 
 struct vcs_group;

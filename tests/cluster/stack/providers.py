@@ -10,7 +10,7 @@ from lab import initramfs, process
 
 from .node import Node
 
-# Hosts have one CPU; Documentation/corosync.rst explains sched_rr.
+# Hosts have one CPU; Documentation/admin/corosync.rst explains sched_rr.
 COROSYNC_CONF = '''\
 system {{
     sched_rr: no
