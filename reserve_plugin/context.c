@@ -180,7 +180,7 @@ void reserve_unfence_end(struct vcs_unfence *unfence, enum vcs_unfence_end how)
 	}
 	reserve_ctx_put(ctx);
 
-	/* Limit the wait: a command on a dead path can pin the context for minutes. */
+	/* Do not wait long for the context to be freed: a dead path can pin it for minutes. */
 	wait_for_completion_timeout(&freed, msecs_to_jiffies(TEARDOWN_TIMEOUT_MS));
 	mutex_lock(&reserve_lock);
 	if (!completion_done(&freed))

@@ -13,7 +13,7 @@
 
 /* Fail the request if the disks do not respond in this time, so that another node can try. */
 #define READ_KEYS_TIMEOUT_MS	2000
-/* Upper limit of the fence delay. Without a delay, both nodes could lose a fence race. */
+/* Cap on the fence delay, which keeps two nodes that fence each other from both losing the race. */
 #define FENCE_DELAY_MAX_MS	300
 
 static void fence_poll_workfn(struct work_struct *work);
@@ -50,7 +50,7 @@ int reserve_fence_step_relock(struct reserve_path *path)
 		err = reserve_path_read_keys_relock(path);
 		key = err ? 0 : reserve_keys_find(path->keys, ctx->key, fence->nodeid,
 						  fence->incarnation);
-		/* Ignore the keys if the request has ended: the victim may have rejoined. */
+		/* If the request has ended, the victim may have rejoined, so ignore its key. */
 		if (!err && fence->request && fence->request->id == request &&
 		    reserve_preempt_record_key(&fence->preempt, disk, key)) {
 			bool was_aborted = fence->preempt.disks[disk].aborted;
@@ -155,7 +155,7 @@ static u64 fence_poll_locked(struct reserve_ctx *ctx, struct reserve_fence *fenc
 	return found ? 0 : fence->start_ms + READ_KEYS_TIMEOUT_MS;
 }
 
-/* Maximum sleep between polls. A long timer can fire late by one eighth of its delay. */
+/* Maximum sleep between polls. It is short because a timer can fire up to 12.5% late. */
 #define WAIT_MAX_MS	200
 
 static void fence_poll_workfn(struct work_struct *work)
@@ -189,7 +189,7 @@ static struct reserve_fence *fence_get_slot_locked(struct reserve_ctx *ctx,
 	struct reserve_fence *fence, *oldest = NULL;
 
 	reserve_for_each_fence(fence, ctx) {
-		/* Never match incarnation 0 ("any"): the node may have rejoined since then. */
+		/* Do not reuse a slot for incarnation 0 ("any"), as the node may have rejoined. */
 		if (request->incarnation && fence->incarnation == request->incarnation &&
 		    fence->nodeid == request->nodeid)
 			return fence->request ? NULL : fence;

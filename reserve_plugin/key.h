@@ -31,7 +31,7 @@
 
 #define RESERVE_NODEID_MAX	0xffff
 #define RESERVE_DISKS_MAX	127
-#define RESERVE_KEYS_MAX	511	/* per disk: the READ KEYS data fits into one page */
+#define RESERVE_KEYS_MAX	511	/* chosen so that a READ KEYS response fits into one page */
 
 /* The keys registered on a disk. A key is listed once for each path that has registered it. */
 struct reserve_keys {

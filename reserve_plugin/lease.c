@@ -22,7 +22,8 @@
 #define PROBE_TIMEOUT_MS	(TICK_MS / 2)
 
 static struct file *watchdog;			/* protected by reserve_lock */
-static struct workqueue_struct *lease_wq;	/* never blocked by a disk command */
+/* separate, so that disk commands cannot block it */
+static struct workqueue_struct *lease_wq;
 
 static void lease_tick(struct work_struct *work);
 static DECLARE_DELAYED_WORK(lease_work, lease_tick);
@@ -32,7 +33,7 @@ static int watchdog_ping(struct file *file)
 	return file->f_op->unlocked_ioctl(file, WDIOC_KEEPALIVE, 0);
 }
 
-/* Probe one disk per call, round robin, to limit the load. If renewal is late, probe all. */
+/* To limit the load, probe one disk per call. If lease renewal is late, probe all disks. */
 static void lease_probe_disks_locked(struct reserve_ctx *ctx)
 {
 	bool all = reserve_now_ms() - ctx->disk_renewed_ms > TICK_MS + PROBE_TIMEOUT_MS;
@@ -52,7 +53,7 @@ static void lease_renew_by_quorum_locked(struct reserve_ctx *ctx)
 	ctx->quorum_renewed_ms = vcs_fence_renew_lease(ctx->unfence, silent_ms);
 }
 
-/* Return true if the key is on every disk, so that peers can fence this node. */
+/* Return true if this node's key is on every disk, which peers need in order to fence it. */
 static bool ctx_is_registered_on_all_disks(const struct reserve_ctx *ctx)
 {
 	const struct reserve_disk *disk;

@@ -78,7 +78,7 @@ void reserve_path_block_locked(struct reserve_path *path, bool block)
 
 int reserve_path_read_keys_relock(struct reserve_path *path)
 {
-	/* Sample the flag before READ KEYS, whose result may predate the local registration. */
+	/* Read disk->unfenced first: if it is set during READ KEYS, the result may lack our key. */
 	bool was_unfenced = path->disk->unfenced;
 	int err = call_unlocked(path->transport->read_keys(path->device, path->keys));
 

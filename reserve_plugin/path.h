@@ -6,9 +6,9 @@
 #include "reserve.h"
 
 void reserve_reboot(const struct reserve_ctx *ctx, const char *reason, const char *disk);
-/* Reboot because @disk has lost the local key. During teardown, return -ESHUTDOWN instead. */
+/* Reboot because this node's key was removed from @disk. During teardown, return -ESHUTDOWN. */
 int reserve_handle_lost_key_locked(struct reserve_disk *disk);
-/* Return the disk with the oldest unanswered probe if that is at least @ms old, else NULL. */
+/* Return the disk that has been unresponsive longest, if for at least @ms; otherwise NULL. */
 const struct reserve_disk *reserve_unresponsive_disk_locked(const struct reserve_ctx *ctx, u64 ms);
 
 /* Run the workers of all paths to this disk. */
@@ -23,7 +23,7 @@ int reserve_path_preempt_relock(struct reserve_path *path, u64 victim);
 /* Send RESERVE, which takes the reservation if there is none. Fails on an unregistered path. */
 int reserve_path_reserve_relock(struct reserve_path *path);
 
-/* Send REGISTER to replace the key @old with @new. Either key may be 0. */
+/* Send REGISTER to replace the key @old with @new. A key of 0 means "not registered". */
 int reserve_path_register_relock(struct reserve_path *path, u64 old, u64 new);
 int reserve_path_register_ignore_relock(struct reserve_path *path);
 

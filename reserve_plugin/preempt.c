@@ -63,7 +63,7 @@ bool reserve_preempt_record_key(struct reserve_preempt *op, u32 index, u64 key)
 
 	if (disk->state >= RESERVE_PREEMPT_BUSY)
 		return false;
-	if (disk->aborted && !key) { /* reserve.rst, R2 */
+	if (disk->aborted && !key) { /* the key was preempted and is gone (reserve.rst, R2) */
 		disk->state = RESERVE_PREEMPT_DONE;
 		return false;
 	}

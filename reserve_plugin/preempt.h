@@ -43,7 +43,7 @@ struct reserve_preempt {
 	} disks[RESERVE_DISKS_MAX];
 };
 
-/* Start a new attempt. All disks are read again; earlier successful aborts remain valid. */
+/* Start a new attempt. All disks are read again, but earlier successful preempts still count. */
 void reserve_preempt_restart(struct reserve_preempt *op);
 /* Return the victim's key if it was found on all of the victim's disks, otherwise 0. */
 u64 reserve_preempt_victim_key(const struct reserve_preempt *op);

@@ -90,7 +90,7 @@ static int path_check_keys_relock(struct reserve_path *path)
 	return err;
 }
 
-/* Fail if an older member has no key, because a reservation would block that member's writes. */
+/* Fail if a member that joined earlier has no key, because reserving would block its writes. */
 static int disk_check_older_member_keys_locked(struct reserve_disk *disk)
 {
 	struct reserve_ctx *ctx = disk->ctx;
@@ -128,7 +128,7 @@ static int path_preempt_stale_key_relock(struct reserve_path *path)
 	return 0;
 }
 
-/* Reserve the disk after REGISTER. Recheck the keys first: another cluster may have registered. */
+/* Reserve the disk after REGISTER, unless another cluster has registered a key in the meantime. */
 static int path_take_reservation_relock(struct reserve_path *path)
 {
 	int err = path_check_keys_relock(path), attempts = 0;
@@ -310,7 +310,7 @@ static enum vcs_unfence_state ctx_format_status_locked(const struct reserve_ctx 
 	return disk ? VCS_UNFENCE_NO_STORAGE : VCS_UNFENCE_DEGRADED;
 }
 
-/* Return the first disk that still needs unfencing or has a working path to verify, or NULL. */
+/* Return the first disk that is not unfenced or has a working but unverified path, or NULL. */
 static const struct reserve_disk *ctx_first_pending_disk_locked(const struct reserve_ctx *ctx)
 {
 	const struct reserve_disk *disk;

@@ -1,11 +1,11 @@
 /* SPDX-License-Identifier: GPL-2.0-only */
 /*
- * Data structures of vcs_reserve. The rules R1 to R7 are defined in Documentation/internals/reserve.rst.
+ * Data structures of vcs_reserve. Documentation/internals/reserve.rst defines the rules R1 to R7.
  *
- *	context		one incarnation of the local node: its key, lease and fence operations
- *	  disk		one of the configured shared disks
- *	    path	one path to that disk. Each path has its own worker, which sends one
- *			command at a time, so a dead path does not delay other paths.
+ * 	context		one incarnation of the local node: its key, lease and fence operations
+ * 	  disk		one of the configured shared disks
+ * 	    path	one path to that disk. Each path has its own worker, which sends one
+ * 			command at a time, so a dead path does not delay other paths.
  *
  * Locking: reserve_lock protects all of these structures. It is never held across a command, and is
  * taken before any lock of the core. Functions named *_relock are called with the lock held and
@@ -33,10 +33,13 @@ struct reserve_path {
 	void *device;
 	struct reserve_keys *keys;	/* last READ KEYS result; used only by the worker */
 	struct delayed_work work;
-	bool key_verified;		/* registered before any fence (reserve.rst, R5) */
-	bool io_blocked;		/* all other I/O on this path is blocked */
+	/*
+	 * the path is known to have been registered before any fence of this node (reserve.rst, R5)
+	 */
+	bool key_verified;
+	bool io_blocked;		/* only this module's commands may use the path */
 	bool register_sent;		/* REGISTER was sent and may have taken effect */
-	bool register_failed;		/* failed to register on an already unfenced disk */
+	bool register_failed;		/* this additional path could not be registered */
 	bool probe_needed;		/* a probe must be sent to renew the lease */
 	u64 key_seen_ns;		/* when key verification started; 0 if it has not */
 	u64 found_ms;
@@ -61,10 +64,12 @@ struct reserve_disk {
 struct reserve_fence {
 	struct vcs_fence_request *request;	/* NULL if no request is pending */
 	u32 nodeid;			/* 0 if the slot is unused */
-	u32 users;			/* paths with a command in flight for this slot */
+	/* number of paths with a command in flight for this fence */
+	u32 users;
 	u64 incarnation;
 	u64 start_ms;
-	u64 preempted_ms;		/* start of the wait for the victim's lease, or 0 */
+	/* when the wait for the victim's lease to expire began, or 0 */
+	u64 preempted_ms;
 	struct reserve_preempt preempt;
 };
 
@@ -80,7 +85,7 @@ struct reserve_ctx {
 	struct kref ref;		/* held by the list, each path and a running scan */
 	struct vcs_unfence *unfence;	/* NULL unless @state is RESERVE_CTX_MEMBER */
 	enum reserve_ctx_state state;
-	struct completion *freed;	/* if set, completed when the context is freed */
+	struct completion *freed;	/* optional; signalled when the context is freed */
 	char cluster[VCS_NAME_MAX + 1];
 	u64 key;			/* local reservation key; never changes */
 	u64 created_ms;
@@ -89,7 +94,8 @@ struct reserve_ctx {
 	bool scanning;
 	u64 disk_renewed_ms;		/* send time of the last successful probe of any disk */
 	u32 probe_index;		/* round-robin position in @disks */
-	DECLARE_BITMAP(peers, RESERVE_NODEID_MAX + 1);	/* node IDs with a key on a disk */
+	/* other nodes whose key was seen on a disk */
+	DECLARE_BITMAP(peers, RESERVE_NODEID_MAX + 1);
 	u64 quorum_renewed_ms;		/* time of the last lease renewal by the majority */
 	struct reserve_fence fences[RESERVE_FENCES_MAX];
 	u32 nr_disks;

@@ -13,7 +13,7 @@
 
 enum reserve_link {
 	RESERVE_LINK_UP,
-	RESERVE_LINK_DOWN,	/* no command can be sent now */
+	RESERVE_LINK_DOWN,	/* the path is temporarily unable to carry commands */
 	RESERVE_LINK_GONE,
 };
 

@@ -33,7 +33,7 @@ static int nvme_path_read_keys(void *file, struct reserve_keys *keys)
 	int err;
 
 	BUILD_BUG_ON(offsetof(struct pr_keys, keys) != offsetof(struct reserve_keys, keys));
-	/* Start small and grow the request: the driver allocates 64 bytes per requested key. */
+	/* Request no more keys than exist, because the driver allocates 64 bytes for each. */
 	do {
 		capacity = nr;
 		list->num_keys = capacity;
@@ -42,7 +42,7 @@ static int nvme_path_read_keys(void *file, struct reserve_keys *keys)
 		if (err || nr > RESERVE_KEYS_MAX)
 			return err ?: -E2BIG;
 	} while (nr > capacity);
-	/* Skip zero keys. Linux unregisters a host by setting its key to 0. */
+	/* Skip keys that are 0, because Linux unregisters a host by setting its key to 0. */
 	for (i = 0; i < nr; i++)
 		if (keys->keys[i])
 			keys->keys[kept++] = keys->keys[i];
@@ -55,7 +55,7 @@ static int nvme_path_register(void *file, u64 old, u64 new)
 	return pr_errno(pr_ops_of(file)->pr_register(file_bdev(file), old, new, 0));
 }
 
-/* Register @key. To replace an existing key, pr_register() needs a nonzero old key. */
+/* Register @key. If the host already has a key, replace it; that needs a nonzero old key. */
 static int nvme_path_register_ignore(void *file, u64 key)
 {
 	int err = nvme_path_register(file, 0, key);
@@ -66,8 +66,8 @@ static int nvme_path_register_ignore(void *file, u64 key)
 }
 
 /*
- * Take the reservation. Some controllers report a conflict if another host has already taken it.
- * After a conflict, therefore succeed if the reservation exists and @key is registered.
+ * Take the reservation. Some controllers report a conflict if another host has already taken it, so
+ * treat a conflict as success if the reservation exists and @key is registered.
  */
 static int nvme_path_reserve(void *file, u64 key, struct reserve_keys *keys)
 {

@@ -136,7 +136,7 @@ static enum reserve_link scsi_path_link_state(void *device)
 
 	if (state == SDEV_CANCEL || state == SDEV_DEL)
 		return RESERVE_LINK_GONE;
-	/* The link is down until sd sets queue->dev: blocked I/O would busy-loop before that. */
+	/* Report the link as down until sd sets queue->dev, or blocked I/O would busy-loop. */
 	return state == SDEV_RUNNING && READ_ONCE(sdev->request_queue->dev) ? RESERVE_LINK_UP :
 									      RESERVE_LINK_DOWN;
 }
@@ -158,7 +158,7 @@ static const char *scsi_path_check_support(void *device)
 	return "LIO targets do not abort the writes of a fenced node; see reserve.rst";
 }
 
-/* Block or unblock I/O like scsi_device_quiesce(), but keep the device state. Calls may nest. */
+/* Block or unblock I/O like scsi_device_quiesce(), but without changing sdev_state. Calls nest. */
 static void scsi_path_block_io(void *device, bool block)
 {
 	struct scsi_device *sdev = device;
@@ -199,7 +199,7 @@ static void (*after_add_fn)(void);
 static void (*before_add_fn)(const char *disk);
 static typeof_member(struct device, bus) bus;	/* protected by the mutex of the device class */
 
-/* Call before_add_fn() before sd binds to a new device. Do not block I/O here: sd would spin. */
+/* Call before_add_fn() before sd binds to a new device. Blocking I/O here would make sd spin. */
 static int sdev_bus_notify(struct notifier_block *notifier, unsigned long action, void *dev)
 {
 	char disk[RESERVE_NAME_MAX + 1];
@@ -216,7 +216,7 @@ static struct notifier_block notifier = {
 
 static int sdev_class_add(RESERVE_ADD_DEV_ARGS)
 {
-	/* The SCSI bus type is not exported, so take it from the first device. */
+	/* The SCSI bus type is not exported, so get it from the first SCSI device that is added. */
 	if (!bus && !bus_register_notifier(dev->parent->bus, &notifier))
 		bus = dev->parent->bus;
 	after_add_fn();

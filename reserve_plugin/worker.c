@@ -20,7 +20,7 @@
 
 /* Interval for polling a link that is down. There is no notification when it comes back. */
 #define LINK_POLL_MS		20
-/* How long a new device is polled every millisecond, so that it is ready when udev opens it. */
+/* Poll a new device every 1 ms for this long, so that it is usable by the time udev opens it. */
 #define NEW_DEVICE_MS		2000
 #define RETRY_MS		100
 #define RETRY_REGISTER_MS	500
@@ -52,7 +52,7 @@ static int path_probe_relock(struct reserve_path *path)
 	err = reserve_path_reserve_relock(path);
 	if (err == RESERVE_CONFLICT)
 		return reserve_handle_lost_key_locked(disk);
-	/* Read the keys: on an unreserved disk, a lost key may not be reported as a conflict. */
+	/* On other errors, check the keys: an unreserved disk may not report a conflict. */
 	if (err)
 		return reserve_path_read_keys_relock(path) ?: err;
 	disk->probe_pending_ms = 0;
@@ -111,7 +111,7 @@ static long path_run_relock(struct reserve_path *path)
 		if (link == RESERVE_LINK_GONE)
 			reserve_request_verify_locked(path);
 		if (link != RESERVE_LINK_UP) {
-			/* Never block a deleted device: that would stall its removal. */
+			/* Do not block I/O on a deleted device, or its removal would stall. */
 			reserve_path_block_locked(path, unverified && link == RESERVE_LINK_DOWN);
 			if (path->key_verified)
 				return 0;
@@ -155,7 +155,7 @@ static void path_workfn(struct work_struct *work)
 	reserve_ctx_put(ctx);
 }
 
-/* Return the disk named @name, or NULL if it is not in use or @device is already a path to it. */
+/* Return the disk @name to add @device to, or NULL if there is none or it already has that path. */
 static struct reserve_disk *disk_for_new_path_locked(struct reserve_ctx *ctx, const char *name,
 						     const void *device)
 {

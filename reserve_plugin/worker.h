@@ -10,7 +10,7 @@ void reserve_ctx_put(struct reserve_ctx *ctx);
 void reserve_scan_queue(void);
 /* Queue a scan if a path may have appeared or if a disk has no path. */
 void reserve_scan_if_needed_locked(struct reserve_ctx *ctx);
-/* Rescan for all contexts because a device has been added. */
+/* Queue a scan for new paths in every context. Called when a SCSI device has been added. */
 void reserve_scan_all(void);
 void reserve_scan_stop(void);
 

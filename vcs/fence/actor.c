@@ -28,10 +28,10 @@
 #define BACKOFF_MAX_MS	10000
 /* Extra time for an actor to start or finish its attempt before the attempt times out. */
 #define ACTOR_GRACE_MS	3000
-/* Members other than the next actor wait this much longer before they send FENCE_TIMEOUT. */
+/* A member that is not the next actor waits this much longer before it sends FENCE_TIMEOUT. */
 #define BYSTANDER_GRACE_MS	1000
 #define WARN_INTERVAL_MS	30000
-/* Delay before warning that no member can fence, so that FENCE_CAPABLE messages can arrive. */
+/* Delay the warning that no member can fence, as FENCE_CAPABLE messages may still be in flight. */
 #define NO_ACTOR_WARN_DELAY_MS	2000
 /* Announce an extension of a fence attempt only if the extension is longer than this. */
 #define EXTEND_MIN_MS	1500
@@ -134,7 +134,7 @@ static const struct vcs_fence_job_ops fence_op_job_ops = {
 	.done_locked = fence_op_done_locked,
 };
 
-/* Send the target's lease time to all members, in case this node fails before the lease ends. */
+/* Send the target's lease time to all members, so that any of them can report its expiry. */
 static int fence_op_send_lease_locked(struct vcs_fencing *fencing, const struct vcs_fence_op *op)
 {
 	struct vcs_msg msg = {
@@ -171,7 +171,7 @@ static void fence_op_send_locked(struct vcs_fencing *fencing,
 		op->sent_generation = generation;
 }
 
-/* If the fence daemon needs more time than was announced, extend the attempt on all members. */
+/* If the fence method needs more time than FENCE_BEGIN announced, announce the new duration. */
 static void fence_op_extend_locked(struct vcs_fencing *fencing,
 				   struct vcs_fence_op *op,
 				   const struct vcs_fence_entry *entry)
@@ -350,7 +350,7 @@ static void actor_send_capable_locked(struct vcs_fencing *fencing, bool capable)
 	const struct vcs_member *self;
 	bool advertised;
 
-	/* A FENCE_CAPABLE from an earlier view may have been lost, so check list->capable. */
+	/* A FENCE_CAPABLE sent in an earlier view may be lost, so rely on the list instead. */
 	self = vcs_view_member(list->view, cluster->local_nodeid);
 	advertised = fencing->capable_generation == generation ? fencing->capable_sent :
 		test_bit(self - list->view->members, list->capable);
@@ -377,7 +377,7 @@ static u64 actor_scan_locked(struct vcs_fencing *fencing, bool capable)
 		fencing->may_act_since_ms = 0;
 	else if (!fencing->may_act_since_ms)
 		fencing->may_act_since_ms = vcs_fence_now_ms();
-	/* Cancel obsolete operations even during a state transfer, which may never complete. */
+	/* Cancel obsolete operations without waiting for the state transfer; it may never end. */
 	for_each_op(op, fencing)
 		if (op->state == VCS_FENCE_OP_RUNNING &&
 		    !fence_op_is_needed_locked(&op->job))

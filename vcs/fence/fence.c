@@ -73,7 +73,7 @@ static void fence_entry_notify_locked(struct vcs_cluster *cluster,
 		vcs_log(cluster, VCS_LOG_FENCE_CLAIM, entry->nodeid,
 			entry->incarnation, "fence attempt started by node %u",
 			entry->actor);
-	/* If this node was fenced but is still running, evict it: its state is being recovered. */
+	/* If this node was fenced but still runs, evict it: the others are recovering its state. */
 	if (entry->state == VCS_FENCE_FENCED &&
 	    entry->nodeid == cluster->local_nodeid &&
 	    entry->incarnation == cluster->incarnation)
@@ -154,8 +154,8 @@ static void fence_start_lease_timer_locked(struct vcs_fencing *fencing, u32 node
 
 /*
  * Record the pre-quorum fence of @nodeid in the fence list. Only this node knows whether it was a
- * storage fence. The list still cannot diverge, because a pre-quorum storage fence is accepted only
- * in a two-node cluster, where this node is the only remaining member.
+ * storage fence, but that cannot make the members' lists differ: a pre-quorum storage fence is
+ * accepted only in a two-node cluster, where this node is the only remaining member.
  */
 static void fence_apply_prequorum_locked(struct vcs_fencing *fencing, u32 nodeid)
 {
@@ -210,8 +210,8 @@ static void receive_fence_request_locked(struct vcs_cluster *cluster, u32 from,
 		return;
 	}
 	/*
-	 * Add an entry if the target is still a member or has already failed. A target that failed
-	 * while it was in no group has no entry yet.
+	 * Add an entry only if the target is still a member or has failed. A failed target can lack
+	 * an entry, because none is added for a node that was in no group when it failed.
 	 */
 	m = vcs_view_member(view, msg->nodeid);
 	if (m ? m->incarnation != msg->incarnation : !msg->failed)
@@ -302,7 +302,7 @@ static int fence_deliver_locked(struct vcs_cluster *cluster, u32 from,
 	default:
 		return 0;
 	}
-	/* Notify even if nothing changed, so that the sender re-evaluates its request. */
+	/* Notify even if the list is unchanged, so that the sender rechecks its queued requests. */
 	fence_notify_changes_locked(cluster);
 	return 0;
 }
@@ -344,7 +344,7 @@ static int sync_send_entry_locked(struct vcs_cluster *cluster, u64 generation,
 	return vcs_outbox_send_locked(cluster, &msg);
 }
 
-/* Send the fence state. Send SYNC_CAPABLE first, so that it cannot alter an imported entry. */
+/* Send the fence list. SYNC_CAPABLE goes first, or it could change a received entry's actor. */
 static int fence_sync_send_locked(struct vcs_cluster *cluster, u64 generation, u32 *cursor)
 {
 	const struct vcs_fence_list *list = &cluster->fences->list;
@@ -480,8 +480,8 @@ static bool local_fence_is_active_locked(struct vcs_fencing *fencing, u32 nodeid
 }
 
 /*
- * Do not wait until all members have the fence list; it is enough that this node has it. Waiting
- * could deadlock, because delivering SYNC_END may require the vote of the node that wants to join.
+ * A join waits only until the local node has received the fence list. Waiting for all members to
+ * receive it could deadlock, because delivering SYNC_END may require the joining node's vote.
  */
 bool vcs_fence_is_pending_locked(struct vcs_cluster *cluster, u32 nodeid)
 {
@@ -503,9 +503,9 @@ static bool quorum_is_lost_locked(struct vcs_cluster *cluster)
 }
 
 /*
- * While the cluster is not quorate, another member's fence attempt does not count as active. The
- * actor does not proceed without quorum, and no message can end its attempt. Waiting for the
- * attempt could block the join of the nodes whose votes are needed for quorum.
+ * Without quorum, another member's fence attempt does not count as active, because its actor has
+ * stopped and no message can end the attempt. Counting it could block the join of the very nodes
+ * whose votes are needed for quorum.
  */
 bool vcs_fence_is_active_locked(struct vcs_cluster *cluster, u32 nodeid)
 {

@@ -38,7 +38,7 @@ bool vcs_fence_has_overflowed_locked(struct vcs_cluster *cluster);
  */
 bool vcs_fence_is_pending_locked(struct vcs_cluster *cluster, u32 nodeid);
 /*
- * True if a fence agent may be acting on @nodeid now. The agent would also power off a new
+ * True if a fence agent may be acting on @nodeid now. The agent could power off the node's new
  * incarnation, so the node must not join yet, even if its earlier incarnations are fenced.
  */
 bool vcs_fence_is_active_locked(struct vcs_cluster *cluster, u32 nodeid);
@@ -46,7 +46,8 @@ bool vcs_fence_is_active_locked(struct vcs_cluster *cluster, u32 nodeid);
 struct vcs_fence_info {
 	u64 incarnation;
 	u64 request;		/* request ID if a local fence method is running, else 0 */
-	u64 since_ms;		/* time since the fence was requested or, if complete, completed */
+	/* time since the fence completed, or else since it became pending */
+	u64 since_ms;
 	u32 left_ms;		/* time until the running local method times out, or 0 */
 	u32 nodeid;
 	u32 actor;		/* node ID of the actor; 0 if no member can fence */

@@ -153,7 +153,7 @@ static u32 method_timeout_ms(const struct vcs_cluster *cluster)
 	return max_t(u32, cluster->options.fence_timeout_ms, TIMEOUT_MIN_MS);
 }
 
-/* Select the next method. Returns false if the job is finished. */
+/* Select the next fence method to call. Returns false if the job is finished. */
 static bool job_select_method_locked(struct vcs_fence_job *job)
 {
 	const struct vcs_options *options = &job->cluster->options;
@@ -177,8 +177,8 @@ static bool job_select_method_locked(struct vcs_fence_job *job)
 }
 
 /*
- * Apply the fence delay, which lets the target win a fence race. Returns true if the call was
- * postponed, and false if no delay remains or the method implements the delay itself.
+ * Wait out the fence delay, which gives the other node priority in a fence race. Returns true if
+ * the method call was postponed, and false if no delay remains or the method applies it itself.
  */
 static bool job_apply_fence_delay(struct vcs_fence_job *job,
 				  const struct vcs_fence_method *method)
@@ -200,8 +200,8 @@ static bool job_begin_method(struct vcs_fence_job *job)
 	int err;
 
 	/*
-	 * Do not load the method's module here; it was loaded at join time. The module's disk may
-	 * be blocked until this fence completes, and stopping the job must not wait for modprobe.
+	 * Do not load the method's module here; that was done at join time. The disk that holds the
+	 * module may be blocked until this fence ends, and stopping the job must not wait for it.
 	 */
 	method = vcs_fence_method_get(job->method_name, false);
 	if (!method) {
@@ -321,7 +321,7 @@ void vcs_fence_job_stop_locked(struct vcs_fence_job *job)
 void vcs_fence_job_stop(struct vcs_fence_job *job)
 {
 	cancel_delayed_work_sync(&job->work);
-	/* A reply may have requeued the work. Prevent further replies, then cancel again. */
+	/* A late reply may have requeued the work. Disable replies, then cancel the work again. */
 	job_disable_replies(job);
 	cancel_delayed_work_sync(&job->work);
 	if (job->method)
@@ -388,7 +388,7 @@ void vcs_fence_done(struct vcs_fence_request *request,
 		if (result > VCS_FENCE_UNKNOWN && result <= VCS_FENCE_STORAGE)
 			job->reply = result;
 		strscpy(job->reply_text, text ?: "", sizeof(job->reply_text));
-		/* Queue the work under job->lock, so that vcs_fence_job_stop() sees it. */
+		/* Queue the work under job->lock, so that vcs_fence_job_stop() cannot miss it. */
 		mod_delayed_work(vcs_fence_wq, &job->work, 0);
 	}
 	spin_unlock_irqrestore(&job->lock, flags);

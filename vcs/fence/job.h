@@ -37,14 +37,14 @@ struct vcs_fence_job {
 	u64 incarnation;
 	u64 since_ms;
 	u64 not_before_ms;	/* end of the fence delay */
-	bool need_power_off;	/* storage fencing is not sufficient */
+	bool need_power_off;	/* the target must be powered off, not just storage-fenced */
 	bool fence_race;	/* the target may be fencing this node at the same time */
 	u32 attempts;
 	enum vcs_fence_result result;	/* best result of the methods tried so far */
 	/* the target was storage-fenced, and no power fence is required */
 	bool storage_fence_suffices;
 	char method_name[VCS_NAME_MAX + 1];
-	char text[VCS_TEXT_MAX + 1];	/* the method's message for @result */
+	char text[VCS_TEXT_MAX + 1];	/* description of @result, from the fence method */
 
 	/* Private to the work item: */
 	u32 next_method;
@@ -64,12 +64,12 @@ extern struct workqueue_struct *vcs_fence_wq;	/* unbound, WQ_MEM_RECLAIM */
 
 void vcs_fence_job_init(struct vcs_fence_job *job, struct vcs_cluster *cluster,
 			const struct vcs_fence_job_ops *ops);
-/* Start a job that is neither busy nor stopped. */
+/* Start a job. The job must be neither busy nor stopped. */
 void vcs_fence_job_start_locked(struct vcs_fence_job *job, u32 nodeid,
 				u64 incarnation, bool need_power_off, const char *reason);
 /* Queue the job's work, which cancels the job if the fence is no longer needed. */
 void vcs_fence_job_kick_locked(struct vcs_fence_job *job);
-/* To stop a job, call the _locked function, then drop the lock and call vcs_fence_job_stop(). */
+/* To stop a job, call this function, then drop cluster.lock and call vcs_fence_job_stop(). */
 void vcs_fence_job_stop_locked(struct vcs_fence_job *job);
 void vcs_fence_job_stop(struct vcs_fence_job *job);
 /* Return the time until the running fence method times out, or 0 if no method is running. */
@@ -81,8 +81,8 @@ u32 vcs_fence_job_max_total_ms(struct vcs_fence_job *job);
 /* Extend the running method's deadline to @timeout_ms from now. Never shortens the deadline. */
 void vcs_fence_extend_deadline(struct vcs_fence_request *request, u32 timeout_ms);
 /*
- * True if any local fence method is ready. An unregistered method counts as ready, so that it is
- * tried and the error is logged. Call with no lock held. May sleep.
+ * True if any local fence method is ready. A method whose module is not loaded counts as ready, so
+ * that it is tried and the error is logged. Call with no lock held. May sleep.
  */
 bool vcs_fence_has_ready_method(struct vcs_cluster *cluster);
 u64 vcs_fence_now_ms(void);	/* current CLOCK_MONOTONIC time */

@@ -54,8 +54,8 @@ bool vcs_fence_list_is_claimed(const struct vcs_fence_list *list, u32 nodeid)
 }
 
 /*
- * An incarnation that has no entry either never needed a fence or has been dropped from the
- * history. It cannot be ordered against the node's entries, so all of those must be complete.
+ * If @incarnation has no entry, it never needed a fence or its entry has been dropped. Its position
+ * among the node's other entries is then unknown, so all of them must be complete.
  */
 bool vcs_fence_list_is_complete(struct vcs_fence_list *list, u32 nodeid,
 				u64 incarnation, bool storage_ok)

@@ -44,7 +44,7 @@ struct vcs_fence_entry {
 	u32 time_ms;		/* maximum duration of the attempt, set by the actor */
 	enum vcs_fence_state state;	/* CLAIMED once the actor has started */
 	bool storage_fenced;	/* the target has lost storage access but may be running */
-	bool changed;		/* the latest change has not been reported yet */
+	bool changed;		/* modified since the last notification about this entry */
 	char reason[VCS_REASON_MAX + 1];
 	char method[VCS_NAME_MAX + 1];	/* method that completed the fence */
 	struct vcs_fence_local local;
@@ -60,9 +60,9 @@ struct vcs_fence_list {
 };
 
 /*
- * Return the sort key of a new entry. @requested is true for a fence request, and false for a
- * departure. Each node has at most one entry of each kind per generation, so the key puts a node's
- * entries in the same total order on all members.
+ * Return the sort key of a new entry. @requested is true if the fence was explicitly requested, and
+ * false if the node departed. A node has at most one entry of each kind per generation, so the key
+ * puts a node's entries in the same total order on all members.
  */
 static inline u64 vcs_fence_order(u64 generation, bool requested)
 {
@@ -95,7 +95,7 @@ struct vcs_fence_entry *vcs_fence_list_add(struct vcs_fence_list *list,
 					   u32 nodeid, u64 incarnation,
 					   u64 order, const char *reason);
 void vcs_fence_list_set_capable(struct vcs_fence_list *list, u32 nodeid, bool capable);
-/* Record that @from began or extended @attempt. Returns false for a stale actor or attempt. */
+/* Record that actor @from began or extended @attempt. Returns false if either is out of date. */
 bool vcs_fence_list_claim(struct vcs_fence_list *list, u32 nodeid,
 			  u64 incarnation, u32 attempt, u32 from, u32 time_ms);
 /* Record that @attempt failed and select the next actor. Returns false if @attempt is stale. */

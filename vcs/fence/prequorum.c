@@ -53,7 +53,7 @@ static bool target_is_member(const struct vcs_prequorum *pq)
 	return m && m->incarnation == pq->incarnation;
 }
 
-/* True if the target may fence this node too: there are two members, and each is quorate alone. */
+/* True if the target may be fencing this node too: there are two members, each quorate alone. */
 static bool fence_race_is_possible(struct vcs_cluster *cluster, u64 incarnation)
 {
 	const struct vcs_view *view = vcs_view_locked(cluster);
@@ -92,8 +92,8 @@ static bool prequorum_is_needed_locked(struct vcs_fence_job *job)
 
 /*
  * Return true if the job may start another fence method; quorum is not required. In a fence race, a
- * node with an unresponsive disk may try only the first method. The node may already have lost the
- * race on that disk, and must not use a second method to power off the winner.
+ * node with an unresponsive disk may try only the first method: it may already have lost the race
+ * on that disk, and a second method could then power off the winner.
  */
 static bool prequorum_may_begin_locked(struct vcs_fence_job *job)
 {
@@ -335,7 +335,7 @@ static const char *prequorum_prior_fence_method(const struct vcs_prequorum *pq)
 {
 	if (expiry_left_ms(pq->confirmed_ms))
 		return CONFIRMED;
-	/* Reuse a success from this view, so that a rebooted node is not powered off again. */
+	/* Reuse an earlier success in this view, or a rebooted node would be powered off again. */
 	if (pq->incarnation && prequorum_view_is_current(pq) &&
 	    pq->reply == VCS_FENCE_SUCCESS)
 		return "fenced-before";
@@ -460,7 +460,7 @@ void vcs_prequorum_mark_alive_locked(struct vcs_cluster *cluster, u32 nodeid,
 		    pq->incarnation != incarnation)
 			continue;
 		discard_confirmation_locked(pq, "the node is reachable again");
-		/* The member is alive, so forget any success that an agent reported. */
+		/* The member is alive, so an earlier successful fence must not be reused. */
 		if (incarnation && !pq->reply_pending)
 			pq->generation = 0;
 	}

@@ -11,7 +11,7 @@
 	     (pq)++)
 
 void vcs_prequorum_init(struct vcs_fencing *fencing);
-/* After a state change, cancel the fences that have become obsolete. */
+/* Cancel the pre-quorum fences that a change of cluster state has made obsolete. */
 void vcs_prequorum_recheck_locked(struct vcs_fencing *fencing);
 /* True if a pre-quorum fence job is running against @nodeid. */
 bool vcs_prequorum_is_running(struct vcs_fencing *fencing, u32 nodeid);
@@ -19,14 +19,14 @@ bool vcs_prequorum_is_running(struct vcs_fencing *fencing, u32 nodeid);
 const struct vcs_prequorum *vcs_prequorum_find_storage_fenced(struct vcs_fencing *fencing,
 							      u32 nodeid);
 /*
- * Manually confirm the pending pre-quorum fences of @nodeid, or only that of *@incarnation if
- * given. Returns the number of fences confirmed. Sets *@pending if @nodeid has a pending fence.
+ * Manually confirm the pending pre-quorum fences of @nodeid; a non-NULL @incarnation selects only
+ * one. Returns the number of fences confirmed. Sets *@pending if @nodeid has any pending fence.
  */
 u32 vcs_prequorum_confirm_locked(struct vcs_fencing *fencing, u32 nodeid,
 				 const u64 *incarnation, bool *pending);
 /*
- * Record that a node is alive, and discard any manual confirmation of its fence. The confirmation
- * was wrong or was meant for an earlier incarnation. @incarnation is 0 for a joining node.
+ * Record that a node is alive. Discard any manual confirmation of its fence, which must have been
+ * wrong or meant for an earlier incarnation. @incarnation is 0 for a joining node.
  */
 void vcs_prequorum_mark_alive_locked(struct vcs_cluster *cluster, u32 nodeid,
 				     u64 incarnation);

@@ -34,7 +34,7 @@ struct vcs_fence_op {
 	u32 attempt;
 	u32 time_ms;		/* maximum duration, as announced to the members */
 	u64 incarnation;
-	u64 sent_generation;	/* generation of the last FENCE_BEGIN or FENCE_RESULT, or 0 */
+	u64 sent_generation;	/* generation in which BEGIN or RESULT was last sent, or 0 */
 	char method[VCS_NAME_MAX + 1];
 	char text[VCS_REASON_MAX + 1];	/* the method's result message */
 };
@@ -46,16 +46,18 @@ struct vcs_prequorum {
 	u64 incarnation;	/* 0 means all incarnations that predate the request */
 	u64 generation;		/* the request is valid only in this generation */
 	u64 cookie;
-	bool reply_pending;	/* the provider is waiting for fenced() */
+	bool reply_pending;	/* the provider's fenced() has yet to be called */
 	bool cancel_if_alive;	/* cancel the fence if the target becomes reachable again */
 	const char *fenced_by;	/* method that already fenced the target, or NULL */
 	enum vcs_fence_result reply;
-	/* the target is storage-fenced but not powered off; cleared when it leaves the view */
+	/*
+	 * the target is storage-fenced but not powered off; cleared once it is no longer a member
+	 */
 	bool storage_only;
 	u32 lease_ms;		/* the target's lease time, if @storage_only */
 	u64 requested_ms;	/* time of the latest request */
-	u64 cancelled_ms;	/* when a fence was last cancelled by @cancel_if_alive, or 0 */
-	u64 confirmed_ms;	/* time of a manual confirmation that is still unused, or 0 */
+	u64 cancelled_ms;	/* when a fence was last cancelled due to @cancel_if_alive, or 0 */
+	u64 confirmed_ms;	/* time of a manual confirmation kept for the next request, or 0 */
 };
 
 /* A local fence request, confirmation or result that has not taken effect yet; see request.c. */
@@ -81,7 +83,7 @@ struct vcs_fencing {
 	bool capable_sent;	/* the value that this node last advertised in FENCE_CAPABLE */
 	u64 may_act_since_ms;	/* when actor_may_fence_locked() became true; 0 while false */
 	bool stopped;
-	u64 events;		/* change counter; waiters read it without the lock */
+	u64 events;		/* incremented to wake @waiters, which read it without the lock */
 	wait_queue_head_t waiters;
 };
 

@@ -74,7 +74,6 @@ static bool incarnation_has_failed(struct vcs_cluster *cluster, u32 nodeid, u64 
 	return false;
 }
 
-/* True if the request has taken effect or has become obsolete. */
 static bool request_is_done_or_obsolete(struct vcs_fencing *fencing,
 					const struct vcs_queued_request *req)
 {
@@ -299,7 +298,7 @@ int vcs_fence_node(struct vcs_cluster *cluster, u32 nodeid, u64 incarnation,
 }
 EXPORT_SYMBOL_GPL(vcs_fence_node);
 
-/* No fence counts as complete until the state transfer is done. */
+/* No fence counts as complete until the fence list has been transferred to new members. */
 bool vcs_fence_is_complete_locked(struct vcs_cluster *cluster, u32 nodeid, u64 incarnation)
 {
 	lockdep_assert_held(&cluster->lock);

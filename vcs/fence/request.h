@@ -8,8 +8,8 @@
 /* Send the queued requests that have not taken effect yet. State transfer must be complete. */
 void vcs_fence_send_requests_locked(struct vcs_fencing *fencing);
 /*
- * If the lease of the target of @entry has expired, report the target as powered off. Returns the
- * remaining lease time in ms, or 0 if no lease is running.
+ * If the lease of @entry's target has expired, tell all members that the target is powered off.
+ * Returns the remaining lease time in ms, or 0 if no lease is running.
  */
 u64 vcs_fence_check_lease_locked(struct vcs_fencing *fencing, const struct vcs_fence_entry *entry);
 

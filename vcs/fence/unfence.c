@@ -22,7 +22,7 @@
 #include "request.h"
 #include "unfence.h"
 
-/* Fence a member whose disk is unresponsive for this long. Allows for a storage array failover. */
+/* Fence a member whose disk is unresponsive for this long. A storage array fails over in less. */
 #define DISKS_LOST_MS	30000
 
 static u64 boottime_ms(void)
@@ -91,7 +91,7 @@ static enum vcs_unfence_end unfence_end_mode_locked(struct vcs_cluster *cluster)
 
 	if (cluster->leave_how != VCS_LEAVE_HOW_CLEAN)
 		return VCS_UNFENCE_END_FAILED;
-	/* Keep the storage registration if the other members did not acknowledge the leave. */
+	/* Stay registered with the storage if no other member acknowledged the leave. */
 	if (cluster->error)
 		return VCS_UNFENCE_END_KEEP;
 	for (i = 0; i < list->nr; i++)
@@ -216,8 +216,8 @@ u64 vcs_fence_renew_lease(struct vcs_unfence *shared, u64 silent_ms)
 EXPORT_SYMBOL_GPL(vcs_fence_renew_lease);
 
 /*
- * A member that has lost a disk keeps its locks and would block the other members forever, so fence
- * it. If all members have lost their disks, no member requests a fence.
+ * Fence a member that has lost access to a disk, because it keeps its locks and would block the
+ * other members forever. Request the fence only if this node's own disks have been responding.
  */
 static void fence_if_disk_lost_locked(struct vcs_cluster *cluster, u32 nodeid,
 				      const struct vcs_msg *msg)

@@ -36,16 +36,16 @@ struct vcs_fence_method_info {
 
 /* Start unfencing with each method. Call on a quorate member, with no lock held. May sleep. */
 void vcs_unfence_start(struct vcs_cluster *cluster);
-/* Call each method's unfence_end(). Call after the provider's leave(), unlocked. May sleep. */
+/* Call each method's unfence_end(). Call after the provider's leave(), with no lock held. */
 void vcs_unfence_stop(struct vcs_cluster *cluster);
-/* Return the name of a method that has yet to unfence this node ("agent" for agents), or NULL. */
+/* Return the first method that has yet to unfence this node, "agent" for unfence_agent, or NULL. */
 const char *vcs_unfence_find_pending_locked(struct vcs_cluster *cluster);
 /* Describe the method at @index, which must be less than options.nr_methods. */
 void vcs_fence_method_info_locked(struct vcs_cluster *cluster, u32 index,
 				  struct vcs_fence_method_info *info);
-/* True while the node waits for VCS_CMD_UNFENCE_DONE. */
+/* True until user space reports with VCS_CMD_UNFENCE_DONE that an agent has unfenced this node. */
 bool vcs_needs_agent_unfence_locked(const struct vcs_cluster *cluster);
-/* Handle VCS_CMD_UNFENCE_DONE. Returns -ESTALE unless this node is a member as @incarnation. */
+/* Handle VCS_CMD_UNFENCE_DONE. Returns -ESTALE if @incarnation is not the local member's. */
 int vcs_agent_unfence_done_locked(struct vcs_cluster *cluster, u64 incarnation);
 void vcs_fence_receive_alive_locked(struct vcs_cluster *cluster, u32 from,
 				    const struct vcs_msg *msg);

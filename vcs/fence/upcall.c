@@ -25,7 +25,7 @@
 #include "job.h"
 #include "upcall.h"
 
-/* Number of preallocated upcalls. Fencing must work while memory reclaim is waiting for it. */
+/* Number of preallocated upcalls. A fence cannot wait for memory, as reclaim may wait for it. */
 #define UPCALL_POOL_SIZE	8
 #define CANCELLED_MAX	16
 
@@ -123,7 +123,7 @@ static int upcall_begin(struct vcs_fence_request *request)
 	spin_lock_bh(&upcalls_lock);
 	upcall_insert_locked(upcall);
 	spin_unlock_bh(&upcalls_lock);
-	/* The cluster remains valid until the request has completed or been cancelled. */
+	/* request->cluster stays valid until the request completes or is cancelled. */
 	vcs_event_fence_ready(net, vcs_cluster_name(request->cluster), id, nodeid);
 	/* Check again, because the last daemon may have exited before the request was queued. */
 	if (!vcs_has_fence_daemon(net))

@@ -7,7 +7,8 @@
  * protects everything else; join_work drops it to load a module or call the provider.
  *
  * Teardown does not wait for join_work in the LOADING state, because the module being loaded may be
- * waiting for a namespace to exit. This is safe: in that state, join_work holds only a reference.
+ * waiting for a namespace to exit. This is safe, because in that state join_work holds only a
+ * reference to the cluster.
  */
 #include <linux/capability.h>
 #include <linux/mm.h>
@@ -88,7 +89,7 @@ static int provider_join(struct vcs_cluster *cluster, const struct vcs_join_args
 
 /*
  * Loads the modules of the configured fence methods. Logs each missing method, so that a misspelled
- * name is noticed before a fence is needed. The join continues, as a module can be loaded later.
+ * name is noticed early. A missing method does not fail the join, as it can be loaded later.
  */
 static void preload_fence_methods(struct vcs_cluster *cluster)
 {
@@ -129,7 +130,9 @@ static void join_work(struct work_struct *work)
 	if (join_begin(cluster, provider)) {
 		provider = NULL;
 		err = provider_join(cluster, &args);
-		/* No race with the provider's leave(): it is not called before join_end(). */
+		/*
+		 * This cannot race with the provider's leave(), which only runs after join_end().
+		 */
 		if (!err)
 			vcs_admin_ops()->provider_joined(cluster);
 		join_end(cluster, err);
@@ -261,7 +264,7 @@ static int cluster_configure(struct vcs_cluster *cluster,
 	return cluster_setup_subsys(cluster);
 }
 
-/* Returns the errno for a join of @cluster whose name is already in use by the cluster @other. */
+/* Returns the errno with which joining @cluster fails because @other already has its name. */
 static int name_conflict_errno(const struct vcs_cluster *cluster,
 			       const struct vcs_cluster *other)
 {
@@ -325,7 +328,7 @@ int vcs_cluster_join(struct net *net, const struct vcs_join_request *request,
 		return -ENOMEM;
 	err = cluster_configure(cluster, request, bad_opt, bad_opt_len);
 	if (!err) {
-		/* Avoid I/O in reclaim under vn->lock: fencing in other clusters needs it. */
+		/* No reclaim I/O under vn->lock: it may wait for a fence that needs the lock. */
 		noio = memalloc_noio_save();
 		mutex_lock(&vn->lock);
 		err = cluster_register_locked(vn, cluster);

@@ -156,7 +156,7 @@ void vcs_cluster_teardown_locked(struct vcs_cluster *cluster,
 	cluster->leaving = true;
 	complete(&cluster->leave_ready);
 	cluster->upcalls_closed = true;
-	/* If there is state to recover, leave as a failed node, not cleanly (safety.rst, G6). */
+	/* If other members must recover this node's state, leave as failed (safety.rst, G6). */
 	cluster->leave_how = stateful || vcs_groups_have_pending_withdrawal_locked(cluster) ?
 			     VCS_LEAVE_HOW_FAIL : how;
 	WRITE_ONCE(cluster->quorate, false);
@@ -174,9 +174,7 @@ void vcs_cluster_teardown_locked(struct vcs_cluster *cluster,
 
 static void leave_cleanly_locked(struct vcs_cluster *cluster, bool force)
 {
-	/*
-	 * A deferred leave queues leave_work, which must not happen during the provider's join().
-	 */
+	/* Do not defer the leave while the provider's join() runs: leave_work must not run yet. */
 	if (!force && !cluster->joining &&
 	    cluster->state == VCS_CLUSTER_MEMBER && has_unsent_state_locked(cluster)) {
 		vcs_log(cluster, VCS_LOG_LEAVE, 0, 0,
@@ -252,7 +250,7 @@ bool vcs_has_stateful_listeners(struct vcs_cluster *cluster)
 }
 EXPORT_SYMBOL_IF_KUNIT(vcs_has_stateful_listeners);
 
-/* Panics or reboots this host. Prints @reason to the console, as the logs will not be flushed. */
+/* Panics or reboots this host. Prints @reason to the console, because the logs will be lost. */
 static void self_fence(enum vcs_on_eviction policy, const char *cluster,
 		       const char *reason)
 {
@@ -300,9 +298,9 @@ void vcs_cluster_evict_locked(struct vcs_cluster *cluster, const char *reason)
 }
 
 /*
- * The default policy here is to reboot, if permitted (safety.rst, S7). Even a stopped consumer may
- * write back its caches. In a restored or cloned VM those caches are stale, because the original
- * node has been fenced or is still running elsewhere.
+ * After a VM restore or clone, the default policy is to reboot if permitted (safety.rst, S7).
+ * Stopping the consumers is not enough, because they may still write back their caches. Those
+ * caches are stale, as the original node has been fenced or is still running elsewhere.
  */
 void vcs_evict_after_vmfork_locked(struct vcs_cluster *cluster)
 {

@@ -12,7 +12,7 @@ void vcs_ended_list_del_locked(struct vcs_net *vn, struct vcs_cluster *cluster);
 struct vcs_cluster *vcs_cluster_get_active_or_ended(struct net *net, const char *name);
 void vcs_ended_list_clear(struct vcs_net *vn);
 
-/* Adds @cluster to the clusters that vcs_reboot_wait() waits for. False if already added. */
+/* Makes vcs_reboot_wait() wait until @cluster has ended. Returns false if it already does. */
 bool vcs_reboot_wait_add(struct vcs_cluster *cluster);
 /* Undoes vcs_reboot_wait_add(). Called when @cluster has ended, or when its leave was refused. */
 void vcs_reboot_wait_del(struct vcs_cluster *cluster);
@@ -48,7 +48,7 @@ bool vcs_has_stateful_listeners(struct vcs_cluster *cluster);
 void vcs_cluster_queue_leave(struct vcs_cluster *cluster);
 void vcs_cluster_leave_work(struct work_struct *work);
 
-/* Namespace exit: pre_exit begins the teardown of all clusters, exit waits for it. No lock held. */
+/* Namespace exit: _pre_exit() starts tearing down all clusters, and _exit() waits for that. */
 void vcs_clusters_net_pre_exit(struct vcs_net *vn);
 void vcs_clusters_net_exit(struct vcs_net *vn);
 

@@ -40,8 +40,8 @@ static void for_all_clusters(cluster_fn fn, void *arg)
 }
 
 /*
- * Starts leaving @cluster, and makes the reboot wait for the leave. The reboot also waits after
- * -ESHUTDOWN, which means that a leave is already in progress.
+ * Starts leaving @cluster, and makes the reboot wait for the leave. If a leave is already in
+ * progress (-ESHUTDOWN), the reboot waits for that leave.
  */
 static void leave_for_reboot(struct vcs_cluster *cluster, void *arg)
 {
@@ -55,8 +55,8 @@ static void leave_for_reboot(struct vcs_cluster *cluster, void *arg)
 }
 
 /*
- * Before a reboot, cleanly leave each cluster that has no stateful listeners. Stay in the other
- * clusters: a stateful listener may do I/O until the host stops, so this node must be seen to fail.
+ * Before a reboot, cleanly leave each cluster that has no stateful listeners. Do not leave the
+ * rest: a stateful listener may do I/O until the host stops, so peers must treat this as a failure.
  */
 static int reboot_notify(struct notifier_block *nb, unsigned long action, void *data)
 {

@@ -22,7 +22,7 @@
 #include "msg/msg.h"
 #include "state.h"
 
-/* Converts cluster->suspects, which is indexed by member position, from view @old to view @new. */
+/* Reindexes the bitmap cluster->suspects from the member order of view @old to that of @new. */
 static void remap_suspects_locked(struct vcs_cluster *cluster,
 				  const struct vcs_view *old,
 				  const struct vcs_view *new)
@@ -215,7 +215,9 @@ int vcs_try_publish_view(struct vcs_cluster *cluster,
 	if (err == -ENOMEM)
 		*reason = "out of memory; publish the same view again";
 	vcs_view_put(fresh);
-	/* Replace the spare view if it was used. On failure, the next view may wait for memory. */
+	/*
+	 * Preallocate a view for the next update. If this fails, that update may wait for memory.
+	 */
 	vcs_view_prealloc_spare(cluster, nr);
 	memalloc_noio_restore(noio);
 	return err;
