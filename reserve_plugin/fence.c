@@ -29,7 +29,7 @@ static struct reserve_ctx *ctx_find_locked(const struct vcs_cluster *cluster)
 	return NULL;
 }
 
-static bool fence_is_active(const struct reserve_fence *fence)
+static bool fence_may_run(const struct reserve_fence *fence)
 {
 	return fence->request && reserve_now_ms() >= fence->start_ms;
 }
@@ -43,7 +43,7 @@ int reserve_fence_step_relock(struct reserve_path *path)
 	int err;
 
 	reserve_for_each_fence(fence, ctx) {
-		if (!fence_is_active(fence) || !reserve_preempt_needs_read(&fence->preempt, disk))
+		if (!fence_may_run(fence) || !reserve_preempt_needs_read(&fence->preempt, disk))
 			continue;
 		request = fence->request->id;
 		fence->users++;
@@ -80,7 +80,7 @@ static __printf(3, 4) void fence_complete(struct reserve_fence *fence, enum vcs_
 	fence->request = NULL;
 }
 
-static void fence_fail_locked(struct reserve_ctx *ctx, struct reserve_fence *fence)
+static void fence_report_failure_locked(struct reserve_ctx *ctx, struct reserve_fence *fence)
 {
 	const struct reserve_preempt_disk *disks = fence->preempt.disks;
 	u32 i;
@@ -110,7 +110,7 @@ static void fence_fail_locked(struct reserve_ctx *ctx, struct reserve_fence *fen
  * off, first wait for the victim's lease to expire (reserve.rst, R6). The wait restarts with each
  * request, because the majority may have renewed the lease between two requests.
  */
-static void fence_report_preempted_locked(struct reserve_fence *fence, u64 now)
+static void fence_complete_after_preempt_locked(struct reserve_fence *fence, u64 now)
 {
 	u64 key = reserve_preempt_victim_key(&fence->preempt);
 	u32 nr = reserve_key_nr_disks(key);
@@ -140,13 +140,13 @@ static u64 fence_poll_locked(struct reserve_ctx *ctx, struct reserve_fence *fenc
 	if (now < fence->start_ms)
 		return fence->start_ms;
 	if (reserve_preempt_is_done(&fence->preempt)) {
-		fence_report_preempted_locked(fence, now);
+		fence_complete_after_preempt_locked(fence, now);
 		return fence->request ? fence->preempted_ms + RESERVE_OFF_MS : 0;
 	}
 	found = reserve_preempt_victim_key(&fence->preempt);
 	if (reserve_preempt_has_failed(&fence->preempt) ||
 	    (!found && now >= fence->start_ms + READ_KEYS_TIMEOUT_MS)) {
-		fence_fail_locked(ctx, fence);
+		fence_report_failure_locked(ctx, fence);
 		return 0;
 	}
 	reserve_for_each_disk(disk, ctx)
@@ -250,12 +250,12 @@ bool reserve_fence_ready(struct vcs_cluster *cluster)
 	mutex_lock(&reserve_lock);
 	ctx = ctx_find_locked(cluster);
 	ready = ctx && ctx->unfenced &&
-		!reserve_unresponsive_disk_locked(ctx, READ_KEYS_TIMEOUT_MS);
+		!reserve_find_unresponsive_disk_locked(ctx, READ_KEYS_TIMEOUT_MS);
 	mutex_unlock(&reserve_lock);
 	return ready;
 }
 
-void reserve_fence_stop(void)
+void reserve_fence_cancel_poll_work(void)
 {
 	cancel_delayed_work_sync(&fence_poll_work);
 }

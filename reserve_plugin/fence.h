@@ -12,6 +12,6 @@ bool reserve_fence_ready(struct vcs_cluster *cluster);
 
 /* Run the next fence step on a verified path. Returns 0, -ENODATA if idle, or another errno. */
 int reserve_fence_step_relock(struct reserve_path *path);
-void reserve_fence_stop(void);
+void reserve_fence_cancel_poll_work(void);
 
 #endif

@@ -47,7 +47,8 @@ static void lease_probe_disks_locked(struct reserve_ctx *ctx)
 
 static void lease_renew_by_quorum_locked(struct reserve_ctx *ctx)
 {
-	const struct reserve_disk *silent = reserve_unresponsive_disk_locked(ctx, PROBE_TIMEOUT_MS);
+	const struct reserve_disk *silent = reserve_find_unresponsive_disk_locked(ctx,
+										  PROBE_TIMEOUT_MS);
 	u64 silent_ms = silent ? reserve_now_ms() - silent->probe_pending_ms : 0;
 
 	ctx->quorum_renewed_ms = vcs_fence_renew_lease(ctx->unfence, silent_ms);
@@ -70,7 +71,7 @@ static bool lease_is_enforced(const struct reserve_ctx *ctx)
 }
 
 /* Reboot if the lease has expired. Returns true if the watchdog may be pinged. */
-static bool lease_enforce_locked(const struct reserve_ctx *ctx)
+static bool lease_check_or_reboot_locked(const struct reserve_ctx *ctx)
 {
 	u64 age_ms = reserve_now_ms() - max(ctx->disk_renewed_ms, ctx->quorum_renewed_ms);
 
@@ -97,7 +98,7 @@ static void lease_tick(struct work_struct *work)
 	}
 	/* Nothing may sleep between reading the clock and pinging the watchdog. */
 	list_for_each_entry(ctx, &reserve_contexts, node)
-		may_ping &= lease_enforce_locked(ctx);
+		may_ping &= lease_check_or_reboot_locked(ctx);
 	if (may_ping && watchdog && watchdog_ping(watchdog))
 		list_for_each_entry(ctx, &reserve_contexts, node)
 			if (lease_is_enforced(ctx))

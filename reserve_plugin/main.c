@@ -39,7 +39,7 @@ static int __init reserve_init(void)
 	err = reserve_lease_init();
 	if (err)
 		goto destroy_wq;
-	err = reserve_scsi_init(reserve_wait_for_verify, reserve_scan_all);
+	err = reserve_scsi_init(reserve_wait_for_removed_paths, reserve_scan_all);
 	if (err)
 		goto stop_lease;
 	err = vcs_register_fence_method(&reserve_method);
@@ -63,7 +63,7 @@ static void __exit reserve_exit(void)
 	reserve_scsi_exit();
 	reserve_lease_exit();
 	reserve_scan_stop();
-	reserve_fence_stop();
+	reserve_fence_cancel_poll_work();
 	destroy_workqueue(reserve_wq);
 }
 

@@ -38,7 +38,8 @@ int reserve_handle_lost_key_locked(struct reserve_disk *disk)
 	return -ESHUTDOWN;
 }
 
-const struct reserve_disk *reserve_unresponsive_disk_locked(const struct reserve_ctx *ctx, u64 ms)
+const struct reserve_disk *reserve_find_unresponsive_disk_locked(const struct reserve_ctx *ctx,
+								 u64 ms)
 {
 	const struct reserve_disk *disk, *longest = NULL;
 
@@ -69,7 +70,7 @@ void reserve_disk_probe_locked(struct reserve_disk *disk)
 	reserve_disk_wake_locked(disk);
 }
 
-void reserve_path_block_locked(struct reserve_path *path, bool block)
+void reserve_path_block_io_locked(struct reserve_path *path, bool block)
 {
 	if (path->transport->block_io && path->io_blocked != block)
 		path->transport->block_io(path->device, block);

@@ -9,14 +9,15 @@ void reserve_reboot(const struct reserve_ctx *ctx, const char *reason, const cha
 /* Reboot because this node's key was removed from @disk. During teardown, return -ESHUTDOWN. */
 int reserve_handle_lost_key_locked(struct reserve_disk *disk);
 /* Return the disk that has been unresponsive longest, if for at least @ms; otherwise NULL. */
-const struct reserve_disk *reserve_unresponsive_disk_locked(const struct reserve_ctx *ctx, u64 ms);
+const struct reserve_disk *reserve_find_unresponsive_disk_locked(const struct reserve_ctx *ctx,
+								 u64 ms);
 
 /* Run the workers of all paths to this disk. */
 void reserve_disk_wake_locked(struct reserve_disk *disk);
 /* Have every verified path to this disk check that its key is still registered. */
 void reserve_disk_probe_locked(struct reserve_disk *disk);
 /* Block or unblock all I/O on the path except this module's commands. */
-void reserve_path_block_locked(struct reserve_path *path, bool block);
+void reserve_path_block_io_locked(struct reserve_path *path, bool block);
 /* Send READ KEYS, and store the result in @path->keys. */
 int reserve_path_read_keys_relock(struct reserve_path *path);
 int reserve_path_preempt_relock(struct reserve_path *path, u64 victim);

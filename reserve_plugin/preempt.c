@@ -38,8 +38,8 @@ u64 reserve_preempt_victim_key(const struct reserve_preempt *op)
 	return nr >= reserve_key_nr_disks(key) ? key : 0;
 }
 
-static bool disk_may_preempt(const struct reserve_preempt *op,
-			     const struct reserve_preempt_disk *disk)
+static bool may_preempt_on_disk(const struct reserve_preempt *op,
+				const struct reserve_preempt_disk *disk)
 {
 	const struct reserve_preempt_disk *first = op->disks;
 
@@ -54,7 +54,7 @@ bool reserve_preempt_needs_read(const struct reserve_preempt *op, u32 index)
 {
 	const struct reserve_preempt_disk *disk = &op->disks[index];
 
-	return disk->state == RESERVE_PREEMPT_UNREAD || disk_may_preempt(op, disk);
+	return disk->state == RESERVE_PREEMPT_UNREAD || may_preempt_on_disk(op, disk);
 }
 
 bool reserve_preempt_record_key(struct reserve_preempt *op, u32 index, u64 key)
@@ -70,7 +70,7 @@ bool reserve_preempt_record_key(struct reserve_preempt *op, u32 index, u64 key)
 	disk->aborted &= key == disk->key;
 	disk->key = key;
 	disk->state = key ? RESERVE_PREEMPT_FOUND : RESERVE_PREEMPT_NO_KEY;
-	if (!disk_may_preempt(op, disk))
+	if (!may_preempt_on_disk(op, disk))
 		return false;
 	disk->state = RESERVE_PREEMPT_BUSY;
 	return true;

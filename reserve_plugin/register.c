@@ -182,7 +182,7 @@ bool reserve_key_is_unverified_locked(const struct reserve_path *path)
 	       path->disk->ctx->quorum_renewed_ms * NSEC_PER_MSEC <= path->key_seen_ns;
 }
 
-void reserve_request_verify_locked(struct reserve_path *path)
+void reserve_start_key_verify_locked(struct reserve_path *path)
 {
 	if (path->key_seen_ns)
 		return;
@@ -209,7 +209,7 @@ static bool unverified_path_was_removed(const char *name)
 	return removed;
 }
 
-void reserve_wait_for_verify(const char *name)
+void reserve_wait_for_removed_paths(const char *name)
 {
 	if (!unverified_path_was_removed(name))
 		return;
@@ -244,11 +244,11 @@ static int path_drain_and_register_relock(struct reserve_path *path)
  */
 static void path_unblock_briefly_relock(struct reserve_path *path)
 {
-	reserve_path_block_locked(path, false);
+	reserve_path_block_io_locked(path, false);
 	mutex_unlock(&reserve_lock);
 	fsleep(USEC_PER_MSEC);
 	mutex_lock(&reserve_lock);
-	reserve_path_block_locked(path, true);
+	reserve_path_block_io_locked(path, true);
 }
 
 static int path_register_and_verify_relock(struct reserve_path *path)
@@ -256,7 +256,7 @@ static int path_register_and_verify_relock(struct reserve_path *path)
 	int err = 0;
 
 	/* Block I/O immediately, because writes through an unregistered path would fail. */
-	reserve_path_block_locked(path, true);
+	reserve_path_block_io_locked(path, true);
 	/*
 	 * Test with RESERVE whether the path is registered. Treat any error as "not registered",
 	 * because LIO fails RESERVE on a new session even though it accepts writes on that session.
@@ -269,11 +269,11 @@ static int path_register_and_verify_relock(struct reserve_path *path)
 			path_unblock_briefly_relock(path);
 		return err;
 	}
-	reserve_request_verify_locked(path);
+	reserve_start_key_verify_locked(path);
 	if (reserve_key_is_unverified_locked(path))
 		return -ENODATA;
 	path->key_verified = true;
-	reserve_path_block_locked(path, false);
+	reserve_path_block_io_locked(path, false);
 	return 0;
 }
 
@@ -294,7 +294,7 @@ static enum vcs_unfence_state ctx_format_status_locked(const struct reserve_ctx 
 	len = scnprintf(text, size, "key %#llx on %u disk%s through %u path%s", ctx->key,
 			ctx->nr_disks, ctx->nr_disks == 1 ? "" : "s",
 			nr_paths, nr_paths == 1 ? "" : "s");
-	disk = reserve_unresponsive_disk_locked(ctx, RESERVE_FRESH_MS);
+	disk = reserve_find_unresponsive_disk_locked(ctx, RESERVE_FRESH_MS);
 	if (disk)
 		snprintf(text + len, size - len,
 			 "; but %s does not respond, so this node cannot fence other nodes",

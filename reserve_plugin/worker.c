@@ -65,7 +65,7 @@ static int path_probe_relock(struct reserve_path *path)
 }
 
 /* Returns 0 after a successful step, -ENODATA if there is nothing to do, or a command's error. */
-static int path_step_relock(struct reserve_path *path)
+static int path_run_one_step_relock(struct reserve_path *path)
 {
 	int err;
 
@@ -85,14 +85,14 @@ static void path_remove_relock(struct reserve_path *path)
 	if (ctx->state == RESERVE_CTX_UNREGISTERING && path->disk->unfenced &&
 	    path->transport->link_state(path->device) == RESERVE_LINK_UP)
 		reserve_path_register_relock(path, ctx->key, 0);
-	reserve_path_block_locked(path, false);
+	reserve_path_block_io_locked(path, false);
 	list_del(&path->node);
 	cancel_delayed_work(&path->work);
 	ctx->scan_needed = true;
 }
 
 /* Run the steps of @path. Returns the ms until the next run, 0 if idle, or -1 after removal. */
-static long path_run_relock(struct reserve_path *path)
+static long path_run_until_idle_relock(struct reserve_path *path)
 {
 	enum reserve_link link;
 	bool unverified;
@@ -109,17 +109,17 @@ static long path_run_relock(struct reserve_path *path)
 			return -1;
 		}
 		if (link == RESERVE_LINK_GONE)
-			reserve_request_verify_locked(path);
+			reserve_start_key_verify_locked(path);
 		if (link != RESERVE_LINK_UP) {
 			/* Do not block I/O on a deleted device, or its removal would stall. */
-			reserve_path_block_locked(path, unverified && link == RESERVE_LINK_DOWN);
+			reserve_path_block_io_locked(path, unverified && link == RESERVE_LINK_DOWN);
 			if (path->key_verified)
 				return 0;
 			return now - path->found_ms < NEW_DEVICE_MS ? 1 : LINK_POLL_MS;
 		}
 		if (now < path->retry_at_ms)
 			return path->retry_at_ms - now;
-		err = path_step_relock(path);
+		err = path_run_one_step_relock(path);
 		if (err == -ENODATA)
 			return 0;
 		if (err)
@@ -143,7 +143,7 @@ static void path_workfn(struct work_struct *work)
 	long ms;
 
 	mutex_lock(&reserve_lock);
-	ms = path_run_relock(path);
+	ms = path_run_until_idle_relock(path);
 	if (ms > 0)
 		queue_delayed_work(reserve_wq, &path->work, msecs_to_jiffies(ms));
 	mutex_unlock(&reserve_lock);

@@ -36,7 +36,8 @@ static struct vcs_view *make_view(struct kunit *test, u64 generation,
 
 static void add_pending(struct vcs_fence_list *list, u32 nodeid, u64 incarnation, u64 generation)
 {
-	vcs_fence_list_add(list, nodeid, incarnation, vcs_fence_order(generation, false), "failed");
+	vcs_fence_list_add(list, nodeid, incarnation, vcs_fence_sort_key(generation, false),
+			   "failed");
 }
 
 /* Nodes 1, 2 and 4 are members, and 1 and 2 can fence. */
@@ -107,7 +108,7 @@ static void set_up_state(struct kunit *test, struct vcs_fence_list *list, enum s
 	if (state >= CLAIMED)
 		vcs_fence_list_claim(list, TARGET, INCARNATION, 1, ACTOR, 5);
 	if (state == FENCED)
-		vcs_fence_list_complete(list, TARGET, INCARNATION, "test");
+		vcs_fence_list_mark_fenced(list, TARGET, INCARNATION, "test");
 }
 
 static void apply_view_event(struct kunit *test, struct vcs_fence_list *list, enum event event)
@@ -145,16 +146,16 @@ static void apply_event(struct kunit *test, struct vcs_fence_list *list, enum ev
 		vcs_fence_list_fail_attempt(list, TARGET, INCARNATION, 0);
 		break;
 	case COMPLETE:
-		vcs_fence_list_complete(list, TARGET, INCARNATION, "test");
+		vcs_fence_list_mark_fenced(list, TARGET, INCARNATION, "test");
 		break;
 	case COMPLETE_NEXT_INCARNATION:
-		vcs_fence_list_complete(list, TARGET, NEXT_INCARNATION, "test");
+		vcs_fence_list_mark_fenced(list, TARGET, NEXT_INCARNATION, "test");
 		break;
 	case COMPLETE_NODE:
-		vcs_fence_list_complete_node(list, TARGET, NEXT_INCARNATION, "test");
+		vcs_fence_list_mark_node_fenced(list, TARGET, NEXT_INCARNATION, "test");
 		break;
 	case COMPLETE_NODE_EXCEPT_THIS:
-		vcs_fence_list_complete_node(list, TARGET, INCARNATION, "test");
+		vcs_fence_list_mark_node_fenced(list, TARGET, INCARNATION, "test");
 		break;
 	case ACTOR_INCAPABLE:
 		vcs_fence_list_set_capable(list, ACTOR, false);
@@ -194,7 +195,7 @@ static void expect_transition(struct kunit *test, const struct transition *t, en
 	apply_event(test, list, t->event);
 	to = target_state(list);
 	KUNIT_EXPECT_EQ_MSG(test, t->to[from], to, "event %d in state %d", t->event, from);
-	KUNIT_EXPECT_EQ_MSG(test, vcs_fence_list_is_complete(list, TARGET, INCARNATION, false),
+	KUNIT_EXPECT_EQ_MSG(test, vcs_fence_list_node_is_fenced(list, TARGET, INCARNATION, false),
 			    to == ABSENT || to == FENCED,
 			    "event %d in state %d", t->event, from);
 	if (to == PENDING || to == CLAIMED)
@@ -289,17 +290,17 @@ static void complete_covers_earlier_only_test(struct kunit *test)
 		add_pending(list, TARGET, 2, 20);
 		add_pending(list, 7, 9, 5);
 		KUNIT_EXPECT_EQ(test, fenced,
-				vcs_fence_list_complete(list, TARGET, fenced,
-							"test"));
+				vcs_fence_list_mark_fenced(list, TARGET, fenced,
+							   "test"));
 		for (incarnation = 1; incarnation <= 4; incarnation++)
 			KUNIT_EXPECT_EQ_MSG(test, incarnation <= fenced,
-					    vcs_fence_list_is_complete(list,
-								       TARGET,
-								       incarnation,
-								       false),
+					    vcs_fence_list_node_is_fenced(list,
+									  TARGET,
+									  incarnation,
+									  false),
 					    "incarnation %llu after success for %llu",
 					    incarnation, fenced);
-		KUNIT_EXPECT_FALSE(test, vcs_fence_list_is_complete(list, 7, 9, false));
+		KUNIT_EXPECT_FALSE(test, vcs_fence_list_node_is_fenced(list, 7, 9, false));
 	}
 }
 
@@ -312,12 +313,12 @@ static void earlier_incarnation_pending_test(struct kunit *test)
 	add_pending(list, TARGET, 1, 10);
 	add_pending(list, TARGET, 2, 20);
 	vcs_fence_list_find(list, TARGET, 2)->state = VCS_FENCE_FENCED;
-	KUNIT_EXPECT_FALSE(test, vcs_fence_list_is_complete(list, TARGET, 2, false));
+	KUNIT_EXPECT_FALSE(test, vcs_fence_list_node_is_fenced(list, TARGET, 2, false));
 	/* An incarnation that is not in the list might be later than the pending one. */
-	KUNIT_EXPECT_FALSE(test, vcs_fence_list_is_complete(list, TARGET, 99, false));
-	vcs_fence_list_complete(list, TARGET, 1, "test");
-	KUNIT_EXPECT_TRUE(test, vcs_fence_list_is_complete(list, TARGET, 2, false));
-	KUNIT_EXPECT_TRUE(test, vcs_fence_list_is_complete(list, TARGET, 99, false));
+	KUNIT_EXPECT_FALSE(test, vcs_fence_list_node_is_fenced(list, TARGET, 99, false));
+	vcs_fence_list_mark_fenced(list, TARGET, 1, "test");
+	KUNIT_EXPECT_TRUE(test, vcs_fence_list_node_is_fenced(list, TARGET, 2, false));
+	KUNIT_EXPECT_TRUE(test, vcs_fence_list_node_is_fenced(list, TARGET, 99, false));
 }
 
 /* A request is ordered after the departures of the same generation. */
@@ -326,11 +327,11 @@ static void request_order_test(struct kunit *test)
 	struct vcs_fence_list *list = make_list(test, 8);
 
 	set_members(test, list);
-	vcs_fence_list_add(list, TARGET, 2, vcs_fence_order(10, true), "x");
-	vcs_fence_list_add(list, TARGET, 1, vcs_fence_order(10, false), "x");
+	vcs_fence_list_add(list, TARGET, 2, vcs_fence_sort_key(10, true), "x");
+	vcs_fence_list_add(list, TARGET, 1, vcs_fence_sort_key(10, false), "x");
 	KUNIT_EXPECT_EQ(test, vcs_fence_list_last_pending(list, TARGET)->incarnation, 2);
-	vcs_fence_list_complete(list, TARGET, 1, "test");
-	KUNIT_EXPECT_FALSE(test, vcs_fence_list_is_complete(list, TARGET, 2, false));
+	vcs_fence_list_mark_fenced(list, TARGET, 1, "test");
+	KUNIT_EXPECT_FALSE(test, vcs_fence_list_node_is_fenced(list, TARGET, 2, false));
 }
 
 static void overflow_test(struct kunit *test)
@@ -341,22 +342,22 @@ static void overflow_test(struct kunit *test)
 	set_members(test, list);
 	for (incarnation = 1; incarnation <= 4; incarnation++)
 		add_pending(list, incarnation, incarnation, incarnation);
-	vcs_fence_list_complete(list, 2, 2, "test");
+	vcs_fence_list_mark_fenced(list, 2, 2, "test");
 	/* The new entry replaces the completed one. */
 	add_pending(list, 5, 5, 5);
 	KUNIT_EXPECT_FALSE(test, list->overflow);
 	KUNIT_EXPECT_NULL(test, vcs_fence_list_find(list, 2, 2));
-	KUNIT_EXPECT_TRUE(test, vcs_fence_list_is_complete(list, 2, 2, false));
+	KUNIT_EXPECT_TRUE(test, vcs_fence_list_node_is_fenced(list, 2, 2, false));
 
 	add_pending(list, 6, 6, 6);
 	KUNIT_EXPECT_TRUE(test, list->overflow);
 	KUNIT_EXPECT_EQ(test, list->nr, 4);
 	for (incarnation = 1; incarnation <= 6; incarnation++)
-		vcs_fence_list_complete(list, incarnation, incarnation, "test");
+		vcs_fence_list_mark_fenced(list, incarnation, incarnation, "test");
 	for (incarnation = 1; incarnation <= 7; incarnation++)
 		KUNIT_EXPECT_FALSE_MSG(test,
-				       vcs_fence_list_is_complete(list, incarnation,
-								  incarnation, false),
+				       vcs_fence_list_node_is_fenced(list, incarnation,
+								     incarnation, false),
 				       "node %llu", incarnation);
 }
 
@@ -371,9 +372,9 @@ static void trim_keeps_pending_test(struct kunit *test)
 		if (i == 3)
 			vcs_fence_list_set_storage_fenced(list, i, i, 1, "test");
 		else if (i != 2)
-			vcs_fence_list_complete(list, i, i, "test");
+			vcs_fence_list_mark_fenced(list, i, i, "test");
 	}
-	vcs_fence_list_trim(list);
+	vcs_fence_list_trim_history(list);
 	KUNIT_EXPECT_EQ(test, list->nr, VCS_FENCE_HISTORY + 2);
 	KUNIT_EXPECT_NOT_NULL(test, vcs_fence_list_find(list, 2, 2));
 	KUNIT_EXPECT_NOT_NULL(test, vcs_fence_list_find(list, 3, 3));
@@ -389,7 +390,7 @@ static void import_test(struct kunit *test)
 	struct vcs_fence_list *list = make_list(test, 4);
 	struct vcs_fence_entry *entry, sent = {
 		.nodeid = TARGET, .incarnation = INCARNATION,
-		.order = vcs_fence_order(GENERATION - 1, true),
+		.order = vcs_fence_sort_key(GENERATION - 1, true),
 		.state = VCS_FENCE_CLAIMED, .actor = 2, .attempt = 3,
 	};
 
@@ -416,21 +417,21 @@ static void next_changed_test(struct kunit *test)
 
 	set_members(test, list);
 	add_pending(list, TARGET, INCARNATION, GENERATION);
-	entry = vcs_fence_list_next_changed(list);
+	entry = vcs_fence_list_pop_changed(list);
 	KUNIT_ASSERT_NOT_NULL(test, entry);
 	KUNIT_EXPECT_EQ(test, entry->nodeid, TARGET);
-	KUNIT_EXPECT_NULL(test, vcs_fence_list_next_changed(list));
+	KUNIT_EXPECT_NULL(test, vcs_fence_list_pop_changed(list));
 	add_pending(list, TARGET, INCARNATION, GENERATION);
-	KUNIT_EXPECT_NULL(test, vcs_fence_list_next_changed(list));
+	KUNIT_EXPECT_NULL(test, vcs_fence_list_pop_changed(list));
 	vcs_fence_list_claim(list, TARGET, INCARNATION, 1, ACTOR, 5);
-	KUNIT_EXPECT_NOT_NULL(test, vcs_fence_list_next_changed(list));
+	KUNIT_EXPECT_NOT_NULL(test, vcs_fence_list_pop_changed(list));
 	/* Extending the time limit does not count as a change. */
 	vcs_fence_list_claim(list, TARGET, INCARNATION, 1, ACTOR, 9);
-	KUNIT_EXPECT_NULL(test, vcs_fence_list_next_changed(list));
-	vcs_fence_list_complete(list, TARGET, INCARNATION, "test");
-	vcs_fence_list_complete(list, TARGET, INCARNATION, "again");
-	KUNIT_EXPECT_NOT_NULL(test, vcs_fence_list_next_changed(list));
-	KUNIT_EXPECT_NULL(test, vcs_fence_list_next_changed(list));
+	KUNIT_EXPECT_NULL(test, vcs_fence_list_pop_changed(list));
+	vcs_fence_list_mark_fenced(list, TARGET, INCARNATION, "test");
+	vcs_fence_list_mark_fenced(list, TARGET, INCARNATION, "again");
+	KUNIT_EXPECT_NOT_NULL(test, vcs_fence_list_pop_changed(list));
+	KUNIT_EXPECT_NULL(test, vcs_fence_list_pop_changed(list));
 	KUNIT_EXPECT_STREQ(test, entry->method, "test");
 }
 
@@ -438,11 +439,11 @@ static void expect_complete(struct kunit *test, struct vcs_fence_list *list,
 			    bool storage, bool powered_off)
 {
 	KUNIT_EXPECT_EQ(test, storage,
-			vcs_fence_list_is_complete(list, TARGET, INCARNATION,
-						   true));
+			vcs_fence_list_node_is_fenced(list, TARGET, INCARNATION,
+						      true));
 	KUNIT_EXPECT_EQ(test, powered_off,
-			vcs_fence_list_is_complete(list, TARGET, INCARNATION,
-						   false));
+			vcs_fence_list_node_is_fenced(list, TARGET, INCARNATION,
+						      false));
 }
 
 /* S4: a storage-fenced node is not considered powered off. */
@@ -465,14 +466,14 @@ static void storage_fence_test(struct kunit *test)
 	KUNIT_EXPECT_EQ(test, entry[-1].state, VCS_FENCE_PENDING);
 
 	/* Once a power fence is required, another storage fence counts as a failure. */
-	vcs_fence_list_reopen(list, entry);
+	vcs_fence_list_reopen_entry(list, entry);
 	KUNIT_EXPECT_EQ(test, entry->state, VCS_FENCE_PENDING);
 	KUNIT_EXPECT_TRUE(test, vcs_fence_list_set_storage_fenced(list, TARGET, INCARNATION,
 								  entry->attempt, "test"));
 	KUNIT_EXPECT_EQ(test, entry->state, VCS_FENCE_PENDING);
 	KUNIT_EXPECT_EQ(test, entry->failures, 1);
 	expect_complete(test, list, true, false);
-	KUNIT_EXPECT_EQ(test, 1, vcs_fence_list_complete(list, TARGET, INCARNATION, "off"));
+	KUNIT_EXPECT_EQ(test, 1, vcs_fence_list_mark_fenced(list, TARGET, INCARNATION, "off"));
 	expect_complete(test, list, true, true);
 }
 

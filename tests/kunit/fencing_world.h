@@ -164,7 +164,7 @@ static inline bool join_blocked(struct world *world, u32 by, u32 nodeid, bool pr
 
 	mutex_lock(&cluster->lock);
 	blocked = prev_fenced ? vcs_fence_is_active_locked(cluster, nodeid) :
-				vcs_fence_is_pending_locked(cluster, nodeid);
+				vcs_fence_blocks_join_locked(cluster, nodeid);
 	mutex_unlock(&cluster->lock);
 	return blocked;
 }

@@ -403,7 +403,7 @@ static void exit(struct kunit *test)
 	run_for(10 * WAIT_MS);
 	reserve_lease_exit();
 	reserve_scan_stop();
-	reserve_fence_stop();
+	reserve_fence_cancel_poll_work();
 	destroy_workqueue(reserve_wq);
 	world.watchdog->f_op = test->priv;
 	fput(world.watchdog);
@@ -647,7 +647,7 @@ static void r5_path_stays_blocked_after_lost_register_reply(struct kunit *test)
 
 static void add_device(struct work_struct *work)
 {
-	reserve_wait_for_verify("a");
+	reserve_wait_for_removed_paths("a");
 }
 
 static void r5_removed_unverified_path_delays_new_devices(struct kunit *test)

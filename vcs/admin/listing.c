@@ -213,7 +213,7 @@ static u32 copy_fences(struct vcs_cluster *cluster, void *rows, u32 capacity)
 	u32 i;
 
 	mutex_lock(&cluster->lock);
-	for (i = 0; !vcs_fence_info_all_locked(cluster, i, &info); i++)
+	for (i = 0; !vcs_fence_info_with_prequorum_locked(cluster, i, &info); i++)
 		if (i < capacity)
 			to[i] = info;
 	mutex_unlock(&cluster->lock);

@@ -244,11 +244,11 @@ int vcs_nl_fence_doit(struct sk_buff *skb, struct genl_info *info)
 	if (IS_ERR(cluster))
 		return PTR_ERR(cluster);
 	mutex_lock(&cluster->lock);
-	err = vcs_fence_request_member_locked(cluster,
-					      nla_get_u32(info->attrs[VCS_A_NODEID]),
-					      get_optional_incarnation(info, &incarnation),
-					      reason ? nla_data(reason) :
-						       "requested by an administrator");
+	err = vcs_fence_request_for_member_locked(cluster,
+						  nla_get_u32(info->attrs[VCS_A_NODEID]),
+						  get_optional_incarnation(info, &incarnation),
+						  reason ? nla_data(reason) :
+							   "requested by an administrator");
 	mutex_unlock(&cluster->lock);
 	vcs_cluster_put(cluster);
 	if (err == -ESTALE)

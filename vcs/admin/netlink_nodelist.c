@@ -226,7 +226,7 @@ static bool would_lose_pending_fence_locked(struct vcs_cluster *cluster,
 
 	for (node = nodelist->nodes; node < nodelist->nodes + nodelist->nr_nodes; node++)
 		if (node->state == VCS_NODELIST_TOMBSTONE &&
-		    vcs_fence_is_pending_locked(cluster, node->nodeid))
+		    vcs_fence_blocks_join_locked(cluster, node->nodeid))
 			return true;
 	return false;
 }

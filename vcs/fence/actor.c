@@ -172,11 +172,11 @@ static void fence_op_send_locked(struct vcs_fencing *fencing,
 }
 
 /* If the fence method needs more time than FENCE_BEGIN announced, announce the new duration. */
-static void fence_op_extend_locked(struct vcs_fencing *fencing,
-				   struct vcs_fence_op *op,
-				   const struct vcs_fence_entry *entry)
+static void fence_op_announce_extension_locked(struct vcs_fencing *fencing,
+					       struct vcs_fence_op *op,
+					       const struct vcs_fence_entry *entry)
 {
-	u32 time_ms = vcs_fence_job_max_total_ms(&op->job);
+	u32 time_ms = vcs_fence_job_projected_duration_ms(&op->job);
 
 	if (time_ms > op->time_ms + EXTEND_MIN_MS) {
 		op->time_ms = time_ms;
@@ -208,7 +208,7 @@ static void fence_op_advance_locked(struct vcs_fencing *fencing, struct vcs_fenc
 		return;
 	case VCS_FENCE_OP_RUNNING:
 		if (entry)
-			fence_op_extend_locked(fencing, op, entry);
+			fence_op_announce_extension_locked(fencing, op, entry);
 		return;
 	case VCS_FENCE_OP_REPORTING:
 		/* Report a success even if the attempt has timed out in the meantime. */
@@ -252,7 +252,7 @@ static u64 fence_op_start_locked(struct vcs_fencing *fencing, struct vcs_fence_e
 		op->incarnation = entry->incarnation;
 		op->attempt = entry->attempt;
 		op->result = VCS_FENCE_UNKNOWN;
-		op->time_ms = vcs_fence_job_max_ms(fencing->cluster);
+		op->time_ms = vcs_fence_job_max_duration_ms(fencing->cluster);
 		op->sent_generation = 0;
 		fence_op_advance_locked(fencing, op);
 		break;
@@ -338,7 +338,7 @@ static u64 actor_scan_entry_locked(struct vcs_fencing *fencing,
 }
 
 /* Advertise whether this node can fence, so that an actor can be chosen when a node fails. */
-static void actor_send_capable_locked(struct vcs_fencing *fencing, bool capable)
+static void actor_advertise_capability_locked(struct vcs_fencing *fencing, bool capable)
 {
 	struct vcs_cluster *cluster = fencing->cluster;
 	const struct vcs_fence_list *list = &fencing->list;
@@ -384,7 +384,7 @@ static u64 actor_scan_locked(struct vcs_fencing *fencing, bool capable)
 			vcs_fence_job_kick_locked(&op->job);
 	if (!vcs_sync_is_done_locked(cluster))
 		return 0;
-	actor_send_capable_locked(fencing, capable);
+	actor_advertise_capability_locked(fencing, capable);
 	for (i = 0; i < list->nr; i++)
 		next = min_not_zero(next, vcs_fence_check_lease_locked(fencing, &list->entries[i]));
 	vcs_fence_send_requests_locked(fencing);

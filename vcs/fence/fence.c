@@ -89,14 +89,14 @@ static void fence_notify_changes_locked(struct vcs_cluster *cluster)
 	struct vcs_fence_list *list = &cluster->fences->list;
 	struct vcs_fence_entry *entry;
 
-	while ((entry = vcs_fence_list_next_changed(list)))
+	while ((entry = vcs_fence_list_pop_changed(list)))
 		fence_entry_notify_locked(cluster, entry);
-	vcs_fence_list_trim(list);
+	vcs_fence_list_trim_history(list);
 	vcs_sysfs_refresh(cluster);
 	vcs_changed_locked(cluster);
 }
 
-static void fence_mark_incomplete_locked(struct vcs_cluster *cluster, const char *reason)
+static void fence_list_mark_incomplete_locked(struct vcs_cluster *cluster, const char *reason)
 {
 	cluster->fences->list.overflow = true;
 	vcs_log(cluster, VCS_LOG_FENCE_REQUEST, 0, 0,
@@ -104,7 +104,7 @@ static void fence_mark_incomplete_locked(struct vcs_cluster *cluster, const char
 		reason);
 }
 
-bool vcs_fence_has_overflowed_locked(struct vcs_cluster *cluster)
+bool vcs_fence_list_is_unreliable_locked(struct vcs_cluster *cluster)
 {
 	return cluster->fences->list.overflow;
 }
@@ -115,15 +115,15 @@ static void fence_add_locked(struct vcs_cluster *cluster, u32 nodeid,
 	struct vcs_fence_list *list = &cluster->fences->list;
 
 	if (!vcs_fence_list_add(list, nodeid, incarnation, order, reason))
-		fence_mark_incomplete_locked(cluster, "too many entries in the fence list");
+		fence_list_mark_incomplete_locked(cluster, "too many entries in the fence list");
 }
 
-static void fence_add_departed_locked(struct vcs_cluster *cluster,
-				      const struct vcs_view_update *update,
-				      const unsigned long *stateful)
+static void fence_add_failed_members_locked(struct vcs_cluster *cluster,
+					    const struct vcs_view_update *update,
+					    const unsigned long *stateful)
 {
 	struct vcs_fence_list *list = &cluster->fences->list;
-	u64 order = vcs_fence_order(update->generation, false);
+	u64 order = vcs_fence_sort_key(update->generation, false);
 	const struct vcs_departed *d;
 
 	for (d = update->departed; d < update->departed + update->nr_departed;
@@ -134,8 +134,8 @@ static void fence_add_departed_locked(struct vcs_cluster *cluster,
 		fence_add_locked(cluster, d->nodeid, d->incarnation, order,
 				 vcs_leave_reason_str(d->reason));
 		if (d->reason == VCS_LEAVE_POWERED_OFF)
-			vcs_fence_list_complete(list, d->nodeid,
-						d->incarnation, "confirmed");
+			vcs_fence_list_mark_fenced(list, d->nodeid,
+						   d->incarnation, "confirmed");
 	}
 }
 
@@ -162,7 +162,7 @@ static void fence_apply_prequorum_locked(struct vcs_fencing *fencing, u32 nodeid
 	const struct vcs_prequorum *fenced = vcs_prequorum_find_storage_fenced(fencing, nodeid);
 
 	if (!fenced) {
-		vcs_fence_list_complete_node(&fencing->list, nodeid, 0, "before-removal");
+		vcs_fence_list_mark_node_fenced(&fencing->list, nodeid, 0, "before-removal");
 		return;
 	}
 	vcs_fence_list_set_storage_fenced(&fencing->list, nodeid, fenced->incarnation, 0,
@@ -185,13 +185,13 @@ void vcs_fence_new_view_locked(struct vcs_cluster *cluster,
 		vcs_changed_locked(cluster);
 		return;
 	}
-	fence_add_departed_locked(cluster, update, stateful);
+	fence_add_failed_members_locked(cluster, update, stateful);
 	for (i = 0; i < update->nr_fenced; i++)
 		fence_apply_prequorum_locked(cluster->fences, update->fenced[i]);
 	vcs_view_for_each(m, new)
 		if (m->flags & VCS_MEMBER_PREV_FENCED)
-			vcs_fence_list_complete_node(list, m->nodeid,
-						     m->incarnation, "rejoin");
+			vcs_fence_list_mark_node_fenced(list, m->nodeid,
+							m->incarnation, "rejoin");
 	fence_notify_changes_locked(cluster);
 }
 
@@ -199,14 +199,14 @@ static void receive_fence_request_locked(struct vcs_cluster *cluster, u32 from,
 					 const struct vcs_msg *msg)
 {
 	const struct vcs_view *view = vcs_view_locked(cluster);
-	u64 order = vcs_fence_order(view->generation, true);
+	u64 order = vcs_fence_sort_key(view->generation, true);
 	struct vcs_fence_entry *entry;
 	const struct vcs_member *m;
 
 	entry = vcs_fence_list_find(&cluster->fences->list, msg->nodeid, msg->incarnation);
 	if (entry) {
 		if (vcs_fence_entry_is_storage_only(entry))
-			vcs_fence_escalate_locked(cluster, entry);
+			vcs_fence_require_power_off_locked(cluster, entry);
 		return;
 	}
 	/*
@@ -230,9 +230,9 @@ static void receive_fence_result_locked(struct vcs_cluster *cluster, u32 from,
 	bool success = msg->result == VCS_FENCE_SUCCESS, changed;
 
 	if (success)
-		changed = vcs_fence_list_complete(list, msg->nodeid,
-						  msg->incarnation,
-						  msg->method);
+		changed = vcs_fence_list_mark_fenced(list, msg->nodeid,
+						     msg->incarnation,
+						     msg->method);
 	else if (msg->result == VCS_FENCE_STORAGE)
 		changed = vcs_fence_list_set_storage_fenced(list, msg->nodeid,
 							    msg->incarnation, msg->attempt,
@@ -259,8 +259,8 @@ static void receive_fence_timeout_locked(struct vcs_cluster *cluster, u32 from,
 static void receive_fence_confirm_locked(struct vcs_cluster *cluster, u32 from,
 					 const struct vcs_msg *msg)
 {
-	if (vcs_fence_list_complete(&cluster->fences->list, msg->nodeid,
-				    msg->incarnation, "confirmed"))
+	if (vcs_fence_list_mark_fenced(&cluster->fences->list, msg->nodeid,
+				       msg->incarnation, "confirmed"))
 		vcs_log(cluster, VCS_LOG_FENCE_RESULT, msg->nodeid,
 			msg->incarnation,
 			"fence confirmed by an administrator on node %u", from);
@@ -387,7 +387,7 @@ static void fence_sync_apply_locked(struct vcs_cluster *cluster, const struct vc
 	strscpy(entry.method, msg->method, sizeof(entry.method));
 	strscpy(entry.reason, msg->reason, sizeof(entry.reason));
 	if (!vcs_fence_list_import(list, &entry))
-		fence_mark_incomplete_locked(cluster, "too many entries in the fence list");
+		fence_list_mark_incomplete_locked(cluster, "too many entries in the fence list");
 	fence_notify_changes_locked(cluster);
 }
 
@@ -404,8 +404,8 @@ static const struct vcs_msg_handler fence_msg_handler = {
 	.deliver_locked = fence_deliver_locked,
 	.sync_send_locked = fence_sync_send_locked,
 	.sync_apply_locked = fence_sync_apply_locked,
-	.set_lost_locked = fence_mark_incomplete_locked,
-	.is_lost_locked = vcs_fence_has_overflowed_locked,
+	.set_lost_locked = fence_list_mark_incomplete_locked,
+	.is_lost_locked = vcs_fence_list_is_unreliable_locked,
 };
 
 int vcs_fence_setup(struct vcs_cluster *cluster)
@@ -442,9 +442,9 @@ void vcs_fence_shutdown(struct vcs_cluster *cluster)
 	fencing->stopped = true;
 	WRITE_ONCE(fencing->events, fencing->events + 1);
 	for (i = 0; i < VCS_FENCE_OPS_MAX; i++)
-		vcs_fence_job_stop_locked(&fencing->ops[i].job);
+		vcs_fence_job_mark_stopped_locked(&fencing->ops[i].job);
 	vcs_prequorum_for_each(pq, fencing)
-		vcs_fence_job_stop_locked(&pq->job);
+		vcs_fence_job_mark_stopped_locked(&pq->job);
 	mutex_unlock(&cluster->lock);
 
 	wake_up_all(&fencing->waiters);
@@ -456,19 +456,19 @@ void vcs_fence_shutdown(struct vcs_cluster *cluster)
 		vcs_fence_job_stop(&pq->job);
 }
 
-struct vcs_fence_list *vcs_cluster_fences_locked(struct vcs_cluster *cluster)
+struct vcs_fence_list *vcs_cluster_fence_list_locked(struct vcs_cluster *cluster)
 {
 	lockdep_assert_held(&cluster->lock);
 	return &cluster->fences->list;
 }
 
-void vcs_fence_escalate_locked(struct vcs_cluster *cluster, struct vcs_fence_entry *entry)
+void vcs_fence_require_power_off_locked(struct vcs_cluster *cluster, struct vcs_fence_entry *entry)
 {
 	lockdep_assert_held(&cluster->lock);
 	vcs_log(cluster, VCS_LOG_FENCE_REQUEST, entry->nodeid,
 		entry->incarnation,
 		"storage fencing is not sufficient; the node must be powered off");
-	vcs_fence_list_reopen(&cluster->fences->list, entry);
+	vcs_fence_list_reopen_entry(&cluster->fences->list, entry);
 	fence_notify_changes_locked(cluster);
 }
 
@@ -483,7 +483,7 @@ static bool local_fence_is_active_locked(struct vcs_fencing *fencing, u32 nodeid
  * A join waits only until the local node has received the fence list. Waiting for all members to
  * receive it could deadlock, because delivering SYNC_END may require the joining node's vote.
  */
-bool vcs_fence_is_pending_locked(struct vcs_cluster *cluster, u32 nodeid)
+bool vcs_fence_blocks_join_locked(struct vcs_cluster *cluster, u32 nodeid)
 {
 	struct vcs_fencing *fencing = cluster->fences;
 
@@ -517,7 +517,7 @@ bool vcs_fence_is_active_locked(struct vcs_cluster *cluster, u32 nodeid)
 	if (!vcs_view_locked(cluster) || quorum_is_lost_locked(cluster))
 		return false;
 	return !vcs_sync_has_state_locked(cluster) ||
-	       vcs_fence_list_is_claimed(&fencing->list, nodeid);
+	       vcs_fence_list_node_is_claimed(&fencing->list, nodeid);
 }
 
 int vcs_fence_info_locked(struct vcs_cluster *cluster, u32 index,
@@ -556,8 +556,8 @@ int vcs_fence_info_locked(struct vcs_cluster *cluster, u32 index,
  * If an incarnation has both a list entry and a pending pre-quorum fence, describe the pre-quorum
  * fence, so that a newly started fence daemon can find its request.
  */
-int vcs_fence_info_all_locked(struct vcs_cluster *cluster, u32 index,
-			      struct vcs_fence_info *info)
+int vcs_fence_info_with_prequorum_locked(struct vcs_cluster *cluster, u32 index,
+					 struct vcs_fence_info *info)
 {
 	struct vcs_fencing *fencing = cluster->fences;
 	struct vcs_prequorum *pq;

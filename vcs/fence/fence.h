@@ -27,16 +27,16 @@ void vcs_fence_new_view_locked(struct vcs_cluster *cluster,
 			       const struct vcs_view_update *update,
 			       const unsigned long *stateful);
 
-struct vcs_fence_list *vcs_cluster_fences_locked(struct vcs_cluster *cluster);
+struct vcs_fence_list *vcs_cluster_fence_list_locked(struct vcs_cluster *cluster);
 /* Make a storage-fenced entry pending again, to have its node powered off as well. */
-void vcs_fence_escalate_locked(struct vcs_cluster *cluster, struct vcs_fence_entry *entry);
+void vcs_fence_require_power_off_locked(struct vcs_cluster *cluster, struct vcs_fence_entry *entry);
 /* True if the fence list is incomplete. No group can then start until a new cluster forms. */
-bool vcs_fence_has_overflowed_locked(struct vcs_cluster *cluster);
+bool vcs_fence_list_is_unreliable_locked(struct vcs_cluster *cluster);
 /*
  * True if a join of @nodeid must wait because a fence of that node is pending, or because the local
  * node has not received the fence list yet.
  */
-bool vcs_fence_is_pending_locked(struct vcs_cluster *cluster, u32 nodeid);
+bool vcs_fence_blocks_join_locked(struct vcs_cluster *cluster, u32 nodeid);
 /*
  * True if a fence agent may be acting on @nodeid now. The agent could power off the node's new
  * incarnation, so the node must not join yet, even if its earlier incarnations are fenced.
@@ -61,7 +61,7 @@ struct vcs_fence_info {
 int vcs_fence_info_locked(struct vcs_cluster *cluster, u32 index,
 			  struct vcs_fence_info *info);
 /* Like vcs_fence_info_locked(), but indices past the list select pending pre-quorum fences. */
-int vcs_fence_info_all_locked(struct vcs_cluster *cluster, u32 index,
-			      struct vcs_fence_info *info);
+int vcs_fence_info_with_prequorum_locked(struct vcs_cluster *cluster, u32 index,
+					 struct vcs_fence_info *info);
 
 #endif /* _VCS_FENCE_H */

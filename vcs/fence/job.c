@@ -94,7 +94,7 @@ static bool job_has_reply(struct vcs_fence_job *job)
 	return replied;
 }
 
-static void job_end_method(struct vcs_fence_job *job, const char *reason)
+static void job_end_method_call(struct vcs_fence_job *job, const char *reason)
 {
 	struct vcs_fence_method *method = job->method;
 
@@ -128,7 +128,7 @@ static unsigned long job_method_jiffies_left(struct vcs_fence_job *job)
  * End the current method call if it has replied, timed out or become obsolete. Returns true if no
  * call is in progress afterwards.
  */
-static bool job_poll_method(struct vcs_fence_job *job)
+static bool job_try_end_method_call(struct vcs_fence_job *job)
 {
 	unsigned long left;
 
@@ -136,11 +136,11 @@ static bool job_poll_method(struct vcs_fence_job *job)
 		return true;
 	left = job_method_jiffies_left(job);
 	if (!left) {
-		job_end_method(job, "no result within the timeout; will retry");
+		job_end_method_call(job, "no result within the timeout; will retry");
 		return true;
 	}
 	if (!job_is_needed(job)) {
-		job_end_method(job, "cancelled because the fence is no longer needed");
+		job_end_method_call(job, "cancelled because the fence is no longer needed");
 		return true;
 	}
 	/* Avoid mod_delayed_work(), which would postpone work that a reply has just queued. */
@@ -263,7 +263,7 @@ static void job_work(struct work_struct *work)
 						 struct vcs_fence_job, work);
 	unsigned int noio = memalloc_noio_save();
 
-	if (job_poll_method(job))
+	if (job_try_end_method_call(job))
 		while (job_try_next_method(job))
 			cond_resched();
 	memalloc_noio_restore(noio);
@@ -312,7 +312,7 @@ void vcs_fence_job_kick_locked(struct vcs_fence_job *job)
 		mod_delayed_work(vcs_fence_wq, &job->work, 0);
 }
 
-void vcs_fence_job_stop_locked(struct vcs_fence_job *job)
+void vcs_fence_job_mark_stopped_locked(struct vcs_fence_job *job)
 {
 	lockdep_assert_held(&job->cluster->lock);
 	job->stopped = true;
@@ -325,7 +325,7 @@ void vcs_fence_job_stop(struct vcs_fence_job *job)
 	job_disable_replies(job);
 	cancel_delayed_work_sync(&job->work);
 	if (job->method)
-		job_end_method(job, "cancelled because this node is leaving the cluster");
+		job_end_method_call(job, "cancelled because this node is leaving the cluster");
 }
 
 u32 vcs_fence_job_left_ms(struct vcs_fence_job *job)
@@ -333,12 +333,12 @@ u32 vcs_fence_job_left_ms(struct vcs_fence_job *job)
 	return jiffies_to_msecs(job_method_jiffies_left(job));
 }
 
-u32 vcs_fence_job_max_ms(const struct vcs_cluster *cluster)
+u32 vcs_fence_job_max_duration_ms(const struct vcs_cluster *cluster)
 {
 	return cluster->options.nr_methods * method_timeout_ms(cluster);
 }
 
-u32 vcs_fence_job_max_total_ms(struct vcs_fence_job *job)
+u32 vcs_fence_job_projected_duration_ms(struct vcs_fence_job *job)
 {
 	u32 nr_remaining = job->cluster->options.nr_methods - job->next_method;
 

@@ -70,14 +70,14 @@ void vcs_fence_job_start_locked(struct vcs_fence_job *job, u32 nodeid,
 /* Queue the job's work, which cancels the job if the fence is no longer needed. */
 void vcs_fence_job_kick_locked(struct vcs_fence_job *job);
 /* To stop a job, call this function, then drop cluster.lock and call vcs_fence_job_stop(). */
-void vcs_fence_job_stop_locked(struct vcs_fence_job *job);
+void vcs_fence_job_mark_stopped_locked(struct vcs_fence_job *job);
 void vcs_fence_job_stop(struct vcs_fence_job *job);
 /* Return the time until the running fence method times out, or 0 if no method is running. */
 u32 vcs_fence_job_left_ms(struct vcs_fence_job *job);
 /* Maximum duration of a job with the configured methods and timeout. */
-u32 vcs_fence_job_max_ms(const struct vcs_cluster *cluster);
+u32 vcs_fence_job_max_duration_ms(const struct vcs_cluster *cluster);
 /* Return the job's elapsed time plus its maximum remaining time. Requires cluster.lock. */
-u32 vcs_fence_job_max_total_ms(struct vcs_fence_job *job);
+u32 vcs_fence_job_projected_duration_ms(struct vcs_fence_job *job);
 /* Extend the running method's deadline to @timeout_ms from now. Never shortens the deadline. */
 void vcs_fence_extend_deadline(struct vcs_fence_request *request, u32 timeout_ms);
 /*

@@ -42,7 +42,7 @@ struct vcs_fence_entry *vcs_fence_list_last_pending(struct vcs_fence_list *list,
 	return latest;
 }
 
-bool vcs_fence_list_is_claimed(const struct vcs_fence_list *list, u32 nodeid)
+bool vcs_fence_list_node_is_claimed(const struct vcs_fence_list *list, u32 nodeid)
 {
 	const struct vcs_fence_entry *entry;
 
@@ -57,8 +57,8 @@ bool vcs_fence_list_is_claimed(const struct vcs_fence_list *list, u32 nodeid)
  * If @incarnation has no entry, it never needed a fence or its entry has been dropped. Its position
  * among the node's other entries is then unknown, so all of them must be complete.
  */
-bool vcs_fence_list_is_complete(struct vcs_fence_list *list, u32 nodeid,
-				u64 incarnation, bool storage_ok)
+bool vcs_fence_list_node_is_fenced(struct vcs_fence_list *list, u32 nodeid,
+				   u64 incarnation, bool storage_ok)
 {
 	struct vcs_fence_entry *entry, *target;
 	u64 order = U64_MAX;
@@ -111,8 +111,8 @@ vcs_fence_list_next_actor(const struct vcs_fence_list *list,
 	return m && m->nodeid != entry->actor ? m : NULL;
 }
 
-static void entry_begin_attempt(const struct vcs_fence_list *list,
-				struct vcs_fence_entry *entry)
+static void entry_assign_next_attempt(const struct vcs_fence_list *list,
+				      struct vcs_fence_entry *entry)
 {
 	const struct vcs_member *m = next_capable_member(list, entry, entry->last_actor);
 
@@ -128,7 +128,7 @@ static void entry_move_to_next_actor(const struct vcs_fence_list *list,
 				     struct vcs_fence_entry *entry)
 {
 	entry->last_actor = entry->actor;
-	entry_begin_attempt(list, entry);
+	entry_assign_next_attempt(list, entry);
 }
 
 /* Reindex list->capable, the bitmap of members that can fence, for the new view. */
@@ -217,7 +217,7 @@ struct vcs_fence_entry *vcs_fence_list_add(struct vcs_fence_list *list,
 	entry->nodeid = nodeid;
 	entry->incarnation = incarnation;
 	strscpy(entry->reason, reason, sizeof(entry->reason));
-	entry_begin_attempt(list, entry);
+	entry_assign_next_attempt(list, entry);
 	return entry;
 }
 
@@ -233,7 +233,7 @@ void vcs_fence_list_set_capable(struct vcs_fence_list *list, u32 nodeid, bool ca
 		if (entry_is_fenced(entry))
 			continue;
 		if (capable && !entry->actor)
-			entry_begin_attempt(list, entry);
+			entry_assign_next_attempt(list, entry);
 		else if (!capable && entry->actor == nodeid)
 			entry_move_to_next_actor(list, entry);
 	}
@@ -285,8 +285,8 @@ static void entry_set_fenced(struct vcs_fence_entry *entry, const char *method)
 	entry->changed = true;
 }
 
-u32 vcs_fence_list_complete(struct vcs_fence_list *list, u32 nodeid,
-			    u64 incarnation, const char *method)
+u32 vcs_fence_list_mark_fenced(struct vcs_fence_list *list, u32 nodeid,
+			       u64 incarnation, const char *method)
 {
 	struct vcs_fence_entry *entry, *target;
 	u32 nr = 0;
@@ -327,13 +327,13 @@ bool vcs_fence_list_set_storage_fenced(struct vcs_fence_list *list, u32 nodeid,
 	return changed;
 }
 
-void vcs_fence_list_reopen(struct vcs_fence_list *list, struct vcs_fence_entry *entry)
+void vcs_fence_list_reopen_entry(struct vcs_fence_list *list, struct vcs_fence_entry *entry)
 {
-	entry_begin_attempt(list, entry);
+	entry_assign_next_attempt(list, entry);
 }
 
-void vcs_fence_list_complete_node(struct vcs_fence_list *list, u32 nodeid,
-				  u64 except, const char *method)
+void vcs_fence_list_mark_node_fenced(struct vcs_fence_list *list, u32 nodeid,
+				     u64 except, const char *method)
 {
 	struct vcs_fence_entry *entry;
 
@@ -363,7 +363,7 @@ bool vcs_fence_list_import(struct vcs_fence_list *list, const struct vcs_fence_e
 	return true;
 }
 
-void vcs_fence_list_trim(struct vcs_fence_list *list)
+void vcs_fence_list_trim_history(struct vcs_fence_list *list)
 {
 	struct vcs_fence_entry *entry;
 	u32 nr_complete = 0;
@@ -375,7 +375,7 @@ void vcs_fence_list_trim(struct vcs_fence_list *list)
 }
 
 struct vcs_fence_entry *
-vcs_fence_list_next_changed(struct vcs_fence_list *list)
+vcs_fence_list_pop_changed(struct vcs_fence_list *list)
 {
 	struct vcs_fence_entry *entry;
 

@@ -34,7 +34,7 @@ struct vcs_fence_local {
 
 struct vcs_fence_entry {
 	u64 incarnation;	/* 0 means all of the node's incarnations that predate this entry */
-	u64 order;		/* sort key; see vcs_fence_order() */
+	u64 order;		/* sort key; see vcs_fence_sort_key() */
 	u64 actor_incarnation;
 	u32 nodeid;
 	u32 actor;		/* node ID of the actor; 0 if no member can fence */
@@ -64,7 +64,7 @@ struct vcs_fence_list {
  * false if the node departed. A node has at most one entry of each kind per generation, so the key
  * puts a node's entries in the same total order on all members.
  */
-static inline u64 vcs_fence_order(u64 generation, bool requested)
+static inline u64 vcs_fence_sort_key(u64 generation, bool requested)
 {
 	return generation * 2 + requested;
 }
@@ -83,10 +83,10 @@ struct vcs_fence_entry *vcs_fence_list_find(struct vcs_fence_list *list,
 struct vcs_fence_entry *vcs_fence_list_last_pending(struct vcs_fence_list *list,
 						    u32 nodeid);
 /* True if an actor has started to fence any incarnation of @nodeid. */
-bool vcs_fence_list_is_claimed(const struct vcs_fence_list *list, u32 nodeid);
+bool vcs_fence_list_node_is_claimed(const struct vcs_fence_list *list, u32 nodeid);
 /* True if the fences of @incarnation and of all earlier incarnations of @nodeid are complete. */
-bool vcs_fence_list_is_complete(struct vcs_fence_list *list, u32 nodeid,
-				u64 incarnation, bool storage_ok);
+bool vcs_fence_list_node_is_fenced(struct vcs_fence_list *list, u32 nodeid,
+				   u64 incarnation, bool storage_ok);
 
 /* Apply a new view. Selects a new actor for each pending entry whose actor has departed. */
 void vcs_fence_list_new_view(struct vcs_fence_list *list, const struct vcs_view *view);
@@ -109,8 +109,8 @@ vcs_fence_list_next_actor(const struct vcs_fence_list *list,
  * Mark the entries of @incarnation and of earlier incarnations of @nodeid as fenced. Later
  * incarnations are not covered (safety.rst, S4). Returns the number of entries marked.
  */
-u32 vcs_fence_list_complete(struct vcs_fence_list *list, u32 nodeid,
-			    u64 incarnation, const char *method);
+u32 vcs_fence_list_mark_fenced(struct vcs_fence_list *list, u32 nodeid,
+			       u64 incarnation, const char *method);
 /*
  * Mark the entries of @incarnation and of earlier incarnations as storage-fenced. If @incarnation
  * already is storage-fenced, count @attempt as failed instead. Returns false if nothing changed.
@@ -118,16 +118,16 @@ u32 vcs_fence_list_complete(struct vcs_fence_list *list, u32 nodeid,
 bool vcs_fence_list_set_storage_fenced(struct vcs_fence_list *list, u32 nodeid,
 				       u64 incarnation, u32 attempt, const char *method);
 /* Make a storage-fenced entry pending again, to have its node powered off as well. */
-void vcs_fence_list_reopen(struct vcs_fence_list *list, struct vcs_fence_entry *entry);
+void vcs_fence_list_reopen_entry(struct vcs_fence_list *list, struct vcs_fence_entry *entry);
 /* Mark all entries of @nodeid as fenced. If @except is nonzero, skip that incarnation. */
-void vcs_fence_list_complete_node(struct vcs_fence_list *list, u32 nodeid,
-				  u64 except, const char *method);
+void vcs_fence_list_mark_node_fenced(struct vcs_fence_list *list, u32 nodeid,
+				     u64 except, const char *method);
 
 /* Add or replace an entry during state transfer. Returns false on overflow. */
 bool vcs_fence_list_import(struct vcs_fence_list *list, const struct vcs_fence_entry *from);
-void vcs_fence_list_trim(struct vcs_fence_list *list);
+void vcs_fence_list_trim_history(struct vcs_fence_list *list);
 /* Return an entry that has @changed set, and clear the flag. Returns NULL if there is none. */
 struct vcs_fence_entry *
-vcs_fence_list_next_changed(struct vcs_fence_list *list);
+vcs_fence_list_pop_changed(struct vcs_fence_list *list);
 
 #endif /* _VCS_FENCE_LIST_H */

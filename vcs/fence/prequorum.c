@@ -370,8 +370,8 @@ static int prequorum_start_locked(struct vcs_cluster *cluster, u32 nodeid, u64 i
 	return 0;
 }
 
-static int prequorum_validate_locked(struct vcs_cluster *cluster, u32 nodeid,
-				     u64 incarnation)
+static int prequorum_validate_request_locked(struct vcs_cluster *cluster, u32 nodeid,
+					     u64 incarnation)
 {
 	const struct vcs_member *m = find_member(cluster, nodeid);
 
@@ -401,7 +401,7 @@ int vcs_provider_fence(struct vcs_cluster *cluster, u32 nodeid, u64 incarnation,
 	int err;
 
 	mutex_lock(&cluster->lock);
-	err = prequorum_validate_locked(cluster, nodeid, incarnation);
+	err = prequorum_validate_request_locked(cluster, nodeid, incarnation);
 	if (!err)
 		err = prequorum_start_locked(cluster, nodeid, incarnation, cookie,
 					     delay_ms);

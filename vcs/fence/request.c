@@ -30,8 +30,8 @@ static struct vcs_queued_request *request_find(struct vcs_fencing *fencing, enum
 	return NULL;
 }
 
-static int request_queue(struct vcs_fencing *fencing, enum vcs_msg_type type, u32 nodeid,
-			 u64 incarnation, const char *reason)
+static int request_enqueue(struct vcs_fencing *fencing, enum vcs_msg_type type, u32 nodeid,
+			   u64 incarnation, const char *reason)
 {
 	struct vcs_queued_request *req;
 
@@ -140,8 +140,8 @@ void vcs_fence_send_requests_locked(struct vcs_fencing *fencing)
 	}
 }
 
-static bool request_is_queued_locked(struct vcs_fencing *fencing, u32 nodeid,
-				     u64 incarnation)
+static bool fence_request_is_queued_locked(struct vcs_fencing *fencing, u32 nodeid,
+					   u64 incarnation)
 {
 	struct vcs_queued_request *req;
 
@@ -180,12 +180,12 @@ static int fence_request_locked(struct vcs_cluster *cluster, u32 nodeid,
 		return 0;
 	if (!entry && !incarnation_is_member(cluster, nodeid, incarnation))
 		return -ENOENT;
-	return request_queue(fencing, VCS_MSG_FENCE_REQUEST, nodeid, incarnation,
-			     reason ?: "no reason given");
+	return request_enqueue(fencing, VCS_MSG_FENCE_REQUEST, nodeid, incarnation,
+			       reason ?: "no reason given");
 }
 
-int vcs_fence_request_member_locked(struct vcs_cluster *cluster, u32 nodeid,
-				    const u64 *incarnation, const char *reason)
+int vcs_fence_request_for_member_locked(struct vcs_cluster *cluster, u32 nodeid,
+					const u64 *incarnation, const char *reason)
 {
 	const struct vcs_view *view = vcs_view_locked(cluster);
 	const struct vcs_member *m;
@@ -201,7 +201,7 @@ int vcs_fence_request_member_locked(struct vcs_cluster *cluster, u32 nodeid,
 }
 
 /* Members with a pending or requested fence do not count towards quorum. */
-bool vcs_is_quorate_without_locked(struct vcs_cluster *cluster, u32 nodeid)
+bool vcs_is_quorate_without_node_locked(struct vcs_cluster *cluster, u32 nodeid)
 {
 	const struct vcs_view *view = vcs_view_locked(cluster);
 	struct vcs_fencing *fencing = cluster->fences;
@@ -211,7 +211,7 @@ bool vcs_is_quorate_without_locked(struct vcs_cluster *cluster, u32 nodeid)
 	vcs_view_for_each(m, view)
 		if (m->nodeid != nodeid &&
 		    !vcs_fence_list_find(&fencing->list, m->nodeid, m->incarnation) &&
-		    !request_is_queued_locked(fencing, m->nodeid, m->incarnation))
+		    !fence_request_is_queued_locked(fencing, m->nodeid, m->incarnation))
 			votes += m->votes;
 	return votes >= view->quorum;
 }
@@ -224,8 +224,8 @@ u64 vcs_fence_check_lease_locked(struct vcs_fencing *fencing, const struct vcs_f
 		return 0;
 	if (now < entry->local.lease_end_ms)
 		return entry->local.lease_end_ms - now;
-	request_queue(fencing, VCS_MSG_FENCE_RESULT, entry->nodeid, entry->incarnation,
-		      "lease expired");
+	request_enqueue(fencing, VCS_MSG_FENCE_RESULT, entry->nodeid, entry->incarnation,
+			"lease expired");
 	return 0;
 }
 
@@ -234,7 +234,7 @@ static int queue_confirmation_locked(struct vcs_fencing *fencing, u32 nodeid,
 {
 	struct vcs_cluster *cluster = fencing->cluster;
 	bool duplicate = request_find(fencing, VCS_MSG_FENCE_CONFIRM, nodeid, incarnation);
-	int err = request_queue(fencing, VCS_MSG_FENCE_CONFIRM, nodeid, incarnation, "");
+	int err = request_enqueue(fencing, VCS_MSG_FENCE_CONFIRM, nodeid, incarnation, "");
 
 	if (!err && !duplicate)
 		vcs_log(cluster, VCS_LOG_FENCE_REQUEST, nodeid, incarnation,
@@ -245,7 +245,7 @@ static int queue_confirmation_locked(struct vcs_fencing *fencing, u32 nodeid,
 }
 
 /* Tell the provider that @nodeid is powered off, so that the cluster can form without it. */
-static int confirm_off_while_joining_locked(struct vcs_cluster *cluster, u32 nodeid)
+static int confirm_powered_off_while_joining_locked(struct vcs_cluster *cluster, u32 nodeid)
 {
 	const struct vcs_provider *provider = cluster->provider;
 	int err;
@@ -272,7 +272,7 @@ int vcs_fence_confirm_locked(struct vcs_cluster *cluster, u32 nodeid,
 	if (cluster->upcalls_closed || fencing->stopped)
 		return -ENOTCONN;
 	if (cluster->state == VCS_CLUSTER_JOINING)
-		return confirm_off_while_joining_locked(cluster, nodeid);
+		return confirm_powered_off_while_joining_locked(cluster, nodeid);
 	nr = vcs_prequorum_confirm_locked(fencing, nodeid, incarnation, &pending);
 	entry = vcs_fence_list_last_pending(&fencing->list, nodeid);
 	if (entry)
@@ -303,8 +303,8 @@ bool vcs_fence_is_complete_locked(struct vcs_cluster *cluster, u32 nodeid, u64 i
 {
 	lockdep_assert_held(&cluster->lock);
 	return vcs_sync_is_done_locked(cluster) &&
-	       vcs_fence_list_is_complete(&cluster->fences->list, nodeid,
-					  incarnation, false);
+	       vcs_fence_list_node_is_fenced(&cluster->fences->list, nodeid,
+					     incarnation, false);
 }
 
 /* Returns 0 if the fence is complete, -EAGAIN to keep waiting, or another error to stop waiting. */
@@ -318,7 +318,7 @@ static int fence_wait_status_locked(struct vcs_cluster *cluster, u32 nodeid,
 	if (err)
 		return err;
 	if (!vcs_sync_is_done_locked(cluster) ||
-	    request_is_queued_locked(fencing, nodeid, incarnation) ||
+	    fence_request_is_queued_locked(fencing, nodeid, incarnation) ||
 	    !vcs_fence_is_complete_locked(cluster, nodeid, incarnation))
 		return -EAGAIN;
 	if (incarnation_is_member(cluster, nodeid, incarnation) &&

@@ -17,15 +17,15 @@ u64 vcs_fence_check_lease_locked(struct vcs_fencing *fencing, const struct vcs_f
  * Like vcs_fence_node(), but for the incarnation of @nodeid that is currently a member. Returns
  * -ESTALE if @incarnation is not NULL and differs from the member's incarnation.
  */
-int vcs_fence_request_member_locked(struct vcs_cluster *cluster, u32 nodeid,
-				    const u64 *incarnation, const char *reason);
+int vcs_fence_request_for_member_locked(struct vcs_cluster *cluster, u32 nodeid,
+					const u64 *incarnation, const char *reason);
 /*
  * True if @incarnation and all earlier incarnations of @nodeid are powered off or never needed a
  * fence (safety.rst, S3 and S4).
  */
 bool vcs_fence_is_complete_locked(struct vcs_cluster *cluster, u32 nodeid, u64 incarnation);
 /* True if the cluster would remain quorate after @nodeid is fenced. */
-bool vcs_is_quorate_without_locked(struct vcs_cluster *cluster, u32 nodeid);
+bool vcs_is_quorate_without_node_locked(struct vcs_cluster *cluster, u32 nodeid);
 /*
  * Apply an administrator's confirmation that @nodeid can no longer do I/O. This completes the
  * node's pending fences or, if @incarnation is not NULL, its fences up to that incarnation. Later

@@ -226,9 +226,9 @@ static void fence_if_disk_lost_locked(struct vcs_cluster *cluster, u32 nodeid,
 
 	if (msg->time_ms >= DISKS_LOST_MS && since_ms &&
 	    boottime_ms() - since_ms >= DISKS_LOST_MS &&
-	    vcs_is_quorate_without_locked(cluster, nodeid))
-		vcs_fence_request_member_locked(cluster, nodeid, &msg->incarnation,
-						"lost access to a disk that other members can still access");
+	    vcs_is_quorate_without_node_locked(cluster, nodeid))
+		vcs_fence_request_for_member_locked(cluster, nodeid, &msg->incarnation,
+						    "lost access to a disk that other members can still access");
 }
 
 void vcs_fence_receive_alive_locked(struct vcs_cluster *cluster, u32 from,

@@ -439,9 +439,9 @@ static bool group_waits_for_fence(const struct vcs_group *group,
 	vcs_group_for_each(slot, group) {
 		*nodeid = slot->nodeid;
 		if (slot->state == VCS_SLOT_FAILED &&
-		    !vcs_fence_list_is_complete(fences, slot->nodeid,
-						slot->incarnation,
-						group->storage_fence_ok))
+		    !vcs_fence_list_node_is_fenced(fences, slot->nodeid,
+						   slot->incarnation,
+						   group->storage_fence_ok))
 			return true;
 	}
 	*nodeid = 0;

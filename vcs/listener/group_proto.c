@@ -91,7 +91,7 @@ void vcs_find_stateful_departed_locked(struct vcs_cluster *cluster,
  */
 static void groups_apply_fences_locked(struct vcs_cluster *cluster)
 {
-	struct vcs_fence_list *fences = vcs_cluster_fences_locked(cluster);
+	struct vcs_fence_list *fences = vcs_cluster_fence_list_locked(cluster);
 	struct vcs_fence_entry *entry;
 	u32 i;
 
@@ -106,7 +106,7 @@ static void groups_apply_fences_locked(struct vcs_cluster *cluster)
 		if (vcs_fence_entry_is_storage_only(entry) &&
 		    vcs_groups_need_power_off(cluster->groups, entry->nodeid,
 					      entry->incarnation))
-			vcs_fence_escalate_locked(cluster, entry);
+			vcs_fence_require_power_off_locked(cluster, entry);
 	}
 }
 
@@ -179,7 +179,7 @@ static void apply_join_locked(struct vcs_cluster *cluster,
 	int err = -ESHUTDOWN;
 
 	/* A node with a pending or completed fence must not join a group. */
-	if (!vcs_fence_list_find(vcs_cluster_fences_locked(cluster), from->nodeid,
+	if (!vcs_fence_list_find(vcs_cluster_fence_list_locked(cluster), from->nodeid,
 				 from->incarnation))
 		err = vcs_groups_join(cluster->groups, name, wire->level,
 				      wire->storage_fence_ok, from->nodeid,

@@ -37,7 +37,7 @@ static void format_start_wait_locked(struct vcs_cluster *cluster,
 	u32 nodeid;
 
 	switch (vcs_group_wait_cond(vcs_cluster_groups_locked(cluster), group,
-				    vcs_cluster_fences_locked(cluster), &nodeid,
+				    vcs_cluster_fence_list_locked(cluster), &nodeid,
 				    &lower)) {
 	case VCS_WAIT_NONE:
 		break;
@@ -153,9 +153,9 @@ static void fence_unstopped_member_locked(struct vcs_listener_state *st)
 	if (!slot || slot->nodeid == cluster->local_nodeid || !cluster->quorate)
 		return;
 	snprintf(reason, sizeof(reason), "blocking the recovery of %s", st->name);
-	if (vcs_is_quorate_without_locked(cluster, slot->nodeid)) {
-		st->timed_out = !vcs_fence_request_member_locked(cluster, slot->nodeid,
-								 &slot->incarnation, reason);
+	if (vcs_is_quorate_without_node_locked(cluster, slot->nodeid)) {
+		st->timed_out = !vcs_fence_request_for_member_locked(cluster, slot->nodeid,
+								     &slot->incarnation, reason);
 		return;
 	}
 	st->timed_out = true;

@@ -32,7 +32,7 @@
 #include "state.h"
 
 /* Enters the JOINING state and returns true, unless @provider is NULL or teardown has begun. */
-static bool join_begin(struct vcs_cluster *cluster, struct vcs_provider *provider)
+static bool join_try_enter_joining_state(struct vcs_cluster *cluster, struct vcs_provider *provider)
 {
 	bool proceed;
 
@@ -127,7 +127,7 @@ static void join_work(struct work_struct *work)
 	provider = vcs_provider_get(cluster->provider_name, cluster->may_load);
 	if (provider)
 		preload_fence_methods(cluster);
-	if (join_begin(cluster, provider)) {
+	if (join_try_enter_joining_state(cluster, provider)) {
 		provider = NULL;
 		err = provider_join(cluster, &args);
 		/*

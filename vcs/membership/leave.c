@@ -191,7 +191,7 @@ static void leave_cleanly_locked(struct vcs_cluster *cluster, bool force)
  * Queues or wakes leave_work in three cases: this node must evict itself; a deferred leave has no
  * more state to send; or the last stateful listener of an evicted cluster has unregistered.
  */
-static void leave_reevaluate_locked(struct vcs_cluster *cluster)
+static void leave_kick_work_if_needed_locked(struct vcs_cluster *cluster)
 {
 	if (!cluster->leaving && cluster->self_evict_reason)
 		vcs_cluster_queue_leave(cluster);
@@ -204,7 +204,7 @@ static void leave_reevaluate_locked(struct vcs_cluster *cluster)
 }
 
 static const struct vcs_subsys leave_subsys = {
-	.changed_locked = leave_reevaluate_locked,
+	.changed_locked = leave_kick_work_if_needed_locked,
 };
 
 void vcs_leave_setup(struct vcs_cluster *cluster)
@@ -319,7 +319,7 @@ void vcs_evict_after_vmfork_locked(struct vcs_cluster *cluster)
 				 policy);
 }
 
-static void provider_leave(struct vcs_cluster *cluster)
+static void shut_down_and_leave_provider(struct vcs_cluster *cluster)
 {
 	struct vcs_provider *provider;
 	bool joined;
@@ -443,7 +443,7 @@ static void teardown_run(struct vcs_cluster *cluster)
 	mutex_unlock(&cluster->lock);
 	/* @vn stays valid, because namespace exit waits until vn->leaving drops to 0. */
 	if (vn) {
-		provider_leave(cluster);
+		shut_down_and_leave_provider(cluster);
 		cluster_unregister(vn, cluster, false);
 		/* @vn may be freed after the decrement; wake_up_var() does not dereference it. */
 		if (atomic_dec_and_test(&vn->leaving))

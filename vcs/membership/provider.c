@@ -57,9 +57,9 @@ static void log_view_locked(struct vcs_cluster *cluster, const struct vcs_view *
 		view->generation, members);
 }
 
-static void log_joined_members_locked(struct vcs_cluster *cluster,
-				      const struct vcs_view *old,
-				      const struct vcs_view *new)
+static void announce_joined_members_locked(struct vcs_cluster *cluster,
+					   const struct vcs_view *old,
+					   const struct vcs_view *new)
 {
 	const struct vcs_member *m;
 
@@ -74,8 +74,8 @@ static void log_joined_members_locked(struct vcs_cluster *cluster,
 	}
 }
 
-static void log_departed_locked(struct vcs_cluster *cluster,
-				const struct vcs_view_update *update)
+static void announce_departed_members_locked(struct vcs_cluster *cluster,
+					     const struct vcs_view_update *update)
 {
 	const struct vcs_departed *d;
 	const char *reason;
@@ -106,7 +106,7 @@ static void record_departed_locked(struct vcs_cluster *cluster,
 				update->departed[i];
 }
 
-static bool has_departed_incarnation_locked(struct vcs_cluster *cluster,
+static bool update_readmits_departed_locked(struct vcs_cluster *cluster,
 					    const struct vcs_view *old,
 					    const struct vcs_view_update *update)
 {
@@ -135,8 +135,8 @@ static void view_commit_locked(struct vcs_cluster *cluster, struct vcs_view *new
 	record_departed_locked(cluster, update);
 	vcs_view_replace_locked(cluster, new);
 	log_view_locked(cluster, new);
-	log_departed_locked(cluster, update);
-	log_joined_members_locked(cluster, old, new);
+	announce_departed_members_locked(cluster, update);
+	announce_joined_members_locked(cluster, old, new);
 	vcs_event_post_view(cluster, new);
 
 	vcs_outbox_new_view_locked(cluster);
@@ -171,7 +171,7 @@ static int view_validate_locked(struct vcs_cluster *cluster,
 		return -EINVAL;
 	}
 	err = vcs_view_check(old, update, cluster->incarnation, reason);
-	if (!err && has_departed_incarnation_locked(cluster, old, update)) {
+	if (!err && update_readmits_departed_locked(cluster, old, update)) {
 		*reason = "departed incarnation cannot rejoin";
 		err = -EPROTO;
 	}
@@ -318,7 +318,7 @@ int vcs_may_join(struct vcs_cluster *cluster, u32 nodeid, bool prev_fenced)
 	else if (!prev_fenced && is_member_locked(cluster, nodeid))
 		err = -EAGAIN;
 	else if (prev_fenced ? vcs_fence_is_active_locked(cluster, nodeid) :
-			       vcs_fence_is_pending_locked(cluster, nodeid))
+			       vcs_fence_blocks_join_locked(cluster, nodeid))
 		err = -EAGAIN;
 	mutex_unlock(&cluster->lock);
 	return err;
@@ -396,7 +396,7 @@ void vcs_report_evicted(struct vcs_cluster *cluster,
 }
 EXPORT_SYMBOL_GPL(vcs_report_evicted);
 
-static void leave_unacked_locked(struct vcs_cluster *cluster)
+static void record_unacked_leave_locked(struct vcs_cluster *cluster)
 {
 	const struct vcs_view *view = vcs_view_locked(cluster);
 
@@ -417,7 +417,7 @@ static void leave_unacked_locked(struct vcs_cluster *cluster)
 void vcs_leave_unacked(struct vcs_cluster *cluster)
 {
 	mutex_lock(&cluster->lock);
-	leave_unacked_locked(cluster);
+	record_unacked_leave_locked(cluster);
 	mutex_unlock(&cluster->lock);
 }
 EXPORT_SYMBOL_GPL(vcs_leave_unacked);
