@@ -33,9 +33,7 @@ struct reserve_path {
 	void *device;
 	struct reserve_keys *keys;	/* last READ KEYS result; used only by the worker */
 	struct delayed_work work;
-	/*
-	 * the path is known to have been registered before any fence of this node (reserve.rst, R5)
-	 */
+	/* the path was provably registered before any fence of this node (reserve.rst, R5) */
 	bool key_verified;
 	bool io_blocked;		/* only this module's commands may use the path */
 	bool register_sent;		/* REGISTER was sent and may have taken effect */

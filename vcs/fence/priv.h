@@ -50,9 +50,7 @@ struct vcs_prequorum {
 	bool cancel_if_alive;	/* cancel the fence if the target becomes reachable again */
 	const char *fenced_by;	/* method that already fenced the target, or NULL */
 	enum vcs_fence_result reply;
-	/*
-	 * the target is storage-fenced but not powered off; cleared once it is no longer a member
-	 */
+	/* the target is only storage-fenced; cleared once it is no longer a member */
 	bool storage_only;
 	u32 lease_ms;		/* the target's lease time, if @storage_only */
 	u64 requested_ms;	/* time of the latest request */

@@ -130,9 +130,7 @@ static void join_work(struct work_struct *work)
 	if (join_try_enter_joining_state(cluster, provider)) {
 		provider = NULL;
 		err = provider_join(cluster, &args);
-		/*
-		 * This cannot race with the provider's leave(), which only runs after join_end().
-		 */
+		/* The provider's leave() cannot race with this; it runs after join_end(). */
 		if (!err)
 			vcs_admin_ops()->provider_joined(cluster);
 		join_end(cluster, err);
