@@ -3,10 +3,11 @@
  * The life cycle of a bridge, the sending of requests to its daemon, and the handling of a lost
  * daemon. Locking is described in bridge.h.
  *
- * A socket is released in the exit path of a process, so the release notifier only records that the
- * daemon is lost. The next CLAIM or the tick work, whichever runs first, notifies the core. The
- * tick work is scheduled for the next deadline. Its workqueue has WQ_MEM_RECLAIM, because memory
- * reclaim may be waiting for a filesystem that is blocked until the cluster resumes.
+ * The netlink release notifier only records that the daemon is lost, because it runs in the exit
+ * path of a process. The next CLAIM or the tick work, whichever runs first, notifies the core. The
+ * tick work is a delayed work item that runs at the next deadline. Its workqueue has
+ * WQ_MEM_RECLAIM, because reclaim may be waiting for a filesystem that is blocked until the cluster
+ * resumes.
  */
 #include <linux/ktime.h>
 #include <linux/mm.h>
@@ -89,9 +90,9 @@ void ub_schedule_tick_locked(struct ub_bridge *bridge)
 	if (bridge->resend_needed)
 		next = min(next, now + RESEND_MS);
 	/*
-	 * Keep the current timer if it expires no later than @next; the tick work reschedules
-	 * itself. The exception is a timer that should already have expired, which can happen
-	 * because jiffies do not advance during system suspend.
+	 * Keep the current timer if it expires no later than @next, since the tick work then
+	 * reschedules itself. But do rearm a timer that is overdue, which can happen because
+	 * jiffies do not advance during system suspend.
 	 */
 	if (next == U64_MAX || (bridge->next_tick_ms > now && next >= bridge->next_tick_ms))
 		return;
@@ -152,7 +153,7 @@ static int send_request(struct ub_bridge *bridge, const struct ub_request *reque
 	struct sk_buff *skb;
 	void *hdr;
 
-	/* Allocate for the largest payload (an agreed message or the options) plus headers. */
+	/* Allocate for the largest payload (an agreed message or the join options) plus headers. */
 	skb = genlmsg_new(VCS_OPTIONS_MAX + VCS_NAME_MAX + 256, UB_GFP);
 	if (!skb)
 		return -ENOMEM;
@@ -252,7 +253,7 @@ void ub_bridge_check_timeouts(struct ub_bridge *bridge)
 	events = ub_tick(&bridge->state, ub_now_ms());
 	if (events & UB_STALLED) {
 		bridge_daemon_lost_locked(bridge, "the daemon timed out");
-		/* If the timeout was detected late, the grace period may have expired too. */
+		/* If the stall was noticed late, the grace period may also be over. */
 		events |= ub_tick(&bridge->state, ub_now_ms());
 	}
 	lost = bridge->lost_reason;
@@ -409,7 +410,7 @@ static void bridge_request_leave(struct ub_bridge *bridge, enum vcs_leave_how ho
 {
 	bool wait, acked;
 
-	/* Take cmd_lock to wait for a running CLAIM, which briefly clears bridge->sk. */
+	/* Wait for any running CLAIM, which briefly clears bridge->sk, by taking cmd_lock. */
 	mutex_lock(&bridge->cmd_lock);
 	mutex_lock(&bridge->lock);
 	ub_queue_leave(&bridge->state, how == VCS_LEAVE_HOW_CLEAN ?
@@ -436,7 +437,7 @@ void ub_bridge_stop(struct ub_bridge *bridge, enum vcs_leave_how how)
 	bridges_seq++;
 	mutex_unlock(&bridges_lock);
 
-	/* Wait for a command in progress. Later commands see that the bridge is dead. */
+	/* Taking cmd_lock waits for a running command. Later commands see bridge->dead and fail. */
 	mutex_lock(&bridge->cmd_lock);
 	mutex_lock(&bridge->lock);
 	bridge->dead = true;

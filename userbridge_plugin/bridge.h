@@ -27,8 +27,8 @@
 struct sock;
 
 /*
- * Allocations under cmd_lock or lock must not wait for memory. The loss of a daemon and the end of
- * its grace period are reported under these locks, and must be reported in time.
+ * Allocations under cmd_lock or bridge.lock must not wait for memory, because that would delay the
+ * reporting of a lost daemon or an expired grace period, which needs the same locks.
  */
 #define UB_GFP	(GFP_NOIO | __GFP_NORETRY | __GFP_NOWARN)
 
@@ -41,15 +41,15 @@ struct ub_bridge {
 	struct net *net;		/* valid until @dead is set */
 	char *options;			/* join options to pass to the daemon */
 
-	struct mutex cmd_lock;		/* serializes commands */
+	struct mutex cmd_lock;
 	bool dead;			/* the bridge is stopped; set under @cmd_lock and @lock */
 
 	struct mutex lock;		/* protects the following fields, except @tick */
 	struct ub_state state;
 	struct sock *sk;		/* the daemon's socket (reference held), or NULL */
-	u32 portid;			/* netlink port ID of @sk */
-	const char *lost_reason;	/* why the daemon was lost; NULL once reported */
-	bool resend_needed;		/* sending failed with -ENOMEM */
+	u32 portid;
+	const char *lost_reason;	/* why the daemon was lost; NULL once the core is told */
+	bool resend_needed;		/* a send failed with -ENOMEM; @tick must retry it */
 	u32 saved_state_len;
 	u8 *saved_state;		/* data from the daemon's last STORE command */
 

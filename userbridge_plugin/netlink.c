@@ -97,7 +97,7 @@ static int ub_nl_state_error(struct genl_info *info, int err, const struct ub_er
 					 error->text) : err;
 }
 
-/* Set the extended ack for an error from the core. For -ESTALE, @attr is the bad attribute. */
+/* Set the extended ack for an error from the core. If @err is -ESTALE, the ack points at @attr. */
 static int ub_nl_core_error(struct genl_info *info, enum vcs_ub_attr attr, int err)
 {
 	switch (err) {
@@ -134,7 +134,7 @@ static struct ub_bridge *ub_find_bridge(struct genl_info *info)
 	return bridge;
 }
 
-/* Return the pointer @sk as an ID. The ID is unique while the bridge holds a reference to @sk. */
+/* The socket's address is the owner ID. It is unique while the bridge holds a reference to @sk. */
 static u64 ub_owner_id(const struct sock *sk)
 {
 	return (unsigned long)sk;
@@ -214,7 +214,7 @@ static int put_join_info(struct sk_buff *skb, struct ub_bridge *bridge)
 static size_t ub_claim_reply_size(const struct ub_bridge *bridge, const struct vcs_view *view)
 {
 	lockdep_assert_held(&bridge->cmd_lock);
-	/* A member takes 80 bytes including padding. */
+	/* Each MEMBER attribute takes at most 80 bytes, including padding. */
 	return 1024 + nla_total_size(bridge->saved_state_len) +
 	       (view ? view->nr_members * 80 : 0);
 }
@@ -372,7 +372,10 @@ static int claim_bridge_locked(struct ub_bridge *bridge, struct sk_buff *skb,
 	return 0;
 }
 
-/* Make the sender the owner. Reply under bridge->lock, so that no request precedes the reply. */
+/*
+ * Make the daemon that sent CLAIM the owner of the bridge. Reply while holding bridge->lock, so
+ * that the daemon receives the reply before any request.
+ */
 static int claim_and_reply(struct ub_bridge *bridge, struct sk_buff *skb,
 			   struct genl_info *info)
 {
@@ -392,7 +395,7 @@ static int claim_and_reply(struct ub_bridge *bridge, struct sk_buff *skb,
 		goto unlock;
 	}
 	err = genlmsg_reply(reply, info);
-	/* Disconnect the daemon if the reply was lost, so that a new CLAIM can succeed. */
+	/* If sending the reply failed, disconnect the daemon so that it can retry CLAIM. */
 	if (err) {
 		ub_bridge_disconnect_locked(bridge, "failed to send the CLAIM reply to the daemon");
 		ub_nl_error(info, VCS_UB_A_CLUSTER, err,
@@ -614,7 +617,7 @@ static int ub_cmd_resume(struct ub_bridge *bridge, struct genl_info *info)
 	mutex_unlock(&bridge->lock);
 	if (err)
 		return ub_nl_state_error(info, err, &error);
-	/* Set the quorum state before resuming; otherwise the old daemon's value would apply. */
+	/* Update quorum before resuming, or the core would resume with the old daemon's value. */
 	err = vcs_set_quorate(bridge->cluster, ub_get_uuid(info),
 			      ub_get_u64(info, VCS_UB_A_GENERATION),
 			      nla_get_u8(info->attrs[VCS_UB_A_QUORATE]),
@@ -622,8 +625,8 @@ static int ub_cmd_resume(struct ub_bridge *bridge, struct genl_info *info)
 	if (err)
 		return ub_nl_core_error(info, VCS_UB_A_GENERATION, err);
 	/*
-	 * Mark the bridge as resumed before notifying the core. If the daemon is lost in between,
-	 * the cluster is then suspended again.
+	 * Mark the bridge as resumed before notifying the core, so that losing the daemon between
+	 * the two steps suspends the cluster again.
 	 */
 	mutex_lock(&bridge->lock);
 	ub_set_resumed(&bridge->state);
@@ -714,7 +717,7 @@ static int ub_cmd_suspect(struct ub_bridge *bridge, struct genl_info *info)
 	return 0;
 }
 
-/* Set *@seq to the SEQ attribute of a DELIVER, or to 0 if another node sent the message. */
+/* Set *@seq to the SEQ attribute of a DELIVER command, or to 0 for another node's message. */
 static int deliver_get_seq(struct ub_bridge *bridge, struct genl_info *info, u64 *seq)
 {
 	bool own = ub_get_u32(info, VCS_UB_A_FROM) ==
@@ -819,7 +822,7 @@ static int ub_cmd_fence(struct ub_bridge *bridge, struct genl_info *info)
 	struct ub_error error = { 0 };
 	int err;
 
-	/* Reserve a slot for the result, which may arrive during vcs_provider_fence(). */
+	/* Reserve the FENCED request first: the result may arrive during vcs_provider_fence(). */
 	mutex_lock(&bridge->lock);
 	err = ub_fence_begin(&bridge->state, nodeid, incarnation, cookie,
 			     &error);
@@ -897,7 +900,7 @@ static int owner_cmd_doit(struct sk_buff *skb, struct genl_info *info, u64 requi
 	bridge = ub_find_bridge(info);
 	if (!bridge)
 		return -ENOENT;
-	/* The wait may be long: cmd_lock is held while a new view stops the listeners. */
+	/* Wait killably: a VIEW command may hold cmd_lock for a long time. */
 	err = mutex_lock_killable(&bridge->cmd_lock);
 	if (err)
 		goto put_bridge;

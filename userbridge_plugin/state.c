@@ -78,7 +78,7 @@ static u64 owner_deadline(const struct ub_state *state)
 
 bool ub_drop_owner(struct ub_state *state, u64 now)
 {
-	/* If the daemon's deadline has already passed, the grace period began at that time. */
+	/* If the daemon has already timed out, the grace period starts at the missed deadline. */
 	u64 lost_ms = min(now, owner_deadline(state));
 	u32 i;
 

@@ -25,9 +25,9 @@ struct ub_error {
 struct ub_request {
 	u64 seq;		/* 0 if the slot is free */
 	enum vcs_ub_cmd cmd;
-	bool ready;		/* can be sent; a FENCED request must wait for its result */
+	bool ready;		/* may be sent; false for FENCED until the fence result is known */
 	bool sent;		/* was sent to the current owner */
-	u64 generation;		/* SUBMIT: generation of the message's view */
+	u64 generation;		/* SUBMIT: generation of the view in which to deliver the message */
 	u64 incarnation;	/* FENCED: incarnation of the fence target */
 	u64 fence_cookie;
 	u32 nodeid;
@@ -37,7 +37,7 @@ struct ub_request {
 };
 
 struct ub_state {
-	/* The daemon that has claimed the bridge. Valid only while @owner is nonzero. */
+	/* These fields describe the daemon that has claimed the bridge, if @owner is nonzero. */
 	u64 owner;		/* identifies the daemon's socket */
 	u64 cookie;
 	u64 last_rx_ms;
@@ -49,14 +49,14 @@ struct ub_state {
 	u64 suspended_ms;
 	u32 grace_ms;
 
-	/* The view that the core has accepted. */
+	/* The latest view that the core has accepted from the daemon. */
 	struct vcs_uuid uuid;
 	u64 generation;		/* 0 before the first view */
 	u64 position;		/* number of messages delivered in this view */
 	u64 proposed;		/* generation of the view being published, or 0 */
 
 	u64 last_seq;
-	bool submit_blocked;	/* ub_submit() has returned -EAGAIN */
+	bool submit_blocked;	/* the SUBMIT slots ran out, and the core is waiting to resume */
 	bool leaving;		/* LEAVE was queued; most commands are rejected */
 	struct ub_request requests[UB_REQUESTS_MAX];
 };
@@ -71,7 +71,7 @@ int ub_claim(struct ub_state *state, u64 owner, u64 cookie, u32 deadline_ms,
 int ub_check_owner(struct ub_state *state, u64 owner, u64 cookie, u64 now,
 		   struct ub_error *error);
 int ub_check_operational(const struct ub_state *state, struct ub_error *error);
-/* Forget the owner. Returns true if the cluster has just become suspended. */
+/* Record that the owning daemon is gone. Returns true if this suspends the cluster. */
 bool ub_drop_owner(struct ub_state *state, u64 now);
 int ub_check_resume(const struct ub_state *state,
 		    const struct vcs_uuid *uuid, u64 generation,
@@ -85,10 +85,9 @@ u64 ub_grace_left(const struct ub_state *state, u64 now);
 int ub_request_queue(struct ub_state *state, enum vcs_ub_cmd cmd, u32 value);
 /* Discard pending JOIN and SUBMIT requests and queue a LEAVE. @how is an enum vcs_ub_how. */
 void ub_queue_leave(struct ub_state *state, u32 how);
-/* Return true if a LEAVE is queued and not yet acknowledged. */
 bool ub_leave_is_pending(const struct ub_state *state);
 int ub_submit(struct ub_state *state, const void *data, size_t len);
-/* If submitting was blocked and enough slots are free again, unblock it and return true. */
+/* Clear @submit_blocked once at least half the SUBMIT slots are free. Returns true if it did. */
 bool ub_try_unblock_submit(struct ub_state *state);
 int ub_fence_begin(struct ub_state *state, u32 nodeid, u64 incarnation,
 		   u64 fence_cookie, struct ub_error *error);
@@ -102,7 +101,7 @@ struct ub_request *ub_request_find(const struct ub_state *state, u64 seq);
 struct ub_request *ub_next_unsent(struct ub_state *state);
 u32 ub_nr_pending(const struct ub_state *state);
 
-/* Call these before and after publishing a view. No requests are sent in between. */
+/* Call these around publishing a view to the core. In between, no requests go to the daemon. */
 void ub_view_begin(struct ub_state *state, u64 generation);
 void ub_view_end(struct ub_state *state, const struct vcs_uuid *uuid,
 		 bool accepted);
@@ -111,7 +110,7 @@ int ub_check_deliver(const struct ub_state *state, u64 generation, u64 position,
 /* Check that a delivered message from this node matches the oldest pending SUBMIT request. */
 int ub_check_own_msg(const struct ub_state *state, u64 seq, const void *data,
 		     u32 len, struct ub_error *error);
-/* Record a delivery. @seq identifies the message's SUBMIT, or is 0 if another node sent it. */
+/* Count a delivered message and free its SUBMIT request @seq (0 for another node's message). */
 void ub_msg_delivered(struct ub_state *state, u64 seq);
 
 #endif /* _VCS_UB_STATE_H */

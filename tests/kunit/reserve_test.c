@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: GPL-2.0-only
 /*
- * Checks vcs_reserve against rules R1 to R7 of Documentation/internals/reserve.rst, in virtual time.
+ * Checks vcs_reserve against rules R1 to R7 of Documentation/internals/reserve.rst, in virtual
+ * time.
  *
  * The real code runs down to the SCSI commands. This file replaces the disk array, the core, the
  * watchdog device and emergency_restart(). The local node is node 1; it fences node 2.

@@ -10,17 +10,20 @@ struct vcs_group;
 /* A struct vcs_change and the storage for its arrays. */
 struct vcs_change_buf {
 	struct vcs_change change;
-	u32 nr_members;		/* capacity of @members, the storage for change.joined too */
+	u32 nr_members;		/* capacity of @members, which also holds the change.joined array */
 	u32 nr_departed;
 	struct vcs_departed *departed;
 	struct vcs_member members[];
 };
 
 struct vcs_change_buf *vcs_change_alloc(u32 nr_members, u32 nr_departed, gfp_t gfp);
-/* Allocate a buffer that is large enough for any change of a group. */
+/* Allocate a buffer that is large enough for any membership change of a group. */
 struct vcs_change_buf *vcs_change_alloc_group(gfp_t gfp);
 
-/* Describe the changes since the last finished recovery in @buf. All members must be in @view. */
+/*
+ * Fill @buf with the changes since @group last finished a recovery. @view must contain all members
+ * of @group.
+ */
 void vcs_change_from_group(struct vcs_change_buf *buf,
 			   const struct vcs_group *group,
 			   const struct vcs_view *view, u32 local_nodeid);

@@ -71,8 +71,8 @@ static void group_free_departed(struct vcs_groups *groups, struct vcs_group *gro
 }
 
 /*
- * Finish the recovery and free the slots of departed members. The slots are kept until now so that
- * a departure is reported again if a recovery is aborted (safety.rst, G5).
+ * Finish the recovery and free the slots of departed members. The slots are kept until now so that,
+ * if a recovery is aborted, the next start() reports the same departures (safety.rst, G5).
  */
 static void group_finish_recovery(struct vcs_groups *groups, struct vcs_group *group)
 {
@@ -105,10 +105,10 @@ static bool group_admit_joiners(struct vcs_group *group)
 }
 
 /*
- * Advance a group after a change. If @restart is set, abort the current recovery and begin a new
- * one. If no member remains, admit the joining listeners, which then recover the departed members.
- * If there are no joining listeners either, destroy the group. This is safe because a new group of
- * the same name waits for all pending fences.
+ * Advance a group's recovery after a slot has changed. If @restart is set, abort the current
+ * recovery and begin a new one. If no member remains, admit the joining listeners, which then
+ * recover the state of the departed members. If no listener is joining either, destroy the group.
+ * Destroying it is safe because a new group of the same name waits for all pending fences.
  */
 static void group_advance(struct vcs_groups *groups, struct vcs_group *group, bool restart)
 {
@@ -240,7 +240,7 @@ int vcs_groups_join(struct vcs_groups *groups, const char *name, u32 level,
 	return 0;
 }
 
-/* Mark a member as departed, or free a joining listener's slot. Returns true for a member. */
+/* Mark a member as departed and return true, or free a joining listener's slot and return false. */
 static bool slot_mark_departed(struct vcs_groups *groups, struct vcs_slot *slot,
 			       enum vcs_slot_state how)
 {
@@ -292,7 +292,7 @@ int vcs_groups_set_step(struct vcs_groups *groups, u64 seq, u32 nodeid,
 	slot = vcs_group_find_slot(group, nodeid, incarnation);
 	if (!slot || slot->state != VCS_SLOT_MEMBER)
 		return -ENOENT;
-	/* No member can be done before all members have stopped (safety.rst, S1). */
+	/* Steps come in order; DONE requires that all members have stopped (safety.rst, S1). */
 	if (step > VCS_STEP_DONE || (u32)step != slot->step + 1U ||
 	    (step == VCS_STEP_DONE && vcs_group_find_lagging(group, VCS_STEP_STOPPED)))
 		return -EPROTO;
@@ -316,7 +316,7 @@ bool vcs_groups_need_power_off(const struct vcs_groups *groups, u32 nodeid, u64 
 	vcs_groups_for_each(group, groups) {
 		if (group->storage_fence_ok)
 			continue;
-		/* In a group's first recovery, any node may be a former member. */
+		/* A new group does not know its former members, so assume this node was one. */
 		if (!group->finished_seq)
 			return true;
 		vcs_group_for_each(slot, group)
@@ -403,7 +403,7 @@ const struct vcs_slot *vcs_group_find_slow_reader(const struct vcs_group *group)
 
 bool vcs_group_may_send(const struct vcs_group *group, u64 seq)
 {
-	/* Send recovery messages only during a recovery, and ordinary messages only after it. */
+	/* Recovery messages may be sent only during a recovery, other messages only outside one. */
 	if (seq ? vcs_group_is_running(group) : !vcs_group_is_running(group))
 		return false;
 	return !vcs_group_find_slow_reader(group);
@@ -458,8 +458,8 @@ static bool group_waits_for_fence(const struct vcs_group *group,
 
 /*
  * True if @group must wait for @lower, a lower-level group that is recovering from the same
- * departure. A group's first recovery waits for all pending fences, even unrelated ones. A group
- * that has finished a recovery therefore does not wait for the first recovery of @lower.
+ * departure. As an exception, an established group does not wait for the first recovery of @lower,
+ * because a first recovery waits for all pending fences, even unrelated ones.
  */
 static bool group_waits_for_lower_level(const struct vcs_group *group,
 					const struct vcs_group *lower)
@@ -488,7 +488,7 @@ enum vcs_wait_cond vcs_group_wait_cond(const struct vcs_groups *groups,
 	const struct vcs_slot *slot = vcs_group_find_lagging(group, VCS_STEP_STOPPED);
 	const struct vcs_group *other;
 
-	if (slot) { /* safety.rst, S1 */
+	if (slot) { /* all members must stop before any starts (safety.rst, S1) */
 		*nodeid = slot->nodeid;
 		return VCS_WAIT_STOP;
 	}

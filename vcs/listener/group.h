@@ -17,10 +17,10 @@
 
 #include "fence/list.h"
 
-/* The simulator overrides these with smaller limits. */
+/* The simulator defines smaller values for the following two limits. */
 #ifndef VCS_GROUPS_MAX
 #define VCS_GROUPS_MAX		128
-/* Departed members keep their slots until a recovery finishes. */
+/* Twice the member limit, because departed members keep their slots until a recovery finishes. */
 #define VCS_GROUP_SLOTS		(2 * VCS_GROUP_MEMBERS_MAX)
 #endif
 /* Flow control: no member may send while any member has this many unread messages. */
@@ -59,26 +59,26 @@ struct vcs_slot {
 struct vcs_group {
 	char name[VCS_LISTENER_NAME_MAX + 1];	/* empty if this entry is unused */
 	u32 level;		/* enum vcs_level */
-	bool storage_fence_ok;	/* see struct vcs_listener */
+	bool storage_fence_ok;	/* storage fencing suffices for this group */
 	u64 recovery_seq;	/* sequence number of the latest recovery */
 	u64 finished_seq;	/* sequence number of the latest finished recovery, or 0 */
-	u64 messages;		/* total number of group messages, excluding @held */
+	u64 messages;		/* number of group messages delivered so far, excluding @held */
 	u32 held;		/* number of messages deferred until the recovery finishes */
 	struct vcs_slot slots[VCS_GROUP_SLOTS];
 };
 
-/* Limit on VCS_LEVEL_USER groups, so that user space cannot use up the groups for mounts. */
+/* Limit on VCS_LEVEL_USER groups, so that enough groups remain available for filesystem mounts. */
 #define VCS_USER_GROUPS_MAX	64
 
 struct vcs_groups {
 	/* The latest recovery sequence number. All groups share one sequence. */
 	u64 last_seq;
-	/* Total number of groups and slots freed. Rejected joins are retried if it changes. */
+	/* Number of groups and slots freed so far. When it changes, rejected joins are retried. */
 	u64 nr_freed;
 	struct vcs_group groups[VCS_GROUPS_MAX];
 };
 
-/* Return the lowest recovery sequence number of the view with @generation. */
+/* Return the base value from which recoveries are numbered in the view with @generation. */
 static inline u64 vcs_first_recovery_seq(u64 generation)
 {
 	return generation << 32;
@@ -106,7 +106,7 @@ struct vcs_slot *vcs_group_find_slot(struct vcs_group *group, u32 nodeid, u64 in
 struct vcs_slot *vcs_groups_find_member(struct vcs_groups *groups, u32 nodeid,
 					u64 incarnation, u32 listener,
 					struct vcs_group **group);
-/* True if the incarnation is a member of any group. */
+/* True if the given incarnation of node @nodeid is a member of any group. */
 bool vcs_groups_have_member(const struct vcs_groups *groups, u32 nodeid, u64 incarnation);
 /* Return the first member that has not reached @step in the current recovery, or NULL. */
 const struct vcs_slot *vcs_group_find_lagging(const struct vcs_group *group,
@@ -127,7 +127,7 @@ int vcs_groups_leave(struct vcs_groups *groups, u32 nodeid, u64 incarnation,
 /* Record that a member has reached @step. Returns -ESTALE unless recovery @seq is in progress. */
 int vcs_groups_set_step(struct vcs_groups *groups, u64 seq, u32 nodeid,
 			u64 incarnation, enum vcs_slot_step step);
-/* Begin a recovery in which @slot counts as a new member. Used when a new client takes over. */
+/* Begin a recovery in which @slot counts as a new member, after its client has been replaced. */
 void vcs_group_resync(struct vcs_groups *groups, struct vcs_group *group,
 		      struct vcs_slot *slot);
 /*
@@ -146,7 +146,7 @@ void vcs_groups_new_view(struct vcs_groups *groups, u64 generation,
 
 /*
  * Group messages. A "recovery message" is sent as part of recovery @seq. An "ordinary message" has
- * @seq 0; if it arrives during a recovery, all members hold it back until the recovery finishes.
+ * @seq 0; if it arrives during a recovery, all members defer it until the recovery finishes.
  */
 
 /* Return a member that has VCS_GROUP_UNREAD_MAX or more unread messages, or NULL. */
@@ -181,8 +181,8 @@ enum vcs_next_cb {
 };
 
 /*
- * Return the next callback for the listener in @slot, given its @phase and the @seq of its last
- * start(). The finish() of one recovery precedes the stop() of the next.
+ * Return the next callback for the listener in @slot. @phase is the listener's phase, and @seq is
+ * the recovery of its last start(). The finish() of one recovery precedes the stop() of the next.
  */
 enum vcs_next_cb vcs_member_next_cb(enum vcs_phase phase, u64 seq,
 				    const struct vcs_group *group,

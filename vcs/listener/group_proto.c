@@ -111,8 +111,8 @@ static void groups_apply_fences_locked(struct vcs_cluster *cluster)
 }
 
 /*
- * If this node has not received the complete group state, discard the partial state from an aborted
- * state transfer. The next state transfer starts from scratch.
+ * If a view change aborted the state transfer to this node, discard the partially received group
+ * state, because the next transfer starts from scratch.
  */
 void vcs_groups_new_view_locked(struct vcs_cluster *cluster,
 				const struct vcs_view_update *update)
@@ -259,7 +259,7 @@ static void receive_steps_locked(struct vcs_cluster *cluster,
 
 /*
  * Handle the delivery of a local listener's GROUP_RESYNC. Drop the group messages that precede it,
- * because their effect is included in the state that the new client receives.
+ * because the new client gets the current state from the other members in the following recovery.
  */
 static void complete_resync_locked(struct vcs_cluster *cluster, u32 listener)
 {
@@ -486,15 +486,16 @@ int vcs_groups_setup(struct vcs_cluster *cluster)
 }
 
 /*
- * A batch of join, leave or progress reports. A node may have many listeners, one per filesystem.
- * Reports accumulate while the previous batch is in flight; any excess goes in a later batch.
+ * A batch of join, leave or progress reports. Reports are batched because a node may have many
+ * listeners, one per filesystem. They accumulate while the previous batch is in flight. Reports
+ * that do not fit go in a later batch.
  */
 struct group_batch {
 	u8 data[900];
 	u32 len;
 };
 
-/* Functions with a struct vcs_msg are noinline: their caller has two batches on its stack. */
+/* The send helpers are noinline to keep struct vcs_msg out of the caller's large stack frame. */
 static noinline int send_resync_locked(struct vcs_cluster *cluster, u32 listener)
 {
 	struct vcs_msg msg = {
@@ -664,8 +665,8 @@ static bool listener_may_do_io_locked(struct vcs_cluster *cluster, u32 number)
 }
 
 /*
- * True during system shutdown. Devices are removed early in the shutdown, so a listener may see an
- * I/O error although its I/O is still in progress.
+ * True during system shutdown. Devices are removed early in the shutdown, so a listener may get an
+ * I/O error and withdraw even though its I/O is still in flight.
  */
 static bool system_is_shutting_down(void)
 {

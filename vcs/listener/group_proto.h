@@ -6,12 +6,13 @@
 #include "core/cluster.h"
 #include "group.h"
 
-/* Call after vcs_sync_setup() and before the cluster is published. Returns 0 or -ENOMEM. */
+/* Allocate the group state. Call after vcs_sync_setup() and before the cluster is published. */
 int vcs_groups_setup(struct vcs_cluster *cluster);
 
 /*
- * Set a bit in @stateful for each node in update->departed that was a group member, or that was
- * absent when the cluster formed. Call before vcs_groups_new_view_locked().
+ * Find the nodes in update->departed that may have held shared state, and set their bits in
+ * @stateful. These are the group members and the nodes that were absent when the cluster formed.
+ * Call before vcs_groups_new_view_locked().
  */
 void vcs_find_stateful_departed_locked(struct vcs_cluster *cluster,
 				       const struct vcs_view_update *update,
@@ -19,7 +20,7 @@ void vcs_find_stateful_departed_locked(struct vcs_cluster *cluster,
 /* Apply a new view. Call before vcs_sync_new_view_locked(). */
 void vcs_groups_new_view_locked(struct vcs_cluster *cluster,
 				const struct vcs_view_update *update);
-/* True if a local listener has withdrawn and the withdrawal has not been delivered yet. */
+/* True if a local listener has withdrawn, but its GROUP_LEAVE has not been delivered yet. */
 bool vcs_groups_have_pending_withdrawal_locked(struct vcs_cluster *cluster);
 
 /* A snapshot of one group member, for status output. */

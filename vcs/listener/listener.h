@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-only */
-/* The interface of the listeners to the rest of the core. */
+/* Functions through which the rest of the core controls and queries the listeners. */
 #ifndef _VCS_LISTENER_H
 #define _VCS_LISTENER_H
 
@@ -15,7 +15,7 @@ void vcs_listeners_cancel_starts_locked(struct vcs_cluster *cluster);
 void vcs_listeners_queue_final_cb_locked(struct vcs_cluster *cluster);
 /* Return the number of listeners, other than observers, that have not been released. */
 u32 vcs_listeners_nr_stateful_locked(struct vcs_cluster *cluster);
-/* True if any listener has @self_fence set. */
+/* True if any listener requires this node to self-fence when it is evicted. */
 bool vcs_listeners_need_self_fence_locked(struct vcs_cluster *cluster);
 bool vcs_listeners_are_recovering_locked(struct vcs_cluster *cluster);
 
@@ -25,16 +25,17 @@ struct vcs_listener_info {
 	enum vcs_level level;
 	enum vcs_phase phase;
 	u64 recovery_seq;	/* recovery sequence number of the last start(), or 0 */
-	u64 since_ms;		/* time since @phase or the client's wait condition began */
+	u64 since_ms;		/* time spent in @phase, or in the wait that @waiting_for shows */
 	/*
-	 * What the listener waits for: "" for nothing; "stop", "start" or "release" for its own
-	 * callback; "client"; a wait condition set by the client; "read:N" for a slow reader; or a
-	 * condition from listener_is_blocked_locked().
+	 * What the listener waits for: "" for nothing; "stop", "start" or "release" if that
+	 * callback has not completed; "client" if no user-space client is attached; a string set by
+	 * the client; "read:N" if node N is slow to read group messages; or one of the conditions
+	 * listed at listener_is_blocked_locked().
 	 */
 	char waiting_for[VCS_LISTENER_NAME_MAX + 16];
 };
 
-/* Describe the listener at @index, in name order. Returns -ENOENT past the end. */
+/* Fill in @info for the @index-th listener, in name order. Returns -ENOENT if there is none. */
 int vcs_listener_info_locked(struct vcs_cluster *cluster, u32 index,
 			     struct vcs_listener_info *info);
 

@@ -11,7 +11,7 @@ struct vcs_msg;
 void vcs_messages_submit_locked(struct vcs_listener_state *st,
 				const struct vcs_group *group);
 /*
- * True if @st has sent a message in the current recovery that has not been delivered yet. The
+ * True if a recovery message that @st sent in the current recovery is still undelivered. The
  * listener must not report VCS_STEP_DONE in that case, because a view change could drop the message
  * but not the report.
  */
@@ -26,11 +26,11 @@ int vcs_message_deliver_locked(struct vcs_cluster *cluster,
 			       const struct vcs_member *from,
 			       struct vcs_group *group,
 			       const struct vcs_msg *msg);
-/* Empty the inbox. */
+/* Discard all messages in the inbox of @st. */
 void vcs_messages_purge_locked(struct vcs_listener_state *st);
 /*
- * Empty the inbox, except for messages whose delivery is deferred until the recovery finishes.
- * If @group is NULL, drop those too.
+ * Empty the inbox, except for messages whose delivery is deferred until the recovery finishes. If
+ * @group is NULL, discard the deferred messages too.
  */
 void vcs_messages_purge_for_resync_locked(struct vcs_listener_state *st,
 					  const struct vcs_group *group);

@@ -92,7 +92,7 @@ static bool listener_is_blocked_locked(const struct vcs_listener_state *st, char
 		strscpy(wait_cond, "join", size);
 	else if (cluster->state != VCS_CLUSTER_MEMBER)
 		strscpy(wait_cond, "provider", size);
-	else if (!vcs_sync_is_done_locked(cluster)) /* safety.rst, G4 */
+	else if (!vcs_sync_is_done_locked(cluster)) /* see rule G4 in safety.rst */
 		strscpy(wait_cond, "sync", size);
 	else if (!vcs_view_is_quorate_locked(cluster))
 		strscpy(wait_cond, "quorum", size);
@@ -110,8 +110,8 @@ static bool listener_is_blocked_locked(const struct vcs_listener_state *st, char
 }
 
 /*
- * Callback timeouts are logged once per phase. Depending on timeout_policy, the local node then
- * evicts itself, or requests a fence of a member that has failed to stop.
+ * A callback timeout is logged once per phase. Depending on timeout_policy, this node also evicts
+ * itself if a local listener times out, or requests a fence of a member that fails to stop.
  *
  * The timeout work holds a cluster reference while queued, and requeues itself as long as any
  * listener can time out. It is never queued after the cluster has ended, so cancellation is final.
@@ -167,8 +167,9 @@ static void fence_unstopped_member_locked(struct vcs_listener_state *st)
 #define TIMEOUT_RECHECK_MS	1000
 
 /*
- * Return the time until @st times out. A wait for other members is measured from the start of the
- * current recovery. Time without quorum does not count, because members cannot report progress.
+ * Return the time until @st times out. If @st is waiting for other members, the timeout runs from
+ * the start of the current recovery. It restarts when quorum is regained, because members cannot
+ * report progress without quorum.
  */
 static s64 timeout_remaining_ms(const struct vcs_listener_state *st)
 {
@@ -212,8 +213,8 @@ static void timeout_report_locked(struct vcs_listener_state *st)
 }
 
 /*
- * True if the timed-out listener @st is itself blocking its group. The only exception besides an
- * observer is an asynchronous start, which may legitimately be waiting for another node.
+ * True if the timed-out listener @st is to blame for blocking its group. An observer has no group,
+ * and a listener whose start() returned -EINPROGRESS may be waiting for another node.
  */
 static bool listener_blocks_group(const struct vcs_listener_state *st)
 {
@@ -342,7 +343,7 @@ void vcs_listener_cancel_start_locked(struct vcs_listener_state *st)
 		listener_revoke_start_locked(st);
 }
 
-/* Log a "recovered" entry for each failed node, to show how long the group was blocked. */
+/* Log the end of the recovery for each failed node, to show how long the group was blocked. */
 static void log_recovered_locked(const struct vcs_listener_state *st)
 {
 	const struct vcs_change *change = &st->change->change;
@@ -354,7 +355,7 @@ static void log_recovered_locked(const struct vcs_listener_state *st)
 			"listener %s has recovered from the node's failure", st->name);
 }
 
-/* Enter the running phase. For an observer, keep the view to compare the next view against. */
+/* Enter the running phase. An observer saves the view, to compute the next membership change. */
 static void listener_finish_locked(struct vcs_listener_state *st)
 {
 	if (vcs_is_observer(st)) {
@@ -392,7 +393,7 @@ static enum vcs_call listener_begin_call_locked(struct vcs_listener_state *st)
 	enum vcs_call call = st->unregistering ? VCS_CALL_NONE : st->call;
 
 	if (!st->unregistering && message_precedes_call_locked(st, call)) {
-		if (st->reading) /* wait for vcs_listener_message_done() */
+		if (st->reading) /* the previous message awaits vcs_listener_message_done() */
 			return VCS_CALL_NONE;
 		st->reading = vcs_message_next_locked(st);
 		list_del(&st->reading->node);
@@ -490,7 +491,7 @@ static void listener_end_call_locked(struct vcs_listener_state *st, enum vcs_cal
 	if (call == VCS_CALL_STOP) {
 		if (failed)
 			log_callback_error_locked(st, "stop", err);
-		/* The listener must not start until it has stopped (safety.rst, G1). */
+		/* After -EINPROGRESS, stay in STOPPING to delay start() (safety.rst, G1). */
 		if (st->phase == VCS_PHASE_STOPPING && err != -EINPROGRESS)
 			vcs_listener_set_phase_locked(st, VCS_PHASE_BLOCKED);
 	} else if (call == VCS_CALL_START) {
@@ -533,7 +534,6 @@ static void listener_run_callbacks(struct vcs_listener_state *st)
 	memalloc_noio_restore(noio);
 }
 
-/* Return and clear the flag that says that the listener unregistered from within a callback. */
 static bool test_and_clear_self_unregistered(struct vcs_listener_state *st)
 {
 	bool in_callback;
@@ -556,9 +556,10 @@ static bool listener_is_unregistering(struct vcs_listener_state *st)
 }
 
 /*
- * Run the listener's pending callbacks. Check for unregistration first: if this work was queued
- * twice, the listener's module may already be gone. Otherwise the module still exists, because
- * unregistration waits for this work. If the module is being unloaded, skip the callbacks.
+ * Run the listener's pending callbacks. Check for unregistration before touching the listener's
+ * module, because the module may already be gone if this work was queued twice. While the listener
+ * is registered the module exists, since unregistration waits for this work. If the module is being
+ * unloaded, skip the callbacks.
  */
 void vcs_listener_work(struct vcs_callback_work *work)
 {
@@ -619,7 +620,7 @@ static int listener_start_locked(struct vcs_listener_state *st)
 	return 0;
 }
 
-/* Return the listener's next callback, disregarding wait conditions. */
+/* Return the callback that the listener needs next, even if that callback is still blocked. */
 static enum vcs_next_cb listener_next_cb_locked(struct vcs_listener_state *st)
 {
 	struct vcs_cluster *cluster = st->cluster;
@@ -688,7 +689,7 @@ static int listener_advance_locked(struct vcs_listener_state *st)
 	return 0;
 }
 
-/* Advance all listeners and report their progress. Returns -ENOMEM if the caller must retry. */
+/* Queue each listener's next callback and send progress reports. On -ENOMEM, call this again. */
 static int listeners_advance_locked(struct vcs_cluster *cluster)
 {
 	struct vcs_listener_state *st;

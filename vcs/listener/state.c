@@ -14,7 +14,7 @@
 #include "core/subsys.h"
 #include "state.h"
 
-/* Set waiting_for to "read:N" once a slow reader has blocked the outbox for this long. */
+/* Status shows "read:N" once node N's unread messages have blocked sending for this long. */
 #define BLOCKED_MS	1000
 
 bool vcs_listener_name_valid(const char *name)
@@ -130,7 +130,10 @@ struct vcs_slot *vcs_groups_local_slot_locked(struct vcs_cluster *cluster,
 	return slot && slot->listener == listener ? slot : NULL;
 }
 
-/* True if status shows what the client waits for. A blocked listener shows why it is blocked. */
+/*
+ * True if status should show what the client waits for. If the core blocks the listener, status
+ * shows the reason for that instead.
+ */
 static bool should_show_client_wait_cond(const struct vcs_listener_state *st)
 {
 	bool blocked = st->phase == VCS_PHASE_BLOCKED ||
@@ -199,7 +202,7 @@ void vcs_listener_release(struct vcs_listener_state *st)
 	struct vcs_cluster *cluster = st->cluster;
 	struct vcs_listener *listener = st->listener;
 
-	/* From here on the listener may be registered again, even from release(). */
+	/* Unlink the listener first, so that it can be registered again, even from release(). */
 	mutex_lock(&cluster->lock);
 	list_del_init(&st->node);
 	mutex_unlock(&cluster->lock);

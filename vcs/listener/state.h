@@ -12,7 +12,7 @@
 #include "group.h"
 #include "listener.h"
 
-/* The callback that a listener's work invokes next. */
+/* The callback that the listener's work item will invoke next. */
 enum vcs_call {
 	VCS_CALL_NONE,
 	VCS_CALL_STOP,
@@ -26,10 +26,10 @@ enum vcs_call {
 /* A group message in a listener's outbox or inbox. */
 struct vcs_group_message {
 	struct list_head node;
-	u64 recovery_seq;		/* 0 for an ordinary message */
+	u64 recovery_seq;		/* the message's recovery, or 0 if sent outside one */
 	u64 order;			/* outbox: per-listener sequence number */
-	u64 sent_generation;		/* outbox: generation of the last submission, or 0 */
-	u64 after_seq;			/* inbox: deliver after this recovery has finished */
+	u64 sent_generation;		/* outbox: view in which it was last submitted, or 0 */
+	u64 after_seq;			/* inbox: defer delivery until this recovery finishes */
 	u64 incarnation;		/* inbox: the sender's incarnation */
 	ktime_t queued;			/* outbox: when the message was queued */
 	u32 from;
@@ -62,14 +62,14 @@ struct vcs_listener_state {
 	bool timed_out;			/* the timeout of this phase has already been handled */
 	bool unregistering;		/* no further callback may begin */
 	bool unregistered_in_callback;
-	/* the group has recovered from this listener's withdrawal */
+	/* the listener has withdrawn, and the other members have recovered its state */
 	bool recovered;
-	bool needs_resync;		/* a new client's GROUP_RESYNC awaits delivery */
+	bool needs_resync;		/* client replaced; GROUP_RESYNC not delivered yet */
 	u64 recovery_seq;		/* recovery sequence number of the last start() */
 	u64 finished_seq;		/* @recovery_seq at the last finish(); 0 after stop() */
 	u64 seen_seq;			/* the group's recovery_seq when last checked */
 	ktime_t seen_since;		/* when @seen_seq last changed */
-	struct vcs_change_buf *change;	/* argument of start(); in use until start completes */
+	struct vcs_change_buf *change;	/* passed to start(); in use until the start completes */
 	char waiting_for[VCS_LISTENER_NAME_MAX + 16];
 	/*
 	 * What the user-space client reports that it is waiting for. While no client is attached,
@@ -84,10 +84,10 @@ struct vcs_listener_state {
 	struct vcs_group_message *reading;	/* message that the listener is processing */
 	u64 nr_sent;
 
-	/* Observers only: the view of the last start() that was followed by finish(). */
+	/* Observers only: the last view for which the observer has received finish(). */
 	const struct vcs_view *last_view;
 
-	/* Used to decide when to resend requests to the group; see group_proto.c. */
+	/* These fields determine when a join, read count or resync is resent; see group_proto.c. */
 	u64 rejected_generation;	/* generation in which the join was rejected */
 	u64 rejected_nr_freed;		/* vcs_groups.nr_freed when the join was rejected */
 	u64 reported_read_generation;	/* generation in which @reported_read was sent */
@@ -99,8 +99,8 @@ struct vcs_listeners {
 	struct vcs_cluster *cluster;
 	struct list_head list;		/* sorted by name */
 	u32 nr_registered;		/* total number of registrations so far */
-	u32 nr_stateful;		/* listeners, except observers, that are not released yet */
-	/* Generation in which the in-flight batch of each type was sent; 0 if there is none. */
+	u32 nr_stateful;		/* number of unreleased listeners, excluding observers */
+	/* For each type of report, the generation of the batch in flight, or 0 if there is none. */
 	u64 joins_generation;
 	u64 leaves_generation;
 	u64 steps_generation;
@@ -141,7 +141,7 @@ void vcs_listener_wake_locked(struct vcs_listener_state *st);
 void vcs_listener_release(struct vcs_listener_state *st);
 void vcs_listener_info_fill_locked(const struct vcs_listener_state *st,
 				   struct vcs_listener_info *info);
-/* Send an event with the listener's phase and what it is waiting for. */
+/* Send a netlink event that reports the listener's phase and what the listener is waiting for. */
 void vcs_listener_notify_locked(struct vcs_listener_state *st);
 
 #endif /* _VCS_LISTENER_STATE_H */

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: GPL-2.0-only
 /*
- * User-space listeners: a kernel listener that queues its callbacks for a client. See user.h.
+ * User-space listeners. Each is a kernel listener that queues callbacks for a client; see user.h.
  *
  * Lock order, outermost first: user->client_lock serializes the client's operations and is held
  * across calls to the listener API; users_lock protects the list; user->lock protects the pending
@@ -31,7 +31,7 @@
 
 /* The client's progress, which lags behind the listener's phase while a callback is pending. */
 enum client_state {
-	CLIENT_NEW,		/* has taken over a listener and has not received a stop yet */
+	CLIENT_NEW,		/* replaced an earlier client; has not received a stop callback */
 	CLIENT_STOPPING,	/* has received a stop callback */
 	CLIENT_STOPPED,		/* has completed the stop, or has never started */
 	CLIENT_STARTED,		/* has fetched a start callback */
@@ -48,23 +48,24 @@ struct vcs_user {
 
 	struct mutex client_lock;	/* protects the next two fields */
 	bool dirty;			/* the client has state that needs recovery */
-	u32 idle_ticks;			/* watchdog runs since the client's last request */
+	/* number of watchdog runs since the client's last request */
+	u32 idle_ticks;
 
 	struct mutex lock;		/* protects the remaining fields */
 	u32 timeout_ms;
 	struct sock *sk;		/* holds a reference; NULL if no client is attached */
 	u32 port;
 	u64 cookie;
-	/* the client was notified since it last fetched a callback */
+	/* the client was notified and has not fetched a callback since */
 	bool notified;
 	enum client_state client_state;
-	bool withdrawn;			/* if set, only finish() or evicted() may follow */
+	bool withdrawn;			/* after withdrawal, only finish() or evicted() follow */
 	bool evicted;
 	unsigned long pending;		/* unacknowledged callbacks: BIT(enum vcs_listener_cb) */
 	enum vcs_listener_cb unacked;	/* callback fetched but not yet acknowledged */
 	u64 number;			/* sequence number of the last callback fetched */
 	u64 finished_seq;
-	const struct vcs_change *change;	/* valid until the start completes or is aborted */
+	const struct vcs_change *change;	/* from start(); valid until the start ends */
 	u32 from;
 	const void *data;		/* group message; valid until the client acknowledges it */
 	size_t len;
@@ -143,7 +144,10 @@ static int user_stop(struct vcs_listener *listener)
 	__clear_bit(VCS_LISTENER_CB_START, &user->pending);
 	user->change = NULL;
 	stopped = user->client_state == CLIENT_STOPPED || user->withdrawn;
-	/* A client that is still stopped missed the aborted recovery, so drop its message. */
+	/*
+	 * A client that is still stopped never started the aborted recovery, so drop the pending
+	 * message, which belongs to that recovery.
+	 */
 	stale = stopped && __test_and_clear_bit(VCS_LISTENER_CB_MESSAGE, &user->pending);
 	if (stale && user->unacked == VCS_LISTENER_CB_MESSAGE)
 		user->unacked = VCS_LISTENER_CB_NONE;
@@ -169,8 +173,9 @@ static int user_start(struct vcs_listener *listener, const struct vcs_change *ch
 }
 
 /*
- * Queue finish() for the client that took part in the recovery. A client that has just taken over
- * resynchronizes instead: it would receive this finish() after its stop(), or after its start().
+ * Queue finish() only for a client that took part in the recovery. A client that has just taken
+ * over did not take part, and would receive this finish() out of order, after its stop() or
+ * start().
  */
 static void user_finish(struct vcs_listener *listener, u64 seq)
 {
@@ -221,7 +226,6 @@ static const struct vcs_listener_ops user_ops = {
 	.evicted = user_evicted,
 };
 
-/* Remove @user from the list of user-space listeners. Returns false if it was not listed. */
 static bool user_unlink(struct vcs_user *user)
 {
 	bool linked;
@@ -242,7 +246,7 @@ static void user_unregister(struct vcs_user *user)
 	mutex_lock(&user->lock);
 	user->pending = 0;
 	mutex_unlock(&user->lock);
-	/* Cancel the delayed work, because the module may be unloaded from here on. */
+	/* Cancel the delayed work, because the module may be unloaded once the listener is gone. */
 	if (cancel_delayed_work(&user->notify_work))
 		user_put(user);
 	if (cancel_delayed_work(&user->watchdog_work))
@@ -292,7 +296,6 @@ static void user_handle_client_timeout(struct vcs_user *user)
 	mutex_unlock(&cluster->lock);
 }
 
-/* True if callbacks are pending for the client, or if no client is attached. */
 static bool user_is_waiting_for_client_locked(const struct vcs_user *user)
 {
 	return !user->evicted && (user->pending || !user->sk);
@@ -505,7 +508,7 @@ int vcs_user_listen(struct vcs_cluster *cluster, const char *name,
 }
 EXPORT_SYMBOL_IF_KUNIT(vcs_user_listen);
 
-/* Return the listener for @cookie with a reference and its client_lock held, or NULL. */
+/* Find the listener for @cookie, take a reference and lock its client_lock. NULL if not found. */
 static struct vcs_user *client_op_begin(u64 cookie)
 {
 	struct vcs_user *found = user_find_get(match_cookie_locked, &cookie);

@@ -1,12 +1,12 @@
 /* SPDX-License-Identifier: GPL-2.0-only */
 /*
  * User-space listeners. Within its group, a user-space listener behaves like a kernel listener. Its
- * callbacks are queued until the client fetches and completes them, one at a time.
+ * callbacks are queued until the client (a process) fetches and completes them, one at a time.
  *
  * A listener outlives its client, because the client's state may persist in the kernel or on a
- * network interface. If a dirty client exits, a new client must take over within the timeout;
- * otherwise this node leaves the cluster and is fenced. A client that does not respond to a pending
- * callback within the same timeout is treated as if it had exited.
+ * network interface. If a client with such state ("dirty") exits, a new client must take over
+ * within the timeout; otherwise this node leaves the cluster and is fenced. A client that does not
+ * respond to a pending callback within the same timeout is treated as if it had exited.
  *
  * Call these functions in process context, with no lock held.
  */
@@ -21,7 +21,7 @@ struct vcs_user_options {
 	enum vcs_level level;
 	bool storage_fence_ok;		/* see struct vcs_listener */
 	bool self_fence;		/* see struct vcs_listener */
-	/* the client has state that needs recovery, from its first start() onwards */
+	/* once started, the client has state that needs recovery if it exits */
 	bool dirty;
 	u32 timeout_ms;			/* time allowed for the client to respond or be replaced */
 };
@@ -30,16 +30,16 @@ struct vcs_user_options {
 struct vcs_user_call {
 	enum vcs_listener_cb call;
 	u64 number;
-	u64 recovery_seq;			/* for START and FINISH */
-	const struct vcs_change *change;	/* for START */
-	u32 nodeid;				/* for MESSAGE: the sender */
+	u64 recovery_seq;			/* set for START and FINISH callbacks */
+	const struct vcs_change *change;	/* set for START callbacks */
+	u32 nodeid;				/* sender of a MESSAGE callback's message */
 	const void *data;
 	size_t len;
 };
 
-/* The group members in the last start callback that a client of this listener fetched. */
+/* The group membership that the listener's client received in its most recent start callback. */
 struct vcs_user_last_start {
-	u64 recovery_seq;			/* 0 if there was no start */
+	u64 recovery_seq;			/* 0 if no client has fetched a start */
 	u32 nr;
 	struct vcs_departed members[VCS_GROUP_MEMBERS_MAX];	/* the reason field is unused */
 };
@@ -56,8 +56,8 @@ int vcs_user_listen(struct vcs_cluster *cluster, const char *name,
 		    u32 port, u64 *cookie, struct vcs_user_last_start *last_start);
 /*
  * Acknowledge callback number @received and pass the next callback to @fill, which runs under a
- * mutex. If the client has missed the last callback fetched, pass that callback again. This and the
- * following functions return -ESTALE if @cookie does not belong to a current client.
+ * mutex. If @received shows that the client missed the previous callback, repeat that callback.
+ * This and the following functions return -ESTALE if @cookie does not belong to a current client.
  */
 int vcs_user_next_callback(u64 cookie, u64 received,
 			   int (*fill)(const struct vcs_user_call *call, void *arg),
@@ -67,7 +67,7 @@ void vcs_user_renotify(u64 cookie);
 int vcs_user_stopped(u64 cookie);
 int vcs_user_done(u64 cookie, u64 seq);
 int vcs_user_send(u64 cookie, u64 seq, const void *data, size_t len);
-/* Set whether the client has state that needs recovery. A clean client may exit at any time. */
+/* Set whether the client has state that needs recovery. If it has none, it may exit at any time. */
 int vcs_user_set_dirty(u64 cookie, bool dirty);
 /* Record what the client is waiting for, to be shown to administrators; "" clears it. */
 int vcs_user_set_wait(u64 cookie, const char *wait_cond);

@@ -20,10 +20,10 @@ enum vcs_msg_type {
 	VCS_MSG_FENCE_RESULT,		/* result of a fence attempt */
 	VCS_MSG_FENCE_TIMEOUT,		/* a fence attempt has timed out */
 	VCS_MSG_FENCE_CONFIRM,		/* an administrator confirmed the fence */
-	VCS_MSG_GROUP_JOIN,		/* batch of listeners that join their groups */
-	VCS_MSG_GROUP_LEAVE,		/* batch of listeners that leave their groups */
+	VCS_MSG_GROUP_JOIN,		/* batch of requests by listeners to join their groups */
+	VCS_MSG_GROUP_LEAVE,		/* batch of requests by listeners to leave their groups */
 	VCS_MSG_GROUP_STEPS,		/* batch of recovery progress reports */
-	VCS_MSG_GROUP_RESYNC,		/* a new client has taken over a listener */
+	VCS_MSG_GROUP_RESYNC,		/* a listener has a new user-space client */
 	VCS_MSG_GROUP_MESSAGE,		/* a group message from vcs_listener_send() */
 	VCS_MSG_GROUP_READ,		/* number of group messages a listener has read */
 	VCS_MSG_SYNC_CAPABLE,		/* state transfer: a member that can fence */
@@ -31,7 +31,7 @@ enum vcs_msg_type {
 	VCS_MSG_SYNC_GROUP,		/* state transfer: a group */
 	VCS_MSG_SYNC_SLOTS,		/* state transfer: some of a group's slots */
 	VCS_MSG_SYNC_END,		/* state transfer: end marker */
-	VCS_MSG_FENCE_ALIVE,		/* lease renewal by a node with an unresponsive disk */
+	VCS_MSG_FENCE_ALIVE,		/* a node that cannot reach its disk renews its lease */
 	VCS_MSG_FENCE_LEASE,		/* remaining lease time of a storage-fenced node */
 	VCS_MSG_NR_TYPES
 };
@@ -65,7 +65,7 @@ struct vcs_msg {
 	u64 incarnation;
 	u64 actor_incarnation;
 	u64 order;
-	u64 generation;			/* generation in which the message was sent */
+	u64 generation;			/* generation of the view in which the message was sent */
 	u32 index;			/* index in vcs_groups.groups */
 	u32 level;
 	u32 listener;
@@ -77,7 +77,7 @@ struct vcs_msg {
 	char name[VCS_LISTENER_NAME_MAX + 1];
 	char method[VCS_NAME_MAX + 1];
 	char reason[VCS_REASON_MAX + 1];
-	struct vcs_bytes bytes;		/* payload whose format is up to the message's handler */
+	struct vcs_bytes bytes;		/* opaque payload, parsed by the message's handler */
 };
 
 int vcs_msg_encode(const struct vcs_msg *msg, u8 format, void *data, size_t size);

@@ -27,9 +27,9 @@
 #include "sync_rule.h"
 
 #define OUTBOX_MAX	256
-/* Group messages may fill only part of the outbox, so that they cannot delay a recovery. */
+/* Limit group messages to part of the outbox, so that space remains for the recovery protocol. */
 #define OUTBOX_GROUP_MESSAGES_MAX	128
-/* Preallocated items: enough to complete a recovery under memory pressure. */
+/* Number of preallocated outbox items, enough to complete a recovery under memory pressure. */
 #define OUTBOX_POOL_SIZE	16
 #define RETRY_MS		100
 
@@ -38,7 +38,7 @@ struct vcs_outbox {
 	struct delayed_work work;
 	spinlock_t lock;		/* protects @stopped */
 	bool stopped;
-	mempool_t *pool;		/* pool of struct outbox_item */
+	mempool_t *pool;
 
 	/* Protected by cluster.lock: */
 	struct list_head queue;
@@ -46,7 +46,7 @@ struct vcs_outbox {
 	u64 view_seq;			/* incremented on each view change */
 	/* newest wire format that each member supports; 0 if unknown */
 	u8 max_format[VCS_MEMBERS_MAX];
-	/* a send failed; notify the senders when the queue is empty */
+	/* a message could not be queued; tell the senders to retry once the queue has drained */
 	bool needs_wakeup;
 };
 
@@ -60,9 +60,9 @@ struct outbox_item {
 
 struct vcs_sync {
 	struct vcs_sync_rule rule;
-	bool sending;			/* this node has state left to send */
+	bool sending;			/* this node is the sender and has not sent all state yet */
 	u32 next_handler;		/* index of the handler whose state is being sent */
-	u32 cursor;			/* resume position for that handler's sync_send_locked() */
+	u32 cursor;			/* where the current handler resumes sending its state */
 	const struct vcs_msg_handler *handlers[HANDLERS_MAX];
 	u32 nr_handlers;
 };
@@ -76,7 +76,7 @@ static void outbox_schedule(struct vcs_outbox *outbox, unsigned int delay_ms)
 	unsigned long flags;
 
 	spin_lock_irqsave(&outbox->lock, flags);
-	/* Use mod_delayed_work() only without a delay, so that it never postpones the work. */
+	/* For a nonzero delay, avoid mod_delayed_work(), which could postpone queued work. */
 	if (!outbox->stopped && delay_ms)
 		queue_delayed_work(vcs_wq, &outbox->work, msecs_to_jiffies(delay_ms));
 	else if (!outbox->stopped)
@@ -242,7 +242,7 @@ int vcs_outbox_send_locked(struct vcs_cluster *cluster, const struct vcs_msg *ms
 	int len;
 
 	lockdep_assert_held(&cluster->lock);
-	/* Do not test provider_joined, because the first view may arrive during join(). */
+	/* Do not require cluster->provider_joined: the first view may arrive during join(). */
 	if (!cluster->provider || cluster->upcalls_closed ||
 	    !vcs_view_locked(cluster))
 		return -ENOTCONN;
@@ -250,7 +250,7 @@ int vcs_outbox_send_locked(struct vcs_cluster *cluster, const struct vcs_msg *ms
 		return -EOPNOTSUPP;
 	if (outbox->nr >= max)
 		return outbox_schedule_retry(outbox, -EAGAIN);
-	/* Do not wait for memory: reclaim may itself depend on this message. */
+	/* Do not wait for memory: reclaim may be blocked on a recovery that needs this message. */
 	item = mempool_alloc(outbox->pool, GFP_NOWAIT | __GFP_NOWARN);
 	if (!item)
 		return outbox_schedule_retry(outbox, -ENOMEM);
@@ -482,7 +482,7 @@ bool vcs_sync_is_done_locked(struct vcs_cluster *cluster)
 	const struct vcs_sync_rule *rule = &cluster->sync->rule;
 
 	lockdep_assert_held(&cluster->lock);
-	/* The generations differ until vcs_sync_new_view_locked() has been called for the view. */
+	/* Until vcs_sync_new_view_locked() runs, rule->done still refers to the previous view. */
 	return view && rule->done && rule->generation == view->generation;
 }
 EXPORT_SYMBOL_IF_KUNIT(vcs_sync_is_done_locked);

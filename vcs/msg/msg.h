@@ -24,10 +24,10 @@ void vcs_outbox_kick(struct vcs_cluster *cluster);	/* resume submitting queued m
 int vcs_msg_deliver_locked(struct vcs_cluster *cluster, u32 from,
 			   const void *data, size_t len);
 
-/* A subsystem with replicated state. All callbacks run under cluster.lock. */
+/* Message handlers of a subsystem with replicated state. All callbacks run under cluster.lock. */
 struct vcs_msg_handler {
 	u64 types;			/* mask of BIT_ULL(enum vcs_msg_type) */
-	/* Apply a non-SYNC message. Change nothing and return -ENOMEM to have it redelivered. */
+	/* Apply a non-SYNC message. On -ENOMEM, change nothing: the message is redelivered. */
 	int (*deliver_locked)(struct vcs_cluster *cluster, u32 from,
 			      const struct vcs_msg *msg);
 	/* Called after every non-SYNC message, including those of other handlers. */
@@ -37,7 +37,7 @@ struct vcs_msg_handler {
 	 * Return 0 when done. After an error, the callback is called again later.
 	 */
 	int (*sync_send_locked)(struct vcs_cluster *cluster, u64 generation, u32 *cursor);
-	/* Apply a SYNC message on a new member. */
+	/* Apply a state transfer (SYNC) message. Called only on a member that lacks the state. */
 	void (*sync_apply_locked)(struct vcs_cluster *cluster, const struct vcs_msg *msg);
 	/* Record that the replicated state is incomplete. */
 	void (*set_lost_locked)(struct vcs_cluster *cluster, const char *reason);
@@ -52,7 +52,10 @@ void vcs_msg_register_handler(struct vcs_cluster *cluster,
 			      const struct vcs_msg_handler *handler);
 
 int vcs_sync_setup(struct vcs_cluster *cluster);
-/* Call after vcs_outbox_new_view_locked(), and after the handlers have processed the view. */
+/*
+ * Start a state transfer if view @new needs one. Call after vcs_outbox_new_view_locked(), and after
+ * the handlers have processed the view.
+ */
 void vcs_sync_new_view_locked(struct vcs_cluster *cluster, const struct vcs_view *new);
 /* Pass a decoded message to its handler unless it must be ignored. Returns 0 or -ENOMEM. */
 int vcs_msg_dispatch_locked(struct vcs_cluster *cluster, u32 from,
@@ -62,7 +65,7 @@ int vcs_msg_dispatch_locked(struct vcs_cluster *cluster, u32 from,
 bool vcs_sync_has_state_locked(struct vcs_cluster *cluster);
 /*
  * True if all members have the replicated state; no listener starts until then. If the provider
- * lacks agreed messages, true as soon as there is a view.
+ * does not support agreed messages, this is true as soon as there is a view.
  */
 bool vcs_sync_is_done_locked(struct vcs_cluster *cluster);
 /* True if this node must not leave yet because new members may need its state. */

@@ -7,15 +7,17 @@
 
 struct vcs_sync_rule {
 	u64 generation;		/* generation of the current view */
-	u64 synced_generation;	/* members that joined up to this generation have the state */
+	/* members that joined in or before this generation have the state */
+	u64 synced_generation;
 	u32 sender;		/* ID of the node that sends the state; 0 before the first view */
 	bool have_state;	/* this node has the replicated state */
 	bool done;		/* all members have the replicated state */
 };
 
 enum vcs_sync_verdict {
-	VCS_SYNC_IGNORE,	/* wrong view or sender, or the transfer has ended */
-	VCS_SYNC_REDUNDANT,	/* valid, but this node already has the state */
+	/* the message has the wrong view or sender, or comes after SYNC_END */
+	VCS_SYNC_IGNORE,
+	VCS_SYNC_REDUNDANT,	/* the message is valid, but this node already has the state */
 	VCS_SYNC_MERGE,
 	VCS_SYNC_ENDED,
 	VCS_SYNC_STATE_LOST,	/* no remaining member has the state */
