@@ -86,7 +86,7 @@ void ub_schedule_tick_locked(struct ub_bridge *bridge)
 	u64 next, now = ub_now_ms();
 
 	lockdep_assert_held(&bridge->lock);
-	next = bridge->lost_reason ? now : ub_next_tick(&bridge->state);
+	next = bridge->lost_reason ? now : ub_next_deadline(&bridge->state);
 	if (bridge->resend_needed)
 		next = min(next, now + RESEND_MS);
 	/*
@@ -184,7 +184,7 @@ void ub_send_requests_locked(struct ub_bridge *bridge)
 	bridge->resend_needed = false;
 	if (!bridge->sk || sock_flag(bridge->sk, SOCK_DEAD))
 		return;
-	while (!err && (request = ub_next_unsent(&bridge->state))) {
+	while (!err && (request = ub_next_unsent_request(&bridge->state))) {
 		err = send_request(bridge, request);
 		request->sent = !err;
 	}
@@ -210,7 +210,7 @@ void ub_bridge_disconnect_locked(struct ub_bridge *bridge, const char *reason)
 }
 
 /* Disconnect a lost daemon, and stop waiting for the daemon to acknowledge a pending LEAVE. */
-static void bridge_daemon_lost_locked(struct ub_bridge *bridge, const char *reason)
+static void bridge_handle_daemon_loss_locked(struct ub_bridge *bridge, const char *reason)
 {
 	ub_bridge_disconnect_locked(bridge, reason);
 	if (ub_leave_is_pending(&bridge->state))
@@ -223,7 +223,7 @@ static void bridge_report_daemon_lost(struct ub_bridge *bridge, const char *caus
 	u64 grace_left_ms;
 
 	mutex_lock(&bridge->lock);
-	grace_left_ms = ub_grace_left(&bridge->state, ub_now_ms());
+	grace_left_ms = ub_grace_left_ms(&bridge->state, ub_now_ms());
 	mutex_unlock(&bridge->lock);
 	snprintf(reason, sizeof(reason), "%s; quorum is lost in %u s unless a daemon resumes",
 		 cause, bridge->state.grace_ms / 1000);
@@ -250,11 +250,11 @@ void ub_bridge_check_timeouts(struct ub_bridge *bridge)
 
 	lockdep_assert_held(&bridge->cmd_lock);
 	mutex_lock(&bridge->lock);
-	events = ub_tick(&bridge->state, ub_now_ms());
+	events = ub_check_deadlines(&bridge->state, ub_now_ms());
 	if (events & UB_STALLED) {
-		bridge_daemon_lost_locked(bridge, "the daemon timed out");
+		bridge_handle_daemon_loss_locked(bridge, "the daemon timed out");
 		/* If the stall was noticed late, the grace period may also be over. */
-		events |= ub_tick(&bridge->state, ub_now_ms());
+		events |= ub_check_deadlines(&bridge->state, ub_now_ms());
 	}
 	lost = bridge->lost_reason;
 	bridge->lost_reason = NULL;
@@ -265,7 +265,7 @@ void ub_bridge_check_timeouts(struct ub_bridge *bridge)
 		bridge_report_grace_expired(bridge);
 }
 
-static void bridge_tick(struct work_struct *work)
+static void bridge_tick_work(struct work_struct *work)
 {
 	struct ub_bridge *bridge = container_of(to_delayed_work(work),
 						struct ub_bridge, tick);
@@ -292,7 +292,7 @@ void ub_bridges_check_sockets(struct net *net)
 			continue;
 		mutex_lock(&bridge->lock);
 		if (bridge->sk && sock_flag(bridge->sk, SOCK_DEAD)) {
-			bridge_daemon_lost_locked(bridge, "the daemon has disconnected");
+			bridge_handle_daemon_loss_locked(bridge, "the daemon has disconnected");
 			ub_schedule_tick_locked(bridge);
 		}
 		mutex_unlock(&bridge->lock);
@@ -300,7 +300,7 @@ void ub_bridges_check_sockets(struct net *net)
 	mutex_unlock(&bridges_lock);
 }
 
-void ub_bridges_reschedule(void)
+void ub_bridges_reschedule_ticks(void)
 {
 	struct ub_bridge *bridge;
 
@@ -360,14 +360,14 @@ static struct ub_bridge *bridge_new(struct vcs_cluster *cluster)
 	bridge->net = vcs_cluster_net(cluster);
 	mutex_init(&bridge->cmd_lock);
 	mutex_init(&bridge->lock);
-	INIT_DELAYED_WORK(&bridge->tick, bridge_tick);
+	INIT_DELAYED_WORK(&bridge->tick, bridge_tick_work);
 	bridge->next_tick_ms = U64_MAX;
 	init_completion(&bridge->leave_done);
 	return bridge;
 }
 
 /* Set the local node ID to 0 (unknown), because only the daemon knows the real ID. */
-static int bridge_set_local_node(struct vcs_cluster *cluster)
+static int bridge_set_local_nodeid_unknown(struct vcs_cluster *cluster)
 {
 	int err = vcs_set_local_node(cluster, 0);
 
@@ -390,7 +390,7 @@ int ub_bridge_start(struct vcs_cluster *cluster, const char *options)
 		vcs_join_failed(cluster, err,
 				"grace= must be between 1 and 3600 seconds");
 	if (!err)
-		err = bridge_set_local_node(cluster);
+		err = bridge_set_local_nodeid_unknown(cluster);
 	if (err) {
 		ub_bridge_put(bridge);
 		return err;

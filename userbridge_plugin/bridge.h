@@ -74,7 +74,7 @@ void ub_bridge_put(struct ub_bridge *bridge);
 /* Disconnect any daemon in @net whose socket has been released. */
 void ub_bridges_check_sockets(struct net *net);
 /* Reschedule each bridge's tick work on system resume, because jiffies stop during suspend. */
-void ub_bridges_reschedule(void);
+void ub_bridges_reschedule_ticks(void);
 /* Handle expired deadlines and report a lost daemon to the core. Requires cmd_lock. */
 void ub_bridge_check_timeouts(struct ub_bridge *bridge);
 void ub_schedule_tick_locked(struct ub_bridge *bridge);

@@ -32,21 +32,21 @@ static void bridge_leave(struct vcs_cluster *cluster, enum vcs_leave_how how)
 	ub_bridge_stop(vcs_provider_data(cluster), how);
 }
 
-static int bridge_submit(struct vcs_cluster *cluster, const void *data,
-			 size_t len)
+static int bridge_submit_msg(struct vcs_cluster *cluster, const void *data,
+			     size_t len)
 {
 	struct ub_bridge *bridge = vcs_provider_data(cluster);
 	int err;
 
 	mutex_lock(&bridge->lock);
-	err = ub_submit(&bridge->state, data, len);
+	err = ub_queue_submit(&bridge->state, data, len);
 	ub_send_requests_locked(bridge);
 	mutex_unlock(&bridge->lock);
 	return err;
 }
 
-static void bridge_fenced(struct vcs_cluster *cluster, u64 cookie,
-			  enum vcs_fence_result result)
+static void bridge_report_fence_result(struct vcs_cluster *cluster, u64 cookie,
+				       enum vcs_fence_result result)
 {
 	struct ub_bridge *bridge = vcs_provider_data(cluster);
 
@@ -56,7 +56,7 @@ static void bridge_fenced(struct vcs_cluster *cluster, u64 cookie,
 	mutex_unlock(&bridge->lock);
 }
 
-static void bridge_show(struct vcs_cluster *cluster, struct seq_file *seq)
+static void bridge_show_status(struct vcs_cluster *cluster, struct seq_file *seq)
 {
 	struct ub_bridge *bridge = vcs_provider_data(cluster);
 	const struct ub_state *state = &bridge->state;
@@ -66,18 +66,18 @@ static void bridge_show(struct vcs_cluster *cluster, struct seq_file *seq)
 	seq_printf(seq, "owner: %u\n", bridge->portid);
 	seq_printf(seq, "deadline_ms: %u\n", state->deadline_ms);
 	seq_printf(seq, "suspended: %d\n", state->suspended);
-	seq_printf(seq, "grace_left_ms: %llu\n", ub_grace_left(state, now));
+	seq_printf(seq, "grace_left_ms: %llu\n", ub_grace_left_ms(state, now));
 	seq_printf(seq, "position: %llu\n", state->position);
-	seq_printf(seq, "pending: %u\n", ub_nr_pending(state));
+	seq_printf(seq, "pending: %u\n", ub_nr_pending_requests(state));
 	mutex_unlock(&bridge->lock);
 }
 
 static const struct vcs_provider_ops bridge_ops = {
 	.join = bridge_join,
 	.leave = bridge_leave,
-	.submit = bridge_submit,
-	.fenced = bridge_fenced,
-	.show = bridge_show,
+	.submit = bridge_submit_msg,
+	.fenced = bridge_report_fence_result,
+	.show = bridge_show_status,
 };
 
 static struct vcs_provider bridge_provider = {
@@ -89,8 +89,8 @@ static struct vcs_provider bridge_provider = {
 	.ops = &bridge_ops,
 };
 
-static int netlink_event(struct notifier_block *nb, unsigned long event,
-			 void *data)
+static int bridge_netlink_notify(struct notifier_block *nb, unsigned long event,
+				 void *data)
 {
 	const struct netlink_notify *notify = data;
 
@@ -100,7 +100,7 @@ static int netlink_event(struct notifier_block *nb, unsigned long event,
 }
 
 static struct notifier_block netlink_notifier = {
-	.notifier_call = netlink_event,
+	.notifier_call = bridge_netlink_notify,
 };
 
 /* Recheck the deadlines on system resume, because a deadline may have passed during suspend. */
@@ -108,7 +108,7 @@ static int bridge_pm_notify(struct notifier_block *nb, unsigned long action,
 			    void *data)
 {
 	if (action == PM_POST_SUSPEND || action == PM_POST_HIBERNATION)
-		ub_bridges_reschedule();
+		ub_bridges_reschedule_ticks();
 	return NOTIFY_DONE;
 }
 

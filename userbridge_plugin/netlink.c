@@ -20,22 +20,22 @@
 
 #define UB_A(name)	BIT_ULL(VCS_UB_A_##name)
 
-static u32 ub_get_u32(struct genl_info *info, enum vcs_ub_attr attr)
+static u32 ub_attr_u32(struct genl_info *info, enum vcs_ub_attr attr)
 {
 	return nla_get_u32(info->attrs[attr]);
 }
 
-static u64 ub_get_u64(struct genl_info *info, enum vcs_ub_attr attr)
+static u64 ub_attr_u64(struct genl_info *info, enum vcs_ub_attr attr)
 {
 	return nla_get_u64(info->attrs[attr]);
 }
 
-static const struct vcs_uuid *ub_get_uuid(struct genl_info *info)
+static const struct vcs_uuid *ub_attr_uuid(struct genl_info *info)
 {
 	return nla_data(info->attrs[VCS_UB_A_UUID]);
 }
 
-static const char *ub_get_reason(struct genl_info *info)
+static const char *ub_attr_reason(struct genl_info *info)
 {
 	struct nlattr *attr = info->attrs[VCS_UB_A_REASON];
 
@@ -67,8 +67,8 @@ static const char *const missing_attr_text[VCS_UB_A_MAX + 1] = {
 	[VCS_UB_A_STATE] = "STATE is missing: specify the data to store",
 };
 
-static int ub_nl_error_at(struct genl_info *info, const struct nlattr *attr, int err,
-			  const char *text)
+static int ub_set_extack_at(struct genl_info *info, const struct nlattr *attr, int err,
+			    const char *text)
 {
 	if (info->extack) {
 		info->extack->_msg = text;
@@ -79,7 +79,7 @@ static int ub_nl_error_at(struct genl_info *info, const struct nlattr *attr, int
 
 static int ub_nl_error(struct genl_info *info, enum vcs_ub_attr attr, int err, const char *text)
 {
-	return ub_nl_error_at(info, info->attrs[attr], err, text);
+	return ub_set_extack_at(info, info->attrs[attr], err, text);
 }
 
 static int ub_require_attr(struct genl_info *info, enum vcs_ub_attr attr)
@@ -91,14 +91,14 @@ static int ub_require_attr(struct genl_info *info, enum vcs_ub_attr attr)
 			   "a required attribute is missing");
 }
 
-static int ub_nl_state_error(struct genl_info *info, int err, const struct ub_error *error)
+static int ub_extack_from_state(struct genl_info *info, int err, const struct ub_error *error)
 {
 	return error->text ? ub_nl_error(info, error->attr, err,
 					 error->text) : err;
 }
 
 /* Set the extended ack for an error from the core. If @err is -ESTALE, the ack points at @attr. */
-static int ub_nl_core_error(struct genl_info *info, enum vcs_ub_attr attr, int err)
+static int ub_extack_from_core(struct genl_info *info, enum vcs_ub_attr attr, int err)
 {
 	switch (err) {
 	case -ESTALE:
@@ -156,7 +156,7 @@ static void ub_command_finish(struct ub_bridge *bridge)
 		vcs_submit_ready(bridge->cluster);
 }
 
-static int put_member(struct sk_buff *skb, const struct vcs_member *m)
+static int fill_member_attr(struct sk_buff *skb, const struct vcs_member *m)
 {
 	struct nlattr *nest = nla_nest_start(skb, VCS_UB_A_MEMBER);
 
@@ -174,8 +174,8 @@ static int put_member(struct sk_buff *skb, const struct vcs_member *m)
 	return 0;
 }
 
-static int put_view(struct sk_buff *skb, const struct vcs_view *view,
-		    u64 position)
+static int fill_view_attrs(struct sk_buff *skb, const struct vcs_view *view,
+			   u64 position)
 {
 	const struct vcs_member *m;
 
@@ -187,12 +187,12 @@ static int put_view(struct sk_buff *skb, const struct vcs_view *view,
 	    ub_put_u64(skb, VCS_UB_A_POSITION, position))
 		return -EMSGSIZE;
 	vcs_view_for_each(m, view)
-		if (put_member(skb, m))
+		if (fill_member_attr(skb, m))
 			return -EMSGSIZE;
 	return 0;
 }
 
-static int put_join_info(struct sk_buff *skb, struct ub_bridge *bridge)
+static int fill_join_info_attrs(struct sk_buff *skb, struct ub_bridge *bridge)
 {
 	struct vcs_join_info join_info;
 
@@ -232,15 +232,15 @@ static int ub_fill_claim_reply(struct sk_buff *skb, struct ub_bridge *bridge,
 	    ub_put_u64(skb, VCS_UB_A_INCARNATION,
 		       vcs_cluster_incarnation(bridge->cluster)) ||
 	    nla_put_u32(skb, VCS_UB_A_GRACE_MS, state->grace_ms) ||
-	    put_join_info(skb, bridge) ||
+	    fill_join_info_attrs(skb, bridge) ||
 	    (state->suspended && nla_put_flag(skb, VCS_UB_A_SUSPENDED)) ||
 	    (bridge->saved_state_len &&
 	     nla_put(skb, VCS_UB_A_STATE, bridge->saved_state_len, bridge->saved_state)))
 		return -EMSGSIZE;
-	return view ? put_view(skb, view, state->position) : 0;
+	return view ? fill_view_attrs(skb, view, state->position) : 0;
 }
 
-static int ub_fill_info(struct sk_buff *skb, struct ub_bridge *bridge)
+static int fill_bridge_status(struct sk_buff *skb, struct ub_bridge *bridge)
 {
 	const struct ub_state *state = &bridge->state;
 	u64 now = ub_now_ms();
@@ -251,7 +251,7 @@ static int ub_fill_info(struct sk_buff *skb, struct ub_bridge *bridge)
 	    nla_put_u32(skb, VCS_UB_A_GRACE_MS, state->grace_ms) ||
 	    ub_put_u64(skb, VCS_UB_A_GENERATION, state->generation) ||
 	    ub_put_u64(skb, VCS_UB_A_POSITION, state->position) ||
-	    nla_put_u32(skb, VCS_UB_A_PENDING, ub_nr_pending(state)))
+	    nla_put_u32(skb, VCS_UB_A_PENDING, ub_nr_pending_requests(state)))
 		return -EMSGSIZE;
 	if (bridge->sk &&
 	    (nla_put_u32(skb, VCS_UB_A_OWNER, bridge->portid) ||
@@ -261,7 +261,7 @@ static int ub_fill_info(struct sk_buff *skb, struct ub_bridge *bridge)
 	if (state->suspended &&
 	    (nla_put_flag(skb, VCS_UB_A_SUSPENDED) ||
 	     ub_put_u64(skb, VCS_UB_A_GRACE_LEFT_MS,
-			ub_grace_left(state, now))))
+			ub_grace_left_ms(state, now))))
 		return -EMSGSIZE;
 	return 0;
 }
@@ -280,7 +280,7 @@ static int fill_get_reply(struct sk_buff *skb, struct ub_bridge *bridge, u32 por
 		genl_dump_check_consistent(cb, hdr);
 	mutex_lock(&bridge->lock);
 	if (!bridge->dead)
-		err = ub_fill_info(skb, bridge);
+		err = fill_bridge_status(skb, bridge);
 	mutex_unlock(&bridge->lock);
 	if (err)
 		genlmsg_cancel(skb, hdr);
@@ -352,10 +352,10 @@ static int claim_bridge_locked(struct ub_bridge *bridge, struct sk_buff *skb,
 
 	lockdep_assert_held(&bridge->lock);
 	err = ub_claim(&bridge->state, ub_owner_id(sk), get_random_u64(),
-		       ub_get_u32(info, VCS_UB_A_DEADLINE_MS), ub_now_ms(),
+		       ub_attr_u32(info, VCS_UB_A_DEADLINE_MS), ub_now_ms(),
 		       &error);
 	if (err)
-		return ub_nl_state_error(info, err, &error);
+		return ub_extack_from_state(info, err, &error);
 	sock_hold(sk);
 	bridge->sk = sk;
 	bridge->portid = info->snd_portid;
@@ -459,8 +459,8 @@ struct ub_view {
 #define NODE_A(name)	BIT(VCS_UB_NODE_A_##name)
 
 /* Parse a nested node attribute. @required and @optional are masks of the allowed attributes. */
-static int parse_node(struct nlattr **tb, const struct nlattr *attr, u32 required,
-		      u32 optional, const char *error_text, struct genl_info *info)
+static int parse_node_attr(struct nlattr **tb, const struct nlattr *attr, u32 required,
+			   u32 optional, const char *error_text, struct genl_info *info)
 {
 	int i, err;
 
@@ -470,9 +470,9 @@ static int parse_node(struct nlattr **tb, const struct nlattr *attr, u32 require
 		return err;
 	for (i = VCS_UB_NODE_A_NODEID; i <= VCS_UB_NODE_A_MAX; i++) {
 		if (required & BIT(i) && !tb[i])
-			return ub_nl_error_at(info, attr, -EINVAL, error_text);
+			return ub_set_extack_at(info, attr, -EINVAL, error_text);
 		if (tb[i] && !((required | optional) & BIT(i)))
-			return ub_nl_error_at(info, tb[i], -EINVAL, error_text);
+			return ub_set_extack_at(info, tb[i], -EINVAL, error_text);
 	}
 	return 0;
 }
@@ -483,12 +483,12 @@ static int parse_member(struct vcs_member *m, const struct nlattr *attr,
 	struct nlattr *tb[VCS_UB_NODE_A_MAX + 1];
 	int err;
 
-	err = parse_node(tb, attr,
-			 NODE_A(NODEID) | NODE_A(INCARNATION) | NODE_A(JOINED_GENERATION) |
+	err = parse_node_attr(tb, attr,
+			      NODE_A(NODEID) | NODE_A(INCARNATION) | NODE_A(JOINED_GENERATION) |
 				 NODE_A(VOTES),
-			 NODE_A(PREV_FENCED) | NODE_A(ADDRESS),
-			 "MEMBER: requires NODEID, INCARNATION, JOINED_GENERATION and VOTES; only PREV_FENCED and ADDRESS are optional",
-			 info);
+			      NODE_A(PREV_FENCED) | NODE_A(ADDRESS),
+			      "MEMBER: requires NODEID, INCARNATION, JOINED_GENERATION and VOTES; only PREV_FENCED and ADDRESS are optional",
+			      info);
 	if (err)
 		return err;
 	m->nodeid = nla_get_u32(tb[VCS_UB_NODE_A_NODEID]);
@@ -509,9 +509,9 @@ static int parse_departed(struct vcs_departed *d, const struct nlattr *attr,
 	struct nlattr *tb[VCS_UB_NODE_A_MAX + 1];
 	int err;
 
-	err = parse_node(tb, attr, NODE_A(NODEID) | NODE_A(INCARNATION) | NODE_A(REASON), 0,
-			 "DEPARTED: requires exactly NODEID, INCARNATION and REASON",
-			 info);
+	err = parse_node_attr(tb, attr, NODE_A(NODEID) | NODE_A(INCARNATION) | NODE_A(REASON), 0,
+			      "DEPARTED: requires exactly NODEID, INCARNATION and REASON",
+			      info);
 	if (err)
 		return err;
 	d->nodeid = nla_get_u32(tb[VCS_UB_NODE_A_NODEID]);
@@ -520,7 +520,7 @@ static int parse_departed(struct vcs_departed *d, const struct nlattr *attr,
 	return 0;
 }
 
-static int count_nodes(struct ub_view *view, struct genl_info *info)
+static int view_count_node_attrs(struct ub_view *view, struct genl_info *info)
 {
 	struct vcs_view_update *update = &view->update;
 	const struct nlattr *attr;
@@ -537,13 +537,13 @@ static int count_nodes(struct ub_view *view, struct genl_info *info)
 		else
 			continue;
 		if (++*nr > VCS_MEMBERS_MAX)
-			return ub_nl_error_at(info, attr, -EINVAL,
-					      "MEMBER, DEPARTED, FENCED: too many attributes; a view has at most 1024 of each");
+			return ub_set_extack_at(info, attr, -EINVAL,
+						"MEMBER, DEPARTED, FENCED: too many attributes; a view has at most 1024 of each");
 	}
 	return 0;
 }
 
-static int parse_nodes(struct ub_view *view, struct genl_info *info)
+static int view_parse_node_attrs(struct ub_view *view, struct genl_info *info)
 {
 	struct vcs_departed *d = view->departed;
 	struct vcs_member *m = view->members;
@@ -575,7 +575,7 @@ static int ub_view_parse(struct ub_view *view, struct genl_info *info)
 	int err;
 
 	memset(view, 0, sizeof(*view));
-	err = count_nodes(view, info);
+	err = view_count_node_attrs(view, info);
 	if (err)
 		return err;
 	view->members = kvcalloc(update->nr_members, sizeof(*view->members),
@@ -596,7 +596,7 @@ static int ub_view_parse(struct ub_view *view, struct genl_info *info)
 	update->members = view->members;
 	update->departed = view->departed;
 	update->fenced = view->fenced;
-	return parse_nodes(view, info);
+	return view_parse_node_attrs(view, info);
 }
 
 static void ub_view_free(struct ub_view *view)
@@ -612,18 +612,18 @@ static int ub_cmd_resume(struct ub_bridge *bridge, struct genl_info *info)
 	int err;
 
 	mutex_lock(&bridge->lock);
-	err = ub_check_resume(&bridge->state, ub_get_uuid(info),
-			      ub_get_u64(info, VCS_UB_A_GENERATION), &error);
+	err = ub_check_resume(&bridge->state, ub_attr_uuid(info),
+			      ub_attr_u64(info, VCS_UB_A_GENERATION), &error);
 	mutex_unlock(&bridge->lock);
 	if (err)
-		return ub_nl_state_error(info, err, &error);
+		return ub_extack_from_state(info, err, &error);
 	/* Update quorum before resuming, or the core would resume with the old daemon's value. */
-	err = vcs_set_quorate(bridge->cluster, ub_get_uuid(info),
-			      ub_get_u64(info, VCS_UB_A_GENERATION),
+	err = vcs_set_quorate(bridge->cluster, ub_attr_uuid(info),
+			      ub_attr_u64(info, VCS_UB_A_GENERATION),
 			      nla_get_u8(info->attrs[VCS_UB_A_QUORATE]),
-			      ub_get_reason(info));
+			      ub_attr_reason(info));
 	if (err)
-		return ub_nl_core_error(info, VCS_UB_A_GENERATION, err);
+		return ub_extack_from_core(info, VCS_UB_A_GENERATION, err);
 	/*
 	 * Mark the bridge as resumed before notifying the core, so that losing the daemon between
 	 * the two steps suspends the cluster again.
@@ -636,7 +636,7 @@ static int ub_cmd_resume(struct ub_bridge *bridge, struct genl_info *info)
 }
 
 /* Map an error from the core to the offending attribute, if the error identifies one. */
-static enum vcs_ub_attr view_error_attr(int err)
+static enum vcs_ub_attr view_errno_to_attr(int err)
 {
 	switch (err) {
 	case -ESTALE:
@@ -658,14 +658,14 @@ static int ub_cmd_view(struct ub_bridge *bridge, struct genl_info *info)
 	if (err)
 		goto free_view;
 	mutex_lock(&bridge->lock);
-	ub_view_begin(&bridge->state, view.update.generation);
+	ub_view_publish_begin(&bridge->state, view.update.generation);
 	mutex_unlock(&bridge->lock);
 	err = vcs_try_publish_view(bridge->cluster, &view.update, &reason);
 	mutex_lock(&bridge->lock);
-	ub_view_end(&bridge->state, &view.update.uuid, !err);
+	ub_view_publish_end(&bridge->state, &view.update.uuid, !err);
 	mutex_unlock(&bridge->lock);
 	if (err)
-		ub_nl_error(info, view_error_attr(err), err, reason);
+		ub_nl_error(info, view_errno_to_attr(err), err, reason);
 free_view:
 	ub_view_free(&view);
 	return err;
@@ -675,11 +675,11 @@ static int ub_cmd_quorate(struct ub_bridge *bridge, struct genl_info *info)
 {
 	int err;
 
-	err = vcs_set_quorate(bridge->cluster, ub_get_uuid(info),
-			      ub_get_u64(info, VCS_UB_A_GENERATION),
+	err = vcs_set_quorate(bridge->cluster, ub_attr_uuid(info),
+			      ub_attr_u64(info, VCS_UB_A_GENERATION),
 			      nla_get_u8(info->attrs[VCS_UB_A_QUORATE]),
-			      ub_get_reason(info));
-	return err ? ub_nl_core_error(info, VCS_UB_A_GENERATION, err) : 0;
+			      ub_attr_reason(info));
+	return err ? ub_extack_from_core(info, VCS_UB_A_GENERATION, err) : 0;
 }
 
 static int ub_cmd_join_failed(struct ub_bridge *bridge, struct genl_info *info)
@@ -694,33 +694,33 @@ static int ub_cmd_join_failed(struct ub_bridge *bridge, struct genl_info *info)
 				   "ERROR: the join has already succeeded; send EVICTED if this node was removed");
 	vcs_join_failed(bridge->cluster,
 			nla_get_s32(info->attrs[VCS_UB_A_ERROR]),
-			ub_get_reason(info));
+			ub_attr_reason(info));
 	return 0;
 }
 
 static int ub_cmd_evicted(struct ub_bridge *bridge, struct genl_info *info)
 {
 	vcs_report_evicted(bridge->cluster,
-			   ub_get_u32(info, VCS_UB_A_LEAVE_REASON),
-			   ub_get_reason(info));
+			   ub_attr_u32(info, VCS_UB_A_LEAVE_REASON),
+			   ub_attr_reason(info));
 	return 0;
 }
 
 static int ub_cmd_suspect(struct ub_bridge *bridge, struct genl_info *info)
 {
-	if (!vcs_is_member(bridge->cluster, ub_get_u32(info, VCS_UB_A_NODEID)))
+	if (!vcs_is_member(bridge->cluster, ub_attr_u32(info, VCS_UB_A_NODEID)))
 		return ub_nl_error(info, VCS_UB_A_NODEID, -ENOENT,
 				   "NODEID: not a member of the current view");
-	vcs_report_suspect(bridge->cluster, ub_get_u32(info, VCS_UB_A_NODEID),
+	vcs_report_suspect(bridge->cluster, ub_attr_u32(info, VCS_UB_A_NODEID),
 			   nla_get_u8(info->attrs[VCS_UB_A_SUSPECT]),
-			   ub_get_reason(info));
+			   ub_attr_reason(info));
 	return 0;
 }
 
 /* Set *@seq to the SEQ attribute of a DELIVER command, or to 0 for another node's message. */
-static int deliver_get_seq(struct ub_bridge *bridge, struct genl_info *info, u64 *seq)
+static int parse_deliver_seq(struct ub_bridge *bridge, struct genl_info *info, u64 *seq)
 {
-	bool own = ub_get_u32(info, VCS_UB_A_FROM) ==
+	bool own = ub_attr_u32(info, VCS_UB_A_FROM) ==
 		   vcs_local_nodeid(bridge->cluster);
 
 	*seq = 0;
@@ -731,7 +731,7 @@ static int deliver_get_seq(struct ub_bridge *bridge, struct genl_info *info, u64
 		return 0;
 	if (!info->attrs[VCS_UB_A_SEQ])
 		return ub_require_attr(info, VCS_UB_A_SEQ);
-	*seq = ub_get_u64(info, VCS_UB_A_SEQ);
+	*seq = ub_attr_u64(info, VCS_UB_A_SEQ);
 	return 0;
 }
 
@@ -743,17 +743,17 @@ static int check_deliver_cmd(struct ub_bridge *bridge, struct genl_info *info,
 	struct ub_error error = { 0 };
 	int err;
 
-	err = deliver_get_seq(bridge, info, seq);
+	err = parse_deliver_seq(bridge, info, seq);
 	if (err)
 		return err;
 	mutex_lock(&bridge->lock);
-	err = ub_check_deliver(state, ub_get_u64(info, VCS_UB_A_GENERATION),
-			       ub_get_u64(info, VCS_UB_A_POSITION), &error);
+	err = ub_check_deliver(state, ub_attr_u64(info, VCS_UB_A_GENERATION),
+			       ub_attr_u64(info, VCS_UB_A_POSITION), &error);
 	if (!err && info->attrs[VCS_UB_A_SEQ])
 		err = ub_check_own_msg(state, *seq, nla_data(data), nla_len(data),
 				       &error);
 	mutex_unlock(&bridge->lock);
-	return err ? ub_nl_state_error(info, err, &error) : 0;
+	return err ? ub_extack_from_state(info, err, &error) : 0;
 }
 
 static int ub_cmd_deliver(struct ub_bridge *bridge, struct genl_info *info)
@@ -765,38 +765,38 @@ static int ub_cmd_deliver(struct ub_bridge *bridge, struct genl_info *info)
 	err = check_deliver_cmd(bridge, info, &seq);
 	if (err)
 		return err;
-	if (!vcs_is_member(bridge->cluster, ub_get_u32(info, VCS_UB_A_FROM)))
+	if (!vcs_is_member(bridge->cluster, ub_attr_u32(info, VCS_UB_A_FROM)))
 		return ub_nl_error(info, VCS_UB_A_FROM, -EPROTO,
 				   "FROM: not a member of this view");
-	err = vcs_deliver_msg(bridge->cluster, ub_get_uuid(info),
-			      ub_get_u64(info, VCS_UB_A_GENERATION),
-			      ub_get_u32(info, VCS_UB_A_FROM), nla_data(data),
+	err = vcs_deliver_msg(bridge->cluster, ub_attr_uuid(info),
+			      ub_attr_u64(info, VCS_UB_A_GENERATION),
+			      ub_attr_u32(info, VCS_UB_A_FROM), nla_data(data),
 			      nla_len(data));
 	/* Count an unparsable message (-EPROTO) as delivered, since all nodes ignore it. */
 	if (err && err != -EPROTO)
-		return ub_nl_core_error(info, VCS_UB_A_GENERATION, err);
+		return ub_extack_from_core(info, VCS_UB_A_GENERATION, err);
 	mutex_lock(&bridge->lock);
 	ub_msg_delivered(&bridge->state, seq);
 	mutex_unlock(&bridge->lock);
 	return 0;
 }
 
-static int ub_cmd_result(struct ub_bridge *bridge, struct genl_info *info)
+static int ub_cmd_ack_request(struct ub_bridge *bridge, struct genl_info *info)
 {
 	struct ub_error error = { 0 };
 	enum vcs_ub_cmd cmd;
 	int err;
 
 	mutex_lock(&bridge->lock);
-	err = ub_request_complete(&bridge->state, ub_get_u64(info, VCS_UB_A_SEQ), &cmd,
+	err = ub_request_complete(&bridge->state, ub_attr_u64(info, VCS_UB_A_SEQ), &cmd,
 				  &error);
 	if (!err && cmd == VCS_UB_CMD_LEAVE)
 		complete_all(&bridge->leave_done);
 	mutex_unlock(&bridge->lock);
-	return err ? ub_nl_state_error(info, err, &error) : 0;
+	return err ? ub_extack_from_state(info, err, &error) : 0;
 }
 
-static int ub_nl_fence_error(struct genl_info *info, int err)
+static int ub_extack_from_fence(struct genl_info *info, int err)
 {
 	switch (err) {
 	case -EINVAL:
@@ -809,49 +809,49 @@ static int ub_nl_fence_error(struct genl_info *info, int err)
 		return ub_nl_error(info, VCS_UB_A_FENCE_COOKIE, err,
 				   "FENCE_COOKIE: too many fences in progress; retry later");
 	default:
-		return ub_nl_core_error(info, VCS_UB_A_CLUSTER, err);
+		return ub_extack_from_core(info, VCS_UB_A_CLUSTER, err);
 	}
 }
 
 static int ub_cmd_fence(struct ub_bridge *bridge, struct genl_info *info)
 {
-	u64 incarnation = ub_get_u64(info, VCS_UB_A_INCARNATION);
-	u64 cookie = ub_get_u64(info, VCS_UB_A_FENCE_COOKIE);
-	u32 nodeid = ub_get_u32(info, VCS_UB_A_NODEID);
+	u64 incarnation = ub_attr_u64(info, VCS_UB_A_INCARNATION);
+	u64 cookie = ub_attr_u64(info, VCS_UB_A_FENCE_COOKIE);
+	u32 nodeid = ub_attr_u32(info, VCS_UB_A_NODEID);
 	struct nlattr *delay = info->attrs[VCS_UB_A_DELAY_MS];
 	struct ub_error error = { 0 };
 	int err;
 
 	/* Reserve the FENCED request first: the result may arrive during vcs_provider_fence(). */
 	mutex_lock(&bridge->lock);
-	err = ub_fence_begin(&bridge->state, nodeid, incarnation, cookie,
-			     &error);
+	err = ub_reserve_fenced_request(&bridge->state, nodeid, incarnation, cookie,
+					&error);
 	mutex_unlock(&bridge->lock);
 	if (err)
-		return ub_nl_state_error(info, err, &error);
+		return ub_extack_from_state(info, err, &error);
 	err = vcs_provider_fence(bridge->cluster, nodeid, incarnation, cookie,
 				 delay ? nla_get_u32(delay) : 0);
 	if (!err)
 		return 0;
 	mutex_lock(&bridge->lock);
-	ub_fence_cancel(&bridge->state, cookie);
+	ub_cancel_fenced_request(&bridge->state, cookie);
 	mutex_unlock(&bridge->lock);
-	return ub_nl_fence_error(info, err);
+	return ub_extack_from_fence(info, err);
 }
 
 static int ub_cmd_may_join(struct ub_bridge *bridge, struct genl_info *info)
 {
 	int err;
 
-	err = vcs_may_join(bridge->cluster, ub_get_u32(info, VCS_UB_A_NODEID),
+	err = vcs_may_join(bridge->cluster, ub_attr_u32(info, VCS_UB_A_NODEID),
 			   nla_get_flag(info->attrs[VCS_UB_A_PREV_FENCED]));
 	if (err != -EAGAIN)
-		return err ? ub_nl_core_error(info, VCS_UB_A_CLUSTER, err) : 0;
+		return err ? ub_extack_from_core(info, VCS_UB_A_CLUSTER, err) : 0;
 	return ub_nl_error(info, VCS_UB_A_NODEID, -EBUSY,
 			   "NODEID: the joining node has a pending fence; delay its join and retry");
 }
 
-static int ub_cmd_store(struct ub_bridge *bridge, struct genl_info *info)
+static int ub_cmd_store_state(struct ub_bridge *bridge, struct genl_info *info)
 {
 	const struct nlattr *attr = info->attrs[VCS_UB_A_STATE];
 
@@ -875,12 +875,12 @@ static int check_owner(struct ub_bridge *bridge, struct sk_buff *skb,
 
 	mutex_lock(&bridge->lock);
 	err = ub_check_owner(&bridge->state, ub_owner_id(NETLINK_CB(skb).sk),
-			     ub_get_u64(info, VCS_UB_A_COOKIE), ub_now_ms(),
+			     ub_attr_u64(info, VCS_UB_A_COOKIE), ub_now_ms(),
 			     &error);
 	if (!err && !before_resume)
 		err = ub_check_operational(&bridge->state, &error);
 	mutex_unlock(&bridge->lock);
-	return err ? ub_nl_state_error(info, err, &error) : 0;
+	return err ? ub_extack_from_state(info, err, &error) : 0;
 }
 
 /*
@@ -933,13 +933,13 @@ OWNER_DOIT(resume, VIEW_ID | UB_A(QUORATE), true, ub_cmd_resume)
 OWNER_DOIT(view, VIEW_ID | UB_A(EXPECTED_VOTES) | UB_A(QUORUM) | UB_A(MEMBER), false, ub_cmd_view)
 OWNER_DOIT(quorate, VIEW_ID | UB_A(QUORATE), false, ub_cmd_quorate)
 OWNER_DOIT(deliver, VIEW_ID | UB_A(POSITION) | UB_A(FROM) | UB_A(DATA), false, ub_cmd_deliver)
-OWNER_DOIT(result, UB_A(SEQ), true, ub_cmd_result)
+OWNER_DOIT(result, UB_A(SEQ), true, ub_cmd_ack_request)
 OWNER_DOIT(fence, UB_A(NODEID) | UB_A(INCARNATION) | UB_A(FENCE_COOKIE), false, ub_cmd_fence)
 OWNER_DOIT(may_join, UB_A(NODEID), false, ub_cmd_may_join)
 OWNER_DOIT(join_failed, UB_A(ERROR), true, ub_cmd_join_failed)
 OWNER_DOIT(evicted, UB_A(LEAVE_REASON), true, ub_cmd_evicted)
 OWNER_DOIT(suspect, UB_A(NODEID) | UB_A(SUSPECT), false, ub_cmd_suspect)
-OWNER_DOIT(store, UB_A(STATE), true, ub_cmd_store)
+OWNER_DOIT(store, UB_A(STATE), true, ub_cmd_store_state)
 OWNER_DOIT(ping, 0, true, ub_cmd_ping)
 
 int vcs_userbridge_nl_validate_string(const struct nlattr *attr, struct netlink_ext_ack *extack)

@@ -121,7 +121,7 @@ static u64 grace_deadline(const struct ub_state *state)
 		state->suspended_ms + state->grace_ms : U64_MAX;
 }
 
-unsigned int ub_tick(struct ub_state *state, u64 now)
+unsigned int ub_check_deadlines(struct ub_state *state, u64 now)
 {
 	unsigned int events = 0;
 
@@ -134,12 +134,12 @@ unsigned int ub_tick(struct ub_state *state, u64 now)
 	return events;
 }
 
-u64 ub_next_tick(const struct ub_state *state)
+u64 ub_next_deadline(const struct ub_state *state)
 {
 	return min(owner_deadline(state), grace_deadline(state));
 }
 
-u64 ub_grace_left(const struct ub_state *state, u64 now)
+u64 ub_grace_left_ms(const struct ub_state *state, u64 now)
 {
 	u64 end = state->suspended_ms + state->grace_ms;
 
@@ -157,7 +157,7 @@ struct ub_request *ub_request_find(const struct ub_state *state, u64 seq)
 	return NULL;
 }
 
-static u32 request_count(const struct ub_state *state, enum vcs_ub_cmd cmd)
+static u32 count_requests_of_type(const struct ub_state *state, enum vcs_ub_cmd cmd)
 {
 	u32 i, nr = 0;
 
@@ -195,7 +195,7 @@ static struct ub_request *request_find_oldest(const struct ub_state *state, enum
 	return (struct ub_request *)oldest;
 }
 
-static void request_drop_all(struct ub_state *state, enum vcs_ub_cmd cmd)
+static void drop_requests_of_type(struct ub_state *state, enum vcs_ub_cmd cmd)
 {
 	struct ub_request *request;
 
@@ -207,7 +207,7 @@ int ub_request_queue(struct ub_state *state, enum vcs_ub_cmd cmd, u32 value)
 {
 	struct ub_request *request;
 
-	if (request_count(state, cmd))
+	if (count_requests_of_type(state, cmd))
 		return -EALREADY;
 	request = request_alloc(state, cmd);
 	if (!request)
@@ -218,8 +218,8 @@ int ub_request_queue(struct ub_state *state, enum vcs_ub_cmd cmd, u32 value)
 
 void ub_queue_leave(struct ub_state *state, u32 how)
 {
-	request_drop_all(state, VCS_UB_CMD_JOIN);
-	request_drop_all(state, VCS_UB_CMD_SUBMIT);
+	drop_requests_of_type(state, VCS_UB_CMD_JOIN);
+	drop_requests_of_type(state, VCS_UB_CMD_SUBMIT);
 	state->leaving = true;
 	ub_request_queue(state, VCS_UB_CMD_LEAVE, how);
 }
@@ -229,7 +229,7 @@ bool ub_leave_is_pending(const struct ub_state *state)
 	return request_find_oldest(state, VCS_UB_CMD_LEAVE);
 }
 
-int ub_submit(struct ub_state *state, const void *data, size_t len)
+int ub_queue_submit(struct ub_state *state, const void *data, size_t len)
 {
 	struct ub_request *request;
 
@@ -237,7 +237,7 @@ int ub_submit(struct ub_state *state, const void *data, size_t len)
 		return -EMSGSIZE;
 	if (!state->generation && !state->proposed)
 		return -ENOTCONN;
-	if (request_count(state, VCS_UB_CMD_SUBMIT) == UB_SUBMITS_MAX) {
+	if (count_requests_of_type(state, VCS_UB_CMD_SUBMIT) == UB_SUBMITS_MAX) {
 		state->submit_blocked = true;
 		return -EAGAIN;
 	}
@@ -254,7 +254,7 @@ int ub_submit(struct ub_state *state, const void *data, size_t len)
 bool ub_try_unblock_submit(struct ub_state *state)
 {
 	if (!state->submit_blocked ||
-	    request_count(state, VCS_UB_CMD_SUBMIT) > UB_SUBMITS_MAX / 2)
+	    count_requests_of_type(state, VCS_UB_CMD_SUBMIT) > UB_SUBMITS_MAX / 2)
 		return false;
 	state->submit_blocked = false;
 	return true;
@@ -275,15 +275,15 @@ static struct ub_request *request_find_fence(const struct ub_state *state,
 	return NULL;
 }
 
-int ub_fence_begin(struct ub_state *state, u32 nodeid, u64 incarnation,
-		   u64 fence_cookie, struct ub_error *error)
+int ub_reserve_fenced_request(struct ub_state *state, u32 nodeid, u64 incarnation,
+			      u64 fence_cookie, struct ub_error *error)
 {
 	struct ub_request *request;
 
 	if (request_find_fence(state, fence_cookie))
 		return ub_set_error(error, VCS_UB_A_FENCE_COOKIE, -EALREADY,
 				    "FENCE_COOKIE: already in use; wait for FENCED and acknowledge it");
-	if (request_count(state, VCS_UB_CMD_FENCED) == UB_FENCES_MAX)
+	if (count_requests_of_type(state, VCS_UB_CMD_FENCED) == UB_FENCES_MAX)
 		return ub_set_error(error, VCS_UB_A_FENCE_COOKIE, -EAGAIN,
 				    "FENCE_COOKIE: too many fences in progress; acknowledge each FENCED with RESULT");
 	request = request_alloc(state, VCS_UB_CMD_FENCED);
@@ -295,7 +295,7 @@ int ub_fence_begin(struct ub_state *state, u32 nodeid, u64 incarnation,
 	return 0;
 }
 
-void ub_fence_cancel(struct ub_state *state, u64 fence_cookie)
+void ub_cancel_fenced_request(struct ub_state *state, u64 fence_cookie)
 {
 	struct ub_request *request = request_find_fence(state, fence_cookie);
 
@@ -336,7 +336,7 @@ int ub_request_complete(struct ub_state *state, u64 seq, enum vcs_ub_cmd *cmd,
 	return 0;
 }
 
-struct ub_request *ub_next_unsent(struct ub_state *state)
+struct ub_request *ub_next_unsent_request(struct ub_state *state)
 {
 	struct ub_request *request, *next = NULL;
 	u32 i;
@@ -352,7 +352,7 @@ struct ub_request *ub_next_unsent(struct ub_state *state)
 	return next;
 }
 
-u32 ub_nr_pending(const struct ub_state *state)
+u32 ub_nr_pending_requests(const struct ub_state *state)
 {
 	u32 i, nr = 0;
 
@@ -361,7 +361,7 @@ u32 ub_nr_pending(const struct ub_state *state)
 	return nr;
 }
 
-void ub_view_begin(struct ub_state *state, u64 generation)
+void ub_view_publish_begin(struct ub_state *state, u64 generation)
 {
 	state->proposed = generation;
 }
@@ -382,15 +382,15 @@ static void discard_or_reassign_submits(struct ub_state *state, bool accepted)
 	}
 }
 
-void ub_view_end(struct ub_state *state, const struct vcs_uuid *uuid,
-		 bool accepted)
+void ub_view_publish_end(struct ub_state *state, const struct vcs_uuid *uuid,
+			 bool accepted)
 {
 	discard_or_reassign_submits(state, accepted);
 	if (accepted) {
 		state->uuid = *uuid;
 		state->generation = state->proposed;
 		state->position = 0;
-		request_drop_all(state, VCS_UB_CMD_JOIN);
+		drop_requests_of_type(state, VCS_UB_CMD_JOIN);
 	}
 	state->proposed = 0;
 }

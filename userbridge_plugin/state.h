@@ -61,7 +61,7 @@ struct ub_state {
 	struct ub_request requests[UB_REQUESTS_MAX];
 };
 
-/* Flags returned by ub_tick(). */
+/* Flags returned by ub_check_deadlines(). */
 #define UB_STALLED	(1U << 0)
 #define UB_GRACE_OVER	(1U << 1)
 
@@ -77,34 +77,37 @@ int ub_check_resume(const struct ub_state *state,
 		    const struct vcs_uuid *uuid, u64 generation,
 		    struct ub_error *error);
 void ub_set_resumed(struct ub_state *state);
-unsigned int ub_tick(struct ub_state *state, u64 now);
-/* Return the time at which ub_tick() must next be called, or U64_MAX if there is no deadline. */
-u64 ub_next_tick(const struct ub_state *state);
-u64 ub_grace_left(const struct ub_state *state, u64 now);
+unsigned int ub_check_deadlines(struct ub_state *state, u64 now);
+/*
+ * Return the time at which ub_check_deadlines() must next be called, or U64_MAX if there is no
+ * deadline.
+ */
+u64 ub_next_deadline(const struct ub_state *state);
+u64 ub_grace_left_ms(const struct ub_state *state, u64 now);
 
 int ub_request_queue(struct ub_state *state, enum vcs_ub_cmd cmd, u32 value);
 /* Discard pending JOIN and SUBMIT requests and queue a LEAVE. @how is an enum vcs_ub_how. */
 void ub_queue_leave(struct ub_state *state, u32 how);
 bool ub_leave_is_pending(const struct ub_state *state);
-int ub_submit(struct ub_state *state, const void *data, size_t len);
+int ub_queue_submit(struct ub_state *state, const void *data, size_t len);
 /* Clear @submit_blocked once at least half the SUBMIT slots are free. Returns true if it did. */
 bool ub_try_unblock_submit(struct ub_state *state);
-int ub_fence_begin(struct ub_state *state, u32 nodeid, u64 incarnation,
-		   u64 fence_cookie, struct ub_error *error);
-/* Undo ub_fence_begin() after the core has rejected the fence. */
-void ub_fence_cancel(struct ub_state *state, u64 fence_cookie);
+int ub_reserve_fenced_request(struct ub_state *state, u32 nodeid, u64 incarnation,
+			      u64 fence_cookie, struct ub_error *error);
+/* Undo ub_reserve_fenced_request() after the core has rejected the fence. */
+void ub_cancel_fenced_request(struct ub_state *state, u64 fence_cookie);
 bool ub_fence_set_result(struct ub_state *state, u64 fence_cookie, u32 result);
 /* Handle a RESULT command. Sets *@cmd to the type of the request that was acknowledged. */
 int ub_request_complete(struct ub_state *state, u64 seq, enum vcs_ub_cmd *cmd,
 			struct ub_error *error);
 struct ub_request *ub_request_find(const struct ub_state *state, u64 seq);
-struct ub_request *ub_next_unsent(struct ub_state *state);
-u32 ub_nr_pending(const struct ub_state *state);
+struct ub_request *ub_next_unsent_request(struct ub_state *state);
+u32 ub_nr_pending_requests(const struct ub_state *state);
 
 /* Call these around publishing a view to the core. In between, no requests go to the daemon. */
-void ub_view_begin(struct ub_state *state, u64 generation);
-void ub_view_end(struct ub_state *state, const struct vcs_uuid *uuid,
-		 bool accepted);
+void ub_view_publish_begin(struct ub_state *state, u64 generation);
+void ub_view_publish_end(struct ub_state *state, const struct vcs_uuid *uuid,
+			 bool accepted);
 int ub_check_deliver(const struct ub_state *state, u64 generation, u64 position,
 		     struct ub_error *error);
 /* Check that a delivered message from this node matches the oldest pending SUBMIT request. */

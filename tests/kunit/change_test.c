@@ -145,9 +145,9 @@ static void stale_steps_rejected_test(struct kunit *test)
 	group->recovery_seq = 9;
 	group->slots[0] = (struct vcs_slot) { 10, 1, 1, VCS_SLOT_MEMBER, VCS_STEP_STOPPED };
 	group->slots[1] = (struct vcs_slot) { 20, 2, 1, VCS_SLOT_MEMBER, VCS_STEP_NONE };
-	KUNIT_EXPECT_EQ(test, -ESTALE, vcs_groups_set_step(all, 8, 2, 20, VCS_STEP_STOPPED));
-	KUNIT_EXPECT_EQ(test, -ENOENT, vcs_groups_set_step(all, 9, 2, 21, VCS_STEP_STOPPED));
-	KUNIT_EXPECT_EQ(test, -EPROTO, vcs_groups_set_step(all, 9, 1, 10, VCS_STEP_DONE));
+	KUNIT_EXPECT_EQ(test, -ESTALE, vcs_groups_record_progress(all, 8, 2, 20, VCS_STEP_STOPPED));
+	KUNIT_EXPECT_EQ(test, -ENOENT, vcs_groups_record_progress(all, 9, 2, 21, VCS_STEP_STOPPED));
+	KUNIT_EXPECT_EQ(test, -EPROTO, vcs_groups_record_progress(all, 9, 1, 10, VCS_STEP_DONE));
 	KUNIT_EXPECT_EQ(test, -ESTALE, vcs_group_count_message(group, 8));
 	KUNIT_EXPECT_EQ(test, -ENOENT, vcs_groups_leave(all, 2, 20, 2, VCS_SLOT_LEFT));
 	KUNIT_EXPECT_EQ(test, -EINVAL, vcs_groups_join(all, "a", group->level, true, 3, 30, 1));

@@ -29,8 +29,8 @@ static int claim_as(u64 owner, u64 now)
 
 static void publish_view(u64 generation, bool accepted)
 {
-	ub_view_begin(state, generation);
-	ub_view_end(state, &uuid, accepted);
+	ub_view_publish_begin(state, generation);
+	ub_view_publish_end(state, &uuid, accepted);
 }
 
 /* Mark all requests as sent. Return their number, and the last sequence number in @seq. */
@@ -39,7 +39,7 @@ static u32 send_all(u64 *seq)
 	struct ub_request *request;
 	u32 nr = 0;
 
-	while ((request = ub_next_unsent(state))) {
+	while ((request = ub_next_unsent_request(state))) {
 		request->sent = true;
 		if (seq)
 			*seq = request->seq;
@@ -65,15 +65,15 @@ static void one_owner_test(struct kunit *test)
 static void deadline_test(struct kunit *test)
 {
 	claim_as(OWNER, 100);
-	KUNIT_EXPECT_EQ(test, ub_next_tick(state), 1100);
-	KUNIT_EXPECT_EQ(test, ub_tick(state, 1099), 0);
+	KUNIT_EXPECT_EQ(test, ub_next_deadline(state), 1100);
+	KUNIT_EXPECT_EQ(test, ub_check_deadlines(state, 1099), 0);
 	/* Commands from a non-owner do not extend the deadline. */
 	ub_check_owner(state, OTHER, COOKIE, 1000, &error);
 	ub_check_owner(state, OWNER, 1, 1000, &error);
-	KUNIT_EXPECT_EQ(test, ub_tick(state, 1100), UB_STALLED);
+	KUNIT_EXPECT_EQ(test, ub_check_deadlines(state, 1100), UB_STALLED);
 	ub_check_owner(state, OWNER, COOKIE, 1050, &error);
-	KUNIT_EXPECT_EQ(test, ub_tick(state, 1100), 0);
-	KUNIT_EXPECT_EQ(test, ub_next_tick(state), 2050);
+	KUNIT_EXPECT_EQ(test, ub_check_deadlines(state, 1100), 0);
+	KUNIT_EXPECT_EQ(test, ub_next_deadline(state), 2050);
 }
 
 static void grace_test(struct kunit *test)
@@ -81,17 +81,17 @@ static void grace_test(struct kunit *test)
 	claim_as(OWNER, 0);
 	publish_view(1, true);
 	KUNIT_EXPECT_TRUE(test, ub_drop_owner(state, 500));
-	KUNIT_EXPECT_EQ(test, ub_grace_left(state, 500), GRACE);
-	KUNIT_EXPECT_EQ(test, ub_next_tick(state), 500 + GRACE);
+	KUNIT_EXPECT_EQ(test, ub_grace_left_ms(state, 500), GRACE);
+	KUNIT_EXPECT_EQ(test, ub_next_deadline(state), 500 + GRACE);
 	/* A daemon that claims and exits without resuming does not extend the grace period. */
 	claim_as(OTHER, 5000);
 	KUNIT_EXPECT_EQ(test, ub_check_operational(state, &error), -EAGAIN);
 	KUNIT_EXPECT_FALSE(test, ub_drop_owner(state, 5500));
-	KUNIT_EXPECT_EQ(test, ub_tick(state, 499 + GRACE), 0);
-	KUNIT_EXPECT_EQ(test, ub_tick(state, 500 + GRACE), UB_GRACE_OVER);
-	KUNIT_EXPECT_EQ(test, ub_tick(state, 501 + GRACE), 0);
-	KUNIT_EXPECT_EQ(test, ub_next_tick(state), U64_MAX);
-	KUNIT_EXPECT_EQ(test, ub_grace_left(state, 501 + GRACE), 0);
+	KUNIT_EXPECT_EQ(test, ub_check_deadlines(state, 499 + GRACE), 0);
+	KUNIT_EXPECT_EQ(test, ub_check_deadlines(state, 500 + GRACE), UB_GRACE_OVER);
+	KUNIT_EXPECT_EQ(test, ub_check_deadlines(state, 501 + GRACE), 0);
+	KUNIT_EXPECT_EQ(test, ub_next_deadline(state), U64_MAX);
+	KUNIT_EXPECT_EQ(test, ub_grace_left_ms(state, 501 + GRACE), 0);
 }
 
 /* The grace period starts at the missed deadline, even if the stall is noticed later. */
@@ -100,9 +100,9 @@ static void late_grace_test(struct kunit *test)
 	claim_as(OWNER, 0);
 	publish_view(1, true);
 	KUNIT_EXPECT_TRUE(test, ub_drop_owner(state, 5000));
-	KUNIT_EXPECT_EQ(test, ub_grace_left(state, 5000), GRACE - 4000);
-	KUNIT_EXPECT_EQ(test, ub_next_tick(state), 1000 + GRACE);
-	KUNIT_EXPECT_EQ(test, ub_tick(state, 1000 + GRACE), UB_GRACE_OVER);
+	KUNIT_EXPECT_EQ(test, ub_grace_left_ms(state, 5000), GRACE - 4000);
+	KUNIT_EXPECT_EQ(test, ub_next_deadline(state), 1000 + GRACE);
+	KUNIT_EXPECT_EQ(test, ub_check_deadlines(state, 1000 + GRACE), UB_GRACE_OVER);
 }
 
 static void resume_test(struct kunit *test)
@@ -119,12 +119,12 @@ static void resume_test(struct kunit *test)
 	KUNIT_EXPECT_EQ(test, ub_check_resume(state, &uuid, 8, &error), -ESTALE);
 	KUNIT_EXPECT_EQ(test, error.attr, VCS_UB_A_GENERATION);
 	KUNIT_EXPECT_EQ(test, ub_check_resume(state, &uuid, 7, &error), 0);
-	ub_tick(state, 1 + GRACE);
+	ub_check_deadlines(state, 1 + GRACE);
 	ub_set_resumed(state);
 	KUNIT_EXPECT_EQ(test, ub_check_operational(state, &error), 0);
 	/* The next loss of the owner starts a new grace period. */
 	KUNIT_EXPECT_TRUE(test, ub_drop_owner(state, 900));
-	KUNIT_EXPECT_EQ(test, ub_grace_left(state, 900), GRACE);
+	KUNIT_EXPECT_EQ(test, ub_grace_left_ms(state, 900), GRACE);
 }
 
 static void requests_are_resent_test(struct kunit *test)
@@ -150,15 +150,15 @@ static void queue_is_bounded_test(struct kunit *test)
 	u64 seq;
 	int i;
 
-	KUNIT_EXPECT_EQ(test, ub_submit(state, "x", 1), -ENOTCONN);
+	KUNIT_EXPECT_EQ(test, ub_queue_submit(state, "x", 1), -ENOTCONN);
 	claim_as(OWNER, 0);
 	publish_view(1, true);
-	KUNIT_EXPECT_EQ(test, ub_submit(state, "x", 0), -EMSGSIZE);
-	KUNIT_EXPECT_EQ(test, ub_submit(state, "x", VCS_USERBRIDGE_DATA_MAX + 1), -EMSGSIZE);
+	KUNIT_EXPECT_EQ(test, ub_queue_submit(state, "x", 0), -EMSGSIZE);
+	KUNIT_EXPECT_EQ(test, ub_queue_submit(state, "x", VCS_USERBRIDGE_DATA_MAX + 1), -EMSGSIZE);
 	for (i = 0; i < UB_SUBMITS_MAX; i++)
-		KUNIT_EXPECT_EQ(test, ub_submit(state, "x", 1), 0);
+		KUNIT_EXPECT_EQ(test, ub_queue_submit(state, "x", 1), 0);
 	KUNIT_EXPECT_FALSE(test, ub_try_unblock_submit(state));
-	KUNIT_EXPECT_EQ(test, ub_submit(state, "x", 1), -EAGAIN);
+	KUNIT_EXPECT_EQ(test, ub_queue_submit(state, "x", 1), -EAGAIN);
 	seq = state->last_seq - UB_SUBMITS_MAX + 1;
 	for (i = 0; i < UB_SUBMITS_MAX / 2; i++) {
 		KUNIT_EXPECT_FALSE(test, ub_try_unblock_submit(state));
@@ -176,8 +176,8 @@ static void own_msgs_test(struct kunit *test)
 
 	claim_as(OWNER, 0);
 	publish_view(1, true);
-	ub_submit(state, "ab", 2);
-	ub_submit(state, "cd", 2);
+	ub_queue_submit(state, "ab", 2);
+	ub_queue_submit(state, "cd", 2);
 	send_all(&seq);
 	KUNIT_EXPECT_EQ(test, ub_check_own_msg(state, 0, "ab", 2, &error), -ENOENT);
 	KUNIT_EXPECT_EQ(test, ub_check_own_msg(state, seq + 1, "ab", 2, &error), -ENOENT);
@@ -214,21 +214,21 @@ static void submit_during_view_test(struct kunit *test)
 
 	claim_as(OWNER, 0);
 	publish_view(1, true);
-	ub_submit(state, "old", 3);
+	ub_queue_submit(state, "old", 3);
 	old = state->last_seq;
-	ub_view_begin(state, 2);
-	ub_submit(state, "new", 3);
+	ub_view_publish_begin(state, 2);
+	ub_queue_submit(state, "new", 3);
 	new = state->last_seq;
 	/* No request is sent while the view may still be rejected. */
 	KUNIT_EXPECT_EQ(test, send_all(NULL), 0);
-	ub_view_end(state, &uuid, false);
+	ub_view_publish_end(state, &uuid, false);
 	KUNIT_EXPECT_EQ(test, state->generation, 1);
 	KUNIT_EXPECT_EQ(test, ub_request_find(state, old)->generation, 1);
 	KUNIT_EXPECT_EQ(test, ub_request_find(state, new)->generation, 1);
 
-	ub_view_begin(state, 2);
-	ub_submit(state, "newer", 5);
-	ub_view_end(state, &uuid, true);
+	ub_view_publish_begin(state, 2);
+	ub_queue_submit(state, "newer", 5);
+	ub_view_publish_end(state, &uuid, true);
 	KUNIT_EXPECT_NULL(test, ub_request_find(state, old));
 	KUNIT_EXPECT_NULL(test, ub_request_find(state, new));
 	KUNIT_EXPECT_EQ(test, ub_check_own_msg(state, new, "new", 3, &error), -ESTALE);
@@ -245,15 +245,15 @@ static void fence_requests_test(struct kunit *test)
 	claim_as(OWNER, 0);
 	publish_view(1, true);
 	for (i = 1; i <= UB_FENCES_MAX; i++)
-		KUNIT_EXPECT_EQ(test, ub_fence_begin(state, 3, 0x3a, i, &error), 0);
-	KUNIT_EXPECT_EQ(test, ub_fence_begin(state, 3, 0x3a, 99, &error), -EAGAIN);
-	KUNIT_EXPECT_EQ(test, ub_fence_begin(state, 3, 0x3a, 1, &error), -EALREADY);
+		KUNIT_EXPECT_EQ(test, ub_reserve_fenced_request(state, 3, 0x3a, i, &error), 0);
+	KUNIT_EXPECT_EQ(test, ub_reserve_fenced_request(state, 3, 0x3a, 99, &error), -EAGAIN);
+	KUNIT_EXPECT_EQ(test, ub_reserve_fenced_request(state, 3, 0x3a, 1, &error), -EALREADY);
 	/* Nothing is sent before the result is known, and only the first result counts. */
 	KUNIT_EXPECT_EQ(test, send_all(NULL), 0);
 	KUNIT_EXPECT_FALSE(test, ub_fence_set_result(state, 99, VCS_FENCE_SUCCESS));
 	KUNIT_EXPECT_TRUE(test, ub_fence_set_result(state, 5, VCS_FENCE_SUCCESS));
 	KUNIT_EXPECT_FALSE(test, ub_fence_set_result(state, 5, VCS_FENCE_FAILED));
-	seq = ub_next_unsent(state)->seq;
+	seq = ub_next_unsent_request(state)->seq;
 	KUNIT_EXPECT_EQ(test, ub_request_complete(state, seq, &cmd, &error), -ENOENT);
 	KUNIT_EXPECT_EQ(test, send_all(&seq), 1);
 	KUNIT_EXPECT_EQ(test, ub_request_find(state, seq)->value, VCS_FENCE_SUCCESS);
@@ -264,8 +264,8 @@ static void fence_requests_test(struct kunit *test)
 	KUNIT_EXPECT_EQ(test, ub_request_complete(state, seq, &cmd, &error), 0);
 	KUNIT_EXPECT_EQ(test, cmd, VCS_UB_CMD_FENCED);
 	KUNIT_EXPECT_EQ(test, ub_request_complete(state, seq, &cmd, &error), -ESTALE);
-	ub_fence_cancel(state, 6);
-	KUNIT_EXPECT_EQ(test, ub_fence_begin(state, 3, 0x3a, 6, &error), 0);
+	ub_cancel_fenced_request(state, 6);
+	KUNIT_EXPECT_EQ(test, ub_reserve_fenced_request(state, 3, 0x3a, 6, &error), 0);
 }
 
 static void request_complete_test(struct kunit *test)
@@ -280,7 +280,7 @@ static void request_complete_test(struct kunit *test)
 	KUNIT_EXPECT_EQ(test, ub_request_complete(state, seq + 1, &cmd, &error), -ENOENT);
 	publish_view(1, true);
 	KUNIT_EXPECT_EQ(test, ub_request_complete(state, seq, &cmd, &error), -ESTALE);
-	ub_submit(state, "x", 1);
+	ub_queue_submit(state, "x", 1);
 	send_all(&seq);
 	KUNIT_EXPECT_EQ(test, ub_request_complete(state, seq, &cmd, &error), -EINVAL);
 	ub_request_queue(state, VCS_UB_CMD_LEAVE, VCS_UB_HOW_CLEAN);

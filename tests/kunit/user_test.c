@@ -62,7 +62,7 @@ static void client_close(struct client *c)
 	if (c->sock)
 		sock_release(c->sock);
 	c->sock = NULL;
-	vcs_users_reap_closed();
+	vcs_users_detach_closed_clients();
 }
 
 static int record_callback(const struct vcs_user_call *call, void *arg)
@@ -105,9 +105,9 @@ static bool client_fetch(struct client *c)
 	if (vcs_user_next_callback(c->cookie, c->number, record_callback, c))
 		return false;
 	if (!c->manual && c->call == VCS_LISTENER_CB_STOP)
-		vcs_user_stopped(c->cookie);
+		vcs_user_complete_stop(c->cookie);
 	else if (!c->manual && c->call == VCS_LISTENER_CB_START)
-		vcs_user_done(c->cookie, c->seq);
+		vcs_user_complete_start(c->cookie, c->seq);
 	return c->call != VCS_LISTENER_CB_NONE;
 }
 
@@ -199,15 +199,15 @@ static void superseded_message_test(struct kunit *test)
 	fake_peer_leave(2, "a");
 	client->manual = true;
 	expect_trace(test, client, "stop;");
-	KUNIT_EXPECT_EQ(test, 0, vcs_user_stopped(client->cookie));
+	KUNIT_EXPECT_EQ(test, 0, vcs_user_complete_stop(client->cookie));
 	fake_peer_step(3, "a", VCS_STEP_STOPPED);
 	expect_start(test);
-	KUNIT_EXPECT_EQ(test, 0, vcs_user_done(client->cookie, FAKE_SEQ(2, 4)));
+	KUNIT_EXPECT_EQ(test, 0, vcs_user_complete_start(client->cookie, FAKE_SEQ(2, 4)));
 	fake_peer_send(3, "a", true, "void");
 	expect_trace(test, client, "3:void;");
 	fake_peer_leave(3, "a");
 	expect_start(test);
-	KUNIT_EXPECT_EQ(test, 0, vcs_user_done(client->cookie, FAKE_SEQ(2, 5)));
+	KUNIT_EXPECT_EQ(test, 0, vcs_user_complete_start(client->cookie, FAKE_SEQ(2, 5)));
 	expect_waiting(test, "");
 	KUNIT_EXPECT_EQ(test, 0, vcs_user_send(client->cookie, 0, "next", 4));
 	msleep(50);
@@ -216,12 +216,12 @@ static void superseded_message_test(struct kunit *test)
 
 static void client_wait_condition_test(struct kunit *test)
 {
-	KUNIT_EXPECT_EQ(test, 0, vcs_user_set_wait(client->cookie, "tcp:2"));
+	KUNIT_EXPECT_EQ(test, 0, vcs_user_set_wait_cond(client->cookie, "tcp:2"));
 	expect_waiting(test, "tcp:2");
-	KUNIT_EXPECT_EQ(test, 0, vcs_user_set_wait(client->cookie, ""));
+	KUNIT_EXPECT_EQ(test, 0, vcs_user_set_wait_cond(client->cookie, ""));
 	expect_waiting(test, "");
 	/* A wait condition of the core takes precedence. */
-	KUNIT_EXPECT_EQ(test, 0, vcs_user_set_wait(client->cookie, "tcp:2"));
+	KUNIT_EXPECT_EQ(test, 0, vcs_user_set_wait_cond(client->cookie, "tcp:2"));
 	fake_peer_leave(3, "a");
 	expect_trace(test, client, "stop;");
 	expect_waiting(test, "stop:2");
@@ -244,7 +244,7 @@ static void stalled_client_evicts_test(struct kunit *test)
 	expect_trace(test, client, "stop;");
 	/* Any operation restarts the timeout, even during a long callback. */
 	msleep(TIMEOUT_MS - 100);
-	KUNIT_EXPECT_EQ(test, 0, vcs_user_set_wait(client->cookie, "journal:2"));
+	KUNIT_EXPECT_EQ(test, 0, vcs_user_set_wait_cond(client->cookie, "journal:2"));
 	msleep(TIMEOUT_MS - 100);
 	KUNIT_EXPECT_EQ(test, cluster->state, VCS_CLUSTER_MEMBER);
 	fake_await_state(test, cluster, VCS_CLUSTER_EVICTED);
@@ -338,7 +338,7 @@ static void late_fetch_test(struct kunit *test)
 	fake_peer_send(2, "a", false, "before");
 	fake_peer_leave(2, "a");
 	msleep(50);
-	KUNIT_EXPECT_EQ(test, -EINVAL, vcs_user_stopped(client->cookie));
+	KUNIT_EXPECT_EQ(test, -EINVAL, vcs_user_complete_stop(client->cookie));
 	expect_trace(test, client, "2:before;stop;");
 	fake_peer_step(3, "a", VCS_STEP_STOPPED);
 	expect_trace(test, client, "start 2.4;");

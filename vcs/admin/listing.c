@@ -187,7 +187,7 @@ static u32 copy_groups(struct vcs_cluster *cluster, void *rows, u32 capacity)
 	u32 nr;
 
 	mutex_lock(&cluster->lock);
-	nr = vcs_groups_info_locked(cluster, rows, capacity);
+	nr = vcs_groups_list_members_locked(cluster, rows, capacity);
 	mutex_unlock(&cluster->lock);
 	return nr;
 }

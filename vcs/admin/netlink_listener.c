@@ -252,9 +252,9 @@ static int listener_op_dispatch(struct nlattr **attrs, u64 cookie, enum vcs_list
 {
 	switch (op) {
 	case VCS_LISTENER_OP_STOPPED:
-		return vcs_user_stopped(cookie);
+		return vcs_user_complete_stop(cookie);
 	case VCS_LISTENER_OP_DONE:
-		return vcs_user_done(cookie, nla_get_u64(attrs[VCS_A_RECOVERY_SEQ]));
+		return vcs_user_complete_start(cookie, nla_get_u64(attrs[VCS_A_RECOVERY_SEQ]));
 	case VCS_LISTENER_OP_SEND:
 		return vcs_user_send(cookie, attrs[VCS_A_RECOVERY_SEQ] ?
 				     nla_get_u64(attrs[VCS_A_RECOVERY_SEQ]) : 0,
@@ -267,7 +267,7 @@ static int listener_op_dispatch(struct nlattr **attrs, u64 cookie, enum vcs_list
 	case VCS_LISTENER_OP_SET_DIRTY:
 		return vcs_user_set_dirty(cookie, nla_get_u8(attrs[VCS_A_DIRTY]));
 	case VCS_LISTENER_OP_SET_WAITING_FOR:
-		return vcs_user_set_wait(cookie, nla_data(attrs[VCS_A_WAITING_FOR]));
+		return vcs_user_set_wait_cond(cookie, nla_data(attrs[VCS_A_WAITING_FOR]));
 	}
 	return -EINVAL;
 }
@@ -347,7 +347,7 @@ static int listener_netlink_notify(struct notifier_block *nb, unsigned long even
 	const struct netlink_notify *notify = data;
 
 	if (event == NETLINK_URELEASE && notify->protocol == NETLINK_GENERIC)
-		vcs_users_reap_closed();
+		vcs_users_detach_closed_clients();
 	return NOTIFY_DONE;
 }
 

@@ -14,7 +14,7 @@ static bool slot_has_departed(const struct vcs_slot *slot)
 	return slot->state >= VCS_SLOT_LEFT;
 }
 
-static bool slot_is_active(const struct vcs_slot *slot)
+static bool slot_is_member_or_joining(const struct vcs_slot *slot)
 {
 	return slot->state == VCS_SLOT_JOINING || slot->state == VCS_SLOT_MEMBER;
 }
@@ -29,8 +29,8 @@ static u32 group_count_slots(const struct vcs_group *group, enum vcs_slot_state 
 	return nr;
 }
 
-const struct vcs_slot *vcs_group_find_lagging(const struct vcs_group *group,
-					      enum vcs_slot_step step)
+const struct vcs_slot *vcs_group_find_lagging_member(const struct vcs_group *group,
+						     enum vcs_slot_step step)
 {
 	const struct vcs_slot *slot;
 
@@ -120,7 +120,7 @@ static void group_advance(struct vcs_groups *groups, struct vcs_group *group, bo
 		return;
 	}
 	if (!restart && !empty && !vcs_group_is_running(group) &&
-	    !vcs_group_find_lagging(group, VCS_STEP_DONE))
+	    !vcs_group_find_lagging_member(group, VCS_STEP_DONE))
 		group_finish_recovery(groups, group);
 	if ((empty || (vcs_group_is_running(group) && !restart)) && group_admit_joiners(group))
 		restart = true;
@@ -143,7 +143,7 @@ struct vcs_slot *vcs_group_find_slot(struct vcs_group *group, u32 nodeid, u64 in
 	struct vcs_slot *slot;
 
 	vcs_group_for_each(slot, group)
-		if (slot_is_active(slot) && slot->nodeid == nodeid &&
+		if (slot_is_member_or_joining(slot) && slot->nodeid == nodeid &&
 		    slot->incarnation == incarnation)
 			return slot;
 	return NULL;
@@ -281,8 +281,8 @@ static struct vcs_group *find_recovering_group(struct vcs_groups *groups, u64 se
 	return NULL;
 }
 
-int vcs_groups_set_step(struct vcs_groups *groups, u64 seq, u32 nodeid,
-			u64 incarnation, enum vcs_slot_step step)
+int vcs_groups_record_progress(struct vcs_groups *groups, u64 seq, u32 nodeid,
+			       u64 incarnation, enum vcs_slot_step step)
 {
 	struct vcs_group *group = find_recovering_group(groups, seq);
 	struct vcs_slot *slot;
@@ -294,15 +294,15 @@ int vcs_groups_set_step(struct vcs_groups *groups, u64 seq, u32 nodeid,
 		return -ENOENT;
 	/* Steps come in order; DONE requires that all members have stopped (safety.rst, S1). */
 	if (step > VCS_STEP_DONE || (u32)step != slot->step + 1U ||
-	    (step == VCS_STEP_DONE && vcs_group_find_lagging(group, VCS_STEP_STOPPED)))
+	    (step == VCS_STEP_DONE && vcs_group_find_lagging_member(group, VCS_STEP_STOPPED)))
 		return -EPROTO;
 	slot->step = step;
 	group_advance(groups, group, false);
 	return 0;
 }
 
-void vcs_group_resync(struct vcs_groups *groups, struct vcs_group *group,
-		      struct vcs_slot *slot)
+void vcs_group_resync_member(struct vcs_groups *groups, struct vcs_group *group,
+			     struct vcs_slot *slot)
 {
 	slot->is_new = true;
 	group_advance(groups, group, true);
@@ -381,7 +381,7 @@ void vcs_groups_new_view(struct vcs_groups *groups, u64 generation,
 	vcs_groups_for_each(group, groups) {
 		restart = false;
 		vcs_group_for_each(slot, group)
-			if (slot_is_active(slot) &&
+			if (slot_is_member_or_joining(slot) &&
 			    !slot_is_in_view(members, nr_members, slot))
 				restart |= slot_mark_departed(groups, slot,
 							      slot_departure_state(slot, departed,
@@ -485,7 +485,7 @@ enum vcs_wait_cond vcs_group_wait_cond(const struct vcs_groups *groups,
 				       struct vcs_fence_list *fences,
 				       u32 *nodeid, const char **lower)
 {
-	const struct vcs_slot *slot = vcs_group_find_lagging(group, VCS_STEP_STOPPED);
+	const struct vcs_slot *slot = vcs_group_find_lagging_member(group, VCS_STEP_STOPPED);
 	const struct vcs_group *other;
 
 	if (slot) { /* all members must stop before any starts (safety.rst, S1) */

@@ -109,8 +109,8 @@ struct vcs_slot *vcs_groups_find_member(struct vcs_groups *groups, u32 nodeid,
 /* True if the given incarnation of node @nodeid is a member of any group. */
 bool vcs_groups_have_member(const struct vcs_groups *groups, u32 nodeid, u64 incarnation);
 /* Return the first member that has not reached @step in the current recovery, or NULL. */
-const struct vcs_slot *vcs_group_find_lagging(const struct vcs_group *group,
-					      enum vcs_slot_step step);
+const struct vcs_slot *vcs_group_find_lagging_member(const struct vcs_group *group,
+						     enum vcs_slot_step step);
 /* State transitions. A function that returns an error leaves the state unchanged. */
 
 /*
@@ -125,11 +125,11 @@ int vcs_groups_join(struct vcs_groups *groups, const char *name, u32 level,
 int vcs_groups_leave(struct vcs_groups *groups, u32 nodeid, u64 incarnation,
 		     u32 listener, enum vcs_slot_state how);
 /* Record that a member has reached @step. Returns -ESTALE unless recovery @seq is in progress. */
-int vcs_groups_set_step(struct vcs_groups *groups, u64 seq, u32 nodeid,
-			u64 incarnation, enum vcs_slot_step step);
+int vcs_groups_record_progress(struct vcs_groups *groups, u64 seq, u32 nodeid,
+			       u64 incarnation, enum vcs_slot_step step);
 /* Begin a recovery in which @slot counts as a new member, after its client has been replaced. */
-void vcs_group_resync(struct vcs_groups *groups, struct vcs_group *group,
-		      struct vcs_slot *slot);
+void vcs_group_resync_member(struct vcs_groups *groups, struct vcs_group *group,
+			     struct vcs_slot *slot);
 /*
  * Remove a fenced incarnation from its groups, even if it is still in the view. With @storage_only,
  * remove it only from the groups for which storage fencing is sufficient.

@@ -144,8 +144,8 @@ static enum vcs_group_phase slot_phase(const struct vcs_group *group,
 	return VCS_GROUP_STOPPING + slot->step;
 }
 
-u32 vcs_groups_info_locked(struct vcs_cluster *cluster,
-			   struct vcs_group_info *infos, u32 max_infos)
+u32 vcs_groups_list_members_locked(struct vcs_cluster *cluster,
+				   struct vcs_group_info *infos, u32 max_infos)
 {
 	const struct vcs_slot *slot;
 	const struct vcs_group *group;
@@ -243,17 +243,17 @@ static void receive_leaves_locked(struct vcs_cluster *cluster,
 }
 
 /* Apply a batch of recovery progress reports. Reports for an earlier recovery are ignored. */
-static void receive_steps_locked(struct vcs_cluster *cluster,
-				 const struct vcs_member *from,
-				 const struct vcs_bytes *bytes)
+static void receive_progress_reports_locked(struct vcs_cluster *cluster,
+					    const struct vcs_member *from,
+					    const struct vcs_bytes *bytes)
 {
 	struct wire_step wire;
 	u32 pos;
 
 	for (pos = 0; pos + sizeof(wire) <= bytes->len; pos += sizeof(wire)) {
 		memcpy(&wire, bytes->data + pos, sizeof(wire));
-		vcs_groups_set_step(cluster->groups, le64_to_cpu(wire.recovery_seq),
-				    from->nodeid, from->incarnation, wire.step);
+		vcs_groups_record_progress(cluster->groups, le64_to_cpu(wire.recovery_seq),
+					   from->nodeid, from->incarnation, wire.step);
 	}
 }
 
@@ -267,20 +267,20 @@ static void complete_resync_locked(struct vcs_cluster *cluster, u32 listener)
 
 	if (!st)
 		return;
-	vcs_messages_purge_for_resync_locked(st, vcs_groups_find(cluster->groups, st->name));
+	vcs_inbox_purge_for_resync_locked(st, vcs_groups_find(cluster->groups, st->name));
 	st->needs_resync = false;
 }
 
 /* If the delivered batch came from this node, allow the next batch of that type to be sent. */
-static void batch_delivered_locked(const struct vcs_cluster *cluster, u32 nodeid,
-				   u64 *generation)
+static void batch_clear_in_flight_locked(const struct vcs_cluster *cluster, u32 nodeid,
+					 u64 *generation)
 {
 	if (nodeid == cluster->local_nodeid)
 		*generation = 0;
 }
 
-static int groups_deliver_locked(struct vcs_cluster *cluster, u32 nodeid,
-				 const struct vcs_msg *msg)
+static int groups_handle_msg_locked(struct vcs_cluster *cluster, u32 nodeid,
+				    const struct vcs_msg *msg)
 {
 	const struct vcs_member *from = vcs_view_member(vcs_view_locked(cluster), nodeid);
 	struct vcs_group *group;
@@ -296,28 +296,28 @@ static int groups_deliver_locked(struct vcs_cluster *cluster, u32 nodeid,
 	switch (msg->type) {
 	case VCS_MSG_GROUP_JOIN:
 		receive_joins_locked(cluster, from, &msg->bytes);
-		batch_delivered_locked(cluster, nodeid,
-				       &cluster->listeners->joins_generation);
+		batch_clear_in_flight_locked(cluster, nodeid,
+					     &cluster->listeners->joins_generation);
 		break;
 	case VCS_MSG_GROUP_LEAVE:
 		receive_leaves_locked(cluster, from, &msg->bytes);
-		batch_delivered_locked(cluster, nodeid,
-				       &cluster->listeners->leaves_generation);
+		batch_clear_in_flight_locked(cluster, nodeid,
+					     &cluster->listeners->leaves_generation);
 		break;
 	case VCS_MSG_GROUP_STEPS:
-		receive_steps_locked(cluster, from, &msg->bytes);
-		batch_delivered_locked(cluster, nodeid,
-				       &cluster->listeners->steps_generation);
+		receive_progress_reports_locked(cluster, from, &msg->bytes);
+		batch_clear_in_flight_locked(cluster, nodeid,
+					     &cluster->listeners->steps_generation);
 		break;
 	case VCS_MSG_GROUP_RESYNC:
 		if (member)
-			vcs_group_resync(cluster->groups, group, member);
+			vcs_group_resync_member(cluster->groups, group, member);
 		if (nodeid == cluster->local_nodeid)
 			complete_resync_locked(cluster, msg->listener);
 		break;
 	case VCS_MSG_GROUP_MESSAGE:
 		if (member)
-			err = vcs_message_deliver_locked(cluster, from, group, msg);
+			err = vcs_group_message_receive_locked(cluster, from, group, msg);
 		break;
 	case VCS_MSG_GROUP_READ:
 		if (member)
@@ -330,7 +330,7 @@ static int groups_deliver_locked(struct vcs_cluster *cluster, u32 nodeid,
 	return err;
 }
 
-static int sync_send_group_locked(struct vcs_cluster *cluster, u64 generation, u32 index)
+static int send_sync_group_msg_locked(struct vcs_cluster *cluster, u64 generation, u32 index)
 {
 	const struct vcs_group *group = &cluster->groups->groups[index];
 	struct vcs_msg msg = {
@@ -349,8 +349,8 @@ static int sync_send_group_locked(struct vcs_cluster *cluster, u64 generation, u
 	return vcs_outbox_send_locked(cluster, &msg);
 }
 
-static int sync_send_slots_locked(struct vcs_cluster *cluster, u64 generation,
-				  u32 index, u32 from)
+static int send_sync_slots_msg_locked(struct vcs_cluster *cluster, u64 generation,
+				      u32 index, u32 from)
 {
 	const struct vcs_group *group = &cluster->groups->groups[index];
 	struct wire_slot wire[SLOTS_PER_MSG];
@@ -384,7 +384,7 @@ static int sync_send_slots_locked(struct vcs_cluster *cluster, u64 generation,
 }
 
 /* For each group, send one SYNC_GROUP message followed by its SYNC_SLOTS messages. */
-static int groups_sync_send_locked(struct vcs_cluster *cluster, u64 generation, u32 *cursor)
+static int groups_send_state_locked(struct vcs_cluster *cluster, u64 generation, u32 *cursor)
 {
 	const u32 parts = 1 + DIV_ROUND_UP(VCS_GROUP_SLOTS, SLOTS_PER_MSG);
 	u32 index, part;
@@ -396,17 +396,17 @@ static int groups_sync_send_locked(struct vcs_cluster *cluster, u64 generation, 
 		if (!*cluster->groups->groups[index].name)
 			continue;
 		if (part)
-			err = sync_send_slots_locked(cluster, generation, index,
-						     (part - 1) * SLOTS_PER_MSG);
+			err = send_sync_slots_msg_locked(cluster, generation, index,
+							 (part - 1) * SLOTS_PER_MSG);
 		else
-			err = sync_send_group_locked(cluster, generation, index);
+			err = send_sync_group_msg_locked(cluster, generation, index);
 		if (err)
 			return err;
 	}
 	return 0;
 }
 
-static void sync_apply_slots(struct vcs_group *group, const struct vcs_bytes *bytes)
+static void apply_sync_slots_msg(struct vcs_group *group, const struct vcs_bytes *bytes)
 {
 	struct wire_slot wire;
 	u32 pos;
@@ -429,7 +429,7 @@ static void sync_apply_slots(struct vcs_group *group, const struct vcs_bytes *by
 	}
 }
 
-static void groups_sync_apply_locked(struct vcs_cluster *cluster, const struct vcs_msg *msg)
+static void groups_apply_state_msg_locked(struct vcs_cluster *cluster, const struct vcs_msg *msg)
 {
 	struct vcs_groups *groups = cluster->groups;
 	struct vcs_group *group;
@@ -438,7 +438,7 @@ static void groups_sync_apply_locked(struct vcs_cluster *cluster, const struct v
 		return;
 	group = &groups->groups[msg->index];
 	if (msg->type == VCS_MSG_SYNC_SLOTS) {
-		sync_apply_slots(group, &msg->bytes);
+		apply_sync_slots_msg(group, &msg->bytes);
 		return;
 	}
 	strscpy(group->name, msg->name, sizeof(group->name));
@@ -459,10 +459,10 @@ static const struct vcs_msg_handler groups_msg_handler = {
 		 BIT_ULL(VCS_MSG_GROUP_MESSAGE) |
 		 BIT_ULL(VCS_MSG_GROUP_READ) |
 		 BIT_ULL(VCS_MSG_SYNC_GROUP) | BIT_ULL(VCS_MSG_SYNC_SLOTS),
-	.deliver_locked = groups_deliver_locked,
+	.deliver_locked = groups_handle_msg_locked,
 	.post_deliver_locked = groups_apply_fences_locked,
-	.sync_send_locked = groups_sync_send_locked,
-	.sync_apply_locked = groups_sync_apply_locked,
+	.sync_send_locked = groups_send_state_locked,
+	.sync_apply_locked = groups_apply_state_msg_locked,
 };
 
 static void groups_destroy(struct vcs_cluster *cluster)
@@ -551,7 +551,7 @@ static bool batch_add_leave(struct group_batch *leaves, u32 listener, bool withd
 	return batch_append(leaves, &wire, sizeof(wire));
 }
 
-static bool batch_add_step(struct group_batch *steps, u64 seq, enum vcs_slot_step step)
+static bool batch_add_recovery_step(struct group_batch *steps, u64 seq, enum vcs_slot_step step)
 {
 	struct wire_step wire = {
 		.recovery_seq = cpu_to_le64(seq),
@@ -576,8 +576,8 @@ static noinline int batch_send_locked(struct vcs_cluster *cluster, enum vcs_msg_
  * Add a join request for @st to @joins. After a rejection, retry only once the view has changed or
  * a slot or group has been freed.
  */
-static void batch_listener_join_locked(struct vcs_listener_state *st, u64 generation,
-				       struct group_batch *joins)
+static void maybe_add_join_to_batch_locked(struct vcs_listener_state *st, u64 generation,
+					   struct group_batch *joins)
 {
 	if (st->rejected_generation != generation ||
 	    st->rejected_nr_freed != vcs_cluster_groups_locked(st->cluster)->nr_freed)
@@ -585,17 +585,17 @@ static void batch_listener_join_locked(struct vcs_listener_state *st, u64 genera
 			       st->storage_fence_ok, st->number);
 }
 
-static void batch_listener_step_locked(struct vcs_listener_state *st,
-				       const struct vcs_group *group,
-				       const struct vcs_slot *slot,
-				       struct group_batch *steps)
+static void maybe_add_step_to_batch_locked(struct vcs_listener_state *st,
+					   const struct vcs_group *group,
+					   const struct vcs_slot *slot,
+					   struct group_batch *steps)
 {
 	enum vcs_slot_step step = vcs_member_step_to_report(st->phase, st->recovery_seq, group,
 							    slot);
 
 	if (step != VCS_STEP_NONE &&
 	    (step != VCS_STEP_DONE || !vcs_messages_are_in_flight_locked(st)))
-		batch_add_step(steps, group->recovery_seq, step);
+		batch_add_recovery_step(steps, group->recovery_seq, step);
 }
 
 /* Send GROUP_READ after every VCS_GROUP_UNREAD_MAX / 2 messages, so senders rarely block. */
@@ -615,10 +615,10 @@ static void report_read_count_locked(struct vcs_listener_state *st, u64 generati
 	st->reported_read_generation = generation;
 }
 
-static void member_send_pending_locked(struct vcs_listener_state *st, u64 generation,
-				       const struct vcs_group *group,
-				       const struct vcs_slot *slot,
-				       struct group_batch *steps)
+static void member_send_pending_msgs_locked(struct vcs_listener_state *st, u64 generation,
+					    const struct vcs_group *group,
+					    const struct vcs_slot *slot,
+					    struct group_batch *steps)
 {
 	if (st->needs_resync && st->resync_generation != generation &&
 	    !send_resync_locked(st->cluster, st->number))
@@ -627,10 +627,10 @@ static void member_send_pending_locked(struct vcs_listener_state *st, u64 genera
 		return;
 	vcs_messages_submit_locked(st, group);
 	report_read_count_locked(st, generation, group, slot);
-	batch_listener_step_locked(st, group, slot, steps);
+	maybe_add_step_to_batch_locked(st, group, slot, steps);
 }
 
-static void listeners_send_pending_locked(struct vcs_cluster *cluster, u64 generation)
+static void listeners_send_pending_msgs_locked(struct vcs_cluster *cluster, u64 generation)
 {
 	struct vcs_listeners *listeners = cluster->listeners;
 	struct group_batch joins = { .len = 0 }, steps = { .len = 0 };
@@ -641,12 +641,12 @@ static void listeners_send_pending_locked(struct vcs_cluster *cluster, u64 gener
 	vcs_listeners_for_each(st, cluster) {
 		if (vcs_is_observer(st) || st->unregistering || vcs_listener_is_inactive(st))
 			continue;
-		slot = vcs_groups_local_slot_locked(cluster, st->name, st->number, &group);
+		slot = vcs_find_local_slot_locked(cluster, st->name, st->number, &group);
 		if (slot)
-			member_send_pending_locked(st, generation, group, slot, &steps);
+			member_send_pending_msgs_locked(st, generation, group, slot, &steps);
 		else if (listeners->joins_generation != generation &&
 			 !vcs_unfence_find_pending_locked(cluster)) /* reserve.rst, R1 */
-			batch_listener_join_locked(st, generation, &joins);
+			maybe_add_join_to_batch_locked(st, generation, &joins);
 	}
 	if (joins.len && !batch_send_locked(cluster, VCS_MSG_GROUP_JOIN, &joins))
 		listeners->joins_generation = generation;
@@ -706,5 +706,5 @@ void vcs_groups_send_pending_locked(struct vcs_cluster *cluster)
 		return;
 	generation = vcs_view_locked(cluster)->generation;
 	send_group_leaves_locked(cluster, generation);
-	listeners_send_pending_locked(cluster, generation);
+	listeners_send_pending_msgs_locked(cluster, generation);
 }

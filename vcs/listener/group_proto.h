@@ -33,8 +33,8 @@ struct vcs_group_info {
 };
 
 /* Describe up to @max_infos group members in @infos. Returns the total number of members. */
-u32 vcs_groups_info_locked(struct vcs_cluster *cluster,
-			   struct vcs_group_info *infos, u32 max_infos);
+u32 vcs_groups_list_members_locked(struct vcs_cluster *cluster,
+				   struct vcs_group_info *infos, u32 max_infos);
 
 /* Send any outstanding joins, leaves, progress reports and messages of the local listeners. */
 void vcs_groups_send_pending_locked(struct vcs_cluster *cluster);

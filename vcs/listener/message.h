@@ -17,23 +17,23 @@ void vcs_messages_submit_locked(struct vcs_listener_state *st,
  */
 bool vcs_messages_are_in_flight_locked(const struct vcs_listener_state *st);
 /* Return the next message that @st may receive in its current phase, or NULL. */
-struct vcs_group_message *vcs_message_next_locked(const struct vcs_listener_state *st);
+struct vcs_group_message *vcs_inbox_peek_locked(const struct vcs_listener_state *st);
 /* Return the number of group messages that the listener has read. */
 u64 vcs_messages_nr_read_locked(const struct vcs_listener_state *st,
 				const struct vcs_group *group);
 /* Queue a received message for the local member of @group. On -ENOMEM, nothing is changed. */
-int vcs_message_deliver_locked(struct vcs_cluster *cluster,
-			       const struct vcs_member *from,
-			       struct vcs_group *group,
-			       const struct vcs_msg *msg);
+int vcs_group_message_receive_locked(struct vcs_cluster *cluster,
+				     const struct vcs_member *from,
+				     struct vcs_group *group,
+				     const struct vcs_msg *msg);
 /* Discard all messages in the inbox of @st. */
-void vcs_messages_purge_locked(struct vcs_listener_state *st);
+void vcs_inbox_purge_locked(struct vcs_listener_state *st);
 /*
  * Empty the inbox, except for messages whose delivery is deferred until the recovery finishes. If
  * @group is NULL, discard the deferred messages too.
  */
-void vcs_messages_purge_for_resync_locked(struct vcs_listener_state *st,
-					  const struct vcs_group *group);
+void vcs_inbox_purge_for_resync_locked(struct vcs_listener_state *st,
+				       const struct vcs_group *group);
 /* Drop the messages of aborted recoveries and departed members. Call before start(). */
 void vcs_messages_drop_stale_locked(struct vcs_listener_state *st,
 				    const struct vcs_group *group);

@@ -29,9 +29,9 @@
 #include "message.h"
 #include "recovery.h"
 
-static void format_start_wait_locked(struct vcs_cluster *cluster,
-				     const struct vcs_group *group, char *wait_cond,
-				     size_t size)
+static void format_start_wait_cond_locked(struct vcs_cluster *cluster,
+					  const struct vcs_group *group, char *wait_cond,
+					  size_t size)
 {
 	const char *lower;
 	u32 nodeid;
@@ -53,9 +53,9 @@ static void format_start_wait_locked(struct vcs_cluster *cluster,
 	}
 }
 
-static void format_finish_wait(const struct vcs_group *group, char *wait_cond, size_t size)
+static void format_finish_wait_cond(const struct vcs_group *group, char *wait_cond, size_t size)
 {
-	const struct vcs_slot *slot = vcs_group_find_lagging(group, VCS_STEP_DONE);
+	const struct vcs_slot *slot = vcs_group_find_lagging_member(group, VCS_STEP_DONE);
 
 	if (slot)
 		snprintf(wait_cond, size, "start:%u", slot->nodeid);
@@ -87,7 +87,7 @@ static bool listener_is_blocked_locked(const struct vcs_listener_state *st, char
 
 	lockdep_assert_held(&cluster->lock);
 	*wait_cond = '\0';
-	slot = vcs_groups_local_slot_locked(cluster, st->name, st->number, &group);
+	slot = vcs_find_local_slot_locked(cluster, st->name, st->number, &group);
 	if (!vcs_view_locked(cluster))
 		strscpy(wait_cond, "join", size);
 	else if (cluster->state != VCS_CLUSTER_MEMBER)
@@ -103,9 +103,9 @@ static bool listener_is_blocked_locked(const struct vcs_listener_state *st, char
 	else if (slot->state == VCS_SLOT_JOINING)
 		strscpy(wait_cond, "recovery", size);
 	else if (st->phase == VCS_PHASE_DONE)
-		format_finish_wait(group, wait_cond, size);
+		format_finish_wait_cond(group, wait_cond, size);
 	else
-		format_start_wait_locked(cluster, group, wait_cond, size);
+		format_start_wait_cond_locked(cluster, group, wait_cond, size);
 	return *wait_cond;
 }
 
@@ -137,11 +137,11 @@ find_unstopped_member_locked(const struct vcs_listener_state *st)
 {
 	struct vcs_group *group;
 
-	if (!vcs_groups_local_slot_locked(st->cluster, st->name, st->number,
-					  &group) || vcs_group_is_running(group) ||
+	if (!vcs_find_local_slot_locked(st->cluster, st->name, st->number,
+					&group) || vcs_group_is_running(group) ||
 	    group->recovery_seq != st->seen_seq)
 		return NULL;
-	return vcs_group_find_lagging(group, VCS_STEP_STOPPED);
+	return vcs_group_find_lagging_member(group, VCS_STEP_STOPPED);
 }
 
 static void fence_unstopped_member_locked(struct vcs_listener_state *st)
@@ -181,7 +181,7 @@ static s64 timeout_remaining_ms(const struct vcs_listener_state *st)
 	       ktime_ms_delta(ktime_get(), since);
 }
 
-static void timeout_schedule_locked(struct vcs_cluster *cluster)
+static void schedule_timeout_work_locked(struct vcs_cluster *cluster)
 {
 	lockdep_assert_held(&cluster->lock);
 	if (cluster->state == VCS_CLUSTER_LEFT)
@@ -193,7 +193,7 @@ static void timeout_schedule_locked(struct vcs_cluster *cluster)
 }
 
 /* Run the timeout work in @ms, even if it is already queued for a later time. */
-static void timeout_reschedule_locked(struct vcs_cluster *cluster, s64 ms)
+static void reschedule_timeout_work_locked(struct vcs_cluster *cluster, s64 ms)
 {
 	vcs_cluster_hold(cluster);
 	if (mod_delayed_work(vcs_wq, &cluster->listeners->timeout_work,
@@ -201,7 +201,7 @@ static void timeout_reschedule_locked(struct vcs_cluster *cluster, s64 ms)
 		vcs_cluster_put(cluster);
 }
 
-static void timeout_report_locked(struct vcs_listener_state *st)
+static void listener_report_timeout_locked(struct vcs_listener_state *st)
 {
 	struct vcs_cluster *cluster = st->cluster;
 
@@ -209,7 +209,7 @@ static void timeout_report_locked(struct vcs_listener_state *st)
 	vcs_log(cluster, VCS_LOG_TIMEOUT, 0, 0,
 		"listener %s has been %s for more than %u s", st->name,
 		vcs_phase_str(st->phase), cluster->options.callback_timeout_ms / 1000);
-	vcs_listener_notify_locked(st);
+	vcs_listener_post_event_locked(st);
 }
 
 /*
@@ -223,7 +223,7 @@ static bool listener_blocks_group(const struct vcs_listener_state *st)
 }
 
 /* Handle expired timeouts. Returns the delay until the next scan in ms, or 0 if none is needed. */
-static s64 timeout_scan_locked(struct vcs_cluster *cluster, bool *blocks_group)
+static s64 listeners_check_timeouts_locked(struct vcs_cluster *cluster, bool *blocks_group)
 {
 	struct vcs_listener_state *st;
 	s64 left, next = 0;
@@ -236,7 +236,7 @@ static s64 timeout_scan_locked(struct vcs_cluster *cluster, bool *blocks_group)
 			fence_unstopped_member_locked(st);
 			next = TIMEOUT_RECHECK_MS;
 		} else if (left <= 0) {
-			timeout_report_locked(st);
+			listener_report_timeout_locked(st);
 			*blocks_group |= listener_blocks_group(st);
 		} else if (!next || left < next) {
 			next = left;
@@ -256,13 +256,13 @@ void vcs_listeners_timeout_work(struct work_struct *work)
 
 	mutex_lock(&cluster->lock);
 	if (cluster->state != VCS_CLUSTER_LEFT)
-		next = timeout_scan_locked(cluster, &blocks_group);
+		next = listeners_check_timeouts_locked(cluster, &blocks_group);
 	if (blocks_group && cluster->options.timeout_policy != VCS_TIMEOUT_POLICY_REPORT) {
 		cluster->self_evict_reason = "a listener callback timed out";
 		vcs_changed_locked(cluster);
 	}
 	if (next)
-		timeout_reschedule_locked(cluster, next);
+		reschedule_timeout_work_locked(cluster, next);
 	mutex_unlock(&cluster->lock);
 	vcs_cluster_put(cluster);
 }
@@ -272,10 +272,10 @@ static void listener_set_wait_cond_locked(struct vcs_listener_state *st, const c
 	if (!strcmp(st->waiting_for, wait_cond))
 		return;
 	strscpy(st->waiting_for, wait_cond, sizeof(st->waiting_for));
-	vcs_listener_notify_locked(st);
+	vcs_listener_post_event_locked(st);
 }
 
-static const char *phase_wait_cond(enum vcs_phase phase)
+static const char *phase_to_wait_cond(enum vcs_phase phase)
 {
 	switch (phase) {
 	case VCS_PHASE_STOPPING:
@@ -295,13 +295,13 @@ void vcs_listener_set_phase_locked(struct vcs_listener_state *st, enum vcs_phase
 	st->phase = phase;
 	st->since = ktime_get();
 	st->timed_out = false;
-	strscpy(st->waiting_for, phase_wait_cond(phase), sizeof(st->waiting_for));
+	strscpy(st->waiting_for, phase_to_wait_cond(phase), sizeof(st->waiting_for));
 	if (listener_can_time_out_locked(st))
-		timeout_schedule_locked(st->cluster);
-	vcs_listener_notify_locked(st);
+		schedule_timeout_work_locked(st->cluster);
+	vcs_listener_post_event_locked(st);
 }
 
-static void listener_queue_call_locked(struct vcs_listener_state *st, enum vcs_call call)
+static void listener_queue_callback_locked(struct vcs_listener_state *st, enum vcs_call call)
 {
 	if (st->unregistering)
 		return;
@@ -316,7 +316,7 @@ static void listener_revoke_start_locked(struct vcs_listener_state *st)
 	vcs_listener_set_phase_locked(st, VCS_PHASE_BLOCKED);
 }
 
-static void listener_stop_locked(struct vcs_listener_state *st)
+static void listener_queue_stop_locked(struct vcs_listener_state *st)
 {
 	if (st->call == VCS_CALL_START) {
 		listener_revoke_start_locked(st);
@@ -324,7 +324,7 @@ static void listener_stop_locked(struct vcs_listener_state *st)
 		return;
 	}
 	vcs_listener_set_phase_locked(st, VCS_PHASE_STOPPING);
-	listener_queue_call_locked(st, VCS_CALL_STOP);
+	listener_queue_callback_locked(st, VCS_CALL_STOP);
 }
 
 void vcs_listener_queue_final_cb_locked(struct vcs_listener_state *st)
@@ -333,8 +333,8 @@ void vcs_listener_queue_final_cb_locked(struct vcs_listener_state *st)
 	if (st->phase == VCS_PHASE_EVICTED)
 		return;
 	vcs_listener_set_phase_locked(st, VCS_PHASE_EVICTED);
-	listener_queue_call_locked(st,
-				   vcs_is_observer(st) ? VCS_CALL_CLUSTER_ENDED : VCS_CALL_EVICTED);
+	listener_queue_callback_locked(st, vcs_is_observer(st) ? VCS_CALL_CLUSTER_ENDED :
+								 VCS_CALL_EVICTED);
 }
 
 void vcs_listener_cancel_start_locked(struct vcs_listener_state *st)
@@ -344,7 +344,7 @@ void vcs_listener_cancel_start_locked(struct vcs_listener_state *st)
 }
 
 /* Log the end of the recovery for each failed node, to show how long the group was blocked. */
-static void log_recovered_locked(const struct vcs_listener_state *st)
+static void log_recovered_nodes_locked(const struct vcs_listener_state *st)
 {
 	const struct vcs_change *change = &st->change->change;
 	u32 i;
@@ -356,7 +356,7 @@ static void log_recovered_locked(const struct vcs_listener_state *st)
 }
 
 /* Enter the running phase. An observer saves the view, to compute the next membership change. */
-static void listener_finish_locked(struct vcs_listener_state *st)
+static void listener_prepare_finish_locked(struct vcs_listener_state *st)
 {
 	if (vcs_is_observer(st)) {
 		vcs_view_put(st->last_view);
@@ -365,7 +365,7 @@ static void listener_finish_locked(struct vcs_listener_state *st)
 	}
 	if (st->phase != VCS_PHASE_WITHDRAWN) {
 		if (!vcs_is_observer(st))
-			log_recovered_locked(st);
+			log_recovered_nodes_locked(st);
 		st->finished_seq = st->recovery_seq;
 		vcs_listener_set_phase_locked(st, VCS_PHASE_RUNNING);
 	}
@@ -375,27 +375,27 @@ static void listener_finish_locked(struct vcs_listener_state *st)
  * True if a group message must be delivered before @call. Recovery messages precede finish(), and
  * ordinary messages precede stop(). A stop() during a recovery discards that recovery's messages.
  */
-static bool message_precedes_call_locked(const struct vcs_listener_state *st,
-					 enum vcs_call call)
+static bool must_deliver_message_first_locked(const struct vcs_listener_state *st,
+					      enum vcs_call call)
 {
 	const struct vcs_group_message *message = st->reading;
 
 	if (vcs_listener_is_inactive(st) || call == VCS_CALL_START)
 		return false;
 	if (!message)
-		message = vcs_message_next_locked(st);
+		message = vcs_inbox_peek_locked(st);
 	return message && !(call == VCS_CALL_STOP && message->recovery_seq);
 }
 
 /* Dequeue and return the next callback. A dequeued callback can no longer be cancelled. */
-static enum vcs_call listener_begin_call_locked(struct vcs_listener_state *st)
+static enum vcs_call listener_dequeue_callback_locked(struct vcs_listener_state *st)
 {
 	enum vcs_call call = st->unregistering ? VCS_CALL_NONE : st->call;
 
-	if (!st->unregistering && message_precedes_call_locked(st, call)) {
+	if (!st->unregistering && must_deliver_message_first_locked(st, call)) {
 		if (st->reading) /* the previous message awaits vcs_listener_message_done() */
 			return VCS_CALL_NONE;
-		st->reading = vcs_message_next_locked(st);
+		st->reading = vcs_inbox_peek_locked(st);
 		list_del(&st->reading->node);
 		st->in_callback = true;
 		return VCS_CALL_MESSAGE;
@@ -405,7 +405,7 @@ static enum vcs_call listener_begin_call_locked(struct vcs_listener_state *st)
 	if (call == VCS_CALL_STOP)
 		st->finished_seq = 0;
 	else if (call == VCS_CALL_FINISH)
-		listener_finish_locked(st);
+		listener_prepare_finish_locked(st);
 	return call;
 }
 
@@ -419,16 +419,16 @@ void vcs_listener_resync(struct vcs_listener *listener)
 		group = vcs_groups_find(vcs_cluster_groups_locked(st->cluster), st->name);
 		st->needs_resync = true;
 		st->resync_generation = 0;
-		vcs_messages_purge_for_resync_locked(st, group);
+		vcs_inbox_purge_for_resync_locked(st, group);
 		vcs_listener_set_phase_locked(st, VCS_PHASE_STOPPING);
-		listener_queue_call_locked(st, VCS_CALL_STOP);
+		listener_queue_callback_locked(st, VCS_CALL_STOP);
 		vcs_changed_locked(st->cluster);
 	}
 	mutex_unlock(&st->cluster->lock);
 }
 EXPORT_SYMBOL_IF_KUNIT(vcs_listener_resync);
 
-void vcs_listener_set_client_wait(struct vcs_listener *listener, const char *wait_cond)
+void vcs_listener_set_client_wait_cond(struct vcs_listener *listener, const char *wait_cond)
 {
 	struct vcs_listener_state *st = listener->state;
 
@@ -436,7 +436,7 @@ void vcs_listener_set_client_wait(struct vcs_listener *listener, const char *wai
 	if (strcmp(st->client_wait, wait_cond)) {
 		strscpy(st->client_wait, wait_cond, sizeof(st->client_wait));
 		st->client_wait_since = ktime_get();
-		vcs_listener_notify_locked(st);
+		vcs_listener_post_event_locked(st);
 	}
 	mutex_unlock(&st->cluster->lock);
 }
@@ -482,8 +482,8 @@ static void log_callback_error_locked(struct vcs_listener_state *st, const char 
  * Handle a callback's return value. The phase may already have changed through
  * vcs_listener_stopped(), vcs_listener_done() or a new recovery.
  */
-static void listener_end_call_locked(struct vcs_listener_state *st, enum vcs_call call,
-				     int err)
+static void listener_handle_cb_result_locked(struct vcs_listener_state *st, enum vcs_call call,
+					     int err)
 {
 	bool failed = err && err != -EINPROGRESS;
 
@@ -520,7 +520,7 @@ static void listener_run_callbacks(struct vcs_listener_state *st)
 	int err;
 
 	mutex_lock(&cluster->lock);
-	while ((call = listener_begin_call_locked(st)) != VCS_CALL_NONE) {
+	while ((call = listener_dequeue_callback_locked(st)) != VCS_CALL_NONE) {
 		seq = st->recovered ? 0 : st->recovery_seq;
 		message = st->reading;
 		mutex_unlock(&cluster->lock);
@@ -528,7 +528,7 @@ static void listener_run_callbacks(struct vcs_listener_state *st)
 		err = listener_invoke_callback(st, call, seq, message);
 		lock_map_release(&st->calls);
 		mutex_lock(&cluster->lock);
-		listener_end_call_locked(st, call, err);
+		listener_handle_cb_result_locked(st, call, err);
 	}
 	mutex_unlock(&cluster->lock);
 	memalloc_noio_restore(noio);
@@ -561,7 +561,7 @@ static bool listener_is_unregistering(struct vcs_listener_state *st)
  * is registered the module exists, since unregistration waits for this work. If the module is being
  * unloaded, skip the callbacks.
  */
-void vcs_listener_work(struct vcs_callback_work *work)
+void vcs_listener_callback_work(struct vcs_callback_work *work)
 {
 	struct vcs_listener_state *st =
 		container_of(work, struct vcs_listener_state, work);
@@ -595,7 +595,7 @@ static int grow_change_buf_locked(struct vcs_listener_state *st, const struct vc
 	return 0;
 }
 
-static int listener_start_locked(struct vcs_listener_state *st)
+static int listener_queue_start_locked(struct vcs_listener_state *st)
 {
 	struct vcs_cluster *cluster = st->cluster;
 	struct vcs_view *view = vcs_view_locked(cluster);
@@ -616,7 +616,7 @@ static int listener_start_locked(struct vcs_listener_state *st)
 	if (group)
 		vcs_messages_drop_stale_locked(st, group);
 	vcs_listener_set_phase_locked(st, VCS_PHASE_STARTING);
-	listener_queue_call_locked(st, VCS_CALL_START);
+	listener_queue_callback_locked(st, VCS_CALL_START);
 	return 0;
 }
 
@@ -632,7 +632,7 @@ static enum vcs_next_cb listener_next_cb_locked(struct vcs_listener_state *st)
 		return view ? vcs_observer_next_cb(st->phase, st->recovery_seq,
 						   vcs_first_recovery_seq(view->generation)) :
 			      VCS_NEXT_NONE;
-	slot = vcs_groups_local_slot_locked(cluster, st->name, st->number, &group);
+	slot = vcs_find_local_slot_locked(cluster, st->name, st->number, &group);
 	if (!slot)
 		return VCS_NEXT_NONE;
 	if (st->seen_seq != group->recovery_seq) {
@@ -641,14 +641,14 @@ static enum vcs_next_cb listener_next_cb_locked(struct vcs_listener_state *st)
 		/* A different member may be blocking the new recovery, so rearm the timeout. */
 		if (st->phase == VCS_PHASE_BLOCKED && st->timed_out) {
 			st->timed_out = false;
-			timeout_schedule_locked(cluster);
+			schedule_timeout_work_locked(cluster);
 		}
 	}
 	return vcs_member_next_cb(st->phase, st->recovery_seq, group, slot);
 }
 
 /* Queue finish() for a withdrawn listener once the other members have recovered its state. */
-static void advance_withdrawn_locked(struct vcs_listener_state *st)
+static void maybe_finish_withdrawal_locked(struct vcs_listener_state *st)
 {
 	struct vcs_cluster *cluster = st->cluster;
 	const struct vcs_slot *slot;
@@ -665,32 +665,32 @@ static void advance_withdrawn_locked(struct vcs_listener_state *st)
 			    slot->incarnation == cluster->incarnation)
 				return;
 	st->recovered = true;
-	listener_queue_call_locked(st, VCS_CALL_FINISH);
+	listener_queue_callback_locked(st, VCS_CALL_FINISH);
 }
 
-static int listener_advance_locked(struct vcs_listener_state *st)
+static int listener_advance_recovery_locked(struct vcs_listener_state *st)
 {
 	enum vcs_next_cb next_cb = listener_next_cb_locked(st);
 	char wait_cond[sizeof(st->waiting_for)];
 
 	if (next_cb == VCS_NEXT_STOP) {
-		listener_stop_locked(st);
+		listener_queue_stop_locked(st);
 	} else if (next_cb == VCS_NEXT_FINISH) {
 		if (st->call != VCS_CALL_FINISH)
-			listener_queue_call_locked(st, VCS_CALL_FINISH);
+			listener_queue_callback_locked(st, VCS_CALL_FINISH);
 	} else if (vcs_is_observer(st)) {
-		return next_cb == VCS_NEXT_START ? listener_start_locked(st) : 0;
+		return next_cb == VCS_NEXT_START ? listener_queue_start_locked(st) : 0;
 	} else if (st->phase == VCS_PHASE_BLOCKED || st->phase == VCS_PHASE_DONE) {
 		if (!listener_is_blocked_locked(st, wait_cond, sizeof(wait_cond)) &&
 		    next_cb == VCS_NEXT_START && !st->needs_resync)
-			return listener_start_locked(st);
+			return listener_queue_start_locked(st);
 		listener_set_wait_cond_locked(st, wait_cond);
 	}
 	return 0;
 }
 
 /* Queue each listener's next callback and send progress reports. On -ENOMEM, call this again. */
-static int listeners_advance_locked(struct vcs_cluster *cluster)
+static int listeners_advance_recovery_locked(struct vcs_cluster *cluster)
 {
 	struct vcs_listener_state *st;
 	int err = 0;
@@ -701,8 +701,8 @@ static int listeners_advance_locked(struct vcs_cluster *cluster)
 		if (st->unregistering)
 			continue;
 		if (st->phase == VCS_PHASE_WITHDRAWN)
-			advance_withdrawn_locked(st);
-		else if (listener_advance_locked(st))
+			maybe_finish_withdrawal_locked(st);
+		else if (listener_advance_recovery_locked(st))
 			err = -ENOMEM;
 	}
 	vcs_groups_send_pending_locked(cluster);
@@ -719,7 +719,7 @@ void vcs_listeners_recovery_work(struct work_struct *work)
 
 	do {
 		mutex_lock(&cluster->lock);
-		err = listeners_advance_locked(cluster);
+		err = listeners_advance_recovery_locked(cluster);
 		mutex_unlock(&cluster->lock);
 		if (err)
 			msleep(VCS_NOMEM_RETRY_MS);

@@ -5,11 +5,11 @@
 
 #include "state.h"
 
-void vcs_listener_work(struct vcs_callback_work *work);
+void vcs_listener_callback_work(struct vcs_callback_work *work);
 /* Stop the listener and restart it as a new group member, after its client has been replaced. */
 void vcs_listener_resync(struct vcs_listener *listener);
 /* Record what the listener's user-space client is waiting for, for status output; "" clears it. */
-void vcs_listener_set_client_wait(struct vcs_listener *listener, const char *wait_cond);
+void vcs_listener_set_client_wait_cond(struct vcs_listener *listener, const char *wait_cond);
 /* Cancel a start() that is queued but has not been called yet. */
 void vcs_listener_cancel_start_locked(struct vcs_listener_state *st);
 /* Queue the listener's final callback, evicted() or cluster_ended(). */

@@ -117,9 +117,9 @@ struct vcs_groups *vcs_cluster_groups_locked(struct vcs_cluster *cluster)
 	return cluster->groups;
 }
 
-struct vcs_slot *vcs_groups_local_slot_locked(struct vcs_cluster *cluster,
-					      const char *name, u32 listener,
-					      struct vcs_group **group)
+struct vcs_slot *vcs_find_local_slot_locked(struct vcs_cluster *cluster,
+					    const char *name, u32 listener,
+					    struct vcs_group **group)
 {
 	struct vcs_slot *slot;
 
@@ -151,7 +151,7 @@ static const char *listener_wait_cond(const struct vcs_listener_state *st)
  * Return the ID of the node whose unread messages have blocked the outbox of @st for at least
  * BLOCKED_MS, or 0. Sets *@since to the time at which the oldest message in the outbox was queued.
  */
-static u32 outbox_find_blocker_locked(const struct vcs_listener_state *st, ktime_t *since)
+static u32 outbox_find_slow_reader_locked(const struct vcs_listener_state *st, ktime_t *since)
 {
 	const struct vcs_slot *reader;
 	struct vcs_group *group;
@@ -161,7 +161,7 @@ static u32 outbox_find_blocker_locked(const struct vcs_listener_state *st, ktime
 		return 0;
 	*since = list_first_entry(&st->outbox, struct vcs_group_message, node)->queued;
 	if (ktime_ms_delta(ktime_get(), *since) < BLOCKED_MS ||
-	    !vcs_groups_local_slot_locked(st->cluster, st->name, st->number, &group))
+	    !vcs_find_local_slot_locked(st->cluster, st->name, st->number, &group))
 		return 0;
 	reader = vcs_group_find_slow_reader(group);
 	return reader ? reader->nodeid : 0;
@@ -183,14 +183,14 @@ void vcs_listener_info_fill_locked(const struct vcs_listener_state *st,
 	strscpy(info->waiting_for, listener_wait_cond(st), sizeof(info->waiting_for));
 	if (*info->waiting_for || st->phase != VCS_PHASE_RUNNING)
 		return;
-	reader = outbox_find_blocker_locked(st, &since);
+	reader = outbox_find_slow_reader_locked(st, &since);
 	if (reader) {
 		snprintf(info->waiting_for, sizeof(info->waiting_for), "read:%u", reader);
 		info->since_ms = ktime_ms_delta(ktime_get(), since);
 	}
 }
 
-void vcs_listener_notify_locked(struct vcs_listener_state *st)
+void vcs_listener_post_event_locked(struct vcs_listener_state *st)
 {
 	if (st->cluster->state != VCS_CLUSTER_LEFT)
 		vcs_event_post_listener(st->cluster, st->name, st->level, st->phase,

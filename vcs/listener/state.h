@@ -132,9 +132,9 @@ struct vcs_listener_state *vcs_listener_find_locked(struct vcs_cluster *cluster,
 						    u32 number);
 struct vcs_groups *vcs_cluster_groups_locked(struct vcs_cluster *cluster);
 /* Return the slot of a local listener and store its group in *@group, or return NULL. */
-struct vcs_slot *vcs_groups_local_slot_locked(struct vcs_cluster *cluster,
-					      const char *name, u32 listener,
-					      struct vcs_group **group);
+struct vcs_slot *vcs_find_local_slot_locked(struct vcs_cluster *cluster,
+					    const char *name, u32 listener,
+					    struct vcs_group **group);
 /* Queue the listener's work to invoke any pending callbacks. */
 void vcs_listener_wake_locked(struct vcs_listener_state *st);
 /* Complete unregistration and call release(). The caller ensures that no callback can run. */
@@ -142,6 +142,6 @@ void vcs_listener_release(struct vcs_listener_state *st);
 void vcs_listener_info_fill_locked(const struct vcs_listener_state *st,
 				   struct vcs_listener_info *info);
 /* Send a netlink event that reports the listener's phase and what the listener is waiting for. */
-void vcs_listener_notify_locked(struct vcs_listener_state *st);
+void vcs_listener_post_event_locked(struct vcs_listener_state *st);
 
 #endif /* _VCS_LISTENER_STATE_H */

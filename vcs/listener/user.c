@@ -109,7 +109,10 @@ static void user_notify_work(struct work_struct *work)
 					       user->cluster->name, user->name);
 		user->notified = !err;
 	}
-	/* Retry if the socket is full. A closed socket is handled by vcs_users_reap_closed(). */
+	/*
+	 * Retry if the socket is full. A closed socket is handled by
+	 * vcs_users_detach_closed_clients().
+	 */
 	if (err && err != -ECONNREFUSED)
 		user_queue_work(user, &user->notify_work, NOTIFY_RETRY_MS);
 	mutex_unlock(&user->lock);
@@ -122,7 +125,7 @@ static void user_start_watchdog_locked(struct vcs_user *user)
 	user_queue_work(user, &user->watchdog_work, user->timeout_ms / WATCHDOG_TICKS);
 }
 
-static void user_set_pending_locked(struct vcs_user *user, enum vcs_listener_cb call)
+static void user_queue_callback_locked(struct vcs_user *user, enum vcs_listener_cb call)
 {
 	lockdep_assert_held(&user->lock);
 	__set_bit(call, &user->pending);
@@ -135,7 +138,7 @@ static struct vcs_user *to_user(struct vcs_listener *listener)
 	return container_of(listener, struct vcs_user, listener);
 }
 
-static int user_stop(struct vcs_listener *listener)
+static int user_stop_cb(struct vcs_listener *listener)
 {
 	struct vcs_user *user = to_user(listener);
 	bool stopped, stale;
@@ -152,21 +155,21 @@ static int user_stop(struct vcs_listener *listener)
 	if (stale && user->unacked == VCS_LISTENER_CB_MESSAGE)
 		user->unacked = VCS_LISTENER_CB_NONE;
 	if (!stopped)
-		user_set_pending_locked(user, VCS_LISTENER_CB_STOP);
+		user_queue_callback_locked(user, VCS_LISTENER_CB_STOP);
 	mutex_unlock(&user->lock);
 	if (stale)
 		vcs_listener_message_done(listener);
 	return stopped ? 0 : -EINPROGRESS;
 }
 
-static int user_start(struct vcs_listener *listener, const struct vcs_change *change)
+static int user_start_cb(struct vcs_listener *listener, const struct vcs_change *change)
 {
 	struct vcs_user *user = to_user(listener);
 
 	mutex_lock(&user->lock);
 	if (!user->withdrawn) {
 		user->change = change;
-		user_set_pending_locked(user, VCS_LISTENER_CB_START);
+		user_queue_callback_locked(user, VCS_LISTENER_CB_START);
 	}
 	mutex_unlock(&user->lock);
 	return -EINPROGRESS;
@@ -177,19 +180,19 @@ static int user_start(struct vcs_listener *listener, const struct vcs_change *ch
  * over did not take part, and would receive this finish() out of order, after its stop() or
  * start().
  */
-static void user_finish(struct vcs_listener *listener, u64 seq)
+static void user_finish_cb(struct vcs_listener *listener, u64 seq)
 {
 	struct vcs_user *user = to_user(listener);
 
 	mutex_lock(&user->lock);
 	user->finished_seq = seq;
 	if (user->sk && (user->client_state != CLIENT_NEW || user->withdrawn))
-		user_set_pending_locked(user, VCS_LISTENER_CB_FINISH);
+		user_queue_callback_locked(user, VCS_LISTENER_CB_FINISH);
 	mutex_unlock(&user->lock);
 }
 
-static int user_message(struct vcs_listener *listener, u32 nodeid,
-			const void *data, size_t len)
+static int user_message_cb(struct vcs_listener *listener, u32 nodeid,
+			   const void *data, size_t len)
 {
 	struct vcs_user *user = to_user(listener);
 	bool deliver;
@@ -200,13 +203,13 @@ static int user_message(struct vcs_listener *listener, u32 nodeid,
 		user->from = nodeid;
 		user->data = data;
 		user->len = len;
-		user_set_pending_locked(user, VCS_LISTENER_CB_MESSAGE);
+		user_queue_callback_locked(user, VCS_LISTENER_CB_MESSAGE);
 	}
 	mutex_unlock(&user->lock);
 	return deliver ? -EINPROGRESS : 0;
 }
 
-static void user_evicted(struct vcs_listener *listener)
+static void user_evicted_cb(struct vcs_listener *listener)
 {
 	struct vcs_user *user = to_user(listener);
 
@@ -214,16 +217,16 @@ static void user_evicted(struct vcs_listener *listener)
 	user->evicted = true;
 	user->pending = 0;
 	user->change = NULL;
-	user_set_pending_locked(user, VCS_LISTENER_CB_EVICTED);
+	user_queue_callback_locked(user, VCS_LISTENER_CB_EVICTED);
 	mutex_unlock(&user->lock);
 }
 
 static const struct vcs_listener_ops user_ops = {
-	.stop = user_stop,
-	.start = user_start,
-	.finish = user_finish,
-	.message = user_message,
-	.evicted = user_evicted,
+	.stop = user_stop_cb,
+	.start = user_start_cb,
+	.finish = user_finish_cb,
+	.message = user_message_cb,
+	.evicted = user_evicted_cb,
 };
 
 static bool user_unlink(struct vcs_user *user)
@@ -237,7 +240,7 @@ static bool user_unlink(struct vcs_user *user)
 	return linked;
 }
 
-static void user_unregister(struct vcs_user *user)
+static void user_listener_unregister(struct vcs_user *user)
 {
 	lockdep_assert_held(&user->client_lock);
 	if (!user_unlink(user))
@@ -255,7 +258,7 @@ static void user_unregister(struct vcs_user *user)
 }
 
 /* True if the client has state that needs recovery: it is dirty and has fetched a start(). */
-static bool user_is_dirty(struct vcs_user *user)
+static bool user_client_needs_recovery(struct vcs_user *user)
 {
 	bool started;
 
@@ -265,7 +268,7 @@ static bool user_is_dirty(struct vcs_user *user)
 	return started && user->dirty;
 }
 
-static bool user_is_orphan(struct vcs_user *user)
+static bool user_has_no_client(struct vcs_user *user)
 {
 	bool orphan;
 
@@ -278,14 +281,14 @@ static bool user_is_orphan(struct vcs_user *user)
 static void user_handle_client_timeout(struct vcs_user *user)
 {
 	struct vcs_cluster *cluster = user->cluster;
-	bool orphan = user_is_orphan(user);
+	bool orphan = user_has_no_client(user);
 
 	vcs_log(cluster, VCS_LOG_LISTENER, 0, 0, orphan ?
 		"listener %s: timed out waiting for a new client to attach" :
 		"listener %s: client stalled with callbacks pending",
 		user->name);
-	if (!user_is_dirty(user)) {
-		user_unregister(user);
+	if (!user_client_needs_recovery(user)) {
+		user_listener_unregister(user);
 		return;
 	}
 	mutex_lock(&cluster->lock);
@@ -366,8 +369,9 @@ static void user_attach_client(struct vcs_user *user, struct sock *sk, u32 port,
 	mutex_unlock(&user->lock);
 }
 
-static void user_take_over(struct vcs_user *user, u32 timeout_ms, struct sock *sk,
-			   u32 port, u64 *cookie, struct vcs_user_last_start *last_start)
+static void user_attach_replacement_client(struct vcs_user *user, u32 timeout_ms, struct sock *sk,
+					   u32 port, u64 *cookie,
+					   struct vcs_user_last_start *last_start)
 {
 	bool evicted;
 
@@ -378,9 +382,9 @@ static void user_take_over(struct vcs_user *user, u32 timeout_ms, struct sock *s
 	*last_start = user->last_start;
 	evicted = user->evicted;
 	if (evicted)
-		user_set_pending_locked(user, VCS_LISTENER_CB_EVICTED);
+		user_queue_callback_locked(user, VCS_LISTENER_CB_EVICTED);
 	mutex_unlock(&user->lock);
-	vcs_listener_set_client_wait(&user->listener, "");
+	vcs_listener_set_client_wait_cond(&user->listener, "");
 	if (!evicted)
 		vcs_listener_resync(&user->listener);
 	vcs_log(user->cluster, VCS_LOG_LISTENER, 0, 0,
@@ -433,7 +437,7 @@ static bool match_closed_socket_locked(const struct vcs_user *user, const void *
 	return user->sk && sock_flag(user->sk, SOCK_DEAD);
 }
 
-static bool match_orphan_locked(const struct vcs_user *user, const void *cluster)
+static bool match_no_client_locked(const struct vcs_user *user, const void *cluster)
 {
 	return user->cluster == cluster && !user->sk;
 }
@@ -454,9 +458,9 @@ static bool cluster_can_add_user_listener(const struct vcs_cluster *cluster, enu
 	       (level < VCS_LEVEL_USER || nr_user_level < VCS_USER_GROUPS_MAX);
 }
 
-static int user_register(struct vcs_cluster *cluster, const char *name,
-			 const struct vcs_user_options *options, struct sock *sk,
-			 u32 port, u64 *cookie)
+static int user_listener_register(struct vcs_cluster *cluster, const char *name,
+				  const struct vcs_user_options *options, struct sock *sk,
+				  u32 port, u64 *cookie)
 {
 	struct vcs_user *user;
 	int err;
@@ -489,9 +493,9 @@ int vcs_user_listen(struct vcs_cluster *cluster, const char *name,
 	last_start->recovery_seq = 0;
 	last_start->nr = 0;
 	if (!user)
-		return user_register(cluster, name, options, sk, port, cookie);
+		return user_listener_register(cluster, name, options, sk, port, cookie);
 	mutex_lock(&user->client_lock);
-	if (!user_is_orphan(user)) {
+	if (!user_has_no_client(user)) {
 		err = -EBUSY;
 	} else if (user->listener.level != options->level ||
 		   user->listener.storage_fence_ok != options->storage_fence_ok ||
@@ -500,7 +504,8 @@ int vcs_user_listen(struct vcs_cluster *cluster, const char *name,
 	} else if (!user->listener.state) {
 		err = -EAGAIN;	/* the listener is being unregistered */
 	} else {
-		user_take_over(user, options->timeout_ms, sk, port, cookie, last_start);
+		user_attach_replacement_client(user, options->timeout_ms, sk, port, cookie,
+					       last_start);
 	}
 	mutex_unlock(&user->client_lock);
 	user_put(user);
@@ -552,7 +557,7 @@ static enum vcs_listener_cb user_next_cb_locked(const struct vcs_user *user)
 	return VCS_LISTENER_CB_NONE;
 }
 
-static void user_save_start_locked(struct vcs_user *user)
+static void user_save_start_members_locked(struct vcs_user *user)
 {
 	const struct vcs_change *change = user->change;
 	struct vcs_user_last_start *last_start = &user->last_start;
@@ -574,9 +579,9 @@ static void user_renotify_locked(struct vcs_user *user)
 	user_queue_work(user, &user->notify_work, NOTIFY_RETRY_MS);
 }
 
-static int user_fetch_call_locked(struct vcs_user *user,
-				  int (*fill)(const struct vcs_user_call *call, void *arg),
-				  void *arg)
+static int user_fetch_callback_locked(struct vcs_user *user,
+				      int (*fill)(const struct vcs_user_call *call, void *arg),
+				      void *arg)
 {
 	struct vcs_user_call call = {
 		.call = user_next_cb_locked(user),
@@ -603,12 +608,12 @@ static int user_fetch_call_locked(struct vcs_user *user,
 	user->number = call.number;
 	if (call.call == VCS_LISTENER_CB_START) {
 		user->client_state = CLIENT_STARTED;
-		user_save_start_locked(user);
+		user_save_start_members_locked(user);
 	}
 	return 0;
 }
 
-static void user_ack_call_locked(struct vcs_user *user)
+static void user_ack_callback_locked(struct vcs_user *user)
 {
 	lockdep_assert_held(&user->lock);
 	__clear_bit(user->unacked, &user->pending);
@@ -630,13 +635,13 @@ int vcs_user_next_callback(u64 cookie, u64 received,
 	mutex_lock(&user->lock);
 	if (received == user->number) {
 		read = user->unacked == VCS_LISTENER_CB_MESSAGE;
-		user_ack_call_locked(user);
+		user_ack_callback_locked(user);
 	}
 	mutex_unlock(&user->lock);
 	if (read)
 		vcs_listener_message_done(&user->listener);
 	mutex_lock(&user->lock);
-	err = user_fetch_call_locked(user, fill, arg);
+	err = user_fetch_callback_locked(user, fill, arg);
 	mutex_unlock(&user->lock);
 	return client_op_end(user, err);
 }
@@ -654,7 +659,7 @@ void vcs_user_renotify(u64 cookie)
 	client_op_end(user, 0);
 }
 
-int vcs_user_stopped(u64 cookie)
+int vcs_user_complete_stop(u64 cookie)
 {
 	struct vcs_user *user = client_op_begin(cookie);
 	bool stopped;
@@ -663,7 +668,7 @@ int vcs_user_stopped(u64 cookie)
 		return -ESTALE;
 	mutex_lock(&user->lock);
 	if (user->unacked == VCS_LISTENER_CB_STOP)
-		user_ack_call_locked(user);
+		user_ack_callback_locked(user);
 	/* Reject the "stopped" report if the client has not received the latest stop yet. */
 	stopped = user->client_state == CLIENT_STOPPING &&
 		  !test_bit(VCS_LISTENER_CB_STOP, &user->pending);
@@ -674,9 +679,9 @@ int vcs_user_stopped(u64 cookie)
 		return client_op_end(user, -EINVAL);
 	return client_op_end(user, vcs_listener_stopped(&user->listener));
 }
-EXPORT_SYMBOL_IF_KUNIT(vcs_user_stopped);
+EXPORT_SYMBOL_IF_KUNIT(vcs_user_complete_stop);
 
-int vcs_user_done(u64 cookie, u64 seq)
+int vcs_user_complete_start(u64 cookie, u64 seq)
 {
 	struct vcs_user *user = client_op_begin(cookie);
 
@@ -690,7 +695,7 @@ int vcs_user_done(u64 cookie, u64 seq)
 	mutex_unlock(&user->lock);
 	return client_op_end(user, vcs_listener_done(&user->listener, seq));
 }
-EXPORT_SYMBOL_IF_KUNIT(vcs_user_done);
+EXPORT_SYMBOL_IF_KUNIT(vcs_user_complete_start);
 
 int vcs_user_send(u64 cookie, u64 seq, const void *data, size_t len)
 {
@@ -713,16 +718,16 @@ int vcs_user_set_dirty(u64 cookie, bool dirty)
 }
 EXPORT_SYMBOL_IF_KUNIT(vcs_user_set_dirty);
 
-int vcs_user_set_wait(u64 cookie, const char *wait_cond)
+int vcs_user_set_wait_cond(u64 cookie, const char *wait_cond)
 {
 	struct vcs_user *user = client_op_begin(cookie);
 
 	if (!user)
 		return -ESTALE;
-	vcs_listener_set_client_wait(&user->listener, wait_cond);
+	vcs_listener_set_client_wait_cond(&user->listener, wait_cond);
 	return client_op_end(user, 0);
 }
-EXPORT_SYMBOL_IF_KUNIT(vcs_user_set_wait);
+EXPORT_SYMBOL_IF_KUNIT(vcs_user_set_wait_cond);
 
 int vcs_user_withdraw(u64 cookie)
 {
@@ -747,7 +752,7 @@ int vcs_user_leave(u64 cookie)
 
 	if (!user)
 		return -ESTALE;
-	user_unregister(user);
+	user_listener_unregister(user);
 	return client_op_end(user, 0);
 }
 EXPORT_SYMBOL_IF_KUNIT(vcs_user_leave);
@@ -771,10 +776,10 @@ static void user_detach_closed_client(struct vcs_user *user)
 	mutex_unlock(&user->lock);
 	if (user->listener.state && deliver)
 		vcs_listener_message_done(&user->listener);
-	if (sk && !user_is_dirty(user)) {
-		user_unregister(user);
+	if (sk && !user_client_needs_recovery(user)) {
+		user_listener_unregister(user);
 	} else if (sk && user->listener.state) {
-		vcs_listener_set_client_wait(&user->listener, "client");
+		vcs_listener_set_client_wait_cond(&user->listener, "client");
 		vcs_log(user->cluster, VCS_LOG_LISTENER, 0, 0,
 			"listener %s: client exited; waiting %u ms for a new client",
 			user->name, user->timeout_ms);
@@ -784,7 +789,7 @@ static void user_detach_closed_client(struct vcs_user *user)
 		sock_put(sk);
 }
 
-void vcs_users_reap_closed(void)
+void vcs_users_detach_closed_clients(void)
 {
 	struct vcs_user *user;
 
@@ -793,19 +798,19 @@ void vcs_users_reap_closed(void)
 		user_put(user);
 	}
 }
-EXPORT_SYMBOL_IF_KUNIT(vcs_users_reap_closed);
+EXPORT_SYMBOL_IF_KUNIT(vcs_users_detach_closed_clients);
 
 u32 vcs_users_release_orphans(struct vcs_cluster *cluster)
 {
 	struct vcs_user *user;
 	u32 nr = 0;
 
-	while ((user = user_find_get(match_orphan_locked, cluster))) {
+	while ((user = user_find_get(match_no_client_locked, cluster))) {
 		mutex_lock(&user->client_lock);
-		if (user_is_orphan(user)) {
+		if (user_has_no_client(user)) {
 			/* The client's I/O may continue, so require a fence (safety.rst, S5). */
 			vcs_incarnation_mark_unsafe(cluster);
-			user_unregister(user);
+			user_listener_unregister(user);
 			nr++;
 		}
 		mutex_unlock(&user->client_lock);

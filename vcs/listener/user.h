@@ -64,17 +64,17 @@ int vcs_user_next_callback(u64 cookie, u64 received,
 			   void *arg);
 /* Notify the client again, because the fetched callback could not be sent to it. */
 void vcs_user_renotify(u64 cookie);
-int vcs_user_stopped(u64 cookie);
-int vcs_user_done(u64 cookie, u64 seq);
+int vcs_user_complete_stop(u64 cookie);
+int vcs_user_complete_start(u64 cookie, u64 seq);
 int vcs_user_send(u64 cookie, u64 seq, const void *data, size_t len);
 /* Set whether the client has state that needs recovery. If it has none, it may exit at any time. */
 int vcs_user_set_dirty(u64 cookie, bool dirty);
 /* Record what the client is waiting for, to be shown to administrators; "" clears it. */
-int vcs_user_set_wait(u64 cookie, const char *wait_cond);
+int vcs_user_set_wait_cond(u64 cookie, const char *wait_cond);
 int vcs_user_withdraw(u64 cookie);
 int vcs_user_leave(u64 cookie);
 /* Detach all clients whose sockets have been closed. */
-void vcs_users_reap_closed(void);
+void vcs_users_detach_closed_clients(void);
 /*
  * Unregister the listeners that have no client, and return their number. Call this only once the
  * other members are certain to treat this node as failed.

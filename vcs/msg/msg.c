@@ -71,7 +71,7 @@ struct vcs_sync {
 	for ((handler) = (sync)->handlers;				\
 	     (handler) < (sync)->handlers + (sync)->nr_handlers; (handler)++)
 
-static void outbox_schedule(struct vcs_outbox *outbox, unsigned int delay_ms)
+static void outbox_schedule_work(struct vcs_outbox *outbox, unsigned int delay_ms)
 {
 	unsigned long flags;
 
@@ -146,7 +146,7 @@ static void outbox_submit_all(struct vcs_outbox *outbox)
 			      item->data[1], item->len, err);
 		if (err && err != -EMSGSIZE) {
 			outbox_requeue(outbox, item, view_seq);
-			outbox_schedule(outbox, RETRY_MS);
+			outbox_schedule_work(outbox, RETRY_MS);
 			return;
 		}
 		if (err)
@@ -214,7 +214,7 @@ void vcs_outbox_shutdown(struct vcs_cluster *cluster)
 static int outbox_schedule_retry(struct vcs_outbox *outbox, int err)
 {
 	outbox->needs_wakeup = true;
-	outbox_schedule(outbox, RETRY_MS);
+	outbox_schedule_work(outbox, RETRY_MS);
 	return err;
 }
 
@@ -263,7 +263,7 @@ int vcs_outbox_send_locked(struct vcs_cluster *cluster, const struct vcs_msg *ms
 	item->len = len;
 	list_add_tail(&item->node, &outbox->queue);
 	outbox->nr++;
-	outbox_schedule(outbox, 0);
+	outbox_schedule_work(outbox, 0);
 	return 0;
 }
 
@@ -277,10 +277,10 @@ void vcs_outbox_new_view_locked(struct vcs_cluster *cluster)
 
 void vcs_outbox_kick(struct vcs_cluster *cluster)
 {
-	outbox_schedule(cluster->outbox, 0);
+	outbox_schedule_work(cluster->outbox, 0);
 }
 
-static bool sync_state_is_lost_locked(struct vcs_cluster *cluster)
+static bool sync_state_is_incomplete_locked(struct vcs_cluster *cluster)
 {
 	const struct vcs_msg_handler *const *handler;
 
@@ -302,7 +302,7 @@ static const struct vcs_msg_handler *msg_find_handler(const struct vcs_sync *syn
 	return NULL;
 }
 
-static int sync_send_end_locked(struct vcs_cluster *cluster)
+static int sync_send_end_marker_locked(struct vcs_cluster *cluster)
 {
 	struct vcs_msg msg = {
 		.type = VCS_MSG_SYNC_END,
@@ -310,13 +310,13 @@ static int sync_send_end_locked(struct vcs_cluster *cluster)
 	};
 
 	/* Tell the new members if the fence list is incomplete (safety.rst, G4). */
-	if (!cluster->sync->rule.have_state || sync_state_is_lost_locked(cluster))
+	if (!cluster->sync->rule.have_state || sync_state_is_incomplete_locked(cluster))
 		msg.flags |= VCS_SYNC_INCOMPLETE;
 	return vcs_outbox_send_locked(cluster, &msg);
 }
 
 /* Send the replicated state to new members. Resumes where a previous call had to stop. */
-static void sync_send_locked(struct vcs_cluster *cluster)
+static void sync_send_state_locked(struct vcs_cluster *cluster)
 {
 	struct vcs_sync *sync = cluster->sync;
 
@@ -329,7 +329,7 @@ static void sync_send_locked(struct vcs_cluster *cluster)
 									 sync->rule.generation,
 									 &sync->cursor))
 			return;
-	if (!sync_send_end_locked(cluster))
+	if (!sync_send_end_marker_locked(cluster))
 		sync->sending = false;
 }
 
@@ -340,7 +340,7 @@ static void sync_destroy(struct vcs_cluster *cluster)
 }
 
 static const struct vcs_subsys sync_subsys = {
-	.changed_locked = sync_send_locked,
+	.changed_locked = sync_send_state_locked,
 	.destroy = sync_destroy,
 };
 
@@ -374,10 +374,10 @@ void vcs_sync_new_view_locked(struct vcs_cluster *cluster, const struct vcs_view
 	sync->cursor = 0;
 	sync->sending = !sync->rule.done &&
 			sync->rule.sender == cluster->local_nodeid;
-	sync_send_locked(cluster);
+	sync_send_state_locked(cluster);
 }
 
-static void sync_complete_locked(struct vcs_cluster *cluster, const struct vcs_msg *msg)
+static void sync_handle_end_marker_locked(struct vcs_cluster *cluster, const struct vcs_msg *msg)
 {
 	const struct vcs_sync *sync = cluster->sync;
 	const struct vcs_msg_handler *const *handler;
@@ -435,7 +435,7 @@ int vcs_msg_dispatch_locked(struct vcs_cluster *cluster, u32 from,
 		msg_find_handler(sync, msg)->sync_apply_locked(cluster, msg);
 		break;
 	case VCS_SYNC_ENDED:
-		sync_complete_locked(cluster, msg);
+		sync_handle_end_marker_locked(cluster, msg);
 		break;
 	case VCS_SYNC_STATE_LOST:
 		cluster->self_evict_reason =

@@ -56,7 +56,7 @@ static void notify_listener(u32 port)
 
 static void reap_sockets(void *unused)
 {
-	vcs_users_reap_closed();
+	vcs_users_detach_closed_clients();
 }
 
 static void release_socket(struct file *file)
@@ -71,7 +71,7 @@ void libvcs_close_sockets(const struct cluster_node *node)
 
 	for (i = 0; i < nr_groups; i++)
 		groups[i]->sock.dead |= groups[i]->process->node == node;
-	vcs_users_reap_closed();
+	vcs_users_detach_closed_clients();
 }
 
 /* No injected fault stalls a daemon, so the core must never time out a client. */
@@ -224,7 +224,7 @@ static void invoke_callback(struct vcs_group *group)
 	if (call->call == VCS_LISTENER_CB_STOP) {
 		group->state.running = false;
 		if (!ops->stop(group, group->arg) && !group->left)
-			group_call(group, vcs_user_stopped(group->cookie));
+			group_call(group, vcs_user_complete_stop(group->cookie));
 	} else if (call->call == VCS_LISTENER_CB_START) {
 		model_log("node %u: %s starts recovery %llx with %zu members", group->change.local,
 			  group->name, call->recovery_seq, group->change.nr_members);
@@ -269,7 +269,7 @@ int vcs_group_dispatch(struct vcs_group *group)
 
 int vcs_group_done(struct vcs_group *group, uint64_t seq)
 {
-	return group_call(group, vcs_user_done(group->cookie, seq));
+	return group_call(group, vcs_user_complete_start(group->cookie, seq));
 }
 
 int vcs_group_send(struct vcs_group *group, uint64_t seq, const void *data, size_t len)
@@ -285,7 +285,7 @@ int vcs_group_send(struct vcs_group *group, uint64_t seq, const void *data, size
 
 int vcs_group_set_waiting_for(struct vcs_group *group, const char *what)
 {
-	return group_call(group, vcs_user_set_wait(group->cookie, what));
+	return group_call(group, vcs_user_set_wait_cond(group->cookie, what));
 }
 
 int vcs_group_withdraw(struct vcs_group *group)

@@ -115,7 +115,7 @@ static void send_message(struct client *c)
 
 static void report_stopped(struct client *c)
 {
-	if (vcs_user_stopped(c->cookie))
+	if (vcs_user_complete_stop(c->cookie))
 		return;
 	if (!c->stop_pending)
 		model_fail("node %u: \"%s\" acknowledged a stop that it never received",
@@ -127,7 +127,7 @@ static void make_invalid_call(struct client *c)
 {
 	switch (task_random() % 6) {
 	case 0:
-		vcs_user_done(c->cookie, c->seq + task_random() % 2);
+		vcs_user_complete_start(c->cookie, c->seq + task_random() % 2);
 		break;
 	case 1:
 		report_stopped(c);
@@ -142,7 +142,7 @@ static void make_invalid_call(struct client *c)
 		vcs_user_set_dirty(c->cookie, one_in(2));
 		break;
 	default:
-		vcs_user_set_wait(c->cookie, "godot");
+		vcs_user_set_wait_cond(c->cookie, "godot");
 	}
 }
 
@@ -166,7 +166,7 @@ static bool serve_one_call(struct client *c)
 			check_start(c);
 		if (one_in(3))
 			send_message(c);
-		vcs_user_done(c->cookie, c->seq);
+		vcs_user_complete_start(c->cookie, c->seq);
 		break;
 	case VCS_LISTENER_CB_EVICTED:
 		c->running = false;
@@ -181,7 +181,7 @@ static bool serve_one_call(struct client *c)
 static void close_socket(struct client *c)
 {
 	WRITE_ONCE(c->sock->dead, true);
-	vcs_users_reap_closed();
+	vcs_users_detach_closed_clients();
 	sock_put(c->sock);
 }
 

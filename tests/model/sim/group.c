@@ -266,8 +266,8 @@ void sim_groups_deliver(struct sim_inc *inc, u32 from, const u8 *data)
 		vcs_groups_leave(groups, from, incarnation, data[2], VCS_SLOT_LEFT);
 		break;
 	case STEP:
-		vcs_groups_set_step(groups, get_unaligned_le64(data + 4), from,
-				    incarnation, data[3]);
+		vcs_groups_record_progress(groups, get_unaligned_le64(data + 4), from,
+					   incarnation, data[3]);
 		break;
 	}
 }
