@@ -373,7 +373,7 @@ static int bridge_set_local_nodeid_unknown(struct vcs_cluster *cluster)
 
 	if (err)
 		vcs_join_failed(cluster, err,
-				"a node of this cluster is doing I/O in another network namespace on this host; unmount there");
+				"a cluster node is still doing I/O in another network namespace on this host; unmount its filesystems in that namespace");
 	return err;
 }
 
