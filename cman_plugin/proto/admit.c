@@ -57,8 +57,8 @@ cman_set cman_joiners_blocked(const struct cman_sm *sm)
 }
 
 /*
- * The core's permission to admit a joiner expires with the next Paxos decision (safety.rst, P6).
- * That decision may be an agreed message that starts a fence of the joiner.
+ * The core's permission to admit a joiner expires with the next Paxos decision (safety.rst, P6),
+ * because that decision may be an agreed message that starts fencing the joiner.
  */
 bool cman_joiner_is_admitted(const struct cman_sm *sm, u32 index)
 {
@@ -79,7 +79,7 @@ static bool machine_id_is_shared(const struct cman_sm *sm, u32 index)
 	cman_for_each(i, set) {
 		const struct cman_entry *entry = &sm->state.members[sm->entry_of[i]];
 
-		/* Ignore members with the same load_id: one kernel may host several nodes. */
+		/* One kernel may host several nodes, so skip members with the same load_id. */
 		if (entry->load_id != join_info->load_id &&
 		    !memcmp(entry->machine_id, join_info->machine_id,
 			    VCS_MACHINE_ID_LEN))
@@ -89,9 +89,9 @@ static bool machine_id_is_shared(const struct cman_sm *sm, u32 index)
 }
 
 /*
- * Return true if @join_info lists @incarnation as a previous incarnation. This exposes a clone made
- * from a memory snapshot: the clone has the same load_id as the original, but does not know the
- * incarnations that started after the snapshot (safety.rst, S5).
+ * Return true if @join_info lists @incarnation as a previous incarnation. This check detects a VM
+ * cloned from a memory snapshot: the clone has the same load_id as the original, but does not know
+ * the incarnations that started after the snapshot (safety.rst, S5).
  */
 static bool join_info_has_incarnation(const struct vcs_join_info *join_info, u64 incarnation)
 {
@@ -135,8 +135,8 @@ const struct cman_former_member *cman_find_former_member(const struct cman_sm *s
 }
 
 /*
- * A node that was never a member has no recorded incarnation to check. In that case, return true if
- * the joiner reports that no stateful listener remains on its host.
+ * If the joiner was never a member, it has no recorded incarnation to check. The result is then
+ * true if the joiner reports that no stateful listener remains on its host.
  */
 bool cman_joiner_asserts_no_io(const struct cman_sm *sm, u32 index)
 {
@@ -239,7 +239,7 @@ static void admit_send_refused(struct cman_sm *sm, const struct cman_from *from,
 	cman_send(sm, cman_bit(from->index), &msg);
 }
 
-/* Return true if the sender's incarnation has left the view. It cannot rejoin (safety.rst, P5). */
+/* True if the sender's incarnation has left the view, and so may never rejoin (safety.rst, P5). */
 static bool sender_is_former_member(const struct cman_sm *sm, const struct cman_from *from)
 {
 	const struct cman_former_member *former =
@@ -277,7 +277,7 @@ static void admit_send_challenge(struct cman_sm *sm, const struct cman_from *fro
 	cman_send(sm, cman_bit(from->index), &msg);
 }
 
-/* True if the member with this node ID kept sending heartbeats after the joiner appeared. */
+/* True if a member with the joiner's node ID kept sending heartbeats after the joiner appeared. */
 static bool nodeid_is_in_use(const struct cman_sm *sm, u32 index)
 {
 	return (sm->members & cman_bit(index)) &&
@@ -332,7 +332,9 @@ static void admit_accept_response(struct cman_sm *sm, u32 index,
 
 	if (!joiner->answered) {
 		cman_log(sm, CMAN_LOG_JOIN_READY, index, 0, 0);
-		/* This incarnation is new, so have the caller remove the node from recover.base. */
+		/*
+		 * Tell the caller that this is a new incarnation, not a continuously present one.
+		 */
 		sm->admit.unbound = cman_bit(index);
 	}
 	joiner->bound = true;
@@ -408,11 +410,11 @@ enum cman_drop cman_admit_recv_join(struct cman_sm *sm,
 }
 
 /*
- * Return the members that lack a working link to or from joiner @index. If the joiner were
- * admitted, a node at one end of the broken link would be fenced, again after every reboot.
+ * Return the members that lack a working link to or from joiner @index. Admitting such a joiner
+ * would get one end of the broken link fenced, and the cycle would repeat after every reboot.
  *
- * Return the empty set if there is no quorum, because the joiner's vote then matters more. Also
- * return the empty set while a previous incarnation of the joiner is in the view, because the
+ * Return the empty set if there is no quorum, because the cluster then needs the joiner's vote.
+ * Also return the empty set while a previous incarnation of the joiner is in the view, because the
  * members' reachability reports refer to that incarnation.
  */
 static cman_set members_without_link(const struct cman_sm *sm, u32 index)
@@ -436,7 +438,7 @@ static cman_set members_without_link(const struct cman_sm *sm, u32 index)
 	return no_link;
 }
 
-/* Return true if the joiner has no link to some member. Log the problem if it persists. */
+/* Return true if the joiner's link to any member is broken. Log the problem if it persists. */
 static bool joiner_is_partitioned(struct cman_sm *sm, u32 index)
 {
 	struct cman_joiner *joiner = &sm->admit.joiners[index];
@@ -453,10 +455,11 @@ static bool joiner_is_partitioned(struct cman_sm *sm, u32 index)
 }
 
 /*
- * Return true if the core may be queried about admitting joiner @index. That is always allowed if
- * the joiner's previous incarnations count as fenced. Otherwise, wait while a previous incarnation
- * is in the view and has not ended. Also wait if the joiner asserts that its previous incarnations
- * do no I/O: they will count as fenced when their heartbeats time out.
+ * Return true if the core may now be asked to admit joiner @index. If the joiner's previous
+ * incarnations do not count as fenced yet, the query is postponed in two cases:
+ *  - a previous incarnation is still in the view, and is not known to be fenced or restarted;
+ *  - the joiner asserts that its previous incarnations do no I/O, so they will count as fenced as
+ *    soon as their heartbeats time out.
  */
 static bool admit_may_query_core(struct cman_sm *sm, u32 index)
 {

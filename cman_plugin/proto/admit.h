@@ -9,7 +9,7 @@
  * These functions return subsets of the joiners that are still sending JOINs:
  *  - verified: the joiner has responded to at least one challenge from this node;
  *  - present: the joiner has responded to the latest challenge from this node;
- *  - bound: the joiner's latest response went to this node, not to another coordinator.
+ *  - bound_to_self: the joiner's latest response went to this node, not to another coordinator.
  */
 cman_set cman_joiners_verified(const struct cman_sm *sm);
 cman_set cman_joiners_present(const struct cman_sm *sm);
@@ -17,7 +17,7 @@ cman_set cman_joiners_bound(const struct cman_sm *sm);
 /* Return the joiners that the core refuses to admit until a fence has completed. */
 cman_set cman_joiners_blocked(const struct cman_sm *sm);
 
-/* Return the last incarnation of a node that has left the view, or NULL. */
+/* Return the last incarnation of former member @nodeid, or NULL if none is recorded. */
 const struct cman_former_member *cman_find_former_member(const struct cman_sm *sm, u32 nodeid);
 /* True if the core's permission to admit the joiner is still valid. */
 bool cman_joiner_is_admitted(const struct cman_sm *sm, u32 index);

@@ -37,7 +37,7 @@ static u32 agreed_build_local_batch(struct cman_sm *sm, u8 *buf)
 	return n ? (u32)len : 0;
 }
 
-/* Send the pending local messages to the coordinator, or queue them if that is this node. */
+/* Send the pending local messages to the coordinator. The coordinator queues its own directly. */
 static void agreed_send_pending(struct cman_sm *sm)
 {
 	u32 coordinator = cman_coordinator(sm);
@@ -129,7 +129,7 @@ u32 cman_agreed_next_batch(struct cman_sm *sm, u8 *buf, size_t max)
 	cman_set first = ~cman_set_below((u32)sm->paxos.slot % sm->config.nodes.nr);
 	u32 i;
 
-	/* Wait until @max is large enough for a message of the maximum size. */
+	/* Propose nothing while @max is too small for the largest possible message. */
 	if (max < CMAN_BATCH_MAX)
 		return 0;
 	max = min_t(size_t, max, sm->config.large_batches ? CMAN_LARGE_BATCH_MAX :
@@ -163,7 +163,7 @@ static void agreed_release_delivered(struct cman_sm *sm, u64 seq)
 		own->first_submit = (own->first_submit + 1) % CMAN_SUBMIT_MAX;
 		own->nr_submits--;
 	}
-	/* Do not reuse @seq. After a daemon restart, next_seq may be lower than @seq. */
+	/* After a daemon restart, next_seq may lag behind @seq. Advance it to avoid reuse. */
 	own->next_seq = max_t(u64, own->next_seq, seq + 1);
 }
 

@@ -15,7 +15,7 @@
 #include "emit.h"
 #include "liveness.h"
 
-#define REPORT_INTERVAL_MS 1000	/* interval between reports of the wait status */
+#define REPORT_INTERVAL_MS 1000	/* how often to report why no cluster has formed */
 
 static int bootstrap_ballot_cmp(const struct cman_form_ballot *a, const struct cman_form_ballot *b)
 {
@@ -49,7 +49,7 @@ static bool bootstrap_accept(struct cman_sm *sm, const struct cman_form_ballot *
 
 /*
  * Return true if node @index is looking for a cluster and can receive our heartbeats. A peer that
- * cannot receive must not count, because all nodes might wait for that peer to propose a view.
+ * cannot receive is excluded, because the other nodes might wait in vain for it to propose a view.
  */
 static bool node_is_discovering(const struct cman_sm *sm, u32 index)
 {
@@ -95,7 +95,7 @@ static bool initial_nodelist_is_single_node(const struct cman_sm *sm)
 	return sm->all == cman_self(sm) && !sm->config.nodes.version;
 }
 
-/* Return the eligible nodes that are neither in @set nor confirmed to be powered off. */
+/* Return the nodes that may become members but are neither in @set nor confirmed powered off. */
 static cman_set missing_nodes(const struct cman_sm *sm, cman_set set)
 {
 	return sm->eligible & ~set & ~sm->bootstrap.powered_off;
@@ -103,7 +103,7 @@ static cman_set missing_nodes(const struct cman_sm *sm, cman_set set)
 
 /*
  * Return true if every node is in @set or powered off, and all nodes in @set can reach each other.
- * Forming a cluster while a link is still down would get a node evicted and fenced.
+ * The links matter because forming a cluster while one is down would get a node evicted and fenced.
  */
 static bool all_nodes_are_present(const struct cman_sm *sm, cman_set set)
 {
@@ -111,7 +111,7 @@ static bool all_nodes_are_present(const struct cman_sm *sm, cman_set set)
 	       !partitioned_nodes(sm, set) && cman_has_needed_votes(sm, set);
 }
 
-/* True if our nodelist is joint, and a peer has a different nodelist with the same version. */
+/* True if we are reconfiguring, and a peer has a different joint nodelist of the same version. */
 static bool has_joint_nodelist_conflict(const struct cman_sm *sm)
 {
 	u32 i;
@@ -147,7 +147,7 @@ static u64 join_wait_deadline(const struct cman_sm *sm)
 	return sm->bootstrap.majority_ms + sm->config.join_wait_ms;
 }
 
-/* Return true if a wait for @reason ends when join_wait expires. */
+/* Return true if the join_wait timeout limits how long bootstrap waits for @reason. */
 static bool wait_has_timeout(const struct cman_sm *sm, enum cman_form_wait reason)
 {
 	return reason == CMAN_FORM_LATE || reason == CMAN_FORM_SINGLE_NODE ||
@@ -157,8 +157,8 @@ static bool wait_has_timeout(const struct cman_sm *sm, enum cman_form_wait reaso
 
 /*
  * Return true if the nodes in @set may form a cluster now. Absent nodes will be fenced, so a
- * majority first waits up to join_wait for nodes that boot late. An unknown node prevents
- * formation, because the first view could not list that node for fencing (safety.rst, P9).
+ * majority first waits up to join_wait for nodes that boot late. No cluster may form while a node
+ * outside our nodelist is seen, because the first view could not have it fenced (safety.rst, P9).
  */
 static bool bootstrap_may_form(const struct cman_sm *sm, cman_set set)
 {
@@ -442,9 +442,9 @@ static void update_condition_timestamp(u64 *since_ms, bool cond, u64 now)
 }
 
 /*
- * Return how long to look for an existing cluster before forming a new cluster. If all configured
- * nodes are in @found, no cluster can exist. The wait then only has to detect duplicate node IDs
- * (safety.rst, S5), which takes one failure detection time.
+ * Return how long to look for an existing cluster before forming a new one. If all configured nodes
+ * are in @found, no cluster can exist yet, so one failure detection time is enough. That time is
+ * still needed to detect duplicate node IDs (safety.rst, S5).
  */
 static u64 discovery_time_ms(const struct cman_sm *sm, cman_set found)
 {
@@ -464,7 +464,7 @@ static bool bootstrap_may_propose(const struct cman_sm *sm, cman_set found)
 	u32 rank = 0;
 	u32 i;
 
-	/* Propose immediately: only this node knows that a peer is confirmed as powered off. */
+	/* Do not defer to other nodes: only this node has the manual power-off confirmation. */
 	if (sm->bootstrap.powered_off)
 		return true;
 	cman_for_each(i, found & cman_set_below(sm->self))
@@ -635,7 +635,10 @@ static enum cman_drop bootstrap_recv_reply(struct cman_sm *sm,
 
 	if (msg->type == CMAN_MSG_FORM_NACK) {
 		form->ballot_nr = max_t(u32, form->ballot_nr, msg->ballot >> 32);
-		/* Back off, unless the NACK is stale and has no higher ballot than ours. */
+		/*
+		 * Back off only if the NACK carries a higher ballot than ours; otherwise it is
+		 * stale.
+		 */
 		if (form->phase != CMAN_IDLE && bootstrap_ballot_cmp(ballot, &own) > 0)
 			bootstrap_back_off(sm);
 		return CMAN_DROP_NONE;

@@ -7,14 +7,14 @@
 
 void cman_bootstrap_tick(struct cman_sm *sm);
 void cman_bootstrap_after_pause(struct cman_sm *sm, u32 late_ms);
-/* Advance the bootstrap. Return true if the first view was decided; @decision is its DECIDE. */
+/* Advance the bootstrap. Once the first view is decided, fill in @decision and return true. */
 bool cman_bootstrap_advance(struct cman_sm *sm, struct cman_msg *decision);
 enum cman_drop cman_bootstrap_recv(struct cman_sm *sm,
 				   const struct cman_from *from,
 				   const struct cman_msg *msg);
 /* Abandon the current ballot, for example because an existing cluster was found. */
 void cman_bootstrap_abort(struct cman_sm *sm);
-/* Record that the administrator confirmed @nodeid as powered off. Errors: see cman_actions. */
+/* Record that the administrator confirmed @nodeid as powered off. Return 0 or a negative errno. */
 int cman_bootstrap_confirm_off(struct cman_sm *sm, u32 nodeid);
 /* Restart the bootstrap after a nodelist change. @off: the nodes confirmed as powered off. */
 void cman_bootstrap_reset(struct cman_sm *sm, cman_set off);

@@ -96,8 +96,9 @@ static void save_non_member_state(struct cman_writer *w, const struct cman_sm *s
 }
 
 /*
- * Return the Paxos slot after which the checkpoint includes the decided batches. This is the slot
- * of the current view or, if later, the oldest slot from which a member can still catch up.
+ * Return the Paxos slot at which the checkpoint starts; the batches decided in later slots are
+ * saved. This is the slot of the current view or, if later, the oldest slot from which a lagging
+ * member can still catch up.
  */
 static u64 checkpoint_base_slot(const struct cman_sm *sm)
 {
@@ -124,7 +125,7 @@ static struct cman_entry *find_member_entry(struct cman_state *state, u32 nodeid
 	return NULL;
 }
 
-/* Reset the delivered sequence numbers in @state to their values before @batch. */
+/* Reset each member's last delivered sequence number in @state to its value before @batch. */
 static void undo_batch_seqs(struct cman_state *state, const struct cman_decision *batch)
 {
 	struct cman_agreed_msg amsg;
@@ -292,7 +293,7 @@ static enum cman_drop restore_decisions(struct cman_sm *sm, struct cman_reader *
 	return drop;
 }
 
-/* Install sm->next.nodes if it is newer. Return false if this node is not in the nodelist. */
+/* Install the decoded nodelist in sm->next if it is newer. Return false if it omits this node. */
 static bool restore_nodelist(struct cman_sm *sm)
 {
 	if (sm->next.nodes.version > sm->config.nodes.version)
@@ -335,7 +336,7 @@ static enum cman_drop restore_member_state(struct cman_sm *sm, struct cman_reade
 	    acceptor->ballot > acceptor->promised)
 		return CMAN_DROP_RANGE;
 	sm->consensus.ended = cman_set_from_u64(cman_get_u64(r)) & sm->members & ~cman_self(sm);
-	/* Never reuse the promised ballot: the value proposed under it was not saved. */
+	/* Start above the promised ballot, because our proposal under that ballot was not saved. */
 	sm->paxos.leader.ballot_nr = acceptor->promised >> 32;
 	sm->agreed.next_seq = cman_member_entry(sm, sm->self)->msg_seq + 1;
 	sm->quorate.last_ms = sm->now;

@@ -22,7 +22,8 @@ struct cman_checkpoint_mark {
 	enum cman_role role;
 	u64 slot;
 	u64 nodelist;
-	bool can_store;		/* reconfig.stored was nonzero; the caller must persist this flag */
+	/* this node can store nodelists; the caller must persist this flag */
+	bool can_store;
 	u32 nr_responses;
 	u64 promised;
 	u64 accepted;
@@ -56,8 +57,8 @@ enum cman_drop cman_checkpoint_restore(struct cman_sm *sm, const u8 *buf, size_t
 				       u64 now_ms, u64 random);
 
 /*
- * Return the value of the last decision, or NULL. The previous process may have exited before
- * acting on that decision. If the value is a view, cman_checkpoint_get_view() returns it decoded.
+ * Return the last decided Paxos value, or NULL, so that the caller can act on it if the previous
+ * process exited before doing so. If the value is a view, cman_checkpoint_get_view() decodes it.
  */
 const u8 *cman_checkpoint_last_decision(const struct cman_sm *sm, u32 *len);
 void cman_checkpoint_get_view(const struct cman_sm *sm, struct cman_view *view);

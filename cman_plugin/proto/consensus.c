@@ -72,7 +72,7 @@ bool cman_consensus_can_propose(const struct cman_sm *sm)
 	       !sm->paxos.leader.proposing && cman_coordinator(sm) == sm->self;
 }
 
-/* The limit ensures that paxos.ring retains every decision that the slowest member needs. */
+/* Limit the batch size so that paxos.ring retains every decision that the slowest member needs. */
 size_t cman_consensus_max_batch_len(const struct cman_sm *sm)
 {
 	u64 slot = sm->paxos.slot;
@@ -90,10 +90,10 @@ size_t cman_consensus_max_batch_len(const struct cman_sm *sm)
 }
 
 /*
- * Return true if this node and node @index together are a majority that allows early delivery of
- * the batch @value. One of the two nodes is the proposer, which has already accepted the batch, so
- * the batch is decided as soon as the second node accepts it. Early delivery is disabled once an
- * acceptor has ended, because only the proposer can then evaluate the quorum.
+ * Return true if this node and node @index together are a majority, so that the batch @value may be
+ * delivered without waiting for a DECIDE. One of the two is the proposer, which has already
+ * accepted the batch, so the batch is decided as soon as the other accepts it. This does not apply
+ * once an acceptor was fenced or restarted, because only the proposer can then evaluate the quorum.
  */
 static bool pair_allows_early_delivery(const struct cman_sm *sm, u32 index, const u8 *value)
 {
@@ -153,7 +153,7 @@ void cman_consensus_tick(struct cman_sm *sm)
 {
 	const struct cman_leader *leader = &sm->paxos.leader;
 	cman_set missing;
-	/* An acceptor that has delivered the batch early would answer a resend with a DECIDE. */
+	/* Delay resending a recent ACCEPT: an acceptor that delivered early would reply DECIDE. */
 	bool in_flight = sm->config.early_delivery && !sm->config.always_send_decide &&
 			 sm->now - sm->consensus.started_ms <
 				 sm->config.heartbeat_ms;
@@ -313,7 +313,7 @@ enum cman_drop cman_consensus_recv(struct cman_sm *sm,
 
 /*
  * An ACCEPT may overtake the DECIDE for the previous slot. Each ACCEPT therefore names the last
- * slot that was decided under its ballot. This implied decision is checked like a DECIDE.
+ * slot decided under its ballot, and the receiver validates that claim as it would a DECIDE.
  */
 bool cman_consensus_implies_decision(const struct cman_sm *sm,
 				     const struct cman_from *from,
@@ -330,8 +330,8 @@ bool cman_consensus_implies_decision(const struct cman_sm *sm,
 }
 
 /*
- * A node that accepts a value for a slot has learned all earlier slots. An ACCEPTED counts even if
- * its slot is already decided. Otherwise, the slowest node would appear to make no progress.
+ * A node that accepts a value for a slot must have learned all earlier slots. A late ACCEPTED, for
+ * a slot that is already decided, also counts, or the slowest node would never appear to progress.
  */
 bool cman_consensus_proves_progress(const struct cman_sm *sm,
 				    const struct cman_from *from,
@@ -370,8 +370,8 @@ void cman_consensus_view_changed(struct cman_sm *sm)
 
 /*
  * Return true if the two nodes of a two_node cluster have storage-fenced each other and both are
- * still running. The sign of this is a peer that has our generation but is not in our view. Neither
- * node may then continue. Even a delayed packet is sufficient evidence.
+ * still running, in which case neither may continue. The peer then reports our generation although
+ * it is not in our view. Even a delayed packet is sufficient evidence.
  */
 static bool is_mutually_fenced(const struct cman_sm *sm, const struct cman_from *from,
 			       const struct cman_msg *msg)
@@ -453,9 +453,9 @@ static bool nodeid_is_member(struct cman_sm *sm, u32 nodeid, u64 incarnation)
  * Return true if the decision in @msg is consistent with the local view. A batch must come from a
  * member. A new view (in sm->next) must list every current member as remaining or departed.
  *
- * The check is needed because a generation is decided again if all nodes that learned its view have
- * ended. The decisions made in the lost view are then invalid, but a replayed packet or a
- * storage-fenced node could still deliver them.
+ * If all nodes that learned a view are fenced or restarted, the survivors decide another view with
+ * the same generation. The decisions made in the lost view are then invalid, but without this check
+ * a replayed packet or a storage-fenced node could still deliver them.
  */
 static bool decision_is_valid_for_view(struct cman_sm *sm, const struct cman_from *from,
 				       const struct cman_msg *msg)

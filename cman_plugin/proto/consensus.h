@@ -31,13 +31,13 @@ bool cman_consensus_implies_decision(const struct cman_sm *sm,
 bool cman_consensus_proves_progress(const struct cman_sm *sm,
 				    const struct cman_from *from,
 				    const struct cman_msg *msg);
-/* True if our acceptance of @msg completed a majority. Call after cman_consensus_recv(). */
+/* True if our accepting @msg gave its value a majority. Call after cman_consensus_recv(). */
 bool cman_consensus_can_deliver_early(const struct cman_sm *sm,
 				      const struct cman_from *from,
 				      const struct cman_msg *msg);
 
 void cman_consensus_view_changed(struct cman_sm *sm);
-/* Ignore all further Paxos messages from @members. */
+/* Record that @members were fenced or restarted, and ignore their further Paxos messages. */
 void cman_consensus_mark_ended(struct cman_sm *sm, cman_set members);
 
 /*

@@ -97,7 +97,7 @@ static cman_set candidate_eviction_set(const cman_set *links, cman_set nodes, u3
 	return evicted;
 }
 
-/* Fallback for large sets: repeatedly evict the node with the most broken links. */
+/* Fallback if over EXACT_MAX evictions are needed: evict the node with most broken links first. */
 static cman_set choose_evictions_greedy(const struct cman_nodelist *nodelist, const cman_set *links,
 					cman_set nodes)
 {
@@ -176,7 +176,7 @@ static void track_update_from_hello(struct cman_sm *sm, u32 index, struct cman_t
 	track->version = msg->version;
 	track->stored = msg->stored;
 	mismatch = cman_options_compare(&sm->options, &msg->options);
-	/* If only the nodelist version differs, log nothing and keep the peer's node sets. */
+	/* The peer has another version of our nodelist, with the same indexes. That is no error. */
 	if (mismatch == CMAN_OPT_NODELIST && cman_has_same_origin(sm, track)) {
 		track->mismatch = mismatch;
 		return;
@@ -184,7 +184,7 @@ static void track_update_from_hello(struct cman_sm *sm, u32 index, struct cman_t
 	if (mismatch && mismatch != track->mismatch)
 		cman_log(sm, CMAN_LOG_REFUSED, index, mismatch, cman_pack_timing(track));
 	track->mismatch = mismatch;
-	/* Discard the peer's node sets, because they use the indexes of an unrelated nodelist. */
+	/* The peer's node bitmaps use the indexes of an unrelated nodelist, so discard them. */
 	if (mismatch == CMAN_OPT_NODELIST) {
 		track->unreachable = 0;
 		track->duplicates = 0;
@@ -264,7 +264,9 @@ void cman_detect_recv_hello(struct cman_sm *sm, const struct cman_from *from,
 	track_update_from_hello(sm, from->index, from->member ? &peer->member : &peer->other,
 				from->incarnation, msg);
 	check_peer_nodelist(sm, from->index, msg);
-	/* If the node is a member, only its incarnation in the view can clear the lost flag. */
+	/*
+	 * Only a HELLO from a member's current incarnation shows that the member has reconnected.
+	 */
 	if (from->member || !(sm->members & cman_bit(from->index)))
 		sm->detect.lost &= ~cman_bit(from->index);
 }
@@ -274,7 +276,7 @@ void cman_detect_nodelist_changed(struct cman_sm *sm, cman_set renumbered)
 	struct cman_unknown_nodes *unknown = &sm->detect.unknown;
 	u32 i;
 
-	/* Forcing a nodelist asserts that silent unknown nodes are powered off (safety.rst, P9). */
+	/* Forcing a nodelist declares silent unknown nodes to be powered off (safety.rst, P9). */
 	if (sm->config.nodes.forced && !cman_is_recent(sm, unknown->unlisted_ms))
 		unknown->nr_members = 0;
 	cman_for_each(i, renumbered)
@@ -283,10 +285,10 @@ void cman_detect_nodelist_changed(struct cman_sm *sm, cman_set renumbered)
 	cman_for_each(i, cman_set_below(sm->config.nodes.nr)) {
 		struct cman_track *other = &sm->detect.peers[i].other;
 
-		/* Assume a mismatch until the peer's next HELLO. */
+		/* Assume that the peer's nodelist differs until its next HELLO shows otherwise. */
 		if (other->nodelist_digest != sm->options.nodelist_digest)
 			other->mismatch = CMAN_OPT_NODELIST;
-		/* A configured node is not unknown: it is fenced if absent (safety.rst, P8). */
+		/* A node in the nodelist is no longer unknown: we can fence it (safety.rst, P8). */
 		if (sm->all & cman_bit(i))
 			forget_unknown_node(unknown, cman_nodeid(sm, i));
 	}
@@ -314,7 +316,7 @@ void cman_detect_view_changed(struct cman_sm *sm)
 				*member = peer->other;
 				memset(&peer->other, 0, sizeof(peer->other));
 			}
-			/* Clear the lost flag if this new member sent a heartbeat while joining. */
+			/* A new member that sent a heartbeat while joining is connected. */
 			if (member->last_rx_ms)
 				sm->detect.lost &= ~cman_bit(i);
 			peer->suspect = false;
@@ -348,9 +350,9 @@ void cman_detect_mark_lost(struct cman_sm *sm, cman_set nodes)
 }
 
 /*
- * Extend all heartbeat deadlines by the length of the pause. Also restart the removal timers, so
- * that new heartbeats can arrive before a member is removed. If pauses follow each other closely,
- * restart the timers only once. Otherwise, an overloaded node could never remove dead members.
+ * This node was paused for @late_ms, so extend all heartbeat deadlines by that time. Also restart
+ * the removal timers, so that new heartbeats can arrive before a member is removed. In a series of
+ * pauses, restart them only once, or an overloaded node could never remove dead members.
  */
 void cman_detect_after_pause(struct cman_sm *sm, u32 late_ms)
 {
@@ -430,7 +432,7 @@ static void report_suspects(struct cman_sm *sm)
 	}
 }
 
-/* Collect the reports of all reachable members that are in the same view as this node. */
+/* Collect the sets of unreachable nodes reported by the reachable members that share our view. */
 static void collect_reachability_reports(const struct cman_sm *sm, struct cman_evidence *evidence)
 {
 	u32 i;
@@ -475,7 +477,7 @@ static u32 grace_period_ms(const struct cman_sm *sm)
 	return (u32)min_t(u64, ms, QUORUM_HOLDOFF_MS + sm->config.join_wait_ms);
 }
 
-/* Return the missing members that still have time to return and have not ended or restarted. */
+/* Return the missing members that are in their grace period and were not fenced or restarted. */
 static cman_set find_members_in_grace(const struct cman_sm *sm)
 {
 	cman_set found = 0;
@@ -495,7 +497,7 @@ static void update_grace_period(struct cman_sm *sm)
 	struct cman_detect *detect = &sm->detect;
 	bool majority = majority_is_reachable(sm);
 
-	/* Start a new outage, unless quorum was lost again during the grace period. */
+	/* A loss of quorum during the grace period counts as part of the previous outage. */
 	if (!majority && !quorum_regained_within(sm, detect->grace_ms))
 		detect->outage_start_ms = sm->now;
 	if (!majority)
@@ -587,7 +589,10 @@ static void update_failed_members(struct cman_sm *sm)
 	cman_for_each(i, sm->members) {
 		struct cman_peer *peer = &detect->peers[i];
 
-		/* Reset the removal timer if the member is healthy, or has ceased to be dead. */
+		/*
+		 * Reset the removal timer if the member is healthy, or is no longer considered
+		 * dead.
+		 */
 		if (!(failed & cman_bit(i)) || (was_dead & ~detect->dead & cman_bit(i)))
 			peer->failed_since_ms = 0;
 		if ((failed & cman_bit(i)) && !peer->failed_since_ms) {
@@ -626,7 +631,7 @@ static bool any_member_has_failed_for(const struct cman_sm *sm, cman_set set, u6
  * Return the failed members to remove now. All dead members are removed together, one heartbeat
  * interval after the first of them was declared dead. Evictions wait longer, because a broken link
  * may recover or turn out to be a node failure. QUORUM_HOLDOFF_MS applies only while a majority is
- * reachable; without a majority, every silent member must end or return anyway.
+ * reachable, because a minority already waits until each silent member is fenced or comes back.
  */
 cman_set cman_detect_members_to_remove(const struct cman_sm *sm)
 {

@@ -17,7 +17,7 @@ struct cman_evidence {
 	cman_set unreachable[CMAN_NODES_MAX];
 };
 
-/* Return each member that is unreachable for more than half of the reporters besides itself. */
+/* Return the members that more than half of the other reporting members cannot reach. */
 cman_set cman_find_dead_members(const struct cman_evidence *evidence);
 /* Return the smallest set to evict, in addition to @dead, so that no broken link remains. */
 cman_set cman_choose_evictions(const struct cman_nodelist *nodelist,
@@ -25,13 +25,13 @@ cman_set cman_choose_evictions(const struct cman_nodelist *nodelist,
 
 void cman_detect_recv_hello(struct cman_sm *sm, const struct cman_from *from,
 			    const struct cman_msg *msg);
-/* Record a HELLO from an unknown node; see struct cman_unknown_nodes. */
+/* Record a HELLO from a node that has the cluster key but is not in our nodelist. */
 void cman_detect_record_unknown(struct cman_sm *sm, u32 nodeid, enum cman_role role);
-/* Record a HELLO from a tombstoned node that has an older nodelist. */
+/* Handle a HELLO from a node that was deleted from the nodelist but still uses an older one. */
 void cman_detect_record_tombstoned(struct cman_sm *sm, u32 nodeid, enum cman_role role);
 /*
- * Record that tombstoned node @nodeid is powered off. Returns -EADDRINUSE if any node that is not
- * in the nodelist has sent a HELLO recently.
+ * Record that @nodeid, which was deleted from the nodelist, is powered off. Return -EADDRINUSE if
+ * any node that is not in the nodelist has sent a HELLO recently.
  */
 int cman_detect_confirm_off(struct cman_sm *sm, u32 nodeid);
 /* Record that a member has learned all decisions up to @slot. */

@@ -11,7 +11,7 @@ static inline u64 cman_pack_timing(const struct cman_track *track)
 	return (u64)track->heartbeat_ms << 32 | track->dead_threshold;
 }
 
-/* Append an action to the output. Return NULL if that is not possible now; retry later. */
+/* Append an action to the output. Return NULL if the output is full or the caller is busy. */
 struct cman_action *cman_emit(struct cman_sm *sm, enum cman_action_type type);
 void cman_log(struct cman_sm *sm, enum cman_log_code code, u32 index, u64 a, u64 b);
 /* Initialize @msg. If this node is a member, also set the cluster UUID, generation and slot. */
@@ -25,7 +25,7 @@ void cman_terminate_refused(struct cman_sm *sm, enum cman_option option, u32 ind
 
 /* Request from node @index the decisions that this node has not learned yet. Rate limited. */
 void cman_request_decisions(struct cman_sm *sm, u32 index);
-/* Send a limited number of the decisions after @slot to the nodes in @dst. */
+/* Send the decisions after @slot to the nodes in @dst, up to about CMAN_VALUE_MAX bytes. */
 void cman_send_decisions(struct cman_sm *sm, cman_set dst, u64 slot);
 /* Notify the sender of a packet that its incarnation is no longer a member. */
 void cman_send_evicted(struct cman_sm *sm, const struct cman_from *from);

@@ -40,8 +40,8 @@ static void join_send_request(struct cman_sm *sm, cman_set dst)
 }
 
 /*
- * Return true if no member has replied to our JOINs for too long. A working cluster challenges
- * every joiner, even if it must first replace a failed coordinator. Without this timeout, replayed
+ * Return true if our JOINs have gone unanswered for too long. A working cluster challenges every
+ * joiner, even if it must first replace a failed coordinator. Without this timeout, replayed
  * heartbeats or a member that cannot receive packets could keep this node waiting forever.
  */
 static bool join_is_unanswered(const struct cman_sm *sm)
@@ -53,7 +53,7 @@ static void join_restart_discovery(struct cman_sm *sm)
 {
 	sm->role = CMAN_ROLE_DISCOVERING;
 	sm->join.discovery_start_ms = sm->now;
-	/* Abandon the last challenge, so that a view that admits us on its basis is rejected. */
+	/* Withdraw our last challenge response, so that we reject any view that relies on it. */
 	if (sm->join.bound)
 		sm->join.nr_responses++;
 	sm->join.bound = 0;
@@ -136,9 +136,9 @@ static const struct cman_entry *find_own_entry(const struct cman_sm *sm,
 }
 
 /*
- * Accept the view only if it contains the nonce of the last challenge that this node responded to.
- * The coordinator that sent that challenge relies on this node joining no other view (safety.rst,
- * P5). Also reject the view if this node has since adopted a newer nodelist (safety.rst, T2).
+ * Accept the view that admits this node only if it carries the nonce of the last challenge that we
+ * responded to, because that challenger relies on our joining no other view (safety.rst, P5). Also
+ * reject the view if its nodelist is older than ours (safety.rst, T2).
  */
 enum cman_drop cman_join_check_first_view(struct cman_sm *sm, const struct cman_msg *msg)
 {

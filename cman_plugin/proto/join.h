@@ -5,10 +5,10 @@
 
 #include "state.h"
 
-/* Handle a HELLO from node @index, which is a member of a cluster. */
+/* Start or continue joining, because a HELLO shows that node @index is in a cluster. */
 void cman_join_cluster_found(struct cman_sm *sm, u32 index);
 void cman_join_tick(struct cman_sm *sm);
-/* Handle CHALLENGE or REFUSED. */
+/* Handle the coordinator's reply to our JOIN: a CHALLENGE or REFUSED packet. */
 enum cman_drop cman_join_recv(struct cman_sm *sm,
 			      const struct cman_from *from,
 			      const struct cman_msg *msg);

@@ -8,7 +8,7 @@
 #include "leave.h"
 #include "liveness.h"
 
-/* How long a node that has left keeps resending the new view. A whole leave must fit in 2 s. */
+/* How long a departed node resends the new view; short enough for a leave to finish in 2 s. */
 #define LINGER_MS 1200
 
 void cman_leave_start(struct cman_sm *sm)
@@ -78,7 +78,7 @@ enum cman_drop cman_leave_recv_evicted(struct cman_sm *sm, const struct cman_fro
 		sm->leave.mutually_fenced = true;
 		return CMAN_DROP_NONE;
 	}
-	/* EVICTED with our own generation is valid: a pre-quorum fence precedes the next view. */
+	/* Only an older generation is stale: a pre-quorum fence evicts before the view changes. */
 	if (msg->generation < sm->state.generation)
 		return CMAN_DROP_STALE;
 	if (sm->leave.requested && msg->code == VCS_LEAVE_CLEAN)
@@ -98,7 +98,9 @@ static bool other_cluster_has_precedence(const struct cman_sm *sm, const struct 
 
 	if (quorate != sm->quorate.is_quorate)
 		return quorate;
-	/* An older release reports no votes and never backs down, so let it win if quorate. */
+	/*
+	 * A peer running an older release reports no votes and never yields, so it wins if quorate.
+	 */
 	if (quorate && !msg->votes)
 		return true;
 	if (msg->votes != sm->quorate.votes)
@@ -109,9 +111,9 @@ static bool other_cluster_has_precedence(const struct cman_sm *sm, const struct 
 /*
  * Leave if @msg comes from another cluster that has our key and takes precedence (safety.rst, P10).
  * Two quorate clusters can exist if their nodelists differ, or if a node was wrongly confirmed as
- * powered off. Two inquorate clusters can exist if nodes rebooted during bootstrap. Leave only
- * after two failure detection times, because a node that was paused reports an outdated quorum
- * state for one failure detection time.
+ * powered off. Two inquorate clusters can exist if nodes rebooted during bootstrap. The conflict
+ * must last for two failure detection times, because a node that was paused reports an outdated
+ * quorum state for up to one.
  */
 void cman_leave_on_cluster_conflict(struct cman_sm *sm, const struct cman_msg *msg)
 {

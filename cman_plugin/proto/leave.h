@@ -7,7 +7,7 @@
 
 void cman_leave_start(struct cman_sm *sm);
 void cman_leave_tick(struct cman_sm *sm);
-/* Handle a LEAVE on the coordinator. */
+/* On the coordinator, record that member @index has asked to leave. */
 void cman_leave_recv_request(struct cman_sm *sm, u32 index);
 enum cman_drop cman_leave_recv_evicted(struct cman_sm *sm, const struct cman_from *from,
 				       const struct cman_msg *msg);

@@ -77,12 +77,12 @@ bool cman_prev_incarnation_is_silent(const struct cman_sm *sm, u32 index)
 	return true;
 }
 
-/* An unknown node that was in a cluster counts even after it falls silent: it may still write. */
+/* An unknown node seen in a cluster is reported even once silent, as it may still be doing I/O. */
 u32 cman_find_local_unknown_node(const struct cman_sm *sm)
 {
 	const struct cman_unknown_nodes *unknown = &sm->detect.unknown;
 
-	/* If this node was removed, report its own ID to stop bootstrap with the old nodelist. */
+	/* A removed node reports itself as unknown, so that its old nodelist cannot bootstrap. */
 	if (cman_has_removal_notice(sm) && !cman_is_removed(sm))
 		return sm->config.nodeid;
 	if (unknown->nr_members)
@@ -116,8 +116,8 @@ u64 cman_min_reachable_slot(const struct cman_sm *sm)
 }
 
 /*
- * Other members' reports about node @index count too, so that a single broken link between this
- * node and node @index does not stall the cluster.
+ * Also use what other members report about the progress of node @index, so that a single broken
+ * link between this node and node @index does not stall the cluster.
  */
 u64 cman_member_learned_slot(const struct cman_sm *sm, u32 index)
 {
@@ -134,9 +134,9 @@ u64 cman_member_learned_slot(const struct cman_sm *sm, u32 index)
 }
 
 /*
- * Return the members that have been silent for the failure detection time, but may not be suspect
- * yet because of hold_ms. These members cannot be the coordinator. The set is empty if hold_ms adds
- * no delay.
+ * Return the members that have been silent for the failure detection time, even if config.hold_ms
+ * still delays suspecting them. These members cannot be the coordinator. If config.hold_ms adds no
+ * delay, return the empty set, because normal failure detection then covers them.
  */
 static cman_set silent_members(const struct cman_sm *sm)
 {

@@ -11,7 +11,7 @@ static inline u64 cman_detection_ms(const struct cman_sm *sm)
 	return (u64)sm->config.heartbeat_ms * sm->config.dead_threshold;
 }
 
-/* Return the failure detection time or config.hold_ms, whichever is longer. */
+/* Return the heartbeat timeout: the failure detection time, or config.hold_ms if longer. */
 static inline u64 cman_hold_ms(const struct cman_sm *sm)
 {
 	return max_t(u64, sm->config.hold_ms, cman_detection_ms(sm));
@@ -52,9 +52,11 @@ bool cman_is_in_same_view(const struct cman_sm *sm, const struct cman_track *tra
 cman_set cman_live_nodes(const struct cman_sm *sm);
 /* True if this node still receives heartbeats from an older incarnation of node @index. */
 bool cman_prev_incarnation_is_alive(const struct cman_sm *sm, u32 index);
-/* Return the ID of a locally seen unknown node that blocks bootstrap (safety.rst, P9), or 0. */
+/*
+ * Return the ID of an unknown node seen by this node, or 0. It blocks bootstrap (safety.rst, P9).
+ */
 u32 cman_find_local_unknown_node(const struct cman_sm *sm);
-/* Like cman_find_local_unknown_node(), but include the reports of other discovering nodes. */
+/* Likewise return an unknown node's ID, but also use the reports of other bootstrapping nodes. */
 u32 cman_find_any_unknown_node(const struct cman_sm *sm);
 /* True if all older incarnations of node @index have stopped sending (safety.rst, S5). */
 bool cman_prev_incarnation_is_silent(const struct cman_sm *sm, u32 index);
@@ -64,8 +66,8 @@ u64 cman_min_reachable_slot(const struct cman_sm *sm);
 u64 cman_member_learned_slot(const struct cman_sm *sm, u32 index);
 
 /*
- * Return the index of the coordinator, or CMAN_NO_INDEX. The coordinator is the member with the
- * lowest index that is not dead, silent, stalled or about to be evicted. It may be leaving.
+ * Return the index of the coordinator, or CMAN_NO_INDEX. The coordinator is the lowest-indexed
+ * member that is not dead, silent, stalled or about to be evicted, even if it has asked to leave.
  */
 u32 cman_coordinator(const struct cman_sm *sm);
 

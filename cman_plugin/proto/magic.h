@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-only */
-/* The first four bytes of every cman packet, little endian. vcsctl also filters on them. */
+/* The first four bytes of every cman packet, little endian. Also used by vcsctl. */
 #ifndef _CMAN_PROTO_MAGIC_H
 #define _CMAN_PROTO_MAGIC_H
 

@@ -35,9 +35,9 @@ static inline bool cman_is_removed(const struct cman_sm *sm)
 }
 
 /*
- * Return true if this node has received a removal notice that is newer than the notice, if any, in
- * its own nodelist entry (safety.rst, T3). Comparing with the version of the nodelist would be
- * wrong, because forcing a nodelist raises its version by a large step.
+ * Return true if this node has been notified of its removal from the cluster, and its own nodelist
+ * entry does not record that removal yet (safety.rst, T3). The notice is compared with the entry,
+ * not with the nodelist version, because forcing a nodelist raises that version by a large step.
  */
 static inline bool cman_has_removal_notice(const struct cman_sm *sm)
 {
@@ -56,7 +56,7 @@ static inline bool cman_has_needed_votes(const struct cman_sm *sm, cman_set set)
 	return cman_has_enough_votes(&sm->config.nodes, set, sm->need);
 }
 
-/* Return the acceptors known to have ended, from local evidence or from an accepted proposal. */
+/* Return the members known to be fenced or restarted, locally or from an accepted proposal. */
 static inline cman_set cman_ended_acceptors(const struct cman_sm *sm)
 {
 	return sm->recover.ended | sm->consensus.ended;

@@ -51,7 +51,7 @@ static const char *check_node(const struct cman_nodelist *nodes, u32 i)
 	       check_votes(node->old_votes, node->old_state);
 }
 
-/* Return NULL if @nodes allows two_node, or an error message. Only the new votes are checked. */
+/* Return NULL if @nodes allows two_node, or an error message. Ignore a joint list's old votes. */
 const char *cman_two_node_check(const struct cman_nodelist *nodes)
 {
 	u32 nr = 0, ones = 0, i;
@@ -112,7 +112,9 @@ u64 cman_nodelist_digest(const struct cman_nodelist *nodes, u64 seed)
 
 	for (node = nodes->node; node < nodes->node + nodes->nr; node++) {
 		digest = digest_add_u64(digest_add_u64(digest, node->nodeid), node->votes);
-		/* Do not hash the addresses of version 0, which may differ from node to node. */
+		/*
+		 * Omit addresses from the initial nodelist's digest: they may differ between nodes.
+		 */
 		if (!nodes->version)
 			continue;
 		digest = digest_add_u64(digest, node->state << 16 | node->addr.port);

@@ -18,7 +18,7 @@
 #define CMAN_NO_INDEX	CMAN_NODES_MAX	/* index of a node that is not in the nodelist */
 #define CMAN_VOTES_MAX	1000		/* maximum votes of one node */
 #define CMAN_DELAY_MAX_MS 60000
-/* Maximum encoded size in bytes. The serialized blob adds a format tag and a checksum. */
+/* Maximum size of an encoded nodelist, leaving space for the blob's format tag and checksum. */
 #define CMAN_NODELIST_MAX	(VCS_NODELIST_BLOB_MAX - 16)
 
 /* IPv4 addresses are stored in mapped form (::ffff:a.b.c.d). */
@@ -29,14 +29,15 @@ struct cman_endpoint {
 
 enum cman_node_state {
 	CMAN_NODE_ACTIVE,
-	/* cannot vote or join, but can still be fenced (safety.rst, T3) */
+	/* the node cannot vote or join, but can still be fenced (safety.rst, T3) */
 	CMAN_NODE_REMOVED,
-	CMAN_NODE_TOMBSTONE,	/* deleted; only reserves the index */
+	CMAN_NODE_TOMBSTONE,	/* the node was deleted; the entry only reserves its index */
 };
 
 /*
- * A removal notice proves to a tombstoned node that it was removed (safety.rst, T3). The cluster
- * key may change before that node runs again, so the nodelist holds a precomputed @proof.
+ * A removal notice proves to a deleted node that it was removed (safety.rst, T3). The cluster key
+ * may change before that node runs again, so @proof is computed in advance and kept in the
+ * nodelist.
  */
 struct cman_removal_notice {
 	u64 version;		/* nodelist version that removed the node, or 0 */
@@ -46,9 +47,9 @@ struct cman_removal_notice {
 struct cman_node {
 	u32 nodeid;
 	u32 votes;
-	u32 old_votes;		/* votes before the change; 0 unless the nodelist is joint */
+	u32 old_votes;		/* in a joint nodelist, the votes before the change; otherwise 0 */
 	u8 state;
-	u8 old_state;		/* state before the change; 0 unless the nodelist is joint */
+	u8 old_state;		/* in a joint nodelist, the state before the change; otherwise 0 */
 	struct cman_endpoint addr;
 	struct cman_removal_notice notice;	/* set on deletion; kept if the node is re-added */
 };
@@ -56,14 +57,14 @@ struct cman_node {
 /**
  * struct cman_nodelist - the cluster configuration; empty when zeroed
  * @version: the config_version; odd for a joint configuration
- * @origin: digest of the version 0 that this nodelist descends from; 0 in version 0
- * @two_node: one of two votes suffices after a fence. Version 0 uses the join option instead.
- * @forced: installed by the administrator without a majority
+ * @origin: digest of the initial nodelist (version 0) that this one derives from; 0 in version 0
+ * @two_node: a node may continue alone after fencing its peer. Version 0 uses the join option.
+ * @forced: the administrator installed this nodelist without a majority
  * @nr_keys: 0: use the key given at join; 1: use @keys[0]; 2: also accept @keys[1]
  * @user_data_len: length of @user_data
- * @fence_delay_ms: with @two_node, the delay measured by a fence test; 0 to use the option
+ * @fence_delay_ms: with @two_node, the fence delay measured by a fence test; 0 to use the option
  * @nr: number of entries in @node, including tombstones
- * @node: sorted by node ID in version 0; nodes added later are appended
+ * @node: the entries, sorted by node ID in version 0; nodes added later are appended
  * @keys: cluster keys; opaque to the protocol
  * @user_data: opaque data for user space, which drops it once all nodes have stored it
  */
@@ -91,7 +92,9 @@ bool cman_nodelist_add(struct cman_nodelist *nodes, u32 nodeid, u32 votes);
 /* Return NULL if the nodelist is valid, otherwise an error in the form "option: problem". */
 const char *cman_nodelist_check(const struct cman_nodelist *nodes);
 const char *cman_two_node_check(const struct cman_nodelist *nodes);
-/* Return a digest of @nodes and @seed. The kernel module has its own digest for version 0. */
+/*
+ * Return a digest of @nodes and @seed. For version 0, the kernel module computes its own instead.
+ */
 u64 cman_nodelist_digest(const struct cman_nodelist *nodes, u64 seed);
 /* Encode or decode a nodelist whose version is not 0. Decoding returns false on invalid input. */
 void cman_nodelist_encode(struct cman_writer *w, const struct cman_nodelist *nodes);
@@ -110,7 +113,7 @@ bool cman_preserves_indexes(const struct cman_nodelist *next, const struct cman_
 u32 cman_lowest_nodeid(const struct cman_nodelist *nodes, cman_set set);
 
 u32 cman_votes(const struct cman_nodelist *nodes, cman_set set);
-/* Return the number of votes that is more than half of the total votes of @set. */
+/* Return the smallest number of votes that is a majority of the votes in @set. */
 u32 cman_majority(const struct cman_nodelist *nodes, cman_set set);
 /*
  * Return true if @set has at least @need votes. In a joint nodelist, @set must also have a majority

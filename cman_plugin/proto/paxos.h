@@ -33,7 +33,7 @@ enum cman_leader_phase {
 };
 
 struct cman_acceptor {
-	u64 promised;		/* lower ballots are rejected (safety.rst, P1) */
+	u64 promised;		/* highest ballot promised; reject lower ones (safety.rst, P1) */
 	u64 ballot;		/* ballot of the accepted @value; 0 if none */
 	u32 len;
 	u8 value[CMAN_VALUE_MAX];
@@ -44,7 +44,8 @@ struct cman_leader {
 	bool proposing;		/* @value has been proposed and is not decided yet */
 	u64 ballot;
 	cman_set answered;	/* acceptors that replied in the current phase */
-	u64 best;		/* highest accepted ballot in any promise (safety.rst, P4) */
+	/* highest accepted ballot that a promise reported (safety.rst, P4) */
+	u64 best;
 	u64 decided;		/* last slot decided under @ballot; 0 if none */
 	u32 ballot_nr;		/* highest ballot number seen */
 	u32 len;
@@ -64,7 +65,7 @@ struct cman_paxos {
 	u64 slot;		/* last decided slot */
 	struct cman_acceptor acceptor;
 	struct cman_leader leader;
-	struct cman_decision ring[CMAN_RING];	/* indexed by slot % CMAN_RING */
+	struct cman_decision ring[CMAN_RING];	/* recent decisions, by slot % CMAN_RING */
 };
 
 /* Acceptor side. Both functions return false if a ballot above @ballot has been promised. */
@@ -77,7 +78,7 @@ bool cman_paxos_implies_decision(const struct cman_paxos *paxos, u64 ballot, u64
 bool cman_paxos_prepare(struct cman_paxos *paxos);
 bool cman_paxos_recv_promise(struct cman_paxos *paxos, u32 index, u64 ballot,
 			     u64 accepted, const u8 *value, u32 len);
-/* Become leader. If leader.value must be re-proposed, return its accepted ballot, otherwise 0. */
+/* Become leader. Return the ballot of an earlier value that must be re-proposed, or 0 if none. */
 u64 cman_paxos_lead(struct cman_paxos *paxos);
 /* Propose the value that the caller has stored in leader.value. */
 bool cman_paxos_propose(struct cman_paxos *paxos);

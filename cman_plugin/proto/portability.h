@@ -46,7 +46,7 @@
 typedef uint8_t u8;
 typedef uint16_t u16;
 typedef uint32_t u32;
-/* Not uint64_t, so that %llu works as in the kernel. */
+/* u64 is not uint64_t, so that it can be printed with %llu as in the kernel. */
 typedef unsigned long long u64;
 typedef int32_t s32;
 typedef long long s64;
@@ -100,7 +100,7 @@ static inline int scnprintf(char *buf, size_t size, const char *fmt, ...)
 #define get_unaligned_le32(p) ((u32)get_unaligned_le(p, 4))
 #define get_unaligned_le64(p) get_unaligned_le(p, 8)
 
-/* Keep in sync with include/linux/vcs.h and vcs_provider.h. */
+/* Keep the definitions below in sync with include/linux/vcs.h and vcs_provider.h. */
 #define VCS_MSG_MAX 1024
 #define VCS_MACHINE_ID_LEN 16
 #define VCS_PREV_INCARNATIONS_MAX 2

@@ -12,7 +12,7 @@
  * A minority may decide if no other node knows, or can learn, what the missing acceptors decided
  * (safety.rst, P7). recover.c establishes the three conditions for this:
  *
- *  - Every acceptor that did not reply has ended.
+ *  - Every acceptor that did not reply has ended, that is, it was fenced or has restarted.
  *  - No node that the ended acceptors may have admitted is still a member. Every node that did not
  *    reply has either proved since then that it is not a member, or had all its incarnations
  *    fenced. This includes later incarnations of the ended acceptors.
@@ -20,8 +20,8 @@
  *    These nodes have been present since before those fences were requested. Otherwise, another
  *    partition could have admitted a node after that node was fenced.
  *
- * With two_node there is no third node, and one vote is enough. Documentation/internals/protocol.rst has the
- * proof.
+ * With two_node there is no third node, and one vote is enough. For the proof, see
+ * Documentation/internals/protocol.rst.
  */
 bool cman_may_decide(const struct cman_config *config, const struct cman_vote_count *count)
 {
@@ -60,9 +60,9 @@ bool cman_quorum_reached(const struct cman_sm *sm, cman_set answered)
 }
 
 /*
- * Once this node has accepted a proposal that lists ended acceptors, it must not learn what those
- * acceptors decided. Reject messages from the ended acceptors, and from non-members, which they may
- * have admitted. A non-member's message is allowed only if it carries the value that we accepted.
+ * Once this node has accepted a proposal that lists acceptors as ended (fenced or restarted), it
+ * must not learn what they decided. So reject their messages, and also those of non-members, which
+ * they may have admitted, unless the non-member's message carries the value that we accepted.
  */
 bool cman_quorum_rejects_msg(const struct cman_sm *sm, const struct cman_from *from,
 			     const struct cman_msg *msg)

@@ -35,13 +35,13 @@ bool cman_may_decide(const struct cman_config *config, const struct cman_vote_co
 
 /* True if the replies from @answered are sufficient for a decision (safety.rst, P2 and P7). */
 bool cman_quorum_reached(const struct cman_sm *sm, cman_set answered);
-/* True if @msg must be ignored because it may originate from an acceptor that has ended. */
+/* True if @msg must be ignored because it may originate from a fenced or restarted acceptor. */
 bool cman_quorum_rejects_msg(const struct cman_sm *sm, const struct cman_from *from,
 			     const struct cman_msg *msg);
 
 /* Emit CMAN_ACT_QUORATE if the quorum state has changed. Quorum is advisory; it is not a lease. */
 void cman_quorate_update(struct cman_sm *sm);
-/* Invalidate the core's join permissions. Call after reporting a quorum change to the core. */
+/* Make joiners need a new admission query. Call after reporting a quorum change to the core. */
 void cman_invalidate_join_permissions(struct cman_sm *sm);
 void cman_quorate_after_pause(struct cman_sm *sm, u32 late_ms);
 /* Return true if this node is quorate now, regardless of what was last reported. */
