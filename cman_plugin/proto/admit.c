@@ -34,7 +34,7 @@ cman_set cman_joiners_present(const struct cman_sm *sm)
 	return present;
 }
 
-cman_set cman_joiners_bound(const struct cman_sm *sm)
+cman_set cman_joiners_bound_to_self(const struct cman_sm *sm)
 {
 	cman_set bound = 0;
 	u32 i;
@@ -93,7 +93,7 @@ static bool machine_id_is_shared(const struct cman_sm *sm, u32 index)
  * cloned from a memory snapshot: the clone has the same load_id as the original, but does not know
  * the incarnations that started after the snapshot (safety.rst, S5).
  */
-static bool join_info_has_incarnation(const struct vcs_join_info *join_info, u64 incarnation)
+static bool join_info_lists_prev_incarnation(const struct vcs_join_info *join_info, u64 incarnation)
 {
 	u32 i;
 
@@ -108,8 +108,8 @@ static bool join_info_has_incarnation(const struct vcs_join_info *join_info, u64
  * is the case if the joiner runs on the same kernel instance and has nothing mounted. With
  * reboot_fences, it is also the case if the joiner is the same host and has rebooted.
  */
-static bool prev_incarnation_is_inactive(const struct cman_sm *sm, u32 index, u64 incarnation,
-					 u64 load_id, const u8 *machine_id)
+static bool prev_incarnation_cannot_do_io(const struct cman_sm *sm, u32 index, u64 incarnation,
+					  u64 load_id, const u8 *machine_id)
 {
 	const struct vcs_join_info *info = &sm->admit.joiners[index].join_info;
 	static const u8 unknown[VCS_MACHINE_ID_LEN];
@@ -117,7 +117,7 @@ static bool prev_incarnation_is_inactive(const struct cman_sm *sm, u32 index, u6
 	if (!info->load_id || !load_id)
 		return false;
 	if (info->load_id == load_id)
-		return info->drained && join_info_has_incarnation(info, incarnation);
+		return info->drained && join_info_lists_prev_incarnation(info, incarnation);
 	return sm->config.reboot_fences &&
 	       !memcmp(info->machine_id, machine_id, VCS_MACHINE_ID_LEN) &&
 	       memcmp(machine_id, unknown, VCS_MACHINE_ID_LEN) &&
@@ -145,15 +145,15 @@ bool cman_joiner_asserts_no_io(const struct cman_sm *sm, u32 index)
 
 	if (sm->members & cman_bit(index)) {
 		entry = &sm->state.members[sm->entry_of[index]];
-		return prev_incarnation_is_inactive(sm, index, entry->incarnation, entry->load_id,
-						    entry->machine_id);
+		return prev_incarnation_cannot_do_io(sm, index, entry->incarnation, entry->load_id,
+						     entry->machine_id);
 	}
 	former = cman_find_former_member(sm, cman_nodeid(sm, index));
 	if (!former)
 		return sm->admit.joiners[index].join_info.drained;
 	return !former->clean &&
-	       prev_incarnation_is_inactive(sm, index, former->incarnation, former->load_id,
-					    former->machine_id);
+	       prev_incarnation_cannot_do_io(sm, index, former->incarnation, former->load_id,
+					     former->machine_id);
 }
 
 bool cman_joiner_prev_is_fenced(const struct cman_sm *sm, u32 index)
@@ -304,8 +304,8 @@ static void admit_back_off(struct cman_sm *sm, struct cman_joiner *joiner)
  * nonce in the JOIN @msg. If so, discard the joiner's responses to this node, because the other
  * coordinator may now admit the joiner.
  */
-static void admit_track_responses(struct cman_sm *sm, const struct cman_from *from,
-				  const struct cman_msg *msg)
+static void admit_check_other_coordinator(struct cman_sm *sm, const struct cman_from *from,
+					  const struct cman_msg *msg)
 {
 	struct cman_joiner *joiner = &sm->admit.joiners[from->index];
 
@@ -352,7 +352,7 @@ static enum cman_drop admit_process_join(struct cman_sm *sm, const struct cman_f
 	if (!joiner)
 		return CMAN_DROP_STALE;
 	joiner->last_rx_ms = sm->now;
-	admit_track_responses(sm, from, msg);
+	admit_check_other_coordinator(sm, from, msg);
 	if (peer->other.incarnation != from->incarnation)
 		return CMAN_DROP_STATE;
 	/* Defer the join until the joiner has the cluster's nodelist (safety.rst, T2). */
@@ -391,7 +391,7 @@ enum cman_drop cman_admit_recv_join(struct cman_sm *sm,
 	if (joiner->incarnation == from->incarnation) {
 		if (msg->nr_responses < joiner->nr_responses)
 			return CMAN_DROP_STALE;
-		admit_track_responses(sm, from, msg);
+		admit_check_other_coordinator(sm, from, msg);
 	}
 	if (!may_challenge_joiners(sm)) {
 		/* Discard the joiner's response, because this node may not admit joiners now. */
@@ -417,7 +417,7 @@ enum cman_drop cman_admit_recv_join(struct cman_sm *sm,
  * Also return the empty set while a previous incarnation of the joiner is in the view, because the
  * members' reachability reports refer to that incarnation.
  */
-static cman_set members_without_link(const struct cman_sm *sm, u32 index)
+static cman_set members_without_link_to_joiner(const struct cman_sm *sm, u32 index)
 {
 	cman_set excluded = sm->detect.unreachable | sm->detect.dead | sm->detect.evict |
 		   sm->leave.leavers;
@@ -439,10 +439,10 @@ static cman_set members_without_link(const struct cman_sm *sm, u32 index)
 }
 
 /* Return true if the joiner's link to any member is broken. Log the problem if it persists. */
-static bool joiner_is_partitioned(struct cman_sm *sm, u32 index)
+static bool joiner_check_broken_links(struct cman_sm *sm, u32 index)
 {
 	struct cman_joiner *joiner = &sm->admit.joiners[index];
-	cman_set members = members_without_link(sm, index);
+	cman_set members = members_without_link_to_joiner(sm, index);
 
 	if (!members) {
 		joiner->partition_logged = false;
@@ -486,7 +486,7 @@ static void admit_query_core(struct cman_sm *sm, u32 index)
 
 	if (!joiner->fresh || joiner->admit_cookie)
 		return;
-	if (joiner_is_partitioned(sm, index)) {
+	if (joiner_check_broken_links(sm, index)) {
 		joiner->admitted = false;
 		return;
 	}
@@ -520,7 +520,7 @@ void cman_admit_tick(struct cman_sm *sm)
 		admit_query_core(sm, i);
 }
 
-void cman_admit_handle_result(struct cman_sm *sm, u64 cookie, bool granted)
+void cman_admit_handle_core_reply(struct cman_sm *sm, u64 cookie, bool granted)
 {
 	u32 i;
 

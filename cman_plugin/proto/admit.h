@@ -13,7 +13,7 @@
  */
 cman_set cman_joiners_verified(const struct cman_sm *sm);
 cman_set cman_joiners_present(const struct cman_sm *sm);
-cman_set cman_joiners_bound(const struct cman_sm *sm);
+cman_set cman_joiners_bound_to_self(const struct cman_sm *sm);
 /* Return the joiners that the core refuses to admit until a fence has completed. */
 cman_set cman_joiners_blocked(const struct cman_sm *sm);
 
@@ -35,7 +35,7 @@ enum cman_drop cman_admit_recv_join(struct cman_sm *sm,
 				    const struct cman_msg *msg);
 void cman_admit_tick(struct cman_sm *sm);
 /* Handle the core's reply to CMAN_ACT_QUERY_ADMIT. */
-void cman_admit_handle_result(struct cman_sm *sm, u64 cookie, bool granted);
+void cman_admit_handle_core_reply(struct cman_sm *sm, u64 cookie, bool granted);
 /* Require the joiners in @set to prove their presence by responding to a new challenge. */
 void cman_admit_rechallenge(struct cman_sm *sm, cman_set set);
 void cman_admit_forget_joiners(struct cman_sm *sm, cman_set set);

@@ -79,7 +79,7 @@ static cman_set first_view_candidates(const struct cman_sm *sm)
 }
 
 /* Return the nodes in @nodes that at least one peer in @nodes cannot reach. */
-static cman_set partitioned_nodes(const struct cman_sm *sm, cman_set nodes)
+static cman_set nodes_unreachable_by_peers(const struct cman_sm *sm, cman_set nodes)
 {
 	cman_set found = 0;
 	u32 i;
@@ -108,7 +108,7 @@ static cman_set missing_nodes(const struct cman_sm *sm, cman_set set)
 static bool all_nodes_are_present(const struct cman_sm *sm, cman_set set)
 {
 	return !missing_nodes(sm, set) && !initial_nodelist_is_single_node(sm) &&
-	       !partitioned_nodes(sm, set) && cman_has_needed_votes(sm, set);
+	       !nodes_unreachable_by_peers(sm, set) && cman_has_votes_to_operate(sm, set);
 }
 
 /* True if we are reconfiguring, and a peer has a different joint nodelist of the same version. */
@@ -135,7 +135,7 @@ static enum cman_form_wait bootstrap_wait_reason(const struct cman_sm *sm, cman_
 		return CMAN_FORM_SINGLE_NODE;
 	if (!cman_is_majority(sm, set) && has_joint_nodelist_conflict(sm))
 		return CMAN_FORM_TIE;
-	if (!missing_nodes(sm, set) && partitioned_nodes(sm, set))
+	if (!missing_nodes(sm, set) && nodes_unreachable_by_peers(sm, set))
 		return CMAN_FORM_PARTITIONED;
 	if (sm->config.wait_for_all || sm->config.two_node)
 		return CMAN_FORM_ALL;
@@ -169,7 +169,7 @@ static bool bootstrap_may_form(const struct cman_sm *sm, cman_set set)
 		sm->now >= join_wait_deadline(sm));
 }
 
-static void bootstrap_send_ballot(struct cman_sm *sm, cman_set dst, u8 type)
+static void bootstrap_send_request(struct cman_sm *sm, cman_set dst, u8 type)
 {
 	struct cman_msg msg;
 
@@ -226,7 +226,7 @@ static void bootstrap_prepare(struct cman_sm *sm)
 	form->best = form->accepted;
 	form->proposal_len = form->len;
 	memcpy(form->proposal, form->value, form->len);
-	bootstrap_send_ballot(sm, sm->all, CMAN_MSG_FORM_PREPARE);
+	bootstrap_send_request(sm, sm->all, CMAN_MSG_FORM_PREPARE);
 }
 
 static void first_view_add_member(struct cman_sm *sm, u32 index)
@@ -333,7 +333,7 @@ static void bootstrap_propose(struct cman_sm *sm)
 	}
 	form->phase = CMAN_LEADING;
 	form->started_ms = sm->now;
-	bootstrap_send_ballot(sm, sm->all, CMAN_MSG_FORM_ACCEPT);
+	bootstrap_send_request(sm, sm->all, CMAN_MSG_FORM_ACCEPT);
 }
 
 static void bootstrap_decide(struct cman_sm *sm, struct cman_msg *msg)
@@ -379,7 +379,7 @@ void cman_bootstrap_abort(struct cman_sm *sm)
 }
 
 /* Return the nodes that lack a working link to or from this node. */
-static cman_set nodes_without_link(const struct cman_sm *sm)
+static cman_set nodes_without_link_to_self(const struct cman_sm *sm)
 {
 	cman_set live = cman_live_nodes(sm), found = sm->all & ~live;
 	u32 i;
@@ -399,9 +399,9 @@ static struct cman_wait_status bootstrap_wait_status(const struct cman_sm *sm, c
 	wait.reason = wait.unknown_nodeid ? CMAN_FORM_UNKNOWN_NODE :
 		      sm->join.no_reply ? CMAN_FORM_NO_REPLY : bootstrap_wait_reason(sm, found);
 	if (wait.reason == CMAN_FORM_NO_REPLY)
-		wait.missing = nodes_without_link(sm);
+		wait.missing = nodes_without_link_to_self(sm);
 	else if (wait.reason == CMAN_FORM_PARTITIONED)
-		wait.missing = partitioned_nodes(sm, found);
+		wait.missing = nodes_unreachable_by_peers(sm, found);
 	else if (wait.reason == CMAN_FORM_ALL)
 		wait.missing = missing_nodes(sm, found);
 	else if (!wait.unknown_nodeid)
@@ -499,7 +499,7 @@ void cman_bootstrap_reset(struct cman_sm *sm, cman_set off)
 	sm->bootstrap.all_ms = 0;
 }
 
-void cman_bootstrap_note_heartbeat(struct cman_sm *sm, u32 index)
+void cman_bootstrap_cancel_off_confirmation(struct cman_sm *sm, u32 index)
 {
 	sm->bootstrap.powered_off &= ~cman_bit(index);
 }
@@ -527,11 +527,11 @@ void cman_bootstrap_tick(struct cman_sm *sm)
 		if (sm->now - form->started_ms > cman_detection_ms(sm))
 			bootstrap_back_off(sm);
 		else if (form->phase == CMAN_PREPARING)
-			bootstrap_send_ballot(sm, sm->all & ~form->answered,
-					      CMAN_MSG_FORM_PREPARE);
+			bootstrap_send_request(sm, sm->all & ~form->answered,
+					       CMAN_MSG_FORM_PREPARE);
 		else
-			bootstrap_send_ballot(sm, sm->all & ~form->answered,
-					      CMAN_MSG_FORM_ACCEPT);
+			bootstrap_send_request(sm, sm->all & ~form->answered,
+					       CMAN_MSG_FORM_ACCEPT);
 		return;
 	}
 	if (sm->now < form->not_before_ms ||

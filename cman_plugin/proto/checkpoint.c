@@ -9,12 +9,12 @@
 #define CHECKPOINT_VERSION	1
 #define CHECKPOINT_HAS_NODELIST	0x80	/* flag in the role byte: a nodelist follows */
 
-static bool is_member(const struct cman_sm *sm)
+static bool local_node_is_member(const struct cman_sm *sm)
 {
 	return sm->role == CMAN_ROLE_MEMBER;
 }
 
-void cman_checkpoint_fill_mark(const struct cman_sm *sm, struct cman_checkpoint_mark *mark)
+void cman_checkpoint_summarize_state(const struct cman_sm *sm, struct cman_checkpoint_mark *mark)
 {
 	memset(mark, 0, sizeof(*mark));
 	mark->role = sm->role;
@@ -68,12 +68,12 @@ void cman_checkpoint_get_view(const struct cman_sm *sm, struct cman_view *view)
 
 bool cman_checkpoint_is_quorate(const struct cman_sm *sm)
 {
-	return is_member(sm) && !sm->leave.lingering && cman_is_quorate(sm);
+	return local_node_is_member(sm) && !sm->leave.lingering && cman_is_quorate(sm);
 }
 
-bool cman_checkpoint_is_behind(const struct cman_sm *sm)
+bool cman_checkpoint_view_is_outdated(const struct cman_sm *sm)
 {
-	return is_member(sm) && cman_peer_has_newer_view(sm);
+	return local_node_is_member(sm) && cman_peer_has_newer_view(sm);
 }
 
 static void encode_value(struct cman_writer *w, const u8 *value, u32 len)
@@ -126,7 +126,8 @@ static struct cman_entry *find_member_entry(struct cman_state *state, u32 nodeid
 }
 
 /* Reset each member's last delivered sequence number in @state to its value before @batch. */
-static void undo_batch_seqs(struct cman_state *state, const struct cman_decision *batch)
+static void rewind_msg_seqs_before_batch(struct cman_state *state,
+					 const struct cman_decision *batch)
 {
 	struct cman_agreed_msg amsg;
 	struct cman_entry *entry;
@@ -146,7 +147,7 @@ static void rewind_state_to_slot(struct cman_sm *sm, u64 base)
 
 	sm->next = sm->state;
 	for (slot = sm->paxos.slot; slot > base; slot--)
-		undo_batch_seqs(&sm->next, cman_paxos_get_decision(&sm->paxos, slot));
+		rewind_msg_seqs_before_batch(&sm->next, cman_paxos_get_decision(&sm->paxos, slot));
 }
 
 static void encode_view(struct cman_writer *w, const struct cman_state *state)
@@ -195,7 +196,7 @@ size_t cman_checkpoint_save(struct cman_sm *sm, u8 *buf, size_t max)
 	cman_put_u64(&w, sm->incarnation);
 	if (has_nodelist)
 		cman_nodelist_encode(&w, &sm->config.nodes);
-	if (is_member(sm))
+	if (local_node_is_member(sm))
 		save_member_state(&w, sm);
 	else
 		save_non_member_state(&w, sm);

@@ -32,7 +32,7 @@ struct cman_checkpoint_mark {
 	struct cman_form_ballot form_accepted;
 };
 
-void cman_checkpoint_fill_mark(const struct cman_sm *sm, struct cman_checkpoint_mark *mark);
+void cman_checkpoint_summarize_state(const struct cman_sm *sm, struct cman_checkpoint_mark *mark);
 bool cman_checkpoint_is_needed(const struct cman_sm *sm, const struct cman_checkpoint_mark *mark);
 
 /*
@@ -66,6 +66,6 @@ void cman_checkpoint_get_view(const struct cman_sm *sm, struct cman_view *view);
 /* Return true if this node is quorate now, even if CMAN_ACT_QUORATE has not been emitted yet. */
 bool cman_checkpoint_is_quorate(const struct cman_sm *sm);
 /* True if a peer has a newer view than the restored one. */
-bool cman_checkpoint_is_behind(const struct cman_sm *sm);
+bool cman_checkpoint_view_is_outdated(const struct cman_sm *sm);
 
 #endif /* _CMAN_PROTO_CHECKPOINT_H */

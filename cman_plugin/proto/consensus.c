@@ -9,7 +9,7 @@
 #include "liveness.h"
 #include "quorum.h"
 
-static void consensus_send_ballot(struct cman_sm *sm, cman_set dst, u8 type)
+static void consensus_send_request(struct cman_sm *sm, cman_set dst, u8 type)
 {
 	const struct cman_leader *leader = &sm->paxos.leader;
 	struct cman_msg msg;
@@ -32,7 +32,7 @@ static void consensus_prepare(struct cman_sm *sm)
 		return;
 	cman_log(sm, CMAN_LOG_PREPARE, sm->self, sm->state.generation, sm->paxos.leader.ballot);
 	sm->consensus.started_ms = sm->now;
-	consensus_send_ballot(sm, sm->members, CMAN_MSG_PREPARE);
+	consensus_send_request(sm, sm->members, CMAN_MSG_PREPARE);
 }
 
 void cman_consensus_propose(struct cman_sm *sm)
@@ -41,7 +41,7 @@ void cman_consensus_propose(struct cman_sm *sm)
 		return;
 	sm->consensus.ended |= sm->recover.ended;
 	sm->consensus.started_ms = sm->now;
-	consensus_send_ballot(sm, sm->members, CMAN_MSG_ACCEPT);
+	consensus_send_request(sm, sm->members, CMAN_MSG_ACCEPT);
 }
 
 /* Become leader, and re-propose any value accepted under an earlier ballot (safety.rst, P4). */
@@ -141,7 +141,7 @@ bool cman_consensus_try_decide(struct cman_sm *sm)
 	return true;
 }
 
-void cman_consensus_flush_decision(struct cman_sm *sm)
+void cman_consensus_send_deferred_decide(struct cman_sm *sm)
 {
 	if (sm->consensus.unnotified && !sm->paxos.leader.proposing)
 		cman_send_decisions(sm, sm->consensus.unnotified, sm->paxos.slot - 1);
@@ -162,10 +162,10 @@ void cman_consensus_tick(struct cman_sm *sm)
 		cman_paxos_step_down(&sm->paxos);
 	missing = sm->members & ~leader->answered;
 	if (leader->phase == CMAN_PREPARING)
-		consensus_send_ballot(sm, missing, CMAN_MSG_PREPARE);
+		consensus_send_request(sm, missing, CMAN_MSG_PREPARE);
 	else if (leader->phase == CMAN_LEADING && leader->proposing &&
 		 !in_flight)
-		consensus_send_ballot(sm, missing, CMAN_MSG_ACCEPT);
+		consensus_send_request(sm, missing, CMAN_MSG_ACCEPT);
 }
 
 static enum cman_drop consensus_send_nack(struct cman_sm *sm, u32 index)
@@ -333,9 +333,9 @@ bool cman_consensus_implies_decision(const struct cman_sm *sm,
  * A node that accepts a value for a slot must have learned all earlier slots. A late ACCEPTED, for
  * a slot that is already decided, also counts, or the slowest node would never appear to progress.
  */
-bool cman_consensus_proves_progress(const struct cman_sm *sm,
-				    const struct cman_from *from,
-				    const struct cman_msg *msg)
+bool cman_msg_proves_sender_progress(const struct cman_sm *sm,
+				     const struct cman_from *from,
+				     const struct cman_msg *msg)
 {
 	const struct cman_leader *leader = &sm->paxos.leader;
 
@@ -390,8 +390,8 @@ static void resend_view_to_joiner(struct cman_sm *sm, const struct cman_from *fr
 		cman_send_decisions(sm, cman_bit(from->index), sm->view_slot - 1);
 }
 
-bool cman_learn_recv_hello(struct cman_sm *sm, const struct cman_from *from,
-			   const struct cman_msg *msg)
+bool cman_consensus_recv_hello(struct cman_sm *sm, const struct cman_from *from,
+			       const struct cman_msg *msg)
 {
 	cman_set ended = cman_ended_acceptors(sm);
 	bool in_generation = msg->generation == sm->state.generation;
@@ -427,9 +427,9 @@ bool cman_learn_recv_hello(struct cman_sm *sm, const struct cman_from *from,
 	return false;
 }
 
-enum cman_drop cman_learn_recv_request(struct cman_sm *sm,
-				       const struct cman_from *from,
-				       const struct cman_msg *msg)
+enum cman_drop cman_consensus_recv_learn(struct cman_sm *sm,
+					 const struct cman_from *from,
+					 const struct cman_msg *msg)
 {
 	if (sm->role != CMAN_ROLE_MEMBER)
 		return CMAN_DROP_STATE;
@@ -442,7 +442,7 @@ enum cman_drop cman_learn_recv_request(struct cman_sm *sm,
 	return CMAN_DROP_NONE;
 }
 
-static bool nodeid_is_member(struct cman_sm *sm, u32 nodeid, u64 incarnation)
+static bool incarnation_is_member(struct cman_sm *sm, u32 nodeid, u64 incarnation)
 {
 	u32 index = cman_index(&sm->config.nodes, nodeid);
 
@@ -470,20 +470,20 @@ static bool decision_is_valid_for_view(struct cman_sm *sm, const struct cman_fro
 
 		if (entry->joined_generation == next->generation)
 			continue;
-		if (!nodeid_is_member(sm, entry->nodeid, entry->incarnation))
+		if (!incarnation_is_member(sm, entry->nodeid, entry->incarnation))
 			return false;
 		nr_matched++;
 	}
 	for (i = 0; i < next->nr_departed; i++)
-		if (!nodeid_is_member(sm, next->departed[i].nodeid,
-				      next->departed[i].incarnation))
+		if (!incarnation_is_member(sm, next->departed[i].nodeid,
+					   next->departed[i].incarnation))
 			return false;
 	return nr_matched == sm->state.nr_members;
 }
 
-enum cman_drop cman_learn_check_decision(struct cman_sm *sm,
-					 const struct cman_from *from,
-					 const struct cman_msg *msg)
+enum cman_drop cman_consensus_check_decision(struct cman_sm *sm,
+					     const struct cman_from *from,
+					     const struct cman_msg *msg)
 {
 	enum cman_drop drop;
 

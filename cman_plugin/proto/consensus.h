@@ -16,7 +16,7 @@ void cman_consensus_propose(struct cman_sm *sm);
 /* If a quorum has accepted our value, send DECIDE and return true. The caller applies the value. */
 bool cman_consensus_try_decide(struct cman_sm *sm);
 /* Send the deferred DECIDE, unless the ACCEPT of a new proposal has announced the decision. */
-void cman_consensus_flush_decision(struct cman_sm *sm);
+void cman_consensus_send_deferred_decide(struct cman_sm *sm);
 void cman_consensus_tick(struct cman_sm *sm);
 
 /* Handle PREPARE, PROMISE, NACK, ACCEPT or ACCEPTED. */
@@ -28,9 +28,9 @@ bool cman_consensus_implies_decision(const struct cman_sm *sm,
 				     const struct cman_from *from,
 				     const struct cman_msg *msg);
 /* True if @msg proves that the sender has learned all slots before msg->slot. */
-bool cman_consensus_proves_progress(const struct cman_sm *sm,
-				    const struct cman_from *from,
-				    const struct cman_msg *msg);
+bool cman_msg_proves_sender_progress(const struct cman_sm *sm,
+				     const struct cman_from *from,
+				     const struct cman_msg *msg);
 /* True if our accepting @msg gave its value a majority. Call after cman_consensus_recv(). */
 bool cman_consensus_can_deliver_early(const struct cman_sm *sm,
 				      const struct cman_from *from,
@@ -44,15 +44,15 @@ void cman_consensus_mark_ended(struct cman_sm *sm, cman_set members);
  * Compare a peer's HELLO with the local state, and request decisions or send EVICTED as needed.
  * Return true if, with two_node, both nodes have fenced each other.
  */
-bool cman_learn_recv_hello(struct cman_sm *sm, const struct cman_from *from,
-			   const struct cman_msg *msg);
+bool cman_consensus_recv_hello(struct cman_sm *sm, const struct cman_from *from,
+			       const struct cman_msg *msg);
 /* Handle a LEARN, a request for missed decisions. */
-enum cman_drop cman_learn_recv_request(struct cman_sm *sm,
-				       const struct cman_from *from,
-				       const struct cman_msg *msg);
-/* Validate a DECIDE for the next slot. If its value is a view, decode the view into sm->next. */
-enum cman_drop cman_learn_check_decision(struct cman_sm *sm,
+enum cman_drop cman_consensus_recv_learn(struct cman_sm *sm,
 					 const struct cman_from *from,
 					 const struct cman_msg *msg);
+/* Validate a DECIDE for the next slot. If its value is a view, decode the view into sm->next. */
+enum cman_drop cman_consensus_check_decision(struct cman_sm *sm,
+					     const struct cman_from *from,
+					     const struct cman_msg *msg);
 
 #endif /* _CMAN_PROTO_CONSENSUS_H */

@@ -146,8 +146,8 @@ cman_set cman_choose_evictions(const struct cman_nodelist *nodelist,
  */
 #define QUORUM_HOLDOFF_MS	3000
 
-static void track_update_from_hello(struct cman_sm *sm, u32 index, struct cman_track *track,
-				    u64 incarnation, const struct cman_msg *msg)
+static void update_peer_from_hello(struct cman_sm *sm, u32 index, struct cman_track *track,
+				   u64 incarnation, const struct cman_msg *msg)
 {
 	enum cman_option mismatch;
 
@@ -223,7 +223,7 @@ void cman_detect_record_unknown(struct cman_sm *sm, u32 nodeid, enum cman_role r
 	record_unknown_node(sm, nodeid, role);
 }
 
-void cman_detect_record_tombstoned(struct cman_sm *sm, u32 nodeid, enum cman_role role)
+void cman_detect_recv_tombstoned_hello(struct cman_sm *sm, u32 nodeid, enum cman_role role)
 {
 	if (role == CMAN_ROLE_MEMBER)
 		cman_detect_record_unknown(sm, nodeid, role);
@@ -261,8 +261,8 @@ void cman_detect_recv_hello(struct cman_sm *sm, const struct cman_from *from,
 
 	if (!from->member && peer->other.incarnation != from->incarnation)
 		peer->prev_other_rx_ms = peer->other.last_rx_ms;
-	track_update_from_hello(sm, from->index, from->member ? &peer->member : &peer->other,
-				from->incarnation, msg);
+	update_peer_from_hello(sm, from->index, from->member ? &peer->member : &peer->other,
+			       from->incarnation, msg);
 	check_peer_nodelist(sm, from->index, msg);
 	/*
 	 * Only a HELLO from a member's current incarnation shows that the member has reconnected.
@@ -294,7 +294,7 @@ void cman_detect_nodelist_changed(struct cman_sm *sm, cman_set renumbered)
 	}
 }
 
-void cman_detect_update_slot(struct cman_sm *sm, u32 index, u64 slot)
+void cman_detect_set_learned_slot(struct cman_sm *sm, u32 index, u64 slot)
 {
 	struct cman_track *member = &sm->detect.peers[index].member;
 
@@ -373,7 +373,7 @@ void cman_detect_after_pause(struct cman_sm *sm, u32 late_ms)
 	sm->detect.starved_ms = sm->now;
 }
 
-static cman_set find_unreachable(const struct cman_sm *sm)
+static cman_set find_unreachable_nodes(const struct cman_sm *sm)
 {
 	cman_set unreachable = 0;
 	u32 i;
@@ -478,7 +478,7 @@ static u32 grace_period_ms(const struct cman_sm *sm)
 }
 
 /* Return the missing members that are in their grace period and were not fenced or restarted. */
-static cman_set find_members_in_grace(const struct cman_sm *sm)
+static cman_set members_in_grace_period(const struct cman_sm *sm)
 {
 	cman_set found = 0;
 	u32 i;
@@ -510,11 +510,11 @@ static void update_grace_period(struct cman_sm *sm)
 	}
 	if (!majority)
 		return;
-	if (!detect->in_grace && find_members_in_grace(sm))
+	if (!detect->in_grace && members_in_grace_period(sm))
 		cman_log(sm, CMAN_LOG_GRACE_PERIOD, sm->self,
 			 max_t(u64, detect->grace_ms, cman_detection_ms(sm)) / 1000,
-			 cman_set_to_u64(find_members_in_grace(sm)));
-	detect->in_grace = find_members_in_grace(sm);
+			 cman_set_to_u64(members_in_grace_period(sm)));
+	detect->in_grace = members_in_grace_period(sm);
 }
 
 /*
@@ -606,7 +606,7 @@ static void update_failed_members(struct cman_sm *sm)
 
 void cman_detect_tick(struct cman_sm *sm)
 {
-	sm->detect.unreachable = find_unreachable(sm);
+	sm->detect.unreachable = find_unreachable_nodes(sm);
 	sm->detect.duplicates = find_duplicate_nodeids(sm);
 	if (sm->role != CMAN_ROLE_MEMBER)
 		return;

@@ -28,14 +28,14 @@ void cman_detect_recv_hello(struct cman_sm *sm, const struct cman_from *from,
 /* Record a HELLO from a node that has the cluster key but is not in our nodelist. */
 void cman_detect_record_unknown(struct cman_sm *sm, u32 nodeid, enum cman_role role);
 /* Handle a HELLO from a node that was deleted from the nodelist but still uses an older one. */
-void cman_detect_record_tombstoned(struct cman_sm *sm, u32 nodeid, enum cman_role role);
+void cman_detect_recv_tombstoned_hello(struct cman_sm *sm, u32 nodeid, enum cman_role role);
 /*
  * Record that @nodeid, which was deleted from the nodelist, is powered off. Return -EADDRINUSE if
  * any node that is not in the nodelist has sent a HELLO recently.
  */
 int cman_detect_confirm_off(struct cman_sm *sm, u32 nodeid);
 /* Record that a member has learned all decisions up to @slot. */
-void cman_detect_update_slot(struct cman_sm *sm, u32 index, u64 slot);
+void cman_detect_set_learned_slot(struct cman_sm *sm, u32 index, u64 slot);
 /* Mark @nodes as disconnected by the transport, and discard their earlier heartbeats. */
 void cman_detect_mark_lost(struct cman_sm *sm, cman_set nodes);
 /* Extend the peers' timeouts after this node was paused for @late_ms. */

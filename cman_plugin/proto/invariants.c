@@ -43,7 +43,7 @@ static const char *check_present_joiners(const struct cman_sm *sm)
 	cman_set set = cman_joiners_present(sm);
 	u32 i;
 
-	if (set & ~cman_joiners_bound(sm))
+	if (set & ~cman_joiners_bound_to_self(sm))
 		return "a present joiner has since responded to another coordinator";
 	cman_for_each(i, set)
 		if (!sm->admit.joiners[i].nonce)

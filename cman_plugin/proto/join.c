@@ -44,7 +44,7 @@ static void join_send_request(struct cman_sm *sm, cman_set dst)
  * joiner, even if it must first replace a failed coordinator. Without this timeout, replayed
  * heartbeats or a member that cannot receive packets could keep this node waiting forever.
  */
-static bool join_is_unanswered(const struct cman_sm *sm)
+static bool join_has_timed_out(const struct cman_sm *sm)
 {
 	return !sm->join.bound && sm->now - sm->join.since_ms >= 3 * cman_hold_ms(sm);
 }
@@ -67,7 +67,7 @@ void cman_join_tick(struct cman_sm *sm)
 		cman_terminate(sm, CMAN_ACT_LEFT, VCS_LEAVE_CLEAN);
 		return;
 	}
-	if (sm->role == CMAN_ROLE_JOINING && (!cluster_alive || join_is_unanswered(sm))) {
+	if (sm->role == CMAN_ROLE_JOINING && (!cluster_alive || join_has_timed_out(sm))) {
 		if (cluster_alive)
 			cman_log(sm, CMAN_LOG_JOIN_NO_REPLY, sm->self, 0, 0);
 		sm->join.no_reply = cluster_alive;
@@ -140,7 +140,7 @@ static const struct cman_entry *find_own_entry(const struct cman_sm *sm,
  * responded to, because that challenger relies on our joining no other view (safety.rst, P5). Also
  * reject the view if its nodelist is older than ours (safety.rst, T2).
  */
-enum cman_drop cman_join_check_first_view(struct cman_sm *sm, const struct cman_msg *msg)
+enum cman_drop cman_join_check_admitting_view(struct cman_sm *sm, const struct cman_msg *msg)
 {
 	enum cman_drop drop = cman_value_check(sm, msg->generation, msg->value, msg->value_len);
 	const struct cman_entry *entry;

@@ -150,7 +150,7 @@ void cman_leave_handle_removal(struct cman_sm *sm)
 	cman_terminate(sm, CMAN_ACT_EVICTED, reason);
 }
 
-void cman_leave_linger(struct cman_sm *sm)
+void cman_leave_resend_final_view(struct cman_sm *sm)
 {
 	cman_set behind = 0;
 	u32 i;

@@ -16,7 +16,7 @@ void cman_leave_on_cluster_conflict(struct cman_sm *sm, const struct cman_msg *m
 /* Handle a decided view that no longer contains this node. */
 void cman_leave_handle_removal(struct cman_sm *sm);
 /* Resend the new view after a clean leave until all members have it. Called on each tick. */
-void cman_leave_linger(struct cman_sm *sm);
+void cman_leave_resend_final_view(struct cman_sm *sm);
 void cman_leave_view_changed(struct cman_sm *sm);
 
 #endif /* _CMAN_PROTO_LEAVE_H */

@@ -78,7 +78,7 @@ bool cman_prev_incarnation_is_silent(const struct cman_sm *sm, u32 index)
 }
 
 /* An unknown node seen in a cluster is reported even once silent, as it may still be doing I/O. */
-u32 cman_find_local_unknown_node(const struct cman_sm *sm)
+u32 cman_find_unknown_node_seen_locally(const struct cman_sm *sm)
 {
 	const struct cman_unknown_nodes *unknown = &sm->detect.unknown;
 
@@ -93,7 +93,7 @@ u32 cman_find_local_unknown_node(const struct cman_sm *sm)
 
 u32 cman_find_any_unknown_node(const struct cman_sm *sm)
 {
-	u32 nodeid = cman_find_local_unknown_node(sm), i;
+	u32 nodeid = cman_find_unknown_node_seen_locally(sm), i;
 
 	cman_for_each(i, cman_monitored_nodes(sm)) {
 		const struct cman_track *track = &sm->detect.peers[i].other;
@@ -105,7 +105,7 @@ u32 cman_find_any_unknown_node(const struct cman_sm *sm)
 	return nodeid;
 }
 
-u64 cman_min_reachable_slot(const struct cman_sm *sm)
+u64 cman_min_learned_slot(const struct cman_sm *sm)
 {
 	u64 min_slot = sm->paxos.slot;
 	u32 i;

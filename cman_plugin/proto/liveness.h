@@ -55,13 +55,13 @@ bool cman_prev_incarnation_is_alive(const struct cman_sm *sm, u32 index);
 /*
  * Return the ID of an unknown node seen by this node, or 0. It blocks bootstrap (safety.rst, P9).
  */
-u32 cman_find_local_unknown_node(const struct cman_sm *sm);
+u32 cman_find_unknown_node_seen_locally(const struct cman_sm *sm);
 /* Likewise return an unknown node's ID, but also use the reports of other bootstrapping nodes. */
 u32 cman_find_any_unknown_node(const struct cman_sm *sm);
 /* True if all older incarnations of node @index have stopped sending (safety.rst, S5). */
 bool cman_prev_incarnation_is_silent(const struct cman_sm *sm, u32 index);
 /* Return the highest Paxos slot that all reachable members have learned. */
-u64 cman_min_reachable_slot(const struct cman_sm *sm);
+u64 cman_min_learned_slot(const struct cman_sm *sm);
 /* Return the last Paxos slot that member @index is known to have learned. */
 u64 cman_member_learned_slot(const struct cman_sm *sm, u32 index);
 

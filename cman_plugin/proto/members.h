@@ -51,7 +51,7 @@ static inline bool cman_is_majority(const struct cman_sm *sm, cman_set set)
 }
 
 /* True if @set has enough votes to operate: a majority, or one vote with two_node. */
-static inline bool cman_has_needed_votes(const struct cman_sm *sm, cman_set set)
+static inline bool cman_has_votes_to_operate(const struct cman_sm *sm, cman_set set)
 {
 	return cman_has_enough_votes(&sm->config.nodes, set, sm->need);
 }

@@ -245,7 +245,7 @@ bool cman_preserves_indexes(const struct cman_nodelist *next, const struct cman_
 	return true;
 }
 
-u32 cman_lowest_nodeid(const struct cman_nodelist *nodes, cman_set set)
+u32 cman_lowest_id_index(const struct cman_nodelist *nodes, cman_set set)
 {
 	u32 lowest = cman_set_first(set), i;
 

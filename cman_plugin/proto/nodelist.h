@@ -110,7 +110,7 @@ cman_set cman_eligible_nodes(const struct cman_nodelist *nodes);
 /* True if every node in @nodes has the same index in @next (safety.rst, T4). */
 bool cman_preserves_indexes(const struct cman_nodelist *next, const struct cman_nodelist *nodes);
 /* Return the index of the node with the lowest ID in @set, which must not be empty. */
-u32 cman_lowest_nodeid(const struct cman_nodelist *nodes, cman_set set);
+u32 cman_lowest_id_index(const struct cman_nodelist *nodes, cman_set set);
 
 u32 cman_votes(const struct cman_nodelist *nodes, cman_set set);
 /* Return the smallest number of votes that is a majority of the votes in @set. */
@@ -124,7 +124,7 @@ bool cman_has_enough_votes(const struct cman_nodelist *nodes, cman_set set, u32 
 /* Like cman_for_each(), but in order of node ID. */
 #define cman_for_each_by_nodeid(index, nodes, set)				\
 	for (cman_set index##_left = (set);					\
-	     index##_left && (index = cman_lowest_nodeid(nodes, index##_left), true); \
+	     index##_left && (index = cman_lowest_id_index(nodes, index##_left), true); \
 	     index##_left &= ~cman_bit(index))
 
 #endif /* _CMAN_PROTO_NODELIST_H */

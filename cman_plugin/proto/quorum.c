@@ -155,7 +155,7 @@ static void report_quorum_change(struct cman_sm *sm, enum cman_quorum_reason rea
 		action->quorate.nodeid = cman_nodeid(sm, cman_set_first(missing));
 }
 
-void cman_quorate_update(struct cman_sm *sm)
+void cman_update_quorum_state(struct cman_sm *sm)
 {
 	cman_set present = present_members(sm);
 
@@ -170,7 +170,7 @@ void cman_invalidate_join_permissions(struct cman_sm *sm)
 	sm->quorate.seq++;
 }
 
-void cman_quorate_after_pause(struct cman_sm *sm, u32 late_ms)
+void cman_quorum_after_pause(struct cman_sm *sm, u32 late_ms)
 {
 	sm->quorate.last_ms = cman_shift_timestamp(sm, sm->quorate.last_ms, late_ms);
 }

@@ -64,19 +64,19 @@ static bool has_all_incarnations_fence(const struct cman_sm *sm)
 static void update_base_majority(struct cman_sm *sm, cman_set silent)
 {
 	struct cman_recover *recover = &sm->recover;
-	cman_set present = (sm->members & ~silent) | cman_joiners_bound(sm);
+	cman_set present = (sm->members & ~silent) | cman_joiners_bound_to_self(sm);
 
 	if (sm->config.two_node) {
 		recover->base = sm->all;
 		return;
 	}
 	recover->base &= present;
-	if (!cman_has_needed_votes(sm, recover->base))
+	if (!cman_has_votes_to_operate(sm, recover->base))
 		invalidate_fenced_all(sm);
 	/* Add nodes to recover.base only while no fence relies on the current base. */
 	if (!has_all_incarnations_fence(sm))
 		recover->base = present;
-	if (!cman_has_needed_votes(sm, recover->base))
+	if (!cman_has_votes_to_operate(sm, recover->base))
 		recover->base = 0;
 }
 
@@ -117,7 +117,7 @@ static cman_set update_ended_acceptors(struct cman_sm *sm, cman_set silent)
  */
 static u32 fence_race_delay_ms(const struct cman_sm *sm)
 {
-	if (!sm->config.two_node || cman_lowest_nodeid(&sm->config.nodes, sm->all) == sm->self)
+	if (!sm->config.two_node || cman_lowest_id_index(&sm->config.nodes, sm->all) == sm->self)
 		return 0;
 	return sm->config.nodes.fence_delay_ms ?: sm->config.fence_delay_ms;
 }
@@ -178,7 +178,7 @@ static cman_set blocked_joiners_needed_for_quorum(const struct cman_sm *sm, cman
 {
 	cman_set blocked = cman_joiners_blocked(sm) & sm->eligible;
 
-	if (cman_has_needed_votes(sm, present & (sm->members | sm->eligible) & ~blocked))
+	if (cman_has_votes_to_operate(sm, present & (sm->members | sm->eligible) & ~blocked))
 		return 0;
 	return blocked & ~sm->recover.fenced;
 }
@@ -200,7 +200,7 @@ static void request_needed_fences(struct cman_sm *sm, cman_set silent)
 	cman_set set = silent & ~sm->recover.ended;
 	cman_set blocked;
 
-	if (sm->link_unstable || !may_start_fencing(sm) || !cman_has_needed_votes(sm, present))
+	if (sm->link_unstable || !may_start_fencing(sm) || !cman_has_votes_to_operate(sm, present))
 		return;
 	if (set) {
 		fence_members(sm, set & ~answered ? set & ~answered : set);

@@ -183,7 +183,7 @@ static void sm_decide(struct cman_sm *sm, const u8 *value, size_t len)
 static enum cman_drop sm_become_member(struct cman_sm *sm, const struct cman_msg *msg)
 {
 	enum cman_drop drop = cman_has_removal_notice(sm) ? CMAN_DROP_STATE :
-							    cman_join_check_first_view(sm, msg);
+							    cman_join_check_admitting_view(sm, msg);
 
 	if (drop)
 		return drop;
@@ -199,7 +199,7 @@ static enum cman_drop sm_recv_hello(struct cman_sm *sm, const struct cman_from *
 				    const struct cman_msg *msg)
 {
 	cman_detect_recv_hello(sm, from, msg);
-	cman_bootstrap_note_heartbeat(sm, from->index);
+	cman_bootstrap_cancel_off_confirmation(sm, from->index);
 	if (from->member)
 		cman_recover_note_heartbeat(sm, from->index);
 	cman_paxos_observe_ballot(&sm->paxos, msg->ballot);
@@ -207,7 +207,7 @@ static enum cman_drop sm_recv_hello(struct cman_sm *sm, const struct cman_from *
 		if (msg->role == CMAN_ROLE_MEMBER && !cman_is_removed(sm) &&
 		    !cman_has_removal_notice(sm))
 			cman_join_cluster_found(sm, from->index);
-	} else if (cman_learn_recv_hello(sm, from, msg)) {
+	} else if (cman_consensus_recv_hello(sm, from, msg)) {
 		sm->leave.mutually_fenced = true;
 	} else {
 		cman_leave_on_cluster_conflict(sm, msg);
@@ -238,7 +238,7 @@ static enum cman_drop sm_recv_from_tombstone(struct cman_sm *sm, const struct cm
 	if (msg->type != CMAN_MSG_HELLO || msg->origin != cman_origin(sm) ||
 	    msg->version > sm->config.nodes.version)
 		return sm_recv_from_unknown(sm, nodeid, msg);
-	cman_detect_record_tombstoned(sm, nodeid, msg->role);
+	cman_detect_recv_tombstoned_hello(sm, nodeid, msg->role);
 	if (msg->role == CMAN_ROLE_MEMBER && sm->quorate.is_quorate)
 		cman_send_evicted(sm, from);
 	return CMAN_DROP_SENDER;
@@ -274,8 +274,8 @@ static enum cman_drop sm_recv_paxos(struct cman_sm *sm,
 
 	if (cman_consensus_implies_decision(sm, from, msg))
 		sm_decide(sm, acceptor->value, acceptor->len);
-	if (cman_consensus_proves_progress(sm, from, msg))
-		cman_detect_update_slot(sm, from->index, msg->slot - 1);
+	if (cman_msg_proves_sender_progress(sm, from, msg))
+		cman_detect_set_learned_slot(sm, from->index, msg->slot - 1);
 	drop = cman_consensus_recv(sm, from, msg);
 	if (!drop && cman_consensus_can_deliver_early(sm, from, msg))
 		sm_decide(sm, msg->value, msg->value_len);
@@ -290,7 +290,7 @@ static enum cman_drop sm_recv_decide(struct cman_sm *sm,
 
 	if (sm->role != CMAN_ROLE_MEMBER)
 		return sm->busy ? CMAN_DROP_STATE : sm_become_member(sm, msg);
-	drop = cman_learn_check_decision(sm, from, msg);
+	drop = cman_consensus_check_decision(sm, from, msg);
 	if (!drop)
 		sm_decide(sm, msg->value, msg->value_len);
 	return drop;
@@ -340,7 +340,7 @@ static enum cman_drop sm_dispatch_msg(struct cman_sm *sm,
 	case CMAN_MSG_DECIDE:
 		return sm_recv_decide(sm, from, msg);
 	case CMAN_MSG_LEARN:
-		return cman_learn_recv_request(sm, from, msg);
+		return cman_consensus_recv_learn(sm, from, msg);
 	case CMAN_MSG_JOIN:
 		return sm_recv_join(sm, from, msg);
 	case CMAN_MSG_CHALLENGE:
@@ -391,7 +391,7 @@ static void sm_compensate_pause(struct cman_sm *sm, u32 late_ms)
 		return;
 	cman_detect_after_pause(sm, late_ms);
 	cman_recover_after_pause(sm, late_ms);
-	cman_quorate_after_pause(sm, late_ms);
+	cman_quorum_after_pause(sm, late_ms);
 	cman_bootstrap_after_pause(sm, late_ms);
 }
 
@@ -411,7 +411,7 @@ static void sm_handle_tick(struct cman_sm *sm, const struct cman_event *event)
 
 	sm_update_stall_time(sm, event->tick.progress_age_ms, late_ms);
 	if (sm->leave.lingering) {
-		cman_leave_linger(sm);
+		cman_leave_resend_final_view(sm);
 		return;
 	}
 	sm_compensate_pause(sm, late_ms);
@@ -458,7 +458,7 @@ static void sm_handle_event(struct cman_sm *sm, const struct cman_event *event)
 		sm_handle_fence_result(sm, event->fenced.cookie, event->fenced.success);
 		break;
 	case CMAN_EV_ADMIT:
-		cman_admit_handle_result(sm, event->admit.cookie, event->admit.granted);
+		cman_admit_handle_core_reply(sm, event->admit.cookie, event->admit.granted);
 		break;
 	case CMAN_EV_LOST:
 		cman_detect_mark_lost(sm, event->lost.nodes);
@@ -516,7 +516,7 @@ static void sm_update_quorate(struct cman_sm *sm)
 	if (sm->leave.mutually_fenced)
 		cman_terminate(sm, CMAN_ACT_EVICTED, VCS_LEAVE_FAILED);
 	else
-		cman_quorate_update(sm);
+		cman_update_quorum_state(sm);
 }
 
 /* Propose and apply decisions while possible. @start_slot is paxos.slot from before the event. */
@@ -542,7 +542,7 @@ static void sm_advance(struct cman_sm *sm, u64 start_slot)
 		if (sm->paxos.slot == slot || sm->out->nr_views == CMAN_VIEWS_PER_EVENT)
 			break;
 	}
-	cman_consensus_flush_decision(sm);
+	cman_consensus_send_deferred_decide(sm);
 	sm_update_quorate(sm);
 }
 
@@ -556,10 +556,11 @@ static void sm_send_hello(struct cman_sm *sm)
 	msg.ballot = sm->paxos.acceptor.promised;
 	msg.unreachable = sm->detect.unreachable;
 	msg.duplicates = sm->detect.duplicates;
-	msg.min_slot = cman_min_reachable_slot(sm);
+	msg.min_slot = cman_min_learned_slot(sm);
 	msg.votes = sm->quorate.votes;
 	msg.in_grace = sm->detect.in_grace;
-	msg.unknown_nodeid = sm->role == CMAN_ROLE_MEMBER ? 0 : cman_find_local_unknown_node(sm);
+	msg.unknown_nodeid = sm->role == CMAN_ROLE_MEMBER ? 0 :
+							    cman_find_unknown_node_seen_locally(sm);
 	msg.progress_age_ms = (u32)min_t(u64, sm->progress_age_ms, ~0U);
 	msg.options = sm->options;
 	msg.stored = sm->reconfig.stored;

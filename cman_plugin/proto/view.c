@@ -199,7 +199,7 @@ static bool removal_is_allowed(const struct cman_sm *sm, cman_set remove, cman_s
 	if (!forced)
 		return true;
 	return cman_quorum_reached(sm, responders) &&
-	       cman_has_needed_votes(sm, (sm->members & ~remove) | join);
+	       cman_has_votes_to_operate(sm, (sm->members & ~remove) | join);
 }
 
 /*

@@ -74,7 +74,7 @@ static void expect_stored(struct sm_world *w, u8 *field, const char *name)
 	u8 value = *field ^ BIT(2);
 	struct checkpoint saved;
 
-	cman_checkpoint_fill_mark(node->sm, &mark);
+	cman_checkpoint_summarize_state(node->sm, &mark);
 	*field = value;
 	KUNIT_EXPECT_TRUE_MSG(w->test, cman_checkpoint_is_needed(node->sm, &mark), "%s", name);
 	saved = save_checkpoint(w, 1);
@@ -135,14 +135,14 @@ static void write_triggers_test(struct kunit *test)
 	struct cman_sm *sm = sm_world_formed(test, 3, false)->nodes[1].sm;
 	struct cman_checkpoint_mark mark;
 
-	cman_checkpoint_fill_mark(sm, &mark);
+	cman_checkpoint_summarize_state(sm, &mark);
 	KUNIT_EXPECT_FALSE(test, cman_checkpoint_is_needed(sm, &mark));
 	sm->paxos.slot++;
 	KUNIT_EXPECT_TRUE(test, cman_checkpoint_is_needed(sm, &mark));
-	cman_checkpoint_fill_mark(sm, &mark);
+	cman_checkpoint_summarize_state(sm, &mark);
 	sm->config.nodes.version++;
 	KUNIT_EXPECT_TRUE(test, cman_checkpoint_is_needed(sm, &mark));
-	cman_checkpoint_fill_mark(sm, &mark);
+	cman_checkpoint_summarize_state(sm, &mark);
 	sm->reconfig.stored = 1;
 	KUNIT_EXPECT_TRUE(test, cman_checkpoint_is_needed(sm, &mark));
 }

@@ -53,7 +53,7 @@ static int step_once(struct node *node, struct cman_event *event)
 	event->random = node->env.random(node->env.arg);
 	event->busy = node->suspended;
 	event->link_unstable = may_be_isolated(node, event->now_ms);
-	cman_checkpoint_fill_mark(&node->sm, &mark);
+	cman_checkpoint_summarize_state(&node->sm, &mark);
 	cman_sm_step(&node->sm, event, &node->actions);
 	if (node->actions.overflow) {
 		node_drop_claim(node, "action list overflow");
@@ -72,7 +72,7 @@ static void resume_if_ready(struct node *node)
 	if (!node->suspended)
 		return;
 	if ((node->corosync_quorate && cman_checkpoint_is_quorate(&node->sm)) ||
-	    cman_checkpoint_is_behind(&node->sm) ||
+	    cman_checkpoint_view_is_outdated(&node->sm) ||
 	    node->env.now_ms(node->env.arg) >= node->suspended_until_ms)
 		node_resume(node);
 }

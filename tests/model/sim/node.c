@@ -247,7 +247,7 @@ void sim_feed(struct sim *sim, struct sim_inc *inc, struct cman_event *event)
 	/* The daemon may restart between two events. */
 	if (sim->daemon && !sim->healed && sim_chance(sim, inc->just_saved ? 300 : 2))
 		sim_daemon_restart(sim, inc);
-	cman_checkpoint_fill_mark(inc->sm, &mark);
+	cman_checkpoint_summarize_state(inc->sm, &mark);
 	version = inc->sm->config.nodes.version;
 	event->now_ms = sim->now;
 	event->random = sim_random(sim);
