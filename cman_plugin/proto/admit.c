@@ -332,9 +332,7 @@ static void admit_accept_response(struct cman_sm *sm, u32 index,
 
 	if (!joiner->answered) {
 		cman_log(sm, CMAN_LOG_JOIN_READY, index, 0, 0);
-		/*
-		 * Tell the caller that this is a new incarnation, not a continuously present one.
-		 */
+		/* This incarnation is new, so it does not count as continuously present. */
 		sm->admit.unbound = cman_bit(index);
 	}
 	joiner->bound = true;

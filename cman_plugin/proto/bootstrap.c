@@ -635,10 +635,7 @@ static enum cman_drop bootstrap_recv_reply(struct cman_sm *sm,
 
 	if (msg->type == CMAN_MSG_FORM_NACK) {
 		form->ballot_nr = max_t(u32, form->ballot_nr, msg->ballot >> 32);
-		/*
-		 * Back off only if the NACK carries a higher ballot than ours; otherwise it is
-		 * stale.
-		 */
+		/* Back off only if the NACK has a higher ballot than ours; if not, it is stale. */
 		if (form->phase != CMAN_IDLE && bootstrap_ballot_cmp(ballot, &own) > 0)
 			bootstrap_back_off(sm);
 		return CMAN_DROP_NONE;

@@ -264,9 +264,7 @@ void cman_detect_recv_hello(struct cman_sm *sm, const struct cman_from *from,
 	update_peer_from_hello(sm, from->index, from->member ? &peer->member : &peer->other,
 			       from->incarnation, msg);
 	check_peer_nodelist(sm, from->index, msg);
-	/*
-	 * Only a HELLO from a member's current incarnation shows that the member has reconnected.
-	 */
+	/* A member counts as reconnected only if the HELLO is from its incarnation in the view. */
 	if (from->member || !(sm->members & cman_bit(from->index)))
 		sm->detect.lost &= ~cman_bit(from->index);
 }
@@ -589,10 +587,7 @@ static void update_failed_members(struct cman_sm *sm)
 	cman_for_each(i, sm->members) {
 		struct cman_peer *peer = &detect->peers[i];
 
-		/*
-		 * Reset the removal timer if the member is healthy, or is no longer considered
-		 * dead.
-		 */
+		/* Reset the removal timer if the member is healthy or no longer counts as dead. */
 		if (!(failed & cman_bit(i)) || (was_dead & ~detect->dead & cman_bit(i)))
 			peer->failed_since_ms = 0;
 		if ((failed & cman_bit(i)) && !peer->failed_since_ms) {

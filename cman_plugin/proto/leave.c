@@ -98,9 +98,7 @@ static bool other_cluster_has_precedence(const struct cman_sm *sm, const struct 
 
 	if (quorate != sm->quorate.is_quorate)
 		return quorate;
-	/*
-	 * A peer running an older release reports no votes and never yields, so it wins if quorate.
-	 */
+	/* An older software release reports no votes and never yields, so it wins if quorate. */
 	if (quorate && !msg->votes)
 		return true;
 	if (msg->votes != sm->quorate.votes)

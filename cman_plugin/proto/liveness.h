@@ -52,9 +52,7 @@ bool cman_is_in_same_view(const struct cman_sm *sm, const struct cman_track *tra
 cman_set cman_live_nodes(const struct cman_sm *sm);
 /* True if this node still receives heartbeats from an older incarnation of node @index. */
 bool cman_prev_incarnation_is_alive(const struct cman_sm *sm, u32 index);
-/*
- * Return the ID of an unknown node seen by this node, or 0. It blocks bootstrap (safety.rst, P9).
- */
+/* Return the ID of an unknown node seen here, which blocks bootstrap (safety.rst, P9), or 0. */
 u32 cman_find_unknown_node_seen_locally(const struct cman_sm *sm);
 /* Likewise return an unknown node's ID, but also use the reports of other bootstrapping nodes. */
 u32 cman_find_any_unknown_node(const struct cman_sm *sm);

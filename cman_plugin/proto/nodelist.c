@@ -112,9 +112,7 @@ u64 cman_nodelist_digest(const struct cman_nodelist *nodes, u64 seed)
 
 	for (node = nodes->node; node < nodes->node + nodes->nr; node++) {
 		digest = digest_add_u64(digest_add_u64(digest, node->nodeid), node->votes);
-		/*
-		 * Omit addresses from the initial nodelist's digest: they may differ between nodes.
-		 */
+		/* Skip addresses in the initial nodelist, as they may differ between nodes. */
 		if (!nodes->version)
 			continue;
 		digest = digest_add_u64(digest, node->state << 16 | node->addr.port);

@@ -92,9 +92,7 @@ bool cman_nodelist_add(struct cman_nodelist *nodes, u32 nodeid, u32 votes);
 /* Return NULL if the nodelist is valid, otherwise an error in the form "option: problem". */
 const char *cman_nodelist_check(const struct cman_nodelist *nodes);
 const char *cman_two_node_check(const struct cman_nodelist *nodes);
-/*
- * Return a digest of @nodes and @seed. For version 0, the kernel module computes its own instead.
- */
+/* Return a digest of @nodes and @seed. For version 0, the kernel module computes its own. */
 u64 cman_nodelist_digest(const struct cman_nodelist *nodes, u64 seed);
 /* Encode or decode a nodelist whose version is not 0. Decoding returns false on invalid input. */
 void cman_nodelist_encode(struct cman_writer *w, const struct cman_nodelist *nodes);
