@@ -3,7 +3,7 @@
 #ifndef VCS_LEASE_H
 #define VCS_LEASE_H
 
-/* Timeout of the watchdog device in seconds, which is also the duration of the lease. */
+/* Watchdog timeout in seconds. A node that does not renew its lease for this long is reset. */
 #define VCS_WATCHDOG_S	7
 
 #endif

@@ -6,7 +6,6 @@
 #ifndef _VCS_NAMES_H
 #define _VCS_NAMES_H
 
-/* enum vcs_cluster_state */
 #define VCS_STATE_NAMES \
 	[VCS_CLUSTER_LOADING] = "loading", \
 	[VCS_CLUSTER_JOINING] = "joining", \
@@ -16,25 +15,21 @@
 	[VCS_CLUSTER_EVICTED] = "evicted", \
 	[VCS_CLUSTER_LEFT] = "left"
 
-/* enum vcs_node_state */
 #define VCS_NODE_STATE_NAMES \
 	[VCS_NODE_MEMBER] = "member", \
 	[VCS_NODE_SUSPECT] = "suspect"
 
-/* enum vcs_nodelist_state */
 #define VCS_NODELIST_STATE_NAMES \
 	[VCS_NODELIST_ACTIVE] = "active", \
 	[VCS_NODELIST_REMOVED] = "removed", \
 	[VCS_NODELIST_TOMBSTONE] = "tombstone"
 
-/* enum vcs_level */
 #define VCS_LEVEL_NAMES \
 	[VCS_LEVEL_LOCK] = "lock", \
 	[VCS_LEVEL_FS] = "fs", \
 	[VCS_LEVEL_USER] = "user", \
 	[VCS_LEVEL_OBSERVER] = "observer"
 
-/* enum vcs_phase */
 #define VCS_PHASE_NAMES \
 	[VCS_PHASE_STOPPING] = "stopping", \
 	[VCS_PHASE_BLOCKED] = "blocked", \
@@ -44,7 +39,6 @@
 	[VCS_PHASE_EVICTED] = "evicted", \
 	[VCS_PHASE_WITHDRAWN] = "withdrawn"
 
-/* enum vcs_group_phase */
 #define VCS_GROUP_PHASE_NAMES \
 	[VCS_GROUP_JOINING] = "joining", \
 	[VCS_GROUP_STOPPING] = "stopping", \
@@ -55,14 +49,12 @@
 	[VCS_GROUP_FAILED] = "failed", \
 	[VCS_GROUP_WITHDRAWN] = "withdrawn"
 
-/* enum vcs_fence_state */
 #define VCS_FENCE_STATE_NAMES \
 	[VCS_FENCE_PENDING] = "pending", \
 	[VCS_FENCE_CLAIMED] = "claimed", \
 	[VCS_FENCE_FENCED] = "fenced", \
 	[VCS_FENCE_STORAGE_FENCED] = "storage-fenced"
 
-/* enum vcs_unfence_state */
 #define VCS_UNFENCE_STATE_NAMES \
 	[VCS_UNFENCE_PENDING] = "pending", \
 	[VCS_UNFENCE_COMPLETE] = "complete", \
@@ -70,7 +62,6 @@
 	[VCS_UNFENCE_NO_STORAGE] = "no-storage", \
 	[VCS_UNFENCE_NONE] = "none"
 
-/* enum vcs_leave_reason */
 #define VCS_LEAVE_REASON_NAMES \
 	[VCS_LEAVE_CLEAN] = "clean", \
 	[VCS_LEAVE_FAILED] = "failed", \
@@ -80,14 +71,12 @@
 	[VCS_LEAVE_POWERED_OFF] = "powered-off", \
 	[VCS_LEAVE_WITHDRAWN] = "withdrawn"
 
-/* enum vcs_fence_result */
 #define VCS_FENCE_RESULT_NAMES \
 	[VCS_FENCE_UNKNOWN] = "unknown", \
 	[VCS_FENCE_SUCCESS] = "success", \
 	[VCS_FENCE_FAILED] = "failed", \
 	[VCS_FENCE_STORAGE] = "storage"
 
-/* enum vcs_event_kind */
 #define VCS_EVENT_NAMES \
 	[VCS_EVENT_CLUSTER_STATE] = "state", \
 	[VCS_EVENT_VIEW] = "view", \
@@ -100,7 +89,6 @@
 	[VCS_EVENT_LISTENER] = "listener", \
 	[VCS_EVENT_LOG] = "log"
 
-/* enum vcs_log_code */
 #define VCS_LOG_CODE_NAMES \
 	[VCS_LOG_JOIN] = "join", \
 	[VCS_LOG_LEAVE] = "leave", \

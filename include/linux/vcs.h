@@ -34,11 +34,12 @@ struct vcs_uuid {
  * struct vcs_member - a member of a view or of a group
  * @incarnation: random ID, new each time the node joins; compare only for equality
  * @joined_generation: generation of the first view that contained this incarnation
- * @joined_seq: in a group, the recovery_seq of the recovery that added this member, even if it was
- *              aborted; 0 in a view. The oldest member has the lowest value, then the lowest ID.
+ * @joined_seq: in a group, the recovery_seq of the recovery that added this member, even if that
+ *              recovery was aborted; 0 in a view. The member with the lowest value is the oldest;
+ *              the lower node ID breaks a tie.
  * @nodeid: node ID; nonzero, and not necessarily consecutive
  * @votes: quorum votes; may be 0
- * @flags: VCS_MEMBER_* flags
+ * @flags: ``VCS_MEMBER_*`` flags
  * @addr: the node's cluster address (AF_INET or AF_INET6, port 0), or AF_UNSPEC if the provider
  *        does not know it
  */
@@ -54,7 +55,7 @@ struct vcs_member {
 
 /*
  * The provider has proved that no earlier incarnation of this member's node can still do I/O. See
- * "Rejoining nodes" in provider.rst.
+ * "Rejoining nodes" in api/provider.rst.
  */
 #define VCS_MEMBER_PREV_FENCED	(1U << 0)
 
@@ -192,7 +193,7 @@ struct vcs_listener_ops {
 /**
  * struct vcs_listener - a consumer's registration with a cluster
  * @name: group name, shown to administrators and unique on this node; up to VCS_LISTENER_NAME_MAX
- *        characters from [A-Za-z0-9._:-]
+ *        characters from ``[A-Za-z0-9._:-]``
  * @level: recovery order; must match on all members. After a failure, a group starts only after the
  *         lower-level groups that lost the same node have recovered. A VCS_LEVEL_OBSERVER listener
  *         belongs to no group, and neither waits for nor delays a recovery. All other listeners are
@@ -256,14 +257,16 @@ void vcs_cluster_put(struct vcs_cluster *cluster);
  * "group", and the cluster log gives the reason.
  *
  * Context: Process context. May sleep. Do not hold a lock that a callback takes.
- * Return: 0 on success, or
- * -EINVAL if the name, level or ops are invalid, or the group's level or storage_fence_ok differs;
- * -EEXIST if the name is in use on this node;
- * -ESHUTDOWN if the cluster is leaving, evicted or has ended, or another incarnation of this node
- * has joined in another network namespace;
- * -EPERM if self_fence is set but rebooting is not allowed;
- * -EOPNOTSUPP if the provider lacks agreed messages and so supports only observers;
- * -ENOMEM.
+ * Return:
+ * * %0 on success
+ * * %-EINVAL if the name, level or ops are invalid, or the group's level or storage_fence_ok
+ *   differs
+ * * %-EEXIST if the name is in use on this node
+ * * %-ESHUTDOWN if the cluster is leaving, evicted or has ended, or another incarnation of this
+ *   node has joined in another network namespace
+ * * %-EPERM if self_fence is set but rebooting is not allowed
+ * * %-EOPNOTSUPP if the provider lacks agreed messages and so supports only observers
+ * * %-ENOMEM if out of memory
  */
 int vcs_register_listener(struct vcs_cluster *cluster,
 			  struct vcs_listener *listener);
@@ -324,13 +327,17 @@ int vcs_listener_done(struct vcs_listener *listener, u64 recovery_seq);
  *
  * Context: Process context. May sleep; allocates with GFP_NOIO. Allowed in a callback, and while
  * holding a lock that callbacks take.
- * Return: 0 on success, or
- * -EAGAIN if eight messages are in flight (messages with and without @recovery_seq are counted
- * separately); retry after one of the eight has been delivered locally;
- * -ESTALE if no start with @recovery_seq is in progress;
- * -EINVAL if @len is 0; -EMSGSIZE if it is too large; -EOPNOTSUPP for an observer;
- * -ESHUTDOWN if the listener has withdrawn, or this node is out of the cluster (evicted() follows);
- * -ENOMEM.
+ * Return:
+ * * %0 on success
+ * * %-EAGAIN if eight messages are in flight (messages with and without @recovery_seq are counted
+ *   separately); retry after one of the eight has been delivered locally
+ * * %-ESTALE if no start with @recovery_seq is in progress
+ * * %-EINVAL if @len is 0
+ * * %-EMSGSIZE if @len is too large
+ * * %-EOPNOTSUPP for an observer
+ * * %-ESHUTDOWN if the listener has withdrawn, or this node is out of the cluster (evicted()
+ *   follows)
+ * * %-ENOMEM if out of memory
  */
 int vcs_listener_send(struct vcs_listener *listener, u64 recovery_seq,
 		      const void *data, size_t len);
@@ -448,11 +455,14 @@ const struct vcs_member *vcs_view_member(const struct vcs_view *view,
  * cleanly before the request reaches the other members is not fenced.
  *
  * Context: Process context. May sleep. Allowed in a listener callback.
- * Return: 0 on success, or
- * -ENOENT if the incarnation is neither a member nor waiting to be fenced;
- * -EINVAL if the target is the local node, which must leave instead;
- * -EOPNOTSUPP if the provider lacks agreed messages; -ENOTCONN if this node is not a member;
- * -ESHUTDOWN if this node is leaving; -EAGAIN if too many requests are in progress.
+ * Return:
+ * * %0 on success
+ * * %-ENOENT if the incarnation is neither a member nor waiting to be fenced
+ * * %-EINVAL if the target is the local node, which must leave instead
+ * * %-EOPNOTSUPP if the provider lacks agreed messages
+ * * %-ENOTCONN if this node is not a member
+ * * %-ESHUTDOWN if this node is leaving
+ * * %-EAGAIN if too many requests are in progress
  */
 int vcs_fence_node(struct vcs_cluster *cluster, u32 nodeid, u64 incarnation,
 		   const char *reason);
@@ -468,11 +478,14 @@ int vcs_fence_node(struct vcs_cluster *cluster, u32 nodeid, u64 incarnation,
  * requested again and the node is powered off.
  *
  * Context: Process context. Sleeps killably. Do not hold any lock.
- * Return: 0 once the incarnation is fenced, or
- * -ENOENT if it is a member and no fence has been requested;
- * -EDEADLK if called from a listener callback; -EINTR on a fatal signal;
- * -EOPNOTSUPP if the provider lacks agreed messages; -ENOTCONN if this node is not a member;
- * -ESHUTDOWN if this node is leaving.
+ * Return:
+ * * %0 once the incarnation is fenced
+ * * %-ENOENT if the incarnation is a member and no fence has been requested
+ * * %-EDEADLK if called from a listener callback
+ * * %-EINTR on a fatal signal
+ * * %-EOPNOTSUPP if the provider lacks agreed messages
+ * * %-ENOTCONN if this node is not a member
+ * * %-ESHUTDOWN if this node is leaving
  */
 int vcs_fence_wait(struct vcs_cluster *cluster, u32 nodeid, u64 incarnation);
 

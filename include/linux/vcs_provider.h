@@ -25,7 +25,7 @@ struct seq_file;
  * @addr: AF_INET or AF_INET6; the port is 0 if none was given
  * @nodeid: node ID; nonzero
  * @votes: quorum votes
- * @state: nodelist state; in a join, the provider treats every node as VCS_NODELIST_ACTIVE
+ * @state: nodelist state; ignored in a join request, where all nodes count as active
  * @has_stored: set only by get_nodelist(): the node is a member and has this nodelist on disk
  */
 struct vcs_nodelist_entry {
@@ -51,7 +51,7 @@ struct vcs_nodelist_entry {
  * @local: state of the local node; set only by get_nodelist()
  * @local.nodeid: local node ID
  * @local.stored: 1 + the config_version of the nodelist on disk; 0 if this node stores no nodelist
- * @local.has_key: @local.key has replaced the key given at join
+ * @local.has_key: the key has changed since the join, and @local.key holds the new key
  * @local.key: the cluster key; secret
  * @local.blob_len: length of @local.blob; 0 if this nodelist is not to be stored
  * @local.blob: the serialized nodelist, to be passed to a later join; secret
@@ -229,12 +229,12 @@ struct vcs_registration {
 
 /**
  * struct vcs_provider - a membership provider
- * @name: up to VCS_NAME_MAX characters from [a-z0-9_-]; the module is autoloaded by the alias
+ * @name: up to VCS_NAME_MAX characters from ``[a-z0-9_-]``; the module is autoloaded by the alias
  *        "vcs-provider-NAME"
  * @owner: THIS_MODULE
  * @api: VCS_PROVIDER_API
  * @size: sizeof(struct vcs_provider_ops) when the provider was compiled
- * @features: VCS_FEATURE_* flags
+ * @features: ``VCS_FEATURE_*`` flags
  * @ops: provider operations
  * @registration: private to the core
  */
@@ -257,10 +257,11 @@ struct vcs_provider {
  * Call this last in module init, because join() may be called even before this function returns.
  *
  * Context: Process context. May sleep.
- * Return: 0 on success, or
- * -EINVAL if the API version or size does not match the core's, the name is invalid, a required op
- * is missing, or a feature is unknown;
- * -EEXIST if the name is in use.
+ * Return:
+ * * %0 on success
+ * * %-EINVAL if the API version or size does not match the core's, the name is invalid, a required
+ *   op is missing, or a feature is unknown
+ * * %-EEXIST if the name is in use
  */
 int vcs_register_provider(struct vcs_provider *provider);
 
@@ -275,8 +276,6 @@ int vcs_register_provider(struct vcs_provider *provider);
  * Context: Process context. May sleep. Do not call from an op of @provider.
  */
 void vcs_unregister_provider(struct vcs_provider *provider);
-
-/* Accessors */
 
 /**
  * vcs_cluster_name() - get the name of a cluster
@@ -347,12 +346,12 @@ void vcs_set_provider_data(struct vcs_cluster *cluster, void *data);
  */
 void *vcs_provider_data(const struct vcs_cluster *cluster);
 
-/* Joining from inside the kernel, for example as configured by a module parameter */
+/* Functions for joining a cluster from kernel code, for example at module load */
 
 /**
  * vcs_join_cluster() - start joining a cluster
  * @net: network namespace; the caller holds a reference
- * @name: cluster name; characters from [A-Za-z0-9._-], and not "providers"
+ * @name: cluster name; characters from ``[A-Za-z0-9._-]``, and not "providers"
  * @provider: provider name; its module is autoloaded if the caller has CAP_NET_ADMIN in the initial
  *            user namespace
  * @options: comma-separated options for the core and the provider, or NULL
@@ -361,11 +360,14 @@ void *vcs_provider_data(const struct vcs_cluster *cluster);
  * The join is asynchronous. Its outcome is reported by an event and by the cluster state.
  *
  * Context: Process context. May sleep.
- * Return: 0 if the request was accepted, or
- * -EINVAL if a name or option is invalid;
- * -EEXIST if @name is in use; -EALREADY if it is in use with the same parameters;
- * -EBUSY if an earlier incarnation still has stateful listeners;
- * -ESHUTDOWN if @net is being destroyed; -ENOMEM, or an error from sysfs.
+ * Return:
+ * * %0 if the request was accepted
+ * * %-EINVAL if a name or option is invalid
+ * * %-EEXIST if @name is in use
+ * * %-EALREADY if @name is in use with the same parameters
+ * * %-EBUSY if an earlier incarnation still has stateful listeners
+ * * %-ESHUTDOWN if @net is being destroyed
+ * * %-ENOMEM or an error from sysfs
  */
 int vcs_join_cluster(struct net *net, const char *name, const char *provider,
 		     const char *options, const u8 *key);
@@ -429,10 +431,13 @@ int vcs_publish_view(struct vcs_cluster *cluster,
  * previous view is rejected. If allocation fails, a preallocated spare view is used.
  *
  * Context: Process context. May sleep.
- * Return: 0 on success, or
- * -EINVAL if the view is malformed or the cluster is suspended; -ESTALE if the generation is old;
- * -EPROTO if the view contradicts an earlier one; -ESHUTDOWN if this node is leaving;
- * -ENOMEM, in which case nothing has changed and the same view must be published again.
+ * Return:
+ * * %0 on success
+ * * %-EINVAL if the view is malformed or the cluster is suspended
+ * * %-ESTALE if the generation is old
+ * * %-EPROTO if the view contradicts an earlier one
+ * * %-ESHUTDOWN if this node is leaving
+ * * %-ENOMEM if allocation failed; nothing has changed, so publish the same view again
  */
 int vcs_try_publish_view(struct vcs_cluster *cluster,
 			 const struct vcs_view_update *update, const char **reason);
@@ -450,8 +455,10 @@ int vcs_try_publish_view(struct vcs_cluster *cluster,
  * because fencing protects the storage.
  *
  * Context: Process context. May sleep.
- * Return: 0 on success, -ESTALE if @uuid and @generation are not those of the current view, or
- * -ESHUTDOWN if this node is leaving.
+ * Return:
+ * * %0 on success
+ * * %-ESTALE if @uuid and @generation are not those of the current view
+ * * %-ESHUTDOWN if this node is leaving
  */
 int vcs_set_quorate(struct vcs_cluster *cluster,
 		    const struct vcs_uuid *uuid, u64 generation,
@@ -471,11 +478,15 @@ int vcs_set_quorate(struct vcs_cluster *cluster,
  * retries until it succeeds or this node leaves the cluster.
  *
  * Context: Process context. May sleep.
- * Return: 0 on success, or
- * -EPROTO if the message is malformed or not from a member; -EMSGSIZE;
- * -ESTALE if the view is not current; -EINVAL if the cluster is suspended;
- * -EOPNOTSUPP without the feature; -ESHUTDOWN if this node is leaving;
- * -ENOMEM if the task was killed while waiting for memory.
+ * Return:
+ * * %0 on success
+ * * %-EPROTO if the message is malformed or not from a member
+ * * %-EMSGSIZE if @len is out of range
+ * * %-ESTALE if the view is not current
+ * * %-EINVAL if the cluster is suspended
+ * * %-EOPNOTSUPP if the provider lacks VCS_FEATURE_AGREED_MSGS
+ * * %-ESHUTDOWN if this node is leaving
+ * * %-ENOMEM if the task was killed while waiting for memory
  */
 int vcs_deliver_msg(struct vcs_cluster *cluster,
 		    const struct vcs_uuid *uuid, u64 generation,
@@ -515,11 +526,14 @@ void vcs_submit_ready(struct vcs_cluster *cluster);
  *
  * Context: Process context. May sleep. In the fenced op, call this only after dropping the locks
  * that the op takes.
- * Return: 0 if the result will be reported, or
- * -EALREADY if a request with @cookie is pending; -EINVAL if the target is the local node;
- * -ENOENT if the incarnation is not a member or there is no view yet;
- * -EAGAIN if a request with another cookie is pending for the target, or too many are pending;
- * -EOPNOTSUPP without the feature; -ESHUTDOWN if this node is leaving.
+ * Return:
+ * * %0 if the result will be reported
+ * * %-EALREADY if a request with @cookie is pending
+ * * %-EINVAL if the target is the local node
+ * * %-ENOENT if the incarnation is not a member or there is no view yet
+ * * %-EAGAIN if a request with another cookie is pending for the target, or too many are pending
+ * * %-EOPNOTSUPP if the provider lacks VCS_FEATURE_PREQUORUM_FENCE
+ * * %-ESHUTDOWN if this node is leaving
  */
 int vcs_provider_fence(struct vcs_cluster *cluster, u32 nodeid, u64 incarnation,
 		       u64 cookie, u32 delay_ms);
@@ -529,7 +543,7 @@ int vcs_provider_fence(struct vcs_cluster *cluster, u32 nodeid, u64 incarnation,
  * @cluster: the provider's cluster
  * @nodeid: node ID of the joining node
  * @prev_fenced: the provider has proved that no earlier incarnation of the node can do I/O, and
- *               will set VCS_MEMBER_PREV_FENCED (see "Rejoining nodes" in provider.rst)
+ *               will set VCS_MEMBER_PREV_FENCED (see "Rejoining nodes" in api/provider.rst)
  *
  * The result can become stale: until the new view is installed, any agreed message may announce
  * that a member has begun to fence the joining node. Call this function again if a message is
@@ -551,8 +565,8 @@ int vcs_may_join(struct vcs_cluster *cluster, u32 nodeid, bool prev_fenced);
  * @reason: human-readable explanation, or NULL
  *
  * The mark is shown to administrators. Clearing the mark also cancels a pending
- * vcs_provider_fence() that was requested while the member was suspect, unless another such fence
- * of that member was cancelled in the 30 seconds before the request.
+ * vcs_provider_fence() that was requested while the member was suspect. A fence is not cancelled if
+ * it was requested within 30 seconds of an earlier cancellation for the same member.
  *
  * Context: Process context. May sleep.
  */
@@ -675,7 +689,7 @@ struct vcs_fence_request {
  * struct vcs_unfence - the unfencing of the local node by one fence method
  * @cluster: the cluster that this node has joined
  * @disks: the disks= join option, as names separated by '+', or NULL if it was not given
- * @may_reboot: the join permits rebooting this node on eviction
+ * @may_reboot: the cluster was joined with permission to reboot this node on eviction
  * @data: private to the method
  *
  * The core owns this structure. It is valid from unfence() until unfence_end() returns.
@@ -752,10 +766,11 @@ struct vcs_fence_method {
  * @method: owned by the caller; must not change while it is registered
  *
  * Context: Process context. May sleep.
- * Return: 0 on success, or
- * -EINVAL if the API version or size does not match the core's, the name is invalid, or a required
- * op is missing;
- * -EEXIST if the name is in use.
+ * Return:
+ * * %0 on success
+ * * %-EINVAL if the API version or size does not match the core's, the name is invalid, or a
+ *   required op is missing
+ * * %-EEXIST if the name is in use
  */
 int vcs_register_fence_method(struct vcs_fence_method *method);
 

@@ -24,7 +24,7 @@
 	.format = VCS_FORMAT_##_format,					\
 	.offset = offsetof(struct _row, _member)
 
-/* The buffer is allocated without locks, so retry if the number of rows grows beyond its size. */
+/* No lock is held between counting and copying the rows, so retry if they no longer fit. */
 void *vcs_listing_snapshot(const struct vcs_listing *listing, struct vcs_cluster *cluster, u32 *nr)
 {
 	void *rows;

@@ -18,7 +18,7 @@ enum vcs_format {
 	VCS_FORMAT_BOOL,
 	VCS_FORMAT_U32,
 	VCS_FORMAT_FLAGS,	/* u32, shown in hex */
-	VCS_FORMAT_NODE_STATE,	/* NODE_STATE to UNFENCE_STATE: enums, shown by name in sysfs */
+	VCS_FORMAT_NODE_STATE,	/* this and the next four formats: enums, shown by name */
 	VCS_FORMAT_LEVEL,
 	VCS_FORMAT_PHASE,
 	VCS_FORMAT_FENCE_STATE,
@@ -52,7 +52,7 @@ struct vcs_provider_info {
 	u32 in_use;
 };
 
-extern const struct vcs_listing vcs_provider_listing;	/* not per cluster; ignores @cluster */
+extern const struct vcs_listing vcs_provider_listing;	/* global; copy() ignores @cluster */
 extern const struct vcs_listing vcs_node_listing;
 extern const struct vcs_listing vcs_listener_listing;
 extern const struct vcs_listing vcs_group_listing;

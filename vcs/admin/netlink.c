@@ -26,8 +26,9 @@
 
 /*
  * In Linux 6.1, an extack message must stay valid after the handler returns. Messages that quote
- * part of the request are therefore formatted into a ring of static buffers. Every message is
- * padded to the same length, so a concurrent reuse of its buffer can garble it but not resize it.
+ * part of the request are therefore formatted into a ring of static buffers. Netlink measures a
+ * message before copying it, so all messages are padded to the same length: if a buffer is reused
+ * in between, the text may be garbled, but its length does not change.
  */
 #define QUOTE_SLOTS	16
 #define QUOTE_LEN	120
@@ -219,7 +220,7 @@ static int report_fence_error(struct genl_info *info, int err)
 	}
 }
 
-/* Copies the INCARNATION attribute to *@incarnation. Returns @incarnation, or NULL if absent. */
+/* Reads the INCARNATION attribute into *@incarnation and returns that pointer; NULL if absent. */
 static const u64 *get_optional_incarnation(struct genl_info *info, u64 *incarnation)
 {
 	struct nlattr *attr = info->attrs[VCS_A_INCARNATION];

@@ -95,8 +95,8 @@ static int dump_report_saved_error(struct netlink_callback *cb)
 }
 
 /*
- * Returns 0 if @allocated. Otherwise frees the dump context and returns -ENOMEM, because netlink
- * does not call done() after a failed start().
+ * Ends a dump's start(). Returns 0 if the snapshot was @allocated. Otherwise returns -ENOMEM and
+ * frees the dump context, because netlink does not call done() after a failed start().
  */
 static int dump_finish_start(struct netlink_callback *cb, bool allocated)
 {

@@ -164,9 +164,7 @@ int vcs_nl_fence_accept_doit(struct sk_buff *skb, struct genl_info *info)
 		return err;
 	cluster = nla_data(info->attrs[VCS_A_CLUSTER]);
 
-	/*
-	 * Allocate the reply first, so that no allocation can fail after the request is accepted.
-	 */
+	/* Allocate the reply first, so that no allocation can fail after accepting the request. */
 	reply = genlmsg_new(GENLMSG_DEFAULT_SIZE, GFP_KERNEL);
 	owner = owner_id_get_or_assign(NETLINK_CB(skb).sk);
 	err = -ENOMEM;
@@ -222,7 +220,7 @@ static int report_done_error(struct genl_info *info, int err)
 	}
 }
 
-/* Logs the result of an already cancelled request, because the agent may have fenced the node. */
+/* Logs a fence result that arrives after cancellation: the agent may still have fenced the node. */
 static void log_late_result(struct genl_info *info, u32 owner, const char *text)
 {
 	struct nlattr **attrs = info->attrs;

@@ -21,7 +21,7 @@
 /* Reply size that fits a start callback with the maximum number of members and departed nodes. */
 #define REPLY_MAX	(32 * 1024)
 
-/* Adds a MEMBER attribute. If @m is not NULL, the attribute includes its joined_seq and address. */
+/* Adds a MEMBER attribute, which includes the joined_seq and address of @m unless @m is NULL. */
 static int put_member(struct sk_buff *skb, u32 nodeid, u64 incarnation,
 		      enum vcs_group_phase phase, const struct vcs_member *m)
 {
@@ -145,7 +145,7 @@ static int listener_attach(struct vcs_cluster *cluster, struct sk_buff *skb,
 			      &cookie, last);
 	if (err)
 		return report_listen_error(info, err);
-	/* The reply is large enough, so these calls cannot fail. */
+	/* The reply buffer is large enough, so adding these attributes cannot fail. */
 	err = vcs_nl_put_u64(reply, VCS_A_COOKIE, cookie);
 	if (!err)
 		err = put_last_recovery(reply, last);

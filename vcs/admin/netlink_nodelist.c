@@ -216,8 +216,8 @@ static int nodelist_from_attrs(struct genl_info *info, struct vcs_nodelist *node
 }
 
 /*
- * Returns true if @nodelist has a tombstone for a node whose fence is still pending. That fence
- * could be lost, because a cluster that forms later does not fence tombstones (safety.rst, T3).
+ * Returns true if @nodelist marks a node as a tombstone (permanently removed) while its fence is
+ * pending. If the cluster then restarted, the node would never be fenced (safety.rst, T3).
  */
 static bool would_lose_pending_fence_locked(struct vcs_cluster *cluster,
 					    const struct vcs_nodelist *nodelist)

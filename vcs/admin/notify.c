@@ -84,7 +84,7 @@ struct event {
 	struct net *net;
 	struct sk_buff *skb;
 	void *hdr;
-	void *seq;	/* points to the value of the EVENT_SEQ attribute; set by event_send() */
+	void *seq;	/* where event_send() writes the value of the EVENT_SEQ attribute */
 	int err;	/* first error from adding an attribute, or 0 */
 };
 
@@ -275,7 +275,7 @@ static void send_new_log_entries(struct vcs_cluster *cluster)
 	struct vcs_log_entry entry;
 
 	while (vcs_log_read(cluster, *sent + 1, &entry)) {
-		/* If log entries were overwritten unsent, leave a gap in the event numbers. */
+		/* If entries were overwritten, skip an event number to signal the loss. */
 		if (entry.seq != *sent + 1 && events_have_subscribers(cluster))
 			skip_event_seq(vcs_net(read_pnet(&cluster->net)), 1);
 		send_log_entry(cluster, &entry);

@@ -28,7 +28,7 @@
 #include "sysfs.h"
 
 struct listing_dir {
-	struct kobject *kobj;		/* the directory; referenced; NULL if its creation failed */
+	struct kobject *kobj;		/* holds a reference; NULL if mkdir failed */
 	struct list_head items;
 	const struct vcs_listing *listing;
 	struct vcs_cluster *cluster;	/* argument for listing->copy() */
@@ -87,8 +87,8 @@ static ssize_t row_dir_show(struct kobject *kobj, struct attribute *attr, char *
 	u32 nr;
 
 	/*
-	 * Avoid I/O in reclaim: it could block on a filesystem that is waiting for the cluster, and
-	 * kobject_del() waits for this function to return.
+	 * Allocate without I/O. Memory reclaim could otherwise block on a filesystem that is
+	 * waiting for the cluster, and so block kobject_del(), which waits for this function.
 	 */
 	noio = memalloc_noio_save();
 	rows = vcs_listing_snapshot(item->listing, item->cluster, &nr);

@@ -27,7 +27,7 @@ struct vcs_admin_ops {
 	void (*provider_leaving)(struct vcs_cluster *cluster);
 	/* Called when a provider is registered or unregistered. Any context. */
 	void (*providers_changed)(void);
-	/* Notify the fence daemons. Called with no lock held. */
+	/* Tell the fence daemons about a new or cancelled request. Called with no lock held. */
 	void (*fence_ready)(struct net *net, const char *cluster, u64 request,
 			    u32 nodeid);
 	void (*fence_cancelled)(struct net *net, const char *cluster,

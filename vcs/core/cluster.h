@@ -47,9 +47,9 @@
 #define VCS_DEPARTED_MAX VCS_MEMBERS_MAX	/* maximum departed nodes in one view */
 #define VCS_SUBSYS_MAX	8	/* maximum number of subsystems per cluster */
 
-/* Pending notifications for user space (see event.h). Notification is disabled while zeroed. */
+/* Pending notifications for user space (see event.h). Events are dropped unless @enabled is set. */
 struct vcs_notify {
-	spinlock_t lock;		/* protects @enabled to @nr_dequeued; IRQ-safe */
+	spinlock_t lock;		/* IRQ-safe; protects the next five fields */
 	bool enabled;
 	unsigned long pending;			/* bitmap of enum vcs_pending */
 	struct vcs_queued_event *events;	/* ring buffer of queued events */
@@ -103,11 +103,11 @@ struct vcs_cluster {
 	/* Fields used by membership/join.c */
 	struct work_struct join_work;	/* loads the provider and calls join() */
 	u64 request_digest;		/* hash of the join request; protected by vcs_net.lock */
-	u8 *key;			/* secret cluster key; freed once join() has returned */
+	u8 *key;			/* secret cluster key; wiped after the provider's join() */
 	char *join_options;		/* the options to pass to the provider */
 	struct vcs_nodelist_entry *join_nodes;
 	u32 nr_join_nodes;
-	u8 *blob;			/* serialized nodelist; secret, freed after join() */
+	u8 *blob;			/* serialized nodelist; wiped like @key */
 	u32 blob_len;
 	struct vcs_provider *provider;	/* holds a module reference; NULL while loading */
 	/* provider's private data; constant from join() to leave() */
@@ -130,12 +130,12 @@ struct vcs_cluster {
 
 	/* Fields used by membership/leave.c */
 	struct work_struct leave_work;	/* runs the teardown and calls leave() */
-	struct completion leave_ready;	/* wakes leave_work while @leave_deferred is set */
+	struct completion leave_ready;	/* completed when a deferred leave can proceed */
 	enum vcs_leave_how leave_how;
 	const char *self_evict_reason;	/* why this node must evict itself, or NULL */
-	bool leave_deferred;		/* leave postponed until the other members have our state */
-	bool leaving;			/* teardown has begun; new listeners are rejected */
-	bool upcalls_closed;		/* teardown has begun; upcalls are rejected */
+	bool leave_deferred;		/* a clean leave is waiting for unsent state to be sent */
+	bool leaving;			/* set during teardown to reject new listeners */
+	bool upcalls_closed;		/* set during teardown to reject provider upcalls */
 	atomic_t reboot_waiting;	/* the reboot notifier is waiting for this cluster to end */
 
 	/* Fields used by admin/ */
@@ -150,7 +150,7 @@ struct vcs_net {
 	struct list_head ended;		/* recently ended clusters; protected by @lock */
 	u32 nr_ended;			/* length of @ended; protected by @lock */
 	bool dead;			/* the namespace is exiting; protected by @lock */
-	/* number of running leave_work items that use this struct */
+	/* number of clusters in this namespace whose leave_work is still running */
 	atomic_t leaving;
 	struct mutex event_lock;	/* keeps netlink events in order; innermost lock */
 	u64 event_seq;			/* last event sequence number; protected by @event_lock */

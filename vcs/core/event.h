@@ -39,7 +39,7 @@ struct vcs_queued_event {
 		struct vcs_uuid uuid;
 		char listener[VCS_LISTENER_NAME_MAX + 1];
 	};
-	char text[VCS_TEXT_MAX + 1];	/* reason, or a listener's WAITING_FOR value */
+	char text[VCS_TEXT_MAX + 1];	/* reason for the event, or what a listener waits for */
 };
 
 /* The vcs_event_post_*() functions queue an event for user space. The caller holds cluster.lock. */
@@ -59,9 +59,7 @@ void vcs_event_post_listener(struct vcs_cluster *cluster, const char *name,
 
 /* Schedules sending new log entries to user space. Any context; needs a cluster reference. */
 void vcs_schedule_log_notify(struct vcs_cluster *cluster);
-/*
- * Schedules an update of the cluster's sysfs directories. Any context; needs a cluster reference.
- */
+/* Schedules an update of the cluster's sysfs tree. Any context; needs a cluster reference. */
 void vcs_sysfs_refresh(struct vcs_cluster *cluster);
 
 /* What the notify work has to do on its next run; bit numbers in vcs_notify.pending. */

@@ -17,7 +17,7 @@
 
 static DEFINE_SPINLOCK(incarnations_lock);
 static LIST_HEAD(incarnations);
-static u64 load_id;	/* random ID of this load of vcs.ko; never 0 */
+static u64 load_id;	/* random ID of this vcs.ko instance; never 0 */
 
 /* Maximum number of nodes in the incarnation history. If it is full, the oldest entry is reused. */
 #define HISTORY_MAX	128
@@ -39,7 +39,7 @@ void vcs_load_id_generate(void)
 	} while (!id);
 	spin_lock(&incarnations_lock);
 	load_id = id;
-	/* After a VM restore or clone, the history belongs to the original VM (safety.rst, S6). */
+	/* After a VM restore or clone, the old history is not valid here (safety.rst, S6). */
 	memset(history, 0, sizeof(history));
 	spin_unlock(&incarnations_lock);
 }
@@ -76,7 +76,10 @@ void vcs_incarnation_mark_joined(struct vcs_cluster *cluster)
 	spin_unlock(&incarnations_lock);
 }
 
-/* Returns true if @other and @cluster are two incarnations of one node. Node ID 0 is a wildcard. */
+/*
+ * Returns true if @other and @cluster are different incarnations of the same node. An unknown node
+ * ID (0) matches any node.
+ */
 static bool is_other_incarnation(const struct vcs_cluster *other,
 				 const struct vcs_cluster *cluster)
 {

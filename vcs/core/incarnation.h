@@ -18,7 +18,7 @@ struct vcs_incarnation {
 	u64 prev_incarnations[VCS_PREV_INCARNATIONS_MAX];	/* see struct vcs_join_info */
 };
 
-/* Generates a new vcs_join_info.load_id, and clears the history of earlier incarnations. */
+/* Forgets the earlier incarnations on this host, and generates a new vcs_join_info.load_id. */
 void vcs_load_id_generate(void);
 /*
  * Records that a stateful listener has registered and may do I/O. Returns -ESHUTDOWN if a newer
@@ -28,8 +28,8 @@ int vcs_incarnation_io_begin(struct vcs_cluster *cluster);
 /* Records that the last stateful listener has unregistered. */
 void vcs_incarnation_io_end(struct vcs_cluster *cluster);
 /*
- * Records that writes of this incarnation may still be in flight. The next incarnation of this node
- * then does not list it in vcs_join_info.prev_incarnations.
+ * Records that writes of this incarnation may still be in flight. When this node rejoins, it then
+ * does not report this incarnation as ended (vcs_join_info.prev_incarnations).
  */
 void vcs_incarnation_mark_unsafe(struct vcs_cluster *cluster);
 /* Records that this incarnation became a member; see vcs_join_info.prev_incarnations. */

@@ -13,7 +13,7 @@
 
 #include "cluster.h"
 
-/* A log entry is a repeat if an identical entry is within both this time and this many entries. */
+/* Limits on how far back, in time and in entries, to search for a duplicate of a new log entry. */
 #define REPEAT_WINDOW_NS	(10ULL * 60 * NSEC_PER_SEC)
 #define REPEAT_WINDOW_ENTRIES	64
 
@@ -95,7 +95,7 @@ static bool entry_is_repeat(const struct vcs_log_entry *prev,
 	       !strcmp(prev->text, entry->text);
 }
 
-/* Returns how often @entry was logged recently, if it is a fence attempt or a rejection; else 0. */
+/* Counts the recent duplicates of @entry. Only fence attempts and rejections are counted. */
 static u32 repeat_count_locked(struct vcs_log_ring *ring, enum vcs_log_category category,
 			       const struct vcs_log_entry *entry)
 {

@@ -7,19 +7,21 @@
 
 #define VCS_FENCE_METHODS_MAX 4
 
-/* What happens to this host when it is evicted with stateful listeners registered. */
+/* What this host does if it is evicted while a stateful listener, such as GFS2, is registered. */
 enum vcs_on_eviction {
 	VCS_ON_EVICTION_STOP,
 	VCS_ON_EVICTION_REBOOT,
 	VCS_ON_EVICTION_PANIC,
-	VCS_ON_EVICTION_DEFAULT,	/* on_eviction= not given; see membership/leave.c */
+	/* reboot if a listener has self_fence set, otherwise stop */
+	VCS_ON_EVICTION_DEFAULT,
 };
 
 /* What happens when a listener callback times out. The timeout is always reported. */
 enum vcs_timeout_policy {
 	VCS_TIMEOUT_POLICY_REPORT,
-	VCS_TIMEOUT_POLICY_EVICT,	/* the late node evicts itself if it delays other members */
-	VCS_TIMEOUT_POLICY_FENCE,	/* also fence a node that times out, if quorum allows */
+	VCS_TIMEOUT_POLICY_EVICT,	/* this node evicts itself if its listener delays others */
+	/* also fence members that exceed callback_timeout, if quorate */
+	VCS_TIMEOUT_POLICY_FENCE,
 };
 
 struct vcs_options {
@@ -30,7 +32,7 @@ struct vcs_options {
 	u8 machine_id[VCS_MACHINE_ID_LEN];
 	/* wait until user space reports that the fence agents have unfenced this node */
 	bool unfence_agent;
-	/* '+'-separated disk names, or NULL; stored in the *@rest buffer of vcs_options_parse() */
+	/* value of the disks= option, or NULL; points into the *@rest of vcs_options_parse() */
 	const char *disks;
 	u32 nr_methods;
 	char methods[VCS_FENCE_METHODS_MAX][VCS_NAME_MAX + 1];

@@ -16,7 +16,7 @@ struct vcs_subsys {
 	 * the change.
 	 */
 	void (*changed_locked)(struct vcs_cluster *cluster);
-	/* Called when the cluster is freed, for the most recently added subsystem first. */
+	/* Frees the subsystem's state. Subsystems are destroyed in reverse order of addition. */
 	void (*destroy)(struct vcs_cluster *cluster);
 };
 

@@ -18,7 +18,7 @@ struct vcs_view *vcs_view_alloc(u32 nr_members)
 {
 	struct vcs_view *view;
 
-	/* Do not block the provider in memory reclaim. On failure, the spare view is used. */
+	/* Fail rather than block the provider in reclaim; the caller can use the spare view. */
 	view = kvzalloc(struct_size(view, members, nr_members),
 			GFP_KERNEL | __GFP_NORETRY | __GFP_NOWARN);
 	if (view)
@@ -298,7 +298,7 @@ static int check_departed_list(const struct vcs_view *old,
 	return 0;
 }
 
-/* Checks that update->fenced is sorted and lists no current member, as members can do I/O. */
+/* Checks that update->fenced is sorted, and that none of the fenced nodes is a member. */
 static int check_fenced_list(const struct vcs_view_update *update, const char **reason)
 {
 	u32 i, last = 0;

@@ -48,8 +48,8 @@ bool vcs_view_is_current_locked(struct vcs_cluster *cluster,
  */
 int vcs_view_prealloc_spare(struct vcs_cluster *cluster, u32 nr_members);
 /*
- * Builds a view from @update and returns it. Takes over the allocation in *@fresh or, if *@fresh is
- * NULL, the spare view. Returns NULL if the spare view is needed but is missing or too small.
+ * Builds a view from @update and returns it. The memory for the view is taken from *@fresh or, if
+ * that is NULL, from cluster->spare_view. Returns NULL if neither is usable.
  */
 struct vcs_view *vcs_view_build_locked(struct vcs_cluster *cluster,
 				       const struct vcs_view_update *update,

@@ -8,9 +8,9 @@
 
 #include <linux/workqueue.h>
 
-/* To avoid deadlock, a work item may wait only for queues that precede its own in this list. */
+/* To avoid deadlock, a work item may wait only for work on a queue listed above its own. */
 extern struct workqueue_struct *vcs_callback_wq;	/* listener callbacks */
-/* state machines; must not flush other work */
+/* runs the core's state machines, which must not flush other work */
 extern struct workqueue_struct *vcs_wq;
 extern struct workqueue_struct *vcs_notify_wq;		/* user-space notification */
 extern struct workqueue_struct *vcs_join_wq;		/* module loading and join() */

@@ -105,7 +105,7 @@ definitions:
         doc: The local node is leaving.
       -
         name: evicted
-        doc: Removed by the other nodes; listeners must unregister.
+        doc: This node was evicted; listeners must unregister.
       -
         name: left
         doc: The cluster has ended on this node.
@@ -132,7 +132,7 @@ definitions:
         doc: May become a member.
       -
         name: removed
-        doc: Has no vote and may not join, but is still fenced.
+        doc: Cannot vote or join, but may still need fencing.
       -
         name: tombstone
         doc: Was removed and has left the cluster.
@@ -163,7 +163,7 @@ definitions:
         doc: stop() was called and has not completed.
       -
         name: blocked
-        doc: Stopped; waiting-for gives the wait condition.
+        doc: Stopped; the waiting-for attribute says why.
       -
         name: starting
         doc: start() was called and has not completed.
@@ -178,7 +178,7 @@ definitions:
         doc: The node was evicted; the listener must unregister.
       -
         name: withdrawn
-        doc: Has ended its I/O; the other members recover its state.
+        doc: The listener has withdrawn; the other members recover its state.
   -
     type: enum
     name: group-phase
@@ -208,7 +208,7 @@ definitions:
         doc: Failed; its state has not been recovered yet.
       -
         name: withdrawn
-        doc: Like failed, but the node may still be a cluster member.
+        doc: Withdrew and needs recovery; the node may still be a cluster member.
   -
     type: enum
     name: fence-state
@@ -217,10 +217,10 @@ definitions:
     entries:
       -
         name: pending
-        doc: No node has claimed the fence yet.
+        doc: No node has taken on the fence operation yet.
       -
         name: claimed
-        doc: The fence actor is attempting the fence.
+        doc: One node, the actor, is attempting the fence.
       -
         name: fenced
         doc: The fence succeeded; recovery may proceed.
@@ -241,7 +241,7 @@ definitions:
         doc: The node is powered off.
       -
         name: failed
-        doc: The attempt failed; treated like unknown.
+        doc: The attempt failed; the node may still be running.
       -
         name: storage
         doc: The node has lost access to its storage, and may still be running.
@@ -259,7 +259,7 @@ definitions:
         doc: Unfenced.
       -
         name: degraded
-        doc: Unfenced, but a path or the watchdog is missing.
+        doc: Unfenced, but a storage path or the watchdog is missing.
       -
         name: no-storage
         doc: |
@@ -278,12 +278,12 @@ definitions:
         doc: No callback is pending; wait for listener-ready.
       -
         name: stop
-        doc: Acknowledge with the stopped operation.
+        doc: Stop, then reply with VCS_LISTENER_OP_STOPPED.
       -
         name: start
         doc: |
-          Carries recovery-seq, first, local-node and member. Acknowledge with
-          the done operation.
+          Carries recovery-seq, first, local-node and member.
+          Recover, then reply with VCS_LISTENER_OP_DONE.
       -
         name: finish
         doc: All members have completed the recovery in recovery-seq.
@@ -292,7 +292,7 @@ definitions:
         doc: A group message; carries nodeid and data.
       -
         name: evicted
-        doc: Acknowledge with the leave operation.
+        doc: This node was evicted; reply with VCS_LISTENER_OP_LEAVE.
   -
     type: enum
     name: listener-op
@@ -306,7 +306,7 @@ definitions:
         doc: Acknowledges the start callback for recovery-seq.
       -
         name: send
-        doc: Sends data to the group; with recovery-seq, within that recovery.
+        doc: Sends a group message, like vcs_listener_send().
       -
         name: withdraw
         doc: Like vcs_listener_withdraw().
@@ -315,7 +315,7 @@ definitions:
         doc: Unregisters, leaving nothing to recover.
       -
         name: set-dirty
-        doc: Marks the client as dirty or clean, according to dirty.
+        doc: Declares whether the client has state to recover.
       -
         name: set-waiting-for
         doc: Sets waiting-for, up to 31 characters; empty clears it.
@@ -323,7 +323,7 @@ definitions:
     type: enum
     name: leave-reason
     name-prefix: vcs-leave-
-    doc: Why a node is no longer a member. Events carry its name in reason.
+    doc: Why a node is no longer a member. Events report it by name.
     entries:
       -
         name: clean
@@ -342,7 +342,7 @@ definitions:
         doc: It is configured, but was absent when the cluster formed.
       -
         name: powered-off
-        doc: Like absent, but an administrator confirmed that it is off.
+        doc: It was absent, and an administrator confirmed that it is off.
       -
         name: withdrawn
         doc: It withdrew from a group, and may still be a cluster member.

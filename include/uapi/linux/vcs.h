@@ -36,7 +36,7 @@ enum {
  * @VCS_CLUSTER_MEMBER: The local node is in the view.
  * @VCS_CLUSTER_SUSPENDED: The provider is disconnected, and may recover.
  * @VCS_CLUSTER_LEAVING: The local node is leaving.
- * @VCS_CLUSTER_EVICTED: Removed by the other nodes; listeners must unregister.
+ * @VCS_CLUSTER_EVICTED: This node was evicted; listeners must unregister.
  * @VCS_CLUSTER_LEFT: The cluster has ended on this node.
  */
 enum vcs_cluster_state {
@@ -63,7 +63,7 @@ enum vcs_node_state {
 /**
  * enum vcs_nodelist_state - The state of a node in the nodelist.
  * @VCS_NODELIST_ACTIVE: May become a member.
- * @VCS_NODELIST_REMOVED: Has no vote and may not join, but is still fenced.
+ * @VCS_NODELIST_REMOVED: Cannot vote or join, but may still need fencing.
  * @VCS_NODELIST_TOMBSTONE: Was removed and has left the cluster.
  */
 enum vcs_nodelist_state {
@@ -89,13 +89,13 @@ enum vcs_level {
 /**
  * enum vcs_phase - The recovery phase of a local listener.
  * @VCS_PHASE_STOPPING: stop() was called and has not completed.
- * @VCS_PHASE_BLOCKED: Stopped; waiting-for gives the wait condition.
+ * @VCS_PHASE_BLOCKED: Stopped; the waiting-for attribute says why.
  * @VCS_PHASE_STARTING: start() was called and has not completed.
  * @VCS_PHASE_DONE: start() has completed; waiting for the other members.
  * @VCS_PHASE_RUNNING: No recovery is in progress.
  * @VCS_PHASE_EVICTED: The node was evicted; the listener must unregister.
- * @VCS_PHASE_WITHDRAWN: Has ended its I/O; the other members recover its
- *   state.
+ * @VCS_PHASE_WITHDRAWN: The listener has withdrawn; the other members recover
+ *   its state.
  */
 enum vcs_phase {
 	VCS_PHASE_STOPPING,
@@ -116,8 +116,8 @@ enum vcs_phase {
  * @VCS_GROUP_RUNNING: No recovery is in progress.
  * @VCS_GROUP_LEFT: Left cleanly; the resulting recovery has not finished.
  * @VCS_GROUP_FAILED: Failed; its state has not been recovered yet.
- * @VCS_GROUP_WITHDRAWN: Like failed, but the node may still be a cluster
- *   member.
+ * @VCS_GROUP_WITHDRAWN: Withdrew and needs recovery; the node may still be a
+ *   cluster member.
  */
 enum vcs_group_phase {
 	VCS_GROUP_JOINING,
@@ -132,8 +132,8 @@ enum vcs_group_phase {
 
 /**
  * enum vcs_fence_state - The progress of a fence.
- * @VCS_FENCE_PENDING: No node has claimed the fence yet.
- * @VCS_FENCE_CLAIMED: The fence actor is attempting the fence.
+ * @VCS_FENCE_PENDING: No node has taken on the fence operation yet.
+ * @VCS_FENCE_CLAIMED: One node, the actor, is attempting the fence.
  * @VCS_FENCE_FENCED: The fence succeeded; recovery may proceed.
  * @VCS_FENCE_STORAGE_FENCED: The node has lost storage access, but may still
  *   be running.
@@ -149,7 +149,7 @@ enum vcs_fence_state {
  * enum vcs_fence_result - The outcome of a fence attempt.
  * @VCS_FENCE_UNKNOWN: The node may still be running.
  * @VCS_FENCE_SUCCESS: The node is powered off.
- * @VCS_FENCE_FAILED: The attempt failed; treated like unknown.
+ * @VCS_FENCE_FAILED: The attempt failed; the node may still be running.
  * @VCS_FENCE_STORAGE: The node has lost access to its storage, and may still
  *   be running.
  */
@@ -164,7 +164,8 @@ enum vcs_fence_result {
  * enum vcs_unfence_state - Whether a fence method has unfenced the local node.
  * @VCS_UNFENCE_PENDING: Not unfenced yet; the node cannot join a group.
  * @VCS_UNFENCE_COMPLETE: Unfenced.
- * @VCS_UNFENCE_DEGRADED: Unfenced, but a path or the watchdog is missing.
+ * @VCS_UNFENCE_DEGRADED: Unfenced, but a storage path or the watchdog is
+ *   missing.
  * @VCS_UNFENCE_NO_STORAGE: Unfenced, but a disk does not respond, so this node
  *   cannot fence others.
  * @VCS_UNFENCE_NONE: The method needs no unfencing, or has not started it.
@@ -180,13 +181,14 @@ enum vcs_unfence_state {
 /**
  * enum vcs_listener_cb - The callbacks of a user-space listener.
  * @VCS_LISTENER_CB_NONE: No callback is pending; wait for listener-ready.
- * @VCS_LISTENER_CB_STOP: Acknowledge with the stopped operation.
+ * @VCS_LISTENER_CB_STOP: Stop, then reply with VCS_LISTENER_OP_STOPPED.
  * @VCS_LISTENER_CB_START: Carries recovery-seq, first, local-node and member.
- *   Acknowledge with the done operation.
+ *   Recover, then reply with VCS_LISTENER_OP_DONE.
  * @VCS_LISTENER_CB_FINISH: All members have completed the recovery in
  *   recovery-seq.
  * @VCS_LISTENER_CB_MESSAGE: A group message; carries nodeid and data.
- * @VCS_LISTENER_CB_EVICTED: Acknowledge with the leave operation.
+ * @VCS_LISTENER_CB_EVICTED: This node was evicted; reply with
+ *   VCS_LISTENER_OP_LEAVE.
  */
 enum vcs_listener_cb {
 	VCS_LISTENER_CB_NONE,
@@ -201,12 +203,11 @@ enum vcs_listener_cb {
  * enum vcs_listener_op - The operations of a user-space listener.
  * @VCS_LISTENER_OP_STOPPED: Acknowledges the stop callback.
  * @VCS_LISTENER_OP_DONE: Acknowledges the start callback for recovery-seq.
- * @VCS_LISTENER_OP_SEND: Sends data to the group; with recovery-seq, within
- *   that recovery.
+ * @VCS_LISTENER_OP_SEND: Sends a group message, like vcs_listener_send().
  * @VCS_LISTENER_OP_WITHDRAW: Like vcs_listener_withdraw().
  * @VCS_LISTENER_OP_LEAVE: Unregisters, leaving nothing to recover.
- * @VCS_LISTENER_OP_SET_DIRTY: Marks the client as dirty or clean, according to
- *   dirty.
+ * @VCS_LISTENER_OP_SET_DIRTY: Declares whether the client has state to
+ *   recover.
  * @VCS_LISTENER_OP_SET_WAITING_FOR: Sets waiting-for, up to 31 characters;
  *   empty clears it.
  */
@@ -221,15 +222,15 @@ enum vcs_listener_op {
 };
 
 /**
- * enum vcs_leave_reason - Why a node is no longer a member. Events carry its
- *   name in reason.
+ * enum vcs_leave_reason - Why a node is no longer a member. Events report it
+ *   by name.
  * @VCS_LEAVE_CLEAN: It left cleanly.
  * @VCS_LEAVE_FAILED: It stopped responding.
  * @VCS_LEAVE_REMOVED: It was evicted to keep the remaining nodes connected.
  * @VCS_LEAVE_INCONSISTENT: Its state disagreed with that of the other nodes.
  * @VCS_LEAVE_ABSENT: It is configured, but was absent when the cluster formed.
- * @VCS_LEAVE_POWERED_OFF: Like absent, but an administrator confirmed that it
- *   is off.
+ * @VCS_LEAVE_POWERED_OFF: It was absent, and an administrator confirmed that
+ *   it is off.
  * @VCS_LEAVE_WITHDRAWN: It withdrew from a group, and may still be a cluster
  *   member.
  */
