@@ -116,9 +116,9 @@ static void leave_while_evicted_test(struct kunit *test)
 	spy_expect(test, spy, "start 1.1* +1;finish 1.1;");
 	KUNIT_EXPECT_EQ(test, 0, send_leave(true));
 	KUNIT_EXPECT_EQ(test, -EBUSY, send_leave(true));
-	expect_extack(test, "is still registered; unmount or stop it");
+	expect_extack(test, "was evicted, but the cluster is still in use");
 	KUNIT_EXPECT_EQ(test, -EBUSY, send_leave(false));
-	expect_extack(test, "is still registered; unmount or stop it");
+	expect_extack(test, "was evicted, but the cluster is still in use");
 	vcs_unregister_listener(&spy->listener);
 	fake_end(test, cluster);
 }

@@ -61,7 +61,7 @@ static int report_join_error(struct genl_info *info, int err, const char *bad_op
 				    "CLUSTER: already joined with the same parameters");
 	case -EBUSY:
 		return vcs_nl_error(info->extack, cluster, err,
-				    "CLUSTER: stateful listeners of a previous incarnation are still registered; unmount or stop them");
+				    "CLUSTER: still in use from the previous join; unmount its filesystems and stop its services");
 	case -EINVAL:
 		return vcs_nl_error(info->extack,
 				    info->attrs[VCS_A_OPTIONS], err,
@@ -158,7 +158,7 @@ static int report_leave_error(struct genl_info *info, int err, bool evicted)
 	case -EBUSY:
 		if (evicted)
 			return vcs_nl_error(info->extack, cluster, err,
-					    "CLUSTER: this node was evicted, but a stateful listener is still registered; unmount or stop it");
+					    "CLUSTER: this node was evicted, but the cluster is still in use; unmount its filesystems and stop its services");
 		return vcs_nl_error(info->extack, cluster, err,
 				    "CLUSTER: in use; unmount or stop its users (see vcsctl listeners), or use FORCE, which gets this node fenced");
 	case -EAGAIN:

@@ -214,7 +214,7 @@ static int report_done_error(struct genl_info *info, int err)
 	case -EPERM:
 		return vcs_nl_error(info->extack, info->attrs[VCS_A_COOKIE],
 				    err,
-				    "COOKIE: use the socket that accepted the request and the cookie that it received");
+				    "COOKIE: does not match; send the cookie from FENCE_ACCEPT, on the same socket");
 	default:
 		return err;
 	}

@@ -32,14 +32,12 @@ static const struct {
 	{ -EAFNOSUPPORT, "ADDRESS: must be unicast, and of the same family as the other nodes" },
 	{ -ENOKEY, "CLUSTER: has no key, because it was joined with auth=none" },
 	{ -EPROTONOSUPPORT,
-	  "a member does not store the nodelist; upgrade it and start its systemd unit" },
+	  "a member does not save the nodelist to disk; upgrade that node and start its VCS systemd unit" },
 	{ -ENOLINK, "too few nodes of the new nodelist are present; start them first" },
 	{ -EISCONN,
-	  "forced change refused: a majority of the nodes is present, so the change need not be forced"
-	},
+	  "forced change refused: a majority of the nodes is present, so the change need not be forced" },
 	{ -EADDRINUSE,
-	  "forced change refused: a node that should be powered off is still reachable; power it off"
-	},
+	  "forced change refused: a node that should be powered off is still reachable; power it off" },
 	{ -EIDRM, "this node was removed from the cluster; run the command on a remaining node" },
 };
 

@@ -222,7 +222,8 @@ static int check_member_continuity(const struct vcs_view *old,
 			return view_reject(reason, "new member has the wrong joined generation",
 					   -EPROTO);
 		if (vcs_view_find_incarnation(old, m->incarnation))
-			return view_reject(reason, "a member's incarnation changed its node ID",
+			return view_reject(reason,
+					   "an existing incarnation appears under a different node ID",
 					   -EPROTO);
 	}
 	return 0;

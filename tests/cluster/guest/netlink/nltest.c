@@ -234,7 +234,7 @@ static const struct test malformed[] = {
 
 /* Sent from a socket that has not accepted any request. */
 static const struct test not_acceptor =
-	DO(FENCE_DONE, "not the acceptor", EPERM, "COOKIE: use the socket",
+	DO(FENCE_DONE, "not the acceptor", EPERM, "COOKIE: does not match",
 	   OK_CLUSTER, OK_REQUEST, OK_COOKIE, OK_RESULT);
 
 static const struct test mutating[] = {
