@@ -52,7 +52,7 @@ static int __init vcs_module_init(void)
 {
 	int err;
 
-	vcs_load_id_generate();
+	vcs_incarnation_tracking_reset();
 	err = vcs_workqueues_init();
 	if (err)
 		return err;

@@ -245,7 +245,7 @@ static void set_suspect(struct world_node *node, u32 nodeid, bool suspect)
 	mutex_lock(&cluster->lock);
 	view = vcs_view_locked(cluster);
 	__assign_bit(vcs_view_member(view, nodeid) - view->members, cluster->suspects, suspect);
-	vcs_changed_locked(cluster);
+	vcs_subsys_notify_locked(cluster);
 	mutex_unlock(&cluster->lock);
 }
 

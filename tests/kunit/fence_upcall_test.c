@@ -41,13 +41,13 @@ bool vcs_has_fence_daemon(struct net *net)
 	return seen.has_daemon;
 }
 
-void vcs_event_fence_ready(struct net *net, const char *name, u64 request, u32 nodeid)
+void vcs_notify_fence_ready(struct net *net, const char *name, u64 request, u32 nodeid)
 {
 	seen.ready++;
 	seen.ready_id = request;
 }
 
-void vcs_event_fence_cancelled(struct net *net, const char *name, u64 request, u32 nodeid)
+void vcs_notify_fence_cancelled(struct net *net, const char *name, u64 request, u32 nodeid)
 {
 	seen.cancelled++;
 	seen.cancelled_id = request;

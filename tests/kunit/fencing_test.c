@@ -186,7 +186,7 @@ static void capable_again_test(struct kunit *test)
 	KUNIT_EXPECT_FALSE(test, list_empty(&world->in_flight));
 	node->agent = AGENT_SUCCESS;
 	mutex_lock(&node->cluster.lock);
-	vcs_changed_locked(&node->cluster);
+	vcs_subsys_notify_locked(&node->cluster);
 	mutex_unlock(&node->cluster.lock);
 	flush_workqueue(vcs_fence_wq);
 	EXPECT_UNTIL(world, list_empty(&world->in_flight) && world_capable_synced(world));
@@ -480,7 +480,7 @@ static void local_attempt_blocks_join_test(struct kunit *test)
 	mutex_lock(&node->cluster.lock);
 	node->cluster.quorate = false;
 	KUNIT_EXPECT_TRUE(test, vcs_fence_is_active_locked(&node->cluster, 3));
-	vcs_changed_locked(&node->cluster);
+	vcs_subsys_notify_locked(&node->cluster);
 	mutex_unlock(&node->cluster.lock);
 	EXPECT_UNTIL(world, !join_blocked(world, 1, 3, true));
 	KUNIT_EXPECT_EQ(test, node->cancelled, 1);

@@ -78,7 +78,7 @@ static const struct vcs_subsys world_subsys = {
 	.changed_locked = world_changed_locked,
 };
 
-void vcs_sysfs_refresh(struct vcs_cluster *cluster)
+void vcs_schedule_sysfs_sync(struct vcs_cluster *cluster)
 {
 }
 
@@ -91,11 +91,11 @@ void vcs_event_post_fence(struct vcs_cluster *cluster, u32 nodeid, u64 incarnati
 {
 }
 
-void vcs_event_fence_ready(struct net *net, const char *cluster, u64 request, u32 nodeid)
+void vcs_notify_fence_ready(struct net *net, const char *cluster, u64 request, u32 nodeid)
 {
 }
 
-void vcs_event_fence_cancelled(struct net *net, const char *cluster, u64 request, u32 nodeid)
+void vcs_notify_fence_cancelled(struct net *net, const char *cluster, u64 request, u32 nodeid)
 {
 }
 
@@ -409,7 +409,7 @@ void world_quorate(struct world *world, bool quorate)
 		mutex_lock(&n->cluster.lock);
 		n->cluster.quorate = quorate;
 		n->cluster.quorate_generation = world->generation;
-		vcs_changed_locked(&n->cluster);
+		vcs_subsys_notify_locked(&n->cluster);
 		mutex_unlock(&n->cluster.lock);
 	}
 }

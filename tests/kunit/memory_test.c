@@ -160,10 +160,10 @@ static void lost_fence_event_test(struct kunit *test)
 	nl_subscribe(test, &nl, nl.fence, true);
 	fake_failslab(test, 100);
 	current->make_it_fail = 1;
-	vcs_event_fence_ready(&init_net, "a", 1, 2);
+	vcs_notify_fence_ready(&init_net, "a", 1, 2);
 	current->make_it_fail = 0;
 	fake_failslab(test, 0);
-	vcs_event_fence_ready(&init_net, "a", 3, 4);
+	vcs_notify_fence_ready(&init_net, "a", 3, 4);
 	KUNIT_EXPECT_EQ(test, -ENOBUFS, nl_next(&nl));
 	KUNIT_EXPECT_EQ(test, VCS_CMD_FENCE_READY, nl_next(&nl));
 	KUNIT_EXPECT_EQ(test, 3, nla_get_u64(nl.attrs[VCS_A_REQUEST]));

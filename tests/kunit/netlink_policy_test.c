@@ -291,13 +291,13 @@ static void missing_attr_test(struct kunit *test)
 	for (i = 0; i < ARRAY_SIZE(table); i++) {
 		memset(&extack, 0, sizeof(extack));
 		KUNIT_EXPECT_EQ(test, -EINVAL,
-				vcs_nl_require(attrs, &extack, table[i].type));
+				vcs_nl_require_attr(attrs, &extack, table[i].type));
 		KUNIT_EXPECT_NOT_NULL(test, strstr(extack._msg ?: "",
 						   table[i].error));
 	}
 	/* A dump without attributes has no attribute array. */
 	KUNIT_EXPECT_EQ(test, -EINVAL,
-			vcs_nl_require(NULL, &extack, VCS_A_CLUSTER));
+			vcs_nl_require_attr(NULL, &extack, VCS_A_CLUSTER));
 }
 
 static void cluster_lookup_test(struct kunit *test)

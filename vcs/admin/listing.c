@@ -49,7 +49,7 @@ struct provider_copy {
 	u32 nr;
 };
 
-static int copy_provider(const struct vcs_provider *provider, u32 in_use, void *data)
+static int copy_provider_row(const struct vcs_provider *provider, u32 in_use, void *data)
 {
 	struct provider_copy *copy = data;
 	struct vcs_provider_info *to;
@@ -68,7 +68,7 @@ static u32 copy_providers(struct vcs_cluster *unused, void *rows, u32 capacity)
 {
 	struct provider_copy copy = { .rows = rows, .capacity = capacity };
 
-	vcs_provider_for_each(copy_provider, &copy);
+	vcs_provider_for_each(copy_provider_row, &copy);
 	return copy.nr;
 }
 

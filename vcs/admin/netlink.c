@@ -92,16 +92,16 @@ static int join_parse_nodes(struct genl_info *info, struct vcs_join_request *req
 	return count < 0 ? count : 0;
 }
 
-static int join_submit(struct sk_buff *skb, struct genl_info *info)
+static int join_parse_and_submit(struct sk_buff *skb, struct genl_info *info)
 {
 	struct vcs_join_request request = { 0 };
 	struct nlattr **attrs = info->attrs;
 	char bad_opt[48];
 	int err;
 
-	err = vcs_nl_require(attrs, info->extack, VCS_A_CLUSTER);
+	err = vcs_nl_require_attr(attrs, info->extack, VCS_A_CLUSTER);
 	if (!err)
-		err = vcs_nl_require(attrs, info->extack, VCS_A_PROVIDER);
+		err = vcs_nl_require_attr(attrs, info->extack, VCS_A_PROVIDER);
 	if (err)
 		return err;
 	request.name = nla_data(attrs[VCS_A_CLUSTER]);
@@ -144,7 +144,7 @@ int vcs_nl_join_doit(struct sk_buff *skb, struct genl_info *info)
 				    info->attrs, VCS_A_MAX, vcs_join_nl_policy,
 				    info->extack);
 	if (!err)
-		err = join_submit(skb, info);
+		err = join_parse_and_submit(skb, info);
 	memzero_explicit(genlmsg_data(info->genlhdr),
 			 nlmsg_len(info->nlhdr) - GENL_HDRLEN);
 	return err;
@@ -238,7 +238,7 @@ int vcs_nl_fence_doit(struct sk_buff *skb, struct genl_info *info)
 	u64 incarnation;
 	int err;
 
-	err = vcs_nl_require(info->attrs, info->extack, VCS_A_NODEID);
+	err = vcs_nl_require_attr(info->attrs, info->extack, VCS_A_NODEID);
 	if (err)
 		return err;
 	cluster = vcs_nl_lookup_cluster(genl_info_net(info), info->attrs, info->extack);
@@ -292,7 +292,7 @@ int vcs_nl_fence_confirm_doit(struct sk_buff *skb, struct genl_info *info)
 	u64 incarnation;
 	int err;
 
-	err = vcs_nl_require(attrs, info->extack, VCS_A_NODEID);
+	err = vcs_nl_require_attr(attrs, info->extack, VCS_A_NODEID);
 	if (err)
 		return err;
 	cluster = vcs_nl_lookup_cluster(genl_info_net(info), attrs, info->extack);
@@ -313,7 +313,7 @@ int vcs_nl_unfence_done_doit(struct sk_buff *skb, struct genl_info *info)
 	struct vcs_cluster *cluster;
 	int err;
 
-	err = vcs_nl_require(attrs, info->extack, VCS_A_INCARNATION);
+	err = vcs_nl_require_attr(attrs, info->extack, VCS_A_INCARNATION);
 	if (err)
 		return err;
 	cluster = vcs_nl_lookup_cluster(genl_info_net(info), attrs, info->extack);

@@ -29,15 +29,15 @@ static inline int vcs_nl_put_u64(struct sk_buff *skb, enum vcs_attr type, u64 va
 int vcs_nl_error(struct netlink_ext_ack *extack, const struct nlattr *attr,
 		 int err, const char *text);
 /* Returns 0 if @attrs contains attribute @type. Otherwise sets @extack and returns -EINVAL. */
-int vcs_nl_require(struct nlattr **attrs, struct netlink_ext_ack *extack,
-		   enum vcs_attr type);
+int vcs_nl_require_attr(struct nlattr **attrs, struct netlink_ext_ack *extack,
+			enum vcs_attr type);
 /* Returns a reference to the cluster named by VCS_A_CLUSTER, or an ERR_PTR() with @extack set. */
 struct vcs_cluster *vcs_nl_lookup_cluster(struct net *net, struct nlattr **attrs,
 					  struct netlink_ext_ack *extack);
 /* Like vcs_nl_lookup_cluster(), but also finds a cluster that has ended. For GET commands. */
-struct vcs_cluster *vcs_nl_lookup_active_or_ended(struct net *net,
-						  struct nlattr **attrs,
-						  struct netlink_ext_ack *extack);
+struct vcs_cluster *vcs_nl_lookup_cluster_incl_ended(struct net *net,
+						     struct nlattr **attrs,
+						     struct netlink_ext_ack *extack);
 
 /* netlink_nodelist.c */
 /*
@@ -55,8 +55,8 @@ int vcs_nl_fence_init(void);
 void vcs_nl_fence_exit(void);
 
 /* netlink_listener.c */
-int vcs_nl_listener_ready(struct net *net, u32 port, const char *cluster,
-			  const char *listener);
+int vcs_nl_send_listener_ready(struct net *net, u32 port, const char *cluster,
+			       const char *listener);
 int vcs_nl_listener_init(void);
 void vcs_nl_listener_exit(void);
 

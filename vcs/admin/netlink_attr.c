@@ -129,8 +129,8 @@ static const char *const missing_attr_msgs[VCS_A_MAX + 1] = {
 	[VCS_A_RESULT] = "RESULT is missing: specify the result of the fence agent",
 };
 
-int vcs_nl_require(struct nlattr **attrs, struct netlink_ext_ack *extack,
-		   enum vcs_attr type)
+int vcs_nl_require_attr(struct nlattr **attrs, struct netlink_ext_ack *extack,
+			enum vcs_attr type)
 {
 	if (attrs && attrs[type])
 		return 0;
@@ -148,7 +148,7 @@ static struct vcs_cluster *find_cluster(struct net *net, struct nlattr **attrs,
 	struct vcs_cluster *cluster;
 	int err;
 
-	err = vcs_nl_require(attrs, extack, VCS_A_CLUSTER);
+	err = vcs_nl_require_attr(attrs, extack, VCS_A_CLUSTER);
 	if (err)
 		return ERR_PTR(err);
 	cluster = get(net, nla_data(attrs[VCS_A_CLUSTER]));
@@ -165,9 +165,9 @@ struct vcs_cluster *vcs_nl_lookup_cluster(struct net *net, struct nlattr **attrs
 	return find_cluster(net, attrs, extack, vcs_cluster_get);
 }
 
-struct vcs_cluster *vcs_nl_lookup_active_or_ended(struct net *net,
-						  struct nlattr **attrs,
-						  struct netlink_ext_ack *extack)
+struct vcs_cluster *vcs_nl_lookup_cluster_incl_ended(struct net *net,
+						     struct nlattr **attrs,
+						     struct netlink_ext_ack *extack)
 {
 	return find_cluster(net, attrs, extack, vcs_cluster_get_active_or_ended);
 }

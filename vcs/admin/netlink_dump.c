@@ -61,7 +61,7 @@ static enum vcs_cmd dump_cmd(const struct netlink_callback *cb)
 	return ((const struct genlmsghdr *)nlmsg_data(cb->nlh))->cmd;
 }
 
-static struct dump *dump_begin(struct netlink_callback *cb)
+static struct dump *dump_ctx_alloc(struct netlink_callback *cb)
 {
 	struct dump *dump = kzalloc(sizeof(*dump), GFP_KERNEL);
 
@@ -70,16 +70,16 @@ static struct dump *dump_begin(struct netlink_callback *cb)
 }
 
 /* Begins a dump for the cluster named in the request. If the lookup fails, sets dump->err. */
-static struct dump *dump_begin_cluster(struct netlink_callback *cb)
+static struct dump *dump_ctx_alloc_for_cluster(struct netlink_callback *cb)
 {
 	struct netlink_ext_ack extack = {};
-	struct dump *dump = dump_begin(cb);
+	struct dump *dump = dump_ctx_alloc(cb);
 	struct vcs_cluster *cluster;
 
 	if (IS_ERR(dump))
 		return dump;
-	cluster = vcs_nl_lookup_active_or_ended(sock_net(cb->skb->sk),
-						vcs_dump_attrs(cb), &extack);
+	cluster = vcs_nl_lookup_cluster_incl_ended(sock_net(cb->skb->sk),
+						   vcs_dump_attrs(cb), &extack);
 	if (!IS_ERR(cluster)) {
 		dump->cluster = cluster;
 		return dump;
@@ -98,7 +98,7 @@ static int dump_report_saved_error(struct netlink_callback *cb)
  * Ends a dump's start(). Returns 0 if the snapshot was @allocated. Otherwise returns -ENOMEM and
  * frees the dump context, because netlink does not call done() after a failed start().
  */
-static int dump_finish_start(struct netlink_callback *cb, bool allocated)
+static int dump_check_allocation(struct netlink_callback *cb, bool allocated)
 {
 	if (allocated)
 		return 0;
@@ -108,7 +108,8 @@ static int dump_finish_start(struct netlink_callback *cb, bool allocated)
 
 typedef int (*fill_fn)(struct sk_buff *skb, struct dump *dump, u32 index);
 
-static int dump_one(struct sk_buff *skb, struct netlink_callback *cb, fill_fn fill, u32 index)
+static int dump_put_message(struct sk_buff *skb, struct netlink_callback *cb, fill_fn fill,
+			    u32 index)
 {
 	void *hdr;
 	int err;
@@ -125,7 +126,7 @@ static int dump_one(struct sk_buff *skb, struct netlink_callback *cb, fill_fn fi
 	return err;
 }
 
-static int dump_all(struct sk_buff *skb, struct netlink_callback *cb, fill_fn fill)
+static int dump_put_remaining(struct sk_buff *skb, struct netlink_callback *cb, fill_fn fill)
 {
 	struct dump *dump = dump_ctx(cb);
 	int err;
@@ -133,7 +134,7 @@ static int dump_all(struct sk_buff *skb, struct netlink_callback *cb, fill_fn fi
 	if (dump->err)
 		return dump_report_saved_error(cb);
 	for (; dump->next < dump->nr; dump->next++) {
-		err = dump_one(skb, cb, fill, dump->next);
+		err = dump_put_message(skb, cb, fill, dump->next);
 		if (err)
 			return skb->len ? skb->len : err;
 	}
@@ -151,10 +152,10 @@ static const struct vcs_listing *const listings[] = {
 	[VCS_CMD_GET_FENCE_METHOD] = &vcs_fence_method_listing,
 };
 
-int vcs_nl_listing_start(struct netlink_callback *cb)
+int vcs_nl_listing_dump_start(struct netlink_callback *cb)
 {
 	struct dump *dump = dump_cmd(cb) == VCS_CMD_GET_PROVIDER ?
-			    dump_begin(cb) : dump_begin_cluster(cb);
+			    dump_ctx_alloc(cb) : dump_ctx_alloc_for_cluster(cb);
 
 	if (IS_ERR(dump))
 		return PTR_ERR(dump);
@@ -162,7 +163,7 @@ int vcs_nl_listing_start(struct netlink_callback *cb)
 		return 0;
 	dump->listing = listings[dump_cmd(cb)];
 	dump->rows = vcs_listing_snapshot(dump->listing, dump->cluster, &dump->nr);
-	return dump_finish_start(cb, dump->rows);
+	return dump_check_allocation(cb, dump->rows);
 }
 
 static int put_column(struct sk_buff *skb, const struct vcs_column *column, const void *row)
@@ -204,7 +205,7 @@ static int fill_row(struct sk_buff *skb, struct dump *dump, u32 index)
 #define LISTING_DUMPIT(op)							\
 int vcs_nl_##op##_dumpit(struct sk_buff *skb, struct netlink_callback *cb)	\
 {										\
-	return dump_all(skb, cb, fill_row);					\
+	return dump_put_remaining(skb, cb, fill_row);				\
 }
 
 LISTING_DUMPIT(get_provider)
@@ -223,7 +224,7 @@ int vcs_nl_get_cluster_doit(struct sk_buff *skb, struct genl_info *info)
 	void *hdr;
 	int err;
 
-	cluster = vcs_nl_lookup_active_or_ended(genl_info_net(info), info->attrs, info->extack);
+	cluster = vcs_nl_lookup_cluster_incl_ended(genl_info_net(info), info->attrs, info->extack);
 	if (IS_ERR(cluster))
 		return PTR_ERR(cluster);
 
@@ -263,7 +264,7 @@ static u32 count_clusters(struct vcs_net *vn, struct list_head *list)
 	return nr;
 }
 
-int vcs_nl_cluster_start(struct netlink_callback *cb)
+int vcs_nl_cluster_dump_start(struct netlink_callback *cb)
 {
 	struct vcs_net *vn = vcs_net(sock_net(cb->skb->sk));
 	struct nlattr **attrs = vcs_dump_attrs(cb);
@@ -272,7 +273,7 @@ int vcs_nl_cluster_start(struct netlink_callback *cb)
 	struct dump *dump;
 	u32 capacity;
 
-	dump = dump_begin(cb);
+	dump = dump_ctx_alloc(cb);
 	if (IS_ERR(dump))
 		return PTR_ERR(dump);
 	if (attrs && attrs[VCS_A_CLUSTER]) {
@@ -285,7 +286,7 @@ int vcs_nl_cluster_start(struct netlink_callback *cb)
 	capacity = count_clusters(vn, list);
 	dump->clusters = kvcalloc(capacity + 1, sizeof(*dump->clusters), GFP_KERNEL);
 	if (!dump->clusters)
-		return dump_finish_start(cb, false);
+		return dump_check_allocation(cb, false);
 
 	mutex_lock(&vn->lock);
 	list_for_each_entry(cluster, list, node)
@@ -308,14 +309,14 @@ static int fill_cluster(struct sk_buff *skb, struct dump *dump, u32 index)
 
 int vcs_nl_get_cluster_dumpit(struct sk_buff *skb, struct netlink_callback *cb)
 {
-	return dump_all(skb, cb, fill_cluster);
+	return dump_put_remaining(skb, cb, fill_cluster);
 }
 
 /* Cluster log */
 
-int vcs_nl_log_start(struct netlink_callback *cb)
+int vcs_nl_log_dump_start(struct netlink_callback *cb)
 {
-	struct dump *dump = dump_begin_cluster(cb);
+	struct dump *dump = dump_ctx_alloc_for_cluster(cb);
 	struct vcs_log_ring *log;
 	unsigned long flags;
 

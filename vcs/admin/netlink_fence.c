@@ -131,8 +131,8 @@ static void abort_accepted_request(struct net *net, const char *cluster, u32 own
 			      "failed to send the request to the fence daemon");
 }
 
-static void log_attempt(struct genl_info *info, u32 nodeid, u64 incarnation,
-			const char *text)
+static void log_fence_attempt(struct genl_info *info, u32 nodeid, u64 incarnation,
+			      const char *text)
 {
 	const struct nlattr *result = info->attrs[VCS_A_RESULT];
 	bool success = result && nla_get_u32(result) == VCS_FENCE_SUCCESS;
@@ -157,9 +157,9 @@ int vcs_nl_fence_accept_doit(struct sk_buff *skb, struct genl_info *info)
 	u32 owner;
 	int err;
 
-	err = vcs_nl_require(info->attrs, info->extack, VCS_A_CLUSTER);
+	err = vcs_nl_require_attr(info->attrs, info->extack, VCS_A_CLUSTER);
 	if (!err)
-		err = vcs_nl_require(info->attrs, info->extack, VCS_A_REQUEST);
+		err = vcs_nl_require_attr(info->attrs, info->extack, VCS_A_REQUEST);
 	if (err)
 		return err;
 	cluster = nla_data(info->attrs[VCS_A_CLUSTER]);
@@ -193,8 +193,8 @@ int vcs_nl_fence_accept_doit(struct sk_buff *skb, struct genl_info *info)
 	if (err)
 		abort_accepted_request(genl_info_net(info), cluster, owner, &ticket);
 	else
-		log_attempt(info, ticket.nodeid, ticket.incarnation,
-			    "fence daemon accepted the request");
+		log_fence_attempt(info, ticket.nodeid, ticket.incarnation,
+				  "fence daemon accepted the request");
 	memzero_explicit(&ticket, sizeof(ticket));
 	return err;
 
@@ -203,7 +203,7 @@ free_reply:
 	return err;
 }
 
-static int report_done_error(struct genl_info *info, int err)
+static int report_fence_done_error(struct genl_info *info, int err)
 {
 	switch (err) {
 	case -ENOENT:
@@ -221,7 +221,7 @@ static int report_done_error(struct genl_info *info, int err)
 }
 
 /* Logs a fence result that arrives after cancellation: the agent may still have fenced the node. */
-static void log_late_result(struct genl_info *info, u32 owner, const char *text)
+static void log_late_fence_result(struct genl_info *info, u32 owner, const char *text)
 {
 	struct nlattr **attrs = info->attrs;
 	char msg[VCS_TEXT_MAX + 1];
@@ -235,11 +235,11 @@ static void log_late_result(struct genl_info *info, u32 owner, const char *text)
 		return;
 	snprintf(msg, sizeof(msg), "late result ignored: %s: %s",
 		 vcs_fence_result_str(nla_get_u32(attrs[VCS_A_RESULT])), text);
-	log_attempt(info, nodeid, incarnation, msg);
+	log_fence_attempt(info, nodeid, incarnation, msg);
 }
 
 /* Handles a FENCE_DONE without RESULT, which is a progress report: logs its TEXT. */
-static int log_progress(struct genl_info *info, u32 owner)
+static int log_fence_progress(struct genl_info *info, u32 owner)
 {
 	struct nlattr **attrs = info->attrs;
 	u64 incarnation;
@@ -247,15 +247,15 @@ static int log_progress(struct genl_info *info, u32 owner)
 	int err;
 
 	if (!attrs[VCS_A_TEXT])
-		return vcs_nl_require(attrs, info->extack, VCS_A_RESULT);
+		return vcs_nl_require_attr(attrs, info->extack, VCS_A_RESULT);
 	err = vcs_fence_upcall_get_target(genl_info_net(info),
 					  nla_data(attrs[VCS_A_CLUSTER]),
 					  nla_get_u64(attrs[VCS_A_REQUEST]),
 					  nla_get_u64(attrs[VCS_A_COOKIE]), owner,
 					  &nodeid, &incarnation);
 	if (err)
-		return report_done_error(info, err);
-	log_attempt(info, nodeid, incarnation, nla_data(attrs[VCS_A_TEXT]));
+		return report_fence_done_error(info, err);
+	log_fence_attempt(info, nodeid, incarnation, nla_data(attrs[VCS_A_TEXT]));
 	return 0;
 }
 
@@ -270,14 +270,14 @@ int vcs_nl_fence_done_doit(struct sk_buff *skb, struct genl_info *info)
 	int i, err;
 
 	for (i = 0; i < ARRAY_SIZE(required); i++) {
-		err = vcs_nl_require(attrs, info->extack, required[i]);
+		err = vcs_nl_require_attr(attrs, info->extack, required[i]);
 		if (err)
 			return err;
 	}
 	if (!owner)
-		return report_done_error(info, -EPERM);
+		return report_fence_done_error(info, -EPERM);
 	if (!attrs[VCS_A_RESULT])
-		return log_progress(info, owner);
+		return log_fence_progress(info, owner);
 	if (attrs[VCS_A_TEXT])
 		text = nla_data(attrs[VCS_A_TEXT]);
 	err = vcs_fence_upcall_done(genl_info_net(info),
@@ -286,8 +286,8 @@ int vcs_nl_fence_done_doit(struct sk_buff *skb, struct genl_info *info)
 				    nla_get_u64(attrs[VCS_A_COOKIE]), owner,
 				    nla_get_u32(attrs[VCS_A_RESULT]), text);
 	if (err == -ESTALE)
-		log_late_result(info, owner, text);
-	return err ? report_done_error(info, err) : 0;
+		log_late_fence_result(info, owner, text);
+	return err ? report_fence_done_error(info, err) : 0;
 }
 
 /* Finds an acceptor in @net whose socket is closed, unlinks it and returns it. NULL if none. */

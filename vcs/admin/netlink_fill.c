@@ -28,7 +28,7 @@ static void get_listener_wait_cause(struct vcs_cluster *cluster, char *text)
 }
 
 /* Returns the lowest node ID among the suspect members, or 0 if no member is suspect. */
-static u32 first_suspect_locked(struct vcs_cluster *cluster)
+static u32 first_suspect_nodeid_locked(struct vcs_cluster *cluster)
 {
 	const struct vcs_view *view = vcs_view_locked(cluster);
 	unsigned long index;
@@ -42,7 +42,7 @@ static u32 first_suspect_locked(struct vcs_cluster *cluster)
 /* Writes the cluster's WAITING_FOR value, such as "quorum", to @text; "" if it is not waiting. */
 static void get_cluster_wait_cause_locked(struct vcs_cluster *cluster, char *text)
 {
-	u32 suspect = first_suspect_locked(cluster);
+	u32 suspect = first_suspect_nodeid_locked(cluster);
 
 	text[0] = '\0';
 	switch (cluster->state) {

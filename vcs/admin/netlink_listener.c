@@ -47,7 +47,7 @@ static bool is_new_member(const struct vcs_change *change, u32 nodeid)
 	return false;
 }
 
-static int put_change(struct sk_buff *skb, const struct vcs_change *change)
+static int put_membership_change(struct sk_buff *skb, const struct vcs_change *change)
 {
 	const struct vcs_member *m;
 	int err = 0;
@@ -161,7 +161,7 @@ int vcs_nl_listen_doit(struct sk_buff *skb, struct genl_info *info)
 	void *hdr;
 	int err;
 
-	err = vcs_nl_require(info->attrs, info->extack, VCS_A_LISTENER);
+	err = vcs_nl_require_attr(info->attrs, info->extack, VCS_A_LISTENER);
 	if (err)
 		return err;
 	if (!net_eq(genl_info_net(info), &init_net))
@@ -186,7 +186,7 @@ int vcs_nl_listen_doit(struct sk_buff *skb, struct genl_info *info)
 	return err;
 }
 
-static int put_callback(const struct vcs_user_call *call, void *arg)
+static int put_callback_attrs(const struct vcs_user_call *call, void *arg)
 {
 	struct sk_buff *skb = arg;
 
@@ -195,7 +195,7 @@ static int put_callback(const struct vcs_user_call *call, void *arg)
 	    (call->recovery_seq && vcs_nl_put_u64(skb, VCS_A_RECOVERY_SEQ, call->recovery_seq)))
 		return -EMSGSIZE;
 	if (call->call == VCS_LISTENER_CB_START)
-		return put_change(skb, call->change);
+		return put_membership_change(skb, call->change);
 	if (call->call != VCS_LISTENER_CB_MESSAGE)
 		return 0;
 	if (nla_put_u32(skb, VCS_A_NODEID, call->nodeid) ||
@@ -221,7 +221,7 @@ static int reply_with_next_callback(struct genl_info *info, u64 cookie, size_t s
 		return -ENOMEM;
 	hdr = genlmsg_put_reply(reply, info, &vcs_genl_family, 0, VCS_CMD_LISTENER_NEXT);
 	err = hdr ? vcs_user_next_callback(cookie, received ? nla_get_u64(received) : 0,
-					   put_callback, reply) : -EMSGSIZE;
+					   put_callback_attrs, reply) : -EMSGSIZE;
 	if (err) {
 		nlmsg_free(reply);
 		return err;
@@ -238,7 +238,7 @@ int vcs_nl_listener_next_doit(struct sk_buff *skb, struct genl_info *info)
 	u64 cookie;
 	int err;
 
-	err = vcs_nl_require(info->attrs, info->extack, VCS_A_COOKIE);
+	err = vcs_nl_require_attr(info->attrs, info->extack, VCS_A_COOKIE);
 	if (err)
 		return err;
 	cookie = nla_get_u64(info->attrs[VCS_A_COOKIE]);
@@ -303,28 +303,28 @@ int vcs_nl_listener_op_doit(struct sk_buff *skb, struct genl_info *info)
 	enum vcs_listener_op op;
 	int err;
 
-	err = vcs_nl_require(attrs, info->extack, VCS_A_COOKIE);
+	err = vcs_nl_require_attr(attrs, info->extack, VCS_A_COOKIE);
 	if (!err)
-		err = vcs_nl_require(attrs, info->extack, VCS_A_OP);
+		err = vcs_nl_require_attr(attrs, info->extack, VCS_A_OP);
 	if (err)
 		return err;
 	op = nla_get_u32(attrs[VCS_A_OP]);
 	if (op == VCS_LISTENER_OP_DONE)
-		err = vcs_nl_require(attrs, info->extack, VCS_A_RECOVERY_SEQ);
+		err = vcs_nl_require_attr(attrs, info->extack, VCS_A_RECOVERY_SEQ);
 	else if (op == VCS_LISTENER_OP_SEND)
-		err = vcs_nl_require(attrs, info->extack, VCS_A_DATA);
+		err = vcs_nl_require_attr(attrs, info->extack, VCS_A_DATA);
 	else if (op == VCS_LISTENER_OP_SET_DIRTY)
-		err = vcs_nl_require(attrs, info->extack, VCS_A_DIRTY);
+		err = vcs_nl_require_attr(attrs, info->extack, VCS_A_DIRTY);
 	else if (op == VCS_LISTENER_OP_SET_WAITING_FOR)
-		err = vcs_nl_require(attrs, info->extack, VCS_A_WAITING_FOR);
+		err = vcs_nl_require_attr(attrs, info->extack, VCS_A_WAITING_FOR);
 	if (err)
 		return err;
 	err = listener_op_dispatch(attrs, nla_get_u64(attrs[VCS_A_COOKIE]), op);
 	return err ? report_listener_op_error(info, err) : 0;
 }
 
-int vcs_nl_listener_ready(struct net *net, u32 port, const char *cluster,
-			  const char *listener)
+int vcs_nl_send_listener_ready(struct net *net, u32 port, const char *cluster,
+			       const char *listener)
 {
 	struct sk_buff *skb = genlmsg_new(NLMSG_GOODSIZE, GFP_NOIO);
 	void *hdr;

@@ -32,12 +32,15 @@ static const struct {
 	{ -EAFNOSUPPORT, "ADDRESS: must be unicast, and of the same family as the other nodes" },
 	{ -ENOKEY, "CLUSTER: has no key, because it was joined with auth=none" },
 	{ -EPROTONOSUPPORT,
-	  "a member does not save the nodelist to disk; upgrade that node and start its VCS systemd unit" },
+	  "a member does not save the nodelist to disk; upgrade that node and start its VCS systemd unit"
+	},
 	{ -ENOLINK, "too few nodes of the new nodelist are present; start them first" },
 	{ -EISCONN,
-	  "forced change refused: a majority of the nodes is present, so the change need not be forced" },
+	  "forced change refused: a majority of the nodes is present, so the change need not be forced"
+	},
 	{ -EADDRINUSE,
-	  "forced change refused: a node that should be powered off is still reachable; power it off" },
+	  "forced change refused: a node that should be powered off is still reachable; power it off"
+	},
 	{ -EIDRM, "this node was removed from the cluster; run the command on a remaining node" },
 };
 
@@ -62,9 +65,9 @@ static int parse_node(const struct nlattr *nest, struct vcs_nodelist_entry *node
 		err = vcs_nl_error(extack, attrs[VCS_A_HAS_STORED], -EINVAL,
 				   "HAS_STORED is valid only in a reply");
 	if (!err)
-		err = vcs_nl_require(attrs, extack, VCS_A_NODEID);
+		err = vcs_nl_require_attr(attrs, extack, VCS_A_NODEID);
 	if (!err)
-		err = vcs_nl_require(attrs, extack, VCS_A_ADDRESS);
+		err = vcs_nl_require_attr(attrs, extack, VCS_A_ADDRESS);
 	if (err)
 		return err;
 	node->nodeid = nla_get_u32(attrs[VCS_A_NODEID]);
@@ -180,7 +183,7 @@ static int nodelist_reply(struct genl_info *info, const struct vcs_nodelist *nod
 	return genlmsg_reply(skb, info);
 }
 
-static int nodelist_get(struct genl_info *info, struct vcs_nodelist *nodelist)
+static int nodelist_get_and_reply(struct genl_info *info, struct vcs_nodelist *nodelist)
 {
 	struct vcs_cluster *cluster = cluster_get_and_lock(info);
 
@@ -196,8 +199,8 @@ static int nodelist_from_attrs(struct genl_info *info, struct vcs_nodelist *node
 	struct nlattr **attrs = info->attrs;
 	int ret;
 
-	ret = vcs_nl_require(attrs, info->extack, VCS_A_CONFIG_VERSION) ?:
-	      vcs_nl_require(attrs, info->extack, VCS_A_NR_KEYS) ?:
+	ret = vcs_nl_require_attr(attrs, info->extack, VCS_A_CONFIG_VERSION) ?:
+	      vcs_nl_require_attr(attrs, info->extack, VCS_A_NR_KEYS) ?:
 	      vcs_nl_parse_nodes(info, nodelist->nodes, ARRAY_SIZE(nodelist->nodes));
 	if (ret < 0)
 		return ret;
@@ -268,7 +271,7 @@ static int with_nodelist_buffer(struct genl_info *info,
 
 int vcs_nl_get_nodelist_doit(struct sk_buff *skb, struct genl_info *info)
 {
-	return with_nodelist_buffer(info, nodelist_get);
+	return with_nodelist_buffer(info, nodelist_get_and_reply);
 }
 
 int vcs_nl_set_nodelist_doit(struct sk_buff *skb, struct genl_info *info)
@@ -282,7 +285,7 @@ int vcs_nl_nodelist_stored_doit(struct sk_buff *skb, struct genl_info *info)
 	struct vcs_cluster *cluster;
 	int err;
 
-	err = vcs_nl_require(info->attrs, info->extack, VCS_A_CONFIG_VERSION);
+	err = vcs_nl_require_attr(info->attrs, info->extack, VCS_A_CONFIG_VERSION);
 	if (err)
 		return err;
 	cluster = cluster_get_and_lock(info);

@@ -286,8 +286,8 @@ static void send_new_log_entries(struct vcs_cluster *cluster)
 }
 
 /* Sends @cmd to the "fence" multicast group. If out of memory, the subscribers get ENOBUFS. */
-static void fence_multicast(struct net *net, enum vcs_cmd cmd,
-			    const char *cluster, u64 request, u32 nodeid)
+static void send_to_fence_daemons(struct net *net, enum vcs_cmd cmd,
+				  const char *cluster, u64 request, u32 nodeid)
 {
 	struct sk_buff *skb;
 	void *hdr;
@@ -309,14 +309,15 @@ static void fence_multicast(struct net *net, enum vcs_cmd cmd,
 				VCS_NL_GROUP_FENCE, GFP_NOIO);
 }
 
-static void vcs_nl_fence_ready(struct net *net, const char *cluster, u64 request, u32 nodeid)
+static void vcs_nl_send_fence_ready(struct net *net, const char *cluster, u64 request, u32 nodeid)
 {
-	fence_multicast(net, VCS_CMD_FENCE_READY, cluster, request, nodeid);
+	send_to_fence_daemons(net, VCS_CMD_FENCE_READY, cluster, request, nodeid);
 }
 
-static void vcs_nl_fence_cancelled(struct net *net, const char *cluster, u64 request, u32 nodeid)
+static void vcs_nl_send_fence_cancelled(struct net *net, const char *cluster, u64 request,
+					u32 nodeid)
 {
-	fence_multicast(net, VCS_CMD_FENCE_CANCELLED, cluster, request, nodeid);
+	send_to_fence_daemons(net, VCS_CMD_FENCE_CANCELLED, cluster, request, nodeid);
 }
 
 static bool vcs_nl_has_fence_daemon(struct net *net)
@@ -418,10 +419,10 @@ static const struct vcs_admin_ops admin_ops = {
 	.provider_joined = vcs_debugfs_add,
 	.provider_leaving = vcs_debugfs_del,
 	.providers_changed = vcs_sysfs_providers_changed,
-	.fence_ready = vcs_nl_fence_ready,
-	.fence_cancelled = vcs_nl_fence_cancelled,
+	.fence_ready = vcs_nl_send_fence_ready,
+	.fence_cancelled = vcs_nl_send_fence_cancelled,
 	.fence_has_daemon = vcs_nl_has_fence_daemon,
-	.listener_ready = vcs_nl_listener_ready,
+	.listener_ready = vcs_nl_send_listener_ready,
 };
 
 int vcs_notify_init(void)

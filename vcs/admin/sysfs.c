@@ -360,7 +360,7 @@ static struct attribute *cluster_attrs[] = {
 };
 ATTRIBUTE_GROUPS(cluster);
 
-static ssize_t cluster_show(struct kobject *kobj, struct attribute *attr, char *buf)
+static ssize_t cluster_attr_show(struct kobject *kobj, struct attribute *attr, char *buf)
 {
 	struct vcs_cluster *cluster = container_of(kobj, struct vcs_cluster, kobj);
 	struct cluster_attr *a = container_of(attr, struct cluster_attr, attr);
@@ -373,23 +373,23 @@ static ssize_t cluster_show(struct kobject *kobj, struct attribute *attr, char *
 }
 
 static const struct sysfs_ops cluster_sysfs_ops = {
-	.show = cluster_show,
+	.show = cluster_attr_show,
 };
 
-static void cluster_release(struct kobject *kobj)
+static void cluster_kobj_release(struct kobject *kobj)
 {
 	vcs_cluster_put(container_of(kobj, struct vcs_cluster, kobj));
 }
 
-static vcs_kobj_ns_ptr cluster_namespace(vcs_kobj_const struct kobject *kobj)
+static vcs_kobj_ns_ptr cluster_kobj_namespace(vcs_kobj_const struct kobject *kobj)
 {
 	return vcs_kobj_ns(read_pnet(&container_of(kobj, struct vcs_cluster, kobj)->net));
 }
 
 static const struct kobj_type cluster_type = {
 	.sysfs_ops = &cluster_sysfs_ops,
-	.release = cluster_release,
-	.namespace = cluster_namespace,
+	.release = cluster_kobj_release,
+	.namespace = cluster_kobj_namespace,
 	.default_groups = cluster_groups,
 };
 
@@ -465,14 +465,14 @@ root_child_ns_type(vcs_kobj_const struct kobject *kobj)
 	return &net_ns_type_operations;
 }
 
-static void root_release(struct kobject *kobj)
+static void root_kset_release(struct kobject *kobj)
 {
 	kfree(container_of(kobj, struct kset, kobj));
 }
 
 static const struct kobj_type root_type = {
 	.sysfs_ops = &kobj_sysfs_ops,
-	.release = root_release,
+	.release = root_kset_release,
 	.child_ns_type = root_child_ns_type,
 };
 

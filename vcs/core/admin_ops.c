@@ -17,14 +17,14 @@ const struct vcs_admin_ops *vcs_admin_ops(void)
 	return admin_ops;
 }
 
-void vcs_event_fence_ready(struct net *net, const char *cluster, u64 request, u32 nodeid)
+void vcs_notify_fence_ready(struct net *net, const char *cluster, u64 request, u32 nodeid)
 {
 	admin_ops->fence_ready(net, cluster, request, nodeid);
 }
-EXPORT_SYMBOL_IF_KUNIT(vcs_event_fence_ready);
+EXPORT_SYMBOL_IF_KUNIT(vcs_notify_fence_ready);
 
-void vcs_event_fence_cancelled(struct net *net, const char *cluster,
-			       u64 request, u32 nodeid)
+void vcs_notify_fence_cancelled(struct net *net, const char *cluster,
+				u64 request, u32 nodeid)
 {
 	admin_ops->fence_cancelled(net, cluster, request, nodeid);
 }
@@ -34,8 +34,8 @@ bool vcs_has_fence_daemon(struct net *net)
 	return admin_ops->fence_has_daemon(net);
 }
 
-int vcs_event_listener_ready(struct net *net, u32 port, const char *cluster,
-			     const char *listener)
+int vcs_notify_listener_ready(struct net *net, u32 port, const char *cluster,
+			      const char *listener)
 {
 	return admin_ops->listener_ready(net, port, cluster, listener);
 }

@@ -45,13 +45,13 @@ void vcs_admin_ops_set(const struct vcs_admin_ops *ops);
 const struct vcs_admin_ops *vcs_admin_ops(void);
 
 /* Announces a fence request to the fence daemons. Process context, no lock held. */
-void vcs_event_fence_ready(struct net *net, const char *cluster, u64 request, u32 nodeid);
+void vcs_notify_fence_ready(struct net *net, const char *cluster, u64 request, u32 nodeid);
 /* Announces that a fence request was cancelled. Process context, no lock held. */
-void vcs_event_fence_cancelled(struct net *net, const char *cluster,
-			       u64 request, u32 nodeid);
+void vcs_notify_fence_cancelled(struct net *net, const char *cluster,
+				u64 request, u32 nodeid);
 /* Notifies a client of a pending callback; see vcs_admin_ops.listener_ready. Process context. */
-int vcs_event_listener_ready(struct net *net, u32 port, const char *cluster,
-			     const char *listener);
+int vcs_notify_listener_ready(struct net *net, u32 port, const char *cluster,
+			      const char *listener);
 /* Returns true if a fence daemon in @net is listening for fence requests. Any context. */
 bool vcs_has_fence_daemon(struct net *net);
 

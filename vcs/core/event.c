@@ -65,7 +65,7 @@ void vcs_schedule_log_notify(struct vcs_cluster *cluster)
 	notify_schedule(cluster, VCS_PENDING_LOG, NULL);
 }
 
-void vcs_sysfs_refresh(struct vcs_cluster *cluster)
+void vcs_schedule_sysfs_sync(struct vcs_cluster *cluster)
 {
 	notify_schedule(cluster, VCS_PENDING_SYSFS, NULL);
 }

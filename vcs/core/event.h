@@ -60,7 +60,7 @@ void vcs_event_post_listener(struct vcs_cluster *cluster, const char *name,
 /* Schedules sending new log entries to user space. Any context; needs a cluster reference. */
 void vcs_schedule_log_notify(struct vcs_cluster *cluster);
 /* Schedules an update of the cluster's sysfs tree. Any context; needs a cluster reference. */
-void vcs_sysfs_refresh(struct vcs_cluster *cluster);
+void vcs_schedule_sysfs_sync(struct vcs_cluster *cluster);
 
 /* What the notify work has to do on its next run; bit numbers in vcs_notify.pending. */
 enum vcs_pending {

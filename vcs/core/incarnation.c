@@ -30,7 +30,7 @@ static struct node_history {
 } history[HISTORY_MAX];
 static u32 nr_history;		/* total number of history entries ever created */
 
-void vcs_load_id_generate(void)
+void vcs_incarnation_tracking_reset(void)
 {
 	u64 id;
 
@@ -59,7 +59,7 @@ static struct node_history *history_find_or_add_locked(const struct vcs_cluster 
 	return p;
 }
 
-static void history_record_locked(struct vcs_cluster *cluster)
+static void history_record_join_attempt_locked(struct vcs_cluster *cluster)
 {
 	struct node_history *p = history_find_or_add_locked(cluster);
 
@@ -121,7 +121,7 @@ int vcs_set_local_node(struct vcs_cluster *cluster, u32 nodeid)
 		err = -EBUSY;
 	} else {
 		mark_others_superseded_locked(cluster);
-		history_record_locked(cluster);
+		history_record_join_attempt_locked(cluster);
 		list_move(&cluster->local.node, &incarnations);
 	}
 	spin_unlock(&incarnations_lock);
@@ -149,7 +149,7 @@ void vcs_incarnation_io_end(struct vcs_cluster *cluster)
 	spin_unlock(&incarnations_lock);
 }
 
-void vcs_incarnation_mark_unsafe(struct vcs_cluster *cluster)
+void vcs_incarnation_mark_io_in_flight(struct vcs_cluster *cluster)
 {
 	struct node_history *p;
 

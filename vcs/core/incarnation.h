@@ -19,7 +19,7 @@ struct vcs_incarnation {
 };
 
 /* Forgets the earlier incarnations on this host, and generates a new vcs_join_info.load_id. */
-void vcs_load_id_generate(void);
+void vcs_incarnation_tracking_reset(void);
 /*
  * Records that a stateful listener has registered and may do I/O. Returns -ESHUTDOWN if a newer
  * incarnation of this node has joined on this host.
@@ -31,7 +31,7 @@ void vcs_incarnation_io_end(struct vcs_cluster *cluster);
  * Records that writes of this incarnation may still be in flight. When this node rejoins, it then
  * does not report this incarnation as ended (vcs_join_info.prev_incarnations).
  */
-void vcs_incarnation_mark_unsafe(struct vcs_cluster *cluster);
+void vcs_incarnation_mark_io_in_flight(struct vcs_cluster *cluster);
 /* Records that this incarnation became a member; see vcs_join_info.prev_incarnations. */
 void vcs_incarnation_mark_joined(struct vcs_cluster *cluster);
 void vcs_incarnation_del(struct vcs_cluster *cluster);

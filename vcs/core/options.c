@@ -143,7 +143,7 @@ static const struct option *find_option(const char *opt)
 	return NULL;
 }
 
-static void set_defaults(struct vcs_options *options)
+static void options_set_defaults(struct vcs_options *options)
 {
 	memset(options, 0, sizeof(*options));
 	options->on_eviction = VCS_ON_EVICTION_DEFAULT;
@@ -190,7 +190,7 @@ int vcs_options_parse(struct vcs_options *options, const char *text,
 	char *copy, *unparsed;
 	int err = -ENOMEM;
 
-	set_defaults(options);
+	options_set_defaults(options);
 	if (bad_opt_len)
 		*bad_opt = '\0';
 	if (!text)

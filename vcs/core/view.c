@@ -318,8 +318,8 @@ static int check_fenced_list(const struct vcs_view_update *update, const char **
 	return 0;
 }
 
-static int check_successor(const struct vcs_view *old,
-			   const struct vcs_view_update *update, const char **reason)
+static int check_uuid_and_generation(const struct vcs_view *old,
+				     const struct vcs_view_update *update, const char **reason)
 {
 	if (!old)
 		return 0;
@@ -360,7 +360,7 @@ int vcs_view_check(const struct vcs_view *old,
 
 	err = check_members(update, reason);
 	if (!err)
-		err = check_successor(old, update, reason);
+		err = check_uuid_and_generation(old, update, reason);
 	if (!err)
 		err = check_local_node(old, update, incarnation, reason);
 	if (!err)

@@ -125,7 +125,7 @@ static void fence_op_done_locked(struct vcs_fence_job *job)
 	op->sent_generation = 0;
 	strscpy(op->method, job->method_name, sizeof(op->method));
 	strscpy(op->text, job->text, sizeof(op->text));
-	vcs_changed_locked(job->cluster);
+	vcs_subsys_notify_locked(job->cluster);
 }
 
 static const struct vcs_fence_job_ops fence_op_job_ops = {

@@ -92,8 +92,8 @@ static void fence_notify_changes_locked(struct vcs_cluster *cluster)
 	while ((entry = vcs_fence_list_pop_changed(list)))
 		fence_entry_notify_locked(cluster, entry);
 	vcs_fence_list_trim_history(list);
-	vcs_sysfs_refresh(cluster);
-	vcs_changed_locked(cluster);
+	vcs_schedule_sysfs_sync(cluster);
+	vcs_subsys_notify_locked(cluster);
 }
 
 static void fence_list_mark_incomplete_locked(struct vcs_cluster *cluster, const char *reason)
@@ -182,7 +182,7 @@ void vcs_fence_new_view_locked(struct vcs_cluster *cluster,
 	lockdep_assert_held(&cluster->lock);
 	vcs_fence_list_new_view(list, new);
 	if (!vcs_has_agreed_msgs(cluster)) {
-		vcs_changed_locked(cluster);
+		vcs_subsys_notify_locked(cluster);
 		return;
 	}
 	fence_add_failed_members_locked(cluster, update, stateful);

@@ -131,7 +131,7 @@ static void prequorum_done_locked(struct vcs_fence_job *job)
 			     pq->reply == VCS_FENCE_SUCCESS ?
 			     VCS_FENCE_FENCED : VCS_FENCE_PENDING,
 			     cluster->local_nodeid, job->text);
-	vcs_sysfs_refresh(cluster);
+	vcs_schedule_sysfs_sync(cluster);
 	if (pq->storage_only && prequorum_view_is_current(pq))
 		pq->reply = VCS_FENCE_SUCCESS;
 }
@@ -275,7 +275,7 @@ static void prequorum_expiry_work(struct work_struct *work)
 	}
 	if (next)
 		schedule_expiry_locked(fencing, next);
-	vcs_sysfs_refresh(fencing->cluster);
+	vcs_schedule_sysfs_sync(fencing->cluster);
 	mutex_unlock(&fencing->cluster->lock);
 	memalloc_noio_restore(noio);
 }
@@ -366,7 +366,7 @@ static int prequorum_start_locked(struct vcs_cluster *cluster, u32 nodeid, u64 i
 	pq->job.fence_race = fence_race_is_possible(cluster, incarnation);
 	vcs_fence_job_start_locked(&pq->job, nodeid, incarnation, true,
 				   prequorum_reason(pq));
-	vcs_sysfs_refresh(cluster);
+	vcs_schedule_sysfs_sync(cluster);
 	return 0;
 }
 

@@ -48,7 +48,7 @@ static int request_enqueue(struct vcs_fencing *fencing, enum vcs_msg_type type, 
 	req->nodeid = nodeid;
 	req->incarnation = incarnation;
 	strscpy(req->reason, reason, sizeof(req->reason));
-	vcs_changed_locked(fencing->cluster);
+	vcs_subsys_notify_locked(fencing->cluster);
 	return 0;
 }
 

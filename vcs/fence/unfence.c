@@ -44,7 +44,7 @@ static void unfence_set_state_locked(struct vcs_cluster *cluster, u32 index,
 		vcs_log(cluster, unfenced ? VCS_LOG_JOIN : VCS_LOG_REFUSED, 0, 0,
 			"%s: unfencing %s: %s", cluster->options.methods[index],
 			unfenced ? "complete" : "pending", text);
-	vcs_changed_locked(cluster);
+	vcs_subsys_notify_locked(cluster);
 }
 
 static void unfence_start_method(struct vcs_cluster *cluster, u32 index)
@@ -172,7 +172,7 @@ int vcs_agent_unfence_done_locked(struct vcs_cluster *cluster, u64 incarnation)
 	if (vcs_needs_agent_unfence_locked(cluster))
 		vcs_log(cluster, VCS_LOG_JOIN, 0, 0, "agent: unfencing complete");
 	cluster->fences->unfencing.agent_unfenced = true;
-	vcs_changed_locked(cluster);
+	vcs_subsys_notify_locked(cluster);
 	return 0;
 }
 

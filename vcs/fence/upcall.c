@@ -124,7 +124,7 @@ static int upcall_begin(struct vcs_fence_request *request)
 	upcall_insert_locked(upcall);
 	spin_unlock_bh(&upcalls_lock);
 	/* request->cluster stays valid until the request completes or is cancelled. */
-	vcs_event_fence_ready(net, vcs_cluster_name(request->cluster), id, nodeid);
+	vcs_notify_fence_ready(net, vcs_cluster_name(request->cluster), id, nodeid);
 	/* Check again, because the last daemon may have exited before the request was queued. */
 	if (!vcs_has_fence_daemon(net))
 		upcall_fail_if_unclaimed(net, vcs_cluster_name(request->cluster), id);
@@ -161,9 +161,9 @@ static void upcall_cancel(struct vcs_fence_request *request)
 	spin_unlock_bh(&upcalls_lock);
 	if (!found)
 		return;
-	vcs_event_fence_cancelled(found->net,
-				  vcs_cluster_name(request->cluster),
-				  request->id, request->nodeid);
+	vcs_notify_fence_cancelled(found->net,
+				   vcs_cluster_name(request->cluster),
+				   request->id, request->nodeid);
 	mempool_free(found, pool);
 }
 
@@ -341,7 +341,7 @@ void vcs_fence_upcall_unclaim_all(struct net *net, u32 owner)
 		if (!found)
 			return;
 		if (vcs_has_fence_daemon(net))
-			vcs_event_fence_ready(net, cluster, id, nodeid);
+			vcs_notify_fence_ready(net, cluster, id, nodeid);
 		else
 			upcall_fail_if_unclaimed(net, cluster, id);
 	}

@@ -326,7 +326,7 @@ static int groups_handle_msg_locked(struct vcs_cluster *cluster, u32 nodeid,
 	default:
 		return 0;
 	}
-	vcs_changed_locked(cluster);
+	vcs_subsys_notify_locked(cluster);
 	return err;
 }
 

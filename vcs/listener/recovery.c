@@ -63,7 +63,7 @@ static void format_finish_wait_cond(const struct vcs_group *group, char *wait_co
 
 /*
  * Return true if an external condition prevents the listener from starting or finishing, and store
- * the first such condition in @wait_cond. It is re-evaluated after vcs_changed_locked().
+ * the first such condition in @wait_cond. It is re-evaluated after vcs_subsys_notify_locked().
  *
  *	join		this node is not a member yet
  *	provider	the provider is disconnected, or this node is leaving
@@ -259,7 +259,7 @@ void vcs_listeners_timeout_work(struct work_struct *work)
 		next = listeners_check_timeouts_locked(cluster, &blocks_group);
 	if (blocks_group && cluster->options.timeout_policy != VCS_TIMEOUT_POLICY_REPORT) {
 		cluster->self_evict_reason = "a listener callback timed out";
-		vcs_changed_locked(cluster);
+		vcs_subsys_notify_locked(cluster);
 	}
 	if (next)
 		reschedule_timeout_work_locked(cluster, next);
@@ -320,7 +320,7 @@ static void listener_queue_stop_locked(struct vcs_listener_state *st)
 {
 	if (st->call == VCS_CALL_START) {
 		listener_revoke_start_locked(st);
-		vcs_changed_locked(st->cluster);
+		vcs_subsys_notify_locked(st->cluster);
 		return;
 	}
 	vcs_listener_set_phase_locked(st, VCS_PHASE_STOPPING);
@@ -422,7 +422,7 @@ void vcs_listener_resync(struct vcs_listener *listener)
 		vcs_inbox_purge_for_resync_locked(st, group);
 		vcs_listener_set_phase_locked(st, VCS_PHASE_STOPPING);
 		listener_queue_callback_locked(st, VCS_CALL_STOP);
-		vcs_changed_locked(st->cluster);
+		vcs_subsys_notify_locked(st->cluster);
 	}
 	mutex_unlock(&st->cluster->lock);
 }
@@ -507,7 +507,7 @@ static void listener_handle_cb_result_locked(struct vcs_listener_state *st, enum
 			st->reading = NULL;
 		}
 	}
-	vcs_changed_locked(st->cluster);
+	vcs_subsys_notify_locked(st->cluster);
 }
 
 static void listener_run_callbacks(struct vcs_listener_state *st)

@@ -214,11 +214,11 @@ void vcs_listener_release(struct vcs_listener_state *st)
 	if (cluster->state != VCS_CLUSTER_LEFT) {
 		vcs_log(cluster, VCS_LOG_LISTENER, 0, 0,
 			"listener %s unregistered", st->name);
-		vcs_sysfs_refresh(cluster);
+		vcs_schedule_sysfs_sync(cluster);
 	}
 	if (!vcs_is_observer(st) && !--cluster->listeners->nr_stateful)
 		vcs_incarnation_io_end(cluster);
-	vcs_changed_locked(cluster);
+	vcs_subsys_notify_locked(cluster);
 	mutex_unlock(&cluster->lock);
 	if (st->net)
 		put_net(st->net);

@@ -105,8 +105,8 @@ static void user_notify_work(struct work_struct *work)
 
 	mutex_lock(&user->lock);
 	if (user->pending && user->sk && !user->notified) {
-		err = vcs_event_listener_ready(sock_net(user->sk), user->port,
-					       user->cluster->name, user->name);
+		err = vcs_notify_listener_ready(sock_net(user->sk), user->port,
+						user->cluster->name, user->name);
 		user->notified = !err;
 	}
 	/*
@@ -295,7 +295,7 @@ static void user_handle_client_timeout(struct vcs_user *user)
 	cluster->self_evict_reason = orphan ?
 		"a listener's client exited and was not replaced" :
 		"a listener's client stalled";
-	vcs_changed_locked(cluster);
+	vcs_subsys_notify_locked(cluster);
 	mutex_unlock(&cluster->lock);
 }
 
@@ -809,7 +809,7 @@ u32 vcs_users_release_orphans(struct vcs_cluster *cluster)
 		mutex_lock(&user->client_lock);
 		if (user_has_no_client(user)) {
 			/* The client's I/O may continue, so require a fence (safety.rst, S5). */
-			vcs_incarnation_mark_unsafe(cluster);
+			vcs_incarnation_mark_io_in_flight(cluster);
 			user_listener_unregister(user);
 			nr++;
 		}

@@ -97,7 +97,7 @@ static void preload_fence_methods(struct vcs_cluster *cluster)
 	struct vcs_fence_method *method;
 	u32 i;
 
-	vcs_sysfs_refresh(cluster);
+	vcs_schedule_sysfs_sync(cluster);
 	for (i = 0; i < options->nr_methods; i++) {
 		method = vcs_fence_method_get(options->methods[i], cluster->may_load);
 		vcs_fence_method_put(method);

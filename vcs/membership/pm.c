@@ -113,7 +113,7 @@ static void evict_after_vmfork(struct vcs_cluster *cluster, void *arg)
  */
 static int vmfork_notify(struct notifier_block *nb, unsigned long action, void *data)
 {
-	vcs_load_id_generate();
+	vcs_incarnation_tracking_reset();
 	for_all_clusters(evict_after_vmfork, NULL);
 	return NOTIFY_DONE;
 }

@@ -153,8 +153,8 @@ static void view_commit_locked(struct vcs_cluster *cluster, struct vcs_view *new
 			sizeof(cluster->quorum_reason));
 		vcs_cluster_set_state_locked(cluster, VCS_CLUSTER_MEMBER, 0, NULL);
 	}
-	vcs_sysfs_refresh(cluster);
-	vcs_changed_locked(cluster);
+	vcs_schedule_sysfs_sync(cluster);
+	vcs_subsys_notify_locked(cluster);
 	vcs_view_put(old);
 }
 
@@ -340,10 +340,10 @@ static void set_suspect_locked(struct vcs_cluster *cluster, u32 nodeid,
 	vcs_log(cluster, VCS_LOG_SUSPECT, nodeid, m->incarnation, "%s: %s",
 		suspect ? "suspected" : "cleared", reason);
 	vcs_event_post_suspect(cluster, nodeid, m->incarnation, suspect, reason);
-	vcs_sysfs_refresh(cluster);
+	vcs_schedule_sysfs_sync(cluster);
 	if (!suspect)
 		vcs_prequorum_mark_alive_locked(cluster, nodeid, m->incarnation);
-	vcs_changed_locked(cluster);
+	vcs_subsys_notify_locked(cluster);
 }
 
 void vcs_report_suspect(struct vcs_cluster *cluster, u32 nodeid, bool suspect,

@@ -38,7 +38,7 @@ void vcs_cluster_set_state_locked(struct vcs_cluster *cluster,
 			sizeof(cluster->state_reason));
 	log_state_locked(cluster);
 	vcs_event_post_state(cluster);
-	vcs_sysfs_refresh(cluster);
+	vcs_schedule_sysfs_sync(cluster);
 }
 
 const char *vcs_quorum_reason_locked(const struct vcs_cluster *cluster)
@@ -73,9 +73,9 @@ static void update_quorate_locked(struct vcs_cluster *cluster)
 			quorate ? "quorate" : "not quorate",
 			*reason ? ": " : "", reason);
 		vcs_event_post_quorum(cluster, reason);
-		vcs_sysfs_refresh(cluster);
+		vcs_schedule_sysfs_sync(cluster);
 	}
-	vcs_changed_locked(cluster);
+	vcs_subsys_notify_locked(cluster);
 }
 
 int vcs_set_quorate(struct vcs_cluster *cluster,

@@ -109,7 +109,7 @@ static struct outbox_item *outbox_dequeue(struct vcs_outbox *outbox,
 		outbox->nr--;
 	} else if (outbox->needs_wakeup) {
 		outbox->needs_wakeup = false;
-		vcs_changed_locked(cluster);
+		vcs_subsys_notify_locked(cluster);
 	}
 	*provider = cluster->provider;
 	*view_seq = outbox->view_seq;
@@ -392,7 +392,7 @@ static void sync_handle_end_marker_locked(struct vcs_cluster *cluster, const str
 			"state transfer for generation %llu from node %u is complete",
 			sync->rule.generation, sync->rule.sender);
 	}
-	vcs_changed_locked(cluster);
+	vcs_subsys_notify_locked(cluster);
 }
 
 static int msg_call_handler_locked(struct vcs_cluster *cluster, u32 from,
@@ -440,7 +440,7 @@ int vcs_msg_dispatch_locked(struct vcs_cluster *cluster, u32 from,
 	case VCS_SYNC_STATE_LOST:
 		cluster->self_evict_reason =
 			"no member has the list of pending fences; the cluster must form again";
-		vcs_changed_locked(cluster);
+		vcs_subsys_notify_locked(cluster);
 		break;
 	}
 	return 0;

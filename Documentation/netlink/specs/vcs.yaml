@@ -876,7 +876,7 @@ operations:
       doc: List the loaded providers.
       attribute-set: vcs
       dump:
-        pre: vcs-nl-listing-start
+        pre: vcs-nl-listing-dump-start
         post: vcs-nl-dump-done
         reply:
           attributes:
@@ -917,7 +917,7 @@ operations:
             - grace-left-ms
             - agent-unfence-pending
       dump:
-        pre: vcs-nl-cluster-start
+        pre: vcs-nl-cluster-dump-start
         post: vcs-nl-dump-done
         request:
           attributes:
@@ -930,7 +930,7 @@ operations:
         knows it.
       attribute-set: vcs
       dump:
-        pre: vcs-nl-listing-start
+        pre: vcs-nl-listing-dump-start
         post: vcs-nl-dump-done
         request:
           attributes:
@@ -948,7 +948,7 @@ operations:
       doc: List the listeners of a cluster on this node.
       attribute-set: vcs
       dump:
-        pre: vcs-nl-listing-start
+        pre: vcs-nl-listing-dump-start
         post: vcs-nl-dump-done
         request:
           attributes:
@@ -966,7 +966,7 @@ operations:
       doc: List the pending and completed fences.
       attribute-set: vcs
       dump:
-        pre: vcs-nl-listing-start
+        pre: vcs-nl-listing-dump-start
         post: vcs-nl-dump-done
         request:
           attributes:
@@ -991,7 +991,7 @@ operations:
         instead of fence-attempt.
       attribute-set: vcs
       dump:
-        pre: vcs-nl-log-start
+        pre: vcs-nl-log-dump-start
         post: vcs-nl-dump-done
         request:
           attributes:
@@ -1158,7 +1158,7 @@ operations:
         name. A departed member is listed until the group has recovered.
       attribute-set: vcs
       dump:
-        pre: vcs-nl-listing-start
+        pre: vcs-nl-listing-dump-start
         post: vcs-nl-dump-done
         request:
           attributes:
@@ -1355,7 +1355,7 @@ operations:
       doc: List the fence methods of this node. Text describes unfence-state.
       attribute-set: vcs
       dump:
-        pre: vcs-nl-listing-start
+        pre: vcs-nl-listing-dump-start
         post: vcs-nl-dump-done
         request:
           attributes:

@@ -73,7 +73,7 @@ void core_add_net(struct net *net)
 
 void core_init(void)
 {
-	vcs_load_id_generate();
+	vcs_incarnation_tracking_reset();
 	vcs_workqueues_init();
 	vcs_admin_ops_set(&admin_stubs);
 	vcs_fence_methods_init();
