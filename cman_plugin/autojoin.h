@@ -5,7 +5,7 @@
 
 #include <linux/init.h>
 
-int __init cman_autojoin_check(void);	/* validates "join"; logs the reason for -EINVAL */
+int __init cman_autojoin_check(void);	/* validate "join" and log any invalid value */
 void __init cman_autojoin_start(void);
 void cman_autojoin_stop(void);
 

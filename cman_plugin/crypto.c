@@ -232,7 +232,7 @@ static void firmware_wipe(const struct firmware *file)
 	size_t len;
 	void *page;
 
-	/* Skip built-in firmware, which has no priv but may also be in the vmalloc range. */
+	/* Skip built-in firmware. It can be at a vmalloc address too, but its ->priv is NULL. */
 	if (!file->priv || !is_vmalloc_addr(data))
 		return;
 	for (; data < end; data += len) {
@@ -243,7 +243,7 @@ static void firmware_wipe(const struct firmware *file)
 	}
 }
 
-/* key_lock serializes loads: concurrent loads would share the buffer that gets wiped. */
+/* Loads take key_lock, because concurrent requests share one buffer, which each load wipes. */
 int cman_key_load(const char *cluster, struct cman_key *key, const char **reason)
 {
 	char name[sizeof("vcs/.key") + VCS_NAME_MAX];

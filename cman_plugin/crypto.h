@@ -68,11 +68,11 @@ struct cman_keys {
 };
 
 void cman_keys_init(struct cman_keys *keys, const struct cman_key *key);
-/* Install the keys from a nodelist, if it contains any. */
+/* Replace @keys with the keys in the nodelist @nodes, unless that nodelist has no keys. */
 void cman_keys_update(struct cman_keys *keys, const struct cman_nodelist *nodes,
 		      u64 quiet_until_ms);
 void cman_keys_use_next(struct cman_keys *keys);
-/* cman_seal() and cman_open() with the current keys. *@next is set if key[1] was tried. */
+/* Encrypt or decrypt with the current keys. *@next is set if decryption tried the new key. */
 void cman_keys_seal(struct cman_keys *keys, struct cman_outer *outer, u8 *packet, size_t len);
 enum cman_drop cman_keys_open(struct cman_keys *keys, const struct cman_outer *outer, u8 *packet,
 			      size_t packet_len, size_t *len, bool *next);

@@ -38,7 +38,7 @@ static size_t action_payload(const struct cman_action *action, const void **data
 	}
 }
 
-/* Stop the engine after a queue overflow, which is safer than delivering only some actions. */
+/* Stop the engine after an action queue overflow, so that the core never misses an action. */
 static void engine_set_broken_locked(struct cman_engine *engine)
 {
 	engine->running = false;
@@ -132,7 +132,6 @@ int cman_engine_submit(struct cman_engine *engine, const void *data, size_t len)
 	return engine_handle_event(engine, &event, &result) ? result : -ENOTCONN;
 }
 
-/* Pass the result of fence request @cookie to the state machine. */
 void cman_engine_fenced(struct cman_engine *engine, u64 cookie, bool success)
 {
 	struct cman_event event = {
@@ -143,7 +142,7 @@ void cman_engine_fenced(struct cman_engine *engine, u64 cookie, bool success)
 	engine_handle_event(engine, &event, NULL);
 }
 
-/* Pass the core's reply to admission query @cookie (may a node join?) to the state machine. */
+/* Tell the state machine whether the core allows the join that query @cookie asked about. */
 void cman_engine_admit(struct cman_engine *engine, u64 cookie, bool allowed)
 {
 	struct cman_event event = {
@@ -188,7 +187,7 @@ int cman_engine_set_nodelist(struct cman_engine *engine, const struct vcs_nodeli
 	return result;
 }
 
-/* Record that @config_version is on disk. Returns -ESTALE if no such store was requested. */
+/* Record that nodelist @config_version is on disk. Returns -ESTALE if it was not to be stored. */
 int cman_engine_nodelist_stored(struct cman_engine *engine, u64 config_version)
 {
 	struct cman_event event = {
@@ -369,7 +368,7 @@ static enum cman_drop receive_notice(struct cman_engine *engine, const struct cm
 	enum cman_drop drop = CMAN_DROP_STATE;
 	bool had_notice;
 
-	/* Ignore a notice that is forged or is meant for a previous user of this address. */
+	/* Ignore a forged notice, or a notice for another node that used to have this address. */
 	if (!cman_keys_verify_notice(&engine->keys, cman_identity(engine), config->nodeid, notice))
 		return CMAN_DROP_STALE;
 	spin_lock(&engine->lock);
@@ -406,10 +405,10 @@ static enum cman_mismatch classify_mismatch(const struct cman_engine *engine,
 		return CMAN_MISMATCH_NAME;
 	case CMAN_DROP_AUTH:
 		if (packet->index != CMAN_NO_INDEX &&
-		    /* The race is harmless: the value only selects the log message. */
+		    /* This lockless read is safe, because it only selects a log message. */
 		    !(data_race(engine->sm->all) & cman_bit(packet->index)))
 			return CMAN_MISMATCH_REMOVED;
-		/* Do not report a key mismatch just after a rotation, as other nodes may lag. */
+		/* Ignore a wrong key just after a key rotation, as the sender may lag. */
 		return cman_now_ms() < READ_ONCE(engine->keys.quiet_until_ms) ?
 		       CMAN_MISMATCH_NONE : CMAN_MISMATCH_KEY;
 	case CMAN_DROP_NONE:
@@ -419,12 +418,11 @@ static enum cman_mismatch classify_mismatch(const struct cman_engine *engine,
 	}
 	if (packet->outer.nodeid != engine->config.nodeid)
 		return CMAN_MISMATCH_UNKNOWN_NODE;
-	/* This node received its own packet. Report that only if source equals destination. */
+	/* We received our own packet. Report it only if its source and destination are the same. */
 	return memcmp(packet->from, packet->to, sizeof(*packet->from)) ?
 	       CMAN_MISMATCH_NONE : CMAN_MISMATCH_SELF;
 }
 
-/* Return true if the packet is authenticated and was not sent by the local incarnation. */
 static bool is_from_other_node(const struct cman_engine *engine,
 			       const struct cman_packet *packet)
 {
@@ -449,7 +447,7 @@ void cman_engine_receive(struct cman_transport *transport,
 	enum cman_mismatch mismatch;
 	struct cman_removal_notice notice;
 
-	/* Drop packets that arrive between opening the sockets and applying the nodelist. */
+	/* Drop packets during startup, when the sockets are open but no nodelist is applied yet. */
 	if (!READ_ONCE(engine->applied_digest))
 		return;
 	if (cman_removal_notice_decode(&notice, data, len)) {

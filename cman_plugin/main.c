@@ -69,7 +69,7 @@ static const char *engine_fill_config(struct cman_config *config, const struct c
 	config->dead_threshold = opts->dead_threshold;
 	config->stall_ms = opts->stall_ms;
 	config->fence_delay_ms = opts->fence_delay_ms;
-	/* Wait longer than an existing cluster needs to detect a failure and change its view. */
+	/* Before forming a cluster, give an existing one time to detect a failure and recover. */
 	config->formation_wait_ms = opts->heartbeat_ms * (opts->dead_threshold + 5);
 	config->join_wait_ms = opts->join_wait * MSEC_PER_SEC;
 	config->two_node = opts->two_node;
@@ -123,7 +123,6 @@ free_sm:
 	return err;
 }
 
-/* Initialize the state machine and start accepting events. */
 static void engine_start_sm(struct cman_engine *engine, bool is_stored)
 {
 	struct vcs_uuid uuid;
@@ -230,7 +229,6 @@ static void cman_engine_stop(struct cman_engine *engine)
 	cman_transport_close(&engine->transport);
 }
 
-/* Free an engine that is stopped or was never started. */
 static void cman_engine_free(struct cman_engine *engine)
 {
 	u32 i, j;
@@ -430,7 +428,7 @@ static int cman_op_join(struct vcs_cluster *cluster,
 	err = cman_join_opts_parse(opts, args, reason, sizeof(reason));
 	if (err == -EINVAL)
 		join_fail(cluster, err, "%s", reason);
-	/* Nonces must never repeat, so wait until the RNG is seeded during early boot. */
+	/* Nonces need good random numbers, and early in boot the RNG may not be seeded yet. */
 	if (!err)
 		err = wait_for_random_bytes();
 	if (!err)

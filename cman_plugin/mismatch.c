@@ -21,7 +21,7 @@
  */
 static const struct {
 	const char *local;
-	const char *remote;	/* used if the other node reported the mismatch */
+	const char *remote;	/* replaces @local if the peer reported the mismatch */
 	bool unauthenticated;	/* the packet and its source address may be forged */
 } mismatch_texts[CMAN_MISMATCH_COUNT] = {
 	[CMAN_MISMATCH_VERSION] = {
@@ -59,7 +59,7 @@ static u32 nodeid_by_addr(const struct cman_engine *engine, const union cman_add
 	u32 i = CMAN_NODES_MAX;
 
 	while (i--)
-		/* Search backwards, because a new node may reuse the address of a removed node. */
+		/* Search newest first, because a new node may reuse a removed node's address. */
 		if (!data_race(memcmp(&engine->remotes[i].conf_addr, addr, sizeof(*addr))))
 			return READ_ONCE(engine->remotes[i].nodeid);
 	return 0;
@@ -154,7 +154,7 @@ static bool entry_is_preferred(const struct cman_mismatch_entry *a,
 	return a->seen_ms > b->seen_ms;
 }
 
-/* Copy the highest-ranked active mismatch of @nodeid (0: any node) to @best, or return false. */
+/* Copy the most relevant recent mismatch with @nodeid (0: any) to @best. Return false if none. */
 static bool mismatch_find_active(struct cman_engine *engine, u32 nodeid,
 				 struct cman_mismatch_entry *best)
 {
@@ -208,7 +208,7 @@ void cman_mismatch_report(struct cman_engine *engine, enum cman_mismatch type,
 			     packet->authentic ? packet->outer.nodeid : peer, limit) ||
 	    (packet->outer.flags & CMAN_OUTER_MISMATCH))
 		return;
-	/* A node in the nodelist needs no report if it can detect the mismatch from heartbeats. */
+	/* Do not notify a node in the nodelist that will see the mismatch in our heartbeats. */
 	if (peer && !mismatch_texts[type].remote)
 		return;
 	spin_lock(&engine->lock);

@@ -20,21 +20,21 @@ enum cman_mismatch {
 	CMAN_MISMATCH_KEY,
 	CMAN_MISMATCH_UNKNOWN_NODE,	/* the sender is not in the nodelist */
 	CMAN_MISMATCH_DUPLICATE,	/* two hosts use the same node ID */
-	CMAN_MISMATCH_SELF,		/* another node's address belongs to this host */
+	CMAN_MISMATCH_SELF,		/* a peer's configured address belongs to this host */
 	CMAN_MISMATCH_REMOVED,		/* a removed node is running with its old key */
 	CMAN_MISMATCH_COUNT
 };
 
 /*
- * Size of the mismatch list. Mismatches can be forged, so no new ones are logged while the list is
- * full. Entries expire after an hour. Half of the list is reserved for addresses in the nodelist.
+ * Size of the mismatch list. To keep forged packets from flooding the log, nothing is logged while
+ * the list is full. Half of the list is reserved for addresses in the nodelist.
  */
 #define CMAN_MISMATCHES_MAX	16
 #define CMAN_MISMATCH_EXPIRE_MS	3600000
 
 struct cman_mismatch_entry {
 	enum cman_mismatch type;	/* CMAN_MISMATCH_NONE if unused */
-	bool remote;			/* reported by the other node */
+	bool remote;			/* the peer detected and reported the mismatch */
 	u32 nodeid;
 	union cman_addr addr;		/* source address, with the port set to 0 */
 	u64 seen_ms;			/* time of the latest occurrence */

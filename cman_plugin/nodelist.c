@@ -27,7 +27,7 @@ static_assert(CMAN_NODES_MAX == VCS_NODELIST_MAX_NODES);
 static_assert((int)CMAN_NODE_REMOVED == VCS_NODELIST_REMOVED);
 static_assert((int)CMAN_NODE_TOMBSTONE == VCS_NODELIST_TOMBSTONE);
 
-/* Reset @remote for node @nodeid. Until this node is a member, indexes can be reassigned. */
+/* Reassign @remote to node @nodeid. An index changes owner only before this node has joined. */
 static void remote_reset(struct cman_remote *remote, u32 nodeid)
 {
 	u32 i;
@@ -55,7 +55,7 @@ void cman_engine_apply_nodelist_locked(struct cman_engine *engine)
 		if (remote->nodeid != nodes->node[i].nodeid)
 			remote_reset(remote, nodes->node[i].nodeid);
 		cman_addr_from_wire(&conf_addr, &nodes->node[i].addr);
-		/* While this node is a member, keep its own address: its peers are using it. */
+		/* A member keeps its old local address, because its peers still use it. */
 		if (!cman_addr_equal(&conf_addr, &remote->conf_addr) &&
 		    (i != sm->self || sm->role != CMAN_ROLE_MEMBER))
 			cman_remote_set_addr_locked(engine, remote, &conf_addr);
@@ -180,8 +180,8 @@ static int proposal_set_nodes(struct cman_engine *engine, const struct vcs_nodel
 }
 
 /*
- * Put @nr keys into the proposed nodelist. If the current nodelist changes afterwards, the state
- * machine rejects the proposal because its config_version is stale.
+ * Put @nr keys into the proposed nodelist. The keys are derived from the current nodelist; if that
+ * changes later, the state machine rejects the proposal as stale.
  */
 static int proposal_set_keys_locked(struct cman_engine *engine, u32 nr)
 {

@@ -10,7 +10,6 @@ void cman_engine_apply_nodelist_locked(struct cman_engine *engine);
 /* Mark the current nodelist as the version that user space has to store. */
 void cman_engine_request_store_locked(struct cman_engine *engine);
 
-/* Copy the current nodelist into @nodelist. Process context. */
 void cman_engine_get_nodelist(struct cman_engine *engine, struct vcs_nodelist *nodelist);
 /* Convert @nodelist into engine->proposed. Errors are as for vcs_provider_ops.set_nodelist. */
 int cman_engine_prepare_nodelist(struct cman_engine *engine, const struct vcs_nodelist *nodelist);

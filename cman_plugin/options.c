@@ -73,7 +73,7 @@ static const struct {
 
 struct cman_parser {
 	struct cman_join_opts *opts;
-	unsigned long seen;		/* bitmap of enum cman_opt */
+	unsigned long seen;		/* options parsed so far, by enum cman_opt */
 	char *reason;
 	size_t reason_len;
 };
@@ -297,7 +297,7 @@ static int parse_option(struct cman_parser *p, char *text)
 	if (p->seen & BIT(opt))
 		return parse_error(p, "\"%s\": option is specified twice", text);
 	p->seen |= BIT(opt);
-	value = args[0].from;	/* the value extends to the end of @text */
+	value = args[0].from;	/* already NUL-terminated, as it ends @text */
 	if (opt < NR_NUMERIC_OPTS)
 		return parse_number(p, opt, text, value);
 	return parse_string_option(p, opt, text, value);
@@ -317,7 +317,6 @@ static bool is_same_address(const union cman_addr *a, const union cman_addr *b)
 	return a->sa.sa_family && cman_addr_equal(a, b);
 }
 
-/* Reject duplicate node IDs and addresses. */
 static int check_peers(struct cman_parser *p)
 {
 	struct cman_join_opts *opts = p->opts;
@@ -338,7 +337,7 @@ static int check_peers(struct cman_parser *p)
 	return 0;
 }
 
-/* Reject peers whose address family differs from that of bind=: only one socket is opened. */
+/* With bind= there is only one socket, so reject peers of a different address family. */
 static int check_bind(struct cman_parser *p)
 {
 	const struct cman_join_opts *opts = p->opts;

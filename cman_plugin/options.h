@@ -42,7 +42,7 @@ union cman_addr {
 };
 
 struct cman_peer_option {
-	union cman_addr addr;		/* sa_family is 0 for a local node not in peers= */
+	union cman_addr addr;		/* unset for the local node if peers= omits it */
 	u32 nodeid;
 	u32 votes;
 };
@@ -59,11 +59,11 @@ struct cman_join_opts {
 	u32 join_wait;	/* in seconds */
 	u32 reboot_fences;
 	bool no_auth;
-	const u8 *blob;		/* the stored nodelist; see struct vcs_join_args */
+	const u8 *blob;		/* serialized nodelist from disk, or NULL */
 	u32 blob_len;
 	u32 nr_peers;
 	struct cman_peer_option peers[CMAN_NODES_MAX];	/* sorted by nodeid */
-	union cman_addr bind;		/* sa_family is 0 to listen on all addresses */
+	union cman_addr bind;		/* listen address; sa_family 0 means all addresses */
 };
 
 int cman_join_opts_parse(struct cman_join_opts *opts, const struct vcs_join_args *args,

@@ -78,7 +78,7 @@ void cman_remote_probe_locked(struct cman_engine *engine,
 		probe_send(engine, packet->outer.incarnation, packet->from, true);
 }
 
-/* Return the verified address of @incarnation, or NULL if its nodelist address is used. */
+/* Return the verified address of @incarnation, or NULL if it uses its nodelist address. */
 static struct cman_verified_addr *find_verified_addr(struct cman_remote *remote, u64 incarnation)
 {
 	u32 i;
@@ -164,7 +164,7 @@ static enum cman_drop probe_recv(struct cman_engine *engine,
 		return CMAN_DROP_REPLAY;
 	link->type = CMAN_LINK_PROBE_REPLY;
 	cman_tx_link_locked(engine, packet->from, link);
-	/* Resend the last HELLO: the peer dropped it because this node was not yet verified. */
+	/* The probing peer has dropped our last HELLO as unverified, so resend it. */
 	if (packet->index != CMAN_NO_INDEX)
 		cman_tx_resend_hello_locked(engine, cman_bit(packet->index));
 	return CMAN_DROP_NONE;

@@ -18,8 +18,8 @@ struct cman_remote;
  */
 struct cman_verified_addr {
 	union cman_addr addr;		/* sa_family is 0 if the nodelist address is used */
-	bool addr_changed;		/* @path must be updated from @addr */
-	struct cman_path path;		/* protected by engine->send_lock */
+	bool addr_changed;		/* @addr changed, so @path is out of date */
+	struct cman_path path;		/* route to @addr; under engine->send_lock */
 };
 
 /* The time at which each message was last sent, indexed by a hash of the message. */

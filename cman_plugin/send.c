@@ -12,7 +12,7 @@
 
 #define TX_QUEUE_MAX	1024	/* limit in packets; half is reserved for heartbeats */
 
-/* The recipients of a packet, by address: cman_remote.conf_addr or cman_remote.verified[i]. */
+/* The recipients of a packet, grouped by whether their nodelist or a verified address is used. */
 struct cman_targets {
 	cman_set conf_addr;
 	cman_set verified[CMAN_SENDERS];
@@ -37,7 +37,7 @@ static struct cman_tx_cb *tx_cb(struct sk_buff *skb)
 	return (struct cman_tx_cb *)skb->cb;
 }
 
-/* Send @skb and update the statistics. A NULL @skb counts as no_buffer. Requires send_lock. */
+/* Send @skb and count the result. @skb is NULL if its allocation failed. Requires send_lock. */
 static void send_on_path(struct cman_engine *engine, struct cman_path *path,
 			 struct sk_buff *skb)
 {
@@ -217,7 +217,7 @@ static struct cman_targets resolve_targets_locked(const struct cman_engine *engi
 		const struct cman_remote *remote = &engine->remotes[node];
 		u64 verified_mask = 0, live_mask = 0;
 
-		/* Skip the local node. A host with a duplicate of our node ID gets only probes. */
+		/* Never send to our own node ID. A host that duplicates that ID is only probed. */
 		if (remote->nodeid == engine->config.nodeid)
 			continue;
 		for (i = 0; i < CMAN_SENDERS; i++) {
@@ -260,7 +260,7 @@ static void queue_message_locked(struct cman_engine *engine, cman_set nodes,
 	}
 }
 
-/* Queue the message in a CMAN_ACT_SEND action. The message is copied. */
+/* Copy the message of a CMAN_ACT_SEND action to the transmit queue. */
 void cman_tx_message_locked(struct cman_engine *engine,
 			    const struct cman_action *action)
 {

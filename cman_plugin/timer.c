@@ -34,11 +34,11 @@
 #include "compat.h"
 #include "timer.h"
 
-/* Maximum timer period. It limits how long a new ticker waits for its period to take effect. */
+/* Maximum timer period, and so the longest delay before a new ticker's period takes effect. */
 #define TIMER_SLOW_NS		(100 * NSEC_PER_MSEC)
 #define TIMER_FAST_NS		NSEC_PER_MSEC
 #define TIMER_FAST_DURATION_NS	(250 * NSEC_PER_MSEC)
-/* After this many tasklet runs in another task, assume that all softirqs run in ksoftirqd. */
+/* Assume threaded interrupts once the tasklet has run this often outside the interrupted task. */
 #define TIMER_DEFERRED_MAX	4
 
 struct cman_cpu_timer {
@@ -47,7 +47,7 @@ struct cman_cpu_timer {
 	u64 fast_until_ns;
 	/* task that the timer interrupted; never dereferenced */
 	struct task_struct *interrupted;
-	u32 deferred;				/* tasklet runs outside @interrupted */
+	u32 deferred;				/* times the tasklet ran in a different task */
 };
 
 struct workqueue_struct *cman_wq;
@@ -56,7 +56,7 @@ static DEFINE_PER_CPU(struct cman_cpu_timer, cpu_timers);
 static DEFINE_MUTEX(tickers_lock);
 static LIST_HEAD(tickers);			/* written under tickers_lock, read under RCU */
 static u64 timer_period_ns;			/* period of the per-CPU timers */
-static bool softirqs_deferred;			/* softirqs run only in ksoftirqd; never cleared */
+static bool softirqs_deferred;			/* set permanently once threadirqs is detected */
 static enum cpuhp_state timer_cpuhp_state;	/* protected by tickers_lock */
 
 /* Called in hard interrupt context. Returns true if a real-time task delays NET_RX on this CPU. */
@@ -95,8 +95,8 @@ static void detect_deferred_softirq(struct cman_cpu_timer *ct)
 }
 
 /*
- * Return how many ms late this tick is. A delayed CPU may find the timestamp of a later tick in
- * last_ns. The result is then 0, because the later tick has already reported the delay.
+ * Record this tick and return how many ms late it is. If another CPU has meanwhile run a later
+ * tick, return 0, because that tick has already reported the delay.
  */
 static u32 ticker_update_lateness(struct cman_ticker *ticker, u64 now)
 {
@@ -223,9 +223,9 @@ const char *cman_timer_degraded_reason(void)
 }
 
 /*
- * When the progress work item last ran. Heartbeats are sent from interrupt context, so they do not
- * prove that the node can run processes. Each tick therefore queues this work item, on the same
- * kind of workqueue as recovery uses. Every heartbeat includes the age of this timestamp.
+ * When progress_work last ran. Heartbeats are sent from interrupt context, so they do not prove
+ * that the node can run processes. Each tick therefore queues progress_work, on the same kind of
+ * workqueue as recovery uses. Every heartbeat includes the age of this timestamp.
  */
 static atomic64_t progress_ns;
 
@@ -249,7 +249,7 @@ u32 cman_progress_age_ms(void)
 	return age > 0 ? min_t(u64, div_u64(age, NSEC_PER_MSEC), U32_MAX) : 0;
 }
 
-/* Cancel the progress work. Call after the last ticker has been removed. */
+/* Cancel the work item that checks process scheduling. Call after the last ticker is removed. */
 void cman_progress_stop(void)
 {
 	cancel_work_sync(&progress_work);

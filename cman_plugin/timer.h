@@ -35,13 +35,13 @@ struct cman_ticker {
 int cman_ticker_add(struct cman_ticker *ticker);
 void cman_ticker_del(struct cman_ticker *ticker);
 
-/* Name the kernel feature that lets CPU load block the timer, or return NULL. Any context. */
+/* Return the name of the kernel feature that lets CPU load delay heartbeats, or NULL if none. */
 const char *cman_timer_degraded_reason(void);
 
 void cman_progress_touch(void);		/* record that processes are still running */
 void cman_progress_stop(void);
 
-/* Queue the progress work and return the time since it last ran. Called from each tick. */
+/* Return the time since the scheduling check (a work item) last ran, and queue it again. */
 u32 cman_progress_age_ms(void);
 
 /* Workqueue for unordered background work that must make progress when memory is low. */

@@ -223,7 +223,6 @@ static struct sk_buff *new_skb(size_t len, gfp_t gfp)
 	return skb;
 }
 
-/* Fill the emergency buffer pool. May sleep. */
 void cman_transport_refill(struct cman_transport *transport)
 {
 	struct sk_buff *skb;
@@ -359,7 +358,7 @@ int cman_transport_send(struct cman_transport *transport,
 	int err = -EAFNOSUPPORT;
 
 	skb->priority = TC_PRIO_CONTROL;
-	/* Confirm the neighbour entry if the peer has sent a packet, to avoid ARP or ND. */
+	/* If the peer was heard from since the last send, confirm its ARP or ND entry. */
 	skb_set_dst_pending_confirm(skb, READ_ONCE(path->rx_seen));
 	WRITE_ONCE(path->rx_seen, false);
 	if (v6 && transport->sock6)

@@ -16,7 +16,7 @@ struct socket;
 struct cman_path {
 	union cman_addr addr;		/* sa_family is 0 if the address is unknown */
 	struct dst_cache cache;
-	bool rx_seen;			/* received a packet since the last send; lockless */
+	bool rx_seen;			/* the peer was heard since our last send; lockless */
 };
 
 struct cman_transport {
@@ -25,9 +25,9 @@ struct cman_transport {
 	struct socket *sock6;
 	__be16 port;
 	union cman_addr bind;
-	union cman_addr conf_addr;	/* this node's nodelist address; under the send lock */
+	union cman_addr conf_addr;	/* our nodelist address; under engine->send_lock */
 	struct sk_buff_head pool;	/* emergency buffers for when memory is low */
-	u32 nr_nodes;			/* determines the size of @pool; lockless */
+	u32 nr_nodes;			/* node count, which sizes @pool; read locklessly */
 	/*
 	 * Called in softirq context. @to is the local address that the packet was sent to. @data is
 	 * a writable per-CPU buffer that is valid until the callback returns.

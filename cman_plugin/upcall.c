@@ -10,7 +10,6 @@
 #include "engine.h"
 #include "upcall.h"
 
-/* Copy the next action and its payload out of the queue. Returns false if there is none. */
 static bool dequeue_action(struct cman_engine *engine)
 {
 	struct cman_action *action = &engine->action;
@@ -104,7 +103,7 @@ static void deliver_msg(struct cman_engine *engine)
 	err = vcs_deliver_msg(engine->cluster, &engine->uuid,
 			      action->agreed.generation, action->agreed.from,
 			      engine->payload.data, action->agreed.len);
-	/* Only log the error. Every node ignores an unparsable message, so all stay consistent. */
+	/* Only log the error: all nodes reject the same message, so they stay consistent. */
 	if (err && err != -ESHUTDOWN)
 		vcs_log(engine->cluster, VCS_LOG_PROVIDER, action->agreed.from, 0,
 			"the core rejected an agreed message (error %d); ignoring the message",

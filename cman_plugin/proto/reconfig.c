@@ -18,7 +18,7 @@
 #include "liveness.h"
 #include "reconfig.h"
 
-/* Forcing a nodelist raises its version by this much, to exceed that of any powered-off node. */
+/* A forced nodelist skips this many versions, so that it is newer than any powered-off node's. */
 #define FORCED_VERSION_STEP	0x10000
 
 static bool is_majority_of(const struct cman_nodelist *nodes, cman_set set)
@@ -126,7 +126,7 @@ static void reconfig_send_nodelist(struct cman_sm *sm, u32 index, u8 type,
 	cman_send(sm, cman_bit(index), &msg);
 }
 
-/* Record a requested change. Unless repeated, it expires after the failure detection time. */
+/* Record a requested nodelist change. The request expires after the failure detection time. */
 static void reconfig_set_request(struct cman_sm *sm, const struct cman_nodelist *joint)
 {
 	sm->reconfig.requested = *joint;
@@ -178,7 +178,7 @@ static int reconfig_force(struct cman_sm *sm, struct cman_nodelist *next)
 	u64 version = sm->config.nodes.version;
 	u32 i;
 
-	/* Refuse if an unforced change is possible. That needs a majority, even with two_node. */
+	/* Refuse to force if a normal change is possible: quorum and a true majority. */
 	if (sm->quorate.is_quorate && cman_is_majority(sm, sm->members))
 		return -EISCONN;
 	if (cman_has_removal_notice(sm))
@@ -203,13 +203,13 @@ static int reconfig_force(struct cman_sm *sm, struct cman_nodelist *next)
 	return 0;
 }
 
-/* Return true if @nodes fits into the largest possible view and into the serialized nodelist. */
+/* Return true if @nodes, once encoded, fits both in a worst-case view and in the on-disk format. */
 static bool nodelist_fits_size_limits(struct cman_sm *sm, const struct cman_nodelist *nodes)
 {
 	u32 nr = cman_set_weight(sm->all | cman_configured_nodes(nodes));
 	u32 max_len = min_t(u32, CMAN_VALUE_MAX - CMAN_VIEW_MAX(nr, nodes->nr - nr),
 			    CMAN_NODELIST_MAX);
-	/* Leave space for the joint form: one more byte per node, and a longer version number. */
+	/* Reserve space for the joint nodelist: an extra byte per node and a longer version. */
 	struct cman_writer w = { .p = sm->buf, .max = max_len - nodes->nr - sizeof(u64) };
 
 	cman_nodelist_encode(&w, nodes);
@@ -268,7 +268,7 @@ void cman_reconfig_recv_hello(struct cman_sm *sm, u32 index, const struct cman_m
 	/* Do not disclose a new key to a removed node. */
 	if (own->nr_keys > 1 && !(sm->eligible & cman_bit(index)))
 		return;
-	/* Members learn a new nodelist from a view, so send them only a forced nodelist. */
+	/* Members receive normal nodelist changes in views; only a forced one must be sent. */
 	if (sm->role == CMAN_ROLE_MEMBER && msg->role == CMAN_ROLE_MEMBER && !own->forced)
 		return;
 	if (reply_ratelimit_ok(sm, index))
@@ -314,7 +314,7 @@ enum cman_drop cman_reconfig_recv_nodelist(struct cman_sm *sm, const struct cman
 			return CMAN_DROP_STATE;
 		*adopt = next;
 	} else if (next->forced && sm->quorate.is_quorate) {
-		/* This cluster is quorate, so the nodelist was forced by mistake. Ignore it. */
+		/* Forcing is only for a cluster without quorum, so ignore this forced nodelist. */
 		cman_log(sm, CMAN_LOG_FORCE_IGNORED, sm->self, next->version, 0);
 		return CMAN_DROP_STATE;
 	} else if (is_valid_successor(sm, next) && next->forced) {
@@ -350,7 +350,7 @@ const struct cman_nodelist *cman_reconfig_next_nodelist(struct cman_sm *sm)
 
 bool cman_nodelist_is_outdated(const struct cman_sm *sm)
 {
-	/* Check only the silent members, if any: they can restore quorum unless they restarted. */
+	/* If any members are unreachable, check only those, since quorum depends on them. */
 	cman_set silent = sm->members & sm->detect.unreachable;
 	u32 i;
 

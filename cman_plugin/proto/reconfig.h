@@ -5,13 +5,13 @@
 
 #include "state.h"
 
-/* Handle the administrator's request to change the nodelist. The status is in sm->out->result. */
+/* Start a nodelist change and set sm->out->result. Returns the nodelist if forced, else NULL. */
 const struct cman_nodelist *cman_reconfig_request(struct cman_sm *sm,
 						  const struct cman_nodelist *requested,
 						  bool force);
 /* If the HELLO from node @index shows an older nodelist, send our nodelist to that node. */
 void cman_reconfig_recv_hello(struct cman_sm *sm, u32 index, const struct cman_msg *msg);
-/* Handle NODELIST or RECONFIG. The sender need not be in the local nodelist. */
+/* Handle a NODELIST or RECONFIG message, even from a node that is not in the local nodelist. */
 enum cman_drop cman_reconfig_recv_nodelist(struct cman_sm *sm, const struct cman_msg *msg,
 					   const struct cman_nodelist **adopt);
 /* Return the new nodelist that the next view should carry, or NULL if no change is ready. */

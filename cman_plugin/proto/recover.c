@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: GPL-2.0-only
 /*
  * Recovery from the loss of a majority (safety.rst, P7). The coordinator must establish that every
- * silent acceptor has ended. Either the node has restarted and its previous incarnation counts as
- * fenced, or the coordinator requests a pre-quorum fence. quorum.c determines when the remaining
- * acceptors may decide.
+ * unreachable Paxos acceptor has ended, that is, can never vote again. Either the node has
+ * restarted and its previous incarnation counts as fenced, or the coordinator requests a pre-quorum
+ * fence. quorum.c determines when the remaining acceptors may decide.
  */
 #include "admit.h"
 #include "emit.h"
@@ -16,7 +16,7 @@ static bool member_is_superseded(struct cman_sm *sm, u32 index)
 	       cman_joiner_prev_is_fenced(sm, index);
 }
 
-/* Clear recover.fenced_all: a fenced node may have rebooted and joined another partition. */
+/* Forget which nodes are fully fenced, since they may have rebooted into another partition. */
 static void invalidate_fenced_all(struct cman_sm *sm)
 {
 	u32 i;
@@ -39,7 +39,7 @@ static void forget_fences(struct cman_sm *sm)
 		fence->cookie = 0;
 	}
 	invalidate_fenced_all(sm);
-	/* Keep the fences of ended acceptors, because the next view must list them. */
+	/* Remember which ended acceptors were fenced, because the next view must list them. */
 	sm->recover.fenced &= sm->recover.ended;
 	sm->recover.base = 0;
 }
@@ -55,11 +55,11 @@ static bool has_all_incarnations_fence(const struct cman_sm *sm)
 }
 
 /*
- * Update recover.base, a majority of nodes that respond only to this coordinator. A fenced node may
- * reboot, but no other partition can admit its new incarnation while the base is present. If the
- * base loses its majority, recover.fenced_all is cleared and those fences are repeated.
- * recover.ended and recover.fenced remain valid, because they refer to known incarnations. With
- * two_node, no third node could admit the peer, so no base is needed.
+ * Update recover.base, the set of nodes that respond only to this coordinator. While this set is a
+ * majority, no other partition can admit a fenced node that reboots. If the set stops being a
+ * majority, recover.fenced_all is cleared, so that those nodes are fenced again. recover.ended and
+ * recover.fenced remain valid, because they refer to known incarnations. With two_node, no third
+ * node could admit the peer, so the set is not needed.
  */
 static void update_base_majority(struct cman_sm *sm, cman_set silent)
 {
@@ -73,7 +73,7 @@ static void update_base_majority(struct cman_sm *sm, cman_set silent)
 	recover->base &= present;
 	if (!cman_has_votes_to_operate(sm, recover->base))
 		invalidate_fenced_all(sm);
-	/* Add nodes to recover.base only while no fence relies on the current base. */
+	/* Let recover.base grow only if no pending or completed fence depends on its members. */
 	if (!has_all_incarnations_fence(sm))
 		recover->base = present;
 	if (!cman_has_votes_to_operate(sm, recover->base))
@@ -81,9 +81,9 @@ static void update_base_majority(struct cman_sm *sm, cman_set silent)
 }
 
 /*
- * Add the @silent acceptors that have ended to recover.ended. If any were added, return all nodes
- * as needing a new challenge; otherwise, return the empty set. An acceptor may have admitted nodes
- * before it ended, so every node must prove again that it is not a member, or be fenced again.
+ * Add the @silent acceptors that were fenced or have restarted to recover.ended. Return the nodes
+ * that need a new join challenge: all nodes if an acceptor was added, otherwise none. That acceptor
+ * may have admitted nodes, so each must prove again that it is not a member, or be fenced again.
  */
 static cman_set update_ended_acceptors(struct cman_sm *sm, cman_set silent)
 {
@@ -211,7 +211,7 @@ static void request_needed_fences(struct cman_sm *sm, cman_set silent)
 		fence_all_incarnations(sm, blocked);
 		return;
 	}
-	/* If an acceptor is silent, give the absent nodes time to reply, then fence them. */
+	/* An unreachable member may have admitted absent nodes, so fence those after a delay. */
 	if (silent && !sm->config.two_node &&
 	    sm->now - sm->recover.ended_ms >= 2 * cman_detection_ms(sm))
 		fence_all_incarnations(sm, sm->all & ~present & ~sm->recover.fenced_all);
@@ -226,7 +226,7 @@ cman_set cman_recover_tick(struct cman_sm *sm)
 	if (cman_coordinator(sm) != sm->self ||
 	    (sm->config.two_node && !silent) ||
 	    cman_is_majority(sm, sm->members & ~silent)) {
-		/* Discard any fences that were requested while the majority was lost. */
+		/* This node has no recovery to run, so discard any earlier attempt. */
 		if (recover->lost_since_ms && !sm->config.two_node)
 			forget_fences(sm);
 		recover->lost_since_ms = 0;
@@ -259,12 +259,12 @@ cman_set cman_recover_fence_result(struct cman_sm *sm, u64 cookie, bool success)
 				  (success ? 2 : 5) * cman_detection_ms(sm);
 		if (!success)
 			continue;
-		/* If the node returns, it must respond to a new challenge. */
+		/* If the fenced node comes back, it must answer a new join challenge. */
 		rechallenge |= cman_bit(i);
 		sm->recover.fenced |= cman_bit(i);
 		if (!fence->covers_all)
 			continue;
-		/* Challenge all nodes, to verify that recover.base was present during the fence. */
+		/* Challenge all nodes, to prove that a majority stayed with us during the fence. */
 		rechallenge = sm->all;
 		sm->recover.fenced_all |= cman_bit(i);
 	}

@@ -5,16 +5,16 @@
 
 #include "state.h"
 
-/* Both functions return the nodes to pass to cman_admit_rechallenge(). */
+/* The next two functions return the nodes that must be sent a new join challenge. */
 cman_set cman_recover_tick(struct cman_sm *sm);
 cman_set cman_recover_fence_result(struct cman_sm *sm, u64 cookie, bool success);
 /* Handle a heartbeat from member @index, which may disprove an earlier fence result. */
 void cman_recover_note_heartbeat(struct cman_sm *sm, u32 index);
-/* Remove @set from recover.base, the nodes that have been continuously present. */
+/* Stop counting the nodes in @set as continuously present (see recover.base). */
 void cman_recover_remove_from_base(struct cman_sm *sm, cman_set set);
 void cman_recover_after_pause(struct cman_sm *sm, u32 late_ms);
 void cman_recover_view_changed(struct cman_sm *sm);
-/* Treat @members as ended, because the administrator has asserted that they are powered off. */
+/* Record that @members can never vote again: the administrator says they are powered off. */
 void cman_recover_mark_ended(struct cman_sm *sm, cman_set members);
 
 #endif /* _CMAN_PROTO_RECOVER_H */

@@ -55,9 +55,9 @@ static struct cman_sender *replay_find_sender(struct cman_replay *replay, u64 in
 }
 
 /*
- * Return true if the packet's transit time exceeds the shortest transit time seen by more than
- * @late_ms. Otherwise, update the estimate of the sender's clock offset. The estimate follows clock
- * drift of up to 1 ms per packet; the next probe corrects larger drift.
+ * Return true if the packet took over @late_ms longer to arrive than the sender's fastest packet.
+ * Otherwise, update the estimate of the sender's clock offset. The estimate follows clock drift of
+ * up to 1 ms per packet; the next probe corrects larger drift.
  */
 static bool packet_is_delayed(struct cman_sender *sender, u32 sent_ms, u64 now_ms, u32 late_ms)
 {

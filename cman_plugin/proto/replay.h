@@ -25,7 +25,7 @@ struct cman_sender {
 	/* bit n is set if sequence number @top - n was seen */
 	u64 seen[CMAN_REPLAY_BITS / 64];
 	u64 latest_seq;		/* sequence number of the newest time-sensitive packet */
-	u32 clock_offset_ms;	/* lowest receive time minus send time seen so far */
+	u32 clock_offset_ms;	/* minimum of (receive time - send time) over all packets */
 	u64 verified_ms;	/* time of the first probe reply */
 	u64 last_rx_ms;
 };

@@ -70,7 +70,7 @@ static void sm_publish_view(struct cman_sm *sm)
 	cman_view_fill(sm, view);
 }
 
-/* Return the nodelist indexes whose node is added, dropped or replaced by the nodelist @nodes. */
+/* Return the indexes at which @nodes adds, drops or replaces a node of the current nodelist. */
 static cman_set changed_nodelist_indexes(const struct cman_sm *sm,
 					 const struct cman_nodelist *nodes)
 {
@@ -103,10 +103,10 @@ static void sm_store_nodelist(struct cman_sm *sm)
 }
 
 /*
- * Adopt a nodelist that did not arrive in a view. Return the nodes that may no longer be members;
- * forcing a nodelist asserts that these nodes are powered off. The nodelist is stored immediately
- * only if it is forced or removes this node (safety.rst, T3). Any other nodelist is stored when
- * this node installs its first view, so that only decided nodelists reach the disk.
+ * Adopt a nodelist that did not arrive in a view. Return the nodes that it excludes from
+ * membership; if the nodelist is forced, they are taken to be powered off. The nodelist is stored
+ * immediately only if it is forced or removes this node (safety.rst, T3). Any other nodelist is
+ * stored with this node's first view, so that only decided nodelists reach the disk.
  */
 static cman_set sm_adopt_nodelist(struct cman_sm *sm, const struct cman_nodelist *nodes)
 {
@@ -116,7 +116,7 @@ static cman_set sm_adopt_nodelist(struct cman_sm *sm, const struct cman_nodelist
 		return 0;
 	off = sm->eligible & ~cman_eligible_nodes(nodes);
 	sm_set_nodelist(sm, nodes);
-	/* Ignore the excluded members, whose decisions may still be in flight (safety.rst, P7). */
+	/* Ignore any decisions still in flight from the excluded members (safety.rst, P7). */
 	cman_recover_mark_ended(sm, off & sm->members & ~cman_self(sm));
 	cman_consensus_mark_ended(sm, off & sm->members & ~cman_self(sm));
 	if (nodes->forced || cman_is_removed(sm))
@@ -227,8 +227,8 @@ static enum cman_drop sm_recv_from_unknown(struct cman_sm *sm, u32 nodeid,
 }
 
 /*
- * Handle a message from a tombstoned node. Unless the sender can adopt our nodelist, treat it as an
- * unknown node, because tombstoned nodes are never fenced (safety.rst, P9).
+ * Handle a message from a node that was deleted from the nodelist. Such nodes are never fenced, so
+ * treat the sender as an unknown node unless it can adopt our nodelist (safety.rst, P9).
  */
 static enum cman_drop sm_recv_from_tombstone(struct cman_sm *sm, const struct cman_from *from,
 					     const struct cman_msg *msg)
@@ -395,7 +395,7 @@ static void sm_compensate_pause(struct cman_sm *sm, u32 late_ms)
 	cman_bootstrap_after_pause(sm, late_ms);
 }
 
-/* Update how long processes have been stalled. Time in which the host was paused is excluded. */
+/* Update the time since a process last ran, not counting time for which the host was paused. */
 static void sm_update_stall_time(struct cman_sm *sm, u32 age_ms, u32 late_ms)
 {
 	if (age_ms < sm->last_progress_age_ms)
@@ -519,7 +519,7 @@ static void sm_update_quorate(struct cman_sm *sm)
 		cman_update_quorum_state(sm);
 }
 
-/* Propose and apply decisions while possible. @start_slot is paxos.slot from before the event. */
+/* Propose and apply as many decisions as possible. @start_slot is the slot before this event. */
 static void sm_advance(struct cman_sm *sm, u64 start_slot)
 {
 	struct cman_msg decision;

@@ -30,7 +30,7 @@ void cman_sm_step(struct cman_sm *sm, const struct cman_event *event, struct cma
 struct cman_status {
 	enum cman_role role;
 	bool quorate;
-	bool leading;		/* a quorum has promised our ballot */
+	bool leading;		/* this node is the established Paxos leader */
 	bool leaving;
 	u32 coordinator;	/* node ID of the coordinator; 0 if none */
 	struct vcs_uuid uuid;
@@ -39,7 +39,7 @@ struct cman_status {
 	cman_set members;
 	cman_set unreachable;
 	cman_set live;		/* nodes with a recent heartbeat */
-	cman_set joining;	/* joiners that responded to a challenge */
+	cman_set joining;	/* joining nodes that have answered a join challenge */
 };
 
 void cman_sm_status(const struct cman_sm *sm, struct cman_status *status);

@@ -49,14 +49,14 @@ struct cman_track {
 };
 
 struct cman_peer {
-	struct cman_track member;	/* the incarnation in the view */
-	struct cman_track other;	/* the latest incarnation not in the view */
-	/* time of the last HELLO from the incarnation that @other replaced */
+	struct cman_track member;	/* the peer's incarnation that is in the view */
+	struct cman_track other;	/* the peer's latest incarnation outside the view */
+	/* time of the last HELLO from the incarnation that @other tracked previously */
 	u64 prev_other_rx_ms;
 	u64 failed_since_ms;	/* when the member was declared dead or chosen for eviction */
 	bool failure_logged;
-	bool suspect;		/* the member was last reported to the core as suspect */
-	bool unreported;	/* the daemon restarted, so @suspect must be reported again */
+	bool suspect;		/* our last report to the core marked this member as suspect */
+	bool unreported;	/* set on checkpoint restore, to report @suspect again */
 };
 
 /*
@@ -64,11 +64,11 @@ struct cman_peer {
  * but is either missing from the local nodelist or has an incompatible nodelist.
  */
 struct cman_unknown_nodes {
-	u32 members[CMAN_NODES_MAX];	/* IDs of unknown nodes that are in a cluster */
+	u32 members[CMAN_NODES_MAX];	/* IDs of unknown nodes that claim to be members */
 	u32 nr_members;
-	u32 discovering;		/* ID of the latest unknown non-member, or 0 */
+	u32 discovering;		/* last unknown node seen that is in no cluster, or 0 */
 	u64 discovering_ms;
-	u64 unlisted_ms;		/* time of the last HELLO from outside the nodelist */
+	u64 unlisted_ms;		/* time of the last HELLO from an unlisted node */
 };
 
 /* Reachability of the peers, and the conclusions drawn from the reports of all members. */
@@ -80,10 +80,10 @@ struct cman_detect {
 	cman_set duplicates;	/* nodes with two live incarnations */
 	cman_set dead;		/* members that most other members cannot reach */
 	cman_set evict;		/* members to evict because of broken links */
-	u64 starved_ms;		/* when the heartbeat timer last ran late */
-	u64 regained_ms;	/* when quorum was last regained or a @missed member returned */
+	u64 starved_ms;		/* when the local heartbeat timer last ran late */
+	u64 regained_ms;	/* when quorum, or a member in @missed, last came back */
 	u64 outage_start_ms;	/* start of the latest loss of quorum */
-	u32 grace_ms;		/* grace period, counted from @regained_ms */
+	u32 grace_ms;		/* time after @regained_ms for @missed members to return */
 	cman_set missed;	/* members that have not returned since quorum was lost */
 	cman_set in_grace;	/* members in @missed that are still in their grace period */
 };
@@ -99,17 +99,17 @@ struct cman_joiner {
 	/* nonce of the previous challenge, whose response may be in flight */
 	u64 prev_nonce;
 	bool answered;		/* the joiner has responded to a challenge from this node */
-	bool fresh;		/* the joiner has responded to the current challenge */
+	bool fresh;		/* the joiner has responded to the latest challenge (@nonce) */
 	u32 nr_responses;	/* response count that the joiner reported in its last JOIN */
-	bool bound;		/* the joiner's latest response was to this node */
-	u32 lost;		/* how often the joiner switched to another coordinator */
+	bool bound;		/* the joiner last answered this coordinator, not another one */
+	u32 lost;		/* times the joiner switched coordinators; scales the backoff */
 	u64 wait_ms;		/* earliest time for the next challenge */
 
-	u64 admit_cookie;	/* cookie of the pending admission query; 0 if none */
-	bool admitted;		/* the core granted admission */
-	bool blocked;		/* the core denied admission */
-	bool prev_fenced;	/* sent with the query: all previous incarnations are fenced */
-	u64 admit_ms;		/* time of the core's reply */
+	u64 admit_cookie;	/* ID of the pending vcs_may_join() query; 0 if none */
+	bool admitted;		/* the core allows this node to join */
+	bool blocked;		/* the core does not allow this node to join yet */
+	bool prev_fenced;	/* we told the core that the joiner's old incarnations are fenced */
+	u64 admit_ms;		/* when the core replied to the admission query */
 	u64 next_query_ms;	/* earliest time for the next admission query */
 	u64 query_slot;		/* paxos.slot at the time of the admission query */
 	u64 query_quorate_seq;	/* quorate.seq at the time of the admission query */
@@ -120,24 +120,24 @@ struct cman_joiner {
 
 struct cman_admit {
 	struct cman_joiner joiners[CMAN_NODES_MAX];
-	cman_set unbound;	/* joiners that another coordinator may have admitted */
+	cman_set unbound;	/* the JOIN's sender, if another coordinator may have admitted it */
 };
 
-/* A pre-quorum fence, which must succeed before a view without its target can be decided. */
+/* A fence requested without quorum. It must succeed before a view may omit the target node. */
 struct cman_prequorum_fence {
-	u64 incarnation;	/* target incarnation; 0 for all previous incarnations */
+	u64 incarnation;	/* incarnation to fence; 0 means all previous incarnations */
 	u64 cookie;		/* cookie of the pending request; 0 if none */
 	u64 retry_ms;
 	bool covers_all;	/* on success, add the target to recover.fenced_all */
 };
 
-/* State for deciding without a majority; see also struct cman_vote_count. */
+/* State for recovery from the loss of a majority; see also struct cman_vote_count. */
 struct cman_recover {
-	u64 lost_since_ms;	/* when the majority was lost; 0 if it is present */
-	cman_set ended;		/* silent acceptors that were fenced or replaced by a restart */
+	u64 lost_since_ms;	/* when the majority was lost; 0 while there is a majority */
+	cman_set ended;		/* unreachable members that were fenced or have restarted */
 	u64 ended_ms;		/* when a node was last added to @ended */
-	cman_set base;		/* nodes that stayed present during all fences in @fenced_all */
-	cman_set fenced;	/* nodes whose known incarnations are fenced */
+	cman_set base;		/* nodes that stayed present while @fenced_all were being fenced */
+	cman_set fenced;	/* nodes whose last known incarnation has been fenced */
 	cman_set fenced_all;	/* nodes whose previous incarnations are all fenced */
 	struct cman_prequorum_fence fences[CMAN_NODES_MAX];
 };
@@ -145,8 +145,8 @@ struct cman_recover {
 struct cman_consensus {
 	u64 not_before_ms;	/* end of the backoff after losing to a higher ballot */
 	u64 started_ms;		/* when the current ballot or proposal started */
-	cman_set ended;		/* ended acceptors listed in accepted proposals */
-	cman_set unnotified;	/* members still to be sent a DECIDE; empty between events */
+	cman_set ended;		/* members listed as ended in proposals that we accepted */
+	cman_set unnotified;	/* members yet to be sent a DECIDE during the current event */
 };
 
 struct cman_submit {
@@ -173,12 +173,12 @@ struct cman_agreed {
 struct cman_leave {
 	bool requested;		/* this node wants to leave */
 	cman_set leavers;	/* members that requested to leave */
-	bool lingering;		/* this node has left, but still resends the new view */
-	u64 until_ms;		/* when to stop resending the new view */
+	bool lingering;		/* this node has left, but still resends the view that omits it */
+	u64 until_ms;		/* when @lingering ends */
 	bool mutually_fenced;	/* with two_node, the nodes have fenced each other */
-	u64 stronger_rx_ms;	/* time of the last HELLO from a cluster that takes precedence */
+	u64 stronger_rx_ms;	/* last HELLO from a conflicting cluster that outranks ours */
 	u64 stronger_since_ms;
-	u32 evicted_by;		/* ID of the node that sent EVICTED */
+	u32 evicted_by;		/* ID of the node that told us of our eviction */
 };
 
 /* The quorum state as last reported to the core. */
@@ -196,7 +196,7 @@ struct cman_joining {
 	u64 discovery_start_ms;
 	u64 cluster_rx_ms;	/* time of the last HELLO from a member of any cluster */
 	u64 since_ms;		/* when the current join attempt started */
-	bool no_reply;		/* the cluster ignores our JOINs, so bootstrap is allowed */
+	bool no_reply;		/* our JOINs went unanswered, so we may form a new cluster */
 	u64 bound;		/* nonce of the last challenge that this node responded to, or 0 */
 	u32 nr_responses;	/* number of challenges that this node responded to or abandoned */
 };
@@ -210,9 +210,9 @@ struct cman_form_ballot {
 struct cman_bootstrap {
 	struct cman_form_ballot promised;
 	struct cman_form_ballot accepted;
-	u32 len;		/* length of the accepted @value */
+	u32 len;		/* length of @value, the value last accepted */
 	u8 value[CMAN_VALUE_MAX];
-	/* Proposer state. */
+	/* The following fields are used while this node proposes the first view. */
 	enum cman_leader_phase phase;
 	u64 ballot;
 	cman_set answered;
@@ -226,18 +226,18 @@ struct cman_bootstrap {
 	struct vcs_join_info join_info[CMAN_NODES_MAX];
 	u64 incarnation[CMAN_NODES_MAX];
 	cman_set powered_off;			/* nodes manually confirmed as powered off */
-	u64 majority_ms;			/* when a majority became present, or 0 */
-	u64 all_ms;				/* when all nodes became present, or 0 */
-	struct cman_wait_status reported;	/* last reported wait status */
+	u64 majority_ms;			/* since when a majority is present, or 0 */
+	u64 all_ms;				/* since when all nodes are present, or 0 */
+	struct cman_wait_status reported;	/* wait reason last reported to the core */
 	u64 reported_ms;
 };
 
 struct cman_reconfig {
 	u64 stored;		/* version of the nodelist on disk, plus 1; 0 if unknown */
 	u64 removed_in;		/* highest nodelist version in any removal notice received */
-	cman_set answered;	/* tombstoned nodes that were recently sent the nodelist */
+	cman_set answered;	/* tombstoned nodes sent our nodelist since @answered_ms */
 	u64 answered_ms;	/* start of the rate limit interval for @answered */
-	struct cman_nodelist requested;	/* requested joint nodelist, on the coordinator */
+	struct cman_nodelist requested;	/* on the coordinator: the pending joint nodelist */
 	u64 until_ms;		/* when @requested expires */
 	struct cman_nodelist scratch;
 };
@@ -251,8 +251,8 @@ struct cman_sm {
 	u32 self;		/* index of the local node */
 	u32 quorum;		/* number of votes that make a majority */
 	u32 need;		/* votes needed to operate: @quorum, or 1 with two_node */
-	cman_set all;		/* the configured nodes */
-	cman_set eligible;	/* configured nodes that may become members */
+	cman_set all;		/* all nodes in the nodelist, except tombstones */
+	cman_set eligible;	/* nodes in @all that may become members */
 
 	/* The event being processed. */
 	u64 now;
@@ -264,10 +264,10 @@ struct cman_sm {
 
 	enum cman_role role;
 	u32 last_progress_age_ms;	/* progress_age_ms of the last CMAN_EV_TICK */
-	u32 paused_ms;			/* time the host spent paused since processes last ran */
+	u32 paused_ms;			/* host pause time since a process last ran */
 	u64 progress_age_ms;		/* time since processes last ran, minus @paused_ms */
-	u64 cookie;			/* last cookie issued */
-	u64 learn_request_ms;		/* time of the last LEARN request */
+	u64 cookie;			/* last ID issued for a fence request or join query */
+	u64 learn_request_ms;		/* when this node last asked for missed decisions */
 
 	/* The current view, maintained by members.c. */
 	struct cman_state state;

@@ -388,7 +388,7 @@ void cman_log_text(const struct cman_config *config,
 	text[used] = '\0';
 }
 
-/* Return true if log.b holds a ballot for @code. Ballots are ignored when detecting repeats. */
+/* Return true if entries of type @code have a ballot in log.b, which repeat detection ignores. */
 static bool log_code_has_ballot(enum cman_log_code code)
 {
 	return code == CMAN_LOG_PREPARE || code == CMAN_LOG_RECOVERED ||

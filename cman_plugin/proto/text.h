@@ -28,7 +28,7 @@ void cman_set_text(const struct cman_config *config, cman_set set, char *text, s
 #define CMAN_REPEAT_FORGET_MS	60000
 
 struct cman_repeat {
-	struct cman_action line;	/* a CMAN_ACT_LOG action */
+	struct cman_action line;	/* the log entry being counted */
 	u64 last_rx_ms;			/* time of the last occurrence */
 	u32 count;			/* 0 if unused */
 };

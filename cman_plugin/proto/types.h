@@ -24,9 +24,9 @@
 #define CMAN_VALUE_MAX 7168		/* maximum size of a Paxos value: a view of 64 nodes */
 #define CMAN_MSG_MAX (CMAN_VALUE_MAX + 128)	/* maximum size of an encoded message */
 #define CMAN_BATCH_MAX 1280		/* maximum size of an encoded batch */
-#define CMAN_LARGE_BATCH_MAX (3 * CMAN_BATCH_MAX)	/* batch size with large_batches */
+#define CMAN_LARGE_BATCH_MAX (3 * CMAN_BATCH_MAX)	/* limit if config.large_batches is set */
 #define CMAN_BATCH_MAX_MSGS 48		/* maximum number of messages in a batch */
-#define CMAN_SUBMIT_MAX 16		/* maximum number of undelivered local messages */
+#define CMAN_SUBMIT_MAX 16		/* limit on submitted but undelivered messages */
 
 /**
  * struct cman_config - join parameters; only the nodelist and values derived from it change later
@@ -190,19 +190,19 @@ enum cman_form_wait {
 	CMAN_FORM_VOTES,	/* a majority of the votes is required */
 	CMAN_FORM_ALL,		/* all nodes are required */
 	CMAN_FORM_LATE,		/* waiting up to join_wait for absent nodes */
-	CMAN_FORM_SINGLE_NODE,	/* no peers are configured; waiting for join_wait */
+	CMAN_FORM_SINGLE_NODE,	/* no peers are configured; join_wait has not expired yet */
 	CMAN_FORM_DUPLICATE,	/* another incarnation with our node ID is alive */
 	CMAN_FORM_PARTITIONED,	/* all nodes are present, but some cannot reach each other */
 	CMAN_FORM_JOINING,	/* waiting to be admitted to a cluster */
 	CMAN_FORM_NO_REPLY,	/* a cluster exists but does not reply */
 	CMAN_FORM_UNKNOWN_NODE,	/* an unknown node was seen (safety.rst, P9) */
-	CMAN_FORM_TIE,		/* peers have a conflicting joint nodelist */
+	CMAN_FORM_TIE,		/* peers have a conflicting, half-finished nodelist change */
 	CMAN_FORM_REMOVED,	/* this node was removed from the nodelist (safety.rst, T3) */
 };
 
 struct cman_wait_status {
 	enum cman_form_wait reason;
-	cman_set missing;	/* nodes being waited for; with CMAN_FORM_JOINING, a member */
+	cman_set missing;	/* awaited nodes; for CMAN_FORM_JOINING, a cluster member */
 	u32 unknown_nodeid;	/* valid only with CMAN_FORM_UNKNOWN_NODE */
 	u32 left_ms;		/* remaining wait time, if the wait has a timeout */
 };
@@ -219,29 +219,29 @@ enum cman_suspect_reason {
  * action.log (nodeid, a, b) that the entry uses.
  */
 enum cman_log_code {
-	CMAN_LOG_CLUSTER_FOUND,		/* nodeid: a member of the cluster that was found */
+	CMAN_LOG_CLUSTER_FOUND,		/* nodeid: a member of the discovered cluster */
 	CMAN_LOG_FORM_WAITING,		/* a: missing nodes or unknown node ID, b: reason */
 	CMAN_LOG_FORM_PROPOSE,		/* a: members of the first view, b: ballot */
-	CMAN_LOG_FORM_RECOVERED,	/* b: ballot of the recovered view */
+	CMAN_LOG_FORM_RECOVERED,	/* b: ballot of the previously accepted first view */
 	CMAN_LOG_PREPARE,		/* a: generation, b: ballot */
-	CMAN_LOG_RECOVERED,		/* a: slot, b: ballot of the recovered value */
+	CMAN_LOG_RECOVERED,		/* a: slot, b: ballot of the value accepted earlier */
 	CMAN_LOG_PROPOSE_VIEW,		/* a: generation, b: removed nodes */
-	CMAN_LOG_DEAD,			/* nodeid; a: members that cannot reach the node */
+	CMAN_LOG_DEAD,			/* nodeid: dead node, a: members that cannot reach it */
 	CMAN_LOG_GRACE_PERIOD,		/* a: seconds, b: members that may return */
-	CMAN_LOG_EVICT,			/* nodeid; a: locally unreachable nodes */
-	CMAN_LOG_QUORUM_LOST,		/* a: silent acceptors */
-	CMAN_LOG_PREQUORUM_FENCE,	/* nodeid; a: incarnation */
-	CMAN_LOG_SUPERSEDED,		/* nodeid */
-	CMAN_LOG_JOIN_BLOCKED,		/* nodeid */
-	CMAN_LOG_JOIN_PARTITIONED,	/* nodeid; a: members with no link to the node */
-	CMAN_LOG_JOIN_DUPLICATE,	/* nodeid */
-	CMAN_LOG_JOIN_READY,		/* nodeid */
-	CMAN_LOG_REFUSED,		/* nodeid; a: enum cman_option, b: cman_pack_timing() */
-	CMAN_LOG_STARVED,		/* a: delay in ms */
+	CMAN_LOG_EVICT,			/* nodeid: evicted node, a: nodes we cannot reach */
+	CMAN_LOG_QUORUM_LOST,		/* a: the unreachable members */
+	CMAN_LOG_PREQUORUM_FENCE,	/* nodeid: node to fence, a: its incarnation */
+	CMAN_LOG_SUPERSEDED,		/* nodeid: the node that restarted */
+	CMAN_LOG_JOIN_BLOCKED,		/* nodeid: the joining node */
+	CMAN_LOG_JOIN_PARTITIONED,	/* nodeid: the joiner, a: members with no link to it */
+	CMAN_LOG_JOIN_DUPLICATE,	/* nodeid: the joining node */
+	CMAN_LOG_JOIN_READY,		/* nodeid: the joining node */
+	CMAN_LOG_REFUSED,		/* nodeid: joiner, a: option, b: its packed timing */
+	CMAN_LOG_STARVED,		/* a: how late the heartbeat timer ran, in ms */
 	CMAN_LOG_JOIN_NO_REPLY,
 	CMAN_LOG_SELF_EVICT,
-	CMAN_LOG_NODELIST,		/* a: version, b: eligible nodes */
-	CMAN_LOG_JOIN_NODELIST,		/* nodeid; a: the joiner's nodelist version */
+	CMAN_LOG_NODELIST,		/* a: nodelist version, b: its active nodes */
+	CMAN_LOG_JOIN_NODELIST,		/* nodeid: the joiner, a: its nodelist version */
 	CMAN_LOG_FORCE_IGNORED,		/* a: version of the forced nodelist */
 	CMAN_LOG_OUTDATED,
 };
@@ -316,14 +316,14 @@ struct cman_action {
 			u64 generation;
 			u32 have;
 			u32 need;
-			u32 nodeid;	/* the unfenced peer, with CMAN_Q_WAIT_FENCE */
-			cman_set silent;	/* absent members */
+			u32 nodeid;	/* for CMAN_Q_WAIT_FENCE: the peer to be fenced */
+			cman_set silent;	/* unreachable members */
 		} quorate;
 		struct {
 			u32 nodeid;
 			u64 incarnation;
 			u64 cookie;
-			u32 delay_ms;	/* fence delay, for two_node */
+			u32 delay_ms;	/* two_node: time to wait before fencing */
 		} fence;
 		struct {
 			u32 nodeid;
@@ -338,12 +338,12 @@ struct cman_action {
 		} suspect;
 		struct {
 			enum vcs_leave_reason reason;
-			u32 by;		/* ID of the reporting node, or 0 */
+			u32 by;		/* node that reported the eviction, or 0 */
 		} evicted;
 		struct {
 			enum cman_option option;
 			u32 by;		/* ID of the refusing node */
-			u64 timing;	/* the refusing node's cman_pack_timing() */
+			u64 timing;	/* that node's timing; see cman_pack_timing() */
 		} refused;
 		struct cman_wait_status wait;
 		struct {
@@ -368,14 +368,14 @@ struct cman_action {
 /* Why a packet was dropped, for the caller's statistics. */
 enum cman_drop {
 	CMAN_DROP_NONE,
-	CMAN_DROP_SHORT,	/* truncated */
+	CMAN_DROP_SHORT,	/* the packet is truncated */
 	CMAN_DROP_LONG,		/* oversized, or has trailing bytes */
 	CMAN_DROP_TYPE,		/* unknown message type */
 	CMAN_DROP_RANGE,	/* a count or an ID is out of range */
 	CMAN_DROP_SENDER,	/* from an unconfigured node or from this node */
 	CMAN_DROP_UUID,
 	CMAN_DROP_STALE,	/* an old generation, ballot or incarnation */
-	CMAN_DROP_STATE,	/* not valid in the current state */
+	CMAN_DROP_STATE,	/* the message is unexpected in this node's current state */
 	CMAN_DROP_OPTIONS,	/* the sender's options do not match */
 	/* Detected by cman_outer_decode(): */
 	CMAN_DROP_MAGIC,

@@ -81,7 +81,7 @@ size_t cman_state_encode(const struct cman_state *state, u8 *buf, size_t max)
 	return w.error ? 0 : w.len;
 }
 
-/* Decode a view's member, departed and former lists. Return false if invalid or unsorted. */
+/* Decode a view's three node lists. Return false if a list is invalid or not sorted by node ID. */
 static bool get_view_node_lists(struct cman_reader *r, struct cman_state *state)
 {
 	u32 last, i;

@@ -35,7 +35,7 @@ static cman_set admitted_joiners(const struct cman_sm *sm)
 	return ready;
 }
 
-/* True if a joiner holds a join permission, which expires at the next decision (safety.rst, P6). */
+/* True if the core has admitted a joiner. Any decision would revoke that (safety.rst, P6). */
 static bool admission_is_pending(const struct cman_sm *sm)
 {
 	u32 i;
@@ -64,7 +64,7 @@ static cman_set superseded_members(const struct cman_sm *sm)
 
 /*
  * Return the failed members that have restarted and whose old incarnation may soon count as fenced.
- * Their removal is delayed by one failure detection time, because it would fence a running node.
+ * Removing them now would fence a running node, so they get one more failure detection time.
  */
 static cman_set restarted_failed_members(const struct cman_sm *sm)
 {
@@ -99,7 +99,7 @@ static cman_set members_to_remove(const struct cman_sm *sm, cman_set failed)
 		     superseded_members(sm);
 
 	remove &= sm->members;
-	/* If all members leave at the same time, this node leaves last. */
+	/* A view cannot be empty, so if all members are leaving, this node stays until last. */
 	if (!(sm->members & ~remove))
 		remove &= ~cman_self(sm);
 	return remove;
@@ -140,7 +140,7 @@ static void add_departed(struct cman_sm *sm, u32 index)
 	departed->reason = departure_reason(sm, index);
 }
 
-/* Add node @index to sm->next.former if it @departs now or is already a former member. */
+/* List node @index as a former member in the next view if it @departs now or left earlier. */
 static void add_former_member(struct cman_sm *sm, u32 index, bool departs)
 {
 	struct cman_former_member *former = &sm->next.former[sm->next.nr_former];
@@ -174,7 +174,7 @@ static void build_next_view(struct cman_sm *sm, cman_set kept, cman_set join,
 	sm->next.nr_members = 0;
 	sm->next.nr_departed = 0;
 	sm->next.nr_former = 0;
-	/* Include tombstones: a re-added node must not reuse an incarnation (safety.rst, P5). */
+	/* Include deleted nodes, so that none can reuse an incarnation (safety.rst, P5). */
 	cman_for_each_by_nodeid(i, nodes, cman_set_below(sm->config.nodes.nr)) {
 		cman_set bit = cman_bit(i);
 		bool departs = sm->members & ~kept & bit;
@@ -190,7 +190,7 @@ static void build_next_view(struct cman_sm *sm, cman_set kept, cman_set join,
 	}
 }
 
-/* True if a view without @remove and with @join can be decided and would have enough votes. */
+/* Return true if a view that drops @remove and adds @join can be decided and has enough votes. */
 static bool removal_is_allowed(const struct cman_sm *sm, cman_set remove, cman_set join)
 {
 	cman_set forced = remove & ~sm->leave.leavers;
@@ -223,7 +223,7 @@ bool cman_view_build_next(struct cman_sm *sm, cman_set failed, const struct cman
 	cman_set join = joiners_to_add(sm), remove = choose_removals(sm, failed, join);
 	cman_set kept = sm->members & ~remove;
 
-	/* Defer a nodelist change while membership is unstable; it could block agreed messages. */
+	/* Defer a nodelist change while membership is unstable, or it could stall messages. */
 	if (remove || join || (sm->members & sm->detect.unreachable))
 		nodelist = NULL;
 	*pending = remove || join || nodelist || admission_is_pending(sm);

@@ -22,7 +22,7 @@ enum msg_field {
 	F_HELLO		= 1 << 11,
 	F_JOIN_INFO	= 1 << 12,
 	F_ENDED		= 1 << 13,
-	F_VALUE		= 1 << 14,	/* encoded last; may be empty in a promise */
+	F_VALUE		= 1 << 14,	/* always the last field; may be empty in a PROMISE */
 	F_DECIDED	= 1 << 15,
 };
 
@@ -111,7 +111,7 @@ void cman_options_from_config(struct cman_options *options, const struct cman_co
 	options->stall_ms = config->stall_ms;
 	options->formation_wait_ms = config->formation_wait_ms;
 	options->flags = (config->two_node ? CMAN_OPTF_TWO_NODE : 0) |
-			 /* Only older releases require wait_for_all to match on all nodes. */
+			 /* Sent only for older releases, which require it to match on all nodes. */
 			 (config->wait_for_all ? CMAN_OPTF_WAIT_FOR_ALL : 0) |
 			 (config->reboot_fences ? CMAN_OPTF_REBOOT_FENCES : 0);
 }
@@ -320,7 +320,7 @@ static bool slot_or_ballot_is_invalid(u16 fields, const struct cman_msg *msg)
 	return (fields & F_ACCEPTED) && ballot_is_invalid(msg->accepted, true);
 }
 
-/* Return true if @msg contains a value that a correct node never sends. */
+/* Return true if a field of @msg has a value that a correct node never sends. */
 static bool msg_is_out_of_range(u16 fields, const struct cman_msg *msg)
 {
 	if (slot_or_ballot_is_invalid(fields, msg))

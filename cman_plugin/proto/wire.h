@@ -45,7 +45,7 @@ struct cman_outer {
 	u8 nonce[CMAN_NONCE_LEN];
 };
 
-/* The packet reports a configuration mismatch. The receiver must not send a report in return. */
+/* Marks a reply to a misconfigured or unknown node. To avoid loops, it is never answered. */
 #define CMAN_OUTER_MISMATCH	(1U << 0)
 
 /* Write the header (CMAN_OUTER_LEN bytes) to @buf. The version is always CMAN_VERSION. */
@@ -108,7 +108,7 @@ enum cman_role {
 	CMAN_ROLE_DISCOVERING,	/* looking for a cluster, or forming one */
 	CMAN_ROLE_JOINING,	/* requesting admission to a cluster */
 	CMAN_ROLE_MEMBER,
-	CMAN_ROLE_ENDED,		/* left or evicted; sends nothing */
+	CMAN_ROLE_ENDED,		/* has left or was evicted, and sends nothing */
 };
 
 #define CMAN_HELLO_QUORATE	(1U << 0)
@@ -208,8 +208,8 @@ enum cman_drop cman_msg_decode(struct cman_msg *msg, const u8 *buf, size_t len);
  * A removal notice is a complete, unencrypted packet. It has its own magic number, so that a host
  * that has since taken over the address does not mistake it for cluster traffic.
  */
-#define CMAN_REMOVAL_NOTICE_LEN		320	/* padded to exceed the HELLO that it triggers */
-#define CMAN_REMOVAL_NOTICE_MAGIC	0x656e6f67U	/* "gone" */
+#define CMAN_REMOVAL_NOTICE_LEN		320	/* padded, so that the HELLO reply is smaller */
+#define CMAN_REMOVAL_NOTICE_MAGIC	0x656e6f67U	/* ASCII "gone" */
 
 /*
  * struct cman_link - a link-level message, encrypted like any other message
@@ -232,7 +232,7 @@ struct cman_link {
 /* Encode or decode a link-level message of CMAN_LINK_LEN bytes. */
 void cman_link_encode(const struct cman_link *link, u8 *buf);
 enum cman_drop cman_link_decode(struct cman_link *link, const u8 *buf, size_t len);
-/* Encode or decode CMAN_REMOVAL_NOTICE_LEN bytes. Decoding returns false for other packet types. */
+/* Encode or decode a removal notice. Decoding returns false if the packet is not such a notice. */
 void cman_removal_notice_encode(const struct cman_removal_notice *notice, u8 *buf);
 bool cman_removal_notice_decode(struct cman_removal_notice *notice, const u8 *buf, size_t len);
 
