@@ -68,7 +68,7 @@ static bool autojoin_parse_next(char **rest, char **name, char **options)
 	return true;
 }
 
-static int __init autojoin_check_one(const char *name, const char *options)
+static int __init autojoin_check_cluster(const char *name, const char *options)
 {
 	struct vcs_join_args args = { 0 };
 	struct cman_join_opts *parsed;
@@ -123,10 +123,10 @@ static int autojoin_for_each(join_fn fn)
 
 int __init cman_autojoin_check(void)
 {
-	return autojoin_for_each(autojoin_check_one);
+	return autojoin_for_each(autojoin_check_cluster);
 }
 
-static int autojoin_one(const char *name, const char *options)
+static int autojoin_join_cluster(const char *name, const char *options)
 {
 	int err = vcs_join_cluster(&init_net, name, "cman", options, NULL);
 
@@ -140,7 +140,7 @@ static int autojoin_one(const char *name, const char *options)
 
 static void autojoin_workfn(struct work_struct *work)
 {
-	autojoin_for_each(autojoin_one);
+	autojoin_for_each(autojoin_join_cluster);
 }
 
 static DECLARE_WORK(autojoin_work, autojoin_workfn);

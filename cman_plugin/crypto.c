@@ -157,7 +157,7 @@ void cman_keys_update(struct cman_keys *keys, const struct cman_nodelist *nodes,
 	write_sequnlock(&keys->lock);
 }
 
-void cman_keys_use_next(struct cman_keys *keys)
+void cman_keys_switch_tx_key(struct cman_keys *keys)
 {
 	write_seqlock(&keys->lock);
 	keys->tx_index = keys->nr - 1;

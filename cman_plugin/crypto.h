@@ -71,7 +71,7 @@ void cman_keys_init(struct cman_keys *keys, const struct cman_key *key);
 /* Replace @keys with the keys in the nodelist @nodes, unless that nodelist has no keys. */
 void cman_keys_update(struct cman_keys *keys, const struct cman_nodelist *nodes,
 		      u64 quiet_until_ms);
-void cman_keys_use_next(struct cman_keys *keys);
+void cman_keys_switch_tx_key(struct cman_keys *keys);
 /* Encrypt or decrypt with the current keys. *@next is set if decryption tried the new key. */
 void cman_keys_seal(struct cman_keys *keys, struct cman_outer *outer, u8 *packet, size_t len);
 enum cman_drop cman_keys_open(struct cman_keys *keys, const struct cman_outer *outer, u8 *packet,

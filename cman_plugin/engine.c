@@ -23,7 +23,7 @@
 static_assert(CMAN_QUEUE_SIZE >= 2 * CMAN_ACTIONS_SPACE);
 
 /* Set *@data to the payload that must be queued along with @action, and return its length. */
-static size_t action_payload(const struct cman_action *action, const void **data)
+static size_t action_get_payload(const struct cman_action *action, const void **data)
 {
 	switch (action->type) {
 	case CMAN_ACT_VIEW:
@@ -49,7 +49,7 @@ static void queue_action_locked(struct cman_engine *engine,
 				const struct cman_action *action)
 {
 	const void *data;
-	size_t len = action_payload(action, &data);
+	size_t len = action_get_payload(action, &data);
 
 	if (kfifo_avail(&engine->queue) < sizeof(*action) + len) {
 		engine_set_broken_locked(engine);
@@ -132,7 +132,7 @@ int cman_engine_submit(struct cman_engine *engine, const void *data, size_t len)
 	return engine_handle_event(engine, &event, &result) ? result : -ENOTCONN;
 }
 
-void cman_engine_fenced(struct cman_engine *engine, u64 cookie, bool success)
+void cman_engine_fence_result(struct cman_engine *engine, u64 cookie, bool success)
 {
 	struct cman_event event = {
 		.type = CMAN_EV_FENCED,
@@ -143,7 +143,7 @@ void cman_engine_fenced(struct cman_engine *engine, u64 cookie, bool success)
 }
 
 /* Tell the state machine whether the core allows the join that query @cookie asked about. */
-void cman_engine_admit(struct cman_engine *engine, u64 cookie, bool allowed)
+void cman_engine_admit_result(struct cman_engine *engine, u64 cookie, bool allowed)
 {
 	struct cman_event event = {
 		.type = CMAN_EV_ADMIT,
@@ -242,7 +242,7 @@ void cman_engine_tick(struct cman_ticker *ticker, u32 late_ms)
  * Return the index of @nodeid, or CMAN_NO_INDEX. The lookup is lockless so that unauthenticated
  * senders cannot contend for engine->lock; the result is rechecked under the lock.
  */
-static u32 remote_index(const struct cman_engine *engine, u32 nodeid)
+static u32 remote_index_by_nodeid(const struct cman_engine *engine, u32 nodeid)
 {
 	u32 index = 0;
 
@@ -279,14 +279,15 @@ static enum cman_drop receive_packet_locked(struct cman_engine *engine,
 
 	/* Recheck the sender's index, as the nodelist may have changed since the lookup. */
 	if (!engine->running ||
-	    (!packet->foreign && packet->index != remote_index(engine, packet->outer.nodeid)))
+	    (!packet->foreign &&
+	     packet->index != remote_index_by_nodeid(engine, packet->outer.nodeid)))
 		return CMAN_DROP_STATE;
 	/*
 	 * If the peer uses the new key, switch to that key before sending a probe, because the peer
 	 * no longer accepts the old key. Even a replayed packet proves that the new key is in use.
 	 */
 	if (packet->next_key && !packet->foreign)
-		cman_keys_use_next(&engine->keys);
+		cman_keys_switch_tx_key(&engine->keys);
 	if (type == CMAN_LINK_PROBE || type == CMAN_LINK_PROBE_REPLY)
 		return cman_remote_recv_probe_locked(engine, packet);
 	switch (cman_replay_check(&remote->replay, &packet->outer,
@@ -360,8 +361,9 @@ static enum cman_drop receive_from_peer(struct cman_engine *engine,
  * that can still decrypt the heartbeat responds with the current nodelist, which this node stores.
  * The replies are not rate limited, because replayed notices could exhaust the limit.
  */
-static enum cman_drop receive_notice(struct cman_engine *engine, const struct cman_packet *packet,
-				     const struct cman_removal_notice *notice)
+static enum cman_drop receive_removal_notice(struct cman_engine *engine,
+					     const struct cman_packet *packet,
+					     const struct cman_removal_notice *notice)
 {
 	struct cman_event event = { .type = CMAN_EV_REMOVAL_NOTICE, .notice = *notice };
 	const struct cman_config *config = &engine->config;
@@ -451,13 +453,13 @@ void cman_engine_receive(struct cman_transport *transport,
 	if (!READ_ONCE(engine->applied_digest))
 		return;
 	if (cman_removal_notice_decode(&notice, data, len)) {
-		count_packet(engine, receive_notice(engine, &packet, &notice));
+		count_packet(engine, receive_removal_notice(engine, &packet, &notice));
 		return;
 	}
 	drop = cman_outer_decode(&packet.outer, engine->digest, data, len);
 	packet.foreign = drop == CMAN_DROP_CLUSTER;
 	if (!drop)
-		packet.index = remote_index(engine, packet.outer.nodeid);
+		packet.index = remote_index_by_nodeid(engine, packet.outer.nodeid);
 	if (!drop || packet.foreign)
 		auth_drop = cman_keys_open(&engine->keys, &packet.outer, data, len, &packet.len,
 					   &packet.next_key);

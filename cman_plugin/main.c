@@ -75,7 +75,8 @@ static const char *engine_fill_config(struct cman_config *config, const struct c
 	config->two_node = opts->two_node;
 	config->wait_for_all = opts->wait_for_all;
 	config->reboot_fences = opts->reboot_fences;
-	if (opts->blob_len && !cman_blob_decode(&config->nodes, opts->blob, opts->blob_len))
+	if (opts->blob_len &&
+	    !cman_nodelist_blob_decode(&config->nodes, opts->blob, opts->blob_len))
 		return "the stored nodelist is corrupt; copy /etc/vcs from another node";
 	return cman_config_check(config);
 }
@@ -255,7 +256,7 @@ static void show_node_set(struct cman_engine *engine, struct seq_file *seq,
 	char text[256];
 
 	spin_lock_bh(&engine->lock);
-	cman_set_text(&engine->sm->config, set, text, sizeof(text));
+	cman_node_set_text(&engine->sm->config, set, text, sizeof(text));
 	spin_unlock_bh(&engine->lock);
 	seq_printf(seq, "%s: %s\n", name, text);
 }
@@ -295,7 +296,7 @@ static void show_stats(struct cman_engine *engine, struct seq_file *seq)
 		   atomic_long_read(&stats->log_dropped));
 	seq_printf(seq, "received: %ld\n", atomic_long_read(&stats->received));
 	for (drop = CMAN_DROP_NONE + 1; drop < CMAN_DROP_COUNT; drop++)
-		seq_printf(seq, "dropped_%s: %ld\n", cman_drop_text(drop),
+		seq_printf(seq, "dropped_%s: %ld\n", cman_drop_reason_text(drop),
 			   atomic_long_read(&stats->dropped[drop]));
 }
 
@@ -457,8 +458,8 @@ static int cman_op_submit(struct vcs_cluster *cluster, const void *data,
 static void cman_op_fenced(struct vcs_cluster *cluster, u64 cookie,
 			   enum vcs_fence_result result)
 {
-	cman_engine_fenced(vcs_provider_data(cluster), cookie,
-			   result == VCS_FENCE_SUCCESS);
+	cman_engine_fence_result(vcs_provider_data(cluster), cookie,
+				 result == VCS_FENCE_SUCCESS);
 }
 
 static int cman_op_confirm_off(struct vcs_cluster *cluster, u32 nodeid)

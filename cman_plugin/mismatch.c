@@ -146,8 +146,8 @@ static bool mismatch_record(struct cman_engine *engine, enum cman_mismatch type,
 }
 
 /* Return true if @a ranks above @b: authenticated entries first, then more recent entries. */
-static bool entry_is_preferred(const struct cman_mismatch_entry *a,
-			       const struct cman_mismatch_entry *b)
+static bool entry_is_more_relevant(const struct cman_mismatch_entry *a,
+				   const struct cman_mismatch_entry *b)
 {
 	if (mismatch_texts[a->type].unauthenticated != mismatch_texts[b->type].unauthenticated)
 		return !mismatch_texts[a->type].unauthenticated;
@@ -166,7 +166,7 @@ static bool mismatch_find_active(struct cman_engine *engine, u32 nodeid,
 	for (; entry < engine->mismatches.list + CMAN_MISMATCHES_MAX; entry++)
 		if (entry->type && now_ms - entry->seen_ms < MISMATCH_ACTIVE_MS &&
 		    (nodeid ? entry->nodeid == nodeid : !!entry->nodeid) &&
-		    (!best->type || entry_is_preferred(entry, best)))
+		    (!best->type || entry_is_more_relevant(entry, best)))
 			*best = *entry;
 	spin_unlock_bh(&engine->mismatches.lock);
 	return best->type;

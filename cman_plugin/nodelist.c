@@ -88,7 +88,7 @@ static u32 blob_encode(const struct cman_nodelist *nodes, u8 *blob)
 	return w.error ? 0 : w.len;
 }
 
-bool cman_blob_decode(struct cman_nodelist *nodes, const u8 *blob, size_t len)
+bool cman_nodelist_blob_decode(struct cman_nodelist *nodes, const u8 *blob, size_t len)
 {
 	struct cman_reader r = { .p = blob, .len = len };
 
@@ -205,7 +205,7 @@ static int proposal_set_keys_locked(struct cman_engine *engine, u32 nr)
  * Create a removal notice for each new tombstone. The MAC uses key[0], the older key during a key
  * rotation, so that a node that has been down for a long time can still verify the notice.
  */
-static void proposal_set_notices_locked(struct cman_engine *engine)
+static void proposal_set_removal_notices_locked(struct cman_engine *engine)
 {
 	struct cman_nodelist *proposed = &engine->proposed;
 	u32 i;
@@ -238,7 +238,7 @@ int cman_engine_prepare_nodelist(struct cman_engine *engine, const struct vcs_no
 	if (err)
 		return err;
 	spin_lock_bh(&engine->lock);
-	proposal_set_notices_locked(engine);
+	proposal_set_removal_notices_locked(engine);
 	err = proposal_set_keys_locked(engine, nodelist->nr_keys);
 	spin_unlock_bh(&engine->lock);
 	return err;

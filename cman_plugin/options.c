@@ -317,7 +317,7 @@ static bool is_same_address(const union cman_addr *a, const union cman_addr *b)
 	return a->sa.sa_family && cman_addr_equal(a, b);
 }
 
-static int check_peers(struct cman_parser *p)
+static int check_duplicate_peers(struct cman_parser *p)
 {
 	struct cman_join_opts *opts = p->opts;
 	struct cman_peer_option *peers = opts->peers;
@@ -338,7 +338,7 @@ static int check_peers(struct cman_parser *p)
 }
 
 /* With bind= there is only one socket, so reject peers of a different address family. */
-static int check_bind(struct cman_parser *p)
+static int check_bind_family(struct cman_parser *p)
 {
 	const struct cman_join_opts *opts = p->opts;
 	u32 i;
@@ -377,7 +377,7 @@ static int add_local_node(struct cman_parser *p)
 	return 0;
 }
 
-static int check_votes_and_sort(struct cman_parser *p)
+static int check_votes_and_sort_peers(struct cman_parser *p)
 {
 	struct cman_join_opts *opts = p->opts;
 	u32 i, votes = 0;
@@ -394,7 +394,7 @@ static int check_votes_and_sort(struct cman_parser *p)
 	return 0;
 }
 
-static int check_options(struct cman_parser *p)
+static int validate_and_complete_options(struct cman_parser *p)
 {
 	struct cman_join_opts *opts = p->opts;
 	u32 i;
@@ -409,13 +409,13 @@ static int check_options(struct cman_parser *p)
 		if (!opts->peers[i].addr.in.sin_port)
 			set_port(&opts->peers[i].addr, opts->port);
 	}
-	err = check_peers(p);
+	err = check_duplicate_peers(p);
 	if (!err)
-		err = check_bind(p);
+		err = check_bind_family(p);
 	if (!err)
 		err = add_local_node(p);
 	if (!err)
-		err = check_votes_and_sort(p);
+		err = check_votes_and_sort_peers(p);
 	if (!(p->seen & BIT(OPT_WAIT_FOR_ALL)))
 		opts->wait_for_all = opts->two_node;
 	return err;
@@ -462,7 +462,7 @@ int cman_join_opts_parse(struct cman_join_opts *opts, const struct vcs_join_args
 	if (!err)
 		err = copy_nodelist(&parser, args);
 	if (!err)
-		err = check_options(&parser);
+		err = validate_and_complete_options(&parser);
 	kfree(copy);
 	return err;
 }

@@ -131,7 +131,7 @@ void cman_remote_set_addr_locked(struct cman_engine *engine, struct cman_remote 
  * this is the source address of its packets. The family is 0 if the address is unknown. The pointer
  * is valid while engine->lock is held.
  */
-const union cman_addr *cman_remote_addr_locked(struct cman_engine *engine,
+const union cman_addr *cman_member_addr_locked(struct cman_engine *engine,
 					       u32 nodeid, u64 incarnation)
 {
 	u32 index = cman_index(&engine->sm->config.nodes, nodeid);

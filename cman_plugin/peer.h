@@ -31,7 +31,7 @@ void cman_remote_probe_locked(struct cman_engine *engine,
 			      const struct cman_packet *packet);
 void cman_remote_set_addr_locked(struct cman_engine *engine, struct cman_remote *remote,
 				 const union cman_addr *conf_addr);
-const union cman_addr *cman_remote_addr_locked(struct cman_engine *engine,
+const union cman_addr *cman_member_addr_locked(struct cman_engine *engine,
 					       u32 nodeid, u64 incarnation);
 void cman_remote_note_rx_locked(struct cman_engine *engine,
 				const struct cman_packet *packet);

@@ -123,7 +123,7 @@ static void send_packet(struct cman_engine *engine, struct sk_buff *skb)
 	}
 }
 
-static void update_paths(struct cman_engine *engine)
+static void update_stale_paths(struct cman_engine *engine)
 {
 	struct cman_remote *remote;
 	struct cman_verified_addr *verified;
@@ -163,7 +163,7 @@ void cman_tx_flush(struct cman_engine *engine)
 		if (!spin_trylock(&engine->send_lock))
 			return;
 		if (READ_ONCE(engine->paths_stale))
-			update_paths(engine);
+			update_stale_paths(engine);
 		while (budget && (skb = skb_dequeue(&engine->outgoing))) {
 			budget--;
 			if (engine->may_send)

@@ -98,7 +98,7 @@ static void detect_deferred_softirq(struct cman_cpu_timer *ct)
  * Record this tick and return how many ms late it is. If another CPU has meanwhile run a later
  * tick, return 0, because that tick has already reported the delay.
  */
-static u32 ticker_update_lateness(struct cman_ticker *ticker, u64 now)
+static u32 ticker_record_tick(struct cman_ticker *ticker, u64 now)
 {
 	s64 gap = now - (u64)atomic64_xchg(&ticker->last_ns, now);
 	s64 late = gap - (s64)ticker->period_ns;
@@ -119,7 +119,7 @@ VISIBLE_IF_KUNIT void cman_ticker_run(struct cman_ticker *ticker, u64 now)
 		next = now + ticker->period_ns;
 	if (!atomic64_try_cmpxchg(&ticker->due_ns, &due, next))
 		return;
-	ticker->tick(ticker, ticker_update_lateness(ticker, now));
+	ticker->tick(ticker, ticker_record_tick(ticker, now));
 }
 
 static void cman_timer_tasklet(struct tasklet_struct *tasklet)

@@ -50,14 +50,14 @@ static void engine_halt(struct cman_engine *engine, const char *reason, int err)
 }
 
 /* Fill in the members' addresses. Clear the UDP port, which is of no use outside cman. */
-static void fill_addresses(struct cman_engine *engine, struct cman_view *view)
+static void fill_member_addresses(struct cman_engine *engine, struct cman_view *view)
 {
 	union cman_addr addr;
 	struct vcs_member *m;
 
 	spin_lock_bh(&engine->lock);
 	for (m = view->members; m < view->members + view->nr_members; m++) {
-		addr = *cman_remote_addr_locked(engine, m->nodeid, m->incarnation);
+		addr = *cman_member_addr_locked(engine, m->nodeid, m->incarnation);
 		addr.in.sin_port = 0;
 		memcpy(&m->addr, &addr, sizeof(addr));
 	}
@@ -83,7 +83,7 @@ static void publish_view(struct cman_engine *engine)
 	const char *reason;
 	int err;
 
-	fill_addresses(engine, view);
+	fill_member_addresses(engine, view);
 	err = vcs_publish_view(engine->cluster, &update, &reason);
 	if (!err) {
 		engine->uuid = view->uuid;
@@ -110,7 +110,7 @@ static void deliver_msg(struct cman_engine *engine)
 			err);
 }
 
-static void set_quorate(struct cman_engine *engine)
+static void report_quorum_state(struct cman_engine *engine)
 {
 	const struct cman_action *action = &engine->action;
 	char reason[VCS_REASON_MAX + 1];
@@ -133,17 +133,17 @@ static void request_fence(struct cman_engine *engine)
 	if (vcs_provider_fence(engine->cluster, action->fence.nodeid,
 			       action->fence.incarnation,
 			       action->fence.cookie, action->fence.delay_ms))
-		cman_engine_fenced(engine, action->fence.cookie, false);
+		cman_engine_fence_result(engine, action->fence.cookie, false);
 }
 
 static void answer_admit_query(struct cman_engine *engine)
 {
 	const struct cman_action *action = &engine->action;
 
-	cman_engine_admit(engine, action->query_admit.cookie,
-			  !vcs_may_join(engine->cluster,
-					action->query_admit.nodeid,
-					action->query_admit.prev_fenced));
+	cman_engine_admit_result(engine, action->query_admit.cookie,
+				 !vcs_may_join(engine->cluster,
+					       action->query_admit.nodeid,
+					       action->query_admit.prev_fenced));
 }
 
 static void report_evicted(struct cman_engine *engine)
@@ -176,8 +176,8 @@ static bool format_mismatch(struct cman_engine *engine, char *text, size_t len)
 		return false;
 	spin_lock_bh(&engine->lock);
 	if (!unknown_nodeid)
-		cman_set_text(&engine->sm->config, action->wait.missing, missing,
-			      sizeof(missing));
+		cman_node_set_text(&engine->sm->config, action->wait.missing, missing,
+				   sizeof(missing));
 	spin_unlock_bh(&engine->lock);
 	scnprintf(text, len, "%s%s; %s", unknown_nodeid ? "" : "missing: ", missing,
 		  mismatch);
@@ -210,8 +210,8 @@ static void write_log(struct cman_engine *engine)
 	char text[VCS_TEXT_MAX + 1];
 	u32 times;
 
-	times = cman_repeats_count(&engine->repeats, action,
-				   cman_now_ms());
+	times = cman_count_log_repeat(&engine->repeats, action,
+				      cman_now_ms());
 	if (!is_power_of_2(times))
 		return;
 	spin_lock_bh(&engine->lock);
@@ -237,7 +237,7 @@ static void perform_action(struct cman_engine *engine)
 		deliver_msg(engine);
 		break;
 	case CMAN_ACT_QUORATE:
-		set_quorate(engine);
+		report_quorum_state(engine);
 		break;
 	case CMAN_ACT_FENCE:
 		request_fence(engine);

@@ -21,7 +21,7 @@
 /* A forced nodelist skips this many versions, so that it is newer than any powered-off node's. */
 #define FORCED_VERSION_STEP	0x10000
 
-static bool is_majority_of(const struct cman_nodelist *nodes, cman_set set)
+static bool has_majority_in_nodelist(const struct cman_nodelist *nodes, cman_set set)
 {
 	return cman_has_enough_votes(nodes, set,
 				     cman_majority(nodes, cman_configured_nodes(nodes)));
@@ -43,7 +43,7 @@ static bool nodelist_is_stored_by_majority(const struct cman_sm *sm)
 {
 	const struct cman_nodelist *own = &sm->config.nodes;
 
-	return is_majority_of(own, cman_reconfig_stored_by(sm, own->version));
+	return has_majority_in_nodelist(own, cman_reconfig_stored_by(sm, own->version));
 }
 
 /* Return true if all members can store nodelists, which older releases do not support. */
@@ -65,14 +65,14 @@ static bool joint_nodelist_has_quorum(const struct cman_sm *sm, const struct cma
 		if (cman_is_recent(sm, other->last_rx_ms) && other->nodelist_digest == digest)
 			present |= cman_bit(i);
 	}
-	return is_majority_of(joint, present & cman_eligible_nodes(joint));
+	return has_majority_in_nodelist(joint, present & cman_eligible_nodes(joint));
 }
 
 /*
  * Return true if @next may replace the current nodelist. Every node must keep its index, and only
  * removed nodes that are no longer members may become tombstones (safety.rst, T3 and T4).
  */
-static bool is_valid_successor(const struct cman_sm *sm, const struct cman_nodelist *next)
+static bool is_valid_next_nodelist(const struct cman_sm *sm, const struct cman_nodelist *next)
 {
 	cman_set dropped = sm->all & ~cman_configured_nodes(next);
 
@@ -127,7 +127,7 @@ static void reconfig_send_nodelist(struct cman_sm *sm, u32 index, u8 type,
 }
 
 /* Record a requested nodelist change. The request expires after the failure detection time. */
-static void reconfig_set_request(struct cman_sm *sm, const struct cman_nodelist *joint)
+static void reconfig_record_request(struct cman_sm *sm, const struct cman_nodelist *joint)
 {
 	sm->reconfig.requested = *joint;
 	sm->reconfig.until_ms = sm->now + cman_detection_ms(sm);
@@ -151,7 +151,7 @@ static int reconfig_start(struct cman_sm *sm, struct cman_nodelist *next)
 	if (!joint_nodelist_has_quorum(sm, next))
 		return -ENOLINK;
 	if (coordinator == sm->self)
-		reconfig_set_request(sm, next);
+		reconfig_record_request(sm, next);
 	else
 		reconfig_send_nodelist(sm, coordinator, CMAN_MSG_RECONFIG, next);
 	return 0;
@@ -172,7 +172,7 @@ static bool discovery_time_has_elapsed(const struct cman_sm *sm)
  * are powered off. Every active node in @next must be alive, and must not know a later decision or
  * nodelist than this node, so that no known decision is lost.
  */
-static int reconfig_force(struct cman_sm *sm, struct cman_nodelist *next)
+static int reconfig_prepare_forced(struct cman_sm *sm, struct cman_nodelist *next)
 {
 	cman_set staying = cman_eligible_nodes(next), live = cman_live_nodes(sm);
 	u64 version = sm->config.nodes.version;
@@ -232,12 +232,12 @@ const struct cman_nodelist *cman_reconfig_request(struct cman_sm *sm,
 	next->origin = cman_origin(sm);
 	if (requested->version != own->version)
 		*result = -ESTALE;
-	else if (cman_nodelist_check(next) || !is_valid_successor(sm, next))
+	else if (cman_nodelist_check(next) || !is_valid_next_nodelist(sm, next))
 		*result = -EINVAL;
 	else if (!nodelist_fits_size_limits(sm, next))
 		*result = -E2BIG;
 	else
-		*result = force ? reconfig_force(sm, next) : reconfig_start(sm, next);
+		*result = force ? reconfig_prepare_forced(sm, next) : reconfig_start(sm, next);
 	return force && !*result ? next : NULL;
 }
 
@@ -275,8 +275,8 @@ void cman_reconfig_recv_hello(struct cman_sm *sm, u32 index, const struct cman_m
 		reconfig_send_nodelist(sm, index, CMAN_MSG_NODELIST, own);
 }
 
-static bool joint_is_derived_from(const struct cman_nodelist *joint,
-				  const struct cman_nodelist *own)
+static bool joint_nodelist_follows(const struct cman_nodelist *joint,
+				   const struct cman_nodelist *own)
 {
 	u32 i;
 
@@ -317,10 +317,10 @@ enum cman_drop cman_reconfig_recv_nodelist(struct cman_sm *sm, const struct cman
 		/* Forcing is only for a cluster without quorum, so ignore this forced nodelist. */
 		cman_log(sm, CMAN_LOG_FORCE_IGNORED, sm->self, next->version, 0);
 		return CMAN_DROP_STATE;
-	} else if (is_valid_successor(sm, next) && next->forced) {
+	} else if (is_valid_next_nodelist(sm, next) && next->forced) {
 		*adopt = next;
-	} else if (is_valid_successor(sm, next) && joint_is_derived_from(next, own)) {
-		reconfig_set_request(sm, next);
+	} else if (is_valid_next_nodelist(sm, next) && joint_nodelist_follows(next, own)) {
+		reconfig_record_request(sm, next);
 	} else {
 		return CMAN_DROP_STATE;
 	}

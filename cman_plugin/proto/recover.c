@@ -10,7 +10,7 @@
 #include "liveness.h"
 #include "recover.h"
 
-static bool member_is_superseded(struct cman_sm *sm, u32 index)
+static bool member_is_replaced_by_restart(struct cman_sm *sm, u32 index)
 {
 	return (cman_joiners_verified(sm) & cman_bit(index)) &&
 	       cman_joiner_prev_is_fenced(sm, index);
@@ -27,7 +27,7 @@ static void invalidate_fenced_all(struct cman_sm *sm)
 }
 
 /* Discard the pre-quorum fence state after a view change, or when the majority has returned. */
-static void forget_fences(struct cman_sm *sm)
+static void reset_prequorum_fences(struct cman_sm *sm)
 {
 	u32 i;
 
@@ -44,7 +44,7 @@ static void forget_fences(struct cman_sm *sm)
 	sm->recover.base = 0;
 }
 
-static bool has_all_incarnations_fence(const struct cman_sm *sm)
+static bool any_fence_covers_all_incarnations(const struct cman_sm *sm)
 {
 	u32 i;
 
@@ -74,7 +74,7 @@ static void update_base_majority(struct cman_sm *sm, cman_set silent)
 	if (!cman_has_votes_to_operate(sm, recover->base))
 		invalidate_fenced_all(sm);
 	/* Let recover.base grow only if no pending or completed fence depends on its members. */
-	if (!has_all_incarnations_fence(sm))
+	if (!any_fence_covers_all_incarnations(sm))
 		recover->base = present;
 	if (!cman_has_votes_to_operate(sm, recover->base))
 		recover->base = 0;
@@ -94,7 +94,7 @@ static cman_set update_ended_acceptors(struct cman_sm *sm, cman_set silent)
 	cman_for_each(i, silent & ~recover->ended) {
 		if ((recover->fenced | sm->consensus.ended) & cman_bit(i)) {
 			newly_ended |= cman_bit(i);
-		} else if (member_is_superseded(sm, i)) {
+		} else if (member_is_replaced_by_restart(sm, i)) {
 			cman_log(sm, CMAN_LOG_SUPERSEDED, i, 0, 0);
 			newly_ended |= cman_bit(i);
 		}
@@ -228,7 +228,7 @@ cman_set cman_recover_tick(struct cman_sm *sm)
 	    cman_is_majority(sm, sm->members & ~silent)) {
 		/* This node has no recovery to run, so discard any earlier attempt. */
 		if (recover->lost_since_ms && !sm->config.two_node)
-			forget_fences(sm);
+			reset_prequorum_fences(sm);
 		recover->lost_since_ms = 0;
 		return 0;
 	}
@@ -305,6 +305,6 @@ void cman_recover_view_changed(struct cman_sm *sm)
 {
 	sm->recover.ended = 0;
 	sm->recover.ended_ms = 0;
-	forget_fences(sm);
+	reset_prequorum_fences(sm);
 	sm->recover.lost_since_ms = 0;
 }

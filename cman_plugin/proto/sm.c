@@ -94,7 +94,7 @@ static void sm_set_nodelist(struct cman_sm *sm, const struct cman_nodelist *node
 	cman_log(sm, CMAN_LOG_NODELIST, sm->self, nodes->version, cman_set_to_u64(sm->eligible));
 }
 
-static void sm_store_nodelist(struct cman_sm *sm)
+static void sm_request_nodelist_store(struct cman_sm *sm)
 {
 	struct cman_action *action = cman_emit(sm, CMAN_ACT_STORE_NODELIST);
 
@@ -120,7 +120,7 @@ static cman_set sm_adopt_nodelist(struct cman_sm *sm, const struct cman_nodelist
 	cman_recover_mark_ended(sm, off & sm->members & ~cman_self(sm));
 	cman_consensus_mark_ended(sm, off & sm->members & ~cman_self(sm));
 	if (nodes->forced || cman_is_removed(sm))
-		sm_store_nodelist(sm);
+		sm_request_nodelist_store(sm);
 	if (cman_is_removed(sm) && sm->role == CMAN_ROLE_MEMBER)
 		cman_terminate(sm, CMAN_ACT_EVICTED, VCS_LEAVE_REMOVED);
 	return off;
@@ -147,7 +147,7 @@ static void sm_install_view(struct cman_sm *sm)
 	if (version > sm->config.nodes.version)
 		sm_set_nodelist(sm, &sm->next.nodes);
 	if (version != sm->state.nodes.version)
-		sm_store_nodelist(sm);
+		sm_request_nodelist_store(sm);
 	cman_members_install_view(sm);
 	sm->view_slot = sm->paxos.slot;
 	cman_consensus_view_changed(sm);
@@ -499,7 +499,7 @@ static void sm_propose_next(struct cman_sm *sm)
 	cman_consensus_propose(sm);
 }
 
-static void sm_advance_member(struct cman_sm *sm)
+static void sm_run_consensus(struct cman_sm *sm)
 {
 	cman_consensus_try_lead(sm);
 	if (cman_consensus_can_propose(sm) && !sm->more_events)
@@ -535,7 +535,7 @@ static void sm_advance(struct cman_sm *sm, u64 start_slot)
 		/* Report a quorum change before any action that depends on it. */
 		sm_update_quorate(sm);
 		if (is_active_member(sm))
-			sm_advance_member(sm);
+			sm_run_consensus(sm);
 		else if (sm->role == CMAN_ROLE_DISCOVERING &&
 			 cman_bootstrap_advance(sm, &decision))
 			sm_become_member(sm, &decision);

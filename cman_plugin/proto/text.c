@@ -36,7 +36,7 @@ const char *cman_role_text(enum cman_role role)
 	return "?";
 }
 
-const char *cman_drop_text(enum cman_drop drop)
+const char *cman_drop_reason_text(enum cman_drop drop)
 {
 	static const char * const names[CMAN_DROP_COUNT] = {
 		[CMAN_DROP_NONE] = "none",
@@ -60,7 +60,7 @@ const char *cman_drop_text(enum cman_drop drop)
 	return drop < CMAN_DROP_COUNT && names[drop] ? names[drop] : "?";
 }
 
-void cman_set_text(const struct cman_config *config, cman_set set, char *text, size_t len)
+void cman_node_set_text(const struct cman_config *config, cman_set set, char *text, size_t len)
 {
 	size_t used = 0;
 	u32 i;
@@ -83,7 +83,7 @@ void cman_quorum_text(const struct cman_config *config,
 		scnprintf(text, len, "enough votes are present");
 		break;
 	case CMAN_Q_VOTES:
-		cman_set_text(config, action->quorate.silent, silent, sizeof(silent));
+		cman_node_set_text(config, action->quorate.silent, silent, sizeof(silent));
 		scnprintf(text, len, "%u of %u required votes are present%s%s", have, need,
 			  action->quorate.silent ? "; unreachable: " : "",
 			  action->quorate.silent ? silent : "");
@@ -105,7 +105,7 @@ void cman_wait_status_text(const struct cman_config *config,
 	u32 left = (wait->left_ms + 999) / 1000;
 	char set[128];
 
-	cman_set_text(config, wait->missing, set, sizeof(set));
+	cman_node_set_text(config, wait->missing, set, sizeof(set));
 	switch (wait->reason) {
 	case CMAN_FORM_VOTES:
 		scnprintf(text, len,
@@ -257,7 +257,7 @@ static void quorum_lost_text(const struct cman_config *config, cman_set silent,
 			  "the remaining members have no majority; decisions now require the agreement of every remaining member");
 		return;
 	}
-	cman_set_text(config, silent, set, sizeof(set));
+	cman_node_set_text(config, silent, set, sizeof(set));
 	scnprintf(text, len,
 		  "majority lost; waiting until these unreachable members are fenced or return: %s",
 		  set);
@@ -345,7 +345,8 @@ static void log_placeholder_text(const struct cman_config *config,
 			  (u32)b);
 		break;
 	default:
-		cman_set_text(config, cman_set_from_u64(placeholder == 'A' ? a : b), text, len);
+		cman_node_set_text(config, cman_set_from_u64(placeholder == 'A' ? a : b), text,
+				   len);
 	}
 }
 
@@ -421,7 +422,7 @@ static struct cman_repeat *find_repeat_counter(struct cman_repeats *repeats,
 }
 
 /**
- * cman_repeats_count() - count the occurrences of a log entry
+ * cman_count_log_repeat() - count the occurrences of a log entry
  * @repeats: zero-initialized state, locked by the caller
  * @line: a CMAN_ACT_LOG action
  * @now_ms: monotonic time
@@ -431,7 +432,7 @@ static struct cman_repeat *find_repeat_counter(struct cman_repeats *repeats,
  *
  * Return: the number of occurrences including this one, so 1 for a new entry.
  */
-u32 cman_repeats_count(struct cman_repeats *repeats, const struct cman_action *line, u64 now_ms)
+u32 cman_count_log_repeat(struct cman_repeats *repeats, const struct cman_action *line, u64 now_ms)
 {
 	struct cman_repeat *repeat = find_repeat_counter(repeats, line);
 

@@ -7,7 +7,7 @@
 
 const char *cman_suspect_text(enum cman_suspect_reason reason);
 const char *cman_role_text(enum cman_role role);
-const char *cman_drop_text(enum cman_drop drop);
+const char *cman_drop_reason_text(enum cman_drop drop);
 void cman_quorum_text(const struct cman_config *config,
 		      const struct cman_action *action, char *text, size_t len);
 /* Format the detail text for vcs_report_evicted(). */
@@ -20,7 +20,7 @@ int cman_refusal_text(const struct cman_action *action, char *text, size_t len);
 void cman_log_text(const struct cman_config *config,
 		   const struct cman_action *action, char *text, size_t len);
 /* Format @set as a list of node IDs such as "1,3,4", or as "none". */
-void cman_set_text(const struct cman_config *config, cman_set set, char *text, size_t len);
+void cman_node_set_text(const struct cman_config *config, cman_set set, char *text, size_t len);
 
 /* Number of distinct log entries that are tracked for repeats: two per node. */
 #define CMAN_REPEATS_MAX	(2 * CMAN_NODES_MAX)
@@ -37,6 +37,6 @@ struct cman_repeats {
 	struct cman_repeat list[CMAN_REPEATS_MAX];
 };
 
-u32 cman_repeats_count(struct cman_repeats *repeats, const struct cman_action *line, u64 now_ms);
+u32 cman_count_log_repeat(struct cman_repeats *repeats, const struct cman_action *line, u64 now_ms);
 
 #endif /* _CMAN_PROTO_TEXT_H */

@@ -7,7 +7,7 @@
 #define BATCH_HDR_LEN 3
 #define MSG_HDR_LEN 14
 
-static void put_member_entry(struct cman_writer *w, const struct cman_entry *entry)
+static void encode_member_entry(struct cman_writer *w, const struct cman_entry *entry)
 {
 	cman_put_u32(w, entry->nodeid);
 	cman_put_u32(w, entry->flags);
@@ -19,7 +19,7 @@ static void put_member_entry(struct cman_writer *w, const struct cman_entry *ent
 	cman_put_bytes(w, entry->machine_id, VCS_MACHINE_ID_LEN);
 }
 
-static bool get_member_entry(struct cman_reader *r, struct cman_entry *entry)
+static bool decode_member_entry(struct cman_reader *r, struct cman_entry *entry)
 {
 	entry->nodeid = cman_get_u32(r);
 	entry->flags = cman_get_u32(r);
@@ -33,7 +33,7 @@ static bool get_member_entry(struct cman_reader *r, struct cman_entry *entry)
 	       !(entry->flags & ~VCS_MEMBER_PREV_FENCED);
 }
 
-static void put_former_member(struct cman_writer *w, const struct cman_former_member *former)
+static void encode_former_member(struct cman_writer *w, const struct cman_former_member *former)
 {
 	cman_put_u32(w, former->nodeid);
 	cman_put_u64(w, former->incarnation);
@@ -42,7 +42,7 @@ static void put_former_member(struct cman_writer *w, const struct cman_former_me
 	cman_put_u8(w, former->clean);
 }
 
-static bool get_former_member(struct cman_reader *r, struct cman_former_member *former)
+static bool decode_former_member(struct cman_reader *r, struct cman_former_member *former)
 {
 	u8 clean;
 
@@ -68,26 +68,26 @@ size_t cman_state_encode(const struct cman_state *state, u8 *buf, size_t max)
 	cman_put_u8(&w, (u8)state->nr_departed);
 	cman_put_u8(&w, (u8)state->nr_former);
 	for (i = 0; i < state->nr_members; i++)
-		put_member_entry(&w, &state->members[i]);
+		encode_member_entry(&w, &state->members[i]);
 	for (i = 0; i < state->nr_departed; i++) {
 		cman_put_u32(&w, state->departed[i].nodeid);
 		cman_put_u32(&w, state->departed[i].reason);
 		cman_put_u64(&w, state->departed[i].incarnation);
 	}
 	for (i = 0; i < state->nr_former; i++)
-		put_former_member(&w, &state->former[i]);
+		encode_former_member(&w, &state->former[i]);
 	if (state->nodes.version)
 		cman_nodelist_encode(&w, &state->nodes);
 	return w.error ? 0 : w.len;
 }
 
 /* Decode a view's three node lists. Return false if a list is invalid or not sorted by node ID. */
-static bool get_view_node_lists(struct cman_reader *r, struct cman_state *state)
+static bool decode_view_node_lists(struct cman_reader *r, struct cman_state *state)
 {
 	u32 last, i;
 
 	for (i = 0, last = 0; i < state->nr_members; i++) {
-		if (!get_member_entry(r, &state->members[i]) || state->members[i].nodeid <= last)
+		if (!decode_member_entry(r, &state->members[i]) || state->members[i].nodeid <= last)
 			return false;
 		last = state->members[i].nodeid;
 	}
@@ -102,7 +102,7 @@ static bool get_view_node_lists(struct cman_reader *r, struct cman_state *state)
 		last = departed->nodeid;
 	}
 	for (i = 0, last = 0; i < state->nr_former; i++) {
-		if (!get_former_member(r, &state->former[i]) ||
+		if (!decode_former_member(r, &state->former[i]) ||
 		    state->former[i].nodeid <= last)
 			return false;
 		last = state->former[i].nodeid;
@@ -130,7 +130,7 @@ enum cman_drop cman_state_decode(struct cman_state *state, const u8 *buf, size_t
 	    state->nr_departed > CMAN_NODES_MAX ||
 	    state->nr_former > CMAN_NODES_MAX)
 		return CMAN_DROP_RANGE;
-	ok = get_view_node_lists(&r, state);
+	ok = decode_view_node_lists(&r, state);
 	if (r.error)
 		return CMAN_DROP_SHORT;
 	if (!ok)

@@ -36,7 +36,7 @@ static cman_set admitted_joiners(const struct cman_sm *sm)
 }
 
 /* True if the core has admitted a joiner. Any decision would revoke that (safety.rst, P6). */
-static bool admission_is_pending(const struct cman_sm *sm)
+static bool has_admitted_joiner(const struct cman_sm *sm)
 {
 	u32 i;
 
@@ -51,7 +51,7 @@ static bool admission_is_pending(const struct cman_sm *sm)
  * replaces the old incarnation with the new incarnation, so that no member starts to fence the
  * running node.
  */
-static cman_set superseded_members(const struct cman_sm *sm)
+static cman_set members_replaced_by_restart(const struct cman_sm *sm)
 {
 	cman_set found = 0;
 	u32 i;
@@ -90,13 +90,13 @@ static cman_set restarted_failed_members(const struct cman_sm *sm)
 static cman_set joiners_to_add(const struct cman_sm *sm)
 {
 	return admitted_joiners(sm) &
-	       ~(sm->members & ~sm->recover.ended & ~superseded_members(sm));
+	       ~(sm->members & ~sm->recover.ended & ~members_replaced_by_restart(sm));
 }
 
-static cman_set members_to_remove(const struct cman_sm *sm, cman_set failed)
+static cman_set removal_candidates(const struct cman_sm *sm, cman_set failed)
 {
 	cman_set remove = failed | sm->recover.ended | sm->leave.leavers |
-		     superseded_members(sm);
+		     members_replaced_by_restart(sm);
 
 	remove &= sm->members;
 	/* A view cannot be empty, so if all members are leaving, this node stays until last. */
@@ -208,12 +208,12 @@ static bool removal_is_allowed(const struct cman_sm *sm, cman_set remove, cman_s
  */
 static cman_set choose_removals(const struct cman_sm *sm, cman_set failed, cman_set join)
 {
-	cman_set remove = members_to_remove(sm, failed & ~restarted_failed_members(sm));
+	cman_set remove = removal_candidates(sm, failed & ~restarted_failed_members(sm));
 	cman_set reachable = sm->members & ~sm->detect.unreachable;
 
 	if (removal_is_allowed(sm, remove, join) || !cman_is_majority(sm, reachable))
 		return remove;
-	return members_to_remove(sm, 0);
+	return removal_candidates(sm, 0);
 }
 
 bool cman_view_build_next(struct cman_sm *sm, cman_set failed, const struct cman_nodelist *nodelist,
@@ -226,7 +226,7 @@ bool cman_view_build_next(struct cman_sm *sm, cman_set failed, const struct cman
 	/* Defer a nodelist change while membership is unstable, or it could stall messages. */
 	if (remove || join || (sm->members & sm->detect.unreachable))
 		nodelist = NULL;
-	*pending = remove || join || nodelist || admission_is_pending(sm);
+	*pending = remove || join || nodelist || has_admitted_joiner(sm);
 	if (!remove && !join && !nodelist)
 		return false;
 	if (!removal_is_allowed(sm, remove, join) || !members_have_caught_up(sm, kept))

@@ -138,7 +138,7 @@ enum cman_option cman_options_compare(const struct cman_options *a, const struct
 }
 
 /* Write the optional HELLO fields, which older releases ignore. Omit trailing zero fields. */
-static void put_hello_extensions(struct cman_writer *w, const struct cman_msg *msg)
+static void encode_hello_extensions(struct cman_writer *w, const struct cman_msg *msg)
 {
 	const u64 ext[] = {
 		msg->votes,  msg->unknown_nodeid, cman_set_to_u64(msg->in_grace),
@@ -154,7 +154,7 @@ static void put_hello_extensions(struct cman_writer *w, const struct cman_msg *m
 		cman_put_u64(w, msg->origin);
 }
 
-static void put_hello(struct cman_writer *w, const struct cman_msg *msg)
+static void encode_hello(struct cman_writer *w, const struct cman_msg *msg)
 {
 	cman_put_u8(w, msg->role);
 	cman_put_u8(w, msg->flags);
@@ -168,10 +168,10 @@ static void put_hello(struct cman_writer *w, const struct cman_msg *msg)
 	cman_put_varint(w, msg->options.stall_ms);
 	cman_put_varint(w, msg->options.formation_wait_ms);
 	cman_put_varint(w, msg->options.flags);
-	put_hello_extensions(w, msg);
+	encode_hello_extensions(w, msg);
 }
 
-static void get_hello(struct cman_reader *r, struct cman_msg *msg)
+static void decode_hello(struct cman_reader *r, struct cman_msg *msg)
 {
 	msg->role = cman_get_u8(r);
 	msg->flags = cman_get_u8(r);
@@ -193,7 +193,7 @@ static void get_hello(struct cman_reader *r, struct cman_msg *msg)
 	msg->origin = msg->version ? cman_get_u64(r) : msg->options.nodelist_digest;
 }
 
-static void put_join_info(struct cman_writer *w, const struct vcs_join_info *join_info)
+static void encode_join_info(struct cman_writer *w, const struct vcs_join_info *join_info)
 {
 	u32 i;
 
@@ -204,7 +204,7 @@ static void put_join_info(struct cman_writer *w, const struct vcs_join_info *joi
 	cman_put_u8(w, join_info->drained);
 }
 
-static void get_join_info(struct cman_reader *r, struct vcs_join_info *join_info)
+static void decode_join_info(struct cman_reader *r, struct vcs_join_info *join_info)
 {
 	u32 i;
 
@@ -246,9 +246,9 @@ size_t cman_msg_encode(const struct cman_msg *msg, u8 *buf, size_t max)
 	if (fields & F_CODE)
 		cman_put_u8(&w, msg->code);
 	if (fields & F_HELLO)
-		put_hello(&w, msg);
+		encode_hello(&w, msg);
 	if (fields & F_JOIN_INFO)
-		put_join_info(&w, &msg->join_info);
+		encode_join_info(&w, &msg->join_info);
 	if (fields & F_ENDED)
 		cman_put_varint(&w, cman_set_to_u64(msg->ended));
 	if (fields & F_DECIDED)
@@ -260,7 +260,7 @@ size_t cman_msg_encode(const struct cman_msg *msg, u8 *buf, size_t max)
 	return w.error ? 0 : w.len;
 }
 
-static void get_msg_fields(struct cman_reader *r, u16 fields, struct cman_msg *msg)
+static void decode_msg_fields(struct cman_reader *r, u16 fields, struct cman_msg *msg)
 {
 	if (fields & F_UUID)
 		cman_get_bytes(r, msg->uuid.id, VCS_UUID_LEN);
@@ -285,9 +285,9 @@ static void get_msg_fields(struct cman_reader *r, u16 fields, struct cman_msg *m
 	if (fields & F_CODE)
 		msg->code = cman_get_u8(r);
 	if (fields & F_HELLO)
-		get_hello(r, msg);
+		decode_hello(r, msg);
 	if (fields & F_JOIN_INFO)
-		get_join_info(r, &msg->join_info);
+		decode_join_info(r, &msg->join_info);
 	if (fields & F_ENDED)
 		msg->ended = cman_set_from_u64(cman_get_varint(r, U64_MAX));
 	if (fields & F_DECIDED)
@@ -351,7 +351,7 @@ enum cman_drop cman_msg_decode(struct cman_msg *msg, const u8 *buf, size_t len)
 	fields = msg->type < CMAN_MSG_END ? msg_fields[msg->type] : 0;
 	if (!fields)
 		return CMAN_DROP_TYPE;
-	get_msg_fields(&r, fields, msg);
+	decode_msg_fields(&r, fields, msg);
 	if (r.error)
 		return r.out_of_range ? CMAN_DROP_RANGE : CMAN_DROP_SHORT;
 	/* Allow trailing bytes only in a HELLO, to which newer releases may append fields. */

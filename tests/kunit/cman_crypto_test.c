@@ -254,7 +254,7 @@ static bool can_decrypt(struct cman_keys *from, struct cman_keys *to)
 	cman_keys_seal(from, &outer, packet, MESSAGE_LEN);
 	drop = cman_keys_open(to, &outer, packet, PACKET_LEN, &len, &next);
 	if (!drop && next)
-		cman_keys_use_next(to);
+		cman_keys_switch_tx_key(to);
 	local_bh_enable();
 	return !drop;
 }

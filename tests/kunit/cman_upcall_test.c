@@ -63,7 +63,7 @@ int vcs_provider_fence(struct vcs_cluster *cluster, u32 nodeid, u64 incarnation,
 	return core.request_error;
 }
 
-const union cman_addr *cman_remote_addr_locked(struct cman_engine *engine,
+const union cman_addr *cman_member_addr_locked(struct cman_engine *engine,
 					       u32 nodeid, u64 incarnation)
 {
 	static union cman_addr addr;
@@ -120,13 +120,13 @@ void vcs_log(struct vcs_cluster *cluster, enum vcs_log_code code, u32 nodeid,
 
 /* Stubs for the rest of the engine. */
 
-void cman_engine_fenced(struct cman_engine *engine, u64 cookie, bool success)
+void cman_engine_fence_result(struct cman_engine *engine, u64 cookie, bool success)
 {
 	core.granted += success;
 	core.refused += !success;
 }
 
-void cman_engine_admit(struct cman_engine *engine, u64 cookie, bool granted)
+void cman_engine_admit_result(struct cman_engine *engine, u64 cookie, bool granted)
 {
 	core.granted += granted;
 	core.refused += !granted;
@@ -345,11 +345,11 @@ static void repeat_count_expires_test(struct kunit *test)
 	struct cman_action line = log_line(CMAN_LOG_JOIN_BLOCKED, 3, 0, 0);
 	u64 now = 5;
 
-	KUNIT_EXPECT_EQ(test, cman_repeats_count(&engine->repeats, &line, now), 1);
+	KUNIT_EXPECT_EQ(test, cman_count_log_repeat(&engine->repeats, &line, now), 1);
 	now += CMAN_REPEAT_FORGET_MS - 1;
-	KUNIT_EXPECT_EQ(test, cman_repeats_count(&engine->repeats, &line, now), 2);
+	KUNIT_EXPECT_EQ(test, cman_count_log_repeat(&engine->repeats, &line, now), 2);
 	now += CMAN_REPEAT_FORGET_MS;
-	KUNIT_EXPECT_EQ(test, cman_repeats_count(&engine->repeats, &line, now), 1);
+	KUNIT_EXPECT_EQ(test, cman_count_log_repeat(&engine->repeats, &line, now), 1);
 }
 
 /* The least recently used entry is replaced. */
@@ -361,13 +361,13 @@ static void repeat_table_full_test(struct kunit *test)
 
 	for (i = 0; i <= CMAN_REPEATS_MAX; i++) {
 		line = log_line(CMAN_LOG_JOIN_BLOCKED, i + 1, 0, 0);
-		cman_repeats_count(&engine->repeats, &line, i + 1);
+		cman_count_log_repeat(&engine->repeats, &line, i + 1);
 	}
-	KUNIT_EXPECT_EQ(test, cman_repeats_count(&engine->repeats, &line, 1000), 2);
+	KUNIT_EXPECT_EQ(test, cman_count_log_repeat(&engine->repeats, &line, 1000), 2);
 	line = log_line(CMAN_LOG_JOIN_BLOCKED, 2, 0, 0);
-	KUNIT_EXPECT_EQ(test, cman_repeats_count(&engine->repeats, &line, 1000), 2);
+	KUNIT_EXPECT_EQ(test, cman_count_log_repeat(&engine->repeats, &line, 1000), 2);
 	line = log_line(CMAN_LOG_JOIN_BLOCKED, 1, 0, 0);
-	KUNIT_EXPECT_EQ(test, cman_repeats_count(&engine->repeats, &line, 1000), 1);
+	KUNIT_EXPECT_EQ(test, cman_count_log_repeat(&engine->repeats, &line, 1000), 1);
 }
 
 /* Ballots and empty sets are formatted for human readers. */

@@ -277,7 +277,7 @@ static bool log_if_waiting(struct node *node, cman_set nodes, const char *what)
 
 	if (!nodes)
 		return false;
-	cman_set_text(&node->sm.config, nodes, set, sizeof(set));
+	cman_node_set_text(&node->sm.config, nodes, set, sizeof(set));
 	node_log_status(node, "nodelist change is waiting for node %s %s", set, what);
 	return true;
 }
