@@ -32,6 +32,13 @@ def fail_node_3(filesystem, survivors=(1, 2)):
     filesystem.lab.hosts[3].kill()
 
 
+@pytest.fixture
+def freeze_does_not_spin(lab):
+    """With its only CPU spinning, a host would stop the virtual clock."""
+    if gfs2.spins_in_freeze_after_recovery(lab.hosts[1]):
+        pytest.skip('this kernel spins when a freeze overlaps a journal recovery')
+
+
 def wait_replayer(lab, since):
     return lab.wait_for('Looking at journal', None, 'kernel', since).nodeid
 
@@ -39,6 +46,7 @@ def wait_replayer(lab, since):
 @pytest.mark.parametrize('mounted', [pytest.param([1, 3], id='one-survivor'),
                                      pytest.param([1, 2, 3], id='two-survivors',
                                                   marks=pytest.mark.slow)])
+@pytest.mark.usefixtures('freeze_does_not_spin')
 def test_freeze_between_failure_and_recovery_costs_no_node(lab, mounted):
     """GFS2 would deadlock if the freezing node replayed the journal."""
     filesystem = start_filesystem(lab, *mounted)
@@ -54,6 +62,29 @@ def test_freeze_between_failure_and_recovery_costs_no_node(lab, mounted):
     filesystem.stop_writers(1, 2)
     filesystem.unmount(*mounted[:-1])
     filesystem.fsck()
+
+
+@pytest.mark.release
+@pytest.mark.lab(mode='qemu', cpus=2)
+def test_freeze_that_spins_after_recovery_is_reported_and_evicted(lab):
+    """The spinning node still sends heartbeats from its other CPU."""
+    if not gfs2.spins_in_freeze_after_recovery(lab.hosts[1]):
+        pytest.skip('this kernel completes the freeze')
+    # Node 2 keeps the quorum.
+    filesystem = start_filesystem(lab, votes={2: 3})
+    filesystem.start_shared_writers()
+    lab.hosts[1].ignore_after('original: gfs2_do_thaw')
+    lab.hosts[1].run('dmesg -n 1')
+    since = lab.cursor()
+    fail_node_3(filesystem)
+    lab.hosts[1].start(FREEZE)
+    if wait_replayer(lab, since) != 1:
+        pytest.skip('node 2 recovered the journal first, so the freeze completes')
+    gfs2.wait_fault_reported(filesystem.cluster.select([2]), 'deadlock:1', lab.now() + 30)
+    filesystem.cluster.wait_fenced(1, since)
+    filesystem.wait_writes('sharer2', 3)
+    filesystem.verify(2)
+    assert powered_off(lab) == {1, 3}
 
 
 @pytest.mark.slow
@@ -91,6 +122,7 @@ def freeze_during_replay(filesystem):
 
 @pytest.mark.slow
 @pytest.mark.lab(hosts=4)
+@pytest.mark.usefixtures('freeze_does_not_spin')
 def test_node_that_freezes_during_its_replay_is_evicted(lab):
     # Node 4 keeps the quorum.
     filesystem = start_filesystem(lab, 1, 2, 3, votes={4: 3})
@@ -106,6 +138,7 @@ def test_node_that_freezes_during_its_replay_is_evicted(lab):
 
 
 @pytest.mark.release
+@pytest.mark.usefixtures('freeze_does_not_spin')
 def test_deadlocked_node_reboots_if_no_other_uses_the_dlm(lab):
     # Node 2 keeps the quorum.
     filesystem = start_filesystem(lab, 1, 3, votes={2: 3})
@@ -122,6 +155,7 @@ def test_deadlocked_node_reboots_if_no_other_uses_the_dlm(lab):
 
 
 @pytest.mark.slow
+@pytest.mark.usefixtures('freeze_does_not_spin')
 def test_deadlocked_node_is_evicted_once_quorum_allows_it(lab):
     filesystem = start_filesystem(lab)
     filesystem.start_shared_writers()

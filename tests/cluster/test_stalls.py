@@ -258,6 +258,8 @@ def filesystem_frozen(site):
 
 @fault(r'deadlock:\d|frozen:\d|journals', tier='release', stalls=False)
 def filesystem_frozen_during_recovery(site):
+    if gfs2.spins_in_freeze_after_recovery(site.lab.hosts[1]):
+        pytest.skip('this kernel spins when a freeze overlaps a journal recovery')
     since = site.lab.cursor()
     site.fail_node()
     replayer = site.lab.wait_for('Looking at journal', None, 'kernel', since).nodeid

@@ -95,6 +95,13 @@ bool gfs2_is_freeze_initiator(const char *cluster, const char *ls_name)
 	return (initiator < 0 ? gfs2_read_status(cluster, ls_name, "FS Frozen:") : initiator) > 0;
 }
 
+bool gfs2_freeze_is_unfinished(const char *cluster, const char *ls_name)
+{
+	return gfs2_is_freezing(cluster, ls_name) &&
+	       gfs2_read_status(cluster, ls_name, "FS Freeze Initiator:") == 0 &&
+	       gfs2_read_status(cluster, ls_name, "FS Frozen:") == 0;
+}
+
 bool disk_get_activity(dev_t device, struct disk_activity *activity)
 {
 	char path[PATH_LEN], text[256];

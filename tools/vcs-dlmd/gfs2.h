@@ -13,6 +13,11 @@ bool gfs2_is_withdrawn(const char *cluster, const char *ls_name);
 bool gfs2_is_freezing(const char *cluster, const char *ls_name);
 /* Return true if fsfreeze was run on this node, and the filesystem is still frozen. */
 bool gfs2_is_freeze_initiator(const char *cluster, const char *ls_name);
+/*
+ * Return true if a freeze has begun on this node and is not complete. Always returns false on Linux
+ * 6.1, which does not show when a freeze that another node requested is complete.
+ */
+bool gfs2_freeze_is_unfinished(const char *cluster, const char *ls_name);
 
 /* The request counters of a block device. All are 0 if its statistics are disabled. */
 struct disk_activity {

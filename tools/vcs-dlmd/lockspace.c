@@ -297,6 +297,7 @@ static int on_start(struct vcs_group *group, const struct vcs_group_change *chan
 	 * that mutex to replay a dirty journal, so the daemon must clean the journal first.
 	 */
 	ls->freeze_active = change->nr_failed && gfs2_is_freezing(cluster, ls->name);
+	ls->monitor.freeze_seen |= ls->freeze_active;
 	ls->unblock_needed = false;
 	pthread_mutex_lock(&lockspaces_lock);
 	ls->state = LS_PREPARING;
@@ -551,11 +552,19 @@ static bool ls_announce_jid(struct lockspace *ls)
 
 static void ls_check_replay_stall(struct lockspace *ls)
 {
+	/*
+	 * On Linux 6.12, a freeze that overlaps a journal recovery on the same node can spin in the
+	 * kernel forever, after the recovery has succeeded. Heartbeats continue on the other CPUs,
+	 * so keep monitoring until the freeze is complete.
+	 */
+	bool freeze_pending = ls->monitor.freeze_seen &&
+			      gfs2_freeze_is_unfinished(cluster, ls->name);
+	bool may_stall = ls->state == LS_WAIT_JOURNALS || (freeze_pending && ls_is_unblocked(ls));
 	struct disk_activity disk;
 	struct stall_sample sample;
 
 	/* Skip a disk without I/O statistics, which would seem idle during a replay. */
-	if (ls->state == LS_WAIT_JOURNALS && gfs2_is_ready(cluster, ls->name) &&
+	if (may_stall && gfs2_is_ready(cluster, ls->name) &&
 	    disk_get_activity(ls->plocks.device, &disk) && disk.reads_completed) {
 		sample.now_ms = now_ms();
 		sample.in_flight = disk.reads_in_flight || disk.writes_in_flight;
@@ -564,7 +573,7 @@ static void ls_check_replay_stall(struct lockspace *ls)
 				  !gfs2_is_freeze_initiator(cluster, ls->name);
 		stall_note_sample(&ls->monitor, &sample);
 	} else {
-		ls->monitor = (struct stall_monitor){ 0 };
+		ls->monitor = (struct stall_monitor){ .freeze_seen = freeze_pending };
 	}
 	if (ls->stall == ls->monitor.stall)
 		return;

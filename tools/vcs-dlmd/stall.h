@@ -29,7 +29,7 @@ struct stall_sample {
 	bool freezing;		/* a freeze is in progress and not complete on this node */
 };
 
-/* The samples taken during one journal recovery. Zeroed at the start of each recovery. */
+/* The samples taken during one journal recovery, and until an overlapping freeze is complete. */
 struct stall_monitor {
 	enum stall stall;
 	bool freeze_seen;	/* sticky, because a freeze thaws briefly between retries */

@@ -186,6 +186,9 @@ class Host:
         self._explanations[pattern] = explanation
 
     def console_tail(self, lines=40):
+        # In virtual time, nothing reads the console of a host that never sleeps.
+        if self._process and not self._process.stdout.closed:
+            self._copy_console()
         return '\n'.join(self.console.read_text(errors='replace').splitlines()[-lines:])
 
     def check_console(self):

@@ -94,6 +94,14 @@ def crashes_after_withdrawal(host):
     return host.kernel.release.startswith('6.12.')
 
 
+def spins_in_freeze_after_recovery(host):
+    """On Linux 6.12, a freeze misreads a journal that the same node is recovering.
+
+    It then queues its lock request twice, and loops forever while printing the queue.
+    """
+    return host.kernel.release.startswith('6.12.')
+
+
 def expect_kernel_bugs(host):
     host.allow(HARMLESS_WARNING)
     for pattern, explanation in KERNEL_BUGS.items():
