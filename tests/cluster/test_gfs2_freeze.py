@@ -73,7 +73,7 @@ def test_freeze_that_spins_after_recovery_is_reported_and_evicted(lab):
     # Node 2 keeps the quorum.
     filesystem = start_filesystem(lab, votes={2: 3})
     filesystem.start_shared_writers()
-    lab.hosts[1].ignore_after('original: gfs2_do_thaw')
+    lab.hosts[1].expect_exit(ignore_after='original: gfs2_do_thaw')
     lab.hosts[1].run('dmesg -n 1')
     since = lab.cursor()
     fail_node_3(filesystem)
