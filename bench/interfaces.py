@@ -56,10 +56,10 @@ def booted_lab(provider):
 def measure_view_changes(host):
     """Return {step: [median, 99th percentile]} in microseconds."""
     host.run('modprobe -a vcs vcs_userbridge && '
-             'vcsctl join bench --no-wait -p userbridge -o grace=60')
+             'vcsctl cluster join bench --no-wait -p userbridge -o grace=60')
     lines = host.run(f'viewbench bench {VIEW_CHANGES}', timeout=240).splitlines()
     host.unload('bench_listener')
-    host.run('vcsctl leave bench')
+    host.run('vcsctl cluster leave bench')
     columns = zip(*([int(field) / 1000 for field in line.split()] for line in lines))
     return {step: [statistics.median(times), statistics.quantiles(times, n=100)[98]]
             for step, times in zip(VIEW_STEPS, columns)}

@@ -341,7 +341,7 @@ static int join_load_key(struct vcs_cluster *cluster, struct cman_key *key)
 		return join_fail(cluster, err, "cannot read /lib/firmware/vcs/%s.key",
 				 name);
 	return join_fail(cluster, -ENOKEY,
-			 "no key: use vcsctl join -K FILE, install /lib/firmware/vcs/%s.key, or set auth=none",
+			 "no key: use vcsctl cluster join -K FILE, install /lib/firmware/vcs/%s.key, or set auth=none",
 			 name);
 }
 
@@ -360,7 +360,7 @@ static int join_get_key(struct vcs_cluster *cluster, const struct cman_join_opts
 	if (cman_key_is_usable(key))
 		return 0;
 	return join_fail(cluster, -EINVAL,
-			 "the key contains only zeros; generate one with vcsctl create");
+			 "the key contains only zeros; generate one with vcsctl cluster create");
 }
 
 static int join_report_start_error(struct vcs_cluster *cluster,

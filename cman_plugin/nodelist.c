@@ -5,7 +5,7 @@
  * The kernel does not write files, so a nodelist is stored as follows:
  *
  * 1. The state machine requests that the nodelist be stored.
- * 2. The accompanying view or log entry wakes up "vcsctl up --foreground".
+ * 2. The accompanying view or log entry wakes up "vcsctl cluster up --foreground".
  * 3. vcsctl fetches the serialized nodelist, writes it to disk and confirms this.
  * 4. Heartbeats report the confirmation to the coordinator, which continues the change.
  *

@@ -404,7 +404,7 @@ static int validate_and_complete_options(struct cman_parser *p)
 		return parse_error(p, "\"nodeid=\" is missing: specify the ID of this node");
 	if (!opts->nr_peers)
 		return parse_error(p,
-				   "\"peers=\" is missing: list the other nodes as ID@ADDRESS+..., or use a configuration file with vcsctl up");
+				   "\"peers=\" is missing: list the other nodes as ID@ADDRESS+..., or use a configuration file with vcsctl cluster up");
 	for (i = 0; i < opts->nr_peers; i++) {
 		if (!opts->peers[i].addr.in.sin_port)
 			set_port(&opts->peers[i].addr, opts->port);

@@ -198,7 +198,7 @@ static void report_waiting(struct cman_engine *engine)
 		len = strlen(reason);
 		if (action->wait.reason == CMAN_FORM_ALL)
 			scnprintf(reason + len, sizeof(reason) - len,
-				  "; if one is powered off: vcsctl confirm");
+				  "; if one is powered off: vcsctl fence confirm");
 	}
 	vcs_report_waiting(engine->cluster, reason);
 }

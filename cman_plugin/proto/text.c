@@ -144,7 +144,7 @@ void cman_wait_status_text(const struct cman_config *config,
 	case CMAN_FORM_UNKNOWN_NODE:
 		if (cman_is_tombstone(&config->nodes, wait->unknown_nodeid))
 			scnprintf(text, len,
-				  "no cluster yet: removed node %u may be running its own cluster; power it off, then run vcsctl confirm",
+				  "no cluster yet: removed node %u may be running its own cluster; power it off, then run vcsctl fence confirm",
 				  wait->unknown_nodeid);
 		else
 			scnprintf(text, len,

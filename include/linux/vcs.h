@@ -253,7 +253,7 @@ void vcs_cluster_put(struct vcs_cluster *cluster);
  * unregistration.
  *
  * A group that is full (VCS_GROUP_MEMBERS_MAX) or has a different level may reject the listener
- * after this function has returned 0. "vcsctl listeners" then shows the listener waiting for
+ * after this function has returned 0. "vcsctl listener list" then shows the listener waiting for
  * "group", and the cluster log gives the reason.
  *
  * Context: Process context. May sleep. Do not hold a lock that a callback takes.

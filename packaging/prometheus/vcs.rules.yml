@@ -30,7 +30,7 @@ groups:
         labels: {severity: critical}
         annotations:
           summary: "{{ $labels.listener }} on {{ $labels.instance }} is waiting for {{ $labels.waiting_for }}"
-          command: "vcsctl listeners {{ $labels.cluster }}"
+          command: "vcsctl listener list {{ $labels.cluster }}"
       - alert: VcsFenceDeviceFailed
         expr: vcs_fence_test_failed == 1
         labels: {severity: critical}

@@ -20,19 +20,19 @@ TRACING = '/sys/kernel/tracing'
 
 # (arguments, exit status that vcsctl(8) documents, part of the output)
 VCSCTL_RESULTS = (
-    ('join alpha -p template', 1, 'in use in this network namespace'),
-    ('join beta -p template -o nodeid=0', 1, 'nodeid=0'),
-    ('join beta -p nonesuch', 1, 'vcs-provider-nonesuch'),
-    ('join beta -p template -o callback_timeout=x', 1, "'callback_timeout=x'"),
+    ('cluster join alpha -p template', 1, 'in use in this network namespace'),
+    ('cluster join beta -p template -o nodeid=0', 1, 'nodeid=0'),
+    ('cluster join beta -p nonesuch', 1, 'vcs-provider-nonesuch'),
+    ('cluster join beta -p template -o callback_timeout=x', 1, "'callback_timeout=x'"),
     ('status nonesuch', 3, 'cluster nonesuch: no such cluster in this network namespace'),
-    ('nodes nonesuch', 3, 'no such cluster in this network namespace'),
-    ('fence alpha 9 --yes', 3, 'node 9 is not a member'),
-    ('fence alpha 7 --yes', 1, 'does not support agreed messages'),
-    ('fence alpha 7', 2, 'requires a terminal'),
-    ('confirm alpha 9 --yes', 3, 'has no pending fence'),
-    ('fence -l alpha', 0, 'has no pending fences'),
-    ('listeners', 0, 'alpha has no listeners'),
-    ('providers', 0, 'template  vcs_template'),
+    ('node list nonesuch', 3, 'no such cluster in this network namespace'),
+    ('fence node alpha 9 --yes', 3, 'node 9 is not a member'),
+    ('fence node alpha 7 --yes', 1, 'does not support agreed messages'),
+    ('fence node alpha 7', 2, 'requires a terminal'),
+    ('fence confirm alpha 9 --yes', 3, 'has no pending fence'),
+    ('fence list alpha', 0, 'has no pending fences'),
+    ('listener list', 0, 'alpha has no listeners'),
+    ('provider list', 0, 'template  vcs_template'),
     ('status', 0, 'alpha: member, quorate'),
     ('metrics', 0, 'vcs_quorate{cluster="alpha"} 1\n'),
     ('metrics', 0, 'vcs_node_suspect{cluster="alpha",nodeid="7"} 0\n'),
@@ -48,7 +48,7 @@ SYSFS_VALUES = {
 
 def join_alpha(lab):
     """Return the node of a cluster that the template provider runs."""
-    lab.hosts[1].run('modprobe vcs && exec vcsctl join alpha -p template -o nodeid=7')
+    lab.hosts[1].run('modprobe vcs && exec vcsctl cluster join alpha -p template -o nodeid=7')
     return Cluster(lab, name='alpha', node_class=Node)[1]
 
 
@@ -71,7 +71,7 @@ def test_join_and_leave_are_monitored_and_traced(lab):
     Cluster(lab, node_class=Node)[1].start_monitor(options='')
     assert host.try_run('vcsctl status')[0] == 3
     host.put(f'{TRACING}/events/vcs/enable', '1')
-    assert 'alpha: member' in host.run('vcsctl join alpha -p template -o nodeid=7')
+    assert 'alpha: member' in host.run('vcsctl cluster join alpha -p template -o nodeid=7')
     for text in ('state: joining', 'node 7 joined', 'view: generation 1', 'quorate',
                  'state: member', 'log: member-joined'):
         lab.wait_for(text, source='monitor')
@@ -83,13 +83,14 @@ def test_join_and_leave_are_monitored_and_traced(lab):
         assert text in trace
 
     assert host.try_run('rmmod vcs_template')[0], 'unloaded a provider that is in use'
-    assert host.run('vcsctl leave') == 'alpha: left'
+    assert host.run('vcsctl cluster leave') == 'alpha: left'
     lab.wait_for('state: left', source='monitor')
 
     for name in 'alpha', 'beta':
-        host.run(f'vcsctl join {name} -p template -o nodeid=7')
-    assert sorted(host.run('vcsctl leave --all').splitlines()) == ['alpha: left', 'beta: left']
-    assert host.run('vcsctl leave --all') == 'this node is not in any cluster'
+        host.run(f'vcsctl cluster join {name} -p template -o nodeid=7')
+    output = host.run('vcsctl cluster leave --all')
+    assert sorted(output.splitlines()) == ['alpha: left', 'beta: left']
+    assert host.run('vcsctl cluster leave --all') == 'this node is not in any cluster'
     assert host.run('ls /sys/cluster') == 'providers'
     host.run('rmmod vcs_template')
     lab.poll(lambda: not host.run('ls /sys/cluster/providers'), 20, 'the provider to go')
@@ -102,10 +103,10 @@ def test_vcsctl_and_sysfs_show_the_cluster(lab):
     for arguments, expected_status, text in VCSCTL_RESULTS:
         status, output = node.vcsctl(arguments)
         assert status == expected_status and text in output, (arguments, output)
-    for command in 'status', 'nodes', 'listeners', 'providers', 'log', 'fence -l':
+    for command in 'status', 'node list', 'listener list', 'provider list', 'log', 'fence list':
         json.loads(node.host.run(f'exec vcsctl {command} -j'))
     assert [(entry['nodeid'], entry['local'], entry['node_state'])
-            for entry in node.query('nodes')] == [(7, True, 'member')]
+            for entry in node.query('node list')] == [(7, True, 'member')]
 
     assert {name: node.sysfs(name) for name in SYSFS_VALUES} == SYSFS_VALUES
     status = node.query('status')
@@ -141,7 +142,7 @@ def test_cluster_names_are_private_to_a_network_namespace(lab):
     assert host.read(in_use) == '1'
     host.run('ip netns add far')
     assert 'alpha' not in host.run(f'{inside} ls /sys/cluster')
-    host.run(f'{inside} vcsctl join alpha -p template -o nodeid=8')
+    host.run(f'{inside} vcsctl cluster join alpha -p template -o nodeid=8')
     assert node.sysfs('local_node') == '7'
     assert host.run(f'{inside} cat /sys/cluster/alpha/local_node') == '8'
     assert host.run(f'{inside} cat {in_use}') == '2'
@@ -162,7 +163,7 @@ def test_sixteen_nodes_in_network_namespaces(lab):
     first, last = (nodes.query(nodeid, 'status many') for nodeid in (1, 16))
     assert (first['uuid'], first['generation']) == (last['uuid'], last['generation'])
 
-    status, output = nodes.vcsctl(16, 'leave many')
+    status, output = nodes.vcsctl(16, 'cluster leave many')
     assert status == 0, output
     nodes.wait_members('many', nodes.nodeids[:-1])
     # This namespace is deleted while its node is a member.
@@ -181,13 +182,13 @@ def test_monitor_resynchronises_after_lost_events_and_a_module_reload(lab):
     # Leave room for the events of one or two joins.
     host.put('/proc/sys/net/core/rmem_max', '24576')
     monitor = node.start_monitor()
-    host.run('vcsctl join beta -p template -o nodeid=8')
+    host.run('vcsctl cluster join beta -p template -o nodeid=8')
     node.wait_event('state', 0, cluster='beta')
     assert not node.find_events('resync')
 
     monitor.kill(signal.SIGSTOP)
-    host.run('for i in 1 2 3 4 5 6 7 8; do vcsctl leave beta && '
-             'vcsctl join beta -p template -o nodeid=8 || exit 1; done')
+    host.run('for i in 1 2 3 4 5 6 7 8; do vcsctl cluster leave beta && '
+             'vcsctl cluster join beta -p template -o nodeid=8 || exit 1; done')
     # Column 9 counts the messages that the kernel could not deliver.
     host.run("awk '$2 == 16 && $9 > 0 { n++ } END { exit !n }' /proc/net/netlink")
     since = lab.cursor()
@@ -197,21 +198,21 @@ def test_monitor_resynchronises_after_lost_events_and_a_module_reload(lab):
         'alpha': 'member', 'beta': 'member'}
 
     since = lab.cursor()
-    host.run('vcsctl leave beta')
+    host.run('vcsctl cluster leave beta')
     node.wait_event('state', since, state='left')
     # The lost entries of the cluster log were fetched, each of them once.
     seen = [event['log_seq'] for event in node.find_events('log', cluster='beta')]
     assert seen == list(range(seen[0], seen[0] + len(seen)))
 
     since = lab.cursor()
-    host.run('vcsctl leave alpha && rmmod vcs_template && rmmod vcs')
+    host.run('vcsctl cluster leave alpha && rmmod vcs_template && rmmod vcs')
     node.wait_event('unloaded', since)
     since = lab.cursor()
     host.run('modprobe vcs')
     assert node.wait_event('resync', since).match['clusters'] == []
-    host.run('vcsctl join gamma -p template -o nodeid=9')
+    host.run('vcsctl cluster join gamma -p template -o nodeid=9')
     node.wait_event('state', since, cluster='gamma', state='member')
-    host.run('vcsctl leave gamma && killall vcsctl && rmmod vcs_template && rmmod vcs')
+    host.run('vcsctl cluster leave gamma && killall vcsctl && rmmod vcs_template && rmmod vcs')
 
 
 @pytest.mark.lab(providers=['cman'])

@@ -14,7 +14,7 @@ pytestmark = pytest.mark.lab(providers=['cman'])
 
 OPTIONS = 'heartbeat=100,dead_threshold=20,fence=manual'
 
-# A command that breaks the files of node 3, and the error from "vcsctl up".
+# A command that breaks the files of node 3, and the error from "vcsctl cluster up".
 FILE_ERRORS = {
     add_setting_command('colour = red'): 'lab.conf:5: join failed: "colour=red"',
     add_setting_command('fence_timeout = x'): "lab.conf:5: OPTIONS: 'fence_timeout=x'",
@@ -53,22 +53,22 @@ def test_one_file_and_one_key_form_a_cluster(lab):
         lab.wait_for('lab: member, quorate', nodeid, 'unit', timeout=60)
 
     # "up" can be repeated, but not with other settings.
-    assert 'lab: member' in third.run('vcsctl up lab')
-    assert must_fail(f'{add_setting_command("stall_timeout = 20000")} && vcsctl up lab',
+    assert 'lab: member' in third.run('vcsctl cluster up lab')
+    assert must_fail(f'{add_setting_command("stall_timeout = 20000")} && vcsctl cluster up lab',
                      'already joined with settings that differ') == 1
     # A second cluster of the same name is refused, although its port would differ.
     recreate = f'rm {CONF} {KEY}; {configuration.create_command(lab)}'
     assert must_fail(recreate, 'would create a second cluster') == 1
 
     # The unit's process ends with the membership, whatever has ended that.
-    assert third.run('vcsctl down lab') == 'lab: left'
+    assert third.run('vcsctl cluster down lab') == 'lab: left'
     assert units[3].wait() == 0
     assert must_fail(recreate, 'is in a running cluster that lists this host') == 1
     for command, message in FILE_ERRORS.items():
         third.run(command)
-        status, output = third.try_run('exec vcsctl up lab')
+        status, output = third.try_run('exec vcsctl cluster up lab')
         assert status and message in output, command
-        assert third.run('exec vcsctl down lab') == 'lab: this node is not in the cluster'
+        assert third.run('exec vcsctl cluster down lab') == 'lab: this node is not in the cluster'
         configuration.install(third, files)
     restart_third_unit()
     units[3].kill(signal.SIGTERM)
@@ -93,14 +93,14 @@ def test_one_file_and_one_key_form_a_cluster(lab):
 @pytest.mark.lab(hosts=1)
 def test_wrong_join_option_is_reported_once_on_both_sides(lab):
     def join(host, nodeid, wait, cluster='alpha', key=namespaces.KEY, peers=(1, 2, 3)):
-        return nodes.vcsctl(host, f'join {cluster} {wait} -K {key} -o nodeid={nodeid},'
+        return nodes.vcsctl(host, f'cluster join {cluster} {wait} -K {key} -o nodeid={nodeid},'
                                      f'{nodes.peers(*peers)},{OPTIONS},wait_for_all=1')
 
     def logged(message):
         return [entry['text'] for entry in nodes.query(1, 'log alpha') if message in entry['text']]
 
     def leave(cluster):
-        assert nodes.vcsctl(4, f'leave {cluster}')[1] == f'{cluster}: left'
+        assert nodes.vcsctl(4, f'cluster leave {cluster}')[1] == f'{cluster}: left'
 
     nodes = Namespaces(lab.hosts[1], 4)
     nodes.host.put('/etc/vcs/other', bytes(range(1, 33)), 0o600)
@@ -126,7 +126,7 @@ def test_wrong_join_option_is_reported_once_on_both_sides(lab):
         assert status and error in output
         # Only replies with the cluster's key and name prove that node 1 is running.
         if (cluster, key) == ('alpha', namespaces.KEY):
-            status, output = nodes.vcsctl(4, 'confirm alpha 1 --yes')
+            status, output = nodes.vcsctl(4, 'fence confirm alpha 1 --yes')
             assert status and 'node 1 is still running' in output
         assert len([line for line in logged(message) if '10.78.0.4' in line]) == 1
         leave(cluster)
@@ -136,12 +136,13 @@ def test_wrong_join_option_is_reported_once_on_both_sides(lab):
 def test_different_nodelists_do_not_form_two_clusters(lab):
     """The nodelist of node 1 has only node 1; that of the others has all three."""
     def join(nodeid, peers, wait='--no-wait', cluster='alpha'):
-        return nodes.vcsctl(nodeid, f'join {cluster} {wait} -K {namespaces.KEY} -o nodeid={nodeid},'
+        return nodes.vcsctl(nodeid, f'cluster join {cluster} {wait} -K {namespaces.KEY} '
+                                    f'-o nodeid={nodeid},'
                                     f'{nodes.peers(*peers)},{OPTIONS},join_wait=3')
 
     def leave(*nodeids):
         for nodeid in nodeids:
-            nodes.vcsctl(nodeid, 'leave --all')
+            nodes.vcsctl(nodeid, 'cluster leave --all')
 
     nodes = Namespaces(lab.hosts[1], 3)
     for nodeid in nodes.nodeids:
@@ -198,13 +199,13 @@ def test_file_with_64_ipv6_nodes(lab):
                        f'votes = {int(nodeid in nodes.nodeids)}\n' for nodeid in range(1, 65))
     nodes.host.put('/etc/vcs/many.conf',
                    f'[cluster]\nwait_for_all = 0\njoin_wait = 1\nfence = manual\n{sections}')
-    nodes.host.run('vcsctl create many')
+    nodes.host.run('vcsctl cluster create many')
     for nodeid in nodes.nodeids:
-        status, output = nodes.vcsctl(nodeid, 'up many --no-wait')
+        status, output = nodes.vcsctl(nodeid, 'cluster up many --no-wait')
         assert status == 0, output
     nodes.wait_members('many', nodes.nodeids)
 
     # The state of the absent nodes is unknown, so all of them must be fenced.
     for nodeid in nodes.nodeids:
-        pending = [fence['nodeid'] for fence in nodes.query(nodeid, 'fence -l many')]
+        pending = [fence['nodeid'] for fence in nodes.query(nodeid, 'fence list many')]
         assert sorted(pending) == list(range(4, 65))

@@ -117,7 +117,7 @@ def test_five_documented_commands_form_a_cluster(lab):
         nice = node.host.run('cut -d " " -f 19 /proc/$(pidof vcs-corosyncd)/stat')
         assert nice == '-20'
     for node in cluster:
-        node.host.run('vcsctl leave --all')
+        node.host.run('vcsctl cluster leave --all')
     assert not lab.events.find('off', source='power')
     lab.run_on_all('killall vcs-corosyncd vcs-fenced corosync')
 
@@ -134,7 +134,7 @@ def test_join_is_refused_if_corosync_could_lower_quorum(lab):
 
     node = Cluster(lab, wait_for_all=False)[1]
     node.prepare()
-    join = 'join lab --wait 30 -p userbridge -o grace=10'
+    join = 'cluster join lab --wait 30 -p userbridge -o grace=10'
     # These options are set in corosync.conf.
     node.vcsctl_must_fail(f'{join},two_node=1', 'unknown option "two_node=1"')
     node.vcsctl_must_fail(f'{join},nodeid=2', "corosync's node ID 1")
@@ -150,7 +150,7 @@ def test_join_is_refused_if_corosync_could_lower_quorum(lab):
     restart_corosync()
     node.host.run(f'vcsctl {join},join_wait=0')
     assert node.members() == [1]
-    node.host.run('vcsctl leave lab')
+    node.host.run('vcsctl cluster leave lab')
 
 
 @pytest.mark.lab(hosts=1)

@@ -45,7 +45,7 @@ def cut_power(lab):
 def check_fence_tests(lab):
     """Try a storage fence, then a power fence. Node 3 recovers unattended."""
     first, target = lab.hosts[1], lab.hosts[3]
-    command = 'vcsctl fence 3 --test --yes'
+    command = 'vcsctl fence test 3 --yes'
     since = lab.cursor()
     first.run('echo "type = storage" >>/etc/vcs/fence.conf')
     lab.power.set_mode('storage', target=3)
@@ -168,7 +168,7 @@ def test_nodes_key_and_address_change_while_gfs2_is_in_use(lab):
 
     (add,), enable = guide('admin/nodes.rst', 'Adding a node')
     first.run("printf '[node 4]\\noption.rack = 4\\n' >>/etc/vcs/fence.conf")
-    with writes_continue(lab, 'vcsctl add'):
+    with writes_continue(lab, 'vcsctl node add'):
         output = enter(first, add)
     assert all(command in output for command in enable), output
     with writes_continue(lab, 'node 4 joins'):
@@ -181,23 +181,23 @@ def test_nodes_key_and_address_change_while_gfs2_is_in_use(lab):
     (remove,), = guide('admin/nodes.rst', 'Removing a node')
     with writes_continue(lab, 'node 4 unmounts'):
         fourth.run('umount /srv', 120)
-    with writes_continue(lab, 'vcsctl remove'):
+    with writes_continue(lab, 'vcsctl node remove'):
         enter(first, f'{remove} --yes')
     lab.run_on_all('! grep "node 4" /etc/vcs/fence.conf /etc/vcs/alpha.conf', founders)
 
     (set_address, change_key, _), = guide('admin/nodes.rst', 'Changing an address, key or fence device')
     old_key = first.run('cat /etc/vcs/alpha.key')
-    with writes_continue(lab, 'vcsctl key'):
+    with writes_continue(lab, 'vcsctl key rotate'):
         enter(first, change_key)
     keys = set(lab.run_on_all('cat /etc/vcs/alpha.key', founders).values())
     assert len(keys) == 1 and old_key not in keys
 
-    with writes_continue(lab, 'vcsctl set, and node 3 moves'):
+    with writes_continue(lab, 'vcsctl node set, and node 3 moves'):
         enter(first, set_address)
         third.run('umount /srv && systemctl stop vcs-dlmd@alpha vcs@alpha', 300)
         third.run('ip address del 10.77.0.3/24 dev eth0 && ip address add 10.77.0.33/24 dev eth0')
         third.run('systemctl start vcs-dlmd@alpha vcs@alpha && mount /srv', 300)
-    assert '10.77.0.33 ' in first.run('vcsctl nodes')
+    assert '10.77.0.33 ' in first.run('vcsctl node list')
     assert third.run('cat /srv/fourth') == '4'
     assert not lab.events.find('^off', source='power')
     assert not lab.events.find('member-failed', source='kernel')
@@ -272,14 +272,14 @@ def start_libvirt(lab, *nodeids):
 
 
 def wait_accepts_guests(host):
-    host.run(f'until vcsctl guest | grep -q "node {host.nodeid} has .* free"; do sleep 5; done',
-             NESTED_QEMU_TIMEOUT)
+    host.run(f'until vcsctl guest list | grep -q "node {host.nodeid} has .* free"; '
+             'do sleep 5; done', NESTED_QEMU_TIMEOUT)
 
 
 def wait_guest_runs(lab, observer, boots):
     """Return the host of the guest, which must have booted this many times."""
     def current_host():
-        guest, = json.loads(lab.hosts[observer].run('vcsctl guest -j', 120))['guests']
+        guest, = json.loads(lab.hosts[observer].run('vcsctl guest list -j', 120))['guests']
         running = guest['state'] == 'running' and lab.hosts[guest['host']].state != 'off'
         return running and lab.hosts[guest['host']]
 

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-2.0-only
-"""What "vcsctl check" and "vcsctl fence --test" find out about a cluster."""
+"""What "vcsctl check" and "vcsctl fence test" find out about a cluster."""
 
 import re
 
@@ -82,13 +82,13 @@ def check_dlm_port(lab):
 def run_fence_tests(lab, files):
     def rejoin(host, members):
         configuration.install(host, files)
-        host.run('exec vcsctl up lab --no-wait')
+        host.run('exec vcsctl cluster up lab --no-wait')
         wait_members(first, members)
 
     first, second, third = lab.hosts.values()
-    fence_test = first.spawn('exec vcsctl fence lab 3 --test --yes', 'fence-test')
+    fence_test = first.spawn('exec vcsctl fence test lab 3 --yes', 'fence-test')
     lab.wait_for('Stop everything that uses the cluster on node 3', 1, 'fence-test')
-    third.start('exec vcsctl down lab')
+    third.start('exec vcsctl cluster down lab')
     assert 'only node 3 stopped responding' in fence_test.result(300)
     assert_check_reports(
         first, 'OK    node 3    fence device: ok, the node is on; last tested on 20',
@@ -100,13 +100,13 @@ def run_fence_tests(lab, files):
     first.put(FENCE_CONF, STORAGE_AND_POWER, 0o600)
     for device, error in ('', 'requires 1 to'), ('-d board', 'not be quorate'), \
                          ('-d other', 'no device other'):
-        status, output = first.try_run(f'exec vcsctl fence lab 2 --test --yes {device}')
+        status, output = first.try_run(f'exec vcsctl fence test lab 2 --yes {device}')
         assert status and error in output
 
     # With swapped plugs, the fence test of node 3 powers off node 2.
     first.put('/usr/sbin/fence_signals', SIGNALLING_AGENT, 0o700)
     first.put(FENCE_CONF, fence_conf(1, 3, 2).replace('fence_lab', 'fence_signals'), 0o600)
-    status, output = first.try_run('echo $$ >/tmp/pid; exec vcsctl fence lab 3 --test --yes',
+    status, output = first.try_run('echo $$ >/tmp/pid; exec vcsctl fence test lab 3 --yes',
                                    300)
     assert status == 1 and 'FAILED: node 2 stopped responding' in output
     configuration.install(first, files)
@@ -142,11 +142,11 @@ def test_check_and_fence_test_name_each_fault(lab):
 
     # Node 3 must be fenced, and the power switch fails.
     lab.power.set_mode('failing')
-    first.run('exec vcsctl fence lab 3 --yes')
+    first.run('exec vcsctl fence node lab 3 --yes')
     third.kill()
     # Its silence has not been noticed yet.
     assert_check_reports(first, '.*  node 3    fence device: ok, the node is OFF')
-    wait_output(first, 'check lab', 'vcsctl confirm lab 3')
+    wait_output(first, 'check lab', 'vcsctl fence confirm lab 3')
     first.put(FENCE_CONF, fence_conf(1, 3, 9), 0o600)
     assert_check_reports(
         first, 'FAIL  node 2    fence device: WRONG: reports OFF, but the node is reachable')

@@ -89,7 +89,7 @@ def test_blocked_port_refuses_a_mount_or_evicts_the_node(lab):
     cluster.wait_fenced(3, since)
     successor.result()
     filesystem.write_on_all([1, 2])
-    assert f'TCP port {DLM_PORT}' in cluster[1].vcsctl('fence -a')[1]
+    assert f'TCP port {DLM_PORT}' in cluster[1].vcsctl('fence list -a')[1]
     filesystem.finish(1, 2)
 
 
@@ -114,7 +114,7 @@ def test_firewall_that_prevents_retransmissions_evicts_the_node(lab):
         lab.wait_for(f'are waiting for TCP port {DLM_PORT}', None, 'dlmd', since, timeout=60)
         cluster.wait_fenced(victim, since)
         filesystem.write_on_all(survivors)
-        assert f'TCP port {DLM_PORT}' in cluster[1].vcsctl('fence -a')[1]
+        assert f'TCP port {DLM_PORT}' in cluster[1].vcsctl('fence list -a')[1]
 
     nft.load_dlm_rules(lab)
     cluster = Cluster(lab, options=f'callback_timeout={CALLBACK_TIMEOUT}')

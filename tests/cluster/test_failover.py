@@ -167,7 +167,7 @@ def test_accepted_value_survives_the_coordinator(lab):
 
     since = lab.cursor()
     lab.hosts[1].put('/sys/module/vcs_cman/parameters/fault', 'after-accept')
-    lab.hosts[2].run('vcsctl fence lab 1 --yes')
+    lab.hosts[2].run('vcsctl fence node lab 1 --yes')
     cluster[1].wait_kernel('fault point after-accept', since)
     lab.hosts[1].kill()
 

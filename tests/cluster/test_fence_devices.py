@@ -108,7 +108,7 @@ def test_device_that_goes_off_later_is_no_proof_even_after_its_node_rejoins(lab)
 
     lab.hosts[3].kill('off 3 by 1')
     since = lab.cursor()
-    assert 'is NOT used: it ' + DISTRUSTED in lab.hosts[1].run('vcsctl confirm lab 3 --yes')
+    assert 'is NOT used: it ' + DISTRUSTED in lab.hosts[1].run('vcsctl fence confirm lab 3 --yes')
     cluster.wait_replay(3, since)
     lab.network.heal()
     lab.boot(SPARE)
@@ -117,7 +117,7 @@ def test_device_that_goes_off_later_is_no_proof_even_after_its_node_rejoins(lab)
     lab.sleep(5)
     for nodeid in 1, 2:
         status, output = lab.hosts[nodeid].try_run('exec vcs-fenced -t')
-        assert status and DISTRUSTED in output and 'vcsctl fence --test' in output
+        assert status and DISTRUSTED in output and 'vcsctl fence test' in output
 
 
 @pytest.mark.slow
@@ -145,14 +145,14 @@ def test_passed_fence_test_clears_the_distrust_on_every_host(lab):
     cluster.unmount()
     cluster.leave(3)
     configuration.install(first.host, files)
-    assert 'is trusted again' in first.host.run('exec vcsctl fence lab 3 --test --yes', 300)
+    assert 'is trusted again' in first.host.run('exec vcsctl fence test lab 3 --yes', 300)
     third.host.wait_up()
     cluster.prepare(3)
     cluster.join(3)
     since = lab.cursor()
     spawn_fenced(second)
     lab.wait_for('node 3: .* is trusted again', 2, 'fenced', since)
-    lab.poll(lambda: not any('distrust:' in node.host.run('vcsctl listeners lab')
+    lab.poll(lambda: not any('distrust:' in node.host.run('vcsctl listener list lab')
                              for node in (first, second)), what='the announcements to end')
     assert not lab.events.find(DISTRUSTED, source='fenced', since=since)
 
@@ -234,7 +234,7 @@ def test_host_that_announces_a_distrusted_device_leaves_cleanly(lab):
     cluster.unmount()
     stop_fenced(cluster[1])
     spawn_fenced(cluster[1])
-    lab.poll(lambda: 'distrust:3:' in lab.hosts[1].run('vcsctl listeners lab'),
+    lab.poll(lambda: 'distrust:3:' in lab.hosts[1].run('vcsctl listener list lab'),
              what='an announcement')
     lab.power.set_mode('unexpected')
     cluster.leave()

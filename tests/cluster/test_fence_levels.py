@@ -32,7 +32,7 @@ exec /usr/sbin/fence_lab
 
 def test_second_level_may_take_longer_than_fence_timeout(lab):
     def long_attempts():
-        return [fence for node in survivors for fence in node.query('fence -l')
+        return [fence for node in survivors for fence in node.query('fence list')
                 if fence['time_left_ms'] and fence['since_ms'] > 2000]
 
     cluster = Cluster(lab, options='fence_timeout=1').start()

@@ -32,7 +32,7 @@ exit $(echo "($2) </dev/null >/dev/null; echo \\$?; exit" | nc $1 22 || echo 255
 '''
 LINK_BY_UUID = '''mkdir -p /dev/disk/by-uuid
 ln -s /dev/sda /dev/disk/by-uuid/$(cat /sys/fs/gfs2/*/uuid | tr A-F a-f)'''
-FENCE_TEST = 'vcsctl fence lab 3 --test --yes'
+FENCE_TEST = 'vcsctl fence test lab 3 --yes'
 
 NVME_UUID = '01234567-89ab-4def-8123-456789abcdef'
 SERVE_NVME = f'''set -e
@@ -105,7 +105,7 @@ def run_fence_tests(lab, cluster, filesystem):
     expect_failure('FAILED: node 3 can still write to 1 of 1 disks', key='a9')
     lab.hosts[3].run(f'! mountpoint {gfs2.MOUNT_POINT}')
     expect_failure('FAILED: node 2 lost write access', key='a2')
-    assert 'cannot write to all disks' in cluster[1].vcsctl('fence lab 2 --test --yes')[1]
+    assert 'cannot write to all disks' in cluster[1].vcsctl('fence test lab 2 --yes')[1]
     register(2)
 
     fence_test = host.spawn(f'exec {FENCE_TEST}', 'fence-test')
@@ -131,7 +131,7 @@ def test_fence_scsi_stops_the_writes_of_a_running_node(lab):
     # A node can write while it is registered. Only a join that waits registers it.
     assert 'NO registered' in lab.hosts[1].run('sg_persist -k /dev/sda')
     for node in cluster:
-        node.host.run(f'vcsctl join lab {node.join_arguments()}', 120)
+        node.host.run(f'vcsctl cluster join lab {node.join_arguments()}', 120)
     assert '0xa3' in lab.hosts[1].run('sg_persist -k /dev/sda')
     filesystem = mount_gfs2(cluster)
     run_fence_tests(lab, cluster, filesystem)

@@ -192,7 +192,7 @@ def test_hung_agent_does_not_fence_a_node_that_was_confirmed_and_is_back(lab):
     # Tell the checker what the administrator has verified.
     lab.disk.mark(f'off 3 by {fencer.nodeid}')
     configuration.make_fence_device_unreachable(fencer.host)
-    fencer.host.run('vcsctl confirm lab 3 --yes')
+    fencer.host.run('vcsctl fence confirm lab 3 --yes')
     cluster.wait_replay(3, since)
     cluster.rejoin(3)
 

@@ -134,7 +134,7 @@ def test_node_that_freezes_during_its_replay_is_evicted(lab):
     assert lab.now() - began <= CALLBACK_TIMEOUT + REPORT_SECONDS
     filesystem.verify(survivor)
     assert powered_off(lab) == {3, replayer}
-    assert 'fsfreeze' in filesystem.cluster[survivor].vcsctl('fence -a')[1]
+    assert 'fsfreeze' in filesystem.cluster[survivor].vcsctl('fence list -a')[1]
 
 
 @pytest.mark.release

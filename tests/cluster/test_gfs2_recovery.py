@@ -24,7 +24,7 @@ def kill_and_wait_fenced(cluster, nodeid):
 
 
 def wait_cause_reported(node, cause):
-    for command in 'listeners', 'status':
+    for command in 'listener list', 'status':
         gfs2.wait_reported(node, command, cause)
 
 
@@ -148,7 +148,7 @@ def test_read_only_survivor_reports_that_it_cannot_replay(lab):
     for nodeid in 1, 2:
         cluster.wait_fenced(nodeid, since)
     reader = lab.hosts[3].start(f'exec cat {gfs2.MOUNT_POINT}/of2/last')
-    for command in 'status', 'locks':
+    for command in 'status', 'lock list':
         gfs2.wait_reported(cluster[3], command, 'journals', timeout=30)
         assert cluster[3].vcsctl(command)[0] == 0
 
@@ -196,7 +196,7 @@ def test_journal_is_replayed_although_the_dlm_forgot_its_slot(lab):
 
     cluster[2].dlmd.kill(signal.SIGSTOP)
     unmount = filesystem.start_unmount(3)
-    gfs2.wait_reported(cluster[1], 'listeners', 'dlm:gfs .*stop:2')
+    gfs2.wait_reported(cluster[1], 'listener list', 'dlm:gfs .*stop:2')
     cluster[1].dlmd.kill(signal.SIGSTOP)
     cluster[2].dlmd.kill(signal.SIGCONT)
     lab.poll(lambda: lab.hosts[2].read('/sys/kernel/dlm/gfs/recover_status') == '1', 60,
@@ -256,7 +256,7 @@ def test_recovery_of_a_journal_that_the_survivors_do_not_know(lab):
 
 
 @pytest.mark.slow
-# "vcsctl up" supports only this provider.
+# "vcsctl cluster up" supports only this provider.
 @pytest.mark.lab(hosts=4, providers=['cman'])
 def test_last_nodes_still_write_when_a_whole_site_shuts_down(lab):
     """Nodes that have unmounted stay members, so that the rest keep quorum."""
@@ -270,7 +270,7 @@ def test_last_nodes_still_write_when_a_whole_site_shuts_down(lab):
         host.put('/etc/vcs/lab.conf', conf)
         host.put('/etc/vcs/lab.key', bytes(range(32)), 0o600)
         # The command of vcs@.service.
-        services[nodeid] = host.spawn('exec vcsctl up lab --foreground', 'service')
+        services[nodeid] = host.spawn('exec vcsctl cluster up lab --foreground', 'service')
         lab.wait_for('joined with options that differ', nodeid, 'service')
 
     for nodeid, service in services.items():

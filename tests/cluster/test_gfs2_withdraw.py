@@ -46,7 +46,7 @@ def test_withdrawal_affects_only_one_filesystem_on_one_node(lab):
     bad.verify(2)
     good.wait_writes('good3')
     good.write_on_all()
-    listeners = cluster[3].vcsctl('listeners')[1]
+    listeners = cluster[3].vcsctl('listener list')[1]
     assert 'dlm:good' in listeners and 'dlm:bad' not in listeners
 
     # Now by disk errors, on two nodes at once. GFS2 is not notified of this
@@ -145,7 +145,7 @@ def test_withdrawal_while_another_node_mounts(lab):
     # Node 2 stops its lockspace for the mount, and waits for node 1 to do so.
     cluster[1].dlmd.kill(signal.SIGSTOP)
     mount = filesystem.start_mount(3)
-    gfs2.wait_reported(cluster[2], 'listeners', 'stop:1')
+    gfs2.wait_reported(cluster[2], 'listener list', 'stop:1')
     since = lab.cursor()
     withdrawal = start_withdrawal(lab.hosts[2])
     cluster[2].wait_kernel('about to withdraw', since)

@@ -18,7 +18,7 @@ with_address = pytest.mark.lab(software=[initramfs.project_programs('address')])
 
 def wait_blocked(node, reason):
     """Wait until a listener on the node waits for this, such as "stop:3"."""
-    node.lab.poll(lambda: reason in node.vcsctl('listeners')[1],
+    node.lab.poll(lambda: reason in node.vcsctl('listener list')[1],
                   what=f'node {node.nodeid} to wait for {reason}')
 
 
@@ -31,7 +31,7 @@ def restart(members, nodeid, previous):
     """Kill a client; its successor finds these members, and is stopped first."""
     node = members[nodeid].node
     members[nodeid].kill()
-    assert ' client' in node.vcsctl('listeners')[1]
+    assert ' client' in node.vcsctl('listener list')[1]
     since = node.lab.cursor()
     members[nodeid] = Member(node)
     assert members[nodeid].previous.endswith(f'members {previous}')
@@ -344,7 +344,7 @@ def test_storage_fence_recovers_the_filesystem_but_moves_no_address(lab):
     since = lab.cursor()
     lab.power.set_mode('storage', target=3)
     lab.hosts[3].allow('I/O error')
-    cluster[1].vcsctl('fence lab 3 --yes')
+    cluster[1].vcsctl('fence node lab 3 --yes')
     cluster.wait_recovered(3, since)
     cluster.wait_commits(1, 2)
     cluster[3].wait_event('state', since, state='evicted')

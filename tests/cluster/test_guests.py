@@ -174,7 +174,7 @@ def unsafe_definitions_are_refused(lab, hosts):
     hosts.must_fail(1, 'vcsctl guest set twice --prefer 9', 'requires a node that runs vcs-guestd')
     hosts.run(1, f'echo broken >{SHARED}/vcs-guests/direct.xml')
     hosts.must_fail(1, 'virsh start direct', 'not in the guest list')
-    hosts.wait_output(2, 'vcsctl guest', 'direct.xml: invalid header line')
+    hosts.wait_output(2, 'vcsctl guest list', 'direct.xml: invalid header line')
     hosts.run(1, f'rm {SHARED}/vcs-guests/direct.xml; virsh undefine direct')
     hosts.must_fail(1, 'vcsctl guest add twice', 'already listed')
     hosts.run(1, 'truncate -s 1M /run/more; virsh attach-disk --config twice /run/more hdb')
@@ -196,7 +196,7 @@ def host_without_the_hook_accepts_no_guests(_, hosts):
 
     hosts.run(3, 'mv /etc/libvirt/hooks /run')
     restart_libvirtd()
-    hosts.wait_output(1, 'vcsctl guest', 'node 3 cannot host guests: libvirt does not call')
+    hosts.wait_output(1, 'vcsctl guest list', 'node 3 cannot host guests: libvirt does not call')
     assert 'node 3 cannot host guests' in check_output(hosts, 1)
     hosts.run(3, 'mv /run/hooks /etc/libvirt')
     restart_libvirtd()
@@ -228,7 +228,7 @@ def guests_survive_a_rolling_reboot(lab, hosts):
     for nodeid, name in enumerate(names, 1):
         hosts.add(nodeid, name)
     for nodeid in lab.nodeids:
-        hosts.run(nodeid, 'vcsctl drain')
+        hosts.run(nodeid, 'vcsctl node drain')
         assert not hosts.run(nodeid, 'virsh -q list --all').strip()
         hosts.reboot(nodeid)
     for name in names:
@@ -241,9 +241,9 @@ def drain_without_migration_needs_force(_, hosts):
     hosts.restart_guestd(1, signal='INT', scheme='qemu+tls')
     hosts.wait_state('fixed', 'running')
     hosts.add(1, 'large', mib=2000)
-    hosts.must_fail(1, 'vcsctl drain', r'fixed: cannot migrate to node [23]: .*qemu.tls.*\n'
+    hosts.must_fail(1, 'vcsctl node drain', r'fixed: cannot migrate to node [23]: .*qemu.tls.*\n'
                                        r'large: no other host has enough free memory')
-    hosts.run(1, 'vcsctl drain --force')
+    hosts.run(1, 'vcsctl node drain --force')
     assert hosts.wait_count('fixed', [2, 3]).run == 2
     hosts.reboot(1)
     hosts.wait_state('large', 'waiting', 'waiting for a host with 2000 MiB')
@@ -255,9 +255,9 @@ def add_script(archive):
 
 
 def answer_drain(hosts, nodeid, *answers):
-    """Return the status and output of "vcsctl drain" on a terminal."""
+    """Return the status and output of "vcsctl node drain" on a terminal."""
     return hosts.lab.hosts[nodeid].try_run(
-        f'printf "%s\\n" {" ".join(answers)} | script -qec "vcsctl drain" /dev/null',
+        f'printf "%s\\n" {" ".join(answers)} | script -qec "vcsctl node drain" /dev/null',
         libvirt.TIMEOUT)
 
 
@@ -266,7 +266,7 @@ def drain_asks_before_it_shuts_a_guest_down(lab, hosts):
     for name in 'mobile', 'snap':
         hosts.add(1, name)
     hosts.run(1, 'virsh snapshot-create-as snap --disk-only')
-    hosts.must_fail(1, 'vcsctl drain', r'^snap: cannot migrate .*1 snapshots\n.*--force')
+    hosts.must_fail(1, 'vcsctl node drain', r'^snap: cannot migrate .*1 snapshots\n.*--force')
     assert answer_drain(hosts, 1, 'no')[0]
     assert not hosts.status(1)['draining']
 
@@ -276,7 +276,7 @@ def drain_asks_before_it_shuts_a_guest_down(lab, hosts):
     assert hosts.wait_count('mobile', [1]).run == 1
     lab.run_on_all('mv /run/hidden /run/host', [2, 3])
     assert hosts.wait_count('snap', [2, 3]).run == 2
-    hosts.run(1, 'vcsctl drain')
+    hosts.run(1, 'vcsctl node drain')
     assert hosts.wait_count('mobile', [2, 3]).run == 1
 
 
@@ -384,7 +384,7 @@ def test_uefi_variables_and_tpm_state_follow_the_guest(lab):
     hosts.run(1, 'vcsctl guest add real --prefer 2')
     assert guest.increment(1) == 'step: disk=1 uefi=1 tpm=1'
 
-    hosts.run(1, 'vcsctl drain')
+    hosts.run(1, 'vcsctl node drain')
     assert guest.increment(2) == 'step: disk=2 uefi=2 tpm=2'
     hosts.reboot(1)
     hosts.run(2, 'vcsctl guest set real --prefer 3')
@@ -448,7 +448,7 @@ class Faults:
         self.wanted[name] = verb == 'start'
 
     def drain(self, _, nodeid):
-        self.hosts.run(nodeid, 'vcsctl drain')
+        self.hosts.run(nodeid, 'vcsctl node drain')
         self.hosts.reboot(nodeid)
 
     KINDS = (kill, partition, kill_during_migration, kill_daemons_during_migration, migrate,

@@ -26,7 +26,7 @@ def test_clean_leave_needs_an_unmount_and_no_fence(lab):
     cluster = Cluster(lab).start()
 
     since = lab.cursor()
-    cluster[3].vcsctl_must_fail('leave lab', 'in use; unmount or stop its users')
+    cluster[3].vcsctl_must_fail('cluster leave lab', 'in use; unmount or stop its users')
     assert cluster[3].sysfs('state') == 'member'
     cluster.wait_commits(3, count=5)
 
@@ -36,7 +36,7 @@ def test_clean_leave_needs_an_unmount_and_no_fence(lab):
     cluster.wait_members([1, 2])
     cluster.wait_commits(1, 2)
     assert not lab.events.find('off 3', source='power', since=since)
-    assert cluster[1].query('fence -l') == []
+    assert cluster[1].query('fence list') == []
 
     # Without a reboot: the first incarnation has left nothing behind.
     cluster.join(3)

@@ -52,7 +52,7 @@ def test_node_rejoins_from_a_new_address(lab):
     cluster.rejoin(3)
     cluster.wait_members([1, 2, 3])
     for node in cluster:
-        assert '10.77.0.33 ' in node.vcsctl('nodes')[1]
+        assert '10.77.0.33 ' in node.vcsctl('node list')[1]
     cluster.wait_commits()
     cluster.finish()
 

@@ -32,7 +32,8 @@ class Nodes(Namespaces):
         self.units = {}
         self.run('cd /tmp; mkdir 1 2 3 4 5; '
                  'for n in 1 2 3 4 5; do mount -t tmpfs -o mode=700 none $n; done')
-        self.run('vcsctl create /tmp/1/alpha.conf one=10.78.0.1 two=10.78.0.2 three=10.78.0.3')
+        self.run('vcsctl cluster create /tmp/1/alpha.conf '
+                 'one=10.78.0.1 two=10.78.0.2 three=10.78.0.3')
         self.run(configuration.add_setting_command(SETTINGS, '/tmp/1/alpha.conf'))
         self.host.put('/tmp/1/fence.conf', FENCE_CONF, 0o600)
         self.copy_files(1, 2, 3)
@@ -66,17 +67,18 @@ class Nodes(Namespaces):
 
     def remove_silent(self, nodeid, names):
         """Quorum may be lost a moment before the silent nodes are suspected."""
-        self.lab.poll(lambda: self.spawn(nodeid, 'remove',
+        self.lab.poll(lambda: self.spawn(nodeid, 'node remove',
                                          f'{names} --powered-off --yes').wait() == 0,
                       what=f'node {nodeid} to remove {names}')
 
     def start(self, *nodeids):
         for nodeid in nodeids:
-            self.units[nodeid] = self.spawn(nodeid, 'up --foreground', source=f'unit {nodeid}')
+            self.units[nodeid] = self.spawn(nodeid, 'cluster up --foreground',
+                                            source=f'unit {nodeid}')
 
     def stop(self, *nodeids):
         for nodeid in nodeids:
-            self.vcsctl(nodeid, 'leave alpha')
+            self.vcsctl(nodeid, 'cluster leave alpha')
             self.units[nodeid].wait()
 
     @contextlib.contextmanager
@@ -97,19 +99,19 @@ class Nodes(Namespaces):
 
 
 def add_fourth_node(nodes):
-    nodes.command(1, 'add', 'four=10.78.0.4', error='add a section [node 4]')
-    nodes.command(1, 'add', 'four=10.78.0.3', error='three already exists')
+    nodes.command(1, 'node add', 'four=10.78.0.4', error='add a section [node 4]')
+    nodes.command(1, 'node add', 'four=10.78.0.3', error='three already exists')
     nodes.add_plug(1, 4, plug=3)
-    nodes.command(1, 'add', 'four=10.78.0.4', error='node 3 has the same fence device')
+    nodes.command(1, 'node add', 'four=10.78.0.4', error='node 3 has the same fence device')
     nodes.run("sed -i '$s/3/4/' /tmp/1/fence.conf")
-    nodes.command(1, 'add', 'four=2001:db8::4', error='of the same family as the other nodes')
+    nodes.command(1, 'node add', 'four=2001:db8::4', error='of the same family as the other nodes')
     # Two of four votes would not be a quorum.
     nodes.stop(3)
-    nodes.command(1, 'add', 'four=10.78.0.4', error='too few nodes of the new nodelist')
+    nodes.command(1, 'node add', 'four=10.78.0.4', error='too few nodes of the new nodelist')
     nodes.start(3)
     nodes.wait_quorate(1, 2, 3)
-    assert 'is now 3 of 4 votes' in nodes.command(1, 'add', 'four=10.78.0.4')
-    assert 'four as node 4' in nodes.command(2, 'add', 'four=10.78.0.4')
+    assert 'is now 3 of 4 votes' in nodes.command(1, 'node add', 'four=10.78.0.4')
+    assert 'four as node 4' in nodes.command(2, 'node add', 'four=10.78.0.4')
     nodes.copy_files(1, 4)
     nodes.start(4)
     nodes.wait_quorate(1, 2, 3, 4)
@@ -121,20 +123,20 @@ def catch_up_after_absence(nodes):
     """Node 3 misses three changes, and then reaches only a node that it does not know."""
     nodes.stop(3)
     nodes.add_plug(2, 5)
-    assert 'three is offline' in nodes.command(2, 'add', 'five=10.78.0.5')
+    assert 'three is offline' in nodes.command(2, 'node add', 'five=10.78.0.5')
     nodes.copy_files(2, 5)
     nodes.start(5)
     nodes.wait_quorate(1, 2, 4, 5)
-    nodes.command(5, 'set', 'one votes=2')
+    nodes.command(5, 'node set', 'one votes=2')
     old_key = nodes.file(1, 'alpha.key')
-    nodes.command(4, 'key', error='three is offline, so the old key is still accepted')
+    nodes.command(4, 'key rotate', error='three is offline, so the old key is still accepted')
     nodes.run('for n in 1 2 4; do ip -n n$n route add blackhole 10.78.0.3; done')
     since = nodes.lab.cursor()
     nodes.start(3)
     nodes.lab.wait_for('adopted nodelist version 8;', 1, 'unit 3', since)
     nodes.run('for n in 1 2 4; do ip -n n$n route del blackhole 10.78.0.3; done')
     nodes.wait_quorate(1, 2, 3, 4, 5)
-    nodes.command(4, 'key')
+    nodes.command(4, 'key rotate')
     nodes.wait_same_files(1, 2, 3, 4, 5)
     assert nodes.file(3, 'alpha.key') != old_key
     assert not nodes.lab.events.find('use a different key', source='kernel')
@@ -145,9 +147,9 @@ def catch_up_after_absence(nodes):
 def change_waits_for_unwritable_disk(nodes):
     since = nodes.lab.cursor()
     nodes.run('mount -o remount,ro /tmp/2')
-    change = nodes.spawn(1, 'set', 'one votes=1')
+    change = nodes.spawn(1, 'node set', 'one votes=1')
     nodes.lab.wait_for('cannot store the nodelist: /tmp/2/alpha.nodelist', 1, 'unit 2', since)
-    nodes.lab.wait_for('two has not stored the new nodelist', 1, 'set', since)
+    nodes.lab.wait_for('two has not stored the new nodelist', 1, 'node set', since)
     report = nodes.command(3, 'check', error='has not stored the nodelist')
     assert 'was modified' not in report
     nodes.run('mount -o remount,rw /tmp/2')
@@ -156,17 +158,17 @@ def change_waits_for_unwritable_disk(nodes):
 
 def change_plug_and_address(nodes):
     nodes.run("sed -i 's/plug = 2/plug = 22/' /tmp/5/fence.conf")
-    assert 'plug=22' in nodes.command(5, 'set', 'two fence')
+    assert 'plug=22' in nodes.command(5, 'node set', 'two fence')
     assert b'plug = 22' in nodes.file(1, 'fence.conf')
-    nodes.command(1, 'set', 'four address=10.78.0.2', error='is already used by two')
-    nodes.command(1, 'set', 'four address=10.78.0.44')
+    nodes.command(1, 'node set', 'four address=10.78.0.2', error='is already used by two')
+    nodes.command(1, 'node set', 'four address=10.78.0.44')
     for nodeid in 1, 4:
-        assert '10.78.0.4 ' in nodes.vcsctl(nodeid, 'nodes alpha')[1]
+        assert '10.78.0.4 ' in nodes.vcsctl(nodeid, 'node list alpha')[1]
     nodes.stop(4)
     nodes.set_address(4, '10.78.0.44')
     nodes.start(4)
     nodes.wait_quorate(1, 2, 3, 4, 5)
-    assert '10.78.0.44 ' in nodes.vcsctl(2, 'nodes alpha')[1]
+    assert '10.78.0.44 ' in nodes.vcsctl(2, 'node list alpha')[1]
 
 
 def return_from_backup(nodes):
@@ -174,14 +176,14 @@ def return_from_backup(nodes):
     nodes.stop(3)
     nodes.restore_backup(3)
     nodes.run('cp /tmp/1/alpha.key /tmp/3')
-    nodes.command(3, 'up', error='omits node 4')
+    nodes.command(3, 'cluster up', error='omits node 4')
     # A backup of the whole host lacks that record as well.
     nodes.run('rm /var/lib/vcs/alpha.bootstrapped')
     since = nodes.lab.cursor()
     nodes.start(3)
     nodes.lab.wait_for('are outdated; copy fence.conf', 1, 'unit 3', since)
     nodes.command(3, 'check', error='has not stored the nodelist')
-    nodes.command(3, 'set', 'two fence', error='its fence.conf may be outdated')
+    nodes.command(3, 'node set', 'two fence', error='its fence.conf may be outdated')
     nodes.run('cp -p /tmp/1/fence.conf /tmp/1/alpha.nodelist /tmp/3')
     nodes.lab.poll(lambda: b'10.78.0.44' in nodes.file(3, 'alpha.conf'), what='node 3 to catch up')
     nodes.copy_files(1, 3)
@@ -189,8 +191,8 @@ def return_from_backup(nodes):
 
 def remove_two_nodes(nodes):
     # A member that is removed leaves by itself.
-    nodes.command(1, 'remove', 'one', error='is the local node')
-    nodes.command(1, 'remove', 'five --yes')
+    nodes.command(1, 'node remove', 'one', error='is the local node')
+    nodes.command(1, 'node remove', 'five --yes')
     assert nodes.units[5].wait() == 0
 
     # The cluster forms without node 4. With a majority, --powered-off does not replace its fence.
@@ -200,15 +202,15 @@ def remove_two_nodes(nodes):
     with nodes.unplugged(4):
         for arguments in '4 --yes', '4 --powered-off --yes':
             since = nodes.lab.cursor()
-            removal = nodes.spawn(1, 'remove', arguments)
-            nodes.lab.wait_for('a node while its fence is pending', 1, 'remove', since)
+            removal = nodes.spawn(1, 'node remove', arguments)
+            nodes.lab.wait_for('a node while its fence is pending', 1, 'node remove', since)
             if arguments == '4 --yes':
                 assert removal.wait(60) and 'four is already in force' in removal.text()
             else:
                 removal.kill()
         nodes.command(2, 'check', error='node 4    its removal is incomplete')
-        assert nodes.vcsctl(1, 'confirm alpha 4 --yes')[0] == 0
-    nodes.command(2, 'remove', '4')
+        assert nodes.vcsctl(1, 'fence confirm alpha 4 --yes')[0] == 0
+    nodes.command(2, 'node remove', '4')
 
     # A node that was off learns of its removal when it returns.
     nodes.start(4, 5)
@@ -221,8 +223,8 @@ def remove_two_nodes(nodes):
 def keep_new_key_from_removed_nodes(nodes):
     old_key = nodes.file(1, 'alpha.key')
     nodes.stop(3)
-    nodes.command(1, 'key', error='three is offline')
-    assert 'three cannot rejoin until' in nodes.command(1, 'key', '--force')
+    nodes.command(1, 'key rotate', error='three is offline')
+    assert 'three cannot rejoin until' in nodes.command(1, 'key rotate', '--force')
     nodes.copy_files(1, 3)
     nodes.start(3)
     nodes.wait_quorate(1, 2, 3)
@@ -239,7 +241,7 @@ def restart_from_stored_nodelist(nodes):
     nodes.stop(1, 2, 3)
     nodes.run("sed -i 's/10.78.0.3/10.78.0.99/' /tmp/1/alpha.conf")
     nodes.run('printf x | dd of=/tmp/2/alpha.nodelist bs=1 seek=30 conv=notrunc')
-    nodes.command(2, 'up', error='the stored nodelist is corrupt')
+    nodes.command(2, 'cluster up', error='the stored nodelist is corrupt')
     nodes.run('cp /tmp/3/alpha.nodelist /tmp/2')
     nodes.start(1, 2, 3)
     nodes.wait_quorate(1, 2, 3)
@@ -247,20 +249,20 @@ def restart_from_stored_nodelist(nodes):
 
 
 def remove_majority(nodes):
-    nodes.command(1, 'remove', 'two three --powered-off --yes', error='it is a member')
+    nodes.command(1, 'node remove', 'two three --powered-off --yes', error='it is a member')
     nodes.run('ip link set v2 down; ip link set v3 down')
     nodes.wait_status(1, 'NOT quorate')
-    nodes.command(1, 'set', 'two votes=0', error='is not quorate, so the nodelist')
-    nodes.wait_status(1, 'if they are permanently lost, see "vcsctl remove -h"')
-    nodes.lab.poll(lambda: nodes.vcsctl(1, 'nodes alpha')[1].count('suspect') == 2,
+    nodes.command(1, 'node set', 'two votes=0', error='is not quorate, so the nodelist')
+    nodes.wait_status(1, 'if they are permanently lost, see "vcsctl node remove -h"')
+    nodes.lab.poll(lambda: nodes.vcsctl(1, 'node list alpha')[1].count('suspect') == 2,
                    what='node 1 to suspect the others')
-    nodes.command(1, 'remove', 'two', error='two (node 2) is not responding')
-    assert 'cannot restore quorum' in nodes.vcsctl(1, 'confirm alpha 2 --yes')[1]
-    nodes.command(1, 'remove', 'two --powered-off --yes', error='name all lost nodes')
+    nodes.command(1, 'node remove', 'two', error='two (node 2) is not responding')
+    assert 'cannot restore quorum' in nodes.vcsctl(1, 'fence confirm alpha 2 --yes')[1]
+    nodes.command(1, 'node remove', 'two --powered-off --yes', error='name all lost nodes')
     nodes.remove_silent(1, 'two three')
     nodes.wait_quorate(1)
     for nodeid in 2, 3:
-        nodes.vcsctl(nodeid, 'leave --force alpha')
+        nodes.vcsctl(nodeid, 'cluster leave --force alpha')
         nodes.units[nodeid].wait()
     nodes.run('ip link set v2 up')
 
@@ -268,19 +270,19 @@ def remove_majority(nodes):
 def grow_to_two_nodes(nodes, nodeid):
     """Host 2 returns under a new node ID."""
     nodes.add_plug(1, nodeid)
-    assert 'votes=1' in nodes.command(1, 'add', 'two=10.78.0.2')
+    assert 'votes=1' in nodes.command(1, 'node add', 'two=10.78.0.2')
     nodes.copy_files(1, 2)
     nodes.start(2)
     nodes.wait_members('alpha', [1, nodeid], on=[1, 2])
-    nodes.command(1, 'set', 'two votes=1')
+    nodes.command(1, 'node set', 'two votes=1')
     assert b'two_node = 1' in nodes.file(2, 'alpha.conf')
 
 
 def remove_absent_one_of_two(nodes):
     """One of two nodes has quorum, but no majority."""
     nodes.stop(2)
-    nodes.command(1, 'remove', 'two --yes', error='both nodes of alpha are needed')
-    nodes.command(1, 'remove', 'two --powered-off --yes', error='10.78.0.2 replies to ping')
+    nodes.command(1, 'node remove', 'two --yes', error='both nodes of alpha are needed')
+    nodes.command(1, 'node remove', 'two --powered-off --yes', error='10.78.0.2 replies to ping')
     with nodes.unplugged(2):
         nodes.remove_silent(1, 'two')
 
@@ -289,11 +291,11 @@ def force_stuck_removal(nodes):
     """The node that is being removed cannot store the change, and then fails."""
     nodes.run('mount -o remount,ro /tmp/2')
     since = nodes.lab.cursor()
-    removal = nodes.spawn(1, 'remove', 'two --yes')
+    removal = nodes.spawn(1, 'node remove', 'two --yes')
     nodes.lab.wait_for('cannot store the nodelist', 1, 'unit 2', since)
     removal.kill()
     nodes.run('ip link set v2 down')
-    nodes.vcsctl(2, 'leave --force alpha')
+    nodes.vcsctl(2, 'cluster leave --force alpha')
     nodes.wait_status(1, 'NOT quorate')
     nodes.remove_silent(1, 'two')
     nodes.wait_quorate(1)
@@ -350,8 +352,8 @@ def test_removed_nodes_with_old_files_are_notified_of_their_removal(lab):
     nodes.start(1)
     nodes.wait_status(1, 'joining')
     with nodes.unplugged(2, 3):
-        nodes.command(1, 'remove', 'two three --powered-off --yes')
-    nodes.command(1, 'set', 'one address=10.78.0.11')
+        nodes.command(1, 'node remove', 'two three --powered-off --yes')
+    nodes.command(1, 'node set', 'one address=10.78.0.11')
     nodes.stop(1)
     nodes.set_address(1, '10.78.0.11')
     nodes.start(1)
@@ -362,11 +364,11 @@ def test_removed_nodes_with_old_files_are_notified_of_their_removal(lab):
              what='node 2 to store its removal')
     nodes.stop(2, 3)
 
-    nodes.command(1, 'key')
+    nodes.command(1, 'key rotate')
     start_from_backup()
     replay_removal_notices(nodes)
     with nodes.unplugged(1, 3):
-        nodes.command(2, 'remove', 'one --powered-off --yes', error='this node was removed')
+        nodes.command(2, 'node remove', 'one --powered-off --yes', error='this node was removed')
     nodes.stop(2, 3)
 
     # While node 1 is unreachable they do form a cluster, which ends when it is back.
@@ -382,7 +384,7 @@ def test_removed_nodes_with_old_files_are_notified_of_their_removal(lab):
     with nodes.unplugged(1, 3):
         nodes.start(2)
         nodes.wait_status(2, 'joining')
-        nodes.command(2, 'remove', 'one three --powered-off --yes')
+        nodes.command(2, 'node remove', 'one three --powered-off --yes')
     assert nodes.units[2].wait() != 0
 
 
@@ -409,7 +411,7 @@ def test_gfs2_stays_mounted_while_nodes_are_added_and_removed(lab):
     for nodeid in 1, 2, 3:
         filesystem.start_writer(nodeid, f'steady{nodeid}', pause_ms=200)
 
-    add = f'vcsctl add lab node4={lab.hosts[4].address}'
+    add = f'vcsctl node add lab node4={lab.hosts[4].address}'
     assert 'journal' in first.run(add, 200)
     assert 'journal' not in lab.hosts[2].run(add, 200)
     start_units(4)
@@ -422,13 +424,14 @@ def test_gfs2_stays_mounted_while_nodes_are_added_and_removed(lab):
     filesystem.leave_entry_in_journal(4)
     lab.hosts[4].kill()
     cluster.wait_fenced(4, since)
-    first.run('vcsctl remove lab node4 --yes && vcsctl key lab')
+    first.run('vcsctl node remove lab node4 --yes && vcsctl key rotate lab')
     filesystem.write_on_all([1, 2, 3])
 
     for nodeid in 2, 3:
         lab.hosts[nodeid].kill(f'off {nodeid} by 1')
     configuration.wait_output(first, 'status', 'NOT quorate', timeout=30)
-    lab.poll(lambda: first.try_run('vcsctl remove lab node2 node3 --powered-off --yes')[0] == 0,
+    removal = 'vcsctl node remove lab node2 node3 --powered-off --yes'
+    lab.poll(lambda: first.try_run(removal)[0] == 0,
              what='the removal')
     filesystem.write_on_all([1])
     filesystem.verify(1)

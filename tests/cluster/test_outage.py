@@ -101,11 +101,12 @@ def test_virtual_profile_tolerates_pauses_by_the_hypervisor(lab):
 def test_majority_forms_after_a_power_cut_only_if_all_nodes_once_joined(lab):
     def start(*nodeids):
         for nodeid in nodeids:
-            host.spawn(f'exec ip netns exec n{nodeid} vcsctl up lab --foreground', f'unit {nodeid}')
+            host.spawn(f'exec ip netns exec n{nodeid} vcsctl cluster up lab --foreground',
+                       f'unit {nodeid}')
 
     def leave(*nodeids):
         for nodeid in nodeids:
-            nodes.vcsctl(nodeid, 'leave lab')
+            nodes.vcsctl(nodeid, 'cluster leave lab')
 
     def assert_waits_for_third():
         # Longer than join_wait.
@@ -125,7 +126,7 @@ def test_majority_forms_after_a_power_cut_only_if_all_nodes_once_joined(lab):
     nodes.wait_members('lab', [1, 2, 3])
     lab.poll(lambda: host.try_run(f'test -s {marker}')[0] == 0, 60, marker)
     # The join options do not change until the next boot.
-    assert 'joined' not in nodes.vcsctl(1, 'up lab')[1]
+    assert 'joined' not in nodes.vcsctl(1, 'cluster up lab')[1]
     leave(1, 2, 3)
 
     # Another boot ID in the marker simulates a reboot of all nodes.

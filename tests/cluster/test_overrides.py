@@ -9,7 +9,7 @@ from stack.cluster import Cluster
 # With userbridge, the nodelist is that of corosync.
 pytestmark = pytest.mark.lab(providers=['cman'])
 
-REMOVE_OTHERS = 'remove lab node2 node3 --powered-off --yes'
+REMOVE_OTHERS = 'node remove lab node2 node3 --powered-off --yes'
 REBOOTING_FENCE_CONF = '[default]\nagent = /usr/sbin/fence_lab\nretries = 0\naction = reboot\n'
 MEMBERSHIP_PORT = {'cman': 5440, 'userbridge': 5405}
 
@@ -38,7 +38,7 @@ def start_isolated_node(lab):
     lab.network.partition([1], [2, 3])
     configuration.wait_output(lab.hosts[1], 'status', 'NOT quorate')
     cluster.wait_members([2, 3])
-    lab.poll(lambda: [node['node_state'] for node in cluster[1].query('nodes')] ==
+    lab.poll(lambda: [node['node_state'] for node in cluster[1].query('node list')] ==
              ['member', 'suspect', 'suspect'], what='node 1 to suspect the others')
     return cluster, filesystem
 
@@ -82,20 +82,20 @@ def test_shortened_nodelist_forms_no_cluster_beside_idle_nodes(lab):
     filesystem.mount(2, 3)
     filesystem.start_writer(2, 'idle', count=3).result()
     lab.poll(lambda: not first.host.try_run(f'test -s {state}')[0], what='the bootstrap record')
-    first.host.run('vcsctl down lab')
+    first.host.run('vcsctl cluster down lab')
     lab.network.partition([1], [2, 3])
 
     first.host.run(f"sed -i '/node 3/,$d' {configuration.CONF}")
-    first.vcsctl_must_fail('up lab --no-wait', 'omits node 3 (10.77.0.3)')
+    first.vcsctl_must_fail('cluster up lab --no-wait', 'omits node 3 (10.77.0.3)')
     first.host.run(f"sed -i '/node 2/,$d' {configuration.CONF}")
-    first.vcsctl_must_fail('up lab --no-wait', 'omits node 2 (10.77.0.2)')
+    first.vcsctl_must_fail('cluster up lab --no-wait', 'omits node 2 (10.77.0.2)')
 
     # Without the record, the fence devices and the journals are the evidence.
     first.host.run(f'rm {state}')
     first.host.put(configuration.FENCE_CONF, configuration.fence_conf(1, 2, 3), 0o600)
 
     def refused_although_idle():
-        output = first.vcsctl_must_fail('up lab --no-wait', 'refused: ')
+        output = first.vcsctl_must_fail('cluster up lab --no-wait', 'refused: ')
         return 'node 2 of /etc/vcs/fence.conf is powered on' in output
 
     # GFS2 may still flush its journal, which is refused for another reason.
@@ -105,7 +105,7 @@ def test_shortened_nodelist_forms_no_cluster_beside_idle_nodes(lab):
     lab.power.set_mode('failing')
     for nodeid in 2, 3:
         lab.hosts[nodeid].kill()
-    first.host.run('vcsctl up lab --no-wait')
+    first.host.run('vcsctl cluster up lab --no-wait')
 
 
 @pytest.mark.slow
@@ -117,9 +117,9 @@ def test_fence_does_not_power_on_a_removed_node(lab):
         node.host.put(configuration.FENCE_CONF, REBOOTING_FENCE_CONF, 0o600)
     # A node that is in a group cannot leave, and is fenced when it fails.
     lab.hosts[3].run('exec vcsctl run --group spare lab -- sleep 1000 >/dev/null 2>&1 &')
-    configuration.wait_output(lab.hosts[3], 'listeners lab', 'spare')
+    configuration.wait_output(lab.hosts[3], 'listener list lab', 'spare')
     since = lab.cursor()
-    removal = lab.hosts[2].spawn('exec vcsctl remove lab node3 --yes', 'remove')
+    removal = lab.hosts[2].spawn('exec vcsctl node remove lab node3 --yes', 'remove')
     lab.wait_for('has lost its vote', 2, 'remove', since)
     removal.kill()
     lab.hosts[3].kill()
@@ -139,7 +139,7 @@ def test_fence_does_not_power_on_a_confirmed_node(lab):
     since = lab.cursor()
     lab.hosts[3].kill()
     lab.wait_for('off 3 replied error', source='power', since=since)
-    first.host.run('vcsctl confirm lab 3 --yes')
+    first.host.run('vcsctl fence confirm lab 3 --yes')
     cluster.wait_replay(3, since)
 
     # A cluster that forms again fences the absent node.
@@ -166,14 +166,14 @@ def test_confirm_is_refused_while_the_node_is_on_the_network(lab):
     lab.wait_for('off 3 replied error', source='power', since=since)
     configuration.make_fence_device_unreachable(first.host)
 
-    first.vcsctl_must_fail('confirm lab 3 --yes', '10.77.0.3 replies to ping')
+    first.vcsctl_must_fail('fence confirm lab 3 --yes', '10.77.0.3 replies to ping')
     lab.network.cut(1, 3)
     third.start('exec ping -q -i 0.5 10.77.0.255')
-    first.vcsctl_must_fail('confirm lab 3 --yes', '10.77.0.3 sends packets')
+    first.vcsctl_must_fail('fence confirm lab 3 --yes', '10.77.0.3 sends packets')
     assert not lab.events.find('replays the journal', source='kernel')
 
     third.kill()
-    first.host.run('vcsctl confirm lab 3 --yes')
+    first.host.run('vcsctl fence confirm lab 3 --yes')
     cluster.wait_replay(3, since)
 
 
@@ -188,7 +188,7 @@ def test_journals_of_live_members_do_not_refuse_a_confirmation(lab):
     since = lab.cursor()
     lab.hosts[3].kill()
     lab.wait_for('off 3 replied error', source='power', since=since)
-    cluster[1].host.run('vcsctl confirm lab 3 --yes')
+    cluster[1].host.run('vcsctl fence confirm lab 3 --yes')
 
 
 @pytest.mark.lab(**gfs2.NEEDS, portable=False)
@@ -204,7 +204,7 @@ def test_peer_that_waits_for_the_fence_does_not_hide_a_writer(lab):
     lab.wait_for('off 3 replied error', source='power', since=since)
     configuration.make_fence_device_unreachable(lab.hosts[1])
     blocked = filesystem.start_successor(2, 'absent')
-    cluster[1].vcsctl_must_fail('confirm lab 3 --yes', 'is writing to the GFS2 lab:gfs')
+    cluster[1].vcsctl_must_fail('fence confirm lab 3 --yes', 'is writing to the GFS2 lab:gfs')
     assert blocked.running
 
 
@@ -224,7 +224,7 @@ def test_mount_that_waits_for_the_fence_does_not_hide_a_writer(lab):
     filesystem.start_mount(1)
     lab.poll(lambda: not lab.hosts[1].try_run('test -e /sys/fs/gfs2/lab:gfs/lock_module/jid')[0],
              what='the mount to begin')
-    cluster[1].vcsctl_must_fail('confirm lab 3 --yes', 'journal 0 is active')
+    cluster[1].vcsctl_must_fail('fence confirm lab 3 --yes', 'journal 0 is active')
 
 
 @pytest.mark.slow
@@ -241,12 +241,12 @@ def test_dead_node_is_confirmed_while_its_peers_write(lab):
     lab.wait_for('off 4 replied error', source='power', since=since)
 
     # Without a mount, node 1 does not know which journals the others use.
-    cluster[1].vcsctl_must_fail('confirm lab 4 --yes', 'Run this command on node 2')
+    cluster[1].vcsctl_must_fail('fence confirm lab 4 --yes', 'Run this command on node 2')
 
     # Node 3 mounted after node 2, and no message is delivered until the fence.
     gfs2.reload_dlmd(cluster[3])
     configuration.make_fence_device_unreachable(lab.hosts[3])
-    confirm = lab.hosts[3].start('exec vcsctl confirm lab 4 --yes')
+    confirm = lab.hosts[3].start('exec vcsctl fence confirm lab 4 --yes')
     filesystem.wait_writes('own2', 10)
     assert confirm.running
     assert 'NOT checked' not in confirm.result(120)
@@ -267,24 +267,24 @@ def test_confirm_is_refused_while_a_disk_cannot_be_read(lab):
 
     first.host.run('truncate -s 1M /tmp/data && losetup /dev/loop0 /tmp/data')
     dmsetup('create path --table "0 4096 error"')
-    first.vcsctl_must_fail('confirm lab 3 --yes', 'cannot read the block device dm-0')
+    first.vcsctl_must_fail('fence confirm lab 3 --yes', 'cannot read the block device dm-0')
     # The failed device is now only a part of another one, which hangs.
     first.host.put('/tmp/table', '0 2048 linear /dev/loop0 0\n2048 2048 linear /dev/dm-0 0\n')
     dmsetup('create disk /tmp/table')
     dmsetup('suspend disk')
-    first.vcsctl_must_fail('confirm lab 3 --yes', 'cannot read the block device dm-1')
+    first.vcsctl_must_fail('fence confirm lab 3 --yes', 'cannot read the block device dm-1')
     dmsetup('resume disk')
-    assert 'journals are NOT checked' in first.host.run('vcsctl confirm lab 3 --yes')
+    assert 'journals are NOT checked' in first.host.run('vcsctl fence confirm lab 3 --yes')
 
 
 def test_mistyped_node_is_neither_fenced_nor_removed(lab):
     first = start_from_files(lab)[1]
     lab.power.set_mode('unexpected')
-    first.vcsctl_must_fail('remove lab node3 --powered-off --yes',
+    first.vcsctl_must_fail('node remove lab node3 --powered-off --yes',
                            'it is a member and sends heartbeats')
-    first.vcsctl_must_fail('confirm lab 3 --yes', 'there is nothing to confirm')
-    first.vcsctl_must_fail('remove lab node3', 'node3 (node 3) is an active member')
-    assert [node['votes'] for node in first.query('nodes')] == [1, 1, 1]
+    first.vcsctl_must_fail('fence confirm lab 3 --yes', 'there is nothing to confirm')
+    first.vcsctl_must_fail('node remove lab node3', 'node3 (node 3) is an active member')
+    assert [node['votes'] for node in first.query('node list')] == [1, 1, 1]
 
 
 def test_confirm_does_not_use_a_plug_that_two_nodes_share(lab):
@@ -295,7 +295,8 @@ def test_confirm_does_not_use_a_plug_that_two_nodes_share(lab):
     lab.hosts[3].kill()
     lab.wait_for('off 3 replied error', source='power', since=since)
     lab.hosts[1].put(configuration.FENCE_CONF, configuration.fence_conf(1, 2, 2), 0o600)
-    assert 'another node has the same device' in lab.hosts[1].run('vcsctl confirm lab 3 --yes')
+    output = lab.hosts[1].run('vcsctl fence confirm lab 3 --yes')
+    assert 'another node has the same device' in output
 
 
 def test_restart_after_a_storage_fence_can_be_confirmed(lab):
@@ -307,7 +308,7 @@ def test_restart_after_a_storage_fence_can_be_confirmed(lab):
     lab.hosts[3].kill()
     cluster.wait_recovered(3, since)
     lab.boot(3)
-    cluster[1].host.run('vcsctl confirm lab 3 --yes')
+    cluster[1].host.run('vcsctl fence confirm lab 3 --yes')
     assert lab.hosts[3].state == 'up'
 
 
@@ -316,18 +317,18 @@ def test_host_with_the_address_of_another_node_does_not_join(lab):
     configuration.install(host, configuration.create(lab))
     lab.hosts[3].kill()
     host.run('ip address flush dev eth0; ip address add 10.77.0.3/24 dev eth0')
-    status, output = host.try_run('vcsctl up lab')
+    status, output = host.try_run('vcsctl cluster up lab')
     assert status and 'name of node 2 (node2) but the address of node 3' in output
 
 
 def test_drain_and_check_report_the_loss_of_redundancy(lab):
     cluster = start_from_files(lab)
     first = cluster[1]
-    first.host.run('vcsctl set lab node2 votes=0 && vcsctl set lab node3 votes=0')
+    first.host.run('vcsctl node set lab node2 votes=0 && vcsctl node set lab node3 votes=0')
     first.vcsctl_must_fail('check lab', 'has no vote, and the cluster loses quorum if node 1')
-    first.vcsctl_must_fail('drain', 'would have 0 of the 1 votes')
+    first.vcsctl_must_fail('node drain', 'would have 0 of the 1 votes')
     assert first.members() == [1, 2, 3]
-    cluster[3].host.run('vcsctl drain')
+    cluster[3].host.run('vcsctl node drain')
 
 
 @pytest.mark.slow
@@ -335,20 +336,20 @@ def test_concurrent_drains_keep_quorum(lab):
     """Afterwards the drained node returns with a mistyped address."""
     first = start_from_files(lab)[1]
     lab.run_on_all('mkdir -p /lib/modules/99/kernel')
-    drains = {nodeid: lab.hosts[nodeid].start('exec vcsctl drain') for nodeid in (2, 3)}
+    drains = {nodeid: lab.hosts[nodeid].start('exec vcsctl node drain') for nodeid in (2, 3)}
     drained, = (nodeid for nodeid, job in drains.items() if job.wait() == 0)
     assert 'CANNOT REJOIN after a reboot' in drains[drained].text()
     configuration.wait_members(first.host, [1, 5 - drained])
-    status, output = lab.hosts[5 - drained].try_run('exec vcsctl drain')
+    status, output = lab.hosts[5 - drained].try_run('exec vcsctl node drain')
     assert status and 'would have 1 of the 2 votes' in output
 
     host = lab.hosts[drained]
     assert 'FAIL  state     this node has left' in host.try_run('exec vcsctl check lab')[1]
-    first.vcsctl_must_fail(f'remove lab node{drained}', 'may only be rebooting')
+    first.vcsctl_must_fail(f'node remove lab node{drained}', 'may only be rebooting')
 
     configuration.start_unit(host)
     configuration.wait_members(first.host, [1, 2, 3])
-    host.run(f'vcsctl set lab {drained} address=10.77.0.33 && vcsctl drain')
+    host.run(f'vcsctl node set lab {drained} address=10.77.0.33 && vcsctl node drain')
     configuration.start_unit(host)
     configuration.wait_output(host, 'status', 'member, quorate')
     assert 'FAIL  GFS2      cannot be mounted' in host.try_run(
@@ -362,17 +363,18 @@ def test_concurrent_drains_keep_quorum(lab):
 def test_host_keeps_its_node_id_if_the_nodelist_lacks_its_name(lab, nodes):
     host = lab.hosts[2]
     lab.hosts[3].kill()
-    host.run(f'vcsctl create lab {nodes} && vcsctl up lab --no-wait && vcsctl down lab')
+    host.run(f'vcsctl cluster create lab {nodes} && vcsctl cluster up lab --no-wait && '
+             'vcsctl cluster down lab')
     host.run('ip address flush dev eth0; ip address add 10.77.0.3/24 dev eth0')
-    status, output = host.try_run('vcsctl up lab --no-wait')
+    status, output = host.try_run('vcsctl cluster up lab --no-wait')
     assert status and 'was node 2, but now has the address of node 3' in output
 
     # A host that is removed and added again gets a new number.
-    host.run("sed -i 's/node 2/node 4/' /etc/vcs/lab.conf && vcsctl up lab --no-wait")
+    host.run("sed -i 's/node 2/node 4/' /etc/vcs/lab.conf && vcsctl cluster up lab --no-wait")
 
     # A read-only disk does not keep a host out of the cluster.
-    host.run('vcsctl down lab && mount -t tmpfs -o ro none /var/lib/vcs')
-    assert 'cannot record the node ID' in host.run('vcsctl up lab --no-wait')
+    host.run('vcsctl cluster down lab && mount -t tmpfs -o ro none /var/lib/vcs')
+    assert 'cannot record the node ID' in host.run('vcsctl cluster up lab --no-wait')
 
 
 @pytest.mark.slow
@@ -398,16 +400,17 @@ def test_peer_without_a_mount_does_not_hide_a_writer(lab):
     lab.network.partition([1, 2], [3])
     lab.wait_for('off 3 replied error', source='power', since=since)
     configuration.make_fence_device_unreachable(lab.hosts[1])
-    cluster[1].vcsctl_must_fail('confirm lab 3 --yes', 'is writing to the GFS2 lab:gfs')
+    cluster[1].vcsctl_must_fail('fence confirm lab 3 --yes', 'is writing to the GFS2 lab:gfs')
 
     # Nor does a nodelist that omits the other nodes override the quorum.
     cluster[2].dlmd.kill()
     cluster[2].dlmd.wait()
-    lab.hosts[2].run('vcsctl leave lab')
-    cluster[2].vcsctl_must_fail('join lab --no-wait -o nodeid=2,peers=2@10.77.0.2,auth=none',
+    lab.hosts[2].run('vcsctl cluster leave lab')
+    cluster[2].vcsctl_must_fail('cluster join lab --no-wait '
+                                '-o nodeid=2,peers=2@10.77.0.2,auth=none',
                                 'is writing to the GFS2 lab:gfs')
     lab.hosts[2].put(configuration.CONF, '[cluster]\nauth = none\n[node 2]\naddress = 10.77.0.2\n')
-    cluster[2].vcsctl_must_fail('up lab --no-wait', 'is writing to the GFS2 lab:gfs')
+    cluster[2].vcsctl_must_fail('cluster up lab --no-wait', 'is writing to the GFS2 lab:gfs')
 
 
 @pytest.mark.release

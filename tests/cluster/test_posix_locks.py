@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-2.0-only
-"""POSIX locks and flock() on GFS2, and what "vcsctl locks" reports about them."""
+"""POSIX locks and flock() on GFS2, and what "vcsctl lock list" reports about them."""
 
 import json
 import signal
@@ -16,7 +16,7 @@ FILE = f'{gfs2.MOUNT_POINT}/held'
 
 def find_lock(node, kind, **process):
     """Return a lock that such a process holds or waits for, or None."""
-    return next((lock for lock in json.loads(node.host.run('exec vcsctl locks -j'))
+    return next((lock for lock in json.loads(node.host.run('exec vcsctl lock list -j'))
                  if lock['lock'] == kind and any(process.items() <= entry.items()
                                                  for entry in lock['waiters'] + lock['holders'])),
                 None)
@@ -24,8 +24,8 @@ def find_lock(node, kind, **process):
 
 def wait_listed(node, kind, **process):
     lock = node.lab.poll(lambda: find_lock(node, kind, **process), 60,
-                         f'"vcsctl locks" on {node.host.name} to list {process}')
-    node.lab.note(node.host.run('exec vcsctl locks'))
+                         f'"vcsctl lock list" on {node.host.name} to list {process}')
+    node.lab.note(node.host.run('exec vcsctl lock list'))
     return lock
 
 
@@ -111,7 +111,7 @@ def test_holders_and_waiters_are_tracked_and_listed(lab):
     check_killed_thread(lab, cluster)
     check_flock(cluster)
     check_inode_lock(lab, filesystem)
-    assert 'No process is waiting' in lab.hosts[1].run('exec vcsctl locks')
+    assert 'No process is waiting' in lab.hosts[1].run('exec vcsctl lock list')
     filesystem.finish()
 
 

@@ -59,7 +59,7 @@ def test_preemption_without_a_reply_is_not_a_fence(lab):
     lab.sleep(10)
     assert not cluster.decided(1, 'fence-complete 3', start)
     cluster.san.reinstate(1, 2)
-    lab.hosts[1].run('vcsctl confirm lab 3 --yes')
+    lab.hosts[1].run('vcsctl fence confirm lab 3 --yes')
     cluster.wait_lines([1, 2])
 
 
@@ -225,7 +225,7 @@ def test_exclusive_service_moves_only_when_its_node_is_off(lab):
         lab.sleep(1)
     start, since = lab.now(), lab.cursor()
     cluster.expect_failure(3)
-    lab.hosts[3].start('vcsctl leave lab --force --yes')
+    lab.hosts[3].start('vcsctl cluster leave lab --force --yes')
     lab.wait_for('^runs$', 1, 'run', since)
     assert lab.hosts[3].state == 'off'
     cluster.check_off(1, 3, start)
@@ -238,7 +238,7 @@ def test_fence_without_quorum_waits_for_the_lease(lab):
     for nodeid in 2, 3:
         lab.hosts[nodeid].kill()
     cluster.connect(2)
-    lab.hosts[2].start('vcsctl up lab')
+    lab.hosts[2].start('vcsctl cluster up lab')
     off = cluster.wait_decided(1, 'fence-result 3 this node power-fenced the node', start)
     assert off - max(cluster.san.preemptions(3, start)) > RESET
 
@@ -257,12 +257,12 @@ def test_lease_is_timed_after_the_fencing_node_fails(lab):
 @pytest.mark.slow
 def test_leaving_ends_the_lease(lab):
     cluster = ReserveCluster(lab).start()
-    lab.hosts[3].run(f'vcsctl down lab && {reserve.UP}')
+    lab.hosts[3].run(f'vcsctl cluster down lab && {reserve.UP}')
     cluster.wait_unfence([3], '^complete.*through 4 paths$')
     # This time no other node receives the message that a node is leaving.
     for nodeid in cluster.nodeids:
         lab.network.disconnect(nodeid, CLUSTER_NETWORK)
-    lab.run_on_all('vcsctl down lab; rmmod vcs_reserve', cluster.nodeids, 120)
+    lab.run_on_all('vcsctl cluster down lab; rmmod vcs_reserve', cluster.nodeids, 120)
     lab.network.disconnect(3, CLUSTER_NETWORK, *PATHS)
     lab.sleep(2 * WATCHDOG)
     assert len(cluster.san.keys()) == 6, 'a node removed the key that is needed to fence it'

@@ -58,7 +58,7 @@ def test_disk_with_a_foreign_key_is_refused(lab):
                         (own ^ 0x1000, 'duplicate node ID: another host is also node 3 of lab'),
                         (own ^ 4 << 32, 'node 7 of another cluster named lab')):
         lab.hosts[1].run(register.format(key))
-        lab.run_on_all('vcsctl join lab -K /etc/vcs/lab.key --no-wait -o nodeid=$NODEID,'
+        lab.run_on_all('vcsctl cluster join lab -K /etc/vcs/lab.key --no-wait -o nodeid=$NODEID,'
                        'profile=real,peers=1@10.77.0.1+2@10.77.0.2+3@10.77.0.3,wait_for_all=1',
                        [1, 2])
         cluster.up(3)
@@ -92,7 +92,7 @@ def test_node_without_quorum_registers_no_key(lab):
 def test_disks_are_not_reserved_against_a_member_without_a_key(lab):
     cluster = ReserveCluster(lab).start()
     cluster.down(1, 2)
-    lab.hosts[1].run('sed -i /^disk/d /etc/vcs/lab.conf; vcsctl up lab')
+    lab.hosts[1].run('sed -i /^disk/d /etc/vcs/lab.conf; vcsctl cluster up lab')
     lab.hosts[1].run('! mount -t gfs2 /dev/mapper/disk1 /mnt')
     lab.wait_for(f'add "disk = {wwid(1)}"', 1, 'dlmd')
     cluster.down(3)
@@ -106,9 +106,9 @@ def test_disk_list_survives_a_nodelist_change_and_keys_persist(lab):
     cluster = ReserveCluster(lab)
     cluster.connect()
     for node in cluster.cluster:
-        node.host.start('exec vcsctl up --foreground lab')
+        node.host.start('exec vcsctl cluster up --foreground lab')
     cluster.wait_unfence(cluster.nodeids, '^(complete|degraded|no-storage)')
-    lab.hosts[1].run('vcsctl set lab 3 votes=0')
+    lab.hosts[1].run('vcsctl node set lab 3 votes=0')
     assert len(re.findall('^disk', lab.hosts[1].read('/etc/vcs/lab.conf'), re.M)) == 2
     assert 'Activated' in cluster.san.target.read(f'{FIRST_DISK}/pr/res_aptpl_active')
 
@@ -231,7 +231,7 @@ def fence_invisibly(lab):
     cluster = join_with_one_path(lab, watchdog=False)
     cluster.wait_unfence(cluster.nodeids, '^(complete|degraded|no-storage)')
     key = key_of(cluster, 3)
-    lab.hosts[2].run('killall vcs-dlmd; vcsctl down lab')
+    lab.hosts[2].run('killall vcs-dlmd; vcsctl cluster down lab')
     start = cluster.isolate(3, PATHS[0])
     lab.hosts[2].run(f'''set -e
         for disk in /dev/sda /dev/sdb; do

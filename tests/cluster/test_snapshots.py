@@ -27,7 +27,8 @@ def test_clone_of_a_running_member_cannot_join(lab):
     clone.put('/etc/machine-id', original.read_bytes('/etc/machine-id'))
     clone.put('/etc/vcs/key', cluster.key, 0o600)
     clone.run('exec modprobe -a vcs vcs_cman')
-    status, output = clone.try_run(f'exec vcsctl join lab --wait 10 {cluster[3].join_arguments()}')
+    status, output = clone.try_run('exec vcsctl cluster join lab --wait 10 '
+                                   f'{cluster[3].join_arguments()}')
     assert status, output
     cluster.wait_commits(1, 2)
     verdict = cluster.verdict()
@@ -97,7 +98,7 @@ def test_memory_clone_from_before_the_join_does_not_replace_a_fence(lab):
     clone.agent.submit('seed', 32, lab.rng.randbytes(32)).result()
     clone.run(f'ip link set eth0 down && ip link set eth0 address {clone.mac} up')
     clone.put('/etc/vcs/key', cluster.key, 0o600)
-    clone.run(f'exec vcsctl join lab --no-wait {cluster[3].join_arguments()}')
+    clone.run(f'exec vcsctl cluster join lab --no-wait {cluster[3].join_arguments()}')
     lab.wait_for('node 3 may not join yet', source='kernel', since=since)
     assert not lab.events.find('replays the journal', source='kernel', since=since)
     lab.disk.release(3)

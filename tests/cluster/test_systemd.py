@@ -36,7 +36,7 @@ def wait_unit(host, state, status):
 def test_unit_state_follows_the_membership(lab):
     first, second = lab.hosts.values()
     first.put(CONF, CLUSTER_CONF)
-    first.run('exec vcsctl create lab')
+    first.run('exec vcsctl cluster create lab')
     configuration.install(second, {CONF: CLUSTER_CONF.replace('fence = manual', 'colour = red'),
                                    KEY: first.read_bytes(KEY)})
     second.run('exec systemctl enable vcs@lab vcs-leave')
@@ -46,7 +46,7 @@ def test_unit_state_follows_the_membership(lab):
     second.put(CONF, CLUSTER_CONF)
     systemd.systemctl(second, 'start --no-block vcs@lab')
     wait_unit(second, 'activating', 'missing: 1')
-    first.run('exec vcsctl up lab --no-wait')
+    first.run('exec vcsctl cluster up lab --no-wait')
     wait_unit(second, 'active', 'member, quorate')
 
     # After an eviction the unit restarts and joins again.
@@ -56,7 +56,7 @@ def test_unit_state_follows_the_membership(lab):
     lab.network.heal()
     wait_unit(second, 'activating', 'this node is no longer a member')
     # This fails if node 2 has already reported that it had nothing in use.
-    first.try_run('exec vcsctl confirm lab 2 --yes')
+    first.try_run('exec vcsctl fence confirm lab 2 --yes')
     assert wait_unit(second, 'active', 'member, quorate')['NRestarts'] != '0'
 
     since = lab.cursor()

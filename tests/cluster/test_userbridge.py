@@ -74,17 +74,17 @@ def test_one_node_cluster_outlives_its_daemon(lab):
     def join_and_mount():
         since = lab.cursor()
         # The join loads the bridge, and stays pending without a daemon.
-        node.vcsctl_must_fail('join alpha --wait 1 -p userbridge -o grace=60',
+        node.vcsctl_must_fail('cluster join alpha --wait 1 -p userbridge -o grace=60',
                               'the membership daemon is not running')
         node.wait_event('state', since, state='joining')
         daemon = start_lone(lab)
         node.wait_event('state', since, state='member')
         node.wait_event('quorum', since, quorate=True)
         assert [(entry['nodeid'], entry['node_state'])
-                for entry in node.query('nodes')] == [(1, 'member')]
+                for entry in node.query('node list')] == [(1, 'member')]
         node.mount()
         node.wait_commits(20)
-        (listener,) = node.query('listeners')
+        (listener,) = node.query('listener list')
         assert listener['listener'].startswith('minigfs:') and listener['phase'] == 'running'
         return daemon
 
@@ -114,13 +114,15 @@ def test_one_node_cluster_outlives_its_daemon(lab):
 
     # A mounted filesystem keeps a deleted network namespace alive, and until it
     # is unmounted no other incarnation of its node may join.
-    host.run(f'ip netns add other && {IN_NAMESPACE}vcsctl join alpha --no-wait -p userbridge')
+    host.run(f'ip netns add other && {IN_NAMESPACE}vcsctl cluster join alpha '
+             '--no-wait -p userbridge')
     daemon = start_lone(lab, prefix=IN_NAMESPACE)
     host.run(f'{IN_NAMESPACE}modprobe minigfs cluster=alpha device=/dev/shared')
     node.wait_commits(20)
     host.run('ip netns del other')
     for provider in 'userbridge', 'cman -o nodeid=1,auth=none,peers=1@10.77.0.1':
-        node.vcsctl_must_fail(f'join alpha -p {provider}', 'I/O in another network namespace')
+        node.vcsctl_must_fail(f'cluster join alpha -p {provider}',
+                              'I/O in another network namespace')
     node.wait_commits(20)
     node.unmount()
     daemon.kill(signal.SIGTERM)
@@ -148,7 +150,7 @@ def load_bridge(lab):
 def unload_bridge(lab):
     """The cluster must end whatever became of its daemon, and leak no memory."""
     host = lab.hosts[1]
-    host.try_run('vcsctl leave alpha')
+    host.try_run('vcsctl cluster leave alpha')
     lab.poll(lambda: host.try_run('[ -e /sys/cluster/alpha ]')[0], what='the cluster to end')
     host.run('killall vcs-fenced; rmmod vcs_userbridge && rmmod vcs')
     host.allow(r'kmemleak: \d+ new suspected')
@@ -187,11 +189,11 @@ def test_timeline_player_reports_an_unexpected_result(lab):
 @pytest.mark.lab(kmemleak=True)
 def test_cluster_has_one_owner_and_is_isolated_from_other_namespaces(lab):
     def visible_state():
-        return host.run('for what in status nodes listeners "fence -l" log; do '
+        return host.run('for what in status node listener fence log; do '
                         'vcsctl $what -j alpha; done | grep -v since_ms')
 
     host = load_bridge(lab)
-    host.run('ip netns add other && vcsctl join alpha --no-wait -p userbridge -o grace=60')
+    host.run('ip netns add other && vcsctl cluster join alpha --no-wait -p userbridge -o grace=60')
     # Eight daemons claim it at the same moment.
     daemons = [host.start('until [ -e /tmp/now ]; do usleep 1000; done; exec lone alpha 1')
                for _ in range(8)]
@@ -209,13 +211,13 @@ def test_cluster_has_one_owner_and_is_isolated_from_other_namespaces(lab):
     play(host, 'unprivileged', 'unshare -U -r ')
     play(host, 'unprivileged', 'unshare -U -r -n ')
     # Another namespace can have a cluster of the same name.
-    host.run(f'{IN_NAMESPACE}vcsctl join alpha --no-wait -p userbridge')
+    host.run(f'{IN_NAMESPACE}vcsctl cluster join alpha --no-wait -p userbridge')
     other = start_lone(lab, 9, IN_NAMESPACE)
-    assert json.loads(host.run(f'{IN_NAMESPACE}vcsctl nodes -j alpha'))[0]['nodeid'] == 9
-    host.run(f'{IN_NAMESPACE}vcsctl leave alpha')
+    assert json.loads(host.run(f'{IN_NAMESPACE}vcsctl node list -j alpha'))[0]['nodeid'] == 9
+    host.run(f'{IN_NAMESPACE}vcsctl cluster leave alpha')
     assert other.wait(10) == 0, other.text()
     assert visible_state() == before
 
-    host.run('vcsctl leave alpha && ip netns del other')
+    host.run('vcsctl cluster leave alpha && ip netns del other')
     assert owner.wait(10) == 0, owner.text()
     unload_bridge(lab)

@@ -137,7 +137,7 @@ def check_report_has_no_secrets(machine):
     machine.write('etc/vcs/fence.conf', '[default]\nagent = /bin/true\n'
                   'option.password = correcthorse\noption.ip = 192.0.2.9\n')
     machine.write('var/lib/vcs/not-built/1.2.3', 'login correcthorse refused\n')
-    machine.run('vcsctl create alpha 192.0.2.1 192.0.2.2')
+    machine.run('vcsctl cluster create alpha 192.0.2.1 192.0.2.2')
     report = machine.run('vcsctl report')
     for text in 'agent = /bin/true', 'address = 192.0.2.1', 'login *** refused':
         assert text in report
@@ -213,7 +213,7 @@ def test_new_kernel_gets_modules_beside_other_dkms_modules(machine, suite):
     install_dkms(machine, suite)
     machine.run(f'mv {modules} /tmp/modules')
     machine.run(f'{APT} install vcs-dkms vcs-tools libvcs-dev')
-    machine.run('vcsctl create alpha 192.0.2.1')
+    machine.run('vcsctl cluster create alpha 192.0.2.1')
     kbuild, config, manual_build = (
         '\n'.join([*lines, '']) for lines in guide('installation/install.rst', 'Modules of your own'))
     sources = {'my.c': CONSUMER, 'Kbuild': kbuild}

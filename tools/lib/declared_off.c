@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: GPL-2.0-only
 /*
- * Records the nodes that "vcsctl confirm" or "vcsctl remove --powered-off" has declared powered
- * off, so that vcs-fenced does not power them on again after a fence with action=reboot. A record
- * is an empty file. vcs-fenced removes it when the node is a member again.
+ * Records the nodes that "vcsctl fence confirm" or "vcsctl node remove --powered-off" has declared
+ * powered off, so that vcs-fenced does not power them on again after a fence with action=reboot. A
+ * record is an empty file. vcs-fenced removes it when the node is a member again.
  */
 #include <limits.h>
 #include <stdio.h>

@@ -6,7 +6,7 @@
 #include "fence_conf.h"
 
 #define DISTRUST_REASON	"reported \"off\" while the node was running"
-#define DISTRUST_REMEDY	"correct fence.conf, or check the cabling and pass vcsctl fence --test"
+#define DISTRUST_REMEDY	"correct fence.conf, or check the cabling and pass vcsctl fence test"
 
 #define DISTRUST_INCARNATION_SIZE	32
 

@@ -981,7 +981,7 @@ int vcs_group_set_dirty(struct vcs_group *group, bool dirty);
  * @group: group handle
  * @cause: up to VCS_NAME_MAX letters, digits and "._:-", such as "tcp:2"; NULL or "" clears it
  *
- * "vcsctl status" and "vcsctl listeners" show @cause, unless the group itself is waiting, for
+ * "vcsctl status" and "vcsctl listener list" show @cause, unless the group itself is waiting, for
  * example for a fence. It is cleared when the client exits.
  *
  * Return: 0 or one of the common errors.

@@ -231,7 +231,7 @@ static void on_shutdown(corosync_cfg_handle_t handle, corosync_cfg_shutdown_flag
 
 	(void)flags;
 	if (in_cluster)
-		cfg_context->log("refusing corosync shutdown: run \"vcsctl leave\" first");
+		cfg_context->log("refusing corosync shutdown: run \"vcsctl cluster leave\" first");
 	corosync_cfg_replyto_shutdown(handle,
 				      in_cluster ? COROSYNC_CFG_SHUTDOWN_FLAG_NO :
 						   COROSYNC_CFG_SHUTDOWN_FLAG_YES);

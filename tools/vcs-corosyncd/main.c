@@ -38,7 +38,7 @@ static struct nodelist_file nodelist_file;
 static const char usage_text[] = "usage: vcs-corosyncd [-f] [-n CLUSTER]\n"
 "\n"
 "Provide membership on top of a running corosync, for a cluster that was joined with\n"
-"\"vcsctl join CLUSTER -p userbridge\".\n"
+"\"vcsctl cluster join CLUSTER -p userbridge\".\n"
 "\n"
 "  -n, --name CLUSTER    default: cluster_name of corosync.conf\n"
 "  -f, --foreground      run in the foreground and log to the terminal\n"

@@ -54,7 +54,7 @@ static bool ready;	/* filesystems can be mounted */
 static const char usage_text[] = "usage: vcs-dlmd [-f] CLUSTER\n"
 "\n"
 "Control the kernel's DLM, and thereby GFS2, for a cluster that this node has joined\n"
-"with \"vcsctl join CLUSTER\" or \"vcsctl up CLUSTER\".\n"
+"with \"vcsctl cluster join CLUSTER\" or \"vcsctl cluster up CLUSTER\".\n"
 "\n"
 "  -f, --foreground      run in the foreground and log to the terminal\n"
 "  -h, --help            show this help\n";

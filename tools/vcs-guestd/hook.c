@@ -13,7 +13,7 @@
 #define TIMEOUT_MS	10000	/* how long to retry; allows for a restart of the daemon */
 #define RETRY_US	200000
 
-#define NOT_LISTED	"this cluster guest is not in the guest list: see \"vcsctl guest\""
+#define NOT_LISTED	"this cluster guest is not in the guest list: see \"vcsctl guest list\""
 #define NO_DAEMON	"this cluster guest may be running elsewhere: start vcs-guestd"
 
 static bool guest_file_exists(const char *name)

@@ -213,7 +213,7 @@ static bool try_finish_drain(void)
 	if (!guest)
 		return !vcs_group_leave(group);
 	snprintf(text, sizeof(text), "draining: waiting for %s",
-		 node.is_stopped ? "a recovery: see vcsctl listeners" :
+		 node.is_stopped ? "a recovery: see vcsctl listener list" :
 		 *guest		 ? guest :
 				   "the guest list");
 	if (strcmp(last_status, text))

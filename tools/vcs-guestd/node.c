@@ -152,7 +152,7 @@ static void request_process(struct node *node, struct request *req)
 		request_fail(node, req, "%s belongs to node %u: start it there", guest->name,
 			     guest->host);
 	else if (kind == GMSG_START && guest->state < GUEST_STOPPED)
-		request_fail(node, req, "%s is not ready on this host: see \"vcsctl guest\"",
+		request_fail(node, req, "%s is not ready on this host: see \"vcsctl guest list\"",
 			     guest->name);
 	else if (kind == GMSG_CLAIM && guest->state == GUEST_STOPPING)
 		request_fail(node, req, "%s is being shut down by a drain, and cannot migrate",

@@ -298,7 +298,8 @@ static void handle_add(struct node *node, struct job_context ctx, const char *na
 	};
 	strcpy(ctx.job.guest.name, name);
 	if (!node->has_list || node->self.draining)
-		send_error(ctx.client, "this host is not accepting guests: see \"vcsctl guest\"");
+		send_error(ctx.client,
+			   "this host is not accepting guests: see \"vcsctl guest list\"");
 	else if (*node->libvirt)
 		send_error(ctx.client, node->libvirt);
 	else if (guest_lookup(&node->list, name))

@@ -64,10 +64,8 @@ int vcsctl_flush(int code)
 	return code ? code : VCSCTL_ERROR;
 }
 
-static void print_help(const struct vcsctl *ctl, FILE *out)
+void vcsctl_print_help(const struct vcsctl_cmd *cmd, FILE *out)
 {
-	const struct vcsctl_cmd *cmd = ctl->cmd;
-
 	fprintf(out, "usage: vcsctl %s%s%s\n\n%c%s.\n\n", cmd->name,
 		*cmd->args ? " " : "", cmd->args,
 		toupper((unsigned char)cmd->summary[0]), cmd->summary + 1);
@@ -98,11 +96,11 @@ int vcsctl_getopt(struct vcsctl *ctl, int argc, char **argv,
 			ctl->json = true;
 			break;
 		case 'h':
-			print_help(ctl, stdout);
+			vcsctl_print_help(ctl->cmd, stdout);
 			exit(VCSCTL_OK);
 		case '?':
 			/* getopt has already reported the offending option. */
-			print_help(ctl, stderr);
+			vcsctl_print_help(ctl->cmd, stderr);
 			if (errors_as_json)
 				print_error(VCSCTL_USAGE, ctl->cmd->name, "invalid command line");
 			exit(VCSCTL_USAGE);
@@ -178,20 +176,4 @@ const char *vcsctl_prompt(const char *prompt, char *line, int len)
 		return NULL;
 	}
 	return strip_whitespace(line);
-}
-
-int vcsctl_prompt_nodeid(const char *verb, const char *done, uint32_t nodeid)
-{
-	char line[64], prompt[64], expected[16];
-	const char *input;
-
-	snprintf(expected, sizeof(expected), "%u", nodeid);
-	snprintf(prompt, sizeof(prompt), "\nType the node ID to %s: ", verb);
-	input = vcsctl_prompt(prompt, line, sizeof(line));
-	if (!input)
-		return vcsctl_fail(VCSCTL_ERROR, "not %s: no input", done);
-	if (strcmp(input, expected))
-		return vcsctl_fail(VCSCTL_ERROR, "not %s: got \"%s\", expected %s",
-				   done, input, expected);
-	return VCSCTL_OK;
 }

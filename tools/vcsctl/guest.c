@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: GPL-2.0-only
-/* vcsctl guest and vcsctl drain, the clients of vcs-guestd. */
+/* The guest commands and vcsctl node drain, the clients of vcs-guestd. */
 #include <errno.h>
 #include <inttypes.h>
 #include <stdlib.h>
@@ -11,6 +11,7 @@
 #include "cluster_lock.h"
 #include "guest.h"
 #include "module.h"
+#include "node_name.h"
 
 #define GUEST_TIMEOUT_MS	30000
 
@@ -132,7 +133,7 @@ static void guest_list_print(const json_t *guest_list)
 			printf("node %" PRId64 " has %" PRId64 " MiB free\n",
 			       vcs_json_int(host, "nodeid"), vcs_json_int(host, "free_mib"));
 	if (vcs_json_true(guest_list, "recovering"))
-		puts("list may be stale while a host joins or leaves; see \"vcsctl listeners\"");
+		puts("the list may be stale during a recovery; see \"vcsctl listener list\"");
 }
 
 static json_t *guest_find_host(const json_t *guest_list, int64_t nodeid)
@@ -164,11 +165,14 @@ void guest_list_add_missing_hosts(struct vcsctl *ctl, json_t *guest_list)
 	json_decref(nodes);
 }
 
-static int guest_show_list(struct vcsctl *ctl)
+static int guest_list_main(struct vcsctl *ctl, int argc, char **argv)
 {
 	json_t *guest_list;
-	int ret = guest_request("list", "", 0, &guest_list);
+	int ret;
 
+	vcsctl_getopt(ctl, argc, argv, "", NULL);
+	vcsctl_check_max_args(ctl, argc, argv, 0);
+	ret = guest_request("list", "", 0, &guest_list);
 	if (!ret)
 		guest_list_add_missing_hosts(ctl, guest_list);
 	if (!ret && ctl->json)
@@ -178,6 +182,16 @@ static int guest_show_list(struct vcsctl *ctl)
 	json_decref(guest_list);
 	return ret;
 }
+
+const struct vcsctl_cmd cmd_guest_list = {
+	.name = "guest list",
+	.args = "",
+	.summary = "list the highly available virtual machines and their hosts",
+	.options =
+"To start, stop, edit or migrate a managed guest, use virsh on its current host.\n"
+"\n",
+	.run = guest_list_main,
+};
 
 static bool guest_change_is_done(const json_t *guest, bool is_removed)
 {
@@ -204,7 +218,7 @@ static int guest_wait_for_change(const struct vcsctl *ctl, const char *name, boo
 	}
 	if (!ret && !guest_change_is_done(guest, is_removed))
 		ret = vcsctl_fail(VCSCTL_TIMEOUT,
-				  "%s: timed out waiting for the change, but the operation continues; see \"vcsctl guest\"",
+				  "%s: timed out waiting for the change, but the operation continues; see \"vcsctl guest list\"",
 				  name);
 	else if (!ret && ctl->json)
 		vcsctl_print_json(guest ?: json_object());
@@ -217,49 +231,106 @@ static int guest_wait_for_change(const struct vcsctl *ctl, const char *name, boo
 	return ret;
 }
 
-static int guest_main(struct vcsctl *ctl, int argc, char **argv)
+static const char *guest_name_arg(const struct vcsctl *ctl, int argc, char **argv)
+{
+	if (argc - optind != 1)
+		vcsctl_usage(ctl, "specify exactly one guest");
+	return argv[optind];
+}
+
+/* Parse the options of "add" and "set". Returns the argument of --prefer, or NULL. */
+static const char *guest_prefer_option(struct vcsctl *ctl, int argc, char **argv)
 {
 	static const struct option options[] = {
 		{ "prefer", required_argument, NULL, 'p' },
 		{ 0 }
 	};
-	bool has_prefer = false;
-	uint32_t prefer = 0;
-	const char *verb;
+	const char *prefer = NULL;
 
-	while (vcsctl_getopt(ctl, argc, argv, "p:", options) != -1) {
-		prefer = vcsctl_parse_number(ctl, "node ID", optarg, 0, UINT32_MAX);
-		has_prefer = true;
-	}
-	if (optind == argc && !has_prefer)
-		return guest_show_list(ctl);
-	verb = argv[optind] ?: "";
-	if (strcmp(verb, "add") && strcmp(verb, "set") && strcmp(verb, "remove"))
-		vcsctl_usage(ctl,
-			     "expected add, set or remove; use virsh to start, stop and migrate guests");
-	if (argc - optind != 2)
-		vcsctl_usage(ctl, "specify exactly one guest");
-	if (*verb != 'a' && has_prefer != (*verb == 's'))
-		vcsctl_usage(ctl, has_prefer ? "remove does not take --prefer" :
-					       "set requires --prefer NODE");
-	return guest_request(*verb == 's' ? "prefer" : verb, argv[optind + 1], prefer, NULL) ?:
-	       guest_wait_for_change(ctl, argv[optind + 1], *verb == 'r');
+	while (vcsctl_getopt(ctl, argc, argv, "p:", options) != -1)
+		prefer = optarg;
+	return prefer;
 }
 
-const struct vcsctl_cmd cmd_guest = {
-	.name = "guest",
-	.args = "[add NAME [--prefer NODE] | set NAME --prefer NODE | remove NAME]",
-	.summary = "list or manage highly available virtual machines",
+/* Look up @node in the cluster that vcs-guestd uses. Returns an exit code. */
+static int guest_resolve_host(struct vcsctl *ctl, const char *node, uint32_t *nodeid)
+{
+	json_t *guest_list;
+	int ret = guest_request("list", "", 0, &guest_list);
+
+	ret = ret ?: node_resolve(ctl, vcs_json_str(guest_list, "cluster"), node, nodeid);
+	json_decref(guest_list);
+	return ret;
+}
+
+/* Send request @verb and wait for its effect. @prefer is a NODE argument, or NULL or "0". */
+static int guest_change(struct vcsctl *ctl, const char *verb, const char *name, const char *prefer)
+{
+	uint32_t nodeid = 0;
+	int ret = VCSCTL_OK;
+
+	if (prefer && strcmp(prefer, "0"))
+		ret = guest_resolve_host(ctl, prefer, &nodeid);
+	ret = ret ?: guest_request(verb, name, nodeid, NULL);
+	return ret ?: guest_wait_for_change(ctl, name, !strcmp(verb, "remove"));
+}
+
+static int guest_add_main(struct vcsctl *ctl, int argc, char **argv)
+{
+	const char *prefer = guest_prefer_option(ctl, argc, argv);
+
+	return guest_change(ctl, "add", guest_name_arg(ctl, argc, argv), prefer);
+}
+
+const struct vcsctl_cmd cmd_guest_add = {
+	.name = "guest add",
+	.args = "GUEST [--prefer NODE]",
+	.summary = "make a virtual machine highly available",
 	.options =
-"Managed guests are restarted on another host when their host fails. Run \"add\" on\n"
-"the host where the guest is defined in libvirt, and the other commands anywhere.\n"
-"To start, stop, edit or migrate a managed guest, use virsh on its current host.\n"
+"The guest is restarted on another host when its host fails. Run this command on\n"
+"the host where the guest is defined in libvirt. To start, stop, edit or migrate\n"
+"the guest afterwards, use virsh on its current host.\n"
 "\n"
-"  -p, --prefer NODE     preferred host for starting the guest; 0 for none\n",
-	.run = guest_main,
+"  -p, --prefer NODE     preferred host for starting the guest\n",
+	.run = guest_add_main,
 };
 
-/* vcsctl drain: migrate the guests away, unmount GFS2, and leave the cluster. */
+static int guest_set_main(struct vcsctl *ctl, int argc, char **argv)
+{
+	const char *prefer = guest_prefer_option(ctl, argc, argv);
+	const char *name = guest_name_arg(ctl, argc, argv);
+
+	if (!prefer)
+		vcsctl_usage(ctl, "specify --prefer NODE");
+	return guest_change(ctl, "prefer", name, prefer);
+}
+
+const struct vcsctl_cmd cmd_guest_set = {
+	.name = "guest set",
+	.args = "GUEST --prefer NODE",
+	.summary = "change the preferred host of a virtual machine",
+	.options =
+"  -p, --prefer NODE     preferred host for starting the guest; 0 for none\n",
+	.run = guest_set_main,
+};
+
+static int guest_remove_main(struct vcsctl *ctl, int argc, char **argv)
+{
+	vcsctl_getopt(ctl, argc, argv, "", NULL);
+	return guest_change(ctl, "remove", guest_name_arg(ctl, argc, argv), NULL);
+}
+
+const struct vcsctl_cmd cmd_guest_remove = {
+	.name = "guest remove",
+	.args = "GUEST",
+	.summary = "stop managing a virtual machine",
+	.options =
+"The guest keeps its current state, and no longer fails over.\n"
+"\n",
+	.run = guest_remove_main,
+};
+
+/* vcsctl node drain: migrate the guests away, unmount GFS2, and leave the cluster. */
 
 #define DRAIN_LOCK	"drain"
 /*
@@ -301,7 +372,7 @@ static void drain_print_progress(const json_t *first, const json_t *before, cons
 			guest_print(cur);
 	}
 	if (vcs_json_true(now, "recovering") && json_field_differs(before, now, "recovering"))
-		puts("waiting for a host to join or leave; see \"vcsctl listeners\"");
+		puts("waiting for a host to join or leave; see \"vcsctl listener list\"");
 }
 
 static const char *local_unavailable_reason(const json_t *guest_list)
@@ -533,8 +604,8 @@ static int drain_main(struct vcsctl *ctl, int argc, char **argv)
 	return ret;
 }
 
-const struct vcsctl_cmd cmd_drain = {
-	.name = "drain",
+const struct vcsctl_cmd cmd_node_drain = {
+	.name = "node drain",
 	.args = "[CLUSTER] [-f]",
 	.summary = "migrate all guests away, unmount GFS2, and leave the cluster",
 	.options =

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-only */
-/* Access to vcs-guestd, shared by "vcsctl guest", "drain" and "check". */
+/* Access to vcs-guestd, shared by "vcsctl guest list", "node drain" and "check". */
 #ifndef VCSCTL_GUEST_H
 #define VCSCTL_GUEST_H
 

@@ -38,9 +38,9 @@ static const struct {
 } uapi_names[] = {
 	{ "GET_CLUSTER", "vcsctl status" },
 	{ "GET_NODELIST", "the cluster configuration file" },
-	{ "GET_NODE", "vcsctl nodes" },
-	{ "GET_FENCE", "vcsctl fence -l" },
-	{ "FENCE_CONFIRM", "vcsctl confirm" },
+	{ "GET_NODE", "vcsctl node list" },
+	{ "GET_FENCE", "vcsctl fence list" },
+	{ "FENCE_CONFIRM", "vcsctl fence confirm" },
 	{ "FORCE", "--force" },
 };
 
@@ -118,7 +118,7 @@ int vcsctl_fail_error(const struct vcs_error *e)
 	}
 }
 
-static int connect_kernel(struct vcsctl *ctl, struct vcs_error *e)
+int vcsctl_connect(struct vcsctl *ctl, struct vcs_error *e)
 {
 	return ctl->client ? 0 : vcs_client_open(&ctl->client, e);
 }
@@ -127,7 +127,7 @@ void vcsctl_begin(struct vcsctl *ctl, enum vcs_cmd cmd)
 {
 	struct vcs_error e;
 
-	if (connect_kernel(ctl, &e))
+	if (vcsctl_connect(ctl, &e))
 		exit(vcsctl_fail_error(&e));
 	vcs_client_begin(ctl->client, cmd);
 }
@@ -151,7 +151,7 @@ static json_t *dump_with_retry(struct vcsctl *ctl, enum vcs_cmd cmd,
 	json_t *array;
 	int ret, i;
 
-	if (connect_kernel(ctl, e))
+	if (vcsctl_connect(ctl, e))
 		return NULL;
 	for (i = 0; i < DUMP_ATTEMPTS; i++) {
 		array = json_array();
@@ -222,7 +222,7 @@ bool vcsctl_is_quorate(struct vcsctl *ctl, const char *name)
 }
 
 #define NO_CLUSTER_ERROR \
-	"this node is not in any cluster; join one with \"vcsctl up\" or \"vcsctl join\""
+	"this node is not in any cluster; join one with \"vcsctl cluster up\" or \"vcsctl cluster join\""
 
 /* Returns the name of the only cluster, or exits. The string is never freed. */
 static const char *default_cluster(struct vcsctl *ctl, bool or_ended)

@@ -1,32 +1,216 @@
 // SPDX-License-Identifier: GPL-2.0-only
-/* vcsctl, the administration tool of the Virtual Cluster Switch: command dispatch. */
+/*
+ * vcsctl, the administration tool of the Virtual Cluster Switch: command dispatch and help.
+ *
+ * The name of a command is one word, such as "status", or a noun and a subcommand, such as "fence
+ * list". A noun without a subcommand runs its "list" if it has one, so it never changes anything.
+ */
+#include <limits.h>
 #include <stdio.h>
+#include <stdlib.h>
 #include <string.h>
 #include "../../include/vcs_version.h"
 #include "module.h"
+#include "typo.h"
 #include "vcsctl.h"
 
-static const struct vcsctl_cmd *const cmds[] = {
-	&cmd_create, &cmd_check, &cmd_up, &cmd_down, &cmd_status, &cmd_nodes,
-	&cmd_listeners, &cmd_locks, &cmd_fence, &cmd_confirm, &cmd_monitor, &cmd_log,
-	&cmd_add, &cmd_remove, &cmd_set, &cmd_key, &cmd_guest, &cmd_drain,
-	&cmd_run, &cmd_join, &cmd_leave, &cmd_providers, &cmd_report,
-	&cmd_metrics,
+/* Each entry is either a heading for the help text or a command. */
+static const struct entry {
+	const char *heading;
+	const struct vcsctl_cmd *cmd;
+} entries[] = {
+#define HEADING(text)	{ .heading = (text) },
+#define COMMAND(name)	{ .cmd = &(name) },
+#include "commands.def"
 };
 
-#define NR_CMDS (sizeof(cmds) / sizeof(*cmds))
+#define NR_ENTRIES (sizeof(entries) / sizeof(*entries))
+
+/* Returns the command at or after entries[*@pos] and advances *@pos, or NULL at the end. */
+static const struct vcsctl_cmd *next_command(size_t *pos)
+{
+	while (*pos < NR_ENTRIES && !entries[*pos].cmd)
+		++*pos;
+	return *pos < NR_ENTRIES ? entries[(*pos)++].cmd : NULL;
+}
+
+/* Returns the second word of the command's name, or "". */
+static const char *subcommand_of(const struct vcsctl_cmd *cmd)
+{
+	const char *space = strchr(cmd->name, ' ');
+
+	return space ? space + 1 : "";
+}
+
+static bool has_first_word(const struct vcsctl_cmd *cmd, const char *word)
+{
+	size_t len = strcspn(cmd->name, " ");
+
+	return strlen(word) == len && !strncmp(cmd->name, word, len);
+}
+
+/* @subcommand is "" for a command of one word. */
+static const struct vcsctl_cmd *find_command(const char *word, const char *subcommand)
+{
+	const struct vcsctl_cmd *cmd;
+
+	for (size_t pos = 0; (cmd = next_command(&pos));)
+		if (has_first_word(cmd, word) && !strcmp(subcommand_of(cmd), subcommand))
+			return cmd;
+	return NULL;
+}
+
+static bool is_noun(const char *word)
+{
+	const struct vcsctl_cmd *cmd;
+
+	for (size_t pos = 0; (cmd = next_command(&pos));)
+		if (has_first_word(cmd, word) && *subcommand_of(cmd))
+			return true;
+	return false;
+}
 
 static void print_commands(FILE *out)
 {
-	size_t i;
+	const struct entry *entry;
 
-	fprintf(out, "usage: vcsctl COMMAND [ARGUMENTS]\n\n");
-	for (i = 0; i < NR_CMDS; i++)
-		fprintf(out, "  %-10s %s\n", cmds[i]->name, cmds[i]->summary);
-	fprintf(out,
-		"\nRun \"vcsctl COMMAND -h\" for details. Every command accepts -j for JSON output.\n"
-		"\"vcsctl --version\" prints the versions of vcsctl and the kernel module.\n"
-		"CLUSTER may be omitted if there is only one cluster.\n");
+	fputs("usage: vcsctl COMMAND [SUBCOMMAND] [ARGUMENTS]\n"
+	      "       vcsctl --version\n", out);
+	for (entry = entries; entry < entries + NR_ENTRIES; entry++)
+		if (entry->cmd)
+			fprintf(out, "  %-15s  %s\n", entry->cmd->name, entry->cmd->summary);
+		else
+			fprintf(out, "\n%s:\n", entry->heading);
+	fputs("\nA node is specified by its name, address or node ID. The cluster name may be\n"
+	      "omitted if there is only one cluster. Every command accepts -j for JSON output.\n",
+	      out);
+}
+
+static void print_subcommands(const char *noun, FILE *out)
+{
+	const struct vcsctl_cmd *cmd;
+
+	fprintf(out, "usage: vcsctl %s SUBCOMMAND [ARGUMENTS]\n\n", noun);
+	for (size_t pos = 0; (cmd = next_command(&pos));)
+		if (has_first_word(cmd, noun))
+			fprintf(out, "  %-8s  %s\n", subcommand_of(cmd), cmd->summary);
+	fprintf(out, "\nRun \"vcsctl help %s SUBCOMMAND\" for details.\n", noun);
+}
+
+/*
+ * Rank @cmd as a replacement for the unknown command "@first @second". Lower is better, and INT_MAX
+ * means that they are unrelated. The distance of @first counts most. At equal distance, a match
+ * with the first word of the name beats a match with its subcommand. Among the subcommands of a
+ * noun, one that resembles @second comes first, followed by "list" if the noun itself was
+ * misspelled.
+ */
+static int suggestion_rank(const struct vcsctl_cmd *cmd, const char *first, const char *second)
+{
+	enum { RANK_LIST = TYPO_UNRELATED, RANK_ANY, RANK_NOUN_OMITTED, RANKS_PER_TYPO };
+	const char *sub = subcommand_of(cmd);
+	int to_first = typo_distance(first, cmd->name, strcspn(cmd->name, " "));
+	int to_sub = typo_distance(first, sub, strlen(sub));
+	int rank = *sub ? typo_distance(second, sub, strlen(sub)) : 0;
+
+	if (to_sub < to_first)
+		return to_sub * RANKS_PER_TYPO + RANK_NOUN_OMITTED;
+	if (to_first == TYPO_UNRELATED)
+		return INT_MAX;
+	if (rank == TYPO_UNRELATED)
+		rank = to_first && !strcmp(sub, "list") ? RANK_LIST : RANK_ANY;
+	return to_first * RANKS_PER_TYPO + rank;
+}
+
+/* Report an unknown command and suggest the closest ones. @second may be "". */
+static int fail_unknown_command(const char *first, const char *second)
+{
+	const struct vcsctl_cmd *cmd, *closest[NR_ENTRIES];
+	bool show_second = is_noun(first);
+	char hint[256] = "see \"vcsctl help\"";
+	int rank, best = INT_MAX;
+	size_t nr = 0, len = 0;
+
+	for (size_t pos = 0; (cmd = next_command(&pos));) {
+		rank = suggestion_rank(cmd, first, second);
+		if (rank < best) {
+			best = rank;
+			nr = 0;
+		}
+		if (rank == best && rank != INT_MAX)
+			closest[nr++] = cmd;
+	}
+	for (size_t i = 0; i < nr && len < sizeof(hint); i++)
+		len += snprintf(hint + len, sizeof(hint) - len, "%s\"%s\"%s",
+				!i ? "did you mean " : i < nr - 1 ? ", " : " or ",
+				closest[i]->name, i < nr - 1 ? "" : "?");
+	return vcsctl_fail(VCSCTL_USAGE, "unknown command \"%.64s%s%.64s\"; %s", first,
+			   show_second ? " " : "", show_second ? second : "", hint);
+}
+
+static int help_main(struct vcsctl *ctl, int argc, char **argv)
+{
+	const struct vcsctl_cmd *cmd;
+	const char *first, *second;
+
+	vcsctl_getopt(ctl, argc, argv, "", NULL);
+	vcsctl_check_max_args(ctl, argc, argv, 2);
+	if (optind == argc) {
+		print_commands(stdout);
+		return VCSCTL_OK;
+	}
+	first = argv[optind];
+	second = argv[optind + 1] ?: "";
+	cmd = find_command(first, second) ?: find_command(first, "");
+	if (cmd)
+		vcsctl_print_help(cmd, stdout);
+	else if (is_noun(first) && !*second)
+		print_subcommands(first, stdout);
+	else
+		return fail_unknown_command(first, second);
+	return VCSCTL_OK;
+}
+
+const struct vcsctl_cmd cmd_help = {
+	.name = "help",
+	.args = "[COMMAND [SUBCOMMAND]]",
+	.summary = "show the arguments and options of a command",
+	.run = help_main,
+};
+
+/* Run @cmd. @argv[0] is the last word of its name. */
+static int run_command(const struct vcsctl_cmd *cmd, int argc, char **argv)
+{
+	struct vcsctl ctl = { .cmd = cmd };
+	char progname[32];
+
+	/* getopt prefixes its error messages with this name. */
+	snprintf(progname, sizeof(progname), "vcsctl %s", cmd->name);
+	argv[0] = progname;
+	return cmd->run(&ctl, argc, argv);
+}
+
+static bool is_help_option(const char *arg)
+{
+	return !strcmp(arg, "-h") || !strcmp(arg, "--help");
+}
+
+/* @argv[0] is a noun, and @next is the following argument or "". */
+static int run_subcommand(int argc, char **argv, const char *next)
+{
+	bool has_subcommand = argc > 1 && *next != '-';
+	const struct vcsctl_cmd *cmd = find_command(argv[0], has_subcommand ? next : "list");
+
+	if (is_help_option(next)) {
+		print_subcommands(argv[0], stdout);
+		return VCSCTL_OK;
+	}
+	if (cmd)
+		return run_command(cmd, argc - has_subcommand, argv + has_subcommand);
+	if (has_subcommand)
+		return fail_unknown_command(argv[0], next);
+	vcsctl_fail(VCSCTL_USAGE, "\"%s\" requires a subcommand", argv[0]);
+	print_subcommands(argv[0], stderr);
+	return VCSCTL_USAGE;
 }
 
 static void print_version(void)
@@ -36,41 +220,35 @@ static void print_version(void)
 	printf("vcsctl %s\nmodule %s\n", VCS_VERSION, *loaded ? loaded : "not loaded");
 }
 
+/* @argv[0] is the first argument after the program name. */
+static int dispatch(int argc, char **argv)
+{
+	const struct vcsctl_cmd *cmd = find_command(argv[0], "");
+	const char *next = argv[1] ?: "";
+
+	if (cmd)
+		return run_command(cmd, argc, argv);
+	if (is_noun(argv[0]))
+		return run_subcommand(argc, argv, next);
+	if (is_help_option(argv[0]))
+		return run_command(&cmd_help, argc, argv);
+	if (!strcmp(argv[0], "--version")) {
+		print_version();
+		return VCSCTL_OK;
+	}
+	if (*argv[0] == '-')
+		return vcsctl_fail(VCSCTL_USAGE,
+				   "\"%s\" must follow the command: vcsctl COMMAND %s",
+				   argv[0], argv[0]);
+	return fail_unknown_command(argv[0], next);
+}
+
 int main(int argc, char **argv)
 {
-	struct vcsctl ctl = { 0 };
-	const char *name;
-	char progname[32];
-	size_t i;
-
 	if (argc < 2) {
 		print_commands(stderr);
 		return VCSCTL_USAGE;
 	}
 	vcsctl_detect_json_option(argc, argv);
-	name = argv[1];
-	if (!strcmp(name, "-h") || !strcmp(name, "--help") || !strcmp(name, "help")) {
-		print_commands(stdout);
-		return vcsctl_flush(VCSCTL_OK);
-	}
-	if (!strcmp(name, "--version")) {
-		print_version();
-		return vcsctl_flush(VCSCTL_OK);
-	}
-	for (i = 0; i < NR_CMDS; i++) {
-		if (strcmp(cmds[i]->name, name))
-			continue;
-		ctl.cmd = cmds[i];
-		/* getopt prefixes its error messages with this name. */
-		snprintf(progname, sizeof(progname), "vcsctl %s", name);
-		argv[1] = progname;
-		return vcsctl_flush(ctl.cmd->run(&ctl, argc - 1, argv + 1));
-	}
-	if (*name == '-')
-		return vcsctl_fail(VCSCTL_USAGE,
-				   "\"%s\" must follow the command: vcsctl COMMAND %s",
-				   name, name);
-	vcsctl_fail(VCSCTL_USAGE, "unknown command \"%s\"", name);
-	print_commands(stderr);
-	return VCSCTL_USAGE;
+	return vcsctl_flush(dispatch(argc - 1, argv + 1));
 }

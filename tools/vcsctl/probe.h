@@ -39,7 +39,7 @@ bool cluster_detect_heartbeat(char *address, size_t len);
  * Probing the DLM port between this node and each other member. Only an inbound packet can test the
  * local firewall, so each peer is asked to send one:
  *
- *	vcsctl check				vcsctl up --foreground, on the peer
+ *	vcsctl check				vcsctl cluster up --foreground, on the peer
  *	     ---- ping: PING_REQUEST ---------->
  *	     <--- TCP SYN ----------------------	see lib/tcp_probe.h
  *	     <--- ping: PING_SYN_SENT ----------

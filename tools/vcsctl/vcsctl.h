@@ -9,6 +9,7 @@
 #define VCSCTL_H
 
 #include <getopt.h>
+#include <stdio.h>
 #include <string.h>
 #include "lib/json.h"
 #include "lib/table.h"
@@ -28,41 +29,24 @@ struct vcsctl {
 	const struct vcsctl_cmd *cmd;
 	bool json;
 	struct vcs_client *client;	/* NULL until first used */
+	struct node_directory *node_directories;	/* cache of node_name.c */
 };
 
 struct vcsctl_cmd {
-	const char *name;
+	const char *name;	/* one or two words, such as "status" or "fence list" */
 	const char *args;
 	const char *summary;
 	const char *options;	/* additional help text, or NULL */
 	int (*run)(struct vcsctl *ctl, int argc, char **argv);
 };
 
-extern const struct vcsctl_cmd cmd_create;
-extern const struct vcsctl_cmd cmd_check;
-extern const struct vcsctl_cmd cmd_up;
-extern const struct vcsctl_cmd cmd_down;
-extern const struct vcsctl_cmd cmd_add;
-extern const struct vcsctl_cmd cmd_remove;
-extern const struct vcsctl_cmd cmd_set;
-extern const struct vcsctl_cmd cmd_key;
-extern const struct vcsctl_cmd cmd_providers;
-extern const struct vcsctl_cmd cmd_join;
-extern const struct vcsctl_cmd cmd_leave;
-extern const struct vcsctl_cmd cmd_status;
-extern const struct vcsctl_cmd cmd_nodes;
-extern const struct vcsctl_cmd cmd_listeners;
-extern const struct vcsctl_cmd cmd_locks;
-extern const struct vcsctl_cmd cmd_fence;
-extern const struct vcsctl_cmd cmd_confirm;
-extern const struct vcsctl_cmd cmd_monitor;
-extern const struct vcsctl_cmd cmd_log;
-extern const struct vcsctl_cmd cmd_run;
-extern const struct vcsctl_cmd cmd_guest;
-extern const struct vcsctl_cmd cmd_drain;
-extern const struct vcsctl_cmd cmd_report;
-extern const struct vcsctl_cmd cmd_metrics;
+#define HEADING(text)
+#define COMMAND(name)	extern const struct vcsctl_cmd name;
+#include "commands.def"
+#undef HEADING
+#undef COMMAND
 
+void vcsctl_print_help(const struct vcsctl_cmd *cmd, FILE *out);
 /*
  * Like getopt_long(), but handles --json and --help itself, and exits on errors. @options may be
  * NULL.
@@ -91,6 +75,8 @@ int vcsctl_flush(int code);
 int vcsctl_fail_error(const struct vcs_error *e);
 /* Replace the UAPI identifiers in a kernel error message with their vcsctl equivalents. */
 void vcsctl_translate_error(const char *text, char *buf, size_t len);
+/* Open ctl->client unless it is open. Returns 0, or a negative errno with @e filled in. */
+int vcsctl_connect(struct vcsctl *ctl, struct vcs_error *e);
 /* Start a netlink request. Exits if the module is not available. */
 void vcsctl_begin(struct vcsctl *ctl, enum vcs_cmd cmd);
 /*
@@ -126,11 +112,6 @@ json_t *vcsctl_get_cluster(struct vcsctl *ctl, const char *cluster, struct vcs_e
 void vcsctl_require_terminal(const struct vcsctl *ctl);
 /* Read a line into @line and return it without surrounding whitespace, or NULL on EOF. */
 const char *vcsctl_prompt(const char *prompt, char *line, int len);
-/*
- * Make the user retype @nodeid. @verb and @done are the action and its past participle, such as
- * "fence" and "fenced". Returns an exit code.
- */
-int vcsctl_prompt_nodeid(const char *verb, const char *done, uint32_t nodeid);
 /* Returns the fences of @nodeid (0 for all nodes) that have not reached the state "fenced". */
 json_t *vcsctl_pending_fences(struct vcsctl *ctl, const char *cluster, uint32_t nodeid);
 /* The entry of @log for the last attempt to fence @nodeid, or NULL. */

@@ -160,7 +160,7 @@ static int report_leave_error(struct genl_info *info, int err, bool evicted)
 			return vcs_nl_error(info->extack, cluster, err,
 					    "CLUSTER: this node was evicted, but the cluster is still in use; unmount its filesystems and stop its services");
 		return vcs_nl_error(info->extack, cluster, err,
-				    "CLUSTER: in use; unmount or stop its users (see vcsctl listeners), or use FORCE, which gets this node fenced");
+				    "CLUSTER: in use; unmount or stop its users (see vcsctl listener list), or use FORCE, which gets this node fenced");
 	case -EAGAIN:
 		return vcs_nl_error(info->extack, cluster, err,
 				    "CLUSTER: recovery in progress; try again later, or use FORCE");

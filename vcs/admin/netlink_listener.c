@@ -111,7 +111,7 @@ static int report_listen_error(struct genl_info *info, int err)
 				    "CLUSTER: this node is leaving or is no longer a member");
 	case -ENOSPC:
 		return vcs_nl_error(info->extack, listener, err,
-				    "LISTENER: too many listeners on this node; see vcsctl listeners");
+				    "LISTENER: too many listeners on this node; see vcsctl listener list");
 	case -EOPNOTSUPP:
 		return vcs_nl_error(info->extack, cluster, err,
 				    "CLUSTER: groups are unavailable, because the provider does not support agreed messages");

@@ -18,7 +18,7 @@ static int manual_begin(struct vcs_fence_request *request)
 {
 	vcs_log(request->cluster, VCS_LOG_FENCE_ATTEMPT, request->nodeid,
 		request->incarnation,
-		"verify that the node is powered off, then run: vcsctl confirm %s %u",
+		"verify that the node is powered off, then run: vcsctl fence confirm %s %u",
 		vcs_cluster_name(request->cluster), request->nodeid);
 	request->timeout_ms = MANUAL_TIMEOUT_MS;
 	return 0;

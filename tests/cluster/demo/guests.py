@@ -40,7 +40,7 @@ def main():
         print(f'\nTime since the failure:\n  {fence.time - failure:6.2f} s  node 3 is fenced\n'
               f'  {first.time - failure:6.2f} s  web has booted on node {first.host} '
               'and writes to its disk\n')
-        show(2, 'vcsctl guest')
+        show(2, 'vcsctl guest list')
         print(f'\nVerified {hosts.verify()} writes of the guest: none repeated, none lost.')
         lab.check()
     print(f'\ndemo: finished in {time.monotonic() - start:.0f} s')

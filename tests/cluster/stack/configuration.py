@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-2.0-only
-"""The cluster "lab" as an administrator sets it up: with files and "vcsctl up"."""
+"""The cluster "lab" as an administrator sets it up: with files and "vcsctl cluster up"."""
 
 import json
 
@@ -7,7 +7,7 @@ CONF, KEY, FENCE_CONF = '/etc/vcs/lab.conf', '/etc/vcs/lab.key', '/etc/vcs/fence
 
 
 def create_command(lab, nodeids=None):
-    return 'vcsctl create lab ' + ' '.join(f'node{nodeid}={lab.hosts[nodeid].address}'
+    return 'vcsctl cluster create lab ' + ' '.join(f'node{nodeid}={lab.hosts[nodeid].address}'
                                            for nodeid in nodeids or lab.nodeids)
 
 
@@ -42,12 +42,12 @@ def make_fence_device_unreachable(host):
 
 def start_unit(host):
     """Start the command of vcs@lab.service and return its job."""
-    return host.spawn('exec vcsctl up --foreground lab', 'unit')
+    return host.spawn('exec vcsctl cluster up --foreground lab', 'unit')
 
 
 def wait_members(host, members):
     def reached():
-        status, text = host.try_run('exec vcsctl nodes -j lab')
+        status, text = host.try_run('exec vcsctl node list -j lab')
         return not status and [node['nodeid'] for node in json.loads(text)] == members
     host.lab.poll(reached, 90, f'{host.name} to see the members {members}')
 

@@ -118,7 +118,7 @@ class Hypervisors:
     def start_guestd(self, *nodeids, scheme='qemu+tcp'):
         for nodeid in nodeids:
             self.lab.hosts[nodeid].spawn(f'exec vcs-guestd -f -s {scheme} lab', 'guestd')
-        self.lab.run_on_all('until vcsctl guest >/dev/null 2>&1; do usleep 200000; done',
+        self.lab.run_on_all('until vcsctl guest list >/dev/null 2>&1; do usleep 200000; done',
                             nodeids, TIMEOUT)
 
     def stop_guestd(self, *nodeids, signal):
@@ -139,7 +139,7 @@ class Hypervisors:
         assert re.search(pattern, output), f'{command}: {output!r} does not match {pattern!r}'
 
     def status(self, nodeid):
-        return json.loads(self.run(nodeid, 'exec vcsctl guest -j'))
+        return json.loads(self.run(nodeid, 'exec vcsctl guest list -j'))
 
     def guests(self, nodeid):
         return {entry['guest']: entry for entry in self.status(nodeid)['guests']}

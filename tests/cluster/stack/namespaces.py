@@ -48,7 +48,7 @@ class Namespaces:
 
     def members(self, nodeid, cluster):
         """Return None while the node is not in the cluster."""
-        status, text = self.vcsctl(nodeid, f'nodes {cluster} -j')
+        status, text = self.vcsctl(nodeid, f'node list {cluster} -j')
         return None if status else [node['nodeid'] for node in json.loads(text)]
 
     def wait_members(self, cluster, members, on=None, timeout=120):
@@ -70,6 +70,6 @@ class Namespaces:
     def join(self, cluster, options):
         """Join on all nodes, without waiting for the cluster to form."""
         self.host.run('\n'.join(
-            f'ip netns exec n{nodeid} vcsctl join {cluster} --no-wait -K {KEY} '
+            f'ip netns exec n{nodeid} vcsctl cluster join {cluster} --no-wait -K {KEY} '
             f'-o nodeid={nodeid},{self.peers()},{options} || exit 1'
             for nodeid in self.nodeids), timeout=300)

@@ -65,7 +65,7 @@ class Node:
         """Wait until this node's messages can reach a peer."""
 
     def join_arguments(self):
-        """Return the arguments of "vcsctl join" that follow the cluster name."""
+        """Return the arguments of "vcsctl cluster join" that follow the cluster name."""
         raise NotImplementedError
 
     def start_monitor(self, options='-j'):
@@ -105,14 +105,15 @@ class Node:
         return json.loads(self.host.run(f'exec vcsctl {command} -j {self.cluster.name}'))
 
     def join(self):
-        self.host.run(f'exec vcsctl join {self.cluster.name} --no-wait {self.join_arguments()}')
+        self.host.run(f'exec vcsctl cluster join {self.cluster.name} --no-wait '
+                      f'{self.join_arguments()}')
 
     def leave(self, force=False):
         """Return (exit status, output)."""
-        return self.vcsctl(f'leave {"--force " if force else ""}{self.cluster.name}')
+        return self.vcsctl(f'cluster leave {"--force " if force else ""}{self.cluster.name}')
 
     def members(self):
-        return [entry['nodeid'] for entry in self.query('nodes')]
+        return [entry['nodeid'] for entry in self.query('node list')]
 
     def sysfs(self, name):
         return self.host.read(f'/sys/cluster/{self.cluster.name}/{name}').strip()

@@ -23,7 +23,7 @@ OFF_AFTER_FENCE = 10
 PATH_TIMEOUT = 16
 
 PRELOAD = '/usr/lib/lab/hardware_watchdog.so'
-UP = f'LD_PRELOAD={PRELOAD} vcsctl up lab'
+UP = f'LD_PRELOAD={PRELOAD} vcsctl cluster up lab'
 METHOD = '/sys/cluster/lab/fence_methods/reserve'
 UNFENCE_DETAIL = f'{METHOD}/unfence_detail'
 TRUST_LIO = 'echo {} >/sys/module/vcs_reserve/parameters/trust_lio'
@@ -33,7 +33,7 @@ def add_preload(archive):
     archive.copy(PRELOAD, process.BUILD / 'hardware_watchdog.so')
 
 
-# For the lab marker. "vcsctl up" configures only cman.
+# For the lab marker. "vcsctl cluster up" configures only cman.
 NEEDS = {**san.needs(disks=2), 'software': (san.INITIATOR, add_preload), 'providers': ['cman'],
          'portable': False}
 
@@ -77,10 +77,11 @@ class ReserveCluster(Filesystems):
             node.host.put('/etc/vcs/lab.key', self.cluster.key, 0o600)
 
     def up(self, *nodeids, watchdog=True):
-        self.lab.run_on_all(UP if watchdog else 'vcsctl up lab', nodeids or self.nodeids, 120)
+        self.lab.run_on_all(UP if watchdog else 'vcsctl cluster up lab',
+                            nodeids or self.nodeids, 120)
 
     def down(self, *nodeids):
-        self.lab.run_on_all('exec vcsctl down lab', nodeids or self.nodeids, 120)
+        self.lab.run_on_all('exec vcsctl cluster down lab', nodeids or self.nodeids, 120)
 
     def start_dlmd(self, *nodeids):
         gfs2.start_dlmd(self.cluster, *nodeids)

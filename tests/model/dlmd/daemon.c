@@ -149,7 +149,7 @@ int __wrap_eventfd(unsigned int count, int flags)
 	return open_file((struct file){ 0 });
 }
 
-/* The socket for "vcsctl locks" is not simulated. */
+/* The socket for "vcsctl lock list" is not simulated. */
 int __wrap_socket(int domain, int type, int protocol)
 {
 	if (domain != AF_NETLINK)

@@ -55,11 +55,13 @@ def test_every_fencing_level_is_queried(shell, configure):
 def test_default_agent_is_queried_for_the_nodes_of_a_cluster_file(shell, configure):
     agent = configure(FAILING, '[default]\nagent={agent}\n')
     assert 'no devices were tested' in shell(CHECK, status=1)
-    shell('vcsctl create $PWD/alpha.conf a=198.51.100.1 $(uname -n)=198.51.100.2 2001:db8::3')
+    shell('vcsctl cluster create $PWD/alpha.conf '
+          'a=198.51.100.1 $(uname -n)=198.51.100.2 2001:db8::3')
     assert f'node 3: {agent}: exit 1: the wire is cut' in shell(CHECK, status=1)
 
 
 def test_nodes_without_a_plug_are_not_fenced(shell, configure):
     configure('exit 0', '[default]\nagent={agent}\n[node 3]\nplug=7\n')
-    shell('vcsctl create $PWD/alpha.conf a=198.51.100.1 $(uname -n)=198.51.100.2 2001:db8::3')
+    shell('vcsctl cluster create $PWD/alpha.conf '
+          'a=198.51.100.1 $(uname -n)=198.51.100.2 2001:db8::3')
     assert 'other nodes: cannot be fenced' in shell(CHECK)

@@ -74,7 +74,7 @@ static void kernel_errors_are_translated(void **state)
 	vcsctl_translate_error("NODEID: no such member; GET_NODE lists them", text,
 			       sizeof(text));
 	assert_string_equal(text,
-			    "node: no such member; vcsctl nodes lists them");
+			    "node: no such member; vcsctl node list lists them");
 	vcsctl_translate_error("CLUSTER must be 1 to 31 characters",
 			       text, sizeof(text));
 	assert_string_equal(text, "cluster must be 1 to 31 characters");

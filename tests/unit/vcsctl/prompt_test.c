@@ -331,7 +331,7 @@ static int vcsctl(const struct vcsctl_cmd *cmd, const char *args, const char *in
 	joins = 0;
 	*left_names = '\0';
 	nr_dumps = 0;
-	snprintf(line, sizeof(line), "%s %s", cmd->name, args);
+	snprintf(line, sizeof(line), "vcsctl %s", args);
 	for (arg = strtok(line, " "); arg; arg = strtok(NULL, " "))
 		argv[argc++] = arg;
 	fputs(input, in);
@@ -381,7 +381,7 @@ static void confirm_shows_the_pending_fence(void **state)
 {
 	(void)state;
 	world.pending[3] = 0xabc;
-	assert_int_equal(vcsctl(&cmd_confirm, "alpha 3", " 3 \t\n"), VCSCTL_OK);
+	assert_int_equal(vcsctl(&cmd_fence_confirm, "alpha 3", " 3 \t\n"), VCSCTL_OK);
 	assert_int_equal(confirmed, 1);
 	assert_int_equal(incarnation, 0xabc);
 	assert_output("0000000000000abc");
@@ -397,7 +397,7 @@ static void confirm_without_quorum_has_no_effect_yet(void **state)
 	(void)state;
 	world.pending[3] = 0xabc;
 	world.quorate = false;
-	assert_int_equal(vcsctl(&cmd_confirm, "alpha 3 -y", ""), VCSCTL_OK);
+	assert_int_equal(vcsctl(&cmd_fence_confirm, "alpha 3 -y", ""), VCSCTL_OK);
 	assert_int_equal(confirmed, 1);
 	assert_int_equal(incarnation, 0xabc);
 	assert_output("accepted for node 3; it takes effect when the cluster is quorate");
@@ -408,10 +408,10 @@ static void confirm_requires_a_pending_fence(void **state)
 {
 	(void)state;
 	world.pending[3] = 0xabc;
-	assert_int_equal(vcsctl(&cmd_confirm, "alpha 2", "2\n"), VCSCTL_UNKNOWN);
+	assert_int_equal(vcsctl(&cmd_fence_confirm, "alpha 2", "2\n"), VCSCTL_UNKNOWN);
 	assert_output("node 2 is a member and has no pending fence");
 	assert_null(strstr(output, "Type the node ID"));
-	assert_int_equal(vcsctl(&cmd_confirm, "alpha 9", "9\n"), VCSCTL_UNKNOWN);
+	assert_int_equal(vcsctl(&cmd_fence_confirm, "alpha 9", "9\n"), VCSCTL_UNKNOWN);
 	assert_output("node 9 is not a member and has no pending fence");
 	assert_int_equal(confirmed, 0);
 }
@@ -420,9 +420,9 @@ static void confirm_lets_a_cluster_form(void **state)
 {
 	(void)state;
 	world.joining = true;
-	assert_int_equal(vcsctl(&cmd_confirm, "alpha 3", "2\n"), VCSCTL_ERROR);
+	assert_int_equal(vcsctl(&cmd_fence_confirm, "alpha 3", "2\n"), VCSCTL_ERROR);
 	assert_int_equal(confirmed, 0);
-	assert_int_equal(vcsctl(&cmd_confirm, "alpha 3", "3\n"), VCSCTL_OK);
+	assert_int_equal(vcsctl(&cmd_fence_confirm, "alpha 3", "3\n"), VCSCTL_OK);
 	assert_int_equal(confirmed, 1);
 	assert_int_equal(incarnation, 0);
 	assert_output("The cluster may form without node 3");
@@ -434,9 +434,9 @@ static void confirm_rejects_wrong_input(void **state)
 {
 	(void)state;
 	world.pending[3] = 0xabc;
-	assert_int_equal(vcsctl(&cmd_confirm, "alpha 3", "2\n"), VCSCTL_ERROR);
+	assert_int_equal(vcsctl(&cmd_fence_confirm, "alpha 3", "2\n"), VCSCTL_ERROR);
 	assert_output("not confirmed: got \"2\", expected 3");
-	assert_int_equal(vcsctl(&cmd_confirm, "alpha 3", ""), VCSCTL_ERROR);
+	assert_int_equal(vcsctl(&cmd_fence_confirm, "alpha 3", ""), VCSCTL_ERROR);
 	assert_output("not confirmed: no input");
 	assert_int_equal(confirmed, 0);
 }
@@ -456,10 +456,10 @@ static void stale_prompt_confirms_nothing(void **state)
 	(void)state;
 	world.pending[3] = 0xabc;
 	on_second_dump = node_3_fails_again;
-	assert_int_equal(vcsctl(&cmd_confirm, "alpha 3", "3\n"), VCSCTL_ERROR);
+	assert_int_equal(vcsctl(&cmd_fence_confirm, "alpha 3", "3\n"), VCSCTL_ERROR);
 	assert_output("another incarnation of node 3");
 	on_second_dump = node_3_is_fenced;
-	assert_int_equal(vcsctl(&cmd_confirm, "alpha 3", "3\n"), VCSCTL_UNKNOWN);
+	assert_int_equal(vcsctl(&cmd_fence_confirm, "alpha 3", "3\n"), VCSCTL_UNKNOWN);
 	assert_output("not confirmed: node 3 no longer has a pending fence");
 	assert_int_equal(confirmed, 0);
 }
@@ -468,15 +468,15 @@ static void fence_prompts_for_node_id(void **state)
 {
 	(void)state;
 	world.member[3] = 0x13;
-	assert_int_equal(vcsctl(&cmd_fence, "alpha 2", "2\n"), VCSCTL_OK);
+	assert_int_equal(vcsctl(&cmd_fence_node, "alpha 2", "2\n"), VCSCTL_OK);
 	assert_int_equal(fenced, 1);
 	assert_int_equal(incarnation, 0x12);
 	assert_output("0000000000000012");
 	assert_null(strstr(output, "QUORUM"));
-	assert_int_equal(vcsctl(&cmd_fence, "alpha 2", "y\n"), VCSCTL_ERROR);
+	assert_int_equal(vcsctl(&cmd_fence_node, "alpha 2", "y\n"), VCSCTL_ERROR);
 	assert_int_equal(fenced, 0);
 	assert_output("not fenced: got \"y\", expected 2");
-	assert_int_equal(vcsctl(&cmd_fence, "alpha 2 --yes", ""), VCSCTL_OK);
+	assert_int_equal(vcsctl(&cmd_fence_node, "alpha 2 --yes", ""), VCSCTL_OK);
 	assert_int_equal(fenced, 1);
 	assert_int_equal(incarnation, 0);
 	assert_null(strstr(output, "Type the node ID"));
@@ -486,7 +486,7 @@ static void fence_lists_pending_fences(void **state)
 {
 	(void)state;
 	world.pending[3] = 0xabc;
-	assert_int_equal(vcsctl(&cmd_fence, "-l alpha", ""), VCSCTL_OK);
+	assert_int_equal(vcsctl(&cmd_fence_list, "alpha", ""), VCSCTL_OK);
 	assert_output("NODE  INCARNATION       STATE");
 	assert_output("   3  0000000000000abc  ");
 }
@@ -494,7 +494,7 @@ static void fence_lists_pending_fences(void **state)
 static void fence_warns_of_quorum_loss(void **state)
 {
 	(void)state;
-	assert_int_equal(vcsctl(&cmd_fence, "alpha 2", "\n"), VCSCTL_ERROR);
+	assert_int_equal(vcsctl(&cmd_fence_node, "alpha 2", "\n"), VCSCTL_ERROR);
 	assert_output("QUORUM WILL BE LOST: votes remaining: 1, needed: 2");
 }
 
@@ -507,7 +507,7 @@ static void fence_spares_another_incarnation(void **state)
 {
 	(void)state;
 	on_second_dump = node_2_rejoins;
-	assert_int_equal(vcsctl(&cmd_fence, "alpha 2", "2\n"), VCSCTL_ERROR);
+	assert_int_equal(vcsctl(&cmd_fence_node, "alpha 2", "2\n"), VCSCTL_ERROR);
 	assert_int_equal(fenced, 0);
 	assert_output("has rejoined as a new incarnation");
 }
@@ -516,13 +516,13 @@ static void fence_spares_another_incarnation(void **state)
 static void fence_of_another_incarnation_is_refused(void **state)
 {
 	const char *error =
-		"vcsctl: node 2: another incarnation of this node is the member; vcsctl nodes";
+		"vcsctl: node 2: another incarnation of this node is the member; vcsctl node list";
 
 	(void)state;
 	world.fence_err = -ESTALE;
 	world.err_text =
 		"INCARNATION: another incarnation of this node is the member; GET_NODE lists it";
-	assert_int_equal(vcsctl(&cmd_fence, "alpha 2", "2\n"), VCSCTL_ERROR);
+	assert_int_equal(vcsctl(&cmd_fence_node, "alpha 2", "2\n"), VCSCTL_ERROR);
 	assert_output(error);
 }
 
@@ -530,16 +530,16 @@ static void fence_refuses_invalid_targets(void **state)
 {
 	(void)state;
 	world.pending[3] = 0xabc;
-	assert_int_equal(vcsctl(&cmd_fence, "alpha 3", "3\n"), VCSCTL_UNKNOWN);
+	assert_int_equal(vcsctl(&cmd_fence_node, "alpha 3", "3\n"), VCSCTL_UNKNOWN);
 	assert_output("node 3 is no longer a member, and its fence is already pending");
-	assert_int_equal(vcsctl(&cmd_fence, "alpha 9", "9\n"), VCSCTL_UNKNOWN);
+	assert_int_equal(vcsctl(&cmd_fence_node, "alpha 9", "9\n"), VCSCTL_UNKNOWN);
 	assert_output("is not a member");
-	assert_int_equal(vcsctl(&cmd_fence, "alpha 1", "1\n"), VCSCTL_ERROR);
+	assert_int_equal(vcsctl(&cmd_fence_node, "alpha 1", "1\n"), VCSCTL_ERROR);
 	assert_output("node 1 is the local node");
 	assert_int_equal(fenced, 0);
 
 	world.fence_err = -EINVAL;
-	assert_int_equal(vcsctl(&cmd_fence, "alpha 1 --yes", ""), VCSCTL_ERROR);
+	assert_int_equal(vcsctl(&cmd_fence_node, "alpha 1 --yes", ""), VCSCTL_ERROR);
 	assert_output("node 1 is the local node");
 	assert_null(strstr(output, "Invalid argument"));
 }
@@ -547,17 +547,17 @@ static void fence_refuses_invalid_targets(void **state)
 static void leave_prompts_on_quorum_loss(void **state)
 {
 	(void)state;
-	assert_int_equal(vcsctl(&cmd_leave, "alpha --no-wait", "no\n"), VCSCTL_ERROR);
+	assert_int_equal(vcsctl(&cmd_cluster_leave, "alpha --no-wait", "no\n"), VCSCTL_ERROR);
 	assert_int_equal(left, 0);
 	assert_output("QUORUM WILL BE LOST: votes remaining: 1, needed: 2");
 	assert_output("did not leave alpha");
-	assert_int_equal(vcsctl(&cmd_leave, "alpha --no-wait", "yes\n"), VCSCTL_OK);
+	assert_int_equal(vcsctl(&cmd_cluster_leave, "alpha --no-wait", "yes\n"), VCSCTL_OK);
 	assert_int_equal(left, 1);
-	assert_int_equal(vcsctl(&cmd_leave, "alpha --no-wait --yes", ""), VCSCTL_OK);
+	assert_int_equal(vcsctl(&cmd_cluster_leave, "alpha --no-wait --yes", ""), VCSCTL_OK);
 	assert_int_equal(left, 1);
 
 	terminal = false;
-	assert_int_equal(vcsctl(&cmd_leave, "alpha --no-wait", ""), VCSCTL_OK);
+	assert_int_equal(vcsctl(&cmd_cluster_leave, "alpha --no-wait", ""), VCSCTL_OK);
 	assert_int_equal(left, 1);
 	assert_output("QUORUM WILL BE LOST");
 }
@@ -566,12 +566,12 @@ static void leave_does_not_prompt_otherwise(void **state)
 {
 	(void)state;
 	world.member[3] = 0x13;
-	assert_int_equal(vcsctl(&cmd_leave, "alpha --no-wait", ""), VCSCTL_OK);
+	assert_int_equal(vcsctl(&cmd_cluster_leave, "alpha --no-wait", ""), VCSCTL_OK);
 	assert_int_equal(left, 1);
 	/* The last member leaves. */
 	world.member[2] = 0;
 	world.member[3] = 0;
-	assert_int_equal(vcsctl(&cmd_leave, "alpha --no-wait", ""), VCSCTL_OK);
+	assert_int_equal(vcsctl(&cmd_cluster_leave, "alpha --no-wait", ""), VCSCTL_OK);
 	assert_int_equal(left, 1);
 	assert_null(strstr(output, "QUORUM"));
 }
@@ -580,7 +580,7 @@ static void leave_reports_already_left(void **state)
 {
 	(void)state;
 	world.stale_joins = 1;
-	assert_int_equal(vcsctl(&cmd_leave, "alpha", ""), VCSCTL_UNKNOWN);
+	assert_int_equal(vcsctl(&cmd_cluster_leave, "alpha", ""), VCSCTL_UNKNOWN);
 	assert_output("alpha: this node has already left");
 	assert_null(strstr(output, "QUORUM"));
 	assert_int_equal(left, 0);
@@ -627,21 +627,21 @@ static void leave_all_leaves_every_cluster(void **state)
 	terminal = false;
 	world.other_clusters[0] = "beta";
 	world.other_clusters[1] = "gamma";
-	assert_int_equal(vcsctl(&cmd_leave, "--all --no-wait", ""), VCSCTL_OK);
+	assert_int_equal(vcsctl(&cmd_cluster_leave, "--all --no-wait", ""), VCSCTL_OK);
 	assert_string_equal(left_names, "alpha beta gamma ");
 	assert_output("alpha: leaving\nbeta: leaving\ngamma: leaving\n");
 
 	/* A busy cluster does not prevent leaving the other clusters. */
 	world.busy_cluster = "beta";
-	assert_int_equal(vcsctl(&cmd_leave, "--all --no-wait", ""), VCSCTL_ERROR);
+	assert_int_equal(vcsctl(&cmd_cluster_leave, "--all --no-wait", ""), VCSCTL_ERROR);
 	assert_string_equal(left_names, "alpha gamma ");
 
 	world.member[1] = 0;
-	assert_int_equal(vcsctl(&cmd_leave, "--all", ""), VCSCTL_OK);
+	assert_int_equal(vcsctl(&cmd_cluster_leave, "--all", ""), VCSCTL_OK);
 	assert_int_equal(left, 0);
 	assert_output("this node is not in any cluster");
 	fake_family(0);
-	assert_int_equal(vcsctl(&cmd_leave, "--all", ""), VCSCTL_OK);
+	assert_int_equal(vcsctl(&cmd_cluster_leave, "--all", ""), VCSCTL_OK);
 	assert_output("this node is not in any cluster");
 }
 
@@ -689,15 +689,15 @@ static void up_distinguishes_configuration_errors(void **state)
 	(void)state;
 	write_conf("");
 	snprintf(args, sizeof(args), "%s --no-wait", conf_path);
-	assert_int_equal(vcsctl(&cmd_up, args, ""), VCSCTL_USAGE);
+	assert_int_equal(vcsctl(&cmd_cluster_up, args, ""), VCSCTL_USAGE);
 	write_key();
 
 	world.join_err = -EINVAL;
 	world.err_text = "OPTIONS: \"colour=red\": no such option";
-	assert_int_equal(vcsctl(&cmd_up, args, ""), VCSCTL_USAGE);
+	assert_int_equal(vcsctl(&cmd_cluster_up, args, ""), VCSCTL_USAGE);
 	assert_output("alpha.conf:2: ");
 	world.err_text = "the provider is busy";
-	assert_int_equal(vcsctl(&cmd_up, args, ""), VCSCTL_ERROR);
+	assert_int_equal(vcsctl(&cmd_cluster_up, args, ""), VCSCTL_ERROR);
 	remove_conf();
 }
 
@@ -734,12 +734,12 @@ static void confirm_is_refused_for_a_running_node(void **state)
 	(void)state;
 	node_is_running = true;
 	world.pending[3] = 0xabc;
-	assert_int_equal(vcsctl(&cmd_confirm, "alpha 3", "3\n"), VCSCTL_ERROR);
+	assert_int_equal(vcsctl(&cmd_fence_confirm, "alpha 3", "3\n"), VCSCTL_ERROR);
 	assert_int_equal(confirmed, 0);
-	assert_int_equal(vcsctl(&cmd_confirm, "alpha 3 --yes", ""), VCSCTL_ERROR);
+	assert_int_equal(vcsctl(&cmd_fence_confirm, "alpha 3 --yes", ""), VCSCTL_ERROR);
 	assert_int_equal(confirmed, 0);
 	world.joining = true;
-	assert_int_equal(vcsctl(&cmd_confirm, "alpha 3 --yes", ""), VCSCTL_ERROR);
+	assert_int_equal(vcsctl(&cmd_fence_confirm, "alpha 3 --yes", ""), VCSCTL_ERROR);
 	assert_int_equal(confirmed, 0);
 }
 
@@ -829,7 +829,7 @@ static bool reported_as_modified(time_t changed_s)
 static void check_reports_cluster_state(void **state)
 {
 	const char *remedy =
-		"PDU; make sure that the node is powered off, then run \"vcsctl confirm alpha 3\"";
+		"make sure that the node is powered off, then run \"vcsctl fence confirm alpha 3\"";
 
 	(void)state;
 	write_conf("");
@@ -852,6 +852,7 @@ static void check_reports_cluster_state(void **state)
 	world.pending[3] = 0xabc;
 	assert_int_equal(vcsctl(&cmd_check, conf_path, ""), VCSCTL_ERROR);
 	assert_output("FAIL  node 3    recovery is blocked by a fence pending for 2 min");
+	assert_output("PDU; make sure that");
 	assert_output(remedy);
 	assert_output("whose checks can take a minute");
 	world.pending[3] = 0;
@@ -865,7 +866,7 @@ static void check_reports_cluster_state(void **state)
 	world.quorate = false;
 	assert_int_equal(vcsctl(&cmd_check, conf_path, ""), VCSCTL_ERROR);
 	assert_output("FAIL  state     NOT quorate, filesystems are blocked: 1 vote is heard of;");
-	assert_output("if they are permanently lost, see \"vcsctl remove -h\"");
+	assert_output("if they are permanently lost, see \"vcsctl node remove -h\"");
 	world.joining = true;
 	assert_int_equal(vcsctl(&cmd_check, conf_path, ""), VCSCTL_ERROR);
 	assert_output("FAIL  state     joining: 1 vote is heard of");
@@ -903,13 +904,13 @@ static void join_timeout_lists_likely_causes(void **state)
 	(void)state;
 	world.joining = true;
 	world.quorate = false;
-	assert_int_equal(vcsctl(&cmd_join, "alpha --wait 1", ""), VCSCTL_TIMEOUT);
+	assert_int_equal(vcsctl(&cmd_cluster_join, "alpha --wait 1", ""), VCSCTL_TIMEOUT);
 	assert_output("waiting for view");
 	assert_output("the key differs");
 	assert_output("the same node ID");
 	assert_output("firewall");
 	assert_output("vcsctl log alpha");
-	assert_int_equal(vcsctl(&cmd_join, "alpha -p other --wait 1", ""), VCSCTL_TIMEOUT);
+	assert_int_equal(vcsctl(&cmd_cluster_join, "alpha -p other --wait 1", ""), VCSCTL_TIMEOUT);
 	assert_null(strstr(output, "firewall"));
 	assert_output("vcsctl log alpha");
 }
@@ -918,9 +919,9 @@ static void join_timeout_lists_likely_causes(void **state)
 static void join_waits_for_quorum(void **state)
 {
 	(void)state;
-	assert_int_equal(vcsctl(&cmd_join, "alpha --wait 5", ""), VCSCTL_OK);
+	assert_int_equal(vcsctl(&cmd_cluster_join, "alpha --wait 5", ""), VCSCTL_OK);
 	world.quorate = false;
-	assert_int_equal(vcsctl(&cmd_join, "alpha --wait 1", ""), VCSCTL_TIMEOUT);
+	assert_int_equal(vcsctl(&cmd_cluster_join, "alpha --wait 1", ""), VCSCTL_TIMEOUT);
 	assert_output("waiting for quorum");
 }
 
@@ -929,10 +930,10 @@ static void stale_join_is_retried(void **state)
 {
 	(void)state;
 	world.stale_joins = 1;
-	assert_int_equal(vcsctl(&cmd_join, "alpha --wait 9", ""), VCSCTL_OK);
+	assert_int_equal(vcsctl(&cmd_cluster_join, "alpha --wait 9", ""), VCSCTL_OK);
 	assert_int_equal(joins, 2);
 	world.stale_joins = 99;
-	assert_int_equal(vcsctl(&cmd_join, "alpha --wait 9", ""), VCSCTL_ERROR);
+	assert_int_equal(vcsctl(&cmd_cluster_join, "alpha --wait 9", ""), VCSCTL_ERROR);
 	assert_int_equal(joins, 3);
 	assert_output("changed during each of 3 attempts");
 }
@@ -942,10 +943,10 @@ static void errors_name_the_argument(void **state)
 	(void)state;
 	world.fence_err = -ENOTCONN;
 	world.err_text = "CLUSTER: this node is not a member; ask on one that is";
-	assert_int_equal(vcsctl(&cmd_fence, "alpha 2 --yes", ""), VCSCTL_ERROR);
+	assert_int_equal(vcsctl(&cmd_fence_node, "alpha 2 --yes", ""), VCSCTL_ERROR);
 	assert_output("vcsctl: cluster alpha: this node is not a member; ask");
 	world.err_text = "NODEID: not now";
-	assert_int_equal(vcsctl(&cmd_fence, "alpha 2 --yes", ""), VCSCTL_ERROR);
+	assert_int_equal(vcsctl(&cmd_fence_node, "alpha 2 --yes", ""), VCSCTL_ERROR);
 	assert_output("vcsctl: node 2: not now");
 }
 
@@ -969,10 +970,10 @@ static void status_shows_wait_cause_and_duration(void **state)
 static void nodes_shows_no_view_after_eviction(void **state)
 {
 	(void)state;
-	assert_int_equal(vcsctl(&cmd_nodes, "alpha", ""), VCSCTL_OK);
+	assert_int_equal(vcsctl(&cmd_node_list, "alpha", ""), VCSCTL_OK);
 	assert_output("this node");
 	world.evicted = true;
-	assert_int_equal(vcsctl(&cmd_nodes, "alpha", ""), VCSCTL_OK);
+	assert_int_equal(vcsctl(&cmd_node_list, "alpha", ""), VCSCTL_OK);
 	assert_output("alpha has no current view (state: evicted)");
 }
 
@@ -1007,7 +1008,7 @@ static void drain_prompts_if_next_kernel_lacks_modules(void **state)
 {
 	(void)state;
 	world.member[3] = 0x13;
-	assert_int_equal(vcsctl(&cmd_drain, "alpha", "no\n"), VCSCTL_ERROR);
+	assert_int_equal(vcsctl(&cmd_node_drain, "alpha", "no\n"), VCSCTL_ERROR);
 	assert_output("CANNOT REJOIN after a reboot: module vcs is not installed for kernel 99");
 	assert_output("drain cancelled");
 }

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-2.0-only
-"""vcsctl create writes a cluster's files; vcsctl check finds errors in them."""
+"""vcsctl cluster create writes a cluster's files; vcsctl check finds errors in them."""
 
 import pytest
 
@@ -16,7 +16,7 @@ def two_devices(first, second, default=''):
 @pytest.fixture
 def check(shell, write):
     """Create a cluster; return a function that checks it with a fence.conf."""
-    shell('vcsctl create $PWD/alpha.conf $(uname -n)=198.51.100.1 127.0.0.2')
+    shell('vcsctl cluster create $PWD/alpha.conf $(uname -n)=198.51.100.1 127.0.0.2')
 
     def run(fence_conf=None):
         if fence_conf:
@@ -31,8 +31,9 @@ def line_with(text, output):
 
 def test_create_writes_a_cluster_file_once(shell):
     assert 'systemctl enable --now vcs@alpha vcs-dlmd@alpha' in shell(
-        'vcsctl create $PWD/alpha.conf here=198.51.100.1 $(uname -n)=198.51.100.2 2001:db8::3')
-    assert 'File exists' in shell('vcsctl create $PWD/alpha.conf a=198.51.100.1', status=1)
+        'vcsctl cluster create $PWD/alpha.conf '
+        'here=198.51.100.1 $(uname -n)=198.51.100.2 2001:db8::3')
+    assert 'File exists' in shell('vcsctl cluster create $PWD/alpha.conf a=198.51.100.1', status=1)
     assert 'alpha.conf:16: unknown key "colour" in [node 3]' in shell(
         'echo "colour = red" >>alpha.conf; vcsctl check $PWD/alpha.conf', status=2)
 
@@ -43,7 +44,7 @@ def test_create_writes_a_cluster_file_once(shell):
     ('localhost', 1, 'use localhost=ADDRESS'),
 ])
 def test_create_rejects_an_invalid_node(shell, tmp_path, node, status, message):
-    assert message in shell(f'vcsctl create $PWD/beta.conf "{node}"', status)
+    assert message in shell(f'vcsctl cluster create $PWD/beta.conf "{node}"', status)
     assert not (tmp_path / 'beta.key').exists()
 
 
@@ -51,7 +52,7 @@ def test_check_describes_a_valid_cluster(check):
     output = check(NODE_2)
     assert '2 nodes, this host is node 1' in output
     assert ('WARN  node 2    fence device: ok, the node is on; '
-            'never tested from this node, run "vcsctl fence --test 2"') in output
+            'never tested from this node, run "vcsctl fence test 2"') in output
     assert 'WARN  fencing   vcs-fenced is not running' in output
     assert 'on the host whose fence.conf is correct' in output
     assert 'for GFS2, see "df -t gfs2"' in output or 'FAIL  disk' in output

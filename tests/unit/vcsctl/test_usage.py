@@ -24,26 +24,26 @@ COMMANDS = JSON_COMMANDS + 'create metrics add remove set key guest drain'.split
     ('log a -n 4294967296', 'is not a valid node ID'),
     ('metrics a b', 'unexpected argument "b"'),
     ('status a b', 'unexpected argument'),
-    ('create', 'specify a cluster name'),
-    ('up nonexistent', '/etc/vcs/nonexistent.conf does not exist'),
-    ('up fence', 'is reserved for vcs-fenced'),
-    ('join', 'specify exactly one cluster'),
-    ('join a b', 'specify exactly one cluster'),
-    ('join a --wait x', 'is not a valid number of seconds'),
-    ('join a -o x=$(printf %04100d 0)', 'exceed 4095'),
-    ('join a -K /nonexistent --no-wait', 'No such file'),
-    ('join a -K /nonexistent --no-wait -j',
+    ('cluster create', 'specify a cluster name'),
+    ('cluster up nonexistent', '/etc/vcs/nonexistent.conf does not exist'),
+    ('cluster up fence', 'is reserved for vcs-fenced'),
+    ('cluster join', 'specify exactly one cluster'),
+    ('cluster join a b', 'specify exactly one cluster'),
+    ('cluster join a --wait x', 'is not a valid number of seconds'),
+    ('cluster join a -o x=$(printf %04100d 0)', 'exceed 4095'),
+    ('cluster join a -K /nonexistent --no-wait', 'No such file'),
+    ('cluster join a -K /nonexistent --no-wait -j',
      '{"error":{"code":2,"message":"key file /nonexistent: No such file'),
-    ('leave a --wait -1', 'is not a valid number of seconds'),
-    ('leave --all a', 'does not take a cluster'),
-    ('fence', 'missing argument'),
-    ('fence a x', 'is not a valid node ID'),
-    ('fence a 0', 'is not a valid node ID'),
-    ('fence a 3 x', 'unexpected argument'),
-    ('fence -l -r x', 'does not take --reason'),
-    ('fence a 3', 'requires a terminal'),
-    ('confirm a 3', 'requires a terminal'),
-    ('guest start web', 'use virsh to start, stop and migrate'),
+    ('cluster leave a --wait -1', 'is not a valid number of seconds'),
+    ('cluster leave --all a', 'does not take a cluster'),
+    ('fence node', 'missing argument'),
+    ('fence node a x', 'is not a valid node ID'),
+    ('fence node a 0', 'is not a valid node ID'),
+    ('fence node a 3 x', 'unexpected argument'),
+    ('fence list -r x', 'does not take --reason'),
+    ('fence node a 3', 'requires a terminal'),
+    ('fence confirm a 3', 'requires a terminal'),
+    ('guest list start web', 'use virsh to start, stop and migrate'),
     ('guest add', 'specify exactly one guest'),
     ('guest set web', 'set requires --prefer'),
 ])
@@ -59,8 +59,8 @@ def test_option_before_command_gets_a_hint_without_usage(shell):
 
 def test_help(shell):
     assert 'usage: vcsctl COMMAND' in shell('vcsctl -h')
-    assert 'Join a cluster using' in shell('vcsctl join -h')
-    assert 'peers=1@192.0.2.1' in shell('vcsctl join -h')
+    assert 'Join a cluster using' in shell('vcsctl cluster join -h')
+    assert 'peers=1@192.0.2.1' in shell('vcsctl cluster join -h')
 
 
 @pytest.mark.parametrize('command', COMMANDS)
@@ -84,7 +84,7 @@ def test_version(shell):
 
 
 def test_down_without_a_cluster_succeeds(shell):
-    assert 'this node is not in any cluster' in shell('vcsctl down')
+    assert 'this node is not in any cluster' in shell('vcsctl cluster down')
 
 
 def test_write_error_is_reported(shell):
@@ -98,7 +98,7 @@ def test_write_error_is_reported(shell):
 ])
 def test_join_selects_the_timing_profile(shell, write, hypervisor, options, message):
     write('systemd-detect-virt', f'#!/bin/sh\necho {hypervisor}\n')
-    assert message in shell(f'vcsctl join a -K /nonexistent --no-wait {options}', status=2)
+    assert message in shell(f'vcsctl cluster join a -K /nonexistent --no-wait {options}', status=2)
 
 
 @pytest.mark.parametrize('line, completions', [

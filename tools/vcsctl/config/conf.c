@@ -268,37 +268,46 @@ int conf_parse(struct conf *conf, FILE *stream, char *error, size_t len)
 	return ret;
 }
 
-int conf_load(struct conf *conf)
+int conf_try_load(struct conf *conf, char *error, size_t len)
 {
 	/* O_NONBLOCK, so that opening a FIFO does not hang. */
 	int fd = open(conf->path, O_RDONLY | O_CLOEXEC | O_NOCTTY | O_NONBLOCK);
-	char error[INI_FILE_ERROR_MAX];
 	struct stat st;
 	FILE *file;
 	int ret;
 
-	if (fd < 0 && errno == ENOENT)
-		return vcsctl_fail(VCSCTL_USAGE,
-				   "%s does not exist; copy it and %s from another node, or run \"vcsctl create\" for a new cluster",
-				   conf->path, conf->key_path);
+	if (fd < 0 && errno == ENOENT) {
+		snprintf(error, len,
+			 "%.200s does not exist; copy it and %.200s from another node, or run \"vcsctl cluster create\" for a new cluster",
+			 conf->path, conf->key_path);
+		return VCSCTL_USAGE;
+	}
 	file = fd < 0 || fstat(fd, &st) ? NULL : fdopen(fd, "r");
 	if (!file) {
-		ret = vcsctl_fail(errno == EACCES ? VCSCTL_DENIED : VCSCTL_ERROR,
-				  "%s: %s", conf->path, strerror(errno));
+		ret = errno == EACCES ? VCSCTL_DENIED : VCSCTL_ERROR;
+		snprintf(error, len, "%.200s: %s", conf->path, strerror(errno));
 		if (fd >= 0)
 			close(fd);
 		return ret;
 	}
 	if (!S_ISREG(st.st_mode) || st.st_mode & 022 || (st.st_uid && st.st_uid != geteuid())) {
 		ret = -1;
-		snprintf(error, sizeof(error),
+		snprintf(error, len,
 			 "%.200s: writable by other users; chown it to root and chmod it to 644",
 			 conf->path);
 	} else {
-		ret = conf_parse(conf, file, error, sizeof(error));
+		ret = conf_parse(conf, file, error, len);
 	}
 	fclose(file);
-	return ret ? vcsctl_fail(VCSCTL_USAGE, "%s", error) : VCSCTL_OK;
+	return ret ? VCSCTL_USAGE : VCSCTL_OK;
+}
+
+int conf_load(struct conf *conf)
+{
+	char error[INI_FILE_ERROR_MAX];
+	int ret = conf_try_load(conf, error, sizeof(error));
+
+	return ret ? vcsctl_fail(ret, "%s", error) : VCSCTL_OK;
 }
 
 void conf_free(struct conf *conf)
@@ -415,10 +424,15 @@ static void conf_locate_default(struct conf *conf)
 		globfree(&files);
 	if (!found)
 		exit(vcsctl_fail(VCSCTL_USAGE,
-				 "no cluster configuration in %s; copy it from another node or, for a new cluster, run \"vcsctl create\" on one host only",
+				 "no cluster configuration in %s; copy it from another node or, for a new cluster, run \"vcsctl cluster create\" on one host only",
 				 CONF_DIR));
 	if (found > 1)
 		exit(vcsctl_fail(VCSCTL_USAGE, "specify a cluster, one of:%s", names));
+}
+
+bool conf_name_is_reserved(const char *name)
+{
+	return !strcmp(name, FENCE_CONF);
 }
 
 void conf_locate(struct conf *conf, const char *name)
@@ -430,7 +444,7 @@ void conf_locate(struct conf *conf, const char *name)
 		conf_locate_default(conf);
 		return;
 	}
-	if (!strcmp(name, FENCE_CONF))
+	if (conf_name_is_reserved(name))
 		exit(vcsctl_fail(VCSCTL_USAGE,
 				 "%s/fence.conf is reserved for vcs-fenced; choose another cluster name",
 				 CONF_DIR));
@@ -519,7 +533,7 @@ const char *vcsctl_try_read_key(const char *path, unsigned char *key)
 	fd = open(path, O_RDONLY | O_CLOEXEC | O_NOCTTY | O_NONBLOCK);
 	if (fd < 0) {
 		key_set_error(path, errno != ENOENT ? strerror(errno) :
-			      "No such file; copy it from another node, or create one with \"vcsctl create\"");
+			      "No such file; copy it from another node, or create one with \"vcsctl cluster create\"");
 		return key_error;
 	}
 	ret = key_check_permissions(fd, path);

@@ -51,8 +51,12 @@ struct conf {
  * a configuration file, or NULL for the only configured cluster.
  */
 void conf_locate(struct conf *conf, const char *name);
+/* Returns true if a cluster called @name cannot have a configuration file. */
+bool conf_name_is_reserved(const char *name);
 /* Load and validate the file at @conf->path. Returns an exit code. */
 int conf_load(struct conf *conf);
+/* Like conf_load(), but fills in @error instead of printing it. */
+int conf_try_load(struct conf *conf, char *error, size_t len);
 int conf_parse(struct conf *conf, FILE *file, char *error, size_t len);
 /* Free the nodes and options. The paths remain valid, so conf_load() may follow. */
 void conf_free(struct conf *conf);

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: GPL-2.0-only
-/* vcsctl create: write the configuration file and the key of a new cluster. */
+/* vcsctl cluster create: write the configuration file and the key of a new cluster. */
 #include <errno.h>
 #include <fcntl.h>
 #include <stdio.h>
@@ -88,7 +88,7 @@ static int refuse_if_cluster_exists(const char *cluster)
 	snprintf(path, sizeof(path), "/sys/cluster/%s", cluster);
 	if (!access(path, F_OK))
 		return vcsctl_fail(VCSCTL_ERROR,
-				   "this host is already in cluster %s: %s. Copy lost files from another node, or run \"vcsctl key\" to change the key",
+				   "this host is already in cluster %s: %s. Copy lost files from another node, or run \"vcsctl key rotate\" to change the key",
 				   cluster, danger);
 	if (cluster_detect_heartbeat(address, sizeof(address)))
 		return vcsctl_fail(VCSCTL_ERROR,
@@ -163,13 +163,13 @@ static int create_main(struct vcsctl *ctl, int argc, char **argv)
 	return ret;
 }
 
-const struct vcsctl_cmd cmd_create = {
-	.name = "create",
+const struct vcsctl_cmd cmd_cluster_create = {
+	.name = "cluster create",
 	.args = "CLUSTER [NODE...]",
 	.summary = "create the configuration and key for a new cluster",
 	.options =
 "NODE is a host name, an address, or HOST=ADDRESS. For example:\n"
-"  vcsctl create alpha node1=192.0.2.1 node2=192.0.2.2 node3=192.0.2.3\n"
+"  vcsctl cluster create alpha node1=192.0.2.1 node2=192.0.2.2 node3=192.0.2.3\n"
 "Without nodes, only the key is created, for use with an existing configuration.\n"
 "\n",
 	.run = create_main,

@@ -1,15 +1,16 @@
 // SPDX-License-Identifier: GPL-2.0-only
 /*
- * vcsctl fence and vcsctl confirm. Fencing usually cuts the power of a running node, and a wrong
- * confirmation corrupts data, so both commands prompt first.
+ * vcsctl fence list, fence node and fence confirm. Fencing usually cuts the power of a running
+ * node, and a wrong confirmation corrupts data, so both prompt first.
  */
 #include <errno.h>
 #include <inttypes.h>
 #include <stdlib.h>
 #include <string.h>
 #include <time.h>
+#include "vcsctl/node_name.h"
 #include "vcsctl/status/status.h"
-#include "fence_test.h"
+#include "fence.h"
 #include "override.h"
 
 static void fence_print_table(const json_t *fences)
@@ -45,11 +46,21 @@ static void fence_print_table(const json_t *fences)
 	table_free(table);
 }
 
-static int fence_list(struct vcsctl *ctl, const char *cluster, bool all)
+static int fence_list_main(struct vcsctl *ctl, int argc, char **argv)
 {
-	json_t *fences = all ? vcsctl_dump(ctl, VCS_CMD_GET_FENCE, cluster) :
-			       vcsctl_pending_fences(ctl, cluster, 0);
+	static const struct option options[] = {
+		{ "all", no_argument, NULL, 'a' },
+		{ 0 }
+	};
+	const char *cluster;
+	bool all = false;
+	json_t *fences;
 
+	while (vcsctl_getopt(ctl, argc, argv, "a", options) != -1)
+		all = true;
+	cluster = vcsctl_cluster_arg(ctl, argc, argv, 0);
+	fences = all ? vcsctl_dump(ctl, VCS_CMD_GET_FENCE, cluster) :
+		       vcsctl_pending_fences(ctl, cluster, 0);
 	if (ctl->json)
 		vcsctl_print_json(fences);
 	else if (json_array_size(fences))
@@ -58,6 +69,24 @@ static int fence_list(struct vcsctl *ctl, const char *cluster, bool all)
 		printf("%s has no pending fences\n", cluster);
 	json_decref(fences);
 	return VCSCTL_OK;
+}
+
+const struct vcsctl_cmd cmd_fence_list = {
+	.name = "fence list",
+	.args = "[CLUSTER] [-a]",
+	.summary = "list the fences that are pending or in progress",
+	.options =
+"  -a, --all             list completed fences as well\n",
+	.run = fence_list_main,
+};
+
+int fence_parse_target(struct vcsctl *ctl, int argc, char **argv, bool yes, const char **cluster,
+		       uint32_t *nodeid)
+{
+	*cluster = vcsctl_cluster_arg(ctl, argc, argv, 1);
+	if (!yes)
+		vcsctl_require_terminal(ctl);
+	return node_resolve(ctl, *cluster, argv[optind], nodeid);
 }
 
 static json_t *get_cluster_or_exit(struct vcsctl *ctl, const char *name)
@@ -73,7 +102,7 @@ static json_t *get_cluster_or_exit(struct vcsctl *ctl, const char *name)
 static int fence_fail_local_node(uint32_t nodeid)
 {
 	return vcsctl_fail(VCSCTL_ERROR,
-			   "node %u is the local node and cannot fence itself; run the command on another node, or use \"vcsctl leave\"",
+			   "node %u is the local node and cannot fence itself; run the command on another node, or use \"vcsctl cluster leave\"",
 			   nodeid);
 }
 
@@ -85,10 +114,10 @@ static int fence_fail_not_member(struct vcsctl *ctl, const char *cluster, uint32
 	json_decref(fences);
 	if (pending)
 		return vcsctl_fail(VCSCTL_UNKNOWN,
-				   "%s: node %u is no longer a member, and its fence is already pending; see \"vcsctl fence -l\"",
+				   "%s: node %u is no longer a member, and its fence is already pending; see \"vcsctl fence list\"",
 				   cluster, nodeid);
 	return vcsctl_fail(VCSCTL_UNKNOWN,
-			   "%s: node %u is not a member; see \"vcsctl nodes\"",
+			   "%s: node %u is not a member; see \"vcsctl node list\"",
 			   cluster, nodeid);
 }
 
@@ -121,7 +150,7 @@ static int fence_prompt(struct vcsctl *ctl, const char *name, uint32_t nodeid, c
 		ret = fence_fail_not_member(ctl, name, nodeid);
 	} else {
 		fence_print_warning(cluster, node);
-		ret = vcsctl_prompt_nodeid("fence it", "fenced", nodeid);
+		ret = node_prompt(ctl, name, nodeid, "fence it", "fenced");
 		now = vcsctl_get_member(ctl, name, nodeid);
 	}
 	if (!ret && !now)
@@ -168,57 +197,32 @@ static int fence_request(struct vcsctl *ctl, const char *cluster, uint32_t nodei
 	if (ctl->json)
 		printf("{}\n");
 	else
-		printf("%s: requested fencing of node %u; see \"vcsctl fence -l\" for progress\n",
+		printf("%s: requested fencing of node %u; see \"vcsctl fence list\" for progress\n",
 		       cluster, nodeid);
 	return VCSCTL_OK;
 }
 
-static int fence_main(struct vcsctl *ctl, int argc, char **argv)
+static int fence_node_main(struct vcsctl *ctl, int argc, char **argv)
 {
 	static const struct option options[] = {
-		{ "list", no_argument, NULL, 'l' },
-		{ "all", no_argument, NULL, 'a' },
 		{ "reason", required_argument, NULL, 'r' },
-		{ "test", no_argument, NULL, 't' },
-		{ "device", required_argument, NULL, 'd' },
 		{ "yes", no_argument, NULL, 'y' },
 		{ 0 }
 	};
-	bool listing = false, all = false, yes = false, test = false;
-	const char *reason = NULL, *device = NULL, *cluster;
+	const char *reason = NULL, *cluster;
 	json_t *node = NULL;
+	bool yes = false;
 	uint32_t nodeid;
-	int c, ret = VCSCTL_OK;
+	int c, ret;
 
-	while ((c = vcsctl_getopt(ctl, argc, argv, "lar:td:y", options)) != -1) {
+	while ((c = vcsctl_getopt(ctl, argc, argv, "r:y", options)) != -1) {
 		if (c == 'r')
 			reason = optarg;
-		else if (c == 'y')
-			yes = true;
-		else if (c == 'd')
-			device = optarg;
-		else if (c == 't')
-			test = true;
 		else
-			listing = true;
-		if (c == 'a')
-			all = true;
+			yes = true;
 	}
-	if ((listing || test) && reason)
-		vcsctl_usage(ctl, "--%s does not take --reason", test ? "test" : "list");
-	if (device && !test)
-		vcsctl_usage(ctl, "--device requires --test");
-	if (listing && test)
-		vcsctl_usage(ctl, "--list and --test are mutually exclusive");
-	cluster = vcsctl_cluster_arg(ctl, argc, argv, listing ? 0 : 1);
-	if (listing)
-		return fence_list(ctl, cluster, all);
-	nodeid = vcsctl_parse_number(ctl, "node ID", argv[optind], 1, UINT32_MAX);
-	if (!yes)
-		vcsctl_require_terminal(ctl);
-	if (test)
-		return fence_test_run(ctl, cluster, nodeid, device, yes);
-	if (!yes) {
+	ret = fence_parse_target(ctl, argc, argv, yes, &cluster, &nodeid);
+	if (!ret && !yes) {
 		node = vcsctl_get_member(ctl, cluster, nodeid);
 		ret = fence_prompt(ctl, cluster, nodeid, node);
 	}
@@ -228,25 +232,22 @@ static int fence_main(struct vcsctl *ctl, int argc, char **argv)
 	return ret;
 }
 
-const struct vcsctl_cmd cmd_fence = {
-	.name = "fence",
-	.args = "[CLUSTER] NODEID [-r REASON | --test] [--yes] | -l [CLUSTER] | -a [CLUSTER]",
-	.summary = "fence a node, test its fence device, or list pending fences",
+const struct vcsctl_cmd cmd_fence_node = {
+	.name = "fence node",
+	.args = "[CLUSTER] NODE [-r REASON] [--yes]",
+	.summary = "fence a member, normally by cutting its power",
 	.options =
+"NODE is a name, an address or a node ID. The node is not shut down cleanly.\n"
+"\n"
 "  -r, --reason TEXT     record TEXT in the cluster log of every node\n"
-"  -t, --test            make the node leave by ssh, fence it, and verify that\n"
-"                        it, and no other node, loses power or disk access\n"
-"  -d, --device NAME     device to test (default: the least recently tested)\n"
-"  -y, --yes             do not prompt\n"
-"  -l, --list            list the fences that are pending or in progress\n"
-"  -a, --all             list completed fences as well\n",
-	.run = fence_main,
+"  -y, --yes             do not prompt\n",
+	.run = fence_node_main,
 };
 
 /*
- * vcsctl confirm: the administrator asserts that a node can no longer do I/O. The kernel trusts
- * that assertion, so the command prompts first. The request applies only to the incarnations that
- * were displayed.
+ * vcsctl fence confirm: the administrator asserts that a node can no longer do I/O. The kernel
+ * trusts that assertion, so the command prompts first. The request applies only to the incarnations
+ * that were displayed.
  */
 
 static void confirm_print_fence(const json_t *fence)
@@ -292,7 +293,7 @@ static int confirm_fail_not_pending(struct vcsctl *ctl, const char *cluster, uin
 				   "%s: node %u is not responding, but a confirmation cannot restore quorum; "
 				   QUORUM_REMEDY, cluster, nodeid);
 	return vcsctl_fail(VCSCTL_UNKNOWN,
-			   "%s: node %u is %s and has no pending fence, so there is nothing to confirm; see \"vcsctl fence -l\"",
+			   "%s: node %u is %s and has no pending fence, so there is nothing to confirm; see \"vcsctl fence list\"",
 			   cluster, nodeid,
 			   vcsctl_is_member(ctl, cluster, nodeid) ? "a member" : "not a member");
 }
@@ -318,7 +319,7 @@ static int confirm_prompt(struct vcsctl *ctl, const char *cluster, uint32_t node
 	int ret;
 
 	confirm_print_warning(ctl, cluster, nodeid, shown);
-	ret = vcsctl_prompt_nodeid("confirm", "confirmed", nodeid);
+	ret = node_prompt(ctl, cluster, nodeid, "confirm", "confirmed");
 	now = vcsctl_pending_fences(ctl, cluster, nodeid);
 	if (!ret && !json_array_size(now))
 		ret = vcsctl_fail(VCSCTL_UNKNOWN,
@@ -415,7 +416,7 @@ static int confirm_while_joining(struct vcsctl *ctl, const json_t *waiting, uint
 				"Nodes that were added while the local node was down are unknown here, and must\n"
 				"also be off. If in doubt, copy /etc/vcs from the node that ran last.\n",
 			cluster, vcs_json_str(waiting, "reason"), nodeid, nodeid, nodeid);
-		ret = vcsctl_prompt_nodeid("confirm", "confirmed", nodeid);
+		ret = node_prompt(ctl, cluster, nodeid, "confirm", "confirmed");
 	}
 	ret = ret ?: override_verify_off(ctl, cluster, &nodeid, 1) ?:
 	      confirm_send(ctl, cluster, nodeid, NULL);
@@ -440,14 +441,13 @@ static int confirm_main(struct vcsctl *ctl, int argc, char **argv)
 	json_t *shown, *waiting;
 	bool yes = false;
 	uint32_t nodeid;
-	int ret = VCSCTL_OK;
+	int ret;
 
 	while (vcsctl_getopt(ctl, argc, argv, "y", options) != -1)
 		yes = true;
-	cluster = vcsctl_cluster_arg(ctl, argc, argv, 1);
-	nodeid = vcsctl_parse_number(ctl, "node ID", argv[optind], 1, UINT32_MAX);
-	if (!yes)
-		vcsctl_require_terminal(ctl);
+	ret = fence_parse_target(ctl, argc, argv, yes, &cluster, &nodeid);
+	if (ret)
+		return ret;
 	waiting = get_cluster_if_joining(ctl, cluster);
 	if (waiting) {
 		ret = confirm_while_joining(ctl, waiting, nodeid, yes);
@@ -465,11 +465,13 @@ static int confirm_main(struct vcsctl *ctl, int argc, char **argv)
 	return ret;
 }
 
-const struct vcsctl_cmd cmd_confirm = {
-	.name = "confirm",
-	.args = "[CLUSTER] NODEID [--yes]",
+const struct vcsctl_cmd cmd_fence_confirm = {
+	.name = "fence confirm",
+	.args = "[CLUSTER] NODE [--yes]",
 	.summary = "manually confirm that a node is fenced",
 	.options =
+"NODE is a name, an address or a node ID.\n"
+"\n"
 "The cluster trusts the confirmation and recovers the node's data. If it can\n"
 "still write to shared storage, DATA IS LOST: make sure that it is powered off.\n"
 "Before a cluster has formed, confirming a node lets it form without that node.\n"

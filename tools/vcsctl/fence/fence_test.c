@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: GPL-2.0-only
 /*
- * vcsctl fence --test: verify that a node's fence device affects that node and no other.
+ * vcsctl fence test: verify that a node's fence device affects that node and no other.
  *
  * If two devices are swapped in fence.conf, both still report a good status. A real fence would
  * then power off a healthy node and leave the failed node running. The test makes the target leave,
@@ -26,8 +26,10 @@
 #include "lib/clock.h"
 #include "lib/fence_distrust.h"
 #include "vcsctl/config/conf.h"
+#include "vcsctl/node_name.h"
 #include "vcsctl/nodelist/nodelist.h"
 #include "vcsctl/probe.h"
+#include "fence.h"
 #include "fence_test.h"
 
 /* Commands on other nodes run over the administrator's ssh login, not with the cluster key. */
@@ -559,7 +561,8 @@ static int target_leave(const struct fence_test *test)
 	json_t *found;
 	size_t fences;
 
-	snprintf(command, sizeof(command), UNMOUNT " && sync && vcsctl down %s", test->cluster);
+	snprintf(command, sizeof(command), UNMOUNT " && sync && vcsctl cluster down %s",
+		 test->cluster);
 	if (vcsctl_is_member(test->ctl, test->cluster, nodeid)) {
 		printf("running on node %u, using ssh: %s\n", nodeid, command);
 		if (remote_run(test->node, false, command))
@@ -589,7 +592,7 @@ static int test_prompt(const struct fence_test *test)
 			"If fence.conf is wrong, ANOTHER HOST MAY LOSE ITS %s.\n"
 			"Move critical workloads elsewhere before you continue.\n",
 		test->node->nodeid, storage ? "disks" : "power", storage ? "DISKS" : "POWER");
-	return vcsctl_prompt_nodeid("test it", "tested", test->node->nodeid);
+	return node_prompt(test->ctl, test->cluster, test->node->nodeid, "test it", "tested");
 }
 
 /* Record the liveness scores before the fence. Fails if the target is not fully healthy. */
@@ -663,8 +666,8 @@ static int test_prepare(struct fence_test *test, uint32_t nodeid)
 		vcsctl_fail(VCSCTL_UNKNOWN, FENCE_CONF " has no agent for node %u", nodeid);
 }
 
-int fence_test_run(struct vcsctl *ctl, const char *cluster, uint32_t nodeid, const char *device,
-		   bool yes)
+static int fence_test_run(struct vcsctl *ctl, const char *cluster, uint32_t nodeid,
+			  const char *device, bool yes)
 {
 	struct fence_test test = { .ctl = ctl, .cluster = cluster };
 	int ret;
@@ -690,3 +693,39 @@ int fence_test_run(struct vcsctl *ctl, const char *cluster, uint32_t nodeid, con
 	conf_free(&test.conf);
 	return ret;
 }
+
+static int fence_test_main(struct vcsctl *ctl, int argc, char **argv)
+{
+	static const struct option options[] = {
+		{ "device", required_argument, NULL, 'd' },
+		{ "yes", no_argument, NULL, 'y' },
+		{ 0 }
+	};
+	const char *device = NULL, *cluster;
+	bool yes = false;
+	uint32_t nodeid;
+	int c;
+
+	while ((c = vcsctl_getopt(ctl, argc, argv, "d:y", options)) != -1) {
+		if (c == 'd')
+			device = optarg;
+		else
+			yes = true;
+	}
+	return fence_parse_target(ctl, argc, argv, yes, &cluster, &nodeid) ?:
+	       fence_test_run(ctl, cluster, nodeid, device, yes);
+}
+
+const struct vcsctl_cmd cmd_fence_test = {
+	.name = "fence test",
+	.args = "[CLUSTER] NODE [-d DEVICE] [--yes]",
+	.summary = "test a node's fence device by fencing the node",
+	.options =
+"NODE is a name, an address or a node ID. The test uses ssh to make the node\n"
+"unmount GFS2, fences it, and verifies that it, and no other node, loses its\n"
+"power or its disk access. Run the test on another member.\n"
+"\n"
+"  -d, --device NAME     device to test (default: the least recently tested)\n"
+"  -y, --yes             do not prompt\n",
+	.run = fence_test_main,
+};

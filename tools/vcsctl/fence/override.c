@@ -115,7 +115,7 @@ static int check_not_live_members(const struct override *override)
 						   "Check the node ID with \"vcsctl status\"");
 		if (snapshot_has_live_peer(&override->snapshot, node->nodeid))
 			return refuse_running_node(node, "it is a member and sends heartbeats",
-						   "Check the node ID with \"vcsctl nodes\"");
+						   "Check the node ID with \"vcsctl node list\"");
 	}
 	return VCSCTL_OK;
 }
@@ -523,6 +523,6 @@ int override_verify_single_node(const char *cluster, uint32_t self)
 	if (!powered)
 		return VCSCTL_OK;
 	return vcsctl_fail(VCSCTL_ERROR,
-			   "refused: the nodelist has only this node, but node %u of %s is powered on, and a journal of the GFS2 %s is in use or was not unmounted. Restore the full nodelist; to continue without the other nodes, power them off and run \"vcsctl remove --powered-off\". If node %u has never been a member, delete its section",
+			   "refused: the nodelist has only this node, but node %u of %s is powered on, and a journal of the GFS2 %s is in use or was not unmounted. Restore the full nodelist; to continue without the other nodes, power them off and run \"vcsctl node remove --powered-off\". If node %u has never been a member, delete its section",
 			   powered, override.conf.fence_path, activity.unclean, powered);
 }

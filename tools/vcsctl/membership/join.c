@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: GPL-2.0-only
 /*
- * vcsctl join, and the join procedure that it shares with vcsctl up.
+ * vcsctl cluster join, and the join procedure that it shares with vcsctl cluster up.
  *
  * A join waits for quorum, not just for the first view, so that a script can use the cluster
  * immediately. Events are subscribed to before the request is sent, so the result cannot be missed.
@@ -429,7 +429,7 @@ static int join_check_result(const json_t *update, const void *arg)
 		return -1;
 	if (error == -ENOENT)
 		return vcsctl_fail(code,
-				   "join failed: %s: %s; see \"vcsctl providers\", or load it with \"modprobe vcs-provider-%s\"",
+				   "join failed: %s: %s; see \"vcsctl provider list\", or load it with \"modprobe vcs-provider-%s\"",
 				   reason, vcsctl_attr_text(VCS_A_PROVIDER),
 				   vcsctl_attr_text(VCS_A_PROVIDER));
 	if (error == -ESTALE)
@@ -471,7 +471,7 @@ static int join_report_error(const struct join_request *join, const struct vcs_e
 	}
 	if (e->err == EEXIST && join->conf)
 		return vcsctl_fail(VCSCTL_ERROR,
-				   "%s is already joined with settings that differ from %s or its key file; restore the files, or run \"vcsctl down %s\" on every node and then \"vcsctl up %s\" on every node",
+				   "%s is already joined with settings that differ from %s or its key file; restore the files, or run \"vcsctl cluster down %s\" on every node and then \"vcsctl cluster up %s\" on every node",
 				   join->cluster, join->conf->path,
 				   join->cluster, join->cluster);
 	return *where ? vcsctl_fail(VCSCTL_USAGE, "%s%s", where, e->text) :
@@ -636,8 +636,8 @@ static int join_main(struct vcsctl *ctl, int argc, char **argv)
 	return join_run(ctl, &join);
 }
 
-const struct vcsctl_cmd cmd_join = {
-	.name = "join",
+const struct vcsctl_cmd cmd_cluster_join = {
+	.name = "cluster join",
 	.args = "CLUSTER [-p PROVIDER] [-o KEY=VALUE,...] [-K FILE] [--wait SECONDS | --no-wait]",
 	.summary = "join a cluster using command-line options",
 	.options =
@@ -649,7 +649,7 @@ const struct vcsctl_cmd cmd_join = {
 "      --no-wait         return as soon as the kernel has accepted the request\n"
 "\n"
 "See vcsctl(8) for the join options. Example for a three-node cluster:\n"
-"  vcsctl join alpha -K /etc/vcs/alpha.key \\\n"
+"  vcsctl cluster join alpha -K /etc/vcs/alpha.key \\\n"
 "    -o nodeid=1,peers=1@192.0.2.1+2@192.0.2.2+3@192.0.2.3,wait_for_all=1\n"
 "\n",
 	.run = join_main,

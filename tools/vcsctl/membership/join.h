@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-only */
-/* Joining a cluster, shared by "vcsctl join" and "vcsctl up". */
+/* Joining a cluster, shared by "vcsctl cluster join" and "vcsctl cluster up". */
 #ifndef VCSCTL_JOIN_H
 #define VCSCTL_JOIN_H
 

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: GPL-2.0-only
-/* vcsctl leave and vcsctl down: leave a cluster and wait for the leave to complete. */
+/* vcsctl cluster leave and cluster down: leave a cluster and wait for the leave to complete. */
 #include <errno.h>
 #include <inttypes.h>
 #include <stdio.h>
@@ -132,7 +132,7 @@ static void leave_print_result(struct vcsctl *ctl, const struct leave_args *args
 	/* After a forced leave, the state is "evicted" until all listeners have unregistered. */
 	if (args->wait && cluster_has_state(ctl, name, "evicted"))
 		printf("%s: evicted; "
-		       "the leave completes once everything in \"vcsctl listeners\" has stopped\n",
+		       "the leave completes once everything in \"vcsctl listener list\" has stopped\n",
 		       name);
 	else
 		printf("%s: %s\n", name, args->wait ? "left" : "leaving");
@@ -290,11 +290,11 @@ static int leave_main(struct vcsctl *ctl, int argc, char **argv)
 		vcsctl_usage(ctl, "unexpected argument \"%s\": --all does not take a cluster",
 			     argv[optind]);
 	/* If "down" has no cluster to leave, use leave_all(), which reports that and succeeds. */
-	all |= ctl->cmd == &cmd_down && argc == optind && has_no_joined_cluster(ctl);
+	all |= ctl->cmd == &cmd_cluster_down && argc == optind && has_no_joined_cluster(ctl);
 	name = all ? NULL : vcsctl_cluster_arg(ctl, argc, argv, 0);
 	if (all)
 		ret = leave_all(ctl, &args);
-	else if (ctl->cmd == &cmd_down)
+	else if (ctl->cmd == &cmd_cluster_down)
 		ret = leave_if_joined(ctl, &args, name);
 	else if (cluster_has_state(ctl, name, "left"))
 		ret = vcsctl_fail(VCSCTL_UNKNOWN, "%s: this node has already left", name);
@@ -314,16 +314,16 @@ static int leave_main(struct vcsctl *ctl, int argc, char **argv)
 "      --no-wait         return as soon as the kernel has accepted the request\n"
 #define ARGS "[CLUSTER | --all] [-f] [-y] [--wait SECONDS | --no-wait]"
 
-const struct vcsctl_cmd cmd_leave = {
-	.name = "leave",
+const struct vcsctl_cmd cmd_cluster_leave = {
+	.name = "cluster leave",
 	.args = ARGS,
 	.summary = "leave one cluster or all clusters",
 	.options = HELP,
 	.run = leave_main,
 };
 
-const struct vcsctl_cmd cmd_down = {
-	.name = "down",
+const struct vcsctl_cmd cmd_cluster_down = {
+	.name = "cluster down",
 	.args = ARGS,
 	.summary = "leave a cluster; succeed if it is not joined",
 	.options = HELP,

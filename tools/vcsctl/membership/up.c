@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: GPL-2.0-only
-/* vcsctl up: join a cluster using its configuration file. */
+/* vcsctl cluster up: join a cluster using its configuration file. */
 #include <errno.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -116,7 +116,7 @@ static bool conf_has_node_id_or_address(const struct conf *conf, uint32_t nodeid
 
 /*
  * Fail if @conf omits a node that NAME.bootstrapped lists. The check is skipped if there is a
- * stored nodelist, as after "vcsctl remove", because that nodelist overrides @conf.
+ * stored nodelist, as after "vcsctl node remove", because that nodelist overrides @conf.
  */
 static int bootstrap_check_omitted_nodes(const struct conf *conf)
 {
@@ -140,7 +140,7 @@ static int bootstrap_check_omitted_nodes(const struct conf *conf)
 	if (!omitted)
 		return VCSCTL_OK;
 	return vcsctl_fail(VCSCTL_USAGE,
-			   "refused: %s omits node %u (%s), which was a member of this cluster and may still be running. Copy /etc/vcs from a member, or restore the full nodelist; to continue without that node, run \"vcsctl remove\", with --powered-off if there is no quorum. If every node of the old cluster has left it or is powered off, delete %s/%s.bootstrapped",
+			   "refused: %s omits node %u (%s), which was a member of this cluster and may still be running. Copy /etc/vcs from a member, or restore the full nodelist; to continue without that node, run \"vcsctl node remove\", with --powered-off if there is no quorum. If every node of the old cluster has left it or is powered off, delete %s/%s.bootstrapped",
 			   conf->path, nodeid, address, STATE_DIR, conf->cluster);
 }
 
@@ -181,7 +181,7 @@ static int service_check_membership(const json_t *update, const void *arg)
 
 	if (!strcmp(state, "evicted"))
 		return vcsctl_fail(VCSCTL_ERROR,
-				   "%s: this node is no longer a member (evicted): %s; see \"vcsctl log %s\" for the cause, and \"vcsctl listeners %s\" for what must stop before it can rejoin",
+				   "%s: this node is no longer a member (evicted): %s; see \"vcsctl log %s\" for the cause, and \"vcsctl listener list %s\" for what must stop before it can rejoin",
 				   cluster, reason, cluster, cluster);
 	/* A requested leave is a success even if the other members did not acknowledge it. */
 	if (!strcmp(state, "left") && (!error || error == -ETIMEDOUT)) {
@@ -345,8 +345,8 @@ static int up_main(struct vcsctl *ctl, int argc, char **argv)
 	return up_join(ctl, &join, argv[optind], foreground);
 }
 
-const struct vcsctl_cmd cmd_up = {
-	.name = "up",
+const struct vcsctl_cmd cmd_cluster_up = {
+	.name = "cluster up",
 	.args = "[CLUSTER] [--foreground | --wait SECONDS | --no-wait]",
 	.summary = "join the cluster configured in /etc/vcs/CLUSTER.conf",
 	.options =

@@ -1,10 +1,11 @@
 // SPDX-License-Identifier: GPL-2.0-only
-/* vcsctl add, remove, set and key: reconfigure a running cluster. */
+/* vcsctl node add, node remove, node set and key rotate: reconfigure a running cluster. */
 #include <string.h>
 #include <unistd.h>
 #include "lib/fence_conf.h"
 #include "vcsctl/config/conf.h"
 #include "vcsctl/fence/override.h"
+#include "vcsctl/node_name.h"
 #include "journals.h"
 #include "nodelist.h"
 
@@ -35,12 +36,12 @@ static int add_choose_nodeid(struct change *change, struct add_args *args)
 			continue;
 		if (node->state != VCS_NODELIST_ACTIVE)
 			return vcsctl_fail(VCSCTL_ERROR,
-					   "%s is being removed; complete the removal first with \"vcsctl remove %s %u\"",
+					   "%s is being removed; complete the removal first with \"vcsctl node remove %s %u\"",
 					   change_node_name(change, node->nodeid),
 					   change->conf.cluster, node->nodeid);
 		if (!has_address || (!has_name && *args->host.name))
 			return vcsctl_fail(VCSCTL_USAGE,
-					   "node %s already exists with address %s; use \"vcsctl set\" to change it",
+					   "node %s already exists with address %s; use \"vcsctl node set\" to change it",
 					   change_node_name(change, node->nodeid), address);
 		args->nodeid = node->nodeid;
 		return VCSCTL_OK;
@@ -127,11 +128,11 @@ static void add_print_next_steps(struct change *change, const struct add_args *a
 		      cluster, cluster);
 	if (!nodelist_find(&change->nodelist, args->nodeid)->votes)
 		change_printf(change,
-			      "After it has joined, give it a vote:\n  vcsctl set %s %u votes=1\n",
+			      "After it has joined, give it a vote:\n  vcsctl node set %s %u votes=1\n",
 			      cluster, args->nodeid);
 	if (has_fence_conf)
 		change_printf(change, "Test its fence device before putting it into service:\n"
-				      "  vcsctl fence %s %u --test\n", cluster, args->nodeid);
+				      "  vcsctl fence test %s %u\n", cluster, args->nodeid);
 }
 
 static int add_node(struct change *change, struct add_args *args)
@@ -176,13 +177,13 @@ static int add_main(struct vcsctl *ctl, int argc, char **argv)
 	return change_close(&change, add_node(&change, &args));
 }
 
-const struct vcsctl_cmd cmd_add = {
-	.name = "add",
+const struct vcsctl_cmd cmd_node_add = {
+	.name = "node add",
 	.args = "[CLUSTER] NODE",
 	.summary = "add a node to a running cluster",
 	.options =
 "NODE is a host name, an address, or HOST=ADDRESS. For example, on any member:\n"
-"  vcsctl add alpha node4=192.0.2.4\n"
+"  vcsctl node add alpha node4=192.0.2.4\n"
 "Add the node's section to fence.conf on this host first; it is distributed to\n"
 "all nodes. Journals are added as needed to each GFS2 filesystem mounted here.\n"
 "\n",
@@ -190,8 +191,8 @@ const struct vcsctl_cmd cmd_add = {
 };
 
 /*
- * vcsctl remove takes two steps (safety.rst, T3). First the node loses its vote and is notified.
- * Once the node has left, its entry becomes a tombstone, and it is no longer fenced. With
+ * vcsctl node remove takes two steps (safety.rst, T3). First the node loses its vote and is
+ * notified. Once the node has left, its entry becomes a tombstone, and it is no longer fenced. With
  * --powered-off, the administrator asserts that the node is off, and the first step needs no
  * quorum.
  */
@@ -355,7 +356,7 @@ static int remove_prompt(struct change *change, const struct remove_args *args)
 			change_node_name(change, nodeid), nodeid,
 			remove_describe_node(change, nodeid));
 		vcsctl_require_terminal(change->ctl);
-		ret = vcsctl_prompt_nodeid("remove", "removed", nodeid);
+		ret = node_prompt(change->ctl, change->conf.path, nodeid, "remove it", "removed");
 	}
 	return ret;
 }
@@ -382,7 +383,7 @@ static void remove_print_next_steps(const struct change *change, const struct re
 	if (!change->conf.no_key)
 		change_printf(change,
 			      "Removed hosts still know the cluster key. To replace it, run on this node:\n"
-			      "  vcsctl key %s\n",
+			      "  vcsctl key rotate %s\n",
 			      cluster);
 	if (change->nodelist.two_node)
 		change_printf(change,
@@ -464,8 +465,8 @@ static int remove_main(struct vcsctl *ctl, int argc, char **argv)
 	return change_close(&change, remove_nodes(&change, &args, yes));
 }
 
-const struct vcsctl_cmd cmd_remove = {
-	.name = "remove",
+const struct vcsctl_cmd cmd_node_remove = {
+	.name = "node remove",
 	.args = "[CLUSTER] NODE... [--powered-off] [--yes]",
 	.summary = "remove nodes from a running cluster",
 	.options =
@@ -606,8 +607,8 @@ static int set_main(struct vcsctl *ctl, int argc, char **argv)
 	return change_close(&change, ret);
 }
 
-const struct vcsctl_cmd cmd_set = {
-	.name = "set",
+const struct vcsctl_cmd cmd_node_set = {
+	.name = "node set",
 	.args = "[CLUSTER] NODE [votes=N] [address=ADDRESS] [fence]",
 	.summary = "change a node's votes, address or fence device",
 	.options =
@@ -628,7 +629,7 @@ static int key_edit_add_new(struct change *change, struct nodelist *nodelist, vo
 	nodelist_for_each(node, nodelist)
 		if (node->state == VCS_NODELIST_REMOVED)
 			return vcsctl_fail(VCSCTL_ERROR,
-					   "%s is being removed; complete the removal first with \"vcsctl remove %s %u\"",
+					   "%s is being removed; complete the removal first with \"vcsctl node remove %s %u\"",
 					   change_node_name(change, node->nodeid),
 					   change->conf.cluster, node->nodeid);
 	nodelist->nr_keys = 2;
@@ -691,8 +692,8 @@ static int key_main(struct vcsctl *ctl, int argc, char **argv)
 	return change_close(&change, ret);
 }
 
-const struct vcsctl_cmd cmd_key = {
-	.name = "key",
+const struct vcsctl_cmd cmd_key_rotate = {
+	.name = "key rotate",
 	.args = "[CLUSTER] [--force]",
 	.summary = "replace the key of a running cluster",
 	.options =

@@ -10,6 +10,7 @@
 #include "lib/clock.h"
 #include "lib/text.h"
 #include "vcsctl/config/edit.h"
+#include "vcsctl/node_name.h"
 #include "nodelist.h"
 
 /* Returns the number of bytes copied; 0 if the attribute is missing or longer than @max. */
@@ -221,40 +222,24 @@ void change_open(struct change *change, struct vcsctl *ctl, char **argv)
 
 const char *change_node_name(const struct change *change, uint32_t nodeid)
 {
-	const char *name =
-		json_string_value(nodelist_user_data_get(&change->nodelist, nodeid, "name"));
-	const struct conf_node *node = conf_node(&change->conf, nodeid);
-	static char texts[4][80];
-	static unsigned int next;
-	char *text = texts[next++ % 4];
-
-	name = name ?: node ? node->name : "";
-	if (*name)
-		snprintf(text, sizeof(*texts), "%.64s", name);
-	else
-		snprintf(text, sizeof(*texts), "node %u", nodeid);
-	text_clean(text);
-	return text;
+	return node_label(change->ctl, change->conf.path, nodeid);
 }
 
 uint32_t change_find_node(struct change *change, const char *name)
 {
-	char address[INET6_ADDRSTRLEN];
 	const struct nodelist_entry *node;
-	uint32_t nodeid = 0;
+	uint32_t nodeid;
+	int ret = node_resolve(change->ctl, change->conf.path, name, &nodeid);
 
-	text_number(name, 1, UINT32_MAX, &nodeid);
-	nodelist_for_each(node, &change->nodelist) {
-		conf_format_address(node->family, &node->addr, address, sizeof(address));
-		if (node->state != VCS_NODELIST_TOMBSTONE &&
-		    (node->nodeid == nodeid || !strcmp(name, address) ||
-		     !strcasecmp(name, change_node_name(change, node->nodeid))))
-			return node->nodeid;
-	}
-	exit(change_close(change,
-			  vcsctl_fail(VCSCTL_UNKNOWN,
-				      "%s has no node \"%s\"; it was already removed, or is not a name, address or node ID from %s",
-				      change->conf.cluster, name, change->conf.path)));
+	if (ret)
+		exit(change_close(change, ret));
+	node = nodelist_find(&change->nodelist, nodeid);
+	if (!node || node->state == VCS_NODELIST_TOMBSTONE)
+		exit(change_close(change,
+				  vcsctl_fail(VCSCTL_UNKNOWN,
+					      "%s has no node \"%s\"; it was already removed, or was never added",
+					      change->conf.cluster, name)));
+	return nodeid;
 }
 
 bool change_is_member(struct change *change, uint32_t nodeid)
@@ -392,16 +377,16 @@ static int change_submit(struct change *change, struct nodelist *next)
 		if (now_ms() - change->start_ms < CHANGE_QUORUM_WAIT_MS)
 			return CHANGE_RETRY;
 		return vcsctl_fail(VCSCTL_INQUORATE,
-				   "%s is not quorate, so the nodelist cannot be changed; start more nodes or, if most are permanently lost, see \"vcsctl remove -h\"",
+				   "%s is not quorate, so the nodelist cannot be changed; start more nodes or, if most are permanently lost, see \"vcsctl node remove -h\"",
 				   change->conf.cluster);
 	case ENOLINK:
 		if (change->force)
 			return vcsctl_fail(VCSCTL_ERROR,
-					   "too few of the remaining nodes are online; start them or, if they are also permanently lost, name all lost nodes in one \"vcsctl remove\" command");
+					   "too few of the remaining nodes are online; start them or, if they are also permanently lost, name all lost nodes in one \"vcsctl node remove\" command");
 		if (!cur->two_node)
 			return vcsctl_fail_error(e);
 		return vcsctl_fail(VCSCTL_ERROR,
-				   "both nodes of %s are needed to change the nodelist; start the other node or, if it is permanently lost, see \"vcsctl remove -h\"",
+				   "both nodes of %s are needed to change the nodelist; start the other node or, if it is permanently lost, see \"vcsctl node remove -h\"",
 				   change->conf.cluster);
 	default:
 		return vcsctl_fail_error(e);

@@ -97,9 +97,9 @@ int change_apply(struct change *change, change_edit_fn edit, void *arg);
 /* Free @change and return @ret. With --json, first print the nodelist if @ret is 0. */
 int change_close(struct change *change, int ret);
 
-/* Look up a node by name, address or ID. Exits if there is none. */
+/* Look up a node by name, address or ID. Exits unless it is in the nodelist; see node_resolve(). */
 uint32_t change_find_node(struct change *change, const char *name);
-/* Returns the node's name for messages. The static buffer is reused after four calls. */
+/* Returns the node's name for messages; see node_label(). */
 const char *change_node_name(const struct change *change, uint32_t nodeid);
 bool change_is_member(struct change *change, uint32_t nodeid);
 /* Like fence_sections_export(), but fails if the local fence.conf may be outdated. */

@@ -11,7 +11,7 @@
 #include "store.h"
 
 static const char conf_banner[] =
-	"# The node sections are managed by the cluster: use vcsctl add, set and remove.\n";
+	"# The node sections are managed by the cluster: use vcsctl node add, set and remove.\n";
 
 static char last_error[INI_FILE_ERROR_MAX];
 

@@ -118,7 +118,7 @@ static void check_membership(struct check *check, const json_t *cluster)
 
 	if (cluster_in_state(cluster, "evicted"))
 		check_report(check, CHECK_FAIL, "state",
-			     "this node was evicted: %s; it rejoins once everything in \"vcsctl listeners\" has stopped",
+			     "this node was evicted: %s; it rejoins once everything in \"vcsctl listener list\" has stopped",
 			     reason);
 	else if (!cluster_in_state(cluster, "member"))
 		check_report(check, CHECK_FAIL, "state", "%s%s%s",
@@ -152,7 +152,7 @@ static void check_votes(struct check *check, const json_t *cluster)
 		nodeid = vcs_json_int(member, "nodeid");
 		check_report(check, json_array_size(members) > 2 ? CHECK_FAIL : CHECK_WARN,
 			     node_label(nodeid),
-			     "has no vote, and the cluster loses quorum if node %u fails; unless it is being removed, run \"vcsctl set %s %u votes=1\"",
+			     "has no vote, and the cluster loses quorum if node %u fails; unless it is being removed, run \"vcsctl node set %s %u votes=1\"",
 			     critical, name, nodeid);
 	}
 	json_decref(members);
@@ -180,7 +180,7 @@ static void check_pending_fences(struct check *check)
 		attempt = vcsctl_last_fence_attempt(log, nodeid);
 		last = vcs_json_str(attempt, "text");
 		check_report(check, CHECK_FAIL, node_label(nodeid),
-			     "recovery is blocked by a fence pending for %s%s%s; make sure that the node is powered off, then run \"vcsctl confirm %s %u\", whose checks can take a minute or more",
+			     "recovery is blocked by a fence pending for %s%s%s; make sure that the node is powered off, then run \"vcsctl fence confirm %s %u\", whose checks can take a minute or more",
 			     age_text(vcs_json_int(fence, "since_ms"), age, sizeof(age)),
 			     *last ? ": " : "", last, name, nodeid);
 		if (!strcmp(vcs_json_str(attempt, "log_code"), "fence-success") &&
@@ -260,7 +260,7 @@ static void check_nodelist(struct check *check)
 	nodelist_for_each(node, &nodelist) {
 		if (node->state == VCS_NODELIST_REMOVED)
 			check_report(check, CHECK_FAIL, node_label(node->nodeid),
-				     "its removal is incomplete: it has no vote and cannot rejoin; run \"vcsctl remove %s %u\"",
+				     "its removal is incomplete: it has no vote and cannot rejoin; run \"vcsctl node remove %s %u\"",
 				     name, node->nodeid);
 		if (!nodelist.config_version || node->has_stored)
 			continue;
@@ -407,7 +407,7 @@ static enum check_status fence_device_status(const char *cluster,
 	}
 	if (!when) {
 		snprintf(advice, len,
-			 "; never tested from this node, run \"vcsctl fence --test %u\"", nodeid);
+			 "; never tested from this node, run \"vcsctl fence test %u\"", nodeid);
 		return CHECK_WARN;
 	}
 	strftime(advice, len, "; last tested on %F", localtime(&when));
@@ -444,7 +444,7 @@ static void check_report_fence_digest(struct check *check, const struct config *
 		target_free(target);
 	}
 	check_report(check, CHECK_OK, "fencing",
-		     "device checksum %08x; compare it between nodes, and if it differs, run \"vcsctl set NODE fence\" on the host whose fence.conf is correct",
+		     "device checksum %08x; compare it between nodes, and if it differs, run \"vcsctl node set NODE fence\" on the host whose fence.conf is correct",
 		     (uint32_t)(sum ^ sum >> 32));
 }
 
@@ -498,7 +498,7 @@ static void check_fence(struct check *check)
 	if (access(path, F_OK)) {
 		if (!check->conf->disks)
 			check_report(check, CHECK_WARN, "fencing",
-				     "%s does not exist, so recovery from a node failure waits for \"vcsctl confirm\"; see vcs-fence.conf(5)",
+				     "%s does not exist, so recovery from a node failure waits for \"vcsctl fence confirm\"; see vcs-fence.conf(5)",
 				     path);
 		return;
 	}
@@ -818,7 +818,7 @@ static void check_dlm(struct check *check)
 	err = reach_probe(&probe.local_addr, probe.nodes, probe.nr, DLM_PROBE_MS);
 	if (err == -EADDRNOTAVAIL) {
 		check_report(check, CHECK_FAIL, "GFS2",
-			     "cannot be mounted, because this node's address in \"vcsctl nodes\" is not configured on this host; configure it, or run \"vcsctl set %s %u address=ADDRESS\" and rejoin",
+			     "cannot be mounted, because this node's address in \"vcsctl node list\" is not configured on this host; configure it, or run \"vcsctl node set %s %u address=ADDRESS\" and rejoin",
 			     check->conf->cluster, probe.local);
 		return;
 	}

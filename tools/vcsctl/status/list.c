@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: GPL-2.0-only
-/* vcsctl nodes, listeners, providers and log: print kernel dumps as tables or JSON. */
+/* vcsctl node list, listeners, providers and log: print kernel dumps as tables or JSON. */
 #include <inttypes.h>
 #include <string.h>
-#include "vcsctl/vcsctl.h"
+#include "vcsctl/node_name.h"
 
 static void nodes_mark_local(json_t *nodes, int64_t local)
 {
@@ -71,8 +71,8 @@ static int nodes_main(struct vcsctl *ctl, int argc, char **argv)
 	return VCSCTL_OK;
 }
 
-const struct vcsctl_cmd cmd_nodes = {
-	.name = "nodes",
+const struct vcsctl_cmd cmd_node_list = {
+	.name = "node list",
 	.args = "[CLUSTER]",
 	.summary = "list the members of the current view",
 	.run = nodes_main,
@@ -182,10 +182,10 @@ static int listeners_main(struct vcsctl *ctl, int argc, char **argv)
 	return VCSCTL_OK;
 }
 
-const struct vcsctl_cmd cmd_listeners = {
-	.name = "listeners",
+const struct vcsctl_cmd cmd_listener_list = {
+	.name = "listener list",
 	.args = "[CLUSTER]",
-	.summary = "list the listeners of a cluster and what they are waiting for",
+	.summary = "list the listeners and what they are waiting for",
 	.run = listeners_main,
 };
 
@@ -235,13 +235,13 @@ static int providers_main(struct vcsctl *ctl, int argc, char **argv)
 	else if (json_array_size(providers))
 		providers_print(providers);
 	else
-		puts("no provider is loaded; \"vcsctl join\" loads one on demand");
+		puts("no provider is loaded; \"vcsctl cluster join\" loads one on demand");
 	json_decref(providers);
 	return VCSCTL_OK;
 }
 
-const struct vcsctl_cmd cmd_providers = {
-	.name = "providers",
+const struct vcsctl_cmd cmd_provider_list = {
+	.name = "provider list",
 	.args = "",
 	.summary = "list the loaded membership providers",
 	.run = providers_main,
@@ -301,12 +301,16 @@ static int log_main(struct vcsctl *ctl, int argc, char **argv)
 	};
 	json_t *entries, *matches;
 	uint32_t nodeid = 0;
-	const char *name;
+	const char *name, *node = NULL;
 	bool known = true;
+	int ret;
 
 	while (vcsctl_getopt(ctl, argc, argv, "n:", options) != -1)
-		nodeid = vcsctl_parse_number(ctl, "node ID", optarg, 1, UINT32_MAX);
+		node = optarg;
 	name = vcsctl_cluster_arg_or_ended(ctl, argc, argv);
+	ret = node ? node_resolve(ctl, name, node, &nodeid) : VCSCTL_OK;
+	if (ret)
+		return ret;
 	entries = vcsctl_dump(ctl, VCS_CMD_GET_LOG, name);
 	matches = log_filter_by_node(entries, nodeid);
 	if (nodeid && !json_array_size(matches))
@@ -328,9 +332,9 @@ static int log_main(struct vcsctl *ctl, int argc, char **argv)
 
 const struct vcsctl_cmd cmd_log = {
 	.name = "log",
-	.args = "[CLUSTER] [-n NODEID]",
+	.args = "[CLUSTER] [-n NODE]",
 	.summary = "show the cluster log of membership and fencing decisions",
 	.options =
-"  -n, --node NODEID     show only the entries about this node\n",
+"  -n, --node NODE       show only the entries about this node\n",
 	.run = log_main,
 };

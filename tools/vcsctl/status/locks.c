@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: GPL-2.0-only
-/* vcsctl locks: show contended filesystem locks, with their holders and waiters. */
+/* vcsctl lock list: show contended filesystem locks, with their holders and waiters. */
 #include <errno.h>
 #include <glob.h>
 #include <inttypes.h>
@@ -589,7 +589,7 @@ static void locks_print(const struct locks *locks)
 	table_print(table, stdout);
 	table_free(table);
 	if (held_remotely)
-		puts("\nTo identify a remote holder, run \"vcsctl locks\" on its node.");
+		puts("\nTo identify a remote holder, run \"vcsctl lock list\" on its node.");
 }
 
 static json_t *filter_lockspaces(json_t *listeners)
@@ -656,8 +656,8 @@ static int locks_main(struct vcsctl *ctl, int argc, char **argv)
 	return VCSCTL_OK;
 }
 
-const struct vcsctl_cmd cmd_locks = {
-	.name = "locks",
+const struct vcsctl_cmd cmd_lock_list = {
+	.name = "lock list",
 	.args = "[CLUSTER]",
 	.summary = "show contended filesystem locks and their holders",
 	.run = locks_main,

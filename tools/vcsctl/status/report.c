@@ -135,9 +135,9 @@ static const struct {
 		"	[ \"$f\" = " FENCE_CONF " ] || \"$VCSCTL\" check \"$f\"\n"
 		"done" },
 	{ "status", "\"$VCSCTL\" status" },
-	{ "nodes", FOR_EACH_CLUSTER("nodes") },
-	{ "listeners", FOR_EACH_CLUSTER("listeners") },
-	{ "fences", FOR_EACH_CLUSTER("fence -a") },
+	{ "nodes", FOR_EACH_CLUSTER("node list") },
+	{ "listeners", FOR_EACH_CLUSTER("listener list") },
+	{ "fences", FOR_EACH_CLUSTER("fence list -a") },
 	{ "cluster log", FOR_EACH_CLUSTER("log") },
 	{ "network",
 		"ip -s address\n"

@@ -115,7 +115,7 @@ void unfence_report_methods(struct vcsctl *ctl, const json_t *cluster, unfence_m
 	json_decref(methods);
 	if (vcs_json_true(cluster, "agent_unfence_pending"))
 		report(arg, "pending",
-		       "agent: not unfenced; run \"vcsctl up\" to unfence this node");
+		       "agent: not unfenced; run \"vcsctl cluster up\" to unfence this node");
 }
 
 static const char *inquorate_reason(const json_t *c)
@@ -268,7 +268,7 @@ static int status_show_all(struct vcsctl *ctl)
 	json_array_foreach(clusters, i, cluster)
 		stall_find_cause(ctl, cluster);
 	if (ret && !ctl->json)
-		puts("this node is not in any cluster; run \"vcsctl up\" to join one");
+		puts("this node is not in any cluster; run \"vcsctl cluster up\" to join one");
 	json_array_extend(clusters, ended);
 	json_decref(ended);
 	if (ctl->json)

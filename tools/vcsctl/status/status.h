@@ -6,7 +6,7 @@
 #include "vcsctl/config/conf.h"
 
 #define QUORUM_REMEDY \
-	"bring the missing nodes back or, if they are permanently lost, see \"vcsctl remove -h\""
+	"bring the missing nodes back or, if they are permanently lost, see \"vcsctl node remove -h\""
 
 /* @reason says why @node is absent, and @code is its cluster log code. Both are NULL if unknown. */
 typedef void (*absent_node_fn)(void *arg, const struct conf_node *node,

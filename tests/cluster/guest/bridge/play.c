@@ -5,7 +5,7 @@
  *
  * Verbs in addition to those of verbs.c and malformed.c:
  *
- *	join OPTIONS		run "vcsctl join"; wait until the cluster can be claimed
+ *	join OPTIONS		run "vcsctl cluster join"; wait until the cluster can be claimed
  *	await REQUEST [how=N] [gen=N] [cookie=N] [is=N]	wait for a kernel request
  *	no_request REQUEST	no such request may be pending
  *	deliver_all		deliver SUBMITs until none is pending
@@ -132,7 +132,7 @@ static int do_join(struct actor *actor, const struct step *step)
 	int ms, ret = -ENOENT;
 
 	snprintf(command, sizeof(command),
-		 "vcsctl join %s --no-wait -p userbridge -o %s >/dev/null",
+		 "vcsctl cluster join %s --no-wait -p userbridge -o %s >/dev/null",
 		 cluster, step->args[0]);
 	if (system(command))
 		return step_fail(step, command);

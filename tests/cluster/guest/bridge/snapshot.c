@@ -61,9 +61,9 @@ void snapshot_take(struct snapshot *snap, struct actor *actor, const char *clust
 	char *const log[] = { "vcsctl", "log", name, NULL };
 	char *const commands[][6] = {
 		{ "vcsctl", "status", "-j", name },
-		{ "vcsctl", "nodes", "-j", name },
-		{ "vcsctl", "listeners", "-j", name },
-		{ "vcsctl", "fence", "-l", "-j", name },
+		{ "vcsctl", "node", "list", "-j", name },
+		{ "vcsctl", "listener", "list", "-j", name },
+		{ "vcsctl", "fence", "list", "-j", name },
 	};
 	static const char times[] = "since_ms|grace_left_ms|timeout_ms|time_ns";
 	struct vcs_bridge_info info = { 0 };

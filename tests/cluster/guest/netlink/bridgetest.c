@@ -246,7 +246,7 @@ static void test_missed_deadline(void)
 	check_ret("resume after the deadline",
 		  vcs_bridge_resume(bridge, b.view.uuid, 1, true, NULL), 0, e);
 
-	check("leave", !system("vcsctl leave alpha --no-wait"));
+	check("leave", !system("vcsctl cluster leave alpha --no-wait"));
 	wait_for(bridge, &left);
 	run_command("until ! vcsctl status alpha 2>/dev/null; do usleep 20000; done");
 	check_ret("ping after the leave", vcs_bridge_ping(bridge), -ENOENT, e);
@@ -270,14 +270,14 @@ static void test_subscribe_twice(void)
 	check("open a client", !vcs_client_open(&client, NULL));
 	e = vcs_client_error(client);
 	check_ret("events", vcs_client_subscribe(client, VCS_GENL_GROUP_EVENTS), 0, e);
-	run_command("vcsctl join beta --no-wait -p userbridge");
+	run_command("vcsctl cluster join beta --no-wait -p userbridge");
 	fd.fd = vcs_client_fd(client);
 	check("an event is queued", poll(&fd, 1, TIMEOUT_MS) == 1);
 	check_ret("fences", vcs_client_subscribe(client, VCS_GENL_GROUP_FENCE), 0, e);
 	check_ret("dispatch", vcs_client_dispatch(client, on_event, &received), 0, e);
 	check("the event is still queued", received);
 	vcs_client_close(client);
-	run_command("vcsctl leave beta");
+	run_command("vcsctl cluster leave beta");
 }
 
 int main(void)
@@ -289,13 +289,13 @@ int main(void)
 	bridge = open_bridge();
 	check_ret("no cluster yet", vcs_bridge_claim(bridge, 3000, NULL),
 		  -ENOENT, vcs_bridge_error(bridge));
-	run_command("vcsctl join alpha --no-wait -p userbridge -o grace=60,color=red");
+	run_command("vcsctl cluster join alpha --no-wait -p userbridge -o grace=60,color=red");
 	run_command("until [ $(cat /sys/cluster/alpha/state) = joining ]; do usleep 20000; done");
 	check_ret("claim", vcs_bridge_claim(bridge, 10000, NULL), 0, vcs_bridge_error(bridge));
 	wait_for(bridge, &joined);
 	test_views(bridge);
 	/* This submits an agreed message. */
-	run_command("vcsctl fence alpha 2 --yes");
+	run_command("vcsctl fence node alpha 2 --yes");
 	test_no_page_fault(bridge);
 	test_takeover(bridge);
 	test_missed_deadline();

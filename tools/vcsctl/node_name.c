@@ -1,0 +1,282 @@
+// SPDX-License-Identifier: GPL-2.0-only
+/*
+ * Mapping between node IDs, names and addresses.
+ *
+ * The kernel identifies a node only by its ID. Names come from NAME.conf, or from the nodelist's
+ * user data for a node that was added recently. Addresses come from the nodelist if there is one.
+ * Commands power off the node that an argument resolves to, so any ambiguity is an error.
+ */
+#include <arpa/inet.h>
+#include <stdlib.h>
+#include "lib/text.h"
+#include "nodelist/nodelist.h"
+#include "node_name.h"
+
+#define NAME_SIZE sizeof(((struct conf_node *)0)->name)
+
+struct known_node {
+	struct known_node *next;
+	uint32_t nodeid;
+	bool is_tombstone;		/* its name and address may have been reused */
+	char name[NAME_SIZE];		/* may be empty */
+	char address[INET6_ADDRSTRLEN];	/* may be empty */
+	uint32_t conflicting_id;	/* the nodelist's ID for the address in NAME.conf, or 0 */
+	char label[NAME_SIZE];
+	char label_with_id[NAME_SIZE + sizeof(" (ID 4294967295)")];
+};
+
+/* The nodes of one cluster. */
+struct node_directory {
+	struct node_directory *next;
+	char *key;			/* the @cluster argument */
+	char cluster[VCS_NAME_MAX + 1];
+	struct known_node *nodes;
+};
+
+static void *check_allocation(void *memory)
+{
+	if (!memory)
+		exit(vcsctl_fail(VCSCTL_ERROR, "out of memory"));
+	return memory;
+}
+
+/* Returns the entry for @nodeid, after adding one without a name if necessary. */
+static struct known_node *directory_node(struct node_directory *dir, uint32_t nodeid)
+{
+	struct known_node **link = &dir->nodes, *node;
+
+	for (; *link; link = &(*link)->next)
+		if ((*link)->nodeid == nodeid)
+			return *link;
+	node = check_allocation(calloc(1, sizeof(*node)));
+	node->nodeid = nodeid;
+	snprintf(node->label, sizeof(node->label), "node %u", nodeid);
+	strcpy(node->label_with_id, node->label);
+	*link = node;
+	return node;
+}
+
+static void set_name(struct known_node *node, const char *name)
+{
+	if (!name || !*name)
+		return;
+	snprintf(node->name, sizeof(node->name), "%s", name);
+	text_clean(node->name);
+	strcpy(node->label, node->name);
+	snprintf(node->label_with_id, sizeof(node->label_with_id), "%s (ID %u)", node->name,
+		 node->nodeid);
+}
+
+static void directory_add_conf(struct node_directory *dir, const struct conf *conf)
+{
+	const struct conf_node *from;
+	struct known_node *node;
+
+	for (from = conf->nodes; from < conf->nodes + conf->nr_nodes; from++) {
+		node = directory_node(dir, from->nodeid);
+		set_name(node, from->name);
+		conf_format_address(from->family, &from->addr, node->address,
+				    sizeof(node->address));
+	}
+}
+
+/* Returns the ID that @nodelist has for the address of @node, or 0 if that is its own or unused. */
+static uint32_t find_conflicting_id(const struct nodelist *nodelist, const struct conf_node *node)
+{
+	const struct nodelist_entry *entry;
+	uint32_t other = 0;
+
+	nodelist_for_each(entry, nodelist) {
+		if (entry->family != node->family ||
+		    memcmp(&entry->addr, &node->addr, sizeof(node->addr)))
+			continue;
+		if (entry->nodeid == node->nodeid)
+			return 0;
+		if (entry->state != VCS_NODELIST_TOMBSTONE)
+			other = entry->nodeid;
+	}
+	return other;
+}
+
+static void directory_add_nodelist(struct node_directory *dir, const struct nodelist *nodelist,
+				   const struct conf *conf)
+{
+	const struct nodelist_entry *from;
+	struct known_node *node;
+
+	nodelist_for_each(from, nodelist) {
+		node = directory_node(dir, from->nodeid);
+		node->is_tombstone = from->state == VCS_NODELIST_TOMBSTONE;
+		set_name(node,
+			 json_string_value(nodelist_user_data_get(nodelist, from->nodeid, "name")));
+		conf_format_address(from->family, &from->addr, node->address,
+				    sizeof(node->address));
+	}
+	for (size_t i = 0; i < conf->nr_nodes; i++)
+		directory_node(dir, conf->nodes[i].nodeid)->conflicting_id =
+			find_conflicting_id(nodelist, &conf->nodes[i]);
+}
+
+static void directory_load(struct vcsctl *ctl, struct node_directory *dir)
+{
+	char error[INI_FILE_ERROR_MAX];
+	struct nodelist nodelist;
+	struct conf conf = { 0 };
+	struct vcs_error e;
+
+	if (!conf_name_is_reserved(dir->key)) {
+		conf_locate(&conf, dir->key);
+		if (conf_try_load(&conf, error, sizeof(error)))
+			conf_free(&conf);
+	}
+	snprintf(dir->cluster, sizeof(dir->cluster), "%s", *conf.cluster ? conf.cluster : dir->key);
+	directory_add_conf(dir, &conf);
+	if (!vcsctl_connect(ctl, &e)) {
+		if (!nodelist_get(ctl, dir->cluster, &nodelist))
+			directory_add_nodelist(dir, &nodelist, &conf);
+		nodelist_free(&nodelist);
+	}
+	conf_free(&conf);
+}
+
+static struct node_directory *directory_get(struct vcsctl *ctl, const char *cluster)
+{
+	struct node_directory *dir;
+
+	for (dir = ctl->node_directories; dir; dir = dir->next)
+		if (!strcmp(dir->key, cluster))
+			return dir;
+	dir = check_allocation(calloc(1, sizeof(*dir)));
+	dir->key = check_allocation(strdup(cluster));
+	dir->next = ctl->node_directories;
+	ctl->node_directories = dir;
+	directory_load(ctl, dir);
+	return dir;
+}
+
+const char *node_name(struct vcsctl *ctl, const char *cluster, uint32_t nodeid)
+{
+	const char *name = directory_node(directory_get(ctl, cluster), nodeid)->name;
+
+	return *name ? name : NULL;
+}
+
+const char *node_label(struct vcsctl *ctl, const char *cluster, uint32_t nodeid)
+{
+	return directory_node(directory_get(ctl, cluster), nodeid)->label;
+}
+
+const char *node_label_with_id(struct vcsctl *ctl, const char *cluster, uint32_t nodeid)
+{
+	return directory_node(directory_get(ctl, cluster), nodeid)->label_with_id;
+}
+
+/* The first two different nodes that an argument matches; 0 where there is none. */
+struct matches {
+	uint32_t first, second;
+};
+
+static void matches_add(struct matches *matches, uint32_t nodeid)
+{
+	if (!matches->first)
+		matches->first = nodeid;
+	else if (!matches->second && nodeid != matches->first)
+		matches->second = nodeid;
+}
+
+/* Returns false unless @text is an IP address. @address has INET6_ADDRSTRLEN bytes. */
+static bool normalize_address(const char *text, char *address)
+{
+	int family = strchr(text, ':') ? AF_INET6 : AF_INET;
+	struct in6_addr addr;
+
+	return inet_pton(family, text, &addr) == 1 &&
+	       inet_ntop(family, &addr, address, INET6_ADDRSTRLEN);
+}
+
+/* Members count too: there may be no nodelist, and a new address applies from the next join. */
+static void match_address(struct vcsctl *ctl, const struct node_directory *dir,
+			  const char *address, struct matches *matches)
+{
+	struct vcs_error e;
+	json_t *members = vcsctl_try_dump(ctl, VCS_CMD_GET_NODE, dir->cluster, &e), *member;
+	const struct known_node *node;
+	char other[INET6_ADDRSTRLEN];
+	size_t i;
+
+	for (node = dir->nodes; node; node = node->next)
+		if (!node->is_tombstone && !strcmp(node->address, address))
+			matches_add(matches, node->nodeid);
+	json_array_foreach(members, i, member)
+		if (normalize_address(vcs_json_str(member, "address"), other) &&
+		    !strcmp(other, address))
+			matches_add(matches, vcs_json_int(member, "nodeid"));
+	json_decref(members);
+}
+
+/* "node1" matches "node1.example.org", but not the reverse, which could be another host. */
+static bool has_name(const struct known_node *node, const char *text)
+{
+	size_t len = strlen(text);
+
+	return len && !strncasecmp(node->name, text, len) &&
+	       (!node->name[len] || node->name[len] == '.');
+}
+
+static void match_name(const struct node_directory *dir, const char *text, struct matches *matches)
+{
+	const struct known_node *node;
+
+	for (node = dir->nodes; node; node = node->next) {
+		if (node->is_tombstone || !has_name(node, text))
+			continue;
+		matches_add(matches, node->nodeid);
+		/* NAME.conf disagrees with the running cluster about the ID of this host. */
+		if (node->conflicting_id)
+			matches_add(matches, node->conflicting_id);
+	}
+}
+
+int node_resolve(struct vcsctl *ctl, const char *cluster, const char *text, uint32_t *nodeid)
+{
+	struct node_directory *dir = directory_get(ctl, cluster);
+	struct matches matches = { 0 };
+	char address[INET6_ADDRSTRLEN];
+	uint32_t number;
+
+	if (text_number(text, 1, UINT32_MAX, &number))
+		matches_add(&matches, number);
+	if (normalize_address(text, address))
+		match_address(ctl, dir, address, &matches);
+	else
+		match_name(dir, text, &matches);
+	if (!matches.first)
+		return vcsctl_fail(VCSCTL_UNKNOWN,
+				   "%s has no node \"%.80s\"; specify a name, address or node ID from \"vcsctl node list\"",
+				   dir->cluster, text);
+	if (matches.second)
+		return vcsctl_fail(VCSCTL_USAGE,
+				   "%s: \"%.80s\" is ambiguous: it could mean ID %u or ID %u; see \"vcsctl node list\", and specify the node in another way",
+				   dir->cluster, text, matches.first, matches.second);
+	*nodeid = matches.first;
+	return VCSCTL_OK;
+}
+
+int node_prompt(struct vcsctl *ctl, const char *cluster, uint32_t nodeid, const char *verb,
+		const char *done)
+{
+	const struct known_node *node = directory_node(directory_get(ctl, cluster), nodeid);
+	char line[NAME_SIZE + 2], prompt[64], id[16];
+	const char *input;
+
+	snprintf(id, sizeof(id), "%u", nodeid);
+	snprintf(prompt, sizeof(prompt), "\nType the node %s to %s: ",
+		 *node->name ? "name or ID" : "ID", verb);
+	input = vcsctl_prompt(prompt, line, sizeof(line));
+	if (!input)
+		return vcsctl_fail(VCSCTL_ERROR, "not %s: no input", done);
+	if (strcmp(input, id) && !has_name(node, input))
+		return vcsctl_fail(VCSCTL_ERROR, "not %s: got \"%s\", expected %s%s%s", done,
+				   input, node->name, *node->name ? " or " : "", id);
+	return VCSCTL_OK;
+}

@@ -1,0 +1,36 @@
+/* SPDX-License-Identifier: GPL-2.0-only */
+/*
+ * Node names in the arguments and the output of commands.
+ *
+ * @cluster is a cluster name or the path of its configuration file. The first call for a cluster
+ * reads that file and the kernel's nodelist, either of which may be missing, and caches the result
+ * in @ctl. It sends a netlink request, so it must not occur while another request is being built,
+ * and it overwrites vcs_client_error(). The returned strings are printable, and are never freed.
+ */
+#ifndef VCSCTL_NODE_NAME_H
+#define VCSCTL_NODE_NAME_H
+
+#include "vcsctl.h"
+
+/* Returns "node3", or NULL if the node has no name. For JSON, and for tables with an ID column. */
+const char *node_name(struct vcsctl *ctl, const char *cluster, uint32_t nodeid);
+/* Returns "node3", or "node 3" if the node has no name. For sentences. */
+const char *node_label(struct vcsctl *ctl, const char *cluster, uint32_t nodeid);
+/* Returns "node3 (ID 3)", or "node 3" if the node has no name. */
+const char *node_label_with_id(struct vcsctl *ctl, const char *cluster, uint32_t nodeid);
+
+/*
+ * Look up a NODE argument, which is a name, a name without its domain, an address or a node ID.
+ * Fails if @text matches no node or several nodes. A node ID need not be configured, because some
+ * providers have no nodelist. Returns an exit code.
+ */
+int node_resolve(struct vcsctl *ctl, const char *cluster, const char *text, uint32_t *nodeid);
+
+/*
+ * Make the user type the node's name or ID. @verb and @done are the action and its past participle,
+ * such as "fence it" and "fenced". Returns an exit code.
+ */
+int node_prompt(struct vcsctl *ctl, const char *cluster, uint32_t nodeid, const char *verb,
+		const char *done);
+
+#endif
