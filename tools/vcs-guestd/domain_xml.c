@@ -206,7 +206,7 @@ static xmlNode *find_matching_disk(xmlDoc *doc, xmlNode *live_disk)
 	return disk ?: find_disk_with_target(doc, live_disk);
 }
 
-/* Returns true if the backing chains differ. The chain of @disk may be a prefix of the live one. */
+/* Returns true unless the backing chain of @disk equals, or is a prefix of, that of @live_disk. */
 static bool backing_chain_differs(xmlNode *disk, xmlNode *live_disk)
 {
 	xmlNode *source;

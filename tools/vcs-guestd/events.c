@@ -19,7 +19,7 @@
 #define PROBE_MS	15000
 
 #define FIRMWARE_POLL_MS	100
-#define FIRMWARE_REPORT_MS	1000	/* rate limit: one change event per file in this time */
+#define FIRMWARE_REPORT_MS	1000	/* minimum average interval between a file's events */
 #define FIRMWARE_BURST		10
 
 static int inotify_fd;
@@ -31,7 +31,7 @@ static struct firmware_file {
 	char guest[NAME_SIZE];	/* protected by firmware_lock */
 	char *path;		/* protected by firmware_lock; NULL if unused */
 	struct timespec mtime;	/* accessed only by the event thread */
-	uint64_t refilled_ms;	/* when the rate limit has fully recovered; event thread only */
+	uint64_t refilled_ms;	/* when a full FIRMWARE_BURST is allowed again; event thread only */
 } firmware_files[GUESTS_MAX][FIRMWARE_KINDS];
 
 static void post_event(int kind, const char *text)
@@ -117,7 +117,7 @@ static void poll_firmware(struct firmware_file *file, uint64_t now)
 	post_event(EVENT_LIVE_CHANGE, guest);
 }
 
-/* Polls the firmware files. inotify would fire for each UEFI byte, and miss swtpm's mmap writes. */
+/* Polling is needed because inotify fires for each UEFI byte and misses swtpm's mmap writes. */
 static void poll_firmware_files(int timer, void *arg)
 {
 	uint64_t now = now_ms();
@@ -135,7 +135,7 @@ static void ignore_libvirt_error(void *arg, virErrorPtr error)
 	(void)error;
 }
 
-/* Returns true if libvirtd, which loads hooks only at startup, calls the vcs-guestd hook. */
+/* Tests that libvirtd calls the vcs-guestd hook. libvirtd loads hooks only at startup. */
 static bool verify_hook(virConnectPtr libvirt, char *error)
 {
 	const unsigned int flags = VIR_DOMAIN_START_PAUSED | VIR_DOMAIN_START_AUTODESTROY;

@@ -105,7 +105,7 @@ const char *shared_root_of(const struct shared_mounts *shared, const char *path)
 
 	if (!stat(path, &status))
 		return device_mount_point(shared, status.st_dev);
-	/* Use the parent directory, because libvirt creates an NVRAM file only at first boot. */
+	/* @path may be an NVRAM file that libvirt has not created yet, so try its directory. */
 	snprintf(dir, sizeof(dir), "%s", path);
 	slash = strrchr(dir, '/');
 	if (!slash)
@@ -115,7 +115,7 @@ const char *shared_root_of(const struct shared_mounts *shared, const char *path)
 }
 
 /*
- * Returns true if reading @device fails with EIO. A withdrawal alone is not a reliable sign,
+ * Returns true if reading @device fails with EIO. Checking for a GFS2 withdrawal is not enough,
  * because GFS2 withdraws only after a failed metadata write, which a guest may never cause.
  */
 static bool device_is_unreadable(const char *device)

@@ -19,7 +19,7 @@ static const char *const suffixes[FIRMWARE_KINDS] = {
 	[FIRMWARE_NVRAM] = "nvram", [FIRMWARE_TPM] = "tpm",
 };
 
-/* Returns the NVRAM path. Falls back to the default, which libvirt 9.0 omits for stopped guests. */
+/* Falls back to the default path, because libvirt 9.0 omits it from the XML of a stopped guest. */
 static char *nvram_path(xmlDoc *doc)
 {
 	return xml_string(doc, "/domain/os/nvram/source/@file") ?:
@@ -82,7 +82,7 @@ static bool save_file(const char *local, const char *copy, const struct guest *g
 	char *data = store_load(local, &status);
 	bool saved = true;
 
-	/* The file does not exist before the first start. */
+	/* ENOENT is not an error, because the file is created at the guest's first start. */
 	if (!data)
 		return errno == ENOENT || set_error(error, "cannot read %s: %m", local);
 	if (status.st_size && !store_file_equals(copy, data, status.st_size)) {
@@ -136,7 +136,7 @@ static bool write_local_file(const char *local, const char *data, size_t len)
 	fd = open(local, O_WRONLY | O_CREAT | O_CLOEXEC | O_NOFOLLOW | O_NONBLOCK, 0600);
 	if (fd < 0)
 		return false;
-	/* A short write sets no errno. */
+	/* Preset errno, because a short write does not set it. */
 	errno = ENOSPC;
 	written = !stat(directory, &owner) && !fchown(fd, owner.st_uid, owner.st_gid) &&
 		  write(fd, data, len) == (ssize_t)len && !ftruncate(fd, len) && !fsync(fd) &&

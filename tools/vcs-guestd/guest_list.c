@@ -77,7 +77,7 @@ bool node_may_claim_guest(const struct guest *guest, uint32_t nodeid)
 {
 	if (guest->peer == nodeid || guest->host == nodeid)
 		return true;
-	/* A stopping guest must not migrate: the new host would see a deliberate shutdown. */
+	/* Do not migrate a guest in a drain shutdown: its new host would leave it shut down. */
 	return !guest->peer && guest->state != GUEST_STOPPING;
 }
 
@@ -94,7 +94,7 @@ static void guest_set_state(struct guest *guest, uint32_t host, enum guest_state
 	guest->seq++;
 }
 
-/* Called when the host's QEMU is gone. The migration peer, if any, becomes the new host. */
+/* Called when QEMU on @guest->host has exited. The migration peer, if any, becomes the new host. */
 static void guest_pass_to_migration_peer(struct guest *guest, enum move_reason reason,
 					 uint64_t time)
 {
@@ -167,8 +167,8 @@ static bool apply_start(struct guest *guest, uint32_t nodeid, uint64_t time)
 		guest->crashes = 0;
 	guest->reserved = true;
 	/*
-	 * A start in state MIGRATING may be the guest migrating back from a peer that is gone. Use
-	 * INCOMING then, because libvirt may have no persistent definition.
+	 * In state MIGRATING, this start may be a migration back from a peer that has since gone.
+	 * libvirt may then have no persistent definition, so enter INCOMING to have one defined.
 	 */
 	guest_set_state(guest, nodeid,
 			guest->state == GUEST_MIGRATING ? GUEST_INCOMING : GUEST_RUNNING, time);
@@ -204,7 +204,7 @@ static void apply_exited(struct guest *guest, enum domain_state exit_state, uint
 	}
 	if (exit_state == DOMAIN_CRASHED && old_state != GUEST_STOPPING)
 		guest->crashes = time - guest->since < HEALTHY_S ? guest->crashes + 1 : 1;
-	/* No member claimed the guest, so it has migrated out of the cluster. */
+	/* The guest migrated, but no member claimed it, so its new host is outside the cluster. */
 	if (exit_state == DOMAIN_MIGRATED && old_state != GUEST_MIGRATING)
 		guest->want_running = false;
 	/* Outside a migration, a missing domain means that the administrator undefined it. */
@@ -354,7 +354,7 @@ void hosts_free_memory(const struct guest_list *list, int64_t *free_mib)
 	}
 }
 
-/* Picks a host: the preferred host, else the current or previous host, else by most free memory. */
+/* Picks guest.prefer, else the current or previous host, else the host with most free memory. */
 static uint32_t pick_best_host(const struct guest_list *list, const int64_t *free_mib,
 			       const struct guest *guest, uint64_t excluded, int64_t need_mib)
 {
@@ -451,7 +451,7 @@ void schedule_guests(struct guest_list *list, uint64_t time)
 		    (!guest_should_run(guest) || reason_to_move(list, guest) != MOVE_NO_MEMORY))
 			guest->reserved = false;
 	hosts_free_memory(list, free_mib);
-	/* Schedule guests with a preferred host first, while that host has free memory. */
+	/* Schedule guests that have a preferred host first, before other guests fill that host. */
 	for_each_guest(guest, list)
 		if (guest->prefer)
 			schedule_runnable_guest(list, free_mib, guest, time);

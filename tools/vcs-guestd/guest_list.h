@@ -26,16 +26,16 @@
 #define UUID_SIZE	40
 #define TEXT_SIZE	320
 #define RESTARTS_MAX	3
-#define HEALTHY_S	600	/* uptime after which the crash count is reset */
+#define HEALTHY_S	600	/* guest uptime after which guest.crashes is reset */
 
 enum guest_state {
 	GUEST_UNASSIGNED,
 	GUEST_ASSIGNED,		/* the host must define the guest from its guest file */
 	GUEST_INCOMING,		/* like ASSIGNED, but a QEMU may already exist */
-	/* From this state on, the definition in the host's libvirt is authoritative. */
+	/* In the following states, libvirt on the guest's host has the authoritative definition. */
 	GUEST_STOPPED,
 	GUEST_RUNNING,
-	GUEST_MIGRATING,	/* without a guest.peer, the migration has failed */
+	GUEST_MIGRATING,	/* if guest.peer is 0, the migration has failed */
 	GUEST_STOPPING,		/* being shut down for a restart on another host */
 	GUEST_STATES
 };
@@ -57,7 +57,7 @@ enum move_reason {
 struct guest {
 	char name[NAME_SIZE];		/* empty if the slot is free */
 	char uuid[UUID_SIZE];
-	char error[TEXT_SIZE];		/* the last error */
+	char error[TEXT_SIZE];		/* last error reported by the guest's host */
 	uint64_t since;			/* last state change, in seconds since the epoch */
 	uint64_t unchecked;		/* hosts yet to report whether they run the guest */
 	uint64_t failed_on;		/* hosts that failed to define or start the guest */
@@ -65,7 +65,7 @@ struct guest {
 	uint32_t host, peer;		/* node IDs, or 0; @peer is the migration target */
 	uint32_t state;
 	uint32_t last_host;		/* last host on which the guest was defined, or 0 */
-	/* nonzero after a failed JOB_SAVE: the fingerprint of the current disks */
+	/* 0, or the disks_fingerprint() that a failed JOB_SAVE could not write to the guest file */
 	uint32_t unsaved;
 	uint32_t reason, from;
 	uint32_t prefer;
@@ -73,12 +73,12 @@ struct guest {
 	uint32_t crashes;
 	uint8_t want_running;
 	uint8_t reserved;		/* the guest's memory is reserved on @host */
-	uint16_t removed;		/* being removed; @host must erase the guest file */
+	uint16_t removed;		/* removal requested; @host must erase the guest file */
 };
 
 struct host {
 	uint32_t nodeid;		/* 0 if the slot is free */
-	uint32_t capacity_mib;		/* memory available to the guests in the guest list */
+	uint32_t capacity_mib;		/* total memory available to managed guests */
 	uint16_t draining;
 	uint16_t storage_failed;	/* a GFS2 filesystem has withdrawn or lost its device */
 	char unavailable[TEXT_SIZE];	/* why the host accepts no guests, or empty */
@@ -86,7 +86,7 @@ struct host {
 
 struct guest_list {
 	uint32_t removals;
-	uint32_t nr_guests;		/* number of slots that have ever been used */
+	uint32_t nr_guests;		/* high-water mark of the used slots in @guests */
 	struct host hosts[HOSTS_MAX];
 	struct guest guests[GUESTS_MAX];
 };
@@ -123,11 +123,11 @@ enum guest_msg_kind {
 	GMSG_START,	/* libvirt requests permission to start the guest */
 	GMSG_CLAIM,	/* the sender runs the guest, or is about to receive it by migration */
 
-	/* The rest report libvirt's state, and are ignored if their guest.seq is outdated. */
+	/* The remaining messages report libvirt's state. They are ignored if guest.seq is stale. */
 	GMSG_RELEASE,	/* the sender is not the guest's host and does not run the guest */
 	GMSG_DEFINED,
 	GMSG_RUNNING,
-	GMSG_UPDATE,	/* updates @memory_mib, @error and @unsaved */
+	GMSG_UPDATE,	/* updates guest.memory_mib, guest.error and guest.unsaved */
 	GMSG_STOPPING,
 	GMSG_EXITED,	/* @number is an enum domain_state */
 	GMSG_FAILED,
@@ -135,7 +135,7 @@ enum guest_msg_kind {
 	GMSG_KINDS
 };
 
-/* Protocol version and byte order check. Change it when the message layout or semantics change. */
+/* Detects a protocol or byte order mismatch. Change it whenever the protocol changes. */
 #define GMSG_MAGIC	0x76677536
 
 struct guest_msg {
@@ -172,7 +172,7 @@ void guest_list_remove_host(struct guest_list *list, uint32_t nodeid, enum move_
 			    uint64_t time);
 void guest_list_add_host(struct guest_list *list, uint32_t nodeid);
 
-/* Fills @free_mib with the free memory of each host slot. An overcommitted host is negative. */
+/* Fills @free_mib with the free memory of each host slot, which is negative if overcommitted. */
 void hosts_free_memory(const struct guest_list *list, int64_t *free_mib);
 /* Returns the best host outside @excluded that has enough memory for @guest, or 0. */
 uint32_t guest_pick_host(const struct guest_list *list, const struct guest *guest,
@@ -202,7 +202,7 @@ struct recovery {
 
 void recovery_start(struct recovery *rec, struct guest_list *list,
 		    const struct vcs_group_change *change);
-/* While @rec->sending, build a message, send it, then call recovery_msg_sent(). */
+/* Builds the next GMSG_SYNC_* message to send. Call recovery_msg_sent() once it has been sent. */
 void recovery_next_msg(struct recovery *rec, const struct guest_list *list, struct guest_msg *msg);
 void recovery_msg_sent(struct recovery *rec, const struct guest_msg *msg);
 /* Handles a GMSG_SYNC_* message. Returns true once the whole guest list has been received. */

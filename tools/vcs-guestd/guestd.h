@@ -11,7 +11,7 @@ struct job_context {
 	const char *cluster;
 	const char *scheme;		/* libvirt URI scheme for reaching other hosts */
 	char address[INET6_ADDRSTRLEN + 2];	/* address of job.target, in URI syntax */
-	int client;			/* the socket of the waiting client */
+	int client;			/* socket of the client that requested the job */
 };
 
 /* Runs @ctx->job and stores the results in it. May block on libvirt or a filesystem. */
@@ -31,10 +31,10 @@ struct event {
 		EVENT_LIBVIRT_STATUS,
 	} kind;
 	struct job_context *ctx;	/* the finished job; freed by the main thread */
-	char text[TEXT_SIZE];		/* guest name, or libvirt error (empty if libvirt works) */
+	char text[TEXT_SIZE];		/* guest name; for EVENT_LIBVIRT_STATUS, an error or "" */
 };
 
-/* Returns the file descriptor from which to read events. Exits on failure. */
+/* Creates the event pipe and returns its read end. Exits on failure. */
 int threads_open(void);
 bool threads_start(void *(*run)(void *arg), void *arg);
 void threads_post_event(const struct event *event);

@@ -10,7 +10,7 @@
 #include "lib/json.h"
 #include "guestd.h"
 
-#define TIMEOUT_MS	10000	/* how long to retry; allows for a restart of the daemon */
+#define TIMEOUT_MS	10000	/* retry period; long enough for the daemon to restart */
 #define RETRY_US	200000
 
 #define NOT_LISTED	"this cluster guest is not in the guest list: see \"vcsctl guest list\""
@@ -58,7 +58,7 @@ int hook_run(const char *name, const char *operation)
 	char error[TEXT_SIZE];
 	json_t *reply;
 
-	/* Allow all other operations: if the hook failed, libvirt might kill a running guest. */
+	/* Always allow other operations, because a hook failure can make libvirt kill a guest. */
 	if (!command || !guest_name_is_valid(name))
 		return 0;
 	if (!strcmp(name, HOOK_PROBE))

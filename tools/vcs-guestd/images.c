@@ -29,7 +29,7 @@ struct qcow2_header {
 
 /* A position in the backing chain of a disk. */
 struct chain {
-	xmlNode *element;	/* <disk> or <backingStore>; NULL if found in a qcow2 header */
+	xmlNode *element;	/* <disk> or <backingStore>; NULL if @path is from a qcow2 header */
 	unsigned int depth;
 	char path[PATH_MAX];
 };
@@ -42,7 +42,7 @@ struct search {
 	/* device of the filesystem to search recursively; 0: no recursion */
 	dev_t dev;
 	unsigned int budget;	/* remaining directory entries to examine */
-	char *queue;		/* an argz vector of directories */
+	char *queue;		/* directories still to search, as an argz vector */
 	size_t queue_size;
 };
 
@@ -67,7 +67,7 @@ static bool qcow2_get_backing_path(char *path)
 	    pread(fd, name, be32toh(header.backing_size), be64toh(header.backing_offset)) < 0)
 		*name = '\0';
 	close(fd);
-	/* Prefix a relative name with the overlay's directory, unless it has a protocol. */
+	/* Resolve a relative name against the overlay's directory, unless it is a URL. */
 	prefix = !slash || *name == '/' || name[strcspn(name, ":/")] == ':' ? 0 : slash + 1 - path;
 	if (!*name || prefix + strlen(name) >= PATH_MAX)
 		return false;
@@ -85,7 +85,7 @@ static bool chain_set_element(struct chain *chain, xmlNode *element)
 	return *chain->path;
 }
 
-/* Advances to the backing file. As in libvirt, the XML overrides the qcow2 headers. */
+/* Advances to the next backing file. As in libvirt, <backingStore> overrides the qcow2 header. */
 static bool chain_next(struct chain *chain)
 {
 	xmlNode *backing = xml_node(chain->element, "backingStore", 0);
@@ -133,8 +133,8 @@ static bool is_same_file(const char *a, const char *b)
 }
 
 /*
- * Returns true if domain @user has @path in the backing chain of a disk. @path is the image of the
- * writable disk @written. A disk does not count if both it and @written are shareable.
+ * Returns true if a disk of domain @user has @path in its backing chain. @path is the image of
+ * another domain's writable disk, @written. The use is ignored if both disks are shareable.
  */
 static bool uses_written_image(xmlDoc *user, xmlNode *written, const char *path)
 {
@@ -204,7 +204,7 @@ static bool timespec_is_before(const struct timespec *a, const struct timespec *
 	return a->tv_sec != b->tv_sec ? a->tv_sec < b->tv_sec : a->tv_nsec < b->tv_nsec;
 }
 
-/* Returns true if the mtime of @path is not older than that of @image. (mtimes are coarse.) */
+/* Compares the mtimes of @path and @image. Equal mtimes count as newer, as mtimes are coarse. */
 static bool is_newer_file(const char *path, const struct stat *image)
 {
 	struct stat status;
@@ -362,7 +362,7 @@ bool images_check_boot(const struct shared_mounts *shared, const char *name, con
 	return all_current;
 }
 
-/* Sets the mtime of @disk's image to @time if needed. An error can only block a later start. */
+/* See images_mark_current(). Errors are ignored: at worst, a later start is refused. */
 static void update_image_mtime(xmlNode *disk, const struct timespec *time, bool changed)
 {
 	const struct timespec times[] = { { .tv_nsec = UTIME_OMIT }, *time };

@@ -178,7 +178,7 @@ static bool check_definitions(struct worker *w, const struct definitions *xml, c
 	       firmware_check(&w->shared, next, w->error);
 }
 
-/* Copies the live disk images into the persistent definition, so a restart keeps a snapshot. */
+/* Puts the live disk images in the persistent XML, so that a restart does not undo a snapshot. */
 static bool update_persistent_disks(struct worker *w, const struct definitions *xml)
 {
 	if (!disks_differ(xml->persistent, xml->live))
@@ -211,9 +211,8 @@ static void write_guest_files(struct worker *w, const struct definitions *xml, c
 	guest->unsaved = 0;
 	if (!firmware_save(&w->shared, directory, guest, xml->live, w->error)) {
 		/*
-		 * Prevent a failover by recording a fingerprint that matches no definition. This is
-		 * not needed after EIO: the disks have failed too, so the old firmware copy is
-		 * valid.
+		 * The firmware copy is stale, so block failover with a fingerprint that matches no
+		 * definition. After EIO the disks have failed too, so the copy is still valid.
 		 */
 		if (errno != EIO)
 			guest->unsaved = ~fingerprint ?: 1;
@@ -284,7 +283,7 @@ static bool job_add(struct worker *w)
 	return true;
 }
 
-/* Restores a firmware file from GFS2. Rereads the XML, because libvirt may have added the path. */
+/* Restores a firmware file from GFS2. Rereads the XML, as libvirt may have just set the path. */
 static bool restore_firmware(struct worker *w, enum firmware_kind kind, bool overwrite)
 {
 	char directory[PATH_MAX], *xml = virDomainGetXMLDesc(w->domain, 0);
@@ -298,7 +297,7 @@ static bool restore_firmware(struct worker *w, enum firmware_kind kind, bool ove
 	return done;
 }
 
-/* Restores the UEFI variables of a paused guest. A migrated QEMU writes them only on resume. */
+/* Restores a paused guest's UEFI variables, because a migrated QEMU writes them only on resume. */
 static bool restore_nvram_if_paused(struct worker *w)
 {
 	int state;
@@ -332,7 +331,7 @@ static bool refuse_stale_file(struct worker *w, const char *file, const struct g
 {
 	struct guest last = *w->guest;
 
-	/* Record the failed JOB_SAVE in the file header, which the last host could not write. */
+	/* The last host could not mark the guest file as stale in its header, so do that here. */
 	last.host = last.last_host ?: header->host;
 	if (!matches_disk_fingerprint(&last, file))
 		store_update_header(&w->shared, &last);
@@ -347,7 +346,7 @@ static bool define_stopped_guest(struct worker *w, const char *xml, const char *
 
 	if (!xml)
 		return refuse_stale_file(w, file, header);
-	/* A block job in @file matters only if @xml still has the images from before that job. */
+	/* Fail if @file records a block job and @xml still has the images from before that job. */
 	if (!disks_differ(xml, file) && !disks_check_block_jobs(file, w->error))
 		return false;
 	if ((!is_last && !define_domain(w, xml)) ||
@@ -363,13 +362,15 @@ static bool define_stopped_guest(struct worker *w, const char *xml, const char *
 		if (virDomainManagedSaveRemove(w->domain, 0))
 			return set_virt_error(w->error);
 	}
-	/* Rewrite the guest file, so that the previous host discards any managed save image. */
+	/*
+	 * Record this host in the guest file, so that the previous host discards its managed save.
+	 */
 	return header->want_running ||
 	       (store_locate(&w->shared, NULL, w->guest->name, false, directory, w->error) &&
 		store_write(directory, w->guest, xml, false, w->error));
 }
 
-/* Returns true if @xml matches each disk fingerprint in @guest->unsaved and @header->unsaved. */
+/* Returns true if the disks of @xml match @guest->unsaved and @header->unsaved, where nonzero. */
 static bool xml_has_current_disks(const struct guest *guest, const struct guest *header,
 				  const char *xml)
 {
@@ -412,7 +413,7 @@ static bool job_define(struct worker *w)
 	return done;
 }
 
-/* Starts the guest. Runs the hook's checks first, because libvirt truncates hook errors. */
+/* Runs the hook's checks before starting the guest, because libvirt truncates hook errors. */
 static bool job_start(struct worker *w)
 {
 	char *xml = get_persistent_xml(w->domain);
@@ -530,8 +531,8 @@ static uint32_t count_members(const char *cluster)
 static bool run_domain_job(struct worker *w)
 {
 	/*
-	 * Flags for JOB_UNDEFINE, which keep the firmware state. A domain with snapshots cannot be
-	 * undefined, but the hook prevents that domain from starting.
+	 * Keep the firmware state when undefining. Undefining fails if the domain has snapshots,
+	 * which is harmless because the hook prevents the leftover domain from starting.
 	 */
 	const unsigned int keep = VIR_DOMAIN_UNDEFINE_MANAGED_SAVE |
 				  VIR_DOMAIN_UNDEFINE_KEEP_NVRAM | VIR_DOMAIN_UNDEFINE_KEEP_TPM;

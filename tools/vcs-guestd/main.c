@@ -98,7 +98,9 @@ static void on_message(struct vcs_group *group, uint32_t nodeid, const void *dat
 		return;
 	log_text(LOG_ERR, "invalid message from node %u: it may be running a newer vcs-guestd",
 		 nodeid);
-	/* The local guest list may now be wrong. Restart to fetch it from another member. */
+	/*
+	 * Skipping the message would corrupt our guest list, so restart and fetch the list again.
+	 */
 	if (((struct node *)node)->has_list)
 		_exit(EXIT_RESTART);
 	snprintf(what, sizeof(what), "unreadable:%u", nodeid);
@@ -203,7 +205,7 @@ static void handle_events(int fd)
 	}
 }
 
-/* If the drain is complete, leaves the group and returns true. Otherwise, reports the wait. */
+/* Leaves the group and returns true if the drain is complete. Otherwise, tells systemd why not. */
 static bool try_finish_drain(void)
 {
 	static char last_status[NAME_SIZE + 64];
@@ -255,7 +257,7 @@ static int run_daemon(bool foreground)
 	fds[FD_CLIENTS].fd = server_open();
 	if (fds[FD_CLIENTS].fd < 0)
 		return 1;
-	/* Use a single malloc arena, because all memory is locked. */
+	/* Use a single malloc arena, because each additional arena would be locked into RAM. */
 	mallopt(M_ARENA_MAX, 1);
 	daemon_protect();
 	if (!events_start()) {

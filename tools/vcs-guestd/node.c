@@ -9,8 +9,8 @@
 #define TICK_MS		250
 #define BLOCKED_MS	20
 #define RECHECK_MS	15000
-#define STARTUP_WAIT_MS	30000	/* startup wait for other hosts, to spread the guests */
-#define HANDOVER_MS	30000	/* how long a drain waits for a guest to be taken over */
+#define STARTUP_WAIT_MS	30000	/* wait for more hosts, so that guests are spread out */
+#define HANDOVER_MS	30000	/* how long a drain waits for a guest's new host to define it */
 #define TRANSITION_MS	1000
 /* How long a drain waits for a migration before it starts another migration in parallel. */
 #define MIGRATE_MS	60000
@@ -87,7 +87,7 @@ enum reply_code node_expect_migration(struct node *node, const char *name)
 
 	if (!guest)
 		return REPLY_NO_GUEST;
-	/* Refuse to receive a stopped guest: this node is not its host and would undefine it. */
+	/* Reject the migration of a stopped guest, because this node would undefine it again. */
 	if (guest->state < GUEST_RUNNING && guest->state != GUEST_INCOMING)
 		return REPLY_ERROR;
 	node_local(node, guest)->incoming_ms = node->now_ms + INCOMING_MS;
@@ -210,7 +210,7 @@ static void sync_local_guest(struct node *node, struct local_guest *local,
 	}
 	if (old->want_running != guest->want_running || old->prefer != guest->prefer)
 		status->done &= ~JOB_BIT(JOB_SAVE);
-	/* Once the guest list records this host's failure, the local flags are not needed. */
+	/* guest.failed_on now prevents retries on this host, so clear the local failure bits. */
 	if (guest->failed_on & bit)
 		status->failed &= ~(JOB_BIT(JOB_START) | JOB_BIT(JOB_DEFINE));
 	if (old->host != guest->host)
@@ -343,7 +343,7 @@ static void scan_start_if_needed(struct node *node)
 	node->scan_removals = node->list.removals;
 }
 
-/* Sends this host's status if it has changed. Returns true if the guest list is up to date. */
+/* Sends this host's status if it has changed. Returns true if the guest list already has it. */
 static bool publish_host_status(struct node *node)
 {
 	const struct host *host = host_lookup(&node->list, node->self.nodeid);
@@ -397,7 +397,7 @@ void node_domain_changed(struct node *node, const char *name)
 		local->info_valid = false;
 		local->status.done &= ~(JOB_BIT(JOB_SAVE) | JOB_BIT(JOB_UNDEFINE));
 		local->status.failed &= ~JOB_BIT(JOB_SAVE);
-		/* Stop expecting an incoming migration. An offline migration never starts QEMU. */
+		/* Cancel any expected migration, because an offline one never starts QEMU. */
 		local->incoming_ms = 0;
 	}
 	if (!name || !guest_lookup(&node->list, name))
@@ -426,7 +426,7 @@ static void query_done(struct node *node, struct local_guest *local, const struc
 	if (local->status.info.state >= DOMAIN_TRANSITION && info->state < DOMAIN_TRANSITION)
 		local->status.done &= ~JOB_BIT(JOB_SAVE);
 	local->status.info = *info;
-	/* Clear the failure of a start job that lost a race with a manual start. */
+	/* The guest is running, so JOB_START failed only because a manual start came first. */
 	if (info->state >= DOMAIN_TRANSITION && local->status.failed & JOB_BIT(JOB_START)) {
 		local->status.failed &= ~JOB_BIT(JOB_START);
 		*local->status.error = '\0';
@@ -497,7 +497,7 @@ static void execute_step(struct node *node, const struct guest *guest, struct st
 static void update_guest_timers(struct node *node, const struct guest *guest,
 				struct local_guest *local)
 {
-	/* Periodically requery and repeat jobs: libvirt events and ACPI requests can be lost. */
+	/* Repeat queries and jobs periodically: libvirt events and ACPI requests can be lost. */
 	if (local->recheck_ms && node->now_ms >= local->recheck_ms) {
 		local->info_valid = false;
 		local->status.done &= JOB_BIT(JOB_DEFINE) | JOB_BIT(JOB_ERASE);
@@ -547,7 +547,7 @@ int node_run(struct node *node, uint64_t now_ms, uint64_t time)
 	process_all_requests(node);
 	if (node->has_list)
 		scan_start_if_needed(node);
-	/* Publish this host's capacity before its guest reports, which can trigger scheduling. */
+	/* Publish this host's capacity first, because messages about guests trigger scheduling. */
 	if (node->has_scanned && publish_host_status(node)) {
 		publish_guest_files(node);
 		for_each_guest(guest, &node->list)
@@ -592,7 +592,7 @@ const char *node_drain_waits_for(const struct node *node)
 	for_each_guest(guest, &node->list)
 		if (guest_delays_drain(node, guest))
 			return guest->name;
-	/* An unknown QEMU may be a managed guest whose guest file could not be read. */
+	/* Wait, because an unknown QEMU may be a managed guest whose guest file is unreadable. */
 	if (!node->knows_all_guests && node->scan.has_unknown_qemu)
 		return "";
 	/* Wait until the scan results are in the guest list: a new guest may be running here. */

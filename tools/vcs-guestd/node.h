@@ -9,14 +9,14 @@
 
 #include "reconcile.h"
 
-#define JOBS_MAX	16	/* concurrent jobs; libvirtd has 20 worker threads */
+#define JOBS_MAX	16	/* limit on concurrent jobs, below libvirtd's 20 worker threads */
 #define REQUESTS_MAX	64
 
 struct job {
 	enum job_kind kind;
 	struct guest guest;
 	uint32_t target;		/* target node of JOB_MIGRATE or JOB_CHECK_MIGRATION */
-	uint32_t slot;			/* index in the guest list */
+	uint32_t slot;			/* index of @guest in the guest list */
 	bool storage_failed;		/* input to JOB_QUERY: the last scan found failed storage */
 
 	/* The remaining fields are the results of the job. */
@@ -24,7 +24,7 @@ struct job {
 	struct domain_info info;	/* result of JOB_QUERY */
 	struct host_scan {
 		uint32_t capacity_mib;
-		uint32_t nr_members;	/* number of cluster members */
+		uint32_t nr_members;
 		bool storage_failed;
 		bool has_unknown_qemu;	/* a domain without a guest file is running */
 		char load_error[TEXT_SIZE];	/* error for an unreadable guest file, or empty */
@@ -40,7 +40,7 @@ struct local_guest {
 	struct local_status status;
 	bool info_valid;	/* status.info is current, or a JOB_QUERY is refreshing it */
 	bool job_running;
-	uint64_t tag;		/* tag of this guest's undelivered message, or 0 */
+	uint64_t tag;		/* tag of our in-flight message about this guest, or 0 */
 	uint64_t recheck_ms;	/* when to query libvirt and retry failed jobs, or 0 */
 	uint64_t seq_ms;	/* when guest.seq last changed */
 	uint64_t incoming_ms;	/* until this time, a QEMU start is an incoming migration */
@@ -48,7 +48,7 @@ struct local_guest {
 
 /* A client request. The reply is sent once @msg has been applied to the guest list. */
 struct request {
-	int id;			/* 0 if unused */
+	int id;			/* client ID for env_reply(); 0 if the slot is free */
 	uint64_t tag;
 	uint64_t end_ms;
 	struct guest_msg msg;
@@ -59,7 +59,7 @@ struct node {
 	uint64_t now_ms, time;
 	uint64_t start_ms;
 	uint64_t migration_end_ms;	/* when a drain may start another migration */
-	uint64_t tag, delivered_tag;	/* of the last message sent, and the last delivered */
+	uint64_t tag, delivered_tag;	/* tags of our last sent and last delivered message */
 	uint64_t status_tag;		/* tag of the last GMSG_HOST_STATUS sent */
 	bool has_list;
 	bool is_stopped;		/* a recovery is in progress */
@@ -69,7 +69,7 @@ struct node {
 
 	char libvirt[TEXT_SIZE];	/* why libvirt is unusable, or empty */
 	char scan_error[TEXT_SIZE];	/* why the last scan failed, or empty */
-	struct host_scan scan;		/* last scan result; holds the unpublished guest files */
+	struct host_scan scan;		/* last scan result; .files are yet to be broadcast */
 	uint32_t scan_removals;
 	uint64_t next_scan_ms;
 	bool scan_running;
@@ -113,7 +113,7 @@ const char *node_drain_waits_for(const struct node *node);
 
 struct local_guest *node_local(struct node *node, const struct guest *guest);
 
-/* Submits GMSG_START, GMSG_REMOVE or GMSG_PREFER. env_reply() is called with the nonzero @id. */
+/* Submits a GMSG_START, _REMOVE or _PREFER request. Replies via env_reply() with @id (nonzero). */
 void request_submit(struct node *node, int id, enum guest_msg_kind kind, const char *name,
 		    uint32_t prefer);
 /* Treats the next start of guest @name as an incoming migration. Fails for a stopped guest. */

@@ -4,7 +4,7 @@
 #include "reconcile.h"
 
 #define SHUT_DOWN_MS	120000
-#define STRANDED_MS	30000	/* by this time, libvirt has aborted a migration to a dead peer */
+#define STRANDED_MS	30000	/* time for libvirt to abort a migration to a dead peer */
 
 #define NO_STEP			((struct step){ 0 })
 #define SEND(kind)		((struct step){ .msg = (kind) })
@@ -40,14 +40,14 @@ static struct step reconcile_remote_guest(const struct guest *guest,
 					  bool unchecked)
 {
 	/*
-	 * Claim a guest that runs here. DOMAIN_TRANSITION counts only in this host's initial check,
+	 * Claim a guest that runs here. Treat DOMAIN_TRANSITION as running only while @unchecked,
 	 * because a start that the hook rejects also passes through that state.
 	 */
 	if (status->info.state == DOMAIN_RUNNING || (has_qemu_process(status) && unchecked))
 		return node_may_claim_guest(guest, nodeid) ? SEND(GMSG_CLAIM) : NO_STEP;
 	if (unchecked)
 		return SEND(GMSG_RELEASE);
-	/* Remove the stale definition, so that it is not edited by mistake. */
+	/* Another host has defined the guest. Undefine our copy, so that nobody edits it. */
 	if (!has_qemu_process(status) && status->info.state != DOMAIN_ABSENT &&
 	    guest->state >= GUEST_STOPPED && !guest->removed)
 		return job_step_if_pending(status, JOB_UNDEFINE);
@@ -72,7 +72,9 @@ static struct step reconcile_undefined(const struct guest *guest, const struct l
 		return migration_is_orphaned(guest, status) ?
 			       job_step_if_pending(status, JOB_DESTROY) :
 			       NO_STEP;
-	/* Unless we just defined the domain, libvirt's shutoff reason may be from an old run. */
+	/*
+	 * libvirt's shutoff reason may be stale, so report it only if we just defined the domain.
+	 */
 	if (!has_qemu_process(status) && (guest->peer || guest->state == GUEST_INCOMING))
 		return SEND_EXITED(defined && guest->state == GUEST_INCOMING ? status->info.state :
 				   DOMAIN_ABSENT);
@@ -197,7 +199,7 @@ struct step reconcile_guest(const struct guest_list *list, const struct guest *g
 	if (guest->host != self->nodeid)
 		return reconcile_remote_guest(guest, status, self->nodeid,
 					      guest->unchecked & host_bit(list, self->nodeid));
-	/* Send a changed @unsaved first, so that no host starts the guest from a stale file. */
+	/* Report a change of guest.unsaved first, so that no host uses a stale guest file. */
 	if (status->unsaved != guest->unsaved)
 		return SEND(GMSG_UPDATE);
 	step = reconcile_local_guest(list, guest, status, self);

@@ -41,8 +41,8 @@ struct local_status {
 	unsigned int failed;		/* JOB_BIT()s of failed jobs, not to be retried yet */
 	uint64_t migration_failed;	/* hosts to which a migration has failed */
 	uint64_t age_ms;		/* time since guest.seq changed */
-	uint32_t unsaved;		/* local value of guest.unsaved */
-	bool may_shut_down;		/* the administrator lets a drain shut the guest down */
+	uint32_t unsaved;		/* guest.unsaved as set by the last local JOB_SAVE */
+	bool may_shut_down;		/* a drain may shut this guest down (set by the admin) */
 	char error[TEXT_SIZE];
 };
 

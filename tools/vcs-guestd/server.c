@@ -96,7 +96,7 @@ static void format_move_reason(const struct guest *guest, char *text)
 		set_error(text, "node %u %s%s", guest->from, causes[guest->reason], preferred);
 }
 
-/* Converts @text to a JSON string. Text from another node may not be valid UTF-8. */
+/* Replaces invalid UTF-8, which text from another node may contain, and returns a JSON string. */
 static json_t *sanitized_json(const char *text)
 {
 	char copy[TEXT_SIZE];

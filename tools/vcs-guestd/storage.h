@@ -16,7 +16,7 @@ struct shared_mounts {
 		char *root;
 		char *device;		/* device path, or NULL if unknown */
 		bool withdrawn;
-		bool unreadable;	/* set by shared_probe() */
+		bool unreadable;	/* reading @device failed in shared_mounts_probe() */
 	} *all;
 };
 
@@ -26,9 +26,9 @@ void shared_free(struct shared_mounts *shared);
 /* Returns the mount point of the shared filesystem that contains @path, or NULL. */
 const char *shared_root_of(const struct shared_mounts *shared, const char *path);
 
-/* Test-reads the device of each filesystem. May block. Returns false if a filesystem has failed. */
+/* Reads a block from each filesystem's device. May block. Returns false if any has failed. */
 bool shared_probe(struct shared_mounts *shared, char *error);
-/* Returns true if @path is on a failed filesystem. Call shared_probe() first. */
+/* Returns true if @path is on a failed filesystem. Call shared_mounts_probe() first. */
 bool shared_path_is_lost(const struct shared_mounts *shared, const char *path);
 
 /*
@@ -69,14 +69,14 @@ bool store_write(const char *directory, const struct guest *guest, const char *x
 void store_update_header(const struct shared_mounts *shared, const struct guest *guest);
 /* Syncs libvirt's directory of persistent definitions, so that they survive a power failure. */
 void store_fsync_libvirt_dir(void);
-/* Renames the guest file to NAME.xml.removed. It is kept because it may be the only definition. */
+/* Renames the guest file to NAME.xml.removed. Deleting it could lose the only definition. */
 bool store_erase(const struct shared_mounts *shared, const char *name, char *error);
 
-/* Returns the NUL-terminated contents of a file, to be freed, or NULL with errno. */
+/* Returns the NUL-terminated contents of a file, to be freed, or NULL with errno set. */
 char *store_load(const char *path, struct stat *status);
 /* Returns true if the file has exactly these contents and only root can write to it. */
 bool store_file_equals(const char *path, const char *data, size_t len);
-/* Atomically and durably replaces @path, a file of @guest. Sets errno on failure. */
+/* Atomically and durably replaces @path, which belongs to @guest. Sets errno on failure. */
 bool store_replace(const char *path, const char *data, size_t len, const struct guest *guest,
 		   char *error);
 
@@ -92,7 +92,7 @@ bool store_replace(const char *path, const char *data, size_t len, const struct 
 
 enum firmware_kind { FIRMWARE_NVRAM, FIRMWARE_TPM, FIRMWARE_KINDS };
 
-/* Sets @path to the guest's firmware file of @kind. Returns true if there is one outside GFS2. */
+/* Sets @path to the firmware file of @kind. Returns false if there is none or it is on GFS2. */
 bool firmware_path(const struct shared_mounts *shared, const char *xml, enum firmware_kind kind,
 		   char *path);
 /* Fails if a firmware file of the guest is on GFS2. */

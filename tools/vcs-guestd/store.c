@@ -16,11 +16,11 @@
 #include "virt.h"
 
 #define SUFFIX		".xml"
-#define FILE_MAX	(64 << 20)	/* file size limit; fits an Arm UEFI variable store */
+#define FILE_MAX	(64 << 20)	/* large enough for an Arm UEFI variable store */
 #define HEADER(uuid, wanted) \
 	"<!-- vcs-guestd: uuid=" uuid " wanted=" wanted \
 	" host=%u prefer=%u memory_mib=%u unsaved=%u -->"
-#define HEADER_SIZE	160	/* including space padding and the final newline */
+#define HEADER_SIZE	160	/* bytes in the header line, with padding and newline */
 
 int store_find(const struct shared_mounts *shared, const char *name, char *path)
 {
@@ -60,7 +60,7 @@ char *store_load(const char *path, struct stat *status)
 	errno = EFBIG;
 	if (!fstat(fd, status) && status->st_size <= FILE_MAX)
 		data = calloc(1, status->st_size + 1);
-	/* A short read sets no errno. */
+	/* Preset errno, because a short read does not set it. */
 	if (data)
 		errno = EIO;
 	if (data && read(fd, data, status->st_size) != status->st_size) {
@@ -71,13 +71,13 @@ char *store_load(const char *path, struct stat *status)
 	return data;
 }
 
-/* Returns true if only root can write the file. Domain XML can make libvirt run code as root. */
+/* Only root may write guest files, because domain XML can make libvirt run code as root. */
 static bool file_is_root_only(const struct stat *status)
 {
 	return !status->st_uid && !(status->st_mode & 0022);
 }
 
-/* Returns the contents of a file that only root can write, or NULL with errno. */
+/* Reads a file. Fails with EPERM if users other than root can write to it. */
 static char *read_trusted_file(const char *path)
 {
 	struct stat status;

@@ -12,12 +12,12 @@
 #include <unistd.h>
 #include "guestd.h"
 
-#define STACK_SIZE	(512 << 10)	/* thread stack size; small, because all memory is locked */
+#define STACK_SIZE	(512 << 10)	/* small, because thread stacks are locked into RAM */
 
 _Static_assert(sizeof(struct event) <= PIPE_BUF, "pipe writes must be atomic");
 
 static int event_pipe[2];
-static struct vcs_group_member members[HOSTS_MAX];	/* main thread only */
+static struct vcs_group_member members[HOSTS_MAX];	/* group members; main thread only */
 
 int threads_open(void)
 {
