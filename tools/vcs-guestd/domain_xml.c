@@ -12,7 +12,7 @@ xmlDocPtr xml_parse(const char *text)
 			     XML_PARSE_NONET | XML_PARSE_NOERROR | XML_PARSE_NOWARNING);
 }
 
-char *xml_format(xmlDoc *doc)
+char *xml_serialize(xmlDoc *doc)
 {
 	xmlBuffer *buffer = xmlBufferCreate();
 	char *text = NULL;
@@ -79,8 +79,8 @@ char *xml_query(const char *text, const char *xpath)
 #define IMAGE_NAME	"concat(@file, @dev, @dir, @volume, @name)"
 #define IDENTITY	"concat(target/@dev, ' ', source/@file, ' ', mirror/source/@file)"
 
-static const char *source_mount_point(const struct shared_mounts *shared, xmlNode *source,
-				      char *error)
+static const char *source_shared_mount_point(const struct shared_mounts *shared, xmlNode *source,
+					     char *error)
 {
 	char *path = xml_string(source, SOURCE_PATH), *name = xml_string(source, SOURCE_NAME);
 	const char *root = path ? shared_root_of(shared, path) : NULL;
@@ -106,7 +106,7 @@ static bool check_sources(const struct shared_mounts *shared, xmlDoc *doc, const
 
 	*root = NULL;
 	for (i = 0; (source = xml_node(doc, SOURCES, i)); i++) {
-		const char *own_root = source_mount_point(shared, source, error);
+		const char *own_root = source_shared_mount_point(shared, source, error);
 
 		*root = *root ?: own_root;
 		all_shared &= !!own_root;
@@ -252,7 +252,7 @@ static bool replace_xml_nodes(xmlNode *to, xmlNode *from, const char *xpath)
 	return true;
 }
 
-static bool replace_image(xmlNode *disk, xmlNode *live_disk)
+static bool replace_disk_image(xmlNode *disk, xmlNode *live_disk)
 {
 	xmlNode *driver = xml_node(disk, "driver", 0);
 
@@ -277,7 +277,7 @@ static bool merge_disk(xmlDoc *doc, xmlNode *live_disk, bool for_failover)
 
 	if (!disk)
 		return !for_failover || add_disk(doc, live_disk);
-	if (backing_chain_differs(disk, live_disk) && !replace_image(disk, live_disk))
+	if (backing_chain_differs(disk, live_disk) && !replace_disk_image(disk, live_disk))
 		return false;
 	return !for_failover || replace_xml_nodes(disk, live_disk, "mirror");
 }
@@ -291,7 +291,7 @@ char *disks_merge(const char *xml, const char *live, bool for_failover)
 
 	for (int i = 0; merged && (live_disk = xml_node(live_doc, WRITABLE_DISKS, i)); i++)
 		merged = merge_disk(doc, live_disk, for_failover);
-	text = merged ? xml_format(doc) : NULL;
+	text = merged ? xml_serialize(doc) : NULL;
 	xmlFreeDoc(doc);
 	xmlFreeDoc(live_doc);
 	return text;

@@ -11,7 +11,7 @@
 /* Returns NULL if @text is not well-formed. Free the result with xmlFreeDoc(). */
 xmlDocPtr xml_parse(const char *text);
 /* Returns the text of @doc, which the caller frees, or NULL. */
-char *xml_format(xmlDoc *doc);
+char *xml_serialize(xmlDoc *doc);
 
 /* Returns the @index-th match of @xpath under @node (an xmlNode or xmlDoc), or NULL. */
 xmlNode *xml_node(void *node, const char *xpath, int index);

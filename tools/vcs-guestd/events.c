@@ -211,5 +211,5 @@ bool events_start(void)
 	       virEventAddTimeout(FIRMWARE_POLL_MS, poll_firmware_files, NULL, NULL) >= 0 &&
 	       virEventAddHandle(inotify_fd, VIR_EVENT_HANDLE_READABLE, on_definition_file_changed,
 				 NULL, NULL) >= 0 &&
-	       threads_start(event_thread_main, NULL);
+	       threads_spawn(event_thread_main, NULL);
 }

@@ -22,7 +22,7 @@ struct mount_scan {
 	glob_t dirs;		/* the cluster's filesystems in sysfs */
 };
 
-static bool attribute_equals(const char *dir, const char *name, const char *value)
+static bool sysfs_attr_equals(const char *dir, const char *name, const char *value)
 {
 	char line[64];
 
@@ -36,7 +36,7 @@ static const char *find_sysfs_directory(const glob_t *dirs, dev_t dev)
 
 	snprintf(id, sizeof(id), "%u:%u", major(dev), minor(dev));
 	for (i = 0; i < dirs->gl_pathc; i++)
-		if (attribute_equals(dirs->gl_pathv[i], "id", id))
+		if (sysfs_attr_equals(dirs->gl_pathv[i], "id", id))
 			return dirs->gl_pathv[i];
 	return NULL;
 }
@@ -62,7 +62,7 @@ static bool add_mount(const struct gfs2_mount *mount, void *arg)
 		return false;
 	sysfs = find_sysfs_directory(&scan->dirs, mount->dev);
 	/* A filesystem that is mounted with lock_nolock is not shared. */
-	if (!sysfs || !attribute_equals(sysfs, "lock_module/proto_name", "lock_dlm"))
+	if (!sysfs || !sysfs_attr_equals(sysfs, "lock_module/proto_name", "lock_dlm"))
 		return false;
 	all = reallocarray(shared->all, shared->nr + 1, sizeof(*all));
 	if (!all)
@@ -70,14 +70,14 @@ static bool add_mount(const struct gfs2_mount *mount, void *arg)
 	shared->all = all;
 	all[shared->nr] = (struct filesystem){
 		.dev = mount->dev, .root = strdup(mount->path),
-		.withdrawn = attribute_equals(sysfs, "withdraw", "1"),
+		.withdrawn = sysfs_attr_equals(sysfs, "withdraw", "1"),
 	};
 	if (all[shared->nr].root)
 		all[shared->nr++].device = strdup(mount->device);
 	return false;
 }
 
-void shared_list(struct shared_mounts *shared, const char *cluster)
+void shared_mounts_find(struct shared_mounts *shared, const char *cluster)
 {
 	struct mount_scan scan = { .shared = shared };
 	char pattern[PATH_MAX];
@@ -89,7 +89,7 @@ void shared_list(struct shared_mounts *shared, const char *cluster)
 	globfree(&scan.dirs);
 }
 
-void shared_free(struct shared_mounts *shared)
+void shared_mounts_free(struct shared_mounts *shared)
 {
 	while (shared->nr) {
 		free(shared->all[--shared->nr].root);
@@ -131,7 +131,7 @@ static bool device_is_unreadable(const char *device)
 	return unreadable;
 }
 
-bool shared_probe(struct shared_mounts *shared, char *error)
+bool shared_mounts_probe(struct shared_mounts *shared, char *error)
 {
 	bool healthy = true;
 

@@ -76,10 +76,11 @@ static void sync_local_file(const char *local)
 	file_sync(dirname(strcpy(directory, local)));
 }
 
-static bool save_file(const char *local, const char *copy, const struct guest *guest, char *error)
+static bool save_firmware_file(const char *local, const char *copy, const struct guest *guest,
+			       char *error)
 {
 	struct stat status;
-	char *data = store_load(local, &status);
+	char *data = store_read_file(local, &status);
 	bool saved = true;
 
 	/* ENOENT is not an error, because the file is created at the guest's first start. */
@@ -87,7 +88,7 @@ static bool save_file(const char *local, const char *copy, const struct guest *g
 		return errno == ENOENT || set_error(error, "cannot read %s: %m", local);
 	if (status.st_size && !store_file_equals(copy, data, status.st_size)) {
 		sync_local_file(local);
-		saved = store_replace(copy, data, status.st_size, guest, error);
+		saved = store_replace_file(copy, data, status.st_size, guest, error);
 	}
 	free(data);
 	return saved;
@@ -101,7 +102,7 @@ bool firmware_save(const struct shared_mounts *shared, const char *directory,
 	for (enum firmware_kind kind = 0; kind < FIRMWARE_KINDS; kind++) {
 		snprintf(copy, sizeof(copy), "%s/%s.%s", directory, guest->uuid, suffixes[kind]);
 		if (firmware_path(shared, xml, kind, local) &&
-		    !save_file(local, copy, guest, error))
+		    !save_firmware_file(local, copy, guest, error))
 			return false;
 	}
 	return true;
@@ -157,7 +158,7 @@ bool firmware_restore(const struct shared_mounts *shared, const char *directory,
 	    (!overwrite && !stat(local, &status) && status.st_size))
 		return true;
 	snprintf(copy, sizeof(copy), "%s/%s.%s", directory, guest->uuid, suffixes[kind]);
-	data = store_load(copy, &status);
+	data = store_read_file(copy, &status);
 	if (!data)
 		return errno == ENOENT || set_error(error, "cannot read %s: %m", copy);
 	restored = write_local_file(local, data, status.st_size) ||

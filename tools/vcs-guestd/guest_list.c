@@ -339,7 +339,7 @@ static void reserve_memory(const struct guest_list *list, int64_t *free_mib, uin
 		free_mib[host - list->hosts] -= mib;
 }
 
-void hosts_free_memory(const struct guest_list *list, int64_t *free_mib)
+void hosts_get_free_mib(const struct guest_list *list, int64_t *free_mib)
 {
 	const struct guest *guest;
 	int i;
@@ -381,7 +381,7 @@ uint32_t guest_pick_host(const struct guest_list *list, const struct guest *gues
 {
 	int64_t free_mib[HOSTS_MAX];
 
-	hosts_free_memory(list, free_mib);
+	hosts_get_free_mib(list, free_mib);
 	return pick_best_host(list, free_mib, guest, excluded, guest->memory_mib);
 }
 
@@ -427,8 +427,8 @@ static void schedule_runnable_guest(struct guest_list *list, int64_t *free_mib, 
 	reserve_memory(list, free_mib, host, guest->memory_mib);
 }
 
-static void schedule_idle_guest(struct guest_list *list, int64_t *free_mib, struct guest *guest,
-				uint64_t time)
+static void assign_host_to_idle_guest(struct guest_list *list, int64_t *free_mib,
+				      struct guest *guest, uint64_t time)
 {
 	enum move_reason reason = reason_to_move(list, guest);
 	uint32_t host;
@@ -450,7 +450,7 @@ void schedule_guests(struct guest_list *list, uint64_t time)
 		if (guest_has_no_qemu(guest) &&
 		    (!guest_should_run(guest) || reason_to_move(list, guest) != MOVE_NO_MEMORY))
 			guest->reserved = false;
-	hosts_free_memory(list, free_mib);
+	hosts_get_free_mib(list, free_mib);
 	/* Schedule guests that have a preferred host first, before other guests fill that host. */
 	for_each_guest(guest, list)
 		if (guest->prefer)
@@ -459,7 +459,7 @@ void schedule_guests(struct guest_list *list, uint64_t time)
 		schedule_runnable_guest(list, free_mib, guest, time);
 	for_each_guest(guest, list)
 		if (guest_has_no_qemu(guest))
-			schedule_idle_guest(list, free_mib, guest, time);
+			assign_host_to_idle_guest(list, free_mib, guest, time);
 }
 
 /* Group recovery */

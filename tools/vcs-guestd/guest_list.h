@@ -173,7 +173,7 @@ void guest_list_remove_host(struct guest_list *list, uint32_t nodeid, enum move_
 void guest_list_add_host(struct guest_list *list, uint32_t nodeid);
 
 /* Fills @free_mib with the free memory of each host slot, which is negative if overcommitted. */
-void hosts_free_memory(const struct guest_list *list, int64_t *free_mib);
+void hosts_get_free_mib(const struct guest_list *list, int64_t *free_mib);
 /* Returns the best host outside @excluded that has enough memory for @guest, or 0. */
 uint32_t guest_pick_host(const struct guest_list *list, const struct guest *guest,
 			 uint64_t excluded);

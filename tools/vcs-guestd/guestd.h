@@ -35,8 +35,8 @@ struct event {
 };
 
 /* Creates the event pipe and returns its read end. Exits on failure. */
-int threads_open(void);
-bool threads_start(void *(*run)(void *arg), void *arg);
+int threads_open_event_pipe(void);
+bool threads_spawn(void *(*run)(void *arg), void *arg);
 void threads_post_event(const struct event *event);
 /* Records the addresses of the hosts, for migrations. */
 void threads_set_members(const struct vcs_group_change *change);

@@ -22,9 +22,9 @@ static bool guest_file_exists(const char *name)
 	struct shared_mounts shared;
 	bool found;
 
-	shared_list(&shared, "*");
+	shared_mounts_find(&shared, "*");
 	found = store_find(&shared, name, path);
-	shared_free(&shared);
+	shared_mounts_free(&shared);
 	return found;
 }
 
@@ -42,10 +42,10 @@ static bool run_preboot_checks(const char *name, char *error)
 	size_t size = 0;
 	bool safe;
 
-	shared_list(&shared, "*");
+	shared_mounts_find(&shared, "*");
 	safe = images_check_boot(&shared, name, getdelim(&xml, &size, '\0', stdin) > 0 ? xml : "",
 				 error);
-	shared_free(&shared);
+	shared_mounts_free(&shared);
 	free(xml);
 	return safe;
 }

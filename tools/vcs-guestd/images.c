@@ -136,7 +136,7 @@ static bool is_same_file(const char *a, const char *b)
  * Returns true if a disk of domain @user has @path in its backing chain. @path is the image of
  * another domain's writable disk, @written. The use is ignored if both disks are shareable.
  */
-static bool uses_written_image(xmlDoc *user, xmlNode *written, const char *path)
+static bool domain_uses_image(xmlDoc *user, xmlNode *written, const char *path)
 {
 	struct chain chain;
 	xmlNode *disk;
@@ -158,7 +158,7 @@ static bool check_write_conflicts(xmlDoc *writer, xmlDoc *user, const char *list
 	xmlNode *disk;
 
 	for (int i = 0; (disk = xml_node(writer, WRITABLE_DISKS, i)); i++)
-		if (chain_set_element(&top, disk) && uses_written_image(user, disk, top.path))
+		if (chain_set_element(&top, disk) && domain_uses_image(user, disk, top.path))
 			return set_error(error,
 					 "guest %s also uses the writable disk %s: copy the image, or mark it <shareable/> in both guests",
 					 listed ?: "without a name", top.path);

@@ -87,7 +87,7 @@ static bool has_lost_disks(struct worker *w)
 	char ignored[TEXT_SIZE], *xml;
 	bool lost;
 
-	if (!w->job->storage_failed || shared_probe(&w->shared, ignored))
+	if (!w->job->storage_failed || shared_mounts_probe(&w->shared, ignored))
 		return false;
 	xml = virDomainGetXMLDesc(w->domain, 0);
 	lost = xml && disks_are_lost(&w->shared, xml);
@@ -206,7 +206,7 @@ static void write_guest_files(struct worker *w, const struct definitions *xml, c
 	char directory[PATH_MAX];
 
 	guest->unsaved = fingerprint;
-	if (!store_locate(&w->shared, root, guest->name, is_new, directory, w->error))
+	if (!store_get_directory(&w->shared, root, guest->name, is_new, directory, w->error))
 		return;
 	guest->unsaved = 0;
 	if (!firmware_save(&w->shared, directory, guest, xml->live, w->error)) {
@@ -291,7 +291,7 @@ static bool restore_firmware(struct worker *w, enum firmware_kind kind, bool ove
 
 	if (!xml)
 		return set_virt_error(w->error);
-	done = store_locate(&w->shared, NULL, w->guest->name, false, directory, w->error) &&
+	done = store_get_directory(&w->shared, NULL, w->guest->name, false, directory, w->error) &&
 	       firmware_restore(&w->shared, directory, w->guest, xml, kind, overwrite, w->error);
 	free(xml);
 	return done;
@@ -327,7 +327,7 @@ static bool matches_disk_fingerprint(const struct guest *guest, const char *xml)
 	return !guest->unsaved || disks_fingerprint(xml) == guest->unsaved;
 }
 
-static bool refuse_stale_file(struct worker *w, const char *file, const struct guest *header)
+static bool reject_stale_guest_file(struct worker *w, const char *file, const struct guest *header)
 {
 	struct guest last = *w->guest;
 
@@ -345,7 +345,7 @@ static bool define_stopped_guest(struct worker *w, const char *xml, const char *
 	char directory[PATH_MAX];
 
 	if (!xml)
-		return refuse_stale_file(w, file, header);
+		return reject_stale_guest_file(w, file, header);
 	/* Fail if @file records a block job and @xml still has the images from before that job. */
 	if (!disks_differ(xml, file) && !disks_check_block_jobs(file, w->error))
 		return false;
@@ -366,7 +366,7 @@ static bool define_stopped_guest(struct worker *w, const char *xml, const char *
 	 * Record this host in the guest file, so that the previous host discards its managed save.
 	 */
 	return header->want_running ||
-	       (store_locate(&w->shared, NULL, w->guest->name, false, directory, w->error) &&
+	       (store_get_directory(&w->shared, NULL, w->guest->name, false, directory, w->error) &&
 		store_write(directory, w->guest, xml, false, w->error));
 }
 
@@ -581,7 +581,7 @@ static void job_scan(struct worker *w)
 	struct host_scan *scan = &w->job->scan;
 
 	scan->nr_members = count_members(w->ctx->cluster);
-	scan->storage_failed = !shared_probe(&w->shared, w->error);
+	scan->storage_failed = !shared_mounts_probe(&w->shared, w->error);
 	/* Do not scan if a filesystem has failed, because access to it may hang. */
 	if (!scan->storage_failed)
 		store_scan(&w->shared, scan, w->error);
@@ -598,7 +598,7 @@ void job_run(struct job_context *ctx)
 	};
 
 	if (job->kind != JOB_QUERY || job->storage_failed)
-		shared_list(&w.shared, ctx->cluster);
+		shared_mounts_find(&w.shared, ctx->cluster);
 	if (job->kind == JOB_SCAN)
 		job_scan(&w);
 	else if (job->kind == JOB_ERASE)
@@ -609,5 +609,5 @@ void job_run(struct job_context *ctx)
 		virDomainFree(w.domain);
 	if (w.libvirt)
 		virConnectClose(w.libvirt);
-	shared_free(&w.shared);
+	shared_mounts_free(&w.shared);
 }

@@ -253,7 +253,7 @@ static int run_daemon(bool foreground)
 	daemon_init("vcs-guestd", foreground);
 	/* Block signals before creating threads, which inherit the mask. */
 	fds[FD_SIGNALS].fd = daemon_open_signalfd(true);
-	fds[FD_EVENTS].fd = threads_open();
+	fds[FD_EVENTS].fd = threads_open_event_pipe();
 	fds[FD_CLIENTS].fd = server_open();
 	if (fds[FD_CLIENTS].fd < 0)
 		return 1;

@@ -23,7 +23,7 @@ void node_init(struct node *node, uint64_t tag, uint64_t now_ms)
 	strcpy(node->libvirt, "waiting for libvirt");
 }
 
-struct local_guest *node_local(struct node *node, const struct guest *guest)
+struct local_guest *node_local_guest(struct node *node, const struct guest *guest)
 {
 	return &node->locals[guest - node->list.guests];
 }
@@ -90,7 +90,7 @@ enum reply_code node_expect_migration(struct node *node, const char *name)
 	/* Reject the migration of a stopped guest, because this node would undefine it again. */
 	if (guest->state < GUEST_RUNNING && guest->state != GUEST_INCOMING)
 		return REPLY_ERROR;
-	node_local(node, guest)->incoming_ms = node->now_ms + INCOMING_MS;
+	node_local_guest(node, guest)->incoming_ms = node->now_ms + INCOMING_MS;
 	return REPLY_OK;
 }
 
@@ -105,7 +105,7 @@ void request_submit(struct node *node, int id, enum guest_msg_kind kind, const c
 		env_reply(node, id, REPLY_NO_GUEST, "");
 		return;
 	}
-	local = node_local(node, guest);
+	local = node_local_guest(node, guest);
 	/* Invalidate the cached domain state, because libvirt may be about to start a QEMU. */
 	local->info_valid = false;
 	if (kind == GMSG_START) {
@@ -170,7 +170,7 @@ static void process_all_requests(struct node *node)
 			request_process(node, req);
 }
 
-static void request_delivered(struct node *node, uint64_t tag, bool accepted)
+static void request_handle_delivery(struct node *node, uint64_t tag, bool accepted)
 {
 	struct request *req;
 
@@ -285,13 +285,13 @@ bool node_receive(struct node *node, uint32_t nodeid, const void *data, size_t l
 	for (i = 0; i < node->list.nr_guests; i++)
 		if (node->locals[i].tag == msg.tag)
 			node->locals[i].tag = 0;
-	request_delivered(node, msg.tag, accepted);
+	request_handle_delivery(node, msg.tag, accepted);
 	return true;
 }
 
 /* Host status */
 
-static bool has_failed_guests(const struct node *node)
+static bool has_guests_to_retry(const struct node *node)
 {
 	uint64_t bit = host_bit(&node->list, node->self.nodeid);
 	const struct guest *guest;
@@ -314,7 +314,7 @@ static unsigned int count_available_hosts(const struct guest_list *list)
 	return nr;
 }
 
-static void scan_done(struct node *node, const struct job *job)
+static void handle_scan_result(struct node *node, const struct job *job)
 {
 	uint32_t i;
 
@@ -335,7 +335,7 @@ static void scan_start_if_needed(struct node *node)
 	if (node->scan_running || node->now_ms < node->next_scan_ms || !node_queue_job(node, &job))
 		return;
 	/* Retry failed guests only on periodic scans; retrying on every scan would busy-loop. */
-	if (node->next_scan_ms && has_failed_guests(node))
+	if (node->next_scan_ms && has_guests_to_retry(node))
 		node->resend_status = true;
 	node->scan_running = true;
 	node->next_scan_ms = node->now_ms + RECHECK_MS;
@@ -367,7 +367,7 @@ static bool publish_host_status(struct node *node)
 	return false;
 }
 
-static void publish_guest_files(struct node *node)
+static void broadcast_discovered_guests(struct node *node)
 {
 	struct guest_msg msg = { .kind = GMSG_DISCOVERED, .number = node->scan_removals };
 	struct host_scan *scan = &node->scan;
@@ -393,7 +393,7 @@ void node_domain_changed(struct node *node, const char *name)
 	for_each_guest(guest, &node->list) {
 		if (name && strcmp(name, guest->name))
 			continue;
-		local = node_local(node, guest);
+		local = node_local_guest(node, guest);
 		local->info_valid = false;
 		local->status.done &= ~(JOB_BIT(JOB_SAVE) | JOB_BIT(JOB_UNDEFINE));
 		local->status.failed &= ~JOB_BIT(JOB_SAVE);
@@ -420,7 +420,8 @@ void node_rescan_now(struct node *node)
 	node->next_scan_ms = 0;
 }
 
-static void query_done(struct node *node, struct local_guest *local, const struct domain_info *info)
+static void handle_query_result(struct node *node, struct local_guest *local,
+				const struct domain_info *info)
 {
 	/* QEMU has exited, so run JOB_SAVE once more without waiting for libvirt's event. */
 	if (local->status.info.state >= DOMAIN_TRANSITION && info->state < DOMAIN_TRANSITION)
@@ -443,7 +444,7 @@ void node_job_done(struct node *node, const struct job *job)
 
 	node->nr_jobs--;
 	if (job->kind == JOB_SCAN) {
-		scan_done(node, job);
+		handle_scan_result(node, job);
 		return;
 	}
 	local->job_running = false;
@@ -461,7 +462,7 @@ void node_job_done(struct node *node, const struct job *job)
 		strcpy(status->error, job->error);
 		local->recheck_ms = node->now_ms + RECHECK_MS;
 	} else if (job->kind == JOB_QUERY) {
-		query_done(node, local, &job->info);
+		handle_query_result(node, local, &job->info);
 	} else if (!status->failed) {
 		*status->error = '\0';
 	}
@@ -471,7 +472,7 @@ void node_job_done(struct node *node, const struct job *job)
 
 static void execute_step(struct node *node, const struct guest *guest, struct step step)
 {
-	struct local_guest *local = node_local(node, guest);
+	struct local_guest *local = node_local_guest(node, guest);
 	struct job job = {
 		.kind = step.job, .guest = *guest, .target = step.number,
 		.slot = guest - node->list.guests,
@@ -511,7 +512,7 @@ static void update_guest_timers(struct node *node, const struct guest *guest,
 
 static void process_guest(struct node *node, const struct guest *guest)
 {
-	struct local_guest *local = node_local(node, guest);
+	struct local_guest *local = node_local_guest(node, guest);
 
 	if (local->job_running || local->tag)
 		return;
@@ -524,7 +525,7 @@ static void process_guest(struct node *node, const struct guest *guest)
 		execute_step(node, guest, (struct step){ .job = JOB_QUERY });
 }
 
-static void send_guest_list(struct node *node)
+static void send_guest_list_sync(struct node *node)
 {
 	struct guest_msg msg;
 
@@ -543,13 +544,13 @@ int node_run(struct node *node, uint64_t now_ms, uint64_t time)
 	node->now_ms = now_ms;
 	node->time = time;
 	node->send_blocked = false;
-	send_guest_list(node);
+	send_guest_list_sync(node);
 	process_all_requests(node);
 	if (node->has_list)
 		scan_start_if_needed(node);
 	/* Publish this host's capacity first, because messages about guests trigger scheduling. */
 	if (node->has_scanned && publish_host_status(node)) {
-		publish_guest_files(node);
+		broadcast_discovered_guests(node);
 		for_each_guest(guest, &node->list)
 			process_guest(node, guest);
 	}

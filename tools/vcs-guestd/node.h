@@ -111,7 +111,7 @@ void node_drain(struct node *node, bool forced);
  */
 const char *node_drain_waits_for(const struct node *node);
 
-struct local_guest *node_local(struct node *node, const struct guest *guest);
+struct local_guest *node_local_guest(struct node *node, const struct guest *guest);
 
 /* Submits a GMSG_START, _REMOVE or _PREFER request. Replies via env_reply() with @id (nonzero). */
 void request_submit(struct node *node, int id, enum guest_msg_kind kind, const char *name,

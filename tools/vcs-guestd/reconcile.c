@@ -64,7 +64,8 @@ static bool migration_is_orphaned(const struct guest *guest, const struct local_
 	       !guest->peer && status->age_ms >= STRANDED_MS;
 }
 
-static struct step reconcile_undefined(const struct guest *guest, const struct local_status *status)
+static struct step reconcile_undefined_guest(const struct guest *guest,
+					     const struct local_status *status)
 {
 	bool defined = job_is_done(status, JOB_DEFINE);
 
@@ -85,8 +86,9 @@ static struct step reconcile_undefined(const struct guest *guest, const struct l
 	return job_step_if_pending(status, JOB_DEFINE);
 }
 
-static struct step reconcile_stopped(const struct guest *guest, const struct local_status *status,
-				     const struct self *self)
+static struct step reconcile_stopped_guest(const struct guest *guest,
+					   const struct local_status *status,
+					   const struct self *self)
 {
 	if (has_qemu_process(status))
 		return status->info.state == DOMAIN_RUNNING ? SEND(GMSG_RUNNING) : NO_STEP;
@@ -99,8 +101,8 @@ static struct step reconcile_stopped(const struct guest *guest, const struct loc
 	return job_step_if_pending(status, JOB_SAVE);
 }
 
-static uint32_t drain_target(const struct guest_list *list, const struct guest *guest,
-			     const struct local_status *status)
+static uint32_t pick_drain_target(const struct guest_list *list, const struct guest *guest,
+				  const struct local_status *status)
 {
 	return guest_pick_host(list, guest, status->migration_failed | host_bit(list, guest->host));
 }
@@ -110,7 +112,7 @@ bool drain_is_blocked(const struct guest_list *list, const struct guest *guest,
 {
 	return self->draining && !self->forced && !status->may_shut_down &&
 	       guest->host == self->nodeid && guest->state == GUEST_RUNNING &&
-	       !drain_target(list, guest, status);
+	       !pick_drain_target(list, guest, status);
 }
 
 static struct step reconcile_drain(const struct guest_list *list, const struct guest *guest,
@@ -127,7 +129,7 @@ static struct step reconcile_drain(const struct guest_list *list, const struct g
 		return job_step_if_pending(status, JOB_SHUT_DOWN);
 	if (self->migrating || drain_is_blocked(list, guest, status, self))
 		return NO_STEP;
-	target = drain_target(list, guest, status);
+	target = pick_drain_target(list, guest, status);
 	return target ? (struct step){ .job = JOB_MIGRATE, .number = target } : SEND(GMSG_STOPPING);
 }
 
@@ -138,8 +140,9 @@ static bool needs_final_save(const struct guest *guest, const struct local_statu
 	       !guest->peer && !status->info.disks_lost && job_is_pending(status, JOB_SAVE);
 }
 
-static struct step reconcile_running(const struct guest_list *list, const struct guest *guest,
-				     const struct local_status *status, const struct self *self)
+static struct step reconcile_running_guest(const struct guest_list *list, const struct guest *guest,
+					   const struct local_status *status,
+					   const struct self *self)
 {
 	enum domain_state state = status->info.state;
 
@@ -173,10 +176,10 @@ static struct step reconcile_local_guest(const struct guest_list *list, const st
 		return job_is_done(status, JOB_ERASE) ? SEND(GMSG_ERASED) :
 							job_step_if_pending(status, JOB_ERASE);
 	if (guest->state < GUEST_STOPPED)
-		return reconcile_undefined(guest, status);
+		return reconcile_undefined_guest(guest, status);
 	if (guest->state == GUEST_STOPPED)
-		return reconcile_stopped(guest, status, self);
-	return reconcile_running(list, guest, status, self);
+		return reconcile_stopped_guest(guest, status, self);
+	return reconcile_running_guest(list, guest, status, self);
 }
 
 static bool needs_update_msg(const struct guest *guest, const struct local_status *status)

@@ -148,7 +148,7 @@ static json_t *hosts_json(const struct guest_list *list)
 	const struct host *host;
 	size_t i;
 
-	hosts_free_memory(list, free_mib);
+	hosts_get_free_mib(list, free_mib);
 	for_each_host(host, list) {
 		json_array_foreach(hosts, i, entry)
 			if (vcs_json_int(entry, "nodeid") > host->nodeid)
@@ -270,7 +270,7 @@ static json_t *drain_blocked_guests_json(const struct node *node)
 	return names;
 }
 
-static void send_guest_list(const struct node *node, const struct job_context *ctx)
+static void reply_with_guest_list(const struct node *node, const struct job_context *ctx)
 {
 	static const struct guest_list empty;
 	json_t *all = guest_list_json(node->has_list ? &node->list : &empty);
@@ -318,11 +318,11 @@ void server_job_done(struct node *node, const struct job_context *ctx)
 	}
 	if (ctx->job.kind == JOB_ADD)
 		node_rescan_now(node);
-	send_guest_list(node, ctx);
+	reply_with_guest_list(node, ctx);
 }
 
 /* Simulates a drain of this host. Returns the node ID to which @guest would move, or 0. */
-static uint32_t drain_target(const struct node *node, const struct guest *guest)
+static uint32_t predict_drain_target(const struct node *node, const struct guest *guest)
 {
 	static struct guest_list after;
 	const struct guest *moved = &after.guests[guest - node->list.guests];
@@ -337,11 +337,13 @@ static void handle_check_migration(struct node *node, struct job_context ctx,
 				   const struct guest *guest)
 {
 	ctx.job = (struct job){
-		.kind = JOB_CHECK_MIGRATION, .guest = *guest, .target = drain_target(node, guest),
+		.kind = JOB_CHECK_MIGRATION,
+		.guest = *guest,
+		.target = predict_drain_target(node, guest),
 	};
 	if (guest->host != node->self.nodeid ||
 	    (guest->state != GUEST_RUNNING && guest->state != GUEST_STOPPED))
-		send_guest_list(node, &ctx);
+		reply_with_guest_list(node, &ctx);
 	else if (guest->state == GUEST_RUNNING && !ctx.job.target)
 		send_error(ctx.client, "no other host has enough free memory");
 	else if (!threads_queue_job(&ctx))
@@ -352,7 +354,7 @@ static void handle_check_migration(struct node *node, struct job_context ctx,
 static bool start_is_cold_boot(struct node *node, const struct guest *guest)
 {
 	return guest && guest->host == node->self.nodeid &&
-	       node->now_ms >= node_local(node, guest)->incoming_ms;
+	       node->now_ms >= node_local_guest(node, guest)->incoming_ms;
 }
 
 static void handle_request(struct node *node, struct job_context ctx, const json_t *request)
@@ -364,10 +366,10 @@ static void handle_request(struct node *node, struct job_context ctx, const json
 	int client = ctx.client;
 
 	if (!strcmp(command, "list")) {
-		send_guest_list(node, &ctx);
+		reply_with_guest_list(node, &ctx);
 	} else if (!strcmp(command, "drain") || !strcmp(command, "force-drain")) {
 		node_drain(node, *command == 'f');
-		send_guest_list(node, &ctx);
+		reply_with_guest_list(node, &ctx);
 	} else if (!guest_name_is_valid(name)) {
 		send_error(client,
 			   "invalid guest name: use at most 63 bytes, no slash and no leading dot");
@@ -390,7 +392,7 @@ static void handle_request(struct node *node, struct job_context ctx, const json
 			env_reply(node, client, REPLY_NO_GUEST, "");
 	} else if (!strcmp(command, "allow-shutdown")) {
 		if (guest)
-			node_local(node, guest)->status.may_shut_down = true;
+			node_local_guest(node, guest)->status.may_shut_down = true;
 		env_reply(node, client, guest ? REPLY_OK : REPLY_NO_GUEST, "");
 	} else if (!strcmp(command, "expect")) {
 		env_reply(node, client, node_expect_migration(node, name),

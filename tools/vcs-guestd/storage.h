@@ -21,13 +21,13 @@ struct shared_mounts {
 };
 
 /* Lists the mounted filesystems of @cluster ("*" for all) without accessing them. Never blocks. */
-void shared_list(struct shared_mounts *shared, const char *cluster);
-void shared_free(struct shared_mounts *shared);
+void shared_mounts_find(struct shared_mounts *shared, const char *cluster);
+void shared_mounts_free(struct shared_mounts *shared);
 /* Returns the mount point of the shared filesystem that contains @path, or NULL. */
 const char *shared_root_of(const struct shared_mounts *shared, const char *path);
 
 /* Reads a block from each filesystem's device. May block. Returns false if any has failed. */
-bool shared_probe(struct shared_mounts *shared, char *error);
+bool shared_mounts_probe(struct shared_mounts *shared, char *error);
 /* Returns true if @path is on a failed filesystem. Call shared_mounts_probe() first. */
 bool shared_path_is_lost(const struct shared_mounts *shared, const char *path);
 
@@ -56,8 +56,8 @@ char *store_read_other_guests(const struct shared_mounts *shared, const char *na
  * uses STORE_DIR under @root, or fails if @root is NULL. With @is_new, an existing file is an
  * error.
  */
-bool store_locate(const struct shared_mounts *shared, const char *root, const char *name,
-		  bool is_new, char *directory, char *error);
+bool store_get_directory(const struct shared_mounts *shared, const char *root, const char *name,
+			 bool is_new, char *directory, char *error);
 /* Returns true if store_write() would change nothing. */
 bool store_is_current(const char *directory, const struct guest *guest, const char *xml);
 bool store_write(const char *directory, const struct guest *guest, const char *xml, bool is_new,
@@ -73,12 +73,12 @@ void store_fsync_libvirt_dir(void);
 bool store_erase(const struct shared_mounts *shared, const char *name, char *error);
 
 /* Returns the NUL-terminated contents of a file, to be freed, or NULL with errno set. */
-char *store_load(const char *path, struct stat *status);
+char *store_read_file(const char *path, struct stat *status);
 /* Returns true if the file has exactly these contents and only root can write to it. */
 bool store_file_equals(const char *path, const char *data, size_t len);
 /* Atomically and durably replaces @path, which belongs to @guest. Sets errno on failure. */
-bool store_replace(const char *path, const char *data, size_t len, const struct guest *guest,
-		   char *error);
+bool store_replace_file(const char *path, const char *data, size_t len, const struct guest *guest,
+			char *error);
 
 /*
  * Firmware state: the UEFI variables and the TPM state of a guest. The files stay in libvirt's

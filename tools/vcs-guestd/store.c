@@ -43,14 +43,14 @@ int store_find(const struct shared_mounts *shared, const char *name, char *path)
 	return found ?: io_error;
 }
 
-static bool reject_duplicate(int found, const char *path, char *error)
+static bool reject_duplicate_file(int found, const char *path, char *error)
 {
 	return found > 1 &&
 	       !set_error(error, "%s exists on %d filesystems: delete the wrong copies", path,
 			  found);
 }
 
-char *store_load(const char *path, struct stat *status)
+char *store_read_file(const char *path, struct stat *status)
 {
 	int fd = open(path, O_RDONLY | O_CLOEXEC | O_NOFOLLOW | O_NONBLOCK);
 	char *data = NULL;
@@ -81,7 +81,7 @@ static bool file_is_root_only(const struct stat *status)
 static char *read_trusted_file(const char *path)
 {
 	struct stat status;
-	char *text = store_load(path, &status);
+	char *text = store_read_file(path, &status);
 
 	if (!text || file_is_root_only(&status))
 		return text;
@@ -93,7 +93,7 @@ static char *read_trusted_file(const char *path)
 bool store_file_equals(const char *path, const char *data, size_t len)
 {
 	struct stat status;
-	char *old = store_load(path, &status);
+	char *old = store_read_file(path, &status);
 	bool same = old && file_is_root_only(&status) && (size_t)status.st_size == len &&
 		    !memcmp(old, data, len);
 
@@ -150,7 +150,7 @@ static bool scan_add_guest_file(struct host_scan *scan, const char *directory, c
 	return true;
 }
 
-static bool scan_filesystem(const char *root, struct host_scan *scan, char *error)
+static bool scan_guest_files(const char *root, struct host_scan *scan, char *error)
 {
 	const struct dirent *entry;
 	char directory[PATH_MAX];
@@ -175,7 +175,7 @@ bool store_scan(const struct shared_mounts *shared, struct host_scan *scan, char
 	size_t i;
 
 	for (i = 0; i < shared->nr; i++)
-		scan_filesystem(shared->all[i].root, scan, error);
+		scan_guest_files(shared->all[i].root, scan, error);
 	return shared->nr ? !*error :
 			    set_error(error, "no GFS2 filesystem of the cluster is mounted");
 }
@@ -191,7 +191,7 @@ char *store_read(const struct shared_mounts *shared, const char *name, struct gu
 			  ": check that its filesystem is mounted", name);
 		return NULL;
 	}
-	if (reject_duplicate(found, path, error))
+	if (reject_duplicate_file(found, path, error))
 		return NULL;
 	text = read_trusted_file(path);
 	if (!text)
@@ -266,20 +266,20 @@ static bool write_file_atomic(const char *path, const char *data, size_t len,
 	return done;
 }
 
-bool store_replace(const char *path, const char *data, size_t len, const struct guest *guest,
-		   char *error)
+bool store_replace_file(const char *path, const char *data, size_t len, const struct guest *guest,
+			char *error)
 {
 	return write_file_atomic(path, data, len, guest, !access(path, F_OK), error);
 }
 
-bool store_locate(const struct shared_mounts *shared, const char *root, const char *name,
-		  bool is_new, char *directory, char *error)
+bool store_get_directory(const struct shared_mounts *shared, const char *root, const char *name,
+			 bool is_new, char *directory, char *error)
 {
 	int found = store_find(shared, name, directory);
 
 	if (found && is_new)
 		return set_error(error, "the guest is already listed in %s", directory);
-	if (reject_duplicate(found, directory, error))
+	if (reject_duplicate_file(found, directory, error))
 		return false;
 	if (found)
 		*strrchr(directory, '/') = '\0';

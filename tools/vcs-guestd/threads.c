@@ -19,14 +19,14 @@ _Static_assert(sizeof(struct event) <= PIPE_BUF, "pipe writes must be atomic");
 static int event_pipe[2];
 static struct vcs_group_member members[HOSTS_MAX];	/* group members; main thread only */
 
-int threads_open(void)
+int threads_open_event_pipe(void)
 {
 	if (pipe2(event_pipe, O_CLOEXEC) || fcntl(event_pipe[0], F_SETFL, O_NONBLOCK))
 		err(1, "pipe");
 	return event_pipe[0];
 }
 
-bool threads_start(void *(*run)(void *arg), void *arg)
+bool threads_spawn(void *(*run)(void *arg), void *arg)
 {
 	pthread_attr_t attr;
 	pthread_t thread;
@@ -86,7 +86,7 @@ bool threads_queue_job(const struct job_context *ctx)
 	*copy = *ctx;
 	if (ctx->job.kind == JOB_MIGRATE || ctx->job.kind == JOB_CHECK_MIGRATION)
 		format_uri_address(copy->address, ctx->job.target);
-	if (threads_start(worker_main, copy))
+	if (threads_spawn(worker_main, copy))
 		return true;
 	free(copy);
 	return false;

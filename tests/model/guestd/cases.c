@@ -576,7 +576,7 @@ static void a_drain_shuts_down_only_with_permission(uint64_t seed)
 	node_drain(NODE(1)->node, false);
 	world_run(200000);
 	expect(runs_on(allowed) == NODE(1) && runs_on(other) == NODE(1));
-	node_local(NODE(1)->node, guest_lookup(&NODE(1)->node->list, allowed->name))
+	node_local_guest(NODE(1)->node, guest_lookup(&NODE(1)->node->list, allowed->name))
 		->status.may_shut_down = true;
 	world_run(10000);
 	expect(!runs_on(allowed) && runs_on(other) == NODE(1));

@@ -247,7 +247,7 @@ bool __wrap_node_receive(struct node *node, uint32_t nodeid, const void *data, s
 
 /* The rest of the daemon */
 
-int threads_open(void)
+int threads_open_event_pipe(void)
 {
 	return process_open(current_host()->event_pipe);
 }

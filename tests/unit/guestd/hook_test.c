@@ -49,7 +49,7 @@ int __wrap_epoll_wait(int poller, struct epoll_event *events, int nr, int ms)
 	return 1;
 }
 
-void __wrap_shared_list(struct shared_mounts *shared, const char *cluster)
+void __wrap_shared_mounts_find(struct shared_mounts *shared, const char *cluster)
 {
 	struct stat status;
 

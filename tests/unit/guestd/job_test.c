@@ -50,7 +50,7 @@
 typeof(virDomainGetXMLDesc) __real_virDomainGetXMLDesc;
 typeof(virGetLastErrorCode) __real_virGetLastErrorCode;
 typeof(glob) __real_glob;
-typeof(shared_list) __real_shared_list;
+typeof(shared_mounts_find) __real_shared_mounts_find;
 
 static char shared_dir[32];
 static char local_dir[32];	/* a directory on another filesystem */
@@ -109,7 +109,7 @@ void events_watch_firmware(const struct shared_mounts *shared, uint32_t slot, co
 {
 }
 
-void __wrap_shared_list(struct shared_mounts *shared, const char *cluster)
+void __wrap_shared_mounts_find(struct shared_mounts *shared, const char *cluster)
 {
 	struct stat status;
 
@@ -384,9 +384,9 @@ static void only_a_whole_gfs2_of_the_cluster_is_shared(void **state)
 	struct shared_mounts shared;
 
 	for (mount = mounts; mount < mounts + ARRAY_SIZE(mounts); mount++) {
-		__real_shared_list(&shared, mount->cluster);
+		__real_shared_mounts_find(&shared, mount->cluster);
 		assert_int_equal(shared.nr, mount == mounts);
-		shared_free(&shared);
+		shared_mounts_free(&shared);
 	}
 }
 

@@ -69,7 +69,7 @@ int __wrap_virEventRunDefaultImpl(void)
 	longjmp(in_event_loop, 1);
 }
 
-bool threads_start(void *(*run)(void *arg), void *arg)
+bool threads_spawn(void *(*run)(void *arg), void *arg)
 {
 	if (!setjmp(in_event_loop))
 		run(arg);
