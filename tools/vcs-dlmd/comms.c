@@ -252,7 +252,7 @@ bool comms_remove_fenced(uint32_t nodeid, uint64_t incarnation)
 {
 	struct member *m;
 
-	/* The caller retries until every lockspace that contains the node has stopped. */
+	/* Fail while a lockspace still needs the address. The caller retries later. */
 	if (is_used(incarnation))
 		return false;
 	pthread_mutex_lock(&lock);

@@ -153,7 +153,7 @@ static void member_path(char *path, const char *ls_name, uint32_t nodeid)
 	snprintf(path, PATH_LEN, SPACES "/%s/nodes/%" PRIu32, ls_name, nodeid);
 }
 
-/* Create a member's directory and write its node ID, which Linux before 6.13 requires. */
+/* Create a member's directory. Before Linux 6.13, its nodeid attribute must also be written. */
 static bool create_member(const char *path, uint32_t nodeid)
 {
 	return configfs_mkdir(path) && sysfs_write_int(nodeid, path, "nodeid");
@@ -171,9 +171,9 @@ find_member(const struct dlm_members *list, uint32_t nodeid)
 }
 
 /*
- * Remove @m from configfs, unless it is in @new_members. Since Linux 6.18, the DLM must see the
- * rmdir, and forgets that event if it is stopped right afterwards. The directory is therefore
- * created and removed again in every recovery that reports the departure.
+ * Remove @m from configfs, unless it is in @new_members. Since Linux 6.18, the DLM learns of a
+ * departure only from the rmdir, and forgets it if the lockspace is stopped right afterwards. So
+ * the directory is created and removed again in every recovery that reports the departure.
  */
 static bool remove_member(const char *ls_name, const struct dlm_members *new_members,
 			  const struct vcs_group_member *m)
@@ -193,8 +193,8 @@ static bool remove_member(const char *ls_name, const struct dlm_members *new_mem
 }
 
 /*
- * Create the configfs directory of a new member. Recreate it for a remote member that has left and
- * rejoined. Do not touch a continuing member; otherwise the DLM would drop its locks.
+ * Create the configfs directory of a new member, or of a remote member that has left and rejoined.
+ * Leave the directory of any other member alone, or the DLM would drop that member's locks.
  */
 static bool configure_member(const char *ls_name, const struct dlm_members *old_members,
 			     const struct vcs_group_member *m, bool local)

@@ -28,7 +28,7 @@ bool dlm_ls_is_new(const char *ls_name);
 /* Return the cluster-wide ID of the lockspace, as used in DLM messages and POSIX lock requests. */
 uint32_t dlm_ls_global_id(const char *ls_name);
 
-/* Stop the lockspace, after the requests in progress. On failure, locks may still be granted. */
+/* Stop the lockspace; waits for running requests. If this fails, the DLM may still grant locks. */
 bool dlm_ls_stop(const char *ls_name);
 
 struct dlm_members {

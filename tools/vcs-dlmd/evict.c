@@ -129,10 +129,13 @@ static uint64_t choose_victims(struct view *view, const uint64_t *broken,
 
 	if (is_quorate_without(view, victims))
 		return victims;
-	/* A lossy node still makes progress, so do not evict its healthy peer instead. */
+	/* Never evict a healthy peer in place of a node that only suffers packet loss. */
 	if (victims & view->lossy)
 		return 0;
-	/* To keep quorum, evict the victims' peers instead, unless two victims share a bad link. */
+	/*
+	 * Evicting @victims would lose quorum, so evict the nodes at the other ends of their bad
+	 * links instead. That cannot work if a bad link connects two victims.
+	 */
 	for (i = 0; i < view->nr; i++)
 		if ((victims & BIT(i)) && (to_resolve[i] & victims))
 			return 0;
@@ -146,7 +149,7 @@ static bool all_nodes_are_members(const struct view *view)
 	return view->members == UINT64_MAX >> (GROUP_NODES_MAX - view->nr);
 }
 
-/* Request fencing of @victims, but only on the surviving node with the lowest index. */
+/* Request fencing of @victims if the local node is the survivor with the lowest index. */
 static void fence_victims(const struct view *view, size_t local, uint64_t victims,
 			  const char *reason)
 {
@@ -167,7 +170,7 @@ void evict_partitioned(const struct link *nodes, size_t nr, size_t local, const 
 
 	if (!query_cluster(&view))
 		return;
-	/* Resolve the expired links only if resolving all broken links would keep quorum. */
+	/* Evict for expired links only if quorum would survive evicting for all broken links. */
 	victims = choose_victims(&view, broken, broken) ? choose_victims(&view, broken, expired) :
 							  0;
 	if (!all_nodes_are_members(&view))
@@ -191,7 +194,7 @@ void evict_deadlocked(const struct link *nodes, size_t nr, size_t local, size_t 
 	if (!query_cluster(&view) || !is_quorate_without(&view, BIT(index)) ||
 	    !all_nodes_are_members(&view))
 		return;
-	/* No peer can request the fence of the only DLM node, so exit to force a reboot. */
+	/* The only node that runs the DLM has no peer to fence it, so exit to force a reboot. */
 	if (nr == 1)
 		fatal_error(cluster, reason);
 	fence_victims(&view, local, BIT(index), reason);

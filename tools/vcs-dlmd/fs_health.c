@@ -16,14 +16,14 @@
 
 /* A disk is hung if it has requests pending but completes none for this long (three samples). */
 #define HUNG_MS		1500
-/* Equal to the kernel's limit on groups, because each filesystem needs its own group. */
+/* Each filesystem needs its own cluster group, so this equals the core's limit on groups. */
 #define DISKS_MAX	128
 
 enum { READS, WRITES, LOG_FLUSH, IO_KINDS };
 
 struct io_progress {
 	uint64_t completed;
-	uint64_t pending_since_ms;	/* start of the wait for a completion; 0 if idle */
+	uint64_t pending_since_ms;	/* when the wait for an I/O completion began; 0 if idle */
 };
 
 struct disk_state {
@@ -56,7 +56,7 @@ static bool io_is_hung(struct io_progress *io, uint64_t completed, bool pending,
 	return pending && now - io->pending_since_ms >= HUNG_MS;
 }
 
-/* Return true while GFS2 flushes its log. This detects I/O that is stuck in multipath's queue. */
+/* Return true while GFS2 flushes its log. A hung flush reveals I/O that multipath has queued. */
 static bool is_flushing_log(const char *gfs2)
 {
 	static const char key[] = "sd_log_flush_lock:";

@@ -91,7 +91,7 @@ bool gfs2_is_freeze_initiator(const char *cluster, const char *ls_name)
 {
 	int initiator = gfs2_read_status(cluster, ls_name, "FS Freeze Initiator:");
 
-	/* In Linux 6.1 this flag is named "FS Frozen", which later kernels use differently. */
+	/* Linux 6.1 calls the initiator flag "FS Frozen"; later kernels reuse that name. */
 	return (initiator < 0 ? gfs2_read_status(cluster, ls_name, "FS Frozen:") : initiator) > 0;
 }
 
@@ -151,7 +151,7 @@ enum gfs2_lock_state gfs2_check_locks(const char *cluster, const char *ls_name)
 	if (blocked == '1')
 		return withdrawn == '1' && gfs2_unblock(cluster, ls_name) ? GFS2_LOCKS_UNBLOCKED :
 									    GFS2_LOCKS_BLOCKED;
-	/* A mount without a journal ID is about to block its locks, so treat it as blocked. */
+	/* A mount that has no journal ID yet will soon block locking, so report it as blocked. */
 	if (gfs2_read_status(cluster, ls_name, "No Journal ID:") > 0)
 		return GFS2_LOCKS_BLOCKED;
 	return gfs2_is_ready(cluster, ls_name) && withdrawn == '0' ? GFS2_LOCKS_RECOVERED :

@@ -42,7 +42,7 @@ struct replay_ctx {
 	uint8_t window[WINDOW_SIZE] __attribute__((aligned(DISK_ALIGN)));
 };
 
-/* Allocate memory and fault in all of its pages now, so that no later page fault can fail. */
+/* Allocate memory and fault in all of its pages, so that a lack of memory is detected now. */
 static void *alloc_populated(size_t size)
 {
 	void *memory = mmap(NULL, size, PROT_READ | PROT_WRITE, MAP_PRIVATE | MAP_ANONYMOUS, -1, 0);

@@ -16,7 +16,7 @@
 #include "lib/log.h"
 #include "handover.h"
 
-/* short, because lockspaces are paused during the dry run */
+/* Time limit for the new binary's dry run. It is short because all lockspaces are paused. */
 #define DRY_RUN_TIMEOUT_MS	3000
 
 static char exe_path[PATH_MAX];

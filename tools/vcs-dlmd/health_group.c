@@ -39,7 +39,7 @@
 #define LEAVE_POLL_MS		5
 #define SHUTDOWN_WARN_CHECKS	10
 #define ABSENT_MS		2000	/* report a peer's daemon as missing after this long */
-#define FROZEN_MS		2000	/* report an fsfreeze only after this long */
+#define FROZEN_MS		2000	/* report a filesystem as frozen only after this long */
 
 /* The message that members exchange. In the node bitmaps, bit N stands for links[N]. */
 struct health_report {
@@ -47,17 +47,17 @@ struct health_report {
 	uint64_t admitted;	/* boolean: the sender has already been admitted */
 	uint64_t broken;	/* peers with a broken link */
 	uint64_t expired;	/* peers whose link has been broken long enough for an eviction */
-	uint64_t claims;	/* peers whose reset token the sender claims */
-	uint64_t lossy;		/* see links_find_lossy() */
-	uint64_t suspects;	/* see links_find_suspects() */
+	uint64_t claims;	/* links whose reset token the sender wants or holds */
+	uint64_t lossy;		/* peers to which the sender has significant packet loss */
+	uint64_t suspects;	/* nodes that the sender suspects of causing link faults */
 	uint32_t delayed_by_loss;	/* boolean: packet loss delays the sender's DLM */
-	uint16_t stall;		/* enum stall */
-	uint16_t stall_expired;	/* boolean: deadlocked long enough to be evicted */
+	uint16_t stall;		/* enum stall: why the sender stalls a filesystem */
+	uint16_t stall_expired;	/* boolean: the sender is deadlocked and due for eviction */
 };
 
 static pthread_mutex_t lock = PTHREAD_MUTEX_INITIALIZER;
 static unsigned int users;		/* number of local lockspaces */
-static bool rejoin_needed;		/* @users dropped to 0: rejoin as a new node */
+static bool rejoin_needed;		/* @users hit 0, so leave the group before any new join */
 static int join_status = -EAGAIN;	/* see health_group_join_status() */
 static bool is_member;
 
@@ -76,7 +76,7 @@ static struct health_report reports[GROUP_NODES_MAX];
 static struct health_report local_report;	/* latest local state, maybe not yet sent */
 static bool reports_changed;		/* a report arrived after the last report_stall_cause() */
 static uint64_t last_report_ms;
-static uint64_t recovery_seq;		/* current or most recent recovery */
+static uint64_t recovery_seq;		/* sequence number of the latest recovery */
 static uint64_t unreported;		/* members that have not reported in this recovery */
 static bool admit_on_finish;
 
@@ -164,7 +164,7 @@ static int on_start(struct vcs_group *g, const struct vcs_group_change *change, 
 	nr_links = change->nr_members;
 	for (i = 0; i < nr_links; i++) {
 		link_init(&links[i], &change->members[i], old);
-		/* The previous daemon may have just reset this link, so mark its token as used. */
+		/* The old daemon may have just reset this link, so mark the token as used. */
 		if (after_handover)
 			links[i].token = (struct reset_token){ TOKEN_USED, now_ms() };
 		if (change->members[i].nodeid == change->local)
@@ -214,16 +214,16 @@ static void admit_new_nodes(void)
 		set_join_status(-EHOSTUNREACH);
 	}
 	admit_on_finish = !(rejected & BIT(local));
-	/* Reset the DLM's connection state for each new node: its sequence numbers start over. */
+	/* A new node's DLM restarts its sequence numbers, so reset the local state for it. */
 	for (i = 0; i < nr_links; i++)
 		if (i != local && (new_nodes & BIT(i)) && !is_listed(links[i].incarnation))
 			comms_reset_node(links[i].nodeid, links[i].incarnation);
-	/* Forget the broken links: they lead to rejected nodes, which no lockspace uses. */
+	/* Clear the broken links, because they all lead to nodes that were just rejected. */
 	for (i = 0; i < nr_links; i++)
 		reports[i].broken = 0;
 }
 
-/* Complete the local node's admission. By now, all peers have reset their DLM state for it. */
+/* Complete this node's admission: all peers have now reset their DLM connection state for it. */
 static void on_finish(struct vcs_group *g, uint64_t finished, void *arg)
 {
 	(void)g;
@@ -232,7 +232,7 @@ static void on_finish(struct vcs_group *g, uint64_t finished, void *arg)
 		set_join_status(0);
 }
 
-/* Copy the link bitmaps of all reports into the arrays. Returns the union of their suspects. */
+/* Fill the arrays with each node's reported link bitmaps. Returns all nodes that are suspected. */
 static uint64_t collect_link_reports(const struct health_report *own, uint64_t *impaired,
 				     uint64_t *broken, uint64_t *expired)
 {
@@ -443,14 +443,14 @@ static void advance_recovery(void)
 	own.admitted = !join_status;
 	leaving = rejoin_needed;
 	pthread_mutex_unlock(&lock);
-	/* Send no report while leaving: peers would reset connections that the DLM is closing. */
+	/* Do not report while leaving, or peers would reset connections that the DLM is closing. */
 	if (phase == PHASE_SEND_REPORT && !leaving)
 		send_report(&own, recovery_seq);
 	if (phase == PHASE_SEND_DONE && !is_transient_error(vcs_group_done(group, recovery_seq)))
 		phase = PHASE_RUNNING;
 }
 
-/* Return the ID of the node that most likely causes the broken links, or 0 if all work. */
+/* Return the ID of the node that most likely causes the broken links, or 0 if none is broken. */
 static uint32_t find_link_fault_suspect(void)
 {
 	uint64_t impaired[GROUP_NODES_MAX], broken[GROUP_NODES_MAX], expired[GROUP_NODES_MAX];
@@ -511,7 +511,7 @@ static void report_stall_cause(void)
 	reports_changed = false;
 }
 
-/* Return true once 90% of @timeout_ms has elapsed. The last 10% is for detection and fencing. */
+/* Return true once 90% of @timeout_ms has elapsed, leaving 10% to detect and fence the node. */
 static bool timeout_is_nearly_expired(uint64_t elapsed_ms, uint32_t timeout_ms)
 {
 	return elapsed_ms >= timeout_ms - timeout_ms / 10;
@@ -550,7 +550,7 @@ static bool check_links(struct health_report *own)
 	members = evict_find_members(links, nr_links);
 	timeout_ms = evict_timeout_ms();
 	for (i = 0; i < nr_links; i++) {
-		/* Keep restarting the timeout while the peer is not a cluster member. */
+		/* Restart the link's eviction timeout while the peer is not a cluster member. */
 		if (!(members & BIT(i)))
 			links[i].since_ms = links[i].last_ms;
 		if (!links[i].fault)
@@ -605,7 +605,10 @@ static void run_health_check(void)
 	own.claims = local_token_claims();
 	local_report = own;
 	report_stall_cause();
-	/* Report any change. Also repeat a timeout: quorum may have prevented the last eviction. */
+	/*
+	 * Send a report if the local state has changed. Also repeat a report that calls for an
+	 * eviction, because the previous one may have been ignored to preserve quorum.
+	 */
 	if (memcmp(&own, &reports[local], sizeof(own)) || own.stall_expired ||
 	    (own.expired && now_ms() - last_report_ms >= evict_timeout_ms()))
 		send_report(&own, 0);
@@ -636,7 +639,7 @@ static int poll_timeout_ms(void)
 {
 	if (phase == PHASE_RUNNING || dlm_is_shutting_down())
 		return CHECK_MS;
-	/* Wait for the next group callback. */
+	/* Block indefinitely if only a group callback or a new mount can create work. */
 	if (group ? phase == PHASE_STOPPED || phase == PHASE_WAIT_REPORTS : !should_join)
 		return -1;
 	return RETRY_MS;
@@ -731,8 +734,8 @@ int health_group_join_status(void)
 }
 
 /*
- * Save or restore whether this node is admitted. Otherwise, peers would treat it as a new node
- * after a handover, and reset their DLM sequence numbers.
+ * Save or restore whether this node is admitted to the health group. Without this, peers would
+ * treat it as a new node after a handover, and reset their DLM sequence numbers.
  */
 void health_group_save_or_restore(struct handover *h)
 {

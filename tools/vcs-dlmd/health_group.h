@@ -19,7 +19,7 @@
  */
 bool health_group_init(const char *cluster, bool (*listed)(uint64_t incarnation),
 		       enum stall (*stall)(void));
-/* Keep this node in the health group for one lockspace. Set @admitted after a handover. */
+/* Take a lockspace's reference on the health group. Pass @admitted = true after a handover. */
 void health_group_get(bool admitted);
 /* Undo health_group_get(). For the last lockspace, wait until this node has left the group. */
 void health_group_put(void);

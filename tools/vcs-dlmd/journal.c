@@ -27,7 +27,7 @@ enum {
 
 struct journal_msg {
 	uint64_t type;
-	/* journal ID; recovery_seq for MSG_WAITING_FOR_ALL, MSG_ALL_REPLAYED */
+	/* a journal ID, or the recovery_seq in MSG_WAITING_FOR_ALL and MSG_ALL_REPLAYED */
 	uint64_t number;
 };
 
@@ -265,7 +265,10 @@ void orphans_receive(struct orphans *orphans, uint64_t replaying, const void *da
 	orphans->ready |= msg->ready;
 	if (msg->jid >= 0 && msg->jid < LAYOUT_JOURNALS_MAX)
 		orphans->used |= 1ull << msg->jid;
-	/* Exit if GFS2 is replaying a failed node's journal, before that node's locks are freed. */
+	/*
+	 * If a node failed while GFS2 was replaying its journal, exit. Otherwise the DLM would
+	 * release that node's locks before the replay is complete.
+	 */
 	if (!orphans->nr_unreported && replaying & ~orphans->used)
 		fatal_error(orphans->ls_name, concurrent_replay_text);
 }
@@ -288,7 +291,7 @@ bool orphans_send(struct orphans *orphans)
 	msg.jid = gfs2_get_jid(orphans->cluster, orphans->ls_name);
 	if (msg.jid == JID_UNKNOWN)
 		fatal_error(orphans->ls_name, "cannot determine the local journal ID");
-	/* Exit, so that the failed node's locks are not granted before the replay is complete. */
+	/* Exit if GFS2 is replaying, or the DLM could release a failed node's locks too early. */
 	if (gfs2_in_remote_withdraw(orphans->cluster, orphans->ls_name))
 		fatal_error(orphans->ls_name, concurrent_replay_text);
 	msg.ready = gfs2_is_ready(orphans->cluster, orphans->ls_name);
@@ -296,7 +299,7 @@ bool orphans_send(struct orphans *orphans)
 	return orphans->jid_sent;
 }
 
-/* The journal map. The caller provides locking. */
+/* The map of each member's journal ID. The caller must serialize access to it. */
 
 struct jid_msg {
 	uint64_t type;

@@ -17,7 +17,7 @@
 #include <stdio.h>
 #include "handover.h"
 
-/* The bit for a journal ID in a 64-bit bitmap. At most one journal is in use for each node. */
+/* The bit for a journal ID in a bitmap. 64 bits suffice, because each member uses one journal. */
 #define JOURNAL_BIT(number)	(1ull << (number) % VCS_GROUP_MEMBERS_MAX)
 
 struct journal {
@@ -89,7 +89,7 @@ struct orphans {
 	bool excess_members;	/* a member has sent MSG_EXCESS_MEMBERS */
 };
 
-/* Read the journal count from disk, before GFS2 reads it. Returns false on a disk error. */
+/* Read the number of journals from disk, before the mount does. Returns false on a disk error. */
 bool orphans_read_journal_count(struct orphans *orphans);
 void orphans_start_recovery(struct orphans *orphans, const struct vcs_group_change *change);
 /* Request the journal IDs of all members. Returns true once all have arrived. */
@@ -124,7 +124,7 @@ struct journal_map {
 	bool announce_pending;
 };
 
-/* Update the map for a new recovery. Members that departed or mounted again lose their IDs. */
+/* Update the map for a new recovery. Forget the journal IDs of members that left or remounted. */
 void journal_map_set_members(struct journal_map *map, const struct vcs_group_change *change);
 /* Send the local journal ID, @journal, to all members. Returns false if the caller must retry. */
 bool journal_map_announce(struct journal_map *map, struct vcs_group *group, int journal);

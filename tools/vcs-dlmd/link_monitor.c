@@ -137,7 +137,10 @@ uint64_t links_find_stalled(struct link *links, size_t nr, size_t local)
 	return stalled;
 }
 
-/* Return why a connection on @link is stalled, or NULL. Requests the reset token if useful. */
+/*
+ * Return why a connection on @link is stalled, or NULL. If resetting the connection could help,
+ * also request the link's reset token.
+ */
 static const char *link_check_conns(struct link *link, int nr_conns)
 {
 	const char *reason = NULL;
@@ -146,7 +149,7 @@ static const char *link_check_conns(struct link *link, int nr_conns)
 	for (j = 0; j < nr_conns; j++) {
 		if (!conns[j].stalled || !ip_address_equal(&conns[j].peer, &link->addr))
 			continue;
-		/* Only large packets are lost. Do not reset: TCP will reduce its segment size. */
+		/* If only large packets are lost, do not reset: TCP will shrink its segments. */
 		if (link->reach == REACH_SMALL)
 			return link_probe_error(link);
 		link->zero_window = conns[j].zero_window;
@@ -174,7 +177,7 @@ static void link_update_state(struct link *link, const char *reason)
 		link->since_ms = now;
 	if (reason)
 		link->last_ms = now;
-	/* Hold back the eviction timeout until one connection reset has been tried. */
+	/* Keep restarting the eviction timeout until a connection reset has been tried. */
 	if (network_ok && link->token.state != TOKEN_NONE && !link->token_used)
 		link->since_ms = link->last_ms;
 	/* Wait before reporting the link as repaired: the new connection may stall too. */
@@ -186,7 +189,7 @@ static void link_update_state(struct link *link, const char *reason)
 	else
 		log_text(LOG_NOTICE, "TCP port %d of node %u (%s) is reachable again",
 			 REACH_PORT, link->nodeid, link->host);
-	/* Restart the eviction timeout, unless only the symptom of a network fault has changed. */
+	/* Restart the eviction timeout, unless an ongoing network fault merely changed symptoms. */
 	if (!link->fault || network_ok) {
 		link->since_ms = now;
 		link->token_used = false;
@@ -230,7 +233,7 @@ void links_update(struct link *links, size_t nr, size_t local, bool loss_delays_
 		link->delayed_by_loss = severe &&
 					(reason || link_is_retransmitting(link, nr_conns));
 		/*
-		 * Packet loss causes short stalls on changing connections, which add up. So treat
+		 * Packet loss stalls different connections in turn, and the delays add up. So treat
 		 * every link with severe loss as broken while any such link delays the DLM.
 		 */
 		link_update_state(link, link->delayed_by_loss || (severe && loss_delays_dlm) ?

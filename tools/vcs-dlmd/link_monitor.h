@@ -80,7 +80,7 @@ struct link {
 	bool is_needed;			/* the peer is a member of a local lockspace */
 	unsigned int missed;		/* consecutive checks that found no connection */
 	struct reset_token token;
-	bool token_used;		/* the token was used since the link broke */
+	bool token_used;		/* a connection reset was tried for the current fault */
 };
 
 /* Cluster members that do not run the DLM. Probing them shows which end of a link loses packets. */
@@ -110,7 +110,7 @@ uint64_t links_find_stalled(struct link *links, size_t nr, size_t local);
 void links_update(struct link *links, size_t nr, size_t local, bool loss_delays_dlm);
 /* Return the peers to which the last probe found significant loss. */
 uint64_t links_find_lossy(const struct link *links, size_t nr, size_t local);
-/* Return the nodes that, by the last probe, probably cause the faults. May include this node. */
+/* Return the nodes (possibly this one) that the last probe suggests are causing the faults. */
 uint64_t links_find_suspects(const struct link *links, size_t nr, size_t local,
 			     const struct witnesses *witnesses);
 /* Make the DLM reconnect on each link whose reset token this node holds. May take a second. */

@@ -34,11 +34,11 @@
 #define POLL_MIN_MS	10		/* initial interval for polling DLM recovery */
 #define RETRY_MS	50
 #define POLL_MAX_MS	400
-#define STATUS_QUERY_MS	2500		/* peers may send status queries this long after finish */
+#define STATUS_QUERY_MS	2500		/* peers' DLMs may query ours this long after a recovery */
 #define PEER_STOP_MS	500		/* time allowed for peers to stop their DLMs */
 #define THAW_MS		1000		/* delay before gfs2_thaw_glocks() */
 #define CHECK_MS	5000		/* interval between checks for a withdrawal */
-#define WITHDRAW_MS	60000		/* maximum withdrawal time; GFS2 may need 15 s */
+#define WITHDRAW_MS	60000		/* limit for a withdrawal; a normal one can take 15 s */
 
 /* A deep copy of the membership change that the start callback reported. */
 struct saved_change {
@@ -48,7 +48,7 @@ struct saved_change {
 	struct vcs_group_member failed[DEPARTED_MAX];
 };
 
-/* A recovery passes through these states in order. The stop callback returns to LS_WAIT_START. */
+/* A recovery passes through these states in order. on_stop() resets the state to LS_WAIT_START. */
 enum ls_state {
 	LS_WAIT_START,		/* new, stopped, or just handed over */
 	LS_PREPARING,		/* replaying orphaned journals and updating node addresses */
@@ -90,10 +90,10 @@ struct lockspace {
 	bool member_failed;		/* some member has failed since this node joined */
 	bool excess_members;		/* more members than journals; see struct orphans */
 	bool unblock_needed;		/* the daemon must unblock the mount after its replay */
-	bool unblocked_by_daemon;	/* on_stop() must block GFS2 again */
-	bool wait_reported;		/* the core was told that we wait for "journals" */
+	bool unblocked_by_daemon;	/* the daemon unblocked GFS2, so on_stop() must block it */
+	bool wait_reported;		/* "journals" is published as the group's wait cause */
 	bool withdraw_done;		/* the other members have recovered from the withdrawal */
-	int poll_ms;			/* current polling interval */
+	int poll_ms;
 	uint64_t queried_until_ms;	/* other DLMs may send status queries until this time */
 	uint64_t check_at_ms;		/* time of the next ls_check_gfs2() */
 	unsigned int withdrawn_ms;	/* duration of the withdrawal, excluding recoveries */
@@ -161,9 +161,9 @@ bool lockspaces_have_member(uint64_t incarnation)
 }
 
 /*
- * Stop the lockspace. If the daemon has unblocked GFS2, also block GFS2 again (safety.rst, S9).
- * Stopping the DLM does that only if the DLM was already running, and the DLM may start running
- * some time after a recovery has finished.
+ * Stop the lockspace. If the daemon has unblocked GFS2, block it again explicitly (safety.rst, S9).
+ * Stopping the DLM is not enough: that blocks GFS2 only if the DLM has resumed locking, which can
+ * happen some time after the recovery has finished.
  */
 static int on_stop(struct vcs_group *group, void *arg)
 {
@@ -181,8 +181,8 @@ static int on_stop(struct vcs_group *group, void *arg)
 
 /*
  * Remove the addresses of failed members from the DLM, which makes GFS2 replay their journals.
- * Returns false if the caller must retry. A withdrawn member keeps its address, because its node is
- * alive. So does a member whose journal ID the DLM has lost: GFS2 would write out of bounds.
+ * Returns false if the caller must retry. Skip a withdrawn member, because its node is alive. Also
+ * skip a member whose journal ID the DLM has lost, because GFS2 would write out of bounds.
  */
 static bool ls_remove_failed_nodes(const struct lockspace *ls)
 {
@@ -213,7 +213,7 @@ static void ls_start_dlm(struct lockspace *ls)
 	pthread_mutex_unlock(&lockspaces_lock);
 	if (!fits || !dlm_ls_start(ls->name, &before, change))
 		fatal_error(ls->name, "cannot start the DLM");
-	/* Complete the kernel's join after the first start, so that no new daemon can repeat it. */
+	/* On the first start, complete the kernel's join now, so a later daemon cannot redo it. */
 	if (!before.nr)
 		dlm_ls_event_done(ls->name, 0);
 }
@@ -228,7 +228,7 @@ static bool ls_replay_orphans(struct lockspace *ls)
 		return true;
 	if (!orphans_query_jids(&ls->orphans))
 		return false;
-	/* If the local mount is blocked and no member's GFS2 can replay, the daemon has to. */
+	/* If this mount is blocked and no member's GFS2 can replay, replay and unblock it here. */
 	ls->unblock_needed = ls->mount_blocked && !ls->orphans.ready;
 	if (ls->jid_lost || ls->unblock_needed)
 		orphans_replay(&ls->orphans);
@@ -250,7 +250,7 @@ static void ls_prepare(struct lockspace *ls)
 	ls_start_dlm(ls);
 }
 
-/* Clear the list of departed members once the DLM's recovery is past DLM_PINGING_MEMBERS. */
+/* Forget the departed members once the DLM has removed them from its own member list. */
 static void ls_forget_departed(struct lockspace *ls)
 {
 	if (!ls->member_list.nr_departed || !ls->member_list.started ||
@@ -316,7 +316,7 @@ static void on_finish(struct vcs_group *group, uint64_t recovery_seq, void *arg)
 		ls->queried_until_ms = now_ms() + STATUS_QUERY_MS;
 	ls->withdraw_done |= !recovery_seq;
 	ls->excess_members = ls->orphans.excess_members;
-	ls->journal.nr_requests = 0;	/* requests are not delivered during a recovery */
+	ls->journal.nr_requests = 0;	/* replay requests sent in a recovery were not delivered */
 	ls->poll_ms = RETRY_MS;
 	ls->journal.mount_blocked = !ls->unblock_needed && gfs2_mount_is_blocked(cluster, ls->name);
 	pthread_mutex_lock(&lockspaces_lock);
@@ -346,7 +346,7 @@ static void on_message(struct vcs_group *group, uint32_t nodeid,
 	pthread_mutex_unlock(&lockspaces_lock);
 }
 
-/* Only log the eviction. The core reboots the node, because GFS2 would keep writing. */
+/* Only log the eviction. The core then reboots this node to stop GFS2 from writing. */
 static void on_evicted(struct vcs_group *group, void *arg)
 {
 	struct lockspace *ls = arg;
@@ -518,7 +518,7 @@ static void ls_try_complete_recovery(struct lockspace *ls)
 		ls_set_state(ls, LS_WAIT_FINISH);
 }
 
-/* Track whether GFS2 waits for a journal replay, and unblock it once the replay is known done. */
+/* Check whether GFS2 still waits for a journal replay, and unblock it if the replay is done. */
 static void ls_check_journals(struct lockspace *ls)
 {
 	bool blocked = ls->state == LS_WAIT_JOURNALS;
@@ -568,7 +568,7 @@ static void ls_check_replay_stall(struct lockspace *ls)
 	    disk_get_activity(ls->plocks.device, &disk) && disk.reads_completed) {
 		sample.now_ms = now_ms();
 		sample.in_flight = disk.reads_in_flight || disk.writes_in_flight;
-		/* Ignore a completed freeze: all journals were clean when it completed. */
+		/* Ignore a freeze that has completed, because it left all journals clean. */
 		sample.freezing = gfs2_is_freezing(cluster, ls->name) &&
 				  !gfs2_is_freeze_initiator(cluster, ls->name);
 		stall_note_sample(&ls->monitor, &sample);
@@ -689,7 +689,7 @@ static void *ls_thread(void *arg)
 		health_group_put();
 	else
 		ls_run(ls);
-	/* Reply and unlink under one lock, since a new mount may reuse the name after the reply. */
+	/* Hold the lock from event_done until @ls is unlinked: a new mount may reuse the name. */
 	pthread_mutex_lock(&lockspaces_lock);
 	vanished = !err && !ls->leave_requested;
 	if (!vanished)
@@ -761,7 +761,6 @@ static struct lockspace *ls_alloc(void)
 	return NULL;
 }
 
-/* Create a lockspace and start its thread. */
 static bool ls_create_locked(const char *name)
 {
 	struct lockspace *ls = ls_alloc();
@@ -968,7 +967,8 @@ static void ls_load(struct handover *h)
 	if (!ls)
 		return;
 	ls_save_or_restore(ls, h);
-	ls->queried_until_ms = UINT64_MAX;	/* a recovery is about to start */
+	/* peers' DLMs will query ours in the next recovery */
+	ls->queried_until_ms = UINT64_MAX;
 	ls->next = lockspaces;
 	lockspaces = ls;
 }

@@ -42,14 +42,14 @@ enum { FD_SIGNALS, FD_CLUSTER, FD_UEVENTS, FD_PLOCKS, FD_QUERY, FD_COUNT };
 static struct {
 	int monitor;	/* /dev/dlm-monitor, which the DLM requires to be open */
 	int uevents;
-	int plocks;	/* /dev/dlm_plock; a lock on it excludes a second daemon */
+	int plocks;	/* /dev/dlm_plock, locked to keep a second daemon from starting */
 } kernel;
 
 static const char *cluster;
 static struct vcs_client *client;
 static bool exit_requested;
 static bool handover_requested;
-static bool ready;	/* filesystems can be mounted */
+static bool ready;	/* systemd has been told that filesystems can be mounted */
 
 static const char usage_text[] = "usage: vcs-dlmd [-f] CLUSTER\n"
 "\n"
@@ -145,7 +145,7 @@ static int query_socket_open(void)
 	return -1;
 }
 
-/* Send lockspaces_show() to one client. Output that exceeds the socket buffer is dropped. */
+/* Send the output of lockspaces_show() to one client, truncated to the socket buffer's size. */
 static void query_socket_reply(int fd)
 {
 	int peer = accept4(fd, NULL, NULL, SOCK_CLOEXEC | SOCK_NONBLOCK);
@@ -213,7 +213,7 @@ static void main_loop(int signals)
 			process_signals(fds[FD_SIGNALS].fd);
 		if (fds[FD_CLUSTER].revents)
 			process_cluster_events();
-		/* Retry the address setup, which can fail for lack of kernel memory. */
+		/* Retry adding the node addresses, which can fail for lack of kernel memory. */
 		else if (!ready)
 			sync_with_view();
 		if (fds[FD_UEVENTS].revents)
@@ -249,7 +249,7 @@ static pid_t lock_instance(bool handed_over)
 
 /*
  * Make the running daemon @pid the systemd unit's main process again, and have it exec the
- * installed binary. A daemon survives "systemctl restart", because only it knows the POSIX locks.
+ * installed binary. The old daemon outlives "systemctl restart" so that POSIX locks are not lost.
  */
 static bool reattach_to_systemd_unit(pid_t pid)
 {

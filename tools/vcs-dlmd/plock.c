@@ -28,7 +28,7 @@ struct held_lock {
 	struct dlm_plock_info info;	/* must be first: tsearch() keys have this type */
 	struct held_lock *left;		/* locks that start earlier */
 	struct held_lock *right;
-	uint32_t priority;		/* treap priority; a parent's is at least its children's */
+	uint32_t priority;		/* treap priority; never higher than the parent's */
 	bool multiple_owners;		/* this subtree has locks of several owners */
 	uint64_t max_end;		/* last locked byte in this subtree */
 };
@@ -270,8 +270,8 @@ TAILQ_HEAD(waiters, waiter);
 struct plock_file {
 	uint64_t number;
 	struct lock_set held;
-	size_t counted;		/* this file's share of plock_table.nr_held */
-	struct waiters waiting;	/* in order of arrival */
+	size_t counted;		/* number of this file's locks included in plock_table.nr_held */
+	struct waiters waiting;	/* blocked requests, in order of arrival */
 };
 
 static int file_compare(const void *a, const void *b)

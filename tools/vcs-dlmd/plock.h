@@ -32,7 +32,7 @@ struct plock_table {
 bool plock_table_apply(struct plock_table *table, const struct dlm_plock_info *request);
 /* Insert a lock that has already been granted, without checking for conflicts. */
 bool plock_table_insert(struct plock_table *table, const struct dlm_plock_info *request);
-/* Remove the locks that @range's owner holds within @range. Waiting requests are not granted. */
+/* Remove the locks that @range's owner holds within @range, without granting waiting requests. */
 bool plock_table_release(struct plock_table *table, const struct dlm_plock_info *range);
 /* Return any lock that the owner of @range holds in that range, or NULL. */
 const struct dlm_plock_info *plock_table_find_owned(const struct plock_table *table,

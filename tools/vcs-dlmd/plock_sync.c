@@ -36,7 +36,7 @@ struct plock_msg {
  */
 #define USER_LOCKS_MAX	10000
 #define NODE_LOCKS_MAX	30000
-/* kill_if_over_split_limit_locked() spares a user with this few locks */
+/* A process is never killed for splitting locks if its user has at most this many locks. */
 #define FEW_LOCKS	100
 
 /*
@@ -44,7 +44,7 @@ struct plock_msg {
  * lock traffic, about one read in fifty misses a given line, and some reads show a line twice.
  */
 #define PROC_READS	4
-#define PROC_TIMEOUT_MS	1000	/* total time for reading /proc/locks; all lockspaces wait */
+#define PROC_TIMEOUT_MS	1000	/* limit for all reads together; they block all lockspaces */
 
 /* Marks a request for which the kernel expects no reply. Other nodes ignore the flag. */
 #define FL_NO_REPLY	0x80
@@ -303,7 +303,7 @@ static void complete_op_locked(struct plock_sync *ps, struct plock_op *request,
 		info.start = other->start;
 		info.end = other->end;
 	}
-	/* The kernel completes cancelled requests itself. */
+	/* Do not reply to a cancelled request, because the kernel completes it itself. */
 	if (!info.flags && rv != -ECANCELED && write(device, &info, sizeof(info)) < 0)
 		log_text(LOG_ERR, "/dev/dlm_plock: %m");
 }
@@ -423,7 +423,7 @@ static void cancel_waiter_locked(struct plock_sync *ps, struct plock_op *wait)
 		add_request_locked(ps, &info);
 }
 
-/* Counts of the locks that overlap a range held by the owner of @close. */
+/* Counts of other owners' locks that overlap the locks of the owner that is closing the file. */
 struct overlaps {
 	const struct plock_sync *ps;
 	const struct dlm_plock_info *close;
@@ -481,7 +481,7 @@ static bool owner_has_plocks_locked(const struct plock_sync *ps, const struct dl
 	return true;
 }
 
-/* If a kill record expects @close, decrement the record's count and return true. */
+/* Return true, and consume one expected close, if @close stems from an earlier killed waiter. */
 static bool consume_kill_record_locked(struct plock_sync *ps, const struct dlm_plock_info *close)
 {
 	struct kill_record *record;
@@ -500,9 +500,9 @@ static bool consume_kill_record_locked(struct plock_sync *ps, const struct dlm_p
  * Handle a close request. Returns true if /proc/locks was read, which is slow.
  *
  * Before Linux 6.6, the kernel also sends a close request when a thread is killed while waiting for
- * a lock. The owner may then keep its other locks, which only /proc/locks shows. The daemon may
- * never have seen the lock request, because the kernel retracts unread requests. So a close from a
- * process other than the lock holder may also be a kill.
+ * a lock. The owner then keeps its other locks, so only /proc/locks can tell the two cases apart.
+ * The daemon may never have seen the killed thread's request, because the kernel retracts unread
+ * requests. So check /proc/locks also if the close comes from a process other than the lock holder.
  */
 static bool handle_close_locked(struct plock_sync *ps, struct dlm_plock_info *info)
 {
@@ -513,7 +513,7 @@ static bool handle_close_locked(struct plock_sync *ps, struct dlm_plock_info *in
 	bool is_unclear = may_be_kill && held && (was_waiting || held->pid != info->pid);
 	size_t nr;
 
-	/* Ignore the close: the owner holds no lock, and an unlock would undo its trylock. */
+	/* Ignore the close if the owner has only a pending F_SETLK, which an unlock would undo. */
 	if (!wait && !held && op_queue_has_trylock(&ps->ops, info))
 		return false;
 	if (is_unclear ? !owner_has_plocks_locked(ps, info) : !wait) {
@@ -672,7 +672,7 @@ static bool send_snapshot(struct plock_sync *ps)
 			nr = PER_MESSAGE;
 		ret = send_plocks(ps, MSG_PLOCK_STATE, ps->recovery_seq,
 				  ps->snapshot + ps->snapshot_pos, nr);
-		/* After -ESTALE another recovery follows, which takes a new snapshot. */
+		/* Ignore -ESTALE, because another recovery will follow and take a new snapshot. */
 		if (ret && ret != -ESTALE)
 			return false;
 		ps->snapshot_pos += nr;
@@ -690,7 +690,7 @@ static bool send_requests_locked(struct plock_sync *ps)
 		struct dlm_plock_info info = request->info;
 
 		info.nodeid = ps->local;
-		/* Send a refused request as a harmless GET, so that it still completes in order. */
+		/* Send a request over the lock limit as a harmless GET, so it fails in order. */
 		if (request->refused)
 			info.optype = DLM_PLOCK_OP_GET;
 		if (send_plocks(ps, MSG_PLOCK_OP, 0, &info, 1))

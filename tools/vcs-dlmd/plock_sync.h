@@ -27,8 +27,8 @@ struct plock_op {
 	TAILQ_ENTRY(plock_op) entry;
 	TAILQ_ENTRY(plock_op) type_entry;	/* in op_queue.closes or op_queue.waiters */
 	struct dlm_plock_info info;	/* as read from the kernel; rv holds the operation's ID */
-	bool refused;			/* a lock limit was exceeded */
-	struct timespec start_time;	/* CLOCK_MONOTONIC */
+	bool refused;			/* exceeds a lock limit, so it will fail with ENOLCK */
+	struct timespec start_time;	/* when the request was queued (CLOCK_MONOTONIC) */
 };
 
 TAILQ_HEAD(plock_op_list, plock_op);
@@ -38,7 +38,7 @@ struct op_queue {
 	struct plock_op_list closes;	/* operations for which the kernel expects no reply */
 	struct plock_op_list waiters;	/* F_SETLKW operations */
 	struct plock_op *unsent;	/* first operation not yet sent, or NULL */
-	void *by_id;			/* tsearch() tree */
+	void *by_id;			/* tsearch() tree of all operations, by ID */
 	size_t nr;
 	int last_id;
 };
@@ -62,7 +62,10 @@ struct account {
 
 #define KILL_RECORDS_MAX	256	/* ring buffer size; the oldest record is overwritten */
 
-/* A process had several waiting threads killed, so up to @nr more close requests may follow. */
+/*
+ * Records that several threads of a process were killed in F_SETLKW. Up to @nr more close requests
+ * may follow, one for each remaining thread.
+ */
 struct kill_record {
 	struct dlm_plock_info close;	/* the close request that arrived first */
 	size_t nr;
@@ -95,16 +98,15 @@ void plock_sync_destroy(struct plock_sync *ps);
 
 void plock_sync_start_recovery(struct plock_sync *ps, const struct vcs_group_change *change);
 /*
- * Return true once the snapshot of the local locks has been sent. A member without locks sends no
- * message: a recovery finishes only after all its messages are delivered, so no end marker is
- * needed.
+ * Return true once the snapshot of the local locks has been sent. An empty snapshot needs no
+ * message, because a recovery finishes only after all of its messages have been delivered.
  */
 bool plock_sync_snapshot_is_sent(const struct plock_sync *ps);
 void plock_sync_receive(struct plock_sync *ps, const void *data, size_t len);
 /* Send the snapshot and pending requests. Returns false if the caller must retry later. */
 bool plock_sync_send(struct plock_sync *ps);
 
-/* Set the descriptor of /dev/dlm_plock. This and the functions below are for the main thread. */
+/* Set the descriptor of /dev/dlm_plock. Only the main thread calls the functions from here on. */
 void plock_sync_set_device(int fd);
 /*
  * Read and queue the pending requests from /dev/dlm_plock. @find looks up a lockspace by its global

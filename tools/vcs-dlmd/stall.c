@@ -21,7 +21,9 @@ void stall_note_sample(struct stall_monitor *monitor, const struct stall_sample 
 	monitor->samples++;
 	monitor->busy += sample->in_flight;
 
-	/* Test for a mostly idle disk: even in a deadlock, reads and freeze retries cause I/O. */
+	/*
+	 * Do not require a fully idle disk: reads and freeze retries cause I/O in a deadlock too.
+	 */
 	if (now - monitor->window_ms >= STALL_WINDOW_MS) {
 		bool mostly_idle = 2 * monitor->busy < monitor->samples;
 

@@ -29,10 +29,10 @@ struct stall_sample {
 	bool freezing;		/* a freeze is in progress and not complete on this node */
 };
 
-/* The samples taken during one journal recovery, and until an overlapping freeze is complete. */
+/* Disk activity during one journal recovery. If a freeze overlaps it, until that completes too. */
 struct stall_monitor {
 	enum stall stall;
-	bool freeze_seen;	/* sticky, because a freeze thaws briefly between retries */
+	bool freeze_seen;	/* a freeze was seen; stays set, as freezes thaw between retries */
 	uint64_t quiet_ms;	/* time of the first sample after the last uevent */
 	uint64_t window_ms;	/* start of the current sampling window */
 	unsigned int samples;	/* number of samples in the current window */
@@ -42,7 +42,7 @@ struct stall_monitor {
 /* Restart the monitoring, because GFS2 has reported the result of a replay attempt. */
 void stall_note_uevent(struct stall_monitor *monitor);
 void stall_note_sample(struct stall_monitor *monitor, const struct stall_sample *sample);
-/* Return true if GFS2's once-a-second uevent is late. The caller should then sample often. */
+/* Return true if GFS2's once-a-second replay uevent is late. The caller then samples faster. */
 bool stall_is_suspected(const struct stall_monitor *monitor, uint64_t now_ms);
 
 #endif

@@ -196,7 +196,9 @@ int tcp_conn_reset(const struct tcp_conn *conn)
  */
 static int start_connect(struct sockaddr_storage from, struct sockaddr_storage to)
 {
-	/* Make close() send a RST, so that the peer's DLM retransmits what it has sent here. */
+	/*
+	 * Make close() send a RST, so that the peer's DLM resends any data it sent to this socket.
+	 */
 	static const struct linger reset = { .l_onoff = 1 };
 	int fd = socket(from.ss_family, SOCK_STREAM | SOCK_CLOEXEC | SOCK_NONBLOCK, 0);
 

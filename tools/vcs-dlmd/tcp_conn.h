@@ -12,7 +12,7 @@
 #include <stddef.h>
 #include <sys/socket.h>
 
-/* For each peer, an old and a new connection in each direction. */
+/* Allow for an old and a new connection in each direction for each peer. */
 #define TCP_CONNS_MAX	(4 * VCS_GROUP_MEMBERS_MAX)
 
 struct tcp_conn {
