@@ -51,7 +51,7 @@ bool comms_init(const char *name, bool (*used)(uint64_t incarnation))
 	return false;
 }
 
-static void on_cluster(const struct vcs_message *message, void *arg)
+static void parse_cluster_reply(const struct vcs_message *message, void *arg)
 {
 	struct view *view = arg;
 
@@ -69,7 +69,7 @@ static bool incarnation_is_fenced(uint64_t incarnation)
 	return false;
 }
 
-static void on_node(const struct vcs_message *message, void *arg)
+static void parse_node_reply(const struct vcs_message *message, void *arg)
 {
 	struct member member = {
 		.incarnation = vcs_message_u64(message, VCS_A_INCARNATION),
@@ -93,7 +93,7 @@ static int query_core(enum vcs_cmd cmd, vcs_message_fn fn, struct view *view)
 /* Read the current view from the core. Returns false, leaving @view unusable, on failure. */
 static bool get_view(struct view *view)
 {
-	int ret = query_core(VCS_CMD_GET_CLUSTER, on_cluster, view);
+	int ret = query_core(VCS_CMD_GET_CLUSTER, parse_cluster_reply, view);
 
 	if (ret == -ENOENT) {
 		view->state = VCS_CLUSTER_LEFT;
@@ -103,7 +103,7 @@ static bool get_view(struct view *view)
 	if (!ret && view->state == VCS_CLUSTER_LEFT)
 		return true;
 	if (!ret)
-		ret = query_core(VCS_CMD_GET_NODE, on_node, view);
+		ret = query_core(VCS_CMD_GET_NODE, parse_node_reply, view);
 	if (ret)
 		log_text(LOG_ERR, "%s: cannot read the cluster membership: %s", cluster,
 			 vcs_client_error(client)->text);
@@ -136,7 +136,7 @@ static bool view_contains(const struct view *view, uint64_t incarnation)
 	return false;
 }
 
-static void del_departed_locked(const struct view *view)
+static void del_departed_comms_locked(const struct view *view)
 {
 	struct member *m = comms;
 
@@ -178,7 +178,7 @@ static bool apply_view_locked(struct view *view)
 	const struct member *m;
 	bool local_added = false, added;
 
-	del_departed_locked(view);
+	del_departed_comms_locked(view);
 	in_sync = true;
 	for (m = view->members; m < view->members + view->nr; m++) {
 		added = add_comm_locked(m, m->incarnation == view->local);

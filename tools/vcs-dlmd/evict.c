@@ -35,7 +35,7 @@ bool evict_init(const char *name)
 	return false;
 }
 
-static void on_cluster(const struct vcs_message *message, void *arg)
+static void parse_cluster_reply(const struct vcs_message *message, void *arg)
 {
 	struct view *view = arg;
 
@@ -43,7 +43,7 @@ static void on_cluster(const struct vcs_message *message, void *arg)
 	view->timeout_ms = vcs_message_u32(message, VCS_A_CALLBACK_TIMEOUT_MS);
 }
 
-static void on_node(const struct vcs_message *message, void *arg)
+static void parse_node_reply(const struct vcs_message *message, void *arg)
 {
 	uint64_t incarnation = vcs_message_u64(message, VCS_A_INCARNATION);
 	struct view *view = arg;
@@ -66,10 +66,10 @@ static bool query_cluster(struct view *view)
 {
 	vcs_client_begin(client, VCS_CMD_GET_CLUSTER);
 	vcs_client_put_string(client, VCS_A_CLUSTER, cluster);
-	return !vcs_client_call(client, on_cluster, view);
+	return !vcs_client_call(client, parse_cluster_reply, view);
 }
 
-uint32_t evict_timeout_ms(void)
+uint32_t evict_get_timeout_ms(void)
 {
 	struct view view = { 0 };
 
@@ -83,7 +83,7 @@ static bool query_nodes(struct view *view)
 	view->votes = 0;
 	vcs_client_begin(client, VCS_CMD_GET_NODE);
 	vcs_client_put_string(client, VCS_A_CLUSTER, cluster);
-	return !vcs_client_dump(client, on_node, view);
+	return !vcs_client_dump(client, parse_node_reply, view);
 }
 
 static bool is_quorate_without(struct view *view, uint64_t victims)
@@ -92,7 +92,7 @@ static bool is_quorate_without(struct view *view, uint64_t victims)
 	return query_nodes(view) && view->votes >= view->quorum;
 }
 
-uint64_t evict_find_members(const struct link *nodes, size_t nr)
+uint64_t evict_find_cluster_members(const struct link *nodes, size_t nr)
 {
 	struct view view = { .nodes = nodes, .nr = nr };
 

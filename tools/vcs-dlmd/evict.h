@@ -11,7 +11,7 @@
 /* Connect to the core. Returns false after logging an error. */
 bool evict_init(const char *cluster);
 /* Return the cluster's callback timeout, or UINT32_MAX if it is unknown. */
-uint32_t evict_timeout_ms(void);
+uint32_t evict_get_timeout_ms(void);
 /*
  * Evict nodes to resolve broken links, unless the survivors would lose quorum. All nodes call this
  * with the same sets (see partition_choose_victims()), but only one node requests the fences.
@@ -24,6 +24,6 @@ void evict_deadlocked(const struct link *nodes, size_t nr, size_t local, size_t 
 /* Fill @witnesses with the addresses of the cluster members that are not in @nodes. */
 void evict_find_witnesses(const struct link *nodes, size_t nr, struct witnesses *witnesses);
 /* Return the subset of @nodes that are cluster members, or 0 if the query fails. */
-uint64_t evict_find_members(const struct link *nodes, size_t nr);
+uint64_t evict_find_cluster_members(const struct link *nodes, size_t nr);
 
 #endif

@@ -40,7 +40,7 @@ struct sample {
 
 static struct sample previous, current;
 
-static void note_stall(enum stall stall)
+static void record_worst_stall(enum stall stall)
 {
 	if (stall > current.stall)
 		current.stall = stall;
@@ -85,7 +85,7 @@ static void sample_disk(struct disk_state *disk, const char *gfs2)
 			   counters.reads_completed + counters.writes_completed,
 			   is_flushing_log(gfs2), now);
 	if (hung)
-		note_stall(STALL_DISK);
+		record_worst_stall(STALL_DISK);
 }
 
 static void sample_filesystem(const char *name, void *arg)
@@ -107,7 +107,7 @@ static void sample_filesystem(const char *name, void *arg)
 
 	/* A withdrawn filesystem holds its locks for as long as its lockspace exists. */
 	if (gfs2_is_withdrawn(current.cluster, name))
-		note_stall(STALL_WITHDRAW);
+		record_worst_stall(STALL_WITHDRAW);
 }
 
 enum stall fs_health_sample(const char *cluster)

@@ -143,7 +143,7 @@ bool gfs2_mount_is_blocked(const char *cluster, const char *ls_name)
 	return gfs2_waits_for_replay(cluster, ls_name) && !gfs2_is_ready(cluster, ls_name);
 }
 
-enum gfs2_lock_state gfs2_check_locks(const char *cluster, const char *ls_name)
+enum gfs2_lock_state gfs2_poll_block_state(const char *cluster, const char *ls_name)
 {
 	char blocked = gfs2_read_flag(cluster, ls_name, "lock_module/block");
 	char withdrawn = gfs2_read_flag(cluster, ls_name, "withdraw");

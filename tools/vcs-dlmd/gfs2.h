@@ -39,7 +39,7 @@ enum gfs2_lock_state {
  * Return whether GFS2 blocks lock requests, as it does until the journals of failed nodes have been
  * replayed. As a side effect, unblock a withdrawn filesystem, which would stay blocked forever.
  */
-enum gfs2_lock_state gfs2_check_locks(const char *cluster, const char *ls_name);
+enum gfs2_lock_state gfs2_poll_block_state(const char *cluster, const char *ls_name);
 /*
  * Return true if a mount is stuck because the DLM stopped before the mount had acquired a journal.
  * GFS2 then blocks locking until the journals of failed nodes are replayed, but needs a journal of

@@ -130,7 +130,7 @@ static uint32_t header_crc(const struct gfs2_log_header *header, size_t size)
 	return crc32c((const uint8_t *)header + from, size - from);
 }
 
-static bool is_header(const struct replay_ctx *ctx, uint32_t blk, const void *block)
+static bool is_valid_log_header(const struct replay_ctx *ctx, uint32_t blk, const void *block)
 {
 	const struct gfs2_log_header *header = block;
 
@@ -142,8 +142,8 @@ static bool is_header(const struct replay_ctx *ctx, uint32_t blk, const void *bl
 }
 
 /* Find the first log header in [@blk, @end). Returns false on an I/O error. */
-static bool find_header(struct replay_ctx *ctx, uint32_t blk, uint32_t end,
-			struct log_head *head, bool *found)
+static bool find_next_log_header(struct replay_ctx *ctx, uint32_t blk, uint32_t end,
+				 struct log_head *head, bool *found)
 {
 	const struct gfs2_log_header *header;
 
@@ -152,7 +152,7 @@ static bool find_header(struct replay_ctx *ctx, uint32_t blk, uint32_t end,
 		header = get_block(ctx, blk, PROBE_SIZE);
 		if (!header)
 			return false;
-		if (!is_header(ctx, blk, header))
+		if (!is_valid_log_header(ctx, blk, header))
 			continue;
 		*found = true;
 		*head = (struct log_head){
@@ -176,13 +176,13 @@ static const char *find_log_head(struct replay_ctx *ctx)
 	bool found;
 
 	ctx->nr = 0;
-	if (!find_header(ctx, 0, high, &ctx->head, &found))
+	if (!find_next_log_header(ctx, 0, high, &ctx->head, &found))
 		return "cannot read the journal";
 	if (!found)
 		return "no log header found";
 	for (low = ctx->head.at + 1; low < high;) {
 		middle = low + (high - low) / 2;
-		if (!find_header(ctx, middle, high, &head, &found))
+		if (!find_next_log_header(ctx, middle, high, &head, &found))
 			return "cannot read the journal";
 		if (found && head.sequence > ctx->head.sequence) {
 			ctx->head = head;
@@ -316,7 +316,7 @@ static const char *scan_log(struct replay_ctx *ctx, const struct scan_ops *ops)
 		data = get_block(ctx, blk, WINDOW_SIZE);
 		if (!data)
 			return "cannot read the journal";
-		if (is_header(ctx, blk, data)) {
+		if (is_valid_log_header(ctx, blk, data)) {
 			blk = next_block(ctx, blk);
 			continue;
 		}
@@ -365,8 +365,8 @@ static const struct scan_ops validate_pass = { record_logged_block, note_revoke 
 
 /* Second pass: write the blocks */
 
-static const char *write_block(struct replay_ctx *ctx, uint64_t block, uint32_t blk,
-			       uint8_t *data, bool is_meta, bool escaped)
+static const char *queue_block_write(struct replay_ctx *ctx, uint64_t block, uint32_t blk,
+				     uint8_t *data, bool is_meta, bool escaped)
 {
 	(void)is_meta;
 	if (find_logged_block(ctx, block)->at != blk)
@@ -384,7 +384,7 @@ static void skip_revoke(struct replay_ctx *ctx, uint64_t block)
 	(void)block;
 }
 
-static const struct scan_ops write_pass = { write_block, skip_revoke };
+static const struct scan_ops write_pass = { queue_block_write, skip_revoke };
 
 /* Flush the replayed blocks to disk, then write a log header that marks the journal clean. */
 static const char *write_clean_log_header(struct replay_ctx *ctx, unsigned int jid)
@@ -440,7 +440,8 @@ static const char *replay_journal(struct replay_ctx *ctx, unsigned int jid)
 	return error ? error : write_clean_log_header(ctx, jid);
 }
 
-const char *gfs2_replay_unused(struct disk *disk, uint64_t used, struct replay_stats *stats)
+const char *gfs2_replay_unused_journals(struct disk *disk, uint64_t used,
+					struct replay_stats *stats)
 {
 	struct replay_ctx *ctx = alloc_populated(sizeof(*ctx));
 	const char *error;

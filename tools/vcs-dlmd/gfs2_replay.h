@@ -23,6 +23,7 @@ struct replay_stats {
  * regularly. Returns NULL or an error message. Nothing is written for an invalid journal. After a
  * disk error, the replay can safely be repeated.
  */
-const char *gfs2_replay_unused(struct disk *disk, uint64_t used, struct replay_stats *stats);
+const char *gfs2_replay_unused_journals(struct disk *disk, uint64_t used,
+					struct replay_stats *stats);
 
 #endif

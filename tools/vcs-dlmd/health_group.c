@@ -90,7 +90,7 @@ static enum {
 	PHASE_RUNNING,
 } phase;
 
-static void health_group_set_joined(bool value)
+static void set_is_member(bool value)
 {
 	pthread_mutex_lock(&lock);
 	is_member = value;
@@ -271,7 +271,7 @@ static void evict_first_deadlocked(void)
 	evict_deadlocked(links, nr_links, local, i);
 }
 
-static void update_tokens(void)
+static void update_reset_tokens(void)
 {
 	size_t i;
 
@@ -296,7 +296,7 @@ static void on_message(struct vcs_group *g, uint32_t nodeid, const void *data,
 	reports[i] = new;
 	reports_changed = true;
 	if (!(unreported & ~BIT(i)))
-		update_tokens();
+		update_reset_tokens();
 	if (phase == PHASE_RUNNING && new.expired)
 		evict_for_broken_links();
 	if (phase == PHASE_RUNNING && new.stall_expired)
@@ -344,7 +344,7 @@ static void leave_group(void)
 	vcs_group_close(group);
 	group = NULL;
 	phase = PHASE_STOPPED;
-	health_group_set_joined(false);
+	set_is_member(false);
 }
 
 static void join_group(bool admitted)
@@ -352,11 +352,11 @@ static void join_group(bool admitted)
 	struct vcs_error e;
 	int ret;
 
-	health_group_set_joined(true);
+	set_is_member(true);
 	ret = vcs_group_open(&group, cluster, GROUP, &options, &ops, NULL, &e);
 	if (!ret)
 		return;
-	health_group_set_joined(false);
+	set_is_member(false);
 	if (is_transient_error(ret) || admitted)
 		return;
 	log_kmsg_error("cannot mount: %s", e.text);
@@ -364,7 +364,7 @@ static void join_group(bool admitted)
 }
 
 /* Join or leave the group as needed. Returns true if the local node is admitted. */
-static bool update_membership(void)
+static bool join_or_leave_group(void)
 {
 	bool admitted, rejoin;
 
@@ -413,7 +413,7 @@ static uint64_t local_token_claims(void)
  * Test the connections to all peers. A node that is not yet admitted also measures packet loss, so
  * that a node that was evicted for packet loss cannot rejoin and stall the cluster again.
  */
-static void probe_for_recovery(void)
+static void probe_peers_in_recovery(void)
 {
 	struct witnesses none = { .nr = 0 };
 
@@ -433,7 +433,7 @@ static void advance_recovery(void)
 	size_t i;
 
 	if (phase == PHASE_PROBE) {
-		probe_for_recovery();
+		probe_peers_in_recovery();
 		phase = PHASE_SEND_REPORT;
 	}
 	for (i = 0; i < nr_links; i++)
@@ -467,7 +467,7 @@ static uint32_t find_link_fault_suspect(void)
 }
 
 /* Return the index of the node with the most severe stall. The lowest index wins a tie. */
-static size_t find_most_stalled_node(void)
+static size_t find_node_with_worst_stall(void)
 {
 	size_t worst = 0;
 
@@ -484,7 +484,7 @@ static uint32_t find_node_without_daemon(void)
 		if (!is_listed(absent[i].incarnation))
 			absent[i] = absent[--nr_absent];
 		else if (now_ms() - absent[i].since_ms >= ABSENT_MS &&
-			 evict_find_members(&absent[i], 1))
+			 evict_find_cluster_members(&absent[i], 1))
 			return absent[i].nodeid;
 	return 0;
 }
@@ -497,7 +497,7 @@ static void report_stall_cause(void)
 		[STALL_WITHDRAW] = "withdraw",
 	};
 	uint32_t nodeid = find_link_fault_suspect(), exited = find_node_without_daemon();
-	size_t index = find_most_stalled_node();
+	size_t index = find_node_with_worst_stall();
 	enum stall stall = reports[index].stall;
 	char text[24] = "";
 
@@ -547,8 +547,8 @@ static bool check_links(struct health_report *own)
 		loss_delays_dlm |= reports[i].delayed_by_loss;
 	links_update(links, nr_links, local, loss_delays_dlm);
 
-	members = evict_find_members(links, nr_links);
-	timeout_ms = evict_timeout_ms();
+	members = evict_find_cluster_members(links, nr_links);
+	timeout_ms = evict_get_timeout_ms();
 	for (i = 0; i < nr_links; i++) {
 		/* Restart the link's eviction timeout while the peer is not a cluster member. */
 		if (!(members & BIT(i)))
@@ -589,7 +589,7 @@ static void check_filesystems(struct health_report *own)
 		own->stall = health;
 	own->stall_expired = stall == STALL_DEADLOCK &&
 			     timeout_is_nearly_expired(now - since_ms + STALL_WINDOW_MS,
-						       evict_timeout_ms());
+						       evict_get_timeout_ms());
 }
 
 static void run_health_check(void)
@@ -610,7 +610,7 @@ static void run_health_check(void)
 	 * eviction, because the previous one may have been ignored to preserve quorum.
 	 */
 	if (memcmp(&own, &reports[local], sizeof(own)) || own.stall_expired ||
-	    (own.expired && now_ms() - last_report_ms >= evict_timeout_ms()))
+	    (own.expired && now_ms() - last_report_ms >= evict_get_timeout_ms()))
 		send_report(&own, 0);
 }
 
@@ -625,7 +625,7 @@ static bool dlm_is_shutting_down(void)
  * accepts connections nor removes nodes during shutdown. If the shutdown times out, the peers reset
  * their state for this node at its next mount, in admit_new_nodes().
  */
-static void check_dlm_shutdown(void)
+static void warn_if_dlm_shutdown_is_slow(void)
 {
 	static unsigned int nr_checks;
 
@@ -665,7 +665,7 @@ static void *health_thread(void *arg)
 
 	(void)arg;
 	for (;;) {
-		admitted = update_membership();
+		admitted = join_or_leave_group();
 		if (group)
 			dispatch_group();
 		if (group)
@@ -678,7 +678,7 @@ static void *health_thread(void *arg)
 			report_stall_cause();
 		if (phase == PHASE_RUNNING)
 			links_reconnect(links, nr_links, local);
-		check_dlm_shutdown();
+		warn_if_dlm_shutdown_is_slow();
 		wait_for_events();
 	}
 	return NULL;

@@ -77,7 +77,7 @@ bool journal_request_timed_out(const struct journal *journal)
 	       now_ms() - journal->requested_ms >= REQUEST_RETRY_MS;
 }
 
-void journal_note_results(struct journal *journal, uint64_t replayed, uint64_t skipped)
+void journal_note_replay_results(struct journal *journal, uint64_t replayed, uint64_t skipped)
 {
 	journal->unsent_replayed |= journal->replaying & replayed;
 	journal->replaying &= ~skipped;
@@ -114,7 +114,7 @@ void journal_receive(struct journal *journal, size_t member, const void *data, s
 	}
 }
 
-bool journal_send(struct journal *journal)
+bool journal_send_pending(struct journal *journal)
 {
 	uint32_t jid;
 
@@ -215,7 +215,7 @@ static const char *orphans_replay_on_disk(const struct orphans *orphans)
 		return "cannot open the disk for writing";
 	disk.progress = report_replay_progress;
 	disk.arg = orphans->group;
-	error = gfs2_replay_unused(&disk, orphans->used, &stats);
+	error = gfs2_replay_unused_journals(&disk, orphans->used, &stats);
 	disk_close(&disk);
 	vcs_group_set_waiting_for(orphans->group, "");
 	if (!error)
@@ -278,7 +278,7 @@ static bool orphans_send_msg(const struct orphans *orphans, const struct orphans
 	return !vcs_group_send(orphans->group, orphans->recovery_seq, msg, sizeof(*msg));
 }
 
-bool orphans_send(struct orphans *orphans)
+bool orphans_send_pending(struct orphans *orphans)
 {
 	static const struct orphans_msg excess = { .type = MSG_EXCESS_MEMBERS };
 	struct orphans_msg msg = { .type = MSG_JID_IN_USE };
@@ -306,8 +306,8 @@ struct jid_msg {
 	int64_t journal;
 };
 
-static const struct journal_map_entry *find_mount(const struct journal_map *map,
-						  const struct vcs_group_member *member)
+static const struct journal_map_entry *journal_map_find(const struct journal_map *map,
+							const struct vcs_group_member *member)
 {
 	const struct journal_map_entry *entry;
 
@@ -325,7 +325,7 @@ void journal_map_set_members(struct journal_map *map, const struct vcs_group_cha
 	map->nr_entries = change->nr_members;
 	for (size_t i = 0; i < change->nr_members; i++) {
 		const struct vcs_group_member *member = &change->members[i];
-		const struct journal_map_entry *known = find_mount(&old, member);
+		const struct journal_map_entry *known = journal_map_find(&old, member);
 
 		map->entries[i] = (struct journal_map_entry){
 			.incarnation = member->incarnation,

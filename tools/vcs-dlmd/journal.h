@@ -52,11 +52,11 @@ bool journal_request_replay(struct journal *journal, size_t nr_members);
 /* Return true if REQUEST_LIMIT replay requests were sent, and no other node has accepted any. */
 bool journal_request_timed_out(const struct journal *journal);
 /* Record the journals that the local GFS2 has replayed, and those that it has skipped. */
-void journal_note_results(struct journal *journal, uint64_t replayed, uint64_t skipped);
+void journal_note_replay_results(struct journal *journal, uint64_t replayed, uint64_t skipped);
 /* Handle a group message. @member is the sender's index in the member list. */
 void journal_receive(struct journal *journal, size_t member, const void *data, size_t len);
 /* Send the pending messages. Returns false if the caller must retry later. */
-bool journal_send(struct journal *journal);
+bool journal_send_pending(struct journal *journal);
 /* Save or restore, in a handover, the fields that are not reset by each recovery. */
 void journal_save_or_restore(struct journal *journal, struct handover *h);
 
@@ -101,7 +101,7 @@ void orphans_try_replay(struct orphans *orphans);
 /* Handle a group message. @replaying is the set of journals that GFS2 may be replaying locally. */
 void orphans_receive(struct orphans *orphans, uint64_t replaying, const void *data, size_t len);
 /* Send the pending messages. Returns false if the caller must retry later. */
-bool orphans_send(struct orphans *orphans);
+bool orphans_send_pending(struct orphans *orphans);
 
 /*
  * The GFS2 journal ID of each member of a lockspace.

@@ -141,7 +141,7 @@ uint64_t links_find_stalled(struct link *links, size_t nr, size_t local)
  * Return why a connection on @link is stalled, or NULL. If resetting the connection could help,
  * also request the link's reset token.
  */
-static const char *link_check_conns(struct link *link, int nr_conns)
+static const char *link_diagnose_stall(struct link *link, int nr_conns)
 {
 	const char *reason = NULL;
 	int j;
@@ -229,7 +229,7 @@ void links_update(struct link *links, size_t nr, size_t local, bool loss_delays_
 			continue;
 		link->zero_window = false;
 		reason = link->reach == REACH_NONE ? link_probe_error(link) :
-						     link_check_conns(link, nr_conns);
+						     link_diagnose_stall(link, nr_conns);
 		link->delayed_by_loss = severe &&
 					(reason || link_is_retransmitting(link, nr_conns));
 		/*

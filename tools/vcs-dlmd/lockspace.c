@@ -95,7 +95,7 @@ struct lockspace {
 	bool withdraw_done;		/* the other members have recovered from the withdrawal */
 	int poll_ms;
 	uint64_t queried_until_ms;	/* other DLMs may send status queries until this time */
-	uint64_t check_at_ms;		/* time of the next ls_check_gfs2() */
+	uint64_t check_at_ms;		/* time of the next ls_check_gfs2_hangs() */
 	unsigned int withdrawn_ms;	/* duration of the withdrawal, excluding recoveries */
 };
 
@@ -110,7 +110,7 @@ static void ls_set_state(struct lockspace *ls, enum ls_state state)
 	pthread_mutex_unlock(&lockspaces_lock);
 }
 
-static bool ls_is_unblocked(const struct lockspace *ls)
+static bool ls_gfs2_is_unblocked(const struct lockspace *ls)
 {
 	return ls->state == LS_THAW_PENDING || ls->state == LS_RUNNING;
 }
@@ -184,7 +184,7 @@ static int on_stop(struct vcs_group *group, void *arg)
  * Returns false if the caller must retry. Skip a withdrawn member, because its node is alive. Also
  * skip a member whose journal ID the DLM has lost, because GFS2 would write out of bounds.
  */
-static bool ls_remove_failed_nodes(const struct lockspace *ls)
+static bool ls_remove_failed_addrs(const struct lockspace *ls)
 {
 	const struct vcs_group_change *change = &ls->saved.change;
 	const struct vcs_group_member *m;
@@ -241,11 +241,11 @@ static bool ls_replay_orphans(struct lockspace *ls)
 }
 
 /* Start the DLM if journals and node addresses are ready. Otherwise, a later call will retry. */
-static void ls_prepare(struct lockspace *ls)
+static void ls_try_start_dlm(struct lockspace *ls)
 {
 	if (ls->state != LS_PREPARING || !ls_replay_orphans(ls))
 		return;
-	if (!ls_remove_failed_nodes(ls) || !comms_ensure_members(&ls->saved.change))
+	if (!ls_remove_failed_addrs(ls) || !comms_ensure_members(&ls->saved.change))
 		return;
 	ls_start_dlm(ls);
 }
@@ -390,7 +390,7 @@ static void ls_wait(struct lockspace *ls, int ms)
 }
 
 /* Process the uevents that the main thread has recorded. Returns true if a leave was requested. */
-static bool ls_collect_events(struct lockspace *ls)
+static bool ls_process_uevents(struct lockspace *ls)
 {
 	bool leaving;
 
@@ -400,7 +400,7 @@ static bool ls_collect_events(struct lockspace *ls)
 		ls->poll_ms = POLL_MIN_MS / 2;
 	if (ls->replayed_jids || ls->skipped_jids)
 		stall_note_uevent(&ls->monitor);
-	journal_note_results(&ls->journal, ls->replayed_jids, ls->skipped_jids);
+	journal_note_replay_results(&ls->journal, ls->replayed_jids, ls->skipped_jids);
 	ls->replayed_jids = 0;
 	ls->skipped_jids = 0;
 	pthread_mutex_unlock(&lockspaces_lock);
@@ -519,7 +519,7 @@ static void ls_try_complete_recovery(struct lockspace *ls)
 }
 
 /* Check whether GFS2 still waits for a journal replay, and unblock it if the replay is done. */
-static void ls_check_journals(struct lockspace *ls)
+static void ls_check_journal_wait(struct lockspace *ls)
 {
 	bool blocked = ls->state == LS_WAIT_JOURNALS;
 	enum gfs2_lock_state locks;
@@ -530,7 +530,7 @@ static void ls_check_journals(struct lockspace *ls)
 		gfs2_unblock(cluster, ls->name);
 	}
 	if (blocked) {
-		locks = gfs2_check_locks(cluster, ls->name);
+		locks = gfs2_poll_block_state(cluster, ls->name);
 		blocked = locks == GFS2_LOCKS_BLOCKED;
 		ls->journal.recovered = locks == GFS2_LOCKS_RECOVERED;
 		ls->check_at_ms = now_ms() + THAW_MS;
@@ -545,7 +545,7 @@ static void ls_check_journals(struct lockspace *ls)
 /* Announce the local journal ID once GFS2 is unblocked. Returns false if a retry is needed. */
 static bool ls_announce_jid(struct lockspace *ls)
 {
-	if (!ls->journal_map.announce_pending || !ls_is_unblocked(ls))
+	if (!ls->journal_map.announce_pending || !ls_gfs2_is_unblocked(ls))
 		return true;
 	return journal_map_announce(&ls->journal_map, ls->group, gfs2_get_jid(cluster, ls->name));
 }
@@ -559,7 +559,8 @@ static void ls_check_replay_stall(struct lockspace *ls)
 	 */
 	bool freeze_pending = ls->monitor.freeze_seen &&
 			      gfs2_freeze_is_unfinished(cluster, ls->name);
-	bool may_stall = ls->state == LS_WAIT_JOURNALS || (freeze_pending && ls_is_unblocked(ls));
+	bool may_stall = ls->state == LS_WAIT_JOURNALS ||
+			 (freeze_pending && ls_gfs2_is_unblocked(ls));
 	struct disk_activity disk;
 	struct stall_sample sample;
 
@@ -583,9 +584,9 @@ static void ls_check_replay_stall(struct lockspace *ls)
 }
 
 /* Handle two hangs that GFS2 does not report: a glock that stays frozen, and a stuck withdrawal. */
-static void ls_check_gfs2(struct lockspace *ls)
+static void ls_check_gfs2_hangs(struct lockspace *ls)
 {
-	if (!ls_is_unblocked(ls) || now_ms() < ls->check_at_ms)
+	if (!ls_gfs2_is_unblocked(ls) || now_ms() < ls->check_at_ms)
 		return;
 	ls->check_at_ms = now_ms() + CHECK_MS;
 	if (ls->state == LS_THAW_PENDING) {
@@ -632,7 +633,7 @@ static int ls_poll_timeout_ms(struct lockspace *ls, bool idle)
 	ls->poll_ms = 2 * ms;
 	if (urgent || ls->state == LS_WAIT_JOURNALS)
 		return ms;
-	return ls_is_unblocked(ls) ? ms_until(ls->check_at_ms) : -1;
+	return ls_gfs2_is_unblocked(ls) ? ms_until(ls->check_at_ms) : -1;
 }
 
 /*
@@ -653,21 +654,21 @@ static void ls_run(struct lockspace *ls)
 	while (!ls_has_vanished(ls)) {
 		bool all_sent;
 
-		leaving = ls_collect_events(ls);
+		leaving = ls_process_uevents(ls);
 		if (leaving && ls_may_leave(ls))
 			break;
 		ret = vcs_group_dispatch(ls->group);
 		if (ret && !is_transient_error(ret))
 			fatal_error(ls->name, vcs_group_error(ls->group)->text);
-		ls_prepare(ls);
+		ls_try_start_dlm(ls);
 		ls_forget_departed(ls);
-		ls_check_journals(ls);
+		ls_check_journal_wait(ls);
 		ls_check_replay_stall(ls);
 		if (!leaving)
-			ls_check_gfs2(ls);
-		all_sent = plock_sync_send(&ls->plocks);
-		all_sent &= journal_send(&ls->journal);
-		all_sent &= orphans_send(&ls->orphans);
+			ls_check_gfs2_hangs(ls);
+		all_sent = plock_sync_send_pending(&ls->plocks);
+		all_sent &= journal_send_pending(&ls->journal);
+		all_sent &= orphans_send_pending(&ls->orphans);
 		all_sent &= ls_announce_jid(ls);
 		ls_try_complete_recovery(ls);
 		ls_wait(ls, ls_poll_timeout_ms(ls, all_sent && !leaving));
@@ -842,7 +843,7 @@ static struct plock_sync *find_plocks_and_wake(uint32_t id)
 	return &ls->plocks;
 }
 
-void lockspaces_read_plocks(void)
+void lockspaces_read_plock_requests(void)
 {
 	bool all;
 
@@ -894,7 +895,7 @@ static void join_lockspace_if_new(const char *name, void *arg)
 		lockspace_join(name);
 }
 
-static void note_if_withdrawn(const char *name, void *arg)
+static void handle_missed_withdrawal(const char *name, void *arg)
 {
 	(void)arg;
 	if (gfs2_is_withdrawn(cluster, name))
@@ -904,7 +905,7 @@ static void note_if_withdrawn(const char *name, void *arg)
 void lockspaces_rescan(void)
 {
 	dlm_walk_lockspaces(join_lockspace_if_new, NULL);
-	dlm_walk_lockspaces(note_if_withdrawn, NULL);
+	dlm_walk_lockspaces(handle_missed_withdrawal, NULL);
 }
 
 void lockspaces_init(const char *name)
@@ -1009,7 +1010,7 @@ static void finish_unmount(const char *name, void *arg)
 		poll(NULL, 0, RETRY_MS);
 }
 
-void lockspaces_check_unused(void)
+void lockspaces_exit_if_in_use(void)
 {
 	dlm_walk_lockspaces(exit_if_lockspace_in_use, NULL);
 	dlm_walk_lockspaces(finish_unmount, NULL);

@@ -13,7 +13,7 @@
 
 void lockspaces_init(const char *cluster);
 /* Exit with a fatal error if any lockspace is in use. Call at startup, except after a handover. */
-void lockspaces_check_unused(void);
+void lockspaces_exit_if_in_use(void);
 /* Resume the lockspaces that the previous daemon handed over. */
 void lockspaces_start_threads(void);
 /* Scan sysfs for new lockspaces and withdrawals, in case their uevents were lost. */
@@ -33,7 +33,7 @@ bool lockspaces_have_member(uint64_t incarnation);
 /* Return the most severe stall cause among the local filesystems. */
 enum stall lockspaces_get_stall(void);
 /* Read the pending POSIX lock requests. Call when /dev/dlm_plock is readable. */
-void lockspaces_read_plocks(void);
+void lockspaces_read_plock_requests(void);
 /* Print the journal IDs and the POSIX lock waiters of all lockspaces. */
 void lockspaces_show(FILE *out);
 

@@ -60,7 +60,7 @@ static const char usage_text[] = "usage: vcs-dlmd [-f] CLUSTER\n"
 "  -h, --help            show this help\n";
 
 /* Update the node addresses, and notify systemd once filesystems can be mounted. */
-static void sync_with_view(void)
+static void sync_node_addresses(void)
 {
 	if (!comms_sync() || ready)
 		return;
@@ -69,7 +69,7 @@ static void sync_with_view(void)
 	ready = true;
 }
 
-static void on_event(const struct vcs_message *message, void *arg)
+static void on_cluster_event(const struct vcs_message *message, void *arg)
 {
 	uint32_t event = vcs_message_u32(message, VCS_A_EVENT);
 
@@ -82,8 +82,8 @@ static void process_cluster_events(void)
 {
 	bool changed = false;
 
-	if (vcs_client_dispatch(client, on_event, &changed) || changed)
-		sync_with_view();
+	if (vcs_client_dispatch(client, on_cluster_event, &changed) || changed)
+		sync_node_addresses();
 }
 
 static void process_uevents(int fd)
@@ -205,7 +205,7 @@ static void main_loop(int signals)
 	};
 
 	lockspaces_rescan();
-	sync_with_view();
+	sync_node_addresses();
 	/* Do not exit until all filesystems are unmounted. */
 	while (!exit_requested || dlm_has_lockspaces()) {
 		poll(fds, FD_COUNT, poll_timeout_ms());
@@ -215,11 +215,11 @@ static void main_loop(int signals)
 			process_cluster_events();
 		/* Retry adding the node addresses, which can fail for lack of kernel memory. */
 		else if (!ready)
-			sync_with_view();
+			sync_node_addresses();
 		if (fds[FD_UEVENTS].revents)
 			process_uevents(kernel.uevents);
 		if (fds[FD_PLOCKS].revents)
-			lockspaces_read_plocks();
+			lockspaces_read_plock_requests();
 		if (fds[FD_QUERY].revents)
 			query_socket_reply(fds[FD_QUERY].fd);
 		if (handover_requested)
@@ -229,7 +229,7 @@ static void main_loop(int signals)
 }
 
 /* Take the single-instance lock. Returns the PID of its holder, or -1 after logging an error. */
-static pid_t lock_instance(bool handed_over)
+static pid_t take_instance_lock(bool handed_over)
 {
 	struct flock fl = { .l_type = F_WRLCK };
 
@@ -267,7 +267,7 @@ static bool reattach_to_systemd_unit(pid_t pid)
 /* Configure the DLM and open the kernel interfaces. Not called after a handover. */
 static bool setup_dlm(void)
 {
-	lockspaces_check_unused();
+	lockspaces_exit_if_in_use();
 	if (!dlm_init_cluster(cluster))
 		return false;
 	kernel.uevents = uevent_open();
@@ -291,7 +291,7 @@ static bool load_state(int fd)
 	return complete;
 }
 
-static bool open_client(void)
+static bool connect_to_core(void)
 {
 	struct vcs_error e;
 
@@ -317,12 +317,12 @@ static int run_daemon(bool foreground, int state)
 	handover_init();
 	if (state >= 0 && !load_state(state))
 		fatal_error(cluster, "the state handed over by the previous daemon is incomplete");
-	pid = lock_instance(state >= 0);
+	pid = take_instance_lock(state >= 0);
 	if (pid != getpid())
 		return pid < 0 || !reattach_to_systemd_unit(pid);
 	if (state < 0 && !setup_dlm())
 		return 1;
-	if (!open_client())
+	if (!connect_to_core())
 		return 1;
 	/* Use one malloc arena for all threads, because each arena would be locked in memory. */
 	mallopt(M_ARENA_MAX, 1);

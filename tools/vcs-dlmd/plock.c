@@ -138,8 +138,8 @@ static int lock_compare(const void *a, const void *b)
 	return one->end < other->start ? -1 : one->start > other->end;
 }
 
-static bool lock_set_link(struct lock_set *set, const struct dlm_plock_info *info,
-			  uint64_t start, uint64_t end)
+static bool lock_set_insert_range(struct lock_set *set, const struct dlm_plock_info *info,
+				  uint64_t start, uint64_t end)
 {
 	struct held_lock **tree = lock_set_tree_for_mode(set, info);
 	struct held_lock *lock = calloc(1, sizeof(*lock));
@@ -159,7 +159,7 @@ static bool lock_set_link(struct lock_set *set, const struct dlm_plock_info *inf
 	return true;
 }
 
-static void lock_set_unlink(struct lock_set *set, struct held_lock *lock)
+static void lock_set_delete(struct lock_set *set, struct held_lock *lock)
 {
 	struct held_lock **tree = lock_set_tree_for_mode(set, &lock->info);
 
@@ -193,12 +193,13 @@ static bool lock_set_unlock(struct lock_set *set, const struct dlm_plock_info *r
 	while ((found = tfind(range, &set->by_owner, lock_compare))) {
 		struct dlm_plock_info info = (*found)->info;
 
-		lock_set_unlink(set, *found);
+		lock_set_delete(set, *found);
 		set->freed = true;
 		if (info.start < range->start &&
-		    !lock_set_link(set, &info, info.start, range->start - 1))
+		    !lock_set_insert_range(set, &info, info.start, range->start - 1))
 			return false;
-		if (range->end < info.end && !lock_set_link(set, &info, range->end + 1, info.end))
+		if (range->end < info.end &&
+		    !lock_set_insert_range(set, &info, range->end + 1, info.end))
 			return false;
 	}
 	return true;
@@ -219,7 +220,7 @@ static void lock_set_coalesce(struct lock_set *set, struct dlm_plock_info *lock,
 		lock->start = (*found)->info.start;
 	else
 		lock->end = (*found)->info.end;
-	lock_set_unlink(set, *found);
+	lock_set_delete(set, *found);
 }
 
 /* Add @lock, replacing its owner's locks in that range. Returns false if out of memory. */
@@ -233,7 +234,7 @@ static bool lock_set_add(struct lock_set *set, const struct dlm_plock_info *lock
 		lock_set_coalesce(set, &merged, lock->start - 1);
 	if (lock->end < UINT64_MAX)
 		lock_set_coalesce(set, &merged, lock->end + 1);
-	return lock_set_link(set, lock, merged.start, merged.end);
+	return lock_set_insert_range(set, lock, merged.start, merged.end);
 }
 
 static void tree_walk(const struct held_lock *tree,
@@ -400,8 +401,8 @@ static bool do_unlock(struct plock_table *table, struct plock_file *file,
 	return true;
 }
 
-static void do_get(struct plock_table *table, const struct plock_file *file,
-		   const struct dlm_plock_info *request)
+static void do_getlk(struct plock_table *table, const struct plock_file *file,
+		     const struct dlm_plock_info *request)
 {
 	const struct dlm_plock_info *lock = lock_set_find_conflict(&file->held, request);
 
@@ -451,7 +452,7 @@ bool plock_table_apply(struct plock_table *table, const struct dlm_plock_info *r
 		ok = do_unlock(table, file, request);
 		break;
 	case DLM_PLOCK_OP_GET:
-		do_get(table, file, request);
+		do_getlk(table, file, request);
 		break;
 	case PLOCK_CANCEL:
 		send_result(table, request, do_cancel(table, file, request) ? 0 : -ENOENT);

@@ -53,7 +53,7 @@ struct plock_msg {
 static pthread_mutex_t plock_mutex = PTHREAD_MUTEX_INITIALIZER;
 static int device = -1;
 
-static void check_alloc(bool ok)
+static void exit_unless_allocated(bool ok)
 {
 	if (!ok)
 		fatal_error("POSIX locks", "out of memory");
@@ -260,24 +260,25 @@ static void local_plock_insert_locked(struct plock_sync *ps, const struct dlm_pl
 {
 	size_t held = ps->own.nr_held;
 
-	check_alloc(plock_table_insert(&ps->own, info));
-	check_alloc(accounts_charge(&ps->accounts, info, ps->own.nr_held - held));
+	exit_unless_allocated(plock_table_insert(&ps->own, info));
+	exit_unless_allocated(accounts_charge(&ps->accounts, info, ps->own.nr_held - held));
 }
 
 static void local_plock_release_locked(struct plock_sync *ps, const struct dlm_plock_info *info)
 {
 	size_t held = ps->own.nr_held;
 
-	check_alloc(plock_table_release(&ps->own, info));
-	check_alloc(accounts_charge(&ps->accounts, info, ps->own.nr_held - held));
+	exit_unless_allocated(plock_table_release(&ps->own, info));
+	exit_unless_allocated(accounts_charge(&ps->accounts, info, ps->own.nr_held - held));
 }
 
 static struct plock_op *add_request_locked(struct plock_sync *ps, const struct dlm_plock_info *info)
 {
 	struct plock_op *request = op_queue_add(&ps->ops, info);
 
-	check_alloc(request);
-	check_alloc(accounts_charge(&ps->accounts, info, info->optype == DLM_PLOCK_OP_LOCK));
+	exit_unless_allocated(request);
+	exit_unless_allocated(
+		accounts_charge(&ps->accounts, info, info->optype == DLM_PLOCK_OP_LOCK));
 	return request;
 }
 
@@ -295,7 +296,8 @@ static void complete_op_locked(struct plock_sync *ps, struct plock_op *request,
 		local_plock_insert_locked(ps, &info);
 	if (!rv && info.optype == DLM_PLOCK_OP_UNLOCK)
 		local_plock_release_locked(ps, &info);
-	check_alloc(accounts_charge(&ps->accounts, &info, -(info.optype == DLM_PLOCK_OP_LOCK)));
+	exit_unless_allocated(
+		accounts_charge(&ps->accounts, &info, -(info.optype == DLM_PLOCK_OP_LOCK)));
 	if (other) {
 		info.ex = other->ex;
 		info.pid = other->pid;
@@ -381,7 +383,7 @@ static void note_unlock_locked(struct plock_sync *ps, struct dlm_plock_info *inf
 		kill_if_over_split_limit_locked(ps, info);
 }
 
-static void check_limits_locked(struct plock_sync *ps, struct plock_op *request)
+static void refuse_if_over_limit_locked(struct plock_sync *ps, struct plock_op *request)
 {
 	const struct account *user = accounts_find_owner(&ps->accounts, &request->info)->user;
 
@@ -403,7 +405,7 @@ static void submit_op_locked(struct plock_sync *ps, struct dlm_plock_info *info)
 		note_unlock_locked(ps, info);
 	request = add_request_locked(ps, info);
 	if (info->optype == DLM_PLOCK_OP_LOCK)
-		check_limits_locked(ps, request);
+		refuse_if_over_limit_locked(ps, request);
 }
 
 /*
@@ -641,7 +643,7 @@ void plock_sync_start_recovery(struct plock_sync *ps, const struct vcs_group_cha
 	plock_table_clear(&ps->all);
 	ps->snapshot_len = ps->own.nr_held;
 	ps->snapshot = calloc(ps->snapshot_len + 1, sizeof(*ps->snapshot));
-	check_alloc(ps->snapshot);
+	exit_unless_allocated(ps->snapshot);
 	plock_table_walk(&ps->own, add_to_snapshot, ps);
 	ps->ops.unsent = TAILQ_FIRST(&ps->ops.all);
 	pthread_mutex_unlock(&plock_mutex);
@@ -700,7 +702,7 @@ static bool send_requests_locked(struct plock_sync *ps)
 	return true;
 }
 
-bool plock_sync_send(struct plock_sync *ps)
+bool plock_sync_send_pending(struct plock_sync *ps)
 {
 	bool ok;
 
@@ -728,11 +730,11 @@ void plock_sync_receive(struct plock_sync *ps, const void *data, size_t len)
 	case MSG_PLOCK_OP:
 		/* Ignore operations from an earlier recovery; they will be sent again. */
 		if (message->recovery_seq == ps->recovery_seq)
-			check_alloc(plock_table_apply(&ps->all, message->requests));
+			exit_unless_allocated(plock_table_apply(&ps->all, message->requests));
 		break;
 	case MSG_PLOCK_STATE:
 		for (i = 0; i < nr; i++)
-			check_alloc(plock_table_insert(&ps->all, &message->requests[i]));
+			exit_unless_allocated(plock_table_insert(&ps->all, &message->requests[i]));
 		break;
 	}
 	pthread_mutex_unlock(&plock_mutex);

@@ -104,7 +104,7 @@ void plock_sync_start_recovery(struct plock_sync *ps, const struct vcs_group_cha
 bool plock_sync_snapshot_is_sent(const struct plock_sync *ps);
 void plock_sync_receive(struct plock_sync *ps, const void *data, size_t len);
 /* Send the snapshot and pending requests. Returns false if the caller must retry later. */
-bool plock_sync_send(struct plock_sync *ps);
+bool plock_sync_send_pending(struct plock_sync *ps);
 
 /* Set the descriptor of /dev/dlm_plock. Only the main thread calls the functions from here on. */
 void plock_sync_set_device(int fd);

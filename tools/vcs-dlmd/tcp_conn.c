@@ -58,7 +58,7 @@ struct conn_list {
 
 static struct conn_list previous;	/* the result of the last tcp_conns_dump() */
 
-static void set_peer(struct tcp_conn *conn, const struct inet_diag_msg *info)
+static void conn_set_peer_addr(struct tcp_conn *conn, const struct inet_diag_msg *info)
 {
 	struct sockaddr_in6 *in6 = (struct sockaddr_in6 *)&conn->peer;
 	struct sockaddr_in *in = (struct sockaddr_in *)&conn->peer;
@@ -125,7 +125,7 @@ static int add_conn(struct nl_msg *message, void *arg)
 	/* Allow one unanswered window probe, which may still be in flight. */
 	conn.zero_window = established && !tcp.tcpi_snd_wnd && tcp.tcpi_probes <= 1;
 	conn.sndbuf_full = sndbuf_is_full(header);
-	set_peer(&conn, info);
+	conn_set_peer_addr(&conn, info);
 	list->progress[list->nr] = progress;
 	list->conns[list->nr++] = conn;
 	return NL_OK;

@@ -23,7 +23,8 @@ const char *layout_read(struct layout *layout, struct disk *disk)
 	return layout->unreadable ? "the superblock cannot be read" : NULL;
 }
 
-const char *gfs2_replay_unused(struct disk *disk, uint64_t used, struct replay_stats *replayed)
+const char *gfs2_replay_unused_journals(struct disk *disk, uint64_t used,
+					struct replay_stats *replayed)
 {
 	unsigned int seconds = random_chance(200) ? 15 : 0;
 

@@ -87,7 +87,7 @@ static const char *run_replay(uint64_t used)
 	nr_writes = 0;
 	nr_requests = 0;
 	cached = false;
-	error = gfs2_replay_unused(&disk, used, &replayed);
+	error = gfs2_replay_unused_journals(&disk, used, &replayed);
 	assert_false(!error && cached);
 	return error;
 }

@@ -76,7 +76,8 @@ const char *layout_read(struct layout *layout, struct disk *disk)
 	return disk_fails ? "the superblock cannot be read" : NULL;
 }
 
-const char *gfs2_replay_unused(struct disk *disk, uint64_t in_use, struct replay_stats *replayed)
+const char *gfs2_replay_unused_journals(struct disk *disk, uint64_t in_use,
+					struct replay_stats *replayed)
 {
 	used = in_use;
 	*replayed = (struct replay_stats){ 0 };
@@ -104,7 +105,7 @@ static void report_jid(int number, uint64_t replaying)
 	journal = number;
 	orphans.jid_sent = false;
 	orphans.jids_requested = true;
-	assert_true(orphans_send(&orphans));
+	assert_true(orphans_send_pending(&orphans));
 	orphans_receive(&orphans, replaying, sent, sent_len);
 }
 
@@ -204,7 +205,7 @@ static bool is_unblocked_by(struct journal *from, uint64_t recovery_seq)
 	struct journal to = { 0 };
 
 	sent_len = 0;
-	assert_true(journal_send(from));
+	assert_true(journal_send_pending(from));
 	assert_true(sent_len);
 	journal_start_recovery(&to, recovery_seq);
 	journal_receive(&to, 0, sent, sent_len);
@@ -224,7 +225,7 @@ static void test_only_current_report_unblocks(void **state)
 	journal_start_recovery(&earlier, 2);
 	earlier.has_waiters = true;
 	sent_len = 0;
-	assert_true(journal_send(&earlier));
+	assert_true(journal_send_pending(&earlier));
 	assert_int_equal(sent_len, 0);
 }
 
@@ -238,7 +239,7 @@ static bool request_times_out(void)
 	journal = 0;
 	journal_receive(&other, 1, sent, sent_len);
 	sent_len = 0;
-	assert_true(journal_send(&other));
+	assert_true(journal_send_pending(&other));
 	journal = 1;
 	journal_receive(&withdrawn, 0, sent, sent_len);
 	withdrawn.nr_requests = 100;
@@ -261,7 +262,7 @@ static bool reports_excess(size_t nr_members)
 
 	sent_len = 0;
 	orphans_start_recovery(&orphans, &change);
-	assert_true(orphans_send(&orphans));
+	assert_true(orphans_send_pending(&orphans));
 	orphans_receive(&orphans, 0, sent, sent_len);
 	return orphans.excess_members;
 }
@@ -315,8 +316,8 @@ static bool is_released_by(uint64_t replayed, uint64_t skipped, int own_journal)
 	journal_receive(&withdrawn, 1, sent, sent_len);
 	journal = 0;
 	journal_receive(&other, 1, sent, sent_len);
-	journal_note_results(&other, replayed, skipped);
-	assert_true(journal_send(&other));
+	journal_note_replay_results(&other, replayed, skipped);
+	assert_true(journal_send_pending(&other));
 	journal = own_journal;
 	journal_receive(&withdrawn, 0, sent, sent_len);
 	return journal_request_replay(&withdrawn, MEMBERS);

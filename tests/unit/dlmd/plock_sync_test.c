@@ -469,7 +469,7 @@ static bool is_quiet(void)
 
 static void run_daemon(struct node *node)
 {
-	plock_sync_send(&node->sync);
+	plock_sync_send_pending(&node->sync);
 	deliver_next(node);
 	read_replies();
 }
@@ -674,7 +674,7 @@ static void kill_waiting_thread(bool early)
 	drain_group();
 	if (early) {
 		close_file(&nodes[1], holder);
-		plock_sync_send(&nodes[1].sync);
+		plock_sync_send_pending(&nodes[1].sync);
 	}
 	forget_op(&nodes[0], nodes[0].ops);
 	forget_op(&nodes[0], nodes[0].ops);
