@@ -143,7 +143,6 @@ static uint64_t choose_victims(struct view *view, const uint64_t *broken,
 	return is_quorate_without(view, victims) ? victims : 0;
 }
 
-/* Return true if every node in @view->nodes is still a cluster member. */
 static bool all_nodes_are_members(const struct view *view)
 {
 	return view->members == UINT64_MAX >> (GROUP_NODES_MAX - view->nr);

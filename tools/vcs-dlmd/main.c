@@ -206,7 +206,6 @@ static void main_loop(int signals)
 
 	lockspaces_rescan();
 	sync_node_addresses();
-	/* Do not exit until all filesystems are unmounted. */
 	while (!exit_requested || dlm_has_lockspaces()) {
 		poll(fds, FD_COUNT, poll_timeout_ms());
 		if (fds[FD_SIGNALS].revents)

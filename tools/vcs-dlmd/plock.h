@@ -37,7 +37,6 @@ bool plock_table_release(struct plock_table *table, const struct dlm_plock_info 
 /* Return any lock that the owner of @range holds in that range, or NULL. */
 const struct dlm_plock_info *plock_table_find_owned(const struct plock_table *table,
 						    const struct dlm_plock_info *range);
-/* Call @fn for each granted lock. */
 void plock_table_walk(const struct plock_table *table,
 		      void (*fn)(const struct dlm_plock_info *request, void *arg), void *arg);
 /* Call @fn for each waiting request, with one of the locks that block it. */
