@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: GPL-2.0-only
-/* Runs the actions that the protocol outputs, in order. Most are calls to the user bridge. */
+/* Executes the protocol state machine's actions, in order. Most are calls to the user bridge. */
 #include <stdarg.h>
 #include "../../cman_plugin/proto/members.h"
 #include "../../cman_plugin/proto/quorum.h"
@@ -28,7 +28,7 @@ void node_drop_claim(struct node *node, const char *what)
 	node->phase = NODE_UNCLAIMED;
 }
 
-/* Return true if @ret proves that the cluster is gone. In doubt, the daemon must stay in CPG. */
+/* Return true if @ret proves that the cluster is gone; otherwise the daemon must stay in CPG. */
 static bool cluster_is_gone(const struct node *node, int ret)
 {
 	return ret == -ENOPROTOOPT ||
@@ -150,7 +150,7 @@ void node_report_view(struct node *node, const struct cman_view *from)
 	node_log(node, "view %llu: %u members", node->generation, from->nr_members);
 }
 
-/* If @from is the local node, dequeue the oldest submit and return its seq. Otherwise return 0. */
+/* If @from is this node, dequeue the oldest submit request and return its seq; else return 0. */
 static u64 pop_submit(struct node *node, u32 from)
 {
 	u64 seq = node_submit_at(node, 0)->seq;
@@ -169,7 +169,7 @@ void node_queue_msg(struct node *node, u32 from, const u8 *data, size_t len)
 {
 	struct vcs_bridge_msg *msg;
 
-	/* Skip the delivery: the kernel is leaving the cluster and has dropped its submits. */
+	/* Do not deliver: a kernel that is leaving the cluster has dropped its submit requests. */
 	if (node->closing) {
 		node->position++;
 		return;
@@ -196,10 +196,10 @@ void node_queue_msg(struct node *node, u32 from, const u8 *data, size_t len)
 #define GATHER_MAX_MS	20
 
 /*
- * Record which nodes' messages the next decision waits for, and until when. The nodes that had
- * messages in the last decision usually have more, but these take one token rotation to arrive.
+ * Set the nodes whose messages the next decision waits for, and the deadline. A node that had a
+ * message in the last decision usually sends another, which takes one token rotation to arrive.
  * Without the wait, the leader would decide its own messages first and need a second decision. The
- * wait is limited to the time that the last decision took.
+ * wait is limited to the duration of the last decision.
  */
 static void node_start_batch(struct node *node)
 {
@@ -345,7 +345,7 @@ static void report_suspect(struct node *node, const struct cman_action *action)
 		node_drop_claim(node, "SUSPECT");
 }
 
-/* Log a protocol log entry, unless the entry is identical to the previous entry. */
+/* Log the text of a CMAN_ACT_LOG action, unless it repeats the previous such action. */
 static void write_log(struct node *node, const struct cman_action *action)
 {
 	const struct cman_action *last = &node->last_log;
@@ -444,7 +444,7 @@ static void run_action(struct node *node, const struct cman_action *action)
 		/* Nothing to do: CMAN_ACT_LOG reports the same information. */
 		break;
 	case CMAN_ACT_SUBMIT_READY:
-		/* Nothing to do: node_flush() retries the submits. */
+		/* Nothing to do: node_flush() resubmits the queued messages. */
 		break;
 	}
 }

@@ -9,7 +9,7 @@
 #include "node_int.h"
 
 #define CHECKPOINT_VERSION	3
-/* Fixed part of the header, in bytes. If config_version is 0, there is also one entry per node. */
+/* Size of the header's fixed part. At config_version 0, the header also lists each node. */
 #define CHECKPOINT_HEADER_LEN	30
 
 _Static_assert(CHECKPOINT_HEADER_LEN + CMAN_CHECKPOINT_MAX <= VCS_USERBRIDGE_STATE_MAX,
@@ -19,7 +19,6 @@ enum {
 	CHECKPOINT_TWO_NODE		= 1 << 0,
 	CHECKPOINT_WAIT_FOR_ALL		= 1 << 1,
 	CHECKPOINT_REBOOT_FENCES	= 1 << 2,
-	/* the node has a stored nodelist */
 	CHECKPOINT_NODELIST_STORED	= 1 << 3,
 };
 
@@ -57,7 +56,7 @@ bool node_store_checkpoint(struct node *node, u64 position)
 		node_drop_claim(node, "checkpoint too large");
 		return false;
 	}
-	/* Return false if the store fails, so that no packet reveals state that was not stored. */
+	/* Callers send nothing after a failed store, so peers never see state that was lost. */
 	return node_check_result(node, vcs_bridge_store(node->bridge, node->checkpoint,
 							w.len + len), "STORE") &&
 	       node->phase == NODE_ACTIVE;
@@ -152,7 +151,7 @@ static bool restore_checkpoint(struct node *node, const u8 *data, size_t len)
 	if (!decode_header(&r, &config, node->grace_ms, &position, &has_stored))
 		return false;
 	node_init_sm(node, &config);
-	/* Record only that a nodelist file exists. Its version is known after the next write. */
+	/* Record only that a nodelist file exists; the next write records its version. */
 	node->sm.reconfig.stored = has_stored;
 	return !cman_checkpoint_restore(&node->sm, r.p, r.len, now,
 					node->env.random(node->env.arg)) &&
@@ -196,7 +195,7 @@ static void load_snapshot(struct node *node, const struct vcs_bridge_snapshot *s
 	node->grace_mismatch_logged = false;
 }
 
-/* Restore the checkpoint. If it is lost or invalid, evict this node: its Paxos state is gone. */
+/* Restore the checkpoint. If it is missing or invalid, the Paxos state is lost: evict this node. */
 static void restore_incarnation(struct node *node, const struct vcs_bridge_snapshot *snapshot)
 {
 	bool restored = snapshot->state && restore_checkpoint(node, snapshot->state,

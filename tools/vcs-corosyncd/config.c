@@ -24,7 +24,7 @@ void config_set_derived(struct cman_config *config, u32 grace_ms)
 {
 	config->heartbeat_ms = HEARTBEAT_MS;
 	config->dead_threshold = DEAD_THRESHOLD;
-	/* The daemon has one event loop, so a stall also stops its heartbeats: use one timeout. */
+	/* A stalled daemon also stops sending heartbeats, so stall and dead timeouts are equal. */
 	config->stall_ms = HEARTBEAT_MS * DEAD_THRESHOLD;
 	config->formation_wait_ms = HEARTBEAT_MS * (DEAD_THRESHOLD + 5);
 	config->hold_ms = BRIDGE_DEADLINE_MS + grace_ms + STOP_MARGIN_MS;

@@ -8,7 +8,7 @@
 /* The heartbeat interval, and the number of missed heartbeats after which a node is dead. */
 #define HEARTBEAT_MS		200
 #define DEAD_THRESHOLD		10
-/* The kernel revokes the claim of a daemon that is silent for this long. */
+/* If the daemon is silent for this long, the kernel revokes its claim on the user bridge. */
 #define BRIDGE_DEADLINE_MS	3000
 /* Safety margin that is added to timeouts, in case a node is slow to stop. */
 #define STOP_MARGIN_MS		2000
@@ -46,11 +46,11 @@ struct corosync_conf {
 void conf_add_node(struct corosync_conf *conf, u32 nodeid, u32 votes);
 
 /**
- * config_build() - build the configuration of an incarnation
+ * config_build() - build the protocol configuration for joining the cluster
  * @config: the result
  * @conf: corosync's configuration
  * @options: the comma-separated join options
- * @grace_ms: the cluster's grace period
+ * @grace_ms: how long the kernel waits for a daemon to restart (the grace= option)
  * @error: on failure, the problem and its remedy; CONFIG_ERROR_MAX bytes
  *
  * Return: true if the configuration is valid.

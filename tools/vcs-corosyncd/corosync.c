@@ -90,7 +90,7 @@ static void conf_read_nodes(cmap_handle_t cmap, struct corosync_conf *conf)
 	char key[CMAP_KEYNAME_MAXLEN + 1];
 	unsigned int i;
 
-	/* Scan beyond the node limit, because a reload may leave gaps in the indexes. */
+	/* Scan past CMAN_NODES_MAX, because a reload may leave gaps in nodelist.node.N. */
 	for (i = 0; i < 2 * CMAN_NODES_MAX; i++) {
 		u32 nodeid = 0, votes = 1;
 
@@ -217,8 +217,8 @@ bool corosync_get_cluster_name(char *name, size_t size)
 }
 
 /*
- * Shutdown requests (cfg). Corosync asks for permission to shut down. The daemon refuses while the
- * node is in a cluster, because the node would be fenced. A forced shutdown ignores the reply.
+ * Shutdown requests (cfg). The daemon vetoes a corosync shutdown while this node is in a cluster,
+ * because the node would otherwise be fenced. A forced shutdown ignores the veto.
  */
 
 /* Context for on_shutdown(), which has no context argument. */
@@ -289,7 +289,7 @@ static void log_error_once(struct corosync *corosync, const char *text)
 	corosync->error_logged = true;
 }
 
-/* Report the nodes outside the ring as lost, once for each ring change or claim. */
+/* Report the nodes outside the totem ring as lost, once per ring change or bridge claim. */
 static void report_nodes_outside_ring(struct corosync *corosync)
 {
 	if (corosync->ring_reported || !corosync->joined || !corosync->nr_ring ||
@@ -472,7 +472,7 @@ static void corosync_disconnect(struct corosync *corosync)
 	report_all_peers_lost(corosync);
 }
 
-/* Open a new CPG handle if the current handle has left the group, since it cannot rejoin. */
+/* A CPG handle that has left the group cannot rejoin it, so replace such a handle. */
 static bool cpg_reconnect(struct corosync *corosync)
 {
 	if (!corosync->has_left)

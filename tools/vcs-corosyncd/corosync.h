@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-only */
 /*
- * The connections to corosync: CPG for messages and reachability, quorum, cmap for the
- * configuration, and cfg for shutdown requests. They are reopened after corosync restarts.
+ * The four connections to corosync: CPG (messages and reachability), quorum, cmap (configuration)
+ * and cfg (shutdown requests). They are reopened after corosync restarts.
  */
 #ifndef COROSYNCD_COROSYNC_H
 #define COROSYNCD_COROSYNC_H
@@ -44,7 +44,7 @@ void corosync_init(struct corosync *corosync, struct node *node,
 		   const char *cluster, void (*log)(const char *text));
 /* Connect to corosync and join or leave the CPG group as needed. Call on every heartbeat. */
 void corosync_tick(struct corosync *corosync);
-/* Call after claiming the bridge. Discards older messages and reports the lost nodes again. */
+/* Call after claiming the bridge. Discards earlier CPG messages and reports lost nodes again. */
 void corosync_on_claim(struct corosync *corosync);
 void corosync_dispatch_cpg(struct corosync *corosync);
 void corosync_dispatch_quorum(struct corosync *corosync);

@@ -36,8 +36,8 @@ void frame_encode_header(const struct frame *frame, u8 *buf);
 /* Parse @buf into @frame. Returns false if @buf is malformed or has a different FRAME_VERSION. */
 bool frame_decode(struct frame *frame, const u8 *buf, size_t len);
 /*
- * Return a digest of @grace_ms and the nodelist's origin, which identifies its version 0. Nodes
- * with equal digests assign the same index to each node.
+ * Return a digest of @grace_ms and the nodelist's origin (the digest of the cluster's first
+ * nodelist). Nodes with equal digests assign the same index to each node.
  */
 u64 frame_digest(const struct cman_config *config, u32 grace_ms);
 /* Return true if the sender's nodelist descends from @origin and its grace period is @grace_ms. */

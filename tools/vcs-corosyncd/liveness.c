@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: GPL-2.0-only
-/* Detects lost nodes from ring changes, and a stalled corosync from missing loopback messages. */
+/* Detects lost nodes (from ring changes) and corosync stalls (our messages stop coming back). */
 #include "liveness.h"
 
 static bool list_contains(u32 nodeid, const u32 *list, size_t nr)
@@ -59,7 +59,7 @@ bool loopback_received(struct loopback *lb)
 	bool was_stalled = loopback_is_stalled(lb);
 
 	lb->returned++;
-	/* Messages that were queued during the stall do not prove that it has ended. */
+	/* A message that was queued during a stall does not prove that corosync has recovered. */
 	if (!loopback_is_past_barrier(lb))
 		return false;
 	lb->missed_ticks = 0;

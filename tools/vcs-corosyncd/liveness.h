@@ -1,9 +1,9 @@
 /* SPDX-License-Identifier: GPL-2.0-only */
 /*
- * Rules for which nodes are reachable through corosync. They do no I/O.
+ * Functions that determine which nodes are reachable through corosync. They do no I/O.
  *
- * A node that is in the ring but whose daemon has died is not lost: its kernel has suspended the
- * cluster, and a new daemon may continue the incarnation.
+ * A node whose daemon has died is not considered lost while it is in the totem ring, because its
+ * kernel has suspended the cluster and a restarted daemon may resume the same incarnation.
  */
 #ifndef COROSYNCD_LIVENESS_H
 #define COROSYNCD_LIVENESS_H
@@ -13,7 +13,7 @@
 /* Why a daemon left the CPG group. */
 enum ring_leave_reason {
 	RING_PROC_DOWN,		/* the daemon has died, but its node is still in the ring */
-	RING_LEFT,		/* the daemon left because the incarnation ended */
+	RING_LEFT,		/* the daemon left because its node left the cluster */
 	RING_NODE_DOWN,
 };
 
@@ -37,7 +37,7 @@ cman_set ring_lost_nodes(const struct cman_config *config, const u32 *members, s
 struct loopback {
 	u64 sent;		/* local messages sent since the group was joined */
 	u64 returned;
-	u64 barrier;		/* messages are stale until @returned reaches this value */
+	u64 barrier;		/* received messages are stale until @returned reaches this value */
 	u32 missed_ticks;	/* heartbeats since a local message was last looped back */
 	u32 limit;		/* value of @missed_ticks that indicates a stall */
 };

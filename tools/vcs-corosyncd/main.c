@@ -21,7 +21,7 @@
 #include "nodelist_file.h"
 
 #define HEAP_PREFAULT	(8 * 1024 * 1024)
-/* Corosync's libraries dispatch from a 1 MiB buffer on the stack. */
+/* Must exceed the 1 MiB buffer that corosync's dispatch functions put on the stack. */
 #define STACK_PREFAULT	(2 * 1024 * 1024)
 
 enum { EXIT_USAGE = 2 };

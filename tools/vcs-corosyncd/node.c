@@ -113,11 +113,11 @@ void node_tick(struct node *node, u32 late_ms)
 
 	if (node->phase == NODE_UNCLAIMED) {
 		node_claim_bridge(node);
-		/* Read the submits that the kernel resends: the last decision may contain them. */
+		/* Read the resent submit requests now, to match them to undelivered messages. */
 		if (node->phase == NODE_ACTIVE)
 			node_dispatch(node);
 	} else if (!node_check_result(node, vcs_bridge_ping(node->bridge), "PING")) {
-		/* The claim is lost, for example after a missed deadline, so send nothing. */
+		/* Send nothing: the bridge claim is lost, for example after a missed deadline. */
 		return;
 	}
 	node_start(node);
@@ -137,7 +137,7 @@ static void on_join(struct vcs_bridge *bridge, uint64_t seq,
 
 	(void)bridge;
 	(void)seq;
-	/* Ignore a join that a previous daemon has already started. */
+	/* Ignore the request if an earlier run of the daemon has already started this join. */
 	if (node->phase != NODE_IDLE || incarnation != node->incarnation)
 		return;
 	scnprintf(node->options, sizeof(node->options), "%s", options);

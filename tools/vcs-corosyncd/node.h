@@ -1,12 +1,12 @@
 /* SPDX-License-Identifier: GPL-2.0-only */
 /*
  * The local node of one cluster. It runs the cman protocol with the other nodes and passes the
- * decisions to the kernel. This code uses no descriptors, clock, randomness or allocations. The
- * daemon feeds it events, and it calls only the bridge and struct node_env.
+ * decisions to the kernel. It has no file descriptors, clock, random source or allocations of its
+ * own: the daemon feeds it events, and it calls only the bridge and struct node_env.
  *
  * Safety: when a protocol step changes durable state, a checkpoint is stored in the kernel before
- * any resulting action runs. If the kernel rejects the checkpoint, no action runs. The daemon then
- * claims the bridge again and restores the previous checkpoint. See Documentation/admin/corosync.rst.
+ * any resulting action runs. If the kernel rejects it, no action runs, and the daemon claims the
+ * bridge again and restores the previous checkpoint. See Documentation/admin/corosync.rst.
  */
 #ifndef COROSYNCD_NODE_H
 #define COROSYNCD_NODE_H
@@ -14,7 +14,7 @@
 #include <libvcs.h>
 #include "config.h"
 
-/* Twice the kernel's limit on pending submits, to leave space for submits of an old view. */
+/* Twice the kernel's limit on submit requests, as requests from an old view may still be queued. */
 #define NODE_SUBMITS_MAX	64
 #define NODE_DEFERRED_MAX	64
 #define NODE_LINE_MAX		320
@@ -47,10 +47,10 @@ enum node_phase {
 	NODE_UNCLAIMED,
 	NODE_IDLE,		/* the bridge is claimed, but the protocol has not started */
 	NODE_ACTIVE,
-	NODE_ENDED,		/* left, evicted or failed to join; waiting for the kernel */
+	NODE_ENDED,		/* left, was evicted or failed to join; awaits kernel cleanup */
 };
 
-/* An agreed message that the kernel has submitted. */
+/* A submit request: a message that the kernel wants delivered to all members in total order. */
 struct node_submit {
 	u64 seq;
 	u64 generation;
@@ -62,14 +62,14 @@ struct node_submit {
 struct nodelist_save {
 	bool in_progress;
 	u64 digest;		/* digest of the nodelist in the latest write */
-	bool done;		/* the file was written since the last claim or reload */
+	bool done;		/* written since the last bridge claim or corosync reload */
 	u64 retry_ms;
 	int err;		/* result of the last write */
 };
 
 /* Progress of changing the cluster's nodelist to match corosync.conf. */
 struct nodelist_sync {
-	bool known;		/* @conf was read after the last reload */
+	bool known;		/* @conf has been read since corosync last reloaded */
 	struct corosync_conf conf;
 	u64 next_ms;		/* earliest time of the next attempt to change the nodelist */
 	struct {
@@ -77,31 +77,33 @@ struct nodelist_sync {
 		u64 until_ms;
 	} targets[CMAN_NODES_MAX];
 	cman_set quorate;	/* nodes whose last HELLO reported quorum */
-	u64 refuse_ms;		/* when to fail the join for a nodelist mismatch, or 0 */
+	u64 refuse_ms;		/* the join fails if a nodelist mismatch lasts until then; or 0 */
 };
 
 struct node {
 	struct node_env env;
 	struct vcs_bridge *bridge;
 	enum node_phase phase;
-	bool error_logged;	/* a failed claim was logged */
-	bool reclaiming;	/* the claim was lost, but the incarnation is still active */
+	bool error_logged;	/* a failure to claim the bridge was logged */
+	bool reclaiming;	/* the bridge claim was lost while this node was in the cluster */
 
-	/* Information that the kernel provides with the claim and its requests. */
+	/*
+	 * Information that the kernel sends in its reply to the bridge claim and in its requests.
+	 */
 	u64 incarnation;
 	u32 grace_ms;
 	struct vcs_join_info join_info;
 	char options[VCS_OPTIONS_MAX + 1];
 	bool join_requested;
-	u64 leave_seq;		/* 0 unless the kernel has requested a leave */
-	bool closing;		/* the kernel is leaving and accepts no more decisions */
+	u64 leave_seq;		/* seq of the kernel's leave request, or 0 if none */
+	bool closing;		/* the kernel is leaving and accepts no more views or messages */
 
 	/* The daemon's copy of the kernel's state. */
 	struct vcs_uuid uuid;
 	u64 generation;		/* 0 if there is no view */
 	u64 position;
 	bool suspended;
-	u64 suspended_until_ms;	/* deadline for resuming, even without quorum */
+	u64 suspended_until_ms;	/* the cluster is resumed by this time, even if inquorate */
 	u32 nr_missing_msgs;	/* decided messages that the kernel has not received */
 	bool missing_view;
 
@@ -111,7 +113,7 @@ struct node {
 	u64 last_loopback_ms;	/* when corosync last looped back one of our messages */
 	u64 may_fence_ms;	/* earliest time at which this node may fence */
 	bool reported_quorate;
-	u64 reported_generation;	/* view of the last quorum report, or 0 */
+	u64 reported_generation;	/* generation last reported with the quorum state, or 0 */
 	char reason[VCS_REASON_MAX + 1];
 	char reported_reason[VCS_REASON_MAX + 1];
 
@@ -127,7 +129,7 @@ struct node {
 	struct cman_action last_log;
 	struct cman_view view;
 
-	/* Ring buffer of undelivered submits. The oldest @nr_given have been passed to @sm. */
+	/* Ring buffer of undelivered submit requests. The oldest @nr_given were passed to @sm. */
 	struct node_submit submits[NODE_SUBMITS_MAX];
 	u32 first_submit;
 	u32 nr_submits;
@@ -137,7 +139,7 @@ struct node {
 	struct vcs_bridge_msg msgs[CMAN_BATCH_MAX_MSGS];
 	u32 nr_msgs;
 
-	/* The next decision waits for messages from @batch_senders until @batch_until_ms. */
+	/* To batch messages, the leader waits for @batch_senders until @batch_until_ms. */
 	cman_set batch_senders;
 	u64 batch_until_ms;
 

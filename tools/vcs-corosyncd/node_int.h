@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-only */
-/* Functions shared by the files that implement struct node. A file calls only those above it. */
+/* Internal functions of struct node, by file. Each file calls only the files listed before it. */
 #ifndef COROSYNCD_NODE_INT_H
 #define COROSYNCD_NODE_INT_H
 
@@ -16,7 +16,7 @@ static inline struct node_submit *node_submit_at(struct node *node, u32 n)
 /* bridge.c */
 __attribute__((format(printf, 2, 3)))
 void node_log(struct node *node, const char *fmt, ...);
-/* Log @what and treat the claim as lost. node_tick() claims again and restores the checkpoint. */
+/* Log @what and treat the bridge claim as lost. node_tick() then reclaims the bridge. */
 void node_drop_claim(struct node *node, const char *what);
 /* Check the result @ret of a bridge call. Returns false if the bridge is no longer claimed. */
 bool node_check_result(struct node *node, int ret, const char *what);
@@ -26,7 +26,7 @@ void node_report_view(struct node *node, const struct cman_view *view);
 void node_report_quorate(struct node *node);
 void node_queue_msg(struct node *node, u32 from, const u8 *data, size_t len);
 void node_deliver_msgs(struct node *node);
-/* Return how long the next decision should wait for more messages; 0 to decide now. */
+/* Return how many ms the leader should wait to batch more messages, or 0 to propose them now. */
 int node_batch_wait_ms(const struct node *node);
 void node_send_submit(struct node *node);
 void node_run_actions(struct node *node);

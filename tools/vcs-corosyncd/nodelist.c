@@ -5,14 +5,14 @@
  *
  * A node stores the nodelist when it installs its first view. From then on, it starts with the
  * stored nodelist and not with corosync.conf (safety.rst, T2). A "new" node has no stored nodelist.
- * It starts with corosync's nodelist as config_version 0, and adopts a peer's nodelist that lists
- * it.
+ * Such a node starts with corosync's nodelist as config_version 0, and adopts a peer's nodelist if
+ * the node is listed there.
  */
 #include <stdarg.h>
 #include "../../cman_plugin/proto/members.h"
 #include "node_int.h"
 
-/* Lifetime of a received FRAME_TARGET packet, and interval between nodelist change attempts. */
+/* How long a peer's corosync.conf digest stays valid; also the nodelist change retry interval. */
 #define PERIOD_MS	1000
 #define RETRY_MS	1000
 /* How long a joining node waits for a usable nodelist before the join fails. */
@@ -132,9 +132,9 @@ static void record_peer_quorate(struct node *node, u32 nodeid, bool quorate)
 }
 
 /*
- * Return true if this node may adopt @nodes, which node @nodeid has sent. If the sender is
- * inquorate, @nodes must contain every node in corosync.conf. Otherwise @nodes may be outdated, and
- * a cluster that is formed with it might never fence the missing nodes.
+ * Return true if this node may adopt @nodes, which node @nodeid has sent. An inquorate sender's
+ * nodelist is adopted only if it contains every node in corosync.conf, because a cluster formed
+ * with an outdated nodelist might never fence the missing nodes.
  */
 static bool may_adopt_nodelist(struct node *node, u32 nodeid, const struct cman_nodelist *nodes)
 {
@@ -149,8 +149,8 @@ static bool may_adopt_nodelist(struct node *node, u32 nodeid, const struct cman_
 }
 
 /*
- * Adopt the nodelist in @msg, on a node that has no stored nodelist. If both nodelists have the
- * same origin, the protocol itself switches to the received nodelist.
+ * Adopt the nodelist in @msg, on a node that has no stored nodelist. The protocol is reinitialized
+ * only if the two nodelists have different origins; otherwise it switches nodelists by itself.
  */
 static void adopt_nodelist(struct node *node, u32 nodeid, const struct cman_msg *msg)
 {
@@ -161,7 +161,9 @@ static void adopt_nodelist(struct node *node, u32 nodeid, const struct cman_msg 
 	    !may_adopt_nodelist(node, nodeid, &config.nodes))
 		return;
 	if (config.nodes.origin != cman_origin(&node->sm)) {
-		/* Do not reset the protocol after answering a challenge (safety.rst, P5). */
+		/*
+		 * A node that has answered a join challenge must keep its state (safety.rst, P5).
+		 */
 		if (node->sm.join.nr_responses)
 			return;
 		node_init_sm(node, &config);
@@ -201,7 +203,7 @@ static bool handle_new_node(struct node *node, u32 nodeid)
 	return node->sm.role != CMAN_ROLE_MEMBER && (cman_eligible_nodes(nodes) & cman_bit(index));
 }
 
-/* Handle a quorate peer whose nodelist differs: fail the join if that lasts for REFUSE_MS. */
+/* Fail this node's join once its nodelist has differed from a quorate peer's for REFUSE_MS. */
 static void handle_quorate_peer_mismatch(struct node *node, u32 nodeid)
 {
 	u64 now = node->env.now_ms(node->env.arg);
@@ -222,8 +224,8 @@ static void handle_quorate_peer_mismatch(struct node *node, u32 nodeid)
 }
 
 /*
- * Log a grace= mismatch. Always returns false, so that the packet is dropped; otherwise ballots
- * would wait for this peer.
+ * Log that a peer has a different grace= value. Returns false to drop the peer's packet, because
+ * Paxos ballots would wait for the peer if it were considered reachable.
  */
 static bool handle_grace_mismatch(struct node *node, u32 nodeid)
 {
@@ -408,7 +410,7 @@ static void start_nodelist_change(struct node *node)
 		return;
 	}
 	err = propose_nodelist(node, &next);
-	/* If the members alone would lack a majority, first add the new nodes without votes. */
+	/* If the members would not be a majority of @next, first add the new nodes with 0 votes. */
 	if (err == -ENOLINK && nodelist_lacks_nodes(&sm->config.nodes, &node->sync.conf)) {
 		nodelist_only_add_nonvoting(&next, &sm->config.nodes);
 		err = propose_nodelist(node, &next);

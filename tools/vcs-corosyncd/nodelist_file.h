@@ -18,7 +18,7 @@ struct nodelist_file {
 	char path[NODELIST_PATH_MAX];
 	char tmp_path[NODELIST_PATH_MAX];
 	sem_t write_requested;
-	atomic_int result;	/* of the last write; -EINPROGRESS while @data is in use */
+	atomic_int result;	/* result of the last write; -EINPROGRESS while it is running */
 	u8 data[NODELIST_FILE_MAX];
 	size_t len;
 };

@@ -5,7 +5,7 @@
 /* Corosync is presumed stalled if none of our own messages has come back for this long. */
 #define LOOPBACK_TIMEOUT_MS	(HEARTBEAT_MS * 5)
 
-/* Return the kernel's message position after the current actions have run. */
+/* Return the message position that the kernel will have reached once node->actions have run. */
 static u64 position_after_actions(const struct node *node)
 {
 	u64 position = node->missing_view ? 0 : node->position + node->nr_missing_msgs;
@@ -26,8 +26,8 @@ static bool loopback_timed_out(const struct node *node, u64 now)
 }
 
 /*
- * Return true if this node may be cut off: corosync is inquorate, stopped or stalled, or has only
- * just recovered. This node must then not fence its peers, which may be healthy.
+ * Return true if this node may be isolated: corosync is inquorate, stopped or stalled, or has only
+ * just recovered. An isolated node must not fence its peers, because they may be healthy.
  */
 static bool may_be_isolated(const struct node *node, u64 now)
 {
@@ -66,7 +66,7 @@ static int step_once(struct node *node, struct cman_event *event)
 	return node->actions.result;
 }
 
-/* Resume a suspended cluster once it is quorate, its view is known to be stale, or time is up. */
+/* Resume a suspended cluster once it is quorate, its view is stale, or the wait has timed out. */
 static void resume_if_ready(struct node *node)
 {
 	if (!node->suspended)
@@ -115,7 +115,7 @@ static void submit_msgs(struct node *node)
 		submit = node_submit_at(node, node->nr_given);
 		event.submit.data = submit->data;
 		event.submit.len = submit->len;
-		/* Increment before the step, which may deliver the message and decrement again. */
+		/* Increment first, because node_step() may deliver the message and decrement. */
 		node->nr_given++;
 		if (node_step(node, &event)) {
 			node->nr_given--;

@@ -8,7 +8,7 @@
 #include "lib/log.h"
 #include "fenced.h"
 
-/* Logs the problems of @section in advance, because a warning at fence time would be too late. */
+/* Logs the errors in @section now, so that they can be fixed before a node has to be fenced. */
 static void log_section_problems(const struct fenced *f, const struct section *section, char *last)
 {
 	struct target *target = config_target(f->config, section->cluster, section->nodeid);

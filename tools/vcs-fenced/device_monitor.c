@@ -31,10 +31,10 @@
 struct member {
 	char cluster[VCS_NAME_MAX + 1];
 	uint32_t nodeid;
-	/* @nodeid minus the local node ID. Makes each node check a different member first. */
+	/* @nodeid minus the local node ID; orders the checks differently on each node. */
 	uint32_t distance;
 	char incarnation[DISTRUST_INCARNATION_SIZE];
-	uint64_t checked_ms;	/* 0 if not checked in this incarnation */
+	uint64_t checked_ms;	/* time of the last check of this incarnation, or 0 */
 };
 
 static struct {
@@ -77,7 +77,7 @@ static uint64_t sum_generations(void)
 	return sum;
 }
 
-/* Counts the node directories in sysfs. They can lag behind a change of the generation. */
+/* Counts the node directories in sysfs, which may be updated later than the view generation. */
 static size_t count_sysfs_nodes(void)
 {
 	glob_t paths = { 0 };
@@ -162,7 +162,7 @@ static void stop_listening(void)
 	loop_close(monitor.fenced->loop, &monitor.timer);
 }
 
-/* The node is running, so distrust the device now. A fence may start before the recheck ends. */
+/* A packet proves that the node is up. Distrust the device now, in case a fence starts soon. */
 static void packet_received(struct watch *watch)
 {
 	(void)watch;
@@ -197,7 +197,7 @@ static void start_listening(struct watch *timer)
 	loop_timer(monitor.fenced->loop, timer, PACKET_LISTEN_MS, listen_timed_out);
 }
 
-/* Handles the result of "monitor". Exit code 2 here means a broken agent, so skip the device. */
+/* The agent's "monitor" action has ended. If it also exits 2, the earlier "off" meant nothing. */
 static void monitor_action_done(void *arg, const struct agent_result *result)
 {
 	(void)arg;
@@ -243,7 +243,7 @@ static void check_next_device(void)
 	monitor.target = NULL;
 }
 
-/* Deletes the "declared powered off" record of @member, unless the member is suspect. */
+/* Forgets an administrator's declaration that @member is off, unless @member is suspect. */
 static void clear_declared_off_if_alive(const struct member *member)
 {
 	char state[16];
@@ -285,7 +285,7 @@ static void on_tick(struct watch *tick)
 
 	loop_timer(monitor.fenced->loop, tick, TICK_MS, on_tick);
 	distrust_share_poll(monitor.fenced);
-	/* Wait for a running check or fence to end: some devices accept only one session. */
+	/* Do not query during another check or a fence: some devices accept only one session. */
 	if (monitor.target || monitor.fenced->nr_fence_ops)
 		return;
 	generations = sum_generations();
@@ -293,7 +293,7 @@ static void on_tick(struct watch *tick)
 	if (generations != monitor.generations || nr_listed != monitor.nr_listed ||
 	    interval_elapsed) {
 		read_members();
-		/* Announce the distrusted devices again, for nodes that missed them. */
+		/* Announce the distrusted devices again, in case a node missed an announcement. */
 		for (i = 0; i < monitor.nr_members; i++)
 			distrust_announce(monitor.fenced, monitor.members[i].cluster,
 					  monitor.members[i].nodeid);

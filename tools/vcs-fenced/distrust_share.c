@@ -10,9 +10,9 @@
  * few seconds, unless the device's node is waiting to be fenced. The device monitor repeats
  * announcements periodically.
  *
- * A passed fence test stores a clearance on one host. When that host sees an announcement of the
- * cleared record, it announces the same group name plus CLEARED_SUFFIX. The clearance thus also
- * reaches the hosts that were down during the test.
+ * When a device passes a fence test, the testing host marks its record as cleared. If that host
+ * later sees the record announced, it announces the same group name plus CLEARED_SUFFIX. Hosts that
+ * were down during the test thus also learn that the device is trusted again.
  */
 #include <glob.h>
 #include <inttypes.h>
@@ -28,7 +28,7 @@
 #define CLEARED_SUFFIX	":cleared"
 
 struct announcement {
-	struct watch watch;		/* must be first: the callback casts it */
+	struct watch watch;		/* must be first: dispatch_group() casts it */
 	struct announcement *next;
 	struct loop *loop;
 	struct vcs_group *group;	/* NULL while not joined */
@@ -95,7 +95,7 @@ static void join_group(struct announcement *announcement)
 		.start = on_group_start,
 		.evicted = on_group_evicted,
 	};
-	/* The group protects no resource, so it must not add fencing requirements. */
+	/* The group protects no resource, so it must not cause any additional fencing. */
 	static const struct vcs_group_options options = {
 		.size = sizeof(options),
 		.level = VCS_LEVEL_USER,
@@ -249,7 +249,7 @@ static void import_announcement(const struct vcs_message *member, void *arg)
 	target_free(target);
 }
 
-/* Announces a fence target's distrusted devices, because any node may be the next fence actor. */
+/* Announces the distrusted devices of a node awaiting a fence, since any peer may fence it. */
 static void announce_if_fence_pending(const struct vcs_message *fence, void *arg)
 {
 	uint32_t state = vcs_message_u32(fence, VCS_A_FENCE_STATE);

@@ -14,7 +14,7 @@ struct job_ops {
 	bool (*is_pending)(void *arg, const struct vcs_fence_request *req);
 	/* An attempt has failed and will be retried. */
 	void (*attempt_failed)(void *arg, const char *text);
-	/* Called once with the result, before the "on" step of action=reboot. */
+	/* Called once with the fence result, before action=reboot powers the node on again. */
 	void (*report)(void *arg, enum vcs_fence_result result, const char *text);
 	/* Called before each "on" action. Returning true leaves the node powered off. */
 	bool (*must_stay_off)(void *arg, const struct vcs_fence_request *req);
@@ -36,7 +36,7 @@ void job_cancel(struct job *job);
 /* Kills the agent and frees the job without calling any callback. */
 void job_abort(struct job *job);
 
-/* Convert an agent's result. Exit code 0 is success for an action, and 2 ("off") for "status". */
+/* Map an agent's exit code to a fence result. Success is 0 for an action, 2 (off) for "status". */
 enum vcs_fence_result result_of_action(const struct agent_result *result);
 enum vcs_fence_result result_of_status(const struct agent_result *result);
 
@@ -46,7 +46,7 @@ struct fence_op {
 	struct job *job;	/* NULL once the job has finished */
 	struct vcs_fence_request req;
 	bool has_result;	/* @result and @text are valid */
-	bool reported;		/* the result was delivered, or retries are exhausted */
+	bool reported;		/* the kernel has the result, or resending was abandoned */
 	enum vcs_fence_result result;
 	char text[AGENT_TEXT_MAX + 1];
 	struct watch resend;
@@ -58,7 +58,7 @@ struct fenced {
 	const char *path;	/* absolute path of fence.conf */
 	struct config *config;
 	/* The remaining fields are managed by netlink.c. */
-	char cluster[VCS_NAME_MAX + 1];	/* cluster for [node N] sections without CLUSTER/ */
+	char cluster[VCS_NAME_MAX + 1];	/* the cluster to which plain [node N] sections apply */
 	struct vcs_client *client;	/* NULL while vcs.ko is not loaded */
 	struct vcs_watch *family;
 	struct watch events_watch;
@@ -67,7 +67,7 @@ struct fenced {
 	int nr_fence_ops;
 	bool requests_deferred;	/* requests are waiting for a fence operation to end */
 	struct watch rescan_watch;
-	uint64_t rescan_ms;	/* current retry delay; 0 after a successful scan */
+	uint64_t rescan_ms;	/* current rescan backoff; 0 after a successful scan */
 };
 
 /* Starts listening for fence requests. Returns 0, or logs an error and returns -1. */
@@ -87,7 +87,7 @@ bool fenced_load_config(struct fenced *f);
 void fenced_reload(struct fenced *f);
 /* Logs the non-fatal problems of the configuration. */
 void fenced_warn_config(const struct fenced *f);
-/* Rereads fence.conf. Returns the node's target, which the caller frees, or NULL if it has none. */
+/* Rereads fence.conf. Returns the node's fence configuration, which the caller frees, or NULL. */
 struct target *fenced_load_target(const struct fenced *f, const char *cluster, uint32_t nodeid);
 
 /* Announces the distrusted fence devices of node @nodeid to the cluster. */

@@ -26,13 +26,14 @@ struct job {
 	struct vcs_fence_request req;
 	struct target *target;
 	size_t cur;		/* index of the current device */
-	struct device verbose;	/* the current device with verbose options, for retries */
+	/* copy of the current device with verbose agent options, for retries */
+	struct device verbose;
 	struct agent *agent;
 	struct watch timer;
 	uint64_t start_ms;	/* start of this attempt, from now_ms() */
 	uint64_t deadline;	/* no attempt may run past this time */
 	int attempts;
-	bool maybe_off;		/* this attempt may have cut a power supply */
+	bool maybe_off;		/* this attempt may have switched off a power supply */
 	bool reported_off;	/* a device reported "off" during the fence delay */
 	bool timed_out;		/* an agent timed out */
 	bool cancelled;
@@ -93,7 +94,7 @@ static void job_finish(struct job *job, enum vcs_fence_result result)
 	job_destroy(job);
 }
 
-/* Logs the full output of the agent if the summary omits part of it. */
+/* Logs the agent's full output, unless the one-line summary already contains all of it. */
 static void job_log_output(const struct job *job, const struct agent_result *run_result)
 {
 	const char *line = run_result->output->text;
@@ -105,7 +106,7 @@ static void job_log_output(const struct job *job, const struct agent_result *run
 			 job->req.cluster, job->req.nodeid, line);
 }
 
-/* Appends to the description of this attempt. Each device gets an equal share of the buffer. */
+/* Appends @text to job->text, truncated so that each device gets an equal share of the buffer. */
 static void job_append_text(struct job *job, const char *text)
 {
 	size_t share = AGENT_TEXT_MAX / job->target->nr_devices;
@@ -164,8 +165,8 @@ static void job_run_agent(struct job *job, const char *action, agent_done done)
 static void attempt_begin_with_delay(struct watch *timer);
 
 /*
- * Finishes a cancelled job without restoring power. Another node may be fencing the same target,
- * and an "on" could keep the target's two power supplies from being off together (safety.rst, S3).
+ * Finishes a cancelled job without restoring power. If another node is fencing the same target, an
+ * "on" from here could prevent both power supplies from being off at once (safety.rst, S3).
  */
 static void job_finish_cancelled(struct job *job, enum vcs_fence_result result)
 {
@@ -197,7 +198,7 @@ static void job_retry_or_finish(struct job *job, enum vcs_fence_result result)
 	}
 }
 
-/* Skips storage levels at *@at if a power-off is required. Returns false if no level is left. */
+/* Moves *@at past storage fence levels if a power-off is required. False if no level is left. */
 static bool skip_storage_levels(struct job *job, size_t *at)
 {
 	while (*at < job->target->nr_devices && job->req.need_power_off &&
@@ -250,8 +251,8 @@ static void power_on_done(void *arg, const struct agent_result *run_result)
 
 /*
  * Runs the "on" action for the next device of this level that has action=reboot. Frees the job if
- * no such device is left, or if the node must stay off. A failed "on" also ends the job, because a
- * late "on" could interfere with a new fence of the same node.
+ * no such device is left, or if the node must stay off. A failed "on" also ends the job: it is not
+ * retried, because a late "on" could interfere with a new fence of the same node.
  */
 static void job_power_on(struct job *job)
 {
@@ -322,7 +323,7 @@ static void device_done(struct job *job, enum vcs_fence_result result,
 	} else if (!job_next_device(job, true)) {
 		job_level_succeeded(job);
 	} else if (job->cancelled) {
-		/* The level is incomplete, so the node may still have power. */
+		/* Not all devices of this level have run, so the node may still have power. */
 		job_finish_cancelled(job, VCS_FENCE_UNKNOWN);
 	} else {
 		job_fence_device(job);
@@ -351,7 +352,7 @@ static void action_done(void *arg, const struct agent_result *run_result)
 	/* An agent that reports failure is assumed to have changed nothing. */
 	job->maybe_off |= result != VCS_FENCE_FAILED;
 	if (result == VCS_FENCE_SUCCESS && verify) {
-		/* The result is unknown until the status confirms it. */
+		/* The result is unknown until the agent's "status" action confirms it. */
 		job_record_result(job, VCS_FENCE_UNKNOWN, "not verified yet:", run_result);
 		if (job->cancelled)
 			job_finish_cancelled(job, VCS_FENCE_UNKNOWN);
@@ -363,7 +364,7 @@ static void action_done(void *arg, const struct agent_result *run_result)
 	device_done(job, result, run_result);
 }
 
-/* Fails a distrusted device without using it: it may control another machine (safety.rst, S10). */
+/* Counts a distrusted device as failed, because it may control another host (safety.rst, S10). */
 static void skip_distrusted_device(struct job *job)
 {
 	const struct agent_result not_started = { .end = AGENT_NO_START };
@@ -429,7 +430,7 @@ static void fence_delay_query_done(void *arg, const struct agent_result *run_res
 	}
 }
 
-/* Queries the target's power status during the fence delay. The query ends with the delay. */
+/* Queries the target's power status during the fence delay, with the delay as the timeout. */
 static void fence_delay_query(struct watch *timer)
 {
 	struct job *job = watch_owner(timer, struct job, timer);
@@ -437,7 +438,7 @@ static void fence_delay_query(struct watch *timer)
 	job_run_agent_with_timeout(job, "status", job->req.delay_ms, fence_delay_query_done);
 }
 
-/* Starts an attempt. Every attempt has the fence delay, because the target may also be retrying. */
+/* Starts an attempt. Retries also observe the fence delay, as the target may be retrying too. */
 static void attempt_begin_with_delay(struct watch *timer)
 {
 	struct job *job = watch_owner(timer, struct job, timer);

@@ -37,8 +37,8 @@ static const char usage_text[] = "usage: vcs-fenced [-f] [-t] [-c FILE]\n"
 "  -h, --help            print this help\n";
 
 /*
- * vcs-fenced -t: queries each fence device and prints the result. Nodes without a section in
- * fence.conf are taken from the cluster configuration files in the same directory.
+ * vcs-fenced -t: queries each fence device and prints the result. It tests the nodes in fence.conf
+ * and any other nodes that the cluster configuration files in the same directory list.
  */
 
 static void print_device_status(void *arg, const struct device_status *status)
@@ -143,7 +143,7 @@ int test_devices(const char *path, const struct config *config)
 	return failed;
 }
 
-/* Opens /dev/null on any closed descriptor 0 to 2, because starting an agent overwrites them. */
+/* Opens /dev/null on any closed fd 0-2; a file opened there would be clobbered in an agent. */
 static void open_standard_fds(void)
 {
 	int fd;

@@ -102,7 +102,7 @@ static void fence_op_report(struct fence_op *op)
 		op->reported = true;
 }
 
-/* Frees @op and returns true if its job has finished and its result has been reported. */
+/* Frees @op if its job has finished and its result has been reported. Returns true if freed. */
 static bool fence_op_free_if_done(struct fence_op *op)
 {
 	if (op->job || !op->reported)
@@ -174,7 +174,7 @@ static void on_job_destroyed(void *arg)
 		resume_deferred_requests(f);
 }
 
-/* Accepts a fence request. Returns -EBUSY if another client has it, or -ENOENT if it has ended. */
+/* Accepts a fence request. Returns -EBUSY if another client accepted it, -ENOENT if it ended. */
 static int accept_request(struct fenced *f, const char *cluster,
 			  uint64_t request, const struct target *target,
 			  struct vcs_fence_request *req)
@@ -258,7 +258,7 @@ static void on_cancelled(struct fenced *f, const char *cluster, uint64_t request
 		fence_op_cancel(op);
 }
 
-/* Cancels the operations whose request has ended, in case an overrun dropped the notification. */
+/* Cancels the fences that the kernel no longer lists, as an overrun may drop a cancellation. */
 static void cancel_stale_ops(struct fenced *f)
 {
 	struct fence_op *op;
@@ -307,8 +307,8 @@ static void detect_unstored_fence_conf(const struct vcs_message *message, void *
 }
 
 /*
- * Returns true if the local fence.conf may lack changes that were distributed with the nodelist. A
- * plug in such an outdated file may belong to another machine.
+ * Returns true if the local fence.conf may lack changes that were distributed with the nodelist.
+ * Fencing with an outdated plug number could power off the wrong host.
  */
 static bool config_is_outdated(struct fenced *f, const char *cluster)
 {
@@ -324,7 +324,9 @@ static bool config_is_outdated(struct fenced *f, const char *cluster)
 /* Reloads fence.conf. Returns NULL, or the reason why it cannot be used for @cluster. */
 static const char *load_config_for_cluster(struct fenced *f, const char *cluster)
 {
-	/* Check first, then load: vcsctl updates fence.conf before the stored version. */
+	/*
+	 * Check before loading, because vcsctl writes fence.conf before it reports the new version.
+	 */
 	if (config_is_outdated(f, cluster))
 		return "fence.conf may be outdated: the nodelist is not stored; see vcsctl check";
 	return fenced_load_config(f) ? NULL : "fence.conf is invalid: see vcs-fenced -t";
@@ -375,7 +377,7 @@ static const char *reason_to_stay_off(struct fenced *f, const struct vcs_fence_r
 	return search.removed ? "it was removed from the cluster" : NULL;
 }
 
-/* Returns true if the node must stay off. Rebooted removed nodes could form a second cluster. */
+/* Returns true if the node must stay off: removed nodes that boot could form a second cluster. */
 static bool node_must_stay_off(void *arg, const struct vcs_fence_request *req)
 {
 	struct fence_op *op = arg;
@@ -643,13 +645,17 @@ static int connect_family(struct fenced *f)
 	struct vcs_error e;
 	int ret;
 
-	/* Opening the client may load vcs.ko. Reopen after each netlink family event. */
+	/*
+	 * Opening the client may load vcs.ko, so reopen until no module load or unload is pending.
+	 */
 	do {
 		vcs_client_close(f->client);
 		ret = open_client(f, &e);
 	} while (vcs_watch_dispatch(f->family) > 0);
 	if (ret) {
-		/* A missing module is not an error: the watch reports when it is loaded. */
+		/*
+		 * A missing vcs.ko is not an error: on_family_event() connects once it is loaded.
+		 */
 		log_text(ret == -ENOPROTOOPT ? LOG_INFO : LOG_ERR, "%s", e.text);
 		return ret == -ENOPROTOOPT ? 0 : -1;
 	}
@@ -705,6 +711,6 @@ void fenced_reload(struct fenced *f)
 		log_text(LOG_INFO, "%s: reloaded", f->path);
 		fenced_warn_config(f);
 	}
-	/* Rescan, because the new file may list additional clusters. */
+	/* Rescan the fence requests, because fence.conf may now list more clusters. */
 	netlink_scan_requests(f);
 }
