@@ -72,7 +72,7 @@ void node_evict(struct node *node, enum vcs_leave_reason reason, const char *why
 }
 
 /* Drop the messages that were submitted in an earlier view. */
-static void drop_stale_submits(struct node *node)
+static void drop_old_view_submits(struct node *node)
 {
 	while (node->nr_submits && node_submit_at(node, 0)->generation < node->generation) {
 		node->first_submit = (node->first_submit + 1) % NODE_SUBMITS_MAX;
@@ -146,7 +146,7 @@ void node_report_view(struct node *node, const struct cman_view *from)
 	node->uuid = from->uuid;
 	node->generation = from->generation;
 	node->position = 0;
-	drop_stale_submits(node);
+	drop_old_view_submits(node);
 	node_log(node, "view %llu: %u members", node->generation, from->nr_members);
 }
 
@@ -201,7 +201,7 @@ void node_queue_msg(struct node *node, u32 from, const u8 *data, size_t len)
  * Without the wait, the leader would decide its own messages first and need a second decision. The
  * wait is limited to the duration of the last decision.
  */
-static void node_start_batch(struct node *node)
+static void node_set_batch_wait(struct node *node)
 {
 	u64 now = node->env.now_ms(node->env.arg);
 	u64 took = now - node->sm.consensus.started_ms;
@@ -235,7 +235,7 @@ void node_deliver_msgs(struct node *node)
 	u32 nr = node->nr_msgs;
 
 	if (nr)
-		node_start_batch(node);
+		node_set_batch_wait(node);
 	node->nr_msgs = 0;
 	if (nr && node->phase == NODE_ACTIVE && !node->closing)
 		node_check_result(node, vcs_bridge_deliver_all(node->bridge,
@@ -270,7 +270,7 @@ void node_report_quorate(struct node *node)
 			  "QUORATE");
 }
 
-static void set_quorate(struct node *node, const struct cman_action *action)
+static void handle_quorum_change(struct node *node, const struct cman_action *action)
 {
 	node->quorate = action->quorate.quorate;
 	cman_quorum_text(&node->sm.config, action, node->reason, sizeof(node->reason));
@@ -346,7 +346,7 @@ static void report_suspect(struct node *node, const struct cman_action *action)
 }
 
 /* Log the text of a CMAN_ACT_LOG action, unless it repeats the previous such action. */
-static void write_log(struct node *node, const struct cman_action *action)
+static void log_protocol_event(struct node *node, const struct cman_action *action)
 {
 	const struct cman_action *last = &node->last_log;
 	char text[VCS_TEXT_MAX + 1];
@@ -369,7 +369,7 @@ static void write_log(struct node *node, const struct cman_action *action)
  * Send a packet. A SUBMIT packet is only buffered here, and is sent by node_send_submit(). Each
  * SUBMIT contains all undelivered messages, so it replaces any SUBMIT that is already buffered.
  */
-static void send_message(struct node *node, const struct cman_action *action)
+static void send_or_buffer_packet(struct node *node, const struct cman_action *action)
 {
 	if (action->send.data[0] != CMAN_MSG_SUBMIT) {
 		node->env.send(node->env.arg, node, action->send.dst,
@@ -404,7 +404,7 @@ static void run_action(struct node *node, const struct cman_action *action)
 {
 	switch (action->type) {
 	case CMAN_ACT_SEND:
-		send_message(node, action);
+		send_or_buffer_packet(node, action);
 		break;
 	case CMAN_ACT_VIEW:
 		node_report_view(node, action->view);
@@ -413,7 +413,7 @@ static void run_action(struct node *node, const struct cman_action *action)
 		node_queue_msg(node, action->agreed.from, action->agreed.data, action->agreed.len);
 		break;
 	case CMAN_ACT_QUORATE:
-		set_quorate(node, action);
+		handle_quorum_change(node, action);
 		break;
 	case CMAN_ACT_FENCE:
 		request_fence(node, action);
@@ -434,7 +434,7 @@ static void run_action(struct node *node, const struct cman_action *action)
 		handle_join_refused(node, action);
 		break;
 	case CMAN_ACT_LOG:
-		write_log(node, action);
+		log_protocol_event(node, action);
 		break;
 	case CMAN_ACT_STORE_NODELIST:
 		drop_stale_addresses(node);

@@ -22,7 +22,7 @@ enum {
 	CHECKPOINT_NODELIST_STORED	= 1 << 3,
 };
 
-static void encode_header(struct cman_writer *w, const struct node *node, u64 position)
+static void encode_checkpoint_header(struct cman_writer *w, const struct node *node, u64 position)
 {
 	const struct cman_config *config = &node->sm.config;
 	u32 nr = config->nodes.version ? 0 : config->nodes.nr, i;
@@ -50,7 +50,7 @@ bool node_store_checkpoint(struct node *node, u64 position)
 	struct cman_writer w = { .p = node->checkpoint, .max = sizeof(node->checkpoint) };
 	size_t len;
 
-	encode_header(&w, node, position);
+	encode_checkpoint_header(&w, node, position);
 	len = cman_checkpoint_save(&node->sm, w.p + w.len, w.max - w.len);
 	if (w.error || !len) {
 		node_drop_claim(node, "checkpoint too large");
@@ -62,8 +62,8 @@ bool node_store_checkpoint(struct node *node, u64 position)
 	       node->phase == NODE_ACTIVE;
 }
 
-static bool decode_header(struct cman_reader *r, struct cman_config *config,
-			  u32 grace_ms, u64 *position, bool *has_stored)
+static bool decode_checkpoint_header(struct cman_reader *r, struct cman_config *config,
+				     u32 grace_ms, u64 *position, bool *has_stored)
 {
 	u8 version = cman_get_u8(r), flags = cman_get_u8(r);
 	u32 hold_ms, i;
@@ -148,7 +148,7 @@ static bool restore_checkpoint(struct node *node, const u8 *data, size_t len)
 	struct cman_config config;
 	bool has_stored;
 
-	if (!decode_header(&r, &config, node->grace_ms, &position, &has_stored))
+	if (!decode_checkpoint_header(&r, &config, node->grace_ms, &position, &has_stored))
 		return false;
 	node_init_sm(node, &config);
 	/* Record only that a nodelist file exists; the next write records its version. */
@@ -158,7 +158,7 @@ static bool restore_checkpoint(struct node *node, const u8 *data, size_t len)
 	       find_undelivered(node, position);
 }
 
-static void load_snapshot(struct node *node, const struct vcs_bridge_snapshot *snapshot)
+static void load_kernel_snapshot(struct node *node, const struct vcs_bridge_snapshot *snapshot)
 {
 	u32 i;
 
@@ -233,7 +233,7 @@ void node_claim_bridge(struct node *node)
 	node->error_logged = false;
 	node->phase = NODE_IDLE;
 	node->env.claimed(node->env.arg);
-	load_snapshot(node, &snapshot);
+	load_kernel_snapshot(node, &snapshot);
 	restore_incarnation(node, &snapshot);
 }
 

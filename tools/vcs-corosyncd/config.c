@@ -66,7 +66,7 @@ bool conf_check(const struct corosync_conf *conf, char *error)
 }
 
 /* If @opt is @name followed by a decimal number, store the number in @value and return true. */
-static bool parse_number(const char *opt, size_t len, const char *name, u32 *value)
+static bool parse_numeric_option(const char *opt, size_t len, const char *name, u32 *value)
 {
 	size_t skip = strlen(name);
 	char digits[12] = "", *end;
@@ -90,7 +90,7 @@ static bool parse_option(struct cman_config *config, const char *opt, size_t len
 
 	if (!len)
 		return true;
-	if (parse_number(opt, len, "nodeid=", &value)) {
+	if (parse_numeric_option(opt, len, "nodeid=", &value)) {
 		if (value == config->nodeid)
 			return true;
 		scnprintf(error, CONFIG_ERROR_MAX,
@@ -98,15 +98,15 @@ static bool parse_option(struct cman_config *config, const char *opt, size_t len
 			  value, config->nodeid);
 		return false;
 	}
-	if (parse_number(opt, len, "fence_delay=", &value) && value <= FENCE_DELAY_MAX) {
+	if (parse_numeric_option(opt, len, "fence_delay=", &value) && value <= FENCE_DELAY_MAX) {
 		config->fence_delay_ms = value;
 		return true;
 	}
-	if (parse_number(opt, len, "join_wait=", &value) && value <= JOIN_WAIT_MAX_S) {
+	if (parse_numeric_option(opt, len, "join_wait=", &value) && value <= JOIN_WAIT_MAX_S) {
 		config->join_wait_ms = value * 1000;
 		return true;
 	}
-	if (parse_number(opt, len, "reboot_fences=", &value) && value <= 1) {
+	if (parse_numeric_option(opt, len, "reboot_fences=", &value) && value <= 1) {
 		config->reboot_fences = value;
 		return true;
 	}

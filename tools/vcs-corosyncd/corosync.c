@@ -120,7 +120,7 @@ static void conf_read_quorum(cmap_handle_t cmap, struct corosync_conf *conf)
 }
 
 /* Return the time that a healthy ring may take to re-form. */
-static u32 corosync_ring_ms(cmap_handle_t cmap)
+static u32 corosync_ring_formation_ms(cmap_handle_t cmap)
 {
 	u32 token = DEFAULT_TOKEN_MS, consensus = 0;
 
@@ -140,7 +140,7 @@ bool corosync_read_conf(struct corosync *corosync, struct corosync_conf *conf)
 	conf->nodeid = corosync->nodeid;
 	conf_read_nodes(cmap, conf);
 	conf_read_quorum(cmap, conf);
-	conf->ring_ms = corosync_ring_ms(cmap);
+	conf->ring_ms = corosync_ring_formation_ms(cmap);
 	conf_get_number(cmap, "config.reload_status", &status);
 	conf->reload_failed = status != CS_OK;
 	/* Fail if corosync has exited during the reads, because @conf may then be incomplete. */
@@ -473,7 +473,7 @@ static void corosync_disconnect(struct corosync *corosync)
 }
 
 /* A CPG handle that has left the group cannot rejoin it, so replace such a handle. */
-static bool cpg_reconnect(struct corosync *corosync)
+static bool cpg_reopen_if_left(struct corosync *corosync)
 {
 	if (!corosync->has_left)
 		return true;
@@ -486,7 +486,7 @@ static bool cpg_reconnect(struct corosync *corosync)
 	return false;
 }
 
-static void update_group_membership(struct corosync *corosync)
+static void join_or_leave_cpg_group(struct corosync *corosync)
 {
 	bool wanted = node_is_active(corosync->node);
 	struct cpg_name name;
@@ -500,7 +500,7 @@ static void update_group_membership(struct corosync *corosync)
 			       "corosync's node ID has changed: leave the cluster and join again");
 		return;
 	}
-	if (wanted && !cpg_reconnect(corosync))
+	if (wanted && !cpg_reopen_if_left(corosync))
 		return;
 	get_group_name(corosync, &name);
 	result = wanted ? cpg_join(corosync->cpg, &name) : cpg_leave(corosync->cpg, &name);
@@ -551,11 +551,12 @@ void corosync_tick(struct corosync *corosync)
 	}
 	/* The configuration has changed. Recompute the loopback timeout from totem's timeouts. */
 	if (cmap_has_changed(corosync)) {
-		corosync->loopback.limit = (corosync_ring_ms(corosync->cmap) + STOP_MARGIN_MS) /
-					HEARTBEAT_MS;
+		corosync->loopback.limit = (corosync_ring_formation_ms(corosync->cmap) +
+					    STOP_MARGIN_MS) /
+					   HEARTBEAT_MS;
 		node_conf_reloaded(corosync->node);
 	}
-	update_group_membership(corosync);
+	join_or_leave_cpg_group(corosync);
 	report_nodes_outside_ring(corosync);
 	check_loopback(corosync);
 }

@@ -80,13 +80,13 @@ static void env_send(void *arg, const struct node *from, cman_set dst, const u8 
 	corosync_send(&corosync, from, dst, data, len);
 }
 
-static bool get_conf(void *arg, struct corosync_conf *conf)
+static bool env_read_conf(void *arg, struct corosync_conf *conf)
 {
 	(void)arg;
 	return corosync_read_conf(&corosync, conf);
 }
 
-static void get_address(void *arg, u32 nodeid, struct sockaddr_storage *addr)
+static void env_get_address(void *arg, u32 nodeid, struct sockaddr_storage *addr)
 {
 	(void)arg;
 	corosync_get_address(&corosync, nodeid, addr);
@@ -104,13 +104,13 @@ static void save_nodelist(void *arg, const u8 *data, size_t len)
 	nodelist_file_save(&nodelist_file, data, len);
 }
 
-static int get_save_result(void *arg)
+static int get_nodelist_save_result(void *arg)
 {
 	(void)arg;
 	return nodelist_file.result;
 }
 
-static void on_claimed(void *arg)
+static void on_bridge_claimed(void *arg)
 {
 	(void)arg;
 	corosync_on_claim(&corosync);
@@ -221,14 +221,14 @@ static int run_daemon(const char *name_arg, bool foreground)
 		.send = env_send,
 		.now_ms = get_time_ms,
 		.random = get_random,
-		.conf = get_conf,
-		.address = get_address,
+		.conf = env_read_conf,
+		.address = env_get_address,
 		.load = load_nodelist,
 		.save = save_nodelist,
-		.saved = get_save_result,
+		.saved = get_nodelist_save_result,
 		.file = nodelist_file.path,
 		.log = env_log,
-		.claimed = on_claimed,
+		.claimed = on_bridge_claimed,
 	};
 	char name[VCS_NAME_MAX + 1];
 	struct vcs_error e;

@@ -83,7 +83,7 @@ void node_dispatch(struct node *node)
 }
 
 /* Start the protocol once the kernel has requested a join and corosync responds. */
-static void node_start(struct node *node)
+static void node_start_protocol_if_ready(struct node *node)
 {
 	struct corosync_conf *conf = &node->sync.conf;
 	struct cman_config config;
@@ -120,7 +120,7 @@ void node_tick(struct node *node, u32 late_ms)
 		/* Send nothing: the bridge claim is lost, for example after a missed deadline. */
 		return;
 	}
-	node_start(node);
+	node_start_protocol_if_ready(node);
 	/* Allow a new SUBMIT packet to be sent, in case the packet in flight was lost. */
 	node->submit_in_flight = false;
 	node_save_nodelist(node);
@@ -142,7 +142,7 @@ static void on_join(struct vcs_bridge *bridge, uint64_t seq,
 		return;
 	scnprintf(node->options, sizeof(node->options), "%s", options);
 	node->join_requested = true;
-	node_start(node);
+	node_start_protocol_if_ready(node);
 	if (node->phase == NODE_IDLE)
 		node_log(node, "waiting for corosync before joining");
 }

@@ -190,7 +190,7 @@ static void send_nodelist(struct node *node)
  * Returns false if the packet must be dropped. Ignoring a sender that is not in our nodelist is
  * safe: the sender cannot form a cluster while it receives our heartbeats (safety.rst, P9).
  */
-static bool handle_new_node(struct node *node, u32 nodeid)
+static bool handle_new_node_mismatch(struct node *node, u32 nodeid)
 {
 	const struct cman_nodelist *nodes = &node->sm.config.nodes;
 	u32 index = cman_index(nodes, nodeid);
@@ -254,7 +254,7 @@ bool node_filter_packet(struct node *node, u32 nodeid, const struct frame *frame
 	if (is_nodelist)
 		adopt_nodelist(node, nodeid, &msg);
 	else if (!is_new && !msg.stored && msg.role != CMAN_ROLE_MEMBER)
-		return handle_new_node(node, nodeid);
+		return handle_new_node_mismatch(node, nodeid);
 	else if (!member && (msg.flags & CMAN_HELLO_QUORATE))
 		handle_quorate_peer_mismatch(node, nodeid);
 	else if (!member && msg.origin == cman_origin(&node->sm))
@@ -273,7 +273,7 @@ bool node_filter_packet(struct node *node, u32 nodeid, const struct frame *frame
  */
 
 /* Log that the nodelist change is waiting for @nodes. Returns false if @nodes is empty. */
-static bool log_if_waiting(struct node *node, cman_set nodes, const char *what)
+static bool log_if_change_waits_for(struct node *node, cman_set nodes, const char *what)
 {
 	char set[128];
 
@@ -319,7 +319,7 @@ void node_receive_conf_digest(struct node *node, u32 nodeid, const struct frame 
 	list->targets[index].until_ms = now + PERIOD_MS;
 }
 
-static cman_set members_with_other_conf(const struct node *node)
+static cman_set members_with_different_conf(const struct node *node)
 {
 	u64 digest = conf_digest(&node->sync.conf);
 	cman_set set = 0;
@@ -351,7 +351,7 @@ static cman_set removed_nodes(const struct cman_sm *sm)
 }
 
 /* Return the removed nodes that have left and have no pending fence (safety.rst, T3). */
-static cman_set removable_nodes(struct node *node)
+static cman_set nodes_ready_for_tombstone(struct node *node)
 {
 	const struct cman_sm *sm = &node->sm;
 	cman_set set = 0;
@@ -378,11 +378,11 @@ static void log_proposal_result(struct node *node, int err)
 		node_log_status(node, "proposing nodelist version %llu to match corosync.conf",
 				(sm->config.nodes.version | 1) + 1);
 	else if (err == -EPROTONOSUPPORT)
-		log_if_waiting(node, members_lacking_version(sm, 0),
-			       "to store the nodelist: check its disk and software version");
+		log_if_change_waits_for(node, members_lacking_version(sm, 0),
+					"to store the nodelist: check its disk and software version");
 	else if (err == -EBUSY)
-		log_if_waiting(node, members_lacking_version(sm, sm->config.nodes.version),
-			       "to store the nodelist");
+		log_if_change_waits_for(node, members_lacking_version(sm, sm->config.nodes.version),
+					"to store the nodelist");
 	else if (err == -ENOLINK && sm->config.two_node && cman_set_weight(sm->members) == 1)
 		node_log_status(node, "nodelist change is waiting for the second node; %s",
 				"if that node is permanently gone, see FILES in vcs-corosyncd(8)");
@@ -401,12 +401,12 @@ static void start_nodelist_change(struct node *node)
 	struct cman_nodelist next;
 	int err;
 
-	nodelist_next(&next, &sm->config.nodes, &node->sync.conf, removable_nodes(node));
+	nodelist_next(&next, &sm->config.nodes, &node->sync.conf, nodes_ready_for_tombstone(node));
 	if (!nodelist_differs(&next, &sm->config)) {
-		if (!log_if_waiting(node, removed_nodes(sm) & sm->members,
-				    "to leave: it was removed from corosync.conf"))
-			log_if_waiting(node, removed_nodes(sm),
-				       "to be fenced: it was removed from corosync.conf");
+		if (!log_if_change_waits_for(node, removed_nodes(sm) & sm->members,
+					     "to leave: it was removed from corosync.conf"))
+			log_if_change_waits_for(node, removed_nodes(sm),
+						"to be fenced: it was removed from corosync.conf");
 		return;
 	}
 	err = propose_nodelist(node, &next);
@@ -446,12 +446,13 @@ static void try_nodelist_change(struct node *node)
 	if (!sm->quorate.is_quorate)
 		node_log_status(node, "nodelist change is waiting for quorum");
 	else if (cman_is_joint(&sm->config.nodes))
-		log_if_waiting(node, members_lacking_version(sm, sm->config.nodes.version),
-			       "to store the nodelist");
+		log_if_change_waits_for(node, members_lacking_version(sm, sm->config.nodes.version),
+					"to store the nodelist");
 	else if (!node->save.done)
-		log_if_waiting(node, cman_self(sm), "to store the nodelist");
-	else if (!log_if_waiting(node, members_with_other_conf(node),
-				 "to load the same corosync.conf or leave; check its disk space"))
+		log_if_change_waits_for(node, cman_self(sm), "to store the nodelist");
+	else if (
+		!log_if_change_waits_for(node, members_with_different_conf(node),
+					 "to load the same corosync.conf or leave; check its disk space"))
 		start_nodelist_change(node);
 }
 

@@ -45,7 +45,7 @@ void node_note_loopback(struct node *node)
 }
 
 /* Process one event. Returns the protocol's result for events such as CMAN_EV_SUBMIT. */
-static int step_once(struct node *node, struct cman_event *event)
+static int run_protocol_step(struct node *node, struct cman_event *event)
 {
 	struct cman_checkpoint_mark mark;
 
@@ -78,7 +78,7 @@ static void resume_if_ready(struct node *node)
 }
 
 /* Process @event, then any deferred events. @more is true if node_flush() will be called later. */
-static int step_with_deferred(struct node *node, struct cman_event *event, bool more)
+static int process_event_and_deferred(struct node *node, struct cman_event *event, bool more)
 {
 	int result;
 	u32 i;
@@ -86,12 +86,12 @@ static int step_with_deferred(struct node *node, struct cman_event *event, bool 
 	if (node->phase != NODE_ACTIVE)
 		return -ENOTCONN;
 	event->more_events = more;
-	result = step_once(node, event);
+	result = run_protocol_step(node, event);
 	for (i = 0; i < node->nr_deferred && node->phase == NODE_ACTIVE; i++) {
 		struct cman_event deferred = node->deferred[i];
 
 		deferred.more_events = more;
-		step_once(node, &deferred);
+		run_protocol_step(node, &deferred);
 	}
 	node->nr_deferred = 0;
 	if (node->phase == NODE_ACTIVE)
@@ -101,7 +101,7 @@ static int step_with_deferred(struct node *node, struct cman_event *event, bool 
 
 int node_step(struct node *node, struct cman_event *event)
 {
-	return step_with_deferred(node, event, true);
+	return process_event_and_deferred(node, event, true);
 }
 
 /* Submit the kernel's queued messages to the protocol, until the protocol refuses a message. */
@@ -139,7 +139,7 @@ int node_flush(struct node *node)
 	do {
 		slot = node->sm.paxos.slot;
 		submit_msgs(node);
-		step_with_deferred(node, &event, false);
+		process_event_and_deferred(node, &event, false);
 	} while (node->phase == NODE_ACTIVE && node->sm.paxos.slot != slot);
 	node_send_submit(node);
 	return -1;

@@ -61,7 +61,7 @@ static void read_node_attribute(const struct member *member, const char *name, c
 		       name);
 }
 
-static uint64_t sum_generations(void)
+static uint64_t sum_view_generations(void)
 {
 	uint64_t sum = 0;
 	char text[32];
@@ -156,30 +156,30 @@ static void second_status_done(void *arg, const struct agent_result *result)
 	check_next_device();
 }
 
-static void stop_listening(void)
+static void stop_packet_listener(void)
 {
 	loop_close(monitor.fenced->loop, &monitor.packets);
 	loop_close(monitor.fenced->loop, &monitor.timer);
 }
 
 /* A packet proves that the node is up. Distrust the device now, in case a fence starts soon. */
-static void packet_received(struct watch *watch)
+static void on_packet_from_member(struct watch *watch)
 {
 	(void)watch;
 	distrust_add(monitor.member.cluster, monitor.member.nodeid, monitor.device,
 		     monitor.member.incarnation);
-	stop_listening();
+	stop_packet_listener();
 	query_device("status", second_status_done);
 }
 
-static void listen_timed_out(struct watch *watch)
+static void packet_listener_timed_out(struct watch *watch)
 {
 	(void)watch;
-	stop_listening();
+	stop_packet_listener();
 	check_next_device();
 }
 
-static void start_listening(struct watch *timer)
+static void start_packet_listener(struct watch *timer)
 {
 	char text[INET6_ADDRSTRLEN];
 	struct in6_addr address;
@@ -193,8 +193,8 @@ static void start_listening(struct watch *timer)
 			log_text(LOG_ERR, "cannot listen for packets from %s: %m", text);
 	}
 	if (fd >= 0)
-		loop_watch(monitor.fenced->loop, &monitor.packets, fd, packet_received);
-	loop_timer(monitor.fenced->loop, timer, PACKET_LISTEN_MS, listen_timed_out);
+		loop_watch(monitor.fenced->loop, &monitor.packets, fd, on_packet_from_member);
+	loop_timer(monitor.fenced->loop, timer, PACKET_LISTEN_MS, packet_listener_timed_out);
 }
 
 /* The agent's "monitor" action has ended. If it also exits 2, the earlier "off" meant nothing. */
@@ -205,7 +205,8 @@ static void monitor_action_done(void *arg, const struct agent_result *result)
 	if (result_of_status(result) == VCS_FENCE_SUCCESS)
 		check_next_device();
 	else
-		loop_timer(monitor.fenced->loop, &monitor.timer, IN_FLIGHT_MS, start_listening);
+		loop_timer(monitor.fenced->loop, &monitor.timer, IN_FLIGHT_MS,
+			   start_packet_listener);
 }
 
 /*
@@ -265,7 +266,7 @@ static void check_member_devices(struct member *member)
 		check_next_device();
 }
 
-static struct member *least_recently_checked(void)
+static struct member *least_recently_checked_member(void)
 {
 	struct member *member, *best = NULL;
 
@@ -288,7 +289,7 @@ static void on_tick(struct watch *tick)
 	/* Do not query during another check or a fence: some devices accept only one session. */
 	if (monitor.target || monitor.fenced->nr_fence_ops)
 		return;
-	generations = sum_generations();
+	generations = sum_view_generations();
 	nr_listed = count_sysfs_nodes();
 	if (generations != monitor.generations || nr_listed != monitor.nr_listed ||
 	    interval_elapsed) {
@@ -300,7 +301,7 @@ static void on_tick(struct watch *tick)
 	}
 	monitor.generations = generations;
 	monitor.nr_listed = nr_listed;
-	member = least_recently_checked();
+	member = least_recently_checked_member();
 	if (member && (!member->checked_ms || interval_elapsed))
 		check_member_devices(member);
 }
@@ -318,7 +319,7 @@ void device_monitor_stop(void)
 {
 	if (monitor.agent)
 		agent_abort(monitor.agent);
-	stop_listening();
+	stop_packet_listener();
 	distrust_share_stop();
 	loop_close(monitor.fenced->loop, &monitor.tick);
 	target_free(monitor.target);

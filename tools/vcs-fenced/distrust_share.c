@@ -142,7 +142,7 @@ static void start_or_extend_announcement(struct loop *loop, const char *cluster,
 		join_group(announcement);
 }
 
-static void end_announcements(uint64_t expired_by_ms)
+static void end_expired_announcements(uint64_t expired_by_ms)
 {
 	struct announcement **link = &announcements, *announcement;
 
@@ -157,8 +157,9 @@ static void end_announcements(uint64_t expired_by_ms)
 	}
 }
 
-static void announce_record(struct fenced *f, const char *cluster, uint32_t nodeid,
-			    const struct device *device, const char *incarnation, bool cleared)
+static void announce_distrust_record(struct fenced *f, const char *cluster, uint32_t nodeid,
+				     const struct device *device, const char *incarnation,
+				     bool cleared)
 {
 	char name[VCS_LISTENER_NAME_MAX + 1];
 
@@ -176,8 +177,8 @@ void distrust_announce(struct fenced *f, const char *cluster, uint32_t nodeid)
 	for (i = 0; target && i < target->nr_devices; i++) {
 		incarnation = distrust_lookup(cluster, nodeid, &target->devices[i]);
 		if (incarnation)
-			announce_record(f, cluster, nodeid, &target->devices[i], incarnation,
-					false);
+			announce_distrust_record(f, cluster, nodeid, &target->devices[i],
+						 incarnation, false);
 	}
 	target_free(target);
 }
@@ -191,13 +192,15 @@ static bool is_local_node(const char *cluster, uint32_t nodeid)
 	return strtoul(local, NULL, 10) == nodeid;
 }
 
-static void import_record(const struct exchange *exchange, uint32_t sender, uint32_t nodeid,
-			  const struct device *device, const char *incarnation)
+static void import_distrust_record(const struct exchange *exchange, uint32_t sender,
+				   uint32_t nodeid, const struct device *device,
+				   const char *incarnation)
 {
 	const char *cluster = exchange->cluster;
 
 	if (distrust_is_cleared(cluster, nodeid, device, incarnation)) {
-		announce_record(exchange->fenced, cluster, nodeid, device, incarnation, true);
+		announce_distrust_record(exchange->fenced, cluster, nodeid, device, incarnation,
+					 true);
 	} else if (!distrust_lookup(cluster, nodeid, device)) {
 		distrust_add(cluster, nodeid, device, incarnation);
 		log_text(LOG_ERR,
@@ -242,7 +245,7 @@ static void import_announcement(const struct vcs_message *member, void *arg)
 		if (device_address_digest(device) != digest)
 			continue;
 		if (strcmp(name + end, CLEARED_SUFFIX))
-			import_record(exchange, sender, nodeid, device, incarnation);
+			import_distrust_record(exchange, sender, nodeid, device, incarnation);
 		else
 			import_clearance(cluster, sender, nodeid, device, incarnation);
 	}
@@ -289,10 +292,10 @@ void distrust_share_poll(struct fenced *f)
 	for (i = 0; i < clusters.gl_pathc; i++)
 		distrust_exchange(f, strrchr(clusters.gl_pathv[i], '/') + 1);
 	globfree(&clusters);
-	end_announcements(now_ms());
+	end_expired_announcements(now_ms());
 }
 
 void distrust_share_stop(void)
 {
-	end_announcements(UINT64_MAX);
+	end_expired_announcements(UINT64_MAX);
 }

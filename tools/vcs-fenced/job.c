@@ -95,7 +95,7 @@ static void job_finish(struct job *job, enum vcs_fence_result result)
 }
 
 /* Logs the agent's full output, unless the one-line summary already contains all of it. */
-static void job_log_output(const struct job *job, const struct agent_result *run_result)
+static void job_log_agent_output(const struct job *job, const struct agent_result *run_result)
 {
 	const char *line = run_result->output->text;
 
@@ -142,7 +142,7 @@ static void job_record_result(struct job *job, enum vcs_fence_result result,
 		 "%s: node %u: attempt %d: %s", job->req.cluster,
 		 job->req.nodeid, job->attempts, buf);
 	if (result != VCS_FENCE_SUCCESS)
-		job_log_output(job, run_result);
+		job_log_agent_output(job, run_result);
 }
 
 static void job_run_agent_with_timeout(struct job *job, const char *action, uint64_t limit_ms,
@@ -240,7 +240,7 @@ static void power_on_done(void *arg, const struct agent_result *run_result)
 			 "%s: node %u is fenced; power it on manually, because %s failed: %s",
 			 job->req.cluster, job->req.nodeid, job->target->devices[job->cur].agent,
 			 agent_describe_result(run_result, buf, sizeof(buf)));
-		job_log_output(job, run_result);
+		job_log_agent_output(job, run_result);
 		job_destroy(job);
 	} else if (job_next_device(job, true)) {
 		job_power_on(job);
@@ -290,7 +290,7 @@ static void job_level_succeeded(struct job *job)
 	job_power_on(job);
 }
 
-static void job_fence_device(struct job *job);
+static void job_fence_with_current_device(struct job *job);
 
 static bool current_device_is_distrusted(const struct job *job)
 {
@@ -306,8 +306,8 @@ static void job_append_distrust_text(struct job *job)
 	job_append_text(job, text);
 }
 
-static void device_done(struct job *job, enum vcs_fence_result result,
-			const struct agent_result *run_result)
+static void job_continue_after_device(struct job *job, enum vcs_fence_result result,
+				      const struct agent_result *run_result)
 {
 	/* The device may have become distrusted while its agent ran (safety.rst, S10). */
 	if (result == VCS_FENCE_SUCCESS && current_device_is_distrusted(job)) {
@@ -317,7 +317,7 @@ static void device_done(struct job *job, enum vcs_fence_result result,
 	job->timed_out |= run_result->end == AGENT_TIMEOUT;
 	if (result != VCS_FENCE_SUCCESS) {
 		if (!job->cancelled && job_next_device(job, false))
-			job_fence_device(job);
+			job_fence_with_current_device(job);
 		else
 			job_retry_or_finish(job, result);
 	} else if (!job_next_device(job, true)) {
@@ -326,11 +326,11 @@ static void device_done(struct job *job, enum vcs_fence_result result,
 		/* Not all devices of this level have run, so the node may still have power. */
 		job_finish_cancelled(job, VCS_FENCE_UNKNOWN);
 	} else {
-		job_fence_device(job);
+		job_fence_with_current_device(job);
 	}
 }
 
-static void status_done(void *arg, const struct agent_result *run_result)
+static void verify_status_done(void *arg, const struct agent_result *run_result)
 {
 	struct job *job = arg;
 	enum vcs_fence_result result = result_of_status(run_result);
@@ -339,10 +339,10 @@ static void status_done(void *arg, const struct agent_result *run_result)
 	job_record_result(job, result, result == VCS_FENCE_SUCCESS ? "verified off:" :
 			  result == VCS_FENCE_FAILED ? "reported success, but is still on:" :
 			  "reported success, but status is unknown:", run_result);
-	device_done(job, result, run_result);
+	job_continue_after_device(job, result, run_result);
 }
 
-static void action_done(void *arg, const struct agent_result *run_result)
+static void fence_action_done(void *arg, const struct agent_result *run_result)
 {
 	struct job *job = arg;
 	enum vcs_fence_result result = result_of_action(run_result);
@@ -357,11 +357,11 @@ static void action_done(void *arg, const struct agent_result *run_result)
 		if (job->cancelled)
 			job_finish_cancelled(job, VCS_FENCE_UNKNOWN);
 		else
-			job_run_agent(job, "status", status_done);
+			job_run_agent(job, "status", verify_status_done);
 		return;
 	}
 	job_record_result(job, result, target_action(job->target, job->cur), run_result);
-	device_done(job, result, run_result);
+	job_continue_after_device(job, result, run_result);
 }
 
 /* Counts a distrusted device as failed, because it may control another host (safety.rst, S10). */
@@ -370,15 +370,15 @@ static void skip_distrusted_device(struct job *job)
 	const struct agent_result not_started = { .end = AGENT_NO_START };
 
 	job_append_distrust_text(job);
-	device_done(job, VCS_FENCE_FAILED, &not_started);
+	job_continue_after_device(job, VCS_FENCE_FAILED, &not_started);
 }
 
-static void job_fence_device(struct job *job)
+static void job_fence_with_current_device(struct job *job)
 {
 	if (current_device_is_distrusted(job))
 		skip_distrusted_device(job);
 	else
-		job_run_agent(job, target_action(job->target, job->cur), action_done);
+		job_run_agent(job, target_action(job->target, job->cur), fence_action_done);
 }
 
 static void attempt_run(struct watch *timer)
@@ -390,7 +390,7 @@ static void attempt_run(struct watch *timer)
 	job->maybe_off = false;
 	job->text[0] = '\0';
 	if (skip_storage_levels(job, &job->cur)) {
-		job_fence_device(job);
+		job_fence_with_current_device(job);
 		return;
 	}
 	job_append_text(job,
@@ -456,7 +456,7 @@ static void attempt_begin_with_delay(struct watch *timer)
 		attempt_run(timer);
 }
 
-static void job_cancel_timer_expired(struct watch *timer)
+static void job_finish_deferred_cancel(struct watch *timer)
 {
 	struct job *job = watch_owner(timer, struct job, timer);
 
@@ -491,7 +491,7 @@ void job_cancel(struct job *job)
 	if (job->agent)
 		agent_kill(job->agent);
 	else
-		loop_timer(job->loop, &job->timer, 0, job_cancel_timer_expired);
+		loop_timer(job->loop, &job->timer, 0, job_finish_deferred_cancel);
 }
 
 void job_abort(struct job *job)

@@ -64,7 +64,7 @@ struct test_targets {
 	size_t nr;
 };
 
-static void test_add_node(struct test_targets *list, const char *cluster, uint32_t nodeid)
+static void add_test_target(struct test_targets *list, const char *cluster, uint32_t nodeid)
 {
 	struct target *target = config_target(list->config, cluster, nodeid);
 
@@ -77,7 +77,7 @@ static void test_add_node(struct test_targets *list, const char *cluster, uint32
 }
 
 /* Adds each node that is in the cluster file @path but has no section in fence.conf. */
-static void test_add_cluster_file(struct test_targets *list, const char *path)
+static void add_test_targets_from_file(struct test_targets *list, const char *path)
 {
 	const struct config *config = list->config;
 	const char *name = strrchr(path, '/') + 1;
@@ -90,12 +90,12 @@ static void test_add_cluster_file(struct test_targets *list, const char *path)
 		if (sscanf(line, " [node %u]", &nodeid) == 1 &&
 		    !config_section(config, cluster, nodeid) &&
 		    !config_section(config, NULL, nodeid))
-			test_add_node(list, cluster, nodeid);
+			add_test_target(list, cluster, nodeid);
 	if (file)
 		fclose(file);
 }
 
-static void test_add_cluster_files(struct test_targets *list, const char *path)
+static void add_test_targets_from_dir(struct test_targets *list, const char *path)
 {
 	char pattern[PATH_MAX];
 	glob_t files;
@@ -106,12 +106,12 @@ static void test_add_cluster_files(struct test_targets *list, const char *path)
 	if (glob(pattern, 0, NULL, &files))
 		return;
 	for (i = 0; i < files.gl_pathc; i++)
-		test_add_cluster_file(list, files.gl_pathv[i]);
+		add_test_targets_from_file(list, files.gl_pathv[i]);
 	globfree(&files);
 }
 
 /* Warns if a node without a [node N] section could not be fenced by the [default] device. */
-static void warn_unlisted_nodes(const struct config *config)
+static void warn_if_default_cannot_fence(const struct config *config)
 {
 	struct target *target = config_target(config, NULL, 0);
 	struct target *other = config_target(config, NULL, UINT32_MAX);
@@ -129,10 +129,10 @@ int test_devices(const char *path, const struct config *config)
 	size_t i;
 
 	for (i = 0; i < config->nr_nodes; i++)
-		test_add_node(&list, config->nodes[i].cluster, config->nodes[i].nodeid);
-	test_add_cluster_files(&list, path);
+		add_test_target(&list, config->nodes[i].cluster, config->nodes[i].nodeid);
+	add_test_targets_from_dir(&list, path);
 	fence_query_devices(list.targets, list.nr, print_device_status, &failed);
-	warn_unlisted_nodes(config);
+	warn_if_default_cannot_fence(config);
 	if (!list.nr)
 		warnx("no devices were tested: neither %s nor a cluster file lists a node",
 		      path);

@@ -196,7 +196,7 @@ static void count_joined_cluster(const struct vcs_message *message, void *arg)
 }
 
 /* Returns true if this node has joined exactly one cluster. */
-static bool has_single_cluster(struct fenced *f)
+static bool is_in_exactly_one_cluster(struct fenced *f)
 {
 	unsigned int joined = 0;
 
@@ -250,7 +250,7 @@ static void fence_op_cancel(struct fence_op *op)
 	job_cancel(op->job);
 }
 
-static void on_cancelled(struct fenced *f, const char *cluster, uint64_t request)
+static void on_request_cancelled(struct fenced *f, const char *cluster, uint64_t request)
 {
 	struct fence_op *op = fence_op_find(f, request);
 
@@ -279,7 +279,7 @@ static bool target_applies_to_cluster(struct fenced *f, const struct target *tar
 {
 	if (target->cluster || f->config->nr_clusters)
 		return true;
-	if (!*f->cluster && has_single_cluster(f))
+	if (!*f->cluster && is_in_exactly_one_cluster(f))
 		snprintf(f->cluster, sizeof(f->cluster), "%s", cluster);
 	return !strcmp(f->cluster, cluster);
 }
@@ -333,7 +333,8 @@ static const char *load_config_for_cluster(struct fenced *f, const char *cluster
 }
 
 /* Returns NULL, or the reason why this daemon cannot fence the node. */
-static const char *check_target(struct fenced *f, const char *cluster, const struct target *target)
+static const char *reason_cannot_fence(struct fenced *f, const char *cluster,
+				       const struct target *target)
 {
 	if (!target)
 		return "no agent is configured for this node in fence.conf";
@@ -358,7 +359,7 @@ static void match_removed_node(const struct vcs_message *node, void *arg)
 				  VCS_NODELIST_ACTIVE;
 }
 
-static void search_nodelist(const struct vcs_message *message, void *arg)
+static void search_nodelist_for_removed_node(const struct vcs_message *message, void *arg)
 {
 	vcs_message_for_each(message, VCS_A_NODE, match_removed_node, arg);
 }
@@ -372,7 +373,8 @@ static const char *reason_to_stay_off(struct fenced *f, const struct vcs_fence_r
 		return "an administrator has declared it powered off";
 	vcs_client_begin(f->client, VCS_CMD_GET_NODELIST);
 	vcs_client_put_string(f->client, VCS_A_CLUSTER, req->cluster);
-	if (is_transient_error(vcs_client_call(f->client, search_nodelist, &search)))
+	if (is_transient_error(
+		    vcs_client_call(f->client, search_nodelist_for_removed_node, &search)))
 		return "cannot read the nodelist; power it on manually unless it was removed";
 	return search.removed ? "it was removed from the cluster" : NULL;
 }
@@ -401,7 +403,7 @@ static const struct job_ops job_ops = {
 static void fence_op_start(struct fenced *f, const struct vcs_fence_request *req,
 			   struct target *target, const char *config_error)
 {
-	const char *reason = config_error ?: check_target(f, req->cluster, target);
+	const char *reason = config_error ?: reason_cannot_fence(f, req->cluster, target);
 	struct fence_op *op;
 
 	log_text(LOG_NOTICE, "%s: fencing node %u (%s)", req->cluster, req->nodeid, req->reason);
@@ -485,8 +487,8 @@ static void on_message(const struct vcs_message *message, void *arg)
 			       vcs_message_u64(message, VCS_A_REQUEST),
 			       vcs_message_u32(message, VCS_A_NODEID));
 	else if (vcs_message_cmd(message) == VCS_CMD_FENCE_CANCELLED)
-		on_cancelled(arg, vcs_message_string(message, VCS_A_CLUSTER),
-			     vcs_message_u64(message, VCS_A_REQUEST));
+		on_request_cancelled(arg, vcs_message_string(message, VCS_A_CLUSTER),
+				     vcs_message_u64(message, VCS_A_REQUEST));
 }
 
 /* A fence request found in a dump. It is accepted only after the dump has finished. */
@@ -544,7 +546,7 @@ static void scan_add_request(const struct vcs_message *message, void *arg)
 	scan->requests[scan->nr_requests++] = request;
 }
 
-static void scan_cluster(struct fenced *f, struct scan *scan, const char *cluster)
+static void scan_cluster_requests(struct fenced *f, struct scan *scan, const char *cluster)
 {
 	size_t i;
 	int ret;
@@ -576,7 +578,7 @@ void netlink_scan_requests(struct fenced *f)
 		rescan_later(f);
 	}
 	for (i = 0; i < scan.nr_clusters; i++)
-		scan_cluster(f, &scan, scan.clusters[i]);
+		scan_cluster_requests(f, &scan, scan.clusters[i]);
 	if (scan.no_memory) {
 		log_text(LOG_ERR, "out of memory while listing fence requests");
 		rescan_later(f);
@@ -603,7 +605,7 @@ static void on_events_readable(struct watch *watch)
 	netlink_dispatch(watch_owner(watch, struct fenced, events_watch));
 }
 
-static void disconnect_family(struct fenced *f)
+static void disconnect_from_kernel(struct fenced *f)
 {
 	struct fence_op *op;
 
@@ -640,7 +642,7 @@ static int open_client(struct fenced *f, struct vcs_error *e)
 	return ret;
 }
 
-static int connect_family(struct fenced *f)
+static int connect_to_kernel(struct fenced *f)
 {
 	struct vcs_error e;
 	int ret;
@@ -676,9 +678,9 @@ static void on_family_event(struct watch *watch)
 		return;
 	if (f->client)
 		log_text(LOG_INFO, "the vcs module was unloaded");
-	disconnect_family(f);
+	disconnect_from_kernel(f);
 	/* If reconnecting fails, exit so that systemd restarts the daemon. */
-	if (vcs_watch_present(f->family) && connect_family(f))
+	if (vcs_watch_present(f->family) && connect_to_kernel(f))
 		exit(1);
 }
 
@@ -694,12 +696,12 @@ int netlink_start(struct fenced *f)
 		return -1;
 	}
 	loop_watch(f->loop, &f->family_watch, vcs_watch_fd(f->family), on_family_event);
-	return connect_family(f);
+	return connect_to_kernel(f);
 }
 
 void netlink_stop(struct fenced *f)
 {
-	disconnect_family(f);
+	disconnect_from_kernel(f);
 	loop_unwatch(f->loop, &f->family_watch);
 	vcs_watch_close(f->family);
 	f->family = NULL;
