@@ -144,7 +144,7 @@ static bool may_adopt_nodelist(struct node *node, u32 nodeid, const struct cman_
 	    !nodelist_lacks_nodes(nodes, &node->sync.conf))
 		return true;
 	node_log_status(node, "the nodelist of node %u lacks nodes from corosync.conf: %s", nodeid,
-			"waiting for a cluster to form without this node; make it leave until then");
+			"waiting for a cluster to form without this node; make this node leave until one has formed");
 	return false;
 }
 
@@ -310,7 +310,8 @@ void node_receive_conf_digest(struct node *node, u32 nodeid, const struct frame 
 	digest = get_unaligned_le64(frame->data + 1);
 	if (list->refuse_ms && !node->sm.reconfig.stored && digest == conf_digest(&list->conf)) {
 		list->refuse_ms = now + 2 * PERIOD_MS;
-		node_log_status(node, "waiting to be added to the nodelist; see a member's log");
+		node_log_status(node,
+				"waiting to be added to the nodelist; check the vcs-corosyncd log on a member");
 	}
 	if (index == CMAN_NO_INDEX ||
 	    cman_member_incarnation(&node->sm, nodeid) != frame->incarnation)

@@ -339,7 +339,7 @@ static const char *reason_cannot_fence(struct fenced *f, const char *cluster,
 	if (!target)
 		return "no agent is configured for this node in fence.conf";
 	if (target->duplicate_nodeid)
-		return "fence.conf has the same device for another node: see vcs-fenced -t";
+		return "fence.conf assigns this node's device to another node too: see vcs-fenced -t";
 	if (!target_applies_to_cluster(f, target, cluster))
 		return "fence.conf does not name the cluster: use [node CLUSTER/N] or clusters=";
 	return NULL;
