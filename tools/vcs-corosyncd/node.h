@@ -87,9 +87,7 @@ struct node {
 	bool error_logged;	/* a failure to claim the bridge was logged */
 	bool reclaiming;	/* the bridge claim was lost while this node was in the cluster */
 
-	/*
-	 * Information that the kernel sends in its reply to the bridge claim and in its requests.
-	 */
+	/* Sent by the kernel, in its reply to the bridge claim or in its requests. */
 	u64 incarnation;
 	u32 grace_ms;
 	struct vcs_join_info join_info;

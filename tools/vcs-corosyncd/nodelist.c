@@ -161,9 +161,7 @@ static void adopt_nodelist(struct node *node, u32 nodeid, const struct cman_msg 
 	    !may_adopt_nodelist(node, nodeid, &config.nodes))
 		return;
 	if (config.nodes.origin != cman_origin(&node->sm)) {
-		/*
-		 * A node that has answered a join challenge must keep its state (safety.rst, P5).
-		 */
+		/* A node that answered a join challenge must keep its state (safety.rst, P5). */
 		if (node->sm.join.nr_responses)
 			return;
 		node_init_sm(node, &config);

@@ -324,9 +324,7 @@ static bool config_is_outdated(struct fenced *f, const char *cluster)
 /* Reloads fence.conf. Returns NULL, or the reason why it cannot be used for @cluster. */
 static const char *load_config_for_cluster(struct fenced *f, const char *cluster)
 {
-	/*
-	 * Check before loading, because vcsctl writes fence.conf before it reports the new version.
-	 */
+	/* Check before loading: vcsctl writes fence.conf first, then reports it as stored. */
 	if (config_is_outdated(f, cluster))
 		return "fence.conf may be outdated: the nodelist is not stored; see vcsctl check";
 	return fenced_load_config(f) ? NULL : "fence.conf is invalid: see vcs-fenced -t";
@@ -647,17 +645,13 @@ static int connect_to_kernel(struct fenced *f)
 	struct vcs_error e;
 	int ret;
 
-	/*
-	 * Opening the client may load vcs.ko, so reopen until no module load or unload is pending.
-	 */
+	/* Opening the client may load vcs.ko, so reopen until no module event is pending. */
 	do {
 		vcs_client_close(f->client);
 		ret = open_client(f, &e);
 	} while (vcs_watch_dispatch(f->family) > 0);
 	if (ret) {
-		/*
-		 * A missing vcs.ko is not an error: on_family_event() connects once it is loaded.
-		 */
+		/* A missing vcs.ko is not an error: the daemon connects once it is loaded. */
 		log_text(ret == -ENOPROTOOPT ? LOG_INFO : LOG_ERR, "%s", e.text);
 		return ret == -ENOPROTOOPT ? 0 : -1;
 	}
