@@ -227,7 +227,7 @@ static size_t match_encoded_char(const char *text, char c)
 }
 
 /* Returns the length of the verbatim or escaped @secret at the start of @text, or 0. */
-static size_t match_escaped(const char *text, const char *secret)
+static size_t match_escaped_secret(const char *text, const char *secret)
 {
 	size_t len = strlen(secret), at = 0, step;
 
@@ -258,7 +258,7 @@ static int base64_value(char c)
  * "user:password", the secret may begin inside a base64 character. The first @shift bits of the
  * secret are therefore skipped. An incomplete last character is not counted either.
  */
-static size_t match_base64(const char *text, const char *secret, size_t shift)
+static size_t match_base64_secret(const char *text, const char *secret, size_t shift)
 {
 	size_t bits = strlen(secret) * 8, bit, byte, nr = 0;
 	unsigned int pair;
@@ -284,7 +284,7 @@ struct match {
 
 static struct match match_secret(const char *text, size_t at, const char *secret)
 {
-	struct match match = { .len = match_escaped(text + at, secret) };
+	struct match match = { .len = match_escaped_secret(text + at, secret) };
 	size_t shift;
 
 	if (match.len && (strlen(secret) >= SUBSTRING_MIN ||
@@ -292,7 +292,7 @@ static struct match match_secret(const char *text, size_t at, const char *secret
 			   !is_word_char(text[at + match.len]))))
 		return match;
 	for (shift = 0; shift < 6; shift += 2) {
-		match.len = match_base64(text + at, secret, shift);
+		match.len = match_base64_secret(text + at, secret, shift);
 		if (!match.len)
 			continue;
 		/* Also mask the adjacent characters, which encode some bits of the secret. */

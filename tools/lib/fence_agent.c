@@ -69,7 +69,7 @@ static bool write_parameters(FILE *file, const struct device *device, const char
 }
 
 /* Returns a memfd with the agent's parameters, positioned at the start, or -1 with errno. */
-static int create_input_file(const struct device *device, const char *action)
+static int create_stdin_memfd(const struct device *device, const char *action)
 {
 	int fd = memfd_create("fence-agent", MFD_CLOEXEC);
 	int copy = fd < 0 ? -1 : fcntl(fd, F_DUPFD_CLOEXEC, 3);
@@ -131,7 +131,7 @@ static void on_output_readable(struct watch *watch)
 	read_output(watch_owner(watch, struct agent, pipe));
 }
 
-static void agent_report(struct agent *agent, struct agent_result *result)
+static void agent_report_result(struct agent *agent, struct agent_result *result)
 {
 	/* Exit code 2 is not a failure: it is the status "off". */
 	if (!agent->background)
@@ -171,7 +171,7 @@ static void agent_exited(struct watch *watch)
 	else
 		result.end = AGENT_EXITED;
 	if (agent->done)
-		agent_report(agent, &result);
+		agent_report_result(agent, &result);
 	else
 		nr_abandoned--;
 	agent_free(agent);
@@ -192,7 +192,7 @@ static void agent_report_unkillable(struct agent *agent)
 {
 	struct agent_result result = { .end = AGENT_TIMEOUT };
 
-	agent_report(agent, &result);
+	agent_report_result(agent, &result);
 	agent_abandon(agent);
 }
 
@@ -202,7 +202,7 @@ static void agent_send_sigkill(struct agent *agent)
 {
 	agent->killed = true;
 	kill(agent->pid, SUBREAPER_SIGKILL);
-	loop_timer(agent->loop, &agent->timer, AGENT_GRACE_MS, agent_grace_expired);
+	loop_start_timer(agent->loop, &agent->timer, AGENT_GRACE_MS, agent_grace_expired);
 }
 
 static void agent_grace_expired(struct watch *watch)
@@ -220,7 +220,7 @@ static void agent_timed_out(struct watch *watch)
 
 	agent->timed_out = true;
 	kill(agent->pid, SIGTERM);
-	loop_timer(agent->loop, &agent->timer, AGENT_GRACE_MS, agent_grace_expired);
+	loop_start_timer(agent->loop, &agent->timer, AGENT_GRACE_MS, agent_grace_expired);
 }
 
 /* Timer callback: reports that the agent could not be started, and frees the agent. */
@@ -229,7 +229,7 @@ static void agent_report_not_started(struct watch *watch)
 	struct agent *agent = watch_owner(watch, struct agent, timer);
 	struct agent_result result = { .end = AGENT_NO_START };
 
-	agent_report(agent, &result);
+	agent_report_result(agent, &result);
 	agent_free(agent);
 }
 
@@ -238,7 +238,7 @@ static int agent_spawn(struct agent *agent, const char *action)
 	int out[2], in, pidfd;
 	pid_t daemon = getpid();
 
-	in = create_input_file(agent->device, action);
+	in = create_stdin_memfd(agent->device, action);
 	if (in < 0)
 		return -1;
 	if (pipe2(out, O_CLOEXEC)) {
@@ -305,8 +305,9 @@ const struct device *device_with_verbose_options(const struct device *device, st
 	return copy;
 }
 
-static struct agent *agent_new(struct loop *loop, const struct device *device, const char *action,
-			       uint64_t limit_ms, bool background, agent_done done, void *arg)
+static struct agent *agent_create_and_start(struct loop *loop, const struct device *device,
+					    const char *action, uint64_t limit_ms, bool background,
+					    agent_done done, void *arg)
 {
 	struct agent *agent = calloc(1, sizeof(*agent));
 	const char *reason;
@@ -322,25 +323,26 @@ static struct agent *agent_new(struct loop *loop, const struct device *device, c
 	agent->done = done;
 	agent->arg = arg;
 	if (!agent_spawn(agent, action)) {
-		loop_timer(loop, &agent->timer, limit_ms, agent_timed_out);
+		loop_start_timer(loop, &agent->timer, limit_ms, agent_timed_out);
 		return agent;
 	}
 	reason = strerror(errno);
 	agent_output_append(&agent->output, reason, strlen(reason));
-	loop_timer(loop, &agent->timer, 0, agent_report_not_started);
+	loop_start_timer(loop, &agent->timer, 0, agent_report_not_started);
 	return agent;
 }
 
 struct agent *agent_start(struct loop *loop, const struct device *device,
 			  const char *action, uint64_t limit_ms, agent_done done, void *arg)
 {
-	return agent_new(loop, device, action, limit_ms, false, done, arg);
+	return agent_create_and_start(loop, device, action, limit_ms, false, done, arg);
 }
 
 struct agent *agent_start_background(struct loop *loop, const struct device *device,
 				     const char *action, agent_done done)
 {
-	return agent_new(loop, device, action, device->timeout * 1000ULL, true, done, NULL);
+	return agent_create_and_start(loop, device, action, device->timeout * 1000ULL, true, done,
+				      NULL);
 }
 
 struct agent_call {
@@ -348,7 +350,7 @@ struct agent_call {
 	struct agent_result result;
 };
 
-static void agent_call_done(void *arg, const struct agent_result *result)
+static void agent_run_done(void *arg, const struct agent_result *result)
 {
 	struct agent_call *call = arg;
 
@@ -361,7 +363,7 @@ struct agent_result agent_run(const struct device *device, const char *action)
 {
 	struct agent_call call = { .loop = loop_new() };
 
-	agent_start(call.loop, device, action, device->timeout * 1000ULL, agent_call_done, &call);
+	agent_start(call.loop, device, action, device->timeout * 1000ULL, agent_run_done, &call);
 	loop_run(call.loop);
 	loop_free(call.loop);
 	return call.result;

@@ -63,8 +63,8 @@ static bool strings_equal(const char *a, const char *b)
 	return a && b ? !strcmp(a, b) : a == b;
 }
 
-const struct section *config_section(const struct config *config,
-				     const char *cluster, uint32_t nodeid)
+const struct section *config_find_section(const struct config *config,
+					  const char *cluster, uint32_t nodeid)
 {
 	size_t i;
 
@@ -90,7 +90,7 @@ static const char *device_get_option(const struct device *device, const char *na
 	return NULL;
 }
 
-static bool has_all_options_of(const struct device *a, const struct device *b)
+static bool device_has_all_options_of(const struct device *a, const struct device *b)
 {
 	const struct option_pair *option;
 
@@ -101,10 +101,10 @@ static bool has_all_options_of(const struct device *a, const struct device *b)
 	return true;
 }
 
-bool device_is_same(const struct device *a, const struct device *b)
+bool same_agent_and_options(const struct device *a, const struct device *b)
 {
-	return strings_equal(a->agent, b->agent) && has_all_options_of(a, b) &&
-	       has_all_options_of(b, a);
+	return strings_equal(a->agent, b->agent) && device_has_all_options_of(a, b) &&
+	       device_has_all_options_of(b, a);
 }
 
 /* Hashes @text with its terminating NUL, which keeps consecutive strings distinct. */
@@ -144,39 +144,39 @@ uint64_t device_address_digest(const struct device *device)
  * Returns true if both devices control the same machine. Devices without a plug or address never
  * match, because their plug defaults to the node ID.
  */
-static bool devices_share_machine(const struct device *a, const struct device *b)
+static bool devices_control_same_host(const struct device *a, const struct device *b)
 {
 	return (a->plug || device_get_option(a, "ip") || device_get_option(a, "ipaddr") ||
 		device_get_option(a, "key")) &&
 	       strings_equal(a->name, b->name) && strings_equal(a->plug, b->plug) &&
-	       device_is_same(a, b);
+	       same_agent_and_options(a, b);
 }
 
 /* Returns true if two node sections have a device that controls the same machine. */
-static bool sections_share_machine(const struct section *a, const struct section *b)
+static bool sections_control_same_host(const struct section *a, const struct section *b)
 {
 	size_t i, j;
 
 	for (i = 0; i < a->nr_devices; i++)
 		for (j = 0; j < b->nr_devices; j++)
-			if (devices_share_machine(&a->devices[i], &b->devices[j]))
+			if (devices_control_same_host(&a->devices[i], &b->devices[j]))
 				return true;
-	return devices_share_machine(&a->own, &b->own);
+	return devices_control_same_host(&a->own, &b->own);
 }
 
-static const struct section *effective_section(const struct config *config, const char *cluster,
-					       uint32_t nodeid)
+static const struct section *find_section_for_node(const struct config *config, const char *cluster,
+						   uint32_t nodeid)
 {
-	const struct section *section = config_section(config, cluster, nodeid);
+	const struct section *section = config_find_section(config, cluster, nodeid);
 
 	if (!section)
-		section = config_section(config, NULL, nodeid);
+		section = config_find_section(config, NULL, nodeid);
 	return section ? section : &config->defaults;
 }
 
 struct target *config_target(const struct config *config, const char *cluster, uint32_t nodeid)
 {
-	const struct section *section = effective_section(config, cluster, nodeid);
+	const struct section *section = find_section_for_node(config, cluster, nodeid);
 	struct build_error error;
 	struct target *target;
 	size_t i;
@@ -186,8 +186,8 @@ struct target *config_target(const struct config *config, const char *cluster, u
 		const struct section *other = &config->nodes[i];
 
 		if (other != section &&
-		    other == effective_section(config, cluster, other->nodeid) &&
-		    sections_share_machine(section, other))
+		    other == find_section_for_node(config, cluster, other->nodeid) &&
+		    sections_control_same_host(section, other))
 			target->duplicate_nodeid = other->nodeid;
 	}
 	return target;
@@ -284,14 +284,14 @@ static struct device *add_device(struct target *target, unsigned int level, unsi
 	return device;
 }
 
-static const char *agent_name(const struct device *device)
+static const char *agent_basename(const struct device *device)
 {
 	return strrchr(device->agent, '/') + 1;
 }
 
 bool device_is_reboot_only(const struct device *device)
 {
-	return !strcmp(agent_name(device), "fence_sbd");
+	return !strcmp(agent_basename(device), "fence_sbd");
 }
 
 /* Returns true if the agent is known to revoke storage access and leave the node powered on. */
@@ -304,13 +304,13 @@ static bool is_storage_agent(const struct device *device)
 	size_t i;
 
 	for (i = 0; i < sizeof(names) / sizeof(*names); i++)
-		if (!strcmp(agent_name(device), names[i]))
+		if (!strcmp(agent_basename(device), names[i]))
 			return true;
 	return false;
 }
 
 /* Returns @section's settings for device @name. A NULL @name selects the unnamed device. */
-static const struct device *section_device(const struct section *section, const char *name)
+static const struct device *section_find_device(const struct section *section, const char *name)
 {
 	return name ? find_device(section->devices, section->nr_devices, name) : &section->own;
 }
@@ -319,17 +319,17 @@ static const struct device *section_device(const struct section *section, const 
  * Returns true if the plug of this node was probably forgotten. That is assumed if other nodes have
  * a plug on @device, and this node has no plug, agent or option (such as a BMC address) for it.
  */
-static bool lacks_plug(const struct device *device,
-		       const struct section *section, const struct config *config)
+static bool plug_seems_forgotten(const struct device *device,
+				 const struct section *section, const struct config *config)
 {
-	const struct device *own = section_device(section, device->name), *other;
+	const struct device *own = section_find_device(section, device->name), *other;
 	const struct section *node = config->nodes;
 
 	if (device->plug || (section != &config->defaults && own &&
 			     (own->agent || own->nr_options)))
 		return false;
 	for (; node < config->nodes + config->nr_nodes; node++) {
-		other = section_device(node, device->name);
+		other = section_find_device(node, device->name);
 		if (other && other->plug && !other->agent)
 			return true;
 	}
@@ -337,7 +337,7 @@ static bool lacks_plug(const struct device *device,
 }
 
 /* Validates a fence_sbd device. Sets the power_timeout option, if absent, to @device->timeout. */
-static bool prepare_sbd(struct device *device, struct build_error *error)
+static bool sbd_check_and_set_timeout(struct device *device, struct build_error *error)
 {
 	char seconds[16];
 
@@ -352,8 +352,9 @@ static bool prepare_sbd(struct device *device, struct build_error *error)
 	return true;
 }
 
-static bool device_finalize(struct device *device, const struct section *section,
-			    const struct config *config, uint32_t nodeid, struct build_error *error)
+static bool device_apply_defaults_and_check(struct device *device, const struct section *section,
+					    const struct config *config, uint32_t nodeid,
+					    struct build_error *error)
 {
 	static const struct device builtin = {
 		.action = (char *)"off", .timeout = 60, .verify = 0, .storage = 0,
@@ -367,23 +368,23 @@ static bool device_finalize(struct device *device, const struct section *section
 	if (device->storage == CONFIG_UNSET && is_storage_agent(device))
 		return build_fail(error, device->line,
 				  "%s does not power off the node: set type = storage",
-				  agent_name(device));
+				  agent_basename(device));
 	inherit_common_settings(device, &builtin);
 	/* Node ID 0 is used only to validate [default]. */
-	if (nodeid && lacks_plug(device, section, config))
+	if (nodeid && plug_seems_forgotten(device, section, config))
 		return build_fail(error, device->line,
 				  "node %u has no %s%splug, but other nodes do: set it, or the wrong machine may be powered off",
 				  nodeid, device->name ?: "", device->name ? "." : "");
 	snprintf(plug, sizeof(plug), "%u", nodeid);
 	inherit_string(&device->plug, plug);
-	return !device_is_reboot_only(device) || prepare_sbd(device, error);
+	return !device_is_reboot_only(device) || sbd_check_and_set_timeout(device, error);
 }
 
 static bool add_named_device(struct target *target, unsigned int level,
 			     const char *name, unsigned int line, const struct section *section,
 			     const struct config *config, struct build_error *error)
 {
-	const struct device *node_settings = section_device(section, name);
+	const struct device *node_settings = section_find_device(section, name);
 	const struct device *shared = find_device(config->devices, config->nr_devices, name);
 	struct device *device;
 
@@ -397,7 +398,7 @@ static bool add_named_device(struct target *target, unsigned int level,
 		return build_fail(error, line,
 				  "device %.31s has more than %d options, including those in its [device] section",
 				  name, CONFIG_OPTIONS_MAX);
-	return device_finalize(device, section, config, target->nodeid, error);
+	return device_apply_defaults_and_check(device, section, config, target->nodeid, error);
 }
 
 /* Adds the single, unnamed device of a node that has no fence levels. */
@@ -411,7 +412,7 @@ static bool add_unnamed_device(struct target *target, const struct section *sect
 		return build_fail(error, section->line,
 				  "more than %d options, including those in [default]",
 				  CONFIG_OPTIONS_MAX);
-	return device_finalize(device, section, config, target->nodeid, error);
+	return device_apply_defaults_and_check(device, section, config, target->nodeid, error);
 }
 
 /* Fails if @section sets an agent, plug or option without a device name, which levels require. */
@@ -428,9 +429,9 @@ static bool check_no_unnamed_device(const struct section *section, struct build_
 	return true;
 }
 
-static bool add_levels(struct target *target, const struct section *from,
-		       const struct section *section,
-		       const struct config *config, struct build_error *error)
+static bool add_devices_from_levels(struct target *target, const struct section *from,
+				    const struct section *section,
+				    const struct config *config, struct build_error *error)
 {
 	char *names, *name, *rest;
 	bool ok = true;
@@ -456,9 +457,9 @@ static bool add_devices(struct target *target, const struct section *section,
 	const struct section *defaults = &config->defaults;
 
 	if (section->nr_levels)
-		return add_levels(target, section, section, config, error);
+		return add_devices_from_levels(target, section, section, config, error);
 	if (!section->own.agent && defaults->nr_levels)
-		return add_levels(target, defaults, section, config, error);
+		return add_devices_from_levels(target, defaults, section, config, error);
 	if (section->own.agent || defaults->own.agent)
 		return add_unnamed_device(target, section, config, error);
 	*error->text = '\0';
@@ -495,7 +496,7 @@ static bool target_validate(const struct target *target, const struct section *s
 			return build_fail(error, device->line,
 					  "verify=1 cannot be used with fence_sbd, which reboots the node");
 	}
-	if (target_attempt_ms(target) > VCS_FENCE_TIMEOUT_MAX_MS)
+	if (target_max_attempt_ms(target) > VCS_FENCE_TIMEOUT_MAX_MS)
 		return build_fail(error, target->devices->line,
 				  "the device timeouts add up to more than one hour");
 	return true;
@@ -539,7 +540,7 @@ const char *target_action(const struct target *target, size_t i)
 	return device_is_reboot_only(&target->devices[i]) ? "reboot" : "off";
 }
 
-uint64_t target_attempt_ms(const struct target *target)
+uint64_t target_max_attempt_ms(const struct target *target)
 {
 	const struct device *device;
 	uint64_t ms = 0;
@@ -591,7 +592,7 @@ struct walk {
 };
 
 /* Returns a message if other users could modify the file, or NULL. Sticky directories are safe. */
-static const char *permission_problem(const struct stat *st)
+static const char *check_owner_and_mode(const struct stat *st)
 {
 	if (st->st_uid && st->st_uid != geteuid())
 		return "not owned by root; chown it to root";
@@ -633,7 +634,7 @@ static bool walk_next_component(struct walk *walk, char *component)
 }
 
 /* Appends a component to the resolved path. Returns false if the result is too long. */
-static bool walk_append(struct walk *walk, const char *component)
+static bool walk_append_component(struct walk *walk, const char *component)
 {
 	size_t len = strlen(walk->done);
 
@@ -654,9 +655,10 @@ bool path_is_root_only(const char *path, char *reason, size_t len)
 
 	snprintf(walk.rest, sizeof(walk.rest), "%s", path);
 	do {
-		if (!walk_append(&walk, component) || lstat(*walk.done ? walk.done : "/", &st))
+		if (!walk_append_component(&walk, component) ||
+		    lstat(*walk.done ? walk.done : "/", &st))
 			return true;
-		problem = permission_problem(&st);
+		problem = check_owner_and_mode(&st);
 		if (problem) {
 			snprintf(reason, len, "%.160s: %s", *walk.done ? walk.done : "/", problem);
 			return false;

@@ -84,14 +84,14 @@ struct target {
 #define CONFIG_MSG_CYCLE	"ignoring method=cycle: it prevents the agent from confirming that the node was powered off"
 
 /* Returns @path as an absolute path, which the caller frees. */
-char *config_path(const char *path);
+char *make_absolute_path(const char *path);
 /* Returns NULL if the file is invalid, with "FILE:LINE: message" in @error. */
 struct config *config_load(const char *path, char *error);
 void config_free(struct config *config);
 
 bool config_serves(const struct config *config, const char *cluster);
-const struct section *config_section(const struct config *config,
-				     const char *cluster, uint32_t nodeid);
+const struct section *config_find_section(const struct config *config,
+					  const char *cluster, uint32_t nodeid);
 /* Returns NULL if the node has no fence device. Free the result with target_free(). */
 struct target *config_target(const struct config *config, const char *cluster, uint32_t nodeid);
 void target_free(struct target *target);
@@ -104,7 +104,7 @@ const char *target_action(const struct target *target, size_t device);
 /* Returns true if @option is secret, unless it is "key", the node's reservation key. */
 bool option_is_password(const struct option_pair *option);
 /* Returns true if @a and @b have the same agent and options. Ignores plugs and passwords. */
-bool device_is_same(const struct device *a, const struct device *b);
+bool same_agent_and_options(const struct device *a, const struct device *b);
 /* Returns a hash that identifies a device and its plug, regardless of passwords. */
 uint64_t device_digest(const struct device *device);
 /* Like device_digest(), but covers only the options that select a machine. */
@@ -114,7 +114,7 @@ bool device_is_reboot_only(const struct device *device);
 /* Returns true if the level that contains @device consists only of storage devices. */
 bool target_level_is_storage(const struct target *target, size_t device);
 /* Returns the maximum duration of one fence attempt that tries all levels. */
-uint64_t target_attempt_ms(const struct target *target);
+uint64_t target_max_attempt_ms(const struct target *target);
 
 struct config *config_parse(FILE *file, const char *name, char *error);
 

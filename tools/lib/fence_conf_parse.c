@@ -23,7 +23,7 @@ struct parser {
 
 #define parse_error(p, ...)	ini_file_fail(&(p)->file, __VA_ARGS__)
 
-static void *check_alloc(void *memory)
+static void *exit_if_null(void *memory)
 {
 	if (!memory)
 		errx(1, "out of memory");
@@ -32,13 +32,13 @@ static void *check_alloc(void *memory)
 
 static char *xstrdup(const char *text)
 {
-	return check_alloc(strdup(text));
+	return exit_if_null(strdup(text));
 }
 
 /* Appends one zeroed element and returns the reallocated array. */
 static void *array_append(void *array, size_t *nr, size_t size)
 {
-	char *larger = check_alloc(reallocarray(array, *nr + 1, size));
+	char *larger = exit_if_null(reallocarray(array, *nr + 1, size));
 
 	memset(larger + *nr * size, 0, size);
 	++*nr;
@@ -113,7 +113,8 @@ static int set_type(struct parser *p, struct device *device, const char *value)
 }
 
 /* Adds an agent option to @device. @key is "option.NAME" or "secret.NAME". */
-static int set_option(struct parser *p, struct device *device, const char *key, const char *value)
+static int add_agent_option(struct parser *p, struct device *device, const char *key,
+			    const char *value)
 {
 	static const char *const reserved[] = {
 		"action", "option", "nodename", "plug", "port",
@@ -169,7 +170,7 @@ static int parse_device_key(struct parser *p, struct device *device, const char 
 			    const char *value, bool shared)
 {
 	if (!strncmp(key, "option.", 7) || !strncmp(key, "secret.", 7))
-		return set_option(p, device, key, value);
+		return add_agent_option(p, device, key, value);
 	if (!strcmp(key, "agent"))
 		return set_agent(p, device, value);
 	if (!strcmp(key, "action"))
@@ -208,7 +209,7 @@ static int parse_device_override(struct parser *p, const char *key, const char *
 						sizeof(*device));
 		device = &section->devices[section->nr_devices - 1];
 		device_init(device, p->file.line);
-		device->name = check_alloc(strndup(key, len));
+		device->name = exit_if_null(strndup(key, len));
 	}
 	return parse_device_key(p, device, key + len + 1, value, false);
 }
@@ -227,7 +228,7 @@ static int add_level(struct parser *p, const char *value)
 	return 0;
 }
 
-static int parse_section_key(struct parser *p, const char *key, const char *value)
+static int parse_node_or_default_key(struct parser *p, const char *key, const char *value)
 {
 	struct section *section = p->section;
 
@@ -293,8 +294,8 @@ static int begin_node_section(struct parser *p, const char *text)
 	if (slash > text + VCS_NAME_MAX)
 		return fail_cluster_name_too_long(p);
 	if (slash)
-		cluster = check_alloc(strndup(text, slash - text));
-	if (config_section(config, cluster, nodeid)) {
+		cluster = exit_if_null(strndup(text, slash - text));
+	if (config_find_section(config, cluster, nodeid)) {
 		free(cluster);
 		return parse_error(p, "duplicate section [node %.40s]: merge the two sections",
 				   text);
@@ -328,7 +329,7 @@ static int begin_device_section(struct parser *p, const char *name)
 	return 0;
 }
 
-static int parse_section_title(struct ini_file *file, const char *title)
+static int begin_section(struct ini_file *file, const char *title)
 {
 	struct parser *p = (struct parser *)file;
 
@@ -354,7 +355,7 @@ static int parse_key(struct ini_file *file, const char *key, const char *value)
 	struct parser *p = (struct parser *)file;
 
 	if (p->section)
-		return parse_section_key(p, key, value);
+		return parse_node_or_default_key(p, key, value);
 	if (p->device)
 		return parse_device_key(p, p->device, key, value, true);
 	return parse_daemon_key(p, key, value);
@@ -402,10 +403,10 @@ static int check_config(struct parser *p)
 
 struct config *config_parse(FILE *file, const char *name, char *error)
 {
-	struct config *config = check_alloc(calloc(1, sizeof(*config)));
+	struct config *config = exit_if_null(calloc(1, sizeof(*config)));
 	struct parser p = {
 		.file = {
-			.name = name, .file = file, .on_section = parse_section_title,
+			.name = name, .file = file, .on_section = begin_section,
 			.on_key = parse_key,
 			.sections = "[daemon], [default], [device NAME] and [node N]",
 		},
@@ -421,7 +422,7 @@ struct config *config_parse(FILE *file, const char *name, char *error)
 	return NULL;
 }
 
-char *config_path(const char *path)
+char *make_absolute_path(const char *path)
 {
 	char *dir, *absolute;
 

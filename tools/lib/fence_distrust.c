@@ -53,8 +53,8 @@ static void clearance_path(char *path, const char *directory, const char *cluste
 }
 
 /* Returns the link that points to the device's unsaved record, or the link at the list's end. */
-static struct unsaved_record **find_unsaved(const char *cluster, uint32_t nodeid,
-					    const struct device *device)
+static struct unsaved_record **find_unsaved_record(const char *cluster, uint32_t nodeid,
+						   const struct device *device)
 {
 	struct unsaved_record **link = &unsaved_records;
 	char path[PATH_LEN];
@@ -65,9 +65,10 @@ static struct unsaved_record **find_unsaved(const char *cluster, uint32_t nodeid
 	return link;
 }
 
-static void remove_unsaved(const char *cluster, uint32_t nodeid, const struct device *device)
+static void remove_unsaved_record(const char *cluster, uint32_t nodeid, const struct device *device)
 {
-	struct unsaved_record **link = find_unsaved(cluster, nodeid, device), *unsaved = *link;
+	struct unsaved_record **link = find_unsaved_record(cluster, nodeid, device),
+			      *unsaved = *link;
 
 	if (unsaved) {
 		*link = unsaved->next;
@@ -77,7 +78,7 @@ static void remove_unsaved(const char *cluster, uint32_t nodeid, const struct de
 
 const char *distrust_lookup(const char *cluster, uint32_t nodeid, const struct device *device)
 {
-	const struct unsaved_record *unsaved = *find_unsaved(cluster ?: "*", nodeid, device);
+	const struct unsaved_record *unsaved = *find_unsaved_record(cluster ?: "*", nodeid, device);
 	static char incarnation[DISTRUST_INCARNATION_SIZE];
 	char path[PATH_LEN];
 	ssize_t len = -1;
@@ -109,7 +110,7 @@ void distrust_add(const char *cluster, uint32_t nodeid, const struct device *dev
 	bool saved = false;
 	size_t i;
 
-	remove_unsaved(cluster, nodeid, device);
+	remove_unsaved_record(cluster, nodeid, device);
 	for (i = 0; i < NR_DIRECTORIES; i++) {
 		mkdir(directories[i], 0755);
 		record_path(path, directories[i], cluster, nodeid, device);
@@ -135,7 +136,7 @@ void distrust_remove(const char *cluster, uint32_t nodeid, const struct device *
 	char path[PATH_LEN];
 	size_t i;
 
-	remove_unsaved(cluster, nodeid, device);
+	remove_unsaved_record(cluster, nodeid, device);
 	for (i = 0; i < NR_DIRECTORIES; i++) {
 		record_path(path, directories[i], cluster, nodeid, device);
 		unlink(path);

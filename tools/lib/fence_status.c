@@ -49,7 +49,7 @@ static bool device_can_be_queried_now(const struct query_batch *batch, const str
 	for (i = batch->nr_reported; i < batch->nr; i++) {
 		if (batch->list[i].state != QUERY_RUNNING)
 			continue;
-		if (device_is_same(batch->list[i].device, device))
+		if (same_agent_and_options(batch->list[i].device, device))
 			return false;
 		running++;
 	}
@@ -93,7 +93,7 @@ static const char *query_find_misconfig(const struct query *q)
 	return "WRONG: reports OFF, but the node is reachable: it controls another machine";
 }
 
-static void query_report(struct query_batch *batch, const struct query *q)
+static void query_report_result(struct query_batch *batch, const struct query *q)
 {
 	const char *problem = query_find_misconfig(q);
 	const struct device_status status = {
@@ -110,14 +110,14 @@ static void query_report(struct query_batch *batch, const struct query *q)
 static void query_start(struct query *q);
 
 /* Reports the finished queries in order, and starts queued queries whose device is available. */
-static void batch_advance(struct query_batch *batch)
+static void batch_report_and_start_queries(struct query_batch *batch)
 {
 	size_t i;
 
 	for (; batch->nr_reported < batch->nr; batch->nr_reported++) {
 		if (batch->list[batch->nr_reported].state != QUERY_DONE)
 			break;
-		query_report(batch, &batch->list[batch->nr_reported]);
+		query_report_result(batch, &batch->list[batch->nr_reported]);
 	}
 	for (i = batch->nr_reported; i < batch->nr; i++)
 		if (batch->list[i].state == QUERY_QUEUED &&
@@ -137,7 +137,7 @@ static void query_complete(struct query *q, const char *ok_text, const struct ag
 		if (strcmp(result->output->text, result->summary))
 			q->output = *result->output;
 	}
-	batch_advance(q->batch);
+	batch_report_and_start_queries(q->batch);
 }
 
 static bool agent_exited_with(const struct agent_result *result, int code)
@@ -170,8 +170,8 @@ static void followup_run_done(void *arg, const struct agent_result *result)
 		ok_text = q->device->verify ? "ok, the node is on" :
 					      "ok, but the agent cannot report the power status";
 	if (q->is_off && ok_text && node_is_reachable(q->target))
-		loop_timer(q->batch->loop, &q->recheck_timer, POWER_LOSS_DETECT_MS,
-			   query_recheck_timer_expired);
+		loop_start_timer(q->batch->loop, &q->recheck_timer, POWER_LOSS_DETECT_MS,
+				 query_recheck_timer_expired);
 	else
 		query_complete(q, ok_text, result);
 }
@@ -225,7 +225,7 @@ void fence_query_devices(struct target *const *targets, size_t nr, device_status
 	for (i = 0; i < batch.nr; i++)
 		batch.list[i].batch = &batch;
 	if (batch.nr) {
-		batch_advance(&batch);
+		batch_report_and_start_queries(&batch);
 		loop_run(batch.loop);
 	}
 	loop_free(batch.loop);

@@ -26,7 +26,7 @@ static bool read_disk(struct layout *layout, uint64_t at, void *data, size_t len
 	return false;
 }
 
-static bool read_block(struct layout *layout, uint64_t at, void *data, uint32_t type)
+static bool read_metadata_block(struct layout *layout, uint64_t at, void *data, uint32_t type)
 {
 	return at && at < layout->blocks &&
 	       read_disk(layout, at * layout->block_size, data, layout->block_size) &&
@@ -55,17 +55,18 @@ static const char *read_super(struct layout *layout, uint64_t *master)
 }
 
 /* Calls @fn for each entry. Supports only directories that are stored in their inode. */
-static const char *read_directory(struct layout *layout, uint64_t at,
-				  bool (*fn)(const struct gfs2_dirent *entry,
-					     const char *name, size_t len, void *arg),
-				  void *arg)
+static const char *for_each_dir_entry(struct layout *layout, uint64_t at,
+				      bool (*fn)(const struct gfs2_dirent *entry,
+						 const char *name, size_t len, void *arg),
+				      void *arg)
 {
 	uint8_t data[LAYOUT_BLOCK_MAX] __attribute__((aligned(DISK_ALIGN)));
 	const struct gfs2_dinode *inode = (const void *)data;
 	const struct gfs2_dirent *entry;
 	uint32_t offset, len, name_len;
 
-	if (!read_block(layout, at, data, GFS2_METATYPE_DI) || !S_ISDIR(be32toh(inode->di_mode)))
+	if (!read_metadata_block(layout, at, data, GFS2_METATYPE_DI) ||
+	    !S_ISDIR(be32toh(inode->di_mode)))
 		return "cannot read the journal index";
 	if (inode->di_height || be32toh(inode->di_flags) & GFS2_DIF_EXHASH)
 		return "too many journals";
@@ -123,9 +124,9 @@ const char *layout_read(struct layout *layout, struct disk *disk)
 	*layout = (struct layout){ .disk = disk };
 	error = read_super(layout, &master);
 	if (!error)
-		error = read_directory(layout, master, match_jindex_entry, &index);
+		error = for_each_dir_entry(layout, master, match_jindex_entry, &index);
 	if (!error)
-		error = read_directory(layout, index, add_journal_entry, layout);
+		error = for_each_dir_entry(layout, index, add_journal_entry, layout);
 	if (error)
 		return error;
 	for (i = 0; i < layout->nr_journals; i++)
@@ -143,7 +144,7 @@ const char *layout_open_journal(struct layout_journal *journal, struct layout *l
 	memset(journal, 0, sizeof(*journal));
 	journal->layout = layout;
 	journal->inode = layout->journals[number];
-	if (!read_block(layout, journal->inode, journal->levels[0], GFS2_METATYPE_DI))
+	if (!read_metadata_block(layout, journal->inode, journal->levels[0], GFS2_METATYPE_DI))
 		return "cannot read the journal inode";
 	size = be64toh(inode->di_size);
 	journal->blocks = size / layout->block_size;
@@ -171,7 +172,8 @@ uint64_t layout_map_block(struct layout_journal *journal, uint32_t number)
 	for (level = 0; level < journal->height; level++) {
 		if (level && journal->at[level] != at) {
 			journal->at[level] = 0;
-			if (!read_block(layout, at, journal->levels[level], GFS2_METATYPE_IN))
+			if (!read_metadata_block(layout, at, journal->levels[level],
+						 GFS2_METATYPE_IN))
 				return 0;
 			journal->at[level] = at;
 		}

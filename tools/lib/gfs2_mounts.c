@@ -7,7 +7,7 @@
 
 #define MOUNTINFO	"/proc/self/mountinfo"
 
-static struct gfs2_mount describe_mount(struct libmnt_fs *fs)
+static struct gfs2_mount gfs2_mount_from_libmount(struct libmnt_fs *fs)
 {
 	return (struct gfs2_mount){
 		.dev = mnt_fs_get_devno(fs),
@@ -31,7 +31,7 @@ bool gfs2_mounts_find(bool (*fn)(const struct gfs2_mount *mount, void *arg), voi
 		while (!found && !mnt_table_next_fs(table, iter, &fs)) {
 			if (!mnt_fs_match_fstype(fs, "gfs2"))
 				continue;
-			mount = describe_mount(fs);
+			mount = gfs2_mount_from_libmount(fs);
 			found = fn(&mount, arg);
 		}
 	}

@@ -11,7 +11,7 @@
 #include "json.h"
 #include "text.h"
 
-static json_t *flags_json(const struct vcs_attr_info *info, uint32_t value)
+static json_t *flags_to_json(const struct vcs_attr_info *info, uint32_t value)
 {
 	json_t *array = json_array();
 	uint32_t bit;
@@ -22,7 +22,7 @@ static json_t *flags_json(const struct vcs_attr_info *info, uint32_t value)
 	return array;
 }
 
-static json_t *bytes_json(const unsigned char *data, size_t len)
+static json_t *bytes_to_json(const unsigned char *data, size_t len)
 {
 	char text[2 * 64 + 1] = "";
 	size_t i;
@@ -32,7 +32,7 @@ static json_t *bytes_json(const unsigned char *data, size_t len)
 	return json_string(text);
 }
 
-static json_t *address_json(const void *data, size_t len)
+static json_t *address_to_json(const void *data, size_t len)
 {
 	char text[INET6_ADDRSTRLEN];
 
@@ -43,7 +43,7 @@ static json_t *address_json(const void *data, size_t len)
 }
 
 /* Converts @string to a JSON string. If it is not valid UTF-8, non-ASCII bytes become '?'. */
-static json_t *text_json(const char *string)
+static json_t *text_to_json(const char *string)
 {
 	char text[1100];
 	json_t *value;
@@ -60,13 +60,13 @@ static json_t *text_json(const char *string)
 	return json_string(text);
 }
 
-static json_t *u32_json(const struct vcs_attr_info *info, unsigned int type, uint32_t value)
+static json_t *u32_to_json(const struct vcs_attr_info *info, unsigned int type, uint32_t value)
 {
 	switch (info->kind) {
 	case VCS_KIND_ENUM:
 		return json_string(vcs_enum_name(type, value));
 	case VCS_KIND_FLAGS:
-		return flags_json(info, value);
+		return flags_to_json(info, value);
 	case VCS_KIND_S32:
 		return json_integer((int32_t)value);
 	default:
@@ -74,7 +74,7 @@ static json_t *u32_json(const struct vcs_attr_info *info, unsigned int type, uin
 	}
 }
 
-static json_t *u64_json(const struct vcs_attr_info *info, uint64_t value)
+static json_t *u64_to_json(const struct vcs_attr_info *info, uint64_t value)
 {
 	char text[20];
 
@@ -84,7 +84,7 @@ static json_t *u64_json(const struct vcs_attr_info *info, uint64_t value)
 	return json_string(text);
 }
 
-static json_t *attr_json(const struct vcs_message *message, unsigned int type)
+static json_t *attr_to_json(const struct vcs_message *message, unsigned int type)
 {
 	const struct vcs_attr_info *info = vcs_attr_info(type);
 	const void *data;
@@ -93,22 +93,22 @@ static json_t *attr_json(const struct vcs_message *message, unsigned int type)
 	data = vcs_message_data(message, type, &len);
 	switch (info->kind) {
 	case VCS_KIND_STRING:
-		return text_json(vcs_message_string(message, type));
+		return text_to_json(vcs_message_string(message, type));
 	case VCS_KIND_BYTES:
-		return bytes_json(data, len);
+		return bytes_to_json(data, len);
 	case VCS_KIND_ADDRESS:
-		return address_json(data, len);
+		return address_to_json(data, len);
 	case VCS_KIND_BOOL:
 		return json_boolean(vcs_message_bool(message, type));
 	case VCS_KIND_U64:
 	case VCS_KIND_HEX64:
 		if (len != sizeof(uint64_t))
 			return NULL;
-		return u64_json(info, vcs_message_u64(message, type));
+		return u64_to_json(info, vcs_message_u64(message, type));
 	default:
 		if (len != sizeof(uint32_t))
 			return NULL;
-		return u32_json(info, type, vcs_message_u32(message, type));
+		return u32_to_json(info, type, vcs_message_u32(message, type));
 	}
 }
 
@@ -123,7 +123,7 @@ json_t *vcs_json(const struct vcs_message *message)
 		info = vcs_attr_info(type);
 		if (!info || info->kind == VCS_KIND_NONE || !vcs_message_has(message, type))
 			continue;
-		value = attr_json(message, type);
+		value = attr_to_json(message, type);
 		if (value)
 			json_object_set_new(object, info->key, value);
 	}

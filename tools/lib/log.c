@@ -37,7 +37,7 @@ void log_open(const char *name, const char *path, bool terminal)
 }
 
 /* The socket is not connected, so that logging survives a restart of the syslog daemon. */
-static bool send_line(int priority, const char *text)
+static bool send_to_syslog(int priority, const char *text)
 {
 	char line[512], at[32];
 	time_t now = time(NULL);
@@ -76,10 +76,10 @@ void log_text(int priority, const char *fmt, ...)
 		char lost[64];
 
 		snprintf(lost, sizeof(lost), "%u log messages were dropped", out.lost);
-		if (send_line(LOG_WARNING, lost))
+		if (send_to_syslog(LOG_WARNING, lost))
 			out.lost = 0;
 	}
-	if (!send_line(priority, text))
+	if (!send_to_syslog(priority, text))
 		out.lost++;
 	pthread_mutex_unlock(&lock);
 }

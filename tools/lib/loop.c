@@ -75,8 +75,8 @@ void loop_close(struct loop *loop, struct watch *watch)
 		close(fd);
 }
 
-void loop_timer(struct loop *loop, struct watch *timer, uint64_t ms,
-		void (*ready)(struct watch *timer))
+void loop_start_timer(struct loop *loop, struct watch *timer, uint64_t ms,
+		      void (*ready)(struct watch *timer))
 {
 	/* Use at least 1 ns, because a zero timeout would disarm the timer. */
 	uint64_t ns = ms ? ms * 1000000 : 1;

@@ -32,7 +32,7 @@ void loop_unwatch(struct loop *loop, struct watch *watch);
 void loop_close(struct loop *loop, struct watch *watch);
 
 /* Starts or restarts a one-shot timer. */
-void loop_timer(struct loop *loop, struct watch *timer, uint64_t ms,
-		void (*ready)(struct watch *timer));
+void loop_start_timer(struct loop *loop, struct watch *timer, uint64_t ms,
+		      void (*ready)(struct watch *timer));
 
 #endif

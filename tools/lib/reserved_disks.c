@@ -58,7 +58,7 @@ static bool disk_is_reserved(const char *sysfs_dir)
 	return reply[REPLY_TYPE_OFFSET] == WRITE_EXCLUSIVE_ALL;
 }
 
-static bool disk_is_listed(const struct walk *walk, const char *sysfs_dir)
+static bool disk_is_listed_or_exempt(const struct walk *walk, const char *sysfs_dir)
 {
 	const char *device = strrchr(sysfs_dir, '/') + 1;
 	bool is_nvme = !strncmp(device, "nvme", 4);
@@ -83,7 +83,7 @@ static bool disk_is_listed(const struct walk *walk, const char *sysfs_dir)
 	return false;
 }
 
-static bool lower_disks_are_listed(const struct walk *walk, const char *path)
+static bool underlying_disks_are_listed(const struct walk *walk, const char *path)
 {
 	char sysfs_dir[PATH_MAX], pattern[PATH_MAX + 16], number[16];
 	glob_t slaves;
@@ -99,9 +99,9 @@ static bool lower_disks_are_listed(const struct walk *walk, const char *path)
 	snprintf(pattern, sizeof(pattern), "%s/slaves/*", sysfs_dir);
 	ret = glob(pattern, 0, NULL, &slaves);
 	if (ret)
-		return ret == GLOB_NOMATCH && disk_is_listed(walk, sysfs_dir);
+		return ret == GLOB_NOMATCH && disk_is_listed_or_exempt(walk, sysfs_dir);
 	for (i = 0, all = true; all && i < slaves.gl_pathc; i++)
-		all = lower_disks_are_listed(walk, slaves.gl_pathv[i]);
+		all = underlying_disks_are_listed(walk, slaves.gl_pathv[i]);
 	globfree(&slaves);
 	return all;
 }
@@ -120,5 +120,5 @@ bool disks_are_listed(const char *cluster, dev_t device, char *reason)
 	if (walk.list[1])
 		strcat(walk.list, "+");
 	snprintf(path, sizeof(path), "/sys/dev/block/%u:%u", major(device), minor(device));
-	return lower_disks_are_listed(&walk, path);
+	return underlying_disks_are_listed(&walk, path);
 }

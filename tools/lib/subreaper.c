@@ -99,7 +99,7 @@ void subreaper_kill_all(void)
 	while (wait(NULL) > 0);
 }
 
-static _Noreturn void exit_after_parent_death(pid_t command, const struct subreaper *subreaper)
+static _Noreturn void kill_command_and_exit(pid_t command, const struct subreaper *subreaper)
 {
 	kill_command_tree(command);
 	subreaper_kill_all();
@@ -135,7 +135,7 @@ static _Noreturn void supervise_command(pid_t command, pid_t parent_pid,
 	while (!command_has_exited(command, &info)) {
 		sig = sigwaitinfo(all, NULL);
 		if (getppid() != parent_pid)
-			exit_after_parent_death(command, subreaper);
+			kill_command_and_exit(command, subreaper);
 		if (sig == SUBREAPER_SIGKILL)
 			kill_command_tree(command);
 		else if (sig == SIGTERM)
@@ -159,7 +159,7 @@ static _Noreturn void supervise_command(pid_t command, pid_t parent_pid,
  * holds the write end of a pipe. When that end closes, the kernel sends SIGKILL to the command's
  * process group, provided that some process still has the read end, @alive, open.
  */
-static int command_setup(pid_t subreaper_pid, int alive)
+static int setup_command_process(pid_t subreaper_pid, int alive)
 {
 	sigset_t none;
 	int sig;
@@ -198,7 +198,7 @@ int subreaper_fork(pid_t parent_pid, const struct subreaper *subreaper)
 	}
 	if (!command) {
 		close(alive[1]);
-		return command_setup(self, alive[0]);
+		return setup_command_process(self, alive[0]);
 	}
 	/* Close the parent's sockets, so that the kernel notices the parent's exit. */
 	if (!subreaper->ended) {

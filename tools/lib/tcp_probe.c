@@ -151,7 +151,7 @@ static void send_syn(struct prober *prober, size_t i)
 
 /* Receiving */
 
-static uint16_t read_mss(const struct tcphdr *header, size_t len)
+static uint16_t parse_mss_option(const struct tcphdr *header, size_t len)
 {
 	const uint8_t *option = (const uint8_t *)(header + 1);
 	const uint8_t *end = (const uint8_t *)header + header->th_off * 4;
@@ -189,7 +189,7 @@ static void handle_syn_reply(struct prober *prober, const struct sockaddr_storag
 			node->reach = REACH_ALL;
 		} else if (node->reach == REACH_NONE) {
 			node->reach = REACH_SMALL;
-			prober->mss[i] = read_mss(header, len);
+			prober->mss[i] = parse_mss_option(header, len);
 			prober->first_ms[i] = now_ms();
 			send_syn(prober, i);
 		}
@@ -308,7 +308,7 @@ static void prober_close(const struct prober *prober)
 			close(prober->port_fds[size]);
 }
 
-static bool node_has_result(const struct prober *prober, size_t i)
+static bool node_probe_is_done(const struct prober *prober, size_t i)
 {
 	enum reach reach = prober->nodes[i].reach;
 
@@ -316,11 +316,11 @@ static bool node_has_result(const struct prober *prober, size_t i)
 	       now_ms() - prober->first_ms[i] >= FULL_SIZE_TIMEOUT_MS);
 }
 
-static bool all_nodes_have_results(const struct prober *prober)
+static bool all_node_probes_are_done(const struct prober *prober)
 {
 	size_t i;
 
-	for (i = 0; i < prober->nr && node_has_result(prober, i); i++)
+	for (i = 0; i < prober->nr && node_probe_is_done(prober, i); i++)
 		;
 	return i == prober->nr;
 }
@@ -335,7 +335,7 @@ static void await_syn_replies(struct prober *prober, unsigned int ms)
 		poll(&fd, 1, until - now);
 		now = now_ms();
 		receive_packets(prober);
-	} while (now < until && !all_nodes_have_results(prober));
+	} while (now < until && !all_node_probes_are_done(prober));
 }
 
 int reach_probe(const struct sockaddr_storage *from, struct reach_node *nodes,
@@ -359,9 +359,9 @@ int reach_probe(const struct sockaddr_storage *from, struct reach_node *nodes,
 		*sockaddr_port_ptr(&nodes[i].addr) = 0;	/* raw IPv6 treats the port as a protocol */
 	}
 	/* Charge only the planned waits to @ms, so that CPU load cannot cause a timeout. */
-	while (!err && ms && !all_nodes_have_results(&prober)) {
+	while (!err && ms && !all_node_probes_are_done(&prober)) {
 		for (i = 0; i < prober.nr; i++)
-			if (!node_has_result(&prober, i))
+			if (!node_probe_is_done(&prober, i))
 				send_syn(&prober, i);
 		wait = wait < ms ? wait : ms;
 		await_syn_replies(&prober, wait);
@@ -407,7 +407,8 @@ static void handle_loss_reply(struct prober *prober, const struct sockaddr_stora
 			prober->replies[i] |= 1ull << probe;
 }
 
-static bool probes_are_unanswered(const struct prober *prober, uint64_t probes, bool include_silent)
+static bool any_probe_is_unanswered(const struct prober *prober, uint64_t probes,
+				    bool include_silent)
 {
 	for (size_t i = 0; i < prober->nr; i++)
 		if ((probes & ~prober->replies[i]) && (prober->replies[i] || include_silent))
@@ -422,7 +423,7 @@ static void await_loss_replies(struct prober *prober, uint64_t probes, bool incl
 	uint64_t now = now_ms(), until = now + ms;
 
 	receive_packets(prober);
-	while (now < until && probes_are_unanswered(prober, probes, include_silent)) {
+	while (now < until && any_probe_is_unanswered(prober, probes, include_silent)) {
 		poll(&fd, 1, until - now);
 		now = now_ms();
 		receive_packets(prober);

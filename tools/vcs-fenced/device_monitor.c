@@ -194,7 +194,7 @@ static void start_packet_listener(struct watch *timer)
 	}
 	if (fd >= 0)
 		loop_watch(monitor.fenced->loop, &monitor.packets, fd, on_packet_from_member);
-	loop_timer(monitor.fenced->loop, timer, PACKET_LISTEN_MS, packet_listener_timed_out);
+	loop_start_timer(monitor.fenced->loop, timer, PACKET_LISTEN_MS, packet_listener_timed_out);
 }
 
 /* The agent's "monitor" action has ended. If it also exits 2, the earlier "off" meant nothing. */
@@ -205,8 +205,8 @@ static void monitor_action_done(void *arg, const struct agent_result *result)
 	if (result_of_status(result) == VCS_FENCE_SUCCESS)
 		check_next_device();
 	else
-		loop_timer(monitor.fenced->loop, &monitor.timer, IN_FLIGHT_MS,
-			   start_packet_listener);
+		loop_start_timer(monitor.fenced->loop, &monitor.timer, IN_FLIGHT_MS,
+				 start_packet_listener);
 }
 
 /*
@@ -284,7 +284,7 @@ static void on_tick(struct watch *tick)
 	size_t nr_listed, i;
 	uint64_t generations;
 
-	loop_timer(monitor.fenced->loop, tick, TICK_MS, on_tick);
+	loop_start_timer(monitor.fenced->loop, tick, TICK_MS, on_tick);
 	distrust_share_poll(monitor.fenced);
 	/* Do not query during another check or a fence: some devices accept only one session. */
 	if (monitor.target || monitor.fenced->nr_fence_ops)
@@ -312,7 +312,7 @@ void device_monitor_start(struct fenced *fenced)
 	monitor.tick.fd = -1;
 	monitor.timer.fd = -1;
 	monitor.packets.fd = -1;
-	loop_timer(fenced->loop, &monitor.tick, 0, on_tick);
+	loop_start_timer(fenced->loop, &monitor.tick, 0, on_tick);
 }
 
 void device_monitor_stop(void)

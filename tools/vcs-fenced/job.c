@@ -66,7 +66,7 @@ enum vcs_fence_result result_of_status(const struct agent_result *result)
 
 uint32_t job_timeout_ms(const struct target *target)
 {
-	uint64_t ms = target_attempt_ms(target) + target->retry_delay * 1000ULL;
+	uint64_t ms = target_max_attempt_ms(target) + target->retry_delay * 1000ULL;
 
 	ms = ms * (target->retries + 1) + MARGIN_MS;
 	return ms < VCS_FENCE_TIMEOUT_MAX_MS ? ms : VCS_FENCE_TIMEOUT_MAX_MS;
@@ -184,7 +184,7 @@ static void job_finish_cancelled(struct job *job, enum vcs_fence_result result)
 static void job_retry_or_finish(struct job *job, enum vcs_fence_result result)
 {
 	uint64_t delay = job->target->retry_delay * 1000ULL;
-	uint64_t longest = job->req.delay_ms + target_attempt_ms(job->target);
+	uint64_t longest = job->req.delay_ms + target_max_attempt_ms(job->target);
 
 	job->last_result = result;
 	if (job->cancelled) {
@@ -194,7 +194,7 @@ static void job_retry_or_finish(struct job *job, enum vcs_fence_result result)
 		job_finish(job, result);
 	} else {
 		job->ops->attempt_failed(job->arg, job->text);
-		loop_timer(job->loop, &job->timer, delay, attempt_begin_with_delay);
+		loop_start_timer(job->loop, &job->timer, delay, attempt_begin_with_delay);
 	}
 }
 
@@ -403,7 +403,8 @@ static void fence_delay_wait(struct job *job)
 {
 	uint64_t elapsed = now_ms() - job->start_ms, delay = job->req.delay_ms;
 
-	loop_timer(job->loop, &job->timer, delay > elapsed ? delay - elapsed : 0, attempt_run);
+	loop_start_timer(job->loop, &job->timer, delay > elapsed ? delay - elapsed : 0,
+			 attempt_run);
 }
 
 static void fence_delay_query(struct watch *timer);
@@ -426,7 +427,7 @@ static void fence_delay_query_done(void *arg, const struct agent_result *run_res
 		if (job_next_device(job, true))
 			fence_delay_query(&job->timer);
 		else
-			loop_timer(job->loop, &job->timer, 0, attempt_run);
+			loop_start_timer(job->loop, &job->timer, 0, attempt_run);
 	}
 }
 
@@ -479,7 +480,7 @@ struct job *job_start(struct loop *loop, const struct vcs_fence_request *req,
 	snprintf(job->text, sizeof(job->text), "cancelled before it started");
 	job->ops = ops;
 	job->arg = arg;
-	loop_timer(loop, &job->timer, 0, attempt_begin_with_delay);
+	loop_start_timer(loop, &job->timer, 0, attempt_begin_with_delay);
 	return job;
 }
 
@@ -491,7 +492,7 @@ void job_cancel(struct job *job)
 	if (job->agent)
 		agent_kill(job->agent);
 	else
-		loop_timer(job->loop, &job->timer, 0, job_finish_deferred_cancel);
+		loop_start_timer(job->loop, &job->timer, 0, job_finish_deferred_cancel);
 }
 
 void job_abort(struct job *job)

@@ -88,8 +88,8 @@ static void add_test_targets_from_file(struct test_targets *list, const char *pa
 	snprintf(cluster, sizeof(cluster), "%.*s", (int)(strlen(name) - strlen(".conf")), name);
 	while (file && config_serves(config, cluster) && fgets(line, sizeof(line), file))
 		if (sscanf(line, " [node %u]", &nodeid) == 1 &&
-		    !config_section(config, cluster, nodeid) &&
-		    !config_section(config, NULL, nodeid))
+		    !config_find_section(config, cluster, nodeid) &&
+		    !config_find_section(config, NULL, nodeid))
 			add_test_target(list, cluster, nodeid);
 	if (file)
 		fclose(file);
@@ -231,7 +231,7 @@ int main(int argc, char **argv)
 		return EXIT_USAGE;
 	}
 	/* Make the path absolute, because the daemon rereads the file after chdir("/"). */
-	fenced.path = config_path(path);
+	fenced.path = make_absolute_path(path);
 	fenced.config = config_load(fenced.path, error);
 	if (!fenced.config)
 		errx(1, "%s; see vcs-fence.conf(5)", error);

@@ -97,7 +97,7 @@ static void fence_op_report(struct fence_op *op)
 	int ret = send_result(f, &op->req, op->result, op->text);
 
 	if (is_transient_error(ret) && op->resends++ < RESENDS)
-		loop_timer(f->loop, &op->resend, RESEND_MS, fence_op_resend);
+		loop_start_timer(f->loop, &op->resend, RESEND_MS, fence_op_resend);
 	else
 		op->reported = true;
 }
@@ -439,7 +439,7 @@ static void rescan_later(struct fenced *f)
 	f->rescan_ms = f->rescan_ms ? 2 * f->rescan_ms : RESCAN_MS;
 	if (f->rescan_ms > RESCAN_MAX_MS)
 		f->rescan_ms = RESCAN_MAX_MS;
-	loop_timer(f->loop, &f->rescan_watch, f->rescan_ms, rescan_timer_expired);
+	loop_start_timer(f->loop, &f->rescan_watch, f->rescan_ms, rescan_timer_expired);
 }
 
 /*

@@ -706,7 +706,7 @@ static void stop_when_reaped(struct watch *watch)
 	siginfo_t info;
 
 	if (!waitid(P_ALL, 0, &info, WEXITED | WNOHANG | WNOWAIT)) {
-		loop_timer(loop, watch, 20, stop_when_reaped);
+		loop_start_timer(loop, watch, 20, stop_when_reaped);
 		return;
 	}
 	assert_int_equal(errno, ECHILD);
@@ -727,7 +727,7 @@ static void abort_does_not_block(void **state)
 	kill_is_ignored = false;
 	assert_true(now_ms() - start < 2500);
 	/* When the agent finally exits, it is reaped without a callback. */
-	loop_timer(loop, &poll_timer, 1, stop_when_reaped);
+	loop_start_timer(loop, &poll_timer, 1, stop_when_reaped);
 	loop_run(loop);
 	assert_int_equal(r.code, 77);
 
@@ -753,7 +753,7 @@ static void hung_level_falls_back_to_next(void **state)
 	o = fence_with_conf(file, TRACE_ACTION "[ $port = board ] || sleep 7");
 	kill_is_ignored = false;
 	assert_int_equal(o.result, VCS_FENCE_SUCCESS);
-	loop_timer(loop, &poll_timer, 1, stop_when_reaped);
+	loop_start_timer(loop, &poll_timer, 1, stop_when_reaped);
 	loop_run(loop);
 }
 
@@ -771,7 +771,7 @@ static void cancel_when_agent_runs(struct watch *watch)
 	struct stat trace;
 
 	if (stat("trace", &trace) || !trace.st_size) {
-		loop_timer(loop, watch, 5, cancel_when_agent_runs);
+		loop_start_timer(loop, watch, 5, cancel_when_agent_runs);
 		return;
 	}
 	loop_close(loop, watch);
@@ -790,7 +790,7 @@ static enum vcs_fence_result cancel_first_agent(const char *levels, int code)
 	snprintf(script, sizeof(script),
 		 TRACE_ACTION "until grep -q cancelled trace; do sleep 0.01; done; exit %d", code);
 	unlink("trace");
-	loop_timer(loop, &poll_timer, 5, cancel_when_agent_runs);
+	loop_start_timer(loop, &poll_timer, 5, cancel_when_agent_runs);
 	kill_is_ignored = true;
 	outcome = fence_with_conf(file, script);
 	kill_is_ignored = false;

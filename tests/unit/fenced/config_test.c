@@ -368,13 +368,13 @@ static void relative_path_survives_chdir(void **state)
 	assert_int_equal(write(fd, NODE, strlen(NODE)), strlen(NODE));
 	close(fd);
 	assert_int_equal(chdir("/tmp"), 0);
-	path = config_path(name + strlen("/tmp/"));
+	path = make_absolute_path(name + strlen("/tmp/"));
 	assert_int_equal(chdir("/"), 0);
 	config = config_load(path, error);
 	assert_non_null(config);
 	config_free(config);
 	free(path);
-	path = config_path(name);
+	path = make_absolute_path(name);
 	assert_string_equal(path, name);
 	free(path);
 	unlink(name);

@@ -238,7 +238,7 @@ static struct watch poll_timer = { .fd = -1 };
 static void stop_when_idle(struct watch *watch)
 {
 	if (fenced.nr_fence_ops) {
-		loop_timer(fenced.loop, watch, 50, stop_when_idle);
+		loop_start_timer(fenced.loop, watch, 50, stop_when_idle);
 		return;
 	}
 	loop_close(fenced.loop, watch);
@@ -495,7 +495,7 @@ static void result_resends_are_limited(void **state)
 	results_to_fail = 2 * 21;
 	netlink_scan_requests(&fenced);
 	assert_int_equal(fenced.nr_fence_ops, 2);
-	loop_timer(fenced.loop, &poll_timer, 1, stop_when_idle);
+	loop_start_timer(fenced.loop, &poll_timer, 1, stop_when_idle);
 	loop_run(fenced.loop);
 	assert_int_equal(results_to_fail, 0);
 	assert_false(request->done);
