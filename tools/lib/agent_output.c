@@ -1,5 +1,7 @@
 // SPDX-License-Identifier: GPL-2.0-only
-/* Collects and summarizes agent output. Secrets are removed because the cluster log is public. */
+/*
+ * Collects and summarizes agent output. Masks secrets, because any user can read the cluster log.
+ */
 #include <ctype.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -115,7 +117,7 @@ static bool is_error_line(const char *line)
 	return false;
 }
 
-/* Marks in @chosen the last lines that fit into @space (at least one). Returns the count. */
+/* Sets @chosen for the last lines that fit in @space bytes (at least one). Returns their count. */
 static size_t select_last_lines(const char *const lines[], size_t nr, size_t space,
 				bool errors_only, bool chosen[])
 {
@@ -338,9 +340,9 @@ static bool ends_with_secret_name(const char *text, size_t at)
 }
 
 /*
- * Detects password=x or "password": "x", so that even a secret that the agent read from a file is
- * masked. The name ends at offset @to, and the "=" or ":" is at offset @from. Returns the number of
- * characters from @from to the start of the value, or 0 if there is no such assignment.
+ * Detects an assignment such as password=x or "password": "x", so that a secret is masked even if
+ * it is not in fence.conf. @text is being rewritten in place: the name ends at write offset @to,
+ * and the "=" or ":" is at read offset @from. Returns the distance from @from to the value, or 0.
  */
 static size_t match_secret_assignment(const char *text, size_t from, size_t to)
 {

@@ -33,9 +33,9 @@ void daemon_init(const char *name, bool foreground)
 }
 
 /*
- * Sets nice -20, the priority of the workqueues of vcs.ko. A real-time policy is avoided, because
- * other real-time tasks could then starve the daemon completely. systemd and the kernel's listener
- * timeout run as normal tasks, so they would keep running and treat the daemon as stalled.
+ * Sets nice -20, the priority of the workqueues of vcs.ko. Under a real-time policy, other
+ * real-time tasks could starve the daemon while normal tasks keep running. systemd's watchdog and
+ * the kernel's callback timeout run as normal tasks, so they would then declare the daemon hung.
  */
 static bool raise_priority(void)
 {
@@ -80,11 +80,6 @@ int daemon_open_signalfd(bool hangup)
 	return fd;
 }
 
-/*
- * A systemd notification is one datagram to $NOTIFY_SOCKET. sd_notify() is not used because it
- * looks up the socket for each message, and blocks when the socket is full.
- */
-
 bool fd_is_journal(int fd)
 {
 	const char *stream = getenv("JOURNAL_STREAM");
@@ -122,8 +117,9 @@ static int notify_socket_open(void)
 }
 
 /*
- * Sends a notification. The socket is kept open: if /run were emptied, a new connection would fail,
- * and systemd would kill the daemon for missing its watchdog.
+ * Sends a notification to systemd. Unlike sd_notify(), this can be nonblocking, and it keeps the
+ * socket open. Reconnecting for each message would fail if /run were emptied, and systemd would
+ * then kill the daemon for missing its watchdog.
  */
 static void notify_send(const char *text, int flags)
 {
@@ -131,7 +127,7 @@ static void notify_send(const char *text, int flags)
 
 	if (fd < 0)
 		fd = notify_socket_open();
-	/* Errors need no report: systemd logs a timeout if it misses a notification. */
+	/* Errors are not logged, because systemd itself reports a missing notification. */
 	if (fd < 0 || send(fd, text, strlen(text), MSG_NOSIGNAL | flags) >= 0 || errno == EAGAIN)
 		return;
 	close(fd);

@@ -6,7 +6,7 @@
 #include <stdbool.h>
 #include <stdint.h>
 
-/* Detach unless @foreground, and open the log. Exits on failure. */
+/* Daemonizes the process unless @foreground is set, and opens the log. Exits on failure. */
 void daemon_init(const char *name, bool foreground);
 
 /*
@@ -26,7 +26,7 @@ int daemon_open_signalfd(bool hangup);
 void notify_systemd(const char *text);
 /* Sets the text that "systemctl status" shows, even after the process has exited. */
 void notify_status(const char *text);
-/* Call from the main loop. Pings systemd six times per WatchdogSec= interval. */
+/* Pings the systemd watchdog, at most six times per WatchdogSec=. Call it from the main loop. */
 void notify_watchdog(uint64_t now_ms);
 /* Returns true if @fd is connected to the systemd journal. */
 bool fd_is_journal(int fd);

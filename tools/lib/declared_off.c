@@ -11,7 +11,7 @@
 #include "declared_off.h"
 #include "file.h"
 
-/* Records go to both: /run works with a full or read-only disk, and /var survives a reboot. */
+/* Each record is stored twice: /run works even if the disk is full, and /var survives a reboot. */
 static const char *const directories[] = { "/run/vcs", "/var/lib/vcs" };
 
 #define NR_DIRECTORIES	(sizeof(directories) / sizeof(*directories))

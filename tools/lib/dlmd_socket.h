@@ -8,7 +8,7 @@
 
 static const struct sockaddr_un dlmd_socket_address = { AF_UNIX, "/run/vcs-dlmd.socket" };
 
-/* How long a client waits. Real-time throttling can delay a healthy daemon by a second. */
+/* Generous, because real-time throttling can delay even a healthy daemon's reply by a second. */
 #define DLMD_REPLY_TIMEOUT_MS	2000
 
 #endif

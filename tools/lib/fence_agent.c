@@ -26,12 +26,12 @@
 #define EXIT_NO_EXEC	127
 /* How long agent_abort() waits for a killed agent, which may be in uninterruptible sleep. */
 #define ABORT_MS	1000
-/* Maximum number of unkillable agents to abandon. The limit bounds their memory use. */
+/* Maximum number of unkillable agents that are left behind, to bound their memory use. */
 #define ABANDONED_MAX	16
 
 struct agent {
 	struct loop *loop;
-	struct watch process;	/* pidfd */
+	struct watch process;	/* pidfd of the subreaper */
 	struct watch pipe;
 	struct watch timer;
 	pid_t pid;		/* PID of the subreaper */
@@ -39,20 +39,20 @@ struct agent {
 	bool killed;
 	bool background;
 	const struct device *device;
-	agent_done done;	/* NULL if the agent has been abandoned */
+	agent_done done;	/* completion callback; NULL once agent_abandon() has run */
 	void *arg;
 	struct agent_output output;
 };
 
 static unsigned int nr_abandoned;
-static bool last_failed;	/* the most recent foreground agent failed */
+static bool last_failed;	/* the last agent run failed (background runs do not count) */
 
 static bool write_parameter(FILE *file, const char *name, const char *value)
 {
 	return fprintf(file, "%s=%s\n", name, value) > 0;
 }
 
-/* Writes the agent's parameters to @file. Incomplete input could fence the wrong node. */
+/* Fails on any write error, because an agent with incomplete input could fence the wrong node. */
 static bool write_parameters(FILE *file, const struct device *device, const char *action)
 {
 	bool ok;
@@ -103,8 +103,8 @@ static void agent_exec(const struct agent *agent, int in, int out, pid_t daemon)
 		dprintf(2, "refusing to run: %s\n", reason);
 	} else {
 		/*
-		 * Run the agent at high priority, because recovery waits for it. If the last agent
-		 * failed, use normal priority: a failure loop could starve corosync.
+		 * Run the agent at high priority, because recovery waits for it. After a failed
+		 * run, use normal priority, because constant retries could starve corosync.
 		 */
 		setpriority(PRIO_PROCESS, 0, last_failed || agent->background ? 0 : PRIO_MIN);
 		execv(device->agent, argv);
@@ -113,7 +113,7 @@ static void agent_exec(const struct agent *agent, int in, int out, pid_t daemon)
 	_exit(EXIT_NO_EXEC);
 }
 
-/* Returns false at end of file, or if no data is available. */
+/* Reads one chunk of the agent's output. Returns false at end of file or if no data is ready. */
 static bool read_output(struct agent *agent)
 {
 	char buf[4096];
@@ -133,7 +133,7 @@ static void on_output_readable(struct watch *watch)
 
 static void agent_report_result(struct agent *agent, struct agent_result *result)
 {
-	/* Exit code 2 is not a failure: it is the status "off". */
+	/* Exit code 2 is not a failure: it means that the node is powered off. */
 	if (!agent->background)
 		last_failed = result->end != AGENT_EXITED || (result->code && result->code != 2);
 	agent_output_sanitize(&agent->output, agent->device);
@@ -371,7 +371,7 @@ struct agent_result agent_run(const struct device *device, const char *action)
 
 void agent_kill(struct agent *agent)
 {
-	/* If the agent never started, there is no process, and the callback is scheduled. */
+	/* An agent that failed to start has no process to kill, and its callback is pending. */
 	if (agent->process.fd >= 0)
 		agent_send_sigkill(agent);
 }

@@ -8,7 +8,7 @@
 #include "fence_conf.h"
 #include "loop.h"
 
-/* If the output is too long, its beginning and its end are kept. */
+/* If an agent's output is too long, only its beginning and its end are kept. */
 #define AGENT_OUTPUT_HEAD	4096
 #define AGENT_OUTPUT_MAX	16384
 
@@ -20,23 +20,23 @@ struct agent_output {
 };
 
 void agent_output_append(struct agent_output *output, const char *data, size_t len);
-/* Splits complete output into printable lines. Removes secrets, timestamps and empty lines. */
+/* Converts the collected output to printable lines without secrets, timestamps or empty lines. */
 void agent_output_sanitize(struct agent_output *output, const struct device *device);
 /* Joins the most relevant lines of sanitized output into one line of at most @size bytes. */
 void agent_output_summarize(const struct agent_output *output, char *line, size_t size);
 
-/* Returns true if option @name holds a secret. Options that name a file or script do not. */
+/* Returns true if @name suggests a secret value. Names ending in file, path or script do not. */
 bool is_secret_name(const char *name);
 /* Masks the secrets of @device in @text, including their quoted and encoded forms. */
 void redact_secrets(char *text, const struct device *device);
 
-#define AGENT_TEXT_MAX	191	/* maximum length of a fence result text in the kernel */
+#define AGENT_TEXT_MAX	191	/* longest fence result message that the kernel accepts */
 /* How long an agent gets to exit after SIGTERM, and again after SIGKILL. */
 #define AGENT_GRACE_MS	2000
 
 enum agent_end {
 	AGENT_EXITED,
-	AGENT_KILLED,		/* killed by a signal from another process */
+	AGENT_KILLED,		/* killed by a signal, but not because of a timeout */
 	AGENT_TIMEOUT,		/* killed because it timed out */
 	AGENT_NO_START,
 };
@@ -45,14 +45,14 @@ struct agent_result {
 	enum agent_end end;
 	int code;		/* exit code or signal number */
 	char summary[AGENT_TEXT_MAX + 1];	/* the most relevant output lines */
-	const struct agent_output *output;	/* valid only during the callback */
+	const struct agent_output *output;	/* valid only in the agent_done callback */
 };
 
 /* Formats a result, for example "exit 1: Connection timed out". Returns @buf. */
 const char *agent_describe_result(const struct agent_result *result, char *buf, size_t len);
 /*
- * Returns @device with verbose output enabled, using @copy as storage if needed. This is for a
- * retry: most agents explain a failure only in verbose mode.
+ * Returns a version of @device with the agent's verbose options set, stored in @copy if needed.
+ * Used to retry a failed run, because most agents explain a failure only in verbose mode.
  */
 const struct device *device_with_verbose_options(const struct device *device, struct device *copy);
 
@@ -66,7 +66,7 @@ typedef void (*agent_done)(void *arg, const struct agent_result *result);
 /* Starts an agent, which gets SIGTERM after @limit_ms, and SIGKILL AGENT_GRACE_MS later. */
 struct agent *agent_start(struct loop *loop, const struct device *device,
 			  const char *action, uint64_t limit_ms, agent_done done, void *arg);
-/* Like agent_start(), but at normal priority and with the device's timeout. Not for fencing. */
+/* Like agent_start(), for actions other than fencing: normal priority, the device's timeout. */
 struct agent *agent_start_background(struct loop *loop, const struct device *device,
 				     const char *action, agent_done done);
 /* Runs an agent synchronously with the device's timeout. The result's @output is NULL. */

@@ -107,7 +107,7 @@ bool same_agent_and_options(const struct device *a, const struct device *b)
 	       device_has_all_options_of(b, a);
 }
 
-/* Hashes @text with its terminating NUL, which keeps consecutive strings distinct. */
+/* Hashes @text including its NUL, so that "ab","c" and "a","bc" hash differently. */
 static uint64_t hash_string(uint64_t hash, const char *text)
 {
 	return fnv1a_64(hash, text, strlen(text) + 1);
@@ -118,7 +118,7 @@ uint64_t device_digest(const struct device *device)
 	uint64_t hash = hash_string(hash_string(FNV64_BASIS, device->agent), device->plug);
 	const struct option_pair *option = device->options;
 
-	/* Include the type: a fence test with type=storage is not valid for type=power. */
+	/* Hash the type too: a test passed with type=storage proves nothing for type=power. */
 	if (device->storage)
 		hash = hash_string(hash, "storage");
 	for (; option < device->options + device->nr_options; option++)
@@ -129,7 +129,7 @@ uint64_t device_digest(const struct device *device)
 
 uint64_t device_address_digest(const struct device *device)
 {
-	/* The parameters by which the standard fence agents select a machine. */
+	/* The parameters that tell the standard fence agents which host to fence. */
 	static const char *const names[] = {
 		"ip", "ipaddr", "ipport", "plug", "port", "switch", "target", "uuid",
 	};
@@ -141,7 +141,7 @@ uint64_t device_address_digest(const struct device *device)
 }
 
 /*
- * Returns true if both devices control the same machine. Devices without a plug or address never
+ * Returns true if both devices control the same host. Devices without a plug or address never
  * match, because their plug defaults to the node ID.
  */
 static bool devices_control_same_host(const struct device *a, const struct device *b)
@@ -152,7 +152,7 @@ static bool devices_control_same_host(const struct device *a, const struct devic
 	       same_agent_and_options(a, b);
 }
 
-/* Returns true if two node sections have a device that controls the same machine. */
+/* Returns true if a device in section @a controls the same host as a device in section @b. */
 static bool sections_control_same_host(const struct section *a, const struct section *b)
 {
 	size_t i, j;
@@ -193,7 +193,7 @@ struct target *config_target(const struct config *config, const char *cluster, u
 	return target;
 }
 
-/* Building a target */
+/* Building a struct target, the resolved fence configuration of one node */
 
 static char *xstrdup(const char *text)
 {
@@ -316,8 +316,8 @@ static const struct device *section_find_device(const struct section *section, c
 }
 
 /*
- * Returns true if the plug of this node was probably forgotten. That is assumed if other nodes have
- * a plug on @device, and this node has no plug, agent or option (such as a BMC address) for it.
+ * Returns true if the administrator probably forgot the plug in @section: other nodes have a plug
+ * on @device, but @section sets no plug, agent or option (such as a BMC address) for that device.
  */
 static bool plug_seems_forgotten(const struct device *device,
 				 const struct section *section, const struct config *config)
@@ -370,7 +370,7 @@ static bool device_apply_defaults_and_check(struct device *device, const struct 
 				  "%s does not power off the node: set type = storage",
 				  agent_basename(device));
 	inherit_common_settings(device, &builtin);
-	/* Node ID 0 is used only to validate [default]. */
+	/* Skip this check for node ID 0, which stands for the [default] section. */
 	if (nodeid && plug_seems_forgotten(device, section, config))
 		return build_fail(error, device->line,
 				  "node %u has no %s%splug, but other nodes do: set it, or the wrong machine may be powered off",
@@ -415,7 +415,7 @@ static bool add_unnamed_device(struct target *target, const struct section *sect
 	return device_apply_defaults_and_check(device, section, config, target->nodeid, error);
 }
 
-/* Fails if @section sets an agent, plug or option without a device name, which levels require. */
+/* With fence levels, agent, plug and options must belong to a named device. Fails otherwise. */
 static bool check_no_unnamed_device(const struct section *section, struct build_error *error)
 {
 	const struct device *own = &section->own;
@@ -591,7 +591,7 @@ struct walk {
 	int links;
 };
 
-/* Returns a message if other users could modify the file, or NULL. Sticky directories are safe. */
+/* Returns an error message if other users could modify the file. Accepts sticky directories. */
 static const char *check_owner_and_mode(const struct stat *st)
 {
 	if (st->st_uid && st->st_uid != geteuid())

@@ -16,20 +16,20 @@
 struct option_pair {
 	char *name;
 	char *value;
-	bool secret;		/* must not be logged */
+	bool secret;		/* the value must not be logged */
 };
 
 /* A fence device and its agent. */
 struct device {
-	char *name;		/* NULL for a node's unnamed device */
+	char *name;		/* NULL if not defined by a [device NAME] section */
 	unsigned int level;	/* fence level, starting at 1 */
 	unsigned int line;	/* first line of fence.conf that mentions the device */
-	char *agent;		/* absolute path */
+	char *agent;		/* absolute path of the fence agent */
 	char *plug;		/* identifies the node to the agent */
 	char *action;		/* "off" or "reboot" */
-	int timeout;		/* seconds per run of the agent */
-	int verify;		/* confirm the result with the "status" action */
-	int storage;		/* revokes storage access instead of cutting power */
+	int timeout;		/* time limit for one run of the agent, in seconds */
+	int verify;		/* if 1, confirm each fence with the agent's "status" action */
+	int storage;		/* 1 if the device revokes storage access, 0 if it cuts power */
 	size_t nr_options;
 	struct option_pair options[CONFIG_OPTIONS_MAX];
 };
@@ -43,22 +43,22 @@ struct level {
 /* A [default] or [node N] section. */
 struct section {
 	uint32_t nodeid;	/* 0 for [default] */
-	char *cluster;		/* from [node CLUSTER/N], or NULL */
+	char *cluster;		/* CLUSTER in [node CLUSTER/N], or NULL */
 	unsigned int line;
 	int retries;
-	int retry_delay;	/* seconds */
-	struct device own;	/* settings whose key has no NAME. prefix */
+	int retry_delay;	/* in seconds */
+	struct device own;	/* device settings without a "NAME." prefix */
 	size_t nr_devices;
-	struct device *devices;	/* settings of the form NAME.key */
+	struct device *devices;	/* per-device settings, written as NAME.key */
 	size_t nr_levels;
 	struct level *levels;
 };
 
 struct config {
 	bool readable_by_others;	/* the file is group- or world-readable */
-	bool cycle_ignored;		/* the file contains method=cycle */
+	bool cycle_ignored;		/* the file sets method=cycle, which is ignored */
 	int parallel;			/* maximum number of concurrent fences */
-	size_t nr_clusters;		/* number of clusters served; 0 means all */
+	size_t nr_clusters;		/* number of clusters to fence for; 0 means all */
 	char **clusters;
 	struct section defaults;
 	size_t nr_nodes;
@@ -70,11 +70,11 @@ struct config {
 /* The fully resolved fence configuration of one node. */
 struct target {
 	uint32_t nodeid;
-	char *cluster;			/* from [node CLUSTER/N], or NULL */
+	char *cluster;			/* CLUSTER in [node CLUSTER/N], or NULL */
 	/* ID of another node that is configured with the same device and plug, or 0 */
 	uint32_t duplicate_nodeid;
 	int retries;
-	int retry_delay;	/* seconds */
+	int retry_delay;	/* in seconds */
 	size_t nr_devices;
 	struct device *devices;	/* sorted by level */
 };
@@ -96,22 +96,22 @@ const struct section *config_find_section(const struct config *config,
 struct target *config_target(const struct config *config, const char *cluster, uint32_t nodeid);
 void target_free(struct target *target);
 /*
- * Returns the agent action that fences with @device. Where possible, action=reboot runs as "off"
- * and a later "on". Recovery then does not wait for the power-on, and redundant power supplies are
- * off at the same time.
+ * Returns the action to pass to the agent of @device. Where possible, action=reboot is split into
+ * "off" and a later "on", so that recovery does not wait for the power-on, and so that redundant
+ * power supplies are all off at the same time.
  */
 const char *target_action(const struct target *target, size_t device);
-/* Returns true if @option is secret, unless it is "key", the node's reservation key. */
+/* Returns true for a secret option other than "key", which is only a SCSI reservation key. */
 bool option_is_password(const struct option_pair *option);
 /* Returns true if @a and @b have the same agent and options. Ignores plugs and passwords. */
 bool same_agent_and_options(const struct device *a, const struct device *b);
 /* Returns a hash that identifies a device and its plug, regardless of passwords. */
 uint64_t device_digest(const struct device *device);
-/* Like device_digest(), but covers only the options that select a machine. */
+/* Like device_digest(), but hashes only the agent, the plug and the address options. */
 uint64_t device_address_digest(const struct device *device);
 /* Returns true if the agent has no "on" action and reboots the node itself. */
 bool device_is_reboot_only(const struct device *device);
-/* Returns true if the level that contains @device consists only of storage devices. */
+/* Returns true if all devices in the fence level of @device have type=storage. */
 bool target_level_is_storage(const struct target *target, size_t device);
 /* Returns the maximum duration of one fence attempt that tries all levels. */
 uint64_t target_max_attempt_ms(const struct target *target);
@@ -123,7 +123,10 @@ struct build_error {
 	char text[CONFIG_ERROR_MAX / 2];
 };
 
-/* Builds the target for @section, or returns NULL. An empty @error->text means "no device". */
+/*
+ * Resolves @section for a node. Returns NULL on error, or with an empty @error->text if the node
+ * has no fence device.
+ */
 struct target *target_build(const struct config *config,
 			    const struct section *section, uint32_t nodeid,
 			    struct build_error *error);

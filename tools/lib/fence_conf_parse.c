@@ -14,7 +14,7 @@
 #include "fence_agent.h"
 
 struct parser {
-	struct ini_file file;		/* must be first: the callbacks cast it */
+	struct ini_file file;		/* must be first: the callbacks cast it to struct parser */
 	struct config *config;
 	/* The section being parsed. In [daemon], both @section and @device are NULL. */
 	struct section *section;	/* [default] or [node N] */
@@ -165,7 +165,7 @@ static int fail_unknown_key(struct parser *p, const char *key)
 			   ini_file_safe_name(key), p->file.section, section_keys, keys);
 }
 
-/* Parses a device setting. @shared means a section for all nodes, where "plug" is invalid. */
+/* Parses a device setting. @shared is set in [default] and [device], where "plug" is invalid. */
 static int parse_device_key(struct parser *p, struct device *device, const char *key,
 			    const char *value, bool shared)
 {

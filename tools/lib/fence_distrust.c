@@ -3,12 +3,12 @@
  * Records the fence devices that have reported "off" while their node was running. Such a device is
  * distrusted (safety.rst, S10).
  *
- * A distrust record is a symlink, because a symlink is created atomically. The symlink points to
- * the node's incarnation number. Its name identifies the node and the device, so changing the
- * agent, address or plug in fence.conf invalidates the record.
+ * A distrust record is a symlink, because a symlink is created atomically. Its target is the node's
+ * incarnation number. Its file name identifies the node and the device, so changing the agent,
+ * address or plug in fence.conf invalidates the record.
  *
- * A clearance is an empty file that cancels the record for one incarnation after a passed fence
- * test. The test ends that incarnation, so the clearance cannot cancel a later record.
+ * A passed fence test creates a clearance: an empty file that cancels the record of one
+ * incarnation. The test ends that incarnation, so the clearance never matches a later record.
  */
 #include <err.h>
 #include <glob.h>
@@ -24,12 +24,12 @@
 
 #define PATH_LEN	128
 
-/* Records go to both: /run works with a full or read-only disk, and /var survives a reboot. */
+/* Each record is stored twice: /run works even if the disk is full, and /var survives a reboot. */
 static const char *const directories[] = { "/run/vcs", "/var/lib/vcs" };
 
 #define NR_DIRECTORIES	(sizeof(directories) / sizeof(*directories))
 
-/* A record that could not be written to either directory. */
+/* A distrust record that is kept in memory because it could not be written to disk or /run. */
 struct unsaved_record {
 	struct unsaved_record *next;
 	char path[PATH_LEN];	/* the record's path under /run/vcs */
@@ -52,7 +52,7 @@ static void clearance_path(char *path, const char *directory, const char *cluste
 		 device_address_digest(device), incarnation);
 }
 
-/* Returns the link that points to the device's unsaved record, or the link at the list's end. */
+/* Returns the list pointer to the device's in-memory record. It points to NULL if none exists. */
 static struct unsaved_record **find_unsaved_record(const char *cluster, uint32_t nodeid,
 						   const struct device *device)
 {

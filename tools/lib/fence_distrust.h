@@ -10,7 +10,7 @@
 
 #define DISTRUST_INCARNATION_SIZE	32
 
-/* Name prefix and lifetime of the group that vcs-fenced joins to announce a distrusted device. */
+/* vcs-fenced announces a distrusted device by briefly joining a group with this name prefix. */
 #define DISTRUST_GROUP_PREFIX	"distrust:"
 #define DISTRUST_ANNOUNCE_MS	3000
 
@@ -19,13 +19,13 @@
  * device wrongly reported "off", in a static buffer. A NULL @cluster matches any cluster.
  */
 const char *distrust_lookup(const char *cluster, uint32_t nodeid, const struct device *device);
-/* Marks a device as distrusted. If that cannot be stored, logs an error and keeps it in memory. */
+/* Marks @device as distrusted. Keeps the record in memory if it cannot be written to a file. */
 void distrust_add(const char *cluster, uint32_t nodeid, const struct device *device,
 		  const char *incarnation);
 void distrust_remove(const char *cluster, uint32_t nodeid, const struct device *device);
 /*
- * Deletes the distrust record for @incarnation after a passed fence test. Also stores a clearance,
- * which prevents that record from being imported again from another host.
+ * Deletes the distrust record for @incarnation after a passed fence test. Also creates a marker
+ * file, so that the record is not imported again from another host that still has it.
  */
 void distrust_clear(const char *cluster, uint32_t nodeid, const struct device *device,
 		    const char *incarnation);

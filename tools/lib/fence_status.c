@@ -10,7 +10,7 @@
 #include "fence_distrust.h"
 
 #define STATUS_OFF	"ok, the node is OFF"
-#define PARALLEL_MAX	8	/* concurrent agents; limits memory use */
+#define PARALLEL_MAX	8	/* maximum number of concurrent agents, to limit memory use */
 #define POWER_LOSS_DETECT_MS	5000	/* time for the cluster to notice a power loss */
 
 enum query_state {
@@ -20,14 +20,14 @@ enum query_state {
 };
 
 struct query {
-	struct watch recheck_timer;	/* must be first: the callback casts it */
+	struct watch recheck_timer;	/* must be first: the callback casts it to the query */
 	struct query_batch *batch;
 	const struct target *target;
 	const struct device *device;
 	struct device verbose;	/* @device with verbose output, for the agent's second run */
 	enum query_state state;
 	bool is_off;		/* the "status" action reported "off" */
-	const char *ok_text;		/* result text, or NULL on failure */
+	const char *ok_text;		/* message to report on success; NULL on failure */
 	char failure[2 * AGENT_TEXT_MAX];
 	struct agent_output output;
 };
@@ -56,7 +56,7 @@ static bool device_can_be_queried_now(const struct query_batch *batch, const str
 	return running < PARALLEL_MAX;
 }
 
-/* Returns true if the node is a member and is not suspect. A power loss makes a node suspect. */
+/* Returns true if the node is a cluster member and not suspect, which shows that it has power. */
 static bool node_is_reachable(const struct target *target)
 {
 	char path[128], state[16];
@@ -75,7 +75,7 @@ static bool node_is_reachable(const struct target *target)
 	return reachable;
 }
 
-/* Checks a reply for signs of misconfiguration. Returns a description, or NULL. */
+/* Returns an error message if the query's result shows a misconfigured device, or NULL. */
 static const char *query_find_misconfig(const struct query *q)
 {
 	static char text[128];
@@ -109,7 +109,6 @@ static void query_report_result(struct query_batch *batch, const struct query *q
 
 static void query_start(struct query *q);
 
-/* Reports the finished queries in order, and starts queued queries whose device is available. */
 static void batch_report_and_start_queries(struct query_batch *batch)
 {
 	size_t i;
@@ -154,10 +153,10 @@ static void query_recheck_timer_expired(struct watch *timer)
 }
 
 /*
- * Handles the follow-up run after "status" exited with a nonzero code. After an error, the
- * follow-up tests whether the agent works at all. After exit code 2 ("off"), the follow-up is
- * "monitor". If "monitor" also exits with 2, the agent is broken: interpreters use that code for an
- * unreadable script.
+ * Handles the agent's second run, which follows if "status" exits with a nonzero code. If "status"
+ * failed, the second run shows whether the agent works at all. If "status" exited with 2 ("off"),
+ * the second run is "monitor". Interpreters also exit with 2 if they cannot read the script, so a
+ * second exit code 2 means that the agent is broken.
  */
 static void followup_run_done(void *arg, const struct agent_result *result)
 {

@@ -58,7 +58,7 @@ bool file_write_new(const char *path, mode_t mode, const void *data, size_t len)
 	fd = open(path, O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, 0600);
 	if (fd < 0)
 		return false;
-	errno = ENOSPC;	/* a short write does not set errno */
+	errno = ENOSPC;	/* preset, because a short write does not set errno */
 	if (write(fd, data, len) == (ssize_t)len && !fchmod(fd, mode) && !fsync(fd))
 		return !close(fd);
 	close(fd);

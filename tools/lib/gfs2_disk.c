@@ -71,7 +71,7 @@ static bool write_device(struct disk *disk, const struct disk_write *writes,
 		submitted = syscall(SYS_io_submit, disk->aio, nr - i, list + i);
 		if (submitted < 0 && errno != EAGAIN)
 			return false;
-		/* The kernel is short of memory: sleep, then retry. */
+		/* EAGAIN means that the kernel is short of memory, so sleep and retry. */
 		if (submitted < 0)
 			submitted = poll(NULL, 0, RETRY_MS);
 		if (!wait_for_writes(disk, submitted, len))

@@ -8,7 +8,7 @@
 #include <stdint.h>
 #include <sys/types.h>
 
-/* Alignment of buffers, offsets and lengths, unless the filesystem's block size is smaller. */
+/* O_DIRECT alignment. Offsets and lengths may instead be multiples of a smaller block size. */
 #define DISK_ALIGN	4096
 #define DISK_WRITES	64
 
@@ -17,7 +17,7 @@ struct disk_write {
 	const void *data;
 };
 
-/* On failure, the methods return false and set errno. */
+/* An open block device. On failure, its operations return false and set errno. */
 struct disk {
 	uint64_t size;
 	int fd;
@@ -28,7 +28,7 @@ struct disk {
 		      unsigned int nr, size_t len);
 	/* Flushes the write cache of the device. */
 	bool (*sync)(struct disk *disk);
-	/* Called periodically during a long operation, so that the owner can report progress. */
+	/* Called periodically during a long operation, so that the caller can report progress. */
 	void (*progress)(void *arg);
 	void *arg;
 };

@@ -54,7 +54,7 @@ static const char *read_super(struct layout *layout, uint64_t *master)
 	return NULL;
 }
 
-/* Calls @fn for each entry. Supports only directories that are stored in their inode. */
+/* Calls @fn for each directory entry. Supports only stuffed directories (stored in the inode). */
 static const char *for_each_dir_entry(struct layout *layout, uint64_t at,
 				      bool (*fn)(const struct gfs2_dirent *entry,
 						 const char *name, size_t len, void *arg),

@@ -13,7 +13,7 @@ struct layout {
 	struct disk *disk;
 	uint32_t block_size;
 	uint64_t blocks;	/* size of the device, in filesystem blocks */
-	bool unreadable;	/* a read has failed */
+	bool unreadable;	/* a read from @disk has failed */
 	unsigned int nr_journals;
 	uint64_t journals[LAYOUT_JOURNALS_MAX];	/* inode block address of each journal */
 };
@@ -24,7 +24,7 @@ struct layout_journal {
 	uint64_t inode;
 	uint32_t blocks;
 	unsigned int height;
-	/* Block cache, indexed by tree level. Level 0 is the inode. @at is the block address. */
+	/* One cached block per metadata tree level (0 is the inode), and its address in @at. */
 	uint64_t at[LAYOUT_HEIGHT_MAX];
 	uint8_t levels[LAYOUT_HEIGHT_MAX][LAYOUT_BLOCK_MAX]
 		__attribute__((aligned(DISK_ALIGN)));
@@ -32,7 +32,7 @@ struct layout_journal {
 
 /* Checks for a GFS2 metadata header of @type, a GFS2_METATYPE_* value. */
 bool layout_block_has_type(const void *block, uint32_t type);
-/* Both functions return NULL on success, or an error message. */
+/* The next two functions return NULL on success, or an error message. */
 const char *layout_read(struct layout *layout, struct disk *disk);
 const char *layout_open_journal(struct layout_journal *journal, struct layout *layout,
 				unsigned int number);

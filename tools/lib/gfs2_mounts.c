@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: GPL-2.0-only
-/* Lists GFS2 mounts with libmount, without accessing the filesystems, which may be blocked. */
+/* Lists GFS2 mounts with libmount. Never accesses the filesystems, because that could block. */
 #include <libmount.h>
 #include <stdio.h>
 #include <string.h>

@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-only */
 /*
  * Client of the local vcs-guestd, used by vcsctl and the libvirt hook. Each connection carries one
- * JSON request and one JSON reply. A request has "command", "guest" and "prefer". A negative reply
- * has "error", and also "unknown" if the guest is not in the guest list.
+ * JSON request and one JSON reply. A request has the keys "command", "guest" and "prefer". An error
+ * reply has the key "error", and also "unknown" if the guest is not in the guest list.
  */
 #ifndef LIB_GUESTD_CLIENT_H
 #define LIB_GUESTD_CLIENT_H
@@ -14,7 +14,7 @@
 
 extern const struct sockaddr_un guestd_address;
 
-/* Returns the reply, or NULL with errno if there is none. */
+/* Sends a request and returns the reply. Returns NULL and sets errno if no reply arrives. */
 json_t *guestd_request(const char *command, const char *guest, unsigned int prefer);
 
 #endif

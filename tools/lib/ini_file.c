@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: GPL-2.0-only
 /*
- * A strict wrapper around inih, which reports neither line numbers nor empty sections. A custom
- * line reader counts the lines and handles the section headers itself.
+ * A strict wrapper around the inih parser. inih reports neither line numbers nor empty sections, so
+ * a custom line reader counts the lines and handles the section headers.
  */
 #include <ctype.h>
 #include <ini.h>

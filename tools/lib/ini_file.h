@@ -17,7 +17,7 @@ struct ini_file {
 	int (*on_section)(struct ini_file *ini, const char *section);
 	int (*on_key)(struct ini_file *ini, const char *key, const char *value);
 
-	int line;		/* line number for errors; may be set after parsing */
+	int line;		/* line that ini_file_fail() reports; callers may set it */
 	bool failed;
 	char error[INI_FILE_ERROR_MAX];
 	char section[64];

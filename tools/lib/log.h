@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-only */
 /*
- * Logging for the daemons. syslog() can block, and the syslog daemon may itself be blocked on a
- * cluster filesystem. These functions drop and count messages instead of blocking.
+ * Logging for the daemons. syslog() blocks if the syslog daemon hangs, for example on a cluster
+ * filesystem. These functions never block: they drop messages instead, and count them.
  */
 #ifndef LIB_LOG_H
 #define LIB_LOG_H
@@ -10,7 +10,7 @@
 
 #define LOG_SOCKET	"/dev/log"
 
-/* Opens the syslog socket @path. @name is not copied. With @terminal, also logs to stderr. */
+/* Logs to the syslog socket @path, and to stderr if @terminal is set. @name must stay valid. */
 void log_open(const char *name, const char *path, bool terminal);
 __attribute__((format(printf, 2, 3)))
 void log_text(int priority, const char *fmt, ...);

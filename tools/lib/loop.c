@@ -16,7 +16,7 @@ struct loop {
 	bool stopped;
 	struct epoll_event events[BATCH];
 	int nr_events;
-	int at;			/* index of the current event */
+	int at;			/* index in @events of the event being dispatched */
 };
 
 struct loop *loop_new(void)

@@ -18,7 +18,7 @@ struct program {
 	unsigned short len;
 };
 
-/* Append BPF code that requires the word at @offset to equal @value (to differ, if !@equal). */
+/* Appends BPF code that drops the packet unless (word at @offset == @value) matches @equal. */
 static void filter_require_field(struct program *program, uint32_t offset, uint32_t value,
 				 bool equal)
 {
@@ -59,7 +59,7 @@ int packet_listen(int family, const void *address)
 		.sll_family = AF_PACKET,
 		.sll_protocol = htons(ETH_P_ALL),
 	};
-	/* With protocol 0, the socket receives nothing until it is bound. */
+	/* Protocol 0 keeps packets out until bind(), by which time the filter is attached. */
 	int fd = socket(AF_PACKET, SOCK_DGRAM | SOCK_CLOEXEC, 0), error;
 
 	if (fd < 0 || (!attach_filter(fd, family, address) &&

@@ -77,8 +77,8 @@ static void kill_command_tree(pid_t command)
 }
 
 /*
- * Returns true if the command has exited. Reaps other children, but not the command, so that its
- * process group ID is not reused.
+ * Returns true if the command has exited. Reaps other children, but leaves the command a zombie, so
+ * that its process group ID cannot be reused.
  */
 static bool command_has_exited(pid_t command, siginfo_t *info)
 {
@@ -114,13 +114,13 @@ static _Noreturn void exit_with_same_status(const siginfo_t *info)
 
 	if (info->si_code == CLD_EXITED)
 		_exit(info->si_status);
-	/* Disable core dumps, which would contain the parent's passwords. */
+	/* Disable core dumps, because this process has a copy of its parent's passwords. */
 	prctl(PR_SET_DUMPABLE, 0);
 	signal(info->si_status, SIG_DFL);
 	raise(info->si_status);
 	sigemptyset(&set);
 	sigprocmask(SIG_SETMASK, &set, NULL);
-	/* If the signal above did not kill this process, still exit as a failure. */
+	/* If re-raising the command's signal did not kill this process, use SIGKILL. */
 	raise(SIGKILL);
 	_exit(EXIT_FAILURE);
 }
@@ -143,7 +143,7 @@ static _Noreturn void supervise_command(pid_t command, pid_t parent_pid,
 		killed |= sig == SUBREAPER_SIGKILL || sig == SIGTERM;
 	}
 	kill(-command, SIGKILL);
-	/* Kill all survivors: a fence agent's child could power off a node that has rejoined. */
+	/* Kill leftover descendants, or one could later power off a node that has rejoined. */
 	if (killed)
 		kill_descendants();
 	waitpid(command, NULL, 0);
@@ -200,7 +200,7 @@ int subreaper_fork(pid_t parent_pid, const struct subreaper *subreaper)
 		close(alive[1]);
 		return setup_command_process(self, alive[0]);
 	}
-	/* Close the parent's sockets, so that the kernel notices the parent's exit. */
+	/* Close the inherited sockets, or they would stay open after the parent exits. */
 	if (!subreaper->ended) {
 		dup2(alive[1], 0);
 		close_range(1, ~0U, 0);

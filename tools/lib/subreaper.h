@@ -17,10 +17,10 @@
 #define SUBREAPER_SIGKILL	SIGUSR1
 
 struct subreaper {
-	const char *name;	/* process name; must differ from the parent's */
+	const char *name;	/* process name of the subreaper; must differ from the parent's */
 	/*
-	 * Optional callback, called after the command and all its descendants have exited. With
-	 * this callback, the subreaper keeps its inherited file descriptors open.
+	 * Optional. Called after the command and all its descendants have exited. If it is set, the
+	 * subreaper keeps its inherited file descriptors open.
 	 */
 	void (*ended)(void *arg);
 	void *arg;

@@ -20,9 +20,9 @@
 #define MSS_DEFAULT		536
 
 /*
- * Packet loss is measured with stray ACKs. The peer's kernel replies with a reset, which needs no
- * state and is not rate-limited. Each probe has its own source port, below the ephemeral range,
- * because connection tracking passes only one reset per pair of ports.
+ * Packet loss is measured with unsolicited ACKs, which the peer's kernel answers with a RST,
+ * statelessly and without a rate limit. Each probe has its own source port, below the ephemeral
+ * range, because connection tracking passes only one RST per pair of ports.
  */
 #define LOSS_PROBES	64	/* number of probes; one bit each in prober.replies */
 #define LOSS_PORT	(1024 - LOSS_PROBES)
@@ -36,11 +36,11 @@ struct prober {
 	const struct sockaddr_storage *from;
 	struct reach_node *nodes;
 	size_t nr;
-	uint16_t mss[REACH_MAX];	/* from each node's SYN-ACK */
+	uint16_t mss[REACH_MAX];	/* MSS from each node's SYN-ACK */
 	uint64_t first_ms[REACH_MAX];	/* time of each node's first reply */
 	int raw_fd;
 	int port_fds[SIZES];		/* bound sockets that reserve @ports */
-	uint16_t ports[SIZES];		/* network byte order */
+	uint16_t ports[SIZES];		/* source ports, in network byte order */
 	uint32_t nonce;			/* identifies loss probes and their replies */
 	uint64_t replies[REACH_MAX];	/* bitmap of the loss probes that each node replied to */
 	void (*on_packet)(struct prober *prober, const struct sockaddr_storage *from,
@@ -76,7 +76,7 @@ static uint32_t checksum_add(const void *data, size_t len, uint32_t sum)
 	return sum;
 }
 
-/* Returns the TCP checksum for IPv4, assuming a zero payload. The kernel computes it for IPv6. */
+/* Returns the IPv4 TCP checksum for an all-zero payload. For IPv6, the kernel computes it. */
 static uint16_t tcp_checksum(const struct prober *prober, const struct sockaddr_storage *to,
 			     const struct tcphdr *header, size_t len)
 {
@@ -91,7 +91,7 @@ static uint16_t tcp_checksum(const struct prober *prober, const struct sockaddr_
 	return ~(sum + (sum >> 16));
 }
 
-/* Returns the known path MTU, or 0. */
+/* Returns the kernel's path MTU for @to, or 0 if it is unknown. */
 static size_t route_mtu(const struct sockaddr_storage *to)
 {
 	bool v6 = to->ss_family == AF_INET6;
@@ -235,7 +235,7 @@ static int reserve_port(struct prober *prober, int size)
 	return 0;
 }
 
-/* Limits the raw socket to @count local ports from @first and @count ports from @second. */
+/* Accepts only packets to two local port ranges: @count ports each, at @first and at @second. */
 static int attach_port_filter(const struct prober *prober, uint16_t first, uint16_t second,
 			      uint16_t count)
 {
@@ -325,7 +325,7 @@ static bool all_node_probes_are_done(const struct prober *prober)
 	return i == prober->nr;
 }
 
-/* Collects replies for up to @ms. Always reads after the last poll, in case of a delay. */
+/* Collects replies for up to @ms. Reads once more at the deadline, in case this task ran late. */
 static void await_syn_replies(struct prober *prober, unsigned int ms)
 {
 	struct pollfd fd = { .fd = prober->raw_fd, .events = POLLIN };
@@ -356,9 +356,10 @@ int reach_probe(const struct sockaddr_storage *from, struct reach_node *nodes,
 	for (i = 0; i < prober.nr; i++) {
 		nodes[i].reach = ip_address_equal(&nodes[i].addr, from) ? REACH_ALL : REACH_NONE;
 		nodes[i].refused = false;
-		*sockaddr_port_ptr(&nodes[i].addr) = 0;	/* raw IPv6 treats the port as a protocol */
+		/* A raw IPv6 socket interprets a nonzero port as a protocol number. */
+		*sockaddr_port_ptr(&nodes[i].addr) = 0;
 	}
-	/* Charge only the planned waits to @ms, so that CPU load cannot cause a timeout. */
+	/* Count down @ms by the poll timeouts, not the clock, so CPU load cannot use it up. */
 	while (!err && ms && !all_node_probes_are_done(&prober)) {
 		for (i = 0; i < prober.nr; i++)
 			if (!node_probe_is_done(&prober, i))

@@ -26,7 +26,7 @@ struct reach_node {
 	struct sockaddr_storage addr;
 	/* Set by reach_probe(): */
 	enum reach reach;
-	bool refused;		/* with REACH_NONE: the port is closed */
+	bool refused;		/* the node sent a RST, so its port is closed */
 	/* Set by reach_measure_loss(): */
 	int loss;		/* percentage of probes lost, or REACH_LOSS_UNKNOWN */
 };
