@@ -130,7 +130,8 @@ static int add_agent_option(struct parser *p, struct device *device, const char 
 				   ini_file_safe_name(key));
 	for (i = 0; i < sizeof(reserved) / sizeof(*reserved); i++)
 		if (!strcmp(name, reserved[i]))
-			return parse_error(p, "\"%s\" is set by the daemon: use action and plug",
+			return parse_error(p,
+					   "\"%s\" is set by the daemon: use the action and plug keys instead",
 					   key);
 	for (i = 0; i < device->nr_options; i++)
 		if (!strcmp(name, device->options[i].name))

@@ -89,8 +89,8 @@ static const char *query_find_misconfig(const struct query *q)
 		return distrust_lookup(q->target->cluster, q->target->nodeid, q->device) ?
 		       "WRONG: not used, because it " DISTRUST_REASON "; " DISTRUST_REMEDY : NULL;
 	if (q->device->storage)
-		return "WRONG: reports OFF, but the node is reachable: its key is not registered";
-	return "WRONG: reports OFF, but the node is reachable: it controls another machine";
+		return "WRONG: reports OFF, but the node is reachable: its reservation key is not registered";
+	return "WRONG: reports OFF, but the node is reachable: the device controls another host";
 }
 
 static void query_report_result(struct query_batch *batch, const struct query *q)
