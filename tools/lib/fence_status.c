@@ -89,7 +89,7 @@ static const char *query_find_misconfig(const struct query *q)
 		return distrust_lookup(q->target->cluster, q->target->nodeid, q->device) ?
 		       "WRONG: not used, because it " DISTRUST_REASON "; " DISTRUST_REMEDY : NULL;
 	if (q->device->storage)
-		return "WRONG: reports OFF, but the node is reachable: its reservation key is not registered";
+		return "WRONG: reports OFF, but the node is reachable: it has no reservation key";
 	return "WRONG: reports OFF, but the node is reachable: the device controls another host";
 }
 
