@@ -16,7 +16,7 @@
 #define DEADLINE_MS	3000
 
 static uint32_t nodeid;
-static struct vcs_bridge_msg last;	/* current view and position of the last message */
+static struct vcs_bridge_msg last;	/* the last message delivered in the current view */
 
 static void exit_on_error(struct vcs_bridge *bridge, int ret)
 {
@@ -97,7 +97,7 @@ static void on_leave(struct vcs_bridge *bridge, uint64_t seq, enum vcs_ub_how ho
 	exit_on_error(bridge, vcs_bridge_result(bridge, seq));
 }
 
-/* Claim the cluster and resume any previous daemon's view, which is still valid with one node. */
+/* Claim the cluster. Resume a previous daemon's view: with one node, it cannot be outdated. */
 static void claim_cluster(struct vcs_bridge *bridge)
 {
 	struct vcs_bridge_snapshot snapshot;

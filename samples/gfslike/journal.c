@@ -116,7 +116,7 @@ static bool minigfs_record_is_valid(const struct minigfs *fs,
 	       le32_to_cpu(record->slot) < fs->nr_journals * fs->range_slots;
 }
 
-/* Apply @record to its slot. Returns 1, 0 if it was already applied, or a negative errno. */
+/* Apply @record to its slot. Returns 1 if applied now, 0 if applied earlier, or -errno. */
 static int minigfs_apply_record(struct minigfs *fs, u32 index, const struct minigfs_record *record)
 {
 	struct minigfs_pending entry = {
@@ -280,7 +280,7 @@ static int minigfs_load_range(struct minigfs *fs, u32 index)
 		fs->slot_cache[slot].value = le64_to_cpu(block.slot.value);
 	}
 	set_bit(index, fs->loaded_ranges);
-	/* Use the new range next, because its slots have been unavailable until now. */
+	/* Write to this range next, because no node could update its slots until now. */
 	fs->next_slot = index * fs->range_slots;
 	return 0;
 }
@@ -303,7 +303,7 @@ static int minigfs_range_set_owner(struct minigfs *fs, u32 index,
 			     index, block, REQ_PREFLUSH | REQ_FUA);
 }
 
-/* Load the ranges assigned to this node, and claim its home range if that is free. */
+/* Load the slot ranges that this node owns. First claim its home range if that is free. */
 int minigfs_load_ranges(struct minigfs *fs)
 {
 	union minigfs_block *block;
@@ -369,7 +369,7 @@ static int minigfs_recover_journal(struct minigfs *fs, u32 index)
 	return minigfs_journal_write(fs, index, header);
 }
 
-/* Assign an orphaned range to its home node if that node has rejoined, or else to this node. */
+/* Give a departed owner's range to its home node if that has rejoined, or else to this node. */
 static int minigfs_reassign_range(struct minigfs *fs, u32 index)
 {
 	const struct minigfs_identity *home = minigfs_find_member(fs, fs->nodeids[index]);
@@ -422,7 +422,7 @@ int minigfs_recover(struct minigfs *fs)
 	return err || !fs->is_recoverer ? err : minigfs_recover_departed(fs);
 }
 
-/* Return each adopted range whose home node has rejoined. */
+/* Give each range that this node has adopted back to its home node, if that has rejoined. */
 static int minigfs_return_adopted_ranges(struct minigfs *fs)
 {
 	const struct minigfs_identity *home;

@@ -44,7 +44,7 @@ static int minigfs_node_to_jid(const struct minigfs *fs, u32 nodeid)
 	return -1;
 }
 
-/* Choose the first member that has a journal. Prefer members that have not just joined. */
+/* Choose the node that replays journals: the first member with a journal, preferably not new. */
 static u32 minigfs_choose_recoverer(const struct minigfs *fs, const struct vcs_change *change)
 {
 	u32 i, nodeid, first = 0;
@@ -111,12 +111,12 @@ static int minigfs_start(struct vcs_listener *listener, const struct vcs_change 
 
 	spin_lock(&fs->lock);
 	if (fs->phase == MINIGFS_STOPPED && !fs->unmounting) {
-		/* The work item is idle, so its fields can be updated safely. */
+		/* The work item is idle, so the fields that it reads can be changed. */
 		minigfs_copy_membership(fs, change);
 		minigfs_set_phase_locked(fs, fs->jid < 0 ? MINIGFS_SPECTATOR : MINIGFS_RECOVERING);
 		mod_delayed_work(fs->wq, &fs->work, 0);
 	}
-	/* A departing mount never completes start(); the recovery continues once it has left. */
+	/* If this mount has failed or is unmounting, the recovery waits until it has left. */
 	ret = fs->phase == MINIGFS_SPECTATOR ? 0 : -EINPROGRESS;
 	spin_unlock(&fs->lock);
 	return ret;
@@ -160,8 +160,8 @@ const struct vcs_listener_ops minigfs_listener_ops = {
 };
 
 /*
- * Begin a step, or return false if no step may run. An unmount may run even while the group is
- * stopped, because it writes only this node's blocks.
+ * Mark the work item busy, or return false if it must not do I/O now. An unmount may run even while
+ * the group is stopped, because it writes only this node's blocks.
  */
 static bool minigfs_step_begin(struct minigfs *fs, enum minigfs_phase *phase, bool *closing)
 {
@@ -185,7 +185,7 @@ static bool minigfs_is_disk_error(int err)
 	return err && err != -EINTR && err != -ESHUTDOWN;
 }
 
-/* Advance the phase according to @err. Returns true if a stop() was waiting for this step. */
+/* Set the next phase from the step's result, @err. Returns true if a stop() awaits completion. */
 static bool minigfs_step_end(struct minigfs *fs, enum minigfs_phase old_phase,
 			     bool closing, int err)
 {
@@ -214,7 +214,7 @@ static bool minigfs_step_end(struct minigfs *fs, enum minigfs_phase old_phase,
 	return stopped;
 }
 
-/* Commit one transaction. If the home range is not loaded, first check for new ranges. */
+/* Commit one transaction. While this node lacks its home range, first poll for assigned ranges. */
 static int minigfs_run_workload(struct minigfs *fs, unsigned int *delay_ms)
 {
 	int err;

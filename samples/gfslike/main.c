@@ -99,7 +99,7 @@ static int __init minigfs_alloc_tables(struct minigfs *fs)
 	return -ENOMEM;
 }
 
-/* Read the node ID of each journal. The IDs never change after mkfs. */
+/* Read which node each journal belongs to. This assignment never changes after mkfs. */
 static int __init minigfs_read_journal_nodeids(struct minigfs *fs)
 {
 	int err;

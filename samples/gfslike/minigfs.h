@@ -73,7 +73,7 @@ struct minigfs {
 	struct minigfs_bdev bdev;
 	struct page *page;		/* the only I/O buffer */
 
-	/* From the superblock and the module parameters; constant. */
+	/* Set at mount time from the superblock and the module parameters. */
 	u32 nr_journals;
 	u32 journal_blocks;
 	u32 range_slots;
@@ -99,14 +99,14 @@ struct minigfs {
 	int jid;			/* index of the local journal, or -1 */
 	bool is_recoverer;		/* this node replays failed nodes' journals */
 
-	u32 nodeids[MINIGFS_JOURNALS_MAX];	/* node ID of each journal; constant */
+	u32 nodeids[MINIGFS_JOURNALS_MAX];	/* home node of each journal; set by mkfs */
 
-	/* Owned by the work item. */
+	/* Only the work item changes these fields. */
 	bool mounted;			/* this mount has marked its journal dirty */
 	u64 head;			/* last sequence number in the local journal */
 	u32 next_slot;
 	u32 nr_pending;
-	unsigned long *loaded_ranges;	/* bitmap of ranges that are owned and cached */
+	unsigned long *loaded_ranges;	/* bitmap: this node's ranges that are in @slot_cache */
 	struct minigfs_cached_slot *slot_cache;
 	struct minigfs_pending pending[MINIGFS_BATCH_MAX];
 	union minigfs_block *journals;	/* journal headers, as last read */

@@ -103,7 +103,7 @@ struct minigfs_record {
 
 struct minigfs_slot {
 	struct minigfs_head head;
-	struct minigfs_owner writer;	/* the range's owner, or a recoverer */
+	struct minigfs_owner writer;	/* the node that last wrote this slot */
 	__le64 count;		/* number of transactions applied to this slot */
 	__le64 value;
 	__le64 seq;		/* sequence number of the last transaction */

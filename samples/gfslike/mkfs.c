@@ -32,7 +32,6 @@ static void print_help(FILE *to)
 		    "  -s, --slots    slots per node (default 32)\n");
 }
 
-/* Fill in the common header and the checksum, and write the block. */
 static int write_block(const struct layout *layout, __u64 at, enum minigfs_kind kind,
 		       __u32 index, union minigfs_block *block)
 {

@@ -1,10 +1,10 @@
 // SPDX-License-Identifier: GPL-2.0-only
 /*
  * A floating IP address. Run "address CLUSTER ADDRESS/LENGTH DEVICE" on each node. The oldest
- * member of the group holds the address; the next takes over when that member leaves or is fenced.
+ * member of the group holds the address. When it leaves or is fenced, the next oldest takes over.
  *
- * If this program is killed, the address stays configured, so a service manager should restart it.
- * Unless a new instance joins the group within 10 s, the node leaves the cluster and is fenced.
+ * Killing this program leaves the address configured. The node therefore leaves the cluster and is
+ * fenced unless a new instance joins the group within 10 s; use a service manager to restart it.
  */
 #include <err.h>
 #include <errno.h>

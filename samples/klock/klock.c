@@ -35,7 +35,7 @@
 
 enum klock_op {
 	KLOCK_OP_WAIT,		/* append the request to the queue */
-	KLOCK_OP_HOLD,		/* the lock is already held: insert at the head of the queue */
+	KLOCK_OP_HOLD,		/* the sender already holds the lock: insert at the queue's head */
 	KLOCK_OP_DROP,		/* remove the request from the queue */
 };
 
@@ -49,7 +49,7 @@ struct klock_msg {
 /* A lock that a local open file holds or is waiting for. */
 struct klock_request {
 	struct list_head node;
-	struct file *file;	/* NULL if released and KLOCK_OP_DROP is not yet sent */
+	struct file *file;	/* NULL after unlock, until KLOCK_OP_DROP is sent */
 	u32 id;
 	u32 nr_waiters;		/* tasks waiting for this request in klock_lock() */
 	bool sent;		/* sent to the group since the last start() */
@@ -76,8 +76,8 @@ static DEFINE_MUTEX(klock_mutex);
 static LIST_HEAD(requests);
 static LIST_HEAD(queue);
 static enum klock_phase phase;
-static bool shut_down;		/* evicted, or being unloaded */
-static u64 recovery_seq;	/* the recovery that built the queue */
+static bool shut_down;		/* the node was evicted, or the module is unloading */
+static u64 recovery_seq;	/* the recovery in which @queue was last rebuilt */
 static u32 local_nodeid;
 static u32 last_id;
 
@@ -241,7 +241,7 @@ static void queue_apply_locked(u32 nodeid, const struct klock_msg *msg)
 		list_add_tail(&entry->node, &queue);
 }
 
-/* Apply a message to the queue. Skip those of earlier recoveries; live requests were resent. */
+/* Apply a message to the queue. Ignore it if it predates this recovery, which resent requests. */
 static int klock_message(struct vcs_listener *l, u32 nodeid, const void *data, size_t len)
 {
 	const struct klock_msg *msg = data;
@@ -402,7 +402,7 @@ static char *cluster;
 module_param(cluster, charp, 0444);
 MODULE_PARM_DESC(cluster, "name of the cluster; this node must be a member or joining");
 
-/* Unregister and free everything. The device is closed, so only unsent releases can remain. */
+/* Unregister the listener and free all requests. No file is open, so no lock is in use. */
 static void klock_cleanup(void)
 {
 	struct klock_request *req, *next;

@@ -100,10 +100,7 @@ static void bridge_run_callback(struct vcs_bridge *bridge, struct vcsi_request *
 
 	switch (request->cmd) {
 	case VCS_UB_CMD_JOIN:
-		/*
-		 * Ensure that the options string is NUL-terminated, even if the attribute was
-		 * absent.
-		 */
+		/* NUL-terminate the options string, even if the attribute was absent. */
 		request->data[request->len ? request->len - 1 : 0] = '\0';
 		ops->join(bridge, request->seq, request->incarnation,
 			  (char *)request->data, bridge->arg);
@@ -161,7 +158,7 @@ static int bridge_dispatch_batch(struct vcs_bridge *bridge)
 		return vcsi_fail(&bridge->socket, EOVERFLOW,
 				 "request queue overflow; claim the cluster again");
 	}
-	/* After a receive buffer overrun, the kernel sends no requests until we send a message. */
+	/* A receive buffer overrun stops the kernel's requests until we send it a message. */
 	if (bridge->socket.overrun)
 		return vcs_bridge_ping(bridge);
 	if (ret && ret != -EAGAIN)

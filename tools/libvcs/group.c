@@ -266,7 +266,7 @@ int vcs_group_leave(struct vcs_group *group)
 	return ret;
 }
 
-/* Map to 0 the errors that the kernel returns when a superseded stop() or start() completes. */
+/* Ignore the errors that result from completing a stop() or start() that has been superseded. */
 static int ignore_if_stale(int ret)
 {
 	return ret == -ESTALE || ret == -EINVAL ? 0 : ret;

@@ -1,10 +1,13 @@
 /* SPDX-License-Identifier: LGPL-2.1-or-later */
-/*
- * libvcs: the user-space API of the Virtual Cluster Switch.
+/**
+ * DOC: libvcs
+ *
+ * libvcs is the user-space API of the Virtual Cluster Switch.
  *
  * struct vcs_bridge is for provider daemons, which decide the membership of a cluster that uses the
  * "userbridge" provider. <linux/vcs_userbridge.h> describes the messages and errors, and
- * Documentation/api/userbridge.rst the guarantees that a daemon must give. See samples/bridge/lone.c.
+ * Documentation/api/userbridge.rst the guarantees that a daemon must give. For an example, see
+ * samples/bridge/lone.c.
  *
  * struct vcs_client is for programs that query or control the core, monitor its events, or run
  * fence agents. The netlink specification vcs.yaml describes the messages.
@@ -29,25 +32,25 @@
  * the kernel resends them after the daemon's next message. Events that do not fit are lost, which
  * vcs_client_dispatch() reports.
  *
- * Memory: only opening a handle and the first vcs_client_subscribe() allocate. After that and
- * mlockall(), the library causes no page faults. A call uses less than 8 KiB of stack.
+ * Memory: only opening a handle and the first vcs_client_subscribe() allocate. With mlockall(),
+ * no other call causes a page fault. A call uses less than 8 KiB of stack.
  *
  * Errors: functions return 0 or a negative errno. vcs_bridge_error(), vcs_client_error() and
  * vcs_group_error() return the kernel's error message and the name of the rejected attribute. A
- * rejected request has no effect. In addition to its documented errors, any call can return:
+ * rejected request has no effect. Any call can return these common errors:
  *
- *	-EMSGSIZE		the message exceeds the kernel's limit and was not sent
- *	-ENOBUFS, -ENOMEM	see "Buffer overruns" above
- *	-EPROTO			the kernel's reply is malformed
- *	-EINVAL, -ERANGE	an argument is malformed or out of range
- *	-ENOPROTOOPT		the module was unloaded or reloaded
+ * - -EMSGSIZE: the message exceeds the kernel's limit and was not sent
+ * - -ENOBUFS, -ENOMEM: see "Buffer overruns" above
+ * - -EPROTO: the kernel's reply is malformed
+ * - -EINVAL, -ERANGE: an argument is malformed or out of range
+ * - -ENOPROTOOPT: the module was unloaded or reloaded
  *
  * Any call on a bridge can also return:
  *
- *	-EPERM			this handle does not own the cluster; claim it again
- *	-ENOENT			the cluster no longer exists on this node
- *	-EAGAIN			the cluster is suspended; call vcs_bridge_resume() first
- *	-ESHUTDOWN		this node is leaving the cluster
+ * - -EPERM: this handle does not own the cluster; claim it again
+ * - -ENOENT: the cluster no longer exists on this node
+ * - -EAGAIN: the cluster is suspended; call vcs_bridge_resume() first
+ * - -ESHUTDOWN: this node is leaving the cluster
  */
 #ifndef LIBVCS_H
 #define LIBVCS_H
@@ -107,13 +110,14 @@ struct vcs_bridge_view {
 
 /* The kernel's state at the time of a claim. Pointers are valid until the next claim or close. */
 struct vcs_bridge_snapshot {
-	uint64_t incarnation;	/* incarnation of the local node */
+	uint64_t incarnation;	/* current incarnation of the local node */
 	uint64_t load_id;
-	uint64_t prev_incarnations[2];	/* earlier local incarnations on this kernel */
+	uint64_t prev_incarnations[2];	/* this node's earlier incarnations since boot */
 	uint8_t machine_id[16];
 	uint32_t grace_ms;
-	bool drained;		/* listeners of earlier local incarnations have ended all I/O */
-	bool suspended;		/* the daemon must call vcs_bridge_resume() first */
+	/* the listeners of this node's earlier incarnations do no more I/O */
+	bool drained;
+	bool suspended;		/* the cluster is suspended; call vcs_bridge_resume() */
 	struct vcs_bridge_view view;	/* view.generation is 0 if there is no view yet */
 	uint64_t position;	/* position in the agreed order of the last delivered message */
 	const void *state;	/* daemon state saved by vcs_bridge_store(), or NULL */
@@ -134,16 +138,16 @@ struct vcs_bridge_fenced {
 	uint64_t incarnation;
 	uint64_t fence_cookie;	/* as passed to vcs_bridge_fence() */
 	uint32_t nodeid;
-	enum vcs_fence_result result;	/* the node is fenced only if VCS_FENCE_SUCCESS */
+	enum vcs_fence_result result;	/* only VCS_FENCE_SUCCESS means that the node is fenced */
 };
 
 /* The status of a bridge, available without owning the cluster. */
 struct vcs_bridge_info {
 	uint64_t generation;
 	uint64_t position;
-	uint64_t silent_ms;	/* time since the owner's last message */
+	uint64_t silent_ms;	/* time since the owning daemon last sent a message */
 	uint64_t grace_left_ms;	/* while suspended, time until quorum is lost */
-	uint32_t owner;		/* netlink port ID of the owner; 0 if none */
+	uint32_t owner;		/* netlink port ID of the owning daemon; 0 if none */
 	uint32_t deadline_ms;
 	uint32_t grace_ms;
 	uint32_t pending;	/* number of unanswered requests */
@@ -244,14 +248,15 @@ const struct vcs_error *vcs_bridge_error(const struct vcs_bridge *bridge);
  * Handles a bounded number of requests. If more remain, the descriptor stays readable.
  *
  * Return: 0; -EDEADLK if called from a callback; -EPERM if ownership was lost during a buffer
- * overrun; -EOVERFLOW if the request queue overflowed. After the last two, claim the cluster again.
+ * overrun; -EOVERFLOW if the request queue overflowed. After -EPERM or -EOVERFLOW, claim the
+ * cluster again.
  */
 int vcs_bridge_dispatch(struct vcs_bridge *bridge);
 
 /**
  * vcs_bridge_claim() - become the owner of the cluster
  * @bridge: bridge handle
- * @deadline_ms: longest permitted silence; send at least three messages in this period
+ * @deadline_ms: keepalive timeout; send at least three messages in each such period
  * @snapshot: returns the kernel's current state; may be NULL
  *
  * Claim again with the same handle after any -EPERM, after the node has left and rejoined, and
@@ -354,7 +359,7 @@ int vcs_bridge_result(struct vcs_bridge *bridge, uint64_t seq);
  * @incarnation: incarnation of a member that is to be removed; or 0 for every incarnation that
  *               started before this call, member or not
  * @fence_cookie: identifies the request; must differ from that of every fence in progress
- * @delay_ms: fence delay, which lets the target win a fence race; or 0
+ * @delay_ms: time to wait before fencing, so that the target wins a fence race; or 0
  *
  * The fenced() callback reports the result once. A view that relies on a successful fence must list
  * the node in &vcs_bridge_view.fenced.
@@ -393,7 +398,7 @@ int vcs_bridge_join_failed(struct vcs_bridge *bridge, int err, const char *reaso
  * @reason: why the node was evicted
  * @detail: human-readable text of up to VCS_REASON_MAX bytes, such as the reporting node; or NULL
  *
- * Consumers discard their state.
+ * The consumers on this node then discard their state.
  *
  * Return: 0 or one of the common errors.
  */
@@ -590,7 +595,7 @@ const struct vcs_error *vcs_client_error(const struct vcs_client *client);
  * @client: client handle
  * @cmd: the command
  *
- * The vcs_client_put_*() functions do not fail; vcs_client_call() reports an oversized request.
+ * Adding an attribute never fails; instead, vcs_client_call() reports an oversized request.
  */
 void vcs_client_begin(struct vcs_client *client, enum vcs_cmd cmd);
 
@@ -633,7 +638,7 @@ void vcs_client_put_data(struct vcs_client *client, enum vcs_attr attr,
  * @client: client handle
  * @attr: attribute type
  *
- * It contains all attributes added until vcs_client_nest_end(). Only one level is supported.
+ * Attributes added before vcs_client_nest_end() go into this one. Nests cannot be nested.
  */
 void vcs_client_nest(struct vcs_client *client, enum vcs_attr attr);
 
@@ -649,7 +654,7 @@ void vcs_client_nest_end(struct vcs_client *client);
  * @fn: called with the reply, if there is one; may be NULL. It must not use @client.
  * @arg: passed to @fn
  *
- * The request buffer is zeroed afterwards, because it may contain a key.
+ * The request buffer is zeroed afterwards, because it may contain a secret key.
  *
  * Return: 0, or the kernel's negative errno.
  */
@@ -707,7 +712,7 @@ struct vcs_fence_request {
 	uint64_t incarnation;
 	uint32_t nodeid;
 	uint32_t timeout_ms;	/* time left to report the result */
-	uint32_t delay_ms;	/* fence delay, which lets the target win a fence race */
+	uint32_t delay_ms;	/* wait before fencing, so the target wins a fence race */
 	bool need_power_off;	/* storage fencing is not sufficient */
 	char cluster[VCS_NAME_MAX + 1];
 	char reason[VCS_REASON_MAX + 1];
@@ -720,7 +725,8 @@ struct vcs_fence_request {
  * @request: request ID, from the same message
  * @accepted: returns the details of the request
  *
- * Return: 0; -ENOENT if the request is not pending; -EBUSY if another client accepted it; -EPERM.
+ * Return: 0; -ENOENT if the request is not pending; -EBUSY if another client accepted it; -EPERM
+ * if the caller lacks the required capabilities.
  */
 int vcs_client_fence_accept(struct vcs_client *client, const char *cluster,
 			    uint64_t request,
@@ -781,20 +787,18 @@ struct vcs_group;
 
 struct vcs_group_member {
 	uint64_t incarnation;
-	uint64_t joined_seq;	/* recovery_seq of its join; lower is older; 0 if unknown */
+	uint64_t joined_seq;	/* recovery in which the member joined; 0 if unknown */
 	uint32_t nodeid;
-	bool joined;		/* new since the last finished recovery; has no group state yet */
-	bool withdrawn;		/* has withdrawn; its node may still be in the cluster */
+	bool joined;		/* the member joined after the last finished recovery */
+	bool withdrawn;		/* the member withdrew; its node may still be in the cluster */
 	struct sockaddr_storage addr;	/* cluster address with port 0; zeroed if unknown */
 };
 
 /* The membership change passed to start(), valid only during the callback. */
 struct vcs_group_change {
-	uint64_t recovery_seq;	/* increasing, and the same on all members */
+	uint64_t recovery_seq;	/* identifies the recovery on all members; always increases */
 	uint32_t local;		/* ID of the local node */
-	/*
-	 * True until the group's first recovery finishes; past users of the resource are unknown.
-	 */
+	/* No recovery has finished yet, so the group does not know who used the resource before. */
 	bool first;
 	size_t nr_members;
 	const struct vcs_group_member *members;	/* sorted by node ID */
@@ -846,7 +850,7 @@ struct vcs_group_options {
 	enum vcs_level level;	/* groups at lower levels recover first */
 	bool storage_fence_ok;	/* members share only storage, so storage fencing is enough */
 	uint32_t timeout_ms;	/* client timeout, at least 1000; 0 for the default of 10 s */
-	bool start_clean;	/* not dirty until vcs_group_set_dirty() is called */
+	bool start_clean;	/* the member is clean until it calls vcs_group_set_dirty() */
 	bool self_fence;
 };
 
@@ -854,7 +858,7 @@ struct vcs_group_options {
  * vcs_group_open() - join a group, or take over the listener of a previous client
  * @group: returns the handle, or NULL on error; release it with vcs_group_close()
  * @cluster: name of the cluster, which this node may still be joining
- * @name: name of the group: up to VCS_LISTENER_NAME_MAX letters, digits and "._:-"
+ * @name: name of the group: up to VCS_LISTENER_NAME_MAX letters, digits and ``._:-``
  * @options: options, or NULL for VCS_LEVEL_USER and the defaults
  * @ops: callbacks; copied
  * @arg: passed to the callbacks
@@ -923,8 +927,8 @@ const struct vcs_error *vcs_group_error(const struct vcs_group *group);
  * vcs_group_dispatch() - run all pending callbacks
  * @group: group handle
  *
- * Also call this once after vcs_group_open(). After -ENOMEM or -ENOBUFS, the descriptor soon
- * becomes readable again.
+ * Call this once after vcs_group_open(), and then whenever vcs_group_fd() is readable. If it fails
+ * with -ENOMEM or -ENOBUFS, keep polling: the descriptor soon becomes readable again.
  *
  * Return: 0; -EDEADLK if called from a callback; -ESTALE if this client is no longer in the group.
  */
@@ -956,11 +960,12 @@ int vcs_group_done(struct vcs_group *group, uint64_t recovery_seq);
  *
  * All members receive the same messages, once each and in the same order. If @recovery_seq is 0,
  * the message is delivered between recoveries. Otherwise it is delivered between start() and
- * finish() of that recovery, or dropped if the recovery is aborted. Use this to transfer state to
- * new members.
+ * finish() of that recovery, or dropped if the recovery is aborted. Use a nonzero @recovery_seq to
+ * transfer state to new members.
  *
- * Return: 0; -EAGAIN if eight messages of the same kind are in flight (retry after one is
- * delivered); -ESTALE if no start() for @recovery_seq is in progress; -EMSGSIZE.
+ * Return: 0; -EAGAIN if eight messages are in flight, counting those with and without
+ * @recovery_seq separately (retry after one is delivered); -ESTALE if no start() for @recovery_seq
+ * is in progress; -EMSGSIZE if @len is too large.
  */
 int vcs_group_send(struct vcs_group *group, uint64_t recovery_seq, const void *data, size_t len);
 
@@ -979,7 +984,7 @@ int vcs_group_set_dirty(struct vcs_group *group, bool dirty);
 /**
  * vcs_group_set_waiting_for() - tell the administrator what this client is waiting for
  * @group: group handle
- * @cause: up to VCS_NAME_MAX letters, digits and "._:-", such as "tcp:2"; NULL or "" clears it
+ * @cause: up to VCS_NAME_MAX letters, digits and ``._:-``, such as "tcp:2"; NULL or "" clears it
  *
  * "vcsctl status" and "vcsctl listener list" show @cause, unless the group itself is waiting, for
  * example for a fence. It is cleared when the client exits.
@@ -1049,9 +1054,9 @@ bool vcs_watch_present(const struct vcs_watch *watch);
  * vcs_watch_dispatch() - process pending notifications about the family
  * @watch: watch handle
  *
- * Return: 0 if nothing has changed; a negative errno; or 1 if the module was loaded, unloaded or
- * reloaded. Existing handles for the family are then unusable, and vcs_watch_present() shows
- * whether new ones can be opened.
+ * Return: 1 if the module was loaded, unloaded or reloaded; 0 if nothing has changed; or a negative
+ * errno. After a change, existing handles for the family are unusable, and vcs_watch_present()
+ * shows whether new ones can be opened.
  */
 int vcs_watch_dispatch(struct vcs_watch *watch);
 

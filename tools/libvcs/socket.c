@@ -63,7 +63,7 @@ static int socket_set_option(struct vcsi_socket *s, int option, int value)
 	return setsockopt(s->fd, SOL_SOCKET, option, &value, sizeof(value));
 }
 
-/* Set the socket options. Failures are ignored; without extended ACKs, errors have less detail. */
+/* Set the socket options. Failures are ignored, because the socket works without these options. */
 static void socket_init_options(struct vcsi_socket *s)
 {
 	int one = 1;
@@ -460,7 +460,7 @@ static int socket_call(struct vcsi_socket *s, vcsi_msg_fn fn, void *arg)
 
 static int socket_fail_no_family(struct vcsi_socket *s)
 {
-	/* Family ID 0 makes vcsi_call() fail without sending; the kernel would just ACK ID 0. */
+	/* Clear the ID. vcsi_call() must not send to ID 0, because the kernel would just ACK it. */
 	s->family = 0;
 	return vcsi_fail(s, ENOPROTOOPT, "%s", s->names->missing_text);
 }

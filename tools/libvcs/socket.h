@@ -12,10 +12,9 @@
 
 #include "libvcs.h"
 
-/* Buffer size. The largest message, a view or a claim reply for 1024 nodes, takes 103 KiB. */
+/* Size of the message buffers. The largest message (a view of 1024 nodes) takes 103 KiB. */
 #define VCSI_BUFFER_SIZE	(128 * 1024)
 
-/* Handles one message from the kernel. */
 typedef void (*vcsi_msg_fn)(const struct nlmsghdr *nlh, void *arg);
 
 /* The names of a family and its attributes. */
@@ -80,13 +79,13 @@ struct nlattr *vcsi_nest(struct vcsi_socket *s, int type);
 void vcsi_nest_end(struct vcsi_socket *s, struct nlattr *nest);
 /* Turn the current message into a dump request. */
 void vcsi_set_dump(struct vcsi_socket *s);
-/* Add the current message to the batch that vcsi_call() sends. It gets an ACK only on error. */
+/* Queue the current message for the next vcsi_call(). The kernel ACKs it only if it fails. */
 void vcsi_batch_add(struct vcsi_socket *s);
 /* Send the message and pass each reply to @fn, which may be NULL. */
 int vcsi_call(struct vcsi_socket *s, vcsi_msg_fn fn, void *arg);
 /* Zero the payload of the current message. */
 void vcsi_wipe_tx(struct vcsi_socket *s);
-/* Read one datagram and pass its notifications to @s->notify_fn. -EAGAIN if nothing is queued. */
+/* Read one datagram and pass its notifications to @s->notify_fn. Returns -EAGAIN if none. */
 int vcsi_receive(struct vcsi_socket *s);
 
 /* Parse the attributes of a message. Returns -EPROTO if it is malformed. */
@@ -97,7 +96,7 @@ uint64_t vcsi_get_u64(const struct nlattr *attr);
 
 /* Add an IP address attribute, unless the address family is unset. */
 void vcsi_put_address(struct vcsi_socket *s, int type, const struct sockaddr_storage *addr);
-/* Returns a zeroed address if @attr is missing or is neither 4 nor 16 bytes long. */
+/* Return the IP address in @attr, or a zeroed address if @attr is missing or malformed. */
 struct sockaddr_storage vcsi_get_address(const struct nlattr *attr);
 
 #endif
