@@ -98,7 +98,7 @@ static void on_leave(struct vcs_bridge *bridge, uint64_t seq, enum vcs_ub_how ho
 }
 
 /* Claim the cluster. Resume a previous daemon's view: with one node, it cannot be outdated. */
-static void claim_cluster(struct vcs_bridge *bridge)
+static void claim_and_resume_cluster(struct vcs_bridge *bridge)
 {
 	struct vcs_bridge_snapshot snapshot;
 
@@ -127,7 +127,7 @@ int main(int argc, char **argv)
 	nodeid = atoi(argv[2]);
 	if (vcs_bridge_open(&bridge, argv[1], &ops, NULL, &e))
 		errx(1, "%s", e.text);
-	claim_cluster(bridge);
+	claim_and_resume_cluster(bridge);
 	poller.fd = vcs_bridge_fd(bridge);
 	for (;;) {
 		ret = poll(&poller, 1, DEADLINE_MS / 4);
@@ -138,7 +138,7 @@ int main(int argc, char **argv)
 		if (ret == -ENOENT)
 			break;
 		if (ret == -EPERM)
-			claim_cluster(bridge);
+			claim_and_resume_cluster(bridge);
 		else
 			exit_on_error(bridge, ret);
 	}

@@ -45,7 +45,7 @@ static void minigfs_io_end(struct minigfs *fs)
 	wake_up_all(&fs->wait);
 }
 
-static int minigfs_io(struct minigfs *fs, u64 block, blk_opf_t opf)
+static int minigfs_submit_io_wait(struct minigfs *fs, u64 block, blk_opf_t opf)
 {
 	struct bio_vec vec;
 	struct bio bio;
@@ -77,7 +77,7 @@ void minigfs_io_drain(struct minigfs *fs)
 int minigfs_read(struct minigfs *fs, u64 block, enum minigfs_kind kind,
 		 u32 index, union minigfs_block *to)
 {
-	int err = minigfs_io(fs, block, REQ_OP_READ | REQ_SYNC);
+	int err = minigfs_submit_io_wait(fs, block, REQ_OP_READ | REQ_SYNC);
 
 	if (err)
 		return err;
@@ -98,7 +98,7 @@ int minigfs_write(struct minigfs *fs, u64 block, enum minigfs_kind kind,
 	from->head.index = cpu_to_le32(index);
 	from->head.crc = cpu_to_le32(minigfs_crc(from));
 	memcpy(page_address(fs->page), from, MINIGFS_BLOCK);
-	return minigfs_io(fs, block, REQ_OP_WRITE | REQ_SYNC | flags);
+	return minigfs_submit_io_wait(fs, block, REQ_OP_WRITE | REQ_SYNC | flags);
 }
 
 /* Read and validate the superblock, and derive the group name from its UUID. */

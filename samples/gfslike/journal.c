@@ -144,7 +144,8 @@ static int minigfs_apply_record(struct minigfs *fs, u32 index, const struct mini
 }
 
 /* Replay journal @index idempotently, and store its last sequence number in @head. */
-static int minigfs_replay(struct minigfs *fs, u32 index, u64 *head, u32 *count, u32 *applied)
+static int minigfs_replay_journal(struct minigfs *fs, u32 index, u64 *head, u32 *count,
+				  u32 *applied)
 {
 	const struct minigfs_journal *header = &fs->journals[index].journal;
 	u64 tail = le64_to_cpu(header->tail);
@@ -175,7 +176,7 @@ static int minigfs_replay_own_journal(struct minigfs *fs)
 	u32 count, applied;
 	int err;
 
-	err = minigfs_replay(fs, fs->jid, &fs->head, &count, &applied);
+	err = minigfs_replay_journal(fs, fs->jid, &fs->head, &count, &applied);
 	if (!err && count)
 		pr_info("minigfs: node %u replays its own journal: %u transactions, %u not yet written back\n",
 			fs->self.nodeid, count, applied);
@@ -237,7 +238,7 @@ static u32 minigfs_next_slot(struct minigfs *fs)
 	return slot;
 }
 
-int minigfs_commit_one(struct minigfs *fs)
+int minigfs_commit_transaction(struct minigfs *fs)
 {
 	struct minigfs_pending *entry = &fs->pending[fs->nr_pending];
 	union minigfs_block block = { };
@@ -356,7 +357,7 @@ static int minigfs_recover_journal(struct minigfs *fs, u32 index)
 	u64 head;
 	int err;
 
-	err = minigfs_replay(fs, index, &head, &count, &applied);
+	err = minigfs_replay_journal(fs, index, &head, &count, &applied);
 	if (err)
 		return err;
 	pr_info("minigfs: node %u replays the journal of node %u: %u transactions, %u not yet written back\n",
@@ -397,7 +398,7 @@ static bool minigfs_journal_needs_replay(const struct minigfs *fs, u32 index)
 	       minigfs_owner_has_departed(fs, &header->owner);
 }
 
-static int minigfs_recover_departed(struct minigfs *fs)
+static int minigfs_recover_departed_nodes(struct minigfs *fs)
 {
 	int err;
 	u32 i;
@@ -419,7 +420,7 @@ int minigfs_recover(struct minigfs *fs)
 {
 	int err = minigfs_writeback(fs);
 
-	return err || !fs->is_recoverer ? err : minigfs_recover_departed(fs);
+	return err || !fs->is_recoverer ? err : minigfs_recover_departed_nodes(fs);
 }
 
 /* Give each range that this node has adopted back to its home node, if that has rejoined. */
@@ -442,7 +443,7 @@ static int minigfs_return_adopted_ranges(struct minigfs *fs)
 }
 
 /* Fail with -EUCLEAN if a loaded range has changed owner, which only corruption can cause. */
-static int minigfs_check_ranges(struct minigfs *fs)
+static int minigfs_check_range_owners(struct minigfs *fs)
 {
 	u32 i;
 
@@ -461,7 +462,7 @@ int minigfs_open_journal_and_ranges(struct minigfs *fs)
 	int err = minigfs_read_metadata(fs);
 
 	if (!err)
-		err = minigfs_check_ranges(fs);
+		err = minigfs_check_range_owners(fs);
 	if (!err && !fs->mounted)
 		err = minigfs_journal_open(fs);
 	if (!err)

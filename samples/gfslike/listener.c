@@ -226,7 +226,7 @@ static int minigfs_run_workload(struct minigfs *fs, unsigned int *delay_ms)
 			return err;
 	}
 	*delay_ms = 1000 / fs->rate;
-	return minigfs_commit_one(fs);
+	return minigfs_commit_transaction(fs);
 }
 
 static int minigfs_step_do_io(struct minigfs *fs, enum minigfs_phase phase,

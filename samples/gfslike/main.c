@@ -194,7 +194,7 @@ static int __init minigfs_init(void)
 	if (err)
 		goto err_tables;
 	minigfs_mounted = fs;
-	err = minigfs_stats_add(fs);
+	err = minigfs_sysfs_add(fs);
 	if (err)
 		goto err_tables;
 	err = minigfs_register_listener(fs);
@@ -203,7 +203,7 @@ static int __init minigfs_init(void)
 	return 0;
 
 err_stats:
-	minigfs_stats_del(fs);
+	minigfs_sysfs_del(fs);
 err_tables:
 	minigfs_free_tables(fs);
 err_close:
@@ -244,7 +244,7 @@ static void __exit minigfs_exit(void)
 		vcs_listener_withdraw(&fs->listener);
 	vcs_unregister_listener(&fs->listener);
 	vcs_cluster_put(fs->cluster);
-	minigfs_stats_del(fs);
+	minigfs_sysfs_del(fs);
 	minigfs_free_tables(fs);
 	minigfs_bdev_close(&fs->bdev, fs);
 	minigfs_free(fs);

@@ -72,7 +72,7 @@ static const struct attribute_group minigfs_group = {
 	.attrs = minigfs_attrs,
 };
 
-int minigfs_stats_add(struct minigfs *fs)
+int minigfs_sysfs_add(struct minigfs *fs)
 {
 	struct kobject *module = &THIS_MODULE->mkobj.kobj;
 	struct kernfs_node *group;
@@ -87,7 +87,7 @@ int minigfs_stats_add(struct minigfs *fs)
 	return 0;
 }
 
-void minigfs_stats_del(struct minigfs *fs)
+void minigfs_sysfs_del(struct minigfs *fs)
 {
 	sysfs_put(phase_file);
 	phase_file = NULL;

@@ -215,7 +215,7 @@ static void klock_finish(struct vcs_listener *l, u64 seq)
 	mutex_unlock(&klock_mutex);
 }
 
-static void queue_apply_locked(u32 nodeid, const struct klock_msg *msg)
+static void queue_apply_msg_locked(u32 nodeid, const struct klock_msg *msg)
 {
 	u32 op = le32_to_cpu(msg->op), id = le32_to_cpu(msg->id);
 	struct klock_entry *entry, *next;
@@ -250,7 +250,7 @@ static int klock_message(struct vcs_listener *l, u32 nodeid, const void *data, s
 		return 0;
 	mutex_lock(&klock_mutex);
 	if (le64_to_cpu(msg->recovery_seq) == recovery_seq) {
-		queue_apply_locked(nodeid, msg);
+		queue_apply_msg_locked(nodeid, msg);
 		if (phase == KLOCK_RUNNING)
 			klock_grant_locked(msg->name);
 	}

@@ -32,7 +32,7 @@ struct template {
 	u32 nodeid;
 };
 
-static void template_publish(struct work_struct *work)
+static void template_publish_view(struct work_struct *work)
 {
 	struct template *t = container_of(work, struct template, publish);
 	struct vcs_member self = {
@@ -97,7 +97,7 @@ static int template_join(struct vcs_cluster *cluster, const struct vcs_join_args
 		return -ENOMEM;
 	t->cluster = cluster;
 	t->nodeid = nodeid;
-	INIT_WORK(&t->publish, template_publish);
+	INIT_WORK(&t->publish, template_publish_view);
 	vcs_set_provider_data(cluster, t);
 	schedule_work(&t->publish);
 	return 0;

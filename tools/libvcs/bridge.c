@@ -15,7 +15,7 @@
 
 #include "bridge.h"
 
-static struct vcsi_request *request_queue_next_slot(struct vcs_bridge *bridge)
+static struct vcsi_request *request_queue_get_free_slot(struct vcs_bridge *bridge)
 {
 	if (bridge->nr_queued == VCSI_REQUESTS_MAX) {
 		bridge->overflow = true;
@@ -68,7 +68,7 @@ static void bridge_queue_request(const struct nlmsghdr *nlh, void *arg)
 	if (vcsi_parse(nlh, attrs, VCS_UB_A_MAX) || !bridge->cookie ||
 	    vcsi_get_u64(attrs[VCS_UB_A_COOKIE]) != bridge->cookie)
 		return;
-	request = request_queue_next_slot(bridge);
+	request = request_queue_get_free_slot(bridge);
 	if (!request)
 		return;
 	request->cmd = ((struct genlmsghdr *)nlmsg_data(nlh))->cmd;
@@ -197,7 +197,7 @@ int vcsi_bridge_call(struct vcs_bridge *bridge, vcsi_msg_fn fn, void *arg)
 	return ret;
 }
 
-static void bridge_drop_ownership(struct vcs_bridge *bridge)
+static void bridge_reset_claim_state(struct vcs_bridge *bridge)
 {
 	bridge->cookie = 0;
 	bridge->generation = 0;
@@ -221,8 +221,8 @@ static int bridge_create_epoll(struct vcs_bridge *bridge)
 	return 0;
 }
 
-static int bridge_set_args(struct vcs_bridge *bridge, const char *cluster,
-			   const struct vcs_bridge_ops *ops)
+static int bridge_set_cluster_and_ops(struct vcs_bridge *bridge, const char *cluster,
+				      const struct vcs_bridge_ops *ops)
 {
 	/* The caller may have been compiled with a smaller or larger struct vcs_bridge_ops. */
 	memcpy(&bridge->ops, ops, ops->size < sizeof(*ops) ? ops->size : sizeof(*ops));
@@ -243,7 +243,7 @@ static int bridge_init(struct vcs_bridge *bridge, const char *cluster,
 	int ret = vcsi_open(&bridge->socket, &vcsi_bridge_names);
 
 	if (!ret)
-		ret = bridge_set_args(bridge, cluster, ops);
+		ret = bridge_set_cluster_and_ops(bridge, cluster, ops);
 	if (!ret)
 		ret = vcsi_resolve_family(&bridge->socket, true);
 	if (!ret)
@@ -418,7 +418,7 @@ int vcs_bridge_claim(struct vcs_bridge *bridge, uint32_t deadline_ms,
 	};
 	int ret;
 
-	bridge_drop_ownership(bridge);
+	bridge_reset_claim_state(bridge);
 	/* Resolve the family ID again, because it changes when the module is reloaded. */
 	ret = vcsi_resolve_family(&bridge->socket, false);
 	if (ret)
@@ -468,7 +468,7 @@ int vcs_bridge_info(struct vcs_bridge *bridge, struct vcs_bridge_info *info)
 	return ret;
 }
 
-static int bridge_send(struct vcs_bridge *bridge)
+static int bridge_send_msg(struct vcs_bridge *bridge)
 {
 	return vcsi_bridge_call(bridge, NULL, NULL);
 }
@@ -488,7 +488,7 @@ static void bridge_put_view_id(struct vcs_bridge *bridge, const uint8_t *uuid, u
 int vcs_bridge_ping(struct vcs_bridge *bridge)
 {
 	vcsi_bridge_begin(bridge, VCS_UB_CMD_PING);
-	return bridge_send(bridge);
+	return bridge_send_msg(bridge);
 }
 
 static int bridge_send_quorum_state(struct vcs_bridge *bridge, int cmd,
@@ -499,7 +499,7 @@ static int bridge_send_quorum_state(struct vcs_bridge *bridge, int cmd,
 	bridge_put_view_id(bridge, uuid, generation);
 	vcsi_put_u8(&bridge->socket, VCS_UB_A_QUORATE, quorate);
 	bridge_put_reason(bridge, reason);
-	return bridge_send(bridge);
+	return bridge_send_msg(bridge);
 }
 
 int vcs_bridge_resume(struct vcs_bridge *bridge, const uint8_t *uuid,
@@ -556,7 +556,7 @@ int vcs_bridge_view(struct vcs_bridge *bridge, const struct vcs_bridge_view *vie
 		bridge_put_departed(s, &view->departed[i]);
 	for (i = 0; i < view->nr_fenced && !s->tx_overflow; i++)
 		vcsi_put_u32(s, VCS_UB_A_FENCED, view->fenced[i]);
-	ret = bridge_send(bridge);
+	ret = bridge_send_msg(bridge);
 	if (!ret)
 		bridge->generation = view->generation;
 	return ret;
@@ -578,7 +578,7 @@ static void bridge_build_deliver_msg(struct vcs_bridge *bridge, const struct vcs
 int vcs_bridge_deliver(struct vcs_bridge *bridge, const struct vcs_bridge_msg *msg)
 {
 	bridge_build_deliver_msg(bridge, msg);
-	return bridge_send(bridge);
+	return bridge_send_msg(bridge);
 }
 
 int vcs_bridge_deliver_all(struct vcs_bridge *bridge, const struct vcs_bridge_msg *msgs, size_t nr)
@@ -594,7 +594,7 @@ int vcs_bridge_result(struct vcs_bridge *bridge, uint64_t seq)
 {
 	vcsi_bridge_begin(bridge, VCS_UB_CMD_RESULT);
 	vcsi_put_u64(&bridge->socket, VCS_UB_A_SEQ, seq);
-	return bridge_send(bridge);
+	return bridge_send_msg(bridge);
 }
 
 int vcs_bridge_fence(struct vcs_bridge *bridge, uint32_t nodeid,
@@ -609,7 +609,7 @@ int vcs_bridge_fence(struct vcs_bridge *bridge, uint32_t nodeid,
 	vcsi_put_u64(s, VCS_UB_A_FENCE_COOKIE, fence_cookie);
 	if (delay_ms)
 		vcsi_put_u32(s, VCS_UB_A_DELAY_MS, delay_ms);
-	return bridge_send(bridge);
+	return bridge_send_msg(bridge);
 }
 
 int vcs_bridge_may_join(struct vcs_bridge *bridge, uint32_t nodeid, bool prev_fenced)
@@ -618,7 +618,7 @@ int vcs_bridge_may_join(struct vcs_bridge *bridge, uint32_t nodeid, bool prev_fe
 	vcsi_put_u32(&bridge->socket, VCS_UB_A_NODEID, nodeid);
 	if (prev_fenced)
 		vcsi_put(&bridge->socket, VCS_UB_A_PREV_FENCED, NULL, 0);
-	return bridge_send(bridge);
+	return bridge_send_msg(bridge);
 }
 
 int vcs_bridge_join_failed(struct vcs_bridge *bridge, int err, const char *reason)
@@ -626,7 +626,7 @@ int vcs_bridge_join_failed(struct vcs_bridge *bridge, int err, const char *reaso
 	vcsi_bridge_begin(bridge, VCS_UB_CMD_JOIN_FAILED);
 	vcsi_put(&bridge->socket, VCS_UB_A_ERROR, &err, sizeof(err));
 	bridge_put_reason(bridge, reason);
-	return bridge_send(bridge);
+	return bridge_send_msg(bridge);
 }
 
 int vcs_bridge_evicted(struct vcs_bridge *bridge, enum vcs_leave_reason reason, const char *detail)
@@ -634,7 +634,7 @@ int vcs_bridge_evicted(struct vcs_bridge *bridge, enum vcs_leave_reason reason, 
 	vcsi_bridge_begin(bridge, VCS_UB_CMD_EVICTED);
 	vcsi_put_u32(&bridge->socket, VCS_UB_A_LEAVE_REASON, reason);
 	bridge_put_reason(bridge, detail);
-	return bridge_send(bridge);
+	return bridge_send_msg(bridge);
 }
 
 int vcs_bridge_suspect(struct vcs_bridge *bridge, uint32_t nodeid, bool suspect, const char *reason)
@@ -643,12 +643,12 @@ int vcs_bridge_suspect(struct vcs_bridge *bridge, uint32_t nodeid, bool suspect,
 	vcsi_put_u32(&bridge->socket, VCS_UB_A_NODEID, nodeid);
 	vcsi_put_u8(&bridge->socket, VCS_UB_A_SUSPECT, suspect);
 	bridge_put_reason(bridge, reason);
-	return bridge_send(bridge);
+	return bridge_send_msg(bridge);
 }
 
 int vcs_bridge_store(struct vcs_bridge *bridge, const void *state, size_t len)
 {
 	vcsi_bridge_begin(bridge, VCS_UB_CMD_STORE);
 	vcsi_put(&bridge->socket, VCS_UB_A_STATE, state, len);
-	return bridge_send(bridge);
+	return bridge_send_msg(bridge);
 }

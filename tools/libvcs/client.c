@@ -297,7 +297,7 @@ int vcs_client_fence_accept_timeout(struct vcs_client *client, const char *clust
 	return ret == -ENOBUFS && accepted->cookie ? 0 : ret;
 }
 
-static void fence_begin_done_msg(struct vcs_client *client,
+static void fence_done_msg_begin(struct vcs_client *client,
 				 const struct vcs_fence_request *accepted)
 {
 	vcs_client_begin(client, VCS_CMD_FENCE_DONE);
@@ -312,7 +312,7 @@ int vcs_client_fence_attempt_failed(struct vcs_client *client,
 {
 	char truncated[VCS_TEXT_MAX + 1];
 
-	fence_begin_done_msg(client, accepted);
+	fence_done_msg_begin(client, accepted);
 	snprintf(truncated, sizeof(truncated), "%s", text);
 	vcs_client_put_string(client, VCS_A_TEXT, truncated);
 	return vcs_client_call(client, NULL, NULL);
@@ -324,7 +324,7 @@ int vcs_client_fence_done(struct vcs_client *client,
 {
 	char truncated[VCS_TEXT_MAX + 1];
 
-	fence_begin_done_msg(client, accepted);
+	fence_done_msg_begin(client, accepted);
 	vcs_client_put_u32(client, VCS_A_RESULT, result);
 	if (text) {
 		snprintf(truncated, sizeof(truncated), "%s", text);

@@ -267,7 +267,7 @@ int vcs_group_leave(struct vcs_group *group)
 }
 
 /* Ignore the errors that result from completing a stop() or start() that has been superseded. */
-static int ignore_if_stale(int ret)
+static int ignore_stale_error(int ret)
 {
 	return ret == -ESTALE || ret == -EINVAL ? 0 : ret;
 }
@@ -282,11 +282,11 @@ static int group_run_callback(struct vcs_group *group)
 		break;
 	case VCS_LISTENER_CB_STOP:
 		if (!ops->stop(group, group->arg) && !group->has_left)
-			return ignore_if_stale(vcs_group_stopped(group));
+			return ignore_stale_error(vcs_group_stopped(group));
 		break;
 	case VCS_LISTENER_CB_START:
 		if (!ops->start(group, &group->change, group->arg) && !group->has_left)
-			return ignore_if_stale(vcs_group_done(group, recovery_seq));
+			return ignore_stale_error(vcs_group_done(group, recovery_seq));
 		break;
 	case VCS_LISTENER_CB_FINISH:
 		if (ops->finish)

@@ -458,7 +458,7 @@ static int socket_call(struct vcsi_socket *s, vcsi_msg_fn fn, void *arg)
 	return call.ret;
 }
 
-static int socket_fail_no_family(struct vcsi_socket *s)
+static int socket_set_family_missing(struct vcsi_socket *s)
 {
 	/* Clear the ID. vcsi_call() must not send to ID 0, because the kernel would just ACK it. */
 	s->family = 0;
@@ -472,7 +472,7 @@ int vcsi_call(struct vcsi_socket *s, vcsi_msg_fn fn, void *arg)
 
 	s->batch_len = 0;
 	if (!family)
-		return socket_fail_no_family(s);
+		return socket_set_family_missing(s);
 	if (ret != -ENOENT || s->has_extack_msg)
 		return ret;
 	/* -ENOENT without an extended ACK message may mean that the module was unloaded. */
@@ -481,7 +481,7 @@ int vcsi_call(struct vcsi_socket *s, vcsi_msg_fn fn, void *arg)
 	if (ret)
 		return ret;
 	if (s->family != family)
-		return socket_fail_no_family(s);
+		return socket_set_family_missing(s);
 	return vcsi_fail(s, ENOENT, "%s", vcsi_strerror(ENOENT));
 }
 
@@ -525,7 +525,7 @@ static void family_parse_reply(const struct nlmsghdr *nlh, void *arg)
 	family_parse_groups(s, attrs[CTRL_ATTR_MCAST_GROUPS]);
 }
 
-static int family_query(struct vcsi_socket *s, bool load)
+static int socket_query_family_id(struct vcsi_socket *s, bool load)
 {
 	s->family = 0;
 	s->group_id = 0;
@@ -548,10 +548,10 @@ int vcsi_resolve_family(struct vcsi_socket *s, bool load)
 	int ret;
 
 	do
-		ret = family_query(s, load);
+		ret = socket_query_family_id(s, load);
 	while (ret == -EINTR && --attempts);
 	if (ret == -ENOENT || (!ret && !s->family))
-		return socket_fail_no_family(s);
+		return socket_set_family_missing(s);
 	return ret;
 }
 
@@ -566,7 +566,7 @@ int vcsi_resolve_group(struct vcsi_socket *s, const char *group)
 	if (ret)
 		return ret;
 	if (family && s->family != family)
-		return socket_fail_no_family(s);
+		return socket_set_family_missing(s);
 	if (!s->group_id)
 		return vcsi_fail(s, ENOENT, "unknown multicast group \"%s\"", group);
 	return 0;
