@@ -6,6 +6,7 @@
 # make install        install them; DESTDIR= and PREFIX= choose where
 # make uninstall      remove them again
 # make deb            Debian packages in build/deb; VERSION= overrides the version
+# make htmldocs       the manual, as HTML in build/html
 # make demo           three hosts, a failure and the recovery; KEEP=1 leaves them up
 #                     PROVIDER=cman|userbridge, CONSUMER=gfs2|minigfs|guests
 # make quick          unit tests and models; needs no kernel
@@ -17,11 +18,11 @@
 # make clean          remove build/
 #
 # Results are in build/. Downloads and kernels are in ~/.cache/vcs, which is safe
-# to delete. The demo, the tests and the benchmarks install the packages they need.
+# to delete. The manual, demo, tests and benchmarks install the packages they need.
 
 .DEFAULT_GOAL := all
-.PHONY: all modules tools install uninstall deb demo quick check check-slow check-release \
-	bench clean help
+.PHONY: all modules tools install uninstall deb htmldocs demo quick check check-slow \
+	check-release bench clean help
 
 KDIR ?= $(shell scripts/kernel-headers)
 override DESTDIR := $(if $(DESTDIR),$(abspath $(DESTDIR)))
@@ -51,6 +52,11 @@ uninstall:
 deb:
 	@scripts/deps deb
 	@scripts/deb $(VERSION)
+
+htmldocs:
+	@scripts/deps htmldocs
+	@scripts/htmldocs build/html
+	@echo "The manual is at file://$(CURDIR)/build/html/index.html"
 
 demo:
 	@scripts/deps qemu $(if $(filter userbridge,$(PROVIDER)),corosync) \
