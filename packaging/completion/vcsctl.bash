@@ -1,32 +1,89 @@
 # SPDX-License-Identifier: GPL-2.0-only
 # shellcheck shell=bash
 #
-# bash completion for vcsctl. Commands and options are parsed from --help.
+# bash completion for vcsctl. Commands, options and the kinds of arguments are
+# parsed from "vcsctl help".
 
-_vcsctl_words()
+# Print the commands, or the subcommands of the noun $1.
+_vcsctl_commands()
 {
-	local command=${COMP_WORDS[1]}
+	vcsctl help | sed -n "s/^  ${1:+$1 }\([a-z][a-z]*\) .*/\1/p" | sort -u
+}
 
-	if [ "$COMP_CWORD" = 1 ]; then
-		vcsctl --help | sed -n 's/^  \([a-z][a-z]*\)  *.*/\1/p'
+# Print the configured clusters, and the clusters that this node has joined.
+_vcsctl_clusters()
+{
+	local path
+
+	for path in /etc/vcs/*.conf /sys/cluster/*; do
+		[ -e "$path" ] && basename "$path" .conf
+	done | grep -vxE 'fence|providers' | sort -u
+}
+
+# Print the node names of the cluster on the command line, or of all clusters.
+_vcsctl_nodes()
+{
+	local word files=(/etc/vcs/*.conf)
+
+	for word in "${COMP_WORDS[@]:2}"; do
+		[ "$word" != fence ] && [ -f "/etc/vcs/$word.conf" ] && files=("/etc/vcs/$word.conf")
+	done
+	sed -n 's/^[[:blank:]]*name *= *\([[:alnum:]._-]*\).*/\1/p' "${files[@]}"
+}
+
+_vcsctl_guests()
+{
+	vcsctl guest list -j | sed -n 's/^ *"guest": "\([[:alnum:]._+-]*\)".*/\1/p'
+}
+
+# Print the candidates for an argument of the command $1, after the word $2.
+_vcsctl_arguments()
+{
+	local help args
+
+	help=$(vcsctl help "${1% *}" "${1#* }")
+	if [[ $2 = -* ]] && grep -qE -- "^ .* $2(, --[a-z]+)? NODE " <<<"$help"; then
+		_vcsctl_nodes
 		return
 	fi
-	case $2 in
-	-*)
-		vcsctl "$command" --help | grep -o -- '^  .*' |
-			sed -n 's/^ *\(-., \)\{0,1\}\(--[a-z-]*\).*/\2/p'
-		;;
-	*)
-		# Configured clusters, and clusters that this node has joined.
-		(cd /etc/vcs 2>/dev/null && ls -- *.conf 2>/dev/null) | sed 's/\.conf$//; /^fence$/d'
-		(cd /sys/cluster 2>/dev/null && ls) | sed '/^providers$/d'
-		;;
+	args=${help%%$'\n'*}
+	case $args in
+	*GUEST*) [ "$1" = "guest add" ] || _vcsctl_guests ;;
+	*"[CLUSTER] NODE"*) [ "$1" = "node add" ] || _vcsctl_nodes ;;
 	esac
+	if [[ $args = *CLUSTER* && $2 = "${1#* }" ]]; then
+		_vcsctl_clusters
+	fi
+}
+
+# Print the candidates for the word $1, which follows the word $2.
+_vcsctl_words()
+{
+	local -a before=("${COMP_WORDS[@]:1:COMP_CWORD-1}")
+	local command=${before[0]}
+
+	if [ "$command" = help ]; then
+		[ ${#before[@]} -gt 2 ] || _vcsctl_commands "${before[1]}"
+		return
+	fi
+	if [ -z "$command" ] || [ -n "$(_vcsctl_commands "$command")" ]; then
+		if [ ${#before[@]} -lt 2 ]; then
+			_vcsctl_commands "$command"
+			return
+		fi
+		command+=" ${before[1]}"
+	fi
+	if [[ $1 = -* ]]; then
+		vcsctl help "${command% *}" "${command#* }" |
+			sed -n 's/^  \(-., \|    \)\(--[a-z-]*\).*/\2/p'
+	else
+		_vcsctl_arguments "$command" "$2"
+	fi
 }
 
 _vcsctl()
 {
-	mapfile -t COMPREPLY < <(compgen -W "$(_vcsctl_words "$@" 2>/dev/null)" -- "$2")
+	mapfile -t COMPREPLY < <(compgen -W "$(_vcsctl_words "$2" "$3" 2>/dev/null)" -- "$2")
 }
 
 complete -o default -F _vcsctl vcsctl

@@ -51,7 +51,7 @@ def check_fence_tests(lab):
     lab.power.set_mode('storage', target=3)
     target.allow('I/O error')
     fence_test = first.spawn(f'exec {command}', 'fence-test')
-    lab.wait_for('only node 3 lost write access', 1, 'fence-test', since, timeout=300)
+    lab.wait_for('only node3 lost write access', 1, 'fence-test', since, timeout=300)
     lab.disk.unblock(3)
     fence_test.result(120)
 
@@ -272,7 +272,7 @@ def start_libvirt(lab, *nodeids):
 
 
 def wait_accepts_guests(host):
-    host.run(f'until vcsctl guest list | grep -q "node {host.nodeid} has .* free"; '
+    host.run(f'until vcsctl guest list | grep -q "node{host.nodeid} has .* free"; '
              'do sleep 5; done', NESTED_QEMU_TIMEOUT)
 
 

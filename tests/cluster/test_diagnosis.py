@@ -86,10 +86,10 @@ def run_fence_tests(lab, files):
         wait_members(first, members)
 
     first, second, third = lab.hosts.values()
-    fence_test = first.spawn('exec vcsctl fence test lab 3 --yes', 'fence-test')
-    lab.wait_for('Stop everything that uses the cluster on node 3', 1, 'fence-test')
+    fence_test = first.spawn('exec vcsctl fence test lab node3 --yes', 'fence-test')
+    lab.wait_for('Stop everything that uses the cluster on node3', 1, 'fence-test')
     third.start('exec vcsctl cluster down lab')
-    assert 'only node 3 stopped responding' in fence_test.result(300)
+    assert 'only node3 stopped responding' in fence_test.result(300)
     assert_check_reports(
         first, 'OK    node 3    fence device: ok, the node is on; last tested on 20',
         'WARN  node 2    fence device: ok, the node is on; never tested',
@@ -108,7 +108,7 @@ def run_fence_tests(lab, files):
     first.put(FENCE_CONF, fence_conf(1, 3, 2).replace('fence_lab', 'fence_signals'), 0o600)
     status, output = first.try_run('echo $$ >/tmp/pid; exec vcsctl fence test lab 3 --yes',
                                    300)
-    assert status == 1 and 'FAILED: node 2 stopped responding' in output
+    assert status == 1 and 'FAILED: node2 stopped responding' in output
     configuration.install(first, files)
     second.wait_up()
 
@@ -142,7 +142,7 @@ def test_check_and_fence_test_name_each_fault(lab):
 
     # Node 3 must be fenced, and the power switch fails.
     lab.power.set_mode('failing')
-    first.run('exec vcsctl fence node lab 3 --yes')
+    first.run('exec vcsctl fence node lab 10.77.0.3 --yes')
     third.kill()
     # Its silence has not been noticed yet.
     assert_check_reports(first, '.*  node 3    fence device: ok, the node is OFF')

@@ -209,7 +209,7 @@ def remove_two_nodes(nodes):
             else:
                 removal.kill()
         nodes.command(2, 'check', error='node 4    its removal is incomplete')
-        assert nodes.vcsctl(1, 'fence confirm alpha 4 --yes')[0] == 0
+        assert nodes.vcsctl(1, 'fence confirm alpha 10.78.0.44 --yes')[0] == 0
     nodes.command(2, 'node remove', '4')
 
     # A node that was off learns of its removal when it returns.
@@ -256,7 +256,7 @@ def remove_majority(nodes):
     nodes.wait_status(1, 'if they are permanently lost, see "vcsctl node remove -h"')
     nodes.lab.poll(lambda: nodes.vcsctl(1, 'node list alpha')[1].count('suspect') == 2,
                    what='node 1 to suspect the others')
-    nodes.command(1, 'node remove', 'two', error='two (node 2) is not responding')
+    nodes.command(1, 'node remove', 'two', error='two (ID 2) is not responding')
     assert 'cannot restore quorum' in nodes.vcsctl(1, 'fence confirm alpha 2 --yes')[1]
     nodes.command(1, 'node remove', 'two --powered-off --yes', error='name all lost nodes')
     nodes.remove_silent(1, 'two three')

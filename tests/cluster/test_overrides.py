@@ -166,14 +166,14 @@ def test_confirm_is_refused_while_the_node_is_on_the_network(lab):
     lab.wait_for('off 3 replied error', source='power', since=since)
     configuration.make_fence_device_unreachable(first.host)
 
-    first.vcsctl_must_fail('fence confirm lab 3 --yes', '10.77.0.3 replies to ping')
+    first.vcsctl_must_fail('fence confirm lab node3 --yes', '10.77.0.3 replies to ping')
     lab.network.cut(1, 3)
     third.start('exec ping -q -i 0.5 10.77.0.255')
-    first.vcsctl_must_fail('fence confirm lab 3 --yes', '10.77.0.3 sends packets')
+    first.vcsctl_must_fail('fence confirm lab node3 --yes', '10.77.0.3 sends packets')
     assert not lab.events.find('replays the journal', source='kernel')
 
     third.kill()
-    first.host.run('vcsctl fence confirm lab 3 --yes')
+    first.host.run('vcsctl fence confirm lab node3 --yes')
     cluster.wait_replay(3, since)
 
 
@@ -283,7 +283,7 @@ def test_mistyped_node_is_neither_fenced_nor_removed(lab):
     first.vcsctl_must_fail('node remove lab node3 --powered-off --yes',
                            'it is a member and sends heartbeats')
     first.vcsctl_must_fail('fence confirm lab 3 --yes', 'there is nothing to confirm')
-    first.vcsctl_must_fail('node remove lab node3', 'node3 (node 3) is an active member')
+    first.vcsctl_must_fail('node remove lab node3', 'node3 (ID 3) is an active member')
     assert [node['votes'] for node in first.query('node list')] == [1, 1, 1]
 
 

@@ -130,8 +130,8 @@ def test_fence_test_shortens_the_fence_delay(lab):
         configuration.start_unit(host)
     configuration.wait_output(second, 'status lab', 'member, quorate', 90)
     second.run('exec vcsctl cluster down lab')
-    fence_test = first.spawn('exec vcsctl fence test lab 2 --yes', 'fence-test')
-    lab.wait_for('waiting for node 2 to rejoin', 1, 'fence-test', timeout=300)
+    fence_test = first.spawn('exec vcsctl fence test lab node2 --yes', 'fence-test')
+    lab.wait_for('waiting for node2 to rejoin', 1, 'fence-test', timeout=300)
     second.wait_up()
     install(second)
     # A node is a member before its peers learn that its unit can store the nodelist.
@@ -139,7 +139,7 @@ def test_fence_test_shortens_the_fence_delay(lab):
     lab.wait_for('^waiting up to .* does not store the nodelist', 1, 'fence-test')
     unit = configuration.start_unit(second)
     fence_test.result(90)
-    lab.wait_for(r'node 2 now has a fence delay of \d s', 1, 'fence-test')
+    lab.wait_for(r'node2 now has a fence delay of \d s', 1, 'fence-test')
 
     # There is no quorum until the first heartbeat of a new member. A change waits for it.
     second.run('exec vcsctl cluster down lab')

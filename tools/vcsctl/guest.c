@@ -53,30 +53,48 @@ static json_t *guest_find(const json_t *guest_list, const char *name)
 	return NULL;
 }
 
-/* Print the state and location of @guest on one line. */
-static void guest_print(const json_t *guest)
+/* Returns the name for messages of the node whose ID is under @key in @object, or "-". */
+static const char *host_label(struct vcsctl *ctl, const json_t *guest_list, const json_t *object,
+			      const char *key)
+{
+	uint32_t nodeid = vcs_json_int(object, key);
+
+	return nodeid ? node_label(ctl, vcs_json_str(guest_list, "cluster"), nodeid) : "-";
+}
+
+static void guest_list_add_names(struct vcsctl *ctl, json_t *guest_list)
+{
+	const char *cluster = vcs_json_str(guest_list, "cluster");
+	json_t *object;
+	size_t i;
+
+	json_array_foreach(json_object_get(guest_list, "guests"), i, object) {
+		node_set_json_name(ctl, cluster, object, "host", "host_name");
+		node_set_json_name(ctl, cluster, object, "prefer", "prefer_name");
+	}
+	json_array_foreach(json_object_get(guest_list, "hosts"), i, object)
+		node_set_json_name(ctl, cluster, object, "nodeid", "name");
+}
+
+/* Print the state and location of @guest, which is in @guest_list, on one line. */
+static void guest_print(struct vcsctl *ctl, const json_t *guest_list, const json_t *guest)
 {
 	const char *message = vcs_json_str(guest, "message");
 
 	printf("%s: %s", vcs_json_str(guest, "guest"), vcs_json_str(guest, "state"));
 	if (vcs_json_int(guest, "migration_host"))
-		printf(" to node %" PRId64, vcs_json_int(guest, "migration_host"));
+		printf(" to %s", host_label(ctl, guest_list, guest, "migration_host"));
 	else if (vcs_json_int(guest, "host"))
-		printf(" on node %" PRId64, vcs_json_int(guest, "host"));
+		printf(" on %s", host_label(ctl, guest_list, guest, "host"));
 	printf(*message && !vcs_json_int(guest, "migration_host") ? ": %s\n" : "\n", message);
 	fflush(stdout);
 }
 
-static const char *format_nodeid(char *text, const json_t *guest, const char *key)
-{
-	sprintf(text, "%" PRId64, vcs_json_int(guest, key));
-	return vcs_json_int(guest, key) ? text : "-";
-}
-
-static void guest_add_row(struct table *rows, const json_t *guest)
+static void guest_add_row(struct vcsctl *ctl, struct table *rows, const json_t *guest_list,
+			  const json_t *guest)
 {
 	time_t since = vcs_json_int(guest, "since");
-	char host[24], prefer[24], memory[32], date[32] = "-";
+	char memory[32], date[32] = "-";
 	struct tm tm;
 
 	snprintf(memory, sizeof(memory), "%" PRId64 " MiB", vcs_json_int(guest, "memory_mib"));
@@ -84,16 +102,16 @@ static void guest_add_row(struct table *rows, const json_t *guest)
 		strftime(date, sizeof(date), "%F %T", &tm);
 	table_row(rows, (const char *[]) {
 		vcs_json_str(guest, "guest"), vcs_json_str(guest, "target_state"),
-		vcs_json_str(guest, "state"), format_nodeid(host, guest, "host"),
-		format_nodeid(prefer, guest, "prefer"), memory, date,
+		vcs_json_str(guest, "state"), host_label(ctl, guest_list, guest, "host"),
+		host_label(ctl, guest_list, guest, "prefer"), memory, date,
 		vcs_json_str(guest, "placement_reason"),
 	});
 }
 
-static void print_guests(const json_t *guests)
+static void print_guests(struct vcsctl *ctl, const json_t *guest_list, const json_t *guests)
 {
 	static const char *const titles[] = {
-		"GUEST", "TARGET", "STATE", ">HOST", ">PREFERS", ">MEMORY", "SINCE", "REASON",
+		"GUEST", "TARGET", "STATE", "HOST", "PREFERS", ">MEMORY", "SINCE", "REASON",
 		NULL
 	};
 	struct table *rows = table_new(titles);
@@ -101,7 +119,7 @@ static void print_guests(const json_t *guests)
 	size_t i;
 
 	json_array_foreach(guests, i, guest)
-		guest_add_row(rows, guest);
+		guest_add_row(ctl, rows, guest_list, guest);
 	table_print(rows, stdout);
 	table_free(rows);
 	putchar('\n');
@@ -111,27 +129,28 @@ static void print_guests(const json_t *guests)
 			       vcs_json_str(guest, "message"));
 }
 
-static void guest_list_print(const json_t *guest_list)
+static void guest_list_print(struct vcsctl *ctl, const json_t *guest_list)
 {
 	const json_t *guests = json_object_get(guest_list, "guests"), *host;
 	size_t i;
 
 	if (json_array_size(guests))
-		print_guests(guests);
+		print_guests(ctl, guest_list, guests);
 	else if (vcs_json_true(guest_list, "ready"))
-		puts("no managed guests; add one with \"vcsctl guest add NAME\"");
+		puts("no managed guests; add one with \"vcsctl guest add GUEST\"");
 	else
 		puts("guest list not loaded yet; vcs-guestd waits up to 30 s for other nodes");
 	if (*vcs_json_str(guest_list, "load_error"))
 		puts(vcs_json_str(guest_list, "load_error"));
 	json_array_foreach(json_object_get(guest_list, "hosts"), i, host)
 		if (*vcs_json_str(host, "unavailable_reason"))
-			printf("node %" PRId64 " cannot host guests: %s\n",
-			       vcs_json_int(host, "nodeid"),
+			printf("%s cannot host guests: %s\n",
+			       host_label(ctl, guest_list, host, "nodeid"),
 			       vcs_json_str(host, "unavailable_reason"));
 		else
-			printf("node %" PRId64 " has %" PRId64 " MiB free\n",
-			       vcs_json_int(host, "nodeid"), vcs_json_int(host, "free_mib"));
+			printf("%s has %" PRId64 " MiB free\n",
+			       host_label(ctl, guest_list, host, "nodeid"),
+			       vcs_json_int(host, "free_mib"));
 	if (vcs_json_true(guest_list, "recovering"))
 		puts("the list may be stale during a recovery; see \"vcsctl listener list\"");
 }
@@ -173,12 +192,14 @@ static int guest_list_main(struct vcsctl *ctl, int argc, char **argv)
 	vcsctl_getopt(ctl, argc, argv, "", NULL);
 	vcsctl_check_max_args(ctl, argc, argv, 0);
 	ret = guest_request("list", "", 0, &guest_list);
-	if (!ret)
+	if (!ret) {
 		guest_list_add_missing_hosts(ctl, guest_list);
+		guest_list_add_names(ctl, guest_list);
+	}
 	if (!ret && ctl->json)
 		vcsctl_print_json(guest_list);
 	else if (!ret)
-		guest_list_print(guest_list);
+		guest_list_print(ctl, guest_list);
 	json_decref(guest_list);
 	return ret;
 }
@@ -203,7 +224,7 @@ static bool guest_change_is_done(const json_t *guest, bool is_removed)
 }
 
 /* Wait for the change to take effect, so that the next command in a script sees it. */
-static int guest_wait_for_change(const struct vcsctl *ctl, const char *name, bool is_removed)
+static int guest_wait_for_change(struct vcsctl *ctl, const char *name, bool is_removed)
 {
 	uint64_t end_ms = now_ms() + GUEST_TIMEOUT_MS;
 	json_t *guest_list, *guest;
@@ -216,6 +237,7 @@ static int guest_wait_for_change(const struct vcsctl *ctl, const char *name, boo
 			break;
 		json_decref(guest_list);
 	}
+	guest_list_add_names(ctl, guest_list);
 	if (!ret && !guest_change_is_done(guest, is_removed))
 		ret = vcsctl_fail(VCSCTL_TIMEOUT,
 				  "%s: timed out waiting for the change, but the operation continues; see \"vcsctl guest list\"",
@@ -223,7 +245,7 @@ static int guest_wait_for_change(const struct vcsctl *ctl, const char *name, boo
 	else if (!ret && ctl->json)
 		vcsctl_print_json(guest ?: json_object());
 	else if (!ret && guest)
-		guest_print(guest);
+		guest_print(ctl, guest_list, guest);
 	else if (!ret)
 		printf("%s: no longer managed; it keeps its current state and will not fail over\n",
 		       name);
@@ -357,7 +379,8 @@ static bool json_field_differs(const json_t *a, const json_t *b, const char *key
 }
 
 /* Print the changes from @before to @now for each guest that was local when the drain began. */
-static void drain_print_progress(const json_t *first, const json_t *before, const json_t *now)
+static void drain_print_progress(struct vcsctl *ctl, const json_t *first, const json_t *before,
+				 const json_t *now)
 {
 	const json_t *guest, *old, *cur;
 	size_t i;
@@ -369,7 +392,7 @@ static void drain_print_progress(const json_t *first, const json_t *before, cons
 		    (json_field_differs(old, cur, "state") ||
 		     json_field_differs(old, cur, "host") ||
 		     json_field_differs(old, cur, "message")))
-			guest_print(cur);
+			guest_print(ctl, now, cur);
 	}
 	if (vcs_json_true(now, "recovering") && json_field_differs(before, now, "recovering"))
 		puts("waiting for a host to join or leave; see \"vcsctl listener list\"");
@@ -491,7 +514,7 @@ static int drain_guests(struct vcsctl *ctl, const char *cluster, bool forced)
 			ret = vcsctl_fail(VCSCTL_ERROR,
 					  "drain cancelled because vcs-guestd restarted; run this command again");
 		if (!ctl->json)
-			drain_print_progress(first, before, now);
+			drain_print_progress(ctl, first, before, now);
 		ret = ret ?: drain_prompt_blocked_guests(now);
 		json_decref(before);
 		before = now;

@@ -171,6 +171,15 @@ const char *node_label_with_id(struct vcsctl *ctl, const char *cluster, uint32_t
 	return directory_node(directory_get(ctl, cluster), nodeid)->label_with_id;
 }
 
+void node_set_json_name(struct vcsctl *ctl, const char *cluster, json_t *object, const char *id_key,
+			const char *name_key)
+{
+	const char *name = node_name(ctl, cluster, vcs_json_int(object, id_key));
+
+	if (name)
+		json_object_set_new(object, name_key, json_string(name));
+}
+
 /* The first two different nodes that an argument matches; 0 where there is none. */
 struct matches {
 	uint32_t first, second;

@@ -18,6 +18,9 @@ const char *node_name(struct vcsctl *ctl, const char *cluster, uint32_t nodeid);
 const char *node_label(struct vcsctl *ctl, const char *cluster, uint32_t nodeid);
 /* Returns "node3 (ID 3)", or "node 3" if the node has no name. */
 const char *node_label_with_id(struct vcsctl *ctl, const char *cluster, uint32_t nodeid);
+/* Set @name_key in @object to the name of the node whose ID is under @id_key, if it has a name. */
+void node_set_json_name(struct vcsctl *ctl, const char *cluster, json_t *object, const char *id_key,
+			const char *name_key);
 
 /*
  * Look up a NODE argument, which is a name, a name without its domain, an address or a node ID.

@@ -7,8 +7,8 @@ CONF, KEY, FENCE_CONF = '/etc/vcs/lab.conf', '/etc/vcs/lab.key', '/etc/vcs/fence
 
 
 def create_command(lab, nodeids=None):
-    return 'vcsctl cluster create lab ' + ' '.join(f'node{nodeid}={lab.hosts[nodeid].address}'
-                                           for nodeid in nodeids or lab.nodeids)
+    return 'vcsctl cluster create lab ' + ' '.join(
+        f'node{nodeid}={lab.hosts[nodeid].address}' for nodeid in nodeids or lab.nodeids)
 
 
 def create(lab, nodeids=None, setting=None):

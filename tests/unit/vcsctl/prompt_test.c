@@ -487,8 +487,8 @@ static void fence_lists_pending_fences(void **state)
 	(void)state;
 	world.pending[3] = 0xabc;
 	assert_int_equal(vcsctl(&cmd_fence_list, "alpha", ""), VCSCTL_OK);
-	assert_output("NODE  INCARNATION       STATE");
-	assert_output("   3  0000000000000abc  ");
+	assert_output("ID  NAME  INCARNATION       STATE");
+	assert_output(" 3  -     0000000000000abc  ");
 }
 
 static void fence_warns_of_quorum_loss(void **state)
@@ -741,6 +741,62 @@ static void confirm_is_refused_for_a_running_node(void **state)
 	world.joining = true;
 	assert_int_equal(vcsctl(&cmd_fence_confirm, "alpha 3 --yes", ""), VCSCTL_ERROR);
 	assert_int_equal(confirmed, 0);
+}
+
+#define NAMED_NODES \
+	"[node 2]\nname = db.example.org\naddress = 192.0.2.2\n" \
+	"[node 3]\nname = web.example.org\naddress = 2001:db8::3\n" \
+	"[node 4]\nname = web.example.com\naddress = 192.0.2.4\n" \
+	"[node 5]\nname = 6\naddress = 192.0.2.4\nport = 5441\n"
+
+static void node_is_a_name_or_address_or_id(void **state)
+{
+	static const char *const args[] = {
+		"alpha 2", "alpha db", "alpha DB.example.org", "alpha 192.0.2.2",
+	};
+
+	(void)state;
+	write_conf(NAMED_NODES);
+	for (size_t i = 0; i < ARRAY_SIZE(args); i++) {
+		assert_int_equal(vcsctl(&cmd_fence_node, args[i], i % 2 ? "2\n" : "db\n"),
+				 VCSCTL_OK);
+		assert_int_equal(incarnation, 0x12);
+		assert_output("alpha: db.example.org (ID 2) is a member");
+		assert_output("requested fencing of db.example.org;");
+	}
+	assert_int_equal(vcsctl(&cmd_fence_node, "alpha db", "web\n"), VCSCTL_ERROR);
+	assert_output("not fenced: got \"web\", expected db.example.org or 2");
+	assert_int_equal(vcsctl(&cmd_fence_node, "alpha db", "\n"), VCSCTL_ERROR);
+	assert_int_equal(fenced, 0);
+	world.joining = true;
+	assert_int_equal(vcsctl(&cmd_fence_confirm, "alpha 2001:DB8:0::3", "3\n"), VCSCTL_OK);
+	assert_output("alpha: web.example.org is marked as powered off");
+	remove_conf();
+}
+
+static void unknown_or_ambiguous_node_is_not_fenced(void **state)
+{
+	static const struct {
+		const char *args, *error;
+		int code;
+	} cases[] = {
+		{ "alpha web -y", "could mean ID 3 or ID 4", VCSCTL_USAGE },
+		{ "alpha 192.0.2.4 -y", "could mean ID 4 or ID 5", VCSCTL_USAGE },
+		{ "alpha 6 -y", "could mean ID 6 or ID 5", VCSCTL_USAGE },
+		{ "alpha d -y", "alpha has no node \"d\"", VCSCTL_UNKNOWN },
+		{ "alpha db.example.com -y", "has no node", VCSCTL_UNKNOWN },
+		{ "alpha 192.0.2.9 -y", "has no node", VCSCTL_UNKNOWN },
+		{ "alpha 0 -y", "has no node", VCSCTL_UNKNOWN },
+	};
+
+	(void)state;
+	write_conf(NAMED_NODES);
+	for (size_t i = 0; i < ARRAY_SIZE(cases); i++) {
+		assert_int_equal(vcsctl(&cmd_fence_node, cases[i].args, ""), cases[i].code);
+		assert_output(cases[i].error);
+		assert_int_equal(fenced, 0);
+	}
+	remove_conf();
 }
 
 static const char mtu_error[] =
@@ -1023,6 +1079,8 @@ int main(void)
 		cmocka_unit_test_setup(confirm_rejects_wrong_input, setup),
 		cmocka_unit_test_setup(stale_prompt_confirms_nothing, setup),
 		cmocka_unit_test_setup(fence_prompts_for_node_id, setup),
+		cmocka_unit_test_setup(node_is_a_name_or_address_or_id, setup),
+		cmocka_unit_test_setup(unknown_or_ambiguous_node_is_not_fenced, setup),
 		cmocka_unit_test_setup(fence_lists_pending_fences, setup),
 		cmocka_unit_test_setup(fence_warns_of_quorum_loss, setup),
 		cmocka_unit_test_setup(fence_spares_another_incarnation, setup),

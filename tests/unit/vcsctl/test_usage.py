@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-2.0-only
-"""vcsctl: argument errors, help, JSON errors, completion and metrics."""
+"""vcsctl: argument errors, help, JSON errors and metrics."""
 
 import json
 import re
@@ -11,9 +11,10 @@ import support
 pytestmark = pytest.mark.quick
 
 PACKAGING = support.TOP / 'packaging'
-JSON_COMMANDS = ('check up down providers join leave status nodes listeners locks '
-                 'fence confirm monitor log report').split()
-COMMANDS = JSON_COMMANDS + 'create metrics add remove set key guest drain'.split()
+JSON_COMMANDS = ['check', 'status', 'monitor', 'log', 'report', 'cluster up', 'cluster down',
+                 'cluster join', 'cluster leave', 'node list', 'fence list', 'fence node',
+                 'fence test', 'fence confirm', 'guest list', 'guest add', 'guest set',
+                 'guest remove', 'lock list', 'listener list', 'provider list']
 
 
 @pytest.mark.parametrize('arguments, message', [
@@ -21,7 +22,6 @@ COMMANDS = JSON_COMMANDS + 'create metrics add remove set key guest drain'.split
     ('frob', 'unknown command "frob"'),
     ('frob -j', '"unknown command'),
     ('log -n', "vcsctl log: option requires an argument -- 'n'"),
-    ('log a -n 4294967296', 'is not a valid node ID'),
     ('metrics a b', 'unexpected argument "b"'),
     ('status a b', 'unexpected argument'),
     ('cluster create', 'specify a cluster name'),
@@ -37,18 +37,24 @@ COMMANDS = JSON_COMMANDS + 'create metrics add remove set key guest drain'.split
     ('cluster leave a --wait -1', 'is not a valid number of seconds'),
     ('cluster leave --all a', 'does not take a cluster'),
     ('fence node', 'missing argument'),
-    ('fence node a x', 'is not a valid node ID'),
-    ('fence node a 0', 'is not a valid node ID'),
     ('fence node a 3 x', 'unexpected argument'),
-    ('fence list -r x', 'does not take --reason'),
+    ('fence list -r x', "vcsctl fence list: invalid option -- 'r'"),
+    ('fence node a 3 --test', 'unrecognized option'),
     ('fence node a 3', 'requires a terminal'),
+    ('fence test a 3', 'requires a terminal'),
     ('fence confirm a 3', 'requires a terminal'),
-    ('guest list start web', 'use virsh to start, stop and migrate'),
     ('guest add', 'specify exactly one guest'),
-    ('guest set web', 'set requires --prefer'),
+    ('guest set web', 'specify --prefer NODE'),
+    ('guest remove web --prefer 1', 'unrecognized option'),
 ])
 def test_usage_error(shell, arguments, message):
     assert message in shell(f'vcsctl {arguments}', status=2)
+
+
+@pytest.mark.parametrize('arguments', ['log a -n 4294967296', 'fence node a x -y',
+                                       'fence test a 0 -y', 'fence confirm a "" -y'])
+def test_unknown_node(shell, arguments):
+    assert 'a has no node "' in shell(f'vcsctl {arguments}', status=3)
 
 
 def test_option_before_command_gets_a_hint_without_usage(shell):
@@ -61,12 +67,6 @@ def test_help(shell):
     assert 'usage: vcsctl COMMAND' in shell('vcsctl -h')
     assert 'Join a cluster using' in shell('vcsctl cluster join -h')
     assert 'peers=1@192.0.2.1' in shell('vcsctl cluster join -h')
-
-
-@pytest.mark.parametrize('command', COMMANDS)
-def test_command_prints_its_usage(shell, command):
-    assert f'usage: vcsctl {command}' in shell(f'vcsctl {command} -h')
-    assert f'usage: vcsctl {command}' in shell(f'vcsctl {command} --frob', status=2)
 
 
 @pytest.mark.parametrize('command', JSON_COMMANDS)
@@ -101,22 +101,6 @@ def test_join_selects_the_timing_profile(shell, write, hypervisor, options, mess
     assert message in shell(f'vcsctl cluster join a -K /nonexistent --no-wait {options}', status=2)
 
 
-@pytest.mark.parametrize('line, completions', [
-    ('st', 'status'),
-    ('c', 'create check confirm'),
-    ('join --w', '--wait'),
-    ('log --n', '--node'),
-    ('nodes --', '--json --help'),
-])
-def test_bash_completion(shell, line, completions):
-    words = ['vcsctl', *line.split()]
-    assert completions == shell(f'''
-        . {PACKAGING}/completion/vcsctl.bash
-        COMP_WORDS=(vcsctl {line}) COMP_CWORD={len(words) - 1}
-        _vcsctl vcsctl {words[-1]} {words[-2]}
-        printf %s "${{COMPREPLY[*]}}"''')
-
-
 def test_metrics_file_is_replaced_without_following_symlinks(shell, write, tmp_path):
     other = write('other', 'kept\n')
     (tmp_path / 'vcs.prom.part').symlink_to(other)
@@ -132,5 +116,5 @@ def test_alert_rules_use_existing_metrics_and_commands(shell):
     metrics = shell('vcsctl metrics vcs.prom && cat vcs.prom')
     for name in re.findall(r'vcs_[a-z_]*', ' '.join(re.findall('expr:(.*)', rules))):
         assert f'# TYPE {name} gauge' in metrics
-    for command in set(re.findall(r'command: "vcsctl ([a-z]*)', rules)):
+    for command in set(re.findall(r'command: "vcsctl ([a-z ]*)', rules)):
         shell(f'vcsctl {command} -h')

@@ -89,6 +89,7 @@ static int remote_run(const struct conf_node *node, bool is_local, const char *c
  */
 
 struct liveness {
+	struct vcsctl *ctl;
 	const struct conf *conf;
 	const struct conf_node *self;
 	int healthy_score;
@@ -164,8 +165,9 @@ static int liveness_measure_writes(const struct liveness *liveness, const int *s
 					  0;
 		if (scores[i] > liveness->healthy_score)
 			return vcsctl_fail(VCSCTL_ERROR,
-					   "cannot check write access on node %u; root needs passwordless ssh to it, and its disks must respond",
-					   node->nodeid);
+					   "cannot check write access on %s; root needs passwordless ssh to it, and its disks must respond",
+					   node_label(liveness->ctl, liveness->conf->cluster,
+						      node->nodeid));
 	}
 	return VCSCTL_OK;
 }
@@ -254,6 +256,7 @@ struct fence_test {
 	struct conf conf;
 	const struct conf_node *self;
 	const struct conf_node *node;	/* the node under test */
+	const char *label;		/* its name in messages */
 	struct config *config;
 	struct target *target;
 	const struct device *device;	/* selected device; see next_tested_device() */
@@ -298,9 +301,10 @@ static int test_measure_liveness(struct fence_test *test, const char *loss)
 	for (i = 0; i < conf->nr_nodes; i++)
 		if (&conf->nodes[i] != test->node && test->now[i] < test->before[i])
 			return vcsctl_fail(VCSCTL_ERROR,
-					   "FAILED: node %u %s: %s assigns its fence device to node %u. Correct the file on every node immediately",
-					   conf->nodes[i].nodeid, loss, FENCE_CONF,
-					   test->node->nodeid);
+					   "FAILED: %s %s: %s assigns its fence device to %s. Correct the file on every node immediately",
+					   node_label(test->ctl, test->cluster,
+						      conf->nodes[i].nodeid), loss, FENCE_CONF,
+					   test->label);
 	return VCSCTL_OK;
 }
 
@@ -312,13 +316,13 @@ static int verify_power_fence(struct fence_test *test)
 		if (test_measure_liveness(test, "stopped responding"))
 			return VCSCTL_ERROR;
 		if (!target_liveness_score(test, test->now)) {
-			printf("only node %u stopped responding\n", test->node->nodeid);
+			printf("only %s stopped responding\n", test->label);
 			return VCSCTL_OK;
 		}
 	}
 	return vcsctl_fail(VCSCTL_ERROR,
-			   "FAILED: node %u still responds: its fence device in %s controls another host, or none. Correct the file on every node immediately",
-			   test->node->nodeid, FENCE_CONF);
+			   "FAILED: %s still responds: its fence device in %s controls another host, or none. Correct the file on every node immediately",
+			   test->label, FENCE_CONF);
 }
 
 static int verify_storage_fence(struct fence_test *test)
@@ -331,12 +335,12 @@ static int verify_storage_fence(struct fence_test *test)
 			return VCSCTL_ERROR;
 		if (target_liveness_score(test, test->now))
 			return vcsctl_fail(VCSCTL_ERROR,
-					   "FAILED: node %u can still write to %d of %d disks: %s has the wrong key or port for it, or omits a disk. Correct the file on every node immediately",
-					   test->node->nodeid,
+					   "FAILED: %s can still write to %d of %d disks: %s has the wrong key or port for it, or omits a disk. Correct the file on every node immediately",
+					   test->label,
 					   target_liveness_score(test, test->now),
 					   test->liveness.healthy_score, FENCE_CONF);
 	}
-	printf("only node %u lost write access\n", test->node->nodeid);
+	printf("only %s lost write access\n", test->label);
 	return VCSCTL_OK;
 }
 
@@ -345,8 +349,8 @@ static int run_agent(struct fence_test *test, const struct device *device, const
 	char output[2 * AGENT_TEXT_MAX];
 	struct agent_result result;
 
-	printf("%s: running action %s for node %u\n", device->name ?: device->agent, action,
-	       test->node->nodeid);
+	printf("%s: running action %s for %s\n", device->name ?: device->agent, action,
+	       test->label);
 	result = agent_run(device, action);
 	if (result.end == AGENT_EXITED && !result.code)
 		return VCSCTL_OK;
@@ -368,8 +372,8 @@ static int fence_delay_commit(struct change *change, uint32_t nodeid, uint32_t m
 {
 	uint64_t end = now_ms() + RETURN_TIMEOUT_S * 1000;
 
-	printf("waiting for node %u to rejoin; vcs@%s must be running on it\n", nodeid,
-	       change->conf.cluster);
+	printf("waiting for %s to rejoin; vcs@%s must be running on it\n",
+	       change_node_name(change, nodeid), change->conf.cluster);
 	while (!change_is_member(change, nodeid) && now_ms() < end)
 		sleep(1);
 	return change_apply(change, fence_delay_edit, &ms);
@@ -402,15 +406,16 @@ static int fence_delay_update(const struct fence_test *test)
 	if (test->conf.nr_nodes != 2 || nodeid < test->self->nodeid ||
 	    !tested_level_is_first_power_level(test))
 		return VCSCTL_OK;
-	printf("node %u was powered off after %.1f s\n", nodeid, test->took_ms / 1000.0);
+	printf("%s was powered off after %.1f s\n", test->label, test->took_ms / 1000.0);
 	if (nodelist_get(test->ctl, test->cluster, &change.nodelist) ||
 	    change.nodelist.stored_version < 0) {
 		printf("add \"fence_delay = %u\" to %s on both nodes\n", ms, test->conf.path);
 	} else if (change.nodelist.two_node) {
 		ret = fence_delay_commit(&change, nodeid, ms);
 		if (!ret)
-			printf("node %u now has a fence delay of %u s before it fences node %u\n",
-			       nodeid, ms / 1000, test->self->nodeid);
+			printf("%s now has a fence delay of %u s before it fences %s\n",
+			       test->label, ms / 1000,
+			       change_node_name(&change, test->self->nodeid));
 	}
 	nodelist_free(&change.nodelist);
 	return ret;
@@ -420,12 +425,12 @@ static int wait_for_target_return(const struct fence_test *test)
 {
 	uint64_t end = now_ms() + RETURN_TIMEOUT_S * 1000;
 
-	printf("waiting for node %u to return\n", test->node->nodeid);
+	printf("waiting for %s to return\n", test->label);
 	for (; now_ms() < end; sleep(2))
 		if (liveness_is_restored(&test->liveness, test->node))
 			return VCSCTL_OK;
-	return vcsctl_fail(VCSCTL_TIMEOUT, "node %u has not returned after %d minutes; %s",
-			   test->node->nodeid, RETURN_TIMEOUT_S / 60,
+	return vcsctl_fail(VCSCTL_TIMEOUT, "%s has not returned after %d minutes; %s",
+			   test->label, RETURN_TIMEOUT_S / 60,
 			   test->device->storage ? "restore its disk access" : "power it on");
 }
 
@@ -519,9 +524,11 @@ static int choose_device(struct fence_test *test, const char *name)
 		test->device = device;
 	}
 	if (!test->device)
-		return vcsctl_fail(VCSCTL_UNKNOWN, FENCE_CONF " has no device %s for node %u",
-				   name, test->node->nodeid);
-	test->liveness = (struct liveness){ .conf = &test->conf, .self = test->self };
+		return vcsctl_fail(VCSCTL_UNKNOWN, FENCE_CONF " has no device %s for %s",
+				   name, test->label);
+	test->liveness = (struct liveness){
+		.ctl = test->ctl, .conf = &test->conf, .self = test->self,
+	};
 	return liveness_init(&test->liveness, test->device->storage);
 }
 
@@ -538,19 +545,19 @@ static int check_quorum(const struct fence_test *test)
 	json_decref(member);
 	return quorate ? VCSCTL_OK :
 		vcsctl_fail(VCSCTL_ERROR,
-			    "%s would not be quorate without node %u; start the other nodes first",
-			    test->cluster, test->node->nodeid);
+			    "%s would not be quorate without %s; start the other nodes first",
+			    test->cluster, test->label);
 }
 
 /* Unmount GFS2 on the target, but keep it a member: leaving would deactivate its shared LVs. */
 static int target_unmount(const struct fence_test *test)
 {
-	printf("running on node %u, using ssh: " UNMOUNT "\n", test->node->nodeid);
+	printf("running on %s, using ssh: " UNMOUNT "\n", test->label);
 	if (!remote_run(test->node, false, UNMOUNT))
 		return VCSCTL_OK;
 	return vcsctl_fail(VCSCTL_ERROR,
-			   "node %u cannot unmount its filesystems; stop the processes that use GFS2 on it",
-			   test->node->nodeid);
+			   "%s cannot unmount its filesystems; stop the processes that use GFS2 on it",
+			   test->label);
 }
 
 /* Make the target leave cleanly, which avoids data loss and a fence by the cluster. */
@@ -564,11 +571,11 @@ static int target_leave(const struct fence_test *test)
 	snprintf(command, sizeof(command), UNMOUNT " && sync && vcsctl cluster down %s",
 		 test->cluster);
 	if (vcsctl_is_member(test->ctl, test->cluster, nodeid)) {
-		printf("running on node %u, using ssh: %s\n", nodeid, command);
+		printf("running on %s, using ssh: %s\n", test->label, command);
 		if (remote_run(test->node, false, command))
 			fprintf(stderr,
-				"The command failed. Stop everything that uses the cluster on node %u, and run the command there manually. The test continues once the node has left; press Ctrl-C to abort.\n",
-				nodeid);
+				"The command failed. Stop everything that uses the cluster on %s, and run the command there manually. The test continues once the node has left; press Ctrl-C to abort.\n",
+				test->label);
 	}
 	while (vcsctl_is_member(test->ctl, test->cluster, nodeid))
 		sleep(1);
@@ -576,8 +583,8 @@ static int target_leave(const struct fence_test *test)
 	fences = json_array_size(found);
 	json_decref(found);
 	return fences ? vcsctl_fail(VCSCTL_ERROR,
-				    "node %u failed instead of leaving, and the cluster is now fencing it",
-				    nodeid) : VCSCTL_OK;
+				    "%s failed instead of leaving, and the cluster is now fencing it",
+				    test->label) : VCSCTL_OK;
 }
 
 static int test_prompt(const struct fence_test *test)
@@ -588,10 +595,11 @@ static int test_prompt(const struct fence_test *test)
 	for_each_tested_device(device, test)
 		fprintf(stderr, "fence device: %s, plug %s\n",
 			device->name ?: device->agent, device->plug);
-	fprintf(stderr, "Node %u will unmount GFS2 and lose its %s.\n"
+	fprintf(stderr, "%s will unmount GFS2 and lose its %s.\n"
 			"If fence.conf is wrong, ANOTHER HOST MAY LOSE ITS %s.\n"
 			"Move critical workloads elsewhere before you continue.\n",
-		test->node->nodeid, storage ? "disks" : "power", storage ? "DISKS" : "POWER");
+		node_label_with_id(test->ctl, test->cluster, test->node->nodeid),
+		storage ? "disks" : "power", storage ? "DISKS" : "POWER");
 	return node_prompt(test->ctl, test->cluster, test->node->nodeid, "test it", "tested");
 }
 
@@ -611,11 +619,11 @@ static int test_measure_baseline(struct fence_test *test)
 		return VCSCTL_OK;
 	if (test->device->storage)
 		return vcsctl_fail(VCSCTL_ERROR,
-				   "node %u cannot write to all disks, so the test would prove nothing; restore its disk access first",
-				   test->node->nodeid);
+				   "%s cannot write to all disks, so the test would prove nothing; restore its disk access first",
+				   test->label);
 	return vcsctl_fail(VCSCTL_ERROR,
-			   "node %u does not respond to ping, so the test would prove nothing; power it on and allow ping",
-			   test->node->nodeid);
+			   "%s does not respond to ping, so the test would prove nothing; power it on and allow ping",
+			   test->label);
 }
 
 static int target_prepare_for_fence(struct fence_test *test)
@@ -653,8 +661,8 @@ static int test_prepare(struct fence_test *test, uint32_t nodeid)
 		return vcsctl_fail(VCSCTL_UNKNOWN, "%s has no [node %u]", conf->path, nodeid);
 	if (test->node == test->self)
 		return vcsctl_fail(VCSCTL_ERROR,
-				   "node %u is the local node; run the test from another node",
-				   nodeid);
+				   "%s is the local node; run the test from another node",
+				   test->label);
 	test->config = config_load(FENCE_CONF, error);
 	if (!test->config)
 		return vcsctl_fail(VCSCTL_ERROR, "%s", error);
@@ -663,7 +671,7 @@ static int test_prepare(struct fence_test *test, uint32_t nodeid)
 		return vcsctl_fail(VCSCTL_ERROR, FENCE_CONF ": " CONFIG_MSG_DUPLICATE,
 				   test->target->duplicate_nodeid);
 	return test->target ? VCSCTL_OK :
-		vcsctl_fail(VCSCTL_UNKNOWN, FENCE_CONF " has no agent for node %u", nodeid);
+		vcsctl_fail(VCSCTL_UNKNOWN, FENCE_CONF " has no agent for %s", test->label);
 }
 
 static int fence_test_run(struct vcsctl *ctl, const char *cluster, uint32_t nodeid,
@@ -674,6 +682,7 @@ static int fence_test_run(struct vcsctl *ctl, const char *cluster, uint32_t node
 
 	setvbuf(stdout, NULL, _IOLBF, 0);
 	conf_locate(&test.conf, cluster);
+	test.label = node_label(ctl, cluster, nodeid);
 	ret = conf_load(&test.conf) ?: test_prepare(&test, nodeid) ?: choose_device(&test, device);
 	if (!ret && !yes)
 		ret = test_prompt(&test);
@@ -683,8 +692,8 @@ static int fence_test_run(struct vcsctl *ctl, const char *cluster, uint32_t node
 						     target_prepare_for_fence(&test);
 	ret = ret ?: test_fence_and_restore(&test);
 	if (!ret) {
-		printf("%s: node %u is back; the fence test passed and was recorded%s\n", cluster,
-		       nodeid, test.device->storage ? "; mount its filesystems again" : "");
+		printf("%s: %s is back; the fence test passed and was recorded%s\n", cluster,
+		       test.label, test.device->storage ? "; mount its filesystems again" : "");
 		ret = fence_delay_update(&test);
 	}
 	free(test.liveness.write_script);

@@ -21,6 +21,7 @@
 #include "lib/fence_agent.h"
 #include "lib/fence_distrust.h"
 #include "lib/packet.h"
+#include "vcsctl/node_name.h"
 #include "vcsctl/nodelist/nodelist.h"
 #include "vcsctl/probe.h"
 #include "journal_activity.h"
@@ -30,6 +31,7 @@
 enum power_state { POWER_UNKNOWN = -1, POWER_ON = 0, POWER_OFF = 2 };
 
 struct override {
+	struct vcsctl *ctl;
 	struct conf conf;
 	/* The nodes declared powered off; family is 0 if the address is unknown. */
 	struct conf_node nodes[VCS_NODELIST_MAX_NODES];
@@ -46,16 +48,22 @@ struct override {
 	bool recorded[VCS_NODELIST_MAX_NODES];
 };
 
-static int refuse_running_node(const struct conf_node *node, const char *evidence,
-			       const char *remedy)
+static const char *label_of(const struct override *override, uint32_t nodeid)
 {
-	return vcsctl_fail(VCSCTL_ERROR, "refused: node %u is still running: %s. %s",
-			   node->nodeid, evidence, remedy);
+	return node_label(override->ctl, override->conf.path, nodeid);
+}
+
+static int refuse_running_node(const struct override *override, const struct conf_node *node,
+			       const char *evidence, const char *remedy)
+{
+	return vcsctl_fail(VCSCTL_ERROR, "refused: %s is still running: %s. %s",
+			   label_of(override, node->nodeid), evidence, remedy);
 }
 
 /* Load the cluster state and the node addresses. The kernel's nodelist overrides NAME.conf. */
-static int load_nodes(struct override *override, struct vcsctl *ctl, const uint32_t *nodeids)
+static int load_nodes(struct override *override, const uint32_t *nodeids)
 {
+	struct vcsctl *ctl = override->ctl;
 	struct conf *conf = &override->conf;
 	const struct conf_node *configured;
 	const struct nodelist_entry *entry;
@@ -93,8 +101,8 @@ static int load_nodes(struct override *override, struct vcsctl *ctl, const uint3
 		node->nodeid = nodeids[i];
 		if (!node->family)
 			fprintf(stderr,
-				"node %u: %s has no address for it, so the network is NOT checked\n",
-				node->nodeid, conf->path);
+				"%s: %s has no address for it, so the network is NOT checked\n",
+				label_of(override, node->nodeid), conf->path);
 	}
 	nodelist_free(&nodelist);
 	return VCSCTL_OK;
@@ -111,10 +119,11 @@ static int check_not_live_members(const struct override *override)
 
 	for (node = override->nodes; node < override->nodes + override->nr_nodes; node++) {
 		if (node->nodeid == vcs_json_int(override->snapshot.cluster, "local_node"))
-			return refuse_running_node(node, "it is this node",
+			return refuse_running_node(override, node, "it is this node",
 						   "Check the node ID with \"vcsctl status\"");
 		if (snapshot_has_live_peer(&override->snapshot, node->nodeid))
-			return refuse_running_node(node, "it is a member and sends heartbeats",
+			return refuse_running_node(override, node,
+						   "it is a member and sends heartbeats",
 						   "Check the node ID with \"vcsctl node list\"");
 	}
 	return VCSCTL_OK;
@@ -181,7 +190,7 @@ static int check_other_partition(const struct override *override)
 	}
 	if (!powered || MAX(votes, 0) < vcs_json_int(override->snapshot.cluster, "quorum"))
 		return VCSCTL_OK;
-	return refuse_running_node(powered, "its fence device reports \"on\"",
+	return refuse_running_node(override, powered, "its fence device reports \"on\"",
 				   "Nothing was powered off, because this node is not quorate and the missing nodes may be quorate. Run \"vcsctl status\" on them; if they are hung, power them off manually");
 }
 
@@ -194,12 +203,12 @@ static enum power_state fence_with_device(const struct override *override,
 	struct agent_result result;
 
 	if (device_is_distrusted(override, target, device)) {
-		fprintf(stderr, "node %u: %s is NOT used: it " DISTRUST_REASON "\n",
-			target->nodeid, device->agent);
+		fprintf(stderr, "%s: %s is NOT used: it " DISTRUST_REASON "\n",
+			label_of(override, target->nodeid), device->agent);
 		return POWER_UNKNOWN;
 	}
-	fprintf(stderr, "node %u: fencing with %s (at most %d s) ... ", target->nodeid,
-		device->agent, device->timeout);
+	fprintf(stderr, "%s: fencing with %s (at most %d s) ... ",
+		label_of(override, target->nodeid), device->agent, device->timeout);
 	result = agent_run(device, "off");
 	if (result.end == AGENT_EXITED && !result.code)
 		fputs("done\n", stderr);
@@ -234,7 +243,7 @@ static int fence_node(struct override *override, size_t index)
 		return VCSCTL_OK;
 	snprintf(evidence, sizeof(evidence), "its fence device (%s, plug %s) reports \"on\"",
 		 still_on->agent, still_on->plug);
-	return refuse_running_node(&override->nodes[index], evidence,
+	return refuse_running_node(override, &override->nodes[index], evidence,
 				   "Power it off, or correct fence.conf if that device controls another host");
 }
 
@@ -274,8 +283,8 @@ static int load_targets(struct override *override)
 		target = config_target(config, conf->cluster, override->nodes[i].nodeid);
 		ambiguity = target ? target_unsafe_reason(override, config, target) : NULL;
 		if (ambiguity) {
-			fprintf(stderr, "node %u: its fence device is NOT used: %s\n",
-				target->nodeid, ambiguity);
+			fprintf(stderr, "%s: its fence device is NOT used: %s\n",
+				label_of(override, target->nodeid), ambiguity);
 			target_free(target);
 		} else {
 			override->targets[i] = target;
@@ -288,19 +297,20 @@ static int load_targets(struct override *override)
 /* Record the nodes as declared off, so that vcs-fenced does not power them on after a fence. */
 static void record_declared_off(struct override *override)
 {
-	const char *cluster = override->conf.cluster;
+	const char *cluster = override->conf.cluster, *label;
 	uint32_t nodeid;
 	size_t i;
 
 	for (i = 0; i < override->nr_nodes; i++) {
 		nodeid = override->nodes[i].nodeid;
+		label = label_of(override, nodeid);
 		if (declared_off_lookup(cluster, nodeid))
 			continue;
 		override->recorded[i] = declared_off_add(cluster, nodeid);
 		if (!override->recorded[i])
 			fprintf(stderr,
-				"node %u: cannot record that it is powered off: %m; a fence with action=reboot may power it on\n",
-				nodeid);
+				"%s: cannot record that it is powered off: %m; a fence with action=reboot may power it on\n",
+				label);
 	}
 }
 
@@ -314,14 +324,15 @@ static int fence_nodes(struct override *override)
 	return ret;
 }
 
-static int refuse_active_address(const struct conf_node *node, const char *activity)
+static int refuse_active_address(const struct override *override, const struct conf_node *node,
+				 const char *activity)
 {
 	char address[INET6_ADDRSTRLEN], evidence[128];
 
 	snprintf(evidence, sizeof(evidence), "%s %s",
 		 conf_format_address(node->family, &node->addr, address, sizeof(address)),
 		 activity);
-	return refuse_running_node(node, evidence,
+	return refuse_running_node(override, node, evidence,
 				   "Power it off or, if another host has taken this address, remove the address from that host");
 }
 
@@ -347,7 +358,7 @@ static int check_no_packets(const struct override *override)
 				  "cannot check for cluster packets from the nodes: %m");
 	for (i = 0; i < nr; i++) {
 		if (!ret && fds[i].revents)
-			ret = refuse_active_address(&override->nodes[i], "sends packets");
+			ret = refuse_active_address(override, &override->nodes[i], "sends packets");
 		if (fds[i].fd >= 0)
 			close(fds[i].fd);
 	}
@@ -360,7 +371,8 @@ static int check_no_ping_reply(const struct override *override)
 
 	if (found < 0)
 		return vcsctl_fail(VCSCTL_ERROR, "cannot ping the nodes: %s", strerror(-found));
-	return found ? refuse_active_address(&override->nodes[found - 1], "replies to ping") :
+	return found ? refuse_active_address(override, &override->nodes[found - 1],
+					     "replies to ping") :
 		       VCSCTL_OK;
 }
 
@@ -456,11 +468,11 @@ static int check_and_fence(struct override *override)
 
 int override_verify_off(struct vcsctl *ctl, const char *cluster, const uint32_t *nodeids, size_t nr)
 {
-	struct override override = { .nr_nodes = nr };
+	struct override override = { .ctl = ctl, .nr_nodes = nr };
 	int ret;
 
 	conf_locate(&override.conf, cluster);
-	ret = load_nodes(&override, ctl, nodeids) ?: check_not_live_members(&override) ?:
+	ret = load_nodes(&override, nodeids) ?: check_not_live_members(&override) ?:
 	      check_and_fence(&override);
 	while (nr--) {
 		if (ret && override.recorded[nr])

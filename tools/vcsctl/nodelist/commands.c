@@ -41,7 +41,7 @@ static int add_choose_nodeid(struct change *change, struct add_args *args)
 					   change->conf.cluster, node->nodeid);
 		if (!has_address || (!has_name && *args->host.name))
 			return vcsctl_fail(VCSCTL_USAGE,
-					   "node %s already exists with address %s; use \"vcsctl node set\" to change it",
+					   "%s already exists with address %s; use \"vcsctl node set\" to change it",
 					   change_node_name(change, node->nodeid), address);
 		args->nodeid = node->nodeid;
 		return VCSCTL_OK;
@@ -128,11 +128,11 @@ static void add_print_next_steps(struct change *change, const struct add_args *a
 		      cluster, cluster);
 	if (!nodelist_find(&change->nodelist, args->nodeid)->votes)
 		change_printf(change,
-			      "After it has joined, give it a vote:\n  vcsctl node set %s %u votes=1\n",
-			      cluster, args->nodeid);
+			      "After it has joined, give it a vote:\n  vcsctl node set %s %s votes=1\n",
+			      cluster, host);
 	if (has_fence_conf)
 		change_printf(change, "Test its fence device before putting it into service:\n"
-				      "  vcsctl fence test %s %u\n", cluster, args->nodeid);
+				      "  vcsctl fence test %s %s\n", cluster, host);
 }
 
 static int add_node(struct change *change, struct add_args *args)
@@ -352,8 +352,8 @@ static int remove_prompt(struct change *change, const struct remove_args *args)
 		nodeid = args->nodeids[i];
 		if (nodelist_find(&change->nodelist, nodeid)->state != VCS_NODELIST_ACTIVE)
 			continue;
-		fprintf(stderr, "%s (node %u) %s. Its removal cannot be undone.\n",
-			change_node_name(change, nodeid), nodeid,
+		fprintf(stderr, "%s %s. Its removal cannot be undone.\n",
+			node_label_with_id(change->ctl, change->conf.path, nodeid),
 			remove_describe_node(change, nodeid));
 		vcsctl_require_terminal(change->ctl);
 		ret = node_prompt(change->ctl, change->conf.path, nodeid, "remove it", "removed");

@@ -1,0 +1,253 @@
+// SPDX-License-Identifier: GPL-2.0-only
+/*
+ * vcsctl fence confirm: the administrator asserts that a node can no longer do I/O. The kernel
+ * trusts that assertion, so the command prompts first. The request applies only to the incarnations
+ * that were displayed.
+ */
+#include <inttypes.h>
+#include <string.h>
+#include <time.h>
+#include "vcsctl/node_name.h"
+#include "vcsctl/status/status.h"
+#include "fence.h"
+#include "override.h"
+
+static void confirm_print_fence(const json_t *fence)
+{
+	int64_t age = vcs_json_int(fence, "since_ms");
+	int64_t now = (int64_t)time(NULL) * 1000;
+	char ago[32], when[48];
+
+	fprintf(stderr, "  incarnation  %s\n", vcsctl_incarnation_text(fence));
+	fprintf(stderr, "  since        %s, %s ago\n",
+		time_text((now - age) * 1000000, when, sizeof(when)),
+		age_text(age, ago, sizeof(ago)));
+	fprintf(stderr, "  state        %s, attempts: %" PRId64 "\n",
+		vcs_json_str(fence, "fence_state"),
+		vcs_json_int(fence, "attempts"));
+	fprintf(stderr, "  reason       %s\n", vcs_json_str(fence, "reason"));
+}
+
+static void confirm_print_warning(struct vcsctl *ctl, const char *cluster, uint32_t nodeid,
+				  const json_t *pending)
+{
+	json_t *log = vcsctl_dump(ctl, VCS_CMD_GET_LOG, cluster);
+	const char *result = vcs_json_str(vcsctl_last_fence_attempt(log, nodeid), "text");
+	const json_t *fence;
+	size_t i;
+
+	fprintf(stderr, "%s: %s is waiting to be fenced\n", cluster,
+		node_label_with_id(ctl, cluster, nodeid));
+	json_array_foreach(pending, i, fence)
+		confirm_print_fence(fence);
+	fprintf(stderr, "  last result  %s\n\n", *result ? result : "none");
+	fprintf(stderr, "The cluster will treat %s as fenced and recover its data.\n"
+			"If the node is still running and can write, data will be LOST OR CORRUPTED.\n"
+			"Make sure that it is powered off, or has rebooted after a storage fence.\n"
+			"Unless it is storage-fenced, its fence device will be tried once more.\n",
+		node_label(ctl, cluster, nodeid));
+	json_decref(log);
+}
+
+static int confirm_fail_not_pending(struct vcsctl *ctl, const char *cluster, uint32_t nodeid)
+{
+	if (vcsctl_is_suspect(ctl, cluster, nodeid) && !vcsctl_is_quorate(ctl, cluster))
+		return vcsctl_fail(VCSCTL_INQUORATE,
+				   "%s: %s is not responding, but a confirmation cannot restore quorum; "
+				   QUORUM_REMEDY, cluster, node_label(ctl, cluster, nodeid));
+	return vcsctl_fail(VCSCTL_UNKNOWN,
+			   "%s: %s is %s and has no pending fence, so there is nothing to confirm; see \"vcsctl fence list\"",
+			   cluster, node_label(ctl, cluster, nodeid),
+			   vcsctl_is_member(ctl, cluster, nodeid) ? "a member" : "not a member");
+}
+
+static bool fences_have_same_incarnations(const json_t *a, const json_t *b)
+{
+	size_t i, nr = json_array_size(a);
+
+	if (nr != json_array_size(b))
+		return false;
+	for (i = 0; i < nr; i++)
+		if (strcmp(vcs_json_str(json_array_get(a, i), "incarnation"),
+			   vcs_json_str(json_array_get(b, i), "incarnation")))
+			return false;
+	return true;
+}
+
+/* Prompt for confirmation. Fails if the user declines, or the pending fences changed meanwhile. */
+static int confirm_prompt(struct vcsctl *ctl, const char *cluster, uint32_t nodeid,
+			  const json_t *shown)
+{
+	json_t *now;
+	int ret;
+
+	confirm_print_warning(ctl, cluster, nodeid, shown);
+	ret = node_prompt(ctl, cluster, nodeid, "confirm", "confirmed");
+	now = vcsctl_pending_fences(ctl, cluster, nodeid);
+	if (!ret && !json_array_size(now))
+		ret = vcsctl_fail(VCSCTL_UNKNOWN,
+				  "not confirmed: %s no longer has a pending fence",
+				  node_label(ctl, cluster, nodeid));
+	else if (!ret && !fences_have_same_incarnations(shown, now))
+		ret = vcsctl_fail(VCSCTL_ERROR,
+				  "not confirmed: the pending fence is now for another incarnation of %s; check again",
+				  node_label(ctl, cluster, nodeid));
+	json_decref(now);
+	return ret;
+}
+
+/* Confirm the fence of @nodeid. If @fence is not NULL, confirm only the incarnation in @fence. */
+static int confirm_send(struct vcsctl *ctl, const char *cluster, uint32_t nodeid,
+			const json_t *fence)
+{
+	vcsctl_begin(ctl, VCS_CMD_FENCE_CONFIRM);
+	vcsctl_put(ctl, VCS_A_CLUSTER, cluster);
+	vcsctl_put_node(ctl, nodeid);
+	if (fence)
+		vcsctl_put_incarnation(ctl, fence);
+	return vcsctl_call(ctl);
+}
+
+/*
+ * Returns true if all @pending fences are in the state "storage-fenced". Confirming these fences
+ * asserts that the node has rebooted, not that it is powered off.
+ */
+static bool is_storage_fenced(const json_t *pending)
+{
+	const json_t *fence;
+	size_t i;
+
+	json_array_foreach(pending, i, fence)
+		if (strcmp(vcs_json_str(fence, "fence_state"), "storage-fenced"))
+			return false;
+	return true;
+}
+
+/* Run the safety checks, then confirm only the incarnations in @shown, not any newer ones. */
+static int confirm_fences(struct vcsctl *ctl, const char *cluster, uint32_t nodeid,
+			  const json_t *shown)
+{
+	const json_t *fence;
+	int ret = VCSCTL_OK;
+	size_t i;
+
+	if (!is_storage_fenced(shown))
+		ret = override_verify_off(ctl, cluster, &nodeid, 1);
+	json_array_foreach(shown, i, fence)
+		if (!ret)
+			ret = confirm_send(ctl, cluster, nodeid, fence);
+	if (ret)
+		return ret;
+	if (ctl->json)
+		printf("{}\n");
+	else if (vcsctl_is_quorate(ctl, cluster))
+		printf("%s: %s is confirmed as fenced\n", cluster,
+		       node_label(ctl, cluster, nodeid));
+	else
+		printf("%s: confirmation accepted for %s; "
+		       "it takes effect when the cluster is quorate\n",
+		       cluster, node_label(ctl, cluster, nodeid));
+	return VCSCTL_OK;
+}
+
+/* Returns the cluster's status if this node is waiting for its first view, otherwise NULL. */
+static json_t *get_cluster_if_joining(struct vcsctl *ctl, const char *name)
+{
+	struct vcs_error e;
+	json_t *cluster = vcsctl_get_cluster(ctl, name, &e);
+
+	if (cluster && !strcmp(vcs_json_str(cluster, "state"), "joining"))
+		return cluster;
+	json_decref(cluster);
+	return NULL;
+}
+
+/* Declare @nodeid powered off while this node is joining, so the cluster can form without it. */
+static int confirm_while_joining(struct vcsctl *ctl, const json_t *waiting, uint32_t nodeid,
+				 bool yes)
+{
+	const char *cluster = vcs_json_str(waiting, "cluster");
+	const char *label = node_label(ctl, cluster, nodeid);
+	int ret = VCSCTL_OK;
+
+	if (!yes) {
+		fprintf(stderr, "%s: this node is waiting for other nodes to form a cluster\n"
+				"%s\n\n"
+				"The cluster may form without %s, and recover that node's data.\n"
+				"If %s is running, or starts before the cluster has formed, there may be\n"
+				"TWO CLUSTERS, and all data may be LOST OR CORRUPTED.\n"
+				"vcsctl will try to power off %s with its fence device, but YOU must make\n"
+				"sure that the node is off, and stays off until the cluster has formed.\n"
+				"Nodes that were added while the local node was down are unknown here, and must\n"
+				"also be off. If in doubt, copy /etc/vcs from the node that ran last.\n",
+			cluster, vcs_json_str(waiting, "reason"),
+			node_label_with_id(ctl, cluster, nodeid), label, label);
+		ret = node_prompt(ctl, cluster, nodeid, "confirm", "confirmed");
+	}
+	ret = ret ?: override_verify_off(ctl, cluster, &nodeid, 1) ?:
+	      confirm_send(ctl, cluster, nodeid, NULL);
+	if (ret)
+		return ret;
+	if (ctl->json)
+		printf("{}\n");
+	else
+		printf("%s: %s is marked as powered off; "
+		       "the cluster forms without it once enough other nodes have joined\n",
+		       cluster, label);
+	return VCSCTL_OK;
+}
+
+static int confirm_main(struct vcsctl *ctl, int argc, char **argv)
+{
+	static const struct option options[] = {
+		{ "yes", no_argument, NULL, 'y' },
+		{ 0 }
+	};
+	const char *cluster;
+	json_t *shown, *waiting;
+	bool yes = false;
+	uint32_t nodeid;
+	int ret;
+
+	while (vcsctl_getopt(ctl, argc, argv, "y", options) != -1)
+		yes = true;
+	ret = fence_parse_target(ctl, argc, argv, yes, &cluster, &nodeid);
+	if (ret)
+		return ret;
+	waiting = get_cluster_if_joining(ctl, cluster);
+	if (waiting) {
+		ret = confirm_while_joining(ctl, waiting, nodeid, yes);
+		json_decref(waiting);
+		return ret;
+	}
+	shown = vcsctl_pending_fences(ctl, cluster, nodeid);
+	if (!json_array_size(shown))
+		ret = confirm_fail_not_pending(ctl, cluster, nodeid);
+	else if (!yes)
+		ret = confirm_prompt(ctl, cluster, nodeid, shown);
+	if (!ret)
+		ret = confirm_fences(ctl, cluster, nodeid, shown);
+	json_decref(shown);
+	return ret;
+}
+
+const struct vcsctl_cmd cmd_fence_confirm = {
+	.name = "fence confirm",
+	.args = "[CLUSTER] NODE [--yes]",
+	.summary = "manually confirm that a node is fenced",
+	.options =
+"NODE is a name, an address or a node ID.\n"
+"\n"
+"The cluster trusts the confirmation and recovers the node's data. If it can\n"
+"still write to shared storage, DATA IS LOST: make sure that it is powered off.\n"
+"Before a cluster has formed, confirming a node lets it form without that node.\n"
+"\n"
+"The command fails if the network or the shared disks show that the node is\n"
+"running. It then tries to POWER OFF the node, and fails if the node stays on.\n"
+"Without quorum, it never powers off a node that may be part of a majority.\n"
+"The checks take about 5 s plus the time of the fence agents, and up to 35 s\n"
+"more if no fence device reports \"off\".\n"
+"\n"
+"  -y, --yes             do not prompt; the safety checks still run\n",
+	.run = confirm_main,
+};

@@ -1,0 +1,155 @@
+// SPDX-License-Identifier: GPL-2.0-only
+/* Queries of the cluster state that several commands share, including the default cluster. */
+#include <stdlib.h>
+#include <string.h>
+#include "vcsctl.h"
+
+bool vcsctl_is_quorate(struct vcsctl *ctl, const char *name)
+{
+	struct vcs_error e;
+	json_t *cluster = vcsctl_get_cluster(ctl, name, &e);
+	bool quorate = cluster && vcs_json_true(cluster, "quorate");
+
+	json_decref(cluster);
+	return quorate;
+}
+
+#define NO_CLUSTER_ERROR \
+	"this node is not in any cluster; join one with \"vcsctl cluster up\" or \"vcsctl cluster join\""
+
+/* Returns the name of the only cluster, or exits. The string is never freed. */
+static const char *default_cluster(struct vcsctl *ctl, bool or_ended)
+{
+	json_t *clusters = vcsctl_dump(ctl, VCS_CMD_GET_CLUSTER, NULL);
+	size_t i, nr = json_array_size(clusters);
+	char names[400] = "";
+	size_t at = 0;
+
+	if (!nr && or_ended) {
+		json_decref(clusters);
+		clusters = vcsctl_dump_ended(ctl);
+		nr = json_array_size(clusters);
+	}
+	if (nr == 1)
+		return vcs_json_str(json_array_get(clusters, 0), "cluster");
+	if (!nr)
+		exit(vcsctl_fail(VCSCTL_UNKNOWN, NO_CLUSTER_ERROR));
+	for (i = 0; i < nr && at < sizeof(names); i++)
+		at += snprintf(names + at, sizeof(names) - at, " %s",
+			       vcs_json_str(json_array_get(clusters, i),
+					    "cluster"));
+	exit(vcsctl_fail(VCSCTL_USAGE, "specify a cluster, one of:%s", names));
+}
+
+static const char *parse_cluster_arg(struct vcsctl *ctl, int argc, char **argv,
+				     int nr_other_args, bool or_ended)
+{
+	int given = argc - optind;
+
+	if (given > nr_other_args + 1)
+		vcsctl_usage(ctl, "unexpected argument \"%s\"", argv[argc - 1]);
+	if (given == nr_other_args + 1)
+		return argv[optind++];
+	if (given < nr_other_args)
+		vcsctl_usage(ctl, "missing argument");
+	return default_cluster(ctl, or_ended);
+}
+
+const char *vcsctl_cluster_arg(struct vcsctl *ctl, int argc, char **argv, int nr_other_args)
+{
+	return parse_cluster_arg(ctl, argc, argv, nr_other_args, false);
+}
+
+const char *vcsctl_cluster_arg_or_ended(struct vcsctl *ctl, int argc, char **argv)
+{
+	return parse_cluster_arg(ctl, argc, argv, 0, true);
+}
+
+json_t *vcsctl_pending_fences(struct vcsctl *ctl, const char *cluster, uint32_t nodeid)
+{
+	json_t *fences = vcsctl_dump(ctl, VCS_CMD_GET_FENCE, cluster);
+	json_t *pending = json_array();
+	json_t *fence;
+	size_t i;
+
+	json_array_foreach(fences, i, fence)
+		if (strcmp(vcs_json_str(fence, "fence_state"), "fenced") &&
+		    (!nodeid || vcs_json_int(fence, "nodeid") == nodeid))
+			json_array_append(pending, fence);
+	json_decref(fences);
+	return pending;
+}
+
+const json_t *vcsctl_last_fence_attempt(const json_t *log, uint32_t nodeid)
+{
+	const json_t *entry, *last = NULL;
+	const char *code;
+	size_t i;
+
+	json_array_foreach(log, i, entry) {
+		code = vcs_json_str(entry, "log_code");
+		if (vcs_json_int(entry, "nodeid") == nodeid &&
+		    (!strcmp(code, "fence-attempt") || !strcmp(code, "fence-success") ||
+		     !strcmp(code, "fence-result")))
+			last = entry;
+	}
+	return last;
+}
+
+json_t *vcsctl_get_member(struct vcsctl *ctl, const char *cluster, uint32_t nodeid)
+{
+	json_t *nodes = vcsctl_dump(ctl, VCS_CMD_GET_NODE, cluster);
+	json_t *node, *found = NULL;
+	size_t i;
+
+	json_array_foreach(nodes, i, node)
+		if (vcs_json_int(node, "nodeid") == nodeid)
+			found = json_incref(node);
+	json_decref(nodes);
+	return found;
+}
+
+bool vcsctl_is_member(struct vcsctl *ctl, const char *cluster, uint32_t nodeid)
+{
+	json_t *member = vcsctl_get_member(ctl, cluster, nodeid);
+	bool found = member;
+
+	json_decref(member);
+	return found;
+}
+
+bool vcsctl_is_suspect(struct vcsctl *ctl, const char *cluster, uint32_t nodeid)
+{
+	json_t *member = vcsctl_get_member(ctl, cluster, nodeid);
+	bool suspect = !strcmp(vcs_json_str(member, "node_state"), "suspect");
+
+	json_decref(member);
+	return suspect;
+}
+
+void vcsctl_put_incarnation(struct vcsctl *ctl, const json_t *object)
+{
+	const char *incarnation = vcs_json_str(object, "incarnation");
+
+	vcs_client_put_u64(ctl->client, VCS_A_INCARNATION, strtoull(incarnation, NULL, 16));
+}
+
+const char *vcsctl_incarnation_text(const json_t *object)
+{
+	const char *incarnation = vcs_json_str(object, "incarnation");
+
+	return strcmp(incarnation, "0000000000000000") ? incarnation :
+							 "all previous";
+}
+
+int64_t vcsctl_votes_if_quorum_lost(const json_t *cluster, const json_t *node)
+{
+	int64_t remaining = vcs_json_int(cluster, "total_votes") -
+			    vcs_json_int(node, "votes");
+
+	if (!vcs_json_true(cluster, "quorate") ||
+	    vcs_json_int(cluster, "nr_members") < 2 ||
+	    remaining >= vcs_json_int(cluster, "quorum"))
+		return -1;
+	return remaining;
+}
