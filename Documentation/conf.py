@@ -17,8 +17,12 @@ project = 'Virtual Cluster Switch'
 version = release = re.search(r'VCS_VERSION "(.*)"',
                               (TOP / 'include/vcs_version.h').read_text())[1]
 
-extensions = ['sphinx.ext.autosectionlabel']
+extensions = ['source_docs', 'sphinx.ext.autosectionlabel']
 autosectionlabel_prefix_document = True
+
+# Warn about references to undocumented functions, but not about types such as u32 in prototypes.
+nitpicky = True
+nitpick_ignore_regex = [('c:(identifier|type)', '.*')]
 
 # Literal blocks hold commands and configuration files, and options must keep their two hyphens.
 highlight_language = 'none'
@@ -29,5 +33,4 @@ html_theme_options = {'navigation_depth': 2, 'prev_next_buttons_location': 'both
 html_title = f'{project} {version}'
 html_static_path = ['sphinx/static']
 html_css_files = ['manual.css']
-html_copy_source = False
 html_show_copyright = False
