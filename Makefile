@@ -55,7 +55,7 @@ deb:
 
 htmldocs:
 	@scripts/deps htmldocs
-	@scripts/htmldocs build/html
+	@scripts/htmldocs build/html -W --keep-going
 	@echo "The manual is at file://$(CURDIR)/build/html/index.html"
 
 demo:

@@ -19,7 +19,7 @@ pytestmark = pytest.mark.slow
 
 # The licences themselves, and formats that have no comments.
 WITHOUT_SPDX = re.compile(r'LICENSES/|.*\.(json|png|svg)$|'
-                          r'debian/(changelog|copyright|source/format)$')
+                          r'debian/(changelog|copyright|source/format|.*\.doc-base)$')
 
 # Regular expression -> the term to use instead. Words with an ordinary meaning cannot be listed.
 RETIRED_TERMS = {
