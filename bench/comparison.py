@@ -8,6 +8,7 @@ Results are in seconds unless their name says otherwise.
 import itertools
 import os
 import statistics
+import textwrap
 
 from lab import process
 from lab.lab import Lab, Needs
@@ -325,10 +326,13 @@ def draw_chart():
 def make_part(name, summary, measure, make_table, chart=None):
     def report(rows):
         loads = [row['host_load'] for row in rows]
-        return (f'{summary}:\n\n``make bench PARTS={name}``: {rows[-1]["round"]} round(s) with '
-                f'kernel {rows[0]["kernel"]} in QEMU guests\nwith one CPU, on a machine with '
-                f'{rows[0]["host_cpus"]} CPUs and a load of {min(loads):.1f} to '
-                f'{max(loads):.1f}.\n\n{make_table(rows)}')
+        rounds = rows[-1]['round']
+        method = textwrap.fill(
+            f'Measured by ``make bench PARTS={name}`` in {rounds} '
+            f'{"rounds" if rounds > 1 else "round"}, with kernel {rows[0]["kernel"]} in single-CPU '
+            f'QEMU guests. The host had {rows[0]["host_cpus"]} CPUs and a load average of '
+            f'{min(loads):.1f} to {max(loads):.1f}.', 80, break_on_hyphens=False)
+        return f'{summary}:\n\n{method}\n\n{make_table(rows)}'
     return name, results.Part(summary, measure, report, chart)
 
 
@@ -336,16 +340,16 @@ EQUAL_TIMEOUTS = (Vcs, 'default'), (Corosync, 'test')
 MEMBERSHIP_ONLY = (Vcs, 'default'), (RealtimeCorosync, 'default')
 
 PARTS = dict((
-    make_part('deaths', 'One of three nodes fails, with one GFS2',
+    make_part('deaths', 'One of three nodes fails, with one GFS2 filesystem',
               alternate(measure_failure, ((Vcs, 'virtual'), *EQUAL_TIMEOUTS, (Corosync, 'default')),
                         rounds=5, count=1), failure_table, draw_chart),
-    make_part('ten', 'One of three nodes fails, with ten GFS2 (slowest filesystem)',
+    make_part('ten', 'One of three nodes fails, with ten GFS2 filesystems (times of the slowest)',
               alternate(measure_failure, EQUAL_TIMEOUTS, rounds=3, count=10),
               failure_table, draw_chart),
     # corosync's stack had not recovered all of them after three minutes.
-    make_part('fifty', 'One of three nodes fails, with fifty GFS2 (VCS only)',
+    make_part('fifty', 'One of three nodes fails, with fifty GFS2 filesystems (VCS only)',
               alternate(measure_failure, EQUAL_TIMEOUTS[:1], rounds=1, count=50), failure_table),
-    make_part('use', 'One GFS2 without a failure',
+    make_part('use', 'One GFS2 filesystem without a failure',
               alternate(measure_use, EQUAL_TIMEOUTS, rounds=3), median_table(USE_ROWS)),
     make_part('starved', f'Evictions of a healthy node under {LOAD_SECONDS} seconds of load',
               alternate(measure_starvation, MEMBERSHIP_ONLY, rounds=1, nodes=4,
