@@ -6,7 +6,7 @@ import shutil
 import pytest
 
 import support
-from style import test_compilers, test_layers, test_netlink, test_sources
+from style import test_compilers, test_documentation, test_layers, test_netlink, test_sources
 
 pytestmark = pytest.mark.release
 
@@ -53,6 +53,14 @@ ERRORS = [
      'use EXPORT_SYMBOL_GPL'),
     (test_sources.test_exports_are_gpl_and_documented, {'bad.c': 'EXPORT_SYMBOL_GPL(bad);'},
      'bad is exported without kernel-doc'),
+    (test_documentation.test_manual_builds_without_warnings,
+     {'Documentation/bad.rst': ':c:func:`vcs_bad`'}, 'target not found: vcs_bad'),
+    (test_documentation.test_prose_is_wrapped, {'bad.rst': 'Run::\n\n\tls\n\n' + 'text ' * 17},
+     'bad.rst:5: longer than'),
+    (test_documentation.test_documentation_paths_exist, {'bad.c': '/* Documentation/bad/ */'},
+     'Documentation/bad/ does not exist'),
+    (test_documentation.test_mentioned_pages_exist, {'bad.c': '/* api/safety.rst */'},
+     'no page api/safety.rst'),
     (test_layers.test_layers, {**HIGH_LAYER, 'vcs/core/low.c': '#include "admin/high.h"'},
      'low.c:1: includes vcs/admin/high.h'),
     (test_layers.test_layers, {**HIGH_LAYER, 'vcs/core/low.c': 'int low(void)\n{\n\thigh();\n}'},

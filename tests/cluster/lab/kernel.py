@@ -171,7 +171,7 @@ def _copy_modules(source, target, wanted):
 
 
 def _extract_vmlinux(image):
-    """Return the ELF file in a bzImage; see the kernel's x86/boot.rst."""
+    """Return the ELF file in a bzImage; see the kernel's x86 boot protocol."""
     if image[0x202:0x206] != b'HdrS':
         raise LabError('the kernel image is not a bzImage')
     offset, length = struct.unpack_from('<II', image, 0x248)
