@@ -72,7 +72,7 @@ def test_join_and_leave_are_monitored_and_traced(lab):
     assert host.try_run('vcsctl status')[0] == 3
     host.put(f'{TRACING}/events/vcs/enable', '1')
     assert 'alpha: member' in host.run('vcsctl cluster join alpha -p template -o nodeid=7')
-    for text in ('state: joining', 'node 7 joined', 'view: generation 1', 'quorate',
+    for text in ('state: joining', 'node 7 +joined', 'view: generation 1', 'quorate',
                  'state: member', 'log: member-joined'):
         lab.wait_for(text, source='monitor')
     host.put(f'{TRACING}/events/vcs/enable', '0')

@@ -74,7 +74,7 @@ def test_one_file_and_one_key_form_a_cluster(lab):
     units[3].kill(signal.SIGTERM)
     assert units[3].wait() == 0
     configuration.wait_members(first, [1, 2])
-    assert 'node 3 (node3): left cleanly' in first.run('vcsctl status lab')
+    assert 'node3 (offline): left cleanly' in first.run('vcsctl status lab')
 
     # After an eviction it fails.
     restart_third_unit()

@@ -12,7 +12,9 @@ from demo import failover
 @pytest.mark.also(slow=['cman-qemu'])
 def test_gfs2_demo(lab, capsys):
     failover.Gfs2Demo(lab).run()
-    assert 'none lost' in capsys.readouterr().out
+    output = capsys.readouterr().out
+    print(output)
+    assert 'none lost' in output and 'node3 (fenced)' in output
 
 
 @pytest.mark.slow

@@ -38,7 +38,7 @@ def start_isolated_node(lab):
     lab.network.partition([1], [2, 3])
     configuration.wait_output(lab.hosts[1], 'status', 'NOT quorate')
     cluster.wait_members([2, 3])
-    lab.poll(lambda: [node['node_state'] for node in cluster[1].query('node list')] ==
+    lab.poll(lambda: [node['node_state'] for node in cluster[1].view()] ==
              ['member', 'suspect', 'suspect'], what='node 1 to suspect the others')
     return cluster, filesystem
 
@@ -284,7 +284,7 @@ def test_mistyped_node_is_neither_fenced_nor_removed(lab):
                            'it is a member and sends heartbeats')
     first.vcsctl_must_fail('fence confirm lab 3 --yes', 'there is nothing to confirm')
     first.vcsctl_must_fail('node remove lab node3', 'node3 (ID 3) is an active member')
-    assert [node['votes'] for node in first.query('node list')] == [1, 1, 1]
+    assert [node['votes'] for node in first.view()] == [1, 1, 1]
 
 
 def test_confirm_does_not_use_a_plug_that_two_nodes_share(lab):

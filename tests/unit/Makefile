@@ -63,7 +63,9 @@ $(unit)/vcsctl/override_test: mocked += vcsctl_try_dump vcsctl_get_cluster nodel
 	declared_off_add declared_off_lookup
 $(unit)/vcsctl/prompt_test: mocked += isatty icmp_probe_nodes icmp_find_reachable conf_locate \
 	override_verify_off override_verify_single_node module_missing_after_reboot
-$(unit)/vcsctl/status_test: mocked += vcsctl_get_cluster vcsctl_try_dump vcsctl_print_json
+$(unit)/vcsctl/status_test: mocked += vcsctl_get_cluster vcsctl_try_dump vcsctl_print_json \
+	nodelist_get
+$(unit)/vcsctl/summary_test: mocked += node_label node_name
 
 # world.c replaces the kernel and corosync.
 $(call tests_of,corosyncd): $(unit)/corosyncd/world.o

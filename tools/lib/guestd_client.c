@@ -15,10 +15,10 @@ static size_t read_reply(void *buffer, size_t size, void *fd)
 	return read(*(int *)fd, buffer, size);
 }
 
-json_t *guestd_request(const char *command, const char *guest, unsigned int prefer)
+static json_t *request_with_timeout(const char *command, const char *guest, unsigned int prefer,
+				    unsigned int timeout_s)
 {
-	/* The reply timeout must exceed the daemon's own request timeout of 30 s. */
-	static const struct timeval limit = { .tv_sec = 60 };
+	const struct timeval limit = { .tv_sec = timeout_s };
 	json_t *request = json_pack("{s:s, s:s, s:I}", "command", command, "guest", guest,
 				    "prefer", (json_int_t)prefer);
 	int fd = socket(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC, 0), error;
@@ -40,4 +40,15 @@ json_t *guestd_request(const char *command, const char *guest, unsigned int pref
 	json_decref(request);
 	errno = error;
 	return reply;
+}
+
+json_t *guestd_request(const char *command, const char *guest, unsigned int prefer)
+{
+	/* The reply timeout must exceed the daemon's own request timeout of 30 s. */
+	return request_with_timeout(command, guest, prefer, 60);
+}
+
+json_t *guestd_list(unsigned int timeout_s)
+{
+	return request_with_timeout("list", "", 0, timeout_s);
 }

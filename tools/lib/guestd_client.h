@@ -16,5 +16,7 @@ extern const struct sockaddr_un guestd_address;
 
 /* Sends a request and returns the reply. Returns NULL and sets errno if no reply arrives. */
 json_t *guestd_request(const char *command, const char *guest, unsigned int prefer);
+/* Like a "list" request, but waits only @timeout_s for the daemon. */
+json_t *guestd_list(unsigned int timeout_s);
 
 #endif

@@ -123,3 +123,12 @@ const char *time_text(uint64_t ns, char *buf, size_t len)
 	snprintf(buf, len, "%s.%03u", date, (unsigned int)(ns / 1000000 % 1000));
 	return buf;
 }
+
+bool is_same_day(time_t a, time_t b)
+{
+	struct tm first, second;
+
+	localtime_r(&a, &first);
+	localtime_r(&b, &second);
+	return first.tm_year == second.tm_year && first.tm_yday == second.tm_yday;
+}

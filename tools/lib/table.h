@@ -3,9 +3,11 @@
 #ifndef LIB_TABLE_H
 #define LIB_TABLE_H
 
+#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 #include <stdio.h>
+#include <time.h>
 
 /* A column is right-aligned if its title begins with '>'. */
 struct table;
@@ -19,5 +21,7 @@ void table_free(struct table *table);
 const char *age_text(uint64_t ms, char *buf, size_t len);
 /* Formats nanoseconds since the epoch as local time with milliseconds. */
 const char *time_text(uint64_t ns, char *buf, size_t len);
+/* Whether two times have the same local date. */
+bool is_same_day(time_t a, time_t b);
 
 #endif

@@ -171,13 +171,40 @@ const char *node_label_with_id(struct vcsctl *ctl, const char *cluster, uint32_t
 	return directory_node(directory_get(ctl, cluster), nodeid)->label_with_id;
 }
 
-void node_set_json_name(struct vcsctl *ctl, const char *cluster, json_t *object, const char *id_key,
-			const char *name_key)
+void node_set_json_name(struct vcsctl *ctl, const char *cluster, json_t *object,
+			const char *id_key, const char *name_key)
 {
-	const char *name = node_name(ctl, cluster, vcs_json_int(object, id_key));
+	uint32_t nodeid = vcs_json_int(object, id_key);
+	const char *name = nodeid ? node_name(ctl, cluster, nodeid) : NULL;
 
 	if (name)
 		json_object_set_new(object, name_key, json_string(name));
+}
+
+void node_set_json_names(struct vcsctl *ctl, const char *cluster, json_t *array,
+			 const char *id_key, const char *name_key)
+{
+	json_t *object;
+	size_t i;
+
+	json_array_foreach(array, i, object)
+		node_set_json_name(ctl, cluster, object, id_key, name_key);
+}
+
+void node_names_forget(struct vcsctl *ctl)
+{
+	struct node_directory *dir;
+	struct known_node *node;
+
+	while ((dir = ctl->node_directories)) {
+		ctl->node_directories = dir->next;
+		while ((node = dir->nodes)) {
+			dir->nodes = node->next;
+			free(node);
+		}
+		free(dir->key);
+		free(dir);
+	}
 }
 
 /* The first two different nodes that an argument matches; 0 where there is none. */

@@ -5,7 +5,7 @@
  * @cluster is a cluster name or the path of its configuration file. The first call for a cluster
  * reads that file and the kernel's nodelist, either of which may be missing, and caches the result
  * in @ctl. It sends a netlink request, so it must not occur while another request is being built,
- * and it overwrites vcs_client_error(). The returned strings are printable, and are never freed.
+ * and it overwrites vcs_client_error(). The returned strings are printable, and owned by @ctl.
  */
 #ifndef VCSCTL_NODE_NAME_H
 #define VCSCTL_NODE_NAME_H
@@ -18,9 +18,14 @@ const char *node_name(struct vcsctl *ctl, const char *cluster, uint32_t nodeid);
 const char *node_label(struct vcsctl *ctl, const char *cluster, uint32_t nodeid);
 /* Returns "node3 (ID 3)", or "node 3" if the node has no name. */
 const char *node_label_with_id(struct vcsctl *ctl, const char *cluster, uint32_t nodeid);
-/* Set @name_key in @object to the name of the node whose ID is under @id_key, if it has a name. */
-void node_set_json_name(struct vcsctl *ctl, const char *cluster, json_t *object, const char *id_key,
-			const char *name_key);
+/* If the node whose ID is @object[@id_key] has a name, store it in @object[@name_key]. */
+void node_set_json_name(struct vcsctl *ctl, const char *cluster, json_t *object,
+			const char *id_key, const char *name_key);
+/* Like node_set_json_name(), for each object in @array. */
+void node_set_json_names(struct vcsctl *ctl, const char *cluster, json_t *array,
+			 const char *id_key, const char *name_key);
+/* Empty the cache, so that new nodes are found. This frees all strings returned so far. */
+void node_names_forget(struct vcsctl *ctl);
 
 /*
  * Look up a NODE argument, which is a name, a name without its domain, an address or a node ID.

@@ -128,8 +128,8 @@ const char *vcsctl_incarnation_text(const json_t *object);
 /* Returns the votes that would remain without @node if that would lose quorum, or -1 if not. */
 int64_t vcsctl_votes_if_quorum_lost(const json_t *cluster, const json_t *node);
 
-/* Print a cluster's status. @waited_ms is the age of the current wait, or -1 if unknown. */
-void vcsctl_print_status(const json_t *cluster, int64_t waited_ms);
+/* Print the first lines of "vcsctl status": the state, the quorum and the wait cause. */
+void vcsctl_print_status(struct vcsctl *ctl, json_t *cluster);
 
 /* Describes what vcsctl_wait() waits for. */
 struct vcsctl_wait_spec {

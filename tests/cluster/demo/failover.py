@@ -7,7 +7,7 @@ import support
 from checker import layout
 from lab import nbdlog, process, qemu
 from lab.errors import CheckFailed
-from stack import gfs2
+from stack import configuration, gfs2
 from stack.cluster import CLOCK_SKEW, Cluster
 
 from . import narrator
@@ -62,12 +62,14 @@ class FailoverDemo:
         # As on Debian; a line on the serial console takes milliseconds.
         lab.run_on_all('echo 4 >/proc/sys/kernel/printk')
         self.narrator.headline('the cluster forms')
+        configuration.name_nodes(lab)
         self.cluster.form()
         if self.same_on_all('ls /sys/cluster/providers') != provider or \
                 self.cluster[1].sysfs('provider') != provider:
             raise CheckFailed(f'{provider} is not the only provider')
-        self.narrator.report('all', f'the only provider loaded: {provider}')
+        self.narrator.report('all', f'the only membership provider loaded: {provider}')
         self.start_writing()
+        self._show('vcsctl status')
         since = self._kill_victim()
         self.wait_recovery(since)
         self.cluster.wait_members(SURVIVORS)
@@ -86,14 +88,14 @@ class FailoverDemo:
         since = self.lab.cursor()
         self.lab.hosts[VICTIM].kill()
         self.failure_time = self.lab.hosts[VICTIM].exit_time
-        self.narrator.headline(f'node {VICTIM} fails')
-        self.narrator.report(f'node {VICTIM}', 'loses power while it is writing',
+        self.narrator.headline(f'node{VICTIM} fails')
+        self.narrator.report(f'node{VICTIM}', 'loses power while it is writing',
                              self.failure_time)
         self.on_failure()
         self.steps += [
-            ('suspected', self.cluster.wait_event('suspect', since, nodeid=VICTIM,
+            ('suspect', self.cluster.wait_event('suspect', since, nodeid=VICTIM,
                                                   node_state='suspect').time),
-            ('removed from the view',
+            ('declared failed',
              self.cluster.wait_event('node-failed', since, nodeid=VICTIM).time),
             ('fenced', self.cluster.wait_fenced(VICTIM, since).time)]
         return since
@@ -111,13 +113,19 @@ class FailoverDemo:
             for step, pattern in (('corosync loses the token', narrator.TOKEN_LOST),
                                   ('corosync forms a new ring', narrator.NEW_RING))
             for event in self.lab.events.find(pattern, source='corosync', since=since)[:1]]
-        print(f'\nTime since node {VICTIM} failed:')
+        print(f'\nTime since node{VICTIM} failed:')
         for step, time in sorted(self.steps + corosync_steps, key=lambda step: step[1]):
             print(f'  {time - self.failure_time:6.2f} s  {step}')
-        print(f'From the new view to the fence request: {self._fence_request_ms():.0f} ms')
-        command = f'vcsctl log --node {VICTIM}'
-        print(f'\nThe cluster log on each survivor shows what happened:\n# {command}\n'
-              f'{self.lab.hosts[SURVIVORS[0]].run(command)}')
+        print(f'From the new membership to the fence request: {self._fence_request_ms():.0f} ms')
+        print('\nThe survivors show what happened:')
+        self._show(f'vcsctl log --node node{VICTIM}')
+        self._show('vcsctl status')
+
+    def _show(self, command):
+        host = self.lab.hosts[SURVIVORS[0]]
+        self.narrator.flush()
+        output = host.run(f'COLUMNS=80 exec {command}')
+        print(f'\n{host.name}# {command}\n{output}', flush=True)
 
     def _fence_request_ms(self):
         for node in self.cluster.select(SURVIVORS):
@@ -149,7 +157,7 @@ class Gfs2Demo(FailoverDemo):
         for nodeid in self.cluster.nodeids:
             self.filesystem.wait_writes(f'node{nodeid}', 20)
             count = len(self.filesystem.synced_writes(f'node{nodeid}'))
-            self.narrator.report(f'node {nodeid}', f'has synced {count} writes')
+            self.narrator.report(f'node{nodeid}', f'has synced {count} writes')
 
     def on_failure(self):
         self.filesystem.start_writer(SURVIVORS[0], 'successor', f'file{VICTIM}', count=20)
@@ -158,7 +166,7 @@ class Gfs2Demo(FailoverDemo):
         for step, pattern in (('locks recovered', r'dlm_recover \d+ generation \d+ done'),
                               ('journal replayed', r'jid=\d: Done|Journal replayed')):
             self.steps.append((step, self.lab.wait_for(pattern, None, 'kernel', since).time))
-        self.steps.append((f'node {SURVIVORS[0]} writes to the file of node {VICTIM}',
+        self.steps.append((f'node{SURVIVORS[0]} writes to the file of node{VICTIM}',
                            self.filesystem.wait_writes('successor', 1, since).time))
         self.filesystem.wait_writes('successor', 20, since)
         for nodeid in SURVIVORS:
@@ -170,11 +178,11 @@ class Gfs2Demo(FailoverDemo):
         print(f'verified {count} synced writes from {len(self.lab.nodeids)} nodes: none lost')
         picture = Picture(self.failure_time, -0.5, self.steps[-1][1] - self.failure_time + 0.5)
         for nodeid in self.cluster.nodeids:
-            picture.add_lane(f'node {nodeid}', [
+            picture.add_lane(f'node{nodeid}', [
                 event.time for event in self.filesystem.synced_writes(f'node{nodeid}')],
                 self.failure_time if nodeid == VICTIM else None)
         path = process.BUILD / 'recovery.svg'
-        picture.write(path, f'Node {VICTIM} fails. Each stroke is a synced write; times are '
+        picture.write(path, f'node{VICTIM} fails. Each stroke is a synced write; times are '
                       'seconds since the failure.', self.steps)
         print(f'timeline: {path.relative_to(support.TOP)}')
 
@@ -186,11 +194,11 @@ class MinigfsDemo(FailoverDemo):
         self.narrator.headline('each node writes to the shared disk')
         self.cluster.mkfs()
         self.cluster.mount(batch=32)
-        self.narrator.report('all', 'the consumer is minigfs.ko, SHA-256\n'
+        self.narrator.report('all', 'the filesystem is minigfs.ko, SHA-256\n'
                              f'{"":19}{self.same_on_all(CONSUMER_CHECKSUM)}')
         self.cluster.wait_commits(count=30)
         for node in self.cluster:
-            self.narrator.report(f'node {node.nodeid}',
+            self.narrator.report(f'node{node.nodeid}',
                                  f'has committed {node.counter("committed")} transactions')
         self.cluster[VICTIM].wait_unapplied(8)
 
@@ -201,11 +209,11 @@ class MinigfsDemo(FailoverDemo):
         self.steps += [('journal replayed', replay.time),
                        ('slots adopted', self.cluster.wait_adoption(VICTIM, since).time)]
         self.cluster.wait_commits(*SURVIVORS, count=50)
-        self.steps.append((f'node {recoverer} writes to the adopted slots',
+        self.steps.append((f'node{recoverer} writes to the adopted slots',
                            self._first_adopted_write(recoverer)))
         self.narrator.headline('the survivors continue')
         for node in self.cluster.select(SURVIVORS):
-            self.narrator.report(f'node {node.nodeid}',
+            self.narrator.report(f'node{node.nodeid}',
                                  f'has committed {node.counter("committed")} transactions '
                                  f'and writes {node.minigfs_state("slots")} slots')
 

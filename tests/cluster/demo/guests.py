@@ -4,7 +4,7 @@
 import time
 
 from lab.lab import Lab, Needs
-from stack import libvirt
+from stack import configuration, libvirt
 from stack.providers import CmanNode
 
 
@@ -13,11 +13,12 @@ def main():
         print(f'\n-- {text} ({time.monotonic() - start:.0f} s) --', flush=True)
 
     def show(nodeid, command):
-        print(f'node{nodeid}# {command}\n{hosts.run(nodeid, command).strip()}', flush=True)
+        output = hosts.run(nodeid, f'COLUMNS=80 {command}').strip()
+        print(f'node{nodeid}# {command}\n{output}', flush=True)
 
     def show_count(nodeids=None):
         line = hosts.wait_count('web', nodeids)
-        print(f'web: on node {line.host}, boot {line.run}, count {line.count}', flush=True)
+        print(f'web: on node{line.host}, boot {line.run}, count {line.count}', flush=True)
         return line
 
     start = time.monotonic()
@@ -25,22 +26,24 @@ def main():
           'Their guest is a boot sector that increments a counter on its disk.', flush=True)
     with Lab(Needs(**libvirt.NEEDS), provider=CmanNode) as lab:
         hosts = libvirt.Hypervisors(lab)
-        headline('the hosts are up; node 3 starts a guest')
+        configuration.name_nodes(lab)
+        headline('the hosts are up; node3 starts a guest')
         hosts.define(3, 'web')
         show(3, 'virsh start web')
         show(3, 'vcsctl guest add web')
         for _ in range(3):
             show_count()
 
-        headline('node 3 loses power')
+        headline('node3 loses power')
         since, failure = lab.cursor(), lab.now()
         lab.hosts[3].kill()
         first, *_ = [show_count([1, 2]) for _ in range(3)]
         fence = hosts.cluster.wait_fenced(3, since)
-        print(f'\nTime since the failure:\n  {fence.time - failure:6.2f} s  node 3 is fenced\n'
-              f'  {first.time - failure:6.2f} s  web has booted on node {first.host} '
+        print(f'\nTime since the failure:\n  {fence.time - failure:6.2f} s  node3 is fenced\n'
+              f'  {first.time - failure:6.2f} s  web has booted on node{first.host} '
               'and writes to its disk\n')
         show(2, 'vcsctl guest list')
+        show(2, 'vcsctl status')
         print(f'\nVerified {hosts.verify()} writes of the guest: none repeated, none lost.')
         lab.check()
     print(f'\ndemo: finished in {time.monotonic() - start:.0f} s')

@@ -16,25 +16,25 @@ MESSAGES = {
         (r'minigfs: node \d+ has mounted', 'mounts the shared disk'),
         (r'minigfs: node \d+ writes slots (\d+) to (\d+)', 'writes slots {1} to {2}'),
         (r'minigfs: node \d+ replays the journal of node (\d+): (.*)',
-         'replays the journal of node {1}: {2}'),
-        (r'minigfs: node \d+ adopts the slots of node (\d+)', 'adopts the slots of node {1}'),
+         'replays the journal of node{1}: {2}'),
+        (r'minigfs: node \d+ adopts the slots of node (\d+)', 'adopts the slots of node{1}'),
         (r'gfs2: fsid=\S+: first mount done', 'is the first to mount GFS2'),
-        (r'jid=(\d): Replaying journal', 'replays journal {1}'),
-        (r'dlm: \S+: dlm_recover \d+ generation \d+ done', 'has recovered its locks'),
+        (r'jid=(\d): Replaying journal', 'replays GFS2 journal {1}'),
+        (r'dlm: \S+: dlm_recover \d+ generation \d+ done', 'has completed DLM lock recovery'),
     ),
     'power': (
-        (r'^off (\d+) requested', 'sends a power-off request for node {1}'),
-        (r'^off (\d+) replied ok', 'fence device: node {1} is powered off'),
+        (r'^off (\d+) requested', 'sends a power-off request for node{1}'),
+        (r'^off (\d+) replied ok', 'fence device: node{1} is powered off'),
         (r'^off (\d+) replied (.*)', 'fence device: {2}'),
     ),
     'corosync': (
         (r'Corosync Cluster Engine (\S+) starting up', 'starts corosync {1}'),
         (TOKEN_LOST, 'corosync: {1}'),
-        (NEW_RING, 'corosync: the members are {1}'),
+        (NEW_RING, 'corosync: the members have the IDs {1}'),
     ),
     'corosyncd': (
         (r'serving cluster (\S+)', 'starts vcs-corosyncd'),
-        (r'joining as node (\d+) \((\d+) nodes\)', 'joins as node {1} of {2}'),
+        (r'joining as node (\d+) \((\d+) nodes\)', 'joins with node ID {1}, as one of {2} nodes'),
     ),
 }
 
@@ -58,7 +58,7 @@ class Narrator:
         events, self._position = self.lab.events.events[self._position:], self.lab.cursor()
         for event in sorted(events, key=lambda event: event.time):
             if text := describe(event):
-                self._print(event.time, f'node {event.nodeid}', text)
+                self._print(event.time, f'node{event.nodeid}', text)
 
     def _print(self, time, who, text):
         print(f'{time - self.start:7.2f} s  {who:8}{text}', flush=True)
@@ -82,14 +82,14 @@ def describe(event):
 def _describe_monitor_event(fields):
     name, nodeid = fields.get('event'), fields.get('nodeid')
     if name == 'view':
-        return f'view {fields["generation"]}: {fields["nr_members"]} members'
+        return f'new membership: {fields["nr_members"]} nodes online'
     if name == 'quorum':
         reason = fields.get('quorum_reason', '')
         return 'is quorate' if fields['quorate'] else f'is NOT quorate: {reason}'
     if name == 'suspect' and fields.get('node_state') == 'suspect':
-        return f'suspects node {nodeid}: {fields.get("text", "")}'.rstrip(': ')
+        return f'suspects node{nodeid}: {fields.get("text", "")}'.rstrip(': ')
     if name == 'node-failed':
-        return f'removes node {nodeid}: {fields.get("reason", "failed")}'
+        return f'declares node{nodeid} failed'
     if name == 'fence' and fields.get('fence_state') == 'fenced':
-        return f'node {nodeid} is fenced: recovery can start'
+        return f'node{nodeid} is fenced: recovery can start'
     return None

@@ -20,6 +20,15 @@ def create(lab, nodeids=None, setting=None):
     return {path: host.read_bytes(path) for path in (CONF, KEY)}
 
 
+def name_nodes(lab):
+    """Have vcsctl show the host names in a cluster that is joined without these files."""
+    text = '[cluster]\n' + ''.join(
+        f'[node {host.nodeid}]\nname = {host.name}\naddress = {host.address}\n'
+        for host in lab.hosts.values())
+    for host in lab.hosts.values():
+        host.put(CONF, text)
+
+
 def add_setting_command(setting, path=CONF):
     return f"sed -i 's/^.cluster.$/&\\n{setting}/' {path}"
 
@@ -48,7 +57,8 @@ def start_unit(host):
 def wait_members(host, members):
     def reached():
         status, text = host.try_run('exec vcsctl node list -j lab')
-        return not status and [node['nodeid'] for node in json.loads(text)] == members
+        return not status and [node['nodeid'] for node in json.loads(text)
+                               if node['in_view']] == members
     host.lab.poll(reached, 90, f'{host.name} to see the members {members}')
 
 

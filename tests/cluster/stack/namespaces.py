@@ -49,7 +49,7 @@ class Namespaces:
     def members(self, nodeid, cluster):
         """Return None while the node is not in the cluster."""
         status, text = self.vcsctl(nodeid, f'node list {cluster} -j')
-        return None if status else [node['nodeid'] for node in json.loads(text)]
+        return None if status else [node['nodeid'] for node in json.loads(text) if node['in_view']]
 
     def wait_members(self, cluster, members, on=None, timeout=120):
         """Wait until the members, or the nodes in "on", see exactly these members."""

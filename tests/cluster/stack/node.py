@@ -112,8 +112,12 @@ class Node:
         """Return (exit status, output)."""
         return self.vcsctl(f'cluster leave {"--force " if force else ""}{self.cluster.name}')
 
+    def view(self):
+        """Return the entries of "vcsctl node list" for the members."""
+        return [entry for entry in self.query('node list') if entry['in_view']]
+
     def members(self):
-        return [entry['nodeid'] for entry in self.query('node list')]
+        return [entry['nodeid'] for entry in self.view()]
 
     def sysfs(self, name):
         return self.host.read(f'/sys/cluster/{self.cluster.name}/{name}').strip()

@@ -487,8 +487,8 @@ static void fence_lists_pending_fences(void **state)
 	(void)state;
 	world.pending[3] = 0xabc;
 	assert_int_equal(vcsctl(&cmd_fence_list, "alpha", ""), VCSCTL_OK);
-	assert_output("ID  NAME  INCARNATION       STATE");
-	assert_output(" 3  -     0000000000000abc  ");
+	assert_output("ID  NAME  STATE");
+	assert_output(" 3  -     pending  ");
 }
 
 static void fence_warns_of_quorum_loss(void **state)
@@ -914,7 +914,8 @@ static void check_reports_cluster_state(void **state)
 	world.pending[3] = 0;
 	world.waiting_for = "stop:2";
 	assert_int_equal(vcsctl(&cmd_check, conf_path, ""), VCSCTL_ERROR);
-	assert_output("FAIL  minigfs   waiting for stop:2, for 2 min 5 s; \"vcsctl");
+	assert_output("FAIL  minigfs   waiting for stop:2, for 2 min 5 s; recovery cannot start");
+	assert_output("; run \"vcsctl status\" on node 2");
 	world.waiting_for = "deadlock:2";
 	assert_int_equal(vcsctl(&cmd_check, conf_path, ""), VCSCTL_ERROR);
 	assert_output("waiting for deadlock:2, for 2 min 5 s; node 2 cannot replay a journal");
@@ -1011,7 +1012,7 @@ static void status_shows_wait_cause_and_duration(void **state)
 	(void)state;
 	world.quorate = false;
 	assert_int_equal(vcsctl(&cmd_status, "alpha", ""), VCSCTL_INQUORATE);
-	assert_output("2 of 3 in the last view, 2 needed: NOT quorate: 1 vote is heard of");
+	assert_output("quorum       not reached: 1 vote is heard of");
 	assert_output("waiting for  quorum, for 2 min 5 s");
 	world.quorate = true;
 	world.waiting_for = "tcp:2";
@@ -1019,7 +1020,8 @@ static void status_shows_wait_cause_and_duration(void **state)
 	assert_output("waiting for  tcp:2, for 2 min 5 s; node 2 does not respond");
 	world.waiting_for = "journals";
 	assert_int_equal(vcsctl(&cmd_status, "alpha", ""), VCSCTL_OK);
-	assert_output("waiting for  journals, for 2 min 5 s; if all remaining nodes have GFS2");
+	assert_output("waiting for  journals, for 2 min 5 s; GFS2 is blocked");
+	assert_output("next step    wait; if all remaining nodes have GFS2");
 }
 
 /* The kernel still reports the last view that included this node. */

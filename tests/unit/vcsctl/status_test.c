@@ -1,7 +1,8 @@
 // SPDX-License-Identifier: GPL-2.0-only
 /* The cause of a stall in the JSON output of "vcsctl status". */
+#include <errno.h>
 #include <stdio.h>
-#include "vcsctl/vcsctl.h"
+#include "vcsctl/nodelist/nodelist.h"
 #include "test.h"
 
 static char printed_cause[32];
@@ -15,8 +16,16 @@ json_t *__wrap_vcsctl_get_cluster(struct vcsctl *ctl, const char *cluster, struc
 json_t *__wrap_vcsctl_try_dump(struct vcsctl *ctl, enum vcs_cmd cmd, const char *cluster,
 			       struct vcs_error *e)
 {
+	if (cmd != VCS_CMD_GET_LISTENER)
+		return json_array();
 	return json_pack("[{s:s}, {s:s}, {s:s}]", "waiting_for", "journals",
 			 "waiting_for", "disk:2", "waiting_for", "start:2");
+}
+
+int __wrap_nodelist_get(struct vcsctl *ctl, const char *cluster, struct nodelist *nodelist)
+{
+	memset(nodelist, 0, sizeof(*nodelist));
+	return -EOPNOTSUPP;
 }
 
 void __wrap_vcsctl_print_json(const json_t *value)

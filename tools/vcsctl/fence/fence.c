@@ -10,20 +10,21 @@
 static void fence_print_table(struct vcsctl *ctl, const char *cluster, const json_t *fences)
 {
 	static const char *const titles[] = {
-		">ID", "NAME", "INCARNATION", "STATE", ">TIME", "ACTOR", "METHOD",
-		">ATTEMPTS", ">LEFT", "REASON", NULL
+		">ID", "NAME", "STATE", ">TIME", "ACTOR", "METHOD", ">ATTEMPTS", ">TIME LEFT",
+		"REASON", NULL
 	};
 	struct table *table = table_new(titles);
-	char nodeid[16], age[32], attempts[16], left[32];
+	char id[16], age[32], attempts[16], left[32];
+	uint32_t nodeid, actor;
 	const char *method;
 	long long left_ms;
 	const json_t *f;
-	uint32_t actor;
 	size_t i;
 
 	json_array_foreach(fences, i, f) {
-		snprintf(nodeid, sizeof(nodeid), "%u", (unsigned int)vcs_json_int(f, "nodeid"));
+		nodeid = vcs_json_int(f, "nodeid");
 		actor = vcs_json_int(f, "actor");
+		snprintf(id, sizeof(id), "%u", nodeid);
 		snprintf(attempts, sizeof(attempts), "%u",
 			 (unsigned int)vcs_json_int(f, "attempts"));
 		age_text(vcs_json_int(f, "since_ms"), age, sizeof(age));
@@ -31,8 +32,7 @@ static void fence_print_table(struct vcsctl *ctl, const char *cluster, const jso
 		age_text(left_ms, left, sizeof(left));
 		method = vcs_json_str(f, "method");
 		table_row(table, (const char *[]) {
-			nodeid, node_name(ctl, cluster, vcs_json_int(f, "nodeid")) ?: "-",
-			vcsctl_incarnation_text(f), vcs_json_str(f, "fence_state"),
+			id, node_name(ctl, cluster, nodeid) ?: "-", vcs_json_str(f, "fence_state"),
 			age, actor ? node_label(ctl, cluster, actor) : "-",
 			*method ? method : "-", attempts, left_ms ? left : "-",
 			vcs_json_str(f, "reason"),
@@ -50,16 +50,15 @@ static int fence_list_main(struct vcsctl *ctl, int argc, char **argv)
 	};
 	const char *cluster;
 	bool all = false;
-	json_t *fences, *fence;
-	size_t i;
+	json_t *fences;
 
 	while (vcsctl_getopt(ctl, argc, argv, "a", options) != -1)
 		all = true;
 	cluster = vcsctl_cluster_arg(ctl, argc, argv, 0);
 	fences = all ? vcsctl_dump(ctl, VCS_CMD_GET_FENCE, cluster) :
 		       vcsctl_pending_fences(ctl, cluster, 0);
-	json_array_foreach(fences, i, fence)
-		node_set_json_name(ctl, cluster, fence, "nodeid", "name");
+	node_set_json_names(ctl, cluster, fences, "nodeid", "name");
+	node_set_json_names(ctl, cluster, fences, "actor", "actor_name");
 	if (ctl->json)
 		vcsctl_print_json(fences);
 	else if (json_array_size(fences))

@@ -218,7 +218,8 @@ static bool check_listeners(struct check *check)
 		    (age_ms < LISTENER_STALL_MS && !stall_cause_is_fault(cause)))
 			continue;
 		check_report(check, CHECK_FAIL, vcs_json_str(listener, "listener"),
-			     "waiting for %s", stall_describe(cause, age_ms, text));
+			     "waiting for %s",
+			     stall_describe(check->ctl, check->conf->cluster, cause, age_ms, text));
 		reported = true;
 	}
 	json_decref(listeners);
@@ -246,7 +247,8 @@ static void check_stall(struct check *check)
 	cause = vcs_json_str(cluster, "waiting_for");
 	if (stalled && *cause)
 		check_report(check, CHECK_FAIL, "stall", "this node is waiting for %s",
-			     stall_describe(cause, stall_age_ms(check->ctl, cluster), text));
+			     stall_describe(check->ctl, check->conf->cluster, cause,
+					    stall_age_ms(check->ctl, cluster), text));
 	json_decref(cluster);
 }
 
@@ -349,25 +351,6 @@ static void target_check_agents(const struct target *target, const char *path, c
 		else
 			device_files_are_root_only(device, reason, len);
 	}
-}
-
-static bool fence_daemon_is_running(void)
-{
-	bool running = false;
-	char name[16];
-	struct stat st;
-	glob_t names;
-	size_t i;
-
-	if (glob("/proc/[0-9]*/comm", 0, NULL, &names))
-		return false;
-	/* Require the process to be owned by root, because any user can choose a process name. */
-	for (i = 0; i < names.gl_pathc; i++)
-		running |= file_read_line(name, sizeof(name), "%s", names.gl_pathv[i]) &&
-			!strcmp(name, "vcs-fenced") &&
-			!stat(dirname(names.gl_pathv[i]), &st) && !st.st_uid;
-	globfree(&names);
-	return running;
 }
 
 /* Warn if vcs-fenced is not running. That is not a failure, because another node can fence. */

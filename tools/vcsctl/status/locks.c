@@ -14,7 +14,7 @@
 #include "lib/dlmd_socket.h"
 #include "lib/file.h"
 #include "lib/text.h"
-#include "vcsctl/vcsctl.h"
+#include "vcsctl/node_name.h"
 
 /*
  * Each contended lock is a JSON object. Unknown fields are omitted.
@@ -23,11 +23,12 @@
  *   resource                 DLM resource name
  *   inode, path, start, end  the file and byte range, if any
  *   seconds                  longest wait so far
- *   waiters, holders         arrays of {"nodeid", "pid", "command"}
- *   master                   the DLM master node, which knows the holder
+ *   waiters, holders         arrays of {"nodeid", "name", "pid", "command"}
+ *   master, master_name      the DLM master node, which knows the holder
  */
 
 struct locks {
+	struct vcsctl *ctl;
 	const char *cluster;
 	json_t *lockspaces;	/* the listeners that are DLM lockspaces */
 	int64_t local;		/* local node ID */
@@ -477,21 +478,28 @@ static void locks_resolve_names(const struct locks *locks)
 		}
 		lock_resolve_commands(lock, "holders", locks->local);
 		lock_resolve_commands(lock, "waiters", locks->local);
+		node_set_json_name(locks->ctl, locks->cluster, lock, "master", "master_name");
+		node_set_json_names(locks->ctl, locks->cluster, json_object_get(lock, "holders"),
+				    "nodeid", "name");
+		node_set_json_names(locks->ctl, locks->cluster, json_object_get(lock, "waiters"),
+				    "nodeid", "name");
 	}
 }
 
 #define MAX_LISTED_PROCESSES	3
 
-/* Format a process as "ls (4711)", "node 3" or "node 3 (991)". */
+/* Format a process as "ls (4711)", "node3" or "node3 (991)". */
 static int format_process(const json_t *process, int64_t local, char *text, size_t size)
 {
 	const char *command = vcs_json_str(process, "command");
 	int64_t nodeid = vcs_json_int(process, "nodeid");
 	int64_t pid = vcs_json_int(process, "pid");
-	char name[32], number[24] = "";
+	char name[48], number[24] = "";
 
 	if (!nodeid)
 		snprintf(name, sizeof(name), "another node");
+	else if (nodeid != local && json_object_get(process, "name"))
+		snprintf(name, sizeof(name), "%s", vcs_json_str(process, "name"));
 	else if (nodeid != local)
 		snprintf(name, sizeof(name), "node %" PRId64, nodeid);
 	else
@@ -527,6 +535,8 @@ static void format_holders(const json_t *lock, int64_t local, char *text, size_t
 		format_processes(json_object_get(lock, "holders"), local, text, size);
 	else if (vcs_json_int(waiter, "nodeid") != local)
 		snprintf(text, size, "this node's kernel");
+	else if (json_object_get(lock, "master_name"))
+		snprintf(text, size, "see %s", vcs_json_str(lock, "master_name"));
 	else if (json_object_get(lock, "master"))
 		snprintf(text, size, "see node %" PRId64, vcs_json_int(lock, "master"));
 	else
@@ -626,7 +636,7 @@ static bool print_recovering_lockspaces(const json_t *lockspaces)
 
 static int locks_main(struct vcsctl *ctl, int argc, char **argv)
 {
-	struct locks locks;
+	struct locks locks = { .ctl = ctl };
 	struct vcs_error e;
 	json_t *cluster;
 

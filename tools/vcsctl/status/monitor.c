@@ -10,11 +10,14 @@
 #include <stdlib.h>
 #include <string.h>
 #include <time.h>
-#include "vcsctl/vcsctl.h"
+#include "vcsctl/node_name.h"
+#include "status.h"
 
 #define RESYNC_START	"monitoring started"
 #define RESYNC_LOST	"events were lost"
 #define RESYNC_RELOAD	"module vcs was reloaded"
+
+#define NODE_WIDTH	8	/* minimum width of the node column */
 
 struct monitor {
 	struct vcsctl *ctl;	/* ctl->client is NULL while the module is unloaded */
@@ -31,14 +34,13 @@ static bool monitor_has_lost_events(const struct monitor *m)
 	return m->resync_reason && !strcmp(m->resync_reason, RESYNC_LOST);
 }
 
-static void describe_fence(const json_t *e)
+static void describe_fence(struct vcsctl *ctl, const json_t *e)
 {
 	int64_t actor = vcs_json_int(e, "actor");
 
-	printf("fence of node %" PRId64 ": %s", vcs_json_int(e, "nodeid"),
-	       vcs_json_str(e, "fence_state"));
+	printf("fence: %s", vcs_json_str(e, "fence_state"));
 	if (actor)
-		printf(" by node %" PRId64, actor);
+		printf(" by %s", node_label(ctl, vcs_json_str(e, "cluster"), actor));
 }
 
 static void describe_listener(const json_t *e)
@@ -49,19 +51,9 @@ static void describe_listener(const json_t *e)
 	       vcs_json_str(e, "phase"), *cause ? ", waiting for " : "", cause);
 }
 
-static void describe_log(const json_t *e)
-{
-	int64_t nodeid = vcs_json_int(e, "nodeid");
-
-	printf("log: %s", vcs_json_str(e, "log_code"));
-	if (nodeid)
-		printf(", node %" PRId64, nodeid);
-}
-
-static void describe_event(const json_t *e)
+static void describe_event(struct vcsctl *ctl, const json_t *e)
 {
 	const char *kind = vcs_json_str(e, "event");
-	int64_t nodeid = vcs_json_int(e, "nodeid");
 
 	if (!strcmp(kind, "state"))
 		printf("state: %s", vcs_json_str(e, "state"));
@@ -74,30 +66,37 @@ static void describe_event(const json_t *e)
 		printf("%s", vcs_json_true(e, "quorate") ? "quorate" :
 							   "NOT quorate");
 	else if (!strncmp(kind, "node-", 5))
-		printf("node %" PRId64 " %s", nodeid, kind + 5);
+		printf("%s", kind + 5);
 	else if (!strcmp(kind, "suspect"))
-		printf("node %" PRId64 ": %s", nodeid, vcs_json_str(e, "node_state"));
+		printf("%s", node_is_online(e) ? "online" : vcs_json_str(e, "node_state"));
 	else if (!strcmp(kind, "fence"))
-		describe_fence(e);
+		describe_fence(ctl, e);
 	else if (!strcmp(kind, "listener"))
 		describe_listener(e);
 	else
-		describe_log(e);
+		printf("log: %s", vcs_json_str(e, "log_code"));
 }
 
-static void print_event(const struct monitor *m, const json_t *event)
+static void print_event(const struct monitor *m, json_t *event)
 {
+	const char *cluster = vcs_json_str(event, "cluster");
+	uint32_t nodeid = vcs_json_int(event, "nodeid");
 	const char *reason = cluster_reason(event);
 	const char *text = vcs_json_str(event, "text");
 	char when[48];
 
+	/* The node may have been added to the nodelist after the names were read. */
+	if (!strcmp(vcs_json_str(event, "event"), "node-joined") &&
+	    !node_name(m->ctl, cluster, nodeid))
+		node_names_forget(m->ctl);
 	if (m->ctl->json) {
+		node_set_json_name(m->ctl, cluster, event, "nodeid", "name");
 		json_dumpf(event, stdout, JSON_COMPACT);
 	} else {
-		printf("%s %s: ", time_text(vcs_json_int(event, "time_ns"),
-					    when, sizeof(when)),
-		       vcs_json_str(event, "cluster"));
-		describe_event(event);
+		printf("%s  %s  %-*s  ",
+		       time_text(vcs_json_int(event, "time_ns"), when, sizeof(when)),
+		       cluster, NODE_WIDTH, nodeid ? node_label(m->ctl, cluster, nodeid) : "-");
+		describe_event(m->ctl, event);
 		if (*reason)
 			printf(": %s", reason);
 		if (*text)
@@ -199,13 +198,13 @@ static void monitor_replay_logs(struct monitor *m, const json_t *clusters)
 
 static void print_state(const struct monitor *m, const json_t *clusters)
 {
-	const json_t *c;
+	json_t *c;
 	size_t i;
 
 	printf("-- %s%scurrent state:\n", monitor_has_lost_events(m) ? "" : m->resync_reason,
 	       monitor_has_lost_events(m) ? "" : "; ");
 	json_array_foreach(clusters, i, c)
-		vcsctl_print_status(c, -1);
+		vcsctl_print_status(m->ctl, c);
 	if (!json_array_size(clusters) && m->cluster)
 		printf("cluster %s is not joined; waiting for it\n", m->cluster);
 	else if (!json_array_size(clusters))
@@ -373,6 +372,8 @@ const struct vcsctl_cmd cmd_monitor = {
 	.name = "monitor",
 	.args = "[CLUSTER]",
 	.summary = "print the current state, then follow events until interrupted",
-	.options = "With -j, each line is one JSON object.\n\n",
+	.options =
+"The columns are the time, the cluster, the node concerned, and the event.\n"
+"With -j, each line is one JSON object.\n\n",
 	.run = monitor_main,
 };

@@ -121,6 +121,7 @@ static const struct {
 } sections[] = {
 	{ "versions",
 		"\"$VCSCTL\" --version\n"
+		"date\n"
 		"uname -a\n"
 		"grep PRETTY /etc/os-release\n"
 		"dpkg -l '*vcs*' corosync gfs2-utils | grep ^i" },
@@ -134,8 +135,8 @@ static const struct {
 		"for f in " CONF_DIR "/*.conf; do\n"
 		"	[ \"$f\" = " FENCE_CONF " ] || \"$VCSCTL\" check \"$f\"\n"
 		"done" },
-	{ "status", "\"$VCSCTL\" status" },
-	{ "nodes", FOR_EACH_CLUSTER("node list") },
+	{ "status", "\"$VCSCTL\" status -v" },
+	{ "nodes", FOR_EACH_CLUSTER("node list -v") },
 	{ "listeners", FOR_EACH_CLUSTER("listener list") },
 	{ "fences", FOR_EACH_CLUSTER("fence list -a") },
 	{ "cluster log", FOR_EACH_CLUSTER("log") },

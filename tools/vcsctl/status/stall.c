@@ -8,51 +8,88 @@
 #include <inttypes.h>
 #include <poll.h>
 #include <stdio.h>
+#include <stdlib.h>
 #include <string.h>
 #include <time.h>
 #include <unistd.h>
 #include "lib/dlm_group.h"
 #include "lib/dlmd_socket.h"
 #include "lib/file.h"
+#include "vcsctl/node_name.h"
 #include "status.h"
 
-/* For causes that include a node ID: the text to print before and after that ID. */
+#define ASK_NODE	"run \"vcsctl status\" on {node}"
+#define ASK_LISTENERS	"\"vcsctl listener list\" shows which listener is affected"
+
+/*
+ * A @cause that ends with a colon is a prefix. In the texts, {node} stands for the node after
+ * the colon, and {arg} for the same node as a command argument. The first match is used.
+ */
 static const struct explanation {
-	const char *prefix, *before, *after;
+	const char *cause, *meaning, *remedy;
 	bool is_fault;		/* see stall_cause_is_fault() */
 } explanations[] = {
-	{ "fence:", "\"vcsctl log -n ", "\" shows why", false },
-	{ "heartbeat:", "node ",
-	  " is not sending heartbeats; after a network outage it has a grace period to return",
+	{ "fence:0", "it is not yet known which nodes must be fenced", "see \"vcsctl log\"",
 	  false },
-	{ "stop:", "\"vcsctl status\" on node ", " shows why it has not stopped", false },
-	{ "start:", "\"vcsctl status\" on node ", " shows why it has not recovered", false },
-	{ "read:", "a daemon on node ", " is not reading its messages: run \"vcsctl status\" there",
+	{ "fence:", "recovery cannot start until {node} is fenced",
+	  "see \"vcsctl log -n {arg}\"; if fencing keeps failing, power off {node} by hand, then run \"vcsctl fence confirm {arg}\"",
 	  false },
-	{ "tcp:", "node ",
-	  " does not respond reliably on TCP port 21064, which GFS2 needs: check its cable, switch port and firewall",
+	{ "heartbeat:",
+	  "{node} is not sending heartbeats; after a network outage it has a grace period to return",
+	  "check the power and the network of {node}", false },
+	{ "stop:", "recovery cannot start until a service on {node} has paused", ASK_NODE, false },
+	{ "start:", "{node} has not finished its part of a recovery", ASK_NODE, false },
+	{ "read:", "a daemon on {node} is not reading its messages", ASK_NODE, false },
+	{ "tcp:", "{node} does not respond reliably on TCP port 21064, which GFS2 needs",
+	  "check the cable, switch port and firewall of {node}", true },
+	{ "frozen:", "{node} has frozen a GFS2 filesystem, which blocks all writes",
+	  "run \"fsfreeze --unfreeze MOUNTPOINT\" on {node}", true },
+	{ "disk:", "{node} gets no response from the shared disk",
+	  "restore the storage paths of {node}, or run \"vcsctl fence node {arg}\" on another node",
 	  true },
-	{ "frozen:", "node ",
-	  " has frozen a GFS2 filesystem: \"fsfreeze --unfreeze\" on that node resumes writes",
-	  true },
-	{ "disk:", "node ",
-	  " gets no response from the shared disk: restore its storage paths, or fence it", true },
-	{ "withdraw:", "node ",
-	  " has withdrawn from a GFS2 filesystem after an error: see dmesg there, and reboot it",
-	  true },
-	{ "daemon:", "node ",
-	  " has a vcs-dlmd that is hung or has exited: it reboots unless the daemon resumes",
-	  true },
-	{ "deadlock:", "node ",
-	  " cannot replay a journal, because fsfreeze has deadlocked its GFS2: it will be fenced if quorum allows; otherwise bring the missing nodes back",
-	  true },
+	{ "withdraw:", "{node} has withdrawn from a GFS2 filesystem after an error",
+	  "see \"dmesg\" on {node}, and reboot it", true },
+	{ "daemon:", "vcs-dlmd on {node} is hung or has exited; the node reboots unless it resumes",
+	  "run \"systemctl status 'vcs-dlmd@*'\" on {node}", true },
+	{ "deadlock:", "{node} cannot replay a journal, because fsfreeze has deadlocked its GFS2",
+	  "{node} will be fenced if quorum allows; otherwise bring the missing nodes back", true },
+	{ "journals", "GFS2 is blocked until the journals of failed nodes have been replayed",
+	  "wait; if all remaining nodes have GFS2 mounted read-only, reboot them", false },
+	{ "quorum", "recovery and fencing are blocked until there is quorum", "", false },
+	{ "sync", "the members are exchanging their state, which requires quorum",
+	  "run \"vcsctl check\" to test the network", false },
+	{ "view", "this node has not been admitted to a cluster, and none has formed",
+	  "start the other nodes; if they are up, run \"vcsctl check\" to test the network",
+	  false },
+	{ "provider", "the membership daemon is not connected",
+	  "run \"systemctl status corosync vcs-corosyncd\"", false },
+	{ "module:", "a kernel module has not been loaded yet", "see \"dmesg\"", false },
+	{ "unfence:", "filesystems cannot be mounted until this node is unfenced",
+	  "run \"vcsctl check\"", false },
+	{ "listeners", "local filesystems and services are still using the cluster",
+	  "stop everything in \"vcsctl listener list\"", false },
+	{ "client",
+	  "a local daemon has exited; this node leaves the cluster unless it is restarted",
+	  ASK_LISTENERS, false },
+	{ "group", "a local service is joining its group", ASK_LISTENERS, false },
+	{ "recovery", "a local service joins its group after the current recovery", ASK_LISTENERS,
+	  false },
+	{ "recovery:", "a group at a lower level must recover first", ASK_LISTENERS, false },
+	{ "stop", "recovery cannot start until a local service has paused", ASK_LISTENERS, false },
+	{ "start", "a local service has not finished its part of a recovery", ASK_LISTENERS,
+	  false },
 };
 
 static const struct explanation *find_explanation(const char *cause)
 {
-	for (size_t i = 0; i < sizeof(explanations) / sizeof(*explanations); i++)
-		if (!strncmp(cause, explanations[i].prefix, strlen(explanations[i].prefix)))
-			return &explanations[i];
+	const struct explanation *e;
+	size_t len;
+
+	for (e = explanations; e < explanations + sizeof(explanations) / sizeof(*e); e++) {
+		len = strlen(e->cause);
+		if (!strncmp(cause, e->cause, len) && (!cause[len] || e->cause[len - 1] == ':'))
+			return e;
+	}
 	return NULL;
 }
 
@@ -202,25 +239,59 @@ int64_t stall_age_ms(struct vcsctl *ctl, const json_t *cluster)
 	return ms;
 }
 
-static void explain_cause(const char *cause, char *text, size_t size)
+/* Append @template to @text, replacing the placeholders; see struct explanation. */
+static void append_expanded(struct vcsctl *ctl, const char *cluster, const char *cause,
+			    const char *template, char text[STALL_TEXT_MAX])
 {
-	const struct explanation *e = find_explanation(cause);
-	unsigned int nodeid;
+	const char *id = strchr(cause, ':') ? strchr(cause, ':') + 1 : "", *value;
+	uint32_t nodeid = strtoul(id, NULL, 10);
+	size_t used, len;
 
-	if (e && sscanf(cause + strlen(e->prefix), "%u", &nodeid) == 1 && nodeid)
-		snprintf(text, size, "; %s%u%s", e->before, nodeid, e->after);
-	else if (!strcmp(cause, "journals"))
-		snprintf(text, size,
-			 "; if all remaining nodes have GFS2 mounted read-only, reboot them");
+	while (*template) {
+		used = strlen(text);
+		len = strcspn(template, "{");
+		value = "";
+		if (!strncmp(template + len, "{node}", strlen("{node}")))
+			value = node_label(ctl, cluster, nodeid);
+		else if (template[len])
+			value = node_name(ctl, cluster, nodeid) ?: id;
+		snprintf(text + used, STALL_TEXT_MAX - used, "%.*s%s", (int)len, template, value);
+		template = template[len] ? strchr(template, '}') + 1 : "";
+	}
 }
 
-const char *stall_describe(const char *cause, int64_t age_ms, char text[STALL_TEXT_MAX])
+const char *stall_explain(struct vcsctl *ctl, const char *cluster, const char *cause,
+			  int64_t age_ms, char text[STALL_TEXT_MAX])
 {
-	char age[32], explanation[256] = "";
+	const struct explanation *e = find_explanation(cause);
+	char age[32];
 
-	explain_cause(cause, explanation, sizeof(explanation));
 	snprintf(text, STALL_TEXT_MAX, "%s%s%s%s", *cause ? cause : "nothing",
 		 age_ms < 0 ? "" : ", for ", age_ms < 0 ? "" : age_text(age_ms, age, sizeof(age)),
-		 explanation);
+		 e ? "; " : "");
+	append_expanded(ctl, cluster, cause, e ? e->meaning : "", text);
+	return text;
+}
+
+const char *stall_remedy(struct vcsctl *ctl, const char *cluster, const char *cause,
+			 char text[STALL_TEXT_MAX])
+{
+	const struct explanation *e = find_explanation(cause);
+
+	*text = '\0';
+	append_expanded(ctl, cluster, cause, e ? e->remedy : "", text);
+	return text;
+}
+
+const char *stall_describe(struct vcsctl *ctl, const char *cluster, const char *cause,
+			   int64_t age_ms, char text[STALL_TEXT_MAX])
+{
+	const struct explanation *e = find_explanation(cause);
+
+	stall_explain(ctl, cluster, cause, age_ms, text);
+	if (e && *e->remedy) {
+		append_expanded(ctl, cluster, cause, "; ", text);
+		append_expanded(ctl, cluster, cause, e->remedy, text);
+	}
 	return text;
 }

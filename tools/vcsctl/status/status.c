@@ -1,96 +1,23 @@
 // SPDX-License-Identifier: GPL-2.0-only
-/* vcsctl status, and the diagnosis of absent nodes that it shares with vcsctl check. */
-#include <inttypes.h>
+/*
+ * vcsctl status: collects what summary.c prints. The command must work while the cluster is
+ * stalled, so it never accesses a cluster filesystem, and waits only briefly for a daemon.
+ */
+#include <errno.h>
+#include <glob.h>
+#include <libgen.h>
 #include <stdio.h>
-#include <string.h>
+#include <stdlib.h>
+#include <sys/ioctl.h>
+#include <sys/stat.h>
 #include <unistd.h>
-#include "status.h"
+#include "lib/file.h"
+#include "lib/guestd_client.h"
+#include "lib/text.h"
+#include "vcsctl/node_name.h"
+#include "summary.h"
 
-static bool members_contain(const json_t *members, uint32_t nodeid)
-{
-	const json_t *member;
-	size_t i;
-
-	json_array_foreach(members, i, member)
-		if (vcs_json_int(member, "nodeid") == nodeid)
-			return true;
-	return false;
-}
-
-static bool log_entry_explains_absence(const json_t *entry)
-{
-	const char *code = vcs_json_str(entry, "log_code");
-
-	return !strcmp(code, "refused") ||
-	       !strcmp(code, "member-failed") ||
-	       !strcmp(code, "member-left");
-}
-
-/* Returns the node's fence state as a message suffix, or "" if it did not need fencing. */
-static const char *fence_state_suffix(const json_t *fences, uint32_t nodeid,
-				      const char *incarnation)
-{
-	const json_t *fence;
-	const char *state;
-	size_t i;
-
-	json_array_foreach(fences, i, fence) {
-		if (vcs_json_int(fence, "nodeid") != nodeid ||
-		    strcmp(vcs_json_str(fence, "incarnation"), incarnation))
-			continue;
-		state = vcs_json_str(fence, "fence_state");
-		if (!strcmp(state, "fenced"))
-			return "; fenced";
-		if (!strcmp(state, "storage-fenced"))
-			return "; storage-fenced";
-		return "; NOT fenced yet";
-	}
-	return "";
-}
-
-/* Write the reason for a node's absence to @text. Returns its log code, or NULL if unknown. */
-static const char *absence_explain(const json_t *log, const json_t *fences,
-				   uint32_t nodeid, char *text, size_t len)
-{
-	const json_t *entry, *last = NULL;
-	char since[48];
-	size_t i;
-
-	json_array_foreach(log, i, entry)
-		if (vcs_json_int(entry, "nodeid") == nodeid && log_entry_explains_absence(entry))
-			last = entry;
-	if (!last)
-		return NULL;
-	snprintf(text, len, "%s (%s)%s", vcs_json_str(last, "text"),
-		 time_text(vcs_json_int(last, "time_ns"), since, sizeof(since)),
-		 fence_state_suffix(fences, nodeid, vcs_json_str(last, "incarnation")));
-	return vcs_json_str(last, "log_code");
-}
-
-void absent_nodes_report(struct vcsctl *ctl, const json_t *cluster,
-			 const struct conf *conf, absent_node_fn report, void *arg)
-{
-	const char *name = vcs_json_str(cluster, "cluster");
-	json_t *log, *members, *fences;
-	const struct conf_node *node;
-	struct vcs_error e;
-	const char *code;
-	char reason[512];
-
-	log = vcsctl_try_dump(ctl, VCS_CMD_GET_LOG, name, &e);
-	members = vcsctl_try_dump(ctl, VCS_CMD_GET_NODE, name, &e);
-	fences = vcsctl_try_dump(ctl, VCS_CMD_GET_FENCE, name, &e);
-	for (node = conf->nodes; node < conf->nodes + conf->nr_nodes; node++) {
-		if (members_contain(members, node->nodeid) ||
-		    node->nodeid == vcs_json_int(cluster, "local_node"))
-			continue;
-		code = absence_explain(log, fences, node->nodeid, reason, sizeof(reason));
-		report(arg, node, code, code ? reason : NULL);
-	}
-	json_decref(fences);
-	json_decref(members);
-	json_decref(log);
-}
+#define GUESTD_TIMEOUT_S	2
 
 void unfence_report_methods(struct vcsctl *ctl, const json_t *cluster, unfence_method_fn report,
 			    void *arg)
@@ -118,103 +45,163 @@ void unfence_report_methods(struct vcsctl *ctl, const json_t *cluster, unfence_m
 		       "agent: not unfenced; run \"vcsctl cluster up\" to unfence this node");
 }
 
-static const char *inquorate_reason(const json_t *c)
+bool fence_daemon_is_running(void)
 {
-	if (!cluster_in_state(c, "member") || vcs_json_true(c, "quorate") ||
-	    !vcs_json_int(c, "nr_members"))
-		return "";
-	return vcs_json_str(c, "quorum_reason");
+	bool running = false;
+	char name[16];
+	struct stat st;
+	glob_t names;
+	size_t i;
+
+	if (glob("/proc/[0-9]*/comm", 0, NULL, &names))
+		return false;
+	/* Require the process to be owned by root, because any user can choose a process name. */
+	for (i = 0; i < names.gl_pathc; i++)
+		running |= file_read_line(name, sizeof(name), "%s", names.gl_pathv[i]) &&
+			!strcmp(name, "vcs-fenced") &&
+			!stat(dirname(names.gl_pathv[i]), &st) && !st.st_uid;
+	globfree(&names);
+	return running;
 }
 
-static void print_view(const json_t *c)
+static enum fence_daemon_state fence_daemon_state(void)
 {
-	bool quorate = vcs_json_true(c, "quorate");
-	const char *reason = inquorate_reason(c);
-
-	printf("  this node    %" PRId64 " (incarnation %s)\n",
-	       vcs_json_int(c, "local_node"), vcs_json_str(c, "incarnation"));
-	printf("  %s    generation %" PRId64 ", %" PRId64 " member%s\n",
-	       cluster_in_state(c, "left") ? "last view" : "view     ",
-	       vcs_json_int(c, "generation"), vcs_json_int(c, "nr_members"),
-	       vcs_json_int(c, "nr_members") == 1 ? "" : "s");
-	printf("  uuid         %s\n", vcs_json_str(c, "uuid"));
-	if (cluster_in_state(c, "left"))
-		return;
-	/* Without quorum no new view forms, so total_votes still includes unreachable nodes. */
-	printf("  votes        %" PRId64 " of %" PRId64 "%s, %" PRId64 " needed: %s%s%s\n",
-	       vcs_json_int(c, "total_votes"), vcs_json_int(c, "expected_votes"),
-	       !quorate && vcs_json_int(c, "total_votes") >= vcs_json_int(c, "quorum") ?
-	       " in the last view" : "",
-	       vcs_json_int(c, "quorum"),
-	       quorate ? "quorate" : "NOT quorate", *reason ? ": " : "", reason);
+	if (fence_daemon_is_running())
+		return FENCE_DAEMON_RUNNING;
+	return access("/proc/1/comm", R_OK) ? FENCE_DAEMON_UNKNOWN : FENCE_DAEMON_STOPPED;
 }
 
-static void print_waiting_for(const json_t *c, int64_t waited_ms)
+/* Returns the width of the output, or 0 for a pipe or file, where whole lines suit grep better. */
+static unsigned int output_width(void)
 {
-	const char *cause = vcs_json_str(c, "waiting_for");
-	char age[32], text[STALL_TEXT_MAX];
+	struct winsize size;
+	uint32_t columns;
 
-	if (vcs_json_int(c, "grace_left_ms"))
-		printf("  grace        %s left until services that need quorum are stopped\n",
-		       age_text(vcs_json_int(c, "grace_left_ms"), age,
-				sizeof(age)));
-	printf("  waiting for  %s\n", stall_describe(cause, waited_ms, text));
+	if (text_number(getenv("COLUMNS") ?: "", 1, UINT16_MAX, &columns))
+		return columns;
+	return ioctl(STDOUT_FILENO, TIOCGWINSZ, &size) ? 0 : size.ws_col;
 }
 
-void vcsctl_print_status(const json_t *c, int64_t waited_ms)
+void vcsctl_print_status(struct vcsctl *ctl, json_t *cluster)
 {
-	int64_t error = vcs_json_int(c, "error");
-	char since[48];
-
-	printf("%s: %s%s\n", vcs_json_str(c, "cluster"),
-	       vcs_json_str(c, "state"),
-	       !cluster_in_state(c, "member") ? "" :
-	       vcs_json_true(c, "quorate") ? ", quorate" : ", NOT quorate");
-	printf("  since        %s\n", time_text(vcs_json_int(c, "time_ns"), since, sizeof(since)));
-	printf("  provider     %s\n", vcs_json_str(c, "provider"));
-	if (vcs_json_int(c, "nr_members"))
-		print_view(c);
-	if (*cluster_reason(c) && !*inquorate_reason(c))
-		printf("  reason       %s\n", cluster_reason(c));
-	if (!cluster_in_state(c, "left"))
-		print_waiting_for(c, waited_ms);
-	if (error)
-		printf("  last error   %s\n", strerror(-error));
-	if (error && cluster_in_state(c, "left"))
-		printf("  next step    join again; see \"vcsctl log %s\" for details\n",
-		       vcs_json_str(c, "cluster"));
+	summary_print_brief(&(struct summary){
+		.ctl = ctl, .cluster = cluster, .waited_ms = -1, .width = output_width(),
+		.out = stdout,
+	});
 }
 
-/* Print why a node is absent. While joining, print nothing if the reason is unknown. */
-static void print_absent_node(void *arg, const struct conf_node *node,
-			      const char *code, const char *reason)
+static bool cluster_is_configured(const char *name)
 {
-	(void)code;
-	if (!reason && cluster_in_state(arg, "member"))
-		reason = "no heartbeats received; check that it is up and the UDP port is open";
-	if (!reason)
-		return;
-	printf("  absent       node %u%s%s%s: %s\n", node->nodeid,
-	       *node->name ? " (" : "", node->name, *node->name ? ")" : "", reason);
+	char path[sizeof(CONF_DIR) + VCS_NAME_MAX + 8];
+
+	if (conf_name_is_reserved(name) || strchr(name, '/') || strlen(name) > VCS_NAME_MAX)
+		return false;
+	snprintf(path, sizeof(path), CONF_DIR "/%s.conf", name);
+	return !access(path, F_OK);
 }
 
-/* Print the configured nodes that are not members, if the configuration file is readable. */
-static void print_absent_nodes(struct vcsctl *ctl, const json_t *c)
+static int64_t count_present_votes(const json_t *nodes)
 {
-	struct conf conf = { 0 };
-	char error[512];
-	FILE *file;
+	const json_t *node;
+	int64_t votes = 0;
+	size_t i;
 
-	if (!cluster_in_state(c, "member") && !cluster_in_state(c, "joining"))
-		return;
-	snprintf(conf.path, sizeof(conf.path), CONF_DIR "/%s.conf", vcs_json_str(c, "cluster"));
-	file = fopen(conf.path, "re");
-	if (!file)
-		return;
-	if (!conf_parse(&conf, file, error, sizeof(error)))
-		absent_nodes_report(ctl, c, &conf, print_absent_node, (void *)c);
-	conf_free(&conf);
-	fclose(file);
+	json_array_foreach(nodes, i, node)
+		if (node_is_online(node))
+			votes += vcs_json_int(node, "votes");
+	return votes;
+}
+
+static void summary_collect_guests(struct summary *s, const json_t *listeners)
+{
+	const json_t *listener;
+	size_t i;
+
+	json_array_foreach(listeners, i, listener) {
+		if (strcmp(vcs_json_str(listener, "listener"), GUESTD_GROUP))
+			continue;
+		s->guest_list = guestd_list(GUESTD_TIMEOUT_S);
+		s->guest_errno = s->guest_list ? 0 : errno;
+	}
+}
+
+/* Add the keys that the kernel does not provide to @cluster and, without --json, print it. */
+static void status_show(struct vcsctl *ctl, json_t *cluster, bool verbose)
+{
+	const char *name = vcs_json_str(cluster, "cluster");
+	struct summary s = {
+		.ctl = ctl, .cluster = cluster, .verbose = verbose, .width = output_width(),
+		.out = stdout, .configured = cluster_is_configured(name),
+	};
+	struct vcs_error e;
+	json_t *listeners;
+
+	listeners = vcsctl_try_dump(ctl, VCS_CMD_GET_LISTENER, name, &e);
+	s.log = vcsctl_try_dump(ctl, VCS_CMD_GET_LOG, name, &e);
+	s.fences = vcsctl_try_dump(ctl, VCS_CMD_GET_FENCE, name, &e);
+	s.fence_methods = vcsctl_try_dump(ctl, VCS_CMD_GET_FENCE_METHOD, name, &e);
+	s.nodes = nodes_collect(ctl, cluster, s.log, s.fences);
+	stall_find_cause(ctl, cluster);
+	node_set_json_name(ctl, name, cluster, "local_node", "name");
+	if (cluster_in_state(cluster, "member"))
+		json_object_set_new(cluster, "present_votes",
+				    json_integer(count_present_votes(s.nodes)));
+	json_object_set_new(cluster, "filesystems", filesystems_collect(ctl, cluster, listeners));
+	if (!ctl->json) {
+		s.waited_ms = stall_age_ms(ctl, cluster);
+		s.fence_daemon = fence_daemon_state();
+		summary_collect_guests(&s, listeners);
+		summary_print(&s);
+	}
+	json_decref(s.guest_list);
+	json_decref(s.nodes);
+	json_decref(s.fence_methods);
+	json_decref(s.fences);
+	json_decref(s.log);
+	json_decref(listeners);
+}
+
+static void print_not_joined(const char *name)
+{
+	struct summary s = {
+		.cluster = json_pack("{s:s, s:s}", "cluster", name, "state", STATE_NOT_JOINED),
+		.configured = true, .width = output_width(), .out = stdout,
+	};
+
+	summary_print(&s);
+	json_decref(s.cluster);
+}
+
+static bool clusters_contain(const json_t *clusters, const char *name)
+{
+	const json_t *cluster;
+	size_t i;
+
+	json_array_foreach(clusters, i, cluster)
+		if (!strcmp(vcs_json_str(cluster, "cluster"), name))
+			return true;
+	return false;
+}
+
+/* Print the configured clusters that are not in @clusters. Returns true if there are any. */
+static bool print_all_not_joined(const json_t *clusters)
+{
+	bool found = false;
+	glob_t files;
+	char *name;
+
+	if (glob(CONF_DIR "/*.conf", 0, NULL, &files))
+		return false;
+	for (size_t i = 0; i < files.gl_pathc; i++) {
+		name = basename(files.gl_pathv[i]);
+		*strrchr(name, '.') = '\0';
+		if (!cluster_is_configured(name) || clusters_contain(clusters, name))
+			continue;
+		print_not_joined(name);
+		found = true;
+	}
+	globfree(&files);
+	return found;
 }
 
 static bool cluster_is_healthy(const json_t *cluster)
@@ -222,80 +209,84 @@ static bool cluster_is_healthy(const json_t *cluster)
 	return cluster_in_state(cluster, "member") && vcs_json_true(cluster, "quorate");
 }
 
-static void print_unfence_method(void *arg, const char *state, const char *line)
-{
-	(void)arg;
-	(void)state;
-	printf("  fencing      %s\n", line);
-}
-
-static void print_full_status(struct vcsctl *ctl, json_t *cluster)
-{
-	vcsctl_print_status(cluster, stall_age_ms(ctl, cluster));
-	if (cluster_in_state(cluster, "member"))
-		unfence_report_methods(ctl, cluster, print_unfence_method, NULL);
-	print_absent_nodes(ctl, cluster);
-	if (*inquorate_reason(cluster) && !strcmp(vcs_json_str(cluster, "provider"), "cman"))
-		puts("  next step    " QUORUM_REMEDY);
-}
-
-static int status_show_one(struct vcsctl *ctl, const char *name)
+static int status_show_one(struct vcsctl *ctl, const char *name, bool verbose)
 {
 	struct vcs_error e;
 	json_t *cluster = vcsctl_get_cluster(ctl, name, &e);
 	bool healthy;
 
+	if (!cluster && e.err == ENOENT && !ctl->json && cluster_is_configured(name)) {
+		print_not_joined(name);
+		return VCSCTL_UNKNOWN;
+	}
 	if (!cluster)
 		return vcsctl_fail_error(&e);
-	stall_find_cause(ctl, cluster);
+	status_show(ctl, cluster, verbose);
 	if (ctl->json)
 		vcsctl_print_json(cluster);
-	else
-		print_full_status(ctl, cluster);
 	healthy = cluster_is_healthy(cluster);
 	json_decref(cluster);
 	return healthy ? VCSCTL_OK : VCSCTL_INQUORATE;
 }
 
-static int status_show_all(struct vcsctl *ctl)
+static int status_show_all(struct vcsctl *ctl, bool verbose)
 {
-	json_t *clusters = vcsctl_dump(ctl, VCS_CMD_GET_CLUSTER, NULL);
-	int ret = json_array_size(clusters) ? VCSCTL_OK : VCSCTL_UNKNOWN;
-	json_t *ended = vcsctl_dump_ended(ctl);
-	json_t *cluster;
+	json_t *clusters, *ended, *cluster;
+	struct vcs_error e;
 	size_t i;
+	int ret;
 
-	json_array_foreach(clusters, i, cluster)
-		stall_find_cause(ctl, cluster);
-	if (ret && !ctl->json)
-		puts("this node is not in any cluster; run \"vcsctl cluster up\" to join one");
+	clusters = vcsctl_try_dump(ctl, VCS_CMD_GET_CLUSTER, NULL, &e);
+	if (!clusters) {
+		if (e.err == ENOPROTOOPT && !ctl->json)
+			print_all_not_joined(NULL);
+		fflush(stdout);
+		return vcsctl_fail_error(&e);
+	}
+	ret = json_array_size(clusters) ? VCSCTL_OK : VCSCTL_UNKNOWN;
+	ended = vcsctl_dump_ended(ctl);
 	json_array_extend(clusters, ended);
 	json_decref(ended);
-	if (ctl->json)
-		vcsctl_print_json(clusters);
 	json_array_foreach(clusters, i, cluster) {
-		if (!ctl->json)
-			print_full_status(ctl, cluster);
+		status_show(ctl, cluster, verbose);
 		if (!cluster_is_healthy(cluster) && !cluster_in_state(cluster, "left"))
 			ret = VCSCTL_INQUORATE;
 	}
+	if (ctl->json)
+		vcsctl_print_json(clusters);
+	else if (!print_all_not_joined(clusters) && !json_array_size(clusters))
+		puts("this node is not in any cluster, and " CONF_DIR " has no configuration;\n"
+		     "to create a cluster, see \"vcsctl help cluster create\"");
 	json_decref(clusters);
 	return ret;
 }
 
 static int status_main(struct vcsctl *ctl, int argc, char **argv)
 {
-	vcsctl_getopt(ctl, argc, argv, "", NULL);
+	static const struct option options[] = {
+		{ "verbose", no_argument, NULL, 'v' },
+		{ 0 }
+	};
+	bool verbose = false;
+
+	while (vcsctl_getopt(ctl, argc, argv, "v", options) != -1)
+		verbose = true;
 	vcsctl_check_max_args(ctl, argc, argv, 1);
-	return optind < argc ? status_show_one(ctl, argv[optind]) : status_show_all(ctl);
+	return optind < argc ? status_show_one(ctl, argv[optind], verbose) :
+			       status_show_all(ctl, verbose);
 }
 
 const struct vcsctl_cmd cmd_status = {
 	.name = "status",
-	.args = "[CLUSTER]",
-	.summary = "show the status of one cluster or all clusters",
+	.args = "[CLUSTER] [-v]",
+	.summary = "show quorum, nodes, fencing, filesystems and guests",
 	.options =
+"Also shows what this node is waiting for, and what to do next.\n"
 "Exits with status 6 unless this node is a quorate member of each cluster.\n"
-"Without CLUSTER, ended clusters are listed too, but do not affect the status.\n\n",
+"Without CLUSTER, clusters that this node has left are listed too, but do not\n"
+"affect the exit status.\n"
+"\n"
+"  -v, --verbose         do not shorten lists, and also show the provider, the\n"
+"                        cluster UUID, the incarnation and the view\n",
 	.run = status_main,
 };

@@ -8,6 +8,43 @@
 #define QUORUM_REMEDY \
 	"bring the missing nodes back or, if they are permanently lost, see \"vcsctl node remove -h\""
 
+/* Displayed as the state of a cluster that is configured, but unknown to the kernel. */
+#define STATE_NOT_JOINED "not joined"
+
+static inline bool cluster_has_view(const json_t *cluster)
+{
+	return vcs_json_int(cluster, "nr_members") && !cluster_in_state(cluster, "evicted") &&
+	       !cluster_in_state(cluster, "left");
+}
+
+static inline bool fence_is_pending(const json_t *fence)
+{
+	const char *state = vcs_json_str(fence, "fence_state");
+
+	return !strcmp(state, "pending") || !strcmp(state, "claimed");
+}
+
+static inline bool node_is_online(const json_t *node)
+{
+	return !strcmp(vcs_json_str(node, "node_state"), "member");
+}
+
+/*
+ * Returns all known nodes of @cluster, sorted by ID, as printed by "vcsctl node list --json". @log
+ * and @fences are the cluster's dumps, and may be NULL.
+ */
+json_t *nodes_collect(struct vcsctl *ctl, const json_t *cluster, const json_t *log,
+		      const json_t *fences);
+/* Returns the first object in @nodes whose "nodeid" is @nodeid, or NULL. */
+json_t *nodes_find(const json_t *nodes, uint32_t nodeid);
+/* Returns "failed", "fenced", "storage-fenced" or "offline" for a node that is not in the view. */
+const char *absent_node_state(const json_t *log, const json_t *fences, uint32_t nodeid);
+
+/* Returns this node's filesystems and lockspaces. @listeners is the dump of the listeners. */
+json_t *filesystems_collect(struct vcsctl *ctl, const json_t *cluster, const json_t *listeners);
+
+bool fence_daemon_is_running(void);
+
 /* @reason says why @node is absent, and @code is its cluster log code. Both are NULL if unknown. */
 typedef void (*absent_node_fn)(void *arg, const struct conf_node *node,
 			       const char *code, const char *reason);
@@ -22,7 +59,7 @@ typedef void (*unfence_method_fn)(void *arg, const char *state, const char *line
 void unfence_report_methods(struct vcsctl *ctl, const json_t *cluster, unfence_method_fn report,
 			    void *arg);
 
-#define STALL_TEXT_MAX	400
+#define STALL_TEXT_MAX	600
 
 /* Whether this node has a DLM lockspace in @cluster. */
 bool cluster_has_lockspace(struct vcsctl *ctl, const char *cluster);
@@ -37,6 +74,13 @@ bool stall_find_cause(struct vcsctl *ctl, json_t *cluster);
 /* Returns how long the wait named by "waiting_for" in @cluster has lasted, or -1 if unknown. */
 int64_t stall_age_ms(struct vcsctl *ctl, const json_t *cluster);
 /* Write @cause, its age (omitted if negative) and an explanation to @text. Returns @text. */
-const char *stall_describe(const char *cause, int64_t age_ms, char text[STALL_TEXT_MAX]);
+const char *stall_explain(struct vcsctl *ctl, const char *cluster, const char *cause,
+			  int64_t age_ms, char text[STALL_TEXT_MAX]);
+/* Write what to do about @cause to @text, which is left empty if that is unknown. Returns @text. */
+const char *stall_remedy(struct vcsctl *ctl, const char *cluster, const char *cause,
+			 char text[STALL_TEXT_MAX]);
+/* Like stall_explain(), followed by the remedy. */
+const char *stall_describe(struct vcsctl *ctl, const char *cluster, const char *cause,
+			   int64_t age_ms, char text[STALL_TEXT_MAX]);
 
 #endif

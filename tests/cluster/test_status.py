@@ -1,0 +1,126 @@
+# SPDX-License-Identifier: GPL-2.0-only
+"""What "vcsctl status", "node list" and "log" show, in good times and in an outage."""
+
+import json
+import re
+import signal
+
+import pytest
+
+from stack import configuration, gfs2
+from stack.cluster import Cluster
+
+
+def show(node, arguments, expected_status=0):
+    """Return the output of vcsctl on a terminal of 80 columns."""
+    status, output = node.host.try_run(f'COLUMNS=80 exec vcsctl {arguments}')
+    print(f'{node.host.name}# vcsctl {arguments}\n{output}\n')
+    assert status == expected_status, output
+    return output
+
+
+def assert_status(node, *texts, expected_status=0):
+    """The status fits on one screen, and contains these texts."""
+    output = show(node, 'status', expected_status)
+    lines = output.splitlines()
+    assert len(lines) < 24 and max(map(len, lines)) <= 80, output
+    unwrapped = ' '.join(output.split())
+    assert [text for text in texts if text not in unwrapped] == [], output
+    return unwrapped
+
+
+def node_states(node):
+    return dict(re.findall(r'^ +\d+  (node\d) +(\S+)', show(node, 'node list'), re.M))
+
+
+def wait_states(node, *states):
+    node.lab.poll(lambda: tuple(entry['node_state'] for entry in node.query('node list')) == states,
+                  what=f'the node states {states}')
+
+
+@pytest.mark.lab(**gfs2.NEEDS, providers=['cman'])
+@pytest.mark.slow
+def test_status_from_a_failure_to_the_loss_of_quorum(lab):
+    cluster = Cluster(lab)
+    configuration.name_nodes(lab)
+    gfs2.Gfs2(cluster).start()
+    first = cluster[1]
+    gfs2.wait_reported(first, 'status', 'waiting for +nothing')
+    output = assert_status(first, 'lab: member, quorate this node node1 (ID 1)',
+                           '3 of 3 votes present, 2 needed', '3 online: node1, node2, node3',
+                           'fence agents (upcall): ready',
+                           f'{gfs2.MOUNT_POINT} (gfs): active; mounted on node1, node2, node3')
+    assert 'next step' not in output and 'incarnation' not in output
+    assert first.sysfs('uuid') in show(first, 'status -v')
+    assert first.sysfs('incarnation') in show(first, 'node list -v')
+    assert json.loads(show(first, 'status lab -j'))['filesystems'][0]['members'] == [1, 2, 3]
+
+    lab.power.set_mode('failing')
+    since = lab.cursor()
+    lab.hosts[3].kill()
+    lab.wait_for('off 3 replied', None, 'power', since)
+    gfs2.wait_reported(first, 'status', 'waiting for +fence:3')
+    assert_status(first, '2 of 3 votes present', '2 online: node1, node2 node3 (failed)',
+                  'node3 is NOT fenced yet', '(gfs): blocked',
+                  'recovery cannot start until node3 is fenced', '"vcsctl fence confirm node3"')
+    assert node_states(first) == {'node1': 'online', 'node2': 'online', 'node3': 'failed'}
+    assert re.search(r'^ 3  node3 ', show(first, 'fence list'), re.M)
+    assert 'node1, node2, node3 (failed)' in show(first, 'listener list')
+
+    lab.power.set_mode('normal')
+    wait_states(first, 'member', 'member', 'fenced')
+    gfs2.wait_reported(first, 'status', 'waiting for +nothing')
+    assert_status(first, 'node3 (fenced)', '(gfs): active; mounted on node1, node2 ',
+                  'next step boot node3')
+    assert re.search(r' node3 +fence-complete ', show(first, 'log -n node3'))
+
+    lab.hosts[2].kill()
+    wait_states(first, 'member', 'suspect', 'fenced')
+    gfs2.wait_reported(first, 'status', 'NOT quorate')
+    assert_status(first, 'lab: member, NOT quorate', '1 of 3 votes present, 2 needed',
+                  '1 online: node1 node2 (suspect)', 'bring the missing nodes back',
+                  expected_status=6)
+    assert node_states(first) == {'node1': 'online', 'node2': 'suspect', 'node3': 'fenced'}
+
+
+@pytest.mark.lab(providers=['cman'])
+def test_status_and_log_while_a_node_leaves_and_rejoins(lab):
+    def followed():
+        return [json.loads(event.text) for event in lab.events.find('^{', 1, 'follower')]
+
+    cluster = Cluster(lab)
+    first, third = cluster[1], cluster[3]
+    configuration.name_nodes(lab)
+    for arguments in 'status', 'status lab':
+        assert show(third, arguments, 3).startswith('lab: not joined\n')
+    assert_status(third, '"systemctl start vcs@lab"', expected_status=3)
+    cluster.form()
+    follower = first.host.spawn('exec vcsctl log -f -j', 'follower')
+    first.host.spawn('exec vcsctl log -f -n node3', 'filtered')
+    first.host.spawn('exec vcsctl monitor', 'readable')
+    for source, text in ('follower', 'joined'), ('filtered', 'joined'), ('readable', '^--$'):
+        lab.wait_for(text, 1, source)
+
+    lab.sleep(10)
+    cluster.leave(3)
+    lab.wait_for(' node3 +member-left +left cleanly', 1, 'filtered')
+    lab.wait_for(' lab  node3 +left', 1, 'readable')
+    recent = show(first, 'log --since 9s')
+    assert 'member-left' in recent and 'member-joined' not in recent
+    assert 'member-joined' in show(first, 'log --since 1970-01-02')
+    assert_status(first, '2 of 3 votes present', 'node3 (offline): left cleanly')
+    assert node_states(first) == {'node1': 'online', 'node2': 'online', 'node3': 'offline'}
+    assert_status(third, 'lab: left', '"systemctl start vcs@lab"', expected_status=3)
+    assert node_states(third) == {'node1': 'unknown', 'node2': 'unknown', 'node3': 'offline'}
+    print(*(event.text for event in lab.events.find('', 1, 'readable')), sep='\n')
+
+    # A follower that falls behind prints each entry exactly once.
+    follower.kill(signal.SIGSTOP)
+    cluster.join(3)
+    cluster.wait_members([1, 2, 3])
+    follower.kill(signal.SIGCONT)
+    lab.poll(lambda: followed() == first.query('log'), what='"log -f" to print the whole log')
+
+    first.fenced.kill()
+    first.fenced.wait()
+    assert_status(first, 'NOT ready: vcs-fenced is not running', '"systemctl start vcs-fenced"')

@@ -1,0 +1,197 @@
+// SPDX-License-Identifier: GPL-2.0-only
+/* The formatting rules of "vcsctl status". JSON literals use single quotes. */
+#include <errno.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include "vcsctl/status/summary.h"
+#include "test.h"
+
+#define MEMBER "'cluster': 'alpha', 'state': 'member', 'provider': 'cman', "
+
+static struct summary summary;
+static char output[8192];
+
+const char *__wrap_node_label(struct vcsctl *ctl, const char *cluster, uint32_t nodeid)
+{
+	static char names[65][16];
+
+	snprintf(names[nodeid], sizeof(*names), "node%u", nodeid);
+	return names[nodeid];
+}
+
+const char *__wrap_node_name(struct vcsctl *ctl, const char *cluster, uint32_t nodeid)
+{
+	return __wrap_node_label(ctl, cluster, nodeid);
+}
+
+static json_t *parse(const char *literal)
+{
+	char *text = strdup(literal), *quote;
+	json_t *value;
+
+	while ((quote = strchr(text, '\'')))
+		*quote = '"';
+	value = json_loads(text, 0, NULL);
+	free(text);
+	assert_non_null(value);
+	return value;
+}
+
+static void print_summary(const char *cluster)
+{
+	json_decref(summary.cluster);
+	summary.cluster = parse(cluster);
+	summary.out = fmemopen(output, sizeof(output), "w");
+	summary_print(&summary);
+	fclose(summary.out);
+}
+
+static void assert_shown(const char *text)
+{
+	if (!strstr(output, text))
+		fail_msg("\"%s\" is missing from:\n%s", text, output);
+}
+
+static int reset(void **state)
+{
+	json_decref(summary.cluster);
+	json_decref(summary.nodes);
+	json_decref(summary.fences);
+	json_decref(summary.guest_list);
+	summary = (struct summary){ 0 };
+	return 0;
+}
+
+static void outage_counts_only_reachable_votes(void **state)
+{
+	print_summary("{" MEMBER
+		      "'total_votes': 4, 'present_votes': 2, 'expected_votes': 4, 'quorum': 3}");
+	assert_shown("alpha: member, NOT quorate\n");
+	assert_shown("2 of 4 votes present, 3 needed\n");
+	assert_shown("next step    bring the missing nodes back");
+}
+
+/* The provider may report the loss of quorum before it marks any node as suspect. */
+static void votes_that_contradict_the_state_are_not_shown(void **state)
+{
+	print_summary("{" MEMBER
+		      "'present_votes': 4, 'expected_votes': 4, 'quorum': 3, 'quorum_reason': 'syncing'}");
+	assert_shown("not reached: syncing\n");
+	assert_null(strstr(output, "present"));
+}
+
+static void two_node_cluster_is_advised_to_complete_the_fence(void **state)
+{
+	summary.fences = parse("[{'nodeid': 2, 'fence_state': 'claimed'}]");
+	print_summary("{" MEMBER "'present_votes': 1, 'expected_votes': 2, 'quorum': 1}");
+	assert_shown("\"vcsctl fence confirm node2\"");
+	print_summary("{" MEMBER "'present_votes': 1, 'expected_votes': 3, 'quorum': 2}");
+	assert_null(strstr(output, "confirm"));
+}
+
+static void large_cluster_fits_on_one_screen(void **state)
+{
+	static const char cluster[] =
+		"{" MEMBER "'quorate': true, 'nr_members': 40, 'waiting_for': 'fence:41'}";
+	unsigned int lines = 0;
+
+	summary.nodes = json_array();
+	summary.fences = json_array();
+	summary.width = 80;
+	for (int id = 1; id <= 64; id++) {
+		json_array_append_new(summary.nodes,
+				      json_pack("{s:i, s:s}", "nodeid", id, "node_state",
+						id <= 40 ? "member" : "failed"));
+		if (id > 40)
+			json_array_append_new(summary.fences, json_pack("{s:i, s:s}", "nodeid", id,
+									"fence_state", "pending"));
+	}
+	print_summary(cluster);
+	assert_shown("40 online: node1, node2, node3, node4, node5, node6 and 34 more");
+	assert_shown("24 failed: node41, ");
+	assert_shown("and 21 more; see \"vcsctl fence list\"");
+	assert_shown("\"vcsctl fence confirm node41\"");
+	for (char *line = strtok(output, "\n"); line; line = strtok(NULL, "\n"), lines++)
+		assert_in_range(strlen(line), 1, 80);
+	assert_in_range(lines, 1, 23);
+	summary.verbose = true;
+	print_summary(cluster);
+	assert_shown("node64 (failed)");
+	assert_null(strstr(output, " more"));
+}
+
+#define ACTIVE "{'state': 'active'}, "
+
+static void blocked_filesystem_is_never_cut_off(void **state)
+{
+	print_summary("{" MEMBER "'quorate': true, 'filesystems': [" ACTIVE ACTIVE ACTIVE
+		      "{'name': 'vm', 'mount_point': '/srv', 'state': 'blocked', 'members': [1]}]}");
+	assert_shown("filesystems  /srv (vm): blocked; mounted on node1\n");
+	assert_shown("and 1 more");
+}
+
+#define RUNNING "{'state': 'running'}"
+#define WAITING "{'guest': 'db', 'state': 'waiting', 'message': 'no memory'}"
+
+static void guests_are_counted_by_state(void **state)
+{
+	summary.guest_errno = EAGAIN;
+	print_summary("{" MEMBER "'quorate': true}");
+	assert_shown("guests       vcs-guestd does not respond\n");
+	summary.guest_errno = EACCES;
+	print_summary("{" MEMBER "'quorate': true}");
+	assert_shown("run as root");
+	summary.guest_errno = 0;
+	summary.guest_list = parse("{'guests': [" RUNNING ", " WAITING ", " RUNNING "]}");
+	print_summary("{" MEMBER "'quorate': true}");
+	assert_shown("guests       2 running, 1 waiting\n               db: no memory\n");
+}
+
+static void evicted_node_is_told_how_to_rejoin(void **state)
+{
+	summary.configured = true;
+	print_summary("{'cluster': 'alpha', 'state': 'evicted', 'reason': 'it failed'}");
+	assert_shown("reason       it failed\n");
+	assert_shown("\"systemctl restart vcs@alpha\"");
+	assert_null(strstr(output, "online"));
+}
+
+static void assert_node_state(const char *log_text, const char *fences_text, const char *expected)
+{
+	json_t *log = parse(log_text), *fences = parse(fences_text);
+
+	assert_string_equal(absent_node_state(log, fences, 3), expected);
+	json_decref(log);
+	json_decref(fences);
+}
+
+#define LOGGED(code)	"{'nodeid': 3, 'log_code': '" code "'}"
+#define FENCE(state)	"{'nodeid': 3, 'fence_state': '" state "'}"
+#define WAS_FENCED	LOGGED("member-failed") "," LOGGED("fence-complete")
+
+static void earlier_fence_does_not_hide_a_new_failure(void **state)
+{
+	assert_node_state("[]", "[]", "offline");
+	assert_node_state("[" WAS_FENCED "]", "[]", "fenced");
+	assert_node_state("[" WAS_FENCED "]", "[" FENCE("storage-fenced") "]", "storage-fenced");
+	assert_node_state("[" WAS_FENCED "]", "[" FENCE("fenced") "," FENCE("pending") "]",
+			  "failed");
+	assert_node_state("[" WAS_FENCED "," LOGGED("member-failed") "]", "[]", "failed");
+	assert_node_state("[" WAS_FENCED "," LOGGED("member-left") "]", "[]", "offline");
+}
+
+int main(void)
+{
+	const struct CMUnitTest tests[] = {
+		cmocka_unit_test_teardown(outage_counts_only_reachable_votes, reset),
+		cmocka_unit_test_teardown(votes_that_contradict_the_state_are_not_shown, reset),
+		cmocka_unit_test_teardown(two_node_cluster_is_advised_to_complete_the_fence, reset),
+		cmocka_unit_test_teardown(large_cluster_fits_on_one_screen, reset),
+		cmocka_unit_test_teardown(blocked_filesystem_is_never_cut_off, reset),
+		cmocka_unit_test_teardown(guests_are_counted_by_state, reset),
+		cmocka_unit_test_teardown(evicted_node_is_told_how_to_rejoin, reset),
+		cmocka_unit_test(earlier_fence_does_not_hide_a_new_failure),
+	};
+
+	return cmocka_run_group_tests(tests, NULL, NULL);
+}

@@ -1,0 +1,120 @@
+// SPDX-License-Identifier: GPL-2.0-only
+/*
+ * The cluster filesystems of this node, for "vcsctl status". They may be stalled, so only the
+ * listeners, sysfs and the mount table are read, never a filesystem itself.
+ */
+#include <glob.h>
+#include <stdio.h>
+#include "lib/dlm_group.h"
+#include "lib/file.h"
+#include "lib/gfs2_mounts.h"
+#include "lib/text.h"
+#include "status.h"
+
+struct mount_search {
+	dev_t dev;
+	char path[256];
+};
+
+static bool mount_matches(const struct gfs2_mount *mount, void *arg)
+{
+	struct mount_search *search = arg;
+
+	if (mount->dev != search->dev || mount->subtree)
+		return false;
+	snprintf(search->path, sizeof(search->path), "%s", mount->path);
+	text_clean(search->path);
+	return true;
+}
+
+static const char *listener_state(const json_t *cluster, const json_t *listener)
+{
+	const char *phase = vcs_json_str(listener, "phase");
+
+	if (!strcmp(phase, "evicted") || !strcmp(phase, "withdrawn"))
+		return phase;
+	if (*vcs_json_str(listener, "waiting_for"))
+		return "blocked";
+	if (strcmp(phase, "running"))
+		return "recovering";
+	/* A silent node, for example, blocks only the processes that need one of its locks. */
+	return *vcs_json_str(cluster, "waiting_for") ? "possibly blocked" : "active";
+}
+
+static json_t *group_member_ids(const json_t *groups, const char *group)
+{
+	json_t *ids = json_array();
+	const json_t *member;
+	const char *phase;
+	size_t i;
+
+	json_array_foreach(groups, i, member) {
+		phase = vcs_json_str(member, "group_phase");
+		if (!strcmp(vcs_json_str(member, "listener"), group) && strcmp(phase, "left") &&
+		    strcmp(phase, "failed") && strcmp(phase, "withdrawn"))
+			json_array_append(ids, json_object_get(member, "nodeid"));
+	}
+	return ids;
+}
+
+static json_t *filesystem_new(const char *name, const char *type, const char *state, json_t *ids)
+{
+	return json_pack("{s:s, s:s, s:s, s:o}", "name", name, "type", type, "state", state,
+			 "members", ids);
+}
+
+/* Add the details of the GFS2 in the sysfs directory @dir, which is named CLUSTER:NAME. */
+static void filesystems_add_gfs2(json_t *filesystems, const char *dir)
+{
+	const char *name = strchr(dir, ':') + 1;
+	struct mount_search search;
+	json_t *fs = NULL, *other;
+	char path[256], flag[4];
+	size_t i;
+
+	json_array_foreach(filesystems, i, other)
+		if (!strcmp(vcs_json_str(other, "name"), name))
+			fs = other;
+	/* A withdrawn filesystem has left its lockspace. */
+	if (!fs) {
+		fs = filesystem_new(name, "gfs2", "inactive", json_array());
+		json_array_append_new(filesystems, fs);
+	}
+	json_object_set_new(fs, "type", json_string("gfs2"));
+	if (file_read_line(flag, sizeof(flag), "%s/withdraw", dir) && *flag == '1')
+		json_object_set_new(fs, "state", json_string("withdrawn"));
+	snprintf(path, sizeof(path), "%s/id", dir);
+	if (file_read_device(&search.dev, path) && gfs2_mounts_find(mount_matches, &search))
+		json_object_set_new(fs, "mount_point", json_string(search.path));
+}
+
+json_t *filesystems_collect(struct vcsctl *ctl, const json_t *cluster, const json_t *listeners)
+{
+	const char *name = vcs_json_str(cluster, "cluster"), *group, *lockspace;
+	json_t *filesystems = json_array(), *groups, *listener;
+	struct vcs_error e;
+	char pattern[128];
+	glob_t dirs;
+	size_t i;
+
+	groups = vcsctl_try_dump(ctl, VCS_CMD_GET_GROUP, name, &e);
+	json_array_foreach(listeners, i, listener) {
+		group = vcs_json_str(listener, "listener");
+		lockspace = dlm_group_lockspace(group);
+		if (!lockspace && strcmp(vcs_json_str(listener, "level"), "fs"))
+			continue;
+		json_array_append_new(filesystems,
+				      filesystem_new(lockspace ?: group,
+						     lockspace ? "lockspace" : "listener",
+						     listener_state(cluster, listener),
+						     group_member_ids(groups, group)));
+	}
+	json_decref(groups);
+	snprintf(pattern, sizeof(pattern), "/sys/fs/gfs2/%s:*", name);
+	if (glob(pattern, 0, NULL, &dirs))
+		return filesystems;
+	for (i = 0; i < dirs.gl_pathc; i++)
+		filesystems_add_gfs2(filesystems, dirs.gl_pathv[i]);
+	globfree(&dirs);
+	return filesystems;
+}

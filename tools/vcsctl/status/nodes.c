@@ -1,0 +1,356 @@
+// SPDX-License-Identifier: GPL-2.0-only
+/*
+ * The state of all nodes of a cluster, and "vcsctl node list". The kernel lists only the members of
+ * the view. The other nodes come from the nodelist, and their state from the fences and the log.
+ */
+#include <arpa/inet.h>
+#include <inttypes.h>
+#include <stdio.h>
+#include "vcsctl/node_name.h"
+#include "vcsctl/nodelist/nodelist.h"
+#include "status.h"
+
+json_t *nodes_find(const json_t *nodes, uint32_t nodeid)
+{
+	json_t *node;
+	size_t i;
+
+	json_array_foreach(nodes, i, node)
+		if (vcs_json_int(node, "nodeid") == nodeid)
+			return node;
+	return NULL;
+}
+
+/* Return the entry for @nodeid, inserting it in the order of node IDs if necessary. */
+static json_t *nodes_insert(json_t *nodes, uint32_t nodeid)
+{
+	json_t *node;
+	size_t i;
+
+	json_array_foreach(nodes, i, node) {
+		if (vcs_json_int(node, "nodeid") == nodeid)
+			return node;
+		if (vcs_json_int(node, "nodeid") > nodeid)
+			break;
+	}
+	node = json_pack("{s:I}", "nodeid", (json_int_t)nodeid);
+	json_array_insert_new(nodes, i, node);
+	return node;
+}
+
+static void nodes_add_configured(json_t *nodes, uint32_t nodeid, uint32_t votes, int family,
+				 const void *addr)
+{
+	json_t *node = nodes_insert(nodes, nodeid);
+	char address[INET6_ADDRSTRLEN];
+
+	/* A member keeps its address until it rejoins, even if the nodelist has a new one. */
+	if (json_object_get(node, "votes"))
+		return;
+	json_object_set_new(node, "votes", json_integer(votes));
+	if (family && inet_ntop(family, addr, address, sizeof(address)))
+		json_object_set_new(node, "address", json_string(address));
+}
+
+/* Returns false if the provider has no nodelist, or if the caller is not root. */
+static bool nodes_add_from_kernel(struct vcsctl *ctl, const char *cluster, json_t *nodes)
+{
+	const struct nodelist_entry *entry;
+	struct nodelist nodelist;
+	bool found = !nodelist_get(ctl, cluster, &nodelist) && nodelist.nr;
+
+	nodelist_for_each(entry, &nodelist)
+		if (entry->state != VCS_NODELIST_TOMBSTONE)
+			nodes_add_configured(nodes, entry->nodeid, entry->votes, entry->family,
+					     &entry->addr);
+	nodelist_free(&nodelist);
+	return found;
+}
+
+/* Returns false if the configuration file is unreadable or lists no nodes. */
+static bool nodes_add_from_file(const char *cluster, json_t *nodes)
+{
+	const struct conf_node *node;
+	struct conf conf = { 0 };
+	char error[INI_FILE_ERROR_MAX];
+	bool found;
+
+	if (conf_name_is_reserved(cluster))
+		return false;
+	conf_locate(&conf, cluster);
+	found = !conf_try_load(&conf, error, sizeof(error)) && conf.nr_nodes;
+	for (node = conf.nodes; found && node < conf.nodes + conf.nr_nodes; node++)
+		nodes_add_configured(nodes, node->nodeid, node->votes, node->family, &node->addr);
+	conf_free(&conf);
+	return found;
+}
+
+static bool log_entry_is(const json_t *entry, const char *code)
+{
+	return !strcmp(vcs_json_str(entry, "log_code"), code);
+}
+
+static bool log_entry_is_departure(const json_t *entry)
+{
+	return log_entry_is(entry, "member-failed") || log_entry_is(entry, "member-left");
+}
+
+/* Without a nodelist, as with corosync, only the log knows about former members. */
+static void nodes_add_from_log(const json_t *log, json_t *nodes)
+{
+	const json_t *entry;
+	size_t i;
+
+	json_array_foreach(log, i, entry)
+		if (log_entry_is_departure(entry))
+			nodes_insert(nodes, vcs_json_int(entry, "nodeid"));
+}
+
+/* Return the last log entry that says why @nodeid is not a member, or NULL. */
+static const json_t *log_find_absence(const json_t *log, uint32_t nodeid)
+{
+	const json_t *entry, *last = NULL;
+	size_t i;
+
+	json_array_foreach(log, i, entry)
+		if (vcs_json_int(entry, "nodeid") == nodeid &&
+		    (log_entry_is_departure(entry) || log_entry_is(entry, "refused")))
+			last = entry;
+	return last;
+}
+
+/* With pre-quorum fencing, the fence completes before the failure is logged. */
+static bool incarnation_is_fenced(const json_t *fences, const json_t *failure)
+{
+	const json_t *fence;
+	size_t i;
+
+	json_array_foreach(fences, i, fence)
+		if (vcs_json_int(fence, "nodeid") == vcs_json_int(failure, "nodeid") &&
+		    json_equal(json_object_get(fence, "incarnation"),
+			       json_object_get(failure, "incarnation")))
+			return !fence_is_pending(fence);
+	return false;
+}
+
+const char *absent_node_state(const json_t *log, const json_t *fences, uint32_t nodeid)
+{
+	const char *state = "offline", *fence_state;
+	bool storage_fenced = false;
+	const json_t *entry;
+	size_t i;
+
+	json_array_foreach(fences, i, entry) {
+		if (vcs_json_int(entry, "nodeid") != nodeid)
+			continue;
+		fence_state = vcs_json_str(entry, "fence_state");
+		if (fence_is_pending(entry))
+			return "failed";
+		storage_fenced |= !strcmp(fence_state, "storage-fenced");
+	}
+	if (storage_fenced)
+		return "storage-fenced";
+	json_array_foreach(log, i, entry) {
+		if (vcs_json_int(entry, "nodeid") != nodeid)
+			continue;
+		if (log_entry_is(entry, "member-left") || log_entry_is(entry, "member-joined"))
+			state = "offline";
+		else if (log_entry_is(entry, "member-failed"))
+			state = incarnation_is_fenced(fences, entry) ? "fenced" : "failed";
+		else if (log_entry_is(entry, "fence-complete") && !strcmp(state, "failed"))
+			state = "fenced";
+	}
+	return state;
+}
+
+static void node_describe_absence(json_t *node, const json_t *cluster, const json_t *log,
+				  const json_t *fences)
+{
+	uint32_t nodeid = vcs_json_int(node, "nodeid");
+	const json_t *entry = log_find_absence(log, nodeid);
+	const char *state = "unknown";
+
+	if (cluster_has_view(cluster))
+		state = absent_node_state(log, fences, nodeid);
+	else if (vcs_json_true(node, "local"))
+		state = "offline";
+	json_object_set_new(node, "node_state", json_string(state));
+	/* Without a view, a departure may be outdated, but a rejection explains a failing join. */
+	if (!entry || (!cluster_has_view(cluster) && !log_entry_is(entry, "refused")))
+		return;
+	json_object_set(node, "reason", json_object_get(entry, "text"));
+	json_object_set(node, "time_ns", json_object_get(entry, "time_ns"));
+}
+
+json_t *nodes_collect(struct vcsctl *ctl, const json_t *cluster, const json_t *log,
+		      const json_t *fences)
+{
+	const char *name = vcs_json_str(cluster, "cluster");
+	json_t *nodes = NULL, *node, *fence;
+	struct vcs_error e;
+	uint32_t nodeid;
+	bool in_view;
+	size_t i;
+
+	/* The kernel keeps reporting the last view after the membership has ended. */
+	if (cluster_has_view(cluster))
+		nodes = vcsctl_try_dump(ctl, VCS_CMD_GET_NODE, name, &e);
+	nodes = nodes ?: json_array();
+	if (!nodes_add_from_kernel(ctl, name, nodes) && !nodes_add_from_file(name, nodes) &&
+	    cluster_has_view(cluster) &&
+	    vcs_json_int(cluster, "total_votes") < vcs_json_int(cluster, "expected_votes"))
+		nodes_add_from_log(log, nodes);
+	json_array_foreach(fences, i, fence)
+		if (fence_is_pending(fence))
+			nodes_insert(nodes, vcs_json_int(fence, "nodeid"));
+	json_array_foreach(nodes, i, node) {
+		nodeid = vcs_json_int(node, "nodeid");
+		in_view = json_object_get(node, "node_state");
+		node_set_json_name(ctl, name, node, "nodeid", "name");
+		json_object_set_new(node, "in_view", json_boolean(in_view));
+		json_object_set_new(node, "local",
+				    json_boolean(nodeid == vcs_json_int(cluster, "local_node")));
+		if (!in_view)
+			node_describe_absence(node, cluster, log, fences);
+	}
+	return nodes;
+}
+
+/* Returns the node's fence state as a message suffix, or "" if it did not need fencing. */
+static const char *fence_state_suffix(const json_t *fences, uint32_t nodeid,
+				      const char *incarnation)
+{
+	const json_t *fence;
+	size_t i;
+
+	json_array_foreach(fences, i, fence) {
+		if (vcs_json_int(fence, "nodeid") != nodeid ||
+		    strcmp(vcs_json_str(fence, "incarnation"), incarnation))
+			continue;
+		if (fence_is_pending(fence))
+			return "; NOT fenced yet";
+		return strcmp(vcs_json_str(fence, "fence_state"), "fenced") ? "; storage-fenced" :
+									      "; fenced";
+	}
+	return "";
+}
+
+void absent_nodes_report(struct vcsctl *ctl, const json_t *cluster,
+			 const struct conf *conf, absent_node_fn report, void *arg)
+{
+	const char *name = vcs_json_str(cluster, "cluster");
+	json_t *log, *members, *fences;
+	const struct conf_node *node;
+	char reason[512], since[48];
+	const json_t *entry;
+	struct vcs_error e;
+
+	log = vcsctl_try_dump(ctl, VCS_CMD_GET_LOG, name, &e);
+	members = vcsctl_try_dump(ctl, VCS_CMD_GET_NODE, name, &e);
+	fences = vcsctl_try_dump(ctl, VCS_CMD_GET_FENCE, name, &e);
+	for (node = conf->nodes; node < conf->nodes + conf->nr_nodes; node++) {
+		if (nodes_find(members, node->nodeid) ||
+		    node->nodeid == vcs_json_int(cluster, "local_node"))
+			continue;
+		entry = log_find_absence(log, node->nodeid);
+		if (!entry) {
+			report(arg, node, NULL, NULL);
+			continue;
+		}
+		snprintf(reason, sizeof(reason), "%s (%s)%s", vcs_json_str(entry, "text"),
+			 time_text(vcs_json_int(entry, "time_ns"), since, sizeof(since)),
+			 fence_state_suffix(fences, node->nodeid,
+					    vcs_json_str(entry, "incarnation")));
+		report(arg, node, vcs_json_str(entry, "log_code"), reason);
+	}
+	json_decref(fences);
+	json_decref(members);
+	json_decref(log);
+}
+
+static const char *string_cell(const json_t *node, const char *key)
+{
+	return *vcs_json_str(node, key) ? vcs_json_str(node, key) : "-";
+}
+
+static const char *number_cell(const json_t *node, const char *key, char text[24])
+{
+	snprintf(text, 24, "%" PRId64, vcs_json_int(node, key));
+	return json_object_get(node, key) ? text : "-";
+}
+
+static void nodes_print(const json_t *nodes, bool verbose)
+{
+	static const char *const titles[] = {
+		">ID", "NAME", "STATE", "ADDRESS", ">VOTES", "", NULL
+	};
+	static const char *const verbose_titles[] = {
+		">ID", "NAME", "STATE", "ADDRESS", ">VOTES", ">SINCE GENERATION", "INCARNATION", "",
+		NULL
+	};
+	struct table *table = table_new(verbose ? verbose_titles : titles);
+	char nodeid[24], votes[24], since[24];
+	const json_t *node;
+	const char *mark;
+	size_t i;
+
+	json_array_foreach(nodes, i, node) {
+		mark = vcs_json_true(node, "local") ? "this node" : "";
+		table_row(table, (const char *[]) {
+			number_cell(node, "nodeid", nodeid), string_cell(node, "name"),
+			node_is_online(node) ? "online" : vcs_json_str(node, "node_state"),
+			string_cell(node, "address"), number_cell(node, "votes", votes),
+			verbose ? number_cell(node, "joined_generation", since) : mark,
+			string_cell(node, "incarnation"), mark,
+		});
+	}
+	table_print(table, stdout);
+	table_free(table);
+}
+
+static int node_list_main(struct vcsctl *ctl, int argc, char **argv)
+{
+	static const struct option options[] = {
+		{ "verbose", no_argument, NULL, 'v' },
+		{ 0 }
+	};
+	json_t *cluster, *log, *fences, *nodes;
+	bool verbose = false;
+	struct vcs_error e;
+	const char *name;
+
+	while (vcsctl_getopt(ctl, argc, argv, "v", options) != -1)
+		verbose = true;
+	name = vcsctl_cluster_arg_or_ended(ctl, argc, argv);
+	cluster = vcsctl_get_cluster(ctl, name, &e);
+	if (!cluster)
+		return vcsctl_fail_error(&e);
+	log = vcsctl_try_dump(ctl, VCS_CMD_GET_LOG, name, &e);
+	fences = vcsctl_try_dump(ctl, VCS_CMD_GET_FENCE, name, &e);
+	nodes = nodes_collect(ctl, cluster, log, fences);
+	if (ctl->json)
+		vcsctl_print_json(nodes);
+	else if (json_array_size(nodes))
+		nodes_print(nodes, verbose);
+	if (!ctl->json && !cluster_has_view(cluster))
+		printf("%s has no current view (state: %s); see \"vcsctl status\"\n", name,
+		       vcs_json_str(cluster, "state"));
+	json_decref(nodes);
+	json_decref(fences);
+	json_decref(log);
+	json_decref(cluster);
+	return VCSCTL_OK;
+}
+
+const struct vcsctl_cmd cmd_node_list = {
+	.name = "node list",
+	.args = "[CLUSTER] [-v]",
+	.summary = "list the nodes and their states",
+	.options =
+"A node is online, suspect (a member that is not responding), failed, fenced,\n"
+"storage-fenced or offline. If this node is not a member, the state is unknown.\n"
+"\n"
+"  -v, --verbose         also show each member's incarnation, and the generation\n"
+"                        of the view in which it joined\n",
+	.run = node_list_main,
+};

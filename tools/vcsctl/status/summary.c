@@ -1,0 +1,518 @@
+// SPDX-License-Identifier: GPL-2.0-only
+/*
+ * The human-readable output of "vcsctl status": a headline, followed by labeled fields. To fit on
+ * one screen, long lists are shortened unless the output is verbose.
+ */
+#include <errno.h>
+#include <inttypes.h>
+#include <stdarg.h>
+#include <stdio.h>
+#include <time.h>
+#include "vcsctl/node_name.h"
+#include "summary.h"
+
+#define FIELD_INDENT	15
+#define FIELD_MAX	4096
+/* Lists are shortened to this many names on a line, or to this many lines. */
+#define NAMES_MAX	6
+#define LINES_MAX	3
+
+/* Returns the length of the first word. A quoted command is one word, so that it can be copied. */
+static size_t word_length(const char *text)
+{
+	const char *end = *text == '"' ? strchr(text + 1, '"') : NULL;
+
+	return strchrnul(end ?: text, ' ') - text;
+}
+
+__attribute__((format(printf, 3, 4)))
+static void print_field(const struct summary *s, const char *label, const char *fmt, ...)
+{
+	size_t column = FIELD_INDENT, len;
+	char text[FIELD_MAX];
+	const char *word;
+	va_list ap;
+
+	va_start(ap, fmt);
+	vsnprintf(text, sizeof(text), fmt, ap);
+	va_end(ap);
+	fprintf(s->out, "  %-*s", FIELD_INDENT - 2, label);
+	for (word = text; *word; word += len + !!word[len]) {
+		len = word_length(word);
+		if (word != text && s->width && column + 1 + len > s->width) {
+			column = FIELD_INDENT + 2;
+			fprintf(s->out, "\n%*s", (int)column, "");
+		} else if (word != text) {
+			column += fprintf(s->out, " ");
+		}
+		column += fprintf(s->out, "%.*s", (int)len, word);
+	}
+	fputc('\n', s->out);
+}
+
+/* Append to @text, which has a size of FIELD_MAX. */
+__attribute__((format(printf, 2, 3)))
+static void append(char *text, const char *fmt, ...)
+{
+	size_t used = strlen(text);
+	va_list ap;
+
+	va_start(ap, fmt);
+	vsnprintf(text + used, FIELD_MAX - used, fmt, ap);
+	va_end(ap);
+}
+
+static const char *cluster_name(const struct summary *s)
+{
+	return vcs_json_str(s->cluster, "cluster");
+}
+
+static const char *name_of(const struct summary *s, const json_t *object)
+{
+	return node_label(s->ctl, cluster_name(s), vcs_json_int(object, "nodeid"));
+}
+
+static void append_names(const struct summary *s, char *text, const json_t *ids)
+{
+	const json_t *id;
+	size_t i;
+
+	json_array_foreach(ids, i, id) {
+		if (i == NAMES_MAX && !s->verbose) {
+			append(text, " and %zu more", json_array_size(ids) - i);
+			return;
+		}
+		append(text, "%s%s", i ? ", " : "",
+		       node_label(s->ctl, cluster_name(s), json_integer_value(id)));
+	}
+}
+
+static const char *event_time(const json_t *object, char text[48])
+{
+	time_t when = vcs_json_int(object, "time_ns") / 1000000000;
+	struct tm tm;
+
+	strftime(text, 48, is_same_day(when, time(NULL)) ? "%T" : "%F %T", localtime_r(&when, &tm));
+	return text;
+}
+
+static bool is_inquorate_member(const json_t *c)
+{
+	return cluster_in_state(c, "member") && !vcs_json_true(c, "quorate");
+}
+
+/* Whether unreachable or absent nodes explain the loss of quorum. */
+static bool lacks_votes(const json_t *c)
+{
+	return json_object_get(c, "present_votes") &&
+	       vcs_json_int(c, "present_votes") < vcs_json_int(c, "quorum");
+}
+
+static void print_headline(const struct summary *s)
+{
+	const json_t *c = s->cluster;
+	int64_t local = vcs_json_int(c, "local_node");
+	char text[FIELD_MAX] = "", since[48];
+
+	fprintf(s->out, "%s: %s%s\n", cluster_name(s), vcs_json_str(c, "state"),
+		!cluster_in_state(c, "member") ? "" :
+		vcs_json_true(c, "quorate") ? ", quorate" : ", NOT quorate");
+	if (local)
+		append(text, "%s, ", node_label_with_id(s->ctl, cluster_name(s), local));
+	if (json_object_get(c, "time_ns"))
+		print_field(s, "this node", "%s%s %s %s", text, vcs_json_str(c, "state"),
+			    cluster_in_state(c, "left") ? "at" : "since", event_time(c, since));
+	/* The kernel's reason for a requested leave is just "leave", which adds nothing. */
+	if (*cluster_reason(c) && !cluster_in_state(c, "member") &&
+	    strcmp(cluster_reason(c), "leave"))
+		print_field(s, "reason", "%s", cluster_reason(c));
+	if (vcs_json_int(c, "error") && (s->verbose || !*cluster_reason(c)))
+		print_field(s, "last error", "%s", strerror(-vcs_json_int(c, "error")));
+}
+
+static void print_details(const struct summary *s)
+{
+	const json_t *c = s->cluster;
+	int64_t nr = vcs_json_int(c, "nr_members");
+
+	if (*vcs_json_str(c, "provider"))
+		print_field(s, "provider", "%s", vcs_json_str(c, "provider"));
+	if (!nr)
+		return;
+	print_field(s, "uuid", "%s", vcs_json_str(c, "uuid"));
+	print_field(s, "incarnation", "%s", vcs_json_str(c, "incarnation"));
+	print_field(s, cluster_has_view(c) ? "view" : "last view",
+		    "generation %" PRId64 ", %" PRId64 " member%s", vcs_json_int(c, "generation"),
+		    nr, nr == 1 ? "" : "s");
+}
+
+/*
+ * Without quorum no new view forms, so total_votes includes unreachable nodes. If the reachable
+ * votes do not explain the loss of quorum either, show the provider's reason instead of a count.
+ */
+static void print_quorum(const struct summary *s)
+{
+	const json_t *c = s->cluster;
+	const char *present = json_object_get(c, "present_votes") ? "present_votes" : "total_votes";
+	int64_t expected = vcs_json_int(c, "expected_votes"), needed = vcs_json_int(c, "quorum");
+
+	if (!cluster_in_state(c, "member"))
+		return;
+	if (vcs_json_true(c, "quorate") || lacks_votes(c))
+		print_field(s, "quorum",
+			    "%" PRId64 " of %" PRId64 " votes present, %" PRId64 " needed",
+			    vcs_json_int(c, present), expected, needed);
+	else
+		print_field(s, "quorum", "not reached: %s", cluster_reason(c));
+}
+
+static bool node_in_state(const json_t *node, const char *state)
+{
+	return !strcmp(vcs_json_str(node, "node_state"), state);
+}
+
+/* Returns the IDs of the nodes in @state. */
+static json_t *nodes_in_state(const struct summary *s, const char *state)
+{
+	json_t *ids = json_array(), *node;
+	size_t i;
+
+	json_array_foreach(s->nodes, i, node)
+		if (node_in_state(node, state))
+			json_array_append(ids, json_object_get(node, "nodeid"));
+	return ids;
+}
+
+static void print_node_group(const struct summary *s, const char *label, const char *state,
+			     const json_t *ids)
+{
+	char names[FIELD_MAX] = "";
+
+	append_names(s, names, ids);
+	print_field(s, label, "%zu %s: %s", json_array_size(ids), state, names);
+}
+
+static void print_node_problem(const struct summary *s, const char *label, const json_t *node)
+{
+	const char *reason = vcs_json_str(node, "reason");
+	char text[FIELD_MAX] = "", when[48];
+
+	/* The kernel's message may begin by repeating the state. */
+	if (!strncmp(reason, "failed: ", strlen("failed: ")))
+		reason += strlen("failed: ");
+	if (node_in_state(node, "suspect"))
+		append(text, "not responding");
+	else if (*reason)
+		append(text, "%s (%s)", reason, event_time(node, when));
+	else
+		append(text, "no heartbeats received");
+	if (node_in_state(node, "unknown"))
+		print_field(s, label, "%s: %s", name_of(s, node), text);
+	else
+		print_field(s, label, "%s (%s): %s", name_of(s, node),
+			    vcs_json_str(node, "node_state"), text);
+}
+
+static void print_nodes(const struct summary *s)
+{
+	static const char *const states[] = {
+		"suspect", "failed", "storage-fenced", "fenced", "offline", NULL
+	};
+	json_t *ids = nodes_in_state(s, "member"), *id, *node;
+	const char *label = "nodes", *const *state;
+	size_t i;
+
+	if (!cluster_has_view(s->cluster)) {
+		json_array_foreach(s->nodes, i, node) {
+			if (!*vcs_json_str(node, "reason") || vcs_json_true(node, "local"))
+				continue;
+			print_node_problem(s, label, node);
+			label = "";
+		}
+		json_decref(ids);
+		return;
+	}
+	print_node_group(s, label, "online", ids);
+	json_decref(ids);
+	for (state = states; *state; state++) {
+		ids = nodes_in_state(s, *state);
+		if (json_array_size(ids) > LINES_MAX && !s->verbose)
+			print_node_group(s, "", *state, ids);
+		else
+			json_array_foreach(ids, i, id)
+				print_node_problem(s, "", nodes_find(s->nodes,
+								     json_integer_value(id)));
+		json_decref(ids);
+	}
+}
+
+static bool method_is(const json_t *method, const char *name)
+{
+	return !strcmp(vcs_json_str(method, "method"), name);
+}
+
+static const char *method_readiness(const struct summary *s, const json_t *method)
+{
+	static const char *const daemon_states[] = {
+		[FENCE_DAEMON_RUNNING] = "ready",
+		[FENCE_DAEMON_STOPPED] = "NOT ready: vcs-fenced is not running on this node",
+		[FENCE_DAEMON_UNKNOWN] = "run as root to see whether vcs-fenced is running",
+	};
+	const char *state = vcs_json_str(method, "unfence_state");
+
+	if (method_is(method, "manual"))
+		return "an administrator must confirm each fence";
+	if (method_is(method, "upcall"))
+		return vcs_json_true(s->cluster, "agent_unfence_pending") ?
+		       "NOT ready: this node is not unfenced" : daemon_states[s->fence_daemon];
+	if (!vcs_json_true(method, "registered"))
+		return "NOT ready: the module is not loaded";
+	if (!strcmp(state, "pending"))
+		return "NOT ready: this node is not unfenced";
+	if (!strcmp(state, "no-storage"))
+		return "NOT ready";
+	if (!strcmp(state, "none"))
+		return "loaded";
+	return strcmp(state, "degraded") ? "ready" : "degraded";
+}
+
+static void print_pending_fence(const struct summary *s, const json_t *fence, bool with_result)
+{
+	const json_t *last = vcsctl_last_fence_attempt(s->log, vcs_json_int(fence, "nodeid"));
+	char text[FIELD_MAX] = "", age[32];
+
+	append(text, "%s is NOT fenced yet, pending for %s", name_of(s, fence),
+	       age_text(vcs_json_int(fence, "since_ms"), age, sizeof(age)));
+	if (vcs_json_int(fence, "actor"))
+		append(text, "; %s is fencing it",
+		       node_label(s->ctl, cluster_name(s), vcs_json_int(fence, "actor")));
+	print_field(s, "", "%s", text);
+	/* The log may still hold the result of an earlier fence of the same node. */
+	if (with_result && last &&
+	    json_equal(json_object_get(last, "incarnation"), json_object_get(fence, "incarnation")))
+		print_field(s, "", "last attempt: %s", vcs_json_str(last, "text"));
+}
+
+static void print_fencing(const struct summary *s)
+{
+	const json_t *method, *fence;
+	const char *detail;
+	size_t i, nr = 0;
+
+	if (!cluster_has_view(s->cluster))
+		return;
+	json_array_foreach(s->fence_methods, i, method) {
+		/* By default, every cluster has "manual" as its last resort. */
+		if (i && method_is(method, "manual") && !s->verbose)
+			continue;
+		detail = vcs_json_str(method, "text");
+		print_field(s, i ? "" : "fencing", "%s: %s%s%s",
+			    method_is(method, "upcall") ? "fence agents (upcall)" :
+							  vcs_json_str(method, "method"),
+			    method_readiness(s, method), *detail ? ": " : "", detail);
+	}
+	json_array_foreach(s->fences, i, fence)
+		if (fence_is_pending(fence) && (nr++ < LINES_MAX || s->verbose))
+			print_pending_fence(s, fence, nr == 1 || s->verbose);
+	if (nr > LINES_MAX && !s->verbose)
+		print_field(s, "", "and %zu more; see \"vcsctl fence list\"", nr - LINES_MAX);
+}
+
+static void print_filesystem(const struct summary *s, const char *label, const json_t *fs)
+{
+	const json_t *members = json_object_get(fs, "members");
+	bool is_lockspace = !strcmp(vcs_json_str(fs, "type"), "lockspace");
+	char text[FIELD_MAX] = "";
+
+	if (*vcs_json_str(fs, "mount_point"))
+		append(text, "%s (%s)", vcs_json_str(fs, "mount_point"), vcs_json_str(fs, "name"));
+	else
+		append(text, "%s%s", is_lockspace ? "lockspace " : "", vcs_json_str(fs, "name"));
+	append(text, ": %s", vcs_json_str(fs, "state"));
+	if (json_array_size(members))
+		append(text, "; %s on ", is_lockspace ? "used" : "mounted");
+	append_names(s, text, members);
+	print_field(s, label, "%s", text);
+}
+
+static void print_filesystems(const struct summary *s)
+{
+	const json_t *all = json_object_get(s->cluster, "filesystems"), *fs;
+	size_t i, nr = 0, total = json_array_size(all);
+
+	if (!total && cluster_has_view(s->cluster))
+		print_field(s, "filesystems", "none mounted on this node");
+	/* List those with a problem first, so that they are not cut off. */
+	for (int active = 0; active <= 1; active++)
+		json_array_foreach(all, i, fs)
+			if (active == !strcmp(vcs_json_str(fs, "state"), "active") &&
+			    (nr < LINES_MAX || s->verbose))
+				print_filesystem(s, nr++ ? "" : "filesystems", fs);
+	if (nr < total)
+		print_field(s, "", "and %zu more; see \"vcsctl status -v\"", total - nr);
+}
+
+static void print_guest_counts(const struct summary *s, const json_t *guests)
+{
+	json_t *counts = json_object(), *guest, *count;
+	char text[FIELD_MAX] = "";
+	const char *state;
+	size_t i;
+
+	json_array_foreach(guests, i, guest) {
+		state = vcs_json_str(guest, "state");
+		json_object_set_new(counts, state, json_integer(vcs_json_int(counts, state) + 1));
+	}
+	json_object_foreach(counts, state, count)
+		append(text, "%s%lld %s", *text ? ", " : "", json_integer_value(count), state);
+	json_decref(counts);
+	if (!*text)
+		append(text, "%s", vcs_json_true(s->guest_list, "ready") ? "none" :
+		       "the guest list is not loaded yet");
+	print_field(s, "guests", "%s%s", text,
+		    vcs_json_true(s->guest_list, "draining") ? "; this host is being drained" : "");
+}
+
+static void print_guests(const struct summary *s)
+{
+	const json_t *guests = json_object_get(s->guest_list, "guests"), *guest;
+	size_t i, nr = 0;
+
+	if (s->guest_errno)
+		print_field(s, "guests", "%s", s->guest_errno == EACCES ?
+			    "run as root to see them" : "vcs-guestd does not respond");
+	if (!s->guest_list)
+		return;
+	print_guest_counts(s, guests);
+	json_array_foreach(guests, i, guest)
+		if (*vcs_json_str(guest, "message") && (nr++ < LINES_MAX || s->verbose))
+			print_field(s, "", "%s: %s", vcs_json_str(guest, "guest"),
+				    vcs_json_str(guest, "message"));
+	if (nr > LINES_MAX && !s->verbose)
+		print_field(s, "", "and %zu more; see \"vcsctl guest list\"", nr - LINES_MAX);
+}
+
+static void print_waiting_for(const struct summary *s)
+{
+	const char *cause = vcs_json_str(s->cluster, "waiting_for");
+	int64_t grace_ms = vcs_json_int(s->cluster, "grace_left_ms");
+	char age[32], text[STALL_TEXT_MAX];
+
+	if (grace_ms)
+		print_field(s, "grace", "%s left until services that need quorum are stopped",
+			    age_text(grace_ms, age, sizeof(age)));
+	if (!cluster_in_state(s->cluster, "left") &&
+	    !cluster_in_state(s->cluster, STATE_NOT_JOINED))
+		print_field(s, "waiting for", "%s",
+			    stall_explain(s->ctl, cluster_name(s), cause, s->waited_ms, text));
+}
+
+/* Write how to get back into the cluster to @text. Returns false if this node is in it. */
+static bool advise_rejoin(const struct summary *s, char *text)
+{
+	const json_t *c = s->cluster;
+	bool evicted = cluster_in_state(c, "evicted"), failed = evicted || vcs_json_int(c, "error");
+
+	if (!evicted && !cluster_in_state(c, "left") && !cluster_in_state(c, STATE_NOT_JOINED))
+		return false;
+	if (failed)
+		append(text, "see \"vcsctl log %s\" for details; ", cluster_name(s));
+	append(text, "to join, %s",
+	       evicted ? "stop everything in \"vcsctl listener list\" and " : "");
+	if (s->configured)
+		append(text, "run \"systemctl %s vcs@%s\"", failed ? "restart" : "start",
+		       cluster_name(s));
+	else
+		append(text, "repeat the \"vcsctl cluster join\" command");
+	if (s->configured && !failed)
+		append(text, ", then mount the filesystems and start vcs-guestd, if used");
+	return true;
+}
+
+static bool advise_on_fence(const struct summary *s, char *text)
+{
+	const json_t *fence;
+	char cause[32];
+	size_t i;
+
+	json_array_foreach(s->fences, i, fence) {
+		snprintf(cause, sizeof(cause), "fence:%" PRId64, vcs_json_int(fence, "nodeid"));
+		if (fence_is_pending(fence))
+			return *stall_remedy(s->ctl, cluster_name(s), cause, text);
+	}
+	return false;
+}
+
+static bool advise_on_fence_methods(const struct summary *s, char *text)
+{
+	const json_t *method;
+	size_t i;
+
+	json_array_foreach(s->fence_methods, i, method)
+		if (!*text && method_is(method, "upcall") &&
+		    s->fence_daemon == FENCE_DAEMON_STOPPED)
+			append(text, "run \"systemctl start vcs-fenced\"");
+	return *text;
+}
+
+static void advise_on_absent_node(const struct summary *s, char *text)
+{
+	const json_t *node;
+	size_t i;
+
+	json_array_foreach(s->nodes, i, node) {
+		if (vcs_json_true(node, "in_view"))
+			continue;
+		if (node_in_state(node, "storage-fenced"))
+			append(text, "reboot %s; \"vcsctl log\" shows whether it can then rejoin",
+			       name_of(s, node));
+		else
+			append(text, "boot %s; if it is already up, run \"vcsctl status\" there",
+			       name_of(s, node));
+		return;
+	}
+}
+
+/* Write the most urgent action to @text, or nothing if the cluster is healthy. */
+static void advise(const struct summary *s, char *text)
+{
+	const char *cause = vcs_json_str(s->cluster, "waiting_for");
+	const json_t *c = s->cluster;
+
+	if (advise_rejoin(s, text))
+		return;
+	/* A two-node cluster has enough votes, and regains quorum through the fence. */
+	if (is_inquorate_member(c) && (lacks_votes(c) || !advise_on_fence(s, text)))
+		append(text, "%s", strcmp(vcs_json_str(c, "provider"), "cman") ?
+		       "bring the missing nodes back; see \"corosync-quorumtool\"" : QUORUM_REMEDY);
+	if (*text || *stall_remedy(s->ctl, cluster_name(s), cause, text) ||
+	    !cluster_in_state(c, "member"))
+		return;
+	if (!advise_on_fence(s, text) && !advise_on_fence_methods(s, text))
+		advise_on_absent_node(s, text);
+}
+
+void summary_print_brief(const struct summary *s)
+{
+	print_headline(s);
+	print_quorum(s);
+	print_waiting_for(s);
+}
+
+void summary_print(const struct summary *s)
+{
+	char next_step[FIELD_MAX] = "";
+
+	print_headline(s);
+	if (s->verbose)
+		print_details(s);
+	print_quorum(s);
+	print_nodes(s);
+	print_fencing(s);
+	print_filesystems(s);
+	print_guests(s);
+	print_waiting_for(s);
+	advise(s, next_step);
+	if (*next_step)
+		print_field(s, "next step", "%s", next_step);
+}

@@ -1,0 +1,36 @@
+/* SPDX-License-Identifier: GPL-2.0-only */
+/* The human-readable output of "vcsctl status". */
+#ifndef VCSCTL_SUMMARY_H
+#define VCSCTL_SUMMARY_H
+
+#include "status.h"
+
+enum fence_daemon_state {
+	FENCE_DAEMON_RUNNING,
+	FENCE_DAEMON_STOPPED,
+	FENCE_DAEMON_UNKNOWN,	/* /proc hides the processes of other users */
+};
+
+/* Everything that is known about a cluster. Any JSON value except @cluster may be NULL. */
+struct summary {
+	struct vcsctl *ctl;	/* for node names */
+	json_t *cluster;
+	json_t *nodes;		/* from nodes_collect() */
+	json_t *log;
+	json_t *fences;
+	json_t *fence_methods;
+	json_t *guest_list;	/* the reply of vcs-guestd */
+	int guest_errno;	/* why vcs-guestd did not reply, or 0 */
+	enum fence_daemon_state fence_daemon;
+	int64_t waited_ms;	/* age of the current wait; -1 if unknown */
+	bool configured;	/* this host has a configuration file for the cluster */
+	bool verbose;
+	unsigned int width;	/* column at which lines are wrapped; 0 for no wrapping */
+	FILE *out;
+};
+
+void summary_print(const struct summary *s);
+/* Print the state, the quorum and the wait cause. Of the JSON values, only @s->cluster is used. */
+void summary_print_brief(const struct summary *s);
+
+#endif
