@@ -101,6 +101,4 @@ void distrust_share_stop(void);
 void device_monitor_start(struct fenced *f);
 void device_monitor_stop(void);
 
-int check_config(const char *path, const struct config *config);
-
 #endif

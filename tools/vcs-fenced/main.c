@@ -122,7 +122,7 @@ static void warn_if_default_cannot_fence(const struct config *config)
 	target_free(other);
 }
 
-int test_devices(const char *path, const struct config *config)
+static int test_devices(const char *path, const struct config *config)
 {
 	struct test_targets list = { .config = config };
 	bool failed = false;
