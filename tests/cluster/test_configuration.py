@@ -47,7 +47,7 @@ def test_one_file_and_one_key_form_a_cluster(lab):
     for host in lab.hosts.values():
         configuration.install(host, files)
     for nodeid, output in lab.run_on_all('exec vcsctl check lab').items():
-        assert f'this host is node {nodeid}' in output
+        assert f'this host is node{nodeid} (ID {nodeid})' in output
     units = {nodeid: configuration.start_unit(host) for nodeid, host in lab.hosts.items()}
     for nodeid in lab.nodeids:
         lab.wait_for('lab: member, quorate', nodeid, 'unit', timeout=60)

@@ -52,14 +52,14 @@ def form_cluster(lab):
         if nodeid == 3:
             wait_output(first, 'check lab', 'is reachable; if')
             assert_check_reports(first, 'FAIL  state     joining',
-                                 'WARN  node 2    10.77.0.2 is reachable; if')
+                                 'WARN  node2     10.77.0.2 is reachable; if')
         configuration.install(host, files)
         host.run('exec modprobe vcs')
         configuration.start_unit(host)
         host.spawn('exec vcs-fenced -f', 'fenced')
     wait_members(first, [1, 2, 3])
     assert_check_reports(first, 'OK    state     member, quorate, with 3 nodes',
-                         'OK    node 2    10.77.0.2 is reachable')
+                         'OK    node2     10.77.0.2 is reachable')
     return files
 
 
@@ -70,12 +70,12 @@ def check_dlm_port(lab):
     assert_check_reports(first, 'OK    GFS2      TCP port 21064 .* to and from every member')
     lab.network.block_port(21064, (1, 2))
     assert_check_reports(
-        first, 'FAIL  node 2    TCP port 21064 of 10.77.0.2 does not respond.* firewall')
+        first, 'FAIL  node2     TCP port 21064 of 10.77.0.2 does not respond.* firewall')
     lab.network.heal()
     nft.load_dlm_rules(lab)
     nft.add_firewall(first, 'input', 'tcp dport 21064 drop')
     assert_check_reports(first,
-                         'FAIL  node 2    TCP port 21064 of 10.77.0.1 is unreachable from')
+                         'FAIL  node2     TCP port 21064 of 10.77.0.1 is unreachable from')
     nft.remove_firewall(first)
 
 
@@ -91,8 +91,8 @@ def run_fence_tests(lab, files):
     third.start('exec vcsctl cluster down lab')
     assert 'only node3 stopped responding' in fence_test.result(300)
     assert_check_reports(
-        first, 'OK    node 3    fence device: ok, the node is on; last tested on 20',
-        'WARN  node 2    fence device: ok, the node is on; never tested',
+        first, 'OK    node3     fence device: ok, the node is on; last tested on 20',
+        'WARN  node2     fence device: ok, the node is on; never tested',
         'WARN  state     member, quorate, but one more failure loses quorum')
     third.wait_up()
 
@@ -133,9 +133,9 @@ def test_check_and_fence_test_name_each_fault(lab):
     first.run(FILL_LOG_DISK)
     assert_check_reports(
         first,
-        'WARN  node 2    fence device: ok, but the agent cannot report the power status',
-        'WARN  node 2    TCP port 21064 is reachable; the reverse direction was not tested',
-        'FAIL  clock     the clock of node 2 is (1 h 0|59) min.* ahead of the local clock',
+        'WARN  node2     fence device: ok, but the agent cannot report the power status',
+        'WARN  node2     TCP port 21064 is reachable; the reverse direction was not tested',
+        'FAIL  clock     the clock of node2 is (1 h 0|59) min.* ahead of the local clock',
         'FAIL  disk      /var/log is full')
     first.run('umount /var/log')
     configuration.install(first, files)
@@ -145,11 +145,11 @@ def test_check_and_fence_test_name_each_fault(lab):
     first.run('exec vcsctl fence node lab 10.77.0.3 --yes')
     third.kill()
     # Its silence has not been noticed yet.
-    assert_check_reports(first, '.*  node 3    fence device: ok, the node is OFF')
-    wait_output(first, 'check lab', 'vcsctl fence confirm lab 3')
+    assert_check_reports(first, '.*  node3     fence device: ok, the node is OFF')
+    wait_output(first, 'check lab', 'vcsctl fence confirm lab node3')
     first.put(FENCE_CONF, fence_conf(1, 3, 9), 0o600)
     assert_check_reports(
-        first, 'FAIL  node 2    fence device: WRONG: reports OFF, but the node is reachable')
+        first, 'FAIL  node2     fence device: WRONG: reports OFF, but the node is reachable')
     configuration.install(first, files)
     lab.power.set_mode('normal')
 
@@ -158,8 +158,8 @@ def test_check_and_fence_test_name_each_fault(lab):
     wait_output(first, 'status lab', 'NOT quorate')
     assert_check_reports(
         first, 'FAIL  state     NOT quorate',
-        'FAIL  node 2    10.77.0.2 is reachable, but is not a member: .*open UDP port 5440')
+        'FAIL  node2     10.77.0.2 is reachable, but is not a member: .*open UDP port 5440')
 
     # Node 2 loses power, and remains a member until there is quorum.
     second.kill()
-    assert_check_reports(first, '.*  node 2    fence device: ok, the node is OFF')
+    assert_check_reports(first, '.*  node2     fence device: ok, the node is OFF')

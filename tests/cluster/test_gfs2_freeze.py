@@ -115,7 +115,8 @@ def freeze_during_replay(filesystem):
     fail_node_3(filesystem)
     replayer = wait_replayer(lab, since)
     lab.hosts[replayer].start(FREEZE)
-    gfs2.wait_fault_reported(cluster.select([1, 2]), f'deadlock:{replayer}',
+    # The first node runs "vcsctl check", during which the replayer may be fenced.
+    gfs2.wait_fault_reported(cluster.select([3 - replayer, replayer]), f'deadlock:{replayer}',
                              lab.now() + REPORT_SECONDS)
     return replayer, 3 - replayer
 

@@ -325,7 +325,7 @@ def test_drain_and_check_report_the_loss_of_redundancy(lab):
     cluster = start_from_files(lab)
     first = cluster[1]
     first.host.run('vcsctl node set lab node2 votes=0 && vcsctl node set lab node3 votes=0')
-    first.vcsctl_must_fail('check lab', 'has no vote, and the cluster loses quorum if node 1')
+    first.vcsctl_must_fail('check lab', 'has no vote, and the cluster loses quorum if node1')
     first.vcsctl_must_fail('node drain', 'would have 0 of the 1 votes')
     assert first.members() == [1, 2, 3]
     cluster[3].host.run('vcsctl node drain')

@@ -35,14 +35,20 @@ union raw_header {
 	uint8_t bytes[8];
 };
 
+struct tagged_ping {
+	struct icmphdr header;
+	char payload[TAGGED_PING_PAYLOAD_MAX];
+};
+
 #define RAW_FLUSH_MAX 1000	/* limit on packets to discard; exceeds a socket's queue */
 
 /*
  * Open a raw socket with a packet filter, or return -1. A packet matches if the 32-bit word at
  * @offset in its transport header, ANDed with @mask, equals @value. The socket receives only
- * packets that pass the firewall, truncated after the first 8 bytes of the transport header.
+ * packets that pass the firewall, truncated to @len bytes after the IP header.
  */
-static int raw_socket_open(int family, int protocol, uint32_t offset, uint32_t mask, uint32_t value)
+static int raw_socket_open(int family, int protocol, uint32_t offset, uint32_t mask, uint32_t value,
+			   size_t len)
 {
 	struct sock_filter code[] = {
 		BPF_STMT(BPF_LDX | BPF_B | BPF_MSH, 0),	/* X = IPv4 header length */
@@ -51,7 +57,7 @@ static int raw_socket_open(int family, int protocol, uint32_t offset, uint32_t m
 		BPF_JUMP(BPF_JMP | BPF_JEQ | BPF_K, value, 1, 0),
 		BPF_STMT(BPF_RET | BPF_K, 0),
 		BPF_STMT(BPF_MISC | BPF_TXA, 0),
-		BPF_STMT(BPF_ALU | BPF_ADD | BPF_K, sizeof(union raw_header)),
+		BPF_STMT(BPF_ALU | BPF_ADD | BPF_K, len),
 		BPF_STMT(BPF_RET | BPF_A, 0),
 	};
 	const struct sock_fprog program = { sizeof(code) / sizeof(*code), code };
@@ -66,20 +72,21 @@ static int raw_socket_open(int family, int protocol, uint32_t offset, uint32_t m
 		return -1;
 	}
 	/* Discard packets queued before the filter was attached; bounded in case of a flood. */
-	for (i = 0; i < RAW_FLUSH_MAX && recv(fd, &byte, sizeof(byte), 0) >= 0; i++)
+	for (i = 0; fd >= 0 && i < RAW_FLUSH_MAX && recv(fd, &byte, sizeof(byte), 0) >= 0; i++)
 		;
 	return fd;
 }
 
-static bool raw_socket_read(int fd, struct sockaddr_storage *from, union raw_header *header)
+/* Read a packet into @data. @size is the length that was passed to raw_socket_open(). */
+static bool raw_socket_read(int fd, struct sockaddr_storage *from, void *data, size_t size)
 {
 	socklen_t from_len = sizeof(*from);
-	char packet[128];
+	char packet[MAX_IPOPTLEN + sizeof(struct iphdr) + sizeof(struct tagged_ping)];
 	ssize_t len = recvfrom(fd, packet, sizeof(packet), 0, (struct sockaddr *)from, &from_len);
 
-	if (len < (ssize_t)sizeof(*header))
+	if (len < (ssize_t)size)
 		return false;
-	memcpy(header, packet + len - sizeof(*header), sizeof(*header));
+	memcpy(data, packet + len - size, size);
 	return true;
 }
 
@@ -283,7 +290,7 @@ static int heartbeat_socket_open(int family)
 {
 	/* Swap the magic number, because BPF loads packet data as big-endian. */
 	return raw_socket_open(family, IPPROTO_UDP, sizeof(struct udphdr), UINT32_MAX,
-			       bswap_32(CMAN_MAGIC));
+			       bswap_32(CMAN_MAGIC), sizeof(union raw_header));
 }
 
 /* Returns true if a socket on this host is bound to UDP @port, as it is after a join. */
@@ -303,7 +310,7 @@ static bool heartbeat_receive(int fd, char *address, size_t len)
 	struct sockaddr_storage from;
 	union raw_header udp;
 
-	return raw_socket_read(fd, &from, &udp) &&
+	return raw_socket_read(fd, &from, &udp, sizeof(udp)) &&
 	       !udp_port_is_in_use(from.ss_family, udp.to_port) &&
 	       !getnameinfo((struct sockaddr *)&from, sizeof(from), address, len, NULL, 0,
 			    NI_NUMERICHOST);
@@ -326,13 +333,57 @@ bool cluster_detect_heartbeat(char *address, size_t len)
 	return found;
 }
 
-/* Magic values that the DLM port probe puts in the ICMP identifier and sequence fields. */
+#define ICMP_ID_OFFSET		4
+
+int tagged_ping_open(int family, uint32_t tag, size_t len)
+{
+	return raw_socket_open(family, family == AF_INET6 ? (int)IPPROTO_ICMPV6 : IPPROTO_ICMP,
+			       ICMP_ID_OFFSET, UINT32_MAX, tag, sizeof(struct icmphdr) + len);
+}
+
+static uint8_t icmp_echo_request_type(const struct sockaddr_storage *addr)
+{
+	return addr->ss_family == AF_INET6 ? ICMP6_ECHO_REQUEST : ICMP_ECHO;
+}
+
+bool tagged_ping_read(int fd, struct sockaddr_storage *from, uint32_t tag, void *payload,
+		      size_t len)
+{
+	struct tagged_ping ping;
+
+	/* Check the tag again: if an IPv4 packet is too short, @ping begins in its IP header. */
+	if (!raw_socket_read(fd, from, &ping, sizeof(ping.header) + len) ||
+	    ping.header.type != icmp_echo_request_type(from) ||
+	    ping.header.un.gateway != htonl(tag))
+		return false;
+	if (len)
+		memcpy(payload, ping.payload, len);
+	return true;
+}
+
+void tagged_ping_send(const struct sockaddr_storage *from, const struct sockaddr_storage *to,
+		      uint32_t tag, const void *payload, size_t len)
+{
+	struct tagged_ping ping = {
+		.header = { .type = icmp_echo_request_type(to), .un.gateway = htonl(tag) },
+	};
+	int fd = tagged_ping_open(to->ss_family, 0, 0);
+
+	if (len)
+		memcpy(ping.payload, payload, len);
+	len += sizeof(ping.header);
+	ping.header.checksum = icmp_checksum(&ping, len);
+	/* If @from is not a local address, as behind NAT, the route selects the source. */
+	bind(fd, (const struct sockaddr *)from, sizeof(*from));
+	sendto(fd, &ping, len, 0, (const struct sockaddr *)to, sizeof(*to));
+	close(fd);
+}
+
+/* Tags of the pings of the DLM port probe. */
 #define PING_REQUEST		0x7663733f	/* "vcs?" */
 #define PING_SYN_SENT		0x76637321	/* "vcs!" */
-#define ICMP_ID_OFFSET		4
 #define TCP_FLAGS_OFFSET	10	/* offset of the 32-bit word whose last byte is the flags */
 #define DLM_PROBE_RETRY_MS	400
-#define RESPONDER_PAUSE_MS	20	/* pause after each request, to limit the reply rate */
 
 static void dlm_probe_parse_cluster(const struct vcs_message *message, void *arg)
 {
@@ -369,39 +420,6 @@ bool dlm_probe_init(struct dlm_probe *probe, struct vcs_client *client, const ch
 	return !vcs_client_dump(client, dlm_probe_parse_member, probe) && probe->nr;
 }
 
-static int tagged_ping_open(int family, uint32_t tag)
-{
-	return raw_socket_open(family, family == AF_INET6 ? (int)IPPROTO_ICMPV6 : IPPROTO_ICMP,
-			       ICMP_ID_OFFSET, UINT32_MAX, tag);
-}
-
-static uint8_t icmp_echo_request_type(const struct sockaddr_storage *addr)
-{
-	return addr->ss_family == AF_INET6 ? ICMP6_ECHO_REQUEST : ICMP_ECHO;
-}
-
-/* Read one packet. Returns true, with the sender in @from, if it is an ICMP echo request. */
-static bool tagged_ping_read(int fd, struct sockaddr_storage *from)
-{
-	union raw_header header;
-
-	return raw_socket_read(fd, from, &header) &&
-	       header.bytes[0] == icmp_echo_request_type(from);
-}
-
-static void tagged_ping_send(const struct dlm_probe *probe, size_t i, uint32_t tag)
-{
-	const struct sockaddr_storage *to = &probe->nodes[i].addr;
-	struct icmphdr header = { .type = icmp_echo_request_type(to), .un.gateway = htonl(tag) };
-	int fd = tagged_ping_open(to->ss_family, 0);
-
-	header.checksum = icmp_checksum(&header, sizeof(header));
-	/* Use this node's cluster address as the source, so that the peer recognizes it. */
-	if (!bind(fd, (const struct sockaddr *)&probe->local_addr, sizeof(probe->local_addr)))
-		sendto(fd, &header, sizeof(header), 0, (const struct sockaddr *)to, sizeof(*to));
-	close(fd);
-}
-
 static void dlm_probe_set_inbound_state(struct dlm_probe *probe,
 					const struct sockaddr_storage *from,
 					enum inbound_state state)
@@ -422,7 +440,7 @@ static bool dlm_probe_send_requests(const struct dlm_probe *probe)
 	for (i = 0; i < probe->nr; i++) {
 		if (probe->inbound[i] == INBOUND_OPEN)
 			continue;
-		tagged_ping_send(probe, i, PING_REQUEST);
+		tagged_ping_send(&probe->local_addr, &probe->nodes[i].addr, PING_REQUEST, NULL, 0);
 		any = true;
 	}
 	return any;
@@ -439,17 +457,20 @@ static void dlm_probe_collect_replies(struct dlm_probe *probe, int tcp, int ping
 	union raw_header header;
 
 	while ((now = now_ms()) < end && poll(fds, 2, end - now) > 0) {
-		if (tagged_ping_read(pings, &from))
+		if (tagged_ping_read(pings, &from, PING_SYN_SENT, NULL, 0))
 			dlm_probe_set_inbound_state(probe, &from, INBOUND_BLOCKED);
-		if (raw_socket_read(tcp, &from, &header) && header.to_port == htons(REACH_PORT))
+		if (raw_socket_read(tcp, &from, &header, sizeof(header)) &&
+		    header.to_port == htons(REACH_PORT))
 			dlm_probe_set_inbound_state(probe, &from, INBOUND_OPEN);
 	}
 }
 
 void dlm_probe_test_inbound(struct dlm_probe *probe, unsigned int ms)
 {
-	int family = probe->local_addr.ss_family, pings = tagged_ping_open(family, PING_SYN_SENT);
-	int tcp = raw_socket_open(family, IPPROTO_TCP, TCP_FLAGS_OFFSET, TH_SYN | TH_ACK, TH_SYN);
+	int family = probe->local_addr.ss_family;
+	int pings = tagged_ping_open(family, PING_SYN_SENT, 0);
+	int tcp = raw_socket_open(family, IPPROTO_TCP, TCP_FLAGS_OFFSET, TH_SYN | TH_ACK, TH_SYN,
+				  sizeof(union raw_header));
 
 	for (; tcp >= 0 && ms >= DLM_PROBE_RETRY_MS && dlm_probe_send_requests(probe);
 	     ms -= DLM_PROBE_RETRY_MS)
@@ -466,21 +487,22 @@ static void responder_handle_request(int fd, const char *cluster)
 	struct dlm_probe probe;
 	size_t i;
 
-	if (!tagged_ping_read(fd, &from) || vcs_client_open(&client, NULL))
+	if (!tagged_ping_read(fd, &from, PING_REQUEST, NULL, 0) || vcs_client_open(&client, NULL))
 		return;
 	dlm_probe_init(&probe, client, cluster);
 	vcs_client_close(client);
 	for (i = 0; i < probe.nr; i++)
 		if (ip_address_equal(&probe.nodes[i].addr, &from) &&
 		    !reach_probe(&probe.local_addr, &probe.nodes[i], 1, 1))
-			tagged_ping_send(&probe, i, PING_SYN_SENT);
+			tagged_ping_send(&probe.local_addr, &probe.nodes[i].addr, PING_SYN_SENT,
+					 NULL, 0);
 }
 
 static void *responder_thread(void *cluster)
 {
 	struct pollfd fds[] = {
-		{ .fd = tagged_ping_open(AF_INET, PING_REQUEST), .events = POLLIN },
-		{ .fd = tagged_ping_open(AF_INET6, PING_REQUEST), .events = POLLIN },
+		{ .fd = tagged_ping_open(AF_INET, PING_REQUEST, 0), .events = POLLIN },
+		{ .fd = tagged_ping_open(AF_INET6, PING_REQUEST, 0), .events = POLLIN },
 	};
 
 	for (;;) {

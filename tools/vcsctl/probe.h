@@ -36,6 +36,23 @@ int icmp_find_reachable(const struct conf_node *nodes, size_t nr);
 bool cluster_detect_heartbeat(char *address, size_t len);
 
 /*
+ * A tagged ping is an ICMP echo request whose identifier and sequence number hold a 32-bit tag. It
+ * carries a small message between nodes without another open port.
+ */
+
+#define TAGGED_PING_PAYLOAD_MAX	128
+#define RESPONDER_PAUSE_MS	20	/* pause after each request, to limit the reply rate */
+
+/* Open a nonblocking socket that receives pings with @tag and @len payload bytes, or return -1. */
+int tagged_ping_open(int family, uint32_t tag, size_t len);
+/* Read one packet. Returns false unless it is a ping with @tag and at least @len payload bytes. */
+bool tagged_ping_read(int fd, struct sockaddr_storage *from, uint32_t tag, void *payload,
+		      size_t len);
+/* @from is this node's cluster address, by which the peer recognizes it. Errors are ignored. */
+void tagged_ping_send(const struct sockaddr_storage *from, const struct sockaddr_storage *to,
+		      uint32_t tag, const void *payload, size_t len);
+
+/*
  * Probing the DLM port between this node and each other member. Only an inbound packet can test the
  * local firewall, so each peer is asked to send one:
  *

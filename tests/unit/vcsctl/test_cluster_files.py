@@ -1,6 +1,8 @@
 # SPDX-License-Identifier: GPL-2.0-only
 """vcsctl cluster create writes a cluster's files; vcsctl check finds errors in them."""
 
+import os
+
 import pytest
 
 pytestmark = pytest.mark.quick
@@ -8,8 +10,8 @@ pytestmark = pytest.mark.quick
 NODE_2 = '[node 2]\nagent = /bin/true\n'
 
 
-def two_devices(first, second, default=''):
-    return (f'[default]\n{default}\nagent = /bin/true\n'
+def two_devices(first, second):
+    return ('[default]\nagent = /bin/true\n'
             f'[node 1]\noption.ip = {first}\n[node 2]\noption.ip = {second}\n')
 
 
@@ -23,10 +25,6 @@ def check(shell, write):
             write('fence.conf', fence_conf)
         return shell('vcsctl check $PWD/alpha.conf', status=None)
     return run
-
-
-def line_with(text, output):
-    return next(line for line in output.splitlines() if text in line)
 
 
 def test_create_writes_a_cluster_file_once(shell):
@@ -50,25 +48,13 @@ def test_create_rejects_an_invalid_node(shell, tmp_path, node, status, message):
 
 def test_check_describes_a_valid_cluster(check):
     output = check(NODE_2)
-    assert '2 nodes, this host is node 1' in output
+    assert f'2 nodes, this host is {os.uname().nodename} (ID 1)' in output
     assert ('WARN  node 2    fence device: ok, the node is on; '
             'never tested from this node, run "vcsctl fence test 2"') in output
     assert 'WARN  fencing   vcs-fenced is not running' in output
-    assert 'on the host whose fence.conf is correct' in output
+    assert ('WARN  config    could not compare with node 2: no reply' in output or
+            'WARN  config    not compared with the other nodes' in output)
     assert 'for GFS2, see "df -t gfs2"' in output or 'FAIL  disk' in output
-
-
-def test_cluster_file_checksum_covers_comments(check, shell):
-    before = line_with('the same on every node', check(NODE_2))
-    shell('sed -i "1i# a comment" alpha.conf')
-    assert line_with('the same on every node', check()) != before
-
-
-def test_fence_device_checksum_covers_every_setting(check):
-    files = [two_devices('a', 'b'), two_devices('b', 'a'),
-             two_devices('b', 'a', 'type = storage'),
-             two_devices('b', 'a', 'option.key = a1\ntype = storage')]
-    assert len({line_with('device checksum', check(text)) for text in files}) == len(files)
 
 
 @pytest.mark.parametrize('fence_conf, message', [

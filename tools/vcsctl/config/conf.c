@@ -463,7 +463,7 @@ void conf_locate(struct conf *conf, const char *name)
 
 #define HEX_LEN (2 * VCS_KEY_LEN)
 
-static char key_error[400];
+static _Thread_local char key_error[400];
 
 static int key_set_error(const char *path, const char *reason)
 {

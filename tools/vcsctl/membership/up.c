@@ -8,6 +8,7 @@
 #include <unistd.h>
 #include "lib/daemon.h"
 #include "lib/file.h"
+#include "vcsctl/check/exchange.h"
 #include "vcsctl/config/conf.h"
 #include "vcsctl/nodelist/store.h"
 #include "vcsctl/probe.h"
@@ -147,8 +148,8 @@ static int bootstrap_check_omitted_nodes(const struct conf *conf)
 /*
  * With --foreground, which vcs@.service uses, the process runs until this node leaves or is
  * evicted, so that systemd can restart it to rejoin. Cluster log entries during the join are logged
- * and shown as the unit status. The process also stores each new nodelist, and responds to the DLM
- * port probes that "vcsctl check" sends from other members.
+ * and shown as the unit status. The process also stores each new nodelist, and responds to the
+ * configuration queries and DLM port probes that "vcsctl check" sends from other nodes.
  */
 
 /* Interval for polling the cluster state, which is only a fallback for lost events. */
@@ -240,7 +241,7 @@ static int service_stop(struct vcsctl *ctl, const char *cluster)
 	return vcsctl_leave(ctl, cluster);
 }
 
-static int service_run(struct vcsctl *ctl, struct join_request *join)
+static int service_run(struct vcsctl *ctl, struct join_request *join, const struct conf_node *self)
 {
 	const struct vcsctl_wait_spec spec = {
 		.cluster = join->cluster,
@@ -259,6 +260,7 @@ static int service_run(struct vcsctl *ctl, struct join_request *join)
 	join->adopt_existing = true;
 	join->on_wakeup = spec.on_wakeup;
 	setvbuf(stdout, NULL, _IOLBF, 0);
+	digest_start_responder(join->conf, self ? self->nodeid : 0);
 	ret = join_run(ctl, join);
 	if (!ret) {
 		dlm_probe_start_responder(join->cluster);
@@ -312,8 +314,7 @@ static int up_join(struct vcsctl *ctl, struct join_request *join, const char *na
 		ret = VCSCTL_ERROR;
 	} else {
 		join_request_from_conf(ctl, join, &conf, self);
-		ret = foreground ? service_run(ctl, join) :
-				   join_run(ctl, join);
+		ret = foreground ? service_run(ctl, join, self) : join_run(ctl, join);
 	}
 	conf_free(&conf);
 	return ret;

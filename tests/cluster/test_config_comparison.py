@@ -1,0 +1,123 @@
+# SPDX-License-Identifier: GPL-2.0-only
+"""What "vcsctl check" finds when it compares the configuration between the nodes."""
+
+import re
+import signal
+
+import pytest
+
+from stack import configuration
+from stack.cluster import Cluster
+from stack.configuration import CONF, FENCE_CONF, KEY, fence_conf
+
+SAME = 'OK    config    same configuration and VCS version on '
+# The lines that the comparison prints.
+COMPARISON = re.compile(r'^(?:\w+ +config .*|.*(?: has .*different | is missing or invalid).*)$',
+                        re.M)
+
+
+def fence_conf_with_password(password, plugs=(1, 2, 3)):
+    return fence_conf(*plugs).replace('retries', f'option.password = {password}\nretries')
+
+
+def assert_comparison(hosts, *beginnings):
+    """On each host, the comparison prints exactly one line for each of the beginnings."""
+    for host, job in [(host, host.start('exec vcsctl check lab')) for host in hosts]:
+        job.wait(60)
+        report = job.text()
+        host.lab.note(f'vcsctl check on {host.name}:\n{report}')
+        lines = COMPARISON.findall(report)
+        assert len(lines) == len(beginnings), report
+        assert all(map(str.startswith, lines, beginnings)), report
+        assert job.status == bool(re.search('^FAIL ', report, re.M)), report
+
+
+def install_files(lab):
+    """Configure the cluster on all hosts without starting it; return its files."""
+    files = configuration.create(lab) | {FENCE_CONF: fence_conf_with_password('secret')}
+    for host in lab.hosts.values():
+        configuration.install(host, files)
+    return files
+
+
+def start_units(lab):
+    units = {nodeid: configuration.start_unit(host) for nodeid, host in lab.hosts.items()}
+    for nodeid in lab.nodeids:
+        lab.wait_for('lab: member, quorate', nodeid, 'unit', timeout=60)
+    return units
+
+
+@pytest.mark.lab(providers=['cman'])
+def test_file_edited_after_the_join_is_found_from_every_node(lab):
+    files = install_files(lab)
+    first, second, _ = hosts = list(lab.hosts.values())
+    start_units(lab)
+    second.run(f"sed -i '1i# Comments do not count.' {CONF} {FENCE_CONF}")
+    assert_comparison(hosts, SAME + 'node1, node2, node3')
+
+    second.put(FENCE_CONF, fence_conf_with_password('secret', (3, 2, 1)), 0o600)
+    assert_comparison(hosts, f'FAIL  node2     {FENCE_CONF} has different fence devices or '
+                      'settings than on node1, node3; copy it from node1 to node2')
+    second.put(FENCE_CONF, fence_conf_with_password('other'), 0o600)
+    assert_comparison([first], f'WARN  node2     {FENCE_CONF} has different passwords')
+    configuration.install(second, files)
+
+    first.run(configuration.add_setting_command('fence_timeout = 77000'))
+    assert_comparison(hosts, f'FAIL  node1     {CONF} has different [cluster] options than on '
+                      'node2, node3; copy it from node2 to node1')
+    configuration.install(first, files)
+
+    # Node 2 still replies, although its file no longer has the address of node 1.
+    second.run(f"sed -i 's/{first.address}$/10.77.0.9/' {CONF}")
+    second.put(KEY, 'a1' * 32, 0o600)
+    assert_comparison([first], f'FAIL  node2     {CONF} has different [node] sections',
+                      f'FAIL  node2     {KEY} has a different key')
+    configuration.install(second, files)
+    second.run(f'echo "[" >>{CONF}; rm {FENCE_CONF}')
+    assert_comparison([first], f'FAIL  node2     {CONF} is missing or invalid; copy it from node1',
+                      f'FAIL  node2     {FENCE_CONF} is missing or invalid; copy it from node1')
+
+
+@pytest.mark.slow
+@pytest.mark.lab(providers=['cman'])
+def test_node_that_does_not_reply_is_a_warning_and_blocks_nothing(lab):
+    files = install_files(lab)
+    first, second, third = lab.hosts.values()
+    silent = 'WARN  config    could not compare with '
+    assert_comparison([first], silent + 'node2, node3: no reply')
+
+    # Node 2 replies while it waits for the other nodes. Two nodes have no majority.
+    second.run('exec modprobe vcs')
+    unit = configuration.start_unit(second)
+    configuration.wait_output(second, 'status lab', 'joining')
+    first.put(FENCE_CONF, fence_conf(1, 3, 2), 0o600)
+    assert_comparison([first], f'FAIL  node2     {FENCE_CONF} has different fence devices or '
+                      'settings than on node1; decide which file is correct', silent + 'node3:')
+    configuration.install(first, files)
+
+    for host in first, third:
+        configuration.start_unit(host)
+    for nodeid in lab.nodeids:
+        lab.wait_for('lab: member, quorate', nodeid, 'unit', timeout=60)
+    unit.kill(signal.SIGSTOP)
+    assert_comparison([first], SAME + 'node1, node3', silent + 'node2:')
+    configuration.wait_members(first, [1, 2, 3])
+    second.run('exec vcsctl cluster leave lab')
+    configuration.wait_members(first, [1, 3])
+    second.unload('vcs_cman')
+    second.unload('vcs')
+
+
+@pytest.mark.slow
+@pytest.mark.lab(providers=['userbridge'])
+def test_members_are_compared_without_a_nodelist_or_a_key(lab):
+    first, second, _ = hosts = list(lab.hosts.values())
+    for host in hosts:
+        configuration.install(host, {CONF: '[cluster]\nprovider = userbridge\n',
+                                     FENCE_CONF: fence_conf_with_password(host.name)})
+    assert_comparison([first], 'WARN  config    not compared, because the other nodes are unknown')
+    Cluster(lab).prepare()
+    start_units(lab)
+    assert_comparison([first], SAME + 'node 1, node 2, node 3; without a cluster key')
+    second.put(FENCE_CONF, fence_conf(3, 2, 1), 0o600)
+    assert_comparison(hosts, f'FAIL  node 2    {FENCE_CONF} has different fence devices')

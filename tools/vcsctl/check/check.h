@@ -1,0 +1,43 @@
+/* SPDX-License-Identifier: GPL-2.0-only */
+/* Declarations shared by the parts of "vcsctl check". */
+#ifndef VCSCTL_CHECK_H
+#define VCSCTL_CHECK_H
+
+#include "vcsctl/config/conf.h"
+
+enum check_status {
+	CHECK_OK,
+	CHECK_WARN,		/* the cluster works, but needs attention */
+	CHECK_FAIL,
+};
+
+struct check {
+	struct vcsctl *ctl;
+	const struct conf *conf;
+	const struct conf_node *self;	/* the local node; NULL if @conf has no nodes */
+	json_t *cluster;	/* status from the kernel; NULL if this node has not joined */
+	json_t *results;
+	bool failed;
+};
+
+/* Report one finding. Unless @status is CHECK_OK, the message must say what to do. */
+__attribute__((format(printf, 4, 5)))
+void check_report(struct check *check, enum check_status status, const char *subject,
+		  const char *fmt, ...);
+/* Returns "node3", or "node 3" if the node has no name. */
+const char *check_node_label(struct check *check, uint32_t nodeid);
+/* Returns "node3" or "3", for a suggested command. Valid until the next call. */
+const char *check_node_arg(struct check *check, uint32_t nodeid);
+
+/* Sets @check->cluster, so it must run first. */
+void check_state(struct check *check);
+void check_unfencing(struct check *check);
+void check_fence(struct check *check);
+void check_network(struct check *check);
+void check_dlm(struct check *check);
+void check_guests(struct check *check);
+void check_host(struct check *check);
+void check_files(struct check *check);
+void check_compare_nodes(struct check *check);
+
+#endif

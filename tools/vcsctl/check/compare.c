@@ -1,0 +1,152 @@
+// SPDX-License-Identifier: GPL-2.0-only
+/*
+ * vcsctl check: compare the configuration between the nodes. The version of a file that most nodes
+ * have is the reference, so every node reports the same differences.
+ */
+#include <errno.h>
+#include "check.h"
+#include "exchange.h"
+
+#define NODE_NAMES_SIZE	300
+
+/* The nodes whose digests are known, including the local node. */
+struct compared_nodes {
+	size_t nr;
+	uint32_t nodeids[DIGEST_NODES_MAX];
+	struct config_digest digests[DIGEST_NODES_MAX];
+};
+
+static const char *const item_descriptions[NR_CONFIG_ITEMS] = {
+	[CONFIG_ITEM_OPTIONS] = "different [cluster] options",
+	[CONFIG_ITEM_NODELIST] = "different [node] sections",
+	[CONFIG_ITEM_KEY] = "a different key",
+	[CONFIG_ITEM_DEVICES] = "different fence devices or settings",
+	[CONFIG_ITEM_PASSWORDS] = "different passwords",
+};
+
+static const char *item_path(const struct conf *conf, enum config_item item)
+{
+	if (item == CONFIG_ITEM_KEY)
+		return conf->key_path;
+	return item == CONFIG_ITEM_DEVICES || item == CONFIG_ITEM_PASSWORDS ? conf->fence_path :
+									      conf->path;
+}
+
+static void append_node_name(struct check *check, char names[NODE_NAMES_SIZE], uint32_t nodeid)
+{
+	size_t len = strlen(names);
+
+	if (snprintf(names + len, NODE_NAMES_SIZE - len, "%s%s", len ? ", " : "",
+		     check_node_label(check, nodeid)) >= (int)(NODE_NAMES_SIZE - len))
+		strcpy(names + NODE_NAMES_SIZE - sizeof("..."), "...");
+}
+
+/* Report that the node with index @i differs from the nodes that are named in @others. */
+static void report_difference(struct check *check, const struct compared_nodes *nodes,
+			      enum config_item item, const struct digest_comparison *result,
+			      size_t i, const char *others)
+{
+	/* A host can have its own account on a fence device. */
+	enum check_status status = item == CONFIG_ITEM_PASSWORDS ? CHECK_WARN : CHECK_FAIL;
+	const char *source = check_node_label(check, nodes->nodeids[result->reference]);
+	const char *name = check_node_label(check, nodes->nodeids[i]);
+	const char *path = item_path(check->conf, item);
+	const char *next = item == CONFIG_ITEM_KEY ? "; fence.conf was not compared" : "";
+
+	if (item == CONFIG_ITEM_VERSION)
+		check_report(check, CHECK_WARN, name,
+			     "runs VCS %s, but the version on %s is %s; finish the upgrade, one node at a time",
+			     nodes->digests[i].version, others,
+			     nodes->digests[result->reference].version);
+	else if (result->matches[i] == DIGEST_MISSING)
+		check_report(check, status, name,
+			     "%s is missing or invalid; copy it from %s to %s%s", path, source,
+			     name, next);
+	else if (result->tie)
+		check_report(check, status, name,
+			     "%s has %s than on %s; decide which file is correct and copy it to the other nodes%s",
+			     path, item_descriptions[item], others, next);
+	else
+		check_report(check, status, name,
+			     "%s has %s than on %s; copy it from %s to %s (or from %s to all other nodes, if it is correct)%s",
+			     path, item_descriptions[item], others, source, name, name, next);
+}
+
+/* Report each node on which @item differs. Returns true if there is none. */
+static bool compare_item(struct check *check, const struct compared_nodes *nodes,
+			 enum config_item item)
+{
+	struct digest_comparison result;
+	char others[NODE_NAMES_SIZE] = "";
+	bool same = true;
+	size_t i;
+
+	config_digest_compare(nodes->digests, nodes->nr, item, &result);
+	for (i = 0; i < nodes->nr; i++)
+		if (result.matches[i] == DIGEST_SAME)
+			append_node_name(check, others, nodes->nodeids[i]);
+	for (i = 0; i < nodes->nr; i++) {
+		if (result.matches[i] == DIGEST_SAME || result.matches[i] == DIGEST_SKIPPED)
+			continue;
+		report_difference(check, nodes, item, &result, i, others);
+		same = false;
+	}
+	return same;
+}
+
+static void compare_nodes(struct check *check, const struct compared_nodes *nodes)
+{
+	const struct config_digest *first = nodes->digests;
+	char names[NODE_NAMES_SIZE] = "";
+	enum config_item item;
+	bool same = true;
+	size_t i;
+
+	for (item = 0; item < NR_CONFIG_ITEMS; item++)
+		same &= compare_item(check, nodes, item);
+	if (!same || nodes->nr < 2)
+		return;
+	for (i = 0; i < nodes->nr; i++)
+		append_node_name(check, names, nodes->nodeids[i]);
+	check_report(check, CHECK_OK, "config", "same configuration and VCS version on %s%s", names,
+		     first->items[CONFIG_ITEM_DEVICES] && !first->items[CONFIG_ITEM_KEY] ?
+		     "; without a cluster key, fence passwords are not compared" : "");
+}
+
+void check_compare_nodes(struct check *check)
+{
+	struct compared_nodes nodes = { 0 };
+	struct digest_exchange exchange;
+	char silent[NODE_NAMES_SIZE] = "";
+	struct digest_peer *peer;
+	int err;
+
+	if (!check->cluster && !check->self) {
+		check_report(check, CHECK_WARN, "config",
+			     "not compared, because the other nodes are unknown; check again after joining");
+		return;
+	}
+	digest_exchange_init(&exchange, check->cluster ? check->ctl->client : NULL, check->conf,
+			     check->self ? check->self->nodeid : 0);
+	err = digest_exchange_query(&exchange);
+	if (err) {
+		check_report(check, CHECK_WARN, "config", "not compared with the other nodes: %s%s",
+			     strerror(-err), err == -EPERM ? "; run as root" : "");
+		return;
+	}
+	for (peer = exchange.peers; peer < exchange.peers + exchange.nr; peer++) {
+		if (peer->nodeid == exchange.local) {
+			config_digest_compute(&peer->digest, check->conf, true);
+		} else if (!peer->replied) {
+			append_node_name(check, silent, peer->nodeid);
+			continue;
+		}
+		nodes.nodeids[nodes.nr] = peer->nodeid;
+		nodes.digests[nodes.nr++] = peer->digest;
+	}
+	compare_nodes(check, &nodes);
+	if (*silent)
+		check_report(check, CHECK_WARN, "config",
+			     "could not compare with %s: no reply; check that vcs@%s is running there, and that the firewalls allow ping in both directions",
+			     silent, check->conf->cluster);
+}

@@ -1,0 +1,196 @@
+// SPDX-License-Identifier: GPL-2.0-only
+/*
+ * Digests of a node's configuration, and their comparison between nodes.
+ *
+ * A digest is the sum of the hashes of the parsed settings, so comments, layout and order do not
+ * affect it. Digests cross the network unencrypted. Those of NAME.key and fence.conf are therefore
+ * keyed with the cluster key, which prevents guessing a password from its digest. Without a cluster
+ * key, passwords are left out.
+ */
+#include <endian.h>
+#include <stdarg.h>
+#include <stdlib.h>
+#include "lib/fence_conf.h"
+#include "lib/file.h"
+#include "lib/siphash.h"
+#include "digest.h"
+
+struct digest_builder {
+	struct config_digest *digest;
+	bool keyed;
+	unsigned char key[SIPHASH_KEY_LEN];	/* all zeros unless @keyed */
+};
+
+__attribute__((format(printf, 3, 4)))
+static void digest_add(struct digest_builder *builder, enum config_item item, const char *fmt, ...)
+{
+	va_list ap;
+	char *text;
+	int len;
+
+	va_start(ap, fmt);
+	len = vasprintf(&text, fmt, ap);
+	va_end(ap);
+	if (len < 0)
+		return;
+	builder->digest->items[item] += siphash(builder->key, text, len);
+	explicit_bzero(text, len);
+	free(text);
+}
+
+static void digest_add_conf(struct digest_builder *builder, const struct conf *conf)
+{
+	char address[INET6_ADDRSTRLEN];
+	const struct conf_node *node;
+	const char *disk;
+	size_t i;
+
+	digest_add(builder, CONFIG_ITEM_OPTIONS, "provider=%s", conf->provider);
+	for (i = 0; i < conf->nr_options; i++)
+		digest_add(builder, CONFIG_ITEM_OPTIONS, "%s", conf->options[i].text);
+	for (disk = strchr(conf->disks ?: "", '='); disk; disk = strchr(disk + 1, '+'))
+		digest_add(builder, CONFIG_ITEM_OPTIONS, "disk=%.*s", (int)strcspn(disk + 1, "+"),
+			   disk + 1);
+	digest_add(builder, CONFIG_ITEM_NODELIST, "%zu nodes", conf->nr_nodes);
+	for (node = conf->nodes; node < conf->nodes + conf->nr_nodes; node++)
+		digest_add(builder, CONFIG_ITEM_NODELIST, "%u %s %s %u %u", node->nodeid,
+			   node->name,
+			   conf_format_address(node->family, &node->addr, address, sizeof(address)),
+			   node->port, node->votes);
+}
+
+/* Key all further hashes with a key that is derived from the cluster key in the file @path. */
+static void digest_set_key(struct digest_builder *builder, const char *path)
+{
+	unsigned char key[VCS_KEY_LEN + 1];	/* the last byte is a counter */
+	uint64_t word;
+	size_t i;
+
+	builder->keyed = !vcsctl_try_read_key(path, key);
+	for (i = 0; builder->keyed && i < SIPHASH_KEY_LEN; i += sizeof(word)) {
+		key[VCS_KEY_LEN] = i;
+		word = htole64(siphash(key, key + SIPHASH_KEY_LEN, sizeof(key) - SIPHASH_KEY_LEN));
+		memcpy(builder->key + i, &word, sizeof(word));
+	}
+	explicit_bzero(key, sizeof(key));
+	if (builder->keyed)
+		digest_add(builder, CONFIG_ITEM_KEY, "key");
+}
+
+static void digest_add_device(struct digest_builder *builder, const struct target *target, size_t i)
+{
+	const struct device *device = &target->devices[i];
+	const struct option_pair *option;
+	bool is_password;
+
+	digest_add(builder, CONFIG_ITEM_DEVICES, "%u %zu %u\n%s\n%s\n%s\n%d %d %d %d %d",
+		   target->nodeid, i, device->level, device->agent, device->plug, device->action,
+		   device->timeout, device->verify, device->storage, target->retries,
+		   target->retry_delay);
+	for (option = device->options; option < device->options + device->nr_options; option++) {
+		is_password = option_is_password(option);
+		if (!is_password || builder->keyed)
+			digest_add(builder,
+				   is_password ? CONFIG_ITEM_PASSWORDS : CONFIG_ITEM_DEVICES,
+				   "%u %zu %s=%s", target->nodeid, i, option->name, option->value);
+	}
+}
+
+static void digest_add_target(struct digest_builder *builder, const struct config *config,
+			      const char *cluster, uint32_t nodeid)
+{
+	struct target *target = config_target(config, cluster, nodeid);
+	size_t i;
+
+	for (i = 0; target && i < target->nr_devices; i++)
+		digest_add_device(builder, target, i);
+	target_free(target);
+}
+
+/* The nodes are taken from fence.conf itself, because NAME.conf lists none with corosync. */
+static void digest_add_fence_conf(struct digest_builder *builder, const struct conf *conf)
+{
+	char error[CONFIG_ERROR_MAX];
+	struct config *config = config_load(conf->fence_path, error);
+	const struct section *node;
+
+	if (!config)
+		return;
+	digest_add(builder, CONFIG_ITEM_DEVICES, "serves %d", config_serves(config, conf->cluster));
+	digest_add(builder, CONFIG_ITEM_PASSWORDS, "passwords");
+	/* Node ID 0 selects [default]. */
+	digest_add_target(builder, config, conf->cluster, 0);
+	for (node = config->nodes; node < config->nodes + config->nr_nodes; node++)
+		if (node == (config_find_section(config, conf->cluster, node->nodeid) ?:
+			     config_find_section(config, NULL, node->nodeid)))
+			digest_add_target(builder, config, conf->cluster, node->nodeid);
+	config_free(config);
+}
+
+void config_digest_compute(struct config_digest *digest, const struct conf *conf, bool conf_valid)
+{
+	struct digest_builder builder = { .digest = digest };
+
+	memset(digest, 0, sizeof(*digest));
+	if (file_read_line(digest->version, sizeof(digest->version), "/sys/module/vcs/version"))
+		digest_add(&builder, CONFIG_ITEM_VERSION, "%s", digest->version);
+	if (conf_valid)
+		digest_add_conf(&builder, conf);
+	if (!conf->no_key)
+		digest_set_key(&builder, conf->key_path);
+	digest_add_fence_conf(&builder, conf);
+	explicit_bzero(&builder, sizeof(builder));
+}
+
+/* Set result->matches to DIGEST_SAME for the nodes on which @item can be compared. */
+static void select_comparable(const struct config_digest *digests, size_t nr, enum config_item item,
+			      struct digest_comparison *result)
+{
+	size_t i;
+
+	/* Keyed digests are comparable only under the same key. */
+	if (item == CONFIG_ITEM_DEVICES)
+		config_digest_compare(digests, nr, CONFIG_ITEM_KEY, result);
+	else if (item == CONFIG_ITEM_PASSWORDS)
+		config_digest_compare(digests, nr, CONFIG_ITEM_DEVICES, result);
+	else
+		for (i = 0; i < nr; i++)
+			result->matches[i] = DIGEST_SAME;
+	for (i = 0; i < nr; i++) {
+		/* An invalid NAME.conf is reported only once, for CONFIG_ITEM_OPTIONS. */
+		if (result->matches[i] != DIGEST_SAME ||
+		    (!digests[i].items[item] &&
+		     (item == CONFIG_ITEM_NODELIST || item == CONFIG_ITEM_VERSION)))
+			result->matches[i] = DIGEST_SKIPPED;
+	}
+}
+
+void config_digest_compare(const struct config_digest *digests, size_t nr, enum config_item item,
+			   struct digest_comparison *result)
+{
+	size_t most = 0, count, i, j;
+	uint64_t reference = 0;
+
+	select_comparable(digests, nr, item, result);
+	result->reference = 0;
+	result->tie = false;
+	for (i = 0; i < nr; i++) {
+		if (result->matches[i] == DIGEST_SKIPPED || !digests[i].items[item])
+			continue;
+		for (count = 0, j = 0; j < nr; j++)
+			count += result->matches[j] != DIGEST_SKIPPED &&
+				 digests[j].items[item] == digests[i].items[item];
+		if (count > most) {
+			most = count;
+			reference = digests[i].items[item];
+			result->reference = i;
+			result->tie = false;
+		} else if (count == most && digests[i].items[item] != reference) {
+			result->tie = true;
+		}
+	}
+	for (i = 0; i < nr; i++)
+		if (result->matches[i] != DIGEST_SKIPPED && digests[i].items[item] != reference)
+			result->matches[i] = digests[i].items[item] ? DIGEST_DIFFERENT :
+								      DIGEST_MISSING;
+}

@@ -1,0 +1,48 @@
+/* SPDX-License-Identifier: GPL-2.0-only */
+/* Digests of a node's configuration, and their comparison between nodes. */
+#ifndef VCSCTL_DIGEST_H
+#define VCSCTL_DIGEST_H
+
+#include "lib/tcp_probe.h"
+#include "vcsctl/config/conf.h"
+
+/* The items that are compared separately. The values are part of the packet format. */
+enum config_item {
+	CONFIG_ITEM_VERSION,	/* version of the loaded module */
+	CONFIG_ITEM_OPTIONS,	/* [cluster] in NAME.conf */
+	CONFIG_ITEM_NODELIST,	/* [node N] in NAME.conf */
+	CONFIG_ITEM_KEY,	/* NAME.key */
+	CONFIG_ITEM_DEVICES,	/* fence.conf, except for the passwords */
+	CONFIG_ITEM_PASSWORDS,	/* the passwords in fence.conf */
+	NR_CONFIG_ITEMS
+};
+
+#define DIGEST_VERSION_SIZE	32
+#define DIGEST_NODES_MAX	REACH_MAX
+
+struct config_digest {
+	uint64_t items[NR_CONFIG_ITEMS];	/* 0 if the item's file is missing or invalid */
+	char version[DIGEST_VERSION_SIZE];	/* CONFIG_ITEM_VERSION as text */
+};
+
+/* Compute the digests of @conf, and of the key file and fence.conf that belong to it. */
+void config_digest_compute(struct config_digest *digest, const struct conf *conf, bool conf_valid);
+
+enum digest_match {
+	DIGEST_SKIPPED,		/* not comparable, because another item differs */
+	DIGEST_SAME,		/* equal to the reference */
+	DIGEST_DIFFERENT,
+	DIGEST_MISSING,		/* missing or invalid, unlike the reference */
+};
+
+struct digest_comparison {
+	size_t reference;	/* index of the first node that has the most common valid digest */
+	bool tie;		/* another digest is equally common */
+	enum digest_match matches[DIGEST_NODES_MAX];
+};
+
+/* Compare @item between @nr nodes, at most DIGEST_NODES_MAX. */
+void config_digest_compare(const struct config_digest *digests, size_t nr, enum config_item item,
+			   struct digest_comparison *result);
+
+#endif

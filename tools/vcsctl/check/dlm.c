@@ -1,0 +1,100 @@
+// SPDX-License-Identifier: GPL-2.0-only
+/*
+ * vcsctl check: the DLM. GFS2 needs TCP connectivity between the DLMs of all members. A refused
+ * connection counts as success: a node without mounts does not listen, and the reset passed the
+ * firewall.
+ */
+#include <errno.h>
+#include <netdb.h>
+#include <unistd.h>
+#include "vcsctl/probe.h"
+#include "vcsctl/status/status.h"
+#include "check.h"
+
+#define DLM_PROBE_MS	2000	/* probe timeout; allows for a briefly stalled peer */
+
+static void check_report_blocked_port(struct check *check, const char *subject,
+				      const struct sockaddr_storage *addr, const char *problem)
+{
+	char host[NI_MAXHOST];
+
+	getnameinfo((const struct sockaddr *)addr, sizeof(*addr), host, sizeof(host), NULL, 0,
+		    NI_NUMERICHOST);
+	check_report(check, CHECK_FAIL, subject,
+		     "TCP port %d of %s %s; GFS2 needs it, so open it in the firewall of both nodes",
+		     REACH_PORT, host, problem);
+}
+
+static void check_dlm_ports(struct check *check, const struct dlm_probe *probe)
+{
+	size_t nr_open = 0, i;
+	const char *subject;
+
+	for (i = 0; i < probe->nr; i++) {
+		subject = check_node_label(check, probe->nodeids[i]);
+		if (probe->nodes[i].reach == REACH_NONE && !probe->nodes[i].refused)
+			check_report_blocked_port(check, subject, &probe->nodes[i].addr,
+						  "does not respond");
+		else if (probe->inbound[i] == INBOUND_BLOCKED)
+			check_report_blocked_port(check, subject, &probe->local_addr,
+						  "is unreachable from that node");
+		else if (probe->inbound[i] == INBOUND_UNTESTED)
+			check_report(check, CHECK_WARN, subject,
+				     "TCP port %d is reachable; the reverse direction was not tested, so run \"vcsctl check\" on that node",
+				     REACH_PORT);
+		else
+			nr_open++;
+	}
+	if (nr_open == probe->nr)
+		check_report(check, CHECK_OK, "GFS2",
+			     "TCP port %d is open to and from every member", REACH_PORT);
+}
+
+/* Warn if the vcs-dlmd unit was stopped, but the daemon keeps running because of a mount. */
+static void check_dlmd_unit(struct check *check)
+{
+	const char *name = check->conf->cluster;
+	char command[100], state[32] = "";
+	FILE *pipe;
+
+	snprintf(command, sizeof(command), "systemctl is-active 'vcs-dlmd@%s' 2>/dev/null", name);
+	pipe = popen(command, "re");
+	if (!pipe)
+		return;
+	/* The strstr() matches both "activating" and "deactivating". */
+	if (fgets(state, sizeof(state), pipe) && cluster_has_lockspace(check->ctl, name) &&
+	    (strstr(state, "activating") || !strcmp(state, "failed\n")))
+		check_report(check, CHECK_WARN, "GFS2",
+			     "vcs-dlmd@%s was stopped while a filesystem was mounted, and keeps running until all are unmounted; to cancel the pending stop, run \"systemctl start vcs-dlmd@%s\" within three minutes",
+			     name, name);
+	pclose(pipe);
+}
+
+void check_dlm(struct check *check)
+{
+	struct dlm_probe probe;
+	int err;
+
+	if (!check->cluster)
+		return;
+	check_dlmd_unit(check);
+	/* Skip the test unless the DLM is loaded or built in. */
+	if (access("/sys/kernel/dlm", F_OK))
+		return;
+	if (!dlm_probe_init(&probe, check->ctl->client, check->conf->cluster))
+		return;
+	err = reach_probe(&probe.local_addr, probe.nodes, probe.nr, DLM_PROBE_MS);
+	if (err == -EADDRNOTAVAIL) {
+		check_report(check, CHECK_FAIL, "GFS2",
+			     "cannot be mounted, because this node's address in \"vcsctl node list\" is not configured on this host; configure it, or run \"vcsctl node set %s %s address=ADDRESS\" and rejoin",
+			     check->conf->cluster, check_node_arg(check, probe.local));
+		return;
+	}
+	if (err) {
+		check_report(check, CHECK_WARN, "GFS2", "TCP port %d was not tested: %s%s",
+			     REACH_PORT, strerror(-err), err == -EPERM ? "; run as root" : "");
+		return;
+	}
+	dlm_probe_test_inbound(&probe, DLM_PROBE_MS);
+	check_dlm_ports(check, &probe);
+}

@@ -1,0 +1,237 @@
+// SPDX-License-Identifier: GPL-2.0-only
+/*
+ * Exchange of configuration digests between "vcsctl check" and the vcs@ service on other nodes:
+ *
+ *	vcsctl check				vcsctl cluster up --foreground
+ *	     ---- ping: PING_DIGEST_QUERY ----->	reads its files again
+ *	     <--- ping: PING_DIGEST_REPLY ------
+ *
+ * Pings need no additional port in the firewall, and work before the join and without quorum, which
+ * a group message would not. The cluster takes no part, so a stalled responder blocks nothing.
+ * Replies can be forged, so the result is informational only.
+ */
+#include <endian.h>
+#include <errno.h>
+#include <poll.h>
+#include <pthread.h>
+#include <unistd.h>
+#include "lib/clock.h"
+#include "lib/text.h"
+#include "vcsctl/probe.h"
+#include "exchange.h"
+
+/* Use new tags if the reply or the way to compute a digest changes. */
+#define PING_DIGEST_QUERY	0x7663643f	/* "vcd?" */
+#define PING_DIGEST_REPLY	0x76636421	/* "vcd!" */
+#define QUERY_ATTEMPTS		4
+#define QUERY_ATTEMPT_MS	500
+
+/* Payload of PING_DIGEST_REPLY. A query has none, so the service of each cluster replies. */
+struct digest_reply {
+	uint64_t items[NR_CONFIG_ITEMS];	/* big-endian */
+	char version[DIGEST_VERSION_SIZE];
+	char cluster[VCS_NAME_MAX + 1];
+};
+
+_Static_assert(sizeof(struct digest_reply) <= TAGGED_PING_PAYLOAD_MAX, "the reply is too long");
+
+/* Insert a node in order, unless it is already listed. */
+static void exchange_add_peer(struct digest_exchange *exchange, uint32_t nodeid,
+			      const struct sockaddr_storage *addr)
+{
+	struct digest_peer *peer = exchange->peers, *end = peer + exchange->nr;
+
+	while (peer < end && peer->nodeid < nodeid)
+		peer++;
+	if ((peer < end && peer->nodeid == nodeid) || exchange->nr == DIGEST_NODES_MAX)
+		return;
+	memmove(peer + 1, peer, (end - peer) * sizeof(*peer));
+	*peer = (struct digest_peer){ .nodeid = nodeid, .addr = *addr };
+	exchange->nr++;
+	if (nodeid == exchange->local)
+		exchange->local_addr = *addr;
+}
+
+static void exchange_add_conf_node(struct digest_exchange *exchange, const struct conf_node *node)
+{
+	struct sockaddr_storage addr = { .ss_family = node->family };
+
+	if (node->family == AF_INET6)
+		((struct sockaddr_in6 *)&addr)->sin6_addr = node->addr;
+	else
+		memcpy(&((struct sockaddr_in *)&addr)->sin_addr, &node->addr,
+		       sizeof(struct in_addr));
+	exchange_add_peer(exchange, node->nodeid, &addr);
+}
+
+void digest_exchange_init(struct digest_exchange *exchange, struct vcs_client *client,
+			  const struct conf *conf, uint32_t local)
+{
+	struct dlm_probe members = { 0 };
+	size_t i;
+
+	if (client)
+		dlm_probe_init(&members, client, conf->cluster);
+	*exchange = (struct digest_exchange){
+		.cluster = conf->cluster,
+		.local = members.local ?: local,
+	};
+	/* The kernel's addresses take precedence, because NAME.conf may have been edited. */
+	if (members.local_addr.ss_family)
+		exchange_add_peer(exchange, members.local, &members.local_addr);
+	for (i = 0; i < members.nr; i++)
+		exchange_add_peer(exchange, members.nodeids[i], &members.nodes[i].addr);
+	for (i = 0; i < conf->nr_nodes; i++)
+		exchange_add_conf_node(exchange, &conf->nodes[i]);
+}
+
+static bool peer_is_pending(const struct digest_exchange *exchange, const struct digest_peer *peer)
+{
+	return peer->nodeid != exchange->local && !peer->replied;
+}
+
+static bool exchange_is_complete(const struct digest_exchange *exchange)
+{
+	size_t i;
+
+	for (i = 0; i < exchange->nr; i++)
+		if (peer_is_pending(exchange, &exchange->peers[i]))
+			return false;
+	return true;
+}
+
+static void exchange_receive_reply(struct digest_exchange *exchange, int fd)
+{
+	struct sockaddr_storage from;
+	struct digest_reply reply;
+	struct digest_peer *peer;
+	size_t i;
+
+	if (!tagged_ping_read(fd, &from, PING_DIGEST_REPLY, &reply, sizeof(reply)) ||
+	    strncmp(reply.cluster, exchange->cluster, sizeof(reply.cluster)))
+		return;
+	reply.version[sizeof(reply.version) - 1] = '\0';
+	text_clean(reply.version);
+	for (peer = exchange->peers; peer < exchange->peers + exchange->nr; peer++) {
+		if (!peer_is_pending(exchange, peer) || !ip_address_equal(&peer->addr, &from))
+			continue;
+		peer->replied = true;
+		for (i = 0; i < NR_CONFIG_ITEMS; i++)
+			peer->digest.items[i] = be64toh(reply.items[i]);
+		strcpy(peer->digest.version, reply.version);
+	}
+}
+
+static void exchange_attempt(struct digest_exchange *exchange, struct pollfd fds[2])
+{
+	uint64_t end = now_ms() + QUERY_ATTEMPT_MS, now;
+	const struct digest_peer *peer;
+
+	for (peer = exchange->peers; peer < exchange->peers + exchange->nr; peer++)
+		if (peer_is_pending(exchange, peer))
+			tagged_ping_send(&exchange->local_addr, &peer->addr, PING_DIGEST_QUERY,
+					 NULL, 0);
+	while (!exchange_is_complete(exchange) && (now = now_ms()) < end &&
+	       poll(fds, 2, end - now) > 0) {
+		exchange_receive_reply(exchange, fds[0].fd);
+		exchange_receive_reply(exchange, fds[1].fd);
+	}
+}
+
+int digest_exchange_query(struct digest_exchange *exchange)
+{
+	struct pollfd fds[] = { { .events = POLLIN }, { .events = POLLIN } };
+	int attempt;
+
+	fds[0].fd = tagged_ping_open(AF_INET, PING_DIGEST_REPLY, sizeof(struct digest_reply));
+	if (fds[0].fd < 0)
+		return -errno;
+	fds[1].fd = tagged_ping_open(AF_INET6, PING_DIGEST_REPLY, sizeof(struct digest_reply));
+	for (attempt = 0; attempt < QUERY_ATTEMPTS; attempt++)
+		exchange_attempt(exchange, fds);
+	close(fds[0].fd);
+	close(fds[1].fd);
+	return 0;
+}
+
+/* Private to the responder thread. */
+struct responder {
+	struct conf conf;
+	uint32_t local;
+	struct digest_exchange exchange;
+};
+
+static void responder_send_reply(const struct responder *responder, bool conf_valid,
+				 const struct sockaddr_storage *to)
+{
+	struct digest_reply reply = { 0 };
+	struct config_digest digest;
+	size_t i;
+
+	config_digest_compute(&digest, &responder->conf, conf_valid);
+	for (i = 0; i < NR_CONFIG_ITEMS; i++)
+		reply.items[i] = htobe64(digest.items[i]);
+	strcpy(reply.version, digest.version);
+	strcpy(reply.cluster, responder->conf.cluster);
+	tagged_ping_send(&responder->exchange.local_addr, to, PING_DIGEST_REPLY, &reply,
+			 sizeof(reply));
+}
+
+/* Respond to a query, but only if the sender is a member or is listed in NAME.conf. */
+static void responder_handle_query(struct responder *responder, int fd)
+{
+	struct digest_exchange *exchange = &responder->exchange;
+	char error[INI_FILE_ERROR_MAX];
+	struct vcs_client *client = NULL;
+	struct sockaddr_storage from;
+	bool conf_valid;
+	size_t i;
+
+	if (!tagged_ping_read(fd, &from, PING_DIGEST_QUERY, NULL, 0))
+		return;
+	conf_free(&responder->conf);
+	conf_valid = !conf_try_load(&responder->conf, error, sizeof(error));
+	/* Opening a client would load a missing module. */
+	if (!access("/sys/cluster", F_OK))
+		vcs_client_open(&client, NULL);
+	digest_exchange_init(exchange, client, &responder->conf, responder->local);
+	vcs_client_close(client);
+	for (i = 0; i < exchange->nr; i++) {
+		if (ip_address_equal(&exchange->peers[i].addr, &from)) {
+			responder_send_reply(responder, conf_valid, &from);
+			return;
+		}
+	}
+}
+
+static void *digest_responder_thread(void *responder)
+{
+	struct pollfd fds[] = {
+		{ .fd = tagged_ping_open(AF_INET, PING_DIGEST_QUERY, 0), .events = POLLIN },
+		{ .fd = tagged_ping_open(AF_INET6, PING_DIGEST_QUERY, 0), .events = POLLIN },
+	};
+
+	for (;;) {
+		poll(fds, 2, -1);
+		responder_handle_query(responder, fds[0].fd);
+		responder_handle_query(responder, fds[1].fd);
+		poll(NULL, 0, RESPONDER_PAUSE_MS);
+	}
+	return NULL;
+}
+
+/* Errors are ignored: "vcsctl check" on other nodes then reports that it could not compare. */
+void digest_start_responder(const struct conf *conf, uint32_t local)
+{
+	static struct responder responder;
+	pthread_t thread;
+
+	/* Copy only the paths, because the main thread reloads @conf. */
+	responder.conf = *conf;
+	responder.conf.options = NULL;
+	responder.conf.disks = NULL;
+	responder.conf.nodes = NULL;
+	responder.local = local;
+	if (!pthread_create(&thread, NULL, digest_responder_thread, &responder))
+		pthread_detach(thread);
+}

@@ -1,0 +1,35 @@
+/* SPDX-License-Identifier: GPL-2.0-only */
+/* Fetching the configuration digests of the other nodes. Requires root. */
+#ifndef VCSCTL_EXCHANGE_H
+#define VCSCTL_EXCHANGE_H
+
+#include "digest.h"
+
+struct digest_peer {
+	uint32_t nodeid;
+	struct sockaddr_storage addr;
+	bool replied;
+	struct config_digest digest;	/* valid if @replied */
+};
+
+/* The nodes of a cluster, including the local node, sorted by node ID. */
+struct digest_exchange {
+	const char *cluster;
+	uint32_t local;			/* local node ID; 0 if unknown */
+	struct sockaddr_storage local_addr;
+	size_t nr;
+	struct digest_peer peers[DIGEST_NODES_MAX];
+};
+
+/*
+ * List the members of the cluster and the nodes of @conf. @client may be NULL. @local is this
+ * node's ID according to @conf, or 0.
+ */
+void digest_exchange_init(struct digest_exchange *exchange, struct vcs_client *client,
+			  const struct conf *conf, uint32_t local);
+/* Query all other nodes, for up to two seconds. Returns 0 or a negative errno. */
+int digest_exchange_query(struct digest_exchange *exchange);
+/* Start a thread that responds to the queries of other nodes. @local is as above. */
+void digest_start_responder(const struct conf *conf, uint32_t local);
+
+#endif

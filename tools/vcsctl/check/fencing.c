@@ -1,0 +1,199 @@
+// SPDX-License-Identifier: GPL-2.0-only
+/* vcsctl check: unfencing, fence.conf, vcs-fenced and the fence devices. */
+#include <glob.h>
+#include <stdlib.h>
+#include <time.h>
+#include <unistd.h>
+#include "lib/fence_agent.h"
+#include "lib/fence_conf.h"
+#include "lib/file.h"
+#include "lib/reserved_disks.h"
+#include "vcsctl/fence/fence_test.h"
+#include "vcsctl/status/status.h"
+#include "check.h"
+
+static void check_unfence_method(void *check, const char *state, const char *line)
+{
+	enum check_status status = !strcmp(state, "complete") ? CHECK_OK :
+				   !strcmp(state, "degraded") ? CHECK_WARN : CHECK_FAIL;
+
+	check_report(check, status, "fencing", "%s%s", line,
+		     status == CHECK_OK ? "" : "; for the cause, see dmesg and \"vcsctl log\"");
+}
+
+/* Check that fencing covers all disks of a filesystem, including disks added since the mount. */
+static void check_filesystem_disks(struct check *check, const char *path)
+{
+	char reason[DISK_REASON_MAX];
+	dev_t device;
+
+	if (file_read_device(&device, path) &&
+	    !disks_are_listed(check->conf->cluster, device, reason))
+		check_report(check, CHECK_FAIL, "fencing", "a fenced node could still write: %s",
+			     reason);
+}
+
+void check_unfencing(struct check *check)
+{
+	char pattern[64 + VCS_NAME_MAX];
+	glob_t ids;
+	size_t i;
+
+	if (!check->cluster)
+		return;
+	if (strcmp(vcs_json_str(check->cluster, "state"), "left"))
+		unfence_report_methods(check->ctl, check->cluster, check_unfence_method, check);
+	snprintf(pattern, sizeof(pattern), "/sys/fs/gfs2/%s:*/id", check->conf->cluster);
+	if (glob(pattern, 0, NULL, &ids))
+		return;
+	for (i = 0; i < ids.gl_pathc; i++)
+		check_filesystem_disks(check, ids.gl_pathv[i]);
+	globfree(&ids);
+}
+
+/* Check that the agents of @target can run. Sets @reason to an error, or to "" on success. */
+static void target_check_agents(const struct target *target, const char *path, char *reason,
+				size_t len)
+{
+	const struct device *device;
+
+	*reason = '\0';
+	for (device = target->devices;
+	     !*reason && device < target->devices + target->nr_devices; device++) {
+		if (access(device->agent, X_OK))
+			snprintf(reason, len,
+				 "cannot execute fence agent %.100s; install fence-agents, or correct %.200s",
+				 device->agent, path);
+		else
+			device_files_are_root_only(device, reason, len);
+	}
+}
+
+/* Warn if vcs-fenced is not running. That is not a failure, because another node can fence. */
+static void check_fence_daemon(struct check *check)
+{
+	if (!fence_daemon_is_running())
+		check_report(check, CHECK_WARN, "fencing",
+			     "vcs-fenced is not running, so this node cannot fence; run \"systemctl start vcs-fenced\"");
+}
+
+/* Warn if there are several clusters and fence.conf does not say which cluster it applies to. */
+static void check_fence_cluster_scope(struct check *check, const struct config *config)
+{
+	const struct section *node;
+
+	for (node = config->nodes; node < config->nodes + config->nr_nodes; node++)
+		if (node->cluster)
+			return;
+	if (!config->nr_clusters && conf_has_other_clusters(check->conf))
+		check_report(check, CHECK_WARN, "fencing",
+			     "with two clusters joined, %s is ambiguous and no node is fenced; select the cluster with clusters= or [node %s/N]",
+			     check->conf->fence_path, check->conf->cluster);
+}
+
+/* Returns the verdict for a fence device: WARN if it works but has never passed a fence test. */
+static enum check_status fence_device_status(struct check *check,
+					     const struct device_status *result, char *advice,
+					     size_t len)
+{
+	uint32_t nodeid = result->target->nodeid;
+	time_t when = fence_test_last_passed(check->conf->cluster, nodeid, result->device);
+
+	*advice = '\0';
+	if (!result->ok) {
+		snprintf(advice, len, "; correct fence.conf and verify it with \"vcs-fenced -t\"");
+		return CHECK_FAIL;
+	}
+	if (!when) {
+		snprintf(advice, len, "; never tested from this node, run \"vcsctl fence test %s\"",
+			 check_node_arg(check, nodeid));
+		return CHECK_WARN;
+	}
+	strftime(advice, len, "; last tested on %F", localtime(&when));
+	return CHECK_OK;
+}
+
+static void check_report_fence_device(void *arg, const struct device_status *result)
+{
+	const char *name = result->device->name;
+	struct check *check = arg;
+	char advice[400];
+	enum check_status status = fence_device_status(check, result, advice, sizeof(advice));
+
+	check_report(check, status, check_node_label(check, result->target->nodeid),
+		     "fence device%s%s: %s%s", name ? " " : "", name ?: "", result->text, advice);
+}
+
+static void check_fence_targets(struct check *check, const struct config *config)
+{
+	const struct conf *conf = check->conf;
+	struct target **targets = calloc(conf->nr_nodes + 1, sizeof(*targets));
+	const struct conf_node *node;
+	struct target *target;
+	char reason[400];
+	size_t nr = 0;
+
+	if (!targets)
+		exit(vcsctl_fail(VCSCTL_ERROR, "out of memory"));
+	for (node = conf->nodes; node < conf->nodes + conf->nr_nodes; node++) {
+		if (node == check->self)
+			continue;
+		target = config_target(config, conf->cluster, node->nodeid);
+		if (target)
+			target_check_agents(target, conf->fence_path, reason, sizeof(reason));
+		else
+			snprintf(reason, sizeof(reason),
+				 "%.200s has no agent for this node; add a section [node %u]",
+				 conf->fence_path, node->nodeid);
+		if (*reason) {
+			check_report(check, CHECK_FAIL, check_node_label(check, node->nodeid), "%s",
+				     reason);
+			target_free(target);
+		} else {
+			targets[nr++] = target;
+		}
+	}
+	if (!conf->nr_nodes)
+		check_report(check, CHECK_OK, "fencing",
+			     "%.200s is valid; run \"vcs-fenced -t\" to test its agents",
+			     conf->fence_path);
+	fence_query_devices(targets, nr, check_report_fence_device, check);
+	while (nr--)
+		target_free(targets[nr]);
+	free(targets);
+}
+
+void check_fence(struct check *check)
+{
+	const char *path = check->conf->fence_path;
+	char error[CONFIG_ERROR_MAX];
+	struct config *config;
+
+	if (access(path, F_OK)) {
+		if (!check->conf->disks)
+			check_report(check, CHECK_WARN, "fencing",
+				     "%s does not exist, so recovery from a node failure waits for \"vcsctl fence confirm\"; see vcs-fence.conf(5)",
+				     path);
+		return;
+	}
+	config = config_load(path, error);
+	if (!config) {
+		check_report(check, CHECK_FAIL, "fencing",
+			     "%s; this node cannot fence until you correct the file", error);
+		return;
+	}
+	if (config->readable_by_others)
+		check_report(check, CHECK_WARN, "fencing", "%s: %s", path, CONFIG_MSG_READABLE);
+	if (config->cycle_ignored)
+		check_report(check, CHECK_WARN, "fencing", "%s: %s; delete that option", path,
+			     CONFIG_MSG_CYCLE);
+	check_fence_daemon(check);
+	check_fence_cluster_scope(check, config);
+	if (config_serves(config, check->conf->cluster))
+		check_fence_targets(check, config);
+	else
+		check_report(check, CHECK_FAIL, "fencing",
+			     "%s is for other clusters only; add %s to clusters=",
+			     path, check->conf->cluster);
+	config_free(config);
+}

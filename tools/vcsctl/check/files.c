@@ -1,0 +1,67 @@
+// SPDX-License-Identifier: GPL-2.0-only
+/* vcsctl check: NAME.conf and NAME.key on the local host. */
+#include <sys/stat.h>
+#include <sys/sysinfo.h>
+#include <time.h>
+#include "vcsctl/node_name.h"
+#include "check.h"
+
+/* NAME.conf and NAME.key may be rewritten up to this long after the nodelist file. */
+#define STORE_SLACK_S 10
+
+/*
+ * Returns true if the modification time @changed_s is after the join time @joined_s. Times before
+ * the boot or in the future are ignored, because they indicate that the clock was wrong.
+ */
+static bool is_modified_since_join(time_t changed_s, int64_t joined_s)
+{
+	time_t now_s = time(NULL);
+	struct sysinfo info;
+
+	return changed_s > joined_s && changed_s <= now_s + 1 &&
+	       (sysinfo(&info) || changed_s > now_s - info.uptime);
+}
+
+/* Warn about files edited since the join, other than by a nodelist change. */
+static void check_files_unmodified(struct check *check)
+{
+	const char *const paths[] = { check->conf->path, check->conf->key_path };
+	json_t *log = vcsctl_dump(check->ctl, VCS_CMD_GET_LOG, check->conf->cluster);
+	int64_t joined_s = INT64_MAX;
+	const json_t *entry;
+	struct stat file;
+	size_t i;
+
+	json_array_foreach(log, i, entry)
+		if (!strcmp(vcs_json_str(entry, "log_code"), "join"))
+			joined_s = vcs_json_int(entry, "time_ns") / 1000000000;
+	json_decref(log);
+	if (!stat(check->conf->nodelist_path, &file) && file.st_mtime >= joined_s)
+		joined_s = file.st_mtime + STORE_SLACK_S;
+	for (i = 0; i < 2; i++)
+		if (!stat(paths[i], &file) && is_modified_since_join(file.st_mtime, joined_s))
+			check_report(check, CHECK_WARN, "files",
+				     "%s was modified after this node joined, and the change is not in effect; see vcs-cluster.conf(5) for how to apply it",
+				     paths[i]);
+}
+
+void check_files(struct check *check)
+{
+	const struct conf *conf = check->conf;
+	unsigned char key[VCS_KEY_LEN];
+	const char *reason = conf->no_key ? NULL :
+					    vcsctl_try_read_key(conf->key_path, key);
+
+	explicit_bzero(key, sizeof(key));
+	if (check->self)
+		check_report(check, CHECK_OK, "files",
+			     "%s: %zu node%s, this host is %s", conf->path,
+			     conf->nr_nodes, conf->nr_nodes == 1 ? "" : "s",
+			     node_label_with_id(check->ctl, conf->path, check->self->nodeid));
+	else
+		check_report(check, CHECK_OK, "files", "%s", conf->path);
+	if (check->cluster)
+		check_files_unmodified(check);
+	if (reason)
+		check_report(check, CHECK_FAIL, "key", "%s", reason);
+}

@@ -1,0 +1,220 @@
+// SPDX-License-Identifier: GPL-2.0-only
+/* vcsctl check: membership, quorum, pending fences, stalls and the nodelist. */
+#include <unistd.h>
+#include "vcsctl/nodelist/nodelist.h"
+#include "vcsctl/probe.h"
+#include "vcsctl/status/status.h"
+#include "check.h"
+
+/* A listener that has waited this long counts as stalled; a normal recovery is faster. */
+#define LISTENER_STALL_MS	10000
+#define RESAMPLE_SECONDS	1
+
+/* Report that this node is not a member: WARN if it may never have joined, otherwise FAIL. */
+static void check_report_not_joined(struct check *check, const json_t *cluster)
+{
+	const char *name = check->conf->cluster;
+
+	if (vcs_json_int(cluster, "error"))
+		check_report(check, CHECK_FAIL, "state",
+			     "this node is no longer a member: %s; run \"systemctl restart vcs@%s\" to rejoin",
+			     vcs_json_str(cluster, "reason"), name);
+	else if (cluster)
+		check_report(check, CHECK_FAIL, "state",
+			     "this node has left the cluster; to rejoin, run \"systemctl start vcs@%s\", then mount its filesystems and start vcs-guestd, if used",
+			     name);
+	else
+		check_report(check, CHECK_WARN, "state",
+			     "this node is not in the cluster; run \"systemctl enable --now vcs@%s\"",
+			     name);
+}
+
+static void check_membership(struct check *check, const json_t *cluster)
+{
+	const char *reason = cluster_reason(cluster);
+	int nr = vcs_json_int(cluster, "nr_members");
+	int votes = vcs_json_int(cluster, "total_votes");
+
+	if (cluster_in_state(cluster, "evicted"))
+		check_report(check, CHECK_FAIL, "state",
+			     "this node was evicted: %s; it rejoins once everything in \"vcsctl listener list\" has stopped",
+			     reason);
+	else if (!cluster_in_state(cluster, "member"))
+		check_report(check, CHECK_FAIL, "state",
+			     "%s%s%s; see \"vcsctl log %s\" for details",
+			     vcs_json_str(cluster, "state"), *reason ? ": " : "", reason,
+			     check->conf->cluster);
+	else if (!vcs_json_true(cluster, "quorate"))
+		check_report(check, CHECK_FAIL, "state",
+			     "NOT quorate, filesystems are blocked: %s; " QUORUM_REMEDY, reason);
+	else if (votes <= vcs_json_int(cluster, "quorum") &&
+		 votes < vcs_json_int(cluster, "expected_votes"))
+		check_report(check, CHECK_WARN, "state",
+			     "member, quorate, but one more failure loses quorum; bring the missing nodes back");
+	else
+		check_report(check, CHECK_OK, "state", "member, quorate, with %d node%s",
+			     nr, nr == 1 ? "" : "s");
+}
+
+/* Report members without a vote, if the failure of a single node would lose quorum. */
+static void check_votes(struct check *check, const json_t *cluster)
+{
+	const char *name = check->conf->cluster;
+	json_t *members = vcsctl_dump(check->ctl, VCS_CMD_GET_NODE, name), *member;
+	uint32_t critical = 0, nodeid;
+	size_t i;
+
+	json_array_foreach(members, i, member)
+		if (vcsctl_votes_if_quorum_lost(cluster, member) >= 0)
+			critical = vcs_json_int(member, "nodeid");
+	json_array_foreach(members, i, member) {
+		if (!critical || vcs_json_int(member, "votes"))
+			continue;
+		nodeid = vcs_json_int(member, "nodeid");
+		check_report(check, json_array_size(members) > 2 ? CHECK_FAIL : CHECK_WARN,
+			     check_node_label(check, nodeid),
+			     "has no vote, and the cluster loses quorum if %s fails; unless it is being removed, run \"vcsctl node set %s %s votes=1\"",
+			     check_node_label(check, critical), name,
+			     check_node_arg(check, nodeid));
+	}
+	json_decref(members);
+}
+
+static bool replies_to_ping(const struct conf *conf, uint32_t nodeid)
+{
+	const struct conf_node *node = conf_node(conf, nodeid);
+
+	return node && icmp_find_reachable(node, 1) > 0;
+}
+
+static void check_pending_fences(struct check *check)
+{
+	const char *name = check->conf->cluster, *last;
+	json_t *fences = vcsctl_pending_fences(check->ctl, name, 0);
+	json_t *log = vcsctl_dump(check->ctl, VCS_CMD_GET_LOG, name);
+	char age[32];
+	const json_t *fence, *attempt;
+	uint32_t nodeid;
+	size_t i;
+
+	json_array_foreach(fences, i, fence) {
+		nodeid = vcs_json_int(fence, "nodeid");
+		attempt = vcsctl_last_fence_attempt(log, nodeid);
+		last = vcs_json_str(attempt, "text");
+		check_report(check, CHECK_FAIL, check_node_label(check, nodeid),
+			     "recovery is blocked by a fence pending for %s%s%s; make sure that the node is powered off, then run \"vcsctl fence confirm %s %s\", whose checks can take a minute or more",
+			     age_text(vcs_json_int(fence, "since_ms"), age, sizeof(age)),
+			     *last ? ": " : "", last, name, check_node_arg(check, nodeid));
+		if (!strcmp(vcs_json_str(attempt, "log_code"), "fence-success") &&
+		    replies_to_ping(check->conf, nodeid))
+			check_report(check, CHECK_FAIL, check_node_label(check, nodeid),
+				     "responds to ping although its fence agent reported success; unless it has rebooted, fence.conf points to ANOTHER HOST: correct its address or plug");
+	}
+	json_decref(log);
+	json_decref(fences);
+}
+
+/* Returns true if the wait cause @cause is already reported by a more specific check. */
+static bool cause_has_specific_check(const char *cause)
+{
+	return !strcmp(cause, "quorum") || !strncmp(cause, "unfence:", 8) ||
+	       (!strncmp(cause, "fence:", 6) && strcmp(cause, "fence:0"));
+}
+
+/* Report the stalled listeners. Returns true if there are any. */
+static bool check_listeners(struct check *check)
+{
+	json_t *listeners = vcsctl_dump(check->ctl, VCS_CMD_GET_LISTENER, check->conf->cluster);
+	char text[STALL_TEXT_MAX];
+	const json_t *listener;
+	bool reported = false;
+	const char *cause;
+	int64_t age_ms;
+	size_t i;
+
+	json_array_foreach(listeners, i, listener) {
+		cause = vcs_json_str(listener, "waiting_for");
+		age_ms = vcs_json_int(listener, "since_ms");
+		/* Report faults from vcs-dlmd immediately; it has already filtered brief ones. */
+		if (!*cause || cause_has_specific_check(cause) ||
+		    (age_ms < LISTENER_STALL_MS && !stall_cause_is_fault(cause)))
+			continue;
+		check_report(check, CHECK_FAIL, vcs_json_str(listener, "listener"),
+			     "waiting for %s",
+			     stall_describe(check->ctl, check->conf->cluster, cause, age_ms, text));
+		reported = true;
+	}
+	json_decref(listeners);
+	return reported;
+}
+
+/*
+ * Report if this node is stalled. To ignore the brief waits of a mount or a join, read the state
+ * twice. The age of the wait cause is not a usable test, since the cause may change during a stall.
+ */
+static void check_stall(struct check *check)
+{
+	const char *cause = vcs_json_str(check->cluster, "waiting_for");
+	char text[STALL_TEXT_MAX];
+	bool stalled = *cause;
+	struct vcs_error e;
+	json_t *cluster;
+
+	if (!cluster_in_state(check->cluster, "member") || cause_has_specific_check(cause))
+		return;
+	if (stalled)
+		sleep(RESAMPLE_SECONDS);
+	cluster = vcsctl_get_cluster(check->ctl, check->conf->cluster, &e);
+	stalled |= stall_find_cause(check->ctl, cluster);
+	cause = vcs_json_str(cluster, "waiting_for");
+	if (stalled && *cause)
+		check_report(check, CHECK_FAIL, "stall", "this node is waiting for %s",
+			     stall_describe(check->ctl, check->conf->cluster, cause,
+					    stall_age_ms(check->ctl, cluster), text));
+	json_decref(cluster);
+}
+
+static void check_nodelist(struct check *check)
+{
+	const char *name = check->conf->cluster;
+	const struct nodelist_entry *node;
+	struct nodelist nodelist;
+
+	nodelist_get(check->ctl, name, &nodelist);
+	nodelist_for_each(node, &nodelist) {
+		if (node->state == VCS_NODELIST_REMOVED)
+			check_report(check, CHECK_FAIL, check_node_label(check, node->nodeid),
+				     "its removal is incomplete: it has no vote and cannot rejoin; run \"vcsctl node remove %s %s\"",
+				     name, check_node_arg(check, node->nodeid));
+		if (!nodelist.config_version || node->has_stored)
+			continue;
+		if (vcsctl_is_member(check->ctl, name, node->nodeid))
+			check_report(check, CHECK_FAIL, check_node_label(check, node->nodeid),
+				     "has not stored the nodelist, and may refuse to fence; see \"systemctl status vcs@%s\" on that node",
+				     name);
+	}
+	nodelist_free(&nodelist);
+}
+
+void check_state(struct check *check)
+{
+	struct vcs_error e;
+	json_t *cluster;
+
+	/* check_host() reports a missing module. */
+	if (!check->ctl->client && vcs_client_open(&check->ctl->client, &e))
+		return;
+	cluster = vcsctl_get_cluster(check->ctl, check->conf->cluster, &e);
+	if (!cluster || cluster_in_state(cluster, "left")) {
+		check_report_not_joined(check, cluster);
+		json_decref(cluster);
+		return;
+	}
+	check->cluster = cluster;
+	check_membership(check, cluster);
+	check_votes(check, cluster);
+	check_pending_fences(check);
+	if (!check_listeners(check))
+		check_stall(check);
+	check_nodelist(check);
+}
