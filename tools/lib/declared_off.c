@@ -10,11 +10,7 @@
 #include <unistd.h>
 #include "declared_off.h"
 #include "file.h"
-
-/* Each record is stored twice: /run works even if the disk is full, and /var survives a reboot. */
-static const char *const directories[] = { "/run/vcs", "/var/lib/vcs" };
-
-#define NR_DIRECTORIES	(sizeof(directories) / sizeof(*directories))
+#include "record_dirs.h"
 
 /* Returns the path of a node's record, in a static buffer. */
 static const char *record_path(const char *directory, const char *cluster, uint32_t nodeid)
@@ -30,9 +26,9 @@ bool declared_off_add(const char *cluster, uint32_t nodeid)
 	bool saved = false;
 	size_t i;
 
-	for (i = 0; i < NR_DIRECTORIES; i++) {
-		mkdir(directories[i], 0755);
-		saved |= file_write_new(record_path(directories[i], cluster, nodeid), 0644, "", 0);
+	for (i = 0; i < NR_RECORD_DIRS; i++) {
+		mkdir(record_dirs[i], 0755);
+		saved |= file_write_new(record_path(record_dirs[i], cluster, nodeid), 0644, "", 0);
 	}
 	return saved;
 }
@@ -41,16 +37,16 @@ void declared_off_remove(const char *cluster, uint32_t nodeid)
 {
 	size_t i;
 
-	for (i = 0; i < NR_DIRECTORIES; i++)
-		unlink(record_path(directories[i], cluster, nodeid));
+	for (i = 0; i < NR_RECORD_DIRS; i++)
+		unlink(record_path(record_dirs[i], cluster, nodeid));
 }
 
 bool declared_off_lookup(const char *cluster, uint32_t nodeid)
 {
 	size_t i;
 
-	for (i = 0; i < NR_DIRECTORIES; i++)
-		if (!access(record_path(directories[i], cluster, nodeid), F_OK))
+	for (i = 0; i < NR_RECORD_DIRS; i++)
+		if (!access(record_path(record_dirs[i], cluster, nodeid), F_OK))
 			return true;
 	return false;
 }

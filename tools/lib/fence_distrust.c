@@ -20,14 +20,10 @@
 #include <unistd.h>
 #include "file.h"
 #include "log.h"
+#include "record_dirs.h"
 #include "fence_distrust.h"
 
 #define PATH_LEN	128
-
-/* Each record is stored twice: /run works even if the disk is full, and /var survives a reboot. */
-static const char *const directories[] = { "/run/vcs", "/var/lib/vcs" };
-
-#define NR_DIRECTORIES	(sizeof(directories) / sizeof(*directories))
 
 /* A distrust record that is kept in memory because it could not be written to disk or /run. */
 struct unsaved_record {
@@ -59,7 +55,7 @@ static struct unsaved_record **find_unsaved_record(const char *cluster, uint32_t
 	struct unsaved_record **link = &unsaved_records;
 	char path[PATH_LEN];
 
-	record_path(path, directories[0], cluster, nodeid, device);
+	record_path(path, record_dirs[0], cluster, nodeid, device);
 	while (*link && strcmp((*link)->path, path))
 		link = &(*link)->next;
 	return link;
@@ -87,8 +83,8 @@ const char *distrust_lookup(const char *cluster, uint32_t nodeid, const struct d
 
 	if (unsaved)
 		return unsaved->incarnation;
-	for (i = 0; i < NR_DIRECTORIES && len < 0; i++) {
-		record_path(path, directories[i], cluster ?: "*", nodeid, device);
+	for (i = 0; i < NR_RECORD_DIRS && len < 0; i++) {
+		record_path(path, record_dirs[i], cluster ?: "*", nodeid, device);
 		if (cluster) {
 			len = readlink(path, incarnation, sizeof(incarnation) - 1);
 		} else if (!glob(path, 0, NULL, &found)) {
@@ -111,9 +107,9 @@ void distrust_add(const char *cluster, uint32_t nodeid, const struct device *dev
 	size_t i;
 
 	remove_unsaved_record(cluster, nodeid, device);
-	for (i = 0; i < NR_DIRECTORIES; i++) {
-		mkdir(directories[i], 0755);
-		record_path(path, directories[i], cluster, nodeid, device);
+	for (i = 0; i < NR_RECORD_DIRS; i++) {
+		mkdir(record_dirs[i], 0755);
+		record_path(path, record_dirs[i], cluster, nodeid, device);
 		unlink(path);
 		if (symlink(incarnation, path))
 			log_text(LOG_ERR, "cannot create %s: %m", path);
@@ -125,7 +121,7 @@ void distrust_add(const char *cluster, uint32_t nodeid, const struct device *dev
 	unsaved = malloc(sizeof(*unsaved));
 	if (!unsaved)
 		err(1, "distrusted device");
-	record_path(unsaved->path, directories[0], cluster, nodeid, device);
+	record_path(unsaved->path, record_dirs[0], cluster, nodeid, device);
 	snprintf(unsaved->incarnation, sizeof(unsaved->incarnation), "%s", incarnation);
 	unsaved->next = unsaved_records;
 	unsaved_records = unsaved;
@@ -137,8 +133,8 @@ void distrust_remove(const char *cluster, uint32_t nodeid, const struct device *
 	size_t i;
 
 	remove_unsaved_record(cluster, nodeid, device);
-	for (i = 0; i < NR_DIRECTORIES; i++) {
-		record_path(path, directories[i], cluster, nodeid, device);
+	for (i = 0; i < NR_RECORD_DIRS; i++) {
+		record_path(path, record_dirs[i], cluster, nodeid, device);
 		unlink(path);
 	}
 }
@@ -150,9 +146,9 @@ void distrust_clear(const char *cluster, uint32_t nodeid, const struct device *d
 	const char *known;
 	size_t i;
 
-	for (i = 0; i < NR_DIRECTORIES; i++) {
-		mkdir(directories[i], 0755);
-		clearance_path(path, directories[i], cluster, nodeid, device, incarnation);
+	for (i = 0; i < NR_RECORD_DIRS; i++) {
+		mkdir(record_dirs[i], 0755);
+		clearance_path(path, record_dirs[i], cluster, nodeid, device, incarnation);
 		if (access(path, F_OK) && !file_write_new(path, 0644, "", 0))
 			log_text(LOG_ERR, "cannot create %s: %m", path);
 	}
@@ -167,8 +163,8 @@ bool distrust_is_cleared(const char *cluster, uint32_t nodeid, const struct devi
 	char path[PATH_LEN];
 	size_t i;
 
-	for (i = 0; i < NR_DIRECTORIES; i++) {
-		clearance_path(path, directories[i], cluster, nodeid, device, incarnation);
+	for (i = 0; i < NR_RECORD_DIRS; i++) {
+		clearance_path(path, record_dirs[i], cluster, nodeid, device, incarnation);
 		if (!access(path, F_OK))
 			return true;
 	}
