@@ -91,7 +91,7 @@ void ub_schedule_tick_locked(struct ub_bridge *bridge)
 		next = min(next, now + RESEND_MS);
 	/*
 	 * Keep the current timer if it expires no later than @next, since the tick work then
-	 * reschedules itself. But do rearm a timer that is overdue, which can happen because
+	 * reschedules itself. But do rearm a timer that has expired, which can happen because
 	 * jiffies do not advance during system suspend.
 	 */
 	if (next == U64_MAX || (bridge->next_tick_ms > now && next >= bridge->next_tick_ms))
