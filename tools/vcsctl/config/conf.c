@@ -21,7 +21,7 @@
 #define FENCE_CONF	"fence"		/* fence.conf configures vcs-fenced, not a cluster */
 
 struct conf_parser {
-	struct ini_file file;		/* must be first: callbacks cast it to conf_parser */
+	struct ini_file file;		/* must be first: callbacks cast it to struct conf_parser */
 	struct conf *conf;
 	struct conf_node *node;		/* node being parsed; NULL in [cluster] */
 	bool in_cluster;

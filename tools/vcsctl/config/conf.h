@@ -11,7 +11,7 @@
 #include "vcsctl/vcsctl.h"
 
 #define CONF_DIR	"/etc/vcs"
-#define CONF_PORT	5440	/* default cman port */
+#define CONF_PORT	5440	/* default UDP port of the cman provider */
 /* Maximum number of nodes, the same as in the kernel. */
 #define CONF_NODES_MAX	1024
 
@@ -19,7 +19,7 @@ struct conf_node {
 	uint32_t nodeid;
 	uint32_t votes;
 	uint16_t port;		/* UDP port in host byte order; 0 to use conf_port() */
-	int line;		/* line of the section header */
+	int line;		/* line number of the [node N] header */
 	int family;		/* address family; 0 if the node has no address */
 	struct in6_addr addr;	/* AF_INET uses the first 4 bytes */
 	char name[256];		/* host name; may be empty */
@@ -51,7 +51,7 @@ struct conf {
  * a configuration file, or NULL for the only configured cluster.
  */
 void conf_locate(struct conf *conf, const char *name);
-/* Returns true if a cluster called @name cannot have a configuration file. */
+/* Returns true for "fence", which cannot name a cluster because fence.conf has another use. */
 bool conf_name_is_reserved(const char *name);
 /* Load and validate the file at @conf->path. Returns an exit code. */
 int conf_load(struct conf *conf);
@@ -67,7 +67,7 @@ uint16_t conf_port(const struct conf *conf);
 /* Returns NULL if @nodeid is not configured. */
 const struct conf_node *conf_node(const struct conf *conf, uint32_t nodeid);
 const char *conf_format_address(int family, const void *addr, char *text, size_t len);
-/* Returns the line number of the option that is quoted in the kernel error @text, or 0. */
+/* Returns the line in NAME.conf of the option that the kernel error @text quotes, or 0. */
 int conf_error_line(const struct conf *conf, const char *text);
 
 /* Identify the local node. Prints an error and returns NULL on failure. */
@@ -90,8 +90,8 @@ const struct conf_node *conf_match_host(const struct conf *conf,
 
 /*
  * Record on disk that this host joins as node @self. Fails if the host last joined as a different
- * configured node, because after an address mix-up the wrong host would be fenced. Does nothing if
- * the configuration identifies this host by name. Returns an exit code.
+ * configured node: its address may have been mixed up, and the wrong host would then be fenced.
+ * Does nothing if the host name matches the name of @self. Returns an exit code.
  */
 int nodeid_check_and_record(const struct conf *conf, const struct conf_node *self);
 
@@ -107,7 +107,7 @@ int host_parse(const char *text, struct host *host);
 
 /* Read a key file into @key. Returns NULL on success, or an error message. */
 const char *vcsctl_try_read_key(const char *path, unsigned char *key);
-/* Read a key file. Returns an exit code. */
+/* Like vcsctl_try_read_key(), but prints the error and returns an exit code. */
 int vcsctl_read_key(const char *path, unsigned char *key);
 
 #endif

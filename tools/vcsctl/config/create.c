@@ -48,7 +48,7 @@ static FILE *create_file(const char *path, mode_t mode)
 	return file;
 }
 
-/* Sync and close @file, and delete it if that fails. */
+/* Sync and close @file. If either step fails, delete the file. */
 static int sync_and_close_file(FILE *file, const char *path)
 {
 	bool ok = !fflush(file) && !fsync(fileno(file));

@@ -188,8 +188,8 @@ static struct config *fence_conf_parse_text(const struct conf *conf, char *text,
 }
 
 /*
- * Returns the ID of a node that has no fence device, or 0. This happens if fence.conf sets "plug"
- * for some nodes but not for all.
+ * Returns the ID of a node that has no fence device, or 0 if every node has one. A node lacks a
+ * device if fence.conf sets "plug" only for other nodes.
  */
 static uint32_t find_unfenceable_node(const struct conf *conf, const struct config *config)
 {
@@ -341,8 +341,8 @@ static int fence_sections_apply(const struct conf *conf, char **text, uint32_t n
 }
 
 /*
- * Validate @text and write it to fence.conf. With @was_complete, also require that every node still
- * has a fence device. Returns 0, or -1 with @error filled in.
+ * Validate @text and write it to fence.conf. @was_complete means that every node had a fence device
+ * in the old file, and must keep one. Returns 0, or -1 with @error filled in.
  */
 static int fence_conf_write_checked(const struct conf *conf, char *text, bool was_complete,
 				    char *error)
@@ -379,7 +379,7 @@ int fence_sections_import(const struct conf *conf, uint32_t nodeid, json_t *sect
 	if (!text)
 		return errno == ENOENT ? 0 : fence_conf_io_error(conf, error);
 	before = fence_conf_parse_text(conf, text, error);
-	/* Empty @sections delete a node's section, so do not require a device for every node. */
+	/* An empty @sections deletes the node's section, so that node may lose its device. */
 	was_complete = before && json_object_size(sections) && !find_unfenceable_node(conf, before);
 	config_free(before);
 	ret = fence_sections_apply(conf, &text, nodeid, sections, error);

@@ -31,7 +31,7 @@ void edit_set_key(char **text, const char *title, const char *key, const char *v
 /*
  * A node's fence configuration is distributed with the nodelist, as a JSON object that holds
  * sections of fence.conf: the node's own section, [default], and the node's fence devices. The
- * receiver replaces its copy of each section. If "node" is missing, it deletes the node's section.
+ * receiver replaces its copy of each section, and deletes the node's section if "node" is absent.
  *
  *	{ "node": "pdu.plug = 4\n", "default": "", "device pdu": "option.ip = 192.0.2.9\n" }
  */

@@ -211,7 +211,7 @@ const struct conf_node *conf_local_node(const struct conf *conf)
 
 #define STATE_DIR	"/var/lib/vcs"
 
-/* Returns true in the network namespace of PID 1. Any other namespace may be a separate node. */
+/* Returns true in the initial network namespace. Other namespaces may each run their own node. */
 static bool is_in_init_netns(void)
 {
 	struct stat own, init;

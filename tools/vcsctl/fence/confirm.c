@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: GPL-2.0-only
 /*
  * vcsctl fence confirm: the administrator asserts that a node can no longer do I/O. The kernel
- * trusts that assertion, so the command prompts first. The request applies only to the incarnations
- * that were displayed.
+ * trusts that assertion, so the command prompts first. The confirmation covers only the
+ * incarnations of the node that the prompt listed.
  */
 #include <inttypes.h>
 #include <string.h>
@@ -123,7 +123,7 @@ static bool is_storage_fenced(const json_t *pending)
 	return true;
 }
 
-/* Run the safety checks, then confirm only the incarnations in @shown, not any newer ones. */
+/* Run the safety checks, then confirm the fences in @shown, but not those of newer incarnations. */
 static int confirm_fences(struct vcsctl *ctl, const char *cluster, uint32_t nodeid,
 			  const json_t *shown)
 {

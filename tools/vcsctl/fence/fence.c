@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: GPL-2.0-only
-/* vcsctl fence list and fence node. Fencing usually cuts the power, so the command prompts. */
+/* The commands "vcsctl fence list" and "vcsctl fence node". */
 #include <errno.h>
 #include <inttypes.h>
 #include <stdlib.h>

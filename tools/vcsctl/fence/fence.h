@@ -6,8 +6,8 @@
 #include "vcsctl/vcsctl.h"
 
 /*
- * Parse the arguments "[CLUSTER] NODE" after the options. The caller will prompt unless @yes is
- * set, so a terminal is then required. Returns an exit code.
+ * Parse the arguments "[CLUSTER] NODE" that follow the options. Unless @yes is set, require a
+ * terminal, because the caller will prompt. Returns an exit code.
  */
 int fence_parse_target(struct vcsctl *ctl, int argc, char **argv, bool yes, const char **cluster,
 		       uint32_t *nodeid);

@@ -2,9 +2,9 @@
 /*
  * vcsctl fence test: verify that a node's fence device affects that node and no other.
  *
- * If two devices are swapped in fence.conf, both still report a good status. A real fence would
- * then power off a healthy node and leave the failed node running. The test makes the target leave,
- * runs the devices of one fence level, and checks which nodes lose power or write access.
+ * If two devices are swapped in fence.conf, both still pass a status check, but a real fence would
+ * power off a healthy node and leave the failed node running. The test makes the target leave, runs
+ * the devices of one fence level, and checks which nodes lose power or write access.
  */
 #include <ctype.h>
 #include <errno.h>
@@ -32,12 +32,12 @@
 #include "fence.h"
 #include "fence_test.h"
 
-/* Commands on other nodes run over the administrator's ssh login, not with the cluster key. */
+/* Remote commands use the administrator's ssh login; the cluster key grants no shell access. */
 
 #define REMOTE_UNKNOWN	255	/* ssh failed, so the remote exit status is unknown */
 
 #define SSH			"ssh", "-n", "-oBatchMode=yes", "-oConnectTimeout=20"
-#define REMOTE_TIMEOUT_MS	180000	/* long enough for multipath's one minute of retries */
+#define REMOTE_TIMEOUT_MS	180000	/* multipath may retry I/O for a minute */
 
 static int spawn_and_wait(const char *const *argv)
 {
@@ -72,7 +72,7 @@ static int remote_run(const struct conf_node *node, bool is_local, const char *c
 	if (is_local)
 		return spawn_and_wait((const char *[]){ "sh", "-c", command, NULL });
 	conf_format_address(node->family, &node->addr, address, sizeof(address));
-	/* The remote script first checks the host's address, in case the name resolves wrongly. */
+	/* The script first checks that it runs on the right host, in case DNS is wrong. */
 	if (asprintf(&script,
 		     "ip -o address | grep -q ' %s[/ ]' || { echo \"$(uname -n) has no address %s\" >&2; exit %d; }; %s",
 		     address, address, REMOTE_UNKNOWN, command) < 0)
@@ -96,18 +96,18 @@ struct liveness {
 	char *write_script;	/* shell script that counts writable disks; NULL to ping */
 };
 
-#define DISKS_MAX	125	/* the script exits with the disk count; 126 and up are reserved */
+#define DISKS_MAX	125	/* the count is an exit status, and the shell reserves 126 and up */
 
 /*
- * A reservation still lets a fenced node read, so the test must write. GFS2 never uses the first 64
- * KiB of a device; the script rewrites the last block of that area with its own contents.
+ * A node that is fenced by a SCSI reservation can still read, so the test must write. The script
+ * rewrites the last block of the first 64 KiB, which GFS2 never uses, with its own contents.
  */
 #define WRITE_SCRIPT_TAIL \
 	"; do d=/dev/disk/by-uuid/$u; [ -b $d ] && " \
 	"dd if=$d of=$d bs=4096 skip=15 seek=15 count=1 iflag=direct oflag=direct " \
 	"conv=notrunc,fsync 2>/dev/null && n=$((n + 1)); done; exit $n"
 
-/* Append the UUID in sysfs file @path to @script, in lower case. False if the file is gone. */
+/* Append the lower-cased UUID from sysfs file @path to @script. Returns false if @path is gone. */
 static bool script_add_uuid(FILE *script, const char *path)
 {
 	FILE *file = fopen(path, "re");
@@ -242,9 +242,7 @@ static int fence_test_record(const char *cluster, uint32_t nodeid, const struct 
 #define FENCE_CONF		CONF_DIR "/fence.conf"
 #define LOCK_FILE		"/run/vcs-fence-test.lock"
 #define POWER_OFF_TIMEOUT_S	20	/* time allowed for the target to go down */
-/*
- * Number of times to check write access, because multipath may switch to a path that still works.
- */
+/* Check write access repeatedly, because multipath may fail over to a path that still works. */
 #define WRITE_ATTEMPTS		3
 #define UNMOUNT			"umount -a -t gfs2"
 #define RETURN_TIMEOUT_S	900	/* time allowed for the target to boot */
@@ -256,7 +254,7 @@ struct fence_test {
 	struct conf conf;
 	const struct conf_node *self;
 	const struct conf_node *node;	/* the node under test */
-	const char *label;		/* its name in messages */
+	const char *label;		/* name of @node in messages */
 	struct config *config;
 	struct target *target;
 	const struct device *device;	/* selected device; see next_tested_device() */
@@ -290,7 +288,7 @@ static int target_liveness_score(const struct fence_test *test, const int *score
 	return scores[test->node - test->conf.nodes];
 }
 
-/* Update all liveness scores. Fails if the score of a node other than the target has dropped. */
+/* Measure all liveness scores. Fails if the score of any node but the target has dropped. */
 static int test_measure_liveness(struct fence_test *test, const char *loss)
 {
 	const struct conf *conf = &test->conf;
@@ -367,7 +365,7 @@ static int fence_delay_edit(struct change *change, struct nodelist *nodelist, vo
 	return VCSCTL_OK;
 }
 
-/* Wait for the target to rejoin, then set the fence delay. The change needs both nodes. */
+/* Wait for the target to rejoin, as a nodelist change needs both nodes; then set the delay. */
 static int fence_delay_commit(struct change *change, uint32_t nodeid, uint32_t ms)
 {
 	uint64_t end = now_ms() + RETURN_TIMEOUT_S * 1000;
@@ -438,7 +436,7 @@ static int restore_device(struct fence_test *test, const struct device *device)
 {
 	if (!device->storage)
 		return device_is_reboot_only(device) ? VCSCTL_OK : run_agent(test, device, "on");
-	/* Do not run "on" here: fence_scsi would register the target's key for this host. */
+	/* Do not run "on": fence_scsi would register the target's key from the local host. */
 	printf("Storage access through %s, plug %s, remains off.\n"
 	       "Run that agent with \"-o on\" on the node that lost its disk access.\n"
 	       "If GFS2 is still mounted there, reboot that node first.\n",
@@ -446,7 +444,7 @@ static int restore_device(struct fence_test *test, const struct device *device)
 	return VCSCTL_OK;
 }
 
-/* Trust @device again after a passed test (safety.rst, S10). vcs-fenced informs other nodes. */
+/* Trust @device again after a passed test; vcs-fenced tells the other nodes (safety.rst, S10). */
 static void clear_distrust(const struct fence_test *test, const struct device *device)
 {
 	const char *known = distrust_lookup(test->cluster, test->node->nodeid, device);
@@ -470,8 +468,8 @@ static void set_termination_handler(sighandler_t handler)
 }
 
 /*
- * Fence the target with all tested devices, verify the effect, then restore the devices. A device
- * whose agent failed is also restored, because the device may have switched off anyway.
+ * Fence the target with all tested devices, verify the effect, then switch the power devices back
+ * on. That includes a device whose agent failed, because it may have switched off anyway.
  */
 static int test_fence_and_restore(struct fence_test *test)
 {
@@ -560,7 +558,7 @@ static int target_unmount(const struct fence_test *test)
 			   test->label);
 }
 
-/* Make the target leave cleanly, which avoids data loss and a fence by the cluster. */
+/* Make the target leave cleanly, so that it loses no data and the cluster does not fence it. */
 static int target_leave(const struct fence_test *test)
 {
 	uint32_t nodeid = test->node->nodeid;
@@ -630,7 +628,7 @@ static int target_prepare_for_fence(struct fence_test *test)
 {
 	if (test->device->storage)
 		return target_unmount(test);
-	/* Check quorum again after the leave, which can take a long time if done manually. */
+	/* Recheck quorum after the leave, which may have had to wait for the administrator. */
 	return check_quorum(test) ?: target_leave(test) ?: check_quorum(test) ?:
 	       test_measure_baseline(test);
 }

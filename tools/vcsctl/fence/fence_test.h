@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-only */
-/* The record of the fence tests that have passed. */
+/* Looking up when a fence device last passed "vcsctl fence test". */
 #ifndef VCSCTL_FENCE_TEST_H
 #define VCSCTL_FENCE_TEST_H
 
@@ -9,7 +9,7 @@
 
 /*
  * Returns the time at which @device, with its current settings, last passed a test that was run
- * from this node, or 0 if never. The result does not affect real fencing.
+ * from this node, or 0 if never. Real fencing uses a device whether or not it was tested.
  */
 time_t fence_test_last_passed(const char *cluster, uint32_t nodeid, const struct device *device);
 

@@ -29,10 +29,10 @@
 /*
  * Journal ownership
  *
- * Each journal is mapped to the live peer that owns it. The kernel knows which nodes have a
- * filesystem mounted, and vcs-dlmd knows their journal IDs. Comparing the number of active journals
- * with the number of live peers would not work: a live peer may be idle while a missing node is
- * writing.
+ * Writes to a live peer's journal are expected, so find out which journals those are. The kernel
+ * knows which nodes have a filesystem mounted, and vcs-dlmd knows their journal IDs. Comparing the
+ * number of active journals with the number of live peers would not work: a live peer may be idle
+ * while a missing node is writing.
  */
 
 #define KEY_MAX	128
@@ -116,7 +116,7 @@ static bool peers_add_journal(struct journal_peers *peers, const json_t *ids, co
 	id = json_object_get(ids, key);
 	if (!id)
 		return false;
-	/* A spectator mount has ID -1. */
+	/* A spectator mount has journal ID -1, which fails the range check below. */
 	journal = json_integer_value(id);
 	if (journal < sizeof(peers->journals) * CHAR_BIT)
 		peers->journals |= 1ull << journal;
@@ -150,8 +150,8 @@ static struct journal_peers journal_peers_find(const struct cluster_snapshot *sn
 		}
 	}
 	/*
-	 * Each peer with an unknown journal ID may own one active journal, but only rely on that if
-	 * no missing node has the filesystem mounted.
+	 * Tolerate one active journal for each peer whose journal ID is unknown. If a missing node
+	 * has the filesystem mounted, tolerate none, because that node could be the writer.
 	 */
 	peers.tolerated = used_by_missing_node ? 0 : unidentified;
 	return peers;
@@ -162,7 +162,7 @@ static struct journal_peers journal_peers_find(const struct cluster_snapshot *sn
 #define MIN_DEVICE_SECTORS	2048
 
 struct device_report {
-	size_t index;		/* index of the device */
+	size_t index;		/* position in the list of block devices */
 	/* empty unless the device holds a GFS2 filesystem of this cluster */
 	char lock_table[GFS2_LOCKNAME_LEN];
 	bool journals_located;
@@ -174,7 +174,7 @@ struct log_header {
 	bool unclean;
 };
 
-/* Returns the first log header in [*block, end). */
+/* Returns the first log header in [*@block, @end), and advances *@block to that header. */
 static struct log_header next_log_header(struct layout_journal *journal, uint32_t *block,
 					 uint32_t end)
 {
@@ -257,8 +257,8 @@ static bool has_journal_id(const char *lock_table)
 }
 
 /*
- * Returns the journal ID of the local mount, or -1. Call has_journal_id() first, because sysfs
- * shows ID 0 for a mount that is still waiting for its ID.
+ * Returns the journal ID of the local mount, or -1. Reading "jid" alone is not enough, because it
+ * shows 0 for a mount that is still waiting for its ID.
  */
 static int local_journal_id(const char *lock_table)
 {
@@ -342,7 +342,7 @@ static int examine_device_in_child(const char *sysfs, size_t index,
 	struct disk device, disk;
 	char text[32];
 
-	/* Close the output streams, so that a hung child does not keep them open. */
+	/* Close stdout and stderr, so that a hung child cannot block a reader waiting for EOF. */
 	close(STDOUT_FILENO);
 	close(STDERR_FILENO);
 	if (!file_read_line(text, sizeof(text), "%s/dev", sysfs) ||
@@ -372,9 +372,9 @@ static bool sysfs_has_file(const char *sysfs, const char *pattern)
 }
 
 /*
- * Returns true if the block device should be examined. A device that has holders, or whose parent
- * has holders, is examined through the device on top instead. This matters for multipath, where one
- * path may fail while the disk is still readable.
+ * Returns true if the block device should be examined. Skip a device that has holders, or whose
+ * parent has holders, because the device stacked on top is examined instead. This matters for
+ * multipath, where one path may fail while the disk is still readable.
  */
 static bool may_hold_filesystem(const char *sysfs)
 {

@@ -10,18 +10,18 @@
 #include <stdint.h>
 
 struct cluster_snapshot {
-	/* Dumps from the kernel. */
+	/* The kernel's replies to VCS_CMD_GET_CLUSTER, _GET_NODE and _GET_GROUP. */
 	json_t *cluster, *members, *groups;
-	/* From journal_ids_query(). */
+	/* The result of journal_ids_query(). */
 	json_t *journal_ids;
 };
 
 struct journal_peers {
 	/* Bitmap of the journals that belong to live peers. */
 	uint64_t journals;
-	/* A live peer that has the filesystem mounted with an unknown journal; 0 if none. */
+	/* A live peer that has the filesystem mounted, but whose journal ID is unknown; or 0. */
 	uint32_t unidentified_node;
-	/* Number of active journals outside @journals that can be attributed to live peers. */
+	/* Active journals to tolerate outside @journals, as unidentified peers may own them. */
 	unsigned int tolerated;
 };
 
@@ -43,7 +43,7 @@ const char *group_lockspace(const json_t *member);
 
 struct journal_watch {
 	const char *cluster;
-	/* How long to watch if a journal is unclean; otherwise JOURNAL_WATCH_SHORT_S is used. */
+	/* How long to watch if a journal is unclean. Clean journals get JOURNAL_WATCH_SHORT_S. */
 	unsigned int seconds;
 	/* Identifies the live peers, whose writes are expected. NULL if no peer may write. */
 	const struct cluster_snapshot *snapshot;
@@ -53,9 +53,7 @@ struct journal_watch {
 
 /* Result of journal_activity_find(). Unset strings are empty. A lock table is "CLUSTER:FSNAME". */
 struct journal_activity {
-	/*
-	 * Lock table of a filesystem whose journal number @journal is written by an unknown node.
-	 */
+	/* Lock table of a filesystem in which an unknown node is writing to journal @journal. */
 	char active[GFS2_LOCKNAME_LEN];
 	unsigned int journal;
 	/* A live peer whose journal ID is unknown, and which may own @journal; 0 if none. */

@@ -33,7 +33,7 @@ enum power_state { POWER_UNKNOWN = -1, POWER_ON = 0, POWER_OFF = 2 };
 struct override {
 	struct vcsctl *ctl;
 	struct conf conf;
-	/* The nodes declared powered off; family is 0 if the address is unknown. */
+	/* The nodes that the administrator declared off; .family is 0 if the address is unknown. */
 	struct conf_node nodes[VCS_NODELIST_MAX_NODES];
 	/* The fence devices of each of @nodes; NULL for a node that has no usable device. */
 	struct target *targets[VCS_NODELIST_MAX_NODES];
@@ -163,10 +163,10 @@ static enum power_state query_node_power(const struct override *override,
 }
 
 /*
- * Refuse the override if this node is inquorate and the missing nodes could form a quorum. They
- * might be a healthy majority in another partition, which must not be powered off. Nodes whose
- * fence devices report "off" are not counted. While this node is joining, the kernel reports a
- * quorum of 0, so any powered-on node causes a refusal.
+ * Refuse the override if this node is inquorate and the missing nodes could form a quorum, because
+ * they might be a healthy majority that must not be powered off. Nodes whose fence devices report
+ * "off" are not counted. While this node is joining, the kernel reports a quorum of 0, so any
+ * powered-on node causes a refusal.
  */
 static int check_other_partition(const struct override *override)
 {
@@ -194,7 +194,7 @@ static int check_other_partition(const struct override *override)
 				   "Nothing was powered off, because this node is not quorate and the missing nodes may be quorate. Run \"vcsctl status\" on them; if they are hung, power them off manually");
 }
 
-/* Run the "off" action of a device and return the resulting power state. Never runs "on". */
+/* Run the "off" action of a device, never "reboot" or "on". Returns the resulting power state. */
 static enum power_state fence_with_device(const struct override *override,
 					  const struct target *target, size_t index)
 {
@@ -217,7 +217,7 @@ static enum power_state fence_with_device(const struct override *override,
 	return query_device_power(device);
 }
 
-/* Fence a node with its devices of all levels. Fails if any device still reports "on". */
+/* Power off a node with the devices of every fence level. Fails if one still reports "on". */
 static int fence_node(struct override *override, size_t index)
 {
 	const struct target *target = override->targets[index];
@@ -395,7 +395,7 @@ static int watch_journals(const struct journal_watch *watch, struct journal_acti
 			   activity->active, activity->journal, remedy);
 }
 
-/* Warn about skipped filesystems, including those that are mounted only on other nodes. */
+/* Warn about filesystems whose journals were not checked, even if only other nodes mount them. */
 static void report_unchecked_filesystems(const struct override *override, json_t *found)
 {
 	const char *cluster = override->conf.cluster, *name;
@@ -513,9 +513,9 @@ static uint32_t find_powered_node(struct override *override, uint32_t self)
 }
 
 /*
- * An unclean journal is a reason to refuse only together with a powered-on node. The journal alone
- * may be left from a crash of this node, and fence.conf may list nodes that were never added. This
- * check is skipped if the nodelist is stored, because it then cannot have been shortened by hand.
+ * Refuse on an unclean journal only if another node is also powered on. Neither is evidence alone:
+ * this node may have crashed, and fence.conf may list nodes that were never added. Skip this test
+ * if NAME.nodelist exists, because nodes cannot be deleted from that file by hand.
  */
 int override_verify_single_node(const char *cluster, uint32_t self)
 {

@@ -3,7 +3,7 @@
  * vcsctl cluster join, and the join procedure that it shares with vcsctl cluster up.
  *
  * A join waits for quorum, not just for the first view, so that a script can use the cluster
- * immediately. Events are subscribed to before the request is sent, so the result cannot be missed.
+ * immediately. vcsctl subscribes to events before it sends the request, so as not to miss any.
  */
 #include <errno.h>
 #include <fcntl.h>
@@ -158,9 +158,9 @@ static void watchdog_setup(bool verbose)
 
 /*
  * Unfencing: a storage fence agent must grant a node access before the node can use the disks. The
- * agent must run after the node has become a member, when earlier fences of the node are complete.
- * It must finish before the node enters a group; otherwise a new fence could race with the agent.
- * The kernel therefore keeps the node out of all groups until VCS_CMD_UNFENCE_DONE.
+ * agent must run after the node has become a member, because only then are its earlier fences
+ * complete. It must finish before the node enters a group; otherwise a new fence could race with
+ * the agent. So the kernel keeps the node out of all groups until VCS_CMD_UNFENCE_DONE.
  */
 
 static const char *join_fence_path(const struct join_request *join)
@@ -181,7 +181,7 @@ static bool node_has_storage_device(const struct config *config, const char *clu
 	return found;
 }
 
-/* Returns true if any node has a storage fence device. (The local node ID may be unknown here.) */
+/* Returns true if any node has a storage fence device; the local node ID may not be known yet. */
 static bool has_storage_agents(const struct join_request *join)
 {
 	char error[CONFIG_ERROR_MAX];
@@ -401,7 +401,7 @@ static void join_add_machine_id(const struct vcsctl *ctl, struct join_request *j
 
 /*
  * Returns "FILE:LINE: " if the kernel error @text is about an option from the configuration file,
- * and "" otherwise. Callers return VCSCTL_USAGE for these errors, so vcs@.service does not retry.
+ * and "" otherwise. Such errors exit with VCSCTL_USAGE, so that vcs@.service is not restarted.
  */
 static const char *join_error_location(const struct join_request *join, const char *text)
 {
@@ -459,8 +459,8 @@ static int join_report_error(const struct join_request *join, const struct vcs_e
 	const char *where = join_error_location(join, e->text);
 
 	/*
-	 * Already joined with different options. Only warn if a nodelist change may be the cause,
-	 * or if the caller accepts an existing membership.
+	 * EEXIST: already joined with different options. This is only a warning if a nodelist
+	 * change may have rewritten NAME.conf, or if the caller accepts an existing membership.
 	 */
 	if (e->err == EEXIST && join->conf &&
 	    (join->adopt_existing || !access(join->conf->nodelist_path, F_OK))) {

@@ -14,7 +14,7 @@ struct join_request {
 	char options[VCS_OPTIONS_MAX + 1];
 	struct conf *conf;		/* NULL when joining without a configuration file */
 	bool wait;
-	unsigned int seconds;		/* timeout; 0 for none */
+	unsigned int seconds;		/* how long to wait for the join; 0 for no limit */
 	int signals;			/* signalfd that interrupts the wait; 0 for none */
 	void (*on_log)(const json_t *event);
 	bool (*on_wakeup)(struct vcsctl *ctl, const void *join);

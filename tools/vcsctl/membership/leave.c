@@ -22,7 +22,7 @@ static int leave_check_result(const json_t *update, const void *arg)
 	return VCSCTL_OK;
 }
 
-/* A forced leave is also complete in state "evicted", which lasts while listeners remain. */
+/* Also accept state "evicted": a forced leave stays there until all listeners have unregistered. */
 static int leave_check_forced_result(const json_t *update, const void *arg)
 {
 	return strcmp(vcs_json_str(update, "state"), "evicted") ?
@@ -73,8 +73,8 @@ static int send_leave_with_retry(struct vcsctl *ctl, const char *cluster, bool f
 }
 
 /*
- * Warn that quorum will be lost, and prompt if stdin is a terminal. Scripts are not blocked,
- * because losing quorum is expected when they shut down the whole cluster.
+ * Warn that quorum will be lost, and prompt if stdin is a terminal. Scripts get no prompt, because
+ * a script that shuts down the whole cluster is bound to lose quorum.
  */
 static int leave_prompt_quorum_loss(const char *name, int64_t remaining, int64_t quorum)
 {
@@ -92,7 +92,7 @@ static int leave_prompt_quorum_loss(const char *name, int64_t remaining, int64_t
 	return VCSCTL_OK;
 }
 
-/* Warn if leaving would make the cluster lose quorum. Errors in the query are ignored. */
+/* Warn and prompt if leaving would cost the cluster its quorum. Failed queries are ignored. */
 static int leave_check_quorum(struct vcsctl *ctl, const char *name)
 {
 	struct vcs_error e;
@@ -216,7 +216,7 @@ static bool quorum_needs_local_vote(struct vcsctl *ctl, const char *name)
 
 /*
  * Delay the leave while other nodes need this node's vote: during a cluster-wide shutdown, they
- * need quorum to unmount. The delay is limited, because they may not be shutting down at all.
+ * need quorum to unmount. Wait at most VOTE_HOLD_S, because they may not be shutting down at all.
  */
 int vcsctl_leave(struct vcsctl *ctl, const char *cluster)
 {
@@ -289,7 +289,7 @@ static int leave_main(struct vcsctl *ctl, int argc, char **argv)
 	if (all && optind < argc)
 		vcsctl_usage(ctl, "unexpected argument \"%s\": --all does not take a cluster",
 			     argv[optind]);
-	/* If "down" has no cluster to leave, use leave_all(), which reports that and succeeds. */
+	/* If no cluster is joined, "down" must succeed; leave_all() handles that case. */
 	all |= ctl->cmd == &cmd_cluster_down && argc == optind && has_no_joined_cluster(ctl);
 	name = all ? NULL : vcsctl_cluster_arg(ctl, argc, argv, 0);
 	if (all)

@@ -17,11 +17,11 @@
 /*
  * Bootstrap tracking. A new cluster waits for all nodes before it forms, so that a node that is
  * still being installed is not fenced. Once all nodes have been members at the same time, a
- * majority is enough after the next reboot.
+ * majority can form the cluster, starting with this host's next boot.
  *
- * /var/lib/vcs/NAME.bootstrapped records the boot ID and the nodes of the first complete
- * membership. If the file is missing or lacks a node, the join waits for all nodes. Safety does not
- * depend on this wait: absent nodes are always fenced before any I/O starts.
+ * /var/lib/vcs/NAME.bootstrapped records the boot ID and the nodes at the time when all nodes were
+ * first members. If the file is missing or lacks a node, the join waits for all nodes. Safety does
+ * not depend on this wait: absent nodes are always fenced before any I/O starts.
  *
  * The file is also used to detect nodes that were deleted from NAME.conf by hand. They would
  * neither count for quorum nor be fenced, so the join is refused.
@@ -48,7 +48,7 @@ static const char *bootstrap_node_line(const struct conf_node *node)
 	return line;
 }
 
-/* Read the recorded boot ID into @boot. Returns false unless the file lists every node. */
+/* Read the boot ID from NAME.bootstrapped. Returns false if the file lacks a node of @conf. */
 static bool bootstrap_file_read(const struct conf *conf, char *boot, size_t size)
 {
 	FILE *file = bootstrap_file_open(conf, "re");
@@ -131,7 +131,7 @@ static int bootstrap_check_omitted_nodes(const struct conf *conf)
 	file = bootstrap_file_open(conf, "re");
 	if (!file)
 		return VCSCTL_OK;
-	/* The first line is the boot ID. */
+	/* Skip the first line, which holds the boot ID. */
 	if (fgets(line, sizeof(line), file))
 		while (!omitted && fgets(line, sizeof(line), file))
 			omitted = strchr(line, '\n') &&
@@ -147,8 +147,8 @@ static int bootstrap_check_omitted_nodes(const struct conf *conf)
 
 /*
  * With --foreground, which vcs@.service uses, the process runs until this node leaves or is
- * evicted, so that systemd can restart it to rejoin. Cluster log entries during the join are logged
- * and shown as the unit status. The process also stores each new nodelist, and responds to the
+ * evicted; systemd can then restart it to rejoin. During the join, it prints each cluster log entry
+ * and shows it as the unit status. The process also stores each new nodelist, and responds to the
  * configuration queries and DLM port probes that "vcsctl check" sends from other nodes.
  */
 
@@ -171,7 +171,7 @@ static void service_on_log(const json_t *event)
 	service_set_status("joining", text);
 }
 
-/* Update the systemd unit status. Returns -1 while this node is joined, then an exit code. */
+/* Update the systemd unit status. Returns -1 to keep waiting, or an exit code after leaving. */
 static int service_check_membership(const json_t *update, const void *arg)
 {
 	const char *state = vcs_json_str(update, "state");

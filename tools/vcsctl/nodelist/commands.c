@@ -191,10 +191,10 @@ const struct vcsctl_cmd cmd_node_add = {
 };
 
 /*
- * vcsctl node remove takes two steps (safety.rst, T3). First the node loses its vote and is
- * notified. Once the node has left, its entry becomes a tombstone, and it is no longer fenced. With
- * --powered-off, the administrator asserts that the node is off, and the first step needs no
- * quorum.
+ * vcsctl node remove takes two steps (safety.rst, T3). First the node loses its vote and is sent a
+ * removal notice. Once the node has left, its entry becomes a tombstone, and the cluster will never
+ * fence it again. With --powered-off, the administrator asserts that the node is off, so the first
+ * step is forced: it needs no quorum.
  */
 
 enum { OPT_OFF = 256 };
@@ -202,7 +202,7 @@ enum { OPT_OFF = 256 };
 struct remove_args {
 	size_t nr;
 	uint32_t nodeids[VCS_NODELIST_MAX_NODES];
-	/* For each node, whether to confirm its fence after a forced change. */
+	/* For each of @nodeids, whether to confirm its fence once the removal has been forced. */
 	bool to_confirm[VCS_NODELIST_MAX_NODES];
 	bool powered_off;
 };
@@ -227,8 +227,8 @@ static int remove_edit_revoke_votes(struct change *change, struct nodelist *node
 }
 
 /*
- * Manually confirm the pending fence of a node that was removed with --powered-off. The fence is
- * pending because the next view reports the node as failed. Returns true if one was confirmed.
+ * Confirm the fence of a node that was removed with --powered-off. That fence becomes pending when
+ * the view after the removal reports the node as failed. Returns true if a fence was confirmed.
  */
 static bool remove_confirm_fence(struct change *change, uint32_t nodeid)
 {
@@ -284,7 +284,7 @@ static bool remove_args_has_node(const struct remove_args *args, uint32_t nodeid
 	return false;
 }
 
-/* Returns true if @node is named in this command, or its earlier removal is still incomplete. */
+/* Returns true if --powered-off covers @node: it is an argument, or is already being removed. */
 static bool is_declared_off(const struct remove_args *args, const struct nodelist_entry *node)
 {
 	return node->state == VCS_NODELIST_REMOVED || remove_args_has_node(args, node->nodeid);
@@ -341,7 +341,7 @@ static const char *remove_describe_node(struct change *change, uint32_t nodeid)
 	       "is not responding" : "is an active member";
 }
 
-/* Ask for confirmation of each node, except nodes whose removal has already begun. */
+/* Prompt before removing each node, unless its removal has already begun. */
 static int remove_prompt(struct change *change, const struct remove_args *args)
 {
 	int ret = VCSCTL_OK;
@@ -428,8 +428,8 @@ static int remove_nodes(struct change *change, struct remove_args *args, bool ye
 }
 
 /*
- * Returns true if this command may confirm the fence of @nodeid after a forced change. Returns
- * false if an earlier, completed change has already marked the node as removed.
+ * Returns true if this command may confirm the fence of @nodeid after forcing its removal. That is
+ * not allowed if an earlier, completed nodelist change already marked the node as removed.
  */
 static bool remove_can_confirm_fence(struct nodelist *nodelist, uint32_t nodeid)
 {
@@ -484,7 +484,7 @@ struct set_args {
 	uint32_t nodeid;
 	bool has_votes;
 	uint32_t votes;
-	const char *address;	/* NULL to keep the address */
+	const char *address;	/* new address; NULL to keep the current one */
 	bool has_fence;
 	json_t *fence;
 };
@@ -539,7 +539,7 @@ static int set_load_fence_sections(const struct change *change, struct set_args 
 	return ret;
 }
 
-/* Print the distributed fence settings, so that the user notices if they were outdated. */
+/* Print the fence settings that were sent to all nodes, so that a stale value gets noticed. */
 static void set_print_fence_devices(struct change *change, uint32_t nodeid)
 {
 	char error[CONFIG_ERROR_MAX];
@@ -618,7 +618,7 @@ const struct vcsctl_cmd cmd_node_set = {
 	.run = set_main,
 };
 
-/* vcsctl key: the old and the new key are both accepted until every node has the new key. */
+/* vcsctl key rotate: both the old and the new key are accepted until every node has the new one. */
 
 static int key_edit_add_new(struct change *change, struct nodelist *nodelist, void *unused)
 {
@@ -675,8 +675,8 @@ static int key_main(struct vcsctl *ctl, int argc, char **argv)
 							 "cluster \"%s\" not found in %s",
 							 argv[optind], CONF_DIR));
 	/*
-	 * Complete any unfinished key change, then start a new one. The key from the unfinished
-	 * change is not enough, because a node that has since been removed may know it.
+	 * Complete any unfinished key rotation, then start a new one. Completing it is not enough,
+	 * because a node that was removed in the meantime may know that rotation's key.
 	 */
 	ret = change_apply(&change, key_edit_drop_old, &force)	    ?:
 		      change_apply(&change, key_edit_add_new, NULL) ?:

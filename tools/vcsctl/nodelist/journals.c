@@ -44,7 +44,7 @@ struct filesystem {
 	bool read_only;
 };
 
-/* Print an error. With --json, only the first error goes to stdout, to keep it a single object. */
+/* Print an error. With --json, stdout must hold one object, so later errors go to stderr. */
 __attribute__((format(printf, 3, 4))) static void journals_report_error(struct journal_job *job,
 									const struct filesystem *fs,
 									const char *fmt, ...)
@@ -73,7 +73,7 @@ static const char *shell_quote(const char *path)
 	return buf;
 }
 
-/* Fill in @fs from the sysfs file @id. Returns false if the filesystem was just unmounted. */
+/* Fill in @fs from its sysfs "id" file. Returns false if the filesystem was just unmounted. */
 static bool filesystem_identify(struct filesystem *fs, const char *id)
 {
 	return sscanf(id, SYSFS "%255[^/]", fs->lock_table) == 1 &&
@@ -133,9 +133,9 @@ static int journals_count(const struct filesystem *fs)
 }
 
 /*
- * Set *@mb to the size for new journals, based on journal 0. Returns NULL or an error message. Read
- * the disk instead of calling stat(), which would keep the journal inode cached and so block a GFS2
- * withdraw.
+ * Set *@mb to the size for new journals, based on journal 0. Returns NULL or an error message. The
+ * size is read from the disk, because stat() would keep the journal inode cached, which blocks a
+ * GFS2 withdraw.
  */
 static const char *journals_get_size(const struct filesystem *fs, unsigned int *mb)
 {
@@ -257,7 +257,7 @@ int journals_ensure(const char *cluster, unsigned int nr)
 	glob_t ids = { 0 };
 	size_t i;
 
-	/* sysfs has one entry per filesystem, however often it is mounted. */
+	/* Search sysfs, which lists a filesystem once even if it has several mount points. */
 	snprintf(pattern, sizeof(pattern), SYSFS "%s:*/id", cluster);
 	glob(pattern, 0, NULL, &ids);
 	for (i = 0; i < ids.gl_pathc; i++)

@@ -268,8 +268,8 @@ void change_attach_fence_sections(const struct change *change, struct nodelist *
 		return;
 	nodelist_user_data_set(nodelist, nodeid, "fence", json_incref(sections));
 	/*
-	 * Tag the sections with the version that completes this change. The odd version of the
-	 * joint configuration is not unique, because it may be reused after a power failure.
+	 * Tag the sections with the even config_version that will complete this change. The odd
+	 * version in between is unsuitable, because it may be reused after a power failure.
 	 */
 	nodelist_user_data_set(nodelist, nodeid, "at", json_integer(nodelist->config_version + 2));
 }
@@ -355,7 +355,7 @@ static int change_submit(struct change *change, struct nodelist *next)
 	const struct vcs_error *e = vcs_client_error(change->ctl->client);
 	const struct nodelist *cur = &change->nodelist;
 
-	/* Enable two_node for two voting nodes, unless they already run without it. */
+	/* Set two_node if there will be two voters, unless two voters already run without it. */
 	next->two_node = nodelist_has_two_voters(next) &&
 			 (cur->two_node || !nodelist_has_two_voters(cur));
 	switch (-nodelist_set(change->ctl, change->conf.cluster, next, change->force)) {
@@ -365,7 +365,7 @@ static int change_submit(struct change *change, struct nodelist *next)
 	case ESTALE:
 		return CHANGE_RETRY;
 	case EPROTONOSUPPORT:
-		/* A member that just joined may not have announced nodelist support yet. */
+		/* Retry: a member that just joined may not have announced nodelist support yet. */
 		vcsctl_translate_error(e->text, change->wait_reason, sizeof(change->wait_reason));
 		return CHANGE_RETRY;
 	case EBUSY:
@@ -410,13 +410,13 @@ static int change_step(struct change *change, change_edit_fn edit, void *arg)
 	next.user_data = json_deep_copy(cur->user_data);
 	ret = edit(change, &next, arg);
 	/*
-	 * If the edit changed nothing, only wait for the members to store the nodelist. An odd
-	 * version means that a change is unfinished, so submit the nodelist anyway.
+	 * If the edit changed nothing, just wait for the members to store the nodelist. But if a
+	 * change is unfinished (odd config_version), submit even an unchanged nodelist.
 	 */
 	if (!ret && nodelist_equal(&next, cur) && cur->config_version % 2 == 0) {
 		ret = change_check_stored(change);
 	} else if (!ret) {
-		/* If every node has stored the user data, drop that data and redo the edit. */
+		/* Once every node has stored the old user data, prune it and redo the edit. */
 		if (nodelist_is_stored_by_all(cur)) {
 			nodelist_free(&next);
 			next = *cur;

@@ -31,11 +31,11 @@ struct nodelist_entry {
 
 struct nodelist {
 	uint64_t config_version;	/* odd while a change is in progress */
-	int64_t stored_version;		/* version on the local disk; -1 if none was reported */
+	int64_t stored_version;		/* config_version on the local disk; -1 if unknown */
 	uint32_t self;
 	uint32_t nr_keys;
 	bool two_node;
-	uint32_t fence_delay_ms;	/* only with @two_node; 0 to use the value in NAME.conf */
+	uint32_t fence_delay_ms;	/* for @two_node; 0 to use fence_delay from NAME.conf */
 	size_t nr;
 	struct nodelist_entry nodes[VCS_NODELIST_MAX_NODES];
 	json_t *user_data;
@@ -59,7 +59,7 @@ json_t *nodelist_user_data_get(const struct nodelist *nodelist, uint32_t nodeid,
 /* Set a node's user data under @key. Steals the reference to @value. */
 void nodelist_user_data_set(struct nodelist *nodelist, uint32_t nodeid, const char *key,
 			    json_t *value);
-/* Returns new, pruned user data for @nodelist, which has only the "dropped" key, if any. */
+/* Returns a new user data object that holds at most the "dropped" key; see the top of this file. */
 json_t *nodelist_user_data_pruned(const struct nodelist *nodelist);
 /* Returns true if a fence.conf update was pruned from the user data before this node stored it. */
 bool nodelist_has_missed_update(const struct nodelist *nodelist);
@@ -71,14 +71,14 @@ bool nodelist_has_missed_update(const struct nodelist *nodelist);
  */
 
 #define CHANGE_TIMEOUT_S	30
-#define CHANGE_RETRY		(-1)	/* internal result: retry; wait_reason says why */
+#define CHANGE_RETRY		(-1)	/* not an exit code: retry; see change.wait_reason */
 
 struct change {
 	struct vcsctl *ctl;
 	struct conf conf;
 	struct nodelist nodelist;	/* the nodelist as last read from the kernel */
 	uint64_t base_version;		/* config_version before this command */
-	bool force;			/* set VCS_A_OVERRIDE_QUORUM in the request */
+	bool force;			/* submit the change even without quorum */
 	bool was_forced;		/* the kernel has accepted a forced change */
 	uint64_t start_ms;		/* when change_apply() was called */
 	char wait_reason[512];
@@ -97,7 +97,7 @@ int change_apply(struct change *change, change_edit_fn edit, void *arg);
 /* Free @change and return @ret. With --json, first print the nodelist if @ret is 0. */
 int change_close(struct change *change, int ret);
 
-/* Look up a node by name, address or ID. Exits unless it is in the nodelist; see node_resolve(). */
+/* Returns the ID of the node with the given name, address or ID. Exits if there is no such node. */
 uint32_t change_find_node(struct change *change, const char *name);
 /* Returns the node's name for messages; see node_label(). */
 const char *change_node_name(const struct change *change, uint32_t nodeid);

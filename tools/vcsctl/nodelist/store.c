@@ -63,7 +63,7 @@ static bool file_has_contents(const char *path, const void *data, size_t len)
 	return same;
 }
 
-/* Write and sync a file. Skip the write if the contents are unchanged, in case the disk is full. */
+/* Write and sync a file. Skip the write if nothing changed, so that a full disk is no error. */
 static int file_update(const char *path, const void *data, size_t len)
 {
 	if (file_has_contents(path, data, len) ? edit_sync_file_and_dir(path) :
@@ -118,7 +118,7 @@ static int store_fence_sections(const struct conf *conf, const struct nodelist *
 {
 	int64_t version = nodelist->stored_version > 0 ? nodelist->stored_version : 0;
 
-	/* Without a cluster key, ignore updates: they could be forged, and agents run as root. */
+	/* Without a cluster key, ignore updates: a forged one could run any agent as root. */
 	while (!conf->no_key && (version = next_sections_version(nodelist, version)))
 		if (store_fence_sections_of_version(conf, nodelist, version))
 			return -1;
@@ -229,9 +229,9 @@ static bool local_node_is_removed(struct nodelist *nodelist)
 
 /*
  * Returns true if this node has missed a fence.conf update, as after a restore from backup. Its
- * fence.conf could then power off the wrong host, so the nodelist is not stored, which keeps
- * vcs-fenced from fencing. Returns false on a tombstoned node, which never fences and must be able
- * to store its own removal (safety.rst, T3).
+ * fence.conf could then power off the wrong host. The caller therefore does not store the nodelist,
+ * and vcs-fenced does not fence until it is stored. Returns false on a tombstoned node, which never
+ * fences and must be able to store its own removal (safety.rst, T3).
  */
 static bool local_files_are_stale(const struct conf *conf, struct nodelist *nodelist)
 {

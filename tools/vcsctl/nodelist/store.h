@@ -7,7 +7,7 @@
  * NAME.conf, NAME.key and fence.conf are updated to match. The following order is safe against a
  * power failure at any point:
  *
- * 1. Write fence.conf first, because the stored version determines which updates are new.
+ * 1. Write fence.conf first, because after step 2 the fence.conf updates count as applied.
  * 2. Write NAME.nodelist.
  * 3. Write NAME.key and NAME.conf, which are also regenerated at every startup.
  * 4. Notify the kernel.
@@ -20,7 +20,7 @@
 enum store_result {
 	STORE_DONE,
 	STORE_FAILED,	/* see store_error(); retry later */
-	STORE_REMOVED,	/* stored; this node was removed and must leave */
+	STORE_REMOVED,	/* stored, but this node was removed and must leave */
 };
 
 /*
