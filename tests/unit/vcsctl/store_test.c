@@ -23,12 +23,12 @@ static struct nodelist nodelist;
 
 static void write_text(const char *path, const char *text)
 {
-	assert_int_equal(edit_write(path, text, strlen(text)), 0);
+	assert_int_equal(edit_write_file(path, text, strlen(text)), 0);
 }
 
 static bool file_contains(const char *path, const char *needle)
 {
-	char *text = edit_read(path, NULL);
+	char *text = edit_read_file(path, NULL);
 	bool found = text && strstr(text, needle);
 
 	free(text);
@@ -139,7 +139,7 @@ static void invalid_fence_conf_blocks_store(void **state)
 	(void)state;
 	write_text(conf.fence_path, FENCE "nonsense\n");
 	assert_int_equal(store_files(&conf, &nodelist), -1);
-	assert_non_null(strstr(store_error(), "fence.conf:"));
+	assert_non_null(strstr(store_last_error(), "fence.conf:"));
 	assert_int_equal(access(conf.nodelist_path, F_OK), -1);
 	assert_false(file_contains(conf.fence_path, "[node 3]"));
 }
@@ -155,12 +155,12 @@ static void restored_backup_is_not_trusted(void **state)
 	nodelist.config_version = 4;
 	nodelist.stored_version = 2;
 	for (i = 0; i < 2; i++) {
-		pruned = nodelist_user_data_pruned(&nodelist);
+		pruned = nodelist_make_pruned_user_data(&nodelist);
 		json_decref(nodelist.user_data);
 		nodelist.user_data = pruned;
 		nodelist.config_version += 2;
 		assert_int_equal(store_files(&conf, &nodelist), -1);
-		assert_non_null(strstr(store_error(), "copy fence.conf"));
+		assert_non_null(strstr(store_last_error(), "copy fence.conf"));
 	}
 	write_text(conf.nodelist_path, "image");
 	assert_int_equal(store_files(&conf, &nodelist), 0);
@@ -257,7 +257,7 @@ static void no_node_loses_its_fence_device(void **state)
 	(void)state;
 	write_text(conf.fence_path, "[default]\nagent = /bin/true\n");
 	assert_int_equal(store_files(&conf, &nodelist), -1);
-	assert_non_null(strstr(store_error(), "node 1 could not be fenced"));
+	assert_non_null(strstr(store_last_error(), "node 1 could not be fenced"));
 	assert_false(file_contains(conf.fence_path, "plug"));
 }
 

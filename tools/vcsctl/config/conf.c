@@ -27,7 +27,7 @@ struct conf_parser {
 	bool in_cluster;
 };
 
-static void *array_grow(void *array, size_t nr, size_t size)
+static void *array_append_zeroed(void *array, size_t nr, size_t size)
 {
 	array = reallocarray(array, nr + 1, size);
 	if (!array)
@@ -68,7 +68,7 @@ static int parse_section(struct ini_file *file, const char *section)
 					     nodeid, conf->nodes[i].line);
 	if (conf->nr_nodes == CONF_NODES_MAX)
 		return ini_file_fail(file, "too many nodes; the limit is %d", CONF_NODES_MAX);
-	conf->nodes = array_grow(conf->nodes, conf->nr_nodes, sizeof(*conf->nodes));
+	conf->nodes = array_append_zeroed(conf->nodes, conf->nr_nodes, sizeof(*conf->nodes));
 	r->node = &conf->nodes[conf->nr_nodes++];
 	r->node->nodeid = nodeid;
 	r->node->votes = UINT32_MAX;
@@ -129,7 +129,7 @@ static bool option_has_key(const char *option, const char *key)
 	return !strncmp(option, key, len) && option[len] == '=';
 }
 
-static int parse_disk(struct ini_file *file, struct conf *conf, const char *name)
+static int parse_disk_entry(struct ini_file *file, struct conf *conf, const char *name)
 {
 	char *disks;
 
@@ -168,7 +168,7 @@ static int parse_cluster_entry(struct ini_file *file, struct conf *conf,
 		return ini_file_fail(file, "the value of \"%s\" is empty or contains a comma",
 				     ini_file_safe_name(key));
 	if (!strcmp(key, "disk"))
-		return parse_disk(file, conf, value);
+		return parse_disk_entry(file, conf, value);
 	if (!strcmp(key, "disks"))
 		return ini_file_fail(file,
 				     "\"disks\" is not allowed here; use one \"disk =\" line per disk");
@@ -183,7 +183,8 @@ static int parse_cluster_entry(struct ini_file *file, struct conf *conf,
 	for (i = 0; i < conf->nr_options; i++)
 		if (option_has_key(conf->options[i].text, key))
 			return ini_file_duplicate_key(file, key);
-	conf->options = array_grow(conf->options, conf->nr_options, sizeof(*conf->options));
+	conf->options = array_append_zeroed(conf->options, conf->nr_options,
+					    sizeof(*conf->options));
 	option = &conf->options[conf->nr_options++];
 	option->line = file->line;
 	if (snprintf(option->text, sizeof(option->text), "%s=%s", key, value) >=

@@ -11,7 +11,8 @@
 #include "vcsctl/probe.h"
 #include "conf.h"
 
-static void write_conf(FILE *file, const struct conf *conf, const struct host *hosts, int nr)
+static void write_initial_conf(FILE *file, const struct conf *conf, const struct host *hosts,
+			       int nr)
 {
 	static const char head[] =
 "# Cluster %s. This file and %s.key must be identical on every node.\n"
@@ -60,7 +61,7 @@ static int sync_and_close_file(FILE *file, const char *path)
 	return VCSCTL_ERROR;
 }
 
-static int create_key(const char *path)
+static int create_key_file(const char *path)
 {
 	unsigned char key[VCS_KEY_LEN];
 	FILE *file = create_file(path, 0600);
@@ -106,12 +107,12 @@ static int create_cluster_files(const struct conf *conf, const struct host *host
 		return ret;
 	if (mkdir(CONF_DIR, 0700) && errno != EEXIST)
 		return vcsctl_fail(VCSCTL_ERROR, "%s: %s", CONF_DIR, strerror(errno));
-	ret = create_key(conf->key_path);
+	ret = create_key_file(conf->key_path);
 	if (ret || !nr)
 		return ret;
 	file = create_file(conf->path, 0644);
 	if (file) {
-		write_conf(file, conf, hosts, nr);
+		write_initial_conf(file, conf, hosts, nr);
 		ret = sync_and_close_file(file, conf->path);
 	}
 	if (file && !ret)

@@ -19,7 +19,7 @@
 
 #define FILE_MAX	(1 << 20)
 
-char *edit_read(const char *path, size_t *len)
+char *edit_read_file(const char *path, size_t *len)
 {
 	/* O_NONBLOCK, so that opening a FIFO does not hang. */
 	int fd = open(path, O_RDONLY | O_CLOEXEC | O_NOCTTY | O_NONBLOCK), err = EINVAL;
@@ -50,7 +50,7 @@ int edit_sync_file_and_dir(const char *path)
 	return realpath(path, real) && file_sync(real) && file_sync(dirname(real)) ? 0 : -1;
 }
 
-int edit_write(const char *path, const void *data, size_t len)
+int edit_write_file(const char *path, const void *data, size_t len)
 {
 	char real[PATH_MAX], new[PATH_MAX + 8];
 	struct stat st;
@@ -238,7 +238,7 @@ static json_t *fence_sections_pack(const struct target *target, const char *text
 
 int fence_sections_export(const struct conf *conf, uint32_t nodeid, json_t **sections)
 {
-	char *text = edit_read(conf->fence_path, NULL), *body, error[CONFIG_ERROR_MAX];
+	char *text = edit_read_file(conf->fence_path, NULL), *body, error[CONFIG_ERROR_MAX];
 	struct config *config;
 	int ret = VCSCTL_OK;
 	uint32_t duplicate = 0;
@@ -362,7 +362,7 @@ static int fence_conf_write_checked(const struct conf *conf, char *text, bool wa
 		return -1;
 	}
 	/* Make the file private before writing, because the new sections may contain a password. */
-	if (chmod(conf->fence_path, 0600) || edit_write(conf->fence_path, text, strlen(text)))
+	if (chmod(conf->fence_path, 0600) || edit_write_file(conf->fence_path, text, strlen(text)))
 		return fence_conf_io_error(conf, error);
 	return 0;
 }
@@ -370,7 +370,7 @@ static int fence_conf_write_checked(const struct conf *conf, char *text, bool wa
 int fence_sections_import(const struct conf *conf, uint32_t nodeid, json_t *sections,
 			  char error[INI_FILE_ERROR_MAX])
 {
-	char *text = edit_read(conf->fence_path, NULL);
+	char *text = edit_read_file(conf->fence_path, NULL);
 	struct config *before;
 	bool was_complete;
 	int ret;

@@ -14,12 +14,12 @@
  * Read a regular file and NUL-terminate it. Returns NULL and sets errno on failure. @len may be
  * NULL.
  */
-char *edit_read(const char *path, size_t *len);
+char *edit_read_file(const char *path, size_t *len);
 /*
  * Replace a file atomically and durably. An existing file keeps its mode; a new file gets mode
  * 0600. Returns 0, or -1 with errno set.
  */
-int edit_write(const char *path, const void *data, size_t len);
+int edit_write_file(const char *path, const void *data, size_t len);
 /* Flush an existing file and its directory to disk. Returns 0, or -1 with errno set. */
 int edit_sync_file_and_dir(const char *path);
 

@@ -99,9 +99,9 @@ static void format_match_error(const struct conf *conf, const struct conf_host *
 }
 
 /* Returns @node, or NULL with @error filled in if host name @name belongs to a different node. */
-static const struct conf_node *check_host_name(const struct conf *conf, const char *name,
-					       const struct conf_node *node,
-					       char *error, size_t len)
+static const struct conf_node *check_host_name_conflict(const struct conf *conf, const char *name,
+							const struct conf_node *node,
+							char *error, size_t len)
 {
 	char address[INET6_ADDRSTRLEN];
 	const struct conf_node *other;
@@ -135,7 +135,7 @@ const struct conf_node *conf_match_host(const struct conf *conf,
 		nr_by_address++;
 	}
 	if (nr_by_address == 1)
-		return check_host_name(conf, host->name, by_address, error, len);
+		return check_host_name_conflict(conf, host->name, by_address, error, len);
 	for (node = conf->nodes; node < end; node++) {
 		if (!host_names_match(node->name, host->name) ||
 		    (nr_by_address && !host_has_node_address(host, node)))
@@ -238,7 +238,7 @@ int nodeid_check_and_record(const struct conf *conf, const struct conf_node *sel
 				   conf->path, last, self->nodeid, self->nodeid, path);
 	snprintf(text, sizeof(text), "%u\n", self->nodeid);
 	mkdir(STATE_DIR, 0755);
-	if (edit_write(path, text, strlen(text)))
+	if (edit_write_file(path, text, strlen(text)))
 		fprintf(stderr, "vcsctl: cannot record the node ID in %s: %s\n", path,
 			strerror(errno));
 	return VCSCTL_OK;

@@ -112,7 +112,7 @@ static int confirm_send(struct vcsctl *ctl, const char *cluster, uint32_t nodeid
  * Returns true if all @pending fences are in the state "storage-fenced". Confirming these fences
  * asserts that the node has rebooted, not that it is powered off.
  */
-static bool is_storage_fenced(const json_t *pending)
+static bool all_fences_are_storage_fenced(const json_t *pending)
 {
 	const json_t *fence;
 	size_t i;
@@ -131,7 +131,7 @@ static int confirm_fences(struct vcsctl *ctl, const char *cluster, uint32_t node
 	int ret = VCSCTL_OK;
 	size_t i;
 
-	if (!is_storage_fenced(shown))
+	if (!all_fences_are_storage_fenced(shown))
 		ret = override_verify_off(ctl, cluster, &nodeid, 1);
 	json_array_foreach(shown, i, fence)
 		if (!ret)

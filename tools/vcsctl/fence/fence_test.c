@@ -58,7 +58,7 @@ static int spawn_and_wait(const char *const *argv)
 }
 
 /* Returns false if ssh would parse part of @name, which is untrusted, as a user or a port. */
-static bool is_host_name(const char *name)
+static bool is_safe_ssh_host_name(const char *name)
 {
 	return *name && !strpbrk(name, "@:/");
 }
@@ -66,7 +66,7 @@ static bool is_host_name(const char *name)
 static int remote_run(const struct conf_node *node, bool is_local, const char *command)
 {
 	char address[INET6_ADDRSTRLEN], *script;
-	const char *host = is_host_name(node->name) ? node->name : address;
+	const char *host = is_safe_ssh_host_name(node->name) ? node->name : address;
 	int status;
 
 	if (is_local)
@@ -208,7 +208,7 @@ static bool liveness_is_restored(const struct liveness *liveness, const struct c
 
 #define STAMP_DIR "/var/lib/vcs/fence-tests"
 
-static void test_record_path(char *path, size_t len, const char *cluster,
+static void pass_record_path(char *path, size_t len, const char *cluster,
 			     uint32_t nodeid, const struct device *device)
 {
 	snprintf(path, len, STAMP_DIR "/%s.%u.%016" PRIx64, cluster, nodeid, device_digest(device));
@@ -219,18 +219,18 @@ time_t fence_test_last_passed(const char *cluster, uint32_t nodeid, const struct
 	char path[128];
 	struct stat st;
 
-	test_record_path(path, sizeof(path), cluster, nodeid, device);
+	pass_record_path(path, sizeof(path), cluster, nodeid, device);
 	return stat(path, &st) ? 0 : st.st_mtime;
 }
 
-static int fence_test_record(const char *cluster, uint32_t nodeid, const struct device *device)
+static int fence_test_record_pass(const char *cluster, uint32_t nodeid, const struct device *device)
 {
 	char path[128];
 	int fd;
 
 	mkdir("/var/lib/vcs", 0755);
 	mkdir(STAMP_DIR, 0700);
-	test_record_path(path, sizeof(path), cluster, nodeid, device);
+	pass_record_path(path, sizeof(path), cluster, nodeid, device);
 	fd = open(path, O_WRONLY | O_CREAT | O_CLOEXEC, 0600);
 	if (fd < 0 || futimens(fd, NULL))
 		return vcsctl_fail(VCSCTL_ERROR, "cannot record the test result: %s: %s",
@@ -357,7 +357,7 @@ static int run_agent(struct fence_test *test, const struct device *device, const
 			   agent_describe_result(&result, output, sizeof(output)));
 }
 
-static int fence_delay_edit(struct change *change, struct nodelist *nodelist, void *ms)
+static int fence_delay_edit_nodelist(struct change *change, struct nodelist *nodelist, void *ms)
 {
 	(void)change;
 	if (nodelist->two_node)
@@ -374,11 +374,11 @@ static int fence_delay_commit(struct change *change, uint32_t nodeid, uint32_t m
 	       change_node_name(change, nodeid), change->conf.cluster);
 	while (!change_is_member(change, nodeid) && now_ms() < end)
 		sleep(1);
-	return change_apply(change, fence_delay_edit, &ms);
+	return change_apply(change, fence_delay_edit_nodelist, &ms);
 }
 
 /* Returns true if the tested fence level is the first level and has only power devices. */
-static bool tested_level_is_first_power_level(const struct fence_test *test)
+static bool tested_level_is_first_and_power_only(const struct fence_test *test)
 {
 	const struct target *target = test->target;
 	size_t i;
@@ -402,7 +402,7 @@ static int fence_delay_update(const struct fence_test *test)
 	int ret = VCSCTL_OK;
 
 	if (test->conf.nr_nodes != 2 || nodeid < test->self->nodeid ||
-	    !tested_level_is_first_power_level(test))
+	    !tested_level_is_first_and_power_only(test))
 		return VCSCTL_OK;
 	printf("%s was powered off after %.1f s\n", test->label, test->took_ms / 1000.0);
 	if (nodelist_get(test->ctl, test->cluster, &change.nodelist) ||
@@ -432,7 +432,7 @@ static int wait_for_target_return(const struct fence_test *test)
 			   test->device->storage ? "restore its disk access" : "power it on");
 }
 
-static int restore_device(struct fence_test *test, const struct device *device)
+static int restore_power_or_print_hint(struct fence_test *test, const struct device *device)
 {
 	if (!device->storage)
 		return device_is_reboot_only(device) ? VCSCTL_OK : run_agent(test, device, "on");
@@ -491,14 +491,14 @@ static int test_fence_and_restore(struct fence_test *test)
 		ret = test->device->storage ? verify_storage_fence(test) : verify_power_fence(test);
 	for_each_tested_device(device, test)
 		if (device <= last)
-			restore_ret = restore_device(test, device) ?: restore_ret;
+			restore_ret = restore_power_or_print_hint(test, device) ?: restore_ret;
 	set_termination_handler(SIG_DFL);
 	ret = ret ?: restore_ret ?: wait_for_target_return(test);
 	if (ret)
 		return ret;
 	for_each_tested_device(device, test) {
 		clear_distrust(test, device);
-		ret = ret ?: fence_test_record(test->cluster, test->node->nodeid, device);
+		ret = ret ?: fence_test_record_pass(test->cluster, test->node->nodeid, device);
 	}
 	return ret;
 }
@@ -531,7 +531,7 @@ static int choose_device(struct fence_test *test, const char *name)
 }
 
 /* Fail unless the cluster is quorate, and will remain so without the target. */
-static int check_quorum(const struct fence_test *test)
+static int check_quorum_without_target(const struct fence_test *test)
 {
 	json_t *member = vcsctl_get_member(test->ctl, test->cluster, test->node->nodeid);
 	struct vcs_error e;
@@ -629,8 +629,10 @@ static int target_prepare_for_fence(struct fence_test *test)
 	if (test->device->storage)
 		return target_unmount(test);
 	/* Recheck quorum after the leave, which may have had to wait for the administrator. */
-	return check_quorum(test) ?: target_leave(test) ?: check_quorum(test) ?:
-	       test_measure_baseline(test);
+	return check_quorum_without_target(test)	 ?:
+		       target_leave(test)		 ?:
+		       check_quorum_without_target(test) ?:
+							   test_measure_baseline(test);
 }
 
 /* Lock out other fence tests until this process exits; they would distort the results. */

@@ -123,7 +123,7 @@ static bool peers_add_journal(struct journal_peers *peers, const json_t *ids, co
 	return true;
 }
 
-static struct journal_peers journal_peers_find(const struct cluster_snapshot *snapshot,
+static struct journal_peers find_peer_journals(const struct cluster_snapshot *snapshot,
 					       const char *filesystem)
 {
 	/* Without quorum, assume that a missing node has the filesystem mounted. */
@@ -240,7 +240,7 @@ static const char *filesystem_name(const char *lock_table)
 	return strchr(lock_table, ':') + 1;
 }
 
-static bool has_journal_id(const char *lock_table)
+static bool local_mount_has_journal_id(const char *lock_table)
 {
 	char path[PATH_MAX], line[128];
 	int missing = 1;
@@ -264,7 +264,7 @@ static int local_journal_id(const char *lock_table)
 {
 	char text[16];
 
-	if (!has_journal_id(lock_table) ||
+	if (!local_mount_has_journal_id(lock_table) ||
 	    !file_read_line(text, sizeof(text), "/sys/fs/gfs2/%s/lock_module/jid", lock_table))
 		return -1;
 	return atoi(text);
@@ -280,7 +280,7 @@ static void watch_journals(struct layout *layout, const char *lock_table,
 	struct journal_peers peers = { 0 };
 
 	if (watch->snapshot)
-		peers = journal_peers_find(watch->snapshot, filesystem_name(lock_table));
+		peers = find_peer_journals(watch->snapshot, filesystem_name(lock_table));
 	for (i = 0; i < layout->nr_journals; i++)
 		if ((int)i != local && !(peers.journals >> i & 1))
 			foreign[nr_foreign++] = i;
@@ -307,8 +307,8 @@ static void watch_journals(struct layout *layout, const char *lock_table,
 	}
 }
 
-static void watch_disk(struct disk *disk, const struct journal_watch *watch,
-		       struct device_report *report)
+static void watch_journals_on_disk(struct disk *disk, const struct journal_watch *watch,
+				   struct device_report *report)
 {
 	char lock_table[GFS2_LOCKNAME_LEN];
 	struct layout layout;
@@ -352,7 +352,7 @@ static int examine_device_in_child(const char *sysfs, size_t index,
 		disk = (struct disk){ .size = device.size,
 				      .read = disk_read_or_exit,
 				      .arg = &device };
-		watch_disk(&disk, watch, &report);
+		watch_journals_on_disk(&disk, watch, &report);
 	} else if (errno != ENOMEDIUM && errno != EMEDIUMTYPE) {
 		return EXIT_FAILURE;
 	}

@@ -48,16 +48,16 @@ struct override {
 	bool recorded[VCS_NODELIST_MAX_NODES];
 };
 
-static const char *label_of(const struct override *override, uint32_t nodeid)
+static const char *override_node_label(const struct override *override, uint32_t nodeid)
 {
 	return node_label(override->ctl, override->conf.path, nodeid);
 }
 
-static int refuse_running_node(const struct override *override, const struct conf_node *node,
-			       const char *evidence, const char *remedy)
+static int refuse_node_is_running(const struct override *override, const struct conf_node *node,
+				  const char *evidence, const char *remedy)
 {
 	return vcsctl_fail(VCSCTL_ERROR, "refused: %s is still running: %s. %s",
-			   label_of(override, node->nodeid), evidence, remedy);
+			   override_node_label(override, node->nodeid), evidence, remedy);
 }
 
 /* Load the cluster state and the node addresses. The kernel's nodelist overrides NAME.conf. */
@@ -102,7 +102,7 @@ static int load_nodes(struct override *override, const uint32_t *nodeids)
 		if (!node->family)
 			fprintf(stderr,
 				"%s: %s has no address for it, so the network is NOT checked\n",
-				label_of(override, node->nodeid), conf->path);
+				override_node_label(override, node->nodeid), conf->path);
 	}
 	nodelist_free(&nodelist);
 	return VCSCTL_OK;
@@ -119,12 +119,12 @@ static int check_not_live_members(const struct override *override)
 
 	for (node = override->nodes; node < override->nodes + override->nr_nodes; node++) {
 		if (node->nodeid == vcs_json_int(override->snapshot.cluster, "local_node"))
-			return refuse_running_node(override, node, "it is this node",
-						   "Check the node ID with \"vcsctl status\"");
+			return refuse_node_is_running(override, node, "it is this node",
+						      "Check the node ID with \"vcsctl status\"");
 		if (snapshot_has_live_peer(&override->snapshot, node->nodeid))
-			return refuse_running_node(override, node,
-						   "it is a member and sends heartbeats",
-						   "Check the node ID with \"vcsctl node list\"");
+			return refuse_node_is_running(override, node,
+						      "it is a member and sends heartbeats",
+						      "Check the node ID with \"vcsctl node list\"");
 	}
 	return VCSCTL_OK;
 }
@@ -168,7 +168,7 @@ static enum power_state query_node_power(const struct override *override,
  * "off" are not counted. While this node is joining, the kernel reports a quorum of 0, so any
  * powered-on node causes a refusal.
  */
-static int check_other_partition(const struct override *override)
+static int check_no_quorate_partition(const struct override *override)
 {
 	int64_t votes = vcs_json_int(override->snapshot.cluster, "expected_votes");
 	const struct conf_node *powered = NULL;
@@ -190,8 +190,8 @@ static int check_other_partition(const struct override *override)
 	}
 	if (!powered || MAX(votes, 0) < vcs_json_int(override->snapshot.cluster, "quorum"))
 		return VCSCTL_OK;
-	return refuse_running_node(override, powered, "its fence device reports \"on\"",
-				   "Nothing was powered off, because this node is not quorate and the missing nodes may be quorate. Run \"vcsctl status\" on them; if they are hung, power them off manually");
+	return refuse_node_is_running(override, powered, "its fence device reports \"on\"",
+				      "Nothing was powered off, because this node is not quorate and the missing nodes may be quorate. Run \"vcsctl status\" on them; if they are hung, power them off manually");
 }
 
 /* Run the "off" action of a device, never "reboot" or "on". Returns the resulting power state. */
@@ -204,11 +204,11 @@ static enum power_state fence_with_device(const struct override *override,
 
 	if (device_is_distrusted(override, target, device)) {
 		fprintf(stderr, "%s: %s is NOT used: it " DISTRUST_REASON "\n",
-			label_of(override, target->nodeid), device->agent);
+			override_node_label(override, target->nodeid), device->agent);
 		return POWER_UNKNOWN;
 	}
 	fprintf(stderr, "%s: fencing with %s (at most %d s) ... ",
-		label_of(override, target->nodeid), device->agent, device->timeout);
+		override_node_label(override, target->nodeid), device->agent, device->timeout);
 	result = agent_run(device, "off");
 	if (result.end == AGENT_EXITED && !result.code)
 		fputs("done\n", stderr);
@@ -243,8 +243,8 @@ static int fence_node(struct override *override, size_t index)
 		return VCSCTL_OK;
 	snprintf(evidence, sizeof(evidence), "its fence device (%s, plug %s) reports \"on\"",
 		 still_on->agent, still_on->plug);
-	return refuse_running_node(override, &override->nodes[index], evidence,
-				   "Power it off, or correct fence.conf if that device controls another host");
+	return refuse_node_is_running(override, &override->nodes[index], evidence,
+				      "Power it off, or correct fence.conf if that device controls another host");
 }
 
 /*
@@ -263,7 +263,7 @@ static const char *target_unsafe_reason(const struct override *override,
 	return NULL;
 }
 
-static int load_targets(struct override *override)
+static int load_fence_devices(struct override *override)
 {
 	const struct conf *conf = &override->conf;
 	char error[CONFIG_ERROR_MAX];
@@ -284,7 +284,7 @@ static int load_targets(struct override *override)
 		ambiguity = target ? target_unsafe_reason(override, config, target) : NULL;
 		if (ambiguity) {
 			fprintf(stderr, "%s: its fence device is NOT used: %s\n",
-				label_of(override, target->nodeid), ambiguity);
+				override_node_label(override, target->nodeid), ambiguity);
 			target_free(target);
 		} else {
 			override->targets[i] = target;
@@ -303,7 +303,7 @@ static void record_declared_off(struct override *override)
 
 	for (i = 0; i < override->nr_nodes; i++) {
 		nodeid = override->nodes[i].nodeid;
-		label = label_of(override, nodeid);
+		label = override_node_label(override, nodeid);
 		if (declared_off_lookup(cluster, nodeid))
 			continue;
 		override->recorded[i] = declared_off_add(cluster, nodeid);
@@ -316,7 +316,7 @@ static void record_declared_off(struct override *override)
 
 static int fence_nodes(struct override *override)
 {
-	int ret = load_targets(override) ?: check_other_partition(override);
+	int ret = load_fence_devices(override) ?: check_no_quorate_partition(override);
 	size_t i;
 
 	for (i = 0; i < override->nr_nodes && !ret; i++)
@@ -324,16 +324,16 @@ static int fence_nodes(struct override *override)
 	return ret;
 }
 
-static int refuse_active_address(const struct override *override, const struct conf_node *node,
-				 const char *activity)
+static int refuse_address_is_active(const struct override *override, const struct conf_node *node,
+				    const char *activity)
 {
 	char address[INET6_ADDRSTRLEN], evidence[128];
 
 	snprintf(evidence, sizeof(evidence), "%s %s",
 		 conf_format_address(node->family, &node->addr, address, sizeof(address)),
 		 activity);
-	return refuse_running_node(override, node, evidence,
-				   "Power it off or, if another host has taken this address, remove the address from that host");
+	return refuse_node_is_running(override, node, evidence,
+				      "Power it off or, if another host has taken this address, remove the address from that host");
 }
 
 static int check_no_packets(const struct override *override)
@@ -358,7 +358,8 @@ static int check_no_packets(const struct override *override)
 				  "cannot check for cluster packets from the nodes: %m");
 	for (i = 0; i < nr; i++) {
 		if (!ret && fds[i].revents)
-			ret = refuse_active_address(override, &override->nodes[i], "sends packets");
+			ret = refuse_address_is_active(override, &override->nodes[i],
+						       "sends packets");
 		if (fds[i].fd >= 0)
 			close(fds[i].fd);
 	}
@@ -371,13 +372,13 @@ static int check_no_ping_reply(const struct override *override)
 
 	if (found < 0)
 		return vcsctl_fail(VCSCTL_ERROR, "cannot ping the nodes: %s", strerror(-found));
-	return found ? refuse_active_address(override, &override->nodes[found - 1],
-					     "replies to ping") :
+	return found ? refuse_address_is_active(override, &override->nodes[found - 1],
+						"replies to ping") :
 		       VCSCTL_OK;
 }
 
-static int watch_journals(const struct journal_watch *watch, struct journal_activity *activity,
-			  const char *remedy)
+static int check_no_unknown_writer(const struct journal_watch *watch,
+				   struct journal_activity *activity, const char *remedy)
 {
 	int err = journal_activity_find(watch, activity);
 
@@ -428,7 +429,7 @@ static int check_journals(const struct override *override, unsigned int seconds,
 		.found = found,
 	};
 
-	if (watch_journals(&watch, activity, "Power off the missing nodes"))
+	if (check_no_unknown_writer(&watch, activity, "Power off the missing nodes"))
 		return VCSCTL_ERROR;
 	/* Refuse if a disk is unreadable, because a running node's writes would go unnoticed. */
 	if (activity->unreadable[0])
@@ -449,7 +450,7 @@ static int check_filesystems(const struct override *override, struct journal_act
 	return ret;
 }
 
-static int check_and_fence(struct override *override)
+static int check_inactive_and_fence(struct override *override)
 {
 	struct journal_activity activity;
 
@@ -473,7 +474,7 @@ int override_verify_off(struct vcsctl *ctl, const char *cluster, const uint32_t 
 
 	conf_locate(&override.conf, cluster);
 	ret = load_nodes(&override, nodeids) ?: check_not_live_members(&override) ?:
-	      check_and_fence(&override);
+	      check_inactive_and_fence(&override);
 	while (nr--) {
 		if (ret && override.recorded[nr])
 			declared_off_remove(override.conf.cluster, nodeids[nr]);
@@ -488,7 +489,7 @@ int override_verify_off(struct vcsctl *ctl, const char *cluster, const uint32_t 
 }
 
 /* Returns the ID of a node in fence.conf, other than @self, that is powered on; 0 if none. */
-static uint32_t find_powered_node(struct override *override, uint32_t self)
+static uint32_t find_powered_on_node(struct override *override, uint32_t self)
 {
 	const struct conf *conf = &override->conf;
 	char error[CONFIG_ERROR_MAX];
@@ -527,11 +528,11 @@ int override_verify_single_node(const char *cluster, uint32_t self)
 
 	conf_locate(&override.conf, cluster);
 	watch.cluster = override.conf.cluster;
-	ret = watch_journals(&watch, &activity,
-			     "The nodelist has only this node: copy /etc/vcs from a member");
+	ret = check_no_unknown_writer(&watch, &activity,
+				      "The nodelist has only this node: copy /etc/vcs from a member");
 	if (ret || !activity.unclean[0] || !access(override.conf.nodelist_path, F_OK))
 		return ret;
-	powered = find_powered_node(&override, self);
+	powered = find_powered_on_node(&override, self);
 	if (!powered)
 		return VCSCTL_OK;
 	return vcsctl_fail(VCSCTL_ERROR,

@@ -163,7 +163,7 @@ static void watchdog_setup(bool verbose)
  * the agent. So the kernel keeps the node out of all groups until VCS_CMD_UNFENCE_DONE.
  */
 
-static const char *join_fence_path(const struct join_request *join)
+static const char *join_fence_conf_path(const struct join_request *join)
 {
 	return join->conf ? join->conf->fence_path : CONF_DIR "/fence.conf";
 }
@@ -182,10 +182,10 @@ static bool node_has_storage_device(const struct config *config, const char *clu
 }
 
 /* Returns true if any node has a storage fence device; the local node ID may not be known yet. */
-static bool has_storage_agents(const struct join_request *join)
+static bool any_node_has_storage_device(const struct join_request *join)
 {
 	char error[CONFIG_ERROR_MAX];
-	struct config *config = config_load(join_fence_path(join), error);
+	struct config *config = config_load(join_fence_conf_path(join), error);
 	bool found = false;
 	size_t i;
 
@@ -205,7 +205,7 @@ static void unfence_prepare(const struct vcsctl *ctl, struct join_request *join)
 		join_add_options(ctl, join, "fence=reserve+upcall+manual");
 	if (join_has_option(join, "disks") && strstr(join->options, "reserve"))
 		watchdog_setup(!ctl->json);
-	if (!join_has_option(join, "unfence_agent") && has_storage_agents(join))
+	if (!join_has_option(join, "unfence_agent") && any_node_has_storage_device(join))
 		join_add_options(ctl, join, "unfence_agent=1");
 }
 
@@ -228,7 +228,7 @@ static int unfence_device(const struct device *device)
 static int unfence_all_devices(const struct join_request *join, uint32_t nodeid)
 {
 	char error[CONFIG_ERROR_MAX];
-	struct config *config = config_load(join_fence_path(join), error);
+	struct config *config = config_load(join_fence_conf_path(join), error);
 	struct target *target;
 	int ret = VCSCTL_OK;
 	size_t i;
@@ -329,7 +329,7 @@ static bool print_provider_log(struct vcsctl *ctl, const char *cluster)
 	return refused;
 }
 
-static void print_likely_causes(const char *provider)
+static void print_timeout_causes(const char *provider)
 {
 	size_t i;
 
@@ -348,7 +348,7 @@ static void join_explain_timeout(struct vcsctl *ctl, const struct join_request *
 	if (!strcmp(vcs_json_str(cluster, "waiting_for"), "view")) {
 		fprintf(stderr, "No view has been installed yet.\n");
 		if (!print_provider_log(ctl, join->cluster))
-			print_likely_causes(join->provider);
+			print_timeout_causes(join->provider);
 		fprintf(stderr, "See \"vcsctl log %s\" for details.\n", join->cluster);
 	}
 	json_decref(cluster);
@@ -526,7 +526,7 @@ static int join_print_status(struct vcsctl *ctl, const char *name)
 	return VCSCTL_OK;
 }
 
-static int join_once(struct vcsctl *ctl, const struct join_request *join)
+static int join_send_and_wait(struct vcsctl *ctl, const struct join_request *join)
 {
 	struct vcsctl_wait_spec spec = {
 		.cluster = join->cluster,
@@ -553,7 +553,7 @@ static void join_print_refusal(const json_t *event)
 			vcs_json_str(event, "text"));
 }
 
-static int join_check_single_node(const struct join_request *join)
+static int join_verify_if_single_node(const struct join_request *join)
 {
 	const char *peers = strstr(join->options, "peers=");
 	const struct conf *conf = join->conf;
@@ -570,7 +570,7 @@ int join_run(struct vcsctl *ctl, struct join_request *join)
 {
 	int ret, attempts = 0;
 
-	if (join_check_single_node(join))
+	if (join_verify_if_single_node(join))
 		return VCSCTL_ERROR;
 	if (!join->on_log)
 		join->on_log = join_print_refusal;
@@ -580,7 +580,7 @@ int join_run(struct vcsctl *ctl, struct join_request *join)
 	if (join->wait)
 		vcsctl_subscribe(ctl);
 	do
-		ret = join_once(ctl, join);
+		ret = join_send_and_wait(ctl, join);
 	while (ret == JOIN_AGAIN && ++attempts < JOIN_ATTEMPTS);
 	if (ret == JOIN_AGAIN)
 		ret = vcsctl_fail(VCSCTL_ERROR,

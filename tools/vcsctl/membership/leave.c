@@ -11,7 +11,7 @@
 #define LEAVE_TIMEOUT_S	30
 #define VOTE_HOLD_S	120
 
-static int leave_check_result(const json_t *update, const void *arg)
+static int leave_check_complete(const json_t *update, const void *arg)
 {
 	(void)arg;
 	if (strcmp(vcs_json_str(update, "state"), "left"))
@@ -23,13 +23,13 @@ static int leave_check_result(const json_t *update, const void *arg)
 }
 
 /* Also accept state "evicted": a forced leave stays there until all listeners have unregistered. */
-static int leave_check_forced_result(const json_t *update, const void *arg)
+static int forced_leave_check_complete(const json_t *update, const void *arg)
 {
 	return strcmp(vcs_json_str(update, "state"), "evicted") ?
-		leave_check_result(update, arg) : VCSCTL_OK;
+		leave_check_complete(update, arg) : VCSCTL_OK;
 }
 
-static bool is_announcing_distrust(struct vcsctl *ctl, const char *cluster)
+static bool fence_daemon_is_announcing_distrust(struct vcsctl *ctl, const char *cluster)
 {
 	struct vcs_error e;
 	json_t *listeners = vcsctl_try_dump(ctl, VCS_CMD_GET_LISTENER, cluster, &e), *listener;
@@ -63,7 +63,7 @@ static int send_leave_with_retry(struct vcsctl *ctl, const char *cluster, bool f
 	int ret = send_leave(ctl, cluster, force);
 
 	while ((ret == -EBUSY || ret == -EAGAIN) && retries--) {
-		if (is_announcing_distrust(ctl, cluster))
+		if (fence_daemon_is_announcing_distrust(ctl, cluster))
 			sleep(1);
 		else
 			retries = 0;
@@ -144,7 +144,7 @@ static int leave_cluster(struct vcsctl *ctl, const struct leave_args *args, cons
 {
 	struct vcsctl_wait_spec spec = {
 		.cluster = name, .activity = "leaving", .seconds = args->seconds,
-		.check = args->force ? leave_check_forced_result : leave_check_result,
+		.check = args->force ? forced_leave_check_complete : leave_check_complete,
 	};
 	int ret = VCSCTL_OK;
 

@@ -38,7 +38,7 @@ static FILE *bootstrap_file_open(const struct conf *conf, const char *mode)
 	return fopen(path, mode);
 }
 
-static const char *bootstrap_node_line(const struct conf_node *node)
+static const char *bootstrap_format_node(const struct conf_node *node)
 {
 	static char line[INET6_ADDRSTRLEN + 16];
 	char address[INET6_ADDRSTRLEN];
@@ -60,7 +60,7 @@ static bool bootstrap_file_read(const struct conf *conf, char *boot, size_t size
 		return false;
 	has_all = getdelim(&text, &capacity, '\0', file) > 0;
 	for (i = 0; has_all && i < conf->nr_nodes; i++)
-		has_all = strstr(text, bootstrap_node_line(&conf->nodes[i]));
+		has_all = strstr(text, bootstrap_format_node(&conf->nodes[i]));
 	if (has_all)
 		snprintf(boot, size, "%.*s", (int)strcspn(text, "\n"), text);
 	fclose(file);
@@ -68,7 +68,7 @@ static bool bootstrap_file_read(const struct conf *conf, char *boot, size_t size
 	return has_all;
 }
 
-static bool bootstrap_is_complete(const struct conf *conf)
+static bool bootstrapped_in_earlier_boot(const struct conf *conf)
 {
 	char now[64], recorded[64];
 
@@ -76,7 +76,7 @@ static bool bootstrap_is_complete(const struct conf *conf)
 	return bootstrap_file_read(conf, recorded, sizeof(recorded)) && strcmp(recorded, now);
 }
 
-static void bootstrap_record(const struct conf *conf, const json_t *cluster)
+static void bootstrap_record_if_complete(const struct conf *conf, const json_t *cluster)
 {
 	char boot[64];
 	FILE *file;
@@ -91,7 +91,7 @@ static void bootstrap_record(const struct conf *conf, const json_t *cluster)
 	file = bootstrap_file_open(conf, "we");
 	ok = file && fprintf(file, "%s\n", boot) >= 0;
 	for (i = 0; ok && i < conf->nr_nodes; i++)
-		fputs(bootstrap_node_line(&conf->nodes[i]) + 1, file);
+		fputs(bootstrap_format_node(&conf->nodes[i]) + 1, file);
 	if (file)
 		ok &= !fclose(file);
 	if (!ok)
@@ -194,7 +194,7 @@ static int service_check_membership(const json_t *update, const void *arg)
 		return vcsctl_fail(VCSCTL_ERROR, "%s: this node is no longer a member: %s",
 				   cluster, reason);
 	if (join->conf && join->conf->nr_nodes)
-		bootstrap_record(join->conf, update);
+		bootstrap_record_if_complete(join->conf, update);
 	if (*state && strcmp(state, "member"))
 		service_set_status(state, reason);
 	else if (json_object_get(update, "quorate"))
@@ -229,7 +229,7 @@ static bool service_store_nodelist(struct vcsctl *ctl, const void *arg)
 	enum store_result result = store_sync(ctl, join->conf);
 
 	if (result == STORE_FAILED)
-		service_set_status("cannot store the nodelist", store_error());
+		service_set_status("cannot store the nodelist", store_last_error());
 	if (result == STORE_REMOVED)
 		service_leave_after_removal(ctl, join->cluster);
 	return result != STORE_DONE;
@@ -292,11 +292,12 @@ static void join_request_from_conf(const struct vcsctl *ctl, struct join_request
 	if (conf->disks)
 		join_add_options(ctl, join, conf->disks);
 	if (conf->nr_nodes > 2 && !join_has_option(join, "wait_for_all") &&
-	    !bootstrap_is_complete(conf))
+	    !bootstrapped_in_earlier_boot(conf))
 		join_add_options(ctl, join, "wait_for_all=1");
 }
 
-static int up_join(struct vcsctl *ctl, struct join_request *join, const char *name, bool foreground)
+static int up_load_conf_and_join(struct vcsctl *ctl, struct join_request *join, const char *name,
+				 bool foreground)
 {
 	const struct conf_node *self = NULL;
 	struct conf conf;
@@ -343,7 +344,7 @@ static int up_main(struct vcsctl *ctl, int argc, char **argv)
 							   optarg, 0, 86400);
 	}
 	vcsctl_check_max_args(ctl, argc, argv, 1);
-	return up_join(ctl, &join, argv[optind], foreground);
+	return up_load_conf_and_join(ctl, &join, argv[optind], foreground);
 }
 
 const struct vcsctl_cmd cmd_cluster_up = {

@@ -20,7 +20,7 @@ struct add_args {
  * Choose a node ID that was never used (safety.rst, T4). If the host is already in the nodelist,
  * because the command is being repeated, choose its existing ID.
  */
-static int add_choose_nodeid(struct change *change, struct add_args *args)
+static int node_add_choose_nodeid(struct change *change, struct add_args *args)
 {
 	char address[INET6_ADDRSTRLEN];
 	const struct nodelist_entry *node;
@@ -73,7 +73,7 @@ static unsigned int nodelist_count_other_nodes(const struct nodelist *nodelist, 
 	return nr;
 }
 
-static int add_edit_nodelist(struct change *change, struct nodelist *nodelist, void *arg)
+static int node_add_edit_nodelist(struct change *change, struct nodelist *nodelist, void *arg)
 {
 	const struct add_args *args = arg;
 	struct nodelist_entry *node = nodelist_find(nodelist, args->nodeid), old;
@@ -103,7 +103,7 @@ static int add_edit_nodelist(struct change *change, struct nodelist *nodelist, v
 	return change_set_address(change, nodelist, node, args->host.address);
 }
 
-static void add_print_next_steps(struct change *change, const struct add_args *args)
+static void node_add_print_next_steps(struct change *change, const struct add_args *args)
 {
 	const char *cluster = change->conf.cluster;
 	const char *host = *args->host.name ? args->host.name : args->host.address;
@@ -113,7 +113,7 @@ static void add_print_next_steps(struct change *change, const struct add_args *a
 
 	change_printf(change, "Added %s as node %u of %s. Quorum is now %u of %u votes.\n", host,
 		      args->nodeid, cluster, change->nodelist.two_node ? 1 : votes / 2 + 1, votes);
-	change_print_offline(change, args->nodeid);
+	change_print_offline_nodes(change, args->nodeid);
 	if (args->fence && change->conf.no_key)
 		change_printf(change,
 			      "fence.conf is not distributed without a cluster key; copy it to each node.\n");
@@ -137,7 +137,7 @@ static void add_print_next_steps(struct change *change, const struct add_args *a
 
 static int add_node(struct change *change, struct add_args *args)
 {
-	int ret = add_choose_nodeid(change, args) ?:
+	int ret = node_add_choose_nodeid(change, args) ?:
 		  change_get_fence_sections(change, args->nodeid, &args->fence);
 
 	/*
@@ -145,18 +145,18 @@ static int add_node(struct change *change, struct add_args *args)
 	 * node would be inquorate until the new node joins.
 	 */
 	args->votes = nodelist_total_votes(&change->nodelist) > 1;
-	ret = ret ?: change_apply(change, add_edit_nodelist, args);
+	ret = ret ?: change_apply(change, node_add_edit_nodelist, args);
 	ret = ret   ?:
 		      journals_ensure(change->conf.cluster,
 				      nodelist_count_other_nodes(&change->nodelist, args->nodeid) +
 					      1);
 	if (!ret)
-		add_print_next_steps(change, args);
+		node_add_print_next_steps(change, args);
 	json_decref(args->fence);
 	return ret;
 }
 
-static int add_main(struct vcsctl *ctl, int argc, char **argv)
+static int node_add_main(struct vcsctl *ctl, int argc, char **argv)
 {
 	struct add_args args = { 0 };
 	struct change change;
@@ -187,7 +187,7 @@ const struct vcsctl_cmd cmd_node_add = {
 "Add the node's section to fence.conf on this host first; it is distributed to\n"
 "all nodes. Journals are added as needed to each GFS2 filesystem mounted here.\n"
 "\n",
-	.run = add_main,
+	.run = node_add_main,
 };
 
 /*
@@ -244,7 +244,7 @@ static bool remove_confirm_fence(struct change *change, uint32_t nodeid)
 	return !vcs_client_call(change->ctl->client, NULL, NULL);
 }
 
-static int remove_edit_tombstone(struct change *change, struct nodelist *nodelist, void *arg)
+static int remove_edit_set_tombstones(struct change *change, struct nodelist *nodelist, void *arg)
 {
 	struct remove_args *args = arg;
 	uint32_t nodeid;
@@ -333,7 +333,7 @@ static int remove_verify_off(struct change *change, const struct remove_args *ar
 	return override_verify_off(change->ctl, change->conf.path, nodeids, nr);
 }
 
-static const char *remove_describe_node(struct change *change, uint32_t nodeid)
+static const char *remove_node_state_text(struct change *change, uint32_t nodeid)
 {
 	if (!change_is_member(change, nodeid))
 		return "is not a member now, but may only be rebooting";
@@ -354,7 +354,7 @@ static int remove_prompt(struct change *change, const struct remove_args *args)
 			continue;
 		fprintf(stderr, "%s %s. Its removal cannot be undone.\n",
 			node_label_with_id(change->ctl, change->conf.path, nodeid),
-			remove_describe_node(change, nodeid));
+			remove_node_state_text(change, nodeid));
 		vcsctl_require_terminal(change->ctl);
 		ret = node_prompt(change->ctl, change->conf.path, nodeid, "remove it", "removed");
 	}
@@ -369,7 +369,7 @@ static void remove_print_next_steps(const struct change *change, const struct re
 	for (i = 0; i < args->nr; i++)
 		change_printf(change, "Removed %s from %s.\n",
 			      change_node_name(change, args->nodeids[i]), cluster);
-	change_print_offline(change, 0);
+	change_print_offline_nodes(change, 0);
 	if (args->powered_off)
 		change_printf(change,
 			      "Delete " CONF_DIR "/%s.* from each removed host before it boots.\n"
@@ -419,7 +419,7 @@ static int remove_nodes(struct change *change, struct remove_args *args, bool ye
 	change->force = args->powered_off;
 	ret = ret ?: change_apply(change, remove_edit_revoke_votes, args);
 	change->force = false;
-	ret = ret ?: change_apply(change, remove_edit_tombstone, args);
+	ret = ret ?: change_apply(change, remove_edit_set_tombstones, args);
 	if (!ret)
 		remove_print_next_steps(change, args);
 	else
@@ -437,7 +437,7 @@ static bool remove_can_confirm_fence(struct nodelist *nodelist, uint32_t nodeid)
 	       nodelist_find(nodelist, nodeid)->state == VCS_NODELIST_ACTIVE;
 }
 
-static int remove_main(struct vcsctl *ctl, int argc, char **argv)
+static int node_remove_main(struct vcsctl *ctl, int argc, char **argv)
 {
 	static const struct option options[] = {
 		{ "powered-off", no_argument, NULL, OPT_OFF },
@@ -477,7 +477,7 @@ const struct vcsctl_cmd cmd_node_remove = {
 "                        off, fails if any of them shows activity, and tries to\n"
 "                        POWER them OFF\n"
 "  -y, --yes             do not prompt; the safety checks still run\n",
-	.run = remove_main,
+	.run = node_remove_main,
 };
 
 struct set_args {
@@ -489,7 +489,7 @@ struct set_args {
 	json_t *fence;
 };
 
-static int set_edit_nodelist(struct change *change, struct nodelist *nodelist, void *arg)
+static int node_set_edit_nodelist(struct change *change, struct nodelist *nodelist, void *arg)
 {
 	const struct set_args *args = arg;
 	struct nodelist_entry *node = nodelist_find(nodelist, args->nodeid);
@@ -509,7 +509,7 @@ static int set_edit_nodelist(struct change *change, struct nodelist *nodelist, v
 			       VCSCTL_OK;
 }
 
-static void set_parse_arg(const struct vcsctl *ctl, struct set_args *args, const char *str)
+static void node_set_parse_arg(const struct vcsctl *ctl, struct set_args *args, const char *str)
 {
 	if (!strncmp(str, "votes=", strlen("votes="))) {
 		args->has_votes = true;
@@ -526,7 +526,7 @@ static void set_parse_arg(const struct vcsctl *ctl, struct set_args *args, const
 	}
 }
 
-static int set_load_fence_sections(const struct change *change, struct set_args *args)
+static int node_set_load_fence_sections(const struct change *change, struct set_args *args)
 {
 	int ret = change_get_fence_sections(change, args->nodeid, &args->fence);
 	const struct conf *conf = &change->conf;
@@ -540,7 +540,7 @@ static int set_load_fence_sections(const struct change *change, struct set_args 
 }
 
 /* Print the fence settings that were sent to all nodes, so that a stale value gets noticed. */
-static void set_print_fence_devices(struct change *change, uint32_t nodeid)
+static void node_set_print_fence_devices(struct change *change, uint32_t nodeid)
 {
 	char error[CONFIG_ERROR_MAX];
 	struct config *config = config_load(change->conf.fence_path, error);
@@ -563,7 +563,7 @@ static void set_print_fence_devices(struct change *change, uint32_t nodeid)
 	config_free(config);
 }
 
-static void set_print_result(struct change *change, const struct set_args *args)
+static void node_set_print_result(struct change *change, const struct set_args *args)
 {
 	const char *name = change_node_name(change, args->nodeid);
 
@@ -571,7 +571,7 @@ static void set_print_result(struct change *change, const struct set_args *args)
 		change_printf(change, "%s has %u vote%s.\n", name, args->votes,
 			      args->votes == 1 ? "" : "s");
 	if (args->has_fence)
-		set_print_fence_devices(change, args->nodeid);
+		node_set_print_fence_devices(change, args->nodeid);
 	if (args->address)
 		change_printf(change, "%s will use address %s from its next join.\n", name,
 			      args->address);
@@ -579,10 +579,10 @@ static void set_print_result(struct change *change, const struct set_args *args)
 		change_printf(change,
 			      "On that node: unmount, stop vcs@%s, change the address, and start it again.\n",
 			      change->conf.cluster);
-	change_print_offline(change, 0);
+	change_print_offline_nodes(change, 0);
 }
 
-static int set_main(struct vcsctl *ctl, int argc, char **argv)
+static int node_set_main(struct vcsctl *ctl, int argc, char **argv)
 {
 	static const char usage[] = "specify a node and at least one setting";
 	struct set_args args = { 0 };
@@ -597,12 +597,12 @@ static int set_main(struct vcsctl *ctl, int argc, char **argv)
 		vcsctl_usage(ctl, usage);
 	args.nodeid = change_find_node(&change, argv[optind]);
 	while (++optind < argc)
-		set_parse_arg(ctl, &args, argv[optind]);
+		node_set_parse_arg(ctl, &args, argv[optind]);
 	if (args.has_fence)
-		ret = set_load_fence_sections(&change, &args);
-	ret = ret ?: change_apply(&change, set_edit_nodelist, &args);
+		ret = node_set_load_fence_sections(&change, &args);
+	ret = ret ?: change_apply(&change, node_set_edit_nodelist, &args);
 	if (!ret)
-		set_print_result(&change, &args);
+		node_set_print_result(&change, &args);
 	json_decref(args.fence);
 	return change_close(&change, ret);
 }
@@ -615,7 +615,7 @@ const struct vcsctl_cmd cmd_node_set = {
 "NODE is a name, an address or a node ID. \"fence\" distributes the node's section\n"
 "of fence.conf, its devices and [default] from this host to all other nodes.\n"
 "\n",
-	.run = set_main,
+	.run = node_set_main,
 };
 
 /* vcsctl key rotate: both the old and the new key are accepted until every node has the new one. */
@@ -656,7 +656,7 @@ static int key_edit_drop_old(struct change *change, struct nodelist *nodelist, v
 	return VCSCTL_OK;
 }
 
-static int key_main(struct vcsctl *ctl, int argc, char **argv)
+static int key_rotate_main(struct vcsctl *ctl, int argc, char **argv)
 {
 	static const struct option options[] = {
 		{ "force", no_argument, NULL, 'f' },
@@ -698,5 +698,5 @@ const struct vcsctl_cmd cmd_key_rotate = {
 	.summary = "replace the key of a running cluster",
 	.options =
 "  -f, --force           revoke the old key even if some nodes are offline\n",
-	.run = key_main,
+	.run = key_rotate_main,
 };

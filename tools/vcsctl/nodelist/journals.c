@@ -109,7 +109,7 @@ static int mount_gfs2meta(const struct filesystem *fs)
 	return meta;
 }
 
-static int is_journal(const struct dirent *entry)
+static int dirent_is_journal(const struct dirent *entry)
 {
 	return !strncmp(entry->d_name, "journal", strlen("journal"));
 }
@@ -122,7 +122,7 @@ static int journals_count(const struct filesystem *fs)
 
 	if (meta < 0)
 		return -1;
-	nr = scandirat(meta, "jindex", &entries, is_journal, NULL);
+	nr = scandirat(meta, "jindex", &entries, dirent_is_journal, NULL);
 	close(meta);
 	if (nr < 0)
 		return -1;
@@ -157,7 +157,7 @@ static const char *journals_get_size(const struct filesystem *fs, unsigned int *
 }
 
 /* Run gfs2_jadd, which prints its own errors. Returns 0, or an errno if it could not start. */
-static int run_jadd(struct filesystem *fs, unsigned int missing, unsigned int mb)
+static int run_gfs2_jadd(struct filesystem *fs, unsigned int missing, unsigned int mb)
 {
 	char number[16], size[16];
 	char *const argv[] = { "gfs2_jadd", "-j", number, "-J", size, fs->path, NULL };
@@ -200,7 +200,7 @@ static void journals_add(struct journal_job *job, struct filesystem *fs, unsigne
 
 	fprintf(stderr, "%s: growing from %u to %u journals, %u MiB per new journal\n",
 		fs->lock_table, before, job->needed, mb);
-	err = run_jadd(fs, job->needed - before, mb);
+	err = run_gfs2_jadd(fs, job->needed - before, mb);
 	/*
 	 * Recount instead of trusting the exit status: gfs2_jadd may fail halfway, and exits with 0
 	 * after a signal.

@@ -161,7 +161,7 @@ static json_int_t nodelist_pruned_version(const struct nodelist *nodelist)
 	return json_integer_value(json_object_get(nodelist->user_data, "dropped"));
 }
 
-json_t *nodelist_user_data_pruned(const struct nodelist *nodelist)
+json_t *nodelist_make_pruned_user_data(const struct nodelist *nodelist)
 {
 	json_int_t last = nodelist_pruned_version(nodelist), at;
 	const struct nodelist_entry *node;
@@ -334,7 +334,7 @@ static bool nodelist_equal(const struct nodelist *a, const struct nodelist *b)
 	       !memcmp(a->nodes, b->nodes, sizeof(a->nodes));
 }
 
-static int change_check_stored(struct change *change)
+static int change_check_members_stored(struct change *change)
 {
 	const struct nodelist_entry *node;
 
@@ -371,7 +371,7 @@ static int change_submit(struct change *change, struct nodelist *next)
 	case EBUSY:
 	case EAGAIN:
 		vcsctl_translate_error(e->text, change->wait_reason, sizeof(change->wait_reason));
-		change_check_stored(change);
+		change_check_members_stored(change);
 		return CHANGE_RETRY;
 	case ENOTCONN:
 		if (now_ms() - change->start_ms < CHANGE_QUORUM_WAIT_MS)
@@ -393,7 +393,7 @@ static int change_submit(struct change *change, struct nodelist *next)
 	}
 }
 
-static int change_step(struct change *change, change_edit_fn edit, void *arg)
+static int change_try_apply(struct change *change, change_edit_fn edit, void *arg)
 {
 	const struct nodelist *cur = &change->nodelist;
 	struct nodelist next;
@@ -403,7 +403,7 @@ static int change_step(struct change *change, change_edit_fn edit, void *arg)
 		 "the members have not agreed on the nodelist change; see \"vcsctl status %s\"",
 		 change->conf.cluster);
 	if (cur->config_version % 2 && !change->force) {
-		change_check_stored(change);
+		change_check_members_stored(change);
 		return CHANGE_RETRY;
 	}
 	next = *cur;
@@ -414,13 +414,13 @@ static int change_step(struct change *change, change_edit_fn edit, void *arg)
 	 * change is unfinished (odd config_version), submit even an unchanged nodelist.
 	 */
 	if (!ret && nodelist_equal(&next, cur) && cur->config_version % 2 == 0) {
-		ret = change_check_stored(change);
+		ret = change_check_members_stored(change);
 	} else if (!ret) {
 		/* Once every node has stored the old user data, prune it and redo the edit. */
 		if (nodelist_is_stored_by_all(cur)) {
 			nodelist_free(&next);
 			next = *cur;
-			next.user_data = nodelist_user_data_pruned(cur);
+			next.user_data = nodelist_make_pruned_user_data(cur);
 			ret = edit(change, &next, arg);
 		}
 		ret = ret ?: change_submit(change, &next);
@@ -435,7 +435,7 @@ int change_apply(struct change *change, change_edit_fn edit, void *arg)
 	int ret;
 
 	change->start_ms = now_ms();
-	while ((ret = change_reload_nodelist(change) ?: change_step(change, edit, arg)) ==
+	while ((ret = change_reload_nodelist(change) ?: change_try_apply(change, edit, arg)) ==
 	       CHANGE_RETRY) {
 		if (now_ms() - change->start_ms > CHANGE_TIMEOUT_S * 1000)
 			return vcsctl_fail(VCSCTL_TIMEOUT, "%s. Then run this command again",
@@ -473,7 +473,7 @@ static void change_print_json(const struct change *change)
 	json_decref(all);
 }
 
-void change_print_offline(const struct change *change, uint32_t except)
+void change_print_offline_nodes(const struct change *change, uint32_t except)
 {
 	const struct nodelist_entry *node;
 

@@ -60,7 +60,7 @@ json_t *nodelist_user_data_get(const struct nodelist *nodelist, uint32_t nodeid,
 void nodelist_user_data_set(struct nodelist *nodelist, uint32_t nodeid, const char *key,
 			    json_t *value);
 /* Returns a new user data object that holds at most the "dropped" key; see the top of this file. */
-json_t *nodelist_user_data_pruned(const struct nodelist *nodelist);
+json_t *nodelist_make_pruned_user_data(const struct nodelist *nodelist);
 /* Returns true if a fence.conf update was pruned from the user data before this node stored it. */
 bool nodelist_has_missed_update(const struct nodelist *nodelist);
 
@@ -113,6 +113,6 @@ int change_set_address(struct change *change, struct nodelist *nodelist,
 /* Like printf(), but silent with --json. */
 void change_printf(const struct change *change, const char *fmt, ...)
 	__attribute__((format(printf, 2, 3)));
-void change_print_offline(const struct change *change, uint32_t except);
+void change_print_offline_nodes(const struct change *change, uint32_t except);
 
 #endif

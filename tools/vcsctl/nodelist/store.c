@@ -15,12 +15,12 @@ static const char conf_banner[] =
 
 static char last_error[INI_FILE_ERROR_MAX];
 
-const char *store_error(void)
+const char *store_last_error(void)
 {
 	return last_error;
 }
 
-static int store_io_error(const char *path)
+static int store_set_io_error(const char *path)
 {
 	snprintf(last_error, sizeof(last_error), "%.200s: %s", path, strerror(errno));
 	return -1;
@@ -29,7 +29,7 @@ static int store_io_error(const char *path)
 int store_put_nodelist_attr(struct vcsctl *ctl, const struct conf *conf, bool will_store)
 {
 	size_t len = 0;
-	char *blob = edit_read(conf->nodelist_path, &len);
+	char *blob = edit_read_file(conf->nodelist_path, &len);
 	int ret = VCSCTL_OK;
 	struct stat st;
 
@@ -54,7 +54,7 @@ int store_put_nodelist_attr(struct vcsctl *ctl, const struct conf *conf, bool wi
 static bool file_has_contents(const char *path, const void *data, size_t len)
 {
 	size_t old_len = 0;
-	char *old = edit_read(path, &old_len);
+	char *old = edit_read_file(path, &old_len);
 	bool same = old && old_len == len && !memcmp(old, data, len);
 
 	if (old)
@@ -67,8 +67,8 @@ static bool file_has_contents(const char *path, const void *data, size_t len)
 static int file_update(const char *path, const void *data, size_t len)
 {
 	if (file_has_contents(path, data, len) ? edit_sync_file_and_dir(path) :
-						 edit_write(path, data, len))
-		return store_io_error(path);
+						 edit_write_file(path, data, len))
+		return store_set_io_error(path);
 	return 0;
 }
 
@@ -79,7 +79,7 @@ static int64_t fence_sections_version(const struct nodelist *nodelist,
 }
 
 /* Returns the lowest config_version above @version that has a fence.conf update, or 0. */
-static int64_t next_sections_version(const struct nodelist *nodelist, int64_t version)
+static int64_t next_fence_update_version(const struct nodelist *nodelist, int64_t version)
 {
 	const struct nodelist_entry *node;
 	int64_t next = 0;
@@ -119,7 +119,7 @@ static int store_fence_sections(const struct conf *conf, const struct nodelist *
 	int64_t version = nodelist->stored_version > 0 ? nodelist->stored_version : 0;
 
 	/* Without a cluster key, ignore updates: a forged one could run any agent as root. */
-	while (!conf->no_key && (version = next_sections_version(nodelist, version)))
+	while (!conf->no_key && (version = next_fence_update_version(nodelist, version)))
 		if (store_fence_sections_of_version(conf, nodelist, version))
 			return -1;
 	return 0;
@@ -147,8 +147,8 @@ static void edit_set_number(char **text, const char *title, const char *key, uin
 	edit_set_key(text, title, key, value == default_value ? NULL : digits);
 }
 
-static void edit_node(char **text, const struct conf *conf, const struct nodelist *nodelist,
-		      const struct nodelist_entry *node)
+static void edit_node_section(char **text, const struct conf *conf, const struct nodelist *nodelist,
+			      const struct nodelist_entry *node)
 {
 	const char *name =
 		json_string_value(nodelist_user_data_get(nodelist, node->nodeid, "name"));
@@ -164,7 +164,7 @@ static void edit_node(char **text, const struct conf *conf, const struct nodelis
 	edit_set_number(text, title, "votes", node->votes, 1);
 }
 
-static void edit_nodes(char **text, const struct conf *conf, struct nodelist *nodelist)
+static void edit_conf_from_nodelist(char **text, const struct conf *conf, struct nodelist *nodelist)
 {
 	const struct nodelist_entry *node;
 	char title[32];
@@ -178,7 +178,7 @@ static void edit_nodes(char **text, const struct conf *conf, struct nodelist *no
 	}
 	nodelist_for_each(node, nodelist)
 		if (node->state != VCS_NODELIST_TOMBSTONE)
-			edit_node(text, conf, nodelist, node);
+			edit_node_section(text, conf, nodelist, node);
 	edit_set_number(text, "cluster", "two_node", nodelist->two_node, 0);
 }
 
@@ -190,7 +190,7 @@ static int conf_reload_from_text(struct conf *conf, char *text)
 	int ret;
 
 	if (!file)
-		return store_io_error(conf->path);
+		return store_set_io_error(conf->path);
 	new.options = NULL;
 	new.disks = NULL;
 	new.nodes = NULL;
@@ -205,11 +205,11 @@ static int conf_reload_from_text(struct conf *conf, char *text)
 
 static int store_conf(struct conf *conf, struct nodelist *nodelist)
 {
-	char *text = edit_read(conf->path, NULL), *full_text = NULL;
-	int ret = text ? conf_reload_from_text(conf, text) : store_io_error(conf->path);
+	char *text = edit_read_file(conf->path, NULL), *full_text = NULL;
+	int ret = text ? conf_reload_from_text(conf, text) : store_set_io_error(conf->path);
 
 	if (!ret) {
-		edit_nodes(&text, conf, nodelist);
+		edit_conf_from_nodelist(&text, conf, nodelist);
 		if (asprintf(&full_text, "%s%s", strstr(text, conf_banner) ? "" : conf_banner,
 			     text) < 0)
 			exit(vcsctl_fail(VCSCTL_ERROR, "out of memory"));
