@@ -61,15 +61,18 @@ class KernelDoc(SourceDirective):
         if result.returncode:
             raise self.severe(f'kernel-doc failed: {result.stderr}')
         declared = set(re.findall(r'^\.\. c:(?:struct|enum):: (\w+)', result.stdout, re.MULTILINE))
+        # Sphinx does not let a structure share its name with a function, so qualify such a name.
+        functions = re.findall(r'^\.\. c:function:: .*?(\w+) ?\(', result.stdout, re.MULTILINE)
+        targets = {name: f'tag.{name}' if name in functions else name for name in declared}
 
         def link(match):
             if match['function']:
                 return f':c:func:`{match["function"]}`'
             if match['type'] in declared:
-                return f':c:{match["kind"]}:`{match[0]} <{match["type"]}>`'
+                return f':c:{match["kind"]}:`{match[0]} <{targets[match["type"]]}>`'
             return match[0]
 
-        number, in_definition = 0, False
+        number, in_definition, qualified = 0, False, False
         for line in result.stdout.splitlines():
             if marker := re.fullmatch(r'\.\. LINENO (\d+)', line):
                 number = int(marker[1]) - 1
@@ -77,6 +80,11 @@ class KernelDoc(SourceDirective):
             if heading := re.match(r'\s*\*\*(Definition|Members)\*\*', line):
                 in_definition = heading[1] == 'Definition'
             is_code = in_definition or line.startswith('.. c:')
+            if line.startswith('.. c:'):
+                if qualified:
+                    yield from ((number, '.. c:namespace-pop::'), (number, ''))
+                if qualified := '.' in targets.get(line.split()[-1], ''):
+                    yield from ((number, '.. c:namespace-push:: tag'), (number, ''))
             yield number, line if is_code else API_NAME.sub(link, line)
 
 

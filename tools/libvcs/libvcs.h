@@ -69,95 +69,184 @@ extern "C" {
 /* Maximum number of members, and of departed nodes, in a view. */
 #define VCS_BRIDGE_NODES_MAX	1024
 
-/* Details of a failed call. */
+/**
+ * struct vcs_error - details of a failed call
+ * @err: positive errno; 0 if the call succeeded
+ * @attr: rejected attribute, such as "NODEID" or "MEMBER.VOTES"; or ""
+ * @text: the kernel's error message, or a description of @err
+ */
 struct vcs_error {
-	int err;		/* positive errno; 0 if the call succeeded */
-	char attr[48];		/* rejected attribute, such as "NODEID" or "MEMBER.VOTES"; or "" */
-	char text[336];		/* the kernel's error message, or a description of @err */
+	int err;
+	char attr[48];
+	char text[336];
 };
 
 /* Bridge: the API for provider daemons. */
 
 struct vcs_bridge;
 
+/**
+ * struct vcs_bridge_member - a member of a view
+ * @incarnation: incarnation of the node
+ * @joined_generation: generation in which this incarnation joined
+ * @nodeid: node ID
+ * @votes: votes of the node
+ * @prev_fenced: no earlier incarnation of this node can still do I/O
+ * @addr: the node's cluster address; zeroed if unknown
+ */
 struct vcs_bridge_member {
 	uint64_t incarnation;
 	uint64_t joined_generation;
 	uint32_t nodeid;
 	uint32_t votes;
-	bool prev_fenced;	/* no earlier incarnation of this node can still do I/O */
-	struct sockaddr_storage addr;	/* the node's cluster address; zeroed if unknown */
+	bool prev_fenced;
+	struct sockaddr_storage addr;
 };
 
+/**
+ * struct vcs_bridge_departed - a node that has left the view
+ * @incarnation: incarnation of the node
+ * @nodeid: node ID
+ * @reason: why the node left
+ */
 struct vcs_bridge_departed {
 	uint64_t incarnation;
 	uint32_t nodeid;
 	enum vcs_leave_reason reason;
 };
 
+/**
+ * struct vcs_bridge_view - an agreed membership view
+ * @uuid: cluster UUID
+ * @generation: generation of the view
+ * @expected_votes: total votes of all configured nodes
+ * @quorum: votes needed for quorum
+ * @nr_members: number of entries in @members
+ * @members: the members, sorted by node ID
+ * @nr_departed: number of entries in @departed
+ * @departed: the nodes that have left, as in &vcs_view_update.departed
+ * @nr_fenced: number of entries in @fenced
+ * @fenced: sorted IDs of nodes fenced by vcs_bridge_fence()
+ */
 struct vcs_bridge_view {
 	uint8_t uuid[VCS_UUID_LEN];
 	uint64_t generation;
 	uint32_t expected_votes;
 	uint32_t quorum;
 	size_t nr_members;
-	const struct vcs_bridge_member *members;	/* sorted by node ID */
+	const struct vcs_bridge_member *members;
 	size_t nr_departed;
 	const struct vcs_bridge_departed *departed;
 	size_t nr_fenced;
-	const uint32_t *fenced;	/* sorted IDs of nodes fenced by vcs_bridge_fence() */
+	const uint32_t *fenced;
 };
 
-/* The kernel's state at the time of a claim. Pointers are valid until the next claim or close. */
+/**
+ * struct vcs_bridge_snapshot - the kernel's state at the time of a claim
+ * @incarnation: current incarnation of the local node
+ * @load_id: random ID generated when vcs.ko was loaded; 0 if unknown
+ * @prev_incarnations: this node's earlier incarnations since boot
+ * @machine_id: identifies the host; all zeroes if unknown
+ * @grace_ms: time for which a suspended cluster keeps quorum
+ * @drained: the listeners of this node's earlier incarnations do no more I/O
+ * @suspended: the cluster is suspended; call vcs_bridge_resume()
+ * @view: the current view; its generation is 0 if there is none yet
+ * @position: position in the agreed order of the last delivered message
+ * @state: daemon state saved by vcs_bridge_store(), or NULL
+ * @state_len: size of @state in bytes
+ *
+ * Pointers are valid until the next claim or close.
+ */
 struct vcs_bridge_snapshot {
-	uint64_t incarnation;	/* current incarnation of the local node */
+	uint64_t incarnation;
 	uint64_t load_id;
-	uint64_t prev_incarnations[2];	/* this node's earlier incarnations since boot */
+	uint64_t prev_incarnations[2];
 	uint8_t machine_id[16];
 	uint32_t grace_ms;
-	/* the listeners of this node's earlier incarnations do no more I/O */
 	bool drained;
-	bool suspended;		/* the cluster is suspended; call vcs_bridge_resume() */
-	struct vcs_bridge_view view;	/* view.generation is 0 if there is no view yet */
-	uint64_t position;	/* position in the agreed order of the last delivered message */
-	const void *state;	/* daemon state saved by vcs_bridge_store(), or NULL */
+	bool suspended;
+	struct vcs_bridge_view view;
+	uint64_t position;
+	const void *state;
 	size_t state_len;
 };
 
+/**
+ * struct vcs_bridge_msg - an agreed message
+ * @uuid: cluster UUID
+ * @generation: generation of the view
+ * @position: position in the agreed order; starts at 1 in each generation
+ * @seq: the @seq passed to submit() for a local message; otherwise 0
+ * @from: node ID of the sender
+ * @data: the payload
+ * @len: 1 to VCS_USERBRIDGE_DATA_MAX bytes
+ */
 struct vcs_bridge_msg {
 	uint8_t uuid[VCS_UUID_LEN];
 	uint64_t generation;
-	uint64_t position;	/* position in the agreed order; starts at 1 in each generation */
-	uint64_t seq;		/* the @seq passed to submit() for a local message; otherwise 0 */
-	uint32_t from;		/* node ID of the sender */
+	uint64_t position;
+	uint64_t seq;
+	uint32_t from;
 	const void *data;
-	size_t len;		/* 1 to VCS_USERBRIDGE_DATA_MAX bytes */
+	size_t len;
 };
 
+/**
+ * struct vcs_bridge_fenced - the result of vcs_bridge_fence()
+ * @incarnation: incarnation of the target node
+ * @fence_cookie: as passed to vcs_bridge_fence()
+ * @nodeid: ID of the target node
+ * @result: only VCS_FENCE_SUCCESS means that the node is fenced
+ */
 struct vcs_bridge_fenced {
 	uint64_t incarnation;
-	uint64_t fence_cookie;	/* as passed to vcs_bridge_fence() */
+	uint64_t fence_cookie;
 	uint32_t nodeid;
-	enum vcs_fence_result result;	/* only VCS_FENCE_SUCCESS means that the node is fenced */
+	enum vcs_fence_result result;
 };
 
-/* The status of a bridge, available without owning the cluster. */
+/**
+ * struct vcs_bridge_info - the status of a bridge, available without owning the cluster
+ * @generation: generation of the current view
+ * @position: position in the agreed order of the last delivered message
+ * @silent_ms: time since the owning daemon last sent a message
+ * @grace_left_ms: while suspended, time until quorum is lost
+ * @owner: netlink port ID of the owning daemon; 0 if none
+ * @deadline_ms: the owner's longest permitted silence
+ * @grace_ms: time for which a suspended cluster keeps quorum
+ * @pending: number of unanswered requests
+ * @suspended: the cluster is suspended
+ */
 struct vcs_bridge_info {
 	uint64_t generation;
 	uint64_t position;
-	uint64_t silent_ms;	/* time since the owning daemon last sent a message */
-	uint64_t grace_left_ms;	/* while suspended, time until quorum is lost */
-	uint32_t owner;		/* netlink port ID of the owning daemon; 0 if none */
+	uint64_t silent_ms;
+	uint64_t grace_left_ms;
+	uint32_t owner;
 	uint32_t deadline_ms;
 	uint32_t grace_ms;
-	uint32_t pending;	/* number of unanswered requests */
+	uint32_t pending;
 	bool suspended;
 };
 
-/*
- * Callbacks for the kernel's requests. vcs_bridge_dispatch() calls them in the order in which the
- * requests were sent. @seq increases from one request to the next. The exception is fenced(), whose
- * @seq was assigned when the fence started.
+/**
+ * struct vcs_bridge_ops - callbacks for the kernel's requests
+ * @size: ``sizeof(struct vcs_bridge_ops)``
+ * @join: Join the cluster. Reply with a view that contains this @incarnation of the local node, or
+ *        with vcs_bridge_join_failed(). @options holds the join options meant for the daemon.
+ * @leave: Leave the cluster, notifying the other nodes unless @how is VCS_UB_HOW_FAIL. Reply with
+ *         vcs_bridge_result(); the kernel waits less than two seconds for the reply.
+ * @submit: Deliver @data to all members in the agreed order, either within @generation or not at
+ *          all. Reply with vcs_bridge_deliver(). The library drops requests that a newer view has
+ *          made stale. A leave also cancels the request: vcs_bridge_deliver() then returns -ESTALE,
+ *          -ESHUTDOWN or -ENOENT, which the daemon should ignore.
+ * @fenced: Receives the result of a vcs_bridge_fence() call, which a previous owner may have made.
+ *          Record the result, then reply with vcs_bridge_result(). May be NULL if
+ *          vcs_bridge_fence() is never used.
+ *
+ * vcs_bridge_dispatch() calls the callbacks in the order in which the requests were sent. @seq
+ * increases from one request to the next. The exception is fenced(), whose @seq was assigned when
+ * the fence started.
  *
  * A callback may call any function on @bridge except vcs_bridge_dispatch() and vcs_bridge_close().
  * It may reply immediately, or save @seq and reply later. Pointer arguments are valid until the
@@ -165,33 +254,13 @@ struct vcs_bridge_info {
  * resent to the next owner with the same @seq.
  */
 struct vcs_bridge_ops {
-	size_t size;		/* sizeof(struct vcs_bridge_ops) */
-
-	/*
-	 * Join the cluster. Reply with a view that contains this @incarnation of the local node, or
-	 * with vcs_bridge_join_failed(). @options holds the join options meant for the daemon.
-	 */
+	size_t size;
 	void (*join)(struct vcs_bridge *bridge, uint64_t seq,
 		     uint64_t incarnation, const char *options, void *arg);
-	/*
-	 * Leave the cluster, notifying the other nodes unless @how is VCS_UB_HOW_FAIL. Reply with
-	 * vcs_bridge_result(); the kernel waits less than two seconds for the reply.
-	 */
 	void (*leave)(struct vcs_bridge *bridge, uint64_t seq, enum vcs_ub_how how, void *arg);
-	/*
-	 * Deliver @data to all members in the agreed order, either within @generation or not at
-	 * all. Reply with vcs_bridge_deliver(). The library drops requests that a newer view has
-	 * made stale. A leave also cancels the request: vcs_bridge_deliver() then returns -ESTALE,
-	 * -ESHUTDOWN or -ENOENT, which the daemon should ignore.
-	 */
 	void (*submit)(struct vcs_bridge *bridge, uint64_t seq,
 		       uint64_t generation, const void *data, size_t len,
 		       void *arg);
-	/*
-	 * Receives the result of a vcs_bridge_fence() call, which a previous owner may have made.
-	 * Record the result, then reply with vcs_bridge_result(). May be NULL if vcs_bridge_fence()
-	 * is never used.
-	 */
 	void (*fenced)(struct vcs_bridge *bridge, uint64_t seq,
 		       const struct vcs_bridge_fenced *fenced, void *arg);
 };
@@ -442,6 +511,11 @@ struct vcs_client;
 /* A message from the kernel, valid only during the callback that receives it. */
 struct vcs_message;
 
+/**
+ * typedef vcs_message_fn - callback that receives a message
+ * @message: the message, valid only during the callback
+ * @arg: the argument that was passed with the callback
+ */
 typedef void (*vcs_message_fn)(const struct vcs_message *message, void *arg);
 
 /**
@@ -518,26 +592,47 @@ struct sockaddr_storage vcs_message_address(const struct vcs_message *message, e
 void vcs_message_for_each(const struct vcs_message *message, enum vcs_attr attr, vcs_message_fn fn,
 			  void *arg);
 
-/* The type of an attribute, which tells a program how to decode and print its value. */
+/**
+ * enum vcs_kind - the type of an attribute, which determines how to decode and print its value
+ * @VCS_KIND_NONE: must not be printed
+ * @VCS_KIND_STRING: NUL-terminated string
+ * @VCS_KIND_BOOL: u8 or flag
+ * @VCS_KIND_U32: u32
+ * @VCS_KIND_S32: s32
+ * @VCS_KIND_U64: u64
+ * @VCS_KIND_HEX64: opaque u64, printed in hexadecimal
+ * @VCS_KIND_BYTES: binary, printed in hexadecimal
+ * @VCS_KIND_ENUM: u32 index into enum_names
+ * @VCS_KIND_FLAGS: u32 bitmask; enum_names is indexed by bit number
+ * @VCS_KIND_ADDRESS: IPv4 or IPv6 address: 4 or 16 bytes in network order
+ */
 enum vcs_kind {
-	VCS_KIND_NONE,		/* must not be printed */
+	VCS_KIND_NONE,
 	VCS_KIND_STRING,
-	VCS_KIND_BOOL,		/* u8 or flag */
+	VCS_KIND_BOOL,
 	VCS_KIND_U32,
 	VCS_KIND_S32,
 	VCS_KIND_U64,
-	VCS_KIND_HEX64,		/* opaque u64, printed in hexadecimal */
-	VCS_KIND_BYTES,		/* binary, printed in hexadecimal */
-	VCS_KIND_ENUM,		/* u32 index into enum_names */
-	VCS_KIND_FLAGS,		/* u32 bitmask; enum_names is indexed by bit number */
-	VCS_KIND_ADDRESS,	/* IPv4 or IPv6 address: 4 or 16 bytes in network order */
+	VCS_KIND_HEX64,
+	VCS_KIND_BYTES,
+	VCS_KIND_ENUM,
+	VCS_KIND_FLAGS,
+	VCS_KIND_ADDRESS,
 };
 
+/**
+ * struct vcs_attr_info - the name and type of an attribute
+ * @name: name without the ``VCS_A_`` prefix: "LOG_SEQ"
+ * @key: JSON key: "log_seq"; NULL for VCS_KIND_NONE
+ * @kind: type of the value
+ * @enum_names: names of the values or flags; entries may be NULL
+ * @nr_enum_names: number of entries in @enum_names
+ */
 struct vcs_attr_info {
-	const char *name;	/* without the VCS_A_ prefix: "LOG_SEQ" */
-	const char *key;	/* JSON key: "log_seq"; NULL for VCS_KIND_NONE */
+	const char *name;
+	const char *key;
 	enum vcs_kind kind;
-	const char *const *enum_names;	/* entries may be NULL */
+	const char *const *enum_names;
 	size_t nr_enum_names;
 };
 
@@ -705,15 +800,26 @@ int vcs_client_fd(const struct vcs_client *client);
  */
 int vcs_client_dispatch(struct vcs_client *client, vcs_message_fn fn, void *arg);
 
-/* A fence request that this client has accepted. */
+/**
+ * struct vcs_fence_request - a fence request that this client has accepted
+ * @request: request ID
+ * @cookie: token that proves this client accepted the request
+ * @incarnation: incarnation of the target node
+ * @nodeid: ID of the target node
+ * @timeout_ms: time left to report the result
+ * @delay_ms: wait before fencing, so the target wins a fence race
+ * @need_power_off: storage fencing is not sufficient
+ * @cluster: cluster name
+ * @reason: why the node must be fenced
+ */
 struct vcs_fence_request {
 	uint64_t request;
-	uint64_t cookie;	/* token that proves this client accepted the request */
+	uint64_t cookie;
 	uint64_t incarnation;
 	uint32_t nodeid;
-	uint32_t timeout_ms;	/* time left to report the result */
-	uint32_t delay_ms;	/* wait before fencing, so the target wins a fence race */
-	bool need_power_off;	/* storage fencing is not sufficient */
+	uint32_t timeout_ms;
+	uint32_t delay_ms;
+	bool need_power_off;
 	char cluster[VCS_NAME_MAX + 1];
 	char reason[VCS_REASON_MAX + 1];
 };
@@ -774,8 +880,8 @@ int vcs_client_fence_done(struct vcs_client *client,
 			  const struct vcs_fence_request *accepted,
 			  enum vcs_fence_result result, const char *text);
 
-/*
- * Group: the API for user-space listeners.
+/**
+ * DOC: Groups: the API for user-space listeners
  *
  * Clients that register the same name, one on each node, form a group. Whenever a member joins,
  * leaves or fails, the group goes through a recovery: all members stop; once every failed node is
@@ -785,72 +891,97 @@ int vcs_client_fence_done(struct vcs_client *client,
 
 struct vcs_group;
 
+/**
+ * struct vcs_group_member - a current or departed member of a group
+ * @incarnation: incarnation of the node
+ * @joined_seq: recovery in which the member joined; 0 if unknown
+ * @nodeid: node ID
+ * @joined: the member joined after the last finished recovery
+ * @withdrawn: the member withdrew; its node may still be in the cluster
+ * @addr: cluster address with port 0; zeroed if unknown
+ */
 struct vcs_group_member {
 	uint64_t incarnation;
-	uint64_t joined_seq;	/* recovery in which the member joined; 0 if unknown */
+	uint64_t joined_seq;
 	uint32_t nodeid;
-	bool joined;		/* the member joined after the last finished recovery */
-	bool withdrawn;		/* the member withdrew; its node may still be in the cluster */
-	struct sockaddr_storage addr;	/* cluster address with port 0; zeroed if unknown */
+	bool joined;
+	bool withdrawn;
+	struct sockaddr_storage addr;
 };
 
-/* The membership change passed to start(), valid only during the callback. */
+/**
+ * struct vcs_group_change - the membership change passed to start()
+ * @recovery_seq: identifies the recovery on all members; always increases
+ * @local: ID of the local node
+ * @first: no recovery has finished yet, so the group does not know who used the resource before
+ * @nr_members: number of entries in @members
+ * @members: the members, sorted by node ID
+ * @nr_left: number of entries in @left
+ * @left: members that left cleanly; nothing to recover
+ * @nr_failed: number of entries in @failed
+ * @failed: failed members; they can no longer write
+ *
+ * Valid only during the callback. @left and @failed list the members that have departed since the
+ * last finished recovery.
+ */
 struct vcs_group_change {
-	uint64_t recovery_seq;	/* identifies the recovery on all members; always increases */
-	uint32_t local;		/* ID of the local node */
-	/* No recovery has finished yet, so the group does not know who used the resource before. */
+	uint64_t recovery_seq;
+	uint32_t local;
 	bool first;
 	size_t nr_members;
-	const struct vcs_group_member *members;	/* sorted by node ID */
-	/* Members that have departed since the last finished recovery. */
+	const struct vcs_group_member *members;
 	size_t nr_left;
-	const struct vcs_group_member *left;	/* members that left cleanly; nothing to recover */
+	const struct vcs_group_member *left;
 	size_t nr_failed;
-	const struct vcs_group_member *failed;	/* failed members; they can no longer write */
+	const struct vcs_group_member *failed;
 };
 
-/*
+/**
+ * struct vcs_group_ops - callbacks of a group member
+ * @size: ``sizeof(struct vcs_group_ops)``
+ * @stop: Do not start any more work that depends on the membership. Return 0, or return
+ *        -EINPROGRESS and call vcs_group_stopped() later. Do not wait for another node, which could
+ *        deadlock.
+ * @start: Called when all members have stopped. Perform recovery, then resume work. Return 0, or
+ *         return -EINPROGRESS and call vcs_group_done() later. If stop() is called before
+ *         vcs_group_done(), the recovery is aborted, and the next start() reports the same changes
+ *         again.
+ * @finish: Called when all members have completed start(). Optional.
+ * @message: Receive a message sent with vcs_group_send(). Optional.
+ * @evicted: The local node was evicted, and other members may take over its resources. Release
+ *           them, then call vcs_group_leave().
+ *
  * Called from vcs_group_dispatch(). A callback may call any function except vcs_group_dispatch()
  * and vcs_group_close().
  */
 struct vcs_group_ops {
-	size_t size;		/* sizeof(struct vcs_group_ops) */
-	/*
-	 * Do not start any more work that depends on the membership. Return 0, or return
-	 * -EINPROGRESS and call vcs_group_stopped() later. Do not wait for another node, which
-	 * could deadlock.
-	 */
+	size_t size;
 	int (*stop)(struct vcs_group *group, void *arg);
-	/*
-	 * Called when all members have stopped. Perform recovery, then resume work. Return 0, or
-	 * return -EINPROGRESS and call vcs_group_done() later. If stop() is called before
-	 * vcs_group_done(), the recovery is aborted, and the next start() reports the same changes
-	 * again.
-	 */
 	int (*start)(struct vcs_group *group, const struct vcs_group_change *change, void *arg);
-	/* Called when all members have completed start(). Optional. */
 	void (*finish)(struct vcs_group *group, uint64_t recovery_seq, void *arg);
-	/* Receive a message sent with vcs_group_send(). Optional. */
 	void (*message)(struct vcs_group *group, uint32_t nodeid,
 			const void *data, size_t len, void *arg);
-	/*
-	 * The local node was evicted, and other members may take over its resources. Release them,
-	 * then call vcs_group_leave().
-	 */
 	void (*evicted)(struct vcs_group *group, void *arg);
 };
 
-/*
- * Options for vcs_group_open(). @level and @storage_fence_ok must be the same on all nodes. Set
- * @self_fence to make the node reboot when it is evicted. A reboot is needed if the client cannot
- * stop its resource from writing back cached data, as with a mounted GFS2.
+/**
+ * struct vcs_group_options - options for vcs_group_open()
+ * @size: ``sizeof(struct vcs_group_options)``
+ * @level: groups at lower levels recover first
+ * @storage_fence_ok: members share only storage, so storage fencing is enough
+ * @timeout_ms: client timeout, at least 1000; 0 for the default of 10 s
+ * @start_clean: the member is clean until it calls vcs_group_set_dirty()
+ * @self_fence: reboot the node when it is evicted. This is needed if the client cannot stop its
+ *              resource from writing back cached data, as with a mounted GFS2.
+ *
+ * @level and @storage_fence_ok must be the same on all nodes.
  */
 struct vcs_group_options {
-	size_t size;		/* sizeof(struct vcs_group_options) */
-	enum vcs_level level;	/* groups at lower levels recover first */
-	bool storage_fence_ok;	/* members share only storage, so storage fencing is enough */
-	uint32_t timeout_ms;	/* client timeout, at least 1000; 0 for the default of 10 s */
-	bool start_clean;	/* the member is clean until it calls vcs_group_set_dirty() */
+	size_t size;
+	enum vcs_level level;
+	bool storage_fence_ok;
+	uint32_t timeout_ms;
+	bool start_clean;
 	bool self_fence;
 };
 
