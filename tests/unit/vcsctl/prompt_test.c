@@ -331,7 +331,7 @@ static int vcsctl(const struct vcsctl_cmd *cmd, const char *args, const char *in
 	joins = 0;
 	*left_names = '\0';
 	nr_dumps = 0;
-	snprintf(line, sizeof(line), "vcsctl %s", args);
+	snprintf(line, sizeof(line), "%s %s", __func__, args);
 	for (arg = strtok(line, " "); arg; arg = strtok(NULL, " "))
 		argv[argc++] = arg;
 	fputs(input, in);
