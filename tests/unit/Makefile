@@ -62,7 +62,7 @@ $(unit)/vcsctl/override_test: mocked += vcsctl_try_dump vcsctl_get_cluster nodel
 	icmp_find_reachable poll journal_activity_find distrust_lookup agent_run \
 	declared_off_add declared_off_lookup
 $(unit)/vcsctl/prompt_test: mocked += isatty icmp_probe_nodes icmp_find_reachable conf_locate \
-	override_verify_off override_verify_single_node module_missing_after_reboot
+	override_verify_off override_verify_single_node next_kernel_without_modules
 $(unit)/vcsctl/status_test: mocked += vcsctl_get_cluster vcsctl_try_dump vcsctl_print_json \
 	nodelist_get
 $(unit)/vcsctl/summary_test: mocked += node_label node_name

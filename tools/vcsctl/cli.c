@@ -56,7 +56,7 @@ int vcsctl_fail(enum vcsctl_exit code, const char *fmt, ...)
 	return code;
 }
 
-int vcsctl_flush(int code)
+int vcsctl_flush_stdout(int code)
 {
 	if (!fflush(stdout) && !ferror(stdout))
 		return code;

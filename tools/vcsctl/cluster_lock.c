@@ -46,7 +46,7 @@ static void lock_on_evicted(struct vcs_group *group, void *arg)
 	vcs_group_leave(group);
 }
 
-static void *lock_thread(void *arg)
+static void *lock_dispatch_thread(void *arg)
 {
 	struct cluster_lock *lock = arg;
 	struct pollfd fds[] = {
@@ -76,13 +76,14 @@ static int lock_acquire(struct cluster_lock *lock, const char *cluster, const ch
 				   "node %u is running \"vcsctl %s\"; try again when it has finished",
 				   lock->holder, name);
 	lock->release_fd = eventfd(0, EFD_CLOEXEC);
-	if (lock->release_fd >= 0 && !pthread_create(&lock->thread, NULL, lock_thread, lock))
+	if (lock->release_fd >= 0 &&
+	    !pthread_create(&lock->thread, NULL, lock_dispatch_thread, lock))
 		return VCSCTL_OK;
 	close(lock->release_fd);
 	return vcsctl_fail(VCSCTL_ERROR, "cannot start a thread for the cluster-wide lock");
 }
 
-static void lock_close(struct cluster_lock *lock)
+static void lock_leave_group(struct cluster_lock *lock)
 {
 	vcs_group_leave(lock->group);
 	vcs_group_close(lock->group);
@@ -106,7 +107,7 @@ int cluster_lock_try(struct cluster_lock *lock, const char *cluster, const char 
 		return vcsctl_fail_error(&e);
 	ret = lock_acquire(lock, cluster, name);
 	if (ret)
-		lock_close(lock);
+		lock_leave_group(lock);
 	return ret;
 }
 
@@ -117,5 +118,5 @@ void cluster_lock_release(struct cluster_lock *lock)
 	eventfd_write(lock->release_fd, 1);
 	pthread_join(lock->thread, NULL);
 	close(lock->release_fd);
-	lock_close(lock);
+	lock_leave_group(lock);
 }

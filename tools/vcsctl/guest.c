@@ -62,7 +62,7 @@ static const char *host_label(struct vcsctl *ctl, const json_t *guest_list, cons
 	return nodeid ? node_label(ctl, vcs_json_str(guest_list, "cluster"), nodeid) : "-";
 }
 
-static void guest_list_add_names(struct vcsctl *ctl, json_t *guest_list)
+static void guest_list_add_host_names(struct vcsctl *ctl, json_t *guest_list)
 {
 	const char *cluster = vcs_json_str(guest_list, "cluster");
 	json_t *object;
@@ -108,7 +108,7 @@ static void guest_add_row(struct vcsctl *ctl, struct table *rows, const json_t *
 	});
 }
 
-static void print_guests(struct vcsctl *ctl, const json_t *guest_list, const json_t *guests)
+static void guest_print_table(struct vcsctl *ctl, const json_t *guest_list, const json_t *guests)
 {
 	static const char *const titles[] = {
 		"GUEST", "TARGET", "STATE", "HOST", "PREFERS", ">MEMORY", "SINCE", "REASON",
@@ -135,7 +135,7 @@ static void guest_list_print(struct vcsctl *ctl, const json_t *guest_list)
 	size_t i;
 
 	if (json_array_size(guests))
-		print_guests(ctl, guest_list, guests);
+		guest_print_table(ctl, guest_list, guests);
 	else if (vcs_json_true(guest_list, "ready"))
 		puts("no managed guests; add one with \"vcsctl guest add GUEST\"");
 	else
@@ -155,7 +155,7 @@ static void guest_list_print(struct vcsctl *ctl, const json_t *guest_list)
 		puts("the list may be stale during a recovery; see \"vcsctl listener list\"");
 }
 
-static json_t *guest_find_host(const json_t *guest_list, int64_t nodeid)
+static json_t *guest_list_find_host(const json_t *guest_list, int64_t nodeid)
 {
 	json_t *host;
 	size_t i;
@@ -175,7 +175,7 @@ void guest_list_add_missing_hosts(struct vcsctl *ctl, json_t *guest_list)
 		return;
 	nodes = vcsctl_dump(ctl, VCS_CMD_GET_NODE, vcs_json_str(guest_list, "cluster"));
 	json_array_foreach(nodes, i, node)
-		if (!guest_find_host(guest_list, vcs_json_int(node, "nodeid")))
+		if (!guest_list_find_host(guest_list, vcs_json_int(node, "nodeid")))
 			json_array_append_new(json_object_get(guest_list, "hosts"),
 					      json_pack("{s:O, s:i, s:s}", "nodeid",
 							json_object_get(node, "nodeid"),
@@ -194,7 +194,7 @@ static int guest_list_main(struct vcsctl *ctl, int argc, char **argv)
 	ret = guest_request("list", "", 0, &guest_list);
 	if (!ret) {
 		guest_list_add_missing_hosts(ctl, guest_list);
-		guest_list_add_names(ctl, guest_list);
+		guest_list_add_host_names(ctl, guest_list);
 	}
 	if (!ret && ctl->json)
 		vcsctl_print_json(guest_list);
@@ -237,7 +237,7 @@ static int guest_wait_for_change(struct vcsctl *ctl, const char *name, bool is_r
 			break;
 		json_decref(guest_list);
 	}
-	guest_list_add_names(ctl, guest_list);
+	guest_list_add_host_names(ctl, guest_list);
 	if (!ret && !guest_change_is_done(guest, is_removed))
 		ret = vcsctl_fail(VCSCTL_TIMEOUT,
 				  "%s: timed out waiting for the change, but the operation continues; see \"vcsctl guest list\"",
@@ -261,7 +261,7 @@ static const char *guest_name_arg(const struct vcsctl *ctl, int argc, char **arg
 }
 
 /* Parse the options of "add" and "set". Returns the argument of --prefer, or NULL. */
-static const char *guest_prefer_option(struct vcsctl *ctl, int argc, char **argv)
+static const char *guest_parse_prefer_option(struct vcsctl *ctl, int argc, char **argv)
 {
 	static const struct option options[] = {
 		{ "prefer", required_argument, NULL, 'p' },
@@ -286,7 +286,8 @@ static int guest_resolve_host(struct vcsctl *ctl, const char *node, uint32_t *no
 }
 
 /* Send request @verb and wait for its effect. @prefer is a NODE argument, or NULL or "0". */
-static int guest_change(struct vcsctl *ctl, const char *verb, const char *name, const char *prefer)
+static int guest_request_change(struct vcsctl *ctl, const char *verb, const char *name,
+				const char *prefer)
 {
 	uint32_t nodeid = 0;
 	int ret = VCSCTL_OK;
@@ -299,9 +300,9 @@ static int guest_change(struct vcsctl *ctl, const char *verb, const char *name, 
 
 static int guest_add_main(struct vcsctl *ctl, int argc, char **argv)
 {
-	const char *prefer = guest_prefer_option(ctl, argc, argv);
+	const char *prefer = guest_parse_prefer_option(ctl, argc, argv);
 
-	return guest_change(ctl, "add", guest_name_arg(ctl, argc, argv), prefer);
+	return guest_request_change(ctl, "add", guest_name_arg(ctl, argc, argv), prefer);
 }
 
 const struct vcsctl_cmd cmd_guest_add = {
@@ -319,12 +320,12 @@ const struct vcsctl_cmd cmd_guest_add = {
 
 static int guest_set_main(struct vcsctl *ctl, int argc, char **argv)
 {
-	const char *prefer = guest_prefer_option(ctl, argc, argv);
+	const char *prefer = guest_parse_prefer_option(ctl, argc, argv);
 	const char *name = guest_name_arg(ctl, argc, argv);
 
 	if (!prefer)
 		vcsctl_usage(ctl, "specify --prefer NODE");
-	return guest_change(ctl, "prefer", name, prefer);
+	return guest_request_change(ctl, "prefer", name, prefer);
 }
 
 const struct vcsctl_cmd cmd_guest_set = {
@@ -339,7 +340,7 @@ const struct vcsctl_cmd cmd_guest_set = {
 static int guest_remove_main(struct vcsctl *ctl, int argc, char **argv)
 {
 	vcsctl_getopt(ctl, argc, argv, "", NULL);
-	return guest_change(ctl, "remove", guest_name_arg(ctl, argc, argv), NULL);
+	return guest_request_change(ctl, "remove", guest_name_arg(ctl, argc, argv), NULL);
 }
 
 const struct vcsctl_cmd cmd_guest_remove = {
@@ -398,14 +399,15 @@ static void drain_print_progress(struct vcsctl *ctl, const json_t *first, const 
 		puts("waiting for a host to join or leave; see \"vcsctl listener list\"");
 }
 
-static const char *local_unavailable_reason(const json_t *guest_list)
+static const char *local_host_unavailable_reason(const json_t *guest_list)
 {
-	return vcs_json_str(guest_find_host(guest_list, vcs_json_int(guest_list, "local_node")),
+	return vcs_json_str(guest_list_find_host(guest_list,
+						 vcs_json_int(guest_list, "local_node")),
 			    "unavailable_reason");
 }
 
 /* Prompt before shutting down guests that cannot migrate. The caller has already listed them. */
-static int confirm_shutdown(const char *refusal)
+static int confirm_guest_shutdown(const char *refusal)
 {
 	const char *input;
 	char line[16];
@@ -461,7 +463,7 @@ static int drain_begin(json_t **guest_list)
 	json_object_foreach(immobile, name, reason)
 		fprintf(stderr, "%s: %s\n", name, json_string_value(reason));
 	if (!ret && json_object_size(immobile))
-		ret = confirm_shutdown("drain cancelled");
+		ret = confirm_guest_shutdown("drain cancelled");
 	ret = ret ?: guest_request("drain", "", 0, guest_list);
 	json_object_foreach(immobile, name, reason)
 		ret = ret ?: guest_request("allow-shutdown", name, 0, NULL);
@@ -473,7 +475,7 @@ static int drain_begin(json_t **guest_list)
 	"the drain is incomplete; run this command again, or restart vcs-guestd to cancel it"
 
 /* Prompt to shut down guests that failed to migrate despite a successful dry run. */
-static int drain_prompt_blocked_guests(const json_t *guest_list)
+static int drain_prompt_guest_shutdown(const json_t *guest_list)
 {
 	const char *name, *message;
 	json_t *entry;
@@ -485,7 +487,7 @@ static int drain_prompt_blocked_guests(const json_t *guest_list)
 		message = vcs_json_str(guest_find(guest_list, name), "message");
 		fprintf(stderr, "%s: %s\n", name,
 			*message ? message : "no other host is available");
-		ret = confirm_shutdown(DRAIN_INCOMPLETE) ?:
+		ret = confirm_guest_shutdown(DRAIN_INCOMPLETE) ?:
 		      guest_request("allow-shutdown", name, 0, NULL);
 		if (ret)
 			return ret;
@@ -501,8 +503,8 @@ static int drain_guests(struct vcsctl *ctl, const char *cluster, bool forced)
 
 	if (!ret && !ctl->json)
 		printf("drain started; restart vcs-guestd to cancel it%s%s\n",
-		       *local_unavailable_reason(first) ? "; " : "",
-		       local_unavailable_reason(first));
+		       *local_host_unavailable_reason(first) ? "; " : "",
+		       local_host_unavailable_reason(first));
 	fflush(stdout);
 	before = json_incref(first);
 	while (!ret && cluster_has_listener(ctl, cluster, GUESTD_GROUP)) {
@@ -515,7 +517,7 @@ static int drain_guests(struct vcsctl *ctl, const char *cluster, bool forced)
 					  "drain cancelled because vcs-guestd restarted; run this command again");
 		if (!ctl->json)
 			drain_print_progress(ctl, first, before, now);
-		ret = ret ?: drain_prompt_blocked_guests(now);
+		ret = ret ?: drain_prompt_guest_shutdown(now);
 		json_decref(before);
 		before = now;
 	}
@@ -525,7 +527,7 @@ static int drain_guests(struct vcsctl *ctl, const char *cluster, bool forced)
 }
 
 /* Fail if the cluster would lose quorum without this node, which would block the moved guests. */
-static int check_quorum_survives(struct vcsctl *ctl, const char *name)
+static int check_quorum_after_leave(struct vcsctl *ctl, const char *name)
 {
 	struct vcs_error e;
 	json_t *cluster = vcsctl_get_cluster(ctl, name, &e);
@@ -544,9 +546,9 @@ static int check_quorum_survives(struct vcsctl *ctl, const char *name)
 }
 
 /* Warn if the kernel that boots next lacks the modules. On a terminal, also ask to continue. */
-static int check_next_kernel(bool forced)
+static int check_next_kernel_has_modules(bool forced)
 {
-	const char *release = module_missing_after_reboot(), *input;
+	const char *release = next_kernel_without_modules(), *input;
 	char line[16];
 
 	if (!release)
@@ -561,7 +563,8 @@ static int check_next_kernel(bool forced)
 }
 
 /* Take the drain lock, then check quorum. Two concurrent drains could together lose quorum. */
-static int drain_lock(struct vcsctl *ctl, const char *cluster, struct cluster_lock *lock)
+static int drain_lock_and_check_quorum(struct vcsctl *ctl, const char *cluster,
+				       struct cluster_lock *lock)
 {
 	int ret;
 
@@ -572,7 +575,7 @@ static int drain_lock(struct vcsctl *ctl, const char *cluster, struct cluster_lo
 	if (ret)
 		return ret;
 	sleep(DRAIN_SETTLE_S);
-	return check_quorum_survives(ctl, cluster);
+	return check_quorum_after_leave(ctl, cluster);
 }
 
 /* Release the drain lock and wait for its listener to unregister, since it would block a leave. */
@@ -599,7 +602,7 @@ static int drain_host(struct vcsctl *ctl, const char *cluster, bool forced)
 		return vcsctl_fail(VCSCTL_ERROR,
 				   "all managed guests have been moved, but a GFS2 filesystem is still in use; see \"virsh list\" and \"fuser -vm\"");
 	/* Check quorum again, because another node may have failed during the migrations. */
-	return forced ? VCSCTL_OK : check_quorum_survives(ctl, cluster);
+	return forced ? VCSCTL_OK : check_quorum_after_leave(ctl, cluster);
 }
 
 static int drain_main(struct vcsctl *ctl, int argc, char **argv)
@@ -616,9 +619,9 @@ static int drain_main(struct vcsctl *ctl, int argc, char **argv)
 	while (vcsctl_getopt(ctl, argc, argv, "f", options) != -1)
 		forced = true;
 	cluster = vcsctl_cluster_arg(ctl, argc, argv, 0);
-	ret = check_next_kernel(forced);
+	ret = check_next_kernel_has_modules(forced);
 	if (!ret && !forced)
-		ret = drain_lock(ctl, cluster, &lock);
+		ret = drain_lock_and_check_quorum(ctl, cluster, &lock);
 	ret = ret ?: drain_host(ctl, cluster, forced);
 	drain_unlock(ctl, cluster, &lock);
 	ret = ret ?: vcsctl_leave(ctl, cluster);

@@ -49,7 +49,7 @@ int vcsctl_call(struct vcsctl *ctl)
 	return VCSCTL_OK;
 }
 
-static void append_message(const struct vcs_message *message, void *arg)
+static void append_message_as_json(const struct vcs_message *message, void *arg)
 {
 	json_array_append_new(arg, vcs_json(message));
 }
@@ -70,7 +70,7 @@ static json_t *dump_with_retry(struct vcsctl *ctl, enum vcs_cmd cmd,
 			vcsctl_put(ctl, VCS_A_CLUSTER, cluster);
 		if (ended)
 			vcs_client_put_data(ctl->client, VCS_A_ENDED, NULL, 0);
-		ret = vcs_client_dump(ctl->client, append_message, array);
+		ret = vcs_client_dump(ctl->client, append_message_as_json, array);
 		if (!ret)
 			return array;
 		json_decref(array);
@@ -114,7 +114,7 @@ json_t *vcsctl_get_cluster(struct vcsctl *ctl, const char *cluster, struct vcs_e
 
 	vcsctl_begin(ctl, VCS_CMD_GET_CLUSTER);
 	vcsctl_put(ctl, VCS_A_CLUSTER, cluster);
-	if (!vcs_client_call(ctl->client, append_message, array))
+	if (!vcs_client_call(ctl->client, append_message_as_json, array))
 		object = json_incref(json_array_get(array, 0));
 	*e = *vcs_client_error(ctl->client);
 	json_decref(array);

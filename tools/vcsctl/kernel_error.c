@@ -85,7 +85,7 @@ int vcsctl_fail_error(const struct vcs_error *e)
 	case ENOPROTOOPT:
 		return vcsctl_fail(VCSCTL_ERROR,
 				   "vcs.ko is not available: %s",
-				   module_diagnose());
+				   module_diagnose_load_failure());
 	default:
 		return vcsctl_fail(VCSCTL_ERROR, "%s", text);
 	}

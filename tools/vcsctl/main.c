@@ -35,14 +35,14 @@ static const struct vcsctl_cmd *next_command(size_t *pos)
 }
 
 /* Returns the second word of the command's name, or "". */
-static const char *subcommand_of(const struct vcsctl_cmd *cmd)
+static const char *subcommand_name(const struct vcsctl_cmd *cmd)
 {
 	const char *space = strchr(cmd->name, ' ');
 
 	return space ? space + 1 : "";
 }
 
-static bool has_first_word(const struct vcsctl_cmd *cmd, const char *word)
+static bool command_starts_with(const struct vcsctl_cmd *cmd, const char *word)
 {
 	size_t len = strcspn(cmd->name, " ");
 
@@ -55,17 +55,17 @@ static const struct vcsctl_cmd *find_command(const char *word, const char *subco
 	const struct vcsctl_cmd *cmd;
 
 	for (size_t pos = 0; (cmd = next_command(&pos));)
-		if (has_first_word(cmd, word) && !strcmp(subcommand_of(cmd), subcommand))
+		if (command_starts_with(cmd, word) && !strcmp(subcommand_name(cmd), subcommand))
 			return cmd;
 	return NULL;
 }
 
-static bool is_noun(const char *word)
+static bool has_subcommands(const char *word)
 {
 	const struct vcsctl_cmd *cmd;
 
 	for (size_t pos = 0; (cmd = next_command(&pos));)
-		if (has_first_word(cmd, word) && *subcommand_of(cmd))
+		if (command_starts_with(cmd, word) && *subcommand_name(cmd))
 			return true;
 	return false;
 }
@@ -92,8 +92,8 @@ static void print_subcommands(const char *noun, FILE *out)
 
 	fprintf(out, "usage: vcsctl %s SUBCOMMAND [ARGUMENTS]\n\n", noun);
 	for (size_t pos = 0; (cmd = next_command(&pos));)
-		if (has_first_word(cmd, noun))
-			fprintf(out, "  %-8s  %s\n", subcommand_of(cmd), cmd->summary);
+		if (command_starts_with(cmd, noun))
+			fprintf(out, "  %-8s  %s\n", subcommand_name(cmd), cmd->summary);
 	fprintf(out, "\nRun \"vcsctl help %s SUBCOMMAND\" for details.\n", noun);
 }
 
@@ -107,7 +107,7 @@ static void print_subcommands(const char *noun, FILE *out)
 static int suggestion_rank(const struct vcsctl_cmd *cmd, const char *first, const char *second)
 {
 	enum { RANK_LIST = TYPO_UNRELATED, RANK_ANY, RANK_NOUN_OMITTED, RANKS_PER_TYPO };
-	const char *sub = subcommand_of(cmd);
+	const char *sub = subcommand_name(cmd);
 	int to_first = typo_distance(first, cmd->name, strcspn(cmd->name, " "));
 	int to_sub = typo_distance(first, sub, strlen(sub));
 	int rank = *sub ? typo_distance(second, sub, strlen(sub)) : 0;
@@ -125,7 +125,7 @@ static int suggestion_rank(const struct vcsctl_cmd *cmd, const char *first, cons
 static int fail_unknown_command(const char *first, const char *second)
 {
 	const struct vcsctl_cmd *cmd, *closest[NR_ENTRIES];
-	bool show_second = is_noun(first);
+	bool show_second = has_subcommands(first);
 	char hint[256] = "see \"vcsctl help\"";
 	int rank, best = INT_MAX;
 	size_t nr = 0, len = 0;
@@ -163,7 +163,7 @@ static int help_main(struct vcsctl *ctl, int argc, char **argv)
 	cmd = find_command(first, second) ?: find_command(first, "");
 	if (cmd)
 		vcsctl_print_help(cmd, stdout);
-	else if (is_noun(first) && !*second)
+	else if (has_subcommands(first) && !*second)
 		print_subcommands(first, stdout);
 	else
 		return fail_unknown_command(first, second);
@@ -221,14 +221,14 @@ static void print_version(void)
 }
 
 /* @argv[0] is the first argument after the program name. */
-static int dispatch(int argc, char **argv)
+static int dispatch_command(int argc, char **argv)
 {
 	const struct vcsctl_cmd *cmd = find_command(argv[0], "");
 	const char *next = argv[1] ?: "";
 
 	if (cmd)
 		return run_command(cmd, argc, argv);
-	if (is_noun(argv[0]))
+	if (has_subcommands(argv[0]))
 		return run_subcommand(argc, argv, next);
 	if (is_help_option(argv[0]))
 		return run_command(&cmd_help, argc, argv);
@@ -250,5 +250,5 @@ int main(int argc, char **argv)
 		return VCSCTL_USAGE;
 	}
 	vcsctl_detect_json_option(argc, argv);
-	return vcsctl_flush(dispatch(argc - 1, argv + 1));
+	return vcsctl_flush_stdout(dispatch_command(argc - 1, argv + 1));
 }

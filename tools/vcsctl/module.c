@@ -32,7 +32,7 @@ static const char *read_line(FILE *file, char *line, int len)
 }
 
 /* Run @command and store the last line of its output in @line. Returns true on success. */
-static bool run_command(const char *command, char *line, int len)
+static bool run_shell_command(const char *command, char *line, int len)
 {
 	FILE *file = popen(command, "re");
 	char next[256];
@@ -55,7 +55,7 @@ const char *module_installed_version(void)
 {
 	static char version[64];
 
-	run_command("/sbin/modinfo -F version vcs 2>/dev/null", version, sizeof(version));
+	run_shell_command("/sbin/modinfo -F version vcs 2>/dev/null", version, sizeof(version));
 	return version;
 }
 
@@ -66,11 +66,11 @@ bool modules_are_installed(const char *release)
 	snprintf(command, sizeof(command),
 		 "/sbin/modinfo -k '%s' vcs vcs_cman vcs_userbridge vcs_reserve >/dev/null 2>&1",
 		 release);
-	return run_command(command, line, sizeof(line));
+	return run_shell_command(command, line, sizeof(line));
 }
 
 /* Only the newest kernel is checked, because the boot loader boots it by default. */
-const char *module_missing_after_reboot(void)
+const char *next_kernel_without_modules(void)
 {
 	static char newest[NAME_MAX + 1];
 	struct utsname running;
@@ -105,7 +105,7 @@ const char *module_not_installed_text(const char *release)
 	return reason;
 }
 
-const char *module_diagnose(void)
+const char *module_diagnose_load_failure(void)
 {
 	static char reason[600];
 	struct utsname kernel;
@@ -114,7 +114,7 @@ const char *module_diagnose(void)
 	uname(&kernel);
 	if (!*module_installed_version())
 		return module_not_installed_text(kernel.release);
-	if (run_command("LC_ALL=C /sbin/modprobe vcs 2>&1", output, sizeof(output)))
+	if (run_shell_command("LC_ALL=C /sbin/modprobe vcs 2>&1", output, sizeof(output)))
 		snprintf(reason, sizeof(reason), "module vcs has just been loaded; try again");
 	else if (strstr(output, strerror(EKEYREJECTED)) || strstr(output, strerror(ENOKEY)))
 		snprintf(reason, sizeof(reason), "%s", SECURE_BOOT);

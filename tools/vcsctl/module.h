@@ -8,12 +8,12 @@
 /* Whether all cluster modules are installed for this kernel release. */
 bool modules_are_installed(const char *release);
 /* Returns the release of the newest kernel if it is not running and lacks the modules, or NULL. */
-const char *module_missing_after_reboot(void);
+const char *next_kernel_without_modules(void);
 /* Return the version of the loaded or the installed module, or "" if there is none. */
 const char *module_loaded_version(void);
 const char *module_installed_version(void);
 /* Explain why the module is not loaded, and how to fix that. */
-const char *module_diagnose(void);
+const char *module_diagnose_load_failure(void);
 /* Explain that the module is not installed for @release, and how to fix that. */
 const char *module_not_installed_text(const char *release);
 

@@ -33,7 +33,7 @@ struct node_directory {
 	struct known_node *nodes;
 };
 
-static void *check_allocation(void *memory)
+static void *exit_if_out_of_memory(void *memory)
 {
 	if (!memory)
 		exit(vcsctl_fail(VCSCTL_ERROR, "out of memory"));
@@ -41,14 +41,14 @@ static void *check_allocation(void *memory)
 }
 
 /* Returns the entry for @nodeid, after adding one without a name if necessary. */
-static struct known_node *directory_node(struct node_directory *dir, uint32_t nodeid)
+static struct known_node *directory_find_or_add(struct node_directory *dir, uint32_t nodeid)
 {
 	struct known_node **link = &dir->nodes, *node;
 
 	for (; *link; link = &(*link)->next)
 		if ((*link)->nodeid == nodeid)
 			return *link;
-	node = check_allocation(calloc(1, sizeof(*node)));
+	node = exit_if_out_of_memory(calloc(1, sizeof(*node)));
 	node->nodeid = nodeid;
 	snprintf(node->label, sizeof(node->label), "node %u", nodeid);
 	strcpy(node->label_with_id, node->label);
@@ -56,7 +56,7 @@ static struct known_node *directory_node(struct node_directory *dir, uint32_t no
 	return node;
 }
 
-static void set_name(struct known_node *node, const char *name)
+static void known_node_set_name(struct known_node *node, const char *name)
 {
 	if (!name || !*name)
 		return;
@@ -73,8 +73,8 @@ static void directory_add_conf(struct node_directory *dir, const struct conf *co
 	struct known_node *node;
 
 	for (from = conf->nodes; from < conf->nodes + conf->nr_nodes; from++) {
-		node = directory_node(dir, from->nodeid);
-		set_name(node, from->name);
+		node = directory_find_or_add(dir, from->nodeid);
+		known_node_set_name(node, from->name);
 		conf_format_address(from->family, &from->addr, node->address,
 				    sizeof(node->address));
 	}
@@ -105,15 +105,16 @@ static void directory_add_nodelist(struct node_directory *dir, const struct node
 	struct known_node *node;
 
 	nodelist_for_each(from, nodelist) {
-		node = directory_node(dir, from->nodeid);
+		node = directory_find_or_add(dir, from->nodeid);
 		node->is_tombstone = from->state == VCS_NODELIST_TOMBSTONE;
-		set_name(node,
-			 json_string_value(nodelist_user_data_get(nodelist, from->nodeid, "name")));
+		known_node_set_name(node,
+				    json_string_value(nodelist_user_data_get(nodelist, from->nodeid,
+									     "name")));
 		conf_format_address(from->family, &from->addr, node->address,
 				    sizeof(node->address));
 	}
 	for (size_t i = 0; i < conf->nr_nodes; i++)
-		directory_node(dir, conf->nodes[i].nodeid)->conflicting_id =
+		directory_find_or_add(dir, conf->nodes[i].nodeid)->conflicting_id =
 			find_conflicting_id(nodelist, &conf->nodes[i]);
 }
 
@@ -146,8 +147,8 @@ static struct node_directory *directory_get(struct vcsctl *ctl, const char *clus
 	for (dir = ctl->node_directories; dir; dir = dir->next)
 		if (!strcmp(dir->key, cluster))
 			return dir;
-	dir = check_allocation(calloc(1, sizeof(*dir)));
-	dir->key = check_allocation(strdup(cluster));
+	dir = exit_if_out_of_memory(calloc(1, sizeof(*dir)));
+	dir->key = exit_if_out_of_memory(strdup(cluster));
 	dir->next = ctl->node_directories;
 	ctl->node_directories = dir;
 	directory_load(ctl, dir);
@@ -156,19 +157,19 @@ static struct node_directory *directory_get(struct vcsctl *ctl, const char *clus
 
 const char *node_name(struct vcsctl *ctl, const char *cluster, uint32_t nodeid)
 {
-	const char *name = directory_node(directory_get(ctl, cluster), nodeid)->name;
+	const char *name = directory_find_or_add(directory_get(ctl, cluster), nodeid)->name;
 
 	return *name ? name : NULL;
 }
 
 const char *node_label(struct vcsctl *ctl, const char *cluster, uint32_t nodeid)
 {
-	return directory_node(directory_get(ctl, cluster), nodeid)->label;
+	return directory_find_or_add(directory_get(ctl, cluster), nodeid)->label;
 }
 
 const char *node_label_with_id(struct vcsctl *ctl, const char *cluster, uint32_t nodeid)
 {
-	return directory_node(directory_get(ctl, cluster), nodeid)->label_with_id;
+	return directory_find_or_add(directory_get(ctl, cluster), nodeid)->label_with_id;
 }
 
 void node_set_json_name(struct vcsctl *ctl, const char *cluster, json_t *object,
@@ -231,8 +232,8 @@ static bool normalize_address(const char *text, char *address)
 }
 
 /* Members count too: there may be no nodelist, and a new address applies from the next join. */
-static void match_address(struct vcsctl *ctl, const struct node_directory *dir,
-			  const char *address, struct matches *matches)
+static void match_nodes_by_address(struct vcsctl *ctl, const struct node_directory *dir,
+				   const char *address, struct matches *matches)
 {
 	struct vcs_error e;
 	json_t *members = vcsctl_try_dump(ctl, VCS_CMD_GET_NODE, dir->cluster, &e), *member;
@@ -251,7 +252,7 @@ static void match_address(struct vcsctl *ctl, const struct node_directory *dir,
 }
 
 /* "node1" matches "node1.example.org", but not the reverse, which could be another host. */
-static bool has_name(const struct known_node *node, const char *text)
+static bool known_node_has_name(const struct known_node *node, const char *text)
 {
 	size_t len = strlen(text);
 
@@ -259,12 +260,13 @@ static bool has_name(const struct known_node *node, const char *text)
 	       (!node->name[len] || node->name[len] == '.');
 }
 
-static void match_name(const struct node_directory *dir, const char *text, struct matches *matches)
+static void match_nodes_by_name(const struct node_directory *dir, const char *text,
+				struct matches *matches)
 {
 	const struct known_node *node;
 
 	for (node = dir->nodes; node; node = node->next) {
-		if (node->is_tombstone || !has_name(node, text))
+		if (node->is_tombstone || !known_node_has_name(node, text))
 			continue;
 		matches_add(matches, node->nodeid);
 		/* NAME.conf disagrees with the running cluster about the ID of this host. */
@@ -283,9 +285,9 @@ int node_resolve(struct vcsctl *ctl, const char *cluster, const char *text, uint
 	if (text_number(text, 1, UINT32_MAX, &number))
 		matches_add(&matches, number);
 	if (normalize_address(text, address))
-		match_address(ctl, dir, address, &matches);
+		match_nodes_by_address(ctl, dir, address, &matches);
 	else
-		match_name(dir, text, &matches);
+		match_nodes_by_name(dir, text, &matches);
 	if (!matches.first)
 		return vcsctl_fail(VCSCTL_UNKNOWN,
 				   "%s has no node \"%.80s\"; specify a name, address or node ID from \"vcsctl node list\"",
@@ -298,10 +300,10 @@ int node_resolve(struct vcsctl *ctl, const char *cluster, const char *text, uint
 	return VCSCTL_OK;
 }
 
-int node_prompt(struct vcsctl *ctl, const char *cluster, uint32_t nodeid, const char *verb,
-		const char *done)
+int node_prompt_confirm(struct vcsctl *ctl, const char *cluster, uint32_t nodeid, const char *verb,
+			const char *done)
 {
-	const struct known_node *node = directory_node(directory_get(ctl, cluster), nodeid);
+	const struct known_node *node = directory_find_or_add(directory_get(ctl, cluster), nodeid);
 	char line[NAME_SIZE + 2], prompt[64], id[16];
 	const char *input;
 
@@ -311,7 +313,7 @@ int node_prompt(struct vcsctl *ctl, const char *cluster, uint32_t nodeid, const 
 	input = vcsctl_prompt(prompt, line, sizeof(line));
 	if (!input)
 		return vcsctl_fail(VCSCTL_ERROR, "not %s: no input", done);
-	if (strcmp(input, id) && !has_name(node, input))
+	if (strcmp(input, id) && !known_node_has_name(node, input))
 		return vcsctl_fail(VCSCTL_ERROR, "not %s: got \"%s\", expected %s%s%s", done,
 				   input, node->name, *node->name ? " or " : "", id);
 	return VCSCTL_OK;

@@ -38,7 +38,7 @@ int node_resolve(struct vcsctl *ctl, const char *cluster, const char *text, uint
  * Make the user type the node's name or ID. @verb and @done are the action and its past participle,
  * such as "fence it" and "fenced". Returns an exit code.
  */
-int node_prompt(struct vcsctl *ctl, const char *cluster, uint32_t nodeid, const char *verb,
-		const char *done);
+int node_prompt_confirm(struct vcsctl *ctl, const char *cluster, uint32_t nodeid, const char *verb,
+			const char *done);
 
 #endif

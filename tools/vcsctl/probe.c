@@ -305,7 +305,7 @@ static bool udp_port_is_in_use(int family, in_port_t port)
 	return in_use;
 }
 
-static bool heartbeat_receive(int fd, char *address, size_t len)
+static bool heartbeat_read_sender(int fd, char *address, size_t len)
 {
 	struct sockaddr_storage from;
 	union raw_header udp;
@@ -326,8 +326,8 @@ bool cluster_detect_heartbeat(char *address, size_t len)
 	bool found = false;
 
 	while (!found && (now = now_ms()) < end && poll(fds, 2, end - now) > 0)
-		found = heartbeat_receive(fds[0].fd, address, len) ||
-			heartbeat_receive(fds[1].fd, address, len);
+		found = heartbeat_read_sender(fds[0].fd, address, len) ||
+			heartbeat_read_sender(fds[1].fd, address, len);
 	close(fds[0].fd);
 	close(fds[1].fd);
 	return found;
@@ -385,7 +385,7 @@ void tagged_ping_send(const struct sockaddr_storage *from, const struct sockaddr
 #define TCP_FLAGS_OFFSET	10	/* offset of the 32-bit word whose last byte is the flags */
 #define DLM_PROBE_RETRY_MS	400
 
-static void dlm_probe_parse_cluster(const struct vcs_message *message, void *arg)
+static void dlm_probe_parse_local_nodeid(const struct vcs_message *message, void *arg)
 {
 	struct dlm_probe *probe = arg;
 
@@ -413,7 +413,7 @@ bool dlm_probe_init(struct dlm_probe *probe, struct vcs_client *client, const ch
 	memset(probe, 0, sizeof(*probe));
 	vcs_client_begin(client, VCS_CMD_GET_CLUSTER);
 	vcs_client_put_string(client, VCS_A_CLUSTER, cluster);
-	if (vcs_client_call(client, dlm_probe_parse_cluster, probe))
+	if (vcs_client_call(client, dlm_probe_parse_local_nodeid, probe))
 		return false;
 	vcs_client_begin(client, VCS_CMD_GET_NODE);
 	vcs_client_put_string(client, VCS_A_CLUSTER, cluster);
@@ -480,7 +480,7 @@ void dlm_probe_test_inbound(struct dlm_probe *probe, unsigned int ms)
 }
 
 /* Respond to a probe request with a SYN and a ping, but only if the sender is a member. */
-static void responder_handle_request(int fd, const char *cluster)
+static void dlm_responder_handle_request(int fd, const char *cluster)
 {
 	struct sockaddr_storage from;
 	struct vcs_client *client;
@@ -498,7 +498,7 @@ static void responder_handle_request(int fd, const char *cluster)
 					 NULL, 0);
 }
 
-static void *responder_thread(void *cluster)
+static void *dlm_responder_thread(void *cluster)
 {
 	struct pollfd fds[] = {
 		{ .fd = tagged_ping_open(AF_INET, PING_REQUEST, 0), .events = POLLIN },
@@ -507,8 +507,8 @@ static void *responder_thread(void *cluster)
 
 	for (;;) {
 		poll(fds, 2, -1);
-		responder_handle_request(fds[0].fd, cluster);
-		responder_handle_request(fds[1].fd, cluster);
+		dlm_responder_handle_request(fds[0].fd, cluster);
+		dlm_responder_handle_request(fds[1].fd, cluster);
 		poll(NULL, 0, RESPONDER_PAUSE_MS);
 	}
 	return NULL;
@@ -521,6 +521,6 @@ void dlm_probe_start_responder(const char *cluster)
 	pthread_t thread;
 
 	snprintf(name, sizeof(name), "%s", cluster);
-	if (!pthread_create(&thread, NULL, responder_thread, name))
+	if (!pthread_create(&thread, NULL, dlm_responder_thread, name))
 		pthread_detach(thread);
 }

@@ -36,7 +36,7 @@ struct run_state {
 	bool evicted;
 };
 
-static int on_start(struct vcs_group *group, const struct vcs_group_change *change, void *arg)
+static int run_on_start(struct vcs_group *group, const struct vcs_group_change *change, void *arg)
 {
 	struct run_state *run = arg;
 	uint32_t nodeid = group_oldest_member(change);
@@ -55,14 +55,14 @@ static int on_start(struct vcs_group *group, const struct vcs_group_change *chan
 }
 
 /* Nothing needs to stop: no other node starts the command until this node has left or is fenced. */
-static int on_stop(struct vcs_group *group, void *arg)
+static int run_on_stop(struct vcs_group *group, void *arg)
 {
 	(void)group;
 	(void)arg;
 	return 0;
 }
 
-static void on_evicted(struct vcs_group *group, void *arg)
+static void run_on_evicted(struct vcs_group *group, void *arg)
 {
 	struct run_state *run = arg;
 
@@ -128,7 +128,7 @@ static int command_wait(const struct run_state *run)
 				   SIGNALLED + WTERMSIG(status);
 }
 
-static void on_signal(struct run_state *run, int fd)
+static void run_on_signal(struct run_state *run, int fd)
 {
 	struct signalfd_siginfo info;
 
@@ -158,18 +158,18 @@ static void run_event_loop(struct run_state *run, int signals, int ended)
 			kill(run->reaper, SUBREAPER_SIGKILL);
 		}
 		if (poll(fds, 3, -1) > 0 && fds[1].revents)
-			on_signal(run, signals);
+			run_on_signal(run, signals);
 	}
 }
 
-static int run_command(struct run_state *run)
+static int run_command_in_group(struct run_state *run)
 {
 	static const struct vcs_group_options options = {
 		.size = sizeof(options), .level = VCS_LEVEL_USER, .start_clean = true,
 	};
 	static const struct vcs_group_ops ops = {
-		.size = sizeof(ops), .stop = on_stop, .start = on_start,
-		.evicted = on_evicted,
+		.size = sizeof(ops), .stop = run_on_stop, .start = run_on_start,
+		.evicted = run_on_evicted,
 	};
 	int signals, ended, ret;
 	struct vcs_error e;
@@ -228,7 +228,7 @@ static int run_main(struct vcsctl *ctl, int argc, char **argv)
 	if (at >= argc - 1)
 		vcsctl_usage(ctl, "missing command after --");
 	run.cluster = vcsctl_cluster_arg(ctl, at, argv, 0);
-	return run_command(&run);
+	return run_command_in_group(&run);
 }
 
 const struct vcsctl_cmd cmd_run = {

@@ -8,7 +8,7 @@
 #define SHORT_WORD_MAX		5	/* a word of up to this length tolerates only one error */
 
 /* Whether at most @edits insertions, deletions, substitutions or swaps turn @a into [@b, @end). */
-static bool is_within(const char *a, const char *b, const char *end, int edits)
+static bool edit_distance_is_within(const char *a, const char *b, const char *end, int edits)
 {
 	while (*a && b < end && *a == *b) {
 		a++;
@@ -18,10 +18,12 @@ static bool is_within(const char *a, const char *b, const char *end, int edits)
 		return strlen(a) + (end - b) <= (size_t)edits;
 	if (!edits--)
 		return false;
-	if (b + 1 < end && a[0] == b[1] && a[1] == b[0] && is_within(a + 2, b + 2, end, edits))
+	if (b + 1 < end && a[0] == b[1] && a[1] == b[0] &&
+	    edit_distance_is_within(a + 2, b + 2, end, edits))
 		return true;
-	return is_within(a + 1, b, end, edits) || is_within(a, b + 1, end, edits) ||
-	       is_within(a + 1, b + 1, end, edits);
+	return edit_distance_is_within(a + 1, b, end, edits) ||
+	       edit_distance_is_within(a, b + 1, end, edits) ||
+	       edit_distance_is_within(a + 1, b + 1, end, edits);
 }
 
 int typo_distance(const char *typed, const char *word, size_t len)
@@ -33,7 +35,7 @@ int typo_distance(const char *typed, const char *word, size_t len)
 	if (typed_len >= ABBREVIATION_MIN && typed_len < len && !strncmp(typed, word, typed_len))
 		return 1;
 	for (int edits = 0; edits <= (len > SHORT_WORD_MAX ? 2 : 1); edits++)
-		if (is_within(typed, word, word + len, edits))
+		if (edit_distance_is_within(typed, word, word + len, edits))
 			return edits;
 	return TYPO_UNRELATED;
 }

@@ -70,7 +70,7 @@ int vcsctl_fail(enum vcsctl_exit code, const char *fmt, ...)
 /* Scan @argv for --json before parsing, so that all usage errors are also reported as JSON. */
 void vcsctl_detect_json_option(int argc, char **argv);
 /* Flush stdout. Returns @code, or VCSCTL_ERROR if @code is 0 and output was lost. */
-int vcsctl_flush(int code);
+int vcsctl_flush_stdout(int code);
 /* Like vcsctl_fail(), for an error from libvcs. The exit code is derived from the errno. */
 int vcsctl_fail_error(const struct vcs_error *e);
 /* Replace the UAPI identifiers in a kernel error message with their vcsctl equivalents. */
@@ -129,7 +129,7 @@ const char *vcsctl_incarnation_text(const json_t *object);
 int64_t vcsctl_votes_if_quorum_lost(const json_t *cluster, const json_t *node);
 
 /* Print the first lines of "vcsctl status": the state, the quorum and the wait cause. */
-void vcsctl_print_status(struct vcsctl *ctl, json_t *cluster);
+void vcsctl_print_brief_status(struct vcsctl *ctl, json_t *cluster);
 
 /* Describes what vcsctl_wait() waits for. */
 struct vcsctl_wait_spec {

@@ -132,7 +132,7 @@ static int wait_fail_timeout(struct wait_state *wait)
 }
 
 /* Sleep until an event arrives or it is time to poll. Returns false on timeout or error. */
-static bool wait_sleep(struct wait_state *wait, int64_t end)
+static bool wait_for_event(struct wait_state *wait, int64_t end)
 {
 	const struct vcsctl_wait_spec *spec = wait->spec;
 	bool soon = spec->on_wakeup && spec->on_wakeup(wait->ctl, spec->arg);
@@ -171,6 +171,6 @@ int vcsctl_wait(struct vcsctl *ctl, const struct vcsctl_wait_spec *spec)
 			wait.gap = false;
 			wait_poll_state(&wait);
 		}
-	} while (wait.code < 0 && wait_sleep(&wait, end));
+	} while (wait.code < 0 && wait_for_event(&wait, end));
 	return wait.code < 0 ? wait_fail_timeout(&wait) : wait.code;
 }

@@ -49,7 +49,7 @@ const char *check_node_arg(struct check *check, uint32_t nodeid)
 	return node_name(check->ctl, check->conf->path, nodeid) ?: digits;
 }
 
-static int check_all(struct vcsctl *ctl, const struct conf *conf)
+static int check_run_all(struct vcsctl *ctl, const struct conf *conf)
 {
 	struct check check = { .ctl = ctl, .conf = conf };
 
@@ -67,7 +67,7 @@ static int check_all(struct vcsctl *ctl, const struct conf *conf)
 	check_guests(&check);
 	check_host(&check);
 	check_files(&check);
-	check_compare_nodes(&check);
+	check_config_consistency(&check);
 	if (ctl->json)
 		vcsctl_print_json(check.results);
 	json_decref(check.cluster);
@@ -83,7 +83,7 @@ static int check_main(struct vcsctl *ctl, int argc, char **argv)
 	vcsctl_getopt(ctl, argc, argv, "", NULL);
 	vcsctl_check_max_args(ctl, argc, argv, 1);
 	conf_locate(&conf, argv[optind]);
-	ret = conf_load(&conf) ?: check_all(ctl, &conf);
+	ret = conf_load(&conf) ?: check_run_all(ctl, &conf);
 	conf_free(&conf);
 	return ret;
 }

@@ -38,6 +38,6 @@ void check_dlm(struct check *check);
 void check_guests(struct check *check);
 void check_host(struct check *check);
 void check_files(struct check *check);
-void check_compare_nodes(struct check *check);
+void check_config_consistency(struct check *check);
 
 #endif

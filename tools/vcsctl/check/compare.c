@@ -24,7 +24,7 @@ static const char *const item_descriptions[NR_CONFIG_ITEMS] = {
 	[CONFIG_ITEM_PASSWORDS] = "different passwords",
 };
 
-static const char *item_path(const struct conf *conf, enum config_item item)
+static const char *config_item_path(const struct conf *conf, enum config_item item)
 {
 	if (item == CONFIG_ITEM_KEY)
 		return conf->key_path;
@@ -50,7 +50,7 @@ static void report_difference(struct check *check, const struct compared_nodes *
 	enum check_status status = item == CONFIG_ITEM_PASSWORDS ? CHECK_WARN : CHECK_FAIL;
 	const char *source = check_node_label(check, nodes->nodeids[result->reference]);
 	const char *name = check_node_label(check, nodes->nodeids[i]);
-	const char *path = item_path(check->conf, item);
+	const char *path = config_item_path(check->conf, item);
 	const char *next = item == CONFIG_ITEM_KEY ? "; fence.conf was not compared" : "";
 
 	if (item == CONFIG_ITEM_VERSION)
@@ -73,8 +73,8 @@ static void report_difference(struct check *check, const struct compared_nodes *
 }
 
 /* Report each node on which @item differs. Returns true if there is none. */
-static bool compare_item(struct check *check, const struct compared_nodes *nodes,
-			 enum config_item item)
+static bool compare_config_item(struct check *check, const struct compared_nodes *nodes,
+				enum config_item item)
 {
 	struct digest_comparison result;
 	char others[NODE_NAMES_SIZE] = "";
@@ -94,7 +94,7 @@ static bool compare_item(struct check *check, const struct compared_nodes *nodes
 	return same;
 }
 
-static void compare_nodes(struct check *check, const struct compared_nodes *nodes)
+static void compare_node_configs(struct check *check, const struct compared_nodes *nodes)
 {
 	const struct config_digest *first = nodes->digests;
 	char names[NODE_NAMES_SIZE] = "";
@@ -103,7 +103,7 @@ static void compare_nodes(struct check *check, const struct compared_nodes *node
 	size_t i;
 
 	for (item = 0; item < NR_CONFIG_ITEMS; item++)
-		same &= compare_item(check, nodes, item);
+		same &= compare_config_item(check, nodes, item);
 	if (!same || nodes->nr < 2)
 		return;
 	for (i = 0; i < nodes->nr; i++)
@@ -113,7 +113,7 @@ static void compare_nodes(struct check *check, const struct compared_nodes *node
 		     "; without a cluster key, fence passwords are not compared" : "");
 }
 
-void check_compare_nodes(struct check *check)
+void check_config_consistency(struct check *check)
 {
 	struct compared_nodes nodes = { 0 };
 	struct digest_exchange exchange;
@@ -144,7 +144,7 @@ void check_compare_nodes(struct check *check)
 		nodes.nodeids[nodes.nr] = peer->nodeid;
 		nodes.digests[nodes.nr++] = peer->digest;
 	}
-	compare_nodes(check, &nodes);
+	compare_node_configs(check, &nodes);
 	if (*silent)
 		check_report(check, CHECK_WARN, "config",
 			     "could not compare with %s: no reply; check that vcs@%s is running there, and that the firewalls allow ping in both directions",

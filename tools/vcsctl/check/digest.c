@@ -96,8 +96,8 @@ static void digest_add_device(struct digest_builder *builder, const struct targe
 	}
 }
 
-static void digest_add_target(struct digest_builder *builder, const struct config *config,
-			      const char *cluster, uint32_t nodeid)
+static void digest_add_fence_target(struct digest_builder *builder, const struct config *config,
+				    const char *cluster, uint32_t nodeid)
 {
 	struct target *target = config_target(config, cluster, nodeid);
 	size_t i;
@@ -119,11 +119,11 @@ static void digest_add_fence_conf(struct digest_builder *builder, const struct c
 	digest_add(builder, CONFIG_ITEM_DEVICES, "serves %d", config_serves(config, conf->cluster));
 	digest_add(builder, CONFIG_ITEM_PASSWORDS, "passwords");
 	/* Node ID 0 selects [default]. */
-	digest_add_target(builder, config, conf->cluster, 0);
+	digest_add_fence_target(builder, config, conf->cluster, 0);
 	for (node = config->nodes; node < config->nodes + config->nr_nodes; node++)
 		if (node == (config_find_section(config, conf->cluster, node->nodeid) ?:
 			     config_find_section(config, NULL, node->nodeid)))
-			digest_add_target(builder, config, conf->cluster, node->nodeid);
+			digest_add_fence_target(builder, config, conf->cluster, node->nodeid);
 	config_free(config);
 }
 
@@ -143,8 +143,8 @@ void config_digest_compute(struct config_digest *digest, const struct conf *conf
 }
 
 /* Set result->matches to DIGEST_SAME for the nodes on which @item can be compared. */
-static void select_comparable(const struct config_digest *digests, size_t nr, enum config_item item,
-			      struct digest_comparison *result)
+static void mark_comparable_nodes(const struct config_digest *digests, size_t nr,
+				  enum config_item item, struct digest_comparison *result)
 {
 	size_t i;
 
@@ -171,7 +171,7 @@ void config_digest_compare(const struct config_digest *digests, size_t nr, enum 
 	size_t most = 0, count, i, j;
 	uint64_t reference = 0;
 
-	select_comparable(digests, nr, item, result);
+	mark_comparable_nodes(digests, nr, item, result);
 	result->reference = 0;
 	result->tie = false;
 	for (i = 0; i < nr; i++) {

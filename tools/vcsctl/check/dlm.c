@@ -25,7 +25,7 @@ static void check_report_blocked_port(struct check *check, const char *subject,
 		     REACH_PORT, host, problem);
 }
 
-static void check_dlm_ports(struct check *check, const struct dlm_probe *probe)
+static void check_report_dlm_ports(struct check *check, const struct dlm_probe *probe)
 {
 	size_t nr_open = 0, i;
 	const char *subject;
@@ -96,5 +96,5 @@ void check_dlm(struct check *check)
 		return;
 	}
 	dlm_probe_test_inbound(&probe, DLM_PROBE_MS);
-	check_dlm_ports(check, &probe);
+	check_report_dlm_ports(check, &probe);
 }

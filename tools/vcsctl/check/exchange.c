@@ -122,7 +122,7 @@ static void exchange_receive_reply(struct digest_exchange *exchange, int fd)
 	}
 }
 
-static void exchange_attempt(struct digest_exchange *exchange, struct pollfd fds[2])
+static void exchange_query_pending_peers(struct digest_exchange *exchange, struct pollfd fds[2])
 {
 	uint64_t end = now_ms() + QUERY_ATTEMPT_MS, now;
 	const struct digest_peer *peer;
@@ -148,7 +148,7 @@ int digest_exchange_query(struct digest_exchange *exchange)
 		return -errno;
 	fds[1].fd = tagged_ping_open(AF_INET6, PING_DIGEST_REPLY, sizeof(struct digest_reply));
 	for (attempt = 0; attempt < QUERY_ATTEMPTS; attempt++)
-		exchange_attempt(exchange, fds);
+		exchange_query_pending_peers(exchange, fds);
 	close(fds[0].fd);
 	close(fds[1].fd);
 	return 0;
@@ -178,7 +178,7 @@ static void responder_send_reply(const struct responder *responder, bool conf_va
 }
 
 /* Respond to a query, but only if the sender is a member or is listed in NAME.conf. */
-static void responder_handle_query(struct responder *responder, int fd)
+static void digest_responder_handle_query(struct responder *responder, int fd)
 {
 	struct digest_exchange *exchange = &responder->exchange;
 	char error[INI_FILE_ERROR_MAX];
@@ -213,8 +213,8 @@ static void *digest_responder_thread(void *responder)
 
 	for (;;) {
 		poll(fds, 2, -1);
-		responder_handle_query(responder, fds[0].fd);
-		responder_handle_query(responder, fds[1].fd);
+		digest_responder_handle_query(responder, fds[0].fd);
+		digest_responder_handle_query(responder, fds[1].fd);
 		poll(NULL, 0, RESPONDER_PAUSE_MS);
 	}
 	return NULL;

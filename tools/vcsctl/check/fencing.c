@@ -12,7 +12,7 @@
 #include "vcsctl/status/status.h"
 #include "check.h"
 
-static void check_unfence_method(void *check, const char *state, const char *line)
+static void check_report_unfence_state(void *check, const char *state, const char *line)
 {
 	enum check_status status = !strcmp(state, "complete") ? CHECK_OK :
 				   !strcmp(state, "degraded") ? CHECK_WARN : CHECK_FAIL;
@@ -42,7 +42,9 @@ void check_unfencing(struct check *check)
 	if (!check->cluster)
 		return;
 	if (strcmp(vcs_json_str(check->cluster, "state"), "left"))
-		unfence_report_methods(check->ctl, check->cluster, check_unfence_method, check);
+		unfence_for_each_method(check->ctl, check->cluster, check_report_unfence_state,
+					check)
+			;
 	snprintf(pattern, sizeof(pattern), "/sys/fs/gfs2/%s:*/id", check->conf->cluster);
 	if (glob(pattern, 0, NULL, &ids))
 		return;
@@ -124,7 +126,7 @@ static void check_report_fence_device(void *arg, const struct device_status *res
 		     "fence device%s%s: %s%s", name ? " " : "", name ?: "", result->text, advice);
 }
 
-static void check_fence_targets(struct check *check, const struct config *config)
+static void check_fence_devices(struct check *check, const struct config *config)
 {
 	const struct conf *conf = check->conf;
 	struct target **targets = calloc(conf->nr_nodes + 1, sizeof(*targets));
@@ -190,7 +192,7 @@ void check_fence(struct check *check)
 	check_fence_daemon(check);
 	check_fence_cluster_scope(check, config);
 	if (config_serves(config, check->conf->cluster))
-		check_fence_targets(check, config);
+		check_fence_devices(check, config);
 	else
 		check_report(check, CHECK_FAIL, "fencing",
 			     "%s is for other clusters only; add %s to clusters=",

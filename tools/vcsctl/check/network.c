@@ -39,7 +39,7 @@ static int node_heartbeat_port(const struct conf *conf, const struct conf_node *
 	return strcmp(conf->provider, "cman") ? 0 : node->port ?: conf_port(conf);
 }
 
-static void link_open_udp_probe(struct peer_link *link, const struct conf_node *node)
+static void link_probe_mtu_and_port(struct peer_link *link, const struct conf_node *node)
 {
 	in_port_t port = htons(link->port ?: 9);
 	struct sockaddr_in6 in6 = { .sin6_family = AF_INET6, .sin6_port = port,
@@ -61,8 +61,8 @@ static void link_open_udp_probe(struct peer_link *link, const struct conf_node *
 		link->udp_sent = write(link->udp, "", 1) == 1;
 }
 
-static void link_record_absence(void *arg, const struct conf_node *node,
-				const char *code, const char *reason)
+static void link_set_absence_reason(void *arg, const struct conf_node *node,
+				    const char *code, const char *reason)
 {
 	struct network_check *net = arg;
 	struct peer_link *link = &net->links[node - net->check->conf->nodes];
@@ -183,7 +183,7 @@ static int network_probe(struct network_check *net)
 		if (&conf->nodes[i] == net->check->self)
 			continue;
 		net->links[i].port = node_heartbeat_port(conf, &conf->nodes[i]);
-		link_open_udp_probe(&net->links[i], &conf->nodes[i]);
+		link_probe_mtu_and_port(&net->links[i], &conf->nodes[i]);
 		net->small[i].size = net->links[i].mtu ? SMALL_PING_BYTES : 0;
 	}
 	err = icmp_probe_nodes(conf, net->small);
@@ -211,7 +211,9 @@ void check_network(struct check *check)
 		check_report(check, CHECK_WARN, "network", "not tested: %s%s",
 			     strerror(-err), err == -EPERM ? "; run as root" : "");
 	if (check->cluster && !err)
-		absent_nodes_report(check->ctl, check->cluster, conf, link_record_absence, &net);
+		for_each_absent_node(check->ctl, check->cluster, conf, link_set_absence_reason,
+				     &net)
+			;
 	for (i = 0; i < conf->nr_nodes; i++) {
 		if (&conf->nodes[i] == check->self)
 			continue;

@@ -57,7 +57,7 @@ static void check_membership(struct check *check, const json_t *cluster)
 }
 
 /* Report members without a vote, if the failure of a single node would lose quorum. */
-static void check_votes(struct check *check, const json_t *cluster)
+static void check_nonvoting_members(struct check *check, const json_t *cluster)
 {
 	const char *name = check->conf->cluster;
 	json_t *members = vcsctl_dump(check->ctl, VCS_CMD_GET_NODE, name), *member;
@@ -122,7 +122,7 @@ static bool cause_has_specific_check(const char *cause)
 }
 
 /* Report the stalled listeners. Returns true if there are any. */
-static bool check_listeners(struct check *check)
+static bool check_stalled_listeners(struct check *check)
 {
 	json_t *listeners = vcsctl_dump(check->ctl, VCS_CMD_GET_LISTENER, check->conf->cluster);
 	char text[STALL_TEXT_MAX];
@@ -212,9 +212,9 @@ void check_state(struct check *check)
 	}
 	check->cluster = cluster;
 	check_membership(check, cluster);
-	check_votes(check, cluster);
+	check_nonvoting_members(check, cluster);
 	check_pending_fences(check);
-	if (!check_listeners(check))
+	if (!check_stalled_listeners(check))
 		check_stall(check);
 	check_nodelist(check);
 }

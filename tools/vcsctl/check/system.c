@@ -19,7 +19,7 @@ static void check_module_version(struct check *check, const char *running)
 
 	/* Opening a client autoloads the module. */
 	if (vcs_client_open(&client, NULL)) {
-		check_report(check, CHECK_FAIL, "module", "%s", module_diagnose());
+		check_report(check, CHECK_FAIL, "module", "%s", module_diagnose_load_failure());
 		return;
 	}
 	vcs_client_close(client);

@@ -149,7 +149,7 @@ static int fence_prompt(struct vcsctl *ctl, const char *name, uint32_t nodeid, c
 		ret = fence_fail_not_member(ctl, name, nodeid);
 	} else {
 		fence_print_warning(ctl, cluster, node);
-		ret = node_prompt(ctl, name, nodeid, "fence it", "fenced");
+		ret = node_prompt_confirm(ctl, name, nodeid, "fence it", "fenced");
 		now = vcsctl_get_member(ctl, name, nodeid);
 	}
 	if (!ret && !now)

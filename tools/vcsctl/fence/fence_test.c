@@ -598,7 +598,8 @@ static int test_prompt(const struct fence_test *test)
 			"Move critical workloads elsewhere before you continue.\n",
 		node_label_with_id(test->ctl, test->cluster, test->node->nodeid),
 		storage ? "disks" : "power", storage ? "DISKS" : "POWER");
-	return node_prompt(test->ctl, test->cluster, test->node->nodeid, "test it", "tested");
+	return node_prompt_confirm(test->ctl, test->cluster, test->node->nodeid, "test it",
+				   "tested");
 }
 
 /* Record the liveness scores before the fence. Fails if the target is not fully healthy. */

@@ -521,7 +521,7 @@ static int join_print_status(struct vcsctl *ctl, const char *name)
 	if (ctl->json)
 		vcsctl_print_json(cluster);
 	else
-		vcsctl_print_status(ctl, cluster);
+		vcsctl_print_brief_status(ctl, cluster);
 	json_decref(cluster);
 	return VCSCTL_OK;
 }

@@ -356,7 +356,8 @@ static int remove_prompt(struct change *change, const struct remove_args *args)
 			node_label_with_id(change->ctl, change->conf.path, nodeid),
 			remove_node_state_text(change, nodeid));
 		vcsctl_require_terminal(change->ctl);
-		ret = node_prompt(change->ctl, change->conf.path, nodeid, "remove it", "removed");
+		ret = node_prompt_confirm(change->ctl, change->conf.path, nodeid, "remove it",
+					  "removed");
 	}
 	return ret;
 }

@@ -16,7 +16,7 @@ struct mount_search {
 	char path[256];
 };
 
-static bool mount_matches(const struct gfs2_mount *mount, void *arg)
+static bool mount_save_path_if_match(const struct gfs2_mount *mount, void *arg)
 {
 	struct mount_search *search = arg;
 
@@ -27,7 +27,7 @@ static bool mount_matches(const struct gfs2_mount *mount, void *arg)
 	return true;
 }
 
-static const char *listener_state(const json_t *cluster, const json_t *listener)
+static const char *filesystem_state_from_listener(const json_t *cluster, const json_t *listener)
 {
 	const char *phase = vcs_json_str(listener, "phase");
 
@@ -84,7 +84,8 @@ static void filesystems_add_gfs2(json_t *filesystems, const char *dir)
 	if (file_read_line(flag, sizeof(flag), "%s/withdraw", dir) && *flag == '1')
 		json_object_set_new(fs, "state", json_string("withdrawn"));
 	snprintf(path, sizeof(path), "%s/id", dir);
-	if (file_read_device(&search.dev, path) && gfs2_mounts_find(mount_matches, &search))
+	if (file_read_device(&search.dev, path) &&
+	    gfs2_mounts_find(mount_save_path_if_match, &search))
 		json_object_set_new(fs, "mount_point", json_string(search.path));
 }
 
@@ -106,7 +107,8 @@ json_t *filesystems_collect(struct vcsctl *ctl, const json_t *cluster, const jso
 		json_array_append_new(filesystems,
 				      filesystem_new(lockspace ?: group,
 						     lockspace ? "lockspace" : "listener",
-						     listener_state(cluster, listener),
+						     filesystem_state_from_listener(cluster,
+										    listener),
 						     group_member_ids(groups, group)));
 	}
 	json_decref(groups);

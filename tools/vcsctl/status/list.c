@@ -92,7 +92,7 @@ static void listeners_print(struct vcsctl *ctl, const char *cluster, const json_
 	table_free(table);
 }
 
-static int listeners_main(struct vcsctl *ctl, int argc, char **argv)
+static int listener_list_main(struct vcsctl *ctl, int argc, char **argv)
 {
 	const char *name;
 	json_t *listeners, *groups;
@@ -118,7 +118,7 @@ const struct vcsctl_cmd cmd_listener_list = {
 	.name = "listener list",
 	.args = "[CLUSTER]",
 	.summary = "list the listeners and what they are waiting for",
-	.run = listeners_main,
+	.run = listener_list_main,
 };
 
 static const char *format_string_list(const json_t *array, char *buf, size_t len)
@@ -155,7 +155,7 @@ static void providers_print(const json_t *providers)
 	table_free(table);
 }
 
-static int providers_main(struct vcsctl *ctl, int argc, char **argv)
+static int provider_list_main(struct vcsctl *ctl, int argc, char **argv)
 {
 	json_t *providers;
 
@@ -176,5 +176,5 @@ const struct vcsctl_cmd cmd_provider_list = {
 	.name = "provider list",
 	.args = "",
 	.summary = "list the loaded membership providers",
-	.run = providers_main,
+	.run = provider_list_main,
 };

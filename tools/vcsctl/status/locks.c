@@ -119,7 +119,7 @@ static void glock_add_if_contended(const struct glock *glock, const char *locksp
 	json_array_append_new(all, lock);
 }
 
-static json_t *glocks_read(const struct locks *locks)
+static json_t *glocks_read_contended(const struct locks *locks)
 {
 	struct glock glock = { .waiters = json_array(), .holders = json_array() };
 	json_t *all = json_array(), *lockspace;
@@ -176,12 +176,12 @@ static bool lock_has_same_waiter(const json_t *before, const json_t *lock)
 
 static void locks_collect_glocks(struct locks *locks)
 {
-	json_t *before = glocks_read(locks);
+	json_t *before = glocks_read_contended(locks);
 	size_t i;
 
 	if (json_array_size(before))
 		sleep(1);
-	locks->all = glocks_read(locks);
+	locks->all = glocks_read_contended(locks);
 	for (i = json_array_size(locks->all); i--; )
 		if (!lock_has_same_waiter(before, json_array_get(locks->all, i)))
 			json_array_remove(locks->all, i);
@@ -295,7 +295,7 @@ static json_t *process_to_json(int nodeid, int pid)
 }
 
 /* Append @lock to @all unless it equals the last entry. Consumes @lock; returns the entry. */
-static json_t *posix_merge_lock(json_t *all, json_t *lock)
+static json_t *posix_lock_append_unique(json_t *all, json_t *lock)
 {
 	static const char *const keys[] = {
 		"filesystem", "inode", "start", "end", "holders", NULL
@@ -323,10 +323,11 @@ static void posix_parse_line(json_t *all, const char *line)
 		   &inode, &start, &end, &nodeid, &pid, &since, &holder, &holder_pid,
 		   lockspace) != 9)
 		return;
-	lock = posix_merge_lock(all, json_pack("{s:s, s:s, s:I, s:I, s:I, s:[], s:[o]}",
-					       "filesystem", lockspace, "lock", "posix", "inode",
-					       inode, "start", start, "end", end, "waiters",
-					       "holders", process_to_json(holder, holder_pid)));
+	lock = posix_lock_append_unique(all,
+					json_pack("{s:s, s:s, s:I, s:I, s:I, s:[], s:[o]}",
+						  "filesystem", lockspace, "lock", "posix", "inode",
+						  inode, "start", start, "end", end, "waiters",
+						  "holders", process_to_json(holder, holder_pid)));
 	json_array_append_new(json_object_get(lock, "waiters"), process_to_json(nodeid, pid));
 	if (since)
 		lock_update_wait_time(lock, since);
@@ -447,7 +448,7 @@ static void lock_resolve_path(json_t *lock, int pid)
 	json_object_set_new(lock, "path", json_string(name));
 }
 
-static void lock_resolve_commands(json_t *lock, const char *which, int64_t local)
+static void lock_add_command_names(json_t *lock, const char *which, int64_t local)
 {
 	char command[32];
 	json_t *process;
@@ -466,7 +467,7 @@ static void lock_resolve_commands(json_t *lock, const char *which, int64_t local
 	}
 }
 
-static void locks_resolve_names(const struct locks *locks)
+static void locks_add_pids_and_names(const struct locks *locks)
 {
 	json_t *lock;
 	size_t i;
@@ -476,8 +477,8 @@ static void locks_resolve_names(const struct locks *locks)
 			flock_find_holders(lock, locks);
 			flock_find_waiters(lock, locks);
 		}
-		lock_resolve_commands(lock, "holders", locks->local);
-		lock_resolve_commands(lock, "waiters", locks->local);
+		lock_add_command_names(lock, "holders", locks->local);
+		lock_add_command_names(lock, "waiters", locks->local);
 		node_set_json_name(locks->ctl, locks->cluster, lock, "master", "master_name");
 		node_set_json_names(locks->ctl, locks->cluster, json_object_get(lock, "holders"),
 				    "nodeid", "name");
@@ -543,7 +544,7 @@ static void format_holders(const json_t *lock, int64_t local, char *text, size_t
 		snprintf(text, size, "-");
 }
 
-static void format_file(const json_t *lock, char *text, size_t size)
+static void lock_format_file(const json_t *lock, char *text, size_t size)
 {
 	int64_t start = vcs_json_int(lock, "start"), end = vcs_json_int(lock, "end");
 	const char *path = vcs_json_str(lock, "path");
@@ -559,7 +560,7 @@ static void format_file(const json_t *lock, char *text, size_t size)
 		snprintf(text + used, size - used, ", bytes %" PRId64 "-%" PRId64, start, end);
 }
 
-static bool is_held_remotely(const json_t *lock, int64_t local)
+static bool lock_is_held_remotely(const json_t *lock, int64_t local)
 {
 	const json_t *holders = json_object_get(lock, "holders"), *holder;
 	const json_t *waiter = json_array_get(json_object_get(lock, "waiters"), 0);
@@ -584,9 +585,9 @@ static void locks_print(const struct locks *locks)
 	size_t i;
 
 	json_array_foreach(locks->all, i, lock) {
-		format_file(lock, file, sizeof(file));
+		lock_format_file(lock, file, sizeof(file));
 		format_holders(lock, locks->local, holders, sizeof(holders));
-		held_remotely |= is_held_remotely(lock, locks->local);
+		held_remotely |= lock_is_held_remotely(lock, locks->local);
 		format_processes(json_object_get(lock, "waiters"), locks->local, waiters,
 				 sizeof(waiters));
 		age_text(vcs_json_int(lock, "seconds") * 1000, age, sizeof(age));
@@ -602,7 +603,7 @@ static void locks_print(const struct locks *locks)
 		puts("\nTo identify a remote holder, run \"vcsctl lock list\" on its node.");
 }
 
-static json_t *filter_lockspaces(json_t *listeners)
+static json_t *listeners_keep_lockspaces(json_t *listeners)
 {
 	size_t i;
 
@@ -634,7 +635,7 @@ static bool print_recovering_lockspaces(const json_t *lockspaces)
 	return found;
 }
 
-static int locks_main(struct vcsctl *ctl, int argc, char **argv)
+static int lock_list_main(struct vcsctl *ctl, int argc, char **argv)
 {
 	struct locks locks = { .ctl = ctl };
 	struct vcs_error e;
@@ -647,14 +648,15 @@ static int locks_main(struct vcsctl *ctl, int argc, char **argv)
 		return vcsctl_fail_error(&e);
 	locks.local = vcs_json_int(cluster, "local_node");
 	json_decref(cluster);
-	locks.lockspaces = filter_lockspaces(vcsctl_dump(ctl, VCS_CMD_GET_LISTENER, locks.cluster));
+	locks.lockspaces = listeners_keep_lockspaces(
+		vcsctl_dump(ctl, VCS_CMD_GET_LISTENER, locks.cluster));
 	if (!ctl->json && print_recovering_lockspaces(locks.lockspaces))
 		return VCSCTL_OK;
 	locks_collect_glocks(&locks);
 	locks_add_dlm_info(&locks);
 	if (json_array_size(locks.lockspaces))
 		locks_collect_posix(&locks);
-	locks_resolve_names(&locks);
+	locks_add_pids_and_names(&locks);
 	if (ctl->json)
 		vcsctl_print_json(locks.all);
 	else if (json_array_size(locks.all))
@@ -670,5 +672,5 @@ const struct vcsctl_cmd cmd_lock_list = {
 	.name = "lock list",
 	.args = "[CLUSTER]",
 	.summary = "show contended filesystem locks and their holders",
-	.run = locks_main,
+	.run = lock_list_main,
 };

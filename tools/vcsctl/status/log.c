@@ -15,7 +15,7 @@
 #define FOLLOW_POLL_MS	5000
 #define EVENT_WIDTH	((int)sizeof("fence-complete") - 1)
 
-static bool parse_age(const char *text, time_t now, time_t *since)
+static bool parse_relative_time(const char *text, time_t now, time_t *since)
 {
 	static const int seconds[] = { 1, 60, 3600, 86400 };
 	static const char units[] = "smhd";
@@ -56,7 +56,7 @@ bool log_parse_since(const char *text, time_t now, time_t *since)
 		/* mktime() would turn February 30 into a day in March. */
 		return tm.tm_mday == day;
 	}
-	return parse_age(text, now, since);
+	return parse_relative_time(text, now, since);
 }
 
 static time_t entry_time(const json_t *entry)
@@ -64,7 +64,7 @@ static time_t entry_time(const json_t *entry)
 	return vcs_json_int(entry, "time_ns") / 1000000000;
 }
 
-static const char *entry_node(const struct log_reader *reader, const json_t *entry)
+static const char *entry_node_label(const struct log_reader *reader, const json_t *entry)
 {
 	uint32_t nodeid = vcs_json_int(entry, "nodeid");
 
@@ -72,7 +72,7 @@ static const char *entry_node(const struct log_reader *reader, const json_t *ent
 }
 
 /* Returns the unread entries of @log that pass the filters. */
-static json_t *log_select(const struct log_reader *reader, const json_t *log)
+static json_t *log_filter_unread(const struct log_reader *reader, const json_t *log)
 {
 	json_t *matches = json_array(), *entry;
 	size_t i;
@@ -107,15 +107,15 @@ static void log_print_table(struct log_reader *reader, const json_t *entries)
 		reader->node_width = strlen("NODE");
 	json_array_foreach(entries, i, entry) {
 		reader->show_date |= !is_same_day(entry_time(entry), reader->today);
-		if ((int)strlen(entry_node(reader, entry)) > reader->node_width)
-			reader->node_width = strlen(entry_node(reader, entry));
+		if ((int)strlen(entry_node_label(reader, entry)) > reader->node_width)
+			reader->node_width = strlen(entry_node_label(reader, entry));
 	}
 	if (!has_titles)
 		log_print_row(reader, "TIME", "NODE", "EVENT", "MESSAGE");
 	json_array_foreach(entries, i, entry) {
 		time_text(vcs_json_int(entry, "time_ns"), when, sizeof(when));
 		log_print_row(reader, reader->show_date ? when : strchr(when, ' ') + 1,
-			      entry_node(reader, entry), vcs_json_str(entry, "log_code"),
+			      entry_node_label(reader, entry), vcs_json_str(entry, "log_code"),
 			      vcs_json_str(entry, "text"));
 	}
 }
@@ -135,7 +135,7 @@ static bool log_was_replaced(const struct log_reader *reader, const json_t *log)
 	return seq < reader->last_seq;
 }
 
-static void log_report_lost(const struct log_reader *reader, const json_t *log, int64_t newest)
+static void log_print_lost_count(const struct log_reader *reader, const json_t *log, int64_t newest)
 {
 	int64_t lost = newest - reader->last_seq;
 	const json_t *entry;
@@ -160,8 +160,8 @@ void log_print_new(struct log_reader *reader, const json_t *log)
 	if (log_was_replaced(reader, log))
 		reader->last_seq = 0;
 	if (reader->last_seq)
-		log_report_lost(reader, log, vcs_json_int(newest, "log_seq"));
-	entries = log_select(reader, log);
+		log_print_lost_count(reader, log, vcs_json_int(newest, "log_seq"));
+	entries = log_filter_unread(reader, log);
 	if (reader->ctl->json) {
 		json_array_foreach(entries, i, entry) {
 			json_dumpf(entry, reader->out, JSON_COMPACT);
@@ -221,7 +221,7 @@ static bool node_is_known(struct vcsctl *ctl, const json_t *cluster, const json_
 
 static void log_show(struct log_reader *reader, const json_t *cluster, const json_t *log)
 {
-	json_t *entries = log_select(reader, log);
+	json_t *entries = log_filter_unread(reader, log);
 
 	if (reader->ctl->json)
 		vcsctl_print_json(entries);

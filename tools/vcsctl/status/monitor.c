@@ -34,7 +34,7 @@ static bool monitor_has_lost_events(const struct monitor *m)
 	return m->resync_reason && !strcmp(m->resync_reason, RESYNC_LOST);
 }
 
-static void describe_fence(struct vcsctl *ctl, const json_t *e)
+static void print_fence_event(struct vcsctl *ctl, const json_t *e)
 {
 	int64_t actor = vcs_json_int(e, "actor");
 
@@ -43,7 +43,7 @@ static void describe_fence(struct vcsctl *ctl, const json_t *e)
 		printf(" by %s", node_label(ctl, vcs_json_str(e, "cluster"), actor));
 }
 
-static void describe_listener(const json_t *e)
+static void print_listener_event(const json_t *e)
 {
 	const char *cause = vcs_json_str(e, "waiting_for");
 
@@ -51,7 +51,7 @@ static void describe_listener(const json_t *e)
 	       vcs_json_str(e, "phase"), *cause ? ", waiting for " : "", cause);
 }
 
-static void describe_event(struct vcsctl *ctl, const json_t *e)
+static void print_event_summary(struct vcsctl *ctl, const json_t *e)
 {
 	const char *kind = vcs_json_str(e, "event");
 
@@ -70,9 +70,9 @@ static void describe_event(struct vcsctl *ctl, const json_t *e)
 	else if (!strcmp(kind, "suspect"))
 		printf("%s", node_is_online(e) ? "online" : vcs_json_str(e, "node_state"));
 	else if (!strcmp(kind, "fence"))
-		describe_fence(ctl, e);
+		print_fence_event(ctl, e);
 	else if (!strcmp(kind, "listener"))
-		describe_listener(e);
+		print_listener_event(e);
 	else
 		printf("log: %s", vcs_json_str(e, "log_code"));
 }
@@ -96,7 +96,7 @@ static void print_event(const struct monitor *m, json_t *event)
 		printf("%s  %s  %-*s  ",
 		       time_text(vcs_json_int(event, "time_ns"), when, sizeof(when)),
 		       cluster, NODE_WIDTH, nodeid ? node_label(m->ctl, cluster, nodeid) : "-");
-		describe_event(m->ctl, event);
+		print_event_summary(m->ctl, event);
 		if (*reason)
 			printf(": %s", reason);
 		if (*text)
@@ -120,7 +120,7 @@ static int64_t monitor_last_log_seq(const struct monitor *m, const char *cluster
  * printed them or is about to. A log_seq of 1 is never a duplicate, because numbering restarts when
  * the kernel discards a cluster's log.
  */
-static bool monitor_should_print_event(struct monitor *m, const json_t *event)
+static bool monitor_accept_event(struct monitor *m, const json_t *event)
 {
 	const char *cluster = vcs_json_str(event, "cluster");
 	int64_t seq = vcs_json_int(event, "log_seq");
@@ -147,7 +147,7 @@ static void monitor_on_event(const struct vcs_message *message, void *arg)
 		m->resync_reason = RESYNC_LOST;
 	m->seq = seq;
 	if (monitor_wants_cluster(m, vcs_json_str(event, "cluster")) &&
-	    monitor_should_print_event(m, event))
+	    monitor_accept_event(m, event))
 		print_event(m, event);
 	json_decref(event);
 }
@@ -196,7 +196,7 @@ static void monitor_replay_logs(struct monitor *m, const json_t *clusters)
 	json_decref(names);
 }
 
-static void print_state(const struct monitor *m, const json_t *clusters)
+static void print_snapshot_text(const struct monitor *m, const json_t *clusters)
 {
 	json_t *c;
 	size_t i;
@@ -204,7 +204,7 @@ static void print_state(const struct monitor *m, const json_t *clusters)
 	printf("-- %s%scurrent state:\n", monitor_has_lost_events(m) ? "" : m->resync_reason,
 	       monitor_has_lost_events(m) ? "" : "; ");
 	json_array_foreach(clusters, i, c)
-		vcsctl_print_status(m->ctl, c);
+		vcsctl_print_brief_status(m->ctl, c);
 	if (!json_array_size(clusters) && m->cluster)
 		printf("cluster %s is not joined; waiting for it\n", m->cluster);
 	else if (!json_array_size(clusters))
@@ -235,7 +235,7 @@ static void monitor_print_snapshot(const struct monitor *m, const json_t *cluste
 								"resync",
 					  "text", m->resync_reason, "clusters", shown));
 	else
-		print_state(m, shown);
+		print_snapshot_text(m, shown);
 	json_decref(shown);
 }
 
@@ -253,7 +253,7 @@ static int monitor_dispatch(struct monitor *m)
 	return 0;
 }
 
-static void monitor_module_unloaded(struct monitor *m)
+static void monitor_on_module_unload(struct monitor *m)
 {
 	if (!m->ctl->client)
 		return;
@@ -279,7 +279,7 @@ static void monitor_reset(struct monitor *m)
 }
 
 /* Subscribe again after a module load. If it was already unloaded again, wait for the next load. */
-static void monitor_module_loaded(struct monitor *m)
+static void monitor_on_module_load(struct monitor *m)
 {
 	struct vcs_error e;
 
@@ -290,7 +290,7 @@ static void monitor_module_loaded(struct monitor *m)
 		exit(vcsctl_fail_error(&e));
 }
 
-static void monitor_check_module(struct monitor *m)
+static void monitor_handle_module_events(struct monitor *m)
 {
 	int ret = vcs_watch_dispatch(m->watch);
 
@@ -298,9 +298,9 @@ static void monitor_check_module(struct monitor *m)
 		exit(vcsctl_fail(VCSCTL_ERROR, "cannot watch module vcs: %s", strerror(-ret)));
 	if (!ret)
 		return;
-	monitor_module_unloaded(m);
+	monitor_on_module_unload(m);
 	if (vcs_watch_present(m->watch))
-		monitor_module_loaded(m);
+		monitor_on_module_load(m);
 }
 
 static void monitor_resync(struct monitor *m)
@@ -316,7 +316,7 @@ static void monitor_resync(struct monitor *m)
 		json_decref(clusters);
 		return;
 	}
-	monitor_check_module(m);
+	monitor_handle_module_events(m);
 	if (m->ctl->client)
 		exit(vcsctl_fail_error(&e));
 }
@@ -336,7 +336,7 @@ static int monitor_loop(struct monitor *m)
 					   strerror(errno));
 		if (monitor_dispatch(m))
 			return vcsctl_fail(VCSCTL_ERROR, "cannot receive events from the kernel");
-		monitor_check_module(m);
+		monitor_handle_module_events(m);
 		if (m->resync_reason)
 			monitor_resync(m);
 		/* Stop if stdout was closed. SIGPIPE does not end the process if ignored. */

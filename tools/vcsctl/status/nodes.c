@@ -22,7 +22,7 @@ json_t *nodes_find(const json_t *nodes, uint32_t nodeid)
 }
 
 /* Return the entry for @nodeid, inserting it in the order of node IDs if necessary. */
-static json_t *nodes_insert(json_t *nodes, uint32_t nodeid)
+static json_t *nodes_find_or_add(json_t *nodes, uint32_t nodeid)
 {
 	json_t *node;
 	size_t i;
@@ -41,7 +41,7 @@ static json_t *nodes_insert(json_t *nodes, uint32_t nodeid)
 static void nodes_add_configured(json_t *nodes, uint32_t nodeid, uint32_t votes, int family,
 				 const void *addr)
 {
-	json_t *node = nodes_insert(nodes, nodeid);
+	json_t *node = nodes_find_or_add(nodes, nodeid);
 	char address[INET6_ADDRSTRLEN];
 
 	/* A member keeps its address until it rejoins, even if the nodelist has a new one. */
@@ -53,7 +53,7 @@ static void nodes_add_configured(json_t *nodes, uint32_t nodeid, uint32_t votes,
 }
 
 /* Returns false if the provider has no nodelist, or if the caller is not root. */
-static bool nodes_add_from_kernel(struct vcsctl *ctl, const char *cluster, json_t *nodes)
+static bool nodes_add_from_nodelist(struct vcsctl *ctl, const char *cluster, json_t *nodes)
 {
 	const struct nodelist_entry *entry;
 	struct nodelist nodelist;
@@ -103,11 +103,11 @@ static void nodes_add_from_log(const json_t *log, json_t *nodes)
 
 	json_array_foreach(log, i, entry)
 		if (log_entry_is_departure(entry))
-			nodes_insert(nodes, vcs_json_int(entry, "nodeid"));
+			nodes_find_or_add(nodes, vcs_json_int(entry, "nodeid"));
 }
 
 /* Return the last log entry that says why @nodeid is not a member, or NULL. */
-static const json_t *log_find_absence(const json_t *log, uint32_t nodeid)
+static const json_t *log_find_absence_reason(const json_t *log, uint32_t nodeid)
 {
 	const json_t *entry, *last = NULL;
 	size_t i;
@@ -163,11 +163,11 @@ const char *absent_node_state(const json_t *log, const json_t *fences, uint32_t 
 	return state;
 }
 
-static void node_describe_absence(json_t *node, const json_t *cluster, const json_t *log,
+static void node_set_absent_state(json_t *node, const json_t *cluster, const json_t *log,
 				  const json_t *fences)
 {
 	uint32_t nodeid = vcs_json_int(node, "nodeid");
-	const json_t *entry = log_find_absence(log, nodeid);
+	const json_t *entry = log_find_absence_reason(log, nodeid);
 	const char *state = "unknown";
 
 	if (cluster_has_view(cluster))
@@ -196,13 +196,13 @@ json_t *nodes_collect(struct vcsctl *ctl, const json_t *cluster, const json_t *l
 	if (cluster_has_view(cluster))
 		nodes = vcsctl_try_dump(ctl, VCS_CMD_GET_NODE, name, &e);
 	nodes = nodes ?: json_array();
-	if (!nodes_add_from_kernel(ctl, name, nodes) && !nodes_add_from_file(name, nodes) &&
+	if (!nodes_add_from_nodelist(ctl, name, nodes) && !nodes_add_from_file(name, nodes) &&
 	    cluster_has_view(cluster) &&
 	    vcs_json_int(cluster, "total_votes") < vcs_json_int(cluster, "expected_votes"))
 		nodes_add_from_log(log, nodes);
 	json_array_foreach(fences, i, fence)
 		if (fence_is_pending(fence))
-			nodes_insert(nodes, vcs_json_int(fence, "nodeid"));
+			nodes_find_or_add(nodes, vcs_json_int(fence, "nodeid"));
 	json_array_foreach(nodes, i, node) {
 		nodeid = vcs_json_int(node, "nodeid");
 		in_view = json_object_get(node, "node_state");
@@ -211,7 +211,7 @@ json_t *nodes_collect(struct vcsctl *ctl, const json_t *cluster, const json_t *l
 		json_object_set_new(node, "local",
 				    json_boolean(nodeid == vcs_json_int(cluster, "local_node")));
 		if (!in_view)
-			node_describe_absence(node, cluster, log, fences);
+			node_set_absent_state(node, cluster, log, fences);
 	}
 	return nodes;
 }
@@ -235,8 +235,8 @@ static const char *fence_state_suffix(const json_t *fences, uint32_t nodeid,
 	return "";
 }
 
-void absent_nodes_report(struct vcsctl *ctl, const json_t *cluster,
-			 const struct conf *conf, absent_node_fn report, void *arg)
+void for_each_absent_node(struct vcsctl *ctl, const json_t *cluster,
+			  const struct conf *conf, absent_node_fn report, void *arg)
 {
 	const char *name = vcs_json_str(cluster, "cluster");
 	json_t *log, *members, *fences;
@@ -252,7 +252,7 @@ void absent_nodes_report(struct vcsctl *ctl, const json_t *cluster,
 		if (nodes_find(members, node->nodeid) ||
 		    node->nodeid == vcs_json_int(cluster, "local_node"))
 			continue;
-		entry = log_find_absence(log, node->nodeid);
+		entry = log_find_absence_reason(log, node->nodeid);
 		if (!entry) {
 			report(arg, node, NULL, NULL);
 			continue;

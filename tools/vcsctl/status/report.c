@@ -187,7 +187,7 @@ static char *section_collect(const char *command)
 	return text;
 }
 
-static void remove_secrets(char *text, const struct config *config)
+static void redact_fence_secrets(char *text, const struct config *config)
 {
 	static const struct device unknown;
 	struct target *target;
@@ -242,7 +242,7 @@ static int report_main(struct vcsctl *ctl, int argc, char **argv)
 	config = config_load(FENCE_CONF, error);
 	for (i = 0; i < NR_SECTIONS; i++) {
 		text = section_collect(sections[i].command);
-		remove_secrets(text, config);
+		redact_fence_secrets(text, config);
 		sanitize_lines(text);
 		if (ctl->json)
 			json_object_set_new(report, sections[i].title, json_string(text));

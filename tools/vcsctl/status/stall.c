@@ -240,7 +240,7 @@ int64_t stall_age_ms(struct vcsctl *ctl, const json_t *cluster)
 }
 
 /* Append @template to @text, replacing the placeholders; see struct explanation. */
-static void append_expanded(struct vcsctl *ctl, const char *cluster, const char *cause,
+static void append_template(struct vcsctl *ctl, const char *cluster, const char *cause,
 			    const char *template, char text[STALL_TEXT_MAX])
 {
 	const char *id = strchr(cause, ':') ? strchr(cause, ':') + 1 : "", *value;
@@ -269,7 +269,7 @@ const char *stall_explain(struct vcsctl *ctl, const char *cluster, const char *c
 	snprintf(text, STALL_TEXT_MAX, "%s%s%s%s", *cause ? cause : "nothing",
 		 age_ms < 0 ? "" : ", for ", age_ms < 0 ? "" : age_text(age_ms, age, sizeof(age)),
 		 e ? "; " : "");
-	append_expanded(ctl, cluster, cause, e ? e->meaning : "", text);
+	append_template(ctl, cluster, cause, e ? e->meaning : "", text);
 	return text;
 }
 
@@ -279,7 +279,7 @@ const char *stall_remedy(struct vcsctl *ctl, const char *cluster, const char *ca
 	const struct explanation *e = find_explanation(cause);
 
 	*text = '\0';
-	append_expanded(ctl, cluster, cause, e ? e->remedy : "", text);
+	append_template(ctl, cluster, cause, e ? e->remedy : "", text);
 	return text;
 }
 
@@ -290,8 +290,8 @@ const char *stall_describe(struct vcsctl *ctl, const char *cluster, const char *
 
 	stall_explain(ctl, cluster, cause, age_ms, text);
 	if (e && *e->remedy) {
-		append_expanded(ctl, cluster, cause, "; ", text);
-		append_expanded(ctl, cluster, cause, e->remedy, text);
+		append_template(ctl, cluster, cause, "; ", text);
+		append_template(ctl, cluster, cause, e->remedy, text);
 	}
 	return text;
 }

@@ -19,8 +19,8 @@
 
 #define GUESTD_TIMEOUT_S	2
 
-void unfence_report_methods(struct vcsctl *ctl, const json_t *cluster, unfence_method_fn report,
-			    void *arg)
+void unfence_for_each_method(struct vcsctl *ctl, const json_t *cluster, unfence_method_fn report,
+			     void *arg)
 {
 	struct vcs_error e;
 	json_t *methods = vcsctl_try_dump(ctl, VCS_CMD_GET_FENCE_METHOD,
@@ -82,7 +82,7 @@ static unsigned int output_width(void)
 	return ioctl(STDOUT_FILENO, TIOCGWINSZ, &size) ? 0 : size.ws_col;
 }
 
-void vcsctl_print_status(struct vcsctl *ctl, json_t *cluster)
+void vcsctl_print_brief_status(struct vcsctl *ctl, json_t *cluster)
 {
 	summary_print_brief(&(struct summary){
 		.ctl = ctl, .cluster = cluster, .waited_ms = -1, .width = output_width(),
@@ -161,7 +161,7 @@ static void status_show(struct vcsctl *ctl, json_t *cluster, bool verbose)
 	json_decref(listeners);
 }
 
-static void print_not_joined(const char *name)
+static void print_unjoined_cluster(const char *name)
 {
 	struct summary s = {
 		.cluster = json_pack("{s:s, s:s}", "cluster", name, "state", STATE_NOT_JOINED),
@@ -184,7 +184,7 @@ static bool clusters_contain(const json_t *clusters, const char *name)
 }
 
 /* Print the configured clusters that are not in @clusters. Returns true if there are any. */
-static bool print_all_not_joined(const json_t *clusters)
+static bool print_unjoined_clusters(const json_t *clusters)
 {
 	bool found = false;
 	glob_t files;
@@ -197,7 +197,7 @@ static bool print_all_not_joined(const json_t *clusters)
 		*strrchr(name, '.') = '\0';
 		if (!cluster_is_configured(name) || clusters_contain(clusters, name))
 			continue;
-		print_not_joined(name);
+		print_unjoined_cluster(name);
 		found = true;
 	}
 	globfree(&files);
@@ -216,7 +216,7 @@ static int status_show_one(struct vcsctl *ctl, const char *name, bool verbose)
 	bool healthy;
 
 	if (!cluster && e.err == ENOENT && !ctl->json && cluster_is_configured(name)) {
-		print_not_joined(name);
+		print_unjoined_cluster(name);
 		return VCSCTL_UNKNOWN;
 	}
 	if (!cluster)
@@ -239,7 +239,7 @@ static int status_show_all(struct vcsctl *ctl, bool verbose)
 	clusters = vcsctl_try_dump(ctl, VCS_CMD_GET_CLUSTER, NULL, &e);
 	if (!clusters) {
 		if (e.err == ENOPROTOOPT && !ctl->json)
-			print_all_not_joined(NULL);
+			print_unjoined_clusters(NULL);
 		fflush(stdout);
 		return vcsctl_fail_error(&e);
 	}
@@ -254,7 +254,7 @@ static int status_show_all(struct vcsctl *ctl, bool verbose)
 	}
 	if (ctl->json)
 		vcsctl_print_json(clusters);
-	else if (!print_all_not_joined(clusters) && !json_array_size(clusters))
+	else if (!print_unjoined_clusters(clusters) && !json_array_size(clusters))
 		puts("this node is not in any cluster, and " CONF_DIR " has no configuration;\n"
 		     "to create a cluster, see \"vcsctl help cluster create\"");
 	json_decref(clusters);

@@ -52,7 +52,7 @@ static void print_field(const struct summary *s, const char *label, const char *
 
 /* Append to @text, which has a size of FIELD_MAX. */
 __attribute__((format(printf, 2, 3)))
-static void append(char *text, const char *fmt, ...)
+static void text_append(char *text, const char *fmt, ...)
 {
 	size_t used = strlen(text);
 	va_list ap;
@@ -67,27 +67,27 @@ static const char *cluster_name(const struct summary *s)
 	return vcs_json_str(s->cluster, "cluster");
 }
 
-static const char *name_of(const struct summary *s, const json_t *object)
+static const char *object_node_label(const struct summary *s, const json_t *object)
 {
 	return node_label(s->ctl, cluster_name(s), vcs_json_int(object, "nodeid"));
 }
 
-static void append_names(const struct summary *s, char *text, const json_t *ids)
+static void append_node_names(const struct summary *s, char *text, const json_t *ids)
 {
 	const json_t *id;
 	size_t i;
 
 	json_array_foreach(ids, i, id) {
 		if (i == NAMES_MAX && !s->verbose) {
-			append(text, " and %zu more", json_array_size(ids) - i);
+			text_append(text, " and %zu more", json_array_size(ids) - i);
 			return;
 		}
-		append(text, "%s%s", i ? ", " : "",
-		       node_label(s->ctl, cluster_name(s), json_integer_value(id)));
+		text_append(text, "%s%s", i ? ", " : "",
+			    node_label(s->ctl, cluster_name(s), json_integer_value(id)));
 	}
 }
 
-static const char *event_time(const json_t *object, char text[48])
+static const char *format_event_time(const json_t *object, char text[48])
 {
 	time_t when = vcs_json_int(object, "time_ns") / 1000000000;
 	struct tm tm;
@@ -102,7 +102,7 @@ static bool is_inquorate_member(const json_t *c)
 }
 
 /* Whether unreachable or absent nodes explain the loss of quorum. */
-static bool lacks_votes(const json_t *c)
+static bool lacks_votes_for_quorum(const json_t *c)
 {
 	return json_object_get(c, "present_votes") &&
 	       vcs_json_int(c, "present_votes") < vcs_json_int(c, "quorum");
@@ -118,10 +118,11 @@ static void print_headline(const struct summary *s)
 		!cluster_in_state(c, "member") ? "" :
 		vcs_json_true(c, "quorate") ? ", quorate" : ", NOT quorate");
 	if (local)
-		append(text, "%s, ", node_label_with_id(s->ctl, cluster_name(s), local));
+		text_append(text, "%s, ", node_label_with_id(s->ctl, cluster_name(s), local));
 	if (json_object_get(c, "time_ns"))
 		print_field(s, "this node", "%s%s %s %s", text, vcs_json_str(c, "state"),
-			    cluster_in_state(c, "left") ? "at" : "since", event_time(c, since));
+			    cluster_in_state(c, "left") ? "at" : "since",
+			    format_event_time(c, since));
 	/* The kernel's reason for a requested leave is just "leave", which adds nothing. */
 	if (*cluster_reason(c) && !cluster_in_state(c, "member") &&
 	    strcmp(cluster_reason(c), "leave"))
@@ -130,7 +131,7 @@ static void print_headline(const struct summary *s)
 		print_field(s, "last error", "%s", strerror(-vcs_json_int(c, "error")));
 }
 
-static void print_details(const struct summary *s)
+static void print_verbose_fields(const struct summary *s)
 {
 	const json_t *c = s->cluster;
 	int64_t nr = vcs_json_int(c, "nr_members");
@@ -158,7 +159,7 @@ static void print_quorum(const struct summary *s)
 
 	if (!cluster_in_state(c, "member"))
 		return;
-	if (vcs_json_true(c, "quorate") || lacks_votes(c))
+	if (vcs_json_true(c, "quorate") || lacks_votes_for_quorum(c))
 		print_field(s, "quorum",
 			    "%" PRId64 " of %" PRId64 " votes present, %" PRId64 " needed",
 			    vcs_json_int(c, present), expected, needed);
@@ -183,12 +184,12 @@ static json_t *nodes_in_state(const struct summary *s, const char *state)
 	return ids;
 }
 
-static void print_node_group(const struct summary *s, const char *label, const char *state,
+static void print_node_names(const struct summary *s, const char *label, const char *state,
 			     const json_t *ids)
 {
 	char names[FIELD_MAX] = "";
 
-	append_names(s, names, ids);
+	append_node_names(s, names, ids);
 	print_field(s, label, "%zu %s: %s", json_array_size(ids), state, names);
 }
 
@@ -201,15 +202,15 @@ static void print_node_problem(const struct summary *s, const char *label, const
 	if (!strncmp(reason, "failed: ", strlen("failed: ")))
 		reason += strlen("failed: ");
 	if (node_in_state(node, "suspect"))
-		append(text, "not responding");
+		text_append(text, "not responding");
 	else if (*reason)
-		append(text, "%s (%s)", reason, event_time(node, when));
+		text_append(text, "%s (%s)", reason, format_event_time(node, when));
 	else
-		append(text, "no heartbeats received");
+		text_append(text, "no heartbeats received");
 	if (node_in_state(node, "unknown"))
-		print_field(s, label, "%s: %s", name_of(s, node), text);
+		print_field(s, label, "%s: %s", object_node_label(s, node), text);
 	else
-		print_field(s, label, "%s (%s): %s", name_of(s, node),
+		print_field(s, label, "%s (%s): %s", object_node_label(s, node),
 			    vcs_json_str(node, "node_state"), text);
 }
 
@@ -232,12 +233,12 @@ static void print_nodes(const struct summary *s)
 		json_decref(ids);
 		return;
 	}
-	print_node_group(s, label, "online", ids);
+	print_node_names(s, label, "online", ids);
 	json_decref(ids);
 	for (state = states; *state; state++) {
 		ids = nodes_in_state(s, *state);
 		if (json_array_size(ids) > LINES_MAX && !s->verbose)
-			print_node_group(s, "", *state, ids);
+			print_node_names(s, "", *state, ids);
 		else
 			json_array_foreach(ids, i, id)
 				print_node_problem(s, "", nodes_find(s->nodes,
@@ -251,7 +252,7 @@ static bool method_is(const json_t *method, const char *name)
 	return !strcmp(vcs_json_str(method, "method"), name);
 }
 
-static const char *method_readiness(const struct summary *s, const json_t *method)
+static const char *fence_method_status_text(const struct summary *s, const json_t *method)
 {
 	static const char *const daemon_states[] = {
 		[FENCE_DAEMON_RUNNING] = "ready",
@@ -281,11 +282,11 @@ static void print_pending_fence(const struct summary *s, const json_t *fence, bo
 	const json_t *last = vcsctl_last_fence_attempt(s->log, vcs_json_int(fence, "nodeid"));
 	char text[FIELD_MAX] = "", age[32];
 
-	append(text, "%s is NOT fenced yet, pending for %s", name_of(s, fence),
-	       age_text(vcs_json_int(fence, "since_ms"), age, sizeof(age)));
+	text_append(text, "%s is NOT fenced yet, pending for %s", object_node_label(s, fence),
+		    age_text(vcs_json_int(fence, "since_ms"), age, sizeof(age)));
 	if (vcs_json_int(fence, "actor"))
-		append(text, "; %s is fencing it",
-		       node_label(s->ctl, cluster_name(s), vcs_json_int(fence, "actor")));
+		text_append(text, "; %s is fencing it",
+			    node_label(s->ctl, cluster_name(s), vcs_json_int(fence, "actor")));
 	print_field(s, "", "%s", text);
 	/* The log may still hold the result of an earlier fence of the same node. */
 	if (with_result && last &&
@@ -309,7 +310,7 @@ static void print_fencing(const struct summary *s)
 		print_field(s, i ? "" : "fencing", "%s: %s%s%s",
 			    method_is(method, "upcall") ? "fence agents (upcall)" :
 							  vcs_json_str(method, "method"),
-			    method_readiness(s, method), *detail ? ": " : "", detail);
+			    fence_method_status_text(s, method), *detail ? ": " : "", detail);
 	}
 	json_array_foreach(s->fences, i, fence)
 		if (fence_is_pending(fence) && (nr++ < LINES_MAX || s->verbose))
@@ -325,13 +326,15 @@ static void print_filesystem(const struct summary *s, const char *label, const j
 	char text[FIELD_MAX] = "";
 
 	if (*vcs_json_str(fs, "mount_point"))
-		append(text, "%s (%s)", vcs_json_str(fs, "mount_point"), vcs_json_str(fs, "name"));
+		text_append(text, "%s (%s)", vcs_json_str(fs, "mount_point"),
+			    vcs_json_str(fs, "name"));
 	else
-		append(text, "%s%s", is_lockspace ? "lockspace " : "", vcs_json_str(fs, "name"));
-	append(text, ": %s", vcs_json_str(fs, "state"));
+		text_append(text, "%s%s", is_lockspace ? "lockspace " : "",
+			    vcs_json_str(fs, "name"));
+	text_append(text, ": %s", vcs_json_str(fs, "state"));
 	if (json_array_size(members))
-		append(text, "; %s on ", is_lockspace ? "used" : "mounted");
-	append_names(s, text, members);
+		text_append(text, "; %s on ", is_lockspace ? "used" : "mounted");
+	append_node_names(s, text, members);
 	print_field(s, label, "%s", text);
 }
 
@@ -364,11 +367,11 @@ static void print_guest_counts(const struct summary *s, const json_t *guests)
 		json_object_set_new(counts, state, json_integer(vcs_json_int(counts, state) + 1));
 	}
 	json_object_foreach(counts, state, count)
-		append(text, "%s%lld %s", *text ? ", " : "", json_integer_value(count), state);
+		text_append(text, "%s%lld %s", *text ? ", " : "", json_integer_value(count), state);
 	json_decref(counts);
 	if (!*text)
-		append(text, "%s", vcs_json_true(s->guest_list, "ready") ? "none" :
-		       "the guest list is not loaded yet");
+		text_append(text, "%s", vcs_json_true(s->guest_list, "ready") ? "none" :
+			    "the guest list is not loaded yet");
 	print_field(s, "guests", "%s%s", text,
 		    vcs_json_true(s->guest_list, "draining") ? "; this host is being drained" : "");
 }
@@ -416,20 +419,20 @@ static bool advise_rejoin(const struct summary *s, char *text)
 	if (!evicted && !cluster_in_state(c, "left") && !cluster_in_state(c, STATE_NOT_JOINED))
 		return false;
 	if (failed)
-		append(text, "see \"vcsctl log %s\" for details; ", cluster_name(s));
-	append(text, "to join, %s",
-	       evicted ? "stop everything in \"vcsctl listener list\" and " : "");
+		text_append(text, "see \"vcsctl log %s\" for details; ", cluster_name(s));
+	text_append(text, "to join, %s",
+		    evicted ? "stop everything in \"vcsctl listener list\" and " : "");
 	if (s->configured)
-		append(text, "run \"systemctl %s vcs@%s\"", failed ? "restart" : "start",
-		       cluster_name(s));
+		text_append(text, "run \"systemctl %s vcs@%s\"", failed ? "restart" : "start",
+			    cluster_name(s));
 	else
-		append(text, "repeat the \"vcsctl cluster join\" command");
+		text_append(text, "repeat the \"vcsctl cluster join\" command");
 	if (s->configured && !failed)
-		append(text, ", then mount the filesystems and start vcs-guestd, if used");
+		text_append(text, ", then mount the filesystems and start vcs-guestd, if used");
 	return true;
 }
 
-static bool advise_on_fence(const struct summary *s, char *text)
+static bool advise_on_pending_fence(const struct summary *s, char *text)
 {
 	const json_t *fence;
 	char cause[32];
@@ -443,7 +446,7 @@ static bool advise_on_fence(const struct summary *s, char *text)
 	return false;
 }
 
-static bool advise_on_fence_methods(const struct summary *s, char *text)
+static bool advise_start_fence_daemon(const struct summary *s, char *text)
 {
 	const json_t *method;
 	size_t i;
@@ -451,7 +454,7 @@ static bool advise_on_fence_methods(const struct summary *s, char *text)
 	json_array_foreach(s->fence_methods, i, method)
 		if (!*text && method_is(method, "upcall") &&
 		    s->fence_daemon == FENCE_DAEMON_STOPPED)
-			append(text, "run \"systemctl start vcs-fenced\"");
+			text_append(text, "run \"systemctl start vcs-fenced\"");
 	return *text;
 }
 
@@ -464,17 +467,19 @@ static void advise_on_absent_node(const struct summary *s, char *text)
 		if (vcs_json_true(node, "in_view"))
 			continue;
 		if (node_in_state(node, "storage-fenced"))
-			append(text, "reboot %s; \"vcsctl log\" shows whether it can then rejoin",
-			       name_of(s, node));
+			text_append(text,
+				    "reboot %s; \"vcsctl log\" shows whether it can then rejoin",
+				    object_node_label(s, node));
 		else
-			append(text, "boot %s; if it is already up, run \"vcsctl status\" there",
-			       name_of(s, node));
+			text_append(text,
+				    "boot %s; if it is already up, run \"vcsctl status\" there",
+				    object_node_label(s, node));
 		return;
 	}
 }
 
 /* Write the most urgent action to @text, or nothing if the cluster is healthy. */
-static void advise(const struct summary *s, char *text)
+static void advise_next_step(const struct summary *s, char *text)
 {
 	const char *cause = vcs_json_str(s->cluster, "waiting_for");
 	const json_t *c = s->cluster;
@@ -482,13 +487,16 @@ static void advise(const struct summary *s, char *text)
 	if (advise_rejoin(s, text))
 		return;
 	/* A two-node cluster has enough votes, and regains quorum through the fence. */
-	if (is_inquorate_member(c) && (lacks_votes(c) || !advise_on_fence(s, text)))
-		append(text, "%s", strcmp(vcs_json_str(c, "provider"), "cman") ?
-		       "bring the missing nodes back; see \"corosync-quorumtool\"" : QUORUM_REMEDY);
+	if (is_inquorate_member(c) &&
+	    (lacks_votes_for_quorum(c) || !advise_on_pending_fence(s, text)))
+		text_append(text, "%s",
+			    strcmp(vcs_json_str(c, "provider"), "cman") ?
+				    "bring the missing nodes back; see \"corosync-quorumtool\"" :
+				    QUORUM_REMEDY);
 	if (*text || *stall_remedy(s->ctl, cluster_name(s), cause, text) ||
 	    !cluster_in_state(c, "member"))
 		return;
-	if (!advise_on_fence(s, text) && !advise_on_fence_methods(s, text))
+	if (!advise_on_pending_fence(s, text) && !advise_start_fence_daemon(s, text))
 		advise_on_absent_node(s, text);
 }
 
@@ -505,14 +513,14 @@ void summary_print(const struct summary *s)
 
 	print_headline(s);
 	if (s->verbose)
-		print_details(s);
+		print_verbose_fields(s);
 	print_quorum(s);
 	print_nodes(s);
 	print_fencing(s);
 	print_filesystems(s);
 	print_guests(s);
 	print_waiting_for(s);
-	advise(s, next_step);
+	advise_next_step(s, next_step);
 	if (*next_step)
 		print_field(s, "next step", "%s", next_step);
 }
