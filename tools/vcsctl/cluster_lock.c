@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: GPL-2.0-only
 /*
- * An advisory cluster-wide lock, implemented as a group. The member is never marked dirty, so its
- * node is not fenced if the process is killed. A separate thread runs the group's callbacks, so the
- * lock holder may block.
+ * An advisory cluster-wide lock, implemented as a group. The process never marks itself dirty, so
+ * its node is not fenced if it is killed. A separate thread runs the group's callbacks, so the lock
+ * holder may block.
  */
 #include <errno.h>
 #include <poll.h>

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: GPL-2.0-only
-/* The guest commands and vcsctl node drain, the clients of vcs-guestd. */
+/* The "vcsctl guest" commands and "vcsctl node drain", which send requests to vcs-guestd. */
 #include <errno.h>
 #include <inttypes.h>
 #include <stdlib.h>
@@ -41,7 +41,7 @@ static int guest_request(const char *verb, const char *name, uint32_t prefer, js
 	return ret;
 }
 
-/* Returns guest @name from @guest_list, which is the reply to a "list" request, or NULL. */
+/* Look up guest @name in @guest_list, the reply to a "list" request. Returns NULL if absent. */
 static json_t *guest_find(const json_t *guest_list, const char *name)
 {
 	json_t *guest;
@@ -53,7 +53,7 @@ static json_t *guest_find(const json_t *guest_list, const char *name)
 	return NULL;
 }
 
-/* Returns the name for messages of the node whose ID is under @key in @object, or "-". */
+/* Returns the display name of the node whose ID is @object[@key], or "-" if there is none. */
 static const char *host_label(struct vcsctl *ctl, const json_t *guest_list, const json_t *object,
 			      const char *key)
 {
@@ -223,7 +223,7 @@ static bool guest_change_is_done(const json_t *guest, bool is_removed)
 	return guest && strcmp(state, "waiting") && strcmp(state, "defining");
 }
 
-/* Wait for the change to take effect, so that the next command in a script sees it. */
+/* Wait until vcs-guestd has applied a request, so that a script's next command sees the result. */
 static int guest_wait_for_change(struct vcsctl *ctl, const char *name, bool is_removed)
 {
 	uint64_t end_ms = now_ms() + GUEST_TIMEOUT_MS;
@@ -285,7 +285,7 @@ static int guest_resolve_host(struct vcsctl *ctl, const char *node, uint32_t *no
 	return ret;
 }
 
-/* Send request @verb and wait for its effect. @prefer is a NODE argument, or NULL or "0". */
+/* Send request @verb and wait for its effect. @prefer names the preferred host, if any. */
 static int guest_request_change(struct vcsctl *ctl, const char *verb, const char *name,
 				const char *prefer)
 {
@@ -357,8 +357,8 @@ const struct vcsctl_cmd cmd_guest_remove = {
 
 #define DRAIN_LOCK	"drain"
 /*
- * How long to wait between taking the drain lock and counting the votes. The previous holder leaves
- * the cluster only after releasing the lock, and its vote must not be counted.
+ * Delay between taking the drain lock and counting the votes. The previous lock holder releases the
+ * lock before it leaves the cluster, so its vote would otherwise still be counted.
  */
 #define DRAIN_SETTLE_S	2
 
@@ -526,7 +526,7 @@ static int drain_guests(struct vcsctl *ctl, const char *cluster, bool forced)
 	return ret;
 }
 
-/* Fail if the cluster would lose quorum without this node, which would block the moved guests. */
+/* Fail if this node's leave would lose quorum, because the migrated guests would then block. */
 static int check_quorum_after_leave(struct vcsctl *ctl, const char *name)
 {
 	struct vcs_error e;
@@ -562,7 +562,7 @@ static int check_next_kernel_has_modules(bool forced)
 						vcsctl_fail(VCSCTL_ERROR, "drain cancelled");
 }
 
-/* Take the drain lock, then check quorum. Two concurrent drains could together lose quorum. */
+/* The lock serializes drains, because two concurrent drains could together lose quorum. */
 static int drain_lock_and_check_quorum(struct vcsctl *ctl, const char *cluster,
 				       struct cluster_lock *lock)
 {
@@ -578,7 +578,7 @@ static int drain_lock_and_check_quorum(struct vcsctl *ctl, const char *cluster,
 	return check_quorum_after_leave(ctl, cluster);
 }
 
-/* Release the drain lock and wait for its listener to unregister, since it would block a leave. */
+/* Release the drain lock and wait for its listener to go away, or it would block the leave. */
 static void drain_unlock(struct vcsctl *ctl, const char *cluster, struct cluster_lock *lock)
 {
 	uint64_t end_ms = now_ms() + GUEST_TIMEOUT_MS;

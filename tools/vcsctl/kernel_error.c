@@ -31,7 +31,7 @@ static const struct {
 	{ "KEY", "key", VCS_A_KEY },
 };
 
-/* If @text starts with an attribute name, put its translation in @buf. Returns the name length. */
+/* Translate an attribute name at the start of @text into @buf. Returns the bytes consumed. */
 static size_t translate_attr_prefix(const char *text, char *buf, size_t len)
 {
 	const char *value;

@@ -2,8 +2,8 @@
 /*
  * vcsctl, the administration tool of the Virtual Cluster Switch: command dispatch and help.
  *
- * The name of a command is one word, such as "status", or a noun and a subcommand, such as "fence
- * list". A noun without a subcommand runs its "list" if it has one, so it never changes anything.
+ * A command name is one word, such as "status", or a noun and a subcommand, such as "fence list". A
+ * noun alone defaults to its "list" subcommand, if any, and therefore never changes anything.
  */
 #include <limits.h>
 #include <stdio.h>
@@ -26,7 +26,7 @@ static const struct entry {
 
 #define NR_ENTRIES (sizeof(entries) / sizeof(*entries))
 
-/* Returns the command at or after entries[*@pos] and advances *@pos, or NULL at the end. */
+/* Iterate over the commands in entries[], skipping the headings. Returns NULL at the end. */
 static const struct vcsctl_cmd *next_command(size_t *pos)
 {
 	while (*pos < NR_ENTRIES && !entries[*pos].cmd)
@@ -49,7 +49,7 @@ static bool command_starts_with(const struct vcsctl_cmd *cmd, const char *word)
 	return strlen(word) == len && !strncmp(cmd->name, word, len);
 }
 
-/* @subcommand is "" for a command of one word. */
+/* Look up a command by name. @subcommand is "" for a one-word command. */
 static const struct vcsctl_cmd *find_command(const char *word, const char *subcommand)
 {
 	const struct vcsctl_cmd *cmd;
@@ -98,11 +98,10 @@ static void print_subcommands(const char *noun, FILE *out)
 }
 
 /*
- * Rank @cmd as a replacement for the unknown command "@first @second". Lower is better, and INT_MAX
- * means that they are unrelated. The distance of @first counts most. At equal distance, a match
- * with the first word of the name beats a match with its subcommand. Among the subcommands of a
- * noun, one that resembles @second comes first, followed by "list" if the noun itself was
- * misspelled.
+ * Rank @cmd as a suggestion for the unknown command "@first @second". Lower is better, and INT_MAX
+ * means unrelated. The main criterion is the edit distance of @first to either word of @cmd's name;
+ * on a tie, the first word wins. Among the subcommands of a noun, one that resembles @second ranks
+ * best, followed by "list" if the noun itself was misspelled.
  */
 static int suggestion_rank(const struct vcsctl_cmd *cmd, const char *first, const char *second)
 {
@@ -194,7 +193,7 @@ static bool is_help_option(const char *arg)
 	return !strcmp(arg, "-h") || !strcmp(arg, "--help");
 }
 
-/* @argv[0] is a noun, and @next is the following argument or "". */
+/* Run a subcommand of the noun @argv[0]. @next is @argv[1], or "" if there is none. */
 static int run_subcommand(int argc, char **argv, const char *next)
 {
 	bool has_subcommand = argc > 1 && *next != '-';

@@ -5,9 +5,12 @@
 
 #include <stdbool.h>
 
-/* Whether all cluster modules are installed for this kernel release. */
+/* Whether all VCS kernel modules are installed for kernel @release. */
 bool modules_are_installed(const char *release);
-/* Returns the release of the newest kernel if it is not running and lacks the modules, or NULL. */
+/*
+ * If a kernel newer than the running one will boot next and lacks the modules, returns its release.
+ * Otherwise, returns NULL.
+ */
 const char *next_kernel_without_modules(void);
 /* Return the version of the loaded or the installed module, or "" if there is none. */
 const char *module_loaded_version(void);

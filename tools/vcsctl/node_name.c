@@ -17,10 +17,10 @@
 struct known_node {
 	struct known_node *next;
 	uint32_t nodeid;
-	bool is_tombstone;		/* its name and address may have been reused */
-	char name[NAME_SIZE];		/* may be empty */
-	char address[INET6_ADDRSTRLEN];	/* may be empty */
-	uint32_t conflicting_id;	/* the nodelist's ID for the address in NAME.conf, or 0 */
+	bool is_tombstone;		/* removed, so another node may have its name or address */
+	char name[NAME_SIZE];		/* "" if unknown */
+	char address[INET6_ADDRSTRLEN];	/* "" if unknown */
+	uint32_t conflicting_id;	/* see find_conflicting_id(); 0 if none */
 	char label[NAME_SIZE];
 	char label_with_id[NAME_SIZE + sizeof(" (ID 4294967295)")];
 };
@@ -28,7 +28,7 @@ struct known_node {
 /* The nodes of one cluster. */
 struct node_directory {
 	struct node_directory *next;
-	char *key;			/* the @cluster argument */
+	char *key;			/* cluster name or path, as passed by the caller */
 	char cluster[VCS_NAME_MAX + 1];
 	struct known_node *nodes;
 };
@@ -40,7 +40,6 @@ static void *exit_if_out_of_memory(void *memory)
 	return memory;
 }
 
-/* Returns the entry for @nodeid, after adding one without a name if necessary. */
 static struct known_node *directory_find_or_add(struct node_directory *dir, uint32_t nodeid)
 {
 	struct known_node **link = &dir->nodes, *node;
@@ -80,7 +79,7 @@ static void directory_add_conf(struct node_directory *dir, const struct conf *co
 	}
 }
 
-/* Returns the ID that @nodelist has for the address of @node, or 0 if that is its own or unused. */
+/* If @nodelist assigns the address of @node to a different node ID, returns that ID; else 0. */
 static uint32_t find_conflicting_id(const struct nodelist *nodelist, const struct conf_node *node)
 {
 	const struct nodelist_entry *entry;
@@ -208,7 +207,7 @@ void node_names_forget(struct vcsctl *ctl)
 	}
 }
 
-/* The first two different nodes that an argument matches; 0 where there is none. */
+/* The IDs of the first two nodes that match a NODE argument; 0 if fewer nodes match. */
 struct matches {
 	uint32_t first, second;
 };
@@ -231,7 +230,7 @@ static bool normalize_address(const char *text, char *address)
 	       inet_ntop(family, &addr, address, INET6_ADDRSTRLEN);
 }
 
-/* Members count too: there may be no nodelist, and a new address applies from the next join. */
+/* Also search the view, since the nodelist may be missing or have an address not yet in use. */
 static void match_nodes_by_address(struct vcsctl *ctl, const struct node_directory *dir,
 				   const char *address, struct matches *matches)
 {
@@ -251,7 +250,7 @@ static void match_nodes_by_address(struct vcsctl *ctl, const struct node_directo
 	json_decref(members);
 }
 
-/* "node1" matches "node1.example.org", but not the reverse, which could be another host. */
+/* The input "node1" matches the node "node1.example.org", but not vice versa. */
 static bool known_node_has_name(const struct known_node *node, const char *text)
 {
 	size_t len = strlen(text);
@@ -269,7 +268,7 @@ static void match_nodes_by_name(const struct node_directory *dir, const char *te
 		if (node->is_tombstone || !known_node_has_name(node, text))
 			continue;
 		matches_add(matches, node->nodeid);
-		/* NAME.conf disagrees with the running cluster about the ID of this host. */
+		/* If NAME.conf and the nodelist disagree on the node's ID, it is ambiguous. */
 		if (node->conflicting_id)
 			matches_add(matches, node->conflicting_id);
 	}

@@ -12,11 +12,11 @@
 
 #include "vcsctl.h"
 
-/* Returns "node3", or NULL if the node has no name. For JSON, and for tables with an ID column. */
+/* Returns the node's name, or NULL if it has none. Use it where the node ID is also shown. */
 const char *node_name(struct vcsctl *ctl, const char *cluster, uint32_t nodeid);
-/* Returns "node3", or "node 3" if the node has no name. For sentences. */
+/* Returns the node's name, or a string such as "node 3" if it has none. For messages. */
 const char *node_label(struct vcsctl *ctl, const char *cluster, uint32_t nodeid);
-/* Returns "node3 (ID 3)", or "node 3" if the node has no name. */
+/* Returns a string such as "alpha (ID 3)", or "node 3" if the node has no name. */
 const char *node_label_with_id(struct vcsctl *ctl, const char *cluster, uint32_t nodeid);
 /* If the node whose ID is @object[@id_key] has a name, store it in @object[@name_key]. */
 void node_set_json_name(struct vcsctl *ctl, const char *cluster, json_t *object,
@@ -24,7 +24,7 @@ void node_set_json_name(struct vcsctl *ctl, const char *cluster, json_t *object,
 /* Like node_set_json_name(), for each object in @array. */
 void node_set_json_names(struct vcsctl *ctl, const char *cluster, json_t *array,
 			 const char *id_key, const char *name_key);
-/* Empty the cache, so that new nodes are found. This frees all strings returned so far. */
+/* Clear the name cache, so that new nodes are found. This frees all strings returned so far. */
 void node_names_forget(struct vcsctl *ctl);
 
 /*
@@ -35,8 +35,8 @@ void node_names_forget(struct vcsctl *ctl);
 int node_resolve(struct vcsctl *ctl, const char *cluster, const char *text, uint32_t *nodeid);
 
 /*
- * Make the user type the node's name or ID. @verb and @done are the action and its past participle,
- * such as "fence it" and "fenced". Returns an exit code.
+ * Ask the user to confirm an action by typing the node's name or ID. @verb and @done describe the
+ * action in messages, for example "fence it" and "fenced". Returns an exit code.
  */
 int node_prompt_confirm(struct vcsctl *ctl, const char *cluster, uint32_t nodeid, const char *verb,
 			const char *done);

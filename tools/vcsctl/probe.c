@@ -40,7 +40,7 @@ struct tagged_ping {
 	char payload[TAGGED_PING_PAYLOAD_MAX];
 };
 
-#define RAW_FLUSH_MAX 1000	/* limit on packets to discard; exceeds a socket's queue */
+#define RAW_FLUSH_MAX 1000	/* drain limit; more packets than a socket can queue */
 
 /*
  * Open a raw socket with a packet filter, or return -1. A packet matches if the 32-bit word at
@@ -133,7 +133,7 @@ static uint16_t icmp_checksum(const void *data, size_t len)
 	return ~(sum + (sum >> 16));
 }
 
-/* Send an ICMP request to the node with index @i. The sequence number @i identifies the reply. */
+/* Send an ICMP request to node index @i, with @i as the sequence number to match the reply. */
 static void icmp_send(struct icmp_session *session, size_t i, uint8_t type, size_t len)
 {
 	const struct conf_node *node = &session->conf->nodes[i];
@@ -351,7 +351,7 @@ bool tagged_ping_read(int fd, struct sockaddr_storage *from, uint32_t tag, void 
 {
 	struct tagged_ping ping;
 
-	/* Check the tag again: if an IPv4 packet is too short, @ping begins in its IP header. */
+	/* Recheck the tag, since for a short IPv4 packet, @ping holds part of the IP header. */
 	if (!raw_socket_read(fd, from, &ping, sizeof(ping.header) + len) ||
 	    ping.header.type != icmp_echo_request_type(from) ||
 	    ping.header.un.gateway != htonl(tag))
@@ -373,16 +373,16 @@ void tagged_ping_send(const struct sockaddr_storage *from, const struct sockaddr
 		memcpy(ping.payload, payload, len);
 	len += sizeof(ping.header);
 	ping.header.checksum = icmp_checksum(&ping, len);
-	/* If @from is not a local address, as behind NAT, the route selects the source. */
+	/* bind() fails if @from is not local, as behind NAT; routing then picks the source. */
 	bind(fd, (const struct sockaddr *)from, sizeof(*from));
 	sendto(fd, &ping, len, 0, (const struct sockaddr *)to, sizeof(*to));
 	close(fd);
 }
 
-/* Tags of the pings of the DLM port probe. */
+/* Tags for the pings that the DLM port probe uses; see probe.h. */
 #define PING_REQUEST		0x7663733f	/* "vcs?" */
 #define PING_SYN_SENT		0x76637321	/* "vcs!" */
-#define TCP_FLAGS_OFFSET	10	/* offset of the 32-bit word whose last byte is the flags */
+#define TCP_FLAGS_OFFSET	10	/* the 32-bit word here ends with the TCP flags */
 #define DLM_PROBE_RETRY_MS	400
 
 static void dlm_probe_parse_local_nodeid(const struct vcs_message *message, void *arg)
@@ -514,7 +514,7 @@ static void *dlm_responder_thread(void *cluster)
 	return NULL;
 }
 
-/* Errors are ignored: "vcsctl check" on other nodes then reports its inbound test as not done. */
+/* Errors are ignored, because "vcsctl check" on other nodes reports the missing response. */
 void dlm_probe_start_responder(const char *cluster)
 {
 	static char name[VCS_NAME_MAX + 1];

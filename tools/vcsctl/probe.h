@@ -30,14 +30,14 @@ int icmp_probe_nodes(const struct conf *conf, struct icmp_probe *nodes);
 int icmp_find_reachable(const struct conf_node *nodes, size_t nr);
 
 /*
- * Detect a running cluster that lists this host, by listening for its heartbeats for one second.
- * Requires root. On success, @address is the address of a sender.
+ * Listen for one second for heartbeats sent to this host, which show that a running cluster has it
+ * in its nodelist. Returns true if one arrives, and stores the sender's address in @address.
  */
 bool cluster_detect_heartbeat(char *address, size_t len);
 
 /*
  * A tagged ping is an ICMP echo request whose identifier and sequence number hold a 32-bit tag. It
- * carries a small message between nodes without another open port.
+ * carries a small message between nodes without needing a port to be opened in the firewall.
  */
 
 #define TAGGED_PING_PAYLOAD_MAX	128
@@ -48,7 +48,7 @@ int tagged_ping_open(int family, uint32_t tag, size_t len);
 /* Read one packet. Returns false unless it is a ping with @tag and at least @len payload bytes. */
 bool tagged_ping_read(int fd, struct sockaddr_storage *from, uint32_t tag, void *payload,
 		      size_t len);
-/* @from is this node's cluster address, by which the peer recognizes it. Errors are ignored. */
+/* Send a ping from @from, the address by which peers know this node. Errors are ignored. */
 void tagged_ping_send(const struct sockaddr_storage *from, const struct sockaddr_storage *to,
 		      uint32_t tag, const void *payload, size_t len);
 

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: GPL-2.0-only
-/* Queries of the cluster state that several commands share, including the default cluster. */
+/* Cluster state queries that several commands share, and selection of the default cluster. */
 #include <stdlib.h>
 #include <string.h>
 #include "vcsctl.h"

@@ -32,7 +32,7 @@ struct run_state {
 	char **command;
 	struct vcs_group *group;
 	pid_t reaper;
-	int start_fd;		/* pipe on which a byte starts the command; -1 once closed */
+	int start_fd;		/* writing a byte here starts the command; -1 once closed */
 	bool evicted;
 };
 
@@ -54,7 +54,7 @@ static int run_on_start(struct vcs_group *group, const struct vcs_group_change *
 	return 0;
 }
 
-/* Nothing needs to stop: no other node starts the command until this node has left or is fenced. */
+/* The command keeps running: no other node starts it until this node has left or is fenced. */
 static int run_on_stop(struct vcs_group *group, void *arg)
 {
 	(void)group;

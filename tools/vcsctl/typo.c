@@ -4,7 +4,7 @@
 #include <string.h>
 #include "typo.h"
 
-#define ABBREVIATION_MIN	3	/* characters */
+#define ABBREVIATION_MIN	3	/* minimum length of an abbreviation */
 #define SHORT_WORD_MAX		5	/* a word of up to this length tolerates only one error */
 
 /* Whether at most @edits insertions, deletions, substitutions or swaps turn @a into [@b, @end). */

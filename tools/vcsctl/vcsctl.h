@@ -29,7 +29,7 @@ struct vcsctl {
 	const struct vcsctl_cmd *cmd;
 	bool json;
 	struct vcs_client *client;	/* NULL until first used */
-	struct node_directory *node_directories;	/* cache of node_name.c */
+	struct node_directory *node_directories;	/* node name cache; see node_name.c */
 };
 
 struct vcsctl_cmd {
@@ -114,7 +114,7 @@ void vcsctl_require_terminal(const struct vcsctl *ctl);
 const char *vcsctl_prompt(const char *prompt, char *line, int len);
 /* Returns the fences of @nodeid (0 for all nodes) that have not reached the state "fenced". */
 json_t *vcsctl_pending_fences(struct vcsctl *ctl, const char *cluster, uint32_t nodeid);
-/* The entry of @log for the last attempt to fence @nodeid, or NULL. */
+/* Returns the entry in @log for the last attempt to fence @nodeid, or NULL. */
 const json_t *vcsctl_last_fence_attempt(const json_t *log, uint32_t nodeid);
 bool vcsctl_is_member(struct vcsctl *ctl, const char *cluster, uint32_t nodeid);
 /* Whether @nodeid is still in the view, but has stopped responding. */
@@ -122,10 +122,10 @@ bool vcsctl_is_suspect(struct vcsctl *ctl, const char *cluster, uint32_t nodeid)
 bool vcsctl_is_quorate(struct vcsctl *ctl, const char *name);
 /* Returns the member's JSON object, or NULL if @nodeid is not in the current view. */
 json_t *vcsctl_get_member(struct vcsctl *ctl, const char *cluster, uint32_t nodeid);
-/* Add the incarnation in @object to the request, so that a newer incarnation is not affected. */
+/* Restrict the request to the incarnation in @object, so that it cannot affect a newer one. */
 void vcsctl_put_incarnation(struct vcsctl *ctl, const json_t *object);
 const char *vcsctl_incarnation_text(const json_t *object);
-/* Returns the votes that would remain without @node if that would lose quorum, or -1 if not. */
+/* If quorum would be lost without @node, returns the remaining votes. Otherwise, returns -1. */
 int64_t vcsctl_votes_if_quorum_lost(const json_t *cluster, const json_t *node);
 
 /* Print the first lines of "vcsctl status": the state, the quorum and the wait cause. */
@@ -134,16 +134,16 @@ void vcsctl_print_brief_status(struct vcsctl *ctl, json_t *cluster);
 /* Describes what vcsctl_wait() waits for. */
 struct vcsctl_wait_spec {
 	const char *cluster;
-	const char *activity;	/* for the timeout message, such as "joining" */
+	const char *activity;	/* verb for the timeout message, such as "joining" */
 	/*
-	 * @update is the cluster's status object, a state event or a quorum event. Returns an exit
+	 * Called with the cluster's status object, a state event or a quorum event. Returns an exit
 	 * code to end the wait, or -1 to continue.
 	 */
 	int (*check)(const json_t *update, const void *arg);
 	const void *arg;
 	/* Optional; called for each new cluster log entry. */
 	void (*on_log)(const json_t *event);
-	/* Optional; called before each sleep. Returns true to shorten the sleep, for a retry. */
+	/* Optional; called before each sleep. Return true to be called again soon, for a retry. */
 	bool (*on_wakeup)(struct vcsctl *ctl, const void *arg);
 	unsigned int seconds;	/* timeout; 0 for none */
 	unsigned int poll_s;	/* interval for polling the state; 0 for the default */
@@ -175,7 +175,7 @@ static inline bool cluster_in_state(const json_t *cluster, const char *state)
 	return !strcmp(vcs_json_str(cluster, "state"), state);
 }
 
-/* Returns the reason text of a status or event. For a member, the quorum reason is preferred. */
+/* Returns the "reason" of a status or event, or for a member its "quorum_reason", if set. */
 static inline const char *cluster_reason(const json_t *update)
 {
 	const char *quorum_reason = vcs_json_str(update, "quorum_reason");

@@ -24,12 +24,12 @@ struct check {
 __attribute__((format(printf, 4, 5)))
 void check_report(struct check *check, enum check_status status, const char *subject,
 		  const char *fmt, ...);
-/* Returns "node3", or "node 3" if the node has no name. */
+/* Returns the node's name, or a string such as "node 3" if it has none. */
 const char *check_node_label(struct check *check, uint32_t nodeid);
-/* Returns "node3" or "3", for a suggested command. Valid until the next call. */
+/* Returns the node's name or ID, for use in a suggested command. Valid until the next call. */
 const char *check_node_arg(struct check *check, uint32_t nodeid);
 
-/* Sets @check->cluster, so it must run first. */
+/* check_state() sets @check->cluster, so it must run before the other checks. */
 void check_state(struct check *check);
 void check_unfencing(struct check *check);
 void check_fence(struct check *check);

@@ -41,12 +41,12 @@ static void append_node_name(struct check *check, char names[NODE_NAMES_SIZE], u
 		strcpy(names + NODE_NAMES_SIZE - sizeof("..."), "...");
 }
 
-/* Report that the node with index @i differs from the nodes that are named in @others. */
+/* Report that @item differs between the node with index @i and the nodes named in @others. */
 static void report_difference(struct check *check, const struct compared_nodes *nodes,
 			      enum config_item item, const struct digest_comparison *result,
 			      size_t i, const char *others)
 {
-	/* A host can have its own account on a fence device. */
+	/* Different passwords are only a warning, since hosts may use separate device accounts. */
 	enum check_status status = item == CONFIG_ITEM_PASSWORDS ? CHECK_WARN : CHECK_FAIL;
 	const char *source = check_node_label(check, nodes->nodeids[result->reference]);
 	const char *name = check_node_label(check, nodes->nodeids[i]);

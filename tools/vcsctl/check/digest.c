@@ -59,10 +59,10 @@ static void digest_add_conf(struct digest_builder *builder, const struct conf *c
 			   node->port, node->votes);
 }
 
-/* Key all further hashes with a key that is derived from the cluster key in the file @path. */
+/* Derive the key for all subsequent hashes from the cluster key in the file @path. */
 static void digest_set_key(struct digest_builder *builder, const char *path)
 {
-	unsigned char key[VCS_KEY_LEN + 1];	/* the last byte is a counter */
+	unsigned char key[VCS_KEY_LEN + 1];	/* the cluster key, then a counter byte */
 	uint64_t word;
 	size_t i;
 
@@ -107,7 +107,7 @@ static void digest_add_fence_target(struct digest_builder *builder, const struct
 	target_free(target);
 }
 
-/* The nodes are taken from fence.conf itself, because NAME.conf lists none with corosync. */
+/* Iterate over the nodes of fence.conf, because with corosync, NAME.conf lists no nodes. */
 static void digest_add_fence_conf(struct digest_builder *builder, const struct conf *conf)
 {
 	char error[CONFIG_ERROR_MAX];
@@ -118,7 +118,7 @@ static void digest_add_fence_conf(struct digest_builder *builder, const struct c
 		return;
 	digest_add(builder, CONFIG_ITEM_DEVICES, "serves %d", config_serves(config, conf->cluster));
 	digest_add(builder, CONFIG_ITEM_PASSWORDS, "passwords");
-	/* Node ID 0 selects [default]. */
+	/* Node ID 0 selects the [default] section. */
 	digest_add_fence_target(builder, config, conf->cluster, 0);
 	for (node = config->nodes; node < config->nodes + config->nr_nodes; node++)
 		if (node == (config_find_section(config, conf->cluster, node->nodeid) ?:
@@ -148,7 +148,7 @@ static void mark_comparable_nodes(const struct config_digest *digests, size_t nr
 {
 	size_t i;
 
-	/* Keyed digests are comparable only under the same key. */
+	/* The fence.conf digests are keyed, so compare only nodes with the same cluster key. */
 	if (item == CONFIG_ITEM_DEVICES)
 		config_digest_compare(digests, nr, CONFIG_ITEM_KEY, result);
 	else if (item == CONFIG_ITEM_PASSWORDS)
@@ -157,7 +157,7 @@ static void mark_comparable_nodes(const struct config_digest *digests, size_t nr
 		for (i = 0; i < nr; i++)
 			result->matches[i] = DIGEST_SAME;
 	for (i = 0; i < nr; i++) {
-		/* An invalid NAME.conf is reported only once, for CONFIG_ITEM_OPTIONS. */
+		/* Skip a missing nodelist digest: CONFIG_ITEM_OPTIONS reports a bad NAME.conf. */
 		if (result->matches[i] != DIGEST_SAME ||
 		    (!digests[i].items[item] &&
 		     (item == CONFIG_ITEM_NODELIST || item == CONFIG_ITEM_VERSION)))

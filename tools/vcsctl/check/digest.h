@@ -6,7 +6,7 @@
 #include "lib/tcp_probe.h"
 #include "vcsctl/config/conf.h"
 
-/* The items that are compared separately. The values are part of the packet format. */
+/* The parts of the configuration that each have a digest. The values are used on the wire. */
 enum config_item {
 	CONFIG_ITEM_VERSION,	/* version of the loaded module */
 	CONFIG_ITEM_OPTIONS,	/* [cluster] in NAME.conf */
@@ -32,12 +32,12 @@ enum digest_match {
 	DIGEST_SKIPPED,		/* not comparable, because another item differs */
 	DIGEST_SAME,		/* equal to the reference */
 	DIGEST_DIFFERENT,
-	DIGEST_MISSING,		/* missing or invalid, unlike the reference */
+	DIGEST_MISSING,		/* the file is missing or invalid on this node */
 };
 
 struct digest_comparison {
 	size_t reference;	/* index of the first node that has the most common valid digest */
-	bool tie;		/* another digest is equally common */
+	bool tie;		/* another digest is as common as the reference */
 	enum digest_match matches[DIGEST_NODES_MAX];
 };
 

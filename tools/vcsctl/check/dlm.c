@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: GPL-2.0-only
 /*
  * vcsctl check: the DLM. GFS2 needs TCP connectivity between the DLMs of all members. A refused
- * connection counts as success: a node without mounts does not listen, and the reset passed the
- * firewall.
+ * connection counts as success, because a node without mounts does not listen, and its TCP reset
+ * shows that the firewall is open.
  */
 #include <errno.h>
 #include <netdb.h>

@@ -3,11 +3,11 @@
  * Exchange of configuration digests between "vcsctl check" and the vcs@ service on other nodes:
  *
  *	vcsctl check				vcsctl cluster up --foreground
- *	     ---- ping: PING_DIGEST_QUERY ----->	reads its files again
+ *	     ---- ping: PING_DIGEST_QUERY ----->	rereads its files
  *	     <--- ping: PING_DIGEST_REPLY ------
  *
- * Pings need no additional port in the firewall, and work before the join and without quorum, which
- * a group message would not. The cluster takes no part, so a stalled responder blocks nothing.
+ * Pings need no additional port in the firewall and, unlike group messages, work before the join
+ * and without quorum. No group is involved, so a stalled responder cannot block the cluster.
  * Replies can be forged, so the result is informational only.
  */
 #include <endian.h>
@@ -20,13 +20,13 @@
 #include "vcsctl/probe.h"
 #include "exchange.h"
 
-/* Use new tags if the reply or the way to compute a digest changes. */
+/* Change these ping tags whenever the reply format or the digest algorithm changes. */
 #define PING_DIGEST_QUERY	0x7663643f	/* "vcd?" */
 #define PING_DIGEST_REPLY	0x76636421	/* "vcd!" */
 #define QUERY_ATTEMPTS		4
 #define QUERY_ATTEMPT_MS	500
 
-/* Payload of PING_DIGEST_REPLY. A query has none, so the service of each cluster replies. */
+/* Payload of PING_DIGEST_REPLY. A query names no cluster, so every vcs@ instance replies. */
 struct digest_reply {
 	uint64_t items[NR_CONFIG_ITEMS];	/* big-endian */
 	char version[DIGEST_VERSION_SIZE];
@@ -35,7 +35,7 @@ struct digest_reply {
 
 _Static_assert(sizeof(struct digest_reply) <= TAGGED_PING_PAYLOAD_MAX, "the reply is too long");
 
-/* Insert a node in order, unless it is already listed. */
+/* Add a peer unless it is already listed, keeping the list sorted by node ID. */
 static void exchange_add_peer(struct digest_exchange *exchange, uint32_t nodeid,
 			      const struct sockaddr_storage *addr)
 {
@@ -191,7 +191,7 @@ static void digest_responder_handle_query(struct responder *responder, int fd)
 		return;
 	conf_free(&responder->conf);
 	conf_valid = !conf_try_load(&responder->conf, error, sizeof(error));
-	/* Opening a client would load a missing module. */
+	/* Open a client only if the module is loaded, to avoid autoloading it. */
 	if (!access("/sys/cluster", F_OK))
 		vcs_client_open(&client, NULL);
 	digest_exchange_init(exchange, client, &responder->conf, responder->local);
@@ -220,13 +220,13 @@ static void *digest_responder_thread(void *responder)
 	return NULL;
 }
 
-/* Errors are ignored: "vcsctl check" on other nodes then reports that it could not compare. */
+/* Errors are ignored, because "vcsctl check" on other nodes reports the missing reply. */
 void digest_start_responder(const struct conf *conf, uint32_t local)
 {
 	static struct responder responder;
 	pthread_t thread;
 
-	/* Copy only the paths, because the main thread reloads @conf. */
+	/* Do not share the allocated parts of @conf, because the main thread reloads it. */
 	responder.conf = *conf;
 	responder.conf.options = NULL;
 	responder.conf.disks = NULL;

@@ -22,14 +22,14 @@ struct digest_exchange {
 };
 
 /*
- * List the members of the cluster and the nodes of @conf. @client may be NULL. @local is this
- * node's ID according to @conf, or 0.
+ * Fill in @exchange with the current members and the nodes of @conf. @client may be NULL. @local is
+ * this node's ID according to @conf, or 0.
  */
 void digest_exchange_init(struct digest_exchange *exchange, struct vcs_client *client,
 			  const struct conf *conf, uint32_t local);
 /* Query all other nodes, for up to two seconds. Returns 0 or a negative errno. */
 int digest_exchange_query(struct digest_exchange *exchange);
-/* Start a thread that responds to the queries of other nodes. @local is as above. */
+/* Start a thread that answers digest queries from other nodes. @local is this node's ID, or 0. */
 void digest_start_responder(const struct conf *conf, uint32_t local);
 
 #endif

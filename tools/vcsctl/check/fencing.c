@@ -71,7 +71,7 @@ static void target_check_agents(const struct target *target, const char *path, c
 	}
 }
 
-/* Warn if vcs-fenced is not running. That is not a failure, because another node can fence. */
+/* A stopped vcs-fenced is only a warning, because another node can still fence. */
 static void check_fence_daemon(struct check *check)
 {
 	if (!fence_daemon_is_running())

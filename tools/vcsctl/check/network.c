@@ -23,8 +23,8 @@ struct peer_link {
 	int udp;		/* socket connected to @port */
 	bool udp_sent;
 	char *absence_reason;	/* why the node is not a member; NULL if member or unknown */
-	bool refused;		/* absent because of a configuration mismatch */
-	bool left;		/* absent because it left cleanly */
+	bool refused;		/* not a member because of a configuration mismatch */
+	bool left;		/* not a member because it left cleanly */
 };
 
 struct network_check {
@@ -129,7 +129,7 @@ static bool node_is_live_member(struct check *check, const struct conf_node *nod
 	return live;
 }
 
-/* Report a large clock offset. ICMP timestamps have no date, so only the time is compared. */
+/* Report a large clock offset. ICMP timestamps have no date, so a wrong date is not detected. */
 static void check_clock_offset(struct check *check, const char *name, int32_t offset_ms)
 {
 	char text[32];

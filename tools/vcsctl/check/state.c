@@ -56,7 +56,7 @@ static void check_membership(struct check *check, const json_t *cluster)
 			     nr, nr == 1 ? "" : "s");
 }
 
-/* Report members without a vote, if the failure of a single node would lose quorum. */
+/* If a single node failure would lose quorum, report each member that has no vote. */
 static void check_nonvoting_members(struct check *check, const json_t *cluster)
 {
 	const char *name = check->conf->cluster;
@@ -135,7 +135,7 @@ static bool check_stalled_listeners(struct check *check)
 	json_array_foreach(listeners, i, listener) {
 		cause = vcs_json_str(listener, "waiting_for");
 		age_ms = vcs_json_int(listener, "since_ms");
-		/* Report faults from vcs-dlmd immediately; it has already filtered brief ones. */
+		/* Report a fault regardless of its age, since vcs-dlmd filters out brief ones. */
 		if (!*cause || cause_has_specific_check(cause) ||
 		    (age_ms < LISTENER_STALL_MS && !stall_cause_is_fault(cause)))
 			continue;
@@ -149,8 +149,8 @@ static bool check_stalled_listeners(struct check *check)
 }
 
 /*
- * Report if this node is stalled. To ignore the brief waits of a mount or a join, read the state
- * twice. The age of the wait cause is not a usable test, since the cause may change during a stall.
+ * Report a stall of this node. Sample the state twice, to ignore the brief waits of a mount or a
+ * join. Testing the age of the wait cause would not work, since the cause may change in a stall.
  */
 static void check_stall(struct check *check)
 {
@@ -201,7 +201,7 @@ void check_state(struct check *check)
 	struct vcs_error e;
 	json_t *cluster;
 
-	/* check_host() reports a missing module. */
+	/* If the module is missing, return silently, because check_host() reports that. */
 	if (!check->ctl->client && vcs_client_open(&check->ctl->client, &e))
 		return;
 	cluster = vcsctl_get_cluster(check->ctl, check->conf->cluster, &e);

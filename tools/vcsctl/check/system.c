@@ -42,8 +42,8 @@ static void check_module_version(struct check *check, const char *running)
 
 /*
  * Report installed kernels that lack the modules, because this node could not rejoin after booting
- * them. A kernel newer than the running one is a failure, since it boots by default. An older
- * kernel is only a warning.
+ * them. The result is FAIL for a kernel newer than the running one, since it boots by default, and
+ * WARN for an older kernel.
  */
 static void check_other_kernels(struct check *check, const char *running)
 {
@@ -64,8 +64,8 @@ static void check_other_kernels(struct check *check, const char *running)
 }
 
 /*
- * Report full system filesystems, which break logging, daemon startup and updates. GFS2 is not
- * checked, because statfs() can block on a cluster lock.
+ * Check the local filesystems that logging, daemon startup and updates need for free space. GFS2 is
+ * not checked, because statfs() can block on a cluster lock.
  */
 static void check_free_space(struct check *check)
 {
@@ -77,7 +77,7 @@ static void check_free_space(struct check *check)
 	size_t i;
 
 	for (i = 0; i < sizeof(paths) / sizeof(*paths); i++) {
-		/* A memory-backed filesystem may have no size limit. */
+		/* f_blocks is 0 for a memory-backed filesystem without a size limit. */
 		if (statvfs(paths[i], &disk) || !disk.f_blocks ||
 		    disk.f_flag & ST_RDONLY ||
 		    (disk.f_bavail * disk.f_frsize >= MIN_FREE_BYTES &&

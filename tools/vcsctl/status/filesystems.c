@@ -37,7 +37,7 @@ static const char *filesystem_state_from_listener(const json_t *cluster, const j
 		return "blocked";
 	if (strcmp(phase, "running"))
 		return "recovering";
-	/* A silent node, for example, blocks only the processes that need one of its locks. */
+	/* A cluster-level wait, as for a suspect node, may block only some of the processes. */
 	return *vcs_json_str(cluster, "waiting_for") ? "possibly blocked" : "active";
 }
 
@@ -63,7 +63,7 @@ static json_t *filesystem_new(const char *name, const char *type, const char *st
 			 "members", ids);
 }
 
-/* Add the details of the GFS2 in the sysfs directory @dir, which is named CLUSTER:NAME. */
+/* Add the state and mount point of the GFS2 filesystem whose sysfs directory is @dir. */
 static void filesystems_add_gfs2(json_t *filesystems, const char *dir)
 {
 	const char *name = strchr(dir, ':') + 1;
@@ -75,7 +75,7 @@ static void filesystems_add_gfs2(json_t *filesystems, const char *dir)
 	json_array_foreach(filesystems, i, other)
 		if (!strcmp(vcs_json_str(other, "name"), name))
 			fs = other;
-	/* A withdrawn filesystem has left its lockspace. */
+	/* A withdrawn filesystem has left its lockspace, so it has no entry yet. */
 	if (!fs) {
 		fs = filesystem_new(name, "gfs2", "inactive", json_array());
 		json_array_append_new(filesystems, fs);

@@ -14,7 +14,7 @@ static json_t *group_member_to_json(const json_t *member)
 			 "group_phase", json_object_get(member, "group_phase"));
 }
 
-/* Attach the group members to each listener. Observers have no group. */
+/* Add a "members" array to each listener, except to observers, which have no group. */
 static void listeners_add_members(json_t *listeners, const json_t *groups)
 {
 	json_t *listener, *member, *members;

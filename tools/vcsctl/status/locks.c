@@ -102,7 +102,7 @@ static void glock_add_if_contended(const struct glock *glock, const char *locksp
 	/* Skip uncontended glocks, and iopen glocks, for which waits are always brief. */
 	if (glock->type == GLOCK_IOPEN || (!json_array_size(glock->waiters) && !glock->demote_s))
 		return;
-	/* Put a placeholder for the remote node that requested the demotion first in the list. */
+	/* A demote request means that a remote node is waiting, so add a placeholder waiter. */
 	if (glock->demote_s)
 		json_array_insert_new(glock->waiters, 0, json_object());
 	/* Build the glock's DLM resource name, for matching against the DLM's debugfs file. */
@@ -196,7 +196,7 @@ static void locks_collect_glocks(struct locks *locks)
 
 enum { DLM_STATUS_GRANTED = 2 };	/* any other lock status means waiting */
 
-/* Find the lock for a line such as "rsb 00000000a4c87603 0 0 0 0 0 0 24 str        2   182b". */
+/* Find the entry in @locks for a line like "rsb 00000000a4c87603 0 0 0 0 0 0 24 str RESOURCE". */
 static json_t *dlm_find_lock(const struct locks *locks, const char *lockspace, char *line)
 {
 	const char *resource = strstr(line, " str ");
@@ -234,7 +234,7 @@ static void dlm_parse_lkb(json_t *lock, const char *line, bool is_master)
 	if (sscanf(line, "lkb %*s %d %*s %*s %*s %*s %*s %d %d %*s %*s %*s %*s %*s %" SCNu64,
 		   &nodeid, &status, &mode, &since_ns) != 4)
 		return;
-	/* A lock has no timestamp until its master is known. */
+	/* @since_ns is 0 until the DLM has found the lock's master node. */
 	if (status != DLM_STATUS_GRANTED && since_ns)
 		lock_update_wait_time(lock, since_ns / 1000000000);
 	if (!is_master || !nodeid)
@@ -294,7 +294,7 @@ static json_t *process_to_json(int nodeid, int pid)
 	return json_pack("{s:i, s:i}", "nodeid", nodeid, "pid", pid);
 }
 
-/* Append @lock to @all unless it equals the last entry. Consumes @lock; returns the entry. */
+/* Append @lock to @all unless it equals the last entry. Consumes @lock; returns the last entry. */
 static json_t *posix_lock_append_unique(json_t *all, json_t *lock)
 {
 	static const char *const keys[] = {
@@ -366,7 +366,7 @@ static bool fdinfo_has_inode(const char *path, uint64_t inode)
 	return strtoull(number, NULL, 10) == inode;
 }
 
-/* Assign @pid to the first local entry that has no PID. GFS2 records no PIDs for flock(). */
+/* GFS2 records no PIDs for flock(), so assign @pid to the first local process that lacks one. */
 static void flock_assign_pid(const json_t *processes, int64_t local, int pid)
 {
 	json_t *process;
@@ -379,7 +379,7 @@ static void flock_assign_pid(const json_t *processes, int64_t local, int pid)
 		}
 }
 
-/* Find the holders in /proc/locks: "2: FLOCK  ADVISORY  WRITE 164 fe:00:7003 0 EOF". */
+/* Find the holders' PIDs in /proc/locks: "2: FLOCK  ADVISORY  WRITE 164 fe:00:7003 0 EOF". */
 static void flock_find_holders(const json_t *lock, const struct locks *locks)
 {
 	char line[256], device[64];
@@ -527,7 +527,7 @@ static void format_processes(const json_t *processes, int64_t local, char *text,
 	}
 }
 
-/* Format the holders of @lock. If no process holds it, name the node to look at, if known. */
+/* Format the holders of @lock. If none is known, refer to the local kernel or the DLM master. */
 static void format_holders(const json_t *lock, int64_t local, char *text, size_t size)
 {
 	const json_t *waiter = json_array_get(json_object_get(lock, "waiters"), 0);

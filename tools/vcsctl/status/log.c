@@ -11,7 +11,7 @@
 #include "vcsctl/node_name.h"
 #include "log.h"
 
-/* Interval for dumping the log without an event, in case the kernel could not send the last one. */
+/* Reread the log at this interval even without an event, because events can be lost. */
 #define FOLLOW_POLL_MS	5000
 #define EVENT_WIDTH	((int)sizeof("fence-complete") - 1)
 
@@ -53,7 +53,7 @@ bool log_parse_since(const char *text, time_t now, time_t *since)
 		day = tm.tm_mday;
 		tm.tm_isdst = -1;
 		*since = mktime(&tm);
-		/* mktime() would turn February 30 into a day in March. */
+		/* Reject a date such as February 30, which mktime() has moved into March. */
 		return tm.tm_mday == day;
 	}
 	return parse_relative_time(text, now, since);
@@ -71,7 +71,6 @@ static const char *entry_node_label(const struct log_reader *reader, const json_
 	return nodeid ? node_label(reader->ctl, reader->cluster, nodeid) : "-";
 }
 
-/* Returns the unread entries of @log that pass the filters. */
 static json_t *log_filter_unread(const struct log_reader *reader, const json_t *log)
 {
 	json_t *matches = json_array(), *entry;
@@ -120,7 +119,7 @@ static void log_print_table(struct log_reader *reader, const json_t *entries)
 	}
 }
 
-/* Whether the kernel has discarded the log that was read so far, and numbers a new one from 1. */
+/* Whether the kernel has started a new log since the last read, restarting log_seq at 1. */
 static bool log_was_replaced(const struct log_reader *reader, const json_t *log)
 {
 	int64_t seq = 0;

@@ -10,20 +10,20 @@ struct log_reader {
 	struct vcsctl *ctl;
 	const char *cluster;
 	uint32_t nodeid;	/* show only the entries about this node; 0 for all */
-	time_t since;		/* skip older entries */
-	time_t today;		/* when the command started */
+	time_t since;		/* show only the entries from this time on */
+	time_t today;		/* start time of the command; entries of other days need a date */
 	FILE *out;
 
-	/* The newest entry that was read; 0 before the first. */
+	/* Sequence number and time of the newest entry read so far; 0 if none. */
 	int64_t last_seq;
 	int64_t last_time_ns;
 	bool show_date;
-	int node_width;		/* 0 until the column titles have been printed */
+	int node_width;		/* width of the NODE column; 0 until the titles are printed */
 };
 
 /* Parse an age such as "10m", or a local date or time. Returns false if @text is neither. */
 bool log_parse_since(const char *text, time_t now, time_t *since);
-/* Print what is new in @log, a complete dump, and report entries that were overwritten unread. */
+/* Print the unread entries of the log dump @log, and the number of entries that were lost. */
 void log_print_new(struct log_reader *reader, const json_t *log);
 
 #endif

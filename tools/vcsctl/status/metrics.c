@@ -200,7 +200,7 @@ static void add_configured_clusters(json_t *clusters)
 	globfree(&files);
 }
 
-/* Returns true if the daily systemd test of the fence devices failed, or fence.conf is invalid. */
+/* Returns true if vcs-fence-test.service has failed, or if fence.conf is invalid. */
 static bool fence_test_has_failed(void)
 {
 	static const char path[] = CONF_DIR "/fence.conf";

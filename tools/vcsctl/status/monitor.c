@@ -21,7 +21,7 @@
 
 struct monitor {
 	struct vcsctl *ctl;	/* ctl->client is NULL while the module is unloaded */
-	const char *cluster;	/* NULL for all clusters */
+	const char *cluster;	/* the cluster to monitor; NULL for all clusters */
 	struct vcs_watch *watch;
 	const char *resync_reason;	/* why the state must be printed again, or NULL */
 	int64_t seq;			/* last event_seq; 0 before the first event */
@@ -85,7 +85,7 @@ static void print_event(const struct monitor *m, json_t *event)
 	const char *text = vcs_json_str(event, "text");
 	char when[48];
 
-	/* The node may have been added to the nodelist after the names were read. */
+	/* Reload the node names if an unnamed node joins, because it may be new in the nodelist. */
 	if (!strcmp(vcs_json_str(event, "event"), "node-joined") &&
 	    !node_name(m->ctl, cluster, nodeid))
 		node_names_forget(m->ctl);
@@ -116,9 +116,9 @@ static int64_t monitor_last_log_seq(const struct monitor *m, const char *cluster
 }
 
 /*
- * Returns true if @event should be printed. Log events are skipped if monitor_replay_log() has
- * printed them or is about to. A log_seq of 1 is never a duplicate, because numbering restarts when
- * the kernel discards a cluster's log.
+ * Returns true if @event should be printed, and then records its log_seq. Log events are skipped if
+ * monitor_replay_log() has printed them or is about to. A log_seq of 1 is never a duplicate,
+ * because numbering restarts when the kernel discards a cluster's log.
  */
 static bool monitor_accept_event(struct monitor *m, const json_t *event)
 {
@@ -239,7 +239,6 @@ static void monitor_print_snapshot(const struct monitor *m, const json_t *cluste
 	json_decref(shown);
 }
 
-/* Process all queued events. */
 static int monitor_dispatch(struct monitor *m)
 {
 	int ret;
@@ -278,7 +277,7 @@ static void monitor_reset(struct monitor *m)
 	json_object_clear(m->log_seqs);
 }
 
-/* Subscribe again after a module load. If it was already unloaded again, wait for the next load. */
+/* Resubscribe to events. If the module has been unloaded again, wait for its next load. */
 static void monitor_on_module_load(struct monitor *m)
 {
 	struct vcs_error e;
@@ -339,7 +338,7 @@ static int monitor_loop(struct monitor *m)
 		monitor_handle_module_events(m);
 		if (m->resync_reason)
 			monitor_resync(m);
-		/* Stop if stdout was closed. SIGPIPE does not end the process if ignored. */
+		/* Exit if stdout was closed, which is necessary when SIGPIPE is ignored. */
 		if (ferror(stdout))
 			return VCSCTL_ERROR;
 	}
@@ -359,7 +358,7 @@ static int monitor_main(struct vcsctl *ctl, int argc, char **argv)
 	monitor_reset(&m);
 	if (vcs_watch_open(&m.watch, VCS_GENL_NAME, &e))
 		return vcsctl_fail_error(&e);
-	/* Subscribing may load the module, so repeat until no load or unload is reported. */
+	/* Subscribing may autoload the module, so resubscribe until the watch reports no change. */
 	do {
 		vcs_client_close(ctl->client);
 		ctl->client = NULL;

@@ -21,7 +21,7 @@ json_t *nodes_find(const json_t *nodes, uint32_t nodeid)
 	return NULL;
 }
 
-/* Return the entry for @nodeid, inserting it in the order of node IDs if necessary. */
+/* Returns the entry for @nodeid. A missing entry is added, keeping @nodes sorted by node ID. */
 static json_t *nodes_find_or_add(json_t *nodes, uint32_t nodeid)
 {
 	json_t *node;
@@ -44,7 +44,7 @@ static void nodes_add_configured(json_t *nodes, uint32_t nodeid, uint32_t votes,
 	json_t *node = nodes_find_or_add(nodes, nodeid);
 	char address[INET6_ADDRSTRLEN];
 
-	/* A member keeps its address until it rejoins, even if the nodelist has a new one. */
+	/* For a member, keep the address from the view: a new one applies only after a rejoin. */
 	if (json_object_get(node, "votes"))
 		return;
 	json_object_set_new(node, "votes", json_integer(votes));
@@ -119,7 +119,7 @@ static const json_t *log_find_absence_reason(const json_t *log, uint32_t nodeid)
 	return last;
 }
 
-/* With pre-quorum fencing, the fence completes before the failure is logged. */
+/* The log alone cannot tell, since a pre-quorum fence completes before @failure is logged. */
 static bool incarnation_is_fenced(const json_t *fences, const json_t *failure)
 {
 	const json_t *fence;
@@ -175,7 +175,7 @@ static void node_set_absent_state(json_t *node, const json_t *cluster, const jso
 	else if (vcs_json_true(node, "local"))
 		state = "offline";
 	json_object_set_new(node, "node_state", json_string(state));
-	/* Without a view, a departure may be outdated, but a rejection explains a failing join. */
+	/* Without a view, a logged departure may be stale, so show only why a node was refused. */
 	if (!entry || (!cluster_has_view(cluster) && !log_entry_is(entry, "refused")))
 		return;
 	json_object_set(node, "reason", json_object_get(entry, "text"));
@@ -192,7 +192,7 @@ json_t *nodes_collect(struct vcsctl *ctl, const json_t *cluster, const json_t *l
 	bool in_view;
 	size_t i;
 
-	/* The kernel keeps reporting the last view after the membership has ended. */
+	/* Check for a current view, because the kernel still reports the last one after a leave. */
 	if (cluster_has_view(cluster))
 		nodes = vcsctl_try_dump(ctl, VCS_CMD_GET_NODE, name, &e);
 	nodes = nodes ?: json_array();

@@ -115,7 +115,7 @@ static void print_conf_files(FILE *to)
 	globfree(&found);
 }
 
-/* Each section's shell command; $VCSCTL is this program. NULL means call print_conf_files(). */
+/* The report's sections. $VCSCTL is this program; a NULL @command runs print_conf_files(). */
 static const struct {
 	const char *title, *command;
 } sections[] = {

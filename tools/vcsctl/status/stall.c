@@ -22,8 +22,8 @@
 #define ASK_LISTENERS	"\"vcsctl listener list\" shows which listener is affected"
 
 /*
- * A @cause that ends with a colon is a prefix. In the texts, {node} stands for the node after
- * the colon, and {arg} for the same node as a command argument. The first match is used.
+ * The explanation of each wait cause; the first match is used. A @cause that ends with a colon
+ * matches as a prefix. {node} expands to the node after the colon, {arg} to its bare name or ID.
  */
 static const struct explanation {
 	const char *cause, *meaning, *remedy;

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: GPL-2.0-only
 /*
- * vcsctl status: collects what summary.c prints. The command must work while the cluster is
+ * vcsctl status: collect the data that summary.c prints. The command must work while the cluster is
  * stalled, so it never accesses a cluster filesystem, and waits only briefly for a daemon.
  */
 #include <errno.h>
@@ -71,7 +71,7 @@ static enum fence_daemon_state fence_daemon_state(void)
 	return access("/proc/1/comm", R_OK) ? FENCE_DAEMON_UNKNOWN : FENCE_DAEMON_STOPPED;
 }
 
-/* Returns the width of the output, or 0 for a pipe or file, where whole lines suit grep better. */
+/* Returns the column at which to wrap lines, or 0 for a pipe or file, so that grep works. */
 static unsigned int output_width(void)
 {
 	struct winsize size;
@@ -125,7 +125,7 @@ static void summary_collect_guests(struct summary *s, const json_t *listeners)
 	}
 }
 
-/* Add the keys that the kernel does not provide to @cluster and, without --json, print it. */
+/* Add derived fields, such as "filesystems", to @cluster. Print it unless --json was given. */
 static void status_show(struct vcsctl *ctl, json_t *cluster, bool verbose)
 {
 	const char *name = vcs_json_str(cluster, "cluster");

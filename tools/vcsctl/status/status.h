@@ -53,9 +53,9 @@ typedef void (*absent_node_fn)(void *arg, const struct conf_node *node,
 void for_each_absent_node(struct vcsctl *ctl, const json_t *cluster,
 			  const struct conf *conf, absent_node_fn report, void *arg);
 
-/* @state is the name of an enum vcs_unfence_state; @line is for display only. */
+/* @state is the name of an enum vcs_unfence_state value; @line is a human-readable summary. */
 typedef void (*unfence_method_fn)(void *arg, const char *state, const char *line);
-/* Call @report for each fence method of @cluster that needs unfencing. */
+/* Call @report with the unfence state of each fence method of @cluster that uses unfencing. */
 void unfence_for_each_method(struct vcsctl *ctl, const json_t *cluster, unfence_method_fn report,
 			     void *arg);
 
@@ -76,10 +76,10 @@ int64_t stall_age_ms(struct vcsctl *ctl, const json_t *cluster);
 /* Write @cause, its age (omitted if negative) and an explanation to @text. Returns @text. */
 const char *stall_explain(struct vcsctl *ctl, const char *cluster, const char *cause,
 			  int64_t age_ms, char text[STALL_TEXT_MAX]);
-/* Write what to do about @cause to @text, which is left empty if that is unknown. Returns @text. */
+/* Write the remedy for @cause to @text, or "" if none is known. Returns @text. */
 const char *stall_remedy(struct vcsctl *ctl, const char *cluster, const char *cause,
 			 char text[STALL_TEXT_MAX]);
-/* Like stall_explain(), followed by the remedy. */
+/* Like stall_explain(), but also appends the remedy. */
 const char *stall_describe(struct vcsctl *ctl, const char *cluster, const char *cause,
 			   int64_t age_ms, char text[STALL_TEXT_MAX]);
 

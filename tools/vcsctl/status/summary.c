@@ -13,11 +13,11 @@
 
 #define FIELD_INDENT	15
 #define FIELD_MAX	4096
-/* Lists are shortened to this many names on a line, or to this many lines. */
+/* Without --verbose, a list shows at most NAMES_MAX names per line, and LINES_MAX lines. */
 #define NAMES_MAX	6
 #define LINES_MAX	3
 
-/* Returns the length of the first word. A quoted command is one word, so that it can be copied. */
+/* Returns the length of the first word. A quoted command is one word, so it is never wrapped. */
 static size_t word_length(const char *text)
 {
 	const char *end = *text == '"' ? strchr(text + 1, '"') : NULL;
@@ -101,7 +101,7 @@ static bool is_inquorate_member(const json_t *c)
 	return cluster_in_state(c, "member") && !vcs_json_true(c, "quorate");
 }
 
-/* Whether unreachable or absent nodes explain the loss of quorum. */
+/* Whether the online nodes have fewer votes than quorum requires. */
 static bool lacks_votes_for_quorum(const json_t *c)
 {
 	return json_object_get(c, "present_votes") &&
@@ -148,8 +148,8 @@ static void print_verbose_fields(const struct summary *s)
 }
 
 /*
- * Without quorum no new view forms, so total_votes includes unreachable nodes. If the reachable
- * votes do not explain the loss of quorum either, show the provider's reason instead of a count.
+ * Count only the online nodes, because an inquorate view still includes unreachable ones. If the
+ * cluster is inquorate despite enough online votes, show the provider's reason instead of a count.
  */
 static void print_quorum(const struct summary *s)
 {
@@ -198,7 +198,7 @@ static void print_node_problem(const struct summary *s, const char *label, const
 	const char *reason = vcs_json_str(node, "reason");
 	char text[FIELD_MAX] = "", when[48];
 
-	/* The kernel's message may begin by repeating the state. */
+	/* Strip a leading "failed: " from the reason, because the state is printed separately. */
 	if (!strncmp(reason, "failed: ", strlen("failed: ")))
 		reason += strlen("failed: ");
 	if (node_in_state(node, "suspect"))
@@ -288,7 +288,7 @@ static void print_pending_fence(const struct summary *s, const json_t *fence, bo
 		text_append(text, "; %s is fencing it",
 			    node_label(s->ctl, cluster_name(s), vcs_json_int(fence, "actor")));
 	print_field(s, "", "%s", text);
-	/* The log may still hold the result of an earlier fence of the same node. */
+	/* Compare the incarnations, because the logged attempt may belong to an earlier fence. */
 	if (with_result && last &&
 	    json_equal(json_object_get(last, "incarnation"), json_object_get(fence, "incarnation")))
 		print_field(s, "", "last attempt: %s", vcs_json_str(last, "text"));
@@ -303,7 +303,7 @@ static void print_fencing(const struct summary *s)
 	if (!cluster_has_view(s->cluster))
 		return;
 	json_array_foreach(s->fence_methods, i, method) {
-		/* By default, every cluster has "manual" as its last resort. */
+		/* Omit the "manual" method when it is only a fallback, as it is by default. */
 		if (i && method_is(method, "manual") && !s->verbose)
 			continue;
 		detail = vcs_json_str(method, "text");
@@ -345,7 +345,7 @@ static void print_filesystems(const struct summary *s)
 
 	if (!total && cluster_has_view(s->cluster))
 		print_field(s, "filesystems", "none mounted on this node");
-	/* List those with a problem first, so that they are not cut off. */
+	/* List the filesystems that are not active first, so that truncation does not hide them. */
 	for (int active = 0; active <= 1; active++)
 		json_array_foreach(all, i, fs)
 			if (active == !strcmp(vcs_json_str(fs, "state"), "active") &&
@@ -410,7 +410,7 @@ static void print_waiting_for(const struct summary *s)
 			    stall_explain(s->ctl, cluster_name(s), cause, s->waited_ms, text));
 }
 
-/* Write how to get back into the cluster to @text. Returns false if this node is in it. */
+/* Write instructions for rejoining to @text. Returns false if this node need not rejoin. */
 static bool advise_rejoin(const struct summary *s, char *text)
 {
 	const json_t *c = s->cluster;
@@ -478,7 +478,7 @@ static void advise_on_absent_node(const struct summary *s, char *text)
 	}
 }
 
-/* Write the most urgent action to @text, or nothing if the cluster is healthy. */
+/* Write the administrator's most urgent task to @text, or nothing if the cluster is healthy. */
 static void advise_next_step(const struct summary *s, char *text)
 {
 	const char *cause = vcs_json_str(s->cluster, "waiting_for");
@@ -486,7 +486,7 @@ static void advise_next_step(const struct summary *s, char *text)
 
 	if (advise_rejoin(s, text))
 		return;
-	/* A two-node cluster has enough votes, and regains quorum through the fence. */
+	/* An inquorate two-node cluster may have enough votes, and be waiting only for a fence. */
 	if (is_inquorate_member(c) &&
 	    (lacks_votes_for_quorum(c) || !advise_on_pending_fence(s, text)))
 		text_append(text, "%s",

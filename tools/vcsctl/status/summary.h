@@ -13,14 +13,14 @@ enum fence_daemon_state {
 
 /* Everything that is known about a cluster. Any JSON value except @cluster may be NULL. */
 struct summary {
-	struct vcsctl *ctl;	/* for node names */
+	struct vcsctl *ctl;	/* used only to look up node names */
 	json_t *cluster;
 	json_t *nodes;		/* from nodes_collect() */
 	json_t *log;
 	json_t *fences;
 	json_t *fence_methods;
-	json_t *guest_list;	/* the reply of vcs-guestd */
-	int guest_errno;	/* why vcs-guestd did not reply, or 0 */
+	json_t *guest_list;	/* vcs-guestd's reply to a "list" request */
+	int guest_errno;	/* errno of the request to vcs-guestd, or 0 */
 	enum fence_daemon_state fence_daemon;
 	int64_t waited_ms;	/* age of the current wait; -1 if unknown */
 	bool configured;	/* this host has a configuration file for the cluster */
