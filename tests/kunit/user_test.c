@@ -140,16 +140,21 @@ static void expect_waiting(struct kunit *test, const char *what)
 	KUNIT_EXPECT_STREQ(test, info.waiting_for, what);
 }
 
-/* The phase changes before start() is called, so also wait for the callback. */
-static void expect_start(struct kunit *test)
+static struct vcs_listener_state *first_listener(void)
 {
 	struct vcs_listener_state *st;
 
-	expect_waiting(test, "start");
 	mutex_lock(&cluster->lock);
 	st = list_first_entry(&cluster->listeners->list, struct vcs_listener_state, node);
 	mutex_unlock(&cluster->lock);
-	flush_work(&st->work.work);
+	return st;
+}
+
+/* The phase changes before start() is called, so also wait for the callback. */
+static void expect_start(struct kunit *test)
+{
+	expect_waiting(test, "start");
+	flush_work(&first_listener()->work.work);
 }
 
 /* Set up a running group of the local client and nodes 2 and 3. */
@@ -332,6 +337,28 @@ static void client_takeover_test(struct kunit *test)
 	expect_trace(test, other, "start 2.4;");
 }
 
+/*
+ * The core invokes callbacks without a lock, so a client can take over after a finish() has been
+ * dequeued but before it runs. The new client took no part in that recovery and must not get it.
+ */
+static void takeover_during_finish_test(struct kunit *test)
+{
+	struct vcs_listener_state *st = first_listener();
+
+	client_close(client);
+	KUNIT_ASSERT_EQ(test, 0, client_join(test, other, true));
+	st->ops->finish(st->listener, FAKE_SEQ(2, 3));
+	expect_trace(test, other, "stop;");
+	KUNIT_EXPECT_FALSE(test, client_fetch(other));
+	expect_waiting(test, "stop:2");
+	fake_peer_step(2, "a", VCS_STEP_STOPPED);
+	fake_peer_step(3, "a", VCS_STEP_STOPPED);
+	expect_trace(test, other, "start 2.4;");
+	fake_peer_step(2, "a", VCS_STEP_DONE);
+	fake_peer_step(3, "a", VCS_STEP_DONE);
+	expect_trace(test, other, "finish 2.4;");
+}
+
 /* Callbacks stay in order however late they are fetched. An unfetched stop cannot complete. */
 static void late_fetch_test(struct kunit *test)
 {
@@ -395,6 +422,7 @@ static struct kunit_case cases[] = {
 	KUNIT_CASE(dirty_client_exit_evicts_test),
 	KUNIT_CASE(abandoned_listener_test),
 	KUNIT_CASE(client_takeover_test),
+	KUNIT_CASE(takeover_during_finish_test),
 	KUNIT_CASE(superseded_message_test),
 	KUNIT_CASE(client_wait_condition_test),
 	KUNIT_CASE(stalled_client_evicts_test),
