@@ -27,10 +27,18 @@ lib := $(DESTDIR)$(LIBDIR)
 include := $(DESTDIR)$(PREFIX)/include/vcs
 # Headers for out-of-tree modules.
 kernel_include := $(DESTDIR)$(PREFIX)/src/vcs/include
-pages := $(notdir $(wildcard $(top)/Documentation/man/*.[358]))
+pages := $(basename $(notdir $(wildcard $(top)/Documentation/man/*.rst)))
+
+# Only "install" needs docutils. Some of its releases name the program rst2man.py.
+RST2MAN ?= $(or $(shell command -v rst2man || command -v rst2man.py), \
+	$(error rst2man is missing: install python3-docutils))
+
+$(out)/man/%: $(top)/Documentation/man/%.rst
+	@mkdir -p $(@D)
+	$(call run,RST2MAN,$(RST2MAN) --halt=warning $< $@.$$$$ && mv $@.$$$$ $@)
 
 # No default fence.conf is installed: vcs-fenced must not start until fencing is configured.
-install: product
+install: product $(addprefix $(out)/man/,$(pages))
 	install -d $(sbin) $(addprefix $(man)/man,3 5 8) $(doc) $(share) $(units) $(udev) \
 		$(lib)/pkgconfig $(include)/linux \
 		$(addprefix $(kernel_include)/,linux uapi/linux) \
@@ -46,9 +54,9 @@ install: product
 		-e 's,@version@,$(version),' \
 		$(here)/libvcs/libvcs.pc.in >$(lib)/pkgconfig/libvcs.pc
 	chmod 644 $(lib)/pkgconfig/libvcs.pc
-	install -m 644 $(top)/Documentation/man/*.3 $(man)/man3
-	install -m 644 $(top)/Documentation/man/*.5 $(man)/man5
-	install -m 644 $(top)/Documentation/man/*.8 $(man)/man8
+	install -m 644 $(out)/man/*.3 $(man)/man3
+	install -m 644 $(out)/man/*.5 $(man)/man5
+	install -m 644 $(out)/man/*.8 $(man)/man8
 	install -m 644 $(top)/packaging/fence.conf.example $(doc)
 	install -m 644 $(top)/packaging/completion/vcsctl.bash $(bash_completion)/vcsctl
 	install -m 644 $(top)/packaging/completion/vcsctl.zsh $(zsh_completion)/_vcsctl

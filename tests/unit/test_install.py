@@ -43,10 +43,17 @@ def test_every_path_of_the_debian_packages_is_installed(shell, tmp_path):
 
 @pytest.mark.usefixtures('root')
 def test_manual_page_example_compiles(shell, write):
-    page = (support.TOP / 'Documentation/man/libvcs.3').read_text()
-    example = re.search(r'\n\.SH EXAMPLE.*?\n\.RS[^\n]*(.*?\n)\.RE', page, re.DOTALL)[1]
-    write('example.c', example.replace(r'\-', '-').replace(r'\e', '\\'))
+    page = (support.TOP / 'Documentation/man/libvcs.3.rst').read_text()
+    example = re.search(r'\nEXAMPLE\n.*?::\n(.*?\n)\n\S', page, re.DOTALL)[1]
+    write('example.c', example)
     shell(f'{CC} example.c {LIBVCS_FLAGS}')
+
+
+def test_manual_pages_format_without_warnings(shell, root):
+    pages = list(root.glob('usr/share/man/man?/*'))
+    assert len(pages) == len(list(support.TOP.glob('Documentation/man/*.rst')))
+    for page in pages:
+        assert shell(f'groff -man -ww -z -Tutf8 {page}') == ''
 
 
 def test_program_runs_with_the_installed_library(shell, root):

@@ -648,7 +648,7 @@ const struct vcsctl_cmd cmd_cluster_join = {
 "                        0 for no limit)\n"
 "      --no-wait         return as soon as the kernel has accepted the request\n"
 "\n"
-"See vcsctl(8) for the join options. Example for a three-node cluster:\n"
+"See vcs-cluster.conf(5) for the join options. Example for a three-node cluster:\n"
 "  vcsctl cluster join alpha -K /etc/vcs/alpha.key \\\n"
 "    -o nodeid=1,peers=1@192.0.2.1+2@192.0.2.2+3@192.0.2.3,wait_for_all=1\n"
 "\n",

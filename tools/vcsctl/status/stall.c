@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: GPL-2.0-only
 /*
  * Diagnosing stalls. A "cause" names what a node is waiting for. It is a keyword, optionally
- * followed by a colon and a node ID or name, such as "fence:2". vcsctl(8) lists the causes.
+ * followed by a colon and a node ID or name, such as "fence:2". The manual lists the causes.
  */
 #include <errno.h>
 #include <glob.h>

@@ -1,0 +1,82 @@
+# SPDX-License-Identifier: GPL-2.0-only
+"""The reference pages cover every command and option that the code has."""
+
+import re
+
+import pytest
+
+import support
+
+pytestmark = pytest.mark.quick
+
+# Source files, the pattern of an option in them, its section of the reference, its manual page.
+OPTIONS = [
+    ('vcs/core/options.c', r'\{ "(\w+)=",', 'Core', 'vcs-cluster.conf.5'),
+    ('cman_plugin/options.c', r'"(\w+)=%s" \}', 'The cman provider', 'vcs-cluster.conf.5'),
+    ('userbridge_plugin/*.c', r'strncmp\(opt, "(\w+)="', 'The userbridge provider',
+     'vcs-corosyncd.8'),
+    ('tools/vcs-corosyncd/*.c', r'_option\(opt, len, "(\w+)="', 'The userbridge provider',
+     'vcs-corosyncd.8'),
+    # The parser knows "peers" and "disks" only to reject them.
+    ('tools/vcsctl/config/conf.c', r'strcmp\(key, "(?!peers"|disks")(\w+)"',
+     'Cluster configuration file', 'vcs-cluster.conf.5'),
+    ('tools/lib/fence_conf_parse.c', r'strn?cmp\(key, "(\w+)', 'Fence configuration file',
+     'vcs-fence.conf.5'),
+    ('*_plugin/*.c', r'\nmodule_param\w*\((\w+)', 'Module parameters', None),
+    ('tools/vcs-*d/main.c', r'\{ "(?!help")([\w-]+)", \w+_argument', 'Daemon options', None),
+]
+
+
+def page(name):
+    return (support.TOP / f'Documentation/{name}.rst').read_text()
+
+
+def sections(name):
+    """Return {heading: the text up to the next heading}."""
+    parts = re.split(r'^(.+)\n(?:===+|---+)$', page(name), flags=re.MULTILINE)
+    return dict(zip(parts[1::2], parts[2::2]))
+
+
+def table_rows(heading):
+    rows = sections('reference/options')[heading].split('\n   * - ')
+    return [row.split('\n     - ') for row in rows if row.startswith('``')]
+
+
+@pytest.mark.parametrize('files, pattern, heading, manual_page', OPTIONS,
+                         ids=[option[0] for option in OPTIONS])
+def test_every_option_is_documented(files, pattern, heading, manual_page):
+    names = {name for path in support.TOP.glob(files)
+             for name in re.findall(pattern, path.read_text())}
+    assert names, f'the pattern no longer matches {files}'
+    assert names <= {word for row in table_rows(heading) for word in re.findall(r'\w+', row[0])}
+    if manual_page:
+        assert names <= set(re.findall(r'^``(\w+)', page(f'man/{manual_page}'), re.MULTILINE))
+
+
+@pytest.mark.parametrize('heading, manual_page',
+                         sorted({option[2:] for option in OPTIONS if option[3]}))
+def test_reference_and_manual_pages_have_the_same_numbers(heading, manual_page):
+    for name, default, limits, *_ in table_rows(heading):
+        entries = re.findall(rf'^``{name.strip("`")}\b.*\n((?:   .*\n|\n)+)',
+                             page(f'man/{manual_page}'), re.MULTILINE)
+        text = ' '.join(' '.join(entries).split())
+        if default.isdigit():
+            assert re.search(rf'default (is )?{default}\b', text), name
+        if re.fullmatch(r'\d+ to \d+', limits):
+            assert re.search(rf'\b{limits}\b', text), name
+
+
+def test_every_vcsctl_command_and_option_is_documented(shell):
+    documented = sections('man/vcsctl.8')
+    commands = re.findall(r'^  ([a-z]+(?: [a-z]+)?)  ', shell('vcsctl help'), re.MULTILINE)
+    assert 'fence confirm' in commands
+    for command in commands:
+        # The entry of "cluster down" refers to the options of "cluster leave".
+        text = documented[command] + documented['COMMON OPTIONS'] + (
+            documented['cluster leave'] if command == 'cluster down' else '')
+        options = re.findall(r'^  (?:(-\w), |    )(--[a-z-]+)', shell(f'vcsctl help {command}'),
+                             re.MULTILINE)
+        assert options
+        for short, long in options:
+            term = f'``{short}``, ``{long}' if short else f'``{long}'
+            assert re.search(rf'^{term}[ `]', text, re.MULTILINE), f'{command} {long}'
