@@ -1,0 +1,230 @@
+# SPDX-License-Identifier: GPL-2.0-only
+"""The pages in Documentation/troubleshooting, with the commands that they give.
+
+The first command in each section of symptoms.rst must name the real cause.
+"""
+
+import re
+
+import pytest
+
+from stack import configuration, gfs2
+from stack.cluster import Cluster
+from stack.configuration import CONF, FENCE_CONF, KEY
+from stack.debian import guide
+
+pytestmark = [pytest.mark.slow, pytest.mark.lab(providers=['cman'], portable=False)]
+
+NO_JOIN = 'A node does not join'
+NO_MOUNT = 'A mount fails'
+HANG = 'A filesystem or a mount hangs'
+# The page mounts GFS2 here.
+MOUNT_POINT = '/srv'
+
+AGENT_WITH_LOGIN = '''\
+#!/bin/sh
+input=$(cat)
+case $input in *password=wrong*)
+    echo 'Unable to connect/login to fencing device' >&2
+    exit 1
+esac
+echo "$input" | /usr/sbin/fence_lab
+'''
+
+
+def diagnose(host, symptom, cause):
+    """Repeat the first command for a symptom until its output matches a pattern."""
+    def names_cause():
+        output = host.try_run(f'export COLUMNS=77; {command}', 120)[1]
+        host.lab.note(f'{host.name}# {command}\n{output}')
+        return re.search(cause, ' '.join(output.split()))
+
+    command, = guide('troubleshooting/symptoms.rst', symptom)[0]
+    host.lab.poll(names_cause, 30, f'"{command}" on {host.name} to report /{cause}/')
+
+
+def fence_conf(password):
+    return configuration.fence_conf(1, 2, 3).replace(
+        'fence_lab', f'fence_login\noption.password = {password}')
+
+
+def start_cluster(lab):
+    """Start the cluster from its files; return it and {path: contents}."""
+    cluster = Cluster(lab)
+    cluster.prepare()
+    files = configuration.create(lab, setting='profile = real')
+    files[FENCE_CONF] = fence_conf('secret')
+    for node in cluster:
+        node.host.put('/usr/sbin/fence_login', AGENT_WITH_LOGIN, 0o700)
+        configuration.install(node.host, files)
+        node.unit = configuration.start_unit(node.host)
+    for node in cluster:
+        configuration.wait_output(node.host, 'status', 'member, quorate')
+    return cluster, files
+
+
+def create_filesystem(cluster, journals):
+    filesystem = gfs2.Gfs2(cluster, mount_point=MOUNT_POINT)
+    filesystem.mkfs(journals)
+    return filesystem
+
+
+def start_filesystem(lab):
+    cluster, _ = start_cluster(lab)
+    gfs2.start_dlmd(cluster)
+    filesystem = create_filesystem(cluster, 3)
+    filesystem.mount()
+    return filesystem
+
+
+def test_node_does_not_join(lab):
+    def stop_third():
+        third.run('exec vcsctl cluster down lab')
+        cluster[3].unit.wait()
+        configuration.install(third, files)
+
+    def join_fails(cause):
+        cluster[3].unit = configuration.start_unit(third)
+        lab.sleep(5)
+        diagnose(third, NO_JOIN, cause)
+        stop_third()
+
+    cluster, files = start_cluster(lab)
+    first, second, third = lab.hosts.values()
+    second.put(FENCE_CONF, fence_conf('secret').replace('plug = 3', 'plug = 9'), 0o600)
+    diagnose(first, 'The configuration differs between nodes',
+             f'FAIL node2 {FENCE_CONF} has different fence devices')
+    configuration.install(second, files)
+    stop_third()
+
+    lab.network.block_port(5440, (1, 3), (2, 3))
+    join_fails('open UDP port 5440')
+    lab.network.heal()
+    third.put(KEY, 'a1' * 32, 0o600)
+    join_fails(f'FAIL node3 {KEY} has a different key')
+    third.run(f"sed -i 's/profile = real/profile = virtual/' {CONF}")
+    join_fails(rf'FAIL node3 {CONF} has different \[cluster\] options')
+    third.run('hostname node2')
+    join_fails(r'has the name of node 2 \(node2\) but the address of node 3')
+
+    second.kill()
+    diagnose(first, 'The cluster is not quorate', r'1 of 3 votes present.* node2 \(suspect\)')
+
+
+@pytest.mark.lab(hosts=1)
+def test_modules_are_missing(lab):
+    host = lab.hosts[1]
+    host.run('vcsctl cluster create lab node1=10.77.0.1 node2=10.77.0.2 node3=10.77.0.3')
+    host.run('find /lib/modules /usr/lib/lab -name "vcs*.ko" -exec rm {} +')
+    diagnose(host, 'The modules are missing after a kernel upgrade',
+             'module vcs is not installed for kernel')
+
+
+@pytest.mark.lab(**gfs2.NEEDS)
+def test_mount_fails(lab):
+    cluster, _ = start_cluster(lab)
+    first, second, third = lab.hosts.values()
+    gfs2.start_dlmd(cluster, 1, 2)
+    lab.run_on_all(f'mkdir -p {MOUNT_POINT}; '
+                   f'echo /dev/shared {MOUNT_POINT} gfs2 noatime 0 0 >/etc/fstab')
+    first.run('exec mkfs.gfs2 -O -p lock_dlm -j 2 -J 8 -t beta:gfs /dev/shared')
+    diagnose(first, NO_MOUNT, 'Invalid request descriptor.*beta')
+
+    filesystem = create_filesystem(cluster, 2)
+    filesystem.mount(1)
+    third.run(gfs2.LOAD_MODULES)
+    diagnose(third, NO_MOUNT, 'Transport endpoint is not connected')
+    gfs2.start_dlmd(cluster, 3)
+
+    lab.network.block_port(gfs2.DLM_PORT, (2, 1), (1, 2))
+    diagnose(second, NO_MOUNT, 'TCP port 21064')
+    lab.network.heal()
+
+    filesystem.mount(2)
+    diagnose(third, NO_MOUNT, 'Too many users')
+
+
+@pytest.mark.lab(**gfs2.NEEDS)
+def test_filesystem_hangs(lab):
+    def wait_healthy():
+        for host in lab.hosts.values():
+            if host.state == 'up':
+                configuration.wait_output(host, 'status', 'waiting for  nothing')
+
+    filesystem = start_filesystem(lab)
+    first, second, third = lab.hosts.values()
+    holder = second.spawn(f'exec holder posix {MOUNT_POINT}/db', 'holder')
+    lab.wait_for('locked', 2, 'holder')
+    waiter = first.start(f'exec holder posix {MOUNT_POINT}/db')
+    diagnose(first, 'A process hangs', rf'posix {MOUNT_POINT}/db.* node2 \(\d+\)')
+    holder.kill()
+    waiter.kill()
+
+    filesystem.start_shared_writers()
+    second.run(f'exec fsfreeze --freeze {MOUNT_POINT}')
+    diagnose(first, HANG, 'node2 has frozen a GFS2 filesystem')
+    second.run(f'exec fsfreeze --unfreeze {MOUNT_POINT}')
+    wait_healthy()
+
+    lab.disk.hold(3)
+    diagnose(first, HANG, 'node3 gets no response from the shared disk')
+    lab.disk.release(3)
+    wait_healthy()
+
+    lab.network.block_port(gfs2.DLM_PORT, (3, 1), (3, 2))
+    diagnose(first, HANG, 'node3 does not respond reliably on TCP port 21064')
+    lab.network.heal()
+    wait_healthy()
+
+    for host in first, second:
+        host.put(FENCE_CONF, fence_conf('wrong'), 0o600)
+    third.kill()
+    diagnose(first, 'A fence stays pending', 'node3 is NOT fenced yet.*Unable to connect/login')
+    for host in first, second:
+        host.put(FENCE_CONF, fence_conf('secret'), 0o600)
+    wait_healthy()
+    diagnose(first, 'A node was fenced or has rebooted', 'suspected: no heartbeat.*fence-complete')
+
+
+@pytest.mark.lab(**gfs2.NEEDS)
+def test_filesystem_has_withdrawn(lab):
+    third = lab.hosts[3]
+    if gfs2.crashes_after_withdrawal(third):
+        pytest.skip('this kernel crashes after a withdrawal')
+    start_filesystem(lab)
+    third.start('echo 1 >/sys/fs/gfs2/lab:gfs/withdraw')
+    lab.sleep(10)
+    diagnose(third, 'GFS2 has withdrawn', 'node3 has withdrawn from a GFS2 filesystem')
+
+
+def recovery_commands(heading):
+    return [[command.replace('alpha', 'lab') for command in block]
+            for block in guide('troubleshooting/disaster-recovery.rst', heading) if block]
+
+
+def test_last_node_recovers_from_the_loss_of_quorum(lab):
+    start_cluster(lab)
+    first = lab.hosts[1]
+    for nodeid in 2, 3:
+        lab.hosts[nodeid].kill()
+    diagnose(first, 'The cluster is not quorate', r'node2 \(suspect\).* node3 \(suspect\)')
+    (remove,), (status,), _ = recovery_commands('Recovering from loss of quorum')
+    first.run(f'{remove} --yes', 120)
+    lab.poll(lambda: 'member, quorate' in first.try_run(status)[1], what='quorum')
+
+
+def test_lost_configuration_is_created_again(lab):
+    cluster, _ = start_cluster(lab)
+    first = lab.hosts[1]
+    lab.run_on_all(f'rm {CONF} {KEY}')
+    for node in cluster:
+        node.host.run('exec vcsctl cluster leave --yes lab', 180)
+        node.unit.wait()
+    _, (delete,), (create,), *_ = recovery_commands('All nodes have lost the configuration')
+    lab.run_on_all(delete)
+    first.run(create)
+    files = {path: first.read_bytes(path) for path in (CONF, KEY)}
+    for host in lab.hosts.values():
+        configuration.install(host, files)
+        configuration.start_unit(host)
+    configuration.wait_members(first, [1, 2, 3])
