@@ -166,7 +166,7 @@ def test_nodes_key_and_address_change_while_gfs2_is_in_use(lab):
     with writes_continue(lab, 'no change'):
         lab.wait_for('^synced ', 1, 'own file', timeout=300, count=51)
 
-    (add,), enable = guide('admin/nodes.rst', 'Adding a node')
+    (add,), enable, *_ = guide('admin/nodes.rst', 'Adding a node')
     first.run("printf '[node 4]\\noption.rack = 4\\n' >>/etc/vcs/fence.conf")
     with writes_continue(lab, 'vcsctl node add'):
         output = enter(first, add)
@@ -178,25 +178,26 @@ def test_nodes_key_and_address_change_while_gfs2_is_in_use(lab):
         append(lab, [4], '/srv/fourth')
     lab.run_on_all('grep "option.rack = 4" /etc/vcs/fence.conf && grep node4 /etc/vcs/alpha.conf')
 
-    (remove,), = guide('admin/nodes.rst', 'Removing a node')
+    _, (remove,), _ = guide('admin/nodes.rst', 'Removing a node')
     with writes_continue(lab, 'node 4 unmounts'):
         fourth.run('umount /srv', 120)
     with writes_continue(lab, 'vcsctl node remove'):
         enter(first, f'{remove} --yes')
     lab.run_on_all('! grep "node 4" /etc/vcs/fence.conf /etc/vcs/alpha.conf', founders)
 
-    (set_address, change_key, _), = guide('admin/nodes.rst', 'Changing an address, key or fence device')
+    (change_key,), = guide('admin/security.rst', 'Rotating the cluster key')
     old_key = first.run('cat /etc/vcs/alpha.key')
     with writes_continue(lab, 'vcsctl key rotate'):
         enter(first, change_key)
     keys = set(lab.run_on_all('cat /etc/vcs/alpha.key', founders).values())
     assert len(keys) == 1 and old_key not in keys
 
+    (set_address,), leave, rejoin = guide('admin/nodes.rst', "Changing a node's address")
     with writes_continue(lab, 'vcsctl node set, and node 3 moves'):
         enter(first, set_address)
-        third.run('umount /srv && systemctl stop vcs-dlmd@alpha vcs@alpha', 300)
+        enter(third, *leave)
         third.run('ip address del 10.77.0.3/24 dev eth0 && ip address add 10.77.0.33/24 dev eth0')
-        third.run('systemctl start vcs-dlmd@alpha vcs@alpha && mount /srv', 300)
+        enter(third, *rejoin)
     assert '10.77.0.33 ' in first.run('vcsctl node list')
     assert third.run('cat /srv/fourth') == '4'
     assert not lab.events.find('^off', source='power')
@@ -236,7 +237,7 @@ def test_one_node_upgrades_its_packages_and_kernel(lab):
 
     # It leaves the cluster to load the new modules.
     stop(writer)
-    commands, = guide('installation/install.rst', 'Upgrading')
+    _, commands = guide('admin/maintenance.rst', 'Upgrading VCS')
     enter(host, *commands)
     assert host.run('cat /sys/module/vcs/version') != old_version
     writer = start_writer(3)
@@ -259,7 +260,7 @@ def test_one_node_upgrades_its_packages_and_kernel(lab):
     status, output = host.try_run('vcsctl status')
     assert status and 'the build failed' in output
     host.run(f'mv /opt/later {PREBUILT_MODULES}/{release}')
-    commands, = guide('installation/install.rst', 'Installing a new kernel')
+    commands, = guide('admin/maintenance.rst', 'Building missing modules after a reboot')
     enter(host, *commands, timeout=1200)
     start_writer(3)
     wait_writes(1, 2, 3)

@@ -6,7 +6,7 @@
  *
  * Safety: when a protocol step changes durable state, a checkpoint is stored in the kernel before
  * any resulting action runs. If the kernel rejects it, no action runs, and the daemon claims the
- * bridge again and restores the previous checkpoint. See Documentation/admin/corosync.rst.
+ * bridge again and restores the previous checkpoint. See Documentation/internals/corosyncd.rst.
  */
 #ifndef COROSYNCD_NODE_H
 #define COROSYNCD_NODE_H

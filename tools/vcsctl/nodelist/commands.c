@@ -49,7 +49,7 @@ static int node_add_choose_nodeid(struct change *change, struct add_args *args)
 	if (change->nodelist.nr < VCS_NODELIST_MAX_NODES && args->nodeid)
 		return VCSCTL_OK;
 	return vcsctl_fail(VCSCTL_ERROR,
-			   "%s has reached the limit of %d nodes, including removed ones, or has no free node ID; see cman.rst on recreating the nodelist",
+			   "%s has reached the limit of %d nodes, including removed ones, or has no free node ID; see admin/nodes.rst on recreating the nodelist",
 			   change->conf.cluster, VCS_NODELIST_MAX_NODES);
 }
 
