@@ -208,7 +208,7 @@ def remove_two_nodes(nodes):
                 assert removal.wait(60) and 'four is already in force' in removal.text()
             else:
                 removal.kill()
-        nodes.command(2, 'check', error='node 4    its removal is incomplete')
+        nodes.command(2, 'check', error='four      its removal is incomplete')
         assert nodes.vcsctl(1, 'fence confirm alpha 10.78.0.44 --yes')[0] == 0
     nodes.command(2, 'node remove', '4')
 
