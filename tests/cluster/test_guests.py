@@ -10,7 +10,7 @@ import os
 import pytest
 
 from lab import initramfs, process
-from stack import filesystems, gfs2, libvirt, uefi_guest
+from stack import configuration, filesystems, gfs2, libvirt, uefi_guest
 from stack.libvirt import SHARED, Hypervisors
 from stack.san import CLUSTER_NETWORK
 
@@ -49,6 +49,20 @@ def guest_restarts_on_its_preferred_host(lab, hosts):
     hosts.join(3)
     lab.poll(lambda: 'web' not in hosts.run(3, 'virsh list --all'), 60, 'node 3 to undefine web')
     hosts.remove('web')
+
+
+def hosts_are_named(lab, hosts):
+    """Only node 1 knows the names, so wait_state() would find that the hosts disagree."""
+    lab.hosts[1].put(configuration.CONF, ''.join(
+        f'[node {n}]\nname = node{n}\naddress = 10.77.0.{n}\n' for n in (1, 2, 3)), 0o600)
+    hosts.add(1, 'named', options='--prefer node2')
+    hosts.wait_output(1, 'vcsctl guest list', 'running  node1  node2')
+    hosts.run(1, 'vcsctl guest set named --prefer 10.77.0.3')
+    hosts.must_fail(1, 'vcsctl guest set named --prefer node9', 'lab has no node "node9"')
+    hosts.wait_output(1, 'vcsctl guest list', 'running  node1  node3')
+    assert hosts.guests(1)['named']['host_name'] == 'node1'
+    hosts.remove('named')
+    hosts.run(1, f'rm {configuration.CONF}')
 
 
 def failover_keeps_a_snapshot_overlay(lab, hosts):
@@ -281,7 +295,7 @@ def drain_asks_before_it_shuts_a_guest_down(lab, hosts):
 
 
 def test_failover(lab, tally):
-    run_cases(lab, tally, failover_keeps_a_snapshot_overlay)
+    run_cases(lab, tally, hosts_are_named, failover_keeps_a_snapshot_overlay)
 
 
 @pytest.mark.slow
