@@ -120,7 +120,7 @@ def test_cluster_lifecycle_from_installation_to_purge(lab):
     append(lab, [1, 2])
 
     # The filesystem records the name of its cluster, which can be changed.
-    (rename,), = guide('admin/gfs2.rst', 'Migrating from corosync and dlm_controld')
+    *_, (rename,) = guide('installation/migrating.rst', 'Migrating to VCS')
     lab.run_on_all('umount /srv', [1, 2], 120)
     enter(first, rename.replace('alpha', 'another'))
     assert not succeeds(first, 'mount /srv', 120)
@@ -344,7 +344,7 @@ def test_lvmlockd_and_ocfs2_share_the_dlm_with_gfs2(lab):
     # The guide has a second disk; here it is a volume on the first.
     lab.run_on_all('ln -s /dev/pool/more /dev/san/more')
 
-    install, create_group, activate = guide('admin/gfs2.rst', 'Shared LVM volume groups')
+    install, create_group, activate = guide('admin/lvm.rst', 'Creating a shared volume group')
     load_ocfs2, (mkfs_ocfs2, mount_ocfs2) = guide('admin/gfs2.rst', 'OCFS2 and clustered MD')
     enter_on_all(lab, [*install, 'grep "use_lvmlockd = 1" /etc/lvm/lvm.conf'])
     enter(first, *create_group)

@@ -36,7 +36,7 @@ def fail_node_3(filesystem, survivors=(1, 2)):
 def freeze_does_not_spin(lab):
     """With its only CPU spinning, a host would stop the virtual clock."""
     if gfs2.spins_in_freeze_after_recovery(lab.hosts[1]):
-        pytest.skip('this kernel spins when a freeze overlaps a journal recovery')
+        pytest.skip('this kernel spins when a freeze overlaps a recovery; see kernel-bugs.rst')
 
 
 def wait_replayer(lab, since):

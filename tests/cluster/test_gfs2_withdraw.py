@@ -20,7 +20,7 @@ def start_withdrawal(host, name='gfs'):
 
 def test_withdrawal_affects_only_one_filesystem_on_one_node(lab):
     if gfs2.crashes_after_withdrawal(lab.hosts[3]):
-        pytest.skip('this kernel crashes after a withdrawal; see Documentation/admin/gfs2.rst')
+        pytest.skip('this kernel crashes after a withdrawal; see kernel-bugs.rst')
     cluster = Cluster(lab)
     cluster.form()
     gfs2.start_dlmd(cluster)

@@ -378,7 +378,7 @@ def check_storage_failure(lab, hosts, fault):
 @pytest.mark.parametrize('fault', ['withdrawal', 'lost disk'])
 def test_guest_leaves_a_host_whose_storage_failed(lab, fault):
     if gfs2.crashes_after_withdrawal(lab.hosts[3]):
-        pytest.skip('this kernel crashes after a withdrawal; see Documentation/admin/gfs2.rst')
+        pytest.skip('this kernel crashes after a withdrawal; see kernel-bugs.rst')
     check_storage_failure(lab, Hypervisors(lab, MappedFilesystem), fault)
 
 

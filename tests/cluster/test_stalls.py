@@ -133,7 +133,7 @@ class Site:
 
     def withdraw(self, nodeid):
         if gfs2.crashes_after_withdrawal(self.lab.hosts[nodeid]):
-            pytest.skip('this kernel crashes after a withdrawal; see Documentation/admin/gfs2.rst')
+            pytest.skip('this kernel crashes after a withdrawal; see kernel-bugs.rst')
         self.lab.hosts[nodeid].start('echo 1 >/sys/fs/gfs2/lab:gfs/withdraw')
 
 
@@ -259,7 +259,7 @@ def filesystem_frozen(site):
 @fault(r'deadlock:\d|frozen:\d|journals', tier='release', stalls=False)
 def filesystem_frozen_during_recovery(site):
     if gfs2.spins_in_freeze_after_recovery(site.lab.hosts[1]):
-        pytest.skip('this kernel spins when a freeze overlaps a journal recovery')
+        pytest.skip('this kernel spins when a freeze overlaps a recovery; see kernel-bugs.rst')
     since = site.lab.cursor()
     site.fail_node()
     replayer = site.lab.wait_for('Looking at journal', None, 'kernel', since).nodeid
@@ -280,7 +280,7 @@ def disk_hangs_during_recovery(site):
 @fault('withdraw:3|journals', tier='release', stalls=False)
 def disk_lost(site):
     if gfs2.crashes_after_withdrawal(site.lab.hosts[3]):
-        pytest.skip('this kernel crashes after a withdrawal; see Documentation/admin/gfs2.rst')
+        pytest.skip('this kernel crashes after a withdrawal; see kernel-bugs.rst')
     site.lab.disk.block(3)
 
 

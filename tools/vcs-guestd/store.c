@@ -239,7 +239,7 @@ void store_fsync_libvirt_dir(void)
 /*
  * Writes a file atomically, even if this host crashes. The data goes to a per-host spare file,
  * which is then exchanged with @path. No inode is deleted, because a deletion could hang the
- * unmount on a drained host. See "At boot and at shutdown" in gfs2.rst.
+ * unmount on a drained host. See gfs2_gl_hash_clear() in kernel-bugs.rst.
  */
 static bool write_file_atomic(const char *path, const char *data, size_t len,
 			      const struct guest *guest, bool exists, char *error)

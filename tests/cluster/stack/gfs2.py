@@ -27,7 +27,7 @@ HARMLESS_WARNING = r'WARNING: .* dlm_add_requestqueue|field-spanning write'
 KERNEL_BUGS = {
     r'WARNING: .* validate_lock_args':
         'the DLM refused a conversion of GFS2 after a recovery. This kernel bug is '
-        'triggered by direct I/O and possibly otherwise; see Documentation/admin/gfs2.rst',
+        'triggered by direct I/O and possibly otherwise; see kernel-bugs.rst',
     'kernel BUG at fs/gfs2/glock.c':
         'GFS2 of Linux 7.2 withdrew while another node was requesting a lock',
 }

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: GPL-2.0-only
-/* Scripted cases, each for one guarantee of Documentation/admin/guests.rst. */
+/* Scripted cases, each for one guarantee of Documentation/internals/guestd.rst. */
 #include <string.h>
 #include "vcs-guestd/guest_list.h"
 #include "guestd.h"

@@ -128,7 +128,7 @@ static struct process *find_process(int pid)
 }
 
 /*
- * If threads of another owner have raced, lists the daemon's view; gfs2.rst documents that limit.
+ * If threads of another owner have raced, lists the daemon's view; see kernel-bugs.rst.
  */
 static int listed_mode(const struct node *node, const struct process *process, uint64_t byte)
 {
