@@ -27,7 +27,7 @@ def parse_arguments():
     parser.add_argument('--nodes', type=int, nargs='+', help='for scale and native')
     parser.add_argument('--filesystems', type=int, nargs='+', help='for scale and native')
     parser.add_argument('--journal', type=int, default=recommended_journal(), metavar='MIB',
-                        help='journal size; default: as in the README')
+                        help='journal size; default: as in the tutorial')
     parser.add_argument('--report-only', action='store_true', help='use the previous results')
     parser.add_argument('--document', action='store_true',
                         help='update Documentation/reference/performance.rst and its charts')

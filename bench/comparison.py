@@ -206,7 +206,7 @@ def measure_starvation(cluster, load):
 
 
 def measure_realtime(options):
-    """Real-time load on a node that is installed as the README says, with GFS2 in use."""
+    """Real-time load on a node that is installed as the tutorial says, with GFS2 in use."""
     for number in range(options.rounds or 1):
         with Lab(Needs(mode='qemu', debian=True, memory=768, disk_size=512)) as lab:
             lab.boot()

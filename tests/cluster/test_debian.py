@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-2.0-only
-"""The procedures of README.md and Documentation/, on installed Debian systems."""
+"""The procedures of the manual, on installed Debian systems."""
 
 import contextlib
 import itertools
@@ -11,7 +11,7 @@ from lab import kernel, process
 from stack import debian, libvirt
 from stack.debian import enter, enter_on_all, guide
 
-# The README describes only cman.
+# The tutorials describe only cman.
 pytestmark = [pytest.mark.release, pytest.mark.lab(
     mode='qemu', debian=True, memory=768, disk_size=512, providers=['cman'])]
 
@@ -129,6 +129,45 @@ def test_cluster_lifecycle_from_installation_to_purge(lab):
     first.run('sync')
     lab.run_on_all('mount /srv', [1, 2], 120)
     append(lab, [1, 2])
+
+
+@pytest.mark.lab(hosts=2)
+def test_two_node_tutorial(lab):
+    first, second = lab.hosts.values()
+    steps = debian.tutorial(debian.TWO_NODES)
+    debian.prepare(lab)
+    debian.create_gfs2(lab, page=debian.TWO_NODES)
+    enter_on_all(lab, steps.write)
+    assert enter(first, steps.read).split() == ['node1', 'node2']
+    assert '2 of 2 votes present, 1 needed' in enter(first, steps.status)
+
+    def run_fence_test(host, command, target):
+        output = host.run(f'{command} --yes', 900)
+        target.wait_up()
+        debian.wait_started(lab)
+        target.run('mountpoint /srv')
+        return output
+
+    (test_second,), (test_first,) = guide('installation/two-nodes.rst', 'Testing the fence devices')
+    assert 'node2 now has a fence delay' in run_fence_test(first, test_second, second)
+    run_fence_test(second, test_first, first)
+
+    # The lab cuts the power instead of crashing the kernel, which it would report as an error.
+    _, (write,), (show_log,) = guide('installation/two-nodes.rst', 'Testing a node failure')
+    second.run('sync')
+    second.kill()
+    enter(first, write)
+    lab.poll(lambda: 'power-fenced' in first.run(show_log), 120, 'node 2 to be fenced')
+
+    (confirm,), = guide('installation/two-nodes.rst', 'Starting with only one node')
+    cut_power(lab)
+    lab.boot(1)
+    lab.poll(lambda: 'all nodes are required' in first.try_run(steps.status)[1], 300,
+             'node 1 to wait for node 2')
+    first.run(f'{confirm} --yes', 300)
+    lab.poll(lambda: succeeds(first, 'mountpoint -q /srv'), 300, '/srv to be mounted on node 1')
+    debian.boot(lab, 2)
+    assert enter(second, steps.read).split() == ['node1', 'node2', 'recovered']
 
 
 @contextlib.contextmanager

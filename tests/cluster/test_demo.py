@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-2.0-only
-"""The demos of the README."""
+"""The variants of "make demo"."""
 
 import hashlib
 

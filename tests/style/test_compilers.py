@@ -37,6 +37,18 @@ def test_modules_with_gcc_and_sparse(tree=TOP):
     assert all('GCC:' in support.run('readelf', '-p', '.comment', path) for path in modules)
 
 
+def test_consumer_in_the_readme_builds(tmp_path):
+    source, = re.findall(r'^```c\n(.*?)^```', (TOP / 'README.md').read_text(), re.M | re.S)
+    (tmp_path / 'my.c').write_text(source)
+    (tmp_path / 'Kbuild').write_text(f'obj-m += my.o\nccflags-y += -I{TOP}/include\n')
+    kdir = support.run(support.SCRIPTS / 'kernel-headers')
+    flags = 'W=1', 'KCFLAGS=-Werror'
+    modules = support.run(support.SCRIPTS / 'module-build', 'style', kdir, *flags)
+    support.run('make', '-C', kdir, f'M={tmp_path}', *flags,
+                f'KBUILD_EXTRA_SYMBOLS={modules}/Module.symvers', 'modules')
+    assert b'depends=vcs\0' in (tmp_path / 'my.ko').read_bytes()
+
+
 def model_flags():
     """Map the files that tests/model compiles against its kernel shim to their flags."""
     out = support.BUILD / 'style-model'

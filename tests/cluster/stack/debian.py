@@ -2,11 +2,15 @@
 """Hosts with an installed Debian, set up with the commands from the documentation."""
 
 import re
+import types
 
 import support
 from lab import process
 
 from . import gfs2
+
+THREE_NODES = 'installation/three-nodes.rst'
+TWO_NODES = 'installation/two-nodes.rst'
 
 # Stands in for the administrator who edits fence.conf.
 EDITOR = '''#!/bin/sh
@@ -64,21 +68,40 @@ def enter_on_all(lab, commands, nodeids=None, timeout=600):
         lab.run_on_all(f'yes | {{ {command}\n}}', nodeids, timeout)
 
 
-def create_cluster(lab, nodeids=None):
-    """Follow the README. Returns its remaining commands: mkfs, and those to mount."""
-    install, create, fence, enable, (mkfs,), mount = readme('GFS2 on three machines')
-    enter_on_all(lab, install)
-    enter(lab.hosts[1], *create)
-    enter_on_all(lab, fence + enable, nodeids)
-    return mkfs, mount
+def create_cluster(lab, nodeids=None, page=THREE_NODES):
+    """Follow a tutorial. Returns its remaining commands: mkfs, and those to mount."""
+    steps = tutorial(page)
+    enter_on_all(lab, steps.install)
+    enter(lab.hosts[1], *steps.configure)
+    enter_on_all(lab, steps.start, nodeids)
+    return steps.mkfs, steps.mount
 
 
-def create_gfs2(lab, nodeids=None):
-    """Follow the README until GFS2 is mounted on /srv. Returns the commands to mount."""
-    mkfs, mount = create_cluster(lab, nodeids)
+def create_gfs2(lab, nodeids=None, page=THREE_NODES):
+    """Follow a tutorial until GFS2 is mounted on /srv. Returns the commands to mount."""
+    mkfs, mount = create_cluster(lab, nodeids, page)
     enter(lab.hosts[1], mkfs)
     enter_on_all(lab, mount, nodeids)
     return mount
+
+
+def tutorial(page):
+    """Return the commands of a tutorial.
+
+    Omits what the lab's hosts already have: host names, SSH keys, kernel headers, the built
+    packages and a fence agent.
+    """
+    _, sysctl = guide(page, 'Preparing the kernel')
+    install, load = guide(page, 'Installing the packages')
+    create, = guide(page, 'Creating the cluster')
+    _, edit, copy, query_devices = guide(page, 'Configuring fencing')
+    enable, list_nodes = guide(page, 'Starting the cluster')
+    (mkfs,), (add_to_fstab, mount) = guide(page, 'Creating the filesystem')
+    write, (read,), (status,), _ = guide(page, 'Verifying the cluster')
+    return types.SimpleNamespace(
+        install=sysctl + install + load, configure=create + edit + copy,
+        start=query_devices + enable + list_nodes, mkfs=mkfs, mount=[add_to_fstab, mount],
+        write=write, read=read, status=status)
 
 
 def readme(heading):
@@ -92,9 +115,14 @@ def guide(document, heading):
     """Like readme(), for a file in Documentation."""
     section = _section(f'Documentation/{document}', rf'{re.escape(heading)}\n=+\n',
                        r'[^\n]+\n=+\n')
-    return [re.findall(r'^\t(.+)$', block, re.M) for block in section.split('::\n')[1:]]
+    # A directive such as ".. warning::" also ends in two colons, but starts no block.
+    blocks = re.split(r'^(?! *\.\. ).*::\n', section, flags=re.M)[1:]
+    return [re.findall(r'^\t(.+)$', block, re.M) for block in blocks]
 
 
 def _section(path, heading, next_heading):
     text = (support.TOP / path).read_text().replace('192.0.2.', '10.77.0.')
-    return re.search(rf'^{heading}(.*?)(?=^{next_heading}|\Z)', text, re.M | re.S)[1]
+    match = re.search(rf'^{heading}(.*?)(?=^{next_heading}|\Z)', text, re.M | re.S)
+    if not match:
+        raise LookupError(f'{path} has no heading that matches {heading}')
+    return match[1]

@@ -13,7 +13,7 @@ import support
 from lab import initramfs
 from lab.errors import CheckFailed
 
-from . import gfs2
+from . import debian, gfs2
 
 # Space for files.
 ROOM = 64
@@ -24,8 +24,8 @@ FENCED = 'reservation conflict|critical nexus error|softdog: Initiating'
 
 
 def recommended_journal():
-    """Return the journal size that the README recommends."""
-    return int(re.search(r'mkfs\.gfs2 .*-J (\d+)', (support.TOP / 'README.md').read_text())[1])
+    """Return the journal size that the tutorial recommends."""
+    return int(re.search(r'mkfs\.gfs2 .*-J (\d+)', debian.tutorial(debian.THREE_NODES).mkfs)[1])
 
 
 def size_for(nodes=3, journal=8, room=ROOM):

@@ -1,0 +1,75 @@
+# SPDX-License-Identifier: GPL-2.0-only
+"""The README agrees with the tutorial, and the tests find their commands in the manual.
+
+Most tests that run documented commands are in the release tier. These checks notice much earlier
+that a heading or a block of commands has changed.
+"""
+
+import ast
+
+import pytest
+
+from stack import debian
+from style.files import expect_none, read, tracked
+from support import TOP
+
+pytestmark = pytest.mark.quick
+
+README_LINES = 150
+READERS = {'guide': debian.guide, 'readme': debian.readme}
+TUTORIALS = debian.THREE_NODES, debian.TWO_NODES
+
+
+def test_readme_is_short():
+    assert len(read(TOP, 'README.md').splitlines()) <= README_LINES
+
+
+def test_quick_start_is_part_of_the_tutorial():
+    tutorial = read(TOP, f'Documentation/{debian.THREE_NODES}').replace('192.0.2.', '10.77.0.')
+    commands = [command for block in debian.readme('Quick start') for command in block]
+    assert commands
+    expect_none(f'README.md: not in the tutorial: {command}'
+                for command in commands if f'\t{command}\n' not in tutorial)
+
+
+@pytest.mark.parametrize('page', TUTORIALS)
+def test_tutorial_has_the_expected_steps(page):
+    assert all(vars(debian.tutorial(page)).values())
+
+
+def reader_name(node):
+    """Return "guide" or "readme" if the node calls that function with constant arguments."""
+    if isinstance(node, ast.Call) and all(isinstance(arg, ast.Constant) for arg in node.args):
+        name = ast.unparse(node.func).removeprefix('debian.')
+        return name if name in READERS else None
+    return None
+
+
+def unpacking_statement(tree, call):
+    """Return code that unpacks "blocks" as the caller unpacks the result of the call."""
+    for node in ast.walk(tree):
+        if isinstance(node, ast.Assign) and (
+                node.value is call or isinstance(node.value, ast.GeneratorExp) and
+                node.value.generators[0].iter is call):
+            return f'{ast.unparse(node.targets[0])} = blocks'
+    return 'pass'
+
+
+def test_callers_find_their_blocks():
+    findings, calls = [], 0
+    for name in tracked(TOP, 'tests/*.py', 'bench/*.py'):
+        text = read(TOP, name)
+        if not any(f'{reader}(' in text for reader in READERS):
+            continue
+        tree = ast.parse(text)
+        for call in filter(reader_name, ast.walk(tree)):
+            calls += 1
+            try:
+                blocks = READERS[reader_name(call)](*(arg.value for arg in call.args))
+                if not blocks:
+                    raise ValueError('the section has no commands')
+                exec(unpacking_statement(tree, call), {'blocks': blocks})
+            except (OSError, LookupError, ValueError) as error:
+                findings.append(f'{name}:{call.lineno}: {ast.unparse(call)}: {error}')
+    assert calls
+    expect_none(findings)
