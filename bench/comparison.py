@@ -285,7 +285,7 @@ def failure_table(rows):
         if runs[0]['side'] != Vcs.NAME:
             columns.append(['ratio', *(f'{median(stacks[BASELINE], key) / median(runs, key):.2f}'
                                        for key, _ in FAILURE_STEPS)])
-    head, *body = zip(['seconds, median', *(text for _, text in FAILURE_STEPS)], *columns)
+    head, *body = zip(['median time in seconds', *(text for _, text in FAILURE_STEPS)], *columns)
     return results.table(head, body)
 
 
@@ -343,18 +343,19 @@ PARTS = dict((
     make_part('deaths', 'One of three nodes fails, with one GFS2 filesystem',
               alternate(measure_failure, ((Vcs, 'virtual'), *EQUAL_TIMEOUTS, (Corosync, 'default')),
                         rounds=5, count=1), failure_table, draw_chart),
-    make_part('ten', 'One of three nodes fails, with ten GFS2 filesystems (times of the slowest)',
+    make_part('ten',
+              'One of three nodes fails, with ten GFS2 filesystems (slowest filesystem shown)',
               alternate(measure_failure, EQUAL_TIMEOUTS, rounds=3, count=10),
               failure_table, draw_chart),
     # corosync's stack had not recovered all of them after three minutes.
     make_part('fifty', 'One of three nodes fails, with fifty GFS2 filesystems (VCS only)',
               alternate(measure_failure, EQUAL_TIMEOUTS[:1], rounds=1, count=50), failure_table),
-    make_part('use', 'One GFS2 filesystem without a failure',
+    make_part('use', 'Normal use of one GFS2 filesystem, without a failure',
               alternate(measure_use, EQUAL_TIMEOUTS, rounds=3), median_table(USE_ROWS)),
-    make_part('starved', f'Evictions of a healthy node under {LOAD_SECONDS} seconds of load',
+    make_part('starved', f'Runs in which {LOAD_SECONDS} seconds of load got a healthy node evicted',
               alternate(measure_starvation, MEMBERSHIP_ONLY, rounds=1, nodes=4,
                         cases=[(load,) for load in LOADS]), starvation_table),
-    make_part('idle', 'The cost of an idle node in a cluster of three',
+    make_part('idle', 'Network traffic and CPU use of an idle node in a cluster of three',
               alternate(measure_idle, MEMBERSHIP_ONLY, rounds=3), median_table(IDLE_ROWS)),
 ))
 # These run only when named, because they build an image of an installed Debian.

@@ -46,8 +46,8 @@ def recovery_report(rows):
         lines.append([*map(str, size), *(f'{statistics.median(run[key] for run in runs):.2f}'
                                          for key in COLUMNS)])
     rounds = len(rows) // len(lines)
-    return (f'Seconds, {f"median of {rounds} runs" if rounds > 1 else "one run"}; journals of '
-            f'{rows[0]["journal"]} MiB.\n\n' +
+    return (f'Times in seconds ({f"median of {rounds} runs" if rounds > 1 else "one run"}), with '
+            f'GFS2 journals of {rows[0]["journal"]} MiB:\n\n' +
             results.table(['nodes', 'filesystems', *COLUMNS], lines))
 
 
