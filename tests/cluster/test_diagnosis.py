@@ -75,7 +75,7 @@ def check_dlm_port(lab):
     nft.load_dlm_rules(lab)
     nft.add_firewall(first, 'input', 'tcp dport 21064 drop')
     assert_check_reports(first,
-                         'FAIL  node2     TCP port 21064 of 10.77.0.1 is unreachable from')
+                         'FAIL  node2     TCP port 21064 of 10.77.0.1 .* unreachable from node2')
     nft.remove_firewall(first)
 
 

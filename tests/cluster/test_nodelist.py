@@ -205,7 +205,7 @@ def remove_two_nodes(nodes):
             removal = nodes.spawn(1, 'node remove', arguments)
             nodes.lab.wait_for('a node while its fence is pending', 1, 'node remove', since)
             if arguments == '4 --yes':
-                assert removal.wait(60) and 'four is already in force' in removal.text()
+                assert removal.wait(60) and 'four has already taken effect' in removal.text()
             else:
                 removal.kill()
         nodes.command(2, 'check', error='four      its removal is incomplete')

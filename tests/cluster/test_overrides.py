@@ -51,9 +51,9 @@ def test_isolated_node_cannot_remove_a_running_majority(lab):
     # The majority is not powered off, whether it is idle or writes.
     for nodeid in 2, 3:
         lab.power.set_mode('unexpected', nodeid)
-    isolated.vcsctl_must_fail(REMOVE_OTHERS, 'is not quorate and the missing nodes may be')
+    isolated.vcsctl_must_fail(REMOVE_OTHERS, 'is not quorate and the missing nodes may have')
     filesystem.start_writer(2, 'majority', pause_ms=500)
-    isolated.vcsctl_must_fail(REMOVE_OTHERS, 'is writing to the GFS2 lab:gfs')
+    isolated.vcsctl_must_fail(REMOVE_OTHERS, 'is writing to GFS2 filesystem lab:gfs')
     isolated.vcsctl_must_fail('status', 'NOT quorate')
 
     # A single node cannot have a quorum, so it is fenced.
@@ -96,7 +96,7 @@ def test_shortened_nodelist_forms_no_cluster_beside_idle_nodes(lab):
 
     def refused_although_idle():
         output = first.vcsctl_must_fail('cluster up lab --no-wait', 'refused: ')
-        return 'node 2 of /etc/vcs/fence.conf is powered on' in output
+        return 'node 2, listed in /etc/vcs/fence.conf, is powered on' in output
 
     # GFS2 may still flush its journal, which is refused for another reason.
     lab.poll(refused_although_idle, what='the journals to become idle')
@@ -204,7 +204,8 @@ def test_peer_that_waits_for_the_fence_does_not_hide_a_writer(lab):
     lab.wait_for('off 3 replied error', source='power', since=since)
     configuration.make_fence_device_unreachable(lab.hosts[1])
     blocked = filesystem.start_successor(2, 'absent')
-    cluster[1].vcsctl_must_fail('fence confirm lab 3 --yes', 'is writing to the GFS2 lab:gfs')
+    cluster[1].vcsctl_must_fail('fence confirm lab 3 --yes',
+                                'is writing to GFS2 filesystem lab:gfs')
     assert blocked.running
 
 
@@ -385,7 +386,7 @@ def test_writer_that_never_syncs_is_detected(lab):
     configuration.make_fence_device_unreachable(lab.hosts[1])
     filesystem.start_writer(2, 'first', count=1).result()
     lab.hosts[2].start(f'while sleep 1; do touch {gfs2.MOUNT_POINT}/first; done')
-    output = cluster[1].vcsctl_must_fail(REMOVE_OTHERS, 'is writing to the GFS2 lab:gfs')
+    output = cluster[1].vcsctl_must_fail(REMOVE_OTHERS, 'is writing to GFS2 filesystem lab:gfs')
     assert 'watching them for 35 s' in output
 
 
@@ -400,7 +401,8 @@ def test_peer_without_a_mount_does_not_hide_a_writer(lab):
     lab.network.partition([1, 2], [3])
     lab.wait_for('off 3 replied error', source='power', since=since)
     configuration.make_fence_device_unreachable(lab.hosts[1])
-    cluster[1].vcsctl_must_fail('fence confirm lab 3 --yes', 'is writing to the GFS2 lab:gfs')
+    cluster[1].vcsctl_must_fail('fence confirm lab 3 --yes',
+                                'is writing to GFS2 filesystem lab:gfs')
 
     # Nor does a nodelist that omits the other nodes override the quorum.
     cluster[2].dlmd.kill()
@@ -408,9 +410,10 @@ def test_peer_without_a_mount_does_not_hide_a_writer(lab):
     lab.hosts[2].run('vcsctl cluster leave lab')
     cluster[2].vcsctl_must_fail('cluster join lab --no-wait '
                                 '-o nodeid=2,peers=2@10.77.0.2,auth=none',
-                                'is writing to the GFS2 lab:gfs')
+                                'is writing to GFS2 filesystem lab:gfs')
     lab.hosts[2].put(configuration.CONF, '[cluster]\nauth = none\n[node 2]\naddress = 10.77.0.2\n')
-    cluster[2].vcsctl_must_fail('cluster up lab --no-wait', 'is writing to the GFS2 lab:gfs')
+    cluster[2].vcsctl_must_fail('cluster up lab --no-wait',
+                                'is writing to GFS2 filesystem lab:gfs')
 
 
 @pytest.mark.release

@@ -83,10 +83,13 @@ def test_node_does_not_join(lab):
         cluster[3].unit.wait()
         configuration.install(third, files)
 
-    def join_fails(cause):
+    def join_fails(cause, misleading=None):
         cluster[3].unit = configuration.start_unit(third)
         lab.sleep(5)
         diagnose(third, NO_JOIN, cause)
+        if misleading:
+            output = third.try_run('vcsctl check; vcsctl status | grep -v "^  reason"', 120)[1]
+            assert not re.search(misleading, output), output
         stop_third()
 
     cluster, files = start_cluster(lab)
@@ -97,11 +100,12 @@ def test_node_does_not_join(lab):
     configuration.install(second, files)
     stop_third()
 
-    lab.network.block_port(5440, (1, 3), (2, 3))
-    join_fails('open UDP port 5440')
-    lab.network.heal()
     third.put(KEY, 'a1' * 32, 0o600)
     join_fails(f'FAIL node3 {KEY} has a different key')
+    lab.network.block_port(5440, (1, 3), (2, 3))
+    join_fails('missing: 1,2; vcs@lab is running on node1, node2; [^;]* open UDP port 5440',
+               misleading='fence confirm|different key')
+    lab.network.heal()
     third.run(f"sed -i 's/profile = real/profile = virtual/' {CONF}")
     join_fails(rf'FAIL node3 {CONF} has different \[cluster\] options')
     third.run('hostname node2')
@@ -134,6 +138,9 @@ def test_mount_fails(lab):
     filesystem.mount(1)
     third.run(gfs2.LOAD_MODULES)
     diagnose(third, NO_MOUNT, 'Transport endpoint is not connected')
+    configuration.wait_output(third, 'check', 'FAIL  GFS2      vcs-dlmd is NOT running')
+    configuration.wait_output(third, 'status', 'filesystems  vcs-dlmd is NOT running')
+    assert 'vcs-dlmd' not in second.try_run('vcsctl check; vcsctl status', 120)[1]
     gfs2.start_dlmd(cluster, 3)
 
     lab.network.block_port(gfs2.DLM_PORT, (2, 1), (1, 2))

@@ -311,7 +311,7 @@ static void hidden_and_escaped_mount_points(void **state)
 	make_gfs2("alpha:a", 1, 3, "rw");
 	run_shell("cp -r alpha:a \"it's \\\\040\"; echo 9 >alpha:a/minor");
 	check_ensure(4, VCSCTL_ERROR, "");
-	assert_stderr("hidden");
+	assert_stderr("covers its mount point");
 	add_mountinfo(1, "it's\\040\\134040", "rw");
 	run_shell("cd it*; : >full4");
 	check_ensure(5, VCSCTL_ERROR, "-j 2 -J 64 it's \\040\n");

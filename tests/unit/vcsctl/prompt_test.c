@@ -32,6 +32,8 @@ static struct {
 	const char *err_text;	/* extack text of these errors */
 	const char *listener;	/* NULL: minigfs */
 	bool fence_succeeded;
+	bool storage_fenced;	/* the fences in @pending are storage fences that succeeded */
+	bool rejoined;		/* the log ends with a new join */
 	const char *unfence_text;	/* NULL: no method needs unfencing */
 	enum vcs_unfence_state unfence_state;
 	bool agent_unfence_pending;
@@ -179,7 +181,8 @@ static void push_fences(void)
 		msg = new_reply(VCS_CMD_GET_FENCE);
 		nla_put_u32(msg, VCS_A_NODEID, i);
 		nla_put_u64(msg, VCS_A_INCARNATION, world.pending[i]);
-		nla_put_u32(msg, VCS_A_FENCE_STATE, VCS_FENCE_PENDING);
+		nla_put_u32(msg, VCS_A_FENCE_STATE,
+			    world.storage_fenced ? VCS_FENCE_STORAGE_FENCED : VCS_FENCE_PENDING);
 		nla_put_u32(msg, VCS_A_ATTEMPTS, 4);
 		nla_put_u64(msg, VCS_A_SINCE_MS, 125000);
 		nla_put_string(msg, VCS_A_REASON, "it failed");
@@ -225,6 +228,8 @@ static void push_log_entry(uint32_t nodeid, uint32_t code, const char *text)
 
 	nla_put_u32(msg, VCS_A_NODEID, nodeid);
 	nla_put_u32(msg, VCS_A_LOG_CODE, code);
+	if (code == VCS_LOG_JOIN)
+		nla_put_u64(msg, VCS_A_INCARNATION, world.member[1]);
 	nla_put_u64(msg, VCS_A_TIME_NS, world.joined_s * 1000000000);
 	nla_put_string(msg, VCS_A_TEXT, text);
 	fake_push(msg);
@@ -240,6 +245,8 @@ static void push_log(void)
 		push_log_entry(3, VCS_LOG_FENCE_ATTEMPT, "upcall: failed: no route to the PDU");
 	if (world.refused_node)
 		push_log_entry(world.refused_node, VCS_LOG_REFUSED, "its table differs");
+	if (world.rejoined)
+		push_log_entry(0, VCS_LOG_JOIN, "joining with provider cman");
 }
 
 static uint64_t sent_incarnation(void)
@@ -873,6 +880,18 @@ static void check_detects_running_fenced_node(void **state)
 	remove_conf();
 }
 
+static void storage_fence_does_not_block_recovery(void **state)
+{
+	(void)state;
+	write_conf("");
+	world.pending[3] = 0xabc;
+	world.storage_fenced = true;
+	vcsctl(&cmd_check, conf_path, "");
+	assert_output("WARN  node 3    is storage-fenced");
+	assert_null(strstr(output, "recovery is blocked"));
+	remove_conf();
+}
+
 static bool reported_as_modified(time_t changed_s)
 {
 	const struct timespec times[2] = { { changed_s, 0 }, { changed_s, 0 } };
@@ -910,7 +929,7 @@ static void check_reports_cluster_state(void **state)
 	assert_output("FAIL  node 3    recovery is blocked by a fence pending for 2 min");
 	assert_output("PDU; make sure that");
 	assert_output(remedy);
-	assert_output("whose checks can take a minute");
+	assert_output("can take a minute");
 	world.pending[3] = 0;
 	world.waiting_for = "stop:2";
 	assert_int_equal(vcsctl(&cmd_check, conf_path, ""), VCSCTL_ERROR);
@@ -972,6 +991,17 @@ static void join_timeout_lists_likely_causes(void **state)
 	assert_output("vcsctl log alpha");
 }
 
+static void refusal_of_an_earlier_join_is_ignored(void **state)
+{
+	(void)state;
+	world.joining = true;
+	world.quorate = false;
+	world.refused_node = 3;
+	world.rejoined = true;
+	assert_int_equal(vcsctl(&cmd_cluster_join, "alpha --wait 1", ""), VCSCTL_TIMEOUT);
+	assert_output("Likely causes");
+}
+
 /* Otherwise the next command of a script would run on an inquorate node. */
 static void join_waits_for_quorum(void **state)
 {
@@ -1020,7 +1050,7 @@ static void status_shows_wait_cause_and_duration(void **state)
 	assert_output("waiting for  tcp:2, for 2 min 5 s; node 2 does not respond");
 	world.waiting_for = "journals";
 	assert_int_equal(vcsctl(&cmd_status, "alpha", ""), VCSCTL_OK);
-	assert_output("waiting for  journals, for 2 min 5 s; GFS2 is blocked");
+	assert_output("waiting for  journals, for 2 min 5 s; GFS2 is checking");
 	assert_output("next step    wait; if all remaining nodes have GFS2");
 }
 
@@ -1052,7 +1082,7 @@ static void log_filters_by_node(void **state)
 	assert_int_equal(vcsctl(&cmd_log, "alpha -n 9", ""), VCSCTL_UNKNOWN);
 	assert_output("unknown node 9");
 	assert_int_equal(vcsctl(&cmd_log, "alpha -n 2", ""), VCSCTL_OK);
-	assert_output("no log entries for this node");
+	assert_output("no log entries for node ");
 	assert_int_equal(vcsctl(&cmd_log, "alpha -n 3", ""), VCSCTL_OK);
 	assert_output("no route to the PDU");
 }
@@ -1101,6 +1131,8 @@ int main(void)
 		cmocka_unit_test_setup(check_detects_running_fenced_node, setup),
 		cmocka_unit_test_setup(check_detects_pending_dlmd_restart, setup),
 		cmocka_unit_test_setup(join_timeout_lists_likely_causes, setup),
+		cmocka_unit_test_setup(storage_fence_does_not_block_recovery, setup),
+		cmocka_unit_test_setup(refusal_of_an_earlier_join_is_ignored, setup),
 		cmocka_unit_test_setup(join_waits_for_quorum, setup),
 		cmocka_unit_test_setup(stale_join_is_retried, setup),
 		cmocka_unit_test_setup(errors_name_the_argument, setup),

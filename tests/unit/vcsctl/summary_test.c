@@ -156,6 +156,13 @@ static void evicted_node_is_told_how_to_rejoin(void **state)
 	assert_null(strstr(output, "online"));
 }
 
+/* GFS2 also blocks briefly after a clean leave. */
+static void journal_wait_does_not_claim_a_failure(void **state)
+{
+	print_summary("{" MEMBER "'quorate': true, 'waiting_for': 'journals'}");
+	assert_shown("after a node joined, left or failed");
+}
+
 static void assert_node_state(const char *log_text, const char *fences_text, const char *expected)
 {
 	json_t *log = parse(log_text), *fences = parse(fences_text);
@@ -190,6 +197,7 @@ int main(void)
 		cmocka_unit_test_teardown(blocked_filesystem_is_never_cut_off, reset),
 		cmocka_unit_test_teardown(guests_are_counted_by_state, reset),
 		cmocka_unit_test_teardown(evicted_node_is_told_how_to_rejoin, reset),
+		cmocka_unit_test_teardown(journal_wait_does_not_claim_a_failure, reset),
 		cmocka_unit_test(earlier_fence_does_not_hide_a_new_failure),
 	};
 

@@ -46,6 +46,12 @@ def test_create_rejects_an_invalid_node(shell, tmp_path, node, status, message):
     assert not (tmp_path / 'beta.key').exists()
 
 
+@pytest.mark.parametrize('create', ['mkfifo', 'mkdir'])
+def test_cluster_file_must_be_a_regular_file(shell, create):
+    assert 'beta.conf: not a regular file' in shell(
+        f'{create} beta.conf; vcsctl check $PWD/beta.conf', status=2)
+
+
 def test_check_describes_a_valid_cluster(check):
     output = check(NODE_2)
     assert f'2 nodes, this host is {os.uname().nodename} (ID 1)' in output
@@ -88,7 +94,7 @@ def test_check_reports_a_world_readable_fence_conf(check, write):
 
 def test_check_warns_about_a_second_cluster(check, write):
     write('beta.conf', '')
-    assert 'WARN  fencing   with two clusters joined' in check(NODE_2)
+    assert 'WARN  fencing   this host has several clusters' in check(NODE_2)
 
 
 def test_check_reads_fence_conf_with_the_userbridge_provider(check, write, tmp_path):

@@ -49,6 +49,15 @@ const char *check_node_arg(struct check *check, uint32_t nodeid)
 	return node_name(check->ctl, check->conf->path, nodeid) ?: digits;
 }
 
+void check_append_node_name(struct check *check, char names[NODE_NAMES_SIZE], uint32_t nodeid)
+{
+	size_t len = strlen(names);
+
+	if (snprintf(names + len, NODE_NAMES_SIZE - len, "%s%s", len ? ", " : "",
+		     check_node_label(check, nodeid)) >= (int)(NODE_NAMES_SIZE - len))
+		strcpy(names + NODE_NAMES_SIZE - sizeof("..."), "...");
+}
+
 static int check_run_all(struct vcsctl *ctl, const struct conf *conf)
 {
 	struct check check = { .ctl = ctl, .conf = conf };

@@ -29,6 +29,11 @@ const char *check_node_label(struct check *check, uint32_t nodeid);
 /* Returns the node's name or ID, for use in a suggested command. Valid until the next call. */
 const char *check_node_arg(struct check *check, uint32_t nodeid);
 
+#define NODE_NAMES_SIZE	300
+
+/* Append a node's label to the comma-separated list @names. */
+void check_append_node_name(struct check *check, char names[NODE_NAMES_SIZE], uint32_t nodeid);
+
 /* check_state() sets @check->cluster, so it must run before the other checks. */
 void check_state(struct check *check);
 void check_unfencing(struct check *check);

@@ -7,8 +7,6 @@
 #include "check.h"
 #include "exchange.h"
 
-#define NODE_NAMES_SIZE	300
-
 /* The nodes whose digests are known, including the local node. */
 struct compared_nodes {
 	size_t nr;
@@ -30,15 +28,6 @@ static const char *config_item_path(const struct conf *conf, enum config_item it
 		return conf->key_path;
 	return item == CONFIG_ITEM_DEVICES || item == CONFIG_ITEM_PASSWORDS ? conf->fence_path :
 									      conf->path;
-}
-
-static void append_node_name(struct check *check, char names[NODE_NAMES_SIZE], uint32_t nodeid)
-{
-	size_t len = strlen(names);
-
-	if (snprintf(names + len, NODE_NAMES_SIZE - len, "%s%s", len ? ", " : "",
-		     check_node_label(check, nodeid)) >= (int)(NODE_NAMES_SIZE - len))
-		strcpy(names + NODE_NAMES_SIZE - sizeof("..."), "...");
 }
 
 /* Report that @item differs between the node with index @i and the nodes named in @others. */
@@ -68,7 +57,7 @@ static void report_difference(struct check *check, const struct compared_nodes *
 			     path, item_descriptions[item], others, next);
 	else
 		check_report(check, status, name,
-			     "%s has %s than on %s; copy it from %s to %s (or from %s to all other nodes, if it is correct)%s",
+			     "%s has %s than on %s; copy it from %s to %s (or from %s to all other nodes, if that is the correct version)%s",
 			     path, item_descriptions[item], others, source, name, name, next);
 }
 
@@ -84,7 +73,7 @@ static bool compare_config_item(struct check *check, const struct compared_nodes
 	config_digest_compare(nodes->digests, nodes->nr, item, &result);
 	for (i = 0; i < nodes->nr; i++)
 		if (result.matches[i] == DIGEST_SAME)
-			append_node_name(check, others, nodes->nodeids[i]);
+			check_append_node_name(check, others, nodes->nodeids[i]);
 	for (i = 0; i < nodes->nr; i++) {
 		if (result.matches[i] == DIGEST_SAME || result.matches[i] == DIGEST_SKIPPED)
 			continue;
@@ -107,7 +96,7 @@ static void compare_node_configs(struct check *check, const struct compared_node
 	if (!same || nodes->nr < 2)
 		return;
 	for (i = 0; i < nodes->nr; i++)
-		append_node_name(check, names, nodes->nodeids[i]);
+		check_append_node_name(check, names, nodes->nodeids[i]);
 	check_report(check, CHECK_OK, "config", "same configuration and VCS version on %s%s", names,
 		     first->items[CONFIG_ITEM_DEVICES] && !first->items[CONFIG_ITEM_KEY] ?
 		     "; without a cluster key, fence passwords are not compared" : "");
@@ -123,7 +112,7 @@ void check_config_consistency(struct check *check)
 
 	if (!check->cluster && !check->self) {
 		check_report(check, CHECK_WARN, "config",
-			     "not compared, because the other nodes are unknown; check again after joining");
+			     "not compared, because the other nodes are unknown; run this command again after joining");
 		return;
 	}
 	digest_exchange_init(&exchange, check->cluster ? check->ctl->client : NULL, check->conf,
@@ -138,7 +127,7 @@ void check_config_consistency(struct check *check)
 		if (peer->nodeid == exchange.local) {
 			config_digest_compute(&peer->digest, check->conf, true);
 		} else if (!peer->replied) {
-			append_node_name(check, silent, peer->nodeid);
+			check_append_node_name(check, silent, peer->nodeid);
 			continue;
 		}
 		nodes.nodeids[nodes.nr] = peer->nodeid;

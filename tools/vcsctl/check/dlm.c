@@ -14,15 +14,17 @@
 #define DLM_PROBE_MS	2000	/* probe timeout; allows for a briefly stalled peer */
 
 static void check_report_blocked_port(struct check *check, const char *subject,
-				      const struct sockaddr_storage *addr, const char *problem)
+				      const struct sockaddr_storage *addr, bool inbound)
 {
 	char host[NI_MAXHOST];
 
 	getnameinfo((const struct sockaddr *)addr, sizeof(*addr), host, sizeof(host), NULL, 0,
 		    NI_NUMERICHOST);
 	check_report(check, CHECK_FAIL, subject,
-		     "TCP port %d of %s %s; GFS2 needs it, so open it in the firewall of both nodes",
-		     REACH_PORT, host, problem);
+		     "TCP port %d of %s %s%s; GFS2 needs this port, so open it in the firewall of both nodes",
+		     REACH_PORT, host,
+		     inbound ? "(this host) is unreachable from " : "does not respond",
+		     inbound ? subject : "");
 }
 
 static void check_report_dlm_ports(struct check *check, const struct dlm_probe *probe)
@@ -33,11 +35,9 @@ static void check_report_dlm_ports(struct check *check, const struct dlm_probe *
 	for (i = 0; i < probe->nr; i++) {
 		subject = check_node_label(check, probe->nodeids[i]);
 		if (probe->nodes[i].reach == REACH_NONE && !probe->nodes[i].refused)
-			check_report_blocked_port(check, subject, &probe->nodes[i].addr,
-						  "does not respond");
+			check_report_blocked_port(check, subject, &probe->nodes[i].addr, false);
 		else if (probe->inbound[i] == INBOUND_BLOCKED)
-			check_report_blocked_port(check, subject, &probe->local_addr,
-						  "is unreachable from that node");
+			check_report_blocked_port(check, subject, &probe->local_addr, true);
 		else if (probe->inbound[i] == INBOUND_UNTESTED)
 			check_report(check, CHECK_WARN, subject,
 				     "TCP port %d is reachable; the reverse direction was not tested, so run \"vcsctl check\" on that node",
@@ -65,7 +65,7 @@ static void check_dlmd_unit(struct check *check)
 	if (fgets(state, sizeof(state), pipe) && cluster_has_lockspace(check->ctl, name) &&
 	    (strstr(state, "activating") || !strcmp(state, "failed\n")))
 		check_report(check, CHECK_WARN, "GFS2",
-			     "vcs-dlmd@%s was stopped while a filesystem was mounted, and keeps running until all are unmounted; to cancel the pending stop, run \"systemctl start vcs-dlmd@%s\" within three minutes",
+			     "vcs-dlmd@%s was stopped while a filesystem was mounted, and keeps running until all filesystems are unmounted; to cancel the pending stop, run \"systemctl start vcs-dlmd@%s\"",
 			     name, name);
 	pclose(pipe);
 }
@@ -77,6 +77,9 @@ void check_dlm(struct check *check)
 
 	if (!check->cluster)
 		return;
+	if (dlmd_is_missing(check->cluster))
+		check_report(check, CHECK_FAIL, "GFS2", DLMD_MISSING_TEXT "; " DLMD_MISSING_REMEDY,
+			     check->conf->cluster);
 	check_dlmd_unit(check);
 	/* Skip the test unless the DLM is loaded or built in. */
 	if (access("/sys/kernel/dlm", F_OK))

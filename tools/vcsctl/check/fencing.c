@@ -89,7 +89,7 @@ static void check_fence_cluster_scope(struct check *check, const struct config *
 			return;
 	if (!config->nr_clusters && conf_has_other_clusters(check->conf))
 		check_report(check, CHECK_WARN, "fencing",
-			     "with two clusters joined, %s is ambiguous and no node is fenced; select the cluster with clusters= or [node %s/N]",
+			     "this host has several clusters, but %s does not say which one it applies to, so no node is fenced while more than one is joined; name the cluster with clusters= or [node %s/N]",
 			     check->conf->fence_path, check->conf->cluster);
 }
 

@@ -107,12 +107,12 @@ static void check_report_absent_node(struct check *check, const struct peer_link
 			 check->conf->cluster);
 	if (link->port && !link->refused && !link->left && !link_port_is_closed(link))
 		snprintf(port, sizeof(port),
-			 ", and if that hangs, open UDP port %d on both nodes",
+			 "; if the node still does not join, open UDP port %d on both nodes",
 			 link->port);
 	/* Before the cluster has formed, even a healthy node is not a member, so only warn. */
 	if (*port && !link->absence_reason && !vcs_json_int(check->cluster, "nr_members"))
 		check_report(check, CHECK_WARN, name,
-			     "%s is reachable; if the state line above reports it missing, open UDP port %d on both nodes",
+			     "%s is reachable; if this node lists it as missing although the cluster service runs there, open UDP port %d on both nodes",
 			     address, link->port);
 	else
 		check_report(check, CHECK_FAIL, name,

@@ -5,10 +5,13 @@
 #include "vcsctl/probe.h"
 #include "vcsctl/status/status.h"
 #include "check.h"
+#include "exchange.h"
 
 /* A listener that has waited this long counts as stalled; a normal recovery is faster. */
 #define LISTENER_STALL_MS	10000
 #define RESAMPLE_SECONDS	1
+/* The start of the advice that cman appends to its reason while it waits for all nodes. */
+#define CONFIRM_ADVICE		"; if one is powered off"
 
 /* Report that this node is not a member: WARN if it may never have joined, otherwise FAIL. */
 static void check_report_not_joined(struct check *check, const json_t *cluster)
@@ -29,15 +32,49 @@ static void check_report_not_joined(struct check *check, const json_t *cluster)
 			     name);
 }
 
+/*
+ * The kernel suggests confirming a missing node as powered off. That is wrong for a node that
+ * answers the configuration query, whose cluster packets are more likely blocked. If any node
+ * answers, report @reason with better advice, and return true.
+ */
+static bool check_report_running_nodes(struct check *check, const char *reason)
+{
+	char running[NODE_NAMES_SIZE] = "", silent[NODE_NAMES_SIZE] = "";
+	const char *advice = strstr(reason, CONFIRM_ADVICE);
+	struct digest_exchange exchange;
+	const struct digest_peer *peer;
+
+	if (!advice || !check->self)
+		return false;
+	digest_exchange_init(&exchange, check->ctl->client, check->conf, check->self->nodeid);
+	if (digest_exchange_query(&exchange))
+		return false;
+	for (peer = exchange.peers; peer < exchange.peers + exchange.nr; peer++)
+		if (peer->nodeid != exchange.local)
+			check_append_node_name(check, peer->replied ? running : silent,
+					       peer->nodeid);
+	if (!*running)
+		return false;
+	check_report(check, CHECK_FAIL, "state",
+		     "joining: %.*s; vcs@%s is running on %s; if a running node is listed as missing, open UDP port %d on every node%s%s%s",
+		     (int)(advice - reason), reason, check->conf->cluster, running,
+		     check->self->port ?: conf_port(check->conf), *silent ? "; no reply from " : "",
+		     silent, *silent ? ": for a node that is off, see \"vcsctl fence confirm -h\"" :
+				       "");
+	return true;
+}
+
 static void check_membership(struct check *check, const json_t *cluster)
 {
 	const char *reason = cluster_reason(cluster);
 	int nr = vcs_json_int(cluster, "nr_members");
 	int votes = vcs_json_int(cluster, "total_votes");
 
+	if (cluster_in_state(cluster, "joining") && check_report_running_nodes(check, reason))
+		return;
 	if (cluster_in_state(cluster, "evicted"))
 		check_report(check, CHECK_FAIL, "state",
-			     "this node was evicted: %s; it rejoins once everything in \"vcsctl listener list\" has stopped",
+			     "this node was evicted: %s; it rejoins once the services and filesystems shown by \"vcsctl listener list\" have stopped",
 			     reason);
 	else if (!cluster_in_state(cluster, "member"))
 		check_report(check, CHECK_FAIL, "state",
@@ -73,7 +110,7 @@ static void check_nonvoting_members(struct check *check, const json_t *cluster)
 		nodeid = vcs_json_int(member, "nodeid");
 		check_report(check, json_array_size(members) > 2 ? CHECK_FAIL : CHECK_WARN,
 			     check_node_label(check, nodeid),
-			     "has no vote, and the cluster loses quorum if %s fails; unless it is being removed, run \"vcsctl node set %s %s votes=1\"",
+			     "has no vote, and the cluster loses quorum if %s fails; unless you are removing the node that has no vote, run \"vcsctl node set %s %s votes=1\"",
 			     check_node_label(check, critical), name,
 			     check_node_arg(check, nodeid));
 	}
@@ -99,16 +136,22 @@ static void check_pending_fences(struct check *check)
 
 	json_array_foreach(fences, i, fence) {
 		nodeid = vcs_json_int(fence, "nodeid");
+		if (!fence_is_pending(fence)) {
+			check_report(check, CHECK_WARN, check_node_label(check, nodeid),
+				     "is storage-fenced, but may still be running; reboot it, and see \"vcsctl log %s\" for whether it can then rejoin",
+				     name);
+			continue;
+		}
 		attempt = vcsctl_last_fence_attempt(log, nodeid);
 		last = vcs_json_str(attempt, "text");
 		check_report(check, CHECK_FAIL, check_node_label(check, nodeid),
-			     "recovery is blocked by a fence pending for %s%s%s; make sure that the node is powered off, then run \"vcsctl fence confirm %s %s\", whose checks can take a minute or more",
+			     "recovery is blocked by a fence pending for %s%s%s; make sure that the node is powered off, then run \"vcsctl fence confirm %s %s\" (this command can take a minute or more)",
 			     age_text(vcs_json_int(fence, "since_ms"), age, sizeof(age)),
 			     *last ? ": " : "", last, name, check_node_arg(check, nodeid));
 		if (!strcmp(vcs_json_str(attempt, "log_code"), "fence-success") &&
 		    replies_to_ping(check->conf, nodeid))
 			check_report(check, CHECK_FAIL, check_node_label(check, nodeid),
-				     "responds to ping although its fence agent reported success; unless it has rebooted, fence.conf points to ANOTHER HOST: correct its address or plug");
+				     "responds to ping although its fence agent reported success; unless the node has rebooted, the agent fenced ANOTHER HOST; correct the device address or plug in fence.conf");
 	}
 	json_decref(log);
 	json_decref(fences);

@@ -291,7 +291,10 @@ int conf_try_load(struct conf *conf, char *error, size_t len)
 			close(fd);
 		return ret;
 	}
-	if (!S_ISREG(st.st_mode) || st.st_mode & 022 || (st.st_uid && st.st_uid != geteuid())) {
+	if (!S_ISREG(st.st_mode)) {
+		ret = -1;
+		snprintf(error, len, "%.200s: not a regular file", conf->path);
+	} else if (st.st_mode & 022 || (st.st_uid && st.st_uid != geteuid())) {
 		ret = -1;
 		snprintf(error, len,
 			 "%.200s: writable by other users; chown it to root and chmod it to 644",

@@ -35,7 +35,7 @@ static void write_initial_conf(FILE *file, const struct conf *conf, const struct
 }
 
 #define EXISTS_HINT \
-	"; before deleting it, make sure that all nodes of the existing cluster have left or are powered off"
+	"; before deleting the file, make sure that all nodes of the existing cluster have left or are powered off"
 
 /* Create a new file. Prints an error and returns NULL on failure, or if the file exists. */
 static FILE *create_file(const char *path, mode_t mode)

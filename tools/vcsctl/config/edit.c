@@ -265,11 +265,11 @@ int fence_sections_export(const struct conf *conf, uint32_t nodeid, json_t **sec
 		ret = vcsctl_fail(VCSCTL_USAGE, "%s is not valid UTF-8", conf->fence_path);
 	else if (body && find_unfenceable_node(conf, config))
 		ret = vcsctl_fail(VCSCTL_USAGE,
-				  "%s cannot fence node %u; add a section for each node, on every host, and verify with \"vcs-fenced -t\"",
+				  "%s has no fence device for node %u; on every host, add a section for each node, then verify with \"vcs-fenced -t\"",
 				  conf->fence_path, find_unfenceable_node(conf, config));
 	else if (!body && node_needs_section(conf, config, nodeid))
 		ret = vcsctl_fail(VCSCTL_USAGE,
-				  "no fence device is configured for the node; add a section [%s] to %s on this host, from where it is distributed to the other nodes",
+				  "no fence device is configured for the node; add a section [%s] to %s on this host; vcsctl then distributes it to the other nodes",
 				  node_section_title(conf, text, nodeid), conf->fence_path);
 	config_free(config);
 	free(body);
@@ -354,10 +354,10 @@ static int fence_conf_write_checked(const struct conf *conf, char *text, bool wa
 
 	config_free(config);
 	if (unfenceable)
-		snprintf(reason, sizeof(reason), "node %u could not be fenced", unfenceable);
+		snprintf(reason, sizeof(reason), "node %u would have no fence device", unfenceable);
 	if (!valid) {
 		snprintf(error, CONFIG_ERROR_MAX,
-			 "copy fence.conf from the host that made the change: with the new sections, %.300s",
+			 "the new sections would break fence.conf (%.300s); copy fence.conf from the host that made the change",
 			 reason);
 		return -1;
 	}

@@ -44,7 +44,7 @@ static void confirm_print_warning(struct vcsctl *ctl, const char *cluster, uint3
 	fprintf(stderr, "The cluster will treat %s as fenced and recover its data.\n"
 			"If the node is still running and can write, data will be LOST OR CORRUPTED.\n"
 			"Make sure that it is powered off, or has rebooted after a storage fence.\n"
-			"Unless it is storage-fenced, its fence device will be tried once more.\n",
+			"Unless the node is storage-fenced, vcsctl first tries to power it off again.\n",
 		node_label(ctl, cluster, nodeid));
 	json_decref(log);
 }
@@ -53,7 +53,7 @@ static int confirm_fail_not_pending(struct vcsctl *ctl, const char *cluster, uin
 {
 	if (vcsctl_is_suspect(ctl, cluster, nodeid) && !vcsctl_is_quorate(ctl, cluster))
 		return vcsctl_fail(VCSCTL_INQUORATE,
-				   "%s: %s is not responding, but a confirmation cannot restore quorum; "
+				   "%s: %s is not responding, but confirming its fence cannot restore quorum; "
 				   QUORUM_REMEDY, cluster, node_label(ctl, cluster, nodeid));
 	return vcsctl_fail(VCSCTL_UNKNOWN,
 			   "%s: %s is %s and has no pending fence, so there is nothing to confirm; see \"vcsctl fence list\"",
@@ -90,7 +90,7 @@ static int confirm_prompt(struct vcsctl *ctl, const char *cluster, uint32_t node
 				  node_label(ctl, cluster, nodeid));
 	else if (!ret && !fences_have_same_incarnations(shown, now))
 		ret = vcsctl_fail(VCSCTL_ERROR,
-				  "not confirmed: the pending fence is now for another incarnation of %s; check again",
+				  "not confirmed: the pending fence is now for another incarnation of %s, which has restarted; make sure that the node is off, then run this command again",
 				  node_label(ctl, cluster, nodeid));
 	json_decref(now);
 	return ret;
@@ -179,7 +179,7 @@ static int confirm_while_joining(struct vcsctl *ctl, const json_t *waiting, uint
 				"vcsctl will try to power off %s with its fence device, but YOU must make\n"
 				"sure that the node is off, and stays off until the cluster has formed.\n"
 				"Nodes that were added while the local node was down are unknown here, and must\n"
-				"also be off. If in doubt, copy /etc/vcs from the node that ran last.\n",
+				"also be off. If in doubt, copy /etc/vcs from the last node to shut down.\n",
 			cluster, vcs_json_str(waiting, "reason"),
 			node_label_with_id(ctl, cluster, nodeid), label, label);
 		ret = node_prompt_confirm(ctl, cluster, nodeid, "confirm", "confirmed");

@@ -299,7 +299,7 @@ static int test_measure_liveness(struct fence_test *test, const char *loss)
 	for (i = 0; i < conf->nr_nodes; i++)
 		if (&conf->nodes[i] != test->node && test->now[i] < test->before[i])
 			return vcsctl_fail(VCSCTL_ERROR,
-					   "FAILED: %s %s: %s assigns its fence device to %s. Correct the file on every node immediately",
+					   "FAILED: %s %s: in %s, the fence device for %s controls the wrong host. Correct the file on every node immediately",
 					   node_label(test->ctl, test->cluster,
 						      conf->nodes[i].nodeid), loss, FENCE_CONF,
 					   test->label);

@@ -101,7 +101,7 @@ static int load_nodes(struct override *override, const uint32_t *nodeids)
 		node->nodeid = nodeids[i];
 		if (!node->family)
 			fprintf(stderr,
-				"%s: %s has no address for it, so the network is NOT checked\n",
+				"%s: the network is NOT checked, because %s has no address for the node\n",
 				override_node_label(override, node->nodeid), conf->path);
 	}
 	nodelist_free(&nodelist);
@@ -191,7 +191,7 @@ static int check_no_quorate_partition(const struct override *override)
 	if (!powered || MAX(votes, 0) < vcs_json_int(override->snapshot.cluster, "quorum"))
 		return VCSCTL_OK;
 	return refuse_node_is_running(override, powered, "its fence device reports \"on\"",
-				      "Nothing was powered off, because this node is not quorate and the missing nodes may be quorate. Run \"vcsctl status\" on them; if they are hung, power them off manually");
+				      "Nothing was powered off, because this node is not quorate and the missing nodes may have quorum without it. Run \"vcsctl status\" on them; if they are hung, power them off manually");
 }
 
 /* Run the "off" action of a device, never "reboot" or "on". Returns the resulting power state. */
@@ -389,10 +389,10 @@ static int check_no_unknown_writer(const struct journal_watch *watch,
 		return VCSCTL_OK;
 	if (activity->possible_owner)
 		return vcsctl_fail(VCSCTL_ERROR,
-				   "refused: journal %u of the GFS2 %s is being written, and this node does not know whether it belongs to a live member. Run this command on node %u, which has the filesystem mounted, or stop all writers on the live members",
+				   "refused: journal %u of GFS2 filesystem %s is being written, and this node does not know whether it belongs to a live member. Run this command on node %u, which has the filesystem mounted, or stop all writers on the live members",
 				   activity->journal, activity->active, activity->possible_owner);
 	return vcsctl_fail(VCSCTL_ERROR,
-			   "refused: a node outside this partition is writing to the GFS2 %s: journal %u is active, and belongs to no live member. %s",
+			   "refused: a node outside this partition is writing to GFS2 filesystem %s: journal %u is active, and belongs to no live member. %s",
 			   activity->active, activity->journal, remedy);
 }
 
@@ -410,11 +410,12 @@ static void report_unchecked_filesystems(const struct override *override, json_t
 			json_object_set_new(found, name, json_null());
 	}
 	if (!json_object_size(found))
-		fprintf(stderr, "journals are NOT checked: this host sees no GFS2 of cluster %s\n",
+		fprintf(stderr,
+			"journals are NOT checked: this host sees no GFS2 filesystem of cluster %s\n",
 			cluster);
 	json_object_foreach(found, name, located)
 		if (!json_is_true(located))
-			fprintf(stderr, "the GFS2 %s:%s is NOT checked: %s\n", cluster, name,
+			fprintf(stderr, "GFS2 filesystem %s:%s is NOT checked: %s\n", cluster, name,
 				json_is_null(located) ? "its disk is not active on this host" :
 							"cannot locate its journals");
 }
@@ -462,7 +463,7 @@ static int check_inactive_and_fence(struct override *override)
 	if (!override->unverified || !activity.unclean[0])
 		return VCSCTL_OK;
 	fprintf(stderr,
-		"no fence device reports \"off\", and the GFS2 %s has unclean journals: watching them for %d s ...\n",
+		"no fence device reports \"off\", and GFS2 filesystem %s has unclean journals: watching them for %d s ...\n",
 		activity.unclean, JOURNAL_WATCH_LONG_S);
 	return check_journals(override, JOURNAL_WATCH_LONG_S, NULL, &activity);
 }
@@ -536,6 +537,6 @@ int override_verify_single_node(const char *cluster, uint32_t self)
 	if (!powered)
 		return VCSCTL_OK;
 	return vcsctl_fail(VCSCTL_ERROR,
-			   "refused: the nodelist has only this node, but node %u of %s is powered on, and a journal of the GFS2 %s is in use or was not unmounted. Restore the full nodelist; to continue without the other nodes, power them off and run \"vcsctl node remove --powered-off\". If node %u has never been a member, delete its section",
+			   "refused: the nodelist has only this node, but node %u, listed in %s, is powered on, and a journal of GFS2 filesystem %s is in use or was not unmounted. Restore the full nodelist; to continue without the other nodes, power them off and run \"vcsctl node remove --powered-off\". If node %u has never been a member, delete its section from fence.conf",
 			   powered, override.conf.fence_path, activity.unclean, powered);
 }

@@ -310,8 +310,10 @@ static bool print_provider_log(struct vcsctl *ctl, const char *cluster)
 
 	json_array_foreach(log, i, entry) {
 		/* Skip the entries of earlier joins. */
-		if (!strcmp(vcs_json_str(entry, "log_code"), "join"))
+		if (!strcmp(vcs_json_str(entry, "log_code"), "join")) {
 			json_array_clear(lines);
+			refused = false;
+		}
 		if (!strcmp(vcs_json_str(entry, "log_code"), "refused"))
 			refused = true;
 		else if (strcmp(vcs_json_str(entry, "log_code"), "provider"))

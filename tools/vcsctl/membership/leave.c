@@ -132,7 +132,7 @@ static void leave_print_result(struct vcsctl *ctl, const struct leave_args *args
 	/* After a forced leave, the state is "evicted" until all listeners have unregistered. */
 	if (args->wait && cluster_has_state(ctl, name, "evicted"))
 		printf("%s: evicted; "
-		       "the leave completes once everything in \"vcsctl listener list\" has stopped\n",
+		       "the leave completes once the services and filesystems shown by \"vcsctl listener list\" have stopped\n",
 		       name);
 	else
 		printf("%s: %s\n", name, args->wait ? "left" : "leaving");
@@ -325,7 +325,7 @@ const struct vcsctl_cmd cmd_cluster_leave = {
 const struct vcsctl_cmd cmd_cluster_down = {
 	.name = "cluster down",
 	.args = ARGS,
-	.summary = "leave a cluster; succeed if it is not joined",
+	.summary = "leave a cluster, if this node is in it",
 	.options = HELP,
 	.run = leave_main,
 };

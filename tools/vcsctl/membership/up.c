@@ -141,7 +141,7 @@ static int bootstrap_check_omitted_nodes(const struct conf *conf)
 	if (!omitted)
 		return VCSCTL_OK;
 	return vcsctl_fail(VCSCTL_USAGE,
-			   "refused: %s omits node %u (%s), which was a member of this cluster and may still be running. Copy /etc/vcs from a member, or restore the full nodelist; to continue without that node, run \"vcsctl node remove\", with --powered-off if there is no quorum. If every node of the old cluster has left it or is powered off, delete %s/%s.bootstrapped",
+			   "refused: %s omits node %u (%s), which was a member of this cluster and may still be running. Copy /etc/vcs from a member, or restore the full nodelist.\nTo remove that node, then run \"vcsctl node remove\", with --powered-off if there is no quorum.\nTo start a new cluster instead, make sure that every old node has left or is powered off, and delete %s/%s.bootstrapped",
 			   conf->path, nodeid, address, STATE_DIR, conf->cluster);
 }
 

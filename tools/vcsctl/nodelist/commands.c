@@ -49,7 +49,7 @@ static int node_add_choose_nodeid(struct change *change, struct add_args *args)
 	if (change->nodelist.nr < VCS_NODELIST_MAX_NODES && args->nodeid)
 		return VCSCTL_OK;
 	return vcsctl_fail(VCSCTL_ERROR,
-			   "%s has reached the limit of %d nodes, including removed ones, or has no free node ID; see admin/nodes.rst on recreating the nodelist",
+			   "%s has reached the limit of %d nodes, including removed ones, or has no free node ID; to recreate the nodelist, see admin/nodes.rst in the manual",
 			   change->conf.cluster, VCS_NODELIST_MAX_NODES);
 }
 
@@ -399,7 +399,7 @@ static void remove_print_incomplete(const struct change *change, const struct re
 	nodelist_for_each(node, &change->nodelist)
 		if (node->state == VCS_NODELIST_REMOVED && remove_args_has_node(args, node->nodeid))
 			fprintf(stderr,
-				"The removal of %s is already in force: it has no vote and cannot rejoin.\n"
+				"The removal of %s has already taken effect: it has no vote and cannot rejoin.\n"
 				"Run this command again to complete it.\n",
 				change_node_name(change, node->nodeid));
 }
@@ -474,9 +474,9 @@ const struct vcsctl_cmd cmd_node_remove = {
 "NODE is a name, an address or a node ID. Unmount its filesystems first.\n"
 "\n"
 "      --powered-off     use when half or more of the nodes are permanently lost.\n"
-"                        Asserts that all but the remaining nodes are powered\n"
-"                        off, fails if any of them shows activity, and tries to\n"
-"                        POWER them OFF\n"
+"                        You confirm that every node that does not stay in the\n"
+"                        cluster is off. The command fails if any of those nodes\n"
+"                        shows activity, and otherwise tries to POWER them OFF\n"
 "  -y, --yes             do not prompt; the safety checks still run\n",
 	.run = node_remove_main,
 };

@@ -239,7 +239,7 @@ static void journals_ensure_on_fs(struct journal_job *job, struct filesystem *fs
 
 	if (!gfs2_mounts_find(match_mount, fs)) {
 		journals_report_count_error(job, fs,
-					    "the filesystem has withdrawn, or its mount point is hidden");
+					    "the filesystem has withdrawn, or another mount covers its mount point");
 		return;
 	}
 	present = journals_count(fs);

@@ -102,7 +102,7 @@ static int nodelist_set(struct vcsctl *ctl, const char *cluster, const struct no
 
 	if (len > sizeof(user_data))
 		exit(vcsctl_fail(VCSCTL_ERROR,
-				 "the node names and fence.conf sections awaiting distribution need %zu bytes, but the limit is %zu; start the offline nodes, or shorten the section",
+				 "the node names and fence.conf sections awaiting distribution need %zu bytes, but the limit is %zu; start the offline nodes so that they receive their copies, or shorten the new fence.conf sections",
 				 len, sizeof(user_data)));
 	vcsctl_begin(ctl, VCS_CMD_SET_NODELIST);
 	vcsctl_put(ctl, VCS_A_CLUSTER, cluster);
@@ -438,7 +438,8 @@ int change_apply(struct change *change, change_edit_fn edit, void *arg)
 	while ((ret = change_reload_nodelist(change) ?: change_try_apply(change, edit, arg)) ==
 	       CHANGE_RETRY) {
 		if (now_ms() - change->start_ms > CHANGE_TIMEOUT_S * 1000)
-			return vcsctl_fail(VCSCTL_TIMEOUT, "%s. Then run this command again",
+			return vcsctl_fail(VCSCTL_TIMEOUT,
+					   "timed out: %s. When that is resolved, run this command again",
 					   change->wait_reason);
 		if (!reported && now_ms() - change->start_ms > CHANGE_PROGRESS_MS) {
 			fprintf(stderr, "waiting up to %d s: %s\n", CHANGE_TIMEOUT_S,

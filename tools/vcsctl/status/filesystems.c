@@ -3,9 +3,13 @@
  * The cluster filesystems of this node, for "vcsctl status". They may be stalled, so only the
  * listeners, sysfs and the mount table are read, never a filesystem itself.
  */
+#include <errno.h>
 #include <glob.h>
+#include <mntent.h>
 #include <stdio.h>
+#include <unistd.h>
 #include "lib/dlm_group.h"
+#include "lib/dlmd_socket.h"
 #include "lib/file.h"
 #include "lib/gfs2_mounts.h"
 #include "lib/text.h"
@@ -87,6 +91,42 @@ static void filesystems_add_gfs2(json_t *filesystems, const char *dir)
 	if (file_read_device(&search.dev, path) &&
 	    gfs2_mounts_find(mount_save_path_if_match, &search))
 		json_object_set_new(fs, "mount_point", json_string(search.path));
+}
+
+static bool fstab_has_clustered_gfs2(void)
+{
+	FILE *fstab = setmntent("/etc/fstab", "re");
+	const struct mntent *entry;
+	bool found = false;
+
+	if (!fstab)
+		return false;
+	while (!found && (entry = getmntent(fstab)))
+		found = !strcmp(entry->mnt_type, "gfs2") &&
+			!hasmntopt(entry, "lockproto=lock_nolock");
+	endmntent(fstab);
+	return found;
+}
+
+/* Returns false if in doubt, as when the caller is not allowed to connect. */
+static bool dlmd_is_stopped(void)
+{
+	int fd = socket(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC | SOCK_NONBLOCK, 0);
+	bool stopped;
+
+	if (fd < 0)
+		return false;
+	stopped = connect(fd, (const struct sockaddr *)&dlmd_socket_address,
+			  sizeof(dlmd_socket_address)) &&
+		  (errno == ENOENT || errno == ECONNREFUSED);
+	close(fd);
+	return stopped;
+}
+
+bool dlmd_is_missing(const json_t *cluster)
+{
+	return cluster_in_state(cluster, "member") && fstab_has_clustered_gfs2() &&
+	       dlmd_is_stopped();
 }
 
 json_t *filesystems_collect(struct vcsctl *ctl, const json_t *cluster, const json_t *listeners)

@@ -537,9 +537,10 @@ static void format_holders(const json_t *lock, int64_t local, char *text, size_t
 	else if (vcs_json_int(waiter, "nodeid") != local)
 		snprintf(text, size, "this node's kernel");
 	else if (json_object_get(lock, "master_name"))
-		snprintf(text, size, "see %s", vcs_json_str(lock, "master_name"));
+		snprintf(text, size, "unknown (master: %s)", vcs_json_str(lock, "master_name"));
 	else if (json_object_get(lock, "master"))
-		snprintf(text, size, "see node %" PRId64, vcs_json_int(lock, "master"));
+		snprintf(text, size, "unknown (master: node %" PRId64 ")",
+			 vcs_json_int(lock, "master"));
 	else
 		snprintf(text, size, "-");
 }
@@ -662,7 +663,7 @@ static int lock_list_main(struct vcsctl *ctl, int argc, char **argv)
 	else if (json_array_size(locks.all))
 		locks_print(&locks);
 	else
-		puts("No process is waiting for a lock. If one hangs, check the disks.");
+		puts("No process is waiting for a lock. If a process hangs, check the disks.");
 	json_decref(locks.lockspaces);
 	json_decref(locks.all);
 	return VCSCTL_OK;

@@ -227,8 +227,10 @@ static void log_show(struct log_reader *reader, const json_t *cluster, const jso
 	else if (json_array_size(entries))
 		log_print_table(reader, entries);
 	else
-		printf("%s: no log entries%s%s\n", reader->cluster,
-		       reader->nodeid ? " for this node" : "", reader->since ? " since then" : "");
+		printf("%s: no log entries%s%s%s\n", reader->cluster, reader->nodeid ? " for " : "",
+		       reader->nodeid ? node_label(reader->ctl, reader->cluster, reader->nodeid) :
+					"",
+		       reader->since ? " in that period" : "");
 	if (!reader->ctl->json && reader->nodeid &&
 	    reader->nodeid == vcs_json_int(cluster, "local_node"))
 		puts("\nIf this node was fenced, run this command on another node to see why.");
@@ -283,7 +285,7 @@ const struct vcsctl_cmd cmd_log = {
 	.args = "[CLUSTER] [-n NODE] [-f] [--since TIME]",
 	.summary = "show the cluster log of membership and fencing decisions",
 	.options =
-"  -n, --node NODE       show only the entries about this node\n"
+"  -n, --node NODE       show only the entries about NODE\n"
 "  -f, --follow          keep printing new entries; with -j, one object per line\n"
 "  -s, --since TIME      skip entries before TIME: an age (30s, 10m, 2h, 1d), or\n"
 "                        a local time (14:30, 2026-12-24, \"2026-12-24 14:30:05\")\n",

@@ -6,6 +6,7 @@
 #include <arpa/inet.h>
 #include <inttypes.h>
 #include <stdio.h>
+#include <stdlib.h>
 #include "vcsctl/node_name.h"
 #include "vcsctl/nodelist/nodelist.h"
 #include "status.h"
@@ -106,16 +107,29 @@ static void nodes_add_from_log(const json_t *log, json_t *nodes)
 			nodes_find_or_add(nodes, vcs_json_int(entry, "nodeid"));
 }
 
-/* Return the last log entry that says why @nodeid is not a member, or NULL. */
+/* Unfencing also logs "join" entries, but without an incarnation. */
+static bool log_entry_starts_join(const json_t *entry)
+{
+	return log_entry_is(entry, "join") &&
+	       strtoull(vcs_json_str(entry, "incarnation"), NULL, 16);
+}
+
+/*
+ * Return the last log entry that says why @nodeid is not a member, or NULL. A refusal from an
+ * earlier join is ignored, because the configuration may have been corrected since.
+ */
 static const json_t *log_find_absence_reason(const json_t *log, uint32_t nodeid)
 {
 	const json_t *entry, *last = NULL;
 	size_t i;
 
-	json_array_foreach(log, i, entry)
+	json_array_foreach(log, i, entry) {
+		if (log_entry_starts_join(entry) && log_entry_is(last, "refused"))
+			last = NULL;
 		if (vcs_json_int(entry, "nodeid") == nodeid &&
 		    (log_entry_is_departure(entry) || log_entry_is(entry, "refused")))
 			last = entry;
+	}
 	return last;
 }
 

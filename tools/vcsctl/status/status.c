@@ -150,6 +150,7 @@ static void status_show(struct vcsctl *ctl, json_t *cluster, bool verbose)
 	if (!ctl->json) {
 		s.waited_ms = stall_age_ms(ctl, cluster);
 		s.fence_daemon = fence_daemon_state();
+		s.dlmd_missing = dlmd_is_missing(cluster);
 		summary_collect_guests(&s, listeners);
 		summary_print(&s);
 	}

@@ -45,6 +45,13 @@ json_t *filesystems_collect(struct vcsctl *ctl, const json_t *cluster, const jso
 
 bool fence_daemon_is_running(void);
 
+#define DLMD_MISSING_TEXT \
+	"vcs-dlmd is NOT running, so the GFS2 filesystems in /etc/fstab cannot be mounted"
+#define DLMD_MISSING_REMEDY	"run \"systemctl enable --now vcs-dlmd@%s\""
+
+/* Whether vcs-dlmd is not running, although @cluster is joined and /etc/fstab lists GFS2. */
+bool dlmd_is_missing(const json_t *cluster);
+
 /* @reason says why @node is absent, and @code is its cluster log code. Both are NULL if unknown. */
 typedef void (*absent_node_fn)(void *arg, const struct conf_node *node,
 			       const char *code, const char *reason);

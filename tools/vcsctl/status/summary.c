@@ -343,7 +343,9 @@ static void print_filesystems(const struct summary *s)
 	const json_t *all = json_object_get(s->cluster, "filesystems"), *fs;
 	size_t i, nr = 0, total = json_array_size(all);
 
-	if (!total && cluster_has_view(s->cluster))
+	if (!total && s->dlmd_missing)
+		print_field(s, "filesystems", DLMD_MISSING_TEXT);
+	else if (!total && cluster_has_view(s->cluster))
 		print_field(s, "filesystems", "none mounted on this node");
 	/* List the filesystems that are not active first, so that truncation does not hide them. */
 	for (int active = 0; active <= 1; active++)
@@ -420,8 +422,10 @@ static bool advise_rejoin(const struct summary *s, char *text)
 		return false;
 	if (failed)
 		text_append(text, "see \"vcsctl log %s\" for details; ", cluster_name(s));
-	text_append(text, "to join, %s",
-		    evicted ? "stop everything in \"vcsctl listener list\" and " : "");
+	text_append(text, "to join, ");
+	if (evicted)
+		text_append(text,
+			    "stop the services and filesystems shown by \"vcsctl listener list\", then ");
 	if (s->configured)
 		text_append(text, "run \"systemctl %s vcs@%s\"", failed ? "restart" : "start",
 			    cluster_name(s));
@@ -456,6 +460,13 @@ static bool advise_start_fence_daemon(const struct summary *s, char *text)
 		    s->fence_daemon == FENCE_DAEMON_STOPPED)
 			text_append(text, "run \"systemctl start vcs-fenced\"");
 	return *text;
+}
+
+static bool advise_start_dlmd(const struct summary *s, char *text)
+{
+	if (s->dlmd_missing)
+		text_append(text, DLMD_MISSING_REMEDY, cluster_name(s));
+	return s->dlmd_missing;
 }
 
 static void advise_on_absent_node(const struct summary *s, char *text)
@@ -496,7 +507,8 @@ static void advise_next_step(const struct summary *s, char *text)
 	if (*text || *stall_remedy(s->ctl, cluster_name(s), cause, text) ||
 	    !cluster_in_state(c, "member"))
 		return;
-	if (!advise_on_pending_fence(s, text) && !advise_start_fence_daemon(s, text))
+	if (!advise_on_pending_fence(s, text) && !advise_start_fence_daemon(s, text) &&
+	    !advise_start_dlmd(s, text))
 		advise_on_absent_node(s, text);
 }
 

@@ -22,6 +22,7 @@ struct summary {
 	json_t *guest_list;	/* vcs-guestd's reply to a "list" request */
 	int guest_errno;	/* errno of the request to vcs-guestd, or 0 */
 	enum fence_daemon_state fence_daemon;
+	bool dlmd_missing;	/* see dlmd_is_missing() */
 	int64_t waited_ms;	/* age of the current wait; -1 if unknown */
 	bool configured;	/* this host has a configuration file for the cluster */
 	bool verbose;
