@@ -21,8 +21,9 @@ tests: $(tests)
 $(tests): %: $(unit)/%
 	@:
 
-compile = $(CC) $(CPPFLAGS) $(CFLAGS) $(flags) -Wno-unused-parameter $(extra) \
-	-I. -c -o $@ $<
+# Only the linker refers to the __wrap_ functions, so they have no prototypes.
+compile = $(CC) $(CPPFLAGS) $(CFLAGS) $(flags) -Wno-unused-parameter \
+	-Wno-missing-prototypes $(extra) -I. -c -o $@ $<
 
 $(unit_objects): $(unit)/%.o: %.c | $(exported)
 	@mkdir -p $(@D)
