@@ -1087,7 +1087,7 @@ static void log_filters_by_node(void **state)
 	assert_output("no route to the PDU");
 }
 
-const char *__wrap_module_missing_after_reboot(void)
+const char *__wrap_next_kernel_without_modules(void)
 {
 	return "99";
 }
