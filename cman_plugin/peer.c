@@ -134,7 +134,7 @@ void cman_remote_set_addr_locked(struct cman_engine *engine, struct cman_remote 
 const union cman_addr *cman_member_addr_locked(struct cman_engine *engine,
 					       u32 nodeid, u64 incarnation)
 {
-	u32 index = cman_index(&engine->sm->config.nodes, nodeid);
+	u32 index = cman_node_index(&engine->sm->config.nodes, nodeid);
 	struct cman_remote *remote = &engine->remotes[index];
 	struct cman_verified_addr *verified = find_verified_addr(remote, incarnation);
 

@@ -174,7 +174,7 @@ void cman_agreed_deliver_batch(struct cman_sm *sm, const u8 *value, u32 len)
 	size_t pos = 0;
 
 	while (cman_batch_next(value, len, &pos, &amsg)) {
-		u32 index = cman_index(&sm->config.nodes, amsg.nodeid);
+		u32 index = cman_node_index(&sm->config.nodes, amsg.nodeid);
 		struct cman_entry *entry;
 
 		if (index == CMAN_NO_INDEX || !(sm->members & cman_bit(index)))

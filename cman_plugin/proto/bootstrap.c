@@ -295,7 +295,7 @@ static cman_set first_view_members_that_promised(const struct cman_sm *sm)
 
 	for (i = 0; i < sm->next.nr_members; i++) {
 		const struct cman_entry *entry = &sm->next.members[i];
-		u32 index = cman_index(&sm->config.nodes, entry->nodeid);
+		u32 index = cman_node_index(&sm->config.nodes, entry->nodeid);
 
 		if ((sm->bootstrap.answered & cman_bit(index)) &&
 		    sm->bootstrap.incarnation[index] == entry->incarnation)
@@ -476,7 +476,7 @@ static bool bootstrap_may_propose(const struct cman_sm *sm, cman_set found)
 
 int cman_bootstrap_confirm_off(struct cman_sm *sm, u32 nodeid)
 {
-	u32 index = cman_index(&sm->config.nodes, nodeid);
+	u32 index = cman_node_index(&sm->config.nodes, nodeid);
 
 	if (index == CMAN_NO_INDEX)
 		return -ENOENT;

@@ -444,7 +444,7 @@ enum cman_drop cman_consensus_recv_learn(struct cman_sm *sm,
 
 static bool incarnation_is_member(struct cman_sm *sm, u32 nodeid, u64 incarnation)
 {
-	u32 index = cman_index(&sm->config.nodes, nodeid);
+	u32 index = cman_node_index(&sm->config.nodes, nodeid);
 
 	return index != CMAN_NO_INDEX && cman_is_member(sm, index, incarnation);
 }

@@ -19,7 +19,7 @@ struct cman_evidence {
 
 /* Return the members that more than half of the other reporting members cannot reach. */
 cman_set cman_find_dead_members(const struct cman_evidence *evidence);
-/* Return the smallest set to evict, in addition to @dead, so that no broken link remains. */
+/* Return a small set to evict, in addition to @dead, so that no broken link remains. */
 cman_set cman_choose_evictions(const struct cman_nodelist *nodelist,
 			       const struct cman_evidence *evidence, cman_set dead);
 

@@ -11,7 +11,7 @@ bool cman_is_member(struct cman_sm *sm, u32 index, u64 incarnation)
 
 u64 cman_member_incarnation(const struct cman_sm *sm, u32 nodeid)
 {
-	u32 index = cman_index(&sm->config.nodes, nodeid);
+	u32 index = cman_node_index(&sm->config.nodes, nodeid);
 
 	if (index == CMAN_NO_INDEX || !(sm->members & cman_bit(index)))
 		return 0;
@@ -28,7 +28,7 @@ void cman_members_set_nodelist(struct cman_sm *sm, const struct cman_nodelist *n
 		config->two_node = nodes->two_node && !cman_is_joint(nodes);
 	}
 	cman_options_from_config(&sm->options, config);
-	sm->self = cman_index(nodes, config->nodeid);
+	sm->self = cman_node_index(nodes, config->nodeid);
 	sm->paxos.self = sm->self;
 	sm->all = cman_configured_nodes(nodes);
 	sm->eligible = cman_eligible_nodes(nodes);
@@ -52,7 +52,7 @@ void cman_members_install_view(struct cman_sm *sm)
 	sm->state = sm->next;
 	sm->members = 0;
 	for (i = 0; i < sm->state.nr_members; i++) {
-		u32 index = cman_index(&sm->config.nodes, sm->state.members[i].nodeid);
+		u32 index = cman_node_index(&sm->config.nodes, sm->state.members[i].nodeid);
 
 		sm->members |= cman_bit(index);
 		sm->entry_of[index] = (u8)i;
@@ -73,7 +73,7 @@ void cman_view_fill(const struct cman_sm *sm, struct cman_view *view)
 	for (i = 0; i < state->nr_members; i++) {
 		const struct cman_entry *entry = &state->members[i];
 		struct vcs_member *member = &view->members[i];
-		u32 index = cman_index(&sm->config.nodes, entry->nodeid);
+		u32 index = cman_node_index(&sm->config.nodes, entry->nodeid);
 
 		memset(member, 0, sizeof(*member));
 		member->incarnation = entry->incarnation;
@@ -111,7 +111,7 @@ enum cman_drop cman_next_view_check(const struct cman_sm *sm)
 		nodes = &sm->next.nodes;
 		/* Reject the new nodelist if it is incompatible or this node cannot store it. */
 		if (!sm->reconfig.stored || nodes->origin != cman_origin(sm) ||
-		    cman_index(nodes, sm->config.nodeid) == CMAN_NO_INDEX ||
+		    cman_node_index(nodes, sm->config.nodeid) == CMAN_NO_INDEX ||
 		    (sm->role == CMAN_ROLE_MEMBER &&
 		     !cman_preserves_indexes(nodes, &sm->config.nodes)))
 			return CMAN_DROP_RANGE;
@@ -120,7 +120,7 @@ enum cman_drop cman_next_view_check(const struct cman_sm *sm)
 	if (sm->next.fenced & ~all)
 		return CMAN_DROP_RANGE;
 	for (i = 0; i < sm->next.nr_members; i++) {
-		u32 index = cman_index(nodes, sm->next.members[i].nodeid);
+		u32 index = cman_node_index(nodes, sm->next.members[i].nodeid);
 
 		if (index == CMAN_NO_INDEX || !(all & ~sm->next.fenced & cman_bit(index)))
 			return CMAN_DROP_RANGE;

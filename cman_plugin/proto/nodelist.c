@@ -42,7 +42,7 @@ static const char *check_node(const struct cman_nodelist *nodes, u32 i)
 
 	if (!node->nodeid)
 		return "nodes: node ID 0 is invalid";
-	if (cman_index(nodes, node->nodeid) != i ||
+	if (cman_node_index(nodes, node->nodeid) != i ||
 	    (!nodes->version && i && node->nodeid < node[-1].nodeid))
 		return "nodes: duplicate or unsorted node IDs";
 	if (!cman_is_joint(nodes) && (node->old_votes || node->old_state))
@@ -190,7 +190,7 @@ bool cman_nodelist_decode(struct cman_reader *r, struct cman_nodelist *nodes)
 	return !r->error && nodes->version && !cman_nodelist_check(nodes);
 }
 
-u32 cman_index(const struct cman_nodelist *nodes, u32 nodeid)
+u32 cman_node_index(const struct cman_nodelist *nodes, u32 nodeid)
 {
 	u32 i;
 
@@ -214,7 +214,7 @@ cman_set cman_configured_nodes(const struct cman_nodelist *nodes)
 
 bool cman_is_tombstone(const struct cman_nodelist *nodes, u32 nodeid)
 {
-	u32 index = cman_index(nodes, nodeid);
+	u32 index = cman_node_index(nodes, nodeid);
 
 	return index != CMAN_NO_INDEX && !(cman_configured_nodes(nodes) & cman_bit(index));
 }

@@ -99,7 +99,7 @@ void cman_nodelist_encode(struct cman_writer *w, const struct cman_nodelist *nod
 bool cman_nodelist_decode(struct cman_reader *r, struct cman_nodelist *nodes);
 
 /* Return the index of @nodeid, which may be a tombstone, or CMAN_NO_INDEX. */
-u32 cman_index(const struct cman_nodelist *nodes, u32 nodeid);
+u32 cman_node_index(const struct cman_nodelist *nodes, u32 nodeid);
 bool cman_is_tombstone(const struct cman_nodelist *nodes, u32 nodeid);
 /* Return all nodes except tombstones. */
 cman_set cman_configured_nodes(const struct cman_nodelist *nodes);

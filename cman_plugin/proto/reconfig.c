@@ -305,7 +305,8 @@ enum cman_drop cman_reconfig_recv_nodelist(struct cman_sm *sm, const struct cman
 		return CMAN_DROP_STATE;
 	if (!cman_nodelist_decode(&r, next) || r.len)
 		return CMAN_DROP_RANGE;
-	if (next->origin != cman_origin(sm) || cman_index(next, sm->config.nodeid) == CMAN_NO_INDEX)
+	if (next->origin != cman_origin(sm) ||
+	    cman_node_index(next, sm->config.nodeid) == CMAN_NO_INDEX)
 		return CMAN_DROP_OPTIONS;
 	if (next->version <= own->version)
 		return CMAN_DROP_STALE;

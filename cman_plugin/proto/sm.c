@@ -363,7 +363,7 @@ static enum cman_drop sm_handle_packet(struct cman_sm *sm, const struct cman_eve
 	struct cman_msg msg;
 
 	from.index = event->packet.other_cluster ? CMAN_NO_INDEX :
-		     cman_index(&sm->config.nodes, event->packet.nodeid);
+		     cman_node_index(&sm->config.nodes, event->packet.nodeid);
 	if (from.index == sm->self)
 		return CMAN_DROP_SENDER;
 	drop = cman_msg_decode(&msg, event->packet.data, event->packet.len);
@@ -626,7 +626,7 @@ const char *cman_config_check(const struct cman_config *config)
 
 	if (err)
 		return err;
-	if (cman_index(nodes, config->nodeid) == CMAN_NO_INDEX)
+	if (cman_node_index(nodes, config->nodeid) == CMAN_NO_INDEX)
 		return "nodeid: not in the nodelist";
 	if (config->heartbeat_ms < 5 || config->heartbeat_ms > 10000)
 		return "heartbeat: must be 5 to 10000 ms";

@@ -35,7 +35,7 @@ void cman_tx_resend_hello_locked(struct cman_engine *engine, cman_set nodes)
 {
 }
 
-u32 cman_index(const struct cman_nodelist *nodes, u32 nodeid)
+u32 cman_node_index(const struct cman_nodelist *nodes, u32 nodeid)
 {
 	return 0;
 }

@@ -38,9 +38,9 @@ static void full_nodelist_test(struct kunit *test)
 	KUNIT_EXPECT_FALSE(test, cman_nodelist_add(nodes, 1, 1));
 	KUNIT_EXPECT_NULL(test, cman_nodelist_check(nodes));
 	KUNIT_EXPECT_EQ(test, cman_set_weight(cman_configured_nodes(nodes)), CMAN_NODES_MAX);
-	KUNIT_EXPECT_EQ(test, cman_index(nodes, 2), 0);
-	KUNIT_EXPECT_EQ(test, cman_index(nodes, 2 * CMAN_NODES_MAX), CMAN_NODES_MAX - 1);
-	KUNIT_EXPECT_EQ(test, cman_index(nodes, 1), CMAN_NO_INDEX);
+	KUNIT_EXPECT_EQ(test, cman_node_index(nodes, 2), 0);
+	KUNIT_EXPECT_EQ(test, cman_node_index(nodes, 2 * CMAN_NODES_MAX), CMAN_NODES_MAX - 1);
+	KUNIT_EXPECT_EQ(test, cman_node_index(nodes, 1), CMAN_NO_INDEX);
 }
 
 static void digest_test(struct kunit *test)

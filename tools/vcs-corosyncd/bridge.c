@@ -84,7 +84,8 @@ static void drop_old_view_submits(struct node *node)
 
 static const struct sockaddr_storage *lookup_address(struct node *node, u32 nodeid)
 {
-	struct sockaddr_storage *addr = &node->addrs[cman_index(&node->sm.config.nodes, nodeid)];
+	struct sockaddr_storage *addr =
+		&node->addrs[cman_node_index(&node->sm.config.nodes, nodeid)];
 
 	if (!addr->ss_family)
 		node->env.address(node->env.arg, nodeid, addr);
@@ -209,8 +210,8 @@ static void node_set_batch_wait(struct node *node)
 
 	node->batch_senders = 0;
 	for (i = 0; i < node->nr_msgs; i++)
-		node->batch_senders |= cman_bit(cman_index(&node->sm.config.nodes,
-							   node->msgs[i].from));
+		node->batch_senders |= cman_bit(cman_node_index(&node->sm.config.nodes,
+								node->msgs[i].from));
 	node->batch_until_ms = now + 1 + min_t(u64, took, GATHER_MAX_MS);
 }
 

@@ -153,7 +153,7 @@ bool nodelist_lacks_nodes(const struct cman_nodelist *nodes, const struct corosy
 	u32 i, index;
 
 	cman_for_each(i, cman_set_below(conf->nodes.nr)) {
-		index = cman_index(nodes, conf->nodes.node[i].nodeid);
+		index = cman_node_index(nodes, conf->nodes.node[i].nodeid);
 		if (index == CMAN_NO_INDEX || nodes->node[index].state != CMAN_NODE_ACTIVE)
 			return true;
 	}
@@ -172,7 +172,7 @@ bool nodelist_next(struct cman_nodelist *next, const struct cman_nodelist *cur,
 		next->node[i].votes = 0;
 	}
 	cman_for_each(i, cman_set_below(conf->nodes.nr)) {
-		index = cman_index(next, conf->nodes.node[i].nodeid);
+		index = cman_node_index(next, conf->nodes.node[i].nodeid);
 		if (index == CMAN_NO_INDEX && next->nr == CMAN_NODES_MAX)
 			return false;
 		if (index == CMAN_NO_INDEX)

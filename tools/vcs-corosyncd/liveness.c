@@ -32,7 +32,7 @@ cman_set ring_lost_nodes(const struct cman_config *config, const u32 *members, s
 	size_t n;
 
 	for (n = 0; n < nr_departed; n++) {
-		u32 index = cman_index(&config->nodes, departed[n].nodeid);
+		u32 index = cman_node_index(&config->nodes, departed[n].nodeid);
 
 		if (index != CMAN_NO_INDEX && departed[n].reason != RING_PROC_DOWN &&
 		    departed[n].nodeid != config->nodeid &&

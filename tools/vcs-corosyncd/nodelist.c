@@ -65,7 +65,7 @@ bool node_load_nodelist(struct node *node, struct cman_config *config)
 		return fail_join_bad_file(node, -EIO, strerror(-len));
 	if (!nodelist_decode(config, file, len, node->grace_ms))
 		return fail_join_bad_file(node, -EINVAL, "file is corrupt");
-	if (cman_index(&config->nodes, config->nodeid) == CMAN_NO_INDEX)
+	if (cman_node_index(&config->nodes, config->nodeid) == CMAN_NO_INDEX)
 		return fail_join_bad_file(node, -EINVAL, "the local node ID is not listed");
 	node_init_sm(node, config);
 	/* Record only that a file exists, not its version: the last write may not be durable. */
@@ -118,7 +118,7 @@ void node_save_nodelist(struct node *node)
 
 static cman_set nodeid_bit(const struct node *node, u32 nodeid)
 {
-	u32 index = cman_index(&node->sm.config.nodes, nodeid);
+	u32 index = cman_node_index(&node->sm.config.nodes, nodeid);
 
 	return index == CMAN_NO_INDEX ? 0 : cman_bit(index);
 }
@@ -138,7 +138,7 @@ static void record_peer_quorate(struct node *node, u32 nodeid, bool quorate)
  */
 static bool may_adopt_nodelist(struct node *node, u32 nodeid, const struct cman_nodelist *nodes)
 {
-	if (cman_index(nodes, node->sm.config.nodeid) == CMAN_NO_INDEX)
+	if (cman_node_index(nodes, node->sm.config.nodeid) == CMAN_NO_INDEX)
 		return false;
 	if ((node->sync.quorate & nodeid_bit(node, nodeid)) ||
 	    !nodelist_lacks_nodes(nodes, &node->sync.conf))
@@ -191,7 +191,7 @@ static void send_nodelist(struct node *node)
 static bool handle_new_node_mismatch(struct node *node, u32 nodeid)
 {
 	const struct cman_nodelist *nodes = &node->sm.config.nodes;
-	u32 index = cman_index(nodes, nodeid);
+	u32 index = cman_node_index(nodes, nodeid);
 
 	if (index == CMAN_NO_INDEX)
 		return false;
@@ -299,7 +299,7 @@ static void send_conf_digest(struct node *node)
 
 void node_receive_conf_digest(struct node *node, u32 nodeid, const struct frame *frame)
 {
-	u32 index = cman_index(&node->sm.config.nodes, nodeid);
+	u32 index = cman_node_index(&node->sm.config.nodes, nodeid);
 	u64 now = node->env.now_ms(node->env.arg), digest;
 	struct nodelist_sync *list = &node->sync;
 

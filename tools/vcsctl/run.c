@@ -47,7 +47,7 @@ static int run_on_start(struct vcs_group *group, const struct vcs_group_change *
 	} else if (run->start_fd >= 0 && !vcs_group_set_dirty(group, true)) {
 		fprintf(stderr, "%s: running on this node\n", run->name);
 		if (write(run->start_fd, "", 1) < 0)
-			perror("vcsctl run");
+			perror("vcsctl run: cannot start the command");
 		close(run->start_fd);
 		run->start_fd = -1;
 	}

@@ -18,7 +18,8 @@ enum vcs_format {
 	VCS_FORMAT_BOOL,
 	VCS_FORMAT_U32,
 	VCS_FORMAT_FLAGS,	/* u32, shown in hex */
-	VCS_FORMAT_NODE_STATE,	/* this and the next four formats: enums, shown by name */
+	/* The next five formats are enums, which are shown by name. */
+	VCS_FORMAT_NODE_STATE,
 	VCS_FORMAT_LEVEL,
 	VCS_FORMAT_PHASE,
 	VCS_FORMAT_FENCE_STATE,

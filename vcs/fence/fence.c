@@ -17,7 +17,7 @@
 #include "actor.h"
 #include "prequorum.h"
 
-/* Any change of cluster state may affect fencing, so wake up the waiters and the actor. */
+/* Any change of cluster state may affect fencing, so wake the waiters and queue the fence work. */
 static void fence_cluster_changed_locked(struct vcs_cluster *cluster)
 {
 	struct vcs_fencing *fencing = cluster->fences;

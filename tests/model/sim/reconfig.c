@@ -52,7 +52,7 @@ void sim_reconfig_setup(struct sim *sim)
 		cman_nodelist_add(&config->nodes, 1 + i, 1);
 	while (first->nr < nr) {
 		i = 1 + sim_below(sim, is_fault_free(sim) ? MANY : MACHINES);
-		if (cman_index(first, i) == CMAN_NO_INDEX)
+		if (cman_node_index(first, i) == CMAN_NO_INDEX)
 			cman_nodelist_add(first, i, 1);
 	}
 	cman_for_each(i, sim_eligible_machines(sim))
@@ -79,7 +79,7 @@ void sim_reconfig_setup(struct sim *sim)
 static bool is_removed(const struct cman_nodelist *list, u32 nodeid)
 {
 	return !cman_is_joint(list) &&
-	       list->node[cman_index(list, nodeid)].state != CMAN_NODE_ACTIVE;
+	       list->node[cman_node_index(list, nodeid)].state != CMAN_NODE_ACTIVE;
 }
 
 /* Returns false if the machine has no nodelist. */
@@ -202,7 +202,7 @@ static int request_change(struct sim *sim, struct sim_inc *inc, struct cman_node
 
 static void add_node(struct cman_nodelist *list, u32 nodeid, u32 votes)
 {
-	u32 i = cman_index(list, nodeid);
+	u32 i = cman_node_index(list, nodeid);
 
 	if (i == CMAN_NO_INDEX)
 		i = list->nr++;
@@ -220,7 +220,7 @@ static bool may_tombstone(struct sim *sim, struct sim_inc *inc, u32 nodeid)
 
 static void edit_randomly(struct sim *sim, struct sim_inc *inc, struct cman_nodelist *list)
 {
-	u32 nodeid = nodeid_of(sim, sim_below(sim, sim->n)), i = cman_index(list, nodeid);
+	u32 nodeid = nodeid_of(sim, sim_below(sim, sim->n)), i = cman_node_index(list, nodeid);
 	struct cman_node *node = &list->node[i % CMAN_NODES_MAX];
 
 	if (i == CMAN_NO_INDEX || node->state == CMAN_NODE_TOMBSTONE) {

@@ -84,7 +84,7 @@ void sim_check_members(const struct sim_inc *inc, const struct cman_view *view)
 
 	for (i = 0; i < view->nr_members; i++) {
 		const struct vcs_member *member = &view->members[i];
-		const struct cman_node *node = &list->node[cman_index(list, member->nodeid)];
+		const struct cman_node *node = &list->node[cman_node_index(list, member->nodeid)];
 
 		if (member->joined_generation == view->generation && !predates_force &&
 		    (joint ? node->old_state : node->state) != CMAN_NODE_ACTIVE)

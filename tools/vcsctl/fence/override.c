@@ -277,7 +277,7 @@ static int load_fence_devices(struct override *override)
 	config = config_load(conf->fence_path, error);
 	if (!config)
 		return vcsctl_fail(VCSCTL_ERROR,
-				   "cannot try the fence devices: %s. Correct the file, or move it away",
+				   "cannot power the nodes off, because fence.conf is unusable: %s. Correct the file, or move it away",
 				   error);
 	for (i = 0; i < override->nr_nodes && config_serves(config, conf->cluster); i++) {
 		target = config_target(config, conf->cluster, override->nodes[i].nodeid);
