@@ -449,9 +449,8 @@ static void try_nodelist_change(struct node *node)
 					"to store the nodelist");
 	else if (!node->save.done)
 		log_if_change_waits_for(node, cman_self(sm), "to store the nodelist");
-	else if (
-		!log_if_change_waits_for(node, members_with_different_conf(node),
-					 "to load the same corosync.conf or leave; check its disk space"))
+	else if (!log_if_change_waits_for(node, members_with_different_conf(node),
+					  "to load the same corosync.conf or leave; check its disk space"))
 		start_nodelist_change(node);
 }
 
