@@ -4,11 +4,11 @@
  * within RESERVE_OFF_MS after the key is preempted. The lease is renewed whenever a disk or a
  * majority of the nodes confirms a probe. The timeline starts at the last confirmed probe:
  *
- * 	0	the probe is sent; it succeeds, so the node had not been fenced yet
- * 	1.5 s	the watchdog is pinged for the last time
- * 	7 s	the kernel reboots the node, if it is still able to
- * 	8.5 s	the watchdog resets the node
- * 	9.5 s	the other nodes consider the node powered off
+ *	0	the probe is sent; it succeeds, so the node had not been fenced yet
+ *	1.5 s	the watchdog is pinged for the last time
+ *	7 s	the kernel reboots the node, if it is still able to
+ *	8.5 s	the watchdog resets the node
+ *	9.5 s	the other nodes consider the node powered off
  */
 #ifndef RESERVE_LEASE_H
 #define RESERVE_LEASE_H

@@ -2,10 +2,10 @@
 /*
  * Data structures of vcs_reserve. Documentation/internals/reserve.rst defines the rules R1 to R7.
  *
- * 	context		one incarnation of the local node: its key, lease and fence operations
- * 	  disk		one of the configured shared disks
- * 	    path	one path to that disk. Each path has its own worker, which sends one
- * 			command at a time, so a dead path does not delay other paths.
+ *	context		one incarnation of the local node: its key, lease and fence operations
+ *	  disk		one of the configured shared disks
+ *	    path	one path to that disk. Each path has its own worker, which sends one
+ *			command at a time, so a dead path does not delay other paths.
  *
  * Locking: reserve_lock protects all of these structures. It is never held across a command, and is
  * taken before any lock of the core. Functions named *_relock are called with the lock held and

@@ -41,7 +41,7 @@ struct ub_bridge {
 	struct net *net;		/* valid until @dead is set */
 	char *options;			/* join options to pass to the daemon */
 
-	struct mutex cmd_lock;
+	struct mutex cmd_lock;		/* serializes the daemon's commands */
 	bool dead;			/* the bridge is stopped; set under @cmd_lock and @lock */
 
 	struct mutex lock;		/* protects the following fields, except @tick */

@@ -55,10 +55,10 @@ static const char *read_super(struct layout *layout, uint64_t *master)
 }
 
 /* Calls @fn for each directory entry. Supports only stuffed directories (stored in the inode). */
-static const char *for_each_dir_entry(struct layout *layout, uint64_t at,
-				      bool (*fn)(const struct gfs2_dirent *entry,
-						 const char *name, size_t len, void *arg),
-				      void *arg)
+static const char *walk_dir_entries(struct layout *layout, uint64_t at,
+				    bool (*fn)(const struct gfs2_dirent *entry,
+					       const char *name, size_t len, void *arg),
+				    void *arg)
 {
 	uint8_t data[LAYOUT_BLOCK_MAX] __attribute__((aligned(DISK_ALIGN)));
 	const struct gfs2_dinode *inode = (const void *)data;
@@ -124,9 +124,9 @@ const char *layout_read(struct layout *layout, struct disk *disk)
 	*layout = (struct layout){ .disk = disk };
 	error = read_super(layout, &master);
 	if (!error)
-		error = for_each_dir_entry(layout, master, match_jindex_entry, &index);
+		error = walk_dir_entries(layout, master, match_jindex_entry, &index);
 	if (!error)
-		error = for_each_dir_entry(layout, index, add_journal_entry, layout);
+		error = walk_dir_entries(layout, index, add_journal_entry, layout);
 	if (error)
 		return error;
 	for (i = 0; i < layout->nr_journals; i++)

@@ -440,6 +440,7 @@ static bool nodelist_needs_change(struct node *node)
 
 static void try_nodelist_change(struct node *node)
 {
+	const char *conf_wait = "to load the same corosync.conf or leave; check its disk space";
 	const struct cman_sm *sm = &node->sm;
 
 	if (!sm->quorate.is_quorate)
@@ -449,8 +450,7 @@ static void try_nodelist_change(struct node *node)
 					"to store the nodelist");
 	else if (!node->save.done)
 		log_if_change_waits_for(node, cman_self(sm), "to store the nodelist");
-	else if (!log_if_change_waits_for(node, members_with_different_conf(node),
-					  "to load the same corosync.conf or leave; check its disk space"))
+	else if (!log_if_change_waits_for(node, members_with_different_conf(node), conf_wait))
 		start_nodelist_change(node);
 }
 

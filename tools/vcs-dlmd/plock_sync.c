@@ -277,8 +277,8 @@ static struct plock_op *add_request_locked(struct plock_sync *ps, const struct d
 	struct plock_op *request = op_queue_add(&ps->ops, info);
 
 	exit_unless_allocated(request);
-	exit_unless_allocated(
-		accounts_charge(&ps->accounts, info, info->optype == DLM_PLOCK_OP_LOCK));
+	exit_unless_allocated(accounts_charge(&ps->accounts, info,
+					      info->optype == DLM_PLOCK_OP_LOCK));
 	return request;
 }
 
@@ -296,8 +296,8 @@ static void complete_op_locked(struct plock_sync *ps, struct plock_op *request,
 		local_plock_insert_locked(ps, &info);
 	if (!rv && info.optype == DLM_PLOCK_OP_UNLOCK)
 		local_plock_release_locked(ps, &info);
-	exit_unless_allocated(
-		accounts_charge(&ps->accounts, &info, -(info.optype == DLM_PLOCK_OP_LOCK)));
+	exit_unless_allocated(accounts_charge(&ps->accounts, &info,
+					      -(info.optype == DLM_PLOCK_OP_LOCK)));
 	if (other) {
 		info.ex = other->ex;
 		info.pid = other->pid;

@@ -337,7 +337,7 @@ static const char *reason_cannot_fence(struct fenced *f, const char *cluster,
 	if (!target)
 		return "no agent is configured for this node in fence.conf";
 	if (target->duplicate_nodeid)
-		return "fence.conf assigns this node's device to another node too: see vcs-fenced -t";
+		return "fence.conf assigns this node's device to another node: see vcs-fenced -t";
 	if (!target_applies_to_cluster(f, target, cluster))
 		return "fence.conf does not name the cluster: use [node CLUSTER/N] or clusters=";
 	return NULL;
@@ -371,8 +371,8 @@ static const char *reason_to_stay_off(struct fenced *f, const struct vcs_fence_r
 		return "an administrator has declared it powered off";
 	vcs_client_begin(f->client, VCS_CMD_GET_NODELIST);
 	vcs_client_put_string(f->client, VCS_A_CLUSTER, req->cluster);
-	if (is_transient_error(
-		    vcs_client_call(f->client, search_nodelist_for_removed_node, &search)))
+	if (is_transient_error(vcs_client_call(f->client, search_nodelist_for_removed_node,
+					       &search)))
 		return "cannot read the nodelist; power it on manually unless it was removed";
 	return search.removed ? "it was removed from the cluster" : NULL;
 }

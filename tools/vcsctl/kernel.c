@@ -6,11 +6,9 @@
 
 #define DUMP_ATTEMPTS 5
 
-static const char *attr_texts[VCS_A_MAX + 1];
-
 void vcsctl_put(struct vcsctl *ctl, enum vcs_attr attr, const char *text)
 {
-	attr_texts[attr] = text;
+	vcsctl_remember_attr(attr, text);
 	vcs_client_put_string(ctl->client, attr, text);
 }
 
@@ -19,13 +17,8 @@ void vcsctl_put_node(struct vcsctl *ctl, uint32_t nodeid)
 	static char text[16];
 
 	snprintf(text, sizeof(text), "%u", nodeid);
-	attr_texts[VCS_A_NODEID] = text;
+	vcsctl_remember_attr(VCS_A_NODEID, text);
 	vcs_client_put_u32(ctl->client, VCS_A_NODEID, nodeid);
-}
-
-const char *vcsctl_attr_text(enum vcs_attr attr)
-{
-	return attr_texts[attr] ? attr_texts[attr] : "";
 }
 
 int vcsctl_connect(struct vcsctl *ctl, struct vcs_error *e)

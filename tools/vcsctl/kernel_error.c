@@ -31,6 +31,18 @@ static const struct {
 	{ "KEY", "key", VCS_A_KEY },
 };
 
+static const char *attr_texts[VCS_A_MAX + 1];
+
+void vcsctl_remember_attr(enum vcs_attr attr, const char *text)
+{
+	attr_texts[attr] = text;
+}
+
+const char *vcsctl_attr_text(enum vcs_attr attr)
+{
+	return attr_texts[attr] ?: "";
+}
+
 /* Translate an attribute name at the start of @text into @buf. Returns the bytes consumed. */
 static size_t translate_attr_prefix(const char *text, char *buf, size_t len)
 {

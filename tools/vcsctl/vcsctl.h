@@ -79,12 +79,12 @@ void vcsctl_translate_error(const char *text, char *buf, size_t len);
 int vcsctl_connect(struct vcsctl *ctl, struct vcs_error *e);
 /* Start a netlink request. Exits if the module is not available. */
 void vcsctl_begin(struct vcsctl *ctl, enum vcs_cmd cmd);
-/*
- * Add an attribute to the request, and remember its value for error messages. vcsctl_attr_text()
- * returns that value, or "".
- */
+/* Add an attribute to the request, and remember its value for error messages. */
 void vcsctl_put(struct vcsctl *ctl, enum vcs_attr attr, const char *text);
 void vcsctl_put_node(struct vcsctl *ctl, uint32_t nodeid);
+/* Record @text as the value to show when a kernel error names @attr. @text is not copied. */
+void vcsctl_remember_attr(enum vcs_attr attr, const char *text);
+/* Returns the recorded value of @attr, or "". */
 const char *vcsctl_attr_text(enum vcs_attr attr);
 /* Send the request. Returns an exit code. */
 int vcsctl_call(struct vcsctl *ctl);

@@ -3,60 +3,7 @@
  * vcsctl check: verify the cluster state, fencing, the network, the guests, the local host and the
  * configuration files. Each finding is reported as OK, WARN or FAIL.
  */
-#include <stdarg.h>
-#include "vcsctl/node_name.h"
 #include "check.h"
-
-static const struct {
-	const char *label;
-	const char *json;
-} status_names[] = {
-	[CHECK_OK] = { "OK", "ok" },
-	[CHECK_WARN] = { "WARN", "warn" },
-	[CHECK_FAIL] = { "FAIL", "fail" },
-};
-
-void check_report(struct check *check, enum check_status status, const char *subject,
-		  const char *fmt, ...)
-{
-	char text[2048];
-	va_list ap;
-
-	va_start(ap, fmt);
-	vsnprintf(text, sizeof(text), fmt, ap);
-	va_end(ap);
-	check->failed |= status == CHECK_FAIL;
-	if (!check->ctl->json) {
-		printf("%-4s  %-8s  %s\n", status_names[status].label, subject, text);
-		fflush(stdout);
-		return;
-	}
-	json_array_append_new(check->results,
-			      json_pack("{s:s, s:s, s:s+}", "status", status_names[status].json,
-					"subject", subject, "message", text, ""));
-}
-
-const char *check_node_label(struct check *check, uint32_t nodeid)
-{
-	return node_label(check->ctl, check->conf->path, nodeid);
-}
-
-const char *check_node_arg(struct check *check, uint32_t nodeid)
-{
-	static char digits[16];
-
-	snprintf(digits, sizeof(digits), "%u", nodeid);
-	return node_name(check->ctl, check->conf->path, nodeid) ?: digits;
-}
-
-void check_append_node_name(struct check *check, char names[NODE_NAMES_SIZE], uint32_t nodeid)
-{
-	size_t len = strlen(names);
-
-	if (snprintf(names + len, NODE_NAMES_SIZE - len, "%s%s", len ? ", " : "",
-		     check_node_label(check, nodeid)) >= (int)(NODE_NAMES_SIZE - len))
-		strcpy(names + NODE_NAMES_SIZE - sizeof("..."), "...");
-}
 
 static int check_run_all(struct vcsctl *ctl, const struct conf *conf)
 {

@@ -42,8 +42,8 @@ void check_unfencing(struct check *check)
 	if (!check->cluster)
 		return;
 	if (strcmp(vcs_json_str(check->cluster, "state"), "left"))
-		unfence_for_each_method(check->ctl, check->cluster, check_report_unfence_state,
-					check)
+		unfence_walk_methods(check->ctl, check->cluster, check_report_unfence_state,
+				     check)
 			;
 	snprintf(pattern, sizeof(pattern), "/sys/fs/gfs2/%s:*/id", check->conf->cluster);
 	if (glob(pattern, 0, NULL, &ids))

@@ -211,8 +211,8 @@ void check_network(struct check *check)
 		check_report(check, CHECK_WARN, "network", "not tested: %s%s",
 			     strerror(-err), err == -EPERM ? "; run as root" : "");
 	if (check->cluster && !err)
-		for_each_absent_node(check->ctl, check->cluster, conf, link_set_absence_reason,
-				     &net)
+		nodes_walk_absent(check->ctl, check->cluster, conf, link_set_absence_reason,
+				  &net)
 			;
 	for (i = 0; i < conf->nr_nodes; i++) {
 		if (&conf->nodes[i] == check->self)

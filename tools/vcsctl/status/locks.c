@@ -649,8 +649,8 @@ static int lock_list_main(struct vcsctl *ctl, int argc, char **argv)
 		return vcsctl_fail_error(&e);
 	locks.local = vcs_json_int(cluster, "local_node");
 	json_decref(cluster);
-	locks.lockspaces = listeners_keep_lockspaces(
-		vcsctl_dump(ctl, VCS_CMD_GET_LISTENER, locks.cluster));
+	locks.lockspaces = listeners_keep_lockspaces(vcsctl_dump(ctl, VCS_CMD_GET_LISTENER,
+								 locks.cluster));
 	if (!ctl->json && print_recovering_lockspaces(locks.lockspaces))
 		return VCSCTL_OK;
 	locks_collect_glocks(&locks);

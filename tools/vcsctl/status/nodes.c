@@ -249,8 +249,8 @@ static const char *fence_state_suffix(const json_t *fences, uint32_t nodeid,
 	return "";
 }
 
-void for_each_absent_node(struct vcsctl *ctl, const json_t *cluster,
-			  const struct conf *conf, absent_node_fn report, void *arg)
+void nodes_walk_absent(struct vcsctl *ctl, const json_t *cluster,
+		       const struct conf *conf, absent_node_fn report, void *arg)
 {
 	const char *name = vcs_json_str(cluster, "cluster");
 	json_t *log, *members, *fences;

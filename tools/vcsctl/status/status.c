@@ -19,8 +19,8 @@
 
 #define GUESTD_TIMEOUT_S	2
 
-void unfence_for_each_method(struct vcsctl *ctl, const json_t *cluster, unfence_method_fn report,
-			     void *arg)
+void unfence_walk_methods(struct vcsctl *ctl, const json_t *cluster, unfence_method_fn report,
+			  void *arg)
 {
 	struct vcs_error e;
 	json_t *methods = vcsctl_try_dump(ctl, VCS_CMD_GET_FENCE_METHOD,

@@ -57,14 +57,14 @@ typedef void (*absent_node_fn)(void *arg, const struct conf_node *node,
 			       const char *code, const char *reason);
 
 /* Call @report for each remote node that is listed in @conf but is not a member of @cluster. */
-void for_each_absent_node(struct vcsctl *ctl, const json_t *cluster,
-			  const struct conf *conf, absent_node_fn report, void *arg);
+void nodes_walk_absent(struct vcsctl *ctl, const json_t *cluster,
+		       const struct conf *conf, absent_node_fn report, void *arg);
 
 /* @state is the name of an enum vcs_unfence_state value; @line is a human-readable summary. */
 typedef void (*unfence_method_fn)(void *arg, const char *state, const char *line);
 /* Call @report with the unfence state of each fence method of @cluster that uses unfencing. */
-void unfence_for_each_method(struct vcsctl *ctl, const json_t *cluster, unfence_method_fn report,
-			     void *arg);
+void unfence_walk_methods(struct vcsctl *ctl, const json_t *cluster, unfence_method_fn report,
+			  void *arg);
 
 #define STALL_TEXT_MAX	600
 
