@@ -116,3 +116,22 @@ def test_writes_continue_if_quorum_needs_the_node_with_the_lossy_link(lab):
         stall = filesystem.longest_stall(f'sharer{nodeid}', start)
         lab.note(f'longest stall of node {nodeid}: {stall:.1f} s')
     assert not powered_off(lab)
+
+
+@pytest.mark.slow
+def test_pending_connect_to_a_failed_node_does_not_delay_recovery(lab):
+    """On Linux 6.12, the removal of a node's address waits for the DLM's connect()."""
+    filesystem = gfs2.Gfs2(Cluster(lab)).start()
+    filesystem.start_shared_writers()
+    lab.hosts[3].run(f'touch {gfs2.MOUNT_POINT}/held')
+    since, start = lab.cursor(), lab.now()
+    lab.hosts[3].kill()
+    # Make node 1 lose its connection, and reconnect, before the failure is detected.
+    lab.hosts[1].start('echo 0 >/proc/sys/net/ipv4/tcp_retries2; '
+                       f'cat {gfs2.MOUNT_POINT}/held')
+    lab.wait_for('socket error.* 3', 1, 'kernel', since)
+    filesystem.cluster.wait_fenced(3, since)
+    filesystem.wait_writes('sharer1', 3)
+    assert filesystem.longest_stall('sharer1', start) <= 10
+    filesystem.stop_writers(1, 2)
+    filesystem.verify(1)

@@ -8,6 +8,7 @@
 #include "comms.h"
 #include "dlm.h"
 #include "port_filter.h"
+#include "tcp_conn.h"
 
 #define MEMBERS_MAX	1024	/* maximum number of members in a view */
 #define FENCED_MAX	VCS_GROUP_MEMBERS_MAX
@@ -126,6 +127,17 @@ static void del_comm_locked(struct member *m)
 	*m = comms[--nr_comms];
 }
 
+/*
+ * In Linux 6.12, removing an address waits until the DLM's connect() to that address returns, which
+ * takes half a minute or more if the node is down. After a failed connect(), the DLM pauses for one
+ * second, and the removal then cancels its next attempt.
+ */
+static void del_departed_comm_locked(struct member *m)
+{
+	tcp_abort_connects(&m->addr);
+	del_comm_locked(m);
+}
+
 static bool view_contains(const struct view *view, uint64_t incarnation)
 {
 	size_t i;
@@ -144,7 +156,7 @@ static void del_departed_comms_locked(const struct view *view)
 		if (view_contains(view, m->incarnation) || is_used(m->incarnation))
 			m++;
 		else
-			del_comm_locked(m);
+			del_departed_comm_locked(m);
 }
 
 /* Add a node's address to the DLM. Returns false if the caller must retry later. */
@@ -260,7 +272,7 @@ bool comms_remove_fenced(uint32_t nodeid, uint64_t incarnation)
 		fenced[nr_fenced++ % FENCED_MAX] = incarnation;
 	m = find_comm_locked(nodeid);
 	if (m && m->incarnation == incarnation)
-		del_comm_locked(m);
+		del_departed_comm_locked(m);
 	pthread_mutex_unlock(&lock);
 	return true;
 }

@@ -131,9 +131,9 @@ static int add_conn(struct nl_msg *message, void *arg)
 	return NL_OK;
 }
 
-/* Send a request and collect any replies in @list. @code is an optional inet_diag filter. */
+/* Send a request and pass any replies to @fn. @code is an optional inet_diag filter. */
 static int sock_diag_request(int type, int flags, const struct inet_diag_req_v2 *request,
-			     const void *code, size_t code_len, struct conn_list *list)
+			     const void *code, size_t code_len, nl_recvmsg_msg_cb_t fn, void *arg)
 {
 	struct nl_sock *socket = nl_socket_alloc();
 	struct nl_msg *message = nlmsg_alloc_simple(type, NLM_F_REQUEST | flags);
@@ -143,12 +143,12 @@ static int sock_diag_request(int type, int flags, const struct inet_diag_req_v2 
 	    !nlmsg_append(message, (void *)request, sizeof(*request), NLMSG_ALIGNTO) &&
 	    (!code || !nla_put(message, INET_DIAG_REQ_BYTECODE, code_len, code)))
 		ret = nl_connect(socket, NETLINK_SOCK_DIAG);
-	if (!ret && list)
-		ret = nl_socket_modify_cb(socket, NL_CB_VALID, NL_CB_CUSTOM, add_conn, list);
+	if (!ret && fn)
+		ret = nl_socket_modify_cb(socket, NL_CB_VALID, NL_CB_CUSTOM, fn, arg);
 	if (!ret)
 		ret = nl_send_auto(socket, message);
 	if (ret >= 0)
-		ret = list ? nl_recvmsgs_default(socket) : nl_wait_for_ack(socket);
+		ret = fn ? nl_recvmsgs_default(socket) : nl_wait_for_ack(socket);
 	nlmsg_free(message);
 	nl_socket_free(socket);
 	return ret;
@@ -171,7 +171,7 @@ int tcp_conns_dump(sa_family_t family, struct tcp_conn *conns, size_t max)
 	struct conn_list list = { .conns = conns,
 				  .max = max < TCP_CONNS_MAX ? max : TCP_CONNS_MAX };
 	int ret = sock_diag_request(SOCK_DIAG_BY_FAMILY, NLM_F_DUMP, &request, code,
-				    sizeof(code), &list);
+				    sizeof(code), add_conn, &list);
 
 	if (ret < 0)
 		return ret;
@@ -187,7 +187,30 @@ int tcp_conn_reset(const struct tcp_conn *conn)
 		.id = conn->id,
 	};
 
-	return sock_diag_request(SOCK_DESTROY, NLM_F_ACK, &request, NULL, 0, NULL);
+	return sock_diag_request(SOCK_DESTROY, NLM_F_ACK, &request, NULL, 0, NULL, NULL);
+}
+
+static int reset_conn_if_to_peer(struct nl_msg *message, void *peer)
+{
+	const struct inet_diag_msg *info = nlmsg_data(nlmsg_hdr(message));
+	struct tcp_conn conn = { .id = info->id };
+
+	conn_set_peer_addr(&conn, info);
+	if (info->id.idiag_dport == htons(REACH_PORT) && ip_address_equal(&conn.peer, peer))
+		tcp_conn_reset(&conn);
+	return NL_OK;
+}
+
+void tcp_abort_connects(const struct sockaddr_storage *peer)
+{
+	const struct inet_diag_req_v2 request = {
+		.sdiag_family = peer->ss_family,
+		.sdiag_protocol = IPPROTO_TCP,
+		.idiag_states = 1 << SYN_SENT,
+	};
+
+	sock_diag_request(SOCK_DIAG_BY_FAMILY, NLM_F_DUMP, &request, NULL, 0,
+			  reset_conn_if_to_peer, (void *)peer);
 }
 
 /*

@@ -37,6 +37,8 @@ struct tcp_conn {
 int tcp_conns_dump(sa_family_t family, struct tcp_conn *conns, size_t max);
 /* Reset @conn, which makes the DLM reconnect and retransmit. Returns 0 or a libnl error. */
 int tcp_conn_reset(const struct tcp_conn *conn);
+/* Abort every pending connection attempt to the DLM port of @peer. Any thread may call this. */
+void tcp_abort_connects(const struct sockaddr_storage *peer);
 /*
  * Make the DLMs of @peers connect to the local DLM at @from; takes one second. In Linux 6.1, a DLM
  * stops reconnecting after a brief loss of its route to a node. It retries only when a connection

@@ -172,6 +172,11 @@ int tcp_conns_dump(sa_family_t family, struct tcp_conn *conns, size_t max)
 }
 
 /* The DLM reconnects, and stalls again if the port is still closed. */
+/* The model has no connection attempts that take time. */
+void tcp_abort_connects(const struct sockaddr_storage *peer)
+{
+}
+
 int tcp_conn_reset(const struct tcp_conn *conn)
 {
 	const struct node *node = current_node(), *other = node_at(&conn->peer);

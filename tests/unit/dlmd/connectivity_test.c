@@ -258,6 +258,27 @@ static void test_local_drop_is_a_stall(void **state)
 	close(fd);
 }
 
+static void test_only_connects_to_the_departed_peer_are_aborted(void **state)
+{
+	struct sockaddr_storage to = address(PEER, REACH_PORT), other = address(LOCAL, 0);
+	int fd = socket(AF_INET, SOCK_STREAM | SOCK_NONBLOCK, 0), established;
+	struct tcp_conn conns[3];
+
+	listen_on_peer(PEER);
+	established = connect_to_peer();
+	run_in(peer_ns, "ip rule add pref 5 ipproto tcp sport 21064 blackhole");
+	assert_int_equal(connect(fd, (struct sockaddr *)&to, sizeof(to)), -1);
+	tcp_abort_connects(&other);
+	assert_int_equal(tcp_conns_dump(AF_INET, conns, 3), 2);
+	tcp_abort_connects(&to);
+	assert_int_equal(tcp_conns_dump(AF_INET, conns, 3), 1);
+	assert_true(conns[0].used_for_tx);
+	run_in(peer_ns, "ip rule del pref 5");
+	assert_int_equal(tcp_conn_reset(conns), 0);
+	close(established);
+	close(fd);
+}
+
 static void test_reconnect_trigger_sends_reset(void **state)
 {
 	struct sockaddr_storage from = address(LOCAL, 0), to = address(PEER, 0);
@@ -590,6 +611,8 @@ int main(void)
 		cmocka_unit_test(test_missing_local_address_fails),
 		cmocka_unit_test_teardown(test_stalled_connection_is_reset, stop_listening),
 		cmocka_unit_test_teardown(test_local_drop_is_a_stall, stop_listening),
+		cmocka_unit_test_teardown(test_only_connects_to_the_departed_peer_are_aborted,
+					  stop_listening),
 		cmocka_unit_test_teardown(test_reconnect_trigger_sends_reset, stop_listening),
 		cmocka_unit_test_teardown(test_full_connection_is_not_reset, stop_listening),
 		cmocka_unit_test_teardown(test_connection_is_missing, stop_listening),
