@@ -170,6 +170,17 @@ int vcsctl_wait(struct vcsctl *ctl, const struct vcsctl_wait_spec *spec);
  */
 int vcsctl_leave(struct vcsctl *ctl, const char *cluster);
 
+static inline bool clusters_contain(const json_t *clusters, const char *name)
+{
+	const json_t *cluster;
+	size_t i;
+
+	json_array_foreach(clusters, i, cluster)
+		if (!strcmp(vcs_json_str(cluster, "cluster"), name))
+			return true;
+	return false;
+}
+
 static inline bool cluster_in_state(const json_t *cluster, const char *state)
 {
 	return !strcmp(vcs_json_str(cluster, "state"), state);

@@ -169,17 +169,6 @@ static void print_metric(FILE *out, struct vcsctl *ctl,
 	}
 }
 
-static bool clusters_contain(const json_t *clusters, const char *name)
-{
-	const json_t *cluster;
-	size_t i;
-
-	json_array_foreach(clusters, i, cluster)
-		if (!strcmp(vcs_json_str(cluster, "cluster"), name))
-			return true;
-	return false;
-}
-
 /* Include configured clusters that are not joined, so that they report vcs_member 0. */
 static void add_configured_clusters(json_t *clusters)
 {

@@ -173,17 +173,6 @@ static void print_unjoined_cluster(const char *name)
 	json_decref(s.cluster);
 }
 
-static bool clusters_contain(const json_t *clusters, const char *name)
-{
-	const json_t *cluster;
-	size_t i;
-
-	json_array_foreach(clusters, i, cluster)
-		if (!strcmp(vcs_json_str(cluster, "cluster"), name))
-			return true;
-	return false;
-}
-
 /* Print the configured clusters that are not in @clusters. Returns true if there are any. */
 static bool print_unjoined_clusters(const json_t *clusters)
 {
