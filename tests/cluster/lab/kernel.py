@@ -79,20 +79,30 @@ class Kernel:
 
 
 class SelfBuiltKernel(Kernel):
-    """Everything that hosts need is built in."""
+    """Everything that hosts need is built in, except for the DLM and GFS2."""
 
     def __init__(self, name, tree):
         super().__init__(name, tree)
         self.image = self.tree / 'vmlinux'
 
     def module_directory(self):
-        """The lists make modprobe succeed for what is built in."""
-        directory = process.BUILD / f'modules-{self.flavour}'
-        with support.locked(directory / 'lock'):
-            for name in MODULE_LISTS:
-                shutil.copy(self.tree / name, directory / f'{name}.part')
-                (directory / f'{name}.part').rename(directory / name)
+        directory = process.BUILD / f'modules-{self.tree.name}'
+        with support.locked(process.BUILD / 'modules.lock'):
+            if not directory.exists():
+                with tempfile.TemporaryDirectory(dir=process.BUILD) as temp:
+                    self._install_modules(pathlib.Path(temp, 'result'))
+                    pathlib.Path(temp, 'result').rename(directory)
         return directory
+
+    def _install_modules(self, directory):
+        """Copy the stripped modules. The lists make modprobe succeed for what is built in."""
+        for name in (self.tree / 'modules.order').read_text().split():
+            # The list names NAME.ko before Linux 6.2, and NAME.o since then.
+            module = pathlib.Path(name).with_suffix('.ko')
+            (directory / module).parent.mkdir(parents=True, exist_ok=True)
+            support.run('strip', '-g', '-o', directory / module, self.tree / module)
+        for name in MODULE_LISTS:
+            shutil.copy(self.tree / name, directory)
 
     def debian_image(self, upgrades):
         """It boots from the stock kernel's disk and brings its own modules."""
