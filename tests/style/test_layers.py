@@ -29,8 +29,6 @@ LAYERS = {
     'userbridge_plugin': [],
     'reserve_plugin': [],
 }
-# Directories whose files still call each other in a cycle. Do not add to this list.
-KNOWN_CYCLES = {'tools/vcs-guestd'}
 TOOL_LIBRARIES = ('lib', 'libvcs')
 FUNCTION = r'^(?!static\b|typedef\b|return\b|else\b)[a-z][^\n;={}()]*?\b(\w+)\([^;{}]*?\)'
 DEFINITION = FUNCTION + r'\n\{'
@@ -98,7 +96,7 @@ def call_cycle(tree, directory):
 
 def test_no_call_cycles(tree=TOP):
     sources = tracked(tree, 'tools/*.c', *(f'{module}/*.c' for module in LAYERS))
-    directories = sorted(set(map(os.path.dirname, sources)) - KNOWN_CYCLES)
+    directories = sorted(set(map(os.path.dirname, sources)))
     expect_none(text for directory in directories for text in call_cycle(tree, directory))
 
 

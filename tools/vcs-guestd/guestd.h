@@ -38,10 +38,13 @@ struct event {
 int threads_open_event_pipe(void);
 bool threads_spawn(void *(*run)(void *arg), void *arg);
 void threads_post_event(const struct event *event);
+
+/* workers.c: runs each job in its own thread. */
+
 /* Records the addresses of the hosts, for migrations. */
-void threads_set_members(const struct vcs_group_change *change);
+void workers_set_members(const struct vcs_group_change *change);
 /* Runs a copy of the job @ctx in a new thread. Fills in the address of a migration target. */
-bool threads_queue_job(const struct job_context *ctx);
+bool workers_queue_job(const struct job_context *ctx);
 
 /* events.c: monitors libvirt in a thread. */
 
@@ -59,9 +62,10 @@ int server_open(void);
 void server_dispatch(struct node *node, const struct job_context *ctx);
 /* Replies to the client whose job has finished. */
 void server_job_done(struct node *node, const struct job_context *ctx);
+/* Sends the reply to the client @id, and closes its socket. */
+void server_reply(struct node *node, int id, enum reply_code code, const char *text);
 
-void log_guest_change(const struct guest_list *list, const struct guest *before,
-		      const struct guest *guest);
+void log_guest_change(struct node *node, const struct guest *before, const struct guest *guest);
 
 /* hook.c: the hook that libvirt calls before it starts any QEMU process. */
 

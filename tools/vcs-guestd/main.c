@@ -41,31 +41,34 @@ static const char usage_text[] = "usage: vcs-guestd [-f] [-s SCHEME] CLUSTER\n"
 "  -s, --scheme SCHEME   libvirt URI scheme for migrations in a drain; default qemu+ssh\n"
 "  -h, --help            print this help\n";
 
-int env_send_msg(struct node *node, uint64_t seq, const struct guest_msg *msg)
+static int send_group_msg(struct node *node, uint64_t seq, const struct guest_msg *msg)
 {
 	(void)node;
 	return vcs_group_send(group, seq, msg, sizeof(*msg));
 }
 
-void env_recovery_done(struct node *node, uint64_t seq)
+static void set_recovery_done(struct node *node, uint64_t seq)
 {
 	(void)node;
 	done_seq = seq;
 }
 
-bool env_queue_job(struct node *node, const struct job *job)
+static bool queue_job(struct node *node, const struct job *job)
 {
 	struct job_context ctx = job_template;
 
 	(void)node;
 	ctx.job = *job;
-	return threads_queue_job(&ctx);
+	return workers_queue_job(&ctx);
 }
 
-void env_guest_changed(struct node *node, const struct guest *before, const struct guest *guest)
-{
-	log_guest_change(&node->list, before, guest);
-}
+static const struct node_ops node_ops = {
+	.send_msg = send_group_msg,
+	.recovery_done = set_recovery_done,
+	.queue_job = queue_job,
+	.reply = server_reply,
+	.guest_changed = log_guest_change,
+};
 
 static int on_stop(struct vcs_group *group, void *node)
 {
@@ -77,7 +80,7 @@ static int on_stop(struct vcs_group *group, void *node)
 static int on_start(struct vcs_group *group, const struct vcs_group_change *change, void *node)
 {
 	(void)group;
-	threads_set_members(change);
+	workers_set_members(change);
 	node_recovery_start(node, change);
 	return -EINPROGRESS;
 }
@@ -269,7 +272,7 @@ static int run_daemon(bool foreground)
 	fds[FD_GROUP].fd = vcs_group_fd(group);
 	for (i = 0; i < FD_COUNT; i++)
 		fds[i].events = POLLIN;
-	node_init(&node, now_ms() << 20, now_ms());
+	node_init(&node, &node_ops, now_ms() << 20, now_ms());
 	notify_systemd("READY=1");
 	return main_loop(fds);
 }

@@ -15,8 +15,9 @@
 /* How long a drain waits for a migration before it starts another migration in parallel. */
 #define MIGRATE_MS	60000
 
-void node_init(struct node *node, uint64_t tag, uint64_t now_ms)
+void node_init(struct node *node, const struct node_ops *ops, uint64_t tag, uint64_t now_ms)
 {
+	node->ops = ops;
 	node->tag = tag;
 	node->delivered_tag = node->tag;
 	node->start_ms = now_ms;
@@ -32,7 +33,7 @@ static bool send_msg(struct node *node, uint64_t seq, struct guest_msg *msg)
 {
 	msg->magic = GMSG_MAGIC;
 	msg->time = node->time;
-	if (!env_send_msg(node, seq, msg))
+	if (!node->ops->send_msg(node, seq, msg))
 		return true;
 	node->send_blocked = true;
 	return false;
@@ -49,7 +50,7 @@ static bool node_broadcast(struct node *node, struct guest_msg *msg)
 
 static bool node_queue_job(struct node *node, const struct job *job)
 {
-	if (node->nr_jobs == JOBS_MAX || !env_queue_job(node, job))
+	if (node->nr_jobs == JOBS_MAX || !node->ops->queue_job(node, job))
 		return false;
 	node->nr_jobs++;
 	return true;
@@ -66,7 +67,7 @@ static void request_reply(struct node *node, struct request *req, enum reply_cod
 	int id = req->id;
 
 	req->id = 0;
-	env_reply(node, id, code, text);
+	node->ops->reply(node, id, code, text);
 }
 
 __attribute__((format(printf, 3, 4)))
@@ -102,7 +103,7 @@ void request_submit(struct node *node, int id, enum guest_msg_kind kind, const c
 	struct local_guest *local;
 
 	if (!guest || !node->has_list) {
-		env_reply(node, id, REPLY_NO_GUEST, "");
+		node->ops->reply(node, id, REPLY_NO_GUEST, "");
 		return;
 	}
 	local = node_local_guest(node, guest);
@@ -115,7 +116,7 @@ void request_submit(struct node *node, int id, enum guest_msg_kind kind, const c
 	while (req < node->requests + REQUESTS_MAX && req->id)
 		req++;
 	if (req == node->requests + REQUESTS_MAX) {
-		env_reply(node, id, REPLY_ERROR, "too many concurrent requests: try again");
+		node->ops->reply(node, id, REPLY_ERROR, "too many concurrent requests: try again");
 		return;
 	}
 	*req = (struct request){
@@ -229,7 +230,7 @@ static void sync_local_guests(struct node *node, bool log_changes)
 			continue;
 		sync_local_guest(node, local, guest);
 		if (log_changes)
-			env_guest_changed(node, &local->last_seen, guest);
+			node->ops->guest_changed(node, &local->last_seen, guest);
 		local->last_seen = *guest;
 	}
 }
@@ -272,7 +273,7 @@ bool node_receive(struct node *node, uint32_t nodeid, const void *data, size_t l
 		return false;
 	if (msg.kind <= GMSG_SYNC_END) {
 		if (recovery_receive(&node->recovery, &node->list, &msg))
-			env_recovery_done(node, node->recovery.number);
+			node->ops->recovery_done(node, node->recovery.number);
 		return true;
 	}
 	accepted = guest_list_apply(&node->list, nodeid, &msg);

@@ -2,7 +2,7 @@
 /*
  * The control logic of vcs-guestd. It does no I/O and never blocks, so that tests/model can run
  * several nodes in one process. The node_*() functions record events. node_run() then acts on the
- * events by calling the env_*() functions.
+ * events by calling the functions in struct node_ops.
  */
 #ifndef GUESTD_NODE_H
 #define GUESTD_NODE_H
@@ -48,13 +48,36 @@ struct local_guest {
 
 /* A client request. The reply is sent once @msg has been applied to the guest list. */
 struct request {
-	int id;			/* client ID for env_reply(); 0 if the slot is free */
+	int id;			/* client ID for node_ops.reply(); 0 if the slot is free */
 	uint64_t tag;
 	uint64_t end_ms;
 	struct guest_msg msg;
 };
 
+enum reply_code {
+	REPLY_OK,
+	REPLY_ERROR,
+	REPLY_NO_GUEST,
+};
+
+struct node;
+
+/* The I/O of a node. */
+struct node_ops {
+	/* These correspond to vcs_group_send() and vcs_group_done(), respectively. */
+	int (*send_msg)(struct node *node, uint64_t seq, const struct guest_msg *msg);
+	void (*recovery_done)(struct node *node, uint64_t seq);
+	/* Starts a copy of @job. On success, returns true and calls node_job_done() later. */
+	bool (*queue_job)(struct node *node, const struct job *job);
+	/* Replies to a request. @text explains REPLY_ERROR. */
+	void (*reply)(struct node *node, int id, enum reply_code code, const char *text);
+	/* A guest list entry has changed. An empty name means that the slot is or was free. */
+	void (*guest_changed)(struct node *node, const struct guest *before,
+			      const struct guest *guest);
+};
+
 struct node {
+	const struct node_ops *ops;
 	struct self self;
 	uint64_t now_ms, time;
 	uint64_t start_ms;
@@ -84,7 +107,7 @@ struct node {
 };
 
 /* Initializes a zeroed @node. @tag must exceed all message tags that this host has used before. */
-void node_init(struct node *node, uint64_t tag, uint64_t now_ms);
+void node_init(struct node *node, const struct node_ops *ops, uint64_t tag, uint64_t now_ms);
 /* Performs pending work. Call after every event, and again within the returned number of ms. */
 int node_run(struct node *node, uint64_t now_ms, uint64_t time);
 
@@ -95,7 +118,7 @@ void node_recovery_finish(struct node *node);
 /* Applies a group message. Returns false if the message is malformed. */
 bool node_receive(struct node *node, uint32_t nodeid, const void *data, size_t len);
 
-/* Records the result of a job that was started by env_queue_job(). */
+/* Records the result of a job that was started by node_ops.queue_job(). */
 void node_job_done(struct node *node, const struct job *job);
 /* Records that domain @name, or every domain if @name is NULL, has changed in libvirt. */
 void node_domain_changed(struct node *node, const char *name);
@@ -113,28 +136,10 @@ const char *node_drain_waits_for(const struct node *node);
 
 struct local_guest *node_local_guest(struct node *node, const struct guest *guest);
 
-/* Submits a GMSG_START, _REMOVE or _PREFER request. Replies via env_reply() with @id (nonzero). */
+/* Submits a GMSG_START, _REMOVE or _PREFER request. @id (nonzero) identifies the reply. */
 void request_submit(struct node *node, int id, enum guest_msg_kind kind, const char *name,
 		    uint32_t prefer);
 /* Treats the next start of guest @name as an incoming migration. Fails for a stopped guest. */
 enum reply_code node_expect_migration(struct node *node, const char *name);
-
-/* The I/O interface of a node. vcs-guestd and tests/model each implement the env_*() functions. */
-
-enum reply_code {
-	REPLY_OK,
-	REPLY_ERROR,
-	REPLY_NO_GUEST,
-};
-
-/* These correspond to vcs_group_send() and vcs_group_done(), respectively. */
-int env_send_msg(struct node *node, uint64_t seq, const struct guest_msg *msg);
-void env_recovery_done(struct node *node, uint64_t seq);
-/* Starts a copy of @job. On success, returns true and calls node_job_done() later. */
-bool env_queue_job(struct node *node, const struct job *job);
-/* Replies to a request. @text explains REPLY_ERROR. */
-void env_reply(struct node *node, int id, enum reply_code code, const char *text);
-/* Called when a guest list entry has changed. An empty name means that the slot is or was free. */
-void env_guest_changed(struct node *node, const struct guest *before, const struct guest *guest);
 
 #endif

@@ -168,8 +168,7 @@ static json_t *guest_list_json(const struct guest_list *list)
 	return json_pack("{s:o, s:o}", "guests", guests_json(list), "hosts", hosts_json(list));
 }
 
-void log_guest_change(const struct guest_list *list, const struct guest *before,
-		      const struct guest *guest)
+void log_guest_change(struct node *node, const struct guest *before, const struct guest *guest)
 {
 	char reason[TEXT_SIZE], message[TEXT_SIZE];
 
@@ -182,7 +181,7 @@ void log_guest_change(const struct guest_list *list, const struct guest *before,
 				 !strcmp(guest->error, before->error)))
 		return;
 	format_move_reason(guest, reason);
-	format_guest_message(list, guest, message);
+	format_guest_message(&node->list, guest, message);
 	if (guest->host)
 		log_text(LOG_NOTICE, "%s: %s on node %u (%s)%s%s", guest->name,
 			 guest_state_name(guest), guest->host, reason, *message ? ": " : "",
@@ -241,7 +240,7 @@ static void send_error(int client, const char *text)
 	send_reply(client, json_pack("{s:s}", "error", text));
 }
 
-void env_reply(struct node *node, int id, enum reply_code code, const char *text)
+void server_reply(struct node *node, int id, enum reply_code code, const char *text)
 {
 	if (code == REPLY_OK)
 		send_reply(id, json_object());
@@ -306,7 +305,7 @@ static void handle_add(struct node *node, struct job_context ctx, const char *na
 		send_error(ctx.client, "the guest is already listed in the cluster");
 	else if (nr == GUESTS_MAX)
 		send_error(ctx.client, "the guest list is full");
-	else if (!threads_queue_job(&ctx))
+	else if (!workers_queue_job(&ctx))
 		send_error(ctx.client, "out of memory");
 }
 
@@ -346,7 +345,7 @@ static void handle_check_migration(struct node *node, struct job_context ctx,
 		reply_with_guest_list(node, &ctx);
 	else if (guest->state == GUEST_RUNNING && !ctx.job.target)
 		send_error(ctx.client, "no other host has enough free memory");
-	else if (!threads_queue_job(&ctx))
+	else if (!workers_queue_job(&ctx))
 		send_error(ctx.client, "out of memory");
 }
 
@@ -389,14 +388,14 @@ static void handle_request(struct node *node, struct job_context ctx, const json
 		if (guest)
 			handle_check_migration(node, ctx, guest);
 		else
-			env_reply(node, client, REPLY_NO_GUEST, "");
+			server_reply(node, client, REPLY_NO_GUEST, "");
 	} else if (!strcmp(command, "allow-shutdown")) {
 		if (guest)
 			node_local_guest(node, guest)->status.may_shut_down = true;
-		env_reply(node, client, guest ? REPLY_OK : REPLY_NO_GUEST, "");
+		server_reply(node, client, guest ? REPLY_OK : REPLY_NO_GUEST, "");
 	} else if (!strcmp(command, "expect")) {
-		env_reply(node, client, node_expect_migration(node, name),
-			  "a cluster guest can migrate only while it is running: start it first");
+		server_reply(node, client, node_expect_migration(node, name),
+			     "a cluster guest can migrate only while it is running: start it first");
 	} else {
 		send_error(client,
 			   "unknown command: restart vcs-guestd to load the installed version");

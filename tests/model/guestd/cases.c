@@ -178,7 +178,7 @@ static void a_removed_guest_is_left_alone(uint64_t seed)
 	daemon_request(NODE(2), VMS + 1, GMSG_REMOVE, vm, 0);
 	world_run(1000);
 	late.guest = vm->header;
-	expect(!env_send_msg(NODE(3)->node, 0, &late));
+	expect(!NODE(3)->ops.send_msg(NODE(3)->node, 0, &late));
 	world_run(1000);
 	expect(!entry_of(vm) && !vm->has_file && runs_on(vm) == NODE(1));
 	/* The restarted daemon must receive the removal count. */
@@ -525,7 +525,8 @@ static void an_unreadable_message_restarts_the_daemons(uint64_t seed)
 {
 	struct vm *vm = running_guest(seed);
 
-	expect(!env_send_msg(NODE(2)->node, 0, &(struct guest_msg){ .magic = GMSG_MAGIC + 1 }));
+	expect(!NODE(2)->ops.send_msg(NODE(2)->node, 0,
+				      &(struct guest_msg){ .magic = GMSG_MAGIC + 1 }));
 	world_run(500);
 	expect(!NODE(1)->daemon && !NODE(2)->daemon && !NODE(3)->daemon);
 	world_run(60000);

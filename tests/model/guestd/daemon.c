@@ -4,7 +4,6 @@
  * are linked into the model. This file replaces the other files of the daemon, and checks the guest
  * lists after each group event.
  */
-#include <dlfcn.h>
 #include <string.h>
 #include "vcs-guestd/guestd.h"
 #include "guestd.h"
@@ -99,32 +98,20 @@ void daemon_request(struct sim_host *m, int id, enum guest_msg_kind kind, struct
 	daemon_wake(m);
 }
 
-/* Calls from the rules to main.c */
+/* Calls from the rules */
 
-#define IN_MAIN_OF(node, function) \
-	((typeof(function) *)dlsym(host_of(node)->daemon->image, #function))
-
-int env_send_msg(struct node *node, uint64_t seq, const struct guest_msg *msg)
+static int count_and_send_msg(struct node *node, uint64_t seq, const struct guest_msg *msg)
 {
-	int err = IN_MAIN_OF(node, env_send_msg)(node, seq, msg);
+	struct sim_host *m = host_of(node);
+	int err = m->daemon_ops->send_msg(node, seq, msg);
 
 	world.nr_messages += !err;
 	if (!err && !seq && msg->tag)
-		host_of(node)->sent_tag = msg->tag;
+		m->sent_tag = msg->tag;
 	return err;
 }
 
-void env_recovery_done(struct node *node, uint64_t seq)
-{
-	IN_MAIN_OF(node, env_recovery_done)(node, seq);
-}
-
-bool env_queue_job(struct node *node, const struct job *job)
-{
-	return IN_MAIN_OF(node, env_queue_job)(node, job);
-}
-
-void env_guest_changed(struct node *node, const struct guest *before, const struct guest *guest)
+void log_guest_change(struct node *node, const struct guest *before, const struct guest *guest)
 {
 	if (guest->seq != before->seq || guest->want_running != before->want_running)
 		model_log("node %u: %s: state %u host %u peer %u want_running %u reserved %u",
@@ -183,14 +170,17 @@ static void check_guest_list(struct sim_host *m)
 	}
 }
 
-void __wrap_node_init(struct node *node, uint64_t tag, uint64_t now_ms)
+void __wrap_node_init(struct node *node, const struct node_ops *ops, uint64_t tag, uint64_t now_ms)
 {
 	struct sim_host *m = current_host();
 
 	m->node = node;
 	m->is_member = true;
 	m->is_new = true;
-	node_init(node, tag, now_ms);
+	m->daemon_ops = ops;
+	m->ops = *ops;
+	m->ops.send_msg = count_and_send_msg;
+	node_init(node, &m->ops, tag, now_ms);
 }
 
 void __wrap_node_recovery_start(struct node *node, const struct vcs_group_change *change)
@@ -267,10 +257,6 @@ int hook_run(const char *name, const char *operation)
 	model_fail("the hook is part of libvirt.c");
 }
 
-void threads_set_members(const struct vcs_group_change *change) { }
+void workers_set_members(const struct vcs_group_change *change) { }
 void server_dispatch(struct node *node, const struct job_context *ctx) { }
 void server_job_done(struct node *node, const struct job_context *ctx) { }
-void log_guest_change(const struct guest_list *list, const struct guest *before,
-		      const struct guest *guest)
-{
-}

@@ -54,6 +54,8 @@ struct sim_host {
 
 	struct process *daemon;		/* NULL if not running */
 	struct node *node;		/* the state of the daemon, once it is in the group */
+	const struct node_ops *daemon_ops;	/* those of main.c */
+	struct node_ops ops;		/* the same, but counting the messages */
 	struct file *event_pipe;	/* the pipe of tools/vcs-guestd/threads.c */
 	struct worker workers[JOBS_MAX];
 	struct domain domains[VMS];

@@ -113,7 +113,7 @@ static void call_hook(struct sim_host *m, struct vm *vm)
 	}
 }
 
-void env_reply(struct node *node, int id, enum reply_code code, const char *text)
+void server_reply(struct node *node, int id, enum reply_code code, const char *text)
 {
 	struct sim_host *m = host_of(node);
 	struct domain *d;

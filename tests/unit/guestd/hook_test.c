@@ -59,21 +59,29 @@ void __wrap_shared_mounts_find(struct shared_mounts *shared, const char *cluster
 	shared->all->root = strdup(directory);
 }
 
-int env_send_msg(struct node *node, uint64_t seq, const struct guest_msg *msg)
+static int send_msg(struct node *node, uint64_t seq, const struct guest_msg *msg)
 {
 	sent = *msg;
 	return 0;
 }
 
-void env_recovery_done(struct node *node, uint64_t seq) { }
-void env_guest_changed(struct node *node, const struct guest *before, const struct guest *now) { }
-
-bool env_queue_job(struct node *node, const struct job *job)
+static bool queue_job(struct node *node, const struct job *job)
 {
 	return false;
 }
 
-bool threads_queue_job(const struct job_context *ctx)
+static void ignore_change(struct node *node, const struct guest *before, const struct guest *now)
+{
+}
+
+static const struct node_ops ops = {
+	.send_msg = send_msg,
+	.queue_job = queue_job,
+	.reply = server_reply,
+	.guest_changed = ignore_change,
+};
+
+bool workers_queue_job(const struct job_context *ctx)
 {
 	return false;
 }
@@ -264,7 +272,7 @@ static void only_a_running_guest_migrates_here(void **state)
 /* The guest "web" is listed, and stopped on node 1. */
 static int set_up(void **state)
 {
-	node = (struct node){ .self.nodeid = 1, .has_list = true, .list.nr_guests = 1 };
+	node = (struct node){ .ops = &ops, .self.nodeid = 1, .has_list = true, .list.nr_guests = 1 };
 	guest_list_add_host(&node.list, 1);
 	guest_list_add_host(&node.list, 2);
 	*web = (struct guest){ .name = "web", .host = 1, .state = GUEST_STOPPED };
