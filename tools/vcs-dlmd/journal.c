@@ -183,6 +183,9 @@ bool orphans_read_journal_count(struct orphans *orphans)
 
 void orphans_start_recovery(struct orphans *orphans, const struct vcs_group_change *change)
 {
+	orphans->seen_failure |= change->nr_failed;
+	if (orphans->need == REPLAY_PREFERRED)
+		orphans->need = REPLAY_NOT_NEEDED;
 	orphans->recovery_seq = change->recovery_seq;
 	orphans->jids_requested = false;
 	orphans->jid_sent = false;

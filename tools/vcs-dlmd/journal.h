@@ -61,6 +61,16 @@ bool journal_send_pending(struct journal *journal);
 void journal_save_or_restore(struct journal *journal, struct handover *h);
 
 /*
+ * Whether the daemon replays the orphaned journals before it starts the DLM. The replay resets this
+ * to REPLAY_NOT_NEEDED. If the recovery is aborted first, only REPLAY_REQUIRED carries over.
+ */
+enum replay_need {
+	REPLAY_NOT_NEEDED,
+	REPLAY_PREFERRED,	/* an fsfreeze would deadlock a replay by GFS2 */
+	REPLAY_REQUIRED,	/* the DLM has lost the journal ID of a failed member */
+};
+
+/*
  * An orphaned journal is a journal that no live node uses. During a recovery, the DLM does not know
  * which node has which journal. If a node fails at that time, GFS2 does not replay its journal. So
  * the members exchange their journal IDs, and the daemon replays all unreported journals before it
@@ -78,6 +88,8 @@ struct orphans {
 	struct vcs_group *group;
 	unsigned int journals;	/* GFS2 knows at least this many journals; 0 if unknown */
 	bool seen_excess;	/* the member count has exceeded @journals at some time */
+	bool seen_failure;	/* some member has failed since this node joined */
+	enum replay_need need;
 	/* The fields below are reset for each recovery. */
 	uint64_t recovery_seq;
 	bool jids_requested;	/* some member needs the journal IDs of all members */

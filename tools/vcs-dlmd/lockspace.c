@@ -59,6 +59,29 @@ enum ls_state {
 	LS_RUNNING,
 };
 
+/*
+ * Whether the daemon overrides GFS2's blocking of lock requests (safety.rst, S9). on_start() begins
+ * with one of the first two states, and on_stop() returns to UNBLOCK_NONE.
+ *
+ *   UNDECIDED -> NEEDED  no member's GFS2 can replay the journals, so the daemon has replayed them
+ *   UNDECIDED -> NONE    another member's GFS2 will replay them
+ *   NEEDED    -> DONE    the recovery has finished
+ *   NONE      -> DONE    the recovery has finished, and a member reports all journals replayed
+ */
+enum unblock_state {
+	UNBLOCK_NONE,
+	UNBLOCK_UNDECIDED,	/* the local mount is stuck; see gfs2_mount_is_blocked() */
+	UNBLOCK_NEEDED,
+	UNBLOCK_DONE,		/* the daemon has unblocked GFS2, so on_stop() must block it */
+};
+
+/* A withdrawal passes through these states in order, and ends with the lockspace. */
+enum withdraw_state {
+	WITHDRAW_NONE,
+	WITHDRAW_STARTED,	/* GFS2 has reported the withdrawal */
+	WITHDRAW_RECOVERED,	/* this node has left as failed, and the others have recovered */
+};
+
 struct lockspace {
 	char name[DLM_NAME_MAX + 1];
 	int wake_fd;			/* eventfd that wakes the thread */
@@ -68,7 +91,7 @@ struct lockspace {
 	enum ls_state state;
 	bool waiting;			/* the thread is in ls_wait() */
 	bool leave_requested;
-	bool withdrawing;
+	enum withdraw_state withdraw;
 	uint64_t replayed_jids;		/* bitmap of journals that GFS2 has replayed */
 	uint64_t skipped_jids;
 	struct member_list member_list;
@@ -82,17 +105,8 @@ struct lockspace {
 	struct stall_monitor monitor;
 	struct saved_change saved;
 
-	/* Reasons for the daemon to replay journals itself in LS_PREPARING. */
-	bool jid_lost;			/* the DLM has lost the journal ID of a failed member */
-	bool mount_blocked;		/* see gfs2_mount_is_blocked() */
-	bool freeze_active;		/* an fsfreeze would deadlock a replay by GFS2 */
-
-	bool member_failed;		/* some member has failed since this node joined */
-	bool excess_members;		/* more members than journals; see struct orphans */
-	bool unblock_needed;		/* the daemon must unblock the mount after its replay */
-	bool unblocked_by_daemon;	/* the daemon unblocked GFS2, so on_stop() must block it */
+	enum unblock_state unblock;
 	bool wait_reported;		/* "journals" is published as the group's wait cause */
-	bool withdraw_done;		/* the other members have recovered from the withdrawal */
 	int poll_ms;
 	uint64_t queried_until_ms;	/* other DLMs may send status queries until this time */
 	uint64_t check_at_ms;		/* time of the next ls_check_gfs2_hangs() */
@@ -113,6 +127,11 @@ static void ls_set_state(struct lockspace *ls, enum ls_state state)
 static bool ls_gfs2_is_unblocked(const struct lockspace *ls)
 {
 	return ls->state == LS_THAW_PENDING || ls->state == LS_RUNNING;
+}
+
+static bool ls_recovery_is_finished(const struct lockspace *ls)
+{
+	return ls->state == LS_WAIT_JOURNALS || ls_gfs2_is_unblocked(ls);
 }
 
 /* Group callbacks */
@@ -172,10 +191,9 @@ static int on_stop(struct vcs_group *group, void *arg)
 	(void)group;
 	ls_stop(ls);
 	ls->queried_until_ms = UINT64_MAX;
-	ls->excess_members = false;
-	if (ls->unblocked_by_daemon && !gfs2_block(cluster, ls->name))
+	if (ls->unblock == UNBLOCK_DONE && !gfs2_block(cluster, ls->name))
 		fatal_error(ls->name, "cannot block GFS2's locks");
-	ls->unblocked_by_daemon = false;
+	ls->unblock = UNBLOCK_NONE;
 	return 0;
 }
 
@@ -224,19 +242,18 @@ static void ls_start_dlm(struct lockspace *ls)
  */
 static bool ls_replay_orphans(struct lockspace *ls)
 {
-	if (!ls->jid_lost && !ls->mount_blocked && !ls->freeze_active)
+	if (ls->orphans.need == REPLAY_NOT_NEEDED && ls->unblock != UNBLOCK_UNDECIDED)
 		return true;
 	if (!orphans_query_jids(&ls->orphans))
 		return false;
 	/* If this mount is blocked and no member's GFS2 can replay, replay and unblock it here. */
-	ls->unblock_needed = ls->mount_blocked && !ls->orphans.ready;
-	if (ls->jid_lost || ls->unblock_needed)
+	if (ls->unblock == UNBLOCK_UNDECIDED)
+		ls->unblock = ls->orphans.ready ? UNBLOCK_NONE : UNBLOCK_NEEDED;
+	if (ls->orphans.need == REPLAY_REQUIRED || ls->unblock == UNBLOCK_NEEDED)
 		orphans_replay(&ls->orphans);
-	else if (ls->freeze_active)
+	else if (ls->orphans.need == REPLAY_PREFERRED)
 		orphans_try_replay(&ls->orphans);
-	ls->freeze_active = false;
-	ls->jid_lost = false;
-	ls->mount_blocked = false;
+	ls->orphans.need = REPLAY_NOT_NEEDED;
 	return true;
 }
 
@@ -284,21 +301,23 @@ static int on_start(struct vcs_group *group, const struct vcs_group_change *chan
 	for (m = saved->failed; m < saved->failed + change->nr_failed; m++) {
 		if (!member_list_jid_is_lost(&ls->member_list, m->incarnation))
 			continue;
-		ls->jid_lost = true;
+		ls->orphans.need = REPLAY_REQUIRED;
 		/* Skip release_recover for this member: the DLM has lost its journal ID. */
 		m->withdrawn = false;
 	}
 	plock_sync_start_recovery(&ls->plocks, change);
 	journal_start_recovery(&ls->journal, change->recovery_seq);
-	ls->member_failed |= change->nr_failed;
-	ls->mount_blocked = ls->member_failed && gfs2_mount_is_blocked(cluster, ls->name);
+	if (ls->orphans.seen_failure && gfs2_mount_is_blocked(cluster, ls->name))
+		ls->unblock = UNBLOCK_UNDECIDED;
 	/*
 	 * A freeze holds sd_freeze_mutex while it waits for the failed node's locks. GFS2 needs
 	 * that mutex to replay a dirty journal, so the daemon must clean the journal first.
 	 */
-	ls->freeze_active = change->nr_failed && gfs2_is_freezing(cluster, ls->name);
-	ls->monitor.freeze_seen |= ls->freeze_active;
-	ls->unblock_needed = false;
+	if (change->nr_failed && gfs2_is_freezing(cluster, ls->name)) {
+		ls->monitor.freeze_seen = true;
+		if (ls->orphans.need == REPLAY_NOT_NEEDED)
+			ls->orphans.need = REPLAY_PREFERRED;
+	}
 	pthread_mutex_lock(&lockspaces_lock);
 	ls->state = LS_PREPARING;
 	journal_map_set_members(&ls->journal_map, change);
@@ -314,16 +333,17 @@ static void on_finish(struct vcs_group *group, uint64_t recovery_seq, void *arg)
 	(void)group;
 	if (ls->queried_until_ms)
 		ls->queried_until_ms = now_ms() + STATUS_QUERY_MS;
-	ls->withdraw_done |= !recovery_seq;
-	ls->excess_members = ls->orphans.excess_members;
 	ls->journal.nr_requests = 0;	/* replay requests sent in a recovery were not delivered */
 	ls->poll_ms = RETRY_MS;
-	ls->journal.mount_blocked = !ls->unblock_needed && gfs2_mount_is_blocked(cluster, ls->name);
+	ls->journal.mount_blocked = ls->unblock != UNBLOCK_NEEDED &&
+				    gfs2_mount_is_blocked(cluster, ls->name);
 	pthread_mutex_lock(&lockspaces_lock);
 	ls->state = LS_WAIT_JOURNALS;
 	if (recovery_seq) {
-		ls->member_list.jids_known |= !ls->excess_members;
+		ls->member_list.jids_known |= !ls->orphans.excess_members;
 		ls->member_list.nr_departed = 0;
+	} else {
+		ls->withdraw = WITHDRAW_RECOVERED;
 	}
 	pthread_mutex_unlock(&lockspaces_lock);
 	comms_sync_if_needed();
@@ -465,7 +485,8 @@ static void ls_leave_group(struct lockspace *ls)
 static bool ls_can_leave_as_failed(const struct lockspace *ls)
 {
 	return dlm_has_release_recover(ls->name, ls->plocks.local) ||
-	       (ls->excess_members && journal_request_timed_out(&ls->journal));
+	       (ls_recovery_is_finished(ls) && ls->orphans.excess_members &&
+		journal_request_timed_out(&ls->journal));
 }
 
 /*
@@ -477,7 +498,7 @@ static void ls_leave_as_failed(struct lockspace *ls)
 {
 	int ret = vcs_group_withdraw(ls->group);
 
-	while (!ls->withdraw_done && (!ret || is_transient_error(ret))) {
+	while (ls->withdraw != WITHDRAW_RECOVERED && (!ret || is_transient_error(ret))) {
 		ls_wait(ls, ret ? RETRY_MS : -1);
 		ret = vcs_group_dispatch(ls->group);
 	}
@@ -495,8 +516,10 @@ static void ls_wait_for_peers_to_stop(const struct lockspace *ls)
 
 static void ls_leave(struct lockspace *ls)
 {
+	bool as_failed = ls->withdraw != WITHDRAW_NONE && ls_can_leave_as_failed(ls);
+
 	ls_stop(ls);
-	if (ls->withdrawing && ls_can_leave_as_failed(ls))
+	if (as_failed)
 		ls_leave_as_failed(ls);
 	health_group_put();
 	/* Clear configfs first, so that after a crash the next daemon sees an unused lockspace. */
@@ -524,9 +547,9 @@ static void ls_check_journal_wait(struct lockspace *ls)
 	bool blocked = ls->state == LS_WAIT_JOURNALS;
 	enum gfs2_lock_state locks;
 
-	if (blocked && (ls->unblock_needed || ls->journal.all_replayed) &&
+	if (blocked && (ls->unblock != UNBLOCK_NONE || ls->journal.all_replayed) &&
 	    gfs2_waits_for_replay(cluster, ls->name)) {
-		ls->unblocked_by_daemon = true;
+		ls->unblock = UNBLOCK_DONE;
 		gfs2_unblock(cluster, ls->name);
 	}
 	if (blocked) {
@@ -602,7 +625,7 @@ static void ls_check_gfs2_hangs(struct lockspace *ls)
 
 static bool ls_may_leave(struct lockspace *ls)
 {
-	if (!ls->withdrawing || ls->member_list.nr_members == 1)
+	if (ls->withdraw == WITHDRAW_NONE || ls->member_list.nr_members == 1)
 		return true;
 	return ls_can_leave_as_failed(ls) ||
 	       journal_request_replay(&ls->journal, ls->member_list.nr_members);
@@ -811,8 +834,8 @@ void lockspace_note_withdrawal(const char *name)
 
 	pthread_mutex_lock(&lockspaces_lock);
 	ls = ls_find_locked(name);
-	if (ls)
-		ls->withdrawing = true;
+	if (ls && ls->withdraw == WITHDRAW_NONE)
+		ls->withdraw = WITHDRAW_STARTED;
 	pthread_mutex_unlock(&lockspaces_lock);
 	log_text(LOG_WARNING, "%s: the filesystem is withdrawing after an error", name);
 	gfs2_ack_withdraw(cluster, name);
@@ -941,21 +964,20 @@ static void ls_save_or_restore(struct lockspace *ls, struct handover *h)
 
 	SAVE_OR_RESTORE(h, ls->name);
 	SAVE_OR_RESTORE(h, ls->leave_requested);
-	SAVE_OR_RESTORE(h, ls->withdrawing);
+	SAVE_OR_RESTORE(h, ls->withdraw);
 	SAVE_OR_RESTORE(h, ls->replayed_jids);
 	SAVE_OR_RESTORE(h, ls->skipped_jids);
 	SAVE_OR_RESTORE(h, ls->member_list);
 	SAVE_OR_RESTORE(h, ls->journal_map);
-	SAVE_OR_RESTORE(h, ls->member_failed);
-	SAVE_OR_RESTORE(h, ls->jid_lost);
-	SAVE_OR_RESTORE(h, ls->unblocked_by_daemon);
+	SAVE_OR_RESTORE(h, ls->unblock);
 	SAVE_OR_RESTORE(h, wait_journals);
 	if (!h->saving && wait_journals)
 		ls->state = LS_WAIT_JOURNALS;
 	SAVE_OR_RESTORE(h, ls->wait_reported);
-	SAVE_OR_RESTORE(h, ls->withdraw_done);
 	SAVE_OR_RESTORE(h, ls->orphans.journals);
 	SAVE_OR_RESTORE(h, ls->orphans.seen_excess);
+	SAVE_OR_RESTORE(h, ls->orphans.seen_failure);
+	SAVE_OR_RESTORE(h, ls->orphans.need);
 	journal_save_or_restore(&ls->journal, h);
 	plock_sync_save_or_restore(&ls->plocks, h);
 }

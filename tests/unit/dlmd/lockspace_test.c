@@ -94,10 +94,10 @@ static void test_handover_preserves_each_field(void **state)
 		const char *name;
 		size_t offset, size;
 	} fields[] = {
-		FIELD(name), FIELD(leave_requested), FIELD(withdrawing),
+		FIELD(name), FIELD(leave_requested), FIELD(withdraw),
 		FIELD(replayed_jids), FIELD(skipped_jids), FIELD(member_list),
-		FIELD(member_failed), FIELD(jid_lost), FIELD(unblocked_by_daemon),
-		FIELD(wait_reported), FIELD(withdraw_done),
+		FIELD(unblock), FIELD(wait_reported), FIELD(orphans.seen_failure),
+		FIELD(orphans.need),
 		FIELD(orphans.journals), FIELD(orphans.seen_excess), FIELD(journal.replayed),
 		FIELD(journal.replaying), FIELD(journal.unsent_replayed), FIELD(plocks.device),
 		FIELD(plocks.kills), FIELD(plocks.next_kill), FIELD(journal_map),
@@ -167,7 +167,7 @@ static void test_unknown_journal_is_not_left_to_gfs2(void **state)
 		if (previous != INTERRUPTED)
 			on_finish(NULL, 1, ls);
 		on_start(NULL, &change, ls);
-		assert_int_equal(ls->jid_lost, previous != FINISHED);
+		assert_int_equal(ls->orphans.need == REPLAY_REQUIRED, previous != FINISHED);
 		assert_int_equal(ls->saved.failed[0].withdrawn, previous == FINISHED);
 	}
 }
@@ -175,11 +175,11 @@ static void test_unknown_journal_is_not_left_to_gfs2(void **state)
 /* S8: vcs-dlmd must not replay a journal while GFS2 of another member does. */
 static void test_mount_leaves_replay_to_a_ready_member(void **state)
 {
-	struct lockspace ls = { .mount_blocked = true, .orphans.ready = true };
+	struct lockspace ls = { .unblock = UNBLOCK_UNDECIDED, .orphans.ready = true };
 
 	assert_true(ls_replay_orphans(&ls));
 	assert_false(replayed_orphans);
-	assert_true(ls_replay_orphans(&(struct lockspace){ .mount_blocked = true }));
+	assert_true(ls_replay_orphans(&(struct lockspace){ .unblock = UNBLOCK_UNDECIDED }));
 	assert_true(replayed_orphans);
 }
 
