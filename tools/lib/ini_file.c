@@ -51,6 +51,15 @@ int ini_file_number(struct ini_file *ini, const char *key, const char *value,
 	return ini_file_fail(ini, "%s: expected a number from %u to %u", key, min, max);
 }
 
+uint32_t ini_file_section_nodeid(const char *title)
+{
+	uint32_t nodeid;
+
+	if (strncmp(title, "node ", 5) || !text_number(title + 5, 1, UINT32_MAX, &nodeid))
+		return 0;
+	return nodeid;
+}
+
 /* inih callback; returns 0 on error. */
 static int handle_key(void *arg, const char *section, const char *key, const char *value)
 {
@@ -67,7 +76,7 @@ static int handle_key(void *arg, const char *section, const char *key, const cha
 		if (iscntrl((unsigned char)*c))
 			ini_file_fail(ini, "\"%s\": the value contains a control character",
 				      ini_file_safe_name(key));
-	return !ini->failed && !ini->on_key(ini, key, value);
+	return !ini->failed && !(ini->on_key && ini->on_key(ini, key, value));
 }
 
 static void handle_section_header(struct ini_file *ini, const char *line)

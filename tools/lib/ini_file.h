@@ -13,7 +13,7 @@ struct ini_file {
 	const char *name;	/* file name, for error messages */
 	FILE *file;
 	const char *sections;	/* list of valid sections, for error messages */
-	/* The callbacks return 0, or the result of ini_file_fail(). */
+	/* The callbacks return 0, or the result of ini_file_fail(). @on_key may be NULL. */
 	int (*on_section)(struct ini_file *ini, const char *section);
 	int (*on_key)(struct ini_file *ini, const char *key, const char *value);
 
@@ -39,5 +39,7 @@ int ini_file_duplicate_key(struct ini_file *ini, const char *key);
 /* Parses a number from @min to @max. Returns 0, or records an error and returns -1. */
 int ini_file_number(struct ini_file *ini, const char *key, const char *value,
 		    uint32_t min, uint32_t max, uint32_t *number);
+/* Returns N if @title is that of a [node N] section with a valid node ID, or else 0. */
+uint32_t ini_file_section_nodeid(const char *title);
 
 #endif

@@ -17,6 +17,7 @@
 #include <unistd.h>
 #include "lib/daemon.h"
 #include "lib/fence_agent.h"
+#include "lib/ini_file.h"
 #include "lib/log.h"
 #include "fenced.h"
 
@@ -62,6 +63,7 @@ struct test_targets {
 	const struct config *config;
 	struct target **targets;
 	size_t nr;
+	bool incomplete;	/* a cluster file has a syntax error */
 };
 
 static void add_test_target(struct test_targets *list, const char *cluster, uint32_t nodeid)
@@ -76,23 +78,47 @@ static void add_test_target(struct test_targets *list, const char *cluster, uint
 	list->targets[list->nr++] = target;
 }
 
+struct cluster_file {
+	struct ini_file ini;		/* must be first: the callback casts it */
+	struct test_targets *list;
+	char cluster[VCS_NAME_MAX + 1];
+};
+
+static int on_cluster_file_section(struct ini_file *ini, const char *title)
+{
+	struct cluster_file *file = (struct cluster_file *)ini;
+	const struct config *config = file->list->config;
+	uint32_t nodeid = ini_file_section_nodeid(title);
+
+	if (nodeid && !config_find_section(config, file->cluster, nodeid) &&
+	    !config_find_section(config, NULL, nodeid))
+		add_test_target(file->list, file->cluster, nodeid);
+	return 0;
+}
+
 /* Adds each node that is in the cluster file @path but has no section in fence.conf. */
 static void add_test_targets_from_file(struct test_targets *list, const char *path)
 {
-	const struct config *config = list->config;
+	struct cluster_file file = {
+		.ini.name = path,
+		.ini.sections = "[cluster] and [node N]",
+		.ini.on_section = on_cluster_file_section,
+		.list = list,
+	};
 	const char *name = strrchr(path, '/') + 1;
-	char cluster[VCS_NAME_MAX + 1], line[512];
-	FILE *file = fopen(path, "re");
-	unsigned int nodeid;
 
-	snprintf(cluster, sizeof(cluster), "%.*s", (int)(strlen(name) - strlen(".conf")), name);
-	while (file && config_serves(config, cluster) && fgets(line, sizeof(line), file))
-		if (sscanf(line, " [node %u]", &nodeid) == 1 &&
-		    !config_find_section(config, cluster, nodeid) &&
-		    !config_find_section(config, NULL, nodeid))
-			add_test_target(list, cluster, nodeid);
-	if (file)
-		fclose(file);
+	snprintf(file.cluster, sizeof(file.cluster), "%.*s", (int)(strlen(name) - strlen(".conf")),
+		 name);
+	if (!config_serves(list->config, file.cluster))
+		return;
+	file.ini.file = fopen(path, "re");
+	if (!file.ini.file)
+		return;
+	if (ini_file_read(&file.ini)) {
+		warnx("%s; nodes in this file may not be tested", file.ini.error);
+		list->incomplete = true;
+	}
+	fclose(file.ini.file);
 }
 
 static void add_test_targets_from_dir(struct test_targets *list, const char *path)
@@ -136,7 +162,7 @@ static int test_devices(const char *path, const struct config *config)
 	if (!list.nr)
 		warnx("no devices were tested: neither %s nor a cluster file lists a node",
 		      path);
-	failed |= !list.nr;
+	failed |= !list.nr || list.incomplete;
 	for (i = 0; i < list.nr; i++)
 		target_free(list.targets[i]);
 	free(list.targets);

@@ -60,6 +60,12 @@ def test_default_agent_is_queried_for_the_nodes_of_a_cluster_file(shell, configu
     assert f'node 3: {agent}: exit 1: the wire is cut' in shell(CHECK, status=1)
 
 
+def test_syntax_error_in_a_cluster_file_is_reported(shell, configure, write):
+    configure('exit 0', '[default]\nagent={agent}\n')
+    write('alpha.conf', '[node 1]\n[node 2\n')
+    assert 'alpha.conf:2: missing ]' in shell(CHECK, status=1)
+
+
 def test_nodes_without_a_plug_are_not_fenced(shell, configure):
     configure('exit 0', '[default]\nagent={agent}\n[node 3]\nplug=7\n')
     shell('vcsctl cluster create $PWD/alpha.conf '

@@ -45,7 +45,7 @@ static int parse_section(struct ini_file *file, const char *section)
 {
 	struct conf_parser *r = (struct conf_parser *)file;
 	struct conf *conf = r->conf;
-	uint32_t nodeid;
+	uint32_t nodeid = ini_file_section_nodeid(section);
 	size_t i;
 
 	r->node = NULL;
@@ -57,7 +57,7 @@ static int parse_section(struct ini_file *file, const char *section)
 	}
 	if (strncmp(section, "node ", 5))
 		return ini_file_unknown_section(file, section);
-	if (!text_number(section + 5, 1, UINT32_MAX, &nodeid))
+	if (!nodeid)
 		return ini_file_fail(file,
 				     "[%s]: the node ID must be a positive number, as in [node 1]",
 				     section);
