@@ -28,7 +28,8 @@ ifeq ($(filter clean uninstall,$(MAKECMDGOALS)),)
 if_installed = $(shell $(PKG_CONFIG) --exists $(1) && echo $(1))
 has_corosync := $(call if_installed,libcpg libquorum libcmap libcfg)
 has_libvirt := $(call if_installed,libvirt libxml-2.0)
-packages := libnl-3.0 libnl-genl-3.0 jansson inih mount zlib $(has_corosync) $(has_libvirt)
+packages := libnl-3.0 libnl-genl-3.0 jansson inih libsystemd mount zlib \
+	$(has_corosync) $(has_libvirt)
 flags := -std=gnu11 -Wall -Wextra -Wmissing-prototypes -Werror -D_GNU_SOURCE -MMD -MP \
 	-I$(out)/include -I$(here) $(shell $(PKG_CONFIG) --cflags $(packages))
 ldlibs := -pthread -Wl,--as-needed $(shell $(PKG_CONFIG) --libs $(packages))

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: GPL-2.0-only
-/* Process setup that the daemons share: scheduling, signals and systemd notifications. */
+/* Process setup that the daemons share: scheduling, signals and the systemd watchdog. */
 #include <err.h>
 #include <errno.h>
 #include <fcntl.h>
@@ -18,6 +18,7 @@
 #include <sys/stat.h>
 #include <sys/un.h>
 #include <syslog.h>
+#include <systemd/sd-daemon.h>
 #include <unistd.h>
 #include "daemon.h"
 #include "log.h"
@@ -92,7 +93,7 @@ bool fd_is_journal(int fd)
 	return !strcmp(stream, name);
 }
 
-static int notify_socket_open(void)
+static int watchdog_socket_open(void)
 {
 	struct sockaddr_un to = { .sun_family = AF_UNIX };
 	const char *path = getenv("NOTIFY_SOCKET");
@@ -107,7 +108,7 @@ static int notify_socket_open(void)
 	memcpy(to.sun_path, path, len);
 	if (*path == '@')
 		to.sun_path[0] = '\0';
-	fd = socket(AF_UNIX, SOCK_DGRAM | SOCK_CLOEXEC, 0);
+	fd = socket(AF_UNIX, SOCK_DGRAM | SOCK_CLOEXEC | SOCK_NONBLOCK, 0);
 	if (fd >= 0 && connect(fd, (struct sockaddr *)&to,
 			       offsetof(struct sockaddr_un, sun_path) + len)) {
 		close(fd);
@@ -117,43 +118,25 @@ static int notify_socket_open(void)
 }
 
 /*
- * Sends a notification to systemd. Unlike sd_notify(), this can be nonblocking, and it keeps the
- * socket open. Reconnecting for each message would fail if /run were emptied, and systemd would
- * then kill the daemon for missing its watchdog.
+ * sd_notify() does not suit the keep-alive message. It blocks once the messages have filled the
+ * queue of a stalled systemd, which would halt locking and recovery. It also looks up the socket
+ * for each message, so systemd would kill a healthy daemon after /run has been emptied.
  */
-static void notify_send(const char *text, int flags)
+void notify_watchdog(uint64_t now_ms)
 {
+	static const char text[] = "WATCHDOG=1";
+	static uint64_t next_ms;
 	static int fd = -1;
+	uint64_t limit_us;
 
+	if (now_ms < next_ms || sd_watchdog_enabled(0, &limit_us) <= 0)
+		return;
+	next_ms = now_ms + limit_us / 6000;
 	if (fd < 0)
-		fd = notify_socket_open();
-	/* Errors are not logged, because systemd itself reports a missing notification. */
-	if (fd < 0 || send(fd, text, strlen(text), MSG_NOSIGNAL | flags) >= 0 || errno == EAGAIN)
+		fd = watchdog_socket_open();
+	/* Errors are not logged, because systemd itself reports a missing message. */
+	if (fd < 0 || send(fd, text, strlen(text), MSG_NOSIGNAL) >= 0 || errno == EAGAIN)
 		return;
 	close(fd);
 	fd = -1;
-}
-
-void notify_systemd(const char *text)
-{
-	notify_send(text, 0);
-}
-
-void notify_status(const char *text)
-{
-	char line[640];
-
-	snprintf(line, sizeof(line), "STATUS=%s", text);
-	notify_systemd(line);
-}
-
-void notify_watchdog(uint64_t now_ms)
-{
-	static uint64_t next_ms;
-	const char *limit_us = getenv("WATCHDOG_USEC");
-
-	if (!limit_us || now_ms < next_ms)
-		return;
-	next_ms = now_ms + strtoull(limit_us, NULL, 10) / 6000;
-	notify_send("WATCHDOG=1", MSG_DONTWAIT);
 }

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-only */
-/* Process setup that the daemons share: scheduling, signals and systemd notifications. */
+/* Process setup that the daemons share: scheduling, signals and the systemd watchdog. */
 #ifndef LIB_DAEMON_H
 #define LIB_DAEMON_H
 
@@ -22,10 +22,6 @@ void daemon_protect(void);
  */
 int daemon_open_signalfd(bool hangup);
 
-/* Sends a notification such as "READY=1". Does nothing if not started by systemd. */
-void notify_systemd(const char *text);
-/* Sets the text that "systemctl status" shows, even after the process has exited. */
-void notify_status(const char *text);
 /* Pings the systemd watchdog, at most six times per WatchdogSec=. Call it from the main loop. */
 void notify_watchdog(uint64_t now_ms);
 /* Returns true if @fd is connected to the systemd journal. */

@@ -12,6 +12,7 @@
 #include <sys/random.h>
 #include <sys/timerfd.h>
 #include <syslog.h>
+#include <systemd/sd-daemon.h>
 #include <time.h>
 #include <unistd.h>
 #include "lib/clock.h"
@@ -171,7 +172,7 @@ static void main_loop(void)
 
 	fds[FD_SIGNALS].fd = daemon_open_signalfd(false);
 	fds[FD_TIMER].fd = open_timer();
-	notify_systemd("READY=1");
+	sd_notify(0, "READY=1");
 	while (!fds[FD_SIGNALS].revents) {
 		if (fds[FD_BRIDGE].revents)
 			node_dispatch(&node);
@@ -194,7 +195,7 @@ static void main_loop(void)
 		}
 		poll(fds, FD_COUNT, wait_ms);
 	}
-	notify_systemd("STOPPING=1");
+	sd_notify(0, "STOPPING=1");
 	/* The peers see that the daemon has exited, and wait for it to be restarted. */
 	if (node_is_active(&node))
 		log_text(LOG_WARNING,

@@ -15,6 +15,7 @@
 #include <string.h>
 #include <sys/signalfd.h>
 #include <syslog.h>
+#include <systemd/sd-daemon.h>
 #include <unistd.h>
 #include "lib/clock.h"
 #include "lib/daemon.h"
@@ -65,7 +66,7 @@ static void sync_node_addresses(void)
 	if (!comms_sync() || ready)
 		return;
 	log_text(LOG_NOTICE, "%s: filesystems can be mounted", cluster);
-	notify_systemd("READY=1");
+	sd_notify(0, "READY=1");
 	ready = true;
 }
 
@@ -118,9 +119,9 @@ static void process_signals(int fd)
 		}
 		/* Extend the timeout for "systemctl stop" (SIGTERM), but not "restart" (SIGINT). */
 		if (!exit_requested && info.ssi_signo == SIGTERM)
-			notify_systemd("EXTEND_TIMEOUT_USEC=" UNMOUNT_US);
+			sd_notify(0, "EXTEND_TIMEOUT_USEC=" UNMOUNT_US);
 		exit_requested = true;
-		notify_systemd("STOPPING=1");
+		sd_notify(0, "STOPPING=1");
 		if (dlm_has_lockspaces())
 			log_text(LOG_NOTICE,
 				 "the daemon will exit when all filesystems are unmounted");
@@ -252,14 +253,11 @@ static pid_t take_instance_lock(bool handed_over)
  */
 static bool reattach_to_systemd_unit(pid_t pid)
 {
-	char text[32];
-
 	if (!getenv("NOTIFY_SOCKET") || !dlm_cluster_name_is(cluster)) {
 		log_text(LOG_ERR, "vcs-dlmd is already running (pid %d)", pid);
 		return false;
 	}
-	snprintf(text, sizeof(text), "MAINPID=%d", pid);
-	notify_systemd(text);
+	sd_notifyf(0, "MAINPID=%d", pid);
 	return !kill(pid, SIGHUP);
 }
 

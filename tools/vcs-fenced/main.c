@@ -14,6 +14,7 @@
 #include <string.h>
 #include <sys/signalfd.h>
 #include <syslog.h>
+#include <systemd/sd-daemon.h>
 #include <unistd.h>
 #include "lib/daemon.h"
 #include "lib/fence_agent.h"
@@ -204,9 +205,9 @@ static int run_daemon(bool foreground)
 	if (netlink_start(&fenced))
 		return 1;
 	device_monitor_start(&fenced);
-	notify_systemd("READY=1");
+	sd_notify(0, "READY=1");
 	loop_run(fenced.loop);
-	notify_systemd("STOPPING=1");
+	sd_notify(0, "STOPPING=1");
 	device_monitor_stop();
 	netlink_stop(&fenced);
 	loop_close(fenced.loop, &signals);

@@ -13,6 +13,7 @@
 #include <string.h>
 #include <sys/signalfd.h>
 #include <syslog.h>
+#include <systemd/sd-daemon.h>
 #include <unistd.h>
 #include "lib/clock.h"
 #include "lib/guestd_client.h"
@@ -222,7 +223,7 @@ static bool try_finish_drain(void)
 		 *guest		 ? guest :
 				   "the guest list");
 	if (strcmp(last_status, text))
-		notify_status(strcpy(last_status, text));
+		sd_notifyf(0, "STATUS=%s", strcpy(last_status, text));
 	return false;
 }
 
@@ -273,7 +274,7 @@ static int run_daemon(bool foreground)
 	for (i = 0; i < FD_COUNT; i++)
 		fds[i].events = POLLIN;
 	node_init(&node, &node_ops, now_ms() << 20, now_ms());
-	notify_systemd("READY=1");
+	sd_notify(0, "READY=1");
 	return main_loop(fds);
 }
 

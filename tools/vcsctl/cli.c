@@ -7,8 +7,8 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <systemd/sd-daemon.h>
 #include <unistd.h>
-#include "lib/daemon.h"
 #include "lib/text.h"
 #include "vcsctl.h"
 
@@ -30,7 +30,7 @@ static void print_error(int code, const char *where, const char *text)
 	json_t *error;
 
 	fprintf(stderr, "vcsctl%s%s: %s\n", where ? " " : "", where ? where : "", text);
-	notify_status(text);
+	sd_notifyf(0, "STATUS=%s", text);
 	if (!errors_as_json)
 		return;
 	error = json_pack("{s:{s:i, s:s}}", "error", "code", code, "message",

@@ -15,6 +15,7 @@
 #include <sys/mman.h>
 #include <sys/sendfile.h>
 #include <sys/signalfd.h>
+#include <systemd/sd-daemon.h>
 #include <time.h>
 #include <unistd.h>
 
@@ -267,7 +268,17 @@ void log_text(int priority, const char *fmt, ...)
 }
 
 void daemon_init(const char *name, bool foreground) { }
-void notify_systemd(const char *text) { }
-void notify_status(const char *text) { }
 void notify_watchdog(uint64_t now_ms) { }
 void daemon_protect(void) { }
+
+/* libsystemd */
+
+int sd_notify(int unset_environment, const char *state)
+{
+	return 0;
+}
+
+int sd_notifyf(int unset_environment, const char *format, ...)
+{
+	return 0;
+}

@@ -5,6 +5,7 @@
 #include <stdlib.h>
 #include <string.h>
 #include <sys/stat.h>
+#include <systemd/sd-daemon.h>
 #include <unistd.h>
 #include "lib/daemon.h"
 #include "lib/file.h"
@@ -160,7 +161,7 @@ static void service_set_status(const char *status, const char *reason)
 	char text[512];
 
 	snprintf(text, sizeof(text), "%s%s%s", status, *reason ? ": " : "", reason);
-	notify_status(text);
+	sd_notifyf(0, "STATUS=%s", text);
 }
 
 static void service_on_log(const json_t *event)
@@ -237,7 +238,7 @@ static bool service_store_nodelist(struct vcsctl *ctl, const void *arg)
 
 static int service_stop(struct vcsctl *ctl, const char *cluster)
 {
-	notify_systemd("STOPPING=1\nSTATUS=leaving");
+	sd_notify(0, "STOPPING=1\nSTATUS=leaving");
 	return vcsctl_leave(ctl, cluster);
 }
 
@@ -264,7 +265,7 @@ static int service_run(struct vcsctl *ctl, struct join_request *join, const stru
 	ret = join_run(ctl, join);
 	if (!ret) {
 		dlm_probe_start_responder(join->cluster);
-		notify_systemd("READY=1");
+		sd_notify(0, "READY=1");
 		ret = vcsctl_wait(ctl, &spec);
 	}
 	return ret == VCSCTL_SIGNALLED ? service_stop(ctl, join->cluster) : ret;
