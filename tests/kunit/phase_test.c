@@ -341,6 +341,27 @@ static void start_waits_for_fence_test(struct kunit *test)
 	spy_expect(test, a, "start 3.1 !2;finish 3.1;");
 }
 
+/* The reported age belongs to the reported cause, although the phase stays the same. */
+static void new_wait_cause_restarts_the_age_test(struct kunit *test)
+{
+	struct spy *a = spy_with_peer(test);
+	struct vcs_listener_info info;
+
+	fake_remove(2, VCS_LEAVE_FAILED);
+	fake_step(test);
+	fake_method_await(test);
+	spy_expect(test, a, "stop;");
+	expect_waiting(test, "a", VCS_PHASE_BLOCKED, "fence:2");
+	msleep(2 * MSEC_PER_SEC);
+	KUNIT_EXPECT_EQ(test, 0, fake_quorate(false));
+	spy_expect(test, a, "");
+	expect_waiting(test, "a", VCS_PHASE_BLOCKED, "quorum");
+	mutex_lock(&env->cluster->lock);
+	KUNIT_EXPECT_EQ(test, 0, vcs_listener_info_locked(env->cluster, 0, &info));
+	mutex_unlock(&env->cluster->lock);
+	KUNIT_EXPECT_LT(test, info.since_ms, 2 * MSEC_PER_SEC);
+}
+
 /* S2, S5: a new incarnation in the same view neither hides the failure nor proves a fence. */
 static void replaced_incarnation_test(struct kunit *test)
 {
@@ -715,6 +736,7 @@ static struct kunit_case cases[] = {
 	KUNIT_CASE(levels_test),
 	KUNIT_CASE(start_waits_for_quorum_test),
 	KUNIT_CASE(start_waits_for_fence_test),
+	KUNIT_CASE(new_wait_cause_restarts_the_age_test),
 	KUNIT_CASE(replaced_incarnation_test),
 	KUNIT_CASE(removed_during_request_test),
 	KUNIT_CASE(storage_fence_test),

@@ -272,6 +272,7 @@ static void listener_set_wait_cond_locked(struct vcs_listener_state *st, const c
 	if (!strcmp(st->waiting_for, wait_cond))
 		return;
 	strscpy(st->waiting_for, wait_cond, sizeof(st->waiting_for));
+	st->waiting_since = ktime_get();
 	vcs_listener_post_event_locked(st);
 }
 
@@ -294,6 +295,7 @@ void vcs_listener_set_phase_locked(struct vcs_listener_state *st, enum vcs_phase
 	lockdep_assert_held(&st->cluster->lock);
 	st->phase = phase;
 	st->since = ktime_get();
+	st->waiting_since = st->since;
 	st->timed_out = false;
 	strscpy(st->waiting_for, phase_to_wait_cond(phase), sizeof(st->waiting_for));
 	if (listener_can_time_out_locked(st))

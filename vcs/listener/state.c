@@ -179,7 +179,7 @@ void vcs_listener_info_fill_locked(const struct vcs_listener_state *st,
 	info->phase = st->phase;
 	info->recovery_seq = st->recovery_seq;
 	info->since_ms = ktime_ms_delta(ktime_get(), should_show_client_wait_cond(st) ?
-					st->client_wait_since : st->since);
+					st->client_wait_since : st->waiting_since);
 	strscpy(info->waiting_for, listener_wait_cond(st), sizeof(info->waiting_for));
 	if (*info->waiting_for || st->phase != VCS_PHASE_RUNNING)
 		return;

@@ -71,6 +71,7 @@ struct vcs_listener_state {
 	ktime_t seen_since;		/* when @seen_seq last changed */
 	struct vcs_change_buf *change;	/* passed to start(); in use until the start completes */
 	char waiting_for[VCS_LISTENER_NAME_MAX + 16];
+	ktime_t waiting_since;		/* when @phase or @waiting_for last changed */
 	/*
 	 * What the user-space client reports that it is waiting for. While no client is attached,
 	 * this is the literal string "client".
