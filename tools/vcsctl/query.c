@@ -96,6 +96,21 @@ const json_t *vcsctl_last_fence_attempt(const json_t *log, uint32_t nodeid)
 	return last;
 }
 
+void vcsctl_sort_by_nodeid(json_t *objects)
+{
+	json_t *object;
+	size_t from, to;
+
+	json_array_foreach(objects, from, object) {
+		for (to = from; to; to--)
+			if (vcs_json_int(json_array_get(objects, to - 1), "nodeid") <=
+			    vcs_json_int(object, "nodeid"))
+				break;
+		json_array_insert(objects, to, object);
+		json_array_remove(objects, from + 1);
+	}
+}
+
 json_t *vcsctl_get_member(struct vcsctl *ctl, const char *cluster, uint32_t nodeid)
 {
 	json_t *nodes = vcsctl_dump(ctl, VCS_CMD_GET_NODE, cluster);

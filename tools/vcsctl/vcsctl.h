@@ -116,6 +116,8 @@ const char *vcsctl_prompt(const char *prompt, char *line, int len);
 json_t *vcsctl_pending_fences(struct vcsctl *ctl, const char *cluster, uint32_t nodeid);
 /* Returns the entry in @log for the last attempt to fence @nodeid, or NULL. */
 const json_t *vcsctl_last_fence_attempt(const json_t *log, uint32_t nodeid);
+/* Sort the array @objects by "nodeid", keeping the order of equal IDs. @objects may be NULL. */
+void vcsctl_sort_by_nodeid(json_t *objects);
 bool vcsctl_is_member(struct vcsctl *ctl, const char *cluster, uint32_t nodeid);
 /* Whether @nodeid is still in the view, but has stopped responding. */
 bool vcsctl_is_suspect(struct vcsctl *ctl, const char *cluster, uint32_t nodeid);

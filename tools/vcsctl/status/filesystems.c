@@ -139,6 +139,7 @@ json_t *filesystems_collect(struct vcsctl *ctl, const json_t *cluster, const jso
 	size_t i;
 
 	groups = vcsctl_try_dump(ctl, VCS_CMD_GET_GROUP, name, &e);
+	vcsctl_sort_by_nodeid(groups);
 	json_array_foreach(listeners, i, listener) {
 		group = vcs_json_str(listener, "listener");
 		lockspace = dlm_group_lockspace(group);

@@ -101,6 +101,7 @@ static int listener_list_main(struct vcsctl *ctl, int argc, char **argv)
 	name = vcsctl_cluster_arg(ctl, argc, argv, 0);
 	listeners = vcsctl_dump(ctl, VCS_CMD_GET_LISTENER, name);
 	groups = vcsctl_dump(ctl, VCS_CMD_GET_GROUP, name);
+	vcsctl_sort_by_nodeid(groups);
 	node_set_json_names(ctl, name, groups, "nodeid", "name");
 	listeners_add_members(listeners, groups);
 	if (ctl->json)
