@@ -103,6 +103,7 @@
 	[VCS_LOG_FENCE_CLAIM] = "fence-claim", \
 	[VCS_LOG_FENCE_ATTEMPT] = "fence-attempt", \
 	[VCS_LOG_FENCE_SUCCESS] = "fence-success", \
+	[VCS_LOG_FENCE_FAILURE] = "fence-failure", \
 	[VCS_LOG_FENCE_RESULT] = "fence-result", \
 	[VCS_LOG_FENCE_COMPLETE] = "fence-complete", \
 	[VCS_LOG_LISTENER] = "listener", \

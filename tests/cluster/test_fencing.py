@@ -128,7 +128,7 @@ def test_broken_fence_agent_never_counts_as_success(lab):
         assert cluster[1].waiting_for() == cluster[2].waiting_for() == 'fence:3', mode
     assert not cluster.replays(since)
     attempts = [entry['text'] for entry in cluster[1].query('log') + cluster[2].query('log')
-                if entry['log_code'] in ('fence-attempt', 'fence-success')]
+                if entry['log_code'] in ('fence-attempt', 'fence-failure', 'fence-success')]
     assert len(attempts) >= 4 and not any('success' in text for text in attempts), attempts
 
     lab.power.set_mode('normal')

@@ -95,7 +95,7 @@ static void flood_spares_other_categories_test(struct kunit *test)
 {
 	static const enum vcs_log_code repeating[] = {
 		VCS_LOG_REFUSED, VCS_LOG_FENCE_CLAIM, VCS_LOG_FENCE_ATTEMPT,
-		VCS_LOG_FENCE_RESULT, VCS_LOG_JOIN, VCS_LOG_STATE,
+		VCS_LOG_FENCE_FAILURE, VCS_LOG_FENCE_RESULT, VCS_LOG_JOIN, VCS_LOG_STATE,
 		VCS_LOG_PROVIDER,
 	};
 	struct vcs_log_entry fenced = { .code = VCS_LOG_FENCE_REQUEST };

@@ -28,6 +28,7 @@ static struct {
 	int done_ret;
 	bool cancelled;
 	u32 logged;
+	enum vcs_log_code logged_code;
 	u64 logged_incarnation;
 	char log[VCS_TEXT_MAX + 1];
 } seen;
@@ -98,6 +99,7 @@ void vcs_log(struct vcs_cluster *c, enum vcs_log_code code, u32 nodeid,
 	va_list args;
 
 	seen.logged = nodeid;
+	seen.logged_code = code;
 	seen.logged_incarnation = incarnation;
 	va_start(args, fmt);
 	vscnprintf(seen.log, sizeof(seen.log), fmt, args);
@@ -257,6 +259,7 @@ static void progress_is_logged_test(struct kunit *test)
 	KUNIT_EXPECT_EQ(test, 0, vcs_nl_fence_done_doit(call->skb, &call->info));
 	KUNIT_EXPECT_EQ(test, seen.logged, 3);
 	KUNIT_EXPECT_STREQ(test, seen.log, "upcall: no way");
+	KUNIT_EXPECT_EQ(test, seen.logged_code, VCS_LOG_FENCE_FAILURE);
 	seen.logged = 0;
 	seen.done_ret = -ESTALE;
 	KUNIT_EXPECT_EQ(test, -ESTALE, vcs_nl_fence_done_doit(call->skb, &call->info));

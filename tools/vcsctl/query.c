@@ -80,17 +80,20 @@ json_t *vcsctl_pending_fences(struct vcsctl *ctl, const char *cluster, uint32_t 
 	return pending;
 }
 
-const json_t *vcsctl_last_fence_attempt(const json_t *log, uint32_t nodeid)
+const json_t *vcsctl_last_fence_outcome(const json_t *log, const json_t *fence)
 {
 	const json_t *entry, *last = NULL;
 	const char *code;
 	size_t i;
 
 	json_array_foreach(log, i, entry) {
+		/* Compare the incarnations, because the entry may belong to an earlier fence. */
+		if (vcs_json_int(entry, "nodeid") != vcs_json_int(fence, "nodeid") ||
+		    strcmp(vcs_json_str(entry, "incarnation"), vcs_json_str(fence, "incarnation")))
+			continue;
 		code = vcs_json_str(entry, "log_code");
-		if (vcs_json_int(entry, "nodeid") == nodeid &&
-		    (!strcmp(code, "fence-attempt") || !strcmp(code, "fence-success") ||
-		     !strcmp(code, "fence-result")))
+		if (!strcmp(code, "fence-failure") || !strcmp(code, "fence-success") ||
+		    !strcmp(code, "fence-result"))
 			last = entry;
 	}
 	return last;

@@ -114,8 +114,8 @@ void vcsctl_require_terminal(const struct vcsctl *ctl);
 const char *vcsctl_prompt(const char *prompt, char *line, int len);
 /* Returns the fences of @nodeid (0 for all nodes) that have not reached the state "fenced". */
 json_t *vcsctl_pending_fences(struct vcsctl *ctl, const char *cluster, uint32_t nodeid);
-/* Returns the entry in @log for the last attempt to fence @nodeid, or NULL. */
-const json_t *vcsctl_last_fence_attempt(const json_t *log, uint32_t nodeid);
+/* Returns the entry in @log with the outcome of the last finished attempt at @fence, or NULL. */
+const json_t *vcsctl_last_fence_outcome(const json_t *log, const json_t *fence);
 /* Sort the array @objects by "nodeid", keeping the order of equal IDs. @objects may be NULL. */
 void vcsctl_sort_by_nodeid(json_t *objects);
 bool vcsctl_is_member(struct vcsctl *ctl, const char *cluster, uint32_t nodeid);

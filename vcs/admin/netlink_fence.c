@@ -131,19 +131,16 @@ static void abort_accepted_request(struct net *net, const char *cluster, u32 own
 			      "failed to send the request to the fence daemon");
 }
 
-static void log_fence_attempt(struct genl_info *info, u32 nodeid, u64 incarnation,
-			      const char *text)
+static void log_fence_attempt(struct genl_info *info, enum vcs_log_code code, u32 nodeid,
+			      u64 incarnation, const char *text)
 {
-	const struct nlattr *result = info->attrs[VCS_A_RESULT];
-	bool success = result && nla_get_u32(result) == VCS_FENCE_SUCCESS;
 	struct vcs_cluster *cluster;
 
 	cluster = vcs_cluster_get(genl_info_net(info),
 				  nla_data(info->attrs[VCS_A_CLUSTER]));
 	if (!cluster)
 		return;
-	vcs_log(cluster, success ? VCS_LOG_FENCE_SUCCESS : VCS_LOG_FENCE_ATTEMPT, nodeid,
-		incarnation, "upcall: %s", text);
+	vcs_log(cluster, code, nodeid, incarnation, "upcall: %s", text);
 	vcs_cluster_put(cluster);
 }
 
@@ -193,7 +190,7 @@ int vcs_nl_fence_accept_doit(struct sk_buff *skb, struct genl_info *info)
 	if (err)
 		abort_accepted_request(genl_info_net(info), cluster, owner, &ticket);
 	else
-		log_fence_attempt(info, ticket.nodeid, ticket.incarnation,
+		log_fence_attempt(info, VCS_LOG_FENCE_ATTEMPT, ticket.nodeid, ticket.incarnation,
 				  "fence daemon accepted the request");
 	memzero_explicit(&ticket, sizeof(ticket));
 	return err;
@@ -224,6 +221,7 @@ static int report_fence_done_error(struct genl_info *info, int err)
 static void log_late_fence_result(struct genl_info *info, u32 owner, const char *text)
 {
 	struct nlattr **attrs = info->attrs;
+	u32 result = nla_get_u32(attrs[VCS_A_RESULT]);
 	char msg[VCS_TEXT_MAX + 1];
 	u64 incarnation;
 	u32 nodeid;
@@ -233,12 +231,14 @@ static void log_late_fence_result(struct genl_info *info, u32 owner, const char 
 					     nla_get_u64(attrs[VCS_A_COOKIE]), owner,
 					     &nodeid, &incarnation))
 		return;
-	snprintf(msg, sizeof(msg), "late result ignored: %s: %s",
-		 vcs_fence_result_str(nla_get_u32(attrs[VCS_A_RESULT])), text);
-	log_fence_attempt(info, nodeid, incarnation, msg);
+	snprintf(msg, sizeof(msg), "late result ignored: %s: %s", vcs_fence_result_str(result),
+		 text);
+	log_fence_attempt(info, result == VCS_FENCE_SUCCESS ? VCS_LOG_FENCE_SUCCESS :
+							      VCS_LOG_FENCE_ATTEMPT,
+			  nodeid, incarnation, msg);
 }
 
-/* Handles a FENCE_DONE without RESULT, which is a progress report: logs its TEXT. */
+/* Handles a FENCE_DONE without RESULT, which reports a failed attempt: logs its TEXT. */
 static int log_fence_progress(struct genl_info *info, u32 owner)
 {
 	struct nlattr **attrs = info->attrs;
@@ -255,7 +255,8 @@ static int log_fence_progress(struct genl_info *info, u32 owner)
 					  &nodeid, &incarnation);
 	if (err)
 		return report_fence_done_error(info, err);
-	log_fence_attempt(info, nodeid, incarnation, nla_data(attrs[VCS_A_TEXT]));
+	log_fence_attempt(info, VCS_LOG_FENCE_FAILURE, nodeid, incarnation,
+			  nla_data(attrs[VCS_A_TEXT]));
 	return 0;
 }
 

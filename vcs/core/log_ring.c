@@ -69,6 +69,7 @@ enum vcs_log_category vcs_log_code_category(enum vcs_log_code code)
 	case VCS_LOG_FENCE_CLAIM:
 	case VCS_LOG_FENCE_ATTEMPT:
 	case VCS_LOG_FENCE_SUCCESS:
+	case VCS_LOG_FENCE_FAILURE:
 	case VCS_LOG_FENCE_RESULT:
 		return VCS_LOG_CAT_FENCING;
 	case VCS_LOG_JOIN:

@@ -400,6 +400,7 @@ definitions:
       - fence-claim
       - fence-attempt
       - fence-success
+      - fence-failure
       - fence-result
       - fence-complete
       - listener
@@ -987,8 +988,8 @@ operations:
       name: get-log
       doc: |
         Dump the cluster log, which is kept when the same name is joined again.
-        A fence attempt whose method reported success has the code fence-success
-        instead of fence-attempt.
+        A fence attempt whose method reported success or failure has the code
+        fence-success or fence-failure instead of fence-attempt.
       attribute-set: vcs
       dump:
         pre: vcs-nl-log-dump-start
@@ -1076,7 +1077,7 @@ operations:
       doc: |
         Complete a request, from the socket that accepted it. The optional text
         is the output of the agent. Without a result, the request continues and
-        text is logged as the outcome of one attempt.
+        text is logged as the error of one failed attempt.
 
         Errors: ESTALE, the request has ended (the result of a cancelled request
         is still logged); EPERM, this socket did not accept it.

@@ -230,6 +230,8 @@ static void push_log_entry(uint32_t nodeid, uint32_t code, const char *text)
 	nla_put_u32(msg, VCS_A_LOG_CODE, code);
 	if (code == VCS_LOG_JOIN)
 		nla_put_u64(msg, VCS_A_INCARNATION, world.member[1]);
+	else if (nodeid == 3)
+		nla_put_u64(msg, VCS_A_INCARNATION, 0xabc);
 	nla_put_u64(msg, VCS_A_TIME_NS, world.joined_s * 1000000000);
 	nla_put_string(msg, VCS_A_TEXT, text);
 	fake_push(msg);
@@ -242,7 +244,8 @@ static void push_log(void)
 	if (world.fence_succeeded)
 		push_log_entry(3, VCS_LOG_FENCE_SUCCESS, "any text");
 	else
-		push_log_entry(3, VCS_LOG_FENCE_ATTEMPT, "upcall: failed: no route to the PDU");
+		push_log_entry(3, VCS_LOG_FENCE_FAILURE, "upcall: failed: no route to the PDU");
+	push_log_entry(3, VCS_LOG_FENCE_ATTEMPT, "power it off, then run: vcsctl fence confirm");
 	if (world.refused_node)
 		push_log_entry(world.refused_node, VCS_LOG_REFUSED, "its table differs");
 	if (world.rejoined)
@@ -877,6 +880,10 @@ static void check_detects_running_fenced_node(void **state)
 	world.fence_succeeded = true;
 	vcsctl(&cmd_check, conf_path, "");
 	assert_output("ANOTHER HOST");
+	/* The success belongs to the fence of an earlier incarnation. */
+	world.pending[3] = 0xabd;
+	vcsctl(&cmd_check, conf_path, "");
+	assert_null(strstr(output, "ANOTHER HOST"));
 	remove_conf();
 }
 
@@ -930,6 +937,7 @@ static void check_reports_cluster_state(void **state)
 	assert_output("PDU; make sure that");
 	assert_output(remedy);
 	assert_output("can take a minute");
+	assert_null(strstr(output, "then run: "));
 	world.pending[3] = 0;
 	world.waiting_for = "stop:2";
 	assert_int_equal(vcsctl(&cmd_check, conf_path, ""), VCSCTL_ERROR);

@@ -57,6 +57,7 @@ static int reset(void **state)
 	json_decref(summary.cluster);
 	json_decref(summary.nodes);
 	json_decref(summary.fences);
+	json_decref(summary.log);
 	json_decref(summary.guest_list);
 	summary = (struct summary){ 0 };
 	return 0;
@@ -87,6 +88,33 @@ static void two_node_cluster_is_advised_to_complete_the_fence(void **state)
 	assert_shown("\"vcsctl fence confirm node2\"");
 	print_summary("{" MEMBER "'present_votes': 1, 'expected_votes': 3, 'quorum': 2}");
 	assert_null(strstr(output, "confirm"));
+}
+
+#define ONE_OF_THREE	"'nr_members': 2, 'present_votes': 1, 'expected_votes': 3, 'quorum': 2"
+
+static void fence_error_outlasts_the_quorum(void **state)
+{
+	summary.fences = parse("[{'nodeid': 2, 'fence_state': 'pending', 'actor': 1},"
+			       " {'nodeid': 3, 'fence_state': 'claimed', 'actor': 1}]");
+	summary.log = parse("[{'nodeid': 3, 'log_code': 'fence-failure', 'text': 'no login'},"
+			    " {'nodeid': 3, 'log_code': 'fence-attempt', 'text': 'cancelled'}]");
+	print_summary("{" MEMBER ONE_OF_THREE "}");
+	assert_shown("last attempt: no login\n");
+}
+
+static void fence_is_either_running_or_blocked(void **state)
+{
+	summary.fences = parse("[{'nodeid': 3, 'fence_state': 'claimed', 'actor': 1}]");
+	print_summary("{" MEMBER ONE_OF_THREE ", 'waiting_for': 'quorum'}");
+	assert_shown("; fencing is blocked until there is quorum\n");
+	assert_null(strstr(output, "is fencing it"));
+
+	/* A pre-quorum fence has a request although there is no quorum. */
+	json_object_set_new(json_array_get(summary.fences, 0), "request", json_integer(7));
+	print_summary("{" MEMBER ONE_OF_THREE ", 'waiting_for': 'quorum'}");
+	assert_shown("; node1 is fencing it\n");
+	assert_shown("; recovery is blocked until");
+	assert_null(strstr(output, "fencing is blocked"));
 }
 
 static void large_cluster_fits_on_one_screen(void **state)
@@ -193,6 +221,8 @@ int main(void)
 		cmocka_unit_test_teardown(outage_counts_only_reachable_votes, reset),
 		cmocka_unit_test_teardown(votes_that_contradict_the_state_are_not_shown, reset),
 		cmocka_unit_test_teardown(two_node_cluster_is_advised_to_complete_the_fence, reset),
+		cmocka_unit_test_teardown(fence_error_outlasts_the_quorum, reset),
+		cmocka_unit_test_teardown(fence_is_either_running_or_blocked, reset),
 		cmocka_unit_test_teardown(large_cluster_fits_on_one_screen, reset),
 		cmocka_unit_test_teardown(blocked_filesystem_is_never_cut_off, reset),
 		cmocka_unit_test_teardown(guests_are_counted_by_state, reset),

@@ -142,7 +142,7 @@ static void check_pending_fences(struct check *check)
 				     name);
 			continue;
 		}
-		attempt = vcsctl_last_fence_attempt(log, nodeid);
+		attempt = vcsctl_last_fence_outcome(log, fence);
 		last = vcs_json_str(attempt, "text");
 		check_report(check, CHECK_FAIL, check_node_label(check, nodeid),
 			     "recovery is blocked by a fence pending for %s%s%s; make sure that the node is powered off, then run \"vcsctl fence confirm %s %s\" (this command can take a minute or more)",

@@ -32,7 +32,7 @@ static void confirm_print_warning(struct vcsctl *ctl, const char *cluster, uint3
 				  const json_t *pending)
 {
 	json_t *log = vcsctl_dump(ctl, VCS_CMD_GET_LOG, cluster);
-	const char *result = vcs_json_str(vcsctl_last_fence_attempt(log, nodeid), "text");
+	const json_t *last = vcsctl_last_fence_outcome(log, json_array_get(pending, 0));
 	const json_t *fence;
 	size_t i;
 
@@ -40,7 +40,7 @@ static void confirm_print_warning(struct vcsctl *ctl, const char *cluster, uint3
 		node_label_with_id(ctl, cluster, nodeid));
 	json_array_foreach(pending, i, fence)
 		confirm_print_fence(fence);
-	fprintf(stderr, "  last result  %s\n\n", *result ? result : "none");
+	fprintf(stderr, "  last result  %s\n\n", last ? vcs_json_str(last, "text") : "none");
 	fprintf(stderr, "The cluster will treat %s as fenced and recover its data.\n"
 			"If the node is still running and can write, data will be LOST OR CORRUPTED.\n"
 			"Make sure that it is powered off, or has rebooted after a storage fence.\n"

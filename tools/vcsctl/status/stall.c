@@ -57,7 +57,7 @@ static const struct explanation {
 	{ "journals",
 	  "GFS2 is checking its journals after a node joined, left or failed, and replays them if needed",
 	  "wait; if all remaining nodes have GFS2 mounted read-only, reboot them", false },
-	{ "quorum", "recovery and fencing are blocked until there is quorum", "", false },
+	{ "quorum", "recovery is blocked until there is quorum", "", false },
 	{ "sync", "the members are exchanging their state, which requires quorum",
 	  "run \"vcsctl check\" to test the network", false },
 	{ "view", "this node has neither joined an existing cluster nor formed a new one",

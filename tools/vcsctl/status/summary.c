@@ -277,28 +277,54 @@ static const char *fence_method_status_text(const struct summary *s, const json_
 	return strcmp(state, "degraded") ? "ready" : "degraded";
 }
 
-static void print_pending_fence(const struct summary *s, const json_t *fence, bool with_result)
+/* Without quorum, only a pre-quorum fence runs, and the actor of any other fence is idle. */
+static void append_fence_activity(const struct summary *s, char *text, const json_t *fence)
 {
-	const json_t *last = vcsctl_last_fence_attempt(s->log, vcs_json_int(fence, "nodeid"));
+	uint32_t actor = vcs_json_int(fence, "actor");
+
+	if (!actor)
+		text_append(text, "; no member can fence it");
+	else if (vcs_json_true(s->cluster, "quorate") || vcs_json_int(fence, "request"))
+		text_append(text, "; %s is fencing it", node_label(s->ctl, cluster_name(s), actor));
+	else if (lacks_votes_for_quorum(s->cluster))
+		text_append(text, "; fencing is blocked until there is quorum");
+}
+
+static void print_pending_fence(const struct summary *s, const json_t *fence)
+{
 	char text[FIELD_MAX] = "", age[32];
 
 	text_append(text, "%s is NOT fenced yet, pending for %s", object_node_label(s, fence),
 		    age_text(vcs_json_int(fence, "since_ms"), age, sizeof(age)));
-	if (vcs_json_int(fence, "actor"))
-		text_append(text, "; %s is fencing it",
-			    node_label(s->ctl, cluster_name(s), vcs_json_int(fence, "actor")));
+	append_fence_activity(s, text, fence);
 	print_field(s, "", "%s", text);
-	/* Compare the incarnations, because the logged attempt may belong to an earlier fence. */
-	if (with_result && last &&
-	    json_equal(json_object_get(last, "incarnation"), json_object_get(fence, "incarnation")))
-		print_field(s, "", "last attempt: %s", vcs_json_str(last, "text"));
+}
+
+/* To save lines, only the first fence that has been attempted is shown with its outcome. */
+static void print_pending_fences(const struct summary *s)
+{
+	const json_t *fence, *outcome = NULL;
+	size_t i, nr = 0;
+
+	json_array_foreach(s->fences, i, fence) {
+		if (!fence_is_pending(fence) || (nr++ >= LINES_MAX && !s->verbose))
+			continue;
+		print_pending_fence(s, fence);
+		if (outcome && !s->verbose)
+			continue;
+		outcome = vcsctl_last_fence_outcome(s->log, fence);
+		if (outcome)
+			print_field(s, "", "last attempt: %s", vcs_json_str(outcome, "text"));
+	}
+	if (nr > LINES_MAX && !s->verbose)
+		print_field(s, "", "and %zu more; see \"vcsctl fence list\"", nr - LINES_MAX);
 }
 
 static void print_fencing(const struct summary *s)
 {
-	const json_t *method, *fence;
+	const json_t *method;
 	const char *detail;
-	size_t i, nr = 0;
+	size_t i;
 
 	if (!cluster_has_view(s->cluster))
 		return;
@@ -312,11 +338,7 @@ static void print_fencing(const struct summary *s)
 							  vcs_json_str(method, "method"),
 			    fence_method_status_text(s, method), *detail ? ": " : "", detail);
 	}
-	json_array_foreach(s->fences, i, fence)
-		if (fence_is_pending(fence) && (nr++ < LINES_MAX || s->verbose))
-			print_pending_fence(s, fence, nr == 1 || s->verbose);
-	if (nr > LINES_MAX && !s->verbose)
-		print_field(s, "", "and %zu more; see \"vcsctl fence list\"", nr - LINES_MAX);
+	print_pending_fences(s);
 }
 
 static void print_filesystem(const struct summary *s, const char *label, const json_t *fs)
