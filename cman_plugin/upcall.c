@@ -188,17 +188,12 @@ static void report_waiting(struct cman_engine *engine)
 {
 	const struct cman_action *action = &engine->action;
 	char reason[VCS_REASON_MAX + 1];
-	size_t len;
 
 	if (action->wait.reason == CMAN_FORM_REMOVED ||
 	    !format_mismatch(engine, reason, sizeof(reason))) {
 		spin_lock_bh(&engine->lock);
 		cman_wait_status_text(&engine->sm->config, &action->wait, reason, sizeof(reason));
 		spin_unlock_bh(&engine->lock);
-		len = strlen(reason);
-		if (action->wait.reason == CMAN_FORM_ALL)
-			scnprintf(reason + len, sizeof(reason) - len,
-				  "; if one is powered off: vcsctl fence confirm");
 	}
 	vcs_report_waiting(engine->cluster, reason);
 }

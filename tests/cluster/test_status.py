@@ -10,6 +10,9 @@ import pytest
 from stack import configuration, gfs2
 from stack.cluster import Cluster
 
+# So long that the age of a wait has two digits.
+OLD_WAIT_SECONDS = 10
+
 
 def show(node, arguments, expected_status=0):
     """Return the output of vcsctl on a terminal of 80 columns."""
@@ -66,6 +69,16 @@ def test_status_from_a_failure_to_the_loss_of_quorum(lab):
     assert node_states(first) == {'node1': 'online', 'node2': 'online', 'node3': 'failed'}
     assert re.search(r'^ 3  node3 ', show(first, 'fence list'), re.M)
     assert 'node1, node2, node3 (failed)' in show(first, 'listener list')
+
+    # The error of the fence agent remains visible without quorum, but nobody is fencing.
+    lab.sleep(OLD_WAIT_SECONDS)
+    lab.network.block_port(5440)
+    gfs2.wait_reported(first, 'status', 'waiting for +quorum')
+    output = assert_status(first, 'fencing is blocked until there is quorum', 'switch is broken',
+                           'node2 responds to ping', expected_status=6)
+    assert not re.search('is fencing it|fence confirm|node remove', output), output
+    assert re.search(r'waiting for quorum, for (\d+ ms|\d s)', output), output
+    lab.network.heal()
 
     lab.power.set_mode('normal')
     wait_states(first, 'member', 'member', 'fenced')
@@ -124,3 +137,29 @@ def test_status_and_log_while_a_node_leaves_and_rejoins(lab):
     first.fenced.kill()
     first.fenced.wait()
     assert_status(first, 'NOT ready: vcs-fenced is not running', '"systemctl start vcs-fenced"')
+
+
+@pytest.mark.lab(hosts=2, providers=['cman'])
+def test_only_a_silent_node_may_be_declared_off(lab):
+    cluster = Cluster(lab, two_node=True)
+    first = cluster[1]
+    configuration.name_nodes(lab)
+    lab.network.block_port(5440)
+    cluster.prepare()
+    cluster.parallel(lambda node: node.join())
+    gfs2.wait_reported(first, 'status', 'missing: 2')
+    output = assert_status(first, 'node2 responds to ping', 'closed UDP port', expected_status=6)
+    assert 'confirm' not in output
+
+    # Each node tries to fence the other.
+    lab.network.heal()
+    cluster.wait_members([1, 2])
+    gfs2.wait_reported(first, 'status', 'member, quorate')
+    lab.power.set_mode('failing')
+    lab.network.block_port(5440)
+    gfs2.wait_reported(first, 'status', 'last attempt')
+    output = assert_status(first, 'node2 is still running', 'switch is broken', expected_status=6)
+    assert not re.search('confirm|fencing is blocked', output), output
+
+    lab.hosts[2].kill()
+    assert_status(first, '"vcsctl fence confirm node2"', expected_status=6)

@@ -88,7 +88,7 @@ def test_node_does_not_join(lab):
         lab.sleep(5)
         diagnose(third, NO_JOIN, cause)
         if misleading:
-            output = third.try_run('vcsctl check; vcsctl status | grep -v "^  reason"', 120)[1]
+            output = third.try_run('vcsctl check; vcsctl status', 120)[1]
             assert not re.search(misleading, output), output
         stop_third()
 

@@ -711,24 +711,20 @@ static void up_distinguishes_configuration_errors(void **state)
 	remove_conf();
 }
 
-/* The simulated network path to node 2. */
+/* The simulated network path to the node with the highest ID, which is usually node 2. */
 static struct icmp_probe node_2;
 static int path_mtu;
 
 int __wrap_icmp_probe_nodes(const struct conf *conf, struct icmp_probe *nodes)
 {
-	if (conf->nr_nodes != 2)
+	struct icmp_probe *last = &nodes[conf->nr_nodes - 1];
+
+	if (conf->nr_nodes < 2)
 		return 0;
 	assert_int_equal(nodes[0].size, 0);
-	nodes[1].replied = node_2.replied && nodes[1].size &&
-			   nodes[1].size <= path_mtu;
-	nodes[1].clock_offset_ms = node_2.clock_offset_ms;
+	last->replied = node_2.replied && last->size && last->size <= path_mtu;
+	last->clock_offset_ms = node_2.clock_offset_ms;
 	return 0;
-}
-
-int __wrap_icmp_find_reachable(const struct conf_node *nodes, size_t nr)
-{
-	return node_2.replied;
 }
 
 /* Resolves "alpha" to the test's configuration file. */
@@ -877,6 +873,12 @@ static void check_detects_running_fenced_node(void **state)
 	world.pending[3] = 0xabc;
 	vcsctl(&cmd_check, conf_path, "");
 	assert_null(strstr(output, "ANOTHER HOST"));
+	assert_output("PDU; the node is still running; if fencing keeps failing");
+	assert_null(strstr(output, "then run \"vcsctl fence confirm"));
+	world.quorate = false;
+	vcsctl(&cmd_check, conf_path, "");
+	assert_output("correct the problems reported below for node 3");
+	assert_null(strstr(output, "node remove"));
 	world.fence_succeeded = true;
 	vcsctl(&cmd_check, conf_path, "");
 	assert_output("ANOTHER HOST");

@@ -90,6 +90,51 @@ static void two_node_cluster_is_advised_to_complete_the_fence(void **state)
 	assert_null(strstr(output, "confirm"));
 }
 
+static void set_peer(const char *fields)
+{
+	char nodes[256];
+
+	snprintf(nodes, sizeof(nodes),
+		 "[{'nodeid': 1, 'votes': 1, 'local': true}, {'nodeid': 2, 'votes': 1, %s}]",
+		 fields);
+	json_decref(summary.nodes);
+	summary.nodes = parse(nodes);
+}
+
+#define JOINING	"{'cluster': 'alpha', 'state': 'joining', 'waiting_for': 'view'}"
+
+static void running_node_is_never_declared_off(void **state)
+{
+	static const char *const clusters[] = {
+		JOINING,
+		"{" MEMBER "'present_votes': 1, 'expected_votes': 2, 'quorum': 1}",
+		"{" MEMBER "'present_votes': 1, 'expected_votes': 2, 'quorum': 2}",
+		"{" MEMBER "'quorate': true, 'waiting_for': 'fence:2'}",
+		"{" MEMBER "'quorate': true}",
+	};
+
+	summary.fences = parse("[{'nodeid': 2, 'fence_state': 'claimed'}]");
+	for (size_t i = 0; i < ARRAY_SIZE(clusters); i++) {
+		set_peer("'responds_to_ping': false");
+		print_summary(clusters[i]);
+		assert_true(strstr(output, "fence confirm") || strstr(output, "node remove"));
+		set_peer("'responds_to_ping': true");
+		print_summary(clusters[i]);
+		assert_shown("run \"vcsctl check\"");
+		assert_false(strstr(output, "fence confirm") || strstr(output, "node remove"));
+	}
+}
+
+static void cluster_packets_also_show_that_a_node_runs(void **state)
+{
+	set_peer("'node_state': 'member'");
+	print_summary("{" MEMBER "'quorate': true, 'waiting_for': 'fence:2'}");
+	assert_shown("node2 is still running");
+	set_peer("'responds_to_ping': false, 'reason': 'its nodelist differs'");
+	print_summary(JOINING);
+	assert_null(strstr(output, "fence confirm"));
+}
+
 #define ONE_OF_THREE	"'nr_members': 2, 'present_votes': 1, 'expected_votes': 3, 'quorum': 2"
 
 static void fence_error_outlasts_the_quorum(void **state)
@@ -221,6 +266,8 @@ int main(void)
 		cmocka_unit_test_teardown(outage_counts_only_reachable_votes, reset),
 		cmocka_unit_test_teardown(votes_that_contradict_the_state_are_not_shown, reset),
 		cmocka_unit_test_teardown(two_node_cluster_is_advised_to_complete_the_fence, reset),
+		cmocka_unit_test_teardown(running_node_is_never_declared_off, reset),
+		cmocka_unit_test_teardown(cluster_packets_also_show_that_a_node_runs, reset),
 		cmocka_unit_test_teardown(fence_error_outlasts_the_quorum, reset),
 		cmocka_unit_test_teardown(fence_is_either_running_or_blocked, reset),
 		cmocka_unit_test_teardown(large_cluster_fits_on_one_screen, reset),

@@ -2,7 +2,6 @@
 /* vcsctl check: membership, quorum, pending fences, stalls and the nodelist. */
 #include <unistd.h>
 #include "vcsctl/nodelist/nodelist.h"
-#include "vcsctl/probe.h"
 #include "vcsctl/status/status.h"
 #include "check.h"
 #include "exchange.h"
@@ -10,8 +9,6 @@
 /* A listener that has waited this long counts as stalled; a normal recovery is faster. */
 #define LISTENER_STALL_MS	10000
 #define RESAMPLE_SECONDS	1
-/* The start of the advice that cman appends to its reason while it waits for all nodes. */
-#define CONFIRM_ADVICE		"; if one is powered off"
 
 /* Report that this node is not a member: WARN if it may never have joined, otherwise FAIL. */
 static void check_report_not_joined(struct check *check, const json_t *cluster)
@@ -32,39 +29,59 @@ static void check_report_not_joined(struct check *check, const json_t *cluster)
 			     name);
 }
 
+/* Whether two nodes agree on everything that could make one refuse the other. */
+static bool digests_allow_join(const struct config_digest *a, const struct config_digest *b)
+{
+	return a->items[CONFIG_ITEM_OPTIONS] == b->items[CONFIG_ITEM_OPTIONS] &&
+	       a->items[CONFIG_ITEM_NODELIST] == b->items[CONFIG_ITEM_NODELIST] &&
+	       a->items[CONFIG_ITEM_KEY] == b->items[CONFIG_ITEM_KEY];
+}
+
 /*
- * The kernel suggests confirming a missing node as powered off. That is wrong for a node that
- * answers the configuration query, whose cluster packets are more likely blocked. If any node
- * answers, report @reason with better advice, and return true.
+ * If a missing node runs the cluster service with the same configuration, its cluster packets are
+ * probably blocked. If there is any such node, report @reason with that advice, and return true.
  */
 static bool check_report_running_nodes(struct check *check, const char *reason)
 {
-	char running[NODE_NAMES_SIZE] = "", silent[NODE_NAMES_SIZE] = "";
-	const char *advice = strstr(reason, CONFIRM_ADVICE);
+	char running[NODE_NAMES_SIZE] = "";
 	struct digest_exchange exchange;
 	const struct digest_peer *peer;
+	struct config_digest local;
 
-	if (!advice || !check->self)
+	if (!check->self)
 		return false;
+	config_digest_compute(&local, check->conf, true);
 	digest_exchange_init(&exchange, check->ctl->client, check->conf, check->self->nodeid);
 	if (digest_exchange_query(&exchange))
 		return false;
 	for (peer = exchange.peers; peer < exchange.peers + exchange.nr; peer++)
-		if (peer->nodeid != exchange.local)
-			check_append_node_name(check, peer->replied ? running : silent,
-					       peer->nodeid);
+		if (peer->replied && digests_allow_join(&local, &peer->digest))
+			check_append_node_name(check, running, peer->nodeid);
 	if (!*running)
 		return false;
 	check_report(check, CHECK_FAIL, "state",
-		     "joining: %.*s; vcs@%s is running on %s; if a running node is listed as missing, open UDP port %d on every node%s%s%s",
-		     (int)(advice - reason), reason, check->conf->cluster, running,
-		     check->self->port ?: conf_port(check->conf), *silent ? "; no reply from " : "",
-		     silent, *silent ? ": for a node that is off, see \"vcsctl fence confirm -h\"" :
-				       "");
+		     "joining: %s; vcs@%s is running on %s; if a running node is listed as missing, open UDP port %d on every node",
+		     reason, check->conf->cluster, running,
+		     check->self->port ?: conf_port(check->conf));
 	return true;
 }
 
-static void check_membership(struct check *check, const json_t *cluster)
+static void check_report_inquorate(struct check *check, const json_t *nodes)
+{
+	char running[NODE_NAMES_SIZE] = "";
+	const json_t *node;
+	size_t i;
+
+	json_array_foreach(nodes, i, node)
+		if (node_is_running(node) && !node_is_online(node))
+			check_append_node_name(check, running, vcs_json_int(node, "nodeid"));
+	check_report(check, CHECK_FAIL, "state", "NOT quorate, filesystems are blocked: %s; %s%s",
+		     cluster_reason(check->cluster),
+		     *running ? "correct the problems reported below for " : QUORUM_REMEDY,
+		     running);
+}
+
+static void check_membership(struct check *check, const json_t *cluster, const json_t *nodes)
 {
 	const char *reason = cluster_reason(cluster);
 	int nr = vcs_json_int(cluster, "nr_members");
@@ -82,8 +99,7 @@ static void check_membership(struct check *check, const json_t *cluster)
 			     vcs_json_str(cluster, "state"), *reason ? ": " : "", reason,
 			     check->conf->cluster);
 	else if (!vcs_json_true(cluster, "quorate"))
-		check_report(check, CHECK_FAIL, "state",
-			     "NOT quorate, filesystems are blocked: %s; " QUORUM_REMEDY, reason);
+		check_report_inquorate(check, nodes);
 	else if (votes <= vcs_json_int(cluster, "quorum") &&
 		 votes < vcs_json_int(cluster, "expected_votes"))
 		check_report(check, CHECK_WARN, "state",
@@ -117,44 +133,46 @@ static void check_nonvoting_members(struct check *check, const json_t *cluster)
 	json_decref(members);
 }
 
-static bool replies_to_ping(const struct conf *conf, uint32_t nodeid)
+static void check_report_pending_fence(struct check *check, const json_t *fence, const json_t *log,
+				       const json_t *node)
 {
-	const struct conf_node *node = conf_node(conf, nodeid);
+	const json_t *outcome = vcsctl_last_fence_outcome(log, fence);
+	uint32_t nodeid = vcs_json_int(fence, "nodeid");
+	const char *label = check_node_label(check, nodeid);
+	char age[32], remedy[STALL_TEXT_MAX];
 
-	return node && icmp_find_reachable(node, 1) > 0;
+	if (node_is_running(node))
+		snprintf(remedy, sizeof(remedy), "the node is still running; " RUNNING_NODE_REMEDY,
+			 label);
+	else
+		snprintf(remedy, sizeof(remedy),
+			 "make sure that the node is powered off, then run \"vcsctl fence confirm %s %s\" (this command can take a minute or more)",
+			 check->conf->cluster, check_node_arg(check, nodeid));
+	check_report(check, CHECK_FAIL, label,
+		     "recovery is blocked by a fence pending for %s%s%s; %s",
+		     age_text(vcs_json_int(fence, "since_ms"), age, sizeof(age)),
+		     outcome ? ": " : "", vcs_json_str(outcome, "text"), remedy);
+	if (!strcmp(vcs_json_str(outcome, "log_code"), "fence-success") && node_is_running(node))
+		check_report(check, CHECK_FAIL, label,
+			     "is running although its fence agent reported success; unless the node has rebooted, the agent fenced ANOTHER HOST; correct the device address or plug in fence.conf");
 }
 
-static void check_pending_fences(struct check *check)
+static void check_pending_fences(struct check *check, const json_t *fences, const json_t *log,
+				 const json_t *nodes)
 {
-	const char *name = check->conf->cluster, *last;
-	json_t *fences = vcsctl_pending_fences(check->ctl, name, 0);
-	json_t *log = vcsctl_dump(check->ctl, VCS_CMD_GET_LOG, name);
-	char age[32];
-	const json_t *fence, *attempt;
+	const json_t *fence;
 	uint32_t nodeid;
 	size_t i;
 
 	json_array_foreach(fences, i, fence) {
 		nodeid = vcs_json_int(fence, "nodeid");
-		if (!fence_is_pending(fence)) {
+		if (fence_is_pending(fence))
+			check_report_pending_fence(check, fence, log, nodes_find(nodes, nodeid));
+		else
 			check_report(check, CHECK_WARN, check_node_label(check, nodeid),
 				     "is storage-fenced, but may still be running; reboot it, and see \"vcsctl log %s\" for whether it can then rejoin",
-				     name);
-			continue;
-		}
-		attempt = vcsctl_last_fence_outcome(log, fence);
-		last = vcs_json_str(attempt, "text");
-		check_report(check, CHECK_FAIL, check_node_label(check, nodeid),
-			     "recovery is blocked by a fence pending for %s%s%s; make sure that the node is powered off, then run \"vcsctl fence confirm %s %s\" (this command can take a minute or more)",
-			     age_text(vcs_json_int(fence, "since_ms"), age, sizeof(age)),
-			     *last ? ": " : "", last, name, check_node_arg(check, nodeid));
-		if (!strcmp(vcs_json_str(attempt, "log_code"), "fence-success") &&
-		    replies_to_ping(check->conf, nodeid))
-			check_report(check, CHECK_FAIL, check_node_label(check, nodeid),
-				     "responds to ping although its fence agent reported success; unless the node has rebooted, the agent fenced ANOTHER HOST; correct the device address or plug in fence.conf");
+				     check->conf->cluster);
 	}
-	json_decref(log);
-	json_decref(fences);
 }
 
 /* Returns true if the wait cause @cause is already reported by a more specific check. */
@@ -241,8 +259,8 @@ static void check_nodelist(struct check *check)
 
 void check_state(struct check *check)
 {
+	json_t *cluster, *fences, *log, *nodes;
 	struct vcs_error e;
-	json_t *cluster;
 
 	/* If the module is missing, return silently, because check_host() reports that. */
 	if (!check->ctl->client && vcs_client_open(&check->ctl->client, &e))
@@ -254,10 +272,18 @@ void check_state(struct check *check)
 		return;
 	}
 	check->cluster = cluster;
-	check_membership(check, cluster);
+	fences = vcsctl_pending_fences(check->ctl, check->conf->cluster, 0);
+	log = vcsctl_dump(check->ctl, VCS_CMD_GET_LOG, check->conf->cluster);
+	nodes = nodes_collect(check->ctl, cluster, log, fences);
+	if (json_array_size(fences) || is_inquorate_member(cluster))
+		nodes_ping_missing(nodes);
+	check_membership(check, cluster, nodes);
 	check_nonvoting_members(check, cluster);
-	check_pending_fences(check);
+	check_pending_fences(check, fences, log, nodes);
 	if (!check_stalled_listeners(check))
 		check_stall(check);
 	check_nodelist(check);
+	json_decref(nodes);
+	json_decref(log);
+	json_decref(fences);
 }

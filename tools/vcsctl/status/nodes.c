@@ -4,11 +4,13 @@
  * the view. The other nodes come from the nodelist, and their state from the fences and the log.
  */
 #include <arpa/inet.h>
+#include <ifaddrs.h>
 #include <inttypes.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include "vcsctl/node_name.h"
 #include "vcsctl/nodelist/nodelist.h"
+#include "vcsctl/probe.h"
 #include "status.h"
 
 json_t *nodes_find(const json_t *nodes, uint32_t nodeid)
@@ -228,6 +230,63 @@ json_t *nodes_collect(struct vcsctl *ctl, const json_t *cluster, const json_t *l
 			node_set_absent_state(node, cluster, log, fences);
 	}
 	return nodes;
+}
+
+static bool host_has_address(const struct conf_node *node)
+{
+	struct ifaddrs *all, *entry;
+	bool found = false;
+
+	if (getifaddrs(&all))
+		return false;
+	for (entry = all; entry; entry = entry->ifa_next) {
+		const struct sockaddr_in6 *in6 = (void *)entry->ifa_addr;
+		const struct sockaddr_in *in = (void *)entry->ifa_addr;
+
+		if (!in || in->sin_family != node->family)
+			continue;
+		if (node->family == AF_INET)
+			found |= !memcmp(&in->sin_addr, &node->addr, sizeof(in->sin_addr));
+		else
+			found |= IN6_ARE_ADDR_EQUAL(&in6->sin6_addr, &node->addr);
+	}
+	freeifaddrs(all);
+	return found;
+}
+
+/*
+ * Set the address of @target to that of @node. Returns false if @node has none, or is this host.
+ * The address is compared because the kernel does not report the local ID before the first view.
+ */
+static bool ping_target_init(struct conf_node *target, const json_t *node)
+{
+	const char *address = vcs_json_str(node, "address");
+
+	target->family = strchr(address, ':') ? AF_INET6 : AF_INET;
+	return inet_pton(target->family, address, &target->addr) == 1 && !host_has_address(target);
+}
+
+void nodes_ping_missing(json_t *nodes)
+{
+	struct conf targets = { .nr_nodes = json_array_size(nodes) };
+	struct icmp_probe *probes = calloc(targets.nr_nodes + 1, sizeof(*probes));
+	json_t *node;
+	size_t i;
+
+	targets.nodes = calloc(targets.nr_nodes + 1, sizeof(*targets.nodes));
+	if (!probes || !targets.nodes)
+		exit(vcsctl_fail(VCSCTL_ERROR, "out of memory"));
+	json_array_foreach(nodes, i, node)
+		if (!vcs_json_true(node, "local") && !node_is_online(node) &&
+		    ping_target_init(&targets.nodes[i], node))
+			probes[i].size = ICMP_PING_BYTES;
+	if (!icmp_probe_nodes(&targets, probes))
+		json_array_foreach(nodes, i, node)
+			if (probes[i].size)
+				json_object_set_new(node, "responds_to_ping",
+						    json_boolean(probes[i].replied));
+	free(targets.nodes);
+	free(probes);
 }
 
 /* Returns the node's fence state as a message suffix, or "" if it did not need fencing. */

@@ -125,6 +125,18 @@ static void summary_collect_guests(struct summary *s, const json_t *listeners)
 	}
 }
 
+/* Whether the cluster is held up by a missing node, which the administrator might declare off. */
+static bool summary_waits_for_node(const struct summary *s)
+{
+	const json_t *fence;
+	size_t i;
+
+	json_array_foreach(s->fences, i, fence)
+		if (fence_is_pending(fence))
+			return true;
+	return cluster_in_state(s->cluster, "joining") || is_inquorate_member(s->cluster);
+}
+
 /* Add derived fields, such as "filesystems", to @cluster. Print it unless --json was given. */
 static void status_show(struct vcsctl *ctl, json_t *cluster, bool verbose)
 {
@@ -152,6 +164,8 @@ static void status_show(struct vcsctl *ctl, json_t *cluster, bool verbose)
 		s.fence_daemon = fence_daemon_state();
 		s.dlmd_missing = dlmd_is_missing(cluster);
 		summary_collect_guests(&s, listeners);
+		if (summary_waits_for_node(&s))
+			nodes_ping_missing(s.nodes);
 		summary_print(&s);
 	}
 	json_decref(s.guest_list);

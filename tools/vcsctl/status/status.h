@@ -8,6 +8,10 @@
 #define QUORUM_REMEDY \
 	"bring the missing nodes back or, if they are permanently lost, see \"vcsctl node remove -h\""
 
+/* The remedy for a pending fence of a running node. Its argument is the name of the node. */
+#define RUNNING_NODE_REMEDY \
+	"if fencing keeps failing, power off %s by hand, then run \"vcsctl status\" again"
+
 /* Displayed as the state of a cluster that is configured, but unknown to the kernel. */
 #define STATE_NOT_JOINED "not joined"
 
@@ -15,6 +19,11 @@ static inline bool cluster_has_view(const json_t *cluster)
 {
 	return vcs_json_int(cluster, "nr_members") && !cluster_in_state(cluster, "evicted") &&
 	       !cluster_in_state(cluster, "left");
+}
+
+static inline bool is_inquorate_member(const json_t *cluster)
+{
+	return cluster_in_state(cluster, "member") && !vcs_json_true(cluster, "quorate");
 }
 
 static inline bool fence_is_pending(const json_t *fence)
@@ -29,6 +38,12 @@ static inline bool node_is_online(const json_t *node)
 	return !strcmp(vcs_json_str(node, "node_state"), "member");
 }
 
+/* Whether there is evidence that @node runs. No message may suggest declaring such a node off. */
+static inline bool node_is_running(const json_t *node)
+{
+	return node_is_online(node) || vcs_json_true(node, "responds_to_ping");
+}
+
 /*
  * Returns all known nodes of @cluster, sorted by ID, as printed by "vcsctl node list --json". @log
  * and @fences are the cluster's dumps, and may be NULL.
@@ -37,6 +52,11 @@ json_t *nodes_collect(struct vcsctl *ctl, const json_t *cluster, const json_t *l
 		      const json_t *fences);
 /* Returns the first object in @nodes whose "nodeid" is @nodeid, or NULL. */
 json_t *nodes_find(const json_t *nodes, uint32_t nodeid);
+/*
+ * Ping each of @nodes that is neither local nor online, and set its "responds_to_ping". The key is
+ * not set if the node cannot be pinged, as without root. Takes a second if a node is silent.
+ */
+void nodes_ping_missing(json_t *nodes);
 /* Returns "failed", "fenced", "storage-fenced" or "offline" for a node that is not in the view. */
 const char *absent_node_state(const json_t *log, const json_t *fences, uint32_t nodeid);
 

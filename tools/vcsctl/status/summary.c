@@ -96,11 +96,6 @@ static const char *format_event_time(const json_t *object, char text[48])
 	return text;
 }
 
-static bool is_inquorate_member(const json_t *c)
-{
-	return cluster_in_state(c, "member") && !vcs_json_true(c, "quorate");
-}
-
 /* Whether the online nodes have fewer votes than quorum requires. */
 static bool lacks_votes_for_quorum(const json_t *c)
 {
@@ -458,6 +453,21 @@ static bool advise_rejoin(const struct summary *s, char *text)
 	return true;
 }
 
+static bool advise_on_cause(const struct summary *s, const char *cause, char *text)
+{
+	const json_t *node = NULL;
+	unsigned int nodeid;
+
+	if (sscanf(cause, "fence:%u", &nodeid) == 1)
+		node = nodes_find(s->nodes, nodeid);
+	if (!node_is_running(node))
+		return *stall_remedy(s->ctl, cluster_name(s), cause, text);
+	text_append(text,
+		    "%s is still running; run \"vcsctl check\" to test the network and the fence devices; "
+		    RUNNING_NODE_REMEDY, object_node_label(s, node), object_node_label(s, node));
+	return true;
+}
+
 static bool advise_on_pending_fence(const struct summary *s, char *text)
 {
 	const json_t *fence;
@@ -467,9 +477,83 @@ static bool advise_on_pending_fence(const struct summary *s, char *text)
 	json_array_foreach(s->fences, i, fence) {
 		snprintf(cause, sizeof(cause), "fence:%" PRId64, vcs_json_int(fence, "nodeid"));
 		if (fence_is_pending(fence))
-			return *stall_remedy(s->ctl, cluster_name(s), cause, text);
+			return advise_on_cause(s, cause, text);
 	}
 	return false;
+}
+
+/* Returns the IDs of the nodes that were pinged, with the result @responded. */
+static json_t *pinged_nodes(const struct summary *s, bool responded)
+{
+	json_t *ids = json_array(), *node;
+	size_t i;
+
+	json_array_foreach(s->nodes, i, node)
+		if (json_equal(json_object_get(node, "responds_to_ping"), json_boolean(responded)))
+			json_array_append(ids, json_object_get(node, "nodeid"));
+	return ids;
+}
+
+static bool advise_on_running_nodes(const struct summary *s, char *text)
+{
+	json_t *ids = pinged_nodes(s, true);
+	size_t nr = json_array_size(ids);
+
+	append_node_names(s, text, ids);
+	json_decref(ids);
+	if (nr)
+		text_append(text,
+			    " respond%s to ping; run \"vcsctl check\" to look for a stopped cluster service or a closed UDP port",
+			    nr == 1 ? "s" : "");
+	return nr;
+}
+
+/*
+ * Whether the cluster could form once the nodes in @silent are declared off. A node that was
+ * refused has sent packets, so it may be running behind a firewall that drops ping.
+ */
+static bool may_start_without(const struct summary *s, const json_t *silent)
+{
+	int64_t margin = 0;
+	const json_t *node, *id;
+	size_t i;
+
+	json_array_foreach(s->nodes, i, node)
+		margin += vcs_json_int(node, "votes");
+	json_array_foreach(silent, i, id) {
+		node = nodes_find(s->nodes, json_integer_value(id));
+		if (*vcs_json_str(node, "reason"))
+			return false;
+		margin -= 2 * vcs_json_int(node, "votes");
+	}
+	return margin > 0 || json_array_size(s->nodes) == 2;
+}
+
+static bool advise_on_silent_nodes(const struct summary *s, char *text)
+{
+	json_t *ids = pinged_nodes(s, false);
+	size_t nr = json_array_size(ids);
+
+	append_node_names(s, text, ids);
+	if (nr)
+		text_append(text, " %s not respond to ping; boot %s, or run \"vcsctl check\"",
+			    nr == 1 ? "does" : "do", nr == 1 ? "it" : "them");
+	if (nr && may_start_without(s, ids))
+		text_append(text,
+			    "; to start without a node that is powered off, see \"vcsctl fence confirm -h\"");
+	json_decref(ids);
+	return nr;
+}
+
+/* An inquorate two-node cluster may have enough votes, and be waiting only for a fence. */
+static void advise_on_quorum(const struct summary *s, char *text)
+{
+	if (!lacks_votes_for_quorum(s->cluster) && advise_on_pending_fence(s, text))
+		return;
+	if (strcmp(vcs_json_str(s->cluster, "provider"), "cman"))
+		text_append(text, "bring the missing nodes back; see \"corosync-quorumtool\"");
+	else if (!advise_on_running_nodes(s, text))
+		text_append(text, QUORUM_REMEDY);
 }
 
 static bool advise_start_fence_daemon(const struct summary *s, char *text)
@@ -519,15 +603,12 @@ static void advise_next_step(const struct summary *s, char *text)
 
 	if (advise_rejoin(s, text))
 		return;
-	/* An inquorate two-node cluster may have enough votes, and be waiting only for a fence. */
-	if (is_inquorate_member(c) &&
-	    (lacks_votes_for_quorum(c) || !advise_on_pending_fence(s, text)))
-		text_append(text, "%s",
-			    strcmp(vcs_json_str(c, "provider"), "cman") ?
-				    "bring the missing nodes back; see \"corosync-quorumtool\"" :
-				    QUORUM_REMEDY);
-	if (*text || *stall_remedy(s->ctl, cluster_name(s), cause, text) ||
-	    !cluster_in_state(c, "member"))
+	if (cluster_in_state(c, "joining") &&
+	    (advise_on_silent_nodes(s, text) || advise_on_running_nodes(s, text)))
+		return;
+	if (is_inquorate_member(c))
+		advise_on_quorum(s, text);
+	if (*text || advise_on_cause(s, cause, text) || !cluster_in_state(c, "member"))
 		return;
 	if (!advise_on_pending_fence(s, text) && !advise_start_fence_daemon(s, text) &&
 	    !advise_start_dlmd(s, text))

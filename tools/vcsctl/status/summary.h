@@ -15,7 +15,7 @@ enum fence_daemon_state {
 struct summary {
 	struct vcsctl *ctl;	/* used only to look up node names */
 	json_t *cluster;
-	json_t *nodes;		/* from nodes_collect() */
+	json_t *nodes;		/* from nodes_collect() and nodes_ping_missing() */
 	json_t *log;
 	json_t *fences;
 	json_t *fence_methods;
