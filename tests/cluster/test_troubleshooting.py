@@ -98,6 +98,8 @@ def test_node_does_not_join(lab):
     diagnose(first, 'The configuration differs between nodes',
              f'FAIL node2 {FENCE_CONF} has different fence devices')
     configuration.install(second, files)
+    second.run('date -s @$(($(date +%s) + 3630))')
+    diagnose(first, 'A clock is wrong', 'FAIL clock the clock of node2 is 1 h 0 min ahead')
     stop_third()
 
     third.put(KEY, 'a1' * 32, 0o600)

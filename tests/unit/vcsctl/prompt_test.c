@@ -818,7 +818,7 @@ static void check_probes_other_nodes(void **state)
 	assert_int_equal(vcsctl(&cmd_check, conf_path, ""), VCSCTL_ERROR);
 	assert_output("OK    node 2    127.0.0.2 is reachable, MTU 65535");
 	assert_output("FAIL  clock     the clock of node 2 is 1 h 0 min ahead of the local clock");
-	assert_output("the local clock, ignoring the date");
+	assert_output("the local clock; synchronize both with chrony");
 	node_2.clock_offset_ms = -1999;
 	path_mtu = 1500;
 	assert_int_equal(vcsctl(&cmd_check, conf_path, ""), VCSCTL_ERROR);

@@ -137,7 +137,7 @@ static void check_clock_offset(struct check *check, const char *name, int32_t of
 	if (offset_ms == ICMP_NO_TIME || abs(offset_ms) < CLOCK_SKEW_MAX_MS)
 		return;
 	check_report(check, CHECK_FAIL, "clock",
-		     "the clock of %s is %s %s the local clock, ignoring the date; synchronize both with chrony",
+		     "the clock of %s is %s %s the local clock; synchronize both with chrony",
 		     name, age_text(abs(offset_ms), text, sizeof(text)),
 		     offset_ms < 0 ? "behind" : "ahead of");
 }
