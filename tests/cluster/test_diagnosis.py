@@ -87,8 +87,8 @@ def run_fence_tests(lab, files):
 
     first, second, third = lab.hosts.values()
     fence_test = first.spawn('exec vcsctl fence test lab node3 --yes', 'fence-test')
-    lab.wait_for('Stop everything that uses the cluster on node3', 1, 'fence-test')
-    third.start('exec vcsctl cluster down lab')
+    lab.wait_for('Run "vcsctl node drain" on node3', 1, 'fence-test')
+    third.start('exec vcsctl node drain')
     assert 'only node3 stopped responding' in fence_test.result(300)
     assert_check_reports(
         first, 'OK    node3     fence device: ok, the node is on; last tested on 20',

@@ -554,8 +554,8 @@ static int target_unmount(const struct fence_test *test)
 	if (!remote_run(test->node, false, UNMOUNT))
 		return VCSCTL_OK;
 	return vcsctl_fail(VCSCTL_ERROR,
-			   "%s cannot unmount its filesystems; stop the processes that use GFS2 on it",
-			   test->label);
+			   "%s cannot unmount its filesystems; move its guests away with \"systemctl stop vcs-guestd@%s\" there, and stop the other processes that use GFS2",
+			   test->label, test->cluster);
 }
 
 /* Make the target leave cleanly, so that it loses no data and the cluster does not fence it. */
@@ -572,7 +572,7 @@ static int target_leave(const struct fence_test *test)
 		printf("running on %s, using ssh: %s\n", test->label, command);
 		if (remote_run(test->node, false, command))
 			fprintf(stderr,
-				"The command failed. Stop everything that uses the cluster on %s, and run the command there manually. The test continues once the node has left; press Ctrl-C to abort.\n",
+				"The command failed. Run \"vcsctl node drain\" on %s, which also migrates its guests. The test continues once the node has left; press Ctrl-C to abort.\n",
 				test->label);
 	}
 	while (vcsctl_is_member(test->ctl, test->cluster, nodeid))
