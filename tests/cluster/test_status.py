@@ -9,6 +9,7 @@ import pytest
 
 from stack import configuration, gfs2
 from stack.cluster import Cluster
+from stack.debian import guide
 
 # So long that the age of a wait has two digits.
 OLD_WAIT_SECONDS = 10
@@ -124,6 +125,10 @@ def test_status_and_log_while_a_node_leaves_and_rejoins(lab):
     assert_status(first, '2 of 3 votes present', 'node3 (offline): left cleanly')
     assert node_states(first) == {'node1': 'online', 'node2': 'online', 'node3': 'offline'}
     assert_status(third, 'lab: left', '"systemctl start vcs@lab"', expected_status=3)
+    third.host.put('/etc/fstab', '/dev/shared /srv gfs2 noatime 0 0\n')
+    blocks = guide('admin/maintenance.rst', 'Returning a drained node to service without a reboot')
+    rejoin = [f'"{command.replace("alpha", "lab")}"' for block in blocks for command in block]
+    assert re.findall('"[^"]+"', assert_status(third, expected_status=3)) == rejoin
     assert node_states(third) == {'node1': 'unknown', 'node2': 'unknown', 'node3': 'offline'}
     print(*(event.text for event in lab.events.find('', 1, 'readable')), sep='\n')
 

@@ -14,6 +14,7 @@
 static void check_report_not_joined(struct check *check, const json_t *cluster)
 {
 	const char *name = check->conf->cluster;
+	char remedy[STALL_TEXT_MAX];
 
 	if (vcs_json_int(cluster, "error"))
 		check_report(check, CHECK_FAIL, "state",
@@ -21,8 +22,8 @@ static void check_report_not_joined(struct check *check, const json_t *cluster)
 			     vcs_json_str(cluster, "reason"), name);
 	else if (cluster)
 		check_report(check, CHECK_FAIL, "state",
-			     "this node has left the cluster; to rejoin, run \"systemctl start vcs@%s\", then mount its filesystems and start vcs-guestd, if used",
-			     name);
+			     "this node has left the cluster; to rejoin, %s",
+			     rejoin_remedy(name, remedy));
 	else
 		check_report(check, CHECK_WARN, "state",
 			     "this node is not in the cluster; run \"systemctl enable --now vcs@%s\"",

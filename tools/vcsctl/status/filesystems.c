@@ -108,6 +108,17 @@ static bool fstab_has_clustered_gfs2(void)
 	return found;
 }
 
+const char *rejoin_remedy(const char *cluster, char text[STALL_TEXT_MAX])
+{
+	if (fstab_has_clustered_gfs2())
+		snprintf(text, STALL_TEXT_MAX,
+			 "run \"systemctl start vcs@%s vcs-dlmd@%s\", \"mount -a -t gfs2\" and, if this host runs guests, \"systemctl start vcs-guestd@%s\"",
+			 cluster, cluster, cluster);
+	else
+		snprintf(text, STALL_TEXT_MAX, "run \"systemctl start vcs@%s\"", cluster);
+	return text;
+}
+
 /* Returns false if in doubt, as when the caller is not allowed to connect. */
 static bool dlmd_is_stopped(void)
 {

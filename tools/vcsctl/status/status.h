@@ -106,6 +106,8 @@ const char *stall_explain(struct vcsctl *ctl, const char *cluster, const char *c
 /* Write the remedy for @cause to @text, or "" if none is known. Returns @text. */
 const char *stall_remedy(struct vcsctl *ctl, const char *cluster, const char *cause,
 			 char text[STALL_TEXT_MAX]);
+/* Write the commands that return this node to service after a leave to @text. Returns @text. */
+const char *rejoin_remedy(const char *cluster, char text[STALL_TEXT_MAX]);
 /* Like stall_explain(), but also appends the remedy. */
 const char *stall_describe(struct vcsctl *ctl, const char *cluster, const char *cause,
 			   int64_t age_ms, char text[STALL_TEXT_MAX]);

@@ -434,6 +434,7 @@ static bool advise_rejoin(const struct summary *s, char *text)
 {
 	const json_t *c = s->cluster;
 	bool evicted = cluster_in_state(c, "evicted"), failed = evicted || vcs_json_int(c, "error");
+	char remedy[STALL_TEXT_MAX];
 
 	if (!evicted && !cluster_in_state(c, "left") && !cluster_in_state(c, STATE_NOT_JOINED))
 		return false;
@@ -443,13 +444,12 @@ static bool advise_rejoin(const struct summary *s, char *text)
 	if (evicted)
 		text_append(text,
 			    "stop the services and filesystems shown by \"vcsctl listener list\", then ");
-	if (s->configured)
-		text_append(text, "run \"systemctl %s vcs@%s\"", failed ? "restart" : "start",
-			    cluster_name(s));
-	else
+	if (!s->configured)
 		text_append(text, "repeat the \"vcsctl cluster join\" command");
-	if (s->configured && !failed)
-		text_append(text, ", then mount the filesystems and start vcs-guestd, if used");
+	else if (failed)
+		text_append(text, "run \"systemctl restart vcs@%s\"", cluster_name(s));
+	else
+		text_append(text, "%s", rejoin_remedy(cluster_name(s), remedy));
 	return true;
 }
 
