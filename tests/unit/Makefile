@@ -52,10 +52,13 @@ $(netlink_tests): mocked += send recvfrom
 $(unit)/fenced/agent_test: mocked += kill distrust_lookup
 $(unit)/fenced/config_test: mocked += lstat
 $(unit)/fenced/request_test: mocked += syslog distrust_exchange
+$(unit)/vcsctl/exchange_test: mocked += tagged_ping_send
 $(unit)/vcsctl/journal_activity_test: mocked += glob poll disk_open layout_read \
 	layout_open_journal layout_map_block
 $(unit)/vcsctl/journals_test: mocked += glob fopen stat fsopen fsconfig \
 	fsmount disk_open vcsctl_fail
+$(unit)/vcsctl/log_test: mocked += vcsctl_subscribe vcsctl_dump vcsctl_try_dump \
+	vcsctl_get_cluster vcsctl_fail vcsctl_fail_error poll vcs_client_fd vcs_client_dispatch
 $(unit)/vcsctl/monitor_test: mocked += vcsctl_subscribe vcsctl_try_subscribe \
 	vcsctl_try_dump poll vcs_client_close vcs_client_fd vcs_client_dispatch \
 	vcs_watch_open vcs_watch_fd vcs_watch_present vcs_watch_dispatch

@@ -258,25 +258,36 @@ static void test_local_drop_is_a_stall(void **state)
 	close(fd);
 }
 
-static void test_only_connects_to_the_departed_peer_are_aborted(void **state)
+static void assert_only_connects_to_peer_are_aborted(const char *local, const char *peer)
 {
-	struct sockaddr_storage to = address(PEER, REACH_PORT), other = address(LOCAL, 0);
-	int fd = socket(AF_INET, SOCK_STREAM | SOCK_NONBLOCK, 0), established;
+	struct sockaddr_storage to = address(peer, REACH_PORT), other = address(local, 0);
+	int fd = socket(to.ss_family, SOCK_STREAM | SOCK_NONBLOCK, 0);
+	int established = socket(to.ss_family, SOCK_STREAM, 0);
 	struct tcp_conn conns[3];
 
-	listen_on_peer(PEER);
-	established = connect_to_peer();
-	run_in(peer_ns, "ip rule add pref 5 ipproto tcp sport 21064 blackhole");
+	listen_on_peer(peer);
+	assert_int_equal(connect(established, (struct sockaddr *)&to, sizeof(to)), 0);
+	run_in(peer_ns, "for v in 4 6; do ip -$v rule add pref 5 ipproto tcp blackhole; done");
 	assert_int_equal(connect(fd, (struct sockaddr *)&to, sizeof(to)), -1);
 	tcp_abort_connects(&other);
-	assert_int_equal(tcp_conns_dump(AF_INET, conns, 3), 2);
+	assert_int_equal(tcp_conns_dump(to.ss_family, conns, 3), 2);
 	tcp_abort_connects(&to);
-	assert_int_equal(tcp_conns_dump(AF_INET, conns, 3), 1);
+	assert_int_equal(tcp_conns_dump(to.ss_family, conns, 3), 1);
 	assert_true(conns[0].used_for_tx);
-	run_in(peer_ns, "ip rule del pref 5");
+	run_in(peer_ns, "ip -4 rule del pref 5 && ip -6 rule del pref 5");
 	assert_int_equal(tcp_conn_reset(conns), 0);
 	close(established);
 	close(fd);
+}
+
+static void test_only_connects_to_the_departed_peer_are_aborted(void **state)
+{
+	assert_only_connects_to_peer_are_aborted(LOCAL, PEER);
+}
+
+static void test_ipv6_connects_are_aborted(void **state)
+{
+	assert_only_connects_to_peer_are_aborted(LOCAL6, PEER6);
 }
 
 static void test_reconnect_trigger_sends_reset(void **state)
@@ -613,6 +624,7 @@ int main(void)
 		cmocka_unit_test_teardown(test_local_drop_is_a_stall, stop_listening),
 		cmocka_unit_test_teardown(test_only_connects_to_the_departed_peer_are_aborted,
 					  stop_listening),
+		cmocka_unit_test_teardown(test_ipv6_connects_are_aborted, stop_listening),
 		cmocka_unit_test_teardown(test_reconnect_trigger_sends_reset, stop_listening),
 		cmocka_unit_test_teardown(test_full_connection_is_not_reset, stop_listening),
 		cmocka_unit_test_teardown(test_connection_is_missing, stop_listening),

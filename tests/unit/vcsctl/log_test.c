@@ -1,5 +1,7 @@
 // SPDX-License-Identifier: GPL-2.0-only
 /* "vcsctl log": the argument of --since, dates, and following the log. */
+#include <errno.h>
+#include <poll.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include "vcsctl/status/log.h"
@@ -87,6 +89,105 @@ static void follower_starts_again_with_a_new_log(void **state)
 	assert_non_null(strstr(read_dump(&reader, "123", NOON + 20), "12:00:21"));
 }
 
+void __wrap_vcsctl_subscribe(struct vcsctl *ctl)
+{
+}
+
+json_t *__wrap_vcsctl_dump(struct vcsctl *ctl, enum vcs_cmd cmd, const char *cluster)
+{
+	return json_array();
+}
+
+json_t *__wrap_vcsctl_get_cluster(struct vcsctl *ctl, const char *cluster, struct vcs_error *e)
+{
+	return json_object();
+}
+
+json_t *__wrap_vcsctl_try_dump(struct vcsctl *ctl, enum vcs_cmd cmd, const char *cluster,
+			       struct vcs_error *e)
+{
+	e->err = mock_type(int);
+	return e->err ? NULL : json_pack("[{s:i}]", "log_seq", 1);
+}
+
+int __wrap_vcs_client_fd(struct vcs_client *client)
+{
+	return -1;
+}
+
+int __wrap_poll(struct pollfd *fds, nfds_t nr, int timeout_ms)
+{
+	return 1;
+}
+
+int __wrap_vcs_client_dispatch(struct vcs_client *client, void *handler, void *arg)
+{
+	return -mock_type(int);
+}
+
+int __wrap_vcsctl_fail(enum vcsctl_exit code, const char *fmt, ...)
+{
+	snprintf(output, sizeof(output), "%s", fmt);
+	return code;
+}
+
+int __wrap_vcsctl_fail_error(const struct vcs_error *e)
+{
+	return __wrap_vcsctl_fail(VCSCTL_DENIED, strerror(e->err));
+}
+
+/* Queue one round of the follower: the errno of the dump, and that of receiving the events. */
+static void queue_round(int dump_err, int event_err)
+{
+	will_return(__wrap_vcsctl_try_dump, dump_err);
+	will_return(__wrap_vcs_client_dispatch, event_err);
+}
+
+/* Run "log -f" with its output in the file @path. The test fails unless all rounds are used. */
+static int follow_log(const char *path)
+{
+	char **argv = (char *[]){ "log", "-f", "alpha", NULL };
+	FILE *old_stdout = stdout;
+	int code;
+
+	stdout = fopen(path, "we");
+	optind = 0;
+	code = cmd_log.run(&(struct vcsctl){ .cmd = &cmd_log }, 3, argv);
+	fclose(stdout);
+	stdout = old_stdout;
+	return code;
+}
+
+static void follower_survives_transient_errors_until_the_module_is_unloaded(void **state)
+{
+	queue_round(0, ENOBUFS);
+	queue_round(ENOENT, 0);
+	queue_round(EINTR, 0);
+	will_return(__wrap_vcsctl_try_dump, ENOPROTOOPT);
+	assert_int_equal(follow_log("/dev/null"), VCSCTL_ERROR);
+	assert_string_equal(output, "module vcs was unloaded");
+}
+
+static void follower_reports_a_failed_dump(void **state)
+{
+	will_return(__wrap_vcsctl_try_dump, EPERM);
+	assert_int_equal(follow_log("/dev/null"), VCSCTL_DENIED);
+	assert_string_equal(output, strerror(EPERM));
+}
+
+static void follower_reports_a_broken_event_socket(void **state)
+{
+	queue_round(0, EBADF);
+	assert_int_equal(follow_log("/dev/null"), VCSCTL_ERROR);
+	assert_string_equal(output, "cannot receive events from the kernel");
+}
+
+static void follower_ends_when_its_output_is_lost(void **state)
+{
+	will_return(__wrap_vcsctl_try_dump, 0);
+	assert_int_equal(follow_log("/dev/full"), VCSCTL_ERROR);
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
@@ -94,6 +195,10 @@ int main(void)
 		cmocka_unit_test(date_is_shown_unless_all_entries_are_from_today),
 		cmocka_unit_test(follower_prints_each_entry_once_and_reports_losses),
 		cmocka_unit_test(follower_starts_again_with_a_new_log),
+		cmocka_unit_test(follower_survives_transient_errors_until_the_module_is_unloaded),
+		cmocka_unit_test(follower_reports_a_failed_dump),
+		cmocka_unit_test(follower_reports_a_broken_event_socket),
+		cmocka_unit_test(follower_ends_when_its_output_is_lost),
 	};
 
 	setenv("TZ", "UTC", 1);
