@@ -83,9 +83,10 @@ def test_node_does_not_join(lab):
         cluster[3].unit.wait()
         configuration.install(third, files)
 
-    def join_fails(cause, misleading=None):
+    def join_fails(logged, cause, misleading=None):
+        since = lab.cursor()
         cluster[3].unit = configuration.start_unit(third)
-        lab.sleep(5)
+        lab.wait_for(logged, 3, 'unit', since)
         diagnose(third, NO_JOIN, cause)
         if misleading:
             output = third.try_run('vcsctl check; vcsctl status', 120)[1]
@@ -103,15 +104,16 @@ def test_node_does_not_join(lab):
     stop_third()
 
     third.put(KEY, 'a1' * 32, 0o600)
-    join_fails(f'FAIL node3 {KEY} has a different key')
+    join_fails('different key', f'FAIL node3 {KEY} has a different key')
     lab.network.block_port(5440, (1, 3), (2, 3))
-    join_fails('missing: 1,2; vcs@lab is running on node1, node2; [^;]* open UDP port 5440',
+    join_fails('missing: 1,2',
+               'missing: 1,2; vcs@lab is running on node1, node2; [^;]* open UDP port 5440',
                misleading='fence confirm|different key')
     lab.network.heal()
     third.run(f"sed -i 's/profile = real/profile = virtual/' {CONF}")
-    join_fails(rf'FAIL node3 {CONF} has different \[cluster\] options')
+    join_fails('heartbeat= differs', rf'FAIL node3 {CONF} has different \[cluster\] options')
     third.run('hostname node2')
-    join_fails(r'has the name of node 2 \(node2\) but the address of node 3')
+    join_fails('has the name', r'has the name of node 2 \(node2\) but the address of node 3')
 
     second.kill()
     diagnose(first, 'The cluster is not quorate', r'1 of 3 votes present.* node2 \(suspect\)')
@@ -202,7 +204,7 @@ def test_filesystem_has_withdrawn(lab):
         pytest.skip('this kernel crashes after a withdrawal')
     start_filesystem(lab)
     third.start('echo 1 >/sys/fs/gfs2/lab:gfs/withdraw')
-    lab.sleep(10)
+    lab.wait_for('File system withdrawn', 3, 'kernel', timeout=60)
     diagnose(third, 'GFS2 has withdrawn', 'node3 has withdrawn from a GFS2 filesystem')
 
 
