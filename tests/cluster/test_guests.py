@@ -61,6 +61,8 @@ def hosts_are_named(lab, hosts):
     hosts.must_fail(1, 'vcsctl guest set named --prefer node9', 'lab has no node "node9"')
     hosts.wait_output(1, 'vcsctl guest list', 'running  node1  node3')
     assert hosts.guests(1)['named']['host_name'] == 'node1'
+    assert hosts.guests(1)['named']['placement_reason'] == 'defined on node1'
+    assert hosts.guests(2)['named']['placement_reason'] == 'defined on node 1'
     hosts.remove('named')
     hosts.run(1, f'rm {configuration.CONF}')
 
@@ -146,7 +148,7 @@ def virsh_commands_are_followed(lab, hosts):
                        'qemu+tcp://10.77.0.2/system', 'only while it is running')
     hosts.run(1, 'virsh start db')
     hosts.wait_state('db', 'running')
-    hosts.must_fail(2, 'virsh create /host/db.xml', 'db belongs to node 1: start it there')
+    hosts.must_fail(2, 'virsh create /host/db.xml', 'db belongs to another host')
     hosts.migrate('db', 1, 2)
     hosts.migrate('db', 2, 3, '--persistent --undefinesource')
     hosts.run(3, 'virsh reset db')

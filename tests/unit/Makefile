@@ -95,7 +95,8 @@ $(sanitized): $(unit)/sanitized/%.o: $(here)/%.c | $(exported)
 
 $(unit)/guestd/job_test: mocked += virConnectOpen virDomainGetState virDomainGetXMLDesc \
 	virDomainMigrateToURI3 virGetLastErrorCode shared_mounts_find fsync fopen glob
-$(unit)/guestd/hook_test: mocked += clock_gettime usleep epoll_wait shared_mounts_find
+$(unit)/guestd/hook_test: mocked += clock_gettime usleep epoll_wait shared_mounts_find \
+	guestd_request
 $(unit)/guestd/watch_test: mocked += clock_gettime inotify_add_watch virConnectOpen \
 	virConnectSetKeepAlive virEventAddHandle virEventAddTimeout virEventRunDefaultImpl
 

@@ -8,9 +8,17 @@
 #define LIB_GUESTD_CLIENT_H
 
 #include <jansson.h>
+#include <stdint.h>
+#include <stdio.h>
 #include <sys/un.h>
 
 #define GUESTD_GROUP	"guests"
+
+/*
+ * The daemon does not know the names of the nodes. A text in a reply refers to a node with this
+ * placeholder, which the client replaces by calling guestd_expand_nodes().
+ */
+#define GUESTD_NODE	"{node %u}"
 
 extern const struct sockaddr_un guestd_address;
 
@@ -18,5 +26,12 @@ extern const struct sockaddr_un guestd_address;
 json_t *guestd_request(const char *command, const char *guest, unsigned int prefer);
 /* Like a "list" request, but waits only @timeout_s for the daemon. */
 json_t *guestd_list(unsigned int timeout_s);
+
+/*
+ * Returns a copy of @text, to be freed, in which @print has replaced each GUESTD_NODE. Returns NULL
+ * if out of memory.
+ */
+char *guestd_expand_nodes(const char *text, void (*print)(FILE *out, uint32_t nodeid, void *arg),
+			  void *arg);
 
 #endif

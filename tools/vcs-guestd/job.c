@@ -10,6 +10,7 @@
 #include <string.h>
 #include <sys/param.h>
 #include <syslog.h>
+#include "lib/guestd_client.h"
 #include "lib/log.h"
 #include "domain_xml.h"
 #include "guestd.h"
@@ -439,7 +440,7 @@ static bool migrate_domain(struct worker *w, const char *scheme)
 	return !virDomainMigrateToURI3(w->domain, uri, &data, 1,
 				       VIR_MIGRATE_LIVE | VIR_MIGRATE_PEER2PEER |
 				       VIR_MIGRATE_PERSIST_DEST | VIR_MIGRATE_AUTO_CONVERGE) ||
-	       set_error(w->error, "cannot migrate to node %u: %s", w->job->target,
+	       set_error(w->error, "cannot migrate to " GUESTD_NODE ": %s", w->job->target,
 			 virGetLastErrorMessage());
 }
 

@@ -148,10 +148,10 @@ static void request_process(struct node *node, struct request *req)
 	else if (!guest)
 		request_reply(node, req, REPLY_NO_GUEST, "");
 	else if (kind >= GMSG_START && node->self.draining)
-		request_fail(node, req, "node %u is draining and accepts no guests", nodeid);
+		request_fail(node, req, "the host is draining and accepts no guests");
 	else if (kind == GMSG_START && guest->host && guest->host != nodeid)
-		request_fail(node, req, "%s belongs to node %u: start it there", guest->name,
-			     guest->host);
+		request_fail(node, req, "%s belongs to another host: see \"vcsctl guest list\"",
+			     guest->name);
 	else if (kind == GMSG_START && guest->state < GUEST_STOPPED)
 		request_fail(node, req, "%s is not ready on this host: see \"vcsctl guest list\"",
 			     guest->name);

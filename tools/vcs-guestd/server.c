@@ -59,10 +59,11 @@ static void format_guest_message(const struct guest_list *list, const struct gue
 
 	*text = '\0';
 	if (guest->unchecked)
-		set_error(text, "waiting for node %u to check whether the guest is running there",
+		set_error(text,
+			  "waiting for " GUESTD_NODE " to check whether the guest is running there",
 			  list->hosts[__builtin_ctzll(guest->unchecked)].nodeid);
 	else if (guest->peer)
-		set_error(text, "node %u also has a QEMU process for the guest", guest->peer);
+		set_error(text, GUESTD_NODE " also has a QEMU process for the guest", guest->peer);
 	else if (*guest->error)
 		set_error(text, "%s", guest->error);
 	else if (waiting && !any_host_available(list))
@@ -71,14 +72,14 @@ static void format_guest_message(const struct guest_list *list, const struct gue
 		set_error(text, "waiting for a host with %u MiB of free memory", guest->memory_mib);
 	else if (guest->want_running && guest->crashes > RESTARTS_MAX)
 		set_error(text,
-			  "crashed %u times in a row and will not be restarted: run \"virsh start\" on node %u to retry",
+			  "crashed %u times in a row and will not be restarted: run \"virsh start\" on "
+			  GUESTD_NODE " to retry",
 			  guest->crashes, guest->host);
 }
 
 static void format_move_reason(const struct guest *guest, char *text)
 {
 	static const char *const causes[MOVE_REASONS] = {
-		[MOVE_DISCOVERED] = "was its previous host",
 		[MOVE_HOST_FAILED] = "failed",
 		[MOVE_HOST_LEFT] = "left",
 		[MOVE_UNAVAILABLE] = "was unavailable",
@@ -89,11 +90,13 @@ static void format_move_reason(const struct guest *guest, char *text)
 	const char *preferred = guest->host && guest->host == guest->prefer ? "; preferred" : "";
 
 	if (guest->reason == MOVE_MIGRATED)
-		set_error(text, "migrated from node %u%s", guest->from, preferred);
-	else if (guest->reason == MOVE_DISCOVERED && guest->from == guest->host)
-		set_error(text, "previous host%s", preferred);
+		set_error(text, "migrated from " GUESTD_NODE "%s", guest->from, preferred);
+	else if (guest->reason == MOVE_DISCOVERED)
+		set_error(text, "%s on " GUESTD_NODE "%s",
+			  guest->from == guest->host ? "defined" : "last defined", guest->from,
+			  preferred);
 	else
-		set_error(text, "node %u %s%s", guest->from, causes[guest->reason], preferred);
+		set_error(text, GUESTD_NODE " %s%s", guest->from, causes[guest->reason], preferred);
 }
 
 /* Replaces invalid UTF-8, which text from another node may contain, and returns a JSON string. */
@@ -168,9 +171,15 @@ static json_t *guest_list_json(const struct guest_list *list)
 	return json_pack("{s:o, s:o}", "guests", guests_json(list), "hosts", hosts_json(list));
 }
 
+static void print_node_id(FILE *out, uint32_t nodeid, void *arg)
+{
+	(void)arg;
+	fprintf(out, "node %u", nodeid);
+}
+
 void log_guest_change(struct node *node, const struct guest *before, const struct guest *guest)
 {
-	char reason[TEXT_SIZE], message[TEXT_SIZE];
+	char reason[TEXT_SIZE], message[TEXT_SIZE], text[2 * TEXT_SIZE + 8], *details;
 
 	if (!*guest->name) {
 		log_text(LOG_NOTICE, "%s: removed from the cluster's guest list", before->name);
@@ -182,13 +191,15 @@ void log_guest_change(struct node *node, const struct guest *before, const struc
 		return;
 	format_move_reason(guest, reason);
 	format_guest_message(&node->list, guest, message);
+	snprintf(text, sizeof(text), "(%s)%s%s", reason, *message ? ": " : "", message);
+	details = guestd_expand_nodes(text, print_node_id, NULL);
 	if (guest->host)
-		log_text(LOG_NOTICE, "%s: %s on node %u (%s)%s%s", guest->name,
-			 guest_state_name(guest), guest->host, reason, *message ? ": " : "",
-			 message);
+		log_text(LOG_NOTICE, "%s: %s on node %u %s", guest->name, guest_state_name(guest),
+			 guest->host, details ?: text);
 	else
-		log_text(LOG_WARNING, "%s: not assigned to a host (%s): %s", guest->name, reason,
-			 message);
+		log_text(LOG_WARNING, "%s: not assigned to a host %s", guest->name,
+			 details ?: text);
+	free(details);
 }
 
 static bool poller_add(int fd)

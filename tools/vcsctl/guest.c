@@ -62,7 +62,30 @@ static const char *host_label(struct vcsctl *ctl, const json_t *guest_list, cons
 	return nodeid ? node_label(ctl, vcs_json_str(guest_list, "cluster"), nodeid) : "-";
 }
 
-static void guest_list_add_host_names(struct vcsctl *ctl, json_t *guest_list)
+struct label_source {
+	struct vcsctl *ctl;
+	const char *cluster;
+};
+
+static void print_node_label(FILE *out, uint32_t nodeid, void *arg)
+{
+	const struct label_source *source = arg;
+
+	fputs(node_label(source->ctl, source->cluster, nodeid), out);
+}
+
+/* Replace the node placeholders in the text @object[@key] with the names of the nodes. */
+static void expand_node_names(struct vcsctl *ctl, const char *cluster, json_t *object,
+			      const char *key)
+{
+	char *text = guestd_expand_nodes(vcs_json_str(object, key), print_node_label,
+					 &(struct label_source){ ctl, cluster });
+
+	json_string_set(json_object_get(object, key), text);
+	free(text);
+}
+
+void guest_list_add_host_names(struct vcsctl *ctl, json_t *guest_list)
 {
 	const char *cluster = vcs_json_str(guest_list, "cluster");
 	json_t *object;
@@ -71,6 +94,8 @@ static void guest_list_add_host_names(struct vcsctl *ctl, json_t *guest_list)
 	json_array_foreach(json_object_get(guest_list, "guests"), i, object) {
 		node_set_json_name(ctl, cluster, object, "host", "host_name");
 		node_set_json_name(ctl, cluster, object, "prefer", "prefer_name");
+		expand_node_names(ctl, cluster, object, "placement_reason");
+		expand_node_names(ctl, cluster, object, "message");
 	}
 	json_array_foreach(json_object_get(guest_list, "hosts"), i, object)
 		node_set_json_name(ctl, cluster, object, "nodeid", "name");
@@ -425,7 +450,7 @@ static int confirm_guest_shutdown(const char *refusal)
 }
 
 /* Add each local guest that cannot migrate to @immobile, with the reason. */
-static int find_unmigratable_guests(json_t *immobile)
+static int find_unmigratable_guests(struct vcsctl *ctl, json_t *immobile)
 {
 	json_t *guest_list, *guest, *reply;
 	int ret = guest_request("list", "", 0, &guest_list);
@@ -441,6 +466,7 @@ static int find_unmigratable_guests(json_t *immobile)
 			continue;
 		name = vcs_json_str(guest, "guest");
 		reply = guestd_request("check-migration", name, 0);
+		expand_node_names(ctl, vcs_json_str(guest_list, "cluster"), reply, "error");
 		if (!reply)
 			ret = vcsctl_fail(VCSCTL_ERROR,
 					  "not drained: vcs-guestd could not check whether %s can migrate: %m",
@@ -454,10 +480,10 @@ static int find_unmigratable_guests(json_t *immobile)
 }
 
 /* Start the drain. If a dry run finds guests that cannot migrate, prompt before starting. */
-static int drain_begin(json_t **guest_list)
+static int drain_begin(struct vcsctl *ctl, json_t **guest_list)
 {
 	json_t *immobile = json_object(), *reason;
-	int ret = find_unmigratable_guests(immobile);
+	int ret = find_unmigratable_guests(ctl, immobile);
 	const char *name;
 
 	json_object_foreach(immobile, name, reason)
@@ -499,19 +525,21 @@ static int drain_prompt_guest_shutdown(const json_t *guest_list)
 static int drain_guests(struct vcsctl *ctl, const char *cluster, bool forced)
 {
 	json_t *first = NULL, *before, *now;
-	int ret = forced ? guest_request("force-drain", "", 0, &first) : drain_begin(&first);
+	int ret = forced ? guest_request("force-drain", "", 0, &first) : drain_begin(ctl, &first);
 
 	if (!ret && !ctl->json)
 		printf("drain started; restart vcs-guestd to cancel it%s%s\n",
 		       *local_host_unavailable_reason(first) ? "; " : "",
 		       local_host_unavailable_reason(first));
 	fflush(stdout);
+	guest_list_add_host_names(ctl, first);
 	before = json_incref(first);
 	while (!ret && cluster_has_listener(ctl, cluster, GUESTD_GROUP)) {
 		usleep(GUEST_POLL_US);
 		now = guestd_request("list", "", 0);
 		if (!now)
 			continue;
+		guest_list_add_host_names(ctl, now);
 		if (!vcs_json_true(now, "draining"))
 			ret = vcsctl_fail(VCSCTL_ERROR,
 					  "drain cancelled because vcs-guestd restarted; run this command again");

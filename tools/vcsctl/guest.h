@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-only */
-/* Access to vcs-guestd, shared by "vcsctl guest list", "node drain" and "check". */
+/* Access to vcs-guestd, shared by "vcsctl guest list", "node drain", "check" and "status". */
 #ifndef VCSCTL_GUEST_H
 #define VCSCTL_GUEST_H
 
@@ -9,5 +9,7 @@
 
 /* Add each member that does not run vcs-guestd to @guest_list, as an unavailable host. */
 void guest_list_add_missing_hosts(struct vcsctl *ctl, json_t *guest_list);
+/* Add the names of the hosts to @guest_list, and insert them into its texts. */
+void guest_list_add_host_names(struct vcsctl *ctl, json_t *guest_list);
 
 #endif

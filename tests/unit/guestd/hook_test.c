@@ -20,8 +20,6 @@
 #define REFUSED	1
 #define NEVER	UINT64_MAX
 
-const struct sockaddr_un guestd_address;
-
 static char directory[32];
 static uint64_t clock_ms, daemon_starts_ms;
 static struct node node;
@@ -86,7 +84,7 @@ bool workers_queue_job(const struct job_context *ctx)
 	return false;
 }
 
-json_t *guestd_request(const char *verb, const char *guest, unsigned int prefer)
+json_t *__wrap_guestd_request(const char *verb, const char *guest, unsigned int prefer)
 {
 	char reply[1024];
 	ssize_t len;

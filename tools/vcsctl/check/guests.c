@@ -67,6 +67,7 @@ void check_guests(struct check *check)
 			     check->conf->cluster);
 	if (!strcmp(vcs_json_str(guest_list, "cluster"), check->conf->cluster)) {
 		guest_list_add_missing_hosts(check->ctl, guest_list);
+		guest_list_add_host_names(check->ctl, guest_list);
 		check_guest_list(check, guest_list);
 	}
 	json_decref(guest_list);

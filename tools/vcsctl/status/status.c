@@ -14,6 +14,7 @@
 #include "lib/file.h"
 #include "lib/guestd_client.h"
 #include "lib/text.h"
+#include "vcsctl/guest.h"
 #include "vcsctl/node_name.h"
 #include "summary.h"
 
@@ -122,6 +123,7 @@ static void summary_collect_guests(struct summary *s, const json_t *listeners)
 			continue;
 		s->guest_list = guestd_list(GUESTD_TIMEOUT_S);
 		s->guest_errno = s->guest_list ? 0 : errno;
+		guest_list_add_host_names(s->ctl, s->guest_list);
 	}
 }
 
