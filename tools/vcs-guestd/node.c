@@ -448,10 +448,12 @@ void node_job_done(struct node *node, const struct job *job)
 		handle_scan_result(node, job);
 		return;
 	}
-	local->job_running = false;
 	if (job->kind == JOB_MIGRATE) {
+		local->migrating = false;
 		node->migration_end_ms = 0;
 		status->migration_failed |= host_bit(&node->list, job->target);
+	} else {
+		local->job_running = false;
 	}
 	if (job->kind == JOB_SAVE)
 		status->unsaved = job->guest.unsaved;
@@ -471,6 +473,12 @@ void node_job_done(struct node *node, const struct job *job)
 		local->info_valid = false;
 }
 
+/* A migration can take many minutes, and the guest's changes must still be saved meanwhile. */
+static bool step_may_run_during_migration(struct step step)
+{
+	return step.job == JOB_QUERY || step.job == JOB_SAVE || step.msg == GMSG_UPDATE;
+}
+
 static void execute_step(struct node *node, const struct guest *guest, struct step step)
 {
 	struct local_guest *local = node_local_guest(node, guest);
@@ -481,6 +489,8 @@ static void execute_step(struct node *node, const struct guest *guest, struct st
 	};
 	struct guest_msg msg = { .kind = step.msg, .number = step.number, .guest = *guest };
 
+	if (local->migrating && !step_may_run_during_migration(step))
+		return;
 	if (step.msg) {
 		msg.guest.memory_mib = local->status.info.memory_mib ?: guest->memory_mib;
 		msg.guest.unsaved = local->status.unsaved;
@@ -488,11 +498,14 @@ static void execute_step(struct node *node, const struct guest *guest, struct st
 		if (node_broadcast(node, &msg))
 			local->tag = msg.tag;
 	} else if (step.job && node_queue_job(node, &job)) {
-		local->job_running = true;
 		local->info_valid |= step.job == JOB_QUERY;
 		local->status.done |= JOB_BIT(step.job);
-		if (step.job == JOB_MIGRATE)
+		if (step.job == JOB_MIGRATE) {
+			local->migrating = true;
 			node->migration_end_ms = node->now_ms + MIGRATE_MS;
+		} else {
+			local->job_running = true;
+		}
 	}
 }
 
@@ -575,7 +588,7 @@ static bool guest_delays_drain(const struct node *node, const struct guest *gues
 {
 	const struct local_guest *local = &node->locals[guest - node->list.guests];
 
-	if (local->job_running || local->status.info.state >= DOMAIN_TRANSITION)
+	if (local->job_running || local->migrating || local->status.info.state >= DOMAIN_TRANSITION)
 		return true;
 	if (guest->peer == node->self.nodeid ||
 	    guest->unchecked & host_bit(&node->list, node->self.nodeid))

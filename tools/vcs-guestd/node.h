@@ -39,7 +39,8 @@ struct local_guest {
 	struct guest last_seen;	/* previous guest list entry, to detect changes */
 	struct local_status status;
 	bool info_valid;	/* status.info is current, or a JOB_QUERY is refreshing it */
-	bool job_running;
+	bool job_running;	/* a job other than JOB_MIGRATE */
+	bool migrating;		/* a JOB_MIGRATE is running */
 	uint64_t tag;		/* tag of our in-flight message about this guest, or 0 */
 	uint64_t recheck_ms;	/* when to query libvirt and retry failed jobs, or 0 */
 	uint64_t seq_ms;	/* when guest.seq last changed */

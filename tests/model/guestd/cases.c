@@ -605,6 +605,27 @@ static void a_drain_saves_a_guest_after_its_shutdown(uint64_t seed)
 	expect(vm->saves > saves);
 }
 
+/* A migration may take many minutes, during which the guest can write to its TPM. */
+static void a_guest_is_saved_while_a_drain_migrates_it(uint64_t seed)
+{
+	struct vm *vm = running_guest(seed);
+	struct domain *source = domain_of(NODE(1), vm);
+	unsigned int saves;
+
+	process_signal(NODE(1)->daemon, SIGTERM);
+	while (!source->peer || domain_of(source->peer, vm)->qemu != QEMU_RECEIVING)
+		world_run(TICK_MS);
+	domain_of(source->peer, vm)->due_ms = world.now_ms + 200000;
+	world_run(100000);
+	saves = vm->saves;
+	daemon_post(NODE(1), EVENT_LIVE_CHANGE, vm->name);
+	world_run(100);
+	expect(runs_on(vm) == NODE(1) && vm->saves > saves);
+	world_run(150000);
+	expect(runs_on(vm) != NODE(1) && vm->boots == 1);
+	check_final_state();
+}
+
 #define CASE(name)	{ #name, name }
 
 const struct model_case cases[] = {
@@ -642,5 +663,6 @@ const struct model_case cases[] = {
 	CASE(a_drain_waits_for_a_guest_whose_file_is_unreadable),
 	CASE(a_drain_shuts_down_only_with_permission),
 	CASE(a_drain_saves_a_guest_after_its_shutdown),
+	CASE(a_guest_is_saved_while_a_drain_migrates_it),
 	{ 0 }
 };
