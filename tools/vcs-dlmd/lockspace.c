@@ -333,6 +333,7 @@ static void on_finish(struct vcs_group *group, uint64_t recovery_seq, void *arg)
 	(void)group;
 	if (ls->queried_until_ms)
 		ls->queried_until_ms = now_ms() + STATUS_QUERY_MS;
+	plock_sync_finish_recovery(&ls->plocks, recovery_seq);
 	ls->journal.nr_requests = 0;	/* replay requests sent in a recovery were not delivered */
 	ls->poll_ms = RETRY_MS;
 	ls->journal.mount_blocked = ls->unblock != UNBLOCK_NEEDED &&
@@ -887,6 +888,8 @@ void lockspaces_show(FILE *out)
 		journal_map_show(&ls->journal_map, ls->name, out);
 	for (ls = lockspaces; ls; ls = ls->next)
 		plock_sync_show(&ls->plocks, out);
+	for (ls = lockspaces; ls; ls = ls->next)
+		plock_sync_show_failed(&ls->plocks, out);
 	pthread_mutex_unlock(&lockspaces_lock);
 }
 

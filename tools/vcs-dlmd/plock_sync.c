@@ -7,9 +7,11 @@
 #include <signal.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/param.h>
 #include <syslog.h>
 #include <unistd.h>
 #include "lib/clock.h"
+#include "lib/dlmd_socket.h"
 #include "lib/log.h"
 #include "errors.h"
 #include "plock_sync.h"
@@ -619,6 +621,8 @@ void plock_sync_destroy(struct plock_sync *ps)
 	accounts_clear(&ps->accounts);
 	plock_table_clear(&ps->own);
 	plock_table_clear(&ps->all);
+	plock_table_clear(&ps->previous);
+	ps->nr_failed = 0;
 	pthread_mutex_unlock(&plock_mutex);
 	free(ps->snapshot);
 }
@@ -633,6 +637,21 @@ static void add_to_snapshot(const struct dlm_plock_info *info, void *arg)
 	ps->snapshot[ps->snapshot_pos++].nodeid = ps->local;
 }
 
+/* An aborted recovery leaves a partial table, so keep the last complete one in that case. */
+static void keep_failed_locks_locked(struct plock_sync *ps, const struct vcs_group_change *change)
+{
+	if (ps->is_complete) {
+		plock_table_clear(&ps->previous);
+		ps->previous = ps->all;
+		ps->all = (struct plock_table){ .complete = on_result_locked, .arg = ps };
+		ps->has_previous = true;
+		ps->is_complete = false;
+	}
+	ps->nr_failed = ps->has_previous ? MIN(change->nr_failed, VCS_GROUP_MEMBERS_MAX) : 0;
+	for (size_t i = 0; i < ps->nr_failed; i++)
+		ps->failed[i] = change->failed[i].nodeid;
+}
+
 void plock_sync_start_recovery(struct plock_sync *ps, const struct vcs_group_change *change)
 {
 	free(ps->snapshot);
@@ -640,6 +659,7 @@ void plock_sync_start_recovery(struct plock_sync *ps, const struct vcs_group_cha
 	ps->snapshot_pos = 0;
 	pthread_mutex_lock(&plock_mutex);
 	ps->local = change->local;
+	keep_failed_locks_locked(ps, change);
 	plock_table_clear(&ps->all);
 	ps->snapshot_len = ps->own.nr_held;
 	ps->snapshot = calloc(ps->snapshot_len + 1, sizeof(*ps->snapshot));
@@ -648,6 +668,11 @@ void plock_sync_start_recovery(struct plock_sync *ps, const struct vcs_group_cha
 	ps->ops.unsent = TAILQ_FIRST(&ps->ops.all);
 	pthread_mutex_unlock(&plock_mutex);
 	ps->snapshot_pos = 0;
+}
+
+void plock_sync_finish_recovery(struct plock_sync *ps, uint64_t recovery_seq)
+{
+	ps->is_complete = recovery_seq && recovery_seq == ps->recovery_seq;
 }
 
 bool plock_sync_snapshot_is_sent(const struct plock_sync *ps)
@@ -740,11 +765,12 @@ void plock_sync_receive(struct plock_sync *ps, const void *data, size_t len)
 	pthread_mutex_unlock(&plock_mutex);
 }
 
-/* Listing of waiters */
+/* Listing of locks */
 
 struct show_ctx {
 	const struct plock_sync *ps;
 	FILE *out;
+	uint32_t nodeid;	/* the failed node whose locks are listed */
 };
 
 static void show_waiter(const struct dlm_plock_info *request,
@@ -763,9 +789,33 @@ static void show_waiter(const struct dlm_plock_info *request,
 
 void plock_sync_show(struct plock_sync *ps, FILE *out)
 {
-	struct show_ctx ctx = { ps, out };
+	struct show_ctx ctx = { .ps = ps, .out = out };
 
 	pthread_mutex_lock(&plock_mutex);
 	plock_table_walk_waiters(&ps->all, show_waiter, &ctx);
+	pthread_mutex_unlock(&plock_mutex);
+}
+
+static void show_failed_lock(const struct dlm_plock_info *lock, void *arg)
+{
+	const struct show_ctx *ctx = arg;
+
+	if ((uint32_t)lock->nodeid == ctx->nodeid)
+		fprintf(ctx->out, DLMD_FAILED_LOCK "\n", (uintmax_t)ctx->ps->device, ctx->nodeid,
+			lock->number, lock->start, lock->end);
+}
+
+void plock_sync_show_failed(struct plock_sync *ps, FILE *out)
+{
+	struct show_ctx ctx = { .ps = ps, .out = out };
+
+	pthread_mutex_lock(&plock_mutex);
+	for (size_t i = 0; i < ps->nr_failed; i++) {
+		ctx.nodeid = ps->failed[i];
+		plock_table_walk(&ps->previous, show_failed_lock, &ctx);
+		/* Lines are dropped while the socket is full, and the list is then incomplete. */
+		if (!fflush(out) && !ferror(out))
+			fprintf(out, DLMD_FAILED_END "\n", (uintmax_t)ps->device, ctx.nodeid);
+	}
 	pthread_mutex_unlock(&plock_mutex);
 }

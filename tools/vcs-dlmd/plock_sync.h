@@ -81,6 +81,8 @@ struct plock_sync {
 	struct dlm_plock_info *snapshot;	/* local locks to send; NULL once they are sent */
 	size_t snapshot_len;
 	size_t snapshot_pos;
+	bool is_complete;		/* the recovery has finished, so @all has all locks */
+	bool has_previous;
 
 	/* The fields below are protected by plock_mutex. */
 	struct plock_table own;		/* locks that the local kernel holds */
@@ -89,6 +91,9 @@ struct plock_sync {
 	struct kill_record kills[KILL_RECORDS_MAX];
 	size_t next_kill;
 	bool limit_logged;
+	struct plock_table previous;	/* the last complete @all before the latest recovery */
+	uint32_t failed[VCS_GROUP_MEMBERS_MAX];	/* nodes that failed after @previous was built */
+	size_t nr_failed;
 };
 
 void plock_sync_init(struct plock_sync *ps, const char *ls_name);
@@ -97,6 +102,7 @@ void plock_sync_save_or_restore(struct plock_sync *ps, struct handover *h);
 void plock_sync_destroy(struct plock_sync *ps);
 
 void plock_sync_start_recovery(struct plock_sync *ps, const struct vcs_group_change *change);
+void plock_sync_finish_recovery(struct plock_sync *ps, uint64_t recovery_seq);
 /*
  * Return true once the snapshot of the local locks has been sent. An empty snapshot needs no
  * message, because a recovery finishes only after all of its messages have been delivered.
@@ -118,5 +124,7 @@ bool plock_sync_read_device(struct plock_sync *(*find)(uint32_t id));
  * and start time (CLOCK_MONOTONIC; 0 if remote), a holder's node ID and PID, and the lockspace.
  */
 void plock_sync_show(struct plock_sync *ps, FILE *out);
+/* Write DLMD_FAILED_LOCK and DLMD_FAILED_END lines for the failed nodes of the latest recovery. */
+void plock_sync_show_failed(struct plock_sync *ps, FILE *out);
 
 #endif

@@ -501,6 +501,8 @@ static void run_recovery(void)
 	for (i = 0; i < NODES; i++)
 		while (nodes[i].delivered < nr_messages)
 			deliver_next(&nodes[i]);
+	for (i = 0; i < NODES; i++)
+		plock_sync_finish_recovery(&nodes[i].sync, current_seq);
 	in_recovery = false;
 }
 
@@ -513,6 +515,7 @@ static void replace_daemon(struct node *node)
 	fflush(h.file);
 	plock_table_clear(&node->sync.all);
 	plock_table_clear(&node->sync.own);
+	plock_table_clear(&node->sync.previous);
 	while (node->sync.ops.nr)
 		op_queue_remove(&node->sync.ops, TAILQ_FIRST(&node->sync.ops.all));
 	free(node->sync.snapshot);
@@ -986,6 +989,49 @@ static void no_grant_without_lockspace(void **state)
 	}
 }
 
+/* Starts a recovery on node 1, in which the last @nr nodes have failed. */
+static void start_recovery_after_failures(size_t nr)
+{
+	static const struct vcs_group_member failed[] = { { .nodeid = 3 }, { .nodeid = 2 } };
+
+	plock_sync_start_recovery(&nodes[0].sync, &(struct vcs_group_change){
+		.recovery_seq = ++current_seq, .local = 1, .nr_failed = nr, .failed = failed,
+	});
+}
+
+static const char *show_failed_locks(void)
+{
+	static char text[256];
+	FILE *out = fmemopen(memset(text, 0, sizeof(text)), sizeof(text), "w");
+
+	plock_sync_show_failed(&nodes[0].sync, out);
+	fclose(out);
+	return text;
+}
+
+static void locks_of_failed_nodes_are_listed(void **state)
+{
+	start_world(0);
+	for (int i = 0; i < NODES; i++)
+		take_lock(&nodes[i], nodes[i].processes, nodes[i].processes->threads, true, i);
+	start_recovery_after_failures(1);
+	assert_string_equal(show_failed_locks(), "failed-lock 1 3 0 2 2\nfailed-end 1 3\n");
+	/* Node 2 fails before it has sent its snapshot. */
+	start_recovery_after_failures(2);
+	plock_sync_finish_recovery(&nodes[0].sync, current_seq);
+	assert_string_equal(show_failed_locks(),
+			    "failed-lock 1 3 0 2 2\nfailed-end 1 3\nfailed-lock 1 2 0 1 1\nfailed-end 1 2\n");
+	start_recovery_after_failures(0);
+	assert_string_equal(show_failed_locks(), "");
+
+	/* A new member has never had the locks of the other nodes. */
+	plock_sync_destroy(&nodes[0].sync);
+	plock_sync_init(&nodes[0].sync, "test");
+	start_recovery_after_failures(0);
+	start_recovery_after_failures(1);
+	assert_string_equal(show_failed_locks(), "");
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
@@ -999,6 +1045,7 @@ int main(void)
 		cmocka_unit_test(users_have_separate_limits),
 		cmocka_unit_test(node_limit_covers_many_users),
 		cmocka_unit_test(no_grant_without_lockspace),
+		cmocka_unit_test(locks_of_failed_nodes_are_listed),
 	};
 	int ends[2];
 

@@ -16,7 +16,6 @@
 #include <stdlib.h>
 #include <string.h>
 #include <sys/sysmacros.h>
-#include <sys/time.h>
 #include <sys/wait.h>
 #include <unistd.h>
 #include "lib/dlm_group.h"
@@ -37,29 +36,10 @@
 
 #define KEY_MAX	128
 
-static FILE *connect_dlmd(void)
-{
-	const struct timeval timeout = { DLMD_REPLY_TIMEOUT_MS / 1000,
-					 DLMD_REPLY_TIMEOUT_MS % 1000 * 1000 };
-	int fd = socket(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC, 0);
-	FILE *reply = NULL;
-
-	if (fd < 0)
-		return NULL;
-	if (!setsockopt(fd, SOL_SOCKET, SO_SNDTIMEO, &timeout, sizeof(timeout)) &&
-	    !setsockopt(fd, SOL_SOCKET, SO_RCVTIMEO, &timeout, sizeof(timeout)) &&
-	    !connect(fd, (const struct sockaddr *)&dlmd_socket_address,
-		     sizeof(dlmd_socket_address)))
-		reply = fdopen(fd, "r");
-	if (!reply)
-		close(fd);
-	return reply;
-}
-
 json_t *journal_ids_query(void)
 {
 	char line[256], filesystem[65], incarnation[17], key[KEY_MAX];
-	FILE *reply = connect_dlmd();
+	FILE *reply = dlmd_socket_open();
 	json_t *ids = json_object();
 	int journal;
 
