@@ -112,6 +112,27 @@ def unrecorded_snapshot_blocks_the_restart(lab, hosts):
     hosts.remove('late')
 
 
+def unrecorded_switch_to_local_images_blocks_the_restart(lab, hosts):
+    """GFS2 has no trace of the new images. Only the locks of the failed host reveal them."""
+    for name in 'snap', 'pivot', 'same':
+        hosts.add(3, name)
+        hosts.wait_state(name, 'running')
+    hosts.filesystems.expect_failure(3)
+    hosts.stop_guestd(3, signal='INT')
+    hosts.run(3, '''set -e
+        virsh snapshot-create-as snap --disk-only --no-metadata --diskspec hda,file=/run/overlay
+        virsh blockcopy pivot hda /run/copy --transient-job --pivot''')
+    lab.hosts[3].kill()
+    hosts.wait_count('same', [1, 2])
+    for name in 'snap', 'pivot':
+        lab.poll(lambda name=name: hosts.guests(1)[name]['message'] or
+                 hosts.guests(1)[name]['state'] == 'running', libvirt.TIMEOUT, f'{name} to settle')
+        assert 'did not save' in hosts.guests(1)[name]['message'], f'{name} uses its old image'
+        hosts.run(1, f'vcsctl guest remove {name}')
+    hosts.join(3)
+    hosts.remove('same')
+
+
 def unfinished_block_job_blocks_the_restart(lab, hosts):
     """QEMU may switch to the copy at any time."""
     hosts.add(3, 'copied')
@@ -321,6 +342,7 @@ def test_maintenance(lab, tally):
 @pytest.mark.release
 def test_uncertain_disks(lab, tally):
     run_cases(lab, tally, unrecorded_snapshot_blocks_the_restart,
+              unrecorded_switch_to_local_images_blocks_the_restart,
               unfinished_block_job_blocks_the_restart)
 
 

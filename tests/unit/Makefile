@@ -94,7 +94,8 @@ $(sanitized): $(unit)/sanitized/%.o: $(here)/%.c | $(exported)
 	$(call run,CC,$(compile))
 
 $(unit)/guestd/job_test: mocked += virConnectOpen virDomainGetState virDomainGetXMLDesc \
-	virDomainMigrateToURI3 virGetLastErrorCode shared_mounts_find fsync fopen glob
+	virDomainMigrateToURI3 virGetLastErrorCode shared_mounts_find fsync fopen glob \
+	dlmd_socket_open store_read_file
 $(unit)/guestd/hook_test: mocked += clock_gettime usleep epoll_wait shared_mounts_find \
 	guestd_request
 $(unit)/guestd/watch_test: mocked += clock_gettime inotify_add_watch virConnectOpen \

@@ -261,7 +261,7 @@ static bool replace_disk_image(xmlNode *disk, xmlNode *live_disk)
 			 replace_xml_nodes(disk, live_disk, "driver"));
 }
 
-static bool add_disk(xmlDoc *doc, xmlNode *live_disk)
+static xmlNode *add_disk(xmlDoc *doc, xmlNode *live_disk)
 {
 	xmlNode *disk = xmlAddChild(xml_node(doc, "/domain/devices", 0),
 				    xmlDocCopyNode(live_disk, doc, 1));
@@ -271,15 +271,22 @@ static bool add_disk(xmlDoc *doc, xmlNode *live_disk)
 	return disk;
 }
 
+static bool mark_disk_if_open(xmlNode *disk, xmlNode *live_disk)
+{
+	return disk && (!xml_node(live_disk, "/domain/@id", 0) ||
+			xmlSetProp(disk, BAD_CAST OPEN_MARK, BAD_CAST "yes"));
+}
+
 static bool merge_disk(xmlDoc *doc, xmlNode *live_disk, bool for_failover)
 {
 	xmlNode *disk = find_matching_disk(doc, live_disk);
 
 	if (!disk)
-		return !for_failover || add_disk(doc, live_disk);
+		return !for_failover || mark_disk_if_open(add_disk(doc, live_disk), live_disk);
 	if (backing_chain_differs(disk, live_disk) && !replace_disk_image(disk, live_disk))
 		return false;
-	return !for_failover || replace_xml_nodes(disk, live_disk, "mirror");
+	return !for_failover ||
+	       (replace_xml_nodes(disk, live_disk, "mirror") && mark_disk_if_open(disk, live_disk));
 }
 
 char *disks_merge(const char *xml, const char *live, bool for_failover)

@@ -27,6 +27,8 @@ char *xml_query(const char *text, const char *xpath);
 
 /* Selects the writable disks, except transient ones, whose changes libvirt discards. */
 #define WRITABLE_DISKS	"/domain/devices/disk[not(readonly | transient)][source]"
+/* In a guest file, this attribute marks the writable disks that QEMU had open. */
+#define OPEN_MARK	"vcs-open"
 
 /*
  * Checks that another host can safely run the domain @xml. Even on failure, @root is set to the
@@ -41,7 +43,8 @@ bool disks_are_lost(const struct shared_mounts *shared, const char *xml);
 bool disks_differ(const char *xml, const char *live);
 /*
  * Returns a copy of @xml whose disks use the images of @live, or NULL if out of memory. With
- * @for_failover, the copy also includes hot-plugged disks and the targets of running block jobs.
+ * @for_failover, the copy also includes hot-plugged disks, the targets of running block jobs and,
+ * if the domain is running, each disk's OPEN_MARK.
  */
 char *disks_merge(const char *xml, const char *live, bool for_failover);
 /* Fails if @xml records a running block job, which may have switched the guest to a new image. */

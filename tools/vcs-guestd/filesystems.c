@@ -68,6 +68,7 @@ static bool add_mount(const struct gfs2_mount *mount, void *arg)
 	if (!all)
 		return false;
 	shared->all = all;
+	shared->has_local_locks |= mount->local_locks;
 	all[shared->nr] = (struct filesystem){
 		.dev = mount->dev, .root = strdup(mount->path),
 		.withdrawn = sysfs_attr_equals(sysfs, "withdraw", "1"),

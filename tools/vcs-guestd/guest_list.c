@@ -87,8 +87,10 @@ static void guest_set_state(struct guest *guest, uint32_t host, enum guest_state
 	/* Do not reset @since while the guest keeps running on the same host. */
 	if (host != guest->host || state < GUEST_RUNNING || guest->state < GUEST_RUNNING)
 		guest->since = time;
-	if (state >= GUEST_STOPPED)
+	if (state >= GUEST_STOPPED) {
 		guest->last_host = host;
+		guest->interrupted = false;
+	}
 	guest->host = host;
 	guest->state = state;
 	guest->seq++;
@@ -311,8 +313,11 @@ void guest_list_remove_host(struct guest_list *list, uint32_t nodeid, enum move_
 		guest_drop_host_claim(guest, nodeid, host_bit(list, nodeid));
 		/* Retry all hosts: the departed host may have caused the earlier start failures. */
 		guest->failed_on = 0;
-		if (guest->host == nodeid)
-			guest_pass_to_migration_peer(guest, reason, time);
+		if (guest->host != nodeid)
+			continue;
+		/* In the other states, QEMU may have closed its images to migrate or to exit. */
+		guest->interrupted |= reason == MOVE_HOST_FAILED && guest->state == GUEST_RUNNING;
+		guest_pass_to_migration_peer(guest, reason, time);
 	}
 	memset(host, 0, sizeof(*host));
 }

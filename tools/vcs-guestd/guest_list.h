@@ -73,7 +73,8 @@ struct guest {
 	uint32_t crashes;
 	uint8_t want_running;
 	uint8_t reserved;		/* the guest's memory is reserved on @host */
-	uint16_t removed;		/* removal requested; @host must erase the guest file */
+	uint8_t interrupted;		/* @last_host failed in state GUEST_RUNNING */
+	uint8_t removed;		/* removal requested; @host must erase the guest file */
 };
 
 struct host {
@@ -136,7 +137,7 @@ enum guest_msg_kind {
 };
 
 /* Detects a protocol or byte order mismatch. Change it whenever the protocol changes. */
-#define GMSG_MAGIC	0x76677536
+#define GMSG_MAGIC	0x76677537
 
 struct guest_msg {
 	uint32_t magic;

@@ -19,6 +19,8 @@
 #define QCOW2_NAME_MAX	1023
 #define DOMAIN_END	"</domain>"
 #define CHAIN_MAX	200	/* maximum length of a backing chain, as in libvirt */
+/* disks_check_block_jobs() rejects a disk with a <mirror>. */
+#define OPEN_DISKS	WRITABLE_DISKS "[@" OPEN_MARK " and not(mirror)]"
 
 struct qcow2_header {
 	char magic[4];
@@ -360,6 +362,45 @@ bool images_check_boot(const struct shared_mounts *shared, const char *name, con
 	free(others);
 	xmlFreeDoc(doc);
 	return all_current;
+}
+
+static bool image_was_replaced(const struct shared_mounts *shared, const char *name, xmlNode *disk,
+			       uint32_t host)
+{
+	char ignored[TEXT_SIZE], *others;
+	enum image_lock lock;
+	struct chain top;
+	bool looks_current;
+
+	chain_set_element(&top, disk);
+	lock = shared->has_local_locks ? IMAGE_LOCK_UNKNOWN : image_lock_at_failure(top.path, host);
+	if (lock == IMAGE_LOCKED)
+		return false;
+	if (lock == IMAGE_LOCK_UNKNOWN) {
+		log_text(LOG_NOTICE,
+			 "%s: the locks of node %u are unknown; checking %s only by its modification time",
+			 name, host, top.path);
+		return false;
+	}
+	log_text(LOG_WARNING, "%s: node %u was no longer writing to %s when it failed", name, host,
+		 top.path);
+	others = store_read_other_guests(shared, name);
+	looks_current = disk_is_current(shared, disk, others ?: "", ignored);
+	free(others);
+	return looks_current;
+}
+
+bool images_were_replaced(const struct shared_mounts *shared, const char *name, const char *xml,
+			  uint32_t host)
+{
+	xmlDoc *doc = xml_parse(xml);
+	bool replaced = false;
+	xmlNode *disk;
+
+	for (int i = 0; (disk = xml_node(doc, OPEN_DISKS, i)); i++)
+		replaced |= image_was_replaced(shared, name, disk, host);
+	xmlFreeDoc(doc);
+	return replaced;
 }
 
 /* See images_mark_current(). Errors are ignored: at worst, a later start is refused. */

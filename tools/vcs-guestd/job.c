@@ -193,6 +193,12 @@ static bool update_persistent_disks(struct worker *w, const struct definitions *
 	return define_with_live_images(w, xml->persistent, xml->live);
 }
 
+/* Returns a value for guest.unsaved that does not match @xml, although the disks are the same. */
+static uint32_t mismatching_fingerprint(const char *xml)
+{
+	return ~disks_fingerprint(xml) ?: 1;
+}
+
 /*
  * Writes the guest file and the firmware state to GFS2. On failure, sets guest->unsaved, which
  * keeps other hosts from starting the guest with stale files. guest->unsaved is also written to the
@@ -216,7 +222,7 @@ static void write_guest_files(struct worker *w, const struct definitions *xml, c
 		 * definition. After EIO the disks have failed too, so the copy is still valid.
 		 */
 		if (errno != EIO)
-			guest->unsaved = ~fingerprint ?: 1;
+			guest->unsaved = mismatching_fingerprint(next);
 		if (is_new)
 			return;
 	}
@@ -337,7 +343,7 @@ static bool reject_stale_guest_file(struct worker *w, const char *file, const st
 	if (!matches_disk_fingerprint(&last, file))
 		store_update_header(&w->shared, &last);
 	return set_error(w->error,
-			 "the last host could not save the guest's current disks or firmware state: bring that host back, or see \"Stale disks\" in guests.rst");
+			 "the last host did not save the guest's current disks or firmware state: bring that host back, or see \"Stale disks\" in guests.rst");
 }
 
 static bool define_stopped_guest(struct worker *w, const char *xml, const char *file,
@@ -391,6 +397,43 @@ static const char *choose_definition(const struct guest *guest, const struct gue
 	return running && xml_has_current_disks(guest, header, own) ? own : NULL;
 }
 
+/* Returns true if the guest's last host switched it to another image, and failed before a save. */
+static bool last_host_replaced_images(struct worker *w, const char *file,
+				      const struct guest *header)
+{
+	const struct guest *guest = w->guest;
+
+	return guest->interrupted && header->host == guest->last_host &&
+	       xml_has_current_disks(guest, header, file) &&
+	       images_were_replaced(&w->shared, guest->name, file, guest->last_host);
+}
+
+/*
+ * libvirt writes a definition to NAME.xml.new and renames that file, but does not sync the rename.
+ * After a host failure, the definition with the latest snapshot may thus be left in that file.
+ * Defines the guest from the file if it is complete, and updates *@own.
+ */
+static bool recover_unrenamed_definition(struct worker *w, char **own)
+{
+	char path[PATH_MAX], *xml, *uuid;
+	bool done = true;
+
+	snprintf(path, sizeof(path), VIRT_CONFIG_DIR "/%s.xml.new", w->guest->name);
+	xml = store_read_file(path, &(struct stat){ 0 });
+	uuid = xml ? xml_query(xml, "/domain/uuid") : NULL;
+	if (uuid && !strcmp(uuid, w->guest->uuid)) {
+		log_text(LOG_WARNING, "%s: recovering its latest definition from %s",
+			 w->guest->name, path);
+		done = define_domain(w, xml);
+		free(*own);
+		*own = xml;
+	} else {
+		free(xml);
+	}
+	free(uuid);
+	return done;
+}
+
 /* Defines the guest in the local libvirt. Fails rather than define it with stale disks. */
 static bool job_define(struct worker *w)
 {
@@ -400,15 +443,21 @@ static bool job_define(struct worker *w)
 	/* On the guest's last host, libvirt's definition is at least as new as the guest file. */
 	bool is_last = own && (w->guest->last_host ?: header.host) == w->guest->host;
 	bool running = own && virDomainIsActive(w->domain);
-	const char *xml = is_last ? own : choose_definition(w->guest, &header, file, own, running);
+	const char *xml;
 	bool done;
 
+	if (!is_last && !running && last_host_replaced_images(w, file, &header))
+		w->guest->unsaved = mismatching_fingerprint(file);
+	xml = is_last ? own : choose_definition(w->guest, &header, file, own, running);
 	if (w->domain && !own)
 		done = set_virt_error(w->error);
 	else if (running)
 		done = define_running_guest(w, xml) && (is_last || restore_nvram_if_paused(w));
+	else if (is_last)
+		done = file && recover_unrenamed_definition(w, &own) &&
+		       define_stopped_guest(w, own, file, &header, true);
 	else
-		done = file && define_stopped_guest(w, xml, file, &header, is_last);
+		done = file && define_stopped_guest(w, xml, file, &header, false);
 	free(file);
 	free(own);
 	return done;

@@ -18,6 +18,7 @@ struct shared_mounts {
 		bool withdrawn;
 		bool unreadable;	/* reading @device failed in shared_mounts_probe() */
 	} *all;
+	bool has_local_locks;		/* a filesystem is mounted with "localflocks" */
 };
 
 /* Lists the mounted filesystems of @cluster ("*" for all) without accessing them. Never blocks. */
@@ -108,8 +109,14 @@ bool firmware_restore(const struct shared_mounts *shared, const char *directory,
 /*
  * Detection of stale disks. QEMU switches a disk to another image before libvirt or this daemon can
  * record the change, so any stored definition may be stale after a failure. The mtimes reveal this:
- * the image that a guest last wrote to is newer than its backing files and overlays.
+ * the image that a guest last wrote to is newer than its backing files and overlays. So do the
+ * POSIX locks of a failed host, wherever the new image is: QEMU has unlocked the previous image.
  */
+
+enum image_lock { IMAGE_LOCK_UNKNOWN, IMAGE_LOCKED, IMAGE_UNLOCKED };
+
+/* Returns whether a QEMU on @host had the image @path locked for writing when @host failed. */
+enum image_lock image_lock_at_failure(const char *path, uint32_t host);
 
 /* Maximum number of directory entries per filesystem to search for overlays. */
 #define IMAGES_SEARCH_MAX	10000
@@ -128,6 +135,12 @@ bool images_are_exclusive(const struct shared_mounts *shared, const char *name, 
  */
 bool images_check_boot(const struct shared_mounts *shared, const char *name, const char *xml,
 		       char *error);
+/*
+ * Returns true if the failed @host was no longer writing to an image that its guest file @xml marks
+ * as open. Ignores the disks that other checks reject, because their errors name the new image.
+ */
+bool images_were_replaced(const struct shared_mounts *shared, const char *name, const char *xml,
+			  uint32_t host);
 /*
  * Marks the images of @live as current by advancing their mtime to @time. This is done for an image
  * that has a newer backing file. If the definition has @changed, it is done for all images, because

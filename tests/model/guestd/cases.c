@@ -626,6 +626,35 @@ static void a_guest_is_saved_while_a_drain_migrates_it(uint64_t seed)
 	check_final_state();
 }
 
+static void an_unseen_snapshot_waits_for_its_host(uint64_t seed)
+{
+	struct vm *vm = running_guest(seed);
+
+	daemon_kill(NODE(1), 0);
+	virt_edit(NODE(1), vm);
+	fail_host(NODE(1));
+	world_run(60000);
+	expect(!runs_on(vm));
+	NODE(1)->boot_ms = 1;
+	world_run(60000);
+	expect(runs_on(vm) == NODE(1) && vm->version == 2);
+	check_final_state();
+}
+
+/* The source of a migration unlocks the disks when it has sent all memory. */
+static void a_failure_during_the_handover_is_not_a_snapshot(uint64_t seed)
+{
+	struct vm *vm = running_guest(seed);
+
+	virt_migrate(NODE(1), NODE(2), vm, true);
+	while (domain_of(NODE(1), vm)->qemu != QEMU_HAS_SENT)
+		world_run(TICK_MS);
+	virt_exit(NODE(2), vm, DOMAIN_CRASHED);
+	fail_host(NODE(1));
+	world_run(60000);
+	expect(runs_on(vm));
+}
+
 #define CASE(name)	{ #name, name }
 
 const struct model_case cases[] = {
@@ -664,5 +693,7 @@ const struct model_case cases[] = {
 	CASE(a_drain_shuts_down_only_with_permission),
 	CASE(a_drain_saves_a_guest_after_its_shutdown),
 	CASE(a_guest_is_saved_while_a_drain_migrates_it),
+	CASE(an_unseen_snapshot_waits_for_its_host),
+	CASE(a_failure_during_the_handover_is_not_a_snapshot),
 	{ 0 }
 };

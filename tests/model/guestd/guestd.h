@@ -60,6 +60,7 @@ struct sim_host {
 	struct worker workers[JOBS_MAX];
 	struct domain domains[VMS];
 	uint64_t event_ms[VMS];
+	int locked[VMS];		/* version that each QEMU had open at power-off, or 0 */
 
 	bool is_member;			/* of the group, since its first daemon after boot */
 	bool is_new;			/* its daemon has not finished a recovery yet */
@@ -78,6 +79,7 @@ struct vm {
 	bool is_full;		/* the filesystem of its file is full */
 	struct guest header;	/* the header of its file */
 	int version;		/* of the definition in its file */
+	bool is_open;		/* its file marks the disks as open */
 	unsigned int saves;
 	enum expectation expected;		/* the state that its owner expects */
 	bool is_known;		/* the guest list and the file agree with @expected */

@@ -23,6 +23,7 @@ void file_write(struct vm *vm, const struct guest *guest, int version)
 	vm->has_file = true;
 	vm->header = *guest;
 	vm->version = version;
+	vm->is_open = world.hosts[guest->host - 1].domains[vm - world.vms].qemu == QEMU_RUNNING;
 	vm->saves++;
 }
 
@@ -57,11 +58,20 @@ static struct domain_info query_domain(const struct domain *d, const struct vm *
 	return d->qemu || d->version ? info : (struct domain_info){ .state = DOMAIN_ABSENT };
 }
 
+/* Returns true if the locks of the last host show that it had closed the disks in the file. */
+static bool disks_were_replaced(const struct guest *guest, const struct vm *vm)
+{
+	return guest->interrupted && vm->is_open && vm->header.host == guest->last_host &&
+	       world.hosts[guest->last_host - 1].locked[vm - world.vms] != vm->version;
+}
+
 /* The version represents the fingerprint of the disks. */
 static void load_definition(struct job *job, struct domain *d, const struct vm *vm)
 {
 	int unsaved = job->guest.unsaved;
 
+	if (!unsaved && !d->qemu && disks_were_replaced(&job->guest, vm))
+		unsaved = -1;
 	if (!unsaved || unsaved == vm->version)
 		d->version = vm->version;
 	else if (d->qemu)

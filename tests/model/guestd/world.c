@@ -82,6 +82,7 @@ static void powered_off(struct cluster_node *base)
 	for_each_vm(vm) {
 		struct domain *d = domain_of(m, vm);
 
+		m->locked[vm - world.vms] = d->qemu == QEMU_RUNNING ? d->version : 0;
 		*d = (struct domain){ .version = d->version, .end = DOMAIN_CRASHED };
 	}
 }

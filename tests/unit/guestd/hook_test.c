@@ -52,7 +52,7 @@ void __wrap_shared_mounts_find(struct shared_mounts *shared, const char *cluster
 	struct stat status;
 
 	assert_false(stat(directory, &status));
-	*shared = (struct shared_mounts){ 1, calloc(1, sizeof(*shared->all)) };
+	*shared = (struct shared_mounts){ .nr = 1, .all = calloc(1, sizeof(*shared->all)) };
 	shared->all->dev = status.st_dev;
 	shared->all->root = strdup(directory);
 }

@@ -11,6 +11,7 @@
 #include <string.h>
 #include <sys/stat.h>
 #include <unistd.h>
+#include "lib/dlmd_socket.h"
 #include "vcs-guestd/storage.h"
 #include "vcs-guestd/guestd.h"
 #include "vcs-guestd/virt.h"
@@ -51,12 +52,14 @@ typeof(virDomainGetXMLDesc) __real_virDomainGetXMLDesc;
 typeof(virGetLastErrorCode) __real_virGetLastErrorCode;
 typeof(glob) __real_glob;
 typeof(shared_mounts_find) __real_shared_mounts_find;
+typeof(store_read_file) __real_store_read_file;
 
 static char shared_dir[32];
 static char local_dir[32];	/* a directory on another filesystem */
 static char firmware[256];	/* elements of <os> */
 static const char *live_disks;	/* the disks that QEMU has open; NULL: use the test driver's */
-static bool withdrawn;
+static bool withdrawn, local_locks;
+static char dlmd_reply[256];
 static int sync_error, migration_error;
 static virConnectPtr libvirt;
 static virDomainPtr domain;
@@ -114,12 +117,26 @@ void __wrap_shared_mounts_find(struct shared_mounts *shared, const char *cluster
 	struct stat status;
 
 	assert_false(stat(shared_dir, &status));
-	*shared = (struct shared_mounts){ nr_filesystems,
-					  calloc(nr_filesystems, sizeof(*shared->all)) };
+	*shared = (struct shared_mounts){
+		nr_filesystems, calloc(nr_filesystems, sizeof(*shared->all)), local_locks
+	};
 	for (size_t i = 0; i < nr_filesystems; i++)
 		shared->all[i] = (struct filesystem){
 			.dev = status.st_dev, .root = strdup(shared_dir), .withdrawn = withdrawn,
 		};
+}
+
+FILE *__wrap_dlmd_socket_open(void)
+{
+	return *dlmd_reply ? fmemopen(dlmd_reply, strlen(dlmd_reply), "r") : NULL;
+}
+
+/* The current directory also replaces libvirt's directory of definitions. */
+char *__wrap_store_read_file(const char *path, struct stat *status)
+{
+	if (!strncmp(path, VIRT_CONFIG_DIR "/", sizeof(VIRT_CONFIG_DIR)))
+		path += sizeof(VIRT_CONFIG_DIR);
+	return __real_store_read_file(path, status);
 }
 
 int __wrap_fsync(int fd)
@@ -386,6 +403,21 @@ static void only_a_whole_gfs2_of_the_cluster_is_shared(void **state)
 	for (mount = mounts; mount < mounts + ARRAY_SIZE(mounts); mount++) {
 		__real_shared_mounts_find(&shared, mount->cluster);
 		assert_int_equal(shared.nr, mount == mounts);
+		shared_mounts_free(&shared);
+	}
+}
+
+static void local_locks_are_detected(void **state)
+{
+	static const struct mount mounts[] = {
+		{ "alpha", "2 1 8:1 / /mnt rw - gfs2 /dev/sda1 rw,localflocks\n", "lock_dlm\n" },
+		{ "alpha", "2 1 8:1 / /mnt rw - gfs2 /dev/sda1 rw,acl\n", "lock_dlm\n" },
+	};
+	struct shared_mounts shared;
+
+	for (mount = mounts; mount < mounts + ARRAY_SIZE(mounts); mount++) {
+		__real_shared_mounts_find(&shared, mount->cluster);
+		assert_int_equal(shared.has_local_locks, mount == mounts);
 		shared_mounts_free(&shared);
 	}
 }
@@ -663,6 +695,106 @@ static void an_unfinished_block_job_blocks_the_failover(void **state)
 	assert_string_equal(run_job(JOB_DEFINE)->error, "");
 }
 
+/* Node 1 saves the guest with the open @disks, and fails with a lock from byte 100 to @end. */
+static void fail_with_lock(const char *disks, const char *image, unsigned long long end)
+{
+	struct stat status;
+
+	write_image("base", "", 2);
+	write_image("more", "", 2);
+	guest.host = 1;
+	live_disks = disks;
+	assert_string_equal(run_job(JOB_SAVE)->error, "");
+	live_disks = NULL;
+	assert_false(stat(image, &status));
+	snprintf(dlmd_reply, sizeof(dlmd_reply), DLMD_FAILED_LOCK "\n" DLMD_FAILED_END "\n",
+		 (uintmax_t)status.st_dev, 1, (unsigned long long)status.st_ino, 100ULL, end,
+		 (uintmax_t)status.st_dev, 1);
+	guest.host = 2;
+	guest.last_host = 1;
+	guest.interrupted = true;
+}
+
+static bool failover_is_refused(void)
+{
+	if (*run_job(JOB_DEFINE)->error)
+		assert_non_null(strstr(ctx.job.error, "did not save"));
+	return *ctx.job.error;
+}
+
+static void an_unlocked_image_blocks_the_failover(void **state)
+{
+	save_guest();
+	/* After a snapshot, QEMU only reads the image. */
+	fail_with_lock(BASE, "base", 100);
+	assert_true(failover_is_refused());
+	/* After a block copy, it has closed the image. */
+	fail_with_lock(BASE, "more", 101);
+	assert_true(failover_is_refused());
+	fail_with_lock(BASE MORE, "base", 101);
+	assert_true(failover_is_refused());
+	/* The refusal outlives the lock table and the guest list. */
+	*dlmd_reply = '\0';
+	guest.interrupted = false;
+	guest.last_host = 0;
+	assert_true(failover_is_refused());
+	guest.host = 1;
+	assert_false(failover_is_refused());
+}
+
+static void locks_cause_no_false_alarm(void **state)
+{
+	save_guest();
+	/* The second disk is attached only at the next start. */
+	define_domain(BASE MORE);
+	fail_with_lock(BASE, "base", 101);
+	assert_false(failover_is_refused());
+	/* The guest had not started yet. */
+	fail_with_lock(NULL, "base", 100);
+	assert_false(failover_is_refused());
+	/* It was migrating. */
+	fail_with_lock(BASE, "base", 100);
+	guest.interrupted = false;
+	assert_false(failover_is_refused());
+	/* The list of locks is incomplete. */
+	fail_with_lock(BASE, "base", 100);
+	dlmd_reply[strlen(dlmd_reply) - 1] = '\0';
+	assert_false(failover_is_refused());
+	fail_with_lock(BASE, "base", 100);
+	local_locks = true;
+	assert_false(failover_is_refused());
+}
+
+static void an_unlocked_image_does_not_hide_the_new_image(void **state)
+{
+	save_guest();
+	fail_with_lock(QCOW2("base", MIRROR), "more", 101);
+	assert_non_null(strstr(run_job(JOB_DEFINE)->error, "switched the guest to"));
+	fail_with_lock(BASE, "base", 100);
+	write_image("overlay", "base", time(NULL) + 60);
+	assert_false(failover_is_refused());
+	assert_non_null(strstr(run_job(JOB_START)->error, "overlay is a newer overlay"));
+}
+
+static void the_last_host_recovers_an_unrenamed_definition(void **state)
+{
+	char xml[1024];
+
+	save_guest();
+	snprintf(xml, sizeof(xml), DOMAIN, "", OVERLAY);
+	write_file("web.xml.new", xml);
+	assert_false(truncate("web.xml.new", strlen(xml) - 2));
+	assert_string_equal(run_job(JOB_DEFINE)->error, "");
+	assert_true(is_defined_with("base"));
+	write_file("web.xml.new", xml);
+	assert_string_equal(run_job(JOB_DEFINE)->error, "");
+	assert_true(is_defined_with("overlay"));
+	/* The file is obsolete if the guest has run on another host since. */
+	guest.last_host = 2;
+	assert_string_equal(run_job(JOB_DEFINE)->error, "");
+	assert_true(is_defined_with("base"));
+}
+
 /* Saves a guest with UEFI, and returns the path of its local variable store. */
 static const char *save_uefi_guest(void)
 {
@@ -874,6 +1006,8 @@ static int set_up(void **state)
 	migration_error = 0;
 	nr_filesystems = 1;
 	withdrawn = false;
+	local_locks = false;
+	*dlmd_reply = '\0';
 	live_disks = NULL;
 	*firmware = '\0';
 	libvirt = virConnectOpenAuth("test:///default", NULL, 0);
@@ -914,6 +1048,7 @@ int main(void)
 		TEST(post_copy_does_not_count_as_running),
 		TEST(only_cached_disks_on_gfs2_are_accepted),
 		TEST(only_a_whole_gfs2_of_the_cluster_is_shared),
+		TEST(local_locks_are_detected),
 		TEST(adding_a_guest_disables_its_autostart),
 		TEST(saved_memory_is_discarded_after_another_host),
 		TEST(an_earlier_host_takes_the_definition_from_the_file),
@@ -930,6 +1065,10 @@ int main(void)
 		TEST(an_unrecorded_commit_blocks_the_start),
 		TEST(images_of_an_idle_guest_are_not_stale),
 		TEST(an_unfinished_block_job_blocks_the_failover),
+		TEST(an_unlocked_image_blocks_the_failover),
+		TEST(locks_cause_no_false_alarm),
+		TEST(an_unlocked_image_does_not_hide_the_new_image),
+		TEST(the_last_host_recovers_an_unrenamed_definition),
 		TEST(uefi_variables_fail_over),
 		TEST(tpm_state_fails_over),
 		TEST(firmware_state_on_gfs2_is_refused),
