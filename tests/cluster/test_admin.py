@@ -125,6 +125,7 @@ def test_every_sysfs_file_is_documented_and_has_one_line(lab):
     lab.hosts[3].kill()
     cluster.wait_recovered(3, since)
     lab.poll(lambda: host.run('ls /sys/cluster/lab/fence'), 20, 'the fence to appear in sysfs')
+    host.run('exec vcsctl cluster join alpha -p template -o nodeid=7,fence=manual,disks=a+b')
 
     paths = host.run('find /sys/cluster -type f').split()
     assert [path for path in paths
@@ -132,6 +133,7 @@ def test_every_sysfs_file_is_documented_and_has_one_line(lab):
     assert [entry for entry, regex in entries.items()
             if not any(re.fullmatch(regex, path) for path in paths)] == []
     assert [path for path in paths if '\n' in host.read(path).strip()] == []
+    host.run('exec vcsctl cluster leave alpha --yes')
     cluster.finish()
 
 

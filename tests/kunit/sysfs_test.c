@@ -143,6 +143,18 @@ static void unfence_test(struct kunit *test)
 	fake_end(test, cluster);
 }
 
+static void disks_test(struct kunit *test)
+{
+	struct vcs_cluster *cluster = fake_joining(test, "disks=naa.b+t10.A/1+naa.b");
+
+	expect_attr(test, "disks/0", "naa.b\n");
+	expect_attr(test, "disks/1", "t10.A/1\n");
+	expect_attr(test, "disks/2", "naa.b\n");
+	expect_attr(test, "disks/3", "");
+	fake_end(test, cluster);
+	expect_attr(test, "disks/0", "");
+}
+
 static void nodes_test(struct kunit *test)
 {
 	struct vcs_cluster *cluster = fake_member(test, NULL);
@@ -218,6 +230,7 @@ static struct kunit_case cases[] = {
 	KUNIT_CASE(cluster_test),
 	KUNIT_CASE(fence_methods_test),
 	KUNIT_CASE(unfence_test),
+	KUNIT_CASE(disks_test),
 	KUNIT_CASE(nodes_test),
 	KUNIT_CASE(listeners_test),
 	KUNIT_CASE(fence_test),

@@ -75,7 +75,7 @@ $(unit)/vcsctl/summary_test: mocked += node_label node_name
 $(call tests_of,corosyncd): $(unit)/corosyncd/world.o
 $(unit)/corosyncd/reload_test: mocked += fsync
 
-$(unit)/dlmd/disk_list_test: mocked += fopen realpath open ioctl
+$(unit)/dlmd/disk_list_test: mocked += access fopen realpath open ioctl
 $(unit)/dlmd/disk_test: mocked += fopen open fdatasync
 $(unit)/dlmd/gfs2_sysfs_test: mocked += sysfs_read sysfs_may_exist sysfs_write \
 	sysfs_write_int configfs_mkdir configfs_rmdir recvfrom

@@ -26,9 +26,12 @@
 #define WRITE_EXCLUSIVE_ALL	0x07
 #define COMMAND_MS		5000
 
+#define WWID_SIZE		96
+
 struct walk {
 	const char *cluster;
-	char list[VCS_OPTIONS_MAX + 3];	/* the cluster disks as "+A+B+", or "+" if none */
+	char dir[64 + VCS_NAME_MAX];	/* the sysfs directory that lists the cluster disks */
+	bool has_disks;			/* @dir is not empty */
 	char *reason;
 };
 
@@ -58,14 +61,24 @@ static bool disk_is_reserved(const char *sysfs_dir)
 	return reply[REPLY_TYPE_OFFSET] == WRITE_EXCLUSIVE_ALL;
 }
 
+static bool disk_name_is_listed(const struct walk *walk, const char *name)
+{
+	char listed[2 * WWID_SIZE];
+	unsigned int i;
+
+	for (i = 0; file_read_line(listed, sizeof(listed), "%s/%u", walk->dir, i); i++)
+		if (!strcmp(listed, name))
+			return true;
+	return false;
+}
+
 static bool disk_is_listed_or_exempt(const struct walk *walk, const char *sysfs_dir)
 {
 	const char *device = strrchr(sysfs_dir, '/') + 1;
 	bool is_nvme = !strncmp(device, "nvme", 4);
-	char wwid[96], name[sizeof(wwid) + 8];
-	int len;
+	char wwid[WWID_SIZE], name[WWID_SIZE + 8];
 
-	if (!walk->list[1] && (is_nvme || !disk_is_reserved(sysfs_dir)))
+	if (!walk->has_disks && (is_nvme || !disk_is_reserved(sysfs_dir)))
 		return true;
 	if (!file_read_line(wwid, sizeof(wwid), "%s/%s", sysfs_dir,
 			    is_nvme ? "wwid" : "device/wwid")) {
@@ -74,12 +87,12 @@ static bool disk_is_listed_or_exempt(const struct walk *walk, const char *sysfs_
 			 device);
 		return false;
 	}
-	len = snprintf(name, sizeof(name), "+%s%s+", is_nvme ? "nvme-" : "", wwid);
-	if (strstr(walk->list, name))
+	snprintf(name, sizeof(name), "%s%s", is_nvme ? "nvme-" : "", wwid);
+	if (disk_name_is_listed(walk, name))
 		return true;
 	snprintf(walk->reason, DISK_REASON_MAX,
-		 "%.40s is not listed as a cluster disk: add \"disk = %.*s\" to /etc/vcs/%.32s.conf; see reserve.rst",
-		 device, len - 2, name + 1, walk->cluster);
+		 "%.40s is not listed as a cluster disk: add \"disk = %s\" to /etc/vcs/%.32s.conf; see reserve.rst",
+		 device, name, walk->cluster);
 	return false;
 }
 
@@ -93,7 +106,7 @@ static bool underlying_disks_are_listed(const struct walk *walk, const char *pat
 
 	snprintf(walk->reason, DISK_REASON_MAX, "cannot read %.200s", path);
 	if (!realpath(path, sysfs_dir))
-		return !walk->list[1];
+		return !walk->has_disks;
 	if (file_read_line(number, sizeof(number), "%s/partition", sysfs_dir))
 		*strrchr(sysfs_dir, '/') = '\0';
 	snprintf(pattern, sizeof(pattern), "%s/slaves/*", sysfs_dir);
@@ -108,17 +121,19 @@ static bool underlying_disks_are_listed(const struct walk *walk, const char *pat
 
 bool disks_are_listed(const char *cluster, dev_t device, char *reason)
 {
-	struct walk walk = { .cluster = cluster, .list = "+", .reason = reason };
-	char path[64 + VCS_NAME_MAX];
+	struct walk walk = { .cluster = cluster, .reason = reason };
+	char path[64], first[2];
 
-	snprintf(path, sizeof(path), "/sys/cluster/%s", cluster);
+	snprintf(walk.dir, sizeof(walk.dir), "/sys/cluster/%s/disks", cluster);
+	/* The node has left the cluster, so nothing can be mounted. */
+	if (access(walk.dir, F_OK) && errno == ENOENT)
+		return true;
 	errno = 0;
-	if (!file_read_line(walk.list + 1, VCS_OPTIONS_MAX + 1, "%s/disks", path)) {
-		snprintf(reason, DISK_REASON_MAX, "%s/disks: %m", path);
-		return errno == ENOENT;
+	walk.has_disks = file_read_line(first, sizeof(first), "%s/0", walk.dir);
+	if (!walk.has_disks && errno != ENOENT) {
+		snprintf(reason, DISK_REASON_MAX, "%s: %m", walk.dir);
+		return false;
 	}
-	if (walk.list[1])
-		strcat(walk.list, "+");
 	snprintf(path, sizeof(path), "/sys/dev/block/%u:%u", major(device), minor(device));
 	return underlying_disks_are_listed(&walk, path);
 }

@@ -286,8 +286,17 @@ static const struct {
 	{ "fence_methods", &vcs_fence_method_listing },
 };
 
+/* A file in disks/, which shows one name from the disks= option. */
+struct disk_attr {
+	struct kobj_attribute attr;
+	char number[12];		/* name of the file */
+	const char *disk;		/* points into cluster.options.disks */
+};
+
 struct vcs_sysfs {
 	struct listing_dir dirs[ARRAY_SIZE(cluster_dirs)];
+	struct kobject *disks_dir;
+	struct disk_attr disks[];
 };
 
 struct cluster_attr {
@@ -340,7 +349,6 @@ static ssize_t uuid_show(struct vcs_cluster *cluster, char *buf)
 CLUSTER_ATTR(uuid);
 
 CLUSTER_VALUE(agent_unfence_pending, "%d", vcs_needs_agent_unfence_locked(cluster));
-CLUSTER_VALUE(disks, "%s", cluster->options.disks ?: "");
 
 static struct attribute *cluster_attrs[] = {
 	&provider_attr.attr,
@@ -355,7 +363,6 @@ static struct attribute *cluster_attrs[] = {
 	&local_node_attr.attr,
 	&incarnation_attr.attr,
 	&agent_unfence_pending_attr.attr,
-	&disks_attr.attr,
 	NULL
 };
 ATTRIBUTE_GROUPS(cluster);
@@ -415,16 +422,75 @@ static void cluster_dirs_add(struct vcs_cluster *cluster)
 	}
 }
 
+static ssize_t disk_attr_show(struct kobject *kobj, struct kobj_attribute *attr, char *buf)
+{
+	const char *disk = container_of(attr, struct disk_attr, attr)->disk;
+
+	return sysfs_emit(buf, "%.*s\n", (int)strcspn(disk, "+"), disk);
+}
+
+/* Returns the name that follows @disk in the disks= option, or NULL. */
+static const char *disk_list_next(const char *disk)
+{
+	disk = strchr(disk, '+');
+	return disk ? disk + 1 : NULL;
+}
+
+/*
+ * Creates disks/. Unlike a listing, it is complete or the join fails, because user space takes an
+ * empty directory to mean that no disk needs to be listed (reserve.rst, R1).
+ */
+static int disks_dir_add(struct vcs_cluster *cluster, struct vcs_sysfs *sysfs)
+{
+	const char *disk = cluster->options.disks;
+	int err = 0;
+	u32 i;
+
+	sysfs->disks_dir = kobject_create_and_add("disks", &cluster->kobj);
+	if (!sysfs->disks_dir)
+		return -ENOMEM;
+	for (i = 0; disk && !err; i++, disk = disk_list_next(disk)) {
+		struct disk_attr *file = &sysfs->disks[i];
+
+		snprintf(file->number, sizeof(file->number), "%u", i);
+		sysfs_attr_init(&file->attr.attr);
+		file->attr.attr.name = file->number;
+		file->attr.attr.mode = 0444;
+		file->attr.show = disk_attr_show;
+		file->disk = disk;
+		err = sysfs_create_file(sysfs->disks_dir, &file->attr.attr);
+	}
+	return err;
+}
+
+static void cluster_dir_del(struct vcs_cluster *cluster, struct vcs_sysfs *sysfs)
+{
+	kobject_del(sysfs->disks_dir);
+	kobject_put(sysfs->disks_dir);
+	kfree(sysfs);
+	kobject_del(&cluster->kobj);
+}
+
 int vcs_sysfs_cluster_add(struct vcs_cluster *cluster)
 {
-	struct vcs_sysfs *sysfs = kzalloc(sizeof(*sysfs), GFP_KERNEL);
+	struct vcs_sysfs *sysfs;
+	const char *disk;
+	u32 nr_disks = 0;
 	int err;
 
+	for (disk = cluster->options.disks; disk; disk = disk_list_next(disk))
+		nr_disks++;
+	sysfs = kzalloc(struct_size(sysfs, disks, nr_disks), GFP_KERNEL);
 	if (!sysfs)
 		return -ENOMEM;
 	err = kobject_add(&cluster->kobj, &root->kobj, "%s", cluster->name);
 	if (err) {
 		kfree(sysfs);
+		return err;
+	}
+	err = disks_dir_add(cluster, sysfs);
+	if (err) {
+		cluster_dir_del(cluster, sysfs);
 		return err;
 	}
 	cluster->kobj_added = true;
@@ -441,9 +507,8 @@ void vcs_sysfs_cluster_del(struct vcs_cluster *cluster)
 	if (cluster->kobj_added) {
 		for (i = 0; i < ARRAY_SIZE(cluster_dirs); i++)
 			listing_dir_del(&cluster->notify.sysfs->dirs[i]);
-		kfree(cluster->notify.sysfs);
+		cluster_dir_del(cluster, cluster->notify.sysfs);
 		cluster->notify.sysfs = NULL;
-		kobject_del(&cluster->kobj);
 		cluster->kobj_added = false;
 	}
 	kobject_put(&cluster->kobj);

@@ -21,7 +21,14 @@ static bool reserved;
 /* Paths below /sys become relative to the working directory. */
 FILE *__wrap_fopen(const char *path, const char *mode)
 {
-	return fdopen(openat(AT_FDCWD, path + !strncmp(path, "/sys/", 5), O_RDONLY), mode);
+	int fd = openat(AT_FDCWD, path + !strncmp(path, "/sys/", 5), O_RDONLY);
+
+	return fd < 0 ? NULL : fdopen(fd, mode);
+}
+
+int __wrap_access(const char *path, int mode)
+{
+	return faccessat(AT_FDCWD, path + !strncmp(path, "/sys/", 5), mode, 0);
 }
 
 char *__wrap_realpath(const char *path, char *resolved)
@@ -52,7 +59,7 @@ static void test_every_disk_must_be_listed(void **state)
 	} cases[] = {
 		{ "naa.a", 1, true, true }, { "naa.b", 1, false, false },
 		{ "naa.ab", 1, true, false }, { "xnaa.a", 1, true, false },
-		{ "naa.a+naa.b", 2, true, true }, { "naa.a", 2, true, false },
+		{ "naa.a naa.b", 2, true, true }, { "naa.a", 2, true, false },
 		{ "naa.b", 2, true, false }, { "naa.a", 3, true, false },
 		{ "naa.a", 4, true, false }, { "", 1, false, true }, { "", 1, true, false },
 	}, *c;
@@ -60,14 +67,19 @@ static void test_every_disk_must_be_listed(void **state)
 
 	assert_false(!mkdtemp(dir) || chdir(dir) || system(make_sysfs));
 	for (c = cases; c < cases + ARRAY_SIZE(cases); c++) {
-		snprintf(text, sizeof(text), "echo %s >sys/cluster/c/disks", c->disks);
+		snprintf(text, sizeof(text),
+			 "set -e; cd sys/cluster/c; rm -rf disks; mkdir disks; i=0\n"
+			 "for disk in %s; do echo $disk >disks/$i; i=$((i + 1)); done", c->disks);
 		assert_int_equal(system(text), 0);
 		reserved = c->reserved;
 		if (disks_are_listed("c", c->device, text) != c->allowed)
 			fail_msg("disks \"%s\", minor %d", c->disks, (int)c->device);
 	}
 	/* The list is unreadable, which is not the same as absent. */
-	assert_int_equal(system("cd sys/cluster/c && rm disks && ln -s disks ."), 0);
+	reserved = false;
+	assert_int_equal(system("ln -s 0 sys/cluster/c/disks/0"), 0);
+	assert_false(disks_are_listed("c", 1, text));
+	assert_int_equal(system("cd sys/cluster/c && rm -r disks && ln -s disks ."), 0);
 	assert_false(disks_are_listed("c", 1, text));
 	snprintf(text, sizeof(text), "rm -r %s", dir);
 	assert_int_equal(system(text), 0);
