@@ -33,11 +33,6 @@ static int join_param_set(const char *value, const struct kernel_param *kp)
 	return 0;
 }
 
-static int join_param_get(char *buffer, const struct kernel_param *kp)
-{
-	return scnprintf(buffer, PAGE_SIZE, "%s\n", join ?: "");
-}
-
 static void join_param_free(void *arg)
 {
 	kfree(join);
@@ -45,11 +40,11 @@ static void join_param_free(void *arg)
 
 static const struct kernel_param_ops join_ops = {
 	.set = join_param_set,
-	.get = join_param_get,
 	.free = join_param_free,
 };
 
-module_param_cb(join, &join_ops, NULL, 0400);
+/* The value is a list, so it has no sysfs file. /sys/cluster shows the joined clusters. */
+module_param_cb(join, &join_ops, NULL, 0);
 __MODULE_PARM_TYPE(join, "charp");
 MODULE_PARM_DESC(join,
 		 "Clusters to join: NAME,nodeid=N,peers=ID@ADDRESS+...[,option=value...][;NAME,...]");

@@ -66,6 +66,14 @@ def test_reference_and_manual_pages_have_the_same_numbers(heading, manual_page):
             assert re.search(rf'\b{limits}\b', text), name
 
 
+def test_every_module_parameter_in_sysfs_has_an_abi_entry():
+    files = {f'/sys/module/vcs_{path.parent.name.removesuffix("_plugin")}/parameters/{name}'
+             for path in support.TOP.glob('*_plugin/*.c')
+             for name in re.findall(r'^module_param\w*\((\w+),.* 0\d+\);', path.read_text(), re.M)}
+    abi = (support.TOP / 'Documentation/ABI/testing/sysfs-module-vcs').read_text()
+    assert files == set(re.findall(r'^What:\s+(\S+)', abi, re.M))
+
+
 def test_every_vcsctl_command_and_option_is_documented(shell):
     documented = sections('man/vcsctl.8')
     commands = re.findall(r'^  ([a-z]+(?: [a-z]+)?)  ', shell('vcsctl help'), re.MULTILINE)
