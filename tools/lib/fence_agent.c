@@ -122,7 +122,7 @@ static bool read_output(struct agent *agent)
 	if (len > 0)
 		agent_output_append(&agent->output, buf, len);
 	else if (!len || (errno != EAGAIN && errno != EINTR))
-		loop_close(agent->loop, &agent->pipe);
+		watch_close(&agent->pipe);
 	return len > 0;
 }
 
@@ -144,9 +144,9 @@ static void agent_report_result(struct agent *agent, struct agent_result *result
 
 static void agent_free(struct agent *agent)
 {
-	loop_close(agent->loop, &agent->process);
-	loop_close(agent->loop, &agent->pipe);
-	loop_close(agent->loop, &agent->timer);
+	watch_close(&agent->process);
+	watch_close(&agent->pipe);
+	watch_stop(&agent->timer);
 	explicit_bzero(&agent->output, sizeof(agent->output));
 	free(agent);
 }
@@ -159,7 +159,7 @@ static void agent_exited(struct watch *watch)
 	int reads = 64;
 
 	waitid(P_PID, agent->pid, &info, WEXITED);
-	while (reads-- && agent->pipe.fd >= 0 && read_output(agent))
+	while (reads-- && agent->pipe.source && read_output(agent))
 		;
 	result.code = info.si_status;
 	if (agent->timed_out)
@@ -315,9 +315,6 @@ static struct agent *agent_create_and_start(struct loop *loop, const struct devi
 	if (!agent)
 		err(1, "agent");
 	agent->loop = loop;
-	agent->process.fd = -1;
-	agent->pipe.fd = -1;
-	agent->timer.fd = -1;
 	agent->background = background;
 	agent->device = device;
 	agent->done = done;
@@ -372,7 +369,7 @@ struct agent_result agent_run(const struct device *device, const char *action)
 void agent_kill(struct agent *agent)
 {
 	/* An agent that failed to start has no process to kill, and its callback is pending. */
-	if (agent->process.fd >= 0)
+	if (agent->process.source)
 		agent_send_sigkill(agent);
 }
 
@@ -380,7 +377,7 @@ void agent_abort(struct agent *agent)
 {
 	struct pollfd end = { .fd = agent->process.fd, .events = POLLIN };
 
-	if (agent->process.fd < 0) {
+	if (!agent->process.source) {
 		agent_free(agent);
 		return;
 	}

@@ -148,7 +148,7 @@ static void query_recheck_timer_expired(struct watch *timer)
 {
 	struct query *q = (struct query *)timer;
 
-	loop_close(q->batch->loop, timer);
+	watch_stop(timer);
 	query_complete(q, STATUS_OFF, NULL);
 }
 
@@ -206,7 +206,6 @@ static void batch_add_target(struct query_batch *batch, const struct target *tar
 		errx(1, "out of memory");
 	for (i = 0; i < target->nr_devices; i++) {
 		batch->list[batch->nr] = (struct query){
-			.recheck_timer.fd = -1,
 			.target = target, .device = &target->devices[i],
 		};
 		batch->nr++;

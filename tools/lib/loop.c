@@ -1,40 +1,49 @@
 // SPDX-License-Identifier: GPL-2.0-only
-/* A level-triggered epoll loop. A callback may safely close any watch, including its own. */
+/*
+ * Adapts sd-event to fencing: timers are exact, a failure to add an event source ends the process,
+ * and the loop remains usable after it has been stopped.
+ */
 #include <err.h>
-#include <errno.h>
 #include <stdlib.h>
-#include <sys/epoll.h>
-#include <sys/timerfd.h>
-#include <time.h>
+#include <string.h>
 #include <unistd.h>
+#include "clock.h"
 #include "loop.h"
 
-#define BATCH 16
+/* With the default accuracy, each timer could delay a fence by 250 ms. */
+#define ACCURACY_US	1
 
 struct loop {
-	int epoll;
+	sd_event *event;
 	bool stopped;
-	struct epoll_event events[BATCH];
-	int nr_events;
-	int at;			/* index in @events of the event being dispatched */
 };
+
+static void exit_on_error(int ret)
+{
+	if (ret < 0)
+		errx(1, "event loop: %s", strerror(-ret));
+}
 
 struct loop *loop_new(void)
 {
 	struct loop *loop = calloc(1, sizeof(*loop));
 
 	if (!loop)
-		err(1, "loop");
-	loop->epoll = epoll_create1(EPOLL_CLOEXEC);
-	if (loop->epoll < 0)
-		err(1, "epoll");
+		err(1, "event loop");
+	exit_on_error(sd_event_new(&loop->event));
 	return loop;
 }
 
 void loop_free(struct loop *loop)
 {
-	close(loop->epoll);
+	sd_event_unref(loop->event);
 	free(loop);
+}
+
+void loop_run(struct loop *loop)
+{
+	for (loop->stopped = false; !loop->stopped;)
+		exit_on_error(sd_event_run(loop->event, UINT64_MAX));
 }
 
 void loop_stop(struct loop *loop)
@@ -42,85 +51,55 @@ void loop_stop(struct loop *loop)
 	loop->stopped = true;
 }
 
+static int on_timer_expired(sd_event_source *source, uint64_t usec, void *arg)
+{
+	struct watch *watch = arg;
+
+	(void)source;
+	(void)usec;
+	watch->ready(watch);
+	return 0;
+}
+
+static int on_fd_readable(sd_event_source *source, int fd, uint32_t events, void *arg)
+{
+	struct watch *watch = arg;
+
+	(void)source;
+	(void)fd;
+	(void)events;
+	watch->ready(watch);
+	return 0;
+}
+
 void loop_watch(struct loop *loop, struct watch *watch, int fd, void (*ready)(struct watch *watch))
 {
-	struct epoll_event event = { .events = EPOLLIN, .data.ptr = watch };
-
 	watch->fd = fd;
-	watch->timer = false;
 	watch->ready = ready;
-	if (epoll_ctl(loop->epoll, EPOLL_CTL_ADD, fd, &event))
-		err(1, "epoll");
-}
-
-void loop_unwatch(struct loop *loop, struct watch *watch)
-{
-	int i;
-
-	if (watch->fd < 0)
-		return;
-	epoll_ctl(loop->epoll, EPOLL_CTL_DEL, watch->fd, NULL);
-	watch->fd = -1;
-	for (i = loop->at + 1; i < loop->nr_events; i++)
-		if (loop->events[i].data.ptr == watch)
-			loop->events[i].data.ptr = NULL;
-}
-
-void loop_close(struct loop *loop, struct watch *watch)
-{
-	int fd = watch->fd;
-
-	loop_unwatch(loop, watch);
-	if (fd >= 0)
-		close(fd);
+	exit_on_error(sd_event_add_io(loop->event, &watch->source, fd, EPOLLIN, on_fd_readable,
+				      watch));
 }
 
 void loop_start_timer(struct loop *loop, struct watch *timer, uint64_t ms,
 		      void (*ready)(struct watch *timer))
 {
-	/* Use at least 1 ns, because a zero timeout would disarm the timer. */
-	uint64_t ns = ms ? ms * 1000000 : 1;
-	struct itimerspec spec = {
-		.it_value = { ns / 1000000000, ns % 1000000000 },
-	};
-	int fd;
-
-	if (timer->fd < 0) {
-		fd = timerfd_create(CLOCK_MONOTONIC, TFD_CLOEXEC | TFD_NONBLOCK);
-		if (fd < 0)
-			err(1, "timerfd");
-		loop_watch(loop, timer, fd, ready);
-		timer->timer = true;
-	}
+	watch_stop(timer);
 	timer->ready = ready;
-	timerfd_settime(timer->fd, 0, &spec, NULL);
+	/* A relative time would count from the loop's last wakeup, and so shorten a fence delay. */
+	exit_on_error(sd_event_add_time(loop->event, &timer->source, CLOCK_MONOTONIC,
+					(now_ms() + ms) * 1000, ACCURACY_US, on_timer_expired,
+					timer));
 }
 
-static void watch_dispatch(struct watch *watch)
+void watch_stop(struct watch *watch)
 {
-	uint64_t expirations;
+	watch->source = sd_event_source_disable_unref(watch->source);
+}
 
-	/* Ignore a timer that was rearmed after epoll reported it. */
-	if (watch->timer &&
-	    read(watch->fd, &expirations, sizeof(expirations)) != sizeof(expirations))
+void watch_close(struct watch *watch)
+{
+	if (!watch->source)
 		return;
-	watch->ready(watch);
-}
-
-void loop_run(struct loop *loop)
-{
-	struct watch *watch;
-
-	loop->stopped = false;
-	while (!loop->stopped) {
-		loop->nr_events = epoll_wait(loop->epoll, loop->events, BATCH, -1);
-		if (loop->nr_events < 0 && errno != EINTR)
-			err(1, "epoll");
-		for (loop->at = 0; loop->at < loop->nr_events; loop->at++) {
-			watch = loop->events[loop->at].data.ptr;
-			if (watch)
-				watch_dispatch(watch);
-		}
-		loop->nr_events = 0;
-	}
+	watch_stop(watch);
+	close(watch->fd);
 }

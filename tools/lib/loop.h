@@ -1,20 +1,24 @@
 /* SPDX-License-Identifier: GPL-2.0-only */
-/* An event loop for file descriptors and one-shot timers. */
+/* File descriptor watches and one-shot timers on top of sd-event. */
 #ifndef LIB_LOOP_H
 #define LIB_LOOP_H
 
 #include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
+#include <systemd/sd-event.h>
 
 #define watch_owner(watch, type, member) ((type *)((char *)(watch) - offsetof(type, member)))
 
 struct loop;
 
-/* A watched file descriptor. Embed it in the object that handles the events. */
+/*
+ * A watched file descriptor, or a timer. Embed it, zeroed, in the object that handles the events.
+ * A callback may stop any watch, including its own.
+ */
 struct watch {
-	int fd;			/* -1 if inactive */
-	bool timer;		/* @fd is a timerfd, which the loop reads */
+	sd_event_source *source;	/* NULL if stopped */
+	int fd;				/* not used by a timer */
 	void (*ready)(struct watch *watch);
 };
 
@@ -26,13 +30,13 @@ void loop_stop(struct loop *loop);
 
 /* Calls @ready whenever @fd is readable. Exits the process on failure. */
 void loop_watch(struct loop *loop, struct watch *watch, int fd, void (*ready)(struct watch *watch));
-/* Stops watching the file descriptor, but leaves it open. */
-void loop_unwatch(struct loop *loop, struct watch *watch);
-/* Stops watching the file descriptor and closes it. */
-void loop_close(struct loop *loop, struct watch *watch);
-
 /* Starts or restarts a one-shot timer. */
 void loop_start_timer(struct loop *loop, struct watch *timer, uint64_t ms,
 		      void (*ready)(struct watch *timer));
+
+/* Stops a watch or a timer, if it was started. A watched file descriptor stays open. */
+void watch_stop(struct watch *watch);
+/* Like watch_stop(), but also closes the file descriptor. Not for timers. */
+void watch_close(struct watch *watch);
 
 #endif

@@ -158,8 +158,8 @@ static void second_status_done(void *arg, const struct agent_result *result)
 
 static void stop_packet_listener(void)
 {
-	loop_close(monitor.fenced->loop, &monitor.packets);
-	loop_close(monitor.fenced->loop, &monitor.timer);
+	watch_close(&monitor.packets);
+	watch_stop(&monitor.timer);
 }
 
 /* A packet proves that the node is up. Distrust the device now, in case a fence starts soon. */
@@ -309,9 +309,6 @@ static void on_tick(struct watch *tick)
 void device_monitor_start(struct fenced *fenced)
 {
 	monitor.fenced = fenced;
-	monitor.tick.fd = -1;
-	monitor.timer.fd = -1;
-	monitor.packets.fd = -1;
 	loop_start_timer(fenced->loop, &monitor.tick, 0, on_tick);
 }
 
@@ -321,7 +318,7 @@ void device_monitor_stop(void)
 		agent_abort(monitor.agent);
 	stop_packet_listener();
 	distrust_share_stop();
-	loop_close(monitor.fenced->loop, &monitor.tick);
+	watch_stop(&monitor.tick);
 	target_free(monitor.target);
 	free(monitor.members);
 }

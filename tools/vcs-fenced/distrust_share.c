@@ -73,7 +73,7 @@ static void leave_group(struct announcement *announcement)
 {
 	if (!announcement->group)
 		return;
-	loop_unwatch(announcement->loop, &announcement->watch);
+	watch_stop(&announcement->watch);
 	vcs_group_leave(announcement->group);
 	vcs_group_close(announcement->group);
 	announcement->group = NULL;

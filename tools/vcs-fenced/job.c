@@ -74,7 +74,7 @@ uint32_t job_timeout_ms(const struct target *target)
 
 static void job_free(struct job *job)
 {
-	loop_close(job->loop, &job->timer);
+	watch_stop(&job->timer);
 	target_free(job->target);
 	free(job);
 }
@@ -474,7 +474,6 @@ struct job *job_start(struct loop *loop, const struct vcs_fence_request *req,
 	job->loop = loop;
 	job->req = *req;
 	job->target = target;
-	job->timer.fd = -1;
 	job->deadline = now_ms() + req->timeout_ms - MARGIN_MS;
 	job->last_result = VCS_FENCE_UNKNOWN;
 	snprintf(job->text, sizeof(job->text), "cancelled before it started");

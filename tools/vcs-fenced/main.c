@@ -27,7 +27,7 @@
 enum { EXIT_USAGE = 2 };
 
 static struct fenced fenced;
-static struct watch signals = { .fd = -1 };
+static struct watch signals;
 
 static const char usage_text[] = "usage: vcs-fenced [-f] [-t] [-c FILE]\n"
 "\n"
@@ -210,7 +210,7 @@ static int run_daemon(bool foreground)
 	sd_notify(0, "STOPPING=1");
 	device_monitor_stop();
 	netlink_stop(&fenced);
-	loop_close(fenced.loop, &signals);
+	watch_close(&signals);
 	loop_free(fenced.loop);
 	config_free(fenced.config);
 	return 0;

@@ -48,7 +48,6 @@ static struct fence_op *fence_op_new(struct fenced *f, const struct vcs_fence_re
 		return NULL;
 	op->fenced = f;
 	op->req = *req;
-	op->resend.fd = -1;
 	op->next = f->fence_ops;
 	f->fence_ops = op;
 	f->nr_fence_ops++;
@@ -64,7 +63,7 @@ static void fence_op_free(struct fence_op *op)
 		at = &(*at)->next;
 	*at = op->next;
 	f->nr_fence_ops--;
-	loop_close(f->loop, &op->resend);
+	watch_stop(&op->resend);
 	free(op);
 }
 
@@ -124,7 +123,7 @@ static void fence_op_resend(struct watch *watch)
 	struct fence_op *op = watch_owner(watch, struct fence_op, resend);
 	struct fenced *f = op->fenced;
 
-	loop_close(f->loop, watch);
+	watch_stop(watch);
 	fence_op_report(op);
 	if (fence_op_free_if_done(op))
 		resume_deferred_requests(f);
@@ -427,14 +426,14 @@ static void rescan_timer_expired(struct watch *watch)
 {
 	struct fenced *f = watch_owner(watch, struct fenced, rescan_watch);
 
-	loop_close(f->loop, watch);
+	watch_stop(watch);
 	netlink_scan_requests(f);
 }
 
 /* Schedules a rescan after a transient error, with exponential backoff. */
 static void rescan_later(struct fenced *f)
 {
-	if (f->rescan_watch.fd >= 0)
+	if (f->rescan_watch.source)
 		return;
 	f->rescan_ms = f->rescan_ms ? 2 * f->rescan_ms : RESCAN_MS;
 	if (f->rescan_ms > RESCAN_MAX_MS)
@@ -581,7 +580,7 @@ void netlink_scan_requests(struct fenced *f)
 		log_text(LOG_ERR, "out of memory while listing fence requests");
 		rescan_later(f);
 	}
-	if (f->rescan_watch.fd < 0)
+	if (!f->rescan_watch.source)
 		f->rescan_ms = 0;
 	free(scan.clusters);
 	free(scan.requests);
@@ -618,9 +617,9 @@ static void disconnect_from_kernel(struct fenced *f)
 			job_abort(op->job);
 		fence_op_free(op);
 	}
-	loop_close(f->loop, &f->rescan_watch);
+	watch_stop(&f->rescan_watch);
 	f->requests_deferred = false;
-	loop_unwatch(f->loop, &f->events_watch);
+	watch_stop(&f->events_watch);
 	vcs_client_close(f->client);
 	f->client = NULL;
 }
@@ -682,9 +681,6 @@ int netlink_start(struct fenced *f)
 {
 	struct vcs_error e;
 
-	f->events_watch.fd = -1;
-	f->family_watch.fd = -1;
-	f->rescan_watch.fd = -1;
 	if (vcs_watch_open(&f->family, VCS_GENL_NAME, &e)) {
 		log_text(LOG_ERR, "%s", e.text);
 		return -1;
@@ -696,7 +692,7 @@ int netlink_start(struct fenced *f)
 void netlink_stop(struct fenced *f)
 {
 	disconnect_from_kernel(f);
-	loop_unwatch(f->loop, &f->family_watch);
+	watch_stop(&f->family_watch);
 	vcs_watch_close(f->family);
 	f->family = NULL;
 }

@@ -699,7 +699,7 @@ int __wrap_kill(pid_t pid, int sig)
 	return kill_is_ignored ? 0 : syscall(SYS_kill, pid, sig);
 }
 
-static struct watch poll_timer = { .fd = -1 };
+static struct watch poll_timer;
 
 static void stop_when_reaped(struct watch *watch)
 {
@@ -710,7 +710,7 @@ static void stop_when_reaped(struct watch *watch)
 		return;
 	}
 	assert_int_equal(errno, ECHILD);
-	loop_close(loop, watch);
+	watch_stop(watch);
 	loop_stop(loop);
 }
 
@@ -774,7 +774,7 @@ static void cancel_when_agent_runs(struct watch *watch)
 		loop_start_timer(loop, watch, 5, cancel_when_agent_runs);
 		return;
 	}
-	loop_close(loop, watch);
+	watch_stop(watch);
 	job_cancel(current_job);
 	trace_append("cancelled");
 }

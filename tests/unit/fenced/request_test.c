@@ -233,7 +233,7 @@ static void release_agent(void)
 	assert_int_equal(write(fifo_fd, "\n", 1), 1);
 }
 
-static struct watch poll_timer = { .fd = -1 };
+static struct watch poll_timer;
 
 static void stop_when_idle(struct watch *watch)
 {
@@ -241,7 +241,7 @@ static void stop_when_idle(struct watch *watch)
 		loop_start_timer(fenced.loop, watch, 50, stop_when_idle);
 		return;
 	}
-	loop_close(fenced.loop, watch);
+	watch_stop(watch);
 	loop_stop(fenced.loop);
 }
 
@@ -683,9 +683,6 @@ static int setup(void **state)
 	snprintf(fifo, sizeof(fifo), "%s/gate", dir);
 	write_agent(0);
 	fenced.path = conf;
-	fenced.events_watch.fd = -1;
-	fenced.family_watch.fd = -1;
-	fenced.rescan_watch.fd = -1;
 	fenced.loop = loop_new();
 	if (mkfifo(fifo, 0600))
 		return 1;
