@@ -420,6 +420,34 @@ static void drop_previous_claim(struct ub_bridge *bridge, struct sk_buff *skb)
 	mutex_unlock(&bridge->lock);
 }
 
+/* Return the bridge that a command names, with a reference and cmd_lock held, or an ERR_PTR(). */
+static struct ub_bridge *bridge_get_and_lock(struct genl_info *info)
+{
+	struct ub_bridge *bridge = ub_find_bridge(info);
+	int err;
+
+	if (!bridge)
+		return ERR_PTR(-ENOENT);
+	/* Wait killably: a VIEW command may hold cmd_lock for a long time. */
+	err = mutex_lock_killable(&bridge->cmd_lock);
+	if (err)
+		goto put_bridge;
+	if (!bridge->dead)
+		return bridge;
+	err = ub_nl_error(info, VCS_UB_A_CLUSTER, -ENOENT,
+			  "CLUSTER: the node has just left this cluster");
+	mutex_unlock(&bridge->cmd_lock);
+put_bridge:
+	ub_bridge_put(bridge);
+	return ERR_PTR(err);
+}
+
+static void bridge_unlock_and_put(struct ub_bridge *bridge)
+{
+	mutex_unlock(&bridge->cmd_lock);
+	ub_bridge_put(bridge);
+}
+
 int vcs_userbridge_nl_claim_doit(struct sk_buff *skb, struct genl_info *info)
 {
 	struct ub_bridge *bridge;
@@ -428,24 +456,14 @@ int vcs_userbridge_nl_claim_doit(struct sk_buff *skb, struct genl_info *info)
 	err = ub_require_attrs(info, UB_A(CLUSTER) | UB_A(DEADLINE_MS));
 	if (err)
 		return err;
-	bridge = ub_find_bridge(info);
-	if (!bridge)
-		return -ENOENT;
-	err = mutex_lock_killable(&bridge->cmd_lock);
-	if (err)
-		goto put_bridge;
-	if (bridge->dead) {
-		err = ub_nl_error(info, VCS_UB_A_CLUSTER, -ENOENT,
-				  "CLUSTER: the node has just left this cluster");
-	} else {
-		drop_previous_claim(bridge, skb);
-		ub_bridge_check_timeouts(bridge);
-		err = claim_and_reply(bridge, skb, info);
-		ub_command_finish(bridge);
-	}
-	mutex_unlock(&bridge->cmd_lock);
-put_bridge:
-	ub_bridge_put(bridge);
+	bridge = bridge_get_and_lock(info);
+	if (IS_ERR(bridge))
+		return PTR_ERR(bridge);
+	drop_previous_claim(bridge, skb);
+	ub_bridge_check_timeouts(bridge);
+	err = claim_and_reply(bridge, skb, info);
+	ub_command_finish(bridge);
+	bridge_unlock_and_put(bridge);
 	return err;
 }
 
@@ -897,27 +915,16 @@ static int owner_cmd_doit(struct sk_buff *skb, struct genl_info *info, u64 requi
 	err = ub_require_attrs(info, UB_A(CLUSTER) | UB_A(COOKIE) | required);
 	if (err)
 		return err;
-	bridge = ub_find_bridge(info);
-	if (!bridge)
-		return -ENOENT;
-	/* Wait killably: a VIEW command may hold cmd_lock for a long time. */
-	err = mutex_lock_killable(&bridge->cmd_lock);
-	if (err)
-		goto put_bridge;
-	if (bridge->dead) {
-		err = ub_nl_error(info, VCS_UB_A_CLUSTER, -ENOENT,
-				  "CLUSTER: the node has just left this cluster");
-	} else {
-		ub_bridge_check_timeouts(bridge);
-		err = check_owner(bridge, skb, info, before_resume);
-		if (!err) {
-			err = run(bridge, info);
-			ub_command_finish(bridge);
-		}
+	bridge = bridge_get_and_lock(info);
+	if (IS_ERR(bridge))
+		return PTR_ERR(bridge);
+	ub_bridge_check_timeouts(bridge);
+	err = check_owner(bridge, skb, info, before_resume);
+	if (!err) {
+		err = run(bridge, info);
+		ub_command_finish(bridge);
 	}
-	mutex_unlock(&bridge->cmd_lock);
-put_bridge:
-	ub_bridge_put(bridge);
+	bridge_unlock_and_put(bridge);
 	return err;
 }
 
