@@ -137,7 +137,7 @@ static const char *first_missing_log_line(void)
 		", members 1,77",
 		"quorum: not quorate: test",
 		"quorum: quorate: test",
-		"member-failed, node 77: failed: unresponsive",
+		"member-failed, node 77: unresponsive",
 		"leave: leave requested",
 		"evicted, node 1: evicted by the cluster: removed",
 		"state: left: no, for a test (-71)",

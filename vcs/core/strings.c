@@ -60,7 +60,7 @@ const char *vcs_leave_reason_text(enum vcs_leave_reason reason)
 	case VCS_LEAVE_CLEAN:
 		return "left cleanly";
 	case VCS_LEAVE_FAILED:
-		return "failed: unresponsive, stalled or left while in use";
+		return "unresponsive, stalled or left while in use";
 	case VCS_LEAVE_REMOVED:
 		return "removed: link failure or nodelist change";
 	case VCS_LEAVE_INCONSISTENT:

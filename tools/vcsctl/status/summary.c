@@ -103,6 +103,13 @@ static bool lacks_votes_for_quorum(const json_t *c)
 	       vcs_json_int(c, "present_votes") < vcs_json_int(c, "quorum");
 }
 
+/* Every other end of a membership has an error code. */
+static bool left_on_request(const json_t *cluster)
+{
+	return (cluster_in_state(cluster, "leaving") || cluster_in_state(cluster, "left")) &&
+	       !vcs_json_int(cluster, "error");
+}
+
 static void print_headline(const struct summary *s)
 {
 	const json_t *c = s->cluster;
@@ -118,9 +125,7 @@ static void print_headline(const struct summary *s)
 		print_field(s, "this node", "%s%s %s %s", text, vcs_json_str(c, "state"),
 			    cluster_in_state(c, "left") ? "at" : "since",
 			    format_event_time(c, since));
-	/* The kernel's reason for a requested leave is just "leave", which adds nothing. */
-	if (*cluster_reason(c) && !cluster_in_state(c, "member") &&
-	    strcmp(cluster_reason(c), "leave"))
+	if (*cluster_reason(c) && !cluster_in_state(c, "member") && !left_on_request(c))
 		print_field(s, "reason", "%s", cluster_reason(c));
 	if (vcs_json_int(c, "error") && (s->verbose || !*cluster_reason(c)))
 		print_field(s, "last error", "%s", strerror(-vcs_json_int(c, "error")));
@@ -193,9 +198,6 @@ static void print_node_problem(const struct summary *s, const char *label, const
 	const char *reason = vcs_json_str(node, "reason");
 	char text[FIELD_MAX] = "", when[48];
 
-	/* Strip a leading "failed: " from the reason, because the state is printed separately. */
-	if (!strncmp(reason, "failed: ", strlen("failed: ")))
-		reason += strlen("failed: ");
 	if (node_in_state(node, "suspect"))
 		text_append(text, "not responding");
 	else if (*reason)
