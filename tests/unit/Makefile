@@ -43,8 +43,12 @@ $(call tests_of,guestd): $(unit)/vcs-guestd.a
 $(call tests_of,vcsctl): $(unit)/vcsctl.a
 $(unit)/dlmd/connectivity_test $(unit)/lib/text_test: $(unit)/vcsctl.a
 
+# These tests run whole commands in vcsctl/world.c.
+command_tests := $(patsubst %,$(unit)/vcsctl/%_test,check fence membership query)
+$(command_tests): $(unit)/vcsctl/world.o
+
 # fake_kernel.c answers the netlink requests of these tests.
-netlink_tests := $(addprefix $(unit)/,fenced/request_test vcsctl/prompt_test \
+netlink_tests := $(command_tests) $(addprefix $(unit)/,fenced/request_test \
 	libvcs/bridge_test libvcs/client_test libvcs/group_test dlmd/lockspace_test)
 $(netlink_tests): $(unit)/fake_kernel.o
 $(netlink_tests): mocked += send recvfrom
@@ -65,7 +69,7 @@ $(unit)/vcsctl/monitor_test: mocked += vcsctl_subscribe vcsctl_try_subscribe \
 $(unit)/vcsctl/override_test: mocked += vcsctl_try_dump vcsctl_get_cluster nodelist_get \
 	icmp_find_reachable poll journal_activity_find distrust_lookup agent_run \
 	declared_off_add declared_off_lookup
-$(unit)/vcsctl/prompt_test: mocked += isatty icmp_probe_nodes conf_locate \
+$(command_tests): mocked += isatty icmp_probe_nodes conf_locate \
 	override_verify_off override_verify_single_node next_kernel_without_modules
 $(unit)/vcsctl/status_test: mocked += vcsctl_get_cluster vcsctl_try_dump vcsctl_print_json \
 	nodelist_get

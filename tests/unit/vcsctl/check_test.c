@@ -1,0 +1,204 @@
+// SPDX-License-Identifier: GPL-2.0-only
+/* The findings of "vcsctl check". */
+#include <fcntl.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/stat.h>
+#include <time.h>
+#include <unistd.h>
+#include "world.h"
+
+static const char mtu_error[] =
+	"FAIL  node 2    127.0.0.2 is reachable, but not with packets of the local MTU, 65535";
+
+static void check_probes_other_nodes(void **state)
+{
+	(void)state;
+	write_conf("[node 2]\naddress = 127.0.0.2\n");
+	write_key();
+	node_2 = (struct icmp_probe){ .replied = true, .clock_offset_ms = 3600000 };
+	path_mtu = 65535;
+	assert_int_equal(vcsctl(&cmd_check, conf_path, ""), VCSCTL_ERROR);
+	assert_output("OK    node 2    127.0.0.2 is reachable, MTU 65535");
+	assert_output("FAIL  clock     the clock of node 2 is 1 h 0 min ahead of the local clock");
+	assert_output("the local clock; synchronize both with chrony");
+	node_2.clock_offset_ms = -1999;
+	path_mtu = 1500;
+	assert_int_equal(vcsctl(&cmd_check, conf_path, ""), VCSCTL_ERROR);
+	assert_output(mtu_error);
+	assert_null(strstr(output, "clock of node 2"));
+	node_2.replied = false;
+	vcsctl(&cmd_check, conf_path, "");
+	assert_output("WARN  node 2    127.0.0.2 does not respond to ping");
+	/* The network works, but node 2 sends no heartbeats. */
+	node_2.replied = true;
+	path_mtu = 65535;
+	world.member[2] = 0;
+	assert_int_equal(vcsctl(&cmd_check, conf_path, ""), VCSCTL_ERROR);
+	assert_output("no heartbeats received; run \"systemctl start vcs@alpha\" on that node\n");
+	/* A reason in the cluster log takes precedence. */
+	world.refused_node = 2;
+	vcsctl(&cmd_check, conf_path, "");
+	assert_output("is not a member: its table differs (");
+	assert_null(strstr(output, "systemctl start"));
+	remove_conf();
+}
+
+static void check_rates_unfencing_by_its_state(void **state)
+{
+	static const char *const lines[] = {
+		[VCS_UNFENCE_PENDING] = "FAIL  fencing   reserve: not unfenced: any text",
+		[VCS_UNFENCE_COMPLETE] = "OK    fencing   reserve: unfenced: any text",
+		[VCS_UNFENCE_DEGRADED] = "WARN  fencing   reserve: unfenced: any text",
+		[VCS_UNFENCE_NO_STORAGE] = "FAIL  fencing   reserve: unfenced: any text",
+	};
+
+	(void)state;
+	write_conf("");
+	world.unfence_text = "any text";
+	for (size_t i = 0; i < ARRAY_SIZE(lines); i++) {
+		world.unfence_state = i;
+		vcsctl(&cmd_check, conf_path, "");
+		assert_output(lines[i]);
+	}
+	world.agent_unfence_pending = true;
+	vcsctl(&cmd_check, conf_path, "");
+	assert_output("FAIL  fencing   agent: not unfenced");
+	remove_conf();
+}
+
+static void check_detects_running_fenced_node(void **state)
+{
+	(void)state;
+	write_conf("[node 3]\naddress = 127.0.0.2\n");
+	node_2.replied = true;
+	path_mtu = 65535;
+	world.pending[3] = 0xabc;
+	vcsctl(&cmd_check, conf_path, "");
+	assert_null(strstr(output, "ANOTHER HOST"));
+	assert_output("PDU; the node is still running; if fencing keeps failing");
+	assert_null(strstr(output, "then run \"vcsctl fence confirm"));
+	world.quorate = false;
+	vcsctl(&cmd_check, conf_path, "");
+	assert_output("correct the problems reported below for node 3");
+	assert_null(strstr(output, "node remove"));
+	world.fence_succeeded = true;
+	vcsctl(&cmd_check, conf_path, "");
+	assert_output("ANOTHER HOST");
+	/* The success belongs to the fence of an earlier incarnation. */
+	world.pending[3] = 0xabd;
+	vcsctl(&cmd_check, conf_path, "");
+	assert_null(strstr(output, "ANOTHER HOST"));
+	remove_conf();
+}
+
+static void storage_fence_does_not_block_recovery(void **state)
+{
+	(void)state;
+	write_conf("");
+	world.pending[3] = 0xabc;
+	world.storage_fenced = true;
+	vcsctl(&cmd_check, conf_path, "");
+	assert_output("WARN  node 3    is storage-fenced");
+	assert_null(strstr(output, "recovery is blocked"));
+	remove_conf();
+}
+
+static bool reported_as_modified(time_t changed_s)
+{
+	const struct timespec times[2] = { { changed_s, 0 }, { changed_s, 0 } };
+
+	assert_int_equal(utimensat(AT_FDCWD, conf_path, times, 0), 0);
+	vcsctl(&cmd_check, conf_path, "");
+	return strstr(output, "alpha.conf was modified");
+}
+
+static void check_reports_cluster_state(void **state)
+{
+	const char *remedy =
+		"make sure that the node is powered off, then run \"vcsctl fence confirm alpha 3\"";
+
+	(void)state;
+	write_conf("");
+	write_key();
+	vcsctl(&cmd_check, conf_path, "");
+	assert_output("WARN  state     member, quorate, but one more failure loses quorum");
+	assert_null(strstr(output, "FAIL  node 3"));
+
+	world.joined_s = time(NULL) + 60;
+	vcsctl(&cmd_check, conf_path, "");
+	assert_null(strstr(output, "was modified"));
+	world.joined_s = time(NULL) - 60;
+	vcsctl(&cmd_check, conf_path, "");
+	assert_output("alpha.conf was modified after this node joined");
+	/* The clock is behind now, or was behind at the time of the join. */
+	assert_false(reported_as_modified(time(NULL) + 3600));
+	world.joined_s = 1000;
+	assert_false(reported_as_modified(2000));
+	world.joined_s = 0;
+	world.pending[3] = 0xabc;
+	assert_int_equal(vcsctl(&cmd_check, conf_path, ""), VCSCTL_ERROR);
+	assert_output("FAIL  node 3    recovery is blocked by a fence pending for 2 min");
+	assert_output("PDU; make sure that");
+	assert_output(remedy);
+	assert_output("can take a minute");
+	assert_null(strstr(output, "then run: "));
+	world.pending[3] = 0;
+	world.waiting_for = "stop:2";
+	assert_int_equal(vcsctl(&cmd_check, conf_path, ""), VCSCTL_ERROR);
+	assert_output("FAIL  minigfs   waiting for stop:2, for 2 min 5 s; recovery cannot start");
+	assert_output("; run \"vcsctl status\" on node 2");
+	world.waiting_for = "deadlock:2";
+	assert_int_equal(vcsctl(&cmd_check, conf_path, ""), VCSCTL_ERROR);
+	assert_output("waiting for deadlock:2, for 2 min 5 s; node 2 cannot replay a journal");
+	world.waiting_for = NULL;
+	world.quorate = false;
+	assert_int_equal(vcsctl(&cmd_check, conf_path, ""), VCSCTL_ERROR);
+	assert_output("FAIL  state     NOT quorate, filesystems are blocked: 1 vote is heard of;");
+	assert_output("if they are permanently lost, see \"vcsctl node remove -h\"");
+	world.joining = true;
+	assert_int_equal(vcsctl(&cmd_check, conf_path, ""), VCSCTL_ERROR);
+	assert_output("FAIL  state     joining: 1 vote is heard of");
+	remove_conf();
+}
+
+/* The old vcs-dlmd keeps running, which the state of the unit does not show. */
+static void check_detects_pending_dlmd_restart(void **state)
+{
+	char systemctl[64], *path = strdup(getenv("PATH"));
+	FILE *file;
+
+	(void)state;
+	write_conf("");
+	write_key();
+	snprintf(systemctl, sizeof(systemctl), "%s/systemctl", conf_dir);
+	file = fopen(systemctl, "w");
+	fputs("#!/bin/sh\necho activating\n", file);
+	fclose(file);
+	chmod(systemctl, 0700);
+	setenv("PATH", conf_dir, 1);
+	vcsctl(&cmd_check, conf_path, "");
+	assert_null(strstr(output, "vcs-dlmd"));
+	world.listener = "dlm:data";
+	vcsctl(&cmd_check, conf_path, "");
+	assert_output("WARN  GFS2      vcs-dlmd@alpha was stopped while");
+	setenv("PATH", path, 1);
+	free(path);
+	unlink(systemctl);
+	remove_conf();
+}
+
+int main(void)
+{
+	const struct CMUnitTest tests[] = {
+		cmocka_unit_test_setup(check_reports_cluster_state, world_setup),
+		cmocka_unit_test_setup(check_probes_other_nodes, world_setup),
+		cmocka_unit_test_setup(check_rates_unfencing_by_its_state, world_setup),
+		cmocka_unit_test_setup(check_detects_running_fenced_node, world_setup),
+		cmocka_unit_test_setup(check_detects_pending_dlmd_restart, world_setup),
+		cmocka_unit_test_setup(storage_fence_does_not_block_recovery, world_setup),
+	};
+
+	return cmocka_run_group_tests(tests, NULL, NULL);
+}

@@ -1,0 +1,219 @@
+// SPDX-License-Identifier: GPL-2.0-only
+/* The commands that join or leave a cluster, or drain a node: their prompts and errors. */
+#include <errno.h>
+#include <stdio.h>
+#include <string.h>
+#include "fake_kernel.h"
+#include "world.h"
+
+static void leave_prompts_on_quorum_loss(void **state)
+{
+	(void)state;
+	assert_int_equal(vcsctl(&cmd_cluster_leave, "alpha --no-wait", "no\n"), VCSCTL_ERROR);
+	assert_int_equal(left, 0);
+	assert_output("QUORUM WILL BE LOST: votes remaining: 1, needed: 2");
+	assert_output("did not leave alpha");
+	assert_int_equal(vcsctl(&cmd_cluster_leave, "alpha --no-wait", "yes\n"), VCSCTL_OK);
+	assert_int_equal(left, 1);
+	assert_int_equal(vcsctl(&cmd_cluster_leave, "alpha --no-wait --yes", ""), VCSCTL_OK);
+	assert_int_equal(left, 1);
+
+	terminal = false;
+	assert_int_equal(vcsctl(&cmd_cluster_leave, "alpha --no-wait", ""), VCSCTL_OK);
+	assert_int_equal(left, 1);
+	assert_output("QUORUM WILL BE LOST");
+}
+
+static void leave_does_not_prompt_otherwise(void **state)
+{
+	(void)state;
+	world.member[3] = 0x13;
+	assert_int_equal(vcsctl(&cmd_cluster_leave, "alpha --no-wait", ""), VCSCTL_OK);
+	assert_int_equal(left, 1);
+	/* The last member leaves. */
+	world.member[2] = 0;
+	world.member[3] = 0;
+	assert_int_equal(vcsctl(&cmd_cluster_leave, "alpha --no-wait", ""), VCSCTL_OK);
+	assert_int_equal(left, 1);
+	assert_null(strstr(output, "QUORUM"));
+}
+
+static void leave_reports_already_left(void **state)
+{
+	(void)state;
+	world.stale_joins = 1;
+	assert_int_equal(vcsctl(&cmd_cluster_leave, "alpha", ""), VCSCTL_UNKNOWN);
+	assert_output("alpha: this node has already left");
+	assert_null(strstr(output, "QUORUM"));
+	assert_int_equal(left, 0);
+}
+
+static int stop_unit(struct vcsctl *ctl, int argc, char **argv)
+{
+	(void)argc;
+	(void)argv;
+	return vcsctl_leave(ctl, "alpha");
+}
+
+/* Unmounts at the fourth dump of the nodes, since the leave itself makes one dump. */
+static void node_2_unmounts(void)
+{
+	static int calls;
+
+	nr_dumps = 0;
+	if (++calls < 2)
+		return;
+	world.group_node = 0;
+	world.busy_cluster = "alpha";
+}
+
+/* Node 2 could not unmount without quorum. */
+static void unit_stop_waits_for_other_nodes(void **state)
+{
+	const struct vcsctl_cmd cmd = { .name = "stop", .run = stop_unit };
+
+	(void)state;
+	terminal = false;
+	world.group_node = 2;
+	on_second_dump = node_2_unmounts;
+	assert_int_equal(vcsctl(&cmd, "", ""), VCSCTL_ERROR);
+	assert_output("alpha: other nodes need this node's vote");
+	/* The leave, which fails here, was attempted only after the unmount. */
+	assert_int_equal(world.group_node, 0);
+	assert_int_equal(left, 0);
+}
+
+static void leave_all_leaves_every_cluster(void **state)
+{
+	(void)state;
+	terminal = false;
+	world.other_clusters[0] = "beta";
+	world.other_clusters[1] = "gamma";
+	assert_int_equal(vcsctl(&cmd_cluster_leave, "--all --no-wait", ""), VCSCTL_OK);
+	assert_string_equal(left_names, "alpha beta gamma ");
+	assert_output("alpha: leaving\nbeta: leaving\ngamma: leaving\n");
+
+	/* A busy cluster does not prevent leaving the other clusters. */
+	world.busy_cluster = "beta";
+	assert_int_equal(vcsctl(&cmd_cluster_leave, "--all --no-wait", ""), VCSCTL_ERROR);
+	assert_string_equal(left_names, "alpha gamma ");
+
+	world.member[1] = 0;
+	assert_int_equal(vcsctl(&cmd_cluster_leave, "--all", ""), VCSCTL_OK);
+	assert_int_equal(left, 0);
+	assert_output("this node is not in any cluster");
+	fake_family(0);
+	assert_int_equal(vcsctl(&cmd_cluster_leave, "--all", ""), VCSCTL_OK);
+	assert_output("this node is not in any cluster");
+}
+
+/* vcs@.service decides by the exit status whether to retry. */
+static void up_distinguishes_configuration_errors(void **state)
+{
+	char args[64];
+
+	(void)state;
+	write_conf("");
+	snprintf(args, sizeof(args), "%s --no-wait", conf_path);
+	assert_int_equal(vcsctl(&cmd_cluster_up, args, ""), VCSCTL_USAGE);
+	write_key();
+
+	world.join_err = -EINVAL;
+	world.err_text = "OPTIONS: \"colour=red\": no such option";
+	assert_int_equal(vcsctl(&cmd_cluster_up, args, ""), VCSCTL_USAGE);
+	assert_output("alpha.conf:2: ");
+	world.err_text = "the provider is busy";
+	assert_int_equal(vcsctl(&cmd_cluster_up, args, ""), VCSCTL_ERROR);
+	remove_conf();
+}
+
+static void join_timeout_lists_likely_causes(void **state)
+{
+	(void)state;
+	world.joining = true;
+	world.quorate = false;
+	assert_int_equal(vcsctl(&cmd_cluster_join, "alpha --wait 1", ""), VCSCTL_TIMEOUT);
+	assert_output("waiting for view");
+	assert_output("the key differs");
+	assert_output("the same node ID");
+	assert_output("firewall");
+	assert_output("vcsctl log alpha");
+	assert_int_equal(vcsctl(&cmd_cluster_join, "alpha -p other --wait 1", ""), VCSCTL_TIMEOUT);
+	assert_null(strstr(output, "firewall"));
+	assert_output("vcsctl log alpha");
+}
+
+static void refusal_of_an_earlier_join_is_ignored(void **state)
+{
+	(void)state;
+	world.joining = true;
+	world.quorate = false;
+	world.refused_node = 3;
+	world.rejoined = true;
+	assert_int_equal(vcsctl(&cmd_cluster_join, "alpha --wait 1", ""), VCSCTL_TIMEOUT);
+	assert_output("Likely causes");
+}
+
+/* Otherwise the next command of a script would run on an inquorate node. */
+static void join_waits_for_quorum(void **state)
+{
+	(void)state;
+	assert_int_equal(vcsctl(&cmd_cluster_join, "alpha --wait 5", ""), VCSCTL_OK);
+	world.quorate = false;
+	assert_int_equal(vcsctl(&cmd_cluster_join, "alpha --wait 1", ""), VCSCTL_TIMEOUT);
+	assert_output("waiting for quorum");
+}
+
+/* The cluster lost quorum while it admitted this node, which is a transient condition. */
+static void stale_join_is_retried(void **state)
+{
+	(void)state;
+	world.stale_joins = 1;
+	assert_int_equal(vcsctl(&cmd_cluster_join, "alpha --wait 9", ""), VCSCTL_OK);
+	assert_int_equal(joins, 2);
+	world.stale_joins = 99;
+	assert_int_equal(vcsctl(&cmd_cluster_join, "alpha --wait 9", ""), VCSCTL_ERROR);
+	assert_int_equal(joins, 3);
+	assert_output("changed during each of 3 attempts");
+}
+
+static void errors_name_the_argument(void **state)
+{
+	(void)state;
+	world.fence_err = -ENOTCONN;
+	world.err_text = "CLUSTER: this node is not a member; ask on one that is";
+	assert_int_equal(vcsctl(&cmd_fence_node, "alpha 2 --yes", ""), VCSCTL_ERROR);
+	assert_output("vcsctl: cluster alpha: this node is not a member; ask");
+	world.err_text = "NODEID: not now";
+	assert_int_equal(vcsctl(&cmd_fence_node, "alpha 2 --yes", ""), VCSCTL_ERROR);
+	assert_output("vcsctl: node 2: not now");
+}
+
+static void drain_prompts_if_next_kernel_lacks_modules(void **state)
+{
+	(void)state;
+	world.member[3] = 0x13;
+	assert_int_equal(vcsctl(&cmd_node_drain, "alpha", "no\n"), VCSCTL_ERROR);
+	assert_output("CANNOT REJOIN after a reboot: module vcs is not installed for kernel 99");
+	assert_output("drain cancelled");
+}
+
+int main(void)
+{
+	const struct CMUnitTest tests[] = {
+		cmocka_unit_test_setup(leave_prompts_on_quorum_loss, world_setup),
+		cmocka_unit_test_setup(leave_does_not_prompt_otherwise, world_setup),
+		cmocka_unit_test_setup(leave_reports_already_left, world_setup),
+		cmocka_unit_test_setup(unit_stop_waits_for_other_nodes, world_setup),
+		cmocka_unit_test_setup(leave_all_leaves_every_cluster, world_setup),
+		cmocka_unit_test_setup(up_distinguishes_configuration_errors, world_setup),
+		cmocka_unit_test_setup(join_timeout_lists_likely_causes, world_setup),
+		cmocka_unit_test_setup(refusal_of_an_earlier_join_is_ignored, world_setup),
+		cmocka_unit_test_setup(join_waits_for_quorum, world_setup),
+		cmocka_unit_test_setup(stale_join_is_retried, world_setup),
+		cmocka_unit_test_setup(errors_name_the_argument, world_setup),
+		cmocka_unit_test_setup(drain_prompts_if_next_kernel_lacks_modules, world_setup),
+	};
+
+	return cmocka_run_group_tests(tests, NULL, NULL);
+}

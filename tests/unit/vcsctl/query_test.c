@@ -1,0 +1,66 @@
+// SPDX-License-Identifier: GPL-2.0-only
+/* The output of "vcsctl status", "node list" and "log" for what the kernel reports. */
+#include <string.h>
+#include "world.h"
+
+static void status_shows_wait_cause_and_duration(void **state)
+{
+	(void)state;
+	world.quorate = false;
+	assert_int_equal(vcsctl(&cmd_status, "alpha", ""), VCSCTL_INQUORATE);
+	assert_output("quorum       not reached: 1 vote is heard of");
+	assert_output("waiting for  quorum, for 2 min 5 s");
+	world.quorate = true;
+	world.waiting_for = "tcp:2";
+	assert_int_equal(vcsctl(&cmd_status, "alpha", ""), VCSCTL_OK);
+	assert_output("waiting for  tcp:2, for 2 min 5 s; node 2 does not respond");
+	world.waiting_for = "journals";
+	assert_int_equal(vcsctl(&cmd_status, "alpha", ""), VCSCTL_OK);
+	assert_output("waiting for  journals, for 2 min 5 s; GFS2 is checking");
+	assert_output("next step    wait; if all remaining nodes have GFS2");
+}
+
+/* The kernel still reports the last view that included this node. */
+static void nodes_shows_no_view_after_eviction(void **state)
+{
+	(void)state;
+	assert_int_equal(vcsctl(&cmd_node_list, "alpha", ""), VCSCTL_OK);
+	assert_output("this node");
+	world.evicted = true;
+	assert_int_equal(vcsctl(&cmd_node_list, "alpha", ""), VCSCTL_OK);
+	assert_output("alpha has no current view (state: evicted)");
+}
+
+static void status_shows_remaining_grace_period(void **state)
+{
+	(void)state;
+	assert_int_equal(vcsctl(&cmd_status, "alpha", ""), VCSCTL_OK);
+	assert_null(strstr(output, "grace"));
+	world.grace_left_ms = 7300;
+	assert_int_equal(vcsctl(&cmd_status, "alpha", ""), VCSCTL_INQUORATE);
+	assert_output("alpha: suspended\n");
+	assert_output("grace        7 s left until services that need quorum are stopped");
+}
+
+static void log_filters_by_node(void **state)
+{
+	(void)state;
+	assert_int_equal(vcsctl(&cmd_log, "alpha -n 9", ""), VCSCTL_UNKNOWN);
+	assert_output("unknown node 9");
+	assert_int_equal(vcsctl(&cmd_log, "alpha -n 2", ""), VCSCTL_OK);
+	assert_output("no log entries for node ");
+	assert_int_equal(vcsctl(&cmd_log, "alpha -n 3", ""), VCSCTL_OK);
+	assert_output("no route to the PDU");
+}
+
+int main(void)
+{
+	const struct CMUnitTest tests[] = {
+		cmocka_unit_test_setup(log_filters_by_node, world_setup),
+		cmocka_unit_test_setup(status_shows_wait_cause_and_duration, world_setup),
+		cmocka_unit_test_setup(nodes_shows_no_view_after_eviction, world_setup),
+		cmocka_unit_test_setup(status_shows_remaining_grace_period, world_setup),
+	};
+
+	return cmocka_run_group_tests(tests, NULL, NULL);
+}
