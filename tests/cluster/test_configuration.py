@@ -15,10 +15,13 @@ pytestmark = pytest.mark.lab(providers=['cman'])
 OPTIONS = 'heartbeat=100,dead_threshold=20,fence=manual'
 
 # A command that breaks the files of node 3, and the error from "vcsctl cluster up".
-FILE_ERRORS = {
+REJECTED_SETTINGS = {
     add_setting_command('colour = red'): 'lab.conf:5: join failed: "colour=red"',
     add_setting_command('fence_timeout = x'): "lab.conf:5: OPTIONS: 'fence_timeout=x'",
     add_setting_command('dead_threshold = 20'): 'dead_threshold=',
+}
+FILE_ERRORS = {
+    **REJECTED_SETTINGS,
     f"sed -i 's/10.77.0.3/10.77.0.9/; s/node3/other/' {CONF}":
         'cannot identify the local node. Host name: node3, addresses: 10.77.0.3',
     f"sed -i 's/10.77.0.2/10.77.0.1/' {CONF}": 'lab.conf:11: [node 2] has the same address',
@@ -68,6 +71,8 @@ def test_one_file_and_one_key_form_a_cluster(lab):
         third.run(command)
         status, output = third.try_run('exec vcsctl cluster up lab')
         assert status and message in output, command
+        # With this status, systemd does not retry.
+        assert status == 2 or command not in REJECTED_SETTINGS, command
         assert third.run('exec vcsctl cluster down lab') == 'lab: this node is not in the cluster'
         configuration.install(third, files)
     restart_third_unit()

@@ -402,9 +402,15 @@ static void join_add_machine_id(const struct vcsctl *ctl, struct join_request *j
 }
 
 /*
- * Returns "FILE:LINE: " if the kernel error @text is about an option from the configuration file,
- * and "" otherwise. Such errors exit with VCSCTL_USAGE, so that vcs@.service is not restarted.
+ * Returns true if the join failed with the positive errno @err because the configuration file is
+ * invalid. vcsctl then exits with VCSCTL_USAGE, so that systemd does not restart vcs@.service.
  */
+static bool join_is_config_error(const struct join_request *join, int err)
+{
+	return join->conf && err == EINVAL;
+}
+
+/* Returns the prefix "FILE:LINE: " for a kernel error @text that quotes an option, or "". */
 static const char *join_error_location(const struct join_request *join, const char *text)
 {
 	int line = join->conf ? conf_error_line(join->conf, text) : 0;
@@ -423,7 +429,7 @@ static int join_check_result(const json_t *update, const void *arg)
 	int error = vcs_json_int(update, "error");
 	const char *where = join_error_location(arg, reason);
 	int code = error == -EPERM ? VCSCTL_DENIED :
-		   *where ? VCSCTL_USAGE : VCSCTL_ERROR;
+		   join_is_config_error(arg, -error) ? VCSCTL_USAGE : VCSCTL_ERROR;
 
 	if (vcs_json_true(update, "quorate"))
 		return VCSCTL_OK;
@@ -476,8 +482,9 @@ static int join_report_error(const struct join_request *join, const struct vcs_e
 				   "%s is already joined with settings that differ from %s or its key file; restore the files, or run \"vcsctl cluster down %s\" on every node and then \"vcsctl cluster up %s\" on every node",
 				   join->cluster, join->conf->path,
 				   join->cluster, join->cluster);
-	return *where ? vcsctl_fail(VCSCTL_USAGE, "%s%s", where, e->text) :
-			vcsctl_fail_error(e);
+	if (join_is_config_error(join, e->err))
+		return vcsctl_fail(VCSCTL_USAGE, "%s%s", where, e->text);
+	return vcsctl_fail_error(e);
 }
 
 static int join_send(struct vcsctl *ctl, const struct join_request *join, bool *already_joined)
