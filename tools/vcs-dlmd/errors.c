@@ -23,8 +23,10 @@ void log_kmsg_error(const char *fmt, ...)
 
 	va_start(args, fmt);
 	strcpy(line, head);
-	vsnprintf(line + strlen(head), sizeof(line) - strlen(head), fmt, args);
+	vsnprintf(line + strlen(head), sizeof(line) - sizeof(head), fmt, args);
 	va_end(args);
 	log_text(LOG_ERR, "%s", line + strlen(head));
+	/* Without a newline, the kernel would show the record only when the next one arrives. */
+	strcat(line, "\n");
 	sysfs_write_str(line, "/dev/kmsg");
 }
