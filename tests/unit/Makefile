@@ -79,13 +79,14 @@ $(unit)/vcsctl/summary_test: mocked += node_label node_name
 $(call tests_of,corosyncd): $(unit)/corosyncd/world.o
 $(unit)/corosyncd/reload_test: mocked += fsync
 
+$(unit)/dlmd/disk_check_test: mocked += pthread_create
 $(unit)/dlmd/disk_list_test: mocked += access fopen realpath open ioctl
 $(unit)/dlmd/disk_test: mocked += fopen open fdatasync
 $(unit)/dlmd/gfs2_sysfs_test: mocked += sysfs_read sysfs_may_exist sysfs_write \
 	sysfs_write_int configfs_mkdir configfs_rmdir recvfrom
 $(unit)/dlmd/lockspace_test: mocked += fatal_error dlm_ls_progress gfs2_get_device disks_are_listed \
 	dlm_add_comm port_filter_attach orphans_read_journal_count orphans_replay comms_sync_if_needed \
-	vcs_group_done vcs_group_open
+	vcs_group_done vcs_group_open disk_check_poll
 $(unit)/dlmd/plock_sync_test: mocked += kill
 
 # Journal replay parses untrusted disk contents, so it runs with sanitizers.

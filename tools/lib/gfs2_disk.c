@@ -86,7 +86,7 @@ static bool sync_device(struct disk *disk)
 }
 
 /* Looks up the device's path in sysfs, because /dev/block/ exists only if udev is running. */
-static bool find_device_path(char *path, size_t size, dev_t device)
+bool disk_find_path(char path[DISK_PATH_MAX], dev_t device)
 {
 	char uevent[64], name[200];
 
@@ -94,18 +94,18 @@ static bool find_device_path(char *path, size_t size, dev_t device)
 		 major(device), minor(device));
 	if (!file_read_value(name, sizeof(name), uevent, "DEVNAME="))
 		return false;
-	snprintf(path, size, "/dev/%s", name);
+	snprintf(path, DISK_PATH_MAX, "/dev/%s", name);
 	return true;
 }
 
 bool disk_open(struct disk *disk, dev_t device, bool writable)
 {
-	char path[256];
+	char path[DISK_PATH_MAX];
 	off_t size;
 
 	*disk = (struct disk){ .fd = -1, .read = read_device,
 			       .write = write_device, .sync = sync_device };
-	if (!find_device_path(path, sizeof(path), device))
+	if (!disk_find_path(path, device))
 		return false;
 	disk->fd = open(path, (writable ? O_RDWR : O_RDONLY) | O_DIRECT | O_CLOEXEC);
 	if (disk->fd < 0)

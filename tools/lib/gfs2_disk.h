@@ -11,6 +11,7 @@
 /* O_DIRECT alignment. Offsets and lengths may instead be multiples of a smaller block size. */
 #define DISK_ALIGN	4096
 #define DISK_WRITES	64
+#define DISK_PATH_MAX	256
 
 struct disk_write {
 	uint64_t at;
@@ -33,6 +34,8 @@ struct disk {
 	void *arg;
 };
 
+/* Stores the path of @device in /dev. On failure, leaves @path unchanged. */
+bool disk_find_path(char path[DISK_PATH_MAX], dev_t device);
 bool disk_open(struct disk *disk, dev_t device, bool writes);
 void disk_close(struct disk *disk);
 

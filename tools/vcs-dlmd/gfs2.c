@@ -82,6 +82,11 @@ bool gfs2_is_ready(const char *cluster, const char *ls_name)
 	return gfs2_read_status(cluster, ls_name, "Journal Checked:") > 0;
 }
 
+bool gfs2_is_spectator(const char *cluster, const char *ls_name)
+{
+	return gfs2_read_status(cluster, ls_name, "Spectator:") > 0;
+}
+
 bool gfs2_is_freezing(const char *cluster, const char *ls_name)
 {
 	return gfs2_read_flag(cluster, ls_name, "freeze") == '1';
@@ -189,8 +194,7 @@ bool gfs2_start_replay(const char *cluster, const char *ls_name, uint32_t jid)
 	char dir[PATH_LEN];
 
 	/* Refuse on a spectator mount, which maps every journal ID to the first journal. */
-	if (!gfs2_is_ready(cluster, ls_name) ||
-	    gfs2_read_status(cluster, ls_name, "Spectator:") > 0)
+	if (!gfs2_is_ready(cluster, ls_name) || gfs2_is_spectator(cluster, ls_name))
 		return false;
 	snprintf(dir, sizeof(dir), GFS2 "/lock_module", cluster, ls_name);
 	return sysfs_write_int(jid, dir, "recover") || errno == EBUSY;

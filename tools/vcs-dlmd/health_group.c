@@ -22,6 +22,7 @@
 #include "lib/clock.h"
 #include "lib/log.h"
 #include "comms.h"
+#include "disk_check.h"
 #include "dlm.h"
 #include "errors.h"
 #include "evict.h"
@@ -64,7 +65,7 @@ static bool is_member;
 static const char *cluster;
 static bool (*is_listed)(uint64_t incarnation);
 static enum stall (*local_stall)(void);
-static int wake_fd;		/* eventfd, signaled when @users changes */
+static int wake_fd;		/* eventfd, signaled when another thread creates work */
 static bool should_join;
 static struct vcs_group *group;	/* NULL while not in the group */
 static struct link links[GROUP_NODES_MAX];
@@ -171,6 +172,7 @@ static int on_start(struct vcs_group *g, const struct vcs_group_change *change, 
 			local = i;
 	}
 	update_absent_nodes(change);
+	disk_check_start_recovery(change);
 	recovery_seq = change->recovery_seq;
 	local_report = (struct health_report){ 0 };
 	unreported = UINT64_MAX >> (GROUP_NODES_MAX - nr_links);
@@ -291,6 +293,8 @@ static void on_message(struct vcs_group *g, uint32_t nodeid, const void *data,
 	memcpy(&new, data, len < sizeof(new) ? len : sizeof(new));
 	for (i = 0; i < nr_links && links[i].nodeid != nodeid; i++)
 		;
+	if (i < nr_links && !new.recovery_seq)
+		disk_check_receive(i, data, len);
 	if (i == nr_links || new.recovery_seq != recovery_seq)
 		return;
 	reports[i] = new;
@@ -574,6 +578,9 @@ static void check_filesystems(struct health_report *own)
 	enum stall stall = local_stall(), health = fs_health_sample(cluster);
 	uint64_t now = now_ms();
 
+	/* The disk's statistics do not show a write that multipath has queued. */
+	if (disk_check_write_is_hung())
+		health = STALL_DISK;
 	/* A replay that looks deadlocked may just be waiting for a broken link. */
 	if (stall == STALL_DEADLOCK && any_link_is_broken())
 		stall = STALL_NONE;
@@ -645,7 +652,7 @@ static int poll_timeout_ms(void)
 	return RETRY_MS;
 }
 
-static void wait_for_events(void)
+static void wait_for_events(int timeout_ms)
 {
 	struct pollfd fds[2] = {
 		{ .fd = wake_fd, .events = POLLIN },
@@ -653,7 +660,7 @@ static void wait_for_events(void)
 	};
 	uint64_t count;
 
-	poll(fds, 2, poll_timeout_ms());
+	poll(fds, 2, timeout_ms);
 	if (fds[0].revents && read(wake_fd, &count, sizeof(count)) < 0)
 		log_text(LOG_ERR, "eventfd: %m");
 }
@@ -661,7 +668,7 @@ static void wait_for_events(void)
 static void *health_thread(void *arg)
 {
 	uint64_t checked_ms = 0;
-	bool admitted;
+	bool admitted, all_sent;
 
 	(void)arg;
 	for (;;) {
@@ -679,7 +686,8 @@ static void *health_thread(void *arg)
 		if (phase == PHASE_RUNNING)
 			links_reconnect(links, nr_links, local);
 		warn_if_dlm_shutdown_is_slow();
-		wait_for_events();
+		all_sent = phase != PHASE_RUNNING || disk_check_send_pending(group);
+		wait_for_events(all_sent ? poll_timeout_ms() : RETRY_MS);
 	}
 	return NULL;
 }
@@ -769,6 +777,7 @@ bool health_group_init(const char *name, bool (*listed)(uint64_t incarnation),
 	cluster = name;
 	is_listed = listed;
 	local_stall = stall;
+	disk_check_init(name, wake_thread);
 	enable_mtu_probing();
 	wake_fd = eventfd(0, EFD_CLOEXEC | EFD_NONBLOCK);
 	if (wake_fd < 0 || !evict_init(name))

@@ -21,6 +21,7 @@
 #include "lib/log.h"
 #include "lib/reserved_disks.h"
 #include "comms.h"
+#include "disk_check.h"
 #include "dlm.h"
 #include "errors.h"
 #include "gfs2.h"
@@ -99,6 +100,7 @@ struct lockspace {
 	struct journal_map journal_map;	/* only .entries needs the lock */
 
 	struct vcs_group *group;
+	struct lockspace_disk disk;
 	struct plock_sync plocks;
 	struct journal journal;
 	struct orphans orphans;
@@ -428,6 +430,19 @@ static bool ls_process_uevents(struct lockspace *ls)
 	return leaving;
 }
 
+/* Verify that the disk is not a copy (safety.rst, D4). Returns 0, or the error for the mount. */
+static int ls_check_disk(struct lockspace *ls)
+{
+	int ret;
+
+	if (ls->disk.admitted)
+		return 0;
+	ls->disk.device = ls->plocks.device;
+	while ((ret = disk_check_poll(&ls->disk)) == -EAGAIN)
+		ls_wait(ls, POLL_MIN_MS);
+	return ret;
+}
+
 /* Join the lockspace's group. Returns 0, or the error with which the mount must fail. */
 static int ls_join_group(struct lockspace *ls)
 {
@@ -457,6 +472,9 @@ static int ls_join_group(struct lockspace *ls)
 			return -EIO;
 		}
 	}
+	ret = ls_check_disk(ls);
+	if (ret)
+		return ret;
 	snprintf(name, sizeof(name), DLM_GROUP_PREFIX "%s", ls->name);
 	while (is_transient_error(ret = vcs_group_open(&ls->group, cluster, name,
 						       &options, &ops, ls, &e)))
@@ -714,6 +732,7 @@ static void *ls_thread(void *arg)
 		health_group_put();
 	else
 		ls_run(ls);
+	disk_check_remove(&ls->disk);
 	/* Hold the lock from event_done until @ls is unlinked: a new mount may reuse the name. */
 	pthread_mutex_lock(&lockspaces_lock);
 	vanished = !err && !ls->leave_requested;
@@ -775,6 +794,7 @@ static struct lockspace *ls_alloc(void)
 		return NULL;
 	ls->wake_fd = eventfd(0, EFD_CLOEXEC | EFD_NONBLOCK);
 	ls->poll_ms = POLL_MIN_MS;
+	ls->disk.ls_name = ls->name;
 	ls->journal.cluster = cluster;
 	ls->journal.ls_name = ls->name;
 	ls->orphans.cluster = cluster;
@@ -946,13 +966,15 @@ bool lockspaces_try_pause(void)
 	pthread_mutex_lock(&lockspaces_lock);
 	for (ls = lockspaces; ls && ls->waiting; ls = ls->next)
 		;
-	if (ls)
-		pthread_mutex_unlock(&lockspaces_lock);
-	return !ls;
+	if (!ls && disk_check_try_pause())
+		return true;
+	pthread_mutex_unlock(&lockspaces_lock);
+	return false;
 }
 
 void lockspaces_resume(void)
 {
+	disk_check_resume();
 	pthread_mutex_unlock(&lockspaces_lock);
 }
 
@@ -972,6 +994,8 @@ static void ls_save_or_restore(struct lockspace *ls, struct handover *h)
 	SAVE_OR_RESTORE(h, ls->skipped_jids);
 	SAVE_OR_RESTORE(h, ls->member_list);
 	SAVE_OR_RESTORE(h, ls->journal_map);
+	SAVE_OR_RESTORE(h, ls->disk.device);
+	SAVE_OR_RESTORE(h, ls->disk.admitted);
 	SAVE_OR_RESTORE(h, ls->unblock);
 	SAVE_OR_RESTORE(h, wait_journals);
 	if (!h->saving && wait_journals)
@@ -993,6 +1017,8 @@ static void ls_load(struct handover *h)
 	if (!ls)
 		return;
 	ls_save_or_restore(ls, h);
+	if (ls->disk.admitted)
+		disk_check_admit(&ls->disk);
 	/* peers' DLMs will query ours in the next recovery */
 	ls->queried_until_ms = UINT64_MAX;
 	ls->next = lockspaces;

@@ -3,7 +3,11 @@
  * The libvcs functions that the daemons use. They call the real core of their
  * node directly, in place of libvcs, netlink and vcs/admin.
  */
+/* The core's struct vcs_group is not the library's. */
+#define vcs_group core_group
+#include "vcs/listener/group_proto.h"
 #include "vcs/listener/user.h"
+#undef vcs_group
 /* The library and the core each have a structure of this name. */
 #define vcs_fence_request libvcs_fence_request
 #include "tools/libvcs/libvcs.h"
@@ -13,6 +17,7 @@
 
 #define DEFAULT_TIMEOUT_MS	10000
 #define PORTS_MAX		4096
+#define REPLIES_MAX		64
 #define LIST_MAX		(2 * VCS_GROUP_MEMBERS_MAX)
 
 struct vcs_group {
@@ -307,11 +312,12 @@ int vcs_group_leave(struct vcs_group *group)
 struct vcs_message {
 	u64 attrs[VCS_A_MAX + 1];
 	struct sockaddr_storage addr;
+	char listener[VCS_LISTENER_NAME_MAX + 1];
 };
 
 struct vcs_client {
 	enum vcs_cmd cmd;
-	struct vcs_message request, replies[CLUSTER_NODES_MAX];
+	struct vcs_message request, replies[REPLIES_MAX];
 	struct file events;
 	int fd;
 };
@@ -321,6 +327,8 @@ int vcs_client_open(struct vcs_client **client, struct vcs_error *e)
 	*client = xcalloc(1, sizeof(**client));
 	return 0;
 }
+
+void vcs_client_close(struct vcs_client *client) { }
 
 const struct vcs_error *vcs_client_error(const struct vcs_client *client)
 {
@@ -372,6 +380,26 @@ void vcs_client_put_u64(struct vcs_client *client, enum vcs_attr attr, uint64_t 
 	client->request.attrs[attr] = value;
 }
 
+static int list_group_members(struct vcs_client *client, struct vcs_cluster *cluster)
+{
+	struct vcs_group_info infos[REPLIES_MAX];
+	u32 nr, i;
+
+	mutex_lock(&cluster->lock);
+	nr = vcs_groups_list_members_locked(cluster, infos, REPLIES_MAX);
+	mutex_unlock(&cluster->lock);
+	if (nr > REPLIES_MAX)
+		model_fail("the groups have %u members", nr);
+	for (i = 0; i < nr; i++) {
+		client->replies[i] = (struct vcs_message){ .attrs = {
+			[VCS_A_NODEID] = infos[i].nodeid,
+			[VCS_A_GROUP_PHASE] = infos[i].phase,
+		} };
+		memcpy(client->replies[i].listener, infos[i].name, sizeof(infos[i].name));
+	}
+	return nr;
+}
+
 /* Returns the number of replies, or an error. */
 static int execute_request(struct vcs_client *client)
 {
@@ -393,6 +421,8 @@ static int execute_request(struct vcs_client *client)
 			[VCS_A_CALLBACK_TIMEOUT_MS] = cluster->options.callback_timeout_ms,
 			[VCS_A_QUORUM] = view ? view->quorum : 0,
 		} };
+	else if (client->cmd == VCS_CMD_GET_GROUP)
+		ret = list_group_members(client, cluster);
 	else if (view)
 		vcs_view_for_each(member, view)
 			client->replies[ret++] = (struct vcs_message){ .attrs = {
@@ -434,7 +464,7 @@ uint64_t vcs_message_u64(const struct vcs_message *message, enum vcs_attr attr)
 
 const char *vcs_message_string(const struct vcs_message *message, enum vcs_attr attr)
 {
-	return CLUSTER;
+	return attr == VCS_A_LISTENER ? message->listener : CLUSTER;
 }
 
 struct sockaddr_storage vcs_message_address(const struct vcs_message *message, enum vcs_attr attr)

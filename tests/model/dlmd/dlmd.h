@@ -105,6 +105,7 @@ struct gfs2 {
 	struct task_group files;	/* the programs that use the filesystem */
 	enum mount_state state;
 	int error;
+	bool on_copy;		/* the node mounts a copy of the disk; see marker.c */
 	int journal;		/* -1: not known yet */
 	unsigned int journals;	/* number of journals when it read their list */
 	bool checked;		/* it has checked its own journal */
@@ -170,7 +171,7 @@ void dlm_lock(struct lockspace *ls, unsigned int lock, enum lock_mode mode);
 bool dlm_is_wanted(struct lockspace *ls, unsigned int lock);
 
 /* gfs2.c */
-void gfs2_mount(struct gfs2 *fs);
+void gfs2_mount(struct gfs2 *fs, bool on_copy);
 void gfs2_unmount(struct gfs2 *fs);
 void gfs2_withdraw(struct gfs2 *fs);
 void gfs2_replay(struct gfs2 *fs, unsigned int journal);
@@ -184,6 +185,11 @@ void gfs2_replay_others(struct gfs2 *fs, uint64_t used);
 void gfs2_recover_prep(struct lockspace *ls);
 void gfs2_recover_slot(struct lockspace *ls, uint32_t nodeid, int slot);
 void gfs2_recover_done(struct lockspace *ls);
+
+/* marker.c */
+/* Call these when a mount begins, and when the daemon has accepted or refused it. */
+void marker_note_mount(const struct gfs2 *fs);
+void marker_check_result(const struct gfs2 *fs);
 
 /* ports.c */
 /* Returns true if the DLMs of these two nodes can communicate. */

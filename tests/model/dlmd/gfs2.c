@@ -438,7 +438,9 @@ static void mount_thread(void *arg)
 	struct gfs2 *fs = arg;
 	struct lockspace *ls = ls_of(fs);
 
+	marker_note_mount(fs);
 	fs->error = dlm_new_lockspace(ls);
+	marker_check_result(fs);
 	if (fs->error) {
 		fs->state = NOT_MOUNTED;
 		return;
@@ -467,12 +469,12 @@ static void mount_thread(void *arg)
 	locks_start(fs->node, fs->number, &fs->files);
 }
 
-void gfs2_mount(struct gfs2 *fs)
+void gfs2_mount(struct gfs2 *fs, bool on_copy)
 {
 	*fs = (struct gfs2){
 		.node = fs->node, .number = fs->number, .tasks.parent = &fs->node->host->tasks,
 		.files.parent = &fs->tasks, .state = MOUNTING, .journal = -1,
-		.freezing = random_chance(100),
+		.freezing = random_chance(100), .on_copy = on_copy,
 	};
 	task_spawn(&fs->tasks, mount_thread, fs);
 }

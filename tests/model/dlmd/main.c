@@ -150,7 +150,7 @@ static void kill_last_mounter(const struct gfs2 *fs)
 		cluster_power_off(ready->host, "power failure");
 }
 
-static void random_action(struct node *node, uint32_t faults)
+static void random_action(struct node *node, uint32_t faults, uint32_t copies)
 {
 	struct gfs2 *fs = &node->gfs2[random_below(LOCKSPACES)];
 
@@ -164,7 +164,7 @@ static void random_action(struct node *node, uint32_t faults)
 		node_log(node, "vcs-dlmd gets SIGHUP");
 		process_signal(node->daemon, SIGHUP);
 	} else if (fs->state == NOT_MOUNTED) {
-		gfs2_mount(fs);
+		gfs2_mount(fs, random_chance(copies));
 	} else if (fs->state == MOUNTED && random_chance(300)) {
 		gfs2_unmount(fs);
 	}
@@ -227,7 +227,7 @@ static bool is_mounted(struct gfs2 *fs)
 
 	if (fs->state == NOT_MOUNTED && node->host->on && node->dlm.has_monitor &&
 	    dlm_comm_seq(node, node->nodeid))
-		gfs2_mount(fs);
+		gfs2_mount(fs, false);
 	return !node->host->isolated && node->dlm.has_monitor && fs->state == MOUNTED;
 }
 
@@ -287,6 +287,23 @@ static void close_port_permanently(void)
 	wait_until(is_mounted, "mounted");
 }
 
+static bool is_not_mounting_copy(struct gfs2 *fs)
+{
+	return !fs->on_copy || !fs->node->host->on || fs->state != MOUNTING;
+}
+
+/* A mounted copy would keep the other nodes from mounting the original. */
+static void unmount_copies(void)
+{
+	wait_until(is_not_mounting_copy, "mounted or refused");
+	for (unsigned int i = 0; i < NODES * LOCKSPACES; i++) {
+		struct gfs2 *fs = nth_fs(i);
+
+		if (fs->on_copy && fs->node->host->on && fs->state == MOUNTED)
+			gfs2_unmount(fs);
+	}
+}
+
 static void check_recovery(void)
 {
 	struct gfs2 *fs;
@@ -299,6 +316,7 @@ static void check_recovery(void)
 		if (fs->node->host->on && fs->state >= WITHDRAWING)
 			cluster_power_off(fs->node->host, "a filesystem has withdrawn");
 	}
+	unmount_copies();
 	wait_until(is_mounted, "mounted");
 	expect_progress(is_used);
 	close_port_permanently();
@@ -313,13 +331,14 @@ static void check_recovery(void)
 
 static void run_seed(uint64_t seed)
 {
-	uint32_t faults, repairs;
+	uint32_t faults, repairs, copies;
 	struct node *node;
 
 	cluster_start(&config, seed);
 	task_latency_ns = latency;
 	faults = random_below(4) * 30;
 	repairs = random_below(3) * 10;
+	copies = random_chance(250) ? 400 : 0;
 	/* POSIX lock requests take most of the CPU time. */
 	locks_pause_ns = random_chance(200) ? 100 * MS : 2 * SECOND;
 	libvcs_failure_rate = random_chance(500) ? random_below(10) : 0;
@@ -331,7 +350,7 @@ static void run_seed(uint64_t seed)
 		boot_node(node);
 	while (task_now() < FAULTS_NS) {
 		task_sleep(random_below(random_chance(500) ? 20 * MS : SECOND));
-		random_action(&nodes[random_below(NODES)], faults);
+		random_action(&nodes[random_below(NODES)], faults, copies);
 		if (random_chance(repairs))
 			ports_open();
 	}
@@ -346,6 +365,7 @@ static bool setup(void)
 	model_require("reboot by the core");
 	model_require("handover");
 	model_require("withdrawal");
+	model_require("refused copy");
 	model_require("journal recovery by the daemon");
 	return true;
 }

@@ -11,6 +11,11 @@ bool disk_open(struct disk *disk, dev_t device, bool writes)
 	return device;
 }
 
+bool disk_find_path(char path[DISK_PATH_MAX], dev_t device)
+{
+	return false;
+}
+
 void disk_close(struct disk *disk)
 {
 }

@@ -7,7 +7,7 @@
 
 static enum dlm_progress progress;
 static bool disks_listed, disk_readable, replayed_orphans;
-static int open_error;
+static int open_error, disk_check_error;
 
 void __wrap_fatal_error(const char *ls, const char *reason)
 {
@@ -58,6 +58,11 @@ bool __wrap_orphans_read_journal_count(struct orphans *orphans)
 	return disk_readable;
 }
 
+int __wrap_disk_check_poll(struct lockspace_disk *disk)
+{
+	return disk_check_error;
+}
+
 int __wrap_vcs_group_open(struct vcs_group **group, const char *cluster_name, const char *name,
 			  const struct vcs_group_options *options,
 			  const struct vcs_group_ops *group_ops, void *arg, struct vcs_error *e)
@@ -97,7 +102,7 @@ static void test_handover_preserves_each_field(void **state)
 		FIELD(name), FIELD(leave_requested), FIELD(withdraw),
 		FIELD(replayed_jids), FIELD(skipped_jids), FIELD(member_list),
 		FIELD(unblock), FIELD(wait_reported), FIELD(orphans.seen_failure),
-		FIELD(orphans.need),
+		FIELD(orphans.need), FIELD(disk.device), FIELD(disk.admitted),
 		FIELD(orphans.journals), FIELD(orphans.seen_excess), FIELD(journal.replayed),
 		FIELD(journal.replaying), FIELD(journal.unsent_replayed), FIELD(plocks.device),
 		FIELD(plocks.kills), FIELD(plocks.next_kill), FIELD(journal_map),
@@ -217,7 +222,7 @@ static void transfer_joined(struct handover *h)
 	SAVE_OR_RESTORE(h, (bool){ true });
 }
 
-/* R1, D2 */
+/* R1, D2, D4 */
 static void test_mount_preconditions(void **state)
 {
 	struct lockspace *ls = ls_alloc();
@@ -230,10 +235,13 @@ static void test_mount_preconditions(void **state)
 	assert_int_equal(ls_join_group(ls), 0);
 	open_error = -EACCES;
 	assert_int_equal(ls_join_group(ls), -EACCES);
+	disk_check_error = -EMEDIUMTYPE;
+	assert_int_equal(ls_join_group(ls), -EMEDIUMTYPE);
 	disk_readable = false;
 	assert_int_equal(ls_join_group(ls), -EIO);
 	/* After a handover the filesystem is already mounted. */
 	ls->member_list.nr_members = 1;
+	ls->disk.admitted = true;
 	expect_assert_failure(ls_join_group(ls));
 }
 

@@ -1,0 +1,85 @@
+# SPDX-License-Identifier: GPL-2.0-only
+"""A node tries to mount a block-level copy of the shared disk (safety.rst, D4)."""
+
+import pytest
+
+from stack import gfs2
+from stack.cluster import Cluster
+
+# Small, because the copy is kept in the memory of a host.
+pytestmark = pytest.mark.lab(**{**gfs2.NEEDS, 'disk_size': 64})
+
+COPY = '/dev/loop0'
+
+
+def copy_disk(filesystem, nodeid):
+    """Return the copy as a filesystem that only this node can mount."""
+    filesystem.lab.hosts[nodeid].run(
+        f'dd if={filesystem.device} of=/tmp/copy bs=1M iflag=direct && losetup {COPY} /tmp/copy')
+    return gfs2.Gfs2(filesystem.cluster, device=COPY)
+
+
+def expect_refusal(filesystem, nodeid, members, options=None):
+    lab = filesystem.lab
+    since = lab.cursor()
+    assert filesystem.start_mount(nodeid, options).wait(), 'the mount of another disk succeeded'
+    lab.wait_for(rf'gfs: cannot mount: /dev/\w+ is not the disk that node {members} has mounted',
+                 nodeid, 'kernel', since)
+    lab.wait_for('Wrong medium type', nodeid, 'mount', since)
+    # The members have not even noticed the attempt.
+    assert not lab.events.find('dlm: gfs: dlm_recover', source='kernel', since=since)
+
+
+def test_copy_is_refused(lab):
+    cluster, host = Cluster(lab), lab.hosts[3]
+    original = gfs2.Gfs2(cluster).start(1, 2)
+    original.write_on_all([1, 2])
+    # The members stay idle from here on, so the copy does not differ from the original.
+    lab.run_on_all('sync', [1, 2])
+    copy = copy_disk(original, 3)
+    writes = f'awk "{{print \\$5}}" /sys/block/{COPY.removeprefix("/dev/")}/stat'
+    expect_refusal(copy, 3, '[12]')
+    expect_refusal(copy, 3, '[12]', 'spectator')
+    assert int(host.run(writes)) == 0
+    original.mount(3)
+    original.write_on_all()
+    original.verify(3)
+    original.unmount()
+    original.fsck()
+
+    # The first mount decides which disk counts, and a reload does not forget that.
+    copy.mount(3)
+    since = lab.cursor()
+    gfs2.reload_dlmd(cluster[3])
+    cluster[3].wait_kernel(r'gfs: dlm_recover \d+ generation 2 done', since)
+    expect_refusal(original, 1, 3)
+    copy.unmount(3)
+
+    mounts = {1: original.start_mount(1), 3: copy.start_mount(3)}
+    winner, = (nodeid for nodeid, mount in mounts.items() if not mount.wait())
+    original.finish(winner)
+
+
+@pytest.mark.release
+def test_shared_disk_is_not_refused_if_members_cannot_write(lab):
+    cluster = Cluster(lab)
+    filesystem = gfs2.Gfs2(cluster).start(1)
+
+    # The only member has a hung disk: the mount waits and says why, and no node is fenced.
+    since = lab.cursor()
+    lab.disk.hold(1)
+    mount = filesystem.start_mount(2)
+    gfs2.wait_fault_reported([cluster[2]], 'disk:1', lab.now() + 5)
+    lab.wait_for('the mount is waiting for another node', 2, 'kernel', since)
+    lab.sleep(30)
+    lab.disk.release(1)
+    mount.result()
+    filesystem.start_mount(3, 'spectator').result()
+    filesystem.unmount(1, 2)
+
+    # A spectator does not write, so the disk cannot be verified.
+    since = lab.cursor()
+    filesystem.mount(1)
+    lab.wait_for('mounting without verifying .* node 3 cannot write', 1, 'dlmd', since)
+    assert not lab.events.find('^off', source='power')
+    filesystem.finish(1, 3)

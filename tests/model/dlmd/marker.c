@@ -1,0 +1,72 @@
+// SPDX-License-Identifier: GPL-2.0-only
+/*
+ * Each filesystem has one copy, which a node may mount by mistake. Only the marker of the copy is
+ * simulated; its blocks and journals are those of the original. Replaces disk_marker.c.
+ */
+#include <errno.h>
+#include <string.h>
+#include <sys/sysmacros.h>
+#include "vcs-dlmd/disk_marker.h"
+#include "dlmd.h"
+
+static uint64_t markers[LOCKSPACES][2];	/* of the original and of the copy */
+static bool copy_was_used[LOCKSPACES];
+
+static uint64_t *marker_of(dev_t device)
+{
+	return &markers[minor(device)][current_node()->gfs2[minor(device)].on_copy];
+}
+
+static void wait_for_disk(void)
+{
+	task_delay();
+	if (random_chance(20))
+		task_sleep(random_below(2 * SECOND));
+}
+
+bool disk_marker_read(dev_t device, struct disk_marker *marker)
+{
+	const uint64_t *value = marker_of(device);
+
+	wait_for_disk();
+	*marker = (struct disk_marker){ 0 };
+	memcpy(marker->random, value, sizeof(*value));
+	wait_for_disk();
+	return true;
+}
+
+const char *disk_marker_write(dev_t device)
+{
+	uint64_t *value = marker_of(device);
+
+	wait_for_disk();
+	++*value;
+	wait_for_disk();
+	return NULL;
+}
+
+void marker_note_mount(const struct gfs2 *fs)
+{
+	copy_was_used[fs->number] |= fs->on_copy;
+}
+
+/* D4 */
+void marker_check_result(const struct gfs2 *fs)
+{
+	const struct node *node;
+
+	if (fs->error == -EMEDIUMTYPE && !copy_was_used[fs->number])
+		model_fail("%s: node %u is refused, but no node has used the copy",
+			   ls_names[fs->number], fs->node->nodeid);
+	model_cover("refused copy", fs->error == -EMEDIUMTYPE);
+	if (fs->error)
+		return;
+	for_each_node(node) {
+		const struct gfs2 *other = &node->gfs2[fs->number];
+
+		if (node->host->on && !node->host->isolated && other->on_copy != fs->on_copy &&
+		    other->joined && (other->state == MOUNTING || other->state == MOUNTED))
+			model_fail("%s: nodes %u and %u have mounted different disks",
+				   ls_names[fs->number], fs->node->nodeid, node->nodeid);
+	}
+}

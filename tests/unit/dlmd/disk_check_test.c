@@ -1,0 +1,257 @@
+// SPDX-License-Identifier: GPL-2.0-only
+/* D4: when a mount is admitted or refused. The test plays the other two members of the group. */
+#include "vcs-dlmd/disk_check.c"
+#include "test.h"
+
+#define LOCAL	0
+
+static struct lockspace_disk disk;
+static struct check_msg sent;		/* the last group message */
+static uint8_t marker_on_disk;
+static enum vcs_group_phase peer_phase;	/* of node 2 in the lockspace's group */
+static char logged[256];
+static struct write_job *started_write;
+
+bool disk_marker_read(dev_t device, struct disk_marker *marker)
+{
+	*marker = (struct disk_marker){ .random = { marker_on_disk } };
+	return true;
+}
+
+const char *disk_marker_write(dev_t device)
+{
+	marker_on_disk++;
+	return NULL;
+}
+
+bool disk_find_path(char path[DISK_PATH_MAX], dev_t device)
+{
+	strcpy(path, "/dev/sdb");
+	return true;
+}
+
+bool gfs2_is_spectator(const char *cluster_name, const char *ls_name)
+{
+	return false;
+}
+
+void log_kmsg_error(const char *fmt, ...)
+{
+	va_list args;
+
+	va_start(args, fmt);
+	vsnprintf(logged, sizeof(logged), fmt, args);
+	va_end(args);
+}
+
+int __wrap_pthread_create(pthread_t *id, const pthread_attr_t *attr, void *(*run)(void *arg),
+			  void *arg)
+{
+	started_write = arg;
+	return 0;
+}
+
+int vcs_group_send(struct vcs_group *group, uint64_t seq, const void *data, size_t len)
+{
+	memcpy(&sent, data, len);
+	return 0;
+}
+
+int vcs_client_open(struct vcs_client **client, struct vcs_error *e)
+{
+	*client = NULL;
+	return 0;
+}
+
+void vcs_client_close(struct vcs_client *client)
+{
+}
+
+void vcs_client_begin(struct vcs_client *client, enum vcs_cmd cmd)
+{
+}
+
+void vcs_client_put_string(struct vcs_client *client, enum vcs_attr attr, const char *value)
+{
+}
+
+int vcs_client_dump(struct vcs_client *client, vcs_message_fn fn, void *arg)
+{
+	fn(NULL, arg);
+	return 0;
+}
+
+const char *vcs_message_string(const struct vcs_message *message, enum vcs_attr attr)
+{
+	return "dlm:data";
+}
+
+uint32_t vcs_message_u32(const struct vcs_message *message, enum vcs_attr attr)
+{
+	return attr == VCS_A_NODEID ? 2 : peer_phase;
+}
+
+static void ignore_wakeup(void)
+{
+}
+
+static void start_recovery(void)
+{
+	static const struct vcs_group_member members[] = {
+		{ .nodeid = 1 }, { .nodeid = 2 }, { .nodeid = 3 },
+	};
+
+	disk_check_start_recovery(&(struct vcs_group_change){
+		.recovery_seq = recovery_seq + 1, .local = 1, .members = members, .nr_members = 3,
+	});
+}
+
+/* Sends what is pending, and delivers it locally. Returns its type, or -1 if nothing was sent. */
+static int deliver_own_message(void)
+{
+	sent.recovery_seq = 0;
+	assert_true(disk_check_send_pending(NULL));
+	if (!sent.recovery_seq)
+		return -1;
+	disk_check_receive(LOCAL, &sent, sizeof(sent));
+	return sent.type;
+}
+
+static void send_own_request(void)
+{
+	assert_int_equal(disk_check_poll(&disk), -EAGAIN);
+	assert_int_equal(deliver_own_message(), MSG_REQUEST);
+	assert_int_equal(deliver_own_message(), MSG_NOT_MOUNTED);
+}
+
+static void receive_answer(size_t member, enum msg_type type)
+{
+	struct check_msg msg = check.request;
+
+	msg.type = type;
+	disk_check_receive(member, &msg, sizeof(msg));
+}
+
+static void receive_request(size_t member)
+{
+	const struct check_msg msg = {
+		.recovery_seq = recovery_seq, .requester = member, .ls_name = "data",
+	};
+
+	disk_check_receive(member, &msg, sizeof(msg));
+}
+
+static int setup(void **state)
+{
+	disk_check_remove(&disk);
+	disk = (struct lockspace_disk){ .ls_name = "data", .device = 1 };
+	check.disk = NULL;
+	check.request_at_ms = 0;
+	peer_phase = VCS_GROUP_FAILED;
+	start_recovery();
+	return 0;
+}
+
+/* In this test and the next, member 1 has a hung disk and never answers. */
+static void test_changed_marker_admits(void **state)
+{
+	send_own_request();
+	marker_on_disk++;
+	assert_int_equal(disk_check_poll(&disk), -EAGAIN);
+	receive_answer(2, MSG_WRITTEN);
+	assert_int_equal(disk_check_poll(&disk), 0);
+	assert_true(disk.admitted);
+}
+
+static void test_unchanged_marker_refuses(void **state)
+{
+	send_own_request();
+	receive_answer(2, MSG_WRITTEN);
+	assert_int_equal(disk_check_poll(&disk), -EMEDIUMTYPE);
+	assert_false(disk.admitted);
+	assert_non_null(strstr(logged, "/dev/sdb is not the disk that node 3 has mounted"));
+}
+
+static void test_without_a_write_nothing_is_refused(void **state)
+{
+	for (enum msg_type type = MSG_NOT_MOUNTED; type <= MSG_CANNOT_WRITE; type++) {
+		setup(state);
+		send_own_request();
+		receive_answer(1, type);
+		assert_int_equal(disk_check_poll(&disk), -EAGAIN);
+		receive_answer(2, MSG_NOT_MOUNTED);
+		assert_int_equal(disk_check_poll(&disk), 0);
+	}
+}
+
+/* The answer may be for a write that happened before the marker was read again. */
+static void test_answer_from_before_a_recovery_is_ignored(void **state)
+{
+	struct check_msg stale;
+
+	send_own_request();
+	stale = check.request;
+	stale.type = MSG_WRITTEN;
+	start_recovery();
+	send_own_request();
+	disk_check_receive(1, &stale, sizeof(stale));
+	assert_int_equal(disk_check_poll(&disk), -EAGAIN);
+}
+
+static void test_recovery_during_the_last_read_voids_the_result(void **state)
+{
+	send_own_request();
+	start_recovery();
+	assert_int_equal(check_finish(&disk, 0), -EAGAIN);
+	assert_false(disk.admitted);
+}
+
+static void test_member_without_an_answering_daemon_is_awaited(void **state)
+{
+	peer_phase = VCS_GROUP_RUNNING;
+	send_own_request();
+	receive_answer(1, MSG_NOT_MOUNTED);
+	receive_answer(2, MSG_NOT_MOUNTED);
+	assert_int_equal(disk_check_poll(&disk), -EAGAIN);
+	assert_false(disk.admitted);
+}
+
+static void test_later_request_waits_for_the_local_check(void **state)
+{
+	send_own_request();
+	receive_request(1);
+	assert_int_equal(deliver_own_message(), -1);
+	receive_answer(1, MSG_NOT_MOUNTED);
+	receive_answer(2, MSG_NOT_MOUNTED);
+	assert_int_equal(disk_check_poll(&disk), 0);
+	assert_int_equal(deliver_own_message(), -1);
+	assert_false(disk_check_try_pause());
+	marker_write_thread(started_write);
+	assert_int_equal(deliver_own_message(), MSG_WRITTEN);
+}
+
+/* Otherwise the two nodes would wait for each other. */
+static void test_earlier_request_is_answered_at_once(void **state)
+{
+	assert_int_equal(disk_check_poll(&disk), -EAGAIN);
+	assert_true(disk_check_send_pending(NULL));
+	receive_request(1);
+	assert_int_equal(deliver_own_message(), MSG_NOT_MOUNTED);
+}
+
+int main(void)
+{
+	static const struct CMUnitTest tests[] = {
+		cmocka_unit_test_setup(test_changed_marker_admits, setup),
+		cmocka_unit_test_setup(test_unchanged_marker_refuses, setup),
+		cmocka_unit_test(test_without_a_write_nothing_is_refused),
+		cmocka_unit_test_setup(test_answer_from_before_a_recovery_is_ignored, setup),
+		cmocka_unit_test_setup(test_recovery_during_the_last_read_voids_the_result, setup),
+		cmocka_unit_test_setup(test_member_without_an_answering_daemon_is_awaited, setup),
+		cmocka_unit_test_setup(test_later_request_waits_for_the_local_check, setup),
+		cmocka_unit_test_setup(test_earlier_request_is_answered_at_once, setup),
+	};
+
+	disk_check_init("alpha", ignore_wakeup);
+	return cmocka_run_group_tests(tests, NULL, NULL);
+}

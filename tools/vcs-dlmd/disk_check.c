@@ -1,0 +1,490 @@
+// SPDX-License-Identifier: GPL-2.0-only
+/*
+ * The protocol by which a mounting node verifies that it has the same disk as the other nodes.
+ *
+ * The mounting node sends a request, and every member of the health group answers it. Requests are
+ * totally ordered, which decides between simultaneous mounts: a node defers its answer to a later
+ * request until its own check is over. The kernel creates one lockspace at a time, so each node has
+ * at most one request.
+ *
+ * A marker is written by a thread of its own. If the health thread waited for a hung disk, the core
+ * would regard the daemon as stalled.
+ *
+ * Locking: lock protects all state. It is never held during disk I/O.
+ */
+#include <errno.h>
+#include <pthread.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <syslog.h>
+#include "lib/clock.h"
+#include "lib/dlm_group.h"
+#include "lib/gfs2_disk.h"
+#include "lib/log.h"
+#include "disk_check.h"
+#include "disk_marker.h"
+#include "dlm.h"
+#include "errors.h"
+#include "gfs2.h"
+#include "partition.h"
+
+#define STACK_SIZE	(128 * 1024)	/* kept small: thread stacks are mlocked */
+#define REPEAT_MS	250		/* delay before an inconclusive request is repeated */
+#define HUNG_MS		1500		/* a disk is hung if no write completes for this long */
+#define SLOW_MS		5000		/* log a check that takes this long */
+
+/* The answers are in ascending order of significance. */
+enum msg_type {
+	MSG_REQUEST,
+	MSG_NOT_MOUNTED,
+	MSG_CANNOT_WRITE,
+	MSG_WRITTEN,		/* the sender has replaced the marker since the request */
+};
+
+/* An answer is a copy of the request with another @type. */
+struct check_msg {
+	uint64_t zero;		/* a health report has its recovery_seq here, which is never 0 */
+	uint64_t recovery_seq;
+	uint64_t number;	/* counts the requests of one node */
+	uint32_t requester;	/* index in the member list */
+	uint32_t type;
+	char ls_name[DLM_NAME_MAX + 8];
+};
+
+/* The latest request of a member. It passes through these states in order, and may skip some. */
+struct request {
+	enum {
+		REQUEST_NONE,
+		REQUEST_DEFERRED,	/* waiting for the result of the local check */
+		REQUEST_RECEIVED,
+		REQUEST_WRITING,
+		REQUEST_ANSWERED,	/* the answer in @msg must still be sent */
+	} state;
+	struct check_msg msg;
+};
+
+struct answers {
+	uint64_t missing;	/* bitmap of the members that have not answered */
+	enum msg_type best;	/* the most significant answer so far */
+	uint32_t nodeid;	/* the first node that gave that answer */
+};
+
+enum verdict {
+	VERDICT_WAIT,
+	VERDICT_COMPARE,	/* the disk is shared if and only if its marker has changed */
+	VERDICT_UNVERIFIED,	/* other nodes have mounted, but none could write a marker */
+	VERDICT_FIRST,		/* no member of the health group has mounted */
+};
+
+/* A request passes through these states in order. A result or a recovery resets it to IDLE. */
+enum check_state {
+	CHECK_IDLE,
+	CHECK_UNSENT,
+	CHECK_SENT,
+	CHECK_DELIVERED,
+};
+
+struct write_job {
+	struct check_msg msg;
+	dev_t device;
+};
+
+static pthread_mutex_t lock = PTHREAD_MUTEX_INITIALIZER;
+static const char *cluster;
+static void (*wake_health_thread)(void);
+static struct lockspace_disk *admitted_disks;
+
+/* The current members of the health group */
+static uint64_t recovery_seq;
+static uint32_t nodeids[GROUP_NODES_MAX];
+static size_t nr_members, local;
+static struct request requests[GROUP_NODES_MAX];
+
+static unsigned int nr_writes;		/* threads that are writing a marker */
+static uint64_t writes_progress_ms;	/* when the first of them began, or the latest one ended */
+
+/* The check of a local disk. Only the thread of @disk uses @before and the two times. */
+static struct {
+	const struct lockspace_disk *disk;	/* NULL if no check is in progress */
+	enum check_state state;
+	struct check_msg request;
+	struct answers answers;
+	struct disk_marker before;		/* as read just before the request */
+	uint64_t request_at_ms, log_at_ms;
+} check;
+
+/* Rules */
+
+static void answers_add(struct answers *answers, size_t member, uint32_t nodeid, enum msg_type type)
+{
+	answers->missing &= ~BIT(member);
+	if (type > answers->best) {
+		answers->best = type;
+		answers->nodeid = nodeid;
+	}
+}
+
+/* One write suffices, so a node with a hung disk delays a mount only if no other node can write. */
+static enum verdict answers_get_verdict(const struct answers *answers)
+{
+	if (answers->best == MSG_WRITTEN)
+		return VERDICT_COMPARE;
+	if (answers->missing)
+		return VERDICT_WAIT;
+	return answers->best == MSG_CANNOT_WRITE ? VERDICT_UNVERIFIED : VERDICT_FIRST;
+}
+
+static bool is_same_request(const struct check_msg *a, const struct check_msg *b)
+{
+	return a->recovery_seq == b->recovery_seq && a->requester == b->requester &&
+	       a->number == b->number;
+}
+
+/* Answering requests */
+
+static void request_set_answer_locked(struct request *request, enum msg_type answer)
+{
+	request->msg.type = answer;
+	request->state = REQUEST_ANSWERED;
+}
+
+static void *marker_write_thread(void *arg)
+{
+	struct write_job *job = arg;
+	struct request *request = &requests[job->msg.requester];
+	const char *error = "this is a spectator mount";
+
+	if (!gfs2_is_spectator(cluster, job->msg.ls_name))
+		error = disk_marker_write(job->device);
+	if (error)
+		log_text(LOG_NOTICE,
+			 "%s: cannot write the disk marker for another node's mount: %s",
+			 job->msg.ls_name, error);
+	pthread_mutex_lock(&lock);
+	if (request->state == REQUEST_WRITING && is_same_request(&request->msg, &job->msg))
+		request_set_answer_locked(request, error ? MSG_CANNOT_WRITE : MSG_WRITTEN);
+	nr_writes--;
+	writes_progress_ms = now_ms();
+	pthread_mutex_unlock(&lock);
+	free(job);
+	wake_health_thread();
+	return NULL;
+}
+
+/* For lack of memory, this may leave the state of @request unchanged. */
+static void request_start_write_locked(struct request *request, dev_t device)
+{
+	struct write_job *job = malloc(sizeof(*job));
+	pthread_attr_t attr;
+	pthread_t thread;
+
+	if (!job)
+		return;
+	*job = (struct write_job){ request->msg, device };
+	pthread_attr_init(&attr);
+	pthread_attr_setstacksize(&attr, STACK_SIZE);
+	pthread_attr_setdetachstate(&attr, PTHREAD_CREATE_DETACHED);
+	if (pthread_create(&thread, &attr, marker_write_thread, job)) {
+		free(job);
+	} else {
+		request->state = REQUEST_WRITING;
+		if (!nr_writes++)
+			writes_progress_ms = now_ms();
+	}
+	pthread_attr_destroy(&attr);
+}
+
+static void request_serve_locked(struct request *request)
+{
+	const struct lockspace_disk *disk = admitted_disks;
+
+	while (disk && strcmp(disk->ls_name, request->msg.ls_name))
+		disk = disk->next;
+	if (disk && disk->device)
+		request_start_write_locked(request, disk->device);
+	else
+		request_set_answer_locked(request, disk ? MSG_CANNOT_WRITE : MSG_NOT_MOUNTED);
+}
+
+static void receive_request_locked(const struct check_msg *msg)
+{
+	struct request *request = &requests[msg->requester];
+
+	*request = (struct request){ REQUEST_RECEIVED, *msg };
+	if (check.state == CHECK_SENT && is_same_request(msg, &check.request))
+		check.state = CHECK_DELIVERED;
+	else if (check.state == CHECK_DELIVERED && !strcmp(msg->ls_name, check.request.ls_name))
+		request->state = REQUEST_DEFERRED;
+}
+
+void disk_check_receive(size_t member, const void *data, size_t len)
+{
+	struct check_msg msg;
+
+	if (len != sizeof(msg))
+		return;
+	memcpy(&msg, data, len);
+	msg.ls_name[DLM_NAME_MAX] = '\0';
+	pthread_mutex_lock(&lock);
+	if (msg.type == MSG_REQUEST) {
+		if (msg.recovery_seq == recovery_seq && msg.requester == member)
+			receive_request_locked(&msg);
+	} else if (check.state == CHECK_DELIVERED && is_same_request(&msg, &check.request)) {
+		answers_add(&check.answers, member, nodeids[member], msg.type);
+	}
+	pthread_mutex_unlock(&lock);
+}
+
+bool disk_check_send_pending(struct vcs_group *group)
+{
+	bool all_sent;
+
+	pthread_mutex_lock(&lock);
+	if (check.state == CHECK_UNSENT &&
+	    !vcs_group_send(group, 0, &check.request, sizeof(check.request)))
+		check.state = CHECK_SENT;
+	all_sent = check.state != CHECK_UNSENT;
+	for (struct request *request = requests; request < requests + nr_members; request++) {
+		if (request->state == REQUEST_RECEIVED)
+			request_serve_locked(request);
+		if (request->state == REQUEST_ANSWERED &&
+		    !vcs_group_send(group, 0, &request->msg, sizeof(request->msg)))
+			request->state = REQUEST_NONE;
+		if (request->state == REQUEST_RECEIVED || request->state == REQUEST_ANSWERED)
+			all_sent = false;
+	}
+	pthread_mutex_unlock(&lock);
+	return all_sent;
+}
+
+void disk_check_start_recovery(const struct vcs_group_change *change)
+{
+	pthread_mutex_lock(&lock);
+	recovery_seq = change->recovery_seq;
+	nr_members = change->nr_members;
+	for (size_t i = 0; i < nr_members; i++) {
+		nodeids[i] = change->members[i].nodeid;
+		requests[i].state = REQUEST_NONE;
+		if (nodeids[i] == change->local)
+			local = i;
+	}
+	check.state = CHECK_IDLE;
+	pthread_mutex_unlock(&lock);
+}
+
+bool disk_check_write_is_hung(void)
+{
+	bool hung;
+
+	pthread_mutex_lock(&lock);
+	hung = nr_writes && now_ms() - writes_progress_ms >= HUNG_MS;
+	pthread_mutex_unlock(&lock);
+	return hung;
+}
+
+/* Checking a local disk */
+
+struct member_query {
+	const char *ls_name;
+	uint32_t local_nodeid;
+	bool found;
+};
+
+static void parse_group_reply(const struct vcs_message *message, void *arg)
+{
+	const char *ls_name = dlm_group_lockspace(vcs_message_string(message, VCS_A_LISTENER));
+	uint32_t phase = vcs_message_u32(message, VCS_A_GROUP_PHASE);
+	struct member_query *query = arg;
+
+	query->found |= ls_name && !strcmp(ls_name, query->ls_name) && phase <= VCS_GROUP_RUNNING &&
+			vcs_message_u32(message, VCS_A_NODEID) != query->local_nodeid;
+}
+
+/*
+ * Return true if the core lists no other node in the lockspace's group. A node can be in that group
+ * without having answered, because its daemon is missing from the health group during a handover.
+ */
+static bool lockspace_group_is_empty(const char *ls_name, uint32_t local_nodeid)
+{
+	struct member_query query = { ls_name, local_nodeid, false };
+	struct vcs_client *client;
+	int err;
+
+	if (vcs_client_open(&client, NULL))
+		return false;
+	vcs_client_begin(client, VCS_CMD_GET_GROUP);
+	vcs_client_put_string(client, VCS_A_CLUSTER, cluster);
+	err = vcs_client_dump(client, parse_group_reply, &query);
+	vcs_client_close(client);
+	return !err && !query.found;
+}
+
+static int report_read_error(const struct lockspace_disk *disk)
+{
+	log_kmsg_error("%s: cannot mount: cannot read the disk", disk->ls_name);
+	return -EIO;
+}
+
+/* Returns 0 if the marker that node @nodeid has written is on @disk, or the error for the mount. */
+static int compare_marker(const struct lockspace_disk *disk, uint32_t nodeid)
+{
+	static const char remedy[] =
+		"one of them may be a snapshot or clone: mount the original on all nodes";
+	char path[DISK_PATH_MAX] = "the device";
+	struct disk_marker after;
+
+	if (!disk_marker_read(disk->device, &after))
+		return report_read_error(disk);
+	/* Accept any change: only admitted nodes write, and one may overwrite another's marker. */
+	if (memcmp(&after, &check.before, sizeof(after)))
+		return 0;
+	disk_find_path(path, disk->device);
+	log_kmsg_error("%s: cannot mount: %s is not the disk that node %u has mounted; %s",
+		       disk->ls_name, path, nodeid, remedy);
+	return -EMEDIUMTYPE;
+}
+
+static void admit_disk_locked(struct lockspace_disk *disk)
+{
+	disk->admitted = true;
+	disk->next = admitted_disks;
+	admitted_disks = disk;
+}
+
+/*
+ * End the local request with @result, which is -EAGAIN to repeat the request. Returns the result of
+ * disk_check_poll(). A success is void if a recovery has intervened, because a node may have joined
+ * the health group, received MSG_NOT_MOUNTED, and mounted another disk.
+ */
+static int check_finish(struct lockspace_disk *disk, int result)
+{
+	pthread_mutex_lock(&lock);
+	if (!result && check.state != CHECK_DELIVERED)
+		result = -EAGAIN;
+	if (!result)
+		admit_disk_locked(disk);
+	if (result != -EAGAIN)
+		check.disk = NULL;
+	check.state = CHECK_IDLE;
+	for (size_t i = 0; i < nr_members; i++)
+		if (requests[i].state == REQUEST_DEFERRED)
+			requests[i].state = REQUEST_RECEIVED;
+	pthread_mutex_unlock(&lock);
+	wake_health_thread();
+	return result;
+}
+
+static int check_send_request(struct lockspace_disk *disk)
+{
+	if (now_ms() < check.request_at_ms)
+		return -EAGAIN;
+	if (!disk_marker_read(disk->device, &check.before))
+		return check_finish(disk, report_read_error(disk));
+	pthread_mutex_lock(&lock);
+	check.request = (struct check_msg){
+		.recovery_seq = recovery_seq,
+		.number = check.request.number + 1,
+		.requester = local,
+		.type = MSG_REQUEST,
+	};
+	snprintf(check.request.ls_name, sizeof(check.request.ls_name), "%s", disk->ls_name);
+	check.answers = (struct answers){ .missing = UINT64_MAX >> (GROUP_NODES_MAX - nr_members) };
+	check.state = CHECK_UNSENT;
+	pthread_mutex_unlock(&lock);
+	wake_health_thread();
+	return -EAGAIN;
+}
+
+/* Act on the answers to the local request. Returns the result of disk_check_poll(). */
+static int check_evaluate(struct lockspace_disk *disk, const struct answers *answers,
+			  uint32_t local_nodeid)
+{
+	enum verdict verdict = answers_get_verdict(answers);
+
+	if (verdict == VERDICT_WAIT)
+		return -EAGAIN;
+	if (verdict == VERDICT_COMPARE)
+		return check_finish(disk, compare_marker(disk, answers->nodeid));
+	if (verdict == VERDICT_UNVERIFIED) {
+		log_text(LOG_WARNING,
+			 "%s: mounting without verifying that the disk is not a copy: node %u cannot write the disk marker",
+			 disk->ls_name, answers->nodeid);
+	} else if (!lockspace_group_is_empty(disk->ls_name, local_nodeid)) {
+		check.request_at_ms = now_ms() + REPEAT_MS;
+		return check_finish(disk, -EAGAIN);
+	}
+	return check_finish(disk, 0);
+}
+
+int disk_check_poll(struct lockspace_disk *disk)
+{
+	enum check_state state;
+	struct answers answers;
+	uint32_t local_nodeid;
+	bool may_proceed;
+
+	if (!disk->device) {
+		disk_check_admit(disk);
+		return 0;
+	}
+	pthread_mutex_lock(&lock);
+	if (!check.disk) {
+		check.disk = disk;
+		check.log_at_ms = now_ms() + SLOW_MS;
+	}
+	/* After a handover, the health group has no members until its first recovery. */
+	may_proceed = check.disk == disk && nr_members;
+	state = check.state;
+	answers = check.answers;
+	local_nodeid = nodeids[local];
+	pthread_mutex_unlock(&lock);
+	if (!may_proceed)
+		return -EAGAIN;
+	if (now_ms() >= check.log_at_ms) {
+		check.log_at_ms = UINT64_MAX;
+		log_kmsg_error("%s: the mount is waiting for another node to verify the disk: %s",
+			       disk->ls_name, "run \"vcsctl status\" to see why");
+	}
+	return state == CHECK_IDLE ? check_send_request(disk) :
+				     check_evaluate(disk, &answers, local_nodeid);
+}
+
+void disk_check_admit(struct lockspace_disk *disk)
+{
+	pthread_mutex_lock(&lock);
+	admit_disk_locked(disk);
+	pthread_mutex_unlock(&lock);
+}
+
+void disk_check_remove(struct lockspace_disk *disk)
+{
+	struct lockspace_disk **pos = &admitted_disks;
+
+	pthread_mutex_lock(&lock);
+	while (*pos && *pos != disk)
+		pos = &(*pos)->next;
+	if (*pos)
+		*pos = disk->next;
+	pthread_mutex_unlock(&lock);
+}
+
+bool disk_check_try_pause(void)
+{
+	pthread_mutex_lock(&lock);
+	if (!nr_writes)
+		return true;
+	pthread_mutex_unlock(&lock);
+	return false;
+}
+
+void disk_check_resume(void)
+{
+	pthread_mutex_unlock(&lock);
+}
+
+void disk_check_init(const char *name, void (*wake)(void))
+{
+	cluster = name;
+	wake_health_thread = wake;
+}

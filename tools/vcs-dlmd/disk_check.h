@@ -1,0 +1,60 @@
+/* SPDX-License-Identifier: GPL-2.0-only */
+/*
+ * The check that all nodes in a lockspace use the same disk, and not a copy of it (safety.rst, D4).
+ *
+ * Neither the identifier nor the content of a disk can show this: one disk may have a different
+ * serial number on each node, and a copy of an idle filesystem equals the original. Only a new
+ * write can. So a node that wants to mount reads the disk marker, asks the nodes that have mounted
+ * to replace the marker, and reads it again.
+ *
+ * The messages travel in the health group, before the node joins the lockspace's group. A refused
+ * mount therefore never stops the lockspace on the other nodes.
+ */
+#ifndef DLMD_DISK_CHECK_H
+#define DLMD_DISK_CHECK_H
+
+#include <libvcs.h>
+#include <sys/types.h>
+
+/* The disk of a local lockspace. */
+struct lockspace_disk {
+	const char *ls_name;
+	dev_t device;			/* 0 if the lockspace has no GFS2 filesystem */
+	bool admitted;			/* checked; later mounts are compared with this disk */
+	struct lockspace_disk *next;
+};
+
+/* @wake must make the health thread call disk_check_send_pending(). */
+void disk_check_init(const char *cluster, void (*wake)(void));
+
+/* For the lockspace threads */
+
+/*
+ * Begin or continue the check of @disk; this may block on the disk. Returns -EAGAIN until there is
+ * a result. Then returns 0 after admitting @disk, or logs and returns the error for the mount.
+ */
+int disk_check_poll(struct lockspace_disk *disk);
+/* Admit @disk without a check, because the previous daemon has admitted it. */
+void disk_check_admit(struct lockspace_disk *disk);
+/* Forget @disk, which need not have been admitted. */
+void disk_check_remove(struct lockspace_disk *disk);
+
+/* For the health thread */
+
+/* Discard all requests and answers. An unfinished local check begins again. */
+void disk_check_start_recovery(const struct vcs_group_change *change);
+/* Handle a message of the health group. @member is the sender's index in the member list. */
+void disk_check_receive(size_t member, const void *data, size_t len);
+/* Send the pending messages. Returns false if the caller must retry later. */
+bool disk_check_send_pending(struct vcs_group *group);
+/* Return true if another node's mount is waiting for a local disk that does not respond. */
+bool disk_check_write_is_hung(void);
+
+/*
+ * Prevent marker writes until disk_check_resume(). Returns false if one is in progress: exec()
+ * would wait for it, and a hung disk would then hang the whole daemon.
+ */
+bool disk_check_try_pause(void);
+void disk_check_resume(void);
+
+#endif

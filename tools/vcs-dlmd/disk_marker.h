@@ -1,0 +1,24 @@
+/* SPDX-License-Identifier: GPL-2.0-only */
+/*
+ * A random value that a node writes to the disk of a GFS2 filesystem, so that another node can tell
+ * whether it sees the same disk. The marker is in the 4 KiB before the superblock, which mkfs.gfs2
+ * fills with zeros and GFS2 never uses. The functions block for as long as the disk does.
+ */
+#ifndef DLMD_DISK_MARKER_H
+#define DLMD_DISK_MARKER_H
+
+#include <stdbool.h>
+#include <stdint.h>
+#include <sys/types.h>
+
+struct disk_marker {
+	char magic[16];
+	uint8_t random[16];
+};
+
+/* Read whatever is in the place of the marker, bypassing the page cache. */
+bool disk_marker_read(dev_t device, struct disk_marker *marker);
+/* Write a marker that differs from all earlier ones. Returns NULL or an error message. */
+const char *disk_marker_write(dev_t device);
+
+#endif
