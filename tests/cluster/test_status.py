@@ -168,3 +168,18 @@ def test_only_a_silent_node_may_be_declared_off(lab):
 
     lab.hosts[2].kill()
     assert_status(first, '"vcsctl fence confirm node2"', expected_status=6)
+
+
+@pytest.mark.lab(hosts=2, providers=['cman'])
+def test_run_and_drain_name_the_other_node(lab):
+    Cluster(lab).form()
+    configuration.name_nodes(lab)
+    first, second = lab.hosts.values()
+    # This command holds the lock of a drain, which is the group "drain".
+    first.spawn('exec vcsctl run --group drain -- sleep 1000', 'run')
+    lab.wait_for('running on this node', 1, 'run')
+    assert 'node1 is running "vcsctl node drain"' in second.try_run('exec vcsctl node drain')[1]
+    first.spawn('exec vcsctl run --group job -- sleep 1000', 'run')
+    lab.wait_for('job: running on this node', 1, 'run')
+    second.spawn('exec vcsctl run --group job -- true', 'run')
+    lab.wait_for('job: running on node1;', 2, 'run')

@@ -10,6 +10,7 @@
 #include <unistd.h>
 #include "lib/clock.h"
 #include "cluster_lock.h"
+#include "node_name.h"
 
 #define LOCK_TIMEOUT_S	30
 
@@ -59,7 +60,7 @@ static void *lock_dispatch_thread(void *arg)
 	return NULL;
 }
 
-static int lock_acquire(struct cluster_lock *lock, const char *cluster, const char *name)
+static int lock_acquire(struct vcsctl *ctl, struct cluster_lock *lock, const char *cluster)
 {
 	struct pollfd fd = { .fd = vcs_group_fd(lock->group), .events = POLLIN };
 	uint64_t end = now_ms() + LOCK_TIMEOUT_S * 1000, now;
@@ -70,11 +71,11 @@ static int lock_acquire(struct cluster_lock *lock, const char *cluster, const ch
 	if (!lock->holder)
 		return vcsctl_fail(VCSCTL_TIMEOUT,
 				   "cannot check whether another node is running \"vcsctl %s\"; see \"vcsctl status %s\"",
-				   name, cluster);
+				   ctl->cmd->name, cluster);
 	if (!lock->is_local)
 		return vcsctl_fail(VCSCTL_ERROR,
-				   "node %u is running \"vcsctl %s\"; try again when it has finished",
-				   lock->holder, name);
+				   "%s is running \"vcsctl %s\"; try again when it has finished",
+				   node_label(ctl, cluster, lock->holder), ctl->cmd->name);
 	lock->release_fd = eventfd(0, EFD_CLOEXEC);
 	if (lock->release_fd >= 0 &&
 	    !pthread_create(&lock->thread, NULL, lock_dispatch_thread, lock))
@@ -90,7 +91,8 @@ static void lock_leave_group(struct cluster_lock *lock)
 	lock->group = NULL;
 }
 
-int cluster_lock_try(struct cluster_lock *lock, const char *cluster, const char *name)
+int cluster_lock_try(struct vcsctl *ctl, struct cluster_lock *lock, const char *cluster,
+		     const char *name)
 {
 	static const struct vcs_group_options options = {
 		.size = sizeof(options), .level = VCS_LEVEL_USER, .start_clean = true,
@@ -105,7 +107,7 @@ int cluster_lock_try(struct cluster_lock *lock, const char *cluster, const char 
 	*lock = (struct cluster_lock){ 0 };
 	if (vcs_group_open(&lock->group, cluster, name, &options, &ops, lock, &e))
 		return vcsctl_fail_error(&e);
-	ret = lock_acquire(lock, cluster, name);
+	ret = lock_acquire(ctl, lock, cluster);
 	if (ret)
 		lock_leave_group(lock);
 	return ret;

@@ -599,7 +599,7 @@ static int drain_lock_and_check_quorum(struct vcsctl *ctl, const char *cluster,
 	/* Without quorum, the lock cannot be acquired, and there is no quorum to protect. */
 	if (!vcsctl_is_quorate(ctl, cluster))
 		return VCSCTL_OK;
-	ret = cluster_lock_try(lock, cluster, DRAIN_LOCK);
+	ret = cluster_lock_try(ctl, lock, cluster, DRAIN_LOCK);
 	if (ret)
 		return ret;
 	sleep(DRAIN_SETTLE_S);

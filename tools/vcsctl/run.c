@@ -23,10 +23,12 @@
 #include "lib/daemon.h"
 #include "lib/subreaper.h"
 #include "cluster_lock.h"
+#include "node_name.h"
 
 enum { NOT_EXECUTABLE = 126, NOT_FOUND, SIGNALLED };
 
 struct run_state {
+	struct vcsctl *ctl;
 	const char *cluster;
 	const char *name;	/* group name */
 	char **command;
@@ -42,8 +44,8 @@ static int run_on_start(struct vcs_group *group, const struct vcs_group_change *
 	uint32_t nodeid = group_oldest_member(change);
 
 	if (nodeid != change->local) {
-		fprintf(stderr, "%s: running on node %u; this node is on standby\n",
-			run->name, nodeid);
+		fprintf(stderr, "%s: running on %s; this node is on standby\n",
+			run->name, node_label(run->ctl, run->cluster, nodeid));
 	} else if (run->start_fd >= 0 && !vcs_group_set_dirty(group, true)) {
 		fprintf(stderr, "%s: running on this node\n", run->name);
 		if (write(run->start_fd, "", 1) < 0)
@@ -219,7 +221,7 @@ static int run_main(struct vcsctl *ctl, int argc, char **argv)
 		{ 0 }
 	};
 	int at = find_separator(argc, argv);
-	struct run_state run = { .command = argv + at + 1 };
+	struct run_state run = { .ctl = ctl, .command = argv + at + 1 };
 
 	while (vcsctl_getopt(ctl, at, argv, "g:", options) != -1)
 		run.name = optarg;
