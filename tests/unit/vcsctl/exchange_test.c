@@ -37,7 +37,8 @@ struct packet {
 };
 
 static const struct network *network;
-static char directory[] = "/tmp/exchange_test.XXXXXX", conf_path[64];
+static char directory[32] = "/tmp/exchange_test.XXXXXX";
+static char conf_path[64];
 static struct conf conf;
 static struct digest_exchange exchange;
 /* The packets that arrive after each query, in this order. */
@@ -192,7 +193,8 @@ static int enter_namespace(void **state)
 	}
 	assert_non_null(mkdtemp(directory));
 	snprintf(conf_path, sizeof(conf_path), "%s/alpha.conf", directory);
-	return system("set -e; ip link set lo up; for host in 1 2 9; do ip address add fd09::$host dev lo nodad; done");
+	return system("ip link set lo up") ||
+	       system("for i in 1 2 9; do ip address add fd09::$i dev lo nodad; done");
 }
 
 static int remove_conf(void **state)

@@ -7,6 +7,8 @@
 #include "test.h"
 
 #define MEMBER "'cluster': 'alpha', 'state': 'member', 'provider': 'cman', "
+#define LOGGED(code)	"{'nodeid': 3, 'log_code': '" code "'}"
+#define FENCE(state)	"{'nodeid': 3, 'fence_state': '" state "'}"
 
 static struct summary summary;
 static char output[8192];
@@ -139,10 +141,9 @@ static void cluster_packets_also_show_that_a_node_runs(void **state)
 
 static void fence_error_outlasts_the_quorum(void **state)
 {
-	summary.fences = parse("[{'nodeid': 2, 'fence_state': 'pending', 'actor': 1},"
-			       " {'nodeid': 3, 'fence_state': 'claimed', 'actor': 1}]");
+	summary.fences = parse("[{'nodeid': 2, 'fence_state': 'pending'}, " FENCE("claimed") "]");
 	summary.log = parse("[{'nodeid': 3, 'log_code': 'fence-failure', 'text': 'no login'},"
-			    " {'nodeid': 3, 'log_code': 'fence-attempt', 'text': 'cancelled'}]");
+			    LOGGED("fence-attempt") "]");
 	print_summary("{" MEMBER ONE_OF_THREE "}");
 	assert_shown("last attempt: no login\n");
 }
@@ -245,8 +246,6 @@ static void assert_node_state(const char *log_text, const char *fences_text, con
 	json_decref(fences);
 }
 
-#define LOGGED(code)	"{'nodeid': 3, 'log_code': '" code "'}"
-#define FENCE(state)	"{'nodeid': 3, 'fence_state': '" state "'}"
 #define WAS_FENCED	LOGGED("member-failed") "," LOGGED("fence-complete")
 
 static void earlier_fence_does_not_hide_a_new_failure(void **state)
