@@ -278,6 +278,54 @@ def test_confirm_is_refused_while_a_disk_cannot_be_read(lab):
     assert 'journals are NOT checked' in first.host.run('vcsctl fence confirm lab 3 --yes')
 
 
+@pytest.mark.lab(**{**gfs2.NEEDS, 'software': [*gfs2.NEEDS['software'], san.INITIATOR]},
+                 portable=False)
+def test_confirm_is_refused_while_a_volume_with_gfs2_is_inactive(lab):
+    """Node 1 has not activated the volume. Node 3 is cut off, and keeps writing."""
+    def activate_volume(host):
+        host.run('dmsetup --noudevsync create data --table "0 409600 linear /dev/shared 2048"')
+
+    cluster = Cluster(lab)
+    first, confirm = cluster[1], 'fence confirm lab 3 --yes'
+    cluster.form()
+    gfs2.start_dlmd(cluster, 2, 3)
+    for nodeid in 2, 3:
+        activate_volume(lab.hosts[nodeid])
+    lab.hosts[3].run('mkfs.gfs2 -O -p lock_dlm -j 3 -J 8 -t lab:gfs /dev/dm-0')
+    filesystem = gfs2.Gfs2(cluster, device='/dev/dm-0')
+    filesystem.mount(3, 2)
+    filesystem.start_writer(3, 'absent', pause_ms=500)
+    filesystem.wait_writes('absent', 2)
+    lab.power.set_mode('failing')
+    since = lab.cursor()
+    lab.network.partition([1, 2], [3])
+    lab.wait_for('off 3 replied error', source='power', since=since)
+    configuration.make_fence_device_unreachable(first.host)
+
+    first.vcsctl_must_fail(confirm, 'node 3 has mounted GFS2 filesystem lab:gfs, whose disk is not')
+    for source in '/dev/shared', 'LABEL=lab:gfs':
+        first.host.put('/etc/fstab', f'{source} /srv gfs2 noatime 0 0\n'
+                       '/dev/backup /mnt gfs2 noauto,lockproto=lock_nolock 0 0\n')
+        first.vcsctl_must_fail(confirm, f'/etc/fstab lists a GFS2 filesystem on {source},')
+
+    activate_volume(first.host)
+    first.host.run('mkdir -p /dev/disk/by-label && ln -s /dev/dm-0 /dev/disk/by-label/lab:gfs')
+    first.vcsctl_must_fail(confirm, 'of GFS2 filesystem lab:gfs is being written')
+    lab.hosts[3].kill()
+    first.host.run(f'vcsctl {confirm}', 120)
+
+
+@pytest.mark.lab(hosts=2)
+def test_single_node_with_an_inactive_volume_starts_only_if_the_others_are_off(lab):
+    first = Cluster(lab)[1]
+    configuration.create(lab, [1])
+    first.host.put('/etc/fstab', '/dev/pool/data /srv gfs2 noatime 0 0\n')
+    first.host.put(configuration.FENCE_CONF, configuration.fence_conf(1, 2), 0o600)
+    first.vcsctl_must_fail('cluster up lab --no-wait', '/dev/pool/data cannot be checked')
+    lab.hosts[2].kill()
+    first.host.run('vcsctl cluster up lab --no-wait')
+
+
 def test_mistyped_node_is_neither_fenced_nor_removed(lab):
     first = start_from_files(lab)[1]
     lab.power.set_mode('unexpected')

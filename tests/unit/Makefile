@@ -68,7 +68,7 @@ $(unit)/vcsctl/monitor_test: mocked += vcsctl_subscribe vcsctl_try_subscribe \
 	vcs_watch_open vcs_watch_fd vcs_watch_present vcs_watch_dispatch
 $(unit)/vcsctl/override_test: mocked += vcsctl_try_dump vcsctl_get_cluster nodelist_get \
 	icmp_find_reachable poll journal_activity_find distrust_lookup agent_run \
-	declared_off_add declared_off_lookup
+	declared_off_add declared_off_lookup declared_off_remove
 $(command_tests): mocked += isatty icmp_probe_nodes conf_locate \
 	override_verify_off override_verify_single_node next_kernel_without_modules
 $(unit)/vcsctl/status_test: mocked += vcsctl_get_cluster vcsctl_try_dump vcsctl_print_json \

@@ -17,11 +17,12 @@ static const char *distrusted_device;
 static unsigned int watched_seconds;
 static uint32_t declared_off;
 static char agent_runs[256];
+static json_t *groups;
 
 json_t *__wrap_vcsctl_try_dump(struct vcsctl *ctl, enum vcs_cmd cmd, const char *cluster,
 			       struct vcs_error *e)
 {
-	return json_array();
+	return cmd == VCS_CMD_GET_GROUP && groups ? json_incref(groups) : json_array();
 }
 
 json_t *__wrap_vcsctl_get_cluster(struct vcsctl *ctl, const char *cluster, struct vcs_error *e)
@@ -68,6 +69,11 @@ bool __wrap_declared_off_add(const char *cluster, uint32_t nodeid)
 {
 	declared_off = nodeid;
 	return true;
+}
+
+void __wrap_declared_off_remove(const char *cluster, uint32_t nodeid)
+{
+	declared_off = 0;
 }
 
 struct agent_result __wrap_agent_run(const struct device *device, const char *action)
@@ -117,6 +123,30 @@ static void distrusted_device_is_not_used(void **state)
 	assert_int_equal(watched_seconds, JOURNAL_WATCH_LONG_S);
 }
 
+/* Returns the result of an override if the missing node 3 and node @other use @group. */
+static int verify_with_group(const char *group, int other)
+{
+	struct vcsctl ctl = { 0 };
+	uint32_t nodeid = 3;
+	int ret;
+
+	groups = json_pack("[{s:s, s:i}, {s:s, s:i}]", "listener", group, "nodeid", 3,
+			   "listener", group, "nodeid", other);
+	ret = override_verify_off(&ctl, "./alpha.conf", &nodeid, 1);
+	json_decref(groups);
+	groups = NULL;
+	return ret;
+}
+
+static void only_a_possible_gfs2_needs_its_disk(void **state)
+{
+	assert_int_equal(verify_with_group("dlm:data", 2), VCSCTL_ERROR);
+	assert_int_equal(verify_with_group("dlm:data", 1), VCSCTL_OK);
+	assert_int_equal(verify_with_group("dlm:lvm_pool", 2), VCSCTL_OK);
+	assert_int_equal(verify_with_group("dlm:0123456789ABCDEF0123456789ABCDEF", 2), VCSCTL_OK);
+	assert_int_equal(verify_with_group("guests", 2), VCSCTL_OK);
+}
+
 static int setup(void **state)
 {
 	strcpy(directory, "/tmp/override.XXXXXX");
@@ -133,6 +163,7 @@ int main(void)
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test(only_a_whole_level_verifies),
 		cmocka_unit_test(distrusted_device_is_not_used),
+		cmocka_unit_test(only_a_possible_gfs2_needs_its_disk),
 	};
 
 	return cmocka_run_group_tests(tests, setup, teardown);

@@ -22,6 +22,7 @@
 #include "lib/dlmd_socket.h"
 #include "lib/file.h"
 #include "lib/gfs2_layout.h"
+#include "lib/gfs2_mounts.h"
 #include "vcsctl/vcsctl.h"
 #include "journal_activity.h"
 
@@ -143,10 +144,21 @@ static struct journal_peers find_peer_journals(const struct cluster_snapshot *sn
 
 struct device_report {
 	size_t index;		/* position in the list of block devices */
+	dev_t gfs2_device;	/* 0 unless the device holds a GFS2 filesystem of any cluster */
 	/* empty unless the device holds a GFS2 filesystem of this cluster */
 	char lock_table[GFS2_LOCKNAME_LEN];
 	bool journals_located;
 	struct journal_activity activity;
+};
+
+/* The block devices of this host, and what the children have reported about each of them. */
+struct device_scan {
+	glob_t sysfs;
+	struct device_state {
+		bool pending;
+		dev_t gfs2_device;
+	} *states;
+	struct journal_activity *activity;
 };
 
 struct log_header {
@@ -202,17 +214,16 @@ static struct log_header journal_find_head(struct layout *layout, unsigned int n
 	return highest;
 }
 
-static bool read_lock_table(struct disk *disk, const char *cluster, char *lock_table)
+static bool read_lock_table(struct disk *disk, char *lock_table)
 {
 	uint8_t data[DISK_ALIGN] __attribute__((aligned(DISK_ALIGN)));
 	const struct gfs2_sb *sb = (const void *)data;
-	size_t len = strlen(cluster);
 
 	if (!disk->read(disk, GFS2_SB_ADDR * GFS2_BASIC_BLOCK, data, sizeof(data)) ||
 	    !layout_block_has_type(data, GFS2_METATYPE_SB))
 		return false;
 	snprintf(lock_table, GFS2_LOCKNAME_LEN, "%.*s", GFS2_LOCKNAME_LEN - 1, sb->sb_locktable);
-	return !strncmp(lock_table, cluster, len) && lock_table[len] == ':';
+	return true;
 }
 
 static const char *filesystem_name(const char *lock_table)
@@ -287,13 +298,17 @@ static void watch_journals(struct layout *layout, const char *lock_table,
 	}
 }
 
-static void watch_journals_on_disk(struct disk *disk, const struct journal_watch *watch,
-				   struct device_report *report)
+static void watch_journals_on_disk(struct disk *disk, dev_t device,
+				   const struct journal_watch *watch, struct device_report *report)
 {
+	size_t len = strlen(watch->cluster);
 	char lock_table[GFS2_LOCKNAME_LEN];
 	struct layout layout;
 
-	if (!read_lock_table(disk, watch->cluster, lock_table))
+	if (!read_lock_table(disk, lock_table))
+		return;
+	report->gfs2_device = device;
+	if (strncmp(lock_table, watch->cluster, len) || lock_table[len] != ':')
 		return;
 	strcpy(report->lock_table, lock_table);
 	report->journals_located = !layout_read(&layout, disk);
@@ -332,7 +347,7 @@ static int examine_device_in_child(const char *sysfs, size_t index,
 		disk = (struct disk){ .size = device.size,
 				      .read = disk_read_or_exit,
 				      .arg = &device };
-		watch_journals_on_disk(&disk, watch, &report);
+		watch_journals_on_disk(&disk, makedev(major, minor), watch, &report);
 	} else if (errno != ENOMEDIUM && errno != EMEDIUMTYPE) {
 		return EXIT_FAILURE;
 	}
@@ -365,16 +380,17 @@ static bool may_hold_filesystem(const char *sysfs)
 	       !sysfs_has_file(sysfs, "holders/*") && !sysfs_has_file(sysfs, "../holders/*");
 }
 
-/* Read the children's reports and clear their @pending flags. Stop once a writer is found. */
-static void collect_reports(int fd, bool *pending, const struct journal_watch *watch,
-			    struct journal_activity *activity)
+/* Read the children's reports into @scan. Stop once a writer is found. */
+static void collect_reports(int fd, struct device_scan *scan, const struct journal_watch *watch)
 {
 	struct pollfd reports = { .fd = fd, .events = POLLIN };
+	struct journal_activity *activity = scan->activity;
 	struct device_report report;
 
 	while (poll(&reports, 1, (watch->seconds + DISK_TIMEOUT_S) * 1000) > 0 &&
 	       read(fd, &report, sizeof(report)) == sizeof(report)) {
-		pending[report.index] = false;
+		scan->states[report.index].pending = false;
+		scan->states[report.index].gfs2_device = report.gfs2_device;
 		if (report.activity.active[0]) {
 			*activity = report.activity;
 			return;
@@ -388,51 +404,68 @@ static void collect_reports(int fd, bool *pending, const struct journal_watch *w
 }
 
 /* Fork one process per device, because reading a disk that has lost all paths may hang forever. */
-static int examine_devices(const glob_t *devices, bool *pending,
-			   const struct journal_watch *watch, struct journal_activity *activity)
+static int examine_devices(struct device_scan *scan, const struct journal_watch *watch)
 {
+	char **sysfs = scan->sysfs.gl_pathv;
 	int fds[2], err = 0;
 	pid_t pid;
 	size_t i;
 
 	if (pipe2(fds, O_CLOEXEC))
 		return -errno;
-	for (i = 0; i < devices->gl_pathc && !err; i++) {
-		pending[i] = may_hold_filesystem(devices->gl_pathv[i]);
-		if (!pending[i])
+	for (i = 0; i < scan->sysfs.gl_pathc && !err; i++) {
+		scan->states[i].pending = may_hold_filesystem(sysfs[i]);
+		if (!scan->states[i].pending)
 			continue;
 		pid = fork();
 		if (!pid)
-			_exit(examine_device_in_child(devices->gl_pathv[i], i, watch, fds[1]));
+			_exit(examine_device_in_child(sysfs[i], i, watch, fds[1]));
 		if (pid < 0)
 			err = -errno;
 	}
 	close(fds[1]);
 	if (!err)
-		collect_reports(fds[0], pending, watch, activity);
+		collect_reports(fds[0], scan, watch);
 	close(fds[0]);
 	while (waitpid(-1, NULL, WNOHANG) > 0)
 		;
 	return err;
 }
 
+/*
+ * Report an entry of /etc/fstab on whose device no GFS2 superblock was read. That the device exists
+ * is not enough: it may have no medium, or its name may now belong to another disk.
+ */
+static bool report_if_not_examined(const char *source, dev_t device, void *arg)
+{
+	struct device_scan *scan = arg;
+	size_t i;
+
+	for (i = 0; device && i < scan->sysfs.gl_pathc; i++)
+		if (scan->states[i].gfs2_device == device)
+			return false;
+	snprintf(scan->activity->unavailable, sizeof(scan->activity->unavailable), "%s", source);
+	return true;
+}
+
 int journal_activity_find(const struct journal_watch *watch, struct journal_activity *activity)
 {
-	glob_t devices = { 0 };
-	bool *pending;
+	struct device_scan scan = { .activity = activity };
 	size_t i;
 	int err;
 
 	*activity = (struct journal_activity){ 0 };
-	if (glob("/sys/class/block/*", 0, NULL, &devices) == GLOB_NOSPACE)
+	if (glob("/sys/class/block/*", 0, NULL, &scan.sysfs) == GLOB_NOSPACE)
 		return -ENOMEM;
-	pending = calloc(devices.gl_pathc + 1, sizeof(*pending));
-	err = pending ? examine_devices(&devices, pending, watch, activity) : -ENOMEM;
-	for (i = 0; i < devices.gl_pathc && !err; i++)
-		if (pending[i])
+	scan.states = calloc(scan.sysfs.gl_pathc + 1, sizeof(*scan.states));
+	err = scan.states ? examine_devices(&scan, watch) : -ENOMEM;
+	for (i = 0; i < scan.sysfs.gl_pathc && !err; i++)
+		if (scan.states[i].pending)
 			snprintf(activity->unreadable, sizeof(activity->unreadable), "%s",
-				 basename(devices.gl_pathv[i]));
-	free(pending);
-	globfree(&devices);
+				 basename(scan.sysfs.gl_pathv[i]));
+	if (!err)
+		gfs2_fstab_find(report_if_not_examined, &scan);
+	free(scan.states);
+	globfree(&scan.sysfs);
 	return err;
 }

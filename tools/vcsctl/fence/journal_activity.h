@@ -62,6 +62,8 @@ struct journal_activity {
 	char unclean[GFS2_LOCKNAME_LEN];
 	/* A device, such as "dm-3", that fails a read or does not respond for 30 seconds. */
 	char unreadable[NAME_MAX + 1];
+	/* The device of a GFS2 entry in /etc/fstab, if this host finds no GFS2 filesystem there. */
+	char unavailable[NAME_MAX + 1];
 };
 
 /*

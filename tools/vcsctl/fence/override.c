@@ -5,7 +5,8 @@
  * An override lets the cluster recover a node's data without fencing the node, which corrupts data
  * if the node is still running. The checks cannot be skipped, and run in this order:
  *
- * 1. Refuse the override if the network or the GFS2 journals show that the node is running.
+ * 1. Refuse the override if the network or the GFS2 journals show that the node is running, or if
+ *    this host knows of a GFS2 filesystem whose disk it cannot read.
  * 2. Try the node's fence devices. Step 1 keeps a mistyped name from powering off a healthy host.
  * 3. If the devices fail, watch the journals long enough to detect a writer that never syncs.
  *
@@ -26,6 +27,10 @@
 #include "vcsctl/probe.h"
 #include "journal_activity.h"
 #include "override.h"
+
+/* A shared logical volume cannot be activated normally while the DLM waits for the override. */
+#define UNAVAILABLE_DISK_REMEDY \
+	"Run this command on a node that has the disk, or attach the disk. For a shared logical volume, run \"lvchange -ay --lockopt skipvg,skiplv VG/LV\""
 
 /* The exit status of a fence agent for the action "status". */
 enum power_state { POWER_UNKNOWN = -1, POWER_ON = 0, POWER_OFF = 2 };
@@ -396,6 +401,54 @@ static int check_no_unknown_writer(const struct journal_watch *watch,
 			   activity->active, activity->journal, remedy);
 }
 
+/* OCFS2 and clustered MD name a lockspace by a UUID, which is longer than mkfs.gfs2 allows. */
+#define GFS2_NAME_MAX	30
+
+/*
+ * Returns the lockspace of @member if it may be a GFS2 filesystem whose disk is not in @found. A
+ * lockspace that this node uses without having such a disk belongs to another DLM application.
+ */
+static const char *unseen_filesystem(const struct cluster_snapshot *snapshot, const json_t *member,
+				     const json_t *found)
+{
+	int64_t local = vcs_json_int(snapshot->cluster, "local_node");
+	const char *name = group_lockspace(member);
+	const json_t *other;
+	size_t i;
+
+	if (!name || !strncmp(name, "lvm_", 4) || strlen(name) > GFS2_NAME_MAX ||
+	    json_object_get(found, name))
+		return NULL;
+	json_array_foreach(snapshot->groups, i, other)
+		if (vcs_json_int(other, "nodeid") == local &&
+		    !strcmp(group_lockspace(other) ?: "", name))
+			return NULL;
+	return name;
+}
+
+/* Refuse if a missing node has mounted a filesystem whose disk this host does not have. */
+static int check_mounts_of_missing_nodes(const struct override *override, const json_t *found)
+{
+	const struct cluster_snapshot *snapshot = &override->snapshot;
+	const json_t *member;
+	const char *name;
+	uint32_t nodeid;
+	size_t i;
+
+	json_array_foreach(snapshot->groups, i, member) {
+		name = unseen_filesystem(snapshot, member, found);
+		nodeid = vcs_json_int(member, "nodeid");
+		if (name && !snapshot_has_live_peer(snapshot, nodeid) &&
+		    strcmp(vcs_json_str(member, "group_phase"), "left"))
+			return vcsctl_fail(VCSCTL_ERROR,
+					   "refused: %s has mounted GFS2 filesystem %s:%s, whose disk is not active on this host, so its writes would go unnoticed. "
+					   UNAVAILABLE_DISK_REMEDY,
+					   override_node_label(override, nodeid),
+					   override->conf.cluster, name);
+	}
+	return VCSCTL_OK;
+}
+
 /* Warn about filesystems whose journals were not checked, even if only other nodes mount them. */
 static void report_unchecked_filesystems(const struct override *override, json_t *found)
 {
@@ -404,9 +457,8 @@ static void report_unchecked_filesystems(const struct override *override, json_t
 	size_t i;
 
 	json_array_foreach(override->snapshot.groups, i, member) {
-		name = group_lockspace(member);
-		/* Skip the lockspaces of lvmlockd, which are not filesystems. */
-		if (name && strncmp(name, "lvm_", 4) && !json_object_get(found, name))
+		name = unseen_filesystem(&override->snapshot, member, found);
+		if (name)
 			json_object_set_new(found, name, json_null());
 	}
 	if (!json_object_size(found))
@@ -437,13 +489,20 @@ static int check_journals(const struct override *override, unsigned int seconds,
 		return vcsctl_fail(VCSCTL_ERROR,
 				   "refused: cannot read the block device %s, so other nodes may be writing to it. Restore access to it; if the cluster does not use it, remove it from this host",
 				   activity->unreadable);
+	if (activity->unavailable[0])
+		return vcsctl_fail(VCSCTL_ERROR,
+				   "refused: /etc/fstab lists a GFS2 filesystem on %s, which this host cannot find, so other nodes may be writing to it. "
+				   UNAVAILABLE_DISK_REMEDY
+				   ". If the filesystem no longer exists or belongs to another cluster, comment out its entry",
+				   activity->unavailable);
 	return VCSCTL_OK;
 }
 
 static int check_filesystems(const struct override *override, struct journal_activity *activity)
 {
 	json_t *found = json_object();
-	int ret = check_journals(override, JOURNAL_WATCH_SHORT_S, found, activity);
+	int ret = check_journals(override, JOURNAL_WATCH_SHORT_S, found, activity) ?:
+		  check_mounts_of_missing_nodes(override, found);
 
 	if (!ret)
 		report_unchecked_filesystems(override, found);
@@ -518,12 +577,16 @@ static uint32_t find_powered_on_node(struct override *override, uint32_t self)
  * Refuse on an unclean journal only if another node is also powered on. Neither is evidence alone:
  * this node may have crashed, and fence.conf may list nodes that were never added. Skip this test
  * if NAME.nodelist exists, because nodes cannot be deleted from that file by hand.
+ *
+ * A journal that cannot be read counts as unclean. It is no reason to refuse by itself, because a
+ * shared logical volume is never active before the join.
  */
 int override_verify_single_node(const char *cluster, uint32_t self)
 {
 	struct journal_watch watch = { .seconds = JOURNAL_WATCH_SHORT_S };
 	struct journal_activity activity;
 	struct override override = { 0 };
+	char evidence[NAME_MAX + 80] = "";
 	uint32_t powered;
 	int ret;
 
@@ -531,12 +594,20 @@ int override_verify_single_node(const char *cluster, uint32_t self)
 	watch.cluster = override.conf.cluster;
 	ret = check_no_unknown_writer(&watch, &activity,
 				      "The nodelist has only this node: copy /etc/vcs from a member");
-	if (ret || !activity.unclean[0] || !access(override.conf.nodelist_path, F_OK))
+	if (activity.unclean[0])
+		snprintf(evidence, sizeof(evidence),
+			 "a journal of GFS2 filesystem %s is in use or was not unmounted",
+			 activity.unclean);
+	else if (activity.unavailable[0])
+		snprintf(evidence, sizeof(evidence),
+			 "the GFS2 filesystem on %s cannot be checked for writers",
+			 activity.unavailable);
+	if (ret || !evidence[0] || !access(override.conf.nodelist_path, F_OK))
 		return ret;
 	powered = find_powered_on_node(&override, self);
 	if (!powered)
 		return VCSCTL_OK;
 	return vcsctl_fail(VCSCTL_ERROR,
-			   "refused: the nodelist has only this node, but node %u, listed in %s, is powered on, and a journal of GFS2 filesystem %s is in use or was not unmounted. Restore the full nodelist; to continue without the other nodes, power them off and run \"vcsctl node remove --powered-off\". If node %u has never been a member, delete its section from fence.conf",
-			   powered, override.conf.fence_path, activity.unclean, powered);
+			   "refused: the nodelist has only this node, but node %u, listed in %s, is powered on, and %s. Restore the full nodelist; to continue without the other nodes, power them off and run \"vcsctl node remove --powered-off\". If node %u has never been a member, delete its section from fence.conf",
+			   powered, override.conf.fence_path, evidence, powered);
 }

@@ -19,9 +19,9 @@ int override_verify_off(struct vcsctl *ctl, const char *cluster,
 /*
  * Check that it is safe to join with a nodelist that contains only @self. A single node is always
  * quorate and never fences, so such a join bypasses both protections. Fails if another host is
- * writing to a GFS2 filesystem of @cluster, or if a journal is unclean and another node in
- * fence.conf is powered on. @cluster is a cluster name or the path of its configuration file.
- * Returns an exit code.
+ * writing to a GFS2 filesystem of @cluster, or if a journal is unclean or unavailable and another
+ * node in fence.conf is powered on. @cluster is a cluster name or the path of its configuration
+ * file. Returns an exit code.
  */
 int override_verify_single_node(const char *cluster, uint32_t self);
 

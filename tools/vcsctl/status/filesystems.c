@@ -5,7 +5,6 @@
  */
 #include <errno.h>
 #include <glob.h>
-#include <mntent.h>
 #include <stdio.h>
 #include <unistd.h>
 #include "lib/dlm_group.h"
@@ -93,19 +92,17 @@ static void filesystems_add_gfs2(json_t *filesystems, const char *dir)
 		json_object_set_new(fs, "mount_point", json_string(search.path));
 }
 
+static bool match_any_fstab_entry(const char *source, dev_t device, void *arg)
+{
+	(void)source;
+	(void)device;
+	(void)arg;
+	return true;
+}
+
 static bool fstab_has_clustered_gfs2(void)
 {
-	FILE *fstab = setmntent("/etc/fstab", "re");
-	const struct mntent *entry;
-	bool found = false;
-
-	if (!fstab)
-		return false;
-	while (!found && (entry = getmntent(fstab)))
-		found = !strcmp(entry->mnt_type, "gfs2") &&
-			!hasmntopt(entry, "lockproto=lock_nolock");
-	endmntent(fstab);
-	return found;
+	return gfs2_fstab_find(match_any_fstab_entry, NULL);
 }
 
 const char *rejoin_remedy(const char *cluster, char text[STALL_TEXT_MAX])
