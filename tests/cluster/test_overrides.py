@@ -108,6 +108,53 @@ def test_shortened_nodelist_forms_no_cluster_beside_idle_nodes(lab):
     first.host.run('vcsctl cluster up lab --no-wait')
 
 
+def isolate_former_member(lab):
+    """Node 1 has mounted GFS2 and left. Nodes 2 and 3 have it mounted, idle and out of reach."""
+    cluster = Cluster(lab)
+    filesystem = gfs2.Gfs2(cluster).start()
+    filesystem.finish(1)
+    lab.network.partition([1], [2, 3])
+    lab.power.set_mode('unexpected')
+    return cluster[1], filesystem
+
+
+@pytest.mark.lab(**gfs2.NEEDS, portable=False)
+def test_shortened_peers_option_is_refused(lab):
+    first, _ = isolate_former_member(lab)
+    join = 'cluster join lab --no-wait -K /etc/vcs/key -o nodeid=1,peers=1@10.77.0.1'
+    first.vcsctl_must_fail(f'{join},join_wait=0', 'peers= omits node 2 (10.77.0.2)')
+    first.vcsctl_must_fail(f'{join}+2@10.77.0.2:5440*0', 'peers= omits node 3 (10.77.0.3)')
+    first.join()
+
+
+@pytest.mark.lab(**gfs2.NEEDS, portable=False)
+def test_shortened_module_parameter_mounts_nothing(lab):
+    """The kernel has no record of the nodes, so the second cluster does form."""
+    first, filesystem = isolate_former_member(lab)
+    first.host.run('rmmod vcs_cman && modprobe vcs_cman '
+                   'join=lab,nodeid=1,peers=1@10.77.0.1,auth=none,join_wait=0')
+    configuration.wait_output(first.host, 'status', 'member, quorate')
+    since = lab.cursor()
+    assert filesystem.start_mount(1).wait(), 'the second cluster has mounted the filesystem'
+    first.wait_kernel(r'cannot mount: the nodelist omits node 2 \(10.77.0.2\)', since)
+
+
+@pytest.mark.slow
+@pytest.mark.lab(**gfs2.NEEDS, providers=['userbridge'], portable=False)
+def test_shortened_corosync_conf_forms_no_cluster(lab):
+    first, _ = isolate_former_member(lab)
+    first.stop_provider()
+    first.nodelist = [1]
+    first.start_corosync()
+    first.start_daemon()
+    since = lab.cursor()
+    first.join()
+    lab.wait_for('starting with nodelist version 0', 1, 'corosyncd', since)
+    # Longer than join_wait.
+    lab.sleep(70)
+    assert not first.find_events('state', since, state='member')
+
+
 @pytest.mark.slow
 @pytest.mark.lab(portable=False)
 def test_fence_does_not_power_on_a_removed_node(lab):

@@ -80,7 +80,7 @@ $(out)/listeners $(out)/dlmd $(out)/guestd: $(cluster)
 # A daemon is a shared object whose undefined symbols come from its model.
 wrapped := poll read write close clock_gettime time _exit
 
-dlmd_replaced := disk_marker fs_health gfs2_replay port_filter procfs sysfs tcp_conn
+dlmd_replaced := disk_marker fs_health gfs2_replay nodelist_check port_filter procfs sysfs tcp_conn
 $(out)/dlmd.so: $(filter-out $(dlmd_replaced:%=\%/%.o), \
 	$(call objects,tools/vcs-dlmd/*.c tools/lib/file.c tools/lib/reserved_disks.c))
 $(out)/dlmd.so: wrapped += open fcntl eventfd socket setsockopt bind recvfrom pthread_create \

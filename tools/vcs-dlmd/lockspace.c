@@ -29,6 +29,7 @@
 #include "journal.h"
 #include "lockspace.h"
 #include "member_list.h"
+#include "nodelist_check.h"
 #include "plock_sync.h"
 
 #define STACK_SIZE	(256 * 1024)	/* kept small: thread stacks are mlocked */
@@ -462,6 +463,10 @@ static int ls_join_group(struct lockspace *ls)
 		ls_wait(ls, POLL_MIN_MS);
 	}
 	if (!ls->member_list.nr_members) {
+		while (is_transient_error(ret = nodelist_check(cluster, ls->name)))
+			ls_wait(ls, RETRY_MS);
+		if (ret)
+			return ret;
 		ls->plocks.device = gfs2_get_device(cluster, ls->name);
 		if (ls->plocks.device && !disks_are_listed(cluster, ls->plocks.device, reason)) {
 			log_kmsg_error("%s: cannot mount: %s", ls->name, reason);

@@ -6,6 +6,7 @@
 #include <string.h>
 #include "vcs-dlmd/sysfs.h"
 #include "vcs-dlmd/fs_health.h"
+#include "vcs-dlmd/nodelist_check.h"
 #include "dlmd.h"
 
 #define CONFIG	"/sys/kernel/config/dlm/cluster"
@@ -275,4 +276,10 @@ bool sysfs_walk_dirs(const char *path, void (*fn)(const char *name, void *arg), 
 enum stall fs_health_sample(const char *cluster)
 {
 	return STALL_NONE;
+}
+
+/* Replaces nodelist_check.c, because the model's provider has no nodelist. */
+int nodelist_check(const char *cluster, const char *ls_name)
+{
+	return 0;
 }

@@ -53,6 +53,11 @@ bool __wrap_disks_are_listed(const char *name, dev_t device, char *reason)
 	return disks_listed;
 }
 
+int __wrap_nodelist_check(const char *name, const char *ls)
+{
+	return 0;
+}
+
 bool __wrap_orphans_read_journal_count(struct orphans *orphans)
 {
 	return disk_readable;

@@ -562,25 +562,77 @@ static void join_print_refusal(const json_t *event)
 			vcs_json_str(event, "text"));
 }
 
-static int join_verify_if_single_node(const struct join_request *join)
+struct bootstrap_nodes join_conf_nodes(const struct conf *conf)
 {
-	const char *peers = strstr(join->options, "peers=");
+	struct bootstrap_nodes list = { 0 };
+	const struct conf_node *node;
+	char address[INET6_ADDRSTRLEN];
+
+	for (node = conf->nodes; node < conf->nodes + conf->nr_nodes; node++)
+		bootstrap_nodes_add(&list, node->nodeid,
+				    conf_format_address(node->family, &node->addr, address,
+							sizeof(address)));
+	return list;
+}
+
+/* Returns the nodes of the option peers=. The kernel validates its syntax. */
+static struct bootstrap_nodes join_peers_nodes(const struct join_request *join)
+{
+	const char *peer = strstr(join->options, "peers=");
+	struct bootstrap_nodes list = { 0 };
+	char address[INET6_ADDRSTRLEN];
+	uint32_t nodeid;
+
+	for (peer = peer ? strchr(peer, '=') : ""; *peer && *peer != ',';
+	     peer += strcspn(peer, "+,")) {
+		peer++;
+		if (sscanf(peer, "%u@[%45[^]]", &nodeid, address) == 2 ||
+		    sscanf(peer, "%u@%45[0-9.]", &nodeid, address) == 2)
+			bootstrap_nodes_add(&list, nodeid, address);
+	}
+	return list;
+}
+
+int join_check_omitted_nodes(const char *cluster, const char *source,
+			     const struct bootstrap_nodes *list)
+{
+	struct bootstrap_node omitted;
+
+	if (!bootstrap_record_find_omitted(cluster, list, &omitted))
+		return VCSCTL_OK;
+	return vcsctl_fail(VCSCTL_USAGE,
+			   "refused: %s omits node %u (%s), which was a member of this cluster and may still be running. Copy /etc/vcs from a member, or restore the full nodelist.\nTo remove that node, then run \"vcsctl node remove\", with --powered-off if there is no quorum.\nTo start a new cluster instead, make sure that every old node has left or is powered off, and delete "
+			   BOOTSTRAP_RECORD_PATH,
+			   source, omitted.nodeid, omitted.address, cluster);
+}
+
+/* Refuse a nodelist that would form a second cluster beside nodes that it does not list. */
+static int join_verify_nodelist(const struct join_request *join)
+{
+	struct bootstrap_nodes peers = join_peers_nodes(join);
+	const char *self = strstr(join->options, "nodeid=");
 	const struct conf *conf = join->conf;
+	size_t nr_peers = peers.nr;
 
 	if (conf && conf->nr_nodes == 1)
 		return override_verify_single_node(conf->path, conf->nodes->nodeid);
-	if (!conf && peers && peers[strcspn(peers, "+,")] != '+')
-		return override_verify_single_node(join->cluster,
-						   strtoul(peers + strlen("peers="), NULL, 10));
-	return VCSCTL_OK;
+	if (!nr_peers)
+		return VCSCTL_OK;
+	/* The local node is in the nodelist even if peers= omits it. */
+	if (self)
+		bootstrap_nodes_add(&peers, strtoul(self + strlen("nodeid="), NULL, 10), "");
+	if (join_check_omitted_nodes(join->cluster, "peers=", &peers))
+		return VCSCTL_USAGE;
+	return nr_peers == 1 ? override_verify_single_node(join->cluster, peers.nodes->nodeid) :
+			       VCSCTL_OK;
 }
 
 int join_run(struct vcsctl *ctl, struct join_request *join)
 {
-	int ret, attempts = 0;
+	int ret = join_verify_nodelist(join), attempts = 0;
 
-	if (join_verify_if_single_node(join))
-		return VCSCTL_ERROR;
+	if (ret)
+		return ret;
 	if (!join->on_log)
 		join->on_log = join_print_refusal;
 	join_add_machine_id(ctl, join);

@@ -3,6 +3,7 @@
 #ifndef VCSCTL_JOIN_H
 #define VCSCTL_JOIN_H
 
+#include "lib/bootstrap_record.h"
 #include "vcsctl/config/conf.h"
 
 #define JOIN_TIMEOUT_S	90
@@ -24,6 +25,10 @@ struct join_request {
 /* Append comma-separated options. Exits if they do not fit. */
 void join_add_options(const struct vcsctl *ctl, struct join_request *join, const char *options);
 bool join_has_option(const struct join_request *join, const char *key);
+struct bootstrap_nodes join_conf_nodes(const struct conf *conf);
+/* Fail if @list, which comes from @source, omits a former member. Returns an exit code. */
+int join_check_omitted_nodes(const char *cluster, const char *source,
+			     const struct bootstrap_nodes *list);
 /* Join, wait if requested, and print the result. Returns an exit code. */
 int join_run(struct vcsctl *ctl, struct join_request *join);
 

@@ -4,11 +4,9 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
-#include <sys/stat.h>
 #include <systemd/sd-daemon.h>
 #include <unistd.h>
 #include "lib/daemon.h"
-#include "lib/file.h"
 #include "vcsctl/check/exchange.h"
 #include "vcsctl/config/conf.h"
 #include "vcsctl/nodelist/store.h"
@@ -20,130 +18,36 @@
  * still being installed is not fenced. Once all nodes have been members at the same time, a
  * majority can form the cluster, starting with this host's next boot.
  *
- * /var/lib/vcs/NAME.bootstrapped records the boot ID and the nodes at the time when all nodes were
- * first members. If the file is missing or lacks a node, the join waits for all nodes. Safety does
- * not depend on this wait: absent nodes are always fenced before any I/O starts.
- *
- * The file is also used to detect nodes that were deleted from NAME.conf by hand. They would
- * neither count for quorum nor be fenced, so the join is refused.
+ * If the bootstrap record is missing or lacks a node, the join waits for all nodes. Safety does not
+ * depend on this wait: absent nodes are always fenced before any I/O starts.
  */
-
-#define STATE_DIR	"/var/lib/vcs"
-#define BOOT_ID		"/proc/sys/kernel/random/boot_id"
-
-static FILE *bootstrap_file_open(const struct conf *conf, const char *mode)
-{
-	char path[sizeof(STATE_DIR) + VCS_NAME_MAX + 16];
-
-	snprintf(path, sizeof(path), STATE_DIR "/%s.bootstrapped", conf->cluster);
-	return fopen(path, mode);
-}
-
-static const char *bootstrap_format_node(const struct conf_node *node)
-{
-	static char line[INET6_ADDRSTRLEN + 16];
-	char address[INET6_ADDRSTRLEN];
-
-	snprintf(line, sizeof(line), "\n%u %s\n", node->nodeid,
-		 conf_format_address(node->family, &node->addr, address, sizeof(address)));
-	return line;
-}
-
-/* Read the boot ID from NAME.bootstrapped. Returns false if the file lacks a node of @conf. */
-static bool bootstrap_file_read(const struct conf *conf, char *boot, size_t size)
-{
-	FILE *file = bootstrap_file_open(conf, "re");
-	size_t capacity = 0, i;
-	char *text = NULL;
-	bool has_all;
-
-	if (!file)
-		return false;
-	has_all = getdelim(&text, &capacity, '\0', file) > 0;
-	for (i = 0; has_all && i < conf->nr_nodes; i++)
-		has_all = strstr(text, bootstrap_format_node(&conf->nodes[i]));
-	if (has_all)
-		snprintf(boot, size, "%.*s", (int)strcspn(text, "\n"), text);
-	fclose(file);
-	free(text);
-	return has_all;
-}
 
 static bool bootstrapped_in_earlier_boot(const struct conf *conf)
 {
-	char now[64], recorded[64];
+	struct bootstrap_nodes list = join_conf_nodes(conf);
 
-	file_read_line(now, sizeof(now), BOOT_ID);
-	return bootstrap_file_read(conf, recorded, sizeof(recorded)) && strcmp(recorded, now);
+	return bootstrap_record_predates_boot(conf->cluster, &list);
 }
 
 static void bootstrap_record_if_complete(const struct conf *conf, const json_t *cluster)
 {
-	char boot[64];
-	FILE *file;
-	bool ok;
-	size_t i;
+	struct bootstrap_nodes list = join_conf_nodes(conf);
 
-	if ((size_t)vcs_json_int(cluster, "nr_members") != conf->nr_nodes ||
-	    bootstrap_file_read(conf, boot, sizeof(boot)))
-		return;
-	file_read_line(boot, sizeof(boot), BOOT_ID);
-	mkdir(STATE_DIR, 0755);
-	file = bootstrap_file_open(conf, "we");
-	ok = file && fprintf(file, "%s\n", boot) >= 0;
-	for (i = 0; ok && i < conf->nr_nodes; i++)
-		fputs(bootstrap_format_node(&conf->nodes[i]) + 1, file);
-	if (file)
-		ok &= !fclose(file);
-	if (!ok)
+	if ((size_t)vcs_json_int(cluster, "nr_members") == conf->nr_nodes &&
+	    !bootstrap_record_update(conf->cluster, &list))
 		fprintf(stderr,
-			STATE_DIR "/%s.bootstrapped: %s; the next boot will wait for all nodes\n",
-			conf->cluster, strerror(errno));
+			BOOTSTRAP_RECORD_PATH ": %m; the next boot will wait for all nodes\n",
+			conf->cluster);
 }
 
-/* Returns true if @conf has a node that matches either @nodeid or @address. */
-static bool conf_has_node_id_or_address(const struct conf *conf, uint32_t nodeid,
-					const char *address)
-{
-	const struct conf_node *node;
-	char text[INET6_ADDRSTRLEN];
-
-	for (node = conf->nodes; node < conf->nodes + conf->nr_nodes; node++) {
-		conf_format_address(node->family, &node->addr, text, sizeof(text));
-		if (node->nodeid == nodeid || !strcmp(text, address))
-			return true;
-	}
-	return false;
-}
-
-/*
- * Fail if @conf omits a node that NAME.bootstrapped lists. The check is skipped if there is a
- * stored nodelist, as after "vcsctl node remove", because that nodelist overrides @conf.
- */
+/* A stored nodelist, as after "vcsctl node remove", overrides @conf and needs no check. */
 static int bootstrap_check_omitted_nodes(const struct conf *conf)
 {
-	char line[128], address[INET6_ADDRSTRLEN];
-	bool omitted = false;
-	uint32_t nodeid;
-	FILE *file;
+	struct bootstrap_nodes list = join_conf_nodes(conf);
 
 	if (!conf->nr_nodes || !access(conf->nodelist_path, F_OK))
 		return VCSCTL_OK;
-	file = bootstrap_file_open(conf, "re");
-	if (!file)
-		return VCSCTL_OK;
-	/* Skip the first line, which holds the boot ID. */
-	if (fgets(line, sizeof(line), file))
-		while (!omitted && fgets(line, sizeof(line), file))
-			omitted = strchr(line, '\n') &&
-				  sscanf(line, "%u %45s", &nodeid, address) == 2 &&
-				  !conf_has_node_id_or_address(conf, nodeid, address);
-	fclose(file);
-	if (!omitted)
-		return VCSCTL_OK;
-	return vcsctl_fail(VCSCTL_USAGE,
-			   "refused: %s omits node %u (%s), which was a member of this cluster and may still be running. Copy /etc/vcs from a member, or restore the full nodelist.\nTo remove that node, then run \"vcsctl node remove\", with --powered-off if there is no quorum.\nTo start a new cluster instead, make sure that every old node has left or is powered off, and delete %s/%s.bootstrapped",
-			   conf->path, nodeid, address, STATE_DIR, conf->cluster);
+	return join_check_omitted_nodes(conf->cluster, conf->path, &list);
 }
 
 /*

@@ -1,0 +1,99 @@
+// SPDX-License-Identifier: GPL-2.0-only
+/*
+ * Compares the kernel's nodelist with the nodes that this host has recorded. A join through the
+ * module parameter join= involves no program that could refuse it, but every mount passes through
+ * this daemon. For the same reason, the daemon also writes the record.
+ */
+#include <arpa/inet.h>
+#include <errno.h>
+#include <libvcs.h>
+#include <string.h>
+#include <syslog.h>
+#include "lib/bootstrap_record.h"
+#include "lib/log.h"
+#include "errors.h"
+#include "nodelist_check.h"
+
+struct kernel_nodelist {
+	uint64_t config_version;
+	uint32_t nr_members;
+	struct bootstrap_nodes list;
+};
+
+static void parse_nodelist_entry(const struct vcs_message *message, void *arg)
+{
+	char address[INET6_ADDRSTRLEN] = "";
+	size_t len;
+	const void *addr = vcs_message_data(message, VCS_A_ADDRESS, &len);
+
+	if (addr)
+		inet_ntop(len == sizeof(struct in6_addr) ? AF_INET6 : AF_INET, addr, address,
+			  sizeof(address));
+	bootstrap_nodes_add(arg, vcs_message_u32(message, VCS_A_NODEID), address);
+}
+
+static void parse_nodelist(const struct vcs_message *message, void *arg)
+{
+	struct kernel_nodelist *nodelist = arg;
+
+	nodelist->config_version = vcs_message_u64(message, VCS_A_CONFIG_VERSION);
+	vcs_message_for_each(message, VCS_A_NODE, parse_nodelist_entry, &nodelist->list);
+}
+
+static void parse_cluster(const struct vcs_message *message, void *arg)
+{
+	struct kernel_nodelist *nodelist = arg;
+
+	nodelist->nr_members = vcs_message_u32(message, VCS_A_NR_MEMBERS);
+}
+
+static int query_cluster(struct vcs_client *client, enum vcs_cmd cmd, const char *cluster,
+			 vcs_message_fn fn, void *arg)
+{
+	vcs_client_begin(client, cmd);
+	vcs_client_put_string(client, VCS_A_CLUSTER, cluster);
+	return vcs_client_call(client, fn, arg);
+}
+
+static int query_nodelist(const char *cluster, struct kernel_nodelist *nodelist)
+{
+	struct vcs_client *client;
+	struct vcs_error e;
+	int err = vcs_client_open(&client, &e);
+
+	if (err)
+		return err;
+	err = query_cluster(client, VCS_CMD_GET_NODELIST, cluster, parse_nodelist, nodelist) ?:
+	      query_cluster(client, VCS_CMD_GET_CLUSTER, cluster, parse_cluster, nodelist);
+	vcs_client_close(client);
+	return err;
+}
+
+/*
+ * Only the initial nodelist is written by hand; later versions were agreed by the cluster. A
+ * provider that has no nodelist in the kernel, such as vcs-corosyncd, stores its own.
+ */
+int nodelist_check(const char *cluster, const char *ls_name)
+{
+	struct kernel_nodelist nodelist = { 0 };
+	int err = query_nodelist(cluster, &nodelist);
+	struct bootstrap_node omitted;
+
+	if (err == -EOPNOTSUPP || nodelist.config_version)
+		return 0;
+	if (err) {
+		if (!is_transient_error(err))
+			log_kmsg_error("%s: cannot mount: cannot read the nodelist: %s", ls_name,
+				       strerror(-err));
+		return err;
+	}
+	if (bootstrap_record_find_omitted(cluster, &nodelist.list, &omitted)) {
+		log_kmsg_error("%s: cannot mount: the nodelist omits node %u (%s); see vcs-dlmd(8)",
+			       ls_name, omitted.nodeid, omitted.address);
+		return -EPERM;
+	}
+	if (nodelist.nr_members == nodelist.list.nr &&
+	    !bootstrap_record_update(cluster, &nodelist.list))
+		log_text(LOG_WARNING, "cannot write " BOOTSTRAP_RECORD_PATH ": %m", cluster);
+	return 0;
+}
