@@ -456,6 +456,24 @@ static void repeated_fence_listed_test(struct kunit *test)
 	KUNIT_EXPECT_EQ(test, info.state, VCS_FENCE_PENDING);
 }
 
+/* The alert for a fence that keeps failing depends on the age, so a retry must not reset it. */
+static void retry_keeps_age_test(struct kunit *test)
+{
+	struct world *world = test->priv;
+	struct world_node *node = world_node(world, 1);
+	struct vcs_fence_info info = {};
+	const u64 pause_ms = 200;
+
+	form_view(world, N1 | N2);
+	node->agent = AGENT_FAILS;
+	KUNIT_EXPECT_EQ(test, 0, fence_member(world, 1));
+	expect_result(world, 1, 1, false);
+	msleep(pause_ms);
+	KUNIT_EXPECT_EQ(test, 0, fence_member(world, 2));
+	KUNIT_EXPECT_EQ(test, 1, count_listed(node, 2, WORLD_INCARNATION(2), &info));
+	KUNIT_EXPECT_GE(test, info.since_ms, pause_ms);
+}
+
 /* A failed fence that is not requested again expires: it cannot be listed or confirmed. */
 static void failed_fence_expires_test(struct kunit *test)
 {
@@ -495,6 +513,7 @@ static struct kunit_case cases[] = {
 	KUNIT_CASE(confirm_discarded_if_alive_test),
 	KUNIT_CASE(confirm_before_request_test),
 	KUNIT_CASE(repeated_fence_listed_test),
+	KUNIT_CASE(retry_keeps_age_test),
 	KUNIT_CASE(failed_fence_expires_test),
 	{}
 };

@@ -224,7 +224,7 @@ void vcs_prequorum_info_locked(struct vcs_prequorum *pq, struct vcs_fence_info *
 	info->actor = job->cluster->local_nodeid;
 	info->state = job->busy ? VCS_FENCE_CLAIMED : VCS_FENCE_PENDING;
 	info->attempts = job->attempts;
-	info->since_ms = vcs_fence_now_ms() - job->since_ms;
+	info->since_ms = vcs_fence_now_ms() - pq->pending_since_ms;
 	if (job->busy) {
 		info->request = job->request.id;
 		info->left_ms = vcs_fence_job_left_ms(job);
@@ -324,6 +324,7 @@ static struct vcs_prequorum *prequorum_get_slot(struct vcs_fencing *fencing, u32
 	discard_confirmation_locked(oldest, "too many pre-quorum fences");
 	oldest->nodeid = nodeid;
 	oldest->incarnation = incarnation;
+	oldest->requested_ms = 0;
 	oldest->cancelled_ms = 0;
 	oldest->storage_only = false;
 	oldest->reply = VCS_FENCE_UNKNOWN;
@@ -352,6 +353,8 @@ static int prequorum_start_locked(struct vcs_cluster *cluster, u32 nodeid, u64 i
 		return -EAGAIN;
 	if (pq->reply_pending)
 		return pq->cookie == cookie ? -EALREADY : -EAGAIN;
+	if (!prequorum_is_pending(pq))
+		pq->pending_since_ms = vcs_fence_now_ms();
 	pq->fenced_by = prequorum_prior_fence_method(pq);
 	pq->confirmed_ms = 0;
 	pq->reply_pending = true;

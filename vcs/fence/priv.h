@@ -54,6 +54,7 @@ struct vcs_prequorum {
 	bool storage_only;
 	u32 lease_ms;		/* the target's lease time, if @storage_only */
 	u64 requested_ms;	/* time of the latest request */
+	u64 pending_since_ms;	/* time of the first request in a series of retries */
 	u64 cancelled_ms;	/* when a fence was last cancelled due to @cancel_if_alive, or 0 */
 	u64 confirmed_ms;	/* time of a manual confirmation kept for the next request, or 0 */
 };
