@@ -204,7 +204,8 @@ def unsafe_definitions_are_refused(lab, hosts):
     hosts.run(1, '''sed "s/<driver /&cache='none' /" /etc/libvirt/qemu/direct.xml >/run/xml &&
                     virsh define /run/xml''')
     hosts.must_fail(1, 'vcsctl guest add direct', 'disk hda bypasses the page cache')
-    hosts.run(1, 'virsh start direct && virsh define /host/direct.xml')
+    hosts.run(1, '''virsh start direct && sed -i "s/cache='none' //" /run/xml &&
+                    virsh define /run/xml''')
     hosts.must_fail(1, 'vcsctl guest add direct', 'disk hda bypasses the page cache')
     hosts.run(1, 'virsh destroy direct')
     hosts.add(1, 'twice')
