@@ -417,12 +417,18 @@ def test_host_with_the_address_of_another_node_does_not_join(lab):
     assert status and 'name of node 2 (node2) but the address of node 3' in output
 
 
+@pytest.mark.lab(**gfs2.NEEDS)
 def test_drain_and_check_report_the_loss_of_redundancy(lab):
     cluster = start_from_files(lab)
     first = cluster[1]
+    gfs2.start_dlmd(cluster, 1)
+    filesystem = gfs2.Gfs2(cluster)
+    filesystem.mkfs()
+    filesystem.mount(1)
     first.host.run('vcsctl node set lab node2 votes=0 && vcsctl node set lab node3 votes=0')
     first.vcsctl_must_fail('check lab', 'has no vote, and the cluster loses quorum if node1')
     first.vcsctl_must_fail('node drain', 'would have 0 of the 1 votes')
+    assert gfs2.MOUNT_POINT in first.host.read('/proc/mounts'), 'the drain was refused too late'
     assert first.members() == [1, 2, 3]
     cluster[3].host.run('vcsctl node drain')
 
