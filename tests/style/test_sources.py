@@ -18,7 +18,7 @@ from support import TOP
 pytestmark = pytest.mark.slow
 
 # The licences themselves, and formats that have no comments.
-WITHOUT_SPDX = re.compile(r'LICENSES/|.*\.(json|png|svg)$|'
+WITHOUT_SPDX = re.compile(r'LICENSES/|.*\.(json|png|svg)$|patches/linux/.*\.patch$|'
                           r'debian/(changelog|copyright|source/format|.*\.doc-base)$')
 
 # Regular expression -> the term to use instead. Words with an ordinary meaning cannot be listed.
