@@ -25,7 +25,7 @@ def pytest_addoption(parser):
     parser.addoption('--seed', type=int,
                      help='use this in place of a fresh seed (or set SEED)')
     parser.addoption('--variant', help='run cluster tests on another kernel or machine: '
-                     'debug, realtime, qemu, smp, smp-debug or sid')
+                     'see the variants in tests/cluster/README.rst')
     parser.addoption('--keep', action='store_true',
                      help='leave the hosts of each cluster test up until ^C')
 

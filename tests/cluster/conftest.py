@@ -17,6 +17,8 @@ from lab.errors import LabError
 from lab.lab import Lab, Needs
 from stack.providers import PROVIDERS
 
+PATCHED_DLM = {'patched': ('dlm',), 'patched_on': None}
+
 # Other kernels and machines that a test can be repeated on.
 VARIANTS = {
     'debug': {'kernel': 'uml-debug'},
@@ -25,6 +27,12 @@ VARIANTS = {
     'smp': {'mode': 'qemu', 'cpus': 2},
     'smp-debug': {'mode': 'qemu', 'cpus': 2, 'kernel': 'x86-debug'},
     'sid': {'mode': 'qemu', 'kernel': 'sid'},
+    'patched-dlm': PATCHED_DLM,
+    'mixed-dlm': {**PATCHED_DLM, 'patched_on': range(1, 256, 2)},
+    'debug-patched-dlm': {**PATCHED_DLM, 'kernel': 'uml-debug'},
+    'smp-debug-patched-dlm': {**PATCHED_DLM, 'mode': 'qemu', 'cpus': 2, 'kernel': 'x86-debug'},
+    'trixie-patched-dlm': {**PATCHED_DLM, 'mode': 'qemu', 'kernel': 'trixie'},
+    'unpatched': {'patched': ()},
 }
 RELEASE_VARIANTS = ('qemu', 'smp-debug', 'sid')
 
@@ -64,7 +72,9 @@ def configurations(node):
             if needs.debian:
                 # systemd keeps every CPU busy.
                 changed = dataclasses.replace(changed, cpus=1)
-            if variant in ('debug', 'realtime') and needs.mode == 'qemu':
+            if variant in ('debug', 'debug-patched-dlm', 'realtime') and needs.mode == 'qemu':
+                continue
+            if changed.patched and needs.debian:
                 continue
             if variant and changed == needs:
                 continue

@@ -7,7 +7,7 @@ import re
 import signal
 import subprocess
 
-from . import agent, process, splat
+from . import agent, patched, process, splat
 from .errors import CheckFailed, LabError
 
 BOOT_TIMEOUT = 240
@@ -20,7 +20,8 @@ class Host:
     """state is off, booting, up, paused or dying.
 
     A dying host has been killed, but one of its writes may still reach the
-    disk. exit_time is when it last became off.
+    disk. exit_time is when it last became off. patched names the modules that
+    it has with patches/linux; a change takes effect at its next boot.
     """
 
     # Device names in the host.
@@ -35,6 +36,8 @@ class Host:
         self.address = f'10.77.0.{nodeid}'
         self.mac = f'52:54:00:56:43:{nodeid:02x}'
         self.kernel = lab.kernel
+        chosen = lab.needs.patched_on is None or nodeid in lab.needs.patched_on
+        self.patched = lab.needs.patched if chosen else ()
         self.state = 'off'
         self.exit_time = None
         self.console = lab.directory / f'{self.name}.console'
@@ -304,6 +307,9 @@ class Host:
                 local = self.LOCAL_DISK if self.lab.needs.persistent else ''
                 self.run(f'exec /usr/lib/lab/identity {self.nodeid} '
                          f'{len(self.lab.nodeids)} {local}', BOOT_TIMEOUT)
+                for name in self.patched:
+                    self.put(patched.installed_path(self.kernel, name),
+                             patched.build(self.kernel, name))
             connection.calibrate_clock()
             if connection.connected:
                 self.state = 'up'

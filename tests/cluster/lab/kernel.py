@@ -53,6 +53,10 @@ class Kernel:
         """Return what becomes /lib/modules/RELEASE in a host."""
         raise NotImplementedError
 
+    def source(self):
+        """Return a source tree with at least the parts that patches/linux applies to."""
+        raise NotImplementedError
+
     def _build_modules(self, patch):
         return _script('module-build', *(['-p', patch] if patch else []), self.flavour, self.tree)
 
@@ -94,6 +98,9 @@ class SelfBuiltKernel(Kernel):
                     pathlib.Path(temp, 'result').rename(directory)
         return directory
 
+    def source(self):
+        return (self.tree / 'source').resolve()
+
     def _install_modules(self, directory):
         """Copy the stripped modules. The lists make modprobe succeed for what is built in."""
         for name in (self.tree / 'modules.order').read_text().split():
@@ -127,6 +134,10 @@ class DebianKernel(Kernel):
 
     def module_directory(self):
         return self._directory / 'modules'
+
+    def source(self):
+        return pathlib.Path(_script('suite-source', self._suite) if self._suite else
+                            _script('kernel-source'))
 
     def _build_modules(self, patch):
         if self._suite and not patch:

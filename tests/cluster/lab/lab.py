@@ -14,7 +14,7 @@ import re
 import shutil
 import time
 
-from . import initramfs, kernel, process, rundir
+from . import initramfs, kernel, patched, process, rundir
 from .disk import Disk, UnloggedDisk
 from .errors import LabError, TimedOut
 from .events import EventLog
@@ -42,6 +42,8 @@ class Needs:
     software    functions that add files to the initramfs, a cpio.Archive
     persistent  /etc and /var/lib are on a local disk and survive a reboot
     kmemleak    enable it, if the kernel has it; it makes hosts slow
+    patched     modules of the kernel to rebuild with patches/linux, such as ("dlm",)
+    patched_on  the hosts that have those modules; by default all
     cpus        for each host; QEMU only
     vmgenid     a host notices when it is restored from a snapshot; QEMU only
     debian      hosts boot an installed Debian (scripts/guest-disk); QEMU only
@@ -57,6 +59,8 @@ class Needs:
     software: tuple = ()
     persistent: bool = False
     kmemleak: bool = False
+    patched: tuple = ()
+    patched_on: tuple = None
     cpus: int = 1
     vmgenid: bool = False
     debian: bool = False
@@ -72,6 +76,8 @@ class Lab:
     def __init__(self, needs, seed=0, provider=None):
         if needs.mode != 'qemu' and (needs.cpus > 1 or needs.vmgenid or needs.debian):
             raise LabError(f'this needs mode="qemu": {needs}')
+        if needs.patched and needs.debian:
+            raise LabError(f'an installed Debian takes its modules from packages: {needs}')
         self.needs = needs
         self.mode = needs.mode
         self.nodeids = list(range(1, needs.hosts + 1))
@@ -88,6 +94,8 @@ class Lab:
                                  'log_buf_len=4M', *([] if needs.kmemleak else ['kmemleak=off'])]
         # Compile before this process is bound to one CPU or gains priority.
         initramfs.build(self.kernel, self.software)
+        for name in needs.patched:
+            patched.build(self.kernel, name)
         self.debian_image = self.kernel.debian_image(needs.upgrades) if needs.debian else None
         with contextlib.ExitStack() as stack:
             self._set_up(stack)
