@@ -23,6 +23,26 @@ def test_ten_filesystems_recover_within_the_time_limit(lab):
     assert result['all survivors'] <= 1.6, '\n'.join(recovery_timeline.timeline(result))
 
 
+@pytest.mark.lab(**filesystems.needs(5), patched=('dlm',), **CMAN_ONLY)
+def test_survivors_share_the_replay(lab):
+    """Node 1 is preferred for filesystems 4 and 5, but cannot write to the latter."""
+    mounts = Filesystems(Cluster(lab), 5).mkfs()
+    mounts.join()
+    mounts.mount()
+    lab.hosts[1].run('exec mount -o remount,ro /mnt/5')
+    mounts.start_writers(3, lines=1)
+
+    since, failure = lab.cursor(), lab.now()
+    lab.hosts[3].kill()
+    mounts.start_writers(2, lines=1)
+    searches = lab.events.find(r'fsid=\w+:fs(\d)\.\d+: jid=\d+: Looking at journal',
+                               source='kernel', since=since)
+    assert (sorted((int(event.match[1]), event.nodeid) for event in searches) ==
+            [(1, 2), (2, 2), (3, 2), (4, 1), (5, 2)])
+    assert lab.now() - failure < 1.5, 'a survivor waited for GFS2 to retry a busy journal'
+    mounts.verify(1)
+
+
 @pytest.mark.release
 @pytest.mark.lab(**filesystems.needs(50, room=16), memory=512)
 def test_fifty_filesystems_are_all_recovered(lab):

@@ -15,6 +15,9 @@
 #define SPACES	CONFIG "/cluster/spaces"
 #define SYSFS	"/sys/kernel/dlm"
 
+/* Only the patched DLM has this attribute of a lockspace. */
+#define DONE_DELAY	"recover_done_delay_ms"
+
 /* DLM_RS_DONE of fs/dlm: the local node has finished recovery. */
 #define RS_DONE		0x40
 
@@ -139,6 +142,15 @@ static bool ls_write_attr(const char *ls_name, const char *file, int64_t number)
 bool dlm_ls_stop(const char *ls_name)
 {
 	return ls_write_attr(ls_name, "control", 0);
+}
+
+void dlm_ls_set_done_delay(const char *ls_name, unsigned int ms)
+{
+	char path[PATH_LEN];
+
+	snprintf(path, sizeof(path), SYSFS "/%s/" DONE_DELAY, ls_name);
+	if (sysfs_exists(path))
+		ls_write_attr(ls_name, DONE_DELAY, ms);
 }
 
 /* Lockspace members */

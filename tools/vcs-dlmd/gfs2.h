@@ -60,6 +60,8 @@ void gfs2_thaw_glocks(const char *cluster, const char *ls_name);
 bool gfs2_block(const char *cluster, const char *ls_name);
 /* Return true if GFS2 has acquired its own journal and can replay the journals of other nodes. */
 bool gfs2_is_ready(const char *cluster, const char *ls_name);
+/* Return true if the mount is complete and read-write, so that it can replay a dirty journal. */
+bool gfs2_is_writable(const char *cluster, const char *ls_name);
 /* Return the filesystem's block device, or 0 if there is no GFS2 filesystem. */
 dev_t gfs2_get_device(const char *cluster, const char *ls_name);
 /* Special results of gfs2_get_jid(), which otherwise returns the local journal ID. */

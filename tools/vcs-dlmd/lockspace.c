@@ -31,6 +31,7 @@
 #include "member_list.h"
 #include "nodelist_check.h"
 #include "plock_sync.h"
+#include "replay_order.h"
 
 #define STACK_SIZE	(256 * 1024)	/* kept small: thread stacks are mlocked */
 #define POLL_MIN_MS	10		/* initial interval for polling DLM recovery */
@@ -227,6 +228,10 @@ static void ls_start_dlm(struct lockspace *ls)
 	const struct dlm_members before = { old, list->nr_members };
 	bool fits;
 
+	if (has_journals)
+		dlm_ls_set_done_delay(ls->name,
+				      replay_delay_ms(change, dlm_ls_global_id(ls->name),
+						      gfs2_is_writable(cluster, ls->name)));
 	memcpy(old, list->members, sizeof(old));
 	pthread_mutex_lock(&lockspaces_lock);
 	fits = member_list_note_start(list, change, has_journals);

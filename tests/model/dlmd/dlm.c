@@ -267,6 +267,20 @@ static bool start_is_pending(const void *arg)
 	return ((const struct lockspace *)arg)->start.exists;
 }
 
+static bool is_stopped(const void *arg)
+{
+	return !((const struct lockspace *)arg)->running;
+}
+
+/* Locks are granted meanwhile, and the daemon may unblock GFS2. A stop ends the delay. */
+static void delay_recover_done(struct lockspace *ls)
+{
+	if (!ls->done_delay_ms)
+		return;
+	model_cover("delayed end of a DLM recovery", 1);
+	task_await(is_stopped, ls, ls->done_delay_ms * MS);
+}
+
 static void recovery_thread(void *arg)
 {
 	struct lockspace *ls = arg;
@@ -279,6 +293,7 @@ static void recovery_thread(void *arg)
 		memcpy(config, ls->start.nodes, sizeof(config));
 		if (run_recovery(ls, ls->start.seq, config)) {
 			ls->running = true;
+			delay_recover_done(ls);
 			ls->recovered = true;
 			gfs2_recover_done(ls);
 		}

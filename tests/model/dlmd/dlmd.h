@@ -76,6 +76,7 @@ struct lockspace {
 		struct config_node nodes[NODES];
 	} start;
 	unsigned int status;
+	unsigned int done_delay_ms;
 	uint32_t generation;
 	int slot;
 	struct dlm_member members[NODES];
@@ -94,6 +95,7 @@ struct dlm {
 	struct lockspace lockspaces[LOCKSPACES];
 	bool busy;		/* a lockspace is being created or released */
 	bool has_monitor;
+	bool patched;		/* its lockspaces have "recover_done_delay_ms" */
 };
 
 enum mount_state { NOT_MOUNTED, MOUNTING, MOUNTED, UNMOUNTING, WITHDRAWING, WITHDRAWN };

@@ -23,6 +23,7 @@ static void boot_node(struct node *node)
 	unsigned int i;
 
 	*node = (struct node){ .nodeid = host->nodeid, .host = host };
+	node->dlm.patched = random_chance(700);
 	for (i = 0; i < LOCKSPACES; i++) {
 		node->gfs2[i] = (struct gfs2){ .node = node, .number = i };
 		node->dlm.lockspaces[i] = (struct lockspace){ .node = node, .number = i };
@@ -367,6 +368,7 @@ static bool setup(void)
 	model_require("withdrawal");
 	model_require("refused copy");
 	model_require("journal recovery by the daemon");
+	model_require("delayed end of a DLM recovery");
 	return true;
 }
 

@@ -13,6 +13,8 @@
 #define SYSFS	"/sys/kernel/dlm"
 #define GFS2	"/sys/fs/gfs2/" CLUSTER
 
+#define DONE_DELAY	"recover_done_delay_ms"
+
 /* The object that a path names; at most one pointer is set. */
 struct target {
 	struct comm *comm;
@@ -79,6 +81,10 @@ static bool write_lockspace(struct lockspace *ls, const char *file, const char *
 		ls->id = strtoul(text, NULL, 10);
 	else if (!strcmp(file, "event_done"))
 		dlm_event_done(ls, atoi(text));
+	else if (!strcmp(file, DONE_DELAY) && !ls->node->dlm.patched)
+		model_fail("node %u writes %s, which its DLM lacks", ls->node->nodeid, file);
+	else if (!strcmp(file, DONE_DELAY))
+		ls->done_delay_ms = atoi(text);
 	else if (*text == '0')
 		dlm_stop(ls);
 	else if (ls->node->gfs2[ls->number].unblocked)
@@ -147,8 +153,9 @@ static void read_gfs2(const struct gfs2 *fs, const char *file, char *text, size_
 	if (!strcmp(file, "withdraw"))
 		snprintf(text, size, "%d\n", fs->state >= WITHDRAWING);
 	else if (!strcmp(file, "status"))
-		snprintf(text, size, "Journal Checked: %d\nSpectator: 0\nNo Journal ID: %d\n",
-			 fs->checked, !fs->joined);
+		snprintf(text, size,
+			 "Journal Checked: %d\nJournal Live: %d\nSpectator: 0\nNo Journal ID: %d\n",
+			 fs->checked, fs->state == MOUNTED, !fs->joined);
 	else if (!strcmp(file, "freeze"))
 		snprintf(text, size, "%d\n", fs->freezing && fs->state == MOUNTED);
 	else if (!strcmp(file, "id"))
@@ -183,7 +190,8 @@ static bool path_exists(const char *path)
 
 	task_delay();
 	if (target.ls)
-		return target.ls->exists;
+		return target.ls->exists &&
+		       (target.ls->node->dlm.patched || strcmp(target.file, DONE_DELAY));
 	if (target.fs)
 		return target.fs->state != NOT_MOUNTED;
 	if (target.config)
