@@ -27,11 +27,12 @@ SINGLE_NODE_WORKLOADS = {
 SYNCED_FILES = 2000
 
 
-def measure_recovery(mode, default_nodes, default_rounds, options):
+def measure_recovery(mode, default_nodes, default_rounds, options, patched=()):
     for nodes, count, _ in itertools.product(options.nodes or default_nodes,
                                              options.filesystems or (1, 10, 50),
                                              range(options.rounds or default_rounds)):
-        needs = Needs(mode=mode, **recovery_timeline.needs(nodes, count, options.journal))
+        needs = Needs(mode=mode, patched=patched,
+                      **recovery_timeline.needs(nodes, count, options.journal))
         with Lab(needs, provider=CmanNode) as lab:
             result = recovery_timeline.measure(lab, count, options.journal)
             lab.check()
@@ -106,7 +107,11 @@ PARTS = {
     'scale': results.Part('Recovery of 3 to 16 nodes with 1 to 50 filesystems, in virtual time',
                           functools.partial(measure_recovery, 'virtual', (3, 8, 16), 1),
                           recovery_report, draw_timeline),
-    'native': results.Part('The same with 3 nodes, in real time',
+    'patched': results.Part('The same with the patched DLM',
+                            functools.partial(measure_recovery, 'virtual', (3, 8, 16), 1,
+                                              patched=('dlm',)),
+                            recovery_report),
+    'native': results.Part('The same with 3 nodes and the stock DLM, in real time',
                            functools.partial(measure_recovery, 'realtime', (3,), 3),
                            recovery_report),
     'journals': results.Part('The cost of small journals in daily use, in virtual time',
