@@ -3,6 +3,7 @@
 
 import functools
 import hashlib
+import os
 import shutil
 
 import support
@@ -11,6 +12,24 @@ from .errors import LabError
 
 PATCHES = support.TOP / 'patches/linux'
 DLM_BUILD = support.SCRIPTS / 'dlm-build'
+
+# Module: its directory in the kernel's source, and the subject prefix of its patches.
+MODULES = {
+    'dlm': ('fs/dlm', 'dlm'),
+    'gfs2': ('fs/gfs2', 'gfs2'),
+    'dm-mod': ('drivers/md', 'dm'),
+    'target_core_mod': ('drivers/target', 'scsi-target'),
+}
+
+
+def series(release):
+    """Return the directory with the patches for a kernel release, as dlm-build chooses it."""
+    major, minor, *_ = release.split('.')
+    return PATCHES / ('mainline' if int(major) >= 7 else f'{major}.{minor}')
+
+
+def apply(patch, tree):
+    support.run('patch', '-d', tree, '-p1', '--force', '--fuzz=0', '--input', patch)
 
 
 def installed_path(kernel, name):
@@ -26,8 +45,11 @@ def build(kernel, name):
     """Return the contents of the stripped module."""
     installed_path(kernel, name)
     source = kernel.source()
+    patches = sorted(series(kernel.release).glob(f'????-{MODULES[name][1]}-*.patch'))
+    if not patches:
+        raise LabError(f'{PATCHES} has no patch for {name} in Linux {kernel.release}')
     key = hashlib.sha256(f'{kernel.tree} {source}'.encode())
-    for path in DLM_BUILD, *sorted(PATCHES.glob(f'*/????-{name}-*.patch')):
+    for path in DLM_BUILD, *patches:
         key.update(path.read_bytes())
     cache = support.cache_dir() / f'patched-{kernel.flavour}'
     module = cache / f'{name}-{key.hexdigest()[:12]}.ko'
@@ -35,8 +57,24 @@ def build(kernel, name):
         if not module.exists():
             # The same path for every build lets ccache reuse the objects.
             work = cache / name
-            support.run(DLM_BUILD, kernel.tree, source, work)
-            support.run('strip', '-g', work / f'{name}.ko')
-            (work / f'{name}.ko').rename(module)
+            shutil.rmtree(work, ignore_errors=True)
+            built = _compile(kernel, name, source, patches, work)
+            support.run('strip', '-g', built)
+            built.rename(module)
             shutil.rmtree(work)
     return module.read_bytes()
+
+
+def _compile(kernel, name, source, patches, work):
+    """Return the path of the module. The DLM is built exactly as it is for users."""
+    if name == 'dlm':
+        support.run(DLM_BUILD, kernel.tree, source, work)
+        return work / 'dlm.ko'
+    directory = MODULES[name][0]
+    shutil.copytree(source / directory, work / directory)
+    for patch in patches:
+        apply(patch, work)
+    uml = 'CONFIG_UML=y' in (kernel.tree / '.config').read_text().splitlines()
+    support.run('make', '-C', kernel.tree, f'M={work / directory}', f'-j{os.cpu_count()}',
+                *(['ARCH=um'] if uml else []), f'{name}.ko')
+    return work / directory / f'{name}.ko'
