@@ -1,0 +1,163 @@
+# SPDX-License-Identifier: GPL-2.0-only
+"""The patches in patches/linux. --variant=unpatched runs these tests without them."""
+
+import pytest
+
+from stack import gfs2, san
+from stack.cluster import Cluster
+from stack.corosync import CorosyncNode
+
+pytestmark = pytest.mark.slow
+
+with_vcs_dlmd = pytest.mark.lab(**gfs2.NEEDS, providers=['cman'])
+# For the bugs that vcs-dlmd works around.
+with_dlm_controld = pytest.mark.lab(
+    **gfs2.NEEDS | {'software': (*gfs2.NEEDS['software'], *CorosyncNode.SOFTWARE)}, providers=[])
+# Device-mapper and LIO are modules only in Debian's kernels.
+with_san = pytest.mark.lab(**san.needs(nodes=1), providers=[], mode='qemu')
+
+# Large enough for direct I/O, which GFS2 does not use for data inside the inode.
+FILE_BYTES = 4096
+FENCER_KEY, VICTIM_KEY = 1, 2
+WRITE_EXCLUSIVE_REGISTRANTS_ONLY = 5
+
+
+def start_on_dlm_controld(lab, *nodeids):
+    """Mount a new filesystem on these nodes, in this order."""
+    cluster = Cluster(lab, node_class=CorosyncNode)
+    cluster.parallel(CorosyncNode.join)
+    cluster.wait_members(cluster.nodeids)
+    cluster.parallel(CorosyncNode.start_dlm_controld)
+    filesystem = gfs2.Gfs2(cluster)
+    filesystem.mkfs()
+    filesystem.mount(*nodeids)
+    return filesystem
+
+
+def fill_files(host, names, letter):
+    host.put('/tmp/block', letter * FILE_BYTES)
+    host.run(f'set -e; cd {gfs2.MOUNT_POINT}; for name in {" ".join(names)}; do '
+             f'dd if=/tmp/block of=$name bs={FILE_BYTES} conv=notrunc,fsync status=none; done')
+
+
+def start_read(host, name, direct=False):
+    return host.start(f'exec dd if={gfs2.MOUNT_POINT}/{name} bs={FILE_BYTES} count=1 status=none '
+                      f'{"iflag=direct" if direct else ""}')
+
+
+def read_letters(host, names, direct=False):
+    """Return the first letter of each file."""
+    return ''.join(start_read(host, name, direct).result()[0] for name in names)
+
+
+@with_vcs_dlmd
+@pytest.mark.lab(patched=('dlm',))
+@pytest.mark.parametrize('new_master', ['reader', 'either survivor'])
+def test_lock_conversion_for_direct_io_survives_its_master(lab, new_master):
+    """Node 3 is the master of all locks, and fails before node 1 converts them."""
+    filesystem = gfs2.Gfs2(Cluster(lab)).start()
+    reader, other, master = lab.hosts.values()
+    to_direct, to_buffered = ([f'{prefix}{i}' for i in range(6)] for prefix in 'db')
+    names = to_direct + to_buffered
+    fill_files(master, names, 'a')
+    if new_master != 'reader':
+        # Only a node that has a lock on a file can become its master.
+        read_letters(other, names)
+        fill_files(master, names, 'a')
+    read_letters(reader, to_direct)
+    read_letters(reader, to_buffered, direct=True)
+
+    master.kill()
+    for read in [start_read(reader, name, name in to_direct) for name in names]:
+        assert read.result() == 'a' * FILE_BYTES
+
+    fill_files(other, names, 'b')
+    assert read_letters(reader, names) == 'b' * len(names)
+    fill_files(reader, names, 'c')
+    assert read_letters(other, names, direct=True) == 'c' * len(names)
+    filesystem.finish(1, 2)
+
+
+@with_dlm_controld
+@pytest.mark.lab(patched=('dlm',))
+def test_journal_of_a_node_that_fails_during_a_recovery_is_replayed(lab):
+    # Node 3 frees the first journal. Otherwise it would later take over and replay that of node 1.
+    filesystem = start_on_dlm_controld(lab, 3, 1, 2)
+    filesystem.unmount(3)
+    filesystem.leave_entry_in_journal(1)
+
+    # The recovery that adds node 3 cannot pass its first barrier, at which node 2 waits for slots.
+    lab.network.block_port(gfs2.DLM_PORT, (1, 3), (3, 1))
+    since = lab.cursor()
+    mount = filesystem.start_mount(3)
+    lab.wait_for('dlm_recover_members 3 nodes', 2, 'kernel', since)
+    lab.hosts[1].kill()
+
+    mount.result(120)
+    assert filesystem.verify(2) == 1
+
+
+@with_vcs_dlmd
+@pytest.mark.lab(patched=('dlm',), portable=False)
+def test_dlm_recovery_takes_milliseconds(lab):
+    cluster = Cluster(lab)
+    filesystem = gfs2.Gfs2(cluster).start()
+    filesystem.write_on_all()
+
+    since = lab.cursor()
+    lab.hosts[3].kill()
+    for node in cluster.select([1, 2]):
+        start = node.wait_kernel(r'dlm_recover \d+$', since)
+        end = node.wait_kernel(r'dlm_recover \d+ generation \d+ done', since)
+        assert end.time - start.time < 0.02
+    filesystem.write_on_all([1, 2])
+    filesystem.finish(1, 2)
+
+
+@with_vcs_dlmd
+@pytest.mark.lab(patched=('dlm',))
+def test_failed_start_of_a_lockspace_is_reported(lab):
+    """A lockspace that is running cannot be started."""
+    filesystem = gfs2.Gfs2(Cluster(lab)).start(1, 2)
+    status, output = lab.hosts[1].try_run('echo 1 | dd of=/sys/kernel/dlm/gfs/control')
+    assert status and 'Invalid argument' in output
+    assert lab.hosts[1].read('/sys/module/dlm/version') == 'vcs1'
+    filesystem.write_on_all([1, 2])
+
+
+def check_preemption_waits_for_write(lab, device, holder_key):
+    """The two paths of host 1 act as two initiators. One preempts the other, through device."""
+    storage = san.San(lab)
+    storage.connect()
+    host, target = lab.hosts[1], storage.target
+    paths = {FENCER_KEY: '/dev/sda', VICTIM_KEY: '/dev/sdb'}
+    for key, path in paths.items():
+        host.run(f'exec sg_persist --out --register --param-sark={key} {path}')
+    host.run(f'exec sg_persist --out --reserve --param-rk={holder_key} '
+             f'--prout-type={WRITE_EXCLUSIVE_REGISTRANTS_ONLY} {paths[holder_key]}')
+
+    lab.disk.hold(target.nodeid)
+    host.start(f'exec dd if=/dev/zero of={paths[VICTIM_KEY]} bs=4096 count=1 oflag=direct')
+    lab.poll(lambda: lab.disk.held_writes(target.nodeid), what='the write to reach the disk')
+    preemption = host.start(f'exec preempt {device} {FENCER_KEY} {VICTIM_KEY}')
+    lab.poll(lambda: storage.keys() == [FENCER_KEY], what='the target to remove the key')
+    lab.sleep(2)
+    overtaken = not preemption.running
+    lab.disk.release(target.nodeid)
+    preemption.result()
+    assert not overtaken, 'the preemption completed before a write of its victim'
+
+
+@with_san
+@pytest.mark.release
+@pytest.mark.lab(patched=('dm-mod',), patched_on=(1,))
+def test_preemption_through_device_mapper_aborts(lab):
+    """The victim holds the reservation, so even an unpatched target finds its write."""
+    check_preemption_waits_for_write(lab, '/dev/mapper/disk1', holder_key=VICTIM_KEY)
+
+
+@with_san
+@pytest.mark.release
+@pytest.mark.lab(patched=('target_core_mod',), patched_on=(2,))
+def test_lio_aborts_for_a_registrant_that_is_not_the_holder(lab):
+    check_preemption_waits_for_write(lab, '/dev/sda', holder_key=FENCER_KEY)
