@@ -125,6 +125,27 @@ def test_failed_start_of_a_lockspace_is_reported(lab):
     filesystem.write_on_all([1, 2])
 
 
+@with_dlm_controld
+@pytest.mark.lab(patched=('gfs2',), portable=False)
+def test_survivor_resumes_soon_after_another_has_replayed_the_journal(lab):
+    filesystem = start_on_dlm_controld(lab)
+    filesystem.leave_entry_in_journal(3)
+
+    # The replay cannot finish before the other survivor has found the journal busy.
+    since = lab.cursor()
+    for nodeid in 1, 2:
+        lab.disk.hold(nodeid)
+    lab.hosts[3].kill()
+    busy = lab.wait_for('jid=2: Busy', None, 'kernel', since)
+    for nodeid in 1, 2:
+        lab.disk.release(nodeid)
+
+    replayed = lab.wait_for('Journal replayed', None, 'kernel', since)
+    resumed = lab.wait_for(r'recover generation \d+ done', busy.nodeid, 'kernel', since)
+    assert resumed.time - replayed.time < 0.1
+    assert filesystem.verify(busy.nodeid) == 1
+
+
 def check_preemption_waits_for_write(lab, device, holder_key):
     """The two paths of host 1 act as two initiators. One preempts the other, through device."""
     storage = san.San(lab)

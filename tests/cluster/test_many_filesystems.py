@@ -23,6 +23,7 @@ def test_ten_filesystems_recover_within_the_time_limit(lab):
     assert result['all survivors'] <= 1.6, '\n'.join(recovery_timeline.timeline(result))
 
 
+@pytest.mark.slow
 @pytest.mark.lab(**filesystems.needs(5), patched=('dlm',), **CMAN_ONLY)
 def test_survivors_share_the_replay(lab):
     """Node 1 is preferred for filesystems 4 and 5, but cannot write to the latter."""
