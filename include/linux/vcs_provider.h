@@ -554,7 +554,6 @@ int vcs_provider_fence(struct vcs_cluster *cluster, u32 nodeid, u64 incarnation,
  * and retry. -EAGAIN is returned if the local node has not yet received the fence state. With
  * @prev_fenced, it is also returned if an agent may be fencing the joining node right now. Without
  * @prev_fenced, it is also returned if the joining node has a pending fence or is still a member.
- * Without quorum, a fence does not count as pending if its success only awaits delivery.
  */
 int vcs_may_join(struct vcs_cluster *cluster, u32 nodeid, bool prev_fenced);
 

@@ -240,26 +240,25 @@ def test_lost_majority_requires_fencing_a_node_that_left_earlier(lab):
     cluster.finish()
 
 
-def lose_quorum_while_a_fence_is_pending(lab, options='', fence_succeeds=False):
-    """Node 3 fails, and then node 2, before the members have agreed that node 3 is fenced."""
-    cluster = Cluster(lab, wait_for_all=False, options=options).start()
+@pytest.mark.slow
+@pytest.mark.parametrize('nodeid', [2, 3], ids=['suspect', 'pending'])
+def test_node_is_fenced_only_once_when_it_returns_without_quorum(lab, nodeid):
+    """Node 3 fails, and then node 2, before node 3 could be fenced."""
+    cluster = Cluster(lab, wait_for_all=False).start()
     since = lab.cursor()
     lab.power.set_mode('failing')
     lab.hosts[3].kill()
     wait_fence_error(lab, 3, since, requester=1)
     lab.hosts[2].kill()
-    if fence_succeeds:
-        lab.power.set_mode('normal')
-        cluster.wait_fenced(3, since)
     configuration.wait_output(lab.hosts[1], 'status', 'node 2 (suspect)')
-    configuration.wait_output(lab.hosts[1], 'status', 'vcsctl fence confirm NODE')
     lab.power.set_mode('normal')
-    return cluster, since
 
+    booted = lab.cursor()
+    boot_and_request_join(cluster[nodeid])
+    cluster.wait_fenced(nodeid, booted)
+    assert not cluster.replays(since)
 
-def regain_quorum_without_fencing(cluster, nodeid, since):
-    """Boot a node, which must join without being powered off."""
-    cluster.lab.power.set_mode('unexpected', target=nodeid)
+    lab.power.set_mode('unexpected', target=nodeid)
     cluster.rejoin(nodeid, mount=False)
     for failed in 2, 3:
         cluster.wait_replay(failed, since)
@@ -269,29 +268,30 @@ def regain_quorum_without_fencing(cluster, nodeid, since):
 
 
 @pytest.mark.slow
-@pytest.mark.parametrize('nodeid', [2, 3], ids=['suspect', 'pending'])
-def test_unconfirmed_node_is_fenced_once_when_it_returns_without_quorum(lab, nodeid):
-    cluster, since = lose_quorum_while_a_fence_is_pending(lab)
-    booted = lab.cursor()
-    boot_and_request_join(cluster[nodeid])
-    cluster.wait_fenced(nodeid, booted)
-    assert not cluster.replays(since)
-    regain_quorum_without_fencing(cluster, nodeid, since)
+@pytest.mark.lab(hosts=4, providers=['cman'], portable=False)
+def test_earlier_confirmation_does_not_replace_the_fence(lab):
+    """Node 2 was off, but has rejoined the majority. Host 4, a clone of it, joins the minority."""
+    cluster = Cluster(lab, [1, 2, 3], wait_for_all=False)
+    cluster.mkfs()
+    cluster.form()
+    cluster.mount(2, 3)
+    lab.network.partition([1, 4], [2, 3])
+    cluster.wait_members([2, 3])
+    cluster.unmount(2)
+    cluster.leave(2)
+    minority, original, _, clone = lab.hosts.values()
+    original.kill()
+    configuration.wait_output(minority, 'status', 'node 2 (suspect)')
+    minority.try_run('vcsctl fence confirm lab 2 --yes')
+    cluster.rejoin(2)
 
-
-@pytest.mark.parametrize('nodeid', [2, 3], ids=['suspect', 'pending'])
-def test_confirmed_node_returns_without_quorum_and_is_not_fenced(lab, nodeid):
-    cluster, since = lose_quorum_while_a_fence_is_pending(lab)
-    lab.hosts[1].run(f'vcsctl fence confirm lab {nodeid} --yes')
-    regain_quorum_without_fencing(cluster, nodeid, since)
-
-
-@pytest.mark.lab(providers=['cman'], portable=False)
-def test_fence_is_not_repeated_if_quorum_was_lost_before_its_result(lab):
-    # The agent is retried before the failure of node 2 is detected.
-    cluster, since = lose_quorum_while_a_fence_is_pending(lab, 'heartbeat=300,dead_threshold=10',
-                                                          fence_succeeds=True)
-    regain_quorum_without_fencing(cluster, 3, since)
+    clone.run(f'ip address flush dev eth0 && ip address add {original.address}/24 dev eth0')
+    clone.put('/etc/machine-id', original.read_bytes('/etc/machine-id'))
+    clone.put('/etc/vcs/key', cluster.key, 0o600)
+    clone.run('exec modprobe -a vcs vcs_cman')
+    minority.try_run('ip neigh flush all')
+    clone.run(f'exec vcsctl cluster join lab --wait 30 {cluster[2].join_arguments()}')
+    assert original.state == 'off', 'node 2 has a mount, and was not fenced'
 
 
 @pytest.mark.lab(hosts=5)

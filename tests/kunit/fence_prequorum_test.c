@@ -386,34 +386,6 @@ static void confirm_discarded_if_alive_test(struct kunit *test)
 						 "discarded: the node is reachable"));
 }
 
-/* S3: a confirmation that precedes the request needs a suspect member, and holds for one view. */
-static void confirm_before_request_test(struct kunit *test)
-{
-	struct world *world = test->priv;
-	struct world_node *node = world_node(world, 1);
-
-	form_view(world, N1 | N2);
-	node->agent = AGENT_FAILS;
-	set_suspect(node, 2, true);
-	KUNIT_EXPECT_EQ(test, -ENOENT, confirm_on(node, 2, WORLD_INCARNATION(2)));
-	world_quorate(world, false);
-	KUNIT_EXPECT_EQ(test, -ENOENT, confirm_on(node, 2, 1));
-	set_suspect(node, 2, false);
-	KUNIT_EXPECT_EQ(test, -ENOENT, confirm_on(node, 2, WORLD_INCARNATION(2)));
-	set_suspect(node, 2, true);
-	KUNIT_EXPECT_EQ(test, 0, confirm_on(node, 2, WORLD_INCARNATION(2)));
-	KUNIT_EXPECT_EQ(test, 0, fence_member(world, 1));
-	expect_result(world, 1, 1, true);
-	KUNIT_EXPECT_EQ(test, world_attempts(world), 0);
-
-	/* Later incarnations of the node are not covered. */
-	KUNIT_EXPECT_EQ(test, 0, vcs_provider_fence(&node->cluster, 2, 0, 2, 0));
-	expect_result(world, 2, 2, false);
-	report_alive(node);
-	KUNIT_EXPECT_EQ(test, 0, fence_member(world, 3));
-	expect_result(world, 3, 3, false);
-}
-
 /* Return how often the fence is listed, and store its last entry in @to. */
 static u32 count_listed(struct world_node *node, u32 nodeid, u64 incarnation,
 			struct vcs_fence_info *to)
@@ -511,7 +483,6 @@ static struct kunit_case cases[] = {
 	KUNIT_CASE(confirm_completes_request_test),
 	KUNIT_CASE(confirm_scope_test),
 	KUNIT_CASE(confirm_discarded_if_alive_test),
-	KUNIT_CASE(confirm_before_request_test),
 	KUNIT_CASE(repeated_fence_listed_test),
 	KUNIT_CASE(retry_keeps_age_test),
 	KUNIT_CASE(failed_fence_expires_test),

@@ -148,24 +148,6 @@ static void confirm_log_test(struct kunit *test)
 	EXPECT_UNTIL(world, world_count_log(cluster, "was no longer needed: agent"));
 }
 
-/* S2: without quorum, a confirmation lets the node join, but does not complete the fence. */
-static void undelivered_confirm_allows_join_test(struct kunit *test)
-{
-	struct world *world = test->priv;
-
-	set_all_agents(world, AGENT_NONE);
-	form_view(world, N1 | N2 | N3);
-	fail_node(world, 3);
-	EXPECT_UNTIL(world, world_synced(world));
-	world_node(world, 2)->submit_blocked = true;
-	KUNIT_EXPECT_EQ(test, 0, confirm_fence(&world_node(world, 2)->cluster, 3, NULL));
-	KUNIT_EXPECT_TRUE(test, join_blocked(world, 2, 3, false));
-	world_quorate(world, false);
-	KUNIT_EXPECT_TRUE(test, join_blocked(world, 1, 3, false));
-	KUNIT_EXPECT_FALSE(test, join_blocked(world, 2, 3, false));
-	KUNIT_EXPECT_TRUE(test, fence_pending(world, 3));
-}
-
 static void confirm_fails_when_evicted_test(struct kunit *test)
 {
 	struct world *world = test->priv;
@@ -209,7 +191,6 @@ static struct kunit_case cases[] = {
 	KUNIT_CASE(wait_ends_on_leave_test),
 	KUNIT_CASE(confirm_completes_fence_test),
 	KUNIT_CASE(confirm_log_test),
-	KUNIT_CASE(undelivered_confirm_allows_join_test),
 	KUNIT_CASE(confirm_fails_when_evicted_test),
 	KUNIT_CASE(no_agreed_msgs_test),
 	{}

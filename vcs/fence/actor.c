@@ -62,13 +62,6 @@ bool vcs_fence_op_is_running(struct vcs_fencing *fencing, u32 nodeid)
 	return false;
 }
 
-bool vcs_fence_op_has_succeeded(struct vcs_fencing *fencing, const struct vcs_fence_entry *entry)
-{
-	struct vcs_fence_op *op = vcs_fence_op_find(fencing, entry->nodeid, entry->incarnation);
-
-	return op && op->state == VCS_FENCE_OP_REPORTING && op->result == VCS_FENCE_SUCCESS;
-}
-
 static bool is_local_actor(struct vcs_cluster *cluster, const struct vcs_fence_entry *entry)
 {
 	return entry->state != VCS_FENCE_FENCED &&

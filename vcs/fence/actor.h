@@ -11,7 +11,5 @@ struct vcs_fence_op *vcs_fence_op_find(struct vcs_fencing *fencing,
 				       u32 nodeid, u64 incarnation);
 /* True if a local fence operation against @nodeid is running, even one that has timed out. */
 bool vcs_fence_op_is_running(struct vcs_fencing *fencing, u32 nodeid);
-/* True if this node has powered off the target of @entry, and the result awaits delivery. */
-bool vcs_fence_op_has_succeeded(struct vcs_fencing *fencing, const struct vcs_fence_entry *entry);
 
 #endif /* _VCS_FENCE_ACTOR_H */

@@ -16,7 +16,6 @@
 #include "msg/msg.h"
 #include "actor.h"
 #include "prequorum.h"
-#include "request.h"
 
 /* Any change of cluster state may affect fencing, so wake the waiters and queue the fence work. */
 static void fence_cluster_changed_locked(struct vcs_cluster *cluster)
@@ -480,29 +479,6 @@ static bool local_fence_is_active_locked(struct vcs_fencing *fencing, u32 nodeid
 	       vcs_prequorum_find_storage_fenced(fencing, nodeid);
 }
 
-/* True if the provider has reported that the current view is not quorate. */
-static bool quorum_is_lost_locked(struct vcs_cluster *cluster)
-{
-	return !cluster->quorate && cluster->quorate_generation ==
-				    vcs_fence_generation_locked(cluster);
-}
-
-/*
- * Return true if a pending fence of @nodeid keeps the node from joining. A fence that has succeeded
- * or was confirmed on this node does not, if only the lack of quorum keeps the result from being
- * delivered: the provider would otherwise fence the node again to get its vote. The entry stays
- * pending, and keeps blocking recovery, until the result has been delivered (safety.rst, S2).
- */
-static bool pending_fence_blocks_join_locked(struct vcs_fencing *fencing, u32 nodeid)
-{
-	const struct vcs_fence_entry *entry = vcs_fence_list_last_pending(&fencing->list, nodeid);
-
-	if (!entry || !quorum_is_lost_locked(fencing->cluster))
-		return entry;
-	return !vcs_fence_op_has_succeeded(fencing, entry) &&
-	       !vcs_fence_confirmation_is_queued(fencing, entry);
-}
-
 /*
  * A join waits only until the local node has received the fence list. Waiting for all members to
  * receive it could deadlock, because delivering SYNC_END may require the joining node's vote.
@@ -515,8 +491,15 @@ bool vcs_fence_blocks_join_locked(struct vcs_cluster *cluster, u32 nodeid)
 	if (vcs_view_locked(cluster) && !vcs_sync_has_state_locked(cluster))
 		return true;
 	return fencing->list.overflow ||
-	       pending_fence_blocks_join_locked(fencing, nodeid) ||
+	       vcs_fence_list_last_pending(&fencing->list, nodeid) ||
 	       local_fence_is_active_locked(fencing, nodeid);
+}
+
+/* True if the provider has reported that the current view is not quorate. */
+static bool quorum_is_lost_locked(struct vcs_cluster *cluster)
+{
+	return !cluster->quorate && cluster->quorate_generation ==
+				    vcs_fence_generation_locked(cluster);
 }
 
 /*

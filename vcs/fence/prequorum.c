@@ -433,32 +433,6 @@ static void prequorum_confirm_one_locked(struct vcs_prequorum *pq)
 	}
 }
 
-/*
- * Without quorum, the provider requests the fence of a suspect member only once enough nodes have
- * returned, and the member's node may be one of them. Record a confirmation that precedes the
- * request as a success in this view, so that the request does not power off the rebooted node.
- */
-static bool prequorum_confirm_suspect_locked(struct vcs_fencing *fencing, u32 nodeid,
-					     const u64 *incarnation)
-{
-	struct vcs_cluster *cluster = fencing->cluster;
-	const struct vcs_member *m = find_member(cluster, nodeid);
-	struct vcs_prequorum *pq;
-
-	if (cluster->quorate || !node_is_suspect(cluster, nodeid) ||
-	    (incarnation && *incarnation != m->incarnation))
-		return false;
-	pq = prequorum_get_slot(fencing, nodeid, m->incarnation);
-	if (!pq)
-		return false;
-	pq->generation = vcs_fence_generation_locked(cluster);
-	pq->requested_ms = vcs_fence_now_ms();
-	pq->reply = VCS_FENCE_SUCCESS;
-	vcs_log(cluster, VCS_LOG_FENCE_RESULT, nodeid, m->incarnation,
-		"confirmed as powered off by a local administrator");
-	return true;
-}
-
 u32 vcs_prequorum_confirm_locked(struct vcs_fencing *fencing, u32 nodeid,
 				 const u64 *incarnation, bool *pending)
 {
@@ -475,7 +449,7 @@ u32 vcs_prequorum_confirm_locked(struct vcs_fencing *fencing, u32 nodeid,
 		prequorum_confirm_one_locked(pq);
 		nr++;
 	}
-	return *pending ? nr : prequorum_confirm_suspect_locked(fencing, nodeid, incarnation);
+	return nr;
 }
 
 void vcs_prequorum_mark_alive_locked(struct vcs_cluster *cluster, u32 nodeid,

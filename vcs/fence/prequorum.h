@@ -21,7 +21,6 @@ const struct vcs_prequorum *vcs_prequorum_find_storage_fenced(struct vcs_fencing
 /*
  * Manually confirm the pending pre-quorum fences of @nodeid; a non-NULL @incarnation selects only
  * one. Returns the number of fences confirmed. Sets *@pending if @nodeid has any pending fence.
- * Without quorum, a suspect member that has no pending fence can be confirmed in advance.
  */
 u32 vcs_prequorum_confirm_locked(struct vcs_fencing *fencing, u32 nodeid,
 				 const u64 *incarnation, bool *pending);

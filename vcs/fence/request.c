@@ -149,12 +149,6 @@ static bool fence_request_is_queued_locked(struct vcs_fencing *fencing, u32 node
 	return req && !request_is_done_or_obsolete(fencing, req);
 }
 
-bool vcs_fence_confirmation_is_queued(struct vcs_fencing *fencing,
-				      const struct vcs_fence_entry *entry)
-{
-	return request_find(fencing, VCS_MSG_FENCE_CONFIRM, entry->nodeid, entry->incarnation);
-}
-
 static int check_cluster_usable_locked(struct vcs_cluster *cluster)
 {
 	if (cluster->upcalls_closed || cluster->fences->stopped ||

@@ -12,9 +12,6 @@ void vcs_fence_send_requests_locked(struct vcs_fencing *fencing);
  * Returns the remaining lease time in ms, or 0 if no lease is running.
  */
 u64 vcs_fence_check_lease_locked(struct vcs_fencing *fencing, const struct vcs_fence_entry *entry);
-/* True if the fence in @entry was confirmed on this node, and the confirmation awaits delivery. */
-bool vcs_fence_confirmation_is_queued(struct vcs_fencing *fencing,
-				      const struct vcs_fence_entry *entry);
 
 /*
  * Like vcs_fence_node(), but for the incarnation of @nodeid that is currently a member. Returns
@@ -33,8 +30,7 @@ bool vcs_is_quorate_without_node_locked(struct vcs_cluster *cluster, u32 nodeid)
  * Apply an administrator's confirmation that @nodeid can no longer do I/O. This completes the
  * node's pending fences or, if @incarnation is not NULL, its fences up to that incarnation. Later
  * failures are not covered. If the local node is still joining, tell the provider instead that
- * @nodeid is powered off; that confirmation remains valid until the cluster has formed. Without
- * quorum, the fence of a suspect member counts as pending before the provider has requested it.
+ * @nodeid is powered off; that confirmation remains valid until the cluster has formed.
  *
  * Returns 0, -ENOENT if no fence is pending for the node, -ESTALE if a fence is pending only for
  * another incarnation, -EAGAIN if too many requests are queued, or -ENOTCONN if the local node has

@@ -72,7 +72,6 @@ static void outage_counts_only_reachable_votes(void **state)
 	assert_shown("alpha: member, NOT quorate\n");
 	assert_shown("2 of 4 votes present, 3 needed\n");
 	assert_shown("next step    bring the missing nodes back");
-	assert_shown("before boot  run \"vcsctl fence confirm NODE\"");
 }
 
 /* The provider may report the loss of quorum before it marks any node as suspect. */
@@ -90,7 +89,7 @@ static void two_node_cluster_is_advised_to_complete_the_fence(void **state)
 	print_summary("{" MEMBER "'present_votes': 1, 'expected_votes': 2, 'quorum': 1}");
 	assert_shown("\"vcsctl fence confirm node2\"");
 	print_summary("{" MEMBER "'present_votes': 1, 'expected_votes': 3, 'quorum': 2}");
-	assert_null(strstr(output, "confirm node2"));
+	assert_null(strstr(output, "confirm"));
 }
 
 static void set_peer(const char *fields)

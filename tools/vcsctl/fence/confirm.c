@@ -8,6 +8,7 @@
 #include <string.h>
 #include <time.h>
 #include "vcsctl/node_name.h"
+#include "vcsctl/status/status.h"
 #include "fence.h"
 #include "override.h"
 
@@ -50,6 +51,10 @@ static void confirm_print_warning(struct vcsctl *ctl, const char *cluster, uint3
 
 static int confirm_fail_not_pending(struct vcsctl *ctl, const char *cluster, uint32_t nodeid)
 {
+	if (vcsctl_is_suspect(ctl, cluster, nodeid) && !vcsctl_is_quorate(ctl, cluster))
+		return vcsctl_fail(VCSCTL_INQUORATE,
+				   "%s: %s is not responding, but confirming its fence cannot restore quorum; "
+				   QUORUM_REMEDY, cluster, node_label(ctl, cluster, nodeid));
 	return vcsctl_fail(VCSCTL_UNKNOWN,
 			   "%s: %s is %s and has no pending fence, so there is nothing to confirm; see \"vcsctl fence list\"",
 			   cluster, node_label(ctl, cluster, nodeid),
@@ -192,40 +197,6 @@ static int confirm_while_joining(struct vcsctl *ctl, const json_t *waiting, uint
 	return VCSCTL_OK;
 }
 
-/*
- * Confirm that a suspect member of an inquorate cluster is powered off. No fence is pending for the
- * member yet, but one would be needed as soon as the node has booted, and would power it off again.
- */
-static int confirm_suspect_member(struct vcsctl *ctl, const char *cluster, uint32_t nodeid,
-				  bool yes)
-{
-	json_t *member = vcsctl_get_member(ctl, cluster, nodeid);
-	const char *label = node_label(ctl, cluster, nodeid);
-	int ret = VCSCTL_OK;
-
-	if (!yes) {
-		fprintf(stderr, "%s: %s is not responding, and this node is not quorate\n"
-				"  incarnation  %s\n\n"
-				"The cluster will treat %s as fenced, and recover its data once quorate.\n"
-				"If the node is still running and can write, data will be LOST OR CORRUPTED.\n"
-				"Make sure that it is powered off.\n",
-			cluster, node_label_with_id(ctl, cluster, nodeid),
-			vcsctl_incarnation_text(member), label);
-		ret = node_prompt_confirm(ctl, cluster, nodeid, "confirm", "confirmed");
-	}
-	ret = ret ?: override_verify_off(ctl, cluster, &nodeid, 1) ?:
-	      confirm_send(ctl, cluster, nodeid, member);
-	json_decref(member);
-	if (ret)
-		return ret;
-	if (ctl->json)
-		printf("{}\n");
-	else
-		printf("%s: %s is marked as powered off, and can now be booted; "
-		       "a confirmation alone cannot restore quorum\n", cluster, label);
-	return VCSCTL_OK;
-}
-
 static int confirm_main(struct vcsctl *ctl, int argc, char **argv)
 {
 	static const struct option options[] = {
@@ -250,11 +221,6 @@ static int confirm_main(struct vcsctl *ctl, int argc, char **argv)
 		return ret;
 	}
 	shown = vcsctl_pending_fences(ctl, cluster, nodeid);
-	if (!json_array_size(shown) && vcsctl_is_suspect(ctl, cluster, nodeid) &&
-	    !vcsctl_is_quorate(ctl, cluster)) {
-		json_decref(shown);
-		return confirm_suspect_member(ctl, cluster, nodeid, yes);
-	}
 	if (!json_array_size(shown))
 		ret = confirm_fail_not_pending(ctl, cluster, nodeid);
 	else if (!yes)
@@ -275,7 +241,6 @@ const struct vcsctl_cmd cmd_fence_confirm = {
 "The cluster trusts the confirmation and recovers the node's data. If it can\n"
 "still write to shared storage, DATA IS LOST: make sure that it is powered off.\n"
 "Before a cluster has formed, confirming a node lets it form without that node.\n"
-"Without quorum, confirm a failed node before you boot it, or it is fenced again.\n"
 "\n"
 "The command fails if the network or the shared disks show that the node is\n"
 "running. It then tries to POWER OFF the node, and fails if the node stays on.\n"

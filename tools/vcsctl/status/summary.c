@@ -617,18 +617,6 @@ static void advise_next_step(const struct summary *s, char *text)
 		advise_on_absent_node(s, text);
 }
 
-/* Without quorum, a node that returns is fenced unless it is known to have been off. */
-static void print_boot_advice(const struct summary *s)
-{
-	json_t *running = pinged_nodes(s, true);
-
-	if (is_inquorate_member(s->cluster) && lacks_votes_for_quorum(s->cluster) &&
-	    !json_array_size(running))
-		print_field(s, "before boot",
-			    "run \"vcsctl fence confirm NODE\" on each online node, or a failed NODE is fenced when it returns; boot only as many nodes as quorum needs, and the rest afterwards");
-	json_decref(running);
-}
-
 void summary_print_brief(const struct summary *s)
 {
 	print_headline(s);
@@ -652,5 +640,4 @@ void summary_print(const struct summary *s)
 	advise_next_step(s, next_step);
 	if (*next_step)
 		print_field(s, "next step", "%s", next_step);
-	print_boot_advice(s);
 }
