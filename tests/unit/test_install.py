@@ -83,3 +83,12 @@ def test_dkms_build_rejects_an_invalid_kernel_release(shell, write, release):
         write(command, f'#!/bin/sh\necho "{command} $*"\n')
     assert f'{release}" is not a kernel release' in shell(
         f'{support.TOP}/packaging/dkms/dkms-build "{release}"')
+
+
+@pytest.mark.slow
+def test_modules_are_installed_and_removed(shell, tmp_path):
+    support.run('make', '-C', support.TOP, 'modules')
+    shell(f'DESTDIR=$PWD {support.SCRIPTS}/install')
+    assert {path.name for path in tmp_path.rglob('*.ko*')} >= {'vcs.ko', 'vcs_cman.ko'}
+    shell(f'DESTDIR=$PWD {support.SCRIPTS}/install -r')
+    assert not list(tmp_path.rglob('*.ko*'))
