@@ -110,6 +110,7 @@ static struct {
 	enum check_state state;
 	struct check_msg request;
 	struct answers answers;
+	uint32_t absent_nodeid;			/* a member without a daemon to answer, or 0 */
 	struct disk_marker before;		/* as read just before the request */
 	uint64_t request_at_ms, log_at_ms;
 } check;
@@ -225,6 +226,8 @@ void disk_check_receive(size_t member, const void *data, size_t len)
 	if (len != sizeof(msg))
 		return;
 	memcpy(&msg, data, len);
+	if (msg.type > MSG_WRITTEN)
+		return;
 	msg.ls_name[DLM_NAME_MAX] = '\0';
 	pthread_mutex_lock(&lock);
 	if (msg.type == MSG_REQUEST) {
@@ -283,31 +286,44 @@ bool disk_check_write_is_hung(void)
 	return hung;
 }
 
+uint32_t disk_check_get_absent_node(void)
+{
+	uint32_t nodeid;
+
+	pthread_mutex_lock(&lock);
+	nodeid = check.disk ? check.absent_nodeid : 0;
+	pthread_mutex_unlock(&lock);
+	return nodeid;
+}
+
 /* Checking a local disk */
 
 struct member_query {
 	const char *ls_name;
 	uint32_t local_nodeid;
-	bool found;
+	uint32_t found_nodeid;
 };
 
 static void parse_group_reply(const struct vcs_message *message, void *arg)
 {
 	const char *ls_name = dlm_group_lockspace(vcs_message_string(message, VCS_A_LISTENER));
 	uint32_t phase = vcs_message_u32(message, VCS_A_GROUP_PHASE);
+	uint32_t nodeid = vcs_message_u32(message, VCS_A_NODEID);
 	struct member_query *query = arg;
 
-	query->found |= ls_name && !strcmp(ls_name, query->ls_name) && phase <= VCS_GROUP_RUNNING &&
-			vcs_message_u32(message, VCS_A_NODEID) != query->local_nodeid;
+	if (ls_name && !strcmp(ls_name, query->ls_name) && phase <= VCS_GROUP_RUNNING &&
+	    nodeid != query->local_nodeid)
+		query->found_nodeid = nodeid;
 }
 
 /*
  * Return true if the core lists no other node in the lockspace's group. A node can be in that group
- * without having answered, because its daemon is missing from the health group during a handover.
+ * without having answered, because its daemon has exited or is in a handover. Such a node is
+ * recorded for disk_check_get_absent_node().
  */
 static bool lockspace_group_is_empty(const char *ls_name, uint32_t local_nodeid)
 {
-	struct member_query query = { ls_name, local_nodeid, false };
+	struct member_query query = { ls_name, local_nodeid, 0 };
 	struct vcs_client *client;
 	int err;
 
@@ -317,7 +333,10 @@ static bool lockspace_group_is_empty(const char *ls_name, uint32_t local_nodeid)
 	vcs_client_put_string(client, VCS_A_CLUSTER, cluster);
 	err = vcs_client_dump(client, parse_group_reply, &query);
 	vcs_client_close(client);
-	return !err && !query.found;
+	pthread_mutex_lock(&lock);
+	check.absent_nodeid = query.found_nodeid;
+	pthread_mutex_unlock(&lock);
+	return !err && !query.found_nodeid;
 }
 
 static int report_read_error(const struct lockspace_disk *disk)
@@ -431,6 +450,7 @@ int disk_check_poll(struct lockspace_disk *disk)
 	pthread_mutex_lock(&lock);
 	if (!check.disk) {
 		check.disk = disk;
+		check.absent_nodeid = 0;
 		check.log_at_ms = now_ms() + SLOW_MS;
 	}
 	/* After a handover, the health group has no members until its first recovery. */

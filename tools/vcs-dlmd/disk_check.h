@@ -49,6 +49,8 @@ void disk_check_receive(size_t member, const void *data, size_t len);
 bool disk_check_send_pending(struct vcs_group *group);
 /* Return true if another node's mount is waiting for a local disk that does not respond. */
 bool disk_check_write_is_hung(void);
+/* Return the ID of a node whose missing daemon keeps a local mount waiting, or 0. */
+uint32_t disk_check_get_absent_node(void);
 
 /*
  * Prevent marker writes until disk_check_resume(). Returns false if one is in progress: exec()

@@ -4,9 +4,11 @@
 #include <string.h>
 #include <sys/random.h>
 #include "lib/gfs2_disk.h"
+#include "lib/gfs2_layout.h"
 #include "disk_marker.h"
 
-#define MARKER_OFFSET	(GFS2_SB_ADDR * GFS2_BASIC_BLOCK - DISK_ALIGN)
+#define SUPERBLOCK_OFFSET	(GFS2_SB_ADDR * GFS2_BASIC_BLOCK)
+#define MARKER_OFFSET		(SUPERBLOCK_OFFSET - DISK_ALIGN)
 
 union marker_block {
 	struct disk_marker marker;
@@ -46,6 +48,11 @@ static const char *replace_marker(struct disk *disk)
 	union marker_block block;
 	const struct disk_write write = { MARKER_OFFSET, &block };
 
+	if (!disk->read(disk, SUPERBLOCK_OFFSET, &block, sizeof(block)))
+		return "cannot read the disk";
+	/* After an unmount, the device number may have been given to another disk. */
+	if (!layout_block_has_type(&block, GFS2_METATYPE_SB))
+		return "the disk has no GFS2 superblock";
 	if (!disk->read(disk, MARKER_OFFSET, &block, sizeof(block)))
 		return "cannot read the disk";
 	if (!block_is_unused(&block))

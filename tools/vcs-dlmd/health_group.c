@@ -490,7 +490,8 @@ static uint32_t find_node_without_daemon(void)
 		else if (now_ms() - absent[i].since_ms >= ABSENT_MS &&
 			 evict_find_cluster_members(&absent[i], 1))
 			return absent[i].nodeid;
-	return 0;
+	/* The daemon may have exited before this node joined the health group. */
+	return disk_check_get_absent_node();
 }
 
 /* Publish the cause of a stall for "vcsctl status". */

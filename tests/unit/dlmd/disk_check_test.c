@@ -214,6 +214,15 @@ static void test_member_without_an_answering_daemon_is_awaited(void **state)
 	receive_answer(2, MSG_NOT_MOUNTED);
 	assert_int_equal(disk_check_poll(&disk), -EAGAIN);
 	assert_false(disk.admitted);
+	assert_int_equal(disk_check_get_absent_node(), 2);
+}
+
+static void test_unknown_answer_is_ignored(void **state)
+{
+	send_own_request();
+	receive_answer(1, MSG_WRITTEN + 1);
+	receive_answer(2, MSG_WRITTEN);
+	assert_int_equal(disk_check_poll(&disk), -EMEDIUMTYPE);
 }
 
 static void test_later_request_waits_for_the_local_check(void **state)
@@ -248,6 +257,7 @@ int main(void)
 		cmocka_unit_test_setup(test_answer_from_before_a_recovery_is_ignored, setup),
 		cmocka_unit_test_setup(test_recovery_during_the_last_read_voids_the_result, setup),
 		cmocka_unit_test_setup(test_member_without_an_answering_daemon_is_awaited, setup),
+		cmocka_unit_test_setup(test_unknown_answer_is_ignored, setup),
 		cmocka_unit_test_setup(test_later_request_waits_for_the_local_check, setup),
 		cmocka_unit_test_setup(test_earlier_request_is_answered_at_once, setup),
 	};

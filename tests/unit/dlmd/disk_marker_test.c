@@ -1,5 +1,7 @@
 // SPDX-License-Identifier: GPL-2.0-only
 /* What writing the disk marker may and may not change on a disk. */
+#include <endian.h>
+#include <linux/gfs2_ondisk.h>
 #include <string.h>
 #include "lib/gfs2_disk.h"
 #include "vcs-dlmd/disk_marker.h"
@@ -45,7 +47,12 @@ void disk_close(struct disk *disk)
 
 static int setup(void **state)
 {
+	const struct gfs2_meta_header superblock = {
+		.mh_magic = htobe32(GFS2_MAGIC), .mh_type = htobe32(GFS2_METATYPE_SB),
+	};
+
 	memset(image, 0xff, sizeof(image));
+	memcpy(image + SUPERBLOCK, &superblock, sizeof(superblock));
 	memset(image + MARKER, 0, DISK_ALIGN);
 	is_read_only = false;
 	return 0;
@@ -81,6 +88,14 @@ static void test_other_data_is_not_overwritten(void **state)
 	}
 }
 
+static void test_disk_without_gfs2_is_not_written(void **state)
+{
+	memset(image, 0, sizeof(image));
+	memcpy(saved, image, sizeof(image));
+	assert_non_null(disk_marker_write(1));
+	assert_memory_equal(image, saved, sizeof(image));
+}
+
 /* Otherwise the mounting node would take the unchanged marker for proof of a copy. */
 static void test_failed_write_is_reported(void **state)
 {
@@ -93,6 +108,7 @@ int main(void)
 	static const struct CMUnitTest tests[] = {
 		cmocka_unit_test_setup(test_each_write_changes_only_the_marker, setup),
 		cmocka_unit_test(test_other_data_is_not_overwritten),
+		cmocka_unit_test_setup(test_disk_without_gfs2_is_not_written, setup),
 		cmocka_unit_test_setup(test_failed_write_is_reported, setup),
 	};
 
