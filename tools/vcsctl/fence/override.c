@@ -498,12 +498,18 @@ static int check_journals(const struct override *override, unsigned int seconds,
 	return VCSCTL_OK;
 }
 
-static int check_filesystems(const struct override *override, struct journal_activity *activity)
+/*
+ * A lockspace without a local disk may belong to another DLM application, whose disk could never be
+ * attached. It is therefore a reason to refuse only if no fence device has verified the node.
+ */
+static int check_filesystems_and_fence(struct override *override, struct journal_activity *activity)
 {
 	json_t *found = json_object();
 	int ret = check_journals(override, JOURNAL_WATCH_SHORT_S, found, activity) ?:
-		  check_mounts_of_missing_nodes(override, found);
+		  fence_nodes(override);
 
+	if (!ret && override->unverified)
+		ret = check_mounts_of_missing_nodes(override, found);
 	if (!ret)
 		report_unchecked_filesystems(override, found);
 	json_decref(found);
@@ -517,7 +523,7 @@ static int check_inactive_and_fence(struct override *override)
 	record_declared_off(override);
 	fputs("checking the network and the shared disks for activity ...\n", stderr);
 	if (check_no_ping_reply(override) || check_no_packets(override) ||
-	    check_filesystems(override, &activity) || fence_nodes(override))
+	    check_filesystems_and_fence(override, &activity))
 		return VCSCTL_ERROR;
 	if (!override->unverified || !activity.unclean[0])
 		return VCSCTL_OK;
