@@ -333,7 +333,7 @@ def test_confirm_is_refused_while_a_volume_with_gfs2_is_inactive(lab):
         host.run('dmsetup --noudevsync create data --table "0 409600 linear /dev/shared 2048"')
 
     cluster = Cluster(lab)
-    first, confirm = cluster[1], 'fence confirm lab 3 --yes'
+    first = cluster[1]
     cluster.form()
     gfs2.start_dlmd(cluster, 2, 3)
     for nodeid in 2, 3:
@@ -349,17 +349,19 @@ def test_confirm_is_refused_while_a_volume_with_gfs2_is_inactive(lab):
     lab.wait_for('off 3 replied error', source='power', since=since)
     configuration.make_fence_device_unreachable(first.host)
 
-    first.vcsctl_must_fail(confirm, 'node 3 has mounted GFS2 filesystem lab:gfs, whose disk is not')
+    first.vcsctl_must_fail('fence confirm lab 3 --yes',
+                           'node 3 has mounted GFS2 filesystem lab:gfs, whose disk is not')
     for source in '/dev/shared', 'LABEL=lab:gfs':
         first.host.put('/etc/fstab', f'{source} /srv gfs2 noatime 0 0\n'
                        '/dev/backup /mnt gfs2 noauto,lockproto=lock_nolock 0 0\n')
-        first.vcsctl_must_fail(confirm, f'/etc/fstab lists a GFS2 filesystem on {source},')
+        first.vcsctl_must_fail('fence confirm lab 3 --yes',
+                               f'/etc/fstab lists a GFS2 filesystem on {source},')
 
     activate_volume(first.host)
     first.host.run('mkdir -p /dev/disk/by-label && ln -s /dev/dm-0 /dev/disk/by-label/lab:gfs')
-    first.vcsctl_must_fail(confirm, 'of GFS2 filesystem lab:gfs is being written')
+    first.vcsctl_must_fail('fence confirm lab 3 --yes', 'of GFS2 filesystem lab:gfs is being written')
     lab.hosts[3].kill()
-    first.host.run(f'vcsctl {confirm}', 120)
+    first.host.run('vcsctl fence confirm lab 3 --yes', 120)
 
 
 @pytest.mark.lab(hosts=2)

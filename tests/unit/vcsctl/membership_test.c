@@ -122,6 +122,9 @@ static void up_distinguishes_configuration_errors(void **state)
 	world.err_text = "OPTIONS: \"colour=red\": no such option";
 	assert_int_equal(vcsctl(&cmd_cluster_up, args, ""), VCSCTL_USAGE);
 	assert_output("alpha.conf:2: ");
+	world.err_text = "two options contradict each other";
+	assert_int_equal(vcsctl(&cmd_cluster_up, args, ""), VCSCTL_USAGE);
+	world.join_err = -EBUSY;
 	world.err_text = "the provider is busy";
 	assert_int_equal(vcsctl(&cmd_cluster_up, args, ""), VCSCTL_ERROR);
 	remove_conf();
