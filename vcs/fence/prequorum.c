@@ -124,9 +124,12 @@ static void prequorum_done_locked(struct vcs_fence_job *job)
 	/* Discard the result if the view has changed: a new incarnation may be a member now. */
 	pq->reply = prequorum_view_is_current(pq) ? job->result :
 						    VCS_FENCE_UNKNOWN;
-	vcs_log(cluster, VCS_LOG_FENCE_RESULT, job->nodeid, job->incarnation,
-		"this node %s: %s", vcs_fence_result_text(pq->reply),
-		job->text);
+	if (pq->reply == VCS_FENCE_SUCCESS && !strcmp(job->method_name, CONFIRMED))
+		vcs_log(cluster, VCS_LOG_FENCE_RESULT, job->nodeid, job->incarnation,
+			"treated as powered off on an administrator's confirmation");
+	else
+		vcs_log(cluster, VCS_LOG_FENCE_RESULT, job->nodeid, job->incarnation,
+			"this node %s: %s", vcs_fence_result_text(pq->reply), job->text);
 	vcs_event_post_fence(cluster, job->nodeid, job->incarnation,
 			     pq->reply == VCS_FENCE_SUCCESS ?
 			     VCS_FENCE_FENCED : VCS_FENCE_PENDING,

@@ -88,6 +88,7 @@ static void two_node_cluster_is_advised_to_complete_the_fence(void **state)
 	summary.fences = parse("[{'nodeid': 2, 'fence_state': 'claimed'}]");
 	print_summary("{" MEMBER "'present_votes': 1, 'expected_votes': 2, 'quorum': 1}");
 	assert_shown("\"vcsctl fence confirm node2\"");
+	assert_shown("repair");
 	print_summary("{" MEMBER "'present_votes': 1, 'expected_votes': 3, 'quorum': 2}");
 	assert_null(strstr(output, "confirm"));
 }

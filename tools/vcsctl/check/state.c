@@ -96,7 +96,7 @@ static void check_membership(struct check *check, const json_t *cluster, const j
 			     reason);
 	else if (!cluster_in_state(cluster, "member"))
 		check_report(check, CHECK_FAIL, "state",
-			     "%s%s%s; see \"vcsctl log %s\" for details",
+			     "%s%s%s; \"vcsctl status %s\" suggests what to do",
 			     vcs_json_str(cluster, "state"), *reason ? ": " : "", reason,
 			     check->conf->cluster);
 	else if (!vcs_json_true(cluster, "quorate"))

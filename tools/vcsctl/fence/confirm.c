@@ -145,7 +145,7 @@ static int confirm_fences(struct vcsctl *ctl, const char *cluster, uint32_t node
 		       node_label(ctl, cluster, nodeid));
 	else
 		printf("%s: confirmation accepted for %s; "
-		       "it takes effect when the cluster is quorate\n",
+		       "it takes effect when the cluster is quorate, which on two nodes follows within seconds\n",
 		       cluster, node_label(ctl, cluster, nodeid));
 	return VCSCTL_OK;
 }
@@ -192,7 +192,7 @@ static int confirm_while_joining(struct vcsctl *ctl, const json_t *waiting, uint
 		printf("{}\n");
 	else
 		printf("%s: %s is marked as powered off; "
-		       "the cluster forms without it once enough other nodes have joined\n",
+		       "the cluster forms without it as soon as the other nodes have quorum\n",
 		       cluster, label);
 	return VCSCTL_OK;
 }
