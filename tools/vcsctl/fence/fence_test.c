@@ -25,6 +25,7 @@
 #include <unistd.h>
 #include "lib/clock.h"
 #include "lib/fence_distrust.h"
+#include "lib/guestd_client.h"
 #include "vcsctl/config/conf.h"
 #include "vcsctl/node_name.h"
 #include "vcsctl/nodelist/nodelist.h"
@@ -562,12 +563,17 @@ static int target_unmount(const struct fence_test *test)
 static int target_leave(const struct fence_test *test)
 {
 	uint32_t nodeid = test->node->nodeid;
-	char command[128];
+	char command[384];
 	json_t *found;
 	size_t fences;
 
-	snprintf(command, sizeof(command), UNMOUNT " && sync && vcsctl cluster down %s",
-		 test->cluster);
+	/*
+	 * A running vcs-guestd keeps its node from leaving until it is drained. The drain moves no
+	 * guest, because the unmount would have failed.
+	 */
+	snprintf(command, sizeof(command),
+		 UNMOUNT " && sync && if [ -S %s ]; then vcsctl node drain %s; else vcsctl cluster down %s; fi",
+		 guestd_address.sun_path, test->cluster, test->cluster);
 	if (vcsctl_is_member(test->ctl, test->cluster, nodeid)) {
 		printf("running on %s, using ssh: %s\n", test->label, command);
 		if (remote_run(test->node, false, command))
