@@ -3,6 +3,6 @@
 #ifndef _VCS_VERSION_H
 #define _VCS_VERSION_H
 
-#define VCS_VERSION "0.5.0"
+#define VCS_VERSION "0.6.0"
 
 #endif

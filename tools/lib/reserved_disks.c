@@ -131,7 +131,9 @@ bool disks_are_listed(const char *cluster, dev_t device, char *reason)
 	errno = 0;
 	walk.has_disks = file_read_line(first, sizeof(first), "%s/0", walk.dir);
 	if (!walk.has_disks && errno != ENOENT) {
-		snprintf(reason, DISK_REASON_MAX, "%s: %m", walk.dir);
+		snprintf(reason, DISK_REASON_MAX,
+			 "cannot read %s: %m; check that the vcs module has the version of the tools",
+			 walk.dir);
 		return false;
 	}
 	snprintf(path, sizeof(path), "/sys/dev/block/%u:%u", major(device), minor(device));
