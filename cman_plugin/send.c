@@ -12,7 +12,7 @@
 
 #define TX_QUEUE_MAX	1024	/* limit in packets; half is reserved for heartbeats */
 
-/* The recipients of a packet, grouped by whether their nodelist or a verified address is used. */
+/* The recipients of a packet, grouped by destination: the configured address or a verified one. */
 struct cman_targets {
 	cman_set conf_addr;
 	cman_set verified[CMAN_SENDERS];

@@ -153,7 +153,10 @@ void cman_consensus_tick(struct cman_sm *sm)
 {
 	const struct cman_leader *leader = &sm->paxos.leader;
 	cman_set missing;
-	/* Delay resending a recent ACCEPT: an acceptor that delivered early would reply DECIDE. */
+	/*
+	 * Wait one heartbeat before resending an ACCEPT. With early delivery, an acceptor may have
+	 * delivered the value already, and would answer the duplicate with a DECIDE.
+	 */
 	bool in_flight = sm->config.early_delivery && !sm->config.always_send_decide &&
 			 sm->now - sm->consensus.started_ms <
 				 sm->config.heartbeat_ms;
