@@ -57,7 +57,7 @@ def enter(host, *commands, timeout=300):
     """Run commands, answering yes to every question; return the last one's output."""
     for command in commands:
         host.lab.events.add(host.nodeid, 'lab', f'entered: {command}')
-        output = host.run(f'yes | {{ {command}\n}}', timeout)
+        output = host.run(f'yes 2>/dev/null | {{ {command}\n}}', timeout)
     return output
 
 
@@ -65,7 +65,7 @@ def enter_on_all(lab, commands, nodeids=None, timeout=600):
     """Like enter(), with each command running concurrently on these hosts."""
     for command in commands:
         lab.note(f'entered on {nodeids or "all hosts"}: {command}')
-        lab.run_on_all(f'yes | {{ {command}\n}}', nodeids, timeout)
+        lab.run_on_all(f'yes 2>/dev/null | {{ {command}\n}}', nodeids, timeout)
 
 
 def create_cluster(lab, nodeids=None, page=THREE_NODES):
