@@ -270,7 +270,9 @@ static void only_a_running_guest_migrates_here(void **state)
 /* The guest "web" is listed, and stopped on node 1. */
 static int set_up(void **state)
 {
-	node = (struct node){ .ops = &ops, .self.nodeid = 1, .has_list = true, .list.nr_guests = 1 };
+	node = (struct node){
+		.ops = &ops, .self.nodeid = 1, .has_list = true, .list.nr_guests = 1,
+	};
 	guest_list_add_host(&node.list, 1);
 	guest_list_add_host(&node.list, 2);
 	*web = (struct guest){ .name = "web", .host = 1, .state = GUEST_STOPPED };

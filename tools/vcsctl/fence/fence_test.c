@@ -572,8 +572,8 @@ static int target_leave(const struct fence_test *test)
 	 * guest, because the unmount would have failed.
 	 */
 	snprintf(command, sizeof(command),
-		 UNMOUNT " && sync && if [ -S %s ]; then vcsctl node drain %s; else vcsctl cluster down %s; fi",
-		 guestd_address.sun_path, test->cluster, test->cluster);
+		 "%s && sync && if [ -S %s ]; then vcsctl node drain %s; else vcsctl cluster down %s; fi",
+		 UNMOUNT, guestd_address.sun_path, test->cluster, test->cluster);
 	if (vcsctl_is_member(test->ctl, test->cluster, nodeid)) {
 		printf("running on %s, using ssh: %s\n", test->label, command);
 		if (remote_run(test->node, false, command))
