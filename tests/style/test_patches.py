@@ -51,7 +51,7 @@ def test_patches_apply_to_the_source_of_their_suite(name, tmp_path):
 
 
 def test_patches_pass_checkpatch(tmp_path):
-    """Whoever posts the patches signs them off. Debian's source has no commit history."""
+    """The submitter adds the sign-off. Debian's source has no commit history."""
     checkpatch = kernel_source() / 'scripts/checkpatch.pl'
     expect_none(diagnostics(tmp_path, *(
         ['perl', checkpatch, '--strict', '--no-tree', '--no-signoff', '--terse', '--no-summary',

@@ -6,9 +6,10 @@
  * if the node is still running. The checks cannot be skipped, and run in this order:
  *
  * 1. Refuse the override if the network or the GFS2 journals show that the node is running, or if
- *    this host knows of a GFS2 filesystem whose disk it cannot read.
+ *    this host cannot read one of its disks, or lacks the disk of a GFS2 entry in /etc/fstab.
  * 2. Try the node's fence devices. Step 1 keeps a mistyped name from powering off a healthy host.
- * 3. If the devices fail, watch the journals long enough to detect a writer that never syncs.
+ * 3. If the devices fail, refuse if a missing node has mounted a disk that this host lacks. Then
+ *    watch the journals long enough to detect a writer that never syncs.
  *
  * Passing the checks does not prove that the node is off; the administrator remains responsible.
  */
