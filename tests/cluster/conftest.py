@@ -123,6 +123,10 @@ def pytest_collection_modifyitems(config, items):
     items[:] = [item for item in items if is_wanted(item, config)]
 
 
+def log_directory(kind, name):
+    return process.BUILD / kind / re.sub(r'\W+', '-', name).strip('-')
+
+
 def failure_report(lab, name):
     lines = []
     for host in lab.hosts.values():
@@ -133,7 +137,7 @@ def failure_report(lab, name):
         lines += [f'--- last events of {host.name}', lab.events.tail(host.nodeid)]
     if isinstance(lab.disk, Disk):
         lines.append(f'--- {Answers(lab.disk.records()).report()}')
-    logs = process.BUILD / 'failed' / re.sub(r'\W+', '-', name).strip('-')
+    logs = log_directory('failed', name)
     lab.save_logs(logs)
     return '\n'.join([*filter(None, lines), f'--- logs: {logs.relative_to(support.TOP)}'])
 
@@ -180,6 +184,8 @@ def lab(request, variant, fresh_seed):
     started = sum(os.times()[:4])
     with running:
         yield running
+        if variant.needs.debian:
+            running.save_logs(log_directory('debian', request.node.name))
         if request.config.option.keep:
             capture = request.config.pluginmanager.getplugin('capturemanager')
             with capture.global_and_fixture_disabled():

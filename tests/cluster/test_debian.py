@@ -4,6 +4,7 @@
 import contextlib
 import itertools
 import json
+import re
 
 import pytest
 
@@ -131,7 +132,58 @@ def test_cluster_lifecycle_from_installation_to_purge(lab):
     append(lab, [1, 2])
 
 
-@pytest.mark.lab(hosts=2)
+def test_quick_start_in_the_readme(lab):
+    first = lab.hosts[1]
+    (*install, install_agents), configure, start = debian.readme('Quick start')
+    debian.prepare(lab)
+    # The lab has a fence agent of its own.
+    assert 'fence-agents' in install_agents
+    enter_on_all(lab, install)
+    enter(first, *configure)
+    enter_on_all(lab, [*start, 'findmnt -t gfs2 /srv'])
+    append(lab, lab.nodeids)
+    assert enter(first, 'cat /srv/written').split() == ['1', '2', '3']
+    assert '3 of 3 votes present' in enter(first, 'vcsctl status')
+
+
+def create_first_guest(lab):
+    """Follow the tutorial for two nodes until the cluster manages a running guest."""
+    first = lab.hosts[1]
+    install, enable, (list_hosts,) = guide('installation/first-vm.rst',
+                                           'Installing libvirt and vcs-guestd')
+    mkdir, define_pool = guide('installation/first-vm.rst', 'Creating the storage pool')
+    start_network, = guide('installation/first-vm.rst', 'Starting the guest network')
+    try_ssh, (try_libvirt,) = guide('installation/first-vm.rst',
+                                    'Setting up SSH for live migration')
+    (download,), create, add, (list_guests,) = guide('installation/first-vm.rst',
+                                                     'Creating the guest')
+
+    # An emulated CPU offers KVM, but does not implement it well. virt-install then emulates.
+    lab.run_on_all('rm -f /dev/kvm')
+    enter_on_all(lab, install + enable, timeout=NESTED_QEMU_TIMEOUT)
+    for host in lab.hosts.values():
+        wait_accepts_guests(host)
+    enter(first, list_hosts)
+
+    enter(first, *mkdir)
+    enter_on_all(lab, define_pool + start_network + try_ssh)
+    for host in lab.hosts.values():
+        assert re.search(r'images +active +yes', enter(host, 'virsh pool-list'))
+        assert re.search(r'default +active +yes', enter(host, 'virsh net-list'))
+        assert {'node1', 'node2'} <= set(enter(host, try_libvirt).split())
+
+    # The lab has no access to the Internet, so a boot sector stands in for Debian's image.
+    _, _, image, _ = download.split()
+    first.put('/root/web.raw', (process.BUILD / 'counter.img').read_bytes().ljust(1 << 16, b'\0'))
+    enter(first, f'qemu-img convert -O qcow2 /root/web.raw {image}')
+    enter(first, *create, *add, timeout=NESTED_QEMU_TIMEOUT)
+    for host in lab.hosts.values():
+        lab.poll(lambda: re.search(r'^web +running +running +node1 ', enter(host, list_guests),
+                                   re.M), NESTED_QEMU_TIMEOUT, 'the guest to run on node 1')
+    assert enter(first, 'virsh domstate web') == 'running'
+
+
+@pytest.mark.lab(hosts=2, memory=1280)
 def test_two_node_tutorial(lab):
     first, second = lab.hosts.values()
     steps = debian.tutorial(debian.TWO_NODES)
@@ -142,7 +194,7 @@ def test_two_node_tutorial(lab):
     assert '2 of 2 votes present, 1 needed' in enter(first, steps.status)
 
     def run_fence_test(host, command, target):
-        output = host.run(f'{command} --yes', 900)
+        output = enter(host, f'{command} --yes </dev/null', timeout=900)
         target.wait_up()
         debian.wait_started(lab)
         target.run('mountpoint /srv')
@@ -158,16 +210,19 @@ def test_two_node_tutorial(lab):
     second.kill()
     enter(first, write)
     lab.poll(lambda: 'power-fenced' in first.run(show_log), 120, 'node 2 to be fenced')
+    enter(first, show_log)
 
     (confirm,), = guide('installation/two-nodes.rst', 'Starting with only one node')
     cut_power(lab)
     lab.boot(1)
     lab.poll(lambda: 'all nodes are required' in first.try_run(steps.status)[1], 300,
              'node 1 to wait for node 2')
-    first.run(f'{confirm} --yes', 300)
+    enter(first, f'{confirm} --yes </dev/null')
     lab.poll(lambda: succeeds(first, 'mountpoint -q /srv'), 300, '/srv to be mounted on node 1')
     debian.boot(lab, 2)
     assert enter(second, steps.read).split() == ['node1', 'node2', 'recovered']
+
+    create_first_guest(lab)
 
 
 @contextlib.contextmanager
@@ -384,7 +439,8 @@ def test_lvmlockd_and_ocfs2_share_the_dlm_with_gfs2(lab):
     lab.run_on_all('ln -s /dev/pool/more /dev/san/more')
 
     install, create_group, activate = guide('admin/lvm.rst', 'Creating a shared volume group')
-    load_ocfs2, (mkfs_ocfs2, mount_ocfs2) = guide('admin/gfs2.rst', 'OCFS2 and clustered MD')
+    load_ocfs2, mkfs_ocfs2, mount_ocfs2, write_ocfs2, read_ocfs2 = guide(
+        'admin/gfs2.rst', 'OCFS2 and clustered MD')
     enter_on_all(lab, [*install, 'grep "use_lvmlockd = 1" /etc/lvm/lvm.conf'])
     enter(first, *create_group)
     first.run('lvcreate -an -L 300M -n more pool', 120)
@@ -392,9 +448,10 @@ def test_lvmlockd_and_ocfs2_share_the_dlm_with_gfs2(lab):
     status, output = second.try_run('lvchange -aey pool/data')
     assert status and 'locked by other host' in output
     first.run('mkfs.gfs2 -Oq -p lock_dlm -t alpha:data -j 3 -J 8 /dev/pool/data', 120)
-    enter(first, mkfs_ocfs2)
+    enter(first, *mkfs_ocfs2)
     enter_on_all(lab, [add_to_fstab, 'systemctl daemon-reload', mount_gfs2])
-    lab.run_on_all(mount_ocfs2, timeout=120)
+    enter_on_all(lab, mount_ocfs2 + write_ocfs2)
+    assert enter(first, *read_ocfs2).split() == ['node1', 'node2', 'node3']
     for file in files:
         append(lab, lab.nodeids, file)
 

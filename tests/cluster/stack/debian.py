@@ -53,19 +53,27 @@ def reboot(host, kernel=None, timeout=120):
     boot(host.lab, host.nodeid)
 
 
+def _start_logged(host, command):
+    host.lab.events.add(host.nodeid, 'lab', f'entered: {command}')
+    return host.spawn(f'yes 2>/dev/null | {{ {command}\n}}', 'output')
+
+
 def enter(host, *commands, timeout=300):
-    """Run commands, answering yes to every question; return the last one's output."""
+    """Run commands, answering yes to every question; return the last one's output.
+
+    The commands and their output go to the event log, where the manual's samples come from.
+    """
     for command in commands:
-        host.lab.events.add(host.nodeid, 'lab', f'entered: {command}')
-        output = host.run(f'yes 2>/dev/null | {{ {command}\n}}', timeout)
+        output = _start_logged(host, command).result(timeout)
     return output
 
 
 def enter_on_all(lab, commands, nodeids=None, timeout=600):
     """Like enter(), with each command running concurrently on these hosts."""
+    hosts = [lab.hosts[nodeid] for nodeid in nodeids] if nodeids else lab.running_hosts()
     for command in commands:
-        lab.note(f'entered on {nodeids or "all hosts"}: {command}')
-        lab.run_on_all(f'yes 2>/dev/null | {{ {command}\n}}', nodeids, timeout)
+        for job in [_start_logged(host, command) for host in hosts]:
+            job.result(timeout)
 
 
 def create_cluster(lab, nodeids=None, page=THREE_NODES):
