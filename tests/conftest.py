@@ -81,6 +81,9 @@ def pytest_runtest_makereport(item):
     if report.failed:
         nodeid = f'{item.parent.nodeid}::{item.name}'
         command = ['tests/run', f'--seed={item.config.option.seed}', nodeid]
+        if rounds := os.environ.get('ROUNDS'):
+            # It determines which batches of a soak test exist.
+            command.insert(0, f'ROUNDS={rounds}')
         report.sections.append(('to repeat this test', shlex.join(command)))
 
 

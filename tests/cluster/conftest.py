@@ -33,6 +33,7 @@ VARIANTS = {
     'smp-debug-patched-dlm': {**PATCHED_DLM, 'mode': 'qemu', 'cpus': 2, 'kernel': 'x86-debug'},
     'trixie-patched-dlm': {**PATCHED_DLM, 'mode': 'qemu', 'kernel': 'trixie'},
     'unpatched': {'patched': ()},
+    'sid-unpatched': {'patched': (), 'mode': 'qemu', 'kernel': 'sid'},
 }
 RELEASE_VARIANTS = ('qemu', 'smp-debug', 'sid')
 

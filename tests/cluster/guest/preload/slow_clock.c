@@ -1,0 +1,15 @@
+// SPDX-License-Identifier: GPL-2.0-only
+/*
+ * Preloaded into fio, which calibrates its clock at startup by reading it in a
+ * busy loop. In virtual time, that loop would take millions of system calls.
+ * Here each reading lets a millisecond pass.
+ */
+#include <sys/syscall.h>
+#include <time.h>
+#include <unistd.h>
+
+int clock_gettime(clockid_t clock, struct timespec *now)
+{
+	usleep(1000);
+	return syscall(SYS_clock_gettime, clock, now);
+}

@@ -1,0 +1,172 @@
+# SPDX-License-Identifier: GPL-2.0-only
+"""Random node failures under a mix of direct and buffered I/O, verified by fio.
+
+GFS2 holds the lock of a file in the DLM's mode PR for buffered reads, and in CW
+for direct I/O. Before Linux 6.13, a conversion between them does not survive
+the failure of the lock's master: with --variant=unpatched, the soak test fails.
+"""
+
+import os
+
+import pytest
+
+from lab.errors import CheckFailed
+from stack import fio, gfs2
+from stack.cluster import Cluster
+
+pytestmark = [pytest.mark.lab(**gfs2.NEEDS, hosts=4, patched=('dlm',), providers=['cman']),
+              pytest.mark.lab(software=[fio.add_fio])]
+
+ROUNDS = int(os.environ.get('ROUNDS') or 20)
+BATCH = 10
+
+# Any two nodes other than node 1 may fail together.
+VOTES = {1: 2}
+SECOND_FAILURE_PROBABILITY = 0.4
+# After the fence, the recovery of the DLM and the replay of the journal take about this long.
+RECOVERY_SECONDS = 0.03
+
+COMMON_FILES, OWN_FILES = 6, 2
+# The load lasts longer than the latest failure is delayed.
+FAILURE_DELAY_SECONDS = 0.1, 0.5
+READ_LOOPS, READ_PAUSE_MS, WRITE_PAUSE_MS = 2, 25, 150
+
+
+class Round:
+    """One or two failures, with new files whose locks the victims master.
+
+    During the failures, all nodes read the common files, and each overwrites
+    its own files, which the others have cached.
+    """
+
+    PHASES = 'create', 'cache', 'load', 'verify', 'rewrite', 'verify again'
+
+    def __init__(self, filesystem, victims, previous):
+        self.filesystem = filesystem
+        self.lab = filesystem.lab
+        self.rng = self.lab.rng
+        self.victims = victims
+        self.previous = previous
+        nodeids = self.lab.nodeids
+        self.survivors = [nodeid for nodeid in nodeids if nodeid not in self.victims]
+        self.rewriter = self.rng.choice(self.survivors)
+        # The generations of the data.
+        self.created = previous.final + 1 if previous else 1
+        self.overwritten, self.final = self.created + 1, self.created + 2
+        prefix = f'{gfs2.MOUNT_POINT}/{self.created}'
+        self.common = [f'{prefix}c{i}' for i in range(COMMON_FILES)]
+        self.own = {nodeid: [f'{prefix}n{nodeid}.{i}' for i in range(OWN_FILES)]
+                    for nodeid in nodeids}
+        self.files = sum(self.own.values(), self.common)
+
+    def job(self, rw, paths, generation, direct=None, **options):
+        direct = self.rng.random() < 0.5 if direct is None else direct
+        return fio.Job(rw, self.rng.sample(paths, len(paths)), generation, direct, **options)
+
+    def verification(self, *expected):
+        """Return steps that read each (paths, generation) in both ways, in random order."""
+        return [[self.job('read', paths, generation, direct) for paths, generation in expected]
+                for direct in self.rng.sample((False, True), 2)]
+
+    def phases(self, nodeid):
+        """Return the steps of a node in each of PHASES, until it fails."""
+        # The node that first locks a file becomes the master of its lock.
+        create = [[self.job('write', self.files[index::len(self.victims)], self.created)]
+                  for index, victim in enumerate(self.victims) if victim == nodeid]
+        cache = [[self.job('read', self.files, self.created, direct=False)]]
+        if self.previous and nodeid in self.previous.victims:
+            cache[0].append(self.job('read', self.previous.files, self.previous.final))
+        load = [[self.job('write', self.own[nodeid], self.overwritten, pause_ms=WRITE_PAUSE_MS),
+                 *(self.job('read', self.common, self.created, direct, loops=READ_LOOPS,
+                            pause_ms=READ_PAUSE_MS) for direct in (False, True))]]
+        if nodeid in self.victims:
+            return create, cache, load
+        written = [path for survivor in self.survivors for path in self.own[survivor]]
+        verify = self.verification((self.common, self.created), (written, self.overwritten))
+        rewrite = [[self.job('write', self.files, self.final)]] if nodeid == self.rewriter else []
+        return create, cache, load, verify, rewrite, self.verification((self.files, self.final))
+
+    def fail_victims(self):
+        since = self.lab.cursor()
+        first, *second = self.victims
+        self.lab.sleep(self.rng.uniform(*FAILURE_DELAY_SECONDS))
+        self.lab.hosts[first].kill()
+        self.filesystem.cluster.wait_fenced(first, since)
+        for victim in second:
+            self.lab.sleep(self.rng.uniform(0, RECOVERY_SECONDS))
+            self.lab.hosts[victim].kill()
+            self.filesystem.cluster.wait_fenced(victim, since)
+
+    def run(self, processes):
+        """processes has the Fio of each node; those of the victims are removed."""
+        print(self.lab.events.add(0, 'lab', f'generation {self.created}: victims {self.victims}'))
+        for phase in self.PHASES:
+            self.lab.note(f'phase: {phase}')
+            for process in processes.values():
+                process.release()
+            if phase == 'load':
+                self.fail_victims()
+                for victim in self.victims:
+                    del processes[victim]
+            for process in processes.values():
+                process.wait()
+
+
+def phases_until_failure(nodeid, rounds):
+    """A node that does not fail finally expects a generation that was never written."""
+    for this_round in rounds:
+        yield from this_round.phases(nodeid)
+        if nodeid in this_round.victims:
+            return
+    yield [[this_round.job('read', this_round.common, this_round.final + 1)]]
+
+
+def run_rounds(lab, victims_by_round):
+    filesystem = gfs2.Gfs2(Cluster(lab, votes=VOTES)).start(journals=len(lab.nodeids))
+    rounds, processes = [], {}
+    for victims in victims_by_round:
+        rounds.append(Round(filesystem, victims, rounds[-1] if rounds else None))
+
+    starting = lab.nodeids
+    for index, this_round in enumerate(rounds):
+        for nodeid in starting:
+            if index:
+                filesystem.rejoin(nodeid)
+            processes[nodeid] = fio.Fio(lab.hosts[nodeid],
+                                        phases_until_failure(nodeid, rounds[index:]))
+        for nodeid in starting:
+            processes[nodeid].wait()
+        this_round.run(processes)
+        starting = this_round.victims
+
+    # This shows that fio would have reported a stale read.
+    for process in processes.values():
+        process.release()
+        with pytest.raises(CheckFailed, match='bad pattern block offset'):
+            process.wait()
+    filesystem.unmount(*processes)
+
+
+def random_victims(lab, failures):
+    """Yield the victims of each round."""
+    while failures:
+        if failures > 1 and lab.rng.random() < SECOND_FAILURE_PROBABILITY:
+            victims = lab.rng.sample([nodeid for nodeid in lab.nodeids if nodeid not in VOTES], 2)
+        else:
+            victims = [lab.rng.choice(lab.nodeids)]
+        failures -= len(victims)
+        yield victims
+
+
+@pytest.mark.slow
+def test_three_failures_cause_no_stale_read(lab):
+    run_rounds(lab, [[1], [4, 2]])
+
+
+@pytest.mark.release
+@pytest.mark.also(release=['cman-trixie-patched-dlm', 'cman-sid-unpatched'])
+@pytest.mark.parametrize('batch', range(0, ROUNDS, BATCH))
+def test_soak(lab, batch):
+    """ROUNDS failures, with a new filesystem for each batch."""
+    lab.rng.seed(lab.seed + batch)
+    run_rounds(lab, random_victims(lab, min(BATCH, ROUNDS - batch)))
