@@ -80,9 +80,11 @@ $(out)/listeners $(out)/dlmd $(out)/guestd: $(cluster)
 # A daemon is a shared object whose undefined symbols come from its model.
 wrapped := poll read write close clock_gettime time _exit
 
-dlmd_replaced := disk_marker fs_health gfs2_replay nodelist_check port_filter procfs sysfs tcp_conn
+dlmd_replaced := disk_marker dlm_fix fs_health gfs2_replay nodelist_check port_filter procfs \
+	sysfs tcp_conn
 $(out)/dlmd.so: $(filter-out $(dlmd_replaced:%=\%/%.o), \
-	$(call objects,tools/vcs-dlmd/*.c tools/lib/file.c tools/lib/reserved_disks.c))
+	$(call objects,tools/vcs-dlmd/*.c \
+		$(patsubst %,tools/lib/%.c,file marker_group reserved_disks)))
 $(out)/dlmd.so: wrapped += open fcntl eventfd socket setsockopt bind recvfrom pthread_create \
 	pthread_mutex_lock pthread_mutex_unlock handover_exec vcs_group_set_waiting_for
 $(out)/dlmd.so: libs := -lz

@@ -1,10 +1,11 @@
 /* SPDX-License-Identifier: GPL-2.0-only */
-/* Naming of the cluster groups that vcs-dlmd joins, one group per lockspace. */
+/* Naming of the cluster groups that vcs-dlmd joins: the health group, and one per lockspace. */
 #ifndef LIB_DLM_GROUP_H
 #define LIB_DLM_GROUP_H
 
 #include <string.h>
 
+#define DLM_HEALTH_GROUP	"dlm"
 #define DLM_GROUP_PREFIX	"dlm:"
 
 /* Returns the name of the lockspace, or NULL if @group does not belong to a lockspace. */

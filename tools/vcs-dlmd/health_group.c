@@ -7,8 +7,8 @@
  * report of a broken link makes the other nodes probe theirs. Reports are totally ordered, so all
  * nodes also agree on which nodes to evict.
  *
- * Locking: lock protects users, rejoin_needed, join_status and is_member. All other state belongs
- * to the thread.
+ * Locking: lock protects users, rejoin_needed, join_status, is_member and join_is_agreed. All other
+ * state belongs to the thread.
  */
 #include <errno.h>
 #include <libvcs.h>
@@ -20,10 +20,14 @@
 #include <syslog.h>
 #include <unistd.h>
 #include "lib/clock.h"
+#include "lib/direct_io.h"
+#include "lib/dlm_group.h"
 #include "lib/log.h"
+#include "lib/marker_group.h"
 #include "comms.h"
 #include "disk_check.h"
 #include "dlm.h"
+#include "dlm_fix.h"
 #include "errors.h"
 #include "evict.h"
 #include "fs_health.h"
@@ -33,7 +37,6 @@
 #include "partition.h"
 #include "sysfs.h"
 
-#define GROUP			"dlm"
 #define STACK_SIZE		(256 * 1024)	/* kept small: thread stacks are mlocked */
 #define CHECK_MS		1000
 #define RETRY_MS		50
@@ -61,6 +64,7 @@ static unsigned int users;		/* number of local lockspaces */
 static bool rejoin_needed;		/* @users hit 0, so leave the group before any new join */
 static int join_status = -EAGAIN;	/* see health_group_join_status() */
 static bool is_member;
+static bool join_is_agreed;
 
 static const char *cluster;
 static bool (*is_listed)(uint64_t incarnation);
@@ -81,6 +85,18 @@ static uint64_t recovery_seq;		/* sequence number of the latest recovery */
 static uint64_t unreported;		/* members that have not reported in this recovery */
 static bool admit_on_finish;
 
+/* A node whose DLM has the fix for direct I/O is in this group while it is in the health group. */
+static bool has_dlm_fix;
+static struct marker_group fix_group = {
+	.name = DLM_FIX_GROUP,
+	.options = {
+		.size = sizeof(fix_group.options),
+		.level = VCS_LEVEL_LOCK,
+		.storage_fence_ok = true,
+		.start_clean = true,
+	},
+};
+
 /* A recovery passes through these phases in order. */
 static enum {
 	PHASE_STOPPED,
@@ -95,6 +111,13 @@ static void set_is_member(bool value)
 {
 	pthread_mutex_lock(&lock);
 	is_member = value;
+	pthread_mutex_unlock(&lock);
+}
+
+static void set_join_is_agreed(bool value)
+{
+	pthread_mutex_lock(&lock);
+	join_is_agreed = value;
 	pthread_mutex_unlock(&lock);
 }
 
@@ -173,6 +196,7 @@ static int on_start(struct vcs_group *g, const struct vcs_group_change *change, 
 	}
 	update_absent_nodes(change);
 	disk_check_start_recovery(change);
+	set_join_is_agreed(true);
 	recovery_seq = change->recovery_seq;
 	local_report = (struct health_report){ 0 };
 	unreported = UINT64_MAX >> (GROUP_NODES_MAX - nr_links);
@@ -343,7 +367,10 @@ static const struct vcs_group_ops ops = {
 
 static void leave_group(void)
 {
+	set_join_is_agreed(false);
 	while (is_transient_error(vcs_group_leave(group)))
+		poll(NULL, 0, RETRY_MS);
+	while (!marker_group_leave(&fix_group))
 		poll(NULL, 0, RETRY_MS);
 	vcs_group_close(group);
 	group = NULL;
@@ -357,7 +384,7 @@ static void join_group(bool admitted)
 	int ret;
 
 	set_is_member(true);
-	ret = vcs_group_open(&group, cluster, GROUP, &options, &ops, NULL, &e);
+	ret = vcs_group_open(&group, cluster, DLM_HEALTH_GROUP, &options, &ops, NULL, &e);
 	if (!ret)
 		return;
 	set_is_member(false);
@@ -382,6 +409,8 @@ static bool join_or_leave_group(void)
 		leave_group();
 	if (should_join && !group)
 		join_group(admitted);
+	if (group && has_dlm_fix)
+		marker_group_join(&fix_group, cluster);
 	return admitted;
 }
 
@@ -389,6 +418,7 @@ static void dispatch_group(void)
 {
 	int ret = vcs_group_dispatch(group);
 
+	marker_group_dispatch(&fix_group);
 	if (ret && !is_transient_error(ret))
 		leave_group();
 }
@@ -655,13 +685,14 @@ static int poll_timeout_ms(void)
 
 static void wait_for_events(int timeout_ms)
 {
-	struct pollfd fds[2] = {
+	struct pollfd fds[3] = {
 		{ .fd = wake_fd, .events = POLLIN },
 		{ .fd = group ? vcs_group_fd(group) : -1, .events = POLLIN },
+		{ .fd = marker_group_fd(&fix_group), .events = POLLIN },
 	};
 	uint64_t count;
 
-	poll(fds, 2, timeout_ms);
+	poll(fds, 3, timeout_ms);
 	if (fds[0].revents && read(wake_fd, &count, sizeof(count)) < 0)
 		log_text(LOG_ERR, "eventfd: %m");
 }
@@ -742,6 +773,16 @@ int health_group_join_status(void)
 	return ret;
 }
 
+bool health_group_join_is_agreed(void)
+{
+	bool agreed;
+
+	pthread_mutex_lock(&lock);
+	agreed = join_is_agreed;
+	pthread_mutex_unlock(&lock);
+	return agreed;
+}
+
 /*
  * Save or restore whether this node is admitted to the health group. Without this, peers would
  * treat it as a new node after a handover, and reset their DLM sequence numbers.
@@ -778,6 +819,7 @@ bool health_group_init(const char *name, bool (*listed)(uint64_t incarnation),
 	cluster = name;
 	is_listed = listed;
 	local_stall = stall;
+	has_dlm_fix = dlm_fix_is_loaded();
 	disk_check_init(name, wake_thread);
 	enable_mtu_probing();
 	wake_fd = eventfd(0, EFD_CLOEXEC | EFD_NONBLOCK);

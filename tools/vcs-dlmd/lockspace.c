@@ -23,6 +23,7 @@
 #include "comms.h"
 #include "disk_check.h"
 #include "dlm.h"
+#include "dlm_fix.h"
 #include "errors.h"
 #include "gfs2.h"
 #include "health_group.h"
@@ -102,6 +103,7 @@ struct lockspace {
 	struct journal_map journal_map;	/* only .entries needs the lock */
 
 	struct vcs_group *group;
+	bool has_joined;		/* this daemon or a previous one has seen on_start() */
 	struct lockspace_disk disk;
 	struct plock_sync plocks;
 	struct journal journal;
@@ -301,6 +303,7 @@ static int on_start(struct vcs_group *group, const struct vcs_group_change *chan
 
 	(void)group;
 	ls->queried_until_ms = change->nr_members > 1 ? UINT64_MAX : 0;
+	ls->has_joined = true;
 	saved->change = *change;
 	save_members(saved->members, &saved->change.members, change->nr_members);
 	save_members(saved->left, &saved->change.left, change->nr_left);
@@ -449,6 +452,20 @@ static int ls_check_disk(struct lockspace *ls)
 	return ret;
 }
 
+/* Verify that this DLM endangers no guest (safety.rst, D5). Returns 0, or the mount's error. */
+static int ls_check_dlm_fix(struct lockspace *ls)
+{
+	int ret;
+
+	if (ls->has_joined || dlm_fix_is_loaded())
+		return 0;
+	while (!health_group_join_is_agreed())
+		ls_wait(ls, POLL_MIN_MS);
+	while (is_transient_error(ret = dlm_fix_check_not_needed(cluster, ls->name)))
+		ls_wait(ls, RETRY_MS);
+	return ret;
+}
+
 /* Join the lockspace's group. Returns 0, or the error with which the mount must fail. */
 static int ls_join_group(struct lockspace *ls)
 {
@@ -482,7 +499,7 @@ static int ls_join_group(struct lockspace *ls)
 			return -EIO;
 		}
 	}
-	ret = ls_check_disk(ls);
+	ret = ls_check_dlm_fix(ls) ?: ls_check_disk(ls);
 	if (ret)
 		return ret;
 	snprintf(name, sizeof(name), DLM_GROUP_PREFIX "%s", ls->name);
@@ -1004,6 +1021,7 @@ static void ls_save_or_restore(struct lockspace *ls, struct handover *h)
 	SAVE_OR_RESTORE(h, ls->skipped_jids);
 	SAVE_OR_RESTORE(h, ls->member_list);
 	SAVE_OR_RESTORE(h, ls->journal_map);
+	SAVE_OR_RESTORE(h, ls->has_joined);
 	SAVE_OR_RESTORE(h, ls->disk.device);
 	SAVE_OR_RESTORE(h, ls->disk.admitted);
 	SAVE_OR_RESTORE(h, ls->unblock);

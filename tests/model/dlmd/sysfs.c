@@ -6,6 +6,7 @@
 #include <string.h>
 #include "vcs-dlmd/sysfs.h"
 #include "vcs-dlmd/fs_health.h"
+#include "vcs-dlmd/dlm_fix.h"
 #include "vcs-dlmd/nodelist_check.h"
 #include "dlmd.h"
 
@@ -284,6 +285,17 @@ bool sysfs_walk_dirs(const char *path, void (*fn)(const char *name, void *arg), 
 enum stall fs_health_sample(const char *cluster)
 {
 	return STALL_NONE;
+}
+
+/* These replace dlm_fix.c: the model has the stock DLM, and no guests. */
+bool dlm_fix_is_loaded(void)
+{
+	return false;
+}
+
+int dlm_fix_check_not_needed(const char *cluster, const char *ls_name)
+{
+	return 0;
 }
 
 /* Replaces nodelist_check.c, because the model's provider has no nodelist. */

@@ -58,6 +58,27 @@ int __wrap_nodelist_check(const char *name, const char *ls)
 	return 0;
 }
 
+static int dlm_fix_error;
+static bool has_dlm_fix;
+static unsigned int polls_until_join_is_agreed;
+
+bool __wrap_dlm_fix_is_loaded(void)
+{
+	return has_dlm_fix;
+}
+
+bool __wrap_health_group_join_is_agreed(void)
+{
+	return !polls_until_join_is_agreed || !--polls_until_join_is_agreed;
+}
+
+int __wrap_dlm_fix_check_not_needed(const char *name, const char *ls)
+{
+	if (polls_until_join_is_agreed)
+		fail_msg("looked for a claim before a new claim could see this node");
+	return dlm_fix_error;
+}
+
 bool __wrap_orphans_read_journal_count(struct orphans *orphans)
 {
 	return disk_readable;
@@ -110,7 +131,7 @@ static void test_handover_preserves_each_field(void **state)
 		FIELD(orphans.need), FIELD(disk.device), FIELD(disk.admitted),
 		FIELD(orphans.journals), FIELD(orphans.seen_excess), FIELD(journal.replayed),
 		FIELD(journal.replaying), FIELD(journal.unsent_replayed), FIELD(plocks.device),
-		FIELD(plocks.kills), FIELD(plocks.next_kill), FIELD(journal_map),
+		FIELD(plocks.kills), FIELD(plocks.next_kill), FIELD(journal_map), FIELD(has_joined),
 	}, *field;
 
 	for (field = fields; field < fields + ARRAY_SIZE(fields); field++) {
@@ -227,7 +248,7 @@ static void transfer_joined(struct handover *h)
 	SAVE_OR_RESTORE(h, (bool){ true });
 }
 
-/* R1, D2, D4 */
+/* R1, D2, D4, D5 */
 static void test_mount_preconditions(void **state)
 {
 	struct lockspace *ls = ls_alloc();
@@ -238,6 +259,14 @@ static void test_mount_preconditions(void **state)
 	assert_int_equal(ls_join_group(ls), -EPERM);
 	disks_listed = true;
 	assert_int_equal(ls_join_group(ls), 0);
+	polls_until_join_is_agreed = 3;
+	dlm_fix_error = -EPERM;
+	assert_int_equal(ls_join_group(ls), -EPERM);
+	has_dlm_fix = true;
+	assert_int_equal(ls_join_group(ls), 0);
+	/* A node that joined before a handover has kept any claim from being granted. */
+	has_dlm_fix = false;
+	ls->has_joined = true;
 	open_error = -EACCES;
 	assert_int_equal(ls_join_group(ls), -EACCES);
 	disk_check_error = -EMEDIUMTYPE;

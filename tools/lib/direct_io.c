@@ -1,0 +1,69 @@
+// SPDX-License-Identifier: GPL-2.0-only
+/* Derives from the members of the groups which nodes lack the DLM's fix for direct I/O. */
+#include <errno.h>
+#include "direct_io.h"
+#include "dlm_group.h"
+
+static unsigned int group_to_flag(const char *group)
+{
+	if (!strcmp(group, DLM_HEALTH_GROUP))
+		return IN_HEALTH_GROUP;
+	if (!strcmp(group, DLM_FIX_GROUP))
+		return IN_FIX_GROUP;
+	return dlm_group_lockspace(group) ? IN_LOCKSPACE : 0;
+}
+
+void direct_io_add_member(struct direct_io_state *state, const char *group, uint32_t nodeid)
+{
+	unsigned int flag = group_to_flag(group);
+	size_t i = 0;
+
+	if (!strcmp(group, DIRECT_IO_GROUP))
+		state->claimant = state->claimant ?: nodeid;
+	if (!flag)
+		return;
+	while (i < state->nr_nodes && state->nodes[i].nodeid != nodeid)
+		i++;
+	if (i == sizeof(state->nodes) / sizeof(*state->nodes)) {
+		state->overflow = true;
+		return;
+	}
+	if (i == state->nr_nodes)
+		state->nodes[state->nr_nodes++].nodeid = nodeid;
+	state->nodes[i].groups |= flag;
+}
+
+static void parse_group_member(const struct vcs_message *message, void *state)
+{
+	if (vcs_message_u32(message, VCS_A_GROUP_PHASE) <= VCS_GROUP_RUNNING)
+		direct_io_add_member(state, vcs_message_string(message, VCS_A_LISTENER),
+				     vcs_message_u32(message, VCS_A_NODEID));
+}
+
+int direct_io_query(const char *cluster, struct direct_io_state *state)
+{
+	struct vcs_client *client;
+	int err = vcs_client_open(&client, NULL);
+
+	if (err)
+		return err;
+	*state = (struct direct_io_state){ 0 };
+	vcs_client_begin(client, VCS_CMD_GET_GROUP);
+	vcs_client_put_string(client, VCS_A_CLUSTER, cluster);
+	err = vcs_client_dump(client, parse_group_member, state);
+	vcs_client_close(client);
+	return !err && state->overflow ? -E2BIG : err;
+}
+
+uint32_t direct_io_next_unfixed(const struct direct_io_state *state, unsigned int groups,
+				uint32_t after)
+{
+	const struct direct_io_node *node;
+	uint32_t next = 0;
+
+	for (node = state->nodes; node < state->nodes + state->nr_nodes; node++)
+		if (node->groups & groups && !(node->groups & IN_FIX_GROUP) &&
+		    node->nodeid > after && (!next || node->nodeid < next))
+			next = node->nodeid;
+	return next;
+}

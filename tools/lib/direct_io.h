@@ -1,0 +1,48 @@
+/* SPDX-License-Identifier: GPL-2.0-only */
+/*
+ * Whether direct I/O on GFS2 is safe, which requires a fix in the DLM of every node that has a
+ * lockspace. The answer follows from the members of the groups (safety.rst, D5):
+ *
+ * - vcs-dlmd joins DLM_FIX_GROUP if its DLM has the fix. Any other node counts as lacking it.
+ * - vcs-guestd joins DIRECT_IO_GROUP, and then verifies that no user of the DLM lacks the fix.
+ * - Without the fix, vcs-dlmd joins DLM_HEALTH_GROUP, and then verifies that DIRECT_IO_GROUP is
+ *   empty before it joins a lockspace.
+ *
+ * All nodes see the joins in the same order, so the daemon that joins later sees the other one.
+ */
+#ifndef LIB_DIRECT_IO_H
+#define LIB_DIRECT_IO_H
+
+#include <libvcs.h>
+
+#define DLM_FIX_GROUP	"dlm-fix"
+#define DIRECT_IO_GROUP	"direct-io"
+#define DLM_FIX_PACKAGE	"vcs-dlm-dkms"
+
+/* Flags for the groups that a node is in. */
+enum {
+	IN_HEALTH_GROUP = 1,	/* the node has a lockspace, or is about to join one */
+	IN_LOCKSPACE = 2,
+	IN_FIX_GROUP = 4,
+};
+
+/* A summary of the groups at one point in the agreed order. Initialize it with zeros. */
+struct direct_io_state {
+	uint32_t claimant;	/* a member of DIRECT_IO_GROUP, or 0 */
+	bool overflow;		/* some nodes are missing from @nodes */
+	size_t nr_nodes;
+	struct direct_io_node {
+		uint32_t nodeid;
+		unsigned int groups;
+	} nodes[2 * VCS_GROUP_MEMBERS_MAX];
+};
+
+/* Records that node @nodeid is in @group, and has neither left it nor failed. */
+void direct_io_add_member(struct direct_io_state *state, const char *group, uint32_t nodeid);
+/* Fills in @state from the core. Returns 0 or a negative errno. */
+int direct_io_query(const char *cluster, struct direct_io_state *state);
+/* Returns the lowest ID above @after of a node that is in one of @groups without the fix, or 0. */
+uint32_t direct_io_next_unfixed(const struct direct_io_state *state, unsigned int groups,
+				uint32_t after);
+
+#endif

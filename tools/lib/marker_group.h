@@ -1,0 +1,27 @@
+/* SPDX-License-Identifier: GPL-2.0-only */
+/*
+ * A marker group is a group without messages or state. A node joins it to publish one fact: the
+ * core replicates the members of all groups to all nodes, in one agreed order.
+ */
+#ifndef LIB_MARKER_GROUP_H
+#define LIB_MARKER_GROUP_H
+
+#include <libvcs.h>
+
+struct marker_group {
+	const char *name;
+	struct vcs_group_options options;
+	struct vcs_group *handle;	/* NULL unless this node is joining or has joined */
+	bool is_member;			/* the cluster has agreed on the join */
+};
+
+/* Starts joining, unless that has been done. Returns 0 or a negative errno. */
+int marker_group_join(struct marker_group *marker, const char *cluster);
+/* Returns false if the caller must retry. Succeeds if this node has not joined. */
+bool marker_group_leave(struct marker_group *marker);
+/* Returns the descriptor to poll for marker_group_dispatch(), or -1. */
+int marker_group_fd(const struct marker_group *marker);
+/* Takes part in the group's recoveries. Clears @marker->handle if the membership was lost. */
+void marker_group_dispatch(struct marker_group *marker);
+
+#endif

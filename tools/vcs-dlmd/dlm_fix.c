@@ -1,0 +1,47 @@
+// SPDX-License-Identifier: GPL-2.0-only
+/* Detects the DLM's fix for direct I/O, and refuses mounts without it while guests rely on it. */
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include "lib/direct_io.h"
+#include "dlm_fix.h"
+#include "errors.h"
+#include "sysfs.h"
+
+/* Linux 6.13 has only the first of two commits; see kernel-patches.rst. */
+#define FIXED_LINUX_MAJOR	7
+
+bool dlm_fix_is_in_version(const char *version, const char *release)
+{
+	unsigned int patch_level;
+
+	return (sscanf(version, "vcs%u", &patch_level) == 1 && patch_level) ||
+	       atoi(release) >= FIXED_LINUX_MAJOR;
+}
+
+bool dlm_fix_is_loaded(void)
+{
+	char version[32], release[32];
+
+	sysfs_read(version, sizeof(version), "/sys/module/dlm", "version");
+	sysfs_read(release, sizeof(release), "/proc/sys/kernel", "osrelease");
+	return dlm_fix_is_in_version(version, release);
+}
+
+int dlm_fix_check_not_needed(const char *cluster, const char *ls_name)
+{
+	struct direct_io_state state;
+	int err = direct_io_query(cluster, &state);
+
+	if (err) {
+		if (!is_transient_error(err))
+			log_kmsg_error("%s: cannot mount: cannot list the groups: %s", ls_name,
+				       strerror(-err));
+		return err;
+	}
+	if (!state.claimant) /* safety.rst, D5 */
+		return 0;
+	log_kmsg_error("%s: cannot mount: guests use direct I/O, but this node lacks the fix; %s",
+		       ls_name, "install " DLM_FIX_PACKAGE " and reboot, or stop those guests");
+	return -EPERM;
+}

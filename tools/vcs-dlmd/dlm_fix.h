@@ -1,0 +1,19 @@
+/* SPDX-License-Identifier: GPL-2.0-only */
+/* The DLM's fix for direct I/O: whether this node has it, and what follows; see lib/direct_io.h. */
+#ifndef DLMD_DLM_FIX_H
+#define DLMD_DLM_FIX_H
+
+#include <stdbool.h>
+
+/* @version is that of the module, or "" if it has none. @release is that of the kernel. */
+bool dlm_fix_is_in_version(const char *version, const char *release);
+/* Return true if the loaded DLM has the fix. It cannot be unloaded while the daemon runs. */
+bool dlm_fix_is_loaded(void);
+/*
+ * Check that no guest relies on the fix, which this node lacks. The node must be in the health
+ * group from before this call until it has joined the lockspace's group. Returns 0, a transient
+ * error, or the error for the mount, which it logs.
+ */
+int dlm_fix_check_not_needed(const char *cluster, const char *ls_name);
+
+#endif
