@@ -164,10 +164,13 @@ static void fence_is_either_running_or_blocked(void **state)
 	assert_null(strstr(output, "fencing is blocked"));
 }
 
+#define UNFIXED "'direct_io': {'nodes_without_fix': [1, 2, 3, 4, 5, 6, 7]}"
+
 static void large_cluster_fits_on_one_screen(void **state)
 {
 	static const char cluster[] =
-		"{" MEMBER "'quorate': true, 'nr_members': 40, 'waiting_for': 'fence:41'}";
+		"{" MEMBER "'quorate': true, 'nr_members': 40, 'waiting_for': 'fence:41', "
+		UNFIXED "}";
 	unsigned int lines = 0;
 
 	summary.nodes = json_array();
@@ -183,6 +186,7 @@ static void large_cluster_fits_on_one_screen(void **state)
 	}
 	print_summary(cluster);
 	assert_shown("40 online: node1, node2, node3, node4, node5, node6 and 34 more");
+	assert_shown("direct I/O   unsafe; needs vcs-dlm-dkms on node1, node2, ");
 	assert_shown("24 failed: node41, ");
 	assert_shown("and 21 more; see \"vcsctl fence list\"");
 	assert_shown("\"vcsctl fence confirm node41\"");

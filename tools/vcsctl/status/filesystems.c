@@ -7,6 +7,7 @@
 #include <glob.h>
 #include <stdio.h>
 #include <unistd.h>
+#include "lib/direct_io.h"
 #include "lib/dlm_group.h"
 #include "lib/dlmd_socket.h"
 #include "lib/file.h"
@@ -44,20 +45,54 @@ static const char *filesystem_state_from_listener(const json_t *cluster, const j
 	return *vcs_json_str(cluster, "waiting_for") ? "possibly blocked" : "active";
 }
 
+static bool group_member_has_departed(const json_t *member)
+{
+	const char *phase = vcs_json_str(member, "group_phase");
+
+	return !strcmp(phase, "left") || !strcmp(phase, "failed") || !strcmp(phase, "withdrawn");
+}
+
 static json_t *group_member_ids(const json_t *groups, const char *group)
 {
 	json_t *ids = json_array();
 	const json_t *member;
-	const char *phase;
 	size_t i;
 
-	json_array_foreach(groups, i, member) {
-		phase = vcs_json_str(member, "group_phase");
-		if (!strcmp(vcs_json_str(member, "listener"), group) && strcmp(phase, "left") &&
-		    strcmp(phase, "failed") && strcmp(phase, "withdrawn"))
+	json_array_foreach(groups, i, member)
+		if (!strcmp(vcs_json_str(member, "listener"), group) &&
+		    !group_member_has_departed(member))
 			json_array_append(ids, json_object_get(member, "nodeid"));
-	}
 	return ids;
+}
+
+void cluster_add_direct_io(struct vcsctl *ctl, json_t *cluster)
+{
+	struct direct_io_state state = { 0 };
+	json_t *groups, *member, *unfixed;
+	bool has_lockspace = false;
+	uint32_t nodeid = 0;
+	struct vcs_error e;
+	size_t i;
+
+	if (!cluster_in_state(cluster, "member"))
+		return;
+	groups = vcsctl_try_dump(ctl, VCS_CMD_GET_GROUP, vcs_json_str(cluster, "cluster"), &e);
+	json_array_foreach(groups, i, member)
+		if (!group_member_has_departed(member))
+			direct_io_add_member(&state, vcs_json_str(member, "listener"),
+					     vcs_json_int(member, "nodeid"));
+	json_decref(groups);
+	for (i = 0; i < state.nr_nodes; i++)
+		has_lockspace |= state.nodes[i].groups & IN_LOCKSPACE;
+	if (!has_lockspace || state.overflow)
+		return;
+	/* A node that is only trying to mount does not count, because it may yet be refused. */
+	unfixed = json_array();
+	while ((nodeid = direct_io_next_unfixed(&state, IN_LOCKSPACE, nodeid)))
+		json_array_append_new(unfixed, json_integer(nodeid));
+	json_object_set_new(cluster, "direct_io",
+			    json_pack("{s:b, s:b, s:o}", "safe", !json_array_size(unfixed),
+				      "claimed", !!state.claimant, "nodes_without_fix", unfixed));
 }
 
 static json_t *filesystem_new(const char *name, const char *type, const char *state, json_t *ids)

@@ -13,7 +13,7 @@
 #include <unistd.h>
 #include "../../../include/vcs_version.h"
 #include "lib/fence_conf.h"
-#include "vcsctl/config/conf.h"
+#include "status.h"
 
 /* A gauge with one sample for each object in a kernel dump. */
 struct metric {
@@ -65,6 +65,13 @@ static double metric_votes_needed(const json_t *cluster)
 	return value_if_member(cluster, vcs_json_int(cluster, "quorum"));
 }
 
+static double metric_direct_io_safe(const json_t *cluster)
+{
+	const json_t *direct_io = json_object_get(cluster, "direct_io");
+
+	return direct_io ? vcs_json_true(direct_io, "safe") : -1;
+}
+
 static double metric_node_suspect(const json_t *node)
 {
 	return !strcmp(vcs_json_str(node, "node_state"), "suspect");
@@ -99,6 +106,8 @@ static const struct metric metrics[] = {
 	  VCS_CMD_GET_CLUSTER, metric_votes_expected, { NULL } },
 	{ "vcs_votes_needed", "Votes needed for quorum.",
 	  VCS_CMD_GET_CLUSTER, metric_votes_needed, { NULL } },
+	{ "vcs_direct_io_safe", "Whether all nodes that use the DLM have the fix for direct I/O.",
+	  VCS_CMD_GET_CLUSTER, metric_direct_io_safe, { NULL } },
 	{ "vcs_node_suspect", "Whether this member has stopped sending heartbeats.",
 	  VCS_CMD_GET_NODE, metric_node_suspect, { "nodeid" } },
 	{ "vcs_waiting_seconds", "Time that a listener has been waiting.",
@@ -204,12 +213,14 @@ static bool fence_test_has_failed(void)
 static void metrics_print(struct vcsctl *ctl, FILE *out)
 {
 	struct vcs_error e;
-	json_t *clusters = vcsctl_try_dump(ctl, VCS_CMD_GET_CLUSTER, NULL, &e);
+	json_t *clusters = vcsctl_try_dump(ctl, VCS_CMD_GET_CLUSTER, NULL, &e), *cluster;
 	size_t i;
 
 	/* The dump fails if the module is not loaded. Treat that as no joined clusters. */
 	if (!clusters)
 		clusters = json_array();
+	json_array_foreach(clusters, i, cluster)
+		cluster_add_direct_io(ctl, cluster);
 	add_configured_clusters(clusters);
 	for (i = 0; i < sizeof(metrics) / sizeof(*metrics); i++)
 		print_metric(out, ctl, &metrics[i], clusters);

@@ -161,6 +161,7 @@ static void status_show(struct vcsctl *ctl, json_t *cluster, bool verbose)
 		json_object_set_new(cluster, "present_votes",
 				    json_integer(count_present_votes(s.nodes)));
 	json_object_set_new(cluster, "filesystems", filesystems_collect(ctl, cluster, listeners));
+	cluster_add_direct_io(ctl, cluster);
 	if (!ctl->json) {
 		s.waited_ms = stall_age_ms(ctl, cluster);
 		s.fence_daemon = fence_daemon_state();

@@ -63,6 +63,9 @@ const char *absent_node_state(const json_t *log, const json_t *fences, uint32_t 
 /* Returns this node's filesystems and lockspaces. @listeners is the dump of the listeners. */
 json_t *filesystems_collect(struct vcsctl *ctl, const json_t *cluster, const json_t *listeners);
 
+/* Set "direct_io" in @cluster as in "vcsctl status --json", unless no node has a lockspace. */
+void cluster_add_direct_io(struct vcsctl *ctl, json_t *cluster);
+
 bool fence_daemon_is_running(void);
 
 #define DLMD_MISSING_TEXT \

@@ -8,6 +8,7 @@
 #include <stdarg.h>
 #include <stdio.h>
 #include <time.h>
+#include "lib/direct_io.h"
 #include "vcsctl/node_name.h"
 #include "summary.h"
 
@@ -376,6 +377,23 @@ static void print_filesystems(const struct summary *s)
 		print_field(s, "", "and %zu more; see \"vcsctl status -v\"", total - nr);
 }
 
+static void print_direct_io(const struct summary *s)
+{
+	const json_t *direct_io = json_object_get(s->cluster, "direct_io");
+	char names[FIELD_MAX] = "";
+
+	if (!direct_io)
+		return;
+	append_node_names(s, names, json_object_get(direct_io, "nodes_without_fix"));
+	if (*names)
+		print_field(s, "direct I/O", "%s; needs " DLM_FIX_PACKAGE " on %s",
+			    vcs_json_true(direct_io, "claimed") ? "UNSAFE and in use" : "unsafe",
+			    names);
+	else
+		print_field(s, "direct I/O", "safe%s", vcs_json_true(direct_io, "claimed") ?
+			    "; in use, so nodes without the DLM fix cannot mount" : "");
+}
+
 static void print_guest_counts(const struct summary *s, const json_t *guests)
 {
 	json_t *counts = json_object(), *guest, *count;
@@ -638,6 +656,7 @@ void summary_print(const struct summary *s)
 	print_nodes(s);
 	print_fencing(s);
 	print_filesystems(s);
+	print_direct_io(s);
 	print_guests(s);
 	print_waiting_for(s);
 	advise_next_step(s, next_step);

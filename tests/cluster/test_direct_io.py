@@ -1,0 +1,65 @@
+# SPDX-License-Identifier: GPL-2.0-only
+"""Nodes with and without the DLM's fix for direct I/O (safety.rst, D5).
+
+A test program holds the claim in place of vcs-guestd; test_guests.py has the real one.
+"""
+
+import pytest
+
+from stack import gfs2
+from stack.cluster import Cluster
+from stack.groups import Member
+
+pytestmark = pytest.mark.lab(**gfs2.NEEDS, patched=('dlm',), patched_on=(1, 2))
+
+
+def assert_reported(node, text, unfixed, claimed=False):
+    gfs2.wait_reported(node, 'status', f'\n  direct I/O   {text}\n')
+    assert node.query('status')['direct_io'] == {
+        'safe': not unfixed, 'claimed': claimed, 'nodes_without_fix': unfixed}
+    assert f'vcs_direct_io_safe{{cluster="lab"}} {int(not unfixed)}\n' in node.vcsctl('metrics')[1]
+
+
+def assert_mount_is_refused(filesystem, nodeid, options=None):
+    lab, since = filesystem.lab, filesystem.lab.cursor()
+    assert filesystem.start_mount(nodeid, options).wait(), 'a node without the fix has mounted'
+    lab.wait_for('gfs: cannot mount: guests use direct I/O.*install vcs-dlm-dkms', nodeid,
+                 'kernel', since)
+    assert not lab.events.find('dlm: gfs: dlm_recover', source='kernel', since=since)
+
+
+@pytest.mark.also(slow=['userbridge'])
+def test_node_without_the_fix_cannot_mount_during_a_claim(lab):
+    cluster = Cluster(lab)
+    filesystem = gfs2.Gfs2(cluster).start(1, 2)
+    assert_reported(cluster[3], 'safe', [])
+    filesystem.mount(3)
+    assert_reported(cluster[1], r'unsafe; needs vcs-dlm-dkms on node ?3', [3])
+    filesystem.unmount(3)
+
+    since = lab.cursor()
+    claim = Member(cluster[1], 'direct-io')
+    claim.wait_recovery('members 1 ', since)
+    assert_mount_is_refused(filesystem, 3)
+    assert_mount_is_refused(filesystem, 3, 'spectator')
+    since = lab.cursor()
+    gfs2.reload_dlmd(cluster[2])
+    cluster[2].wait_kernel(r'gfs: dlm_recover \d+ generation \d+ done', since)
+    assert_reported(cluster[3], 'safe; in use, .*', [], claimed=True)
+    filesystem.unmount(2)
+    filesystem.mount(2)
+
+    # Node 2 reboots into a kernel for which the patched DLM was not built.
+    since = lab.cursor()
+    lab.hosts[2].kill()
+    cluster.wait_fenced(2, since)
+    lab.hosts[2].patched = ()
+    filesystem.rejoin(2, mount=False)
+    filesystem.write_on_all([1])
+    assert_mount_is_refused(filesystem, 2)
+
+    claim.command('leave')
+    assert_reported(cluster[2], 'safe', [])
+    filesystem.mount(2)
+    assert_reported(cluster[3], r'unsafe; needs vcs-dlm-dkms on node ?2', [2])
+    filesystem.finish(1, 2)
