@@ -38,6 +38,11 @@ def check_output(hosts, nodeid):
     return hosts.run(nodeid, 'vcsctl check lab | grep guests')
 
 
+def set_cache_none(hosts, nodeid, name):
+    hosts.run(nodeid, f'''sed "s/<driver /&cache='none' /" /etc/libvirt/qemu/{name}.xml >/run/xml &&
+                          virsh define /run/xml''')
+
+
 def guest_restarts_on_its_preferred_host(lab, hosts):
     """It migrates first, which changes how QEMU writes to its disk."""
     hosts.add(1, 'web', options='--prefer 2')
@@ -201,12 +206,11 @@ def unsafe_definitions_are_refused(lab, hosts):
     hosts.must_fail(2, 'vcsctl guest add ../x', 'no slash')
     hosts.run(1, 'virsh start local; virsh destroy local; virsh undefine local')
     hosts.define(1, 'direct')
-    hosts.run(1, '''sed "s/<driver /&cache='none' /" /etc/libvirt/qemu/direct.xml >/run/xml &&
-                    virsh define /run/xml''')
-    hosts.must_fail(1, 'vcsctl guest add direct', 'disk hda bypasses the page cache')
+    set_cache_none(hosts, 1, 'direct')
+    hosts.must_fail(1, 'vcsctl guest add direct', 'node 1 lacks the DLM fix')
     hosts.run(1, '''virsh start direct && sed -i "s/cache='none' //" /run/xml &&
                     virsh define /run/xml''')
-    hosts.must_fail(1, 'vcsctl guest add direct', 'disk hda bypasses the page cache')
+    hosts.must_fail(1, 'vcsctl guest add direct', 'node 1 lacks the DLM fix')
     hosts.run(1, 'virsh destroy direct')
     hosts.add(1, 'twice')
     hosts.must_fail(1, 'vcsctl guest set twice --prefer 9', 'requires a node that runs vcs-guestd')
@@ -351,6 +355,87 @@ def test_uncertain_disks(lab, tally):
 @pytest.mark.lab(software=(libvirt.add_libvirt, add_script))
 def test_drain_asks(lab, tally):
     run_cases(lab, tally, drain_asks_before_it_shuts_a_guest_down)
+
+
+def assert_opened_with_o_direct(hosts, nodeid, name):
+    flags = hosts.run(nodeid, f'''cd /proc/$(cat /run/libvirt/qemu/{name}.pid)
+        for fd in $(ls fd); do
+            [ "$(readlink fd/$fd)" != {SHARED}/{name}.img ] || grep ^flags: fdinfo/$fd
+        done''').split()[1::2]
+    assert flags and all(int(value, 8) & os.O_DIRECT for value in flags), flags
+
+
+def direct_io_guest_migrates_and_fails_over(lab, hosts):
+    """Its host returns with the stock DLM, and tries to mount before the guest has restarted."""
+    hosts.define(1, 'fast')
+    set_cache_none(hosts, 1, 'fast')
+    hosts.run(1, 'vcsctl guest add fast')
+    hosts.wait_state('fast', 'stopped', '^$')
+    hosts.run(1, 'virsh start fast')
+    assert_opened_with_o_direct(hosts, 1, 'fast')
+    hosts.migrate('fast', 1, 3)
+    assert_opened_with_o_direct(hosts, 3, 'fast')
+    hosts.wait_output(2, 'vcsctl status', 'safe; in use')
+
+    # The daemons cannot restart the guest until libvirtd continues.
+    lab.run_on_all('killall -STOP libvirtd', [1, 2])
+    since = lab.cursor()
+    lab.hosts[3].kill()
+    hosts.cluster.wait_fenced(3, since, libvirt.TIMEOUT)
+    lab.hosts[3].patched = ()
+    hosts.filesystems.join(3)
+    assert_mount_is_refused(lab, hosts)
+    lab.run_on_all('killall -CONT libvirtd', [1, 2])
+    assert_opened_with_o_direct(hosts, hosts.wait_count('fast', [1, 2], run=2).host, 'fast')
+
+
+def assert_mount_is_refused(lab, hosts):
+    since = lab.cursor()
+    hosts.must_fail(3, f'(mkdir -p {SHARED}; mount -t gfs2 {hosts.filesystems.device}1 {SHARED})',
+                    'ermission denied|not permitted')
+    lab.wait_for('fs1: cannot mount: guests use direct I/O.*vcs-dlm-dkms', 3, 'kernel', since)
+
+
+def claim_lasts_as_long_as_the_guest_runs(lab, hosts):
+    hosts.stop_guestd(1, 2, signal='KILL')
+    gfs2.reload_dlmd(hosts.cluster[1])
+    assert_mount_is_refused(lab, hosts)
+    hosts.start_guestd(1, 2)
+    assert_mount_is_refused(lab, hosts)
+    lab.poll(lambda: hosts.guests(1).get('fast', {}).get('state') == 'running', libvirt.TIMEOUT,
+             'the guest list to be rebuilt')
+    assert_mount_is_refused(lab, hosts)
+    hosts.run(hosts.guests(1)['fast']['host'], 'virsh destroy fast')
+    hosts.wait_output(3, 'vcsctl status', 'direct I/O   safe\n')
+    hosts.filesystems.mount(3)
+
+
+def direct_io_is_refused_beside_a_stock_dlm(lab, hosts):
+    unsafe = 'node 3 lacks the DLM fix: install vcs-dlm-dkms'
+    host = hosts.guests(1)['fast']['host']
+    hosts.must_fail(host, 'virsh start fast', unsafe)
+    hosts.run(host, '''virsh dumpxml fast | sed "s/cache='none'//" >/run/xml &&
+                       virsh define /run/xml && virsh start fast''')
+    # libvirt calls no hook for a hot-plugged disk, so it can only be reported.
+    hosts.run(host, f'truncate -s 1M {SHARED}/more && '
+                    f'virsh attach-disk fast {SHARED}/more vdb --cache none --config --live')
+    hosts.wait_output(3 - host, 'vcsctl guest list', unsafe)
+    assert 'FAIL  guests    fast: direct I/O is unsafe' in check_output(hosts, 1)
+    hosts.wait_output(3, 'vcsctl status', 'UNSAFE and in use')
+    # After a crash, the guest waits until node 3 has unmounted.
+    run = hosts.wait_count('fast').run
+    crash(hosts, host, 'fast')
+    lab.poll(lambda: hosts.guests(1)['fast']['state'] == 'waiting', libvirt.TIMEOUT, 'fast to wait')
+    hosts.wait_output(3, 'vcsctl status', 'direct I/O   unsafe;')
+    hosts.filesystems.unmount(3)
+    hosts.wait_count('fast', run=run + 1)
+
+
+@pytest.mark.slow
+@pytest.mark.lab(patched=('dlm',))
+def test_direct_io(lab, tally):
+    run_cases(lab, tally, direct_io_guest_migrates_and_fails_over,
+              claim_lasts_as_long_as_the_guest_runs, direct_io_is_refused_beside_a_stock_dlm)
 
 
 class MappedFilesystem(filesystems.Filesystems):

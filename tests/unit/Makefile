@@ -99,11 +99,12 @@ $(sanitized): $(unit)/sanitized/%.o: $(here)/%.c | $(exported)
 	@mkdir -p $(@D)
 	$(call run,CC,$(compile))
 
+$(unit)/guestd/claim_test: mocked += direct_io_query
 $(unit)/guestd/job_test: mocked += virConnectOpen virDomainGetState virDomainGetXMLDesc \
 	virDomainMigrateToURI3 virGetLastErrorCode shared_mounts_find fsync fopen glob \
 	dlmd_socket_open store_read_file
 $(unit)/guestd/hook_test: mocked += clock_gettime usleep epoll_wait shared_mounts_find \
-	guestd_request
+	guestd_hook_request
 $(unit)/guestd/watch_test: mocked += clock_gettime inotify_add_watch virConnectOpen \
 	virConnectSetKeepAlive virEventAddHandle virEventAddTimeout virEventRunDefaultImpl
 

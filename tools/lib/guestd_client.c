@@ -7,6 +7,8 @@
 #include <unistd.h>
 #include "guestd_client.h"
 
+#define REPLY_TIMEOUT_S	60	/* must exceed the daemon's own request timeout of 30 s */
+
 const struct sockaddr_un guestd_address = { AF_UNIX, "/run/vcs-guestd.socket" };
 
 /* Read callback for jansson, used because json_loadfd() would read one byte at a time. */
@@ -15,12 +17,10 @@ static size_t read_reply(void *buffer, size_t size, void *fd)
 	return read(*(int *)fd, buffer, size);
 }
 
-static json_t *request_with_timeout(const char *command, const char *guest, unsigned int prefer,
-				    unsigned int timeout_s)
+/* Sends and frees @request. */
+static json_t *request_with_timeout(json_t *request, unsigned int timeout_s)
 {
 	const struct timeval limit = { .tv_sec = timeout_s };
-	json_t *request = json_pack("{s:s, s:s, s:I}", "command", command, "guest", guest,
-				    "prefer", (json_int_t)prefer);
 	int fd = socket(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC, 0), error;
 	char *text = json_dumps(request, JSON_COMPACT);
 	json_t *reply = NULL;
@@ -44,13 +44,19 @@ static json_t *request_with_timeout(const char *command, const char *guest, unsi
 
 json_t *guestd_request(const char *command, const char *guest, unsigned int prefer)
 {
-	/* The reply timeout must exceed the daemon's own request timeout of 30 s. */
-	return request_with_timeout(command, guest, prefer, 60);
+	return request_with_timeout(json_pack("{s:s, s:s, s:I}", "command", command, "guest", guest,
+					      "prefer", (json_int_t)prefer), REPLY_TIMEOUT_S);
+}
+
+json_t *guestd_hook_request(const char *command, const char *guest, bool direct_io)
+{
+	return request_with_timeout(json_pack("{s:s, s:s, s:b}", "command", command, "guest", guest,
+					      "direct_io", direct_io), REPLY_TIMEOUT_S);
 }
 
 json_t *guestd_list(unsigned int timeout_s)
 {
-	return request_with_timeout("list", "", 0, timeout_s);
+	return request_with_timeout(json_pack("{s:s}", "command", "list"), timeout_s);
 }
 
 char *guestd_expand_nodes(const char *text, void (*print)(FILE *out, uint32_t nodeid, void *arg),
@@ -74,4 +80,15 @@ char *guestd_expand_nodes(const char *text, void (*print)(FILE *out, uint32_t no
 	}
 	fclose(out);
 	return expanded;
+}
+
+static void print_node_id(FILE *out, uint32_t nodeid, void *arg)
+{
+	(void)arg;
+	fprintf(out, "node %u", nodeid);
+}
+
+char *guestd_expand_node_ids(const char *text)
+{
+	return guestd_expand_nodes(text, print_node_id, NULL);
 }

@@ -72,7 +72,7 @@ char *xml_query(const char *text, const char *xpath)
 #define SOURCE_PATH	"@file | self::*[parent::filesystem]/@dir"
 #define SOURCE_NAME	"@dev | @dir | @volume | @name | @type"
 #define DIRECT_DISK	"/domain/devices/disk[driver[@cache = 'none' or @cache = 'directsync']]" \
-			"/target/@dev"
+			"[@type = 'file' or .//source/@file]"
 #define HOST_TPM	"/domain/devices/tpm/backend[@type != 'emulator']/@type"
 #define UNLOCKED	"/domain[" WRITABLE_DISKS " and not(" WRITABLE_DISKS "[not(shareable)])]"
 #define CHAIN		"source | .//backingStore[not(ancestor::mirror)]/source"
@@ -114,24 +114,19 @@ static bool check_sources(const struct shared_mounts *shared, xmlDoc *doc, const
 	return i ? all_shared : set_error(error, "the guest has no disk: add a disk image on GFS2");
 }
 
-/* Rejects O_DIRECT disks (see gfs2.rst), host TPMs, and guests with only shareable disks. */
+/* Rejects host TPMs, and guests with only shareable disks. */
 static bool check_devices(xmlDoc *doc, char *error)
 {
-	char *direct = xml_string(doc, DIRECT_DISK), *tpm = xml_string(doc, HOST_TPM);
-	bool unlocked = xml_node(doc, UNLOCKED, 0), safe = !direct && !tpm && !unlocked;
+	char *tpm = xml_string(doc, HOST_TPM);
+	bool unlocked = xml_node(doc, UNLOCKED, 0), safe = !tpm && !unlocked;
 
-	if (direct)
-		set_error(error,
-			  "disk %s bypasses the page cache, so GFS2 may return stale data or panic when another host fails: set cache='writeback', remove io='native', and restart the guest",
-			  direct);
-	else if (tpm)
+	if (tpm)
 		set_error(error,
 			  "the state of a %s TPM cannot move to another host: use type='emulator'",
 			  tpm);
 	else if (unlocked)
 		set_error(error,
 			  "QEMU locks none of the guest's disks, so the guest could run twice: remove <shareable/> from one disk");
-	free(direct);
 	free(tpm);
 	return safe;
 }
@@ -144,6 +139,15 @@ bool disks_check(const struct shared_mounts *shared, const char *xml, const char
 
 	xmlFreeDoc(doc);
 	return safe;
+}
+
+bool disks_use_direct_io(const char *xml)
+{
+	xmlDoc *doc = xml_parse(xml);
+	bool direct = !doc || xml_node(doc, DIRECT_DISK, 0);
+
+	xmlFreeDoc(doc);
+	return direct;
 }
 
 bool disks_are_lost(const struct shared_mounts *shared, const char *xml)

@@ -238,6 +238,7 @@ static void apply_host_report(struct guest_list *list, struct guest *guest,
 		break;
 	case GMSG_UPDATE:
 		guest->memory_mib = msg->guest.memory_mib;
+		guest->direct_io = !!msg->guest.direct_io;
 		/* The guest file is current again, so retry the hosts on which the start failed. */
 		if (guest->unsaved && !msg->guest.unsaved)
 			guest->failed_on = 0;
@@ -288,9 +289,12 @@ bool guest_list_apply(struct guest_list *list, uint32_t nodeid, const struct gue
 		guest->removed = true;
 		return true;
 	case GMSG_START:
-		return apply_start(guest, nodeid, msg->time);
 	case GMSG_CLAIM:
-		return apply_claim(guest, nodeid, bit, msg->time);
+		if (msg->kind == GMSG_START ? !apply_start(guest, nodeid, msg->time) :
+					      !apply_claim(guest, nodeid, bit, msg->time))
+			return false;
+		guest->direct_io |= !!msg->guest.direct_io;
+		return true;
 	}
 	if (msg->guest.seq != guest->seq)
 		return false;
@@ -394,6 +398,15 @@ static bool guest_has_no_qemu(const struct guest *guest)
 {
 	return !guest->unchecked && !guest->peer &&
 	       guest->state <= GUEST_STOPPED && guest->state != GUEST_INCOMING;
+}
+
+enum direct_io_need guest_direct_io_need(const struct guest *guest)
+{
+	if (!guest->direct_io)
+		return DIRECT_IO_UNUSED;
+	if (!guest_has_no_qemu(guest))
+		return DIRECT_IO_IN_USE;
+	return guest_should_run(guest) ? DIRECT_IO_WANTED : DIRECT_IO_UNUSED;
 }
 
 /* Returns the reason to record if the guest leaves its current host. */

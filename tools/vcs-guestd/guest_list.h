@@ -74,6 +74,7 @@ struct guest {
 	uint8_t want_running;
 	uint8_t reserved;		/* the guest's memory is reserved on @host */
 	uint8_t interrupted;		/* @last_host failed in state GUEST_RUNNING */
+	uint8_t direct_io;		/* a disk uses O_DIRECT, now or when the guest starts */
 	uint8_t removed;		/* removal requested; @host must erase the guest file */
 };
 
@@ -128,7 +129,7 @@ enum guest_msg_kind {
 	GMSG_RELEASE,	/* the sender is not the guest's host and does not run the guest */
 	GMSG_DEFINED,
 	GMSG_RUNNING,
-	GMSG_UPDATE,	/* updates guest.memory_mib, guest.error and guest.unsaved */
+	GMSG_UPDATE,	/* updates guest.memory_mib, .error, .unsaved and .direct_io */
 	GMSG_STOPPING,
 	GMSG_EXITED,	/* @number is an enum domain_state */
 	GMSG_FAILED,
@@ -137,7 +138,7 @@ enum guest_msg_kind {
 };
 
 /* Detects a protocol or byte order mismatch. Change it whenever the protocol changes. */
-#define GMSG_MAGIC	0x76677537
+#define GMSG_MAGIC	0x76677538
 
 struct guest_msg {
 	uint32_t magic;
@@ -162,6 +163,15 @@ struct host *host_lookup(const struct guest_list *list, uint32_t nodeid);
 uint64_t host_bit(const struct guest_list *list, uint32_t nodeid);
 
 bool guest_should_run(const struct guest *guest);
+
+/* In ascending order of urgency. */
+enum direct_io_need {
+	DIRECT_IO_UNUSED,
+	DIRECT_IO_WANTED,	/* a guest needs direct I/O to start */
+	DIRECT_IO_IN_USE,	/* a guest with direct I/O may be running */
+};
+
+enum direct_io_need guest_direct_io_need(const struct guest *guest);
 /* Return true if GMSG_START or GMSG_CLAIM, respectively, would be accepted from @nodeid. */
 bool guest_may_start(const struct guest *guest, uint32_t nodeid);
 bool node_may_claim_guest(const struct guest *guest, uint32_t nodeid);

@@ -6,11 +6,14 @@
 #include <netinet/in.h>
 #include "storage.h"
 
+#define RESTART_TIMEOUT_MS	30000	/* time allowed for restarting the daemon and libvirtd */
+
 struct job_context {
 	struct job job;
 	const char *cluster;
 	const char *scheme;		/* libvirt URI scheme for reaching other hosts */
 	char address[INET6_ADDRSTRLEN + 2];	/* address of job.target, in URI syntax */
+	char direct_io_error[TEXT_SIZE];	/* JOB_ADD: why direct I/O is unsafe, or empty */
 	int client;			/* socket of the client that requested the job */
 };
 
@@ -53,6 +56,19 @@ bool events_start(void);
 /* Starts monitoring the firmware files of the guest in @slot. May be called from any thread. */
 void events_watch_firmware(const struct shared_mounts *shared, uint32_t slot, const char *name,
 			   const char *xml);
+
+/* claim.c: the claim on direct I/O. Only the main thread uses it. */
+
+/* Takes over the claim of the previous daemon, if any. Returns false after logging an error. */
+bool claim_take_over(const char *cluster);
+/* Acquires or releases the claim, and sets @node->direct_io_error and .self.direct_io_granted. */
+void claim_update(struct node *node, const char *cluster);
+/* Returns a descriptor that is readable when claim_update() must be called, or -1. */
+int claim_fd(void);
+/* Returns true if every node that uses the DLM has the fix. This can change at any time. */
+bool claim_is_possible(const char *cluster, char *error);
+/* Returns false if the caller must retry. */
+bool claim_release(void);
 
 /* server.c: the control socket. A client is identified by its file descriptor. */
 

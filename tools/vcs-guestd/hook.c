@@ -8,6 +8,7 @@
 #include "lib/clock.h"
 #include "lib/guestd_client.h"
 #include "lib/json.h"
+#include "domain_xml.h"
 #include "guestd.h"
 
 #define TIMEOUT_MS	10000	/* retry period; long enough for the daemon to restart */
@@ -30,48 +31,41 @@ static bool guest_file_exists(const char *name)
 
 static int hook_reject(const char *text)
 {
-	fprintf(stderr, "vcs-guestd: %s\n", text);
+	char *expanded = guestd_expand_node_ids(text);
+
+	fprintf(stderr, "vcs-guestd: %s\n", expanded ?: text);
+	free(expanded);
 	return 1;
 }
 
-/* Runs the pre-boot checks on the definition that libvirt passes on standard input. */
-static bool run_preboot_checks(const char *name, char *error)
+static bool run_preboot_checks(const char *name, const char *xml, char *error)
 {
 	struct shared_mounts shared;
-	char *xml = NULL;
-	size_t size = 0;
 	bool safe;
 
 	shared_mounts_find(&shared, "*");
-	safe = images_check_boot(&shared, name, getdelim(&xml, &size, '\0', stdin) > 0 ? xml : "",
-				 error);
+	safe = images_check_boot(&shared, name, xml, error);
 	shared_mounts_free(&shared);
-	free(xml);
 	return safe;
 }
 
-int hook_run(const char *name, const char *operation)
+/* Asks the daemon for permission to run the domain @xml. Returns the hook's exit status. */
+static int hook_ask_daemon(const char *command, const char *name, const char *xml)
 {
-	const char *command = !strcmp(operation, "prepare") ? "start" :
-			      !strcmp(operation, "migrate") ? "expect" : NULL;
+	bool direct_io = disks_use_direct_io(xml);
 	uint64_t end_ms = now_ms() + TIMEOUT_MS;
 	char error[TEXT_SIZE];
 	json_t *reply;
 
-	/* Always allow other operations, because a hook failure can make libvirt kill a guest. */
-	if (!command || !guest_name_is_valid(name))
-		return 0;
-	if (!strcmp(name, HOOK_PROBE))
-		return hook_reject(HOOK_PROBE_TOKEN);
 	for (;; usleep(RETRY_US)) {
-		reply = guestd_request(command, name, 0);
+		reply = guestd_hook_request(command, name, direct_io);
 		/* The daemon sets "needs_check" for a boot, but not for an incoming migration. */
 		if (vcs_json_true(reply, "needs_check")) {
 			json_decref(reply);
-			if (!run_preboot_checks(name, error))
+			if (!run_preboot_checks(name, xml, error))
 				return hook_reject(error);
 			command = "start-checked";
-			reply = guestd_request(command, name, 0);
+			reply = guestd_hook_request(command, name, direct_io);
 		}
 		if (reply && !vcs_json_true(reply, "unknown"))
 			break;
@@ -83,4 +77,23 @@ int hook_run(const char *name, const char *operation)
 		json_decref(reply);
 	}
 	return *vcs_json_str(reply, "error") ? hook_reject(vcs_json_str(reply, "error")) : 0;
+}
+
+int hook_run(const char *name, const char *operation)
+{
+	const char *command = !strcmp(operation, "prepare") ? "start" :
+			      !strcmp(operation, "migrate") ? "expect" : NULL;
+	char *xml = NULL;
+	size_t size = 0;
+	int status;
+
+	/* Always allow other operations, because a hook failure can make libvirt kill a guest. */
+	if (!command || !guest_name_is_valid(name))
+		return 0;
+	if (!strcmp(name, HOOK_PROBE))
+		return hook_reject(HOOK_PROBE_TOKEN);
+	/* libvirt passes the definition on standard input. */
+	status = hook_ask_daemon(command, name, getdelim(&xml, &size, '\0', stdin) > 0 ? xml : "");
+	free(xml);
+	return status;
 }

@@ -83,31 +83,33 @@ static uint32_t domain_memory_mib(virDomainPtr domain)
 	return howmany(virDomainGetMaxMemory(domain), 1024);
 }
 
-static bool has_lost_disks(struct worker *w)
+static bool has_lost_disks(struct worker *w, const char *xml)
 {
-	char ignored[TEXT_SIZE], *xml;
-	bool lost;
+	char ignored[TEXT_SIZE];
 
-	if (!w->job->storage_failed || shared_mounts_probe(&w->shared, ignored))
-		return false;
-	xml = virDomainGetXMLDesc(w->domain, 0);
-	lost = xml && disks_are_lost(&w->shared, xml);
-	free(xml);
-	return lost;
+	return w->job->storage_failed && !shared_mounts_probe(&w->shared, ignored) &&
+	       disks_are_lost(&w->shared, xml);
 }
 
 static bool job_query(struct worker *w)
 {
 	int state, reason;
+	char *xml;
 
 	w->job->info.state = DOMAIN_ABSENT;
 	if (!w->domain)
 		return true;
-	if (virDomainGetState(w->domain, &state, &reason, 0))
+	xml = virDomainGetState(w->domain, &state, &reason, 0) ? NULL :
+	      virDomainGetXMLDesc(w->domain, 0);
+	if (!xml)
 		return virGetLastErrorCode() == VIR_ERR_NO_DOMAIN || set_virt_error(w->error);
 	w->job->info = (struct domain_info){
-		to_domain_state(state, reason), domain_memory_mib(w->domain), has_lost_disks(w)
+		.state = to_domain_state(state, reason),
+		.memory_mib = domain_memory_mib(w->domain),
+		.direct_io = disks_use_direct_io(xml),
+		.disks_lost = has_lost_disks(w, xml),
 	};
+	free(xml);
 	return true;
 }
 
@@ -177,6 +179,16 @@ static bool check_definitions(struct worker *w, const struct definitions *xml, c
 	       disks_check(&w->shared, next, root, w->error) &&
 	       firmware_check(&w->shared, xml->live, w->error) &&
 	       firmware_check(&w->shared, next, w->error);
+}
+
+/* Refuses to add a guest that needs direct I/O while that is unsafe. */
+static bool check_direct_io(struct worker *w, const struct definitions *xml)
+{
+	const char *error = w->ctx->direct_io_error;
+
+	if (*error && (disks_use_direct_io(xml->live) || disks_use_direct_io(xml->persistent)))
+		return set_error(w->error, "%s", error);
+	return true;
 }
 
 /* Puts the live disk images in the persistent XML, so that a restart does not undo a snapshot. */
@@ -255,7 +267,8 @@ static void save_definitions(struct worker *w, const struct definitions *xml)
 		events_watch_firmware(&w->shared, w->job->slot, w->guest->name, xml->live);
 		write_guest_files(w, xml, next, root);
 		update_persistent_disks(w, xml);
-	} else if (is_safe && images_are_exclusive(&w->shared, w->guest->name, next, w->error) &&
+	} else if (is_safe && check_direct_io(w, xml) &&
+		   images_are_exclusive(&w->shared, w->guest->name, next, w->error) &&
 		   update_persistent_disks(w, xml)) {
 		write_guest_files(w, xml, next, root);
 	}

@@ -21,11 +21,9 @@
 #include "lib/daemon.h"
 #include "guestd.h"
 
-#define RESTART_TIMEOUT_MS	30000	/* time allowed for restarting the daemon and libvirtd */
-
 enum { EXIT_USAGE = 2, EXIT_RESTART };
 
-enum { FD_SIGNALS, FD_GROUP, FD_EVENTS, FD_CLIENTS, FD_COUNT };
+enum { FD_SIGNALS, FD_GROUP, FD_EVENTS, FD_CLIENTS, FD_CLAIM, FD_COUNT };
 
 static struct node node;
 static struct vcs_group *group;
@@ -217,7 +215,7 @@ static bool try_finish_drain(void)
 	char text[sizeof(last_status)];
 
 	if (!guest)
-		return !vcs_group_leave(group);
+		return claim_release() && !vcs_group_leave(group);
 	snprintf(text, sizeof(text), "draining: waiting for %s",
 		 node.is_stopped ? "a recovery: see vcsctl listener list" :
 		 *guest		 ? guest :
@@ -232,6 +230,7 @@ static int main_loop(struct pollfd *fds)
 	int wait_ms = 0;
 
 	while (!node.self.draining || !try_finish_drain()) {
+		fds[FD_CLAIM].fd = claim_fd();
 		poll(fds, FD_COUNT, wait_ms);
 		if (fds[FD_SIGNALS].revents)
 			handle_signals(fds[FD_SIGNALS].fd);
@@ -241,6 +240,7 @@ static int main_loop(struct pollfd *fds)
 			handle_events(fds[FD_EVENTS].fd);
 		if (fds[FD_CLIENTS].revents)
 			server_dispatch(&node, &job_template);
+		claim_update(&node, job_template.cluster);
 		wait_ms = node_run(&node, now_ms(), time(NULL));
 		report_recovery_done();
 		notify_watchdog(now_ms());
@@ -268,7 +268,7 @@ static int run_daemon(bool foreground)
 		log_text(LOG_ERR, "cannot start monitoring libvirt events: %m");
 		return 1;
 	}
-	if (!join_group())
+	if (!join_group() || !claim_take_over(job_template.cluster))
 		return 1;
 	fds[FD_GROUP].fd = vcs_group_fd(group);
 	for (i = 0; i < FD_COUNT; i++)

@@ -60,6 +60,8 @@ static bool node_queue_job(struct node *node, const struct job *job)
 
 #define REQUEST_TIMEOUT_MS	30000
 #define INCOMING_MS		10000
+/* Direct I/O looks unsafe for a moment during a reload of vcs-dlmd, or a mount that is refused. */
+#define DIRECT_IO_WAIT_MS	3000
 
 static void request_reply(struct node *node, struct request *req, enum reply_code code,
 			  const char *text)
@@ -96,7 +98,7 @@ enum reply_code node_expect_migration(struct node *node, const char *name)
 }
 
 void request_submit(struct node *node, int id, enum guest_msg_kind kind, const char *name,
-		    uint32_t prefer)
+		    uint32_t prefer, bool direct_io)
 {
 	const struct guest *guest = guest_lookup(&node->list, name);
 	struct request *req = node->requests;
@@ -120,10 +122,11 @@ void request_submit(struct node *node, int id, enum guest_msg_kind kind, const c
 		return;
 	}
 	*req = (struct request){
-		.id = id, .end_ms = node->now_ms + REQUEST_TIMEOUT_MS,
+		.id = id, .start_ms = node->now_ms,
 		.msg = { .kind = kind, .guest = *guest },
 	};
 	req->msg.guest.prefer = prefer;
+	req->msg.guest.direct_io = direct_io;
 }
 
 static bool msg_would_be_accepted(const struct guest *guest, uint32_t nodeid,
@@ -134,13 +137,19 @@ static bool msg_would_be_accepted(const struct guest *guest, uint32_t nodeid,
 	return kind != GMSG_CLAIM || node_may_claim_guest(guest, nodeid);
 }
 
+static void request_wait_for_direct_io(struct node *node, struct request *req)
+{
+	if (*node->direct_io_error && node->now_ms - req->start_ms >= DIRECT_IO_WAIT_MS)
+		request_reply(node, req, REPLY_ERROR, node->direct_io_error);
+}
+
 static void request_process(struct node *node, struct request *req)
 {
 	const struct guest *guest = guest_lookup(&node->list, req->msg.guest.name);
 	enum guest_msg_kind kind = req->msg.kind;
 	uint32_t nodeid = node->self.nodeid;
 
-	if (node->now_ms >= req->end_ms)
+	if (node->now_ms - req->start_ms >= REQUEST_TIMEOUT_MS)
 		request_fail(node, req, "the request timed out after %d s: see \"vcsctl %s\"",
 			     REQUEST_TIMEOUT_MS / 1000, req->tag ? "listeners" : "guest");
 	else if (req->tag)
@@ -158,6 +167,8 @@ static void request_process(struct node *node, struct request *req)
 	else if (kind == GMSG_CLAIM && guest->state == GUEST_STOPPING)
 		request_fail(node, req, "%s is being shut down by a drain, and cannot migrate",
 			     guest->name);
+	else if (req->msg.guest.direct_io && !node->self.direct_io_granted) /* safety.rst, D5 */
+		request_wait_for_direct_io(node, req);
 	else if (msg_would_be_accepted(guest, nodeid, kind) && node_broadcast(node, &req->msg))
 		req->tag = req->msg.tag;
 }
@@ -494,6 +505,7 @@ static void execute_step(struct node *node, const struct guest *guest, struct st
 	if (step.msg) {
 		msg.guest.memory_mib = local->status.info.memory_mib ?: guest->memory_mib;
 		msg.guest.unsaved = local->status.unsaved;
+		msg.guest.direct_io = guest_uses_direct_io(guest, &local->status);
 		strcpy(msg.guest.error, local->status.error);
 		if (node_broadcast(node, &msg))
 			local->tag = msg.tag;
@@ -569,6 +581,34 @@ int node_run(struct node *node, uint64_t now_ms, uint64_t time)
 			process_guest(node, guest);
 	}
 	return node->send_blocked ? BLOCKED_MS : TICK_MS;
+}
+
+/* Direct I/O */
+
+enum direct_io_need node_direct_io_need(const struct node *node)
+{
+	enum direct_io_need need = DIRECT_IO_UNUSED;
+	const struct guest *guest;
+	const struct request *req;
+
+	for (req = node->requests; req < node->requests + REQUESTS_MAX; req++)
+		if (req->id && req->msg.guest.direct_io)
+			need = DIRECT_IO_WANTED;
+	for_each_guest(guest, &node->list)
+		if (guest_direct_io_need(guest) > need)
+			need = guest_direct_io_need(guest);
+	return need;
+}
+
+bool node_knows_running_guests(const struct node *node)
+{
+	uint64_t bit = host_bit(&node->list, node->self.nodeid);
+	const struct guest *guest;
+
+	for_each_guest(guest, &node->list)
+		if (guest->unchecked & bit)
+			return false;
+	return node->knows_all_guests && node->tag == node->delivered_tag;
 }
 
 /* Draining */

@@ -51,7 +51,7 @@ struct local_guest {
 struct request {
 	int id;			/* client ID for node_ops.reply(); 0 if the slot is free */
 	uint64_t tag;
-	uint64_t end_ms;
+	uint64_t start_ms;
 	struct guest_msg msg;
 };
 
@@ -92,6 +92,7 @@ struct node {
 	struct recovery recovery;
 
 	char libvirt[TEXT_SIZE];	/* why libvirt is unusable, or empty */
+	char direct_io_error[TEXT_SIZE];	/* why a needed claim is not granted, or empty */
 	char scan_error[TEXT_SIZE];	/* why the last scan failed, or empty */
 	struct host_scan scan;		/* last scan result; .files are yet to be broadcast */
 	uint32_t scan_removals;
@@ -135,11 +136,19 @@ void node_drain(struct node *node, bool forced);
  */
 const char *node_drain_waits_for(const struct node *node);
 
+/* Returns the most urgent need among the guests of all hosts and the local start requests. */
+enum direct_io_need node_direct_io_need(const struct node *node);
+/* Returns false while the guest list may lack a guest that runs here, as after a restart. */
+bool node_knows_running_guests(const struct node *node);
+
 struct local_guest *node_local_guest(struct node *node, const struct guest *guest);
 
-/* Submits a GMSG_START, _REMOVE or _PREFER request. @id (nonzero) identifies the reply. */
+/*
+ * Submits a GMSG_START, _REMOVE or _PREFER request. @id (nonzero) identifies the reply. @direct_io
+ * is true if the QEMU that is about to start will use O_DIRECT.
+ */
 void request_submit(struct node *node, int id, enum guest_msg_kind kind, const char *name,
-		    uint32_t prefer);
+		    uint32_t prefer, bool direct_io);
 /* Treats the next start of guest @name as an incoming migration. Fails for a stopped guest. */
 enum reply_code node_expect_migration(struct node *node, const char *name);
 

@@ -96,7 +96,8 @@ static struct step reconcile_stopped_guest(const struct guest *guest,
 		return SEND_EXITED(DOMAIN_ABSENT);
 	if (job_has_failed(status, JOB_START))
 		return SEND(GMSG_FAILED);
-	if (guest->reserved && guest_may_start(guest, self->nodeid) && !self->draining)
+	if (guest->reserved && guest_may_start(guest, self->nodeid) && !self->draining &&
+	    (!guest->direct_io || self->direct_io_granted))
 		return job_step_if_pending(status, JOB_START);
 	return job_step_if_pending(status, JOB_SAVE);
 }
@@ -182,6 +183,15 @@ static struct step reconcile_local_guest(const struct guest_list *list, const st
 	return reconcile_running_guest(list, guest, status, self);
 }
 
+/* Only the authoritative definition clears the flag, and only while no other QEMU can exist. */
+bool guest_uses_direct_io(const struct guest *guest, const struct local_status *status)
+{
+	if (guest->state < GUEST_STOPPED || guest->peer || status->info.state == DOMAIN_ABSENT ||
+	    status->info.state == DOMAIN_TRANSITION)
+		return guest->direct_io || status->info.direct_io;
+	return status->info.direct_io;
+}
+
 static bool needs_update_msg(const struct guest *guest, const struct local_status *status)
 {
 	if (status->info.memory_mib && status->info.memory_mib != guest->memory_mib)
@@ -204,6 +214,8 @@ struct step reconcile_guest(const struct guest_list *list, const struct guest *g
 					      guest->unchecked & host_bit(list, self->nodeid));
 	/* Report a change of guest.unsaved first, so that no host uses a stale guest file. */
 	if (status->unsaved != guest->unsaved)
+		return SEND(GMSG_UPDATE);
+	if (guest_uses_direct_io(guest, status) != guest->direct_io)
 		return SEND(GMSG_UPDATE);
 	step = reconcile_local_guest(list, guest, status, self);
 	return !step.job && !step.msg && needs_update_msg(guest, status) ? SEND(GMSG_UPDATE) : step;

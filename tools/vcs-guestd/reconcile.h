@@ -30,6 +30,7 @@ enum job_kind {
 struct domain_info {
 	enum domain_state state;
 	uint32_t memory_mib;
+	bool direct_io;		/* a disk uses O_DIRECT */
 	bool disks_lost;	/* a disk is on a filesystem that has failed here */
 };
 
@@ -51,6 +52,7 @@ struct self {
 	bool draining;
 	bool forced;		/* the drain may shut down any guest that cannot migrate */
 	bool migrating;		/* the drain is waiting for a migration to finish */
+	bool direct_io_granted;	/* guests may start with direct I/O; see claim.c */
 };
 
 /* A job to run or a message to send. @job and @msg are both 0 if there is nothing to do. */
@@ -62,6 +64,8 @@ struct step {
 
 struct step reconcile_guest(const struct guest_list *list, const struct guest *guest,
 			    const struct local_status *status, const struct self *self);
+/* Returns the value of guest.direct_io that this host reports. */
+bool guest_uses_direct_io(const struct guest *guest, const struct local_status *status);
 /* Returns true if @guest cannot migrate and the drain lacks permission to shut the guest down. */
 bool drain_is_blocked(const struct guest_list *list, const struct guest *guest,
 		      const struct local_status *status, const struct self *self);

@@ -108,19 +108,27 @@ static json_t *sanitized_json(const char *text)
 	return json_string(copy);
 }
 
-static json_t *guest_json(const struct guest_list *list, const struct guest *guest)
+static json_t *guest_json(const struct guest_list *list, const struct guest *guest,
+			  const char *direct_io_error)
 {
+	enum direct_io_need denied =
+		*direct_io_error ? guest_direct_io_need(guest) : DIRECT_IO_UNUSED;
+	const char *state = denied == DIRECT_IO_WANTED ? "waiting" : guest_state_name(guest);
 	char reason[TEXT_SIZE], message[TEXT_SIZE];
 
 	format_move_reason(guest, reason);
-	format_guest_message(list, guest, message);
+	if (denied)
+		strcpy(message, direct_io_error);
+	else
+		format_guest_message(list, guest, message);
 	return json_pack("{s:o, s:s, s:s, s:I, s:I, s:I, s:s, s:s, s:b, s:I, s:I}",
 			 "guest", sanitized_json(guest->name),
 			 "target_state", guest->want_running ? "running" : "stopped",
-			 "state", guest_state_name(guest), "host", (json_int_t)guest->host,
+			 "state", state, "host", (json_int_t)guest->host,
 			 "migration_host", (json_int_t)guest->peer,
 			 "since", (json_int_t)guest->since,
-			 "placement_reason", reason, "message", message, "has_error", *guest->error,
+			 "placement_reason", reason, "message", message,
+			 "has_error", denied || *guest->error,
 			 "prefer", (json_int_t)guest->prefer,
 			 "memory_mib", (json_int_t)guest->memory_mib);
 }
@@ -130,7 +138,7 @@ static int compare_guest_names(const void *a, const void *b)
 	return strcmp((*(struct guest **)a)->name, (*(struct guest **)b)->name);
 }
 
-static json_t *guests_json(const struct guest_list *list)
+static json_t *guests_json(const struct guest_list *list, const char *direct_io_error)
 {
 	const struct guest *guest, *sorted[GUESTS_MAX];
 	json_t *guests = json_array();
@@ -140,7 +148,7 @@ static json_t *guests_json(const struct guest_list *list)
 		sorted[nr++] = guest;
 	qsort(sorted, nr, sizeof(*sorted), compare_guest_names);
 	for (i = 0; i < nr; i++)
-		json_array_append_new(guests, guest_json(list, sorted[i]));
+		json_array_append_new(guests, guest_json(list, sorted[i], direct_io_error));
 	return guests;
 }
 
@@ -166,15 +174,10 @@ static json_t *hosts_json(const struct guest_list *list)
 	return hosts;
 }
 
-static json_t *guest_list_json(const struct guest_list *list)
+static json_t *guest_list_json(const struct guest_list *list, const char *direct_io_error)
 {
-	return json_pack("{s:o, s:o}", "guests", guests_json(list), "hosts", hosts_json(list));
-}
-
-static void print_node_id(FILE *out, uint32_t nodeid, void *arg)
-{
-	(void)arg;
-	fprintf(out, "node %u", nodeid);
+	return json_pack("{s:o, s:o}", "guests", guests_json(list, direct_io_error),
+			 "hosts", hosts_json(list));
 }
 
 void log_guest_change(struct node *node, const struct guest *before, const struct guest *guest)
@@ -192,7 +195,7 @@ void log_guest_change(struct node *node, const struct guest *before, const struc
 	format_move_reason(guest, reason);
 	format_guest_message(&node->list, guest, message);
 	snprintf(text, sizeof(text), "(%s)%s%s", reason, *message ? ": " : "", message);
-	details = guestd_expand_nodes(text, print_node_id, NULL);
+	details = guestd_expand_node_ids(text);
 	if (guest->host)
 		log_text(LOG_NOTICE, "%s: %s on node %u %s", guest->name, guest_state_name(guest),
 			 guest->host, details ?: text);
@@ -283,7 +286,7 @@ static json_t *drain_blocked_guests_json(const struct node *node)
 static void reply_with_guest_list(const struct node *node, const struct job_context *ctx)
 {
 	static const struct guest_list empty;
-	json_t *all = guest_list_json(node->has_list ? &node->list : &empty);
+	json_t *all = guest_list_json(node->has_list ? &node->list : &empty, node->direct_io_error);
 
 	json_object_set_new(all, "cluster", json_string(ctx->cluster));
 	json_object_set_new(all, "local_node", json_integer(node->self.nodeid));
@@ -307,6 +310,8 @@ static void handle_add(struct node *node, struct job_context ctx, const char *na
 		.kind = JOB_ADD, .guest = { .host = node->self.nodeid, .prefer = prefer },
 	};
 	strcpy(ctx.job.guest.name, name);
+	if (!node->self.direct_io_granted)
+		claim_is_possible(ctx.cluster, ctx.direct_io_error);
 	if (!node->has_list || node->self.draining)
 		send_error(ctx.client,
 			   "this host is not accepting guests: see \"vcsctl guest list\"");
@@ -388,13 +393,14 @@ static void handle_request(struct node *node, struct job_context ctx, const json
 	} else if (!strcmp(command, "add")) {
 		handle_add(node, ctx, name, prefer);
 	} else if (!strcmp(command, "remove")) {
-		request_submit(node, client, GMSG_REMOVE, name, 0);
+		request_submit(node, client, GMSG_REMOVE, name, 0, false);
 	} else if (!strcmp(command, "prefer")) {
-		request_submit(node, client, GMSG_PREFER, name, prefer);
+		request_submit(node, client, GMSG_PREFER, name, prefer, false);
 	} else if (!strcmp(command, "start") && start_is_cold_boot(node, guest)) {
 		send_reply(client, json_pack("{s:b}", "needs_check", true));
 	} else if (!strcmp(command, "start") || !strcmp(command, "start-checked")) {
-		request_submit(node, client, GMSG_START, name, 0);
+		request_submit(node, client, GMSG_START, name, 0,
+			       vcs_json_true(request, "direct_io"));
 	} else if (!strcmp(command, "check-migration")) {
 		if (guest)
 			handle_check_migration(node, ctx, guest);

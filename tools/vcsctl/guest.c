@@ -19,6 +19,7 @@
 static int guest_request(const char *verb, const char *name, uint32_t prefer, json_t **reply)
 {
 	json_t *response = guestd_request(verb, name, prefer);
+	char *error = response ? guestd_expand_node_ids(vcs_json_str(response, "error")) : NULL;
 	int ret = VCSCTL_OK;
 
 	if (!response && errno == EACCES)
@@ -32,8 +33,8 @@ static int guest_request(const char *verb, const char *name, uint32_t prefer, js
 	else if (*vcs_json_str(response, "error"))
 		ret = vcsctl_fail(vcs_json_true(response, "unknown") ? VCSCTL_UNKNOWN :
 								       VCSCTL_ERROR,
-				  "%s%s%s", name, *name ? ": " : "",
-				  vcs_json_str(response, "error"));
+				  "%s%s%s", name, *name ? ": " : "", error ?: "out of memory");
+	free(error);
 	if (reply)
 		*reply = response;
 	else

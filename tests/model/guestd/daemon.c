@@ -94,7 +94,7 @@ void daemon_wake(struct sim_host *m)
 void daemon_request(struct sim_host *m, int id, enum guest_msg_kind kind, struct vm *vm,
 		    uint32_t prefer)
 {
-	request_submit(m->node, id, kind, vm->name, prefer);
+	request_submit(m->node, id, kind, vm->name, prefer, false);
 	daemon_wake(m);
 }
 
@@ -256,6 +256,24 @@ int hook_run(const char *name, const char *operation)
 {
 	model_fail("the hook is part of libvirt.c");
 }
+
+/* These replace claim.c, because no guest of the model uses direct I/O. */
+bool claim_take_over(const char *cluster)
+{
+	return true;
+}
+
+bool claim_release(void)
+{
+	return true;
+}
+
+int claim_fd(void)
+{
+	return -1;
+}
+
+void claim_update(struct node *node, const char *cluster) { }
 
 void workers_set_members(const struct vcs_group_change *change) { }
 void server_dispatch(struct node *node, const struct job_context *ctx) { }

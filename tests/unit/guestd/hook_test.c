@@ -84,7 +84,7 @@ bool workers_queue_job(const struct job_context *ctx)
 	return false;
 }
 
-json_t *__wrap_guestd_request(const char *verb, const char *guest, unsigned int prefer)
+json_t *__wrap_guestd_hook_request(const char *verb, const char *guest, bool direct_io)
 {
 	char reply[1024];
 	ssize_t len;
@@ -93,8 +93,10 @@ json_t *__wrap_guestd_request(const char *verb, const char *guest, unsigned int 
 		next_request_fails = false;
 		return NULL;
 	}
+	rewind(stdin);
 	assert_false(socketpair(AF_UNIX, SOCK_STREAM | SOCK_NONBLOCK, 0, connection));
-	dprintf(connection[0], "{\"command\": \"%s\", \"guest\": \"%s\"}", verb, guest);
+	dprintf(connection[0], "{\"command\": \"%s\", \"guest\": \"%s\", \"direct_io\": %s}",
+		verb, guest, direct_io ? "true" : "false");
 	server_dispatch(&node, &(struct job_context){ .cluster = "alpha" });
 	while ((len = read(connection[0], reply, sizeof(reply))) < 0) {
 		clock_ms += node_run(&node, clock_ms, 0);
@@ -109,12 +111,12 @@ json_t *__wrap_guestd_request(const char *verb, const char *guest, unsigned int 
 }
 
 /* Provides the domain XML on standard input, as libvirt does. */
-static void set_definition(const char *cache)
+static void set_definition(const char *image_directory, const char *cache)
 {
 	FILE *file = fopen("input", "w");
 
 	fprintf(file, "<domain><devices><disk><driver cache='%s'/>", cache);
-	fprintf(file, "<source file='%s/disk'/><target dev='vda'/>", directory);
+	fprintf(file, "<source file='%s/disk'/><target dev='vda'/>", image_directory);
 	fputs("</disk></devices></domain>", file);
 	assert_false(fclose(file));
 	assert_non_null(freopen("input", "r", stdin));
@@ -122,19 +124,51 @@ static void set_definition(const char *cache)
 
 static void unsafe_disks_may_migrate_but_not_boot(void **state)
 {
-	set_definition("none");
+	set_definition("/proc", "default");
 	assert_int_equal(hook_run("web", "prepare"), REFUSED);
 	assert_int_equal(web->state, GUEST_STOPPED);
 	web->host = 2;
 	web->state = GUEST_RUNNING;
-	set_definition("none");
 	assert_int_equal(hook_run("web", "migrate"), ALLOWED);
 	assert_int_equal(hook_run("web", "prepare"), ALLOWED);
 }
 
+/* D5 */
+static void direct_io_needs_a_granted_claim(void **state)
+{
+	uint64_t start_ms;
+
+	set_definition(directory, "none");
+	assert_int_equal(hook_run("web", "prepare"), REFUSED);
+	strcpy(node.direct_io_error, "unsafe");
+	start_ms = clock_ms;
+	assert_int_equal(hook_run("web", "prepare"), REFUSED);
+	assert_in_range(clock_ms - start_ms, 1000, 5000);
+	assert_false(web->direct_io);
+	node.self.direct_io_granted = true;
+	assert_int_equal(hook_run("web", "prepare"), ALLOWED);
+	assert_int_equal(node_direct_io_need(&node), DIRECT_IO_IN_USE);
+}
+
+/* The definition on the target can differ from that on the source. */
+static void migration_to_direct_io_needs_a_granted_claim(void **state)
+{
+	const struct local_status source = { .info.state = DOMAIN_RUNNING };
+
+	web->host = 2;
+	web->state = GUEST_RUNNING;
+	set_definition(directory, "directsync");
+	assert_int_equal(hook_run("web", "migrate"), ALLOWED);
+	assert_int_equal(hook_run("web", "prepare"), REFUSED);
+	node.self.direct_io_granted = true;
+	assert_int_equal(hook_run("web", "migrate"), ALLOWED);
+	assert_int_equal(hook_run("web", "prepare"), ALLOWED);
+	assert_true(guest_uses_direct_io(web, &source));
+}
+
 static void a_restart_of_the_daemon_skips_no_check(void **state)
 {
-	set_definition("none");
+	set_definition("/proc", "default");
 	next_request_fails = true;
 	assert_int_equal(hook_run("web", "prepare"), REFUSED);
 }
@@ -282,7 +316,7 @@ static int set_up(void **state)
 	before_delivery = NULL;
 	if (!mkdtemp(strcpy(directory, "/tmp/vcs-hook.XXXXXX")) || chdir(directory))
 		return -1;
-	set_definition("default");
+	set_definition(directory, "default");
 	return mkdir("vcs-guests", 0700) || mknod("vcs-guests/web.xml", S_IFREG | 0600, 0);
 }
 
@@ -299,6 +333,8 @@ int main(void)
 	const struct CMUnitTest tests[] = {
 		TEST(a_guest_starts_on_its_host),
 		TEST(unsafe_disks_may_migrate_but_not_boot),
+		TEST(direct_io_needs_a_granted_claim),
+		TEST(migration_to_direct_io_needs_a_granted_claim),
 		TEST(a_restart_of_the_daemon_skips_no_check),
 		TEST(a_guest_of_another_host_is_refused),
 		TEST(a_start_without_agreement_is_refused),

@@ -36,6 +36,9 @@
 #define UNCACHED(mode) \
 	"<disk type='file'><driver cache='" mode "'/><source file='/proc/self/cwd/more'/>" \
 	"<target dev='vdb'/></disk>"
+#define UNCACHED_BLOCK \
+	"<disk type='block'><driver cache='none'/><source dev='/dev/sdb'/><target dev='vdb'/>" \
+	"</disk>"
 #define QCOW2(file, rest) \
 	"<disk type='file'><driver type='qcow2'/><source file='/proc/self/cwd/" file "'/>" \
 	"<target dev='vda'/>" rest "</disk>"
@@ -370,7 +373,7 @@ static void post_copy_does_not_count_as_running(void **state)
 	assert_int_equal(run_job(JOB_QUERY)->info.state, DOMAIN_TRANSITION);
 }
 
-static void only_cached_disks_on_gfs2_are_accepted(void **state)
+static void only_disks_on_gfs2_are_accepted(void **state)
 {
 	save_guest();
 	assert_false(unlink("vcs-guests/web.xml"));
@@ -382,11 +385,26 @@ static void only_cached_disks_on_gfs2_are_accepted(void **state)
 	assert_non_null(strstr(run_job(JOB_ADD)->error, "not on a GFS2"));
 	define_domain(BASE BLOCK);
 	assert_non_null(strstr(run_job(JOB_ADD)->error, "is not a file"));
-	define_domain(BASE UNCACHED("none"));
-	assert_non_null(strstr(run_job(JOB_ADD)->error, "page cache"));
-	define_domain(BASE UNCACHED("directsync"));
-	assert_non_null(strstr(run_job(JOB_ADD)->error, "page cache"));
 	assert_int_equal(run_job(JOB_SCAN)->scan.nr_files, 0);
+}
+
+static void direct_io_is_reported_and_added_only_if_safe(void **state)
+{
+	static const char *const disks[] = { BASE UNCACHED("none"), BASE UNCACHED("directsync") };
+
+	save_guest();
+	assert_false(run_job(JOB_QUERY)->info.direct_io);
+	define_domain(BASE UNCACHED_BLOCK);
+	assert_false(run_job(JOB_QUERY)->info.direct_io);
+	for (size_t i = 0; i < ARRAY_SIZE(disks); i++) {
+		assert_false(unlink("vcs-guests/web.xml"));
+		define_domain(disks[i]);
+		assert_true(run_job(JOB_QUERY)->info.direct_io);
+		strcpy(ctx.direct_io_error, "unsafe");
+		assert_string_equal(run_job(JOB_ADD)->error, "unsafe");
+		*ctx.direct_io_error = '\0';
+		assert_string_equal(run_job(JOB_ADD)->error, "");
+	}
 }
 
 static void only_a_whole_gfs2_of_the_cluster_is_shared(void **state)
@@ -579,7 +597,6 @@ static void live_devices_are_checked(void **state)
 		{ BASE LOCAL, "not on a GFS2" },
 		{ BASE BACKED, "not on a GFS2" },
 		{ BASE BLOCK, "is not a file" },
-		{ BASE UNCACHED("none"), "page cache" },
 		{ QCOW2("base", "<shareable/>"), "locks none" },
 		{ BASE "<filesystem><source dir='/proc'/></filesystem>", "not on a GFS2" },
 		{ BASE "<tpm><backend type='passthrough'/></tpm>", "cannot move to another host" },
@@ -600,9 +617,9 @@ static void live_devices_are_checked(void **state)
 static void a_stopped_guest_is_checked_before_it_starts(void **state)
 {
 	save_guest();
-	define_domain(BASE UNCACHED("none"));
-	assert_non_null(strstr(run_job(JOB_SAVE)->error, "page cache"));
-	assert_non_null(strstr(run_job(JOB_START)->error, "page cache"));
+	define_domain(BASE BLOCK);
+	assert_non_null(strstr(run_job(JOB_SAVE)->error, "is not a file"));
+	assert_non_null(strstr(run_job(JOB_START)->error, "is not a file"));
 	write_image("overlay", "middle", 2);
 	write_image("middle", "/proc/version", 1);
 	define_domain(QCOW2("overlay", ""));
@@ -1046,7 +1063,8 @@ int main(void)
 		TEST(a_migration_carries_the_unsaved_definition),
 		TEST(the_last_host_keeps_its_unsaved_definition),
 		TEST(post_copy_does_not_count_as_running),
-		TEST(only_cached_disks_on_gfs2_are_accepted),
+		TEST(only_disks_on_gfs2_are_accepted),
+		TEST(direct_io_is_reported_and_added_only_if_safe),
 		TEST(only_a_whole_gfs2_of_the_cluster_is_shared),
 		TEST(local_locks_are_detected),
 		TEST(adding_a_guest_disables_its_autostart),

@@ -1,0 +1,210 @@
+// SPDX-License-Identifier: GPL-2.0-only
+/*
+ * Tests when node 1 holds the claim on direct I/O, and when it is granted (safety.rst, D5). The
+ * groups are simulated: a join takes effect only when the test calls agree_on_join().
+ */
+#include <errno.h>
+#include <string.h>
+#include "lib/direct_io.h"
+#include "lib/dlm_group.h"
+#include "lib/marker_group.h"
+#include "vcs-guestd/guestd.h"
+#include "test.h"
+
+static struct node node;
+static struct guest *const web = node.list.guests;
+static struct direct_io_state groups;
+static struct marker_group *claim;
+static int query_error;
+
+int __wrap_direct_io_query(const char *cluster, struct direct_io_state *state)
+{
+	*state = groups;
+	return query_error;
+}
+
+int marker_group_join(struct marker_group *marker, const char *cluster)
+{
+	claim = marker;
+	marker->handle = (struct vcs_group *)marker;
+	return 0;
+}
+
+bool marker_group_leave(struct marker_group *marker)
+{
+	marker->handle = NULL;
+	marker->is_member = false;
+	return true;
+}
+
+int marker_group_fd(const struct marker_group *marker)
+{
+	return marker->handle ? 0 : -1;
+}
+
+void marker_group_dispatch(struct marker_group *marker)
+{
+}
+
+/* Runs the daemon's main loop once. Returns true if node 1 is then in the group, or joining it. */
+static bool holds_claim(void)
+{
+	claim_update(&node, "alpha");
+	return claim_fd() >= 0;
+}
+
+static void agree_on_join(void)
+{
+	assert_true(holds_claim());
+	assert_false(node.self.direct_io_granted);
+	claim->is_member = true;
+}
+
+static void assert_denied(const char *reason)
+{
+	if (node.self.direct_io_granted)
+		fail_msg("direct I/O was granted although it is unsafe");
+	assert_non_null(strstr(node.direct_io_error, reason));
+}
+
+static void claim_is_granted_only_after_the_join(void **state)
+{
+	assert_true(holds_claim());
+	agree_on_join();
+	assert_true(holds_claim());
+	assert_true(node.self.direct_io_granted);
+}
+
+static void mount_that_came_first_wins(void **state)
+{
+	agree_on_join();
+	direct_io_add_member(&groups, DLM_HEALTH_GROUP, 3);
+	claim_update(&node, "alpha");
+	assert_denied("{node 3} lacks the DLM fix: install vcs-dlm-dkms");
+	/* A guest that is only waiting keeps no node from mounting. */
+	assert_false(holds_claim());
+}
+
+static void later_mount_does_not_disturb_a_granted_claim(void **state)
+{
+	agree_on_join();
+	assert_true(holds_claim());
+	direct_io_add_member(&groups, DLM_HEALTH_GROUP, 3);
+	assert_true(holds_claim());
+	assert_true(node.self.direct_io_granted);
+	assert_string_equal(node.direct_io_error, "");
+}
+
+/* A vcs-dlmd that is reloading is only in the groups of its lockspaces. */
+static void unknown_is_unsafe(void **state)
+{
+	agree_on_join();
+	query_error = -ENOMEM;
+	claim_update(&node, "alpha");
+	assert_denied("cannot determine");
+	query_error = 0;
+	direct_io_add_member(&groups, DLM_GROUP_PREFIX "other", 4);
+	assert_false(holds_claim());
+	assert_denied("{node 4}");
+}
+
+static void hot_plugged_disk_is_reported_and_blocks_further_mounts(void **state)
+{
+	const struct local_status status = { .info = { DOMAIN_RUNNING, .direct_io = true } };
+
+	*web = (struct guest){ .name = "web", .host = 1, .state = GUEST_RUNNING };
+	assert_false(holds_claim());
+	assert_int_equal(reconcile_guest(&node.list, web, &status, &node.self).msg, GMSG_UPDATE);
+	web->direct_io = guest_uses_direct_io(web, &status);
+	direct_io_add_member(&groups, DLM_GROUP_PREFIX "gfs", 3);
+	agree_on_join();
+	assert_true(holds_claim());
+	assert_denied("{node 3}");
+}
+
+static void claim_outlasts_the_host_but_not_the_guest(void **state)
+{
+	*web = (struct guest){
+		.name = "web", .host = 2, .state = GUEST_RUNNING, .want_running = true,
+		.direct_io = true,
+	};
+	agree_on_join();
+	guest_list_remove_host(&node.list, 2, MOVE_HOST_FAILED, 0);
+	assert_true(holds_claim());
+	/* The next host has not defined the guest yet. */
+	web->host = 1;
+	web->state = GUEST_ASSIGNED;
+	assert_true(guest_uses_direct_io(web, &(struct local_status){ 0 }));
+	web->state = GUEST_STOPPED;
+	web->want_running = false;
+	assert_false(holds_claim());
+	assert_false(node.self.direct_io_granted);
+}
+
+static void guest_waits_for_the_claim(void **state)
+{
+	const struct local_status status = { .info = { DOMAIN_SHUT_DOWN, .direct_io = true } };
+
+	web->reserved = true;
+	assert_int_not_equal(reconcile_guest(&node.list, web, &status, &node.self).job, JOB_START);
+	node.self.direct_io_granted = true;
+	assert_int_equal(reconcile_guest(&node.list, web, &status, &node.self).job, JOB_START);
+}
+
+static void restarted_daemon_keeps_the_claim_until_it_knows_its_guests(void **state)
+{
+	*web = (struct guest){ 0 };
+	node.knows_all_guests = false;
+	assert_true(claim_take_over("alpha"));
+	assert_false(holds_claim());
+	direct_io_add_member(&groups, DIRECT_IO_GROUP, 1);
+	assert_true(claim_take_over("alpha"));
+	if (!holds_claim())
+		fail_msg("the claim was released while a guest may be using direct I/O");
+	node.knows_all_guests = true;
+	node.tag++;
+	assert_true(holds_claim());
+	node.delivered_tag++;
+	*web = (struct guest){ .name = "web", .unchecked = host_bit(&node.list, 1) };
+	assert_true(holds_claim());
+	web->unchecked = 0;
+	assert_false(holds_claim());
+}
+
+/* Nodes 1 and 2 have the fix and a lockspace. The guest "web" is about to start with direct I/O. */
+static int set_up(void **state)
+{
+	node = (struct node){ .self.nodeid = 1, .knows_all_guests = true, .list.nr_guests = 1 };
+	*web = (struct guest){
+		.name = "web", .host = 1, .state = GUEST_STOPPED, .want_running = true,
+		.direct_io = true,
+	};
+	groups = (struct direct_io_state){ 0 };
+	for (uint32_t nodeid = 1; nodeid <= 2; nodeid++) {
+		guest_list_add_host(&node.list, nodeid);
+		direct_io_add_member(&groups, DLM_GROUP_PREFIX "gfs", nodeid);
+		direct_io_add_member(&groups, DLM_FIX_GROUP, nodeid);
+	}
+	/* Node 5 does not use the DLM. */
+	direct_io_add_member(&groups, "other", 5);
+	query_error = 0;
+	return !claim_release();
+}
+
+#define TEST(name)	cmocka_unit_test_setup(name, set_up)
+
+int main(void)
+{
+	const struct CMUnitTest tests[] = {
+		TEST(claim_is_granted_only_after_the_join),
+		TEST(mount_that_came_first_wins),
+		TEST(later_mount_does_not_disturb_a_granted_claim),
+		TEST(unknown_is_unsafe),
+		TEST(hot_plugged_disk_is_reported_and_blocks_further_mounts),
+		TEST(claim_outlasts_the_host_but_not_the_guest),
+		TEST(guest_waits_for_the_claim),
+		TEST(restarted_daemon_keeps_the_claim_until_it_knows_its_guests),
+	};
+
+	return cmocka_run_group_tests(tests, NULL, NULL);
+}
