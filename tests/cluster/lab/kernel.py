@@ -136,8 +136,17 @@ class DebianKernel(Kernel):
         return self._directory / 'modules'
 
     def source(self):
-        return pathlib.Path(_script('suite-source', self._suite) if self._suite else
-                            _script('kernel-source'))
+        """Debian updates the packages with the source and with the headers separately."""
+        if not self._suite:
+            version = support.run('dpkg-query', '-W', '-f', '${Version}',
+                                  f'linux-headers-{self.release}')
+            return pathlib.Path(_script('kernel-source', '-v', version))
+        source = pathlib.Path(_script('suite-source', self._suite))
+        version = source.name.removeprefix(f'source-{self._suite}-').replace('~', '_')
+        if f'/headers-{version}-gcc' not in str(self.tree):
+            raise LabError(f'{source} is not the source of the kernel in {self.tree}: try again '
+                           'when the mirror offers the same version of both')
+        return source
 
     def _build_modules(self, patch):
         if self._suite and not patch:
