@@ -228,7 +228,7 @@ def alternate(function, stacks, rounds, cases=((),), nodes=3, count=None):
     """Return a Part.measure that calls function(cluster, *case) on new hosts each time."""
     def measure(options):
         arguments = (count, options.journal) if count else ()
-        needs = Needs(hosts=nodes, mode='qemu', memory=512,
+        needs = Needs(hosts=nodes, mode='qemu', memory=512, dlm=True,
                       disk_size=(count or 1) * filesystems.size_for(journal=options.journal),
                       software=(*gfs2.NEEDS['software'], *Corosync.SOFTWARE))
         for number, case, (node_class, detection) in itertools.product(

@@ -17,7 +17,7 @@ from lab.errors import LabError
 from lab.lab import Lab, Needs
 from stack.providers import PROVIDERS
 
-PATCHED_DLM = {'patched': ('dlm',), 'patched_on': None}
+PATCHED_DLM = {'patched': ('dlm',)}
 
 # Other kernels and machines that a test can be repeated on.
 VARIANTS = {
@@ -35,7 +35,11 @@ VARIANTS = {
     'unpatched': {'patched': ()},
     'sid-unpatched': {'patched': (), 'mode': 'qemu', 'kernel': 'sid'},
 }
-RELEASE_VARIANTS = ('qemu', 'smp-debug', 'sid')
+# By whether a test is portable.
+RELEASE_VARIANTS = {
+    True: ('qemu', 'smp-debug', 'sid', 'patched-dlm', 'mixed-dlm', 'smp-debug-patched-dlm'),
+    False: ('debug', 'patched-dlm', 'mixed-dlm', 'debug-patched-dlm'),
+}
 
 BLOCKED_GLOCKS = "grep -s -B3 ' H: .* f:[^ ]*W' /sys/kernel/debug/gfs2/*/glocks"
 
@@ -59,35 +63,50 @@ def merged_marker(node, name):
     return arguments
 
 
+def apply_variant(needs, variant, any_dlm):
+    """Return the needs of a test in a variant, or None if the variant does not apply to it."""
+    changes = dict(VARIANTS[variant])
+    if changes.get('patched'):
+        # A test that asks for a patch relies on it, on exactly the hosts that it names.
+        if not (needs.dlm and any_dlm) or needs.patched_on or (needs.patched and
+                                                               'patched_on' in changes):
+            return None
+        changes['patched'] = tuple(dict.fromkeys((*needs.patched, *changes['patched'])))
+    elif 'patched' in changes and not needs.patched:
+        return None
+    if variant in ('debug', 'debug-patched-dlm', 'realtime') and needs.mode == 'qemu':
+        return None
+    if needs.debian:
+        # systemd keeps every CPU busy.
+        changes['cpus'] = 1
+    changed = dataclasses.replace(needs, **changes)
+    return None if changed == needs else changed
+
+
 def configurations(node):
     """Yield (ID, Configuration) for each provider and variant of a test."""
     arguments = merged_marker(node, 'lab')
     providers = arguments.pop('providers', list(PROVIDERS)) or [None]
     portable = arguments.pop('portable', True)
+    any_dlm = arguments.pop('any_dlm', True)
     needs = Needs(**arguments)
     tiers = {name: tier for tier, names in merged_marker(node, 'also').items() for name in names}
     for provider in providers:
-        for variant, changes in {None: {}, **VARIANTS}.items():
+        released = []
+        for variant in None, *VARIANTS:
             name = '-'.join(filter(None, (provider, variant))) or 'default'
-            changed = dataclasses.replace(needs, **changes)
-            if needs.debian:
-                # systemd keeps every CPU busy.
-                changed = dataclasses.replace(changed, cpus=1)
-            if variant in ('debug', 'debug-patched-dlm', 'realtime') and needs.mode == 'qemu':
-                continue
-            if changed.patched and needs.debian:
-                continue
-            if variant and changed == needs:
-                continue
-            if changed.mode != needs.mode and not portable:
+            changed = apply_variant(needs, variant, any_dlm) if variant else needs
+            if not changed or (changed.mode != needs.mode and not portable):
                 continue
             if name in tiers:
                 tier = tiers.pop(name)
             elif variant:
-                release = RELEASE_VARIANTS if portable else ('debug',)
-                tier = 'release' if variant in release else 'on request'
+                release = variant in RELEASE_VARIANTS[portable] and changed not in released
+                tier = 'release' if release else 'on request'
             else:
                 tier = None if provider == providers[0] else 'release'
+            if tier != 'on request':
+                released.append(changed)
             yield name, Configuration(changed, provider, variant, tier)
     if tiers:
         raise ValueError(f'{node.nodeid} has no configuration {list(tiers)}')

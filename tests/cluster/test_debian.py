@@ -9,12 +9,12 @@ import re
 import pytest
 
 from lab import kernel, process
-from stack import debian, libvirt
+from stack import debian, gfs2, libvirt
 from stack.debian import enter, enter_on_all, guide
 
 # The tutorials describe only cman.
 pytestmark = [pytest.mark.release, pytest.mark.lab(
-    mode='qemu', debian=True, memory=768, disk_size=512, providers=['cman'])]
+    mode='qemu', debian=True, memory=768, disk_size=512, dlm=True, providers=['cman'])]
 
 EXPORTER_DIRECTORY = '/var/lib/prometheus/node-exporter'
 # DKMS copies the modules from here; see scripts/guest-disk.
@@ -298,7 +298,7 @@ def test_nodes_key_and_address_change_while_gfs2_is_in_use(lab):
     assert not lab.events.find('member-failed', source='kernel')
 
 
-@pytest.mark.lab(upgrades=True)
+@pytest.mark.lab(upgrades=True, any_dlm=False)
 def test_one_node_upgrades_its_packages_and_kernel(lab):
     """The other nodes write all the time, and this one whenever it can."""
     def start_writer(nodeid):
@@ -452,6 +452,8 @@ def test_lvmlockd_and_ocfs2_share_the_dlm_with_gfs2(lab):
     enter_on_all(lab, [add_to_fstab, 'systemctl daemon-reload', mount_gfs2])
     enter_on_all(lab, mount_ocfs2 + write_ocfs2)
     assert enter(first, *read_ocfs2).split() == ['node1', 'node2', 'node3']
+    for host in lab.hosts.values():
+        gfs2.check_loaded_dlm(host)
     for file in files:
         append(lab, lab.nodeids, file)
 

@@ -135,6 +135,7 @@ def run_rounds(lab, victims_by_round):
             processes[nodeid] = fio.Fio(lab.hosts[nodeid],
                                         phases_until_failure(nodeid, rounds[index:]))
         for nodeid in starting:
+            gfs2.check_loaded_dlm(lab.hosts[nodeid])
             processes[nodeid].wait()
         this_round.run(processes)
         starting = this_round.victims

@@ -7,7 +7,7 @@ from lab import initramfs
 from stack import gfs2, san
 from stack.cluster import Cluster
 
-pytestmark = [pytest.mark.lab(**san.needs(), memory=512),
+pytestmark = [pytest.mark.lab(**san.needs(), memory=512, dlm=True),
               pytest.mark.lab(software=gfs2.NEEDS['software']), pytest.mark.slow]
 
 FENCE_CONF = '''\

@@ -332,6 +332,8 @@ def test_changes_through_virsh(lab, tally):
 
 
 @pytest.mark.release
+# Direct I/O is refused only on the stock DLM.
+@pytest.mark.lab(any_dlm=False)
 def test_errors_and_restarts(lab, tally):
     run_cases(lab, tally, guest_restarts_on_its_preferred_host,
               crashed_guest_is_restarted_three_times, unsafe_definitions_are_refused,

@@ -186,6 +186,7 @@ def test_node_without_a_watchdog_is_never_declared_off(lab):
     assert not cluster.san.writes(3, start + 2)
 
 
+@pytest.mark.lab(dlm=False)
 def test_watchdog_is_not_fed_without_the_lease(lab):
     """R6: with a timeout of 2 s, the watchdog fires before the kernel reboots itself."""
     cluster = ReserveCluster(lab)

@@ -72,6 +72,7 @@ def test_disk_with_a_foreign_key_is_refused(lab):
         cluster.down()
 
 
+@pytest.mark.lab(dlm=False)
 def test_node_without_quorum_registers_no_key(lab):
     """R5"""
     cluster = ReserveCluster(lab)

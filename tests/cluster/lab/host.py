@@ -308,13 +308,21 @@ class Host:
                 self.run(f'exec /usr/lib/lab/identity {self.nodeid} '
                          f'{len(self.lab.nodeids)} {local}', BOOT_TIMEOUT)
                 for name in self.patched:
-                    self.put(patched.installed_path(self.kernel, name),
-                             patched.build(self.kernel, name))
+                    self._install_patched_module(name)
             connection.calibrate_clock()
             if connection.connected:
                 self.state = 'up'
                 self._log('up')
         self._unless_down(connection, set_up)
+
+    def _install_patched_module(self, name):
+        path, module = patched.installed_path(self.kernel, name), patched.build(self.kernel, name)
+        if not self.lab.needs.debian:
+            self.put(path, module)
+            return
+        # The file survives a reboot, after which systemd may be loading it right now.
+        self.put(f'{path}.new', module)
+        self.run(f'sync {path}.new && mv {path}.new {path} && sync', BOOT_TIMEOUT)
 
     @staticmethod
     def _unless_down(connection, function):

@@ -42,6 +42,7 @@ class Needs:
     software    functions that add files to the initramfs, a cpio.Archive
     persistent  /etc and /var/lib are on a local disk and survive a reboot
     kmemleak    enable it, if the kernel has it; it makes hosts slow
+    dlm         the hosts use the DLM, so conftest.py repeats the test on the patched one
     patched     modules of the kernel to rebuild with patches/linux, such as ("dlm",)
     patched_on  the hosts that have those modules; by default all
     cpus        for each host; QEMU only
@@ -59,6 +60,7 @@ class Needs:
     software: tuple = ()
     persistent: bool = False
     kmemleak: bool = False
+    dlm: bool = False
     patched: tuple = ()
     patched_on: tuple = None
     cpus: int = 1
@@ -76,8 +78,6 @@ class Lab:
     def __init__(self, needs, seed=0, provider=None):
         if needs.mode != 'qemu' and (needs.cpus > 1 or needs.vmgenid or needs.debian):
             raise LabError(f'this needs mode="qemu": {needs}')
-        if needs.patched and needs.debian:
-            raise LabError(f'an installed Debian takes its modules from packages: {needs}')
         self.needs = needs
         self.mode = needs.mode
         self.nodeids = list(range(1, needs.hosts + 1))

@@ -52,7 +52,8 @@ class CorosyncNode(UserbridgeNode):
 
     def start_dlm_controld(self):
         gfs2.expect_kernel_bugs(self.host)
-        self.host.run(gfs2.LOAD_MODULES + DLM_DIRECTORIES)
+        gfs2.load_modules(self.host)
+        self.host.run(DLM_DIRECTORIES)
         self.host.put('/etc/dlm/dlm.conf', DLM_CONF + ''.join(
             f'connect lab node={nodeid} port={nodeid}\n' for nodeid in self.cluster.nodeids))
         self.host.start('exec dlm_controld -D >/run/dlm.log 2>&1')

@@ -35,7 +35,8 @@ def size_for(nodes=3, journal=8, room=ROOM):
 
 def needs(count, nodes=3, journal=8, room=ROOM):
     """Return fields of lab.Needs for Filesystems with the same arguments."""
-    return {'hosts': nodes, 'disk_size': count * size_for(nodes, journal, room), 'disk_log': False}
+    return {'hosts': nodes, 'disk_size': count * size_for(nodes, journal, room), 'disk_log': False,
+            'dlm': True}
 
 
 def disk_device(lab):

@@ -6,10 +6,11 @@ import re
 import signal
 
 from lab import initramfs
-from lab.errors import CheckFailed
+from lab.errors import CheckFailed, LabError
 
 # For the lab marker: room for three journals of 8 MiB.
 NEEDS = {
+    'dlm': True,
     'disk_size': 256,
     'memory': 512,
     'software': [initramfs.packaged_programs('gfs2', 'mkfs.gfs2', 'fsck.gfs2', 'gfs2_jadd')],
@@ -48,12 +49,25 @@ Bitmap at block .* left inconsistent
 )''', re.M)
 
 
+def load_modules(host):
+    if not host.lab.needs.dlm:
+        raise LabError('this test uses the DLM: add dlm=True to its lab marker')
+    host.run(LOAD_MODULES)
+
+
+def check_loaded_dlm(host):
+    """Only the patched DLM has a version."""
+    job = host.agent.submit('get', '/sys/module/dlm/version')
+    if (job.wait() == 0) != ('dlm' in host.patched):
+        raise CheckFailed(f'{host.name} has loaded the wrong DLM: {job.text()}')
+
+
 def start_dlmd(cluster, *nodeids):
     """Start vcs-dlmd on these nodes, or all; node.dlmd is its job."""
     def start(node):
         since = cluster.lab.cursor()
         expect_kernel_bugs(node.host)
-        node.host.run(LOAD_MODULES)
+        load_modules(node.host)
         node.dlmd = node.host.spawn(f'exec vcs-dlmd -f {cluster.name}', 'dlmd')
         cluster.lab.wait_for('filesystems can be mounted', node.nodeid, 'dlmd', since)
     cluster.parallel(start, nodeids)

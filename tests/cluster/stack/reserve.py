@@ -35,7 +35,7 @@ def add_preload(archive):
 
 # For the lab marker. "vcsctl cluster up" configures only cman.
 NEEDS = {**san.needs(disks=2), 'software': (san.INITIATOR, add_preload), 'providers': ['cman'],
-         'portable': False}
+         'portable': False, 'dlm': True}
 
 
 def fenced_entry(nodeid):
