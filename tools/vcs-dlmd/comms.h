@@ -23,7 +23,7 @@ bool comms_remove_fenced(uint32_t nodeid, uint64_t incarnation);
 /* Delete and re-add the address of a node that is in no lockspace, to reset its DLM connection. */
 void comms_reset_node(uint32_t nodeid, uint64_t incarnation);
 
-/* Block all address changes until comms_resume(). Used during a handover. */
+/* Block all address changes until comms_resume(). Used during a handover and at exit. */
 void comms_pause(void);
 void comms_resume(void);
 void comms_save_or_restore(struct handover *h);

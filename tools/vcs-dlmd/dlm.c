@@ -35,6 +35,12 @@ static void clear_members_cb(const char *ls_name, void *arg)
 	dlm_ls_clear_members(ls_name);
 }
 
+static void remove_spaces_and_comms(void)
+{
+	sysfs_walk_dirs(SPACES, clear_members_cb, NULL);
+	sysfs_walk_dirs(COMMS, remove_subdir, COMMS);
+}
+
 bool dlm_init_cluster(const char *cluster)
 {
 	if (!sysfs_exists(CONFIG)) {
@@ -42,11 +48,16 @@ bool dlm_init_cluster(const char *cluster)
 		return false;
 	}
 	/* Remove the configfs entries that a previous daemon has left behind. */
-	sysfs_walk_dirs(SPACES, clear_members_cb, NULL);
-	sysfs_walk_dirs(COMMS, remove_subdir, COMMS);
+	remove_spaces_and_comms();
 	return configfs_mkdir(CONFIG "/cluster") &&
 	       sysfs_write_str("1", CONFIG "/cluster/recover_callbacks") &&
 	       sysfs_write_str(cluster, CONFIG "/cluster/cluster_name");
+}
+
+void dlm_remove_cluster(void)
+{
+	remove_spaces_and_comms();
+	configfs_rmdir(CONFIG "/cluster");
 }
 
 bool dlm_cluster_name_is(const char *cluster)

@@ -330,6 +330,8 @@ static int run_daemon(bool foreground, int state)
 	if (state >= 0)
 		lockspaces_start_threads();
 	main_loop(signals);
+	comms_pause();
+	dlm_remove_cluster();
 	return 0;
 }
 
