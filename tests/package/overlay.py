@@ -1,0 +1,98 @@
+# SPDX-License-Identifier: GPL-2.0-only
+"""A disposable copy of the build machine, in which the tests install packages."""
+
+import os
+import pathlib
+import re
+import shutil
+import subprocess
+
+import support
+
+APT = ('apt-get -qq -y --no-install-recommends '
+       '-o APT::Sandbox::User=root -o Dpkg::Use-Pty=0 -o DPkg::Path="$PATH"')
+CCACHE = {'PATH': '/usr/lib/ccache:/usr/sbin:/usr/bin:/sbin:/bin',
+          'CCACHE_DIR': '/run/ccache', 'CCACHE_DEPEND': '1'}
+
+# The databases of apt, dpkg, systemd and depmod, and the signing key of DKMS.
+BOOKKEEPING = re.compile(
+    r'(var/(cache|log|lib/(apt|dkms/mok.*|dpkg|systemd))|etc/(ld.so.cache|apt)|'
+    r'usr/(lib/modules/[^/]*/modules\..*|share/(info|mime))|root)(/|$)')
+
+# Runs in new namespaces, which last until its standard input is closed. In a
+# chroot, / is no mount point and its mounts are already private.
+MOUNT_OVERLAY = '''
+    mount --make-rprivate / 2>/dev/null || true
+    mount -t tmpfs -o size=4g,mode=755 tmpfs "$1"
+    cd "$1"
+    mkdir upper work root
+    mount -t overlay -o "lowerdir=/,upperdir=$1/upper,workdir=$1/work" overlay root
+    mount -t proc proc root/proc
+    mount -t sysfs -o ro sysfs root/sys
+    mount --rbind /dev root/dev
+    for directory in run tmp mnt; do mount -t tmpfs tmpfs root/$directory; done
+    mount --bind "$2" root/mnt
+    mkdir -p root/run/ccache "$3"
+    mount --bind "$3" root/run/ccache
+    echo ready
+    exec cat
+'''
+
+
+class Overlay:
+    """A disposable copy of this machine, with the packages in /mnt."""
+
+    def __init__(self, pid, directory):
+        self.proc = pathlib.Path(f'/proc/{pid}')
+        self.root = self.proc / f'root{directory}/root'
+
+    def run(self, command):
+        return support.run(
+            'nsenter', f'--mount={self.proc}/ns/mnt', f'--pid={self.proc}/ns/pid_for_children',
+            f'--root={self.root}', f'--wd={self.root}', 'sh', '-ec', command,
+            env={**os.environ, **CCACHE, 'DEBIAN_FRONTEND': 'noninteractive', 'TMPDIR': '/tmp'},
+            stderr=subprocess.STDOUT)
+
+    def write(self, name, text):
+        (self.root / name).parent.mkdir(parents=True, exist_ok=True)
+        (self.root / name).write_text(text)
+
+    def new_files(self):
+        # Character devices are the overlay's marks for removed files.
+        names = support.run('find', '!', '-type', 'd', '!', '-type', 'c', '-printf', '%P\n',
+                            cwd=self.root.with_name('upper'))
+        return {name for name in names.splitlines() if not BOOKKEEPING.match(name)}
+
+
+def stock_release():
+    return pathlib.Path(support.run(support.SCRIPTS / 'kernel-headers', '-d')).parent.name
+
+
+def add_repository(machine):
+    machine.write('etc/apt/sources.list.d/vcs.list', 'deb [trusted=yes] file:/mnt ./\n')
+    machine.run(f'{APT} update -o Dir::Etc::sourcelist=sources.list.d/vcs.list '
+                '-o Dir::Etc::sourceparts=- -o APT::Get::List-Cleanup=0')
+
+
+def install_dkms(machine, suite):
+    """Install the build machine's own version of DKMS, or that of another suite."""
+    package = 'dkms'
+    if suite:
+        package = '/tmp/dkms.deb'
+        shutil.copy(support.run(support.SCRIPTS / 'suite-package', suite, 'dkms'),
+                    machine.root / 'tmp/dkms.deb')
+    machine.run(f'{APT} install --allow-downgrades {package}')
+
+
+def add_dkms_module(machine, name, files):
+    for file, text in files.items():
+        machine.write(f'usr/src/{name}-1.0/{file}', text)
+    machine.run(f'dkms add {name}/1.0')
+
+
+def check_findings(machine, subject, release):
+    """Return what "vcsctl check" reports about a kernel that is newer than the running one."""
+    output = machine.run("unshare --net sh -c 'ip address add 192.0.2.1 dev lo; "
+                         "setarch --uname-2.6 vcsctl check' || true")
+    assert ' disk ' in output, output
+    return ''.join(re.findall(rf'^\w+ +{subject} .*{re.escape(release)}.*', output, re.M))
