@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: GPL-2.0-only
 /*
- * Version and load diagnostics for vcs.ko. Autoloading does not report why it failed, so modprobe
- * is run again here to obtain the error.
+ * Version and load diagnostics for vcs.ko and the patched dlm.ko. Autoloading does not report why
+ * it failed, so modprobe is run again here to obtain the error.
  */
 #include <errno.h>
 #include <glob.h>
@@ -19,6 +19,9 @@
 #define DKMS_BUILD	"/usr/lib/vcs/dkms-build"
 /* dkms-build writes an error file here for each kernel for which the build failed. */
 #define BUILD_ERROR_DIR	"/var/lib/vcs/not-built/"
+/* The same for the patched DLM. */
+#define DLM_DKMS_BUILD		"/usr/lib/vcs/dlm-dkms-build"
+#define DLM_BUILD_ERROR_DIR	"/var/lib/vcs/dlm/not-built/"
 
 #define SECURE_BOOT \
 	"Secure Boot rejects the module because its signing key is not enrolled. Run \"mokutil --import /var/lib/dkms/mok.pub\" and reboot; /usr/share/doc/vcs-dkms/README.Debian describes the enrollment prompts"
@@ -123,4 +126,38 @@ const char *module_diagnose_load_failure(void)
 			 "cannot load module vcs: %s; see dmesg",
 			 output);
 	return reason;
+}
+
+bool dlm_package_is_installed(void)
+{
+	return !access(DLM_DKMS_BUILD, X_OK);
+}
+
+const char *dlm_loaded_version(void)
+{
+	static char version[64];
+
+	if (access("/sys/module/dlm", F_OK))
+		return NULL;
+	file_read_line(version, sizeof(version), "/sys/module/dlm/version");
+	return version;
+}
+
+const char *dlm_installed_version(const char *release)
+{
+	char command[NAME_MAX + 100];
+	static char version[64];
+
+	snprintf(command, sizeof(command), "/sbin/modinfo -k '%s' -F version dlm 2>/dev/null",
+		 release);
+	run_shell_command(command, version, sizeof(version));
+	return version;
+}
+
+const char *dlm_build_error(const char *release)
+{
+	static char error[400];
+
+	file_read_line(error, sizeof(error), DLM_BUILD_ERROR_DIR "%s", release);
+	return *error ? error : "build it with " DLM_DKMS_BUILD;
 }

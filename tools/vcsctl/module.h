@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-only */
-/* Version and load diagnostics for vcs.ko. Returned strings are in static buffers. */
+/* Version and load diagnostics for vcs.ko and dlm.ko. Returned strings are in static buffers. */
 #ifndef VCSCTL_MODULE_H
 #define VCSCTL_MODULE_H
 
@@ -19,5 +19,17 @@ const char *module_installed_version(void);
 const char *module_diagnose_load_failure(void);
 /* Explain that the module is not installed for @release, and how to fix that. */
 const char *module_not_installed_text(const char *release);
+
+/* Whether the package that builds the patched DLM is installed. */
+bool dlm_package_is_installed(void);
+/*
+ * Return the version of the loaded dlm.ko, or of the one that modprobe would load on kernel
+ * @release. Only the patched module has a version; for the stock module, the result is "".
+ * dlm_loaded_version() returns NULL if the DLM is not loaded.
+ */
+const char *dlm_loaded_version(void);
+const char *dlm_installed_version(const char *release);
+/* Explain why the patched DLM is not installed for @release, and how to fix that. */
+const char *dlm_build_error(const char *release);
 
 #endif

@@ -42,6 +42,7 @@ void check_network(struct check *check);
 void check_dlm(struct check *check);
 void check_guests(struct check *check);
 void check_host(struct check *check);
+void check_patched_dlm(struct check *check);
 void check_files(struct check *check);
 void check_config_consistency(struct check *check);
 

@@ -128,7 +128,8 @@ static const struct {
 	{ "modules",
 		"lsmod | grep -E '^(Module|vcs|dlm|gfs2)'\n"
 		"dkms status vcs\n"
-		"grep . /var/lib/vcs/not-built/*" },
+		"dkms status vcs-dlm\n"
+		"grep -s . /var/lib/vcs/not-built/* /var/lib/vcs/dlm/not-built/*" },
 	{ "files", "ls -l " CONF_DIR },
 	{ "configuration (*** replaces lines that may contain secrets)", NULL },
 	{ "check",

@@ -1,0 +1,60 @@
+// SPDX-License-Identifier: GPL-2.0-only
+/*
+ * vcsctl check: the patched DLM. A kernel falls back to its stock DLM if vcs-dlm-dkms cannot build
+ * the module, and apt does not fail in that case.
+ */
+#include <glob.h>
+#include <sys/utsname.h>
+#include "vcsctl/module.h"
+#include "check.h"
+
+#define MODULES_DIR		"/lib/modules/"
+/* From this version on, the stock DLM has all fixes for direct I/O. */
+#define FIRST_FIXED_RELEASE	"7.0"
+
+/* The result is FAIL if the node has the fix for direct I/O now, and a reboot could lose it. */
+static void report_missing_module(struct check *check, const char *release, const char *running)
+{
+	const char *loaded = dlm_loaded_version();
+	bool loses_fix = loaded && *loaded && strverscmp(release, running) >= 0 &&
+			 strverscmp(release, FIRST_FIXED_RELEASE) < 0;
+
+	check_report(check, loses_fix ? CHECK_FAIL : CHECK_WARN, "DLM",
+		     "the patched module is not installed for kernel %s, so the stock module is used%s: %s",
+		     release, loses_fix ? " after a reboot" : "", dlm_build_error(release));
+}
+
+static void check_loaded_module(struct check *check, const char *installed)
+{
+	const char *loaded = dlm_loaded_version();
+
+	if (!loaded || !strcmp(loaded, installed))
+		check_report(check, CHECK_OK, "DLM", "patched module %s is %s", installed,
+			     loaded ? "loaded" : "installed");
+	else
+		check_report(check, CHECK_WARN, "DLM",
+			     "patched module %s is installed, but %s is still loaded; run \"vcsctl node drain\" and reboot",
+			     installed, *loaded ? loaded : "the stock module");
+}
+
+void check_patched_dlm(struct check *check)
+{
+	struct utsname running;
+	const char *installed;
+	glob_t kernels;
+	char *release;
+
+	if (!dlm_package_is_installed() || glob(MODULES_DIR "*/kernel/fs/dlm", 0, NULL, &kernels))
+		return;
+	uname(&running);
+	for (size_t i = 0; i < kernels.gl_pathc; i++) {
+		release = kernels.gl_pathv[i] + strlen(MODULES_DIR);
+		*strchr(release, '/') = '\0';
+		installed = dlm_installed_version(release);
+		if (!*installed)
+			report_missing_module(check, release, running.release);
+		else if (!strcmp(release, running.release))
+			check_loaded_module(check, installed);
+	}
+	globfree(&kernels);
+}
