@@ -1,11 +1,15 @@
 # SPDX-License-Identifier: GPL-2.0-only
 """The patches in patches/linux. --variant=unpatched runs these tests without them."""
 
+import signal
+
 import pytest
 
+from lab import patched
 from stack import gfs2, san
 from stack.cluster import Cluster
 from stack.corosync import CorosyncNode
+from stack.debian import guide
 
 pytestmark = pytest.mark.slow
 
@@ -123,6 +127,48 @@ def test_failed_start_of_a_lockspace_is_reported(lab):
     assert status and 'Invalid argument' in output
     assert lab.hosts[1].read('/sys/module/dlm/version') == 'vcs1'
     filesystem.write_on_all([1, 2])
+
+
+def switch_dlm(filesystem, nodeid, module):
+    """Follow the manual, with the lab's equivalents of systemctl and mount."""
+    (_, _, unload, _, _), *_ = guide('admin/patched-dlm.rst', 'Switching a node')
+    node, = filesystem.cluster.select([nodeid])
+    node.host.put(patched.installed_path(node.host.kernel, 'dlm'), module)
+    filesystem.stop_writers(nodeid)
+    filesystem.unmount(nodeid)
+    node.dlmd.kill(signal.SIGTERM)
+    node.dlmd.result()
+    node.host.run(unload)
+    gfs2.start_dlmd(filesystem.cluster, nodeid)
+    filesystem.mount(nodeid)
+    return node.host.try_run('cat /sys/module/dlm/version 2>/dev/null')[1]
+
+
+@with_vcs_dlmd
+@pytest.mark.lab(patched=(), portable=False)
+def test_nodes_switch_their_dlm_one_at_a_time(lab):
+    """All nodes switch to the patched module, and one back, while the others keep writing."""
+    filesystem = gfs2.Gfs2(Cluster(lab)).start()
+    modules = {'vcs1': patched.build(lab.kernel, 'dlm'),
+               '': next(lab.kernel.module_directory().rglob('dlm.ko')).read_bytes()}
+    filesystem.start_shared_writers()
+    writers = {nodeid: f'sharer{nodeid}' for nodeid in lab.nodeids}
+    since = lab.cursor()
+
+    for step, (nodeid, version) in enumerate([(1, 'vcs1'), (2, 'vcs1'), (3, 'vcs1'), (1, '')]):
+        start = lab.now()
+        assert switch_dlm(filesystem, nodeid, modules[version]) == version
+        writers[nodeid] = f'switched{step}'
+        filesystem.start_writer(nodeid, writers[nodeid], 'shared', pause_ms=200)
+        for writer in writers.values():
+            filesystem.wait_writes(writer, 2)
+        for other in writers.keys() - {nodeid}:
+            assert filesystem.longest_stall(writers[other], start) < 2
+
+    assert not lab.events.find('member-(failed|left)', source='kernel', since=since)
+    filesystem.stop_writers()
+    assert filesystem.verify(1)
+    filesystem.finish(fsck=True)
 
 
 @with_dlm_controld

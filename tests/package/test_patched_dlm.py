@@ -1,0 +1,208 @@
+# SPDX-License-Identifier: GPL-2.0-only
+"""vcs-dlm-dkms builds dlm.ko from a kernel's exact source, or leaves the stock module in use."""
+
+import lzma
+import re
+
+import pytest
+
+import support
+from package.overlay import (APT, add_dkms_module, add_repository, check_findings, install_dkms,
+                             stock_release)
+
+pytestmark = pytest.mark.xdist_group('packages')
+
+INSTALL = f'INITRD=No {APT} --allow-downgrades --allow-change-held-packages install'
+SIGNATURE_MARK = b'~Module signature appended~\n'
+# struct module_signature, which ends with the length of the signature.
+SIGNATURE_INFO_BYTES = 12
+BUILDING = 'vcs-dlm-dkms: building'
+
+
+class Kernel:
+    """The kernel whose headers the machine has. At first, its image and source are missing."""
+
+    def __init__(self, machine, dkms_suite=None):
+        self.machine = machine
+        self.release = stock_release()
+        self.image = f'linux-image-{self.release}'
+        self.source = 'linux-source-' + re.match(r'\d+\.\d+', self.release)[0]
+        self.version = machine.run(f"dpkg-query -Wf '${{Version}}' linux-headers-{self.release}")
+        add_repository(machine)
+        install_dkms(machine, dkms_suite)
+        machine.run(f'dpkg --purge --force-all linux-source {self.source} linux-image-amd64 '
+                    f'{self.image}; depmod {self.release}')
+        machine.run(f'{APT} install vcs-dkms vcs-tools; vcsctl cluster create alpha 192.0.2.1')
+
+    def modinfo(self, field, module='dlm'):
+        return self.machine.run(f'modinfo -k {self.release} -F {field} {module}')
+
+    def findings(self):
+        return check_findings(self.machine, 'DLM', self.release)
+
+    def assert_patched(self):
+        assert '/updates/dkms/' in self.modinfo('filename')
+        assert self.modinfo('version') == 'vcs1'
+        assert not self.findings()
+
+    def assert_stock(self, cause=None):
+        assert '/kernel/fs/dlm/' in self.modinfo('filename')
+        assert not self.modinfo('version')
+        assert re.fullmatch(f'WARN .*{re.escape(cause)}.*' if cause else '', self.findings())
+
+    def build_package(self, name, version, commands):
+        """Return the path of a package with the files that the commands create."""
+        self.machine.write(f'tmp/{name}_{version}/DEBIAN/control',
+                           f'Package: {name}\nVersion: {version}\nArchitecture: all\n'
+                           'Maintainer: nobody\nDescription: stand-in\n')
+        self.machine.run(f'cd /tmp/{name}_{version}; {commands}; '
+                         'find [a-z]* -type f | xargs md5sum >DEBIAN/md5sums; '
+                         f'dpkg-deb -Znone --build . /tmp/{name}_{version}.deb')
+        return f'/tmp/{name}_{version}.deb'
+
+    def small_image(self, version, release=None):
+        """Its only module is a dlm.ko whose description is the version."""
+        release = release or self.release
+        directory = f'lib/modules/{release}/kernel/fs/dlm'
+        self.machine.write('tmp/dlm.c', '__attribute__((section(".modinfo"))) '
+                           f'const char info[] = "description={version}";\n')
+        return self.build_package(
+            f'linux-image-{release}', version,
+            f'mkdir -p {directory}; gcc -c -o {directory}/dlm.ko /tmp/dlm.c; '
+            f'printf "#!/bin/sh\\ndepmod {release}\\n" >DEBIAN/postinst; chmod 755 DEBIAN/postinst')
+
+    def small_source(self, version):
+        """It has only the DLM, from the build machine's kernel source."""
+        tarball = f'tmp/{self.source}.tar.xz'
+        support.run('tar', '-cJf', self.machine.root / tarball, f'--transform=s,^,{self.source}/,',
+                    '-C', support.run(support.SCRIPTS / 'kernel-source'),
+                    'fs/dlm', 'include/trace/events/dlm.h')
+        return self.build_package(self.source, version, f'mkdir -p usr/src; mv /{tarball} usr/src')
+
+
+def check_signature(kernel):
+    """Verify the module against the certificate that the administrator enrolls for Secure Boot."""
+    machine, path = kernel.machine, kernel.modinfo('filename')
+    machine.run(f'cp {path} /tmp/module')
+    data = (machine.root / 'tmp/module').read_bytes()
+    if path.endswith('.xz'):
+        data = lzma.decompress(data)
+    assert data.endswith(SIGNATURE_MARK)
+    data = data.removesuffix(SIGNATURE_MARK)
+    length, data = int.from_bytes(data[-4:], 'big'), data[:-SIGNATURE_INFO_BYTES]
+    (machine.root / 'tmp/module').write_bytes(data[:-length])
+    (machine.root / 'tmp/signature').write_bytes(data[-length:])
+    machine.run('cd /tmp; openssl x509 -inform DER -in /var/lib/dkms/mok.pub -out mok.pem; '
+                'openssl cms -verify -binary -inform DER -in signature -content module '
+                '-nointern -certfile mok.pem -noverify -out /dev/null')
+    assert kernel.modinfo('sig_key') == kernel.modinfo('sig_key', 'vcs')
+
+
+def symbol_versions(kernel, option, module):
+    output = kernel.machine.run(f'modprobe {option} {kernel.modinfo("filename", module)}')
+    return {name: int(crc, 16) for crc, name in re.findall(r'^(0x\w+)\s+(dlm_\w+)', output, re.M)}
+
+
+def check_gfs2_can_use_the_module(kernel):
+    """The kernel's own gfs2.ko finds the symbols with the checksums that it was built with."""
+    needed = symbol_versions(kernel, '--show-modversions', 'gfs2')
+    assert 'dlm_lock' in needed
+    assert needed.items() <= symbol_versions(kernel, '--show-exports', 'dlm').items()
+    assert kernel.modinfo('filename') in kernel.machine.run(
+        f'modprobe -S {kernel.release} --show-depends gfs2')
+
+
+@pytest.mark.release
+def test_debian_kernel_gets_a_signed_module(machine):
+    """The real image and source, with an initramfs that loads the DLM."""
+    kernel = Kernel(machine)
+    machine.run(f'{INSTALL} {kernel.image} vcs-dlm-dkms')
+    kernel.assert_stock(f'apt-get install {kernel.source}={kernel.version}')
+    machine.write('etc/initramfs-tools/conf.d/small', 'MODULES=list\nCOMPRESS=gzip\n')
+    machine.write('etc/initramfs-tools/modules', 'dlm\n')
+    machine.run(f'update-initramfs -c -k {kernel.release}')
+    in_initramfs = f'lsinitramfs /boot/initrd.img-{kernel.release} | grep /dlm.ko'
+
+    machine.run(f'{INSTALL} {kernel.source}={kernel.version}')
+    kernel.assert_patched()
+    check_signature(kernel)
+    check_gfs2_can_use_the_module(kernel)
+    assert '/updates/dkms/' in machine.run(in_initramfs)
+
+    machine.run(f'{APT} remove vcs-dlm-dkms')
+    kernel.assert_stock()
+    assert '/updates/dkms/' not in machine.run(in_initramfs)
+    assert not machine.run(f'dpkg --verify {kernel.image}')
+
+
+@pytest.mark.parametrize('dkms_suite', [
+    pytest.param(None, id='own', marks=pytest.mark.slow),
+    pytest.param('trixie', marks=pytest.mark.release)])
+def test_module_follows_the_versions_of_the_kernel_packages(machine, dkms_suite):
+    kernel = Kernel(machine, dkms_suite)
+    version, newer = kernel.version, f'{kernel.version}+1'
+    image, source = kernel.small_image(version), kernel.small_source(version)
+    newer_image, newer_source = kernel.small_image(newer), kernel.small_source(newer)
+    machine.run(f'{INSTALL} {newer_image} {newer_source}')
+    before = machine.new_files()
+
+    machine.run(f'{INSTALL} {image} vcs-dlm-dkms')
+    kernel.assert_stock(f'apt-get install {kernel.source}={version}')
+
+    assert BUILDING in machine.run(f'{INSTALL} {source}')
+    kernel.assert_patched()
+    check_signature(kernel)
+
+    assert BUILDING not in machine.run(f'{INSTALL} {newer_source}')
+    kernel.assert_patched()
+
+    # The release stays the same. DKMS must not bring back the stock module of the old version.
+    machine.run(f'{INSTALL} {newer_image}')
+    kernel.assert_stock('the kernel headers do not have')
+    assert kernel.modinfo('description') == newer
+
+    machine.run(f'{APT} purge vcs-dlm-dkms')
+    assert machine.new_files() == before
+    machine.run('! ls -d /var/lib/vcs/dlm && ! ls -d /var/lib/dkms/vcs-dlm')
+
+
+@pytest.mark.release
+def test_failures_leave_the_stock_module(machine):
+    kernel = Kernel(machine)
+    build = '/usr/lib/vcs/dlm-dkms-build'
+    source = kernel.small_source(kernel.version)
+    machine.run(f'{INSTALL} {source} vcs-dlm-dkms {kernel.small_image("6.5.1-1", "6.5.0-1-amd64")}')
+    assert 'no patches for Linux 6.5' in check_findings(machine, 'DLM', '6.5.0-1-amd64')
+    machine.run(f'{APT} purge linux-image-6.5.0-1-amd64; rm -rf /lib/modules/6.5.0-1-amd64')
+
+    machine.run(f'echo >>/usr/src/{kernel.source}.tar.xz')
+    machine.run(f'{INSTALL} {kernel.small_image(kernel.version)}')
+    kernel.assert_stock('cannot unpack')
+
+    machine.run('for series in /usr/src/vcs-dlm-*/patches/linux/*; do '
+                'echo broken >$series/9999-dlm-broken.patch; done')
+    machine.run(f'{INSTALL} --reinstall {source}')
+    kernel.assert_stock('the build failed')
+    assert 'does not apply' in machine.run(f'cat /var/lib/vcs/dlm/log/{kernel.release}')
+    assert not machine.run('dpkg --audit')
+    assert check_findings(machine, 'module', kernel.release) == ''
+
+    # The source of an installed kernel outlives its package. Another module's failure, which
+    # aborts the installation of the headers, does not prevent the build.
+    machine.run(f'{APT} purge {kernel.source}; rm /usr/src/vcs-dlm-*/patches/linux/*/9999-*')
+    add_dkms_module(machine, 'broken', {
+        'Kbuild': '$(error broken)\n',
+        'dkms.conf': 'PACKAGE_NAME=broken\nPACKAGE_VERSION=1.0\nAUTOINSTALL=yes\n'
+                     'BUILT_MODULE_NAME[0]=broken\nDEST_MODULE_LOCATION[0]=/updates/dkms\n'})
+    machine.run(f'! {INSTALL} --reinstall linux-headers-{kernel.release}')
+    kernel.assert_patched()
+    machine.run('dkms remove broken/1.0 --all; dpkg --configure --pending')
+
+    # A power failure has left the module empty.
+    machine.run(f': >{kernel.modinfo("filename")}')
+    assert build in kernel.findings()
+    machine.run(build)
+    kernel.assert_patched()
+
+    machine.run(f'{APT} purge {kernel.image}')
+    assert not machine.run('find /var/lib/vcs/dlm ! -type d')
