@@ -1,8 +1,21 @@
 // SPDX-License-Identifier: GPL-2.0-only
 /* Derives from the members of the groups which nodes lack the DLM's fix for direct I/O. */
 #include <errno.h>
+#include <stdio.h>
+#include <stdlib.h>
 #include "direct_io.h"
 #include "dlm_group.h"
+
+/* Linux 6.13 has only the first of two commits; see kernel-patches.rst. */
+#define FIXED_LINUX_MAJOR	7
+
+bool dlm_fix_is_in_version(const char *version, const char *release)
+{
+	unsigned int patch_level;
+
+	return (sscanf(version, "vcs%u", &patch_level) == 1 && patch_level) ||
+	       atoi(release) >= FIXED_LINUX_MAJOR;
+}
 
 static unsigned int group_to_flag(const char *group)
 {

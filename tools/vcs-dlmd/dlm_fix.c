@@ -1,23 +1,10 @@
 // SPDX-License-Identifier: GPL-2.0-only
 /* Detects the DLM's fix for direct I/O, and refuses mounts without it while guests rely on it. */
-#include <stdio.h>
-#include <stdlib.h>
 #include <string.h>
 #include "lib/direct_io.h"
 #include "dlm_fix.h"
 #include "errors.h"
 #include "sysfs.h"
-
-/* Linux 6.13 has only the first of two commits; see kernel-patches.rst. */
-#define FIXED_LINUX_MAJOR	7
-
-bool dlm_fix_is_in_version(const char *version, const char *release)
-{
-	unsigned int patch_level;
-
-	return (sscanf(version, "vcs%u", &patch_level) == 1 && patch_level) ||
-	       atoi(release) >= FIXED_LINUX_MAJOR;
-}
 
 bool dlm_fix_is_loaded(void)
 {

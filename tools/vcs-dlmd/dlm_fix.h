@@ -5,8 +5,6 @@
 
 #include <stdbool.h>
 
-/* @version is that of the module, or "" if it has none. @release is that of the kernel. */
-bool dlm_fix_is_in_version(const char *version, const char *release);
 /* Return true if the loaded DLM has the fix. It cannot be unloaded while the daemon runs. */
 bool dlm_fix_is_loaded(void);
 /*

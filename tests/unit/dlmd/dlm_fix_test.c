@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: GPL-2.0-only
 /* Tests which DLMs count as having the fix for direct I/O. */
-#include "vcs-dlmd/dlm_fix.h"
+#include "lib/direct_io.h"
 #include "test.h"
 
 static void patched_module_has_the_fix(void **state)

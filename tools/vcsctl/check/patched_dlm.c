@@ -5,19 +5,18 @@
  */
 #include <glob.h>
 #include <sys/utsname.h>
+#include "lib/direct_io.h"
 #include "vcsctl/module.h"
 #include "check.h"
 
-#define MODULES_DIR		"/lib/modules/"
-/* From this version on, the stock DLM has all fixes for direct I/O. */
-#define FIRST_FIXED_RELEASE	"7.0"
+#define MODULES_DIR	"/lib/modules/"
 
 /* The result is FAIL if the node has the fix for direct I/O now, and a reboot could lose it. */
 static void report_missing_module(struct check *check, const char *release, const char *running)
 {
 	const char *loaded = dlm_loaded_version();
-	bool loses_fix = loaded && *loaded && strverscmp(release, running) >= 0 &&
-			 strverscmp(release, FIRST_FIXED_RELEASE) < 0;
+	bool loses_fix = loaded && dlm_fix_is_in_version(loaded, running) &&
+			 strverscmp(release, running) >= 0 && !dlm_fix_is_in_version("", release);
 
 	check_report(check, loses_fix ? CHECK_FAIL : CHECK_WARN, "DLM",
 		     "the patched module is not installed for kernel %s, so the stock module is used%s: %s",
