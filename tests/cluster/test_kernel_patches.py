@@ -145,7 +145,7 @@ def switch_dlm(filesystem, nodeid, module):
 
 
 @with_vcs_dlmd
-@pytest.mark.lab(patched=(), portable=False)
+@pytest.mark.lab(any_dlm=False, portable=False)
 def test_nodes_switch_their_dlm_one_at_a_time(lab):
     """All nodes switch to the patched module, and one back, while the others keep writing."""
     filesystem = gfs2.Gfs2(Cluster(lab)).start()
