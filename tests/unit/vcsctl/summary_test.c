@@ -59,6 +59,7 @@ static int reset(void **state)
 	json_decref(summary.cluster);
 	json_decref(summary.nodes);
 	json_decref(summary.fences);
+	json_decref(summary.fence_methods);
 	json_decref(summary.log);
 	json_decref(summary.guest_list);
 	summary = (struct summary){ 0 };
@@ -147,6 +148,24 @@ static void fence_error_outlasts_the_quorum(void **state)
 			    LOGGED("fence-attempt") "]");
 	print_summary("{" MEMBER ONE_OF_THREE "}");
 	assert_shown("last attempt: no login\n");
+}
+
+static void reservations_alone_need_no_fence_daemon(void **state)
+{
+	summary.fence_daemon = FENCE_DAEMON_UNCONFIGURED;
+	summary.fence_methods = parse("[{'method': 'upcall'}]");
+	print_summary("{" MEMBER "'quorate': true, 'nr_members': 3}");
+	assert_shown("next step    create /etc/vcs/fence.conf");
+
+	json_array_append_new(summary.fence_methods,
+			      parse("{'method': 'reserve', 'registered': true}"));
+	print_summary("{" MEMBER "'quorate': true, 'nr_members': 3}");
+	assert_shown("(upcall): not configured\n");
+	assert_null(strstr(output, "next step"));
+
+	summary.fence_daemon = FENCE_DAEMON_STOPPED;
+	print_summary("{" MEMBER "'quorate': true, 'nr_members': 3}");
+	assert_shown("next step    run \"systemctl start vcs-fenced\"");
 }
 
 static void fence_is_either_running_or_blocked(void **state)
@@ -273,6 +292,7 @@ int main(void)
 		cmocka_unit_test_teardown(running_node_is_never_declared_off, reset),
 		cmocka_unit_test_teardown(cluster_packets_also_show_that_a_node_runs, reset),
 		cmocka_unit_test_teardown(fence_error_outlasts_the_quorum, reset),
+		cmocka_unit_test_teardown(reservations_alone_need_no_fence_daemon, reset),
 		cmocka_unit_test_teardown(fence_is_either_running_or_blocked, reset),
 		cmocka_unit_test_teardown(large_cluster_fits_on_one_screen, reset),
 		cmocka_unit_test_teardown(blocked_filesystem_is_never_cut_off, reset),

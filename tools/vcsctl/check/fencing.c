@@ -29,8 +29,8 @@ static void check_filesystem_disks(struct check *check, const char *path)
 
 	if (file_read_device(&device, path) &&
 	    !disks_are_listed(check->conf->cluster, device, reason))
-		check_report(check, CHECK_FAIL, "fencing", "a fenced node could still write: %s",
-			     reason);
+		check_report(check, CHECK_FAIL, "fencing",
+			     "fencing may not cover a mounted filesystem: %s", reason);
 }
 
 void check_unfencing(struct check *check)

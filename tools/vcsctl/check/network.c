@@ -142,6 +142,15 @@ static void check_clock_offset(struct check *check, const char *name, int32_t of
 		     offset_ms < 0 ? "behind" : "ahead of");
 }
 
+/* A node that has sent packets may be running behind a firewall that drops ping. */
+static const char *silent_node_advice(const struct check *check, const struct peer_link *link)
+{
+	if (check->conf->nr_nodes != 2 || !cluster_in_state(check->cluster, "joining") ||
+	    link->absence_reason)
+		return "";
+	return "; to start without a node that is powered off, see \"vcsctl fence confirm -h\"";
+}
+
 static void check_node_link(const struct network_check *net, size_t i)
 {
 	struct check *check = net->check;
@@ -157,9 +166,10 @@ static void check_node_link(const struct network_check *net, size_t i)
 			     address, address);
 	else if (!net->small[i].replied)
 		check_report(check, CHECK_WARN, name,
-			     "%s does not respond to ping: %s; check that the host is on and connected",
+			     "%s does not respond to ping: %s; check that the host is on and connected%s",
 			     address, link->absence_reason ?:
-			     "the host is down, the address is wrong, or a firewall blocks it");
+			     "the host is down, the address is wrong, or a firewall blocks it",
+			     silent_node_advice(check, link));
 	else if (!net->large[i].replied)
 		check_report(check, CHECK_FAIL, name,
 			     "%s is reachable, but not with packets of the local MTU, %d bytes; set the same MTU on every node and switch",

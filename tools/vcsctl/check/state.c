@@ -104,7 +104,9 @@ static void check_membership(struct check *check, const json_t *cluster, const j
 	else if (votes <= vcs_json_int(cluster, "quorum") &&
 		 votes < vcs_json_int(cluster, "expected_votes"))
 		check_report(check, CHECK_WARN, "state",
-			     "member, quorate, but one more failure loses quorum; bring the missing nodes back");
+			     "member, quorate, but one more failure loses quorum%s; bring the missing nodes back",
+			     vcs_json_int(cluster, "expected_votes") == 2 ?
+			     ", and after a reboot this node would wait for the other" : "");
 	else
 		check_report(check, CHECK_OK, "state", "member, quorate, with %d node%s",
 			     nr, nr == 1 ? "" : "s");

@@ -69,7 +69,10 @@ static enum fence_daemon_state fence_daemon_state(void)
 {
 	if (fence_daemon_is_running())
 		return FENCE_DAEMON_RUNNING;
-	return access("/proc/1/comm", R_OK) ? FENCE_DAEMON_UNKNOWN : FENCE_DAEMON_STOPPED;
+	if (access("/proc/1/comm", R_OK))
+		return FENCE_DAEMON_UNKNOWN;
+	return access(CONF_DIR "/fence.conf", F_OK) && errno == ENOENT ? FENCE_DAEMON_UNCONFIGURED :
+									 FENCE_DAEMON_STOPPED;
 }
 
 /* Returns the column at which to wrap lines, or 0 for a pipe or file, so that grep works. */

@@ -250,17 +250,36 @@ static bool method_is(const json_t *method, const char *name)
 	return !strcmp(vcs_json_str(method, "method"), name);
 }
 
+static bool has_fence_method(const struct summary *s, const char *name)
+{
+	const json_t *method;
+	size_t i;
+
+	json_array_foreach(s->fence_methods, i, method)
+		if (method_is(method, name))
+			return true;
+	return false;
+}
+
+static bool uses_only_reservations(const struct summary *s)
+{
+	return s->fence_daemon == FENCE_DAEMON_UNCONFIGURED && has_fence_method(s, "reserve");
+}
+
 static const char *fence_method_status_text(const struct summary *s, const json_t *method)
 {
 	static const char *const daemon_states[] = {
 		[FENCE_DAEMON_RUNNING] = "ready",
 		[FENCE_DAEMON_STOPPED] = "NOT ready: vcs-fenced is not running on this node",
+		[FENCE_DAEMON_UNCONFIGURED] = "NOT ready: /etc/vcs/fence.conf does not exist",
 		[FENCE_DAEMON_UNKNOWN] = "run as root to see whether vcs-fenced is running",
 	};
 	const char *state = vcs_json_str(method, "unfence_state");
 
 	if (method_is(method, "manual"))
 		return "an administrator must confirm each fence";
+	if (method_is(method, "upcall") && uses_only_reservations(s))
+		return "not configured";
 	if (method_is(method, "upcall"))
 		return vcs_json_true(s->cluster, "agent_unfence_pending") ?
 		       "NOT ready: this node is not unfenced" : daemon_states[s->fence_daemon];
@@ -460,6 +479,8 @@ static bool advise_rejoin(const struct summary *s, char *text)
 		return false;
 	if (failed)
 		text_append(text, "see \"vcsctl log %s\" for details; ", cluster_name(s));
+	if (cluster_in_state(c, STATE_NOT_JOINED))
+		text_append(text, "if this host is still booting, wait; ");
 	text_append(text, "to join, ");
 	if (evicted)
 		text_append(text,
@@ -581,13 +602,12 @@ static void advise_on_quorum(const struct summary *s, char *text)
 
 static bool advise_start_fence_daemon(const struct summary *s, char *text)
 {
-	const json_t *method;
-	size_t i;
-
-	json_array_foreach(s->fence_methods, i, method)
-		if (!*text && method_is(method, "upcall") &&
-		    s->fence_daemon == FENCE_DAEMON_STOPPED)
-			text_append(text, "run \"systemctl start vcs-fenced\"");
+	if (!has_fence_method(s, "upcall") || uses_only_reservations(s))
+		return false;
+	if (s->fence_daemon == FENCE_DAEMON_UNCONFIGURED)
+		text_append(text, "create /etc/vcs/fence.conf, see vcs-fence.conf(5); then ");
+	if (*text || s->fence_daemon == FENCE_DAEMON_STOPPED)
+		text_append(text, "run \"systemctl start vcs-fenced\"");
 	return *text;
 }
 

@@ -8,6 +8,7 @@
 enum fence_daemon_state {
 	FENCE_DAEMON_RUNNING,
 	FENCE_DAEMON_STOPPED,
+	FENCE_DAEMON_UNCONFIGURED,	/* stopped, and cannot start without fence.conf */
 	FENCE_DAEMON_UNKNOWN,	/* /proc hides the processes of other users */
 };
 
