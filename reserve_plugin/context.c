@@ -49,7 +49,7 @@ static const char *ctx_parse_disks(struct reserve_ctx *ctx, const char *names)
 }
 
 #define REASON_NO_DISKS \
-	"no disks configured; add a \"disk =\" line for each shared disk (see reserve.rst)"
+	"no disks configured; add a \"disk =\" line for each shared disk (see reservations.rst)"
 #define REASON_NO_REBOOT \
 	"vcs_reserve must be allowed to reboot this node; join as root, without on_eviction=stop"
 

@@ -155,7 +155,7 @@ static const char *scsi_path_check_support(void *device)
 
 	if (strncmp(sdev->vendor, "LIO-ORG", 7) || READ_ONCE(trust_lio))
 		return NULL;
-	return "LIO targets do not abort the writes of a fenced node; see reserve.rst";
+	return "LIO targets do not abort the writes of a fenced node; see reservations.rst";
 }
 
 /* Block or unblock I/O like scsi_device_quiesce(), but without changing sdev_state. Calls nest. */

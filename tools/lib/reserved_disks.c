@@ -91,7 +91,7 @@ static bool disk_is_listed_or_exempt(const struct walk *walk, const char *sysfs_
 	if (disk_name_is_listed(walk, name))
 		return true;
 	snprintf(walk->reason, DISK_REASON_MAX,
-		 "%.40s is not listed as a cluster disk: add \"disk = %s\" to /etc/vcs/%.32s.conf; see reserve.rst",
+		 "%.40s is not listed as a cluster disk: add \"disk = %s\" to /etc/vcs/%.32s.conf; see admin/reservations.rst",
 		 device, name, walk->cluster);
 	return false;
 }
