@@ -373,8 +373,7 @@ static int join_report_start_error(struct vcs_cluster *cluster,
 				 opts->port);
 	case -EBUSY:
 		return join_fail(cluster, err,
-				 "node %u is still doing I/O in another network namespace on this host; unmount its filesystems in that namespace",
-				 opts->nodeid);
+				 "this node is still doing I/O in another network namespace; unmount its filesystems in that namespace");
 	case -EADDRNOTAVAIL:
 		return join_fail(cluster, err,
 				 "bind= is not an address of this host; correct it or remove the option");

@@ -29,7 +29,7 @@ static const struct {
 		.unauthenticated = true,
 	},
 	[CMAN_MISMATCH_NAME] = {
-		"use a different cluster name; correct the name, or give each cluster its own port=",
+		"use a different cluster name; correct it, or give each cluster its own port=",
 		.unauthenticated = true,
 	},
 	[CMAN_MISMATCH_KEY] = {
@@ -38,14 +38,14 @@ static const struct {
 	},
 	[CMAN_MISMATCH_UNKNOWN_NODE] = {
 		"is not in the local nodelist; if this persists, copy /etc/vcs from a member",
-		"does not have this node in its nodelist; if this persists, copy /etc/vcs from a member",
+		"lacks this node in its nodelist; if this persists, copy /etc/vcs from a member",
 	},
 	[CMAN_MISMATCH_DUPLICATE] = {
 		"has the same node ID as another running host; assign unique node IDs",
 		"reports that another running host has this node's ID; assign unique node IDs",
 	},
 	[CMAN_MISMATCH_SELF] = {
-		"is this host, but the nodelist assigns that address to another node; correct the nodelist",
+		"is this host, but the nodelist assigns that address to another node; correct it",
 	},
 	[CMAN_MISMATCH_REMOVED] = {
 		"come from a removed node; stop that node and delete its files in /etc/vcs",
@@ -102,7 +102,7 @@ static void entry_format(const struct cman_mismatch_entry *entry, u32 nodeid, ch
 		scnprintf(text, len, "packets from %pISc %s", &entry->addr,
 			  mismatch_texts[entry->type].local);
 	else
-		scnprintf(text, len, "node %u at %pISc %s", nodeid, &entry->addr,
+		scnprintf(text, len, "{node %u} at %pISc %s", nodeid, &entry->addr,
 			  entry->remote ? mismatch_texts[entry->type].remote :
 					mismatch_texts[entry->type].local);
 }

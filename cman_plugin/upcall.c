@@ -176,8 +176,8 @@ static bool format_mismatch(struct cman_engine *engine, char *text, size_t len)
 		return false;
 	spin_lock_bh(&engine->lock);
 	if (!unknown_nodeid)
-		cman_node_set_text(&engine->sm->config, action->wait.missing, missing,
-				   sizeof(missing));
+		cman_node_set_reference(&engine->sm->config, action->wait.missing, missing,
+					sizeof(missing));
 	spin_unlock_bh(&engine->lock);
 	scnprintf(text, len, "%s%s; %s", unknown_nodeid ? "" : "missing: ", missing,
 		  mismatch);

@@ -61,13 +61,13 @@ static int disk_check_key_locked(struct reserve_disk *disk, u64 key)
 		return disk_set_error(disk, "another cluster has registered key %#llx", key);
 	case RESERVE_ORIGIN_DUPLICATE:
 		return disk_set_error(disk,
-				      "duplicate node ID: another host is also node %u of %s, with key %#llx",
+				      "duplicate node ID: another host is also {node %u} of %s, with key %#llx",
 				      nodeid, ctx->cluster, key);
 	case RESERVE_ORIGIN_PEER:
 		if (!test_bit(nodeid, ctx->peers) &&
 		    !vcs_cluster_has_node(ctx->unfence->cluster, nodeid))
 			return disk_set_error(disk,
-					      "node %u of another cluster named %s has registered key %#llx",
+					      "node ID %u of another cluster named %s has registered key %#llx",
 					      nodeid, ctx->cluster, key);
 		__set_bit(nodeid, ctx->peers);
 		return 0;
@@ -104,7 +104,7 @@ static int disk_check_older_member_keys_locked(struct reserve_disk *disk)
 		if (!err && m->joined_generation < self->joined_generation &&
 		    (m->nodeid > RESERVE_NODEID_MAX || !test_bit(m->nodeid, ctx->peers)))
 			err = disk_set_error(disk,
-					     "node %u has no reservation key on any disk; run vcsctl check on that node",
+					     "{node %u} has no reservation key on any disk; run vcsctl check on that node",
 					     m->nodeid);
 	vcs_view_put(view);
 	return err;

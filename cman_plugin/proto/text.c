@@ -1,7 +1,8 @@
 // SPDX-License-Identifier: GPL-2.0-only
 /*
  * Human-readable text for the protocol's codes, and counting of repeated log entries. These
- * functions take no locks and may be called in any context.
+ * functions take no locks and may be called in any context. The texts refer to nodes as
+ * "{node 1}" or "{node 1,3}", which vcsctl replaces with their names; see vcs_log().
  */
 #include "profile.h"
 #include "text.h"
@@ -72,6 +73,19 @@ void cman_node_set_text(const struct cman_config *config, cman_set set, char *te
 		scnprintf(text, len, "none");
 }
 
+void cman_node_set_reference(const struct cman_config *config, cman_set set, char *text,
+			     size_t len)
+{
+	/* Longer than any text, so that a truncated list never gets its closing brace. */
+	char ids[192];
+
+	cman_node_set_text(config, set, ids, sizeof(ids));
+	if (set & cman_configured_nodes(&config->nodes))
+		scnprintf(text, len, "{node %s}", ids);
+	else
+		scnprintf(text, len, "%s", ids);
+}
+
 void cman_quorum_text(const struct cman_config *config,
 		      const struct cman_action *action, char *text, size_t len)
 {
@@ -83,7 +97,7 @@ void cman_quorum_text(const struct cman_config *config,
 		scnprintf(text, len, "enough votes are present");
 		break;
 	case CMAN_Q_VOTES:
-		cman_node_set_text(config, action->quorate.silent, silent, sizeof(silent));
+		cman_node_set_reference(config, action->quorate.silent, silent, sizeof(silent));
 		scnprintf(text, len, "%u of %u required votes are present%s%s", have, need,
 			  action->quorate.silent ? "; unreachable: " : "",
 			  action->quorate.silent ? silent : "");
@@ -93,7 +107,7 @@ void cman_quorum_text(const struct cman_config *config,
 		break;
 	case CMAN_Q_WAIT_FENCE:
 		scnprintf(text, len,
-			  "node %u is unreachable; waiting until it is fenced or returns",
+			  "{node %u} is unreachable; waiting until it is fenced or returns",
 			  action->quorate.nodeid);
 		break;
 	}
@@ -105,7 +119,7 @@ void cman_wait_status_text(const struct cman_config *config,
 	u32 left = (wait->left_ms + 999) / 1000;
 	char set[128];
 
-	cman_node_set_text(config, wait->missing, set, sizeof(set));
+	cman_node_set_reference(config, wait->missing, set, sizeof(set));
 	switch (wait->reason) {
 	case CMAN_FORM_VOTES:
 		scnprintf(text, len,
@@ -133,22 +147,22 @@ void cman_wait_status_text(const struct cman_config *config,
 		break;
 	case CMAN_FORM_PARTITIONED:
 		scnprintf(text, len,
-			  "no cluster yet: nodes %s cannot all reach each other; check their network links",
+			  "no cluster yet: %s cannot all reach each other; check their network links",
 			  set);
 		break;
 	case CMAN_FORM_NO_REPLY:
 		scnprintf(text, len,
-			  "a cluster exists but does not reply to join requests; check the link to node %s",
+			  "a cluster exists but does not reply to join requests; check the link to %s",
 			  set);
 		break;
 	case CMAN_FORM_UNKNOWN_NODE:
 		if (cman_is_tombstone(&config->nodes, wait->unknown_nodeid))
 			scnprintf(text, len,
-				  "no cluster yet: removed node %u may be running its own cluster; power it off, then run vcsctl fence confirm",
+				  "no cluster yet: {node %u} was removed, but may run its own cluster; power it off, then run vcsctl fence confirm",
 				  wait->unknown_nodeid);
 		else
 			scnprintf(text, len,
-				  "no cluster yet: node %u has this cluster's key but a different nodelist; use the same nodelist on all nodes",
+				  "no cluster yet: {node %u} has this cluster's key but a different nodelist; use the same nodelist on all nodes",
 				  wait->unknown_nodeid);
 		break;
 	case CMAN_FORM_TIE:
@@ -161,7 +175,7 @@ void cman_wait_status_text(const struct cman_config *config,
 		break;
 	case CMAN_FORM_JOINING:
 		scnprintf(text, len,
-			  "waiting to be admitted to the cluster of node %s; see the cluster log on its members for the reason",
+			  "waiting to be admitted to the cluster of %s; see the cluster log on its members for the reason",
 			  set);
 		break;
 	}
@@ -211,7 +225,7 @@ static bool timing_text(enum cman_option option, u64 timing, char *text, size_t 
 void cman_evicted_text(const struct cman_action *action, char *text, size_t len)
 {
 	if (action->evicted.by)
-		scnprintf(text, len, "reported by node %u; see its log for details",
+		scnprintf(text, len, "reported by {node %u}; see its log for details",
 			  action->evicted.by);
 	else
 		scnprintf(text, len, "see the log of a remaining member for details");
@@ -224,24 +238,24 @@ int cman_refusal_text(const struct cman_action *action, char *text, size_t len)
 	switch (action->refused.option) {
 	case CMAN_OPT_NODEID_IN_USE:
 		scnprintf(text, len,
-			  "this node ID is in use by another host (reported by node %u); give each node a unique ID",
+			  "this node ID is in use by another host (reported by {node %u}); give each node a unique ID",
 			  action->refused.by);
 		return -EADDRINUSE;
 	case CMAN_OPT_INCARNATION_ENDED:
 		scnprintf(text, len,
-			  "the cluster has continued without this incarnation (reported by node %u); join again",
+			  "the cluster has continued without this incarnation (reported by {node %u}); join again",
 			  action->refused.by);
 		return -ESTALE;
 	default:
 		if (timing_text(action->refused.option, action->refused.timing, timing,
 				sizeof(timing)))
 			scnprintf(text, len,
-				  "%s differs: node %u has %s; use the same setting on all nodes",
+				  "%s differs: {node %u} has %s; use the same setting on all nodes",
 				  option_text(action->refused.option),
 				  action->refused.by, timing);
 		else
 			scnprintf(text, len,
-				  "%s differs from node %u's; use the same setting on all nodes",
+				  "%s differs from that of {node %u}; use the same setting on all nodes",
 				  option_text(action->refused.option), action->refused.by);
 		return -EINVAL;
 	}
@@ -257,7 +271,7 @@ static void quorum_lost_text(const struct cman_config *config, cman_set silent,
 			  "the remaining members have no majority; decisions now require the agreement of every remaining member");
 		return;
 	}
-	cman_node_set_text(config, silent, set, sizeof(set));
+	cman_node_set_reference(config, silent, set, sizeof(set));
 	scnprintf(text, len,
 		  "majority lost; waiting until these unreachable members are fenced or return: %s",
 		  set);
@@ -271,26 +285,27 @@ static void refused_log_text(const struct cman_action *action, char *text, size_
 
 	if (option == CMAN_OPT_NODEID_IN_USE)
 		scnprintf(text, len,
-			  "refused a second node %u: the node ID is in use; give each host a unique nodeid=",
+			  "refused a second host as {node %u}: the node ID is in use; give each host a unique nodeid=",
 			  nodeid);
 	else if (timing_text(option, action->log.b, timing, sizeof(timing)))
 		scnprintf(text, len,
-			  "refused node %u: %s differs (it has %s); use the same setting on all nodes",
+			  "refused {node %u}: %s differs (it has %s); use the same setting on all nodes",
 			  nodeid, option_text(option), timing);
 	else
 		scnprintf(text, len,
-			  "refused node %u: %s differs; use the same setting on all nodes", nodeid,
+			  "refused {node %u}: %s differs; use the same setting on all nodes", nodeid,
 			  option_text(option));
 }
 
 /*
- * Message templates. $n expands to log.nodeid, $a to log.a as a number, and $b to log.b as a
- * ballot. $A and $B expand to log.a and log.b as node sets. cman_log_text() handles unlisted codes.
+ * Message templates. $n expands to a reference to log.nodeid, $a to log.a as a number, and $b to
+ * log.b as a ballot. $A and $B expand to log.a and log.b as node sets. cman_log_text() handles
+ * unlisted codes.
  */
 static const char * const log_lines[] = {
 	[CMAN_LOG_CLUSTER_FOUND] =
-		"found an existing cluster on node $n; requesting to join",
-	[CMAN_LOG_FORM_PROPOSE] = "proposing a new cluster with nodes $A, $b",
+		"found an existing cluster on $n; requesting to join",
+	[CMAN_LOG_FORM_PROPOSE] = "proposing a new cluster with $A, $b",
 	[CMAN_LOG_FORM_RECOVERED] =
 		"proposing the initial view that was already accepted under $b",
 	[CMAN_LOG_PREPARE] = "starting as coordinator of generation $a, $b",
@@ -298,21 +313,21 @@ static const char * const log_lines[] = {
 		"recovered the proposal for consensus slot $a, accepted under $b",
 	[CMAN_LOG_PROPOSE_VIEW] = "proposing view $a; nodes to remove: $B",
 	[CMAN_LOG_DEAD] =
-		"node $n is unreachable from $A",
+		"$n is unreachable from $A",
 	[CMAN_LOG_GRACE_PERIOD] =
-		"quorum regained; grace period of $a s for nodes $B to return",
+		"quorum regained; grace period of $a s for $B to return",
 	[CMAN_LOG_EVICT] =
-		"evicting node $n: it has lost its link to some members; unreachable from here: $A",
+		"evicting $n: it has lost its link to some members; unreachable from here: $A",
 	[CMAN_LOG_PREQUORUM_FENCE] =
-		"requesting a pre-quorum fence of node $n",
-	[CMAN_LOG_SUPERSEDED] = "node $n has restarted; its previous incarnation counts as fenced",
+		"requesting a pre-quorum fence of $n",
+	[CMAN_LOG_SUPERSEDED] = "$n has restarted; its previous incarnation counts as fenced",
 	[CMAN_LOG_JOIN_BLOCKED] =
-		"node $n may not join yet: a fence against it may be pending",
+		"$n may not join yet: a fence against it may be pending",
 	[CMAN_LOG_JOIN_PARTITIONED] =
-		"node $n may not join yet: it has no link to $A",
+		"$n may not join yet: it has no link to $A",
 	[CMAN_LOG_JOIN_DUPLICATE] =
-		"node $n may not join yet: another host or a previous incarnation is still using its node ID",
-	[CMAN_LOG_JOIN_READY] = "node $n responded to the join challenge",
+		"$n may not join yet: another host or a previous incarnation is still using its node ID",
+	[CMAN_LOG_JOIN_READY] = "$n responded to the join challenge",
 	[CMAN_LOG_STARVED] = "heartbeat timer ran $a ms late; extending the timeouts of all peers",
 	[CMAN_LOG_JOIN_NO_REPLY] =
 		"no member replies to join requests; restarting discovery",
@@ -320,7 +335,7 @@ static const char * const log_lines[] = {
 		"found a conflicting cluster that takes precedence; leaving the current cluster",
 	[CMAN_LOG_NODELIST] = "adopted nodelist version $a; active nodes: $B",
 	[CMAN_LOG_JOIN_NODELIST] =
-		"node $n may not join yet: its nodelist (version $a) differs from the cluster's",
+		"$n may not join yet: its nodelist (version $a) differs from the cluster's",
 	[CMAN_LOG_FORCE_IGNORED] =
 		"ignoring forced nodelist version $a because this cluster is quorate; power off the node where it was forced",
 	[CMAN_LOG_OUTDATED] =
@@ -335,18 +350,18 @@ static void log_placeholder_text(const struct cman_config *config,
 
 	switch (placeholder) {
 	case 'n':
-		scnprintf(text, len, "%u", action->log.nodeid);
+		scnprintf(text, len, "{node %u}", action->log.nodeid);
 		break;
 	case 'a':
 		scnprintf(text, len, "%llu", a);
 		break;
 	case 'b':
-		scnprintf(text, len, "ballot %u of node %u", (u32)(b >> 32),
+		scnprintf(text, len, "ballot %u of {node %u}", (u32)(b >> 32),
 			  (u32)b);
 		break;
 	default:
-		cman_node_set_text(config, cman_set_from_u64(placeholder == 'A' ? a : b), text,
-				   len);
+		cman_node_set_reference(config, cman_set_from_u64(placeholder == 'A' ? a : b), text,
+					len);
 	}
 }
 

@@ -21,6 +21,9 @@ void cman_log_text(const struct cman_config *config,
 		   const struct cman_action *action, char *text, size_t len);
 /* Format @set as a list of node IDs such as "1,3,4", or as "none". */
 void cman_node_set_text(const struct cman_config *config, cman_set set, char *text, size_t len);
+/* Like cman_node_set_text(), as a reference such as "{node 1,3,4}" for vcsctl to resolve. */
+void cman_node_set_reference(const struct cman_config *config, cman_set set, char *text,
+			     size_t len);
 
 /* Number of distinct log entries that are tracked for repeats: two per node. */
 #define CMAN_REPEATS_MAX	(2 * CMAN_NODES_MAX)

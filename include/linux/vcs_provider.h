@@ -648,6 +648,10 @@ void vcs_provider_recovered(struct vcs_cluster *cluster);
  * @incarnation: the incarnation of that node, or 0
  * @fmt: printf format; the text is truncated to VCS_TEXT_MAX characters
  *
+ * The kernel does not know the names of the nodes. In this text and in every reason, write a node
+ * as "{node 2}", and several as "{node 2,3}". vcsctl replaces such a reference with the names. The
+ * kernel log and sysfs omit the braces.
+ *
  * Never log a secret: reading the log requires no privilege.
  *
  * Context: Any context, with any lock held.

@@ -118,6 +118,6 @@ def test_members_are_compared_without_a_nodelist_or_a_key(lab):
     assert_comparison([first], 'WARN  config    not compared, because the other nodes are unknown')
     Cluster(lab).prepare()
     start_units(lab)
-    assert_comparison([first], SAME + 'node 1, node 2, node 3; without a cluster key')
+    assert_comparison([first], SAME + 'node1, node2, node3; without a cluster key')
     second.put(FENCE_CONF, fence_conf(3, 2, 1), 0o600)
-    assert_comparison(hosts, f'FAIL  node 2    {FENCE_CONF} has different fence devices')
+    assert_comparison(hosts, f'FAIL  node2     {FENCE_CONF} has different fence devices')

@@ -125,7 +125,7 @@ def test_wrong_join_option_is_reported_once_on_both_sides(lab):
     for cluster, key, error, message in (
             ('alpha', '/etc/vcs/other', 'use a different key', 'use a different key'),
             ('beta', namespaces.KEY, other_name, other_name),
-            ('alpha', namespaces.KEY, 'does not have this node in its nodelist',
+            ('alpha', namespaces.KEY, 'lacks this node in its nodelist',
              'is not in the local nodelist')):
         status, output = join(4, 4, '--wait 6', cluster, key, (1, 2, 3, 4))
         assert status and error in output

@@ -2,6 +2,7 @@
 """A node fails, is fenced and recovered, and comes back."""
 
 import os
+import re
 
 import pytest
 
@@ -174,7 +175,7 @@ def test_accepted_value_survives_the_coordinator(lab):
     assert cluster.wait_recovered(1, since) == 2
     cluster.wait_members([2, 3])
     for node in cluster.select([2, 3]):
-        assert any('fence requested by node 2: requested by an admin' in entry['text']
+        assert any(re.search('fence requested by node ?2: requested by an admin', entry['text'])
                    for entry in node.query('log'))
     cluster.wait_commits(2, 3)
     cluster.finish()

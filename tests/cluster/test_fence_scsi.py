@@ -1,6 +1,8 @@
 # SPDX-License-Identifier: GPL-2.0-only
 """GFS2 on a SAN: fencing by Debian's fence_scsi, and by vcs_reserve on a stock kernel."""
 
+import re
+
 import pytest
 
 from lab import initramfs
@@ -85,7 +87,7 @@ def run_fence_tests(lab, cluster, filesystem):
     def expect_failure(message, key='a3'):
         host.put('/etc/vcs/fence.conf', FENCE_CONF.replace('a2', 'a8').replace('a3', key), 0o600)
         status, output = host.try_run(FENCE_TEST, 300)
-        assert status == 1 and message in output, output
+        assert status == 1 and re.search(message, output), output
         host.put('/etc/vcs/fence.conf', FENCE_CONF, 0o600)
 
     def register(nodeid):
@@ -96,20 +98,20 @@ def run_fence_tests(lab, cluster, filesystem):
     host.put('/usr/bin/ssh', SSH, 0o755)
     lab.run_on_all(LINK_BY_UUID, cluster.nodeids)
     expect_failure('root needs passwordless ssh')
-    expect_failure('node 1 has the same fence device', key='a1')
+    expect_failure(r'\[node 1] has the same fence device', key='a1')
     for node in cluster:
         node.host.allow('reservation conflict|critical nexus error|I/O error')
         node.host.start('exec nc -ll -p 22 -e sh')
     filesystem.unmount(2)
     # The agent reports success for a key that no node has.
-    expect_failure('FAILED: node 3 can still write to 1 of 1 disks', key='a9')
+    expect_failure('FAILED: node ?3 can still write to 1 of 1 disks', key='a9')
     lab.hosts[3].run(f'! mountpoint {gfs2.MOUNT_POINT}')
-    expect_failure('FAILED: node 2 lost write access', key='a2')
+    expect_failure('FAILED: node ?2 lost write access', key='a2')
     assert 'cannot write to all disks' in cluster[1].vcsctl('fence test lab 2 --yes')[1]
     register(2)
 
     fence_test = host.spawn(f'exec {FENCE_TEST}', 'fence-test')
-    lab.wait_for('only node 3 lost write access', 1, 'fence-test', timeout=120)
+    lab.wait_for('only node ?3 lost write access', 1, 'fence-test', timeout=120)
     expect_failure('another fence test is running')
     register(3)
     fence_test.result(120)

@@ -3,7 +3,7 @@
 
 import pytest
 
-from stack import configuration
+from stack import configuration, gfs2
 from stack.cluster import Cluster
 
 AGENT = '/usr/sbin/fence_lab'
@@ -250,7 +250,7 @@ def test_node_is_fenced_only_once_when_it_returns_without_quorum(lab, nodeid):
     lab.hosts[3].kill()
     wait_fence_error(lab, 3, since, requester=1)
     lab.hosts[2].kill()
-    configuration.wait_output(lab.hosts[1], 'status', 'node 2 (suspect)')
+    gfs2.wait_reported(cluster[1], 'status', r'node ?2 \(suspect\)')
     lab.power.set_mode('normal')
 
     booted = lab.cursor()

@@ -111,7 +111,7 @@ def test_majority_forms_after_a_power_cut_only_if_all_nodes_once_joined(lab):
     def assert_waits_for_third():
         # Longer than join_wait.
         lab.sleep(5)
-        nodes.wait_status(1, 'all nodes are required, missing: 3')
+        nodes.wait_status(1, 'all nodes are required, missing: node 3')
 
     host, marker = lab.hosts[1], '/var/lib/vcs/lab.bootstrapped'
     nodes = Namespaces(host, 3)

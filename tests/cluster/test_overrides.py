@@ -27,6 +27,24 @@ def start_from_files(lab):
     return cluster
 
 
+def fail_fence(lab, nodeid, fault):
+    """Inject a fault while the power switch is broken, and wait until the fence has failed."""
+    lab.power.set_mode('failing')
+    since = lab.cursor()
+    fault()
+    lab.wait_for(f'off {nodeid} replied error', source='power', since=since)
+
+
+def kill_unfenceable_node(lab, nodeid):
+    fail_fence(lab, nodeid, lab.hosts[nodeid].kill)
+
+
+def cut_off_unfenceable_node(lab):
+    """Node 3 keeps running, and node 1 cannot even query its power state."""
+    fail_fence(lab, 3, lambda: lab.network.partition([1, 2], [3]))
+    configuration.make_fence_device_unreachable(lab.hosts[1])
+
+
 def start_isolated_node(lab):
     """Nodes 2 and 3 have GFS2 mounted and keep their quorum; node 1 is not fenced."""
     cluster = start_from_files(lab)
@@ -86,9 +104,9 @@ def test_shortened_nodelist_forms_no_cluster_beside_idle_nodes(lab):
     lab.network.partition([1], [2, 3])
 
     first.host.run(f"sed -i '/node 3/,$d' {configuration.CONF}")
-    first.vcsctl_must_fail('cluster up lab --no-wait', 'omits node 3 (10.77.0.3)')
+    first.vcsctl_must_fail('cluster up lab --no-wait', 'omits the node with ID 3 (10.77.0.3)')
     first.host.run(f"sed -i '/node 2/,$d' {configuration.CONF}")
-    first.vcsctl_must_fail('cluster up lab --no-wait', 'omits node 2 (10.77.0.2)')
+    first.vcsctl_must_fail('cluster up lab --no-wait', 'omits the node with ID 2 (10.77.0.2)')
 
     # Without the record, the fence devices and the journals are the evidence.
     first.host.run(f'rm {state}')
@@ -96,7 +114,7 @@ def test_shortened_nodelist_forms_no_cluster_beside_idle_nodes(lab):
 
     def refused_although_idle():
         output = first.vcsctl_must_fail('cluster up lab --no-wait', 'refused: ')
-        return 'node 2, listed in /etc/vcs/fence.conf, is powered on' in output
+        return '[node 2] in /etc/vcs/fence.conf is powered on' in output
 
     # GFS2 may still flush its journal, which is refused for another reason.
     lab.poll(refused_although_idle, what='the journals to become idle')
@@ -122,8 +140,9 @@ def isolate_former_member(lab):
 def test_shortened_peers_option_is_refused(lab):
     first, _ = isolate_former_member(lab)
     join = 'cluster join lab --no-wait -K /etc/vcs/key -o nodeid=1,peers=1@10.77.0.1'
-    first.vcsctl_must_fail(f'{join},join_wait=0', 'peers= omits node 2 (10.77.0.2)')
-    first.vcsctl_must_fail(f'{join}+2@10.77.0.2:5440*0', 'peers= omits node 3 (10.77.0.3)')
+    first.vcsctl_must_fail(f'{join},join_wait=0', 'peers= omits the node with ID 2 (10.77.0.2)')
+    first.vcsctl_must_fail(f'{join}+2@10.77.0.2:5440*0',
+                           'peers= omits the node with ID 3 (10.77.0.3)')
     first.join()
 
 
@@ -182,10 +201,8 @@ def test_fence_does_not_power_on_a_confirmed_node(lab):
     first.host.put(configuration.FENCE_CONF, REBOOTING_FENCE_CONF, 0o600)
     cluster[2].fenced.kill()
     cluster[2].fenced.wait()
-    lab.power.set_mode('failing')
     since = lab.cursor()
-    lab.hosts[3].kill()
-    lab.wait_for('off 3 replied error', source='power', since=since)
+    kill_unfenceable_node(lab, 3)
     first.host.run('vcsctl fence confirm lab 3 --yes')
     cluster.wait_replay(3, since)
 
@@ -231,10 +248,7 @@ def test_journals_of_live_members_do_not_refuse_a_confirmation(lab):
     cluster[3].host.run('exec vcsctl run --group spare lab -- sleep 1000 >/dev/null 2>&1 &')
     for nodeid in 1, 2:
         filesystem.start_writer(nodeid, f'own{nodeid}', pause_ms=200)
-    lab.power.set_mode('failing')
-    since = lab.cursor()
-    lab.hosts[3].kill()
-    lab.wait_for('off 3 replied error', source='power', since=since)
+    kill_unfenceable_node(lab, 3)
     cluster[1].host.run('vcsctl fence confirm lab 3 --yes')
 
 
@@ -245,11 +259,7 @@ def test_peer_that_waits_for_the_fence_does_not_hide_a_writer(lab):
     filesystem = gfs2.Gfs2(cluster).start()
     filesystem.start_writer(3, 'absent', pause_ms=500)
     filesystem.wait_writes('absent', 2)
-    lab.power.set_mode('failing')
-    since = lab.cursor()
-    lab.network.partition([1, 2], [3])
-    lab.wait_for('off 3 replied error', source='power', since=since)
-    configuration.make_fence_device_unreachable(lab.hosts[1])
+    cut_off_unfenceable_node(lab)
     blocked = filesystem.start_successor(2, 'absent')
     cluster[1].vcsctl_must_fail('fence confirm lab 3 --yes',
                                 'is writing to GFS2 filesystem lab:gfs')
@@ -264,11 +274,7 @@ def test_mount_that_waits_for_the_fence_does_not_hide_a_writer(lab):
     filesystem = gfs2.Gfs2(cluster).start(3)
     filesystem.start_writer(3, 'absent', pause_ms=500)
     filesystem.wait_writes('absent', 2)
-    lab.power.set_mode('failing')
-    since = lab.cursor()
-    lab.network.partition([1, 2], [3])
-    lab.wait_for('off 3 replied error', source='power', since=since)
-    configuration.make_fence_device_unreachable(lab.hosts[1])
+    cut_off_unfenceable_node(lab)
     filesystem.start_mount(1)
     lab.poll(lambda: not lab.hosts[1].try_run('test -e /sys/fs/gfs2/lab:gfs/lock_module/jid')[0],
              what='the mount to begin')
@@ -283,10 +289,7 @@ def test_dead_node_is_confirmed_while_its_peers_write(lab):
     for nodeid in 2, 3, 4:
         filesystem.start_writer(nodeid, f'own{nodeid}', pause_ms=500)
         filesystem.wait_writes(f'own{nodeid}', 3)
-    lab.power.set_mode('failing')
-    since = lab.cursor()
-    lab.hosts[4].kill()
-    lab.wait_for('off 4 replied error', source='power', since=since)
+    kill_unfenceable_node(lab, 4)
 
     # Without a mount, node 1 does not know which journals the others use.
     cluster[1].vcsctl_must_fail('fence confirm lab 4 --yes', 'Run this command on node 2')
@@ -305,10 +308,7 @@ def test_dead_node_is_confirmed_while_its_peers_write(lab):
 @pytest.mark.lab(software=[san.INITIATOR])
 def test_confirm_is_refused_while_a_disk_cannot_be_read(lab):
     first = Cluster(lab).start()[1]
-    lab.power.set_mode('failing')
-    since = lab.cursor()
-    lab.hosts[3].kill()
-    lab.wait_for('off 3 replied error', source='power', since=since)
+    kill_unfenceable_node(lab, 3)
 
     def dmsetup(arguments):
         first.host.run(f'dmsetup --noudevsync {arguments}')
@@ -343,11 +343,7 @@ def test_confirm_is_refused_while_a_volume_with_gfs2_is_inactive(lab):
     filesystem.mount(3, 2)
     filesystem.start_writer(3, 'absent', pause_ms=500)
     filesystem.wait_writes('absent', 2)
-    lab.power.set_mode('failing')
-    since = lab.cursor()
-    lab.network.partition([1, 2], [3])
-    lab.wait_for('off 3 replied error', source='power', since=since)
-    configuration.make_fence_device_unreachable(first.host)
+    cut_off_unfenceable_node(lab)
 
     first.vcsctl_must_fail('fence confirm lab 3 --yes',
                            'node 3 has mounted GFS2 filesystem lab:gfs, whose disk is not')
@@ -416,7 +412,7 @@ def test_host_with_the_address_of_another_node_does_not_join(lab):
     lab.hosts[3].kill()
     host.run('ip address flush dev eth0; ip address add 10.77.0.3/24 dev eth0')
     status, output = host.try_run('vcsctl cluster up lab')
-    assert status and 'name of node 2 (node2) but the address of node 3' in output
+    assert status and 'name of [node 2] (node2) but the address of [node 3]' in output
 
 
 @pytest.mark.lab(**gfs2.NEEDS)
@@ -471,7 +467,7 @@ def test_host_keeps_its_node_id_if_the_nodelist_lacks_its_name(lab, nodes):
              'vcsctl cluster down lab')
     host.run('ip address flush dev eth0; ip address add 10.77.0.3/24 dev eth0')
     status, output = host.try_run('vcsctl cluster up lab --no-wait')
-    assert status and 'was node 2, but now has the address of node 3' in output
+    assert status and 'was [node 2], but now has the address of [node 3]' in output
 
     # A host that is removed and added again gets a new number.
     host.run("sed -i 's/node 2/node 4/' /etc/vcs/lab.conf && vcsctl cluster up lab --no-wait")
@@ -499,11 +495,7 @@ def test_peer_without_a_mount_does_not_hide_a_writer(lab):
     cluster = Cluster(lab)
     filesystem = gfs2.Gfs2(cluster).start(3)
     filesystem.start_writer(3, 'absent', pause_ms=500)
-    lab.power.set_mode('failing')
-    since = lab.cursor()
-    lab.network.partition([1, 2], [3])
-    lab.wait_for('off 3 replied error', source='power', since=since)
-    configuration.make_fence_device_unreachable(lab.hosts[1])
+    cut_off_unfenceable_node(lab)
     cluster[1].vcsctl_must_fail('fence confirm lab 3 --yes',
                                 'is writing to GFS2 filesystem lab:gfs')
 

@@ -75,7 +75,7 @@ def test_node_with_an_incomplete_disk_list_neither_mounts_nor_fences(lab):
     lab.wait_for(f'add "disk = {wwid(2)}"', 1, 'dlmd')
     # Node 1 cannot preempt node 3 on both disks, and leaves the keys to node 2.
     start = cluster.isolate(3)
-    cluster.wait_decided(1, 'fence-result 3 node 1 .*uses 2 disks', start)
+    cluster.wait_decided(1, 'fence-result 3 node ?1 .*uses 2 disks', start)
     cluster.wait_decided(1, fenced_entry(3), start)
     cluster.check_fenced(3, start)
 
@@ -250,7 +250,7 @@ def test_lease_is_timed_after_the_fencing_node_fails(lab):
     cluster = ReserveCluster(lab).start()
     cluster.mount()
     start = cluster.isolate(3)
-    cluster.wait_decided(2, 'fence-result 3 node 1 .*preempted', start)
+    cluster.wait_decided(2, 'fence-result 3 node ?1 .*preempted', start)
     lab.hosts[1].kill()
     cluster.check_off(2, 3, start)
 

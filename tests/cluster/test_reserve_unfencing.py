@@ -56,7 +56,7 @@ def test_disk_with_a_foreign_key_is_refused(lab):
     assert not cluster.san.keys()
     for key, reason in ((0xa1, 'another cluster has registered key 0xa1'),
                         (own ^ 0x1000, 'duplicate node ID: another host is also node 3 of lab'),
-                        (own ^ 4 << 32, 'node 7 of another cluster named lab')):
+                        (own ^ 4 << 32, 'node ID 7 of another cluster named lab')):
         lab.hosts[1].run(register.format(key))
         lab.run_on_all('vcsctl cluster join lab -K /etc/vcs/lab.key --no-wait -o nodeid=$NODEID,'
                        'profile=real,peers=1@10.77.0.1+2@10.77.0.2+3@10.77.0.3,wait_for_all=1',

@@ -108,7 +108,7 @@ class Site:
             return
         cause = re.search(r'^  waiting for +([\w:-]+)', job.text(), re.M)
         assert cause and cause[1] != 'nothing', f'{stall} without a cause:\n{job.text()}'
-        self.causes.add(cause[1])
+        self.causes.add(gfs2.causes_with_ids(cause[1]))
 
     def observe(self, seconds):
         """Apply the rule for so long, and until the last command has returned."""

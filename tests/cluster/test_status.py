@@ -65,7 +65,7 @@ def test_status_from_a_failure_to_the_loss_of_quorum(lab):
     lab.wait_for('off 3 replied', None, 'power', since)
     gfs2.wait_reported(first, 'status', 'waiting for +fence:3')
     assert_status(first, '2 of 3 votes present', '2 online: node1, node2 node3 (failed)',
-                  'node3 is NOT fenced yet', '(gfs): blocked',
+                  'node3 is NOT fenced yet', '(gfs): blocked', 'waiting for fence:node3',
                   'recovery cannot start until node3 is fenced', '"vcsctl fence confirm node3"')
     assert node_states(first) == {'node1': 'online', 'node2': 'online', 'node3': 'failed'}
     assert re.search(r'^ 3  node3 ', show(first, 'fence list'), re.M)
@@ -152,7 +152,7 @@ def test_only_a_silent_node_may_be_declared_off(lab):
     lab.network.block_port(5440)
     cluster.prepare()
     cluster.parallel(lambda node: node.join())
-    gfs2.wait_reported(first, 'status', 'missing: 2')
+    gfs2.wait_reported(first, 'status', 'missing: node2')
     output = assert_status(first, 'node2 responds to ping', 'closed UDP port', expected_status=6)
     assert 'confirm' not in output
 
@@ -183,3 +183,62 @@ def test_run_and_drain_name_the_other_node(lab):
     lab.wait_for('job: running on this node', 1, 'run')
     second.spawn('exec vcsctl run --group job -- true', 'run')
     lab.wait_for('job: running on node1;', 2, 'run')
+
+
+# "node 2", a list of IDs, a wait cause with an ID, or a reference that was not resolved.
+BARE_ID = re.compile(r'(?<!\[)\bnodes? \d+\b(?! online)|(: |from |members |lab )\d+(,\d+|;|"|$)|'
+                     r'[a-z]:[1-9]\b|[{}]', re.M)
+
+
+def assert_no_bare_ids(node, *refused):
+    """The commands that show the state, and those that are refused, name every node."""
+    for arguments in ('status -v lab', 'log lab', 'check lab', 'node list lab', 'fence list lab',
+                      'listener list lab', *refused):
+        status, output = node.vcsctl(arguments, 120)
+        print(f'{node.host.name}# vcsctl {arguments}\n{output}\n')
+        assert status or arguments not in refused, output
+        assert [line for line in output.splitlines() if BARE_ID.search(line)] == []
+
+
+@pytest.mark.lab(providers=['cman', 'userbridge'])
+def test_nodes_are_named_in_every_fault(lab):
+    cluster = Cluster(lab)
+    first = cluster[1]
+    if first.PROVIDER == 'cman':
+        configuration.name_nodes(lab)
+    else:
+        first.host.put(configuration.CONF, '[cluster]\nprovider = userbridge\n')
+    cluster.start()
+
+    lab.power.set_mode('failing')
+    lab.hosts[3].kill()
+    gfs2.wait_reported(first, 'status', 'last attempt')
+    assert_no_bare_ids(first, 'fence confirm node2 --yes', 'fence confirm node1 --yes')
+
+    lab.power.set_mode('normal')
+    wait_states(first, 'member', 'member', 'fenced')
+    assert_no_bare_ids(first, 'fence node node3 --yes')
+
+    lab.hosts[2].kill()
+    gfs2.wait_reported(first, 'status', 'NOT quorate')
+    assert_no_bare_ids(first, 'fence confirm node2 --yes')
+    assert '{' not in first.sysfs('quorum_reason')
+
+
+@pytest.mark.lab(hosts=2, providers=['cman'])
+def test_nodes_are_named_while_a_node_cannot_join(lab):
+    first, second = Cluster(lab)
+    files = configuration.create(lab)
+    for node in first, second:
+        configuration.install(node.host, files)
+        node.prepare()
+    first.host.run('vcsctl cluster up lab --no-wait')
+    gfs2.wait_reported(first, 'status', 'missing: node2')
+    assert_no_bare_ids(first, 'cluster up lab --wait 1')
+    first.vcsctl_must_fail('fence confirm node1 --yes', 'node1 is the local host')
+
+    second.host.run(configuration.add_setting_command('heartbeat = 333'))
+    second.vcsctl('cluster up lab --wait 3')
+    gfs2.wait_reported(first, 'log', 'refused node2')
+    assert_no_bare_ids(first)
+    assert_no_bare_ids(second)

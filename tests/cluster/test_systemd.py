@@ -45,7 +45,7 @@ def test_unit_state_follows_the_membership(lab):
 
     second.put(CONF, CLUSTER_CONF)
     systemd.systemctl(second, 'start --no-block vcs@lab')
-    wait_unit(second, 'activating', 'missing: 1')
+    wait_unit(second, 'activating', 'missing: node 1')
     first.run('exec vcsctl cluster up lab --no-wait')
     wait_unit(second, 'active', 'member, quorate')
 

@@ -67,7 +67,7 @@ def test_node_starts_alone_once_its_peer_is_confirmed_off(lab):
     lab.boot(2)
     node.prepare()
     node.join()
-    configuration.wait_output(node.host, 'status lab', 'all nodes are required, missing: 1', 30)
+    configuration.wait_output(node.host, 'status lab', 'nodes are required, missing: node 1', 30)
 
     since = lab.cursor()
     lab.disk.mark('off 1 by 2')

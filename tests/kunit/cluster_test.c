@@ -134,7 +134,7 @@ static const char *first_missing_log_line(void)
 	static const char *const lines[] = {
 		"state: member",
 		"view: generation ",
-		", members 1,77",
+		", members node 1,77",
 		"quorum: not quorate: test",
 		"quorum: quorate: test",
 		"member-failed, node 77: unresponsive",
@@ -267,7 +267,7 @@ static void upcall_in_wrong_state_test(struct kunit *test)
 		       "provider recovered report: the cluster is not suspended (-22)");
 	fake_step_add(test, 3);
 	fake_expect_log(test, cluster, VCS_LOG_SYNC,
-			"state transfer for generation 2 from node 1 is complete");
+			"state transfer for generation 2 from {node 1} is complete");
 	vcs_leave_unacked(cluster);
 	expect_refused(test, cluster,
 		       "unacknowledged leave report: no clean leave in progress (-22)");

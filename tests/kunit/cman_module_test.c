@@ -153,7 +153,7 @@ static void forged_packet_test(struct kunit *test)
 		usleep_range(900, 1100);
 	}
 	KUNIT_EXPECT_STREQ(test, cluster->state_reason,
-			   "missing: 2; packets from 127.0.0.2 use a different protocol version; run the same vcs_cman on all nodes");
+			   "missing: {node 2}; packets from 127.0.0.2 use a different protocol version; run the same vcs_cman on all nodes");
 	mutex_lock(&cluster->lock);
 	KUNIT_EXPECT_EQ(test, 0, cluster->provider->ops->confirm_off(cluster, 2));
 	mutex_unlock(&cluster->lock);

@@ -322,7 +322,7 @@ static void alternating_lines_test(struct kunit *test)
 	/* Each entry is logged at counts 1, 2, 4, ... 64. */
 	KUNIT_EXPECT_EQ(test, core.lines, 14);
 	KUNIT_EXPECT_STREQ(test, core.line,
-			   "starting as coordinator of generation 7, ballot 0 of node 63 (64 times)");
+			   "starting as coordinator of generation 7, ballot 0 of {node 63} (64 times)");
 }
 
 static void different_lines_test(struct kunit *test)
@@ -379,7 +379,7 @@ static void log_text_test(struct kunit *test)
 	} lines[] = {
 		{ { .type = CMAN_ACT_LOG,
 		    .log = { .code = CMAN_LOG_RECOVERED, .a = 5, .b = 3ULL << 32 | 2 } },
-		  "recovered the proposal for consensus slot 5, accepted under ballot 3 of node 2"
+		  "recovered the proposal for consensus slot 5, accepted under ballot 3 of {node 2}"
 		},
 		{ { .type = CMAN_ACT_LOG, .log = { .code = CMAN_LOG_QUORUM_LOST } },
 		  "the remaining members have no majority; decisions now require the agreement of every remaining member"

@@ -148,7 +148,7 @@ static void actor_timeout_test(struct kunit *test)
 	node->submit_blocked = true;
 	EXPECT_UNTIL(world, fence_complete(world, 3));
 	KUNIT_EXPECT_EQ(test, world_node(world, 2)->attempts, 1);
-	KUNIT_EXPECT_EQ(test, 1, world_count_log(&node->cluster, "timed out (reported by node 2)"));
+	KUNIT_EXPECT_EQ(test, 1, world_count_log(&node->cluster, "(reported by {node 2})"));
 }
 
 /* An actor that loses its daemon is replaced, and does not take over when the daemon returns. */

@@ -92,7 +92,7 @@ static void no_wait_without_joiner_test(struct kunit *test)
 
 	fake_release_msgs();
 	fake_expect_log(test, cluster, VCS_LOG_SYNC,
-			"state transfer for generation 2 from node 1 is complete");
+			"state transfer for generation 2 from {node 1} is complete");
 	fake.hold_msgs = true;
 	fake_step(test);
 	KUNIT_EXPECT_EQ(test, 0, vcs_cluster_leave(cluster, false));

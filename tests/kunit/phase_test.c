@@ -306,7 +306,7 @@ static void start_waits_for_quorum_test(struct kunit *test)
 	fake_add(3);
 	KUNIT_EXPECT_EQ(test, 0, fake_publish());
 	fake_expect_log(test, env->cluster, VCS_LOG_SYNC,
-			"state transfer for generation 3 from node 1 is complete");
+			"state transfer for generation 3 from {node 1} is complete");
 	fake_peer_join(3, "a", VCS_LEVEL_LOCK);
 	fake_peer_step(3, "a", VCS_STEP_STOPPED);
 	spy_expect(test, a, "stop;");

@@ -49,7 +49,8 @@ $(command_tests): $(unit)/vcsctl/world.o
 
 # fake_kernel.c answers the netlink requests of these tests.
 netlink_tests := $(command_tests) $(addprefix $(unit)/,fenced/request_test \
-	libvcs/bridge_test libvcs/client_test libvcs/group_test dlmd/lockspace_test)
+	libvcs/bridge_test libvcs/client_test libvcs/group_test dlmd/lockspace_test \
+	dlmd/nodelist_check_test)
 $(netlink_tests): $(unit)/fake_kernel.o
 $(netlink_tests): mocked += send recvfrom
 
@@ -66,6 +67,7 @@ $(unit)/vcsctl/log_test: mocked += vcsctl_subscribe vcsctl_dump vcsctl_try_dump 
 $(unit)/vcsctl/monitor_test: mocked += vcsctl_subscribe vcsctl_try_subscribe \
 	vcsctl_try_dump poll vcs_client_close vcs_client_fd vcs_client_dispatch \
 	vcs_watch_open vcs_watch_fd vcs_watch_present vcs_watch_dispatch
+$(unit)/vcsctl/node_name_test: mocked += fopen vcsctl_connect vcsctl_get_cluster nodelist_get
 $(unit)/vcsctl/override_test: mocked += vcsctl_try_dump vcsctl_get_cluster nodelist_get \
 	icmp_find_reachable poll journal_activity_find distrust_lookup agent_run \
 	declared_off_add declared_off_lookup declared_off_remove
@@ -89,6 +91,7 @@ $(unit)/dlmd/lockspace_test: mocked += fatal_error dlm_ls_progress gfs2_get_devi
 	dlm_add_comm port_filter_attach orphans_read_journal_count orphans_replay comms_sync_if_needed \
 	vcs_group_done vcs_group_open disk_check_poll nodelist_check dlm_fix_is_loaded \
 	dlm_fix_check_not_needed health_group_join_is_agreed
+$(unit)/dlmd/nodelist_check_test: mocked += bootstrap_record_update
 $(unit)/dlmd/plock_sync_test: mocked += kill
 
 # Journal replay parses untrusted disk contents, so it runs with sanitizers.

@@ -373,7 +373,7 @@ static bool device_apply_defaults_and_check(struct device *device, const struct 
 	/* Skip this check for node ID 0, which stands for the [default] section. */
 	if (nodeid && plug_seems_forgotten(device, section, config))
 		return build_fail(error, device->line,
-				  "node %u has no %s%splug, but other nodes do: set it, or the wrong machine may be powered off",
+				  "[node %u] has no %s%splug, but other nodes do: set it, or the wrong machine may be powered off",
 				  nodeid, device->name ?: "", device->name ? "." : "");
 	snprintf(plug, sizeof(plug), "%u", nodeid);
 	inherit_string(&device->plug, plug);

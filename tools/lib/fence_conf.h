@@ -80,7 +80,7 @@ struct target {
 };
 
 #define CONFIG_MSG_READABLE	"readable by other users, which exposes its passwords; chmod 600 it"
-#define CONFIG_MSG_DUPLICATE	"node %u has the same fence device: give each node its own address or plug"
+#define CONFIG_MSG_DUPLICATE	"[node %u] has the same fence device: give each node its own address or plug"
 #define CONFIG_MSG_CYCLE	"ignoring method=cycle: it prevents the agent from confirming that the node was powered off"
 
 /* Returns @path as an absolute path, which the caller frees. */

@@ -58,37 +58,3 @@ json_t *guestd_list(unsigned int timeout_s)
 {
 	return request_with_timeout(json_pack("{s:s}", "command", "list"), timeout_s);
 }
-
-char *guestd_expand_nodes(const char *text, void (*print)(FILE *out, uint32_t nodeid, void *arg),
-			  void *arg)
-{
-	char *expanded = NULL;
-	unsigned int nodeid;
-	size_t size;
-	FILE *out = open_memstream(&expanded, &size);
-
-	if (!out)
-		return NULL;
-	while (*text) {
-		int len = 0;
-
-		if (sscanf(text, GUESTD_NODE "%n", &nodeid, &len) == 1 && len)
-			print(out, nodeid, arg);
-		else
-			fputc(*text, out);
-		text += len ?: 1;
-	}
-	fclose(out);
-	return expanded;
-}
-
-static void print_node_id(FILE *out, uint32_t nodeid, void *arg)
-{
-	(void)arg;
-	fprintf(out, "node %u", nodeid);
-}
-
-char *guestd_expand_node_ids(const char *text)
-{
-	return guestd_expand_nodes(text, print_node_id, NULL);
-}

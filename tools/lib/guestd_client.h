@@ -10,15 +10,13 @@
 
 #include <jansson.h>
 #include <stdbool.h>
-#include <stdint.h>
-#include <stdio.h>
 #include <sys/un.h>
 
 #define GUESTD_GROUP	"guests"
 
 /*
  * The daemon does not know the names of the nodes. A text in a reply refers to a node with this
- * placeholder, which the client replaces by calling guestd_expand_nodes().
+ * placeholder, as the kernel does. vcsctl replaces it with the name, and log_text() with "node N".
  */
 #define GUESTD_NODE	"{node %u}"
 
@@ -30,14 +28,5 @@ json_t *guestd_request(const char *command, const char *guest, unsigned int pref
 json_t *guestd_hook_request(const char *command, const char *guest, bool direct_io);
 /* Like a "list" request, but waits only @timeout_s for the daemon. */
 json_t *guestd_list(unsigned int timeout_s);
-
-/*
- * Returns a copy of @text, to be freed, in which @print has replaced each GUESTD_NODE. Returns NULL
- * if out of memory.
- */
-char *guestd_expand_nodes(const char *text, void (*print)(FILE *out, uint32_t nodeid, void *arg),
-			  void *arg);
-/* Like guestd_expand_nodes(), but refers to each node by its ID. */
-char *guestd_expand_node_ids(const char *text);
 
 #endif

@@ -11,6 +11,7 @@
 #include <time.h>
 #include <unistd.h>
 #include "log.h"
+#include "text.h"
 
 static struct {
 	const char *name;	/* daemon name */
@@ -70,6 +71,7 @@ void log_text(int priority, const char *fmt, ...)
 	va_start(args, fmt);
 	vsnprintf(text, sizeof(text), fmt, args);
 	va_end(args);
+	text_strip_references(text);
 	pthread_mutex_lock(&lock);
 	write_to_terminal(text);
 	if (out.lost) {

@@ -6,6 +6,7 @@
 #include <errno.h>
 #include <stddef.h>
 #include <stdlib.h>
+#include <string.h>
 #include "text.h"
 
 /* Returns the length of the multibyte UTF-8 sequence at @c, or 0 if it is invalid. */
@@ -51,4 +52,21 @@ bool text_number(const char *text, uint32_t min, uint32_t max, uint32_t *number)
 		return false;
 	*number = n;
 	return true;
+}
+
+void text_strip_references(char *text)
+{
+	bool in_reference = false;
+	const char *from;
+	char *to = text;
+
+	for (from = text; *from; from++) {
+		if (!strncmp(from, "{node ", strlen("{node ")))
+			in_reference = true;
+		else if (in_reference && *from == '}')
+			in_reference = false;
+		else
+			*to++ = *from;
+	}
+	*to = '\0';
 }

@@ -212,11 +212,11 @@ static void handle_quorate_peer_mismatch(struct node *node, u32 nodeid)
 	if (now < node->sync.refuse_ms)
 		return;
 	if (node->sm.reconfig.stored)
-		scnprintf(reason, sizeof(reason), "grace= differs from node %u's, or %s is %s",
+		scnprintf(reason, sizeof(reason), "grace= differs from {node %u}'s, or %s is %s",
 			  nodeid, node->env.file, "from another cluster");
 	else
 		scnprintf(reason, sizeof(reason),
-			  "corosync's nodelist or grace= differs from node %u's: make them the same",
+			  "corosync's nodelist or grace= differs from {node %u}'s: make them the same",
 			  nodeid);
 	node_fail_join(node, -EINVAL, reason);
 }

@@ -8,6 +8,7 @@
 #include "lib/clock.h"
 #include "lib/guestd_client.h"
 #include "lib/json.h"
+#include "lib/text.h"
 #include "domain_xml.h"
 #include "guestd.h"
 
@@ -31,10 +32,12 @@ static bool guest_file_exists(const char *name)
 
 static int hook_reject(const char *text)
 {
-	char *expanded = guestd_expand_node_ids(text);
+	char *plain = strdup(text);
 
-	fprintf(stderr, "vcs-guestd: %s\n", expanded ?: text);
-	free(expanded);
+	if (plain)
+		text_strip_references(plain);
+	fprintf(stderr, "vcs-guestd: %s\n", plain ?: text);
+	free(plain);
 	return 1;
 }
 

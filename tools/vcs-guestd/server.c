@@ -182,7 +182,7 @@ static json_t *guest_list_json(const struct guest_list *list, const char *direct
 
 void log_guest_change(struct node *node, const struct guest *before, const struct guest *guest)
 {
-	char reason[TEXT_SIZE], message[TEXT_SIZE], text[2 * TEXT_SIZE + 8], *details;
+	char reason[TEXT_SIZE], message[TEXT_SIZE], text[2 * TEXT_SIZE + 8];
 
 	if (!*guest->name) {
 		log_text(LOG_NOTICE, "%s: removed from the cluster's guest list", before->name);
@@ -195,14 +195,11 @@ void log_guest_change(struct node *node, const struct guest *before, const struc
 	format_move_reason(guest, reason);
 	format_guest_message(&node->list, guest, message);
 	snprintf(text, sizeof(text), "(%s)%s%s", reason, *message ? ": " : "", message);
-	details = guestd_expand_node_ids(text);
 	if (guest->host)
 		log_text(LOG_NOTICE, "%s: %s on node %u %s", guest->name, guest_state_name(guest),
-			 guest->host, details ?: text);
+			 guest->host, text);
 	else
-		log_text(LOG_WARNING, "%s: not assigned to a host %s", guest->name,
-			 details ?: text);
-	free(details);
+		log_text(LOG_WARNING, "%s: not assigned to a host %s", guest->name, text);
 }
 
 static bool poller_add(int fd)

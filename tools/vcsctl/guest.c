@@ -15,11 +15,23 @@
 
 #define GUEST_TIMEOUT_MS	30000
 
+/* Returns the text of an error reply, with node names. Only the guest list names the cluster. */
+static const char *guest_error_text(struct vcsctl *ctl, json_t *response)
+{
+	json_t *guest_list = guestd_request("list", "", 0);
+	const char *cluster = vcs_json_str(guest_list, "cluster");
+
+	if (*cluster)
+		node_expand_references(ctl, cluster, response, "error");
+	json_decref(guest_list);
+	return vcs_json_str(response, "error");
+}
+
 /* Send a request to vcs-guestd and return an exit code. The caller frees *@reply, if given. */
-static int guest_request(const char *verb, const char *name, uint32_t prefer, json_t **reply)
+static int guest_request(struct vcsctl *ctl, const char *verb, const char *name, uint32_t prefer,
+			 json_t **reply)
 {
 	json_t *response = guestd_request(verb, name, prefer);
-	char *error = response ? guestd_expand_node_ids(vcs_json_str(response, "error")) : NULL;
 	int ret = VCSCTL_OK;
 
 	if (!response && errno == EACCES)
@@ -33,8 +45,7 @@ static int guest_request(const char *verb, const char *name, uint32_t prefer, js
 	else if (*vcs_json_str(response, "error"))
 		ret = vcsctl_fail(vcs_json_true(response, "unknown") ? VCSCTL_UNKNOWN :
 								       VCSCTL_ERROR,
-				  "%s%s%s", name, *name ? ": " : "", error ?: "out of memory");
-	free(error);
+				  "%s%s%s", name, *name ? ": " : "", guest_error_text(ctl, response));
 	if (reply)
 		*reply = response;
 	else
@@ -63,29 +74,6 @@ static const char *host_label(struct vcsctl *ctl, const json_t *guest_list, cons
 	return nodeid ? node_label(ctl, vcs_json_str(guest_list, "cluster"), nodeid) : "-";
 }
 
-struct label_source {
-	struct vcsctl *ctl;
-	const char *cluster;
-};
-
-static void print_node_label(FILE *out, uint32_t nodeid, void *arg)
-{
-	const struct label_source *source = arg;
-
-	fputs(node_label(source->ctl, source->cluster, nodeid), out);
-}
-
-/* Replace the node placeholders in the text @object[@key] with the names of the nodes. */
-static void expand_node_names(struct vcsctl *ctl, const char *cluster, json_t *object,
-			      const char *key)
-{
-	char *text = guestd_expand_nodes(vcs_json_str(object, key), print_node_label,
-					 &(struct label_source){ ctl, cluster });
-
-	json_string_set(json_object_get(object, key), text);
-	free(text);
-}
-
 void guest_list_add_host_names(struct vcsctl *ctl, json_t *guest_list)
 {
 	const char *cluster = vcs_json_str(guest_list, "cluster");
@@ -95,8 +83,8 @@ void guest_list_add_host_names(struct vcsctl *ctl, json_t *guest_list)
 	json_array_foreach(json_object_get(guest_list, "guests"), i, object) {
 		node_set_json_name(ctl, cluster, object, "host", "host_name");
 		node_set_json_name(ctl, cluster, object, "prefer", "prefer_name");
-		expand_node_names(ctl, cluster, object, "placement_reason");
-		expand_node_names(ctl, cluster, object, "message");
+		node_expand_references(ctl, cluster, object, "placement_reason");
+		node_expand_references(ctl, cluster, object, "message");
 	}
 	json_array_foreach(json_object_get(guest_list, "hosts"), i, object)
 		node_set_json_name(ctl, cluster, object, "nodeid", "name");
@@ -217,7 +205,7 @@ static int guest_list_main(struct vcsctl *ctl, int argc, char **argv)
 
 	vcsctl_getopt(ctl, argc, argv, "", NULL);
 	vcsctl_check_max_args(ctl, argc, argv, 0);
-	ret = guest_request("list", "", 0, &guest_list);
+	ret = guest_request(ctl, "list", "", 0, &guest_list);
 	if (!ret) {
 		guest_list_add_missing_hosts(ctl, guest_list);
 		guest_list_add_host_names(ctl, guest_list);
@@ -257,7 +245,7 @@ static int guest_wait_for_change(struct vcsctl *ctl, const char *name, bool is_r
 	int ret;
 
 	for (;; usleep(GUEST_POLL_US)) {
-		ret = guest_request("list", "", 0, &guest_list);
+		ret = guest_request(ctl, "list", "", 0, &guest_list);
 		guest = guest_find(guest_list, name);
 		if (ret || guest_change_is_done(guest, is_removed) || now_ms() >= end_ms)
 			break;
@@ -304,7 +292,7 @@ static const char *guest_parse_prefer_option(struct vcsctl *ctl, int argc, char 
 static int guest_resolve_host(struct vcsctl *ctl, const char *node, uint32_t *nodeid)
 {
 	json_t *guest_list;
-	int ret = guest_request("list", "", 0, &guest_list);
+	int ret = guest_request(ctl, "list", "", 0, &guest_list);
 
 	ret = ret ?: node_resolve(ctl, vcs_json_str(guest_list, "cluster"), node, nodeid);
 	json_decref(guest_list);
@@ -320,7 +308,7 @@ static int guest_request_change(struct vcsctl *ctl, const char *verb, const char
 
 	if (prefer && strcmp(prefer, "0"))
 		ret = guest_resolve_host(ctl, prefer, &nodeid);
-	ret = ret ?: guest_request(verb, name, nodeid, NULL);
+	ret = ret ?: guest_request(ctl, verb, name, nodeid, NULL);
 	return ret ?: guest_wait_for_change(ctl, name, !strcmp(verb, "remove"));
 }
 
@@ -454,7 +442,7 @@ static int confirm_guest_shutdown(const char *refusal)
 static int find_unmigratable_guests(struct vcsctl *ctl, json_t *immobile)
 {
 	json_t *guest_list, *guest, *reply;
-	int ret = guest_request("list", "", 0, &guest_list);
+	int ret = guest_request(ctl, "list", "", 0, &guest_list);
 	const char *name;
 	size_t i;
 
@@ -467,7 +455,7 @@ static int find_unmigratable_guests(struct vcsctl *ctl, json_t *immobile)
 			continue;
 		name = vcs_json_str(guest, "guest");
 		reply = guestd_request("check-migration", name, 0);
-		expand_node_names(ctl, vcs_json_str(guest_list, "cluster"), reply, "error");
+		node_expand_references(ctl, vcs_json_str(guest_list, "cluster"), reply, "error");
 		if (!reply)
 			ret = vcsctl_fail(VCSCTL_ERROR,
 					  "not drained: vcs-guestd could not check whether %s can migrate: %m",
@@ -491,9 +479,9 @@ static int drain_begin(struct vcsctl *ctl, json_t **guest_list)
 		fprintf(stderr, "%s: %s\n", name, json_string_value(reason));
 	if (!ret && json_object_size(immobile))
 		ret = confirm_guest_shutdown("drain cancelled");
-	ret = ret ?: guest_request("drain", "", 0, guest_list);
+	ret = ret ?: guest_request(ctl, "drain", "", 0, guest_list);
 	json_object_foreach(immobile, name, reason)
-		ret = ret ?: guest_request("allow-shutdown", name, 0, NULL);
+		ret = ret ?: guest_request(ctl, "allow-shutdown", name, 0, NULL);
 	json_decref(immobile);
 	return ret;
 }
@@ -502,7 +490,7 @@ static int drain_begin(struct vcsctl *ctl, json_t **guest_list)
 	"the drain is incomplete; run this command again, or restart vcs-guestd to cancel it"
 
 /* Prompt to shut down guests that failed to migrate despite a successful dry run. */
-static int drain_prompt_guest_shutdown(const json_t *guest_list)
+static int drain_prompt_guest_shutdown(struct vcsctl *ctl, const json_t *guest_list)
 {
 	const char *name, *message;
 	json_t *entry;
@@ -515,7 +503,7 @@ static int drain_prompt_guest_shutdown(const json_t *guest_list)
 		fprintf(stderr, "%s: %s\n", name,
 			*message ? message : "no other host is available");
 		ret = confirm_guest_shutdown(DRAIN_INCOMPLETE) ?:
-		      guest_request("allow-shutdown", name, 0, NULL);
+		      guest_request(ctl, "allow-shutdown", name, 0, NULL);
 		if (ret)
 			return ret;
 	}
@@ -526,7 +514,8 @@ static int drain_prompt_guest_shutdown(const json_t *guest_list)
 static int drain_guests(struct vcsctl *ctl, const char *cluster, bool forced)
 {
 	json_t *first = NULL, *before, *now;
-	int ret = forced ? guest_request("force-drain", "", 0, &first) : drain_begin(ctl, &first);
+	int ret = forced ? guest_request(ctl, "force-drain", "", 0, &first) :
+			   drain_begin(ctl, &first);
 
 	if (!ret && !ctl->json)
 		printf("drain started; restart vcs-guestd to cancel it%s%s\n",
@@ -546,7 +535,7 @@ static int drain_guests(struct vcsctl *ctl, const char *cluster, bool forced)
 					  "drain cancelled because vcs-guestd restarted; run this command again");
 		if (!ctl->json)
 			drain_print_progress(ctl, first, before, now);
-		ret = ret ?: drain_prompt_guest_shutdown(now);
+		ret = ret ?: drain_prompt_guest_shutdown(ctl, now);
 		json_decref(before);
 		before = now;
 	}

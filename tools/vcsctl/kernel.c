@@ -2,7 +2,7 @@
 /* Netlink requests to the kernel. */
 #include <errno.h>
 #include <stdlib.h>
-#include "vcsctl.h"
+#include "node_name.h"
 
 #define DUMP_ATTEMPTS 5
 
@@ -12,12 +12,9 @@ void vcsctl_put(struct vcsctl *ctl, enum vcs_attr attr, const char *text)
 	vcs_client_put_string(ctl->client, attr, text);
 }
 
-void vcsctl_put_node(struct vcsctl *ctl, uint32_t nodeid)
+void vcsctl_put_node(struct vcsctl *ctl, uint32_t nodeid, const char *label)
 {
-	static char text[16];
-
-	snprintf(text, sizeof(text), "%u", nodeid);
-	vcsctl_remember_attr(VCS_A_NODEID, text);
+	vcsctl_remember_attr(VCS_A_NODEID, label);
 	vcs_client_put_u32(ctl->client, VCS_A_NODEID, nodeid);
 }
 
@@ -47,6 +44,16 @@ static void append_message_as_json(const struct vcs_message *message, void *arg)
 	json_array_append_new(arg, vcs_json(message));
 }
 
+static json_t *expand_node_names(struct vcsctl *ctl, const char *cluster, json_t *messages)
+{
+	json_t *message;
+	size_t i;
+
+	json_array_foreach(messages, i, message)
+		node_expand_message(ctl, cluster, message);
+	return messages;
+}
+
 /* Returns a netlink dump as a JSON array, or NULL. @ended selects clusters this node has left. */
 static json_t *dump_with_retry(struct vcsctl *ctl, enum vcs_cmd cmd,
 			       const char *cluster, bool ended, struct vcs_error *e)
@@ -65,7 +72,7 @@ static json_t *dump_with_retry(struct vcsctl *ctl, enum vcs_cmd cmd,
 			vcs_client_put_data(ctl->client, VCS_A_ENDED, NULL, 0);
 		ret = vcs_client_dump(ctl->client, append_message_as_json, array);
 		if (!ret)
-			return array;
+			return expand_node_names(ctl, cluster, array);
 		json_decref(array);
 		if (ret != -EINTR)
 			break;
@@ -110,6 +117,6 @@ json_t *vcsctl_get_cluster(struct vcsctl *ctl, const char *cluster, struct vcs_e
 	if (!vcs_client_call(ctl->client, append_message_as_json, array))
 		object = json_incref(json_array_get(array, 0));
 	*e = *vcs_client_error(ctl->client);
-	json_decref(array);
+	json_decref(expand_node_names(ctl, cluster, array));
 	return object;
 }

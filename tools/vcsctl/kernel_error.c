@@ -17,7 +17,7 @@ static const struct {
 	{ "FORCE", "--force" },
 };
 
-/* Attribute names that may start a kernel error message: "NODEID: ..." becomes "node 3: ...". */
+/* Attribute names that may start a kernel error message: "NODEID: ..." becomes "node3: ...". */
 static const struct {
 	const char *kernel, *cli;
 	enum vcs_attr attr;
@@ -54,7 +54,11 @@ static size_t translate_attr_prefix(const char *text, char *buf, size_t len)
 		if (strncmp(text, uapi_subjects[i].kernel, n) || (text[n] != ':' && text[n] != ' '))
 			continue;
 		value = vcsctl_attr_text(uapi_subjects[i].attr);
-		snprintf(buf, len, "%s%s%.128s", uapi_subjects[i].cli, *value ? " " : "", value);
+		if (*value && uapi_subjects[i].attr == VCS_A_NODEID)
+			snprintf(buf, len, "%.128s", value);
+		else
+			snprintf(buf, len, "%s%s%.128s", uapi_subjects[i].cli, *value ? " " : "",
+				 value);
 		return n;
 	}
 	*buf = '\0';

@@ -3,16 +3,21 @@
  * Mapping between node IDs, names and addresses.
  *
  * The kernel identifies a node only by its ID. Names come from NAME.conf, or from the nodelist's
- * user data for a node that was added recently. Addresses come from the nodelist if there is one.
+ * user data for a node that was added recently, or else from corosync.conf. Addresses come from the
+ * nodelist if there is one.
+ *
  * Commands power off the node that an argument resolves to, so any ambiguity is an error.
  */
 #include <arpa/inet.h>
+#include <ctype.h>
 #include <stdlib.h>
 #include "lib/text.h"
+#include "config/corosync_conf.h"
 #include "nodelist/nodelist.h"
 #include "node_name.h"
 
 #define NAME_SIZE sizeof(((struct conf_node *)0)->name)
+#define REFERENCE_PREFIX "{node "
 
 struct known_node {
 	struct known_node *next;
@@ -117,6 +122,30 @@ static void directory_add_nodelist(struct node_directory *dir, const struct node
 			find_conflicting_id(nodelist, &conf->nodes[i]);
 }
 
+static void directory_add_missing_name(void *dir, uint32_t nodeid, const char *name)
+{
+	struct known_node *node = directory_find_or_add(dir, nodeid);
+
+	if (!*node->name)
+		known_node_set_name(node, name);
+}
+
+/* With another provider, corosync.conf is left over from a migration, and its IDs may differ. */
+static void directory_add_corosync_conf(struct vcsctl *ctl, struct node_directory *dir)
+{
+	FILE *file = fopen(COROSYNC_CONF_PATH, "re");
+	struct vcs_error e;
+	json_t *cluster;
+
+	if (!file)
+		return;
+	cluster = vcsctl_get_cluster(ctl, dir->cluster, &e);
+	if (!strcmp(vcs_json_str(cluster, "provider"), "userbridge"))
+		corosync_conf_walk_names(file, directory_add_missing_name, dir);
+	json_decref(cluster);
+	fclose(file);
+}
+
 static void directory_load(struct vcsctl *ctl, struct node_directory *dir)
 {
 	char error[INI_FILE_ERROR_MAX];
@@ -135,6 +164,7 @@ static void directory_load(struct vcsctl *ctl, struct node_directory *dir)
 		if (!nodelist_get(ctl, dir->cluster, &nodelist))
 			directory_add_nodelist(dir, &nodelist, &conf);
 		nodelist_free(&nodelist);
+		directory_add_corosync_conf(ctl, dir);
 	}
 	conf_free(&conf);
 }
@@ -189,6 +219,61 @@ void node_set_json_names(struct vcsctl *ctl, const char *cluster, json_t *array,
 
 	json_array_foreach(array, i, object)
 		node_set_json_name(ctl, cluster, object, id_key, name_key);
+}
+
+/*
+ * Print the labels for the list of IDs at @ids, and return the text that follows the reference. The
+ * last ID of a truncated text may lack digits, and would then be that of another node.
+ */
+static const char *print_referenced_nodes(struct vcsctl *ctl, const char *cluster, const char *ids,
+					  FILE *out)
+{
+	unsigned long nodeid;
+	char *end;
+
+	for (; isdigit((unsigned char)*ids); ids = end + 1) {
+		nodeid = strtoul(ids, &end, 10);
+		if (nodeid > UINT32_MAX || (*end != ',' && *end != '}')) {
+			ids = end;
+			break;
+		}
+		fputs(node_label(ctl, cluster, nodeid), out);
+		if (*end == '}')
+			return end + 1;
+		fputs(", ", out);
+	}
+	fputs("...", out);
+	return ids;
+}
+
+void node_expand_references(struct vcsctl *ctl, const char *cluster, json_t *object,
+			    const char *key)
+{
+	const char *text = vcs_json_str(object, key), *reference;
+	char *expanded;
+	size_t size;
+	FILE *out;
+
+	if (!strstr(text, REFERENCE_PREFIX))
+		return;
+	out = exit_if_out_of_memory(open_memstream(&expanded, &size));
+	while ((reference = strstr(text, REFERENCE_PREFIX))) {
+		fwrite(text, 1, reference - text, out);
+		text = print_referenced_nodes(ctl, cluster, reference + strlen(REFERENCE_PREFIX),
+					      out);
+	}
+	fputs(text, out);
+	fclose(out);
+	json_object_set_new(object, key, json_string(expanded));
+	free(expanded);
+}
+
+void node_expand_message(struct vcsctl *ctl, const char *cluster, json_t *message)
+{
+	cluster = cluster ?: vcs_json_str(message, "cluster");
+	node_expand_references(ctl, cluster, message, "reason");
+	node_expand_references(ctl, cluster, message, "quorum_reason");
+	node_expand_references(ctl, cluster, message, "text");
 }
 
 void node_names_forget(struct vcsctl *ctl)

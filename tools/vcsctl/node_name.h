@@ -24,6 +24,14 @@ void node_set_json_name(struct vcsctl *ctl, const char *cluster, json_t *object,
 /* Like node_set_json_name(), for each object in @array. */
 void node_set_json_names(struct vcsctl *ctl, const char *cluster, json_t *array,
 			 const char *id_key, const char *name_key);
+/*
+ * The kernel and the daemons know only node IDs, so their texts refer to nodes as "{node 2}" or
+ * "{node 2,3}". Replace these references in the string @object[@key] with node_label().
+ */
+void node_expand_references(struct vcsctl *ctl, const char *cluster, json_t *object,
+			    const char *key);
+/* Likewise for all texts in a message from the kernel. @cluster may be NULL if @message has one. */
+void node_expand_message(struct vcsctl *ctl, const char *cluster, json_t *message);
 /* Clear the name cache, so that new nodes are found. This frees all strings returned so far. */
 void node_names_forget(struct vcsctl *ctl);
 

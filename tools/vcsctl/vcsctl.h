@@ -81,7 +81,8 @@ int vcsctl_connect(struct vcsctl *ctl, struct vcs_error *e);
 void vcsctl_begin(struct vcsctl *ctl, enum vcs_cmd cmd);
 /* Add an attribute to the request, and remember its value for error messages. */
 void vcsctl_put(struct vcsctl *ctl, enum vcs_attr attr, const char *text);
-void vcsctl_put_node(struct vcsctl *ctl, uint32_t nodeid);
+/* @label is from node_label(), which must be called before vcsctl_begin(). */
+void vcsctl_put_node(struct vcsctl *ctl, uint32_t nodeid, const char *label);
 /* Record @text as the value to show when a kernel error names @attr. @text is not copied. */
 void vcsctl_remember_attr(enum vcs_attr attr, const char *text);
 /* Returns the recorded value of @attr, or "". */

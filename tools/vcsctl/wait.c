@@ -10,7 +10,8 @@
 #include <stdlib.h>
 #include <string.h>
 #include "lib/clock.h"
-#include "vcsctl.h"
+#include "status/status.h"
+#include "node_name.h"
 
 #define WAIT_POLL_S 2
 
@@ -95,8 +96,10 @@ static void wait_on_message(const struct vcs_message *message, void *arg)
 	if (wait->seq && seq != wait->seq + 1)
 		wait->gap = true;
 	wait->seq = seq;
-	if (!strcmp(vcs_json_str(event, "cluster"), wait->spec->cluster))
+	if (!strcmp(vcs_json_str(event, "cluster"), wait->spec->cluster)) {
+		node_expand_message(wait->ctl, NULL, event);
 		wait_handle_event(wait, event);
+	}
 	json_decref(event);
 }
 
@@ -121,8 +124,10 @@ static int wait_fail_timeout(struct wait_state *wait)
 	struct vcs_error e;
 	json_t *cluster = vcsctl_get_cluster(wait->ctl, spec->cluster, &e);
 	const char *cause = vcs_json_str(cluster, "waiting_for");
+	char text[STALL_TEXT_MAX];
 	int code;
 
+	cause = stall_cause_label(wait->ctl, spec->cluster, cause, text);
 	code = vcsctl_fail(VCSCTL_TIMEOUT,
 			   "%s: still %s after %u s%s%s; the operation continues, see \"vcsctl status %s\"",
 			   spec->cluster, spec->activity, spec->seconds,

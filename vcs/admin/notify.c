@@ -57,7 +57,7 @@ static bool log_code_is_warning(enum vcs_log_code code)
 
 static void log_entry_print(const struct vcs_cluster *cluster, const struct vcs_log_entry *entry)
 {
-	char node[24] = "", repeats[24] = "";
+	char node[24] = "", repeats[24] = "", text[sizeof(entry->text)];
 
 	if (!is_power_of_2(entry->count) ||
 	    !__ratelimit(&print_limits[vcs_log_code_category(entry->code)]))
@@ -66,14 +66,14 @@ static void log_entry_print(const struct vcs_cluster *cluster, const struct vcs_
 		scnprintf(node, sizeof(node), ", node %u", entry->nodeid);
 	if (entry->count > 1)
 		scnprintf(repeats, sizeof(repeats), " (%u times)", entry->count);
+	strscpy(text, entry->text, sizeof(text));
+	vcs_text_strip_references(text);
 	if (log_code_is_warning(entry->code))
 		pr_warn("%s: %s%s: %s%s\n", cluster->name,
-			vcs_log_code_str(entry->code), node, entry->text,
-			repeats);
+			vcs_log_code_str(entry->code), node, text, repeats);
 	else
 		pr_notice("%s: %s%s: %s%s\n", cluster->name,
-			  vcs_log_code_str(entry->code), node, entry->text,
-			  repeats);
+			  vcs_log_code_str(entry->code), node, text, repeats);
 }
 
 /* Event allocations must not block, because cluster teardown waits for the notify work. */

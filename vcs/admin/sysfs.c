@@ -68,7 +68,8 @@ static ssize_t column_emit(const struct vcs_column *column, const void *row, cha
 	case VCS_FORMAT_HEX64:
 		return sysfs_emit(buf, "%016llx\n", *(const u64 *)value);
 	case VCS_FORMAT_TEXT:
-		return sysfs_emit(buf, "%s\n", (const char *)value);
+		sysfs_emit(buf, "%s\n", (const char *)value);
+		return vcs_text_strip_references(buf);
 	case VCS_FORMAT_ADDRESS:
 		if (((const struct sockaddr_storage *)value)->ss_family)
 			return sysfs_emit(buf, "%pISc\n", value);
@@ -327,11 +328,17 @@ static const struct vcs_view *view_or_empty_locked(struct vcs_cluster *cluster)
 	return vcs_view_locked(cluster) ?: &empty;
 }
 
+static ssize_t quorum_reason_show(struct vcs_cluster *cluster, char *buf)
+{
+	sysfs_emit(buf, "%s\n", vcs_quorum_reason_locked(cluster));
+	return vcs_text_strip_references(buf);
+}
+
+CLUSTER_ATTR(quorum_reason);
 CLUSTER_VALUE(provider, "%s", cluster->provider_name);
 CLUSTER_VALUE(state, "%s", vcs_state_str(cluster->state));
 CLUSTER_VALUE(generation, "%llu", view_or_empty_locked(cluster)->generation);
 CLUSTER_VALUE(quorate, "%d", cluster->quorate);
-CLUSTER_VALUE(quorum_reason, "%s", vcs_quorum_reason_locked(cluster));
 CLUSTER_VALUE(votes, "%u", vcs_view_votes(view_or_empty_locked(cluster)));
 CLUSTER_VALUE(expected_votes, "%u", view_or_empty_locked(cluster)->expected_votes);
 CLUSTER_VALUE(quorum, "%u", view_or_empty_locked(cluster)->quorum);

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: GPL-2.0-only
-/* Human-readable names and descriptions of UAPI enum values. */
+/* Human-readable names and descriptions of UAPI enum values, and the plain form of texts. */
 #include <linux/kernel.h>
+#include <linux/string.h>
 #include <vcs_names.h>
 
 #include "strings.h"
@@ -108,4 +109,22 @@ const char *vcs_log_code_str(enum vcs_log_code code)
 	static const char *const names[] = { VCS_LOG_CODE_NAMES };
 
 	return ENUM_NAME(names, code);
+}
+
+size_t vcs_text_strip_references(char *text)
+{
+	bool in_reference = false;
+	const char *from;
+	char *to = text;
+
+	for (from = text; *from; from++) {
+		if (!strncmp(from, "{node ", strlen("{node ")))
+			in_reference = true;
+		else if (in_reference && *from == '}')
+			in_reference = false;
+		else
+			*to++ = *from;
+	}
+	*to = '\0';
+	return to - text;
 }

@@ -1,5 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-only */
-/* Names of UAPI enum values. The _str functions return "unknown" for an invalid value. */
+/*
+ * Names of UAPI enum values, and the plain form of texts. The _str functions return "unknown" for
+ * an invalid value.
+ */
 #ifndef _VCS_STRINGS_H
 #define _VCS_STRINGS_H
 
@@ -18,5 +21,8 @@ const char *vcs_fence_result_str(enum vcs_fence_result result);
 /* Returns a verb phrase for @result, such as "power-fenced the node", for use in log messages. */
 const char *vcs_fence_result_text(enum vcs_fence_result result);
 const char *vcs_log_code_str(enum vcs_log_code code);
+
+/* Turn each node reference in @text, such as "{node 2}", into "node 2". Returns the new length. */
+size_t vcs_text_strip_references(char *text);
 
 #endif /* _VCS_STRINGS_H */

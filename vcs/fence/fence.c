@@ -63,15 +63,14 @@ static void fence_entry_notify_locked(struct vcs_cluster *cluster,
 	else if (vcs_fence_entry_is_storage_only(entry))
 		vcs_log(cluster, VCS_LOG_FENCE_COMPLETE, entry->nodeid,
 			entry->incarnation,
-			"storage-fenced but may still be running: reboot the node, then run: vcsctl fence confirm %s %u",
-			cluster->name, entry->nodeid);
+			"storage-fenced but may still be running: reboot the node, then confirm it with vcsctl fence confirm");
 	else if (entry->state == VCS_FENCE_FENCED)
 		vcs_log(cluster, VCS_LOG_FENCE_COMPLETE, entry->nodeid,
 			entry->incarnation, "fenced (%s)",
 			entry->method);
 	else if (entry->state == VCS_FENCE_CLAIMED)
 		vcs_log(cluster, VCS_LOG_FENCE_CLAIM, entry->nodeid,
-			entry->incarnation, "fence attempt started by node %u",
+			entry->incarnation, "fence attempt started by {node %u}",
 			entry->actor);
 	/* If this node was fenced but still runs, evict it: the others are recovering its state. */
 	if (entry->state == VCS_FENCE_FENCED &&
@@ -217,7 +216,7 @@ static void receive_fence_request_locked(struct vcs_cluster *cluster, u32 from,
 	if (m ? m->incarnation != msg->incarnation : !msg->failed)
 		return;
 	vcs_log(cluster, VCS_LOG_FENCE_REQUEST, msg->nodeid,
-		msg->incarnation, "fence requested by node %u: %s", from,
+		msg->incarnation, "fence requested by {node %u}: %s", from,
 		msg->reason);
 	fence_add_locked(cluster, msg->nodeid, msg->incarnation, order, msg->reason);
 }
@@ -242,7 +241,7 @@ static void receive_fence_result_locked(struct vcs_cluster *cluster, u32 from,
 						      msg->incarnation, msg->attempt);
 	if (changed)
 		vcs_log(cluster, VCS_LOG_FENCE_RESULT, msg->nodeid,
-			msg->incarnation, "node %u %s: %s", from,
+			msg->incarnation, "{node %u} %s: %s", from,
 			vcs_fence_result_text(msg->result), msg->reason);
 }
 
@@ -253,7 +252,7 @@ static void receive_fence_timeout_locked(struct vcs_cluster *cluster, u32 from,
 					msg->incarnation, msg->attempt))
 		vcs_log(cluster, VCS_LOG_FENCE_RESULT, msg->nodeid,
 			msg->incarnation,
-			"fence attempt timed out (reported by node %u)", from);
+			"fence attempt timed out (reported by {node %u})", from);
 }
 
 static void receive_fence_confirm_locked(struct vcs_cluster *cluster, u32 from,
@@ -263,7 +262,7 @@ static void receive_fence_confirm_locked(struct vcs_cluster *cluster, u32 from,
 				       msg->incarnation, "confirmed"))
 		vcs_log(cluster, VCS_LOG_FENCE_RESULT, msg->nodeid,
 			msg->incarnation,
-			"fence confirmed by an administrator on node %u", from);
+			"fence confirmed by an administrator on {node %u}", from);
 }
 
 static int fence_deliver_locked(struct vcs_cluster *cluster, u32 from,

@@ -42,19 +42,20 @@ static void remap_suspects_locked(struct vcs_cluster *cluster,
 static void log_view_locked(struct vcs_cluster *cluster, const struct vcs_view *view)
 {
 	const struct vcs_member *m;
+	const char *more = "";
 	char members[128] = "";
 	size_t used = 0;
 
 	vcs_view_for_each(m, view) {
 		if (used > sizeof(members) - 16) {
-			strscpy(members + used, ",...", sizeof(members) - used);
+			more = ", ...";
 			break;
 		}
 		used += scnprintf(members + used, sizeof(members) - used,
 				  "%s%u", used ? "," : "", m->nodeid);
 	}
-	vcs_log(cluster, VCS_LOG_VIEW, 0, 0, "generation %llu, members %s",
-		view->generation, members);
+	vcs_log(cluster, VCS_LOG_VIEW, 0, 0, "generation %llu, members {node %s}%s",
+		view->generation, members, more);
 }
 
 static void announce_joined_members_locked(struct vcs_cluster *cluster,

@@ -389,7 +389,7 @@ static void sync_handle_end_marker_locked(struct vcs_cluster *cluster, const str
 							    "list overflow on another member");
 	} else {
 		vcs_log(cluster, VCS_LOG_SYNC, sync->rule.sender, 0,
-			"state transfer for generation %llu from node %u is complete",
+			"state transfer for generation %llu from {node %u} is complete",
 			sync->rule.generation, sync->rule.sender);
 	}
 	vcs_subsys_notify_locked(cluster);
@@ -425,7 +425,7 @@ int vcs_msg_dispatch_locked(struct vcs_cluster *cluster, u32 from,
 	switch (vcs_sync_rule_receive(&sync->rule, from, msg)) {
 	case VCS_SYNC_IGNORE:
 		vcs_log(cluster, VCS_LOG_REFUSED, from, 0,
-			"ignored %s for generation %llu from node %u; expected generation %llu from node %u",
+			"ignored %s for generation %llu from {node %u}; expected generation %llu from {node %u}",
 			vcs_msg_type_str(msg->type), msg->generation,
 			from, sync->rule.generation, sync->rule.sender);
 		break;
@@ -461,7 +461,7 @@ int vcs_msg_deliver_locked(struct vcs_cluster *cluster, u32 from,
 		      msg.format, len, err);
 	if (err) {
 		vcs_log(cluster, VCS_LOG_REFUSED, from, 0,
-			"dropped a malformed agreed message of %zu bytes from node %u",
+			"dropped a malformed agreed message of %zu bytes from {node %u}",
 			len, from);
 		return err;
 	}

@@ -480,7 +480,8 @@ attribute-sets:
         type: string
         doc: |
           Why the cluster, node or fence is in the reported state.
-          Human-readable; programs must not interpret it.
+          Human-readable; programs must not interpret it, except as described
+          for the attribute text.
         checks:
           max-len: reason-max
       -
@@ -588,7 +589,10 @@ attribute-sets:
       -
         name: text
         type: string
-        doc: Human-readable; programs must not interpret it.
+        doc: |
+          Human-readable; programs must not interpret it. It refers to nodes as
+          "{node 2}" or "{node 2,3}", which a program may replace with their
+          names. So do reason and quorum-reason.
         checks:
           max-len: text-max
       -

@@ -80,9 +80,14 @@ def reload_dlmd(node):
     node.lab.wait_for('filesystems can be mounted', node.nodeid, 'dlmd', since)
 
 
+def causes_with_ids(output):
+    """Return the output of vcsctl with "tcp:2" for "tcp:node2", whether or not nodes have names."""
+    return re.sub(r'(?<=[a-z]):node(\d)', r':\1', output)
+
+
 def wait_reported(node, command, text, timeout=60):
     """Wait until the output of "vcsctl COMMAND" matches a pattern."""
-    node.lab.poll(lambda: re.search(text, node.vcsctl(command)[1]), timeout,
+    node.lab.poll(lambda: re.search(text, causes_with_ids(node.vcsctl(command)[1])), timeout,
                   f'"vcsctl {command}" on {node.host.name} to report /{text}/')
 
 
@@ -90,7 +95,8 @@ def wait_fault_reported(nodes, fault, deadline):
     """By this time "vcsctl status" on each node names the fault; "vcsctl check" fails on it."""
     lab = nodes[0].lab
     for node in nodes:
-        lab.poll(lambda node=node: f'waiting for  {fault},' in node.vcsctl('status')[1],
+        lab.poll(lambda node=node: f'waiting for  {fault},' in
+                 causes_with_ids(node.vcsctl('status')[1]),
                  deadline - lab.now(), f'{node.host.name} to report {fault}', max_interval=0.2)
     if lab.now() > deadline:
         raise CheckFailed(f'{fault} was reported {lab.now() - deadline:.1f} s late')
@@ -99,7 +105,7 @@ def wait_fault_reported(nodes, fault, deadline):
     node.host.put(f'/tmp/{node.cluster.name}.conf',
                   f'[cluster]\n[node {node.nodeid}]\naddress = {node.host.address}\n')
     status, report = node.vcsctl(f'check /tmp/{node.cluster.name}.conf')
-    if not status or not re.search(f'^FAIL .* waiting for {fault},', report, re.M):
+    if not status or not re.search(f'^FAIL .* waiting for {fault},', causes_with_ids(report), re.M):
         raise CheckFailed(f'"vcsctl check" does not fail on {fault}:\n{report}')
 
 

@@ -657,7 +657,7 @@ static void quorum_reason_names_the_cause(void **state)
 	world_isolate(2);
 	world_beats(3);
 	assert_null(strstr(kernel(0)->quorum_reason, "corosync"));
-	assert_non_null(strstr(kernel(0)->quorum_reason, "unreachable: 2,3"));
+	assert_non_null(strstr(kernel(0)->quorum_reason, "unreachable: {node 2,3}"));
 }
 
 static void join_waits_for_corosync(void **state)

@@ -155,7 +155,7 @@ static void host_name_of_another_node_is_refused(void **state)
 	assert_int_equal(parse_text(&conf, THREE_NODES, error, sizeof(error)), 0);
 	inet_pton(AF_INET, "192.0.2.1", &host.addrs[0].addr);
 	assert_null(conf_match_host(&conf, &host, error, sizeof(error)));
-	assert_non_null(strstr(error, "name of node 2 (b) but the address of node 1"));
+	assert_non_null(strstr(error, "name of [node 2] (b) but the address of [node 1]"));
 	conf_free(&conf);
 }
 

@@ -257,7 +257,7 @@ static void no_node_loses_its_fence_device(void **state)
 	(void)state;
 	write_text(conf.fence_path, "[default]\nagent = /bin/true\n");
 	assert_int_equal(store_files(&conf, &nodelist), -1);
-	assert_non_null(strstr(store_last_error(), "node 1 would have no fence device"));
+	assert_non_null(strstr(store_last_error(), "[node 1] would be missing"));
 	assert_false(file_contains(conf.fence_path, "plug"));
 }
 

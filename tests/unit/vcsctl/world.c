@@ -34,7 +34,7 @@ int __wrap_override_verify_off(struct vcsctl *ctl, const char *cluster,
 	return node_is_running ? VCSCTL_ERROR : VCSCTL_OK;
 }
 
-int __wrap_override_verify_single_node(const char *cluster, uint32_t self)
+int __wrap_override_verify_single_node(struct vcsctl *ctl, const char *cluster, uint32_t self)
 {
 	(void)cluster;
 	(void)self;

@@ -259,13 +259,13 @@ int fence_sections_export(const struct conf *conf, uint32_t nodeid, json_t **sec
 	if (!config)
 		ret = vcsctl_fail(VCSCTL_USAGE, "%s", error);
 	else if (duplicate)
-		ret = vcsctl_fail(VCSCTL_USAGE, "%s, node %u: " CONFIG_MSG_DUPLICATE,
+		ret = vcsctl_fail(VCSCTL_USAGE, "%s, [node %u]: " CONFIG_MSG_DUPLICATE,
 				  conf->fence_path, nodeid, duplicate);
 	else if (body && !*sections)
 		ret = vcsctl_fail(VCSCTL_USAGE, "%s is not valid UTF-8", conf->fence_path);
 	else if (body && find_unfenceable_node(conf, config))
 		ret = vcsctl_fail(VCSCTL_USAGE,
-				  "%s has no fence device for node %u; on every host, add a section for each node, then verify with \"vcs-fenced -t\"",
+				  "%s has no section [node %u]; on every host, add a section for each node, then verify with \"vcs-fenced -t\"",
 				  conf->fence_path, find_unfenceable_node(conf, config));
 	else if (!body && node_needs_section(conf, config, nodeid))
 		ret = vcsctl_fail(VCSCTL_USAGE,
@@ -354,7 +354,7 @@ static int fence_conf_write_checked(const struct conf *conf, char *text, bool wa
 
 	config_free(config);
 	if (unfenceable)
-		snprintf(reason, sizeof(reason), "node %u would have no fence device", unfenceable);
+		snprintf(reason, sizeof(reason), "[node %u] would be missing", unfenceable);
 	if (!valid) {
 		snprintf(error, CONFIG_ERROR_MAX,
 			 "the new sections would break fence.conf (%.300s); copy fence.conf from the host that made the change",

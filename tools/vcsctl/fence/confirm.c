@@ -8,6 +8,7 @@
 #include <string.h>
 #include <time.h>
 #include "vcsctl/node_name.h"
+#include "vcsctl/nodelist/nodelist.h"
 #include "vcsctl/status/status.h"
 #include "fence.h"
 #include "override.h"
@@ -47,6 +48,27 @@ static void confirm_print_warning(struct vcsctl *ctl, const char *cluster, uint3
 			"Unless the node is storage-fenced, vcsctl first tries to power it off again.\n",
 		node_label(ctl, cluster, nodeid));
 	json_decref(log);
+}
+
+static int confirm_check_not_local(struct vcsctl *ctl, const char *name, uint32_t nodeid)
+{
+	struct vcs_error e;
+	json_t *cluster = vcsctl_get_cluster(ctl, name, &e);
+	uint32_t local = vcs_json_int(cluster, "local_node");
+	struct nodelist nodelist;
+
+	/* Before the first view, only the nodelist identifies the local node. */
+	if (cluster && !local) {
+		nodelist_get(ctl, name, &nodelist);
+		local = nodelist.self;
+		nodelist_free(&nodelist);
+	}
+	json_decref(cluster);
+	if (local != nodeid)
+		return VCSCTL_OK;
+	return vcsctl_fail(VCSCTL_ERROR,
+			   "refused: %s is the local host; specify the node that is powered off, see \"vcsctl node list\"",
+			   node_label(ctl, name, nodeid));
 }
 
 static int confirm_fail_not_pending(struct vcsctl *ctl, const char *cluster, uint32_t nodeid)
@@ -100,9 +122,11 @@ static int confirm_prompt(struct vcsctl *ctl, const char *cluster, uint32_t node
 static int confirm_send(struct vcsctl *ctl, const char *cluster, uint32_t nodeid,
 			const json_t *fence)
 {
+	const char *label = node_label(ctl, cluster, nodeid);
+
 	vcsctl_begin(ctl, VCS_CMD_FENCE_CONFIRM);
 	vcsctl_put(ctl, VCS_A_CLUSTER, cluster);
-	vcsctl_put_node(ctl, nodeid);
+	vcsctl_put_node(ctl, nodeid, label);
 	if (fence)
 		vcsctl_put_incarnation(ctl, fence);
 	return vcsctl_call(ctl);
@@ -191,8 +215,7 @@ static int confirm_while_joining(struct vcsctl *ctl, const json_t *waiting, uint
 	if (ctl->json)
 		printf("{}\n");
 	else
-		printf("%s: %s is marked as powered off; "
-		       "the cluster forms without it as soon as the other nodes have quorum\n",
+		printf("%s: %s is marked as powered off; the cluster no longer waits for it\n",
 		       cluster, label);
 	return VCSCTL_OK;
 }
@@ -211,7 +234,8 @@ static int confirm_main(struct vcsctl *ctl, int argc, char **argv)
 
 	while (vcsctl_getopt(ctl, argc, argv, "y", options) != -1)
 		yes = true;
-	ret = fence_parse_target(ctl, argc, argv, yes, &cluster, &nodeid);
+	ret = fence_parse_target(ctl, argc, argv, yes, &cluster, &nodeid) ?:
+	      confirm_check_not_local(ctl, cluster, nodeid);
 	if (ret)
 		return ret;
 	waiting = get_cluster_if_joining(ctl, cluster);

@@ -184,9 +184,11 @@ static int fence_report_error(struct vcsctl *ctl, const char *name, uint32_t nod
 static int fence_request(struct vcsctl *ctl, const char *cluster, uint32_t nodeid,
 			 const json_t *node, const char *reason)
 {
+	const char *label = node_label(ctl, cluster, nodeid);
+
 	vcsctl_begin(ctl, VCS_CMD_FENCE);
 	vcsctl_put(ctl, VCS_A_CLUSTER, cluster);
-	vcsctl_put_node(ctl, nodeid);
+	vcsctl_put_node(ctl, nodeid, label);
 	if (node)
 		vcsctl_put_incarnation(ctl, node);
 	if (reason)

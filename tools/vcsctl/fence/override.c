@@ -125,12 +125,12 @@ static int check_not_live_members(const struct override *override)
 
 	for (node = override->nodes; node < override->nodes + override->nr_nodes; node++) {
 		if (node->nodeid == vcs_json_int(override->snapshot.cluster, "local_node"))
-			return refuse_node_is_running(override, node, "it is this node",
-						      "Check the node ID with \"vcsctl status\"");
+			return refuse_node_is_running(override, node, "it is the local host",
+						      "Check the node with \"vcsctl status\"");
 		if (snapshot_has_live_peer(&override->snapshot, node->nodeid))
 			return refuse_node_is_running(override, node,
 						      "it is a member and sends heartbeats",
-						      "Check the node ID with \"vcsctl node list\"");
+						      "Check the node with \"vcsctl node list\"");
 	}
 	return VCSCTL_OK;
 }
@@ -383,7 +383,8 @@ static int check_no_ping_reply(const struct override *override)
 		       VCSCTL_OK;
 }
 
-static int check_no_unknown_writer(const struct journal_watch *watch,
+static int check_no_unknown_writer(const struct override *override,
+				   const struct journal_watch *watch,
 				   struct journal_activity *activity, const char *remedy)
 {
 	int err = journal_activity_find(watch, activity);
@@ -395,8 +396,9 @@ static int check_no_unknown_writer(const struct journal_watch *watch,
 		return VCSCTL_OK;
 	if (activity->possible_owner)
 		return vcsctl_fail(VCSCTL_ERROR,
-				   "refused: journal %u of GFS2 filesystem %s is being written, and this node does not know whether it belongs to a live member. Run this command on node %u, which has the filesystem mounted, or stop all writers on the live members",
-				   activity->journal, activity->active, activity->possible_owner);
+				   "refused: journal %u of GFS2 filesystem %s is being written, and this node does not know whether it belongs to a live member. Run this command on %s, which has the filesystem mounted, or stop all writers on the live members",
+				   activity->journal, activity->active,
+				   override_node_label(override, activity->possible_owner));
 	return vcsctl_fail(VCSCTL_ERROR,
 			   "refused: a node outside this partition is writing to GFS2 filesystem %s: journal %u is active, and belongs to no live member. %s",
 			   activity->active, activity->journal, remedy);
@@ -483,7 +485,8 @@ static int check_journals(const struct override *override, unsigned int seconds,
 		.found = found,
 	};
 
-	if (check_no_unknown_writer(&watch, activity, "Power off the missing nodes"))
+	if (check_no_unknown_writer(override, &watch, activity,
+				    "Power off the missing nodes. Do not just repeat this command: it cannot detect a node that has become idle"))
 		return VCSCTL_ERROR;
 	/* Refuse if a disk is unreadable, because a running node's writes would go unnoticed. */
 	if (activity->unreadable[0])
@@ -588,18 +591,18 @@ static uint32_t find_powered_on_node(struct override *override, uint32_t self)
  * A journal that cannot be read counts as unclean. It is no reason to refuse by itself, because a
  * shared logical volume is never active before the join.
  */
-int override_verify_single_node(const char *cluster, uint32_t self)
+int override_verify_single_node(struct vcsctl *ctl, const char *cluster, uint32_t self)
 {
 	struct journal_watch watch = { .seconds = JOURNAL_WATCH_SHORT_S };
 	struct journal_activity activity;
-	struct override override = { 0 };
+	struct override override = { .ctl = ctl };
 	char evidence[NAME_MAX + 80] = "";
 	uint32_t powered;
 	int ret;
 
 	conf_locate(&override.conf, cluster);
 	watch.cluster = override.conf.cluster;
-	ret = check_no_unknown_writer(&watch, &activity,
+	ret = check_no_unknown_writer(&override, &watch, &activity,
 				      "The nodelist has only this node: copy /etc/vcs from a member");
 	if (activity.unclean[0])
 		snprintf(evidence, sizeof(evidence),
@@ -615,6 +618,6 @@ int override_verify_single_node(const char *cluster, uint32_t self)
 	if (!powered)
 		return VCSCTL_OK;
 	return vcsctl_fail(VCSCTL_ERROR,
-			   "refused: the nodelist has only this node, but node %u, listed in %s, is powered on, and %s. Restore the full nodelist; to continue without the other nodes, power them off and run \"vcsctl node remove --powered-off\". If node %u has never been a member, delete its section from fence.conf",
-			   powered, override.conf.fence_path, evidence, powered);
+			   "refused: the nodelist has only this node, but the host of [node %u] in %s is powered on, and %s. Restore the full nodelist; to continue without the other nodes, power them off and run \"vcsctl node remove --powered-off\". If that host has never been a member, delete its section from fence.conf",
+			   powered, override.conf.fence_path, evidence);
 }

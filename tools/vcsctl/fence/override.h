@@ -23,6 +23,6 @@ int override_verify_off(struct vcsctl *ctl, const char *cluster,
  * node in fence.conf is powered on. @cluster is a cluster name or the path of its configuration
  * file. Returns an exit code.
  */
-int override_verify_single_node(const char *cluster, uint32_t self);
+int override_verify_single_node(struct vcsctl *ctl, const char *cluster, uint32_t self);
 
 #endif

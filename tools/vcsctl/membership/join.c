@@ -601,13 +601,13 @@ int join_check_omitted_nodes(const char *cluster, const char *source,
 	if (!bootstrap_record_find_omitted(cluster, list, &omitted))
 		return VCSCTL_OK;
 	return vcsctl_fail(VCSCTL_USAGE,
-			   "refused: %s omits node %u (%s), which was a member of this cluster and may still be running. Copy /etc/vcs from a member, or restore the full nodelist.\nTo remove that node, then run \"vcsctl node remove\", with --powered-off if there is no quorum.\nTo start a new cluster instead, make sure that every old node has left or is powered off, and delete "
+			   "refused: %s omits the node with ID %u (%s), which was a member of this cluster and may still be running. Copy /etc/vcs from a member, or restore the full nodelist.\nTo remove that node, then run \"vcsctl node remove\", with --powered-off if there is no quorum.\nTo start a new cluster instead, make sure that every old node has left or is powered off, and delete "
 			   BOOTSTRAP_RECORD_PATH,
 			   source, omitted.nodeid, omitted.address, cluster);
 }
 
 /* Refuse a nodelist that would form a second cluster beside nodes that it does not list. */
-static int join_verify_nodelist(const struct join_request *join)
+static int join_verify_nodelist(struct vcsctl *ctl, const struct join_request *join)
 {
 	struct bootstrap_nodes peers = join_peers_nodes(join);
 	const char *self = strstr(join->options, "nodeid=");
@@ -615,7 +615,7 @@ static int join_verify_nodelist(const struct join_request *join)
 	size_t nr_peers = peers.nr;
 
 	if (conf && conf->nr_nodes == 1)
-		return override_verify_single_node(conf->path, conf->nodes->nodeid);
+		return override_verify_single_node(ctl, conf->path, conf->nodes->nodeid);
 	if (!nr_peers)
 		return VCSCTL_OK;
 	/* The local node is in the nodelist even if peers= omits it. */
@@ -623,13 +623,14 @@ static int join_verify_nodelist(const struct join_request *join)
 		bootstrap_nodes_add(&peers, strtoul(self + strlen("nodeid="), NULL, 10), "");
 	if (join_check_omitted_nodes(join->cluster, "peers=", &peers))
 		return VCSCTL_USAGE;
-	return nr_peers == 1 ? override_verify_single_node(join->cluster, peers.nodes->nodeid) :
-			       VCSCTL_OK;
+	if (nr_peers > 1)
+		return VCSCTL_OK;
+	return override_verify_single_node(ctl, join->cluster, peers.nodes->nodeid);
 }
 
 int join_run(struct vcsctl *ctl, struct join_request *join)
 {
-	int ret = join_verify_nodelist(join), attempts = 0;
+	int ret = join_verify_nodelist(ctl, join), attempts = 0;
 
 	if (ret)
 		return ret;

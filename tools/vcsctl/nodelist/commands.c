@@ -240,7 +240,7 @@ static bool remove_confirm_fence(struct change *change, uint32_t nodeid)
 		return false;
 	vcsctl_begin(change->ctl, VCS_CMD_FENCE_CONFIRM);
 	vcsctl_put(change->ctl, VCS_A_CLUSTER, change->conf.cluster);
-	vcsctl_put_node(change->ctl, nodeid);
+	vcs_client_put_u32(change->ctl->client, VCS_A_NODEID, nodeid);
 	return !vcs_client_call(change->ctl->client, NULL, NULL);
 }
 

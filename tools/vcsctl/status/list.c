@@ -4,6 +4,7 @@
 #include <stdlib.h>
 #include <string.h>
 #include "vcsctl/node_name.h"
+#include "status.h"
 
 static json_t *group_member_to_json(const json_t *member)
 {
@@ -68,14 +69,14 @@ static void listeners_print(struct vcsctl *ctl, const char *cluster, const json_
 		"LISTENER", "LEVEL", "PHASE", ">TIME", "WAITING FOR", ">RECOVERY", "MEMBERS", NULL
 	};
 	struct table *table = table_new(titles);
-	char age[32], recovery[24], *members;
+	char age[32], recovery[24], text[STALL_TEXT_MAX], *members;
 	const char *cause;
 	uint64_t seq;
 	const json_t *l;
 	size_t i;
 
 	json_array_foreach(listeners, i, l) {
-		cause = vcs_json_str(l, "waiting_for");
+		cause = stall_cause_label(ctl, cluster, vcs_json_str(l, "waiting_for"), text);
 		age_text(vcs_json_int(l, "since_ms"), age, sizeof(age));
 		members = listener_format_members(ctl, cluster, l);
 		seq = vcs_json_int(l, "recovery_seq");

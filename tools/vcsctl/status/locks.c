@@ -15,6 +15,7 @@
 #include "lib/file.h"
 #include "lib/text.h"
 #include "vcsctl/node_name.h"
+#include "status.h"
 
 /*
  * Each contended lock is a JSON object. Unknown fields are omitted.
@@ -615,21 +616,22 @@ static json_t *listeners_keep_lockspaces(json_t *listeners)
 }
 
 /* Print the lockspaces that are recovering and so grant no locks. Returns true if there are any. */
-static bool print_recovering_lockspaces(const json_t *lockspaces)
+static bool print_recovering_lockspaces(const struct locks *locks)
 {
 	const json_t *lockspace;
 	bool found = false;
 	const char *cause;
-	char age[32];
+	char age[32], text[STALL_TEXT_MAX];
 	size_t i;
 
-	json_array_foreach(lockspaces, i, lockspace) {
+	json_array_foreach(locks->lockspaces, i, lockspace) {
 		cause = vcs_json_str(lockspace, "waiting_for");
 		if (!*cause)
 			continue;
 		age_text(vcs_json_int(lockspace, "since_ms"), age, sizeof(age));
 		printf("%s has granted no locks for %s: waiting for %s. ",
-		       lockspace_name(lockspace), age, cause);
+		       lockspace_name(lockspace), age,
+		       stall_cause_label(locks->ctl, locks->cluster, cause, text));
 		puts("See \"vcsctl status\".");
 		found = true;
 	}
@@ -651,7 +653,7 @@ static int lock_list_main(struct vcsctl *ctl, int argc, char **argv)
 	json_decref(cluster);
 	locks.lockspaces = listeners_keep_lockspaces(vcsctl_dump(ctl, VCS_CMD_GET_LISTENER,
 								 locks.cluster));
-	if (!ctl->json && print_recovering_lockspaces(locks.lockspaces))
+	if (!ctl->json && print_recovering_lockspaces(&locks))
 		return VCSCTL_OK;
 	locks_collect_glocks(&locks);
 	locks_add_dlm_info(&locks);

@@ -43,9 +43,11 @@ static void print_fence_event(struct vcsctl *ctl, const json_t *e)
 		printf(" by %s", node_label(ctl, vcs_json_str(e, "cluster"), actor));
 }
 
-static void print_listener_event(const json_t *e)
+static void print_listener_event(struct vcsctl *ctl, const json_t *e)
 {
-	const char *cause = vcs_json_str(e, "waiting_for");
+	char text[STALL_TEXT_MAX];
+	const char *cause = stall_cause_label(ctl, vcs_json_str(e, "cluster"),
+					      vcs_json_str(e, "waiting_for"), text);
 
 	printf("listener %s: %s%s%s", vcs_json_str(e, "listener"),
 	       vcs_json_str(e, "phase"), *cause ? ", waiting for " : "", cause);
@@ -72,7 +74,7 @@ static void print_event_summary(struct vcsctl *ctl, const json_t *e)
 	else if (!strcmp(kind, "fence"))
 		print_fence_event(ctl, e);
 	else if (!strcmp(kind, "listener"))
-		print_listener_event(e);
+		print_listener_event(ctl, e);
 	else
 		printf("log: %s", vcs_json_str(e, "log_code"));
 }
@@ -81,14 +83,16 @@ static void print_event(const struct monitor *m, json_t *event)
 {
 	const char *cluster = vcs_json_str(event, "cluster");
 	uint32_t nodeid = vcs_json_int(event, "nodeid");
-	const char *reason = cluster_reason(event);
-	const char *text = vcs_json_str(event, "text");
+	const char *reason, *text;
 	char when[48];
 
 	/* Reload the node names if an unnamed node joins, because it may be new in the nodelist. */
 	if (!strcmp(vcs_json_str(event, "event"), "node-joined") &&
 	    !node_name(m->ctl, cluster, nodeid))
 		node_names_forget(m->ctl);
+	node_expand_message(m->ctl, cluster, event);
+	reason = cluster_reason(event);
+	text = vcs_json_str(event, "text");
 	if (m->ctl->json) {
 		node_set_json_name(m->ctl, cluster, event, "nodeid", "name");
 		json_dumpf(event, stdout, JSON_COMPACT);

@@ -262,13 +262,25 @@ static void append_template(struct vcsctl *ctl, const char *cluster, const char 
 	}
 }
 
+const char *stall_cause_label(struct vcsctl *ctl, const char *cluster, const char *cause,
+			      char text[STALL_TEXT_MAX])
+{
+	const struct explanation *e = find_explanation(cause);
+	bool names_node = e && strstr(e->meaning, "{node}");
+
+	snprintf(text, STALL_TEXT_MAX, "%s", names_node ? e->cause : cause);
+	append_template(ctl, cluster, cause, names_node ? "{arg}" : "", text);
+	return text;
+}
+
 const char *stall_explain(struct vcsctl *ctl, const char *cluster, const char *cause,
 			  int64_t age_ms, char text[STALL_TEXT_MAX])
 {
 	const struct explanation *e = find_explanation(cause);
+	size_t used = strlen(stall_cause_label(ctl, cluster, *cause ? cause : "nothing", text));
 	char age[32];
 
-	snprintf(text, STALL_TEXT_MAX, "%s%s%s%s", *cause ? cause : "nothing",
+	snprintf(text + used, STALL_TEXT_MAX - used, "%s%s%s",
 		 age_ms < 0 ? "" : ", for ", age_ms < 0 ? "" : age_text(age_ms, age, sizeof(age)),
 		 e ? "; " : "");
 	append_template(ctl, cluster, cause, e ? e->meaning : "", text);

@@ -103,6 +103,9 @@ bool stall_cause_is_fault(const char *cause);
 bool stall_find_cause(struct vcsctl *ctl, json_t *cluster);
 /* Returns how long the wait named by "waiting_for" in @cluster has lasted, or -1 if unknown. */
 int64_t stall_age_ms(struct vcsctl *ctl, const json_t *cluster);
+/* Write @cause to @text, with the name of a node in place of its ID. Returns @text. */
+const char *stall_cause_label(struct vcsctl *ctl, const char *cluster, const char *cause,
+			      char text[STALL_TEXT_MAX]);
 /* Write @cause, its age (omitted if negative) and an explanation to @text. Returns @text. */
 const char *stall_explain(struct vcsctl *ctl, const char *cluster, const char *cause,
 			  int64_t age_ms, char text[STALL_TEXT_MAX]);

@@ -1,0 +1,78 @@
+// SPDX-License-Identifier: GPL-2.0-only
+/* A mount must not proceed if the kernel's nodelist cannot be read and compared. */
+#include <errno.h>
+#include <libvcs.h>
+#include <stdarg.h>
+#include <stdio.h>
+#include "lib/bootstrap_record.h"
+#include "vcs-dlmd/errors.h"
+#include "vcs-dlmd/nodelist_check.h"
+#include "fake_kernel.h"
+#include "test.h"
+
+static int failing_cmd, failure;
+static char logged[256];
+
+void log_kmsg_error(const char *fmt, ...)
+{
+	va_list args;
+
+	va_start(args, fmt);
+	vsnprintf(logged, sizeof(logged), fmt, args);
+	va_end(args);
+}
+
+bool __wrap_bootstrap_record_update(const char *cluster, const struct bootstrap_nodes *list)
+{
+	fail_msg("an unread nodelist was recorded");
+	return false;
+}
+
+static void respond(void)
+{
+	fake_push_error(fake_sent_cmd() == failing_cmd ? failure : 0, NULL, 0);
+}
+
+static int check_with_failure(int cmd, int err)
+{
+	fake_reset();
+	fake_set_responder(respond);
+	failing_cmd = cmd;
+	failure = err;
+	*logged = '\0';
+	return nodelist_check("alpha", "data");
+}
+
+static void failed_query_refuses_the_mount(void **state)
+{
+	static const int cmds[] = { VCS_CMD_GET_NODELIST, VCS_CMD_GET_CLUSTER };
+
+	for (size_t i = 0; i < ARRAY_SIZE(cmds); i++) {
+		assert_int_equal(check_with_failure(cmds[i], -ENOENT), -ENOENT);
+		assert_non_null(strstr(logged, "data: cannot mount: cannot read the nodelist"));
+	}
+}
+
+/* The caller retries, so a message would be repeated for as long as the shortage lasts. */
+static void transient_error_is_returned_without_a_message(void **state)
+{
+	assert_int_equal(check_with_failure(VCS_CMD_GET_NODELIST, -ENOMEM), -ENOMEM);
+	assert_string_equal(logged, "");
+}
+
+static void provider_without_a_nodelist_may_mount(void **state)
+{
+	assert_int_equal(check_with_failure(VCS_CMD_GET_NODELIST, -EOPNOTSUPP), 0);
+	assert_string_equal(logged, "");
+}
+
+int main(void)
+{
+	const struct CMUnitTest tests[] = {
+		cmocka_unit_test(failed_query_refuses_the_mount),
+		cmocka_unit_test(transient_error_is_returned_without_a_message),
+		cmocka_unit_test(provider_without_a_nodelist_may_mount),
+	};
+
+	return cmocka_run_group_tests(tests, NULL, NULL);
+}

@@ -1,0 +1,104 @@
+// SPDX-License-Identifier: GPL-2.0-only
+/* Node names from corosync.conf, and their insertion into the texts of the kernel and daemons. */
+#include <errno.h>
+#include "lib/text.h"
+#include "vcsctl/config/corosync_conf.h"
+#include "vcsctl/node_name.h"
+#include "vcsctl/nodelist/nodelist.h"
+#include "test.h"
+
+static char corosync_conf[] =
+	"totem {\n\tcluster_name: alpha\n\tnodeid: 9\n}\n"
+	"logging {\n\tlogging_daemon {\n\t\tname: corosync\n\t}\n}\n"
+	"nodelist {\n"
+	"\tnode {\n\t\tname: ant\n\t\t# nodeid: 7\n\t\tnodeid: 1\n\t}\n"
+	"\tnode{\n\t\tnodeid:12\n\t\tring0_addr: 192.0.2.2\n\t\tname:bee\n\t}\n"
+	"\tnode {\n\t\tnodeid: 3\n\t}\n"
+	"\tnode {\n\t\tname: cat\n\t}\n"
+	"}\n";
+static const char *provider;
+static struct vcsctl ctl;
+
+FILE *__wrap_fopen(const char *path, const char *mode)
+{
+	errno = ENOENT;
+	if (strcmp(path, COROSYNC_CONF_PATH))
+		return NULL;
+	return fmemopen(corosync_conf, strlen(corosync_conf), "r");
+}
+
+int __wrap_vcsctl_connect(struct vcsctl *unused, struct vcs_error *e)
+{
+	return 0;
+}
+
+int __wrap_nodelist_get(struct vcsctl *unused, const char *cluster, struct nodelist *nodelist)
+{
+	*nodelist = (struct nodelist){ 0 };
+	return -EOPNOTSUPP;
+}
+
+json_t *__wrap_vcsctl_get_cluster(struct vcsctl *unused, const char *cluster, struct vcs_error *e)
+{
+	return json_pack("{s:s}", "provider", provider);
+}
+
+static int reset(void **state)
+{
+	provider = "userbridge";
+	node_names_forget(&ctl);
+	return 0;
+}
+
+static void names_come_from_complete_node_sections(void **state)
+{
+	assert_string_equal(node_name(&ctl, "alpha", 1), "ant");
+	assert_string_equal(node_name(&ctl, "alpha", 12), "bee");
+	assert_null(node_name(&ctl, "alpha", 3));
+	assert_null(node_name(&ctl, "alpha", 7));
+	assert_null(node_name(&ctl, "alpha", 9));
+}
+
+/* A host that was migrated from corosync still has the file, perhaps with other node IDs. */
+static void corosync_conf_is_ignored_with_another_provider(void **state)
+{
+	provider = "cman";
+	assert_null(node_name(&ctl, "alpha", 1));
+}
+
+static void references_become_names_or_plain_ids(void **state)
+{
+	static const struct {
+		const char *text, *expanded, *stripped;
+	} cases[] = {
+		{ "{node 1} failed", "ant failed", "node 1 failed" },
+		{ "from {node 1,3,12}.", "from ant, node 3, bee.", "from node 1,3,12." },
+		{ "{node 12}{node 1}", "beeant", "node 12node 1" },
+		{ "node 1 {node} {1}", "node 1 {node} {1}", "node 1 {node} {1}" },
+		/* The text was truncated in the middle of the ID 12. */
+		{ "{node 3,1", "node 3, ...", "node 3,1" },
+		{ "{node 1,", "ant, ...", "node 1," },
+	};
+	char stripped[64];
+
+	for (size_t i = 0; i < ARRAY_SIZE(cases); i++) {
+		json_t *message = json_pack("{s:s}", "text", cases[i].text);
+
+		node_expand_message(&ctl, "alpha", message);
+		assert_string_equal(vcs_json_str(message, "text"), cases[i].expanded);
+		json_decref(message);
+		text_strip_references(strcpy(stripped, cases[i].text));
+		assert_string_equal(stripped, cases[i].stripped);
+	}
+}
+
+int main(void)
+{
+	const struct CMUnitTest tests[] = {
+		cmocka_unit_test_setup(names_come_from_complete_node_sections, reset),
+		cmocka_unit_test_setup(corosync_conf_is_ignored_with_another_provider, reset),
+		cmocka_unit_test_setup(references_become_names_or_plain_ids, reset),
+	};
+
+	return cmocka_run_group_tests(tests, NULL, NULL);
+}
