@@ -31,6 +31,22 @@ def crash(hosts, nodeid, name):
     hosts.run(nodeid, f'kill -9 $(cat /run/libvirt/qemu/{name}.pid)')
 
 
+def wait_saved(hosts, nodeid, name):
+    """Have the guest file rewritten, which shows that vcs-guestd has seen the current state."""
+    hosts.run(nodeid, f'virsh desc {name} --config saved-again')
+    hosts.wait_output(nodeid, f'cat {SHARED}/vcs-guests/{name}.xml', 'saved-again')
+
+
+def wait_failover(hosts, name, failed):
+    """Wait until another host runs the guest or has refused it, and return the error."""
+    def settled_entry():
+        entry = hosts.guests(1)[name]
+        return (entry['host'] != failed and (entry['has_error'] or entry['state'] == 'running') and
+                entry)
+    return hosts.lab.poll(settled_entry, libvirt.TIMEOUT, f'{name} to fail over',
+                          max_interval=0.1)['message']
+
+
 def check_output(hosts, nodeid):
     """The nodes joined without a configuration file, so other checks fail."""
     hosts.lab.hosts[nodeid].put('/etc/vcs/lab.conf',
@@ -130,12 +146,32 @@ def unrecorded_switch_to_local_images_blocks_the_restart(lab, hosts):
     lab.hosts[3].kill()
     hosts.wait_count('same', [1, 2])
     for name in 'snap', 'pivot':
-        lab.poll(lambda name=name: hosts.guests(1)[name]['message'] or
-                 hosts.guests(1)[name]['state'] == 'running', libvirt.TIMEOUT, f'{name} to settle')
-        assert 'did not save' in hosts.guests(1)[name]['message'], f'{name} uses its old image'
+        assert 'did not save' in wait_failover(hosts, name, 3), f'{name} uses its old image'
         hosts.run(1, f'vcsctl guest remove {name}')
     hosts.join(3)
     hosts.remove('same')
+
+
+def paused_guest_fails_over(lab, hosts):
+    """After the migration, QEMU does not lock the image until the guest resumes.
+
+    Another guest resumes on a local overlay, while vcs-guestd is too slow to notice.
+    """
+    hosts.add(3, 'resumed')
+    hosts.run(3, 'virsh suspend resumed')
+    hosts.add(1, 'moved')
+    hosts.run(1, libvirt.migrate_command('moved', 3, '--suspend'))
+    assert hosts.wait_state('moved', 'running')['host'] == 3
+    for name in 'moved', 'resumed':
+        wait_saved(hosts, 3, name)
+    hosts.run(3, '''set -e
+        killall -STOP vcs-guestd
+        virsh resume resumed
+        virsh snapshot-create-as resumed --disk-only --no-metadata --diskspec hda,file=/run/new''')
+    lab.hosts[3].kill()
+    assert not wait_failover(hosts, 'moved', 3), 'moved does not fail over'
+    hosts.wait_count('moved', [1, 2], run=2)
+    assert 'did not save' in wait_failover(hosts, 'resumed', 3), 'resumed uses its old image'
 
 
 def unfinished_block_job_blocks_the_restart(lab, hosts):
@@ -351,6 +387,11 @@ def test_uncertain_disks(lab, tally):
     run_cases(lab, tally, unrecorded_snapshot_blocks_the_restart,
               unrecorded_switch_to_local_images_blocks_the_restart,
               unfinished_block_job_blocks_the_restart)
+
+
+@pytest.mark.release
+def test_paused_guests(lab, tally):
+    run_cases(lab, tally, paused_guest_fails_over)
 
 
 @pytest.mark.release

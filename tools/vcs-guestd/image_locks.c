@@ -1,17 +1,82 @@
 // SPDX-License-Identifier: GPL-2.0-only
-/* Asks vcs-dlmd whether a failed host had a disk image open for writing. */
-#include <stdint.h>
-#include <string.h>
-#include "lib/dlmd_socket.h"
-#include "storage.h"
-
 /*
- * QEMU locks this byte of each image that it may write to. Different versions of QEMU rely on the
- * offset to exclude each other.
+ * The POSIX locks that show which images a guest was using when its host failed. QEMU takes them,
+ * and so does this daemon while a guest is paused. vcs-dlmd reports those of a failed host.
  */
-#define QEMU_WRITE_LOCK_BYTE	101
+#include <fcntl.h>
+#include <stdint.h>
+#include <stdlib.h>
+#include <string.h>
+#include <unistd.h>
+#include "lib/dlmd_socket.h"
+#include "domain_xml.h"
 
-static enum image_lock parse_lock_line(const char *line, const struct stat *image, uint32_t host)
+/* Different versions of QEMU rely on these offsets to exclude each other. */
+#define QEMU_WRITE_BYTE		101	/* QEMU may write to the image */
+#define QEMU_DENY_WRITE_BYTE	201	/* no other process may; also locked in a backing file */
+/* Neither QEMU nor libvirt uses this offset. */
+#define PAUSE_BYTE		1000
+
+/* Indexed by guest list slot. The jobs that access an entry never run concurrently. */
+static struct pause_locks {
+	size_t nr;
+	int *fds;
+} pause_locks[GUESTS_MAX];
+
+/* Returns a descriptor that holds the lock, or -1. */
+static int lock_pause_byte(xmlNode *disk)
+{
+	struct flock lock = { .l_type = F_RDLCK, .l_start = PAUSE_BYTE, .l_len = 1 };
+	char *path = xml_string(disk, "source/@file");
+	int fd = path ? open(path, O_RDONLY | O_CLOEXEC | O_NONBLOCK) : -1;
+
+	free(path);
+	/* Unlike a process's lock, this one survives when another thread closes the image. */
+	if (fd < 0 || !fcntl(fd, F_OFD_SETLK, &lock))
+		return fd;
+	close(fd);
+	return -1;
+}
+
+void pause_locks_acquire(uint32_t slot, const char *live)
+{
+	struct pause_locks locks = { 0 };
+	xmlDoc *doc = xml_parse(live);
+	xmlNode *disk;
+
+	for (int i = 0; (disk = xml_node(doc, WRITABLE_DISKS, i)); i++) {
+		int *fds = reallocarray(locks.fds, locks.nr + 1, sizeof(*fds));
+
+		if (!fds)
+			break;
+		locks.fds = fds;
+		fds[locks.nr] = lock_pause_byte(disk);
+		locks.nr += fds[locks.nr] >= 0;
+	}
+	xmlFreeDoc(doc);
+	/* Release the previous locks last, so that an image is never unlocked in between. */
+	pause_locks_release(slot);
+	pause_locks[slot] = locks;
+}
+
+void pause_locks_release(uint32_t slot)
+{
+	struct pause_locks *locks = &pause_locks[slot];
+
+	while (locks->nr)
+		close(locks->fds[--locks->nr]);
+	free(locks->fds);
+	locks->fds = NULL;
+}
+
+/* The locks that a failed host held on one image. */
+struct failed_locks {
+	bool write, deny_write, pause;
+	bool is_complete;
+};
+
+static void parse_lock_line(const char *line, const struct stat *image, uint32_t host,
+			    struct failed_locks *locks)
 {
 	unsigned long long inode, start, end;
 	unsigned int nodeid;
@@ -19,26 +84,35 @@ static enum image_lock parse_lock_line(const char *line, const struct stat *imag
 
 	if (sscanf(line, DLMD_FAILED_END, &dev, &nodeid) == 2 && dev == image->st_dev &&
 	    nodeid == host)
-		return IMAGE_UNLOCKED;
-	if (sscanf(line, DLMD_FAILED_LOCK, &dev, &nodeid, &inode, &start, &end) == 5 &&
-	    dev == image->st_dev && nodeid == host && inode == image->st_ino &&
-	    start <= QEMU_WRITE_LOCK_BYTE && end >= QEMU_WRITE_LOCK_BYTE)
-		return IMAGE_LOCKED;
-	return IMAGE_LOCK_UNKNOWN;
+		locks->is_complete = true;
+	if (sscanf(line, DLMD_FAILED_LOCK, &dev, &nodeid, &inode, &start, &end) != 5 ||
+	    dev != image->st_dev || nodeid != host || inode != image->st_ino)
+		return;
+	locks->write |= start <= QEMU_WRITE_BYTE && end >= QEMU_WRITE_BYTE;
+	locks->deny_write |= start <= QEMU_DENY_WRITE_BYTE && end >= QEMU_DENY_WRITE_BYTE;
+	locks->pause |= start <= PAUSE_BYTE && end >= PAUSE_BYTE;
 }
 
 enum image_lock image_lock_at_failure(const char *path, uint32_t host)
 {
-	enum image_lock lock = IMAGE_LOCK_UNKNOWN;
+	struct failed_locks locks = { 0 };
 	struct stat image;
 	FILE *reply = stat(path, &image) ? NULL : dlmd_socket_open();
 	char line[256];
 
 	if (!reply)
-		return lock;
+		return IMAGE_LOCK_UNKNOWN;
 	/* Ignore an incomplete last line: a truncated reply may end in the middle of a number. */
-	while (lock == IMAGE_LOCK_UNKNOWN && fgets(line, sizeof(line), reply) && strchr(line, '\n'))
-		lock = parse_lock_line(line, &image, host);
+	while (!locks.is_complete && fgets(line, sizeof(line), reply) && strchr(line, '\n'))
+		parse_lock_line(line, &image, host, &locks);
 	fclose(reply);
-	return lock;
+	if (locks.write)
+		return IMAGE_LOCKED;
+	if (!locks.is_complete)
+		return IMAGE_LOCK_UNKNOWN;
+	/*
+	 * A pause lock is released only after the guest has resumed. If QEMU was using the image as
+	 * a backing file, the guest had already resumed on an overlay.
+	 */
+	return locks.pause && !locks.deny_write ? IMAGE_LOCKED : IMAGE_UNLOCKED;
 }

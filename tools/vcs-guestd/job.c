@@ -91,6 +91,15 @@ static bool has_lost_disks(struct worker *w, const char *xml)
 	       disks_are_lost(&w->shared, xml);
 }
 
+/* libvirt's reason is of no use here: it stays "user" if a paused guest is migrated or dumped. */
+static bool domain_is_paused(virDomainPtr domain)
+{
+	int state;
+
+	return domain && !virDomainGetState(domain, &state, &(int){ 0 }, 0) &&
+	       (state == VIR_DOMAIN_PAUSED || state == VIR_DOMAIN_CRASHED);
+}
+
 static bool job_query(struct worker *w)
 {
 	int state, reason;
@@ -262,6 +271,8 @@ static void save_definitions(struct worker *w, const struct definitions *xml)
 		set_error(w->error, "out of memory");
 		return;
 	}
+	if (is_listed && domain_is_paused(w->domain))
+		pause_locks_acquire(w->job->slot, xml->live);
 	is_safe = check_definitions(w, xml, next, &root);
 	if (is_listed) {
 		events_watch_firmware(&w->shared, w->job->slot, w->guest->name, xml->live);
@@ -668,6 +679,9 @@ void job_run(struct job_context *ctx)
 		store_erase(&w.shared, job->guest.name, job->error);
 	else
 		run_libvirt_job(&w);
+	/* A query is the first job after every change of the domain. */
+	if (job->kind == JOB_ERASE || (job->kind == JOB_QUERY && !domain_is_paused(w.domain)))
+		pause_locks_release(job->slot);
 	if (w.domain)
 		virDomainFree(w.domain);
 	if (w.libvirt)

@@ -115,8 +115,16 @@ bool firmware_restore(const struct shared_mounts *shared, const char *directory,
 
 enum image_lock { IMAGE_LOCK_UNKNOWN, IMAGE_LOCKED, IMAGE_UNLOCKED };
 
-/* Returns whether a QEMU on @host had the image @path locked for writing when @host failed. */
+/* Returns whether @host had @path locked as the current image of a guest when @host failed. */
 enum image_lock image_lock_at_failure(const char *path, uint32_t host);
+/*
+ * QEMU also unlocks all images when it has written the guest's memory to another host or to a file,
+ * and locks them only when the guest resumes. To tell that from a switch of images, the daemon
+ * holds a pause lock on each writable image of a paused guest. @slot is the guest's index in the
+ * guest list. Errors are ignored: at worst, a failover is refused.
+ */
+void pause_locks_acquire(uint32_t slot, const char *live);
+void pause_locks_release(uint32_t slot);
 
 /* Maximum number of directory entries per filesystem to search for overlays. */
 #define IMAGES_SEARCH_MAX	10000

@@ -782,6 +782,73 @@ static void locks_cause_no_false_alarm(void **state)
 	assert_false(failover_is_refused());
 }
 
+/* Returns the offset of the byte that the daemon has locked in @image, or 0. */
+static unsigned long long locked_byte(const char *image)
+{
+	struct flock lock = { .l_type = F_WRLCK };
+	int fd = open(image, O_RDWR);
+
+	assert_false(fcntl(fd, F_OFD_GETLK, &lock));
+	close(fd);
+	return lock.l_type == F_UNLCK ? 0 : lock.l_start;
+}
+
+static void save_paused_guest(const char *disks)
+{
+	domain_status = (struct state){ VIR_DOMAIN_PAUSED, VIR_DOMAIN_PAUSED_USER };
+	live_disks = disks;
+	assert_string_equal(run_job(JOB_SAVE)->error, "");
+}
+
+static void images_are_locked_only_during_a_pause(void **state)
+{
+	save_guest();
+	write_image("base", "", 2);
+	write_image("more", "", 2);
+	save_paused_guest(BASE MORE);
+	run_job(JOB_QUERY);
+	assert_true(locked_byte("base") && locked_byte("more"));
+	save_paused_guest(BASE);
+	assert_true(locked_byte("base") && !locked_byte("more"));
+	domain_status.state = VIR_DOMAIN_RUNNING;
+	run_job(JOB_QUERY);
+	run_job(JOB_SAVE);
+	assert_false(locked_byte("base"));
+	/* The state is unknown. */
+	save_paused_guest(BASE);
+	domain_status.state = -1;
+	run_job(JOB_QUERY);
+	assert_false(locked_byte("base"));
+	save_paused_guest(BASE);
+	run_job(JOB_ERASE);
+	assert_false(locked_byte("base"));
+}
+
+/* Adds a lock on one byte of the image "base" to the locks of the failed node 1. */
+static void add_failed_lock(unsigned long long byte)
+{
+	char rest[sizeof(dlmd_reply)];
+	struct stat status;
+
+	assert_false(stat("base", &status));
+	strcpy(rest, dlmd_reply);
+	sprintf(dlmd_reply, DLMD_FAILED_LOCK "\n", (uintmax_t)status.st_dev, 1,
+		(unsigned long long)status.st_ino, byte, byte);
+	strcat(dlmd_reply, rest);
+}
+
+static void a_paused_guest_fails_over_unless_it_has_an_overlay(void **state)
+{
+	save_guest();
+	domain_status.state = VIR_DOMAIN_PAUSED;
+	fail_with_lock(BASE, "base", 100);
+	add_failed_lock(locked_byte("base"));
+	assert_false(failover_is_refused());
+	/* The guest has resumed after a snapshot, and the daemon has not noticed yet. */
+	add_failed_lock(201);
+	assert_true(failover_is_refused());
+}
+
 static void an_unlocked_image_does_not_hide_the_new_image(void **state)
 {
 	save_guest();
@@ -1026,6 +1093,7 @@ static int set_up(void **state)
 	local_locks = false;
 	*dlmd_reply = '\0';
 	live_disks = NULL;
+	domain_status = (struct state){ 0 };
 	*firmware = '\0';
 	libvirt = virConnectOpenAuth("test:///default", NULL, 0);
 	return !libvirt || !mkdtemp(strcpy(local_dir, "/dev/shm/vcs-job.XXXXXX")) ||
@@ -1085,6 +1153,8 @@ int main(void)
 		TEST(an_unfinished_block_job_blocks_the_failover),
 		TEST(an_unlocked_image_blocks_the_failover),
 		TEST(locks_cause_no_false_alarm),
+		TEST(images_are_locked_only_during_a_pause),
+		TEST(a_paused_guest_fails_over_unless_it_has_an_overlay),
 		TEST(an_unlocked_image_does_not_hide_the_new_image),
 		TEST(the_last_host_recovers_an_unrenamed_definition),
 		TEST(uefi_variables_fail_over),
