@@ -72,6 +72,21 @@ def guest_restarts_on_its_preferred_host(lab, hosts):
     hosts.remove('web')
 
 
+def guest_destroyed_after_a_failover_stays_stopped(lab, hosts):
+    """libvirt reports a failed start if QEMU is destroyed while it is still starting."""
+    hosts.add(3, 'brief', options='--prefer 1')
+    hosts.wait_state('brief', 'running')
+    lab.hosts[3].kill()
+    hosts.run(1, '''
+        until vcsctl guest list | grep 'brief *running *running *node 1 '; do usleep 50000; done
+        virsh destroy brief''')
+    lab.poll(lambda: hosts.guests(1)['brief']['state'] == 'stopped' or
+             hosts.guests(1)['brief']['has_error'], libvirt.TIMEOUT, 'the exit of brief')
+    entry = hosts.guests(1)['brief']
+    assert entry['target_state'] == 'stopped', f'brief is started again: {entry}'
+    assert entry['placement_reason'] == 'defined on node 1; preferred'
+
+
 def hosts_are_named(lab, hosts):
     """Only node 1 knows the names, so wait_state() would find that the hosts disagree."""
     lab.hosts[1].put(configuration.CONF, ''.join(
@@ -374,6 +389,11 @@ def test_errors_and_restarts(lab, tally):
     run_cases(lab, tally, guest_restarts_on_its_preferred_host,
               crashed_guest_is_restarted_three_times, unsafe_definitions_are_refused,
               host_without_the_hook_accepts_no_guests)
+
+
+@pytest.mark.release
+def test_destroy_after_failover(lab, tally):
+    run_cases(lab, tally, guest_destroyed_after_a_failover_stays_stopped)
 
 
 @pytest.mark.release

@@ -93,6 +93,7 @@ static void guest_set_state(struct guest *guest, uint32_t host, enum guest_state
 	}
 	guest->host = host;
 	guest->state = state;
+	guest->starting = false;
 	guest->seq++;
 }
 
@@ -174,6 +175,7 @@ static bool apply_start(struct guest *guest, uint32_t nodeid, uint64_t time)
 	 */
 	guest_set_state(guest, nodeid,
 			guest->state == GUEST_MIGRATING ? GUEST_INCOMING : GUEST_RUNNING, time);
+	guest->starting = guest->state == GUEST_RUNNING;
 	return true;
 }
 
@@ -198,8 +200,12 @@ static void apply_exited(struct guest *guest, enum domain_state exit_state, uint
 {
 	enum guest_state old_state = guest->state;
 
-	if (exit_state == DOMAIN_SHUT_DOWN && old_state != GUEST_STOPPING)
+	if (exit_state == DOMAIN_SHUT_DOWN && old_state != GUEST_STOPPING) {
 		guest->want_running = false;
+		/* Forget the last move, whose reason would be taken for that of the shutdown. */
+		guest->reason = MOVE_DISCOVERED;
+		guest->from = guest->host;
+	}
 	if (guest->peer) {
 		guest_pass_to_migration_peer(guest, MOVE_MIGRATED, time);
 		return;

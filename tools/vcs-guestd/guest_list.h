@@ -42,7 +42,7 @@ enum guest_state {
 
 /* Why a guest left its previous host (the node in guest.from). */
 enum move_reason {
-	MOVE_DISCOVERED,	/* no move: guest.from was read from the guest file */
+	MOVE_DISCOVERED,	/* no move since the guest file was read, or since a shutdown */
 	MOVE_HOST_FAILED,
 	MOVE_HOST_LEFT,
 	MOVE_MIGRATED,
@@ -73,6 +73,7 @@ struct guest {
 	uint32_t crashes;
 	uint8_t want_running;
 	uint8_t reserved;		/* the guest's memory is reserved on @host */
+	uint8_t starting;		/* @host may start QEMU, but has not seen it running yet */
 	uint8_t interrupted;		/* @last_host failed in state GUEST_RUNNING */
 	uint8_t direct_io;		/* a disk uses O_DIRECT, now or when the guest starts */
 	uint8_t removed;		/* removal requested; @host must erase the guest file */
@@ -138,7 +139,7 @@ enum guest_msg_kind {
 };
 
 /* Detects a protocol or byte order mismatch. Change it whenever the protocol changes. */
-#define GMSG_MAGIC	0x76677538
+#define GMSG_MAGIC	0x76677539
 
 struct guest_msg {
 	uint32_t magic;

@@ -156,8 +156,9 @@ static struct step reconcile_running_guest(const struct guest_list *list, const 
 		return job_step_if_pending(status, JOB_DESTROY);
 	if (state == DOMAIN_TRANSITION)
 		return migration_is_orphaned(guest, status) ? SEND(GMSG_STOPPING) : NO_STEP;
-	/* The guest was started manually, or has survived a failed migration. */
-	if (!guest->want_running || (guest->state == GUEST_MIGRATING && !guest->peer))
+	/* The guest has finished starting, or has survived a failed migration. */
+	if (guest->starting || !guest->want_running ||
+	    (guest->state == GUEST_MIGRATING && !guest->peer))
 		return SEND(GMSG_RUNNING);
 	if (job_is_pending(status, JOB_SAVE))
 		return job_step_if_pending(status, JOB_SAVE);

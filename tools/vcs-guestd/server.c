@@ -28,6 +28,8 @@ static const char *guest_state_name(const struct guest *guest)
 
 	if (guest->removed)
 		return "removing";
+	if (guest->starting)
+		return "starting";
 	if (names[guest->state])
 		return names[guest->state];
 	if (guest->unchecked || guest->state == GUEST_UNASSIGNED)

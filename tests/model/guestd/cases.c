@@ -655,6 +655,22 @@ static void a_failure_during_the_handover_is_not_a_snapshot(uint64_t seed)
 	expect(runs_on(vm));
 }
 
+/* libvirt reports "virsh destroy" as a failed start until QEMU runs. */
+static void a_guest_is_listed_as_running_only_once_it_runs(uint64_t seed)
+{
+	struct vm *vm = running_guest(seed);
+
+	fail_host(NODE(1));
+	while (entry_of(vm)->host == 1 || entry_of(vm)->state != GUEST_RUNNING)
+		world_run(TICK_MS);
+	expect(entry_of(vm)->starting && !runs_on(vm));
+	world_run(5000);
+	expect(!entry_of(vm)->starting && runs_on(vm) && entry_of(vm)->reason == MOVE_HOST_FAILED);
+	virt_exit(runs_on(vm), vm, DOMAIN_SHUT_DOWN);
+	world_run(5000);
+	expect(!runs_on(vm) && entry_of(vm)->reason == MOVE_DISCOVERED);
+}
+
 #define CASE(name)	{ #name, name }
 
 const struct model_case cases[] = {
@@ -695,5 +711,6 @@ const struct model_case cases[] = {
 	CASE(a_guest_is_saved_while_a_drain_migrates_it),
 	CASE(an_unseen_snapshot_waits_for_its_host),
 	CASE(a_failure_during_the_handover_is_not_a_snapshot),
+	CASE(a_guest_is_listed_as_running_only_once_it_runs),
 	{ 0 }
 };
