@@ -523,18 +523,23 @@ class MappedFilesystem(filesystems.Filesystems):
 
 def check_storage_failure(lab, hosts, fault):
     hosts.add(3, 'web')
+    hosts.wait_state('web', 'running')
     assert 'FAIL' not in check_output(hosts, 1)
-    # A withdrawal that coincides with the statfs sync hangs in Linux 6.1.
-    hosts.run(3, f'mount -o remount,statfs_quantum=3600 {SHARED}')
     for host in lab.hosts.values():
         host.allow('withdraw')
     lab.hosts[3].allow('I/O error|gfs2')
     if fault == 'withdrawal':
+        # A withdrawal that coincides with the statfs sync hangs in Linux 6.1.
+        hosts.run(3, f'mount -o remount,statfs_quantum=3600 {SHARED}')
         hosts.run(3, 'echo 1 >/sys/fs/gfs2/lab:fs1/withdraw')
     else:
         # Here the withdrawal of Linux 6.1 may hang, and the host then reboots.
         hosts.filesystems.expect_failure(3)
         hosts.filesystems.lose_paths(3)
+    # Such a reboot also restarts the guest, so the host must have given it up before.
+    lab.poll(lambda: (entry := hosts.guests(1)['web'])['host'] != 3 or entry['state'] != 'running',
+             libvirt.TIMEOUT, 'node 3 to give up web')
+    assert lab.hosts[3].state == 'up', 'web was listed as running until its host rebooted'
     hosts.wait_count('web', [1, 2], run=2)
     assert hosts.wait_state('web', 'running', '^$')['host'] != 3
     if fault == 'withdrawal':
