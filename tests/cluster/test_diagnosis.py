@@ -5,7 +5,9 @@ import re
 
 import pytest
 
-from stack import configuration, nft
+from lab import initramfs
+from stack import configuration, gfs2, nft
+from stack.cluster import Cluster
 from stack.configuration import FENCE_CONF, fence_conf, wait_members, wait_output
 
 # With userbridge, corosync has the nodelist.
@@ -163,3 +165,33 @@ def test_check_and_fence_test_name_each_fault(lab):
     # Node 2 loses power, and remains a member until there is quorum.
     second.kill()
     assert_check_reports(first, '.*  node2     fence device: ok, the node is OFF')
+
+
+@pytest.mark.lab(hosts=2, **gfs2.NEEDS | {'software': [
+    *gfs2.NEEDS['software'], initramfs.project_programs('vcs-guestd')]})
+def test_fence_test_drains_a_node_that_runs_guestd(lab):
+    """The daemon keeps its node from leaving even without libvirt and guests."""
+    first, second = lab.hosts.values()
+    cluster = Cluster(lab)
+    files = configuration.create(lab) | {FENCE_CONF: fence_conf(1, 2)}
+    for node in cluster:
+        configuration.install(node.host, files)
+        node.prepare()
+        configuration.start_unit(node.host)
+    wait_output(second, 'status lab', 'member, quorate', 90)
+    gfs2.start_dlmd(cluster)
+    filesystem = gfs2.Gfs2(cluster)
+    filesystem.mkfs(journals=2)
+    filesystem.mount()
+    for host in first, second:
+        host.spawn('exec vcs-guestd -f lab', 'guestd')
+    wait_output(first, 'guest list', 'node2 cannot host guests: libvirt')
+    first.put('/usr/bin/ssh', configuration.SSH, 0o755)
+    first.run(f'echo {second.address} node2 >>/etc/hosts')
+    second.start(configuration.SSHD)
+
+    first.spawn('exec vcsctl fence test lab node2 --yes', 'fence-test')
+    outcome = lab.wait_for('The command failed|the fence test passed', 1, 'fence-test', timeout=300)
+    assert 'passed' in outcome.text
+    assert not lab.events.find('member-failed', source='kernel')
+    first.run(f'touch {gfs2.MOUNT_POINT}/file && sync')

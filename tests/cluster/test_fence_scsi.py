@@ -6,7 +6,7 @@ import re
 import pytest
 
 from lab import initramfs
-from stack import gfs2, san
+from stack import configuration, gfs2, san
 from stack.cluster import Cluster
 
 pytestmark = [pytest.mark.lab(**san.needs(), memory=512, dlm=True),
@@ -27,11 +27,7 @@ option.key = a2
 [node 3]
 option.key = a3
 '''
-# The hosts have neither ssh nor udev.
-SSH = '''#!/bin/sh
-shift $(($# - 2))
-exit $(echo "($2) </dev/null >/dev/null; echo \\$?; exit" | nc $1 22 || echo 255)
-'''
+# The hosts have no udev.
 LINK_BY_UUID = '''mkdir -p /dev/disk/by-uuid
 ln -s /dev/sda /dev/disk/by-uuid/$(cat /sys/fs/gfs2/*/uuid | tr A-F a-f)'''
 FENCE_TEST = 'vcsctl fence test lab 3 --yes'
@@ -95,13 +91,13 @@ def run_fence_tests(lab, cluster, filesystem):
 
     host.put('/etc/vcs/lab.conf', '[cluster]\n' + ''.join(
         f'[node {node.nodeid}]\naddress = {node.host.address}\n' for node in cluster))
-    host.put('/usr/bin/ssh', SSH, 0o755)
+    host.put('/usr/bin/ssh', configuration.SSH, 0o755)
     lab.run_on_all(LINK_BY_UUID, cluster.nodeids)
     expect_failure('root needs passwordless ssh')
     expect_failure(r'\[node 1] has the same fence device', key='a1')
     for node in cluster:
         node.host.allow('reservation conflict|critical nexus error|I/O error')
-        node.host.start('exec nc -ll -p 22 -e sh')
+        node.host.start(configuration.SSHD)
     filesystem.unmount(2)
     # The agent reports success for a key that no node has.
     expect_failure('FAILED: node ?3 can still write to 1 of 1 disks', key='a9')

@@ -5,6 +5,13 @@ import json
 
 CONF, KEY, FENCE_CONF = '/etc/vcs/lab.conf', '/etc/vcs/lab.key', '/etc/vcs/fence.conf'
 
+# The hosts have no ssh. The stand-in for the client returns only the exit status.
+SSH = '''#!/bin/sh
+shift $(($# - 2))
+exit $(echo "($2) </dev/null >/dev/null; echo \\$?; exit" | nc $1 22 || echo 255)
+'''
+SSHD = 'exec nc -ll -p 22 -e sh'
+
 
 def create_command(lab, nodeids=None):
     return 'vcsctl cluster create lab ' + ' '.join(
