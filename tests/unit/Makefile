@@ -56,9 +56,12 @@ $(netlink_tests): mocked += send recvfrom
 
 $(unit)/fenced/agent_test: mocked += kill distrust_lookup
 $(unit)/fenced/config_test: mocked += lstat
+$(unit)/fenced/device_monitor_test: mocked += agent_start_background distrust_lookup \
+	target_free file_read_line
 $(unit)/fenced/request_test: mocked += syslog distrust_exchange
 $(unit)/vcsctl/exchange_test: mocked += tagged_ping_send
-$(unit)/vcsctl/journal_activity_test: mocked += glob poll disk_open layout_read \
+$(unit)/vcsctl/host_test: mocked += stat mkdir file_read_line edit_write_file
+$(unit)/vcsctl/journal_activity_test: mocked += glob fopen poll disk_open layout_read \
 	layout_open_journal layout_map_block
 $(unit)/vcsctl/journals_test: mocked += glob fopen stat fsopen fsconfig \
 	fsmount disk_open vcsctl_fail
@@ -69,7 +72,7 @@ $(unit)/vcsctl/monitor_test: mocked += vcsctl_subscribe vcsctl_try_subscribe \
 	vcs_watch_open vcs_watch_fd vcs_watch_present vcs_watch_dispatch
 $(unit)/vcsctl/node_name_test: mocked += fopen vcsctl_connect vcsctl_get_cluster nodelist_get
 $(unit)/vcsctl/override_test: mocked += vcsctl_try_dump vcsctl_get_cluster nodelist_get \
-	icmp_find_reachable poll journal_activity_find distrust_lookup agent_run \
+	icmp_find_reachable packet_listen poll journal_activity_find distrust_lookup agent_run \
 	declared_off_add declared_off_lookup declared_off_remove
 $(command_tests): mocked += isatty icmp_probe_nodes conf_locate \
 	override_verify_off override_verify_single_node next_kernel_without_modules
@@ -90,8 +93,9 @@ $(unit)/dlmd/gfs2_sysfs_test: mocked += sysfs_read sysfs_may_exist sysfs_write \
 $(unit)/dlmd/lockspace_test: mocked += fatal_error dlm_ls_progress gfs2_get_device disks_are_listed \
 	dlm_add_comm port_filter_attach orphans_read_journal_count orphans_replay comms_sync_if_needed \
 	vcs_group_done vcs_group_open disk_check_poll nodelist_check dlm_fix_is_loaded \
-	dlm_fix_check_not_needed health_group_join_is_agreed
-$(unit)/dlmd/nodelist_check_test: mocked += bootstrap_record_update
+	dlm_fix_check_not_needed health_group_join_is_agreed gfs2_exists gfs2_is_writable \
+	dlm_ls_set_done_delay dlm_ls_start
+$(unit)/dlmd/nodelist_check_test: mocked += bootstrap_record_find_omitted bootstrap_record_update
 $(unit)/dlmd/plock_sync_test: mocked += kill
 
 # Journal replay parses untrusted disk contents, so it runs with sanitizers.

@@ -8,6 +8,7 @@
 static struct lockspace_disk disk;
 static struct check_msg sent;		/* the last group message */
 static uint8_t marker_on_disk;
+static bool is_readable;
 static enum vcs_group_phase peer_phase;	/* of node 2 in the lockspace's group */
 static char logged[256];
 static struct write_job *started_write;
@@ -15,7 +16,7 @@ static struct write_job *started_write;
 bool disk_marker_read(dev_t device, struct disk_marker *marker)
 {
 	*marker = (struct disk_marker){ .random = { marker_on_disk } };
-	return true;
+	return is_readable;
 }
 
 const char *disk_marker_write(dev_t device)
@@ -148,6 +149,7 @@ static int setup(void **state)
 	check.disk = NULL;
 	check.request_at_ms = 0;
 	peer_phase = VCS_GROUP_FAILED;
+	is_readable = true;
 	start_recovery();
 	return 0;
 }
@@ -170,6 +172,24 @@ static void test_unchanged_marker_refuses(void **state)
 	assert_int_equal(disk_check_poll(&disk), -EMEDIUMTYPE);
 	assert_false(disk.admitted);
 	assert_non_null(strstr(logged, "/dev/sdb is not the disk that node 3 has mounted"));
+}
+
+static void test_failed_write_does_not_prevent_the_comparison(void **state)
+{
+	send_own_request();
+	receive_answer(1, MSG_WRITTEN);
+	receive_answer(2, MSG_CANNOT_WRITE);
+	assert_int_equal(disk_check_poll(&disk), -EMEDIUMTYPE);
+}
+
+static void test_unreadable_marker_refuses(void **state)
+{
+	send_own_request();
+	marker_on_disk++;
+	receive_answer(2, MSG_WRITTEN);
+	is_readable = false;
+	assert_int_equal(disk_check_poll(&disk), -EIO);
+	assert_false(disk.admitted);
 }
 
 static void test_without_a_write_nothing_is_refused(void **state)
@@ -198,6 +218,22 @@ static void test_answer_from_before_a_recovery_is_ignored(void **state)
 	assert_int_equal(disk_check_poll(&disk), -EAGAIN);
 }
 
+/* A check can end before all members have answered. */
+static void test_answer_to_an_earlier_request_is_ignored(void **state)
+{
+	struct check_msg stale;
+
+	send_own_request();
+	stale = check.request;
+	stale.type = MSG_CANNOT_WRITE;
+	receive_answer(2, MSG_WRITTEN);
+	assert_int_equal(disk_check_poll(&disk), -EMEDIUMTYPE);
+	send_own_request();
+	disk_check_receive(1, &stale, sizeof(stale));
+	receive_answer(2, MSG_NOT_MOUNTED);
+	assert_int_equal(disk_check_poll(&disk), -EAGAIN);
+}
+
 static void test_recovery_during_the_last_read_voids_the_result(void **state)
 {
 	send_own_request();
@@ -208,13 +244,16 @@ static void test_recovery_during_the_last_read_voids_the_result(void **state)
 
 static void test_member_without_an_answering_daemon_is_awaited(void **state)
 {
-	peer_phase = VCS_GROUP_RUNNING;
-	send_own_request();
-	receive_answer(1, MSG_NOT_MOUNTED);
-	receive_answer(2, MSG_NOT_MOUNTED);
-	assert_int_equal(disk_check_poll(&disk), -EAGAIN);
-	assert_false(disk.admitted);
-	assert_int_equal(disk_check_get_absent_node(), 2);
+	for (enum vcs_group_phase phase = VCS_GROUP_JOINING; phase <= VCS_GROUP_RUNNING; phase++) {
+		setup(state);
+		peer_phase = phase;
+		send_own_request();
+		receive_answer(1, MSG_NOT_MOUNTED);
+		receive_answer(2, MSG_NOT_MOUNTED);
+		assert_int_equal(disk_check_poll(&disk), -EAGAIN);
+		assert_false(disk.admitted);
+		assert_int_equal(disk_check_get_absent_node(), 2);
+	}
 }
 
 static void test_unknown_answer_is_ignored(void **state)
@@ -253,10 +292,13 @@ int main(void)
 	static const struct CMUnitTest tests[] = {
 		cmocka_unit_test_setup(test_changed_marker_admits, setup),
 		cmocka_unit_test_setup(test_unchanged_marker_refuses, setup),
+		cmocka_unit_test_setup(test_failed_write_does_not_prevent_the_comparison, setup),
+		cmocka_unit_test_setup(test_unreadable_marker_refuses, setup),
 		cmocka_unit_test(test_without_a_write_nothing_is_refused),
 		cmocka_unit_test_setup(test_answer_from_before_a_recovery_is_ignored, setup),
+		cmocka_unit_test_setup(test_answer_to_an_earlier_request_is_ignored, setup),
 		cmocka_unit_test_setup(test_recovery_during_the_last_read_voids_the_result, setup),
-		cmocka_unit_test_setup(test_member_without_an_answering_daemon_is_awaited, setup),
+		cmocka_unit_test(test_member_without_an_answering_daemon_is_awaited),
 		cmocka_unit_test_setup(test_unknown_answer_is_ignored, setup),
 		cmocka_unit_test_setup(test_later_request_waits_for_the_local_check, setup),
 		cmocka_unit_test_setup(test_earlier_request_is_answered_at_once, setup),

@@ -8,6 +8,8 @@
 static enum dlm_progress progress;
 static bool disks_listed, disk_readable, replayed_orphans;
 static int open_error, disk_check_error;
+static bool has_gfs2, is_writable;
+static unsigned int done_delay_ms;
 
 void __wrap_fatal_error(const char *ls, const char *reason)
 {
@@ -40,6 +42,27 @@ bool __wrap_dlm_add_comm(uint32_t nodeid, const struct sockaddr_storage *addr, b
 void __wrap_orphans_replay(struct orphans *orphans)
 {
 	replayed_orphans = true;
+}
+
+void __wrap_dlm_ls_set_done_delay(const char *ls, unsigned int ms)
+{
+	done_delay_ms = ms;
+}
+
+bool __wrap_dlm_ls_start(const char *ls, const struct dlm_members *old_members,
+			 const struct vcs_group_change *change)
+{
+	return true;
+}
+
+bool __wrap_gfs2_exists(const char *name, const char *ls)
+{
+	return has_gfs2;
+}
+
+bool __wrap_gfs2_is_writable(const char *name, const char *ls)
+{
+	return is_writable;
 }
 
 dev_t __wrap_gfs2_get_device(const char *name, const char *ls)
@@ -214,6 +237,26 @@ static void test_mount_leaves_replay_to_a_ready_member(void **state)
 	assert_true(replayed_orphans);
 }
 
+/* The local node is the only survivor of a failure, and so the preferred one. */
+static void test_read_only_mount_delays_its_replay(void **state)
+{
+	static const struct vcs_group_member local = { .nodeid = 1, .incarnation = 8 };
+	static const struct vcs_group_member failed = { .nodeid = 2, .incarnation = 9 };
+	struct lockspace *ls = ls_alloc();
+
+	ls->member_list = (struct member_list){ .members = { local, failed }, .nr_members = 2 };
+	ls->saved.change = (struct vcs_group_change){
+		.local = 1, .members = &local, .nr_members = 1, .failed = &failed, .nr_failed = 1,
+	};
+	has_gfs2 = true;
+	ls_start_dlm(ls);
+	assert_int_equal(done_delay_ms, 2 * REPLAY_STEP_MS);
+	is_writable = true;
+	ls_start_dlm(ls);
+	assert_int_equal(done_delay_ms, 0);
+	has_gfs2 = false;
+}
+
 /* The view has one member, incarnation 9. */
 static void reply_with_view(void)
 {
@@ -297,6 +340,7 @@ int main(void)
 		cmocka_unit_test(test_recovery_waits_for_dlm_and_all_messages),
 		cmocka_unit_test(test_unknown_journal_is_not_left_to_gfs2),
 		cmocka_unit_test(test_mount_leaves_replay_to_a_ready_member),
+		cmocka_unit_test(test_read_only_mount_delays_its_replay),
 		cmocka_unit_test(test_fenced_node_is_not_added_again),
 		cmocka_unit_test(test_mount_preconditions),
 		cmocka_unit_test(test_file_errors_are_reported),

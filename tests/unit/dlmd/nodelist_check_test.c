@@ -11,6 +11,7 @@
 #include "test.h"
 
 static int failing_cmd, failure;
+static uint64_t config_version;
 static char logged[256];
 
 void log_kmsg_error(const char *fmt, ...)
@@ -28,8 +29,21 @@ bool __wrap_bootstrap_record_update(const char *cluster, const struct bootstrap_
 	return false;
 }
 
+bool __wrap_bootstrap_record_find_omitted(const char *cluster, const struct bootstrap_nodes *list,
+					  struct bootstrap_node *omitted)
+{
+	*omitted = (struct bootstrap_node){ 2, "192.0.2.2" };
+	return true;
+}
+
 static void respond(void)
 {
+	if (config_version) {
+		struct nl_msg *msg = fake_msg(fake_sent_cmd(), true);
+
+		nla_put_u64(msg, VCS_A_CONFIG_VERSION, config_version);
+		fake_push(msg);
+	}
 	fake_push_error(fake_sent_cmd() == failing_cmd ? failure : 0, NULL, 0);
 }
 
@@ -66,12 +80,21 @@ static void provider_without_a_nodelist_may_mount(void **state)
 	assert_string_equal(logged, "");
 }
 
+static void only_an_agreed_nodelist_may_omit_a_node(void **state)
+{
+	assert_int_equal(check_with_failure(VCS_CMD_GET_NODELIST, 0), -EPERM);
+	config_version = 2;
+	assert_int_equal(check_with_failure(VCS_CMD_GET_NODELIST, 0), 0);
+	config_version = 0;
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test(failed_query_refuses_the_mount),
 		cmocka_unit_test(transient_error_is_returned_without_a_message),
 		cmocka_unit_test(provider_without_a_nodelist_may_mount),
+		cmocka_unit_test(only_an_agreed_nodelist_may_omit_a_node),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);

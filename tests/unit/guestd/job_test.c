@@ -750,6 +750,8 @@ static void an_unlocked_image_blocks_the_failover(void **state)
 	assert_true(failover_is_refused());
 	fail_with_lock(BASE MORE, "base", 101);
 	assert_true(failover_is_refused());
+	fail_with_lock(BASE MORE, "more", 101);
+	assert_true(failover_is_refused());
 	/* The refusal outlives the lock table and the guest list. */
 	*dlmd_reply = '\0';
 	guest.interrupted = false;
@@ -757,6 +759,30 @@ static void an_unlocked_image_blocks_the_failover(void **state)
 	assert_true(failover_is_refused());
 	guest.host = 1;
 	assert_false(failover_is_refused());
+}
+
+/* Node 1 fails without a lock. Node @nodeid had the image's inode number locked on @dev. */
+static void fail_with_unrelated_lock(dev_t dev, unsigned int nodeid)
+{
+	struct stat status;
+
+	fail_with_lock(BASE, "base", 101);
+	assert_false(stat("base", &status));
+	snprintf(dlmd_reply, sizeof(dlmd_reply), DLMD_FAILED_LOCK "\n" DLMD_FAILED_END "\n",
+		 (uintmax_t)dev, nodeid, (unsigned long long)status.st_ino, 100ULL, 101ULL,
+		 (uintmax_t)status.st_dev, 1);
+}
+
+static void an_unrelated_lock_does_not_allow_the_failover(void **state)
+{
+	struct stat status;
+
+	save_guest();
+	assert_false(stat(".", &status));
+	fail_with_unrelated_lock(status.st_dev, 3);
+	assert_true(failover_is_refused());
+	fail_with_unrelated_lock(status.st_dev + 1, 1);
+	assert_true(failover_is_refused());
 }
 
 static void locks_cause_no_false_alarm(void **state)
@@ -1152,6 +1178,7 @@ int main(void)
 		TEST(images_of_an_idle_guest_are_not_stale),
 		TEST(an_unfinished_block_job_blocks_the_failover),
 		TEST(an_unlocked_image_blocks_the_failover),
+		TEST(an_unrelated_lock_does_not_allow_the_failover),
 		TEST(locks_cause_no_false_alarm),
 		TEST(images_are_locked_only_during_a_pause),
 		TEST(a_paused_guest_fails_over_unless_it_has_an_overlay),

@@ -39,6 +39,16 @@ int __wrap_glob(const char *pattern, int flags, int (*on_error)(const char *, in
 			   on_error, found);
 }
 
+typeof(fopen) __real_fopen;
+
+FILE *__wrap_fopen(const char *path, const char *mode)
+{
+	static const char mounts[] = "/sys/fs/gfs2/";
+
+	return __real_fopen(path + (strncmp(path, mounts, strlen(mounts)) ? 0 : strlen(mounts)),
+			    mode);
+}
+
 typeof(poll) __real_poll;
 
 int __wrap_poll(struct pollfd *fds, nfds_t nr, int ms)
@@ -261,6 +271,19 @@ static void single_unclean_journal_is_watched_until_a_commit(void **state)
 	assert_string_equal(watch_writers(1 << 2).active, "alpha:data");
 }
 
+/* Until a mount has a journal, sysfs shows journal 0 for it. */
+static void waiting_local_mount_explains_no_writes(void **state)
+{
+	start_cluster();
+	add_mount("dlm:data", 3, "failed");
+	assert_int_equal(system("mkdir -p alpha:data/lock_module"), 0);
+	assert_int_equal(system("echo 0 >alpha:data/lock_module/jid"), 0);
+	assert_int_equal(system("echo 'No Journal ID: 1' >alpha:data/status"), 0);
+	assert_string_equal(watch_writers(1 << 0).active, "alpha:data");
+	assert_int_equal(system("echo 'No Journal ID: 0' >alpha:data/status"), 0);
+	assert_string_equal(watch_writers(1 << 0).active, "");
+}
+
 static int enter_directory(void **state)
 {
 	strcpy(directory, "/tmp/journal_activity_test.XXXXXX");
@@ -289,6 +312,7 @@ int main(void)
 		TEST(journals_are_counted_only_if_no_missing_node_can_have_one),
 		TEST(peer_on_another_filesystem_explains_no_writes),
 		TEST(single_unclean_journal_is_watched_until_a_commit),
+		TEST(waiting_local_mount_explains_no_writes),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);

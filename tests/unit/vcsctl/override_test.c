@@ -1,8 +1,11 @@
 // SPDX-License-Identifier: GPL-2.0-only
 /*
  * Verification of an override by the fence devices. Without it, the journals must be watched for
- * the long period. A device's plug gives its state: "off" or "broken".
+ * the long period. A device's plug begins with its state: "off", "on", "killed" or "broken".
  */
+#include <fcntl.h>
+#include <poll.h>
+#include <signal.h>
 #include <stdlib.h>
 #include <string.h>
 #include <unistd.h>
@@ -18,6 +21,11 @@ static unsigned int watched_seconds;
 static uint32_t declared_off;
 static char agent_runs[256];
 static json_t *groups;
+static struct nodelist kernel_nodelist;
+static bool is_quorate;
+/* The nodes that reply to a ping and that send packets, or 0. */
+static uint32_t pinged_node, sending_node;
+static int sending_fd;
 
 json_t *__wrap_vcsctl_try_dump(struct vcsctl *ctl, enum vcs_cmd cmd, const char *cluster,
 			       struct vcs_error *e)
@@ -27,23 +35,40 @@ json_t *__wrap_vcsctl_try_dump(struct vcsctl *ctl, enum vcs_cmd cmd, const char 
 
 json_t *__wrap_vcsctl_get_cluster(struct vcsctl *ctl, const char *cluster, struct vcs_error *e)
 {
-	return json_pack("{s:i, s:b}", "local_node", 1, "quorate", true);
+	return json_pack("{s:i, s:b, s:i, s:i}", "local_node", 1, "quorate", is_quorate,
+			 "expected_votes", 3, "quorum", 2);
 }
 
 int __wrap_nodelist_get(struct vcsctl *ctl, const char *cluster, struct nodelist *nodelist)
 {
-	memset(nodelist, 0, sizeof(*nodelist));
+	*nodelist = kernel_nodelist;
+	json_incref(nodelist->user_data);
 	return 0;
 }
 
 int __wrap_icmp_find_reachable(const struct conf_node *nodes, size_t nr)
 {
+	for (size_t i = 0; i < nr; i++)
+		if (nodes[i].nodeid == pinged_node)
+			return i + 1;
 	return 0;
 }
 
-int __wrap_poll(void *fds, unsigned long nr, int timeout)
+/* The first byte of an address is the node ID. */
+int __wrap_packet_listen(int family, const void *address)
 {
-	return 0;
+	int fd = open("/dev/null", O_RDONLY | O_CLOEXEC);
+
+	if (*(const uint8_t *)address == sending_node)
+		sending_fd = fd;
+	return fd;
+}
+
+int __wrap_poll(struct pollfd *fds, nfds_t nr, int timeout)
+{
+	for (nfds_t i = 0; i < nr; i++)
+		fds[i].revents = sending_node && fds[i].fd == sending_fd ? POLLIN : 0;
+	return !!sending_node;
 }
 
 int __wrap_journal_activity_find(const struct journal_watch *watch,
@@ -83,8 +108,12 @@ struct agent_result __wrap_agent_run(const struct device *device, const char *ac
 	/* Otherwise vcs-fenced could undo the "off". */
 	assert_int_equal(declared_off, 3);
 	sprintf(agent_runs + strlen(agent_runs), "%s %s;", device->name, action);
-	if (!strcmp(device->plug, "off"))
+	if (!strncmp(device->plug, "off", 3))
 		result.code = strcmp(action, "status") ? 0 : 2;
+	else if (!strcmp(device->plug, "on"))
+		result.code = 0;
+	else if (!strcmp(device->plug, "killed"))
+		result = (struct agent_result){ .end = AGENT_KILLED, .code = SIGINT };
 	return result;
 }
 
@@ -140,11 +169,104 @@ static int verify_with_group(const char *group, int other)
 
 static void only_a_possible_gfs2_needs_its_disk(void **state)
 {
+	/* The disk is needed only if the fence devices cannot verify the node. */
+	verify_node("off", "broken", "");
 	assert_int_equal(verify_with_group("dlm:data", 2), VCSCTL_ERROR);
 	assert_int_equal(verify_with_group("dlm:data", 1), VCSCTL_OK);
 	assert_int_equal(verify_with_group("dlm:lvm_pool", 2), VCSCTL_OK);
 	assert_int_equal(verify_with_group("dlm:0123456789ABCDEF0123456789ABCDEF", 2), VCSCTL_OK);
 	assert_int_equal(verify_with_group("guests", 2), VCSCTL_OK);
+}
+
+/* Returns the result of an override for node 2, with these plugs, and node 3, which is off. */
+static int verify_two_nodes(const char *left, const char *right)
+{
+	static const uint32_t nodeids[] = { 2, 3 };
+	FILE *file = fopen("fence.conf", "we");
+	struct vcsctl ctl = { 0 };
+
+	assert_non_null(file);
+	fprintf(file, "[device left]\nagent=/bin/true\n[device right]\nagent=/bin/false\n"
+		"[node 2]\nleft.plug=%s\nright.plug=%s\nlevel=left right\n"
+		"[node 3]\nleft.plug=off3\nlevel=left\n", left, right);
+	fclose(file);
+	kernel_nodelist.nr = ARRAY_SIZE(nodeids);
+	for (size_t i = 0; i < ARRAY_SIZE(nodeids); i++)
+		kernel_nodelist.nodes[i] = (struct nodelist_entry){
+			.nodeid = nodeids[i], .votes = 1, .family = AF_INET,
+			.addr.s6_addr = { nodeids[i] },
+		};
+	agent_runs[0] = '\0';
+	return override_verify_off(&ctl, "./alpha.conf", nodeids, ARRAY_SIZE(nodeids));
+}
+
+static void every_node_must_be_verified(void **state)
+{
+	assert_int_equal(verify_two_nodes("off", "off"), VCSCTL_OK);
+	assert_int_equal(watched_seconds, JOURNAL_WATCH_SHORT_S);
+	assert_int_equal(verify_two_nodes("broken", "broken"), VCSCTL_OK);
+	assert_int_equal(watched_seconds, JOURNAL_WATCH_LONG_S);
+}
+
+/* The number of SIGINT is also the exit status for "off". */
+static void killed_agent_verifies_nothing(void **state)
+{
+	verify_node("off", "killed", "");
+	assert_int_equal(watched_seconds, JOURNAL_WATCH_LONG_S);
+}
+
+static void any_device_that_stays_on_refuses(void **state)
+{
+	assert_int_equal(verify_two_nodes("on", "off"), VCSCTL_ERROR);
+	assert_int_equal(verify_two_nodes("off", "on"), VCSCTL_ERROR);
+}
+
+/* The votes of the missing nodes suffice for a quorum if node 2 is running. */
+static void possible_majority_on_one_power_supply_is_not_fenced(void **state)
+{
+	is_quorate = false;
+	assert_int_equal(verify_two_nodes("on", "off"), VCSCTL_ERROR);
+	assert_null(strstr(agent_runs, " off;"));
+	assert_int_equal(verify_two_nodes("off", "on"), VCSCTL_ERROR);
+	assert_null(strstr(agent_runs, " off;"));
+}
+
+static void ping_reply_of_any_node_refuses(void **state)
+{
+	for (pinged_node = 2; pinged_node <= 3; pinged_node++) {
+		assert_int_equal(verify_two_nodes("off", "off"), VCSCTL_ERROR);
+		assert_string_equal(agent_runs, "");
+	}
+}
+
+static void packet_of_any_node_refuses(void **state)
+{
+	for (sending_node = 2; sending_node <= 3; sending_node++) {
+		assert_int_equal(verify_two_nodes("off", "off"), VCSCTL_ERROR);
+		assert_string_equal(agent_runs, "");
+	}
+}
+
+static void outdated_fence_conf_is_not_used(void **state)
+{
+	kernel_nodelist.user_data = json_pack("{s:{}}", "2");
+	kernel_nodelist.config_version = 2;
+	assert_int_equal(verify_two_nodes("off", "off"), VCSCTL_OK);
+	assert_string_equal(agent_runs, "");
+	kernel_nodelist.stored_version = 2;
+	assert_int_equal(verify_two_nodes("off", "off"), VCSCTL_OK);
+	assert_non_null(strstr(agent_runs, " off;"));
+	json_decref(kernel_nodelist.user_data);
+}
+
+static int reset_cluster(void **state)
+{
+	memset(&kernel_nodelist, 0, sizeof(kernel_nodelist));
+	is_quorate = true;
+	distrusted_device = "";
+	pinged_node = 0;
+	sending_node = 0;
+	return 0;
 }
 
 static int setup(void **state)
@@ -158,12 +280,21 @@ static int teardown(void **state)
 	return unlink("fence.conf") || rmdir(directory);
 }
 
+#define TEST(name) cmocka_unit_test_setup(name, reset_cluster)
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
-		cmocka_unit_test(only_a_whole_level_verifies),
-		cmocka_unit_test(distrusted_device_is_not_used),
-		cmocka_unit_test(only_a_possible_gfs2_needs_its_disk),
+		TEST(only_a_whole_level_verifies),
+		TEST(distrusted_device_is_not_used),
+		TEST(only_a_possible_gfs2_needs_its_disk),
+		TEST(every_node_must_be_verified),
+		TEST(killed_agent_verifies_nothing),
+		TEST(any_device_that_stays_on_refuses),
+		TEST(possible_majority_on_one_power_supply_is_not_fenced),
+		TEST(ping_reply_of_any_node_refuses),
+		TEST(packet_of_any_node_refuses),
+		TEST(outdated_fence_conf_is_not_used),
 	};
 
 	return cmocka_run_group_tests(tests, setup, teardown);

@@ -1,0 +1,75 @@
+// SPDX-License-Identifier: GPL-2.0-only
+/* S10: which fence devices are queried while their node is running, and when. */
+#include "vcs-fenced/device_monitor.c"
+#include "test.h"
+
+static const struct device *queried;
+static agent_done query_done;
+static const char *incarnation;
+
+struct agent *__wrap_agent_start_background(struct loop *loop, const struct device *device,
+					    const char *action, agent_done done)
+{
+	queried = device;
+	query_done = done;
+	return NULL;
+}
+
+const char *__wrap_distrust_lookup(const char *cluster, uint32_t nodeid,
+				   const struct device *device)
+{
+	return NULL;
+}
+
+void __wrap_target_free(struct target *target)
+{
+}
+
+/* The local node is node 1. Every attribute of another node has the value of its incarnation. */
+bool __wrap_file_read_line(char *line, size_t size, const char *format, ...)
+{
+	return snprintf(line, size, "%s", strstr(format, "local_node") ? "1" : incarnation);
+}
+
+static void every_power_device_is_queried(void **state)
+{
+	const struct agent_result on = { .end = AGENT_EXITED, .code = 0 };
+	struct device devices[3] = { [1].storage = 1 };
+	struct target target = { .devices = devices, .nr_devices = ARRAY_SIZE(devices) };
+	struct fenced fenced = { 0 };
+
+	monitor.fenced = &fenced;
+	monitor.target = &target;
+	check_next_device();
+	assert_ptr_equal(queried, &devices[0]);
+	query_done(NULL, &on);
+	assert_ptr_equal(queried, &devices[2]);
+	query_done(NULL, &on);
+	assert_null(monitor.target);
+}
+
+/* The node may have been recabled while it was down. */
+static void rejoined_node_counts_as_unchecked(void **state)
+{
+	struct member old = { "alpha", .nodeid = 3, .incarnation = "a1", .checked_ms = 1000 };
+	struct member member;
+
+	monitor.members = &old;
+	monitor.nr_members = 1;
+	incarnation = "a1";
+	assert_true(read_member("/sys/cluster/alpha/nodes/3", &member));
+	assert_int_equal(member.checked_ms, 1000);
+	incarnation = "a2";
+	assert_true(read_member("/sys/cluster/alpha/nodes/3", &member));
+	assert_int_equal(member.checked_ms, 0);
+}
+
+int main(void)
+{
+	const struct CMUnitTest tests[] = {
+		cmocka_unit_test(every_power_device_is_queried),
+		cmocka_unit_test(rejoined_node_counts_as_unchecked),
+	};
+
+	return cmocka_run_group_tests(tests, NULL, NULL);
+}

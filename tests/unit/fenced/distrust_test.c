@@ -1,0 +1,53 @@
+// SPDX-License-Identifier: GPL-2.0-only
+/* S10: what ends the distrust of a fence device, and what does not. */
+#include "lib/record_dirs.h"
+
+static const char *const test_dirs[NR_RECORD_DIRS] = { "run", "var" };
+
+#define record_dirs test_dirs
+#include "lib/fence_distrust.c"
+#include "test.h"
+
+static const struct device device = { .agent = "/bin/true", .plug = "3" };
+static char directory[32];
+
+static void distrust_survives_a_reboot(void **state)
+{
+	distrust_add("alpha", 3, &device, "a1");
+	assert_int_equal(system("rm -r run"), 0);
+	assert_non_null(distrust_lookup("alpha", 3, &device));
+}
+
+static void clearance_covers_only_its_own_record(void **state)
+{
+	distrust_add("alpha", 3, &device, "a2");
+	distrust_clear("alpha", 3, &device, "a1");
+	assert_non_null(distrust_lookup("alpha", 3, &device));
+	assert_false(distrust_is_cleared("alpha", 3, &device, "a2"));
+	distrust_clear("alpha", 3, &device, "a2");
+	assert_null(distrust_lookup("alpha", 3, &device));
+	assert_true(distrust_is_cleared("alpha", 3, &device, "a2"));
+}
+
+static int enter_directory(void **state)
+{
+	strcpy(directory, "/tmp/distrust_test.XXXXXX");
+	return !mkdtemp(directory) || chdir(directory);
+}
+
+static int remove_directory(void **state)
+{
+	return system("rm -rf run var") || rmdir(directory);
+}
+
+#define TEST(name) cmocka_unit_test_setup_teardown(name, enter_directory, remove_directory)
+
+int main(void)
+{
+	const struct CMUnitTest tests[] = {
+		TEST(distrust_survives_a_reboot),
+		TEST(clearance_covers_only_its_own_record),
+	};
+
+	return cmocka_run_group_tests(tests, NULL, NULL);
+}

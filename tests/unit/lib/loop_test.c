@@ -1,0 +1,55 @@
+// SPDX-License-Identifier: GPL-2.0-only
+/* A timer of the event loop never expires early, because that would shorten a fence delay. */
+#include <unistd.h>
+#include "lib/clock.h"
+#include "lib/loop.h"
+#include "test.h"
+
+#define DELAY_MS	20
+
+static struct loop *loop;
+static struct watch timer;
+static uint64_t started_ms;
+
+static void stop_loop(struct watch *watch)
+{
+	loop_stop(loop);
+}
+
+static void start_delay(void)
+{
+	started_ms = now_ms();
+	loop_start_timer(loop, &timer, DELAY_MS, stop_loop);
+}
+
+static void start_delay_after_slow_work(struct watch *watch)
+{
+	usleep(DELAY_MS * 1000);
+	start_delay();
+}
+
+static void timer_counts_from_its_start(void **state)
+{
+	loop_start_timer(loop, &timer, 0, start_delay_after_slow_work);
+	loop_run(loop);
+	assert_true(now_ms() - started_ms >= DELAY_MS);
+}
+
+static void restart_cancels_the_earlier_deadline(void **state)
+{
+	loop_start_timer(loop, &timer, 0, stop_loop);
+	start_delay();
+	loop_run(loop);
+	assert_true(now_ms() - started_ms >= DELAY_MS);
+}
+
+int main(void)
+{
+	const struct CMUnitTest tests[] = {
+		cmocka_unit_test(timer_counts_from_its_start),
+		cmocka_unit_test(restart_cancels_the_earlier_deadline),
+	};
+
+	loop = loop_new();
+	return cmocka_run_group_tests(tests, NULL, NULL);
+}

@@ -1,0 +1,53 @@
+// SPDX-License-Identifier: GPL-2.0-only
+/* The record of the node ID that a host has used, for a nodelist without host names. */
+#include <stdio.h>
+#include <sys/stat.h>
+#include "vcsctl/config/conf.h"
+#include "test.h"
+
+static char record[16];
+
+/* Without /proc, the process counts as part of the initial network namespace. */
+int __wrap_stat(const char *path, struct stat *status)
+{
+	return -1;
+}
+
+int __wrap_mkdir(const char *path, mode_t mode)
+{
+	return 0;
+}
+
+bool __wrap_file_read_line(char *line, size_t size, const char *format, ...)
+{
+	return snprintf(line, size, "%s", record);
+}
+
+int __wrap_edit_write_file(const char *path, const void *data, size_t len)
+{
+	snprintf(record, sizeof(record), "%.*s", (int)len, (const char *)data);
+	return 0;
+}
+
+static void host_keeps_its_node_id_while_that_node_is_configured(void **state)
+{
+	struct conf_node nodes[] = { { .nodeid = 2 }, { .nodeid = 3 } };
+	const struct conf conf = { .cluster = "alpha", .nodes = nodes, .nr_nodes = 2 };
+
+	assert_int_equal(nodeid_check_and_record(&conf, &nodes[0]), VCSCTL_OK);
+	assert_int_equal(nodeid_check_and_record(&conf, &nodes[1]), VCSCTL_ERROR);
+	assert_int_equal(nodeid_check_and_record(&conf, &nodes[0]), VCSCTL_OK);
+	/* The host was removed and added again. */
+	nodes[0].nodeid = 4;
+	assert_int_equal(nodeid_check_and_record(&conf, &nodes[0]), VCSCTL_OK);
+	assert_string_equal(record, "4\n");
+}
+
+int main(void)
+{
+	const struct CMUnitTest tests[] = {
+		cmocka_unit_test(host_keeps_its_node_id_while_that_node_is_configured),
+	};
+
+	return cmocka_run_group_tests(tests, NULL, NULL);
+}
