@@ -1,6 +1,8 @@
 # SPDX-License-Identifier: GPL-2.0-only
 """Commands that override quorum or fencing use the evidence that they have."""
 
+import signal
+
 import pytest
 
 from stack import configuration, gfs2, san
@@ -43,6 +45,14 @@ def cut_off_unfenceable_node(lab):
     """Node 3 keeps running, and node 1 cannot even query its power state."""
     fail_fence(lab, 3, lambda: lab.network.partition([1, 2], [3]))
     configuration.make_fence_device_unreachable(lab.hosts[1])
+
+
+def read_disk_heartbeats(lab):
+    return lab.disk.read(56 * 1024, 4096)
+
+
+def has_disk_open(host):
+    return not host.try_run('ls -l /proc/[0-9]*/fd | grep -q "$(readlink -f /dev/shared)$"')[0]
 
 
 def start_isolated_node(lab):
@@ -239,6 +249,65 @@ def test_confirm_is_refused_while_the_node_is_on_the_network(lab):
     third.kill()
     first.host.run('vcsctl fence confirm lab node3 --yes')
     cluster.wait_replay(3, since)
+
+
+@pytest.mark.lab(**gfs2.NEEDS, hosts=2, providers=['cman', 'userbridge'], portable=False)
+def test_confirm_is_refused_while_an_idle_peer_has_gfs2_mounted(lab):
+    """Neither the network, a fence device nor a journal shows that node 2 is running."""
+    cluster = Cluster(lab, two_node=True)
+    filesystem = gfs2.Gfs2(cluster).start(journals=2)
+    first, confirm = cluster[1], 'fence confirm lab 2 --yes'
+    evidence = '2 is still running: it has GFS2 filesystem lab:gfs mounted'
+    lab.sleep(5)
+    assert not any(read_disk_heartbeats(lab)), 'a healthy cluster writes disk heartbeats'
+
+    fail_fence(lab, 2, lambda: lab.network.partition([1], [2]))
+    configuration.make_fence_device_unreachable(first.host)
+    first.vcsctl_must_fail(confirm, evidence)
+
+    # The heartbeats continue after a reload, which a hung disk only postpones.
+    lab.disk.hold(2)
+    lab.poll(lambda: lab.disk.held_writes(2), what='a heartbeat in flight')
+    since = lab.cursor()
+    cluster[2].dlmd.kill(signal.SIGHUP)
+    lab.wait_for('filesystems can be mounted', 2, 'dlmd', since)
+    lab.sleep(15)
+    since = lab.cursor()
+    lab.disk.release(2)
+    lab.wait_for('filesystems can be mounted', 2, 'dlmd', since)
+    first.vcsctl_must_fail(confirm, evidence)
+
+
+    # Failing writes, as after a storage fence, are logged once and do not disturb GFS2.
+    since = lab.cursor()
+    lab.disk.block(2)
+    lab.hosts[2].allow('I/O error|Other side returned error')
+    lab.sleep(25)
+    assert len(lab.events.find('cannot write the disk heartbeat', 2, 'dlmd', since)) == 1
+
+    assert has_disk_open(first.host)
+    lab.hosts[2].kill()
+    first.host.run(f'vcsctl {confirm}', 120)
+    filesystem.start_writer(1, 'alone', count=3).result()
+    lab.poll(lambda: not has_disk_open(first.host), what='vcs-dlmd to close the disk')
+    last = read_disk_heartbeats(lab)
+    lab.sleep(5)
+    assert read_disk_heartbeats(lab) == last
+    filesystem.finish(1, fsck=True)
+
+
+@pytest.mark.lab(**gfs2.NEEDS, portable=False)
+def test_quorate_nodes_that_wait_for_a_fence_are_not_removed(lab):
+    cluster = start_from_files(lab)
+    gfs2.start_dlmd(cluster)
+    filesystem = gfs2.Gfs2(cluster)
+    filesystem.mkfs()
+    filesystem.mount()
+    fail_fence(lab, 1, lambda: lab.network.partition([1], [2, 3]))
+    configuration.make_fence_device_unreachable(lab.hosts[1])
+    lab.poll(lambda: [node['node_state'] for node in cluster[1].view()] ==
+             ['member', 'suspect', 'suspect'], what='node 1 to suspect the others')
+    cluster[1].vcsctl_must_fail(REMOVE_OTHERS, 'writes heartbeats to its disk')
 
 
 @pytest.mark.lab(**gfs2.NEEDS)

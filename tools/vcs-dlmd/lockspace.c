@@ -27,6 +27,7 @@
 #include "errors.h"
 #include "gfs2.h"
 #include "health_group.h"
+#include "heartbeat.h"
 #include "journal.h"
 #include "lockspace.h"
 #include "member_list.h"
@@ -449,6 +450,8 @@ static int ls_check_disk(struct lockspace *ls)
 	ls->disk.device = ls->plocks.device;
 	while ((ret = disk_check_poll(&ls->disk)) == -EAGAIN)
 		ls_wait(ls, POLL_MIN_MS);
+	if (!ret && ls->disk.device)
+		heartbeat_add_disk(ls->name);
 	return ret;
 }
 
@@ -760,6 +763,7 @@ static void *ls_thread(void *arg)
 	else
 		ls_run(ls);
 	disk_check_remove(&ls->disk);
+	heartbeat_remove_disk(ls->name);
 	/* Hold the lock from event_done until @ls is unlinked: a new mount may reuse the name. */
 	pthread_mutex_lock(&lockspaces_lock);
 	vanished = !err && !ls->leave_requested;
@@ -1047,6 +1051,8 @@ static void ls_load(struct handover *h)
 	ls_save_or_restore(ls, h);
 	if (ls->disk.admitted)
 		disk_check_admit(&ls->disk);
+	if (ls->disk.admitted && ls->disk.device)
+		heartbeat_add_disk(ls->name);
 	/* peers' DLMs will query ours in the next recovery */
 	ls->queried_until_ms = UINT64_MAX;
 	ls->next = lockspaces;

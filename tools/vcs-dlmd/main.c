@@ -26,6 +26,7 @@
 #include "errors.h"
 #include "handover.h"
 #include "health_group.h"
+#include "heartbeat.h"
 #include "lockspace.h"
 #include "plock_sync.h"
 #include "uevent.h"
@@ -169,18 +170,27 @@ static void save_or_restore_state(struct handover *h)
 	lockspaces_save_or_restore(h);
 }
 
-/* Hand over to the installed binary. Returns only if the handover has failed or must be retried. */
-static void try_handover(void)
+/* Save the state and exec the installed binary. All other threads must be paused. */
+static void hand_over_paused(void)
 {
 	const int fds[] = { kernel.monitor, kernel.uevents, kernel.plocks };
 	struct handover h;
 
+	handover_requested = false;
+	if (!handover_open_save(&h))
+		return;
+	save_or_restore_state(&h);
+	handover_exec(&h, cluster, fds, 3);
+}
+
+/* Hand over to the installed binary. Returns only if the handover has failed or must be retried. */
+static void try_handover(void)
+{
 	comms_pause();
 	if (lockspaces_try_pause()) {
-		handover_requested = false;
-		if (handover_open_save(&h)) {
-			save_or_restore_state(&h);
-			handover_exec(&h, cluster, fds, 3);
+		if (heartbeat_try_pause()) {
+			hand_over_paused();
+			heartbeat_resume();
 		}
 		lockspaces_resume();
 	}
@@ -208,6 +218,7 @@ static void main_loop(int signals)
 	lockspaces_rescan();
 	sync_node_addresses();
 	while (!exit_requested || dlm_has_lockspaces()) {
+		heartbeat_update(cluster);
 		poll(fds, FD_COUNT, poll_timeout_ms());
 		if (fds[FD_SIGNALS].revents)
 			process_signals(fds[FD_SIGNALS].fd);

@@ -13,6 +13,7 @@
 #include <string.h>
 #include <sys/sysmacros.h>
 #include <unistd.h>
+#include "lib/disk_heartbeat.h"
 #include "lib/gfs2_layout.h"
 #include "vcsctl/fence/journal_activity.h"
 #include "test.h"
@@ -29,6 +30,8 @@ static char directory[64];
 static unsigned int unclean, written;
 /* Seconds that the watch has slept, and the interval between the commits of a writer. */
 static unsigned int now, commit_interval;
+/* Bitmap of the nodes that write disk heartbeats. The others wrote their last one long ago. */
+static unsigned int beating;
 static struct cluster_snapshot snapshot;
 
 typeof(glob) __real_glob;
@@ -101,6 +104,11 @@ static bool read_fake_disk(struct disk *disk, uint64_t offset, void *data, size_
 		return behaviour == EMPTY;
 	if (offset >= FIRST_JOURNAL * BLOCK_SIZE) {
 		fill_log_header(data, offset / BLOCK_SIZE - FIRST_JOURNAL);
+		return true;
+	}
+	if (offset == HEARTBEAT_OFFSET) {
+		for (unsigned int nodeid = 3; nodeid; nodeid--)
+			heartbeat_block_update(data, nodeid, beating >> nodeid & 1 ? now : 0);
 		return true;
 	}
 	if (offset != GFS2_SB_ADDR * GFS2_BASIC_BLOCK)
@@ -190,6 +198,7 @@ static void start_cluster(void)
 		.journal_ids = json_object(),
 	};
 	unclean = 0;
+	beating = 0;
 	commit_interval = 1;
 }
 
@@ -284,6 +293,16 @@ static void waiting_local_mount_explains_no_writes(void **state)
 	assert_string_equal(watch_writers(1 << 0).active, "");
 }
 
+static void only_heartbeats_of_missing_nodes_are_reported(void **state)
+{
+	start_cluster();
+	beating = 1 << 1 | 1 << 2;
+	assert_string_equal(watch_writers(0).active, "");
+	beating |= 1 << 3;
+	assert_string_equal(watch_writers(0).active, "alpha:data");
+	assert_int_equal(watch_writers(0).heartbeat_node, 3);
+}
+
 static int enter_directory(void **state)
 {
 	strcpy(directory, "/tmp/journal_activity_test.XXXXXX");
@@ -313,6 +332,7 @@ int main(void)
 		TEST(peer_on_another_filesystem_explains_no_writes),
 		TEST(single_unclean_journal_is_watched_until_a_commit),
 		TEST(waiting_local_mount_explains_no_writes),
+		TEST(only_heartbeats_of_missing_nodes_are_reported),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);

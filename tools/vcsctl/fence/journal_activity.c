@@ -4,7 +4,7 @@
  *
  * Each commit appends a log header with a higher sequence number, so a journal whose highest number
  * changes has a running owner. The last header also shows whether the journal is clean, as it is
- * after an unmount or a replay.
+ * after an unmount or a replay. An idle node commits nothing, so its disk heartbeat is watched too.
  */
 #include <endian.h>
 #include <errno.h>
@@ -18,6 +18,7 @@
 #include <sys/sysmacros.h>
 #include <sys/wait.h>
 #include <unistd.h>
+#include "lib/disk_heartbeat.h"
 #include "lib/dlm_group.h"
 #include "lib/dlmd_socket.h"
 #include "lib/file.h"
@@ -261,6 +262,24 @@ static int local_journal_id(const char *lock_table)
 	return atoi(text);
 }
 
+/* Returns a node outside this partition that has written a heartbeat since @before, or 0. */
+static uint32_t find_foreign_heartbeat(struct disk *disk, const struct heartbeat_block *before,
+				       const struct cluster_snapshot *snapshot)
+{
+	struct heartbeat_block after;
+	uint32_t nodeid;
+
+	disk->read(disk, HEARTBEAT_OFFSET, &after, sizeof(after));
+	for (size_t i = 0; i < HEARTBEAT_SLOTS; i++) {
+		nodeid = heartbeat_slot_writer(before, &after, i);
+		if (nodeid && !(snapshot && (node_is_local(snapshot, nodeid) ||
+					     snapshot_has_live_peer(snapshot, nodeid))))
+			return nodeid;
+	}
+	return 0;
+}
+
+/* A failed read of @layout's disk does not return; see disk_read_or_exit(). */
 static void watch_journals(struct layout *layout, const char *lock_table,
 			   const struct journal_watch *watch, struct journal_activity *activity)
 {
@@ -269,7 +288,10 @@ static void watch_journals(struct layout *layout, const char *lock_table,
 	unsigned int foreign[LAYOUT_JOURNALS_MAX];
 	int local = local_journal_id(lock_table);
 	struct journal_peers peers = { 0 };
+	struct heartbeat_block heartbeats;
+	uint32_t running;
 
+	layout->disk->read(layout->disk, HEARTBEAT_OFFSET, &heartbeats, sizeof(heartbeats));
 	if (watch->snapshot)
 		peers = find_peer_journals(watch->snapshot, filesystem_name(lock_table));
 	for (i = 0; i < layout->nr_journals; i++)
@@ -291,10 +313,15 @@ static void watch_journals(struct layout *layout, const char *lock_table,
 			activity->journal = foreign[i];
 			advanced++;
 		}
-	} while (advanced <= peers.tolerated && activity->unclean[0] && elapsed < watch->seconds);
+		running = find_foreign_heartbeat(layout->disk, &heartbeats, watch->snapshot);
+	} while (advanced <= peers.tolerated && !running && activity->unclean[0] &&
+		 elapsed < watch->seconds);
 	if (advanced > peers.tolerated) {
 		strcpy(activity->active, lock_table);
 		activity->possible_owner = peers.unidentified_node;
+	} else if (running) {
+		strcpy(activity->active, lock_table);
+		activity->heartbeat_node = running;
 	}
 }
 

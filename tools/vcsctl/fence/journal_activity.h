@@ -56,6 +56,8 @@ struct journal_activity {
 	/* Lock table of a filesystem in which an unknown node is writing to journal @journal. */
 	char active[GFS2_LOCKNAME_LEN];
 	unsigned int journal;
+	/* If not 0, no journal is active, but this node writes disk heartbeats to @active. */
+	uint32_t heartbeat_node;
 	/* A live peer whose journal ID is unknown, and which may own @journal; 0 if none. */
 	uint32_t possible_owner;
 	/* Lock table of a filesystem with an unclean journal that has no known owner. */
@@ -67,9 +69,10 @@ struct journal_activity {
 };
 
 /*
- * Watch the journals of all of the cluster's filesystems that this host can read, mounted or not.
- * The journal of a local mount is ignored. The search stops as soon as @activity->active is set, so
- * the remaining fields may then be incomplete. Returns 0 or a negative errno.
+ * Watch the journals and disk heartbeats of all of the cluster's filesystems that this host can
+ * read, mounted or not. The journal of a local mount is ignored. The search stops as soon as
+ * @activity->active is set, so the remaining fields may then be incomplete. Returns 0 or a negative
+ * errno.
  */
 int journal_activity_find(const struct journal_watch *watch, struct journal_activity *activity);
 

@@ -5,7 +5,7 @@
  * An override lets the cluster recover a node's data without fencing the node, which corrupts data
  * if the node is still running. The checks cannot be skipped, and run in this order:
  *
- * 1. Refuse the override if the network or the GFS2 journals show that the node is running, or if
+ * 1. Refuse the override if the network or the shared disks show that the node is running, or if
  *    this host cannot read one of its disks, or lacks the disk of a GFS2 entry in /etc/fstab.
  * 2. Try the node's fence devices. Step 1 keeps a mistyped name from powering off a healthy host.
  * 3. If the devices fail, refuse if a missing node has mounted a disk that this host lacks. Then
@@ -394,6 +394,11 @@ static int check_no_unknown_writer(const struct override *override,
 				   strerror(-err));
 	if (!activity->active[0])
 		return VCSCTL_OK;
+	if (activity->heartbeat_node)
+		return vcsctl_fail(VCSCTL_ERROR,
+				   "refused: %s is still running: it has GFS2 filesystem %s mounted, and writes heartbeats to its disk. %s",
+				   override_node_label(override, activity->heartbeat_node),
+				   activity->active, remedy);
 	if (activity->possible_owner)
 		return vcsctl_fail(VCSCTL_ERROR,
 				   "refused: journal %u of GFS2 filesystem %s is being written, and this node does not know whether it belongs to a live member. Run this command on %s, which has the filesystem mounted, or stop all writers on the live members",
@@ -478,6 +483,8 @@ static void report_unchecked_filesystems(const struct override *override, json_t
 static int check_journals(const struct override *override, unsigned int seconds, json_t *found,
 			  struct journal_activity *activity)
 {
+	static const char remedy[] =
+		"Repair the network, or power off the missing nodes. Do not repeat this command until they are off: it cannot detect a node that hangs";
 	const struct journal_watch watch = {
 		.cluster = override->conf.cluster,
 		.seconds = seconds,
@@ -485,8 +492,7 @@ static int check_journals(const struct override *override, unsigned int seconds,
 		.found = found,
 	};
 
-	if (check_no_unknown_writer(override, &watch, activity,
-				    "Power off the missing nodes. Do not just repeat this command: it cannot detect a node that has become idle"))
+	if (check_no_unknown_writer(override, &watch, activity, remedy))
 		return VCSCTL_ERROR;
 	/* Refuse if a disk is unreadable, because a running node's writes would go unnoticed. */
 	if (activity->unreadable[0])
@@ -529,8 +535,11 @@ static int check_inactive_and_fence(struct override *override)
 	if (check_no_ping_reply(override) || check_no_packets(override) ||
 	    check_filesystems_and_fence(override, &activity))
 		return VCSCTL_ERROR;
-	if (!override->unverified || !activity.unclean[0])
+	if (!override->unverified)
 		return VCSCTL_OK;
+	/* Watch clean journals again too: the node may have only just begun its disk heartbeats. */
+	if (!activity.unclean[0])
+		return check_journals(override, JOURNAL_WATCH_SHORT_S, NULL, &activity);
 	fprintf(stderr,
 		"no fence device reports \"off\", and GFS2 filesystem %s has unclean journals: watching them for %d s ...\n",
 		activity.unclean, JOURNAL_WATCH_LONG_S);

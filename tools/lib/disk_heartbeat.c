@@ -1,0 +1,42 @@
+// SPDX-License-Identifier: GPL-2.0-only
+/* Updates and compares the block that holds the disk heartbeats. */
+#include <endian.h>
+#include <string.h>
+#include "disk_heartbeat.h"
+
+_Static_assert(sizeof(struct heartbeat_block) == DISK_ALIGN, "the next block is the disk marker");
+
+static bool slot_is_used(const struct heartbeat_slot *slot)
+{
+	return be32toh(slot->magic) == HEARTBEAT_MAGIC;
+}
+
+bool heartbeat_block_update(struct heartbeat_block *block, uint32_t nodeid, uint64_t random)
+{
+	struct heartbeat_slot *own = NULL, *unused = NULL, *slot;
+
+	for (slot = block->slots; slot < block->slots + HEARTBEAT_SLOTS; slot++) {
+		if (slot_is_used(slot)) {
+			if (be32toh(slot->nodeid) == nodeid)
+				own = slot;
+		} else if (slot->magic || slot->nodeid || slot->random) {
+			return false;
+		} else if (!unused) {
+			unused = slot;
+		}
+	}
+	/* Slots are never freed. If former nodes have filled the block, take any slot. */
+	slot = own ?: unused ?: &block->slots[random % HEARTBEAT_SLOTS];
+	*slot = (struct heartbeat_slot){ htobe32(HEARTBEAT_MAGIC), htobe32(nodeid), random };
+	return true;
+}
+
+uint32_t heartbeat_slot_writer(const struct heartbeat_block *before,
+			       const struct heartbeat_block *after, size_t index)
+{
+	const struct heartbeat_slot *slot = &after->slots[index];
+
+	if (!slot_is_used(slot) || !memcmp(slot, &before->slots[index], sizeof(*slot)))
+		return 0;
+	return be32toh(slot->nodeid);
+}

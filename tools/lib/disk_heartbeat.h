@@ -1,0 +1,39 @@
+/* SPDX-License-Identifier: GPL-2.0-only */
+/*
+ * The on-disk format of the disk heartbeats, which vcs-dlmd writes and vcsctl watches.
+ *
+ * They have a block of their own in the space before the superblock, which mkfs.gfs2 fills with
+ * zeros and GFS2 never uses. In the block of the disk marker, they could undo or imitate a new
+ * marker.
+ *
+ * A disk may have sectors of 4 KiB, so a node reads the whole block, changes its own slot, and
+ * writes the block back. Two simultaneous writers can lose one heartbeat, but not the next.
+ */
+#ifndef LIB_DISK_HEARTBEAT_H
+#define LIB_DISK_HEARTBEAT_H
+
+#include <linux/gfs2_ondisk.h>
+#include "gfs2_disk.h"
+
+#define HEARTBEAT_OFFSET	(GFS2_SB_ADDR * GFS2_BASIC_BLOCK - 2 * DISK_ALIGN)
+#define HEARTBEAT_MAGIC		0x76637368	/* "vcsh" */
+#define HEARTBEAT_SLOTS		256
+
+/* A free slot is all zeros. */
+struct heartbeat_slot {
+	__be32 magic;
+	__be32 nodeid;
+	uint64_t random;	/* differs in each heartbeat */
+};
+
+struct heartbeat_block {
+	struct heartbeat_slot slots[HEARTBEAT_SLOTS];
+} __attribute__((aligned(DISK_ALIGN)));
+
+/* Record a heartbeat in @block. Returns false, and changes nothing, if @block holds other data. */
+bool heartbeat_block_update(struct heartbeat_block *block, uint32_t nodeid, uint64_t random);
+/* Returns the ID of the node that has written slot @index between two reads, or 0. */
+uint32_t heartbeat_slot_writer(const struct heartbeat_block *before,
+			       const struct heartbeat_block *after, size_t index);
+
+#endif

@@ -1,0 +1,228 @@
+// SPDX-License-Identifier: GPL-2.0-only
+/*
+ * Decides when this node writes disk heartbeats, and writes them.
+ *
+ * Each disk has its own thread, so that a hung disk delays neither the daemon nor the other disks.
+ * The thread exists, and has the device open, only while heartbeats are needed. It does not reopen
+ * the device for each write, because udev would probe the device after each close.
+ *
+ * Locking: lock protects disks, is_needed and nr_busy. It is never held during disk I/O.
+ */
+#include <pthread.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/random.h>
+#include <syslog.h>
+#include <time.h>
+#include "lib/clock.h"
+#include "lib/disk_heartbeat.h"
+#include "lib/file.h"
+#include "lib/log.h"
+#include "dlm.h"
+#include "gfs2.h"
+#include "heartbeat.h"
+#include "sysfs.h"
+
+#define STACK_SIZE	(128 * 1024)	/* kept small: thread stacks are mlocked */
+#define UPDATE_MS	500		/* minimum interval between reads of the cluster's state */
+#define START_DELAY_MS	2000		/* a fence that succeeds sooner causes no heartbeat */
+/* The interval is random, between this and twice this, so that two nodes do not keep colliding. */
+#define INTERVAL_MS	400
+/* The kernel logs each failed write, and all writes fail after a storage fence. */
+#define RETRY_MS	10000
+/* Each filesystem needs its own cluster group, so this equals the core's limit on groups. */
+#define DISKS_MAX	128
+
+/* An entry is free if both flags are false. */
+struct heartbeat_disk {
+	char ls_name[DLM_NAME_MAX + 1];
+	bool is_mounted;
+	bool has_thread;
+};
+
+static pthread_mutex_t lock = PTHREAD_MUTEX_INITIALIZER;
+static pthread_cond_t stop_requested = PTHREAD_COND_INITIALIZER;
+static struct heartbeat_disk disks[DISKS_MAX];
+static bool is_needed;
+static unsigned int nr_busy;	/* threads that are not waiting for their next heartbeat */
+/* Only the main thread sets these two, first before it starts a thread. They need no lock. */
+static const char *cluster;
+static _Atomic uint32_t local_nodeid;
+
+/* Returns NULL or an error message. No flush is needed, as all nodes read the disk's cache. */
+static const char *heartbeat_write(struct disk *disk, uint64_t random)
+{
+	struct heartbeat_block block;
+	const struct disk_write write = { HEARTBEAT_OFFSET, &block };
+
+	if (!disk->read(disk, HEARTBEAT_OFFSET, &block, sizeof(block)))
+		return "cannot read the disk";
+	if (!heartbeat_block_update(&block, local_nodeid, random))
+		return "the space before the superblock contains other data";
+	return disk->write(disk, &write, 1, sizeof(block)) ? NULL : "disk write failed";
+}
+
+/* Sleep for @ms. Returns false, possibly sooner, if the thread of @entry must end. */
+static bool heartbeat_wait(const struct heartbeat_disk *entry, unsigned int ms)
+{
+	uint64_t end_ms = now_ms() + ms;
+	const struct timespec end = { end_ms / 1000, end_ms % 1000 * 1000000 };
+	bool proceed;
+
+	pthread_mutex_lock(&lock);
+	nr_busy--;
+	while (is_needed && entry->is_mounted &&
+	       !pthread_cond_clockwait(&stop_requested, &lock, CLOCK_MONOTONIC, &end))
+		;
+	proceed = is_needed && entry->is_mounted;
+	nr_busy++;
+	pthread_mutex_unlock(&lock);
+	return proceed;
+}
+
+/* Open the disk of a filesystem, unless it has been unmounted and its device number reused. */
+static bool open_mounted_disk(struct disk *disk, const char *ls_name)
+{
+	dev_t device = gfs2_get_device(cluster, ls_name);
+
+	if (!device || !disk_open(disk, device, true))
+		return false;
+	if (gfs2_get_device(cluster, ls_name) == device)
+		return true;
+	disk_close(disk);
+	return false;
+}
+
+static void *heartbeat_thread(void *arg)
+{
+	struct heartbeat_disk *entry = arg;
+	bool is_open = false, error_logged = false;
+	const char *error = NULL;
+	struct disk disk;
+	uint64_t random;
+
+	do {
+		if (getrandom(&random, sizeof(random), 0) < 0)
+			random = now_ms();
+		/* A spectator mount promises never to write to the disk. */
+		if (gfs2_is_spectator(cluster, entry->ls_name))
+			continue;
+		is_open = is_open || open_mounted_disk(&disk, entry->ls_name);
+		error = is_open ? heartbeat_write(&disk, random) :
+				  "cannot open the disk for writing";
+		if (error && !error_logged)
+			log_text(LOG_WARNING,
+				 "%s: cannot write the disk heartbeat: %s; \"vcsctl fence confirm\" on other nodes may not detect that this node is running",
+				 entry->ls_name, error);
+		error_logged |= !!error;
+	} while (heartbeat_wait(entry, error ? RETRY_MS : INTERVAL_MS + random % INTERVAL_MS));
+	if (is_open)
+		disk_close(&disk);
+	pthread_mutex_lock(&lock);
+	entry->has_thread = false;
+	nr_busy--;
+	pthread_mutex_unlock(&lock);
+	return NULL;
+}
+
+/* If this fails for lack of memory, the next heartbeat_update() tries again. */
+static void heartbeat_start_thread_locked(struct heartbeat_disk *entry)
+{
+	pthread_attr_t attr;
+	pthread_t thread;
+
+	pthread_attr_init(&attr);
+	pthread_attr_setstacksize(&attr, STACK_SIZE);
+	pthread_attr_setdetachstate(&attr, PTHREAD_CREATE_DETACHED);
+	entry->has_thread = !pthread_create(&thread, &attr, heartbeat_thread, entry);
+	nr_busy += entry->has_thread;
+	pthread_attr_destroy(&attr);
+}
+
+static void note_pending_fence(const char *name, void *pending)
+{
+	char state[32];
+
+	file_read_line(state, sizeof(state), "/sys/cluster/%s/fence/%s/state", cluster, name);
+	*(bool *)pending |= !strcmp(state, "pending") || !strcmp(state, "claimed");
+}
+
+/* Return true unless this node is a quorate member and all failed nodes have been fenced. */
+static bool cluster_may_be_partitioned(void)
+{
+	char state[16], quorate[4], fences[PATH_LEN];
+	bool pending = false;
+
+	file_read_line(state, sizeof(state), "/sys/cluster/%s/state", cluster);
+	file_read_line(quorate, sizeof(quorate), "/sys/cluster/%s/quorate", cluster);
+	if (strcmp(state, "member") || strcmp(quorate, "1"))
+		return true;
+	snprintf(fences, sizeof(fences), "/sys/cluster/%s/fence", cluster);
+	sysfs_walk_dirs(fences, note_pending_fence, &pending);
+	return pending;
+}
+
+void heartbeat_update(const char *name)
+{
+	/* The initial 0 makes the heartbeats resume without the delay after a handover. */
+	static uint64_t next_update_ms, start_at_ms;
+	uint64_t now = now_ms();
+	char nodeid[16];
+
+	if (now < next_update_ms)
+		return;
+	next_update_ms = now + UPDATE_MS;
+	cluster = cluster ?: name;
+	/* Keep the last known ID, because a node that has left may still have GFS2 mounted. */
+	file_read_line(nodeid, sizeof(nodeid), "/sys/cluster/%s/local_node", cluster);
+	local_nodeid = strtoul(nodeid, NULL, 10) ?: local_nodeid;
+	if (!cluster_may_be_partitioned())
+		start_at_ms = now + START_DELAY_MS;
+
+	pthread_mutex_lock(&lock);
+	is_needed = local_nodeid && now >= start_at_ms;
+	if (!is_needed)
+		pthread_cond_broadcast(&stop_requested);
+	for (size_t i = 0; i < DISKS_MAX && is_needed; i++)
+		if (disks[i].is_mounted && !disks[i].has_thread)
+			heartbeat_start_thread_locked(&disks[i]);
+	pthread_mutex_unlock(&lock);
+}
+
+void heartbeat_add_disk(const char *ls_name)
+{
+	pthread_mutex_lock(&lock);
+	for (struct heartbeat_disk *entry = disks; entry < disks + DISKS_MAX; entry++) {
+		if (entry->is_mounted || entry->has_thread)
+			continue;
+		snprintf(entry->ls_name, sizeof(entry->ls_name), "%s", ls_name);
+		entry->is_mounted = true;
+		break;
+	}
+	pthread_mutex_unlock(&lock);
+}
+
+void heartbeat_remove_disk(const char *ls_name)
+{
+	pthread_mutex_lock(&lock);
+	for (size_t i = 0; i < DISKS_MAX; i++)
+		if (!strcmp(disks[i].ls_name, ls_name))
+			disks[i].is_mounted = false;
+	pthread_cond_broadcast(&stop_requested);
+	pthread_mutex_unlock(&lock);
+}
+
+bool heartbeat_try_pause(void)
+{
+	pthread_mutex_lock(&lock);
+	if (!nr_busy)
+		return true;
+	pthread_mutex_unlock(&lock);
+	return false;
+}
+
+void heartbeat_resume(void)
+{
+	pthread_mutex_unlock(&lock);
+}
