@@ -144,7 +144,7 @@ def test_status_and_log_while_a_node_leaves_and_rejoins(lab):
     assert_status(first, 'NOT ready: vcs-fenced is not running', '"systemctl start vcs-fenced"')
 
 
-@pytest.mark.lab(hosts=2, providers=['cman'])
+@pytest.mark.lab(hosts=2, providers=['cman'], portable=False)
 def test_only_a_silent_node_may_be_declared_off(lab):
     cluster = Cluster(lab, two_node=True)
     first = cluster[1]
@@ -168,6 +168,17 @@ def test_only_a_silent_node_may_be_declared_off(lab):
 
     lab.hosts[2].kill()
     assert_status(first, '"vcsctl fence confirm node2"', expected_status=6)
+
+    # A confirmation between two attempts takes effect only when the next one begins.
+    first.fenced.kill()
+    first.host.run(f'rm {configuration.FENCE_CONF}')
+    lab.poll(lambda: first.query('fence list')[0]['fence_state'] == 'claimed', max_interval=0.2,
+             what='an attempt to begin')
+    lab.poll(lambda: first.query('fence list')[0]['fence_state'] == 'pending', max_interval=0.2,
+             what='the attempt to end')
+    first.host.run('vcsctl fence confirm node2 --yes')
+    assert_status(first, 'confirmation is about to take effect', expected_status=6)
+    gfs2.wait_reported(first, 'status', 'member, quorate')
 
 
 @pytest.mark.lab(hosts=2, providers=['cman'])

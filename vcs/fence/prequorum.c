@@ -232,7 +232,9 @@ void vcs_prequorum_info_locked(struct vcs_prequorum *pq, struct vcs_fence_info *
 		info->request = job->request.id;
 		info->left_ms = vcs_fence_job_left_ms(job);
 	}
-	strscpy(info->method, job->method_name, sizeof(info->method));
+	/* A confirmation takes effect only with the provider's next request, so show it. */
+	strscpy(info->method, pq->confirmed_ms ? CONFIRMED : pq->fenced_by ?: job->method_name,
+		sizeof(info->method));
 	strscpy(info->reason, prequorum_reason(pq), sizeof(info->reason));
 }
 

@@ -94,6 +94,14 @@ static void two_node_cluster_is_advised_to_complete_the_fence(void **state)
 	assert_null(strstr(output, "confirm"));
 }
 
+static void confirmed_fence_needs_no_second_confirmation(void **state)
+{
+	summary.fences = parse("[{'nodeid': 2, 'fence_state': 'pending', 'method': 'confirmed'}]");
+	print_summary("{" MEMBER "'present_votes': 1, 'expected_votes': 2, 'quorum': 1}");
+	assert_shown("about to take effect");
+	assert_null(strstr(output, "fence confirm"));
+}
+
 static void set_peer(const char *fields)
 {
 	char nodes[256];
@@ -289,6 +297,7 @@ int main(void)
 		cmocka_unit_test_teardown(outage_counts_only_reachable_votes, reset),
 		cmocka_unit_test_teardown(votes_that_contradict_the_state_are_not_shown, reset),
 		cmocka_unit_test_teardown(two_node_cluster_is_advised_to_complete_the_fence, reset),
+		cmocka_unit_test_teardown(confirmed_fence_needs_no_second_confirmation, reset),
 		cmocka_unit_test_teardown(running_node_is_never_declared_off, reset),
 		cmocka_unit_test_teardown(cluster_packets_also_show_that_a_node_runs, reset),
 		cmocka_unit_test_teardown(fence_error_outlasts_the_quorum, reset),

@@ -144,7 +144,9 @@ static void check_report_pending_fence(struct check *check, const json_t *fence,
 	const char *label = check_node_label(check, nodeid);
 	char age[32], remedy[STALL_TEXT_MAX];
 
-	if (node_is_running(node))
+	if (fence_is_confirmed(fence))
+		snprintf(remedy, sizeof(remedy), CONFIRMED_FENCE_TEXT);
+	else if (node_is_running(node))
 		snprintf(remedy, sizeof(remedy), "the node is still running; " RUNNING_NODE_REMEDY,
 			 label);
 	else

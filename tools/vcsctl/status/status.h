@@ -26,6 +26,14 @@ static inline bool is_inquorate_member(const json_t *cluster)
 	return cluster_in_state(cluster, "member") && !vcs_json_true(cluster, "quorate");
 }
 
+#define CONFIRMED_FENCE_TEXT	"the manual confirmation is about to take effect"
+
+/* Whether a pending fence has a manual confirmation that has not taken effect yet. */
+static inline bool fence_is_confirmed(const json_t *fence)
+{
+	return !strcmp(vcs_json_str(fence, "method"), "confirmed");
+}
+
 static inline bool fence_is_pending(const json_t *fence)
 {
 	const char *state = vcs_json_str(fence, "fence_state");

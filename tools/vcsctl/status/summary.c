@@ -299,7 +299,9 @@ static void append_fence_activity(const struct summary *s, char *text, const jso
 {
 	uint32_t actor = vcs_json_int(fence, "actor");
 
-	if (!actor)
+	if (fence_is_confirmed(fence))
+		text_append(text, "; confirmed by an administrator");
+	else if (!actor)
 		text_append(text, "; no member can fence it");
 	else if (vcs_json_true(s->cluster, "quorate") || vcs_json_int(fence, "request"))
 		text_append(text, "; %s is fencing it", node_label(s->ctl, cluster_name(s), actor));
@@ -327,7 +329,7 @@ static void print_pending_fences(const struct summary *s)
 		if (!fence_is_pending(fence) || (nr++ >= LINES_MAX && !s->verbose))
 			continue;
 		print_pending_fence(s, fence);
-		if (outcome && !s->verbose)
+		if (fence_is_confirmed(fence) || (outcome && !s->verbose))
 			continue;
 		outcome = vcsctl_last_fence_outcome(s->log, fence);
 		if (outcome)
@@ -517,10 +519,28 @@ static bool advise_on_pending_fence(const struct summary *s, char *text)
 
 	json_array_foreach(s->fences, i, fence) {
 		snprintf(cause, sizeof(cause), "fence:%" PRId64, vcs_json_int(fence, "nodeid"));
-		if (fence_is_pending(fence))
+		if (fence_is_pending(fence) && !fence_is_confirmed(fence))
 			return advise_on_cause(s, cause, text);
 	}
 	return false;
+}
+
+/* Returns false unless there are pending fences, and all of them have been confirmed. */
+static bool advise_on_confirmed_fences(const struct summary *s, char *text)
+{
+	const json_t *fence;
+	size_t i, nr = 0;
+
+	json_array_foreach(s->fences, i, fence) {
+		if (!fence_is_pending(fence))
+			continue;
+		if (!fence_is_confirmed(fence))
+			return false;
+		nr++;
+	}
+	if (nr)
+		text_append(text, "wait; " CONFIRMED_FENCE_TEXT);
+	return nr;
 }
 
 /* Returns the IDs of the nodes that were pinged, with the result @responded. */
@@ -644,7 +664,7 @@ static void advise_next_step(const struct summary *s, char *text)
 	const char *cause = vcs_json_str(s->cluster, "waiting_for");
 	const json_t *c = s->cluster;
 
-	if (advise_rejoin(s, text))
+	if (advise_rejoin(s, text) || advise_on_confirmed_fences(s, text))
 		return;
 	if (cluster_in_state(c, "joining") &&
 	    (advise_on_silent_nodes(s, text) || advise_on_running_nodes(s, text)))
