@@ -240,7 +240,7 @@ def test_fence_without_quorum_waits_for_the_lease(lab):
         lab.hosts[nodeid].kill()
     cluster.connect(2)
     lab.hosts[2].start('vcsctl cluster up lab')
-    off = cluster.wait_decided(1, 'fence-result 3 this node power-fenced the node', start)
+    off = cluster.wait_decided(1, 'fence-result 3 node ?1 power-fenced the node', start)
     assert off - max(cluster.san.preemptions(3, start)) > RESET
 
 

@@ -163,7 +163,8 @@ def test_only_a_silent_node_may_be_declared_off(lab):
     lab.power.set_mode('failing')
     lab.network.block_port(5440)
     gfs2.wait_reported(first, 'status', 'last attempt')
-    output = assert_status(first, 'node2 is still running', 'switch is broken', expected_status=6)
+    output = assert_status(first, 'node2 is still running', 'switch is broken',
+                           'last attempt: node1 failed to fence the node: off', expected_status=6)
     assert not re.search('confirm|fencing is blocked', output), output
 
     lab.hosts[2].kill()

@@ -258,7 +258,7 @@ static void progress_is_logged_test(struct kunit *test)
 	call_put_attr(call, &call->text.attr, VCS_A_TEXT, "no way", sizeof("no way"));
 	KUNIT_EXPECT_EQ(test, 0, vcs_nl_fence_done_doit(call->skb, &call->info));
 	KUNIT_EXPECT_EQ(test, seen.logged, 3);
-	KUNIT_EXPECT_STREQ(test, seen.log, "upcall: no way");
+	KUNIT_EXPECT_STREQ(test, seen.log, "{node 0} failed to fence the node: no way");
 	KUNIT_EXPECT_EQ(test, seen.logged_code, VCS_LOG_FENCE_FAILURE);
 	seen.logged = 0;
 	seen.done_ret = -ESTALE;

@@ -140,7 +140,12 @@ static void log_fence_attempt(struct genl_info *info, enum vcs_log_code code, u3
 				  nla_data(info->attrs[VCS_A_CLUSTER]));
 	if (!cluster)
 		return;
-	vcs_log(cluster, code, nodeid, incarnation, "upcall: %s", text);
+	if (code == VCS_LOG_FENCE_FAILURE)
+		vcs_log(cluster, code, nodeid, incarnation, "{node %u} %s: %s",
+			READ_ONCE(cluster->local_nodeid), vcs_fence_result_text(VCS_FENCE_FAILED),
+			text);
+	else
+		vcs_log(cluster, code, nodeid, incarnation, "upcall: %s", text);
 	vcs_cluster_put(cluster);
 }
 

@@ -49,16 +49,20 @@ static bool job_is_needed(struct vcs_fence_job *job)
 	return wanted;
 }
 
-static enum vcs_log_code result_log_code(enum vcs_fence_result result)
+static void job_log_result(struct vcs_fence_job *job, enum vcs_fence_result result,
+			   const char *text)
 {
-	switch (result) {
-	case VCS_FENCE_SUCCESS:
-		return VCS_LOG_FENCE_SUCCESS;
-	case VCS_FENCE_FAILED:
-		return VCS_LOG_FENCE_FAILURE;
-	default:
-		return VCS_LOG_FENCE_ATTEMPT;
-	}
+	struct vcs_cluster *cluster = job->cluster;
+
+	if (result == VCS_FENCE_FAILED)
+		vcs_log(cluster, VCS_LOG_FENCE_FAILURE, job->nodeid, job->incarnation,
+			"{node %u} %s: %s", cluster->local_nodeid, vcs_fence_result_text(result),
+			text);
+	else
+		vcs_log(cluster,
+			result == VCS_FENCE_SUCCESS ? VCS_LOG_FENCE_SUCCESS : VCS_LOG_FENCE_ATTEMPT,
+			job->nodeid, job->incarnation, "%s: %s: %s", job->method_name,
+			vcs_fence_result_str(result), text);
 }
 
 static void job_record_result(struct vcs_fence_job *job, enum vcs_fence_result result,
@@ -78,8 +82,7 @@ static void job_record_result(struct vcs_fence_job *job, enum vcs_fence_result r
 	trace_vcs_fence(cluster->name, job->nodeid, job->incarnation,
 			vcs_fence_result_str(result), cluster->local_nodeid,
 			text);
-	vcs_log(cluster, result_log_code(result), job->nodeid, job->incarnation, "%s: %s: %s",
-		job->method_name, vcs_fence_result_str(result), text);
+	job_log_result(job, result, text);
 }
 
 /* Stop accepting replies from the fence method. Returns true if a reply has already arrived. */

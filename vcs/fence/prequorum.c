@@ -129,7 +129,8 @@ static void prequorum_done_locked(struct vcs_fence_job *job)
 			"treated as powered off on an administrator's confirmation");
 	else
 		vcs_log(cluster, VCS_LOG_FENCE_RESULT, job->nodeid, job->incarnation,
-			"this node %s: %s", vcs_fence_result_text(pq->reply), job->text);
+			"{node %u} %s: %s", cluster->local_nodeid,
+			vcs_fence_result_text(pq->reply), job->text);
 	vcs_event_post_fence(cluster, job->nodeid, job->incarnation,
 			     pq->reply == VCS_FENCE_SUCCESS ?
 			     VCS_FENCE_FENCED : VCS_FENCE_PENDING,

@@ -209,7 +209,8 @@ static void push_log(void)
 	if (world.fence_succeeded)
 		push_log_entry(3, VCS_LOG_FENCE_SUCCESS, "any text");
 	else
-		push_log_entry(3, VCS_LOG_FENCE_FAILURE, "upcall: failed: no route to the PDU");
+		push_log_entry(3, VCS_LOG_FENCE_FAILURE,
+			       "{node 1} failed to fence the node: no route to the PDU");
 	push_log_entry(3, VCS_LOG_FENCE_ATTEMPT, "power it off, then run: vcsctl fence confirm");
 	if (world.refused_node)
 		push_log_entry(world.refused_node, VCS_LOG_REFUSED, "its table differs");
