@@ -277,7 +277,6 @@ def test_confirm_is_refused_while_an_idle_peer_has_gfs2_mounted(lab):
     lab.wait_for('filesystems can be mounted', 2, 'dlmd', since)
     first.vcsctl_must_fail(confirm, evidence)
 
-
     # Failing writes, as after a storage fence, are logged once and do not disturb GFS2.
     since = lab.cursor()
     lab.disk.block(2)
@@ -289,11 +288,33 @@ def test_confirm_is_refused_while_an_idle_peer_has_gfs2_mounted(lab):
     lab.hosts[2].kill()
     first.host.run(f'vcsctl {confirm}', 120)
     filesystem.start_writer(1, 'alone', count=3).result()
+    filesystem.unmount(1)
     lab.poll(lambda: not has_disk_open(first.host), what='vcs-dlmd to close the disk')
-    last = read_disk_heartbeats(lab)
-    lab.sleep(5)
-    assert read_disk_heartbeats(lab) == last
+    filesystem.mount(1)
     filesystem.finish(1, fsck=True)
+
+
+@pytest.mark.lab(**gfs2.NEEDS, hosts=2, portable=False)
+def test_fenced_node_cannot_confirm_the_idle_peer_that_fenced_it(lab):
+    """Node 2 boots without a network, while node 1 is quorate and waits for nothing."""
+    cluster = Cluster(lab, two_node=True)
+    filesystem = gfs2.Gfs2(cluster).start(journals=2)
+    since = lab.cursor()
+    lab.hosts[2].kill()
+    cluster.wait_fenced(2, since)
+    lab.network.partition([1], [2])
+    lab.boot(2)
+    cluster[2].prepare()
+    cluster[2].join()
+    configuration.make_fence_device_unreachable(lab.hosts[2])
+    configuration.wait_output(lab.hosts[2], 'status lab', 'nodes are required')
+    cluster[2].vcsctl_must_fail('fence confirm lab 1 --yes', 'writes heartbeats to its disk')
+
+    # The heartbeats end when no node is missing.
+    lab.network.heal()
+    cluster.wait_members([1, 2])
+    lab.poll(lambda: not has_disk_open(lab.hosts[1]), what='vcs-dlmd to close the disk')
+    filesystem.finish(1)
 
 
 @pytest.mark.lab(**gfs2.NEEDS, portable=False)

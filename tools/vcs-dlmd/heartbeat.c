@@ -22,11 +22,10 @@
 #include "dlm.h"
 #include "gfs2.h"
 #include "heartbeat.h"
-#include "sysfs.h"
 
 #define STACK_SIZE	(128 * 1024)	/* kept small: thread stacks are mlocked */
 #define UPDATE_MS	500		/* minimum interval between reads of the cluster's state */
-#define START_DELAY_MS	2000		/* a fence that succeeds sooner causes no heartbeat */
+#define START_DELAY_MS	2000		/* leave the disk to the journal replay at first */
 /* The interval is random, between this and twice this, so that two nodes do not keep colliding. */
 #define INTERVAL_MS	400
 /* The kernel logs each failed write, and all writes fail after a storage fence. */
@@ -140,27 +139,19 @@ static void heartbeat_start_thread_locked(struct heartbeat_disk *entry)
 	pthread_attr_destroy(&attr);
 }
 
-static void note_pending_fence(const char *name, void *pending)
+static unsigned long read_cluster_number(const char *attribute)
 {
-	char state[32];
+	char text[16];
 
-	file_read_line(state, sizeof(state), "/sys/cluster/%s/fence/%s/state", cluster, name);
-	*(bool *)pending |= !strcmp(state, "pending") || !strcmp(state, "claimed");
+	file_read_line(text, sizeof(text), "/sys/cluster/%s/%s", cluster, attribute);
+	return strtoul(text, NULL, 10);
 }
 
-/* Return true unless this node is a quorate member and all failed nodes have been fenced. */
+/* A missing node counts even after it has been fenced, because it may boot without a network. */
 static bool cluster_may_be_partitioned(void)
 {
-	char state[16], quorate[4], fences[PATH_LEN];
-	bool pending = false;
-
-	file_read_line(state, sizeof(state), "/sys/cluster/%s/state", cluster);
-	file_read_line(quorate, sizeof(quorate), "/sys/cluster/%s/quorate", cluster);
-	if (strcmp(state, "member") || strcmp(quorate, "1"))
-		return true;
-	snprintf(fences, sizeof(fences), "/sys/cluster/%s/fence", cluster);
-	sysfs_walk_dirs(fences, note_pending_fence, &pending);
-	return pending;
+	return !read_cluster_number("quorate") ||
+	       read_cluster_number("votes") < read_cluster_number("expected_votes");
 }
 
 void heartbeat_update(const char *name)
@@ -168,15 +159,13 @@ void heartbeat_update(const char *name)
 	/* The initial 0 makes the heartbeats resume without the delay after a handover. */
 	static uint64_t next_update_ms, start_at_ms;
 	uint64_t now = now_ms();
-	char nodeid[16];
 
 	if (now < next_update_ms)
 		return;
 	next_update_ms = now + UPDATE_MS;
 	cluster = cluster ?: name;
 	/* Keep the last known ID, because a node that has left may still have GFS2 mounted. */
-	file_read_line(nodeid, sizeof(nodeid), "/sys/cluster/%s/local_node", cluster);
-	local_nodeid = strtoul(nodeid, NULL, 10) ?: local_nodeid;
+	local_nodeid = read_cluster_number("local_node") ?: local_nodeid;
 	if (!cluster_may_be_partitioned())
 		start_at_ms = now + START_DELAY_MS;
 

@@ -2,7 +2,7 @@
 /*
  * Disk heartbeats show a manual override on the other side of a partition that this node is still
  * running, even if its filesystems are idle (safety.rst, "Manual overrides"). They are written only
- * while the node is inquorate or waits for a fence. None of these functions waits for a disk.
+ * while the node is inquorate or another node is missing. These functions never wait for a disk.
  */
 #ifndef DLMD_HEARTBEAT_H
 #define DLMD_HEARTBEAT_H
