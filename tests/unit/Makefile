@@ -60,7 +60,7 @@ $(unit)/fenced/device_monitor_test: mocked += agent_start_background distrust_lo
 	target_free file_read_line
 $(unit)/fenced/request_test: mocked += syslog distrust_exchange
 $(unit)/vcsctl/exchange_test: mocked += tagged_ping_send
-$(unit)/vcsctl/host_test: mocked += stat mkdir file_read_line edit_write_file
+$(unit)/vcsctl/host_test: mocked += stat mkdir file_read_line file_replace
 $(unit)/vcsctl/journal_activity_test: mocked += glob fopen poll disk_open layout_read \
 	layout_open_journal layout_map_block
 $(unit)/vcsctl/journals_test: mocked += glob fopen stat fsopen fsconfig \

@@ -2,9 +2,11 @@
 /* Helpers for reading sysfs and /proc attributes, and for durable writes. */
 #include <errno.h>
 #include <fcntl.h>
+#include <libgen.h>
 #include <limits.h>
 #include <stdarg.h>
 #include <stdio.h>
+#include <stdlib.h>
 #include <string.h>
 #include <sys/stat.h>
 #include <sys/sysmacros.h>
@@ -73,4 +75,29 @@ bool file_sync(const char *path)
 	if (fd >= 0)
 		close(fd);
 	return synced;
+}
+
+int file_sync_with_dir(const char *path)
+{
+	char real[PATH_MAX];
+
+	return realpath(path, real) && file_sync(real) && file_sync(dirname(real)) ? 0 : -1;
+}
+
+int file_replace(const char *path, const void *data, size_t len)
+{
+	char real[PATH_MAX], new[PATH_MAX + 8];
+	struct stat st;
+	int err;
+
+	if (!realpath(path, real))
+		snprintf(real, sizeof(real), "%s", path);
+	snprintf(new, sizeof(new), "%s.new", real);
+	if (file_write_new(new, stat(real, &st) ? 0600 : st.st_mode & 0777, data, len) &&
+	    !rename(new, real))
+		return file_sync_with_dir(real);
+	err = errno;
+	unlink(new);
+	errno = err;
+	return -1;
 }

@@ -19,5 +19,12 @@ bool file_read_device(dev_t *device, const char *path);
 bool file_write_new(const char *path, mode_t mode, const void *data, size_t len);
 /* Sync a file or directory. On failure, returns false and sets errno. */
 bool file_sync(const char *path);
+/*
+ * Replace a file atomically and durably. An existing file keeps its mode; a new file gets mode
+ * 0600. Returns 0, or -1 with errno set.
+ */
+int file_replace(const char *path, const void *data, size_t len);
+/* Flush an existing file and its directory to disk. Returns 0, or -1 with errno set. */
+int file_sync_with_dir(const char *path);
 
 #endif

@@ -23,7 +23,7 @@ bool __wrap_file_read_line(char *line, size_t size, const char *format, ...)
 	return snprintf(line, size, "%s", record);
 }
 
-int __wrap_edit_write_file(const char *path, const void *data, size_t len)
+int __wrap_file_replace(const char *path, const void *data, size_t len)
 {
 	snprintf(record, sizeof(record), "%.*s", (int)len, (const char *)data);
 	return 0;

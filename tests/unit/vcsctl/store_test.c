@@ -6,6 +6,7 @@
 #include <string.h>
 #include <sys/stat.h>
 #include <unistd.h>
+#include "lib/file.h"
 #include "vcsctl/config/edit.h"
 #include "vcsctl/nodelist/store.h"
 #include "test.h"
@@ -23,7 +24,7 @@ static struct nodelist nodelist;
 
 static void write_text(const char *path, const char *text)
 {
-	assert_int_equal(edit_write_file(path, text, strlen(text)), 0);
+	assert_int_equal(file_replace(path, text, strlen(text)), 0);
 }
 
 static bool file_contains(const char *path, const char *needle)

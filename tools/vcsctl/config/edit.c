@@ -5,7 +5,6 @@
  */
 #include <errno.h>
 #include <fcntl.h>
-#include <libgen.h>
 #include <limits.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -41,31 +40,6 @@ char *edit_read_file(const char *path, size_t *len)
 		*len = st.st_size;
 	errno = err;
 	return text;
-}
-
-int edit_sync_file_and_dir(const char *path)
-{
-	char real[PATH_MAX];
-
-	return realpath(path, real) && file_sync(real) && file_sync(dirname(real)) ? 0 : -1;
-}
-
-int edit_write_file(const char *path, const void *data, size_t len)
-{
-	char real[PATH_MAX], new[PATH_MAX + 8];
-	struct stat st;
-	int err;
-
-	if (!realpath(path, real))
-		snprintf(real, sizeof(real), "%s", path);
-	snprintf(new, sizeof(new), "%s.new", real);
-	if (file_write_new(new, stat(real, &st) ? 0600 : st.st_mode & 0777, data, len) &&
-	    !rename(new, real))
-		return edit_sync_file_and_dir(real);
-	err = errno;
-	unlink(new);
-	errno = err;
-	return -1;
 }
 
 static const char *next_line(const char *line)
@@ -362,7 +336,7 @@ static int fence_conf_write_checked(const struct conf *conf, char *text, bool wa
 		return -1;
 	}
 	/* Make the file private before writing, because the new sections may contain a password. */
-	if (chmod(conf->fence_path, 0600) || edit_write_file(conf->fence_path, text, strlen(text)))
+	if (chmod(conf->fence_path, 0600) || file_replace(conf->fence_path, text, strlen(text)))
 		return fence_conf_io_error(conf, error);
 	return 0;
 }

@@ -15,13 +15,6 @@
  * NULL.
  */
 char *edit_read_file(const char *path, size_t *len);
-/*
- * Replace a file atomically and durably. An existing file keeps its mode; a new file gets mode
- * 0600. Returns 0, or -1 with errno set.
- */
-int edit_write_file(const char *path, const void *data, size_t len);
-/* Flush an existing file and its directory to disk. Returns 0, or -1 with errno set. */
-int edit_sync_file_and_dir(const char *path);
 
 /* Replace the entries of a section with @body, or delete the section if @body is NULL. */
 void edit_set_section(char **text, const char *title, const char *body);

@@ -19,7 +19,6 @@
 #include "lib/file.h"
 #include "vcsctl/vcsctl.h"
 #include "conf.h"
-#include "edit.h"
 
 /* Maximum number of addresses or nodes listed in an error message. */
 #define LISTED_MAX	8
@@ -238,7 +237,7 @@ int nodeid_check_and_record(const struct conf *conf, const struct conf_node *sel
 				   conf->path, last, self->nodeid, self->nodeid, path);
 	snprintf(text, sizeof(text), "%u\n", self->nodeid);
 	mkdir(STATE_DIR, 0755);
-	if (edit_write_file(path, text, strlen(text)))
+	if (file_replace(path, text, strlen(text)))
 		fprintf(stderr, "vcsctl: cannot record the node ID in %s: %s\n", path,
 			strerror(errno));
 	return VCSCTL_OK;

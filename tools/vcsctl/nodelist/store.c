@@ -7,6 +7,7 @@
 #include <stdlib.h>
 #include <string.h>
 #include <sys/stat.h>
+#include "lib/file.h"
 #include "vcsctl/config/edit.h"
 #include "store.h"
 
@@ -41,7 +42,7 @@ int store_put_nodelist_attr(struct vcsctl *ctl, const struct conf *conf, bool wi
 		ret = vcsctl_fail(VCSCTL_USAGE,
 				  "%s is accessible by other users; chmod it to 600, and change the key if it may have leaked",
 				  conf->nodelist_path);
-	else if (blob && edit_sync_file_and_dir(conf->nodelist_path))
+	else if (blob && file_sync_with_dir(conf->nodelist_path))
 		ret = vcsctl_fail(VCSCTL_ERROR, "%s: %s", conf->nodelist_path, strerror(errno));
 	else if (blob || will_store)
 		vcs_client_put_data(ctl->client, VCS_A_NODELIST_BLOB, blob ?: "", len);
@@ -66,8 +67,8 @@ static bool file_has_contents(const char *path, const void *data, size_t len)
 /* Write and sync a file. Skip the write if nothing changed, so that a full disk is no error. */
 static int file_update(const char *path, const void *data, size_t len)
 {
-	if (file_has_contents(path, data, len) ? edit_sync_file_and_dir(path) :
-						 edit_write_file(path, data, len))
+	if (file_has_contents(path, data, len) ? file_sync_with_dir(path) :
+						 file_replace(path, data, len))
 		return store_set_io_error(path);
 	return 0;
 }
