@@ -135,8 +135,8 @@ def test_majority_forms_after_a_power_cut_only_if_all_nodes_once_joined(lab):
     nodes.wait_members('lab', [1, 2])
     leave(1, 2)
 
-    # The marker does not apply to another nodelist.
-    host.run(f'sed -i s/10.78.0.3/10.78.0.4/ {configuration.CONF}')
+    # The marker does not apply to a nodelist that has gained a node.
+    host.run(f'sed -i "/^3 /d" {marker}')
     start(1, 2)
     assert_waits_for_third()
     leave(1, 2)

@@ -95,7 +95,7 @@ $(unit)/dlmd/lockspace_test: mocked += fatal_error dlm_ls_progress gfs2_get_devi
 	vcs_group_done vcs_group_open disk_check_poll nodelist_check dlm_fix_is_loaded \
 	dlm_fix_check_not_needed health_group_join_is_agreed gfs2_exists gfs2_is_writable \
 	dlm_ls_set_done_delay dlm_ls_start
-$(unit)/dlmd/nodelist_check_test: mocked += bootstrap_record_find_omitted bootstrap_record_update
+$(unit)/dlmd/nodelist_check_test: mocked += bootstrap_record_check bootstrap_record_update
 $(unit)/dlmd/plock_sync_test: mocked += kill
 
 # Journal replay parses untrusted disk contents, so it runs with sanitizers.

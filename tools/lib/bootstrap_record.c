@@ -1,14 +1,20 @@
 // SPDX-License-Identifier: GPL-2.0-only
 /* The record of a cluster's nodes: a line with the boot ID, and a line "ID ADDRESS" per node. */
+#include <arpa/inet.h>
+#include <errno.h>
+#include <fcntl.h>
 #include <limits.h>
 #include <stdio.h>
 #include <string.h>
+#include <sys/file.h>
 #include <sys/stat.h>
+#include <unistd.h>
 #include "bootstrap_record.h"
 #include "file.h"
 
 #define BOOT_ID_PATH	"/proc/sys/kernel/random/boot_id"
 #define BOOT_ID_MAX	64
+#define NODE_LINE_MAX	64
 
 struct record {
 	char boot_id[BOOT_ID_MAX];
@@ -17,88 +23,115 @@ struct record {
 
 void bootstrap_nodes_add(struct bootstrap_nodes *list, uint32_t nodeid, const char *address)
 {
+	struct bootstrap_node *node = &list->nodes[list->nr];
+	struct in6_addr addr;
+
 	if (list->nr == VCS_NODELIST_MAX_NODES)
 		return;
-	list->nodes[list->nr].nodeid = nodeid;
-	snprintf(list->nodes[list->nr++].address, INET6_ADDRSTRLEN, "%s", address);
+	list->nr++;
+	node->nodeid = nodeid;
+	/* Addresses are compared as text, and an IPv6 address has several spellings. */
+	if (inet_pton(AF_INET6, address, &addr) == 1)
+		inet_ntop(AF_INET6, &addr, node->address, sizeof(node->address));
+	else
+		snprintf(node->address, sizeof(node->address), "%s", address);
 }
 
-static FILE *record_open(const char *cluster, const char *mode)
-{
-	char path[PATH_MAX];
-
-	snprintf(path, sizeof(path), BOOTSTRAP_RECORD_PATH, cluster);
-	return fopen(path, mode);
-}
-
-/* A missing file gives an empty record. An incomplete last line is ignored. */
-static void record_read(const char *cluster, struct record *record)
-{
-	char line[128], address[INET6_ADDRSTRLEN];
-	FILE *file = record_open(cluster, "re");
-	uint32_t nodeid;
-
-	*record = (struct record){ 0 };
-	if (!file)
-		return;
-	if (fgets(record->boot_id, sizeof(record->boot_id), file))
-		record->boot_id[strcspn(record->boot_id, "\n")] = '\0';
-	while (fgets(line, sizeof(line), file))
-		if (strchr(line, '\n') && sscanf(line, "%u %45s", &nodeid, address) == 2)
-			bootstrap_nodes_add(&record->list, nodeid, address);
-	fclose(file);
-}
-
+/*
+ * An absent node is fenced by its ID. If that ID had moved to another address, the former host
+ * could keep running unfenced. Only the local node may be listed without an address. If an ID is
+ * listed twice, the first entry counts.
+ */
 static bool list_has_node(const struct bootstrap_nodes *list, const struct bootstrap_node *node)
 {
 	const struct bootstrap_node *other;
 
 	for (other = list->nodes; other < list->nodes + list->nr; other++)
-		if (other->nodeid == node->nodeid && !strcmp(other->address, node->address))
-			return true;
+		if (other->nodeid == node->nodeid)
+			return !*other->address || !*node->address ||
+			       !strcmp(other->address, node->address);
 	return false;
 }
 
-static bool list_has_id_or_address(const struct bootstrap_nodes *list,
-				   const struct bootstrap_node *node)
+/* Returns the first of @nodes that is not in @list, or NULL. */
+static const struct bootstrap_node *list_find_missing(const struct bootstrap_nodes *list,
+						      const struct bootstrap_nodes *nodes)
 {
-	const struct bootstrap_node *other;
+	const struct bootstrap_node *node;
 
-	for (other = list->nodes; other < list->nodes + list->nr; other++)
-		if (other->nodeid == node->nodeid || !strcmp(other->address, node->address))
-			return true;
-	return false;
+	for (node = nodes->nodes; node < nodes->nodes + nodes->nr; node++)
+		if (!list_has_node(list, node))
+			return node;
+	return NULL;
 }
 
-static bool record_has_all_nodes(const struct record *record, const struct bootstrap_nodes *list)
+static bool record_parse(FILE *file, struct record *record)
 {
-	size_t i;
+	char line[NODE_LINE_MAX], address[INET6_ADDRSTRLEN];
+	uint32_t nodeid;
 
-	for (i = 0; i < list->nr; i++)
-		if (!list_has_node(&record->list, &list->nodes[i]))
+	if (!fgets(record->boot_id, sizeof(record->boot_id), file) ||
+	    !strchr(record->boot_id, '\n'))
+		return false;
+	*strchr(record->boot_id, '\n') = '\0';
+	while (fgets(line, sizeof(line), file)) {
+		*address = '\0';
+		if (!strchr(line, '\n') || sscanf(line, "%u %45s", &nodeid, address) < 1)
 			return false;
-	return true;
+		bootstrap_nodes_add(&record->list, nodeid, address);
+	}
+	return record->list.nr && !ferror(file);
+}
+
+/* Returns false if the file is damaged or unreadable. A missing file gives an empty record. */
+static bool record_read(const char *cluster, struct record *record)
+{
+	char path[PATH_MAX];
+	FILE *file;
+	bool valid;
+
+	*record = (struct record){ 0 };
+	snprintf(path, sizeof(path), BOOTSTRAP_RECORD_PATH, cluster);
+	file = fopen(path, "re");
+	if (!file)
+		return errno == ENOENT;
+	valid = record_parse(file, record);
+	fclose(file);
+	return valid;
+}
+
+static bool record_write(const char *cluster, const struct bootstrap_nodes *list)
+{
+	char path[PATH_MAX], boot_id[BOOT_ID_MAX];
+	char text[BOOT_ID_MAX + VCS_NODELIST_MAX_NODES * NODE_LINE_MAX];
+	const struct bootstrap_node *node;
+	size_t len;
+
+	file_read_line(boot_id, sizeof(boot_id), BOOT_ID_PATH);
+	len = sprintf(text, "%s\n", boot_id);
+	for (node = list->nodes; node < list->nodes + list->nr; node++)
+		len += sprintf(text + len, "%u %s\n", node->nodeid, node->address);
+	snprintf(path, sizeof(path), BOOTSTRAP_RECORD_PATH, cluster);
+	/* The directory itself may be new, so sync its parent too. */
+	return !file_replace(path, text, len) && file_sync(BOOTSTRAP_RECORD_DIR "/..");
 }
 
 bool bootstrap_record_update(const char *cluster, const struct bootstrap_nodes *list)
 {
 	struct record record;
-	FILE *file;
-	bool ok;
-	size_t i;
+	bool written;
+	int dir;
 
-	record_read(cluster, &record);
-	if (record_has_all_nodes(&record, list))
+	if (record_read(cluster, &record) && !list_find_missing(&record.list, list))
 		return true;
-	file_read_line(record.boot_id, sizeof(record.boot_id), BOOT_ID_PATH);
-	mkdir("/var/lib/vcs", 0755);
-	file = record_open(cluster, "we");
-	if (!file)
+	mkdir(BOOTSTRAP_RECORD_DIR, 0755);
+	dir = open(BOOTSTRAP_RECORD_DIR, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
+	if (dir < 0)
 		return false;
-	ok = fprintf(file, "%s\n", record.boot_id) >= 0;
-	for (i = 0; ok && i < list->nr; i++)
-		ok = fprintf(file, "%u %s\n", list->nodes[i].nodeid, list->nodes[i].address) >= 0;
-	return !fclose(file) && ok;
+	/* vcsctl and the threads of vcs-dlmd may write at once, and use the same temporary file. */
+	written = !flock(dir, LOCK_EX) && record_write(cluster, list);
+	close(dir);
+	return written;
 }
 
 bool bootstrap_record_predates_boot(const char *cluster, const struct bootstrap_nodes *list)
@@ -106,22 +139,23 @@ bool bootstrap_record_predates_boot(const char *cluster, const struct bootstrap_
 	char boot_id[BOOT_ID_MAX];
 	struct record record;
 
-	record_read(cluster, &record);
 	file_read_line(boot_id, sizeof(boot_id), BOOT_ID_PATH);
-	return record_has_all_nodes(&record, list) && strcmp(record.boot_id, boot_id);
+	return record_read(cluster, &record) && !list_find_missing(&record.list, list) &&
+	       strcmp(record.boot_id, boot_id);
 }
 
-bool bootstrap_record_find_omitted(const char *cluster, const struct bootstrap_nodes *list,
-				   struct bootstrap_node *omitted)
+enum bootstrap_result bootstrap_record_check(const char *cluster,
+					     const struct bootstrap_nodes *list,
+					     struct bootstrap_node *omitted)
 {
+	const struct bootstrap_node *missing;
 	struct record record;
-	size_t i;
 
-	record_read(cluster, &record);
-	for (i = 0; i < record.list.nr; i++) {
-		*omitted = record.list.nodes[i];
-		if (!list_has_id_or_address(list, omitted))
-			return true;
-	}
-	return false;
+	if (!record_read(cluster, &record))
+		return BOOTSTRAP_RECORD_DAMAGED;
+	missing = list_find_missing(list, &record.list);
+	if (!missing)
+		return BOOTSTRAP_OK;
+	*omitted = *missing;
+	return BOOTSTRAP_NODE_OMITTED;
 }

@@ -1,8 +1,9 @@
 /* SPDX-License-Identifier: GPL-2.0-only */
 /*
  * /var/lib/vcs/NAME.bootstrapped records the boot ID and the nodes at the time when all nodes of a
- * cluster were first members. The record exposes a nodelist that was shortened by hand: the deleted
- * nodes would neither count for quorum nor be fenced, so two clusters could use the same disks.
+ * cluster were first members. The record exposes a nodelist that was shortened or renumbered by
+ * hand: a former member would not be fenced, so two clusters could use the same disks. Votes are
+ * not recorded, because a listed node that is absent is fenced whatever its votes.
  */
 #ifndef LIB_BOOTSTRAP_RECORD_H
 #define LIB_BOOTSTRAP_RECORD_H
@@ -13,8 +14,9 @@
 #include <stddef.h>
 #include <stdint.h>
 
+#define BOOTSTRAP_RECORD_DIR	"/var/lib/vcs"
 /* A printf format, which takes the cluster name. */
-#define BOOTSTRAP_RECORD_PATH	"/var/lib/vcs/%s.bootstrapped"
+#define BOOTSTRAP_RECORD_PATH	BOOTSTRAP_RECORD_DIR "/%s.bootstrapped"
 
 struct bootstrap_node {
 	uint32_t nodeid;
@@ -26,6 +28,12 @@ struct bootstrap_nodes {
 	struct bootstrap_node nodes[VCS_NODELIST_MAX_NODES];
 };
 
+enum bootstrap_result {
+	BOOTSTRAP_OK,			/* also if there is no record */
+	BOOTSTRAP_NODE_OMITTED,
+	BOOTSTRAP_RECORD_DAMAGED,	/* the record is empty, malformed or unreadable */
+};
+
 /* Append a node, unless @list is full. The kernel rejects a longer nodelist. */
 void bootstrap_nodes_add(struct bootstrap_nodes *list, uint32_t nodeid, const char *address);
 
@@ -33,8 +41,9 @@ void bootstrap_nodes_add(struct bootstrap_nodes *list, uint32_t nodeid, const ch
 bool bootstrap_record_update(const char *cluster, const struct bootstrap_nodes *list);
 /* Returns true if all nodes of @list were recorded before this host last booted. */
 bool bootstrap_record_predates_boot(const char *cluster, const struct bootstrap_nodes *list);
-/* Find a recorded node of which @list has neither the ID nor the address. */
-bool bootstrap_record_find_omitted(const char *cluster, const struct bootstrap_nodes *list,
-				   struct bootstrap_node *omitted);
+/* Check that @list has each recorded node, with its ID and address. If not, sets @omitted. */
+enum bootstrap_result bootstrap_record_check(const char *cluster,
+					     const struct bootstrap_nodes *list,
+					     struct bootstrap_node *omitted);
 
 #endif

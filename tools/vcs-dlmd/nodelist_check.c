@@ -78,6 +78,7 @@ int nodelist_check(const char *cluster, const char *ls_name)
 	struct kernel_nodelist nodelist = { 0 };
 	int err = query_nodelist(cluster, &nodelist);
 	struct bootstrap_node omitted;
+	enum bootstrap_result result;
 
 	if (err == -EOPNOTSUPP || nodelist.config_version)
 		return 0;
@@ -87,7 +88,14 @@ int nodelist_check(const char *cluster, const char *ls_name)
 				       strerror(-err));
 		return err;
 	}
-	if (bootstrap_record_find_omitted(cluster, &nodelist.list, &omitted)) {
+	result = bootstrap_record_check(cluster, &nodelist.list, &omitted);
+	if (result == BOOTSTRAP_RECORD_DAMAGED) {
+		log_kmsg_error("%s: cannot mount: " BOOTSTRAP_RECORD_PATH
+			       " is damaged or unreadable; copy it from another node",
+			       ls_name, cluster);
+		return -EPERM;
+	}
+	if (result == BOOTSTRAP_NODE_OMITTED) {
 		log_kmsg_error("%s: cannot mount: the nodelist omits node %u (%s); see vcs-dlmd(8)",
 			       ls_name, omitted.nodeid, omitted.address);
 		return -EPERM;

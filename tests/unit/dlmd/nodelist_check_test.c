@@ -12,6 +12,7 @@
 
 static int failing_cmd, failure;
 static uint64_t config_version;
+static enum bootstrap_result check_result = BOOTSTRAP_NODE_OMITTED;
 static char logged[256];
 
 void log_kmsg_error(const char *fmt, ...)
@@ -29,11 +30,12 @@ bool __wrap_bootstrap_record_update(const char *cluster, const struct bootstrap_
 	return false;
 }
 
-bool __wrap_bootstrap_record_find_omitted(const char *cluster, const struct bootstrap_nodes *list,
-					  struct bootstrap_node *omitted)
+enum bootstrap_result __wrap_bootstrap_record_check(const char *cluster,
+						    const struct bootstrap_nodes *list,
+						    struct bootstrap_node *omitted)
 {
 	*omitted = (struct bootstrap_node){ 2, "192.0.2.2" };
-	return true;
+	return check_result;
 }
 
 static void respond(void)
@@ -88,6 +90,14 @@ static void only_an_agreed_nodelist_may_omit_a_node(void **state)
 	config_version = 0;
 }
 
+static void damaged_record_refuses_the_mount(void **state)
+{
+	check_result = BOOTSTRAP_RECORD_DAMAGED;
+	assert_int_equal(check_with_failure(VCS_CMD_GET_NODELIST, 0), -EPERM);
+	assert_non_null(strstr(logged, "/var/lib/vcs/alpha.bootstrapped is damaged"));
+	check_result = BOOTSTRAP_NODE_OMITTED;
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
@@ -95,6 +105,7 @@ int main(void)
 		cmocka_unit_test(transient_error_is_returned_without_a_message),
 		cmocka_unit_test(provider_without_a_nodelist_may_mount),
 		cmocka_unit_test(only_an_agreed_nodelist_may_omit_a_node),
+		cmocka_unit_test(damaged_record_refuses_the_mount),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);
