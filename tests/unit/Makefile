@@ -58,6 +58,7 @@ $(unit)/fenced/agent_test: mocked += kill distrust_lookup
 $(unit)/fenced/config_test: mocked += lstat
 $(unit)/fenced/device_monitor_test: mocked += agent_start_background distrust_lookup \
 	target_free file_read_line
+$(unit)/fenced/distrust_test: mocked += file_sync
 $(unit)/fenced/request_test: mocked += syslog distrust_exchange
 $(unit)/vcsctl/exchange_test: mocked += tagged_ping_send
 $(unit)/vcsctl/host_test: mocked += stat mkdir file_read_line file_replace

@@ -111,10 +111,13 @@ void distrust_add(const char *cluster, uint32_t nodeid, const struct device *dev
 		mkdir(record_dirs[i], 0755);
 		record_path(path, record_dirs[i], cluster, nodeid, device);
 		unlink(path);
-		if (symlink(incarnation, path))
+		if (symlink(incarnation, path)) {
 			log_text(LOG_ERR, "cannot create %s: %m", path);
-		else
-			saved = true;
+			continue;
+		}
+		saved = true;
+		if (!file_sync(record_dirs[i]))
+			log_text(LOG_ERR, "cannot sync %s: %m", record_dirs[i]);
 	}
 	if (saved)
 		return;

@@ -10,10 +10,18 @@ static const char *const test_dirs[NR_RECORD_DIRS] = { "run", "var" };
 
 static const struct device device = { .agent = "/bin/true", .plug = "3" };
 static char directory[32];
+static bool record_is_synced;
+
+bool __wrap_file_sync(const char *path)
+{
+	record_is_synced |= !strcmp(path, "var");
+	return true;
+}
 
 static void distrust_survives_a_reboot(void **state)
 {
 	distrust_add("alpha", 3, &device, "a1");
+	assert_true(record_is_synced);
 	assert_int_equal(system("rm -r run"), 0);
 	assert_non_null(distrust_lookup("alpha", 3, &device));
 }
