@@ -68,6 +68,8 @@ struct answers {
 	uint64_t missing;	/* bitmap of the members that have not answered */
 	enum msg_type best;	/* the most significant answer so far */
 	uint32_t nodeid;	/* the first node that gave that answer */
+	/* for each member, its node ID if it has answered MSG_CANNOT_WRITE, or 0 */
+	uint32_t cannot_write[GROUP_NODES_MAX];
 };
 
 enum verdict {
@@ -124,6 +126,16 @@ static void answers_add(struct answers *answers, size_t member, uint32_t nodeid,
 		answers->best = type;
 		answers->nodeid = nodeid;
 	}
+	if (type == MSG_CANNOT_WRITE)
+		answers->cannot_write[member] = nodeid;
+}
+
+static bool node_cannot_write(const struct answers *answers, uint32_t nodeid)
+{
+	for (size_t i = 0; i < GROUP_NODES_MAX; i++)
+		if (answers->cannot_write[i] == nodeid)
+			return true;
+	return false;
 }
 
 /* One write suffices, so a node with a hung disk delays a mount only if no other node can write. */
@@ -300,6 +312,7 @@ uint32_t disk_check_get_absent_node(void)
 
 struct member_query {
 	const char *ls_name;
+	const struct answers *answers;
 	uint32_t local_nodeid;
 	uint32_t found_nodeid;
 };
@@ -312,18 +325,19 @@ static void parse_group_reply(const struct vcs_message *message, void *arg)
 	struct member_query *query = arg;
 
 	if (ls_name && !strcmp(ls_name, query->ls_name) && phase <= VCS_GROUP_RUNNING &&
-	    nodeid != query->local_nodeid)
+	    nodeid != query->local_nodeid && !node_cannot_write(query->answers, nodeid))
 		query->found_nodeid = nodeid;
 }
 
 /*
- * Return true if the core lists no other node in the lockspace's group. A node can be in that group
- * without having answered, because its daemon has exited or is in a handover. Such a node is
- * recorded for disk_check_get_absent_node().
+ * Return true if every other node that the core lists in the lockspace's group has answered that it
+ * cannot write. A node can be in that group without having answered, because its daemon has exited
+ * or is in a handover. Such a node is recorded for disk_check_get_absent_node().
  */
-static bool lockspace_group_is_empty(const char *ls_name, uint32_t local_nodeid)
+static bool lockspace_has_no_writer(const char *ls_name, const struct answers *answers,
+				    uint32_t local_nodeid)
 {
-	struct member_query query = { ls_name, local_nodeid, 0 };
+	struct member_query query = { ls_name, answers, local_nodeid, 0 };
 	struct vcs_client *client;
 	int err;
 
@@ -425,14 +439,14 @@ static int check_evaluate(struct lockspace_disk *disk, const struct answers *ans
 		return -EAGAIN;
 	if (verdict == VERDICT_COMPARE)
 		return check_finish(disk, compare_marker(disk, answers->nodeid));
-	if (verdict == VERDICT_UNVERIFIED) {
-		log_text(LOG_WARNING,
-			 "%s: mounting without verifying that the disk is not a copy: node %u cannot write the disk marker",
-			 disk->ls_name, answers->nodeid);
-	} else if (!lockspace_group_is_empty(disk->ls_name, local_nodeid)) {
+	if (!lockspace_has_no_writer(disk->ls_name, answers, local_nodeid)) {
 		check.request_at_ms = now_ms() + REPEAT_MS;
 		return check_finish(disk, -EAGAIN);
 	}
+	if (verdict == VERDICT_UNVERIFIED)
+		log_text(LOG_WARNING,
+			 "%s: mounting without verifying that the disk is not a copy: node %u cannot write the disk marker",
+			 disk->ls_name, answers->nodeid);
 	return check_finish(disk, 0);
 }
 

@@ -256,6 +256,22 @@ static void test_member_without_an_answering_daemon_is_awaited(void **state)
 	}
 }
 
+/* Node 2 has mounted. The answer of node 3, a spectator, says nothing about node 2. */
+static void test_spectator_does_not_answer_for_a_writer(void **state)
+{
+	peer_phase = VCS_GROUP_RUNNING;
+	send_own_request();
+	receive_answer(1, MSG_NOT_MOUNTED);
+	receive_answer(2, MSG_CANNOT_WRITE);
+	assert_int_equal(disk_check_poll(&disk), -EAGAIN);
+	assert_int_equal(disk_check_get_absent_node(), 2);
+	check.request_at_ms = 0;
+	send_own_request();
+	receive_answer(2, MSG_CANNOT_WRITE);
+	receive_answer(1, MSG_CANNOT_WRITE);
+	assert_int_equal(disk_check_poll(&disk), 0);
+}
+
 static void test_unknown_answer_is_ignored(void **state)
 {
 	send_own_request();
@@ -299,6 +315,7 @@ int main(void)
 		cmocka_unit_test_setup(test_answer_to_an_earlier_request_is_ignored, setup),
 		cmocka_unit_test_setup(test_recovery_during_the_last_read_voids_the_result, setup),
 		cmocka_unit_test(test_member_without_an_answering_daemon_is_awaited),
+		cmocka_unit_test_setup(test_spectator_does_not_answer_for_a_writer, setup),
 		cmocka_unit_test_setup(test_unknown_answer_is_ignored, setup),
 		cmocka_unit_test_setup(test_later_request_waits_for_the_local_check, setup),
 		cmocka_unit_test_setup(test_earlier_request_is_answered_at_once, setup),
