@@ -280,17 +280,38 @@ static void single_unclean_journal_is_watched_until_a_commit(void **state)
 	assert_string_equal(watch_writers(1 << 2).active, "alpha:data");
 }
 
-/* Until a mount has a journal, sysfs shows journal 0 for it. */
-static void waiting_local_mount_explains_no_writes(void **state)
+static void set_local_status(int no_journal_id, int live)
+{
+	char command[128];
+
+	snprintf(command, sizeof(command),
+		 "printf 'Journal Live:    %d\nNo Journal ID:   %d\n' >alpha:data/status", live,
+		 no_journal_id);
+	assert_int_equal(system(command), 0);
+}
+
+/* sysfs shows a journal ID for a mount that is waiting for one, and for one that has withdrawn. */
+static void only_a_live_local_journal_explains_writes(void **state)
 {
 	start_cluster();
 	add_mount("dlm:data", 3, "failed");
 	assert_int_equal(system("mkdir -p alpha:data/lock_module"), 0);
 	assert_int_equal(system("echo 0 >alpha:data/lock_module/jid"), 0);
-	assert_int_equal(system("echo 'No Journal ID: 1' >alpha:data/status"), 0);
+	set_local_status(1, 0);
 	assert_string_equal(watch_writers(1 << 0).active, "alpha:data");
-	assert_int_equal(system("echo 'No Journal ID: 0' >alpha:data/status"), 0);
+	set_local_status(0, 1);
 	assert_string_equal(watch_writers(1 << 0).active, "");
+	set_local_status(0, 0);
+	assert_string_equal(watch_writers(1 << 0).active, "alpha:data");
+}
+
+static void withdrawn_peer_explains_no_writes(void **state)
+{
+	start_cluster();
+	add_mount("dlm:data", 2, "withdrawn");
+	assert_string_equal(watch_writers(1 << 1).active, "alpha:data");
+	announce_journal("data i2", 1);
+	assert_string_equal(watch_writers(1 << 1).active, "alpha:data");
 }
 
 static void only_heartbeats_of_missing_nodes_are_reported(void **state)
@@ -331,8 +352,9 @@ int main(void)
 		TEST(journals_are_counted_only_if_no_missing_node_can_have_one),
 		TEST(peer_on_another_filesystem_explains_no_writes),
 		TEST(single_unclean_journal_is_watched_until_a_commit),
-		TEST(waiting_local_mount_explains_no_writes),
 		TEST(only_heartbeats_of_missing_nodes_are_reported),
+		TEST(only_a_live_local_journal_explains_writes),
+		TEST(withdrawn_peer_explains_no_writes),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);

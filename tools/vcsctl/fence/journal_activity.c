@@ -126,6 +126,7 @@ static struct journal_peers find_peer_journals(const struct cluster_snapshot *sn
 		    !snapshot_has_live_peer(snapshot, nodeid)) {
 			used_by_missing_node = true;
 		} else if (!member_is_in_phase(member, "joining") &&
+			   !member_is_in_phase(member, "withdrawn") &&
 			   !peers_add_journal(&peers, snapshot->journal_ids, member)) {
 			peers.unidentified_node = peers.unidentified_node ?: nodeid;
 			unidentified++;
@@ -232,31 +233,25 @@ static const char *filesystem_name(const char *lock_table)
 	return strchr(lock_table, ':') + 1;
 }
 
-static bool local_mount_has_journal_id(const char *lock_table)
+static bool local_journal_is_live(const char *lock_table)
 {
-	char path[PATH_MAX], line[128];
-	int missing = 1;
-	FILE *status;
+	char path[PATH_MAX], value[128];
 
 	snprintf(path, sizeof(path), "/sys/fs/gfs2/%s/status", lock_table);
-	status = fopen(path, "re");
-	if (!status)
-		return false;
-	while (fgets(line, sizeof(line), status) && sscanf(line, "No Journal ID: %d", &missing) < 1)
-		;
-	fclose(status);
-	return !missing;
+	return file_read_value(value, sizeof(value), path, "Journal Live:") && atoi(value);
 }
 
 /*
- * Returns the journal ID of the local mount, or -1. Reading "jid" alone is not enough, because it
- * shows 0 for a mount that is still waiting for its ID.
+ * Returns the ID of the journal that the local mount writes to, or -1. Reading "jid" alone is not
+ * enough: it shows 0 for a mount that is still waiting for its ID, and a withdrawn mount keeps
+ * showing an ID that may now belong to another node. Neither has a live journal, nor has a
+ * spectator.
  */
 static int local_journal_id(const char *lock_table)
 {
 	char text[16];
 
-	if (!local_mount_has_journal_id(lock_table) ||
+	if (!local_journal_is_live(lock_table) ||
 	    !file_read_line(text, sizeof(text), "/sys/fs/gfs2/%s/lock_module/jid", lock_table))
 		return -1;
 	return atoi(text);
