@@ -33,6 +33,9 @@ static unsigned int now, commit_interval;
 /* Bitmap of the nodes that write disk heartbeats. The others wrote their last one long ago. */
 static unsigned int beating;
 static struct cluster_snapshot snapshot;
+/* The only GFS2 entry in /etc/fstab, if @fstab_source is set. */
+static const char *fstab_source;
+static dev_t fstab_device;
 
 typeof(glob) __real_glob;
 
@@ -129,6 +132,11 @@ bool __wrap_disk_open(struct disk *disk, dev_t device, bool writes)
 	return minor(device) != NO_MEDIUM && minor(device) != OPEN_FAILS;
 }
 
+bool __wrap_gfs2_fstab_find(bool (*fn)(const char *source, dev_t device, void *arg), void *arg)
+{
+	return fstab_source && fn(fstab_source, fstab_device, arg);
+}
+
 /* @path: "sda", or "sda/sda1" for a partition */
 static void add_device(const char *path, enum behaviour behaviour, bool has_holder)
 {
@@ -185,6 +193,26 @@ static void damaged_filesystem_is_reported(void **state)
 	add_device("sda", DAMAGED, false);
 	assert_int_equal(journal_activity_find(&watch, &activity), 0);
 	assert_true(json_is_false(json_object_get(watch.found, "data")));
+}
+
+static bool fstab_entry_is_reported(dev_t device)
+{
+	struct journal_activity activity;
+
+	fstab_source = "LABEL=data";
+	fstab_device = device;
+	activity = scan_devices("alpha");
+	fstab_source = NULL;
+	return !strcmp(activity.unavailable, "LABEL=data");
+}
+
+static void fstab_entry_needs_gfs2_on_its_own_device(void **state)
+{
+	add_device("sda", INTACT, false);
+	add_device("sdb", EMPTY, false);
+	assert_false(fstab_entry_is_reported(makedev(8, INTACT)));
+	assert_true(fstab_entry_is_reported(makedev(8, EMPTY)));
+	assert_true(fstab_entry_is_reported(0));
 }
 
 /* Node 1 is local and has a quorum, node 2 is live, and node 3 is missing. */
@@ -347,6 +375,7 @@ int main(void)
 		TEST(partition_of_failed_path_is_ignored),
 		TEST(failure_after_superblock_is_reported),
 		TEST(damaged_filesystem_is_reported),
+		TEST(fstab_entry_needs_gfs2_on_its_own_device),
 		TEST(idle_peer_does_not_hide_a_writer),
 		TEST(peer_with_unknown_journal_explains_no_writes),
 		TEST(journals_are_counted_only_if_no_missing_node_can_have_one),
