@@ -576,7 +576,7 @@ def test_writer_that_never_syncs_is_detected(lab):
     filesystem.start_writer(2, 'first', count=1).result()
     lab.hosts[2].start(f'while sleep 1; do touch {gfs2.MOUNT_POINT}/first; done')
     output = cluster[1].vcsctl_must_fail(REMOVE_OTHERS, 'is writing to GFS2 filesystem lab:gfs')
-    assert 'watching them for 35 s' in output
+    assert 'watching the GFS2 journals for 35 s' in output
 
 
 @pytest.mark.slow

@@ -298,14 +298,20 @@ static void peer_on_another_filesystem_explains_no_writes(void **state)
 	assert_string_equal(watch_writers(1 << 0).active, "alpha:data");
 }
 
-static void single_unclean_journal_is_watched_until_a_commit(void **state)
+static void clean_journal_is_watched_until_a_commit(void **state)
 {
 	start_cluster();
 	add_mount("dlm:data", 3, "failed");
 	commit_interval = 30;
-	assert_string_equal(watch_writers(1 << 2).active, "");
-	unclean = 1 << 2;
 	assert_string_equal(watch_writers(1 << 2).active, "alpha:data");
+}
+
+static void single_unclean_journal_is_reported(void **state)
+{
+	start_cluster();
+	assert_string_equal(watch_writers(0).unclean, "");
+	unclean = 1 << 2;
+	assert_string_equal(watch_writers(0).unclean, "alpha:data");
 }
 
 static void set_local_status(int no_journal_id, int live)
@@ -380,7 +386,8 @@ int main(void)
 		TEST(peer_with_unknown_journal_explains_no_writes),
 		TEST(journals_are_counted_only_if_no_missing_node_can_have_one),
 		TEST(peer_on_another_filesystem_explains_no_writes),
-		TEST(single_unclean_journal_is_watched_until_a_commit),
+		TEST(clean_journal_is_watched_until_a_commit),
+		TEST(single_unclean_journal_is_reported),
 		TEST(only_heartbeats_of_missing_nodes_are_reported),
 		TEST(only_a_live_local_journal_explains_writes),
 		TEST(withdrawn_peer_explains_no_writes),

@@ -74,7 +74,9 @@ int __wrap_poll(struct pollfd *fds, nfds_t nr, int timeout)
 int __wrap_journal_activity_find(const struct journal_watch *watch,
 				 struct journal_activity *activity)
 {
-	*activity = (struct journal_activity){ .unclean = "alpha:data" };
+	*activity = (struct journal_activity){ 0 };
+	if (watch->found)
+		json_object_set_new(watch->found, "visible", json_true());
 	watched_seconds = watch->seconds;
 	return 0;
 }

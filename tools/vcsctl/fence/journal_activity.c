@@ -309,8 +309,7 @@ static void watch_journals(struct layout *layout, const char *lock_table,
 			advanced++;
 		}
 		running = find_foreign_heartbeat(layout->disk, &heartbeats, watch->snapshot);
-	} while (advanced <= peers.tolerated && !running && activity->unclean[0] &&
-		 elapsed < watch->seconds);
+	} while (advanced <= peers.tolerated && !running && elapsed < watch->seconds);
 	if (advanced > peers.tolerated) {
 		strcpy(activity->active, lock_table);
 		activity->possible_owner = peers.unidentified_node;

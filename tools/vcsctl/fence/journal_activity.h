@@ -43,7 +43,7 @@ const char *group_lockspace(const json_t *member);
 
 struct journal_watch {
 	const char *cluster;
-	/* How long to watch if a journal is unclean. Clean journals get JOURNAL_WATCH_SHORT_S. */
+	/* How long to watch, unless a writer is found earlier. */
 	unsigned int seconds;
 	/* Identifies the live peers, whose writes are expected. NULL if no peer may write. */
 	const struct cluster_snapshot *snapshot;

@@ -480,8 +480,7 @@ static void report_unchecked_filesystems(const struct override *override, json_t
 							"cannot locate its journals");
 }
 
-static int check_journals(const struct override *override, unsigned int seconds, json_t *found,
-			  struct journal_activity *activity)
+static int check_journals(const struct override *override, unsigned int seconds, json_t *found)
 {
 	static const char remedy[] =
 		"Repair the network, or power off the missing nodes. Do not repeat this command until they are off: it cannot detect a node that hangs";
@@ -491,59 +490,64 @@ static int check_journals(const struct override *override, unsigned int seconds,
 		.snapshot = &override->snapshot,
 		.found = found,
 	};
+	struct journal_activity activity;
 
-	if (check_no_unknown_writer(override, &watch, activity, remedy))
+	if (check_no_unknown_writer(override, &watch, &activity, remedy))
 		return VCSCTL_ERROR;
 	/* Refuse if a disk is unreadable, because a running node's writes would go unnoticed. */
-	if (activity->unreadable[0])
+	if (activity.unreadable[0])
 		return vcsctl_fail(VCSCTL_ERROR,
 				   "refused: cannot read the block device %s, so other nodes may be writing to it. Restore access to it; if the cluster does not use it, remove it from this host",
-				   activity->unreadable);
-	if (activity->unavailable[0])
+				   activity.unreadable);
+	if (activity.unavailable[0])
 		return vcsctl_fail(VCSCTL_ERROR,
 				   "refused: /etc/fstab lists a GFS2 filesystem on %s, which this host cannot find, so other nodes may be writing to it. "
 				   UNAVAILABLE_DISK_REMEDY
 				   ". If the filesystem no longer exists or belongs to another cluster, comment out its entry",
-				   activity->unavailable);
+				   activity.unavailable);
 	return VCSCTL_OK;
+}
+
+/*
+ * Watch clean journals too. A journal stays clean until its first commit, which an overwrite with
+ * fdatasync() does not force.
+ */
+static int check_journals_until_commit(const struct override *override)
+{
+	fprintf(stderr,
+		"no fence device reports \"off\": watching the GFS2 journals for %d s ...\n",
+		JOURNAL_WATCH_LONG_S);
+	return check_journals(override, JOURNAL_WATCH_LONG_S, NULL);
 }
 
 /*
  * A lockspace without a local disk may belong to another DLM application, whose disk could never be
  * attached. It is therefore a reason to refuse only if no fence device has verified the node.
  */
-static int check_filesystems_and_fence(struct override *override, struct journal_activity *activity)
+static int check_filesystems_and_fence(struct override *override)
 {
 	json_t *found = json_object();
-	int ret = check_journals(override, JOURNAL_WATCH_SHORT_S, found, activity) ?:
-		  fence_nodes(override);
+	int ret = check_journals(override, JOURNAL_WATCH_SHORT_S, found) ?: fence_nodes(override);
+	bool sees_gfs2 = json_object_size(found);
 
 	if (!ret && override->unverified)
 		ret = check_mounts_of_missing_nodes(override, found);
 	if (!ret)
 		report_unchecked_filesystems(override, found);
+	if (!ret && override->unverified && sees_gfs2)
+		ret = check_journals_until_commit(override);
 	json_decref(found);
 	return ret;
 }
 
 static int check_inactive_and_fence(struct override *override)
 {
-	struct journal_activity activity;
-
 	record_declared_off(override);
 	fputs("checking the network and the shared disks for activity ...\n", stderr);
 	if (check_no_ping_reply(override) || check_no_packets(override) ||
-	    check_filesystems_and_fence(override, &activity))
+	    check_filesystems_and_fence(override))
 		return VCSCTL_ERROR;
-	if (!override->unverified)
-		return VCSCTL_OK;
-	/* Watch clean journals again too: the node may have only just begun its disk heartbeats. */
-	if (!activity.unclean[0])
-		return check_journals(override, JOURNAL_WATCH_SHORT_S, NULL, &activity);
-	fprintf(stderr,
-		"no fence device reports \"off\", and GFS2 filesystem %s has unclean journals: watching them for %d s ...\n",
-		activity.unclean, JOURNAL_WATCH_LONG_S);
-	return check_journals(override, JOURNAL_WATCH_LONG_S, NULL, &activity);
+	return VCSCTL_OK;
 }
 
 int override_verify_off(struct vcsctl *ctl, const char *cluster, const uint32_t *nodeids, size_t nr)
