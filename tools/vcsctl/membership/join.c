@@ -607,7 +607,7 @@ int join_check_omitted_nodes(const char *cluster, const char *source,
 				   " is damaged or unreadable, so %s cannot be checked for omitted nodes. Copy that file from another node, or delete it once you have verified that the nodelist is the same on all nodes",
 				   cluster, source);
 	return vcsctl_fail(VCSCTL_USAGE,
-			   "refused: %s omits the node with ID %u (%s), which was a member of this cluster and may still be running. Copy /etc/vcs from a member, or restore the full nodelist.\nTo remove that node, then run \"vcsctl node remove\", with --powered-off if there is no quorum. To change its address, run \"vcsctl node set\".\nTo start a new cluster instead, make sure that every old node has left or is powered off, and delete "
+			   "refused: %s omits the node with ID %u (%s), which was a member of this cluster and may still be running. Copy /etc/vcs from a member, or restore the full nodelist. To remove that node, then run \"vcsctl node remove\", with --powered-off if there is no quorum. To change its address, run \"vcsctl node set\". To start a new cluster instead, make sure that every old node has left or is powered off, and delete "
 			   BOOTSTRAP_RECORD_PATH,
 			   source, omitted.nodeid, omitted.address, cluster);
 }
