@@ -45,7 +45,7 @@ static int bootstrap_check_omitted_nodes(const struct conf *conf)
 {
 	struct bootstrap_nodes list = join_conf_nodes(conf);
 
-	if (!conf->nr_nodes || !access(conf->nodelist_path, F_OK))
+	if (!access(conf->nodelist_path, F_OK))
 		return VCSCTL_OK;
 	return join_check_omitted_nodes(conf->cluster, conf->path, &list);
 }
@@ -209,16 +209,13 @@ static int up_load_conf_and_join(struct vcsctl *ctl, struct join_request *join, 
 	int ret;
 
 	conf_locate(&conf, name);
-	ret = conf_load(&conf) ?: bootstrap_check_omitted_nodes(&conf);
-	if (ret) {
-		conf_free(&conf);
-		return ret;
-	}
-	if (conf.nr_nodes)
+	ret = conf_load(&conf);
+	if (!ret && conf.nr_nodes) {
 		self = conf_local_node(&conf);
-	if (conf.nr_nodes && (!self || nodeid_check_and_record(&conf, self))) {
-		ret = VCSCTL_ERROR;
-	} else {
+		ret = !self ? VCSCTL_ERROR :
+		      bootstrap_check_omitted_nodes(&conf) ?: nodeid_check_and_record(&conf, self);
+	}
+	if (!ret) {
 		join_request_from_conf(ctl, join, &conf, self);
 		ret = foreground ? service_run(ctl, join, self) : join_run(ctl, join);
 	}
