@@ -30,6 +30,8 @@
 #include "override.h"
 
 /* A shared logical volume cannot be activated normally while the DLM waits for the override. */
+#define RUNNING_NODE_REMEDY \
+	"Repair the network, or power off the missing nodes. Do not repeat this command until they are off: it cannot detect a node that hangs"
 #define UNAVAILABLE_DISK_REMEDY \
 	"Run this command on a node that has the disk, or attach the disk. For a shared logical volume, run \"lvchange -ay --lockopt skipvg,skiplv VG/LV\""
 
@@ -482,8 +484,6 @@ static void report_unchecked_filesystems(const struct override *override, json_t
 
 static int check_journals(const struct override *override, unsigned int seconds, json_t *found)
 {
-	static const char remedy[] =
-		"Repair the network, or power off the missing nodes. Do not repeat this command until they are off: it cannot detect a node that hangs";
 	const struct journal_watch watch = {
 		.cluster = override->conf.cluster,
 		.seconds = seconds,
@@ -492,7 +492,7 @@ static int check_journals(const struct override *override, unsigned int seconds,
 	};
 	struct journal_activity activity;
 
-	if (check_no_unknown_writer(override, &watch, &activity, remedy))
+	if (check_no_unknown_writer(override, &watch, &activity, RUNNING_NODE_REMEDY))
 		return VCSCTL_ERROR;
 	/* Refuse if a disk is unreadable, because a running node's writes would go unnoticed. */
 	if (activity.unreadable[0])
