@@ -49,14 +49,28 @@ static unsigned int nr_busy;	/* threads that are not waiting for their next hear
 static const char *cluster;
 static _Atomic uint32_t local_nodeid;
 
+static bool heartbeat_disk_is_mounted(const struct heartbeat_disk *entry)
+{
+	bool is_mounted;
+
+	pthread_mutex_lock(&lock);
+	is_mounted = entry->is_mounted;
+	pthread_mutex_unlock(&lock);
+	return is_mounted;
+}
+
 /* Returns NULL or an error message. No flush is needed, as all nodes read the disk's cache. */
-static const char *heartbeat_write(struct disk *disk, uint64_t random)
+static const char *heartbeat_write(const struct heartbeat_disk *entry, struct disk *disk,
+				   uint64_t random)
 {
 	struct heartbeat_block block;
 	const struct disk_write write = { HEARTBEAT_OFFSET, &block };
 
 	if (!disk->read(disk, HEARTBEAT_OFFSET, &block, sizeof(block)))
 		return "cannot read the disk";
+	/* The read may have hung until the disk was unmounted and put to another use. */
+	if (!heartbeat_disk_is_mounted(entry))
+		return NULL;
 	if (!heartbeat_block_update(&block, local_nodeid, random))
 		return "the space before the superblock contains other data";
 	return disk->write(disk, &write, 1, sizeof(block)) ? NULL : "disk write failed";
@@ -108,7 +122,7 @@ static void *heartbeat_thread(void *arg)
 		if (gfs2_is_spectator(cluster, entry->ls_name))
 			continue;
 		is_open = is_open || open_mounted_disk(&disk, entry->ls_name);
-		error = is_open ? heartbeat_write(&disk, random) :
+		error = is_open ? heartbeat_write(entry, &disk, random) :
 				  "cannot open the disk for writing";
 		if (error && !error_logged)
 			log_text(LOG_WARNING,
