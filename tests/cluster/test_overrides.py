@@ -107,6 +107,8 @@ def test_shortened_nodelist_forms_no_cluster_beside_idle_nodes(lab):
     gfs2.start_dlmd(cluster, 2, 3)
     filesystem = gfs2.Gfs2(cluster)
     filesystem.mkfs()
+    # Other data in their place prevents the disk heartbeats, which would be enough for a refusal.
+    first.host.run('echo boot loader | dd of=/dev/shared bs=1k seek=56 conv=fsync')
     filesystem.mount(2, 3)
     filesystem.start_writer(2, 'idle', count=3).result()
     lab.poll(lambda: not first.host.try_run(f'test -s {state}')[0], what='the bootstrap record')
