@@ -71,8 +71,10 @@ char *xml_query(const char *text, const char *xpath)
 			"| /domain/os/nvram/source[not(@file)]"
 #define SOURCE_PATH	"@file | self::*[parent::filesystem]/@dir"
 #define SOURCE_NAME	"@dev | @dir | @volume | @name | @type"
-#define DIRECT_DISK	"/domain/devices/disk[driver[@cache = 'none' or @cache = 'directsync']]" \
-			"[@type = 'file' or .//source/@file]"
+/* libvirt's default for a writable, shareable disk is the cache mode "none". */
+#define DIRECT_DISK	"/domain/devices/disk[@type = 'file' or .//source/@file]" \
+			"[driver[@cache = 'none' or @cache = 'directsync'] or " \
+			"(shareable and not(readonly) and not(driver/@cache[. != 'default']))]"
 #define HOST_TPM	"/domain/devices/tpm/backend[@type != 'emulator']/@type"
 #define UNLOCKED	"/domain[" WRITABLE_DISKS " and not(" WRITABLE_DISKS "[not(shareable)])]"
 #define CHAIN		"source | .//backingStore[not(ancestor::mirror)]/source"

@@ -390,11 +390,17 @@ static void only_disks_on_gfs2_are_accepted(void **state)
 
 static void direct_io_is_reported_and_added_only_if_safe(void **state)
 {
-	static const char *const disks[] = { BASE UNCACHED("none"), BASE UNCACHED("directsync") };
+	static const char *const disks[] = {
+		BASE UNCACHED("none"), BASE UNCACHED("directsync"),
+		BASE MARKED("more", "<shareable/>"),
+		BASE MARKED("more", "<shareable/><driver cache='default'/>"),
+	};
 
 	save_guest();
 	assert_false(run_job(JOB_QUERY)->info.direct_io);
 	define_domain(BASE UNCACHED_BLOCK);
+	assert_false(run_job(JOB_QUERY)->info.direct_io);
+	define_domain(BASE MARKED("more", "<shareable/><driver cache='writeback'/>"));
 	assert_false(run_job(JOB_QUERY)->info.direct_io);
 	for (size_t i = 0; i < ARRAY_SIZE(disks); i++) {
 		assert_false(unlink("vcs-guests/web.xml"));
