@@ -29,9 +29,9 @@
 #include "journal_activity.h"
 #include "override.h"
 
-/* A shared logical volume cannot be activated normally while the DLM waits for the override. */
 #define RUNNING_NODE_REMEDY \
 	"Repair the network, or power off the missing nodes. Do not repeat this command until they are off: it cannot detect a node that hangs"
+/* A shared logical volume cannot be activated normally while the DLM waits for the override. */
 #define UNAVAILABLE_DISK_REMEDY \
 	"Run this command on a node that has the disk, or attach the disk. For a shared logical volume, run \"lvchange -ay --lockopt skipvg,skiplv VG/LV\""
 
