@@ -57,14 +57,14 @@ def test_file_edited_after_the_join_is_found_from_every_node(lab):
 
     second.put(FENCE_CONF, fence_conf_with_password('secret', (3, 2, 1)), 0o600)
     assert_comparison(hosts, f'FAIL  node2     {FENCE_CONF} has different fence devices or '
-                      'settings than on node1, node3; copy it from node1 to node2')
+                      'settings than the copy on node1, node3; copy it from node1 to node2')
     second.put(FENCE_CONF, fence_conf_with_password('other'), 0o600)
     assert_comparison([first], f'WARN  node2     {FENCE_CONF} has different passwords')
     configuration.install(second, files)
 
     first.run(configuration.add_setting_command('fence_timeout = 77000'))
-    assert_comparison(hosts, f'FAIL  node1     {CONF} has different [cluster] options than on '
-                      'node2, node3; copy it from node2 to node1')
+    assert_comparison(hosts, f'FAIL  node1     {CONF} has different [cluster] options '
+                      'than the copy on node2, node3; copy it from node2 to node1')
     configuration.install(first, files)
 
     # Node 2 still replies, although its file no longer has the address of node 1.
@@ -92,7 +92,8 @@ def test_node_that_does_not_reply_is_a_warning_and_blocks_nothing(lab):
     configuration.wait_output(second, 'status lab', 'joining')
     first.put(FENCE_CONF, fence_conf(1, 3, 2), 0o600)
     assert_comparison([first], f'FAIL  node2     {FENCE_CONF} has different fence devices or '
-                      'settings than on node1; decide which file is correct', silent + 'node3:')
+                      'settings than the copy on node1; decide which file is correct',
+                      silent + 'node3:')
     configuration.install(first, files)
 
     for host in first, third:

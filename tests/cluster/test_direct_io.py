@@ -45,7 +45,7 @@ def test_node_without_the_fix_cannot_mount_during_a_claim(lab):
     since = lab.cursor()
     gfs2.reload_dlmd(cluster[2])
     cluster[2].wait_kernel(r'gfs: dlm_recover \d+ generation \d+ done', since)
-    assert_reported(cluster[3], 'safe; in use, .*', [], claimed=True)
+    assert_reported(cluster[3], 'safe; used by guests, .*', [], claimed=True)
     filesystem.unmount(2)
     filesystem.mount(2)
 

@@ -438,7 +438,7 @@ def direct_io_guest_migrates_and_fails_over(lab, hosts):
     assert_opened_with_o_direct(hosts, 1, 'fast')
     hosts.migrate('fast', 1, 3)
     assert_opened_with_o_direct(hosts, 3, 'fast')
-    hosts.wait_output(2, 'vcsctl status', 'safe; in use')
+    hosts.wait_output(2, 'vcsctl status', 'safe; used by guests')
 
     # The daemons cannot restart the guest until libvirtd continues.
     lab.run_on_all('killall -STOP libvirtd', [1, 2])

@@ -212,11 +212,12 @@ static void handle_quorate_peer_mismatch(struct node *node, u32 nodeid)
 	if (now < node->sync.refuse_ms)
 		return;
 	if (node->sm.reconfig.stored)
-		scnprintf(reason, sizeof(reason), "grace= differs from {node %u}'s, or %s is %s",
-			  nodeid, node->env.file, "from another cluster");
+		scnprintf(reason, sizeof(reason),
+			  "the option grace= differs from that on {node %u}, or %s is from another cluster",
+			  nodeid, node->env.file);
 	else
 		scnprintf(reason, sizeof(reason),
-			  "corosync's nodelist or grace= differs from {node %u}'s: make them the same",
+			  "the corosync nodelist or grace= differs from that on {node %u}: use the same on all nodes",
 			  nodeid);
 	node_fail_join(node, -EINVAL, reason);
 }

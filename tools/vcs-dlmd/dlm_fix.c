@@ -22,8 +22,8 @@ int dlm_fix_check_not_needed(const char *cluster, const char *ls_name)
 
 	if (err) {
 		if (!is_transient_error(err))
-			log_kmsg_error("%s: cannot mount: cannot list the groups: %s", ls_name,
-				       strerror(-err));
+			log_kmsg_error("%s: cannot mount: cannot determine whether guests use direct I/O: %s",
+				       ls_name, strerror(-err));
 		return err;
 	}
 	if (!state.claimant) /* safety.rst, D5 */

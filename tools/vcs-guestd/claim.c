@@ -53,7 +53,8 @@ bool claim_is_possible(const char *cluster, char *error)
 	return !nodeid ||
 	       set_error(error,
 			 "direct I/O is unsafe because " GUESTD_NODE " lacks the DLM fix: install "
-			 DLM_FIX_PACKAGE " there, or set cache='writeback' and restart the guest",
+			 DLM_FIX_PACKAGE
+			 " on that node and reboot it, or set cache='writeback' and restart the guest",
 			 nodeid);
 }
 

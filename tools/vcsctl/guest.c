@@ -487,7 +487,7 @@ static int drain_begin(struct vcsctl *ctl, json_t **guest_list)
 }
 
 #define DRAIN_INCOMPLETE \
-	"the drain is incomplete; run this command again, or restart vcs-guestd to cancel it"
+	"the drain is incomplete; run this command again, or restart vcs-guestd to cancel the drain"
 
 /* Prompt to shut down guests that failed to migrate despite a successful dry run. */
 static int drain_prompt_guest_shutdown(struct vcsctl *ctl, const json_t *guest_list)

@@ -238,11 +238,11 @@ const struct vcsctl_cmd cmd_run = {
 	.args = "--group NAME [CLUSTER] -- COMMAND [ARGUMENTS]",
 	.summary = "run a command on one node at a time",
 	.options =
-"Start this on every node. The command runs where it was started first. When it\n"
-"exits, or that node leaves or is fenced, the next node takes over. vcsctl exits\n"
-"with the status of the command. The command must stay in the foreground: any\n"
-"processes that it leaves behind are killed.\n"
+"Start this on every node. The first node to do so runs COMMAND; the others wait.\n"
+"When COMMAND exits, or that node leaves or is fenced, the next node takes over.\n"
+"vcsctl exits with the status of COMMAND. COMMAND must stay in the foreground:\n"
+"any processes that it leaves behind are killed.\n"
 "\n"
-"  -g, --group NAME      group to join; one command runs per group\n",
+"  -g, --group NAME      name of the service; use the same name on every node\n",
 	.run = run_main,
 };

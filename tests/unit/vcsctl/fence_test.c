@@ -84,7 +84,7 @@ static void stale_prompt_confirms_nothing(void **state)
 	world.pending[3] = 0xabc;
 	on_second_dump = node_3_fails_again;
 	assert_int_equal(vcsctl(&cmd_fence_confirm, "alpha 3", "3\n"), VCSCTL_ERROR);
-	assert_output("another incarnation of node 3");
+	assert_output("node 3 has restarted in the meantime");
 	on_second_dump = node_3_is_fenced;
 	assert_int_equal(vcsctl(&cmd_fence_confirm, "alpha 3", "3\n"), VCSCTL_UNKNOWN);
 	assert_output("not confirmed: node 3 no longer has a pending fence");
@@ -136,7 +136,7 @@ static void fence_spares_another_incarnation(void **state)
 	on_second_dump = node_2_rejoins;
 	assert_int_equal(vcsctl(&cmd_fence_node, "alpha 2", "2\n"), VCSCTL_ERROR);
 	assert_int_equal(fenced, 0);
-	assert_output("has rejoined as a new incarnation");
+	assert_output("has rejoined in the meantime");
 }
 
 /* The node rejoins after vcsctl's last check, so the kernel refuses. */

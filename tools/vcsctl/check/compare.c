@@ -53,11 +53,11 @@ static void report_difference(struct check *check, const struct compared_nodes *
 			     name, next);
 	else if (result->tie)
 		check_report(check, status, name,
-			     "%s has %s than on %s; decide which file is correct and copy it to the other nodes%s",
+			     "%s has %s than the copy on %s; decide which file is correct and copy it to the other nodes%s",
 			     path, item_descriptions[item], others, next);
 	else
 		check_report(check, status, name,
-			     "%s has %s than on %s; copy it from %s to %s (or from %s to all other nodes, if that is the correct version)%s",
+			     "%s has %s than the copy on %s; copy it from %s to %s (or from %s to all other nodes, if that is the correct version)%s",
 			     path, item_descriptions[item], others, source, name, name, next);
 }
 

@@ -89,7 +89,7 @@ void check_dlm(struct check *check)
 	err = reach_probe(&probe.local_addr, probe.nodes, probe.nr, DLM_PROBE_MS);
 	if (err == -EADDRNOTAVAIL) {
 		check_report(check, CHECK_FAIL, "GFS2",
-			     "cannot be mounted, because this node's address in \"vcsctl node list\" is not configured on this host; configure it, or run \"vcsctl node set %s %s address=ADDRESS\" and rejoin",
+			     "cannot be mounted, because this node's address in \"vcsctl node list\" is not configured on this host; add the address to an interface, or run \"vcsctl node set %s %s address=ADDRESS\" and rejoin",
 			     check->conf->cluster, check_node_arg(check, probe.local));
 		return;
 	}

@@ -89,7 +89,7 @@ static void check_fence_cluster_scope(struct check *check, const struct config *
 			return;
 	if (!config->nr_clusters && conf_has_other_clusters(check->conf))
 		check_report(check, CHECK_WARN, "fencing",
-			     "this host has several clusters, but %s does not say which one it applies to, so no node is fenced while more than one is joined; name the cluster with clusters= or [node %s/N]",
+			     "this host has several clusters, but %s does not name a cluster, so this host cannot fence while it is in more than one; name the cluster with clusters= or [node %s/N]",
 			     check->conf->fence_path, check->conf->cluster);
 }
 
@@ -195,7 +195,7 @@ void check_fence(struct check *check)
 		check_fence_devices(check, config);
 	else
 		check_report(check, CHECK_FAIL, "fencing",
-			     "%s is for other clusters only; add %s to clusters=",
+			     "%s is for other clusters only; add %s to its clusters= option",
 			     path, check->conf->cluster);
 	config_free(config);
 }

@@ -106,7 +106,7 @@ static void check_membership(struct check *check, const json_t *cluster, const j
 		check_report(check, CHECK_WARN, "state",
 			     "member, quorate, but one more failure loses quorum%s; bring the missing nodes back",
 			     vcs_json_int(cluster, "expected_votes") == 2 ?
-			     ", and after a reboot this node would wait for the other" : "");
+			     ", and after a reboot this node would wait for the other node" : "");
 	else
 		check_report(check, CHECK_OK, "state", "member, quorate, with %d node%s",
 			     nr, nr == 1 ? "" : "s");
@@ -154,7 +154,7 @@ static void check_report_pending_fence(struct check *check, const json_t *fence,
 			 "make sure that the node is powered off, then run \"vcsctl fence confirm %s %s\" (this command can take a minute or more)",
 			 check->conf->cluster, check_node_arg(check, nodeid));
 	check_report(check, CHECK_FAIL, label,
-		     "recovery is blocked by a fence pending for %s%s%s; %s",
+		     "recovery is blocked by a fence that has been pending for %s%s%s; %s",
 		     age_text(vcs_json_int(fence, "since_ms"), age, sizeof(age)),
 		     outcome ? ": " : "", vcs_json_str(outcome, "text"), remedy);
 	if (!strcmp(vcs_json_str(outcome, "log_code"), "fence-success") && node_is_running(node))
@@ -175,7 +175,7 @@ static void check_pending_fences(struct check *check, const json_t *fences, cons
 			check_report_pending_fence(check, fence, log, nodes_find(nodes, nodeid));
 		else
 			check_report(check, CHECK_WARN, check_node_label(check, nodeid),
-				     "is storage-fenced, but may still be running; reboot it, and see \"vcsctl log %s\" for whether it can then rejoin",
+				     "is storage-fenced, but may still be running; reboot it, then check \"vcsctl log %s\" to see whether it can rejoin",
 				     check->conf->cluster);
 	}
 }

@@ -307,7 +307,7 @@ static int fence_sections_apply(const struct conf *conf, char **text, uint32_t n
 		if (!existed || !conf_has_other_clusters(conf))
 			continue;
 		snprintf(error, CONFIG_ERROR_MAX,
-			 "%.200s: [%s] may be shared with another cluster; update it manually to match the host that made the change",
+			 "%.200s: [%s] may be shared with another cluster; edit that section to match fence.conf on the host where it was changed",
 			 conf->fence_path, title);
 		return -1;
 	}

@@ -112,7 +112,7 @@ static int confirm_prompt(struct vcsctl *ctl, const char *cluster, uint32_t node
 				  node_label(ctl, cluster, nodeid));
 	else if (!ret && !fences_have_same_incarnations(shown, now))
 		ret = vcsctl_fail(VCSCTL_ERROR,
-				  "not confirmed: the pending fence is now for another incarnation of %s, which has restarted; make sure that the node is off, then run this command again",
+				  "not confirmed: %s has restarted in the meantime, and now has a new pending fence; make sure that the node is off, then run this command again",
 				  node_label(ctl, cluster, nodeid));
 	json_decref(now);
 	return ret;
@@ -169,7 +169,7 @@ static int confirm_fences(struct vcsctl *ctl, const char *cluster, uint32_t node
 		       node_label(ctl, cluster, nodeid));
 	else
 		printf("%s: confirmation accepted for %s; "
-		       "it takes effect when the cluster is quorate, which on two nodes follows within seconds\n",
+		       "it takes effect when the cluster is quorate (within seconds in a two-node cluster)\n",
 		       cluster, node_label(ctl, cluster, nodeid));
 	return VCSCTL_OK;
 }
@@ -262,12 +262,12 @@ const struct vcsctl_cmd cmd_fence_confirm = {
 	.options =
 "NODE is a name, an address or a node ID.\n"
 "\n"
-"The cluster trusts the confirmation and recovers the node's data. If it can\n"
-"still write to shared storage, DATA IS LOST: make sure that it is powered off.\n"
-"Before a cluster has formed, confirming a node lets it form without that node.\n"
+"The cluster trusts the confirmation and recovers the node's data. Make sure that\n"
+"the node is off: if it can still write to shared storage, DATA WILL BE LOST.\n"
+"Before a cluster has formed, a confirmation lets it form without the node.\n"
 "\n"
 "The command fails if the network or the shared disks show that the node is\n"
-"running. It then tries to POWER OFF the node, and fails if the node stays on.\n"
+"running. Otherwise it tries to POWER OFF the node, and fails if power stays on.\n"
 "Without quorum, it never powers off a node that may be part of a majority.\n"
 "The checks take about 5 s plus the time of the fence agents, and up to 35 s\n"
 "more if no fence device reports \"off\".\n"

@@ -439,8 +439,8 @@ static int restore_power_or_print_hint(struct fence_test *test, const struct dev
 		return device_is_reboot_only(device) ? VCSCTL_OK : run_agent(test, device, "on");
 	/* Do not run "on": fence_scsi would register the target's key from the local host. */
 	printf("Storage access through %s, plug %s, remains off.\n"
-	       "Run that agent with \"-o on\" on the node that lost its disk access.\n"
-	       "If GFS2 is still mounted there, reboot that node first.\n",
+	       "If GFS2 is still mounted on the fenced node, reboot that node first.\n"
+	       "Then run that agent with \"-o on\" on the fenced node.\n",
 	       device->agent, device->plug);
 	return VCSCTL_OK;
 }
@@ -555,7 +555,7 @@ static int target_unmount(const struct fence_test *test)
 	if (!remote_run(test->node, false, UNMOUNT))
 		return VCSCTL_OK;
 	return vcsctl_fail(VCSCTL_ERROR,
-			   "%s cannot unmount its filesystems; move its guests away with \"systemctl stop vcs-guestd@%s\" there, and stop the other processes that use GFS2",
+			   "%s cannot unmount its filesystems; on that node, run \"systemctl stop vcs-guestd@%s\" to move its guests away, then stop the other processes that use GFS2",
 			   test->label, test->cluster);
 }
 
@@ -738,8 +738,8 @@ const struct vcsctl_cmd cmd_fence_test = {
 	.summary = "test a node's fence device by fencing the node",
 	.options =
 "NODE is a name, an address or a node ID. The test uses ssh to make the node\n"
-"unmount GFS2, fences it, and verifies that it, and no other node, loses its\n"
-"power or its disk access. Run the test on another member.\n"
+"unmount GFS2. It then fences the node, and verifies that only that node loses\n"
+"power or disk access. Run the test on another member.\n"
 "\n"
 "  -d, --device NAME     device to test (default: the least recently tested)\n"
 "  -y, --yes             do not prompt\n",

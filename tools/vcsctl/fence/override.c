@@ -30,7 +30,7 @@
 #include "override.h"
 
 #define RUNNING_NODE_REMEDY \
-	"Repair the network, or power off the missing nodes. Do not repeat this command until they are off: it cannot detect a node that hangs"
+	"Repair the network, or power off the missing nodes. Do not repeat this command until they are off: a hung node can pass the checks and resume writing later"
 /* A shared logical volume cannot be activated normally while the DLM waits for the override. */
 #define UNAVAILABLE_DISK_REMEDY \
 	"Run this command on a node that has the disk, or attach the disk. For a shared logical volume, run \"lvchange -ay --lockopt skipvg,skiplv VG/LV\""
@@ -263,7 +263,7 @@ static const char *target_unsafe_reason(const struct override *override,
 					const struct config *config, const struct target *target)
 {
 	if (target->duplicate_nodeid)
-		return "another node has the same device";
+		return "another node has the same device in fence.conf";
 	if (override->several_clusters && !target->cluster && !config->nr_clusters)
 		return "its fence.conf section may be for another cluster";
 	if (override->fence_conf_outdated)
@@ -285,7 +285,7 @@ static int load_fence_devices(struct override *override)
 	config = config_load(conf->fence_path, error);
 	if (!config)
 		return vcsctl_fail(VCSCTL_ERROR,
-				   "cannot power the nodes off, because fence.conf is unusable: %s. Correct the file, or move it away",
+				   "cannot power the nodes off, because fence.conf is unusable: %s. Correct or rename the file",
 				   error);
 	for (i = 0; i < override->nr_nodes && config_serves(config, conf->cluster); i++) {
 		target = config_target(config, conf->cluster, override->nodes[i].nodeid);
@@ -403,7 +403,7 @@ static int check_no_unknown_writer(const struct override *override,
 				   activity->active, remedy);
 	if (activity->possible_owner)
 		return vcsctl_fail(VCSCTL_ERROR,
-				   "refused: journal %u of GFS2 filesystem %s is being written, and this node does not know whether it belongs to a live member. Run this command on %s, which has the filesystem mounted, or stop all writers on the live members",
+				   "refused: journal %u of GFS2 filesystem %s is being written, and this node does not know whether the writer is a live member. Run this command on %s, which has the filesystem mounted, or stop all writers on the live members",
 				   activity->journal, activity->active,
 				   override_node_label(override, activity->possible_owner));
 	return vcsctl_fail(VCSCTL_ERROR,
@@ -631,6 +631,6 @@ int override_verify_single_node(struct vcsctl *ctl, const char *cluster, uint32_
 	if (!powered)
 		return VCSCTL_OK;
 	return vcsctl_fail(VCSCTL_ERROR,
-			   "refused: the nodelist has only this node, but the host of [node %u] in %s is powered on, and %s. Restore the full nodelist; to continue without the other nodes, power them off and run \"vcsctl node remove --powered-off\". If that host has never been a member, delete its section from fence.conf",
+			   "refused: the nodelist has only this node, but the host of [node %u] in %s is powered on, and %s. Restore the full nodelist first. If you want to continue without the other nodes, power them off and then run \"vcsctl node remove --powered-off\". If that host has never been a member, delete its section from fence.conf",
 			   powered, override.conf.fence_path, evidence);
 }

@@ -112,7 +112,7 @@ static const char *watchdog_try_device(const char *name)
 
 	file_read_line(nowayout, sizeof(nowayout), "/sys/class/watchdog/%s/nowayout", name);
 	if (*nowayout == '1')
-		return "nowayout would reset the host after a leave";
+		return "its nowayout option would reset the host after it leaves the cluster";
 	snprintf(path, sizeof(path), "/dev/%s", name);
 	/* Retry on EBUSY, because after a leave the kernel closes the device asynchronously. */
 	while ((fd = open(path, O_WRONLY | O_CLOEXEC)) < 0 && errno == EBUSY && retries--)
@@ -284,8 +284,8 @@ static const struct {
 "  - another host uses the same node ID\n"
 "  - the nodelist or port= differs between nodes, or an address is wrong\n"
 "  - a firewall blocks the cluster's UDP port (default 5440)\n"
-"  - the members refuse this node because its fence is pending, or a link to one\n"
-"    of them is down; see \"vcsctl log\" on a member\n" },
+"  - the members refuse this node because its fence is pending, or because it\n"
+"    cannot reach all of them; see \"vcsctl log\" on a member\n" },
 	{ "userbridge",
 "  - the membership daemon is not running: see \"systemctl status vcs-corosyncd\"\n"
 "  - the daemon serves another cluster name: vcs-corosyncd uses the name shown by\n"
@@ -348,7 +348,7 @@ static void join_explain_timeout(struct vcsctl *ctl, const struct join_request *
 	json_t *cluster = vcsctl_get_cluster(ctl, join->cluster, &e);
 
 	if (!strcmp(vcs_json_str(cluster, "waiting_for"), "view")) {
-		fprintf(stderr, "No view has been installed yet.\n");
+		fprintf(stderr, "This node has not joined or formed a cluster yet.\n");
 		if (!print_provider_log(ctl, join->cluster))
 			print_timeout_causes(join->provider);
 		fprintf(stderr, "See \"vcsctl log %s\" for details.\n", join->cluster);
@@ -479,7 +479,7 @@ static int join_report_error(const struct join_request *join, const struct vcs_e
 	}
 	if (e->err == EEXIST && join->conf)
 		return vcsctl_fail(VCSCTL_ERROR,
-				   "%s is already joined with settings that differ from %s or its key file; restore the files, or run \"vcsctl cluster down %s\" on every node and then \"vcsctl cluster up %s\" on every node",
+				   "%s is already joined with settings that differ from %s or its key file; restore the previous files. To apply the new settings instead, run \"vcsctl cluster down %s\" on every node and then \"vcsctl cluster up %s\" on every node",
 				   join->cluster, join->conf->path,
 				   join->cluster, join->cluster);
 	if (join_is_config_error(join, e->err))
@@ -607,7 +607,7 @@ int join_check_omitted_nodes(const char *cluster, const char *source,
 				   " is damaged or unreadable, so %s cannot be checked for omitted nodes. Copy that file from another node, or delete it once you have verified that the nodelist is the same on all nodes",
 				   cluster, source);
 	return vcsctl_fail(VCSCTL_USAGE,
-			   "refused: %s omits the node with ID %u (%s), which was a member of this cluster and may still be running. Copy /etc/vcs from a member, or restore the full nodelist. To remove that node, then run \"vcsctl node remove\", with --powered-off if there is no quorum. To change its address, run \"vcsctl node set\". To start a new cluster instead, make sure that every old node has left or is powered off, and delete "
+			   "refused: %s omits the node with ID %u (%s), which was a member of this cluster and may still be running. First restore the full nodelist, for example by copying /etc/vcs from a member. You can then remove that node with \"vcsctl node remove\" (add --powered-off if there is no quorum), or change its address with \"vcsctl node set\". To start a new cluster instead, make sure that every old node has left or is powered off, and delete "
 			   BOOTSTRAP_RECORD_PATH,
 			   source, omitted.nodeid, omitted.address, cluster);
 }

@@ -132,7 +132,7 @@ static void leave_print_result(struct vcsctl *ctl, const struct leave_args *args
 	/* After a forced leave, the state is "evicted" until all listeners have unregistered. */
 	if (args->wait && cluster_has_state(ctl, name, "evicted"))
 		printf("%s: evicted; "
-		       "the leave completes once the services and filesystems shown by \"vcsctl listener list\" have stopped\n",
+		       "this node leaves once the services and filesystems shown by \"vcsctl listener list\" have stopped\n",
 		       name);
 	else
 		printf("%s: %s\n", name, args->wait ? "left" : "leaving");
@@ -225,7 +225,7 @@ int vcsctl_leave(struct vcsctl *ctl, const char *cluster)
 
 	if (quorum_needs_local_vote(ctl, cluster))
 		fprintf(stderr,
-			"%s: other nodes need this node's vote; delaying the leave for up to %d s\n",
+			"%s: other nodes need this node's vote; waiting up to %d s before leaving\n",
 			cluster, VOTE_HOLD_S);
 	while (seconds-- && quorum_needs_local_vote(ctl, cluster))
 		sleep(1);
@@ -307,8 +307,8 @@ static int leave_main(struct vcsctl *ctl, int argc, char **argv)
 
 #define HELP \
 "  -a, --all             leave all clusters, for example before a shutdown\n" \
-"  -f, --force           leave despite active stateful listeners; the other nodes\n" \
-"                        will treat this node as failed and fence it\n" \
+"  -f, --force           leave even if filesystems or services are still using\n" \
+"                        the cluster; the other nodes will fence this node\n" \
 "  -y, --yes             do not prompt if the cluster would lose quorum\n" \
 "      --wait SECONDS    time to wait (default: 30; 0 for no limit)\n" \
 "      --no-wait         return as soon as the kernel has accepted the request\n"

@@ -87,7 +87,7 @@ static int service_check_membership(const json_t *update, const void *arg)
 
 	if (!strcmp(state, "evicted"))
 		return vcsctl_fail(VCSCTL_ERROR,
-				   "%s: this node is no longer a member (evicted): %s; see \"vcsctl log %s\" for the cause, and \"vcsctl listener list %s\" for what must stop before it can rejoin",
+				   "%s: this node is no longer a member (evicted): %s; see \"vcsctl log %s\" for the cause. Before the node can rejoin, the services and filesystems shown by \"vcsctl listener list %s\" must stop",
 				   cluster, reason, cluster, cluster);
 	/* A requested leave is a success even if the other members did not acknowledge it. */
 	if (!strcmp(state, "left") && (!error || error == -ETIMEDOUT)) {

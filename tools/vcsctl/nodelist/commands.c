@@ -184,8 +184,9 @@ const struct vcsctl_cmd cmd_node_add = {
 	.options =
 "NODE is a host name, an address, or HOST=ADDRESS. For example, on any member:\n"
 "  vcsctl node add alpha node4=192.0.2.4\n"
-"Add the node's section to fence.conf on this host first; it is distributed to\n"
-"all nodes. Journals are added as needed to each GFS2 filesystem mounted here.\n"
+"First add the node's section to fence.conf on this host. The command copies the\n"
+"section to all nodes, and adds journals as needed to each GFS2 filesystem that\n"
+"is mounted on this host.\n"
 "\n",
 	.run = node_add_main,
 };
@@ -303,7 +304,7 @@ static void remove_print_warning(struct change *change, const struct remove_args
 				"stays");
 	fprintf(stderr,
 		"\nIf a removed node keeps running, data will be LOST OR CORRUPTED.\n"
-		"This includes any node that was added while this node was down and is not listed.\n"
+		"The same applies to unlisted nodes that were added while this node was down.\n"
 		"Keep the removed hosts powered off until their cluster files are deleted.\n"
 		"Nothing is powered off if the hosts that are still on could form a quorum.\n");
 }
@@ -578,7 +579,7 @@ static void node_set_print_result(struct change *change, const struct set_args *
 			      args->address);
 	if (args->address && change_is_member(change, args->nodeid))
 		change_printf(change,
-			      "On that node: unmount, stop vcs@%s, change the address, and start it again.\n",
+			      "On that node: unmount GFS2, stop vcs@%s, change the address, and start the\nservice again.\n",
 			      change->conf.cluster);
 	change_print_offline_nodes(change, 0);
 }
@@ -613,8 +614,9 @@ const struct vcsctl_cmd cmd_node_set = {
 	.args = "[CLUSTER] NODE [votes=N] [address=ADDRESS] [fence]",
 	.summary = "change a node's votes, address or fence device",
 	.options =
-"NODE is a name, an address or a node ID. \"fence\" distributes the node's section\n"
-"of fence.conf, its devices and [default] from this host to all other nodes.\n"
+"NODE is a name, an address or a node ID. The setting \"fence\" copies the node's\n"
+"fence configuration from this host to all other nodes: its section of\n"
+"fence.conf, the devices that it uses, and the section [default].\n"
 "\n",
 	.run = node_set_main,
 };
@@ -650,7 +652,7 @@ static int key_edit_drop_old(struct change *change, struct nodelist *nodelist, v
 			return CHANGE_RETRY;
 		if (!*force)
 			return vcsctl_fail(VCSCTL_ERROR,
-					   "%s is offline, so the old key is still accepted; run this command again after it has rejoined or been removed, or use --force",
+					   "%s is offline, so the old key is still accepted; run this command again after that node has rejoined or been removed, or use --force",
 					   change_node_name(change, node->nodeid));
 	}
 	nodelist->nr_keys = 1;

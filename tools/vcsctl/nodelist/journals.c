@@ -180,7 +180,7 @@ static void journals_report_count_error(struct journal_job *job, const struct fi
 					const char *reason)
 {
 	journals_report_error(job, fs,
-			      "cannot count the journals: %s. %u are needed: on a node with a healthy mount, list them with \"gfs2_edit -p jindex DEVICE\" and run \"gfs2_jadd -j 1 MOUNTPOINT\" for each missing one",
+			      "cannot count the journals: %s. %u journals are needed. On a node with a healthy mount, list them with \"gfs2_edit -p jindex DEVICE\" and run \"gfs2_jadd -j 1 MOUNTPOINT\" for each missing one",
 			      reason, job->needed);
 }
 

@@ -382,7 +382,7 @@ static int change_submit(struct change *change, struct nodelist *next)
 	case ENOLINK:
 		if (change->force)
 			return vcsctl_fail(VCSCTL_ERROR,
-					   "too few of the remaining nodes are online; start them or, if they are also permanently lost, name all lost nodes in one \"vcsctl node remove\" command");
+					   "too few of the remaining nodes are online; start the offline nodes. If they are also permanently lost, name all lost nodes in one \"vcsctl node remove\" command");
 		if (!cur->two_node)
 			return vcsctl_fail_error(e);
 		return vcsctl_fail(VCSCTL_ERROR,

@@ -119,7 +119,7 @@ static int listener_list_main(struct vcsctl *ctl, int argc, char **argv)
 const struct vcsctl_cmd cmd_listener_list = {
 	.name = "listener list",
 	.args = "[CLUSTER]",
-	.summary = "list the listeners and what they are waiting for",
+	.summary = "list the services using the cluster and what they wait for",
 	.run = listener_list_main,
 };
 

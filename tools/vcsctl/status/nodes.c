@@ -423,7 +423,8 @@ const struct vcsctl_cmd cmd_node_list = {
 "A node is online, suspect (a member that is not responding), failed, fenced,\n"
 "storage-fenced or offline. If this node is not a member, the state is unknown.\n"
 "\n"
-"  -v, --verbose         also show each member's incarnation, and the generation\n"
-"                        of the view in which it joined\n",
+"  -v, --verbose         also show each member's incarnation (an ID that changes\n"
+"                        whenever it rejoins) and the generation (the number of\n"
+"                        the membership change) in which it joined\n",
 	.run = node_list_main,
 };

@@ -19,7 +19,7 @@
 #include "status.h"
 
 #define ASK_NODE	"run \"vcsctl status\" on {node}"
-#define ASK_LISTENERS	"\"vcsctl listener list\" shows which listener is affected"
+#define ASK_LISTENERS	"\"vcsctl listener list\" shows which service is affected"
 
 /*
  * The explanation of each wait cause; the first match is used. A @cause that ends with a colon
@@ -35,7 +35,7 @@ static const struct explanation {
 	  "see \"vcsctl log -n {arg}\"; if fencing keeps failing, power off {node} by hand, then run \"vcsctl fence confirm {arg}\"",
 	  false },
 	{ "heartbeat:",
-	  "{node} is not sending heartbeats; after a network outage it has a grace period to return",
+	  "{node} is not sending heartbeats; after a network outage, it is given a grace period to return",
 	  "check the power and the network of {node}", false },
 	{ "stop:", "recovery cannot start until a service on {node} has paused", ASK_NODE, false },
 	{ "start:", "{node} has not finished its part of a recovery", ASK_NODE, false },
@@ -52,10 +52,11 @@ static const struct explanation {
 	{ "daemon:",
 	  "vcs-dlmd on {node} is hung or has exited; the node reboots if the daemon does not recover",
 	  "run \"systemctl status 'vcs-dlmd@*'\" on {node}", true },
-	{ "deadlock:", "{node} cannot replay a journal, because fsfreeze has deadlocked its GFS2",
+	{ "deadlock:",
+	  "{node} cannot replay a journal, because fsfreeze has deadlocked GFS2 on that node",
 	  "{node} will be fenced if quorum allows; otherwise bring the missing nodes back", true },
 	{ "journals",
-	  "GFS2 is checking its journals after a node joined, left or failed, and replays them if needed",
+	  "GFS2 is checking its journals after a node joined, left or failed, and will replay them if needed",
 	  "wait; if all remaining nodes have GFS2 mounted read-only, reboot them", false },
 	{ "quorum", "recovery is blocked until there is quorum", "", false },
 	{ "sync", "the members are exchanging their state, which requires quorum",
@@ -73,10 +74,12 @@ static const struct explanation {
 	{ "client",
 	  "a local daemon has exited; this node will leave the cluster if the daemon is not restarted",
 	  ASK_LISTENERS, false },
-	{ "group", "a local service is joining its group", ASK_LISTENERS, false },
-	{ "recovery", "a local service cannot join its group until the current recovery ends",
+	{ "group", "a local service is registering with the cluster", ASK_LISTENERS, false },
+	{ "recovery",
+	  "a local service cannot register with the cluster until the current recovery ends",
 	  ASK_LISTENERS, false },
-	{ "recovery:", "a group at a lower level must recover first", ASK_LISTENERS, false },
+	{ "recovery:", "a local service depends on another service, which must recover first",
+	  ASK_LISTENERS, false },
 	{ "stop", "recovery cannot start until a local service has paused", ASK_LISTENERS, false },
 	{ "start", "a local service has not finished its part of a recovery", ASK_LISTENERS,
 	  false },

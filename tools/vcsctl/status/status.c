@@ -297,6 +297,7 @@ const struct vcsctl_cmd cmd_status = {
 "affect the exit status.\n"
 "\n"
 "  -v, --verbose         do not shorten lists, and also show the provider, the\n"
-"                        cluster UUID, the incarnation and the view\n",
+"                        cluster UUID, and the numbers that identify this node's\n"
+"                        join (incarnation) and the current membership (view)\n",
 	.run = status_main,
 };

@@ -412,7 +412,7 @@ static void print_direct_io(const struct summary *s)
 			    names);
 	else
 		print_field(s, "direct I/O", "safe%s", vcs_json_true(direct_io, "claimed") ?
-			    "; in use, so nodes without the DLM fix cannot mount" : "");
+			    "; used by guests, so nodes without the DLM fix cannot mount" : "");
 }
 
 static void print_guest_counts(const struct summary *s, const json_t *guests)
@@ -648,7 +648,7 @@ static void advise_on_absent_node(const struct summary *s, char *text)
 			continue;
 		if (node_in_state(node, "storage-fenced"))
 			text_append(text,
-				    "reboot %s; \"vcsctl log\" shows whether it can then rejoin",
+				    "reboot %s, then check \"vcsctl log\" to see whether it can rejoin",
 				    object_node_label(s, node));
 		else
 			text_append(text,
