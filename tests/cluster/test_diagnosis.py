@@ -95,7 +95,7 @@ def run_fence_tests(lab, files):
     assert_check_reports(
         first, 'OK    node3     fence device: ok, the node is on; last tested on 20',
         'WARN  node2     fence device: ok, the node is on; never tested',
-        'WARN  state     member, quorate, but one more failure loses quorum')
+        'WARN  state     member, quorate, but one more node failure loses quorum')
     third.wait_up()
 
     # A device that cannot be tried does not hide the others. Quorum now needs node 2.

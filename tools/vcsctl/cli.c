@@ -152,7 +152,7 @@ void vcsctl_print_json(const json_t *value)
 void vcsctl_require_terminal(const struct vcsctl *ctl)
 {
 	if (!isatty(STDIN_FILENO))
-		vcsctl_usage(ctl, "confirmation requires a terminal; use --yes to skip it");
+		vcsctl_usage(ctl, "confirmation requires a terminal; use --yes to skip the prompt");
 }
 
 static char *strip_whitespace(char *line)

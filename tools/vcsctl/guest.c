@@ -39,7 +39,7 @@ static int guest_request(struct vcsctl *ctl, const char *verb, const char *name,
 				  "permission denied: only root can connect to vcs-guestd");
 	else if (!response && (errno == ENOENT || errno == ECONNREFUSED))
 		ret = vcsctl_fail(VCSCTL_ERROR,
-				  "vcs-guestd is not running; start its systemd unit, which waits until the cluster is quorate");
+				  "vcs-guestd is not running; run \"systemctl start vcs-guestd@CLUSTER\", which waits until the cluster is quorate");
 	else if (!response)
 		ret = vcsctl_fail(VCSCTL_ERROR, "no reply from vcs-guestd: %m");
 	else if (*vcs_json_str(response, "error"))
@@ -261,7 +261,7 @@ static int guest_wait_for_change(struct vcsctl *ctl, const char *name, bool is_r
 	else if (!ret && guest)
 		guest_print(ctl, guest_list, guest);
 	else if (!ret)
-		printf("%s: no longer managed; it keeps its current state and will not fail over\n",
+		printf("%s: no longer managed; it was not stopped, but will not fail over\n",
 		       name);
 	json_decref(guest_list);
 	return ret;
@@ -362,7 +362,7 @@ const struct vcsctl_cmd cmd_guest_remove = {
 	.args = "GUEST",
 	.summary = "stop managing a virtual machine",
 	.options =
-"The guest keeps its current state, and no longer fails over.\n"
+"The guest is neither stopped nor started, and no longer fails over.\n"
 "\n",
 	.run = guest_remove_main,
 };
@@ -410,7 +410,7 @@ static void drain_print_progress(struct vcsctl *ctl, const json_t *first, const 
 			guest_print(ctl, now, cur);
 	}
 	if (vcs_json_true(now, "recovering") && json_field_differs(before, now, "recovering"))
-		puts("waiting for a host to join or leave; see \"vcsctl listener list\"");
+		puts("waiting for a host's join or leave to finish; see \"vcsctl listener list\"");
 }
 
 static const char *local_host_unavailable_reason(const json_t *guest_list)
@@ -657,8 +657,8 @@ const struct vcsctl_cmd cmd_node_drain = {
 "cannot migrate. The drain continues if the command is interrupted; restart\n"
 "vcs-guestd to cancel it. Only one host is drained at a time.\n"
 "\n"
-"  -f, --force           shut such guests down without prompting, and drain even\n"
-"                        if the other nodes will lose quorum, or another host is\n"
-"                        being drained\n",
+"  -f, --force           shut down guests that cannot migrate without prompting;\n"
+"                        drain even if the other nodes will lose quorum, or if\n"
+"                        another host is being drained\n",
 	.run = drain_main,
 };

@@ -378,7 +378,7 @@ int node_resolve(struct vcsctl *ctl, const char *cluster, const char *text, uint
 				   dir->cluster, text);
 	if (matches.second)
 		return vcsctl_fail(VCSCTL_USAGE,
-				   "%s: \"%.80s\" is ambiguous: it could mean ID %u or ID %u; see \"vcsctl node list\", and specify the node in another way",
+				   "%s: \"%.80s\" is ambiguous: it could mean ID %u or ID %u; see \"vcsctl node list\", and use a name, address or node ID that matches only one node",
 				   dir->cluster, text, matches.first, matches.second);
 	*nodeid = matches.first;
 	return VCSCTL_OK;

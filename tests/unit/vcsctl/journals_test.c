@@ -302,7 +302,7 @@ static void size_follows_existing_journals(void **state)
 	check_ensure(3, VCSCTL_OK, "-j 1 -J 41 alpha:a\n");
 	make_disk(0);
 	check_ensure(4, VCSCTL_ERROR, "");
-	assert_stderr("their size cannot be read");
+	assert_stderr("the journal size cannot be read");
 }
 
 static void hidden_and_escaped_mount_points(void **state)

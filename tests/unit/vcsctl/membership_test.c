@@ -137,7 +137,7 @@ static void join_timeout_lists_likely_causes(void **state)
 	world.quorate = false;
 	assert_int_equal(vcsctl(&cmd_cluster_join, "alpha --wait 1", ""), VCSCTL_TIMEOUT);
 	assert_output("waiting for view");
-	assert_output("the key differs");
+	assert_output("the cluster key differs");
 	assert_output("the same node ID");
 	assert_output("firewall");
 	assert_output("vcsctl log alpha");

@@ -28,7 +28,7 @@ static void nodes_shows_no_view_after_eviction(void **state)
 	assert_output("this node");
 	world.evicted = true;
 	assert_int_equal(vcsctl(&cmd_node_list, "alpha", ""), VCSCTL_OK);
-	assert_output("alpha has no current view (state: evicted)");
+	assert_output("alpha has no current membership view (state: evicted)");
 }
 
 static void status_shows_remaining_grace_period(void **state)

@@ -60,7 +60,7 @@ def test_check_describes_a_valid_cluster(check):
     assert 'WARN  fencing   vcs-fenced is not running' in output
     assert ('WARN  config    could not compare with node 2: no reply' in output or
             'WARN  config    not compared with the other nodes' in output)
-    assert 'for GFS2, see "df -t gfs2"' in output or 'FAIL  disk' in output
+    assert 'GFS2 is not checked, see "df -t gfs2"' in output or 'FAIL  disk' in output
 
 
 @pytest.mark.parametrize('fence_conf, message', [
@@ -68,7 +68,7 @@ def test_check_describes_a_valid_cluster(check):
     (two_devices('a', 'a'), 'FAIL  node 2    fence device: '
      'WRONG: [node 1] has the same fence device'),
     ('[node 1]\nagent = /bin/true\n',
-     'FAIL  node 2    {}/fence.conf has no agent for this node'),
+     'FAIL  node 2    {}/fence.conf defines no fence device for that node'),
     ('[node 2]\nagent = /nonexistent\n',
      'FAIL  node 2    cannot execute fence agent /nonexistent'),
     ('[node 2]\nagent = true\n', 'fence.conf:2'),

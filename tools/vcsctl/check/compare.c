@@ -40,7 +40,8 @@ static void report_difference(struct check *check, const struct compared_nodes *
 	const char *source = check_node_label(check, nodes->nodeids[result->reference]);
 	const char *name = check_node_label(check, nodes->nodeids[i]);
 	const char *path = config_item_path(check->conf, item);
-	const char *next = item == CONFIG_ITEM_KEY ? "; fence.conf was not compared" : "";
+	const char *next = item == CONFIG_ITEM_KEY ?
+			   "; fence.conf was not compared, because that requires the same key" : "";
 
 	if (item == CONFIG_ITEM_VERSION)
 		check_report(check, CHECK_WARN, name,
@@ -112,7 +113,7 @@ void check_config_consistency(struct check *check)
 
 	if (!check->cluster && !check->self) {
 		check_report(check, CHECK_WARN, "config",
-			     "not compared, because the other nodes are unknown; run this command again after joining");
+			     "not compared, because the other nodes are unknown until this node has joined; run this command again after joining");
 		return;
 	}
 	digest_exchange_init(&exchange, check->cluster ? check->ctl->client : NULL, check->conf,

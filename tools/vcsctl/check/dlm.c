@@ -40,7 +40,7 @@ static void check_report_dlm_ports(struct check *check, const struct dlm_probe *
 			check_report_blocked_port(check, subject, &probe->local_addr, true);
 		else if (probe->inbound[i] == INBOUND_UNTESTED)
 			check_report(check, CHECK_WARN, subject,
-				     "TCP port %d is reachable; the reverse direction was not tested, so run \"vcsctl check\" on that node",
+				     "TCP port %d is reachable; the reverse direction was not tested, so run \"vcsctl check\" on that node too",
 				     REACH_PORT);
 		else
 			nr_open++;
@@ -89,7 +89,7 @@ void check_dlm(struct check *check)
 	err = reach_probe(&probe.local_addr, probe.nodes, probe.nr, DLM_PROBE_MS);
 	if (err == -EADDRNOTAVAIL) {
 		check_report(check, CHECK_FAIL, "GFS2",
-			     "cannot be mounted, because this node's address in \"vcsctl node list\" is not configured on this host; add the address to an interface, or run \"vcsctl node set %s %s address=ADDRESS\" and rejoin",
+			     "filesystems cannot be mounted, because this node's address in \"vcsctl node list\" is not configured on this host; add the address to an interface, or run \"vcsctl node set %s %s address=ADDRESS\" and rejoin",
 			     check->conf->cluster, check_node_arg(check, probe.local));
 		return;
 	}

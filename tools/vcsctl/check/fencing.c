@@ -30,7 +30,8 @@ static void check_filesystem_disks(struct check *check, const char *path)
 	if (file_read_device(&device, path) &&
 	    !disks_are_listed(check->conf->cluster, device, reason))
 		check_report(check, CHECK_FAIL, "fencing",
-			     "fencing may not cover a mounted filesystem: %s", reason);
+			     "fencing may not cover a mounted filesystem, so a fenced node might still write to it: %s",
+			     reason);
 }
 
 void check_unfencing(struct check *check)
@@ -76,7 +77,7 @@ static void check_fence_daemon(struct check *check)
 {
 	if (!fence_daemon_is_running())
 		check_report(check, CHECK_WARN, "fencing",
-			     "vcs-fenced is not running, so this node cannot fence; run \"systemctl start vcs-fenced\"");
+			     "vcs-fenced is not running, so this node cannot fence other nodes; run \"systemctl start vcs-fenced\"");
 }
 
 /* Warn if there are several clusters and fence.conf does not say which cluster it applies to. */
@@ -89,7 +90,7 @@ static void check_fence_cluster_scope(struct check *check, const struct config *
 			return;
 	if (!config->nr_clusters && conf_has_other_clusters(check->conf))
 		check_report(check, CHECK_WARN, "fencing",
-			     "this host has several clusters, but %s does not name a cluster, so this host cannot fence while it is in more than one; name the cluster with clusters= or [node %s/N]",
+			     "this host has several clusters, but %s does not name a cluster, so this host cannot fence while it is in more than one cluster; name the cluster with clusters= or [node %s/N]",
 			     check->conf->fence_path, check->conf->cluster);
 }
 
@@ -145,7 +146,7 @@ static void check_fence_devices(struct check *check, const struct config *config
 			target_check_agents(target, conf->fence_path, reason, sizeof(reason));
 		else
 			snprintf(reason, sizeof(reason),
-				 "%.200s has no agent for this node; add a section [node %u]",
+				 "%.200s defines no fence device for that node; add a section [node %u]",
 				 conf->fence_path, node->nodeid);
 		if (*reason) {
 			check_report(check, CHECK_FAIL, check_node_label(check, node->nodeid), "%s",
@@ -181,7 +182,8 @@ void check_fence(struct check *check)
 	config = config_load(path, error);
 	if (!config) {
 		check_report(check, CHECK_FAIL, "fencing",
-			     "%s; this node cannot fence until you correct the file", error);
+			     "%s; this node cannot fence other nodes until you correct the file",
+			     error);
 		return;
 	}
 	if (config->readable_by_others)
@@ -195,7 +197,7 @@ void check_fence(struct check *check)
 		check_fence_devices(check, config);
 	else
 		check_report(check, CHECK_FAIL, "fencing",
-			     "%s is for other clusters only; add %s to its clusters= option",
+			     "%s is for other clusters only, so this node cannot fence; add %s to its clusters= option",
 			     path, check->conf->cluster);
 	config_free(config);
 }

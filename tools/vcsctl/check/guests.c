@@ -45,7 +45,8 @@ static void check_guest_list(struct check *check, const json_t *guest_list)
 		else
 			nr_available++;
 	if (nr_available > 1)
-		check_report(check, CHECK_OK, "guests", "%zu managed; %zu hosts available",
+		check_report(check, CHECK_OK, "guests",
+			     "%zu managed; %zu hosts available to run them",
 			     json_array_size(guests), nr_available);
 	else if (json_array_size(guests))
 		check_report(check, CHECK_FAIL, "guests",

@@ -61,7 +61,7 @@ static bool check_report_running_nodes(struct check *check, const char *reason)
 	if (!*running)
 		return false;
 	check_report(check, CHECK_FAIL, "state",
-		     "joining: %s; vcs@%s is running on %s; if a running node is listed as missing, open UDP port %d on every node",
+		     "joining: %s; vcs@%s is running on %s; if a running node is listed as missing, a firewall may be blocking it: open UDP port %d on every node",
 		     reason, check->conf->cluster, running,
 		     check->self->port ?: conf_port(check->conf));
 	return true;
@@ -104,9 +104,10 @@ static void check_membership(struct check *check, const json_t *cluster, const j
 	else if (votes <= vcs_json_int(cluster, "quorum") &&
 		 votes < vcs_json_int(cluster, "expected_votes"))
 		check_report(check, CHECK_WARN, "state",
-			     "member, quorate, but one more failure loses quorum%s; bring the missing nodes back",
+			     "member, quorate, but one more node failure loses quorum%s; bring the missing nodes back",
 			     vcs_json_int(cluster, "expected_votes") == 2 ?
-			     ", and after a reboot this node would wait for the other node" : "");
+			     ", and after a reboot this node would wait for the other to join" :
+			     "");
 	else
 		check_report(check, CHECK_OK, "state", "member, quorate, with %d node%s",
 			     nr, nr == 1 ? "" : "s");
@@ -129,7 +130,7 @@ static void check_nonvoting_members(struct check *check, const json_t *cluster)
 		nodeid = vcs_json_int(member, "nodeid");
 		check_report(check, json_array_size(members) > 2 ? CHECK_FAIL : CHECK_WARN,
 			     check_node_label(check, nodeid),
-			     "has no vote, and the cluster loses quorum if %s fails; unless you are removing the node that has no vote, run \"vcsctl node set %s %s votes=1\"",
+			     "has no vote, and the cluster loses quorum if %s fails; unless you are removing the node that has no vote, give it one: run \"vcsctl node set %s %s votes=1\"",
 			     check_node_label(check, critical), name,
 			     check_node_arg(check, nodeid));
 	}
@@ -175,7 +176,7 @@ static void check_pending_fences(struct check *check, const json_t *fences, cons
 			check_report_pending_fence(check, fence, log, nodes_find(nodes, nodeid));
 		else
 			check_report(check, CHECK_WARN, check_node_label(check, nodeid),
-				     "is storage-fenced, but may still be running; reboot it, then check \"vcsctl log %s\" to see whether it can rejoin",
+				     "is storage-fenced, but may still be running; reboot it, then check \"vcsctl log %s\" to see whether the cluster lets it rejoin",
 				     check->conf->cluster);
 	}
 }
@@ -256,7 +257,7 @@ static void check_nodelist(struct check *check)
 			continue;
 		if (vcsctl_is_member(check->ctl, name, node->nodeid))
 			check_report(check, CHECK_FAIL, check_node_label(check, node->nodeid),
-				     "has not stored the nodelist, and may refuse to fence; see \"systemctl status vcs@%s\" on that node",
+				     "has not stored the nodelist on its disk, and may refuse to fence other nodes; see \"systemctl status vcs@%s\" on that node",
 				     name);
 	}
 	nodelist_free(&nodelist);

@@ -26,7 +26,7 @@ static void check_module_version(struct check *check, const char *running)
 	loaded = module_loaded_version();
 	if (!*installed)
 		check_report(check, CHECK_WARN, "module",
-			     "version %s is loaded, but will be missing after a reboot: %s",
+			     "version %s is loaded, but cannot be loaded again after a reboot: %s",
 			     loaded, module_not_installed_text(running));
 	else if (strcmp(loaded, installed))
 		check_report(check, CHECK_WARN, "module",
@@ -93,7 +93,7 @@ static void check_free_space(struct check *check)
 	}
 	if (!full)
 		check_report(check, CHECK_OK, "disk",
-			     "/, /var, /var/log, /run and /tmp have free space; for GFS2, see \"df -t gfs2\"");
+			     "/, /var, /var/log, /run and /tmp have free space; GFS2 is not checked, see \"df -t gfs2\"");
 }
 
 static void check_clock_sync(struct check *check)
@@ -102,7 +102,7 @@ static void check_clock_sync(struct check *check)
 
 	if (adjtimex(&clock) == TIME_ERROR || clock.status & STA_UNSYNC)
 		check_report(check, CHECK_WARN, "clock",
-			     "not synchronized, so logs cannot be compared between nodes; install chrony");
+			     "not synchronized with a time server, so logs cannot be compared between nodes; install chrony");
 	else
 		check_report(check, CHECK_OK, "clock", "synchronized");
 }

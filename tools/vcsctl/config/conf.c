@@ -155,7 +155,7 @@ static int parse_cluster_entry(struct ini_file *file, struct conf *conf,
 	for (i = 0; i < sizeof(per_node_keys) / sizeof(*per_node_keys); i++)
 		if (!strcmp(key, per_node_keys[i]))
 			return ini_file_fail(file,
-					     "\"%s\" is node-specific, and is not allowed in a file shared by all nodes",
+					     "\"%s\" is node-specific, and is not allowed in a file shared by all nodes; delete this line",
 					     key);
 	if (!strcmp(key, "peers"))
 		return ini_file_fail(file,
@@ -297,7 +297,7 @@ int conf_try_load(struct conf *conf, char *error, size_t len)
 	} else if (st.st_mode & 022 || (st.st_uid && st.st_uid != geteuid())) {
 		ret = -1;
 		snprintf(error, len,
-			 "%.200s: writable by other users; chown it to root and chmod it to 644",
+			 "%.200s: owned or writable by other users; chown it to root and chmod it to 644",
 			 conf->path);
 	} else {
 		ret = conf_parse(conf, file, error, len);

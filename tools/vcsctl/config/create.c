@@ -93,7 +93,7 @@ static int refuse_if_cluster_exists(const char *cluster)
 				   cluster, danger);
 	if (cluster_detect_heartbeat(address, sizeof(address)))
 		return vcsctl_fail(VCSCTL_ERROR,
-				   "%s is in a running cluster that lists this host as a node: %s. Copy the files from that node, or make all nodes leave first",
+				   "%s is in a running cluster that lists this host as a node: %s. Copy /etc/vcs from that node, or make all nodes leave first",
 				   address, danger);
 	return VCSCTL_OK;
 }

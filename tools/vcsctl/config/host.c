@@ -111,7 +111,7 @@ static const struct conf_node *check_host_name_conflict(const struct conf *conf,
 		if (!host_names_match(other->name, name))
 			continue;
 		snprintf(error, len,
-			 "%s: this host has the name of [node %u] (%s) but the address of [node %u] (%s), so the wrong host could be fenced. Correct its address or host name, or run \"vcsctl node set NODE address=ADDRESS\" on a member",
+			 "%s: this host has the name of [node %u] (%s) but the address of [node %u] (%s), so the wrong host could be fenced. Correct this host's address or host name, or run \"vcsctl node set NODE address=ADDRESS\" on a member",
 			 conf->path, other->nodeid, name, node->nodeid,
 			 conf_format_address(node->family, &node->addr, address, sizeof(address)));
 		return NULL;
@@ -233,7 +233,7 @@ int nodeid_check_and_record(const struct conf *conf, const struct conf_node *sel
 		return VCSCTL_OK;
 	if (conf_node(conf, last))
 		return vcsctl_fail(VCSCTL_ERROR,
-				   "%s: this host was [node %u], but now has the address of [node %u], so the wrong host could be fenced. Correct its address, or run \"vcsctl node set NODE address=ADDRESS\" on a member. If this host has replaced [node %u], check fence.conf and delete %s",
+				   "%s: this host was [node %u], but now has the address of [node %u], so the wrong host could be fenced. Correct this host's address, or run \"vcsctl node set NODE address=ADDRESS\" on a member. If this host has replaced [node %u], check fence.conf and delete %s",
 				   conf->path, last, self->nodeid, self->nodeid, path);
 	snprintf(text, sizeof(text), "%u\n", self->nodeid);
 	mkdir(STATE_DIR, 0755);

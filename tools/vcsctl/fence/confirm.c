@@ -45,7 +45,7 @@ static void confirm_print_warning(struct vcsctl *ctl, const char *cluster, uint3
 	fprintf(stderr, "The cluster will treat %s as fenced and recover its data.\n"
 			"If the node is still running and can write, data will be LOST OR CORRUPTED.\n"
 			"Make sure that it is powered off, or has rebooted after a storage fence.\n"
-			"Unless the node is storage-fenced, vcsctl first tries to power it off again.\n",
+			"Unless the node is storage-fenced, vcsctl first tries to power it off.\n",
 		node_label(ctl, cluster, nodeid));
 	json_decref(log);
 }
@@ -75,7 +75,7 @@ static int confirm_fail_not_pending(struct vcsctl *ctl, const char *cluster, uin
 {
 	if (vcsctl_is_suspect(ctl, cluster, nodeid) && !vcsctl_is_quorate(ctl, cluster))
 		return vcsctl_fail(VCSCTL_INQUORATE,
-				   "%s: %s is not responding, but confirming its fence cannot restore quorum; "
+				   "%s: %s is not responding, but confirming its fence cannot restore quorum, because too few votes remain; "
 				   QUORUM_REMEDY, cluster, node_label(ctl, cluster, nodeid));
 	return vcsctl_fail(VCSCTL_UNKNOWN,
 			   "%s: %s is %s and has no pending fence, so there is nothing to confirm; see \"vcsctl fence list\"",

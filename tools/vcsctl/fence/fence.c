@@ -156,7 +156,7 @@ static int fence_prompt(struct vcsctl *ctl, const char *name, uint32_t nodeid, c
 		ret = fence_fail_not_member(ctl, name, nodeid);
 	else if (!ret && strcmp(vcsctl_incarnation_text(node), vcsctl_incarnation_text(now)))
 		ret = vcsctl_fail(VCSCTL_ERROR,
-				  "not fenced: %s has rejoined in the meantime; if it must still be fenced, run this command again",
+				  "not fenced: %s has rejoined in the meantime; if you still want to fence it, run this command again",
 				  node_label(ctl, name, nodeid));
 	json_decref(cluster);
 	json_decref(now);

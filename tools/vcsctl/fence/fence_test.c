@@ -166,7 +166,7 @@ static int liveness_measure_writes(const struct liveness *liveness, const int *s
 					  0;
 		if (scores[i] > liveness->healthy_score)
 			return vcsctl_fail(VCSCTL_ERROR,
-					   "cannot check write access on %s; root needs passwordless ssh to it, and its disks must respond",
+					   "cannot check write access on %s; root needs passwordless ssh to it, and its shared disks must respond to I/O",
 					   node_label(liveness->ctl, liveness->conf->cluster,
 						      node->nodeid));
 	}
@@ -312,15 +312,15 @@ static int verify_power_fence(struct fence_test *test)
 	uint64_t end = now_ms() + POWER_OFF_TIMEOUT_S * 1000;
 
 	for (; now_ms() < end; sleep(1)) {
-		if (test_measure_liveness(test, "stopped responding"))
+		if (test_measure_liveness(test, "stopped responding to ping"))
 			return VCSCTL_ERROR;
 		if (!target_liveness_score(test, test->now)) {
-			printf("only %s stopped responding\n", test->label);
+			printf("as expected, only %s stopped responding to ping\n", test->label);
 			return VCSCTL_OK;
 		}
 	}
 	return vcsctl_fail(VCSCTL_ERROR,
-			   "FAILED: %s still responds: its fence device in %s controls another host, or none. Correct the file on every node immediately",
+			   "FAILED: %s still responds to ping after being fenced: its fence device in %s controls another host, or no host at all. Correct the file on every node immediately",
 			   test->label, FENCE_CONF);
 }
 
@@ -334,12 +334,12 @@ static int verify_storage_fence(struct fence_test *test)
 			return VCSCTL_ERROR;
 		if (target_liveness_score(test, test->now))
 			return vcsctl_fail(VCSCTL_ERROR,
-					   "FAILED: %s can still write to %d of %d disks: %s has the wrong key or port for it, or omits a disk. Correct the file on every node immediately",
+					   "FAILED: %s can still write to %d of %d disks: %s has the wrong reservation key or switch port for that node, or omits a disk. Correct the file on every node immediately",
 					   test->label,
 					   target_liveness_score(test, test->now),
 					   test->liveness.healthy_score, FENCE_CONF);
 	}
-	printf("only %s lost write access\n", test->label);
+	printf("as expected, only %s lost write access\n", test->label);
 	return VCSCTL_OK;
 }
 
@@ -405,7 +405,7 @@ static int fence_delay_update(const struct fence_test *test)
 	if (test->conf.nr_nodes != 2 || nodeid < test->self->nodeid ||
 	    !tested_level_is_first_and_power_only(test))
 		return VCSCTL_OK;
-	printf("%s was powered off after %.1f s\n", test->label, test->took_ms / 1000.0);
+	printf("fencing %s took %.1f s\n", test->label, test->took_ms / 1000.0);
 	if (nodelist_get(test->ctl, test->cluster, &change.nodelist) ||
 	    change.nodelist.stored_version < 0) {
 		printf("add \"fence_delay = %u\" to %s on both nodes\n", ms, test->conf.path);
@@ -423,13 +423,15 @@ static int fence_delay_update(const struct fence_test *test)
 static int wait_for_target_return(const struct fence_test *test)
 {
 	uint64_t end = now_ms() + RETURN_TIMEOUT_S * 1000;
+	const char *goal = test->device->storage ? "regain write access to its disks" :
+						   "respond to ping again";
 
-	printf("waiting for %s to return\n", test->label);
+	printf("waiting for %s to %s\n", test->label, goal);
 	for (; now_ms() < end; sleep(2))
 		if (liveness_is_restored(&test->liveness, test->node))
 			return VCSCTL_OK;
-	return vcsctl_fail(VCSCTL_TIMEOUT, "%s has not returned after %d minutes; %s",
-			   test->label, RETURN_TIMEOUT_S / 60,
+	return vcsctl_fail(VCSCTL_TIMEOUT, "%s did not %s within %d minutes; %s",
+			   test->label, goal, RETURN_TIMEOUT_S / 60,
 			   test->device->storage ? "restore its disk access" : "power it on");
 }
 
@@ -438,9 +440,9 @@ static int restore_power_or_print_hint(struct fence_test *test, const struct dev
 	if (!device->storage)
 		return device_is_reboot_only(device) ? VCSCTL_OK : run_agent(test, device, "on");
 	/* Do not run "on": fence_scsi would register the target's key from the local host. */
-	printf("Storage access through %s, plug %s, remains off.\n"
+	printf("Storage access through %s, plug %s, remains off: the node is still fenced.\n"
 	       "If GFS2 is still mounted on the fenced node, reboot that node first.\n"
-	       "Then run that agent with \"-o on\" on the fenced node.\n",
+	       "To unfence the node, run that agent with \"-o on\" on the fenced node.\n",
 	       device->agent, device->plug);
 	return VCSCTL_OK;
 }
@@ -455,8 +457,8 @@ static void clear_distrust(const struct fence_test *test, const struct device *d
 		return;
 	snprintf(incarnation, sizeof(incarnation), "%s", known);
 	distrust_clear(test->cluster, test->node->nodeid, device, incarnation);
-	printf("fence device %s, plug %s, is trusted again\n", device->name ?: device->agent,
-	       device->plug);
+	printf("fence device %s, plug %s, is trusted again and will be used for fencing\n",
+	       device->name ?: device->agent, device->plug);
 }
 
 static void set_termination_handler(sighandler_t handler)
@@ -523,7 +525,8 @@ static int choose_device(struct fence_test *test, const char *name)
 		test->device = device;
 	}
 	if (!test->device)
-		return vcsctl_fail(VCSCTL_UNKNOWN, FENCE_CONF " has no device %s for %s",
+		return vcsctl_fail(VCSCTL_UNKNOWN,
+				   FENCE_CONF " defines no fence device named %s for %s",
 				   name, test->label);
 	test->liveness = (struct liveness){
 		.ctl = test->ctl, .conf = &test->conf, .self = test->self,
@@ -555,7 +558,7 @@ static int target_unmount(const struct fence_test *test)
 	if (!remote_run(test->node, false, UNMOUNT))
 		return VCSCTL_OK;
 	return vcsctl_fail(VCSCTL_ERROR,
-			   "%s cannot unmount its filesystems; on that node, run \"systemctl stop vcs-guestd@%s\" to move its guests away, then stop the other processes that use GFS2",
+			   "%s cannot unmount its filesystems, or ssh to it failed; on that node, run \"systemctl stop vcs-guestd@%s\" to move its guests away, then stop the other processes that use GFS2",
 			   test->label, test->cluster);
 }
 
@@ -587,7 +590,7 @@ static int target_leave(const struct fence_test *test)
 	fences = json_array_size(found);
 	json_decref(found);
 	return fences ? vcsctl_fail(VCSCTL_ERROR,
-				    "%s failed instead of leaving, and the cluster is now fencing it",
+				    "test aborted: %s failed instead of leaving cleanly, and the cluster is now fencing it; see \"vcsctl log\"",
 				    test->label) : VCSCTL_OK;
 }
 
@@ -603,7 +606,7 @@ static int test_prompt(const struct fence_test *test)
 			"If fence.conf is wrong, ANOTHER HOST MAY LOSE ITS %s.\n"
 			"Move critical workloads elsewhere before you continue.\n",
 		node_label_with_id(test->ctl, test->cluster, test->node->nodeid),
-		storage ? "disks" : "power", storage ? "DISKS" : "POWER");
+		storage ? "disk access" : "power", storage ? "DISK ACCESS" : "POWER");
 	return node_prompt_confirm(test->ctl, test->cluster, test->node->nodeid, "test it",
 				   "tested");
 }
@@ -624,10 +627,10 @@ static int test_measure_baseline(struct fence_test *test)
 		return VCSCTL_OK;
 	if (test->device->storage)
 		return vcsctl_fail(VCSCTL_ERROR,
-				   "%s cannot write to all disks, so the test would prove nothing; restore its disk access first",
+				   "%s cannot write to all disks even before it is fenced, so the test would prove nothing; restore its disk access first",
 				   test->label);
 	return vcsctl_fail(VCSCTL_ERROR,
-			   "%s does not respond to ping, so the test would prove nothing; power it on and allow ping",
+			   "%s does not respond to ping even before it is fenced, so the test would prove nothing; power it on and allow ping",
 			   test->label);
 }
 
@@ -678,7 +681,8 @@ static int test_prepare(struct fence_test *test, uint32_t nodeid)
 		return vcsctl_fail(VCSCTL_ERROR, FENCE_CONF ": " CONFIG_MSG_DUPLICATE,
 				   test->target->duplicate_nodeid);
 	return test->target ? VCSCTL_OK :
-		vcsctl_fail(VCSCTL_UNKNOWN, FENCE_CONF " has no agent for %s", test->label);
+		vcsctl_fail(VCSCTL_UNKNOWN, FENCE_CONF " defines no fence device for %s",
+			    test->label);
 }
 
 static int fence_test_run(struct vcsctl *ctl, const char *cluster, uint32_t nodeid,
@@ -699,8 +703,9 @@ static int fence_test_run(struct vcsctl *ctl, const char *cluster, uint32_t node
 						     target_prepare_for_fence(&test);
 	ret = ret ?: test_fence_and_restore(&test);
 	if (!ret) {
-		printf("%s: %s is back; the fence test passed and was recorded%s\n", cluster,
-		       test.label, test.device->storage ? "; mount its filesystems again" : "");
+		printf("%s: %s %s again; the fence test passed and was recorded%s\n", cluster,
+		       test.label, test.device->storage ? "can write" : "is up",
+		       test.device->storage ? "; mount its filesystems again" : "");
 		ret = fence_delay_update(&test);
 	}
 	free(test.liveness.write_script);

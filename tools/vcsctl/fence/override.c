@@ -109,7 +109,7 @@ static int load_nodes(struct override *override, const uint32_t *nodeids)
 		node->nodeid = nodeids[i];
 		if (!node->family)
 			fprintf(stderr,
-				"%s: the network is NOT checked, because %s has no address for the node\n",
+				"%s: the network is NOT checked for signs that the node is running, because %s has no address for it\n",
 				override_node_label(override, node->nodeid), conf->path);
 	}
 	nodelist_free(&nodelist);
@@ -128,11 +128,11 @@ static int check_not_live_members(const struct override *override)
 	for (node = override->nodes; node < override->nodes + override->nr_nodes; node++) {
 		if (node->nodeid == vcs_json_int(override->snapshot.cluster, "local_node"))
 			return refuse_node_is_running(override, node, "it is the local host",
-						      "Check the node with \"vcsctl status\"");
+						      "Specify only nodes that are powered off; see \"vcsctl status\"");
 		if (snapshot_has_live_peer(&override->snapshot, node->nodeid))
 			return refuse_node_is_running(override, node,
 						      "it is a member and sends heartbeats",
-						      "Check the node with \"vcsctl node list\"");
+						      "Specify only nodes that are powered off; see \"vcsctl node list\"");
 	}
 	return VCSCTL_OK;
 }
@@ -255,6 +255,13 @@ static int fence_node(struct override *override, size_t index)
 				      "Power it off, or correct fence.conf if that device controls another host");
 }
 
+#define DUPLICATE_DEVICE_REASON \
+	"another node has the same device in fence.conf; give each node its own address or plug"
+#define AMBIGUOUS_CLUSTER_REASON \
+	"this host has several clusters, and fence.conf does not say which cluster the node's section is for; add clusters=, or name the section [node CLUSTER/N]"
+#define OUTDATED_CONF_REASON \
+	"this host has not stored the latest nodelist, so its fence.conf may be outdated; power the node off manually"
+
 /*
  * Returns a reason why the devices of @target might control the wrong host, or NULL if they are
  * safe to use. vcs-fenced applies the same rules.
@@ -263,11 +270,11 @@ static const char *target_unsafe_reason(const struct override *override,
 					const struct config *config, const struct target *target)
 {
 	if (target->duplicate_nodeid)
-		return "another node has the same device in fence.conf";
+		return DUPLICATE_DEVICE_REASON;
 	if (override->several_clusters && !target->cluster && !config->nr_clusters)
-		return "its fence.conf section may be for another cluster";
+		return AMBIGUOUS_CLUSTER_REASON;
 	if (override->fence_conf_outdated)
-		return "this host has not stored the latest nodelist";
+		return OUTDATED_CONF_REASON;
 	return NULL;
 }
 
@@ -317,7 +324,7 @@ static void record_declared_off(struct override *override)
 		override->recorded[i] = declared_off_add(cluster, nodeid);
 		if (!override->recorded[i])
 			fprintf(stderr,
-				"%s: cannot record that it is powered off: %m; a fence with action=reboot may power it on\n",
+				"%s: cannot record that it is powered off: %m; a later fence with action=reboot might power it back on\n",
 				label);
 	}
 }
@@ -367,7 +374,7 @@ static int check_no_packets(const struct override *override)
 	for (i = 0; i < nr; i++) {
 		if (!ret && fds[i].revents)
 			ret = refuse_address_is_active(override, &override->nodes[i],
-						       "sends packets");
+						       "sends packets to this host");
 		if (fds[i].fd >= 0)
 			close(fds[i].fd);
 	}
@@ -451,7 +458,7 @@ static int check_mounts_of_missing_nodes(const struct override *override, const 
 		if (name && !snapshot_has_live_peer(snapshot, nodeid) &&
 		    strcmp(vcs_json_str(member, "group_phase"), "left"))
 			return vcsctl_fail(VCSCTL_ERROR,
-					   "refused: %s has mounted GFS2 filesystem %s:%s, whose disk is not active on this host, so its writes would go unnoticed. "
+					   "refused: %s has mounted GFS2 filesystem %s:%s, whose disk is not active on this host, so vcsctl cannot check whether that node still writes to it. "
 					   UNAVAILABLE_DISK_REMEDY,
 					   override_node_label(override, nodeid),
 					   override->conf.cluster, name);
@@ -473,11 +480,13 @@ static void report_unchecked_filesystems(const struct override *override, json_t
 	}
 	if (!json_object_size(found))
 		fprintf(stderr,
-			"journals are NOT checked: this host sees no GFS2 filesystem of cluster %s\n",
+			"journals are NOT checked for writes by other nodes: this host sees no GFS2 filesystem of cluster %s\n",
 			cluster);
 	json_object_foreach(found, name, located)
 		if (!json_is_true(located))
-			fprintf(stderr, "GFS2 filesystem %s:%s is NOT checked: %s\n", cluster, name,
+			fprintf(stderr,
+				"GFS2 filesystem %s:%s is NOT checked for writes by other nodes: %s\n",
+				cluster, name,
 				json_is_null(located) ? "its disk is not active on this host" :
 							"cannot locate its journals");
 }
@@ -497,11 +506,11 @@ static int check_journals(const struct override *override, unsigned int seconds,
 	/* Refuse if a disk is unreadable, because a running node's writes would go unnoticed. */
 	if (activity.unreadable[0])
 		return vcsctl_fail(VCSCTL_ERROR,
-				   "refused: cannot read the block device %s, so other nodes may be writing to it. Restore access to it; if the cluster does not use it, remove it from this host",
+				   "refused: cannot read the block device %s, so vcsctl cannot check whether other nodes are writing to it. Restore access to it; if the cluster does not use it, remove it from this host",
 				   activity.unreadable);
 	if (activity.unavailable[0])
 		return vcsctl_fail(VCSCTL_ERROR,
-				   "refused: /etc/fstab lists a GFS2 filesystem on %s, which this host cannot find, so other nodes may be writing to it. "
+				   "refused: /etc/fstab lists a GFS2 filesystem on %s, which this host cannot find, so vcsctl cannot check whether other nodes are writing to it. "
 				   UNAVAILABLE_DISK_REMEDY
 				   ". If the filesystem no longer exists or belongs to another cluster, comment out its entry",
 				   activity.unavailable);
@@ -515,7 +524,7 @@ static int check_journals(const struct override *override, unsigned int seconds,
 static int check_journals_until_commit(const struct override *override)
 {
 	fprintf(stderr,
-		"no fence device reports \"off\": watching the GFS2 journals for %d s ...\n",
+		"no fence device reports \"off\": watching the GFS2 journals for %d s for writes ...\n",
 		JOURNAL_WATCH_LONG_S);
 	return check_journals(override, JOURNAL_WATCH_LONG_S, NULL);
 }
@@ -619,7 +628,7 @@ int override_verify_single_node(struct vcsctl *ctl, const char *cluster, uint32_
 				      "The nodelist has only this node: copy /etc/vcs from a member");
 	if (activity.unclean[0])
 		snprintf(evidence, sizeof(evidence),
-			 "a journal of GFS2 filesystem %s is in use or was not unmounted",
+			 "a journal of GFS2 filesystem %s is in use or was not unmounted cleanly",
 			 activity.unclean);
 	else if (activity.unavailable[0])
 		snprintf(evidence, sizeof(evidence),

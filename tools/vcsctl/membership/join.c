@@ -96,7 +96,7 @@ static const char *watchdog_pass_to_kernel(int fd)
 	if (!strcmp((char *)info.identity, "Software Watchdog"))
 		return "softdog cannot reset a hung kernel";
 	if (ioctl(fd, WDIOC_SETTIMEOUT, &seconds) || seconds != VCS_WATCHDOG_S)
-		return "its timeout cannot be set to match the lease";
+		return "its timeout cannot be set to match the lease of vcs_reserve";
 	parameter = open(WATCHDOG_PARAM, O_WRONLY | O_CLOEXEC);
 	given = parameter >= 0 && dprintf(parameter, "%d", fd) > 0;
 	if (parameter >= 0)
@@ -152,7 +152,7 @@ static void watchdog_setup(bool verbose)
 
 	if (reason && verbose)
 		fprintf(stderr,
-			"vcsctl: no watchdog (%s): this node can be storage-fenced, but never counts as powered off\n",
+			"vcsctl: no watchdog (%s): this node can be storage-fenced, but never counts as powered off, because nothing resets it if it hangs\n",
 			reason);
 }
 
@@ -221,7 +221,7 @@ static int unfence_device(const struct device *device)
 		agent_describe_result(&result, failure, sizeof(failure));
 	}
 	return vcsctl_fail(VCSCTL_ERROR,
-			   "unfencing with %s failed: %s; this node is a member, but cannot mount until this command is run again and succeeds",
+			   "unfencing with %s failed: %s; this node is a member, but cannot mount GFS2 until this command is run again and succeeds",
 			   device->agent, failure);
 }
 
@@ -280,7 +280,7 @@ static const struct {
 	{ "cman",
 "  - too few nodes are up: a majority of the votes is needed, or all nodes with\n"
 "    wait_for_all=1 or two_node=1\n"
-"  - the key differs between nodes\n"
+"  - the cluster key differs between nodes\n"
 "  - another host uses the same node ID\n"
 "  - the nodelist or port= differs between nodes, or an address is wrong\n"
 "  - a firewall blocks the cluster's UDP port (default 5440)\n"
@@ -473,7 +473,7 @@ static int join_report_error(const struct join_request *join, const struct vcs_e
 	if (e->err == EEXIST && join->conf &&
 	    (join->adopt_existing || !access(join->conf->nodelist_path, F_OK))) {
 		fprintf(stderr,
-			"vcsctl: warning: %s was joined with options that differ from the current %s\n",
+			"vcsctl: warning: %s was joined with options that differ from the current %s; the earlier options remain in effect\n",
 			join->cluster, join->conf->path);
 		return VCSCTL_OK;
 	}
@@ -604,7 +604,7 @@ int join_check_omitted_nodes(const char *cluster, const char *source,
 	if (result == BOOTSTRAP_RECORD_DAMAGED)
 		return vcsctl_fail(VCSCTL_ERROR,
 				   "refused: " BOOTSTRAP_RECORD_PATH
-				   " is damaged or unreadable, so %s cannot be checked for omitted nodes. Copy that file from another node, or delete it once you have verified that the nodelist is the same on all nodes",
+				   " is damaged or unreadable, so vcsctl cannot check that %s lists all previous members. Copy that file from another node, or delete it once you have verified that the nodelist is the same on all nodes",
 				   cluster, source);
 	return vcsctl_fail(VCSCTL_USAGE,
 			   "refused: %s omits the node with ID %u (%s), which was a member of this cluster and may still be running. First restore the full nodelist, for example by copying /etc/vcs from a member. You can then remove that node with \"vcsctl node remove\" (add --powered-off if there is no quorum), or change its address with \"vcsctl node set\". To start a new cluster instead, make sure that every old node has left or is powered off, and delete "

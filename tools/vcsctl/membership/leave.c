@@ -82,7 +82,7 @@ static int leave_prompt_quorum_loss(const char *name, int64_t remaining, int64_t
 	char line[64];
 
 	fprintf(stderr, "%s: QUORUM WILL BE LOST: votes remaining: %" PRId64 ", needed: %" PRId64
-			"; the remaining nodes will be blocked.\n",
+			"; the remaining nodes will be blocked until quorum returns.\n",
 		name, remaining, quorum);
 	if (!isatty(STDIN_FILENO))
 		return VCSCTL_OK;
@@ -225,7 +225,7 @@ int vcsctl_leave(struct vcsctl *ctl, const char *cluster)
 
 	if (quorum_needs_local_vote(ctl, cluster))
 		fprintf(stderr,
-			"%s: other nodes need this node's vote; waiting up to %d s before leaving\n",
+			"%s: other nodes need this node's vote for quorum; waiting up to %d s for them to stop using the cluster before leaving\n",
 			cluster, VOTE_HOLD_S);
 	while (seconds-- && quorum_needs_local_vote(ctl, cluster))
 		sleep(1);
@@ -310,7 +310,7 @@ static int leave_main(struct vcsctl *ctl, int argc, char **argv)
 "  -f, --force           leave even if filesystems or services are still using\n" \
 "                        the cluster; the other nodes will fence this node\n" \
 "  -y, --yes             do not prompt if the cluster would lose quorum\n" \
-"      --wait SECONDS    time to wait (default: 30; 0 for no limit)\n" \
+"      --wait SECONDS    time to wait for the leave (default: 30; 0 for no limit)\n" \
 "      --no-wait         return as soon as the kernel has accepted the request\n"
 #define ARGS "[CLUSTER | --all] [-f] [-y] [--wait SECONDS | --no-wait]"
 

@@ -36,7 +36,8 @@ static void bootstrap_record_if_complete(const struct conf *conf, const json_t *
 	if ((size_t)vcs_json_int(cluster, "nr_members") == conf->nr_nodes &&
 	    !bootstrap_record_update(conf->cluster, &list))
 		fprintf(stderr,
-			BOOTSTRAP_RECORD_PATH ": %m; the next boot will wait for all nodes\n",
+			BOOTSTRAP_RECORD_PATH
+			": %m; this file was not updated, so the next boot will wait for all nodes to join\n",
 			conf->cluster);
 }
 
@@ -118,7 +119,7 @@ static void service_leave_after_removal(struct vcsctl *ctl, const char *cluster)
 
 	if (!logged)
 		fprintf(stderr,
-			"%s: this node was removed, and will leave once the cluster is no longer in use\n",
+			"%s: this node was removed from the nodelist, and will leave once its own cluster filesystems are unmounted and its cluster services have stopped\n",
 			cluster);
 	logged = true;
 	service_set_status("removed",
@@ -257,7 +258,7 @@ const struct vcsctl_cmd cmd_cluster_up = {
 "CLUSTER may also be the path of a NAME.conf file, with NAME.key in the same\n"
 "directory.\n"
 "\n"
-"      --foreground      keep running until the membership ends, and leave on\n"
+"      --foreground      keep running while this node is a member, and leave on\n"
 "                        SIGTERM; used by vcs@.service\n"
 "      --wait SECONDS    time to wait for quorate membership (default: 90;\n"
 "                        0 for no limit)\n"

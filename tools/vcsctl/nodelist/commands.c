@@ -90,7 +90,7 @@ static int node_add_edit_nodelist(struct change *change, struct nodelist *nodeli
 	}
 	if (nodelist->nr == VCS_NODELIST_MAX_NODES)
 		return vcsctl_fail(VCSCTL_ERROR,
-				   "the nodelist is full: another node was added concurrently");
+				   "the nodelist is full: another node was added concurrently and took the last entry");
 	node = &nodelist->nodes[nodelist->nr++];
 	node->nodeid = args->nodeid;
 	node->votes = args->votes;
@@ -258,7 +258,7 @@ static int remove_edit_set_tombstones(struct change *change, struct nodelist *no
 		nodeid = args->nodeids[i];
 		if (change_is_member(change, nodeid)) {
 			snprintf(change->wait_reason, sizeof(change->wait_reason),
-				 "%s has lost its vote, and will leave once it no longer uses the cluster; unmount its filesystems",
+				 "%s has lost its vote, and will leave once it no longer uses the cluster; unmount its filesystems and stop its cluster services",
 				 change_node_name(change, nodeid));
 			return CHANGE_RETRY;
 		}
@@ -295,7 +295,8 @@ static void remove_print_warning(struct change *change, const struct remove_args
 {
 	const struct nodelist_entry *node;
 
-	fprintf(stderr, "%s will continue without a majority:\n", change->conf.cluster);
+	fprintf(stderr, "%s will continue without a majority of its current nodes:\n",
+		change->conf.cluster);
 	nodelist_for_each(node, &change->nodelist)
 		if (node->state != VCS_NODELIST_TOMBSTONE)
 			fprintf(stderr, "  %-20s %s\n", change_node_name(change, node->nodeid),
@@ -304,8 +305,8 @@ static void remove_print_warning(struct change *change, const struct remove_args
 				"stays");
 	fprintf(stderr,
 		"\nIf a removed node keeps running, data will be LOST OR CORRUPTED.\n"
-		"The same applies to unlisted nodes that were added while this node was down.\n"
-		"Keep the removed hosts powered off until their cluster files are deleted.\n"
+		"Nodes added while this node was down are not listed, and must also be off.\n"
+		"Keep the removed hosts powered off until their files in /etc/vcs are deleted.\n"
 		"Nothing is powered off if the hosts that are still on could form a quorum.\n");
 }
 
@@ -472,7 +473,7 @@ const struct vcsctl_cmd cmd_node_remove = {
 	.args = "[CLUSTER] NODE... [--powered-off] [--yes]",
 	.summary = "remove nodes from a running cluster",
 	.options =
-"NODE is a name, an address or a node ID. Unmount its filesystems first.\n"
+"NODE is a name, an address or a node ID. Unmount GFS2 on that node first.\n"
 "\n"
 "      --powered-off     use when half or more of the nodes are permanently lost.\n"
 "                        You confirm that every node that does not stay in the\n"
@@ -537,7 +538,9 @@ static int node_set_load_fence_sections(const struct change *change, struct set_
 		return vcsctl_fail(VCSCTL_ERROR,
 				   "fence.conf is not distributed without a cluster key; copy it to each node");
 	if (!ret && !args->fence)
-		return vcsctl_fail(VCSCTL_USAGE, "%s has no node sections", conf->fence_path);
+		return vcsctl_fail(VCSCTL_USAGE,
+				   "%s has no node sections, so there is nothing to distribute",
+				   conf->fence_path);
 	return ret;
 }
 
@@ -570,7 +573,7 @@ static void node_set_print_result(struct change *change, const struct set_args *
 	const char *name = change_node_name(change, args->nodeid);
 
 	if (args->has_votes)
-		change_printf(change, "%s has %u vote%s.\n", name, args->votes,
+		change_printf(change, "%s now has %u vote%s.\n", name, args->votes,
 			      args->votes == 1 ? "" : "s");
 	if (args->has_fence)
 		node_set_print_fence_devices(change, args->nodeid);

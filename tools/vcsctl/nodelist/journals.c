@@ -223,7 +223,8 @@ static void journals_try_add(struct journal_job *job, struct filesystem *fs, uns
 
 	if (error) {
 		snprintf(reason, sizeof(reason),
-			 "their size cannot be read (%s); to add journals of %u MiB,", error, mb);
+			 "the journal size cannot be read (%s); to add journals of %u MiB,",
+			 error, mb);
 		journals_report_add_error(job, fs, present, mb, reason);
 	} else if (fs->read_only) {
 		journals_report_add_error(job, fs, present, mb,

@@ -214,7 +214,7 @@ void change_open(struct change *change, struct vcsctl *ctl, char **argv)
 			       change->nodelist.config_version % 2;
 	if (!ret && change->nodelist.stored_version < 0)
 		ret = vcsctl_fail(VCSCTL_ERROR,
-				  "this node cannot store a new nodelist; run \"systemctl start vcs@%s\" on every node",
+				  "this node cannot store a new nodelist, because its cluster service is not running; run \"systemctl start vcs@%s\" on every node",
 				  change->conf.cluster);
 	if (ret)
 		exit(change_close(change, ret));
@@ -377,7 +377,7 @@ static int change_submit(struct change *change, struct nodelist *next)
 		if (now_ms() - change->start_ms < CHANGE_QUORUM_WAIT_MS)
 			return CHANGE_RETRY;
 		return vcsctl_fail(VCSCTL_INQUORATE,
-				   "%s is not quorate, so the nodelist cannot be changed; start more nodes or, if most are permanently lost, see \"vcsctl node remove -h\"",
+				   "%s is not quorate, so the nodelist cannot be changed; start more nodes or, if half or more are permanently lost, see \"vcsctl node remove -h\"",
 				   change->conf.cluster);
 	case ENOLINK:
 		if (change->force)

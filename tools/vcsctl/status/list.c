@@ -110,7 +110,8 @@ static int listener_list_main(struct vcsctl *ctl, int argc, char **argv)
 	else if (json_array_size(listeners))
 		listeners_print(ctl, name, listeners);
 	else
-		printf("%s has no listeners on this node\n", name);
+		printf("%s has no listeners on this node: no local service uses the cluster\n",
+		       name);
 	json_decref(groups);
 	json_decref(listeners);
 	return VCSCTL_OK;

@@ -665,7 +665,7 @@ static int lock_list_main(struct vcsctl *ctl, int argc, char **argv)
 	else if (json_array_size(locks.all))
 		locks_print(&locks);
 	else
-		puts("No process is waiting for a lock. If a process hangs, check the disks.");
+		puts("No process is waiting for a lock. If a process hangs, check the disk I/O.");
 	json_decref(locks.lockspaces);
 	json_decref(locks.all);
 	return VCSCTL_OK;

@@ -110,7 +110,7 @@ static const struct metric metrics[] = {
 	  VCS_CMD_GET_CLUSTER, metric_direct_io_safe, { NULL } },
 	{ "vcs_node_suspect", "Whether this member has stopped sending heartbeats.",
 	  VCS_CMD_GET_NODE, metric_node_suspect, { "nodeid" } },
-	{ "vcs_waiting_seconds", "Time that a service (listener) has been waiting.",
+	{ "vcs_waiting_seconds", "Time that a service (listener) has been blocked.",
 	  VCS_CMD_GET_LISTENER, metric_waiting_seconds, { "listener", "waiting_for" } },
 	{ "vcs_fence_pending_seconds", "Time that a failed node has been awaiting fencing.",
 	  VCS_CMD_GET_FENCE, metric_fence_pending_seconds, { "nodeid", "reason" } },

@@ -210,7 +210,7 @@ static void print_snapshot_text(const struct monitor *m, const json_t *clusters)
 	json_array_foreach(clusters, i, c)
 		vcsctl_print_brief_status(m->ctl, c);
 	if (!json_array_size(clusters) && m->cluster)
-		printf("cluster %s is not joined; waiting for it\n", m->cluster);
+		printf("cluster %s is not joined; waiting for this node to join it\n", m->cluster);
 	else if (!json_array_size(clusters))
 		puts("this node is not in any cluster; waiting for a join");
 	puts("--");

@@ -406,8 +406,8 @@ static int node_list_main(struct vcsctl *ctl, int argc, char **argv)
 	else if (json_array_size(nodes))
 		nodes_print(nodes, verbose);
 	if (!ctl->json && !cluster_has_view(cluster))
-		printf("%s has no current view (state: %s); see \"vcsctl status\"\n", name,
-		       vcs_json_str(cluster, "state"));
+		printf("%s has no current membership view (state: %s); see \"vcsctl status\"\n",
+		       name, vcs_json_str(cluster, "state"));
 	json_decref(nodes);
 	json_decref(fences);
 	json_decref(log);

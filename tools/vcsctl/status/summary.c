@@ -611,7 +611,7 @@ static void advise_on_quorum(const struct summary *s, char *text)
 {
 	/* In a partition of two nodes, each of them advises powering off the other. */
 	if (!lacks_votes_for_quorum(s->cluster) && advise_on_pending_fence(s, text)) {
-		text_append(text, "; if only the network has failed, repair it instead");
+		text_append(text, "; if only the network has failed, repair the network instead");
 		return;
 	}
 	if (strcmp(vcs_json_str(s->cluster, "provider"), "cman"))
@@ -648,7 +648,7 @@ static void advise_on_absent_node(const struct summary *s, char *text)
 			continue;
 		if (node_in_state(node, "storage-fenced"))
 			text_append(text,
-				    "reboot %s, then check \"vcsctl log\" to see whether it can rejoin",
+				    "reboot %s, then check \"vcsctl log\" to see whether the cluster lets it rejoin",
 				    object_node_label(s, node));
 		else
 			text_append(text,
