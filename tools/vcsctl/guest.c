@@ -166,7 +166,7 @@ static void guest_list_print(struct vcsctl *ctl, const json_t *guest_list)
 			       host_label(ctl, guest_list, host, "nodeid"),
 			       vcs_json_int(host, "free_mib"));
 	if (vcs_json_true(guest_list, "recovering"))
-		puts("the list may be stale during a recovery; see \"vcsctl listener list\"");
+		puts("a cluster recovery is in progress, so this list may be stale; see \"vcsctl listener list\"");
 }
 
 static json_t *guest_list_find_host(const json_t *guest_list, int64_t nodeid)
@@ -254,7 +254,7 @@ static int guest_wait_for_change(struct vcsctl *ctl, const char *name, bool is_r
 	guest_list_add_host_names(ctl, guest_list);
 	if (!ret && !guest_change_is_done(guest, is_removed))
 		ret = vcsctl_fail(VCSCTL_TIMEOUT,
-				  "%s: timed out waiting for the change, but the operation continues; see \"vcsctl guest list\"",
+				  "%s: timed out waiting for the change to this guest; the operation continues in the background; see \"vcsctl guest list\"",
 				  name);
 	else if (!ret && ctl->json)
 		vcsctl_print_json(guest ?: json_object());
@@ -270,7 +270,7 @@ static int guest_wait_for_change(struct vcsctl *ctl, const char *name, bool is_r
 static const char *guest_name_arg(const struct vcsctl *ctl, int argc, char **argv)
 {
 	if (argc - optind != 1)
-		vcsctl_usage(ctl, "specify exactly one guest");
+		vcsctl_usage(ctl, "specify exactly one guest, by its libvirt domain name");
 	return argv[optind];
 }
 
@@ -338,7 +338,8 @@ static int guest_set_main(struct vcsctl *ctl, int argc, char **argv)
 	const char *name = guest_name_arg(ctl, argc, argv);
 
 	if (!prefer)
-		vcsctl_usage(ctl, "specify --prefer NODE");
+		vcsctl_usage(ctl,
+			     "specify --prefer NODE, the guest's preferred host, or --prefer 0 for none");
 	return guest_request_change(ctl, "prefer", name, prefer);
 }
 
@@ -448,7 +449,7 @@ static int find_unmigratable_guests(struct vcsctl *ctl, json_t *immobile)
 
 	if (*vcs_json_str(guest_list, "unlisted_guests"))
 		ret = vcsctl_fail(VCSCTL_ERROR,
-				  "not drained: GFS2 is in use by unmanaged guests: %s; shut them down, or run \"vcsctl guest add\"",
+				  "not drained: GFS2 is in use by unmanaged guests: %s; shut them down or, so that they are migrated, run \"vcsctl guest add\"",
 				  vcs_json_str(guest_list, "unlisted_guests"));
 	json_array_foreach(json_object_get(guest_list, "guests"), i, guest) {
 		if (ret || vcs_json_int(guest, "host") != vcs_json_int(guest_list, "local_node"))
@@ -518,7 +519,7 @@ static int drain_guests(struct vcsctl *ctl, const char *cluster, bool forced)
 			   drain_begin(ctl, &first);
 
 	if (!ret && !ctl->json)
-		printf("drain started; restart vcs-guestd to cancel it%s%s\n",
+		printf("drain started; restart vcs-guestd to cancel the drain%s%s\n",
 		       *local_host_unavailable_reason(first) ? "; " : "",
 		       local_host_unavailable_reason(first));
 	fflush(stdout);

@@ -118,7 +118,8 @@ const char *module_diagnose_load_failure(void)
 	if (!*module_installed_version())
 		return module_not_installed_text(kernel.release);
 	if (run_shell_command("LC_ALL=C /sbin/modprobe vcs 2>&1", output, sizeof(output)))
-		snprintf(reason, sizeof(reason), "module vcs has just been loaded; try again");
+		snprintf(reason, sizeof(reason),
+			 "module vcs was not loaded, so vcsctl has loaded it; run this command again");
 	else if (strstr(output, strerror(EKEYREJECTED)) || strstr(output, strerror(ENOKEY)))
 		snprintf(reason, sizeof(reason), "%s", SECURE_BOOT);
 	else

@@ -226,9 +226,11 @@ static int run_main(struct vcsctl *ctl, int argc, char **argv)
 	while (vcsctl_getopt(ctl, at, argv, "g:", options) != -1)
 		run.name = optarg;
 	if (!run.name)
-		vcsctl_usage(ctl, "--group NAME is required; use the same name on every node");
+		vcsctl_usage(ctl,
+			     "--group NAME is required to identify the service; use the same name on every node");
 	if (at >= argc - 1)
-		vcsctl_usage(ctl, "missing command after --");
+		vcsctl_usage(ctl,
+			     "missing command after --; specify the command to run on one node at a time");
 	run.cluster = vcsctl_cluster_arg(ctl, at, argv, 0);
 	return run_command_in_group(&run);
 }

@@ -177,7 +177,7 @@ static void stale_join_is_retried(void **state)
 	world.stale_joins = 99;
 	assert_int_equal(vcsctl(&cmd_cluster_join, "alpha --wait 9", ""), VCSCTL_ERROR);
 	assert_int_equal(joins, 3);
-	assert_output("changed during each of 3 attempts");
+	assert_output("in each of 3 attempts, the other nodes continued without this node");
 }
 
 static void errors_name_the_argument(void **state)

@@ -25,7 +25,7 @@ static void check_guest_list(struct check *check, const json_t *guest_list)
 			     vcs_json_str(guest_list, "load_error"));
 	if (*vcs_json_str(guest_list, "unlisted_guests"))
 		check_report(check, CHECK_WARN, "guests",
-			     "these unmanaged guests use GFS2 on this host and will not fail over: %s; see \"vcsctl guest add\"",
+			     "these unmanaged guests use GFS2 on this host and will not fail over: %s; to make them highly available, see \"vcsctl guest add\"",
 			     vcs_json_str(guest_list, "unlisted_guests"));
 	json_array_foreach(guests, i, entry)
 		if (*vcs_json_str(entry, "message"))

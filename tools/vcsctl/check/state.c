@@ -130,7 +130,7 @@ static void check_nonvoting_members(struct check *check, const json_t *cluster)
 		nodeid = vcs_json_int(member, "nodeid");
 		check_report(check, json_array_size(members) > 2 ? CHECK_FAIL : CHECK_WARN,
 			     check_node_label(check, nodeid),
-			     "has no vote, and the cluster loses quorum if %s fails; unless you are removing the node that has no vote, give it one: run \"vcsctl node set %s %s votes=1\"",
+			     "has no vote, and the cluster loses quorum if %s fails; unless you are removing the non-voting node, give it a vote: run \"vcsctl node set %s %s votes=1\"",
 			     check_node_label(check, critical), name,
 			     check_node_arg(check, nodeid));
 	}
@@ -251,7 +251,7 @@ static void check_nodelist(struct check *check)
 	nodelist_for_each(node, &nodelist) {
 		if (node->state == VCS_NODELIST_REMOVED)
 			check_report(check, CHECK_FAIL, check_node_label(check, node->nodeid),
-				     "its removal is incomplete: it has no vote and cannot rejoin; run \"vcsctl node remove %s %s\"",
+				     "its removal is incomplete: it has no vote and cannot rejoin; to complete the removal, run \"vcsctl node remove %s %s\"",
 				     name, check_node_arg(check, node->nodeid));
 		if (!nodelist.config_version || node->has_stored)
 			continue;

@@ -26,7 +26,7 @@ static void check_module_version(struct check *check, const char *running)
 	loaded = module_loaded_version();
 	if (!*installed)
 		check_report(check, CHECK_WARN, "module",
-			     "version %s is loaded, but cannot be loaded again after a reboot: %s",
+			     "version %s is loaded, but will not be available after a reboot: %s",
 			     loaded, module_not_installed_text(running));
 	else if (strcmp(loaded, installed))
 		check_report(check, CHECK_WARN, "module",

@@ -84,7 +84,7 @@ static int parse_node_address(struct ini_file *file, struct conf_node *node, con
 		node->family = AF_INET6;
 	else
 		return ini_file_fail(file,
-				     "address: \"%.80s\" is not a valid IP address; resolve host names with \"getent hosts NAME\"",
+				     "address: \"%.80s\" is not a valid IP address; host names are not accepted, so look up the address with \"getent hosts NAME\"",
 				     value);
 	return 0;
 }

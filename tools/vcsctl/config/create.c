@@ -89,11 +89,11 @@ static int refuse_if_cluster_exists(const char *cluster)
 	snprintf(path, sizeof(path), "/sys/cluster/%s", cluster);
 	if (!access(path, F_OK))
 		return vcsctl_fail(VCSCTL_ERROR,
-				   "this host is already in cluster %s: %s. Copy lost files from another node, or run \"vcsctl key rotate\" to change the key",
+				   "this host is already in cluster %s: %s. If the configuration or the key is missing on this host, copy /etc/vcs from another node. To change the key, run \"vcsctl key rotate\"",
 				   cluster, danger);
 	if (cluster_detect_heartbeat(address, sizeof(address)))
 		return vcsctl_fail(VCSCTL_ERROR,
-				   "%s is in a running cluster that lists this host as a node: %s. Copy /etc/vcs from that node, or make all nodes leave first",
+				   "%s is in a running cluster that lists this host as a node: %s. Copy /etc/vcs from that node to join the running cluster, or make all nodes leave first to create a new one",
 				   address, danger);
 	return VCSCTL_OK;
 }

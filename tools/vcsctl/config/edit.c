@@ -307,7 +307,7 @@ static int fence_sections_apply(const struct conf *conf, char **text, uint32_t n
 		if (!existed || !conf_has_other_clusters(conf))
 			continue;
 		snprintf(error, CONFIG_ERROR_MAX,
-			 "%.200s: [%s] may be shared with another cluster, so it was not updated; edit that section to match fence.conf on the host where it was changed",
+			 "%.200s: [%s] may be shared with another cluster, so it was not updated; edit that section to match fence.conf on the host where \"vcsctl node add\" or \"vcsctl node set\" was run",
 			 conf->fence_path, title);
 		return -1;
 	}
@@ -331,7 +331,7 @@ static int fence_conf_write_checked(const struct conf *conf, char *text, bool wa
 		snprintf(reason, sizeof(reason), "[node %u] would be missing", unfenceable);
 	if (!valid) {
 		snprintf(error, CONFIG_ERROR_MAX,
-			 "the sections received from another node would break fence.conf (%.300s); copy fence.conf from the host that made the change",
+			 "the sections received from another node would break fence.conf (%.300s); copy fence.conf from the node that sent them",
 			 reason);
 		return -1;
 	}

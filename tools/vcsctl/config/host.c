@@ -203,7 +203,7 @@ const struct conf_node *conf_local_node(const struct conf *conf)
 		vcsctl_fail(VCSCTL_ERROR, "%s", error);
 	else if (node->family && !host_has_node_address(&host, node))
 		fprintf(stderr,
-			"vcsctl: the host name matches [node %u] of %s, but that node's address is not configured on this host; unless NAT is in use, correct the address on every node\n",
+			"vcsctl: the host name matches [node %u] of %s, but that node's address is not configured on this host; unless NAT is in use, correct that node's address in the configuration on every node\n",
 			node->nodeid, conf->path);
 	return node;
 }

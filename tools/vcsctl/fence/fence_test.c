@@ -408,7 +408,8 @@ static int fence_delay_update(const struct fence_test *test)
 	printf("fencing %s took %.1f s\n", test->label, test->took_ms / 1000.0);
 	if (nodelist_get(test->ctl, test->cluster, &change.nodelist) ||
 	    change.nodelist.stored_version < 0) {
-		printf("add \"fence_delay = %u\" to %s on both nodes\n", ms, test->conf.path);
+		printf("add \"fence_delay = %u\" to %s on both nodes, so that they do not fence each other at the same time\n",
+		       ms, test->conf.path);
 	} else if (change.nodelist.two_node) {
 		ret = fence_delay_commit(&change, nodeid, ms);
 		if (!ret)
@@ -440,10 +441,10 @@ static int restore_power_or_print_hint(struct fence_test *test, const struct dev
 	if (!device->storage)
 		return device_is_reboot_only(device) ? VCSCTL_OK : run_agent(test, device, "on");
 	/* Do not run "on": fence_scsi would register the target's key from the local host. */
-	printf("Storage access through %s, plug %s, remains off: the node is still fenced.\n"
+	printf("Storage access through fence agent %s, plug %s, remains off: the node is still fenced.\n"
 	       "If GFS2 is still mounted on the fenced node, reboot that node first.\n"
-	       "To unfence the node, run that agent with \"-o on\" on the fenced node.\n",
-	       device->agent, device->plug);
+	       "To unfence the node, run %s with \"-o on\" on the fenced node.\n",
+	       device->agent, device->plug, device->agent);
 	return VCSCTL_OK;
 }
 
@@ -581,7 +582,7 @@ static int target_leave(const struct fence_test *test)
 		printf("running on %s, using ssh: %s\n", test->label, command);
 		if (remote_run(test->node, false, command))
 			fprintf(stderr,
-				"The command failed. Run \"vcsctl node drain\" on %s, which also migrates its guests. The test continues once the node has left; press Ctrl-C to abort.\n",
+				"The command failed over ssh. Run \"vcsctl node drain\" on %s, which also migrates its guests. The test continues once the node has left; press Ctrl-C to abort.\n",
 				test->label);
 	}
 	while (vcsctl_is_member(test->ctl, test->cluster, nodeid))

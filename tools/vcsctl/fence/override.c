@@ -30,7 +30,7 @@
 #include "override.h"
 
 #define RUNNING_NODE_REMEDY \
-	"Repair the network, or power off the missing nodes. Do not repeat this command until they are off: a hung node can pass the checks and resume writing later"
+	"Repair the network, or power off the missing nodes. Do not repeat this command until the nodes are off: a hung node can pass the checks and resume writing later"
 /* A shared logical volume cannot be activated normally while the DLM waits for the override. */
 #define UNAVAILABLE_DISK_REMEDY \
 	"Run this command on a node that has the disk, or attach the disk. For a shared logical volume, run \"lvchange -ay --lockopt skipvg,skiplv VG/LV\""
@@ -324,7 +324,7 @@ static void record_declared_off(struct override *override)
 		override->recorded[i] = declared_off_add(cluster, nodeid);
 		if (!override->recorded[i])
 			fprintf(stderr,
-				"%s: cannot record that it is powered off: %m; a later fence with action=reboot might power it back on\n",
+				"%s: cannot record that the node is powered off: %m; a later fence with action=reboot might power it back on\n",
 				label);
 	}
 }
@@ -625,7 +625,7 @@ int override_verify_single_node(struct vcsctl *ctl, const char *cluster, uint32_
 	conf_locate(&override.conf, cluster);
 	watch.cluster = override.conf.cluster;
 	ret = check_no_unknown_writer(&override, &watch, &activity,
-				      "The nodelist has only this node: copy /etc/vcs from a member");
+				      "The local nodelist has only this node, so it is probably incomplete: copy /etc/vcs from a member");
 	if (activity.unclean[0])
 		snprintf(evidence, sizeof(evidence),
 			 "a journal of GFS2 filesystem %s is in use or was not unmounted cleanly",
@@ -640,6 +640,6 @@ int override_verify_single_node(struct vcsctl *ctl, const char *cluster, uint32_
 	if (!powered)
 		return VCSCTL_OK;
 	return vcsctl_fail(VCSCTL_ERROR,
-			   "refused: the nodelist has only this node, but the host of [node %u] in %s is powered on, and %s. Restore the full nodelist first. If you want to continue without the other nodes, power them off and then run \"vcsctl node remove --powered-off\". If that host has never been a member, delete its section from fence.conf",
+			   "refused: the nodelist has only this node, but the host of [node %u] in %s is powered on, and %s. Restore the full nodelist first. If you want to continue without the other nodes, power them off and then run \"vcsctl node remove --powered-off\". If the powered-on host has never been a member, delete its section from fence.conf",
 			   powered, override.conf.fence_path, evidence);
 }

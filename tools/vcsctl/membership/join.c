@@ -652,7 +652,7 @@ int join_run(struct vcsctl *ctl, struct join_request *join)
 	while (ret == JOIN_AGAIN && ++attempts < JOIN_ATTEMPTS);
 	if (ret == JOIN_AGAIN)
 		ret = vcsctl_fail(VCSCTL_ERROR,
-				  "join failed: the cluster changed during each of %d attempts; try again when it is quorate",
+				  "join failed: in each of %d attempts, the other nodes continued without this node before it had finished joining; run \"vcsctl check\" to test the network, then try again",
 				  attempts);
 	if (ret == VCSCTL_TIMEOUT)
 		join_explain_timeout(ctl, join);
@@ -699,7 +699,7 @@ static int join_main(struct vcsctl *ctl, int argc, char **argv)
 		}
 	}
 	if (argc - optind != 1)
-		vcsctl_usage(ctl, "specify exactly one cluster");
+		vcsctl_usage(ctl, "specify exactly one cluster to join");
 	join.cluster = argv[optind];
 	return join_run(ctl, &join);
 }

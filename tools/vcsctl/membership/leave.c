@@ -225,7 +225,7 @@ int vcsctl_leave(struct vcsctl *ctl, const char *cluster)
 
 	if (quorum_needs_local_vote(ctl, cluster))
 		fprintf(stderr,
-			"%s: other nodes need this node's vote for quorum; waiting up to %d s for them to stop using the cluster before leaving\n",
+			"%s: other nodes need this node's vote for quorum; waiting up to %d s for them to stop using the cluster before this node leaves\n",
 			cluster, VOTE_HOLD_S);
 	while (seconds-- && quorum_needs_local_vote(ctl, cluster))
 		sleep(1);

@@ -37,7 +37,7 @@ static void bootstrap_record_if_complete(const struct conf *conf, const json_t *
 	    !bootstrap_record_update(conf->cluster, &list))
 		fprintf(stderr,
 			BOOTSTRAP_RECORD_PATH
-			": %m; this file was not updated, so the next boot will wait for all nodes to join\n",
+			": %m; this record of the cluster members was not updated, so the next boot will wait for all nodes to join\n",
 			conf->cluster);
 }
 

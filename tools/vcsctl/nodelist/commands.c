@@ -307,7 +307,7 @@ static void remove_print_warning(struct change *change, const struct remove_args
 		"\nIf a removed node keeps running, data will be LOST OR CORRUPTED.\n"
 		"Nodes added while this node was down are not listed, and must also be off.\n"
 		"Keep the removed hosts powered off until their files in /etc/vcs are deleted.\n"
-		"Nothing is powered off if the hosts that are still on could form a quorum.\n");
+		"vcsctl powers off no host if the hosts that are still on could form a quorum.\n");
 }
 
 static int remove_prompt_forced(struct change *change, const struct remove_args *args)
@@ -385,7 +385,7 @@ static void remove_print_next_steps(const struct change *change, const struct re
 			      "  rm " CONF_DIR "/%s.*\n", cluster, cluster, cluster);
 	if (!change->conf.no_key)
 		change_printf(change,
-			      "Removed hosts still know the cluster key. To replace it, run on this node:\n"
+			      "Removed hosts still know the cluster key. To replace the key, run on this node:\n"
 			      "  vcsctl key rotate %s\n",
 			      cluster);
 	if (change->nodelist.two_node)
@@ -401,8 +401,8 @@ static void remove_print_incomplete(const struct change *change, const struct re
 	nodelist_for_each(node, &change->nodelist)
 		if (node->state == VCS_NODELIST_REMOVED && remove_args_has_node(args, node->nodeid))
 			fprintf(stderr,
-				"The removal of %s has already taken effect: it has no vote and cannot rejoin.\n"
-				"Run this command again to complete it.\n",
+				"The first step of removing %s has already taken effect: the node has no vote and cannot rejoin.\n"
+				"Run this command again to finish removing the node from the nodelist.\n",
 				change_node_name(change, node->nodeid));
 }
 
@@ -589,7 +589,8 @@ static void node_set_print_result(struct change *change, const struct set_args *
 
 static int node_set_main(struct vcsctl *ctl, int argc, char **argv)
 {
-	static const char usage[] = "specify a node and at least one setting";
+	static const char usage[] =
+		"specify a node and at least one setting to change: votes=N, address=ADDRESS or fence";
 	struct set_args args = { 0 };
 	struct change change;
 	int ret = VCSCTL_OK;
@@ -655,7 +656,7 @@ static int key_edit_drop_old(struct change *change, struct nodelist *nodelist, v
 			return CHANGE_RETRY;
 		if (!*force)
 			return vcsctl_fail(VCSCTL_ERROR,
-					   "%s is offline, so the old key is still accepted; run this command again after that node has rejoined or been removed, or use --force",
+					   "%s is offline, so the old key is still accepted to let that node rejoin; run this command again after that node has rejoined or been removed, or use --force to revoke the old key now",
 					   change_node_name(change, node->nodeid));
 	}
 	nodelist->nr_keys = 1;

@@ -439,7 +439,7 @@ int change_apply(struct change *change, change_edit_fn edit, void *arg)
 	       CHANGE_RETRY) {
 		if (now_ms() - change->start_ms > CHANGE_TIMEOUT_S * 1000)
 			return vcsctl_fail(VCSCTL_TIMEOUT,
-					   "timed out: %s. When that is resolved, run this command again",
+					   "timed out: %s. Once the cause is resolved, run this command again",
 					   change->wait_reason);
 		if (!reported && now_ms() - change->start_ms > CHANGE_PROGRESS_MS) {
 			fprintf(stderr, "waiting up to %d s: %s\n", CHANGE_TIMEOUT_S,
