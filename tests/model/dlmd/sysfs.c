@@ -7,6 +7,7 @@
 #include "vcs-dlmd/sysfs.h"
 #include "vcs-dlmd/fs_health.h"
 #include "vcs-dlmd/dlm_fix.h"
+#include "vcs-dlmd/heartbeat.h"
 #include "vcs-dlmd/nodelist_check.h"
 #include "dlmd.h"
 
@@ -296,6 +297,28 @@ bool dlm_fix_is_loaded(void)
 int dlm_fix_check_not_needed(const char *cluster, const char *ls_name)
 {
 	return 0;
+}
+
+/* These replace heartbeat.c: only manual overrides read the heartbeats, and the model has none. */
+void heartbeat_add_disk(const char *ls_name)
+{
+}
+
+void heartbeat_remove_disk(const char *ls_name)
+{
+}
+
+void heartbeat_update(const char *cluster)
+{
+}
+
+bool heartbeat_try_pause(void)
+{
+	return true;
+}
+
+void heartbeat_resume(void)
+{
 }
 
 /* Replaces nodelist_check.c, because the model's provider has no nodelist. */
