@@ -70,7 +70,7 @@ static int lock_acquire(struct vcsctl *ctl, struct cluster_lock *lock, const cha
 		poll(&fd, 1, end - now);
 	if (!lock->holder)
 		return vcsctl_fail(VCSCTL_TIMEOUT,
-				   "cannot check whether another node is running \"vcsctl %s\": the cluster-wide lock was not granted; see \"vcsctl status %s\"",
+				   "cannot check whether another node is running \"vcsctl %s\": the cluster-wide lock for that command was not granted; see \"vcsctl status %s\"",
 				   ctl->cmd->name, cluster);
 	if (!lock->is_local)
 		return vcsctl_fail(VCSCTL_ERROR,

@@ -254,7 +254,7 @@ static int guest_wait_for_change(struct vcsctl *ctl, const char *name, bool is_r
 	guest_list_add_host_names(ctl, guest_list);
 	if (!ret && !guest_change_is_done(guest, is_removed))
 		ret = vcsctl_fail(VCSCTL_TIMEOUT,
-				  "%s: timed out waiting for the change to this guest; the operation continues in the background; see \"vcsctl guest list\"",
+				  "%s: timed out waiting for vcs-guestd to add, change or remove this guest; the operation continues in the background; see \"vcsctl guest list\"",
 				  name);
 	else if (!ret && ctl->json)
 		vcsctl_print_json(guest ?: json_object());
@@ -411,7 +411,7 @@ static void drain_print_progress(struct vcsctl *ctl, const json_t *first, const 
 			guest_print(ctl, now, cur);
 	}
 	if (vcs_json_true(now, "recovering") && json_field_differs(before, now, "recovering"))
-		puts("waiting for a host's join or leave to finish; see \"vcsctl listener list\"");
+		puts("waiting for a host to finish joining or leaving; see \"vcsctl listener list\"");
 }
 
 static const char *local_host_unavailable_reason(const json_t *guest_list)
@@ -502,7 +502,7 @@ static int drain_prompt_guest_shutdown(struct vcsctl *ctl, const json_t *guest_l
 		name = json_string_value(entry);
 		message = vcs_json_str(guest_find(guest_list, name), "message");
 		fprintf(stderr, "%s: %s\n", name,
-			*message ? message : "no other host is available");
+			*message ? message : "no other host is available to run this guest");
 		ret = confirm_guest_shutdown(DRAIN_INCOMPLETE) ?:
 		      guest_request(ctl, "allow-shutdown", name, 0, NULL);
 		if (ret)

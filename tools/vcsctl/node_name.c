@@ -396,9 +396,12 @@ int node_prompt_confirm(struct vcsctl *ctl, const char *cluster, uint32_t nodeid
 		 *node->name ? "name or ID" : "ID", verb);
 	input = vcsctl_prompt(prompt, line, sizeof(line));
 	if (!input)
-		return vcsctl_fail(VCSCTL_ERROR, "not %s: no input", done);
+		return vcsctl_fail(VCSCTL_ERROR,
+				   "cancelled: the node was not %s, because the prompt got no input",
+				   done);
 	if (strcmp(input, id) && !known_node_has_name(node, input))
-		return vcsctl_fail(VCSCTL_ERROR, "not %s: got \"%s\", expected %s%s%s", done,
-				   input, node->name, *node->name ? " or " : "", id);
+		return vcsctl_fail(VCSCTL_ERROR,
+				   "cancelled: the node was not %s, because you typed \"%s\" instead of %s%s%s",
+				   done, input, node->name, *node->name ? " or " : "", id);
 	return VCSCTL_OK;
 }

@@ -77,7 +77,7 @@ static void check_detects_running_fenced_node(void **state)
 	world.pending[3] = 0xabc;
 	vcsctl(&cmd_check, conf_path, "");
 	assert_null(strstr(output, "ANOTHER HOST"));
-	assert_output("PDU; the node is still running; if fencing keeps failing");
+	assert_output("PDU; the node is still running and has not been fenced yet; if fencing");
 	assert_null(strstr(output, "then run \"vcsctl fence confirm"));
 	world.quorate = false;
 	vcsctl(&cmd_check, conf_path, "");

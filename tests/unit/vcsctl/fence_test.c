@@ -62,9 +62,9 @@ static void confirm_rejects_wrong_input(void **state)
 	(void)state;
 	world.pending[3] = 0xabc;
 	assert_int_equal(vcsctl(&cmd_fence_confirm, "alpha 3", "2\n"), VCSCTL_ERROR);
-	assert_output("not confirmed: got \"2\", expected 3");
+	assert_output("not confirmed as fenced, because you typed \"2\" instead of 3");
 	assert_int_equal(vcsctl(&cmd_fence_confirm, "alpha 3", ""), VCSCTL_ERROR);
-	assert_output("not confirmed: no input");
+	assert_output("not confirmed as fenced, because the prompt got no input");
 	assert_int_equal(confirmed, 0);
 }
 
@@ -102,7 +102,7 @@ static void fence_prompts_for_node_id(void **state)
 	assert_null(strstr(output, "QUORUM"));
 	assert_int_equal(vcsctl(&cmd_fence_node, "alpha 2", "y\n"), VCSCTL_ERROR);
 	assert_int_equal(fenced, 0);
-	assert_output("not fenced: got \"y\", expected 2");
+	assert_output("cancelled: the node was not fenced, because you typed \"y\" instead of 2");
 	assert_int_equal(vcsctl(&cmd_fence_node, "alpha 2 --yes", ""), VCSCTL_OK);
 	assert_int_equal(fenced, 1);
 	assert_int_equal(incarnation, 0);
@@ -207,7 +207,7 @@ static void node_is_a_name_or_address_or_id(void **state)
 		assert_output("requested fencing of db.example.org;");
 	}
 	assert_int_equal(vcsctl(&cmd_fence_node, "alpha db", "web\n"), VCSCTL_ERROR);
-	assert_output("not fenced: got \"web\", expected db.example.org or 2");
+	assert_output("you typed \"web\" instead of db.example.org or 2");
 	assert_int_equal(vcsctl(&cmd_fence_node, "alpha db", "\n"), VCSCTL_ERROR);
 	assert_int_equal(fenced, 0);
 	world.joining = true;

@@ -94,7 +94,7 @@ def test_check_reports_a_world_readable_fence_conf(check, write):
 
 def test_check_warns_about_a_second_cluster(check, write):
     write('beta.conf', '')
-    assert 'WARN  fencing   this host has several clusters' in check(NODE_2)
+    assert 'WARN  fencing   several clusters are configured on this host' in check(NODE_2)
 
 
 def test_check_reads_fence_conf_with_the_userbridge_provider(check, write, tmp_path):

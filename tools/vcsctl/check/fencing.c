@@ -30,7 +30,7 @@ static void check_filesystem_disks(struct check *check, const char *path)
 	if (file_read_device(&device, path) &&
 	    !disks_are_listed(check->conf->cluster, device, reason))
 		check_report(check, CHECK_FAIL, "fencing",
-			     "fencing may not cover a mounted filesystem, so a fenced node might still write to it: %s",
+			     "fencing may not cover all disks of a mounted filesystem, so a fenced node might still write to it: %s",
 			     reason);
 }
 
@@ -90,7 +90,7 @@ static void check_fence_cluster_scope(struct check *check, const struct config *
 			return;
 	if (!config->nr_clusters && conf_has_other_clusters(check->conf))
 		check_report(check, CHECK_WARN, "fencing",
-			     "this host has several clusters, but %s does not name a cluster, so this host cannot fence while it is in more than one cluster; name the cluster with clusters= or [node %s/N]",
+			     "several clusters are configured on this host, and %s does not say which one it applies to, so this host cannot fence other nodes while it is a member of more than one; add clusters=, or rename its sections to [node %s/N]",
 			     check->conf->fence_path, check->conf->cluster);
 }
 
@@ -197,7 +197,7 @@ void check_fence(struct check *check)
 		check_fence_devices(check, config);
 	else
 		check_report(check, CHECK_FAIL, "fencing",
-			     "%s is for other clusters only, so this node cannot fence; add %s to its clusters= option",
+			     "%s is for other clusters only, so this node cannot fence other nodes; add %s to its clusters= option",
 			     path, check->conf->cluster);
 	config_free(config);
 }

@@ -61,7 +61,7 @@ static bool check_report_running_nodes(struct check *check, const char *reason)
 	if (!*running)
 		return false;
 	check_report(check, CHECK_FAIL, "state",
-		     "joining: %s; vcs@%s is running on %s; if a running node is listed as missing, a firewall may be blocking it: open UDP port %d on every node",
+		     "joining: %s; vcs@%s is running on %s; if one of those nodes is listed as missing, a firewall may be blocking its heartbeats: open UDP port %d on every node",
 		     reason, check->conf->cluster, running,
 		     check->self->port ?: conf_port(check->conf));
 	return true;
@@ -106,7 +106,7 @@ static void check_membership(struct check *check, const json_t *cluster, const j
 		check_report(check, CHECK_WARN, "state",
 			     "member, quorate, but one more node failure loses quorum%s; bring the missing nodes back",
 			     vcs_json_int(cluster, "expected_votes") == 2 ?
-			     ", and after a reboot this node would wait for the other to join" :
+			     ", and after a reboot this node would wait for the second node to join" :
 			     "");
 	else
 		check_report(check, CHECK_OK, "state", "member, quorate, with %d node%s",
@@ -130,7 +130,7 @@ static void check_nonvoting_members(struct check *check, const json_t *cluster)
 		nodeid = vcs_json_int(member, "nodeid");
 		check_report(check, json_array_size(members) > 2 ? CHECK_FAIL : CHECK_WARN,
 			     check_node_label(check, nodeid),
-			     "has no vote, and the cluster loses quorum if %s fails; unless you are removing the non-voting node, give it a vote: run \"vcsctl node set %s %s votes=1\"",
+			     "has no vote, and the cluster loses quorum if %s fails; unless the node without a vote is being removed, run \"vcsctl node set %s %s votes=1\"",
 			     check_node_label(check, critical), name,
 			     check_node_arg(check, nodeid));
 	}
@@ -148,8 +148,9 @@ static void check_report_pending_fence(struct check *check, const json_t *fence,
 	if (fence_is_confirmed(fence))
 		snprintf(remedy, sizeof(remedy), CONFIRMED_FENCE_TEXT);
 	else if (node_is_running(node))
-		snprintf(remedy, sizeof(remedy), "the node is still running; " RUNNING_NODE_REMEDY,
-			 label);
+		snprintf(remedy, sizeof(remedy),
+			 "the node is still running and has not been fenced yet; "
+			 RUNNING_NODE_REMEDY, label);
 	else
 		snprintf(remedy, sizeof(remedy),
 			 "make sure that the node is powered off, then run \"vcsctl fence confirm %s %s\" (this command can take a minute or more)",
@@ -176,7 +177,7 @@ static void check_pending_fences(struct check *check, const json_t *fences, cons
 			check_report_pending_fence(check, fence, log, nodes_find(nodes, nodeid));
 		else
 			check_report(check, CHECK_WARN, check_node_label(check, nodeid),
-				     "is storage-fenced, but may still be running; reboot it, then check \"vcsctl log %s\" to see whether the cluster lets it rejoin",
+				     "is storage-fenced (cut off from the shared disks), but may still be running; reboot it, then check \"vcsctl log %s\" to see whether the cluster lets it rejoin",
 				     check->conf->cluster);
 	}
 }

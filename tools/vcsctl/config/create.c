@@ -93,7 +93,7 @@ static int refuse_if_cluster_exists(const char *cluster)
 				   cluster, danger);
 	if (cluster_detect_heartbeat(address, sizeof(address)))
 		return vcsctl_fail(VCSCTL_ERROR,
-				   "%s is in a running cluster that lists this host as a node: %s. Copy /etc/vcs from that node to join the running cluster, or make all nodes leave first to create a new one",
+				   "%s is in a running cluster that lists this host as a node: %s. To join the running cluster, copy /etc/vcs from one of its members; to create a new cluster, first make all members leave",
 				   address, danger);
 	return VCSCTL_OK;
 }

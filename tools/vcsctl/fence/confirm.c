@@ -104,7 +104,7 @@ static int confirm_prompt(struct vcsctl *ctl, const char *cluster, uint32_t node
 	int ret;
 
 	confirm_print_warning(ctl, cluster, nodeid, shown);
-	ret = node_prompt_confirm(ctl, cluster, nodeid, "confirm", "confirmed");
+	ret = node_prompt_confirm(ctl, cluster, nodeid, "confirm", "confirmed as fenced");
 	now = vcsctl_pending_fences(ctl, cluster, nodeid);
 	if (!ret && !json_array_size(now))
 		ret = vcsctl_fail(VCSCTL_UNKNOWN,
@@ -206,7 +206,7 @@ static int confirm_while_joining(struct vcsctl *ctl, const json_t *waiting, uint
 				"also be off. If in doubt, copy /etc/vcs from the last node to shut down.\n",
 			cluster, vcs_json_str(waiting, "reason"),
 			node_label_with_id(ctl, cluster, nodeid), label, label);
-		ret = node_prompt_confirm(ctl, cluster, nodeid, "confirm", "confirmed");
+		ret = node_prompt_confirm(ctl, cluster, nodeid, "confirm", "marked as powered off");
 	}
 	ret = ret ?: override_verify_off(ctl, cluster, &nodeid, 1) ?:
 	      confirm_send(ctl, cluster, nodeid, NULL);

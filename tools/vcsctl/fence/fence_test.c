@@ -582,7 +582,7 @@ static int target_leave(const struct fence_test *test)
 		printf("running on %s, using ssh: %s\n", test->label, command);
 		if (remote_run(test->node, false, command))
 			fprintf(stderr,
-				"The command failed over ssh. Run \"vcsctl node drain\" on %s, which also migrates its guests. The test continues once the node has left; press Ctrl-C to abort.\n",
+				"The node could not be made to leave over ssh. Run \"vcsctl node drain\" on %s, which also migrates its guests. The test continues once the node has left; press Ctrl-C to abort.\n",
 				test->label);
 	}
 	while (vcsctl_is_member(test->ctl, test->cluster, nodeid))

@@ -211,7 +211,7 @@ static enum power_state fence_with_device(const struct override *override,
 	struct agent_result result;
 
 	if (device_is_distrusted(override, target, device)) {
-		fprintf(stderr, "%s: %s is NOT used: it " DISTRUST_REASON "\n",
+		fprintf(stderr, "%s: fence agent %s is NOT used: it " DISTRUST_REASON "\n",
 			override_node_label(override, target->nodeid), device->agent);
 		return POWER_UNKNOWN;
 	}
@@ -258,7 +258,7 @@ static int fence_node(struct override *override, size_t index)
 #define DUPLICATE_DEVICE_REASON \
 	"another node has the same device in fence.conf; give each node its own address or plug"
 #define AMBIGUOUS_CLUSTER_REASON \
-	"this host has several clusters, and fence.conf does not say which cluster the node's section is for; add clusters=, or name the section [node CLUSTER/N]"
+	"this host has several clusters, and fence.conf does not say which cluster the node's section is for; add clusters=, or rename the section to [node CLUSTER/N]"
 #define OUTDATED_CONF_REASON \
 	"this host has not stored the latest nodelist, so its fence.conf may be outdated; power the node off manually"
 

@@ -96,7 +96,7 @@ static const char *watchdog_pass_to_kernel(int fd)
 	if (!strcmp((char *)info.identity, "Software Watchdog"))
 		return "softdog cannot reset a hung kernel";
 	if (ioctl(fd, WDIOC_SETTIMEOUT, &seconds) || seconds != VCS_WATCHDOG_S)
-		return "its timeout cannot be set to match the lease of vcs_reserve";
+		return "the device's timeout cannot be set to match the lease of vcs_reserve";
 	parameter = open(WATCHDOG_PARAM, O_WRONLY | O_CLOEXEC);
 	given = parameter >= 0 && dprintf(parameter, "%d", fd) > 0;
 	if (parameter >= 0)
@@ -112,7 +112,7 @@ static const char *watchdog_try_device(const char *name)
 
 	file_read_line(nowayout, sizeof(nowayout), "/sys/class/watchdog/%s/nowayout", name);
 	if (*nowayout == '1')
-		return "its nowayout option would reset the host after it leaves the cluster";
+		return "the driver's nowayout option would reset this host after it leaves the cluster";
 	snprintf(path, sizeof(path), "/dev/%s", name);
 	/* Retry on EBUSY, because after a leave the kernel closes the device asynchronously. */
 	while ((fd = open(path, O_WRONLY | O_CLOEXEC)) < 0 && errno == EBUSY && retries--)
@@ -152,7 +152,7 @@ static void watchdog_setup(bool verbose)
 
 	if (reason && verbose)
 		fprintf(stderr,
-			"vcsctl: no watchdog (%s): this node can be storage-fenced, but never counts as powered off, because nothing resets it if it hangs\n",
+			"vcsctl: no watchdog (%s): this node can be storage-fenced, but the other nodes can never assume that it has stopped running, because nothing resets it if it hangs\n",
 			reason);
 }
 

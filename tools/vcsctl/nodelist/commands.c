@@ -258,7 +258,7 @@ static int remove_edit_set_tombstones(struct change *change, struct nodelist *no
 		nodeid = args->nodeids[i];
 		if (change_is_member(change, nodeid)) {
 			snprintf(change->wait_reason, sizeof(change->wait_reason),
-				 "%s has lost its vote, and will leave once it no longer uses the cluster; unmount its filesystems and stop its cluster services",
+				 "as the first step of its removal, %s has lost its vote; unmount its cluster filesystems and stop its cluster services so that it can leave",
 				 change_node_name(change, nodeid));
 			return CHANGE_RETRY;
 		}
@@ -499,7 +499,7 @@ static int node_set_edit_nodelist(struct change *change, struct nodelist *nodeli
 
 	if (!node || node->state != VCS_NODELIST_ACTIVE)
 		return vcsctl_fail(VCSCTL_UNKNOWN,
-				   "cannot change %s: it is no longer an active node in the nodelist",
+				   "cannot change %s: it has been removed from the nodelist, or is being removed",
 				   change_node_name(change, args->nodeid));
 	if (args->has_votes)
 		node->votes = args->votes;

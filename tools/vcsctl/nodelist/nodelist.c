@@ -102,7 +102,7 @@ static int nodelist_set(struct vcsctl *ctl, const char *cluster, const struct no
 
 	if (len > sizeof(user_data))
 		exit(vcsctl_fail(VCSCTL_ERROR,
-				 "the node names and fence.conf sections awaiting distribution need %zu bytes, but the limit is %zu; start the offline nodes so that they receive their copies, or shorten the new fence.conf sections",
+				 "the node names and fence.conf sections awaiting distribution need %zu bytes, but the limit is %zu; start the offline nodes so that they receive the pending sections, or shorten the new fence.conf sections",
 				 len, sizeof(user_data)));
 	vcsctl_begin(ctl, VCS_CMD_SET_NODELIST);
 	vcsctl_put(ctl, VCS_A_CLUSTER, cluster);

@@ -629,7 +629,7 @@ static bool print_recovering_lockspaces(const struct locks *locks)
 		if (!*cause)
 			continue;
 		age_text(vcs_json_int(lockspace, "since_ms"), age, sizeof(age));
-		printf("%s has granted no locks for %s: waiting for %s. ",
+		printf("Locking in %s has been blocked for %s: waiting for %s. ",
 		       lockspace_name(lockspace), age,
 		       stall_cause_label(locks->ctl, locks->cluster, cause, text));
 		puts("See \"vcsctl status\".");

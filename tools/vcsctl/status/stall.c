@@ -29,8 +29,8 @@ static const struct explanation {
 	const char *cause, *meaning, *remedy;
 	bool is_fault;		/* see stall_cause_is_fault() */
 } explanations[] = {
-	{ "fence:0", "it is not yet known which nodes must be fenced", "see \"vcsctl log\"",
-	  false },
+	{ "fence:0", "the cluster is still determining which nodes must be fenced",
+	  "see \"vcsctl log\"", false },
 	{ "fence:", "recovery cannot start until {node} is fenced",
 	  "see \"vcsctl log -n {arg}\"; if fencing keeps failing, power off {node} by hand, then run \"vcsctl fence confirm {arg}\"",
 	  false },
@@ -39,7 +39,7 @@ static const struct explanation {
 	  "check the power and the network of {node}", false },
 	{ "stop:", "recovery cannot start until a service on {node} has paused", ASK_NODE, false },
 	{ "start:", "{node} has not finished its part of a recovery", ASK_NODE, false },
-	{ "read:", "a daemon on {node} is not reading its messages", ASK_NODE, false },
+	{ "read:", "a daemon on {node} is not reading its cluster messages", ASK_NODE, false },
 	{ "tcp:", "{node} does not respond reliably on TCP port 21064, which GFS2 needs",
 	  "check the cable, switch port and firewall of {node}", true },
 	{ "frozen:", "{node} has frozen a GFS2 filesystem, which blocks all writes",
@@ -61,7 +61,7 @@ static const struct explanation {
 	  "wait; if all remaining nodes have GFS2 mounted read-only, none can replay a journal, so reboot those nodes",
 	  false },
 	{ "quorum", "recovery is blocked until there is quorum", "", false },
-	{ "sync", "the members are exchanging their state, which requires quorum",
+	{ "sync", "the members are synchronizing after a membership change, which requires quorum",
 	  "run \"vcsctl check\" to test the network", false },
 	{ "view", "this node has neither joined an existing cluster nor formed a new one",
 	  "start the other nodes; if they are up, run \"vcsctl check\" to test the network",

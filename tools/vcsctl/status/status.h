@@ -26,7 +26,8 @@ static inline bool is_inquorate_member(const json_t *cluster)
 	return cluster_in_state(cluster, "member") && !vcs_json_true(cluster, "quorate");
 }
 
-#define CONFIRMED_FENCE_TEXT	"the manual confirmation is about to take effect"
+#define CONFIRMED_FENCE_TEXT \
+	"the node was manually declared fenced, and the confirmation is about to take effect"
 
 /* Whether a pending fence has a manual confirmation that has not taken effect yet. */
 static inline bool fence_is_confirmed(const json_t *fence)

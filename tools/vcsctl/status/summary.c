@@ -284,7 +284,7 @@ static const char *fence_method_status_text(const struct summary *s, const json_
 		return vcs_json_true(s->cluster, "agent_unfence_pending") ?
 		       "NOT ready: this node is not unfenced" : daemon_states[s->fence_daemon];
 	if (!vcs_json_true(method, "registered"))
-		return "NOT ready: the module is not loaded";
+		return "NOT ready: its kernel module is not loaded";
 	if (!strcmp(state, "pending"))
 		return "NOT ready: this node is not unfenced";
 	if (!strcmp(state, "no-storage"))
@@ -412,7 +412,7 @@ static void print_direct_io(const struct summary *s)
 			    names);
 	else
 		print_field(s, "direct I/O", "safe%s", vcs_json_true(direct_io, "claimed") ?
-			    "; used by guests, so nodes without the DLM fix cannot mount" : "");
+			    "; used by guests, so a node cannot mount GFS2 unless its DLM has the fix for direct I/O" : "");
 }
 
 static void print_guest_counts(const struct summary *s, const json_t *guests)
@@ -506,7 +506,7 @@ static bool advise_on_cause(const struct summary *s, const char *cause, char *te
 	if (!node_is_running(node))
 		return *stall_remedy(s->ctl, cluster_name(s), cause, text);
 	text_append(text,
-		    "%s is still running; run \"vcsctl check\" to test the network and the fence devices; "
+		    "%s is still running and has not been fenced yet; run \"vcsctl check\" to test the network and the fence devices; "
 		    RUNNING_NODE_REMEDY, object_node_label(s, node), object_node_label(s, node));
 	return true;
 }
