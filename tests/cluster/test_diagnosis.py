@@ -191,7 +191,7 @@ def test_fence_test_drains_a_node_that_runs_guestd(lab):
     second.start(configuration.SSHD)
 
     first.spawn('exec vcsctl fence test lab node2 --yes', 'fence-test')
-    outcome = lab.wait_for('The command failed|the fence test passed', 1, 'fence-test', timeout=300)
+    outcome = lab.wait_for('could not be made to leave|the fence test passed', 1, 'fence-test', timeout=300)
     assert 'passed' in outcome.text
     assert not lab.events.find('member-failed', source='kernel')
     first.run(f'touch {gfs2.MOUNT_POINT}/file && sync')
