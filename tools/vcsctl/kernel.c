@@ -2,7 +2,7 @@
 /* Netlink requests to the kernel. */
 #include <errno.h>
 #include <stdlib.h>
-#include "node_name.h"
+#include "vcsctl.h"
 
 #define DUMP_ATTEMPTS 5
 
@@ -44,19 +44,8 @@ static void append_message_as_json(const struct vcs_message *message, void *arg)
 	json_array_append_new(arg, vcs_json(message));
 }
 
-static json_t *expand_node_names(struct vcsctl *ctl, const char *cluster, json_t *messages)
-{
-	json_t *message;
-	size_t i;
-
-	json_array_foreach(messages, i, message)
-		node_expand_message(ctl, cluster, message);
-	return messages;
-}
-
-/* Returns a netlink dump as a JSON array, or NULL. @ended selects clusters this node has left. */
-static json_t *dump_with_retry(struct vcsctl *ctl, enum vcs_cmd cmd,
-			       const char *cluster, bool ended, struct vcs_error *e)
+json_t *vcsctl_dump_raw(struct vcsctl *ctl, enum vcs_cmd cmd, const char *cluster, bool ended,
+			struct vcs_error *e)
 {
 	json_t *array;
 	int ret, i;
@@ -72,7 +61,7 @@ static json_t *dump_with_retry(struct vcsctl *ctl, enum vcs_cmd cmd,
 			vcs_client_put_data(ctl->client, VCS_A_ENDED, NULL, 0);
 		ret = vcs_client_dump(ctl->client, append_message_as_json, array);
 		if (!ret)
-			return expand_node_names(ctl, cluster, array);
+			return array;
 		json_decref(array);
 		if (ret != -EINTR)
 			break;
@@ -81,33 +70,7 @@ static json_t *dump_with_retry(struct vcsctl *ctl, enum vcs_cmd cmd,
 	return NULL;
 }
 
-json_t *vcsctl_try_dump(struct vcsctl *ctl, enum vcs_cmd cmd,
-			const char *cluster, struct vcs_error *e)
-{
-	return dump_with_retry(ctl, cmd, cluster, false, e);
-}
-
-json_t *vcsctl_dump_ended(struct vcsctl *ctl)
-{
-	struct vcs_error e;
-	json_t *array = dump_with_retry(ctl, VCS_CMD_GET_CLUSTER, NULL, true, &e);
-
-	if (!array)
-		exit(vcsctl_fail_error(&e));
-	return array;
-}
-
-json_t *vcsctl_dump(struct vcsctl *ctl, enum vcs_cmd cmd, const char *cluster)
-{
-	struct vcs_error e;
-	json_t *array = vcsctl_try_dump(ctl, cmd, cluster, &e);
-
-	if (!array)
-		exit(vcsctl_fail_error(&e));
-	return array;
-}
-
-json_t *vcsctl_get_cluster(struct vcsctl *ctl, const char *cluster, struct vcs_error *e)
+json_t *vcsctl_get_cluster_raw(struct vcsctl *ctl, const char *cluster, struct vcs_error *e)
 {
 	json_t *array = json_array();
 	json_t *object = NULL;
@@ -117,6 +80,6 @@ json_t *vcsctl_get_cluster(struct vcsctl *ctl, const char *cluster, struct vcs_e
 	if (!vcs_client_call(ctl->client, append_message_as_json, array))
 		object = json_incref(json_array_get(array, 0));
 	*e = *vcs_client_error(ctl->client);
-	json_decref(expand_node_names(ctl, cluster, array));
+	json_decref(array);
 	return object;
 }

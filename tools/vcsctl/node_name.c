@@ -139,7 +139,7 @@ static void directory_add_corosync_conf(struct vcsctl *ctl, struct node_director
 
 	if (!file)
 		return;
-	cluster = vcsctl_get_cluster(ctl, dir->cluster, &e);
+	cluster = vcsctl_get_cluster_raw(ctl, dir->cluster, &e);
 	if (!strcmp(vcs_json_str(cluster, "provider"), "userbridge"))
 		corosync_conf_walk_names(file, directory_add_missing_name, dir);
 	json_decref(cluster);
@@ -320,7 +320,7 @@ static void match_nodes_by_address(struct vcsctl *ctl, const struct node_directo
 				   const char *address, struct matches *matches)
 {
 	struct vcs_error e;
-	json_t *members = vcsctl_try_dump(ctl, VCS_CMD_GET_NODE, dir->cluster, &e), *member;
+	json_t *members = vcsctl_dump_raw(ctl, VCS_CMD_GET_NODE, dir->cluster, false, &e), *member;
 	const struct known_node *node;
 	char other[INET6_ADDRSTRLEN];
 	size_t i;

@@ -108,6 +108,13 @@ json_t *vcsctl_dump(struct vcsctl *ctl, enum vcs_cmd cmd, const char *cluster);
 json_t *vcsctl_dump_ended(struct vcsctl *ctl);
 /* Returns the status of @cluster, even if this node has left it, or NULL with @e filled in. */
 json_t *vcsctl_get_cluster(struct vcsctl *ctl, const char *cluster, struct vcs_error *e);
+/*
+ * These two leave the node references in the kernel's texts unexpanded. @ended selects the clusters
+ * that this node has left.
+ */
+json_t *vcsctl_dump_raw(struct vcsctl *ctl, enum vcs_cmd cmd, const char *cluster, bool ended,
+			struct vcs_error *e);
+json_t *vcsctl_get_cluster_raw(struct vcsctl *ctl, const char *cluster, struct vcs_error *e);
 
 /* Exit with a usage error unless stdin is a terminal. */
 void vcsctl_require_terminal(const struct vcsctl *ctl);

@@ -38,7 +38,8 @@ int __wrap_nodelist_get(struct vcsctl *unused, const char *cluster, struct nodel
 	return -EOPNOTSUPP;
 }
 
-json_t *__wrap_vcsctl_get_cluster(struct vcsctl *unused, const char *cluster, struct vcs_error *e)
+json_t *__wrap_vcsctl_get_cluster_raw(struct vcsctl *unused, const char *cluster,
+				      struct vcs_error *e)
 {
 	return json_pack("{s:s}", "provider", provider);
 }
