@@ -89,7 +89,7 @@ static void format_match_error(const struct conf *conf, const struct conf_host *
 						&host->addrs[i].addr, address,
 						sizeof(address)));
 	text_append(error, len,
-		    "%s; %s of the configured nodes ha%s such an address:", i ? "" : " none",
+		    "%s; %s of the configured nodes ha%s one of these addresses:", i ? "" : " none",
 		    nr_by_address ? "several" : "none", nr_by_address ? "ve" : "s");
 	append_node_list(conf, error, len);
 	text_append(error, len,
