@@ -45,7 +45,8 @@ static int guest_request(struct vcsctl *ctl, const char *verb, const char *name,
 	else if (*vcs_json_str(response, "error"))
 		ret = vcsctl_fail(vcs_json_true(response, "unknown") ? VCSCTL_UNKNOWN :
 								       VCSCTL_ERROR,
-				  "%s%s%s", name, *name ? ": " : "", guest_error_text(ctl, response));
+				  "%s%s%s", name, *name ? ": " : "",
+				  guest_error_text(ctl, response));
 	if (reply)
 		*reply = response;
 	else
@@ -166,7 +167,7 @@ static void guest_list_print(struct vcsctl *ctl, const json_t *guest_list)
 			       host_label(ctl, guest_list, host, "nodeid"),
 			       vcs_json_int(host, "free_mib"));
 	if (vcs_json_true(guest_list, "recovering"))
-		puts("a cluster recovery is in progress, so this list may be stale; see \"vcsctl listener list\"");
+		puts("this list may be stale during a recovery; see \"vcsctl listener list\"");
 }
 
 static json_t *guest_list_find_host(const json_t *guest_list, int64_t nodeid)
@@ -411,7 +412,7 @@ static void drain_print_progress(struct vcsctl *ctl, const json_t *first, const 
 			guest_print(ctl, now, cur);
 	}
 	if (vcs_json_true(now, "recovering") && json_field_differs(before, now, "recovering"))
-		puts("waiting for a host to finish joining or leaving; see \"vcsctl listener list\"");
+		puts("waiting for a host to join or leave; see \"vcsctl listener list\"");
 }
 
 static const char *local_host_unavailable_reason(const json_t *guest_list)

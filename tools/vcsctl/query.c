@@ -51,7 +51,7 @@ static const char *parse_cluster_arg(struct vcsctl *ctl, int argc, char **argv,
 	if (given == nr_other_args + 1)
 		return argv[optind++];
 	if (given < nr_other_args)
-		vcsctl_usage(ctl, "missing argument: specify a node by its name, address or node ID");
+		vcsctl_usage(ctl, "missing argument: specify a node by name, address or ID");
 	return default_cluster(ctl, or_ended);
 }
 

@@ -41,8 +41,7 @@ static void report_difference(struct check *check, const struct compared_nodes *
 	const char *name = check_node_label(check, nodes->nodeids[i]);
 	const char *path = config_item_path(check->conf, item);
 	const char *next = item == CONFIG_ITEM_KEY ?
-			   "; fence.conf was not compared, because the comparison requires the same cluster key" :
-			   "";
+			   "; fence.conf cannot be compared until the cluster keys match" : "";
 
 	if (item == CONFIG_ITEM_VERSION)
 		check_report(check, CHECK_WARN, name,

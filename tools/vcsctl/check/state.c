@@ -106,7 +106,7 @@ static void check_membership(struct check *check, const json_t *cluster, const j
 		check_report(check, CHECK_WARN, "state",
 			     "member, quorate, but one more node failure loses quorum%s; bring the missing nodes back",
 			     vcs_json_int(cluster, "expected_votes") == 2 ?
-			     ", and after a reboot this node would wait for the second node to join" :
+			     ", and after a reboot this node would wait for the second node" :
 			     "");
 	else
 		check_report(check, CHECK_OK, "state", "member, quorate, with %d node%s",

@@ -5,6 +5,7 @@
  */
 #include <stdbool.h>
 #include <stdlib.h>
+#include <string.h>
 #include "lib/text.h"
 #include "corosync_conf.h"
 
@@ -15,6 +16,7 @@ void corosync_conf_walk_names(FILE *file, void (*fn)(void *arg, uint32_t nodeid,
 	bool in_node = false;
 	uint32_t nodeid;
 	size_t size;
+	char value[256];
 
 	while (getline(&line, &size, file) > 0) {
 		if (sscanf(line, " node %1[{]", brace) == 1) {
@@ -25,8 +27,10 @@ void corosync_conf_walk_names(FILE *file, void (*fn)(void *arg, uint32_t nodeid,
 			if (in_node && *name && text_number(id, 1, UINT32_MAX, &nodeid))
 				fn(arg, nodeid, name);
 			in_node = false;
-		} else if (sscanf(line, " name : %255s", name) != 1) {
-			sscanf(line, " nodeid : %15s", id);
+		} else if (sscanf(line, " name : %255s", value) == 1) {
+			strcpy(name, value);
+		} else if (sscanf(line, " nodeid : %15s", value) == 1) {
+			strcpy(id, value);
 		}
 	}
 	free(line);

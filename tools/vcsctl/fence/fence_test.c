@@ -408,8 +408,8 @@ static int fence_delay_update(const struct fence_test *test)
 	printf("fencing %s took %.1f s\n", test->label, test->took_ms / 1000.0);
 	if (nodelist_get(test->ctl, test->cluster, &change.nodelist) ||
 	    change.nodelist.stored_version < 0) {
-		printf("add \"fence_delay = %u\" to %s on both nodes, so that they do not fence each other at the same time\n",
-		       ms, test->conf.path);
+		printf("add \"fence_delay = %u\" to %s on both nodes, %s\n", ms, test->conf.path,
+		       "so that they do not fence each other at the same time");
 	} else if (change.nodelist.two_node) {
 		ret = fence_delay_commit(&change, nodeid, ms);
 		if (!ret)
@@ -441,7 +441,7 @@ static int restore_power_or_print_hint(struct fence_test *test, const struct dev
 	if (!device->storage)
 		return device_is_reboot_only(device) ? VCSCTL_OK : run_agent(test, device, "on");
 	/* Do not run "on": fence_scsi would register the target's key from the local host. */
-	printf("Storage access through fence agent %s, plug %s, remains off: the node is still fenced.\n"
+	printf("The node is still fenced: fence agent %s, plug %s, keeps its storage access off.\n"
 	       "If GFS2 is still mounted on the fenced node, reboot that node first.\n"
 	       "To unfence the node, run %s with \"-o on\" on the fenced node.\n",
 	       device->agent, device->plug, device->agent);

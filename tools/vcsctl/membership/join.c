@@ -112,7 +112,7 @@ static const char *watchdog_try_device(const char *name)
 
 	file_read_line(nowayout, sizeof(nowayout), "/sys/class/watchdog/%s/nowayout", name);
 	if (*nowayout == '1')
-		return "the driver's nowayout option would reset this host after it leaves the cluster";
+		return "the driver's nowayout option would reset this host when the node leaves";
 	snprintf(path, sizeof(path), "/dev/%s", name);
 	/* Retry on EBUSY, because after a leave the kernel closes the device asynchronously. */
 	while ((fd = open(path, O_WRONLY | O_CLOEXEC)) < 0 && errno == EBUSY && retries--)

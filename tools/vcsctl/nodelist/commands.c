@@ -590,7 +590,7 @@ static void node_set_print_result(struct change *change, const struct set_args *
 static int node_set_main(struct vcsctl *ctl, int argc, char **argv)
 {
 	static const char usage[] =
-		"specify a node and at least one setting to change: votes=N, address=ADDRESS or fence";
+		"specify a node and at least one new setting: votes=N, address=ADDRESS or fence";
 	struct set_args args = { 0 };
 	struct change change;
 	int ret = VCSCTL_OK;

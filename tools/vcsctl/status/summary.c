@@ -410,9 +410,11 @@ static void print_direct_io(const struct summary *s)
 		print_field(s, "direct I/O", "%s; needs " DLM_FIX_PACKAGE " on %s",
 			    vcs_json_true(direct_io, "claimed") ? "UNSAFE and in use" : "unsafe",
 			    names);
+	else if (vcs_json_true(direct_io, "claimed"))
+		print_field(s, "direct I/O",
+			    "safe; used by guests, so a node cannot mount GFS2 unless its DLM has the fix for direct I/O");
 	else
-		print_field(s, "direct I/O", "safe%s", vcs_json_true(direct_io, "claimed") ?
-			    "; used by guests, so a node cannot mount GFS2 unless its DLM has the fix for direct I/O" : "");
+		print_field(s, "direct I/O", "safe");
 }
 
 static void print_guest_counts(const struct summary *s, const json_t *guests)
