@@ -293,8 +293,8 @@ static void refused_log_text(const struct cman_action *action, char *text, size_
 			  nodeid, option_text(option), timing);
 	else
 		scnprintf(text, len,
-			  "refused {node %u}: %s differs; use the same setting on all nodes", nodeid,
-			  option_text(option));
+			  "refused {node %u}: %s differs; use the same setting on all nodes",
+			  nodeid, option_text(option));
 }
 
 /*

@@ -101,7 +101,7 @@ def run_fence_tests(lab, files):
     # A device that cannot be tried does not hide the others. Quorum now needs node 2.
     first.put(FENCE_CONF, STORAGE_AND_POWER, 0o600)
     for device, error in ('', 'requires 1 to'), ('-d board', 'not be quorate'), \
-                         ('-d other', 'no device other'):
+                         ('-d other', 'no fence device named other'):
         status, output = first.try_run(f'exec vcsctl fence test lab 2 --yes {device}')
         assert status and error in output
 

@@ -139,7 +139,8 @@ static void check_reports_cluster_state(void **state)
 	world.joined_s = 0;
 	world.pending[3] = 0xabc;
 	assert_int_equal(vcsctl(&cmd_check, conf_path, ""), VCSCTL_ERROR);
-	assert_output("FAIL  node 3    recovery is blocked by a fence that has been pending for 2 min");
+	assert_output("FAIL  node 3    recovery is blocked by a fence");
+	assert_output("has been pending for 2 min");
 	assert_output("PDU; make sure that");
 	assert_output(remedy);
 	assert_output("can take a minute");
