@@ -344,6 +344,8 @@ def test_removed_nodes_with_old_files_are_notified_of_their_removal(lab):
     def start_from_backup():
         for nodeid in 2, 3:
             nodes.restore_backup(nodeid)
+        # The nodes share one host, whose record has the new address of node 1.
+        nodes.host.run('rm -f /var/lib/vcs/alpha.bootstrapped')
         nodes.start(2, 3)
         for nodeid in 2, 3:
             nodes.wait_status(nodeid, 'this node was removed from the cluster')

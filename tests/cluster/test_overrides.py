@@ -51,6 +51,11 @@ def read_disk_heartbeats(lab):
     return lab.disk.read(56 * 1024, 4096)
 
 
+def prevent_disk_heartbeats(host):
+    """Put other data in their place, so that a test reaches the checks that follow them."""
+    host.run('echo boot loader | dd of=/dev/shared bs=1k seek=56 conv=fsync')
+
+
 def has_disk_open(host):
     return not host.try_run('ls -l /proc/[0-9]*/fd | grep -q "$(readlink -f /dev/shared)$"')[0]
 
@@ -61,6 +66,7 @@ def start_isolated_node(lab):
     gfs2.start_dlmd(cluster, 2, 3)
     filesystem = gfs2.Gfs2(cluster)
     filesystem.mkfs()
+    prevent_disk_heartbeats(lab.hosts[1])
     filesystem.mount(2, 3)
     lab.power.set_mode('failing')
     lab.network.partition([1], [2, 3])
@@ -107,8 +113,7 @@ def test_shortened_nodelist_forms_no_cluster_beside_idle_nodes(lab):
     gfs2.start_dlmd(cluster, 2, 3)
     filesystem = gfs2.Gfs2(cluster)
     filesystem.mkfs()
-    # Other data in their place prevents the disk heartbeats, which would be enough for a refusal.
-    first.host.run('echo boot loader | dd of=/dev/shared bs=1k seek=56 conv=fsync')
+    prevent_disk_heartbeats(first.host)
     filesystem.mount(2, 3)
     filesystem.start_writer(2, 'idle', count=3).result()
     lab.poll(lambda: not first.host.try_run(f'test -s {state}')[0], what='the bootstrap record')
