@@ -549,7 +549,7 @@ def test_concurrent_drains_keep_quorum(lab):
     host.run(f'vcsctl node set lab {drained} address=10.77.0.33 && vcsctl node drain')
     configuration.start_unit(host)
     configuration.wait_output(host, 'status', 'member, quorate')
-    assert 'FAIL  GFS2      cannot be mounted' in host.try_run(
+    assert 'FAIL  GFS2      filesystems cannot be mounted' in host.try_run(
         'modprobe dlm; exec vcsctl check lab')[1]
 
 

@@ -22,7 +22,7 @@ int dlm_fix_check_not_needed(const char *cluster, const char *ls_name)
 
 	if (err) {
 		if (!is_transient_error(err))
-			log_kmsg_error("%s: cannot mount: cannot check for guests with direct I/O: %s",
+			log_kmsg_error("%s: cannot mount: cannot check for direct I/O guests: %s",
 				       ls_name, strerror(-err));
 		return err;
 	}
