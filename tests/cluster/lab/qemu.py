@@ -36,7 +36,9 @@ KERNEL_ARGUMENTS = (
 
 @functools.cache
 def has_kvm():
-    return os.access('/dev/kvm', os.R_OK | os.W_OK)
+    """Without hardware support, KVM (for example PVM) runs Debian's kernel slower than TCG."""
+    cpu_flags = pathlib.Path('/proc/cpuinfo').read_text().split()
+    return os.access('/dev/kvm', os.R_OK | os.W_OK) and not {'vmx', 'svm'}.isdisjoint(cpu_flags)
 
 
 @functools.cache
