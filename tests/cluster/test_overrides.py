@@ -397,7 +397,7 @@ def test_dead_node_is_confirmed_while_its_peers_write(lab):
     confirm = lab.hosts[3].start('exec vcsctl fence confirm lab 4 --yes')
     filesystem.wait_writes('own2', 10)
     assert confirm.running
-    assert 'NOT checked' not in confirm.result(120)
+    assert 'cannot check whether' not in confirm.result(120)
     filesystem.start_successor(2, 'own4').result()
     filesystem.verify(3)
 
@@ -419,7 +419,7 @@ def test_confirm_is_refused_while_a_disk_cannot_be_read(lab):
     dmsetup('suspend disk')
     first.vcsctl_must_fail('fence confirm lab 3 --yes', 'cannot read the block device dm-1')
     dmsetup('resume disk')
-    assert 'journals are NOT checked' in first.host.run('vcsctl fence confirm lab 3 --yes')
+    assert 'sees no GFS2 filesystem' in first.host.run('vcsctl fence confirm lab 3 --yes')
 
 
 @pytest.mark.lab(**{**gfs2.NEEDS, 'software': [*gfs2.NEEDS['software'], san.INITIATOR]},

@@ -325,7 +325,7 @@ static void read_only_mount_is_not_extended(void **state)
 	make_gfs2("alpha:a", 1, 3, "ro,spectator");
 	check_ensure(3, VCSCTL_OK, "");
 	check_ensure(4, VCSCTL_ERROR, "");
-	assert_stderr("on a node with a writable mount, run \"gfs2_jadd -j 1 -J 64 'alpha:a'\"");
+	assert_stderr("On a node with a writable mount, run \"gfs2_jadd -j 1 -J 64 'alpha:a'\"");
 	assert_null(strstr(errors, ADVICE));
 }
 
@@ -337,7 +337,7 @@ static void failure_does_not_skip_other_filesystems(void **state)
 	make_gfs2("alpha:c", 3, 3, "rw");
 	run_shell(": >alpha:a/full3; rm -r alpha:b/jindex");
 	check_ensure(4, VCSCTL_ERROR, "-j 1 -J 64 alpha:a\n-j 1 -J 64 alpha:c\n");
-	assert_stderr("alpha:a: only 3 of 4 journals exist, and gfs2_jadd failed");
+	assert_stderr("alpha:a: cannot add journals: gfs2_jadd failed. The filesystem has 3 and");
 	assert_stderr("alpha:b: cannot count the journals: No such file");
 }
 
@@ -349,7 +349,7 @@ static void missing_gfs2_jadd_is_reported(void **state)
 	setenv("PATH", ".", 1);
 	check_ensure(4, VCSCTL_ERROR, "");
 	setenv("PATH", "/usr/bin:/bin", 1);
-	assert_stderr("install gfs2-utils");
+	assert_stderr("Install gfs2-utils");
 }
 
 int main(void)

@@ -344,11 +344,11 @@ static int refuse_address_is_active(const struct override *override, const struc
 {
 	char address[INET6_ADDRSTRLEN], evidence[128];
 
-	snprintf(evidence, sizeof(evidence), "%s %s",
+	snprintf(evidence, sizeof(evidence), "its address %s %s",
 		 conf_format_address(node->family, &node->addr, address, sizeof(address)),
 		 activity);
 	return refuse_node_is_running(override, node, evidence,
-				      "Power it off or, if another host has taken this address, remove the address from that host");
+				      "Power the node off. If another host now uses this address, remove the address from that host");
 }
 
 static int check_no_packets(const struct override *override)
@@ -374,7 +374,7 @@ static int check_no_packets(const struct override *override)
 	for (i = 0; i < nr; i++) {
 		if (!ret && fds[i].revents)
 			ret = refuse_address_is_active(override, &override->nodes[i],
-						       "sends packets to this host");
+						       "is sending cluster traffic to this host");
 		if (fds[i].fd >= 0)
 			close(fds[i].fd);
 	}
@@ -480,15 +480,15 @@ static void report_unchecked_filesystems(const struct override *override, json_t
 	}
 	if (!json_object_size(found))
 		fprintf(stderr,
-			"journals are NOT checked for writes by other nodes: this host sees no GFS2 filesystem of cluster %s\n",
+			"warning: cannot check whether other nodes are writing to the shared disks, because this host sees no GFS2 filesystem of cluster %s\n",
 			cluster);
 	json_object_foreach(found, name, located)
 		if (!json_is_true(located))
 			fprintf(stderr,
-				"GFS2 filesystem %s:%s is NOT checked for writes by other nodes: %s\n",
+				"warning: cannot check whether other nodes are writing to GFS2 filesystem %s:%s, because %s\n",
 				cluster, name,
 				json_is_null(located) ? "its disk is not active on this host" :
-							"cannot locate its journals");
+							"its journals were not found on the disk");
 }
 
 static int check_journals(const struct override *override, unsigned int seconds, json_t *found)

@@ -185,11 +185,12 @@ static void journals_report_count_error(struct journal_job *job, const struct fi
 }
 
 static void journals_report_add_error(struct journal_job *job, const struct filesystem *fs,
-				      unsigned int present, unsigned int mb, const char *reason)
+				      unsigned int present, unsigned int mb, const char *reason,
+				      const char *remedy)
 {
 	journals_report_error(job, fs,
-			      "only %u of %u journals exist, and %s run \"gfs2_jadd -j %u -J %u %s\"",
-			      present, job->needed, reason, job->needed - present, mb,
+			      "cannot add journals: %s. The filesystem has %u and needs %u. %s \"gfs2_jadd -j %u -J %u %s\"",
+			      reason, present, job->needed, remedy, job->needed - present, mb,
 			      shell_quote(fs->path));
 }
 
@@ -209,10 +210,12 @@ static void journals_add(struct journal_job *job, struct filesystem *fs, unsigne
 	job->changed |= present > (int)before;
 	if (present < 0)
 		journals_report_count_error(job, fs, strerror(errno));
+	else if (present < (int)job->needed && err == ENOENT)
+		journals_report_add_error(job, fs, present, mb, "gfs2_jadd is not installed",
+					  "Install gfs2-utils, then run");
 	else if (present < (int)job->needed)
-		journals_report_add_error(job, fs, present, mb, err == ENOENT ?
-					  "gfs2_jadd is not installed; install gfs2-utils and" :
-					  "gfs2_jadd failed; check the free space and");
+		journals_report_add_error(job, fs, present, mb, "gfs2_jadd failed",
+					  "Check the free space, then run");
 }
 
 static void journals_try_add(struct journal_job *job, struct filesystem *fs, unsigned int present)
@@ -222,13 +225,13 @@ static void journals_try_add(struct journal_job *job, struct filesystem *fs, uns
 	char reason[128];
 
 	if (error) {
-		snprintf(reason, sizeof(reason),
-			 "the journal size cannot be read (%s); to add journals of %u MiB,",
-			 error, mb);
-		journals_report_add_error(job, fs, present, mb, reason);
+		snprintf(reason, sizeof(reason), "the journal size cannot be read (%s)", error);
+		journals_report_add_error(job, fs, present, mb, reason,
+					  "To add journals of the minimum size, run");
 	} else if (fs->read_only) {
 		journals_report_add_error(job, fs, present, mb,
-					  "this is a read-only or spectator mount; on a node with a writable mount,");
+					  "this node has a read-only or spectator mount",
+					  "On a node with a writable mount, run");
 	} else {
 		journals_add(job, fs, present, mb);
 	}
