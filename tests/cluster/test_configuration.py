@@ -24,7 +24,7 @@ FILE_ERRORS = {
     **REJECTED_SETTINGS,
     f"sed -i 's/10.77.0.3/10.77.0.9/; s/node3/other/' {CONF}":
         'cannot identify the local node. Host name: node3, addresses: 10.77.0.3',
-    f"sed -i 's/10.77.0.2/10.77.0.1/' {CONF}": 'lab.conf:11: [node 2] has the same address',
+    f"sed -i 's/10.77.0.2/10.77.0.1/' {CONF}": 'lab.conf:11: [node 2] (node2) has the same address',
     f'rm {CONF}': 'copy it and /etc/vcs/lab.key from another node',
     f'rm {KEY}': 'No such file; copy it from another node',
     f'head -c 32 /dev/zero >{KEY}': 'contains only zeros',

@@ -225,7 +225,7 @@ def virsh_commands_are_followed(lab, hosts):
                        'qemu+tcp://10.77.0.2/system', 'only while it is running')
     hosts.run(1, 'virsh start db')
     hosts.wait_state('db', 'running')
-    hosts.must_fail(2, 'virsh create /host/db.xml', 'db belongs to another host')
+    hosts.must_fail(2, 'virsh create /host/db.xml', 'db belongs to node')
     hosts.migrate('db', 1, 2)
     hosts.migrate('db', 2, 3, '--persistent --undefinesource')
     hosts.run(3, 'virsh reset db')

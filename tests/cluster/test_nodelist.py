@@ -102,7 +102,7 @@ def add_fourth_node(nodes):
     nodes.command(1, 'node add', 'four=10.78.0.4', error='add a section [node 4]')
     nodes.command(1, 'node add', 'four=10.78.0.3', error='three already exists')
     nodes.add_plug(1, 4, plug=3)
-    nodes.command(1, 'node add', 'four=10.78.0.4', error='[node 3] has the same fence device')
+    nodes.command(1, 'node add', 'four=10.78.0.4', error='[node 3] (three) has the same fence')
     nodes.run("sed -i '$s/3/4/' /tmp/1/fence.conf")
     nodes.command(1, 'node add', 'four=2001:db8::4', error='of the same family as the other nodes')
     # Two of four votes would not be a quorum.

@@ -509,7 +509,7 @@ def test_host_with_the_address_of_another_node_does_not_join(lab):
     lab.hosts[3].kill()
     host.run('ip address flush dev eth0; ip address add 10.77.0.3/24 dev eth0')
     status, output = host.try_run('vcsctl cluster up lab')
-    assert status and 'name of [node 2] (node2) but the address of [node 3]' in output
+    assert status and '[node 2] (node2) but the address 10.77.0.3 of [node 3] (node3)' in output
 
 
 @pytest.mark.lab(**gfs2.NEEDS)
@@ -564,7 +564,8 @@ def test_host_keeps_its_node_id_if_the_nodelist_lacks_its_name(lab, nodes):
              'vcsctl cluster down lab')
     host.run('ip address flush dev eth0; ip address add 10.77.0.3/24 dev eth0')
     status, output = host.try_run('vcsctl cluster up lab --no-wait')
-    assert status and 'was [node 2], but now has the address of [node 3]' in output
+    old, new = (' (b)', ' (c)') if '=' in nodes else ('', '')
+    assert status and f'was [node 2]{old}, but now has the address of [node 3]{new}' in output
 
     # A host that is removed and added again gets a new number.
     host.run("sed -i 's/node 2/node 4/' /etc/vcs/lab.conf && vcsctl cluster up lab --no-wait")

@@ -115,7 +115,7 @@ $(unit)/guestd/job_test: mocked += virConnectOpen virDomainGetState virDomainGet
 	virDomainMigrateToURI3 virGetLastErrorCode shared_mounts_find fsync fopen glob \
 	dlmd_socket_open store_read_file
 $(unit)/guestd/hook_test: mocked += clock_gettime usleep epoll_wait shared_mounts_find \
-	guestd_hook_request
+	guestd_hook_request node_name_read
 $(unit)/guestd/watch_test: mocked += clock_gettime inotify_add_watch virConnectOpen \
 	virConnectSetKeepAlive virEventAddHandle virEventAddTimeout virEventRunDefaultImpl
 

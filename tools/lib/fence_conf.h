@@ -8,6 +8,7 @@
 #include <stdint.h>
 #include <stdio.h>
 #include "ini_file.h"
+#include "node_label.h"
 
 #define CONFIG_OPTIONS_MAX	64
 #define CONFIG_ERROR_MAX	INI_FILE_ERROR_MAX
@@ -73,6 +74,7 @@ struct target {
 	char *cluster;			/* CLUSTER in [node CLUSTER/N], or NULL */
 	/* ID of another node that is configured with the same device and plug, or 0 */
 	uint32_t duplicate_nodeid;
+	char duplicate_name[NODE_NAME_SIZE];	/* for messages; "" unless the caller sets it */
 	int retries;
 	int retry_delay;	/* in seconds */
 	size_t nr_devices;
@@ -80,7 +82,7 @@ struct target {
 };
 
 #define CONFIG_MSG_READABLE	"readable by other users, which exposes its passwords; chmod 600 it"
-#define CONFIG_MSG_DUPLICATE	"[node %u] has the same fence device: give each node its own address or plug"
+#define CONFIG_MSG_DUPLICATE	"%s has the same fence device: give each node its own address or plug"
 #define CONFIG_MSG_CYCLE	"ignoring method=cycle: it prevents the agent from confirming that the node was powered off"
 
 /* Returns @path as an absolute path, which the caller frees. */

@@ -78,15 +78,16 @@ static bool node_is_reachable(const struct target *target)
 /* Returns an error message if the query's result shows a misconfigured device, or NULL. */
 static const char *query_find_misconfig(const struct query *q)
 {
-	static char text[128];
+	const struct target *target = q->target;
+	static char text[256];
 
-	if (q->ok_text && q->target->duplicate_nodeid) {
+	if (q->ok_text && target->duplicate_nodeid) {
 		snprintf(text, sizeof(text), "WRONG: " CONFIG_MSG_DUPLICATE,
-			 q->target->duplicate_nodeid);
+			 section_label(target->duplicate_nodeid, target->duplicate_name).text);
 		return text;
 	}
-	if (!q->ok_text || strcmp(q->ok_text, STATUS_OFF) || !node_is_reachable(q->target))
-		return distrust_lookup(q->target->cluster, q->target->nodeid, q->device) ?
+	if (!q->ok_text || strcmp(q->ok_text, STATUS_OFF) || !node_is_reachable(target))
+		return distrust_lookup(target->cluster, target->nodeid, q->device) ?
 		       "WRONG: not used, because it " DISTRUST_REASON "; " DISTRUST_REMEDY : NULL;
 	if (q->device->storage)
 		return "WRONG: reports OFF, but the node is reachable: it has no reservation key";

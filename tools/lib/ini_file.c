@@ -94,7 +94,8 @@ static void handle_section_header(struct ini_file *ini, const char *line)
 		return;
 	}
 	strcpy(ini->section, title);
-	ini->on_section(ini, ini->section);
+	if (ini->on_section)
+		ini->on_section(ini, ini->section);
 }
 
 static char *read_line(char *line, int size, void *arg)

@@ -13,7 +13,7 @@ struct ini_file {
 	const char *name;	/* file name, for error messages */
 	FILE *file;
 	const char *sections;	/* list of valid sections, for error messages */
-	/* The callbacks return 0, or the result of ini_file_fail(). @on_key may be NULL. */
+	/* The callbacks return 0, or the result of ini_file_fail(). Either may be NULL. */
 	int (*on_section)(struct ini_file *ini, const char *section);
 	int (*on_key)(struct ini_file *ini, const char *key, const char *value);
 

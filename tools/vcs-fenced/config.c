@@ -17,7 +17,7 @@ static void log_section_problems(const struct fenced *f, const struct section *s
 
 	if (target && target->duplicate_nodeid)
 		log_text(LOG_ERR, "node %u cannot be fenced: " CONFIG_MSG_DUPLICATE,
-			 target->nodeid, target->duplicate_nodeid);
+			 target->nodeid, section_label(target->duplicate_nodeid, NULL).text);
 	for (i = 0; target && i < target->nr_devices; i++) {
 		if (device_files_are_root_only(&target->devices[i], reason, sizeof(reason)) ||
 		    !strcmp(reason, last))

@@ -20,6 +20,8 @@
 #include "lib/fence_agent.h"
 #include "lib/ini_file.h"
 #include "lib/log.h"
+#include "lib/node_label.h"
+#include "lib/text.h"
 #include "fenced.h"
 
 #define DEFAULT_CONFIG "/etc/vcs/fence.conf"
@@ -29,13 +31,15 @@ enum { EXIT_USAGE = 2 };
 static struct fenced fenced;
 static struct watch signals;
 
-static const char usage_text[] = "usage: vcs-fenced [-f] [-t] [-c FILE]\n"
+static const char usage_text[] = "usage: vcs-fenced [-f] [-c FILE]\n"
+"       vcs-fenced -t [-c FILE] [NODE]\n"
 "\n"
 "Runs fence agents on behalf of the Virtual Cluster Switch.\n"
 "\n"
 "  -c, --config FILE     configuration file; default " DEFAULT_CONFIG "\n"
 "  -f, --foreground      do not detach, and log to standard error\n"
-"  -t, --test            check the file, query each fence device, and exit\n"
+"  -t, --test            check the file, query each fence device, and exit;\n"
+"                        with a NODE name or ID, query only its devices\n"
 "  -h, --help            print this help\n";
 
 /*
@@ -43,36 +47,71 @@ static const char usage_text[] = "usage: vcs-fenced [-f] [-t] [-c FILE]\n"
  * and any other nodes that the cluster configuration files in the same directory list.
  */
 
+struct test_targets {
+	const struct config *config;
+	const char *dir;	/* directory of fence.conf and the cluster files */
+	const char *node;	/* name or ID of the only node to test; NULL for all */
+	struct target **targets;
+	size_t nr;
+	bool incomplete;	/* a cluster file has a syntax error */
+	bool failed;		/* a device has failed its query */
+};
+
+static void read_node_name(const struct test_targets *list, const char *cluster, uint32_t nodeid,
+			   char *name)
+{
+	if (!cluster && list->config->nr_clusters == 1)
+		cluster = list->config->clusters[0];
+	node_name_read(list->dir, cluster, nodeid, name);
+}
+
+/* As in vcsctl, a name is not case-sensitive, and its domain may be omitted. */
+static bool node_is_selected(const struct test_targets *list, const char *cluster, uint32_t nodeid)
+{
+	char name[NODE_NAME_SIZE];
+	uint32_t number;
+	size_t len;
+
+	if (!list->node || text_number(list->node, nodeid, nodeid, &number))
+		return true;
+	read_node_name(list, cluster, nodeid, name);
+	len = strlen(list->node);
+	return len && !strncasecmp(name, list->node, len) && (!name[len] || name[len] == '.');
+}
+
 static void print_device_status(void *arg, const struct device_status *status)
 {
 	const struct target *target = status->target;
 	const struct device *device = status->device;
-	bool *failed = arg;
+	struct test_targets *list = arg;
+	char name[NODE_NAME_SIZE];
 	const char *line;
 
-	printf("node %s%s%u: ", target->cluster ?: "", target->cluster ? "/" : "", target->nodeid);
+	read_node_name(list, target->cluster, target->nodeid, name);
+	printf(*name ? "%s (ID " : "%snode ", name);
+	if (target->cluster)
+		printf("%s/", target->cluster);
+	printf("%u%s: ", target->nodeid, *name ? ")" : "");
 	if (device->name)
 		printf("level %u: %s: ", device->level, device->name);
 	printf("%s: %s\n", device->agent, status->text);
 	for (line = status->details; *line; line += strlen(line) + 1)
 		printf("  agent output: %s\n", line);
 	fflush(stdout);
-	*failed |= !status->ok;
+	list->failed |= !status->ok;
 }
-
-struct test_targets {
-	const struct config *config;
-	struct target **targets;
-	size_t nr;
-	bool incomplete;	/* a cluster file has a syntax error */
-};
 
 static void add_test_target(struct test_targets *list, const char *cluster, uint32_t nodeid)
 {
-	struct target *target = config_target(list->config, cluster, nodeid);
+	struct target *target;
 
+	if (!node_is_selected(list, cluster, nodeid))
+		return;
+	target = config_target(list->config, cluster, nodeid);
 	if (!target)
 		return;
+	if (target->duplicate_nodeid)
+		read_node_name(list, cluster, target->duplicate_nodeid, target->duplicate_name);
 	list->targets = reallocarray(list->targets, list->nr + 1, sizeof(*list->targets));
 	if (!list->targets)
 		errx(1, "out of memory");
@@ -122,14 +161,13 @@ static void add_test_targets_from_file(struct test_targets *list, const char *pa
 	fclose(file.ini.file);
 }
 
-static void add_test_targets_from_dir(struct test_targets *list, const char *path)
+static void add_test_targets_from_dir(struct test_targets *list)
 {
 	char pattern[PATH_MAX];
 	glob_t files;
 	size_t i;
 
-	snprintf(pattern, sizeof(pattern), "%.*s/*.conf",
-		 (int)(strrchr(path, '/') - path), path);
+	snprintf(pattern, sizeof(pattern), "%s/*.conf", list->dir);
 	if (glob(pattern, 0, NULL, &files))
 		return;
 	for (i = 0; i < files.gl_pathc; i++)
@@ -149,25 +187,27 @@ static void warn_if_default_cannot_fence(const struct config *config)
 	target_free(other);
 }
 
-static int test_devices(const char *path, const struct config *config)
+static int test_devices(const char *path, const struct config *config, const char *node)
 {
-	struct test_targets list = { .config = config };
-	bool failed = false;
+	char *dir = strndupa(path, strrchr(path, '/') - path);
+	struct test_targets list = { .config = config, .dir = dir, .node = node };
 	size_t i;
 
 	for (i = 0; i < config->nr_nodes; i++)
 		add_test_target(&list, config->nodes[i].cluster, config->nodes[i].nodeid);
-	add_test_targets_from_dir(&list, path);
-	fence_query_devices(list.targets, list.nr, print_device_status, &failed);
-	warn_if_default_cannot_fence(config);
-	if (!list.nr)
+	add_test_targets_from_dir(&list);
+	fence_query_devices(list.targets, list.nr, print_device_status, &list);
+	if (!node)
+		warn_if_default_cannot_fence(config);
+	if (!list.nr && node)
+		warnx("no devices were tested: %s has none for a node \"%s\"", path, node);
+	else if (!list.nr)
 		warnx("no devices were tested: neither %s nor a cluster file lists a node",
 		      path);
-	failed |= !list.nr || list.incomplete;
 	for (i = 0; i < list.nr; i++)
 		target_free(list.targets[i]);
 	free(list.targets);
-	return failed;
+	return list.failed || !list.nr || list.incomplete;
 }
 
 /* Opens /dev/null on any closed fd 0-2; a file opened there would be clobbered in an agent. */
@@ -225,7 +265,7 @@ int main(int argc, char **argv)
 		{ "help", no_argument, NULL, 'h' },
 		{ 0 }
 	};
-	const char *path = DEFAULT_CONFIG;
+	const char *path = DEFAULT_CONFIG, *node = NULL;
 	char error[CONFIG_ERROR_MAX];
 	bool foreground = false, test = false;
 	int c;
@@ -252,6 +292,8 @@ int main(int argc, char **argv)
 			return EXIT_USAGE;
 		}
 	}
+	if (test && optind < argc)
+		node = argv[optind++];
 	if (optind < argc) {
 		fprintf(stderr, "vcs-fenced: unexpected argument \"%s\"\n%s",
 			argv[optind], usage_text);
@@ -266,5 +308,5 @@ int main(int argc, char **argv)
 		return run_daemon(foreground);
 	if (fenced.config->readable_by_others)
 		warnx("%s: " CONFIG_MSG_READABLE, fenced.path);
-	return test_devices(fenced.path, fenced.config);
+	return test_devices(fenced.path, fenced.config, node);
 }

@@ -8,10 +8,11 @@
 #include "lib/clock.h"
 #include "lib/guestd_client.h"
 #include "lib/json.h"
-#include "lib/text.h"
+#include "lib/node_label.h"
 #include "domain_xml.h"
 #include "guestd.h"
 
+#define CONF_DIR	"/etc/vcs"
 #define TIMEOUT_MS	10000	/* retry period; long enough for the daemon to restart */
 #define RETRY_US	200000
 
@@ -32,12 +33,32 @@ static bool guest_file_exists(const char *name)
 
 static int hook_reject(const char *text)
 {
-	char *plain = strdup(text);
+	fprintf(stderr, "vcs-guestd: %s\n", text);
+	return 1;
+}
 
-	if (plain)
-		text_strip_references(plain);
-	fprintf(stderr, "vcs-guestd: %s\n", plain ?: text);
-	free(plain);
+/* Rejects the start with the daemon's error, in which node references become names. */
+static int hook_reject_with_reply(const json_t *reply)
+{
+	const char *text = vcs_json_str(reply, "error");
+	char name[NODE_NAME_SIZE];
+	uint32_t nodeid;
+	int len;
+
+	fputs("vcs-guestd: ", stderr);
+	for (; *text; text += len ?: 1) {
+		len = 0;
+		if (sscanf(text, GUESTD_NODE "%n", &nodeid, &len) != 1 || !len) {
+			fputc(*text, stderr);
+			continue;
+		}
+		node_name_read(CONF_DIR, json_string_value(json_object_get(reply, "cluster")),
+			       nodeid, name);
+		if (!*name)
+			snprintf(name, sizeof(name), "node %u", nodeid);
+		fputs(name, stderr);
+	}
+	fputc('\n', stderr);
 	return 1;
 }
 
@@ -79,7 +100,7 @@ static int hook_ask_daemon(const char *command, const char *name, const char *xm
 			return hook_reject(reply ? NOT_LISTED : NO_DAEMON);
 		json_decref(reply);
 	}
-	return *vcs_json_str(reply, "error") ? hook_reject(vcs_json_str(reply, "error")) : 0;
+	return *vcs_json_str(reply, "error") ? hook_reject_with_reply(reply) : 0;
 }
 
 int hook_run(const char *name, const char *operation)

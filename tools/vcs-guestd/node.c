@@ -4,6 +4,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include "lib/guestd_client.h"
 #include "node.h"
 
 #define TICK_MS		250
@@ -159,8 +160,8 @@ static void request_process(struct node *node, struct request *req)
 	else if (kind >= GMSG_START && node->self.draining)
 		request_fail(node, req, "the host is draining and accepts no guests");
 	else if (kind == GMSG_START && guest->host && guest->host != nodeid)
-		request_fail(node, req, "%s belongs to another host: see \"vcsctl guest list\"",
-			     guest->name);
+		request_fail(node, req, "%s belongs to " GUESTD_NODE ": see \"vcsctl guest list\"",
+			     guest->name, guest->host);
 	else if (kind == GMSG_START && guest->state < GUEST_STOPPED)
 		request_fail(node, req, "%s is not ready on this host: see \"vcsctl guest list\"",
 			     guest->name);

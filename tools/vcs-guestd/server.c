@@ -18,6 +18,7 @@
 #define LOCK	"/run/vcs-guestd.lock"
 
 static int listener, poller;
+static const char *cluster;	/* lets the hook look up the node names for an error */
 
 static const char *guest_state_name(const struct guest *guest)
 {
@@ -250,7 +251,7 @@ static void send_reply(int client, json_t *object)
 
 static void send_error(int client, const char *text)
 {
-	send_reply(client, json_pack("{s:s}", "error", text));
+	send_reply(client, json_pack("{s:s, s:s*}", "error", text, "cluster", cluster));
 }
 
 void server_reply(struct node *node, int id, enum reply_code code, const char *text)
@@ -379,6 +380,7 @@ static void handle_request(struct node *node, struct job_context ctx, const json
 	const struct guest *guest = guest_lookup(&node->list, name);
 	int client = ctx.client;
 
+	cluster = ctx.cluster;
 	if (!strcmp(command, "list")) {
 		reply_with_guest_list(node, &ctx);
 	} else if (!strcmp(command, "drain") || !strcmp(command, "force-drain")) {

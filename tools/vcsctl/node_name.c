@@ -11,8 +11,8 @@
 #include <arpa/inet.h>
 #include <ctype.h>
 #include <stdlib.h>
+#include "lib/corosync_conf.h"
 #include "lib/text.h"
-#include "config/corosync_conf.h"
 #include "nodelist/nodelist.h"
 #include "node_name.h"
 

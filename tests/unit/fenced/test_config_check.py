@@ -71,3 +71,17 @@ def test_nodes_without_a_plug_are_not_fenced(shell, configure):
     shell('vcsctl cluster create $PWD/alpha.conf '
           'a=198.51.100.1 $(uname -n)=198.51.100.2 2001:db8::3')
     assert 'other nodes: cannot be fenced' in shell(CHECK)
+
+
+def test_nodes_are_shown_and_selected_by_name(shell, configure, write):
+    agent = configure('exit 0', '[default]\nagent={agent}\n[node 1]\nplug=7\n[node 2]\nplug=7\n'
+                      '[node 3]\nplug=9\n')
+    write('alpha.conf', '[node 1]\nname = ant\n[node 2]\n[node 3]\nname = cat.example.org\n')
+    assert f'node 2: {agent}: WRONG: [node 1] (ant) has the same' in shell(CHECK, status=1)
+    for node in 'Cat', '3':
+        assert shell(f'{CHECK} {node}').strip() == \
+            f'cat.example.org (ID 3): {agent}: ok, the node is on'
+    assert 'has none for a node "ca"' in shell(f'{CHECK} ca', status=1)
+    # The section could now belong to either cluster.
+    write('beta.conf', '[node 3]\nname = cow\n')
+    assert shell(f'{CHECK} 3').startswith('node 3: ')

@@ -10,6 +10,7 @@
 #include <sys/stat.h>
 #include <unistd.h>
 #include "lib/guestd_client.h"
+#include "lib/node_label.h"
 #include "vcs-guestd/guestd.h"
 #include "vcs-guestd/node.h"
 #include "vcs-guestd/guest_list.h"
@@ -55,6 +56,13 @@ void __wrap_shared_mounts_find(struct shared_mounts *shared, const char *cluster
 	*shared = (struct shared_mounts){ .nr = 1, .all = calloc(1, sizeof(*shared->all)) };
 	shared->all->dev = status.st_dev;
 	shared->all->root = strdup(directory);
+}
+
+void __wrap_node_name_read(const char *dir, const char *cluster, uint32_t nodeid,
+			   char name[NODE_NAME_SIZE])
+{
+	assert_string_equal(cluster, "alpha");
+	strcpy(name, nodeid == 2 ? "bee" : "");
 }
 
 static int send_msg(struct node *node, uint64_t seq, const struct guest_msg *msg)
@@ -164,6 +172,22 @@ static void migration_to_direct_io_needs_a_granted_claim(void **state)
 	assert_int_equal(hook_run("web", "migrate"), ALLOWED);
 	assert_int_equal(hook_run("web", "prepare"), ALLOWED);
 	assert_true(guest_uses_direct_io(web, &source));
+}
+
+static void errors_show_node_names(void **state)
+{
+	FILE *saved = stderr;
+	char error[128];
+	int status;
+
+	set_definition(directory, "none");
+	strcpy(node.direct_io_error, "{node 2} and {node 3} lack {it}");
+	stderr = fmemopen(error, sizeof(error), "w");
+	status = hook_run("web", "prepare");
+	fclose(stderr);
+	stderr = saved;
+	assert_int_equal(status, REFUSED);
+	assert_string_equal(error, "vcs-guestd: bee and node 3 lack {it}\n");
 }
 
 static void a_restart_of_the_daemon_skips_no_check(void **state)
@@ -335,6 +359,7 @@ int main(void)
 		TEST(unsafe_disks_may_migrate_but_not_boot),
 		TEST(direct_io_needs_a_granted_claim),
 		TEST(migration_to_direct_io_needs_a_granted_claim),
+		TEST(errors_show_node_names),
 		TEST(a_restart_of_the_daemon_skips_no_check),
 		TEST(a_guest_of_another_host_is_refused),
 		TEST(a_start_without_agreement_is_refused),

@@ -60,10 +60,10 @@ static const struct {
 	{ "[node -1]\n", "x.conf:1: [node -1]: the node ID must be" },
 	{ "[node 4294967296]\n", "x.conf:1: [node 4294967296]: the node ID" },
 	{ THREE_NODES "[node 2]\n",
-	  "x.conf:14: duplicate section [node 2], first defined on line 6" },
+	  "x.conf:14: duplicate section [node 2] (b.example.org), first defined on line 6" },
 	{ THREE_NODES "[node 4]\n", "x.conf:14: [node 4] has no address" },
 	{ THREE_NODES "[node 4]\naddress=192.0.2.1\n",
-	  "x.conf:14: [node 4] has the same address as [node 1]: 192.0.2.1" },
+	  "x.conf:14: [node 4] has the same address as [node 1] (a): 192.0.2.1" },
 	{ THREE_NODES "[node 4]\naddress=192.0.2.4\nname=A\n",
 	  "x.conf:14: [node 4] has the same name as [node 1]" },
 	{ THREE_NODES "address = 192.0.2.9\n", "x.conf:14: duplicate key \"address\"" },
@@ -155,7 +155,8 @@ static void host_name_of_another_node_is_refused(void **state)
 	assert_int_equal(parse_text(&conf, THREE_NODES, error, sizeof(error)), 0);
 	inet_pton(AF_INET, "192.0.2.1", &host.addrs[0].addr);
 	assert_null(conf_match_host(&conf, &host, error, sizeof(error)));
-	assert_non_null(strstr(error, "name of [node 2] (b) but the address of [node 1]"));
+	assert_non_null(strstr(error, "name of [node 2] (b.example.org) but the address"));
+	assert_non_null(strstr(error, "192.0.2.1 of [node 1] (a)"));
 	conf_free(&conf);
 }
 

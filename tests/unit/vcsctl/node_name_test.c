@@ -2,7 +2,7 @@
 /* Node names from corosync.conf, and their insertion into the texts of the kernel and daemons. */
 #include <errno.h>
 #include "lib/text.h"
-#include "vcsctl/config/corosync_conf.h"
+#include "lib/corosync_conf.h"
 #include "vcsctl/node_name.h"
 #include "vcsctl/nodelist/nodelist.h"
 #include "test.h"

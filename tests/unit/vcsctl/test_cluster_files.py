@@ -66,7 +66,7 @@ def test_check_describes_a_valid_cluster(check):
 @pytest.mark.parametrize('fence_conf, message', [
     (None, 'WARN  fencing   {}/fence.conf does not exist'),
     (two_devices('a', 'a'), 'FAIL  node 2    fence device: '
-     'WRONG: [node 1] has the same fence device'),
+     f'WRONG: [node 1] ({os.uname().nodename}) has the same fence device'),
     ('[node 1]\nagent = /bin/true\n',
      'FAIL  node 2    {}/fence.conf defines no fence device for that node'),
     ('[node 2]\nagent = /nonexistent\n',

@@ -142,6 +142,9 @@ static void check_fence_devices(struct check *check, const struct config *config
 		if (node == check->self)
 			continue;
 		target = config_target(config, conf->cluster, node->nodeid);
+		if (target && conf_node(conf, target->duplicate_nodeid))
+			strcpy(target->duplicate_name,
+			       conf_node(conf, target->duplicate_nodeid)->name);
 		if (target)
 			target_check_agents(target, conf->fence_path, reason, sizeof(reason));
 		else

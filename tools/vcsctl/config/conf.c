@@ -64,8 +64,9 @@ static int parse_section(struct ini_file *file, const char *section)
 	for (i = 0; i < conf->nr_nodes; i++)
 		if (conf->nodes[i].nodeid == nodeid)
 			return ini_file_fail(file,
-					     "duplicate section [node %u], first defined on line %d; use another node ID",
-					     nodeid, conf->nodes[i].line);
+					     "duplicate section %s, first defined on line %d; use another node ID",
+					     conf_section_label(conf, nodeid).text,
+					     conf->nodes[i].line);
 	if (conf->nr_nodes == CONF_NODES_MAX)
 		return ini_file_fail(file, "too many nodes; the limit is %d", CONF_NODES_MAX);
 	conf->nodes = array_append_zeroed(conf->nodes, conf->nr_nodes, sizeof(*conf->nodes));
@@ -204,6 +205,13 @@ static int parse_entry(struct ini_file *file, const char *key, const char *value
 			 parse_cluster_entry(file, r->conf, key, value);
 }
 
+struct section_label conf_section_label(const struct conf *conf, uint32_t nodeid)
+{
+	const struct conf_node *node = conf_node(conf, nodeid);
+
+	return section_label(nodeid, node ? node->name : NULL);
+}
+
 /* Check that node @i has an address, and that no preceding node has the same address or name. */
 static int validate_node(struct ini_file *file, const struct conf *conf, size_t i)
 {
@@ -212,13 +220,14 @@ static int validate_node(struct ini_file *file, const struct conf *conf, size_t 
 
 	file->line = node->line;
 	if (!node->family)
-		return ini_file_fail(file, "[node %u] has no address", node->nodeid);
+		return ini_file_fail(file, "%s has no address",
+				     section_label(node->nodeid, node->name).text);
 	for (other = conf->nodes; other < node; other++) {
 		if (other->family == node->family && other->port == node->port &&
 		    !memcmp(&other->addr, &node->addr, sizeof(node->addr)))
-			return ini_file_fail(file,
-					     "[node %u] has the same address as [node %u]: %s",
-					     node->nodeid, other->nodeid,
+			return ini_file_fail(file, "%s has the same address as %s: %s",
+					     section_label(node->nodeid, node->name).text,
+					     section_label(other->nodeid, other->name).text,
 					     conf_format_address(node->family, &node->addr, text,
 								 sizeof(text)));
 		if (*node->name && !strcasecmp(other->name, node->name))

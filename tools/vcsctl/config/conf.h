@@ -8,6 +8,7 @@
 
 #include <netinet/in.h>
 #include "lib/ini_file.h"
+#include "lib/node_label.h"
 #include "vcsctl/vcsctl.h"
 
 #define CONF_DIR	"/etc/vcs"
@@ -66,6 +67,8 @@ bool conf_has_other_clusters(const struct conf *conf);
 uint16_t conf_port(const struct conf *conf);
 /* Returns NULL if @nodeid is not configured. */
 const struct conf_node *conf_node(const struct conf *conf, uint32_t nodeid);
+/* Returns the section header of @nodeid, followed by the node's name if it has one. */
+struct section_label conf_section_label(const struct conf *conf, uint32_t nodeid);
 const char *conf_format_address(int family, const void *addr, char *text, size_t len);
 /* Returns the line in NAME.conf of the option that the kernel error @text quotes, or 0. */
 int conf_error_line(const struct conf *conf, const char *text);

@@ -215,13 +215,14 @@ int fence_sections_export(const struct conf *conf, uint32_t nodeid, json_t **sec
 	char *text = edit_read_file(conf->fence_path, NULL), *body, error[CONFIG_ERROR_MAX];
 	struct config *config;
 	int ret = VCSCTL_OK;
-	uint32_t duplicate = 0;
+	uint32_t duplicate = 0, unfenceable;
 
 	*sections = NULL;
 	if (!text)
 		return errno == ENOENT ? VCSCTL_OK :
 		       vcsctl_fail(VCSCTL_ERROR, "%s: %s", conf->fence_path, strerror(errno));
 	config = fence_conf_parse_text(conf, text, error);
+	unfenceable = config ? find_unfenceable_node(conf, config) : 0;
 	body = edit_get_section(text, node_section_title(conf, text, nodeid));
 	if (config && body) {
 		struct target *target = config_target(config, conf->cluster, nodeid);
@@ -233,14 +234,15 @@ int fence_sections_export(const struct conf *conf, uint32_t nodeid, json_t **sec
 	if (!config)
 		ret = vcsctl_fail(VCSCTL_USAGE, "%s", error);
 	else if (duplicate)
-		ret = vcsctl_fail(VCSCTL_USAGE, "%s, [node %u]: " CONFIG_MSG_DUPLICATE,
-				  conf->fence_path, nodeid, duplicate);
+		ret = vcsctl_fail(VCSCTL_USAGE, "%s, %s: " CONFIG_MSG_DUPLICATE, conf->fence_path,
+				  conf_section_label(conf, nodeid).text,
+				  conf_section_label(conf, duplicate).text);
 	else if (body && !*sections)
 		ret = vcsctl_fail(VCSCTL_USAGE, "%s is not valid UTF-8", conf->fence_path);
-	else if (body && find_unfenceable_node(conf, config))
+	else if (body && unfenceable)
 		ret = vcsctl_fail(VCSCTL_USAGE,
-				  "%s has no section [node %u]; on every host, add a section for each node, then verify with \"vcs-fenced -t\"",
-				  conf->fence_path, find_unfenceable_node(conf, config));
+				  "%s has no section %s; on every host, add a section for each node, then verify with \"vcs-fenced -t\"",
+				  conf->fence_path, conf_section_label(conf, unfenceable).text);
 	else if (!body && node_needs_section(conf, config, nodeid))
 		ret = vcsctl_fail(VCSCTL_USAGE,
 				  "no fence device is configured for the node; add a section [%s] to %s on this host; vcsctl then distributes it to the other nodes",
@@ -328,7 +330,8 @@ static int fence_conf_write_checked(const struct conf *conf, char *text, bool wa
 
 	config_free(config);
 	if (unfenceable)
-		snprintf(reason, sizeof(reason), "[node %u] would be missing", unfenceable);
+		snprintf(reason, sizeof(reason), "%s would be missing",
+			 conf_section_label(conf, unfenceable).text);
 	if (!valid) {
 		snprintf(error, CONFIG_ERROR_MAX,
 			 "the sections received from another node would break fence.conf (%.300s); copy fence.conf from the node that sent them",

@@ -111,9 +111,10 @@ static const struct conf_node *check_host_name_conflict(const struct conf *conf,
 		if (!host_names_match(other->name, name))
 			continue;
 		snprintf(error, len,
-			 "%s: this host has the name of [node %u] (%s) but the address of [node %u] (%s), so the wrong host could be fenced. Correct this host's address or host name, or run \"vcsctl node set NODE address=ADDRESS\" on a member",
-			 conf->path, other->nodeid, name, node->nodeid,
-			 conf_format_address(node->family, &node->addr, address, sizeof(address)));
+			 "%s: this host has the name of %s but the address %s of %s, so the wrong host could be fenced. Correct this host's address or host name, or run \"vcsctl node set NODE address=ADDRESS\" on a member",
+			 conf->path, section_label(other->nodeid, other->name).text,
+			 conf_format_address(node->family, &node->addr, address, sizeof(address)),
+			 section_label(node->nodeid, node->name).text);
 		return NULL;
 	}
 	return node;
@@ -203,8 +204,8 @@ const struct conf_node *conf_local_node(const struct conf *conf)
 		vcsctl_fail(VCSCTL_ERROR, "%s", error);
 	else if (node->family && !host_has_node_address(&host, node))
 		fprintf(stderr,
-			"vcsctl: the host name matches [node %u] of %s, but that node's address is not configured on this host; unless NAT is in use, correct that node's address in the configuration on every node\n",
-			node->nodeid, conf->path);
+			"vcsctl: the host name matches %s in %s, but that node's address is not configured on this host; unless NAT is in use, correct that node's address in the configuration on every node\n",
+			section_label(node->nodeid, node->name).text, conf->path);
 	return node;
 }
 
@@ -233,8 +234,9 @@ int nodeid_check_and_record(const struct conf *conf, const struct conf_node *sel
 		return VCSCTL_OK;
 	if (conf_node(conf, last))
 		return vcsctl_fail(VCSCTL_ERROR,
-				   "%s: this host was [node %u], but now has the address of [node %u], so the wrong host could be fenced. Correct this host's address, or run \"vcsctl node set NODE address=ADDRESS\" on a member. If this host has replaced [node %u], check fence.conf and delete %s",
-				   conf->path, last, self->nodeid, self->nodeid, path);
+				   "%s: this host was %s, but now has the address of %s, so the wrong host could be fenced. Correct this host's address, or run \"vcsctl node set NODE address=ADDRESS\" on a member. If this host has replaced that node, check fence.conf and delete %s",
+				   conf->path, conf_section_label(conf, last).text,
+				   section_label(self->nodeid, self->name).text, path);
 	snprintf(text, sizeof(text), "%u\n", self->nodeid);
 	mkdir(STATE_DIR, 0755);
 	if (file_replace(path, text, strlen(text)))

@@ -669,7 +669,8 @@ static int test_prepare(struct fence_test *test, uint32_t nodeid)
 		return VCSCTL_ERROR;
 	test->node = conf_node(conf, nodeid);
 	if (!test->node)
-		return vcsctl_fail(VCSCTL_UNKNOWN, "%s has no [node %u]", conf->path, nodeid);
+		return vcsctl_fail(VCSCTL_UNKNOWN, "%s has no section [node %u] for %s", conf->path,
+				   nodeid, test->label);
 	if (test->node == test->self)
 		return vcsctl_fail(VCSCTL_ERROR,
 				   "%s is the local node; run the test from another node",
@@ -680,7 +681,7 @@ static int test_prepare(struct fence_test *test, uint32_t nodeid)
 	test->target = config_target(test->config, test->cluster, nodeid);
 	if (test->target && test->target->duplicate_nodeid)
 		return vcsctl_fail(VCSCTL_ERROR, FENCE_CONF ": " CONFIG_MSG_DUPLICATE,
-				   test->target->duplicate_nodeid);
+				   conf_section_label(conf, test->target->duplicate_nodeid).text);
 	return test->target ? VCSCTL_OK :
 		vcsctl_fail(VCSCTL_UNKNOWN, FENCE_CONF " defines no fence device for %s",
 			    test->label);

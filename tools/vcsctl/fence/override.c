@@ -640,6 +640,7 @@ int override_verify_single_node(struct vcsctl *ctl, const char *cluster, uint32_
 	if (!powered)
 		return VCSCTL_OK;
 	return vcsctl_fail(VCSCTL_ERROR,
-			   "refused: the nodelist has only this node, but the host of [node %u] in %s is powered on, and %s. Restore the full nodelist first. If you want to continue without the other nodes, power them off and then run \"vcsctl node remove --powered-off\". If the powered-on host has never been a member, delete its section from fence.conf",
-			   powered, override.conf.fence_path, evidence);
+			   "refused: the nodelist has only this node, but the host of %s in %s is powered on, and %s. Restore the full nodelist first. If you want to continue without the other nodes, power them off and then run \"vcsctl node remove --powered-off\". If the powered-on host has never been a member, delete its section from fence.conf",
+			   section_label(powered, node_name(ctl, cluster, powered)).text,
+			   override.conf.fence_path, evidence);
 }

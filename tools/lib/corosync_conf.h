@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-only */
 /* The node names in corosync.conf. */
-#ifndef VCSCTL_COROSYNC_CONF_H
-#define VCSCTL_COROSYNC_CONF_H
+#ifndef LIB_COROSYNC_CONF_H
+#define LIB_COROSYNC_CONF_H
 
 #include <stdint.h>
 #include <stdio.h>

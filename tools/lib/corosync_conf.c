@@ -6,7 +6,7 @@
 #include <stdbool.h>
 #include <stdlib.h>
 #include <string.h>
-#include "lib/text.h"
+#include "text.h"
 #include "corosync_conf.h"
 
 void corosync_conf_walk_names(FILE *file, void (*fn)(void *arg, uint32_t nodeid, const char *name),

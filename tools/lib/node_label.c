@@ -1,0 +1,86 @@
+// SPDX-License-Identifier: GPL-2.0-only
+/* Looks up node names in the configuration files. The names are only for display. */
+#include <glob.h>
+#include <limits.h>
+#include <string.h>
+#include <unistd.h>
+#include "corosync_conf.h"
+#include "ini_file.h"
+#include "node_label.h"
+#include "text.h"
+
+struct section_label section_label(uint32_t nodeid, const char *name)
+{
+	struct section_label label;
+
+	if (name && *name)
+		snprintf(label.text, sizeof(label.text), "[node %u] (%.64s)", nodeid, name);
+	else
+		snprintf(label.text, sizeof(label.text), "[node %u]", nodeid);
+	return label;
+}
+
+struct name_search {
+	struct ini_file ini;	/* must be first: the callback casts it */
+	uint32_t nodeid;
+	char *name;
+};
+
+static void search_match_node(void *arg, uint32_t nodeid, const char *name)
+{
+	struct name_search *search = arg;
+
+	if (nodeid == search->nodeid)
+		snprintf(search->name, NODE_NAME_SIZE, "%s", name);
+}
+
+static int search_on_key(struct ini_file *ini, const char *key, const char *value)
+{
+	if (!strcmp(key, "name"))
+		search_match_node(ini, ini_file_section_nodeid(ini->section), value);
+	return 0;
+}
+
+/* Returns the number of matching cluster files, and sets @path to the last one. */
+static size_t find_cluster_files(const char *dir, const char *cluster, char path[PATH_MAX])
+{
+	glob_t files = { 0 };
+	size_t i, nr = 0;
+
+	snprintf(path, PATH_MAX, "%s/%s.conf", dir, cluster ?: "*");
+	glob(path, 0, NULL, &files);
+	for (i = 0; i < files.gl_pathc; i++) {
+		if (!strcmp(strrchr(files.gl_pathv[i], '/'), "/fence.conf"))
+			continue;
+		snprintf(path, PATH_MAX, "%s", files.gl_pathv[i]);
+		nr++;
+	}
+	globfree(&files);
+	return nr;
+}
+
+void node_name_read(const char *dir, const char *cluster, uint32_t nodeid,
+		    char name[NODE_NAME_SIZE])
+{
+	char path[PATH_MAX];
+	size_t nr_files = find_cluster_files(dir, cluster, path);
+	struct name_search search = {
+		.ini = { .name = path, .sections = "", .on_key = search_on_key },
+		.nodeid = nodeid,
+		.name = name,
+	};
+
+	*name = '\0';
+	/* With cman, corosync.conf is left over from a migration, and its IDs may differ. */
+	if (nr_files > 1 || (!nr_files && !access("/sys/module/vcs_cman", F_OK)))
+		return;
+	search.ini.file = fopen(nr_files ? path : COROSYNC_CONF_PATH, "re");
+	if (!search.ini.file)
+		return;
+	if (nr_files)
+		ini_file_read(&search.ini);
+	else
+		corosync_conf_walk_names(search.ini.file, search_match_node, &search);
+	fclose(search.ini.file);
+	text_clean(name);
+}
