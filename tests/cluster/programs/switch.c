@@ -59,7 +59,7 @@
 #define FIRST_SUBNET	77
 
 #define STEP_NS		100000
-#define TIMEOUT_SECONDS	300			/* of real time, for one command */
+#define TIMEOUT_SECONDS	300			/* of real time without progress */
 #define EPOCH_NS	1700000000000000000ull	/* as in lab/network.py */
 
 struct frame {
@@ -362,8 +362,11 @@ static void run_until(uint64_t until_ns, uint64_t wake_mask)
 
 	for_each_port(port)
 		port->input_waiting |= wake_mask >> (port - ports) & 1;
-	while (!(exited = finish_step()) && now_ns < until_ns && !poll(&wake, 1, 0))
+	while (!(exited = finish_step()) && now_ns < until_ns && !poll(&wake, 1, 0)) {
+		/* Many hosts on a busy machine are slow, but only a stopped clock is an error. */
+		alarm(TIMEOUT_SECONDS);
 		start_step(until_ns);
+	}
 	printf("ok %" PRIu64 " %u\n", now_ns, exited);
 }
 
