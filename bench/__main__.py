@@ -28,6 +28,8 @@ def parse_arguments():
     parser.add_argument('--filesystems', type=int, nargs='+', help='likewise')
     parser.add_argument('--journal', type=int, default=recommended_journal(), metavar='MIB',
                         help='journal size; default: as in the tutorial')
+    parser.add_argument('--append', action='store_true',
+                        help='add rounds or sizes to the previous results')
     parser.add_argument('--report-only', action='store_true', help='use the previous results')
     parser.add_argument('--document', action='store_true',
                         help='update Documentation/reference/performance.rst and its charts')
@@ -41,7 +43,8 @@ def run_part(name, options):
     part = PARTS[name]
     if not options.report_only:
         results.DIRECTORY.mkdir(parents=True, exist_ok=True)
-        with open(results.DIRECTORY / f'{name}.json', 'w', 1, encoding='utf-8') as file:
+        mode = 'a' if options.append else 'w'
+        with open(results.DIRECTORY / f'{name}.json', mode, 1, encoding='utf-8') as file:
             for result in part.measure(options):
                 print(json.dumps(result), file=file)
                 print(f'{name}: {json.dumps(result)[:200]}', flush=True)

@@ -25,6 +25,11 @@ def load(part):
     return [json.loads(line) for line in path.read_text().splitlines()] if path.exists() else []
 
 
+def span(numbers):
+    """Return "3" if all numbers are 3, or a range such as "1 to 3"."""
+    return ' to '.join(map(str, sorted({min(numbers), max(numbers)})))
+
+
 def table(headings, rows):
     """Return a simple table in reStructuredText."""
     rows = [headings, *rows]

@@ -40,20 +40,24 @@ def measure_recovery(mode, default_nodes, default_rounds, options, patched=()):
         yield result
 
 
+def cluster_size(row):
+    return row['nodes'], row['filesystems']
+
+
 def recovery_report(rows):
-    lines = []
-    for size, runs in itertools.groupby(rows, lambda row: (row['nodes'], row['filesystems'])):
+    lines, counts = [], []
+    for size, runs in itertools.groupby(sorted(rows, key=cluster_size), cluster_size):
         runs = list(runs)
+        counts.append(len(runs))
         lines.append([*map(str, size), *(f'{statistics.median(run[key] for run in runs):.2f}'
                                          for key in COLUMNS)])
-    rounds = len(rows) // len(lines)
-    return (f'Times in seconds ({f"median of {rounds} runs" if rounds > 1 else "one run"}), with '
-            f'GFS2 journals of {rows[0]["journal"]} MiB:\n\n' +
+    method = f'median of {results.span(counts)} runs' if max(counts) > 1 else 'one run'
+    return (f'Times in seconds ({method}), with GFS2 journals of {rows[0]["journal"]} MiB:\n\n' +
             results.table(['nodes', 'filesystems', *COLUMNS], lines))
 
 
 def draw_timeline():
-    largest = results.load('scale')[-1]
+    largest = max(results.load('scale'), key=cluster_size)
     results.DOCUMENT.with_name('timeline.svg').write_text(charts.draw_steps(
         f'One of {largest["nodes"]} nodes with {largest["filesystems"]} filesystems fails: '
         'seconds since then, in virtual time',
