@@ -28,8 +28,8 @@
 #include "errors.h"
 #include "gfs2.h"
 #include "partition.h"
+#include "thread.h"
 
-#define STACK_SIZE	(128 * 1024)	/* kept small: thread stacks are mlocked */
 #define REPEAT_MS	250		/* delay before an inconclusive request is repeated */
 #define HUNG_MS		1500		/* a disk is hung if no write completes for this long */
 #define SLOW_MS		5000		/* log a check that takes this long */
@@ -168,8 +168,10 @@ static void *marker_write_thread(void *arg)
 	struct request *request = &requests[job->msg.requester];
 	const char *error = "this is a spectator mount";
 
+	disk_io_begin();
 	if (!gfs2_is_spectator(cluster, job->msg.ls_name))
 		error = disk_marker_write(job->device);
+	disk_io_end();
 	if (error)
 		log_text(LOG_NOTICE,
 			 "%s: cannot write the disk marker for another node's mount: %s",
@@ -189,23 +191,17 @@ static void *marker_write_thread(void *arg)
 static void request_start_write_locked(struct request *request, dev_t device)
 {
 	struct write_job *job = malloc(sizeof(*job));
-	pthread_attr_t attr;
-	pthread_t thread;
 
 	if (!job)
 		return;
 	*job = (struct write_job){ request->msg, device };
-	pthread_attr_init(&attr);
-	pthread_attr_setstacksize(&attr, STACK_SIZE);
-	pthread_attr_setdetachstate(&attr, PTHREAD_CREATE_DETACHED);
-	if (pthread_create(&thread, &attr, marker_write_thread, job)) {
+	if (thread_start(marker_write_thread, job, DISK_THREAD_STACK)) {
 		free(job);
-	} else {
-		request->state = REQUEST_WRITING;
-		if (!nr_writes++)
-			writes_progress_ms = now_ms();
+		return;
 	}
-	pthread_attr_destroy(&attr);
+	request->state = REQUEST_WRITING;
+	if (!nr_writes++)
+		writes_progress_ms = now_ms();
 }
 
 static void request_serve_locked(struct request *request)
@@ -500,20 +496,6 @@ void disk_check_remove(struct lockspace_disk *disk)
 		pos = &(*pos)->next;
 	if (*pos)
 		*pos = disk->next;
-	pthread_mutex_unlock(&lock);
-}
-
-bool disk_check_try_pause(void)
-{
-	pthread_mutex_lock(&lock);
-	if (!nr_writes)
-		return true;
-	pthread_mutex_unlock(&lock);
-	return false;
-}
-
-void disk_check_resume(void)
-{
 	pthread_mutex_unlock(&lock);
 }
 

@@ -52,11 +52,4 @@ bool disk_check_write_is_hung(void);
 /* Return the ID of a node whose missing daemon keeps a local mount waiting, or 0. */
 uint32_t disk_check_get_absent_node(void);
 
-/*
- * Prevent marker writes until disk_check_resume(). Returns false if one is in progress: exec()
- * would wait for it, and a hung disk would then hang the whole daemon.
- */
-bool disk_check_try_pause(void);
-void disk_check_resume(void);
-
 #endif

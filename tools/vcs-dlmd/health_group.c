@@ -36,8 +36,8 @@
 #include "member_list.h"
 #include "partition.h"
 #include "sysfs.h"
+#include "thread.h"
 
-#define STACK_SIZE		(256 * 1024)	/* kept small: thread stacks are mlocked */
 #define CHECK_MS		1000
 #define RETRY_MS		50
 #define LEAVE_POLL_MS		5
@@ -812,8 +812,6 @@ static void enable_mtu_probing(void)
 bool health_group_init(const char *name, bool (*listed)(uint64_t incarnation),
 		       enum stall (*stall)(void))
 {
-	pthread_attr_t attr;
-	pthread_t thread;
 	int err;
 
 	cluster = name;
@@ -825,11 +823,7 @@ bool health_group_init(const char *name, bool (*listed)(uint64_t incarnation),
 	wake_fd = eventfd(0, EFD_CLOEXEC | EFD_NONBLOCK);
 	if (wake_fd < 0 || !evict_init(name))
 		return false;
-	pthread_attr_init(&attr);
-	pthread_attr_setstacksize(&attr, STACK_SIZE);
-	pthread_attr_setdetachstate(&attr, PTHREAD_CREATE_DETACHED);
-	err = pthread_create(&thread, &attr, health_thread, NULL);
-	pthread_attr_destroy(&attr);
+	err = thread_start(health_thread, NULL, GROUP_THREAD_STACK);
 	if (err)
 		log_text(LOG_ERR, "cannot create a thread: %s", strerror(err));
 	return !err;

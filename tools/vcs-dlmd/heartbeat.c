@@ -6,7 +6,7 @@
  * The thread exists, and has the device open, only while heartbeats are needed. It does not reopen
  * the device for each write, because udev would probe the device after each close.
  *
- * Locking: lock protects disks, is_needed and nr_busy. It is never held during disk I/O.
+ * Locking: lock protects disks and is_needed. It is never held during disk I/O.
  */
 #include <pthread.h>
 #include <stdio.h>
@@ -22,8 +22,8 @@
 #include "dlm.h"
 #include "gfs2.h"
 #include "heartbeat.h"
+#include "thread.h"
 
-#define STACK_SIZE	(128 * 1024)	/* kept small: thread stacks are mlocked */
 #define UPDATE_MS	500		/* minimum interval between reads of the cluster's state */
 #define START_DELAY_MS	2000		/* leave the disk to the journal replay at first */
 /* The interval is random, between this and twice this, so that two nodes do not keep colliding. */
@@ -44,7 +44,6 @@ static pthread_mutex_t lock = PTHREAD_MUTEX_INITIALIZER;
 static pthread_cond_t stop_requested = PTHREAD_COND_INITIALIZER;
 static struct heartbeat_disk disks[DISKS_MAX];
 static bool is_needed;
-static unsigned int nr_busy;	/* threads that are not waiting for their next heartbeat */
 /* Only the main thread sets these two, first before it starts a thread. They need no lock. */
 static const char *cluster;
 static _Atomic uint32_t local_nodeid;
@@ -83,14 +82,14 @@ static bool heartbeat_wait(const struct heartbeat_disk *entry, unsigned int ms)
 	const struct timespec end = { end_ms / 1000, end_ms % 1000 * 1000000 };
 	bool proceed;
 
+	disk_io_end();
 	pthread_mutex_lock(&lock);
-	nr_busy--;
 	while (is_needed && entry->is_mounted &&
 	       !pthread_cond_clockwait(&stop_requested, &lock, CLOCK_MONOTONIC, &end))
 		;
 	proceed = is_needed && entry->is_mounted;
-	nr_busy++;
 	pthread_mutex_unlock(&lock);
+	disk_io_begin();
 	return proceed;
 }
 
@@ -115,6 +114,7 @@ static void *heartbeat_thread(void *arg)
 	struct disk disk;
 	uint64_t random;
 
+	disk_io_begin();
 	do {
 		if (getrandom(&random, sizeof(random), 0) < 0)
 			random = now_ms();
@@ -132,9 +132,9 @@ static void *heartbeat_thread(void *arg)
 	} while (heartbeat_wait(entry, error ? RETRY_MS : INTERVAL_MS + random % INTERVAL_MS));
 	if (is_open)
 		disk_close(&disk);
+	disk_io_end();
 	pthread_mutex_lock(&lock);
 	entry->has_thread = false;
-	nr_busy--;
 	pthread_mutex_unlock(&lock);
 	return NULL;
 }
@@ -142,15 +142,7 @@ static void *heartbeat_thread(void *arg)
 /* If this fails for lack of memory, the next heartbeat_update() tries again. */
 static void heartbeat_start_thread_locked(struct heartbeat_disk *entry)
 {
-	pthread_attr_t attr;
-	pthread_t thread;
-
-	pthread_attr_init(&attr);
-	pthread_attr_setstacksize(&attr, STACK_SIZE);
-	pthread_attr_setdetachstate(&attr, PTHREAD_CREATE_DETACHED);
-	entry->has_thread = !pthread_create(&thread, &attr, heartbeat_thread, entry);
-	nr_busy += entry->has_thread;
-	pthread_attr_destroy(&attr);
+	entry->has_thread = !thread_start(heartbeat_thread, entry, DISK_THREAD_STACK);
 }
 
 static unsigned long read_cluster_number(const char *attribute)
@@ -213,19 +205,5 @@ void heartbeat_remove_disk(const char *ls_name)
 		if (!strcmp(disks[i].ls_name, ls_name))
 			disks[i].is_mounted = false;
 	pthread_cond_broadcast(&stop_requested);
-	pthread_mutex_unlock(&lock);
-}
-
-bool heartbeat_try_pause(void)
-{
-	pthread_mutex_lock(&lock);
-	if (!nr_busy)
-		return true;
-	pthread_mutex_unlock(&lock);
-	return false;
-}
-
-void heartbeat_resume(void)
-{
 	pthread_mutex_unlock(&lock);
 }

@@ -7,16 +7,10 @@
 #ifndef DLMD_HEARTBEAT_H
 #define DLMD_HEARTBEAT_H
 
-#include <stdbool.h>
-
 /* Add or remove the GFS2 filesystem of a lockspace. It need not have been added to be removed. */
 void heartbeat_add_disk(const char *ls_name);
 void heartbeat_remove_disk(const char *ls_name);
 /* Start or stop the heartbeats, as the cluster's state requires. Call this about once a second. */
 void heartbeat_update(const char *cluster);
-
-/* Prevent disk I/O until heartbeat_resume(). Returns false during I/O, which would block exec(). */
-bool heartbeat_try_pause(void);
-void heartbeat_resume(void);
 
 #endif

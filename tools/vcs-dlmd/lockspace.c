@@ -34,8 +34,8 @@
 #include "nodelist_check.h"
 #include "plock_sync.h"
 #include "replay_order.h"
+#include "thread.h"
 
-#define STACK_SIZE	(256 * 1024)	/* kept small: thread stacks are mlocked */
 #define POLL_MIN_MS	10		/* initial interval for polling DLM recovery */
 #define RETRY_MS	50
 #define POLL_MAX_MS	400
@@ -803,15 +803,8 @@ static void ls_wake(struct lockspace *ls)
 
 static bool ls_start_thread(struct lockspace *ls)
 {
-	pthread_attr_t attr;
-	pthread_t thread;
-	int err;
+	int err = thread_start(ls_thread, ls, GROUP_THREAD_STACK);
 
-	pthread_attr_init(&attr);
-	pthread_attr_setstacksize(&attr, STACK_SIZE);
-	pthread_attr_setdetachstate(&attr, PTHREAD_CREATE_DETACHED);
-	err = pthread_create(&thread, &attr, ls_thread, ls);
-	pthread_attr_destroy(&attr);
 	if (err)
 		log_text(LOG_ERR, "%s: cannot create a thread: %s", ls->name, strerror(err));
 	return !err;
@@ -997,7 +990,7 @@ bool lockspaces_try_pause(void)
 	pthread_mutex_lock(&lockspaces_lock);
 	for (ls = lockspaces; ls && ls->waiting; ls = ls->next)
 		;
-	if (!ls && disk_check_try_pause())
+	if (!ls)
 		return true;
 	pthread_mutex_unlock(&lockspaces_lock);
 	return false;
@@ -1005,7 +998,6 @@ bool lockspaces_try_pause(void)
 
 void lockspaces_resume(void)
 {
-	disk_check_resume();
 	pthread_mutex_unlock(&lockspaces_lock);
 }
 

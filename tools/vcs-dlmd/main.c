@@ -29,6 +29,7 @@
 #include "heartbeat.h"
 #include "lockspace.h"
 #include "plock_sync.h"
+#include "thread.h"
 #include "uevent.h"
 
 enum { EXIT_USAGE = 2 };
@@ -188,9 +189,9 @@ static void try_handover(void)
 {
 	comms_pause();
 	if (lockspaces_try_pause()) {
-		if (heartbeat_try_pause()) {
+		if (disk_io_try_pause()) {
 			hand_over_paused();
-			heartbeat_resume();
+			disk_io_resume();
 		}
 		lockspaces_resume();
 	}

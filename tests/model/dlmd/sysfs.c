@@ -312,15 +312,6 @@ void heartbeat_update(const char *cluster)
 {
 }
 
-bool heartbeat_try_pause(void)
-{
-	return true;
-}
-
-void heartbeat_resume(void)
-{
-}
-
 /* Replaces nodelist_check.c, because the model's provider has no nodelist. */
 int nodelist_check(const char *cluster, const char *ls_name)
 {

@@ -21,6 +21,8 @@ bool disk_marker_read(dev_t device, struct disk_marker *marker)
 
 const char *disk_marker_write(dev_t device)
 {
+	/* A reload would hang with the disk. */
+	assert_false(disk_io_try_pause());
 	marker_on_disk++;
 	return NULL;
 }
@@ -289,7 +291,6 @@ static void test_later_request_waits_for_the_local_check(void **state)
 	receive_answer(2, MSG_NOT_MOUNTED);
 	assert_int_equal(disk_check_poll(&disk), 0);
 	assert_int_equal(deliver_own_message(), -1);
-	assert_false(disk_check_try_pause());
 	marker_write_thread(started_write);
 	assert_int_equal(deliver_own_message(), MSG_WRITTEN);
 }

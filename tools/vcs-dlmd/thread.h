@@ -1,0 +1,26 @@
+/* SPDX-License-Identifier: GPL-2.0-only */
+/* Starts the daemon's threads, and keeps their disk I/O from overlapping a handover. */
+#ifndef DLMD_THREAD_H
+#define DLMD_THREAD_H
+
+#include <stdbool.h>
+#include <stddef.h>
+
+/* The stacks are kept small, because they are locked into RAM. */
+#define GROUP_THREAD_STACK	(256 * 1024)	/* for a thread that serves a group */
+#define DISK_THREAD_STACK	(128 * 1024)	/* for a thread that only accesses a disk */
+
+/* Start a detached thread. Returns 0 or a positive error number, like pthread_create(). */
+int thread_start(void *(*run)(void *arg), void *arg, size_t stack_size);
+
+/* A disk thread calls these around its I/O, with no lock held. The first waits during a pause. */
+void disk_io_begin(void);
+void disk_io_end(void);
+/*
+ * Prevent the I/O of disk threads until disk_io_resume(). Returns false if any is in progress:
+ * exec() would wait for it, and a hung disk would then hang the whole daemon.
+ */
+bool disk_io_try_pause(void);
+void disk_io_resume(void);
+
+#endif
