@@ -1,17 +1,32 @@
 // SPDX-License-Identifier: GPL-2.0-only
-/* A disk heartbeat whose read was delayed must not be written after the unmount. */
+/*
+ * When disk heartbeats are written, and what they change. The simulated disk has logical sectors of
+ * 4 KiB, and like O_DIRECT, it rejects a request whose offset, length or buffer is not aligned.
+ */
+#include <endian.h>
+#include <poll.h>
 #include <semaphore.h>
 #include <stdarg.h>
 #include <stdio.h>
 #include <string.h>
+#include "lib/disk_heartbeat.h"
 #include "lib/file.h"
-#include "lib/gfs2_disk.h"
+#include "vcs-dlmd/disk_marker.h"
 #include "vcs-dlmd/gfs2.h"
 #include "vcs-dlmd/heartbeat.h"
+#include "vcs-dlmd/thread.h"
 #include "test.h"
 
-static sem_t read_started, read_may_finish, closed;
-static unsigned int nr_writes;
+#define SECTOR		4096
+#define SUPERBLOCK	(64 * 1024)
+#define MARKER		(SUPERBLOCK - SECTOR)
+#define HEARTBEATS	(MARKER - SECTOR)
+#define POLL_MS		10
+
+static uint8_t image[2 * SUPERBLOCK];
+static sem_t round_started, read_started, read_may_finish, closed;
+static _Atomic unsigned int nr_opens, nr_writes;
+static _Atomic bool is_spectator;
 
 /* The local node is node 1, and has no quorum. */
 bool __wrap_file_read_line(char *line, size_t size, const char *format, ...)
@@ -27,9 +42,11 @@ bool __wrap_file_read_line(char *line, size_t size, const char *format, ...)
 	return true;
 }
 
+/* The thread calls this first in each round, whether or not it then writes a heartbeat. */
 bool __wrap_gfs2_is_spectator(const char *cluster, const char *ls_name)
 {
-	return false;
+	sem_post(&round_started);
+	return is_spectator;
 }
 
 dev_t __wrap_gfs2_get_device(const char *cluster, const char *ls_name)
@@ -37,24 +54,40 @@ dev_t __wrap_gfs2_get_device(const char *cluster, const char *ls_name)
 	return 1;
 }
 
-static bool read_slowly(struct disk *disk, uint64_t at, void *data, size_t len)
+static bool is_aligned(uint64_t at, const void *data, size_t len)
 {
-	sem_post(&read_started);
-	sem_wait(&read_may_finish);
-	memset(data, 0, len);
+	return !((at | (uintptr_t)data | len) % SECTOR);
+}
+
+static bool read_image(struct disk *disk, uint64_t at, void *data, size_t len)
+{
+	if (at == HEARTBEATS) {
+		sem_post(&read_started);
+		sem_wait(&read_may_finish);
+	}
+	memcpy(data, image + at, len);
+	return is_aligned(at, data, len);
+}
+
+static bool write_image(struct disk *disk, const struct disk_write *writes, unsigned int nr,
+			size_t len)
+{
+	if (nr != 1 || !is_aligned(writes->at, writes->data, len))
+		return false;
+	memcpy(image + writes->at, writes->data, len);
+	nr_writes++;
 	return true;
 }
 
-static bool count_write(struct disk *disk, const struct disk_write *writes, unsigned int nr,
-			size_t len)
+static bool sync_image(struct disk *disk)
 {
-	nr_writes++;
 	return true;
 }
 
 bool __wrap_disk_open(struct disk *disk, dev_t device, bool writes)
 {
-	*disk = (struct disk){ .read = read_slowly, .write = count_write };
+	*disk = (struct disk){ .read = read_image, .write = write_image, .sync = sync_image };
+	nr_opens++;
 	return true;
 }
 
@@ -63,27 +96,92 @@ void __wrap_disk_close(struct disk *disk)
 	sem_post(&closed);
 }
 
-static void unmount_during_the_read_cancels_the_write(void **state)
+/* Mount a filesystem, and run the main loop until the heartbeat thread has started. */
+static void start_heartbeats(void)
 {
-	sem_init(&read_started, 0, 0);
-	sem_init(&read_may_finish, 0, 1);
-	sem_init(&closed, 0, 0);
 	heartbeat_add_disk("data");
-	heartbeat_update("alpha");
+	while (sem_trywait(&round_started)) {
+		heartbeat_update("alpha");
+		poll(NULL, 0, POLL_MS);
+	}
+}
 
-	/* The first heartbeat is written, and the second one waits for the disk. */
+/* Let one heartbeat be written, and unmount while the second one waits for its read. */
+static void write_one_heartbeat(void)
+{
+	start_heartbeats();
+	sem_post(&read_may_finish);
 	sem_wait(&read_started);
 	sem_wait(&read_started);
+	/* A reload would hang with the disk. */
+	assert_false(disk_io_try_pause());
 	heartbeat_remove_disk("data");
 	sem_post(&read_may_finish);
 	sem_wait(&closed);
+}
+
+static void unmount_during_the_read_cancels_the_write(void **state)
+{
+	write_one_heartbeat();
 	assert_int_equal(nr_writes, 1);
+}
+
+static void heartbeat_and_marker_work_with_4k_sectors(void **state)
+{
+	static uint8_t expected[sizeof(image)];
+	struct heartbeat_block before = { 0 }, after;
+	struct disk_marker marker;
+
+	assert_null(disk_marker_write(1));
+	sem_wait(&closed);
+	memcpy(expected, image, sizeof(image));
+	write_one_heartbeat();
+	memcpy(&after, image + HEARTBEATS, sizeof(after));
+	assert_int_equal(heartbeat_slot_writer(&before, &after, 0), 1);
+	memcpy(expected + HEARTBEATS, &after, sizeof(struct heartbeat_slot));
+	assert_memory_equal(image, expected, sizeof(image));
+
+	assert_null(disk_marker_write(1));
+	assert_true(disk_marker_read(1, &marker));
+	assert_memory_not_equal(&marker, expected + MARKER, sizeof(marker));
+	memcpy(expected + MARKER, &marker, sizeof(marker));
+	assert_memory_equal(image, expected, sizeof(image));
+}
+
+static void spectator_writes_no_heartbeat(void **state)
+{
+	is_spectator = true;
+	sem_post(&read_may_finish);
+	start_heartbeats();
+	/* The first round is over when the second one starts. */
+	sem_wait(&round_started);
+	heartbeat_remove_disk("data");
+	assert_int_equal(nr_writes, 0);
+	assert_int_equal(nr_opens, 0);
+}
+
+static int setup(void **state)
+{
+	const struct gfs2_meta_header superblock = {
+		.mh_magic = htobe32(GFS2_MAGIC), .mh_type = htobe32(GFS2_METATYPE_SB),
+	};
+
+	memset(image, 0xff, sizeof(image));
+	memset(image + HEARTBEATS, 0, SUPERBLOCK - HEARTBEATS);
+	memcpy(image + SUPERBLOCK, &superblock, sizeof(superblock));
+	nr_opens = 0;
+	nr_writes = 0;
+	is_spectator = false;
+	return sem_init(&round_started, 0, 0) || sem_init(&read_started, 0, 0) ||
+	       sem_init(&read_may_finish, 0, 0) || sem_init(&closed, 0, 0);
 }
 
 int main(void)
 {
 	static const struct CMUnitTest tests[] = {
-		cmocka_unit_test(unmount_during_the_read_cancels_the_write),
+		cmocka_unit_test_setup(unmount_during_the_read_cancels_the_write, setup),
+		cmocka_unit_test_setup(heartbeat_and_marker_work_with_4k_sectors, setup),
+		cmocka_unit_test_setup(spectator_writes_no_heartbeat, setup),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);
