@@ -173,6 +173,8 @@ def test_shortened_module_parameter_mounts_nothing(lab):
     since = lab.cursor()
     assert filesystem.start_mount(1).wait(), 'the second cluster has mounted the filesystem'
     first.wait_kernel(r'cannot mount: the nodelist omits node 2 \(10.77.0.2\)', since)
+    first.host.put(configuration.CONF, '[node 1]\naddress = 10.77.0.1\n')
+    first.vcsctl_must_fail('node add lab node4=10.77.0.4', 'nodelist omits the node with ID 2')
 
 
 @pytest.mark.slow

@@ -39,8 +39,8 @@ void bootstrap_nodes_add(struct bootstrap_nodes *list, uint32_t nodeid, const ch
 
 /*
  * An absent node is fenced by its ID. If that ID had moved to another address, the former host
- * could keep running unfenced. Only the local node may be listed without an address. If an ID is
- * listed twice, the first entry counts.
+ * could keep running unfenced. A node that is listed without an address is matched by its ID alone.
+ * If an ID is listed twice, the first entry counts.
  */
 static bool list_has_node(const struct bootstrap_nodes *list, const struct bootstrap_node *node)
 {

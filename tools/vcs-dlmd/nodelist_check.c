@@ -17,11 +17,18 @@
 struct kernel_nodelist {
 	uint64_t config_version;
 	uint32_t nr_members;
-	struct bootstrap_nodes list;
+	struct bootstrap_nodes current;		/* all nodes except tombstones */
+	struct bootstrap_nodes to_check;	/* what the record is compared with */
 };
 
+/*
+ * An online change can give a node another address, but never drops its ID: a removed node leaves a
+ * tombstone (safety.rst, T4). A missing ID thus shows that the initial nodelist was shortened.
+ */
 static void parse_nodelist_entry(const struct vcs_message *message, void *arg)
 {
+	uint32_t nodeid = vcs_message_u32(message, VCS_A_NODEID);
+	struct kernel_nodelist *nodelist = arg;
 	char address[INET6_ADDRSTRLEN] = "";
 	size_t len;
 	const void *addr = vcs_message_data(message, VCS_A_ADDRESS, &len);
@@ -29,7 +36,9 @@ static void parse_nodelist_entry(const struct vcs_message *message, void *arg)
 	if (addr)
 		inet_ntop(len == sizeof(struct in6_addr) ? AF_INET6 : AF_INET, addr, address,
 			  sizeof(address));
-	bootstrap_nodes_add(arg, vcs_message_u32(message, VCS_A_NODEID), address);
+	bootstrap_nodes_add(&nodelist->to_check, nodeid, nodelist->config_version ? "" : address);
+	if (vcs_message_u32(message, VCS_A_NODELIST_STATE) != VCS_NODELIST_TOMBSTONE)
+		bootstrap_nodes_add(&nodelist->current, nodeid, address);
 }
 
 static void parse_nodelist(const struct vcs_message *message, void *arg)
@@ -37,7 +46,7 @@ static void parse_nodelist(const struct vcs_message *message, void *arg)
 	struct kernel_nodelist *nodelist = arg;
 
 	nodelist->config_version = vcs_message_u64(message, VCS_A_CONFIG_VERSION);
-	vcs_message_for_each(message, VCS_A_NODE, parse_nodelist_entry, &nodelist->list);
+	vcs_message_for_each(message, VCS_A_NODE, parse_nodelist_entry, nodelist);
 }
 
 static void parse_cluster(const struct vcs_message *message, void *arg)
@@ -69,10 +78,7 @@ static int query_nodelist(const char *cluster, struct kernel_nodelist *nodelist)
 	return err;
 }
 
-/*
- * Only the initial nodelist is written by hand; later versions were agreed by the cluster. A
- * provider that has no nodelist in the kernel, such as vcs-corosyncd, stores its own.
- */
+/* A provider that has no nodelist in the kernel, such as vcs-corosyncd, stores its own. */
 int nodelist_check(const char *cluster, const char *ls_name)
 {
 	struct kernel_nodelist nodelist = { 0 };
@@ -80,7 +86,7 @@ int nodelist_check(const char *cluster, const char *ls_name)
 	struct bootstrap_node omitted;
 	enum bootstrap_result result;
 
-	if (err == -EOPNOTSUPP || nodelist.config_version)
+	if (err == -EOPNOTSUPP)
 		return 0;
 	if (err) {
 		if (!is_transient_error(err))
@@ -88,7 +94,7 @@ int nodelist_check(const char *cluster, const char *ls_name)
 				       strerror(-err));
 		return err;
 	}
-	result = bootstrap_record_check(cluster, &nodelist.list, &omitted);
+	result = bootstrap_record_check(cluster, &nodelist.to_check, &omitted);
 	if (result == BOOTSTRAP_RECORD_DAMAGED) {
 		log_kmsg_error("%s: cannot mount: " BOOTSTRAP_RECORD_PATH
 			       " is damaged or unreadable; copy it from another node",
@@ -100,8 +106,8 @@ int nodelist_check(const char *cluster, const char *ls_name)
 			       ls_name, omitted.nodeid, omitted.address);
 		return -EPERM;
 	}
-	if (nodelist.nr_members == nodelist.list.nr &&
-	    !bootstrap_record_update(cluster, &nodelist.list))
+	if (nodelist.nr_members == nodelist.current.nr &&
+	    !bootstrap_record_update(cluster, &nodelist.current))
 		log_text(LOG_WARNING, "cannot write " BOOTSTRAP_RECORD_PATH ": %m", cluster);
 	return 0;
 }

@@ -13,6 +13,7 @@
 static int failing_cmd, failure;
 static uint64_t config_version;
 static enum bootstrap_result check_result = BOOTSTRAP_NODE_OMITTED;
+static struct bootstrap_nodes checked, recorded;
 static char logged[256];
 
 void log_kmsg_error(const char *fmt, ...)
@@ -26,27 +27,48 @@ void log_kmsg_error(const char *fmt, ...)
 
 bool __wrap_bootstrap_record_update(const char *cluster, const struct bootstrap_nodes *list)
 {
-	fail_msg("an unread nodelist was recorded");
-	return false;
+	assert_int_equal(failure, 0);
+	recorded = *list;
+	return true;
 }
 
 enum bootstrap_result __wrap_bootstrap_record_check(const char *cluster,
 						    const struct bootstrap_nodes *list,
 						    struct bootstrap_node *omitted)
 {
+	checked = *list;
 	*omitted = (struct bootstrap_node){ 2, "192.0.2.2" };
 	return check_result;
 }
 
+static void put_node(struct nl_msg *msg, uint8_t nodeid, enum vcs_nodelist_state state)
+{
+	struct nlattr *nest = nla_nest_start(msg, VCS_A_NODE);
+	const uint8_t address[] = { 192, 0, 2, nodeid };
+
+	nla_put_u32(msg, VCS_A_NODEID, nodeid);
+	nla_put(msg, VCS_A_ADDRESS, sizeof(address), address);
+	nla_put_u32(msg, VCS_A_NODELIST_STATE, state);
+	nla_nest_end(msg, nest);
+}
+
+/* Node 1 is the only member. Node 3 was removed if the nodelist has been changed. */
 static void respond(void)
 {
-	if (config_version) {
-		struct nl_msg *msg = fake_msg(fake_sent_cmd(), true);
+	struct nl_msg *msg;
 
-		nla_put_u64(msg, VCS_A_CONFIG_VERSION, config_version);
-		fake_push(msg);
+	if (fake_sent_cmd() == failing_cmd && failure) {
+		fake_push_error(failure, NULL, 0);
+		return;
 	}
-	fake_push_error(fake_sent_cmd() == failing_cmd ? failure : 0, NULL, 0);
+	msg = fake_msg(fake_sent_cmd(), true);
+	nla_put_u32(msg, VCS_A_NR_MEMBERS, 1);
+	nla_put_u64(msg, VCS_A_CONFIG_VERSION, config_version);
+	put_node(msg, 1, VCS_NODELIST_ACTIVE);
+	if (config_version)
+		put_node(msg, 3, VCS_NODELIST_TOMBSTONE);
+	fake_push(msg);
+	fake_push_error(0, NULL, 0);
 }
 
 static int check_with_failure(int cmd, int err)
@@ -82,12 +104,27 @@ static void provider_without_a_nodelist_may_mount(void **state)
 	assert_string_equal(logged, "");
 }
 
-static void only_an_agreed_nodelist_may_omit_a_node(void **state)
+static void changed_nodelist_may_not_omit_a_node(void **state)
 {
+	config_version = 2;
 	assert_int_equal(check_with_failure(VCS_CMD_GET_NODELIST, 0), -EPERM);
+	config_version = 0;
+}
+
+static void only_an_agreed_nodelist_may_move_or_remove_a_node(void **state)
+{
+	check_result = BOOTSTRAP_OK;
+	assert_int_equal(check_with_failure(VCS_CMD_GET_NODELIST, 0), 0);
+	assert_string_equal(checked.nodes[0].address, "192.0.2.1");
+	recorded.nr = 0;
 	config_version = 2;
 	assert_int_equal(check_with_failure(VCS_CMD_GET_NODELIST, 0), 0);
+	assert_string_equal(checked.nodes[0].address, "");
+	assert_int_equal(checked.nodes[1].nodeid, 3);
+	assert_int_equal(recorded.nr, 1);
+	assert_string_equal(recorded.nodes[0].address, "192.0.2.1");
 	config_version = 0;
+	check_result = BOOTSTRAP_NODE_OMITTED;
 }
 
 static void damaged_record_refuses_the_mount(void **state)
@@ -104,7 +141,8 @@ int main(void)
 		cmocka_unit_test(failed_query_refuses_the_mount),
 		cmocka_unit_test(transient_error_is_returned_without_a_message),
 		cmocka_unit_test(provider_without_a_nodelist_may_mount),
-		cmocka_unit_test(only_an_agreed_nodelist_may_omit_a_node),
+		cmocka_unit_test(changed_nodelist_may_not_omit_a_node),
+		cmocka_unit_test(only_an_agreed_nodelist_may_move_or_remove_a_node),
 		cmocka_unit_test(damaged_record_refuses_the_mount),
 	};
 

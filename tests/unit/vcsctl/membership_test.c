@@ -3,8 +3,18 @@
 #include <errno.h>
 #include <stdio.h>
 #include <string.h>
+#include "lib/bootstrap_record.h"
 #include "fake_kernel.h"
 #include "world.h"
+
+static enum bootstrap_result record_result;
+
+enum bootstrap_result __wrap_bootstrap_record_check(const char *cluster,
+						    const struct bootstrap_nodes *list,
+						    struct bootstrap_node *omitted)
+{
+	return record_result;
+}
 
 static void leave_prompts_on_quorum_loss(void **state)
 {
@@ -130,6 +140,26 @@ static void up_distinguishes_configuration_errors(void **state)
 	remove_conf();
 }
 
+static void damaged_bootstrap_record_refuses_the_join(void **state)
+{
+	char args[64];
+
+	write_conf("[node 2]\naddress = 127.0.0.2\n");
+	write_key();
+	snprintf(args, sizeof(args), "%s --no-wait", conf_path);
+	record_result = BOOTSTRAP_RECORD_DAMAGED;
+	assert_int_not_equal(vcsctl(&cmd_cluster_up, args, ""), VCSCTL_OK);
+	assert_int_equal(joins, 0);
+	assert_output("refused: /var/lib/vcs/alpha.bootstrapped is damaged or unreadable");
+	assert_output("alpha.conf lists all previous members. Copy that file from another node");
+	assert_int_not_equal(vcsctl(&cmd_cluster_join, "alpha -o peers=1@192.0.2.1", ""),
+			     VCSCTL_OK);
+	assert_int_equal(joins, 0);
+	assert_output("cannot check that peers= lists all previous members");
+	record_result = BOOTSTRAP_OK;
+	remove_conf();
+}
+
 static void join_timeout_lists_likely_causes(void **state)
 {
 	(void)state;
@@ -210,6 +240,7 @@ int main(void)
 		cmocka_unit_test_setup(unit_stop_waits_for_other_nodes, world_setup),
 		cmocka_unit_test_setup(leave_all_leaves_every_cluster, world_setup),
 		cmocka_unit_test_setup(up_distinguishes_configuration_errors, world_setup),
+		cmocka_unit_test_setup(damaged_bootstrap_record_refuses_the_join, world_setup),
 		cmocka_unit_test_setup(join_timeout_lists_likely_causes, world_setup),
 		cmocka_unit_test_setup(refusal_of_an_earlier_join_is_ignored, world_setup),
 		cmocka_unit_test_setup(join_waits_for_quorum, world_setup),

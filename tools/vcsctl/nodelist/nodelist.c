@@ -10,6 +10,7 @@
 #include "lib/clock.h"
 #include "lib/text.h"
 #include "vcsctl/config/edit.h"
+#include "vcsctl/membership/join.h"
 #include "vcsctl/node_name.h"
 #include "nodelist.h"
 
@@ -201,6 +202,26 @@ static bool arg_is_cluster(const char *arg)
 	return strchr(arg, '/') || !access(path, F_OK);
 }
 
+/*
+ * A join through the module parameter join= is not compared with the bootstrap record. Do that now,
+ * because after a change, a hand-edited address can no longer be told from an agreed one.
+ */
+static int change_check_initial_nodelist(const struct change *change)
+{
+	const struct nodelist_entry *node;
+	struct bootstrap_nodes list = { 0 };
+	char address[INET6_ADDRSTRLEN];
+
+	if (change->nodelist.config_version)
+		return VCSCTL_OK;
+	nodelist_for_each(node, &change->nodelist)
+		bootstrap_nodes_add(&list, node->nodeid,
+				    inet_ntop(node->family, &node->addr, address,
+					      sizeof(address)) ?: "");
+	return join_check_omitted_nodes(change->conf.cluster, "the running cluster's nodelist",
+					&list);
+}
+
 void change_open(struct change *change, struct vcsctl *ctl, char **argv)
 {
 	const char *cluster = argv[optind] && arg_is_cluster(argv[optind]) ? argv[optind++] : NULL;
@@ -209,7 +230,8 @@ void change_open(struct change *change, struct vcsctl *ctl, char **argv)
 	memset(change, 0, sizeof(*change));
 	change->ctl = ctl;
 	conf_locate(&change->conf, cluster);
-	ret = conf_load(&change->conf) ?: change_reload_nodelist(change);
+	ret = conf_load(&change->conf) ?: change_reload_nodelist(change) ?:
+	      change_check_initial_nodelist(change);
 	change->base_version = change->nodelist.config_version +
 			       change->nodelist.config_version % 2;
 	if (!ret && change->nodelist.stored_version < 0)
