@@ -37,11 +37,14 @@ static void check_probes_other_nodes(void **state)
 	world.member[2] = 0;
 	assert_int_equal(vcsctl(&cmd_check, conf_path, ""), VCSCTL_ERROR);
 	assert_output("no heartbeats received; run \"systemctl start vcs@alpha\" on that node\n");
-	/* A reason in the cluster log takes precedence. */
+	/* A logged refusal is history: nothing listens on the node's port any longer. */
 	world.refused_node = 2;
 	vcsctl(&cmd_check, conf_path, "");
-	assert_output("is not a member: its table differs (");
-	assert_null(strstr(output, "systemctl start"));
+	assert_output("is not a member: was refused ");
+	assert_output(" ago; cause at that time: its table differs; run \"systemctl start");
+	world.refused_node_joined = true;
+	vcsctl(&cmd_check, conf_path, "");
+	assert_null(strstr(output, "its table differs"));
 	remove_conf();
 }
 

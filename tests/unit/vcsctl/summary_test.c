@@ -3,6 +3,7 @@
 #include <errno.h>
 #include <stdio.h>
 #include <stdlib.h>
+#include <time.h>
 #include "vcsctl/status/summary.h"
 #include "test.h"
 
@@ -145,6 +146,17 @@ static void cluster_packets_also_show_that_a_node_runs(void **state)
 	set_peer("'responds_to_ping': false, 'reason': 'its nodelist differs'");
 	print_summary(JOINING);
 	assert_null(strstr(output, "fence confirm"));
+}
+
+static void refusal_is_shown_as_history(void **state)
+{
+	char peer[128];
+
+	snprintf(peer, sizeof(peer), "'log_code': 'refused', 'reason': 'X', 'time_ns': %lld",
+		 (time(NULL) - 7200) * 1000000000LL);
+	set_peer(peer);
+	print_summary(JOINING);
+	assert_shown(": was refused 2 h 0 min ago; cause at that time: X\n");
 }
 
 #define ONE_OF_THREE	"'nr_members': 2, 'present_votes': 1, 'expected_votes': 3, 'quorum': 2"
@@ -295,6 +307,7 @@ int main(void)
 {
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test_teardown(outage_counts_only_reachable_votes, reset),
+		cmocka_unit_test_teardown(refusal_is_shown_as_history, reset),
 		cmocka_unit_test_teardown(votes_that_contradict_the_state_are_not_shown, reset),
 		cmocka_unit_test_teardown(two_node_cluster_is_advised_to_complete_the_fence, reset),
 		cmocka_unit_test_teardown(confirmed_fence_needs_no_second_confirmation, reset),

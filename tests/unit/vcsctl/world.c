@@ -214,6 +214,8 @@ static void push_log(void)
 	push_log_entry(3, VCS_LOG_FENCE_ATTEMPT, "power it off, then run: vcsctl fence confirm");
 	if (world.refused_node)
 		push_log_entry(world.refused_node, VCS_LOG_REFUSED, "its table differs");
+	if (world.refused_node_joined)
+		push_log_entry(world.refused_node, VCS_LOG_MEMBER_JOINED, "joined");
 	if (world.rejoined)
 		push_log_entry(0, VCS_LOG_JOIN, "joining with provider cman");
 }

@@ -31,6 +31,7 @@ struct world {
 	const char *waiting_for;	/* NULL: "quorum" */
 	int64_t joined_s;		/* time of the join; 0: no longer in the log */
 	uint32_t refused_node;		/* a node with a different nodelist, or 0 */
+	bool refused_node_joined;	/* @refused_node was admitted later */
 	uint32_t group_node;		/* a node that is in a group, or 0 */
 };
 

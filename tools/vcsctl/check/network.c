@@ -100,12 +100,14 @@ static bool node_is_being_removed(struct check *check, uint32_t nodeid)
 static void check_report_absent_node(struct check *check, const struct peer_link *link,
 				     const char *name, const char *address)
 {
+	bool port_is_closed = link_port_is_closed(link);
 	char start[100] = "", port[100] = "";
 
-	if (!link->refused)
+	/* A closed port shows that the node has stopped since it was refused. */
+	if (!link->refused || port_is_closed)
 		snprintf(start, sizeof(start), "; run \"systemctl start vcs@%s\" on that node",
 			 check->conf->cluster);
-	if (link->port && !link->refused && !link->left && !link_port_is_closed(link))
+	if (link->port && !link->refused && !link->left && !port_is_closed)
 		snprintf(port, sizeof(port),
 			 "; if the node still does not join, open UDP port %d on both nodes",
 			 link->port);

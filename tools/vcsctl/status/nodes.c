@@ -118,7 +118,8 @@ static bool log_entry_starts_join(const json_t *entry)
 
 /*
  * Return the last log entry that says why @nodeid is not a member, or NULL. A refusal from an
- * earlier join is ignored, because the configuration may have been corrected since.
+ * earlier join is ignored, because the configuration may have been corrected since. So is anything
+ * that precedes the admission of the node.
  */
 static const json_t *log_find_absence_reason(const json_t *log, uint32_t nodeid)
 {
@@ -128,11 +129,23 @@ static const json_t *log_find_absence_reason(const json_t *log, uint32_t nodeid)
 	json_array_foreach(log, i, entry) {
 		if (log_entry_starts_join(entry) && log_entry_is(last, "refused"))
 			last = NULL;
-		if (vcs_json_int(entry, "nodeid") == nodeid &&
-		    (log_entry_is_departure(entry) || log_entry_is(entry, "refused")))
+		if (vcs_json_int(entry, "nodeid") != nodeid)
+			continue;
+		if (log_entry_is(entry, "member-joined"))
+			last = NULL;
+		else if (log_entry_is_departure(entry) || log_entry_is(entry, "refused"))
 			last = entry;
 	}
 	return last;
+}
+
+void refusal_format(const char *cause, int64_t time_ns, char *text, size_t len)
+{
+	int64_t age_s = time(NULL) - time_ns / 1000000000;
+	char age[32];
+
+	snprintf(text, len, "was refused %s ago; cause at that time: %s",
+		 age_text(age_s > 1 ? age_s * 1000 : 1000, age, sizeof(age)), cause);
 }
 
 /* The log alone cannot tell, since a pre-quorum fence completes before @failure is logged. */
@@ -195,6 +208,7 @@ static void node_set_absent_state(json_t *node, const json_t *cluster, const jso
 	if (!entry || (!cluster_has_view(cluster) && !log_entry_is(entry, "refused")))
 		return;
 	json_object_set(node, "reason", json_object_get(entry, "text"));
+	json_object_set(node, "log_code", json_object_get(entry, "log_code"));
 	json_object_set(node, "time_ns", json_object_get(entry, "time_ns"));
 }
 
@@ -330,10 +344,14 @@ void nodes_walk_absent(struct vcsctl *ctl, const json_t *cluster,
 			report(arg, node, NULL, NULL);
 			continue;
 		}
-		snprintf(reason, sizeof(reason), "%s (%s)%s", vcs_json_str(entry, "text"),
-			 time_text(vcs_json_int(entry, "time_ns"), since, sizeof(since)),
-			 fence_state_suffix(fences, node->nodeid,
-					    vcs_json_str(entry, "incarnation")));
+		if (log_entry_is(entry, "refused"))
+			refusal_format(vcs_json_str(entry, "text"), vcs_json_int(entry, "time_ns"),
+				       reason, sizeof(reason));
+		else
+			snprintf(reason, sizeof(reason), "%s (%s)%s", vcs_json_str(entry, "text"),
+				 time_text(vcs_json_int(entry, "time_ns"), since, sizeof(since)),
+				 fence_state_suffix(fences, node->nodeid,
+						    vcs_json_str(entry, "incarnation")));
 		report(arg, node, vcs_json_str(entry, "log_code"), reason);
 	}
 	json_decref(fences);

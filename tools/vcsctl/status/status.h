@@ -84,6 +84,9 @@ bool fence_daemon_is_running(void);
 /* Whether vcs-dlmd is not running, although @cluster is joined and /etc/fstab lists GFS2. */
 bool dlmd_is_missing(const json_t *cluster);
 
+/* Word a logged refusal as history, because the log does not show whether @cause still holds. */
+void refusal_format(const char *cause, int64_t time_ns, char *text, size_t len);
+
 /* @reason says why @node is absent, and @code is its cluster log code. Both are NULL if unknown. */
 typedef void (*absent_node_fn)(void *arg, const struct conf_node *node,
 			       const char *code, const char *reason);

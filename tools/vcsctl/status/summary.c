@@ -201,6 +201,8 @@ static void print_node_problem(const struct summary *s, const char *label, const
 
 	if (node_in_state(node, "suspect"))
 		text_append(text, "not responding");
+	else if (!strcmp(vcs_json_str(node, "log_code"), "refused"))
+		refusal_format(reason, vcs_json_int(node, "time_ns"), text, sizeof(text));
 	else if (*reason)
 		text_append(text, "%s (%s)", reason, format_event_time(node, when));
 	else
