@@ -68,6 +68,8 @@ $(unit)/vcsctl/journals_test: mocked += glob fopen stat fsopen fsconfig \
 	fsmount disk_open vcsctl_fail
 $(unit)/vcsctl/log_test: mocked += vcsctl_subscribe vcsctl_dump vcsctl_try_dump \
 	vcsctl_get_cluster vcsctl_fail vcsctl_fail_error poll vcs_client_fd vcs_client_dispatch
+$(unit)/vcsctl/module_test: mocked += popen pclose file_read_line vcs_client_open vcs_client_close \
+	check_report
 $(unit)/vcsctl/monitor_test: mocked += vcsctl_subscribe vcsctl_try_subscribe \
 	vcsctl_try_dump poll vcs_client_close vcs_client_fd vcs_client_dispatch \
 	vcs_watch_open vcs_watch_fd vcs_watch_present vcs_watch_dispatch

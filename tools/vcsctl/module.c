@@ -62,6 +62,17 @@ const char *module_installed_version(void)
 	return version;
 }
 
+bool module_build_differs(const char *name)
+{
+	char command[100], loaded[64], installed[64];
+
+	if (!file_read_line(loaded, sizeof(loaded), "/sys/module/%s/srcversion", name))
+		return false;
+	snprintf(command, sizeof(command), "/sbin/modinfo -F srcversion %s 2>/dev/null", name);
+	run_shell_command(command, installed, sizeof(installed));
+	return *installed && strcmp(loaded, installed);
+}
+
 bool modules_are_installed(const char *release)
 {
 	char command[NAME_MAX + 100], line[2];

@@ -38,6 +38,11 @@ const char *dlm_installed_version(const char *release)
 	return strcmp(release, release_without_module) ? "vcs1" : "";
 }
 
+bool module_build_differs(const char *name)
+{
+	return false;
+}
+
 const char *dlm_build_error(const char *release)
 {
 	return "REMEDY";

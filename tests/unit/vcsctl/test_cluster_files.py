@@ -2,6 +2,7 @@
 """vcsctl cluster create writes a cluster's files; vcsctl check finds errors in them."""
 
 import os
+import subprocess
 
 import pytest
 
@@ -108,3 +109,16 @@ def test_check_reports_an_exposed_or_missing_key(check, tmp_path):
     assert f'FAIL  key       key file {key}: accessible by other users' in check()
     key.unlink()
     assert 'No such file' in check()
+
+
+def test_check_reports_a_daemon_that_is_not_the_installed_build(check, shell, tmp_path):
+    shell('cp /bin/sleep vcs-corosyncd')
+    with subprocess.Popen([tmp_path / 'vcs-corosyncd', 'infinity']) as daemon:
+        try:
+            warning = f'the running vcs-corosyncd (PID {daemon.pid}) is not the installed build'
+            shell('cp --remove-destination /bin/sleep vcs-corosyncd')
+            assert warning not in check()
+            shell('echo >>vcs-corosyncd')
+            assert warning in check()
+        finally:
+            daemon.kill()

@@ -27,7 +27,11 @@ static void check_loaded_module(struct check *check, const char *installed)
 {
 	const char *loaded = dlm_loaded_version();
 
-	if (!loaded || !strcmp(loaded, installed))
+	if (loaded && !strcmp(loaded, installed) && module_build_differs("dlm"))
+		check_report(check, CHECK_WARN, "DLM",
+			     "the loaded module is another build of %s than the installed one; run \"vcsctl node drain\" and reboot",
+			     installed);
+	else if (!loaded || !strcmp(loaded, installed))
 		check_report(check, CHECK_OK, "DLM", "patched module %s is %s", installed,
 			     loaded ? "loaded" : "installed");
 	else

@@ -1,20 +1,36 @@
 // SPDX-License-Identifier: GPL-2.0-only
-/* vcsctl check: the kernel modules, free disk space and the clock of the local host. */
+/* vcsctl check: the kernel modules, daemons, free disk space and the clock of the local host. */
 #include <glob.h>
 #include <libgen.h>
+#include <limits.h>
+#include <stdlib.h>
 #include <sys/stat.h>
 #include <sys/statvfs.h>
 #include <sys/timex.h>
 #include <sys/utsname.h>
+#include <unistd.h>
 #include "../../../include/vcs_version.h"
 #include "vcsctl/module.h"
 #include "check.h"
 
 #define MIN_FREE_BYTES	(1 << 20)
+#define RELOAD_MODULES \
+	"leave the cluster, run \"modprobe -r vcs_cman vcs_userbridge vcs_reserve vcs\", and join again"
+
+/* Returns the name of a loaded module that differs from its installed file, or NULL. */
+static const char *find_replaced_module(void)
+{
+	static const char *const names[] = { "vcs", "vcs_cman", "vcs_userbridge", "vcs_reserve" };
+
+	for (size_t i = 0; i < sizeof(names) / sizeof(*names); i++)
+		if (module_build_differs(names[i]))
+			return names[i];
+	return NULL;
+}
 
 static void check_module_version(struct check *check, const char *running)
 {
-	const char *loaded, *installed = module_installed_version();
+	const char *loaded, *replaced, *installed = module_installed_version();
 	struct vcs_client *client;
 
 	/* Opening a client autoloads the module. */
@@ -24,20 +40,90 @@ static void check_module_version(struct check *check, const char *running)
 	}
 	vcs_client_close(client);
 	loaded = module_loaded_version();
+	replaced = find_replaced_module();
 	if (!*installed)
 		check_report(check, CHECK_WARN, "module",
 			     "version %s is loaded, but will not be available after a reboot: %s",
 			     loaded, module_not_installed_text(running));
 	else if (strcmp(loaded, installed))
 		check_report(check, CHECK_WARN, "module",
-			     "version %s is loaded, but %s is installed; leave the cluster, run \"modprobe -r vcs_cman vcs_userbridge vcs_reserve vcs\", and join again",
+			     "version %s is loaded, but %s is installed; " RELOAD_MODULES,
 			     loaded, installed);
+	else if (replaced)
+		check_report(check, CHECK_WARN, "module",
+			     "the loaded %s is another build of version %s than the installed one; "
+			     RELOAD_MODULES, replaced, loaded);
 	else if (strcmp(loaded, VCS_VERSION))
 		check_report(check, CHECK_WARN, "module",
 			     "module version %s does not match vcsctl version %s; install both from the same release",
 			     *loaded ? loaded : "unknown", VCS_VERSION);
 	else
 		check_report(check, CHECK_OK, "module", "%s", VCS_VERSION);
+}
+
+static bool files_differ(const char *first_path, const char *second_path)
+{
+	FILE *first = fopen(first_path, "re"), *second = fopen(second_path, "re");
+	bool differ = false;
+	int byte = 0;
+
+	while (first && second && !differ && byte != EOF) {
+		byte = getc_unlocked(first);
+		differ = byte != getc_unlocked(second);
+	}
+	if (first)
+		fclose(first);
+	if (second)
+		fclose(second);
+	return differ;
+}
+
+/*
+ * Whether the link @exe, which is /proc/PID/exe, refers to a program @name that has been replaced.
+ * The contents are compared, because reinstalling the same build also deletes the old file.
+ */
+static bool executable_was_replaced(const char *exe, const char *name)
+{
+	char target[PATH_MAX] = "", path[2 * PATH_MAX], suffix[64];
+	struct stat process;
+
+	snprintf(suffix, sizeof(suffix), "/%s (deleted)", name);
+	/* Ignore the processes of other users, who could make the path a FIFO. */
+	if (readlink(exe, target, sizeof(target) - 1) < 0 ||
+	    strcmp(strrchr(target, '/') ?: "", suffix) ||
+	    lstat(exe, &process) || process.st_uid != geteuid())
+		return false;
+	*strrchr(target, ' ') = '\0';
+	snprintf(path, sizeof(path), "%.*s/root%s", (int)(strrchr(exe, '/') - exe), exe, target);
+	return files_differ(exe, path);
+}
+
+static void check_daemon_builds(struct check *check)
+{
+	static const struct {
+		const char *name, *remedy;
+	} daemons[] = {
+		{ "vcs-fenced", "run \"systemctl restart vcs-fenced\"" },
+		{ "vcs-dlmd", "run \"systemctl reload 'vcs-dlmd@*'\"" },
+		{ "vcs-guestd", "run \"systemctl restart 'vcs-guestd@*'\"" },
+		{ "vcs-corosyncd", "run \"systemctl restart vcs-corosyncd\"" },
+		{ "vcsctl", "if it belongs to vcs@.service, run \"vcsctl node drain\" and reboot" },
+	};
+	glob_t links = { 0 };
+
+	glob("/proc/[0-9]*/exe", 0, NULL, &links);
+	for (size_t i = 0; i < sizeof(daemons) / sizeof(*daemons); i++) {
+		for (size_t j = 0; j < links.gl_pathc; j++) {
+			if (!executable_was_replaced(links.gl_pathv[j], daemons[i].name))
+				continue;
+			check_report(check, CHECK_WARN, "daemons",
+				     "the running %s (PID %d) is not the installed build; %s",
+				     daemons[i].name, atoi(links.gl_pathv[j] + strlen("/proc/")),
+				     daemons[i].remedy);
+			break;
+		}
+	}
+	globfree(&links);
 }
 
 /*
@@ -114,6 +200,7 @@ void check_host(struct check *check)
 	uname(&running);
 	check_module_version(check, running.release);
 	check_other_kernels(check, running.release);
+	check_daemon_builds(check);
 	check_free_space(check);
 	check_clock_sync(check);
 }
