@@ -479,19 +479,70 @@ def direct_io_is_refused_beside_a_stock_dlm(lab, hosts):
     hosts.must_fail(host, 'virsh start fast', unsafe)
     hosts.run(host, '''virsh dumpxml fast | sed "s/cache='none'//" >/run/xml &&
                        virsh define /run/xml && virsh start fast''')
-    # libvirt calls no hook for a hot-plugged disk, so it can only be reported.
+    run = hosts.wait_count('fast').run
+    # libvirt calls no hook for a hot-plugged disk, so the guest is paused instead.
     hosts.run(host, f'truncate -s 1M {SHARED}/more && '
                     f'virsh attach-disk fast {SHARED}/more vdb --cache none --config --live')
     hosts.wait_output(3 - host, 'vcsctl guest list', unsafe)
+    hosts.wait_output(host, 'virsh domstate fast', 'paused')
     assert 'FAIL  guests    fast: direct I/O is unsafe' in check_output(hosts, 1)
     hosts.wait_output(3, 'vcsctl status', 'UNSAFE and in use')
     # After a crash, the guest waits until node 3 has unmounted.
-    run = hosts.wait_count('fast').run
     crash(hosts, host, 'fast')
     lab.poll(lambda: hosts.guests(1)['fast']['state'] == 'waiting', libvirt.TIMEOUT, 'fast to wait')
     hosts.wait_output(3, 'vcsctl status', 'direct I/O   unsafe;')
     hosts.filesystems.unmount(3)
     hosts.wait_count('fast', run=run + 1)
+
+
+def hot_plug(hosts, name, target, options):
+    image = f'{SHARED}/{name}-{target}.img'
+    hosts.run(1, f'truncate -s 1M {image} && virsh attach-disk {name} {image} {target} {options}')
+
+
+def wait_paused(hosts, name):
+    hosts.wait_output(1, f'virsh domstate {name}', 'paused')
+    hosts.wait_state(name, 'paused', 'node 3 lacks the DLM fix.*resumes when direct I/O is safe')
+
+
+def unsafe_hot_plug_pauses_the_guest(lab, hosts):
+    hosts.add(1, 'plug')
+    run = hosts.wait_count('plug').run
+    hot_plug(hosts, 'plug', 'vdb', '--cache none')
+    wait_paused(hosts, 'plug')
+    hosts.run(1, 'virsh resume plug')
+    wait_paused(hosts, 'plug')
+
+    # The next daemon must know that it was not an administrator who paused the guest.
+    hosts.restart_guestd(1, signal='KILL')
+    hosts.filesystems.unmount(3)
+    hosts.wait_count('plug', [1], run=run, count=2)
+    lab.poll(lambda: 'urn:vcs' not in hosts.run(1, 'virsh dumpxml plug'), libvirt.TIMEOUT,
+             'the pause mark to be removed')
+    assert_mount_is_refused(lab, hosts)
+
+
+def safe_hot_plug_takes_the_claim(lab, hosts):
+    """It happens while vcs-guestd is down, and a shareable disk uses direct I/O by default."""
+    hosts.run(1, 'virsh destroy plug')
+    hosts.wait_output(3, 'vcsctl status', 'direct I/O   safe\n')
+    hosts.run(1, 'virsh start plug')
+    hosts.wait_count('plug', [1])
+    assert not hosts.cluster[3].query('status')['direct_io']['claimed']
+    since = lab.cursor()
+    hosts.stop_guestd(1, signal='KILL')
+    hot_plug(hosts, 'plug', 'vdc', '--mode shareable')
+    hosts.start_guestd(1)
+    hosts.wait_output(3, 'vcsctl status', 'safe; used by guests')
+    assert_mount_is_refused(lab, hosts)
+    hosts.wait_count('plug', [1])
+    assert not lab.events.find('plug: paused', source='guestd', since=since)
+
+
+@pytest.mark.slow
+@pytest.mark.lab(patched=('dlm',), patched_on=(1, 2))
+def test_direct_io_hot_plug(lab, tally):
+    run_cases(lab, tally, unsafe_hot_plug_pauses_the_guest, safe_hot_plug_takes_the_claim)
 
 
 @pytest.mark.slow

@@ -245,6 +245,7 @@ static void apply_host_report(struct guest_list *list, struct guest *guest,
 	case GMSG_UPDATE:
 		guest->memory_mib = msg->guest.memory_mib;
 		guest->direct_io = !!msg->guest.direct_io;
+		guest->paused = !!msg->guest.paused;
 		/* The guest file is current again, so retry the hosts on which the start failed. */
 		if (guest->unsaved && !msg->guest.unsaved)
 			guest->failed_on = 0;

@@ -76,6 +76,7 @@ struct guest {
 	uint8_t starting;		/* @host may start QEMU, but has not seen it running yet */
 	uint8_t interrupted;		/* @last_host failed in state GUEST_RUNNING */
 	uint8_t direct_io;		/* a disk uses O_DIRECT, now or when the guest starts */
+	uint8_t paused;			/* @host has paused the guest: direct I/O is unsafe */
 	uint8_t removed;		/* removal requested; @host must erase the guest file */
 };
 
@@ -130,7 +131,7 @@ enum guest_msg_kind {
 	GMSG_RELEASE,	/* the sender is not the guest's host and does not run the guest */
 	GMSG_DEFINED,
 	GMSG_RUNNING,
-	GMSG_UPDATE,	/* updates guest.memory_mib, .error, .unsaved and .direct_io */
+	GMSG_UPDATE,	/* updates guest.memory_mib, .error, .unsaved, .direct_io and .paused */
 	GMSG_STOPPING,
 	GMSG_EXITED,	/* @number is an enum domain_state */
 	GMSG_FAILED,
@@ -139,7 +140,7 @@ enum guest_msg_kind {
 };
 
 /* Detects a protocol or byte order mismatch. Change it whenever the protocol changes. */
-#define GMSG_MAGIC	0x76677539
+#define GMSG_MAGIC	0x7667753a
 
 struct guest_msg {
 	uint32_t magic;

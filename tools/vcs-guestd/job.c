@@ -19,6 +19,8 @@
 #define URI_SIZE		256
 #define HOST_RESERVE_DIVISOR	10	/* 1/10 of the memory is reserved for the host */
 #define DRY_RUN_SCHEME		"vcs-dry-run"
+/* The XML namespace of the element that JOB_PAUSE adds to the metadata of the running domain. */
+#define PAUSE_MARK_URI		"urn:vcs:guestd:paused"
 
 struct worker {
 	const struct job_context *ctx;
@@ -100,6 +102,16 @@ static bool domain_is_paused(virDomainPtr domain)
 	       (state == VIR_DOMAIN_PAUSED || state == VIR_DOMAIN_CRASHED);
 }
 
+static bool has_pause_mark(const char *xml)
+{
+	char *mark = xml_query(xml, "name(/domain/metadata/*[namespace-uri() = '"
+				    PAUSE_MARK_URI "'])");
+	bool found = mark;
+
+	free(mark);
+	return found;
+}
+
 static bool job_query(struct worker *w)
 {
 	int state, reason;
@@ -116,6 +128,8 @@ static bool job_query(struct worker *w)
 		.state = to_domain_state(state, reason),
 		.memory_mib = domain_memory_mib(w->domain),
 		.direct_io = disks_use_direct_io(xml),
+		.paused = state == VIR_DOMAIN_PAUSED,
+		.has_pause_mark = has_pause_mark(xml),
 		.disks_lost = has_lost_disks(w, xml),
 	};
 	free(xml);
@@ -499,6 +513,33 @@ static bool job_start(struct worker *w)
 	return !*w->error;
 }
 
+/*
+ * The mark tells this pause from that of an administrator, which must not be undone. It is kept in
+ * libvirt so that it outlasts the daemon, but not the QEMU process.
+ */
+static bool set_pause_mark(struct worker *w, bool marked)
+{
+	return !virDomainSetMetadata(w->domain, VIR_DOMAIN_METADATA_ELEMENT,
+				     marked ? "<paused/>" : NULL, "vcs", PAUSE_MARK_URI,
+				     VIR_DOMAIN_AFFECT_LIVE) ||
+	       set_virt_error(w->error);
+}
+
+static bool job_pause(struct worker *w)
+{
+	bool marked = set_pause_mark(w, true);
+
+	/* Pause even without the mark: a manual resume is better than stale data. */
+	return virDomainSuspend(w->domain) ? set_virt_error(w->error) : marked;
+}
+
+static bool job_resume(struct worker *w)
+{
+	if (domain_is_paused(w->domain) && virDomainResume(w->domain))
+		return set_virt_error(w->error);
+	return set_pause_mark(w, false);
+}
+
 /* Live-migrates the guest. @scheme is the URI scheme of the migration data stream. */
 static bool migrate_domain(struct worker *w, const char *scheme)
 {
@@ -624,6 +665,10 @@ static bool run_domain_job(struct worker *w)
 		return !virDomainUndefineFlags(w->domain, keep) || set_virt_error(w->error);
 	case JOB_START:
 		return job_start(w);
+	case JOB_PAUSE:
+		return job_pause(w);
+	case JOB_RESUME:
+		return job_resume(w);
 	case JOB_SHUT_DOWN:
 		return !virDomainShutdown(w->domain) || set_virt_error(w->error);
 	default:

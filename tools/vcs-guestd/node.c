@@ -507,6 +507,7 @@ static void execute_step(struct node *node, const struct guest *guest, struct st
 		msg.guest.memory_mib = local->status.info.memory_mib ?: guest->memory_mib;
 		msg.guest.unsaved = local->status.unsaved;
 		msg.guest.direct_io = guest_uses_direct_io(guest, &local->status);
+		msg.guest.paused = guest_is_paused_for_direct_io(&local->status);
 		strcpy(msg.guest.error, local->status.error);
 		if (node_broadcast(node, &msg))
 			local->tag = msg.tag;
@@ -545,6 +546,7 @@ static void process_guest(struct node *node, const struct guest *guest)
 		return;
 	update_guest_timers(node, guest, local);
 	node->self.migrating = node->now_ms < node->migration_end_ms;
+	node->self.direct_io_denied = *node->direct_io_error;
 	if (local->info_valid)
 		execute_step(node, guest,
 			     reconcile_guest(&node->list, guest, &local->status, &node->self));

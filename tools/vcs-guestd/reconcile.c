@@ -193,6 +193,28 @@ bool guest_uses_direct_io(const struct guest *guest, const struct local_status *
 	return status->info.direct_io;
 }
 
+bool guest_is_paused_for_direct_io(const struct local_status *status)
+{
+	return status->info.paused && status->info.has_pause_mark;
+}
+
+/*
+ * libvirt has no hook that could refuse a hot-plugged disk, so pause a guest while its direct I/O
+ * is unsafe (safety.rst, D5). Detaching the disk instead would need the guest's cooperation.
+ */
+static enum job_kind pick_direct_io_job(const struct guest *guest, const struct domain_info *info,
+					const struct self *self)
+{
+	/* The target of a migration has checked the disks, and they cannot change meanwhile. */
+	if (info->state != DOMAIN_RUNNING || guest->peer || guest->removed)
+		return JOB_NONE;
+	if (info->direct_io && !self->direct_io_granted)
+		return self->direct_io_denied && !info->paused ? JOB_PAUSE : JOB_NONE;
+	if (guest->state != GUEST_RUNNING && guest->state != GUEST_STOPPING)
+		return JOB_NONE;
+	return info->has_pause_mark ? JOB_RESUME : JOB_NONE;
+}
+
 static bool needs_update_msg(const struct guest *guest, const struct local_status *status)
 {
 	if (status->info.memory_mib && status->info.memory_mib != guest->memory_mib)
@@ -206,6 +228,7 @@ static bool needs_update_msg(const struct guest *guest, const struct local_statu
 struct step reconcile_guest(const struct guest_list *list, const struct guest *guest,
 			    const struct local_status *status, const struct self *self)
 {
+	enum job_kind job;
 	struct step step;
 
 	if (guest->peer == self->nodeid)
@@ -216,8 +239,13 @@ struct step reconcile_guest(const struct guest_list *list, const struct guest *g
 	/* Report a change of guest.unsaved first, so that no host uses a stale guest file. */
 	if (status->unsaved != guest->unsaved)
 		return SEND(GMSG_UPDATE);
-	if (guest_uses_direct_io(guest, status) != guest->direct_io)
+	if (guest_uses_direct_io(guest, status) != guest->direct_io ||
+	    guest_is_paused_for_direct_io(status) != guest->paused)
 		return SEND(GMSG_UPDATE);
+	/* Ignore status->done, because an administrator may resume the guest at any time. */
+	job = pick_direct_io_job(guest, &status->info, self);
+	if (job && !job_has_failed(status, job))
+		return (struct step){ .job = job };
 	step = reconcile_local_guest(list, guest, status, self);
 	return !step.job && !step.msg && needs_update_msg(guest, status) ? SEND(GMSG_UPDATE) : step;
 }

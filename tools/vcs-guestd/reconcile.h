@@ -19,6 +19,8 @@ enum job_kind {
 	JOB_MIGRATE,
 	JOB_SHUT_DOWN,
 	JOB_DESTROY,
+	JOB_PAUSE,	/* pause the domain because its direct I/O is unsafe */
+	JOB_RESUME,	/* undo JOB_PAUSE */
 	JOB_SCAN,
 	/* The remaining jobs are requested by clients. */
 	JOB_ADD,
@@ -31,6 +33,8 @@ struct domain_info {
 	enum domain_state state;
 	uint32_t memory_mib;
 	bool direct_io;		/* a disk uses O_DIRECT */
+	bool paused;		/* for any reason */
+	bool has_pause_mark;	/* JOB_PAUSE has marked the domain, and JOB_RESUME is due */
 	bool disks_lost;	/* a disk is on a filesystem that has failed here */
 };
 
@@ -53,6 +57,7 @@ struct self {
 	bool forced;		/* the drain may shut down any guest that cannot migrate */
 	bool migrating;		/* the drain is waiting for a migration to finish */
 	bool direct_io_granted;	/* guests may start with direct I/O; see claim.c */
+	bool direct_io_denied;	/* the claim is needed, but cannot be granted */
 };
 
 /* A job to run or a message to send. @job and @msg are both 0 if there is nothing to do. */
@@ -66,6 +71,8 @@ struct step reconcile_guest(const struct guest_list *list, const struct guest *g
 			    const struct local_status *status, const struct self *self);
 /* Returns the value of guest.direct_io that this host reports. */
 bool guest_uses_direct_io(const struct guest *guest, const struct local_status *status);
+/* Returns the value of guest.paused that this host reports. */
+bool guest_is_paused_for_direct_io(const struct local_status *status);
 /* Returns true if @guest cannot migrate and the drain lacks permission to shut the guest down. */
 bool drain_is_blocked(const struct guest_list *list, const struct guest *guest,
 		      const struct local_status *status, const struct self *self);

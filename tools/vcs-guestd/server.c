@@ -15,7 +15,8 @@
 #include "guestd.h"
 #include "virt.h"
 
-#define LOCK	"/run/vcs-guestd.lock"
+#define LOCK		"/run/vcs-guestd.lock"
+#define RESUMES_WHEN	"resumes when direct I/O is safe"
 
 static int listener, poller;
 static const char *cluster;	/* lets the hook look up the node names for an error */
@@ -31,6 +32,8 @@ static const char *guest_state_name(const struct guest *guest)
 		return "removing";
 	if (guest->starting)
 		return "starting";
+	if (guest->paused && guest->state == GUEST_RUNNING)
+		return "paused";
 	if (names[guest->state])
 		return names[guest->state];
 	if (guest->unchecked || guest->state == GUEST_UNASSIGNED)
@@ -69,6 +72,8 @@ static void format_guest_message(const struct guest_list *list, const struct gue
 		set_error(text, GUESTD_NODE " also has a QEMU process for the guest", guest->peer);
 	else if (*guest->error)
 		set_error(text, "%s", guest->error);
+	else if (!strcmp(guest_state_name(guest), "paused"))
+		set_error(text, RESUMES_WHEN);
 	else if (waiting && !any_host_available(list))
 		set_error(text, "waiting for an available host");
 	else if (waiting)
@@ -121,7 +126,8 @@ static json_t *guest_json(const struct guest_list *list, const struct guest *gue
 
 	format_move_reason(guest, reason);
 	if (denied)
-		strcpy(message, direct_io_error);
+		set_error(message, "%s%s", direct_io_error,
+			  strcmp(state, "paused") ? "" : "; the guest " RESUMES_WHEN);
 	else
 		format_guest_message(list, guest, message);
 	return json_pack("{s:o, s:s, s:s, s:I, s:I, s:I, s:s, s:s, s:b, s:I, s:I}",

@@ -122,6 +122,69 @@ static void hot_plugged_disk_is_reported_and_blocks_further_mounts(void **state)
 	assert_denied("{node 3}");
 }
 
+/* Returns the job that follows once the guest list agrees with @info, which describes "web". */
+static enum job_kind next_job(struct domain_info info)
+{
+	struct local_status status = { .info = info, .done = ~0U };
+
+	status.info.state = DOMAIN_RUNNING;
+	web->direct_io = guest_uses_direct_io(web, &status);
+	web->paused = guest_is_paused_for_direct_io(&status);
+	claim_update(&node, "alpha");
+	node.self.direct_io_denied = *node.direct_io_error;
+	return reconcile_guest(&node.list, web, &status, &node.self).job;
+}
+
+static const struct domain_info direct = { .direct_io = true };
+static const struct domain_info paused = { .direct_io = true, .paused = true,
+					   .has_pause_mark = true };
+
+static void safe_hot_plug_takes_the_claim_without_a_pause(void **state)
+{
+	web->state = GUEST_RUNNING;
+	assert_int_equal(next_job((struct domain_info){ 0 }), JOB_NONE);
+	assert_false(holds_claim());
+	assert_int_equal(next_job(direct), JOB_NONE);
+	agree_on_join();
+	assert_int_equal(next_job(direct), JOB_NONE);
+	assert_true(node.self.direct_io_granted);
+}
+
+static void guest_is_paused_while_direct_io_is_unsafe(void **state)
+{
+	/* The guest after "virsh resume". */
+	const struct domain_info resumed = { .direct_io = true, .has_pause_mark = true };
+
+	web->state = GUEST_RUNNING;
+	direct_io_add_member(&groups, DLM_GROUP_PREFIX "gfs", 3);
+	assert_int_equal(next_job(direct), JOB_PAUSE);
+	assert_int_equal(next_job(paused), JOB_NONE);
+	assert_int_equal(next_job(resumed), JOB_PAUSE);
+	direct_io_add_member(&groups, DLM_FIX_GROUP, 3);
+	assert_int_equal(next_job(paused), JOB_NONE);
+	agree_on_join();
+	assert_int_equal(next_job(paused), JOB_RESUME);
+}
+
+static void guest_resumes_once_the_disk_is_detached(void **state)
+{
+	web->state = GUEST_RUNNING;
+	direct_io_add_member(&groups, DLM_GROUP_PREFIX "gfs", 3);
+	assert_int_equal(next_job((struct domain_info){ .paused = true, .has_pause_mark = true }),
+			 JOB_RESUME);
+}
+
+static void guest_stays_paused_for_an_administrator_or_a_migration(void **state)
+{
+	web->state = GUEST_RUNNING;
+	agree_on_join();
+	assert_int_equal(next_job((struct domain_info){ .direct_io = true, .paused = true }),
+			 JOB_NONE);
+	web->state = GUEST_MIGRATING;
+	web->peer = 2;
+	assert_int_equal(next_job(paused), JOB_NONE);
+}
+
 static void claim_outlasts_the_host_but_not_the_guest(void **state)
 {
 	*web = (struct guest){
@@ -201,6 +264,10 @@ int main(void)
 		TEST(later_mount_does_not_disturb_a_granted_claim),
 		TEST(unknown_is_unsafe),
 		TEST(hot_plugged_disk_is_reported_and_blocks_further_mounts),
+		TEST(safe_hot_plug_takes_the_claim_without_a_pause),
+		TEST(guest_is_paused_while_direct_io_is_unsafe),
+		TEST(guest_resumes_once_the_disk_is_detached),
+		TEST(guest_stays_paused_for_an_administrator_or_a_migration),
 		TEST(claim_outlasts_the_host_but_not_the_guest),
 		TEST(guest_waits_for_the_claim),
 		TEST(restarted_daemon_keeps_the_claim_until_it_knows_its_guests),
