@@ -87,6 +87,39 @@ def guest_destroyed_after_a_failover_stays_stopped(lab, hosts):
     assert entry['placement_reason'] == 'defined on node 1; preferred'
 
 
+def guest_destroyed_while_starting_stays_stopped(lab, hosts):
+    """QEMU runs in short steps, so that the destroy arrives while libvirt is configuring it."""
+    hosts.add(1, 'early')
+    hosts.wait_state('early', 'running')
+    hosts.run(1, 'killall libvirtd; while pidof libvirtd >/dev/null; do usleep 10000; done')
+    lab.hosts[1].spawn('LIBVIRT_LOG_FILTERS=2:qemu.qemu_monitor '
+                       'LIBVIRT_LOG_OUTPUTS=2:file:/run/monitor.log exec libvirtd --listen',
+                       'libvirtd')
+    hosts.wait_output(1, 'virsh domstate early', 'running')
+    hosts.wait_open(1)
+    hosts.run(1, '''
+        pidfile=/run/libvirt/qemu/early.pid
+        old=$(cat $pidfile)
+        : >/run/monitor.log
+        kill -9 $old
+        until read pid 2>/dev/null <$pidfile; [ -n "$pid" ] && [ $pid != $old ]; do
+            usleep 2000
+        done
+        until kill -STOP $pid && grep -q query-chardev /run/monitor.log; do
+            kill -CONT $pid; usleep 2000
+        done
+        vcsctl guest list | grep 'early *running *starting' || exit 1
+        (until grep -q '^ShdPnd:.*4000$' /proc/$pid/status; do usleep 10000; done
+         kill -CONT $pid) &
+        virsh destroy early''')
+    lab.poll(lambda: hosts.guests(1)['early']['state'] != 'starting', libvirt.TIMEOUT,
+             'the end of the start')
+    entry = hosts.guests(1)['early']
+    assert entry['target_state'] == 'stopped', f'early is started again: {entry}'
+    assert not hosts.wait_state('early', 'stopped')['has_error']
+    lab.note(hosts.run(1, 'virsh domstate --reason early'))
+
+
 def hosts_are_named(lab, hosts):
     """Only node 1 knows the names, so wait_state() would find that the hosts disagree."""
     lab.hosts[1].put(configuration.CONF, ''.join(
@@ -394,6 +427,11 @@ def test_errors_and_restarts(lab, tally):
 @pytest.mark.release
 def test_destroy_after_failover(lab, tally):
     run_cases(lab, tally, guest_destroyed_after_a_failover_stays_stopped)
+
+
+@pytest.mark.release
+def test_destroy_while_starting(lab, tally):
+    run_cases(lab, tally, guest_destroyed_while_starting_stays_stopped)
 
 
 @pytest.mark.release

@@ -46,10 +46,13 @@ static int on_lifecycle(virConnectPtr libvirt, virDomainPtr domain, int event, i
 			void *arg)
 {
 	(void)libvirt;
-	(void)event;
-	(void)detail;
 	(void)arg;
-	post_event(EVENT_LIFECYCLE, virDomainGetName(domain));
+	if (event == VIR_DOMAIN_EVENT_SHUTDOWN && detail == VIR_DOMAIN_EVENT_SHUTDOWN_HOST)
+		post_event(EVENT_TERMINATED, virDomainGetName(domain));
+	else if (event == VIR_DOMAIN_EVENT_STARTED)
+		post_event(EVENT_STARTED, virDomainGetName(domain));
+	else
+		post_event(EVENT_LIFECYCLE, virDomainGetName(domain));
 	return 0;
 }
 

@@ -29,7 +29,9 @@ void job_run(struct job_context *ctx);
 struct event {
 	enum {
 		EVENT_JOB_DONE,
-		EVENT_LIFECYCLE,	/* a domain was defined, started or stopped */
+		EVENT_LIFECYCLE,	/* a domain was defined, or changed its state */
+		EVENT_STARTED,		/* a domain has finished starting */
+		EVENT_TERMINATED,	/* QEMU exits because of a signal such as SIGTERM */
 		EVENT_LIVE_CHANGE,	/* a domain's live XML or firmware state changed */
 		EVENT_LIBVIRT_STATUS,
 	} kind;

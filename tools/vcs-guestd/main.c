@@ -195,6 +195,8 @@ static void handle_events(int fd)
 			free(event.ctx);
 		} else if (event.kind == EVENT_LIFECYCLE) {
 			node_domain_changed(&node, event.text);
+		} else if (event.kind == EVENT_STARTED || event.kind == EVENT_TERMINATED) {
+			node_set_terminated(&node, event.text, event.kind == EVENT_TERMINATED);
 		} else if (event.kind == EVENT_LIVE_CHANGE) {
 			if (guest_lookup(&node.list, event.text))
 				node_domain_changed(&node, event.text);

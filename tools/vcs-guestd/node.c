@@ -115,6 +115,7 @@ void request_submit(struct node *node, int id, enum guest_msg_kind kind, const c
 	if (kind == GMSG_START) {
 		kind = node->now_ms < local->incoming_ms ? GMSG_CLAIM : GMSG_START;
 		local->incoming_ms = 0;
+		local->status.terminated = false;
 	}
 	while (req < node->requests + REQUESTS_MAX && req->id)
 		req++;
@@ -417,6 +418,15 @@ void node_domain_changed(struct node *node, const char *name)
 		node->next_scan_ms = 0;
 }
 
+void node_set_terminated(struct node *node, const char *name, bool terminated)
+{
+	const struct guest *guest = guest_lookup(&node->list, name);
+
+	if (guest)
+		node_local_guest(node, guest)->status.terminated = terminated;
+	node_domain_changed(node, name);
+}
+
 void node_set_libvirt_error(struct node *node, const char *error)
 {
 	uint32_t i;
@@ -431,6 +441,23 @@ void node_rescan_now(struct node *node)
 {
 	node->is_ready = true;
 	node->next_scan_ms = 0;
+}
+
+/*
+ * If "virsh destroy" interrupts a start, the start fails, and libvirt usually gives the shutoff
+ * reason "failed" and no "stopped" event. Only QEMU's report of the SIGTERM distinguishes this from
+ * a real failure, after which libvirt closes the monitor before it kills QEMU.
+ */
+static void detect_cancelled_start(const struct guest *guest, struct local_status *status)
+{
+	if (guest->state != GUEST_RUNNING)
+		return;
+	if (status->info.state == DOMAIN_CRASHED && status->terminated)
+		status->info.state = DOMAIN_SHUT_DOWN;
+	if (status->info.state == DOMAIN_SHUT_DOWN && status->failed & JOB_BIT(JOB_START)) {
+		status->failed &= ~JOB_BIT(JOB_START);
+		*status->error = '\0';
+	}
 }
 
 static void handle_query_result(struct node *node, struct local_guest *local,
@@ -478,6 +505,7 @@ void node_job_done(struct node *node, const struct job *job)
 		local->recheck_ms = node->now_ms + RECHECK_MS;
 	} else if (job->kind == JOB_QUERY) {
 		handle_query_result(node, local, &job->info);
+		detect_cancelled_start(&node->list.guests[job->slot], status);
 	} else if (!status->failed) {
 		*status->error = '\0';
 	}

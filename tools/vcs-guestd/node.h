@@ -124,6 +124,8 @@ bool node_receive(struct node *node, uint32_t nodeid, const void *data, size_t l
 void node_job_done(struct node *node, const struct job *job);
 /* Records that domain @name, or every domain if @name is NULL, has changed in libvirt. */
 void node_domain_changed(struct node *node, const char *name);
+/* Like node_domain_changed(), for a QEMU that was @terminated by a signal, or else has started. */
+void node_set_terminated(struct node *node, const char *name, bool terminated);
 void node_set_libvirt_error(struct node *node, const char *error);
 /* Triggers a scan for guest files, and ends the startup wait for other hosts. */
 void node_rescan_now(struct node *node);

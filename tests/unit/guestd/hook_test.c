@@ -203,6 +203,40 @@ static void a_guest_starts_on_its_host(void **state)
 	assert_int_equal(web->state, GUEST_RUNNING);
 }
 
+/* Fails a start that has passed the hook, and returns the daemon's report. */
+static const struct guest_msg *fail_start(bool terminated)
+{
+	struct job start = { .kind = JOB_START, .error = "QEMU has closed the monitor" };
+	struct job query = { .kind = JOB_QUERY, .info.state = DOMAIN_CRASHED };
+	struct local_status *status = &node.locals->status;
+	static struct guest_msg report;
+	struct step step;
+
+	web->state = GUEST_STOPPED;
+	assert_int_equal(hook_run("web", "prepare"), ALLOWED);
+	if (terminated)
+		node_set_terminated(&node, "web", true);
+	node.nr_jobs += 2;
+	node_job_done(&node, &start);
+	node_job_done(&node, &query);
+	status->done |= JOB_BIT(JOB_SAVE);
+	step = reconcile_guest(&node.list, web, status, &node.self);
+	report = (struct guest_msg){ .kind = step.msg, .number = step.number };
+	strcpy(report.guest.error, status->error);
+	return &report;
+}
+
+static void a_destroyed_start_is_not_a_failure(void **state)
+{
+	const struct guest_msg *report = fail_start(true);
+
+	assert_int_equal(report->kind, GMSG_EXITED);
+	assert_int_equal(report->number, DOMAIN_SHUT_DOWN);
+	assert_string_equal(report->guest.error, "");
+	/* The signal says nothing about the next start. */
+	assert_int_equal(fail_start(false)->kind, GMSG_FAILED);
+}
+
 static void a_guest_of_another_host_is_refused(void **state)
 {
 	web->host = 2;
@@ -361,6 +395,7 @@ int main(void)
 		TEST(migration_to_direct_io_needs_a_granted_claim),
 		TEST(errors_show_node_names),
 		TEST(a_restart_of_the_daemon_skips_no_check),
+		TEST(a_destroyed_start_is_not_a_failure),
 		TEST(a_guest_of_another_host_is_refused),
 		TEST(a_start_without_agreement_is_refused),
 		TEST(an_overtaken_start_is_refused),
