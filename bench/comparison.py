@@ -5,14 +5,22 @@ The stacks alternate in each round, so a busy build machine affects both alike.
 Results are in seconds unless their name says otherwise.
 """
 
+import collections
+import dataclasses
 import itertools
 import os
+import pathlib
+import re
 import statistics
+import tempfile
 import textwrap
+import typing
 
-from lab import process
+import support
+from lab import initramfs, process
+from lab.errors import CheckFailed
 from lab.lab import Lab, Needs
-from stack import debian, filesystems, gfs2, realtime
+from stack import debian, filesystems, gfs2, realtime, recovery_timeline
 from stack.cluster import Cluster
 from stack.corosync import CorosyncNode
 from stack.providers import CmanNode
@@ -23,6 +31,11 @@ VICTIM = 3
 SURVIVORS = (1, 2)
 SETTLE_SECONDS, IDLE_SECONDS, WRITE_SECONDS, LOAD_SECONDS = 3, 30, 10, 20
 FLOOD_PACKETS_PER_SECOND = 5000
+# ping_pong prints its rate once a second.
+PING_PONG_SAMPLES = 5
+PING_PONG_RATE, PING_PONG_INCREMENT = r'(\d+) locks/sec', r'data increment = (\d+)\n'
+SOFTWARE = (*gfs2.NEEDS['software'], *CorosyncNode.SOFTWARE,
+            initramfs.packaged_programs('ctdb', 'ping_pong'))
 
 
 class Vcs(CmanNode):
@@ -37,7 +50,7 @@ class Vcs(CmanNode):
 
     def views(self, since):
         return [(event.time, list(map(int, event.match[1].split(','))))
-                for event in self.find_kernel(r'vcs: .* members ([\d,]+)$', since)]
+                for event in self.find_kernel(r'vcs: .* members node ([\d,]+)$', since)]
 
     def start_lock_daemon(self):
         gfs2.start_dlmd(self.cluster, self.nodeid)
@@ -60,6 +73,14 @@ class RealtimeCorosync(Corosync):
         return super().corosync_conf().replace('sched_rr: no', 'sched_rr: yes')
 
 
+class Stack(typing.NamedTuple):
+    """detection is as in Cluster; dlm is "stock" or "patched"."""
+
+    node_class: type
+    detection: str
+    dlm: str = 'stock'
+
+
 def time_of_view(cluster, members, since):
     """Return when the last of these members learned of a view with exactly them."""
     def latest():
@@ -80,27 +101,52 @@ def form(cluster):
                         cluster.nodeids)
 
 
-def make_filesystems(cluster, count, journal):
+def copy_disk(source, target):
+    support.run('dd', f'if={source}', f'of={target}', 'bs=1M', 'conv=notrunc,sparse')
+
+
+def make_filesystems(cluster, count, journal, image=None):
+    """The first call with an image saves the new filesystems there; later calls copy them.
+
+    mkfs.gfs2 puts each journal head at a random position, and the time that GFS2
+    needs to find it would hide smaller differences between the stacks.
+    """
     cluster.parallel(lambda node: node.start_lock_daemon())
-    mounts = filesystems.Filesystems(cluster, count, journal, room=16).mkfs()
+    cluster.parallel(lambda node: gfs2.check_loaded_dlm(node.host))
+    mounts = filesystems.Filesystems(cluster, count, journal, room=16)
+    if image and image.exists():
+        copy_disk(image, cluster.lab.disk.path)
+    else:
+        mounts.mkfs()
+        if image:
+            copy_disk(cluster.lab.disk.path, image)
     mounts.add_partitions()
     return mounts
 
 
 def mount_in_turn(mounts):
-    for nodeid in mounts.cluster.nodeids:
-        mounts.lab.hosts[nodeid].run(
-            f'for i in $(seq {len(mounts.numbers)}); do mkdir -p /mnt/$i && '
-            f'mount -t gfs2 -o noatime {mounts.device}$i /mnt/$i || exit; done', 600)
+    """Each node mounts a filesystem after the previous node, so it always gets the same journal."""
+    for step in range(1, len(mounts.numbers) + len(mounts.cluster.nodeids)):
+        jobs = [node.host.start(f'mkdir -p /mnt/{number} && exec mount -t gfs2 -o noatime '
+                                f'{mounts.device}{number} /mnt/{number}')
+                for position, node in enumerate(mounts.cluster)
+                if (number := step - position) in mounts.numbers]
+        for job in jobs:
+            job.result(600)
 
 
-def measure_failure(cluster, count, journal):
-    """A node leaves, rejoins, and fails while it writes to each filesystem."""
+def measure_failure(cluster, count, journal, image):
+    """A node fails while it writes to each filesystem.
+
+    With one filesystem it leaves and rejoins first. That happens before any
+    mount, so it would take just as long with more.
+    """
     lab = cluster.lab
-    result = {'form': form(cluster),
-              'leave': time_to_view(cluster, cluster[VICTIM].leave, SURVIVORS),
-              'join': time_to_view(cluster, cluster[VICTIM].join, cluster.nodeids)}
-    mounts = make_filesystems(cluster, count, journal)
+    result = {'form': form(cluster)}
+    if count == 1:
+        result['leave'] = time_to_view(cluster, cluster[VICTIM].leave, SURVIVORS)
+        result['join'] = time_to_view(cluster, cluster[VICTIM].join, cluster.nodeids)
+    mounts = make_filesystems(cluster, count, journal, image)
     mount_in_turn(mounts)
 
     def start_writers(nodeid):
@@ -110,6 +156,9 @@ def measure_failure(cluster, count, journal):
 
     def wait_lines(nodeid, number, lines=1):
         return lab.wait_for('^synced', nodeid, f'lines {number}', timeout=180, count=lines).time
+
+    def time_of_last(message):
+        return max(event.time for event in lab.events.find(message, None, 'kernel', since))
 
     start_writers(VICTIM)
     for number in mounts.numbers:
@@ -124,8 +173,12 @@ def measure_failure(cluster, count, journal):
         found = lab.hosts[SURVIVORS[0]].run(f'cat /mnt/{number}/file').splitlines()
         synced = lab.events.find(r'^synced (\d+)', VICTIM, f'lines {number}')
         assert {f'node{VICTIM} {event.match[1]}' for event in synced} <= set(found), number
+    lookups = recovery_timeline.head_lookups(cluster.select(SURVIVORS), since)
     return result | {'view': time_of_view(cluster, SURVIVORS, since) - failure,
                      'fence': cluster.wait_fenced(VICTIM, since).time - failure,
+                     'locks': time_of_last(recovery_timeline.DLM_RECOVERED) - failure,
+                     'replay': time_of_last(recovery_timeline.JOURNAL_REPLAYED) - failure,
+                     'search': lookups['search'],
                      'write': max(map(min, writes)) - failure,
                      'write on all': max(map(max, writes)) - failure}
 
@@ -144,6 +197,49 @@ def measure_use(cluster):
     # With dlm_controld this can take the three minutes that the DLM waits for its peers.
     mounts.unmount()
     return result | {'unmount': lab.now() - start}
+
+
+def ping_pong(cluster, read_write):
+    """Return the locks per second of all nodes together.
+
+    With read_write each node also increments the byte that it has locked, so it
+    must find the byte higher by the number of nodes each time.
+    """
+    lab, nodes = cluster.lab, len(cluster.nodeids)
+    path, options = ('/mnt/1/data', '-rw') if read_write else ('/mnt/1/locks', '')
+    cluster[1].host.run(f'exec touch {path}')
+    jobs = [node.host.start(f'exec ping_pong {options} {path} {nodes + 1}') for node in cluster]
+
+    def reported(pattern):
+        return [list(map(int, re.findall(pattern, job.output.decode()))) for job in jobs]
+
+    def wait(condition, what):
+        lab.wait_until(condition, 60, lambda: f'ping_pong {what}: {[job.text() for job in jobs]}')
+
+    wait(lambda: all(reported(PING_PONG_RATE)), 'to run on all nodes')
+    if read_write:
+        wait(lambda: all(values[-1:] == [nodes] for values in reported(PING_PONG_INCREMENT)),
+             f'to report a data increment of {nodes}')
+    increments = reported(PING_PONG_INCREMENT)
+    # The second that is in progress may have begun before all nodes took part.
+    skipped = max(map(len, reported(PING_PONG_RATE))) + 1
+    wait(lambda: min(map(len, reported(PING_PONG_RATE))) >= skipped + PING_PONG_SAMPLES,
+         'to report its rate')
+    if reported(PING_PONG_INCREMENT) != increments or any('failed' in job.text() for job in jobs):
+        raise CheckFailed(f'ping_pong found incoherent data, or a call failed: '
+                          f'{[job.text() for job in jobs]}')
+    rate = sum(statistics.mean(rates[skipped:]) for rates in reported(PING_PONG_RATE))
+    for job in jobs:
+        job.kill()
+    for job in jobs:
+        job.wait()
+    return rate
+
+
+def measure_locks(cluster):
+    form(cluster)
+    mount_in_turn(make_filesystems(cluster, 1, 8))
+    return {'locks only': ping_pong(cluster, False), 'locks and data': ping_pong(cluster, True)}
 
 
 def measure_idle(cluster):
@@ -224,51 +320,63 @@ def measure_realtime(options):
                     break
 
 
+def measure_stack(stack, needs, function, *arguments):
+    """Return the result of function(cluster, *arguments) on new hosts, and its conditions."""
+    with Lab(dataclasses.replace(needs, patched=('dlm',) if stack.dlm == 'patched' else ())) as lab:
+        lab.boot()
+        for host in lab.running_hosts():
+            host.allow('')
+        cluster = Cluster(lab, node_class=stack.node_class, detection=stack.detection)
+        cluster.prepare()
+        return {'side': stack.node_class.NAME,
+                'detects': stack.node_class.timeout_ms(stack.detection, needs.hosts),
+                'dlm': stack.dlm, 'kernel': lab.kernel.release, 'host_cpus': os.cpu_count(),
+                'host_load': os.getloadavg()[0], **function(cluster, *arguments)}
+
+
 def alternate(function, stacks, rounds, cases=((),), nodes=3, count=None):
-    """Return a Part.measure that calls function(cluster, *case) on new hosts each time."""
+    """Return a Part.measure that calls function(cluster, *case) for each stack in turn.
+
+    With a count of filesystems, the arguments of make_filesystems() precede the case.
+    """
     def measure(options):
-        arguments = (count, options.journal) if count else ()
-        needs = Needs(hosts=nodes, mode='qemu', memory=512, dlm=True,
-                      disk_size=(count or 1) * filesystems.size_for(journal=options.journal),
-                      software=(*gfs2.NEEDS['software'], *Corosync.SOFTWARE))
-        for number, case, (node_class, detection) in itertools.product(
-                range(options.rounds or rounds), cases, stacks):
-            with Lab(needs) as lab:
-                lab.boot()
-                for host in lab.running_hosts():
-                    host.allow('')
-                cluster = Cluster(lab, node_class=node_class, detection=detection)
-                cluster.prepare()
-                yield {'round': number + 1, 'side': node_class.NAME,
-                       'detects': node_class.timeout_ms(detection, nodes),
-                       'kernel': lab.kernel.release, 'host_cpus': os.cpu_count(),
-                       'host_load': os.getloadavg()[0], **function(cluster, *arguments, *case)}
+        needs = Needs(hosts=nodes, mode='qemu', memory=512, dlm=True, software=SOFTWARE,
+                      disk_size=(count or 1) * filesystems.size_for(journal=options.journal))
+        for number in range(options.rounds or rounds):
+            with tempfile.TemporaryDirectory() as directory:
+                image = pathlib.Path(directory, 'disk.img')
+                arguments = (count, options.journal, image) if count else ()
+                for case, stack in itertools.product(cases, stacks):
+                    yield {'round': number + 1,
+                           **measure_stack(stack, needs, function, *arguments, *case)}
     return measure
 
 
 # Reports
 
-FAILURE_STEPS = (
-    ('form', 'cluster formed on all three nodes'),
-    ('leave', 'leave seen by the other nodes'),
-    ('join', 'rejoin seen by all nodes'),
-    ('view', 'failure until the new view'),
-    ('fence', 'failure until the fence completes'),
-    ('write', 'failure until the first survivor writes'),
-    ('write on all', 'failure until both survivors have written'),
-)
+MEMBERSHIP_COLUMNS = {'form': 'formation', 'leave': 'leave', 'join': 'rejoin'}
+FAILURE_COLUMNS = {'view': 'view', 'fence': 'fence', 'locks': 'locks', 'replay': 'replay',
+                   'write': 'first', 'write on all': 'last', 'search': 'search'}
+# Each stack, and the one to whose times it is compared.
+EQUAL_BASELINE, DEFAULT_BASELINE = 'corosync, 1000 ms, stock', 'corosync, 3650 ms, stock'
+RATIOS = (('vcs, 1000 ms, stock', EQUAL_BASELINE),
+          ('vcs, 1000 ms, patched', EQUAL_BASELINE),
+          ('corosync, 1000 ms, patched', EQUAL_BASELINE),
+          ('vcs, 1000 ms, stock', DEFAULT_BASELINE),
+          ('vcs, 1000 ms, patched', DEFAULT_BASELINE))
+LOCK_ROWS = (('locks only', 'ping_pong'), ('locks and data', 'ping_pong -rw'))
 USE_ROWS = (('mount', 'seconds to mount on three nodes in sequence', '.2f'),
             ('lines', 'synced writes per second', '.0f'),
             ('unmount', 'seconds to unmount on all nodes in parallel', '.2f'))
 IDLE_ROWS = (('bytes', 'bytes per second sent by a node', '.0f'),
              ('processor', 'percent of one CPU of the build machine', '.2f'))
-BASELINE = 'vcs, 1000 ms'
 
 
-def by_stack(rows):
+def by_stack(rows, with_dlm=False):
     stacks = {}
     for row in rows:
-        stacks.setdefault(f'{row["side"]}, {row["detects"]} ms', []).append(row)
+        name = f'{row["side"]}, {row["detects"]} ms' + (f', {row["dlm"]}' if with_dlm else '')
+        stacks.setdefault(name, []).append(row)
     return stacks
 
 
@@ -276,17 +384,34 @@ def median(rows, key):
     return statistics.median(row[key] for row in rows)
 
 
-def failure_table(rows):
-    """After each median of corosync comes the ratio of VCS's to it."""
-    stacks = by_stack(rows)
-    columns = []
-    for name, runs in stacks.items():
-        columns.append([name, *(f'{median(runs, key):.2f}' for key, _ in FAILURE_STEPS)])
-        if runs[0]['side'] != Vcs.NAME:
-            columns.append(['ratio', *(f'{median(stacks[BASELINE], key) / median(runs, key):.2f}'
-                                       for key, _ in FAILURE_STEPS)])
-    head, *body = zip(['median time in seconds', *(text for _, text in FAILURE_STEPS)], *columns)
-    return results.table(head, body)
+def seconds_table(heading, stacks, columns):
+    return results.table([heading, *columns.values()], [
+        [name, *(f'{median(runs, key):.2f}' for key in columns)] for name, runs in stacks.items()])
+
+
+def failure_tables(rows):
+    stacks = by_stack(rows, with_dlm=True)
+    sections = ['Median time since the failure, in seconds:\n',
+                seconds_table('stack, timeout, DLM', stacks, FAILURE_COLUMNS)]
+    ratios = [[name, baseline, *(f'{median(stacks[name], key) / median(stacks[baseline], key):.2f}'
+                                 for key in ('write', 'write on all'))]
+              for name, baseline in RATIOS if name in stacks and baseline in stacks]
+    if ratios:
+        sections += ['Ratios of these medians:\n',
+                     results.table(['time of', 'divided by time of', 'first', 'last'], ratios)]
+    if 'leave' in rows[0]:
+        sections += ['Median time until all members see a planned change, in seconds:\n',
+                     seconds_table('stack, timeout', by_stack(rows), MEMBERSHIP_COLUMNS)]
+    return '\n'.join(sections)
+
+
+def locks_table(rows):
+    sides = [[row for row in rows if row['side'] == node.NAME] for node in (Vcs, Corosync)]
+    body = []
+    for key, text in LOCK_ROWS:
+        ours, theirs = (median(runs, key) for runs in sides)
+        body.append([text, f'{ours:.0f}', f'{theirs:.0f}', f'{ours / theirs:.2f}'])
+    return results.table(['median locks per second', 'vcs-dlmd', 'dlm_controld', 'ratio'], body)
 
 
 def starvation_table(rows):
@@ -315,8 +440,8 @@ def median_table(keys):
 
 
 def draw_chart():
-    groups = [[(f'{name}, {text}', runs[0]['side'], [run['write'] for run in runs])
-               for name, runs in by_stack(results.load(part)).items()]
+    groups = [[(f'{name} DLM, {text}', runs[0]['side'], [run['write'] for run in runs])
+               for name, runs in by_stack(results.load(part), with_dlm=True).items()]
               for part, text in (('deaths', 'one GFS2'), ('ten', 'ten'))]
     if all(groups):
         results.DOCUMENT.with_suffix('.svg').write_text(charts.draw(
@@ -326,32 +451,40 @@ def draw_chart():
 def make_part(name, summary, measure, make_table, chart=None):
     def report(rows):
         loads = [row['host_load'] for row in rows]
-        rounds = rows[-1]['round']
+        # After --append, the numbers of the rounds repeat.
+        runs = collections.Counter(tuple(map(row.get, ('side', 'detects', 'dlm', 'load')))
+                                   for row in rows)
+        rounds = results.span(runs.values())
         method = textwrap.fill(
             f'Measured by ``make bench PARTS={name}`` in {rounds} '
-            f'{"rounds" if rounds > 1 else "round"}, with kernel {rows[0]["kernel"]} in single-CPU '
-            f'QEMU guests. The host had {rows[0]["host_cpus"]} CPUs and a load average of '
-            f'{min(loads):.1f} to {max(loads):.1f}.', 80, break_on_hyphens=False)
+            f'{"rounds" if rounds != "1" else "round"}, with kernel {rows[0]["kernel"]} in '
+            f'single-CPU QEMU guests. The host had {rows[0]["host_cpus"]} CPUs and a load '
+            f'average of {min(loads):.1f} to {max(loads):.1f}.', 80, break_on_hyphens=False)
         return f'{summary}:\n\n{method}\n\n{make_table(rows)}'
     return name, results.Part(summary, measure, report, chart)
 
 
-EQUAL_TIMEOUTS = (Vcs, 'default'), (Corosync, 'test')
-MEMBERSHIP_ONLY = (Vcs, 'default'), (RealtimeCorosync, 'default')
+EQUAL_TIMEOUTS = Stack(Vcs, 'default'), Stack(Corosync, 'test')
+BOTH_DLMS = tuple(stack._replace(dlm=dlm)
+                  for stack in EQUAL_TIMEOUTS for dlm in ('stock', 'patched'))
+LONG_TIMEOUTS = Stack(Vcs, 'virtual'), Stack(Corosync, 'default')
+MEMBERSHIP_ONLY = Stack(Vcs, 'default'), Stack(RealtimeCorosync, 'default')
 
 PARTS = dict((
     make_part('deaths', 'One of three nodes fails, with one GFS2 filesystem',
-              alternate(measure_failure, ((Vcs, 'virtual'), *EQUAL_TIMEOUTS, (Corosync, 'default')),
-                        rounds=5, count=1), failure_table, draw_chart),
+              alternate(measure_failure, (*BOTH_DLMS, *LONG_TIMEOUTS), rounds=5, count=1),
+              failure_tables, draw_chart),
     make_part('ten',
               'One of three nodes fails, with ten GFS2 filesystems (slowest filesystem shown)',
-              alternate(measure_failure, EQUAL_TIMEOUTS, rounds=3, count=10),
-              failure_table, draw_chart),
+              alternate(measure_failure, BOTH_DLMS, rounds=3, count=10),
+              failure_tables, draw_chart),
     # corosync's stack had not recovered all of them after three minutes.
     make_part('fifty', 'One of three nodes fails, with fifty GFS2 filesystems (VCS only)',
-              alternate(measure_failure, EQUAL_TIMEOUTS[:1], rounds=1, count=50), failure_table),
+              alternate(measure_failure, EQUAL_TIMEOUTS[:1], rounds=1, count=50), failure_tables),
     make_part('use', 'Normal use of one GFS2 filesystem, without a failure',
               alternate(measure_use, EQUAL_TIMEOUTS, rounds=3), median_table(USE_ROWS)),
+    make_part('locks', "POSIX locks on GFS2, with Samba's ping_pong on three nodes",
+              alternate(measure_locks, EQUAL_TIMEOUTS, rounds=3), locks_table),
     make_part('starved', f'Runs in which {LOAD_SECONDS} seconds of load got a healthy node evicted',
               alternate(measure_starvation, MEMBERSHIP_ONLY, rounds=1, nodes=4,
                         cases=[(load,) for load in LOADS]), starvation_table),

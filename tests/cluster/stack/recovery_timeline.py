@@ -14,6 +14,8 @@ import statistics
 from . import filesystems
 from .cluster import Cluster
 
+DLM_RECOVERED = r'dlm: (\w+): dlm_recover \d+ generation \d+ done'
+JOURNAL_REPLAYED = r'fsid=\w+:(\w+)\.\d+: jid=\d+: Journal replayed'
 # The step, what it waits for, and its code in the cluster log or its kernel
 # message. The pattern's group is the filesystem.
 STEPS = (
@@ -21,8 +23,8 @@ STEPS = (
     ('new view', 'agreement of all survivors', r'^view()$'),
     ('fenced', 'the fence agent', r'^fence-complete()$'),
     ('DLM recovery starts', 'all nodes to stop, and vcs-dlmd', r'dlm: (\w+): dlm_recover \d+$'),
-    ('DLM recovery ends', 'sleeps in the DLM', r'dlm: (\w+): dlm_recover \d+ generation \d+ done'),
-    ('journal replayed', 'the disk', r'fsid=\w+:(\w+)\.\d+: jid=\d+: Journal replayed'),
+    ('DLM recovery ends', 'sleeps in the DLM', DLM_RECOVERED),
+    ('journal replayed', 'the disk', JOURNAL_REPLAYED),
 )
 SYNCED = 'write synced', 'locks and the disk'
 HEAD_LOOKUP = r'Journal head lookup took (\d+)ms'
@@ -51,7 +53,7 @@ def _step_times(survivors, since, failure):
     return {name: _spread(found.values()) for name, found in times.items()}
 
 
-def _head_lookups(survivors, since):
+def head_lookups(survivors, since):
     """Return how long any survivor searched for a journal head, and how often one did."""
     spans = [[(event.time - int(event.match[1]) / 1000, event.time)
               for event in node.find_kernel(HEAD_LOOKUP, since)] for node in survivors]
@@ -86,7 +88,7 @@ def measure(lab, count, journal):
     return {'nodes': len(cluster.nodeids), 'filesystems': count, 'journal': journal,
             'virtual': lab.mode == 'virtual', 'first survivor': first,
             'all survivors': max(synced.values()), 'processor': cpu / len(nodes),
-            **_head_lookups(nodes, since),
+            **head_lookups(nodes, since),
             'steps': _step_times(nodes, since, failure) | {SYNCED[0]: _spread(synced.values())}}
 
 
