@@ -26,14 +26,32 @@ WRITTEN_FILES = {'own file': '/srv/of{}', 'shared file': '-s /srv/shared'}
 WRITE_PAUSE_MS = 250
 STALL_GOAL_SECONDS = 1
 
+SAME_CONFIGURATION = 'same configuration and VCS version on node1, node2, node3'
+
 
 def succeeds(host, command, timeout=60):
     return host.try_run(command, timeout)[0] == 0
 
 
+def check(host):
+    """Return the output of "vcsctl check". It may fail, because the hosts have no time server."""
+    return enter(host, 'vcsctl check || true')
+
+
+def wait_filesystem_active(host, names='node1, node2, node3'):
+    host.lab.poll(lambda: f'active; mounted on {names}\n' in enter(host, 'vcsctl status || true'),
+                  120, f'/srv to be active on {names}')
+
+
 def append(lab, nodeids, path='/srv/written'):
     for nodeid in nodeids:
         lab.hosts[nodeid].run(f'echo {nodeid} >>{path} && sync {path}', 120)
+
+
+def stop(*jobs):
+    for job in jobs:
+        job.kill()
+        job.wait()
 
 
 def cut_power(lab):
@@ -46,7 +64,7 @@ def cut_power(lab):
 def check_fence_tests(lab):
     """Try a storage fence, then a power fence. Node 3 recovers unattended."""
     first, target = lab.hosts[1], lab.hosts[3]
-    command = 'vcsctl fence test 3 --yes'
+    command = 'vcsctl fence test node3 --yes'
     since = lab.cursor()
     first.run('echo "type = storage" >>/etc/vcs/fence.conf')
     lab.power.set_mode('storage', target=3)
@@ -58,11 +76,22 @@ def check_fence_tests(lab):
 
     first.run('sed -i /^type/d /etc/vcs/fence.conf')
     lab.power.set_mode('normal')
-    first.run(command, 600)
+    assert 'the fence test passed' in enter(first, command, timeout=600)
     target.wait_up()
     debian.wait_started(lab, 3)
     target.run('mountpoint /srv')
     assert not lab.events.find('member-failed', source='kernel', since=since)
+    assert 'last tested on' in check(first)
+
+
+def check_drain_and_return(host):
+    _, (drain,), _ = guide('admin/maintenance.rst', 'Rebooting a node')
+    rejoin, _ = guide('admin/maintenance.rst',
+                      'Returning a drained node to service without a reboot')
+    assert 'can be rebooted' in enter(host, drain)
+    assert 'alpha: left' in enter(host, 'vcsctl status || true')
+    enter(host, *rejoin)
+    wait_filesystem_active(host)
 
 
 def test_cluster_lifecycle_from_installation_to_purge(lab):
@@ -72,11 +101,19 @@ def test_cluster_lifecycle_from_installation_to_purge(lab):
     debian.create_gfs2(lab)
     lab.note(f'from apt-get to a mounted filesystem: {lab.now() - start:.0f} s')
     append(lab, lab.nodeids)
+    enter(first, 'getent hosts node1 node2 node3', 'cat /etc/vcs/alpha.conf',
+          'findmnt -t gfs2 /srv')
+    wait_filesystem_active(first)
 
     first.run(f'mkdir -p {EXPORTER_DIRECTORY} && systemctl start vcs-metrics.timer')
     lab.poll(lambda: succeeds(first, f'grep alpha {EXPORTER_DIRECTORY}/vcs.prom'), 120, 'metrics')
     first.run(f'systemctl stop vcs-metrics.timer && rm -r {EXPORTER_DIRECTORY}')
-    assert 'to and from every member' in first.try_run('vcsctl check', 120)[1]
+    assert 'to and from every member' in check(first)
+
+    load_rules, list_rules = guide('admin/security.rst', 'The DLM port')
+    assert 'reject' in enter(first, 'nft flush ruleset', *load_rules, *list_rules)
+
+    check_drain_and_return(third)
 
     # A node that shuts down unmounts, leaves and is not fenced, even after an
     # attempt to leave while it was mounted.
@@ -117,7 +154,8 @@ def test_cluster_lifecycle_from_installation_to_purge(lab):
     assert status and 'unmount GFS2' in output
     third.run('umount /srv', 120)
     enter(third, purge, timeout=600)
-    third.run('! ls -d /etc/vcs /sys/cluster/alpha /etc/systemd/system/*.wants/vcs*')
+    assert not third.try_run('ls -d /etc/vcs /var/lib/vcs/* /sys/cluster/alpha '
+                             '/etc/systemd/system/*.wants/vcs* 2>/dev/null')[1]
     append(lab, [1, 2])
 
     # The filesystem records the name of its cluster, which can be changed.
@@ -130,6 +168,9 @@ def test_cluster_lifecycle_from_installation_to_purge(lab):
     first.run('sync')
     lab.run_on_all('mount /srv', [1, 2], 120)
     append(lab, [1, 2])
+
+    enable, = guide('admin/maintenance.rst', 'Leaving cleanly at shutdown after a manual join')
+    enter(first, *enable, 'systemctl is-enabled vcs-leave', 'systemctl is-active vcs-leave')
 
 
 def test_quick_start_in_the_readme(lab):
@@ -248,15 +289,26 @@ def writes_continue(lab, step):
                     if start <= event.time <= start + gap), sep='\n')
 
 
+def recreate_nodelist(lab, nodeids):
+    first = lab.hosts[1]
+    unmount, leave, delete, create, join = guide('admin/nodes.rst', 'Recreating the nodelist')
+    enter_on_all(lab, unmount + leave + delete, nodeids)
+    enter(first, *create)
+    enter_on_all(lab, join, nodeids)
+    append(lab, nodeids)
+    assert SAME_CONFIGURATION in check(first)
+
+
 @pytest.mark.lab(hosts=4)
 def test_nodes_key_and_address_change_while_gfs2_is_in_use(lab):
     first, _, third, fourth = lab.hosts.values()
     founders = 1, 2, 3
     debian.prepare(lab)
     mount = debian.create_gfs2(lab, founders)
-    for (file, path), nodeid in itertools.product(WRITTEN_FILES.items(), (1, 2)):
+    writers = [
         lab.hosts[nodeid].spawn(
             f'exec /usr/local/bin/lines {path.format(nodeid)} of{nodeid} {WRITE_PAUSE_MS}', file)
+        for (file, path), nodeid in itertools.product(WRITTEN_FILES.items(), (1, 2))]
     with writes_continue(lab, 'no change'):
         lab.wait_for('^synced ', 1, 'own file', timeout=300, count=51)
 
@@ -267,16 +319,20 @@ def test_nodes_key_and_address_change_while_gfs2_is_in_use(lab):
     assert all(command in output for command in enable), output
     with writes_continue(lab, 'node 4 joins'):
         enter(first, *enable)
+    assert re.search(r'node4 +online', enter(first, 'vcsctl node list'))
     with writes_continue(lab, 'node 4 mounts'):
         enter_on_all(lab, mount, [4])
         append(lab, [4], '/srv/fourth')
     lab.run_on_all('grep "option.rack = 4" /etc/vcs/fence.conf && grep node4 /etc/vcs/alpha.conf')
 
-    _, (remove,), _ = guide('admin/nodes.rst', 'Removing a node')
-    with writes_continue(lab, 'node 4 unmounts'):
-        fourth.run('umount /srv', 120)
+    drain, (remove,), disable = guide('admin/nodes.rst', 'Removing a node')
+    with writes_continue(lab, 'node 4 leaves'):
+        enter(fourth, *drain)
     with writes_continue(lab, 'vcsctl node remove'):
-        enter(first, f'{remove} --yes')
+        output = enter(first, f'{remove} --yes')
+    assert all(command in output for command in disable), output
+    enter(fourth, *disable)
+    assert 'node4' not in enter(first, 'vcsctl node list')
     lab.run_on_all('! grep "node 4" /etc/vcs/fence.conf /etc/vcs/alpha.conf', founders)
 
     (change_key,), = guide('admin/security.rst', 'Rotating the cluster key')
@@ -285,15 +341,20 @@ def test_nodes_key_and_address_change_while_gfs2_is_in_use(lab):
         enter(first, change_key)
     keys = set(lab.run_on_all('cat /etc/vcs/alpha.key', founders).values())
     assert len(keys) == 1 and old_key not in keys
+    assert SAME_CONFIGURATION in check(first)
 
     (set_address,), leave, rejoin = guide('admin/nodes.rst', "Changing a node's address")
     with writes_continue(lab, 'vcsctl node set, and node 3 moves'):
         enter(first, set_address)
         enter(third, *leave)
         third.run('ip address del 10.77.0.3/24 dev eth0 && ip address add 10.77.0.33/24 dev eth0')
+        lab.run_on_all('sed -i "s/^10.77.0.3 /10.77.0.33 /" /etc/hosts')
         enter(third, *rejoin)
-    assert '10.77.0.33 ' in first.run('vcsctl node list')
+    assert '10.77.0.33 ' in enter(first, 'vcsctl node list')
     assert third.run('cat /srv/fourth') == '4'
+
+    stop(*writers)
+    recreate_nodelist(lab, founders)
     assert not lab.events.find('^off', source='power')
     assert not lab.events.find('member-failed', source='kernel')
 
@@ -310,10 +371,6 @@ def test_one_node_upgrades_its_packages_and_kernel(lab):
         for nodeid in nodeids:
             lab.wait_for('^synced ', nodeid, 'writer', since, timeout=60)
 
-    def stop(job):
-        job.kill()
-        job.wait()
-
     host = lab.hosts[3]
     debian.prepare(lab)
     # DKMS builds only for Debian's kernels.
@@ -324,16 +381,17 @@ def test_one_node_upgrades_its_packages_and_kernel(lab):
 
     # The packages are upgraded while the node writes.
     old_version = host.run('cat /sys/module/vcs/version')
+    upgrade, reload_modules = guide('admin/maintenance.rst', 'Upgrading VCS')
     host.run('sed -i s,/opt/vcs,/opt/next, /etc/apt/sources.list.d/vcs.list')
-    enter(host, 'apt-get update && apt-get upgrade', timeout=1200)
+    assert 'vcs-dkms: building modules for' in enter(host, *upgrade, timeout=1200)
     wait_writes(1, 2, 3)
     assert host.run('cat /sys/module/vcs/version') == old_version
 
     # It leaves the cluster to load the new modules.
     stop(writer)
-    _, commands = guide('admin/maintenance.rst', 'Upgrading VCS')
-    enter(host, *commands)
+    enter(host, *reload_modules)
     assert host.run('cat /sys/module/vcs/version') != old_version
+    assert re.search(r'^OK +module ', check(host), re.M)
     writer = start_writer(3)
     wait_writes(1, 2, 3)
 
@@ -343,19 +401,24 @@ def test_one_node_upgrades_its_packages_and_kernel(lab):
     install_headers = f'apt-get install linux-headers-{release}'
     assert install_headers in enter(host, f'apt-get install linux-image-{release}', timeout=1200)
     assert 'the build failed' in enter(host, install_headers, timeout=1200)
-    status, output = host.try_run('vcsctl check', 120)
-    assert status and f'not installed for kernel {release}: the build failed' in output
+    assert re.search(f'^FAIL .* not installed for kernel {re.escape(release)}: the build failed',
+                     check(host), re.M)
+    rebuild, _ = guide('admin/maintenance.rst', 'Rebuilding the modules manually')
+    assert f'vcs-dkms: no modules for {release}' in enter(host, *rebuild, timeout=1200)
     wait_writes(1, 2, 3)
 
     # With that kernel, the node stays out of the cluster until they are built.
     stop(writer)
     debian.reboot(host, kernel.DebianKernel(f'debian-{release}', None, release))
     wait_writes(1, 2)
-    status, output = host.try_run('vcsctl status')
-    assert status and 'the build failed' in output
+    assert 'the build failed' in enter(host, '! vcsctl status')
     host.run(f'mv /opt/later {PREBUILT_MODULES}/{release}')
     commands, = guide('admin/maintenance.rst', 'Building missing modules after a reboot')
     enter(host, *commands, timeout=1200)
+    wait_filesystem_active(host)
+    assert re.search(r'^OK +module ', check(host), re.M)
+    assert not enter(host, *rebuild, timeout=1200)
+    assert enter(host, 'uname -r') == release
     start_writer(3)
     wait_writes(1, 2, 3)
     assert not lab.events.find('^off', source='power')
@@ -382,6 +445,8 @@ def wait_guest_runs(lab, observer, boots):
     lines = host.run('tail -F -n 0 /run/serial/web 2>/dev/null | head -n 2', NESTED_QEMU_TIMEOUT)
     nodeid, boot, _, _, ran_twice = (int(field, 16) for field in lines.splitlines()[-1].split())
     assert (nodeid, boot, ran_twice) == (host.nodeid, boots, 0)
+    assert re.search(f'^web +running +running +{host.name} ',
+                     enter(lab.hosts[observer], 'vcsctl guest list'), re.M)
     return host
 
 
@@ -421,10 +486,37 @@ def test_guest_survives_maintenance_and_restarts_after_a_host_failure(lab):
     assert not lab.events.find('^off', source='power')
 
     host.kill()
-    wait_guest_runs(lab, observer=host.nodeid % 3 + 1, boots=2)
+    survivor = wait_guest_runs(lab, observer=host.nodeid % 3 + 1, boots=2)
+    assert 'power-fenced' in enter(survivor, f'vcsctl log --node {host.name}')
+
+    add_drop_in, = guide('admin/guests.rst', 'Unmanaged guests')
+    assert 'srv.mount' in enter(survivor, *add_drop_in, 'systemctl show -p After libvirt-guests')
 
 
-@pytest.mark.lab(disk_size=768)
+def check_volume_grows(lab):
+    first, second, _ = lab.hosts.values()
+    (extend,), refresh, (get_size,), grow = guide('admin/lvm.rst', 'Extending a logical volume')
+
+    def gfs2_size():
+        return int(second.run('df --output=size /srv | tail -n 1'))
+
+    old_volume_size, old_gfs2_size = int(second.run(get_size)), gfs2_size()
+    # lvextend fails to refresh the volume on the other nodes, which needs dlm_controld.
+    assert 'successfully resized' in enter(first, f'{extend} || echo "exit status $?"')
+    assert int(enter(second, *refresh, get_size)) > old_volume_size
+    enter(first, *grow, 'df -h /srv')
+    lab.poll(lambda: gfs2_size() > old_gfs2_size, 120, 'the filesystem to grow')
+
+
+def check_activation_without_lock(host):
+    stop_lockspace, = guide('admin/lvm.rst', 'Leaving the cluster')
+    activate, lock = guide('admin/lvm.rst', 'Confirming a fence while a volume is inactive')
+    assert 'lvm_pool' not in enter(host, *stop_lockspace, 'vcsctl listener list')
+    enter(host, *activate, 'test -b /dev/pool/data')
+    assert 'LK LV sh' in enter(host, *lock, 'lvmlockctl --info')
+
+
+@pytest.mark.lab(disk_size=12 << 10)
 def test_lvmlockd_and_ocfs2_share_the_dlm_with_gfs2(lab):
     first, second, third = lab.hosts.values()
     # On GFS2 and on OCFS2.
@@ -432,13 +524,12 @@ def test_lvmlockd_and_ocfs2_share_the_dlm_with_gfs2(lab):
     debian.prepare(lab)
     # As after another cluster stack, udev sees the DLM before the packages come.
     first.run('modprobe dlm && udevadm settle && ! [ -e /dev/misc/dlm-control ]', 120)
-    _, (add_to_fstab, mount_gfs2) = debian.create_cluster(lab)
-    add_to_fstab = add_to_fstab.replace('/dev/san/data', '/dev/pool/data').replace(
-        'vcs-dlmd@alpha.service', 'lvmlocks.service')
+    debian.create_cluster(lab)
     # The guide has a second disk; here it is a volume on the first.
     lab.run_on_all('ln -s /dev/pool/more /dev/san/more')
 
     install, create_group, activate = guide('admin/lvm.rst', 'Creating a shared volume group')
+    mkfs_gfs2, mount_gfs2 = guide('admin/lvm.rst', 'Using GFS2 on a logical volume')
     load_ocfs2, mkfs_ocfs2, mount_ocfs2, write_ocfs2, read_ocfs2 = guide(
         'admin/gfs2.rst', 'OCFS2 and clustered MD')
     enter_on_all(lab, [*install, 'grep "use_lvmlockd = 1" /etc/lvm/lvm.conf'])
@@ -447,9 +538,9 @@ def test_lvmlockd_and_ocfs2_share_the_dlm_with_gfs2(lab):
     enter_on_all(lab, ['\n'.join(activate), *load_ocfs2])
     status, output = second.try_run('lvchange -aey pool/data')
     assert status and 'locked by other host' in output
-    first.run('mkfs.gfs2 -Oq -p lock_dlm -t alpha:data -j 3 -J 8 /dev/pool/data', 120)
-    enter(first, *mkfs_ocfs2)
-    enter_on_all(lab, [add_to_fstab, 'systemctl daemon-reload', mount_gfs2])
+    enter(first, 'lvs -o lv_name,vg_name,lv_size,lv_active pool', *mkfs_gfs2, *mkfs_ocfs2)
+    enter_on_all(lab, mount_gfs2)
+    assert 'dlm:data' in enter(first, 'vcsctl listener list')
     enter_on_all(lab, mount_ocfs2 + write_ocfs2)
     assert enter(first, *read_ocfs2).split() == ['node1', 'node2', 'node3']
     for host in lab.hosts.values():
@@ -464,15 +555,7 @@ def test_lvmlockd_and_ocfs2_share_the_dlm_with_gfs2(lab):
     for file in files:
         assert second.run(f'cat {file}').split() == ['1', '2', '3', '1', '2'], file
 
-    def gfs2_size():
-        return int(second.run('df --output=size /srv | tail -n 1'))
-
-    first.try_run('lvextend -L 200M pool/data', 120)
-    second.run('lvchange --refresh pool/data')
-    assert second.run('blockdev --getsize64 /dev/pool/data') == str(200 << 20)
-    old_size = gfs2_size()
-    enter(first, 'gfs2_grow /srv')
-    lab.poll(lambda: gfs2_size() > old_size, 60, 'the filesystem to grow')
+    check_volume_grows(lab)
 
     # Node 2 shuts down while a program has a file open. Its leave ends quorum,
     # so it first gives node 1 two minutes to unmount.
@@ -485,3 +568,5 @@ def test_lvmlockd_and_ocfs2_share_the_dlm_with_gfs2(lab):
     debian.boot(lab, 2, 3)
     lab.run_on_all('cat /srv/file', timeout=120)
     assert not lab.events.find('^off 2', source='power')
+
+    check_activation_without_lock(third)
