@@ -495,14 +495,13 @@ def test_guest_survives_maintenance_and_restarts_after_a_host_failure(lab):
 
 def check_volume_grows(lab):
     first, second, _ = lab.hosts.values()
-    (extend,), refresh, (get_size,), grow = guide('admin/lvm.rst', 'Extending a logical volume')
+    extend, refresh, (get_size,), grow = guide('admin/lvm.rst', 'Extending a logical volume')
 
     def gfs2_size():
         return int(second.run('df --output=size /srv | tail -n 1'))
 
     old_volume_size, old_gfs2_size = int(second.run(get_size)), gfs2_size()
-    # lvextend fails to refresh the volume on the other nodes, which needs dlm_controld.
-    assert 'successfully resized' in enter(first, f'{extend} || echo "exit status $?"')
+    enter(first, *extend)
     assert int(enter(second, *refresh, get_size)) > old_volume_size
     enter(first, *grow, 'df -h /srv')
     lab.poll(lambda: gfs2_size() > old_gfs2_size, 120, 'the filesystem to grow')
