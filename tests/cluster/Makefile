@@ -28,7 +28,7 @@ $(out)/nbdlog.so: $(wildcard programs/nbdlog/*)
 $(out)/nbdlog.so: FLAGS := -fPIC -shared -lz
 $(out)/corosync_preload.so: programs/corosync_preload.c
 $(out)/corosync_preload.so: FLAGS := -fPIC -shared
-$(out)/uml_preload.so: programs/uml_preload.c
+$(out)/uml_preload.so: programs/uml_preload.c ../kernels/um-xsave.c
 $(out)/uml_preload.so: FLAGS := -fPIC -shared -Wl,-z,now
 $(out)/hardware_watchdog.so: guest/preload/hardware_watchdog.c
 $(out)/hardware_watchdog.so: FLAGS := -fPIC -shared

@@ -61,13 +61,15 @@ def run_suites(kernel, directory, suites, work, timeout=900):
                    if path.parent.parent.name != 'samples']
         tests = build_modules(kernel, kdir, directory, f'SUITES={" ".join(suites)}')
         make_initramfs(kdir, product + tests, work)
+    support.run('cc', '-O2', '-fPIC', '-shared', '-Wl,-z,now', '-o', work / 'xsave.so',
+                support.TOP / 'tests/kernels/um-xsave.c')
     command = [
         'timeout', '--signal=KILL', str(timeout),
         # All processes of the kernel end with their PID namespace.
         'unshare', *(['--map-root-user'] if os.geteuid() else []),
         '--pid', '--fork', '--kill-child=KILL',
         # PID 1 cannot abort(), which is how a UML kernel panics.
-        'sh', '-c', '"$@"; exit', 'sh',
+        'sh', '-c', 'LD_PRELOAD=./xsave.so "$@"; exit', 'sh',
         # A randomized heap can overlap the memory of the guest.
         'setarch', '-R', kdir / 'linux', f'mem={MEMORY[kernel]}', 'initrd=initramfs',
         'uml_dir=.', 'umid=kunit', 'con=null', 'con0=null,fd:1',

@@ -12,27 +12,20 @@
  * main thread's libc state: they use plain system calls and no stdio.
  */
 #define _GNU_SOURCE
-#include <dlfcn.h>
-#include <elf.h>
 #include <endian.h>
 #include <errno.h>
 #include <fcntl.h>
 #include <linux/nbd.h>
-#include <stdarg.h>
 #include <stdbool.h>
 #include <stdint.h>
 #include <stdlib.h>
-#include <string.h>
-#include <sys/ptrace.h>
 #include <sys/stat.h>
 #include <sys/syscall.h>
-#include <sys/uio.h>
 #include <unistd.h>
 
 static int server = -1, wire;
 static const char *hold_path;
 static struct stat disk;
-static typeof(ptrace) *libc_ptrace;
 
 /* The one write that waits in the server; its cookie differs from all others. */
 static enum { HELD_NONE, HELD_SENT, HELD_DONE, HELD_FAILED } held_state;
@@ -40,7 +33,6 @@ static off64_t held_offset;
 
 __attribute__((constructor)) static void read_environment(void)
 {
-	libc_ptrace = dlsym(RTLD_NEXT, "ptrace");
 	wire = atoi(getenv("LAB_WIRE"));
 	hold_path = getenv("LAB_HOLD");
 	if (getenv("LAB_NBD") && !stat(getenv("LAB_DISK"), &disk))
@@ -170,28 +162,4 @@ int fdatasync(int fd)
 int close(int fd)
 {
 	return fd == wire ? 0 : syscall(SYS_close, fd);
-}
-
-/*
- * The build machine's kernel accepts only a complete XSAVE area, and with AMX that is larger than
- * the one of User-mode Linux 6.1. Pad it with zeros; the kernel ignores any excess.
- */
-long ptrace(enum __ptrace_request request, ...)
-{
-	static char xsave_area[32768];
-	struct iovec padded = { xsave_area, sizeof(xsave_area) }, *data;
-	va_list args;
-	void *addr;
-	pid_t pid;
-
-	va_start(args, request);
-	pid = va_arg(args, pid_t);
-	addr = va_arg(args, void *);
-	data = va_arg(args, void *);
-	va_end(args);
-	if (request == PTRACE_SETREGSET && (uintptr_t)addr == NT_X86_XSTATE) {
-		memcpy(xsave_area, data->iov_base, data->iov_len);
-		data = &padded;
-	}
-	return libc_ptrace(request, pid, addr, data);
 }
