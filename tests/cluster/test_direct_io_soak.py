@@ -25,6 +25,9 @@ VOTES = {1: 2}
 SECOND_FAILURE_PROBABILITY = 0.4
 # After the fence, the recovery of the DLM and the replay of the journal take about this long.
 RECOVERY_SECONDS = 0.03
+# In real time, their duration is unknown. Three survivors log at least this many of their steps.
+RECOVERY_MESSAGE, RECOVERY_MESSAGES = r'^(dlm: gfs|gfs2): ', 36
+REALTIME_PATIENCE = 5
 
 COMMON_FILES, OWN_FILES = 6, 2
 # The load lasts longer than the latest failure is delayed.
@@ -86,6 +89,13 @@ class Round:
         rewrite = [[self.job('write', self.files, self.final)]] if nodeid == self.rewriter else []
         return create, cache, load, verify, rewrite, self.verification((self.files, self.final))
 
+    def wait_random_point_in_recovery(self, since):
+        if self.lab.mode == 'virtual':
+            self.lab.sleep(self.rng.uniform(0, RECOVERY_SECONDS))
+        else:
+            self.lab.wait_for(RECOVERY_MESSAGE, None, 'kernel', since,
+                              count=self.rng.randint(1, RECOVERY_MESSAGES))
+
     def fail_victims(self):
         since = self.lab.cursor()
         first, *second = self.victims
@@ -93,7 +103,7 @@ class Round:
         self.lab.hosts[first].kill()
         self.filesystem.cluster.wait_fenced(first, since)
         for victim in second:
-            self.lab.sleep(self.rng.uniform(0, RECOVERY_SECONDS))
+            self.wait_random_point_in_recovery(since)
             self.lab.hosts[victim].kill()
             self.filesystem.cluster.wait_fenced(victim, since)
 
@@ -121,8 +131,18 @@ def phases_until_failure(nodeid, rounds):
     yield [[this_round.job('read', this_round.common, this_round.final + 1)]]
 
 
+def create_cluster(lab):
+    lab.power.set_mode('unexpected')
+    if lab.mode == 'virtual':
+        return Cluster(lab, votes=VOTES)
+    # A busy build machine can starve a healthy host for seconds.
+    lab.loop.patience *= REALTIME_PATIENCE
+    return Cluster(lab, votes=VOTES, detection='slow', options='stall_timeout=600000',
+                   agent_timeout=120)
+
+
 def run_rounds(lab, victims_by_round):
-    filesystem = gfs2.Gfs2(Cluster(lab, votes=VOTES)).start(journals=len(lab.nodeids))
+    filesystem = gfs2.Gfs2(create_cluster(lab)).start(journals=len(lab.nodeids))
     rounds, processes = [], {}
     for victims in victims_by_round:
         rounds.append(Round(filesystem, victims, rounds[-1] if rounds else None))

@@ -43,9 +43,9 @@ stonewall
 ioengine=null
 exec_prerun=echo waiting >&3 && read line </tmp/gate && true
 '''
-START = f'''
+START = '''
 cd /tmp && rm -f gate && mkfifo gate &&
-LD_PRELOAD={PRELOAD} exec fio --eta=never --minimal --output=fio.out jobs.fio 3>&1
+LD_PRELOAD={preload} exec fio --eta=never --minimal --output=fio.out jobs.fio 3>&1
 '''
 
 
@@ -88,7 +88,8 @@ class Fio:
                 text += first.section() + 'stonewall\n' + ''.join(job.section() for job in others)
             text += GATE
         host.put('/tmp/jobs.fio', text)
-        self._job = host.spawn(START, 'fio')
+        preload = PRELOAD if host.lab.mode == 'virtual' else ''
+        self._job = host.spawn(START.format(preload=preload), 'fio')
 
     def wait(self):
         """Wait until it has started, or has completed the phase that was released last."""
