@@ -22,6 +22,7 @@ with_san = pytest.mark.lab(**san.needs(nodes=1), providers=[], mode='qemu')
 
 # Large enough for direct I/O, which GFS2 does not use for data inside the inode.
 FILE_BYTES = 4096
+LOCK_STATUS_COLUMN, DLM_LKSTS_CONVERT = 7, '3'
 FENCER_KEY, VICTIM_KEY = 1, 2
 WRITE_EXCLUSIVE_REGISTRANTS_ONLY = 5
 
@@ -82,6 +83,72 @@ def test_lock_conversion_for_direct_io_survives_its_master(lab, new_master):
     filesystem.finish(1, 2)
 
 
+def wait_conversions_queued(host, count):
+    def queued():
+        locks = host.run('cat /sys/kernel/debug/dlm/gfs_locks').splitlines()[1:]
+        return sum(lock.split()[LOCK_STATUS_COLUMN] == DLM_LKSTS_CONVERT for lock in locks)
+
+    host.lab.poll(lambda: queued() == count, what=f'node {host.nodeid} to queue its conversions')
+
+
+@with_vcs_dlmd
+@pytest.mark.lab(hosts=5, patched=('dlm',))
+def test_writer_cannot_overtake_a_conversion_whose_grant_was_lost(lab):
+    """The stock DLM has this bug since Linux 6.13: use --variant=sid-unpatched to see it."""
+    filesystem = gfs2.Gfs2(Cluster(lab, agent_timeout=2)).start(journals=5)
+    # Node 1 coordinates the recovery. It has no locks on the files, so others become their masters.
+    _, writer, holder, converter, master = lab.hosts.values()
+    names = [f'f{i}' for i in range(24)]
+    in_mount_point = f'cd {gfs2.MOUNT_POINT};'
+    fill_files(master, names, 'a')
+    since = lab.cursor()
+    truncation = writer.spawn(f'{in_mount_point} mkfifo /tmp/go; '
+                              f'exec truncate_later {" ".join(names)} <>/tmp/go', 'truncate')
+    lab.wait_for('opened', writer.nodeid, 'truncate', since)
+    fill_files(master, names, 'a')
+    for host in holder, converter:
+        read_letters(host, names)
+
+    # The conversion from PR to CW waits for the holder. Its grant is then lost.
+    lab.network.block_port(gfs2.DLM_PORT, (master.nodeid, holder.nodeid))
+    reads = [start_read(converter, name, direct=True) for name in names]
+    wait_conversions_queued(converter, len(names))
+    lab.network.block_port(gfs2.DLM_PORT, (master.nodeid, converter.nodeid))
+    lab.network.block_port(0, (master.nodeid, holder.nodeid))
+    read_letters(holder, names, direct=True)
+
+    # The holder now has CW, and the writer waits for EX.
+    lab.network.block_port(gfs2.DLM_PORT, (master.nodeid, holder.nodeid))
+    writer.run('echo >/tmp/go')
+    wait_conversions_queued(writer, len(names))
+
+    # The holder decides to release its locks while the lockspace is stopped.
+    lab.power.set_mode('failing', target=master.nodeid)
+    since = lab.cursor()
+    master.kill()
+    lab.wait_for(f'member-failed, node {master.nodeid}', holder.nodeid, 'kernel', since)
+    holder.start('for i in 1 2 3; do echo 2 >/proc/sys/vm/drop_caches; sleep 0.1; done')
+    lab.sleep(1)
+    lab.power.set_mode('normal')
+
+    # Keep the writer at the last barrier until those releases have reached it. Node 1 polls the
+    # members in order, so it has polled the writer by the time it waits for the converter.
+    lab.wait_for(r'dlm_recover_rsbs \d+ done', writer.nodeid, 'kernel', since)
+    lab.network.block_port(gfs2.DLM_PORT, (1, converter.nodeid))
+    lab.sleep(0.5)
+    lab.network.block_port(gfs2.DLM_PORT, (1, writer.nodeid))
+    lab.network.block_port(0, (1, converter.nodeid))
+    lab.wait_for(r'dlm_recover \d+ generation \d+ done', holder.nodeid, 'kernel', since)
+    lab.sleep(0.5)
+    lab.network.heal()
+    for job in *reads, truncation:
+        job.result()
+
+    sizes = converter.run(f'{in_mount_point} stat -c %s {" ".join(names)}').split()
+    assert sizes == ['0'] * len(names)
+    filesystem.finish(1, 2, 3, 4, fsck=True)
+
+
 @with_dlm_controld
 @pytest.mark.lab(patched=('dlm',))
 def test_journal_of_a_node_that_fails_during_a_recovery_is_replayed(lab):
@@ -125,7 +192,7 @@ def test_failed_start_of_a_lockspace_is_reported(lab):
     filesystem = gfs2.Gfs2(Cluster(lab)).start(1, 2)
     status, output = lab.hosts[1].try_run('echo 1 | dd of=/sys/kernel/dlm/gfs/control')
     assert status and 'Invalid argument' in output
-    assert lab.hosts[1].read('/sys/module/dlm/version') == 'vcs1'
+    assert lab.hosts[1].read('/sys/module/dlm/version') == 'vcs2'
     filesystem.write_on_all([1, 2])
 
 
@@ -149,13 +216,13 @@ def switch_dlm(filesystem, nodeid, module):
 def test_nodes_switch_their_dlm_one_at_a_time(lab):
     """All nodes switch to the patched module, and one back, while the others keep writing."""
     filesystem = gfs2.Gfs2(Cluster(lab)).start()
-    modules = {'vcs1': patched.build(lab.kernel, 'dlm'),
+    modules = {'vcs2': patched.build(lab.kernel, 'dlm'),
                '': next(lab.kernel.module_directory().rglob('dlm.ko')).read_bytes()}
     filesystem.start_shared_writers()
     writers = {nodeid: f'sharer{nodeid}' for nodeid in lab.nodeids}
     since = lab.cursor()
 
-    for step, (nodeid, version) in enumerate([(1, 'vcs1'), (2, 'vcs1'), (3, 'vcs1'), (1, '')]):
+    for step, (nodeid, version) in enumerate([(1, 'vcs2'), (2, 'vcs2'), (3, 'vcs2'), (1, '')]):
         start = lab.now()
         assert switch_dlm(filesystem, nodeid, modules[version]) == version
         writers[nodeid] = f'switched{step}'

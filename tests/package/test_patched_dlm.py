@@ -42,7 +42,7 @@ class Kernel:
 
     def assert_patched(self):
         assert '/updates/dkms/' in self.modinfo('filename')
-        assert self.modinfo('version') == 'vcs1'
+        assert self.modinfo('version') == 'vcs2'
         assert not self.findings()
 
     def assert_stock(self, cause=None):

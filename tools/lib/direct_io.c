@@ -2,19 +2,17 @@
 /* Derives from the members of the groups which nodes lack the DLM's fix for direct I/O. */
 #include <errno.h>
 #include <stdio.h>
-#include <stdlib.h>
 #include "direct_io.h"
 #include "dlm_group.h"
 
-/* Linux 6.13 has only the first of two commits; see kernel-patches.rst. */
-#define FIXED_LINUX_MAJOR	7
+/* The stock DLM and patch level 1 lack part of the fix; see kernel-patches.rst. */
+#define FIXED_PATCH_LEVEL	2
 
-bool dlm_fix_is_in_version(const char *version, const char *release)
+bool dlm_fix_is_in_version(const char *version)
 {
 	unsigned int patch_level;
 
-	return (sscanf(version, "vcs%u", &patch_level) == 1 && patch_level) ||
-	       atoi(release) >= FIXED_LINUX_MAJOR;
+	return sscanf(version, "vcs%u", &patch_level) == 1 && patch_level >= FIXED_PATCH_LEVEL;
 }
 
 static unsigned int group_to_flag(const char *group)

@@ -37,8 +37,8 @@ struct direct_io_state {
 	} nodes[2 * VCS_GROUP_MEMBERS_MAX];
 };
 
-/* @version is that of the module, or "" if it has none. @release is that of the kernel. */
-bool dlm_fix_is_in_version(const char *version, const char *release);
+/* @version is that of the module, or "" if it has none. */
+bool dlm_fix_is_in_version(const char *version);
 /* Records that node @nodeid is in @group, and has neither left it nor failed. */
 void direct_io_add_member(struct direct_io_state *state, const char *group, uint32_t nodeid);
 /* Fills in @state from the core. Returns 0 or a negative errno. */

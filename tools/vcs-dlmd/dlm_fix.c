@@ -8,11 +8,10 @@
 
 bool dlm_fix_is_loaded(void)
 {
-	char version[32], release[32];
+	char version[32];
 
 	sysfs_read(version, sizeof(version), "/sys/module/dlm", "version");
-	sysfs_read(release, sizeof(release), "/proc/sys/kernel", "osrelease");
-	return dlm_fix_is_in_version(version, release);
+	return dlm_fix_is_in_version(version);
 }
 
 int dlm_fix_check_not_needed(const char *cluster, const char *ls_name)

@@ -13,9 +13,8 @@
 #define OLDER	"6.1.0-9-amd64"
 #define RUNNING	"6.1.0-10-amd64"
 #define NEWER	"6.12.1+deb13-amd64"
-#define FIXED	"7.0.1+deb14-amd64"
 
-static const char *const releases[] = { OLDER, RUNNING, NEWER, FIXED };
+static const char *const releases[] = { OLDER, RUNNING, NEWER };
 
 #define NR_RELEASES	(sizeof(releases) / sizeof(*releases))
 
@@ -35,7 +34,7 @@ const char *dlm_loaded_version(void)
 
 const char *dlm_installed_version(const char *release)
 {
-	return strcmp(release, release_without_module) ? "vcs1" : "";
+	return strcmp(release, release_without_module) ? "vcs2" : "";
 }
 
 bool module_build_differs(const char *name)
@@ -100,14 +99,14 @@ static void nothing_is_reported_without_the_package(void **state)
 
 static void loaded_module_is_compared_with_the_installed_one(void **state)
 {
-	run_check(true, "vcs1", "");
-	assert_string_equal(findings, "OK patched module vcs1 is loaded\n");
+	run_check(true, "vcs2", "");
+	assert_string_equal(findings, "OK patched module vcs2 is loaded\n");
 	run_check(true, NULL, "");
-	assert_string_equal(findings, "OK patched module vcs1 is installed\n");
+	assert_string_equal(findings, "OK patched module vcs2 is installed\n");
 	run_check(true, "", "");
-	assert_finding("WARN patched module vcs1 is installed, but the stock module is still");
+	assert_finding("WARN patched module vcs2 is installed, but the stock module is still");
 	run_check(true, "vcs0", "");
-	assert_finding("WARN patched module vcs1 is installed, but vcs0 is still loaded");
+	assert_finding("WARN patched module vcs2 is installed, but vcs0 is still loaded");
 }
 
 #define MISSING	" the patched module is not installed for kernel "
@@ -123,14 +122,12 @@ static void missing_module_is_reported_with_its_remedy(void **state)
 
 static void check_fails_if_a_reboot_would_lose_the_fix(void **state)
 {
-	run_check(true, "vcs1", RUNNING);
+	run_check(true, "vcs2", RUNNING);
 	assert_finding("FAIL" MISSING RUNNING);
-	run_check(true, "vcs1", NEWER);
+	run_check(true, "vcs2", NEWER);
 	assert_finding("FAIL" MISSING NEWER);
-	run_check(true, "vcs1", OLDER);
+	run_check(true, "vcs2", OLDER);
 	assert_finding("WARN" MISSING OLDER);
-	run_check(true, "vcs1", FIXED);
-	assert_finding("WARN" MISSING FIXED);
 }
 
 int main(void)

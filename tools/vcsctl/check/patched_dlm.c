@@ -15,8 +15,8 @@
 static void report_missing_module(struct check *check, const char *release, const char *running)
 {
 	const char *loaded = dlm_loaded_version();
-	bool loses_fix = loaded && dlm_fix_is_in_version(loaded, running) &&
-			 strverscmp(release, running) >= 0 && !dlm_fix_is_in_version("", release);
+	bool loses_fix = loaded && dlm_fix_is_in_version(loaded) &&
+			 strverscmp(release, running) >= 0;
 
 	check_report(check, loses_fix ? CHECK_FAIL : CHECK_WARN, "DLM",
 		     "the patched module is not installed for kernel %s, so the stock module is used%s: %s",
