@@ -430,7 +430,7 @@ def start_libvirt(lab, *nodeids):
 
 
 def wait_accepts_guests(host):
-    host.run(f'until vcsctl guest list | grep -q "node{host.nodeid} has .* free"; '
+    host.run(f'until vcsctl guest list | grep -q "node{host.nodeid} has .* available"; '
              'do sleep 5; done', NESTED_QEMU_TIMEOUT)
 
 

@@ -183,7 +183,7 @@ def return_from_backup(nodes):
     nodes.start(3)
     nodes.lab.wait_for('are outdated; copy fence.conf', 1, 'unit 3', since)
     nodes.command(3, 'check', error='has not stored the nodelist')
-    nodes.command(3, 'node set', 'two fence', error='its fence.conf may be outdated')
+    nodes.command(3, 'node set', 'two fence', error='fence.conf on this host may be outdated')
     nodes.run('cp -p /tmp/1/fence.conf /tmp/1/alpha.nodelist /tmp/3')
     nodes.lab.poll(lambda: b'10.78.0.44' in nodes.file(3, 'alpha.conf'), what='node 3 to catch up')
     nodes.copy_files(1, 3)

@@ -163,7 +163,7 @@ static void guest_list_print(struct vcsctl *ctl, const json_t *guest_list)
 			       host_label(ctl, guest_list, host, "nodeid"),
 			       vcs_json_str(host, "unavailable_reason"));
 		else
-			printf("%s has %" PRId64 " MiB free\n",
+			printf("%s has %" PRId64 " MiB of memory available for guests\n",
 			       host_label(ctl, guest_list, host, "nodeid"),
 			       vcs_json_int(host, "free_mib"));
 	if (vcs_json_true(guest_list, "recovering"))
@@ -450,7 +450,7 @@ static int find_unmigratable_guests(struct vcsctl *ctl, json_t *immobile)
 
 	if (*vcs_json_str(guest_list, "unlisted_guests"))
 		ret = vcsctl_fail(VCSCTL_ERROR,
-				  "not drained: GFS2 is in use by unmanaged guests: %s; shut them down or, so that they are migrated, run \"vcsctl guest add\"",
+				  "not drained: GFS2 is in use by unmanaged guests: %s; shut them down, or add them with \"vcsctl guest add\" so that the drain migrates them",
 				  vcs_json_str(guest_list, "unlisted_guests"));
 	json_array_foreach(json_object_get(guest_list, "guests"), i, guest) {
 		if (ret || vcs_json_int(guest, "host") != vcs_json_int(guest_list, "local_node"))

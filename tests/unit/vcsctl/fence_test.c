@@ -19,6 +19,19 @@ static void confirm_shows_the_pending_fence(void **state)
 	assert_output("alpha: node 3 is confirmed as fenced");
 }
 
+static void confirm_warning_matches_the_fence_state(void **state)
+{
+	(void)state;
+	world.pending[3] = 0xabc;
+	assert_int_equal(vcsctl(&cmd_fence_confirm, "alpha 3", ""), VCSCTL_ERROR);
+	assert_null(strstr(output, "rebooted"));
+	assert_output("to power it off with its fence device");
+	world.storage_fenced = true;
+	assert_int_equal(vcsctl(&cmd_fence_confirm, "alpha 3", ""), VCSCTL_ERROR);
+	assert_null(strstr(output, "to power it off"));
+	assert_output("been rebooted or powered off; vcsctl does not check this");
+}
+
 static void confirm_without_quorum_has_no_effect_yet(void **state)
 {
 	(void)state;
@@ -245,6 +258,7 @@ int main(void)
 {
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test_setup(confirm_shows_the_pending_fence, world_setup),
+		cmocka_unit_test_setup(confirm_warning_matches_the_fence_state, world_setup),
 		cmocka_unit_test_setup(confirm_without_quorum_has_no_effect_yet, world_setup),
 		cmocka_unit_test_setup(confirm_requires_a_pending_fence, world_setup),
 		cmocka_unit_test_setup(confirm_lets_a_cluster_form, world_setup),

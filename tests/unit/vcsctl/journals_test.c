@@ -337,7 +337,7 @@ static void failure_does_not_skip_other_filesystems(void **state)
 	make_gfs2("alpha:c", 3, 3, "rw");
 	run_shell(": >alpha:a/full3; rm -r alpha:b/jindex");
 	check_ensure(4, VCSCTL_ERROR, "-j 1 -J 64 alpha:a\n-j 1 -J 64 alpha:c\n");
-	assert_stderr("alpha:a: cannot add journals: gfs2_jadd failed. The filesystem has 3 and");
+	assert_stderr("alpha:a: cannot add journals: gfs2_jadd failed. The filesystem has 3 ");
 	assert_stderr("alpha:b: cannot count the journals: No such file");
 }
 

@@ -151,7 +151,7 @@ static void damaged_bootstrap_record_refuses_the_join(void **state)
 	assert_int_not_equal(vcsctl(&cmd_cluster_up, args, ""), VCSCTL_OK);
 	assert_int_equal(joins, 0);
 	assert_output("refused: /var/lib/vcs/alpha.bootstrapped is damaged or unreadable");
-	assert_output("alpha.conf lists all previous members. Copy that file from another node");
+	assert_output("alpha.conf lists all previous members. Replace the damaged file");
 	assert_int_not_equal(vcsctl(&cmd_cluster_join, "alpha -o peers=1@192.0.2.1", ""),
 			     VCSCTL_OK);
 	assert_int_equal(joins, 0);

@@ -17,7 +17,7 @@ static void status_shows_wait_cause_and_duration(void **state)
 	world.waiting_for = "journals";
 	assert_int_equal(vcsctl(&cmd_status, "alpha", ""), VCSCTL_OK);
 	assert_output("waiting for  journals, for 2 min 5 s; GFS2 is checking");
-	assert_output("next step    wait; if all remaining nodes have GFS2");
+	assert_output("next step    wait. If all remaining nodes have GFS2");
 }
 
 /* The kernel still reports the last view that included this node. */

@@ -58,7 +58,7 @@ static void report_difference(struct check *check, const struct compared_nodes *
 			     path, item_descriptions[item], others, next);
 	else
 		check_report(check, status, name,
-			     "%s has %s than the copy on %s; copy it from %s to %s (or from %s to all other nodes, if that is the correct version)%s",
+			     "%s has %s than the copy on %s; copy it from %s to %s. If the file on %s is the correct one, copy that file to all other nodes instead%s",
 			     path, item_descriptions[item], others, source, name, name, next);
 }
 

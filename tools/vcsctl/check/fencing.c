@@ -90,7 +90,7 @@ static void check_fence_cluster_scope(struct check *check, const struct config *
 			return;
 	if (!config->nr_clusters && conf_has_other_clusters(check->conf))
 		check_report(check, CHECK_WARN, "fencing",
-			     "several clusters are configured on this host, and %s does not say which one it applies to, so this host cannot fence other nodes while it is a member of more than one; add clusters=, or rename its sections to [node %s/N]",
+			     "several clusters are configured on this host, but %s does not name any of them. Fencing from this host is disabled while the host is a member of more than one cluster. Add clusters= to [daemon], or rename each [node N] to [node %s/N]",
 			     check->conf->fence_path, check->conf->cluster);
 }
 
@@ -200,7 +200,7 @@ void check_fence(struct check *check)
 		check_fence_devices(check, config);
 	else
 		check_report(check, CHECK_FAIL, "fencing",
-			     "%s is for other clusters only, so this node cannot fence other nodes; add %s to its clusters= option",
+			     "%s is for other clusters only, so this node cannot fence other nodes; add %s to clusters= in [daemon]",
 			     path, check->conf->cluster);
 	config_free(config);
 }

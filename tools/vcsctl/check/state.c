@@ -130,9 +130,9 @@ static void check_nonvoting_members(struct check *check, const json_t *cluster)
 		nodeid = vcs_json_int(member, "nodeid");
 		check_report(check, json_array_size(members) > 2 ? CHECK_FAIL : CHECK_WARN,
 			     check_node_label(check, nodeid),
-			     "has no vote, and the cluster loses quorum if %s fails; unless the node without a vote is being removed, run \"vcsctl node set %s %s votes=1\"",
+			     "has no vote, and the cluster loses quorum if %s fails; run \"vcsctl node set %s %s votes=1\", unless you are removing %s",
 			     check_node_label(check, critical), name,
-			     check_node_arg(check, nodeid));
+			     check_node_arg(check, nodeid), check_node_label(check, nodeid));
 	}
 	json_decref(members);
 }
@@ -161,7 +161,7 @@ static void check_report_pending_fence(struct check *check, const json_t *fence,
 		     outcome ? ": " : "", vcs_json_str(outcome, "text"), remedy);
 	if (!strcmp(vcs_json_str(outcome, "log_code"), "fence-success") && node_is_running(node))
 		check_report(check, CHECK_FAIL, label,
-			     "is running although its fence agent reported success; unless the node has rebooted, the agent fenced ANOTHER HOST; correct the device address or plug in fence.conf");
+			     "is running although its fence agent reported success. If the node has not rebooted, the agent fenced ANOTHER HOST: correct the device address or plug in fence.conf");
 }
 
 static void check_pending_fences(struct check *check, const json_t *fences, const json_t *log,
@@ -258,7 +258,7 @@ static void check_nodelist(struct check *check)
 			continue;
 		if (vcsctl_is_member(check->ctl, name, node->nodeid))
 			check_report(check, CHECK_FAIL, check_node_label(check, node->nodeid),
-				     "has not stored the nodelist on its disk, and may refuse to fence other nodes; see \"systemctl status vcs@%s\" on that node",
+				     "has not stored the nodelist on its disk. Changes to fence.conf are distributed with the nodelist, so that node may have outdated fence settings and refuse to fence other nodes; see \"systemctl status vcs@%s\" on that node",
 				     name);
 	}
 	nodelist_free(&nodelist);

@@ -51,7 +51,7 @@ static void check_module_version(struct check *check, const char *running)
 			     loaded, installed);
 	else if (replaced)
 		check_report(check, CHECK_WARN, "module",
-			     "the loaded %s is another build of version %s than the installed one; "
+			     "the loaded %s and the installed one are different builds of version %s; "
 			     RELOAD_MODULES, replaced, loaded);
 	else if (strcmp(loaded, VCS_VERSION))
 		check_report(check, CHECK_WARN, "module",
@@ -107,7 +107,8 @@ static void check_daemon_builds(struct check *check)
 		{ "vcs-dlmd", "run \"systemctl reload 'vcs-dlmd@*'\"" },
 		{ "vcs-guestd", "run \"systemctl restart 'vcs-guestd@*'\"" },
 		{ "vcs-corosyncd", "run \"systemctl restart vcs-corosyncd\"" },
-		{ "vcsctl", "if it belongs to vcs@.service, run \"vcsctl node drain\" and reboot" },
+		{ "vcsctl",
+		  "if vcs@.service started this process, run \"vcsctl node drain\" and reboot" },
 	};
 	glob_t links = { 0 };
 

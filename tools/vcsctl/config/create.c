@@ -89,11 +89,11 @@ static int refuse_if_cluster_exists(const char *cluster)
 	snprintf(path, sizeof(path), "/sys/cluster/%s", cluster);
 	if (!access(path, F_OK))
 		return vcsctl_fail(VCSCTL_ERROR,
-				   "this host is already in cluster %s: %s. If the configuration or the key is missing on this host, copy /etc/vcs from another node. To change the key, run \"vcsctl key rotate\"",
+				   "this host is already in cluster %s, so %s. If the configuration or the key is missing on this host, copy /etc/vcs from another node. To change the key, run \"vcsctl key rotate\"",
 				   cluster, danger);
 	if (cluster_detect_heartbeat(address, sizeof(address)))
 		return vcsctl_fail(VCSCTL_ERROR,
-				   "%s is in a running cluster that lists this host as a node: %s. To join the running cluster, copy /etc/vcs from one of its members; to create a new cluster, first make all members leave",
+				   "%s is in a running cluster that lists this host as a node, so %s. To join the running cluster, copy /etc/vcs from one of its members. To create a new cluster, first make all members leave",
 				   address, danger);
 	return VCSCTL_OK;
 }

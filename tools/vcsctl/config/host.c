@@ -204,7 +204,7 @@ const struct conf_node *conf_local_node(const struct conf *conf)
 		vcsctl_fail(VCSCTL_ERROR, "%s", error);
 	else if (node->family && !host_has_node_address(&host, node))
 		fprintf(stderr,
-			"vcsctl: the host name matches %s in %s, but that node's address is not configured on this host; unless NAT is in use, correct that node's address in the configuration on every node\n",
+			"vcsctl: the host name matches %s in %s, but that node's address is not configured on this host. This is expected with NAT; otherwise, correct the address in that file on every node\n",
 			section_label(node->nodeid, node->name).text, conf->path);
 	return node;
 }

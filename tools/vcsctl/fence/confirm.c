@@ -13,6 +13,21 @@
 #include "fence.h"
 #include "override.h"
 
+/*
+ * Returns true if all @pending fences are in the state "storage-fenced". Confirming these fences
+ * asserts that the node has rebooted, not that it is powered off.
+ */
+static bool all_fences_are_storage_fenced(const json_t *pending)
+{
+	const json_t *fence;
+	size_t i;
+
+	json_array_foreach(pending, i, fence)
+		if (strcmp(vcs_json_str(fence, "fence_state"), "storage-fenced"))
+			return false;
+	return true;
+}
+
 static void confirm_print_fence(const json_t *fence)
 {
 	int64_t age = vcs_json_int(fence, "since_ms");
@@ -43,10 +58,14 @@ static void confirm_print_warning(struct vcsctl *ctl, const char *cluster, uint3
 		confirm_print_fence(fence);
 	fprintf(stderr, "  last result  %s\n\n", last ? vcs_json_str(last, "text") : "none");
 	fprintf(stderr, "The cluster will treat %s as fenced and recover its data.\n"
-			"If the node is still running and can write, data will be LOST OR CORRUPTED.\n"
-			"Make sure that it is powered off, or has rebooted after a storage fence.\n"
-			"Unless the node is storage-fenced, vcsctl first tries to power it off.\n",
+			"If the node is still running and can write, data will be LOST OR CORRUPTED.\n",
 		node_label(ctl, cluster, nodeid));
+	if (all_fences_are_storage_fenced(pending))
+		fputs("The node has been cut off from the shared disks. Make sure that it has\n"
+		      "since been rebooted or powered off; vcsctl does not check this.\n", stderr);
+	else
+		fputs("Make sure that the node is powered off. As a precaution, vcsctl also\n"
+		      "tries to power it off with its fence device.\n", stderr);
 	json_decref(log);
 }
 
@@ -132,21 +151,6 @@ static int confirm_send(struct vcsctl *ctl, const char *cluster, uint32_t nodeid
 	return vcsctl_call(ctl);
 }
 
-/*
- * Returns true if all @pending fences are in the state "storage-fenced". Confirming these fences
- * asserts that the node has rebooted, not that it is powered off.
- */
-static bool all_fences_are_storage_fenced(const json_t *pending)
-{
-	const json_t *fence;
-	size_t i;
-
-	json_array_foreach(pending, i, fence)
-		if (strcmp(vcs_json_str(fence, "fence_state"), "storage-fenced"))
-			return false;
-	return true;
-}
-
 /* Run the safety checks, then confirm the fences in @shown, but not those of newer incarnations. */
 static int confirm_fences(struct vcsctl *ctl, const char *cluster, uint32_t nodeid,
 			  const json_t *shown)
@@ -202,8 +206,9 @@ static int confirm_while_joining(struct vcsctl *ctl, const json_t *waiting, uint
 				"TWO CLUSTERS, and all data may be LOST OR CORRUPTED.\n"
 				"vcsctl will try to power off %s with its fence device, but YOU must make\n"
 				"sure that the node is off, and stays off until the cluster has formed.\n"
-				"Nodes that were added while the local node was down are unknown here, and must\n"
-				"also be off. If in doubt, copy /etc/vcs from the last node to shut down.\n",
+				"If nodes were added to the cluster while this host was down, they must also be\n"
+				"off, because this host does not know about them. To get the latest nodelist,\n"
+				"copy /etc/vcs from the node that was shut down last.\n",
 			cluster, vcs_json_str(waiting, "reason"),
 			node_label_with_id(ctl, cluster, nodeid), label, label);
 		ret = node_prompt_confirm(ctl, cluster, nodeid, "confirm", "marked as powered off");
@@ -264,13 +269,18 @@ const struct vcsctl_cmd cmd_fence_confirm = {
 "\n"
 "The cluster trusts the confirmation and recovers the node's data. Make sure that\n"
 "the node is off: if it can still write to shared storage, DATA WILL BE LOST.\n"
-"Before a cluster has formed, a confirmation lets it form without the node.\n"
+"If the cluster has not formed yet, it stops waiting for the confirmed node.\n"
 "\n"
 "The command fails if the network or the shared disks show that the node is\n"
 "running. Otherwise it tries to POWER OFF the node, and fails if power stays on.\n"
-"Without quorum, it never powers off a node that may be part of a majority.\n"
-"The checks take about 5 s plus the time of the fence agents, and up to 35 s\n"
-"more if no fence device reports \"off\".\n"
+"If a fence device reports \"on\" and the missing nodes may have quorum, the\n"
+"command fails and powers nothing off.\n"
+"\n"
+"The checks take about 5 s, plus the time that the fence agents need. If no fence\n"
+"device reports \"off\", they take up to 35 s longer.\n"
+"\n"
+"For a storage-fenced node, you confirm that it has been rebooted or powered off.\n"
+"The command then runs no checks, and does not power the node off.\n"
 "\n"
 "  -y, --yes             do not prompt; the safety checks still run\n",
 	.run = confirm_main,

@@ -413,7 +413,8 @@ static int fence_delay_update(const struct fence_test *test)
 	} else if (change.nodelist.two_node) {
 		ret = fence_delay_commit(&change, nodeid, ms);
 		if (!ret)
-			printf("%s now has a fence delay of %u s before it fences %s\n",
+			printf("%s now has a fence delay of %u s before it fences %s,\n"
+			       "so that the two nodes do not fence each other at the same time\n",
 			       test->label, ms / 1000,
 			       change_node_name(&change, test->self->nodeid));
 	}
@@ -441,7 +442,7 @@ static int restore_power_or_print_hint(struct fence_test *test, const struct dev
 	if (!device->storage)
 		return device_is_reboot_only(device) ? VCSCTL_OK : run_agent(test, device, "on");
 	/* Do not run "on": fence_scsi would register the target's key from the local host. */
-	printf("The node is still fenced: fence agent %s, plug %s, keeps its storage access off.\n"
+	printf("The node is still fenced: its disk access is off (fence agent %s, plug %s).\n"
 	       "If GFS2 is still mounted on the fenced node, reboot that node first.\n"
 	       "To unfence the node, run %s with \"-o on\" on the fenced node.\n",
 	       device->agent, device->plug, device->agent);

@@ -199,7 +199,7 @@ static int check_no_quorate_partition(const struct override *override)
 	if (!powered || MAX(votes, 0) < vcs_json_int(override->snapshot.cluster, "quorum"))
 		return VCSCTL_OK;
 	return refuse_node_is_running(override, powered, "its fence device reports \"on\"",
-				      "Nothing was powered off, because this node is not quorate and the missing nodes may have quorum without it. Run \"vcsctl status\" on them; if they are hung, power them off manually");
+				      "Nothing was powered off, because this node is not quorate and the missing nodes may have quorum without it. Run \"vcsctl status\" on the missing nodes. If they are hung, power them off manually");
 }
 
 /* Run the "off" action of a device, never "reboot" or "on". Returns the resulting power state. */
@@ -258,9 +258,9 @@ static int fence_node(struct override *override, size_t index)
 #define DUPLICATE_DEVICE_REASON \
 	"another node has the same device in fence.conf; give each node its own address or plug"
 #define AMBIGUOUS_CLUSTER_REASON \
-	"this host has several clusters, and fence.conf does not say which cluster the node's section is for; add clusters=, or rename the section to [node CLUSTER/N]"
+	"this host has several clusters, but fence.conf does not name a cluster for the node; add clusters= to [daemon], or rename [node N] to [node CLUSTER/N]"
 #define OUTDATED_CONF_REASON \
-	"this host has not stored the latest nodelist, so its fence.conf may be outdated; power the node off manually"
+	"fence.conf on this host may be outdated, because the latest cluster configuration has not been written to /etc/vcs; power the node off manually"
 
 /*
  * Returns a reason why the devices of @target might control the wrong host, or NULL if they are
@@ -506,7 +506,7 @@ static int check_journals(const struct override *override, unsigned int seconds,
 	/* Refuse if a disk is unreadable, because a running node's writes would go unnoticed. */
 	if (activity.unreadable[0])
 		return vcsctl_fail(VCSCTL_ERROR,
-				   "refused: cannot read the block device %s, so vcsctl cannot check whether other nodes are writing to it. Restore access to it; if the cluster does not use it, remove it from this host",
+				   "refused: cannot read the block device %s, so vcsctl cannot check whether other nodes are writing to it. Restore access to the device. If the cluster does not use the device, remove it from this host",
 				   activity.unreadable);
 	if (activity.unavailable[0])
 		return vcsctl_fail(VCSCTL_ERROR,
@@ -640,7 +640,7 @@ int override_verify_single_node(struct vcsctl *ctl, const char *cluster, uint32_
 	if (!powered)
 		return VCSCTL_OK;
 	return vcsctl_fail(VCSCTL_ERROR,
-			   "refused: the nodelist has only this node, but the host of %s in %s is powered on, and %s. Restore the full nodelist first. If you want to continue without the other nodes, power them off and then run \"vcsctl node remove --powered-off\". If the powered-on host has never been a member, delete its section from fence.conf",
+			   "refused: the nodelist has only this node, but another node may be running: the host listed as %s in %s is powered on, and %s. Restore the full nodelist first. If you want to continue without the other nodes, power them off and then run \"vcsctl node remove --powered-off\". If the powered-on host has never been a member, delete its section from fence.conf",
 			   section_label(powered, node_name(ctl, cluster, powered)).text,
 			   override.conf.fence_path, evidence);
 }

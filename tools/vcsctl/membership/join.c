@@ -152,7 +152,7 @@ static void watchdog_setup(bool verbose)
 
 	if (reason && verbose)
 		fprintf(stderr,
-			"vcsctl: no watchdog (%s): this node can be storage-fenced, but the other nodes can never assume that it has stopped running, because nothing resets it if it hangs\n",
+			"vcsctl: no watchdog (%s): nothing resets this node if it hangs. The other nodes can cut it off from the shared disks, but can never assume that it has stopped running\n",
 			reason);
 }
 
@@ -604,7 +604,7 @@ int join_check_omitted_nodes(const char *cluster, const char *source,
 	if (result == BOOTSTRAP_RECORD_DAMAGED)
 		return vcsctl_fail(VCSCTL_ERROR,
 				   "refused: " BOOTSTRAP_RECORD_PATH
-				   " is damaged or unreadable, so vcsctl cannot check that %s lists all previous members. Copy that file from another node, or delete it once you have verified that the nodelist is the same on all nodes",
+				   " is damaged or unreadable, so vcsctl cannot check that %s lists all previous members. Replace the damaged file with a copy from another node. Alternatively, verify that the nodelist is the same on all nodes, and then delete the damaged file",
 				   cluster, source);
 	return vcsctl_fail(VCSCTL_USAGE,
 			   "refused: %s omits the node with ID %u (%s), which was a member of this cluster and may still be running. First restore the full nodelist, for example by copying /etc/vcs from a member. You can then remove that node with \"vcsctl node remove\" (add --powered-off if there is no quorum), or change its address with \"vcsctl node set\". To start a new cluster instead, make sure that every old node has left or is powered off, and delete "

@@ -49,7 +49,7 @@ static int node_add_choose_nodeid(struct change *change, struct add_args *args)
 	if (change->nodelist.nr < VCS_NODELIST_MAX_NODES && args->nodeid)
 		return VCSCTL_OK;
 	return vcsctl_fail(VCSCTL_ERROR,
-			   "%s has reached the limit of %d nodes, including removed ones, or has no free node ID; to recreate the nodelist, see admin/nodes.rst in the manual",
+			   "%s has no free node ID, or has reached the limit of %d nodes (removed nodes count too); to recreate the nodelist, see admin/nodes.rst in the manual",
 			   change->conf.cluster, VCS_NODELIST_MAX_NODES);
 }
 
@@ -120,7 +120,8 @@ static void node_add_print_next_steps(struct change *change, const struct add_ar
 	if (change_is_member(change, args->nodeid))
 		return;
 	change_printf(change,
-		      "Install the packages on the new node, then run (omit vcs-dlmd without GFS2):\n"
+		      "Install the packages on the new node. Then run these commands on this host\n"
+		      "(omit vcs-dlmd if you do not use GFS2):\n"
 		      "  scp -p " CONF_DIR "/%s.* %s%s%s%s%s:" CONF_DIR "/\n"
 		      "  ssh %s systemctl enable --now vcs@%s vcs-dlmd@%s\n",
 		      cluster, has_fence_conf ? change->conf.fence_path : "",
@@ -305,9 +306,11 @@ static void remove_print_warning(struct change *change, const struct remove_args
 				"stays");
 	fprintf(stderr,
 		"\nIf a removed node keeps running, data will be LOST OR CORRUPTED.\n"
-		"Nodes added while this node was down are not listed, and must also be off.\n"
+		"If nodes were added to the cluster while this host was down, they are missing\n"
+		"from the list above. They must also be off.\n"
 		"Keep the removed hosts powered off until their files in /etc/vcs are deleted.\n"
-		"vcsctl powers off no host if the hosts that are still on could form a quorum.\n");
+		"If a fence device reports \"on\" and the missing nodes may have quorum, vcsctl\n"
+		"refuses the removal and powers nothing off.\n");
 }
 
 static int remove_prompt_forced(struct change *change, const struct remove_args *args)
@@ -476,9 +479,10 @@ const struct vcsctl_cmd cmd_node_remove = {
 "NODE is a name, an address or a node ID. Unmount GFS2 on that node first.\n"
 "\n"
 "      --powered-off     use when half or more of the nodes are permanently lost.\n"
-"                        You confirm that every node that does not stay in the\n"
-"                        cluster is off. The command fails if any of those nodes\n"
-"                        shows activity, and otherwise tries to POWER them OFF\n"
+"                        You confirm that all nodes are off, except those that\n"
+"                        stay in the cluster. If a node to be removed shows\n"
+"                        activity, the command fails. Otherwise, it tries to\n"
+"                        POWER OFF the nodes before it removes them\n"
 "  -y, --yes             do not prompt; the safety checks still run\n",
 	.run = node_remove_main,
 };
@@ -578,7 +582,7 @@ static void node_set_print_result(struct change *change, const struct set_args *
 	if (args->has_fence)
 		node_set_print_fence_devices(change, args->nodeid);
 	if (args->address)
-		change_printf(change, "%s will use address %s from its next join.\n", name,
+		change_printf(change, "%s will use address %s the next time it joins.\n", name,
 			      args->address);
 	if (args->address && change_is_member(change, args->nodeid))
 		change_printf(change,
@@ -656,7 +660,7 @@ static int key_edit_drop_old(struct change *change, struct nodelist *nodelist, v
 			return CHANGE_RETRY;
 		if (!*force)
 			return vcsctl_fail(VCSCTL_ERROR,
-					   "%s is offline, so the old key is still accepted to let that node rejoin; run this command again after that node has rejoined or been removed, or use --force to revoke the old key now",
+					   "%s is offline, so the old key is still accepted to let that node rejoin. Run this command again after that node has rejoined or been removed. To revoke the old key now, use --force",
 					   change_node_name(change, node->nodeid));
 	}
 	nodelist->nr_keys = 1;

@@ -180,7 +180,7 @@ static void journals_report_count_error(struct journal_job *job, const struct fi
 					const char *reason)
 {
 	journals_report_error(job, fs,
-			      "cannot count the journals: %s. %u journals are needed. On a node with a healthy mount, list them with \"gfs2_edit -p jindex DEVICE\" and run \"gfs2_jadd -j 1 MOUNTPOINT\" for each missing one",
+			      "cannot count the journals: %s. The filesystem needs %u journals. On a node with a healthy mount, list the existing journals with \"gfs2_edit -p jindex DEVICE\" and run \"gfs2_jadd -j 1 MOUNTPOINT\" for each missing one",
 			      reason, job->needed);
 }
 
@@ -189,7 +189,7 @@ static void journals_report_add_error(struct journal_job *job, const struct file
 				      const char *remedy)
 {
 	journals_report_error(job, fs,
-			      "cannot add journals: %s. The filesystem has %u and needs %u. %s \"gfs2_jadd -j %u -J %u %s\"",
+			      "cannot add journals: %s. The filesystem has %u journals and needs %u. %s \"gfs2_jadd -j %u -J %u %s\"",
 			      reason, present, job->needed, remedy, job->needed - present, mb,
 			      shell_quote(fs->path));
 }

@@ -274,7 +274,7 @@ int change_get_fence_sections(const struct change *change, uint32_t nodeid, json
 	if (change->nodelist.stored_version >= (int64_t)change->nodelist.config_version)
 		return fence_sections_export(&change->conf, nodeid, sections);
 	return vcsctl_fail(VCSCTL_ERROR,
-			   "this node has not stored the current nodelist, so its fence.conf may be outdated; see \"systemctl status vcs@%s\"",
+			   "fence.conf on this host may be outdated, because the latest cluster configuration has not been written to /etc/vcs; see \"systemctl status vcs@%s\"",
 			   change->conf.cluster);
 }
 
@@ -399,7 +399,7 @@ static int change_submit(struct change *change, struct nodelist *next)
 		if (now_ms() - change->start_ms < CHANGE_QUORUM_WAIT_MS)
 			return CHANGE_RETRY;
 		return vcsctl_fail(VCSCTL_INQUORATE,
-				   "%s is not quorate, so the nodelist cannot be changed; start more nodes or, if half or more are permanently lost, see \"vcsctl node remove -h\"",
+				   "%s is not quorate, so the nodelist cannot be changed; start more nodes. If half or more of the nodes are permanently lost, see \"vcsctl node remove -h\"",
 				   change->conf.cluster);
 	case ENOLINK:
 		if (change->force)
@@ -408,7 +408,7 @@ static int change_submit(struct change *change, struct nodelist *next)
 		if (!cur->two_node)
 			return vcsctl_fail_error(e);
 		return vcsctl_fail(VCSCTL_ERROR,
-				   "both nodes of %s are needed to change the nodelist; start the other node or, if it is permanently lost, see \"vcsctl node remove -h\"",
+				   "both nodes of %s are needed to change the nodelist; start the other node. If that node is permanently lost, see \"vcsctl node remove -h\"",
 				   change->conf.cluster);
 	default:
 		return vcsctl_fail_error(e);

@@ -296,8 +296,8 @@ const struct vcsctl_cmd cmd_status = {
 "Without CLUSTER, clusters that this node has left are listed too, but do not\n"
 "affect the exit status.\n"
 "\n"
-"  -v, --verbose         do not shorten lists, and also show the provider, the\n"
-"                        cluster UUID, and the numbers that identify this node's\n"
-"                        join (incarnation) and the current membership (view)\n",
+"  -v, --verbose         do not shorten lists; also show the provider, the\n"
+"                        cluster UUID, this node's incarnation (an ID that\n"
+"                        changes whenever it rejoins) and the membership view\n",
 	.run = status_main,
 };
