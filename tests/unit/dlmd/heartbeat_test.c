@@ -148,6 +148,21 @@ static void heartbeat_and_marker_work_with_4k_sectors(void **state)
 	assert_memory_equal(image, expected, sizeof(image));
 }
 
+static void foreign_data_is_not_overwritten(void **state)
+{
+	image[HEARTBEATS + SECTOR - 1] = 1;
+	start_heartbeats();
+	sem_wait(&read_started);
+	sem_post(&read_may_finish);
+	/* The pause succeeds when the round is over. */
+	while (!disk_io_try_pause())
+		poll(NULL, 0, POLL_MS);
+	heartbeat_remove_disk("data");
+	disk_io_resume();
+	sem_wait(&closed);
+	assert_int_equal(nr_writes, 0);
+}
+
 static void spectator_writes_no_heartbeat(void **state)
 {
 	is_spectator = true;
@@ -181,6 +196,7 @@ int main(void)
 	static const struct CMUnitTest tests[] = {
 		cmocka_unit_test_setup(unmount_during_the_read_cancels_the_write, setup),
 		cmocka_unit_test_setup(heartbeat_and_marker_work_with_4k_sectors, setup),
+		cmocka_unit_test_setup(foreign_data_is_not_overwritten, setup),
 		cmocka_unit_test_setup(spectator_writes_no_heartbeat, setup),
 	};
 

@@ -65,6 +65,11 @@ bool __wrap_gfs2_is_writable(const char *name, const char *ls)
 	return is_writable;
 }
 
+enum gfs2_lock_state __wrap_gfs2_poll_block_state(const char *name, const char *ls)
+{
+	return mock_type(enum gfs2_lock_state);
+}
+
 dev_t __wrap_gfs2_get_device(const char *name, const char *ls)
 {
 	return 1;
@@ -237,6 +242,24 @@ static void test_mount_leaves_replay_to_a_ready_member(void **state)
 	assert_true(replayed_orphans);
 }
 
+/* S9: a mount that is withdrawn or incomplete is unblocked whether or not journals are dirty. */
+static void test_only_a_recovered_mount_reports_the_replay(void **state)
+{
+	enum gfs2_lock_state locks;
+
+	for (locks = GFS2_LOCKS_BLOCKED; locks <= GFS2_LOCKS_RECOVERED; locks++) {
+		struct lockspace ls = {
+			.state = LS_WAIT_JOURNALS,
+			.wait_reported = locks == GFS2_LOCKS_BLOCKED,
+		};
+
+		will_return(__wrap_gfs2_poll_block_state, locks);
+		ls_check_journal_wait(&ls);
+		assert_int_equal(ls_gfs2_is_unblocked(&ls), locks != GFS2_LOCKS_BLOCKED);
+		assert_int_equal(ls.journal.recovered, locks == GFS2_LOCKS_RECOVERED);
+	}
+}
+
 /* The local node is the only survivor of a failure, and so the preferred one. */
 static void test_read_only_mount_delays_its_replay(void **state)
 {
@@ -340,6 +363,7 @@ int main(void)
 		cmocka_unit_test(test_recovery_waits_for_dlm_and_all_messages),
 		cmocka_unit_test(test_unknown_journal_is_not_left_to_gfs2),
 		cmocka_unit_test(test_mount_leaves_replay_to_a_ready_member),
+		cmocka_unit_test(test_only_a_recovered_mount_reports_the_replay),
 		cmocka_unit_test(test_read_only_mount_delays_its_replay),
 		cmocka_unit_test(test_fenced_node_is_not_added_again),
 		cmocka_unit_test(test_mount_preconditions),
