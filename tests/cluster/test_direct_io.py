@@ -4,6 +4,8 @@
 A test program holds the claim in place of vcs-guestd; test_guests.py has the real one.
 """
 
+import signal
+
 import pytest
 
 from stack import gfs2
@@ -11,6 +13,8 @@ from stack.cluster import Cluster
 from stack.groups import Member
 
 pytestmark = pytest.mark.lab(**gfs2.NEEDS, patched=('dlm',), patched_on=(1, 2))
+
+DISK_MARKER_OFFSET = 60 * 1024
 
 
 def assert_reported(node, text, unfixed, claimed=False):
@@ -62,4 +66,27 @@ def test_node_without_the_fix_cannot_mount_during_a_claim(lab):
     assert_reported(cluster[2], 'safe', [])
     filesystem.mount(2)
     assert_reported(cluster[3], r'unsafe; needs vcs-dlm-dkms on node ?2', [2])
+    filesystem.finish(1, 2)
+
+
+@pytest.mark.lab(providers=['cman'], portable=False)
+def test_waiting_mount_notices_a_claim_that_its_stalled_daemon_missed(lab):
+    """The core drops the stalled daemon from the health group, so a claim does not see node 3."""
+    cluster = Cluster(lab)
+    filesystem = gfs2.Gfs2(cluster).start(1)
+    since = lab.cursor()
+    lab.disk.hold(1, DISK_MARKER_OFFSET, 4096)
+    mount = filesystem.start_mount(3)
+    lab.poll(lambda: lab.disk.held_writes(1), what='the write of the disk marker')
+    cluster[3].dlmd.kill(signal.SIGSTOP)
+    lab.disk.release(1)
+    filesystem.mount(2)
+    assert_reported(cluster[1], 'safe', [])
+
+    claim = Member(cluster[1], 'direct-io')
+    claim.wait_recovery('members 1 ', since)
+    cluster[3].dlmd.kill(signal.SIGCONT)
+    assert mount.wait(), 'a node without the fix has mounted'
+    lab.wait_for('gfs: cannot mount: guests use direct I/O', 3, 'kernel', since)
+    claim.command('leave')
     filesystem.finish(1, 2)

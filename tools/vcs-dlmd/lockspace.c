@@ -502,13 +502,20 @@ static int ls_join_group(struct lockspace *ls)
 			return -EIO;
 		}
 	}
-	ret = ls_check_dlm_fix(ls) ?: ls_check_disk(ls);
+	ret = ls_check_disk(ls);
 	if (ret)
 		return ret;
 	snprintf(name, sizeof(name), DLM_GROUP_PREFIX "%s", ls->name);
-	while (is_transient_error(ret = vcs_group_open(&ls->group, cluster, name,
-						       &options, &ops, ls, &e)))
+	for (;;) {
+		/* Check last: during a wait, this node may drop out of the health group. */
+		ret = ls_check_dlm_fix(ls);
+		if (ret)
+			return ret;
+		ret = vcs_group_open(&ls->group, cluster, name, &options, &ops, ls, &e);
+		if (!is_transient_error(ret))
+			break;
 		ls_wait(ls, RETRY_MS);
+	}
 	if (ret && ls->member_list.nr_members)
 		fatal_error(ls->name, e.text);
 	if (ret) {

@@ -89,6 +89,7 @@ int __wrap_nodelist_check(const char *name, const char *ls)
 static int dlm_fix_error;
 static bool has_dlm_fix;
 static unsigned int polls_until_join_is_agreed;
+static enum { CLAIM_NEVER, CLAIM_DURING_DISK_CHECK, CLAIM_BEFORE_JOIN_RETRY } claim_time;
 
 bool __wrap_dlm_fix_is_loaded(void)
 {
@@ -114,6 +115,8 @@ bool __wrap_orphans_read_journal_count(struct orphans *orphans)
 
 int __wrap_disk_check_poll(struct lockspace_disk *disk)
 {
+	if (claim_time == CLAIM_DURING_DISK_CHECK)
+		dlm_fix_error = -EPERM;
 	return disk_check_error;
 }
 
@@ -121,6 +124,10 @@ int __wrap_vcs_group_open(struct vcs_group **group, const char *cluster_name, co
 			  const struct vcs_group_options *options,
 			  const struct vcs_group_ops *group_ops, void *arg, struct vcs_error *e)
 {
+	if (claim_time == CLAIM_BEFORE_JOIN_RETRY && !dlm_fix_error) {
+		dlm_fix_error = -EPERM;
+		return -EAGAIN;
+	}
 	strcpy(e->text, "refused");
 	return open_error;
 }
@@ -314,6 +321,19 @@ static void transfer_joined(struct handover *h)
 	SAVE_OR_RESTORE(h, (bool){ true });
 }
 
+/* D5: a claim can be granted while a waiting mount's node is out of the health group. */
+static void test_waiting_mount_notices_a_new_claim(void **state)
+{
+	load_state(health_group_save_or_restore, save_state(transfer_joined));
+	disks_listed = true;
+	disk_readable = true;
+	for (claim_time = CLAIM_BEFORE_JOIN_RETRY; claim_time != CLAIM_NEVER; claim_time--) {
+		assert_int_equal(ls_join_group(ls_alloc()), -EPERM);
+		dlm_fix_error = 0;
+	}
+	disks_listed = false;
+}
+
 /* R1, D2, D4, D5 */
 static void test_mount_preconditions(void **state)
 {
@@ -366,6 +386,7 @@ int main(void)
 		cmocka_unit_test(test_only_a_recovered_mount_reports_the_replay),
 		cmocka_unit_test(test_read_only_mount_delays_its_replay),
 		cmocka_unit_test(test_fenced_node_is_not_added_again),
+		cmocka_unit_test(test_waiting_mount_notices_a_new_claim),
 		cmocka_unit_test(test_mount_preconditions),
 		cmocka_unit_test(test_file_errors_are_reported),
 	};
