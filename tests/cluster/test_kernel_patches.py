@@ -168,6 +168,24 @@ def test_journal_of_a_node_that_fails_during_a_recovery_is_replayed(lab):
     assert filesystem.verify(2) == 1
 
 
+@with_dlm_controld
+@pytest.mark.lab(patched=('dlm',))
+def test_node_that_fails_before_it_has_a_slot_is_reported_without_one(lab):
+    """GFS2 rejects slot -1, which is jid -2. With slot 0, it silently writes out of bounds."""
+    filesystem = start_on_dlm_controld(lab, 1)
+
+    lab.network.block_port(gfs2.DLM_PORT, (1, 3), (3, 1))
+    since = lab.cursor()
+    filesystem.start_mount(3)
+    lab.wait_for('add member 3', 1, 'kernel', since)
+    lab.hosts[3].kill()
+
+    lab.wait_for(r'recover generation \d+ done', 1, 'kernel', since, 120)
+    assert lab.events.find('recover_slot jid -2 ', source='kernel', since=since), \
+        'GFS2 did not reject the slot of node 3'
+    filesystem.write_on_all([1])
+
+
 @with_vcs_dlmd
 @pytest.mark.lab(patched=('dlm',), portable=False)
 def test_dlm_recovery_takes_milliseconds(lab):
