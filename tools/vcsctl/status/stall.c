@@ -76,7 +76,7 @@ static const struct explanation {
 	  "this node cannot leave, because local filesystems and services are still using the cluster",
 	  "stop the services and filesystems shown by \"vcsctl listener list\"", false },
 	{ "client",
-	  "a local daemon that uses the cluster has exited; this node will leave the cluster if the daemon is not restarted",
+	  "a local daemon that uses the cluster has exited; unless it is restarted in time, this node is evicted, and may reboot",
 	  ASK_LISTENERS, false },
 	{ "group", "a local service is registering with the cluster", ASK_LISTENERS, false },
 	{ "recovery",
