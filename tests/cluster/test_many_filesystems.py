@@ -2,10 +2,11 @@
 """Recovery with many GFS2 filesystems."""
 
 import os
+import signal
 
 import pytest
 
-from stack import filesystems, recovery_timeline
+from stack import filesystems, gfs2, recovery_timeline
 from stack.cluster import Cluster
 from stack.filesystems import Filesystems
 
@@ -13,6 +14,7 @@ JOURNAL = filesystems.recommended_journal()
 # The time limits and the intervals between failures are those of cman.
 CMAN_ONLY = {'providers': ['cman'], 'portable': False}
 FIVE_NODES = pytest.mark.lab(**filesystems.needs(10, nodes=5), **CMAN_ONLY)
+ROUNDS = int(os.environ.get('ROUNDS') or 20)
 
 
 @pytest.mark.slow
@@ -92,8 +94,74 @@ def test_random_failures_lose_no_synced_write(lab):
 
 @FIVE_NODES
 @pytest.mark.release
-@pytest.mark.parametrize('batch', range(0, int(os.environ.get('ROUNDS') or 20), 20))
+@pytest.mark.parametrize('batch', range(0, ROUNDS, 20))
 def test_soak(lab, batch):
     """ROUNDS failures, with new filesystems after every twenty."""
     lab.rng.seed(lab.seed + batch)
     kill_random_nodes(lab, 20)
+
+
+# What follows the failure of a node: (the fault of a second node, how many daemons are reloaded).
+SECOND_FAULTS = [('early kill', 0), ('hung disk', 1), ('kill', 2), (None, 4), ('kill', 0),
+                 (None, 1)]
+
+
+def disturb_recovery(cluster, fault, nr_reloads):
+    """Kill a node, and cause further faults during its recovery. Returns the killed nodes."""
+    lab, rng = cluster.lab, cluster.lab.rng
+    first, second, *others = rng.sample(cluster.nodeids, len(cluster.nodeids))
+    victims = [first, second] if fault else [first]
+    reloaded = [*others, second][:nr_reloads]
+    lab.note(f'node {first} fails; fault of node {second}: {fault}; reloads: {reloaded}')
+
+    since = lab.cursor()
+    lab.hosts[first].kill()
+    if fault == 'early kill':
+        lab.wait_for(r'dlm_recover \d+$', None, 'kernel', since)
+        lab.sleep(rng.uniform(0, 0.006))
+    else:
+        # From here, the patched DLM delays the replay on all survivors but one.
+        lab.wait_for(r'dlm_recover \d+ generation \d+ done', None, 'kernel', since)
+        if fault == 'hung disk':
+            lab.disk.hold(second)
+        lab.sleep(rng.uniform(0, rng.choice((0.01, 0.06))))
+    for nodeid in reloaded:
+        cluster[nodeid].dlmd.kill(signal.SIGHUP)
+    if fault == 'hung disk':
+        lab.sleep(rng.uniform(0, 0.3))
+        lab.disk.release(second)
+    if fault:
+        lab.hosts[second].kill()
+
+    for victim in victims:
+        cluster.wait_fenced(victim, since)
+    for nodeid in reloaded:
+        lab.wait_for('filesystems can be mounted', nodeid, 'dlmd', since)
+    return victims
+
+
+@pytest.mark.release
+@pytest.mark.lab(**filesystems.needs(3, nodes=5) | {'disk_log': True}, **CMAN_ONLY,
+                 software=gfs2.NEEDS['software'], patched=('dlm',), patched_on=(1, 2, 3, 5),
+                 any_dlm=False)
+@pytest.mark.parametrize('batch', range(0, ROUNDS, 20))
+def test_soak_with_faults_during_recovery(lab, batch):
+    """ROUNDS recoveries on a changing mix of DLMs, with new filesystems after every twenty."""
+    lab.rng.seed(lab.seed + batch)
+    cluster = Cluster(lab)
+    mounts = Filesystems(cluster, 3).mkfs()
+    victims = cluster.nodeids
+    for index in range(batch, min(batch + 20, ROUNDS)):
+        mounts.join(*victims)
+        mounts.mount(*victims)
+        mounts.start_writers(lines=100, pause_ms=700)
+        victims = disturb_recovery(cluster, *SECOND_FAULTS[index % len(SECOND_FAULTS)])
+        survivors = [host.nodeid for host in lab.running_hosts()]
+        mounts.wait_lines(survivors)
+        # Verify before the victims mount again, which would replay a forgotten journal.
+        mounts.verify(lab.rng.choice(survivors))
+        for victim in victims:
+            lab.hosts[victim].patched = ('dlm',) if lab.rng.random() < 0.75 else ()
+    mounts.unmount(*survivors)
+    for number in mounts.numbers:
+        gfs2.Gfs2(cluster, device=f'{mounts.device}{number}').fsck(survivors[0])

@@ -283,10 +283,11 @@ class Gfs2:
             raise CheckFailed(f'node {nodeid} is missing {len(lost)} synced lines: {lost[:20]}')
         return len(acknowledged)
 
-    def fsck(self):
+    def fsck(self, *nodeids):
         """Check the unmounted filesystem; tolerate only the two known GFS2 bugs."""
         find = self.lab.events.find
-        status, output = self.cluster.select()[0].host.try_run(f'fsck.gfs2 -nq {self.device}', 200)
+        host = self.cluster.select(nodeids)[0].host
+        status, output = host.try_run(f'fsck.gfs2 -nq {self.device}', 200)
         replayed = (find('Updated master statfs', source='kernel') or
                     find('journals of failed nodes', source='dlmd'))
         unexplained = WRONG_STATFS.sub('', output)
