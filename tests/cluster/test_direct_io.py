@@ -90,3 +90,32 @@ def test_waiting_mount_notices_a_claim_that_its_stalled_daemon_missed(lab):
     lab.wait_for('gfs: cannot mount: guests use direct I/O', 3, 'kernel', since)
     claim.command('leave')
     filesystem.finish(1, 2)
+
+
+@pytest.mark.lab(providers=['cman'], portable=False)
+def test_mount_notices_a_claim_that_is_made_during_its_join(lab):
+    """Node 1 delays the join of node 3, which has already passed the first check."""
+    cluster = Cluster(lab)
+    filesystem = gfs2.Gfs2(cluster).start(1)
+    since = lab.cursor()
+    lab.disk.hold(1, DISK_MARKER_OFFSET, 4096)
+    mount = filesystem.start_mount(3)
+    lab.poll(lambda: lab.disk.held_writes(1), what='the write of the disk marker')
+    cluster[3].dlmd.kill(signal.SIGSTOP)
+    lab.disk.release(1)
+    lab.sleep(0.5)
+    cluster[1].dlmd.kill(signal.SIGSTOP)
+    cluster[3].dlmd.kill(signal.SIGCONT)
+    lab.wait_for('"waiting_for":"stop:1","listener":"dlm:gfs"', 3, 'monitor', since)
+
+    claim = Member(cluster[2], 'direct-io')
+    claim.wait_recovery('members 2 ', since)
+    cluster[1].dlmd.kill(signal.SIGCONT)
+    assert mount.wait(), 'a node without the fix has mounted'
+    lab.wait_for('gfs: cannot mount: guests use direct I/O', 3, 'kernel', since)
+    filesystem.write_on_all([1])
+
+    claim.command('leave')
+    filesystem.mount(3)
+    filesystem.write_on_all([1, 3])
+    filesystem.finish(1, 3)

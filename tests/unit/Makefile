@@ -94,13 +94,12 @@ $(unit)/dlmd/disk_list_test: mocked += access fopen realpath open ioctl
 $(unit)/dlmd/disk_test: mocked += fopen open fdatasync
 $(unit)/dlmd/gfs2_sysfs_test: mocked += sysfs_read sysfs_may_exist sysfs_write \
 	sysfs_write_int configfs_mkdir configfs_rmdir recvfrom
-$(unit)/dlmd/health_group_test: mocked += vcs_group_dispatch vcs_group_leave vcs_group_close
 $(unit)/dlmd/heartbeat_test: mocked += file_read_line gfs2_is_spectator gfs2_get_device \
 	disk_open disk_close
 $(unit)/dlmd/lockspace_test: mocked += fatal_error dlm_ls_progress gfs2_get_device disks_are_listed \
 	dlm_add_comm port_filter_attach orphans_read_journal_count orphans_replay comms_sync_if_needed \
 	vcs_group_done vcs_group_open disk_check_poll nodelist_check dlm_fix_is_loaded \
-	dlm_fix_check_not_needed health_group_join_is_agreed gfs2_exists gfs2_is_writable \
+	dlm_fix_check_not_needed gfs2_exists gfs2_is_writable \
 	dlm_ls_set_done_delay dlm_ls_start gfs2_poll_block_state
 $(unit)/dlmd/nodelist_check_test: mocked += bootstrap_record_check bootstrap_record_update
 $(unit)/dlmd/plock_sync_test: mocked += kill

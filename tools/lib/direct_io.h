@@ -5,8 +5,8 @@
  *
  * - vcs-dlmd joins DLM_FIX_GROUP if its DLM has the fix. Any other node counts as lacking it.
  * - vcs-guestd joins DIRECT_IO_GROUP, and then verifies that no user of the DLM lacks the fix.
- * - Without the fix, vcs-dlmd joins DLM_HEALTH_GROUP, and then verifies that DIRECT_IO_GROUP is
- *   empty before it joins a lockspace.
+ * - Without the fix, vcs-dlmd joins a lockspace's group, and then verifies that DIRECT_IO_GROUP is
+ *   empty before it starts the DLM.
  *
  * All nodes see the joins in the same order, so the daemon that joins later sees the other one.
  */

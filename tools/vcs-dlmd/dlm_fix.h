@@ -8,9 +8,9 @@
 /* Return true if the loaded DLM has the fix. It cannot be unloaded while the daemon runs. */
 bool dlm_fix_is_loaded(void);
 /*
- * Check that no guest relies on the fix, which this node lacks. The node must be in the health
- * group from before this call until it has joined the lockspace's group. Returns 0, a transient
- * error, or the error for the mount, which it logs.
+ * Check that no guest relies on the fix, which this node lacks. The result stays valid only if the
+ * node's join of the lockspace's group has been agreed. Returns 0, a transient error, or the error
+ * for the mount, which it logs.
  */
 int dlm_fix_check_not_needed(const char *cluster, const char *ls_name);
 

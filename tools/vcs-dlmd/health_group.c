@@ -7,8 +7,8 @@
  * report of a broken link makes the other nodes probe theirs. Reports are totally ordered, so all
  * nodes also agree on which nodes to evict.
  *
- * Locking: lock protects users, rejoin_needed, join_status, is_member and join_is_agreed. All other
- * state belongs to the thread.
+ * Locking: lock protects users, rejoin_needed, join_status and is_member. All other state belongs
+ * to the thread.
  */
 #include <errno.h>
 #include <libvcs.h>
@@ -64,7 +64,6 @@ static unsigned int users;		/* number of local lockspaces */
 static bool rejoin_needed;		/* @users hit 0, so leave the group before any new join */
 static int join_status = -EAGAIN;	/* see health_group_join_status() */
 static bool is_member;
-static bool join_is_agreed;
 
 static const char *cluster;
 static bool (*is_listed)(uint64_t incarnation);
@@ -111,13 +110,6 @@ static void set_is_member(bool value)
 {
 	pthread_mutex_lock(&lock);
 	is_member = value;
-	pthread_mutex_unlock(&lock);
-}
-
-static void set_join_is_agreed(bool value)
-{
-	pthread_mutex_lock(&lock);
-	join_is_agreed = value;
 	pthread_mutex_unlock(&lock);
 }
 
@@ -196,7 +188,6 @@ static int on_start(struct vcs_group *g, const struct vcs_group_change *change, 
 	}
 	update_absent_nodes(change);
 	disk_check_start_recovery(change);
-	set_join_is_agreed(true);
 	recovery_seq = change->recovery_seq;
 	local_report = (struct health_report){ 0 };
 	unreported = UINT64_MAX >> (GROUP_NODES_MAX - nr_links);
@@ -367,7 +358,6 @@ static const struct vcs_group_ops ops = {
 
 static void leave_group(void)
 {
-	set_join_is_agreed(false);
 	while (is_transient_error(vcs_group_leave(group)))
 		poll(NULL, 0, RETRY_MS);
 	while (!marker_group_leave(&fix_group))
@@ -771,16 +761,6 @@ int health_group_join_status(void)
 	ret = join_status;
 	pthread_mutex_unlock(&lock);
 	return ret;
-}
-
-bool health_group_join_is_agreed(void)
-{
-	bool agreed;
-
-	pthread_mutex_lock(&lock);
-	agreed = join_is_agreed;
-	pthread_mutex_unlock(&lock);
-	return agreed;
 }
 
 /*

@@ -29,8 +29,6 @@ void health_group_put(void);
  * other error means that admission has failed; the reason has been logged.
  */
 int health_group_join_status(void);
-/* Return true if the cluster has agreed on this daemon's join. A handover resets this. */
-bool health_group_join_is_agreed(void);
 void health_group_save_or_restore(struct handover *h);
 
 #endif

@@ -460,10 +460,8 @@ static int ls_check_dlm_fix(struct lockspace *ls)
 {
 	int ret;
 
-	if (ls->has_joined || dlm_fix_is_loaded())
+	if (dlm_fix_is_loaded())
 		return 0;
-	while (!health_group_join_is_agreed())
-		ls_wait(ls, POLL_MIN_MS);
 	while (is_transient_error(ret = dlm_fix_check_not_needed(cluster, ls->name)))
 		ls_wait(ls, RETRY_MS);
 	return ret;
@@ -503,19 +501,15 @@ static int ls_join_group(struct lockspace *ls)
 		}
 	}
 	ret = ls_check_disk(ls);
+	/* ls_admit() checks again, but a refusal here does not interrupt the other members. */
+	if (!ret && !ls->has_joined)
+		ret = ls_check_dlm_fix(ls);
 	if (ret)
 		return ret;
 	snprintf(name, sizeof(name), DLM_GROUP_PREFIX "%s", ls->name);
-	for (;;) {
-		/* Check last: during a wait, this node may drop out of the health group. */
-		ret = ls_check_dlm_fix(ls);
-		if (ret)
-			return ret;
-		ret = vcs_group_open(&ls->group, cluster, name, &options, &ops, ls, &e);
-		if (!is_transient_error(ret))
-			break;
+	while (is_transient_error(ret = vcs_group_open(&ls->group, cluster, name, &options, &ops,
+						       ls, &e)))
 		ls_wait(ls, RETRY_MS);
-	}
 	if (ret && ls->member_list.nr_members)
 		fatal_error(ls->name, e.text);
 	if (ret) {
@@ -526,6 +520,15 @@ static int ls_join_group(struct lockspace *ls)
 	ls->journal.group = ls->group;
 	ls->orphans.group = ls->group;
 	return 0;
+}
+
+/*
+ * Before the first start of the DLM, look for a direct I/O claim. The join has been agreed by then,
+ * so any later claim sees this node. Returns 0, or the error with which the mount must fail.
+ */
+static int ls_admit(struct lockspace *ls)
+{
+	return ls->state == LS_PREPARING && !ls->member_list.nr_members ? ls_check_dlm_fix(ls) : 0;
 }
 
 static void ls_leave_group(struct lockspace *ls)
@@ -725,10 +728,11 @@ static bool ls_has_vanished(const struct lockspace *ls)
 	return !dlm_ls_exists(ls->name) || (ls->member_list.nr_members && dlm_ls_is_new(ls->name));
 }
 
-static void ls_run(struct lockspace *ls)
+/* Serve the lockspace until it is left. Returns 0, or the error with which the mount must fail. */
+static int ls_run(struct lockspace *ls)
 {
+	int ret, refusal = 0;
 	bool leaving;
-	int ret;
 
 	while (!ls_has_vanished(ls)) {
 		bool all_sent;
@@ -739,6 +743,9 @@ static void ls_run(struct lockspace *ls)
 		ret = vcs_group_dispatch(ls->group);
 		if (ret && !is_transient_error(ret))
 			fatal_error(ls->name, vcs_group_error(ls->group)->text);
+		refusal = ls_admit(ls);
+		if (refusal)
+			break;
 		ls_try_start_dlm(ls);
 		ls_forget_departed(ls);
 		ls_check_journal_wait(ls);
@@ -753,6 +760,7 @@ static void ls_run(struct lockspace *ls)
 		ls_wait(ls, ls_poll_timeout_ms(ls, all_sent && !leaving));
 	}
 	ls_leave(ls);
+	return refusal;
 }
 
 static void ls_join_locked(const char *name);
@@ -768,7 +776,7 @@ static void *ls_thread(void *arg)
 	if (err)
 		health_group_put();
 	else
-		ls_run(ls);
+		err = ls_run(ls);
 	disk_check_remove(&ls->disk);
 	heartbeat_remove_disk(ls->name);
 	/* Hold the lock from event_done until @ls is unlinked: a new mount may reuse the name. */

@@ -88,23 +88,14 @@ int __wrap_nodelist_check(const char *name, const char *ls)
 
 static int dlm_fix_error;
 static bool has_dlm_fix;
-static unsigned int polls_until_join_is_agreed;
-static enum { CLAIM_NEVER, CLAIM_DURING_DISK_CHECK, CLAIM_BEFORE_JOIN_RETRY } claim_time;
 
 bool __wrap_dlm_fix_is_loaded(void)
 {
 	return has_dlm_fix;
 }
 
-bool __wrap_health_group_join_is_agreed(void)
-{
-	return !polls_until_join_is_agreed || !--polls_until_join_is_agreed;
-}
-
 int __wrap_dlm_fix_check_not_needed(const char *name, const char *ls)
 {
-	if (polls_until_join_is_agreed)
-		fail_msg("looked for a claim before a new claim could see this node");
 	return dlm_fix_error;
 }
 
@@ -115,8 +106,6 @@ bool __wrap_orphans_read_journal_count(struct orphans *orphans)
 
 int __wrap_disk_check_poll(struct lockspace_disk *disk)
 {
-	if (claim_time == CLAIM_DURING_DISK_CHECK)
-		dlm_fix_error = -EPERM;
 	return disk_check_error;
 }
 
@@ -124,10 +113,6 @@ int __wrap_vcs_group_open(struct vcs_group **group, const char *cluster_name, co
 			  const struct vcs_group_options *options,
 			  const struct vcs_group_ops *group_ops, void *arg, struct vcs_error *e)
 {
-	if (claim_time == CLAIM_BEFORE_JOIN_RETRY && !dlm_fix_error) {
-		dlm_fix_error = -EPERM;
-		return -EAGAIN;
-	}
 	strcpy(e->text, "refused");
 	return open_error;
 }
@@ -321,17 +306,19 @@ static void transfer_joined(struct handover *h)
 	SAVE_OR_RESTORE(h, (bool){ true });
 }
 
-/* D5: a claim can be granted while a waiting mount's node is out of the health group. */
-static void test_waiting_mount_notices_a_new_claim(void **state)
+/* D5: a claim can be granted between the first check and the agreement on the join. */
+static void test_first_start_notices_a_new_claim(void **state)
 {
-	load_state(health_group_save_or_restore, save_state(transfer_joined));
-	disks_listed = true;
-	disk_readable = true;
-	for (claim_time = CLAIM_BEFORE_JOIN_RETRY; claim_time != CLAIM_NEVER; claim_time--) {
-		assert_int_equal(ls_join_group(ls_alloc()), -EPERM);
-		dlm_fix_error = 0;
-	}
-	disks_listed = false;
+	struct lockspace ls = { .state = LS_WAIT_START };
+
+	dlm_fix_error = -EPERM;
+	assert_int_equal(ls_admit(&ls), 0);
+	ls.state = LS_PREPARING;
+	assert_int_equal(ls_admit(&ls), -EPERM);
+	/* Once the DLM has started, a claim can only be one that is about to be withdrawn. */
+	ls.member_list.nr_members = 1;
+	assert_int_equal(ls_admit(&ls), 0);
+	dlm_fix_error = 0;
 }
 
 /* R1, D2, D4, D5 */
@@ -345,12 +332,11 @@ static void test_mount_preconditions(void **state)
 	assert_int_equal(ls_join_group(ls), -EPERM);
 	disks_listed = true;
 	assert_int_equal(ls_join_group(ls), 0);
-	polls_until_join_is_agreed = 3;
 	dlm_fix_error = -EPERM;
 	assert_int_equal(ls_join_group(ls), -EPERM);
 	has_dlm_fix = true;
 	assert_int_equal(ls_join_group(ls), 0);
-	/* A node that joined before a handover has kept any claim from being granted. */
+	/* A node that joined before a handover must first reopen the group, even to leave it. */
 	has_dlm_fix = false;
 	ls->has_joined = true;
 	open_error = -EACCES;
@@ -386,7 +372,7 @@ int main(void)
 		cmocka_unit_test(test_only_a_recovered_mount_reports_the_replay),
 		cmocka_unit_test(test_read_only_mount_delays_its_replay),
 		cmocka_unit_test(test_fenced_node_is_not_added_again),
-		cmocka_unit_test(test_waiting_mount_notices_a_new_claim),
+		cmocka_unit_test(test_first_start_notices_a_new_claim),
 		cmocka_unit_test(test_mount_preconditions),
 		cmocka_unit_test(test_file_errors_are_reported),
 	};
