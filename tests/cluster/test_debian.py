@@ -154,7 +154,7 @@ def test_cluster_lifecycle_from_installation_to_purge(lab):
     assert status and 'unmount GFS2' in output
     third.run('umount /srv', 120)
     enter(third, purge, timeout=600)
-    assert not third.try_run('ls -d /etc/vcs /var/lib/vcs/* /sys/cluster/alpha '
+    assert not third.try_run('ls -d /etc/vcs /var/lib/vcs /sys/cluster/alpha '
                              '/etc/systemd/system/*.wants/vcs* 2>/dev/null')[1]
     append(lab, [1, 2])
 
@@ -386,12 +386,16 @@ def test_one_node_upgrades_its_packages_and_kernel(lab):
     assert 'vcs-dkms: building modules for' in enter(host, *upgrade, timeout=1200)
     wait_writes(1, 2, 3)
     assert host.run('cat /sys/module/vcs/version') == old_version
+    output = check(host)
+    assert f'version {old_version} is loaded, but' in output
+    assert re.findall(r'the running (\S+) .* not the installed build', output) == ['vcsctl']
 
     # It leaves the cluster to load the new modules.
     stop(writer)
     enter(host, *reload_modules)
     assert host.run('cat /sys/module/vcs/version') != old_version
-    assert re.search(r'^OK +module ', check(host), re.M)
+    output = check(host)
+    assert re.search(r'^OK +module ', output, re.M) and 'not the installed build' not in output
     writer = start_writer(3)
     wait_writes(1, 2, 3)
 
