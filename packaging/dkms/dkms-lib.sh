@@ -44,7 +44,8 @@ record_missing_headers()
 # is_installed RELEASE
 is_installed()
 {
-	dkms status -m "$name" -v "$version" -k "$1" | grep -q installed
+	# DKMS 3.0 prints harmless warnings here, such as readelf's about the headers of Linux 6.12.
+	dkms status -m "$name" -v "$version" -k "$1" 2>/dev/null | grep -q installed
 }
 
 # remove_modules RELEASE: also removes the modified modules and partial builds that DKMS leaves.
