@@ -111,6 +111,7 @@ def test_writes_continue_if_quorum_needs_the_node_with_the_lossy_link(lab):
     gfs2.wait_fault_reported(cluster.select(), 'tcp:1', start + REPORT_SECONDS)
     lab.sleep(4 * CALLBACK_TIMEOUT)
     lab.network.heal()
+    gfs2.wait_reported(cluster[1], 'status', 'waiting for +nothing')
     for nodeid in cluster.nodeids:
         filesystem.wait_writes(f'sharer{nodeid}', 3)
         stall = filesystem.longest_stall(f'sharer{nodeid}', start)

@@ -582,7 +582,7 @@ static bool check_links(struct health_report *own)
 			continue;
 		own->broken |= BIT(i);
 		own->delayed_by_loss |= links[i].delayed_by_loss;
-		if (timeout_is_nearly_expired(links[i].last_ms - links[i].since_ms, timeout_ms))
+		if (timeout_is_nearly_expired(link_fault_duration_ms(&links[i]), timeout_ms))
 			own->expired |= BIT(i);
 	}
 	if (any_link_is_broken()) {

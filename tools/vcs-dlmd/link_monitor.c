@@ -177,6 +177,7 @@ static void link_update_state(struct link *link, const char *reason)
 		link->since_ms = now;
 	if (reason)
 		link->last_ms = now;
+	link->fault_is_current = reason;
 	/* Keep restarting the eviction timeout until a connection reset has been tried. */
 	if (network_ok && link->token.state != TOKEN_NONE && !link->token_used)
 		link->since_ms = link->last_ms;
@@ -243,6 +244,11 @@ void links_update(struct link *links, size_t nr, size_t local, bool loss_delays_
 		else if (link_note_missing_conn(link))
 			token_request(&link->token);
 	}
+}
+
+uint64_t link_fault_duration_ms(const struct link *link)
+{
+	return link->fault_is_current ? link->last_ms - link->since_ms : 0;
 }
 
 uint64_t links_find_lossy(const struct link *links, size_t nr, size_t local)

@@ -75,6 +75,7 @@ struct link {
 	bool delayed_by_loss;		/* the loss is severe, and the DLM retransmits */
 	bool zero_window;		/* a connection is stalled: the peer's DLM does not read */
 	const char *fault;		/* why the link is broken, or NULL */
+	bool fault_is_current;		/* the last check saw @fault; otherwise it may be over */
 	uint64_t since_ms;		/* when the fault was first seen */
 	uint64_t last_ms;		/* when the fault was last seen */
 	bool is_needed;			/* the peer is a member of a local lockspace */
@@ -108,6 +109,8 @@ uint64_t links_find_stalled(struct link *links, size_t nr, size_t local);
  * connection is stalled or missing. @loss_delays_dlm is true if any node reports delayed_by_loss.
  */
 void links_update(struct link *links, size_t nr, size_t local, bool loss_delays_dlm);
+/* Return how long the link's fault has lasted, or 0 if the last check did not see it. */
+uint64_t link_fault_duration_ms(const struct link *link);
 /* Return the peers to which the last probe found significant loss. */
 uint64_t links_find_lossy(const struct link *links, size_t nr, size_t local);
 /* Return the nodes (possibly this one) that the last probe suggests are causing the faults. */

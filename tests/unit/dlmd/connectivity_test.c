@@ -487,6 +487,22 @@ static void test_token_wait_does_not_time_out(void **state)
 	close(fd);
 }
 
+/* A repaired link still counts as broken for a while, but must not cause an eviction. */
+static void test_repaired_link_does_not_time_out(void **state)
+{
+	struct link links[] = {
+		{ .addr = address(LOCAL, 0) }, { .addr = address(PEER, 0), .reach = REACH_NONE },
+	};
+
+	links_update(links, 2, 0, false);
+	links[1].since_ms--;
+	assert_int_equal(link_fault_duration_ms(&links[1]), 1);
+	links[1].reach = REACH_ALL;
+	links_update(links, 2, 0, false);
+	assert_non_null(links[1].fault);
+	assert_int_equal(link_fault_duration_ms(&links[1]), 0);
+}
+
 /* Runs in a child process, because the filter lasts as long as its process. */
 static void test_filter_admits_only_nodes(void **state)
 {
@@ -635,6 +651,7 @@ int main(void)
 		cmocka_unit_test_teardown(test_filter_admits_only_nodes, stop_listening),
 		cmocka_unit_test(test_running_cluster_is_detected),
 		cmocka_unit_test(test_hung_connect_is_a_stall),
+		cmocka_unit_test(test_repaired_link_does_not_time_out),
 	};
 
 	return cmocka_run_group_tests(tests, setup, NULL);
