@@ -274,6 +274,14 @@ static void evicted_node_is_told_how_to_rejoin(void **state)
 	assert_null(strstr(output, "online"));
 }
 
+static void missing_module_comes_before_the_join(void **state)
+{
+	summary.module_missing = true;
+	print_summary("{'cluster': 'alpha', 'state': 'not joined'}");
+	assert_shown("next step    first install the kernel modules");
+	summary.module_missing = false;
+}
+
 /* GFS2 also blocks briefly after a clean leave. */
 static void journal_wait_does_not_claim_a_failure(void **state)
 {
@@ -320,6 +328,7 @@ int main(void)
 		cmocka_unit_test_teardown(blocked_filesystem_is_never_cut_off, reset),
 		cmocka_unit_test_teardown(guests_are_counted_by_state, reset),
 		cmocka_unit_test_teardown(evicted_node_is_told_how_to_rejoin, reset),
+		cmocka_unit_test_teardown(missing_module_comes_before_the_join, reset),
 		cmocka_unit_test_teardown(journal_wait_does_not_claim_a_failure, reset),
 		cmocka_unit_test(earlier_fence_does_not_hide_a_new_failure),
 	};

@@ -15,6 +15,7 @@
 #include "lib/guestd_client.h"
 #include "lib/text.h"
 #include "vcsctl/guest.h"
+#include "vcsctl/module.h"
 #include "vcsctl/node_name.h"
 #include "summary.h"
 
@@ -182,11 +183,12 @@ static void status_show(struct vcsctl *ctl, json_t *cluster, bool verbose)
 	json_decref(listeners);
 }
 
-static void print_unjoined_cluster(const char *name)
+static void print_unjoined_cluster(const char *name, bool module_missing)
 {
 	struct summary s = {
 		.cluster = json_pack("{s:s, s:s}", "cluster", name, "state", STATE_NOT_JOINED),
-		.configured = true, .width = output_width(), .out = stdout,
+		.configured = true, .module_missing = module_missing,
+		.width = output_width(), .out = stdout,
 	};
 
 	summary_print(&s);
@@ -196,7 +198,7 @@ static void print_unjoined_cluster(const char *name)
 /* Print the configured clusters that are not in @clusters. Returns true if there are any. */
 static bool print_unjoined_clusters(const json_t *clusters)
 {
-	bool found = false;
+	bool module_missing = !clusters && !*module_installed_version(), found = false;
 	glob_t files;
 	char *name;
 
@@ -207,7 +209,7 @@ static bool print_unjoined_clusters(const json_t *clusters)
 		*strrchr(name, '.') = '\0';
 		if (!cluster_is_configured(name) || clusters_contain(clusters, name))
 			continue;
-		print_unjoined_cluster(name);
+		print_unjoined_cluster(name, module_missing);
 		found = true;
 	}
 	globfree(&files);
@@ -226,7 +228,7 @@ static int status_show_one(struct vcsctl *ctl, const char *name, bool verbose)
 	bool healthy;
 
 	if (!cluster && e.err == ENOENT && !ctl->json && cluster_is_configured(name)) {
-		print_unjoined_cluster(name);
+		print_unjoined_cluster(name, false);
 		return VCSCTL_UNKNOWN;
 	}
 	if (!cluster)

@@ -485,7 +485,9 @@ static bool advise_rejoin(const struct summary *s, char *text)
 		return false;
 	if (failed)
 		text_append(text, "see \"vcsctl log %s\" for details; ", cluster_name(s));
-	if (cluster_in_state(c, STATE_NOT_JOINED))
+	if (s->module_missing)
+		text_append(text, "first install the kernel modules, as described below; ");
+	else if (cluster_in_state(c, STATE_NOT_JOINED))
 		text_append(text, "if this host is still booting, wait; ");
 	text_append(text, "to join, ");
 	if (evicted)
