@@ -152,6 +152,7 @@ def test_cluster_lifecycle_from_installation_to_purge(lab):
     purge = 'apt-get purge vcs-dlmd vcs-tools vcs-dkms'
     status, output = third.try_run(f'yes | {purge}', 300)
     assert status and 'unmount GFS2' in output
+    third.run('modinfo vcs')
     third.run('umount /srv', 120)
     enter(third, purge, timeout=600)
     assert not third.try_run('ls -d /etc/vcs /var/lib/vcs /sys/cluster/alpha '
