@@ -80,7 +80,7 @@ $(unit)/vcsctl/override_test: mocked += vcsctl_try_dump vcsctl_get_cluster nodel
 	declared_off_add declared_off_lookup declared_off_remove
 $(command_tests): mocked += isatty icmp_probe_nodes conf_locate \
 	override_verify_off override_verify_single_node next_kernel_without_modules
-$(unit)/vcsctl/patched_dlm_test: mocked += glob uname
+$(unit)/vcsctl/patched_dlm_test: mocked += geteuid glob uname
 $(unit)/vcsctl/status_test: mocked += vcsctl_get_cluster vcsctl_try_dump vcsctl_print_json \
 	nodelist_get
 $(unit)/vcsctl/summary_test: mocked += node_label node_name

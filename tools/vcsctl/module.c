@@ -119,25 +119,29 @@ const char *module_not_installed_text(const char *release)
 	return reason;
 }
 
+const char *module_try_load(const char *name)
+{
+	char command[100], output[256];
+	static char reason[400];
+
+	snprintf(command, sizeof(command), "LC_ALL=C /sbin/modprobe %s 2>&1", name);
+	if (run_shell_command(command, output, sizeof(output)))
+		return NULL;
+	if (strstr(output, strerror(EKEYREJECTED)) || strstr(output, strerror(ENOKEY)))
+		return SECURE_BOOT;
+	snprintf(reason, sizeof(reason), "cannot load module %s: %s; see dmesg", name, output);
+	return reason;
+}
+
 const char *module_diagnose_load_failure(void)
 {
-	static char reason[600];
 	struct utsname kernel;
-	char output[256];
 
 	uname(&kernel);
 	if (!*module_installed_version())
 		return module_not_installed_text(kernel.release);
-	if (run_shell_command("LC_ALL=C /sbin/modprobe vcs 2>&1", output, sizeof(output)))
-		snprintf(reason, sizeof(reason),
-			 "module vcs was not loaded, so vcsctl has loaded it; run this command again");
-	else if (strstr(output, strerror(EKEYREJECTED)) || strstr(output, strerror(ENOKEY)))
-		snprintf(reason, sizeof(reason), "%s", SECURE_BOOT);
-	else
-		snprintf(reason, sizeof(reason),
-			 "cannot load module vcs: %s; see dmesg",
-			 output);
-	return reason;
+	return module_try_load("vcs") ?:
+	       "module vcs was not loaded, so vcsctl has loaded it; run this command again";
 }
 
 bool dlm_package_is_installed(void)

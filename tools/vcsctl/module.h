@@ -17,6 +17,8 @@ const char *module_loaded_version(void);
 const char *module_installed_version(void);
 /* Whether module @name is loaded, and was built from other sources than the installed file. */
 bool module_build_differs(const char *name);
+/* Load module @name. Returns NULL on success, or else the cause of the failure and its remedy. */
+const char *module_try_load(const char *name);
 /* Explain why the module is not loaded, and how to fix that. */
 const char *module_diagnose_load_failure(void);
 /* Explain that the module is not installed for @release, and how to fix that. */

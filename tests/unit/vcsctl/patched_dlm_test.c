@@ -19,7 +19,8 @@ static const char *const releases[] = { OLDER, RUNNING, NEWER };
 #define NR_RELEASES	(sizeof(releases) / sizeof(*releases))
 
 static bool package_installed;
-static const char *loaded_version, *release_without_module;
+static const char *loaded_version, *release_without_module, *load_error;
+static uid_t user;
 static char findings[2000];
 
 bool dlm_package_is_installed(void)
@@ -45,6 +46,19 @@ bool module_build_differs(const char *name)
 const char *dlm_build_error(const char *release)
 {
 	return "REMEDY";
+}
+
+const char *module_try_load(const char *name)
+{
+	assert_string_equal(name, "dlm");
+	if (!load_error)
+		loaded_version = "vcs2";
+	return load_error;
+}
+
+uid_t __wrap_geteuid(void)
+{
+	return user;
 }
 
 int __wrap_uname(struct utsname *name)
@@ -102,11 +116,26 @@ static void loaded_module_is_compared_with_the_installed_one(void **state)
 	run_check(true, "vcs2", "");
 	assert_string_equal(findings, "OK patched module vcs2 is loaded\n");
 	run_check(true, NULL, "");
-	assert_string_equal(findings, "OK patched module vcs2 is installed\n");
+	assert_string_equal(findings, "OK patched module vcs2 is loaded\n");
 	run_check(true, "", "");
 	assert_finding("WARN patched module vcs2 is installed, but the stock module is still");
 	run_check(true, "vcs0", "");
 	assert_finding("WARN patched module vcs2 is installed, but vcs0 is still loaded");
+}
+
+static void check_fails_if_the_kernel_rejects_the_module(void **state)
+{
+	load_error = "CAUSE";
+	run_check(true, NULL, "");
+	assert_finding("FAIL patched module vcs2 does not load");
+	assert_finding(": CAUSE\n");
+
+	/* Only root can try to load it. */
+	user = 1000;
+	run_check(true, NULL, "");
+	assert_string_equal(findings, "OK patched module vcs2 is installed\n");
+	user = 0;
+	load_error = NULL;
 }
 
 #define MISSING	" the patched module is not installed for kernel "
@@ -116,7 +145,7 @@ static void missing_module_is_reported_with_its_remedy(void **state)
 	run_check(true, "", RUNNING);
 	assert_string_equal(findings,
 			    "WARN" MISSING RUNNING ", so the stock module is used: REMEDY\n");
-	run_check(true, NULL, NEWER);
+	run_check(true, "", NEWER);
 	assert_finding("WARN" MISSING NEWER);
 }
 
@@ -135,6 +164,7 @@ int main(void)
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test(nothing_is_reported_without_the_package),
 		cmocka_unit_test(loaded_module_is_compared_with_the_installed_one),
+		cmocka_unit_test(check_fails_if_the_kernel_rejects_the_module),
 		cmocka_unit_test(missing_module_is_reported_with_its_remedy),
 		cmocka_unit_test(check_fails_if_a_reboot_would_lose_the_fix),
 	};

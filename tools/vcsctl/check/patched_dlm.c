@@ -5,6 +5,7 @@
  */
 #include <glob.h>
 #include <sys/utsname.h>
+#include <unistd.h>
 #include "lib/direct_io.h"
 #include "vcsctl/module.h"
 #include "check.h"
@@ -23,11 +24,15 @@ static void report_missing_module(struct check *check, const char *release, cons
 		     release, loses_fix ? " after a reboot" : "", dlm_build_error(release));
 }
 
-static void check_loaded_module(struct check *check, const char *installed)
+static void check_loaded_module(struct check *check, const char *installed, const char *load_error)
 {
 	const char *loaded = dlm_loaded_version();
 
-	if (loaded && !strcmp(loaded, installed) && module_build_differs("dlm"))
+	if (load_error)
+		check_report(check, CHECK_FAIL, "DLM",
+			     "patched module %s does not load, so this node cannot mount GFS2: %s",
+			     installed, load_error);
+	else if (loaded && !strcmp(loaded, installed) && module_build_differs("dlm"))
 		check_report(check, CHECK_WARN, "DLM",
 			     "the loaded module is another build of %s than the installed one; run \"vcsctl node drain\" and reboot",
 			     installed);
@@ -42,14 +47,17 @@ static void check_loaded_module(struct check *check, const char *installed)
 
 void check_patched_dlm(struct check *check)
 {
+	const char *installed, *load_error = NULL;
 	struct utsname running;
-	const char *installed;
 	glob_t kernels;
 	char *release;
 
 	if (!dlm_package_is_installed() || glob(MODULES_DIR "*/kernel/fs/dlm", 0, NULL, &kernels))
 		return;
 	uname(&running);
+	/* If the kernel rejects the patched module, modprobe does not try the stock one. */
+	if (!dlm_loaded_version() && !geteuid() && *dlm_installed_version(running.release))
+		load_error = module_try_load("dlm");
 	for (size_t i = 0; i < kernels.gl_pathc; i++) {
 		release = kernels.gl_pathv[i] + strlen(MODULES_DIR);
 		*strchr(release, '/') = '\0';
@@ -57,7 +65,7 @@ void check_patched_dlm(struct check *check)
 		if (!*installed)
 			report_missing_module(check, release, running.release);
 		else if (!strcmp(release, running.release))
-			check_loaded_module(check, installed);
+			check_loaded_module(check, installed, load_error);
 	}
 	globfree(&kernels);
 }
