@@ -7,6 +7,7 @@ import re
 import pytest
 
 import support
+from package import secure_boot
 from package.overlay import (APT, add_dkms_module, add_repository, check_findings, install_dkms,
                              stock_release)
 
@@ -112,8 +113,35 @@ def check_gfs2_can_use_the_module(kernel):
         f'modprobe -S {kernel.release} --show-depends gfs2')
 
 
+def check_secure_boot(machine, release, directory):
+    with secure_boot.boot(machine, release, directory) as node:
+        def assert_locked_down():
+            assert node.run('mokutil --sb-state') == 'SecureBoot enabled'
+            assert '[integrity]' in node.run('cat /sys/kernel/security/lockdown')
+
+        # modprobe does not fall back to the stock DLM, although the kernel accepts that one.
+        assert_locked_down()
+        for module in 'vcs', 'dlm', 'gfs2':
+            assert 'Key was rejected by service' in node.run(f'! /sbin/modprobe {module}')
+        report = node.run('! vcsctl check')
+        for subject in 'module', 'DLM':
+            assert re.search(f'^FAIL +{subject} .*mokutil --import', report, re.M), report
+        node.run('/sbin/modprobe configfs; '
+                 f'/sbin/insmod /lib/modules/{release}/kernel/fs/dlm/dlm.ko*; '
+                 'test -d /sys/module/dlm -a ! -e /sys/module/dlm/version')
+
+        node.enroll_key()
+        assert_locked_down()
+        node.run('/sbin/modprobe -a vcs gfs2; grep -w gfs2 /proc/filesystems')
+        assert node.run('cat /sys/module/dlm/version; ls /sys/module/dlm/holders') == 'vcs2\ngfs2'
+        # "O" is a module from outside the kernel's tree. An unverified one would have "E" too.
+        assert node.run('cat /sys/module/dlm/taint /sys/module/gfs2/taint') == 'O'
+        assert re.search('^OK +DLM +patched module vcs2 is loaded',
+                         node.run('vcsctl check || true'), re.M)
+
+
 @pytest.mark.release
-def test_debian_kernel_gets_a_signed_module(machine):
+def test_debian_kernel_gets_a_module_that_loads_with_secure_boot(machine, tmp_path):
     """The real image and source, with an initramfs that loads the DLM."""
     kernel = Kernel(machine)
     machine.run(f'{INSTALL} {kernel.image} vcs-dlm-dkms')
@@ -128,6 +156,7 @@ def test_debian_kernel_gets_a_signed_module(machine):
     check_signature(kernel)
     check_gfs2_can_use_the_module(kernel)
     assert '/updates/dkms/' in machine.run(in_initramfs)
+    check_secure_boot(machine, kernel.release, tmp_path)
 
     machine.run(f'{APT} remove vcs-dlm-dkms')
     kernel.assert_stock()

@@ -42,7 +42,7 @@ def has_kvm():
 
 
 @functools.cache
-def _accelerator():
+def accelerator():
     """Return (QEMU's arguments, the kernel's arguments)."""
     if has_kvm():
         return ['-accel', 'kvm', '-cpu', 'host'], []
@@ -120,13 +120,13 @@ class QemuHost(Host):
     def _machine_arguments(self):
         """Return the arguments that a template depends on."""
         lab = self.lab
-        accelerator, clock = _accelerator()
+        cpu, clock = accelerator()
         # microvm's ACPI tables have no VM generation ID.
         machine = (['q35', '-device', 'vmgenid,guid=auto'] if lab.needs.vmgenid else
                    ['microvm,rtc=on,acpi=on,pcie=on'])
         cmdline = [*KERNEL_ARGUMENTS, *clock, *lab.kernel_arguments,
                    *(['LAB_DEBIAN=1'] if lab.needs.debian else [])]
-        return [*accelerator, '-machine', *machine, '-nodefaults', '-no-user-config',
+        return [*cpu, '-machine', *machine, '-nodefaults', '-no-user-config',
                 '-m', lab.memory, '-smp', lab.needs.cpus, '-display', 'none', '-no-reboot',
                 '-kernel', self.kernel.image, '-append', ' '.join(cmdline),
                 '-initrd', initramfs.build(self.kernel, lab.software),
