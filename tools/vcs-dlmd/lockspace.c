@@ -500,10 +500,10 @@ static int ls_join_group(struct lockspace *ls)
 			return -EIO;
 		}
 	}
-	ret = ls_check_disk(ls);
 	/* ls_admit() checks again, but a refusal here does not interrupt the other members. */
-	if (!ret && !ls->has_joined)
-		ret = ls_check_dlm_fix(ls);
+	ret = ls->has_joined ? 0 : ls_check_dlm_fix(ls);
+	if (!ret)
+		ret = ls_check_disk(ls);
 	if (ret)
 		return ret;
 	snprintf(name, sizeof(name), DLM_GROUP_PREFIX "%s", ls->name);

@@ -102,4 +102,9 @@ void claim_update(struct node *node, const char *cluster)
 	/* A granted claim needs no further checks, because a node without the fix cannot mount. */
 	if (need != DIRECT_IO_UNUSED && !node->self.direct_io_granted)
 		claim_acquire(node, cluster, need == DIRECT_IO_IN_USE || may_be_in_use);
+
+	node->direct_io_error_ms = *node->direct_io_error ?
+				   node->direct_io_error_ms ?: node->now_ms : 0;
+	node->self.direct_io_denied = node->direct_io_error_ms &&
+				      node->now_ms - node->direct_io_error_ms >= DIRECT_IO_WAIT_MS;
 }

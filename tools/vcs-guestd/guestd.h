@@ -63,7 +63,7 @@ void events_watch_firmware(const struct shared_mounts *shared, uint32_t slot, co
 
 /* Takes over the claim of the previous daemon, if any. Returns false after logging an error. */
 bool claim_take_over(const char *cluster);
-/* Acquires or releases the claim, and sets @node->direct_io_error and .self.direct_io_granted. */
+/* Acquires or releases the claim, and updates the direct_io_* fields of @node and @node->self. */
 void claim_update(struct node *node, const char *cluster);
 /* Returns a descriptor that is readable when claim_update() must be called, or -1. */
 int claim_fd(void);

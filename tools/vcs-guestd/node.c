@@ -61,8 +61,6 @@ static bool node_queue_job(struct node *node, const struct job *job)
 
 #define REQUEST_TIMEOUT_MS	30000
 #define INCOMING_MS		10000
-/* Direct I/O looks unsafe for a moment during a reload of vcs-dlmd, or a mount that is refused. */
-#define DIRECT_IO_WAIT_MS	3000
 
 static void request_reply(struct node *node, struct request *req, enum reply_code code,
 			  const char *text)
@@ -574,7 +572,6 @@ static void process_guest(struct node *node, const struct guest *guest)
 		return;
 	update_guest_timers(node, guest, local);
 	node->self.migrating = node->now_ms < node->migration_end_ms;
-	node->self.direct_io_denied = *node->direct_io_error;
 	if (local->info_valid)
 		execute_step(node, guest,
 			     reconcile_guest(&node->list, guest, &local->status, &node->self));

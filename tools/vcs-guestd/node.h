@@ -9,6 +9,9 @@
 
 #include "reconcile.h"
 
+/* Direct I/O looks unsafe for a moment during a reload of vcs-dlmd, or a mount that is refused. */
+#define DIRECT_IO_WAIT_MS	3000
+
 #define JOBS_MAX	16	/* limit on concurrent jobs, below libvirtd's 20 worker threads */
 #define REQUESTS_MAX	64
 
@@ -93,6 +96,7 @@ struct node {
 
 	char libvirt[TEXT_SIZE];	/* why libvirt is unusable, or empty */
 	char direct_io_error[TEXT_SIZE];	/* why a needed claim is not granted, or empty */
+	uint64_t direct_io_error_ms;	/* when @direct_io_error was first set, or 0 */
 	char scan_error[TEXT_SIZE];	/* why the last scan failed, or empty */
 	struct host_scan scan;		/* last scan result; .files are yet to be broadcast */
 	uint32_t scan_removals;

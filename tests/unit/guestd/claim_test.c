@@ -130,8 +130,8 @@ static enum job_kind next_job(struct domain_info info)
 	status.info.state = DOMAIN_RUNNING;
 	web->direct_io = guest_uses_direct_io(web, &status);
 	web->paused = guest_is_paused_for_direct_io(&status);
+	node.now_ms += DIRECT_IO_WAIT_MS / 2;
 	claim_update(&node, "alpha");
-	node.self.direct_io_denied = *node.direct_io_error;
 	return reconcile_guest(&node.list, web, &status, &node.self).job;
 }
 
@@ -157,6 +157,9 @@ static void guest_is_paused_while_direct_io_is_unsafe(void **state)
 
 	web->state = GUEST_RUNNING;
 	direct_io_add_member(&groups, DLM_GROUP_PREFIX "gfs", 3);
+	/* A reload of vcs-dlmd looks the same, but ends sooner. */
+	assert_int_equal(next_job(direct), JOB_NONE);
+	assert_int_equal(next_job(direct), JOB_NONE);
 	assert_int_equal(next_job(direct), JOB_PAUSE);
 	assert_int_equal(next_job(paused), JOB_NONE);
 	assert_int_equal(next_job(resumed), JOB_PAUSE);
