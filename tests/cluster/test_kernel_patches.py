@@ -91,6 +91,42 @@ def wait_conversions_queued(host, count):
     host.lab.poll(lambda: queued() == count, what=f'node {host.nodeid} to queue its conversions')
 
 
+def prepare_truncation(host, names):
+    """Open the files. Returns the job, and a function that makes it queue for exclusive locks."""
+    def start():
+        host.run('echo >/tmp/go')
+        wait_conversions_queued(host, len(names))
+
+    since = host.lab.cursor()
+    job = host.spawn(f'cd {gfs2.MOUNT_POINT}; mkfifo /tmp/go; '
+                     f'exec truncate_later {" ".join(names)} <>/tmp/go', 'truncate')
+    host.lab.wait_for('opened', host.nodeid, 'truncate', since)
+    return job, start
+
+
+@with_vcs_dlmd
+@pytest.mark.lab(hosts=4, patched=('dlm',))
+def test_queued_conversions_do_not_deadlock_after_a_recovery(lab):
+    """Node 1 becomes the new master, and its own conversion then leads the rebuilt queue."""
+    filesystem = gfs2.Gfs2(Cluster(lab)).start(journals=4)
+    second, first, holder, master = lab.hosts.values()
+    names = [f'f{i}' for i in range(12)]
+    fill_files(master, names, 'a')
+    truncations = [prepare_truncation(host, names) for host in (first, second)]
+    fill_files(master, names, 'a')
+    for host in holder, first:
+        read_letters(host, names)
+
+    # The conversions PR to EX and NL to EX wait for the holder, which is not asked to release.
+    lab.network.block_port(gfs2.DLM_PORT, (master.nodeid, holder.nodeid))
+    for _, start in truncations:
+        start()
+    master.kill()
+    for job, _ in truncations:
+        job.result()
+    filesystem.finish(1, 2, 3)
+
+
 @with_vcs_dlmd
 @pytest.mark.lab(hosts=5, patched=('dlm',))
 def test_writer_cannot_overtake_a_conversion_whose_grant_was_lost(lab):
@@ -99,12 +135,8 @@ def test_writer_cannot_overtake_a_conversion_whose_grant_was_lost(lab):
     # Node 1 coordinates the recovery. It has no locks on the files, so others become their masters.
     _, writer, holder, converter, master = lab.hosts.values()
     names = [f'f{i}' for i in range(24)]
-    in_mount_point = f'cd {gfs2.MOUNT_POINT};'
     fill_files(master, names, 'a')
-    since = lab.cursor()
-    truncation = writer.spawn(f'{in_mount_point} mkfifo /tmp/go; '
-                              f'exec truncate_later {" ".join(names)} <>/tmp/go', 'truncate')
-    lab.wait_for('opened', writer.nodeid, 'truncate', since)
+    truncation, start_truncation = prepare_truncation(writer, names)
     fill_files(master, names, 'a')
     for host in holder, converter:
         read_letters(host, names)
@@ -119,8 +151,7 @@ def test_writer_cannot_overtake_a_conversion_whose_grant_was_lost(lab):
 
     # The holder now has CW, and the writer waits for EX.
     lab.network.block_port(gfs2.DLM_PORT, (master.nodeid, holder.nodeid))
-    writer.run('echo >/tmp/go')
-    wait_conversions_queued(writer, len(names))
+    start_truncation()
 
     # The holder decides to release its locks while the lockspace is stopped.
     lab.power.set_mode('failing', target=master.nodeid)
@@ -144,7 +175,7 @@ def test_writer_cannot_overtake_a_conversion_whose_grant_was_lost(lab):
     for job in *reads, truncation:
         job.result()
 
-    sizes = converter.run(f'{in_mount_point} stat -c %s {" ".join(names)}').split()
+    sizes = converter.run(f'cd {gfs2.MOUNT_POINT}; stat -c %s {" ".join(names)}').split()
     assert sizes == ['0'] * len(names)
     filesystem.finish(1, 2, 3, 4, fsck=True)
 
