@@ -114,7 +114,7 @@ def test_node_does_not_join(lab):
     third.run(f"sed -i 's/profile = real/profile = virtual/' {CONF}")
     join_fails('heartbeat= differs', rf'FAIL node3 {CONF} has different \[cluster\] options')
     third.run('hostname node2')
-    join_fails('has the name', r'has the name of .node 2. \(node2\) but the address of .node 3')
+    join_fails('has the name', r'has the name of .node 2. \(node2\) but the address \S+ of .node 3')
 
     second.kill()
     diagnose(first, 'The cluster is not quorate', r'1 of 3 votes present.* node2 \(suspect\)')
