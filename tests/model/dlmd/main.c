@@ -68,11 +68,14 @@ static void left_cluster(struct cluster_node *host)
 	cluster_power_off(host, "out of the cluster");
 }
 
-/* Mostly short; a race needs one task that is slow. */
+/*
+ * Mostly short; a race needs one task that is slow. In the final unmounts, a few delays in a row
+ * must not exceed the time that a leaving daemon allows its peers to stop their DLMs.
+ */
 static uint64_t latency(void)
 {
 	if (random_chance(2))
-		return US + random_below(300 * MS);
+		return US + random_below((faults_over ? 75 : 300) * MS);
 	return US + (random_chance(30) ? random_below(5 * MS) : random_below(3) * US);
 }
 
