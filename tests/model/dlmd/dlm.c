@@ -397,6 +397,10 @@ static bool has_event_done(const void *arg)
 /* An unsolicited event_done would end the next wait. */
 void dlm_event_done(struct lockspace *ls, int result)
 {
+	/* A moment later, this write would have reached the lockspace of the next mount. */
+	if (ls->event_result < 0)
+		model_fail("node %u answers %s again after refusing it", ls->node->nodeid,
+			   ls_names[ls->number]);
 	ls->event_result = result;
 	ls->event_done = true;
 }
