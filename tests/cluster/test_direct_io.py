@@ -69,17 +69,24 @@ def test_node_without_the_fix_cannot_mount_during_a_claim(lab):
     filesystem.finish(1, 2)
 
 
+def stall_mount_in_disk_check(filesystem):
+    """Start a mount on node 3, and stop its daemon while node 1 writes the disk marker."""
+    lab, cluster = filesystem.lab, filesystem.cluster
+    lab.disk.hold(1, DISK_MARKER_OFFSET, 4096)
+    mount = filesystem.start_mount(3)
+    lab.poll(lambda: lab.disk.held_writes(1), what='the write of the disk marker')
+    cluster[3].dlmd.kill(signal.SIGSTOP)
+    lab.disk.release(1)
+    return mount
+
+
 @pytest.mark.lab(providers=['cman'], portable=False)
 def test_waiting_mount_notices_a_claim_that_its_stalled_daemon_missed(lab):
     """The core drops the stalled daemon from the health group, so a claim does not see node 3."""
     cluster = Cluster(lab)
     filesystem = gfs2.Gfs2(cluster).start(1)
     since = lab.cursor()
-    lab.disk.hold(1, DISK_MARKER_OFFSET, 4096)
-    mount = filesystem.start_mount(3)
-    lab.poll(lambda: lab.disk.held_writes(1), what='the write of the disk marker')
-    cluster[3].dlmd.kill(signal.SIGSTOP)
-    lab.disk.release(1)
+    mount = stall_mount_in_disk_check(filesystem)
     filesystem.mount(2)
     assert_reported(cluster[1], 'safe', [])
 
@@ -98,11 +105,7 @@ def test_mount_notices_a_claim_that_is_made_during_its_join(lab):
     cluster = Cluster(lab)
     filesystem = gfs2.Gfs2(cluster).start(1)
     since = lab.cursor()
-    lab.disk.hold(1, DISK_MARKER_OFFSET, 4096)
-    mount = filesystem.start_mount(3)
-    lab.poll(lambda: lab.disk.held_writes(1), what='the write of the disk marker')
-    cluster[3].dlmd.kill(signal.SIGSTOP)
-    lab.disk.release(1)
+    mount = stall_mount_in_disk_check(filesystem)
     lab.sleep(0.5)
     cluster[1].dlmd.kill(signal.SIGSTOP)
     cluster[3].dlmd.kill(signal.SIGCONT)
