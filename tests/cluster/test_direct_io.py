@@ -106,6 +106,7 @@ def test_mount_notices_a_claim_that_is_made_during_its_join(lab):
     filesystem = gfs2.Gfs2(cluster).start(1)
     since = lab.cursor()
     mount = stall_mount_in_disk_check(filesystem)
+    # Node 1 logs nothing when it answers the disk check, so there is no event to wait for.
     lab.sleep(0.5)
     cluster[1].dlmd.kill(signal.SIGSTOP)
     cluster[3].dlmd.kill(signal.SIGCONT)

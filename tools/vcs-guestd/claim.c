@@ -103,8 +103,10 @@ void claim_update(struct node *node, const char *cluster)
 	if (need != DIRECT_IO_UNUSED && !node->self.direct_io_granted)
 		claim_acquire(node, cluster, need == DIRECT_IO_IN_USE || may_be_in_use);
 
-	node->direct_io_error_ms = *node->direct_io_error ?
-				   node->direct_io_error_ms ?: node->now_ms : 0;
+	if (!*node->direct_io_error)
+		node->direct_io_error_ms = 0;
+	else if (!node->direct_io_error_ms)
+		node->direct_io_error_ms = node->now_ms;
 	node->self.direct_io_denied = node->direct_io_error_ms &&
 				      node->now_ms - node->direct_io_error_ms >= DIRECT_IO_WAIT_MS;
 }
