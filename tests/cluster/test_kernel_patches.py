@@ -104,27 +104,56 @@ def prepare_truncation(host, names):
     return job, start
 
 
-@with_vcs_dlmd
-@pytest.mark.lab(hosts=4, patched=('dlm',))
-def test_queued_conversions_do_not_deadlock_after_a_recovery(lab):
-    """Node 1 becomes the new master, and its own conversion then leads the rebuilt queue."""
-    filesystem = gfs2.Gfs2(Cluster(lab)).start(journals=4)
+def fail_master_of_queued_conversions(lab, names):
+    """Node 4 fails while nodes 1 and 2 wait for node 3. Returns the jobs of nodes 1 and 2.
+
+    If node 1 becomes the new master of a lock, its own conversion leads the rebuilt queue.
+    """
     second, first, holder, master = lab.hosts.values()
-    names = [f'f{i}' for i in range(12)]
     fill_files(master, names, 'a')
-    truncations = [prepare_truncation(host, names) for host in (first, second)]
+    truncations = {host.nodeid: prepare_truncation(host, names) for host in (first, second)}
     fill_files(master, names, 'a')
     for host in holder, first:
         read_letters(host, names)
 
     # The conversions PR to EX and NL to EX wait for the holder, which is not asked to release.
     lab.network.block_port(gfs2.DLM_PORT, (master.nodeid, holder.nodeid))
-    for _, start in truncations:
+    for _, start in truncations.values():
         start()
     master.kill()
-    for job, _ in truncations:
+    return {nodeid: job for nodeid, (job, _) in truncations.items()}
+
+
+@with_vcs_dlmd
+@pytest.mark.lab(hosts=4, patched=('dlm',))
+def test_queued_conversions_do_not_deadlock_after_a_recovery(lab):
+    filesystem = gfs2.Gfs2(Cluster(lab)).start(journals=4)
+    for job in fail_master_of_queued_conversions(lab, [f'f{i}' for i in range(12)]).values():
         job.result()
     filesystem.finish(1, 2, 3)
+
+
+@with_vcs_dlmd
+@pytest.mark.lab(hosts=4, any_dlm=False, portable=False)
+def test_deadlock_of_the_stock_dlm_is_reported_until_the_master_is_fenced(lab):
+    # Nodes 2 and 3 keep quorum on their own.
+    cluster = Cluster(lab, votes={3: 2})
+    filesystem = gfs2.Gfs2(cluster).start(journals=4)
+    since = lab.cursor()
+    jobs = fail_master_of_queued_conversions(lab, [f'f{i}' for i in range(12)])
+    lab.wait_for('pending deadlock', 1, 'kernel', since)
+    survivors = cluster.select([1, 2, 3])
+    gfs2.wait_fault_reported(survivors, 'dlm-deadlock:1', lab.now() + 5)
+
+    gfs2.reload_dlmd(cluster[1])
+    lab.sleep(3)
+    gfs2.wait_fault_reported(survivors, 'dlm-deadlock:1', lab.now() + 1)
+
+    lab.hosts[1].expect_exit()
+    cluster[2].host.run('vcsctl fence node 1 --yes')
+    jobs[2].result()
+    gfs2.wait_reported(cluster[2], 'status', 'waiting for +nothing')
+    filesystem.finish(2, 3)
 
 
 @with_vcs_dlmd

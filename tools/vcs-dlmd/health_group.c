@@ -7,8 +7,8 @@
  * report of a broken link makes the other nodes probe theirs. Reports are totally ordered, so all
  * nodes also agree on which nodes to evict.
  *
- * Locking: lock protects users, rejoin_needed, join_status and is_member. All other state belongs
- * to the thread.
+ * Locking: lock protects users, rejoin_needed, join_status, is_member and has_deadlocked_lock. All
+ * other state belongs to the thread.
  */
 #include <errno.h>
 #include <libvcs.h>
@@ -33,6 +33,7 @@
 #include "fs_health.h"
 #include "health_group.h"
 #include "link_monitor.h"
+#include "lock_deadlock.h"
 #include "member_list.h"
 #include "partition.h"
 #include "sysfs.h"
@@ -64,6 +65,8 @@ static unsigned int users;		/* number of local lockspaces */
 static bool rejoin_needed;		/* @users hit 0, so leave the group before any new join */
 static int join_status = -EAGAIN;	/* see health_group_join_status() */
 static bool is_member;
+/* The DLM logs only the start of a deadlock. It ends when this node gives up its locks. */
+static bool has_deadlocked_lock;
 
 static const char *cluster;
 static bool (*is_listed)(uint64_t incarnation);
@@ -519,7 +522,7 @@ static void report_stall_cause(void)
 {
 	static const char *const names[] = {
 		[STALL_FROZEN] = "frozen", [STALL_DISK] = "disk", [STALL_DEADLOCK] = "deadlock",
-		[STALL_WITHDRAW] = "withdraw",
+		[STALL_WITHDRAW] = "withdraw", [STALL_DLM_DEADLOCK] = "dlm-deadlock",
 	};
 	uint32_t nodeid = find_link_fault_suspect(), exited = find_node_without_daemon();
 	size_t index = find_node_with_worst_stall();
@@ -592,6 +595,17 @@ static bool check_links(struct health_report *own)
 	return true;
 }
 
+static bool check_for_deadlocked_lock(void)
+{
+	bool deadlocked = lock_deadlock_was_logged();
+
+	pthread_mutex_lock(&lock);
+	has_deadlocked_lock |= deadlocked;
+	deadlocked = has_deadlocked_lock;
+	pthread_mutex_unlock(&lock);
+	return deadlocked;
+}
+
 static void check_filesystems(struct health_report *own)
 {
 	static enum stall previous;
@@ -599,6 +613,8 @@ static void check_filesystems(struct health_report *own)
 	enum stall stall = local_stall(), health = fs_health_sample(cluster);
 	uint64_t now = now_ms();
 
+	if (check_for_deadlocked_lock() && health == STALL_NONE)
+		health = STALL_DLM_DEADLOCK;
 	/* The disk's statistics do not show a write that multipath has queued. */
 	if (disk_check_write_is_hung())
 		health = STALL_DISK;
@@ -742,6 +758,7 @@ void health_group_put(void)
 	if (!--users) {
 		rejoin_needed = true;
 		join_status = -EAGAIN;
+		has_deadlocked_lock = false;
 	}
 	pthread_mutex_unlock(&lock);
 	wake_thread();
@@ -774,6 +791,9 @@ void health_group_save_or_restore(struct handover *h)
 	SAVE_OR_RESTORE(h, admitted);
 	if (!h->saving && admitted)
 		set_join_status(0);
+	pthread_mutex_lock(&lock);
+	SAVE_OR_RESTORE(h, has_deadlocked_lock);
+	pthread_mutex_unlock(&lock);
 }
 
 /* Let TCP detect paths that silently drop full-size packets. */
@@ -799,6 +819,7 @@ bool health_group_init(const char *name, bool (*listed)(uint64_t incarnation),
 	local_stall = stall;
 	has_dlm_fix = dlm_fix_is_loaded();
 	disk_check_init(name, wake_thread);
+	lock_deadlock_init();
 	enable_mtu_probing();
 	wake_fd = eventfd(0, EFD_CLOEXEC | EFD_NONBLOCK);
 	if (wake_fd < 0 || !evict_init(name))

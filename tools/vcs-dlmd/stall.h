@@ -17,6 +17,7 @@
 /* Why a node stalls a filesystem, in ascending order of severity. */
 enum stall {
 	STALL_NONE,
+	STALL_DLM_DEADLOCK,	/* this node is the master of a deadlocked lock */
 	STALL_FROZEN,		/* fsfreeze was run on this node */
 	STALL_WITHDRAW,		/* the filesystem is withdrawing and still holds locks */
 	STALL_DISK,		/* the disk completes no requests */

@@ -6,6 +6,7 @@
 #include <string.h>
 #include "vcs-dlmd/sysfs.h"
 #include "vcs-dlmd/fs_health.h"
+#include "vcs-dlmd/lock_deadlock.h"
 #include "vcs-dlmd/dlm_fix.h"
 #include "vcs-dlmd/heartbeat.h"
 #include "vcs-dlmd/nodelist_check.h"
@@ -286,6 +287,16 @@ bool sysfs_walk_dirs(const char *path, void (*fn)(const char *name, void *arg), 
 enum stall fs_health_sample(const char *cluster)
 {
 	return STALL_NONE;
+}
+
+/* These replace lock_deadlock.c: the model's DLM has no locks. */
+void lock_deadlock_init(void)
+{
+}
+
+bool lock_deadlock_was_logged(void)
+{
+	return false;
 }
 
 /* These replace dlm_fix.c: the model has the stock DLM, and no guests. */

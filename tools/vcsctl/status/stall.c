@@ -12,6 +12,7 @@
 #include <string.h>
 #include <time.h>
 #include <unistd.h>
+#include "lib/direct_io.h"
 #include "lib/dlm_group.h"
 #include "lib/dlmd_socket.h"
 #include "lib/file.h"
@@ -55,6 +56,10 @@ static const struct explanation {
 	{ "deadlock:",
 	  "{node} cannot replay a journal, because fsfreeze has deadlocked GFS2 on that node",
 	  "wait: {node} will be fenced automatically. If the cluster needs that node for quorum, the fence is postponed until you start the offline nodes",
+	  true },
+	{ "dlm-deadlock:",
+	  "the DLM on {node} has deadlocked the lock of a file, so every access to that file hangs",
+	  "run \"vcsctl fence node {arg}\" on another node; to prevent this, install " DLM_FIX_PACKAGE " on all nodes",
 	  true },
 	{ "journals",
 	  "GFS2 is checking its journals after a node joined, left or failed, and will replay them if needed",
