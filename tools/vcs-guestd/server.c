@@ -21,30 +21,44 @@
 static int listener, poller;
 static const char *cluster;	/* lets the hook look up the node names for an error */
 
-static const char *guest_state_name(const struct guest *guest)
-{
-	static const char *const names[] = {
-		[GUEST_INCOMING] = "defining", [GUEST_RUNNING] = "running",
-		[GUEST_MIGRATING] = "migrating", [GUEST_STOPPING] = "stopping",
-	};
+/* The state that administrators see. It is coarser than enum guest_state, and includes flags. */
+enum shown_state {
+	SHOWN_WAITING, SHOWN_DEFINING, SHOWN_STARTING, SHOWN_RUNNING, SHOWN_PAUSED, SHOWN_MIGRATING,
+	SHOWN_STOPPING, SHOWN_STOPPED, SHOWN_CRASHED, SHOWN_REMOVING,
+};
 
+static const char *const shown_state_names[] = {
+	[SHOWN_WAITING] = "waiting", [SHOWN_DEFINING] = "defining", [SHOWN_STARTING] = "starting",
+	[SHOWN_RUNNING] = "running", [SHOWN_PAUSED] = "paused", [SHOWN_MIGRATING] = "migrating",
+	[SHOWN_STOPPING] = "stopping", [SHOWN_STOPPED] = "stopped", [SHOWN_CRASHED] = "crashed",
+	[SHOWN_REMOVING] = "removing",
+};
+
+static enum shown_state guest_shown_state(const struct guest *guest)
+{
 	if (guest->removed)
-		return "removing";
+		return SHOWN_REMOVING;
 	if (guest->starting)
-		return "starting";
-	if (guest->paused && guest->state == GUEST_RUNNING)
-		return "paused";
-	if (names[guest->state])
-		return names[guest->state];
+		return SHOWN_STARTING;
+	switch (guest->state) {
+	case GUEST_INCOMING:
+		return SHOWN_DEFINING;
+	case GUEST_RUNNING:
+		return guest->paused ? SHOWN_PAUSED : SHOWN_RUNNING;
+	case GUEST_MIGRATING:
+		return SHOWN_MIGRATING;
+	case GUEST_STOPPING:
+		return SHOWN_STOPPING;
+	}
 	if (guest->unchecked || guest->state == GUEST_UNASSIGNED)
-		return "waiting";
+		return SHOWN_WAITING;
 	if (guest->reserved)
-		return "starting";
+		return SHOWN_STARTING;
 	if (guest->state == GUEST_ASSIGNED && !guest_should_run(guest))
-		return "defining";
-	return !guest->want_running	     ? "stopped" :
-	       guest->crashes > RESTARTS_MAX ? "crashed" :
-					       "waiting";
+		return SHOWN_DEFINING;
+	if (!guest->want_running)
+		return SHOWN_STOPPED;
+	return guest->crashes > RESTARTS_MAX ? SHOWN_CRASHED : SHOWN_WAITING;
 }
 
 static bool any_host_available(const struct guest_list *list)
@@ -61,7 +75,7 @@ static bool any_host_available(const struct guest_list *list)
 static void format_guest_message(const struct guest_list *list, const struct guest *guest,
 				 char *text)
 {
-	bool waiting = !strcmp(guest_state_name(guest), "waiting");
+	bool waiting = guest_shown_state(guest) == SHOWN_WAITING;
 
 	*text = '\0';
 	if (guest->unchecked)
@@ -72,7 +86,7 @@ static void format_guest_message(const struct guest_list *list, const struct gue
 		set_error(text, GUESTD_NODE " also has a QEMU process for the guest", guest->peer);
 	else if (*guest->error)
 		set_error(text, "%s", guest->error);
-	else if (!strcmp(guest_state_name(guest), "paused"))
+	else if (guest_shown_state(guest) == SHOWN_PAUSED)
 		set_error(text, RESUMES_WHEN);
 	else if (waiting && !any_host_available(list))
 		set_error(text, "waiting for an available host");
@@ -121,19 +135,20 @@ static json_t *guest_json(const struct guest_list *list, const struct guest *gue
 {
 	enum direct_io_need denied =
 		*direct_io_error ? guest_direct_io_need(guest) : DIRECT_IO_UNUSED;
-	const char *state = denied == DIRECT_IO_WANTED ? "waiting" : guest_state_name(guest);
+	enum shown_state state =
+		denied == DIRECT_IO_WANTED ? SHOWN_WAITING : guest_shown_state(guest);
 	char reason[TEXT_SIZE], message[TEXT_SIZE];
 
 	format_move_reason(guest, reason);
 	if (denied)
 		set_error(message, "%s%s", direct_io_error,
-			  strcmp(state, "paused") ? "" : "; the guest " RESUMES_WHEN);
+			  state == SHOWN_PAUSED ? "; the guest " RESUMES_WHEN : "");
 	else
 		format_guest_message(list, guest, message);
 	return json_pack("{s:o, s:s, s:s, s:I, s:I, s:I, s:s, s:s, s:b, s:I, s:I}",
 			 "guest", sanitized_json(guest->name),
 			 "target_state", guest->want_running ? "running" : "stopped",
-			 "state", state, "host", (json_int_t)guest->host,
+			 "state", shown_state_names[state], "host", (json_int_t)guest->host,
 			 "migration_host", (json_int_t)guest->peer,
 			 "since", (json_int_t)guest->since,
 			 "placement_reason", reason, "message", message,
@@ -198,15 +213,15 @@ void log_guest_change(struct node *node, const struct guest *before, const struc
 		return;
 	}
 	if (guest->unchecked || (!before->unchecked && guest->host == before->host &&
-				 !strcmp(guest_state_name(guest), guest_state_name(before)) &&
+				 guest_shown_state(guest) == guest_shown_state(before) &&
 				 !strcmp(guest->error, before->error)))
 		return;
 	format_move_reason(guest, reason);
 	format_guest_message(&node->list, guest, message);
 	snprintf(text, sizeof(text), "(%s)%s%s", reason, *message ? ": " : "", message);
 	if (guest->host)
-		log_text(LOG_NOTICE, "%s: %s on node %u %s", guest->name, guest_state_name(guest),
-			 guest->host, text);
+		log_text(LOG_NOTICE, "%s: %s on node %u %s", guest->name,
+			 shown_state_names[guest_shown_state(guest)], guest->host, text);
 	else
 		log_text(LOG_WARNING, "%s: not assigned to a host %s", guest->name, text);
 }
