@@ -111,6 +111,7 @@ def run_fence_tests(lab, files):
     status, output = first.try_run('echo $$ >/tmp/pid; exec vcsctl fence test lab 3 --yes',
                                    300)
     assert status == 1 and 'FAILED: node2 stopped responding' in output
+    assert_check_reports(first, 'FAIL  node3     fence device: WRONG: not used, because it failed')
     configuration.install(first, files)
     second.wait_up()
 

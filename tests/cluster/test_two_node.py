@@ -3,7 +3,7 @@
 
 import pytest
 
-from stack import configuration
+from stack import configuration, debian
 from stack.cluster import Cluster
 
 pytestmark = pytest.mark.lab(hosts=2)
@@ -111,6 +111,40 @@ def test_fence_cancelled_between_two_power_supplies_is_reported(lab):
     lab.wait_for('cancelled while in progress', 1, 'fenced', since)
     cluster.wait_commits()
     cluster.finish()
+
+
+@pytest.mark.lab(providers=['cman'], persistent=True)
+def test_device_that_powers_off_the_testing_host_is_distrusted(lab):
+    def check():
+        return debian.enter(first, f'{diagnose} || true')
+
+    (diagnose,), = debian.guide('troubleshooting/symptoms.rst',
+                                'A fence test powered off the wrong host')
+    first, second = lab.hosts.values()
+    files = configuration.create(lab)
+    files[configuration.FENCE_CONF] = configuration.fence_conf(2, 1)
+    for host in first, second:
+        configuration.install(host, files)
+        host.run('exec modprobe vcs')
+        configuration.start_unit(host)
+    configuration.wait_output(second, 'status lab', 'member, quorate', 90)
+    second.run('exec vcsctl cluster down lab')
+
+    lab.power.set_mode('failing')
+    status, output = first.try_run('exec vcsctl fence test lab node2 --yes', 300)
+    assert status and 'off failed' in output
+    assert 'failed a fence test' not in check()
+
+    lab.power.set_mode('normal')
+    first.expect_exit()
+    first.start('exec vcsctl fence test lab node2 --yes')
+    first.wait_exit()
+    lab.boot(1)
+    configuration.install(first, files)
+    assert 'FAIL  node2     fence device: WRONG: not used, because it failed' in check()
+
+    first.put(configuration.FENCE_CONF, configuration.fence_conf(1, 2), 0o600)
+    assert 'WARN  node2     fence device: ok, the node is on; never tested' in check()
 
 
 # With userbridge, corosync has the nodelist.

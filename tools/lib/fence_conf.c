@@ -80,7 +80,7 @@ bool option_is_password(const struct option_pair *option)
 	return option->secret && strcmp(option->name, "key");
 }
 
-static const char *device_get_option(const struct device *device, const char *name)
+const char *device_get_option(const struct device *device, const char *name)
 {
 	size_t i;
 

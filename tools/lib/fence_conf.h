@@ -111,6 +111,8 @@ bool same_agent_and_options(const struct device *a, const struct device *b);
 uint64_t device_digest(const struct device *device);
 /* Like device_digest(), but hashes only the agent, the plug and the address options. */
 uint64_t device_address_digest(const struct device *device);
+/* Returns the value of the agent option @name, or NULL if it is not set. */
+const char *device_get_option(const struct device *device, const char *name);
 /* Returns true if the agent has no "on" action and reboots the node itself. */
 bool device_is_reboot_only(const struct device *device);
 /* Returns true if all devices in the fence level of @device have type=storage. */

@@ -1,11 +1,11 @@
 /* SPDX-License-Identifier: GPL-2.0-only */
-/* Fence devices that have reported "off" while their node was running (safety.rst, S10). */
+/* Power fence devices that have shown that they control the wrong host (safety.rst, S10). */
 #ifndef LIB_FENCE_DISTRUST_H
 #define LIB_FENCE_DISTRUST_H
 
 #include "fence_conf.h"
 
-#define DISTRUST_REASON	"reported \"off\" while the node was running"
+#define DISTRUST_REASON	"failed a fence test or reported \"off\" while the node was running"
 #define DISTRUST_REMEDY	"correct fence.conf, or check the cabling and pass vcsctl fence test"
 
 #define DISTRUST_INCARNATION_SIZE	32
@@ -16,7 +16,8 @@
 
 /*
  * Returns NULL if @device is trusted. Otherwise, returns the incarnation that the node had when the
- * device wrongly reported "off", in a static buffer. A NULL @cluster matches any cluster.
+ * device wrongly reported "off", or the ID of the failed test, in a static buffer. A NULL @cluster
+ * matches any cluster.
  */
 const char *distrust_lookup(const char *cluster, uint32_t nodeid, const struct device *device);
 /* Marks @device as distrusted. Keeps the record in memory if it cannot be written to a file. */

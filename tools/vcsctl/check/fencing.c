@@ -6,6 +6,7 @@
 #include <unistd.h>
 #include "lib/fence_agent.h"
 #include "lib/fence_conf.h"
+#include "lib/fence_distrust.h"
 #include "lib/file.h"
 #include "lib/reserved_disks.h"
 #include "vcsctl/fence/fence_test.h"
@@ -103,6 +104,9 @@ static enum check_status fence_device_status(struct check *check,
 	time_t when = fence_test_last_passed(check->conf->cluster, nodeid, result->device);
 
 	*advice = '\0';
+	/* The result of a distrusted device already includes the remedy. */
+	if (distrust_lookup(check->conf->cluster, nodeid, result->device))
+		return CHECK_FAIL;
 	if (!result->ok) {
 		snprintf(advice, len, "; correct fence.conf and verify it with \"vcs-fenced -t\"");
 		return CHECK_FAIL;

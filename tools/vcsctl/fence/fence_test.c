@@ -22,6 +22,7 @@
 #include <sys/pidfd.h>
 #include <sys/stat.h>
 #include <sys/wait.h>
+#include <time.h>
 #include <unistd.h>
 #include "lib/clock.h"
 #include "lib/fence_distrust.h"
@@ -260,6 +261,8 @@ struct fence_test {
 	struct target *target;
 	const struct device *device;	/* selected device; see next_tested_device() */
 	uint64_t took_ms;		/* how long the agents took to fence the node */
+	/* Identifies the distrust records that this test has created. */
+	char record_id[DISTRUST_INCARNATION_SIZE];
 	struct liveness liveness;
 	/* Liveness scores before and after the fence, indexed like conf.nodes. */
 	int before[CONF_NODES_MAX], now[CONF_NODES_MAX];
@@ -463,6 +466,32 @@ static void clear_distrust(const struct fence_test *test, const struct device *d
 	       device->name ?: device->agent, device->plug);
 }
 
+/*
+ * A power device that controls the wrong host must not be used again (safety.rst, S10). It may
+ * power off this host, so record the distrust beforehand, and withdraw it if the device is correct.
+ */
+static void distrust_until_verified(struct fence_test *test)
+{
+	const struct device *device;
+
+	snprintf(test->record_id, sizeof(test->record_id), "%" PRIx64, (uint64_t)time(NULL));
+	for_each_tested_device(device, test)
+		if (!device->storage && !distrust_lookup(test->cluster, test->node->nodeid, device))
+			distrust_add(test->cluster, test->node->nodeid, device, test->record_id);
+}
+
+static void withdraw_distrust(const struct fence_test *test)
+{
+	const struct device *device;
+	const char *known;
+
+	for_each_tested_device(device, test) {
+		known = distrust_lookup(test->cluster, test->node->nodeid, device);
+		if (known && !strcmp(known, test->record_id))
+			distrust_remove(test->cluster, test->node->nodeid, device);
+	}
+}
+
 static void set_termination_handler(sighandler_t handler)
 {
 	signal(SIGHUP, handler);
@@ -480,10 +509,13 @@ static int test_fence_and_restore(struct fence_test *test)
 {
 	const struct device *device, *last = NULL;
 	int ret = VCSCTL_OK, restore_ret = VCSCTL_OK;
-	uint64_t begin = now_ms();
+	bool agent_failed;
+	uint64_t begin;
 
 	/* Ignore signals, because an interruption would leave the node powered off. */
 	set_termination_handler(SIG_IGN);
+	distrust_until_verified(test);
+	begin = now_ms();
 	for_each_tested_device(device, test) {
 		last = device;
 		ret = run_agent(test, device,
@@ -492,8 +524,12 @@ static int test_fence_and_restore(struct fence_test *test)
 			break;
 	}
 	test->took_ms = now_ms() - begin;
-	if (!ret)
+	agent_failed = ret;
+	if (!agent_failed)
 		ret = test->device->storage ? verify_storage_fence(test) : verify_power_fence(test);
+	/* An agent that fails, for example to log in, proves nothing about the device. */
+	if (agent_failed || !ret)
+		withdraw_distrust(test);
 	for_each_tested_device(device, test)
 		if (device <= last)
 			restore_ret = restore_power_or_print_hint(test, device) ?: restore_ret;
@@ -596,16 +632,24 @@ static int target_leave(const struct fence_test *test)
 				    test->label) : VCSCTL_OK;
 }
 
+/* Show the address too, because it is all that identifies a management controller. */
+static void print_device(const struct device *device)
+{
+	const char *address = device_get_option(device, "ip");
+
+	fprintf(stderr, "fence device: %s%s%s, plug %s\n", device->name ?: device->agent,
+		address ? " at " : "", address ?: "", device->plug);
+}
+
 static int test_prompt(const struct fence_test *test)
 {
 	bool storage = test->device->storage;
 	const struct device *device;
 
 	for_each_tested_device(device, test)
-		fprintf(stderr, "fence device: %s, plug %s\n",
-			device->name ?: device->agent, device->plug);
+		print_device(device);
 	fprintf(stderr, "%s will unmount GFS2 and lose its %s.\n"
-			"If fence.conf is wrong, ANOTHER HOST MAY LOSE ITS %s.\n"
+			"If fence.conf is wrong, ANOTHER HOST MAY LOSE ITS %s, even this one.\n"
 			"Move critical workloads elsewhere before you continue.\n",
 		node_label_with_id(test->ctl, test->cluster, test->node->nodeid),
 		storage ? "disk access" : "power", storage ? "DISK ACCESS" : "POWER");
