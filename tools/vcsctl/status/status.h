@@ -79,7 +79,9 @@ bool fence_daemon_is_running(void);
 
 #define DLMD_MISSING_TEXT \
 	"vcs-dlmd is NOT running, so the GFS2 filesystems in /etc/fstab cannot be mounted"
-#define DLMD_MISSING_REMEDY	"run \"systemctl enable --now vcs-dlmd@%s\""
+#define DLMD_MISSING_REMEDY \
+	"if this node has only just joined, wait for the service to start; otherwise run " \
+	"\"systemctl enable --now vcs-dlmd@%s\""
 
 /* Whether vcs-dlmd is not running, although @cluster is joined and /etc/fstab lists GFS2. */
 bool dlmd_is_missing(const json_t *cluster);
