@@ -26,6 +26,26 @@ WRITTEN_FILES = {'own file': '/srv/of{}', 'shared file': '-s /srv/shared'}
 WRITE_PAUSE_MS = 250
 STALL_GOAL_SECONDS = 1
 
+# A network namespace stands in for the guest, which is only a boot sector.
+ATTACH_TO_GUEST_NETWORK = '''set -e
+ip netns add guest
+ip link add to-guest up master virbr0 type veth peer name eth0 netns guest
+ip -n guest link set eth0 up
+ip -n guest address add 192.168.122.2/24 dev eth0
+ip -n guest route add default via 192.168.122.1
+'''
+# Succeeds if a DHCP offer arrives, and if the SSH server of node 2 can be reached through NAT.
+USE_GUEST_NETWORK = '''import socket
+dhcp = socket.socket(type=socket.SOCK_DGRAM)
+dhcp.setsockopt(socket.SOL_SOCKET, socket.SO_BROADCAST, 1)
+dhcp.settimeout(10)
+dhcp.bind(('', 68))
+header = bytes.fromhex('01010600 00000001 00008000').ljust(28, bytes(1)) + bytes([2] * 6)
+dhcp.sendto(header.ljust(236, bytes(1)) + bytes.fromhex('63825363 350101 ff'), ('<broadcast>', 67))
+dhcp.recv(1500)
+socket.create_connection(('10.77.0.2', 22), 10)
+'''
+
 SAME_CONFIGURATION = 'same configuration and VCS version on node1, node2, node3'
 
 
@@ -188,6 +208,20 @@ def test_quick_start_in_the_readme(lab):
     assert '3 of 3 votes present' in enter(first, 'vcsctl status')
 
 
+def check_guest_network(host):
+    def works():
+        return succeeds(host, 'ip netns exec guest python3 /root/use_network.py')
+
+    host.run(ATTACH_TO_GUEST_NETWORK)
+    host.put('/root/use_network.py', USE_GUEST_NETWORK)
+    host.lab.poll(works, 120, 'the guest network')
+    # The manual says that a reload deletes the rules of libvirt, and how to restore them.
+    enter(host, 'systemctl reload nftables')
+    assert not works()
+    enter(host, 'systemctl restart libvirtd')
+    host.lab.poll(works, 120, 'the guest network after a reload of the firewall')
+
+
 def create_first_guest(lab):
     """Follow the tutorial for two nodes until the cluster manages a running guest."""
     first = lab.hosts[1]
@@ -199,6 +233,11 @@ def create_first_guest(lab):
                                     'Setting up SSH for live migration')
     (download,), create, add, (list_guests,) = guide('installation/first-vm.rst',
                                                      'Creating the guest')
+
+    for_cluster, _ = debian.firewall_rules(debian.TWO_NODES, 'Opening the firewall')
+    for_guests, forward = debian.firewall_rules('installation/first-vm.rst',
+                                                'Opening the firewall for guests')
+    debian.load_firewall(lab, for_cluster + for_guests, forward)
 
     # An emulated CPU offers KVM, but does not implement it well. virt-install then emulates.
     lab.run_on_all('rm -f /dev/kvm')
@@ -213,6 +252,7 @@ def create_first_guest(lab):
         assert re.search(r'images +active +yes', enter(host, 'virsh pool-list'))
         assert re.search(r'default +active +yes', enter(host, 'virsh net-list'))
         assert {'node1', 'node2'} <= set(enter(host, try_libvirt).split())
+    check_guest_network(first)
 
     # The lab has no access to the Internet, so a boot sector stands in for Debian's image.
     _, _, image, _ = download.split()
@@ -230,6 +270,8 @@ def test_two_node_tutorial(lab):
     first, second = lab.hosts.values()
     steps = debian.tutorial(debian.TWO_NODES)
     debian.prepare(lab)
+    enter_on_all(lab, ['apt-get install nftables'])
+    debian.load_firewall(lab, debian.firewall_rules(debian.TWO_NODES, 'Opening the firewall')[0])
     debian.create_gfs2(lab, page=debian.TWO_NODES)
     enter_on_all(lab, steps.write)
     assert enter(first, steps.read).split() == ['node1', 'node2']

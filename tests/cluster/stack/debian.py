@@ -20,6 +20,22 @@ agent = /usr/sbin/fence_lab
 END
 '''
 
+# An administrator's firewall, to which the tutorials add their rules.
+FIREWALL = '''flush ruleset
+table inet filter {{
+    chain input {{
+        type filter hook input priority filter; policy drop;
+        iif lo accept
+        ct state established,related accept
+        {input_rules}
+    }}
+    chain forward {{
+        type filter hook forward priority filter; policy drop;
+        {forward_rules}
+    }}
+}}
+'''
+
 
 def wait_started(lab, *nodeids):
     """Wait for systemd on these hosts, or on all. Some unit of Debian may have failed."""
@@ -112,6 +128,20 @@ def tutorial(page):
         write=write, read=read, status=status)
 
 
+def load_firewall(lab, input_rules, forward_rules=()):
+    """Drop all traffic that these nftables rules do not accept, also after a reboot."""
+    for host in lab.running_hosts():
+        host.put('/etc/nftables.conf', FIREWALL.format(input_rules='; '.join(input_rules),
+                                                       forward_rules='; '.join(forward_rules)))
+    enter_on_all(lab, ['systemctl enable --now nftables', 'systemctl reload nftables'])
+
+
+def firewall_rules(document, heading):
+    """Return a list of nftables rules for each code block in a section of the manual."""
+    blocks = _guide_section(document, heading).split('.. code-block::')[1:]
+    return [re.findall(r'^ +(.+ accept)$', block, re.M) for block in blocks]
+
+
 def readme(heading):
     """Return a list of commands for each code block in a section of the README."""
     section = _section('README.md', rf'## {re.escape(heading)}\n', '## ')
@@ -121,11 +151,13 @@ def readme(heading):
 
 def guide(document, heading):
     """Like readme(), for a file in Documentation."""
-    section = _section(f'Documentation/{document}', rf'{re.escape(heading)}\n=+\n',
-                       r'[^\n]+\n=+\n')
     # A directive such as ".. warning::" also ends in two colons, but starts no block.
-    blocks = re.split(r'^(?! *\.\. ).*::\n', section, flags=re.M)[1:]
+    blocks = re.split(r'^(?! *\.\. ).*::\n', _guide_section(document, heading), flags=re.M)[1:]
     return [re.findall(r'^\t(.+)$', block, re.M) for block in blocks]
+
+
+def _guide_section(document, heading):
+    return _section(f'Documentation/{document}', rf'{re.escape(heading)}\n=+\n', r'[^\n]+\n=+\n')
 
 
 def _section(path, heading, next_heading):
