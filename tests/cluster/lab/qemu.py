@@ -47,7 +47,8 @@ def accelerator():
     if has_kvm():
         return ['-accel', 'kvm', '-cpu', 'host'], []
     # With erms and fsrm, programs copy by "rep movsb", which is emulated bytewise.
-    return (['-accel', 'tcg,thread=multi', '-cpu', 'max,-erms,-fsrm'],
+    # With cx16, QEMU 7.2 can corrupt EFLAGS in the "cmpxchg16b" of the slab allocator.
+    return (['-accel', 'tcg,thread=multi', '-cpu', 'max,-erms,-fsrm,-cx16'],
             ['tsc=reliable', f'tsc_early_khz={_tsc_khz()}'])
 
 
