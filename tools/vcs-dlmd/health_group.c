@@ -7,8 +7,8 @@
  * report of a broken link makes the other nodes probe theirs. Reports are totally ordered, so all
  * nodes also agree on which nodes to evict.
  *
- * Locking: lock protects users, rejoin_needed, join_status, is_member and has_deadlocked_lock. All
- * other state belongs to the thread.
+ * Locking: lock protects users, rejoin_needed, join_status and is_member. All other state belongs
+ * to the thread.
  */
 #include <errno.h>
 #include <libvcs.h>
@@ -65,8 +65,6 @@ static unsigned int users;		/* number of local lockspaces */
 static bool rejoin_needed;		/* @users hit 0, so leave the group before any new join */
 static int join_status = -EAGAIN;	/* see health_group_join_status() */
 static bool is_member;
-/* The DLM logs only the start of a deadlock. It ends when this node gives up its locks. */
-static bool has_deadlocked_lock;
 
 static const char *cluster;
 static bool (*is_listed)(uint64_t incarnation);
@@ -376,6 +374,9 @@ static void join_group(bool admitted)
 	struct vcs_error e;
 	int ret;
 
+	/* A node that is not admitted has not started a lockspace yet. */
+	if (!admitted)
+		lock_deadlock_reset();
 	set_is_member(true);
 	ret = vcs_group_open(&group, cluster, DLM_HEALTH_GROUP, &options, &ops, NULL, &e);
 	if (!ret)
@@ -595,17 +596,6 @@ static bool check_links(struct health_report *own)
 	return true;
 }
 
-static bool check_for_deadlocked_lock(void)
-{
-	bool deadlocked = lock_deadlock_was_logged();
-
-	pthread_mutex_lock(&lock);
-	has_deadlocked_lock |= deadlocked;
-	deadlocked = has_deadlocked_lock;
-	pthread_mutex_unlock(&lock);
-	return deadlocked;
-}
-
 static void check_filesystems(struct health_report *own)
 {
 	static enum stall previous;
@@ -613,7 +603,7 @@ static void check_filesystems(struct health_report *own)
 	enum stall stall = local_stall(), health = fs_health_sample(cluster);
 	uint64_t now = now_ms();
 
-	if (check_for_deadlocked_lock() && health == STALL_NONE)
+	if (lock_deadlock_was_logged() && health == STALL_NONE)
 		health = STALL_DLM_DEADLOCK;
 	/* The disk's statistics do not show a write that multipath has queued. */
 	if (disk_check_write_is_hung())
@@ -758,7 +748,6 @@ void health_group_put(void)
 	if (!--users) {
 		rejoin_needed = true;
 		join_status = -EAGAIN;
-		has_deadlocked_lock = false;
 	}
 	pthread_mutex_unlock(&lock);
 	wake_thread();
@@ -791,9 +780,6 @@ void health_group_save_or_restore(struct handover *h)
 	SAVE_OR_RESTORE(h, admitted);
 	if (!h->saving && admitted)
 		set_join_status(0);
-	pthread_mutex_lock(&lock);
-	SAVE_OR_RESTORE(h, has_deadlocked_lock);
-	pthread_mutex_unlock(&lock);
 }
 
 /* Let TCP detect paths that silently drop full-size packets. */

@@ -3,15 +3,21 @@
  * Detection of locks that the stock DLM has deadlocked during a recovery (kernel-bugs.rst). The
  * kernel log of the lock's master is the only affordable source: debugfs would show the deadlock
  * too, but only by listing every lock after every recovery.
+ *
+ * Any thread may call these functions. None of them waits for I/O.
  */
 #ifndef DLMD_LOCK_DEADLOCK_H
 #define DLMD_LOCK_DEADLOCK_H
 
 #include <stdbool.h>
+#include "handover.h"
 
-/* Start following the kernel log. If that fails, log a warning; nothing is detected then. */
+/* Open the kernel log. If that fails, log a warning; nothing is detected then. */
 void lock_deadlock_init(void);
-/* Return true if the DLM has logged a deadlock since the previous call. Never blocks. */
+/* Ignore everything that has been logged so far. Call this while the node has no locks. */
+void lock_deadlock_reset(void);
+/* Return true if the DLM has logged a deadlock since the last reset. It does not log the end. */
 bool lock_deadlock_was_logged(void);
+void lock_deadlock_save_or_restore(struct handover *h);
 
 #endif

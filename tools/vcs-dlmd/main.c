@@ -27,6 +27,7 @@
 #include "handover.h"
 #include "health_group.h"
 #include "heartbeat.h"
+#include "lock_deadlock.h"
 #include "lockspace.h"
 #include "plock_sync.h"
 #include "thread.h"
@@ -168,6 +169,7 @@ static void save_or_restore_state(struct handover *h)
 	SAVE_OR_RESTORE(h, exit_requested);
 	comms_save_or_restore(h);
 	health_group_save_or_restore(h);
+	lock_deadlock_save_or_restore(h);
 	lockspaces_save_or_restore(h);
 }
 

@@ -294,6 +294,14 @@ void lock_deadlock_init(void)
 {
 }
 
+void lock_deadlock_reset(void)
+{
+}
+
+void lock_deadlock_save_or_restore(struct handover *h)
+{
+}
+
 bool lock_deadlock_was_logged(void)
 {
 	return false;

@@ -6,8 +6,8 @@
 #include "vcs-dlmd/lock_deadlock.h"
 #include "test.h"
 
-#define DEADLOCK	"3,812,5140900,-;dlm: WARN: pending deadlock 8e node 3        2      1a\n"
-#define OTHER		"6,813,5140950,-;dlm: gfs: dlm_recover_grant 12 locks on 12 resources\n"
+#define DEADLOCK(seq)	"3," #seq ",5140900,-;dlm: WARN: pending deadlock 8e node 3      2   1a\n"
+#define OTHER(seq)	"6," #seq ",5140950,-;dlm: gfs: dlm_recover_grant 2 locks on 2 resources\n"
 
 static const char overrun[] = "";
 /* The unread records, up to a NULL. */
@@ -16,7 +16,7 @@ static bool flooded;
 
 ssize_t __wrap_read(int fd, void *buffer, size_t size)
 {
-	const char *record = flooded ? OTHER : *records;
+	const char *record = flooded ? OTHER(0) : *records;
 
 	records += record && !flooded;
 	if (!record || record == overrun) {
@@ -27,24 +27,43 @@ ssize_t __wrap_read(int fd, void *buffer, size_t size)
 	return strlen(record);
 }
 
-static void deadlock_is_reported_once(void **state)
+/* The sequence numbers increase from one test to the next. */
+static int setup(void **state)
 {
-	records = (const char *const[]){ OTHER, DEADLOCK, OTHER, NULL };
+	records = (const char *const[]){ NULL };
+	lock_deadlock_reset();
+	return 0;
+}
+
+static void deadlock_is_reported_until_the_reset(void **state)
+{
+	records = (const char *const[]){ OTHER(1), DEADLOCK(2), OTHER(3), NULL };
 	assert_true(lock_deadlock_was_logged());
+	assert_true(lock_deadlock_was_logged());
+	records = (const char *const[]){ DEADLOCK(4), NULL };
+	lock_deadlock_reset();
 	assert_false(lock_deadlock_was_logged());
+}
+
+static void log_that_is_read_again_reports_only_new_records(void **state)
+{
+	records = (const char *const[]){ DEADLOCK(2), OTHER(3), DEADLOCK(4), NULL };
+	assert_false(lock_deadlock_was_logged());
+	records = (const char *const[]){ DEADLOCK(5), NULL };
+	assert_true(lock_deadlock_was_logged());
 }
 
 static void deadlock_is_found_after_an_overrun(void **state)
 {
-	records = (const char *const[]){ overrun, DEADLOCK, NULL };
+	records = (const char *const[]){ overrun, DEADLOCK(100), NULL };
 	assert_true(lock_deadlock_was_logged());
 }
 
 static void copy_of_the_message_is_ignored(void **state)
 {
 	records = (const char *const[]){
-		"11,1,1,-;dlm: WARN: pending deadlock 8e node 3\n",
-		"6,2,2,-;process '/tmp/;dlm: WARN: pending deadlock ' started\n",
+		"11,101,1,-;dlm: WARN: pending deadlock 8e node 3\n",
+		"6,102,2,-;process '/tmp/;dlm: WARN: pending deadlock ' started\n",
 		NULL
 	};
 	assert_false(lock_deadlock_was_logged());
@@ -60,10 +79,11 @@ static void flood_does_not_block(void **state)
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
-		cmocka_unit_test(deadlock_is_reported_once),
-		cmocka_unit_test(deadlock_is_found_after_an_overrun),
-		cmocka_unit_test(copy_of_the_message_is_ignored),
-		cmocka_unit_test(flood_does_not_block),
+		cmocka_unit_test_setup(deadlock_is_reported_until_the_reset, setup),
+		cmocka_unit_test_setup(log_that_is_read_again_reports_only_new_records, setup),
+		cmocka_unit_test_setup(deadlock_is_found_after_an_overrun, setup),
+		cmocka_unit_test_setup(copy_of_the_message_is_ignored, setup),
+		cmocka_unit_test_setup(flood_does_not_block, setup),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);

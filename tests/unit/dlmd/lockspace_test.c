@@ -303,10 +303,7 @@ static void test_fenced_node_is_not_added_again(void **state)
 
 static void transfer_joined(struct handover *h)
 {
-	bool admitted = true, has_deadlocked_lock = false;
-
-	SAVE_OR_RESTORE(h, admitted);
-	SAVE_OR_RESTORE(h, has_deadlocked_lock);
+	SAVE_OR_RESTORE(h, (bool){ true });
 }
 
 /* D5: a claim can be granted between the first check and the agreement on the join. */
