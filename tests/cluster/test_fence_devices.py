@@ -23,6 +23,14 @@ action=status*port=3*) exit 2 ;;
 esac
 echo "$input" | /tmp/fence_lab
 '''
+AGENT_WITH_CABLE_TO_SPARE = f'''#!/bin/sh
+sed s/^port=3$/port={SPARE}/ | /tmp/fence_lab
+'''
+AGENT_THAT_FAILS_AFTER_OFF = '''#!/bin/sh
+input=$(cat)
+echo "$input" | /usr/sbin/fence_lab || exit
+case $input in action=off*) exit 1 ;; esac
+'''
 
 
 def start_with_plug_of_spare(lab, spare_is_off):
@@ -158,6 +166,48 @@ def test_passed_fence_test_clears_the_distrust_on_every_host(lab):
 
     # The clearance does not cover a new finding.
     report_off_once()
+
+
+def start_and_leave_on_node_3(lab):
+    files = configuration.create(lab, [1, 2, 3])
+    cluster = Cluster(lab, [1, 2, 3]).start()
+    for node in cluster.select([1, 2]):
+        configuration.install(node.host, files)
+    cluster.unmount()
+    cluster.leave(3)
+    return cluster
+
+
+@pytest.mark.slow
+@pytest.mark.lab(hosts=4, providers=['cman'], portable=False)
+def test_device_that_failed_its_test_can_pass_on_another_host(lab):
+    cluster = start_and_leave_on_node_3(lab)
+    first, second, third, _ = lab.hosts.values()
+    first.put('/tmp/agent', AGENT_WITH_CABLE_TO_SPARE, 0o755)
+    first.run('cp /usr/sbin/fence_lab /tmp; mount --bind /tmp/agent /usr/sbin/fence_lab')
+    since = lab.cursor()
+    status, output = first.try_run('exec vcsctl fence test lab 3 --yes', 300)
+    assert status and 'still responds' in output
+    lab.wait_for(f'node 3: .*{DISTRUSTED}', 2, 'fenced', since, timeout=70)
+
+    first.run('umount -l /usr/sbin/fence_lab')
+    assert 'is trusted again' in second.run('exec vcsctl fence test lab 3 --yes', 300)
+    third.wait_up()
+    cluster.prepare(3)
+    cluster.join(3)
+    lab.wait_for('node 3: .* is trusted again', 1, 'fenced', since)
+
+
+@pytest.mark.slow
+@pytest.mark.lab(providers=['cman'], portable=False)
+def test_agent_that_fails_after_powering_off_the_wrong_host_is_distrusted(lab):
+    first = start_and_leave_on_node_3(lab)[1].host
+    first.put('/usr/sbin/fence_slow', AGENT_THAT_FAILS_AFTER_OFF, 0o755)
+    first.put(configuration.FENCE_CONF,
+              configuration.fence_conf(1, 3, 2).replace('fence_lab', 'fence_slow'), 0o600)
+    status, output = first.try_run('exec vcsctl fence test lab 3 --yes', 300)
+    assert status and 'FAILED: node2 stopped responding' in output
+    assert 'failed a fence test' in first.try_run('exec vcsctl check lab', 120)[1]
 
 
 @pytest.mark.lab(providers=['cman'], portable=False)

@@ -98,6 +98,24 @@ const char *distrust_lookup(const char *cluster, uint32_t nodeid, const struct d
 	return incarnation;
 }
 
+void distrust_walk_nodes(const char *cluster, void (*fn)(uint32_t nodeid, void *arg), void *arg)
+{
+	char pattern[PATH_LEN];
+	glob_t found;
+	int prefix;
+
+	for (size_t i = 0; i < NR_RECORD_DIRS; i++) {
+		snprintf(pattern, sizeof(pattern), "%s/%s.[1-9]*.distrusted", record_dirs[i],
+			 cluster);
+		prefix = strcspn(pattern, "[");
+		if (glob(pattern, 0, NULL, &found))
+			continue;
+		for (size_t j = 0; j < found.gl_pathc; j++)
+			fn(strtoul(found.gl_pathv[j] + prefix, NULL, 10), arg);
+		globfree(&found);
+	}
+}
+
 void distrust_add(const char *cluster, uint32_t nodeid, const struct device *device,
 		  const char *incarnation)
 {

@@ -10,6 +10,9 @@
 
 #define DISTRUST_INCARNATION_SIZE	32
 
+/* A running fence test holds a lockf() lock on this file. Its distrust records are provisional. */
+#define FENCE_TEST_LOCK	"/run/vcs-fence-test.lock"
+
 /* vcs-fenced announces a distrusted device by briefly joining a group with this name prefix. */
 #define DISTRUST_GROUP_PREFIX	"distrust:"
 #define DISTRUST_ANNOUNCE_MS	3000
@@ -20,6 +23,8 @@
  * matches any cluster.
  */
 const char *distrust_lookup(const char *cluster, uint32_t nodeid, const struct device *device);
+/* Calls @fn with the node ID of each record of @cluster that is stored in a file. */
+void distrust_walk_nodes(const char *cluster, void (*fn)(uint32_t nodeid, void *arg), void *arg);
 /* Marks @device as distrusted. Keeps the record in memory if it cannot be written to a file. */
 void distrust_add(const char *cluster, uint32_t nodeid, const struct device *device,
 		  const char *incarnation);

@@ -298,6 +298,7 @@ static void on_tick(struct watch *tick)
 		for (i = 0; i < monitor.nr_members; i++)
 			distrust_announce(monitor.fenced, monitor.members[i].cluster,
 					  monitor.members[i].nodeid);
+		distrust_announce_stored(monitor.fenced);
 	}
 	monitor.generations = generations;
 	monitor.nr_listed = nr_listed;

@@ -14,11 +14,13 @@
  * later sees the record announced, it announces the same group name plus CLEARED_SUFFIX. Hosts that
  * were down during the test thus also learn that the device is trusted again.
  */
+#include <fcntl.h>
 #include <glob.h>
 #include <inttypes.h>
 #include <stdlib.h>
 #include <string.h>
 #include <syslog.h>
+#include <unistd.h>
 #include "lib/clock.h"
 #include "lib/file.h"
 #include "lib/log.h"
@@ -181,6 +183,37 @@ void distrust_announce(struct fenced *f, const char *cluster, uint32_t nodeid)
 						 incarnation, false);
 	}
 	target_free(target);
+}
+
+static bool fence_test_is_running(void)
+{
+	int fd = open(FENCE_TEST_LOCK, O_WRONLY | O_CLOEXEC);
+	bool locked = fd >= 0 && lockf(fd, F_TEST, 0);
+
+	if (fd >= 0)
+		close(fd);
+	return locked;
+}
+
+static void announce_for_node(uint32_t nodeid, void *arg)
+{
+	const struct exchange *exchange = arg;
+
+	distrust_announce(exchange->fenced, exchange->cluster, nodeid);
+}
+
+void distrust_announce_stored(struct fenced *f)
+{
+	struct exchange exchange = { .fenced = f };
+	glob_t clusters;
+
+	if (fence_test_is_running() || glob("/sys/cluster/*", GLOB_NOSORT, NULL, &clusters))
+		return;
+	for (size_t i = 0; i < clusters.gl_pathc; i++) {
+		exchange.cluster = strrchr(clusters.gl_pathv[i], '/') + 1;
+		distrust_walk_nodes(exchange.cluster, announce_for_node, &exchange);
+	}
+	globfree(&clusters);
 }
 
 /* Returns true if @nodeid is this node, which never fences itself or distrusts its own devices. */

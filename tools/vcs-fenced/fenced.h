@@ -92,6 +92,11 @@ struct target *fenced_load_target(const struct fenced *f, const char *cluster, u
 
 /* Announces the distrusted fence devices of node @nodeid to the cluster. */
 void distrust_announce(struct fenced *f, const char *cluster, uint32_t nodeid);
+/*
+ * Also announces the devices of nodes that are not members, such as a node whose fence test has
+ * failed. A test on another host can clear only a record that this host has announced.
+ */
+void distrust_announce_stored(struct fenced *f);
 /* Imports distrust records from other nodes, and announces the records of nodes being fenced. */
 void distrust_exchange(struct fenced *f, const char *cluster);
 /* Call every second. Runs distrust_exchange() for all clusters, and expires announcements. */

@@ -17,7 +17,6 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
-#include <sys/file.h>
 #include <sys/param.h>
 #include <sys/pidfd.h>
 #include <sys/stat.h>
@@ -242,7 +241,7 @@ static int fence_test_record_pass(const char *cluster, uint32_t nodeid, const st
 }
 
 #define FENCE_CONF		CONF_DIR "/fence.conf"
-#define LOCK_FILE		"/run/vcs-fence-test.lock"
+#define STOPPED_RESPONDING	"stopped responding to ping"
 #define POWER_OFF_TIMEOUT_S	20	/* time allowed for the target to go down */
 /* Check write access repeatedly, because multipath may fail over to a path that still works. */
 #define WRITE_ATTEMPTS		3
@@ -315,7 +314,7 @@ static int verify_power_fence(struct fence_test *test)
 	uint64_t end = now_ms() + POWER_OFF_TIMEOUT_S * 1000;
 
 	for (; now_ms() < end; sleep(1)) {
-		if (test_measure_liveness(test, "stopped responding to ping"))
+		if (test_measure_liveness(test, STOPPED_RESPONDING))
 			return VCSCTL_ERROR;
 		if (!target_liveness_score(test, test->now)) {
 			printf("as expected, only %s stopped responding to ping\n", test->label);
@@ -492,6 +491,18 @@ static void withdraw_distrust(const struct fence_test *test)
 	}
 }
 
+/* @agents_ret is the result of running the agents. Returns the result of the test. */
+static int judge_power_devices(struct fence_test *test, int agents_ret)
+{
+	/* An agent that fails, for example to log in, counts only if another host went down. */
+	int ret = agents_ret ? test_measure_liveness(test, STOPPED_RESPONDING) :
+			       verify_power_fence(test);
+
+	if (!ret)
+		withdraw_distrust(test);
+	return ret ?: agents_ret;
+}
+
 static void set_termination_handler(sighandler_t handler)
 {
 	signal(SIGHUP, handler);
@@ -509,7 +520,6 @@ static int test_fence_and_restore(struct fence_test *test)
 {
 	const struct device *device, *last = NULL;
 	int ret = VCSCTL_OK, restore_ret = VCSCTL_OK;
-	bool agent_failed;
 	uint64_t begin;
 
 	/* Ignore signals, because an interruption would leave the node powered off. */
@@ -524,12 +534,10 @@ static int test_fence_and_restore(struct fence_test *test)
 			break;
 	}
 	test->took_ms = now_ms() - begin;
-	agent_failed = ret;
-	if (!agent_failed)
-		ret = test->device->storage ? verify_storage_fence(test) : verify_power_fence(test);
-	/* An agent that fails, for example to log in, proves nothing about the device. */
-	if (agent_failed || !ret)
-		withdraw_distrust(test);
+	if (test->device->storage)
+		ret = ret ?: verify_storage_fence(test);
+	else
+		ret = judge_power_devices(test, ret);
 	for_each_tested_device(device, test)
 		if (device <= last)
 			restore_ret = restore_power_or_print_hint(test, device) ?: restore_ret;
@@ -694,11 +702,11 @@ static int target_prepare_for_fence(struct fence_test *test)
 /* Lock out other fence tests until this process exits; they would distort the results. */
 static int test_take_lock(void)
 {
-	int fd = open(LOCK_FILE, O_RDONLY | O_CREAT | O_CLOEXEC, 0600);
+	int fd = open(FENCE_TEST_LOCK, O_WRONLY | O_CREAT | O_CLOEXEC, 0600);
 
 	if (fd < 0)
-		return vcsctl_fail(VCSCTL_ERROR, LOCK_FILE ": %s", strerror(errno));
-	if (flock(fd, LOCK_EX | LOCK_NB))
+		return vcsctl_fail(VCSCTL_ERROR, FENCE_TEST_LOCK ": %s", strerror(errno));
+	if (lockf(fd, F_TLOCK, 0))
 		return vcsctl_fail(VCSCTL_ERROR,
 				   "another fence test is running on this node; wait for it to finish");
 	return VCSCTL_OK;
