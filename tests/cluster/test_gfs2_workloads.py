@@ -206,8 +206,10 @@ FIO = ('fio --name=check --bs=4k --size=1m --rw=write --verify=crc32c --fsync=32
 PROGRAMS = {
     'fio': f'{FIO}$NODEID',
     'dbench': f'dbench -t 2 -c /usr/share/dbench/client.txt -D {MOUNT_POINT}/$NODEID 1',
+    # By default, it allocates as much memory as the build machine has L3 cache.
     'stress-ng': f'stress-ng --temp-path {MOUNT_POINT}/$NODEID --verify --timeout 2 --dir 1 '
-                 '--hdd 1 --hdd-bytes 1m --link 1 --rename 1 --seek 1 --seek-size 1m',
+                 '--hdd 1 --hdd-bytes 1m --link 1 --rename 1 --seek 1 --seek-size 1m '
+                 '--cache-level 1',
     'flock': f'cd {MOUNT_POINT} && flock lock sh -c '
              '"echo $NODEID >>lines && sync lines && wc -l <lines"',
     'sqlite3': f'sqlite3 -bail -cmd ".timeout 60000" {MOUNT_POINT}/db '
