@@ -62,6 +62,7 @@ struct request {
 		REQUEST_ANSWERED,	/* the answer in @msg must still be sent */
 	} state;
 	struct check_msg msg;
+	uint32_t position;		/* counts the requests since the last recovery */
 };
 
 struct answers {
@@ -74,7 +75,7 @@ struct answers {
 
 enum verdict {
 	VERDICT_WAIT,
-	VERDICT_COMPARE,	/* the disk is shared if and only if its marker has changed */
+	VERDICT_COMPARE,	/* the marker shows whether the disk is shared */
 	VERDICT_UNVERIFIED,	/* other nodes have mounted, but none could write a marker */
 	VERDICT_FIRST,		/* no member of the health group has mounted */
 };
@@ -89,6 +90,7 @@ enum check_state {
 
 struct write_job {
 	struct check_msg msg;
+	uint32_t position;
 	dev_t device;
 };
 
@@ -102,6 +104,7 @@ static uint64_t recovery_seq;
 static uint32_t nodeids[GROUP_NODES_MAX];
 static size_t nr_members, local;
 static struct request requests[GROUP_NODES_MAX];
+static uint32_t nr_requests;		/* delivered since the recovery; the same on all members */
 
 static unsigned int nr_writes;		/* threads that are writing a marker */
 static uint64_t writes_progress_ms;	/* when the first of them began, or the latest one ended */
@@ -170,7 +173,7 @@ static void *marker_write_thread(void *arg)
 
 	disk_io_begin();
 	if (!gfs2_is_spectator(cluster, job->msg.ls_name))
-		error = disk_marker_write(job->device);
+		error = disk_marker_write(job->device, job->msg.recovery_seq, job->position);
 	disk_io_end();
 	if (error)
 		log_text(LOG_NOTICE,
@@ -194,7 +197,7 @@ static void request_start_write_locked(struct request *request, dev_t device)
 
 	if (!job)
 		return;
-	*job = (struct write_job){ request->msg, device };
+	*job = (struct write_job){ request->msg, request->position, device };
 	if (thread_start(marker_write_thread, job, DISK_THREAD_STACK)) {
 		free(job);
 		return;
@@ -220,7 +223,7 @@ static void receive_request_locked(const struct check_msg *msg)
 {
 	struct request *request = &requests[msg->requester];
 
-	*request = (struct request){ REQUEST_RECEIVED, *msg };
+	*request = (struct request){ REQUEST_RECEIVED, *msg, ++nr_requests };
 	if (check.state == CHECK_SENT && is_same_request(msg, &check.request))
 		check.state = CHECK_DELIVERED;
 	else if (check.state == CHECK_DELIVERED && !strcmp(msg->ls_name, check.request.ls_name))
@@ -274,6 +277,7 @@ void disk_check_start_recovery(const struct vcs_group_change *change)
 	pthread_mutex_lock(&lock);
 	recovery_seq = change->recovery_seq;
 	nr_members = change->nr_members;
+	nr_requests = 0;
 	for (size_t i = 0; i < nr_members; i++) {
 		nodeids[i] = change->members[i].nodeid;
 		requests[i].state = REQUEST_NONE;
@@ -355,7 +359,26 @@ static int report_read_error(const struct lockspace_disk *disk)
 	return -EIO;
 }
 
-/* Returns 0 if the marker that node @nodeid has written is on @disk, or the error for the mount. */
+/*
+ * Return true if @marker answers the local request or a later one, whose marker may have replaced
+ * that answer. The marker for an earlier request proves nothing: it can arrive after its writer has
+ * unmounted, when other nodes have already mounted another disk.
+ */
+static bool marker_is_current(const struct disk_marker *marker)
+{
+	bool current;
+
+	pthread_mutex_lock(&lock);
+	current = marker->recovery_seq == recovery_seq &&
+		  marker->position >= requests[local].position;
+	pthread_mutex_unlock(&lock);
+	return current;
+}
+
+/*
+ * Returns 0 if the marker that node @nodeid has written is on @disk, -EAGAIN if that is unknown, or
+ * the error for the mount.
+ */
 static int compare_marker(const struct lockspace_disk *disk, uint32_t nodeid)
 {
 	static const char remedy[] =
@@ -365,9 +388,8 @@ static int compare_marker(const struct lockspace_disk *disk, uint32_t nodeid)
 
 	if (!disk_marker_read(disk->device, &after))
 		return report_read_error(disk);
-	/* Accept any change: only admitted nodes write, and one may overwrite another's marker. */
 	if (memcmp(&after, &check.before, sizeof(after)))
-		return 0;
+		return marker_is_current(&after) ? 0 : -EAGAIN;
 	disk_find_path(path, disk->device);
 	log_kmsg_error("%s: cannot mount: %s is not the disk that node %u has mounted; %s",
 		       disk->ls_name, path, nodeid, remedy);

@@ -43,7 +43,7 @@ static bool block_is_unused(const union marker_block *block)
 	return true;
 }
 
-static const char *replace_marker(struct disk *disk)
+static const char *replace_marker(struct disk *disk, uint64_t recovery_seq, uint32_t position)
 {
 	union marker_block block;
 	const struct disk_write write = { MARKER_OFFSET, &block };
@@ -58,21 +58,23 @@ static const char *replace_marker(struct disk *disk)
 	if (!block_is_unused(&block))
 		return "the 4 KiB before the superblock contain other data";
 	block.marker = template;
-	if (getrandom(block.marker.random, sizeof(block.marker.random), 0) < 0)
+	block.marker.recovery_seq = recovery_seq;
+	block.marker.position = position;
+	if (getrandom(&block.marker.random, sizeof(block.marker.random), 0) < 0)
 		return "no random numbers are available";
 	if (!disk->write(disk, &write, 1, sizeof(block)) || !disk->sync(disk))
 		return "disk write failed";
 	return NULL;
 }
 
-const char *disk_marker_write(dev_t device)
+const char *disk_marker_write(dev_t device, uint64_t recovery_seq, uint32_t position)
 {
 	const char *error;
 	struct disk disk;
 
 	if (!disk_open(&disk, device, true))
 		return "cannot open the disk for writing";
-	error = replace_marker(&disk);
+	error = replace_marker(&disk, recovery_seq, position);
 	disk_close(&disk);
 	return error;
 }

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: GPL-2.0-only */
 /*
- * A random value that a node writes to the disk of a GFS2 filesystem, so that another node can tell
+ * A record that a node writes to the disk of a GFS2 filesystem, so that another node can tell
  * whether it sees the same disk. The marker is in the 4 KiB before the superblock, which mkfs.gfs2
  * fills with zeros and GFS2 never uses. The functions block for as long as the disk does.
  */
@@ -13,12 +13,15 @@
 
 struct disk_marker {
 	char magic[16];
-	uint8_t random[16];
+	/* The request that this marker answers; see struct request in disk_check.c. */
+	uint64_t recovery_seq;
+	uint32_t position;
+	uint32_t random;	/* a cluster that has formed again repeats the other two values */
 };
 
 /* Read whatever is in the place of the marker, bypassing the page cache. */
 bool disk_marker_read(dev_t device, struct disk_marker *marker);
 /* Write a marker that differs from all earlier ones. Returns NULL or an error message. */
-const char *disk_marker_write(dev_t device);
+const char *disk_marker_write(dev_t device, uint64_t recovery_seq, uint32_t position);
 
 #endif

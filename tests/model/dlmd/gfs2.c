@@ -450,6 +450,8 @@ static void mount_thread(void *arg)
 	memset(fs->failed, 0, sizeof(fs->failed));
 	memset(fs->replayed, 0, sizeof(fs->replayed));
 	fs->joined = true;
+	/* Two simultaneous mounts have both passed the first check before either has joined. */
+	marker_check_result(fs);
 	/* Finding its journal needs ordinary locks. */
 	task_sleep(random_below(SECOND));
 	task_await(may_use_locks, fs, FOREVER);

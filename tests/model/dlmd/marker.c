@@ -4,15 +4,14 @@
  * simulated; its blocks and journals are those of the original. Replaces disk_marker.c.
  */
 #include <errno.h>
-#include <string.h>
 #include <sys/sysmacros.h>
 #include "vcs-dlmd/disk_marker.h"
 #include "dlmd.h"
 
-static uint64_t markers[LOCKSPACES][2];	/* of the original and of the copy */
+static struct disk_marker markers[LOCKSPACES][2];	/* of the original and of the copy */
 static bool copy_was_used[LOCKSPACES];
 
-static uint64_t *marker_of(dev_t device)
+static struct disk_marker *marker_of(dev_t device)
 {
 	return &markers[minor(device)][current_node()->gfs2[minor(device)].on_copy];
 }
@@ -26,21 +25,22 @@ static void wait_for_disk(void)
 
 bool disk_marker_read(dev_t device, struct disk_marker *marker)
 {
-	const uint64_t *value = marker_of(device);
+	const struct disk_marker *value = marker_of(device);
 
 	wait_for_disk();
-	*marker = (struct disk_marker){ 0 };
-	memcpy(marker->random, value, sizeof(*value));
+	*marker = *value;
 	wait_for_disk();
 	return true;
 }
 
-const char *disk_marker_write(dev_t device)
+const char *disk_marker_write(dev_t device, uint64_t recovery_seq, uint32_t position)
 {
-	uint64_t *value = marker_of(device);
+	struct disk_marker *value = marker_of(device);
 
 	wait_for_disk();
-	++*value;
+	value->recovery_seq = recovery_seq;
+	value->position = position;
+	value->random++;
 	wait_for_disk();
 	return NULL;
 }

@@ -7,7 +7,7 @@
 
 static struct lockspace_disk disk;
 static struct check_msg sent;		/* the last group message */
-static uint8_t marker_on_disk;
+static struct disk_marker marker_on_disk;
 static bool is_readable;
 static enum vcs_group_phase peer_phase;	/* of node 2 in the lockspace's group */
 static char logged[256];
@@ -15,15 +15,22 @@ static struct write_job *started_write;
 
 bool disk_marker_read(dev_t device, struct disk_marker *marker)
 {
-	*marker = (struct disk_marker){ .random = { marker_on_disk } };
+	*marker = marker_on_disk;
 	return is_readable;
 }
 
-const char *disk_marker_write(dev_t device)
+static void put_marker(uint64_t seq, uint32_t position)
+{
+	marker_on_disk.recovery_seq = seq;
+	marker_on_disk.position = position;
+	marker_on_disk.random++;
+}
+
+const char *disk_marker_write(dev_t device, uint64_t seq, uint32_t position)
 {
 	/* A reload would hang with the disk. */
 	assert_false(disk_io_try_pause());
-	marker_on_disk++;
+	put_marker(seq, position);
 	return NULL;
 }
 
@@ -160,7 +167,7 @@ static int setup(void **state)
 static void test_changed_marker_admits(void **state)
 {
 	send_own_request();
-	marker_on_disk++;
+	put_marker(recovery_seq, 1);
 	assert_int_equal(disk_check_poll(&disk), -EAGAIN);
 	receive_answer(2, MSG_WRITTEN);
 	assert_int_equal(disk_check_poll(&disk), 0);
@@ -176,6 +183,32 @@ static void test_unchanged_marker_refuses(void **state)
 	assert_non_null(strstr(logged, "/dev/sdb is not the disk that node 3 has mounted"));
 }
 
+static void test_marker_for_a_later_request_admits(void **state)
+{
+	send_own_request();
+	receive_request(1);
+	put_marker(recovery_seq, 2);
+	receive_answer(2, MSG_WRITTEN);
+	assert_int_equal(disk_check_poll(&disk), 0);
+}
+
+/* A node that has unmounted the copy meanwhile may have written it. */
+static void test_marker_for_an_earlier_request_proves_nothing(void **state)
+{
+	for (int recoveries_ago = 0; recoveries_ago <= 1; recoveries_ago++) {
+		setup(state);
+		receive_request(1);
+		assert_int_equal(deliver_own_message(), MSG_NOT_MOUNTED);
+		send_own_request();
+		put_marker(recovery_seq - recoveries_ago, recoveries_ago ? 9 : 1);
+		receive_answer(2, MSG_WRITTEN);
+		assert_int_equal(disk_check_poll(&disk), -EAGAIN);
+		send_own_request();
+		receive_answer(2, MSG_WRITTEN);
+		assert_int_equal(disk_check_poll(&disk), -EMEDIUMTYPE);
+	}
+}
+
 static void test_failed_write_does_not_prevent_the_comparison(void **state)
 {
 	send_own_request();
@@ -187,7 +220,7 @@ static void test_failed_write_does_not_prevent_the_comparison(void **state)
 static void test_unreadable_marker_refuses(void **state)
 {
 	send_own_request();
-	marker_on_disk++;
+	put_marker(recovery_seq, 1);
 	receive_answer(2, MSG_WRITTEN);
 	is_readable = false;
 	assert_int_equal(disk_check_poll(&disk), -EIO);
@@ -293,6 +326,7 @@ static void test_later_request_waits_for_the_local_check(void **state)
 	assert_int_equal(deliver_own_message(), -1);
 	marker_write_thread(started_write);
 	assert_int_equal(deliver_own_message(), MSG_WRITTEN);
+	assert_true(marker_on_disk.recovery_seq == recovery_seq && marker_on_disk.position == 2);
 }
 
 /* Otherwise the two nodes would wait for each other. */
@@ -309,6 +343,8 @@ int main(void)
 	static const struct CMUnitTest tests[] = {
 		cmocka_unit_test_setup(test_changed_marker_admits, setup),
 		cmocka_unit_test_setup(test_unchanged_marker_refuses, setup),
+		cmocka_unit_test_setup(test_marker_for_a_later_request_admits, setup),
+		cmocka_unit_test(test_marker_for_an_earlier_request_proves_nothing),
 		cmocka_unit_test_setup(test_failed_write_does_not_prevent_the_comparison, setup),
 		cmocka_unit_test_setup(test_unreadable_marker_refuses, setup),
 		cmocka_unit_test(test_without_a_write_nothing_is_refused),

@@ -65,10 +65,11 @@ static void test_each_write_changes_only_the_marker(void **state)
 	for (int i = 0; i < 2; i++) {
 		memcpy(saved, image, sizeof(image));
 		assert_true(disk_marker_read(1, &before));
-		assert_null(disk_marker_write(1));
+		assert_null(disk_marker_write(1, 7, 2));
 		assert_true(is_synced);
 		assert_true(disk_marker_read(1, &after));
 		assert_memory_not_equal(&before, &after, sizeof(after));
+		assert_true(after.recovery_seq == 7 && after.position == 2);
 		memcpy(saved + MARKER, &after, sizeof(after));
 		assert_memory_equal(image, saved, sizeof(image));
 	}
@@ -80,10 +81,10 @@ static void test_other_data_is_not_overwritten(void **state)
 
 	for (size_t i = 0; i < ARRAY_SIZE(offsets); i++) {
 		setup(state);
-		assert_null(disk_marker_write(1));
+		assert_null(disk_marker_write(1, 7, 2));
 		image[offsets[i]] = 1;
 		memcpy(saved, image, sizeof(image));
-		assert_non_null(disk_marker_write(1));
+		assert_non_null(disk_marker_write(1, 7, 2));
 		assert_memory_equal(image, saved, sizeof(image));
 	}
 }
@@ -92,7 +93,7 @@ static void test_disk_without_gfs2_is_not_written(void **state)
 {
 	memset(image, 0, sizeof(image));
 	memcpy(saved, image, sizeof(image));
-	assert_non_null(disk_marker_write(1));
+	assert_non_null(disk_marker_write(1, 7, 2));
 	assert_memory_equal(image, saved, sizeof(image));
 }
 
@@ -100,7 +101,7 @@ static void test_disk_without_gfs2_is_not_written(void **state)
 static void test_failed_write_is_reported(void **state)
 {
 	is_read_only = true;
-	assert_non_null(disk_marker_write(1));
+	assert_non_null(disk_marker_write(1, 7, 2));
 }
 
 int main(void)

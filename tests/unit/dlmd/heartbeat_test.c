@@ -132,7 +132,7 @@ static void heartbeat_and_marker_work_with_4k_sectors(void **state)
 	struct heartbeat_block before = { 0 }, after;
 	struct disk_marker marker;
 
-	assert_null(disk_marker_write(1));
+	assert_null(disk_marker_write(1, 7, 2));
 	sem_wait(&closed);
 	memcpy(expected, image, sizeof(image));
 	write_one_heartbeat();
@@ -141,7 +141,7 @@ static void heartbeat_and_marker_work_with_4k_sectors(void **state)
 	memcpy(expected + HEARTBEATS, &after, sizeof(struct heartbeat_slot));
 	assert_memory_equal(image, expected, sizeof(image));
 
-	assert_null(disk_marker_write(1));
+	assert_null(disk_marker_write(1, 7, 2));
 	assert_true(disk_marker_read(1, &marker));
 	assert_memory_not_equal(&marker, expected + MARKER, sizeof(marker));
 	memcpy(expected + MARKER, &marker, sizeof(marker));
