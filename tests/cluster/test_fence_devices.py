@@ -71,6 +71,9 @@ def assert_fence_is_refused(cluster):
     for nodeid in 1, 2:
         assert_refuses(lab, nodeid, since)
     assert cluster[1].waiting_for() == cluster[2].waiting_for() == 'fence:3'
+    # The second node to announce the device waits to be admitted to the group.
+    for node in cluster.select([1, 2]):
+        assert node.query('status')['waiting_for'] == 'fence:3'
     assert not cluster.replays(since)
 
 
@@ -116,7 +119,8 @@ def test_device_that_goes_off_later_is_no_proof_even_after_its_node_rejoins(lab)
 
     lab.hosts[3].kill('off 3 by 1')
     since = lab.cursor()
-    assert 'is NOT used: it ' + DISTRUSTED in lab.hosts[1].run('vcsctl fence confirm lab 3 --yes')
+    output = lab.hosts[1].run('vcsctl fence confirm lab 3 --yes')
+    assert f'is NOT used: it failed a fence test or {DISTRUSTED}' in output
     cluster.wait_replay(3, since)
     lab.network.heal()
     lab.boot(SPARE)

@@ -184,8 +184,9 @@ static bool set_cause_from_local_fault(struct vcsctl *ctl, json_t *cluster)
 }
 
 /*
- * If @cluster is waiting for a recovery and any listener reports a fault, make that fault the wait
- * cause. The kernel reports only the first waiting listener, whose wait may be just a symptom.
+ * If @cluster is waiting for a recovery and any listener reports a fault or a pending fence, make
+ * that the wait cause. The kernel reports only the first waiting listener, whose wait may be just a
+ * symptom.
  */
 static void set_cause_from_listener_fault(struct vcsctl *ctl, json_t *cluster)
 {
@@ -194,14 +195,16 @@ static void set_cause_from_listener_fault(struct vcsctl *ctl, json_t *cluster)
 	struct vcs_error e;
 	size_t i;
 
-	if (strcmp(cause, "journals") && strncmp(cause, "start", 5))
+	if (strcmp(cause, "journals") && strcmp(cause, "recovery") && strncmp(cause, "start", 5))
 		return;
 	listeners = vcsctl_try_dump(ctl, VCS_CMD_GET_LISTENER,
 				    vcs_json_str(cluster, "cluster"), &e);
-	json_array_foreach(listeners, i, listener)
-		if (stall_cause_is_fault(vcs_json_str(listener, "waiting_for")))
+	json_array_foreach(listeners, i, listener) {
+		cause = vcs_json_str(listener, "waiting_for");
+		if (stall_cause_is_fault(cause) || !strncmp(cause, "fence:", strlen("fence:")))
 			json_object_set(cluster, "waiting_for",
 					json_object_get(listener, "waiting_for"));
+	}
 	json_decref(listeners);
 }
 
