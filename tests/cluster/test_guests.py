@@ -367,7 +367,7 @@ def drain_without_migration_needs_force(_, hosts):
     hosts.restart_guestd(1, signal='INT', scheme='qemu+tls')
     hosts.wait_state('fixed', 'running')
     hosts.add(1, 'large', mib=2000)
-    hosts.must_fail(1, 'vcsctl node drain', r'fixed: cannot migrate to node ?[23]: .*qemu.tls.*\n'
+    hosts.must_fail(1, 'vcsctl node drain', r'fixed: cannot migrate to node [23]: .*certificate.*\n'
                                        r'large: no other host has enough free memory')
     hosts.run(1, 'vcsctl node drain --force')
     assert hosts.wait_count('fixed', [2, 3]).run == 2
