@@ -104,7 +104,7 @@ static uint64_t recovery_seq;
 static uint32_t nodeids[GROUP_NODES_MAX];
 static size_t nr_members, local;
 static struct request requests[GROUP_NODES_MAX];
-static uint32_t nr_requests;		/* delivered since the recovery; the same on all members */
+static uint32_t nr_requests;		/* delivered since the recovery; equal on all members */
 
 static unsigned int nr_writes;		/* threads that are writing a marker */
 static uint64_t writes_progress_ms;	/* when the first of them began, or the latest one ended */

@@ -187,7 +187,7 @@ void distrust_announce(struct fenced *f, const char *cluster, uint32_t nodeid)
 
 static bool fence_test_is_running(void)
 {
-	int fd = open(FENCE_TEST_LOCK, O_WRONLY | O_CLOEXEC);
+	int fd = open(FENCE_TEST_LOCK, O_RDONLY | O_CLOEXEC);
 	bool locked = fd >= 0 && lockf(fd, F_TEST, 0);
 
 	if (fd >= 0)

@@ -39,7 +39,7 @@ static int guest_request(struct vcsctl *ctl, const char *verb, const char *name,
 				  "permission denied: only root can connect to vcs-guestd");
 	else if (!response && (errno == ENOENT || errno == ECONNREFUSED))
 		ret = vcsctl_fail(VCSCTL_ERROR,
-				  "vcs-guestd is not running. It starts only once the cluster is quorate; see \"vcsctl status\". If the cluster is quorate, see \"systemctl status 'vcs-guestd@*'\", or enable the service as described in vcs-guestd(8)");
+				  "vcs-guestd is not running. It starts only once the cluster is quorate: see \"vcsctl status\" and \"systemctl status 'vcs-guestd@*'\". To set it up, see vcs-guestd(8)");
 	else if (!response)
 		ret = vcsctl_fail(VCSCTL_ERROR, "no reply from vcs-guestd: %m");
 	else if (*vcs_json_str(response, "error"))

@@ -6,8 +6,8 @@
 #include "vcs-dlmd/lock_deadlock.h"
 #include "test.h"
 
-#define DEADLOCK(seq)	"3," #seq ",5140900,-;dlm: WARN: pending deadlock 8e node 3      2   1a\n"
-#define OTHER(seq)	"6," #seq ",5140950,-;dlm: gfs: dlm_recover_grant 2 locks on 2 resources\n"
+#define DEADLOCK(seq)	"3," #seq ",900,-;dlm: WARN: pending deadlock 8e node 3      2   1a\n"
+#define OTHER(seq)	"6," #seq ",950,-;dlm: gfs: dlm_recover_grant 2 locks on 2 resources\n"
 
 static const char overrun[] = "";
 /* The unread records, up to a NULL. */
