@@ -59,7 +59,8 @@ static const struct explanation {
 	  true },
 	{ "dlm-deadlock:",
 	  "the DLM on {node} has deadlocked the lock of a file, so every access to that file hangs",
-	  "run \"vcsctl fence node {arg}\" on another node; to prevent this, install " DLM_FIX_PACKAGE " on all nodes",
+	  "run \"vcsctl fence node {arg}\" on another node; to prevent this, install "
+	  DLM_FIX_PACKAGE " on all nodes",
 	  true },
 	{ "journals",
 	  "GFS2 is checking its journals after a node joined, left or failed, and will replay them if needed",
