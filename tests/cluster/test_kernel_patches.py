@@ -145,8 +145,7 @@ def test_deadlock_of_the_stock_dlm_is_reported_until_the_master_is_fenced(lab):
     # The first reload comes before the daemon has read the message, and the second one after that.
     for _ in range(2):
         gfs2.reload_dlmd(cluster[1])
-        lab.sleep(4)
-        gfs2.wait_fault_reported(cluster.select([1, 2, 3]), 'dlm-deadlock:1', lab.now() + 1)
+        gfs2.wait_fault_reported(cluster.select([1, 2, 3]), 'dlm-deadlock:1', lab.now() + 5)
 
     lab.hosts[1].expect_exit()
     cluster[2].host.run('vcsctl fence node 1 --yes')

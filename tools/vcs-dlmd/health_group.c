@@ -603,6 +603,7 @@ static void check_filesystems(struct health_report *own)
 	enum stall stall = local_stall(), health = fs_health_sample(cluster);
 	uint64_t now = now_ms();
 
+	/* Read the kernel log even during another stall, before the record is overwritten. */
 	if (lock_deadlock_was_logged() && health == STALL_NONE)
 		health = STALL_DLM_DEADLOCK;
 	/* The disk's statistics do not show a write that multipath has queued. */

@@ -21,7 +21,7 @@
 static int listener, poller;
 static const char *cluster;	/* lets the hook look up the node names for an error */
 
-/* The state that administrators see. It is coarser than enum guest_state, and includes flags. */
+/* The state that administrators see. It is derived from enum guest_state and the flags. */
 enum shown_state {
 	SHOWN_WAITING, SHOWN_DEFINING, SHOWN_STARTING, SHOWN_RUNNING, SHOWN_PAUSED, SHOWN_MIGRATING,
 	SHOWN_STOPPING, SHOWN_STOPPED, SHOWN_CRASHED, SHOWN_REMOVING,
