@@ -7,7 +7,8 @@
  * Timing starts when one message from each node has been delivered, which is the same point in the
  * message order on all nodes.
  *
- * Each message requests the fence of a nonexistent node, so the core decodes and ignores it.
+ * Each message is a fence request that is stamped with an earlier view, so the core decodes and
+ * ignores it.
  *
  * Locking: lock protects the counters, which the tracepoint updates under cluster.lock.
  */
@@ -22,8 +23,10 @@
 
 #include "vcs/core/cluster.h"
 #include "vcs/msg/codec.h"
+#include "vcs/msg/order.h"
 
 #define HEADER_LEN	17	/* bytes before the message's text */
+#define SIZE_MIN	(HEADER_LEN + sizeof(struct vcs_order_stamp))
 #define WINDOW_MAX	16	/* half of the bridge's limit of pending requests */
 
 static char *cluster_name;
@@ -64,18 +67,18 @@ static bool may_submit(void)
 
 static void build_message(u8 *data)
 {
-	memset(data, 'x', size);
+	memset(data, 0, size);
+	memset(data + HEADER_LEN, 'x', size - SIZE_MIN);
 	data[0] = VCS_MSG_FENCE_REQUEST;
 	data[1] = VCS_FORMAT_FIRST;
 	data[2] = VCS_FORMAT_FIRST;
 	memset(data + 3, 0xff, 4);	/* a nonexistent node ID */
-	memset(data + 7, 0, 9);
-	data[16] = size - HEADER_LEN;
+	data[16] = size - SIZE_MIN;
 }
 
 static void submit_messages(struct work_struct *work)
 {
-	u8 data[HEADER_LEN + VCS_REASON_MAX];
+	u8 data[SIZE_MIN + VCS_REASON_MAX];
 
 	build_message(data);
 	while (!submit_error && may_submit()) {
@@ -184,8 +187,8 @@ static int __init bench_init(void)
 {
 	int err;
 
-	if (!cluster_name || !nodes || !count || size < HEADER_LEN ||
-	    size > HEADER_LEN + VCS_REASON_MAX || !window || window > WINDOW_MAX)
+	if (!cluster_name || !nodes || !count || size < SIZE_MIN ||
+	    size > SIZE_MIN + VCS_REASON_MAX || !window || window > WINDOW_MAX)
 		return -EINVAL;
 	cluster = vcs_cluster_get(current->nsproxy->net_ns, cluster_name);
 	if (!cluster || !vcs_local_nodeid(cluster)) {

@@ -477,6 +477,9 @@ int vcs_set_quorate(struct vcs_cluster *cluster,
  * messages that were decided during the suspension, in order. If allocation fails, this function
  * retries until it succeeds or this node leaves the cluster.
  *
+ * A message that was submitted in an earlier view may be delivered or discarded; the core ignores
+ * it. If a message reveals a duplicate, a gap or a reordering, the core evicts this node.
+ *
  * Context: Process context. May sleep.
  * Return:
  * * %0 on success
@@ -485,7 +488,7 @@ int vcs_set_quorate(struct vcs_cluster *cluster,
  * * %-ESTALE if the view is not current
  * * %-EINVAL if the cluster is suspended
  * * %-EOPNOTSUPP if the provider lacks VCS_FEATURE_AGREED_MSGS
- * * %-ESHUTDOWN if this node is leaving
+ * * %-ESHUTDOWN if this node is leaving, or was evicted because of this message
  * * %-ENOMEM if the task was killed while waiting for memory
  */
 int vcs_deliver_msg(struct vcs_cluster *cluster,

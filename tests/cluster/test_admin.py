@@ -324,19 +324,19 @@ def test_new_message_format_is_used_only_after_all_nodes_are_upgraded(lab):
 
     for node in cluster.select([3, 2]):
         upgrade(node)
-        assert formats_sent(node) == {'1'}
+        assert formats_sent(node) == {'2'}
 
     # A recovery uses every kind of agreed message.
     since = lab.cursor()
     lab.hosts[3].kill()
     cluster.wait_recovered(3, since)
-    assert formats_sent(cluster[2]) == {'1'}
+    assert formats_sent(cluster[2]) == {'2'}
 
     # Node 3 boots the old release. A restarted corosync waits for all nodes.
     cluster.rejoin(3)
     for node in cluster.select([3, 1]):
         upgrade(node)
-    assert '2' in formats_sent(cluster[1])
+    assert '3' in formats_sent(cluster[1])
     cluster.finish()
 
 

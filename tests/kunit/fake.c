@@ -26,6 +26,7 @@ struct fake fake;
 
 struct queued_msg {
 	struct list_head list;
+	u32 sender;			/* 0: the first member */
 	size_t len;
 	u8 data[];
 };
@@ -43,16 +44,32 @@ static struct queued_msg *dequeue_msg(void)
 	return msg;
 }
 
+static void deliver_msg(const struct queued_msg *msg)
+{
+	vcs_deliver_msg(fake.cluster, &fake.uuid, fake.generation,
+			msg->sender ?: fake.members[0].nodeid, msg->data, msg->len);
+}
+
 static void deliver_work(struct work_struct *work)
 {
 	struct queued_msg *msg;
 
 	while ((msg = dequeue_msg())) {
-		vcs_deliver_msg(fake.cluster, &fake.uuid,
-				fake.generation, fake.sender ?: fake.members[0].nodeid,
-				msg->data, msg->len);
+		deliver_msg(msg);
+		if (fake.deliver_twice)
+			deliver_msg(msg);
 		kfree(msg);
 	}
+}
+
+void fake_set_sender(u32 nodeid)
+{
+	struct queued_msg *msg;
+
+	spin_lock(&fake.lock);
+	list_for_each_entry(msg, &fake.msgs, list)
+		msg->sender = nodeid;
+	spin_unlock(&fake.lock);
 }
 
 void fake_release_msgs(void)
@@ -102,7 +119,7 @@ static void fake_leave(struct vcs_cluster *cluster, enum vcs_leave_how how)
 static int fake_submit(struct vcs_cluster *cluster, const void *data,
 		       size_t len)
 {
-	struct queued_msg *msg = kmalloc(sizeof(*msg) + len, GFP_KERNEL);
+	struct queued_msg *msg = kzalloc(sizeof(*msg) + len, GFP_KERNEL);
 
 	if (!msg)
 		return -EAGAIN;
@@ -605,7 +622,6 @@ static void peer_deliver(u32 nodeid, struct vcs_msg *msg, const char *name)
 	int ms;
 
 	msg->listener = *name;
-	msg->generation = fake.generation;
 	mutex_lock(&fake.cluster->lock);
 	for (ms = 0; ms < TIMEOUT_MS && !vcs_sync_is_done_locked(fake.cluster); ms++) {
 		mutex_unlock(&fake.cluster->lock);

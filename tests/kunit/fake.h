@@ -37,7 +37,7 @@ struct fake {
 	int join_error;
 	unsigned int join_ms;		/* duration of join() */
 	struct completion *hold_join;	/* blocks join(); upcalls are allowed meanwhile */
-	u32 sender;			/* of delivered messages; 0: the first member */
+	bool deliver_twice;
 	bool hold_msgs;			/* queue submitted messages, do not deliver them */
 	struct completion *hold_leave;	/* blocks leave() */
 	unsigned int joins, leaves;
@@ -84,6 +84,8 @@ void fake_step(struct kunit *test);
 void fake_step_add(struct kunit *test, u32 nodeid);
 void fake_step_fail(struct kunit *test, u32 nodeid);
 void fake_release_msgs(void);
+/* Makes the messages that are queued now appear to come from @nodeid. */
+void fake_set_sender(u32 nodeid);
 /* Returns true if the provider's leave() is called within @ms. */
 bool fake_left_within(unsigned int ms);
 

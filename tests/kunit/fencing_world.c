@@ -277,15 +277,19 @@ static struct world_node *next_member(struct world *world, struct world_node *af
 /* Deliver all messages in flight to all members, in the same order. */
 void world_deliver(struct world *world)
 {
+	const char *violation = NULL;
 	struct message *message;
 	struct world_node *n;
 
 	while ((message = take_message(world))) {
 		for_each_member(n, world) {
+			if (!(world->members & BIT(message->from)))
+				break;
 			mutex_lock(&n->cluster.lock);
 			vcs_msg_deliver_locked(&n->cluster, message->from,
-					       message->data, message->len);
+					       message->data, message->len, &violation);
 			mutex_unlock(&n->cluster.lock);
+			KUNIT_EXPECT_NULL(world->test, violation);
 		}
 		world->delivered++;
 		kfree(message);

@@ -184,14 +184,25 @@ static void lost_messages_resent_test(struct kunit *test)
 }
 
 /* A message that the provider carries into the next view is dropped, as the sender resends it. */
+/* The provider delivers both the original, too late, and the copy that the core has resent. */
 static void previous_view_message_test(struct kunit *test)
 {
+	fake.hold_msgs = true;
+	KUNIT_EXPECT_EQ(test, 0, send_text("once"));
+	spy_expect(test, a, "");
 	fake_step_add(test, 3);
-	fake_peer_send(2, "a", false, "once");
-	fake.generation--;
-	fake_peer_send(2, "a", false, "late");
-	fake.generation++;
-	spy_expect(test, a, "2:once;");
+	fake_release_msgs();
+	spy_expect(test, a, "1:once;");
+}
+
+/* G7 */
+static void duplicate_evicts_the_node_test(struct kunit *test)
+{
+	fake.deliver_twice = true;
+	KUNIT_EXPECT_EQ(test, 0, send_text("once"));
+	fake_await_state(test, cluster, VCS_CLUSTER_EVICTED);
+	KUNIT_EXPECT_STREQ(test, cluster->state_reason,
+			   "provider " FAKE_PROVIDER " delivered a message twice");
 }
 
 /* If the "done" step is carried into the next view, it must not overtake earlier messages. */
@@ -265,6 +276,7 @@ static struct kunit_case cases[] = {
 	KUNIT_CASE(rejoined_sender_test),
 	KUNIT_CASE(lost_messages_resent_test),
 	KUNIT_CASE(previous_view_message_test),
+	KUNIT_CASE(duplicate_evicts_the_node_test),
 	KUNIT_CASE(done_follows_messages_test),
 	KUNIT_CASE(resync_test),
 	KUNIT_CASE(slow_reader_test),

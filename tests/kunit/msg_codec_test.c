@@ -98,6 +98,7 @@ static void payload_test(struct kunit *test)
 	len = encode(test, &msg, data, sizeof(data));
 	KUNIT_EXPECT_EQ(test, 0, vcs_msg_decode(&decoded, data, len));
 	KUNIT_EXPECT_EQ(test, decoded.index, 3);
+	KUNIT_EXPECT_EQ(test, len - sizeof(steps), VCS_SYNC_SLOTS_HEADER_LEN);
 	KUNIT_ASSERT_EQ(test, decoded.bytes.len, sizeof(steps));
 	KUNIT_EXPECT_EQ(test, 0, memcmp(decoded.bytes.data, steps, sizeof(steps)));
 	KUNIT_EXPECT_EQ(test, -EMSGSIZE, vcs_msg_encode(&msg, VCS_FORMAT_FIRST, data, len - 1));
@@ -111,7 +112,7 @@ static void payload_test(struct kunit *test)
 static void wire_format_test(struct kunit *test)
 {
 	static const u8 expected[] = {
-		VCS_MSG_FENCE_RESULT, 1, 1, 3, 0, 0, 0, 1, 0, 0, 0, 0, 0, 0, 0,
+		VCS_MSG_FENCE_RESULT, 2, 2, 3, 0, 0, 0, 1, 0, 0, 0, 0, 0, 0, 0,
 		7, 0, 0, 0, VCS_FENCE_FAILED, 6, 'u', 'p', 'c', 'a', 'l', 'l',
 		2, 'n', 'o',
 	};

@@ -558,8 +558,8 @@ static void state_transfer_test(struct kunit *test)
 	env->cluster = fake_joining(test, "fence=manual");
 	fake.members[0].incarnation = env->cluster->incarnation;
 	fake.members[0].joined_generation = fake.generation--;
-	fake.sender = 2;
 	list_replace_init(&msgs, &fake.msgs);
+	fake_set_sender(2);
 	fake_step(test);
 	fake_release_msgs();
 	flush_work(&fake.deliver);

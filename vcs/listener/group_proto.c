@@ -54,7 +54,8 @@ struct wire_slot {
 } __packed;
 
 /* The number of slots that fit in one SYNC_SLOTS message. */
-#define SLOTS_PER_MSG		28
+#define SLOTS_PER_MSG		((u32)((VCS_MSG_BODY_MAX - VCS_SYNC_SLOTS_HEADER_LEN) / \
+				       sizeof(struct wire_slot)))
 
 bool vcs_groups_have_pending_withdrawal_locked(struct vcs_cluster *cluster)
 {
@@ -287,10 +288,6 @@ static int groups_handle_msg_locked(struct vcs_cluster *cluster, u32 nodeid,
 	struct vcs_slot *member;
 	int err = 0;
 
-	/* Ignore a message from an earlier view; the sender resends it in this view. */
-	if (msg->generation &&
-	    msg->generation != vcs_view_locked(cluster)->generation)
-		return 0;
 	member = vcs_groups_find_member(cluster->groups, nodeid, from->incarnation,
 					msg->listener, &group);
 	switch (msg->type) {
@@ -500,7 +497,6 @@ static noinline int send_resync_locked(struct vcs_cluster *cluster, u32 listener
 {
 	struct vcs_msg msg = {
 		.type = VCS_MSG_GROUP_RESYNC,
-		.generation = vcs_view_locked(cluster)->generation,
 		.listener = listener,
 	};
 

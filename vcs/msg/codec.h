@@ -2,6 +2,7 @@
 /*
  * Wire format of the core's agreed messages. A three-byte header (type, format version, and the
  * newest version that the sender can decode) is followed by the type's fields, in little endian.
+ * msg.c appends a struct vcs_order_stamp.
  */
 #ifndef _VCS_MSG_CODEC_H
 #define _VCS_MSG_CODEC_H
@@ -9,8 +10,11 @@
 #include <linux/vcs_provider.h>
 
 /* The range of format versions that this release supports. */
-#define VCS_FORMAT_FIRST	1
-#define VCS_FORMAT_LAST		1
+#define VCS_FORMAT_FIRST	2
+#define VCS_FORMAT_LAST		2
+
+/* Bytes before the slots in a SYNC_SLOTS message: header, generation and index. */
+#define VCS_SYNC_SLOTS_HEADER_LEN	(3 + 8 + 4)
 
 enum vcs_msg_type {
 	VCS_MSG_NONE,
@@ -65,7 +69,7 @@ struct vcs_msg {
 	u64 incarnation;
 	u64 actor_incarnation;
 	u64 order;
-	u64 generation;			/* generation of the view in which the message was sent */
+	u64 generation;			/* SYNC messages: the view that the transfer is for */
 	u32 index;			/* index in vcs_groups.groups */
 	u32 level;
 	u32 listener;

@@ -3,8 +3,8 @@
  * Agreed messages: the outbox, dispatch to the handlers, and state transfer to new members.
  *
  * Outgoing messages wait in the outbox until the provider accepts them. A view change empties the
- * outbox. Senders re-evaluate their state in each new view and resend whatever still applies, which
- * also covers messages that the provider lost in the view change.
+ * outbox, and a message that the provider still delivers from an earlier view is ignored. Senders
+ * re-evaluate their state in each new view and resend whatever still applies.
  *
  * When a view contains members that lack the replicated state, the oldest member sends the state
  * (see sync_rule.c). Until the SYNC_END for that view, all members ignore non-SYNC messages, which
@@ -24,6 +24,7 @@
 #include "core/workqueue.h"
 #include "codec.h"
 #include "msg.h"
+#include "order.h"
 #include "sync_rule.h"
 
 #define OUTBOX_MAX	256
@@ -43,7 +44,7 @@ struct vcs_outbox {
 	/* Protected by cluster.lock: */
 	struct list_head queue;
 	u32 nr;
-	u64 view_seq;			/* incremented on each view change */
+	struct vcs_order order;
 	/* newest wire format that each member supports; 0 if unknown */
 	u8 max_format[VCS_MEMBERS_MAX];
 	/* a message could not be queued; tell the senders to retry once the queue has drained */
@@ -96,7 +97,7 @@ static void outbox_purge_locked(struct vcs_outbox *outbox)
 }
 
 static struct outbox_item *outbox_dequeue(struct vcs_outbox *outbox,
-					  const struct vcs_provider **provider, u64 *view_seq)
+					  const struct vcs_provider **provider, u32 *generation)
 {
 	struct vcs_cluster *cluster = outbox->cluster;
 	struct outbox_item *item = NULL;
@@ -112,17 +113,16 @@ static struct outbox_item *outbox_dequeue(struct vcs_outbox *outbox,
 		vcs_subsys_notify_locked(cluster);
 	}
 	*provider = cluster->provider;
-	*view_seq = outbox->view_seq;
+	*generation = outbox->order.generation;
 	mutex_unlock(&cluster->lock);
 	return item;
 }
 
 /* Put @item back at the head of the queue, or free it if the view has changed. */
-static void outbox_requeue(struct vcs_outbox *outbox, struct outbox_item *item,
-			   u64 view_seq)
+static void outbox_requeue(struct vcs_outbox *outbox, struct outbox_item *item, u32 generation)
 {
 	mutex_lock(&outbox->cluster->lock);
-	if (view_seq == outbox->view_seq) {
+	if (generation == outbox->order.generation) {
 		list_add(&item->node, &outbox->queue);
 		outbox->nr++;
 		item = NULL;
@@ -136,16 +136,16 @@ static void outbox_submit_all(struct vcs_outbox *outbox)
 	struct vcs_cluster *cluster = outbox->cluster;
 	const struct vcs_provider *provider;
 	struct outbox_item *item;
-	u64 view_seq;
+	u32 generation;
 	int err;
 
-	while ((item = outbox_dequeue(outbox, &provider, &view_seq))) {
+	while ((item = outbox_dequeue(outbox, &provider, &generation))) {
 		err = provider->ops->submit(cluster, item->data, item->len);
 		trace_vcs_msg(cluster->name, 0,
 			      vcs_msg_type_str(item->data[0]),
 			      item->data[1], item->len, err);
 		if (err && err != -EMSGSIZE) {
-			outbox_requeue(outbox, item, view_seq);
+			outbox_requeue(outbox, item, generation);
 			outbox_schedule_work(outbox, RETRY_MS);
 			return;
 		}
@@ -172,7 +172,7 @@ static void outbox_destroy(struct vcs_cluster *cluster)
 {
 	outbox_purge_locked(cluster->outbox);
 	mempool_destroy(cluster->outbox->pool);
-	kfree(cluster->outbox);
+	kvfree(cluster->outbox);
 	cluster->outbox = NULL;
 }
 
@@ -182,14 +182,14 @@ static const struct vcs_subsys outbox_subsys = {
 
 int vcs_outbox_setup(struct vcs_cluster *cluster)
 {
-	struct vcs_outbox *outbox = kzalloc(sizeof(*outbox), GFP_KERNEL);
+	struct vcs_outbox *outbox = kvzalloc(sizeof(*outbox), GFP_KERNEL);
 
 	if (!outbox)
 		return -ENOMEM;
 	outbox->pool = mempool_create_kmalloc_pool(OUTBOX_POOL_SIZE,
 						   sizeof(struct outbox_item));
 	if (!outbox->pool) {
-		kfree(outbox);
+		kvfree(outbox);
 		return -ENOMEM;
 	}
 	outbox->cluster = cluster;
@@ -238,6 +238,7 @@ int vcs_outbox_send_locked(struct vcs_cluster *cluster, const struct vcs_msg *ms
 	u32 max = msg->type == VCS_MSG_GROUP_MESSAGE ? OUTBOX_GROUP_MESSAGES_MAX :
 						       OUTBOX_MAX;
 	struct vcs_outbox *outbox = cluster->outbox;
+	struct vcs_order_stamp stamp;
 	struct outbox_item *item;
 	int len;
 
@@ -255,12 +256,14 @@ int vcs_outbox_send_locked(struct vcs_cluster *cluster, const struct vcs_msg *ms
 	if (!item)
 		return outbox_schedule_retry(outbox, -ENOMEM);
 	len = vcs_msg_encode(msg, common_wire_format_locked(cluster), item->data,
-			     sizeof(item->data));
+			     VCS_MSG_BODY_MAX);
 	if (len < 0) {
 		mempool_free(item, outbox->pool);
 		return len;
 	}
-	item->len = len;
+	stamp = vcs_order_next_stamp(&outbox->order);
+	memcpy(item->data + len, &stamp, sizeof(stamp));
+	item->len = len + sizeof(stamp);
 	list_add_tail(&item->node, &outbox->queue);
 	outbox->nr++;
 	outbox_schedule_work(outbox, 0);
@@ -270,7 +273,7 @@ int vcs_outbox_send_locked(struct vcs_cluster *cluster, const struct vcs_msg *ms
 void vcs_outbox_new_view_locked(struct vcs_cluster *cluster)
 {
 	lockdep_assert_held(&cluster->lock);
-	cluster->outbox->view_seq++;
+	vcs_order_new_view(&cluster->outbox->order, vcs_view_locked(cluster)->generation);
 	memset(cluster->outbox->max_format, 0, sizeof(cluster->outbox->max_format));
 	outbox_purge_locked(cluster->outbox);
 }
@@ -447,16 +450,29 @@ int vcs_msg_dispatch_locked(struct vcs_cluster *cluster, u32 from,
 }
 EXPORT_SYMBOL_IF_KUNIT(vcs_msg_dispatch_locked);
 
-int vcs_msg_deliver_locked(struct vcs_cluster *cluster, u32 from,
-			   const void *data, size_t len)
+static int msg_decode_with_stamp(struct vcs_msg *msg, struct vcs_order_stamp *stamp,
+				 const u8 *data, size_t len)
+{
+	if (len < sizeof(*stamp))
+		return -EPROTO;
+	len -= sizeof(*stamp);
+	memcpy(stamp, data + len, sizeof(*stamp));
+	return vcs_msg_decode(msg, data, len);
+}
+
+int vcs_msg_deliver_locked(struct vcs_cluster *cluster, u32 from, const void *data, size_t len,
+			   const char **violation)
 {
 	const struct vcs_view *view = vcs_view_locked(cluster);
-	const struct vcs_member *sender = vcs_view_member(view, from);
-	struct vcs_msg msg;
+	u32 sender = vcs_view_member(view, from) - view->members;
+	struct vcs_outbox *outbox = cluster->outbox;
+	enum vcs_order_verdict verdict;
+	struct vcs_order_stamp stamp;
+	struct vcs_msg msg = {};
 	int err;
 
 	lockdep_assert_held(&cluster->lock);
-	err = vcs_msg_decode(&msg, data, len);
+	err = msg_decode_with_stamp(&msg, &stamp, data, len);
 	trace_vcs_msg(cluster->name, from, vcs_msg_type_str(msg.type),
 		      msg.format, len, err);
 	if (err) {
@@ -465,15 +481,18 @@ int vcs_msg_deliver_locked(struct vcs_cluster *cluster, u32 from,
 			len, from);
 		return err;
 	}
-	if (sender)
-		cluster->outbox->max_format[sender - view->members] = msg.max_format;
-	/*
-	 * The message may have been submitted in an earlier view. If any current member cannot
-	 * decode its format, all members ignore it, and the sender resends it in this view.
-	 */
-	if (msg.format > common_wire_format_locked(cluster))
+	verdict = vcs_order_check(&outbox->order, sender, &stamp);
+	if (verdict == VCS_ORDER_STALE)
 		return 0;
-	return vcs_msg_dispatch_locked(cluster, from, &msg);
+	if (verdict != VCS_ORDER_NEXT) {
+		*violation = vcs_order_violation_text(verdict);
+		return -EILSEQ;
+	}
+	outbox->max_format[sender] = msg.max_format;
+	err = vcs_msg_dispatch_locked(cluster, from, &msg);
+	if (!err)
+		vcs_order_advance(&outbox->order, sender, data, len);
+	return err;
 }
 
 bool vcs_sync_is_done_locked(struct vcs_cluster *cluster)

@@ -4,8 +4,12 @@
 #define _VCS_MSG_H
 
 #include "core/cluster.h"
+#include "order.h"
 
 struct vcs_msg;
+
+/* The largest encoded message, without its stamp. */
+#define VCS_MSG_BODY_MAX	(VCS_MSG_MAX - sizeof(struct vcs_order_stamp))
 
 int vcs_outbox_setup(struct vcs_cluster *cluster);
 /* Stop submitting messages. Call before the provider's leave(), with no lock held. May sleep. */
@@ -20,9 +24,13 @@ int vcs_outbox_send_locked(struct vcs_cluster *cluster, const struct vcs_msg *ms
 void vcs_outbox_new_view_locked(struct vcs_cluster *cluster);
 void vcs_outbox_kick(struct vcs_cluster *cluster);	/* resume submitting queued messages */
 
-/* Decode and dispatch a message. Returns 0, -EPROTO if it is malformed, or -ENOMEM (retry). */
-int vcs_msg_deliver_locked(struct vcs_cluster *cluster, u32 from,
-			   const void *data, size_t len);
+/*
+ * Decode and dispatch a message from the member @from. Returns 0, -EPROTO if it is malformed,
+ * -ENOMEM (retry), or -EILSEQ if the provider has violated the agreed order. After -EILSEQ,
+ * *@violation describes the violation, and the caller must not deliver any further message.
+ */
+int vcs_msg_deliver_locked(struct vcs_cluster *cluster, u32 from, const void *data, size_t len,
+			   const char **violation);
 
 /* Message handlers of a subsystem with replicated state. All callbacks run under cluster.lock. */
 struct vcs_msg_handler {

@@ -1,0 +1,189 @@
+// SPDX-License-Identifier: GPL-2.0-only
+/* The rules that verify the order of agreed messages (safety.rst, G7). */
+#include "vcs/msg/order.h"
+#include "suite.h"
+
+enum { A, B, C, NR_NODES };
+
+#define GENERATION	7
+
+struct message {
+	u32 sender;
+	struct vcs_order_stamp stamp;
+};
+
+static struct vcs_order *nodes;
+
+static void install_view(u32 generation)
+{
+	int i;
+
+	for (i = 0; i < NR_NODES; i++)
+		vcs_order_new_view(&nodes[i], generation);
+}
+
+static int test_init(struct kunit *test)
+{
+	nodes = test_alloc(test, NR_NODES * sizeof(*nodes));
+	install_view(GENERATION);
+	return 0;
+}
+
+static struct message send_from(u32 sender)
+{
+	return (struct message){ sender, vcs_order_next_stamp(&nodes[sender]) };
+}
+
+static enum vcs_order_verdict deliver(u32 node, struct message message)
+{
+	enum vcs_order_verdict verdict;
+
+	verdict = vcs_order_check(&nodes[node], message.sender, &message.stamp);
+	if (verdict == VCS_ORDER_NEXT)
+		vcs_order_advance(&nodes[node], message.sender, &message.stamp,
+				  sizeof(message.stamp));
+	return verdict;
+}
+
+static void deliver_to_all(struct kunit *test, struct message message)
+{
+	int i;
+
+	for (i = 0; i < NR_NODES; i++)
+		KUNIT_ASSERT_EQ(test, deliver(i, message), VCS_ORDER_NEXT);
+}
+
+/* B sees two concurrent messages in another order than A and C. */
+static void diverge(struct kunit *test)
+{
+	struct message a = send_from(A), c = send_from(C);
+	int i;
+
+	for (i = 0; i < NR_NODES; i++) {
+		KUNIT_ASSERT_EQ(test, deliver(i, i == B ? c : a), VCS_ORDER_NEXT);
+		KUNIT_ASSERT_EQ(test, deliver(i, i == B ? a : c), VCS_ORDER_NEXT);
+	}
+}
+
+static void duplicate_test(struct kunit *test)
+{
+	struct message first = send_from(A), second = send_from(A);
+
+	deliver_to_all(test, first);
+	KUNIT_EXPECT_EQ(test, deliver(B, first), VCS_ORDER_DUPLICATE);
+	deliver_to_all(test, second);
+	KUNIT_EXPECT_EQ(test, deliver(C, first), VCS_ORDER_DUPLICATE);
+}
+
+static void gap_test(struct kunit *test)
+{
+	send_from(A);
+	KUNIT_EXPECT_EQ(test, deliver(B, send_from(A)), VCS_ORDER_GAP);
+}
+
+static void reply_before_its_cause_test(struct kunit *test)
+{
+	KUNIT_ASSERT_EQ(test, deliver(B, send_from(A)), VCS_ORDER_NEXT);
+	KUNIT_EXPECT_EQ(test, deliver(C, send_from(B)), VCS_ORDER_DIVERGED);
+}
+
+static void different_order_test(struct kunit *test)
+{
+	struct message next;
+
+	diverge(test);
+	next = send_from(A);
+	KUNIT_EXPECT_EQ(test, deliver(B, next), VCS_ORDER_DIVERGED);
+	KUNIT_EXPECT_EQ(test, deliver(C, next), VCS_ORDER_NEXT);
+}
+
+static void different_contents_test(struct kunit *test)
+{
+	send_from(A);
+	vcs_order_advance(&nodes[B], A, "yes", 3);
+	vcs_order_advance(&nodes[C], A, "no!", 3);
+	KUNIT_EXPECT_EQ(test, deliver(C, send_from(B)), VCS_ORDER_DIVERGED);
+}
+
+static void other_view_test(struct kunit *test)
+{
+	struct message old = send_from(A);
+
+	vcs_order_new_view(&nodes[A], GENERATION + 1);
+	KUNIT_EXPECT_EQ(test, deliver(A, old), VCS_ORDER_STALE);
+	KUNIT_EXPECT_EQ(test, deliver(B, send_from(A)), VCS_ORDER_EARLY);
+}
+
+static void last_message_of_a_view_is_lost_on_one_member_test(struct kunit *test)
+{
+	struct message next;
+
+	KUNIT_ASSERT_EQ(test, deliver(A, send_from(C)), VCS_ORDER_NEXT);
+	memset(&nodes[C], 0, sizeof(*nodes));
+	install_view(GENERATION + 1);
+	next = send_from(A);
+	KUNIT_EXPECT_EQ(test, deliver(B, next), VCS_ORDER_PREV_DIVERGED);
+	/* C is a new member, so it has nothing to compare. */
+	KUNIT_EXPECT_EQ(test, deliver(C, next), VCS_ORDER_NEXT);
+	KUNIT_EXPECT_EQ(test, deliver(A, next), VCS_ORDER_NEXT);
+	KUNIT_EXPECT_EQ(test, deliver(A, send_from(C)), VCS_ORDER_NEXT);
+}
+
+static void delayed_message_is_accepted_test(struct kunit *test)
+{
+	struct message delayed;
+	int delay, i;
+
+	for (delay = VCS_ORDER_HISTORY - 1; delay <= VCS_ORDER_HISTORY + 1; delay++) {
+		delayed = send_from(A);
+		for (i = 0; i < delay; i++)
+			deliver_to_all(test, send_from(B));
+		deliver_to_all(test, delayed);
+	}
+}
+
+static void difference_outlasts_the_history_test(struct kunit *test)
+{
+	int i, node;
+
+	diverge(test);
+	for (i = 0; i < 2 * VCS_ORDER_HISTORY; i++)
+		for (node = A; node <= B; node++)
+			vcs_order_advance(&nodes[node], C, &i, sizeof(i));
+	KUNIT_EXPECT_EQ(test, deliver(B, send_from(A)), VCS_ORDER_DIVERGED);
+}
+
+static void counters_wrap_around_test(struct kunit *test)
+{
+	struct message from_a, from_b;
+	int i;
+
+	nodes[A].sent = U32_MAX - 1;
+	for (i = 0; i < NR_NODES; i++) {
+		nodes[i].delivered[A] = U32_MAX - 1;
+		nodes[i].position = U32_MAX - 2;
+	}
+	for (i = 0; i < 4; i++) {
+		from_a = send_from(A);
+		from_b = send_from(B);
+		deliver_to_all(test, from_a);
+		deliver_to_all(test, from_b);
+		KUNIT_EXPECT_EQ(test, deliver(C, from_a), VCS_ORDER_DUPLICATE);
+	}
+}
+
+static struct kunit_case cases[] = {
+	KUNIT_CASE(duplicate_test),
+	KUNIT_CASE(gap_test),
+	KUNIT_CASE(reply_before_its_cause_test),
+	KUNIT_CASE(different_order_test),
+	KUNIT_CASE(different_contents_test),
+	KUNIT_CASE(other_view_test),
+	KUNIT_CASE(last_message_of_a_view_is_lost_on_one_member_test),
+	KUNIT_CASE(delayed_message_is_accepted_test),
+	KUNIT_CASE(difference_outlasts_the_history_test),
+	KUNIT_CASE(counters_wrap_around_test),
+	{}
+};
+
+VCS_TEST_SUITE(msg_order, cases, .init = test_init);
