@@ -11,9 +11,9 @@
 #include <linux/moduleparam.h>
 #include <linux/slab.h>
 #include <linux/string.h>
-#include <linux/vcs_provider.h>
 #include <linux/workqueue.h>
 #include <net/net_namespace.h>
+#include <vcs_private.h>
 
 #include "autojoin.h"
 #include "options.h"

@@ -171,7 +171,7 @@ int cman_engine_confirm_off(struct cman_engine *engine, u32 nodeid)
 
 /*
  * Request a nodelist change; with @force, no majority is required. Calls must be serialized.
- * Returns the same values as vcs_provider_ops.set_nodelist.
+ * Returns the same values as vcs_nodelist_ops.set.
  */
 int cman_engine_set_nodelist(struct cman_engine *engine, const struct vcs_nodelist *nodelist,
 			     bool force)

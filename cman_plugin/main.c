@@ -493,20 +493,22 @@ static const struct vcs_provider_ops cman_ops = {
 	.submit = cman_op_submit,
 	.fenced = cman_op_fenced,
 	.confirm_off = cman_op_confirm_off,
-	.get_nodelist = cman_op_get_nodelist,
-	.set_nodelist = cman_op_set_nodelist,
-	.nodelist_stored = cman_op_nodelist_stored,
 	.show = cman_op_show,
+};
+
+static const struct vcs_nodelist_ops cman_nodelist_ops = {
+	.get = cman_op_get_nodelist,
+	.set = cman_op_set_nodelist,
+	.stored = cman_op_nodelist_stored,
 };
 
 static struct vcs_provider cman_provider = {
 	.name = "cman",
 	.owner = THIS_MODULE,
-	.api = VCS_PROVIDER_API,
-	.size = sizeof(cman_ops),
 	.features = VCS_FEATURE_AGREED_MSGS | VCS_FEATURE_PREQUORUM_FENCE |
 		    VCS_FEATURE_NODELIST,
 	.ops = &cman_ops,
+	.nodelist_ops = &cman_nodelist_ops,
 };
 
 static int __init cman_init(void)

@@ -10,6 +10,7 @@
 #include <linux/slab.h>
 #include <linux/sort.h>
 #include <linux/string.h>
+#include <vcs_private.h>
 
 #include "addr.h"
 #include "proto/profile.h"
@@ -448,8 +449,10 @@ int cman_join_opts_parse(struct cman_join_opts *opts, const struct vcs_join_args
 	opts->fence_delay_ms = 8000;
 	opts->stall_ms = 30000;
 	opts->join_wait = 60;
-	opts->blob = args->blob;
-	opts->blob_len = args->blob_len;
+	if (args->blob) {
+		opts->blob = args->blob->data;
+		opts->blob_len = args->blob->len;
+	}
 
 	copy = kstrdup(args->options, GFP_KERNEL);
 	if (!copy)

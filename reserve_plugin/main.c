@@ -16,8 +16,6 @@
 static struct vcs_fence_method reserve_method = {
 	.name = "reserve",
 	.owner = THIS_MODULE,
-	.api = VCS_PROVIDER_API,
-	.size = sizeof(struct vcs_fence_method),
 	.begin = reserve_fence_begin,
 	.cancel = reserve_fence_cancel,
 	.ready = reserve_fence_ready,

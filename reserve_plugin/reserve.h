@@ -18,7 +18,7 @@
 #include <linux/kref.h>
 #include <linux/ktime.h>
 #include <linux/mutex.h>
-#include <linux/vcs_provider.h>
+#include <linux/vcs_fence.h>
 #include <linux/workqueue.h>
 
 #include "preempt.h"

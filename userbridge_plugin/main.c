@@ -83,8 +83,6 @@ static const struct vcs_provider_ops bridge_ops = {
 static struct vcs_provider bridge_provider = {
 	.name = "userbridge",
 	.owner = THIS_MODULE,
-	.api = VCS_PROVIDER_API,
-	.size = sizeof(bridge_ops),
 	.features = VCS_FEATURE_AGREED_MSGS | VCS_FEATURE_PREQUORUM_FENCE,
 	.ops = &bridge_ops,
 };

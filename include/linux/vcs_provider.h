@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: GPL-2.0-only */
 /*
- * Virtual Cluster Switch: the API for membership providers and fence methods.
+ * Virtual Cluster Switch: the API for membership providers.
  *
  * A provider never interacts with consumers directly. It implements struct vcs_provider_ops and
  * reports to the core through the upcalls below. Unless stated otherwise, a provider may call these
@@ -9,24 +9,23 @@
 #ifndef _LINUX_VCS_PROVIDER_H
 #define _LINUX_VCS_PROVIDER_H
 
-#include <linux/list.h>
 #include <linux/socket.h>
-#include <linux/vcs.h>
+#include <linux/vcs_plugin.h>
 
 struct seq_file;
+struct vcs_nodelist_blob;
+struct vcs_nodelist_ops;
 
-#define VCS_PROVIDER_API	1
 #define VCS_MSG_MAX		1024
 #define VCS_MEMBERS_MAX		1024
-#define VCS_MACHINE_ID_LEN	16
 
 /**
  * struct vcs_nodelist_entry - one node in a nodelist
  * @addr: AF_INET or AF_INET6; the port is 0 if none was given
  * @nodeid: node ID; nonzero
  * @votes: quorum votes
- * @state: nodelist state; ignored in a join request, where all nodes count as active
- * @has_stored: set only by get_nodelist(): the node is a member and has this nodelist on disk
+ * @state: private to vcs_cman; all nodes of a join request count as active
+ * @has_stored: private to vcs_cman
  */
 struct vcs_nodelist_entry {
 	struct sockaddr_storage addr;
@@ -37,45 +36,6 @@ struct vcs_nodelist_entry {
 };
 
 /**
- * struct vcs_nodelist - a nodelist that can be changed while the cluster is running
- * @config_version: 0 for the initial, hand-written nodelist; odd while a change is in progress
- * @two_node: either of two nodes may continue alone after fencing the other
- * @fence_delay_ms: with @two_node, the fence delay that lets the node with the lower ID win a fence
- *                  race; 0 means the delay from the join options
- * @nr_keys: 2 while both the old and a new key are accepted, otherwise 1
- * @nr_nodes: number of entries in @nodes
- * @user_data_len: length of @user_data
- * @nodes: current and former nodes; an entry never changes its index
- * @user_data: opaque data that is replicated to user space on every node; user space clears this
- *             field once all nodes have stored the data
- * @local: state of the local node; set only by get_nodelist()
- * @local.nodeid: local node ID
- * @local.stored: 1 + the config_version of the nodelist on disk; 0 if this node stores no nodelist
- * @local.has_key: the key has changed since the join, and @local.key holds the new key
- * @local.key: the cluster key; secret
- * @local.blob_len: length of @local.blob; 0 if this nodelist is not to be stored
- * @local.blob: the serialized nodelist, to be passed to a later join; secret
- */
-struct vcs_nodelist {
-	u64 config_version;
-	bool two_node;
-	u32 fence_delay_ms;
-	u32 nr_keys;
-	u32 nr_nodes;
-	u32 user_data_len;
-	struct vcs_nodelist_entry nodes[VCS_NODELIST_MAX_NODES];
-	u8 user_data[VCS_USER_DATA_MAX];
-	struct {
-		u32 nodeid;
-		u64 stored;
-		bool has_key;
-		u8 key[VCS_KEY_LEN];
-		u32 blob_len;
-		u8 blob[VCS_NODELIST_BLOB_MAX];
-	} local;
-};
-
-/**
  * struct vcs_join_args - the parameters of a join request
  * @options: the comma-separated key=value options that the core did not consume; never NULL. The
  *           provider must reject unknown options.
@@ -83,38 +43,14 @@ struct vcs_nodelist {
  * @nodes: the nodelist as given, which may contain duplicate IDs or addresses; only with
  *         VCS_FEATURE_NODELIST; valid until join() returns
  * @nr_nodes: number of entries in @nodes; 0 if no nodelist was given
- * @blob: the last stored serialized nodelist, which overrides @nodes; wiped like @key. NULL if user
- *        space does not store nodelists.
- * @blob_len: length of @blob; 0 means that @nodes is the stored nodelist
+ * @blob: private to vcs_cman
  */
 struct vcs_join_args {
 	const char *options;
 	const u8 *key;
 	const struct vcs_nodelist_entry *nodes;
 	u32 nr_nodes;
-	const u8 *blob;
-	u32 blob_len;
-};
-
-#define VCS_PREV_INCARNATIONS_MAX	2
-
-/**
- * struct vcs_join_info - what a joining node reports about its earlier incarnations
- * @load_id: random ID generated when vcs.ko was loaded; 0 if unknown
- * @prev_incarnations: two earlier incarnations of this node on the running kernel: [0] is the last
- *                     that became a member, [1] the last that tried to join; 0 if none. The report
- *                     applies only to these two, because a kernel that was restored from a memory
- *                     snapshot does not know about incarnations after the snapshot.
- * @machine_id: identifies the host; all zeroes if unknown
- * @drained: all earlier member incarnations on this host have unregistered their stateful listeners
- * @reserved: must be zero
- */
-struct vcs_join_info {
-	u64 load_id;
-	u64 prev_incarnations[VCS_PREV_INCARNATIONS_MAX];
-	u8 machine_id[VCS_MACHINE_ID_LEN];
-	u8 drained;
-	u8 reserved[7];
+	const struct vcs_nodelist_blob *blob;
 };
 
 /**
@@ -168,9 +104,10 @@ enum vcs_leave_how {
  *         held, on a WQ_MEM_RECLAIM workqueue; any workqueue that this op flushes must also be
  *         WQ_MEM_RECLAIM.
  * @submit: Required with VCS_FEATURE_AGREED_MSGS. Copy @data and deliver it in the agreed order to
- *          every member, including the local node, with vcs_deliver_msg(). Return 0, -EAGAIN (queue
- *          full; call vcs_submit_ready() later), -ENOTCONN or -EMSGSIZE. May sleep. No core lock is
- *          held.
+ *          every member, including the local node, with vcs_deliver_msg(). @len is at most
+ *          VCS_MSG_MAX. Return 0, -EAGAIN (queue full; call vcs_submit_ready() later) or -ENOTCONN;
+ *          the core retries after an error. May sleep. Never called concurrently for one cluster.
+ *          No core lock is held.
  * @fenced: Required with VCS_FEATURE_PREQUORUM_FENCE. Reports the result of a vcs_provider_fence()
  *          call, exactly once, unless @leave is called first.
  * @confirm_off: Optional. The administrator confirms that @nodeid is powered off and will stay off
@@ -178,24 +115,12 @@ enum vcs_leave_how {
  *               it as departed with VCS_LEAVE_POWERED_OFF. Discard the confirmation if the node
  *               appears. Return 0, -EINVAL (the local node), -ENOENT (unknown node) or -EADDRINUSE
  *               (the node is reachable). Called only between @join and the first view.
- * @get_nodelist: Optional; requires @set_nodelist and @nodelist_stored. Fill in the zeroed
- *                @nodelist. The provider must call vcs_log() whenever the nodelist changes.
- * @set_nodelist: Propose @nodelist as the next nodelist. Its config_version is the version to be
- *                replaced. The proposal expires after a short time. With @force, the administrator
- *                asserts that all nodes that do not remain in @nodelist are powered off. Return 0,
- *                -ESTALE (config_version is not current), -EBUSY (retry later), -EINVAL (not a
- *                valid successor), -E2BIG, -EAFNOSUPPORT (bad address), -ENOKEY (no key to change),
- *                -ENOTCONN (no quorum), -EPROTONOSUPPORT (a member does not store nodelists) or
- *                -ENOLINK (too few nodes of @nodelist are present). With @force also -EISCONN (a
- *                majority is present), -EADDRINUSE (a node that should be off is reachable) or
- *                -EIDRM (this node was removed).
- * @nodelist_stored: Record that nodelist @config_version is on the local disk. Return 0 or -ESTALE.
  * @show: Optional. Print "key: value" lines for the debugfs file vcs/CLUSTER@NAMESPACE. Called
  *        after a successful @join and before @leave, possibly concurrently, with no core lock held.
  *        May sleep, but only briefly, because it delays @leave.
  *
- * All ops are called in process context. @confirm_off and the three nodelist ops are called between
- * @join and @leave with a core lock held, and must not make upcalls.
+ * All ops are called in process context. @confirm_off is called with a core lock held, and must not
+ * make upcalls.
  */
 struct vcs_provider_ops {
 	int (*join)(struct vcs_cluster *cluster,
@@ -206,25 +131,7 @@ struct vcs_provider_ops {
 	void (*fenced)(struct vcs_cluster *cluster, u64 cookie,
 		       enum vcs_fence_result result);
 	int (*confirm_off)(struct vcs_cluster *cluster, u32 nodeid);
-	void (*get_nodelist)(struct vcs_cluster *cluster, struct vcs_nodelist *nodelist);
-	int (*set_nodelist)(struct vcs_cluster *cluster, const struct vcs_nodelist *nodelist,
-			    bool force);
-	int (*nodelist_stored)(struct vcs_cluster *cluster, u64 config_version);
 	void (*show)(struct vcs_cluster *cluster, struct seq_file *seq);
-};
-
-/**
- * struct vcs_registration - registry entry of a provider or fence method; private to the core
- * @node: entry in the registry's list
- * @name: lookup name
- * @owner: the module that is pinned while the entry is in use
- * @users: number of references taken by lookups
- */
-struct vcs_registration {
-	struct list_head node;
-	const char *name;
-	struct module *owner;
-	unsigned int users;
 };
 
 /**
@@ -232,19 +139,17 @@ struct vcs_registration {
  * @name: up to VCS_NAME_MAX characters from ``[a-z0-9_-]``; the module is autoloaded by the alias
  *        "vcs-provider-NAME"
  * @owner: THIS_MODULE
- * @api: VCS_PROVIDER_API
- * @size: sizeof(struct vcs_provider_ops) when the provider was compiled
  * @features: ``VCS_FEATURE_*`` flags
  * @ops: provider operations
+ * @nodelist_ops: private to vcs_cman; leave it NULL
  * @registration: private to the core
  */
 struct vcs_provider {
 	const char *name;
 	struct module *owner;
-	u32 api;
-	u32 size;
 	u32 features;
 	const struct vcs_provider_ops *ops;
+	const struct vcs_nodelist_ops *nodelist_ops;
 	struct vcs_registration registration;
 };
 
@@ -259,8 +164,7 @@ struct vcs_provider {
  * Context: Process context. May sleep.
  * Return:
  * * %0 on success
- * * %-EINVAL if the API version or size does not match the core's, the name is invalid, a required
- *   op is missing, or a feature is unknown
+ * * %-EINVAL if the name is invalid, a required op is missing, or a feature is unknown
  * * %-EEXIST if the name is in use
  */
 int vcs_register_provider(struct vcs_provider *provider);
@@ -278,33 +182,6 @@ int vcs_register_provider(struct vcs_provider *provider);
 void vcs_unregister_provider(struct vcs_provider *provider);
 
 /**
- * vcs_cluster_name() - get the name of a cluster
- * @cluster: the provider's cluster, or one referenced by the caller
- *
- * Context: Any context.
- * Return: The name, which is valid as long as @cluster is.
- */
-const char *vcs_cluster_name(const struct vcs_cluster *cluster);
-
-/**
- * vcs_cluster_net() - get the network namespace of a cluster
- * @cluster: the provider's cluster
- *
- * Context: Any context.
- * Return: The namespace. No reference is taken; it is valid until the provider's leave() returns.
- */
-struct net *vcs_cluster_net(const struct vcs_cluster *cluster);
-
-/**
- * vcs_cluster_incarnation() - get the incarnation of the local node
- * @cluster: the provider's cluster, or one referenced by the caller
- *
- * Context: Any context.
- * Return: A nonzero random ID, generated for this join.
- */
-u64 vcs_cluster_incarnation(const struct vcs_cluster *cluster);
-
-/**
  * vcs_set_local_node() - set the node ID with which this node will join
  * @cluster: the cluster being joined
  * @nodeid: node ID; 0 if it is not known yet and this host runs only one node
@@ -318,15 +195,6 @@ u64 vcs_cluster_incarnation(const struct vcs_cluster *cluster);
  * stateful listeners. The join must then fail.
  */
 int vcs_set_local_node(struct vcs_cluster *cluster, u32 nodeid);
-
-/**
- * vcs_cluster_join_info() - get the join information of the local node
- * @cluster: the provider's cluster
- * @info: filled in on return
- *
- * Context: Process context.
- */
-void vcs_cluster_join_info(struct vcs_cluster *cluster, struct vcs_join_info *info);
 
 /**
  * vcs_set_provider_data() - attach the provider's private data to a cluster
@@ -346,8 +214,6 @@ void vcs_set_provider_data(struct vcs_cluster *cluster, void *data);
  */
 void *vcs_provider_data(const struct vcs_cluster *cluster);
 
-/* Functions for joining a cluster from kernel code, for example at module load */
-
 /**
  * vcs_join_cluster() - start joining a cluster
  * @net: network namespace; the caller holds a reference
@@ -357,6 +223,7 @@ void *vcs_provider_data(const struct vcs_cluster *cluster);
  * @options: comma-separated options for the core and the provider, or NULL
  * @key: the secret cluster key (VCS_KEY_LEN bytes), or NULL; the key is copied
  *
+ * A provider can use this to join a cluster when its module is loaded, without any user-space tool.
  * The join is asynchronous. Its outcome is reported by an event and by the cluster state.
  *
  * Context: Process context. May sleep.
@@ -371,37 +238,6 @@ void *vcs_provider_data(const struct vcs_cluster *cluster);
  */
 int vcs_join_cluster(struct net *net, const char *name, const char *provider,
 		     const char *options, const u8 *key);
-
-/**
- * vcs_check_name() - validate a cluster name as vcs_join_cluster() does
- * @name: cluster name
- *
- * Context: Any context.
- * Return: 0 if the name is valid, otherwise -EINVAL.
- */
-int vcs_check_name(const char *name);
-
-/**
- * vcs_check_options() - validate the core's options as vcs_join_cluster() does
- * @text: comma-separated options for the core and the provider
- * @rest: receives the provider's options; free it with kfree()
- * @bad: on -EINVAL, receives the invalid option, or "" if @text is too long
- * @bad_len: size of @bad
- *
- * Context: Process context. May sleep.
- * Return: 0 on success, -EINVAL or -ENOMEM.
- */
-int vcs_check_options(const char *text, char **rest, char *bad, size_t bad_len);
-
-/**
- * vcs_leave_unacked() - report that the other nodes did not acknowledge a clean leave
- * @cluster: the cluster being left
- *
- * The leave still completes. If the view has other members, the cluster's error becomes -ETIMEDOUT.
- *
- * Context: Call from the provider's leave op, during a clean leave. May sleep.
- */
-void vcs_leave_unacked(struct vcs_cluster *cluster);
 
 /* Upcalls: calls from the provider into the core */
 
@@ -616,6 +452,16 @@ void vcs_report_evicted(struct vcs_cluster *cluster,
 			enum vcs_leave_reason reason, const char *detail);
 
 /**
+ * vcs_leave_unacked() - report that the other nodes did not acknowledge a clean leave
+ * @cluster: the cluster being left
+ *
+ * The leave still completes. If the view has other members, the cluster's error becomes -ETIMEDOUT.
+ *
+ * Context: Call from the provider's leave op, during a clean leave. May sleep.
+ */
+void vcs_leave_unacked(struct vcs_cluster *cluster);
+
+/**
  * vcs_provider_lost() - suspend the cluster while the provider is temporarily unavailable
  * @cluster: the provider's cluster
  * @grace_ms: time until the provider will report loss of quorum unless it recovers, or 0 if
@@ -642,211 +488,5 @@ void vcs_provider_lost(struct vcs_cluster *cluster, u64 grace_ms,
  * Context: Process context. May sleep.
  */
 void vcs_provider_recovered(struct vcs_cluster *cluster);
-
-/**
- * vcs_log() - add an entry to the cluster log
- * @cluster: the cluster
- * @code: type of the entry
- * @nodeid: the node that the entry refers to, or 0
- * @incarnation: the incarnation of that node, or 0
- * @fmt: printf format; the text is truncated to VCS_TEXT_MAX characters
- *
- * The kernel does not know the names of the nodes. In this text and in every reason, write a node
- * as "{node 2}", and several as "{node 2,3}". vcsctl replaces such a reference with the names. The
- * kernel log and sysfs omit the braces.
- *
- * Never log a secret: reading the log requires no privilege.
- *
- * Context: Any context, with any lock held.
- */
-__printf(5, 6)
-void vcs_log(struct vcs_cluster *cluster, enum vcs_log_code code, u32 nodeid,
-	     u64 incarnation, const char *fmt, ...);
-
-/**
- * struct vcs_fence_request - one fence attempt
- * @list: for use by the method while it holds the request
- * @cluster: valid until the attempt ends
- * @nodeid: node ID of the target
- * @incarnation: the target's incarnation; 0 means all past incarnations of the node
- * @id: request ID, unique since vcs.ko was loaded
- * @timeout_ms: time after which the core records VCS_FENCE_UNKNOWN; begin() may shorten it
- * @need_power_off: storage fencing is not sufficient; the target must be powered off
- * @delay_ms: how long to wait before fencing, so that the target wins a fence race with this node.
- *            Do not wait if the target is already off. Always 0 for methods without handles_delay.
- * @lease_ms: time from a VCS_FENCE_STORAGE result until the target is certain to be powered off, or
- *            0 if the target may keep running. The method sets this field before it reports the
- *            result. Every member runs its own timer for the lease.
- * @reason: human-readable reason for the fence
- */
-struct vcs_fence_request {
-	struct list_head list;
-	struct vcs_cluster *cluster;
-	u64 incarnation;
-	u64 id;
-	u32 nodeid;
-	u32 timeout_ms;
-	u32 delay_ms;
-	u32 lease_ms;
-	bool need_power_off;
-	char reason[VCS_REASON_MAX + 1];
-};
-
-/**
- * struct vcs_unfence - the unfencing of the local node by one fence method
- * @cluster: the cluster that this node has joined
- * @disks: the disks= join option, as names separated by '+', or NULL if it was not given
- * @may_reboot: the cluster was joined with permission to reboot this node on eviction
- * @data: private to the method
- *
- * The core owns this structure. It is valid from unfence() until unfence_end() returns.
- */
-struct vcs_unfence {
-	struct vcs_cluster *cluster;
-	const char *disks;
-	bool may_reboot;
-	void *data;
-};
-
-/**
- * enum vcs_unfence_end - how the local node's membership ended
- * @VCS_UNFENCE_END_LEFT: the other nodes know that this node has left, and will not fence it
- * @VCS_UNFENCE_END_KEEP: this node has left and holds no state, but its registration on the storage
- *                        must be kept. Either the registration locks out a failed node that may
- *                        still be running, or the other nodes missed the leave and need the
- *                        registration in order to fence this node.
- * @VCS_UNFENCE_END_FAILED: this node may still write, and the other nodes may still fence it
- */
-enum vcs_unfence_end {
-	VCS_UNFENCE_END_LEFT,
-	VCS_UNFENCE_END_KEEP,
-	VCS_UNFENCE_END_FAILED,
-};
-
-/**
- * struct vcs_fence_method - a fence method
- * @name: same syntax as a provider name; the module is autoloaded by the alias "vcs-fence-NAME"
- * @owner: THIS_MODULE
- * @api: VCS_PROVIDER_API
- * @size: sizeof(struct vcs_fence_method) when the method was compiled
- * @begin: Required. Start an attempt and return immediately. On success, return 0 and later call
- *         vcs_fence_done() exactly once, unless @cancel is called first. On failure, return -ESRCH
- *         (no agent), -EOPNOTSUPP (cannot fence this target) or -ENOMEM; the result is then
- *         VCS_FENCE_UNKNOWN. No core lock is held.
- * @cancel: Required. Abandon the request. The method must not hold or access it after returning.
- * @ready: Optional; the default is true. Return whether an attempt from this node could succeed
- *         now. A node with no ready method leaves fencing to the other nodes.
- * @unfence: Optional. Called when this node has become a quorate member. Start the setup that lets
- *           the other nodes fence this node, and return immediately. The node joins no group until
- *           the method reports success with vcs_unfence_report(). The cluster pins the method until
- *           @unfence_end. No core lock is held.
- * @unfence_end: Required with @unfence. Called once per @unfence call, when no fence attempt is in
- *               progress. Must return within two seconds. Runs on a WQ_MEM_RECLAIM workqueue with
- *               no core lock held.
- * @resolves_race: if two nodes fence each other with this method, at most one succeeds, and the
- *                 loser can no longer fence with it. With two_node, the winner therefore need not
- *                 wait until the loser is powered off.
- * @handles_delay: the method applies the request's delay_ms; otherwise the core delays @begin
- * @registration: private to the core
- *
- * All ops are called in process context.
- */
-struct vcs_fence_method {
-	const char *name;
-	struct module *owner;
-	u32 api;
-	u32 size;
-	int (*begin)(struct vcs_fence_request *request);
-	void (*cancel)(struct vcs_fence_request *request);
-	bool (*ready)(struct vcs_cluster *cluster);
-	void (*unfence)(struct vcs_unfence *unfence);
-	void (*unfence_end)(struct vcs_unfence *unfence, enum vcs_unfence_end how);
-	bool resolves_race;
-	bool handles_delay;
-	struct vcs_registration registration;
-};
-
-#define MODULE_ALIAS_VCS_FENCE(name) MODULE_ALIAS("vcs-fence-" name)
-
-/**
- * vcs_register_fence_method() - register a fence method
- * @method: owned by the caller; must not change while it is registered
- *
- * Context: Process context. May sleep.
- * Return:
- * * %0 on success
- * * %-EINVAL if the API version or size does not match the core's, the name is invalid, or a
- *   required op is missing
- * * %-EEXIST if the name is in use
- */
-int vcs_register_fence_method(struct vcs_fence_method *method);
-
-/**
- * vcs_unregister_fence_method() - unregister a fence method
- * @method: a registered method
- *
- * Waits for the method's attempts in progress. An attempt pins the method's module, so this
- * function never waits when called from module exit.
- *
- * Context: Process context. May sleep. Do not call from an op of @method.
- */
-void vcs_unregister_fence_method(struct vcs_fence_method *method);
-
-/**
- * vcs_fence_done() - report the result of a fence attempt
- * @request: a request that was passed to begin() and has not been cancelled
- * @result: VCS_FENCE_SUCCESS if the target is powered off; VCS_FENCE_STORAGE if it has lost access
- *          to its storage, which is sufficient for groups that share nothing else. Any other value
- *          counts as a failure.
- * @text: human-readable output of the fence agent, or NULL
- *
- * Only the first result counts, and only if it arrives before the timeout. The method must not
- * access @request afterwards.
- *
- * Context: Any context.
- */
-void vcs_fence_done(struct vcs_fence_request *request,
-		    enum vcs_fence_result result, const char *text);
-
-/**
- * vcs_unfence_report() - report whether the other nodes can fence this node with a method
- * @unfence: as passed to unfence(); valid until unfence_end()
- * @state: any state but VCS_UNFENCE_NONE. The node may join groups unless the state is
- *         VCS_UNFENCE_PENDING; a return to that state does not remove the node from any group.
- * @text: human-readable status: what was unfenced, or what is missing and how to fix it; may be ""
- *
- * Call this whenever the state or text changes. Identical consecutive reports are logged once.
- *
- * Context: Process context. May sleep. Allowed in unfence().
- */
-void vcs_unfence_report(struct vcs_unfence *unfence, enum vcs_unfence_state state,
-			const char *text);
-
-/**
- * vcs_fence_renew_lease() - renew the local lease over the network while a disk is unresponsive
- * @unfence: as passed to unfence(); valid until unfence_end()
- * @silent_ms: how long one of the disks has been unresponsive, or 0 if all respond
- *
- * Call this twice a second. While a disk is unresponsive and the cluster is quorate, each call
- * sends an agreed message, whose delivery renews the lease. This node is fenced if the disk stays
- * unresponsive for 30 seconds while another member can reach all its disks, provided that the
- * cluster is quorate without this node.
- *
- * Context: Process context. May sleep.
- * Return: The time of the last renewal (CLOCK_BOOTTIME, in ms), or 0 if there was none. At that
- * time, the cluster had not yet agreed to fence this node.
- */
-u64 vcs_fence_renew_lease(struct vcs_unfence *unfence, u64 silent_ms);
-
-/**
- * vcs_cluster_has_node() - test whether a node is a member or is in the nodelist
- * @cluster: referenced by the caller
- * @nodeid: node ID
- *
- * Context: Process context. May sleep.
- * Return: true if the node is a member or in the nodelist. A tombstone does not count. If the
- * provider has no nodelist or allocation fails, only members count.
- */
-bool vcs_cluster_has_node(struct vcs_cluster *cluster, u32 nodeid);
 
 #endif /* _LINUX_VCS_PROVIDER_H */

@@ -12,7 +12,7 @@
  * Joining with fence=template+... selects this method and autoloads the module.
  */
 #include <linux/module.h>
-#include <linux/vcs_provider.h>
+#include <linux/vcs_fence.h>
 
 static int template_begin(struct vcs_fence_request *request)
 {
@@ -28,8 +28,6 @@ static void template_cancel(struct vcs_fence_request *request)
 static struct vcs_fence_method template_method = {
 	.name = "template",
 	.owner = THIS_MODULE,
-	.api = VCS_PROVIDER_API,
-	.size = sizeof(struct vcs_fence_method),
 	.begin = template_begin,
 	.cancel = template_cancel,
 };

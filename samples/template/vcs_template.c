@@ -121,8 +121,6 @@ static const struct vcs_provider_ops template_ops = {
 static struct vcs_provider template_provider = {
 	.name = "template",
 	.owner = THIS_MODULE,
-	.api = VCS_PROVIDER_API,
-	.size = sizeof(struct vcs_provider_ops),
 	.ops = &template_ops,
 };
 

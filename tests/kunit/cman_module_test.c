@@ -298,29 +298,29 @@ static bool store_nodelists(struct cman_engine **node, u64 version)
 	int i;
 
 	for (i = 0; i < 2; i++)
-		pair[i]->provider->ops->nodelist_stored(pair[i], READ_ONCE(node[i]->store_version));
+		pair[i]->provider->nodelist_ops->stored(pair[i], READ_ONCE(node[i]->store_version));
 	return node[0]->sm->reconfig.stored > version && node[1]->sm->reconfig.stored > version;
 }
 
 static void key_rotation_test(struct kunit *test)
 {
 	struct vcs_nodelist *nodelist = test_alloc(test, sizeof(*nodelist));
-	const struct vcs_provider_ops *ops;
+	const struct vcs_nodelist_ops *ops;
 	struct cman_engine *node[2];
 	int nr_keys;
 
 	start_pair(test, node, key_a);
-	ops = pair[0]->provider->ops;
+	ops = pair[0]->provider->nodelist_ops;
 	/* Defaults that S5 and T2 depend on. */
 	KUNIT_EXPECT_FALSE(test, node[0]->sm->config.reboot_fences);
 	KUNIT_EXPECT_EQ(test, node[0]->sm->reconfig.stored, 0);
 	/* T2: a version that does not exist yet cannot have been stored. */
-	KUNIT_EXPECT_EQ(test, ops->nodelist_stored(pair[0], 1), -ESTALE);
+	KUNIT_EXPECT_EQ(test, ops->stored(pair[0], 1), -ESTALE);
 	EXPECT_EVENTUALLY(test, store_nodelists(node, 0));
 	for (nr_keys = 2; nr_keys; nr_keys--) {
-		ops->get_nodelist(pair[0], nodelist);
+		ops->get(pair[0], nodelist);
 		nodelist->nr_keys = nr_keys;
-		EXPECT_EVENTUALLY(test, !ops->set_nodelist(pair[0], nodelist, false));
+		EXPECT_EVENTUALLY(test, !ops->set(pair[0], nodelist, false));
 		EXPECT_EVENTUALLY(test, store_nodelists(node, nodelist->config_version + 2));
 	}
 	KUNIT_EXPECT_EQ(test, node[1]->keys.nr, 1);

@@ -164,8 +164,6 @@ static const struct vcs_provider_ops fake_ops = {
 
 static struct vcs_provider fake_provider = {
 	.name = FAKE_PROVIDER,
-	.api = VCS_PROVIDER_API,
-	.size = sizeof(struct vcs_provider_ops),
 	.ops = &fake_ops,
 };
 
@@ -737,8 +735,6 @@ static void fake_method_cancel(struct vcs_fence_request *request)
 
 struct vcs_fence_method fake_method = {
 	.name = "kunit",
-	.api = VCS_PROVIDER_API,
-	.size = sizeof(struct vcs_fence_method),
 	.begin = fake_method_begin,
 	.cancel = fake_method_cancel,
 };

@@ -11,6 +11,7 @@
 #include <linux/spinlock.h>
 #include <linux/wait.h>
 #include <linux/workqueue.h>
+#include <linux/vcs_fence.h>
 #include <linux/vcs_provider.h>
 
 #include "vcs/listener/group.h"

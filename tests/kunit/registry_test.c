@@ -40,14 +40,10 @@ static int test_init(struct kunit *test)
 	ops = (struct vcs_provider_ops) { .join = join_op, .leave = leave_op };
 	provider = (struct vcs_provider) {
 		.name = "kunit-a",
-		.api = VCS_PROVIDER_API,
-		.size = sizeof(ops),
 		.ops = &ops,
 	};
 	method = (struct vcs_fence_method) {
 		.name = "kunit-a",
-		.api = VCS_PROVIDER_API,
-		.size = sizeof(method),
 		.begin = begin_op,
 		.cancel = cancel_op,
 	};
@@ -68,12 +64,6 @@ static void invalid_provider_test(struct kunit *test)
 				    vcs_register_provider(&provider), "%u", i);
 	}
 	provider.name = "kunit-a";
-	provider.api++;
-	KUNIT_EXPECT_EQ(test, -EINVAL, vcs_register_provider(&provider));
-	provider.api--;
-	provider.size--;
-	KUNIT_EXPECT_EQ(test, -EINVAL, vcs_register_provider(&provider));
-	provider.size++;
 	provider.features = 1U << 9;
 	KUNIT_EXPECT_EQ(test, -EINVAL, vcs_register_provider(&provider));
 	provider.features = VCS_FEATURE_AGREED_MSGS;

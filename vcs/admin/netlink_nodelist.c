@@ -113,7 +113,7 @@ static struct vcs_cluster *cluster_get_and_lock(struct genl_info *info)
 	mutex_lock(&cluster->lock);
 	if (!cluster->provider_joined || cluster->upcalls_closed)
 		err = -ENOTCONN;
-	else if (!cluster->provider->ops->get_nodelist)
+	else if (!cluster->provider->nodelist_ops)
 		err = -EOPNOTSUPP;
 	else
 		return cluster;
@@ -189,7 +189,7 @@ static int nodelist_get_and_reply(struct genl_info *info, struct vcs_nodelist *n
 
 	if (IS_ERR(cluster))
 		return PTR_ERR(cluster);
-	cluster->provider->ops->get_nodelist(cluster, nodelist);
+	cluster->provider->nodelist_ops->get(cluster, nodelist);
 	cluster_unlock_and_put(cluster);
 	return nodelist_reply(info, nodelist);
 }
@@ -247,7 +247,7 @@ static int nodelist_set(struct genl_info *info, struct vcs_nodelist *nodelist)
 	if (!force && would_lose_pending_fence_locked(cluster, nodelist))
 		err = -EAGAIN;
 	else
-		err = cluster->provider->ops->set_nodelist(cluster, nodelist, force);
+		err = cluster->provider->nodelist_ops->set(cluster, nodelist, force);
 	if (force && !err)
 		vcs_log(cluster, VCS_LOG_QUORUM, 0, 0,
 			"forced nodelist change: an administrator confirmed that the removed nodes are powered off");
@@ -291,7 +291,7 @@ int vcs_nl_nodelist_stored_doit(struct sk_buff *skb, struct genl_info *info)
 	cluster = cluster_get_and_lock(info);
 	if (IS_ERR(cluster))
 		return PTR_ERR(cluster);
-	err = cluster->provider->ops->nodelist_stored(cluster, nla_get_u64(version));
+	err = cluster->provider->nodelist_ops->stored(cluster, nla_get_u64(version));
 	cluster_unlock_and_put(cluster);
 	return report_nodelist_error(info, err);
 }

@@ -29,7 +29,8 @@
 #include <linux/string.h>
 #include <linux/workqueue.h>
 #include <net/net_namespace.h>
-#include <linux/vcs_provider.h>
+#include <linux/vcs_fence.h>
+#include <vcs_private.h>
 
 #include "incarnation.h"
 #include "log.h"

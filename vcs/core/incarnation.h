@@ -4,7 +4,7 @@
 #define _VCS_INCARNATION_H
 
 #include <linux/list.h>
-#include <linux/vcs_provider.h>
+#include <linux/vcs_plugin.h>
 
 struct vcs_cluster;
 

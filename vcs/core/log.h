@@ -5,7 +5,7 @@
 
 #include <linux/kref.h>
 #include <linux/spinlock.h>
-#include <linux/vcs_provider.h>
+#include <linux/vcs_plugin.h>
 
 #define VCS_LOG_ENTRIES 512	/* number of entries kept per log category */
 

@@ -8,6 +8,7 @@
 #include <linux/kernel.h>
 #include <linux/slab.h>
 #include <linux/string.h>
+#include <vcs_private.h>
 
 #include "compat.h"
 #include "options.h"

@@ -120,15 +120,12 @@ static int provider_check(const struct vcs_provider *provider)
 {
 	const struct vcs_provider_ops *ops = provider->ops;
 
-	if (provider->api != VCS_PROVIDER_API ||
-	    provider->size != sizeof(*ops) || !vcs_plugin_name_is_valid(provider->name))
+	if (!vcs_plugin_name_is_valid(provider->name))
 		return -EINVAL;
 	if (!ops || !ops->join || !ops->leave)
 		return -EINVAL;
 	if (provider->features & ~(VCS_FEATURE_AGREED_MSGS | VCS_FEATURE_PREQUORUM_FENCE |
 				   VCS_FEATURE_NODELIST))
-		return -EINVAL;
-	if (ops->get_nodelist && (!ops->set_nodelist || !ops->nodelist_stored))
 		return -EINVAL;
 	if ((provider->features & VCS_FEATURE_AGREED_MSGS) && !ops->submit)
 		return -EINVAL;
@@ -191,8 +188,7 @@ EXPORT_SYMBOL_IF_KUNIT(vcs_provider_for_each);
 
 int vcs_register_fence_method(struct vcs_fence_method *method)
 {
-	if (method->api != VCS_PROVIDER_API || method->size != sizeof(*method) ||
-	    !vcs_plugin_name_is_valid(method->name) || !method->begin || !method->cancel ||
+	if (!vcs_plugin_name_is_valid(method->name) || !method->begin || !method->cancel ||
 	    (method->unfence && !method->unfence_end))
 		return -EINVAL;
 	return registry_add(&methods, &method->registration, method->name, method->owner);

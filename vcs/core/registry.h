@@ -4,6 +4,7 @@
 #define _VCS_REGISTRY_H
 
 #include <linux/string.h>
+#include <linux/vcs_fence.h>
 #include <linux/vcs_provider.h>
 
 /* Returns true if @name is a valid provider or fence method name, safe to use in a module alias. */

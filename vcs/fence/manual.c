@@ -36,8 +36,6 @@ static bool manual_is_ready(struct vcs_cluster *cluster)
 struct vcs_fence_method vcs_fence_manual = {
 	.name = "manual",
 	.owner = THIS_MODULE,
-	.api = VCS_PROVIDER_API,
-	.size = sizeof(struct vcs_fence_method),
 	.begin = manual_begin,
 	.cancel = manual_cancel,
 	.ready = manual_is_ready,

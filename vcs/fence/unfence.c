@@ -256,8 +256,8 @@ bool vcs_cluster_has_node(struct vcs_cluster *cluster, u32 nodeid)
 	view = vcs_view_locked(cluster);
 	found = view && vcs_view_member(view, nodeid);
 	if (nodelist && cluster->provider_joined && !cluster->upcalls_closed &&
-	    cluster->provider->ops->get_nodelist)
-		cluster->provider->ops->get_nodelist(cluster, nodelist);
+	    cluster->provider->nodelist_ops)
+		cluster->provider->nodelist_ops->get(cluster, nodelist);
 	mutex_unlock(&cluster->lock);
 	for (i = 0; nodelist && i < nodelist->nr_nodes; i++)
 		found |= nodelist->nodes[i].nodeid == nodeid &&

@@ -175,8 +175,6 @@ static bool upcall_is_ready(struct vcs_cluster *cluster)
 struct vcs_fence_method vcs_fence_upcall = {
 	.name = "upcall",
 	.owner = THIS_MODULE,
-	.api = VCS_PROVIDER_API,
-	.size = sizeof(struct vcs_fence_method),
 	.begin = upcall_begin,
 	.cancel = upcall_cancel,
 	.ready = upcall_is_ready,

@@ -3,7 +3,7 @@
 #ifndef _VCS_FENCE_UPCALL_H
 #define _VCS_FENCE_UPCALL_H
 
-#include <linux/vcs_provider.h>
+#include <linux/vcs_fence.h>
 
 extern struct vcs_fence_method vcs_fence_upcall;
 

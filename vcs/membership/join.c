@@ -113,13 +113,13 @@ static void join_work(struct work_struct *work)
 {
 	struct vcs_cluster *cluster =
 		container_of(work, struct vcs_cluster, join_work);
+	struct vcs_nodelist_blob blob = { .data = cluster->blob, .len = cluster->blob_len };
 	struct vcs_join_args args = {
 		.options = cluster->join_options,
 		.key = cluster->key,
 		.nodes = cluster->join_nodes,
 		.nr_nodes = cluster->nr_join_nodes,
-		.blob = cluster->blob,
-		.blob_len = cluster->blob_len,
+		.blob = blob.data ? &blob : NULL,
 	};
 	struct vcs_provider *provider;
 	int err;

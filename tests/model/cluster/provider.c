@@ -462,12 +462,10 @@ void cluster_start(const struct cluster_config *cluster_config, uint64_t seed)
 		.join = provider_join, .leave = provider_leave, .submit = provider_submit,
 	};
 	static struct vcs_provider provider = {
-		.name = "model", .api = VCS_PROVIDER_API, .size = sizeof(ops),
-		.features = VCS_FEATURE_AGREED_MSGS, .ops = &ops,
+		.name = "model", .features = VCS_FEATURE_AGREED_MSGS, .ops = &ops,
 	};
 	static struct vcs_fence_method method = {
-		.name = "model", .api = VCS_PROVIDER_API, .size = sizeof(method),
-		.begin = fence_begin, .cancel = fence_cancel,
+		.name = "model", .begin = fence_begin, .cancel = fence_cancel,
 	};
 	struct cluster_node *node;
 

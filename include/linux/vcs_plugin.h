@@ -1,0 +1,105 @@
+/* SPDX-License-Identifier: GPL-2.0-only */
+/*
+ * Virtual Cluster Switch: what membership providers and fence methods have in common.
+ *
+ * Include <linux/vcs_provider.h> or <linux/vcs_fence.h> instead of this file.
+ */
+#ifndef _LINUX_VCS_PLUGIN_H
+#define _LINUX_VCS_PLUGIN_H
+
+#include <linux/list.h>
+#include <linux/vcs.h>
+
+#define VCS_MACHINE_ID_LEN		16
+#define VCS_PREV_INCARNATIONS_MAX	2
+
+/**
+ * struct vcs_join_info - what a joining node reports about its earlier incarnations
+ * @load_id: random ID generated when vcs.ko was loaded; 0 if unknown
+ * @prev_incarnations: two earlier incarnations of this node on the running kernel: [0] is the last
+ *                     that became a member, [1] the last that tried to join; 0 if none. The report
+ *                     applies only to these two, because a kernel that was restored from a memory
+ *                     snapshot does not know about incarnations after the snapshot.
+ * @machine_id: identifies the host; all zeroes if unknown
+ * @drained: all earlier member incarnations on this host have unregistered their stateful listeners
+ * @reserved: must be zero
+ */
+struct vcs_join_info {
+	u64 load_id;
+	u64 prev_incarnations[VCS_PREV_INCARNATIONS_MAX];
+	u8 machine_id[VCS_MACHINE_ID_LEN];
+	u8 drained;
+	u8 reserved[7];
+};
+
+/**
+ * struct vcs_registration - registry entry of a provider or fence method; private to the core
+ * @node: entry in the registry's list
+ * @name: lookup name
+ * @owner: the module that is pinned while the entry is in use
+ * @users: number of references taken by lookups
+ */
+struct vcs_registration {
+	struct list_head node;
+	const char *name;
+	struct module *owner;
+	unsigned int users;
+};
+
+/**
+ * vcs_cluster_name() - get the name of a cluster
+ * @cluster: passed in by the core, or referenced by the caller
+ *
+ * Context: Any context.
+ * Return: The name, which is valid as long as @cluster is.
+ */
+const char *vcs_cluster_name(const struct vcs_cluster *cluster);
+
+/**
+ * vcs_cluster_net() - get the network namespace of a cluster
+ * @cluster: passed in by the core
+ *
+ * Context: Any context.
+ * Return: The namespace. No reference is taken; it is valid until the provider's leave() returns.
+ */
+struct net *vcs_cluster_net(const struct vcs_cluster *cluster);
+
+/**
+ * vcs_cluster_incarnation() - get the incarnation of the local node
+ * @cluster: passed in by the core, or referenced by the caller
+ *
+ * Context: Any context.
+ * Return: A nonzero random ID, generated for this join.
+ */
+u64 vcs_cluster_incarnation(const struct vcs_cluster *cluster);
+
+/**
+ * vcs_cluster_join_info() - get the join information of the local node
+ * @cluster: passed in by the core
+ * @info: filled in on return
+ *
+ * Context: Process context.
+ */
+void vcs_cluster_join_info(struct vcs_cluster *cluster, struct vcs_join_info *info);
+
+/**
+ * vcs_log() - add an entry to the cluster log
+ * @cluster: the cluster
+ * @code: type of the entry
+ * @nodeid: the node that the entry refers to, or 0
+ * @incarnation: the incarnation of that node, or 0
+ * @fmt: printf format; the text is truncated to VCS_TEXT_MAX characters
+ *
+ * The kernel does not know the names of the nodes. In this text and in every reason, write a node
+ * as "{node 2}", and several as "{node 2,3}". vcsctl replaces such a reference with the names. The
+ * kernel log and sysfs omit the braces.
+ *
+ * Never log a secret: reading the log requires no privilege.
+ *
+ * Context: Any context, with any lock held.
+ */
+__printf(5, 6)
+void vcs_log(struct vcs_cluster *cluster, enum vcs_log_code code, u32 nodeid,
+	     u64 incarnation, const char *fmt, ...);
+
+#endif /* _LINUX_VCS_PLUGIN_H */
