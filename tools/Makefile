@@ -1,7 +1,7 @@
 # SPDX-License-Identifier: GPL-2.0-only
 #
 # make            build libvcs, the programs and the samples in build/tools
-# make install    install all but the samples; DESTDIR=, PREFIX=, LIBDIR=,
+# make install    install them, the samples as source; DESTDIR=, PREFIX=, LIBDIR=,
 #                 UNITDIR= and UDEVDIR= choose where
 # make uninstall  remove them again
 # V=1             print the full commands

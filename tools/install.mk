@@ -25,8 +25,11 @@ helper_units := vcs@ vcs-leave vcs-fence-test vcs-metrics vcs-dlm-port
 services := $(helper_units) $(daemons)
 lib := $(DESTDIR)$(LIBDIR)
 include := $(DESTDIR)$(PREFIX)/include/vcs
-# Headers for out-of-tree modules.
-kernel_include := $(DESTDIR)$(PREFIX)/src/vcs/include
+# Headers and samples for out-of-tree modules.
+src := $(DESTDIR)$(PREFIX)/src/vcs
+kernel_include := $(src)/include
+sample_files := $(patsubst $(top)/%,%,$(wildcard \
+	$(addprefix $(top)/samples/*/,*.[ch] Kbuild dkms.conf)))
 pages := $(basename $(notdir $(wildcard $(top)/Documentation/man/*.rst)))
 
 # Only "install" needs docutils. Some of its releases name the program rst2man.py.
@@ -50,6 +53,8 @@ install: product $(addprefix $(out)/man/,$(pages))
 	$(foreach header,$(headers),install -m 644 $(out)/include/$(header) $(include)/$(header);)
 	install -m 644 $(top)/include/linux/vcs*.h $(kernel_include)/linux
 	install -m 644 $(top)/include/uapi/linux/vcs*.h $(kernel_include)/uapi/linux
+	install -m 644 $(top)/include/Makefile.module $(kernel_include)
+	for file in $(sample_files); do install -D -m 644 $(top)/$$file $(src)/$$file || exit; done
 	sed -e 's,@prefix@,$(PREFIX),' -e 's,@libdir@,$(LIBDIR),' \
 		-e 's,@version@,$(version),' \
 		$(here)/libvcs/libvcs.pc.in >$(lib)/pkgconfig/libvcs.pc
@@ -75,7 +80,7 @@ ifneq ($(has_libvirt),)
 	sed 's,@sbindir@,$(PREFIX)/sbin,g' $(top)/packaging/libvirt/vcs.in >$(hook)
 	chmod 755 $(hook)
 endif
-	echo "install: programs are in $(sbin), libvcs in $(lib), systemd units in $(units), kernel headers in $(kernel_include)"
+	echo "install: programs are in $(sbin), libvcs in $(lib), systemd units in $(units), kernel headers and samples in $(src)"
 
 # The keys and configuration in /etc/vcs are preserved.
 uninstall:
@@ -86,4 +91,4 @@ uninstall:
 	rm -f $(hook) $(udev)/60-vcs-dlmd.rules $(bash_completion)/vcsctl $(zsh_completion)/_vcsctl
 	rm -f $(lib)/$(libvcs_soname) $(lib)/libvcs.so $(lib)/libvcs.a \
 		$(lib)/pkgconfig/libvcs.pc
-	rm -rf $(doc) $(share) $(include) $(dir $(kernel_include))
+	rm -rf $(doc) $(share) $(include) $(src)

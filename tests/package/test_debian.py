@@ -17,6 +17,8 @@ pytestmark = [pytest.mark.slow, pytest.mark.xdist_group('packages')]
 IMAGE_HOOKS = 'run-parts --exit-on-error --regex dkms /etc/kernel/postinst.d --arg'
 HEADER_HOOKS = 'run-parts --exit-on-error /etc/kernel/header_postinst.d --arg'
 
+BUILDING = 'api/building.rst'
+
 CONSUMER = '''#include <linux/module.h>
 #include <linux/vcs.h>
 
@@ -101,11 +103,32 @@ def test_install_upgrade_and_purge(machine):
     assert machine.new_files() == before
 
 
+def prepare_own_module(machine, release):
+    """Create /tmp/my as the manual describes; return the command that builds it."""
+    kbuild, (command,) = guide(BUILDING, 'Building a module')
+    machine.write('tmp/my/Kbuild', '\n'.join([*kbuild, '']))
+    machine.write('tmp/my/my.c', CONSUMER)
+    return f'(cd /tmp/my; {command.replace("$(uname -r)", release)})'
+
+
+def check_out_of_tree_builds(machine, release):
+    build = prepare_own_module(machine, release)
+    machine.run(build)
+    machine.run('cp -r /usr/src/vcs/samples/* /tmp')
+    for sample in 'klock', 'gfslike':
+        machine.run(build.replace('/tmp/my', f'/tmp/{sample}'))
+    for module in 'my/my', 'klock/klock', 'gfslike/minigfs':
+        assert 'vcs' in machine.run(f'modinfo -F depends /tmp/{module}.ko').split(',')
+    machine.run('cd /tmp/gfslike; cc -o mkfs.minigfs mkfs.c -lz')
+    for program in 'group/address.c', 'bridge/lone.c':
+        machine.run(f'cd /tmp; cc {program} $(pkg-config --cflags --libs libvcs)')
+
+
 @pytest.mark.parametrize('suite', [
     pytest.param(None, id='own'),
     *(pytest.param(suite, marks=pytest.mark.release) for suite in ('bookworm', 'trixie'))])
 def test_new_kernel_gets_modules_beside_other_dkms_modules(machine, suite):
-    """One other module fails to build, and one depends on ours as install.rst describes."""
+    """One other module fails to build, and one depends on ours as building.rst describes."""
     release = stock_release()
     modules = f'/lib/modules/{release}'
     add_repository(machine)
@@ -113,10 +136,8 @@ def test_new_kernel_gets_modules_beside_other_dkms_modules(machine, suite):
     machine.run(f'mv {modules} /tmp/modules')
     machine.run(f'{APT} install vcs-dkms vcs-tools libvcs-dev')
     machine.run('vcsctl cluster create alpha 192.0.2.1')
-    kbuild, config, manual_build = (
-        '\n'.join([*lines, '']) for lines in guide('installation/install.rst', 'Modules of your own'))
-    sources = {'my.c': CONSUMER, 'Kbuild': kbuild}
-    add_dkms_module(machine, 'my', {**sources, 'dkms.conf': config})
+    (copy_sample, _), = guide(BUILDING, 'Building with DKMS')
+    machine.run(f'{copy_sample}; dkms add vcs-template/1.0')
     add_dkms_module(machine, 'broken', {
         'Kbuild': '$(error broken)\n',
         'dkms.conf': 'PACKAGE_NAME=broken\nPACKAGE_VERSION=1.0\nAUTOINSTALL=yes\n'
@@ -125,17 +146,15 @@ def test_new_kernel_gets_modules_beside_other_dkms_modules(machine, suite):
     # The kernel is unpacked, but its installation ends before any hook has run.
     machine.run(f'mv /tmp/modules {modules}; mkdir -p {modules}/kernel; depmod {release}')
     report = check_findings(machine, 'module', release)
+    assert 'VCS is not built for Linux' in machine.run(f'! {prepare_own_module(machine, release)}')
 
     assert 'broken' in machine.run(f'! {HEADER_HOOKS} {release}')
     machine.run(f'modinfo -k {release} vcs vcs_cman vcs_userbridge vcs_reserve')
-    assert machine.run(f'modinfo -k {release} -F depends my') == 'vcs'
+    assert machine.run(f'modinfo -k {release} -F depends vcs_template') == 'vcs'
     assert re.match('FAIL .*/usr/lib/vcs/dkms-build', report)
     assert not check_findings(machine, 'module', release)
 
-    for file, text in sources.items():
-        machine.write(f'tmp/my/{file}', text)
-    machine.run(f'cd /tmp/my; {manual_build.replace("$(uname -r)", release)}')
-    assert machine.run('modinfo -F depends /tmp/my/my.ko') == 'vcs'
+    check_out_of_tree_builds(machine, release)
 
     # The hook of the kernel image also comes first, and reports a failure.
     machine.run("echo '$(error broken)' >>$(echo /usr/src/vcs-*/Kbuild); "
