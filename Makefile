@@ -14,6 +14,7 @@
 # make check-slow     the other cluster tests, QEMU, lockdep, packages and style
 # make check-release  everything, with soak tests and planted bugs; takes hours
 #                     SEED= repeats a run, PYTEST= passes arguments such as -x
+# make conformance    test a provider: PROVIDER=NAME; for your own also SOURCE=DIR, OPTIONS=
 # make bench          benchmarks; PARTS=, ROUNDS=, DOCUMENT=1; PARTS=--help lists them
 # make clean          remove build/
 #
@@ -22,7 +23,7 @@
 
 .DEFAULT_GOAL := all
 .PHONY: all modules tools install uninstall deb htmldocs demo quick check check-slow \
-	check-release bench clean help
+	check-release conformance bench clean help
 
 KDIR ?= $(shell scripts/kernel-headers)
 override DESTDIR := $(if $(DESTDIR),$(abspath $(DESTDIR)))
@@ -72,6 +73,13 @@ quick check check-slow check-release:
 	@scripts/deps $@
 	@$(foreach kernel,$(kernels),scripts/kernel-build $(kernel) >/dev/null &&) true
 	@tests/run --tier=$(@:check-%=%) -n $$(nproc) --dist=loadgroup $(PYTEST)
+
+conformance:
+	@scripts/deps check
+	@scripts/kernel-build uml-plain >/dev/null
+	@tests/run -v tests/cluster/test_conformance.py -k test_provider --provider=$(PROVIDER) \
+		$(if $(SOURCE),--provider-source="$(abspath $(SOURCE))") \
+		--provider-options="$(OPTIONS)" $(PYTEST)
 
 bench:
 	@scripts/deps qemu corosync kunit $(if $(filter realtime,$(PARTS)),check-release)

@@ -26,6 +26,11 @@ def pytest_addoption(parser):
                      help='use this in place of a fresh seed (or set SEED)')
     parser.addoption('--variant', help='run cluster tests on another kernel or machine: '
                      'see the variants in tests/cluster/README.rst')
+    parser.addoption('--provider', help='run cluster tests only with this membership provider')
+    parser.addoption('--provider-source', metavar='DIR',
+                     help='build the provider from this directory, which has a Kbuild')
+    parser.addoption('--provider-options', default='', metavar='KEY=VALUE,...',
+                     help='options for the provider from --provider-source')
     parser.addoption('--keep', action='store_true',
                      help='leave the hosts of each cluster test up until ^C')
 
@@ -81,6 +86,9 @@ def pytest_runtest_makereport(item):
     if report.failed:
         nodeid = f'{item.parent.nodeid}::{item.name}'
         command = ['tests/run', f'--seed={item.config.option.seed}', nodeid]
+        command += [f'--{name.replace("_", "-")}={value}'
+                    for name in ('provider', 'provider_source', 'provider_options')
+                    if (value := item.config.getoption(name))]
         if rounds := os.environ.get('ROUNDS'):
             # It determines which batches of a soak test exist.
             command.insert(0, f'ROUNDS={rounds}')

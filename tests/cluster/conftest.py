@@ -4,6 +4,7 @@
 import contextlib
 import dataclasses
 import os
+import pathlib
 import re
 import traceback
 
@@ -15,7 +16,7 @@ from lab import process, terminal
 from lab.disk import Disk
 from lab.errors import LabError
 from lab.lab import Lab, Needs
-from stack.providers import PROVIDERS
+from stack.providers import PROVIDERS, external_provider
 
 PATCHED_DLM = {'patched': ('dlm',)}
 
@@ -52,6 +53,23 @@ class Configuration:
     provider: str
     variant: str
     tier: str
+
+
+def pytest_configure(config):
+    option = config.option
+    if option.provider_source:
+        source = pathlib.Path(option.provider_source).resolve()
+        if not (source / 'Kbuild').exists():
+            raise pytest.UsageError(f'{source} has no Kbuild')
+        if option.provider in (None, *PROVIDERS):
+            raise pytest.UsageError(f'give the name of the provider in {source}, with PROVIDER= '
+                                    'for make or --provider for tests/run')
+        PROVIDERS[option.provider] = external_provider(option.provider, source,
+                                                       option.provider_options)
+    elif option.provider not in (None, *PROVIDERS):
+        raise pytest.UsageError(f'the provider "{option.provider}" is not built in: give its '
+                                'directory, with SOURCE= for make or --provider-source for '
+                                'tests/run')
 
 
 def merged_marker(node, name):
@@ -132,6 +150,8 @@ def is_wanted(item, config):
     variant = item.callspec.params.get('variant') if hasattr(item, 'callspec') else None
     if not isinstance(variant, Configuration):
         return True
+    if config.option.provider not in (None, variant.provider):
+        return False
     if config.option.variant:
         return variant.variant == config.option.variant
     if config.option.tier:

@@ -38,6 +38,16 @@ def get(name):
     return DebianKernel(f'debian-{name}', _script('newer-headers', name), suite=name)
 
 
+def _stripped_modules(built):
+    modules = {}
+    with tempfile.NamedTemporaryFile() as stripped:
+        for path in sorted(built.rglob('*.ko')):
+            if path.relative_to(built).parts[0] not in ('tests', 'bench'):
+                support.run('strip', '-g', '-o', stripped.name, path)
+                modules[path.name] = pathlib.Path(stripped.name).read_bytes()
+    return modules
+
+
 class Kernel:
     """image is an ELF file; tree is the directory to build modules against."""
 
@@ -65,14 +75,19 @@ class Kernel:
         """Build the project's modules; return {file name: stripped contents}."""
         if not self.tree:
             return {}
-        built = pathlib.Path(self._build_modules(patch))
-        modules = {}
-        with tempfile.NamedTemporaryFile() as stripped:
-            for path in sorted(built.rglob('*.ko')):
-                if path.relative_to(built).parts[0] not in ('tests', 'bench'):
-                    support.run('strip', '-g', '-o', stripped.name, path)
-                    modules[path.name] = pathlib.Path(stripped.name).read_bytes()
-        return modules
+        return _stripped_modules(pathlib.Path(self._build_modules(patch)))
+
+    @functools.cache
+    def external_modules(self, source):
+        """Like project_modules(), for a directory with a Kbuild. It is not modified."""
+        symbols = pathlib.Path(self._build_modules(None), 'Module.symvers')
+        uml = 'CONFIG_UML=y' in (self.tree / '.config').read_text().splitlines()
+        with tempfile.TemporaryDirectory() as temp:
+            shutil.copytree(source, temp, dirs_exist_ok=True,
+                            ignore=shutil.ignore_patterns('*.o', '*.ko', '*.mod*', '.*'))
+            support.run('make', '-C', self.tree, f'M={temp}', f'VCS_DIR={support.TOP}',
+                        f'KBUILD_EXTRA_SYMBOLS={symbols}', *(['ARCH=um'] if uml else []))
+            return _stripped_modules(pathlib.Path(temp))
 
     @functools.cache
     def debian_image(self, upgrades):

@@ -50,10 +50,13 @@ class Node:
 
     def prepare(self):
         """Load the modules and start the daemons; needed after each boot."""
-        self.host.run(f'exec modprobe -a vcs {self.MODULE}')
+        self.load_modules()
         self.start_monitor()
         self.start_fenced()
         self.start_provider()
+
+    def load_modules(self):
+        self.host.run(f'exec modprobe -a vcs {self.MODULE}')
 
     def start_provider(self):
         raise NotImplementedError

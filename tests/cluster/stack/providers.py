@@ -7,6 +7,7 @@ To run all tests with a new provider, add its class to PROVIDERS.
 import signal
 
 from lab import initramfs, process
+from lab.errors import LabError
 
 from .node import Node
 
@@ -141,6 +142,43 @@ class UserbridgeNode(Node):
         since = self.lab.cursor()
         self.daemon.kill()
         self.wait_event('state', since, state='suspended')
+
+
+class ExternalNode(Node):
+    """A provider from outside the source tree, which joins by "vcsctl cluster up".
+
+    SOURCE is the directory with its Kbuild. OPTIONS are added to those of each test.
+    """
+
+    SOURCE = None
+    OPTIONS = ''
+
+    def load_modules(self):
+        modules = self.host.kernel.external_modules(self.SOURCE)
+        alias = f'alias=vcs-provider-{self.PROVIDER}\0'.encode()
+        name = next((name for name, data in modules.items() if alias in data), None)
+        if not name:
+            raise LabError(f'no module in {self.SOURCE} has '
+                           f'MODULE_ALIAS_VCS_PROVIDER("{self.PROVIDER}")')
+        self.host.put(f'/run/{name}', modules[name])
+        self.host.run(f'modprobe vcs && exec insmod /run/{name}')
+        self.MODULE = name.removesuffix('.ko')
+
+    def start_provider(self):
+        cluster = self.cluster
+        options = {'provider': self.PROVIDER, 'wait_for_all': int(cluster.wait_for_all)}
+        lines = ['[cluster]', *f'{cluster.join_options(options)},{self.OPTIONS}'.split(',')]
+        for node in cluster:
+            lines += [f'[node {node.nodeid}]', f'address = {node.host.address}']
+        self.host.put(f'/etc/vcs/{cluster.name}.conf', '\n'.join([*lines, '']))
+
+    def join(self):
+        self.host.run(f'exec vcsctl cluster up {self.cluster.name} --no-wait')
+
+
+def external_provider(name, source, options):
+    return type('ExternalNode', (ExternalNode,),
+                {'PROVIDER': name, 'SOURCE': source, 'OPTIONS': options})
 
 
 PROVIDERS = {node.PROVIDER: node for node in (CmanNode, UserbridgeNode)}

@@ -5,7 +5,7 @@
  *
  *	hand		from now on, acknowledge stop() and start() only on command
  *	stopped, done	these acknowledgements
- *	send TEXT, flood N, withdraw, leave, quit
+ *	send TEXT, flood N, largest, withdraw, leave, quit
  *
  * The members number all messages; a joining member receives the count during the recovery.
  */
@@ -152,6 +152,14 @@ static void send_more(struct vcs_group *group)
 	}
 }
 
+static int send_largest(struct vcs_group *group)
+{
+	char text[VCS_GROUP_MESSAGE_MAX];
+
+	memset(text, 'x', sizeof(text));
+	return vcs_group_send(group, 0, text, sizeof(text));
+}
+
 static void run_command(struct vcs_group *group, const char *line)
 {
 	int ret = 0;
@@ -166,6 +174,8 @@ static void run_command(struct vcs_group *group, const char *line)
 		ret = vcs_group_send(group, 0, line + 5, strlen(line + 5));
 	else if (!strncmp(line, "flood ", 6))
 		to_send = strtoul(line + 6, NULL, 10);
+	else if (!strcmp(line, "largest"))
+		ret = send_largest(group);
 	else if (!strcmp(line, "withdraw"))
 		ret = vcs_group_withdraw(group);
 	else if (!strcmp(line, "leave"))

@@ -1,0 +1,70 @@
+# SPDX-License-Identifier: GPL-2.0-only
+"""The conformance test for membership providers; "make conformance" runs test_provider*."""
+
+import contextlib
+
+import pytest
+
+import support
+from lab.errors import CheckFailed
+from stack import conformance, gfs2
+from stack.providers import CmanNode, external_provider
+
+pytestmark = pytest.mark.slow
+
+# The value of the module parameter in the patch: (the scenario that fails, its message).
+FAULTS = {
+    'duplicate': (conformance.messages_have_one_order, 'delivered a message twice'),
+    'drop': (conformance.messages_have_one_order, 'lost or reordered a message'),
+    'swap': (conformance.messages_have_one_order, 'in a different order on two members'),
+    'no-address': (conformance.views_agree_and_have_addresses, 'report the address'),
+    'always-clean': (conformance.any_node_may_fail_while_messages_are_sent,
+                     'not report a failure as a clean leave'),
+    'always-quorate': (conformance.isolated_node_loses_quorum_and_is_evicted,
+                       'report the loss of quorum'),
+    'always-admit': (conformance.node_is_not_admitted_while_its_fence_is_pending,
+                     'not admit a node'),
+    'hide-absent': (conformance.majority_forms_and_fences_the_absent_node, 'VCS_LEAVE_ABSENT'),
+}
+
+
+@pytest.mark.also(slow=['userbridge'])
+@pytest.mark.parametrize('scenario', conformance.SCENARIOS, ids=lambda scenario: scenario.__name__)
+def test_provider(lab, scenario):
+    scenario(lab)
+
+
+@pytest.mark.lab(**gfs2.NEEDS, any_dlm=False)
+def test_provider_with_gfs2(lab):
+    conformance.gfs2_survives_a_failure(lab)
+
+
+def expect_failure(lab, scenario, message):
+    with pytest.raises(CheckFailed, match=message):
+        scenario(lab)
+    # The other nodes may have noticed the same fault.
+    with contextlib.suppress(CheckFailed):
+        lab.check()
+
+
+@pytest.mark.lab(providers=['cman'], portable=False)
+@pytest.mark.parametrize('fault', FAULTS)
+def test_broken_provider_fails(lab, fault):
+    class BrokenNode(CmanNode):
+        def prepare(self):
+            self.host.use_patched_modules('tests/cluster/patches/broken-provider.patch')
+            super().prepare()
+            self.host.put('/sys/module/vcs_cman/parameters/fault', fault)
+
+    lab.provider = BrokenNode
+    expect_failure(lab, *FAULTS[fault])
+
+
+@pytest.mark.lab(providers=[], portable=False)
+def test_external_provider_is_built_and_loaded(lab):
+    """The template supports only one node, so it does not conform."""
+    lab.provider = external_provider('template', support.TOP / 'samples/template', '')
+    node = conformance.Cluster(lab)[1]
+    node.prepare()
+    node.join()
+    assert 'does not accept a nodelist' in node.wait_event('state', 0, state='left').match['reason']
