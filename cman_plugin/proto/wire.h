@@ -13,7 +13,7 @@
 #include "magic.h"
 #include "types.h"
 
-#define CMAN_VERSION		5
+#define CMAN_VERSION		6
 #define CMAN_NONCE_LEN		24
 #define CMAN_TAG_LEN		16
 #define CMAN_OUTER_LEN		64

@@ -266,6 +266,9 @@ int vcs_publish_view(struct vcs_cluster *cluster,
  * vcs_set_quorate() is called for this generation. A view that is not a valid successor of the
  * previous view is rejected. If allocation fails, a preallocated spare view is used.
  *
+ * The core may submit messages for the new view before this function returns. Discard undelivered
+ * messages, if at all, before the call and not after it.
+ *
  * Context: Process context. May sleep.
  * Return:
  * * %0 on success
@@ -324,7 +327,7 @@ int vcs_set_quorate(struct vcs_cluster *cluster,
  * * %-ESTALE if the view is not current
  * * %-EINVAL if the cluster is suspended
  * * %-EOPNOTSUPP if the provider lacks VCS_FEATURE_AGREED_MSGS
- * * %-ESHUTDOWN if this node is leaving, or was evicted because of this message
+ * * %-ESHUTDOWN if this node is leaving
  * * %-ENOMEM if the task was killed while waiting for memory
  */
 int vcs_deliver_msg(struct vcs_cluster *cluster,

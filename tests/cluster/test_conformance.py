@@ -58,6 +58,11 @@ def test_broken_provider_fails(lab, fault):
 
     lab.provider = BrokenNode
     expect_failure(lab, *FAULTS[fault])
+    for host in lab.hosts.values():
+        host.allow(conformance.ORDER_VIOLATION)
+    # After a divergence, no node may keep its state. Otherwise only node 3 is affected.
+    for nodeid in {'swap': lab.nodeids, 'drop': [3], 'duplicate': [3]}.get(fault, []):
+        lab.wait_for(conformance.ORDER_VIOLATION, nodeid, 'kernel')
 
 
 @pytest.mark.lab(providers=[], portable=False)

@@ -277,7 +277,6 @@ static struct world_node *next_member(struct world *world, struct world_node *af
 /* Deliver all messages in flight to all members, in the same order. */
 void world_deliver(struct world *world)
 {
-	const char *violation = NULL;
 	struct message *message;
 	struct world_node *n;
 
@@ -287,9 +286,8 @@ void world_deliver(struct world *world)
 				break;
 			mutex_lock(&n->cluster.lock);
 			vcs_msg_deliver_locked(&n->cluster, message->from,
-					       message->data, message->len, &violation);
+					       message->data, message->len);
 			mutex_unlock(&n->cluster.lock);
-			KUNIT_EXPECT_NULL(world->test, violation);
 		}
 		world->delivered++;
 		kfree(message);

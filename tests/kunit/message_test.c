@@ -5,6 +5,8 @@
 #include "tests/kunit/fake.h"
 #include "vcs/core/cluster.h"
 #include "vcs/listener/recovery.h"
+#include "vcs/msg/codec.h"
+#include "vcs/msg/order.h"
 #include "suite.h"
 
 static struct vcs_cluster *cluster;
@@ -184,7 +186,6 @@ static void lost_messages_resent_test(struct kunit *test)
 }
 
 /* A message that the provider carries into the next view is dropped, as the sender resends it. */
-/* The provider delivers both the original, too late, and the copy that the core has resent. */
 static void previous_view_message_test(struct kunit *test)
 {
 	fake.hold_msgs = true;
@@ -195,14 +196,68 @@ static void previous_view_message_test(struct kunit *test)
 	spy_expect(test, a, "1:once;");
 }
 
+static void expect_eviction(struct kunit *test, const char *reason)
+{
+	fake_await_state(test, cluster, VCS_CLUSTER_EVICTED);
+	KUNIT_EXPECT_STREQ(test, cluster->state_reason, reason);
+}
+
+/* Deliver a message of node 2 with this stamp. A @capable above 1 makes it malformed. */
+static int deliver_stamped(struct vcs_order_stamp stamp, u8 capable)
+{
+	u8 data[4 + sizeof(stamp)] = {
+		VCS_MSG_FENCE_CAPABLE, VCS_FORMAT_FIRST, VCS_FORMAT_FIRST, capable,
+	};
+
+	stamp.generation = cpu_to_le32(fake.generation);
+	if (!stamp.digest) /* too old to be compared */
+		stamp.position = cpu_to_le32(-VCS_ORDER_DIGESTS);
+	memcpy(data + 4, &stamp, sizeof(stamp));
+	return vcs_deliver_msg(cluster, &fake.uuid, fake.generation, 2, data, sizeof(data));
+}
+
 /* G7 */
 static void duplicate_evicts_the_node_test(struct kunit *test)
 {
 	fake.deliver_twice = true;
 	KUNIT_EXPECT_EQ(test, 0, send_text("once"));
-	fake_await_state(test, cluster, VCS_CLUSTER_EVICTED);
-	KUNIT_EXPECT_STREQ(test, cluster->state_reason,
-			   "provider " FAKE_PROVIDER " delivered a message twice");
+	expect_eviction(test, "provider " FAKE_PROVIDER " delivered a message twice");
+}
+
+static void gap_evicts_the_node_test(struct kunit *test)
+{
+	deliver_stamped((struct vcs_order_stamp){ .seq = cpu_to_le32(1) }, 0);
+	expect_eviction(test, "provider " FAKE_PROVIDER " lost or reordered a message");
+}
+
+static void malformed_message_causes_no_gap_test(struct kunit *test)
+{
+	KUNIT_EXPECT_EQ(test, -EPROTO, deliver_stamped((struct vcs_order_stamp){}, 2));
+	KUNIT_EXPECT_EQ(test, 0,
+			deliver_stamped((struct vcs_order_stamp){ .seq = cpu_to_le32(1) }, 0));
+	KUNIT_EXPECT_EQ(test, 0, send_text("alive"));
+	spy_expect(test, a, "1:alive;");
+}
+
+/* The node first tries to report it to the others, and meanwhile ignores all messages. */
+static void divergence_evicts_the_node_test(struct kunit *test)
+{
+	fake.hold_msgs = true;
+	KUNIT_EXPECT_EQ(test, 0, send_text("ignored"));
+	deliver_stamped((struct vcs_order_stamp){ .digest = cpu_to_le32(1) }, 0);
+	spy_expect(test, a, "");
+	fake_release_msgs();
+	spy_expect(test, a, "evicted;");
+	expect_eviction(test, "provider " FAKE_PROVIDER
+			" delivered messages in a different order on two members");
+}
+
+static void divergence_evicts_even_if_the_report_is_lost_test(struct kunit *test)
+{
+	fake.hold_msgs = true;
+	deliver_stamped((struct vcs_order_stamp){ .history = cpu_to_le32(1) }, 0);
+	expect_eviction(test, "provider " FAKE_PROVIDER
+			" delivered different messages on two members before a view change");
 }
 
 /* If the "done" step is carried into the next view, it must not overtake earlier messages. */
@@ -277,6 +332,10 @@ static struct kunit_case cases[] = {
 	KUNIT_CASE(lost_messages_resent_test),
 	KUNIT_CASE(previous_view_message_test),
 	KUNIT_CASE(duplicate_evicts_the_node_test),
+	KUNIT_CASE(gap_evicts_the_node_test),
+	KUNIT_CASE(malformed_message_causes_no_gap_test),
+	KUNIT_CASE(divergence_evicts_the_node_test),
+	KUNIT_CASE(divergence_evicts_even_if_the_report_is_lost_test),
 	KUNIT_CASE(done_follows_messages_test),
 	KUNIT_CASE(resync_test),
 	KUNIT_CASE(slow_reader_test),

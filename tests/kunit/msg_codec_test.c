@@ -47,6 +47,8 @@ static const struct vcs_msg msgs[] = {
 		.type = VCS_MSG_FENCE_ALIVE, .incarnation = 7, .order = 8, .time_ms = 9,
 	}, {
 		.type = VCS_MSG_FENCE_LEASE, .nodeid = 3, .incarnation = 7, .time_ms = 9500,
+	}, {
+		.type = VCS_MSG_DIVERGED, .reason = "why",
 	},
 };
 

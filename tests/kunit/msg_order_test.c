@@ -13,18 +13,23 @@ struct message {
 };
 
 static struct vcs_order *nodes;
+static struct vcs_view *view;
 
 static void install_view(u32 generation)
 {
 	int i;
 
+	view->generation = generation;
 	for (i = 0; i < NR_NODES; i++)
-		vcs_order_new_view(&nodes[i], generation);
+		vcs_order_new_view(&nodes[i], view);
 }
 
 static int test_init(struct kunit *test)
 {
 	nodes = test_alloc(test, NR_NODES * sizeof(*nodes));
+	view = test_alloc(test, struct_size(view, members, 1));
+	view->nr_members = 1;
+	view->members[0].joined_generation = GENERATION;
 	install_view(GENERATION);
 	return 0;
 }
@@ -40,8 +45,7 @@ static enum vcs_order_verdict deliver(u32 node, struct message message)
 
 	verdict = vcs_order_check(&nodes[node], message.sender, &message.stamp);
 	if (verdict == VCS_ORDER_NEXT)
-		vcs_order_advance(&nodes[node], message.sender, &message.stamp,
-				  sizeof(message.stamp));
+		vcs_order_advance(&nodes[node], message.sender, &message.stamp, "", 0);
 	return verdict;
 }
 
@@ -87,21 +91,24 @@ static void reply_before_its_cause_test(struct kunit *test)
 	KUNIT_EXPECT_EQ(test, deliver(C, send_from(B)), VCS_ORDER_DIVERGED);
 }
 
+/* The difference is found even if other messages have overtaken the one that reveals it. */
 static void different_order_test(struct kunit *test)
 {
-	struct message next;
+	struct message next, earlier = send_from(B);
 
 	diverge(test);
 	next = send_from(A);
+	deliver_to_all(test, earlier);
 	KUNIT_EXPECT_EQ(test, deliver(B, next), VCS_ORDER_DIVERGED);
 	KUNIT_EXPECT_EQ(test, deliver(C, next), VCS_ORDER_NEXT);
 }
 
 static void different_contents_test(struct kunit *test)
 {
-	send_from(A);
-	vcs_order_advance(&nodes[B], A, "yes", 3);
-	vcs_order_advance(&nodes[C], A, "no!", 3);
+	struct message message = send_from(A);
+
+	vcs_order_advance(&nodes[B], A, &message.stamp, "fence node 1", 12);
+	vcs_order_advance(&nodes[C], A, &message.stamp, "fence node 2", 12);
 	KUNIT_EXPECT_EQ(test, deliver(C, send_from(B)), VCS_ORDER_DIVERGED);
 }
 
@@ -109,24 +116,40 @@ static void other_view_test(struct kunit *test)
 {
 	struct message old = send_from(A);
 
-	vcs_order_new_view(&nodes[A], GENERATION + 1);
-	KUNIT_EXPECT_EQ(test, deliver(A, old), VCS_ORDER_STALE);
-	KUNIT_EXPECT_EQ(test, deliver(B, send_from(A)), VCS_ORDER_EARLY);
+	for (view->generation++; view->generation <= GENERATION + 2; view->generation++) {
+		vcs_order_new_view(&nodes[A], view);
+		KUNIT_EXPECT_EQ(test, deliver(A, old), VCS_ORDER_STALE);
+		KUNIT_EXPECT_EQ(test, deliver(B, send_from(A)), VCS_ORDER_EARLY);
+	}
 }
 
-static void last_message_of_a_view_is_lost_on_one_member_test(struct kunit *test)
+static void difference_outlasts_view_changes_test(struct kunit *test)
 {
 	struct message next;
 
-	KUNIT_ASSERT_EQ(test, deliver(A, send_from(C)), VCS_ORDER_NEXT);
+	diverge(test);
+	install_view(GENERATION + 1);
+	install_view(GENERATION + 2);
+	next = send_from(A);
+	KUNIT_EXPECT_EQ(test, deliver(B, next), VCS_ORDER_HISTORY_DIVERGED);
+	KUNIT_EXPECT_EQ(test, deliver(C, next), VCS_ORDER_NEXT);
+}
+
+static void new_member_adopts_the_history_test(struct kunit *test)
+{
+	deliver_to_all(test, send_from(A));
 	memset(&nodes[C], 0, sizeof(*nodes));
 	install_view(GENERATION + 1);
-	next = send_from(A);
-	KUNIT_EXPECT_EQ(test, deliver(B, next), VCS_ORDER_PREV_DIVERGED);
-	/* C is a new member, so it has nothing to compare. */
-	KUNIT_EXPECT_EQ(test, deliver(C, next), VCS_ORDER_NEXT);
-	KUNIT_EXPECT_EQ(test, deliver(A, next), VCS_ORDER_NEXT);
-	KUNIT_EXPECT_EQ(test, deliver(A, send_from(C)), VCS_ORDER_NEXT);
+	install_view(GENERATION + 2);
+	deliver_to_all(test, send_from(C));
+	deliver_to_all(test, send_from(A));
+	install_view(GENERATION + 3);
+	deliver_to_all(test, send_from(C));
+
+	/* Only A delivers the last message of a view. */
+	KUNIT_ASSERT_EQ(test, deliver(A, send_from(B)), VCS_ORDER_NEXT);
+	install_view(GENERATION + 4);
+	KUNIT_EXPECT_EQ(test, deliver(C, send_from(A)), VCS_ORDER_HISTORY_DIVERGED);
 }
 
 static void delayed_message_is_accepted_test(struct kunit *test)
@@ -134,7 +157,7 @@ static void delayed_message_is_accepted_test(struct kunit *test)
 	struct message delayed;
 	int delay, i;
 
-	for (delay = VCS_ORDER_HISTORY - 1; delay <= VCS_ORDER_HISTORY + 1; delay++) {
+	for (delay = VCS_ORDER_DIGESTS - 1; delay <= VCS_ORDER_DIGESTS + 1; delay++) {
 		delayed = send_from(A);
 		for (i = 0; i < delay; i++)
 			deliver_to_all(test, send_from(B));
@@ -142,14 +165,15 @@ static void delayed_message_is_accepted_test(struct kunit *test)
 	}
 }
 
-static void difference_outlasts_the_history_test(struct kunit *test)
+static void difference_outlasts_the_stored_digests_test(struct kunit *test)
 {
+	struct vcs_order_stamp stamp = {};
 	int i, node;
 
 	diverge(test);
-	for (i = 0; i < 2 * VCS_ORDER_HISTORY; i++)
+	for (i = 0; i < 2 * VCS_ORDER_DIGESTS; i++)
 		for (node = A; node <= B; node++)
-			vcs_order_advance(&nodes[node], C, &i, sizeof(i));
+			vcs_order_advance(&nodes[node], C, &stamp, "", 0);
 	KUNIT_EXPECT_EQ(test, deliver(B, send_from(A)), VCS_ORDER_DIVERGED);
 }
 
@@ -179,9 +203,10 @@ static struct kunit_case cases[] = {
 	KUNIT_CASE(different_order_test),
 	KUNIT_CASE(different_contents_test),
 	KUNIT_CASE(other_view_test),
-	KUNIT_CASE(last_message_of_a_view_is_lost_on_one_member_test),
+	KUNIT_CASE(difference_outlasts_view_changes_test),
+	KUNIT_CASE(new_member_adopts_the_history_test),
 	KUNIT_CASE(delayed_message_is_accepted_test),
-	KUNIT_CASE(difference_outlasts_the_history_test),
+	KUNIT_CASE(difference_outlasts_the_stored_digests_test),
 	KUNIT_CASE(counters_wrap_around_test),
 	{}
 };

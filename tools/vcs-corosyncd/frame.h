@@ -9,7 +9,7 @@
 #include "../../cman_plugin/proto/wire.h"
 
 #define FRAME_MAGIC		0x67637376U	/* "vscg" */
-#define FRAME_VERSION		3
+#define FRAME_VERSION		4
 #define FRAME_HEADER_LEN	32
 #define FRAME_MAX		(FRAME_HEADER_LEN + CMAN_MSG_MAX)
 

@@ -1,8 +1,7 @@
 // SPDX-License-Identifier: GPL-2.0-only
 /*
  * Upcalls from the provider, except for those about quorum (state.c). Each upcall is validated
- * against the core's state. An invalid upcall is rejected and logged, and changes nothing. The
- * exception is a message that violates the agreed order, which evicts this node.
+ * against the core's state. An invalid upcall is rejected and logged, and changes nothing.
  *
  * Locking: every upcall takes cluster.lock, so the upcalls of a cluster are serialized, and none is
  * accepted once teardown has begun (upcalls_closed). A view is committed in a single critical
@@ -238,25 +237,10 @@ int vcs_publish_view(struct vcs_cluster *cluster,
 }
 EXPORT_SYMBOL_GPL(vcs_publish_view);
 
-/* The replicated state may now differ between the members (safety.rst, G7). */
-static int evict_for_order_violation_locked(struct vcs_cluster *cluster, u32 from,
-					    const char *violation)
-{
-	char reason[VCS_REASON_MAX + 1];
-
-	vcs_log(cluster, VCS_LOG_REFUSED, from, 0,
-		"a message from {node %u} shows that the provider is faulty; report this to its author",
-		from);
-	snprintf(reason, sizeof(reason), "provider %s %s", cluster->provider_name, violation);
-	vcs_cluster_evict_locked(cluster, reason);
-	return -ESHUTDOWN;
-}
-
 static int msg_deliver_locked(struct vcs_cluster *cluster,
 			      const struct vcs_uuid *uuid, u64 generation,
 			      u32 from, const void *data, size_t len)
 {
-	const char *violation;
 	int err;
 
 	if (cluster->upcalls_closed)
@@ -275,9 +259,7 @@ static int msg_deliver_locked(struct vcs_cluster *cluster,
 	if (!vcs_view_member(vcs_view_locked(cluster), from))
 		return vcs_upcall_reject(cluster, "message", "sender is not a member",
 					 -EPROTO);
-	err = vcs_msg_deliver_locked(cluster, from, data, len, &violation);
-	if (err == -EILSEQ)
-		return evict_for_order_violation_locked(cluster, from, violation);
+	err = vcs_msg_deliver_locked(cluster, from, data, len);
 	if (err && err != -ENOMEM)
 		return vcs_upcall_reject(cluster, "message", "malformed", err);
 	return err;

@@ -125,6 +125,7 @@ static const u8 layouts[VCS_MSG_NR_TYPES][16] = {
 	[VCS_MSG_SYNC_END] = { F_GENERATION, F_FLAGS },
 	[VCS_MSG_FENCE_ALIVE] = { F_INCARNATION, F_ORDER, F_TIME },
 	[VCS_MSG_FENCE_LEASE] = { F_NODEID, F_INCARNATION, F_TIME },
+	[VCS_MSG_DIVERGED] = { F_REASON },
 };
 
 static const char *const type_names[VCS_MSG_NR_TYPES] = {
@@ -148,6 +149,7 @@ static const char *const type_names[VCS_MSG_NR_TYPES] = {
 	[VCS_MSG_SYNC_END] = "sync-end",
 	[VCS_MSG_FENCE_ALIVE] = "fence-alive",
 	[VCS_MSG_FENCE_LEASE] = "fence-lease",
+	[VCS_MSG_DIVERGED] = "diverged",
 };
 
 const char *vcs_msg_type_str(enum vcs_msg_type type)

@@ -9,7 +9,11 @@
 
 #include <linux/vcs_provider.h>
 
-/* The range of format versions that this release supports. */
+/*
+ * The range of format versions that this release supports. Nodes without a common format would
+ * ignore each other's groups, so raising VCS_FORMAT_FIRST also requires a new protocol version in
+ * each provider.
+ */
 #define VCS_FORMAT_FIRST	2
 #define VCS_FORMAT_LAST		2
 
@@ -37,6 +41,7 @@ enum vcs_msg_type {
 	VCS_MSG_SYNC_END,		/* state transfer: end marker */
 	VCS_MSG_FENCE_ALIVE,		/* a node that cannot reach its disk renews its lease */
 	VCS_MSG_FENCE_LEASE,		/* remaining lease time of a storage-fenced node */
+	VCS_MSG_DIVERGED,		/* two members have delivered different messages */
 	VCS_MSG_NR_TYPES
 };
 

@@ -33,10 +33,13 @@
 /* Number of preallocated outbox items, enough to complete a recovery under memory pressure. */
 #define OUTBOX_POOL_SIZE	16
 #define RETRY_MS		100
+/* How long a node tries to report a divergence to the other members before it evicts itself. */
+#define DIVERGED_REPORT_MS	1000
 
 struct vcs_outbox {
 	struct vcs_cluster *cluster;
 	struct delayed_work work;
+	struct delayed_work evict_work;	/* expires DIVERGED_REPORT_MS after a divergence */
 	spinlock_t lock;		/* protects @stopped */
 	bool stopped;
 	mempool_t *pool;
@@ -45,6 +48,8 @@ struct vcs_outbox {
 	struct list_head queue;
 	u32 nr;
 	struct vcs_order order;
+	/* how the provider has broken its contract, or ""; once set, all messages are ignored */
+	char violation[VCS_REASON_MAX + 1];
 	/* newest wire format that each member supports; 0 if unknown */
 	u8 max_format[VCS_MEMBERS_MAX];
 	/* a message could not be queued; tell the senders to retry once the queue has drained */
@@ -83,6 +88,33 @@ static void outbox_schedule_work(struct vcs_outbox *outbox, unsigned int delay_m
 	else if (!outbox->stopped)
 		mod_delayed_work(vcs_wq, &outbox->work, 0);
 	spin_unlock_irqrestore(&outbox->lock, flags);
+}
+
+static void set_violation_locked(struct vcs_outbox *outbox, const char *violation)
+{
+	if (!*outbox->violation)
+		snprintf(outbox->violation, sizeof(outbox->violation), "provider %s %s",
+			 outbox->cluster->provider_name, violation);
+}
+
+/* This node's replicated state may differ from that of other members (safety.rst, G7). */
+static void evict_for_violation_locked(struct vcs_outbox *outbox, const char *violation)
+{
+	set_violation_locked(outbox, violation);
+	outbox->cluster->self_evict_reason = outbox->violation;
+	vcs_subsys_notify_locked(outbox->cluster);
+}
+
+static void evict_for_violation(struct vcs_outbox *outbox, const char *violation)
+{
+	mutex_lock(&outbox->cluster->lock);
+	evict_for_violation_locked(outbox, violation);
+	mutex_unlock(&outbox->cluster->lock);
+}
+
+static void outbox_evict_work(struct work_struct *work)
+{
+	evict_for_violation(container_of(to_delayed_work(work), struct vcs_outbox, evict_work), "");
 }
 
 static void outbox_purge_locked(struct vcs_outbox *outbox)
@@ -150,9 +182,7 @@ static void outbox_submit_all(struct vcs_outbox *outbox)
 			return;
 		}
 		if (err)
-			vcs_log(cluster, VCS_LOG_REFUSED, 0, 0,
-				"provider rejected an agreed message of %zu bytes as too large",
-				item->len);
+			evict_for_violation(outbox, "rejected a message as too large");
 		mempool_free(item, outbox->pool);
 		cond_resched();
 	}
@@ -196,6 +226,7 @@ int vcs_outbox_setup(struct vcs_cluster *cluster)
 	INIT_LIST_HEAD(&outbox->queue);
 	spin_lock_init(&outbox->lock);
 	INIT_DELAYED_WORK(&outbox->work, outbox_work);
+	INIT_DELAYED_WORK(&outbox->evict_work, outbox_evict_work);
 	cluster->outbox = outbox;
 	vcs_subsys_add(cluster, &outbox_subsys);
 	return 0;
@@ -209,6 +240,7 @@ void vcs_outbox_shutdown(struct vcs_cluster *cluster)
 	outbox->stopped = true;
 	spin_unlock_irq(&outbox->lock);
 	cancel_delayed_work_sync(&outbox->work);
+	cancel_delayed_work_sync(&outbox->evict_work);
 }
 
 static int outbox_schedule_retry(struct vcs_outbox *outbox, int err)
@@ -273,7 +305,7 @@ int vcs_outbox_send_locked(struct vcs_cluster *cluster, const struct vcs_msg *ms
 void vcs_outbox_new_view_locked(struct vcs_cluster *cluster)
 {
 	lockdep_assert_held(&cluster->lock);
-	vcs_order_new_view(&cluster->outbox->order, vcs_view_locked(cluster)->generation);
+	vcs_order_new_view(&cluster->outbox->order, vcs_view_locked(cluster));
 	memset(cluster->outbox->max_format, 0, sizeof(cluster->outbox->max_format));
 	outbox_purge_locked(cluster->outbox);
 }
@@ -450,48 +482,61 @@ int vcs_msg_dispatch_locked(struct vcs_cluster *cluster, u32 from,
 }
 EXPORT_SYMBOL_IF_KUNIT(vcs_msg_dispatch_locked);
 
-static int msg_decode_with_stamp(struct vcs_msg *msg, struct vcs_order_stamp *stamp,
-				 const u8 *data, size_t len)
+/*
+ * Two members disagree, and neither can know which of them is right. If only this node stopped, a
+ * member with the wrong state could later transfer that state to the nodes that rejoin. So report
+ * the divergence, which evicts every member that receives the report, including this one.
+ */
+static void report_divergence_locked(struct vcs_outbox *outbox, struct vcs_msg *msg,
+				     const char *violation)
 {
-	if (len < sizeof(*stamp))
-		return -EPROTO;
-	len -= sizeof(*stamp);
-	memcpy(stamp, data + len, sizeof(*stamp));
-	return vcs_msg_decode(msg, data, len);
+	set_violation_locked(outbox, violation);
+	memset(msg, 0, sizeof(*msg));
+	msg->type = VCS_MSG_DIVERGED;
+	strscpy(msg->reason, violation, sizeof(msg->reason));
+	vcs_outbox_send_locked(outbox->cluster, msg);
+	queue_delayed_work(vcs_wq, &outbox->evict_work, msecs_to_jiffies(DIVERGED_REPORT_MS));
 }
 
-int vcs_msg_deliver_locked(struct vcs_cluster *cluster, u32 from, const void *data, size_t len,
-			   const char **violation)
+int vcs_msg_deliver_locked(struct vcs_cluster *cluster, u32 from,
+			   const void *data, size_t len)
 {
 	const struct vcs_view *view = vcs_view_locked(cluster);
 	u32 sender = vcs_view_member(view, from) - view->members;
 	struct vcs_outbox *outbox = cluster->outbox;
+	size_t body_len = len - min(len, sizeof(struct vcs_order_stamp));
+	struct vcs_order_stamp stamp = {};
 	enum vcs_order_verdict verdict;
-	struct vcs_order_stamp stamp;
-	struct vcs_msg msg = {};
+	struct vcs_msg msg;
 	int err;
 
 	lockdep_assert_held(&cluster->lock);
-	err = msg_decode_with_stamp(&msg, &stamp, data, len);
+	if (body_len)
+		memcpy(&stamp, (const u8 *)data + body_len, sizeof(stamp));
+	verdict = vcs_order_check(&outbox->order, sender, &stamp);
+	err = vcs_msg_decode(&msg, data, body_len);
 	trace_vcs_msg(cluster->name, from, vcs_msg_type_str(msg.type),
 		      msg.format, len, err);
 	if (err) {
 		vcs_log(cluster, VCS_LOG_REFUSED, from, 0,
 			"dropped a malformed agreed message of %zu bytes from {node %u}",
 			len, from);
-		return err;
-	}
-	verdict = vcs_order_check(&outbox->order, sender, &stamp);
-	if (verdict == VCS_ORDER_STALE)
+	} else if (msg.type == VCS_MSG_DIVERGED) {
+		evict_for_violation_locked(outbox, msg.reason);
 		return 0;
-	if (verdict != VCS_ORDER_NEXT) {
-		*violation = vcs_order_violation_text(verdict);
-		return -EILSEQ;
+	} else if (*outbox->violation || verdict == VCS_ORDER_STALE) {
+		return 0;
+	} else if (verdict == VCS_ORDER_NEXT) {
+		outbox->max_format[sender] = msg.max_format;
+		err = vcs_msg_dispatch_locked(cluster, from, &msg);
+	} else if (verdict == VCS_ORDER_DIVERGED || verdict == VCS_ORDER_HISTORY_DIVERGED) {
+		report_divergence_locked(outbox, &msg, vcs_order_violation_text(verdict));
+	} else {
+		evict_for_violation_locked(outbox, vcs_order_violation_text(verdict));
 	}
-	outbox->max_format[sender] = msg.max_format;
-	err = vcs_msg_dispatch_locked(cluster, from, &msg);
-	if (!err)
-		vcs_order_advance(&outbox->order, sender, data, len);
+	/* A malformed message counts too, so that it causes no gap. -ENOMEM means a redelivery. */
+	if (verdict == VCS_ORDER_NEXT && err != -ENOMEM)
+		vcs_order_advance(&outbox->order, sender, &stamp, data, body_len);
 	return err;
 }
 

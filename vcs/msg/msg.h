@@ -25,12 +25,11 @@ void vcs_outbox_new_view_locked(struct vcs_cluster *cluster);
 void vcs_outbox_kick(struct vcs_cluster *cluster);	/* resume submitting queued messages */
 
 /*
- * Decode and dispatch a message from the member @from. Returns 0, -EPROTO if it is malformed,
- * -ENOMEM (retry), or -EILSEQ if the provider has violated the agreed order. After -EILSEQ,
- * *@violation describes the violation, and the caller must not deliver any further message.
+ * Decode and dispatch a message from the member @from. Returns 0, -EPROTO if it is malformed, or
+ * -ENOMEM (retry). If the provider has violated the agreed order, this node evicts itself.
  */
-int vcs_msg_deliver_locked(struct vcs_cluster *cluster, u32 from, const void *data, size_t len,
-			   const char **violation);
+int vcs_msg_deliver_locked(struct vcs_cluster *cluster, u32 from,
+			   const void *data, size_t len);
 
 /* Message handlers of a subsystem with replicated state. All callbacks run under cluster.lock. */
 struct vcs_msg_handler {

@@ -6,17 +6,18 @@
  * repeated or reordered on one member can lead to two writers. The core therefore does not trust
  * the provider, and appends a stamp to each message:
  *
- * - The sender's sequence number reveals a duplicate at once, and a gap or a reordering of that
- *   sender's messages before the misplaced message has any effect.
- * - The digest of all messages that the sender has delivered reveals that two members have seen
- *   the messages of different senders in a different order. No member can know this on its own, so
- *   it is detected only with the next message from either of them. A recovery needs a message
- *   from every member of the group before it starts, and another before it finishes.
- * - The final digest of the previous view reveals that the members delivered different messages
- *   before a view change, such as the last messages of a failed node.
+ * - The sender's sequence number reveals a duplicate at once, and a lost or overtaken message with
+ *   the next message of that sender.
+ * - The digest of the messages that the sender had delivered reveals that two members have seen the
+ *   messages of different senders in a different order. No member can know this on its own, so it
+ *   takes a message that one of them has sent since. A recovery needs a message from every member
+ *   of the group before it starts, and another before it finishes.
+ * - The history, a digest of all earlier views, reveals that members delivered different messages
+ *   before a view change, such as the last messages of a failed node. A new member adopts the
+ *   history from the first message that has one.
  *
- * A digest is cumulative. If a message waited so long that its position is no longer in the
- * history, the comparison is skipped, and a later message still reveals the difference.
+ * Digests are cumulative. If a message has waited so long that the digest for its position has been
+ * overwritten, the comparison is skipped, and a later message still reveals the difference.
  *
  * No locking or allocation.
  */
@@ -28,17 +29,37 @@
 
 static u32 digest_at(const struct vcs_order *order, u32 position)
 {
-	return order->digests[position % VCS_ORDER_HISTORY];
+	return order->digests[position % VCS_ORDER_DIGESTS];
 }
 
-void vcs_order_new_view(struct vcs_order *order, u32 generation)
+static u32 digest_add(u32 digest, u32 value)
 {
-	/* Set a bit, because 0 means that there was no previous view. */
-	u32 prev_digest = order->generation ? digest_at(order, order->position) | 1 : 0;
+	__le32 wire = cpu_to_le32(value);
 
+	return fnv1a_32(digest, &wire, sizeof(wire));
+}
+
+static bool view_forms_the_cluster(const struct vcs_view *view)
+{
+	const struct vcs_member *m;
+
+	vcs_view_for_each(m, view)
+		if (m->joined_generation != view->generation)
+			return false;
+	return true;
+}
+
+void vcs_order_new_view(struct vcs_order *order, const struct vcs_view *view)
+{
+	u32 history = order->history;
+
+	if (history) /* must not become 0, which means unknown */
+		history = digest_add(history, digest_at(order, order->position)) ?: 1;
+	else if (view_forms_the_cluster(view))
+		history = FNV32_BASIS;
 	memset(order, 0, sizeof(*order));
-	order->generation = generation;
-	order->prev_digest = prev_digest;
+	order->generation = view->generation;
+	order->history = history;
 	order->digests[0] = FNV32_BASIS;
 }
 
@@ -49,7 +70,7 @@ struct vcs_order_stamp vcs_order_next_stamp(struct vcs_order *order)
 		.seq = cpu_to_le32(order->sent++),
 		.position = cpu_to_le32(order->position),
 		.digest = cpu_to_le32(digest_at(order, order->position)),
-		.prev_digest = cpu_to_le32(order->prev_digest),
+		.history = cpu_to_le32(order->history),
 	};
 }
 
@@ -57,7 +78,7 @@ enum vcs_order_verdict vcs_order_check(const struct vcs_order *order, u32 sender
 				       const struct vcs_order_stamp *stamp)
 {
 	u32 generation = le32_to_cpu(stamp->generation);
-	u32 prev_digest = le32_to_cpu(stamp->prev_digest);
+	u32 history = le32_to_cpu(stamp->history);
 	u32 position = le32_to_cpu(stamp->position);
 	/* The counters may wrap around in a long-lived view, so only differences are meaningful. */
 	s32 skipped = le32_to_cpu(stamp->seq) - order->delivered[sender];
@@ -69,22 +90,23 @@ enum vcs_order_verdict vcs_order_check(const struct vcs_order *order, u32 sender
 		return VCS_ORDER_EARLY;
 	if (skipped)
 		return skipped < 0 ? VCS_ORDER_DUPLICATE : VCS_ORDER_GAP;
-	if (prev_digest && order->prev_digest && prev_digest != order->prev_digest)
-		return VCS_ORDER_PREV_DIVERGED;
+	if (history && order->history && history != order->history)
+		return VCS_ORDER_HISTORY_DIVERGED;
 	if (age < 0 ||
-	    (age < VCS_ORDER_HISTORY && le32_to_cpu(stamp->digest) != digest_at(order, position)))
+	    (age < VCS_ORDER_DIGESTS && le32_to_cpu(stamp->digest) != digest_at(order, position)))
 		return VCS_ORDER_DIVERGED;
 	return VCS_ORDER_NEXT;
 }
 
-void vcs_order_advance(struct vcs_order *order, u32 sender, const void *data, size_t len)
+void vcs_order_advance(struct vcs_order *order, u32 sender, const struct vcs_order_stamp *stamp,
+		       const void *body, size_t len)
 {
-	__le32 wire_sender = cpu_to_le32(sender);
-	u32 digest = digest_at(order, order->position);
+	u32 digest = digest_add(digest_at(order, order->position), sender);
 
-	digest = fnv1a_32(digest, &wire_sender, sizeof(wire_sender));
-	order->digests[++order->position % VCS_ORDER_HISTORY] = fnv1a_32(digest, data, len);
+	order->digests[++order->position % VCS_ORDER_DIGESTS] = fnv1a_32(digest, body, len);
 	order->delivered[sender]++;
+	if (!order->history)
+		order->history = le32_to_cpu(stamp->history);
 }
 
 const char *vcs_order_violation_text(enum vcs_order_verdict verdict)
@@ -98,7 +120,7 @@ const char *vcs_order_violation_text(enum vcs_order_verdict verdict)
 		return "delivered a message before its view";
 	case VCS_ORDER_DIVERGED:
 		return "delivered messages in a different order on two members";
-	case VCS_ORDER_PREV_DIVERGED:
+	case VCS_ORDER_HISTORY_DIVERGED:
 		return "delivered different messages on two members before a view change";
 	default:
 		return NULL;

@@ -6,7 +6,7 @@
 #include <linux/vcs_provider.h>
 
 /* Number of digests that are kept. Must be a power of two, because positions wrap around. */
-#define VCS_ORDER_HISTORY	256
+#define VCS_ORDER_DIGESTS	256
 
 /* The trailer of every agreed message. It is the same in all wire formats. */
 struct vcs_order_stamp {
@@ -14,16 +14,16 @@ struct vcs_order_stamp {
 	__le32 seq;		/* number of messages that the sender had sent in that view */
 	__le32 position;	/* number of messages that the sender had delivered in that view */
 	__le32 digest;		/* of those delivered messages */
-	__le32 prev_digest;	/* of all messages of the view before; 0 if it was not a member */
+	__le32 history;		/* digest of all messages of all earlier views; 0 if unknown */
 } __packed;
 
-/* All counters and digests refer to the current view. Zeroed before the first view. */
+/* Except for @history, all fields refer to the current view. Zeroed before the first view. */
 struct vcs_order {
 	u32 generation;
 	u32 sent;
 	u32 position;
-	u32 prev_digest;
-	u32 digests[VCS_ORDER_HISTORY];		/* indexed by position, modulo the array size */
+	u32 history;				/* as in the stamp */
+	u32 digests[VCS_ORDER_DIGESTS];		/* indexed by position, modulo the array size */
 	u32 delivered[VCS_MEMBERS_MAX];		/* per sender, indexed like view->members */
 };
 
@@ -35,17 +35,18 @@ enum vcs_order_verdict {
 	VCS_ORDER_GAP,
 	VCS_ORDER_EARLY,
 	VCS_ORDER_DIVERGED,
-	VCS_ORDER_PREV_DIVERGED,
+	VCS_ORDER_HISTORY_DIVERGED,
 };
 
-void vcs_order_new_view(struct vcs_order *order, u32 generation);
+void vcs_order_new_view(struct vcs_order *order, const struct vcs_view *view);
 /* Return the stamp for the next message, which the caller must then send. */
 struct vcs_order_stamp vcs_order_next_stamp(struct vcs_order *order);
 /* @sender is an index into view->members. */
 enum vcs_order_verdict vcs_order_check(const struct vcs_order *order, u32 sender,
 				       const struct vcs_order_stamp *stamp);
 /* Record the delivery of a message for which the verdict was VCS_ORDER_NEXT. */
-void vcs_order_advance(struct vcs_order *order, u32 sender, const void *data, size_t len);
+void vcs_order_advance(struct vcs_order *order, u32 sender, const struct vcs_order_stamp *stamp,
+		       const void *body, size_t len);
 /* Return what the provider did wrong, or NULL if @verdict is not a violation. */
 const char *vcs_order_violation_text(enum vcs_order_verdict verdict);
 
