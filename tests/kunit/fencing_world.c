@@ -210,6 +210,8 @@ static int world_submit(struct vcs_cluster *cluster, const void *data, size_t le
 	message->from = node->nodeid;
 	message->len = len;
 	memcpy(message->data, data, len);
+	/* Unlike a real node, one that rejoins here keeps its outdated history. */
+	((struct vcs_order_stamp *)(message->data + len) - 1)->history = 0;
 	spin_lock(&world->lock);
 	list_add_tail(&message->node, &world->in_flight);
 	world->sent++;

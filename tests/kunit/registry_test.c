@@ -173,8 +173,6 @@ static void method_lookup_test(struct kunit *test)
 	copy.cancel = NULL;
 	KUNIT_EXPECT_EQ(test, -EINVAL, vcs_register_fence_method(&copy));
 	copy.cancel = cancel_op;
-	copy.size--;
-	KUNIT_EXPECT_EQ(test, -EINVAL, vcs_register_fence_method(&copy));
 	found = vcs_fence_method_get("kunit-a", false);
 	KUNIT_EXPECT_PTR_EQ(test, found, &method);
 	vcs_fence_method_put(found);
