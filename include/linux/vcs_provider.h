@@ -186,9 +186,9 @@ void vcs_unregister_provider(struct vcs_provider *provider);
  * @cluster: the cluster being joined
  * @nodeid: node ID; 0 if it is not known yet and this host runs only one node
  *
- * Call this from join() before contacting any other node. Once contacted, the other nodes may
- * assume that this node's earlier incarnations can no longer do I/O. After this call, no earlier
- * incarnation can register a stateful listener on this host.
+ * Call this from join() before contacting any other node. After this call, no earlier incarnation
+ * of the node on the running kernel has a stateful listener, or can register one. That says nothing
+ * about an incarnation on another kernel, so it does not replace fencing.
  *
  * Context: Process context.
  * Return: 0 on success, or -EBUSY if an earlier incarnation in another network namespace still has
@@ -249,7 +249,7 @@ int vcs_join_cluster(struct net *net, const char *name, const char *provider,
  *
  * If allocation fails, this function retries until it succeeds or this node leaves the cluster.
  *
- * Context: Process context. May sleep indefinitely, so do not call it while handling a request.
+ * Context: Process context. May sleep indefinitely, so do not call it in a system call.
  * Return: As for vcs_try_publish_view(), but never -ENOMEM.
  */
 int vcs_publish_view(struct vcs_cluster *cluster,
@@ -406,7 +406,7 @@ int vcs_may_join(struct vcs_cluster *cluster, u32 nodeid, bool prev_fenced);
  * @suspect: the new state
  * @reason: human-readable explanation, or NULL
  *
- * The mark is shown to administrators. Clearing the mark also cancels a pending
+ * The mark is shown to administrators, and survives a view change. Clearing it cancels a pending
  * vcs_provider_fence() that was requested while the member was suspect. A fence is not cancelled if
  * it was requested within 30 seconds of an earlier cancellation for the same member.
  *
@@ -433,7 +433,7 @@ void vcs_report_waiting(struct vcs_cluster *cluster, const char *reason);
  * @error: negative errno
  * @reason: human-readable explanation, or NULL
  *
- * The core then calls the leave op from another context.
+ * The core then calls the leave op from another context, unless the join op returns an error.
  *
  * Context: Process context. May sleep.
  */
