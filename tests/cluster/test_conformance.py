@@ -28,7 +28,6 @@ FAULTS = {
 }
 
 
-@pytest.mark.also(slow=['userbridge'])
 @pytest.mark.parametrize('scenario', conformance.SCENARIOS, ids=lambda scenario: scenario.__name__)
 def test_provider(lab, scenario):
     scenario(lab)

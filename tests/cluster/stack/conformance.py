@@ -58,6 +58,15 @@ def wait_agreement(cluster, nodeids):
     require(all(other == views[0] for other in views), f'publish identical views: {views}')
 
 
+def left_cleanly(observer, nodeid, since):
+    """Wait until the observer reports the departure of a node."""
+    def find_departure():
+        return (observer.find_events('node-left', since, nodeid=nodeid) or
+                observer.find_events('node-failed', since, nodeid=nodeid))
+    event, *_ = observer.lab.wait_until(find_departure, PATIENCE, f'node {nodeid} to depart')
+    return event['event'] == 'node-left'
+
+
 def form_cluster(lab):
     watch_core(lab)
     cluster = Cluster(lab)
@@ -118,7 +127,7 @@ def node_leaves_cleanly_and_unloads_the_module(lab):
         others = [node.nodeid for node in cluster if node is not leaver]
         cluster.leave(leaver.nodeid)
         wait_agreement(cluster, others)
-        require(cluster[others[0]].find_events('node-left', since, nodeid=leaver.nodeid),
+        require(left_cleanly(cluster[others[0]], leaver.nodeid, since),
                 'report a clean leave with VCS_LEAVE_CLEAN')
         cluster.join(leaver.nodeid)
         wait_agreement(cluster, lab.nodeids)
@@ -137,7 +146,7 @@ def any_node_may_fail_while_messages_are_sent(lab):
         members.pop(victim).wait_for('^message', since)
         lab.hosts[victim].kill()
         wait_agreement(cluster, list(members))
-        require(not cluster[min(members)].find_events('node-left', since),
+        require(not left_cleanly(cluster[min(members)], victim, since),
                 'not report a failure as a clean leave')
         cluster.wait_fenced(victim, since)
         for member in members.values():
