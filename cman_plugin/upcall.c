@@ -103,7 +103,7 @@ static void deliver_msg(struct cman_engine *engine)
 	err = vcs_deliver_msg(engine->cluster, &engine->uuid,
 			      action->agreed.generation, action->agreed.from,
 			      engine->payload.data, action->agreed.len);
-	/* Only log the error: all nodes reject the same message, so they stay consistent. */
+	/* Only log the error. If other nodes have accepted the message, the core notices (G7). */
 	if (err && err != -ESHUTDOWN)
 		vcs_log(engine->cluster, VCS_LOG_PROVIDER, action->agreed.from, 0,
 			"the core rejected an agreed message (error %d); ignoring the message",

@@ -104,10 +104,10 @@ enum vcs_leave_how {
  *         held, on a WQ_MEM_RECLAIM workqueue; any workqueue that this op flushes must also be
  *         WQ_MEM_RECLAIM.
  * @submit: Required with VCS_FEATURE_AGREED_MSGS. Copy @data and deliver it in the agreed order to
- *          every member, including the local node, with vcs_deliver_msg(). @len is at most
- *          VCS_MSG_MAX. Return 0, -EAGAIN (queue full; call vcs_submit_ready() later) or -ENOTCONN;
- *          the core retries after an error. May sleep. Never called concurrently for one cluster.
- *          No core lock is held.
+ *          every member, including the local node, with vcs_deliver_msg(). Accept any @len up
+ *          to VCS_MSG_MAX; -EMSGSIZE evicts this node. Return 0, -EAGAIN (queue full; call
+ *          vcs_submit_ready() later) or -ENOTCONN; the core retries after both errors. May sleep.
+ *          Never called concurrently for one cluster. No core lock is held.
  * @fenced: Required with VCS_FEATURE_PREQUORUM_FENCE. Reports the result of a vcs_provider_fence()
  *          call, exactly once, unless @leave is called first.
  * @confirm_off: Optional. The administrator confirms that @nodeid is powered off and will stay off
@@ -317,7 +317,8 @@ int vcs_set_quorate(struct vcs_cluster *cluster,
  * retries until it succeeds or this node leaves the cluster.
  *
  * A message that was submitted in an earlier view may be delivered or discarded; the core ignores
- * it. If a message reveals a duplicate, a gap or a reordering, the core evicts this node.
+ * it. If a message reveals a duplicate, a gap or a reordering, the core evicts this node. If the
+ * members have delivered different sequences, it evicts all of them.
  *
  * Context: Process context. May sleep.
  * Return:

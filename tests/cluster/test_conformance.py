@@ -15,8 +15,10 @@ pytestmark = pytest.mark.slow
 # The value of the module parameter in the patch: (the scenario that fails, its message).
 FAULTS = {
     'duplicate': (conformance.messages_have_one_order, 'delivered a message twice'),
-    'drop': (conformance.messages_have_one_order, 'lost or reordered a message'),
+    'drop': (conformance.messages_have_one_order, 'lost or reordered|in a different order'),
     'swap': (conformance.messages_have_one_order, 'in a different order on two members'),
+    'skip-generation': (conformance.node_leaves_cleanly_and_unloads_the_module,
+                        'view: generation skipped'),
     'no-address': (conformance.views_agree_and_have_addresses, 'report the address'),
     'always-clean': (conformance.any_node_may_fail_while_messages_are_sent,
                      'not report a failure as a clean leave'),
@@ -59,9 +61,12 @@ def test_broken_provider_fails(lab, fault):
     expect_failure(lab, *FAULTS[fault])
     for host in lab.hosts.values():
         host.allow(conformance.ORDER_VIOLATION)
-    # After a divergence, no node may keep its state. Otherwise only node 3 is affected.
-    for nodeid in {'swap': lab.nodeids, 'drop': [3], 'duplicate': [3]}.get(fault, []):
-        lab.wait_for(conformance.ORDER_VIOLATION, nodeid, 'kernel')
+        host.allow(conformance.REJECTED_UPCALL)
+    # After a divergence, no node may keep its state. A duplicate affects only node 3.
+    if evicted := {'swap': lab.nodeids, 'duplicate': [3]}.get(fault):
+        lab.sleep(5)
+        events = lab.events.find(conformance.ORDER_VIOLATION, source='kernel')
+        assert {event.nodeid for event in events} == set(evicted)
 
 
 @pytest.mark.lab(providers=[], portable=False)

@@ -72,6 +72,18 @@ void fake_set_sender(u32 nodeid)
 	spin_unlock(&fake.lock);
 }
 
+int fake_nr_queued_msgs(void)
+{
+	struct queued_msg *msg;
+	int nr = 0;
+
+	spin_lock(&fake.lock);
+	list_for_each_entry(msg, &fake.msgs, list)
+		nr++;
+	spin_unlock(&fake.lock);
+	return nr;
+}
+
 void fake_release_msgs(void)
 {
 	fake.hold_msgs = false;

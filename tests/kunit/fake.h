@@ -87,6 +87,7 @@ void fake_step_fail(struct kunit *test, u32 nodeid);
 void fake_release_msgs(void);
 /* Makes the messages that are queued now appear to come from @nodeid. */
 void fake_set_sender(u32 nodeid);
+int fake_nr_queued_msgs(void);
 /* Returns true if the provider's leave() is called within @ms. */
 bool fake_left_within(unsigned int ms);
 

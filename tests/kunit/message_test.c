@@ -255,7 +255,16 @@ static void divergence_evicts_the_node_test(struct kunit *test)
 static void divergence_evicts_even_if_the_report_is_lost_test(struct kunit *test)
 {
 	fake.hold_msgs = true;
+	KUNIT_EXPECT_EQ(test, 0, vcs_may_join(cluster, 3, false));
 	deliver_stamped((struct vcs_order_stamp){ .history = cpu_to_le32(1) }, 0);
+	KUNIT_EXPECT_EQ(test, -EAGAIN, vcs_may_join(cluster, 3, false));
+	spy_expect(test, a, "");
+	KUNIT_EXPECT_EQ(test, 1, fake_nr_queued_msgs());
+
+	/* The node repeats the report in a new view, and does not transfer its state. */
+	fake_step_add(test, 3);
+	spy_expect(test, a, "");
+	KUNIT_EXPECT_EQ(test, 2, fake_nr_queued_msgs());
 	expect_eviction(test, "provider " FAKE_PROVIDER
 			" delivered different messages on two members before a view change");
 }

@@ -48,8 +48,13 @@ struct vcs_outbox {
 	struct list_head queue;
 	u32 nr;
 	struct vcs_order order;
-	/* how the provider has broken its contract, or ""; once set, all messages are ignored */
+	/*
+	 * How the provider has broken its contract, or "". Once it is set, the replicated state is
+	 * unreliable (safety.rst, G7): this node applies no messages, and sends only a DIVERGED.
+	 */
 	char violation[VCS_REASON_MAX + 1];
+	bool diverged;			/* the violation must be reported to all members */
+	bool divergence_reported;	/* in the current view */
 	/* newest wire format that each member supports; 0 if unknown */
 	u8 max_format[VCS_MEMBERS_MAX];
 	/* a message could not be queued; tell the senders to retry once the queue has drained */
@@ -97,24 +102,20 @@ static void set_violation_locked(struct vcs_outbox *outbox, const char *violatio
 			 outbox->cluster->provider_name, violation);
 }
 
-/* This node's replicated state may differ from that of other members (safety.rst, G7). */
-static void evict_for_violation_locked(struct vcs_outbox *outbox, const char *violation)
+static void evict_for_violation_locked(struct vcs_outbox *outbox)
 {
-	set_violation_locked(outbox, violation);
 	outbox->cluster->self_evict_reason = outbox->violation;
 	vcs_subsys_notify_locked(outbox->cluster);
 }
 
-static void evict_for_violation(struct vcs_outbox *outbox, const char *violation)
-{
-	mutex_lock(&outbox->cluster->lock);
-	evict_for_violation_locked(outbox, violation);
-	mutex_unlock(&outbox->cluster->lock);
-}
-
 static void outbox_evict_work(struct work_struct *work)
 {
-	evict_for_violation(container_of(to_delayed_work(work), struct vcs_outbox, evict_work), "");
+	struct vcs_outbox *outbox = container_of(to_delayed_work(work), struct vcs_outbox,
+						 evict_work);
+
+	mutex_lock(&outbox->cluster->lock);
+	evict_for_violation_locked(outbox);
+	mutex_unlock(&outbox->cluster->lock);
 }
 
 static void outbox_purge_locked(struct vcs_outbox *outbox)
@@ -181,8 +182,12 @@ static void outbox_submit_all(struct vcs_outbox *outbox)
 			outbox_schedule_work(outbox, RETRY_MS);
 			return;
 		}
-		if (err)
-			evict_for_violation(outbox, "rejected a message as too large");
+		if (err) {
+			mutex_lock(&cluster->lock);
+			set_violation_locked(outbox, "rejected a message as too large");
+			evict_for_violation_locked(outbox);
+			mutex_unlock(&cluster->lock);
+		}
 		mempool_free(item, outbox->pool);
 		cond_resched();
 	}
@@ -206,7 +211,24 @@ static void outbox_destroy(struct vcs_cluster *cluster)
 	cluster->outbox = NULL;
 }
 
+/*
+ * If two members disagree, neither can know which of them is right. If only this node stopped, a
+ * member with the wrong state could later transfer that state to the nodes that rejoin. The report
+ * evicts every member that receives it, including this one.
+ */
+static void report_divergence_locked(struct vcs_cluster *cluster)
+{
+	struct vcs_outbox *outbox = cluster->outbox;
+	struct vcs_msg msg = { .type = VCS_MSG_DIVERGED };
+
+	if (!outbox->diverged || outbox->divergence_reported)
+		return;
+	strscpy(msg.reason, outbox->violation, sizeof(msg.reason));
+	outbox->divergence_reported = !vcs_outbox_send_locked(cluster, &msg);
+}
+
 static const struct vcs_subsys outbox_subsys = {
+	.changed_locked = report_divergence_locked,
 	.destroy = outbox_destroy,
 };
 
@@ -279,6 +301,8 @@ int vcs_outbox_send_locked(struct vcs_cluster *cluster, const struct vcs_msg *ms
 	if (!cluster->provider || cluster->upcalls_closed ||
 	    !vcs_view_locked(cluster))
 		return -ENOTCONN;
+	if (*outbox->violation && msg->type != VCS_MSG_DIVERGED)
+		return -ENOTCONN;
 	if (!vcs_has_agreed_msgs(cluster))
 		return -EOPNOTSUPP;
 	if (outbox->nr >= max)
@@ -306,6 +330,7 @@ void vcs_outbox_new_view_locked(struct vcs_cluster *cluster)
 {
 	lockdep_assert_held(&cluster->lock);
 	vcs_order_new_view(&cluster->outbox->order, vcs_view_locked(cluster));
+	cluster->outbox->divergence_reported = false;
 	memset(cluster->outbox->max_format, 0, sizeof(cluster->outbox->max_format));
 	outbox_purge_locked(cluster->outbox);
 }
@@ -482,20 +507,25 @@ int vcs_msg_dispatch_locked(struct vcs_cluster *cluster, u32 from,
 }
 EXPORT_SYMBOL_IF_KUNIT(vcs_msg_dispatch_locked);
 
-/*
- * Two members disagree, and neither can know which of them is right. If only this node stopped, a
- * member with the wrong state could later transfer that state to the nodes that rejoin. So report
- * the divergence, which evicts every member that receives the report, including this one.
- */
-static void report_divergence_locked(struct vcs_outbox *outbox, struct vcs_msg *msg,
-				     const char *violation)
+static void handle_violation_locked(struct vcs_outbox *outbox, enum vcs_order_verdict verdict)
 {
-	set_violation_locked(outbox, violation);
-	memset(msg, 0, sizeof(*msg));
-	msg->type = VCS_MSG_DIVERGED;
-	strscpy(msg->reason, violation, sizeof(msg->reason));
-	vcs_outbox_send_locked(outbox->cluster, msg);
+	set_violation_locked(outbox, vcs_order_violation_text(verdict));
+	if (verdict != VCS_ORDER_DIVERGED && verdict != VCS_ORDER_HISTORY_DIVERGED) {
+		evict_for_violation_locked(outbox);
+		return;
+	}
+	/* The report is accepted whatever its stamp, so it need not wait for other messages. */
+	outbox_purge_locked(outbox);
+	outbox->diverged = true;
+	report_divergence_locked(outbox->cluster);
 	queue_delayed_work(vcs_wq, &outbox->evict_work, msecs_to_jiffies(DIVERGED_REPORT_MS));
+}
+
+static int reject_malformed_msg(struct vcs_cluster *cluster, u32 from, size_t len)
+{
+	vcs_log(cluster, VCS_LOG_REFUSED, from, 0,
+		"dropped a malformed agreed message of %zu bytes from {node %u}", len, from);
+	return -EPROTO;
 }
 
 int vcs_msg_deliver_locked(struct vcs_cluster *cluster, u32 from,
@@ -504,38 +534,46 @@ int vcs_msg_deliver_locked(struct vcs_cluster *cluster, u32 from,
 	const struct vcs_view *view = vcs_view_locked(cluster);
 	u32 sender = vcs_view_member(view, from) - view->members;
 	struct vcs_outbox *outbox = cluster->outbox;
-	size_t body_len = len - min(len, sizeof(struct vcs_order_stamp));
-	struct vcs_order_stamp stamp = {};
 	enum vcs_order_verdict verdict;
+	struct vcs_order_stamp stamp;
 	struct vcs_msg msg;
+	size_t body_len;
 	int err;
 
 	lockdep_assert_held(&cluster->lock);
-	if (body_len)
-		memcpy(&stamp, (const u8 *)data + body_len, sizeof(stamp));
+	if (len <= sizeof(stamp))
+		return reject_malformed_msg(cluster, from, len);
+	body_len = len - sizeof(stamp);
+	memcpy(&stamp, (const u8 *)data + body_len, sizeof(stamp));
 	verdict = vcs_order_check(&outbox->order, sender, &stamp);
 	err = vcs_msg_decode(&msg, data, body_len);
 	trace_vcs_msg(cluster->name, from, vcs_msg_type_str(msg.type),
 		      msg.format, len, err);
-	if (err) {
-		vcs_log(cluster, VCS_LOG_REFUSED, from, 0,
-			"dropped a malformed agreed message of %zu bytes from {node %u}",
-			len, from);
-	} else if (msg.type == VCS_MSG_DIVERGED) {
-		evict_for_violation_locked(outbox, msg.reason);
+
+	if (!err && msg.type == VCS_MSG_DIVERGED) {
+		strscpy(outbox->violation, *msg.reason ? msg.reason : "members have diverged",
+			sizeof(outbox->violation));
+		evict_for_violation_locked(outbox);
 		return 0;
-	} else if (*outbox->violation || verdict == VCS_ORDER_STALE) {
-		return 0;
-	} else if (verdict == VCS_ORDER_NEXT) {
-		outbox->max_format[sender] = msg.max_format;
-		err = vcs_msg_dispatch_locked(cluster, from, &msg);
-	} else if (verdict == VCS_ORDER_DIVERGED || verdict == VCS_ORDER_HISTORY_DIVERGED) {
-		report_divergence_locked(outbox, &msg, vcs_order_violation_text(verdict));
-	} else {
-		evict_for_violation_locked(outbox, vcs_order_violation_text(verdict));
 	}
-	/* A malformed message counts too, so that it causes no gap. -ENOMEM means a redelivery. */
-	if (verdict == VCS_ORDER_NEXT && err != -ENOMEM)
+	/* A stale message may have a format that only the members of its own view could decode. */
+	if (*outbox->violation || verdict == VCS_ORDER_STALE)
+		return 0;
+	if (err) {
+		/* Count it, or the sender's next message would look like a gap. */
+		if (verdict == VCS_ORDER_NEXT)
+			vcs_order_advance(&outbox->order, sender, &stamp, data, body_len);
+		return reject_malformed_msg(cluster, from, len);
+	}
+	if (verdict != VCS_ORDER_NEXT) {
+		handle_violation_locked(outbox, verdict);
+		return 0;
+	}
+
+	outbox->max_format[sender] = msg.max_format;
+	err = vcs_msg_dispatch_locked(cluster, from, &msg);
+	/* After -ENOMEM, the caller delivers the same message again. */
+	if (!err)
 		vcs_order_advance(&outbox->order, sender, &stamp, data, body_len);
 	return err;
 }
@@ -547,7 +585,8 @@ bool vcs_sync_is_done_locked(struct vcs_cluster *cluster)
 
 	lockdep_assert_held(&cluster->lock);
 	/* Until vcs_sync_new_view_locked() runs, rule->done still refers to the previous view. */
-	return view && rule->done && rule->generation == view->generation;
+	return view && rule->done && rule->generation == view->generation &&
+	       !*cluster->outbox->violation;
 }
 EXPORT_SYMBOL_IF_KUNIT(vcs_sync_is_done_locked);
 
@@ -562,5 +601,6 @@ bool vcs_sync_delays_leave_locked(struct vcs_cluster *cluster)
 bool vcs_sync_has_state_locked(struct vcs_cluster *cluster)
 {
 	lockdep_assert_held(&cluster->lock);
-	return !vcs_has_agreed_msgs(cluster) || cluster->sync->rule.have_state;
+	return !vcs_has_agreed_msgs(cluster) ||
+	       (cluster->sync->rule.have_state && !*cluster->outbox->violation);
 }

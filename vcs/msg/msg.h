@@ -16,8 +16,8 @@ int vcs_outbox_setup(struct vcs_cluster *cluster);
 void vcs_outbox_shutdown(struct vcs_cluster *cluster);
 /*
  * Queue a message. Returns 0, -EOPNOTSUPP if the provider lacks agreed messages, -ENOTCONN if there
- * is no view yet or the provider is gone, or -ENOMEM or -EAGAIN on a temporary failure. After a
- * temporary failure, vcs_subsys_notify_locked() is called when a retry may succeed.
+ * is no view yet or the provider is gone or faulty, or -ENOMEM or -EAGAIN on a temporary failure.
+ * After the latter, vcs_subsys_notify_locked() is called when a retry may succeed.
  */
 int vcs_outbox_send_locked(struct vcs_cluster *cluster, const struct vcs_msg *msg);
 /* Discard all queued messages. Call before the fencing and state transfer code sees a new view. */

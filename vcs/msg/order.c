@@ -9,9 +9,9 @@
  * - The sender's sequence number reveals a duplicate at once, and a lost or overtaken message with
  *   the next message of that sender.
  * - The digest of the messages that the sender had delivered reveals that two members have seen the
- *   messages of different senders in a different order. No member can know this on its own, so it
- *   takes a message that one of them has sent since. A recovery needs a message from every member
- *   of the group before it starts, and another before it finishes.
+ *   messages of different senders in a different order. Detection needs a later message from one
+ *   of the two. A recovery needs a message from every member of the group before it starts, and
+ *   another before it finishes.
  * - The history, a digest of all earlier views, reveals that members delivered different messages
  *   before a view change, such as the last messages of a failed node. A new member adopts the
  *   history from the first message that has one.

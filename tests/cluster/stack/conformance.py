@@ -17,8 +17,11 @@ FLOOD = 100
 # In virtual time, waiting is cheap. A provider must notice a failure within this time.
 PATIENCE = 30
 
+VIEW_FIELDS = 'uuid', 'generation', 'expected_votes', 'quorum'
+MEMBER_FIELDS = 'nodeid', 'incarnation', 'joined_generation', 'votes', 'address'
+
+# test_broken_provider_fails notices if one of these messages is reworded.
 ORDER_VIOLATION = r'evicted.*: provider \S+ (delivered|lost) '
-# Written by vcs_upcall_reject().
 REJECTED_UPCALL = r'vcs: \S+: refused: .* \(-\d+\)'
 
 
@@ -45,17 +48,19 @@ def wait_quorate(node, quorate=True):
 
 
 def wait_agreement(cluster, nodeids):
-    """Wait until these nodes are the members. Their views must be identical."""
+    """Wait until these nodes are the members, and have identical views."""
     def view(node):
-        return (node.sysfs('uuid'), node.sysfs('generation'),
-                [(member['nodeid'], member['incarnation'], member['joined_generation'])
-                 for member in node.view()])
+        return ([node.sysfs(name) for name in VIEW_FIELDS],
+                [[member.get(name) for name in MEMBER_FIELDS] for member in node.view()])
+
+    def views_are_identical():
+        first, *others = map(view, cluster.select(nodeids))
+        return all(other == first for other in others)
 
     cluster.wait_members(nodeids)
     for node in cluster.select(nodeids):
         wait_quorate(node)
-    views = [view(node) for node in cluster.select(nodeids)]
-    require(all(other == views[0] for other in views), f'publish identical views: {views}')
+    cluster.lab.poll(views_are_identical, PATIENCE, 'the provider to publish identical views')
 
 
 def left_cleanly(observer, nodeid, since):
@@ -213,7 +218,7 @@ def majority_forms_and_fences_the_absent_node(lab):
     cluster.prepare(1, 2)
     cluster[1].join()
     lab.sleep(2 * PATIENCE)
-    require(not is_quorate(cluster[1]), 'not form a quorate cluster from a minority')
+    require(cluster[1].sysfs('state') == 'joining', 'not form a cluster from a minority')
     cluster.leave(1)
 
     cluster.join(1, 2, timeout=4 * PATIENCE)
