@@ -70,7 +70,7 @@ def check_report_has_no_secrets(machine):
 
 def check_failed_module_build_is_not_fatal(machine, release):
     """The sources do not compile, and a power failure has left a module empty."""
-    machine.run("echo '$(error broken)' >>$(echo /usr/src/vcs-*/Kbuild); "
+    machine.run("echo '$(error broken)' >>$(echo /usr/src/vcs-[0-9]*/Kbuild); "
                 f': >$(modinfo -k {release} -n vcs)')
     assert 'the build failed' in machine.run(f'{HEADER_HOOKS} {release}')
     assert 'the build failed' in machine.run('dpkg-reconfigure vcs-dkms')
@@ -157,7 +157,7 @@ def test_new_kernel_gets_modules_beside_other_dkms_modules(machine, suite):
     check_out_of_tree_builds(machine, release)
 
     # The hook of the kernel image also comes first, and reports a failure.
-    machine.run("echo '$(error broken)' >>$(echo /usr/src/vcs-*/Kbuild); "
+    machine.run("echo '$(error broken)' >>$(echo /usr/src/vcs-[0-9]*/Kbuild); "
                 f': >$(modinfo -k {release} -n vcs)')
     assert 'the build failed' in machine.run(f'! {IMAGE_HOOKS} {release}')
     assert re.match('FAIL .*the build failed', check_findings(machine, 'module', release))
