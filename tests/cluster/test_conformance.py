@@ -1,7 +1,7 @@
 # SPDX-License-Identifier: GPL-2.0-only
 """The conformance test for membership providers; "make conformance" runs test_provider*."""
 
-import contextlib
+import re
 
 import pytest
 
@@ -43,9 +43,15 @@ def test_provider_with_gfs2(lab):
 def expect_failure(lab, scenario, message):
     with pytest.raises(CheckFailed, match=message):
         scenario(lab)
-    # The other nodes may have noticed the same fault.
-    with contextlib.suppress(CheckFailed):
+    # The other nodes may have noticed the same fault. Any other kernel warning is a bug.
+    expected = f'{conformance.ORDER_VIOLATION}|{conformance.REJECTED_UPCALL}'
+    try:
         lab.check()
+    except CheckFailed as failure:
+        if not all(re.search(expected, line) for line in str(failure).splitlines()):
+            raise
+    for host in lab.hosts.values():
+        host.allow(expected)
 
 
 @pytest.mark.lab(providers=['cman'], portable=False)
@@ -59,14 +65,15 @@ def test_broken_provider_fails(lab, fault):
 
     lab.provider = BrokenNode
     expect_failure(lab, *FAULTS[fault])
-    for host in lab.hosts.values():
-        host.allow(conformance.ORDER_VIOLATION)
-        host.allow(conformance.REJECTED_UPCALL)
-    # After a divergence, no node may keep its state. A duplicate affects only node 3.
-    if evicted := {'swap': lab.nodeids, 'duplicate': [3]}.get(fault):
-        lab.sleep(5)
+    if fault == 'swap':
+        # After a divergence, no node may keep its state.
+        for nodeid in lab.nodeids:
+            lab.wait_for(conformance.ORDER_VIOLATION, nodeid, 'kernel', timeout=5)
+    elif fault == 'duplicate':
+        # Only node 3 is evicted: the others still agree on its fence.
+        lab.wait_for('off 3 replied ok', source='power', timeout=5)
         events = lab.events.find(conformance.ORDER_VIOLATION, source='kernel')
-        assert {event.nodeid for event in events} == set(evicted)
+        assert {event.nodeid for event in events} == {3}
 
 
 @pytest.mark.lab(providers=[], portable=False)

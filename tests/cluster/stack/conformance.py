@@ -2,7 +2,7 @@
 """Scenarios that check a membership provider against Documentation/api/provider.rst.
 
 They use only vcsctl, a group of user-space clients and GFS2, and assume nothing about how the
-provider communicates, or how soon it notices a failure.
+provider communicates.
 """
 
 import re
@@ -18,7 +18,7 @@ FLOOD = 100
 PATIENCE = 30
 
 VIEW_FIELDS = 'uuid', 'generation', 'expected_votes', 'quorum'
-MEMBER_FIELDS = 'nodeid', 'incarnation', 'joined_generation', 'votes', 'address'
+MEMBER_FIELDS = 'nodeid', 'incarnation', 'joined_generation', 'votes'
 
 # test_broken_provider_fails notices if one of these messages is reworded.
 ORDER_VIOLATION = r'evicted.*: provider \S+ (delivered|lost) '
@@ -41,17 +41,12 @@ def is_quorate(node):
     return node.sysfs('quorate') == '1'
 
 
-def wait_quorate(node, quorate=True):
-    node.lab.poll(lambda: is_quorate(node) == quorate, PATIENCE,
-                  f'the provider of node {node.nodeid} to report '
-                  f'{"quorum" if quorate else "the loss of quorum"}')
-
-
 def wait_agreement(cluster, nodeids):
     """Wait until these nodes are the members, and have identical views."""
     def view(node):
         return ([node.sysfs(name) for name in VIEW_FIELDS],
-                [[member.get(name) for name in MEMBER_FIELDS] for member in node.view()])
+                [[member.get('address'), *(member[name] for name in MEMBER_FIELDS)]
+                 for member in node.view()])
 
     def views_are_identical():
         first, *others = map(view, cluster.select(nodeids))
@@ -59,7 +54,8 @@ def wait_agreement(cluster, nodeids):
 
     cluster.wait_members(nodeids)
     for node in cluster.select(nodeids):
-        wait_quorate(node)
+        cluster.lab.poll(lambda node=node: is_quorate(node), PATIENCE,
+                         f'the provider of node {node.nodeid} to report quorum')
     cluster.lab.poll(views_are_identical, PATIENCE, 'the provider to publish identical views')
 
 
