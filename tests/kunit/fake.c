@@ -133,8 +133,10 @@ static int fake_submit(struct vcs_cluster *cluster, const void *data,
 {
 	struct queued_msg *msg = kzalloc(sizeof(*msg) + len, GFP_KERNEL);
 
-	if (!msg)
-		return -EAGAIN;
+	if (!msg || fake.submit_error) {
+		kfree(msg);
+		return fake.submit_error ?: -EAGAIN;
+	}
 	msg->len = len;
 	memcpy(msg->data, data, len);
 	spin_lock(&fake.lock);

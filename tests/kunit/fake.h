@@ -39,6 +39,7 @@ struct fake {
 	unsigned int join_ms;		/* duration of join() */
 	struct completion *hold_join;	/* blocks join(); upcalls are allowed meanwhile */
 	bool deliver_twice;
+	int submit_error;
 	bool hold_msgs;			/* queue submitted messages, do not deliver them */
 	struct completion *hold_leave;	/* blocks leave() */
 	unsigned int joins, leaves;

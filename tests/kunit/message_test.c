@@ -230,6 +230,13 @@ static void gap_evicts_the_node_test(struct kunit *test)
 	expect_eviction(test, "provider " FAKE_PROVIDER " lost or reordered a message");
 }
 
+static void message_rejected_as_too_large_evicts_the_node_test(struct kunit *test)
+{
+	fake.submit_error = -EMSGSIZE;
+	KUNIT_EXPECT_EQ(test, 0, send_text("small"));
+	expect_eviction(test, "provider " FAKE_PROVIDER " rejected a message as too large");
+}
+
 static void malformed_message_causes_no_gap_test(struct kunit *test)
 {
 	KUNIT_EXPECT_EQ(test, -EPROTO, deliver_stamped((struct vcs_order_stamp){}, 2));
@@ -342,6 +349,7 @@ static struct kunit_case cases[] = {
 	KUNIT_CASE(previous_view_message_test),
 	KUNIT_CASE(duplicate_evicts_the_node_test),
 	KUNIT_CASE(gap_evicts_the_node_test),
+	KUNIT_CASE(message_rejected_as_too_large_evicts_the_node_test),
 	KUNIT_CASE(malformed_message_causes_no_gap_test),
 	KUNIT_CASE(divergence_evicts_the_node_test),
 	KUNIT_CASE(divergence_evicts_even_if_the_report_is_lost_test),

@@ -68,7 +68,10 @@ void vcs_sync_new_view_locked(struct vcs_cluster *cluster, const struct vcs_view
 int vcs_msg_dispatch_locked(struct vcs_cluster *cluster, u32 from,
 			    const struct vcs_msg *msg);
 
-/* True if this node has the replicated state, even if other members do not have it yet. */
+/*
+ * True if this node has the replicated state, even if other members do not have it yet. This and
+ * the next function return false once the provider has violated the agreed order.
+ */
 bool vcs_sync_has_state_locked(struct vcs_cluster *cluster);
 /*
  * True if all members have the replicated state; no listener starts until then. If the provider
