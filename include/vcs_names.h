@@ -68,8 +68,7 @@
 	[VCS_LEAVE_REMOVED] = "removed", \
 	[VCS_LEAVE_INCONSISTENT] = "inconsistent", \
 	[VCS_LEAVE_ABSENT] = "absent", \
-	[VCS_LEAVE_POWERED_OFF] = "powered-off", \
-	[VCS_LEAVE_WITHDRAWN] = "withdrawn"
+	[VCS_LEAVE_POWERED_OFF] = "powered-off"
 
 #define VCS_FENCE_RESULT_NAMES \
 	[VCS_FENCE_UNKNOWN] = "unknown", \

@@ -65,7 +65,7 @@ static struct reserve_ctx *ctx_alloc(const struct vcs_unfence *unfence, const ch
 		*reason = REASON_NO_DISKS;
 	else if (nr > RESERVE_DISKS_MAX)
 		*reason = "more than " __stringify(RESERVE_DISKS_MAX) " disks are configured";
-	else if (vcs_local_nodeid(unfence->cluster) > RESERVE_NODEID_MAX)
+	else if (vcs_cluster_local_nodeid(unfence->cluster) > RESERVE_NODEID_MAX)
 		*reason = "node IDs above 65535 do not fit into a reservation key";
 	else if (!unfence->may_reboot)
 		*reason = REASON_NO_REBOOT;
@@ -115,7 +115,7 @@ static u64 ctx_make_key_locked(const struct reserve_ctx *ctx, struct vcs_cluster
 		.machine_id = info.machine_id,
 		.machine_id_len = sizeof(info.machine_id),
 		.incarnation = vcs_cluster_incarnation(cluster),
-		.nodeid = vcs_local_nodeid(cluster),
+		.nodeid = vcs_cluster_local_nodeid(cluster),
 		.nr_disks = ctx->nr_disks,
 		.has_watchdog = reserve_lease_has_watchdog_locked(),
 	};

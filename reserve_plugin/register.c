@@ -98,7 +98,7 @@ static int disk_check_older_member_keys_locked(struct reserve_disk *disk)
 	const struct vcs_view *view;
 	int err = 0;
 
-	view = vcs_view_get(ctx->unfence->cluster);
+	view = vcs_cluster_view_get(ctx->unfence->cluster);
 	self = vcs_view_member(view, reserve_key_nodeid(ctx->key));
 	vcs_view_for_each(m, view)
 		if (!err && m->joined_generation < self->joined_generation &&
@@ -158,7 +158,7 @@ static int path_unfence_disk_relock(struct reserve_path *path)
 	if (err || disk->unfencing || disk->unfenced)
 		return err;
 	/* Without quorum this node may have been fenced, so do not register (reserve.rst, R5). */
-	if (!vcs_is_quorate(disk->ctx->unfence->cluster))
+	if (!vcs_cluster_is_quorate(disk->ctx->unfence->cluster))
 		return disk_set_error(disk, "waiting for quorum");
 	disk->unfencing = true;
 	err = reserve_path_register_ignore_relock(path);

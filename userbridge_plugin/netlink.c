@@ -379,7 +379,7 @@ static int claim_bridge_locked(struct ub_bridge *bridge, struct sk_buff *skb,
 static int claim_and_reply(struct ub_bridge *bridge, struct sk_buff *skb,
 			   struct genl_info *info)
 {
-	const struct vcs_view *view = vcs_view_get(bridge->cluster);
+	const struct vcs_view *view = vcs_cluster_view_get(bridge->cluster);
 	struct sk_buff *reply;
 	int err = -ENOMEM;
 
@@ -726,7 +726,7 @@ static int ub_cmd_evicted(struct ub_bridge *bridge, struct genl_info *info)
 
 static int ub_cmd_suspect(struct ub_bridge *bridge, struct genl_info *info)
 {
-	if (!vcs_is_member(bridge->cluster, ub_attr_u32(info, VCS_UB_A_NODEID)))
+	if (!vcs_cluster_is_member(bridge->cluster, ub_attr_u32(info, VCS_UB_A_NODEID)))
 		return ub_nl_error(info, VCS_UB_A_NODEID, -ENOENT,
 				   "NODEID: not a member of the current view");
 	vcs_report_suspect(bridge->cluster, ub_attr_u32(info, VCS_UB_A_NODEID),
@@ -739,7 +739,7 @@ static int ub_cmd_suspect(struct ub_bridge *bridge, struct genl_info *info)
 static int parse_deliver_seq(struct ub_bridge *bridge, struct genl_info *info, u64 *seq)
 {
 	bool own = ub_attr_u32(info, VCS_UB_A_FROM) ==
-		   vcs_local_nodeid(bridge->cluster);
+		   vcs_cluster_local_nodeid(bridge->cluster);
 
 	*seq = 0;
 	if (!own && info->attrs[VCS_UB_A_SEQ])
@@ -783,7 +783,7 @@ static int ub_cmd_deliver(struct ub_bridge *bridge, struct genl_info *info)
 	err = check_deliver_cmd(bridge, info, &seq);
 	if (err)
 		return err;
-	if (!vcs_is_member(bridge->cluster, ub_attr_u32(info, VCS_UB_A_FROM)))
+	if (!vcs_cluster_is_member(bridge->cluster, ub_attr_u32(info, VCS_UB_A_FROM)))
 		return ub_nl_error(info, VCS_UB_A_FROM, -EPROTO,
 				   "FROM: not a member of this view");
 	err = vcs_deliver_msg(bridge->cluster, ub_attr_uuid(info),

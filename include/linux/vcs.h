@@ -2,10 +2,10 @@
 /*
  * Virtual Cluster Switch: the API for kernel consumers of cluster membership.
  *
- * A consumer can look up members without locking, request that a node be fenced, and register a
- * listener. Listeners with the same name on different nodes form a group. Each change of a group's
- * membership triggers a recovery, in which all its members go through stop(), start() and finish().
- * The API does not depend on which provider decides membership.
+ * A consumer registers a listener, which is its only handle. Listeners with the same name on
+ * different nodes form a group. Each change of a group's membership triggers a recovery, in which
+ * all its members go through stop(), start() and finish(). The API does not depend on which
+ * provider decides membership.
  */
 #ifndef _LINUX_VCS_H
 #define _LINUX_VCS_H
@@ -18,7 +18,6 @@
 
 struct module;
 struct net;
-struct vcs_cluster;
 struct vcs_listener;
 struct vcs_listener_state;
 
@@ -31,44 +30,35 @@ struct vcs_uuid {
 };
 
 /**
- * struct vcs_member - a member of a view or of a group
+ * struct vcs_member - a member of the cluster
  * @incarnation: random ID, new each time the node joins; compare only for equality
  * @joined_generation: generation of the first view that contained this incarnation
- * @joined_seq: in a group, the recovery_seq of the recovery that added this member, even if that
- *              recovery was aborted; 0 in a view. The member with the lowest value is the oldest;
- *              the lower node ID breaks a tie.
  * @nodeid: node ID; nonzero, and not necessarily consecutive
  * @votes: quorum votes; may be 0
- * @flags: ``VCS_MEMBER_*`` flags
+ * @flags: passed from the provider to the core; of no use to consumers
  * @addr: the node's cluster address (AF_INET or AF_INET6, port 0), or AF_UNSPEC if the provider
  *        does not know it
  */
 struct vcs_member {
 	u64 incarnation;
 	u64 joined_generation;
-	u64 joined_seq;
 	u32 nodeid;
 	u32 votes;
 	u32 flags;
 	struct sockaddr_storage addr;
 };
 
-/*
- * The provider has proved that no earlier incarnation of this member's node can still do I/O. See
- * "Rejoining nodes" in api/provider.rst.
- */
-#define VCS_MEMBER_PREV_FENCED	(1U << 0)
-
 /**
- * struct vcs_view - an immutable membership list, identical on every node
+ * struct vcs_view - an immutable list of the cluster's members
  * @rcu: private to the core
  * @ref: private to the core; use vcs_view_get() and vcs_view_put()
  * @uuid: cluster UUID
  * @generation: increases by one with each view under the same @uuid
  * @expected_votes: total votes of all configured nodes
  * @quorum: votes required for quorum
+ * @local_nodeid: ID of the local node, which is always in @members
  * @nr_members: number of entries in @members
- * @members: sorted by node ID, without duplicates
+ * @members: sorted by node ID, without duplicates; the same on every node that has this view
  */
 struct vcs_view {
 	struct rcu_head rcu;
@@ -77,6 +67,7 @@ struct vcs_view {
 	u64 generation;
 	u32 expected_votes;
 	u32 quorum;
+	u32 local_nodeid;
 	u32 nr_members;
 	struct vcs_member members[];
 };
@@ -86,112 +77,125 @@ struct vcs_view {
 	     (m) < (view)->members + (view)->nr_members; (m)++)
 
 /**
- * struct vcs_departed - a node that is no longer in the view or group
- * @incarnation: the incarnation that departed; 0 means all past incarnations of the node
- * @nodeid: node ID
- * @reason: enum vcs_leave_reason
+ * struct vcs_recovery_id - identifies one recovery of a group
+ * @seq: the same on all members; nonzero, and strictly increasing under one cluster UUID
+ *
+ * This is a structure so that the compiler rejects other numbers, such as a view's generation.
  */
-struct vcs_departed {
+struct vcs_recovery_id {
+	u64 seq;
+};
+
+/* For vcs_listener_send(): deliver the message between two recoveries. */
+#define VCS_NO_RECOVERY	((struct vcs_recovery_id){ 0 })
+
+/**
+ * struct vcs_group_member - a current or departed member of a group
+ * @incarnation: incarnation of the member's node
+ * @joined_seq: sequence number of the recovery that added this member, even if that recovery was
+ *              aborted. The member with the lowest value is the oldest.
+ * @nodeid: node ID
+ * @slot: a number that is unique in the group, for example to select a journal. It does not change
+ *        while the member is in the group, and it is reused only after a recovery that reported the
+ *        member's departure has finished. A new member gets the lowest unused number, from 0.
+ * @joined: the member is new since the last finished recovery, and has no group state yet
+ * @withdrawn: the member has departed with vcs_listener_withdraw(); its node may still be running
+ * @hostname: the node's host name without the domain, for log messages; empty if the local node has
+ *            not learned it yet
+ * @addr: the node's cluster address, as in &struct vcs_member; AF_UNSPEC for a departed member
+ */
+struct vcs_group_member {
 	u64 incarnation;
+	u64 joined_seq;
 	u32 nodeid;
-	u32 reason;
+	u32 slot;
+	bool joined;
+	bool withdrawn;
+	char hostname[VCS_NAME_MAX + 1];
+	struct sockaddr_storage addr;
 };
 
 /**
  * struct vcs_change - the membership change passed to start()
- * @recovery_seq: recovery sequence number; the same on all members, and strictly increasing under
- *                one cluster UUID
+ * @id: identifies this recovery to vcs_listener_done() and vcs_listener_send()
+ * @uuid: cluster UUID. Together with @id, it can tag packets that the consumer sends by itself.
  * @first: no recovery has finished since the group was created. The previous users of the shared
  *         resource are unknown, so recover everything, as after a power failure of all nodes. Only
  *         @members can still write to the resource. (A group is destroyed with its last member, and
  *         the next listener with that name creates it again.)
- * @members: the group's members, sorted by node ID; for an observer, the members of the view
+ * @members: the group's members, sorted by node ID
  * @local: the local node's entry in @members
- * @joined: members that are new since the last finished recovery and have no group state yet
  * @left: members that unregistered cleanly and left nothing to recover
- * @failed: members whose state needs recovery; they can no longer access that state. A node with
- *          the reason VCS_LEAVE_WITHDRAWN may still be in the cluster. If its listener has
- *          registered again, the node is also in @members, but its old state still needs recovery.
- * @view: the local node's current view, which may be newer than this recovery
+ * @failed: members whose state needs recovery; they can no longer access that state. A node that
+ *          has withdrawn and registered again is in both @failed and @members, with two slots.
  * @nr_members: number of entries in @members
- * @nr_joined: number of entries in @joined
  * @nr_left: number of entries in @left
  * @nr_failed: number of entries in @failed
  *
- * Except for @local and @view, the contents are identical on all members, including new ones. If a
- * recovery is aborted, the next recovery reports the aborted recovery's changes again.
+ * @left and @failed cover the time since the last finished recovery, so the changes of an aborted
+ * recovery are reported again. Except for @local and the host names, the contents are identical on
+ * all members, including new ones.
  *
- * An observer instead receives the changes since its own last finish(), omitting nodes that both
- * joined and departed in between. For an observer, the nodes in @failed may still be doing I/O.
- *
- * The core owns this structure. It is valid until start() returns 0, vcs_listener_done() is called,
- * or the stop() that aborts the recovery completes.
+ * The core owns this structure. It is valid until the consumer calls vcs_listener_done(),
+ * vcs_listener_stopped() or vcs_unregister_listener().
  */
 struct vcs_change {
-	u64 recovery_seq;
+	struct vcs_recovery_id id;
+	struct vcs_uuid uuid;
 	bool first;
-	const struct vcs_member *members;
-	const struct vcs_member *local;
-	const struct vcs_member *joined;
-	const struct vcs_departed *left;
-	const struct vcs_departed *failed;
-	const struct vcs_view *view;
+	const struct vcs_group_member *members;
+	const struct vcs_group_member *local;
+	const struct vcs_group_member *left;
+	const struct vcs_group_member *failed;
 	u32 nr_members;
-	u32 nr_joined;
 	u32 nr_left;
 	u32 nr_failed;
 };
 
 /**
  * struct vcs_listener_ops - listener callbacks
- * @stop: Required. Stop issuing new work that depends on the membership. Must not wait for another
- *        listener, another node, a lock grant, a fence, or I/O on cluster state. Return 0 if
- *        stopped, or -EINPROGRESS and call vcs_listener_stopped() later. Any other error is logged
- *        and treated as 0.
- * @start: Required. All members have stopped; recover from @change, then resume. Return 0 if done,
- *         or -EINPROGRESS and call vcs_listener_done() later. Any other error is logged, and the
- *         group then stays blocked until the next recovery. The listener can trigger that recovery
- *         by withdrawing or unregistering. If stop() is called while a start is in progress, that
- *         start is aborted.
- * @finish: Optional. All members have completed recovery @recovery_seq. After
- *          vcs_listener_withdraw(), finish() is called with a @recovery_seq of 0 once the other
- *          members, if any, have recovered this listener's state.
+ * @stop: Required. Stop issuing new work that depends on the membership, then call
+ *        vcs_listener_stopped(), from this callback or later. Stopping must not depend on another
+ *        listener, another node, a lock grant or a fence. If a start is in progress, it is aborted.
+ * @start: Required. All members have stopped, and the failed ones are fenced. Recover from @change,
+ *         then call vcs_listener_done(), from this callback or later.
+ * @finish: Optional. All members have completed the recovery of the last start().
  * @message: Optional. Member @nodeid, possibly the local node, sent @data with vcs_listener_send().
- *           All members receive the same messages in the same order. The restrictions on waiting
- *           are the same as for @stop; GFP_NOIO allocations are allowed. Return 0 if the message is
- *           processed, or -EINPROGRESS and call vcs_listener_message_done() later. Until then @data
- *           stays valid, and further messages and any finish() or stop() ordered after this message
- *           are held back. Any other error is logged and treated as 0.
- * @evicted: Required except for observers. The other nodes have removed this node and are
- *           recovering without it, or the cluster was torn down. Discard cached state without
- *           writing it back, then unregister. No stop(), start() or finish() follows.
- * @cluster_ended: Optional, for observers. The cluster has ended; only @release follows.
- * @release: Optional. Called exactly once after unregistration, when no callback is running or can
- *           run. Required if the listener unregisters from a callback, because the listener must
- *           not be freed before this call.
+ *           All members receive the same messages in the same order. @data is valid until the
+ *           callback returns.
+ * @cluster_changed: Optional. The view has changed, or this node has lost or regained quorum. It is
+ *                   first called before any start(). Changes in quick succession may be merged.
+ *                   While @quorate is false, the other nodes may be about to fence this node, so do
+ *                   not acknowledge work to clients.
+ * @ended: Required. The last callback: the listener is no longer in its group, and must unregister.
+ *         If @error is -ECONNABORTED, this node is out of the cluster and the other members recover
+ *         without it: write nothing more, and discard cached state. After a withdrawal, the other
+ *         members have recovered this listener's state; @error is then 0, or the error that was
+ *         passed to vcs_listener_done(). Otherwise the listener was rejected and has never started;
+ *         the cluster log has the reason, and @error is suitable for returning to user space.
+ *
+ * An observer has only @cluster_changed and @ended. It ends with -ECONNABORTED whenever this node
+ * leaves the cluster.
  *
  * Callbacks run in process context on a WQ_MEM_RECLAIM workqueue, in a memalloc_noio scope, with no
  * core lock held and with the owner module pinned. The callbacks of one listener never run
- * concurrently. @release may also be called directly by vcs_unregister_listener().
- *
- * In a callback, a call that would wait for a fence or a recovery phase fails with -EDEADLK. A
- * callback that depends on another node must return -EINPROGRESS instead of blocking, because a
- * blocked listener cannot be stopped.
+ * concurrently. A callback may sleep, but it must not wait for another node, because that would
+ * delay the listener's next stop().
  */
 struct vcs_listener_ops {
-	int (*stop)(struct vcs_listener *listener);
-	int (*start)(struct vcs_listener *listener,
-		     const struct vcs_change *change);
-	void (*finish)(struct vcs_listener *listener, u64 recovery_seq);
-	int (*message)(struct vcs_listener *listener, u32 nodeid,
-		       const void *data, size_t len);
-	void (*evicted)(struct vcs_listener *listener);
-	void (*cluster_ended)(struct vcs_listener *listener);
-	void (*release)(struct vcs_listener *listener);
+	void (*stop)(struct vcs_listener *listener);
+	void (*start)(struct vcs_listener *listener, const struct vcs_change *change);
+	void (*finish)(struct vcs_listener *listener);
+	void (*message)(struct vcs_listener *listener, u32 nodeid, const void *data, size_t len);
+	void (*cluster_changed)(struct vcs_listener *listener, bool quorate);
+	void (*ended)(struct vcs_listener *listener, int error);
 };
 
 /**
  * struct vcs_listener - a consumer's registration with a cluster
+ * @net: the cluster's network namespace, usually &init_net. The caller of vcs_register_listener()
+ *       holds a reference, and the listener takes its own.
+ * @cluster: name of the cluster
  * @name: group name, shown to administrators and unique on this node; up to VCS_LISTENER_NAME_MAX
  *        characters from ``[A-Za-z0-9._:-]``
  * @level: recovery order; must match on all members. After a failure, a group starts only after the
@@ -206,12 +210,14 @@ struct vcs_listener_ops {
  *              on_eviction=stop or without permission to reboot.
  * @owner: the module that contains @ops
  * @ops: callbacks
- * @state: private to the core; must be NULL before registration
+ * @state: private to the core; must be NULL before the first registration
  *
- * The consumer owns this structure. It must stay valid until vcs_unregister_listener() returns. If
- * the listener is unregistered from a callback, it must stay valid until release() is called.
+ * The consumer owns this structure, which must stay valid until vcs_unregister_listener() returns.
+ * The strings are copied at registration.
  */
 struct vcs_listener {
+	struct net *net;
+	const char *cluster;
 	const char *name;
 	enum vcs_level level;
 	bool storage_fence_ok;
@@ -222,106 +228,85 @@ struct vcs_listener {
 };
 
 /**
- * vcs_cluster_get() - look up a cluster by name and take a reference
- * @net: network namespace; the caller holds a reference
- * @name: cluster name
- *
- * A cluster exists from the moment its join is requested, so it may still be joining or leaving.
- *
- * Context: Process context. May sleep.
- * Return: The cluster, to be released with vcs_cluster_put(), or NULL if there is none.
- */
-struct vcs_cluster *vcs_cluster_get(struct net *net, const char *name);
-
-/**
- * vcs_cluster_put() - drop a cluster reference
- * @cluster: a cluster from vcs_cluster_get(), or NULL
- *
- * Context: Process context. May sleep.
- */
-void vcs_cluster_put(struct vcs_cluster *cluster);
-
-/**
  * vcs_register_listener() - register a listener and join its group
- * @cluster: referenced by the caller; the listener takes its own reference
  * @listener: initialized and owned by the caller
  *
- * A new listener is considered stopped, so its first callback is start(). The listener joins its
- * group once this node is a cluster member and the group is not recovering. The first start() waits
- * for the pending fences of the group's members. In a new group, it waits for all pending fences.
- * Callbacks may run before this function returns. @listener may be reused after an error or after
- * unregistration.
+ * The cluster need not exist yet: the listener waits until this node is a member. If this node is
+ * already a member, vcs_view_get() returns its view as soon as this function has returned.
  *
- * A group that is full (VCS_GROUP_MEMBERS_MAX) or has a different level may reject the listener
- * after this function has returned 0. "vcsctl listener list" then shows the listener waiting for
- * "group", and the cluster log gives the reason.
+ * A new listener is considered stopped. It gets either start() or, if it is rejected, ended(). The
+ * first start() waits for quorum, for any recovery that is in progress, and for the pending fences
+ * of the group's members; in a new group, for all pending fences. Callbacks may run before this
+ * function returns. @listener may be registered again after an error or after unregistration.
  *
- * Context: Process context. May sleep. Do not hold a lock that a callback takes.
- * Return:
- * * %0 on success
- * * %-EINVAL if the name, level or ops are invalid, or the group's level or storage_fence_ok
- *   differs
- * * %-EEXIST if the name is in use on this node
- * * %-ESHUTDOWN if the cluster is leaving, evicted or has ended, or another incarnation of this
- *   node has joined in another network namespace
- * * %-EPERM if self_fence is set but rebooting is not allowed
- * * %-EOPNOTSUPP if the provider lacks agreed messages and so supports only observers
- * * %-ENOMEM if out of memory
+ * A listener is rejected if its name is in use on this node (-EEXIST), if the group has a different
+ * level or storage_fence_ok (-EINVAL), if there are too many groups or members (-ENOSPC), if
+ * self_fence is not allowed (-EPERM), or if the provider supports only observers (-EOPNOTSUPP).
+ *
+ * Context: Process context. May sleep. Allowed in a callback.
+ * Return: 0 on success, -EINVAL if a field of @listener is invalid, -EBUSY if @listener is already
+ * registered, or -ENOMEM.
  */
-int vcs_register_listener(struct vcs_cluster *cluster,
-			  struct vcs_listener *listener);
+int __must_check vcs_register_listener(struct vcs_listener *listener);
 
 /**
  * vcs_unregister_listener() - leave the group and unregister a listener
- * @listener: a registered listener
+ * @listener: a listener; nothing happens if it is not registered
  *
  * Call this only after the consumer's last I/O has completed; a start may be in progress. The other
  * members see a clean leave. If there is state to recover, call vcs_listener_withdraw() first.
  *
- * This function waits for any running callback, calls release() and then returns. If it is called
- * from a callback of @listener, it returns immediately instead. The only further callback is then
- * release(), which is called after the current callback has returned.
+ * This function does not wait for other nodes. When it returns, no further callback begins, and
+ * @listener may be freed. It waits for a running callback, unless that callback is the caller.
  *
- * Context: Process context. May sleep. Do not hold a lock that a callback takes. Call exactly once
- * per registration, and not concurrently with another function on @listener. Do not call from
- * another listener's callback: the two listeners could wait for each other.
+ * Context: Process context. May sleep. Do not hold a lock that a callback takes, and do not call
+ * another function on @listener concurrently, except from its callbacks. Do not call from another
+ * listener's callback: the two listeners could wait for each other.
  */
 void vcs_unregister_listener(struct vcs_listener *listener);
 
 /**
- * vcs_listener_stopped() - complete a stop() that returned -EINPROGRESS
+ * vcs_listener_stopped() - complete a stop()
  * @listener: a registered listener
  *
- * Context: Process context. May sleep. Allowed in a callback, and before stop() has returned.
- * Return: 0 on success, or -EINVAL if no stop is in progress.
+ * Context: Process context. May sleep. Allowed in a callback.
+ * Return: 0 on success, or -ESTALE if no stop is in progress. The result may be ignored.
  */
 int vcs_listener_stopped(struct vcs_listener *listener);
 
 /**
- * vcs_listener_done() - complete a start() that returned -EINPROGRESS
+ * vcs_listener_done() - complete a start()
  * @listener: a registered listener
- * @recovery_seq: from the change that was passed to start()
+ * @id: from the change that was passed to start()
+ * @error: 0, or a negative errno if this member cannot recover
  *
- * Context: Process context. May sleep. Allowed in a callback, and before start() has returned.
- * Return: 0 on success, or -ESTALE if the start() with @recovery_seq has already completed or was
- * aborted by a stop().
+ * Call this once all I/O of the recovery has completed, whether or not the recovery succeeded.
+ *
+ * After an error, the other members continue without this one. A listener that has never completed
+ * a start holds nothing yet, so it just withdraws. Any other listener may still be using what it
+ * holds, so **this node is evicted and fenced**. A consumer that can end all its I/O avoids that by
+ * calling vcs_listener_withdraw() instead.
+ *
+ * Context: Process context. May sleep. Allowed in a callback.
+ * Return: 0 on success, or -ESTALE if that start has already completed or was aborted by a stop().
+ * The result may be ignored.
  */
-int vcs_listener_done(struct vcs_listener *listener, u64 recovery_seq);
+int vcs_listener_done(struct vcs_listener *listener, struct vcs_recovery_id id, int error);
 
 /**
  * vcs_listener_send() - send a message to all members of the group
  * @listener: a registered listener, not an observer
- * @recovery_seq: 0, or the sequence number of the start that is in progress
+ * @id: VCS_NO_RECOVERY, or the ID of the start that is in progress
  * @data: the message; it is copied
  * @len: 1 to VCS_GROUP_MESSAGE_MAX bytes
  *
  * All members, including the sender, receive the same messages exactly once and in the same order.
- * Messages from one member with the same @recovery_seq are delivered in the order they were sent.
+ * Messages from one member with the same @id are delivered in the order they were sent.
  *
- * If @recovery_seq is 0, the message is delivered outside of a recovery, and between the same two
- * recoveries on all members. It can be lost only if the sender departs. If @recovery_seq is not 0,
- * the message is delivered during that recovery, after start() and before finish(). If that
- * recovery is aborted, some members may have received the message while others never do.
+ * With VCS_NO_RECOVERY, the message is delivered outside of a recovery, and between the same two
+ * recoveries on all members. It can be lost only if the sender departs. Otherwise the message is
+ * delivered during recovery @id, after start() and before finish(). If that recovery is aborted,
+ * some members may have received the message while others never do.
  *
  * No message from a member is delivered after the start() that reports its departure.
  *
@@ -329,27 +314,15 @@ int vcs_listener_done(struct vcs_listener *listener, u64 recovery_seq);
  * holding a lock that callbacks take.
  * Return:
  * * %0 on success
- * * %-EAGAIN if eight messages are in flight (messages with and without @recovery_seq are counted
+ * * %-EAGAIN if eight messages are in flight (messages inside and outside of a recovery are counted
  *   separately); retry after one of the eight has been delivered locally
- * * %-ESTALE if no start with @recovery_seq is in progress
- * * %-EINVAL if @len is 0
- * * %-EMSGSIZE if @len is too large
- * * %-EOPNOTSUPP for an observer
- * * %-ESHUTDOWN if the listener has withdrawn, or this node is out of the cluster (evicted()
- *   follows)
+ * * %-ESTALE if the start with @id is no longer in progress
+ * * %-ENOTCONN if this node is not a member, or the listener has withdrawn or ended
+ * * %-EINVAL if @len is out of range, or the listener is an observer
  * * %-ENOMEM if out of memory
  */
-int vcs_listener_send(struct vcs_listener *listener, u64 recovery_seq,
-		      const void *data, size_t len);
-
-/**
- * vcs_listener_message_done() - complete a message() that returned -EINPROGRESS
- * @listener: a registered listener
- *
- * Context: Process context. May sleep. Allowed in a callback.
- * Return: 0 on success, or -EINVAL if no message is outstanding.
- */
-int vcs_listener_message_done(struct vcs_listener *listener);
+int __must_check vcs_listener_send(struct vcs_listener *listener, struct vcs_recovery_id id,
+				   const void *data, size_t len);
 
 /**
  * vcs_listener_withdraw() - leave the group and let the other members recover our state
@@ -358,75 +331,80 @@ int vcs_listener_message_done(struct vcs_listener *listener);
  * For a consumer that cannot continue, or must unregister with work unfinished. The other members
  * recover as if this node had failed, but the node is not fenced and stays in the cluster.
  *
- * After this call, stop() and start() are not called again, but evicted() may be. finish() is
- * called once the other members have recovered this listener's state. It is also called if there
- * are no other members; the next listener that creates the group must then recover the state. The
- * listener may be unregistered before or after finish(). Do not wait for finish() in a module's
- * exit function: the core does not call finish() in a module that is being unloaded.
+ * No further stop(), start(), finish() or message() begins. ended() is called once the other
+ * members have recovered this listener's state. If there are none, the next listener that creates
+ * the group must recover the state. The listener may be unregistered before or after ended(). Do
+ * not wait for ended() in a module's exit function: a module that is being unloaded gets no
+ * callbacks. Neither does a listener that withdraws while it still waits for its cluster.
  *
  * Withdraw only if no write from this node can still reach the storage. A write that has failed may
- * still be in flight; in that case the node must leave the cluster by force and be fenced.
+ * still be in flight; in that case, call vcs_fence_node() for the local node instead.
  *
- * Unless called from a callback of @listener, this function waits for any running callback, so no
- * start() is running when it returns.
- *
- * Context: Process context. May sleep. Allowed in a callback. Do not hold a lock that a callback
- * takes.
+ * Context: Process context. May sleep. Allowed in a callback; otherwise it waits for any running
+ * callback, so do not hold a lock that a callback takes.
  */
 void vcs_listener_withdraw(struct vcs_listener *listener);
 
 /**
- * vcs_is_member() - test whether a node is in the current view
- * @cluster: referenced by the caller
- * @nodeid: node ID
+ * vcs_listener_set_waiting_for() - tell the administrator what the consumer is waiting for
+ * @listener: a registered listener
+ * @cause: up to VCS_NAME_MAX characters from ``[A-Za-z0-9._:-]``, such as "journal:2"; NULL or ""
+ *         clears it
  *
- * Context: Any context. Takes no lock.
- * Return: true if any incarnation of @nodeid is in the view; false before the first view.
+ * "vcsctl status" and "vcsctl listener list" show @cause, unless the group itself is waiting, for
+ * example for a fence. Set it for any wait that can last more than a few seconds.
+ *
+ * Context: Process context. May sleep. Allowed in a callback.
  */
-bool vcs_is_member(struct vcs_cluster *cluster, u32 nodeid);
+void vcs_listener_set_waiting_for(struct vcs_listener *listener, const char *cause);
+
+/**
+ * vcs_fence_node() - request that the cluster fence a node
+ * @listener: a registered listener
+ * @nodeid: node ID of the target
+ * @incarnation: the target's incarnation
+ * @reason: human-readable reason for the cluster log, or NULL
+ *
+ * Returns immediately. Each group that contains the target then gets a start() that reports it as
+ * failed. A request may be repeated; if the target was only storage-fenced, a repeated request also
+ * powers it off. A node that leaves cleanly before the request reaches the other members is not
+ * fenced. If the target is the local node, it is evicted, and the other members fence it.
+ *
+ * Context: Process context. May sleep. Allowed in a callback.
+ * Return:
+ * * %0 on success
+ * * %-ESTALE if the incarnation is neither a member nor waiting to be fenced
+ * * %-ENOTCONN if this node is not a member, or is leaving
+ * * %-EOPNOTSUPP if the provider supports only observers
+ * * %-EAGAIN if too many requests are in progress
+ */
+int vcs_fence_node(struct vcs_listener *listener, u32 nodeid, u64 incarnation, const char *reason);
 
 /**
  * vcs_is_quorate() - test whether the cluster is quorate, as far as this node knows
- * @cluster: referenced by the caller
+ * @listener: a registered listener
  *
- * The result is advisory and may be stale immediately. Use a listener to decide when I/O is safe.
- *
- * Context: Any context. Takes no lock.
- * Return: The quorum state that the provider last reported; false while the cluster is suspended
- * and once its teardown has begun.
- */
-bool vcs_is_quorate(struct vcs_cluster *cluster);
-
-/**
- * vcs_local_nodeid() - get the local node ID
- * @cluster: referenced by the caller
+ * The result is advisory and may be stale immediately. Only start() tells that I/O is safe.
  *
  * Context: Any context. Takes no lock.
- * Return: The node ID, or 0 before the first view.
+ * Return: The quorum state that the provider last reported; false while this node is not a member
+ * or its provider is disconnected.
  */
-u32 vcs_local_nodeid(struct vcs_cluster *cluster);
+bool vcs_is_quorate(const struct vcs_listener *listener);
 
 /**
- * vcs_view_rcu() - get the current view under RCU
- * @cluster: referenced by the caller
+ * vcs_view_get() - take a reference to the current view of the cluster
+ * @listener: a registered listener
  *
- * Context: Under rcu_read_lock(). The view is valid until rcu_read_unlock().
- * Return: The view, or NULL before the first view.
+ * Context: Any context. Takes no lock.
+ * Return: The view, to be released with vcs_view_put(), or NULL until this node is a member. After
+ * this node has left, it is the last view that the node had.
  */
-const struct vcs_view *vcs_view_rcu(struct vcs_cluster *cluster);
-
-/**
- * vcs_view_get() - take a reference to the current view
- * @cluster: referenced by the caller
- *
- * Context: Any context.
- * Return: The view, to be released with vcs_view_put(), or NULL before the first view.
- */
-const struct vcs_view *vcs_view_get(struct vcs_cluster *cluster);
+const struct vcs_view *vcs_view_get(const struct vcs_listener *listener);
 
 /**
  * vcs_view_put() - drop a view reference
- * @view: a view from vcs_view_get(), or NULL
+ * @view: a referenced view, or NULL
  *
  * Context: Any context.
  */
@@ -434,73 +412,12 @@ void vcs_view_put(const struct vcs_view *view);
 
 /**
  * vcs_view_member() - look up a member by node ID
- * @view: referenced by the caller, or protected by rcu_read_lock()
+ * @view: referenced by the caller
  * @nodeid: node ID
  *
  * Context: Any context.
  * Return: The member, or NULL if the node is not in @view.
  */
-const struct vcs_member *vcs_view_member(const struct vcs_view *view,
-					 u32 nodeid);
-
-/**
- * vcs_fence_node() - request that the cluster fence a member
- * @cluster: referenced by the caller
- * @nodeid: node ID of the target
- * @incarnation: the target's incarnation in the view
- * @reason: human-readable reason, or NULL
- *
- * Returns immediately; use vcs_fence_wait() to wait for the result. A request may be repeated. If
- * the target was only storage-fenced, a repeated request also powers it off. A node that leaves
- * cleanly before the request reaches the other members is not fenced.
- *
- * Context: Process context. May sleep. Allowed in a listener callback.
- * Return:
- * * %0 on success
- * * %-ENOENT if the incarnation is neither a member nor waiting to be fenced
- * * %-EINVAL if the target is the local node, which must leave instead
- * * %-EOPNOTSUPP if the provider lacks agreed messages
- * * %-ENOTCONN if this node is not a member
- * * %-ESHUTDOWN if this node is leaving
- * * %-EAGAIN if too many requests are in progress
- */
-int vcs_fence_node(struct vcs_cluster *cluster, u32 nodeid, u64 incarnation,
-		   const char *reason);
-
-/**
- * vcs_fence_wait() - wait until an incarnation of a node is fenced
- * @cluster: referenced by the caller
- * @nodeid: node ID
- * @incarnation: the incarnation to wait for
- *
- * An incarnation counts as fenced when it and all earlier incarnations are powered off, or when it
- * never needed a fence. Storage fencing does not count: the wait then continues until the fence is
- * requested again and the node is powered off.
- *
- * Context: Process context. Sleeps killably. Do not hold any lock.
- * Return:
- * * %0 once the incarnation is fenced
- * * %-ENOENT if the incarnation is a member and no fence has been requested
- * * %-EDEADLK if called from a listener callback
- * * %-EINTR on a fatal signal
- * * %-EOPNOTSUPP if the provider lacks agreed messages
- * * %-ENOTCONN if this node is not a member
- * * %-ESHUTDOWN if this node is leaving
- */
-int vcs_fence_wait(struct vcs_cluster *cluster, u32 nodeid, u64 incarnation);
-
-/**
- * vcs_is_fenced() - test whether an incarnation of a node is fenced
- * @cluster: referenced by the caller
- * @nodeid: node ID
- * @incarnation: the incarnation to test
- *
- * A node that failed while it belonged to no group needs no fence, and counts as fenced. Group
- * members do not need this function: start() is called only after the failed members are fenced.
- *
- * Context: Process context. May sleep. Allowed in a listener callback.
- * Return: true if vcs_fence_wait() would return 0 without waiting.
- */
-bool vcs_is_fenced(struct vcs_cluster *cluster, u32 nodeid, u64 incarnation);
+const struct vcs_member *vcs_view_member(const struct vcs_view *view, u32 nodeid);
 
 #endif /* _LINUX_VCS_H */

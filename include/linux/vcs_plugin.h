@@ -10,6 +10,8 @@
 #include <linux/list.h>
 #include <linux/vcs.h>
 
+struct vcs_cluster;
+
 #define VCS_MACHINE_ID_LEN		16
 #define VCS_PREV_INCARNATIONS_MAX	2
 
@@ -72,6 +74,44 @@ struct net *vcs_cluster_net(const struct vcs_cluster *cluster);
  * Return: A nonzero random ID, generated for this join.
  */
 u64 vcs_cluster_incarnation(const struct vcs_cluster *cluster);
+
+/**
+ * vcs_cluster_local_nodeid() - get the local node ID
+ * @cluster: the cluster
+ *
+ * Context: Any context. Takes no lock.
+ * Return: The node ID, or 0 before the first view.
+ */
+u32 vcs_cluster_local_nodeid(struct vcs_cluster *cluster);
+
+/**
+ * vcs_cluster_view_get() - take a reference to the current view
+ * @cluster: the cluster
+ *
+ * Context: Any context. Takes no lock.
+ * Return: The view, to be released with vcs_view_put(), or NULL before the first view.
+ */
+const struct vcs_view *vcs_cluster_view_get(struct vcs_cluster *cluster);
+
+/**
+ * vcs_cluster_is_member() - test whether a node is in the current view
+ * @cluster: the cluster
+ * @nodeid: node ID
+ *
+ * Context: Any context. Takes no lock.
+ * Return: true if any incarnation of @nodeid is in the view; false before the first view.
+ */
+bool vcs_cluster_is_member(struct vcs_cluster *cluster, u32 nodeid);
+
+/**
+ * vcs_cluster_is_quorate() - test whether the cluster is quorate, as far as this node knows
+ * @cluster: the cluster
+ *
+ * Context: Any context. Takes no lock.
+ * Return: The quorum state that the provider last reported; false while the cluster is suspended
+ * and once its teardown has begun.
+ */
+bool vcs_cluster_is_quorate(struct vcs_cluster *cluster);
 
 /**
  * vcs_cluster_join_info() - get the join information of the local node

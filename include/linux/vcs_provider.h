@@ -53,6 +53,24 @@ struct vcs_join_args {
 	const struct vcs_nodelist_blob *blob;
 };
 
+/*
+ * For vcs_member.flags: the provider has proved that no earlier incarnation of this member's node
+ * can still do I/O. See "Rejoining nodes" in api/provider.rst.
+ */
+#define VCS_MEMBER_PREV_FENCED	(1U << 0)
+
+/**
+ * struct vcs_departed - a node that is no longer in the view
+ * @incarnation: the incarnation that departed; 0 means all past incarnations of the node
+ * @nodeid: node ID
+ * @reason: enum vcs_leave_reason
+ */
+struct vcs_departed {
+	u64 incarnation;
+	u32 nodeid;
+	u32 reason;
+};
+
 /**
  * struct vcs_view_update - a decided view, as published by a provider
  * @uuid: cluster UUID
@@ -447,7 +465,7 @@ void vcs_join_failed(struct vcs_cluster *cluster, int error,
  * @reason: why this node is no longer a member
  * @detail: human-readable details, such as which node reported the eviction, or NULL
  *
- * The core calls evicted() on the stateful listeners, and then the leave op from another context.
+ * The core calls ended() on the stateful listeners, and then the leave op from another context.
  * Before the first view, this aborts the join.
  *
  * Context: Process context. May sleep.
@@ -472,7 +490,7 @@ void vcs_leave_unacked(struct vcs_cluster *cluster);
  *            unknown; only shown to administrators
  * @reason: human-readable explanation, or NULL
  *
- * While the cluster is suspended, no listener starts, vcs_is_quorate() returns false, and views and
+ * While the cluster is suspended, no listener starts, this node counts as inquorate, and views and
  * agreed messages are rejected. Running listeners continue. The provider must either call
  * vcs_provider_recovered() or report loss of quorum with vcs_set_quorate(), and must do so before
  * the other nodes can remove this node. Only a member can be suspended; before the first view, use

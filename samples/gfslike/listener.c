@@ -5,7 +5,7 @@
  *
  * The callbacks do no I/O. stop() prevents the next step; if a step is running, the work item
  * completes the stop when that step ends. start() saves the change and queues the work item. Only
- * evicted() waits: when it returns, no I/O is in flight and none can start.
+ * ended() waits: when it returns, no I/O is in flight and none can start.
  *
  * When start() is called, all members have stopped and departed members can no longer write. One
  * member, the recoverer, can therefore replay their journals without a lock. By finish(), that
@@ -22,16 +22,6 @@ void minigfs_set_phase_locked(struct minigfs *fs, enum minigfs_phase phase)
 	lockdep_assert_held(&fs->lock);
 	WRITE_ONCE(fs->phase, phase);
 	minigfs_notify_phase(fs);
-}
-
-static bool minigfs_is_new_member(const struct vcs_change *change, u32 nodeid)
-{
-	u32 i;
-
-	for (i = 0; i < change->nr_joined; i++)
-		if (change->joined[i].nodeid == nodeid)
-			return true;
-	return false;
 }
 
 static int minigfs_node_to_jid(const struct minigfs *fs, u32 nodeid)
@@ -53,7 +43,7 @@ static u32 minigfs_choose_recoverer(const struct minigfs *fs, const struct vcs_c
 		nodeid = change->members[i].nodeid;
 		if (minigfs_node_to_jid(fs, nodeid) < 0)
 			continue;
-		if (!minigfs_is_new_member(change, nodeid))
+		if (!change->members[i].joined)
 			return nodeid;
 		if (!first)
 			first = nodeid;
@@ -66,7 +56,7 @@ static void minigfs_copy_membership(struct minigfs *fs, const struct vcs_change 
 {
 	u32 i;
 
-	fs->recovery_seq = change->recovery_seq;
+	fs->recovery = change->id;
 	fs->nr_members = min_t(u32, change->nr_members, MINIGFS_JOURNALS_MAX);
 	for (i = 0; i < fs->nr_members; i++) {
 		fs->members[i].nodeid = change->members[i].nodeid;
@@ -86,28 +76,28 @@ static struct minigfs *listener_to_minigfs(struct vcs_listener *listener)
 	return container_of(listener, struct minigfs, listener);
 }
 
-static int minigfs_stop(struct vcs_listener *listener)
+static void minigfs_stop(struct vcs_listener *listener)
 {
 	struct minigfs *fs = listener_to_minigfs(listener);
-	int ret = 0;
+	bool busy;
 
 	spin_lock(&fs->lock);
-	if (fs->busy) {
+	busy = fs->busy;
+	if (busy)
 		fs->stop_pending = true;
-		ret = -EINPROGRESS;
-	} else if (fs->phase < MINIGFS_SPECTATOR) {
+	else if (fs->phase < MINIGFS_SPECTATOR)
 		minigfs_set_phase_locked(fs, MINIGFS_STOPPED);
-	}
 	spin_unlock(&fs->lock);
-	if (ret)
+	if (busy)
 		wake_up_all(&fs->wait);
-	return ret;
+	else
+		vcs_listener_stopped(listener);
 }
 
-static int minigfs_start(struct vcs_listener *listener, const struct vcs_change *change)
+static void minigfs_start(struct vcs_listener *listener, const struct vcs_change *change)
 {
 	struct minigfs *fs = listener_to_minigfs(listener);
-	int ret;
+	bool spectator;
 
 	spin_lock(&fs->lock);
 	if (fs->phase == MINIGFS_STOPPED && !fs->unmounting) {
@@ -116,14 +106,15 @@ static int minigfs_start(struct vcs_listener *listener, const struct vcs_change 
 		minigfs_set_phase_locked(fs, fs->jid < 0 ? MINIGFS_SPECTATOR : MINIGFS_RECOVERING);
 		mod_delayed_work(fs->wq, &fs->work, 0);
 	}
-	/* If this mount has failed or is unmounting, the recovery waits until it has left. */
-	ret = fs->phase == MINIGFS_SPECTATOR ? 0 : -EINPROGRESS;
+	spectator = fs->phase == MINIGFS_SPECTATOR;
 	spin_unlock(&fs->lock);
-	return ret;
+	/* If this mount has failed or is unmounting, the recovery waits until it has left. */
+	if (spectator)
+		vcs_listener_done(listener, change->id, 0);
 }
 
 /* Resume normal I/O, now that all members have completed recovery. */
-static void minigfs_finish(struct vcs_listener *listener, u64 recovery_seq)
+static void minigfs_finish(struct vcs_listener *listener)
 {
 	struct minigfs *fs = listener_to_minigfs(listener);
 	bool proceed;
@@ -138,25 +129,30 @@ static void minigfs_finish(struct vcs_listener *listener, u64 recovery_seq)
 }
 
 /* Stop all I/O without writing back cached state: another node will replay the local journal. */
-static void minigfs_evicted(struct vcs_listener *listener)
+static void minigfs_ended(struct vcs_listener *listener, int error)
 {
 	struct minigfs *fs = listener_to_minigfs(listener);
 
+	if (!error)	/* after a withdrawal, I/O has already ended */
+		return;
 	spin_lock(&fs->lock);
 	if (fs->phase != MINIGFS_UNMOUNTED)
 		minigfs_set_phase_locked(fs, MINIGFS_EVICTED);
 	spin_unlock(&fs->lock);
 	wake_up_all(&fs->wait);
 	minigfs_io_drain(fs);
-	pr_warn("minigfs: node %u was evicted; writes are disabled, unmount required\n",
-		fs->self.nodeid);
+	if (error == -ECONNABORTED)
+		pr_warn("minigfs: node %u was evicted; writes are disabled, unmount required\n",
+			fs->self.nodeid);
+	else
+		pr_err("minigfs: cannot join the group: error %d; see vcsctl log\n", error);
 }
 
 const struct vcs_listener_ops minigfs_listener_ops = {
 	.stop = minigfs_stop,
 	.start = minigfs_start,
 	.finish = minigfs_finish,
-	.evicted = minigfs_evicted,
+	.ended = minigfs_ended,
 };
 
 /*
@@ -245,7 +241,7 @@ static int minigfs_step_do_io(struct minigfs *fs, enum minigfs_phase phase,
 static bool minigfs_step_run(struct minigfs *fs, enum minigfs_phase phase,
 			     bool closing, unsigned int *delay_ms)
 {
-	u64 recovery_seq = fs->recovery_seq;
+	struct vcs_recovery_id recovery = fs->recovery;
 	unsigned int noio;
 	bool stopped;
 	int err;
@@ -264,7 +260,7 @@ static bool minigfs_step_run(struct minigfs *fs, enum minigfs_phase phase,
 		return false;
 	}
 	if (phase == MINIGFS_RECOVERING && !closing && !err) {
-		vcs_listener_done(&fs->listener, recovery_seq);
+		vcs_listener_done(&fs->listener, recovery, 0);
 		return false;
 	}
 	return !err && !closing;

@@ -119,22 +119,17 @@ static int __init minigfs_register_listener(struct minigfs *fs)
 {
 	int err;
 
-	fs->cluster = vcs_cluster_get(current->nsproxy->net_ns, cluster);
-	if (!fs->cluster) {
-		pr_err("minigfs: cluster \"%s\" not found\n", cluster);
-		return -ENOENT;
-	}
+	fs->listener.net = current->nsproxy->net_ns;
+	fs->listener.cluster = cluster;
 	fs->listener.name = fs->name;
 	fs->listener.level = VCS_LEVEL_FS;
 	fs->listener.storage_fence_ok = true;
 	fs->listener.owner = THIS_MODULE;
 	fs->listener.ops = &minigfs_listener_ops;
-	err = vcs_register_listener(fs->cluster, &fs->listener);
-	if (err) {
-		pr_err("minigfs: cannot register a listener in cluster \"%s\": error %d\n",
+	err = vcs_register_listener(&fs->listener);
+	if (err)
+		pr_err("minigfs: cannot register a listener for cluster \"%s\": error %d\n",
 		       cluster, err);
-		vcs_cluster_put(fs->cluster);
-	}
 	return err;
 }
 
@@ -243,7 +238,6 @@ static void __exit minigfs_exit(void)
 	if (fs->mounted)
 		vcs_listener_withdraw(&fs->listener);
 	vcs_unregister_listener(&fs->listener);
-	vcs_cluster_put(fs->cluster);
 	minigfs_sysfs_del(fs);
 	minigfs_free_tables(fs);
 	minigfs_bdev_close(&fs->bdev, fs);

@@ -67,7 +67,6 @@ struct minigfs_stats {
 };
 
 struct minigfs {
-	struct vcs_cluster *cluster;
 	struct vcs_listener listener;
 	char name[48];			/* group name, derived from the disk's UUID */
 	struct minigfs_bdev bdev;
@@ -92,7 +91,7 @@ struct minigfs {
 	struct delayed_work work;
 
 	/* Written by start() while the work item is idle. */
-	u64 recovery_seq;
+	struct vcs_recovery_id recovery;
 	struct minigfs_identity self;
 	struct minigfs_identity members[MINIGFS_JOURNALS_MAX];
 	u32 nr_members;

@@ -105,6 +105,9 @@ static const struct vcs_attr_info core_attrs[] = {
 	ATTR(OVERRIDE_QUORUM, "override_quorum", BOOL),
 	ATTR(TOTAL_VOTES, "total_votes", U32),
 	ATTR(QUORUM_REASON, "quorum_reason", STRING),
+	ATTR(SLOT, "slot", U32),
+	ATTR(HOSTNAME, "hostname", STRING),
+	ATTR(NOTIFY_CHANGES, "notify_changes", BOOL),
 };
 
 const struct vcs_attr_info *vcs_attr_info(unsigned int type)

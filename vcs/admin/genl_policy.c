@@ -82,6 +82,7 @@ const struct nla_policy vcs_listen_nl_policy[VCS_A_MAX + 1] = {
 	[VCS_A_CLIENT_TIMEOUT_MS] = NLA_POLICY_FULL_RANGE(NLA_U32, &vcs_a_client_timeout_ms_range),
 	[VCS_A_DIRTY] = NLA_POLICY_MAX(NLA_U8, 1),
 	[VCS_A_SELF_FENCE] = { .type = NLA_FLAG, },
+	[VCS_A_NOTIFY_CHANGES] = { .type = NLA_FLAG, },
 };
 
 const struct nla_policy vcs_listener_next_nl_policy[VCS_A_MAX + 1] = {
@@ -93,6 +94,7 @@ const struct nla_policy vcs_listener_op_nl_policy[VCS_A_MAX + 1] = {
 	[VCS_A_COOKIE] = { .type = NLA_U64, },
 	[VCS_A_OP] = NLA_POLICY_MAX(NLA_U32, 6),
 	[VCS_A_RECOVERY_SEQ] = { .type = NLA_U64, },
+	[VCS_A_ERROR] = { .type = NLA_S32, },
 	[VCS_A_DATA] = NLA_POLICY_RANGE(NLA_BINARY, 1, VCS_GROUP_MESSAGE_MAX),
 	[VCS_A_DIRTY] = NLA_POLICY_MAX(NLA_U8, 1),
 	[VCS_A_WAITING_FOR] = NLA_POLICY_VALIDATE_FN(NLA_STRING, vcs_nl_validate_string),

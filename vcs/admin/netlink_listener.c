@@ -21,53 +21,34 @@
 /* Reply size that fits a start callback with the maximum number of members and departed nodes. */
 #define REPLY_MAX	(32 * 1024)
 
-/* Adds a MEMBER attribute, which includes the joined_seq and address of @m unless @m is NULL. */
-static int put_member(struct sk_buff *skb, u32 nodeid, u64 incarnation,
-		      enum vcs_group_phase phase, const struct vcs_member *m)
+static int put_member(struct sk_buff *skb, const struct vcs_group_member *m,
+		      enum vcs_group_phase phase)
 {
 	struct nlattr *nest = nla_nest_start(skb, VCS_A_MEMBER);
 
-	if (!nest || nla_put_u32(skb, VCS_A_NODEID, nodeid) ||
-	    vcs_nl_put_u64(skb, VCS_A_INCARNATION, incarnation) ||
+	if (!nest || nla_put_u32(skb, VCS_A_NODEID, m->nodeid) ||
+	    vcs_nl_put_u64(skb, VCS_A_INCARNATION, m->incarnation) ||
 	    nla_put_u32(skb, VCS_A_GROUP_PHASE, phase) ||
-	    (m && (vcs_nl_put_u64(skb, VCS_A_RECOVERY_SEQ, m->joined_seq) ||
-		   vcs_address_put(skb, VCS_A_ADDRESS, &m->addr))))
+	    vcs_nl_put_u64(skb, VCS_A_RECOVERY_SEQ, m->joined_seq) ||
+	    nla_put_u32(skb, VCS_A_SLOT, m->slot) ||
+	    (*m->hostname && nla_put_string(skb, VCS_A_HOSTNAME, m->hostname)) ||
+	    vcs_address_put(skb, VCS_A_ADDRESS, &m->addr))
 		return -EMSGSIZE;
 	nla_nest_end(skb, nest);
 	return 0;
 }
 
-static bool is_new_member(const struct vcs_change *change, u32 nodeid)
-{
-	u32 i;
-
-	for (i = 0; i < change->nr_joined; i++)
-		if (change->joined[i].nodeid == nodeid)
-			return true;
-	return false;
-}
-
 static int put_membership_change(struct sk_buff *skb, const struct vcs_change *change)
 {
-	const struct vcs_member *m;
-	int err = 0;
-	u32 i;
+	int err = vcs_nl_put_u64(skb, VCS_A_RECOVERY_SEQ, change->id.seq);
+	const struct vcs_group_member *m;
 
-	for (i = 0; i < change->nr_members && !err; i++) {
-		m = &change->members[i];
-		err = put_member(skb, m->nodeid, m->incarnation,
-				 is_new_member(change, m->nodeid) ?
-				 VCS_GROUP_JOINING : VCS_GROUP_STOPPED, m);
-	}
-	for (i = 0; i < change->nr_left && !err; i++)
-		err = put_member(skb, change->left[i].nodeid,
-				 change->left[i].incarnation, VCS_GROUP_LEFT,
-				 NULL);
-	for (i = 0; i < change->nr_failed && !err; i++)
-		err = put_member(skb, change->failed[i].nodeid,
-				 change->failed[i].incarnation,
-				 change->failed[i].reason == VCS_LEAVE_WITHDRAWN ?
-				 VCS_GROUP_WITHDRAWN : VCS_GROUP_FAILED, NULL);
+	for (m = change->members; m < change->members + change->nr_members && !err; m++)
+		err = put_member(skb, m, m->joined ? VCS_GROUP_JOINING : VCS_GROUP_STOPPED);
+	for (m = change->left; m < change->left + change->nr_left && !err; m++)
+		err = put_member(skb, m, VCS_GROUP_LEFT);
+	for (m = change->failed; m < change->failed + change->nr_failed && !err; m++)
+		err = put_member(skb, m, m->withdrawn ? VCS_GROUP_WITHDRAWN : VCS_GROUP_FAILED);
 	if (!err && change->first)
 		err = nla_put_flag(skb, VCS_A_FIRST);
 	if (!err)
@@ -78,12 +59,17 @@ static int put_membership_change(struct sk_buff *skb, const struct vcs_change *c
 static int put_last_recovery(struct sk_buff *skb, const struct vcs_user_last_start *last)
 {
 	int err = vcs_nl_put_u64(skb, VCS_A_RECOVERY_SEQ, last->recovery_seq);
+	struct nlattr *nest;
 	u32 i;
 
-	for (i = 0; i < last->nr && !err; i++)
-		err = put_member(skb, last->members[i].nodeid,
-				 last->members[i].incarnation,
-				 VCS_GROUP_STOPPED, NULL);
+	for (i = 0; i < last->nr && !err; i++) {
+		nest = nla_nest_start(skb, VCS_A_MEMBER);
+		if (!nest || nla_put_u32(skb, VCS_A_NODEID, last->members[i].nodeid) ||
+		    vcs_nl_put_u64(skb, VCS_A_INCARNATION, last->members[i].incarnation) ||
+		    nla_put_u32(skb, VCS_A_GROUP_PHASE, VCS_GROUP_STOPPED))
+			return -EMSGSIZE;
+		nla_nest_end(skb, nest);
+	}
 	return err;
 }
 
@@ -133,6 +119,7 @@ static int listener_attach(struct vcs_cluster *cluster, struct sk_buff *skb,
 		.level = attr_u32_default(info, VCS_A_LEVEL, VCS_LEVEL_USER),
 		.storage_fence_ok = nla_get_flag(info->attrs[VCS_A_STORAGE_FENCE_OK]),
 		.self_fence = nla_get_flag(info->attrs[VCS_A_SELF_FENCE]),
+		.notify_changes = nla_get_flag(info->attrs[VCS_A_NOTIFY_CHANGES]),
 		.dirty = !info->attrs[VCS_A_DIRTY] || nla_get_u8(info->attrs[VCS_A_DIRTY]),
 		.timeout_ms = attr_u32_default(info, VCS_A_CLIENT_TIMEOUT_MS,
 					       DEFAULT_CLIENT_TIMEOUT_MS),
@@ -191,17 +178,21 @@ static int put_callback_attrs(const struct vcs_user_call *call, void *arg)
 	struct sk_buff *skb = arg;
 
 	if (nla_put_u32(skb, VCS_A_CALLBACK, call->call) ||
-	    vcs_nl_put_u64(skb, VCS_A_CALLBACK_SEQ, call->number) ||
-	    (call->recovery_seq && vcs_nl_put_u64(skb, VCS_A_RECOVERY_SEQ, call->recovery_seq)))
+	    vcs_nl_put_u64(skb, VCS_A_CALLBACK_SEQ, call->number))
 		return -EMSGSIZE;
-	if (call->call == VCS_LISTENER_CB_START)
+	switch (call->call) {
+	case VCS_LISTENER_CB_START:
 		return put_membership_change(skb, call->change);
-	if (call->call != VCS_LISTENER_CB_MESSAGE)
+	case VCS_LISTENER_CB_MESSAGE:
+		return nla_put_u32(skb, VCS_A_NODEID, call->nodeid) ?:
+		       nla_put(skb, VCS_A_DATA, call->len, call->data);
+	case VCS_LISTENER_CB_CLUSTER_CHANGED:
+		return nla_put_u8(skb, VCS_A_QUORATE, call->quorate);
+	case VCS_LISTENER_CB_ENDED:
+		return nla_put_s32(skb, VCS_A_ERROR, call->error);
+	default:
 		return 0;
-	if (nla_put_u32(skb, VCS_A_NODEID, call->nodeid) ||
-	    nla_put(skb, VCS_A_DATA, call->len, call->data))
-		return -EMSGSIZE;
-	return 0;
+	}
 }
 
 static int report_stale_cookie(struct genl_info *info)
@@ -254,7 +245,9 @@ static int listener_op_dispatch(struct nlattr **attrs, u64 cookie, enum vcs_list
 	case VCS_LISTENER_OP_STOPPED:
 		return vcs_user_complete_stop(cookie);
 	case VCS_LISTENER_OP_DONE:
-		return vcs_user_complete_start(cookie, nla_get_u64(attrs[VCS_A_RECOVERY_SEQ]));
+		return vcs_user_complete_start(cookie, nla_get_u64(attrs[VCS_A_RECOVERY_SEQ]),
+					       attrs[VCS_A_ERROR] ?
+					       nla_get_s32(attrs[VCS_A_ERROR]) : 0);
 	case VCS_LISTENER_OP_SEND:
 		return vcs_user_send(cookie, attrs[VCS_A_RECOVERY_SEQ] ?
 				     nla_get_u64(attrs[VCS_A_RECOVERY_SEQ]) : 0,
@@ -286,9 +279,9 @@ static int report_listener_op_error(struct genl_info *info, int err)
 	case -EAGAIN:
 		return vcs_nl_error(info->extack, attrs[VCS_A_DATA], err,
 				    "DATA: eight messages are in flight; retry after one has been delivered");
-	case -ESHUTDOWN:
+	case -ENOTCONN:
 		return vcs_nl_error(info->extack, attrs[VCS_A_OP], err,
-				    "OP: the listener has withdrawn, or this node is no longer a member");
+				    "OP: the listener has withdrawn or ended");
 	case -EINVAL:
 		return vcs_nl_error(info->extack, attrs[VCS_A_OP], err,
 				    "OP: cannot report the listener as stopped: no stop in progress");

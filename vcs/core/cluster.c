@@ -96,7 +96,7 @@ void vcs_cluster_put(struct vcs_cluster *cluster)
 	if (cluster)
 		kref_put(&cluster->ref, cluster_free);
 }
-EXPORT_SYMBOL_GPL(vcs_cluster_put);
+EXPORT_SYMBOL_IF_KUNIT(vcs_cluster_put);
 
 struct vcs_cluster *vcs_cluster_find_locked(struct vcs_net *vn, const char *name)
 {
@@ -121,7 +121,7 @@ struct vcs_cluster *vcs_cluster_get(struct net *net, const char *name)
 	mutex_unlock(&vn->lock);
 	return cluster;
 }
-EXPORT_SYMBOL_GPL(vcs_cluster_get);
+EXPORT_SYMBOL_IF_KUNIT(vcs_cluster_get);
 
 const char *vcs_cluster_name(const struct vcs_cluster *cluster)
 {

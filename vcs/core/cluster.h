@@ -3,6 +3,7 @@
  * The cluster object and its locking rules.
  *
  * Lock order, outermost first:
+ *	waiting_lock	the listeners that wait for a cluster (listener/attach.c)
  *	vcs_net.lock	the cluster lists of a network namespace
  *	cluster.lock	all fields of struct vcs_cluster, unless noted otherwise
  * notify.lock, log.lock and the locks that are private to a file are innermost.
@@ -15,7 +16,7 @@
  * its creation until it reaches VCS_CLUSTER_LEFT; afterwards it is on the list of ended clusters,
  * for queries only. It holds no reference to its namespace, because namespace exit ends all
  * clusters first. An evicted cluster stays registered, and its name stays in use, until its
- * stateful listeners have unregistered. Those listeners keep the namespace alive.
+ * stateful listeners have unregistered. Every listener keeps the namespace alive.
  */
 #ifndef _VCS_CLUSTER_H
 #define _VCS_CLUSTER_H
@@ -165,6 +166,10 @@ struct vcs_net *vcs_net(struct net *net);
 struct vcs_cluster *vcs_cluster_alloc(struct net *net, const char *name,
 				      const char *provider);
 struct vcs_cluster *vcs_cluster_hold(struct vcs_cluster *cluster);
+/* Drops a reference; @cluster may be NULL. May sleep. */
+void vcs_cluster_put(struct vcs_cluster *cluster);
+/* Looks up a cluster, which may be joining or leaving, and takes a reference. NULL if not found. */
+struct vcs_cluster *vcs_cluster_get(struct net *net, const char *name);
 struct vcs_cluster *vcs_cluster_find_locked(struct vcs_net *vn, const char *name);
 bool vcs_name_is_valid(const char *name);
 

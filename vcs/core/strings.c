@@ -70,8 +70,6 @@ const char *vcs_leave_reason_text(enum vcs_leave_reason reason)
 		return "absent: configured, but missing when the cluster formed";
 	case VCS_LEAVE_POWERED_OFF:
 		return "powered off: confirmed by an administrator before the cluster formed";
-	case VCS_LEAVE_WITHDRAWN:
-		return "withdrawn: stopped with state that needs recovery";
 	}
 	return vcs_leave_reason_str(reason);
 }

@@ -49,13 +49,7 @@ bool vcs_view_is_current_locked(struct vcs_cluster *cluster,
 	       !memcmp(&view->uuid, uuid, sizeof(*uuid));
 }
 
-const struct vcs_view *vcs_view_rcu(struct vcs_cluster *cluster)
-{
-	return rcu_dereference(cluster->view);
-}
-EXPORT_SYMBOL_GPL(vcs_view_rcu);
-
-const struct vcs_view *vcs_view_get(struct vcs_cluster *cluster)
+const struct vcs_view *vcs_cluster_view_get(struct vcs_cluster *cluster)
 {
 	struct vcs_view *view;
 
@@ -66,7 +60,7 @@ const struct vcs_view *vcs_view_get(struct vcs_cluster *cluster)
 	rcu_read_unlock();
 	return view;
 }
-EXPORT_SYMBOL_GPL(vcs_view_get);
+EXPORT_SYMBOL_GPL(vcs_cluster_view_get);
 
 void vcs_view_put(const struct vcs_view *view)
 {
@@ -117,7 +111,7 @@ bool vcs_view_has(const struct vcs_view *view, u32 nodeid, u64 incarnation)
 }
 EXPORT_SYMBOL_IF_KUNIT(vcs_view_has);
 
-bool vcs_is_member(struct vcs_cluster *cluster, u32 nodeid)
+bool vcs_cluster_is_member(struct vcs_cluster *cluster, u32 nodeid)
 {
 	const struct vcs_view *view;
 	bool member;
@@ -128,19 +122,19 @@ bool vcs_is_member(struct vcs_cluster *cluster, u32 nodeid)
 	rcu_read_unlock();
 	return member;
 }
-EXPORT_SYMBOL_GPL(vcs_is_member);
+EXPORT_SYMBOL_GPL(vcs_cluster_is_member);
 
-bool vcs_is_quorate(struct vcs_cluster *cluster)
+bool vcs_cluster_is_quorate(struct vcs_cluster *cluster)
 {
 	return READ_ONCE(cluster->quorate);
 }
-EXPORT_SYMBOL_GPL(vcs_is_quorate);
+EXPORT_SYMBOL_GPL(vcs_cluster_is_quorate);
 
-u32 vcs_local_nodeid(struct vcs_cluster *cluster)
+u32 vcs_cluster_local_nodeid(struct vcs_cluster *cluster)
 {
 	return READ_ONCE(cluster->local_nodeid);
 }
-EXPORT_SYMBOL_GPL(vcs_local_nodeid);
+EXPORT_SYMBOL_GPL(vcs_cluster_local_nodeid);
 
 static int view_reject(const char **reason, const char *text, int err)
 {
@@ -427,6 +421,7 @@ struct vcs_view *vcs_view_replace_locked(struct vcs_cluster *cluster,
 	const struct vcs_member *local;
 
 	local = vcs_view_find_incarnation(new, cluster->incarnation);
+	new->local_nodeid = local->nodeid;
 	WRITE_ONCE(cluster->local_nodeid, local->nodeid);
 	return rcu_replace_pointer(cluster->view, new, lockdep_is_held(&cluster->lock));
 }

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: GPL-2.0-only
-/* Creation of the core's workqueues, and detection of listener callback context. */
+/* Creation of the core's workqueues. */
 #include <linux/errno.h>
 #include <linux/kernel.h>
 
@@ -47,25 +47,4 @@ int vcs_workqueues_init(void)
 		}
 	}
 	return 0;
-}
-
-static void callback_work_fn(struct work_struct *work)
-{
-	struct vcs_callback_work *cb = container_of(work, struct vcs_callback_work, work);
-
-	cb->fn(cb);
-}
-
-void vcs_callback_work_init(struct vcs_callback_work *cb,
-			    void (*fn)(struct vcs_callback_work *cb))
-{
-	INIT_WORK(&cb->work, callback_work_fn);
-	cb->fn = fn;
-}
-
-bool vcs_in_listener_callback(void)
-{
-	struct work_struct *work = current_work();
-
-	return work && work->func == callback_work_fn;
 }

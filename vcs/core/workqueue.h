@@ -19,15 +19,4 @@ extern struct workqueue_struct *vcs_leave_wq;		/* teardown and leave() */
 int vcs_workqueues_init(void);
 void vcs_workqueues_exit(void);
 
-/* A work item that runs a listener's callbacks. */
-struct vcs_callback_work {
-	struct work_struct work;
-	void (*fn)(struct vcs_callback_work *cb);
-};
-
-void vcs_callback_work_init(struct vcs_callback_work *cb,
-			    void (*fn)(struct vcs_callback_work *cb));
-/* Returns true if the current task is running a listener callback. Any context. */
-bool vcs_in_listener_callback(void);
-
 #endif /* _VCS_WORKQUEUE_H */

@@ -17,13 +17,11 @@
 #include "actor.h"
 #include "prequorum.h"
 
-/* Any change of cluster state may affect fencing, so wake the waiters and queue the fence work. */
+/* Any change of cluster state may affect fencing, so queue the fence work. */
 static void fence_cluster_changed_locked(struct vcs_cluster *cluster)
 {
 	struct vcs_fencing *fencing = cluster->fences;
 
-	WRITE_ONCE(fencing->events, fencing->events + 1);
-	wake_up_all(&fencing->waiters);
 	if (!fencing->stopped)
 		mod_delayed_work(vcs_fence_wq, &fencing->actor, 0);
 	vcs_prequorum_recheck_locked(fencing);
@@ -422,7 +420,6 @@ int vcs_fence_setup(struct vcs_cluster *cluster)
 		return -ENOMEM;
 	}
 	fencing->cluster = cluster;
-	init_waitqueue_head(&fencing->waiters);
 	vcs_fence_actor_init(fencing);
 	vcs_prequorum_init(fencing);
 	cluster->fences = fencing;
@@ -439,14 +436,12 @@ void vcs_fence_shutdown(struct vcs_cluster *cluster)
 
 	mutex_lock(&cluster->lock);
 	fencing->stopped = true;
-	WRITE_ONCE(fencing->events, fencing->events + 1);
 	for (i = 0; i < VCS_FENCE_OPS_MAX; i++)
 		vcs_fence_job_mark_stopped_locked(&fencing->ops[i].job);
 	vcs_prequorum_for_each(pq, fencing)
 		vcs_fence_job_mark_stopped_locked(&pq->job);
 	mutex_unlock(&cluster->lock);
 
-	wake_up_all(&fencing->waiters);
 	cancel_delayed_work_sync(&fencing->actor);
 	cancel_delayed_work_sync(&fencing->expiry);
 	for (i = 0; i < VCS_FENCE_OPS_MAX; i++)

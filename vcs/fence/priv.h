@@ -82,8 +82,6 @@ struct vcs_fencing {
 	bool capable_sent;	/* the value that this node last advertised in FENCE_CAPABLE */
 	u64 may_act_since_ms;	/* when actor_may_fence_locked() became true; 0 while false */
 	bool stopped;
-	u64 events;		/* incremented to wake @waiters, which read it without the lock */
-	wait_queue_head_t waiters;
 };
 
 static inline u64 vcs_fence_generation_locked(struct vcs_cluster *cluster)

@@ -1,18 +1,14 @@
 // SPDX-License-Identifier: GPL-2.0-only
 /*
- * Fence requests from local consumers and administrators: fencing a member, confirming a fence
- * manually, and waiting for a fence to complete.
+ * Fence requests from local consumers and administrators: fencing a member, and confirming a fence
+ * manually.
  *
  * A view change may drop a message. Each request therefore stays queued and is resent in every view
  * until the request has taken effect in the fence list or has become obsolete.
  *
  * Locking: cluster.lock.
  */
-#include <linux/export.h>
-#include <linux/sched/signal.h>
-
 #include "core/subsys.h"
-#include "core/workqueue.h"
 #include "msg/codec.h"
 #include "msg/msg.h"
 #include "prequorum.h"
@@ -162,8 +158,8 @@ static int check_cluster_usable_locked(struct vcs_cluster *cluster)
 	return vcs_has_agreed_msgs(cluster) ? 0 : -EOPNOTSUPP;
 }
 
-static int fence_request_locked(struct vcs_cluster *cluster, u32 nodeid,
-				u64 incarnation, const char *reason)
+int vcs_fence_request_locked(struct vcs_cluster *cluster, u32 nodeid, u64 incarnation,
+			     const char *reason)
 {
 	struct vcs_fencing *fencing = cluster->fences;
 	const struct vcs_fence_entry *entry;
@@ -197,7 +193,7 @@ int vcs_fence_request_for_member_locked(struct vcs_cluster *cluster, u32 nodeid,
 		return -ENOENT;
 	if (incarnation && *incarnation != m->incarnation)
 		return -ESTALE;
-	return fence_request_locked(cluster, nodeid, m->incarnation, reason);
+	return vcs_fence_request_locked(cluster, nodeid, m->incarnation, reason);
 }
 
 /* Members with a pending or requested fence do not count towards quorum. */
@@ -285,77 +281,3 @@ int vcs_fence_confirm_locked(struct vcs_cluster *cluster, u32 nodeid,
 		return 0;
 	return pending ? -ESTALE : -ENOENT;
 }
-
-int vcs_fence_node(struct vcs_cluster *cluster, u32 nodeid, u64 incarnation,
-		   const char *reason)
-{
-	int err;
-
-	mutex_lock(&cluster->lock);
-	err = fence_request_locked(cluster, nodeid, incarnation, reason);
-	mutex_unlock(&cluster->lock);
-	return err;
-}
-EXPORT_SYMBOL_GPL(vcs_fence_node);
-
-/* No fence counts as complete until the fence list has been transferred to new members. */
-bool vcs_fence_is_complete_locked(struct vcs_cluster *cluster, u32 nodeid, u64 incarnation)
-{
-	lockdep_assert_held(&cluster->lock);
-	return vcs_sync_is_done_locked(cluster) &&
-	       vcs_fence_list_node_is_fenced(&cluster->fences->list, nodeid,
-					     incarnation, false);
-}
-
-/* Returns 0 if the fence is complete, -EAGAIN to keep waiting, or another error to stop waiting. */
-static int fence_wait_status_locked(struct vcs_cluster *cluster, u32 nodeid,
-				    u64 incarnation)
-{
-	struct vcs_fencing *fencing = cluster->fences;
-	int err;
-
-	err = check_cluster_usable_locked(cluster);
-	if (err)
-		return err;
-	if (!vcs_sync_is_done_locked(cluster) ||
-	    fence_request_is_queued_locked(fencing, nodeid, incarnation) ||
-	    !vcs_fence_is_complete_locked(cluster, nodeid, incarnation))
-		return -EAGAIN;
-	if (incarnation_is_member(cluster, nodeid, incarnation) &&
-	    !vcs_fence_list_find(&fencing->list, nodeid, incarnation))
-		return -ENOENT;
-	return 0;
-}
-
-int vcs_fence_wait(struct vcs_cluster *cluster, u32 nodeid, u64 incarnation)
-{
-	struct vcs_fencing *fencing = cluster->fences;
-	u64 events;
-	int err;
-
-	if (vcs_in_listener_callback())
-		return -EDEADLK;
-	for (;;) {
-		mutex_lock(&cluster->lock);
-		err = fence_wait_status_locked(cluster, nodeid, incarnation);
-		events = fencing->events;
-		mutex_unlock(&cluster->lock);
-		if (err != -EAGAIN)
-			return err;
-		if (wait_event_killable(fencing->waiters,
-					READ_ONCE(fencing->events) != events))
-			return -EINTR;
-	}
-}
-EXPORT_SYMBOL_GPL(vcs_fence_wait);
-
-bool vcs_is_fenced(struct vcs_cluster *cluster, u32 nodeid, u64 incarnation)
-{
-	bool fenced;
-
-	mutex_lock(&cluster->lock);
-	fenced = !fence_wait_status_locked(cluster, nodeid, incarnation);
-	mutex_unlock(&cluster->lock);
-	return fenced;
-}
-EXPORT_SYMBOL_GPL(vcs_is_fenced);

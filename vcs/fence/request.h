@@ -14,16 +14,19 @@ void vcs_fence_send_requests_locked(struct vcs_fencing *fencing);
 u64 vcs_fence_check_lease_locked(struct vcs_fencing *fencing, const struct vcs_fence_entry *entry);
 
 /*
- * Like vcs_fence_node(), but for the incarnation of @nodeid that is currently a member. Returns
- * -ESTALE if @incarnation is not NULL and differs from the member's incarnation.
+ * Request the fence of another node. Returns 0, -ENOENT if the incarnation is neither a member nor
+ * waiting to be fenced, -EINVAL for the local node, -EAGAIN if too many requests are queued,
+ * -ENOTCONN or -ESHUTDOWN if this node is not a member yet or is leaving, or -EOPNOTSUPP if the
+ * provider lacks agreed messages.
+ */
+int vcs_fence_request_locked(struct vcs_cluster *cluster, u32 nodeid, u64 incarnation,
+			     const char *reason);
+/*
+ * Like vcs_fence_request_locked(), but for the incarnation of @nodeid that is currently a member.
+ * Returns -ESTALE if @incarnation is not NULL and differs from the member's incarnation.
  */
 int vcs_fence_request_for_member_locked(struct vcs_cluster *cluster, u32 nodeid,
 					const u64 *incarnation, const char *reason);
-/*
- * True if @incarnation and all earlier incarnations of @nodeid are powered off or never needed a
- * fence (safety.rst, S3 and S4).
- */
-bool vcs_fence_is_complete_locked(struct vcs_cluster *cluster, u32 nodeid, u64 incarnation);
 /* True if the cluster would remain quorate after @nodeid is fenced. */
 bool vcs_is_quorate_without_node_locked(struct vcs_cluster *cluster, u32 nodeid);
 /*

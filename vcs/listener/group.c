@@ -58,32 +58,43 @@ static void group_begin_recovery(struct vcs_groups *groups, struct vcs_group *gr
 	}
 }
 
-static void group_free_departed(struct vcs_groups *groups, struct vcs_group *group)
-{
-	struct vcs_slot *slot;
-
-	vcs_group_for_each(slot, group) {
-		if (!slot_has_departed(slot))
-			continue;
-		memset(slot, 0, sizeof(*slot));
-		groups->nr_freed++;
-	}
-}
-
 /*
  * Finish the recovery and free the slots of departed members. The slots are kept until now so that,
  * if a recovery is aborted, the next start() reports the same departures (safety.rst, G5).
  */
-static void group_finish_recovery(struct vcs_groups *groups, struct vcs_group *group)
+static void group_finish_recovery(struct vcs_group *group)
 {
 	struct vcs_slot *slot;
 
 	group->finished_seq = group->recovery_seq;
 	group->messages += group->held;
 	group->held = 0;
-	group_free_departed(groups, group);
-	vcs_group_for_each(slot, group)
+	vcs_group_for_each(slot, group) {
+		if (slot_has_departed(slot))
+			memset(slot, 0, sizeof(*slot));
 		slot->is_new = false;
+	}
+}
+
+static struct vcs_slot *group_first_free_slot(struct vcs_group *group)
+{
+	struct vcs_slot *slot;
+
+	vcs_group_for_each(slot, group)
+		if (slot->state == VCS_SLOT_FREE)
+			return slot;
+	return NULL;
+}
+
+/* Give a joining listener a lower slot number, if one has become free while it was waiting. */
+static void group_move_to_lowest_slot(struct vcs_group *group, struct vcs_slot *slot)
+{
+	struct vcs_slot *lowest = group_first_free_slot(group);
+
+	if (!lowest || lowest > slot)
+		return;
+	*lowest = *slot;
+	memset(slot, 0, sizeof(*slot));
 }
 
 /* Turn all joining listeners into members. Returns true if any listener was joining. */
@@ -99,6 +110,7 @@ static bool group_admit_joiners(struct vcs_group *group)
 		slot->state = VCS_SLOT_MEMBER;
 		slot->is_new = true;
 		slot->read = group->messages;
+		group_move_to_lowest_slot(group, slot);
 		found = true;
 	}
 	return found;
@@ -116,12 +128,11 @@ static void group_advance(struct vcs_groups *groups, struct vcs_group *group, bo
 
 	if (empty && !group_count_slots(group, VCS_SLOT_JOINING)) {
 		memset(group, 0, sizeof(*group));
-		groups->nr_freed++;
 		return;
 	}
 	if (!restart && !empty && !vcs_group_is_running(group) &&
 	    !vcs_group_find_lagging_member(group, VCS_STEP_DONE))
-		group_finish_recovery(groups, group);
+		group_finish_recovery(group);
 	if ((empty || (vcs_group_is_running(group) && !restart)) && group_admit_joiners(group))
 		restart = true;
 	if (restart)
@@ -199,18 +210,13 @@ static struct vcs_group *group_create(struct vcs_groups *groups, const char *nam
 	return NULL;
 }
 
-static struct vcs_slot *group_find_free_slot(struct vcs_group *group)
+static struct vcs_slot *group_alloc_slot(struct vcs_group *group)
 {
-	struct vcs_slot *slot;
-
 	if (group_count_slots(group, VCS_SLOT_MEMBER) +
 		    group_count_slots(group, VCS_SLOT_JOINING) >=
 	    VCS_GROUP_MEMBERS_MAX)
 		return NULL;
-	vcs_group_for_each(slot, group)
-		if (slot->state == VCS_SLOT_FREE)
-			return slot;
-	return NULL;
+	return group_first_free_slot(group);
 }
 
 int vcs_groups_join(struct vcs_groups *groups, const char *name, u32 level,
@@ -229,7 +235,7 @@ int vcs_groups_join(struct vcs_groups *groups, const char *name, u32 level,
 	slot = vcs_group_find_slot(group, nodeid, incarnation);
 	if (slot)
 		return slot->listener == listener ? -EALREADY : -EBUSY;
-	slot = group_find_free_slot(group);
+	slot = group_alloc_slot(group);
 	if (!slot)
 		return -ENOSPC;
 	slot->nodeid = nodeid;
@@ -241,17 +247,14 @@ int vcs_groups_join(struct vcs_groups *groups, const char *name, u32 level,
 }
 
 /* Mark a member as departed and return true, or free a joining listener's slot and return false. */
-static bool slot_mark_departed(struct vcs_groups *groups, struct vcs_slot *slot,
-			       enum vcs_slot_state how)
+static bool slot_mark_departed(struct vcs_slot *slot, enum vcs_slot_state how)
 {
 	bool was_member = slot->state == VCS_SLOT_MEMBER;
 
-	if (was_member) {
+	if (was_member)
 		slot->state = how;
-	} else {
+	else
 		memset(slot, 0, sizeof(*slot));
-		groups->nr_freed++;
-	}
 	return was_member;
 }
 
@@ -265,7 +268,7 @@ int vcs_groups_leave(struct vcs_groups *groups, u32 nodeid, u64 incarnation,
 		slot = vcs_group_find_slot(group, nodeid, incarnation);
 		if (!slot || slot->listener != listener)
 			continue;
-		group_advance(groups, group, slot_mark_departed(groups, slot, how));
+		group_advance(groups, group, slot_mark_departed(slot, how));
 		return 0;
 	}
 	return -ENOENT;
@@ -339,8 +342,7 @@ void vcs_groups_remove_fenced(struct vcs_groups *groups, u32 nodeid, u64 incarna
 			continue;
 		slot = vcs_group_find_slot(group, nodeid, incarnation);
 		if (slot)
-			group_advance(groups, group,
-				      slot_mark_departed(groups, slot, VCS_SLOT_FAILED));
+			group_advance(groups, group, slot_mark_departed(slot, VCS_SLOT_FAILED));
 	}
 }
 
@@ -383,7 +385,7 @@ void vcs_groups_new_view(struct vcs_groups *groups, u64 generation,
 		vcs_group_for_each(slot, group)
 			if (slot_is_member_or_joining(slot) &&
 			    !slot_is_in_view(members, nr_members, slot))
-				restart |= slot_mark_departed(groups, slot,
+				restart |= slot_mark_departed(slot,
 							      slot_departure_state(slot, departed,
 										   nr_departed));
 		group_advance(groups, group, restart);
@@ -536,19 +538,4 @@ enum vcs_slot_step vcs_member_step_to_report(enum vcs_phase phase, u64 seq,
 	    seq == group->recovery_seq)
 		return VCS_STEP_DONE;
 	return VCS_STEP_NONE;
-}
-
-enum vcs_next_cb vcs_observer_next_cb(enum vcs_phase phase, u64 seq, u64 view_seq)
-{
-	switch (phase) {
-	case VCS_PHASE_BLOCKED:
-		return VCS_NEXT_START;
-	case VCS_PHASE_DONE:
-		return VCS_NEXT_FINISH;
-	case VCS_PHASE_STARTING:
-	case VCS_PHASE_RUNNING:
-		return seq == view_seq ? VCS_NEXT_NONE : VCS_NEXT_STOP;
-	default:
-		return VCS_NEXT_NONE;
-	}
 }

@@ -43,6 +43,7 @@ enum vcs_slot_step {
 	VCS_STEP_DONE,
 };
 
+/* The index of a slot in its group is the slot number that consumers see. */
 struct vcs_slot {
 	u64 incarnation;
 	u32 nodeid;
@@ -73,8 +74,6 @@ struct vcs_group {
 struct vcs_groups {
 	/* The latest recovery sequence number. All groups share one sequence. */
 	u64 last_seq;
-	/* Number of groups and slots freed so far. When it changes, rejected joins are retried. */
-	u64 nr_freed;
 	struct vcs_group groups[VCS_GROUPS_MAX];
 };
 
@@ -191,7 +190,5 @@ enum vcs_next_cb vcs_member_next_cb(enum vcs_phase phase, u64 seq,
 enum vcs_slot_step vcs_member_step_to_report(enum vcs_phase phase, u64 seq,
 					     const struct vcs_group *group,
 					     const struct vcs_slot *slot);
-/* Return an observer's next callback. @view_seq is vcs_first_recovery_seq() of the view. */
-enum vcs_next_cb vcs_observer_next_cb(enum vcs_phase phase, u64 seq, u64 view_seq);
 
 #endif /* _VCS_LISTENER_GROUP_H */

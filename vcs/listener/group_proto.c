@@ -185,24 +185,12 @@ static void apply_join_locked(struct vcs_cluster *cluster,
 		err = vcs_groups_join(cluster->groups, name, wire->level,
 				      wire->storage_fence_ok, from->nodeid,
 				      from->incarnation, listener);
-	if (!err || from->nodeid != cluster->local_nodeid)
+	/* After any other error, the join is repeated or has already taken effect. */
+	if ((err != -EINVAL && err != -ENOSPC) || from->nodeid != cluster->local_nodeid)
 		return;
 	st = vcs_listener_find_locked(cluster, listener);
-	if (st) {
-		st->rejected_generation = vcs_view_locked(cluster)->generation;
-		st->rejected_nr_freed = cluster->groups->nr_freed;
-	}
-	if (err == -EINVAL)
-		vcs_log(cluster, VCS_LOG_LISTENER, from->nodeid,
-			from->incarnation,
-			"listener %s cannot join its group: the group has a different level or storage_fence_ok setting",
-			name);
-	else if (err == -ENOSPC)
-		vcs_log(cluster, VCS_LOG_LISTENER, from->nodeid,
-			from->incarnation,
-			"listener %s cannot join its group: reached the limit of %u groups or %u members",
-			name, wire->level == VCS_LEVEL_USER ? VCS_USER_GROUPS_MAX : VCS_GROUPS_MAX,
-			VCS_GROUP_MEMBERS_MAX);
+	if (st && !vcs_listener_is_inactive(st))
+		vcs_listener_reject_locked(st, err);
 }
 
 static void receive_joins_locked(struct vcs_cluster *cluster,
@@ -292,6 +280,7 @@ static int groups_handle_msg_locked(struct vcs_cluster *cluster, u32 nodeid,
 					msg->listener, &group);
 	switch (msg->type) {
 	case VCS_MSG_GROUP_JOIN:
+		vcs_hostname_record(&cluster->listeners->hostnames, nodeid, msg->hostname);
 		receive_joins_locked(cluster, from, &msg->bytes);
 		batch_clear_in_flight_locked(cluster, nodeid,
 					     &cluster->listeners->joins_generation);
@@ -302,6 +291,7 @@ static int groups_handle_msg_locked(struct vcs_cluster *cluster, u32 nodeid,
 					     &cluster->listeners->leaves_generation);
 		break;
 	case VCS_MSG_GROUP_STEPS:
+		vcs_hostname_record(&cluster->listeners->hostnames, nodeid, msg->hostname);
 		receive_progress_reports_locked(cluster, from, &msg->bytes);
 		batch_clear_in_flight_locked(cluster, nodeid,
 					     &cluster->listeners->steps_generation);
@@ -565,20 +555,21 @@ static noinline int batch_send_locked(struct vcs_cluster *cluster, enum vcs_msg_
 		.bytes = { .data = batch->data, .len = batch->len },
 	};
 
+	vcs_hostname_get_local(msg.hostname, sizeof(msg.hostname));
 	return vcs_outbox_send_locked(cluster, &msg);
 }
 
 /*
- * Add a join request for @st to @joins. After a rejection, retry only once the view has changed or
- * a slot or group has been freed.
+ * False if a join request would be ignored, and so be repeated without end: this node has a pending
+ * fence, or an earlier local listener with the same name has not left @group yet.
  */
-static void maybe_add_join_to_batch_locked(struct vcs_listener_state *st, u64 generation,
-					   struct group_batch *joins)
+static bool may_request_join_locked(struct vcs_cluster *cluster, struct vcs_group *group)
 {
-	if (st->rejected_generation != generation ||
-	    st->rejected_nr_freed != vcs_cluster_groups_locked(st->cluster)->nr_freed)
-		batch_add_join(joins, st->name, st->level,
-			       st->storage_fence_ok, st->number);
+	u32 nodeid = cluster->local_nodeid;
+	u64 incarnation = cluster->incarnation;
+
+	return !vcs_fence_list_find(vcs_cluster_fence_list_locked(cluster), nodeid, incarnation) &&
+	       !(group && vcs_group_find_slot(group, nodeid, incarnation));
 }
 
 static void maybe_add_step_to_batch_locked(struct vcs_listener_state *st,
@@ -641,8 +632,10 @@ static void listeners_send_pending_msgs_locked(struct vcs_cluster *cluster, u64 
 		if (slot)
 			member_send_pending_msgs_locked(st, generation, group, slot, &steps);
 		else if (listeners->joins_generation != generation &&
+			 may_request_join_locked(cluster, group) &&
 			 !vcs_unfence_find_pending_locked(cluster)) /* reserve.rst, R1 */
-			maybe_add_join_to_batch_locked(st, generation, &joins);
+			batch_add_join(&joins, st->name, st->level, st->storage_fence_ok,
+				       st->number);
 	}
 	if (joins.len && !batch_send_locked(cluster, VCS_MSG_GROUP_JOIN, &joins))
 		listeners->joins_generation = generation;

@@ -11,9 +11,9 @@ void vcs_listeners_shutdown(struct vcs_cluster *cluster);
 
 /* Cancel pending start() calls, after a change of view, quorum or provider state. */
 void vcs_listeners_cancel_starts_locked(struct vcs_cluster *cluster);
-/* Queue the final callback, evicted() or cluster_ended(), for each listener. Idempotent. */
+/* Queue ended() for each listener, because this node is out of the cluster. Idempotent. */
 void vcs_listeners_queue_final_cb_locked(struct vcs_cluster *cluster);
-/* Return the number of listeners, other than observers, that have not been released. */
+/* Return the number of listeners, other than observers, that have not unregistered. */
 u32 vcs_listeners_nr_stateful_locked(struct vcs_cluster *cluster);
 /* True if any listener requires this node to self-fence when it is evicted. */
 bool vcs_listeners_need_self_fence_locked(struct vcs_cluster *cluster);
@@ -27,10 +27,10 @@ struct vcs_listener_info {
 	u64 recovery_seq;	/* recovery sequence number of the last start(), or 0 */
 	u64 since_ms;		/* time spent in @phase, or in the wait that @waiting_for shows */
 	/*
-	 * What the listener waits for: "" for nothing; "stop", "start" or "release" if that
-	 * callback has not completed; "client" if no user-space client is attached; a string set by
-	 * the client; "read:N" if node N is slow to read group messages; or one of the conditions
-	 * listed at listener_is_blocked_locked().
+	 * What the listener waits for: "" for nothing; "stop" or "start" if that callback has not
+	 * completed; "release" if it must unregister; "client" if no user-space client is attached;
+	 * a string set by the consumer; "read:N" if node N is slow to read group messages; or one of
+	 * the conditions listed at listener_is_blocked_locked().
 	 */
 	char waiting_for[VCS_LISTENER_NAME_MAX + 16];
 };

@@ -37,5 +37,12 @@ void vcs_inbox_purge_for_resync_locked(struct vcs_listener_state *st,
 /* Drop the messages of aborted recoveries and departed members. Call before start(). */
 void vcs_messages_drop_stale_locked(struct vcs_listener_state *st,
 				    const struct vcs_group *group);
+/*
+ * From message(): keep the message valid after the callback has returned, for a user-space client.
+ * Until it is released, further messages and any finish() or stop() that follow it are held back.
+ */
+void vcs_listener_hold_message(struct vcs_listener *listener);
+/* Free the held message, if there is one. */
+void vcs_listener_release_message(struct vcs_listener *listener);
 
 #endif /* _VCS_LISTENER_MESSAGE_H */

@@ -2,10 +2,10 @@
 /*
  * Drives the local listeners through the phases of a recovery: stop, blocked, start, done, finish.
  *
- * The recovery work, one per cluster, compares each listener's phase with its group's recovery (or
- * with the view, for an observer), selects the next callback, and reports progress to the groups.
- * Each listener has its own work item for callbacks, so that a blocked callback does not delay
- * other listeners. The timeout work detects recoveries that take too long.
+ * The recovery work, one per cluster, compares each listener's phase with its group's recovery,
+ * selects the next callback, and reports progress to the groups. Each listener has its own work
+ * item for callbacks, so that a blocked callback does not delay other listeners. The timeout work
+ * detects recoveries that take too long.
  *
  * st->call is the pending callback. It can be replaced until it is invoked. For example, a pending
  * start() is dropped if a new recovery begins or the provider disconnects.
@@ -14,8 +14,6 @@
  * the callbacks of one listener never run concurrently.
  */
 #include <kunit/visibility.h>
-#include <linux/delay.h>
-#include <linux/mm.h>
 #include <linux/module.h>
 #include <linux/sched/mm.h>
 
@@ -128,7 +126,7 @@ static bool listener_can_time_out_locked(const struct vcs_listener_state *st)
 {
 	return listener_has_callback_pending(st) ||
 	       (st->cluster->options.timeout_policy == VCS_TIMEOUT_POLICY_FENCE &&
-		!vcs_is_observer(st) && st->phase == VCS_PHASE_BLOCKED);
+		st->phase == VCS_PHASE_BLOCKED);
 }
 
 /* Return the first member that has not stopped for the current recovery, or NULL. */
@@ -213,13 +211,12 @@ static void listener_report_timeout_locked(struct vcs_listener_state *st)
 }
 
 /*
- * True if the timed-out listener @st is to blame for blocking its group. An observer has no group,
- * and a listener whose start() returned -EINPROGRESS may be waiting for another node.
+ * True if the timed-out listener @st is to blame for blocking its group. After start() has
+ * returned, the listener may be waiting for another node.
  */
 static bool listener_blocks_group(const struct vcs_listener_state *st)
 {
-	return !vcs_is_observer(st) &&
-	       (st->in_callback || st->phase != VCS_PHASE_STARTING);
+	return st->in_callback || st->phase != VCS_PHASE_STARTING;
 }
 
 /* Handle expired timeouts. Returns the delay until the next scan in ms, or 0 if none is needed. */
@@ -335,8 +332,7 @@ void vcs_listener_queue_final_cb_locked(struct vcs_listener_state *st)
 	if (st->phase == VCS_PHASE_EVICTED)
 		return;
 	vcs_listener_set_phase_locked(st, VCS_PHASE_EVICTED);
-	listener_queue_callback_locked(st, vcs_is_observer(st) ? VCS_CALL_CLUSTER_ENDED :
-								 VCS_CALL_EVICTED);
+	vcs_listener_end_locked(st, -ECONNABORTED);
 }
 
 void vcs_listener_cancel_start_locked(struct vcs_listener_state *st)
@@ -357,22 +353,6 @@ static void log_recovered_nodes_locked(const struct vcs_listener_state *st)
 			"listener %s has recovered from the node's failure", st->name);
 }
 
-/* Enter the running phase. An observer saves the view, to compute the next membership change. */
-static void listener_prepare_finish_locked(struct vcs_listener_state *st)
-{
-	if (vcs_is_observer(st)) {
-		vcs_view_put(st->last_view);
-		st->last_view = st->change->change.view;
-		st->change->change.view = NULL;
-	}
-	if (st->phase != VCS_PHASE_WITHDRAWN) {
-		if (!vcs_is_observer(st))
-			log_recovered_nodes_locked(st);
-		st->finished_seq = st->recovery_seq;
-		vcs_listener_set_phase_locked(st, VCS_PHASE_RUNNING);
-	}
-}
-
 /*
  * True if a group message must be delivered before @call. Recovery messages precede finish(), and
  * ordinary messages precede stop(). A stop() during a recovery discards that recovery's messages.
@@ -389,25 +369,42 @@ static bool must_deliver_message_first_locked(const struct vcs_listener_state *s
 	return message && !(call == VCS_CALL_STOP && message->recovery_seq);
 }
 
+static bool cluster_change_is_pending_locked(const struct vcs_listener_state *st)
+{
+	const struct vcs_view *view = vcs_view_locked(st->cluster);
+
+	return st->ops->cluster_changed && view && !st->ended &&
+	       (st->notified_generation != view->generation ||
+		st->notified_quorate != st->cluster->quorate);
+}
+
 /* Dequeue and return the next callback. A dequeued callback can no longer be cancelled. */
 static enum vcs_call listener_dequeue_callback_locked(struct vcs_listener_state *st)
 {
-	enum vcs_call call = st->unregistering ? VCS_CALL_NONE : st->call;
+	enum vcs_call call = st->call;
 
-	if (!st->unregistering && must_deliver_message_first_locked(st, call)) {
-		if (st->reading) /* the previous message awaits vcs_listener_message_done() */
+	if (st->unregistering)
+		return VCS_CALL_NONE;
+	if (cluster_change_is_pending_locked(st)) {
+		st->notified_generation = vcs_view_locked(st->cluster)->generation;
+		st->notified_quorate = st->cluster->quorate;
+		return VCS_CALL_CLUSTER_CHANGED;
+	}
+	if (must_deliver_message_first_locked(st, call)) {
+		if (st->reading) /* the previous message awaits vcs_listener_release_message() */
 			return VCS_CALL_NONE;
 		st->reading = vcs_inbox_peek_locked(st);
 		list_del(&st->reading->node);
-		st->in_callback = true;
 		return VCS_CALL_MESSAGE;
 	}
 	st->call = VCS_CALL_NONE;
-	st->in_callback = call != VCS_CALL_NONE;
-	if (call == VCS_CALL_STOP)
+	if (call == VCS_CALL_STOP) {
 		st->finished_seq = 0;
-	else if (call == VCS_CALL_FINISH)
-		listener_prepare_finish_locked(st);
+	} else if (call == VCS_CALL_FINISH) {
+		log_recovered_nodes_locked(st);
+		st->finished_seq = st->recovery_seq;
+		vcs_listener_set_phase_locked(st, VCS_PHASE_RUNNING);
+	}
 	return call;
 }
 
@@ -430,121 +427,74 @@ void vcs_listener_resync(struct vcs_listener *listener)
 }
 EXPORT_SYMBOL_IF_KUNIT(vcs_listener_resync);
 
-void vcs_listener_set_client_wait_cond(struct vcs_listener *listener, const char *wait_cond)
+bool vcs_listener_has_withdrawn(struct vcs_listener *listener)
 {
 	struct vcs_listener_state *st = listener->state;
+	bool withdrawn;
 
 	mutex_lock(&st->cluster->lock);
-	if (strcmp(st->client_wait, wait_cond)) {
-		strscpy(st->client_wait, wait_cond, sizeof(st->client_wait));
-		st->client_wait_since = ktime_get();
-		vcs_listener_post_event_locked(st);
-	}
+	withdrawn = st->phase == VCS_PHASE_WITHDRAWN;
 	mutex_unlock(&st->cluster->lock);
+	return withdrawn;
 }
 
-static int listener_invoke_callback(struct vcs_listener_state *st, enum vcs_call call,
-				    u64 seq, const struct vcs_group_message *message)
+/* Invoke a callback, dropping cluster.lock meanwhile. */
+static void listener_invoke_callback_locked(struct vcs_listener_state *st, enum vcs_call call)
 {
+	const struct vcs_group_message *message = st->reading;
 	const struct vcs_listener_ops *ops = st->ops;
+	struct vcs_listener *listener = st->listener;
+	bool quorate = st->notified_quorate;
+	int error = st->error;
 
+	st->in_callback = true;
+	mutex_unlock(&st->cluster->lock);
+	lock_map_acquire(&st->calls);
 	switch (call) {
+	case VCS_CALL_NONE:
+		break;
 	case VCS_CALL_STOP:
-		return ops->stop(st->listener);
+		ops->stop(listener);
+		break;
 	case VCS_CALL_START:
-		return ops->start(st->listener, &st->change->change);
+		ops->start(listener, &st->change->change);
+		break;
 	case VCS_CALL_FINISH:
 		if (ops->finish)
-			ops->finish(st->listener, seq);
-		return 0;
+			ops->finish(listener);
+		break;
 	case VCS_CALL_MESSAGE:
-		return ops->message(st->listener, message->from, message->data,
-				    message->len);
-	case VCS_CALL_EVICTED:
-		ops->evicted(st->listener);
-		return 0;
-	case VCS_CALL_CLUSTER_ENDED:
-		if (ops->cluster_ended)
-			ops->cluster_ended(st->listener);
-		return 0;
-	default:
-		return 0;
+		ops->message(listener, message->from, message->data, message->len);
+		break;
+	case VCS_CALL_CLUSTER_CHANGED:
+		ops->cluster_changed(listener, quorate);
+		break;
+	case VCS_CALL_ENDED:
+		ops->ended(listener, error);
+		break;
 	}
-}
-
-static void log_callback_error_locked(struct vcs_listener_state *st, const char *call,
-				      int err)
-{
-	if (st->cluster->state != VCS_CLUSTER_LEFT)
-		vcs_log(st->cluster, VCS_LOG_LISTENER, 0, 0,
-			"%s() of listener %s returned error %d", call, st->name, err);
-}
-
-/*
- * Handle a callback's return value. The phase may already have changed through
- * vcs_listener_stopped(), vcs_listener_done() or a new recovery.
- */
-static void listener_handle_cb_result_locked(struct vcs_listener_state *st, enum vcs_call call,
-					     int err)
-{
-	bool failed = err && err != -EINPROGRESS;
-
+	lock_map_release(&st->calls);
+	mutex_lock(&st->cluster->lock);
 	st->in_callback = false;
-	if (call == VCS_CALL_STOP) {
-		if (failed)
-			log_callback_error_locked(st, "stop", err);
-		/* After -EINPROGRESS, stay in STOPPING to delay start() (safety.rst, G1). */
-		if (st->phase == VCS_PHASE_STOPPING && err != -EINPROGRESS)
-			vcs_listener_set_phase_locked(st, VCS_PHASE_BLOCKED);
-	} else if (call == VCS_CALL_START) {
-		if (failed)
-			log_callback_error_locked(st, "start", err);
-		if (st->phase == VCS_PHASE_STARTING && !err)
-			vcs_listener_set_phase_locked(st, VCS_PHASE_DONE);
-	} else if (call == VCS_CALL_MESSAGE) {
-		if (failed)
-			log_callback_error_locked(st, "message", err);
-		if (err != -EINPROGRESS) {
-			kfree(st->reading);
-			st->reading = NULL;
-		}
-	}
-	vcs_subsys_notify_locked(st->cluster);
 }
 
 static void listener_run_callbacks(struct vcs_listener_state *st)
 {
 	struct vcs_cluster *cluster = st->cluster;
 	unsigned int noio = memalloc_noio_save();
-	const struct vcs_group_message *message;
 	enum vcs_call call;
-	u64 seq;
-	int err;
 
 	mutex_lock(&cluster->lock);
 	while ((call = listener_dequeue_callback_locked(st)) != VCS_CALL_NONE) {
-		seq = st->recovered ? 0 : st->recovery_seq;
-		message = st->reading;
-		mutex_unlock(&cluster->lock);
-		lock_map_acquire(&st->calls);
-		err = listener_invoke_callback(st, call, seq, message);
-		lock_map_release(&st->calls);
-		mutex_lock(&cluster->lock);
-		listener_handle_cb_result_locked(st, call, err);
+		listener_invoke_callback_locked(st, call);
+		if (call == VCS_CALL_MESSAGE && !st->reading_held) {
+			kfree(st->reading);
+			st->reading = NULL;
+		}
+		vcs_subsys_notify_locked(cluster);
 	}
 	mutex_unlock(&cluster->lock);
 	memalloc_noio_restore(noio);
-}
-
-static bool test_and_clear_self_unregistered(struct vcs_listener_state *st)
-{
-	bool in_callback;
-
-	mutex_lock(&st->cluster->lock);
-	in_callback = st->unregistered_in_callback;
-	st->unregistered_in_callback = false;
-	mutex_unlock(&st->cluster->lock);
-	return in_callback;
 }
 
 static bool listener_is_unregistering(struct vcs_listener_state *st)
@@ -563,77 +513,38 @@ static bool listener_is_unregistering(struct vcs_listener_state *st)
  * is registered the module exists, since unregistration waits for this work. If the module is being
  * unloaded, skip the callbacks.
  */
-void vcs_listener_callback_work(struct vcs_callback_work *work)
+void vcs_listener_callback_work(struct work_struct *work)
 {
-	struct vcs_listener_state *st =
-		container_of(work, struct vcs_listener_state, work);
-	struct module *owner = st->owner;
+	struct vcs_listener_state *st = container_of(work, struct vcs_listener_state, work);
 
-	if (!listener_is_unregistering(st) && try_module_get(owner)) {
+	if (!listener_is_unregistering(st) && try_module_get(st->owner)) {
 		listener_run_callbacks(st);
-		if (test_and_clear_self_unregistered(st))
-			vcs_listener_release(st);
-		module_put(owner);
+		module_put(st->owner);
 	}
 	vcs_listener_state_put(st);
 }
 
-/* Make an observer's st->change large enough for the change from st->last_view to @view. */
-static int grow_change_buf_locked(struct vcs_listener_state *st, const struct vcs_view *view)
-{
-	u32 nr_departed = st->last_view ? st->last_view->nr_members : 0;
-	struct vcs_change_buf *buf = st->change;
-
-	if (buf && buf->nr_members >= view->nr_members &&
-	    buf->nr_departed >= nr_departed)
-		return 0;
-	buf = vcs_change_alloc(view->nr_members, nr_departed, VCS_GFP_LOCKED);
-	if (!buf)
-		return -ENOMEM;
-	if (st->change)
-		vcs_view_put(st->change->change.view);
-	kvfree(st->change);
-	st->change = buf;
-	return 0;
-}
-
-static int listener_queue_start_locked(struct vcs_listener_state *st)
+static void listener_queue_start_locked(struct vcs_listener_state *st)
 {
 	struct vcs_cluster *cluster = st->cluster;
-	struct vcs_view *view = vcs_view_locked(cluster);
-	const struct vcs_group *group = vcs_is_observer(st) ? NULL :
-		vcs_groups_find(vcs_cluster_groups_locked(cluster), st->name);
+	const struct vcs_group *group;
 
-	if (vcs_is_observer(st) && grow_change_buf_locked(st, view))
-		return -ENOMEM;
-	vcs_view_put(st->change->change.view);
-	kref_get(&view->ref);
-	if (vcs_is_observer(st))
-		vcs_change_from_views(st->change, st->last_view, view, cluster->departed,
-				      min(cluster->nr_departed, VCS_DEPARTED_MAX),
-				      cluster->local_nodeid);
-	else
-		vcs_change_from_group(st->change, group, view, cluster->local_nodeid);
-	st->recovery_seq = st->change->change.recovery_seq;
-	if (group)
-		vcs_messages_drop_stale_locked(st, group);
+	group = vcs_groups_find(vcs_cluster_groups_locked(cluster), st->name);
+	vcs_change_from_group(st->change, group, vcs_view_locked(cluster),
+			      &cluster->listeners->hostnames);
+	st->recovery_seq = group->recovery_seq;
+	vcs_messages_drop_stale_locked(st, group);
 	vcs_listener_set_phase_locked(st, VCS_PHASE_STARTING);
 	listener_queue_callback_locked(st, VCS_CALL_START);
-	return 0;
 }
 
 /* Return the callback that the listener needs next, even if that callback is still blocked. */
 static enum vcs_next_cb listener_next_cb_locked(struct vcs_listener_state *st)
 {
 	struct vcs_cluster *cluster = st->cluster;
-	const struct vcs_view *view = vcs_view_locked(cluster);
 	const struct vcs_slot *slot;
 	struct vcs_group *group;
 
-	if (vcs_is_observer(st))
-		return view ? vcs_observer_next_cb(st->phase, st->recovery_seq,
-						   vcs_first_recovery_seq(view->generation)) :
-			      VCS_NEXT_NONE;
 	slot = vcs_find_local_slot_locked(cluster, st->name, st->number, &group);
 	if (!slot)
 		return VCS_NEXT_NONE;
@@ -649,16 +560,14 @@ static enum vcs_next_cb listener_next_cb_locked(struct vcs_listener_state *st)
 	return vcs_member_next_cb(st->phase, st->recovery_seq, group, slot);
 }
 
-/* Queue finish() for a withdrawn listener once the other members have recovered its state. */
-static void maybe_finish_withdrawal_locked(struct vcs_listener_state *st)
+/* Queue ended() for a withdrawn listener once the other members have recovered its state. */
+static void maybe_end_withdrawal_locked(struct vcs_listener_state *st)
 {
 	struct vcs_cluster *cluster = st->cluster;
 	const struct vcs_slot *slot;
 	struct vcs_group *group;
 
 	group = vcs_groups_find(vcs_cluster_groups_locked(cluster), st->name);
-	if (st->recovered)
-		return;
 	if (group)
 		vcs_group_for_each(slot, group)
 			if (slot->state != VCS_SLOT_FREE &&
@@ -666,11 +575,10 @@ static void maybe_finish_withdrawal_locked(struct vcs_listener_state *st)
 			    slot->nodeid == cluster->local_nodeid &&
 			    slot->incarnation == cluster->incarnation)
 				return;
-	st->recovered = true;
-	listener_queue_callback_locked(st, VCS_CALL_FINISH);
+	vcs_listener_end_locked(st, st->error);
 }
 
-static int listener_advance_recovery_locked(struct vcs_listener_state *st)
+static void listener_advance_recovery_locked(struct vcs_listener_state *st)
 {
 	enum vcs_next_cb next_cb = listener_next_cb_locked(st);
 	char wait_cond[sizeof(st->waiting_for)];
@@ -680,52 +588,31 @@ static int listener_advance_recovery_locked(struct vcs_listener_state *st)
 	} else if (next_cb == VCS_NEXT_FINISH) {
 		if (st->call != VCS_CALL_FINISH)
 			listener_queue_callback_locked(st, VCS_CALL_FINISH);
-	} else if (vcs_is_observer(st)) {
-		return next_cb == VCS_NEXT_START ? listener_queue_start_locked(st) : 0;
 	} else if (st->phase == VCS_PHASE_BLOCKED || st->phase == VCS_PHASE_DONE) {
 		if (!listener_is_blocked_locked(st, wait_cond, sizeof(wait_cond)) &&
 		    next_cb == VCS_NEXT_START && !st->needs_resync)
-			return listener_queue_start_locked(st);
-		listener_set_wait_cond_locked(st, wait_cond);
+			listener_queue_start_locked(st);
+		else
+			listener_set_wait_cond_locked(st, wait_cond);
 	}
-	return 0;
 }
 
-/* Queue each listener's next callback and send progress reports. On -ENOMEM, call this again. */
-static int listeners_advance_recovery_locked(struct vcs_cluster *cluster)
+void vcs_listeners_advance_locked(struct vcs_cluster *cluster)
 {
 	struct vcs_listener_state *st;
-	int err = 0;
 
+	lockdep_assert_held(&cluster->lock);
 	if (cluster->leaving)
-		return 0;
+		return;
 	vcs_listeners_for_each(st, cluster) {
 		if (st->unregistering)
 			continue;
+		if (cluster_change_is_pending_locked(st))
+			vcs_listener_wake_locked(st);
 		if (st->phase == VCS_PHASE_WITHDRAWN)
-			maybe_finish_withdrawal_locked(st);
-		else if (listener_advance_recovery_locked(st))
-			err = -ENOMEM;
+			maybe_end_withdrawal_locked(st);
+		else if (!vcs_is_observer(st))
+			listener_advance_recovery_locked(st);
 	}
 	vcs_groups_send_pending_locked(cluster);
-	return err;
-}
-
-void vcs_listeners_recovery_work(struct work_struct *work)
-{
-	struct vcs_listeners *listeners =
-		container_of(work, struct vcs_listeners, recovery_work);
-	struct vcs_cluster *cluster = listeners->cluster;
-	unsigned int noio = memalloc_noio_save();
-	int err;
-
-	do {
-		mutex_lock(&cluster->lock);
-		err = listeners_advance_recovery_locked(cluster);
-		mutex_unlock(&cluster->lock);
-		if (err)
-			msleep(VCS_NOMEM_RETRY_MS);
-	} while (err);
-	memalloc_noio_restore(noio);
-	vcs_cluster_put(cluster);
 }

@@ -5,17 +5,17 @@
 
 #include "state.h"
 
-void vcs_listener_callback_work(struct vcs_callback_work *work);
+void vcs_listener_callback_work(struct work_struct *work);
 /* Stop the listener and restart it as a new group member, after its client has been replaced. */
 void vcs_listener_resync(struct vcs_listener *listener);
-/* Record what the listener's user-space client is waiting for, for status output; "" clears it. */
-void vcs_listener_set_client_wait_cond(struct vcs_listener *listener, const char *wait_cond);
+bool vcs_listener_has_withdrawn(struct vcs_listener *listener);
 /* Cancel a start() that is queued but has not been called yet. */
 void vcs_listener_cancel_start_locked(struct vcs_listener_state *st);
-/* Queue the listener's final callback, evicted() or cluster_ended(). */
+/* Queue the listener's ended(), because this node is out of the cluster. */
 void vcs_listener_queue_final_cb_locked(struct vcs_listener_state *st);
 void vcs_listener_set_phase_locked(struct vcs_listener_state *st, enum vcs_phase phase);
-void vcs_listeners_recovery_work(struct work_struct *work);
+/* Queue each listener's next callback and send progress reports. */
+void vcs_listeners_advance_locked(struct vcs_cluster *cluster);
 void vcs_listeners_timeout_work(struct work_struct *work);
 
 #endif /* _VCS_LISTENER_RECOVERY_H */

@@ -1,10 +1,9 @@
 // SPDX-License-Identifier: GPL-2.0-only
 /*
- * Allocation, lookup, status reporting and release of struct vcs_listener_state.
+ * Allocation, lookup, status reporting and ending of struct vcs_listener_state.
  *
- * The registration holds one reference to the object, and its queued work holds another. The object
- * holds a reference to the cluster and, except for an observer, an active reference to the network
- * namespace. The consumer's struct vcs_listener is not accessed after release().
+ * The registration holds one reference to the object, and its queued work holds another. The
+ * consumer's struct vcs_listener is not accessed after unregistration.
  */
 #include <linux/mm.h>
 #include <linux/module.h>
@@ -28,32 +27,31 @@ bool vcs_listener_name_valid(const char *name)
 	       strcmp(name, "..");
 }
 
-struct vcs_listener_state *vcs_listener_alloc(struct vcs_cluster *cluster,
-					      struct vcs_listener *listener)
+struct vcs_listener_state *vcs_listener_alloc(struct vcs_listener *listener, work_func_t fn)
 {
 	static struct lock_class_key calls_key;
 	struct vcs_listener_state *st = kzalloc(sizeof(*st), GFP_KERNEL);
 
 	if (!st)
 		return NULL;
-	/* An observer's change buffer depends on the view size, so it is allocated later. */
 	if (listener->level != VCS_LEVEL_OBSERVER) {
-		st->change = vcs_change_alloc_group(GFP_KERNEL);
+		st->change = kvzalloc(sizeof(*st->change), GFP_KERNEL);
 		if (!st->change) {
 			kfree(st);
 			return NULL;
 		}
 	}
 	kref_init(&st->ref);
-	st->cluster = vcs_cluster_hold(cluster);
 	st->listener = listener;
 	st->ops = listener->ops;
 	st->owner = listener->owner;
+	strscpy(st->cluster_name, listener->cluster, sizeof(st->cluster_name));
 	strscpy(st->name, listener->name, sizeof(st->name));
 	st->level = listener->level;
 	st->storage_fence_ok = listener->storage_fence_ok;
 	st->self_fence = listener->self_fence;
 	st->phase = VCS_PHASE_BLOCKED;
+	INIT_WORK(&st->work, fn);
 	lockdep_init_map(&st->calls, "vcs_listener_calls", &calls_key, 0);
 	INIT_LIST_HEAD(&st->node);
 	INIT_LIST_HEAD(&st->outbox);
@@ -74,13 +72,10 @@ static void listener_state_free(struct kref *ref)
 	struct vcs_listener_state *st =
 		container_of(ref, struct vcs_listener_state, ref);
 
-	if (st->change)
-		vcs_view_put(st->change->change.view);
 	kvfree(st->change);
 	free_messages(&st->inbox);
 	free_messages(&st->outbox);
 	kfree(st->reading);
-	vcs_view_put(st->last_view);
 	vcs_cluster_put(st->cluster);
 	kfree(st);
 }
@@ -91,7 +86,7 @@ void vcs_listener_wake_locked(struct vcs_listener_state *st)
 	if (st->unregistering)
 		return;
 	kref_get(&st->ref);
-	if (!queue_work(vcs_callback_wq, &st->work.work))
+	if (!queue_work(vcs_callback_wq, &st->work))
 		vcs_listener_state_put(st);
 }
 
@@ -131,20 +126,20 @@ struct vcs_slot *vcs_find_local_slot_locked(struct vcs_cluster *cluster,
 }
 
 /*
- * True if status should show what the client waits for. If the core blocks the listener, status
+ * True if status should show what the consumer waits for. If the core blocks the listener, status
  * shows the reason for that instead.
  */
-static bool should_show_client_wait_cond(const struct vcs_listener_state *st)
+static bool should_show_consumer_wait(const struct vcs_listener_state *st)
 {
 	bool blocked = st->phase == VCS_PHASE_BLOCKED ||
 			st->phase == VCS_PHASE_DONE;
 
-	return *st->client_wait && !(blocked && *st->waiting_for);
+	return *st->consumer_wait && !(blocked && *st->waiting_for);
 }
 
 static const char *listener_wait_cond(const struct vcs_listener_state *st)
 {
-	return should_show_client_wait_cond(st) ? st->client_wait : st->waiting_for;
+	return should_show_consumer_wait(st) ? st->consumer_wait : st->waiting_for;
 }
 
 /*
@@ -178,8 +173,8 @@ void vcs_listener_info_fill_locked(const struct vcs_listener_state *st,
 	info->level = st->level;
 	info->phase = st->phase;
 	info->recovery_seq = st->recovery_seq;
-	info->since_ms = ktime_ms_delta(ktime_get(), should_show_client_wait_cond(st) ?
-					st->client_wait_since : st->waiting_since);
+	info->since_ms = ktime_ms_delta(ktime_get(), should_show_consumer_wait(st) ?
+					st->consumer_wait_since : st->waiting_since);
 	strscpy(info->waiting_for, listener_wait_cond(st), sizeof(info->waiting_for));
 	if (*info->waiting_for || st->phase != VCS_PHASE_RUNNING)
 		return;
@@ -197,30 +192,55 @@ void vcs_listener_post_event_locked(struct vcs_listener_state *st)
 					st->recovery_seq, listener_wait_cond(st));
 }
 
-void vcs_listener_release(struct vcs_listener_state *st)
+void vcs_listener_detach_locked(struct vcs_listener_state *st)
 {
 	struct vcs_cluster *cluster = st->cluster;
-	struct vcs_listener *listener = st->listener;
 
-	/* Unlink the listener first, so that it can be registered again, even from release(). */
-	mutex_lock(&cluster->lock);
+	lockdep_assert_held(&cluster->lock);
+	if (list_empty(&st->node))
+		return;
 	list_del_init(&st->node);
-	mutex_unlock(&cluster->lock);
-	listener->state = NULL;
-	if (st->ops->release)
-		st->ops->release(listener);
-
-	mutex_lock(&cluster->lock);
-	if (cluster->state != VCS_CLUSTER_LEFT) {
-		vcs_log(cluster, VCS_LOG_LISTENER, 0, 0,
-			"listener %s unregistered", st->name);
-		vcs_schedule_sysfs_sync(cluster);
-	}
 	if (!vcs_is_observer(st) && !--cluster->listeners->nr_stateful)
 		vcs_incarnation_io_end(cluster);
+	if (cluster->state != VCS_CLUSTER_LEFT)
+		vcs_schedule_sysfs_sync(cluster);
 	vcs_subsys_notify_locked(cluster);
-	mutex_unlock(&cluster->lock);
-	if (st->net)
-		put_net(st->net);
-	vcs_listener_state_put(st);
+}
+
+void vcs_listener_end_locked(struct vcs_listener_state *st, int error)
+{
+	lockdep_assert_held(&st->cluster->lock);
+	if (st->ended)
+		return;
+	st->ended = true;
+	st->error = error;
+	st->call = VCS_CALL_ENDED;
+	vcs_listener_wake_locked(st);
+}
+
+static const char *rejection_reason(int error)
+{
+	switch (error) {
+	case -EEXIST:
+		return "its name is already in use on this node";
+	case -EINVAL:
+		return "its group has a different level or storage_fence_ok setting";
+	case -ENOSPC:
+		return "there are too many groups, or its group is full";
+	case -EPERM:
+		return "it needs to self-fence, but the cluster was joined with on_eviction=stop or without permission to reboot";
+	case -EOPNOTSUPP:
+		return "the provider supports only observers";
+	default:
+		return "a newer incarnation of this node has joined on this host";
+	}
+}
+
+void vcs_listener_reject_locked(struct vcs_listener_state *st, int error)
+{
+	vcs_log(st->cluster, VCS_LOG_LISTENER, 0, 0, "listener %s rejected: %s", st->name,
+		rejection_reason(error));
+	vcs_listener_detach_locked(st);
+	st->phase = VCS_PHASE_EVICTED;
+	vcs_listener_end_locked(st, error);
 }

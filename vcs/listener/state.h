@@ -19,8 +19,8 @@ enum vcs_call {
 	VCS_CALL_START,
 	VCS_CALL_FINISH,
 	VCS_CALL_MESSAGE,
-	VCS_CALL_EVICTED,
-	VCS_CALL_CLUSTER_ENDED,
+	VCS_CALL_CLUSTER_CHANGED,
+	VCS_CALL_ENDED,
 };
 
 /* A group message in a listener's outbox or inbox. */
@@ -39,58 +39,66 @@ struct vcs_group_message {
 
 struct vcs_listener_state {
 	struct kref ref;
+	/*
+	 * Holds a reference. NULL while the listener waits for its cluster, and then constant. Code
+	 * that can run before it is set uses vcs_listener_cluster().
+	 */
+	struct vcs_cluster *cluster;
 	/* Constant after registration: */
-	struct vcs_cluster *cluster;	/* holds a reference */
-	struct vcs_listener *listener;	/* owned by the consumer; valid until release() */
+	struct vcs_listener *listener;	/* owned by the consumer; valid until unregistration */
 	const struct vcs_listener_ops *ops;
 	struct module *owner;
-	struct net *net;		/* holds a reference; NULL for an observer */
+	struct net *net;		/* holds a reference until unregistration */
+	char cluster_name[VCS_NAME_MAX + 1];
 	char name[VCS_LISTENER_NAME_MAX + 1];
 	enum vcs_level level;
 	bool storage_fence_ok;
 	bool self_fence;
-	u32 number;			/* identifies the listener among those on this node */
-	struct vcs_callback_work work;	/* holds a reference to this object while queued */
+	struct work_struct work;	/* runs callbacks; holds a reference while queued */
 	struct lockdep_map calls;	/* lockdep annotation, held across callbacks */
+	/*
+	 * Until @cluster is set, on the waiting list and protected by waiting_lock. Afterwards on
+	 * the cluster's list, or empty if the listener was rejected or has unregistered.
+	 */
+	struct list_head node;
 
 	/* The remaining fields are protected by cluster.lock. */
-	struct list_head node;
+	u32 number;			/* identifies the listener among those on this node */
 	enum vcs_phase phase;
 	ktime_t since;			/* when @phase was entered */
 	enum vcs_call call;		/* pending callback */
 	bool in_callback;
 	bool timed_out;			/* the timeout of this phase has already been handled */
 	bool unregistering;		/* no further callback may begin */
-	bool unregistered_in_callback;
-	/* the listener has withdrawn, and the other members have recovered its state */
-	bool recovered;
+	bool has_completed_start;	/* the consumer may hold shared resources */
+	bool ended;			/* ended() has been queued or called */
+	int error;			/* the argument of ended() */
+	/* The view and quorum state of the last cluster_changed(): */
+	u64 notified_generation;
+	bool notified_quorate;
 	bool needs_resync;		/* client replaced; GROUP_RESYNC not delivered yet */
 	u64 recovery_seq;		/* recovery sequence number of the last start() */
 	u64 finished_seq;		/* @recovery_seq at the last finish(); 0 after stop() */
 	u64 seen_seq;			/* the group's recovery_seq when last checked */
 	ktime_t seen_since;		/* when @seen_seq last changed */
-	struct vcs_change_buf *change;	/* passed to start(); in use until the start completes */
+	struct vcs_change_buf *change;	/* passed to start(); NULL for an observer */
 	char waiting_for[VCS_LISTENER_NAME_MAX + 16];
 	ktime_t waiting_since;		/* when @phase or @waiting_for last changed */
 	/*
-	 * What the user-space client reports that it is waiting for. While no client is attached,
-	 * this is the literal string "client".
+	 * What the consumer reports that it is waiting for. While a user-space listener has no
+	 * client, this is the literal string "client".
 	 */
-	char client_wait[VCS_NAME_MAX + 1];
-	ktime_t client_wait_since;
+	char consumer_wait[VCS_NAME_MAX + 1];
+	ktime_t consumer_wait_since;
 
 	/* Group messages; see message.c. */
 	struct list_head outbox;	/* messages sent but not yet delivered locally */
 	struct list_head inbox;
 	struct vcs_group_message *reading;	/* message that the listener is processing */
+	bool reading_held;		/* keep @reading after message() has returned */
 	u64 nr_sent;
 
-	/* Observers only: the last view for which the observer has received finish(). */
-	const struct vcs_view *last_view;
-
-	/* These fields determine when a join, read count or resync is resent; see group_proto.c. */
-	u64 rejected_generation;	/* generation in which the join was rejected */
-	u64 rejected_nr_freed;		/* vcs_groups.nr_freed when the join was rejected */
+	/* These fields determine when a read count or resync is resent; see group_proto.c. */
 	u64 reported_read_generation;	/* generation in which @reported_read was sent */
 	u64 reported_read;
 	u64 resync_generation;		/* generation in which GROUP_RESYNC was sent */
@@ -100,11 +108,12 @@ struct vcs_listeners {
 	struct vcs_cluster *cluster;
 	struct list_head list;		/* sorted by name */
 	u32 nr_registered;		/* total number of registrations so far */
-	u32 nr_stateful;		/* number of unreleased listeners, excluding observers */
+	u32 nr_stateful;		/* number of listeners on @list, excluding observers */
 	/* For each type of report, the generation of the batch in flight, or 0 if there is none. */
 	u64 joins_generation;
 	u64 leaves_generation;
 	u64 steps_generation;
+	struct vcs_hostnames hostnames;
 	struct work_struct recovery_work;	/* holds a cluster reference while queued */
 	struct delayed_work timeout_work;	/* holds a cluster reference while queued */
 };
@@ -124,9 +133,15 @@ static inline bool vcs_listener_is_inactive(const struct vcs_listener_state *st)
 	       st->phase == VCS_PHASE_WITHDRAWN;
 }
 
+/* Return the cluster of @listener, or NULL if it is not registered or waits for its cluster. */
+static inline struct vcs_cluster *vcs_listener_cluster(const struct vcs_listener *listener)
+{
+	/* Pairs with the release in listener_set_cluster_locked(). */
+	return listener->state ? smp_load_acquire(&listener->state->cluster) : NULL;
+}
+
 bool vcs_listener_name_valid(const char *name);
-struct vcs_listener_state *vcs_listener_alloc(struct vcs_cluster *cluster,
-					      struct vcs_listener *listener);
+struct vcs_listener_state *vcs_listener_alloc(struct vcs_listener *listener, work_func_t fn);
 void vcs_listener_state_put(struct vcs_listener_state *st);
 /* Look up a listener by registration number. Returns NULL if it has unregistered. */
 struct vcs_listener_state *vcs_listener_find_locked(struct vcs_cluster *cluster,
@@ -138,8 +153,12 @@ struct vcs_slot *vcs_find_local_slot_locked(struct vcs_cluster *cluster,
 					    struct vcs_group **group);
 /* Queue the listener's work to invoke any pending callbacks. */
 void vcs_listener_wake_locked(struct vcs_listener_state *st);
-/* Complete unregistration and call release(). The caller ensures that no callback can run. */
-void vcs_listener_release(struct vcs_listener_state *st);
+/* Remove the listener from its cluster's list. The consumer must not do any more I/O. */
+void vcs_listener_detach_locked(struct vcs_listener_state *st);
+/* Queue ended() with @error, unless the listener has already ended. */
+void vcs_listener_end_locked(struct vcs_listener_state *st, int error);
+/* Log why a listener that has never started cannot join its group, detach it, and end it. */
+void vcs_listener_reject_locked(struct vcs_listener_state *st, int error);
 void vcs_listener_info_fill_locked(const struct vcs_listener_state *st,
 				   struct vcs_listener_info *info);
 /* Send a netlink event that reports the listener's phase and what the listener is waiting for. */

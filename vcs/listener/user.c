@@ -19,6 +19,8 @@
 #include "core/incarnation.h"
 #include "core/subsys.h"
 #include "core/workqueue.h"
+#include "attach.h"
+#include "message.h"
 #include "recovery.h"
 #include "user.h"
 
@@ -59,12 +61,14 @@ struct vcs_user {
 	/* the client was notified and has not fetched a callback since */
 	bool notified;
 	enum client_state client_state;
-	bool withdrawn;			/* after withdrawal, only finish() or evicted() follow */
-	bool evicted;
+	bool withdrawn;			/* after withdrawal, no recovery callback follows */
+	bool ended;
+	int error;			/* from ended() */
+	bool notify_changes;		/* the client wants cluster_changed callbacks */
+	bool quorate;			/* from cluster_changed() */
 	unsigned long pending;		/* unacknowledged callbacks: BIT(enum vcs_listener_cb) */
 	enum vcs_listener_cb unacked;	/* callback fetched but not yet acknowledged */
 	u64 number;			/* sequence number of the last callback fetched */
-	u64 finished_seq;
 	const struct vcs_change *change;	/* from start(); valid until the start ends */
 	u32 from;
 	const void *data;		/* group message; valid until the client acknowledges it */
@@ -138,7 +142,7 @@ static struct vcs_user *to_user(struct vcs_listener *listener)
 	return container_of(listener, struct vcs_user, listener);
 }
 
-static int user_stop_cb(struct vcs_listener *listener)
+static void user_stop_cb(struct vcs_listener *listener)
 {
 	struct vcs_user *user = to_user(listener);
 	bool stopped, stale;
@@ -158,11 +162,12 @@ static int user_stop_cb(struct vcs_listener *listener)
 		user_queue_callback_locked(user, VCS_LISTENER_CB_STOP);
 	mutex_unlock(&user->lock);
 	if (stale)
-		vcs_listener_message_done(listener);
-	return stopped ? 0 : -EINPROGRESS;
+		vcs_listener_release_message(listener);
+	if (stopped)
+		vcs_listener_stopped(listener);
 }
 
-static int user_start_cb(struct vcs_listener *listener, const struct vcs_change *change)
+static void user_start_cb(struct vcs_listener *listener, const struct vcs_change *change)
 {
 	struct vcs_user *user = to_user(listener);
 
@@ -172,7 +177,6 @@ static int user_start_cb(struct vcs_listener *listener, const struct vcs_change 
 		user_queue_callback_locked(user, VCS_LISTENER_CB_START);
 	}
 	mutex_unlock(&user->lock);
-	return -EINPROGRESS;
 }
 
 /*
@@ -180,23 +184,24 @@ static int user_start_cb(struct vcs_listener *listener, const struct vcs_change 
  * over did not take part, and would receive this finish() out of order, after its stop() or
  * start().
  */
-static void user_finish_cb(struct vcs_listener *listener, u64 seq)
+static void user_finish_cb(struct vcs_listener *listener)
 {
 	struct vcs_user *user = to_user(listener);
 
 	mutex_lock(&user->lock);
-	user->finished_seq = seq;
-	if (user->sk && (user->client_state != CLIENT_NEW || user->withdrawn))
+	if (user->sk && user->client_state != CLIENT_NEW && !user->withdrawn)
 		user_queue_callback_locked(user, VCS_LISTENER_CB_FINISH);
 	mutex_unlock(&user->lock);
 }
 
-static int user_message_cb(struct vcs_listener *listener, u32 nodeid,
-			   const void *data, size_t len)
+static void user_message_cb(struct vcs_listener *listener, u32 nodeid,
+			    const void *data, size_t len)
 {
 	struct vcs_user *user = to_user(listener);
 	bool deliver;
 
+	/* Hold the message first, because the client may acknowledge it at once. */
+	vcs_listener_hold_message(listener);
 	mutex_lock(&user->lock);
 	deliver = user->sk && user->client_state != CLIENT_NEW && !user->withdrawn;
 	if (deliver) {
@@ -206,18 +211,40 @@ static int user_message_cb(struct vcs_listener *listener, u32 nodeid,
 		user_queue_callback_locked(user, VCS_LISTENER_CB_MESSAGE);
 	}
 	mutex_unlock(&user->lock);
-	return deliver ? -EINPROGRESS : 0;
+	if (!deliver)
+		vcs_listener_release_message(listener);
 }
 
-static void user_evicted_cb(struct vcs_listener *listener)
+static void user_queue_cluster_changed_locked(struct vcs_user *user)
+{
+	if (!user->notify_changes)
+		return;
+	/* The acknowledgement of an earlier change must not clear this one. */
+	if (user->unacked == VCS_LISTENER_CB_CLUSTER_CHANGED)
+		user->unacked = VCS_LISTENER_CB_NONE;
+	user_queue_callback_locked(user, VCS_LISTENER_CB_CLUSTER_CHANGED);
+}
+
+static void user_cluster_changed_cb(struct vcs_listener *listener, bool quorate)
 {
 	struct vcs_user *user = to_user(listener);
 
 	mutex_lock(&user->lock);
-	user->evicted = true;
+	user->quorate = quorate;
+	user_queue_cluster_changed_locked(user);
+	mutex_unlock(&user->lock);
+}
+
+static void user_ended_cb(struct vcs_listener *listener, int error)
+{
+	struct vcs_user *user = to_user(listener);
+
+	mutex_lock(&user->lock);
+	user->ended = true;
+	user->error = error;
 	user->pending = 0;
 	user->change = NULL;
-	user_queue_callback_locked(user, VCS_LISTENER_CB_EVICTED);
+	user_queue_callback_locked(user, VCS_LISTENER_CB_ENDED);
 	mutex_unlock(&user->lock);
 }
 
@@ -226,7 +253,8 @@ static const struct vcs_listener_ops user_ops = {
 	.start = user_start_cb,
 	.finish = user_finish_cb,
 	.message = user_message_cb,
-	.evicted = user_evicted_cb,
+	.cluster_changed = user_cluster_changed_cb,
+	.ended = user_ended_cb,
 };
 
 static bool user_unlink(struct vcs_user *user)
@@ -299,9 +327,10 @@ static void user_handle_client_timeout(struct vcs_user *user)
 	mutex_unlock(&cluster->lock);
 }
 
+/* A client that does not fetch a cluster_changed callback blocks no other member. */
 static bool user_is_waiting_for_client_locked(const struct vcs_user *user)
 {
-	return !user->evicted && (user->pending || !user->sk);
+	return !user->ended && (user->pending & ~BIT(VCS_LISTENER_CB_CLUSTER_CHANGED) || !user->sk);
 }
 
 static void user_watchdog_work(struct work_struct *work)
@@ -324,7 +353,7 @@ static void user_watchdog_work(struct work_struct *work)
 	user_put(user);
 }
 
-static struct vcs_user *user_alloc(struct vcs_cluster *cluster, const char *name,
+static struct vcs_user *user_alloc(struct net *net, struct vcs_cluster *cluster, const char *name,
 				   const struct vcs_user_options *options)
 {
 	struct vcs_user *user = kzalloc(sizeof(*user), GFP_KERNEL);
@@ -341,7 +370,10 @@ static struct vcs_user *user_alloc(struct vcs_cluster *cluster, const char *name
 	mutex_init(&user->lock);
 	user->dirty = options->dirty;
 	user->timeout_ms = options->timeout_ms;
+	user->notify_changes = options->notify_changes;
 	user->listener = (struct vcs_listener) {
+		.net = net,
+		.cluster = cluster->name,
 		.name = user->name,
 		.level = options->level,
 		.storage_fence_ok = options->storage_fence_ok,
@@ -369,23 +401,28 @@ static void user_attach_client(struct vcs_user *user, struct sock *sk, u32 port,
 	mutex_unlock(&user->lock);
 }
 
-static void user_attach_replacement_client(struct vcs_user *user, u32 timeout_ms, struct sock *sk,
+static void user_attach_replacement_client(struct vcs_user *user,
+					   const struct vcs_user_options *options, struct sock *sk,
 					   u32 port, u64 *cookie,
 					   struct vcs_user_last_start *last_start)
 {
-	bool evicted;
+	bool ended;
 
 	user->idle_ticks = 0;
 	user_attach_client(user, sk, port, CLIENT_NEW, cookie);
 	mutex_lock(&user->lock);
-	user->timeout_ms = timeout_ms;
+	user->timeout_ms = options->timeout_ms;
+	user->notify_changes = options->notify_changes;
 	*last_start = user->last_start;
-	evicted = user->evicted;
-	if (evicted)
-		user_queue_callback_locked(user, VCS_LISTENER_CB_EVICTED);
+	ended = user->ended;
+	__clear_bit(VCS_LISTENER_CB_CLUSTER_CHANGED, &user->pending);
+	if (ended)
+		user_queue_callback_locked(user, VCS_LISTENER_CB_ENDED);
+	else
+		user_queue_cluster_changed_locked(user);
 	mutex_unlock(&user->lock);
-	vcs_listener_set_client_wait_cond(&user->listener, "");
-	if (!evicted)
+	vcs_listener_set_waiting_for(&user->listener, NULL);
+	if (!ended)
 		vcs_listener_resync(&user->listener);
 	vcs_log(user->cluster, VCS_LOG_LISTENER, 0, 0,
 		"listener %s: a new client has taken over",
@@ -467,11 +504,11 @@ static int user_listener_register(struct vcs_cluster *cluster, const char *name,
 
 	if (!cluster_can_add_user_listener(cluster, options->level))
 		return -ENOSPC;
-	user = user_alloc(cluster, name, options);
+	user = user_alloc(sock_net(sk), cluster, name, options);
 	if (!user)
 		return -ENOMEM;
 	user_attach_client(user, sk, port, CLIENT_STOPPED, cookie);
-	err = vcs_register_listener(cluster, &user->listener);
+	err = vcs_listener_register_with(cluster, &user->listener);
 	if (err) {
 		user_put(user);
 		return err;
@@ -504,8 +541,7 @@ int vcs_user_listen(struct vcs_cluster *cluster, const char *name,
 	} else if (!user->listener.state) {
 		err = -EAGAIN;	/* the listener is being unregistered */
 	} else {
-		user_attach_replacement_client(user, options->timeout_ms, sk, port, cookie,
-					       last_start);
+		user_attach_replacement_client(user, options, sk, port, cookie, last_start);
 	}
 	mutex_unlock(&user->client_lock);
 	user_put(user);
@@ -540,8 +576,8 @@ static int client_op_end(struct vcs_user *user, int err)
 
 /* The order in which simultaneously pending callbacks are passed to the client. */
 static const enum vcs_listener_cb callback_order[] = {
-	VCS_LISTENER_CB_EVICTED, VCS_LISTENER_CB_START, VCS_LISTENER_CB_FINISH,
-	VCS_LISTENER_CB_MESSAGE, VCS_LISTENER_CB_STOP,
+	VCS_LISTENER_CB_ENDED, VCS_LISTENER_CB_CLUSTER_CHANGED, VCS_LISTENER_CB_START,
+	VCS_LISTENER_CB_FINISH, VCS_LISTENER_CB_MESSAGE, VCS_LISTENER_CB_STOP,
 };
 
 static enum vcs_listener_cb user_next_cb_locked(const struct vcs_user *user)
@@ -552,7 +588,7 @@ static enum vcs_listener_cb user_next_cb_locked(const struct vcs_user *user)
 		if (test_bit(callback_order[i], &user->pending) &&
 		    (user->client_state != CLIENT_NEW ||
 		     callback_order[i] == VCS_LISTENER_CB_STOP ||
-		     callback_order[i] == VCS_LISTENER_CB_EVICTED))
+		     callback_order[i] == VCS_LISTENER_CB_ENDED))
 			return callback_order[i];
 	return VCS_LISTENER_CB_NONE;
 }
@@ -563,7 +599,7 @@ static void user_save_start_members_locked(struct vcs_user *user)
 	struct vcs_user_last_start *last_start = &user->last_start;
 	u32 i;
 
-	last_start->recovery_seq = change->recovery_seq;
+	last_start->recovery_seq = change->id.seq;
 	last_start->nr = min_t(u32, change->nr_members, ARRAY_SIZE(last_start->members));
 	for (i = 0; i < last_start->nr; i++)
 		last_start->members[i] = (struct vcs_departed) {
@@ -590,14 +626,12 @@ static int user_fetch_callback_locked(struct vcs_user *user,
 		.nodeid = user->from,
 		.data = user->data,
 		.len = user->len,
+		.quorate = user->quorate,
+		.error = user->error,
 	};
 	int err;
 
 	lockdep_assert_held(&user->lock);
-	if (call.call == VCS_LISTENER_CB_START)
-		call.recovery_seq = user->change->recovery_seq;
-	else if (call.call == VCS_LISTENER_CB_FINISH)
-		call.recovery_seq = user->finished_seq;
 	err = fill(&call, arg);
 	if (err) {
 		user_renotify_locked(user);
@@ -639,7 +673,7 @@ int vcs_user_next_callback(u64 cookie, u64 received,
 	}
 	mutex_unlock(&user->lock);
 	if (read)
-		vcs_listener_message_done(&user->listener);
+		vcs_listener_release_message(&user->listener);
 	mutex_lock(&user->lock);
 	err = user_fetch_callback_locked(user, fill, arg);
 	mutex_unlock(&user->lock);
@@ -675,35 +709,52 @@ int vcs_user_complete_stop(u64 cookie)
 	if (stopped)
 		user->client_state = CLIENT_STOPPED;
 	mutex_unlock(&user->lock);
-	if (!stopped)
+	if (!stopped || vcs_listener_stopped(&user->listener))
 		return client_op_end(user, -EINVAL);
-	return client_op_end(user, vcs_listener_stopped(&user->listener));
+	return client_op_end(user, 0);
 }
 EXPORT_SYMBOL_IF_KUNIT(vcs_user_complete_stop);
 
-int vcs_user_complete_start(u64 cookie, u64 seq)
+/* A withdrawn client has nothing left to recover, and takes part in no further recovery. */
+static void user_mark_withdrawn(struct vcs_user *user)
+{
+	lockdep_assert_held(&user->client_lock);
+	user->dirty = false;
+	mutex_lock(&user->lock);
+	user->withdrawn = true;
+	user->pending &= BIT(VCS_LISTENER_CB_CLUSTER_CHANGED) | BIT(VCS_LISTENER_CB_ENDED);
+	user->change = NULL;
+	mutex_unlock(&user->lock);
+}
+
+int vcs_user_complete_start(u64 cookie, u64 seq, int error)
 {
 	struct vcs_user *user = client_op_begin(cookie);
+	int err;
 
 	if (!user)
 		return -ESTALE;
 	mutex_lock(&user->lock);
-	if (user->change && user->change->recovery_seq == seq) {
+	if (user->change && user->change->id.seq == seq) {
 		__clear_bit(VCS_LISTENER_CB_START, &user->pending);
 		user->change = NULL;
 	}
 	mutex_unlock(&user->lock);
-	return client_op_end(user, vcs_listener_done(&user->listener, seq));
+	err = vcs_listener_done(&user->listener, (struct vcs_recovery_id){ seq }, error);
+	if (error && vcs_listener_has_withdrawn(&user->listener))
+		user_mark_withdrawn(user);
+	return client_op_end(user, err);
 }
 EXPORT_SYMBOL_IF_KUNIT(vcs_user_complete_start);
 
 int vcs_user_send(u64 cookie, u64 seq, const void *data, size_t len)
 {
 	struct vcs_user *user = client_op_begin(cookie);
+	struct vcs_recovery_id id = { seq };
 
 	if (!user)
 		return -ESTALE;
-	return client_op_end(user, vcs_listener_send(&user->listener, seq, data, len));
+	return client_op_end(user, vcs_listener_send(&user->listener, id, data, len));
 }
 EXPORT_SYMBOL_IF_KUNIT(vcs_user_send);
 
@@ -724,7 +775,7 @@ int vcs_user_set_wait_cond(u64 cookie, const char *wait_cond)
 
 	if (!user)
 		return -ESTALE;
-	vcs_listener_set_client_wait_cond(&user->listener, wait_cond);
+	vcs_listener_set_waiting_for(&user->listener, wait_cond);
 	return client_op_end(user, 0);
 }
 EXPORT_SYMBOL_IF_KUNIT(vcs_user_set_wait_cond);
@@ -735,12 +786,7 @@ int vcs_user_withdraw(u64 cookie)
 
 	if (!user)
 		return -ESTALE;
-	user->dirty = false;
-	mutex_lock(&user->lock);
-	user->withdrawn = true;
-	user->pending &= BIT(VCS_LISTENER_CB_FINISH) | BIT(VCS_LISTENER_CB_EVICTED);
-	user->change = NULL;
-	mutex_unlock(&user->lock);
+	user_mark_withdrawn(user);
 	vcs_listener_withdraw(&user->listener);
 	return client_op_end(user, 0);
 }
@@ -775,11 +821,11 @@ static void user_detach_closed_client(struct vcs_user *user)
 	}
 	mutex_unlock(&user->lock);
 	if (user->listener.state && deliver)
-		vcs_listener_message_done(&user->listener);
+		vcs_listener_release_message(&user->listener);
 	if (sk && !user_client_needs_recovery(user)) {
 		user_listener_unregister(user);
 	} else if (sk && user->listener.state) {
-		vcs_listener_set_client_wait_cond(&user->listener, "client");
+		vcs_listener_set_waiting_for(&user->listener, "client");
 		vcs_log(user->cluster, VCS_LOG_LISTENER, 0, 0,
 			"listener %s: client exited; waiting %u ms for a new client",
 			user->name, user->timeout_ms);

@@ -21,6 +21,7 @@ struct vcs_user_options {
 	enum vcs_level level;
 	bool storage_fence_ok;		/* see struct vcs_listener */
 	bool self_fence;		/* see struct vcs_listener */
+	bool notify_changes;		/* the client wants cluster_changed callbacks */
 	/* once started, the client has state that needs recovery if it exits */
 	bool dirty;
 	u32 timeout_ms;			/* time allowed for the client to respond or be replaced */
@@ -30,11 +31,12 @@ struct vcs_user_options {
 struct vcs_user_call {
 	enum vcs_listener_cb call;
 	u64 number;
-	u64 recovery_seq;			/* set for START and FINISH callbacks */
 	const struct vcs_change *change;	/* set for START callbacks */
 	u32 nodeid;				/* sender of a MESSAGE callback's message */
 	const void *data;
 	size_t len;
+	bool quorate;				/* for CLUSTER_CHANGED callbacks */
+	int error;				/* for ENDED callbacks */
 };
 
 /* The group membership that the listener's client received in its most recent start callback. */
@@ -49,7 +51,7 @@ struct vcs_user_last_start {
  * existing listener that has no client. Sets *@last_start, and sets *@cookie, which identifies the
  * client in later calls. Returns -EBUSY if another client is attached, -EINVAL if the existing
  * listener has a different level, storage_fence_ok or self_fence, -ENOSPC if this node has too many
- * listeners, or an error from vcs_register_listener().
+ * listeners, or an error from vcs_listener_register_with().
  */
 int vcs_user_listen(struct vcs_cluster *cluster, const char *name,
 		    const struct vcs_user_options *options, struct sock *sk,
@@ -65,7 +67,7 @@ int vcs_user_next_callback(u64 cookie, u64 received,
 /* Notify the client again, because the fetched callback could not be sent to it. */
 void vcs_user_renotify(u64 cookie);
 int vcs_user_complete_stop(u64 cookie);
-int vcs_user_complete_start(u64 cookie, u64 seq);
+int vcs_user_complete_start(u64 cookie, u64 seq, int error);
 int vcs_user_send(u64 cookie, u64 seq, const void *data, size_t len);
 /* Set whether the client has state that needs recovery. If it has none, it may exit at any time. */
 int vcs_user_set_dirty(u64 cookie, bool dirty);

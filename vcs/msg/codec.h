@@ -84,6 +84,7 @@ struct vcs_msg {
 	u64 messages;
 	u32 held;
 	char name[VCS_LISTENER_NAME_MAX + 1];
+	char hostname[VCS_NAME_MAX + 1];	/* of the sender */
 	char method[VCS_NAME_MAX + 1];
 	char reason[VCS_REASON_MAX + 1];
 	struct vcs_bytes bytes;		/* opaque payload, parsed by the message's handler */

@@ -152,7 +152,7 @@ definitions:
         doc: Applications.
       -
         name: observer
-        doc: Receives views only, and belongs to no group.
+        doc: Follows the view and the quorum, and belongs to no group.
   -
     type: enum
     name: phase
@@ -286,13 +286,20 @@ definitions:
           Recover, then reply with VCS_LISTENER_OP_DONE.
       -
         name: finish
-        doc: All members have completed the recovery in recovery-seq.
+        doc: All members have completed the recovery of the last start.
       -
         name: message
         doc: A group message; carries nodeid and data.
       -
-        name: evicted
-        doc: This node was evicted; reply with VCS_LISTENER_OP_LEAVE.
+        name: ended
+        doc: |
+          The last callback; carries error, which is -ECONNABORTED if this node
+          was evicted. Reply with VCS_LISTENER_OP_LEAVE.
+      -
+        name: cluster-changed
+        doc: |
+          The view or the quorum has changed; carries quorate.
+          Only with notify-changes.
   -
     type: enum
     name: listener-op
@@ -303,7 +310,9 @@ definitions:
         doc: Acknowledges the stop callback.
       -
         name: done
-        doc: Acknowledges the start callback for recovery-seq.
+        doc: |
+          Completes the start callback for recovery-seq, with an optional error,
+          like vcs_listener_done().
       -
         name: send
         doc: Sends a group message, like vcs_listener_send().
@@ -343,9 +352,6 @@ definitions:
       -
         name: powered-off
         doc: It was absent, and an administrator confirmed that it is off.
-      -
-        name: withdrawn
-        doc: It withdrew from a group, and may still be a cluster member.
   -
     type: enum
     name: event
@@ -523,7 +529,8 @@ attribute-sets:
         type: s32
         doc: |
           Why the cluster ended, as a negative errno, or 0. ENOENT means that
-          the provider does not exist.
+          the provider does not exist. Also why a listener ended, or why its
+          start failed.
       -
         name: waiting-for
         type: string
@@ -650,7 +657,7 @@ attribute-sets:
         doc: |
           The recovery sequence number. The high 32 bits are the generation in
           which the recovery began, and the low 32 bits count recoveries within
-          that generation. For an observer, the low 32 bits are 0.
+          that generation.
       -
         name: member
         type: nest
@@ -794,6 +801,18 @@ attribute-sets:
           interpret it.
         checks:
           max-len: reason-max
+      -
+        name: slot
+        type: u32
+        doc: The small number of a group member, unique in its group.
+      -
+        name: hostname
+        type: string
+        doc: The host name of a group member, without the domain.
+      -
+        name: notify-changes
+        type: flag
+        doc: The client wants cluster-changed callbacks.
   -
     name: nodelist-entry
     subset-of: vcs
@@ -824,6 +843,10 @@ attribute-sets:
         name: recovery-seq
       -
         name: address
+      -
+        name: slot
+      -
+        name: hostname
 
 operations:
   name-prefix: vcs-cmd-
@@ -1180,7 +1203,8 @@ operations:
       doc: |
         Join a group, like vcs_register_listener(); only in the initial network
         namespace. Optional: level (default user), client-timeout-ms (default
-        10000), storage-fence-ok, dirty (default 1) and self-fence.
+        10000), storage-fence-ok, dirty (default 1), self-fence and
+        notify-changes.
 
         The listener outlives the socket. Another client must take it over, with
         the same request, within client-timeout-ms; otherwise this node leaves
@@ -1209,6 +1233,7 @@ operations:
             - client-timeout-ms
             - dirty
             - self-fence
+            - notify-changes
         reply:
           attributes:
             - cookie
@@ -1233,9 +1258,9 @@ operations:
 
         The group-phase of a member is joining if it is new since the last
         finished recovery, stopped if it was already a member then, and left,
-        failed or withdrawn if it has departed. Joining and stopped members also
-        carry the recovery-seq at which they joined and, if the provider knows
-        it, their address.
+        failed or withdrawn if it has departed. Each member also carries its
+        slot, the recovery-seq at which it joined and, if known, its hostname
+        and address.
 
         Errors: ESTALE, the cookie is not valid.
       attribute-set: vcs
@@ -1255,13 +1280,16 @@ operations:
             - member
             - nodeid
             - data
+            - quorate
+            - error
     -
       name: listener-op
       doc: |
         Perform the listener operation in op, with the attributes that it needs.
 
         Errors: ESTALE, the cookie is not valid or the recovery was aborted;
-        EINVAL, no stop is in progress; EAGAIN, eight messages are in flight.
+        EINVAL, no stop is in progress; EAGAIN, eight messages are in flight;
+        ENOTCONN, the listener has withdrawn or ended.
       attribute-set: vcs
       flags: [admin-perm]
       do:
@@ -1270,6 +1298,7 @@ operations:
             - cookie
             - op
             - recovery-seq
+            - error
             - data
             - dirty
             - waiting-for

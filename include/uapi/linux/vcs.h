@@ -77,7 +77,8 @@ enum vcs_nodelist_state {
  * @VCS_LEVEL_LOCK: Lock managers.
  * @VCS_LEVEL_FS: Filesystems.
  * @VCS_LEVEL_USER: Applications.
- * @VCS_LEVEL_OBSERVER: Receives views only, and belongs to no group.
+ * @VCS_LEVEL_OBSERVER: Follows the view and the quorum, and belongs to no
+ *   group.
  */
 enum vcs_level {
 	VCS_LEVEL_LOCK,
@@ -184,11 +185,13 @@ enum vcs_unfence_state {
  * @VCS_LISTENER_CB_STOP: Stop, then reply with VCS_LISTENER_OP_STOPPED.
  * @VCS_LISTENER_CB_START: Carries recovery-seq, first, local-node and member.
  *   Recover, then reply with VCS_LISTENER_OP_DONE.
- * @VCS_LISTENER_CB_FINISH: All members have completed the recovery in
- *   recovery-seq.
+ * @VCS_LISTENER_CB_FINISH: All members have completed the recovery of the last
+ *   start.
  * @VCS_LISTENER_CB_MESSAGE: A group message; carries nodeid and data.
- * @VCS_LISTENER_CB_EVICTED: This node was evicted; reply with
- *   VCS_LISTENER_OP_LEAVE.
+ * @VCS_LISTENER_CB_ENDED: The last callback; carries error, which is
+ *   -ECONNABORTED if this node was evicted. Reply with VCS_LISTENER_OP_LEAVE.
+ * @VCS_LISTENER_CB_CLUSTER_CHANGED: The view or the quorum has changed;
+ *   carries quorate. Only with notify-changes.
  */
 enum vcs_listener_cb {
 	VCS_LISTENER_CB_NONE,
@@ -196,13 +199,15 @@ enum vcs_listener_cb {
 	VCS_LISTENER_CB_START,
 	VCS_LISTENER_CB_FINISH,
 	VCS_LISTENER_CB_MESSAGE,
-	VCS_LISTENER_CB_EVICTED,
+	VCS_LISTENER_CB_ENDED,
+	VCS_LISTENER_CB_CLUSTER_CHANGED,
 };
 
 /**
  * enum vcs_listener_op - The operations of a user-space listener.
  * @VCS_LISTENER_OP_STOPPED: Acknowledges the stop callback.
- * @VCS_LISTENER_OP_DONE: Acknowledges the start callback for recovery-seq.
+ * @VCS_LISTENER_OP_DONE: Completes the start callback for recovery-seq, with
+ *   an optional error, like vcs_listener_done().
  * @VCS_LISTENER_OP_SEND: Sends a group message, like vcs_listener_send().
  * @VCS_LISTENER_OP_WITHDRAW: Like vcs_listener_withdraw().
  * @VCS_LISTENER_OP_LEAVE: Unregisters, leaving nothing to recover.
@@ -231,8 +236,6 @@ enum vcs_listener_op {
  * @VCS_LEAVE_ABSENT: It is configured, but was absent when the cluster formed.
  * @VCS_LEAVE_POWERED_OFF: It was absent, and an administrator confirmed that
  *   it is off.
- * @VCS_LEAVE_WITHDRAWN: It withdrew from a group, and may still be a cluster
- *   member.
  */
 enum vcs_leave_reason {
 	VCS_LEAVE_CLEAN,
@@ -241,7 +244,6 @@ enum vcs_leave_reason {
 	VCS_LEAVE_INCONSISTENT,
 	VCS_LEAVE_ABSENT,
 	VCS_LEAVE_POWERED_OFF,
-	VCS_LEAVE_WITHDRAWN,
 };
 
 /**
@@ -375,6 +377,9 @@ enum vcs_attr {
 	VCS_A_OVERRIDE_QUORUM,
 	VCS_A_TOTAL_VOTES,
 	VCS_A_QUORUM_REASON,
+	VCS_A_SLOT,
+	VCS_A_HOSTNAME,
+	VCS_A_NOTIFY_CHANGES,
 
 	__VCS_A_MAX,
 	VCS_A_MAX = (__VCS_A_MAX - 1)

@@ -1,0 +1,178 @@
+// SPDX-License-Identifier: GPL-2.0-only
+/*
+ * The functions that a consumer calls on a registered listener: completion of stop() and start(),
+ * withdrawal, fence requests and membership queries. vcs_listener_send() is in message.c.
+ *
+ * Locking: cluster.lock; the queries take no lock.
+ */
+#include <linux/export.h>
+
+#include "core/subsys.h"
+#include "fence/request.h"
+#include "attach.h"
+#include "message.h"
+#include "recovery.h"
+
+int vcs_listener_stopped(struct vcs_listener *listener)
+{
+	struct vcs_cluster *cluster = vcs_listener_cluster(listener);
+	struct vcs_listener_state *st = listener->state;
+	int err = -ESTALE;
+
+	if (!cluster)
+		return err;
+	mutex_lock(&cluster->lock);
+	if (st->phase == VCS_PHASE_STOPPING && st->call != VCS_CALL_STOP) {
+		vcs_listener_set_phase_locked(st, VCS_PHASE_BLOCKED);
+		vcs_subsys_notify_locked(cluster);
+		err = 0;
+	}
+	mutex_unlock(&cluster->lock);
+	return err;
+}
+EXPORT_SYMBOL_GPL(vcs_listener_stopped);
+
+static void listener_withdraw_locked(struct vcs_listener_state *st, int error)
+{
+	struct vcs_group *group;
+	struct vcs_slot *slot;
+
+	st->call = VCS_CALL_NONE;
+	st->error = error;
+	vcs_inbox_purge_locked(st);
+	slot = vcs_find_local_slot_locked(st->cluster, st->name, st->number, &group);
+	if (slot)
+		slot->withdrawn = true;
+	vcs_listener_set_phase_locked(st, VCS_PHASE_WITHDRAWN);
+}
+
+/*
+ * The other members may recover a withdrawn listener's state without a fence. That is safe only if
+ * the consumer holds nothing that it could still be using (safety.rst, S2).
+ */
+static void listener_fail_start_locked(struct vcs_listener_state *st, int error)
+{
+	vcs_log(st->cluster, VCS_LOG_LISTENER, 0, 0, "listener %s failed to recover: error %d",
+		st->name, error);
+	if (st->has_completed_start)
+		st->cluster->self_evict_reason = "a listener failed to recover";
+	else /* ended() must not mistake the error for an eviction */
+		listener_withdraw_locked(st, error > 0 || error == -ECONNABORTED ? -EIO : error);
+}
+
+int vcs_listener_done(struct vcs_listener *listener, struct vcs_recovery_id id, int error)
+{
+	struct vcs_cluster *cluster = vcs_listener_cluster(listener);
+	struct vcs_listener_state *st = listener->state;
+	int err = -ESTALE;
+
+	if (!cluster)
+		return err;
+	mutex_lock(&cluster->lock);
+	if (st->phase == VCS_PHASE_STARTING && st->call != VCS_CALL_START &&
+	    st->recovery_seq == id.seq) {
+		if (error) {
+			listener_fail_start_locked(st, error);
+		} else {
+			st->has_completed_start = true;
+			vcs_listener_set_phase_locked(st, VCS_PHASE_DONE);
+		}
+		vcs_subsys_notify_locked(cluster);
+		err = 0;
+	}
+	mutex_unlock(&cluster->lock);
+	return err;
+}
+EXPORT_SYMBOL_GPL(vcs_listener_done);
+
+void vcs_listener_withdraw(struct vcs_listener *listener)
+{
+	struct vcs_listener_state *st = listener->state;
+	struct vcs_cluster *cluster;
+
+	if (!st || vcs_listener_cancel_waiting(st))
+		return;
+	cluster = st->cluster;
+	mutex_lock(&cluster->lock);
+	if (!vcs_is_observer(st) && !vcs_listener_is_inactive(st)) {
+		listener_withdraw_locked(st, 0);
+		vcs_subsys_notify_locked(cluster);
+	}
+	/* ended() may unregister the listener while this function waits. */
+	kref_get(&st->ref);
+	mutex_unlock(&cluster->lock);
+	if (current_work() != &st->work) {
+		lock_map_acquire(&st->calls);
+		lock_map_release(&st->calls);
+		flush_work(&st->work);
+	}
+	vcs_listener_state_put(st);
+}
+EXPORT_SYMBOL_GPL(vcs_listener_withdraw);
+
+void vcs_listener_set_waiting_for(struct vcs_listener *listener, const char *cause)
+{
+	struct vcs_cluster *cluster = vcs_listener_cluster(listener);
+	struct vcs_listener_state *st = listener->state;
+
+	if (!cluster)
+		return;
+	cause = cause ?: "";
+	mutex_lock(&cluster->lock);
+	if (strncmp(st->consumer_wait, cause, VCS_NAME_MAX) && !list_empty(&st->node)) {
+		strscpy(st->consumer_wait, cause, sizeof(st->consumer_wait));
+		st->consumer_wait_since = ktime_get();
+		vcs_listener_post_event_locked(st);
+	}
+	mutex_unlock(&cluster->lock);
+}
+EXPORT_SYMBOL_GPL(vcs_listener_set_waiting_for);
+
+static int fence_local_node_locked(struct vcs_listener_state *st, u64 incarnation,
+				   const char *reason)
+{
+	struct vcs_cluster *cluster = st->cluster;
+
+	if (incarnation != cluster->incarnation)
+		return -ESTALE;
+	vcs_log(cluster, VCS_LOG_LISTENER, 0, 0, "listener %s requests this node's eviction: %s",
+		st->name, reason ?: "no reason given");
+	cluster->self_evict_reason = "a listener requested this node's eviction";
+	vcs_subsys_notify_locked(cluster);
+	return 0;
+}
+
+int vcs_fence_node(struct vcs_listener *listener, u32 nodeid, u64 incarnation, const char *reason)
+{
+	struct vcs_cluster *cluster = vcs_listener_cluster(listener);
+	int err;
+
+	if (!cluster)
+		return -ENOTCONN;
+	mutex_lock(&cluster->lock);
+	if (cluster->leaving || !vcs_view_locked(cluster))
+		err = -ENOTCONN;
+	else if (nodeid == cluster->local_nodeid)
+		err = fence_local_node_locked(listener->state, incarnation, reason);
+	else
+		err = vcs_fence_request_locked(cluster, nodeid, incarnation, reason);
+	mutex_unlock(&cluster->lock);
+	return err == -ENOENT || err == -EINVAL ? -ESTALE : err;
+}
+EXPORT_SYMBOL_GPL(vcs_fence_node);
+
+bool vcs_is_quorate(const struct vcs_listener *listener)
+{
+	struct vcs_cluster *cluster = vcs_listener_cluster(listener);
+
+	return cluster && vcs_cluster_is_quorate(cluster);
+}
+EXPORT_SYMBOL_GPL(vcs_is_quorate);
+
+const struct vcs_view *vcs_view_get(const struct vcs_listener *listener)
+{
+	struct vcs_cluster *cluster = vcs_listener_cluster(listener);
+
+	return cluster ? vcs_cluster_view_get(cluster) : NULL;
+}
+EXPORT_SYMBOL_GPL(vcs_view_get);

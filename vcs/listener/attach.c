@@ -1,0 +1,274 @@
+// SPDX-License-Identifier: GPL-2.0-only
+/*
+ * Registration and unregistration of listeners.
+ *
+ * A new listener is on the waiting list until this node is a member of its cluster. It is then
+ * attached to that cluster object for the rest of its life, or rejected. Because it is not attached
+ * earlier, a join that fails or is cancelled neither ends the listener nor has to wait for it.
+ *
+ * An attached listener, other than an observer, counts as doing I/O until it has unregistered.
+ *
+ * Locking: waiting_lock, then cluster.lock.
+ */
+#include <kunit/visibility.h>
+#include <linux/module.h>
+#include <linux/sched/mm.h>
+
+#include "core/event.h"
+#include "core/subsys.h"
+#include "attach.h"
+#include "recovery.h"
+
+static DEFINE_MUTEX(waiting_lock);
+static LIST_HEAD(waiting_listeners);
+
+static int listener_validate(const struct vcs_listener *listener)
+{
+	const struct vcs_listener_ops *ops = listener->ops;
+
+	if (listener->state)
+		return -EBUSY;
+	if (!listener->net || !listener->cluster || vcs_check_name(listener->cluster) ||
+	    !listener->name || !vcs_listener_name_valid(listener->name) || !ops || !ops->ended)
+		return -EINVAL;
+	if (listener->level == VCS_LEVEL_OBSERVER)
+		return ops->stop || ops->start || listener->self_fence ? -EINVAL : 0;
+	return (unsigned int)listener->level < VCS_LEVEL_OBSERVER && ops->stop && ops->start ?
+	       0 : -EINVAL;
+}
+
+static int listener_create_state(struct vcs_listener *listener)
+{
+	int err = listener_validate(listener);
+
+	if (err)
+		return err;
+	listener->state = vcs_listener_alloc(listener, vcs_listener_callback_work);
+	if (!listener->state)
+		return -ENOMEM;
+	listener->state->net = get_net(listener->net);
+	return 0;
+}
+
+static void listener_destroy_state(struct vcs_listener *listener)
+{
+	struct vcs_listener_state *st = listener->state;
+
+	listener->state = NULL;
+	put_net(st->net);
+	vcs_listener_state_put(st);
+}
+
+static int listener_check_can_attach_locked(struct vcs_listener_state *st)
+{
+	struct vcs_cluster *cluster = st->cluster;
+	struct vcs_listener_state *other;
+	const struct vcs_group *group;
+
+	vcs_listeners_for_each(other, cluster)
+		if (!strcmp(other->name, st->name))
+			return -EEXIST;
+	if (vcs_is_observer(st))
+		return 0;
+	if (cluster->provider && !vcs_has_agreed_msgs(cluster))
+		return -EOPNOTSUPP;
+	if (st->self_fence &&
+	    (cluster->options.on_eviction == VCS_ON_EVICTION_STOP || !cluster->may_reboot))
+		return -EPERM;
+	group = vcs_groups_find(vcs_cluster_groups_locked(cluster), st->name);
+	return group && (group->level != st->level ||
+			 group->storage_fence_ok != st->storage_fence_ok) ? -EINVAL : 0;
+}
+
+static void listener_insert_locked(struct vcs_listener_state *st)
+{
+	struct vcs_listeners *listeners = st->cluster->listeners;
+	struct vcs_listener_state *other;
+
+	list_for_each_entry(other, &listeners->list, node)
+		if (strcmp(other->name, st->name) > 0)
+			break;
+	list_add_tail(&st->node, &other->node);
+}
+
+static void listener_set_cluster_locked(struct vcs_listener_state *st, struct vcs_cluster *cluster)
+{
+	lockdep_assert_held(&cluster->lock);
+	/* Pairs with the acquire in vcs_listener_cluster(). */
+	smp_store_release(&st->cluster, vcs_cluster_hold(cluster));
+}
+
+static int listener_attach_locked(struct vcs_listener_state *st, struct vcs_cluster *cluster)
+{
+	int err;
+
+	listener_set_cluster_locked(st, cluster);
+	err = listener_check_can_attach_locked(st);
+	if (!err && !vcs_is_observer(st))
+		err = vcs_incarnation_io_begin(cluster);
+	if (err)
+		return err;
+	cluster->listeners->nr_stateful += !vcs_is_observer(st);
+	st->number = ++cluster->listeners->nr_registered;
+	listener_insert_locked(st);
+	vcs_log(cluster, VCS_LOG_LISTENER, 0, 0, "listener %s registered at level %s", st->name,
+		vcs_level_str(st->level));
+	vcs_listener_set_phase_locked(st, vcs_is_observer(st) ? VCS_PHASE_RUNNING :
+								VCS_PHASE_BLOCKED);
+	vcs_schedule_sysfs_sync(cluster);
+	vcs_subsys_notify_locked(cluster);
+	return 0;
+}
+
+static bool cluster_is_leaving_locked(const struct vcs_cluster *cluster)
+{
+	return cluster->leaving || cluster->leave_deferred;
+}
+
+static bool listener_can_attach_now_locked(const struct vcs_listener_state *st,
+					   struct vcs_cluster *cluster)
+{
+	return vcs_view_locked(cluster) && !cluster_is_leaving_locked(cluster) &&
+	       net_eq(st->net, vcs_cluster_net(cluster)) &&
+	       !strcmp(st->cluster_name, cluster->name);
+}
+
+bool vcs_listeners_are_waiting(void)
+{
+	return !list_empty(&waiting_listeners);
+}
+
+static void attach_waiting_listeners(struct vcs_cluster *cluster)
+{
+	struct vcs_listener_state *st, *next;
+	int err;
+
+	mutex_lock(&waiting_lock);
+	mutex_lock(&cluster->lock);
+	list_for_each_entry_safe(st, next, &waiting_listeners, node) {
+		if (!listener_can_attach_now_locked(st, cluster))
+			continue;
+		list_del_init(&st->node);
+		err = listener_attach_locked(st, cluster);
+		if (err)
+			vcs_listener_reject_locked(st, err);
+	}
+	mutex_unlock(&cluster->lock);
+	mutex_unlock(&waiting_lock);
+}
+
+void vcs_listeners_attach_waiting(struct vcs_cluster *cluster)
+{
+	if (vcs_listeners_are_waiting())
+		attach_waiting_listeners(cluster);
+}
+
+int vcs_register_listener(struct vcs_listener *listener)
+{
+	struct vcs_listener_state *st;
+	struct vcs_cluster *cluster;
+	unsigned int noio;
+	struct net *net;
+	int err;
+
+	err = listener_create_state(listener);
+	if (err)
+		return err;
+	/* Once the listener is on the list, one of its callbacks may unregister and free it. */
+	st = listener->state;
+	kref_get(&st->ref);
+	net = get_net(st->net);
+
+	mutex_lock(&waiting_lock);
+	list_add_tail(&st->node, &waiting_listeners);
+	mutex_unlock(&waiting_lock);
+
+	/* If this node becomes a member only later, the cluster's recovery work finds the entry. */
+	cluster = vcs_cluster_get(net, st->cluster_name);
+	if (cluster) {
+		/* Reclaim under cluster.lock could block on a filesystem that awaits recovery. */
+		noio = memalloc_noio_save();
+		attach_waiting_listeners(cluster);
+		memalloc_noio_restore(noio);
+		vcs_cluster_put(cluster);
+	}
+	put_net(net);
+	vcs_listener_state_put(st);
+	return 0;
+}
+EXPORT_SYMBOL_GPL(vcs_register_listener);
+
+int vcs_listener_register_with(struct vcs_cluster *cluster, struct vcs_listener *listener)
+{
+	unsigned int noio;
+	int err;
+
+	err = listener_create_state(listener);
+	if (err)
+		return err;
+	noio = memalloc_noio_save();
+	mutex_lock(&cluster->lock);
+	err = cluster_is_leaving_locked(cluster) ? -ESHUTDOWN :
+						   listener_attach_locked(listener->state, cluster);
+	mutex_unlock(&cluster->lock);
+	memalloc_noio_restore(noio);
+	if (err)
+		listener_destroy_state(listener);
+	return err;
+}
+EXPORT_SYMBOL_IF_KUNIT(vcs_listener_register_with);
+
+bool vcs_listener_cancel_waiting(struct vcs_listener_state *st)
+{
+	bool waiting;
+
+	mutex_lock(&waiting_lock);
+	waiting = !st->cluster;
+	if (waiting)
+		list_del_init(&st->node);
+	mutex_unlock(&waiting_lock);
+	return waiting;
+}
+
+/* Prevent new callbacks. Returns false if another caller is already unregistering the listener. */
+static bool listener_begin_unregistration(struct vcs_listener_state *st)
+{
+	bool first;
+
+	mutex_lock(&st->cluster->lock);
+	first = !st->unregistering;
+	st->unregistering = true;
+	mutex_unlock(&st->cluster->lock);
+	return first;
+}
+
+static void listener_wait_for_callbacks(struct vcs_listener_state *st)
+{
+	if (current_work() == &st->work)
+		return;
+	lock_map_acquire(&st->calls);
+	lock_map_release(&st->calls);
+	if (cancel_work_sync(&st->work))
+		vcs_listener_state_put(st);
+}
+
+void vcs_unregister_listener(struct vcs_listener *listener)
+{
+	struct vcs_listener_state *st = listener->state;
+
+	if (!st)
+		return;
+	if (!vcs_listener_cancel_waiting(st)) {
+		if (!listener_begin_unregistration(st))
+			return;
+		listener_wait_for_callbacks(st);
+		mutex_lock(&st->cluster->lock);
+		if (st->cluster->state != VCS_CLUSTER_LEFT && !list_empty(&st->node))
+			vcs_log(st->cluster, VCS_LOG_LISTENER, 0, 0, "listener %s unregistered",
+				st->name);
+		vcs_listener_detach_locked(st);
+		mutex_unlock(&st->cluster->lock);
+	}
+	listener_destroy_state(listener);
+}
+EXPORT_SYMBOL_GPL(vcs_unregister_listener);

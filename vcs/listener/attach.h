@@ -1,0 +1,21 @@
+/* SPDX-License-Identifier: GPL-2.0-only */
+/* Registration of listeners, and their attachment to a cluster. */
+#ifndef _VCS_LISTENER_ATTACH_H
+#define _VCS_LISTENER_ATTACH_H
+
+#include "state.h"
+
+/* True if any listener waits for a cluster. Takes no lock. */
+bool vcs_listeners_are_waiting(void);
+/* If this node is a member of @cluster, attach the listeners that wait for it. Hold no lock. */
+void vcs_listeners_attach_waiting(struct vcs_cluster *cluster);
+/* Take @st off the waiting list. Returns false if it has already been given a cluster. */
+bool vcs_listener_cancel_waiting(struct vcs_listener_state *st);
+/*
+ * Like vcs_register_listener(), but attach @listener to @cluster at once, even while this node is
+ * still joining. A rejection that is already certain is returned instead of being passed to
+ * ended(). Returns -ESHUTDOWN if this node is leaving.
+ */
+int vcs_listener_register_with(struct vcs_cluster *cluster, struct vcs_listener *listener);
+
+#endif /* _VCS_LISTENER_ATTACH_H */
