@@ -123,6 +123,13 @@ static void user_notify_work(struct work_struct *work)
 	user_put(user);
 }
 
+static void user_renotify_locked(struct vcs_user *user)
+{
+	lockdep_assert_held(&user->lock);
+	user->notified = false;
+	user_queue_work(user, &user->notify_work, NOTIFY_RETRY_MS);
+}
+
 static void user_start_watchdog_locked(struct vcs_user *user)
 {
 	lockdep_assert_held(&user->lock);
@@ -344,8 +351,11 @@ static void user_watchdog_work(struct work_struct *work)
 	waiting = user->listener.state && user_is_waiting_for_client_locked(user);
 	user->idle_ticks = waiting ? user->idle_ticks + 1 : 0;
 	timed_out = user->idle_ticks > WATCHDOG_TICKS;
-	if (waiting && !timed_out)
+	if (waiting && !timed_out) {
+		/* The client's last request may have failed for lack of memory. */
+		user_renotify_locked(user);
 		user_start_watchdog_locked(user);
+	}
 	mutex_unlock(&user->lock);
 	if (timed_out)
 		user_handle_client_timeout(user);
@@ -606,13 +616,6 @@ static void user_save_start_members_locked(struct vcs_user *user)
 			.nodeid = change->members[i].nodeid,
 			.incarnation = change->members[i].incarnation,
 		};
-}
-
-static void user_renotify_locked(struct vcs_user *user)
-{
-	lockdep_assert_held(&user->lock);
-	user->notified = false;
-	user_queue_work(user, &user->notify_work, NOTIFY_RETRY_MS);
 }
 
 static int user_fetch_callback_locked(struct vcs_user *user,
