@@ -43,7 +43,7 @@ headers := libvcs.h linux/vcs.h linux/vcs_userbridge.h
 libraries := $(out)/obj/libtools.a $(out)/lib/libvcs.a
 # Increment this when a function is removed or changed, or a struct of libvcs.h
 # changes its size.
-libvcs_soname := libvcs.so.5
+libvcs_soname := libvcs.so.6
 
 # $(call objects_in,DIRECTORY), relative to the top directory.
 objects_in = $(patsubst $(top)/%.c,$(out)/obj/%.o, \

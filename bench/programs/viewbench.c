@@ -90,12 +90,12 @@ static void report_view(bool other)
 			.joined_generation = 1, .votes = 1,
 		};
 	begin = now_ns();
-	check_result(vcs_bridge_view(bridge, &view));
+	check_result(vcs_bridge_publish_view(bridge, &view));
 	times.view = now_ns() - begin;
 	generation = view.generation;
 	other_joined = other ? generation : 0;
 	position = 0;
-	check_result(vcs_bridge_quorate(bridge, view.uuid, generation, true, NULL));
+	check_result(vcs_bridge_set_quorate(bridge, view.uuid, generation, true, NULL));
 	times.quorate = now_ns() - begin;
 }
 

@@ -53,11 +53,11 @@ static void on_join(struct vcs_bridge *bridge, uint64_t seq,
 	if (getrandom(view.uuid, sizeof(view.uuid), 0) < 0)
 		err(1, "cannot generate the cluster UUID");
 	do
-		ret = vcs_bridge_view(bridge, &view);
+		ret = vcs_bridge_publish_view(bridge, &view);
 	while (wait_if_enomem(ret));
 	exit_on_error(bridge, ret);
-	exit_on_error(bridge, vcs_bridge_quorate(bridge, view.uuid, 1, true,
-						 "single-node cluster"));
+	exit_on_error(bridge, vcs_bridge_set_quorate(bridge, view.uuid, 1, true,
+						     "single-node cluster"));
 	memcpy(last.uuid, view.uuid, sizeof(last.uuid));
 	last.generation = 1;
 	last.position = 0;

@@ -54,14 +54,27 @@ static int address_release(void)
 }
 
 /* Nothing to stop: no other node takes the address until its owner has left or is fenced. */
-static int on_stop(struct vcs_group *group, void *arg)
+static void on_stop(struct vcs_listener *listener, void *arg)
 {
-	(void)group;
 	(void)arg;
-	return 0;
+	vcs_listener_stopped(listener);
 }
 
-static int on_start(struct vcs_group *group, const struct vcs_group_change *change, void *arg)
+static void set_owner(struct vcs_listener *listener, bool is_owner)
+{
+	/* Keep this member marked dirty for as long as the address may be configured. */
+	if (is_owner)
+		vcs_listener_set_dirty(listener, true);
+	if (is_owner ? address_acquire() : address_release()) {
+		if (!address_release())
+			vcs_unregister_listener(listener);
+		errx(1, "cannot add or remove %s on %s", address, device);
+	}
+	if (!is_owner)
+		vcs_listener_set_dirty(listener, false);
+}
+
+static void on_start(struct vcs_listener *listener, const struct vcs_change *change, void *arg)
 {
 	const struct vcs_group_member *oldest = change->members;
 	static int was_owner = -1;
@@ -72,41 +85,32 @@ static int on_start(struct vcs_group *group, const struct vcs_group_change *chan
 	for (i = 1; i < change->nr_members; i++)
 		if (change->members[i].joined_seq < oldest->joined_seq)
 			oldest = &change->members[i];
-	is_owner = oldest->nodeid == change->local;
-	if (is_owner == was_owner)
-		return 0;
-	/* Keep this member marked dirty for as long as the address may be configured. */
-	if (is_owner)
-		vcs_group_set_dirty(group, true);
-	if (is_owner ? address_acquire() : address_release()) {
-		if (!address_release())
-			vcs_group_leave(group);
-		errx(1, "cannot add or remove %s on %s", address, device);
-	}
-	if (!is_owner)
-		vcs_group_set_dirty(group, false);
+	is_owner = oldest == change->local;
+	if (is_owner != was_owner)
+		set_owner(listener, is_owner);
 	was_owner = is_owner;
-	return 0;
+	vcs_listener_done(listener, change->id, 0);
 }
 
-static void on_evicted(struct vcs_group *group, void *arg)
+static void on_ended(struct vcs_listener *listener, int error, void *evicted)
 {
-	(void)group;
-	*(bool *)arg = true;
+	/* A rejected listener has never started, so it has no address to release. */
+	if (error != -ECONNABORTED)
+		errx(1, "cannot join the group: %s", vcs_listener_error(listener)->text);
+	*(bool *)evicted = true;
 }
 
 int main(int argc, char **argv)
 {
-	static const struct vcs_group_options options = {
+	static const struct vcs_listener_options options = {
 		.size = sizeof(options), .level = VCS_LEVEL_USER, .start_clean = true,
 	};
-	static const struct vcs_group_ops ops = {
-		.size = sizeof(ops), .stop = on_stop, .start = on_start,
-		.evicted = on_evicted,
+	static const struct vcs_listener_ops ops = {
+		.size = sizeof(ops), .stop = on_stop, .start = on_start, .ended = on_ended,
 	};
 	struct pollfd fds[2] = { { .events = POLLIN }, { .events = POLLIN } };
 	char name[VCS_LISTENER_NAME_MAX + 1];
-	struct vcs_group *group;
+	struct vcs_listener *listener;
 	bool evicted = false;
 	int ret;
 	struct vcs_error e;
@@ -130,19 +134,19 @@ int main(int argc, char **argv)
 	sigaddset(&signals, SIGHUP);
 	sigprocmask(SIG_BLOCK, &signals, NULL);
 
-	if (vcs_group_open(&group, argv[1], name, &options, &ops, &evicted, &e))
+	if (vcs_register_listener(&listener, argv[1], name, &options, &ops, &evicted, &e))
 		errx(1, "%s", e.text);
-	fds[0].fd = vcs_group_fd(group);
+	fds[0].fd = vcs_listener_fd(listener);
 	fds[1].fd = signalfd(-1, &signals, SFD_CLOEXEC);
 	while (!evicted && !fds[1].revents) {
-		ret = vcs_group_dispatch(group);
+		ret = vcs_listener_dispatch(listener);
 		if (ret && ret != -ENOMEM && ret != -ENOBUFS)
-			errx(1, "%s", vcs_group_error(group)->text);
+			errx(1, "%s", vcs_listener_error(listener)->text);
 		if (!evicted && poll(fds, 2, -1) < 0)
 			err(1, "poll");
 	}
 	if (address_release())
 		errx(1, "cannot remove %s from %s", address, device);
-	vcs_group_leave(group);
+	vcs_unregister_listener(listener);
 	return 0;
 }

@@ -53,7 +53,7 @@ def restart_while_stopping(lab, members):
     wait_blocked(members[3].node, 'stop:2')
     restart(members, 2, '1,2,3')
     members[3].wait_for('start .* joined 2 left - failed 1', since)
-    members[1].wait_for('finish 0', since)
+    members[1].wait_for('^ended 0', since)
     members[1].command('leave')
     members[1] = Member(members[1].node)
     wait_joined(members, 1, since)

@@ -96,7 +96,7 @@ def test_install_upgrade_and_purge(machine):
     check_secure_boot_advice(machine)
     check_report_has_no_secrets(machine)
     # An upgrade of vcs-dkms would only compile the modules again.
-    machine.run(f'{APT} install --reinstall vcs-tools vcs-dlmd vcs-guestd vcs-corosyncd libvcs5')
+    machine.run(f'{APT} install --reinstall vcs-tools vcs-dlmd vcs-guestd vcs-corosyncd libvcs6')
     check_failed_module_build_is_not_fatal(machine, release)
 
     machine.run(f'{APT} purge {packages}')

@@ -10,12 +10,17 @@
 
 struct marker_group {
 	const char *name;
-	struct vcs_group_options options;
-	struct vcs_group *handle;	/* NULL unless this node is joining or has joined */
+	struct vcs_listener_options options;
+	struct vcs_listener *handle;	/* NULL unless this node is joining or has joined */
 	bool is_member;			/* the cluster has agreed on the join */
+	int rejection;			/* the error with which the last join was rejected, or 0 */
+	uint64_t retry_at_ms;		/* after a rejection, the time of the next attempt */
 };
 
-/* Starts joining, unless that has been done. Returns 0 or a negative errno. */
+/*
+ * Starts joining, unless that has been done. Returns 0 or a negative errno. After a rejection, it
+ * retries periodically, and returns the rejection's error until an attempt has succeeded.
+ */
 int marker_group_join(struct marker_group *marker, const char *cluster);
 /* Returns false if the caller must retry. Succeeds if this node has not joined. */
 bool marker_group_leave(struct marker_group *marker);

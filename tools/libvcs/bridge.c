@@ -509,8 +509,8 @@ int vcs_bridge_resume(struct vcs_bridge *bridge, const uint8_t *uuid,
 					reason);
 }
 
-int vcs_bridge_quorate(struct vcs_bridge *bridge, const uint8_t *uuid,
-		       uint64_t generation, bool quorate, const char *reason)
+int vcs_bridge_set_quorate(struct vcs_bridge *bridge, const uint8_t *uuid,
+			   uint64_t generation, bool quorate, const char *reason)
 {
 	return bridge_send_quorum_state(bridge, VCS_UB_CMD_QUORATE, uuid, generation, quorate,
 					reason);
@@ -540,7 +540,7 @@ static void bridge_put_departed(struct vcsi_socket *s, const struct vcs_bridge_d
 	vcsi_nest_end(s, nest);
 }
 
-int vcs_bridge_view(struct vcs_bridge *bridge, const struct vcs_bridge_view *view)
+int vcs_bridge_publish_view(struct vcs_bridge *bridge, const struct vcs_bridge_view *view)
 {
 	struct vcsi_socket *s = &bridge->socket;
 	size_t i;

@@ -12,8 +12,8 @@
  * struct vcs_client is for programs that query or control the core, monitor its events, or run
  * fence agents. The netlink specification vcs.yaml describes the messages.
  *
- * struct vcs_group is for programs that share a resource between nodes, and must not take it over
- * while a failed node may still be using it. See samples/group/address.c.
+ * struct vcs_listener is for programs that share a resource between nodes, and must not take it
+ * over while a failed node may still be using it. See samples/group/address.c.
  *
  * struct vcs_watch is for daemons that need to know when the modules are loaded or unloaded.
  *
@@ -22,7 +22,7 @@
  *
  * Blocking: no function waits for an event or for another node. The kernel handles each request
  * synchronously, and signals asynchronous messages through a file descriptor. The only exception is
- * that opening a bridge, client or group autoloads a missing module and waits for modprobe.
+ * that opening a bridge, client or listener autoloads a missing module and waits for modprobe.
  *
  * Buffer overruns: requests to the kernel are not queued. If the kernel is out of memory, the call
  * fails with -ENOBUFS or -ENOMEM and has no effect. If the receive buffer is full, the call fails
@@ -36,7 +36,7 @@
  * no other call causes a page fault. A call uses less than 8 KiB of stack.
  *
  * Errors: functions return 0 or a negative errno. vcs_bridge_error(), vcs_client_error() and
- * vcs_group_error() return the kernel's error message and the name of the rejected attribute. A
+ * vcs_listener_error() return the kernel's error message and the name of the rejected attribute. A
  * rejected request has no effect. Any call can return these common errors:
  *
  * - -EMSGSIZE: the message exceeds the kernel's limit and was not sent
@@ -362,17 +362,17 @@ int vcs_bridge_resume(struct vcs_bridge *bridge, const uint8_t *uuid,
 		      uint64_t generation, bool quorate, const char *reason);
 
 /**
- * vcs_bridge_view() - publish an agreed view
+ * vcs_bridge_publish_view() - publish an agreed view
  * @bridge: bridge handle
  * @view: the complete view; copied. Each array holds at most VCS_BRIDGE_NODES_MAX entries.
  *
  * Return: 0; -ESTALE if the generation is old; -EPROTO if @view is not a valid successor of the
  * current view; -EINVAL if it is malformed; -ENOMEM (retry).
  */
-int vcs_bridge_view(struct vcs_bridge *bridge, const struct vcs_bridge_view *view);
+int vcs_bridge_publish_view(struct vcs_bridge *bridge, const struct vcs_bridge_view *view);
 
 /**
- * vcs_bridge_quorate() - report whether the current view is quorate
+ * vcs_bridge_set_quorate() - report whether the current view is quorate
  * @bridge: bridge handle
  * @uuid: cluster UUID of the view, VCS_UUID_LEN bytes
  * @generation: generation of the view
@@ -381,8 +381,8 @@ int vcs_bridge_view(struct vcs_bridge *bridge, const struct vcs_bridge_view *vie
  *
  * Return: 0, or -ESTALE if @uuid and @generation do not match the current view.
  */
-int vcs_bridge_quorate(struct vcs_bridge *bridge, const uint8_t *uuid,
-		       uint64_t generation, bool quorate, const char *reason);
+int vcs_bridge_set_quorate(struct vcs_bridge *bridge, const uint8_t *uuid,
+			   uint64_t generation, bool quorate, const char *reason);
 
 /**
  * vcs_bridge_deliver() - deliver the next message in the agreed order
@@ -881,102 +881,134 @@ int vcs_client_fence_done(struct vcs_client *client,
 			  enum vcs_fence_result result, const char *text);
 
 /**
- * DOC: Groups: the API for user-space listeners
+ * DOC: Listeners: the API for user-space consumers
  *
- * Clients that register the same name, one on each node, form a group. Whenever a member joins,
- * leaves or fails, the group goes through a recovery: all members stop; once every failed node is
- * fenced, all members start; and when all are done, the recovery finishes. The rules are the same
- * as for kernel listeners; see Documentation/api/consumer.rst.
+ * Clients that register a listener with the same name, one on each node, form a group. Whenever a
+ * member joins, leaves or fails, the group goes through a recovery: all members stop; once every
+ * failed node is fenced, all members start; and when all are done, the recovery finishes. The names
+ * and rules are those of the kernel's consumer API; see Documentation/api/consumer.rst.
+ *
+ * There are three differences. The cluster must exist when a listener registers, and a rejection
+ * that this node can detect by itself is returned at once instead of through ended(). A listener
+ * outlives its client; see vcs_register_listener(). And there are no observers: subscribe to events
+ * with a struct vcs_client instead.
  */
 
-struct vcs_group;
+struct vcs_listener;
+
+/**
+ * struct vcs_recovery_id - identifies one recovery of a group
+ * @seq: the same on all members; nonzero, and strictly increasing under one cluster UUID
+ */
+struct vcs_recovery_id {
+	uint64_t seq;
+};
+
+/* For vcs_listener_send(): deliver the message between two recoveries. */
+#define VCS_NO_RECOVERY	((struct vcs_recovery_id){ 0 })
 
 /**
  * struct vcs_group_member - a current or departed member of a group
- * @incarnation: incarnation of the node
- * @joined_seq: recovery in which the member joined; 0 if unknown
+ * @incarnation: incarnation of the member's node
+ * @joined_seq: sequence number of the recovery that added this member. The member with the lowest
+ *              value is the oldest.
  * @nodeid: node ID
- * @joined: the member joined after the last finished recovery
- * @withdrawn: the member withdrew; its node may still be in the cluster
+ * @slot: a number that is unique in the group. It does not change while the member is in the group,
+ *        and it is reused only after a recovery that reported the member's departure has finished.
+ *        A new member gets the lowest unused number, from 0.
+ * @joined: the member is new since the last finished recovery, and has no group state yet
+ * @withdrawn: the member has departed with vcs_listener_withdraw(); its node may still be running
+ * @hostname: the node's host name without the domain, for log messages; empty if unknown
  * @addr: cluster address with port 0; zeroed if unknown
  */
 struct vcs_group_member {
 	uint64_t incarnation;
 	uint64_t joined_seq;
 	uint32_t nodeid;
+	uint32_t slot;
 	bool joined;
 	bool withdrawn;
+	char hostname[VCS_NAME_MAX + 1];
 	struct sockaddr_storage addr;
 };
 
 /**
- * struct vcs_group_change - the membership change passed to start()
- * @recovery_seq: identifies the recovery on all members; always increases
- * @local: ID of the local node
+ * struct vcs_change - the membership change passed to start()
+ * @id: identifies this recovery to vcs_listener_done() and vcs_listener_send()
  * @first: no recovery has finished yet, so the group does not know who used the resource before
+ * @members: the group's members, sorted by node ID
+ * @local: the local node's entry in @members
+ * @left: members that unregistered cleanly and left nothing to recover
+ * @failed: members whose state needs recovery; they can no longer access that state
  * @nr_members: number of entries in @members
- * @members: the members, sorted by node ID
  * @nr_left: number of entries in @left
- * @left: members that left cleanly; nothing to recover
  * @nr_failed: number of entries in @failed
- * @failed: failed members; they can no longer write
  *
- * Valid only during the callback. @left and @failed list the members that have departed since the
- * last finished recovery.
+ * @left and @failed cover the time since the last finished recovery. The library owns this
+ * structure, which is valid until the next start() or until vcs_listener_close().
  */
-struct vcs_group_change {
-	uint64_t recovery_seq;
-	uint32_t local;
+struct vcs_change {
+	struct vcs_recovery_id id;
 	bool first;
-	size_t nr_members;
 	const struct vcs_group_member *members;
-	size_t nr_left;
+	const struct vcs_group_member *local;
 	const struct vcs_group_member *left;
-	size_t nr_failed;
 	const struct vcs_group_member *failed;
+	size_t nr_members;
+	size_t nr_left;
+	size_t nr_failed;
 };
 
 /**
- * struct vcs_group_ops - callbacks of a group member
- * @size: ``sizeof(struct vcs_group_ops)``
- * @stop: Do not start any more work that depends on the membership. Return 0, or return
- *        -EINPROGRESS and call vcs_group_stopped() later. Do not wait for another node, which could
- *        deadlock.
- * @start: Called when all members have stopped. Perform recovery, then resume work. Return 0, or
- *         return -EINPROGRESS and call vcs_group_done() later. If stop() is called before
- *         vcs_group_done(), the recovery is aborted, and the next start() reports the same changes
- *         again.
- * @finish: Called when all members have completed start(). Optional.
- * @message: Receive a message sent with vcs_group_send(). Optional.
- * @evicted: The local node was evicted, and other members may take over its resources. Release
- *           them, then call vcs_group_leave().
+ * struct vcs_listener_ops - listener callbacks
+ * @size: ``sizeof(struct vcs_listener_ops)``
+ * @stop: Required. Stop issuing new work that depends on the membership, then call
+ *        vcs_listener_stopped(), from this callback or later. Do not wait for another node, which
+ *        could deadlock. If a start is in progress, it is aborted, and the next start() reports the
+ *        same changes again.
+ * @start: Required. All members have stopped, and the failed ones are fenced. Recover from @change,
+ *         then call vcs_listener_done(), from this callback or later.
+ * @finish: Optional. All members have completed the recovery of the last start().
+ * @message: Optional. Member @nodeid, possibly the local node, sent @data with vcs_listener_send().
+ *           @data is valid until the callback returns.
+ * @cluster_changed: Optional. The view has changed, or this node has lost or regained quorum. It is
+ *                   first called before any start(). Changes in quick succession may be merged.
+ *                   While @quorate is false, the other nodes may be about to fence this node.
+ * @ended: Required. The last callback: the listener is no longer in its group, and must unregister.
+ *         If @error is -ECONNABORTED, this node is out of the cluster and the other members may
+ *         take over its resources: release them first. After a withdrawal, the other members have
+ *         recovered this listener's state; @error is then 0, or the error that was passed to
+ *         vcs_listener_done(). Otherwise the group has rejected the listener, which has never
+ *         started: -EINVAL if the level or storage_fence_ok differs, or -ENOSPC if there are too
+ *         many groups or members. On entry, vcs_listener_error() describes @error.
  *
- * Called from vcs_group_dispatch(). A callback may call any function except vcs_group_dispatch()
- * and vcs_group_close().
+ * Called from vcs_listener_dispatch(). A callback may call any function except
+ * vcs_listener_dispatch() and vcs_listener_close().
  */
-struct vcs_group_ops {
+struct vcs_listener_ops {
 	size_t size;
-	int (*stop)(struct vcs_group *group, void *arg);
-	int (*start)(struct vcs_group *group, const struct vcs_group_change *change, void *arg);
-	void (*finish)(struct vcs_group *group, uint64_t recovery_seq, void *arg);
-	void (*message)(struct vcs_group *group, uint32_t nodeid,
-			const void *data, size_t len, void *arg);
-	void (*evicted)(struct vcs_group *group, void *arg);
+	void (*stop)(struct vcs_listener *listener, void *arg);
+	void (*start)(struct vcs_listener *listener, const struct vcs_change *change, void *arg);
+	void (*finish)(struct vcs_listener *listener, void *arg);
+	void (*message)(struct vcs_listener *listener, uint32_t nodeid, const void *data,
+			size_t len, void *arg);
+	void (*cluster_changed)(struct vcs_listener *listener, bool quorate, void *arg);
+	void (*ended)(struct vcs_listener *listener, int error, void *arg);
 };
 
 /**
- * struct vcs_group_options - options for vcs_group_open()
- * @size: ``sizeof(struct vcs_group_options)``
+ * struct vcs_listener_options - options for vcs_register_listener()
+ * @size: ``sizeof(struct vcs_listener_options)``
  * @level: groups at lower levels recover first
  * @storage_fence_ok: members share only storage, so storage fencing is enough
  * @timeout_ms: client timeout, at least 1000; 0 for the default of 10 s
- * @start_clean: the member is clean until it calls vcs_group_set_dirty()
+ * @start_clean: the member is clean until it calls vcs_listener_set_dirty()
  * @self_fence: reboot the node when it is evicted. This is needed if the client cannot stop its
  *              resource from writing back cached data, as with a mounted GFS2.
  *
  * @level and @storage_fence_ok must be the same on all nodes.
  */
-struct vcs_group_options {
+struct vcs_listener_options {
 	size_t size;
 	enum vcs_level level;
 	bool storage_fence_ok;
@@ -986,135 +1018,163 @@ struct vcs_group_options {
 };
 
 /**
- * vcs_group_open() - join a group, or take over the listener of a previous client
- * @group: returns the handle, or NULL on error; release it with vcs_group_close()
- * @cluster: name of the cluster, which this node may still be joining
+ * vcs_register_listener() - join a group, or take over the listener of a previous client
+ * @listener: returns the handle, or NULL on error; release it with vcs_listener_close()
+ * @cluster: name of the cluster, which must exist, although this node may still be joining it
  * @name: name of the group: up to VCS_LISTENER_NAME_MAX letters, digits and ``._:-``
  * @options: options, or NULL for VCS_LEVEL_USER and the defaults
  * @ops: callbacks; copied
  * @arg: passed to the callbacks
  * @e: returns error details; may be NULL
  *
+ * A new listener is considered stopped. It gets either start() or, if it is rejected, ended().
+ *
  * A shared resource, such as a mount or an IP address, can outlive the client. If the client exits
- * without vcs_group_leave(), the kernel therefore keeps its listener. A new client must open the
- * same group within the client timeout, and its first callback is stop(). Otherwise this node
- * leaves the cluster as failed and is fenced, unless the member was clean or had never been
- * started.
+ * without vcs_unregister_listener(), the kernel therefore keeps its listener. A new client must
+ * register the same name within the client timeout, and its first callback is stop(). Otherwise
+ * this node leaves the cluster as failed and is fenced, unless the member was clean or had never
+ * been started.
  *
  * A hung client blocks the whole group, so a client that has a callback pending and sends nothing
- * for the client timeout is treated as having exited. A slow callback must return -EINPROGRESS, or
- * show progress with a call such as vcs_group_set_waiting_for().
+ * for the client timeout is treated as having exited. A callback must leave slow work for later, or
+ * show progress with a call such as vcs_listener_set_waiting_for().
  *
  * Context: Allocates memory, and may wait for modprobe.
- * Return: 0; -ENOENT if the cluster does not exist; -EBUSY if another local client is in the group;
- * -EINVAL if a required callback is missing, or the group has a different level or
- * storage_fence_ok; -EPERM without CAP_SYS_ADMIN and CAP_NET_ADMIN in the initial user namespace,
- * outside the initial network namespace, or for self_fence with on_eviction=stop; -ESHUTDOWN if
- * this node is leaving; -EAGAIN if the previous listener is still being removed; -ENOPROTOOPT if
- * the vcs module cannot be loaded; -ENOSPC if this node already has 128 user-space listeners, or 64
- * at VCS_LEVEL_USER.
+ * Return: 0; -ENOENT if the cluster does not exist; -EEXIST if the name is in use on this node;
+ * -EINVAL if a required callback is missing, or the group has a different level or storage_fence_ok
+ * (the rejected attribute is then "LEVEL"); -EPERM without CAP_SYS_ADMIN and CAP_NET_ADMIN in the
+ * initial user namespace, outside the initial network namespace, or if self_fence is not allowed;
+ * -EOPNOTSUPP if the provider does not support groups; -ESHUTDOWN if this node is leaving; -EAGAIN
+ * if the previous listener is still being removed; -ENOPROTOOPT if the vcs module cannot be loaded;
+ * -ENOSPC if this node already has 128 user-space listeners, or 64 at VCS_LEVEL_USER.
  */
-int vcs_group_open(struct vcs_group **group, const char *cluster,
-		   const char *name, const struct vcs_group_options *options,
-		   const struct vcs_group_ops *ops, void *arg,
-		   struct vcs_error *e);
+int vcs_register_listener(struct vcs_listener **listener, const char *cluster, const char *name,
+			  const struct vcs_listener_options *options,
+			  const struct vcs_listener_ops *ops, void *arg, struct vcs_error *e);
 
 /**
- * vcs_group_close() - release a group handle
- * @group: group handle, or NULL
+ * vcs_unregister_listener() - leave the group and unregister a listener
+ * @listener: listener handle; afterwards it can only be closed
  *
- * Without a prior vcs_group_leave(), the listener waits for a new client; see vcs_group_open().
- *
- * Context: Must not be called from a callback.
- */
-void vcs_group_close(struct vcs_group *group);
-
-/**
- * vcs_group_last_change() - get the last change that was passed to the previous client
- * @group: group handle
- *
- * Return: a change whose member list is valid until the first start(). Its recovery_seq is 0 if
- * there was no previous client, or if that client was never started.
- */
-const struct vcs_group_change *vcs_group_last_change(const struct vcs_group *group);
-
-/**
- * vcs_group_fd() - get the file descriptor to poll
- * @group: group handle
- *
- * Return: a descriptor. Call vcs_group_dispatch() when it is readable. Do not read or close it.
- */
-int vcs_group_fd(const struct vcs_group *group);
-
-/**
- * vcs_group_error() - get details of the last error
- * @group: group handle
- *
- * Return: the result of the last call on @group, valid until the next call.
- */
-const struct vcs_error *vcs_group_error(const struct vcs_group *group);
-
-/**
- * vcs_group_dispatch() - run all pending callbacks
- * @group: group handle
- *
- * Call this once after vcs_group_open(), and then whenever vcs_group_fd() is readable. If it fails
- * with -ENOMEM or -ENOBUFS, keep polling: the descriptor soon becomes readable again.
- *
- * Return: 0; -EDEADLK if called from a callback; -ESTALE if this client is no longer in the group.
- */
-int vcs_group_dispatch(struct vcs_group *group);
-
-/**
- * vcs_group_stopped() - complete a stop() that returned -EINPROGRESS
- * @group: group handle
- *
- * Return: 0, or -EINVAL if no stop() is in progress.
- */
-int vcs_group_stopped(struct vcs_group *group);
-
-/**
- * vcs_group_done() - complete a start() that returned -EINPROGRESS
- * @group: group handle
- * @recovery_seq: from the change that was passed to start()
- *
- * Return: 0, or -ESTALE if a newer recovery has superseded this one.
- */
-int vcs_group_done(struct vcs_group *group, uint64_t recovery_seq);
-
-/**
- * vcs_group_send() - send a message to all members, including the sender
- * @group: group handle
- * @recovery_seq: 0, or the sequence number of the recovery whose start() is in progress
- * @data: the message; copied
- * @len: 1 to VCS_GROUP_MESSAGE_MAX bytes
- *
- * All members receive the same messages, once each and in the same order. If @recovery_seq is 0,
- * the message is delivered between recoveries. Otherwise it is delivered between start() and
- * finish() of that recovery, or dropped if the recovery is aborted. Use a nonzero @recovery_seq to
- * transfer state to new members.
- *
- * Return: 0; -EAGAIN if eight messages are in flight, counting those with and without
- * @recovery_seq separately (retry after one is delivered); -ESTALE if no start() for @recovery_seq
- * is in progress; -EMSGSIZE if @len is too large.
- */
-int vcs_group_send(struct vcs_group *group, uint64_t recovery_seq, const void *data, size_t len);
-
-/**
- * vcs_group_set_dirty() - report whether this member holds any shared resource
- * @group: group handle
- * @dirty: set before acquiring the first resource; clear after releasing the last one
- *
- * A clean client may exit at any time: it needs no replacement, and its node is not fenced. Without
- * &vcs_group_options.start_clean, a member is dirty from its first start().
+ * The client must have released all shared resources. The other members see a clean leave. If there
+ * is state to recover, call vcs_listener_withdraw() first.
  *
  * Return: 0 or one of the common errors.
  */
-int vcs_group_set_dirty(struct vcs_group *group, bool dirty);
+int vcs_unregister_listener(struct vcs_listener *listener);
 
 /**
- * vcs_group_set_waiting_for() - tell the administrator what this client is waiting for
- * @group: group handle
+ * vcs_listener_close() - release a listener handle
+ * @listener: listener handle, or NULL
+ *
+ * Without a prior vcs_unregister_listener(), the listener waits for a new client; see
+ * vcs_register_listener().
+ *
+ * Context: Must not be called from a callback.
+ */
+void vcs_listener_close(struct vcs_listener *listener);
+
+/**
+ * vcs_listener_last_change() - get the last change that was passed to the previous client
+ * @listener: listener handle
+ *
+ * Return: a change that is valid until the first start(). It contains only the ID of the recovery,
+ * and the node ID and incarnation of each member; its local member is NULL. The ID is 0 if there
+ * was no previous client, or if that client was never started.
+ */
+const struct vcs_change *vcs_listener_last_change(const struct vcs_listener *listener);
+
+/**
+ * vcs_listener_fd() - get the file descriptor to poll
+ * @listener: listener handle
+ *
+ * Return: a descriptor. Call vcs_listener_dispatch() when it is readable. Do not read or close it.
+ */
+int vcs_listener_fd(const struct vcs_listener *listener);
+
+/**
+ * vcs_listener_error() - get details of the last error
+ * @listener: listener handle
+ *
+ * Return: the result of the last call on @listener, valid until the next call.
+ */
+const struct vcs_error *vcs_listener_error(const struct vcs_listener *listener);
+
+/**
+ * vcs_listener_dispatch() - run all pending callbacks
+ * @listener: listener handle
+ *
+ * Call this once after vcs_register_listener(), and then whenever vcs_listener_fd() is readable. If
+ * it fails with -ENOMEM or -ENOBUFS, keep polling: the descriptor soon becomes readable again.
+ *
+ * If a callback calls vcs_listener_stopped() or vcs_listener_done(), and that call fails with one
+ * of the common errors, this function repeats it. Until the call succeeds, each dispatch returns
+ * its error and runs no further callback.
+ *
+ * Return: 0; -EDEADLK if called from a callback; -ESTALE if this client is no longer registered.
+ */
+int vcs_listener_dispatch(struct vcs_listener *listener);
+
+/**
+ * vcs_listener_stopped() - complete a stop()
+ * @listener: listener handle
+ *
+ * Return: 0, or -ESTALE if no stop is in progress. A callback may ignore the result. Any other
+ * caller must retry after -ENOMEM or -ENOBUFS.
+ */
+int vcs_listener_stopped(struct vcs_listener *listener);
+
+/**
+ * vcs_listener_done() - complete a start()
+ * @listener: listener handle
+ * @id: from the change that was passed to start()
+ * @error: 0, or a negative errno if this member cannot recover
+ *
+ * After an error, the other members continue without this one. A listener that has never completed
+ * a start holds nothing yet, so it just withdraws. Any other listener may still be using what it
+ * holds, so **this node is evicted and fenced**. A client that can end all its I/O avoids that by
+ * calling vcs_listener_withdraw() instead.
+ *
+ * Return: 0, or -ESTALE if that start has already completed or was aborted. A callback may ignore
+ * the result. Any other caller must retry after -ENOMEM or -ENOBUFS.
+ */
+int vcs_listener_done(struct vcs_listener *listener, struct vcs_recovery_id id, int error);
+
+/**
+ * vcs_listener_send() - send a message to all members, including the sender
+ * @listener: listener handle
+ * @id: VCS_NO_RECOVERY, or the ID of the start that is in progress
+ * @data: the message; copied
+ * @len: 1 to VCS_GROUP_MESSAGE_MAX bytes
+ *
+ * All members receive the same messages, once each and in the same order. With VCS_NO_RECOVERY, the
+ * message is delivered between recoveries. Otherwise it is delivered between start() and finish()
+ * of recovery @id, or possibly dropped if the recovery is aborted. Use such messages to transfer
+ * state to new members.
+ *
+ * Return: 0; -EAGAIN if eight messages are in flight, counting those inside and outside of a
+ * recovery separately (retry after one is delivered); -ESTALE if the start with @id is no longer in
+ * progress; -ENOTCONN if this node is not a member, or the listener has withdrawn or ended; -EINVAL
+ * if @len is out of range.
+ */
+int vcs_listener_send(struct vcs_listener *listener, struct vcs_recovery_id id, const void *data,
+		      size_t len);
+
+/**
+ * vcs_listener_set_dirty() - report whether this member holds any shared resource
+ * @listener: listener handle
+ * @dirty: set before acquiring the first resource; clear after releasing the last one
+ *
+ * A clean client may exit at any time: it needs no replacement, and its node is not fenced. Without
+ * &vcs_listener_options.start_clean, a member is dirty from its first start().
+ *
+ * Return: 0 or one of the common errors.
+ */
+int vcs_listener_set_dirty(struct vcs_listener *listener, bool dirty);
+
+/**
+ * vcs_listener_set_waiting_for() - tell the administrator what this client is waiting for
+ * @listener: listener handle
  * @cause: up to VCS_NAME_MAX letters, digits and ``._:-``, such as "tcp:2"; NULL or "" clears it
  *
  * "vcsctl status" and "vcsctl listener list" show @cause, unless the group itself is waiting, for
@@ -1122,29 +1182,20 @@ int vcs_group_set_dirty(struct vcs_group *group, bool dirty);
  *
  * Return: 0 or one of the common errors.
  */
-int vcs_group_set_waiting_for(struct vcs_group *group, const char *cause);
+int vcs_listener_set_waiting_for(struct vcs_listener *listener, const char *cause);
 
 /**
- * vcs_group_withdraw() - report that this member has stopped and its state needs recovery
- * @group: group handle
+ * vcs_listener_withdraw() - leave the group and let the other members recover our state
+ * @listener: listener handle
  *
- * The other members see this member as failed, but its node is not fenced. When they have recovered
- * its state, finish() is called with a recovery_seq of 0. The client may call vcs_group_leave()
- * before or after that.
+ * The other members see this member as failed, but its node is not fenced, so withdraw only if no
+ * write from this node can still reach the storage. No further stop(), start(), finish() or
+ * message() is called. ended() is called once the other members have recovered this member's state.
+ * The client may call vcs_unregister_listener() before or after that.
  *
  * Return: 0 or one of the common errors.
  */
-int vcs_group_withdraw(struct vcs_group *group);
-
-/**
- * vcs_group_leave() - leave the group cleanly
- * @group: group handle; afterwards it can only be closed
- *
- * The client must have released all shared resources and left nothing to recover.
- *
- * Return: 0 or one of the common errors.
- */
-int vcs_group_leave(struct vcs_group *group);
+int vcs_listener_withdraw(struct vcs_listener *listener);
 
 /* Watch: detect when a module's netlink family is registered or unregistered. */
 

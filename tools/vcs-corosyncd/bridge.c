@@ -142,7 +142,7 @@ void node_report_view(struct node *node, const struct cman_view *from)
 
 	fill_view(node, &view, from, members, departed);
 	if (!node->closing &&
-	    !node_check_result(node, vcs_bridge_view(node->bridge, &view), "VIEW"))
+	    !node_check_result(node, vcs_bridge_publish_view(node->bridge, &view), "VIEW"))
 		return;
 	node->uuid = from->uuid;
 	node->generation = from->generation;
@@ -266,8 +266,8 @@ void node_report_quorate(struct node *node)
 	node->reported_generation = node->generation;
 	node->reported_quorate = quorate;
 	scnprintf(node->reported_reason, sizeof(node->reported_reason), "%s", reason);
-	node_check_result(node, vcs_bridge_quorate(node->bridge, node->uuid.id,
-						   node->generation, quorate, reason),
+	node_check_result(node, vcs_bridge_set_quorate(node->bridge, node->uuid.id,
+						       node->generation, quorate, reason),
 			  "QUORATE");
 }
 

@@ -230,7 +230,7 @@ void comms_sync_if_needed(void)
 	pthread_mutex_unlock(&lock);
 }
 
-static bool all_members_have_comms_locked(const struct vcs_group_change *change)
+static bool all_members_have_comms_locked(const struct vcs_change *change)
 {
 	const struct vcs_group_member *m;
 	const struct member *comm;
@@ -248,7 +248,7 @@ static bool all_members_have_comms_locked(const struct vcs_group_change *change)
  * have failed in the meantime. If its address were added again, the DLM would later request a
  * journal replay for a node whose journal ID it no longer knows.
  */
-bool comms_ensure_members(const struct vcs_group_change *change)
+bool comms_ensure_members(const struct vcs_change *change)
 {
 	bool ok;
 

@@ -13,7 +13,7 @@ bool comms_sync(void);
 /* Call comms_sync() again if the last call could not add or remove every address. */
 void comms_sync_if_needed(void);
 /* Add the addresses of all members of @change. Returns false if the caller must retry. */
-bool comms_ensure_members(const struct vcs_group_change *change);
+bool comms_ensure_members(const struct vcs_change *change);
 /*
  * Remove the address of a fenced incarnation, even if it is still in the view. The DLM treats a
  * departed member as failed only if its address is gone. Returns false while a lockspace still

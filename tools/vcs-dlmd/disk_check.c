@@ -250,20 +250,21 @@ void disk_check_receive(size_t member, const void *data, size_t len)
 	pthread_mutex_unlock(&lock);
 }
 
-bool disk_check_send_pending(struct vcs_group *group)
+bool disk_check_send_pending(struct vcs_listener *listener)
 {
 	bool all_sent;
 
 	pthread_mutex_lock(&lock);
 	if (check.state == CHECK_UNSENT &&
-	    !vcs_group_send(group, 0, &check.request, sizeof(check.request)))
+	    !vcs_listener_send(listener, VCS_NO_RECOVERY, &check.request, sizeof(check.request)))
 		check.state = CHECK_SENT;
 	all_sent = check.state != CHECK_UNSENT;
 	for (struct request *request = requests; request < requests + nr_members; request++) {
 		if (request->state == REQUEST_RECEIVED)
 			request_serve_locked(request);
 		if (request->state == REQUEST_ANSWERED &&
-		    !vcs_group_send(group, 0, &request->msg, sizeof(request->msg)))
+		    !vcs_listener_send(listener, VCS_NO_RECOVERY, &request->msg,
+				       sizeof(request->msg)))
 			request->state = REQUEST_NONE;
 		if (request->state == REQUEST_RECEIVED || request->state == REQUEST_ANSWERED)
 			all_sent = false;
@@ -272,16 +273,16 @@ bool disk_check_send_pending(struct vcs_group *group)
 	return all_sent;
 }
 
-void disk_check_start_recovery(const struct vcs_group_change *change)
+void disk_check_start_recovery(const struct vcs_change *change)
 {
 	pthread_mutex_lock(&lock);
-	recovery_seq = change->recovery_seq;
+	recovery_seq = change->id.seq;
 	nr_members = change->nr_members;
 	nr_requests = 0;
 	for (size_t i = 0; i < nr_members; i++) {
 		nodeids[i] = change->members[i].nodeid;
 		requests[i].state = REQUEST_NONE;
-		if (nodeids[i] == change->local)
+		if (nodeids[i] == change->local->nodeid)
 			local = i;
 	}
 	check.state = CHECK_IDLE;

@@ -42,11 +42,11 @@ void disk_check_remove(struct lockspace_disk *disk);
 /* For the health thread */
 
 /* Discard all requests and answers. An unfinished local check begins again. */
-void disk_check_start_recovery(const struct vcs_group_change *change);
+void disk_check_start_recovery(const struct vcs_change *change);
 /* Handle a message of the health group. @member is the sender's index in the member list. */
 void disk_check_receive(size_t member, const void *data, size_t len);
 /* Send the pending messages. Returns false if the caller must retry later. */
-bool disk_check_send_pending(struct vcs_group *group);
+bool disk_check_send_pending(struct vcs_listener *listener);
 /* Return true if another node's mount is waiting for a local disk that does not respond. */
 bool disk_check_write_is_hung(void);
 /* Return the ID of a node whose missing daemon keeps a local mount waiting, or 0. */

@@ -232,7 +232,7 @@ static bool configure_member(const char *ls_name, const struct dlm_members *old_
 }
 
 static bool configure_members(const char *ls_name, const struct dlm_members *old_members,
-			      const struct vcs_group_change *change)
+			      const struct vcs_change *change)
 {
 	const struct dlm_members new_members = { change->members, change->nr_members };
 	const struct vcs_group_member *m;
@@ -245,12 +245,12 @@ static bool configure_members(const char *ls_name, const struct dlm_members *old
 	for (m = old_members->members; m < old_members->members + old_members->nr; m++)
 		ok &= remove_member(ls_name, &new_members, m);
 	for (m = new_members.members; m < new_members.members + new_members.nr; m++)
-		ok &= configure_member(ls_name, old_members, m, m->nodeid == change->local);
+		ok &= configure_member(ls_name, old_members, m, m->nodeid == change->local->nodeid);
 	return ok;
 }
 
 bool dlm_ls_start(const char *ls_name, const struct dlm_members *old_members,
-		  const struct vcs_group_change *change)
+		  const struct vcs_change *change)
 {
 	char path[PATH_LEN];
 

@@ -42,7 +42,7 @@ struct dlm_members {
 
 /* Start recovery with the members of @change. On failure, the member list is undefined. */
 bool dlm_ls_start(const char *ls_name, const struct dlm_members *old_members,
-		  const struct vcs_group_change *change);
+		  const struct vcs_change *change);
 /* Progress of the local DLM's recovery since dlm_ls_start(). */
 enum dlm_progress {
 	DLM_PINGING_MEMBERS,	/* the DLM has dropped departed members and pings the rest */

@@ -71,7 +71,8 @@ static bool (*is_listed)(uint64_t incarnation);
 static enum stall (*local_stall)(void);
 static int wake_fd;		/* eventfd, signaled when another thread creates work */
 static bool should_join;
-static struct vcs_group *group;	/* NULL while not in the group */
+static struct vcs_listener *listener;	/* NULL while not in the group */
+static bool is_rejected;		/* the group has rejected @listener */
 static struct link links[GROUP_NODES_MAX];
 static size_t nr_links, local;
 /* Nodes that have left this group but are still in a lockspace; since_ms is when they left. */
@@ -81,7 +82,7 @@ static struct health_report reports[GROUP_NODES_MAX];
 static struct health_report local_report;	/* latest local state, maybe not yet sent */
 static bool reports_changed;		/* a report arrived after the last report_stall_cause() */
 static uint64_t last_report_ms;
-static uint64_t recovery_seq;		/* sequence number of the latest recovery */
+static struct vcs_recovery_id recovery;	/* the latest recovery */
 static uint64_t unreported;		/* members that have not reported in this recovery */
 static bool admit_on_finish;
 
@@ -124,12 +125,11 @@ static void set_join_status(int value)
 
 /* Group callbacks */
 
-static int on_stop(struct vcs_group *g, void *arg)
+static void on_stop(struct vcs_listener *l, void *arg)
 {
-	(void)g;
 	(void)arg;
 	phase = PHASE_STOPPED;
-	return 0;
+	vcs_listener_stopped(l);
 }
 
 /* Initialize @link for member @m. If @m is in the array @old, copy its state from there. */
@@ -154,7 +154,7 @@ static void link_init(struct link *link, const struct vcs_group_member *m, const
 }
 
 /* Add the nodes that have left the health group to absent[], and remove those that rejoined. */
-static void update_absent_nodes(const struct vcs_group_change *change)
+static void update_absent_nodes(const struct vcs_change *change)
 {
 	const struct vcs_group_member *m;
 
@@ -168,13 +168,13 @@ static void update_absent_nodes(const struct vcs_group_change *change)
 			absent[i] = absent[--nr_absent];
 }
 
-static int on_start(struct vcs_group *g, const struct vcs_group_change *change, void *arg)
+static void on_start(struct vcs_listener *l, const struct vcs_change *change, void *arg)
 {
 	static struct link old[GROUP_NODES_MAX];
 	bool after_handover = !nr_links && !health_group_join_status();
 	size_t i;
 
-	(void)g;
+	(void)l;
 	(void)arg;
 	memcpy(old, links, sizeof(old));
 	memset(links, 0, sizeof(links));
@@ -184,17 +184,16 @@ static int on_start(struct vcs_group *g, const struct vcs_group_change *change, 
 		/* The old daemon may have just reset this link, so mark the token as used. */
 		if (after_handover)
 			links[i].token = (struct reset_token){ TOKEN_USED, now_ms() };
-		if (change->members[i].nodeid == change->local)
+		if (change->members[i].nodeid == change->local->nodeid)
 			local = i;
 	}
 	update_absent_nodes(change);
 	disk_check_start_recovery(change);
-	recovery_seq = change->recovery_seq;
+	recovery = change->id;
 	local_report = (struct health_report){ 0 };
 	unreported = UINT64_MAX >> (GROUP_NODES_MAX - nr_links);
 	admit_on_finish = false;
 	phase = PHASE_PROBE;
-	return -EINPROGRESS;
 }
 
 /* Log why this node was rejected, by naming one broken link to or from this node. */
@@ -242,11 +241,11 @@ static void admit_new_nodes(void)
 }
 
 /* Complete this node's admission: all peers have now reset their DLM connection state for it. */
-static void on_finish(struct vcs_group *g, uint64_t finished, void *arg)
+static void on_finish(struct vcs_listener *l, void *arg)
 {
-	(void)g;
+	(void)l;
 	(void)arg;
-	if (admit_on_finish && finished == recovery_seq)
+	if (admit_on_finish)
 		set_join_status(0);
 }
 
@@ -298,20 +297,20 @@ static void update_reset_tokens(void)
 			     reports[i].claims & BIT(local));
 }
 
-static void on_message(struct vcs_group *g, uint32_t nodeid, const void *data,
+static void on_message(struct vcs_listener *l, uint32_t nodeid, const void *data,
 		       size_t len, void *arg)
 {
 	struct health_report new = { 0 };
 	size_t i;
 
-	(void)g;
+	(void)l;
 	(void)arg;
 	memcpy(&new, data, len < sizeof(new) ? len : sizeof(new));
 	for (i = 0; i < nr_links && links[i].nodeid != nodeid; i++)
 		;
 	if (i < nr_links && !new.recovery_seq)
 		disk_check_receive(i, data, len);
-	if (i == nr_links || new.recovery_seq != recovery_seq)
+	if (i == nr_links || new.recovery_seq != recovery.seq)
 		return;
 	reports[i] = new;
 	reports_changed = true;
@@ -330,41 +329,53 @@ static void on_message(struct vcs_group *g, uint32_t nodeid, const void *data,
 	phase = PHASE_SEND_DONE;
 }
 
-/* Stop monitoring, because the node is about to reboot or leave the cluster. */
-static void on_evicted(struct vcs_group *g, void *arg)
+static void fail_waiting_mounts(int error, const char *reason)
 {
-	(void)g;
+	log_kmsg_error("cannot mount: %s", reason);
+	set_join_status(error);
+}
+
+/*
+ * Stop monitoring. After an eviction, the node is about to reboot or leave the cluster. After a
+ * rejection, a node that already has lockspaces keeps trying to join.
+ */
+static void on_ended(struct vcs_listener *l, int error, void *arg)
+{
 	(void)arg;
 	phase = PHASE_STOPPED;
+	is_rejected = error != -ECONNABORTED;
+	if (is_rejected && health_group_join_status())
+		fail_waiting_mounts(error, vcs_listener_error(l)->text);
 }
 
 /* The group has no state to recover, so after a handover the daemon simply joins again. */
-static const struct vcs_group_options options = {
+static const struct vcs_listener_options options = {
 	.size = sizeof(options),
 	.level = VCS_LEVEL_LOCK,
 	.storage_fence_ok = true,
 	.start_clean = true,
 };
 
-static const struct vcs_group_ops ops = {
+static const struct vcs_listener_ops ops = {
 	.size = sizeof(ops),
 	.stop = on_stop,
 	.start = on_start,
 	.finish = on_finish,
 	.message = on_message,
-	.evicted = on_evicted,
+	.ended = on_ended,
 };
 
 /* The health thread */
 
 static void leave_group(void)
 {
-	while (is_transient_error(vcs_group_leave(group)))
+	while (is_transient_error(vcs_unregister_listener(listener)))
 		poll(NULL, 0, RETRY_MS);
 	while (!marker_group_leave(&fix_group))
 		poll(NULL, 0, RETRY_MS);
-	vcs_group_close(group);
-	group = NULL;
+	vcs_listener_close(listener);
+	listener = NULL;
+	is_rejected = false;
 	phase = PHASE_STOPPED;
 	set_is_member(false);
 }
@@ -378,14 +389,12 @@ static void join_group(bool admitted)
 	if (!admitted)
 		lock_deadlock_reset();
 	set_is_member(true);
-	ret = vcs_group_open(&group, cluster, DLM_HEALTH_GROUP, &options, &ops, NULL, &e);
+	ret = vcs_register_listener(&listener, cluster, DLM_HEALTH_GROUP, &options, &ops, NULL, &e);
 	if (!ret)
 		return;
 	set_is_member(false);
-	if (is_transient_error(ret) || admitted)
-		return;
-	log_kmsg_error("cannot mount: %s", e.text);
-	set_join_status(ret);
+	if (!is_transient_error(ret) && !admitted)
+		fail_waiting_mounts(ret, e.text);
 }
 
 /* Join or leave the group as needed. Returns true if the local node is admitted. */
@@ -399,27 +408,27 @@ static bool join_or_leave_group(void)
 	admitted = !join_status;
 	should_join = users && (admitted || join_status == -EAGAIN);
 	pthread_mutex_unlock(&lock);
-	if (group && (rejoin || !should_join))
+	if (listener && (rejoin || !should_join))
 		leave_group();
-	if (should_join && !group)
+	if (should_join && !listener)
 		join_group(admitted);
-	if (group && has_dlm_fix)
+	if (listener && has_dlm_fix)
 		marker_group_join(&fix_group, cluster);
 	return admitted;
 }
 
 static void dispatch_group(void)
 {
-	int ret = vcs_group_dispatch(group);
+	int ret = vcs_listener_dispatch(listener);
 
 	marker_group_dispatch(&fix_group);
-	if (ret && !is_transient_error(ret))
+	if (is_rejected || (ret && !is_transient_error(ret)))
 		leave_group();
 }
 
-static void send_report(const struct health_report *own, uint64_t seq)
+static void send_report(const struct health_report *own, struct vcs_recovery_id id)
 {
-	if (is_transient_error(vcs_group_send(group, seq, own, sizeof(*own))))
+	if (is_transient_error(vcs_listener_send(listener, id, own, sizeof(*own))))
 		return;
 	last_report_ms = now_ms();
 	if (phase == PHASE_SEND_REPORT)
@@ -456,7 +465,7 @@ static void probe_peers_in_recovery(void)
 
 static void advance_recovery(void)
 {
-	struct health_report own = { .recovery_seq = recovery_seq, .claims = local_token_claims() };
+	struct health_report own = { .recovery_seq = recovery.seq, .claims = local_token_claims() };
 	bool leaving;
 	size_t i;
 
@@ -473,8 +482,9 @@ static void advance_recovery(void)
 	pthread_mutex_unlock(&lock);
 	/* Do not report while leaving, or peers would reset connections that the DLM is closing. */
 	if (phase == PHASE_SEND_REPORT && !leaving)
-		send_report(&own, recovery_seq);
-	if (phase == PHASE_SEND_DONE && !is_transient_error(vcs_group_done(group, recovery_seq)))
+		send_report(&own, recovery);
+	if (phase == PHASE_SEND_DONE &&
+	    !is_transient_error(vcs_listener_done(listener, recovery, 0)))
 		phase = PHASE_RUNNING;
 }
 
@@ -536,7 +546,7 @@ static void report_stall_cause(void)
 		snprintf(text, sizeof(text), "%s:%u", names[stall], links[index].nodeid);
 	else if (exited)
 		snprintf(text, sizeof(text), "daemon:%u", exited);
-	vcs_group_set_waiting_for(group, text);
+	vcs_listener_set_waiting_for(listener, text);
 	reports_changed = false;
 }
 
@@ -629,7 +639,7 @@ static void check_filesystems(struct health_report *own)
 
 static void run_health_check(void)
 {
-	struct health_report own = { .recovery_seq = recovery_seq, .admitted = true };
+	struct health_report own = { .recovery_seq = recovery.seq, .admitted = true };
 
 	for (size_t i = 0; i < nr_links; i++)
 		links[i].is_needed = is_listed(links[i].incarnation);
@@ -646,13 +656,13 @@ static void run_health_check(void)
 	 */
 	if (memcmp(&own, &reports[local], sizeof(own)) || own.stall_expired ||
 	    (own.expired && now_ms() - last_report_ms >= evict_get_timeout_ms()))
-		send_report(&own, 0);
+		send_report(&own, VCS_NO_RECOVERY);
 }
 
 /* Return true during the last unmount, while the DLM is closing its connections. */
 static bool dlm_is_shutting_down(void)
 {
-	return !group && !should_join && dlm_has_lockspaces();
+	return !listener && !should_join && dlm_has_lockspaces();
 }
 
 /*
@@ -675,7 +685,7 @@ static int poll_timeout_ms(void)
 	if (phase == PHASE_RUNNING || dlm_is_shutting_down())
 		return CHECK_MS;
 	/* Block indefinitely if only a group callback or a new mount can create work. */
-	if (group ? phase == PHASE_STOPPED || phase == PHASE_WAIT_REPORTS : !should_join)
+	if (listener ? phase == PHASE_STOPPED || phase == PHASE_WAIT_REPORTS : !should_join)
 		return -1;
 	return RETRY_MS;
 }
@@ -684,7 +694,7 @@ static void wait_for_events(int timeout_ms)
 {
 	struct pollfd fds[3] = {
 		{ .fd = wake_fd, .events = POLLIN },
-		{ .fd = group ? vcs_group_fd(group) : -1, .events = POLLIN },
+		{ .fd = listener ? vcs_listener_fd(listener) : -1, .events = POLLIN },
 		{ .fd = marker_group_fd(&fix_group), .events = POLLIN },
 	};
 	uint64_t count;
@@ -702,9 +712,9 @@ static void *health_thread(void *arg)
 	(void)arg;
 	for (;;) {
 		admitted = join_or_leave_group();
-		if (group)
+		if (listener)
 			dispatch_group();
-		if (group)
+		if (listener)
 			advance_recovery();
 		if (phase == PHASE_RUNNING && admitted && now_ms() - checked_ms >= CHECK_MS) {
 			run_health_check();
@@ -715,7 +725,7 @@ static void *health_thread(void *arg)
 		if (phase == PHASE_RUNNING)
 			links_reconnect(links, nr_links, local);
 		warn_if_dlm_shutdown_is_slow();
-		all_sent = phase != PHASE_RUNNING || disk_check_send_pending(group);
+		all_sent = phase != PHASE_RUNNING || disk_check_send_pending(listener);
 		wait_for_events(all_sent ? poll_timeout_ms() : RETRY_MS);
 	}
 	return NULL;

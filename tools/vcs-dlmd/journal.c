@@ -35,7 +35,7 @@ static bool journal_send_msg(struct journal *journal, uint64_t type, uint64_t nu
 {
 	struct journal_msg msg = { .type = type, .number = number };
 
-	return !vcs_group_send(journal->group, 0, &msg, sizeof(msg));
+	return !vcs_listener_send(journal->listener, VCS_NO_RECOVERY, &msg, sizeof(msg));
 }
 
 void journal_start_recovery(struct journal *journal, uint64_t recovery_seq)
@@ -181,12 +181,12 @@ bool orphans_read_journal_count(struct orphans *orphans)
 	return !layout.unreadable;
 }
 
-void orphans_start_recovery(struct orphans *orphans, const struct vcs_group_change *change)
+void orphans_start_recovery(struct orphans *orphans, const struct vcs_change *change)
 {
 	orphans->seen_failure |= change->nr_failed;
 	if (orphans->need == REPLAY_PREFERRED)
 		orphans->need = REPLAY_NOT_NEEDED;
-	orphans->recovery_seq = change->recovery_seq;
+	orphans->recovery = change->id;
 	orphans->jids_requested = false;
 	orphans->jid_sent = false;
 	orphans->nr_unreported = change->nr_members;
@@ -203,9 +203,9 @@ void orphans_start_recovery(struct orphans *orphans, const struct vcs_group_chan
 }
 
 /* Report progress, so that a long replay does not make the daemon look stalled. */
-static void report_replay_progress(void *group)
+static void report_replay_progress(void *listener)
 {
-	vcs_group_set_waiting_for(group, "journals");
+	vcs_listener_set_waiting_for(listener, "journals");
 }
 
 static const char *orphans_replay_on_disk(const struct orphans *orphans)
@@ -217,10 +217,10 @@ static const char *orphans_replay_on_disk(const struct orphans *orphans)
 	if (!disk_open(&disk, gfs2_get_device(orphans->cluster, orphans->ls_name), true))
 		return "cannot open the disk for writing";
 	disk.progress = report_replay_progress;
-	disk.arg = orphans->group;
+	disk.arg = orphans->listener;
 	error = gfs2_replay_unused_journals(&disk, orphans->used, &stats);
 	disk_close(&disk);
-	vcs_group_set_waiting_for(orphans->group, "");
+	vcs_listener_set_waiting_for(orphans->listener, "");
 	if (!error)
 		log_text(LOG_NOTICE, "%s: replayed %u journals of failed nodes (%u blocks)",
 			 orphans->ls_name, stats.journals, stats.blocks);
@@ -278,7 +278,7 @@ void orphans_receive(struct orphans *orphans, uint64_t replaying, const void *da
 
 static bool orphans_send_msg(const struct orphans *orphans, const struct orphans_msg *msg)
 {
-	return !vcs_group_send(orphans->group, orphans->recovery_seq, msg, sizeof(*msg));
+	return !vcs_listener_send(orphans->listener, orphans->recovery, msg, sizeof(*msg));
 }
 
 bool orphans_send_pending(struct orphans *orphans)
@@ -321,7 +321,7 @@ static const struct journal_map_entry *journal_map_find(const struct journal_map
 	return NULL;
 }
 
-void journal_map_set_members(struct journal_map *map, const struct vcs_group_change *change)
+void journal_map_set_members(struct journal_map *map, const struct vcs_change *change)
 {
 	const struct journal_map old = *map;
 
@@ -340,12 +340,13 @@ void journal_map_set_members(struct journal_map *map, const struct vcs_group_cha
 	}
 }
 
-bool journal_map_announce(struct journal_map *map, struct vcs_group *group, int journal)
+bool journal_map_announce(struct journal_map *map, struct vcs_listener *listener, int journal)
 {
 	const struct jid_msg msg = { .type = MSG_JOURNAL_ID, .journal = journal };
 
 	/* Send nothing for a lockspace without journals, such as those of LVM. */
-	if (journal != JID_UNKNOWN && vcs_group_send(group, 0, &msg, sizeof(msg)))
+	if (journal != JID_UNKNOWN &&
+	    vcs_listener_send(listener, VCS_NO_RECOVERY, &msg, sizeof(msg)))
 		return false;
 	map->announce_pending = false;
 	return true;

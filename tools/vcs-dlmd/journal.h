@@ -23,7 +23,7 @@
 struct journal {
 	const char *cluster;
 	const char *ls_name;
-	struct vcs_group *group;
+	struct vcs_listener *listener;
 	bool requested;			/* a replay of our journal was requested in this recovery */
 	unsigned int nr_requests;
 	uint64_t requested_ms;		/* time of the last request */
@@ -85,13 +85,13 @@ enum replay_need {
 struct orphans {
 	const char *cluster;
 	const char *ls_name;
-	struct vcs_group *group;
+	struct vcs_listener *listener;
 	unsigned int journals;	/* GFS2 knows at least this many journals; 0 if unknown */
 	bool seen_excess;	/* the member count has exceeded @journals at some time */
 	bool seen_failure;	/* some member has failed since this node joined */
 	enum replay_need need;
 	/* The fields below are reset for each recovery. */
-	uint64_t recovery_seq;
+	struct vcs_recovery_id recovery;
 	bool jids_requested;	/* some member needs the journal IDs of all members */
 	bool jid_sent;
 	size_t nr_unreported;	/* members that have not yet sent their journal ID */
@@ -103,7 +103,7 @@ struct orphans {
 
 /* Read the number of journals from disk, before the mount does. Returns false on a disk error. */
 bool orphans_read_journal_count(struct orphans *orphans);
-void orphans_start_recovery(struct orphans *orphans, const struct vcs_group_change *change);
+void orphans_start_recovery(struct orphans *orphans, const struct vcs_change *change);
 /* Request the journal IDs of all members. Returns true once all have arrived. */
 bool orphans_query_jids(struct orphans *orphans);
 /* Replay every journal that no member has reported as its own. A failure is fatal. */
@@ -137,9 +137,9 @@ struct journal_map {
 };
 
 /* Update the map for a new recovery. Forget the journal IDs of members that left or remounted. */
-void journal_map_set_members(struct journal_map *map, const struct vcs_group_change *change);
+void journal_map_set_members(struct journal_map *map, const struct vcs_change *change);
 /* Send the local journal ID, @journal, to all members. Returns false if the caller must retry. */
-bool journal_map_announce(struct journal_map *map, struct vcs_group *group, int journal);
+bool journal_map_announce(struct journal_map *map, struct vcs_listener *listener, int journal);
 void journal_map_receive(struct journal_map *map, uint32_t nodeid, const void *data, size_t len);
 /* Print "journal LOCKSPACE INCARNATION ID" for each known ID; -1 means no journal. */
 void journal_map_show(const struct journal_map *map, const char *lockspace, FILE *out);

@@ -47,7 +47,7 @@
 
 /* A deep copy of the membership change that the start callback reported. */
 struct saved_change {
-	struct vcs_group_change change;
+	struct vcs_change change;
 	struct vcs_group_member members[VCS_GROUP_MEMBERS_MAX];
 	struct vcs_group_member left[DEPARTED_MAX];
 	struct vcs_group_member failed[DEPARTED_MAX];
@@ -103,7 +103,8 @@ struct lockspace {
 	enum stall stall;		/* a copy of monitor.stall for other threads */
 	struct journal_map journal_map;	/* only .entries needs the lock */
 
-	struct vcs_group *group;
+	struct vcs_listener *listener;
+	int rejection;			/* the error with which the group has rejected this node */
 	bool has_joined;		/* this daemon or a previous one has seen on_start() */
 	struct lockspace_disk disk;
 	struct plock_sync plocks;
@@ -191,17 +192,16 @@ bool lockspaces_have_member(uint64_t incarnation)
  * Stopping the DLM is not enough: that blocks GFS2 only if the DLM has resumed locking, which can
  * happen some time after the recovery has finished.
  */
-static int on_stop(struct vcs_group *group, void *arg)
+static void on_stop(struct vcs_listener *listener, void *arg)
 {
 	struct lockspace *ls = arg;
 
-	(void)group;
 	ls_stop(ls);
 	ls->queried_until_ms = UINT64_MAX;
 	if (ls->unblock == UNBLOCK_DONE && !gfs2_block(cluster, ls->name))
 		fatal_error(ls->name, "cannot block GFS2's locks");
 	ls->unblock = UNBLOCK_NONE;
-	return 0;
+	vcs_listener_stopped(listener);
 }
 
 /*
@@ -211,7 +211,7 @@ static int on_stop(struct vcs_group *group, void *arg)
  */
 static bool ls_remove_failed_addrs(const struct lockspace *ls)
 {
-	const struct vcs_group_change *change = &ls->saved.change;
+	const struct vcs_change *change = &ls->saved.change;
 	const struct vcs_group_member *m;
 	bool removed = true;
 
@@ -224,7 +224,7 @@ static bool ls_remove_failed_addrs(const struct lockspace *ls)
 
 static void ls_start_dlm(struct lockspace *ls)
 {
-	const struct vcs_group_change *change = &ls->saved.change;
+	const struct vcs_change *change = &ls->saved.change;
 	bool has_journals = gfs2_exists(cluster, ls->name);
 	struct member_list *list = &ls->member_list;
 	struct vcs_group_member old[VCS_GROUP_MEMBERS_MAX];
@@ -296,17 +296,18 @@ static void save_members(struct vcs_group_member *to, const struct vcs_group_mem
 	*from = to;
 }
 
-static int on_start(struct vcs_group *group, const struct vcs_group_change *change, void *arg)
+static void on_start(struct vcs_listener *listener, const struct vcs_change *change, void *arg)
 {
 	struct lockspace *ls = arg;
 	struct saved_change *saved = &ls->saved;
 	struct vcs_group_member *m;
 
-	(void)group;
+	(void)listener;
 	ls->queried_until_ms = change->nr_members > 1 ? UINT64_MAX : 0;
 	ls->has_joined = true;
 	saved->change = *change;
 	save_members(saved->members, &saved->change.members, change->nr_members);
+	saved->change.local = &saved->members[change->local - change->members];
 	save_members(saved->left, &saved->change.left, change->nr_left);
 	save_members(saved->failed, &saved->change.failed, change->nr_failed);
 	orphans_start_recovery(&ls->orphans, change);
@@ -318,7 +319,7 @@ static int on_start(struct vcs_group *group, const struct vcs_group_change *chan
 		m->withdrawn = false;
 	}
 	plock_sync_start_recovery(&ls->plocks, change);
-	journal_start_recovery(&ls->journal, change->recovery_seq);
+	journal_start_recovery(&ls->journal, change->id.seq);
 	if (ls->orphans.seen_failure && gfs2_mount_is_blocked(cluster, ls->name))
 		ls->unblock = UNBLOCK_UNDECIDED;
 	/*
@@ -335,40 +336,41 @@ static int on_start(struct vcs_group *group, const struct vcs_group_change *chan
 	journal_map_set_members(&ls->journal_map, change);
 	pthread_mutex_unlock(&lockspaces_lock);
 	ls->poll_ms = POLL_MIN_MS;
-	return -EINPROGRESS;
 }
 
-static void on_finish(struct vcs_group *group, uint64_t recovery_seq, void *arg)
+/* The other members have completed a recovery, so their status queries will soon end. */
+static void ls_note_peers_recovered(struct lockspace *ls)
+{
+	if (ls->queried_until_ms)
+		ls->queried_until_ms = now_ms() + STATUS_QUERY_MS;
+}
+
+static void on_finish(struct vcs_listener *listener, void *arg)
 {
 	struct lockspace *ls = arg;
 
-	(void)group;
-	if (ls->queried_until_ms)
-		ls->queried_until_ms = now_ms() + STATUS_QUERY_MS;
-	plock_sync_finish_recovery(&ls->plocks, recovery_seq);
+	(void)listener;
+	ls_note_peers_recovered(ls);
+	plock_sync_finish_recovery(&ls->plocks);
 	ls->journal.nr_requests = 0;	/* replay requests sent in a recovery were not delivered */
 	ls->poll_ms = RETRY_MS;
 	ls->journal.mount_blocked = ls->unblock != UNBLOCK_NEEDED &&
 				    gfs2_mount_is_blocked(cluster, ls->name);
 	pthread_mutex_lock(&lockspaces_lock);
 	ls->state = LS_WAIT_JOURNALS;
-	if (recovery_seq) {
-		ls->member_list.jids_known |= !ls->orphans.excess_members;
-		ls->member_list.nr_departed = 0;
-	} else {
-		ls->withdraw = WITHDRAW_RECOVERED;
-	}
+	ls->member_list.jids_known |= !ls->orphans.excess_members;
+	ls->member_list.nr_departed = 0;
 	pthread_mutex_unlock(&lockspaces_lock);
 	comms_sync_if_needed();
 }
 
-static void on_message(struct vcs_group *group, uint32_t nodeid,
-		       const void *data, size_t len, void *arg)
+static void on_message(struct vcs_listener *listener, uint32_t nodeid, const void *data,
+		       size_t len, void *arg)
 {
 	struct lockspace *ls = arg;
 	size_t i;
 
-	(void)group;
+	(void)listener;
 	plock_sync_receive(&ls->plocks, data, len);
 	orphans_receive(&ls->orphans, ls->journal.replaying, data, len);
 	for (i = 0; i < ls->member_list.nr_members; i++)
@@ -379,22 +381,45 @@ static void on_message(struct vcs_group *group, uint32_t nodeid,
 	pthread_mutex_unlock(&lockspaces_lock);
 }
 
-/* Only log the eviction. The core then reboots this node to stop GFS2 from writing. */
-static void on_evicted(struct vcs_group *group, void *arg)
+/*
+ * Report that this node cannot join the lockspace's group, which is fatal if the lockspace is in
+ * use. vcs_dlm registers the same name at another level, so that the core keeps the two apart.
+ */
+static void ls_report_rejection(const struct lockspace *ls, bool level_differs, const char *reason)
+{
+	if (level_differs)
+		reason = "other nodes use this lockspace with the in-kernel DLM consumer (vcs_dlm)";
+	if (ls->member_list.nr_members)
+		fatal_error(ls->name, reason);
+	log_kmsg_error("%s: cannot mount: %s", ls->name, reason);
+}
+
+static void on_ended(struct vcs_listener *listener, int error, void *arg)
 {
 	struct lockspace *ls = arg;
 
-	(void)group;
-	log_text(LOG_ERR, "%s: this node has been evicted", ls->name);
+	if (error == -ECONNABORTED) {
+		/* Only log the eviction: the core reboots this node to stop GFS2 from writing. */
+		log_text(LOG_ERR, "%s: this node has been evicted", ls->name);
+	} else if (error) {
+		ls_report_rejection(ls, error == -EINVAL, vcs_listener_error(listener)->text);
+		ls->rejection = error;
+	} else {
+		ls_note_peers_recovered(ls);
+		pthread_mutex_lock(&lockspaces_lock);
+		ls->withdraw = WITHDRAW_RECOVERED;
+		pthread_mutex_unlock(&lockspaces_lock);
+		comms_sync_if_needed();
+	}
 }
 
-static const struct vcs_group_ops ops = {
+static const struct vcs_listener_ops ops = {
 	.size = sizeof(ops),
 	.stop = on_stop,
 	.start = on_start,
 	.finish = on_finish,
 	.message = on_message,
-	.evicted = on_evicted,
+	.ended = on_ended,
 };
 
 /* The lockspace thread */
@@ -411,7 +436,7 @@ static void ls_wait(struct lockspace *ls, int ms)
 {
 	struct pollfd fds[2] = {
 		{ .fd = ls->wake_fd, .events = POLLIN },
-		{ .fd = ls->group ? vcs_group_fd(ls->group) : -1, .events = POLLIN },
+		{ .fd = ls->listener ? vcs_listener_fd(ls->listener) : -1, .events = POLLIN },
 	};
 	uint64_t count;
 
@@ -470,7 +495,7 @@ static int ls_check_dlm_fix(struct lockspace *ls)
 /* Join the lockspace's group. Returns 0, or the error with which the mount must fail. */
 static int ls_join_group(struct lockspace *ls)
 {
-	static const struct vcs_group_options options = {
+	static const struct vcs_listener_options options = {
 		.size = sizeof(options),
 		.level = VCS_LEVEL_LOCK,
 		.storage_fence_ok = true,
@@ -507,18 +532,16 @@ static int ls_join_group(struct lockspace *ls)
 	if (ret)
 		return ret;
 	snprintf(name, sizeof(name), DLM_GROUP_PREFIX "%s", ls->name);
-	while (is_transient_error(ret = vcs_group_open(&ls->group, cluster, name, &options, &ops,
-						       ls, &e)))
+	while (is_transient_error(ret = vcs_register_listener(&ls->listener, cluster, name,
+							      &options, &ops, ls, &e)))
 		ls_wait(ls, RETRY_MS);
-	if (ret && ls->member_list.nr_members)
-		fatal_error(ls->name, e.text);
 	if (ret) {
-		log_kmsg_error("%s: cannot mount: %s", ls->name, e.text);
+		ls_report_rejection(ls, ret == -EINVAL && !strcmp(e.attr, "LEVEL"), e.text);
 		return ret;
 	}
-	ls->plocks.group = ls->group;
-	ls->journal.group = ls->group;
-	ls->orphans.group = ls->group;
+	ls->plocks.listener = ls->listener;
+	ls->journal.listener = ls->listener;
+	ls->orphans.listener = ls->listener;
 	return 0;
 }
 
@@ -534,10 +557,10 @@ static int ls_admit(struct lockspace *ls)
 static void ls_leave_group(struct lockspace *ls)
 {
 	ls_stop(ls);
-	while (is_transient_error(vcs_group_leave(ls->group)))
+	while (is_transient_error(vcs_unregister_listener(ls->listener)))
 		ls_wait(ls, RETRY_MS);
-	vcs_group_close(ls->group);
-	ls->group = NULL;
+	vcs_listener_close(ls->listener);
+	ls->listener = NULL;
 }
 
 /* Return true if leaving as a failed member would make the peers replay the local journal. */
@@ -555,11 +578,14 @@ static bool ls_can_leave_as_failed(const struct lockspace *ls)
  */
 static void ls_leave_as_failed(struct lockspace *ls)
 {
-	int ret = vcs_group_withdraw(ls->group);
+	int ret;
 
-	while (ls->withdraw != WITHDRAW_RECOVERED && (!ret || is_transient_error(ret))) {
+	while (is_transient_error(ret = vcs_listener_withdraw(ls->listener)))
+		ls_wait(ls, RETRY_MS);
+	while (ls->withdraw != WITHDRAW_RECOVERED && !ls->rejection &&
+	       (!ret || is_transient_error(ret))) {
 		ls_wait(ls, ret ? RETRY_MS : -1);
-		ret = vcs_group_dispatch(ls->group);
+		ret = vcs_listener_dispatch(ls->listener);
 	}
 }
 
@@ -595,7 +621,7 @@ static void ls_try_complete_recovery(struct lockspace *ls)
 	if (ls->state != LS_RECOVERING || !plock_sync_snapshot_is_sent(&ls->plocks) ||
 	    ls->orphans.unsent_excess || dlm_ls_progress(ls->name) != DLM_RECOVERED)
 		return;
-	ret = vcs_group_done(ls->group, ls->saved.change.recovery_seq);
+	ret = vcs_listener_done(ls->listener, ls->saved.change.id, 0);
 	if (!ret || ret == -ESTALE)
 		ls_set_state(ls, LS_WAIT_FINISH);
 }
@@ -620,7 +646,7 @@ static void ls_check_journal_wait(struct lockspace *ls)
 			ls_set_state(ls, LS_THAW_PENDING);
 	}
 	if (blocked != ls->wait_reported &&
-	    !vcs_group_set_waiting_for(ls->group, blocked ? "journals" : ""))
+	    !vcs_listener_set_waiting_for(ls->listener, blocked ? "journals" : ""))
 		ls->wait_reported = blocked;
 }
 
@@ -629,7 +655,8 @@ static bool ls_announce_jid(struct lockspace *ls)
 {
 	if (!ls->journal_map.announce_pending || !ls_gfs2_is_unblocked(ls))
 		return true;
-	return journal_map_announce(&ls->journal_map, ls->group, gfs2_get_jid(cluster, ls->name));
+	return journal_map_announce(&ls->journal_map, ls->listener,
+				    gfs2_get_jid(cluster, ls->name));
 }
 
 static void ls_check_replay_stall(struct lockspace *ls)
@@ -740,10 +767,10 @@ static int ls_run(struct lockspace *ls)
 		leaving = ls_process_uevents(ls);
 		if (leaving && ls_may_leave(ls))
 			break;
-		ret = vcs_group_dispatch(ls->group);
+		ret = vcs_listener_dispatch(ls->listener);
 		if (ret && !is_transient_error(ret))
-			fatal_error(ls->name, vcs_group_error(ls->group)->text);
-		refusal = ls_admit(ls);
+			fatal_error(ls->name, vcs_listener_error(ls->listener)->text);
+		refusal = ls->rejection ?: ls_admit(ls);
 		if (refusal)
 			break;
 		ls_try_start_dlm(ls);

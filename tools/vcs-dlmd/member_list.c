@@ -33,7 +33,7 @@ bool member_list_jid_is_lost(const struct member_list *list, uint64_t incarnatio
 	return !list->jids_known && member_list_contains(list, incarnation);
 }
 
-static bool record_departed(struct member_list *list, const struct vcs_group_change *change)
+static bool record_departed(struct member_list *list, const struct vcs_change *change)
 {
 	uint64_t incarnation;
 	size_t i;
@@ -49,7 +49,7 @@ static bool record_departed(struct member_list *list, const struct vcs_group_cha
 	return true;
 }
 
-bool member_list_note_start(struct member_list *list, const struct vcs_group_change *change,
+bool member_list_note_start(struct member_list *list, const struct vcs_change *change,
 			    bool has_journals)
 {
 	if (!list->jids_known && !record_departed(list, change))

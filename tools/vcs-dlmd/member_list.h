@@ -27,7 +27,7 @@ bool member_list_contains(const struct member_list *list, uint64_t incarnation);
 bool member_list_needs_addr(const struct member_list *list, uint64_t incarnation);
 bool member_list_jid_is_lost(const struct member_list *list, uint64_t incarnation);
 /* Record that the DLM is started with the members of @change. Fails if @list->departed is full. */
-bool member_list_note_start(struct member_list *list, const struct vcs_group_change *change,
+bool member_list_note_start(struct member_list *list, const struct vcs_change *change,
 			    bool has_journals);
 
 #endif

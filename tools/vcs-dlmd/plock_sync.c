@@ -638,7 +638,7 @@ static void add_to_snapshot(const struct dlm_plock_info *info, void *arg)
 }
 
 /* An aborted recovery leaves a partial table, so keep the last complete one in that case. */
-static void keep_failed_locks_locked(struct plock_sync *ps, const struct vcs_group_change *change)
+static void keep_failed_locks_locked(struct plock_sync *ps, const struct vcs_change *change)
 {
 	if (ps->is_complete) {
 		plock_table_clear(&ps->previous);
@@ -652,13 +652,13 @@ static void keep_failed_locks_locked(struct plock_sync *ps, const struct vcs_gro
 		ps->failed[i] = change->failed[i].nodeid;
 }
 
-void plock_sync_start_recovery(struct plock_sync *ps, const struct vcs_group_change *change)
+void plock_sync_start_recovery(struct plock_sync *ps, const struct vcs_change *change)
 {
 	free(ps->snapshot);
-	ps->recovery_seq = change->recovery_seq;
+	ps->recovery_seq = change->id.seq;
 	ps->snapshot_pos = 0;
 	pthread_mutex_lock(&plock_mutex);
-	ps->local = change->local;
+	ps->local = change->local->nodeid;
 	keep_failed_locks_locked(ps, change);
 	plock_table_clear(&ps->all);
 	ps->snapshot_len = ps->own.nr_held;
@@ -670,9 +670,9 @@ void plock_sync_start_recovery(struct plock_sync *ps, const struct vcs_group_cha
 	ps->snapshot_pos = 0;
 }
 
-void plock_sync_finish_recovery(struct plock_sync *ps, uint64_t recovery_seq)
+void plock_sync_finish_recovery(struct plock_sync *ps)
 {
-	ps->is_complete = recovery_seq && recovery_seq == ps->recovery_seq;
+	ps->is_complete = true;
 }
 
 bool plock_sync_snapshot_is_sent(const struct plock_sync *ps)
@@ -680,13 +680,15 @@ bool plock_sync_snapshot_is_sent(const struct plock_sync *ps)
 	return !ps->snapshot;
 }
 
-static int send_plocks(struct plock_sync *ps, uint64_t type, uint64_t seq,
+static int send_plocks(struct plock_sync *ps, uint64_t type,
 		       const struct dlm_plock_info *requests, size_t nr)
 {
 	struct plock_msg message = { .type = type, .recovery_seq = ps->recovery_seq };
+	struct vcs_recovery_id id = { type == MSG_PLOCK_STATE ? ps->recovery_seq : 0 };
 
 	memcpy(message.requests, requests, nr * sizeof(*requests));
-	return vcs_group_send(ps->group, seq, &message, MSG_HEADER_LEN + nr * sizeof(*requests));
+	return vcs_listener_send(ps->listener, id, &message,
+				 MSG_HEADER_LEN + nr * sizeof(*requests));
 }
 
 static bool send_snapshot(struct plock_sync *ps)
@@ -697,8 +699,7 @@ static bool send_snapshot(struct plock_sync *ps)
 	while ((nr = ps->snapshot_len - ps->snapshot_pos)) {
 		if (nr > PER_MESSAGE)
 			nr = PER_MESSAGE;
-		ret = send_plocks(ps, MSG_PLOCK_STATE, ps->recovery_seq,
-				  ps->snapshot + ps->snapshot_pos, nr);
+		ret = send_plocks(ps, MSG_PLOCK_STATE, ps->snapshot + ps->snapshot_pos, nr);
 		/* Ignore -ESTALE, because another recovery will follow and take a new snapshot. */
 		if (ret && ret != -ESTALE)
 			return false;
@@ -720,7 +721,7 @@ static bool send_requests_locked(struct plock_sync *ps)
 		/* Send a request over the lock limit as a harmless GET, so it fails in order. */
 		if (request->refused)
 			info.optype = DLM_PLOCK_OP_GET;
-		if (send_plocks(ps, MSG_PLOCK_OP, 0, &info, 1))
+		if (send_plocks(ps, MSG_PLOCK_OP, &info, 1))
 			return false;
 		ps->ops.unsent = TAILQ_NEXT(request, entry);
 	}

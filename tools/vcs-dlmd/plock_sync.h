@@ -74,7 +74,7 @@ struct kill_record {
 struct plock_sync {
 	const char *ls_name;
 	dev_t device;			/* filesystem's block device, or 0 if none */
-	struct vcs_group *group;
+	struct vcs_listener *listener;
 	uint32_t local;			/* local node ID */
 	struct plock_table all;
 	uint64_t recovery_seq;		/* recovery in which @all was rebuilt */
@@ -101,8 +101,8 @@ void plock_sync_init(struct plock_sync *ps, const char *ls_name);
 void plock_sync_save_or_restore(struct plock_sync *ps, struct handover *h);
 void plock_sync_destroy(struct plock_sync *ps);
 
-void plock_sync_start_recovery(struct plock_sync *ps, const struct vcs_group_change *change);
-void plock_sync_finish_recovery(struct plock_sync *ps, uint64_t recovery_seq);
+void plock_sync_start_recovery(struct plock_sync *ps, const struct vcs_change *change);
+void plock_sync_finish_recovery(struct plock_sync *ps);
 /*
  * Return true once the snapshot of the local locks has been sent. An empty snapshot needs no
  * message, because a recovery finishes only after all of its messages have been delivered.

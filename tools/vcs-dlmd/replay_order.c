@@ -2,7 +2,7 @@
 /* The rule that spreads the replay of a failed node's journals over the survivors. */
 #include "replay_order.h"
 
-unsigned int replay_delay_ms(const struct vcs_group_change *change, uint32_t ls_id,
+unsigned int replay_delay_ms(const struct vcs_change *change, uint32_t ls_id,
 			     bool can_replay)
 {
 	if (!change->nr_failed)
@@ -10,7 +10,7 @@ unsigned int replay_delay_ms(const struct vcs_group_change *change, uint32_t ls_
 	/* A read-only mount that locks the journal first makes the others retry after a second. */
 	if (!can_replay)
 		return 2 * REPLAY_STEP_MS;
-	if (change->members[ls_id % change->nr_members].nodeid == change->local)
+	if (change->members[ls_id % change->nr_members].nodeid == change->local->nodeid)
 		return 0;
 	return REPLAY_STEP_MS;
 }

@@ -21,7 +21,7 @@
  * Return how long the local GFS2 should wait after the DLM's recovery for @change. @ls_id is the
  * cluster-wide ID of the lockspace, which is a hash of its name.
  */
-unsigned int replay_delay_ms(const struct vcs_group_change *change, uint32_t ls_id,
+unsigned int replay_delay_ms(const struct vcs_change *change, uint32_t ls_id,
 			     bool can_replay);
 
 #endif

@@ -14,6 +14,7 @@
  * later sees the record announced, it announces the same group name plus CLEARED_SUFFIX. Hosts that
  * were down during the test thus also learn that the device is trusted again.
  */
+#include <errno.h>
 #include <fcntl.h>
 #include <glob.h>
 #include <inttypes.h>
@@ -33,8 +34,8 @@ struct announcement {
 	struct watch watch;		/* must be first: dispatch_group() casts it */
 	struct announcement *next;
 	struct loop *loop;
-	struct vcs_group *group;	/* NULL while not joined */
-	bool evicted;
+	struct vcs_listener *listener;	/* NULL while not joined */
+	bool ended;
 	bool error_logged;
 	uint64_t expires_ms;
 	char cluster[VCS_NAME_MAX + 1];
@@ -48,57 +49,64 @@ struct exchange {
 
 static struct announcement *announcements;
 
-static int on_group_stop(struct vcs_group *group, void *arg)
+static void log_join_error(struct announcement *announcement, const struct vcs_error *e)
 {
-	(void)group;
-	(void)arg;
-	return 0;
+	if (!announcement->error_logged)
+		log_text(LOG_ERR, "%s: cannot announce a distrusted fence device: %s",
+			 announcement->cluster, e->text);
+	announcement->error_logged = true;
 }
 
-static int on_group_start(struct vcs_group *group, const struct vcs_group_change *change, void *arg)
+static void on_group_stop(struct vcs_listener *listener, void *arg)
 {
-	(void)group;
-	(void)change;
 	(void)arg;
-	return 0;
+	vcs_listener_stopped(listener);
 }
 
-static void on_group_evicted(struct vcs_group *group, void *arg)
+static void on_group_start(struct vcs_listener *listener, const struct vcs_change *change,
+			   void *arg)
+{
+	(void)arg;
+	vcs_listener_done(listener, change->id, 0);
+}
+
+static void on_group_ended(struct vcs_listener *listener, int error, void *arg)
 {
 	struct announcement *announcement = arg;
 
-	(void)group;
-	announcement->evicted = true;
+	announcement->ended = true;
+	if (error != -ECONNABORTED)
+		log_join_error(announcement, vcs_listener_error(listener));
 }
 
 static void leave_group(struct announcement *announcement)
 {
-	if (!announcement->group)
+	if (!announcement->listener)
 		return;
 	watch_stop(&announcement->watch);
-	vcs_group_leave(announcement->group);
-	vcs_group_close(announcement->group);
-	announcement->group = NULL;
+	vcs_unregister_listener(announcement->listener);
+	vcs_listener_close(announcement->listener);
+	announcement->listener = NULL;
 }
 
 static void dispatch_group(struct watch *watch)
 {
 	struct announcement *announcement = (struct announcement *)watch;
 
-	if (vcs_group_dispatch(announcement->group) || announcement->evicted)
+	if (vcs_listener_dispatch(announcement->listener) || announcement->ended)
 		leave_group(announcement);
 }
 
 static void join_group(struct announcement *announcement)
 {
-	static const struct vcs_group_ops ops = {
+	static const struct vcs_listener_ops ops = {
 		.size = sizeof(ops),
 		.stop = on_group_stop,
 		.start = on_group_start,
-		.evicted = on_group_evicted,
+		.ended = on_group_ended,
 	};
 	/* The group protects no resource, so it must not cause any additional fencing. */
-	static const struct vcs_group_options options = {
+	static const struct vcs_listener_options options = {
 		.size = sizeof(options),
 		.level = VCS_LEVEL_USER,
 		.storage_fence_ok = true,
@@ -106,17 +114,15 @@ static void join_group(struct announcement *announcement)
 	};
 	struct vcs_error e;
 
-	announcement->evicted = false;
-	if (!vcs_group_open(&announcement->group, announcement->cluster, announcement->name,
-			    &options, &ops, announcement, &e)) {
-		loop_watch(announcement->loop, &announcement->watch,
-			   vcs_group_fd(announcement->group), dispatch_group);
-		dispatch_group(&announcement->watch);
-	} else if (!announcement->error_logged) {
-		log_text(LOG_ERR, "%s: cannot announce a distrusted fence device: %s",
-			 announcement->cluster, e.text);
-		announcement->error_logged = true;
+	announcement->ended = false;
+	if (vcs_register_listener(&announcement->listener, announcement->cluster,
+				  announcement->name, &options, &ops, announcement, &e)) {
+		log_join_error(announcement, &e);
+		return;
 	}
+	loop_watch(announcement->loop, &announcement->watch,
+		   vcs_listener_fd(announcement->listener), dispatch_group);
+	dispatch_group(&announcement->watch);
 }
 
 static void start_or_extend_announcement(struct loop *loop, const char *cluster, const char *name)
@@ -140,7 +146,7 @@ static void start_or_extend_announcement(struct loop *loop, const char *cluster,
 		announcements = announcement;
 	}
 	announcement->expires_ms = now_ms() + DISTRUST_ANNOUNCE_MS;
-	if (!announcement->group)
+	if (!announcement->listener)
 		join_group(announcement);
 }
 

@@ -498,20 +498,20 @@ static void copy_nodeids(struct nodeids *list, const struct vcs_group_member *me
 }
 
 void recovery_start(struct recovery *rec, struct guest_list *list,
-		    const struct vcs_group_change *change)
+		    const struct vcs_change *change)
 {
 	const struct vcs_group_member *m, *sender = change->members;
 
-	*rec = (struct recovery){ .number = change->recovery_seq, .slot = SLOTS };
+	*rec = (struct recovery){ .number = change->id.seq, .slot = SLOTS };
 	for (m = change->members; m < change->members + change->nr_members; m++) {
 		if (m->joined)
 			rec->slot = 0;
-		if (m->joined && m->nodeid == change->local)
+		if (m->joined && m->nodeid == change->local->nodeid)
 			rec->needs_sync = true;
 		if (!m->joined && (sender->joined || m->joined_seq < sender->joined_seq))
 			sender = m;
 	}
-	rec->sending = sender->nodeid == change->local;
+	rec->sending = sender->nodeid == change->local->nodeid;
 	if (rec->needs_sync)
 		memset(list, 0, sizeof(*list));
 	copy_nodeids(&rec->members, change->members, change->nr_members);

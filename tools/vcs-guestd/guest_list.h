@@ -214,7 +214,7 @@ struct recovery {
 };
 
 void recovery_start(struct recovery *rec, struct guest_list *list,
-		    const struct vcs_group_change *change);
+		    const struct vcs_change *change);
 /* Builds the next GMSG_SYNC_* message to send. Call recovery_msg_sent() once it has been sent. */
 void recovery_next_msg(struct recovery *rec, const struct guest_list *list, struct guest_msg *msg);
 void recovery_msg_sent(struct recovery *rec, const struct guest_msg *msg);

@@ -47,7 +47,7 @@ void threads_post_event(const struct event *event);
 /* workers.c: runs each job in its own thread. */
 
 /* Records the addresses of the hosts, for migrations. */
-void workers_set_members(const struct vcs_group_change *change);
+void workers_set_members(const struct vcs_change *change);
 /* Runs a copy of the job @ctx in a new thread. Fills in the address of a migration target. */
 bool workers_queue_job(const struct job_context *ctx);
 

@@ -26,9 +26,10 @@ enum { EXIT_USAGE = 2, EXIT_RESTART };
 enum { FD_SIGNALS, FD_GROUP, FD_EVENTS, FD_CLIENTS, FD_CLAIM, FD_COUNT };
 
 static struct node node;
-static struct vcs_group *group;
+static struct vcs_listener *listener;
 static struct job_context job_template = { .scheme = "qemu+ssh" };
-static uint64_t done_seq;	/* recovery_seq to pass to vcs_group_done(), or 0 */
+static uint64_t done_seq;	/* recovery to pass to vcs_listener_done(), or 0 */
+static bool is_rejected;	/* the group has rejected this node */
 
 static const char usage_text[] = "usage: vcs-guestd [-f] [-s SCHEME] CLUSTER\n"
 "\n"
@@ -43,7 +44,7 @@ static const char usage_text[] = "usage: vcs-guestd [-f] [-s SCHEME] CLUSTER\n"
 static int send_group_msg(struct node *node, uint64_t seq, const struct guest_msg *msg)
 {
 	(void)node;
-	return vcs_group_send(group, seq, msg, sizeof(*msg));
+	return vcs_listener_send(listener, (struct vcs_recovery_id){ seq }, msg, sizeof(*msg));
 }
 
 static void set_recovery_done(struct node *node, uint64_t seq)
@@ -69,30 +70,27 @@ static const struct node_ops node_ops = {
 	.guest_changed = log_guest_change,
 };
 
-static int on_stop(struct vcs_group *group, void *node)
+static void on_stop(struct vcs_listener *listener, void *node)
 {
-	(void)group;
 	node_recovery_stop(node);
-	return 0;
+	vcs_listener_stopped(listener);
 }
 
-static int on_start(struct vcs_group *group, const struct vcs_group_change *change, void *node)
+static void on_start(struct vcs_listener *listener, const struct vcs_change *change, void *node)
 {
-	(void)group;
+	(void)listener;
 	workers_set_members(change);
 	node_recovery_start(node, change);
-	return -EINPROGRESS;
 }
 
-static void on_finish(struct vcs_group *group, uint64_t seq, void *node)
+static void on_finish(struct vcs_listener *listener, void *node)
 {
-	(void)group;
-	(void)seq;
+	(void)listener;
 	node_recovery_finish(node);
 }
 
-static void on_message(struct vcs_group *group, uint32_t nodeid, const void *data, size_t len,
-		       void *node)
+static void on_message(struct vcs_listener *listener, uint32_t nodeid, const void *data,
+		       size_t len, void *node)
 {
 	char what[32];
 
@@ -106,47 +104,59 @@ static void on_message(struct vcs_group *group, uint32_t nodeid, const void *dat
 	if (((struct node *)node)->has_list)
 		_exit(EXIT_RESTART);
 	snprintf(what, sizeof(what), "unreadable:%u", nodeid);
-	vcs_group_set_waiting_for(group, what);
+	vcs_listener_set_waiting_for(listener, what);
 }
 
-static void on_evicted(struct vcs_group *group, void *node)
+static void log_join_error(const struct vcs_error *e)
 {
-	(void)group;
+	log_text(LOG_ERR, "%s: cannot join the vcs-guestd group: %s", job_template.cluster,
+		 e->text);
+}
+
+/* A rejected listener has never started, so the daemon can exit without causing a reboot. */
+static void on_ended(struct vcs_listener *listener, int error, void *node)
+{
 	(void)node;
-	log_text(LOG_CRIT, "this node was evicted from the cluster and will reboot");
+	is_rejected = error != -ECONNABORTED;
+	if (is_rejected)
+		log_join_error(vcs_listener_error(listener));
+	else
+		log_text(LOG_CRIT, "this node was evicted from the cluster and will reboot");
 }
 
 static bool join_group(void)
 {
 	/* QEMU outlives the daemon, so an evicted node must reboot or be powered off. */
-	static const struct vcs_group_options options = {
+	static const struct vcs_listener_options options = {
 		.size = sizeof(options), .level = VCS_LEVEL_USER, .self_fence = true,
 		.timeout_ms = RESTART_TIMEOUT_MS,
 	};
-	static const struct vcs_group_ops ops = {
+	static const struct vcs_listener_ops ops = {
 		.size = sizeof(ops), .stop = on_stop, .start = on_start, .finish = on_finish,
-		.message = on_message, .evicted = on_evicted,
+		.message = on_message, .ended = on_ended,
 	};
 	struct vcs_error e;
 
-	if (!vcs_group_open(&group, job_template.cluster, GUESTD_GROUP, &options, &ops, &node, &e))
+	if (!vcs_register_listener(&listener, job_template.cluster, GUESTD_GROUP, &options, &ops,
+				   &node, &e))
 		return true;
-	log_text(LOG_ERR, "%s: cannot join the vcs-guestd group: %s", job_template.cluster, e.text);
+	log_join_error(&e);
 	return false;
 }
 
 /* Returns false if the daemon is no longer a member of the group. */
 static bool dispatch_group(void)
 {
-	if (vcs_group_dispatch(group) != -ESTALE)
-		return true;
-	log_text(LOG_ERR, "%s", vcs_group_error(group)->text);
+	if (vcs_listener_dispatch(listener) != -ESTALE)
+		return !is_rejected;
+	log_text(LOG_ERR, "%s", vcs_listener_error(listener)->text);
 	return false;
 }
 
 static void report_recovery_done(void)
 {
-	int ret = done_seq ? vcs_group_done(group, done_seq) : 0;
+	struct vcs_recovery_id id = { done_seq };
+	int ret = done_seq ? vcs_listener_done(listener, id, 0) : 0;
 
 	if (ret != -ENOBUFS && ret != -ENOMEM)
 		done_seq = 0;
@@ -217,7 +227,7 @@ static bool try_finish_drain(void)
 	char text[sizeof(last_status)];
 
 	if (!guest)
-		return claim_release() && !vcs_group_leave(group);
+		return claim_release() && !vcs_unregister_listener(listener);
 	snprintf(text, sizeof(text), "draining: waiting for %s",
 		 node.is_stopped ? "a recovery: see vcsctl listener list" :
 		 *guest		 ? guest :
@@ -272,7 +282,7 @@ static int run_daemon(bool foreground)
 	}
 	if (!join_group() || !claim_take_over(job_template.cluster))
 		return 1;
-	fds[FD_GROUP].fd = vcs_group_fd(group);
+	fds[FD_GROUP].fd = vcs_listener_fd(listener);
 	for (i = 0; i < FD_COUNT; i++)
 		fds[i].events = POLLIN;
 	node_init(&node, &node_ops, now_ms() << 20, now_ms());

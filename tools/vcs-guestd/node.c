@@ -253,9 +253,9 @@ void node_recovery_stop(struct node *node)
 	node->recovery.sending = false;
 }
 
-void node_recovery_start(struct node *node, const struct vcs_group_change *change)
+void node_recovery_start(struct node *node, const struct vcs_change *change)
 {
-	node->self.nodeid = change->local;
+	node->self.nodeid = change->local->nodeid;
 	recovery_start(&node->recovery, &node->list, change);
 }
 

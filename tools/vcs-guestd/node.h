@@ -68,7 +68,7 @@ struct node;
 
 /* The I/O of a node. */
 struct node_ops {
-	/* These correspond to vcs_group_send() and vcs_group_done(), respectively. */
+	/* These correspond to vcs_listener_send() and vcs_listener_done(), respectively. */
 	int (*send_msg)(struct node *node, uint64_t seq, const struct guest_msg *msg);
 	void (*recovery_done)(struct node *node, uint64_t seq);
 	/* Starts a copy of @job. On success, returns true and calls node_job_done() later. */
@@ -119,7 +119,7 @@ int node_run(struct node *node, uint64_t now_ms, uint64_t time);
 
 /* Group callbacks. */
 void node_recovery_stop(struct node *node);
-void node_recovery_start(struct node *node, const struct vcs_group_change *change);
+void node_recovery_start(struct node *node, const struct vcs_change *change);
 void node_recovery_finish(struct node *node);
 /* Applies a group message. Returns false if the message is malformed. */
 bool node_receive(struct node *node, uint32_t nodeid, const void *data, size_t len);

@@ -9,7 +9,7 @@
 
 static struct vcs_group_member members[HOSTS_MAX];	/* group members; main thread only */
 
-void workers_set_members(const struct vcs_group_change *change)
+void workers_set_members(const struct vcs_change *change)
 {
 	memset(members, 0, sizeof(members));
 	memcpy(members, change->members, change->nr_members * sizeof(*members));

@@ -14,7 +14,7 @@
 
 #define LOCK_TIMEOUT_S	30
 
-uint32_t group_oldest_member(const struct vcs_group_change *change)
+uint32_t group_oldest_member(const struct vcs_change *change)
 {
 	const struct vcs_group_member *m, *oldest = change->members;
 
@@ -24,50 +24,55 @@ uint32_t group_oldest_member(const struct vcs_group_change *change)
 	return oldest->nodeid;
 }
 
-static int lock_on_start(struct vcs_group *group, const struct vcs_group_change *change, void *arg)
+static void lock_on_start(struct vcs_listener *listener, const struct vcs_change *change, void *arg)
 {
 	struct cluster_lock *lock = arg;
 
-	(void)group;
 	lock->holder = group_oldest_member(change);
-	lock->is_local = lock->holder == change->local;
-	return 0;
+	lock->is_local = lock->holder == change->local->nodeid;
+	vcs_listener_done(listener, change->id, 0);
 }
 
-static int lock_on_stop(struct vcs_group *group, void *arg)
+static void lock_on_stop(struct vcs_listener *listener, void *arg)
 {
-	(void)group;
 	(void)arg;
-	return 0;
+	vcs_listener_stopped(listener);
 }
 
-static void lock_on_evicted(struct vcs_group *group, void *arg)
+static void lock_on_ended(struct vcs_listener *listener, int error, void *arg)
 {
-	(void)arg;
-	vcs_group_leave(group);
+	struct cluster_lock *lock = arg;
+
+	(void)error;
+	lock->ended = *vcs_listener_error(listener);
+	vcs_unregister_listener(listener);
 }
 
 static void *lock_dispatch_thread(void *arg)
 {
 	struct cluster_lock *lock = arg;
 	struct pollfd fds[] = {
-		{ .fd = vcs_group_fd(lock->group), .events = POLLIN },
+		{ .fd = vcs_listener_fd(lock->listener), .events = POLLIN },
 		{ .fd = lock->release_fd, .events = POLLIN },
 	};
 
-	while (!fds[1].revents && vcs_group_dispatch(lock->group) != -ESTALE)
+	while (!fds[1].revents && vcs_listener_dispatch(lock->listener) != -ESTALE)
 		poll(fds, 2, -1);
 	return NULL;
 }
 
 static int lock_acquire(struct vcsctl *ctl, struct cluster_lock *lock, const char *cluster)
 {
-	struct pollfd fd = { .fd = vcs_group_fd(lock->group), .events = POLLIN };
+	struct pollfd fd = { .fd = vcs_listener_fd(lock->listener), .events = POLLIN };
 	uint64_t end = now_ms() + LOCK_TIMEOUT_S * 1000, now;
 
-	while (vcs_group_dispatch(lock->group) != -ESTALE && !lock->holder &&
-	       (now = now_ms()) < end)
+	while (vcs_listener_dispatch(lock->listener) != -ESTALE && !lock->holder &&
+	       !lock->ended.err && (now = now_ms()) < end)
 		poll(&fd, 1, end - now);
+	if (lock->ended.err)
+		return vcsctl_fail(VCSCTL_ERROR,
+				   "cannot take the cluster-wide lock for \"vcsctl %s\": %s",
+				   ctl->cmd->name, lock->ended.text);
 	if (!lock->holder)
 		return vcsctl_fail(VCSCTL_TIMEOUT,
 				   "cannot check whether another node is running \"vcsctl %s\": the cluster-wide lock for that command was not granted; see \"vcsctl status %s\"",
@@ -86,26 +91,26 @@ static int lock_acquire(struct vcsctl *ctl, struct cluster_lock *lock, const cha
 
 static void lock_leave_group(struct cluster_lock *lock)
 {
-	vcs_group_leave(lock->group);
-	vcs_group_close(lock->group);
-	lock->group = NULL;
+	vcs_unregister_listener(lock->listener);
+	vcs_listener_close(lock->listener);
+	lock->listener = NULL;
 }
 
 int cluster_lock_try(struct vcsctl *ctl, struct cluster_lock *lock, const char *cluster,
 		     const char *name)
 {
-	static const struct vcs_group_options options = {
+	static const struct vcs_listener_options options = {
 		.size = sizeof(options), .level = VCS_LEVEL_USER, .start_clean = true,
 	};
-	static const struct vcs_group_ops ops = {
+	static const struct vcs_listener_ops ops = {
 		.size = sizeof(ops), .stop = lock_on_stop, .start = lock_on_start,
-		.evicted = lock_on_evicted,
+		.ended = lock_on_ended,
 	};
 	struct vcs_error e;
 	int ret;
 
 	*lock = (struct cluster_lock){ 0 };
-	if (vcs_group_open(&lock->group, cluster, name, &options, &ops, lock, &e))
+	if (vcs_register_listener(&lock->listener, cluster, name, &options, &ops, lock, &e))
 		return vcsctl_fail_error(&e);
 	ret = lock_acquire(ctl, lock, cluster);
 	if (ret)
@@ -115,7 +120,7 @@ int cluster_lock_try(struct vcsctl *ctl, struct cluster_lock *lock, const char *
 
 void cluster_lock_release(struct cluster_lock *lock)
 {
-	if (!lock->group)
+	if (!lock->listener)
 		return;
 	eventfd_write(lock->release_fd, 1);
 	pthread_join(lock->thread, NULL);

@@ -6,17 +6,18 @@
 #include <pthread.h>
 #include "vcsctl.h"
 
-/* While the lock is held, @thread has exclusive use of the group handle and the lock state. */
+/* While the lock is held, @thread has exclusive use of the listener and the lock state. */
 struct cluster_lock {
-	struct vcs_group *group;	/* NULL unless the lock is held */
+	struct vcs_listener *listener;	/* NULL unless the lock is held */
 	uint32_t holder;		/* holder's node ID; 0 until the group has started */
 	bool is_local;
+	struct vcs_error ended;		/* why the listener has ended, if it has */
 	int release_fd;			/* eventfd that tells @thread to exit */
 	pthread_t thread;
 };
 
 /* Returns the node ID of the member that has been in the group for the longest time. */
-uint32_t group_oldest_member(const struct vcs_group_change *change);
+uint32_t group_oldest_member(const struct vcs_change *change);
 
 /* Take the lock named @name, or fail if another node holds it. Returns an exit code. */
 int cluster_lock_try(struct vcsctl *ctl, struct cluster_lock *lock, const char *cluster,

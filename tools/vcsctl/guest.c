@@ -603,7 +603,7 @@ static void drain_unlock(struct vcsctl *ctl, const char *cluster, struct cluster
 {
 	uint64_t end_ms = now_ms() + GUEST_TIMEOUT_MS;
 
-	if (!lock->group)
+	if (!lock->listener)
 		return;
 	cluster_lock_release(lock);
 	while (cluster_has_listener(ctl, cluster, DRAIN_LOCK) && now_ms() < end_ms)

@@ -32,50 +32,49 @@ struct run_state {
 	const char *cluster;
 	const char *name;	/* group name */
 	char **command;
-	struct vcs_group *group;
+	struct vcs_listener *listener;
 	pid_t reaper;
 	int start_fd;		/* writing a byte here starts the command; -1 once closed */
-	bool evicted;
+	struct vcs_error ended;	/* why the listener has ended, if it has */
 };
 
-static int run_on_start(struct vcs_group *group, const struct vcs_group_change *change, void *arg)
+static void run_on_start(struct vcs_listener *listener, const struct vcs_change *change, void *arg)
 {
 	struct run_state *run = arg;
 	uint32_t nodeid = group_oldest_member(change);
 
-	if (nodeid != change->local) {
+	if (nodeid != change->local->nodeid) {
 		fprintf(stderr, "%s: running on %s; this node is on standby\n",
 			run->name, node_label(run->ctl, run->cluster, nodeid));
-	} else if (run->start_fd >= 0 && !vcs_group_set_dirty(group, true)) {
+	} else if (run->start_fd >= 0 && !vcs_listener_set_dirty(listener, true)) {
 		fprintf(stderr, "%s: running on this node\n", run->name);
 		if (write(run->start_fd, "", 1) < 0)
 			perror("vcsctl run: cannot start the command");
 		close(run->start_fd);
 		run->start_fd = -1;
 	}
-	return 0;
+	vcs_listener_done(listener, change->id, 0);
 }
 
 /* The command keeps running: no other node starts it until this node has left or is fenced. */
-static int run_on_stop(struct vcs_group *group, void *arg)
+static void run_on_stop(struct vcs_listener *listener, void *arg)
 {
-	(void)group;
 	(void)arg;
-	return 0;
+	vcs_listener_stopped(listener);
 }
 
-static void run_on_evicted(struct vcs_group *group, void *arg)
+static void run_on_ended(struct vcs_listener *listener, int error, void *arg)
 {
 	struct run_state *run = arg;
 
-	(void)group;
-	run->evicted = true;
+	(void)error;
+	run->ended = *vcs_listener_error(listener);
 	kill(run->reaper, SUBREAPER_SIGKILL);
 }
 
 static void reaper_leave_group(void *arg)
 {
-	vcs_group_leave(arg);
+	vcs_unregister_listener(arg);
 }
 
 /* Runs in the command's process. EOF on @start_fd means that the command must not start. */
@@ -93,7 +92,7 @@ static _Noreturn void command_exec(const struct run_state *run, int start_fd)
 static int command_spawn(struct run_state *run)
 {
 	const struct subreaper subreaper = {
-		.name = "vcs-subreaper", .ended = reaper_leave_group, .arg = run->group,
+		.name = "vcs-subreaper", .ended = reaper_leave_group, .arg = run->listener,
 	};
 	pid_t self = getpid();
 	int pipe_fds[2];
@@ -146,16 +145,17 @@ static void run_on_signal(struct run_state *run, int fd)
 static void run_event_loop(struct run_state *run, int signals, int ended)
 {
 	struct pollfd fds[] = {
-		{ .fd = vcs_group_fd(run->group), .events = POLLIN },
+		{ .fd = vcs_listener_fd(run->listener), .events = POLLIN },
 		{ .fd = signals, .events = POLLIN },
 		{ .fd = ended, .events = POLLIN },
 	};
 	int ret;
 
 	while (!fds[2].revents) {
-		ret = fds[0].fd < 0 ? 0 : vcs_group_dispatch(run->group);
+		ret = fds[0].fd < 0 ? 0 : vcs_listener_dispatch(run->listener);
 		if (ret && ret != -ENOBUFS && ret != -ENOMEM) {
-			fprintf(stderr, "%s: %s\n", run->name, vcs_group_error(run->group)->text);
+			fprintf(stderr, "%s: %s\n", run->name,
+				vcs_listener_error(run->listener)->text);
 			fds[0].fd = -1;
 			kill(run->reaper, SUBREAPER_SIGKILL);
 		}
@@ -166,17 +166,17 @@ static void run_event_loop(struct run_state *run, int signals, int ended)
 
 static int run_command_in_group(struct run_state *run)
 {
-	static const struct vcs_group_options options = {
+	static const struct vcs_listener_options options = {
 		.size = sizeof(options), .level = VCS_LEVEL_USER, .start_clean = true,
 	};
-	static const struct vcs_group_ops ops = {
+	static const struct vcs_listener_ops ops = {
 		.size = sizeof(ops), .stop = run_on_stop, .start = run_on_start,
-		.evicted = run_on_evicted,
+		.ended = run_on_ended,
 	};
 	int signals, ended, ret;
 	struct vcs_error e;
 
-	if (vcs_group_open(&run->group, run->cluster, run->name, &options, &ops, run, &e))
+	if (vcs_register_listener(&run->listener, run->cluster, run->name, &options, &ops, run, &e))
 		return vcsctl_fail_error(&e);
 	/* Ignore job control signals: a stopped process would block the group's recovery. */
 	signal(SIGTSTP, SIG_IGN);
@@ -189,17 +189,20 @@ static int run_command_in_group(struct run_state *run)
 		ret = ret ?: -errno;
 		if (run->reaper > 0)
 			kill(run->reaper, SUBREAPER_SIGKILL);
-		vcs_group_leave(run->group);
+		vcs_unregister_listener(run->listener);
 		return vcsctl_fail(VCSCTL_ERROR, "cannot start the command: %s", strerror(-ret));
 	}
 	run_event_loop(run, signals, ended);
 	ret = command_wait(run);
 	subreaper_kill_all();
-	vcs_group_leave(run->group);
-	if (run->evicted)
+	vcs_unregister_listener(run->listener);
+	if (run->ended.err == ECONNABORTED)
 		return vcsctl_fail(VCSCTL_ERROR,
 				   "%s: this node was evicted, and the command was killed; see \"vcsctl log %s\"",
 				   run->cluster, run->cluster);
+	if (run->ended.err)
+		return vcsctl_fail(VCSCTL_ERROR, "cannot join the group %s: %s", run->name,
+				   run->ended.text);
 	return ret;
 }
 

@@ -152,7 +152,7 @@ int vcs_bridge_resume(struct vcs_bridge *bridge, const uint8_t *uuid,
 	return 0;
 }
 
-int vcs_bridge_view(struct vcs_bridge *bridge, const struct vcs_bridge_view *view)
+int vcs_bridge_publish_view(struct vcs_bridge *bridge, const struct vcs_bridge_view *view)
 {
 	int err = check_command(bridge, "VIEW", false);
 	u32 i;
@@ -181,8 +181,8 @@ int vcs_bridge_view(struct vcs_bridge *bridge, const struct vcs_bridge_view *vie
 	return 0;
 }
 
-int vcs_bridge_quorate(struct vcs_bridge *bridge, const uint8_t *uuid,
-		       uint64_t generation, bool quorate, const char *reason)
+int vcs_bridge_set_quorate(struct vcs_bridge *bridge, const uint8_t *uuid,
+			   uint64_t generation, bool quorate, const char *reason)
 {
 	int err = check_command(bridge, "QUORATE", false);
 

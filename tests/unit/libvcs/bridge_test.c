@@ -352,12 +352,12 @@ static void new_view_discards_earlier_submits(void **state)
 	push_submit(1, 1, "void");
 	push_submit(2, 2, "new");
 	fake_push_error(-EPROTO, "no", 0);
-	assert_int_equal(vcs_bridge_view(bridge, &view), -EPROTO);
+	assert_int_equal(vcs_bridge_publish_view(bridge, &view), -EPROTO);
 	assert_dispatch(bridge, "submit 1 1 void;submit 2 2 new;");
 	push_submit(1, 1, "void");
 	push_submit(2, 2, "new");
 	fake_push_error(0, NULL, 0);
-	assert_int_equal(vcs_bridge_view(bridge, &view), 0);
+	assert_int_equal(vcs_bridge_publish_view(bridge, &view), 0);
 	assert_dispatch(bridge, "submit 2 2 new;");
 	vcs_bridge_close(bridge);
 }
@@ -403,13 +403,13 @@ static void error_has_text_and_attribute(void **state)
 	struct nlattr *member;
 
 	fake_push_error(-EPROTO, "no", 0);
-	vcs_bridge_view(bridge, &view);
+	vcs_bridge_publish_view(bridge, &view);
 	assert_string_equal(e->attr, "");
 	member = fake_sent_attr(VCS_UB_A_MEMBER);
 
 	/* The same request has its attributes at the same offsets. */
 	fake_push_error(-EINVAL, "MEMBER: needs more", offset_of(member));
-	assert_int_equal(vcs_bridge_view(bridge, &view), -EINVAL);
+	assert_int_equal(vcs_bridge_publish_view(bridge, &view), -EINVAL);
 	assert_int_equal(e->err, EINVAL);
 	assert_string_equal(e->attr, "MEMBER");
 	assert_string_equal(e->text, "MEMBER: needs more");
@@ -417,13 +417,13 @@ static void error_has_text_and_attribute(void **state)
 	fake_push_error(-ERANGE, "integer out of range  ",
 			offset_of(nla_find(nla_data(member), nla_len(member),
 					   VCS_UB_NODE_A_VOTES)));
-	assert_int_equal(vcs_bridge_view(bridge, &view), -ERANGE);
+	assert_int_equal(vcs_bridge_publish_view(bridge, &view), -ERANGE);
 	assert_string_equal(e->attr, "MEMBER.VOTES");
 	assert_string_equal(e->text, "MEMBER.VOTES: integer out of range");
 
 	/* An invalid offset, and then an error without a text. */
 	fake_push_error(-EINVAL, "no", 100000);
-	vcs_bridge_view(bridge, &view);
+	vcs_bridge_publish_view(bridge, &view);
 	assert_string_equal(e->attr, "");
 	fake_push_error(-EPERM, NULL, 0);
 	assert_int_equal(vcs_bridge_ping(bridge), -EPERM);
@@ -541,10 +541,10 @@ static void largest_view_fits(void **state)
 	for (i = 0; i < 2 * VCS_BRIDGE_NODES_MAX; i++)
 		members[i].prev_fenced = true;
 	fake_push_error(0, NULL, 0);
-	assert_int_equal(vcs_bridge_view(bridge, &view), 0);
+	assert_int_equal(vcs_bridge_publish_view(bridge, &view), 0);
 	before = fake_nr_sent();
 	view.nr_members = 2 * VCS_BRIDGE_NODES_MAX;
-	assert_int_equal(vcs_bridge_view(bridge, &view), -EMSGSIZE);
+	assert_int_equal(vcs_bridge_publish_view(bridge, &view), -EMSGSIZE);
 	assert_int_equal(fake_nr_sent(), before);
 	vcs_bridge_close(bridge);
 }
@@ -576,7 +576,7 @@ static void each_call_sends_its_command(void **state)
 	assert_int_equal(nla_get_u8(fake_sent_attr(VCS_UB_A_QUORATE)), 1);
 	assert_string_equal(nla_get_string(fake_sent_attr(VCS_UB_A_REASON)), "why");
 	fake_push_error(0, NULL, 0);
-	assert_int_equal(vcs_bridge_quorate(bridge, uuid, 3, false, NULL), 0);
+	assert_int_equal(vcs_bridge_set_quorate(bridge, uuid, 3, false, NULL), 0);
 	assert_int_equal(fake_sent_cmd(), VCS_UB_CMD_QUORATE);
 	assert_int_equal(nla_get_u8(fake_sent_attr(VCS_UB_A_QUORATE)), 0);
 	assert_null(fake_sent_attr(VCS_UB_A_REASON));
@@ -709,8 +709,8 @@ static void nothing_allocates_after_open(void **state)
 	before = allocations;
 	assert_true(before);
 	vcs_bridge_claim(bridge, 3000, NULL);
-	vcs_bridge_view(bridge, &view);
-	vcs_bridge_quorate(bridge, uuid, 2, true, "because");
+	vcs_bridge_publish_view(bridge, &view);
+	vcs_bridge_set_quorate(bridge, uuid, 2, true, "because");
 	vcs_bridge_dispatch(bridge);
 	vcs_bridge_deliver(bridge, &msg);
 	assert_int_equal(allocations, before);
@@ -740,7 +740,7 @@ static void flags_and_failures_are_not_altered(void **state)
 	struct vcs_bridge *bridge = open_and_claim();
 
 	fake_set_responder(acknowledge);
-	assert_int_equal(vcs_bridge_view(bridge, &view), 0);
+	assert_int_equal(vcs_bridge_publish_view(bridge, &view), 0);
 	assert_int_equal(nla_get_u32(fake_sent_attr(VCS_UB_A_QUORUM)), 3);
 	assert_null(sent_nested(VCS_UB_A_MEMBER, VCS_UB_NODE_A_PREV_FENCED));
 	assert_int_equal(nla_get_u32(sent_nested(VCS_UB_A_DEPARTED, VCS_UB_NODE_A_REASON)),

@@ -23,7 +23,7 @@ def symbols_in_map():
 
 
 def test_exported_symbols_match_the_map(tools):
-    listing = support.run('nm', '-D', '--defined-only', tools / 'lib/libvcs.so.5')
+    listing = support.run('nm', '-D', '--defined-only', tools / 'lib/libvcs.so.6')
     assert set(re.findall(r' T (\w+)@*(.*)', listing)) == symbols_in_map()
 
 
@@ -35,8 +35,8 @@ def test_header_declares_and_documents_the_mapped_symbols():
 
 
 def test_soname(tools):
-    assert 'soname: [libvcs.so.5]' in support.run(
-        'env', 'LC_ALL=C', 'readelf', '-d', tools / 'lib/libvcs.so.5')
+    assert 'soname: [libvcs.so.6]' in support.run(
+        'env', 'LC_ALL=C', 'readelf', '-d', tools / 'lib/libvcs.so.6')
 
 
 def test_static_library_defines_only_prefixed_symbols(tools):

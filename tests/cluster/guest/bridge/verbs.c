@@ -71,7 +71,7 @@ static int verb_resume(struct actor *actor, const struct step *step)
 
 static int verb_quorate(struct actor *actor, const struct step *step)
 {
-	return send_quorum_state(actor, step, vcs_bridge_quorate);
+	return send_quorum_state(actor, step, vcs_bridge_set_quorate);
 }
 
 /* Parses NODEID:INCARNATION:NUMBER, and returns the rest of @str. */
@@ -145,7 +145,7 @@ static int verb_view(struct actor *actor, const struct step *step)
 	int ret;
 
 	get_uuid(view.uuid, actor, step);
-	ret = vcs_bridge_view(actor->bridge, &view);
+	ret = vcs_bridge_publish_view(actor->bridge, &view);
 	if (ret)
 		return ret;
 	actor->generation = view.generation;

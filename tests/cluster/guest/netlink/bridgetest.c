@@ -164,16 +164,17 @@ static void test_views(struct vcs_bridge *bridge)
 		members[i].prev_fenced = i;
 	}
 	members[3].nodeid = 0;
-	check_ret("node ID 0", vcs_bridge_view(bridge, &view), -ERANGE, e);
+	check_ret("node ID 0", vcs_bridge_publish_view(bridge, &view), -ERANGE, e);
 	check("the error names MEMBER.NODEID", !strcmp(e->attr, "MEMBER.NODEID"));
 	members[3].nodeid = 4;
 	members[NODES].nodeid = NODES + 1;
 	view.nr_members = NODES + 1;
-	check_ret("one node too many", vcs_bridge_view(bridge, &view), -EINVAL, e);
+	check_ret("one node too many", vcs_bridge_publish_view(bridge, &view), -EINVAL, e);
 	view.nr_members = NODES;
-	check_ret("the largest view", vcs_bridge_view(bridge, &view), 0, e);
-	check_ret("quorate", vcs_bridge_quorate(bridge, view.uuid, 1, true, "bridgetest"), 0, e);
-	check_ret("the same view again", vcs_bridge_view(bridge, &view), -ESTALE, e);
+	check_ret("the largest view", vcs_bridge_publish_view(bridge, &view), 0, e);
+	check_ret("quorate", vcs_bridge_set_quorate(bridge, view.uuid, 1, true, "bridgetest"),
+		  0, e);
+	check_ret("the same view again", vcs_bridge_publish_view(bridge, &view), -ESTALE, e);
 	check_ret("reply to an unknown request", vcs_bridge_result(bridge, 4711), -ENOENT, e);
 	check("the error names SEQ", !strcmp(e->attr, "SEQ"));
 }
@@ -218,7 +219,7 @@ static void test_takeover(struct vcs_bridge *old)
 	      b.view.members[1].prev_fenced);
 	check("the claim returns the position", b.position == last.position);
 	check_ret("QUORATE while suspended",
-		  vcs_bridge_quorate(bridge, view.uuid, 1, true, NULL),
+		  vcs_bridge_set_quorate(bridge, view.uuid, 1, true, NULL),
 		  -EAGAIN, e);
 	check_ret("resume", vcs_bridge_resume(bridge, b.view.uuid,
 					      b.view.generation, true, NULL),

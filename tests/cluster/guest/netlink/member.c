@@ -23,7 +23,7 @@
 
 static bool manual_ack, count_known;
 static unsigned long count, to_send;
-static uint64_t current_seq;
+static struct vcs_recovery_id recovery;
 
 static void print_members(const char *what, size_t nr, const struct vcs_group_member *members)
 {
@@ -36,7 +36,7 @@ static void print_members(const char *what, size_t nr, const struct vcs_group_me
 		printf(" -");
 }
 
-static void print_addresses(const struct vcs_group_change *change)
+static void print_addresses(const struct vcs_change *change)
 {
 	char text[INET_ADDRSTRLEN];
 	size_t i;
@@ -50,16 +50,16 @@ static void print_addresses(const struct vcs_group_change *change)
 	}
 }
 
-static int on_stop(struct vcs_group *group, void *arg)
+static void on_stop(struct vcs_listener *listener, void *arg)
 {
-	(void)group;
 	(void)arg;
 	puts("stop");
-	return manual_ack ? -EINPROGRESS : 0;
+	if (!manual_ack)
+		vcs_listener_stopped(listener);
 }
 
 /* The oldest existing member sends the message count to the joining members. */
-static void send_count(struct vcs_group *group, const struct vcs_group_change *change)
+static void send_count(struct vcs_listener *listener, const struct vcs_change *change)
 {
 	const struct vcs_group_member *m, *oldest = NULL;
 	char text[32];
@@ -69,19 +69,19 @@ static void send_count(struct vcs_group *group, const struct vcs_group_change *c
 		m = &change->members[i];
 		if (!m->joined && (!oldest || m->joined_seq < oldest->joined_seq))
 			oldest = m;
-		if (m->nodeid == change->local)
+		if (m->nodeid == change->local->nodeid)
 			count_known = !m->joined;
 	}
 	if (!oldest)
 		count_known = true;
-	if (!oldest || oldest->nodeid != change->local)
+	if (!oldest || oldest->nodeid != change->local->nodeid)
 		return;
 	snprintf(text, sizeof(text), COUNT "%lu", count);
-	if (vcs_group_send(group, change->recovery_seq, text, strlen(text)))
-		warnx("send: %s", vcs_group_error(group)->text);
+	if (vcs_listener_send(listener, change->id, text, strlen(text)))
+		warnx("send: %s", vcs_listener_error(listener)->text);
 }
 
-static int on_start(struct vcs_group *group, const struct vcs_group_change *change, void *arg)
+static void on_start(struct vcs_listener *listener, const struct vcs_change *change, void *arg)
 {
 	struct vcs_group_member joined[64];
 	size_t i, nr = 0;
@@ -90,7 +90,7 @@ static int on_start(struct vcs_group *group, const struct vcs_group_change *chan
 	for (i = 0; i < change->nr_members; i++)
 		if (change->members[i].joined)
 			joined[nr++] = change->members[i];
-	printf("start %llx%s", (unsigned long long)change->recovery_seq,
+	printf("start %llx%s", (unsigned long long)change->id.seq,
 	       change->first ? " first" : "");
 	print_members("members", change->nr_members, change->members);
 	print_members("joined", nr, joined);
@@ -98,20 +98,21 @@ static int on_start(struct vcs_group *group, const struct vcs_group_change *chan
 	print_members("failed", change->nr_failed, change->failed);
 	print_addresses(change);
 	puts("");
-	current_seq = change->recovery_seq;
-	send_count(group, change);
+	recovery = change->id;
+	send_count(listener, change);
 	/* A joining member completes the recovery when it receives the count. */
-	return manual_ack || !count_known ? -EINPROGRESS : 0;
+	if (!manual_ack && count_known)
+		vcs_listener_done(listener, recovery, 0);
 }
 
-static void on_finish(struct vcs_group *group, uint64_t recovery_seq, void *arg)
+static void on_finish(struct vcs_listener *listener, void *arg)
 {
-	(void)group;
+	(void)listener;
 	(void)arg;
-	printf("finish %llx\n", (unsigned long long)recovery_seq);
+	printf("finish %llx\n", (unsigned long long)recovery.seq);
 }
 
-static void on_message(struct vcs_group *group, uint32_t nodeid,
+static void on_message(struct vcs_listener *listener, uint32_t nodeid,
 		       const void *data, size_t len, void *arg)
 {
 	char text[VCS_GROUP_MESSAGE_MAX + 1];
@@ -129,79 +130,82 @@ static void on_message(struct vcs_group *group, uint32_t nodeid,
 	count_known = true;
 	count = strtoul(text + strlen(COUNT), NULL, 10);
 	if (!manual_ack)
-		vcs_group_done(group, current_seq);
+		vcs_listener_done(listener, recovery, 0);
 }
 
-static void on_evicted(struct vcs_group *group, void *arg)
+static void on_ended(struct vcs_listener *listener, int error, void *arg)
 {
 	(void)arg;
+	if (error != -ECONNABORTED) {
+		printf("ended %d: %s\n", error, vcs_listener_error(listener)->text);
+		return;
+	}
 	puts("evicted");
-	vcs_group_leave(group);
+	vcs_unregister_listener(listener);
 	exit(0);
 }
 
-static void send_more(struct vcs_group *group)
+static void send_more(struct vcs_listener *listener)
 {
 	char text[32];
 
 	while (to_send) {
 		snprintf(text, sizeof(text), "flood %lu", to_send);
-		if (vcs_group_send(group, 0, text, strlen(text)))
+		if (vcs_listener_send(listener, VCS_NO_RECOVERY, text, strlen(text)))
 			return;
 		to_send--;
 	}
 }
 
-static int send_largest(struct vcs_group *group)
+static int send_largest(struct vcs_listener *listener)
 {
 	char text[VCS_GROUP_MESSAGE_MAX];
 
 	memset(text, 'x', sizeof(text));
-	return vcs_group_send(group, 0, text, sizeof(text));
+	return vcs_listener_send(listener, VCS_NO_RECOVERY, text, sizeof(text));
 }
 
-static void run_command(struct vcs_group *group, const char *line)
+static void run_command(struct vcs_listener *listener, const char *line)
 {
 	int ret = 0;
 
 	if (!strcmp(line, "hand"))
 		manual_ack = true;
 	else if (!strcmp(line, "stopped"))
-		ret = vcs_group_stopped(group);
+		ret = vcs_listener_stopped(listener);
 	else if (!strcmp(line, "done"))
-		ret = vcs_group_done(group, current_seq);
+		ret = vcs_listener_done(listener, recovery, 0);
 	else if (!strncmp(line, "send ", 5))
-		ret = vcs_group_send(group, 0, line + 5, strlen(line + 5));
+		ret = vcs_listener_send(listener, VCS_NO_RECOVERY, line + 5, strlen(line + 5));
 	else if (!strncmp(line, "flood ", 6))
 		to_send = strtoul(line + 6, NULL, 10);
 	else if (!strcmp(line, "largest"))
-		ret = send_largest(group);
+		ret = send_largest(listener);
 	else if (!strcmp(line, "withdraw"))
-		ret = vcs_group_withdraw(group);
+		ret = vcs_listener_withdraw(listener);
 	else if (!strcmp(line, "leave"))
-		ret = vcs_group_leave(group);
+		ret = vcs_unregister_listener(listener);
 	else if (strcmp(line, "quit"))
 		warnx("unknown command \"%s\"", line);
-	printf("%s: %s\n", line, ret ? vcs_group_error(group)->text : "ok");
+	printf("%s: %s\n", line, ret ? vcs_listener_error(listener)->text : "ok");
 	if (!strcmp(line, "leave") || !strcmp(line, "quit"))
 		exit(0);
 }
 
 int main(int argc, char **argv)
 {
-	static const struct vcs_group_ops ops = {
+	static const struct vcs_listener_ops ops = {
 		.size = sizeof(ops), .stop = on_stop, .start = on_start,
-		.finish = on_finish, .message = on_message,
-		.evicted = on_evicted,
+		.finish = on_finish, .message = on_message, .ended = on_ended,
 	};
-	static const struct vcs_group_options options = {
+	static const struct vcs_listener_options options = {
 		.size = sizeof(options), .level = VCS_LEVEL_USER,
 	};
-	const struct vcs_group_change *before;
+	const struct vcs_change *before;
 	struct pollfd fds[2] = {
 		{ .fd = STDIN_FILENO, .events = POLLIN }, { .events = POLLIN },
 	};
-	struct vcs_group *group;
+	struct vcs_listener *listener;
 	struct vcs_error e;
 	char line[128];
 
@@ -209,17 +213,17 @@ int main(int argc, char **argv)
 	setvbuf(stdin, NULL, _IONBF, 0);
 	if (argc != 3)
 		errx(2, "usage: member CLUSTER GROUP");
-	if (vcs_group_open(&group, argv[1], argv[2], &options, &ops, NULL, &e))
+	if (vcs_register_listener(&listener, argv[1], argv[2], &options, &ops, NULL, &e))
 		errx(1, "%s", e.text);
-	before = vcs_group_last_change(group);
-	printf("before %llx", (unsigned long long)before->recovery_seq);
+	before = vcs_listener_last_change(listener);
+	printf("before %llx", (unsigned long long)before->id.seq);
 	print_members("members", before->nr_members, before->members);
 	puts("");
-	fds[1].fd = vcs_group_fd(group);
+	fds[1].fd = vcs_listener_fd(listener);
 	for (;;) {
-		if (vcs_group_dispatch(group))
-			errx(1, "%s", vcs_group_error(group)->text);
-		send_more(group);
+		if (vcs_listener_dispatch(listener))
+			errx(1, "%s", vcs_listener_error(listener)->text);
+		send_more(listener);
 		if (poll(fds, 2, to_send ? 20 : -1) < 0)
 			err(1, "poll");
 		if (!fds[0].revents)
@@ -227,6 +231,6 @@ int main(int argc, char **argv)
 		if (!fgets(line, sizeof(line), stdin))
 			errx(1, "end of input");
 		line[strcspn(line, "\n")] = '\0';
-		run_command(group, line);
+		run_command(listener, line);
 	}
 }

@@ -1,0 +1,449 @@
+// SPDX-License-Identifier: LGPL-2.1-or-later
+/*
+ * struct vcs_listener: a user-space listener.
+ *
+ * The "calls" socket fetches pending callbacks and sends operations. The "notify" socket identifies
+ * the client to the kernel, and receives only notifications that a callback is pending.
+ */
+#include <errno.h>
+#include <linux/genetlink.h>
+#include <stdlib.h>
+#include <string.h>
+#include "socket.h"
+
+/* Maximum number of members that can depart between two finished recoveries. */
+#define DEPARTED_MAX	(2 * VCS_GROUP_MEMBERS_MAX)
+
+/* The arguments of vcs_listener_stopped() or vcs_listener_done(). */
+struct completion {
+	enum vcs_listener_op op;
+	struct vcs_recovery_id id;
+	int error;
+};
+
+struct vcs_listener {
+	struct vcsi_socket calls;	/* request socket; also holds the listener's last error */
+	struct vcsi_socket notify;
+	struct vcs_listener_ops ops;
+	void *arg;
+	uint64_t cookie;
+	uint64_t callback_seq;		/* sequence number of the last callback fetched */
+	bool dispatching;
+	bool has_started;
+	bool unregistered;
+	bool completion_failed;		/* a callback could not send @completion */
+	struct completion completion;
+
+	/* The last change that the kernel has reported. */
+	struct vcs_change change;
+	struct vcs_group_member members[VCS_GROUP_MEMBERS_MAX];
+	struct vcs_group_member left[DEPARTED_MAX];
+	struct vcs_group_member failed[DEPARTED_MAX];
+
+	/* The last callback fetched, and its other arguments. */
+	enum vcs_listener_cb callback;
+	bool quorate;
+	int ended_error;
+	uint32_t from;
+	size_t len;
+	unsigned char data[VCS_GROUP_MESSAGE_MAX];
+};
+
+static void member_list_append(struct vcs_group_member *list, size_t *nr, size_t max,
+			       const struct vcs_group_member *member)
+{
+	if (*nr < max)
+		list[(*nr)++] = *member;
+}
+
+static void listener_parse_member(struct vcs_listener *listener, struct nlattr *nest)
+{
+	struct vcs_change *change = &listener->change;
+	struct nlattr *attrs[VCS_A_MAX + 1];
+	struct vcs_group_member member;
+	uint32_t phase;
+
+	if (nla_parse_nested(attrs, VCS_A_MAX, nest, NULL))
+		return;
+	phase = vcsi_get_u32(attrs[VCS_A_GROUP_PHASE]);
+	member = (struct vcs_group_member){
+		.incarnation = vcsi_get_u64(attrs[VCS_A_INCARNATION]),
+		.joined_seq = vcsi_get_u64(attrs[VCS_A_RECOVERY_SEQ]),
+		.nodeid = vcsi_get_u32(attrs[VCS_A_NODEID]),
+		.slot = vcsi_get_u32(attrs[VCS_A_SLOT]),
+		.joined = phase == VCS_GROUP_JOINING,
+		.withdrawn = phase == VCS_GROUP_WITHDRAWN,
+		.addr = vcsi_get_address(attrs[VCS_A_ADDRESS]),
+	};
+	if (attrs[VCS_A_HOSTNAME])
+		nla_strlcpy(member.hostname, attrs[VCS_A_HOSTNAME], sizeof(member.hostname));
+	if (phase == VCS_GROUP_LEFT)
+		member_list_append(listener->left, &change->nr_left, DEPARTED_MAX, &member);
+	else if (phase == VCS_GROUP_FAILED || phase == VCS_GROUP_WITHDRAWN)
+		member_list_append(listener->failed, &change->nr_failed, DEPARTED_MAX, &member);
+	else
+		member_list_append(listener->members, &change->nr_members, VCS_GROUP_MEMBERS_MAX,
+				   &member);
+}
+
+static void listener_parse_change(struct vcs_listener *listener, const struct nlmsghdr *nlh,
+				  struct nlattr **attrs)
+{
+	uint32_t local_nodeid = vcsi_get_u32(attrs[VCS_A_LOCAL_NODE]);
+	struct vcs_change *change = &listener->change;
+	struct nlattr *attr;
+	int rem;
+
+	*change = (struct vcs_change){
+		.id.seq = vcsi_get_u64(attrs[VCS_A_RECOVERY_SEQ]),
+		.first = attrs[VCS_A_FIRST],
+		.members = listener->members,
+		.left = listener->left,
+		.failed = listener->failed,
+	};
+	nlmsg_for_each_attr(attr, (struct nlmsghdr *)nlh, GENL_HDRLEN, rem)
+		if (nla_type(attr) == VCS_A_MEMBER)
+			listener_parse_member(listener, attr);
+	for (size_t i = 0; i < change->nr_members; i++)
+		if (change->members[i].nodeid == local_nodeid)
+			change->local = &change->members[i];
+}
+
+static void listener_parse_listen_reply(const struct nlmsghdr *nlh, void *arg)
+{
+	struct vcs_listener *listener = arg;
+	struct nlattr *attrs[VCS_A_MAX + 1];
+
+	if (vcsi_parse(nlh, attrs, VCS_A_MAX))
+		return;
+	listener->cookie = vcsi_get_u64(attrs[VCS_A_COOKIE]);
+	listener_parse_change(listener, nlh, attrs);
+}
+
+static void listener_parse_callback(const struct nlmsghdr *nlh, void *arg)
+{
+	struct vcs_listener *listener = arg;
+	struct nlattr *attrs[VCS_A_MAX + 1];
+
+	if (vcsi_parse(nlh, attrs, VCS_A_MAX))
+		return;
+	listener->callback = vcsi_get_u32(attrs[VCS_A_CALLBACK]);
+	if (attrs[VCS_A_CALLBACK_SEQ])
+		listener->callback_seq = vcsi_get_u64(attrs[VCS_A_CALLBACK_SEQ]);
+	if (listener->callback == VCS_LISTENER_CB_START)
+		listener_parse_change(listener, nlh, attrs);
+	listener->quorate = attrs[VCS_A_QUORATE] && nla_get_u8(attrs[VCS_A_QUORATE]);
+	/* If the kernel gives no reason, assume an eviction, which is the safe choice. */
+	listener->ended_error = attrs[VCS_A_ERROR] ? (int32_t)vcsi_get_u32(attrs[VCS_A_ERROR]) :
+						     -ECONNABORTED;
+	listener->from = vcsi_get_u32(attrs[VCS_A_NODEID]);
+	listener->len = 0;
+	if (attrs[VCS_A_DATA] && nla_len(attrs[VCS_A_DATA]) <= VCS_GROUP_MESSAGE_MAX) {
+		listener->len = nla_len(attrs[VCS_A_DATA]);
+		memcpy(listener->data, nla_data(attrs[VCS_A_DATA]), listener->len);
+	}
+}
+
+/* Make the error of the notify socket visible through vcs_listener_error(). */
+static int listener_copy_notify_error(struct vcs_listener *listener, int ret)
+{
+	listener->calls.error = listener->notify.error;
+	return ret;
+}
+
+/* Replace the errno of the last call, where netlink and the kernel's consumer API differ. */
+static int listener_replace_errno(struct vcs_listener *listener, int err)
+{
+	listener->calls.error.err = err;
+	return -err;
+}
+
+static int listener_open_sockets(struct vcs_listener *listener)
+{
+	int ret = vcsi_open(&listener->calls, &vcsi_core_names);
+
+	if (!ret)
+		ret = vcsi_resolve_family(&listener->calls, true);
+	if (ret)
+		return ret;
+	ret = vcsi_open(&listener->notify, &vcsi_core_names);
+	listener->notify.family = listener->calls.family;
+	return listener_copy_notify_error(listener, ret);
+}
+
+static int listener_send_listen(struct vcs_listener *listener, const char *cluster,
+				const char *name, const struct vcs_listener_options *user_options)
+{
+	struct vcs_listener_options options = { .level = VCS_LEVEL_USER };
+	struct vcsi_socket *s = &listener->notify;
+	int ret;
+
+	if (user_options)
+		memcpy(&options, user_options, user_options->size < sizeof(options) ?
+		       user_options->size : sizeof(options));
+	vcsi_begin(s, VCS_CMD_LISTEN);
+	vcsi_put_string(s, VCS_A_CLUSTER, cluster);
+	vcsi_put_string(s, VCS_A_LISTENER, name);
+	vcsi_put_u32(s, VCS_A_LEVEL, options.level);
+	if (options.storage_fence_ok)
+		vcsi_put(s, VCS_A_STORAGE_FENCE_OK, NULL, 0);
+	if (options.self_fence)
+		vcsi_put(s, VCS_A_SELF_FENCE, NULL, 0);
+	if (options.start_clean)
+		vcsi_put_u8(s, VCS_A_DIRTY, 0);
+	if (options.timeout_ms)
+		vcsi_put_u32(s, VCS_A_CLIENT_TIMEOUT_MS, options.timeout_ms);
+	if (listener->ops.cluster_changed)
+		vcsi_put(s, VCS_A_NOTIFY_CHANGES, NULL, 0);
+	ret = vcsi_call(s, listener_parse_listen_reply, listener);
+	listener_copy_notify_error(listener, ret);
+	return ret == -EBUSY ? listener_replace_errno(listener, EEXIST) : ret;
+}
+
+int vcs_register_listener(struct vcs_listener **listener, const char *cluster, const char *name,
+			  const struct vcs_listener_options *options,
+			  const struct vcs_listener_ops *ops, void *arg, struct vcs_error *e)
+{
+	struct vcs_listener *new = calloc(1, sizeof(*new));
+	int ret;
+
+	*listener = NULL;
+	if (!new)
+		return vcsi_error_nomem(e);
+	memcpy(&new->ops, ops, ops->size < sizeof(*ops) ? ops->size : sizeof(*ops));
+	new->arg = arg;
+	ret = listener_open_sockets(new);
+	if (!ret && (!new->ops.stop || !new->ops.start || !new->ops.ended))
+		ret = vcsi_fail(&new->calls, EINVAL,
+				"the stop, start and ended callbacks are required");
+	if (!ret)
+		ret = listener_send_listen(new, cluster, name, options);
+	if (ret) {
+		if (e)
+			*e = new->calls.error;
+		vcs_listener_close(new);
+		return ret;
+	}
+	*listener = new;
+	return 0;
+}
+
+void vcs_listener_close(struct vcs_listener *listener)
+{
+	if (!listener)
+		return;
+	vcsi_close(&listener->calls);
+	vcsi_close(&listener->notify);
+	free(listener);
+}
+
+const struct vcs_change *vcs_listener_last_change(const struct vcs_listener *listener)
+{
+	return &listener->change;
+}
+
+int vcs_listener_fd(const struct vcs_listener *listener)
+{
+	return listener->notify.fd;
+}
+
+const struct vcs_error *vcs_listener_error(const struct vcs_listener *listener)
+{
+	return &listener->calls.error;
+}
+
+static void listener_begin_msg(struct vcs_listener *listener, int cmd)
+{
+	vcsi_begin(&listener->calls, cmd);
+	vcsi_put_u64(&listener->calls, VCS_A_COOKIE, listener->cookie);
+}
+
+static void listener_begin_op(struct vcs_listener *listener, enum vcs_listener_op op)
+{
+	listener_begin_msg(listener, VCS_CMD_LISTENER_OP);
+	vcsi_put_u32(&listener->calls, VCS_A_OP, op);
+}
+
+/*
+ * A callback may ignore the result, as in the kernel. A lost completion would block the whole
+ * group, so record a failure for vcs_listener_dispatch().
+ */
+static int listener_send_completion(struct vcs_listener *listener, struct completion completion)
+{
+	struct vcsi_socket *s = &listener->calls;
+	int ret;
+
+	listener_begin_op(listener, completion.op);
+	if (completion.op == VCS_LISTENER_OP_DONE)
+		vcsi_put_u64(s, VCS_A_RECOVERY_SEQ, completion.id.seq);
+	if (completion.error)
+		vcsi_put_u32(s, VCS_A_ERROR, completion.error);
+	ret = vcsi_call(s, NULL, NULL);
+	if (ret == -EINVAL && completion.op == VCS_LISTENER_OP_STOPPED)
+		return listener_replace_errno(listener, ESTALE);
+	if (ret && ret != -ESTALE && listener->dispatching) {
+		listener->completion = completion;
+		listener->completion_failed = true;
+	}
+	return ret;
+}
+
+int vcs_listener_stopped(struct vcs_listener *listener)
+{
+	const struct completion stopped = { .op = VCS_LISTENER_OP_STOPPED };
+
+	return listener_send_completion(listener, stopped);
+}
+
+int vcs_listener_done(struct vcs_listener *listener, struct vcs_recovery_id id, int error)
+{
+	const struct completion done = { .op = VCS_LISTENER_OP_DONE, .id = id, .error = error };
+
+	return listener_send_completion(listener, done);
+}
+
+int vcs_listener_send(struct vcs_listener *listener, struct vcs_recovery_id id, const void *data,
+		      size_t len)
+{
+	if (!len || len > VCS_GROUP_MESSAGE_MAX)
+		return vcsi_fail(&listener->calls, EINVAL,
+				 "a message must have 1 to %u bytes, not %zu",
+				 VCS_GROUP_MESSAGE_MAX, len);
+	listener_begin_op(listener, VCS_LISTENER_OP_SEND);
+	vcsi_put(&listener->calls, VCS_A_DATA, data, len);
+	if (id.seq)
+		vcsi_put_u64(&listener->calls, VCS_A_RECOVERY_SEQ, id.seq);
+	return vcsi_call(&listener->calls, NULL, NULL);
+}
+
+int vcs_listener_set_dirty(struct vcs_listener *listener, bool dirty)
+{
+	listener_begin_op(listener, VCS_LISTENER_OP_SET_DIRTY);
+	vcsi_put_u8(&listener->calls, VCS_A_DIRTY, dirty);
+	return vcsi_call(&listener->calls, NULL, NULL);
+}
+
+int vcs_listener_set_waiting_for(struct vcs_listener *listener, const char *cause)
+{
+	listener_begin_op(listener, VCS_LISTENER_OP_SET_WAITING_FOR);
+	vcsi_put_string(&listener->calls, VCS_A_WAITING_FOR, cause ? cause : "");
+	return vcsi_call(&listener->calls, NULL, NULL);
+}
+
+int vcs_listener_withdraw(struct vcs_listener *listener)
+{
+	listener_begin_op(listener, VCS_LISTENER_OP_WITHDRAW);
+	return vcsi_call(&listener->calls, NULL, NULL);
+}
+
+int vcs_unregister_listener(struct vcs_listener *listener)
+{
+	int ret;
+
+	listener_begin_op(listener, VCS_LISTENER_OP_LEAVE);
+	ret = vcsi_call(&listener->calls, NULL, NULL);
+	listener->unregistered = !ret;
+	return ret;
+}
+
+static const char *listener_describe_end(const struct vcs_listener *listener, int error)
+{
+	if (!error)
+		return "the listener has withdrawn";
+	if (error == -ECONNABORTED)
+		return "this node is no longer a member of the cluster";
+	if (listener->has_started)
+		return "the listener failed to recover";
+	if (error == -EINVAL)
+		return "the group has a different level or storage_fence_ok setting on other nodes";
+	if (error == -ENOSPC)
+		return "the group is full, or the cluster has too many groups";
+	return vcsi_strerror(-error);
+}
+
+static void listener_run_callback(struct vcs_listener *listener)
+{
+	const struct vcs_listener_ops *ops = &listener->ops;
+	int error = listener->ended_error;
+	void *arg = listener->arg;
+
+	switch (listener->callback) {
+	case VCS_LISTENER_CB_NONE:
+		break;
+	case VCS_LISTENER_CB_STOP:
+		ops->stop(listener, arg);
+		break;
+	case VCS_LISTENER_CB_START:
+		listener->has_started = true;
+		ops->start(listener, &listener->change, arg);
+		break;
+	case VCS_LISTENER_CB_FINISH:
+		if (ops->finish)
+			ops->finish(listener, arg);
+		break;
+	case VCS_LISTENER_CB_MESSAGE:
+		if (ops->message)
+			ops->message(listener, listener->from, listener->data, listener->len, arg);
+		break;
+	case VCS_LISTENER_CB_CLUSTER_CHANGED:
+		if (ops->cluster_changed)
+			ops->cluster_changed(listener, listener->quorate, arg);
+		break;
+	case VCS_LISTENER_CB_ENDED:
+		vcsi_fail(&listener->calls, -error, "%s", listener_describe_end(listener, error));
+		ops->ended(listener, error, arg);
+		break;
+	}
+}
+
+/* -ESTALE means that the earlier attempt took effect, or that the completion is not needed. */
+static int listener_retry_completion(struct vcs_listener *listener)
+{
+	int ret;
+
+	if (!listener->completion_failed)
+		return 0;
+	listener->completion_failed = false;
+	ret = listener_send_completion(listener, listener->completion);
+	return ret == -ESTALE ? 0 : ret;
+}
+
+static int listener_fetch_callback(struct vcs_listener *listener)
+{
+	int ret;
+
+	listener->callback = VCS_LISTENER_CB_NONE;
+	listener_begin_msg(listener, VCS_CMD_LISTENER_NEXT);
+	vcsi_put_u64(&listener->calls, VCS_A_CALLBACK_SEQ, listener->callback_seq);
+	ret = vcsi_call(&listener->calls, listener_parse_callback, listener);
+	if (!ret && listener->callback == VCS_LISTENER_CB_START && !listener->change.local)
+		return vcsi_fail(&listener->calls, EPROTO,
+				 "the kernel's member list lacks the local node");
+	return ret;
+}
+
+int vcs_listener_dispatch(struct vcs_listener *listener)
+{
+	int ret;
+
+	if (listener->dispatching)
+		return vcsi_fail(&listener->calls, EDEADLK,
+				 "cannot dispatch from within a callback");
+	/* Notifications carry no data: drain them, then fetch the callbacks. */
+	do
+		ret = vcsi_receive(&listener->notify);
+	while (!ret);
+	if (ret != -EAGAIN)
+		return listener_copy_notify_error(listener, ret);
+	listener->dispatching = true;
+	do {
+		/* Retry first: the kernel repeats its notification only until the next fetch. */
+		ret = listener_retry_completion(listener);
+		if (!ret)
+			ret = listener_fetch_callback(listener);
+		if (!ret)
+			listener_run_callback(listener);
+	} while (!ret && !listener->unregistered && listener->callback != VCS_LISTENER_CB_NONE);
+	listener->dispatching = false;
+	return ret;
+}
