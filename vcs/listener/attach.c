@@ -10,6 +10,8 @@
  *
  * Locking: waiting_lock, then cluster.lock.
  */
+#define pr_fmt(fmt) KBUILD_MODNAME ": " fmt
+
 #include <kunit/visibility.h>
 #include <linux/module.h>
 #include <linux/sched/mm.h>
@@ -192,6 +194,10 @@ int vcs_register_listener(struct vcs_listener *listener)
 		memalloc_noio_restore(noio);
 		vcs_cluster_put(cluster);
 	}
+	/* Nothing else shows a waiting listener, and the cluster name may be misspelled. */
+	if (!READ_ONCE(st->cluster))
+		pr_info("listener %s is waiting for this node to join cluster %s\n", st->name,
+			st->cluster_name);
 	put_net(net);
 	vcs_listener_state_put(st);
 	return 0;
