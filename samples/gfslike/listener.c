@@ -51,7 +51,7 @@ static u32 minigfs_choose_recoverer(const struct minigfs *fs, const struct vcs_c
 	return first;
 }
 
-/* Copy what the work item needs from @change, which is valid only during start(). */
+/* Copy what the work item needs from @change, which the core owns. */
 static void minigfs_copy_membership(struct minigfs *fs, const struct vcs_change *change)
 {
 	u32 i;

@@ -4,9 +4,9 @@
  *
  *	modprobe minigfs cluster=NAME device=/dev/vda [rate=50] [batch=8]
  *
- * The cluster must exist in the network namespace of the process that loads the module, but this
- * node may still be joining it. An unmount leaves nothing to replay, unless the disk has failed. In
- * that case the listener withdraws, and another node replays the journal.
+ * The mount waits until this node has joined the cluster, in the network namespace of the process
+ * that loads the module. An unmount leaves nothing to replay, unless the disk has failed. In that
+ * case the listener withdraws, and another node replays the journal.
  */
 #include <linux/module.h>
 #include <linux/nsproxy.h>

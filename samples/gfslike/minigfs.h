@@ -33,7 +33,7 @@ enum minigfs_phase {
 	/* The mount never returns to normal operation from the phases below. */
 	MINIGFS_SPECTATOR,	/* this node has no journal */
 	MINIGFS_FAILED,		/* withdrawn after an I/O error or corruption */
-	MINIGFS_EVICTED,
+	MINIGFS_EVICTED,	/* or rejected by the group */
 	MINIGFS_UNMOUNTED,
 };
 
@@ -82,7 +82,7 @@ struct minigfs {
 	spinlock_t lock;		/* protects the next five fields */
 	enum minigfs_phase phase;	/* may be read without the lock */
 	bool busy;			/* the work item is running a step */
-	bool stop_pending;		/* stop() returned -EINPROGRESS */
+	bool stop_pending;		/* the running step must complete a stop() */
 	bool in_flight;			/* a bio is in flight */
 	bool unmounting;
 	struct completion unmounted;
