@@ -1,12 +1,13 @@
 # SPDX-License-Identifier: GPL-2.0-only
-"""Groups of user-space clients: recoveries, messages, and services built on them."""
+"""Groups: recoveries, messages, and services built on them."""
 
+import errno
 import re
 import signal
 
 import pytest
 
-from lab import initramfs, nbdlog
+from lab import initramfs
 from stack.cluster import CLOCK_SKEW, Cluster
 from stack.groups import Member, form_group
 from stack.node import FENCE_CONF
@@ -364,51 +365,62 @@ def test_storage_fence_recovers_the_filesystem_but_moves_no_address(lab):
     cluster.finish()
 
 
-def test_lock_manager_is_exclusive_under_random_faults(lab):
-    """samples/klock uses only messages; the disk's log shows any shared lock."""
-    def wait_writes(nodeid):
-        lab.wait_for(r'^\d+$', nodeid, 'locker', lab.cursor(), 60)
+def wait_template(cluster, message, since):
+    """Wait until samples/template/consumer_template.c logs this on all nodes."""
+    for node in cluster:
+        node.wait_kernel(f'consumer_template: {message}', since)
 
-    def start_locker(nodeid):
-        lockers[nodeid] = lab.hosts[nodeid].spawn(
-            f'modprobe klock cluster={cluster.name} && exec locker', 'locker')
-        wait_writes(nodeid)
 
-    def stop_locker(nodeid):
-        lockers[nodeid].kill()
-        lockers[nodeid].wait()
-        lab.hosts[nodeid].unload('klock')
+def wait_template_slots(cluster, since):
+    """Wait for a recovery of all nodes. They must agree on the slots, and know all names."""
+    def finished_slots(node):
+        lines = [event.text for event in node.find_kernel('consumer_template: ', since)]
+        last_start = '\n'.join(lines).rpartition('stopped')[2]
+        slots = re.findall(r'node (\d+) \((.*)\) has slot (\d+)', last_start)
+        return 'running' in last_start and len(slots) == len(cluster.nodeids) and slots
 
-    cluster, lockers = Cluster(lab), {}
-    cluster.form()
-    for nodeid in lab.nodeids:
-        start_locker(nodeid)
-    for _ in range(6):
-        victim = lab.rng.choice(lab.nodeids)
-        fault = lab.rng.choice(['kill', 'kill', 'partition', 'unload'])
-        others = [nodeid for nodeid in lab.nodeids if nodeid != victim]
-        lab.note(f'{fault} node {victim}')
+    first, *others = (cluster.lab.wait_until(lambda node=node: finished_slots(node), 60,
+                                             f'node {node.nodeid} to run with all members')
+                      for node in cluster)
+    assert all(slots == first for slots in others), (first, others)
+    assert [name for _, name, _ in first] == [node.host.name for node in cluster]
+    assert sorted(int(slot) for _, _, slot in first) == list(range(len(first)))
+
+
+# corosync replaces the view as soon as it is partitioned.
+@pytest.mark.lab(providers=['cman'])
+def test_kernel_consumer_waits_for_its_cluster_and_follows_quorum(lab):
+    def lose_quorum():
         since = lab.cursor()
-        if fault == 'unload':
-            stop_locker(victim)
-        else:
-            if fault == 'kill':
-                lab.hosts[victim].kill()
-            else:
-                lab.network.partition([victim], others)
-            cluster.wait_fenced(victim, since)
-            lab.network.heal()
-        for nodeid in others:
-            wait_writes(nodeid)
-        if fault != 'unload':
-            cluster.rejoin(victim, mount=False)
-        start_locker(victim)
-    for nodeid in lab.nodeids:
-        stop_locker(nodeid)
-    cluster.leave()
+        lab.network.partition([1], [2], [3])
+        wait_template(cluster, 'the cluster is not quorate', since)
 
-    writes = [record for record in lab.disk.records()
-              if record.type == nbdlog.WRITE and record.offset == 0]
-    for expected, record in enumerate(writes, 1):
-        assert int.from_bytes(record.data[:8], 'little') == expected, str(record)
-    assert {record.guest for record in writes} == set(lab.nodeids)
+    cluster = Cluster(lab)
+    cluster.prepare()
+    lab.run_on_all(f'exec modprobe consumer_template cluster={cluster.name}')
+    cluster[1].wait_kernel('listener template is waiting for this node to join cluster lab')
+    cluster.join()
+    wait_template_slots(cluster, 0)
+
+    running = lab.cursor()
+    lose_quorum()
+    since = lab.cursor()
+    lab.network.heal()
+    wait_template(cluster, 'the cluster is quorate', since)
+    assert not lab.events.find('consumer_template: stopped', source='kernel', since=running)
+
+    # Without quorum, no node is fenced. Each consumer registers again, and joins the next cluster.
+    lose_quorum()
+    since = lab.cursor()
+    for node in cluster:
+        node.leave(force=True)
+        node.wait_event('state', since, state='left')
+    wait_template(cluster, f'ended with error -{errno.ECONNABORTED}', since)
+    lab.network.heal()
+    cluster.join()
+    wait_template(cluster, 'new group', since)
+    wait_template_slots(cluster, since)
+
+    for node in cluster:
+        node.host.unload('consumer_template')
+    cluster.leave()

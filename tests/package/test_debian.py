@@ -24,7 +24,7 @@ CONSUMER = '''#include <linux/module.h>
 
 static int __init my_init(void)
 {
-	vcs_cluster_put(NULL);
+	vcs_view_put(NULL);
 	return 0;
 }
 module_init(my_init);
@@ -115,9 +115,9 @@ def check_out_of_tree_builds(machine, release):
     build = prepare_own_module(machine, release)
     machine.run(build)
     machine.run('cp -r /usr/src/vcs/samples/* /tmp')
-    for sample in 'klock', 'gfslike':
+    for sample in 'template', 'gfslike':
         machine.run(build.replace('/tmp/my', f'/tmp/{sample}'))
-    for module in 'my/my', 'klock/klock', 'gfslike/minigfs':
+    for module in 'my/my', 'template/consumer_template', 'gfslike/minigfs':
         assert 'vcs' in machine.run(f'modinfo -F depends /tmp/{module}.ko').split(',')
     machine.run('cd /tmp/gfslike; cc -o mkfs.minigfs mkfs.c -lz')
     for program in 'group/address.c', 'bridge/lone.c':
@@ -150,7 +150,8 @@ def test_new_kernel_gets_modules_beside_other_dkms_modules(machine, suite):
 
     assert 'broken' in machine.run(f'! {HEADER_HOOKS} {release}')
     machine.run(f'modinfo -k {release} vcs vcs_cman vcs_userbridge vcs_reserve')
-    assert machine.run(f'modinfo -k {release} -F depends vcs_template') == 'vcs'
+    for module in 'vcs_template', 'consumer_template':
+        assert machine.run(f'modinfo -k {release} -F depends {module}') == 'vcs'
     assert re.match('FAIL .*/usr/lib/vcs/dkms-build', report)
     assert not check_findings(machine, 'module', release)
 
