@@ -23,13 +23,11 @@ MESSAGES_PER_VIEW = 4
 # The columns of viewbench.
 VIEW_STEPS = {
     'family': 'round trip of CTRL_GETFAMILY',
-    'start': 'start() has returned',
+    'notified': 'cluster_changed() is called',
     'view': 'reply to VIEW',
-    'stop': 'stop() is called',
     'quorate': 'reply to QUORATE',
     'submit': 'SUBMIT has arrived',
     'deliver': 'reply to DELIVER',
-    'finish': 'finish() is called',
 }
 
 

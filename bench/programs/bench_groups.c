@@ -15,12 +15,11 @@
 #include <linux/ktime.h>
 #include <linux/module.h>
 #include <linux/mutex.h>
-#include <linux/nsproxy.h>
-#include <linux/sched.h>
 #include <linux/seq_file.h>
 #include <linux/slab.h>
 #include <linux/vcs.h>
 #include <linux/wait.h>
+#include <net/net_namespace.h>
 
 static char *cluster_name;
 module_param_named(cluster, cluster_name, charp, 0444);
@@ -48,28 +47,38 @@ static u64 stopped_ns, recoveries[1000];
 static unsigned int nr_recoveries;
 
 static struct bench_group *all;
-static struct vcs_cluster *cluster;
 static struct dentry *file, *recoveries_file;
 static atomic_t unfinished;
+static int ended_error;
 static DECLARE_WAIT_QUEUE_HEAD(waiters);
 static DEFINE_MUTEX(reader);
 
-static int bench_stop(struct vcs_listener *listener)
+static void bench_stop(struct vcs_listener *listener)
 {
 	if (listener == &all->listener)
 		stopped_ns = ktime_get_ns();
-	return 0;
+	vcs_listener_stopped(listener);
 }
 
-static int bench_start(struct vcs_listener *listener,
-		       const struct vcs_change *change)
+static bool change_adds_member(const struct vcs_change *change)
 {
-	if (listener == &all->listener && !change->nr_joined)
-		stopped_ns = 0;
-	return 0;
+	u32 i;
+
+	for (i = 0; i < change->nr_members; i++)
+		if (change->members[i].joined)
+			return true;
+	return false;
 }
 
-static void bench_finish(struct vcs_listener *listener, u64 recovery_seq)
+static void bench_start(struct vcs_listener *listener,
+			const struct vcs_change *change)
+{
+	if (listener == &all->listener && !change_adds_member(change))
+		stopped_ns = 0;
+	vcs_listener_done(listener, change->id, 0);
+}
+
+static void bench_finish(struct vcs_listener *listener)
 {
 	struct bench_group *group = container_of(listener, struct bench_group,
 						 listener);
@@ -81,15 +90,17 @@ static void bench_finish(struct vcs_listener *listener, u64 recovery_seq)
 		recoveries[nr_recoveries++] = ktime_get_ns() - stopped_ns;
 }
 
-static void bench_evicted(struct vcs_listener *listener)
+static void bench_ended(struct vcs_listener *listener, int error)
 {
+	WRITE_ONCE(ended_error, error);
+	wake_up_interruptible(&waiters);
 }
 
 static const struct vcs_listener_ops bench_ops = {
 	.stop = bench_stop,
 	.start = bench_start,
 	.finish = bench_finish,
-	.evicted = bench_evicted,
+	.ended = bench_ended,
 };
 
 static void leave_all(unsigned int nr)
@@ -106,7 +117,7 @@ static int join_all(void)
 	atomic_set(&unfinished, groups);
 	for (i = 0; i < groups; i++) {
 		all[i].finished = false;
-		err = vcs_register_listener(cluster, &all[i].listener);
+		err = vcs_register_listener(&all[i].listener);
 		if (err) {
 			leave_all(i);
 			return err;
@@ -128,8 +139,10 @@ static int groups_show(struct seq_file *seq, void *data)
 		begin = ktime_get_ns();
 		err = join_all();
 		if (!err)
-			err = wait_event_interruptible(waiters,
-						       !atomic_read(&unfinished));
+			err = wait_event_interruptible(waiters, !atomic_read(&unfinished) ||
+						       READ_ONCE(ended_error));
+		if (!err)
+			err = READ_ONCE(ended_error);
 		if (!err)
 			seq_printf(seq, "%llu\n", ktime_get_ns() - begin);
 	}
@@ -151,7 +164,7 @@ DEFINE_SHOW_ATTRIBUTE(recoveries);
 static int __init bench_init(void)
 {
 	unsigned int i;
-	int err = -ENOENT;
+	int err;
 
 	all = kvcalloc(groups, sizeof(*all), GFP_KERNEL);
 	if (!all)
@@ -159,18 +172,16 @@ static int __init bench_init(void)
 	for (i = 0; i < groups; i++) {
 		snprintf(all[i].name, sizeof(all[i].name), "bench:%u", i);
 		all[i].listener = (struct vcs_listener) {
+			.net = &init_net,
+			.cluster = cluster_name,
 			.name = all[i].name,
 			.level = VCS_LEVEL_FS,
 			.owner = THIS_MODULE,
 			.ops = &bench_ops,
 		};
 	}
-	cluster = vcs_cluster_get(current->nsproxy->net_ns,
-				  cluster_name ?: "");
-	if (cluster)
-		err = join_all();
+	err = join_all();
 	if (err) {
-		vcs_cluster_put(cluster);
 		kvfree(all);
 		return err;
 	}
@@ -186,7 +197,6 @@ static void __exit bench_exit(void)
 	debugfs_remove(file);
 	debugfs_remove(recoveries_file);
 	leave_all(groups);
-	vcs_cluster_put(cluster);
 	kvfree(all);
 }
 module_exit(bench_exit);

@@ -1,20 +1,18 @@
 // SPDX-License-Identifier: GPL-2.0-only
 /*
- * An observer that timestamps its callbacks for each view change. Reading its debugfs file blocks
- * until the next finish(), and returns a struct bench_change. The callbacks never wait for the
- * reader.
+ * An observer that timestamps each view change. Reading its debugfs file blocks until the next
+ * view, and returns a struct bench_change. The callback never waits for the reader.
  *
  * Locking: lock gives the reader a consistent copy of the change.
  */
 #include <linux/debugfs.h>
 #include <linux/ktime.h>
 #include <linux/module.h>
-#include <linux/nsproxy.h>
-#include <linux/sched.h>
 #include <linux/spinlock.h>
 #include <linux/uaccess.h>
 #include <linux/vcs.h>
 #include <linux/wait.h>
+#include <net/net_namespace.h>
 
 #include "change.h"
 
@@ -23,46 +21,38 @@ module_param_named(cluster, cluster_name, charp, 0444);
 MODULE_PARM_DESC(cluster, "name of the cluster");
 
 static DEFINE_SPINLOCK(lock);
-static DECLARE_WAIT_QUEUE_HEAD(finished);
+static DECLARE_WAIT_QUEUE_HEAD(changed);
 static struct bench_change change;	/* protected by lock */
 static bool fresh;			/* not read yet; protected by lock */
-static struct vcs_cluster *cluster;
 static struct dentry *file;
 
-static int bench_stop(struct vcs_listener *listener)
+static void bench_cluster_changed(struct vcs_listener *listener, bool quorate)
 {
+	const struct vcs_view *view = vcs_view_get(listener);
+
 	spin_lock(&lock);
-	change.stop_ns = ktime_get_ns();
+	if (change.generation != view->generation) {
+		change.generation = view->generation;
+		change.notified_ns = ktime_get_ns();
+		fresh = true;
+	}
 	spin_unlock(&lock);
-	return 0;
+	vcs_view_put(view);
+	wake_up_interruptible(&changed);
 }
 
-static int bench_start(struct vcs_listener *listener,
-		       const struct vcs_change *info)
+/* viewbench learns of the end of the cluster from the bridge. */
+static void bench_ended(struct vcs_listener *listener, int error)
 {
-	spin_lock(&lock);
-	change.generation = info->view->generation;
-	change.start_ns = ktime_get_ns();
-	spin_unlock(&lock);
-	return 0;
-}
-
-static void bench_finish(struct vcs_listener *listener, u64 recovery_seq)
-{
-	spin_lock(&lock);
-	change.finish_ns = ktime_get_ns();
-	fresh = true;
-	spin_unlock(&lock);
-	wake_up_interruptible(&finished);
 }
 
 static const struct vcs_listener_ops bench_ops = {
-	.stop = bench_stop,
-	.start = bench_start,
-	.finish = bench_finish,
+	.cluster_changed = bench_cluster_changed,
+	.ended = bench_ended,
 };
 
 static struct vcs_listener bench_listener = {
+	.net = &init_net,
 	.name = "bench",
 	.level = VCS_LEVEL_OBSERVER,
 	.owner = THIS_MODULE,
@@ -88,7 +78,7 @@ static ssize_t changes_read(struct file *f, char __user *buf, size_t len,
 
 	if (len < sizeof(next))
 		return -EINVAL;
-	if (wait_event_interruptible(finished, change_fetch(&next)))
+	if (wait_event_interruptible(changed, change_fetch(&next)))
 		return -ERESTARTSYS;
 	return copy_to_user(buf, &next, sizeof(next)) ? -EFAULT : sizeof(next);
 }
@@ -103,19 +93,13 @@ static int __init bench_init(void)
 {
 	int err;
 
-	if (!cluster_name)
-		return -EINVAL;
-	cluster = vcs_cluster_get(current->nsproxy->net_ns, cluster_name);
-	if (!cluster)
-		return -ENOENT;
+	bench_listener.cluster = cluster_name;
+	err = vcs_register_listener(&bench_listener);
+	if (err)
+		return err;
 	file = debugfs_create_file(KBUILD_MODNAME, 0400, NULL, NULL,
 				   &changes_fops);
-	err = vcs_register_listener(cluster, &bench_listener);
-	if (!err)
-		return 0;
-	debugfs_remove(file);
-	vcs_cluster_put(cluster);
-	return err;
+	return 0;
 }
 module_init(bench_init);
 
@@ -123,7 +107,6 @@ static void __exit bench_exit(void)
 {
 	vcs_unregister_listener(&bench_listener);
 	debugfs_remove(file);
-	vcs_cluster_put(cluster);
 }
 module_exit(bench_exit);
 

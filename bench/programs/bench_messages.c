@@ -15,15 +15,15 @@
 #include <linux/debugfs.h>
 #include <linux/ktime.h>
 #include <linux/module.h>
-#include <linux/nsproxy.h>
 #include <linux/spinlock.h>
 #include <linux/tracepoint.h>
 #include <linux/wait.h>
 #include <linux/workqueue.h>
+#include <net/net_namespace.h>
 
-#include "vcs/core/cluster.h"
-#include "vcs/msg/codec.h"
-#include "vcs/msg/order.h"
+#include "listener/state.h"
+#include "msg/codec.h"
+#include "msg/order.h"
 
 #define HEADER_LEN	17	/* bytes before the message's text */
 #define SIZE_MIN	(HEADER_LEN + sizeof(struct vcs_order_stamp))
@@ -100,7 +100,7 @@ static void on_message(void *data, const char *name, u32 from, const char *kind,
 	/* Skip submissions, the core's own messages and other clusters. */
 	if (!from || error || len != size || strcmp(name, cluster_name))
 		return;
-	own = from == vcs_local_nodeid(cluster);
+	own = from == vcs_cluster_local_nodeid(cluster);
 	spin_lock(&lock);
 	nr_all++;
 	nr_own += own;
@@ -183,21 +183,38 @@ static int probe_register(void)
 		       -ENOENT;
 }
 
+static void bench_ended(struct vcs_listener *listener, int error)
+{
+}
+
+static const struct vcs_listener_ops observer_ops = {
+	.ended = bench_ended,
+};
+
+/* The core exports no lookup of a cluster, but a listener holds a reference to its cluster. */
+static struct vcs_listener observer = {
+	.net = &init_net,
+	.name = KBUILD_MODNAME,
+	.level = VCS_LEVEL_OBSERVER,
+	.owner = THIS_MODULE,
+	.ops = &observer_ops,
+};
+
 static int __init bench_init(void)
 {
 	int err;
 
-	if (!cluster_name || !nodes || !count || size < SIZE_MIN ||
+	if (!nodes || !count || size < SIZE_MIN ||
 	    size > SIZE_MIN + VCS_REASON_MAX || !window || window > WINDOW_MAX)
 		return -EINVAL;
-	cluster = vcs_cluster_get(current->nsproxy->net_ns, cluster_name);
-	if (!cluster || !vcs_local_nodeid(cluster)) {
-		vcs_cluster_put(cluster);
-		return -ENOENT;
-	}
-	err = probe_register();
+	observer.cluster = cluster_name;
+	err = vcs_register_listener(&observer);
+	if (err)
+		return err;
+	cluster = vcs_listener_cluster(&observer);
+	err = cluster ? probe_register() : -ENOTCONN;
 	if (err) {
-		vcs_cluster_put(cluster);
+		vcs_unregister_listener(&observer);
 		return err;
 	}
 	file = debugfs_create_file(KBUILD_MODNAME, 0400, NULL, NULL,
@@ -212,7 +229,7 @@ static void __exit bench_exit(void)
 	tracepoint_probe_unregister(point, on_message, NULL);
 	tracepoint_synchronize_unregister();
 	cancel_work_sync(&submitter);
-	vcs_cluster_put(cluster);
+	vcs_unregister_listener(&observer);
 }
 module_exit(bench_exit);
 

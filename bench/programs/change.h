@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: GPL-2.0-only */
 /*
- * The CLOCK_MONOTONIC timestamps of one view change, which bench_listener passes to viewbench
+ * The CLOCK_MONOTONIC timestamp of one view change, which bench_listener passes to viewbench
  * through debugfs.
  */
 #ifndef _BENCH_CHANGE_H
@@ -12,9 +12,7 @@
 
 struct bench_change {
 	__u64 generation;
-	__u64 stop_ns;		/* stop() was called; 0 before the first start */
-	__u64 start_ns;		/* the end of start() */
-	__u64 finish_ns;	/* finish() was called */
+	__u64 notified_ns;	/* cluster_changed() was called */
 };
 
 #endif /* _BENCH_CHANGE_H */

@@ -1,16 +1,15 @@
 // SPDX-License-Identifier: GPL-2.0-only
 /*
  * viewbench CLUSTER COUNT [MEMBERS]: a membership daemon that simulates a second node joining and
- * leaving COUNT times. For each join it measures the time from building VIEW to the end of start()
+ * leaving COUNT times. For each join it measures the time from building VIEW to cluster_changed()
  * in bench_listener, which it loads. As a baseline, it first times CTRL_GETFAMILY, one of the
  * cheapest netlink requests. After a join, the view has MEMBERS members (default: 2).
  *
  * A join takes four messages: VIEW, QUORATE, SUBMIT (the kernel submits the agreed message that
  * ends the state transfer to the new node) and DELIVER.
  *
- * Prints one line of nanoseconds per join: the baseline, and then the times until the end of
- * start(), the reply to VIEW, stop(), the reply to QUORATE, SUBMIT, the reply to DELIVER and
- * finish().
+ * Prints one line of nanoseconds per join: the baseline, and then the times until
+ * cluster_changed(), the reply to VIEW, the reply to QUORATE, SUBMIT and the reply to DELIVER.
  */
 #include <err.h>
 #include <errno.h>
@@ -35,7 +34,7 @@
 
 /* Except for @family, the times are relative to the start of the view change. */
 struct times {
-	uint64_t family, start, view, stop, quorate, submit, deliver, finish;
+	uint64_t family, notified, view, quorate, submit, deliver;
 };
 
 static struct vcs_bridge *bridge;
@@ -175,19 +174,17 @@ static uint64_t time_getfamily(struct nl_sock *nl)
 	return elapsed;
 }
 
-static void wait_finished(int changes)
+static void wait_notified(int changes)
 {
 	struct bench_change change;
 
 	if (read(changes, &change, sizeof(change)) != sizeof(change))
 		err(1, "%s", BENCH_CHANGES);
 	if (change.generation != generation)
-		errx(1, "the listener started view %llu, not %llu",
+		errx(1, "the listener saw view %llu, not %llu",
 		     (unsigned long long)change.generation,
 		     (unsigned long long)generation);
-	times.stop = change.stop_ns - begin;
-	times.start = change.start_ns - begin;
-	times.finish = change.finish_ns - begin;
+	times.notified = change.notified_ns - begin;
 }
 
 static int load_listener(const char *cluster)
@@ -210,10 +207,10 @@ static void measure_join(struct nl_sock *nl, int changes, struct times *to)
 	times.family = time_getfamily(nl);
 	report_view(true);
 	serve_until_synced();
-	wait_finished(changes);
+	wait_notified(changes);
 	*to = times;
 	report_view(false);
-	wait_finished(changes);
+	wait_notified(changes);
 }
 
 static struct times *measure_all(const char *cluster, size_t count)
@@ -225,8 +222,8 @@ static struct times *measure_all(const char *cluster, size_t count)
 
 	if (!all || !nl || nl_connect(nl, NETLINK_GENERIC))
 		errx(1, "out of memory");
-	/* Skip the listener's initial start for the existing view. */
-	wait_finished(changes);
+	/* Skip the listener's notification of the existing view. */
+	wait_notified(changes);
 	for (i = 0; i < count; i++)
 		measure_join(nl, changes, &all[i]);
 	close(changes);
@@ -236,11 +233,10 @@ static struct times *measure_all(const char *cluster, size_t count)
 
 static void print_times(const struct times *t)
 {
-	printf("%llu %llu %llu %llu %llu %llu %llu %llu\n",
-	       (unsigned long long)t->family, (unsigned long long)t->start,
-	       (unsigned long long)t->view, (unsigned long long)t->stop,
-	       (unsigned long long)t->quorate, (unsigned long long)t->submit,
-	       (unsigned long long)t->deliver, (unsigned long long)t->finish);
+	printf("%llu %llu %llu %llu %llu %llu\n",
+	       (unsigned long long)t->family, (unsigned long long)t->notified,
+	       (unsigned long long)t->view, (unsigned long long)t->quorate,
+	       (unsigned long long)t->submit, (unsigned long long)t->deliver);
 }
 
 int main(int argc, char **argv)
