@@ -13,6 +13,7 @@ import pytest
 import support
 from style.files import (diagnostics, expect_none, is_userspace, kernel_source, read, scripts,
                          tracked)
+from style.test_layers import without_comments_and_strings
 from support import TOP
 
 pytestmark = pytest.mark.slow
@@ -20,6 +21,9 @@ pytestmark = pytest.mark.slow
 # The licences themselves, and formats that have no comments.
 WITHOUT_SPDX = re.compile(r'LICENSES/|.*\.(json|png|svg)$|patches/linux/.*\.patch$|'
                           r'debian/(changelog|copyright|source/format|.*\.doc-base)$')
+
+CONSUMER_FUNCTIONS_MAX = 12
+CONSUMER_CALLBACKS_MAX = 6
 
 # Regular expression -> the term to use instead. Words with an ordinary meaning cannot be listed.
 RETIRED_TERMS = {
@@ -96,6 +100,18 @@ def test_exports_are_gpl_and_documented(tree=TOP):
     expect_none(f'{place}: {match[2]} is exported without kernel-doc' if match[1] else
                 f'{place}: use EXPORT_SYMBOL_GPL'
                 for place, match in exports if not match[1] or match[2] not in documented)
+
+
+def test_consumer_api_is_small(tree=TOP):
+    """An author has to learn all of it, so an addition must replace something."""
+    header = 'include/linux/vcs.h'
+    code = without_comments_and_strings(read(tree, header))
+    functions = re.findall(r'^\w[^(;\n]*\b(vcs_\w+)\(', code, re.MULTILINE)
+    callbacks = re.findall(r'\(\*(\w+)\)\(', code)
+    expect_none(f'{header}: {len(names)} {kind}, expected 1 to {limit}: {", ".join(names)}'
+                for kind, names, limit in (('functions', functions, CONSUMER_FUNCTIONS_MAX),
+                                           ('callbacks', callbacks, CONSUMER_CALLBACKS_MAX))
+                if not 0 < len(names) <= limit)
 
 
 def test_kernel_doc(tree=TOP):
