@@ -70,7 +70,7 @@ int vcs_listener_done(struct vcs_listener *listener, struct vcs_recovery_id id, 
 		return err;
 	mutex_lock(&cluster->lock);
 	if (st->phase == VCS_PHASE_STARTING && st->call != VCS_CALL_START &&
-	    st->recovery_seq == id.seq) {
+	    st->recovery_seq == id.seq && !cluster->self_evict_reason) {
 		if (error) {
 			listener_fail_start_locked(st, error);
 		} else {

@@ -602,7 +602,8 @@ void vcs_listeners_advance_locked(struct vcs_cluster *cluster)
 	struct vcs_listener_state *st;
 
 	lockdep_assert_held(&cluster->lock);
-	if (cluster->leaving)
+	/* Once an eviction is due, report no listener as done or gone (safety.rst, G6). */
+	if (cluster->leaving || cluster->self_evict_reason)
 		return;
 	vcs_listeners_for_each(st, cluster) {
 		if (st->unregistering)

@@ -157,8 +157,10 @@ void vcs_cluster_teardown_locked(struct vcs_cluster *cluster,
 	complete(&cluster->leave_ready);
 	cluster->upcalls_closed = true;
 	/* If other members must recover this node's state, leave as failed (safety.rst, G6). */
-	cluster->leave_how = stateful || vcs_groups_have_pending_withdrawal_locked(cluster) ?
-			     VCS_LEAVE_HOW_FAIL : how;
+	if (stateful || cluster->self_evict_reason ||
+	    vcs_groups_have_pending_withdrawal_locked(cluster))
+		how = VCS_LEAVE_HOW_FAIL;
+	cluster->leave_how = how;
 	WRITE_ONCE(cluster->quorate, false);
 	vcs_cluster_set_state_locked(cluster, stateful ? VCS_CLUSTER_EVICTED :
 							 VCS_CLUSTER_LEAVING,
