@@ -260,8 +260,8 @@ int __must_check vcs_register_listener(struct vcs_listener *listener);
  * @listener may be freed. It waits for a running callback, unless that callback is the caller.
  *
  * Context: Process context. May sleep. Do not hold a lock that a callback takes, and do not call
- * another function on @listener concurrently, except from its callbacks. Do not call from another
- * listener's callback: the two listeners could wait for each other.
+ * from another listener's callback. Only the listener's callbacks may use @listener concurrently.
+ * So if a callback unregisters, no other thread may use @listener, except in the module's exit.
  */
 void vcs_unregister_listener(struct vcs_listener *listener);
 
@@ -282,8 +282,8 @@ int vcs_listener_stopped(struct vcs_listener *listener);
  *
  * Call this once all I/O of the recovery has completed, whether or not the recovery succeeded.
  *
- * After an error, the other members continue without this one. A listener that has never completed
- * a start holds nothing yet, so it just withdraws. Any other listener may still be using what it
+ * After an error, the other members continue without this one. A listener that has never reported
+ * success holds nothing yet, so it just withdraws. Any other listener may still be using what it
  * holds, so **this node is evicted and fenced**. A consumer that can end all its I/O avoids that by
  * calling vcs_listener_withdraw() instead.
  *

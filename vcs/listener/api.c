@@ -69,14 +69,15 @@ int vcs_listener_done(struct vcs_listener *listener, struct vcs_recovery_id id, 
 	if (!cluster)
 		return err;
 	mutex_lock(&cluster->lock);
+	/* Even if the start was aborted: the consumer may ignore -ESTALE and resume its work. */
+	if (!error)
+		st->has_completed_start = true;
 	if (st->phase == VCS_PHASE_STARTING && st->call != VCS_CALL_START &&
 	    st->recovery_seq == id.seq && !cluster->self_evict_reason) {
-		if (error) {
+		if (error)
 			listener_fail_start_locked(st, error);
-		} else {
-			st->has_completed_start = true;
+		else
 			vcs_listener_set_phase_locked(st, VCS_PHASE_DONE);
-		}
 		vcs_subsys_notify_locked(cluster);
 		err = 0;
 	}
