@@ -4,7 +4,7 @@
  *
  * Lock order, outermost first: user->client_lock serializes the client's operations and is held
  * across calls to the listener API; users_lock protects the list; user->lock protects the pending
- * callbacks and is the only lock that the listener callbacks take.
+ * callbacks and is the only one of these locks that the listener callbacks take.
  *
  * The list, each queued work item and each caller hold a reference to struct vcs_user.
  */
@@ -290,6 +290,7 @@ static void user_listener_unregister(struct vcs_user *user)
 	if (cancel_delayed_work(&user->watchdog_work))
 		user_put(user);
 	user_put(user);
+	module_put(THIS_MODULE);
 }
 
 /* True if the client has state that needs recovery: it is dirty and has fetched a start(). */
@@ -523,6 +524,8 @@ static int user_listener_register(struct vcs_cluster *cluster, const char *name,
 		user_put(user);
 		return err;
 	}
+	/* A rejected listener can outlive its cluster, which otherwise pins the module. */
+	__module_get(THIS_MODULE);
 	mutex_lock(&users_lock);
 	list_add_tail(&user->node, &users);
 	mutex_unlock(&users_lock);
