@@ -6,8 +6,6 @@
 #ifndef _VCS_FENCE_PRIV_H
 #define _VCS_FENCE_PRIV_H
 
-#include <linux/wait.h>
-
 #include "msg/codec.h"
 #include "fence.h"
 #include "job.h"

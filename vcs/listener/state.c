@@ -6,7 +6,6 @@
  * consumer's struct vcs_listener is not accessed after unregistration.
  */
 #include <linux/mm.h>
-#include <linux/module.h>
 #include <linux/slab.h>
 
 #include "core/event.h"

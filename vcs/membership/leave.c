@@ -167,8 +167,6 @@ void vcs_cluster_teardown_locked(struct vcs_cluster *cluster,
 				     error, reason);
 	if (stateful)
 		vcs_listeners_queue_final_cb_locked(cluster);
-	else
-		vcs_listeners_cancel_starts_locked(cluster);
 	/* If the provider's join() is still running, join_end() queues leave_work instead. */
 	if (!cluster->joining)
 		vcs_cluster_queue_leave(cluster);
