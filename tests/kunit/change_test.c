@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: GPL-2.0-only
-/* The membership change passed to start(), for group members and for observers. */
+/* The membership change passed to start(), and the group state behind it. */
 #include <linux/mm.h>
 #include <linux/slab.h>
 
@@ -17,6 +17,7 @@ static struct vcs_view *make_view(struct kunit *test, u64 generation, const u8 *
 
 	view = test_alloc(test, struct_size(view, members, NODES));
 	view->generation = generation;
+	view->local_nodeid = 1;
 	for (i = 0; i < NODES; i++)
 		if (incarnations[i])
 			view->members[view->nr_members++] = (struct vcs_member) {
@@ -33,10 +34,11 @@ static void expect_change(struct kunit *test, const struct vcs_change *change, c
 	int len = 0;
 	u32 i;
 
-	for (i = 0; i < change->nr_joined; i++)
-		len += scnprintf(text + len, sizeof(text) - len, "+%u.%llu ",
-				 change->joined[i].nodeid,
-				 change->joined[i].incarnation);
+	for (i = 0; i < change->nr_members; i++)
+		if (change->members[i].joined)
+			len += scnprintf(text + len, sizeof(text) - len, "+%u.%llu ",
+					 change->members[i].nodeid,
+					 change->members[i].incarnation);
 	for (i = 0; i < change->nr_left; i++)
 		len += scnprintf(text + len, sizeof(text) - len, "-%u.%llu ",
 				 change->left[i].nodeid,
@@ -49,50 +51,15 @@ static void expect_change(struct kunit *test, const struct vcs_change *change, c
 	KUNIT_EXPECT_EQ(test, change->local->nodeid, 1);
 }
 
-static void change_from_views_test(struct kunit *test)
-{
-	static const struct vcs_departed gone[] = {
-		{ .incarnation = 1, .nodeid = 3, .reason = VCS_LEAVE_CLEAN },
-		{ .incarnation = 1, .nodeid = 2, .reason = VCS_LEAVE_REMOVED },
-	};
-	static const struct {
-		u8 old[NODES], new[NODES];
-		const char *expected;
-	} table[] = {
-		{ { 0 }, { 7, 1 }, "+1.7 +2.1 " },
-		{ { 7, 2 }, { 7, 2 }, "" },
-		{ { 7, 2 }, { 7, 2, 3 }, "+3.3 " },
-		{ { 7, 0, 1 }, { 7 }, "-3.1 " },
-		/* A node whose leave reason is unknown is reported as failed. */
-		{ { 7, 0, 0, 5 }, { 7 }, "!4.5 " },
-		{ { 7, 4, 1, 5 }, { 7, 6, 0, 5 }, "+2.6 -3.1 !2.4 " },
-	};
-	struct vcs_change_buf *buf;
-	struct vcs_view *old, *new;
-	u32 i;
-
-	for (i = 0; i < ARRAY_SIZE(table); i++) {
-		old = make_view(test, 3, table[i].old);
-		new = make_view(test, 5, table[i].new);
-		buf = vcs_change_alloc(new->nr_members, old->nr_members, GFP_KERNEL);
-		KUNIT_ASSERT_NOT_NULL(test, buf);
-		vcs_change_from_views(buf, old->nr_members ? old : NULL, new,
-				      gone, ARRAY_SIZE(gone), 1);
-		expect_change(test, &buf->change, table[i].expected);
-		KUNIT_EXPECT_EQ(test, buf->change.recovery_seq, vcs_first_recovery_seq(5));
-		kvfree(buf);
-	}
-}
-
 /* Members of the view that are not in the group are omitted from the change. */
 static void change_from_group_test(struct kunit *test)
 {
 	struct vcs_view *view = make_view(test, 5, (const u8[]){ 7, 2, 3, 4 });
-	struct vcs_change_buf *buf = vcs_change_alloc_group(GFP_KERNEL);
+	struct vcs_hostnames *hostnames = test_alloc(test, sizeof(*hostnames));
+	struct vcs_change_buf *buf = test_alloc(test, sizeof(*buf));
 	struct vcs_group *group;
 
 	group = test_alloc(test, sizeof(*group));
-	KUNIT_ASSERT_NOT_NULL(test, buf);
 	group->recovery_seq = 9;
 	group->finished_seq = 8;
 	group->slots[0] = (struct vcs_slot) { 3, 3, .state = VCS_SLOT_MEMBER,
@@ -103,18 +70,31 @@ static void change_from_group_test(struct kunit *test)
 	group->slots[5] = (struct vcs_slot) { 1, 4, .state = VCS_SLOT_LEFT };
 	group->slots[6] = (struct vcs_slot) { 2, 2,
 						.state = VCS_SLOT_WITHDRAWN };
-	vcs_change_from_group(buf, group, view, 1);
-	expect_change(test, &buf->change, "+3.3 -4.1 !2.2 !2.1 ");
-	KUNIT_EXPECT_EQ(test, buf->change.failed[0].reason, VCS_LEAVE_WITHDRAWN);
-	KUNIT_EXPECT_EQ(test, buf->change.failed[1].reason, VCS_LEAVE_FAILED);
+	vcs_change_from_group(buf, group, view, hostnames);
+	expect_change(test, &buf->change, "+3.3 -4.1 !2.1 !2.2 ");
+	KUNIT_EXPECT_FALSE(test, buf->change.failed[0].withdrawn);
+	KUNIT_EXPECT_TRUE(test, buf->change.failed[1].withdrawn);
 	KUNIT_EXPECT_EQ(test, buf->change.nr_members, 2);
 	KUNIT_EXPECT_EQ(test, buf->change.members[1].nodeid, 3);
-	KUNIT_EXPECT_EQ(test, buf->change.recovery_seq, 9);
+	KUNIT_EXPECT_EQ(test, buf->change.id.seq, 9);
 	KUNIT_EXPECT_FALSE(test, buf->change.first);
 	group->finished_seq = 0;
-	vcs_change_from_group(buf, group, view, 1);
+	vcs_change_from_group(buf, group, view, hostnames);
 	KUNIT_EXPECT_TRUE(test, buf->change.first);
-	kvfree(buf);
+}
+
+static void full_hostname_table_drops_oldest_test(struct kunit *test)
+{
+	struct vcs_hostnames *hostnames = test_alloc(test, sizeof(*hostnames));
+	u32 nodeid;
+
+	for (nodeid = 1; nodeid <= VCS_GROUP_SLOTS + 1; nodeid++) {
+		vcs_hostname_record(hostnames, nodeid, "old");
+		vcs_hostname_record(hostnames, nodeid, "new");
+	}
+	KUNIT_EXPECT_STREQ(test, vcs_hostname_lookup(hostnames, 1), "");
+	KUNIT_EXPECT_STREQ(test, vcs_hostname_lookup(hostnames, 2), "new");
+	KUNIT_EXPECT_STREQ(test, vcs_hostname_lookup(hostnames, VCS_GROUP_SLOTS + 1), "new");
 }
 
 /* Clients on two nodes, each below its per-node limit, cannot use up all groups. */
@@ -161,8 +141,8 @@ static void stale_steps_rejected_test(struct kunit *test)
 static struct kunit_case cases[] = {
 	KUNIT_CASE(groups_reserved_for_kernel_test),
 	KUNIT_CASE(stale_steps_rejected_test),
-	KUNIT_CASE(change_from_views_test),
 	KUNIT_CASE(change_from_group_test),
+	KUNIT_CASE(full_hostname_table_drops_oldest_test),
 	{}
 };
 

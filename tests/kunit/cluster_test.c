@@ -58,11 +58,11 @@ static void join_test(struct kunit *test)
 	KUNIT_EXPECT_PTR_EQ(test, vcs_provider_data(cluster), (void *)&fake);
 	KUNIT_EXPECT_PTR_EQ(test, vcs_cluster_net(cluster), &init_net);
 	KUNIT_EXPECT_STREQ(test, vcs_cluster_name(cluster), FAKE_CLUSTER);
-	KUNIT_EXPECT_EQ(test, vcs_local_nodeid(cluster), 0);
-	KUNIT_EXPECT_NULL(test, vcs_view_get(cluster));
+	KUNIT_EXPECT_EQ(test, vcs_cluster_local_nodeid(cluster), 0);
+	KUNIT_EXPECT_NULL(test, vcs_cluster_view_get(cluster));
 	fake_step_add(test, 1);
 	KUNIT_EXPECT_EQ(test, cluster->state, VCS_CLUSTER_MEMBER);
-	KUNIT_EXPECT_EQ(test, vcs_local_nodeid(cluster), 1);
+	KUNIT_EXPECT_EQ(test, vcs_cluster_local_nodeid(cluster), 1);
 	fake_end(test, cluster);
 	KUNIT_EXPECT_NULL(test, vcs_cluster_get(&init_net, FAKE_CLUSTER));
 	KUNIT_EXPECT_EQ(test, fake.leaves, 1);
@@ -219,8 +219,8 @@ static void clean_leave_test(struct kunit *test)
 	KUNIT_EXPECT_EQ(test, cluster->error, 0);
 	KUNIT_EXPECT_EQ(test, fake.how, VCS_LEAVE_HOW_CLEAN);
 	/* Lookups still work for the holder of a reference. */
-	KUNIT_EXPECT_TRUE(test, vcs_is_member(cluster, 1));
-	KUNIT_EXPECT_FALSE(test, vcs_is_quorate(cluster));
+	KUNIT_EXPECT_TRUE(test, vcs_cluster_is_member(cluster, 1));
+	KUNIT_EXPECT_FALSE(test, vcs_cluster_is_quorate(cluster));
 	KUNIT_EXPECT_NULL(test, cluster->provider);
 	vcs_cluster_put(cluster);
 }
@@ -287,7 +287,7 @@ static void upcall_in_wrong_state_test(struct kunit *test)
 	fake_add(2);
 	KUNIT_EXPECT_EQ(test, -EINVAL, fake_publish());
 	expect_refused(test, cluster, "view: the provider is disconnected (-22)");
-	KUNIT_EXPECT_FALSE(test, vcs_is_member(cluster, 2));
+	KUNIT_EXPECT_FALSE(test, vcs_cluster_is_member(cluster, 2));
 	KUNIT_EXPECT_EQ(test, -EOPNOTSUPP,
 			vcs_provider_fence(cluster, 2, 0, 1, 0));
 	expect_refused(test, cluster, "fence: provider lacks the pre-quorum-fence feature (-95)");
@@ -308,8 +308,6 @@ static void without_agreed_msgs_test(struct kunit *test)
 	vcs_submit_ready(cluster);
 	expect_refused(test, cluster,
 		       "submit-ready notification: agreed-messages feature not enabled (-95)");
-	KUNIT_EXPECT_EQ(test, -EOPNOTSUPP,
-			vcs_fence_node(cluster, 2, 1, "test"));
 	fake_end(test, cluster);
 }
 
@@ -326,7 +324,7 @@ static void invalid_upcalls_test(struct kunit *test)
 	KUNIT_EXPECT_EQ(test, -ESTALE,
 			vcs_set_quorate(cluster, &fake.uuid, 2, false,
 					NULL));
-	KUNIT_EXPECT_TRUE(test, vcs_is_quorate(cluster));
+	KUNIT_EXPECT_TRUE(test, vcs_cluster_is_quorate(cluster));
 	KUNIT_EXPECT_EQ(test, -ESTALE,
 			vcs_deliver_msg(cluster, &fake.uuid, 2, 1, data,
 					1));
@@ -352,7 +350,7 @@ static void invalid_upcalls_test(struct kunit *test)
 	KUNIT_EXPECT_EQ(test, -EPROTO, fake_publish());
 	expect_refused(test, cluster,
 		       "view: generation skipped: each view must increment it by 1 (-71)");
-	view = vcs_view_get(cluster);
+	view = vcs_cluster_view_get(cluster);
 	KUNIT_EXPECT_EQ(test, view->generation, 1);
 	KUNIT_EXPECT_EQ(test, view->nr_members, 1);
 	vcs_view_put(view);
@@ -456,17 +454,16 @@ static void member_lookup_test(struct kunit *test)
 	fake_add(5);
 	fake_add(3);
 	fake_step(test);
-	KUNIT_EXPECT_TRUE(test, vcs_is_member(cluster, 3));
-	KUNIT_EXPECT_FALSE(test, vcs_is_member(cluster, 4));
-	rcu_read_lock();
-	vcs_view_for_each(m, vcs_view_rcu(cluster))
+	KUNIT_EXPECT_TRUE(test, vcs_cluster_is_member(cluster, 3));
+	KUNIT_EXPECT_FALSE(test, vcs_cluster_is_member(cluster, 4));
+	view = vcs_cluster_view_get(cluster);
+	vcs_view_for_each(m, view)
 		sum = sum * 10 + m->nodeid;
-	rcu_read_unlock();
 	KUNIT_EXPECT_EQ(test, sum, 135);
-	view = vcs_view_get(cluster);
+	KUNIT_EXPECT_EQ(test, view->local_nodeid, 1);
 	fake_step_fail(test, 3);
 	KUNIT_EXPECT_NOT_NULL(test, vcs_view_member(view, 3));
-	KUNIT_EXPECT_FALSE(test, vcs_is_member(cluster, 3));
+	KUNIT_EXPECT_FALSE(test, vcs_cluster_is_member(cluster, 3));
 	vcs_view_put(view);
 	fake_end(test, cluster);
 }

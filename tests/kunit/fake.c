@@ -14,7 +14,7 @@
 #include "vcs/core/cluster.h"
 #include "vcs/membership/leave.h"
 #include "vcs/fence/priv.h"
-#include "vcs/listener/state.h"
+#include "vcs/listener/message.h"
 #include "vcs/msg/codec.h"
 #include "vcs/msg/msg.h"
 
@@ -62,7 +62,8 @@ static void deliver_work(struct work_struct *work)
 	}
 }
 
-void fake_set_sender(u32 nodeid)
+/* Makes the messages that are queued now appear to come from @nodeid. */
+static void set_sender(u32 nodeid)
 {
 	struct queued_msg *msg;
 
@@ -413,6 +414,24 @@ void fake_end(struct kunit *test, struct vcs_cluster *cluster)
 	vcs_cluster_put(cluster);
 }
 
+struct vcs_cluster *fake_rejoin_with_state(struct kunit *test, struct vcs_cluster *cluster,
+					   const char *options)
+{
+	struct list_head msgs;
+
+	list_replace_init(&fake.msgs, &msgs);
+	fake_end(test, cluster);
+	cluster = fake_joining(test, options);
+	fake.members[0].incarnation = cluster->incarnation;
+	fake.members[0].joined_generation = fake.generation--;
+	list_replace_init(&msgs, &fake.msgs);
+	set_sender(2);
+	fake_step(test);
+	fake_release_msgs();
+	flush_work(&fake.deliver);
+	return cluster;
+}
+
 /* Only user space can write to debugfs. */
 void fake_failslab(struct kunit *test, unsigned int percent)
 {
@@ -482,30 +501,32 @@ static struct spy *to_spy(struct vcs_listener *listener)
 	return container_of(listener, struct spy, listener);
 }
 
-static int spy_stop(struct vcs_listener *listener)
+static void spy_stop(struct vcs_listener *listener)
 {
 	struct spy *spy = to_spy(listener);
 
 	spy_record(spy, "stop");
 	if (spy->unregister_in_stop)
 		vcs_unregister_listener(listener);
-	return spy->stop_ret;
+	else if (!spy->defer_stop)
+		vcs_listener_stopped(listener);
 }
 
-static int spy_start(struct vcs_listener *listener,
-		     const struct vcs_change *change)
+static void spy_start(struct vcs_listener *listener, const struct vcs_change *change)
 {
 	struct spy *spy = to_spy(listener);
 	char text[128];
 	int len;
 	u32 i;
 
-	len = scnprintf(text, sizeof(text), "start %llu.%u%s",
-			change->recovery_seq >> 32, (u32)change->recovery_seq,
+	spy->seq = change->id.seq;
+	spy->change = change;
+	len = scnprintf(text, sizeof(text), "start %llu.%u%s", spy->seq >> 32, (u32)spy->seq,
 			change->first ? "*" : "");
-	for (i = 0; i < change->nr_joined; i++)
-		len += scnprintf(text + len, sizeof(text) - len, " +%u",
-				 change->joined[i].nodeid);
+	for (i = 0; i < change->nr_members; i++)
+		if (change->members[i].joined)
+			len += scnprintf(text + len, sizeof(text) - len, " +%u",
+					 change->members[i].nodeid);
 	for (i = 0; i < change->nr_left; i++)
 		len += scnprintf(text + len, sizeof(text) - len, " -%u",
 				 change->left[i].nodeid);
@@ -516,48 +537,64 @@ static int spy_start(struct vcs_listener *listener,
 	complete(&spy->in_start);
 	if (spy->hold_start)
 		wait_for_completion(spy->hold_start);
-	return spy->start_ret;
+	if (!spy->defer_start)
+		vcs_listener_done(listener, change->id, spy->start_error);
 }
 
-static void spy_finish(struct vcs_listener *listener, u64 seq)
+static void spy_finish(struct vcs_listener *listener)
 {
+	struct spy *spy = to_spy(listener);
 	char text[32];
 
-	scnprintf(text, sizeof(text), "finish %llu.%u", seq >> 32,
-		  (u32)seq);
-	spy_record(to_spy(listener), text);
+	scnprintf(text, sizeof(text), "finish %llu.%u", spy->seq >> 32, (u32)spy->seq);
+	spy_record(spy, text);
 }
 
-static int spy_message(struct vcs_listener *listener, u32 nodeid,
-		       const void *data, size_t len)
+static void spy_message(struct vcs_listener *listener, u32 nodeid, const void *data, size_t len)
 {
 	struct spy *spy = to_spy(listener);
 	char text[64];
 
+	if (spy->hold_messages)
+		vcs_listener_hold_message(listener);
 	scnprintf(text, sizeof(text), "%u:%.*s", nodeid, (int)len,
 		  (const char *)data);
 	spy_record(spy, text);
-	return spy->message_ret;
 }
 
-static void spy_evicted(struct vcs_listener *listener)
+void spy_cluster_changed(struct vcs_listener *listener, bool quorate)
+{
+	const struct vcs_view *view = vcs_view_get(listener);
+	char text[48];
+
+	scnprintf(text, sizeof(text), "view %llu%s", view->generation, quorate ? "" : " inquorate");
+	vcs_view_put(view);
+	spy_record(to_spy(listener), text);
+}
+
+static void spy_ended(struct vcs_listener *listener, int error)
 {
 	struct spy *spy = to_spy(listener);
+	char text[32];
 
-	spy_record(spy, "evicted");
-	if (spy->unregister_in_evicted)
+	scnprintf(text, sizeof(text), "ended %d", error);
+	spy_record(spy, error == -ECONNABORTED ? "evicted" : text);
+	if (spy->unregister_in_ended)
 		vcs_unregister_listener(listener);
 }
 
-static void spy_cluster_ended(struct vcs_listener *listener)
-{
-	spy_record(to_spy(listener), "gone");
-}
+static const struct vcs_listener_ops spy_member_ops = {
+	.stop = spy_stop,
+	.start = spy_start,
+	.finish = spy_finish,
+	.message = spy_message,
+	.ended = spy_ended,
+};
 
-static void spy_release(struct vcs_listener *listener)
-{
-	spy_record(to_spy(listener), "release");
-}
+static const struct vcs_listener_ops spy_observer_ops = {
+	.cluster_changed = spy_cluster_changed,
+	.ended = spy_ended,
+};
 
 void spy_init(struct spy *spy, const char *name, enum vcs_level level)
 {
@@ -565,16 +602,10 @@ void spy_init(struct spy *spy, const char *name, enum vcs_level level)
 	spin_lock_init(&spy->own_trace.lock);
 	spy->trace = &spy->own_trace;
 	init_completion(&spy->in_start);
-	spy->ops = (struct vcs_listener_ops) {
-		.stop = spy_stop,
-		.start = spy_start,
-		.finish = spy_finish,
-		.message = spy_message,
-		.evicted = spy_evicted,
-		.cluster_ended = spy_cluster_ended,
-		.release = spy_release,
-	};
+	spy->ops = level == VCS_LEVEL_OBSERVER ? spy_observer_ops : spy_member_ops;
 	spy->listener = (struct vcs_listener) {
+		.net = &init_net,
+		.cluster = FAKE_CLUSTER,
 		.name = name,
 		.level = level,
 		.owner = THIS_MODULE,
@@ -590,8 +621,8 @@ void spy_share_trace(struct spy *spy, struct spy *with)
 void spy_register(struct kunit *test, struct vcs_cluster *cluster,
 		  struct spy *spy)
 {
-	KUNIT_ASSERT_EQ(test, 0,
-			vcs_register_listener(cluster, &spy->listener));
+	spy->listener.cluster = cluster->name;
+	KUNIT_ASSERT_EQ(test, 0, vcs_register_listener(&spy->listener));
 }
 
 void spy_join(struct kunit *test, struct vcs_cluster *cluster, struct spy *spy,
@@ -599,6 +630,11 @@ void spy_join(struct kunit *test, struct vcs_cluster *cluster, struct spy *spy,
 {
 	spy_init(spy, name, level);
 	spy_register(test, cluster, spy);
+}
+
+int spy_done(struct spy *spy, u64 seq)
+{
+	return vcs_listener_done(&spy->listener, (struct vcs_recovery_id){ seq }, 0);
 }
 
 static bool trace_equals(struct spy_trace *trace, const char *text)
@@ -625,6 +661,22 @@ void spy_expect(struct kunit *test, struct spy *spy, const char *text)
 	spin_unlock(&trace->lock);
 }
 
+void fake_expect_waiting(struct kunit *test, const char *name, enum vcs_phase phase,
+			 const char *what)
+{
+	struct vcs_listener_info info = { .name = "" };
+	u32 i;
+
+	mutex_lock(&fake.cluster->lock);
+	for (i = 0; !vcs_listener_info_locked(fake.cluster, i, &info); i++)
+		if (!strcmp(info.name, name))
+			break;
+	mutex_unlock(&fake.cluster->lock);
+	KUNIT_EXPECT_STREQ(test, info.name, name);
+	KUNIT_EXPECT_EQ_MSG(test, info.phase, phase, "%s", name);
+	KUNIT_EXPECT_STREQ_MSG(test, info.waiting_for, what, "%s", name);
+}
+
 /*
  * Messages are accepted only after the state transfer. The first character of @name serves as the
  * listener's ID.
@@ -634,6 +686,7 @@ static void peer_deliver(u32 nodeid, struct vcs_msg *msg, const char *name)
 	int ms;
 
 	msg->listener = *name;
+	scnprintf(msg->hostname, sizeof(msg->hostname), "node%u", nodeid);
 	mutex_lock(&fake.cluster->lock);
 	for (ms = 0; ms < TIMEOUT_MS && !vcs_sync_is_done_locked(fake.cluster); ms++) {
 		mutex_unlock(&fake.cluster->lock);
@@ -779,4 +832,38 @@ void fake_method_await_capable(struct kunit *test, struct vcs_cluster *cluster)
 		mutex_unlock(&cluster->lock);
 	}
 	KUNIT_ASSERT_TRUE(test, capable);
+}
+
+static bool has_fence_entry(struct vcs_cluster *cluster, u32 nodeid, u64 incarnation,
+			    bool powered_off)
+{
+	const struct vcs_fence_list *list = &cluster->fences->list;
+	const struct vcs_fence_entry *entry;
+	bool found = false;
+
+	mutex_lock(&cluster->lock);
+	for (entry = list->entries; entry < list->entries + list->nr; entry++)
+		if (entry->nodeid == nodeid && entry->incarnation == incarnation)
+			found = powered_off ==
+				(entry->state == VCS_FENCE_FENCED && !entry->storage_fenced);
+	mutex_unlock(&cluster->lock);
+	return found;
+}
+
+bool fake_fence_is_pending(struct vcs_cluster *cluster, u32 nodeid, u64 incarnation)
+{
+	return has_fence_entry(cluster, nodeid, incarnation, false);
+}
+
+void fake_await_fenced(struct kunit *test, struct vcs_cluster *cluster, u32 nodeid,
+		       u64 incarnation)
+{
+	int ms;
+
+	for (ms = 0; ms < TIMEOUT_MS; ms++) {
+		if (has_fence_entry(cluster, nodeid, incarnation, true))
+			return;
+		usleep_range(900, 1100);
+	}
+	KUNIT_FAIL(test, "node %u is not fenced", nodeid);
 }

@@ -9,6 +9,7 @@
 #include <linux/completion.h>
 #include <linux/list.h>
 #include <linux/spinlock.h>
+#include <linux/stringify.h>
 #include <linux/wait.h>
 #include <linux/workqueue.h>
 #include <linux/vcs_fence.h>
@@ -86,8 +87,6 @@ void fake_step(struct kunit *test);
 void fake_step_add(struct kunit *test, u32 nodeid);
 void fake_step_fail(struct kunit *test, u32 nodeid);
 void fake_release_msgs(void);
-/* Makes the messages that are queued now appear to come from @nodeid. */
-void fake_set_sender(u32 nodeid);
 int fake_nr_queued_msgs(void);
 /* Returns true if the provider's leave() is called within @ms. */
 bool fake_left_within(unsigned int ms);
@@ -99,6 +98,12 @@ struct vcs_cluster *fake_member(struct kunit *test, const char *options);
 struct vcs_cluster *fake_joining(struct kunit *test, const char *options);
 /* Forces a leave, waits until the cluster has ended, and drops the reference. */
 void fake_end(struct kunit *test, struct vcs_cluster *cluster);
+/*
+ * Ends @cluster, which holds back its state transfer in fake.msgs and has no listeners. Joins the
+ * same view as a new member, and receives that state as if from node 2. Returns the new cluster.
+ */
+struct vcs_cluster *fake_rejoin_with_state(struct kunit *test, struct vcs_cluster *cluster,
+					   const char *options);
 /* Waits until the last stateful listener has unregistered. */
 void fake_await_drained(struct kunit *test, struct vcs_cluster *cluster);
 void fake_await_state(struct kunit *test, struct vcs_cluster *cluster,
@@ -125,20 +130,30 @@ struct spy_trace {
 
 /*
  * A listener that appends each callback to @trace: "stop;", "finish 3.1;", "2:text;" (a message
- * from node 2), "evicted;", "gone;" (the cluster ended), "release;", or "start 3.1* +2 -4 !5;"
- * (recovery 1 of generation 3; * marks the first start; node 2 joined, 4 left, 5 failed). In a
- * shared trace, each entry is prefixed with the listener's name.
+ * from node 2), "view 3;" or "view 3 inquorate;" (cluster_changed() in generation 3), "evicted;"
+ * (ended() with -ECONNABORTED), "ended -5;", or "start 3.1* +2 -4 !5;" (recovery 1 of generation
+ * 3; * marks the first start; node 2 joined, 4 left, 5 failed). In a shared trace, each entry is
+ * prefixed with the listener's name.
  */
 struct spy {
 	struct vcs_listener listener;
 	struct vcs_listener_ops ops;
-	int stop_ret, start_ret, message_ret;
-	bool unregister_in_stop, unregister_in_evicted;
+	bool defer_stop, defer_start;	/* the test completes the callback */
+	bool hold_messages;		/* the test calls vcs_listener_release_message() */
+	int start_error;		/* passed to vcs_listener_done() */
+	bool unregister_in_stop, unregister_in_ended;
 	struct completion *hold_start;	/* blocks start() */
 	struct completion in_start;
+	u64 seq;			/* of the last start() */
+	const struct vcs_change *change;	/* valid while that start is in progress */
 	struct spy_trace *trace, own_trace;
 };
 
+/* The trace of ended() with -@code, such as SPY_ENDED(EIO). */
+#define SPY_ENDED(code)	"ended -" __stringify(code) ";"
+
+/* Only an observer has this callback by default. */
+void spy_cluster_changed(struct vcs_listener *listener, bool quorate);
 void spy_init(struct spy *spy, const char *name, enum vcs_level level);
 /* Makes @spy append to the trace of @with. */
 void spy_share_trace(struct spy *spy, struct spy *with);
@@ -147,10 +162,19 @@ void spy_register(struct kunit *test, struct vcs_cluster *cluster,
 /* spy_init() and spy_register(). */
 void spy_join(struct kunit *test, struct vcs_cluster *cluster, struct spy *spy,
 	      const char *name, enum vcs_level level);
+/* Completes the start of recovery @seq successfully. */
+int spy_done(struct spy *spy, u64 seq);
 /* Expects the trace to become exactly @text and to stay so, then clears it. */
 void spy_expect(struct kunit *test, struct spy *spy, const char *text);
 
-/* Inject the messages of a listener on another node. They are delivered immediately. */
+/* Expects listener @name to be in @phase and waiting for @what, which is "" for nothing. */
+void fake_expect_waiting(struct kunit *test, const char *name, enum vcs_phase phase,
+			 const char *what);
+
+/*
+ * Inject the messages of a listener on another node. They are delivered immediately. The host name
+ * of node N is "nodeN".
+ */
 void fake_peer_join(u32 nodeid, const char *name, enum vcs_level level);
 void fake_peer_leave(u32 nodeid, const char *name);
 /* The peer has reached @step of the current recovery. */
@@ -166,5 +190,10 @@ extern struct vcs_fence_method fake_method;
 struct vcs_fence_request *fake_method_await(struct kunit *test);
 /* Waits until the fence state lists this node as able to fence. */
 void fake_method_await_capable(struct kunit *test, struct vcs_cluster *cluster);
+/* True if the fence list has an entry for this incarnation, and it is not powered off yet. */
+bool fake_fence_is_pending(struct vcs_cluster *cluster, u32 nodeid, u64 incarnation);
+/* Waits until the fence list shows that this incarnation is powered off. */
+void fake_await_fenced(struct kunit *test, struct vcs_cluster *cluster, u32 nodeid,
+		       u64 incarnation);
 
 #endif /* _VCS_TEST_FAKE_H */

@@ -46,8 +46,7 @@ static void unregister_waits_for_result_test(struct kunit *test)
 {
 	vcs_fence_done(request, VCS_FENCE_SUCCESS, "off");
 	wait_for_completion(&unregistered);
-	KUNIT_EXPECT_EQ(test, 0, vcs_fence_wait(cluster, 2, 1));
-	KUNIT_EXPECT_TRUE(test, vcs_is_fenced(cluster, 2, 1));
+	fake_await_fenced(test, cluster, 2, 1);
 	KUNIT_EXPECT_EQ(test, fake.cancels, 0);
 	fake_end(test, cluster);
 }
@@ -57,7 +56,7 @@ static void unregister_waits_for_timeout_test(struct kunit *test)
 {
 	wait_for_completion(&unregistered);
 	KUNIT_EXPECT_EQ(test, fake.cancels, 1);
-	KUNIT_EXPECT_FALSE(test, vcs_is_fenced(cluster, 2, 1));
+	KUNIT_EXPECT_TRUE(test, fake_fence_is_pending(cluster, 2, 1));
 	msleep(20 * SHORT_MS);
 	KUNIT_EXPECT_EQ(test, fake.cancels, 1);
 	fake_end(test, cluster);

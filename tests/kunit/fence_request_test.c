@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: GPL-2.0-only
-/* Requesting a fence, waiting for a fence, and confirming a fence manually. */
+/* Requesting a fence and confirming a fence manually. */
 #include "fencing_world.h"
 #include "vcs/fence/request.h"
 #include "suite.h"
@@ -10,99 +10,26 @@ static void request_fences_once_test(struct kunit *test)
 	struct vcs_cluster *cluster = &world_node(world, 2)->cluster;
 	u64 incarnation = WORLD_INCARNATION(3);
 
-	KUNIT_EXPECT_EQ(test, -ENOTCONN, vcs_fence_node(cluster, 3, incarnation, "x"));
+	KUNIT_EXPECT_EQ(test, -ENOTCONN, request_fence(cluster, 3, incarnation));
 	form_view(world, N1 | N2 | N3);
-	KUNIT_EXPECT_EQ(test, -ENOENT, vcs_fence_wait(cluster, 3, incarnation));
-	KUNIT_EXPECT_FALSE(test, vcs_is_fenced(cluster, 3, incarnation));
-	KUNIT_EXPECT_EQ(test, -ENOENT, vcs_fence_node(cluster, 3, incarnation + 1, "x"));
-	KUNIT_EXPECT_EQ(test, -ENOENT, vcs_fence_node(cluster, 4, 1, "x"));
-	KUNIT_EXPECT_EQ(test, -EINVAL, vcs_fence_node(cluster, 2, WORLD_INCARNATION(2), "x"));
+	KUNIT_EXPECT_EQ(test, -ENOENT, request_fence(cluster, 3, incarnation + 1));
+	KUNIT_EXPECT_EQ(test, -ENOENT, request_fence(cluster, 4, 1));
+	KUNIT_EXPECT_EQ(test, -EINVAL, request_fence(cluster, 2, WORLD_INCARNATION(2)));
 
-	KUNIT_EXPECT_EQ(test, 0, vcs_fence_node(cluster, 3, incarnation, "tired"));
-	KUNIT_EXPECT_EQ(test, 0, vcs_fence_node(cluster, 3, incarnation, "tired"));
-	/* A request in flight is pending, although it is not in any fence list yet. */
-	KUNIT_EXPECT_FALSE(test, vcs_is_fenced(cluster, 3, incarnation));
+	KUNIT_EXPECT_EQ(test, 0, request_fence(cluster, 3, incarnation));
+	KUNIT_EXPECT_EQ(test, 0, request_fence(cluster, 3, incarnation));
 	/* The view change drops the request, so it must be resent. */
 	wait_event_timeout(world->changed, !list_empty(&world->in_flight), 5 * HZ);
 	world_view(world, N1 | N2 | N3 | N4, VCS_LEAVE_CLEAN);
 	EXPECT_UNTIL(world, world_attempts(world) == 1);
 	KUNIT_EXPECT_EQ(test, world_node(world, 1)->last_target, 3);
-	EXPECT_UNTIL(world, vcs_is_fenced(cluster, 3, incarnation));
-	KUNIT_EXPECT_EQ(test, 0, vcs_fence_wait(cluster, 3, incarnation));
-	KUNIT_EXPECT_EQ(test, 0, vcs_fence_node(cluster, 3, incarnation, "again"));
+	EXPECT_UNTIL(world, fence_complete(world, 3));
+	KUNIT_EXPECT_EQ(test, 0, request_fence(cluster, 3, incarnation));
 	world_crash(world, 3);
 	world_view(world, N1 | N2 | N4, VCS_LEAVE_REMOVED);
 	EXPECT_UNTIL(world, world_synced(world));
 	KUNIT_EXPECT_TRUE(test, fence_complete(world, 3));
 	KUNIT_EXPECT_EQ(test, world_attempts(world), 1);
-}
-
-struct waiter {
-	struct world *world;
-	struct work_struct work;
-	struct completion started;
-	struct completion finished;
-	int result;
-};
-
-static void wait_work(struct work_struct *work)
-{
-	struct waiter *waiter = container_of(work, struct waiter, work);
-
-	complete(&waiter->started);
-	waiter->result = vcs_fence_wait(&world_node(waiter->world, 2)->cluster,
-					3, WORLD_INCARNATION(3));
-	complete(&waiter->finished);
-}
-
-static void waiter_start(struct waiter *waiter, struct world *world)
-{
-	waiter->world = world;
-	INIT_WORK_ONSTACK(&waiter->work, wait_work);
-	init_completion(&waiter->started);
-	init_completion(&waiter->finished);
-	queue_work(system_unbound_wq, &waiter->work);
-	wait_for_completion(&waiter->started);
-}
-
-static void wait_until_fenced_test(struct kunit *test)
-{
-	struct world *world = test->priv;
-	struct waiter waiter;
-
-	form_view(world, N1 | N2 | N3);
-	hang_agent(world_node(world, 1));
-	fail_node(world, 3);
-	waiter_start(&waiter, world);
-	EXPECT_UNTIL(world, READ_ONCE(world_node(world, 1)->attempt));
-	KUNIT_EXPECT_FALSE(test, completion_done(&waiter.finished));
-	world_in_callback = true;
-	KUNIT_EXPECT_EQ(test, -EDEADLK,
-			vcs_fence_wait(&world_node(world, 2)->cluster, 3,
-				       WORLD_INCARNATION(3)));
-	world_in_callback = false;
-	world_agent_done(world_node(world, 1), VCS_FENCE_SUCCESS);
-	EXPECT_UNTIL(world, completion_done(&waiter.finished));
-	KUNIT_EXPECT_EQ(test, 0, waiter.result);
-	flush_work(&waiter.work);
-	destroy_work_on_stack(&waiter.work);
-}
-
-static void wait_ends_on_leave_test(struct kunit *test)
-{
-	struct world *world = test->priv;
-	struct waiter waiter;
-
-	form_view(world, N1 | N2 | N3);
-	set_all_agents(world, AGENT_NONE);
-	fail_node(world, 3);
-	EXPECT_UNTIL(world, world_synced(world));
-	waiter_start(&waiter, world);
-	world_crash(world, 2);
-	KUNIT_EXPECT_NE(test, 0, wait_for_completion_timeout(&waiter.finished, 30 * HZ));
-	KUNIT_EXPECT_EQ(test, -ESHUTDOWN, waiter.result);
-	flush_work(&waiter.work);
-	destroy_work_on_stack(&waiter.work);
 }
 
 static void confirm_completes_fence_test(struct kunit *test)
@@ -179,16 +106,13 @@ static void no_agreed_msgs_test(struct kunit *test)
 	world_view(world, N1 | N2, VCS_LEAVE_CLEAN);
 	world_view(world, N1, VCS_LEAVE_FAILED);
 	KUNIT_EXPECT_TRUE(test, world_synced(world));
-	KUNIT_EXPECT_EQ(test, -EOPNOTSUPP, vcs_fence_node(cluster, 2, WORLD_INCARNATION(2), "x"));
-	KUNIT_EXPECT_EQ(test, -EOPNOTSUPP, vcs_fence_wait(cluster, 2, WORLD_INCARNATION(2)));
+	KUNIT_EXPECT_EQ(test, -EOPNOTSUPP, request_fence(cluster, 2, WORLD_INCARNATION(2)));
 	KUNIT_EXPECT_EQ(test, -EOPNOTSUPP,
 			vcs_provider_fence(cluster, 2, WORLD_INCARNATION(2), 1, 0));
 }
 
 static struct kunit_case cases[] = {
 	KUNIT_CASE(request_fences_once_test),
-	KUNIT_CASE(wait_until_fenced_test),
-	KUNIT_CASE(wait_ends_on_leave_test),
 	KUNIT_CASE(confirm_completes_fence_test),
 	KUNIT_CASE(confirm_log_test),
 	KUNIT_CASE(confirm_fails_when_evicted_test),

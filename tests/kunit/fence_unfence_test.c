@@ -150,8 +150,8 @@ static void lease_expiry_completes_fence_test(struct kunit *test)
 
 	storage_fence_node_2(test, 2000);
 	msleep(1000);
-	KUNIT_EXPECT_FALSE(test, vcs_is_fenced(cluster, 2, 1));
-	KUNIT_EXPECT_EQ(test, 0, vcs_fence_wait(cluster, 2, 1));
+	KUNIT_EXPECT_TRUE(test, fake_fence_is_pending(cluster, 2, 1));
+	fake_await_fenced(test, cluster, 2, 1);
 	fake_end(test, cluster);
 	KUNIT_EXPECT_EQ(test, unfence_end, VCS_UNFENCE_END_LEFT);
 }
@@ -169,8 +169,8 @@ static void lease_counts_from_storage_fence_test(struct kunit *test)
 	request->lease_ms = 2000;
 	vcs_fence_done(request, VCS_FENCE_STORAGE, "cut");
 	msleep(1000);
-	KUNIT_EXPECT_FALSE(test, vcs_is_fenced(cluster, 2, 1));
-	KUNIT_EXPECT_EQ(test, 0, vcs_fence_wait(cluster, 2, 1));
+	KUNIT_EXPECT_TRUE(test, fake_fence_is_pending(cluster, 2, 1));
+	fake_await_fenced(test, cluster, 2, 1);
 	fake_end(test, cluster);
 }
 
@@ -183,7 +183,7 @@ static void absent_node_needs_fence_test(struct kunit *test)
 	fake.departed[0] = (struct vcs_departed) { .nodeid = 2, .reason = VCS_LEAVE_ABSENT };
 	fake.nr_departed = 1;
 	fake_step(test);
-	KUNIT_EXPECT_FALSE(test, vcs_is_fenced(cluster, 2, 0));
+	KUNIT_EXPECT_TRUE(test, fake_fence_is_pending(cluster, 2, 0));
 	fake_end(test, cluster);
 }
 
@@ -228,7 +228,7 @@ static void no_lease_never_powered_off_test(struct kunit *test)
 
 	storage_fence_node_2(test, 0);
 	msleep(20000);
-	KUNIT_EXPECT_FALSE(test, vcs_is_fenced(cluster, 2, 1));
+	KUNIT_EXPECT_TRUE(test, fake_fence_is_pending(cluster, 2, 1));
 	fake_end(test, cluster);
 }
 

@@ -424,7 +424,7 @@ static void fenced_node_self_evicts_test(struct kunit *test)
 	struct world *world = test->priv;
 
 	form_view(world, N1 | N2);
-	vcs_fence_node(&world_node(world, 1)->cluster, 2, WORLD_INCARNATION(2), "test");
+	request_fence(&world_node(world, 1)->cluster, 2, WORLD_INCARNATION(2));
 	EXPECT_UNTIL(world, self_evicts(world, 2));
 }
 

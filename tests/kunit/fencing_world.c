@@ -62,13 +62,6 @@ struct net *vcs_cluster_net(const struct vcs_cluster *cluster)
 	return &init_net;
 }
 
-bool world_in_callback;
-
-bool vcs_in_listener_callback(void)
-{
-	return world_in_callback;
-}
-
 static void world_changed_locked(struct vcs_cluster *cluster)
 {
 	world_wake(node_of(cluster)->world);
@@ -549,7 +542,9 @@ static u32 count_complete(struct world *world, u32 nodeid, u64 incarnation, u32 
 	*members = 0;
 	for_each_member(n, world) {
 		mutex_lock(&n->cluster.lock);
-		nr_complete += vcs_fence_is_complete_locked(&n->cluster, nodeid, incarnation);
+		nr_complete += vcs_sync_is_done_locked(&n->cluster) &&
+			       vcs_fence_list_node_is_fenced(&n->cluster.fences->list, nodeid,
+							     incarnation, false);
 		mutex_unlock(&n->cluster.lock);
 		(*members)++;
 	}

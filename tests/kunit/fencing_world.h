@@ -71,8 +71,6 @@ struct world {
 	wait_queue_head_t changed;
 };
 
-extern bool world_in_callback;	/* result of vcs_in_listener_callback() */
-
 /* The init and exit functions of a suite. test->priv points to the world. */
 int world_init(struct kunit *test);
 void world_exit(struct kunit *test);
@@ -144,6 +142,16 @@ static inline void fail_node(struct world *world, u32 nodeid)
 {
 	world_crash(world, nodeid);
 	world_view(world, world->members & ~BIT(nodeid), VCS_LEAVE_FAILED);
+}
+
+static inline int request_fence(struct vcs_cluster *cluster, u32 nodeid, u64 incarnation)
+{
+	int err;
+
+	mutex_lock(&cluster->lock);
+	err = vcs_fence_request_locked(cluster, nodeid, incarnation, "test");
+	mutex_unlock(&cluster->lock);
+	return err;
 }
 
 static inline int confirm_fence(struct vcs_cluster *cluster, u32 nodeid, const u64 *incarnation)

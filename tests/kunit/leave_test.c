@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: GPL-2.0-only
 /* A clean leave waits until the other members have received the state that only this node has. */
 #include "tests/kunit/fake.h"
+#include "vcs/listener/attach.h"
 #include "vcs/membership/leave.h"
 #include "vcs/core/cluster.h"
 #include "suite.h"
@@ -48,8 +49,10 @@ static void leave_waits_for_sync_test(struct kunit *test)
 
 	/* New listeners and new members are already refused. */
 	spy_init(spy, "late", VCS_LEVEL_FS);
-	KUNIT_EXPECT_EQ(test, -ESHUTDOWN,
-			vcs_register_listener(cluster, &spy->listener));
+	KUNIT_EXPECT_EQ(test, -ESHUTDOWN, vcs_listener_register_with(cluster, &spy->listener));
+	spy_register(test, cluster, spy);
+	KUNIT_EXPECT_FALSE(test, vcs_has_stateful_listeners(cluster));
+	vcs_unregister_listener(&spy->listener);
 	KUNIT_EXPECT_EQ(test, 0, vcs_cluster_leave(cluster, false));
 	KUNIT_EXPECT_EQ(test, -ESHUTDOWN, vcs_may_join(cluster, 3, false));
 	/* Messages of a superseded view are sent again in the next view. */

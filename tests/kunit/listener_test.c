@@ -7,6 +7,7 @@
 
 #include "tests/kunit/fake.h"
 #include "vcs/core/cluster.h"
+#include "vcs/listener/attach.h"
 #include "vcs/membership/leave.h"
 #include "suite.h"
 
@@ -19,10 +20,18 @@ static int init(struct kunit *test)
 	return fake_provider_register();
 }
 
-static int try_register(struct vcs_cluster *cluster, const char *name, enum vcs_level level)
+/* Register as the netlink interface does, which returns a rejection if it is already certain. */
+static int try_attach(struct vcs_cluster *cluster, const char *name, enum vcs_level level)
 {
 	spy_init(spy, name, level);
-	return vcs_register_listener(cluster, &spy->listener);
+	return vcs_listener_register_with(cluster, &spy->listener);
+}
+
+static void expect_invalid(struct kunit *test, const char *what)
+{
+	KUNIT_EXPECT_EQ_MSG(test, -EINVAL, vcs_register_listener(&spy->listener), "%s", what);
+	vcs_unregister_listener(&spy->listener);
+	spy_init(spy, "a", VCS_LEVEL_FS);
 }
 
 static void invalid_registration_test(struct kunit *test)
@@ -38,37 +47,52 @@ static void invalid_registration_test(struct kunit *test)
 		{ too_long, VCS_LEVEL_FS },
 		{ "a", VCS_LEVEL_OBSERVER + 1 },
 	};
-	struct vcs_cluster *cluster = fake_member(test, NULL);
 	unsigned int i;
 
 	memset(too_long, 'a', sizeof(too_long) - 1);
-	for (i = 0; i < ARRAY_SIZE(bad); i++)
-		KUNIT_EXPECT_EQ_MSG(test, -EINVAL,
-				    try_register(cluster, bad[i].name, bad[i].level),
-				    "%u", i);
-	spy_init(spy, "a", VCS_LEVEL_FS);
-	spy->ops.evicted = NULL;
-	KUNIT_EXPECT_EQ(test, -EINVAL, vcs_register_listener(cluster, &spy->listener));
-	spy_init(spy, "a", VCS_LEVEL_FS);
+	for (i = 0; i < ARRAY_SIZE(bad); i++) {
+		spy_init(spy, bad[i].name, bad[i].level);
+		expect_invalid(test, bad[i].name);
+	}
+	spy->ops.ended = NULL;
+	expect_invalid(test, "no ended()");
 	spy->ops.stop = NULL;
-	KUNIT_EXPECT_EQ(test, -EINVAL, vcs_register_listener(cluster, &spy->listener));
+	expect_invalid(test, "no stop()");
+	spy->ops.start = NULL;
+	expect_invalid(test, "no start()");
+	spy->listener.level = VCS_LEVEL_OBSERVER;
+	expect_invalid(test, "an observer with start()");
+	spy->listener.net = NULL;
+	expect_invalid(test, "no namespace");
+	spy->listener.cluster = "a/b";
+	expect_invalid(test, "invalid cluster name");
+	KUNIT_EXPECT_EQ(test, 0, vcs_register_listener(&spy->listener));
+	KUNIT_EXPECT_EQ(test, -EBUSY, vcs_register_listener(&spy->listener));
+	vcs_unregister_listener(&spy->listener);
+}
+
+static void attach_conflict_test(struct kunit *test)
+{
+	struct vcs_cluster *cluster = fake_member(test, NULL);
+
 	spy_join(test, cluster, other, "a", VCS_LEVEL_FS);
-	KUNIT_EXPECT_EQ(test, -EEXIST, try_register(cluster, "a", VCS_LEVEL_LOCK));
+	KUNIT_EXPECT_EQ(test, -EEXIST, try_attach(cluster, "a", VCS_LEVEL_LOCK));
+	KUNIT_EXPECT_NULL(test, spy->listener.state);
 	vcs_unregister_listener(&other->listener);
 	/* The group's other members use a different level. */
 	fake_step_add(test, 2);
 	fake_peer_join(2, "dlm:b", VCS_LEVEL_LOCK);
-	KUNIT_EXPECT_EQ(test, -EINVAL, try_register(cluster, "dlm:b", VCS_LEVEL_FS));
+	KUNIT_EXPECT_EQ(test, -EINVAL, try_attach(cluster, "dlm:b", VCS_LEVEL_FS));
 	fake_end(test, cluster);
 }
 
-/* A listener that registers during the join starts once the node is a member. */
-static void register_while_joining_test(struct kunit *test)
+/* A listener that is attached during the join starts once the node is a member. */
+static void attach_while_joining_test(struct kunit *test)
 {
 	struct vcs_cluster *cluster = fake_joining(test, NULL);
 	struct vcs_join_info info;
 
-	KUNIT_EXPECT_EQ(test, 0, try_register(cluster, "a", VCS_LEVEL_FS));
+	KUNIT_EXPECT_EQ(test, 0, try_attach(cluster, "a", VCS_LEVEL_FS));
 	spy_expect(test, spy, "");
 	/* The listener has not started, so it cannot have done any I/O. */
 	vcs_cluster_join_info(cluster, &info);
@@ -77,22 +101,7 @@ static void register_while_joining_test(struct kunit *test)
 	spy_expect(test, spy, "start 1.1* +1;finish 1.1;");
 	vcs_unregister_listener(&spy->listener);
 	KUNIT_EXPECT_EQ(test, 0, vcs_cluster_leave(cluster, false));
-	KUNIT_EXPECT_EQ(test, -ESHUTDOWN, try_register(cluster, "a", VCS_LEVEL_FS));
-	fake_end(test, cluster);
-}
-
-/* Without agreed messages, only observers can register. */
-static void no_agreed_msgs_test(struct kunit *test)
-{
-	struct vcs_cluster *cluster;
-
-	fake_provider_unregister();
-	KUNIT_ASSERT_EQ(test, 0, fake_provider_register_with(0));
-	cluster = fake_member(test, NULL);
-	KUNIT_EXPECT_EQ(test, -EOPNOTSUPP, try_register(cluster, "a", VCS_LEVEL_FS));
-	KUNIT_EXPECT_EQ(test, 0, try_register(cluster, "a", VCS_LEVEL_OBSERVER));
-	spy_expect(test, spy, "start 1.0 +1;finish 1.0;");
-	vcs_unregister_listener(&spy->listener);
+	KUNIT_EXPECT_EQ(test, -ESHUTDOWN, try_attach(cluster, "a", VCS_LEVEL_FS));
 	fake_end(test, cluster);
 }
 
@@ -100,16 +109,16 @@ static void unregister_test(struct kunit *test)
 {
 	struct vcs_cluster *cluster = fake_member(test, NULL);
 
-	KUNIT_ASSERT_EQ(test, 0, try_register(cluster, "a", VCS_LEVEL_FS));
+	spy_join(test, cluster, spy, "a", VCS_LEVEL_FS);
 	spy_expect(test, spy, "start 1.1* +1;finish 1.1;");
 	vcs_unregister_listener(&spy->listener);
 	KUNIT_EXPECT_NULL(test, spy->listener.state);
 	fake_step_add(test, 2);
-	spy_expect(test, spy, "release;");
-	KUNIT_ASSERT_EQ(test, 0, try_register(cluster, "a", VCS_LEVEL_FS));
+	spy_expect(test, spy, "");
+	spy_join(test, cluster, spy, "a", VCS_LEVEL_FS);
 	spy_expect(test, spy, "start 2.1* +1;finish 2.1;");
 	vcs_unregister_listener(&spy->listener);
-	spy_expect(test, spy, "release;");
+	spy_expect(test, spy, "");
 	fake_end(test, cluster);
 }
 
@@ -141,7 +150,7 @@ static void unregister_waits_test(struct kunit *test)
 	KUNIT_EXPECT_EQ(test, cluster->groups->groups->slots->state, VCS_SLOT_MEMBER);
 	complete(&fake.unblock);
 	wait_for_completion(&done);
-	spy_expect(test, spy, "release;");
+	spy_expect(test, spy, "");
 	fake_end(test, cluster);
 }
 
@@ -163,14 +172,14 @@ static void callback_pins_module_test(struct kunit *test)
 	fake_end(test, cluster);
 }
 
-/* On eviction, the running callback finishes first and evicted() is called next. */
+/* On eviction, the running callback finishes first and ended() is called next. */
 static void evicted_during_callback_test(struct kunit *test)
 {
 	struct vcs_cluster *cluster = fake_member(test, NULL);
 
 	spy_init(spy, "a", VCS_LEVEL_FS);
 	spy->hold_start = &fake.unblock;
-	spy->unregister_in_evicted = true;
+	spy->unregister_in_ended = true;
 	spy_register(test, cluster, spy);
 	wait_for_completion(&spy->in_start);
 	vcs_report_evicted(cluster, VCS_LEAVE_REMOVED, NULL);
@@ -179,21 +188,21 @@ static void evicted_during_callback_test(struct kunit *test)
 	KUNIT_EXPECT_EQ(test, -EBUSY, vcs_cluster_leave(cluster, true));
 	complete(&fake.unblock);
 	fake_await_state(test, cluster, VCS_CLUSTER_LEFT);
-	spy_expect(test, spy, "evicted;release;");
+	spy_expect(test, spy, "evicted;");
 	fake_end(test, cluster);
 }
 
-/* Unregistering from within a callback does not wait, and release() is called once. */
+/* Unregistering from within a callback does not wait for that callback. */
 static void unregister_in_callback_test(struct kunit *test)
 {
 	struct vcs_cluster *cluster = fake_member(test, NULL);
 
-	KUNIT_ASSERT_EQ(test, 0, try_register(cluster, "a", VCS_LEVEL_FS));
+	spy_join(test, cluster, spy, "a", VCS_LEVEL_FS);
 	spy_expect(test, spy, "start 1.1* +1;finish 1.1;");
 	spy->unregister_in_stop = true;
 	fake_step_add(test, 2);
 	fake_peer_join(2, "a", VCS_LEVEL_FS);
-	spy_expect(test, spy, "stop;release;");
+	spy_expect(test, spy, "stop;");
 	KUNIT_EXPECT_NULL(test, spy->listener.state);
 	fake_end(test, cluster);
 }
@@ -204,32 +213,31 @@ static void listener_blocks_leave_test(struct kunit *test)
 	struct vcs_cluster *cluster = fake_member(test, NULL);
 
 	spy_init(spy, "a", VCS_LEVEL_FS);
-	spy->start_ret = -EINPROGRESS;
+	spy->defer_start = true;
 	spy_register(test, cluster, spy);
 	spy_expect(test, spy, "start 1.1* +1;");
 	KUNIT_EXPECT_EQ(test, -EAGAIN, vcs_cluster_leave(cluster, false));
-	KUNIT_EXPECT_EQ(test, 0, vcs_listener_done(&spy->listener, FAKE_SEQ(1, 1)));
+	KUNIT_EXPECT_EQ(test, 0, spy_done(spy, FAKE_SEQ(1, 1)));
 	spy_expect(test, spy, "finish 1.1;");
 	KUNIT_EXPECT_EQ(test, -EBUSY, vcs_cluster_leave(cluster, false));
 	KUNIT_EXPECT_EQ(test, cluster->state, VCS_CLUSTER_MEMBER);
 
 	spy_join(test, cluster, other, "b", VCS_LEVEL_OBSERVER);
-	spy_expect(test, other, "start 1.0 +1;finish 1.0;");
+	spy_expect(test, other, "view 1;");
 	KUNIT_EXPECT_EQ(test, 0, vcs_cluster_leave(cluster, true));
 	spy_expect(test, spy, "evicted;");
-	spy_expect(test, other, "gone;");
+	spy_expect(test, other, "evicted;");
 	KUNIT_EXPECT_EQ(test, cluster->state, VCS_CLUSTER_EVICTED);
 	KUNIT_EXPECT_EQ(test, fake.leaves, 1);
 	KUNIT_EXPECT_EQ(test, fake.how, VCS_LEAVE_HOW_FAIL);
 	KUNIT_EXPECT_EQ(test, -EBUSY,
 			vcs_join_cluster(&init_net, FAKE_CLUSTER,
 					 FAKE_PROVIDER, NULL, NULL));
-	KUNIT_EXPECT_EQ(test, -ESTALE, vcs_listener_done(&spy->listener, FAKE_SEQ(1, 1)));
+	KUNIT_EXPECT_EQ(test, -ESTALE, spy_done(spy, FAKE_SEQ(1, 1)));
 	vcs_unregister_listener(&spy->listener);
 	fake_await_state(test, cluster, VCS_CLUSTER_LEFT);
-	spy_expect(test, spy, "release;");
+	spy_expect(test, other, "");
 	vcs_unregister_listener(&other->listener);
-	spy_expect(test, other, "release;");
 	fake_end(test, cluster);
 
 	memset(&fake.members, 0, sizeof(fake.members));
@@ -246,13 +254,13 @@ static void evicted_test(struct kunit *test)
 	struct vcs_cluster *cluster = fake_member(test, NULL);
 	struct vcs_join_info info;
 
-	KUNIT_ASSERT_EQ(test, 0, try_register(cluster, "a", VCS_LEVEL_FS));
+	spy_join(test, cluster, spy, "a", VCS_LEVEL_FS);
 	spy_expect(test, spy, "start 1.1* +1;finish 1.1;");
 	vcs_cluster_join_info(cluster, &info);
 	KUNIT_EXPECT_FALSE(test, info.drained);
 	KUNIT_EXPECT_NE(test, info.load_id, 0);
 	vcs_report_evicted(cluster, VCS_LEAVE_REMOVED, NULL);
-	KUNIT_EXPECT_FALSE(test, vcs_is_quorate(cluster));
+	KUNIT_EXPECT_FALSE(test, vcs_cluster_is_quorate(cluster));
 	spy_expect(test, spy, "evicted;");
 	KUNIT_EXPECT_EQ(test, cluster->state, VCS_CLUSTER_EVICTED);
 	KUNIT_EXPECT_EQ(test, cluster->error, -ECANCELED);
@@ -282,7 +290,7 @@ static void two_incarnations_test(struct kunit *test)
 	KUNIT_EXPECT_EQ(test, 0, vcs_set_local_node(cluster, 3));
 
 	KUNIT_EXPECT_EQ(test, 0, vcs_set_local_node(duplicate, 4));
-	KUNIT_ASSERT_EQ(test, 0, try_register(cluster, "a", VCS_LEVEL_FS));
+	spy_join(test, cluster, spy, "a", VCS_LEVEL_FS);
 	KUNIT_EXPECT_EQ(test, 0, vcs_set_local_node(duplicate, 4));
 	KUNIT_EXPECT_EQ(test, -EBUSY, vcs_set_local_node(duplicate, 3));
 	KUNIT_EXPECT_EQ(test, -EBUSY, vcs_set_local_node(duplicate, 0));
@@ -294,24 +302,26 @@ static void two_incarnations_test(struct kunit *test)
 	KUNIT_EXPECT_EQ(test, 0, vcs_set_local_node(duplicate, 3));
 	vcs_cluster_join_info(duplicate, &info);
 	KUNIT_EXPECT_TRUE(test, info.drained);
-	KUNIT_EXPECT_EQ(test, -ESHUTDOWN, try_register(cluster, "a", VCS_LEVEL_FS));
+	spy_join(test, cluster, spy, "a", VCS_LEVEL_FS);
+	spy_expect(test, spy, SPY_ENDED(ESHUTDOWN));
+	vcs_unregister_listener(&spy->listener);
 
 	strscpy(duplicate->name, "other", sizeof(duplicate->name));
 	fake_end(test, duplicate);
 	fake_end(test, cluster);
 }
 
-/* Unregistering from evicted() is enough to complete the leave. */
-static void unregister_in_evicted_test(struct kunit *test)
+/* Unregistering from ended() is enough to complete the leave. */
+static void unregister_in_ended_test(struct kunit *test)
 {
 	struct vcs_cluster *cluster = fake_member(test, NULL);
 
-	KUNIT_ASSERT_EQ(test, 0, try_register(cluster, "a", VCS_LEVEL_FS));
+	spy_join(test, cluster, spy, "a", VCS_LEVEL_FS);
 	spy_expect(test, spy, "start 1.1* +1;finish 1.1;");
-	spy->unregister_in_evicted = true;
+	spy->unregister_in_ended = true;
 	vcs_report_evicted(cluster, VCS_LEAVE_REMOVED, NULL);
 	fake_await_state(test, cluster, VCS_CLUSTER_LEFT);
-	spy_expect(test, spy, "evicted;release;");
+	spy_expect(test, spy, "evicted;");
 	fake_end(test, cluster);
 }
 
@@ -323,7 +333,7 @@ static void join_fails_late_test(struct kunit *test)
 	fake.hold_join = &fake.unblock;
 	fake.join_error = -EIO;
 	cluster = fake_member(test, NULL);
-	KUNIT_ASSERT_EQ(test, 0, try_register(cluster, "a", VCS_LEVEL_FS));
+	spy_join(test, cluster, spy, "a", VCS_LEVEL_FS);
 	spy_expect(test, spy, "start 1.1* +1;finish 1.1;");
 	complete(&fake.unblock);
 	spy_expect(test, spy, "evicted;");
@@ -365,7 +375,7 @@ static struct vcs_cluster *stateful_member(struct kunit *test, const char *optio
 
 	fake.nr_members = 0;
 	cluster = fake_member(test, options);
-	KUNIT_ASSERT_EQ(test, 0, try_register(cluster, "a", VCS_LEVEL_FS));
+	spy_join(test, cluster, spy, "a", VCS_LEVEL_FS);
 	spy_expect(test, spy, fake.generation == 1 ?
 		   "start 1.1* +1;finish 1.1;" : "start 2.1* +1;finish 2.1;");
 	return cluster;
@@ -406,7 +416,7 @@ static void eviction_policy_test(struct kunit *test)
 	}
 }
 
-/* A self_fence listener reboots an evicted node, and is rejected if reboots are not allowed. */
+/* A self_fence listener reboots an evicted node. */
 static void self_fence_listener_test(struct kunit *test)
 {
 	struct vcs_cluster *cluster;
@@ -422,15 +432,6 @@ static void self_fence_listener_test(struct kunit *test)
 	KUNIT_EXPECT_EQ(test, self_fences, 1);
 	KUNIT_EXPECT_EQ(test, last_policy, VCS_ON_EVICTION_REBOOT);
 	finish_eviction(test, cluster);
-
-	fake.generation = 0;
-	fake.nr_members = 0;
-	cluster = fake_member(test, "on_eviction=stop");
-	KUNIT_EXPECT_EQ(test, -EPERM, vcs_register_listener(cluster, &spy->listener));
-	cluster->options.on_eviction = VCS_ON_EVICTION_DEFAULT;
-	cluster->may_reboot = false;
-	KUNIT_EXPECT_EQ(test, -EPERM, vcs_register_listener(cluster, &spy->listener));
-	fake_end(test, cluster);
 	mock_self_fence(test, false);
 }
 
@@ -481,41 +482,34 @@ static void timeout_evicts_test(struct kunit *test)
 		fake_member(test, "callback_timeout=2,timeout_policy=evict,on_eviction=reboot");
 
 	mock_self_fence(test, true);
-	KUNIT_ASSERT_EQ(test, 0, try_register(cluster, "a", VCS_LEVEL_FS));
+	spy_join(test, cluster, spy, "a", VCS_LEVEL_FS);
 	spy_expect(test, spy, "start 1.1* +1;finish 1.1;");
-	spy->stop_ret = -EINPROGRESS;
-	spy->unregister_in_evicted = true;
+	spy->defer_stop = true;
+	spy->unregister_in_ended = true;
 	fake_step_add(test, 2);
 	fake_peer_join(2, "a", VCS_LEVEL_FS);
 	spy_expect(test, spy, "stop;");
 	fake_await_state(test, cluster, VCS_CLUSTER_LEFT);
-	spy_expect(test, spy, "evicted;release;");
+	spy_expect(test, spy, "evicted;");
 	mock_self_fence(test, false);
 	KUNIT_EXPECT_EQ(test, self_fences, 1);
 	fake_end(test, cluster);
 }
 
-/* No eviction: an observer blocks no other node, and start() may be waiting for another node. */
+/* No eviction: start() may be waiting for another node. */
 static void timeout_only_logs_test(struct kunit *test)
 {
 	struct vcs_cluster *cluster =
 		fake_member(test, "callback_timeout=2,timeout_policy=evict");
 
-	spy_init(spy, "a", VCS_LEVEL_OBSERVER);
-	spy->start_ret = -EINPROGRESS;
-	spy_register(test, cluster, spy);
-	spy_expect(test, spy, "start 1.0 +1;");
-	fake_expect_log(test, cluster, VCS_LOG_TIMEOUT,
-			"listener a has been starting for more than 2 s");
 	spy_init(other, "b", VCS_LEVEL_FS);
-	other->start_ret = -EINPROGRESS;
+	other->defer_start = true;
 	spy_register(test, cluster, other);
 	spy_expect(test, other, "start 1.1* +1;");
 	fake_expect_log(test, cluster, VCS_LOG_TIMEOUT,
 			"listener b has been starting for more than 2 s");
 	KUNIT_EXPECT_EQ(test, cluster->state, VCS_CLUSTER_MEMBER);
 	vcs_unregister_listener(&other->listener);
-	vcs_unregister_listener(&spy->listener);
 	fake_end(test, cluster);
 }
 
@@ -525,7 +519,7 @@ static struct vcs_cluster *block_recovery(struct kunit *test)
 	struct vcs_cluster *cluster =
 		fake_member(test, "callback_timeout=2,timeout_policy=fence");
 
-	KUNIT_ASSERT_EQ(test, 0, try_register(cluster, "a", VCS_LEVEL_FS));
+	spy_join(test, cluster, spy, "a", VCS_LEVEL_FS);
 	spy_expect(test, spy, "start 1.1* +1;finish 1.1;");
 	fake_add(2);
 	fake_add(3);
@@ -586,35 +580,10 @@ static void timeout_fences_each_member_test(struct kunit *test)
 	fake_end(test, cluster);
 }
 
-/* vcs_fence_wait() fails within a callback, because the fence may depend on that callback. */
-static int wait_result;
-
-static int waiting_stop(struct vcs_listener *listener)
-{
-	wait_result = vcs_fence_wait(fake.cluster, 2, 0);
-	return 0;
-}
-
-static void fence_wait_in_callback_test(struct kunit *test)
-{
-	struct vcs_cluster *cluster = fake_member(test, NULL);
-
-	spy_init(spy, "a", VCS_LEVEL_OBSERVER);
-	spy->ops.stop = waiting_stop;
-	spy_register(test, cluster, spy);
-	spy_expect(test, spy, "start 1.0 +1;finish 1.0;");
-	wait_result = 0;
-	fake_step_add(test, 2);
-	spy_expect(test, spy, "start 2.0 +2;finish 2.0;");
-	KUNIT_EXPECT_EQ(test, wait_result, -EDEADLK);
-	vcs_unregister_listener(&spy->listener);
-	fake_end(test, cluster);
-}
-
 static struct kunit_case cases[] = {
 	KUNIT_CASE(invalid_registration_test),
-	KUNIT_CASE(register_while_joining_test),
-	KUNIT_CASE(no_agreed_msgs_test),
+	KUNIT_CASE(attach_conflict_test),
+	KUNIT_CASE(attach_while_joining_test),
 	KUNIT_CASE(unregister_test),
 	KUNIT_CASE(unregister_waits_test),
 	KUNIT_CASE(callback_pins_module_test),
@@ -623,7 +592,7 @@ static struct kunit_case cases[] = {
 	KUNIT_CASE(listener_blocks_leave_test),
 	KUNIT_CASE(evicted_test),
 	KUNIT_CASE(two_incarnations_test),
-	KUNIT_CASE(unregister_in_evicted_test),
+	KUNIT_CASE(unregister_in_ended_test),
 	KUNIT_CASE(join_fails_late_test),
 	KUNIT_CASE(eviction_policy_test),
 	KUNIT_CASE(self_fence_listener_test),
@@ -634,7 +603,6 @@ static struct kunit_case cases[] = {
 	KUNIT_CASE(timeout_restarts_per_recovery_test),
 	KUNIT_CASE(timeout_needs_quorum_test),
 	KUNIT_CASE(timeout_fences_each_member_test),
-	KUNIT_CASE(fence_wait_in_callback_test),
 	{}
 };
 

@@ -47,7 +47,7 @@ static void publish_waits_for_memory_test(struct kunit *test)
 	int err;
 
 	spy_join(test, cluster, spy, "a", VCS_LEVEL_OBSERVER);
-	spy_expect(test, spy, "start 1.0 +1;finish 1.0;");
+	spy_expect(test, spy, "view 1;");
 	fake_failslab(test, 100);
 
 	fake_add(2);
@@ -58,11 +58,11 @@ static void publish_waits_for_memory_test(struct kunit *test)
 	current->make_it_fail = 0;
 	KUNIT_EXPECT_EQ(test, err, 0);
 	KUNIT_EXPECT_EQ(test, 0, fake_quorate(true));
-	spy_expect(test, spy, "stop;start 2.0 +2;finish 2.0;");
+	spy_expect(test, spy, "view 2;");
 
 	spy_init(other, "b", VCS_LEVEL_OBSERVER);
 	current->make_it_fail = 1;
-	err = vcs_register_listener(cluster, &other->listener);
+	err = vcs_register_listener(&other->listener);
 	current->make_it_fail = 0;
 	KUNIT_EXPECT_EQ(test, err, -ENOMEM);
 	KUNIT_EXPECT_NULL(test, other->listener.state);
@@ -76,7 +76,7 @@ static void publish_waits_for_memory_test(struct kunit *test)
 	KUNIT_EXPECT_EQ(test, err, 0);
 	KUNIT_EXPECT_GE(test, jiffies_to_msecs(jiffies - begin), FAIL_MS / 2);
 	KUNIT_EXPECT_EQ(test, 0, fake_quorate(true));
-	spy_expect(test, spy, "stop;start 3.0 -2;finish 3.0;");
+	spy_expect(test, spy, "view 3;");
 
 	fake_failslab(test, 0);
 	vcs_unregister_listener(&spy->listener);
@@ -91,7 +91,7 @@ static void try_publish_fails_test(struct kunit *test)
 	int err[2];
 
 	spy_join(test, cluster, spy, "a", VCS_LEVEL_OBSERVER);
-	spy_expect(test, spy, "start 1.0 +1;finish 1.0;");
+	spy_expect(test, spy, "view 1;");
 	fake_failslab(test, 100);
 	fake_add(2);
 	current->make_it_fail = 1;
@@ -103,15 +103,15 @@ static void try_publish_fails_test(struct kunit *test)
 	KUNIT_EXPECT_EQ(test, err[1], -ENOMEM);
 	KUNIT_EXPECT_STREQ(test, reason,
 			   "out of memory; publish the same view again");
-	KUNIT_EXPECT_TRUE(test, vcs_is_member(cluster, 2));
-	KUNIT_EXPECT_FALSE(test, vcs_is_member(cluster, 3));
+	KUNIT_EXPECT_TRUE(test, vcs_cluster_is_member(cluster, 2));
+	KUNIT_EXPECT_FALSE(test, vcs_cluster_is_member(cluster, 3));
 	KUNIT_EXPECT_EQ(test, 0, fake_quorate(true));
-	spy_expect(test, spy, "stop;start 2.0 +2;finish 2.0;");
+	spy_expect(test, spy, "view 2;");
 
 	KUNIT_EXPECT_EQ(test, 0, fake_try_publish(&reason));
-	KUNIT_EXPECT_TRUE(test, vcs_is_member(cluster, 3));
+	KUNIT_EXPECT_TRUE(test, vcs_cluster_is_member(cluster, 3));
 	KUNIT_EXPECT_EQ(test, 0, fake_quorate(true));
-	spy_expect(test, spy, "stop;start 3.0 +3;finish 3.0;");
+	spy_expect(test, spy, "view 3;");
 	fake_failslab(test, 0);
 	vcs_unregister_listener(&spy->listener);
 	fake_end(test, cluster);

@@ -4,6 +4,7 @@
 
 #include "tests/kunit/fake.h"
 #include "vcs/core/cluster.h"
+#include "vcs/listener/message.h"
 #include "vcs/listener/recovery.h"
 #include "vcs/msg/codec.h"
 #include "vcs/msg/order.h"
@@ -38,7 +39,7 @@ static void exit(struct kunit *test)
 
 static int send_in_recovery(u64 seq, const char *text)
 {
-	return vcs_listener_send(&a->listener, seq, text, strlen(text));
+	return vcs_listener_send(&a->listener, (struct vcs_recovery_id){ seq }, text, strlen(text));
 }
 
 static int send_text(const char *text)
@@ -56,8 +57,8 @@ static void send_and_receive_test(struct kunit *test)
 	KUNIT_EXPECT_EQ(test, 0, send_text("three"));
 	spy_expect(test, a, "2:two;1:three;");
 	KUNIT_EXPECT_EQ(test, -EINVAL, send_text(""));
-	KUNIT_EXPECT_EQ(test, -EMSGSIZE,
-			vcs_listener_send(&a->listener, 0, long_text,
+	KUNIT_EXPECT_EQ(test, -EINVAL,
+			vcs_listener_send(&a->listener, VCS_NO_RECOVERY, long_text,
 					  sizeof(long_text)));
 	/* A message from a node outside the group is dropped. */
 	fake_step_add(test, 3);
@@ -68,50 +69,49 @@ static void send_and_receive_test(struct kunit *test)
 /* During a recovery only that recovery's messages are delivered, all of them before finish(). */
 static void recovery_messages_test(struct kunit *test)
 {
-	a->start_ret = -EINPROGRESS;
+	a->defer_start = true;
 	fake_peer_leave(2, "a");
 	spy_expect(test, a, "stop;start 2.3 -2;");
 	fake_peer_join(2, "a", VCS_LEVEL_LOCK);
 	KUNIT_EXPECT_EQ(test, -ESTALE, send_in_recovery(FAKE_SEQ(2, 2), "late"));
 	KUNIT_EXPECT_EQ(test, 0, send_in_recovery(FAKE_SEQ(2, 3), "state"));
 	spy_expect(test, a, "1:state;");
-	a->message_ret = -EINPROGRESS;
+	a->hold_messages = true;
 	KUNIT_EXPECT_EQ(test, 0, send_in_recovery(FAKE_SEQ(2, 3), "more"));
 	KUNIT_EXPECT_EQ(test, 0, send_in_recovery(FAKE_SEQ(2, 3), "most"));
-	KUNIT_EXPECT_EQ(test, 0, vcs_listener_done(&a->listener, FAKE_SEQ(2, 3)));
+	KUNIT_EXPECT_EQ(test, 0, spy_done(a, FAKE_SEQ(2, 3)));
 	KUNIT_EXPECT_EQ(test, 0, send_text("later"));
 	spy_expect(test, a, "1:more;");
-	a->message_ret = 0;
-	KUNIT_EXPECT_EQ(test, 0, vcs_listener_message_done(&a->listener));
+	a->hold_messages = false;
+	vcs_listener_release_message(&a->listener);
 	/* Node 2 joins immediately, so "later" is held until that next recovery has finished. */
 	spy_expect(test, a, "1:most;finish 2.3;stop;start 2.4 +2;");
 	fake_peer_send(2, "a", false, "held");
 	fake_peer_send(2, "a", true, "mine");
 	spy_expect(test, a, "2:mine;");
-	KUNIT_EXPECT_EQ(test, 0, vcs_listener_done(&a->listener, FAKE_SEQ(2, 4)));
+	KUNIT_EXPECT_EQ(test, 0, spy_done(a, FAKE_SEQ(2, 4)));
 	fake_peer_step(2, "a", VCS_STEP_DONE);
 	spy_expect(test, a, "finish 2.4;2:held;1:later;");
-	KUNIT_EXPECT_EQ(test, -EINVAL, vcs_listener_message_done(&a->listener));
 }
 
 /* A member stops for a recovery only after it has read all earlier messages. */
 static void stop_waits_for_unread_test(struct kunit *test)
 {
-	a->message_ret = -EINPROGRESS;
+	a->hold_messages = true;
 	fake_peer_send(2, "a", false, "one");
 	fake_peer_send(2, "a", false, "two");
 	fake_peer_leave(2, "a");
 	spy_expect(test, a, "2:one;");
-	KUNIT_EXPECT_EQ(test, 0, vcs_listener_message_done(&a->listener));
+	vcs_listener_release_message(&a->listener);
 	spy_expect(test, a, "2:two;");
-	KUNIT_EXPECT_EQ(test, 0, vcs_listener_message_done(&a->listener));
+	vcs_listener_release_message(&a->listener);
 	spy_expect(test, a, "stop;start 2.3 -2;finish 2.3;");
 }
 
 /* All members drop the messages of a recovery that has been superseded. */
 static void superseded_recovery_test(struct kunit *test)
 {
-	a->start_ret = -EINPROGRESS;
+	a->defer_start = true;
 	fake_step_add(test, 3);
 	fake_peer_join(3, "a", VCS_LEVEL_LOCK);
 	fake_peer_step(2, "a", VCS_STEP_STOPPED);
@@ -129,14 +129,14 @@ static void superseded_recovery_test(struct kunit *test)
 /* A held message is dropped if its sender leaves before it is delivered. */
 static void departed_sender_test(struct kunit *test)
 {
-	a->start_ret = -EINPROGRESS;
+	a->defer_start = true;
 	fake_step_add(test, 3);
 	fake_peer_join(3, "a", VCS_LEVEL_LOCK);
 	fake_peer_step(2, "a", VCS_STEP_STOPPED);
 	spy_expect(test, a, "stop;start 3.1 +3;");
 	fake_peer_send(2, "a", false, "dead");
 	fake_peer_send(3, "a", false, "alive");
-	a->start_ret = 0;
+	a->defer_start = false;
 	fake_peer_leave(2, "a");
 	fake_peer_step(3, "a", VCS_STEP_STOPPED);
 	spy_expect(test, a, "stop;start 3.2 +3 -2;");
@@ -150,13 +150,12 @@ static void departed_sender_test(struct kunit *test)
  */
 static void rejoined_sender_test(struct kunit *test)
 {
-	a->start_ret = -EINPROGRESS;
+	a->defer_start = true;
 	fake_step_add(test, 3);
 	fake_peer_join(3, "a", VCS_LEVEL_LOCK);
 	spy_expect(test, a, "stop;");
 	fake_peer_leave(2, "a");
 	vcs_unregister_listener(&a->listener);
-	spy_expect(test, a, "release;");
 	spy_register(test, cluster, a);
 	fake_peer_join(2, "a", VCS_LEVEL_LOCK);
 	spy_expect(test, a, "");
@@ -279,12 +278,12 @@ static void divergence_evicts_even_if_the_report_is_lost_test(struct kunit *test
 /* If the "done" step is carried into the next view, it must not overtake earlier messages. */
 static void done_follows_messages_test(struct kunit *test)
 {
-	a->start_ret = -EINPROGRESS;
+	a->defer_start = true;
 	fake_peer_leave(2, "a");
 	spy_expect(test, a, "stop;start 2.3 -2;");
 	fake.hold_msgs = true;
 	KUNIT_EXPECT_EQ(test, 0, send_in_recovery(FAKE_SEQ(2, 3), "state"));
-	KUNIT_EXPECT_EQ(test, 0, vcs_listener_done(&a->listener, FAKE_SEQ(2, 3)));
+	KUNIT_EXPECT_EQ(test, 0, spy_done(a, FAKE_SEQ(2, 3)));
 	spy_expect(test, a, "");
 	fake_remove(2, VCS_LEAVE_CLEAN);
 	fake_step(test);
@@ -295,7 +294,7 @@ static void done_follows_messages_test(struct kunit *test)
 /* After a resync, the listener starts afresh and gets the same held messages as the others. */
 static void resync_test(struct kunit *test)
 {
-	a->start_ret = -EINPROGRESS;
+	a->defer_start = true;
 	fake_step_add(test, 3);
 	fake_peer_send(2, "a", false, "before");
 	fake_peer_join(3, "a", VCS_LEVEL_LOCK);
@@ -309,7 +308,7 @@ static void resync_test(struct kunit *test)
 	fake_peer_send(3, "a", true, "void");
 	fake_release_msgs();
 	spy_expect(test, a, "stop;");
-	a->start_ret = 0;
+	a->defer_start = false;
 	fake_peer_step(2, "a", VCS_STEP_STOPPED);
 	fake_peer_step(3, "a", VCS_STEP_STOPPED);
 	spy_expect(test, a, "start 3.2 +1 +3;");
@@ -324,15 +323,15 @@ static void slow_reader_test(struct kunit *test)
 	const struct vcs_group *group = &cluster->groups->groups[0];
 	int i, ms;
 
-	a->message_ret = -EINPROGRESS;
+	a->hold_messages = true;
 	for (i = 0; i < VCS_GROUP_UNREAD_MAX; i++)
 		fake_peer_send(2, "a", false, "x");
 	KUNIT_EXPECT_EQ(test, 0, send_text("mine"));
 	fake_peer_read(2, "a", VCS_GROUP_UNREAD_MAX);
 	spy_expect(test, a, "2:x;");
 	KUNIT_EXPECT_TRUE(test, group->messages == VCS_GROUP_UNREAD_MAX);
-	a->message_ret = 0;
-	KUNIT_EXPECT_EQ(test, 0, vcs_listener_message_done(&a->listener));
+	a->hold_messages = false;
+	vcs_listener_release_message(&a->listener);
 	for (ms = 0; ms < 5000 && group->messages == VCS_GROUP_UNREAD_MAX; ms++)
 		usleep_range(900, 1100);
 	KUNIT_EXPECT_TRUE(test, group->messages == VCS_GROUP_UNREAD_MAX + 1);

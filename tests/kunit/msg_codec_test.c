@@ -105,9 +105,11 @@ static void payload_test(struct kunit *test)
 	KUNIT_EXPECT_EQ(test, 0, memcmp(decoded.bytes.data, steps, sizeof(steps)));
 	KUNIT_EXPECT_EQ(test, -EMSGSIZE, vcs_msg_encode(&msg, VCS_FORMAT_FIRST, data, len - 1));
 	msg.type = VCS_MSG_GROUP_STEPS;
+	strscpy(msg.hostname, "node1", sizeof(msg.hostname));
 	len = encode(test, &msg, data, sizeof(data));
 	KUNIT_EXPECT_EQ(test, 0, vcs_msg_decode(&decoded, data, len));
 	KUNIT_EXPECT_EQ(test, decoded.bytes.len, sizeof(steps));
+	KUNIT_EXPECT_STREQ(test, decoded.hostname, "node1");
 }
 
 /* The wire format must stay compatible with other versions. */

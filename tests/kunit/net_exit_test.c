@@ -31,17 +31,23 @@ static void test_exit(struct kunit *test)
 	fake_provider_unregister();
 }
 
+static void blocking_cluster_changed(struct vcs_listener *listener, bool quorate)
+{
+	spy_cluster_changed(listener, quorate);
+	wait_for_completion(&fake.unblock);
+}
+
 static void exit_during_callback_test(struct kunit *test)
 {
 	struct vcs_cluster *cluster = fake_member(test, NULL);
 	struct vcs_net *vn = vcs_net(&init_net);
 
 	spy_join(test, cluster, observer, "observer", VCS_LEVEL_OBSERVER);
-	spy_expect(test, observer, "start 1.0 +1;finish 1.0;");
+	spy_expect(test, observer, "view 1;");
 	spy_init(plain, "plain", VCS_LEVEL_OBSERVER);
-	plain->hold_start = &fake.unblock;
+	plain->ops.cluster_changed = blocking_cluster_changed;
 	spy_register(test, cluster, plain);
-	wait_for_completion(&plain->in_start);
+	spy_expect(test, plain, "view 1;");
 
 	vcs_clusters_net_pre_exit(vn);
 	KUNIT_EXPECT_EQ(test, -ESHUTDOWN, fake_quorate(true));
@@ -56,17 +62,16 @@ static void exit_during_callback_test(struct kunit *test)
 	KUNIT_EXPECT_PTR_EQ(test, vcs_cluster_net(cluster), NULL);
 	KUNIT_EXPECT_TRUE(test, list_empty(&vn->clusters));
 	KUNIT_EXPECT_NULL(test, vcs_cluster_get(&init_net, FAKE_CLUSTER));
-	spy_expect(test, observer, "gone;");
+	spy_expect(test, observer, "evicted;");
 	complete(&fake.unblock);
-	spy_expect(test, plain, "start 1.0 +1;gone;");
-	KUNIT_EXPECT_TRUE(test, vcs_is_member(cluster, 1));
+	spy_expect(test, plain, "evicted;");
+	KUNIT_EXPECT_TRUE(test, vcs_cluster_is_member(cluster, 1));
 	vcs_unregister_listener(&plain->listener);
-	spy_expect(test, plain, "release;");
 	vcs_unregister_listener(&observer->listener);
 	vcs_cluster_put(cluster);
 }
 
-/* Stateful listeners pin the namespace. If it exits anyway, the node must be fenced. */
+/* Listeners pin the namespace. If it exits anyway, the node must be fenced. */
 static void exit_evicts_stateful_node_test(struct kunit *test)
 {
 	struct vcs_cluster *cluster = fake_member(test, NULL);
@@ -84,7 +89,6 @@ static void exit_evicts_stateful_node_test(struct kunit *test)
 	vcs_clusters_net_exit(vn);
 	KUNIT_EXPECT_EQ(test, cluster->state, VCS_CLUSTER_LEFT);
 	vcs_unregister_listener(&plain->listener);
-	spy_expect(test, plain, "release;");
 	KUNIT_EXPECT_EQ(test, refcount_read(&init_net.ns.count), before);
 	KUNIT_EXPECT_EQ(test, fake.leaves, 1);
 	vcs_cluster_put(cluster);
@@ -107,7 +111,7 @@ static void exit_cancels_fence_test(struct kunit *test)
 	KUNIT_EXPECT_EQ(test, fake.cancels, 1);
 	KUNIT_EXPECT_EQ(test, cluster->state, VCS_CLUSTER_LEFT);
 	/* A cancelled attempt does not count as a success. */
-	KUNIT_EXPECT_FALSE(test, vcs_is_fenced(cluster, 2, 1));
+	KUNIT_EXPECT_TRUE(test, fake_fence_is_pending(cluster, 2, 1));
 	/* The method has no users left, so this does not block. */
 	vcs_unregister_fence_method(&fake_method);
 	vcs_cluster_put(cluster);

@@ -173,7 +173,7 @@ static void node_dump_is_consistent_test(struct kunit *test)
 	vcs_report_suspect(cluster, 200, true, "silent");
 	KUNIT_EXPECT_EQ(test, 0, dump_cluster(VCS_CMD_GET_NODE, check_node));
 	KUNIT_EXPECT_EQ(test, seen.messages, MANY);
-	KUNIT_EXPECT_FALSE(test, vcs_is_member(cluster, 2));
+	KUNIT_EXPECT_FALSE(test, vcs_cluster_is_member(cluster, 2));
 	KUNIT_EXPECT_EQ(test, 0, dump_cluster(VCS_CMD_GET_NODE, NULL));
 	KUNIT_EXPECT_EQ(test, seen.messages, 1);
 }

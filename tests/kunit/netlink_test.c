@@ -173,10 +173,9 @@ static void fence_test(struct kunit *test)
 	KUNIT_EXPECT_EQ(test, -ENOENT, node_cmd(VCS_CMD_FENCE_CONFIRM, 2));
 	expect_extack(test, "NODEID: no fence is pending for that node");
 	fake_step_fail(test, 2);
-	KUNIT_EXPECT_FALSE(test, vcs_is_fenced(cluster, 2, 1));
+	KUNIT_EXPECT_TRUE(test, fake_fence_is_pending(cluster, 2, 1));
 	KUNIT_EXPECT_EQ(test, 0, node_cmd(VCS_CMD_FENCE_CONFIRM, 2));
-	KUNIT_EXPECT_EQ(test, 0, vcs_fence_wait(cluster, 2, 1));
-	KUNIT_EXPECT_TRUE(test, vcs_is_fenced(cluster, 2, 1));
+	fake_await_fenced(test, cluster, 2, 1);
 	fake_end(test, cluster);
 }
 
@@ -201,9 +200,9 @@ static void fence_by_incarnation_test(struct kunit *test)
 	KUNIT_EXPECT_EQ(test, -ESTALE,
 			incarnation_cmd(VCS_CMD_FENCE_CONFIRM, 2, 2));
 	expect_extack(test, "INCARNATION: the pending fence is for a different incarnation");
-	KUNIT_EXPECT_FALSE(test, vcs_is_fenced(cluster, 2, 1));
+	KUNIT_EXPECT_TRUE(test, fake_fence_is_pending(cluster, 2, 1));
 	KUNIT_EXPECT_EQ(test, 0, incarnation_cmd(VCS_CMD_FENCE_CONFIRM, 2, 1));
-	KUNIT_EXPECT_EQ(test, 0, vcs_fence_wait(cluster, 2, 1));
+	fake_await_fenced(test, cluster, 2, 1);
 	fake_end(test, cluster);
 }
 

@@ -31,19 +31,13 @@ static int init(struct kunit *test)
 	return 0;
 }
 
-static void unregister_spy(struct spy *spy)
-{
-	if (spy->listener.state)
-		vcs_unregister_listener(&spy->listener);
-}
-
 static void exit(struct kunit *test)
 {
 	/* After a failed assertion, a callback may still be blocked. */
 	complete_all(&fake.unblock);
-	unregister_spy(&env->a);
-	unregister_spy(&env->b);
-	unregister_spy(&env->c);
+	vcs_unregister_listener(&env->a.listener);
+	vcs_unregister_listener(&env->b.listener);
+	vcs_unregister_listener(&env->c.listener);
 	fake_end(test, env->cluster);
 	vcs_unregister_fence_method(&fake_method);
 	fake_provider_unregister();
@@ -52,23 +46,6 @@ static void exit(struct kunit *test)
 static void add_spy(struct kunit *test, struct spy *spy, const char *name, enum vcs_level level)
 {
 	spy_join(test, env->cluster, spy, name, level);
-}
-
-/* Expect listener @name to be in @phase and waiting for @what, which is "" for nothing. */
-static void expect_waiting(struct kunit *test, const char *name,
-			   enum vcs_phase phase, const char *what)
-{
-	struct vcs_listener_info info;
-	u32 i;
-
-	mutex_lock(&env->cluster->lock);
-	for (i = 0; !vcs_listener_info_locked(env->cluster, i, &info); i++)
-		if (!strcmp(info.name, name))
-			break;
-	mutex_unlock(&env->cluster->lock);
-	KUNIT_EXPECT_STREQ(test, info.name, name);
-	KUNIT_EXPECT_EQ_MSG(test, info.phase, phase, "%s", name);
-	KUNIT_EXPECT_STREQ_MSG(test, info.waiting_for, what, "%s", name);
 }
 
 /* Start listener "a", alone in its group. Node 2 is a cluster member but is in no group. */
@@ -99,16 +76,16 @@ static void recovery_barriers_test(struct kunit *test)
 	struct spy *a = running_spy(test);
 
 	fake_step_add(test, 3);
-	expect_waiting(test, "a", VCS_PHASE_RUNNING, "");
+	fake_expect_waiting(test, "a", VCS_PHASE_RUNNING, "");
 	/* A joining member counts as stopped. */
 	fake_peer_join(2, "a", VCS_LEVEL_LOCK);
 	spy_expect(test, a, "stop;start 3.1 +2;");
-	expect_waiting(test, "a", VCS_PHASE_DONE, "start:2");
+	fake_expect_waiting(test, "a", VCS_PHASE_DONE, "start:2");
 	fake_peer_step(2, "a", VCS_STEP_DONE);
 	spy_expect(test, a, "finish 3.1;");
 	fake_peer_join(3, "a", VCS_LEVEL_LOCK);
 	spy_expect(test, a, "stop;");
-	expect_waiting(test, "a", VCS_PHASE_BLOCKED, "stop:2");
+	fake_expect_waiting(test, "a", VCS_PHASE_BLOCKED, "stop:2");
 	/* A member cannot be done before it has stopped. */
 	fake_peer_step(2, "a", VCS_STEP_DONE);
 	spy_expect(test, a, "");
@@ -116,7 +93,7 @@ static void recovery_barriers_test(struct kunit *test)
 	spy_expect(test, a, "start 3.2 +3;");
 	fake_peer_step(2, "a", VCS_STEP_DONE);
 	spy_expect(test, a, "");
-	expect_waiting(test, "a", VCS_PHASE_DONE, "start:3");
+	fake_expect_waiting(test, "a", VCS_PHASE_DONE, "start:3");
 	fake_peer_step(3, "a", VCS_STEP_DONE);
 	spy_expect(test, a, "finish 3.2;");
 	fake_peer_leave(2, "a");
@@ -131,14 +108,14 @@ static void non_members_ignored_test(struct kunit *test)
 	struct spy *a = running_spy(test), *b = &env->b;
 
 	add_spy(test, b, "b", VCS_LEVEL_OBSERVER);
-	spy_expect(test, b, "start 2.0 +1 +2;finish 2.0;");
+	spy_expect(test, b, "view 2;");
 	fake_peer_join(2, "c", VCS_LEVEL_LOCK);
 	fake_step_add(test, 3);
-	spy_expect(test, b, "stop;start 3.0 +3;finish 3.0;");
+	spy_expect(test, b, "view 3;");
 	fake_remove(2, VCS_LEAVE_FAILED);
 	fake_remove(3, VCS_LEAVE_CLEAN);
 	fake_step(test);
-	spy_expect(test, b, "stop;start 4.0 -3 !2;finish 4.0;");
+	spy_expect(test, b, "view 4;");
 	spy_expect(test, a, "");
 }
 
@@ -163,17 +140,17 @@ static void slow_stop_test(struct kunit *test)
 {
 	struct spy *a = running_spy(test);
 
-	KUNIT_EXPECT_EQ(test, -EINVAL, vcs_listener_stopped(&a->listener));
-	a->stop_ret = -EINPROGRESS;
+	KUNIT_EXPECT_EQ(test, -ESTALE, vcs_listener_stopped(&a->listener));
+	a->defer_stop = true;
 	fake_peer_join(2, "a", VCS_LEVEL_LOCK);
 	fake_peer_step(2, "a", VCS_STEP_STOPPED);
 	spy_expect(test, a, "stop;");
-	expect_waiting(test, "a", VCS_PHASE_STOPPING, "stop");
+	fake_expect_waiting(test, "a", VCS_PHASE_STOPPING, "stop");
 	/* A change during stop() is reported in the next start(), without a second stop(). */
 	fake_peer_leave(2, "a");
 	spy_expect(test, a, "");
 	KUNIT_EXPECT_EQ(test, 0, vcs_listener_stopped(&a->listener));
-	KUNIT_EXPECT_EQ(test, -EINVAL, vcs_listener_stopped(&a->listener));
+	KUNIT_EXPECT_EQ(test, -ESTALE, vcs_listener_stopped(&a->listener));
 	spy_expect(test, a, "start 2.3 -2;finish 2.3;");
 }
 
@@ -181,17 +158,17 @@ static void superseded_start_test(struct kunit *test)
 {
 	struct spy *a = running_spy(test);
 
-	a->start_ret = -EINPROGRESS;
+	a->defer_start = true;
 	fake_peer_join(2, "a", VCS_LEVEL_LOCK);
 	fake_peer_step(2, "a", VCS_STEP_STOPPED);
 	spy_expect(test, a, "stop;start 2.2 +2;");
-	expect_waiting(test, "a", VCS_PHASE_STARTING, "start");
-	KUNIT_EXPECT_EQ(test, -ESTALE, vcs_listener_done(&a->listener, FAKE_SEQ(2, 1)));
+	fake_expect_waiting(test, "a", VCS_PHASE_STARTING, "start");
+	KUNIT_EXPECT_EQ(test, -ESTALE, spy_done(a, FAKE_SEQ(2, 1)));
 	fake_peer_leave(2, "a");
 	spy_expect(test, a, "stop;start 2.3 -2;");
-	KUNIT_EXPECT_EQ(test, -ESTALE, vcs_listener_done(&a->listener, FAKE_SEQ(2, 2)));
-	KUNIT_EXPECT_EQ(test, 0, vcs_listener_done(&a->listener, FAKE_SEQ(2, 3)));
-	KUNIT_EXPECT_EQ(test, -ESTALE, vcs_listener_done(&a->listener, FAKE_SEQ(2, 3)));
+	KUNIT_EXPECT_EQ(test, -ESTALE, spy_done(a, FAKE_SEQ(2, 2)));
+	KUNIT_EXPECT_EQ(test, 0, spy_done(a, FAKE_SEQ(2, 3)));
+	KUNIT_EXPECT_EQ(test, -ESTALE, spy_done(a, FAKE_SEQ(2, 3)));
 	spy_expect(test, a, "finish 2.3;");
 }
 
@@ -208,7 +185,7 @@ static void unfinished_change_repeated_test(struct kunit *test)
 	fake_peer_step(2, "a", VCS_STEP_DONE);
 	fake_peer_step(3, "a", VCS_STEP_DONE);
 	spy_expect(test, a, "finish 3.1;");
-	a->start_ret = -EINPROGRESS;
+	a->defer_start = true;
 	fake_peer_leave(3, "a");
 	fake_peer_step(2, "a", VCS_STEP_STOPPED);
 	spy_expect(test, a, "stop;start 3.2 -3;");
@@ -229,31 +206,16 @@ static void blocked_start_test(struct kunit *test)
 	a->hold_start = &fake.unblock;
 	spy_register(test, env->cluster, a);
 	spy_expect(test, a, "");
-	expect_waiting(test, "a", VCS_PHASE_BLOCKED, "recovery");
+	fake_expect_waiting(test, "a", VCS_PHASE_BLOCKED, "recovery");
 	fake_peer_step(2, "a", VCS_STEP_DONE);
 	fake_peer_step(2, "a", VCS_STEP_STOPPED);
 	wait_for_completion(&a->in_start);
 	fake_peer_leave(2, "a");
 	spy_expect(test, a, "start 2.2 +1;");
-	expect_waiting(test, "a", VCS_PHASE_STOPPING, "stop");
+	fake_expect_waiting(test, "a", VCS_PHASE_STOPPING, "stop");
 	a->hold_start = NULL;
 	complete(&fake.unblock);
 	spy_expect(test, a, "stop;start 2.3 +1 -2;finish 2.3;");
-}
-
-static void start_error_test(struct kunit *test)
-{
-	struct spy *a = running_spy(test);
-
-	a->start_ret = -EIO;
-	a->stop_ret = -EIO;	/* treated as 0 */
-	fake_peer_join(2, "a", VCS_LEVEL_LOCK);
-	fake_peer_step(2, "a", VCS_STEP_STOPPED);
-	spy_expect(test, a, "stop;start 2.2 +2;");
-	expect_waiting(test, "a", VCS_PHASE_STARTING, "start");
-	a->start_ret = 0;
-	fake_peer_leave(2, "a");
-	spy_expect(test, a, "stop;start 2.3 -2;finish 2.3;");
 }
 
 /* After a node failure, the lower level finishes its recovery first. */
@@ -274,16 +236,16 @@ static void levels_test(struct kunit *test)
 	add_spy(test, c, "c", VCS_LEVEL_USER);
 	spy_expect(test, c, "start 2.5* +1;finish 2.5;");
 
-	a->start_ret = -EINPROGRESS;
+	a->defer_start = true;
 	fake_remove(2, VCS_LEAVE_FAILED);
 	fake_step(test);
 	request = fake_method_await(test);
 	vcs_fence_done(request, VCS_FENCE_SUCCESS, "off");
 	spy_expect(test, a, "stop;start 3.1 !2;");
 	spy_expect(test, fs, "stop;");
-	expect_waiting(test, "fs", VCS_PHASE_BLOCKED, "recovery:a");
+	fake_expect_waiting(test, "fs", VCS_PHASE_BLOCKED, "recovery:a");
 	spy_expect(test, c, "");
-	KUNIT_EXPECT_EQ(test, 0, vcs_listener_done(&a->listener, FAKE_SEQ(3, 1)));
+	KUNIT_EXPECT_EQ(test, 0, spy_done(a, FAKE_SEQ(3, 1)));
 	spy_expect(test, a, "finish 3.1;");
 	spy_expect(test, fs, "start 3.2 !2;finish 3.2;");
 }
@@ -293,13 +255,13 @@ static void start_waits_for_quorum_test(struct kunit *test)
 {
 	struct spy *a = running_spy(test), *b = &env->b;
 
-	KUNIT_EXPECT_TRUE(test, vcs_is_quorate(env->cluster));
+	KUNIT_EXPECT_TRUE(test, vcs_cluster_is_quorate(env->cluster));
 	KUNIT_EXPECT_EQ(test, 0, fake_quorate(false));
-	KUNIT_EXPECT_FALSE(test, vcs_is_quorate(env->cluster));
+	KUNIT_EXPECT_FALSE(test, vcs_cluster_is_quorate(env->cluster));
 	spy_expect(test, a, "");
 	add_spy(test, b, "b", VCS_LEVEL_LOCK);
 	spy_expect(test, b, "");
-	expect_waiting(test, "b", VCS_PHASE_BLOCKED, "quorum");
+	fake_expect_waiting(test, "b", VCS_PHASE_BLOCKED, "quorum");
 	KUNIT_EXPECT_EQ(test, 0, fake_quorate(true));
 	spy_expect(test, b, "start 2.2* +1;finish 2.2;");
 	/* Quorum reported for the previous view does not count. */
@@ -310,7 +272,7 @@ static void start_waits_for_quorum_test(struct kunit *test)
 	fake_peer_join(3, "a", VCS_LEVEL_LOCK);
 	fake_peer_step(3, "a", VCS_STEP_STOPPED);
 	spy_expect(test, a, "stop;");
-	expect_waiting(test, "a", VCS_PHASE_BLOCKED, "quorum");
+	fake_expect_waiting(test, "a", VCS_PHASE_BLOCKED, "quorum");
 	KUNIT_EXPECT_EQ(test, 0, fake_quorate(true));
 	spy_expect(test, a, "start 3.1 +3;");
 }
@@ -326,7 +288,7 @@ static void start_waits_for_fence_test(struct kunit *test)
 	request = fake_method_await(test);
 	KUNIT_EXPECT_EQ(test, request->nodeid, 2);
 	spy_expect(test, a, "stop;");
-	expect_waiting(test, "a", VCS_PHASE_BLOCKED, "fence:2");
+	fake_expect_waiting(test, "a", VCS_PHASE_BLOCKED, "fence:2");
 	/* Any result other than success keeps the listener blocked. */
 	KUNIT_EXPECT_EQ(test, -EAGAIN, vcs_may_join(env->cluster, 2, true));
 	vcs_fence_done(request, VCS_FENCE_FAILED, "no");
@@ -336,7 +298,7 @@ static void start_waits_for_fence_test(struct kunit *test)
 	vcs_fence_done(request, VCS_FENCE_UNKNOWN, "eh");
 	request = fake_method_await(test);
 	spy_expect(test, a, "");
-	expect_waiting(test, "a", VCS_PHASE_BLOCKED, "fence:2");
+	fake_expect_waiting(test, "a", VCS_PHASE_BLOCKED, "fence:2");
 	vcs_fence_done(request, VCS_FENCE_SUCCESS, "off");
 	spy_expect(test, a, "start 3.1 !2;finish 3.1;");
 }
@@ -351,11 +313,11 @@ static void new_wait_cause_restarts_the_age_test(struct kunit *test)
 	fake_step(test);
 	fake_method_await(test);
 	spy_expect(test, a, "stop;");
-	expect_waiting(test, "a", VCS_PHASE_BLOCKED, "fence:2");
+	fake_expect_waiting(test, "a", VCS_PHASE_BLOCKED, "fence:2");
 	msleep(2 * MSEC_PER_SEC);
 	KUNIT_EXPECT_EQ(test, 0, fake_quorate(false));
 	spy_expect(test, a, "");
-	expect_waiting(test, "a", VCS_PHASE_BLOCKED, "quorum");
+	fake_expect_waiting(test, "a", VCS_PHASE_BLOCKED, "quorum");
 	mutex_lock(&env->cluster->lock);
 	KUNIT_EXPECT_EQ(test, 0, vcs_listener_info_locked(env->cluster, 0, &info));
 	mutex_unlock(&env->cluster->lock);
@@ -382,12 +344,14 @@ static void replaced_incarnation_test(struct kunit *test)
 /* S3: a node that is removed while a request to fence it is in flight may still run. */
 static void removed_during_request_test(struct kunit *test)
 {
-	fake_step_add(test, 2);
+	struct spy *a = running_spy(test);
+
 	fake.hold_msgs = true;
-	KUNIT_EXPECT_EQ(test, 0, vcs_fence_node(env->cluster, 2, 1, "test"));
+	KUNIT_EXPECT_EQ(test, 0, vcs_fence_node(&a->listener, 2, 1, "test"));
 	fake_remove(2, VCS_LEAVE_REMOVED);
 	fake_step(test);
-	KUNIT_EXPECT_FALSE(test, vcs_is_fenced(env->cluster, 2, 1));
+	fake_release_msgs();
+	KUNIT_EXPECT_EQ(test, fake_method_await(test)->nodeid, 2);
 }
 
 /* S4: a storage fence is not enough for this group, before or after the node leaves the view. */
@@ -396,7 +360,7 @@ static void storage_fence_test(struct kunit *test)
 	struct spy *a = spy_with_peer(test);
 	struct vcs_fence_request *request;
 
-	KUNIT_EXPECT_EQ(test, 0, vcs_fence_node(env->cluster, 2, 1, "test"));
+	KUNIT_EXPECT_EQ(test, 0, vcs_fence_node(&a->listener, 2, 1, "test"));
 	request = fake_method_await(test);
 	request->lease_ms = 600000;
 	vcs_fence_done(request, VCS_FENCE_STORAGE, "cut");
@@ -416,7 +380,7 @@ static void fenced_member_test(struct kunit *test)
 {
 	struct spy *a = spy_with_peer(test);
 
-	KUNIT_EXPECT_EQ(test, 0, vcs_fence_node(env->cluster, 2, 1, "test"));
+	KUNIT_EXPECT_EQ(test, 0, vcs_fence_node(&a->listener, 2, 1, "test"));
 	spy_expect(test, a, "");
 	vcs_fence_done(fake_method_await(test), VCS_FENCE_SUCCESS, "off");
 	spy_expect(test, a, "stop;start 2.3 !2;finish 2.3;");
@@ -456,7 +420,7 @@ static void first_start_waits_for_fences_test(struct kunit *test)
 	request = fake_method_await(test);
 	add_spy(test, a, "a", VCS_LEVEL_FS);
 	spy_expect(test, a, "");
-	expect_waiting(test, "a", VCS_PHASE_BLOCKED, "fence:2");
+	fake_expect_waiting(test, "a", VCS_PHASE_BLOCKED, "fence:2");
 	vcs_fence_done(request, VCS_FENCE_STORAGE, "cut");
 	request = fake_method_await(test);
 	spy_expect(test, a, "");
@@ -478,18 +442,18 @@ static void withdraw_during_shutdown_test(struct kunit *test)
 	system_state = SYSTEM_RUNNING;
 }
 
-/* The other members recover for a withdrawn listener, whose finish() is then called. */
+/* The other members recover for a withdrawn listener, whose ended() is then called. */
 static void withdraw_test(struct kunit *test)
 {
 	struct spy *a = spy_with_peer(test);
 
 	vcs_listener_withdraw(&a->listener);
 	spy_expect(test, a, "");
-	expect_waiting(test, "a", VCS_PHASE_WITHDRAWN, "");
+	fake_expect_waiting(test, "a", VCS_PHASE_WITHDRAWN, "");
 	KUNIT_EXPECT_EQ(test, env->cluster->groups->groups->slots->state, VCS_SLOT_WITHDRAWN);
 	fake_peer_step(2, "a", VCS_STEP_STOPPED);
 	fake_peer_step(2, "a", VCS_STEP_DONE);
-	spy_expect(test, a, "finish 0.0;");
+	spy_expect(test, a, "ended 0;");
 	vcs_unregister_listener(&a->listener);
 	add_spy(test, a, "a", VCS_LEVEL_LOCK);
 	spy_expect(test, a, "");
@@ -509,10 +473,10 @@ static void rejoin_completes_fence_test(struct kunit *test)
 	spy_expect(test, a, "start 3.1 !2;finish 3.1;");
 
 	/* S4: the flag says nothing about the incarnation that carries it. */
-	KUNIT_EXPECT_EQ(test, 0, vcs_fence_node(env->cluster, 2, 2, "test"));
+	KUNIT_EXPECT_EQ(test, 0, vcs_fence_node(&a->listener, 2, 2, "test"));
 	spy_expect(test, a, "");
 	fake_step(test);
-	KUNIT_EXPECT_FALSE(test, vcs_is_fenced(env->cluster, 2, 2));
+	KUNIT_EXPECT_TRUE(test, fake_fence_is_pending(env->cluster, 2, 2));
 }
 
 static void start_waits_for_sync_test(struct kunit *test)
@@ -520,14 +484,14 @@ static void start_waits_for_sync_test(struct kunit *test)
 	struct spy *a = spy_with_peer(test), *b = &env->b;
 
 	add_spy(test, b, "b", VCS_LEVEL_OBSERVER);
-	spy_expect(test, b, "start 2.0 +1 +2;finish 2.0;");
+	spy_expect(test, b, "view 2;");
 	fake.hold_msgs = true;
 	fake_remove(2, VCS_LEAVE_CLEAN);
 	fake_add(3);
 	fake_step(test);
 	spy_expect(test, a, "stop;");
-	spy_expect(test, b, "stop;start 3.0 +3 -2;finish 3.0;");
-	expect_waiting(test, "a", VCS_PHASE_BLOCKED, "sync");
+	spy_expect(test, b, "view 3;");
+	fake_expect_waiting(test, "a", VCS_PHASE_BLOCKED, "sync");
 	fake_release_msgs();
 	spy_expect(test, a, "start 3.1 -2;finish 3.1;");
 }
@@ -536,12 +500,12 @@ static void start_waits_for_sync_test(struct kunit *test)
 static void state_transfer_test(struct kunit *test)
 {
 	struct vcs_group *sent = test_alloc(test, sizeof(*sent));
-	struct list_head msgs;
+	struct spy *a;
 
 	fake_add(3);
-	spy_with_peer(test);
+	a = spy_with_peer(test);
 	fake_peer_join(3, "a", VCS_LEVEL_LOCK);
-	KUNIT_EXPECT_EQ(test, 0, vcs_fence_node(env->cluster, 2, 2, "test"));
+	KUNIT_EXPECT_EQ(test, 0, vcs_fence_node(&a->listener, 2, 2, "test"));
 	vcs_fence_done(fake_method_await(test), VCS_FENCE_STORAGE, "cut");
 	spy_expect(test, &env->a, "stop;");
 	fake_remove(3, VCS_LEAVE_FAILED);
@@ -551,21 +515,11 @@ static void state_transfer_test(struct kunit *test)
 	fake_step_add(test, 4);
 	spy_expect(test, &env->a, "");
 	*sent = env->cluster->groups->groups[0];
-	list_replace_init(&fake.msgs, &msgs);
-	unregister_spy(&env->a);
-	fake_end(test, env->cluster);
-
-	env->cluster = fake_joining(test, "fence=manual");
-	fake.members[0].incarnation = env->cluster->incarnation;
-	fake.members[0].joined_generation = fake.generation--;
-	list_replace_init(&msgs, &fake.msgs);
-	fake_set_sender(2);
-	fake_step(test);
-	fake_release_msgs();
-	flush_work(&fake.deliver);
+	vcs_unregister_listener(&a->listener);
+	env->cluster = fake_rejoin_with_state(test, env->cluster, "fence=manual");
 	KUNIT_EXPECT_EQ(test, 0, memcmp(sent, env->cluster->groups->groups, sizeof(*sent)));
-	KUNIT_EXPECT_FALSE(test, vcs_is_fenced(env->cluster, 2, 2));
-	KUNIT_EXPECT_FALSE(test, vcs_is_fenced(env->cluster, 3, 1));
+	KUNIT_EXPECT_TRUE(test, fake_fence_is_pending(env->cluster, 2, 2));
+	KUNIT_EXPECT_TRUE(test, fake_fence_is_pending(env->cluster, 3, 1));
 }
 
 static void suspend_blocks_start_test(struct kunit *test)
@@ -574,12 +528,12 @@ static void suspend_blocks_start_test(struct kunit *test)
 
 	vcs_provider_lost(env->cluster, 0, "test");
 	KUNIT_EXPECT_EQ(test, env->cluster->state, VCS_CLUSTER_SUSPENDED);
-	KUNIT_EXPECT_FALSE(test, vcs_is_quorate(env->cluster));
+	KUNIT_EXPECT_FALSE(test, vcs_cluster_is_quorate(env->cluster));
 	add_spy(test, b, "b", VCS_LEVEL_LOCK);
 	spy_expect(test, b, "");
-	expect_waiting(test, "b", VCS_PHASE_BLOCKED, "provider");
+	fake_expect_waiting(test, "b", VCS_PHASE_BLOCKED, "provider");
 	vcs_provider_recovered(env->cluster);
-	KUNIT_EXPECT_TRUE(test, vcs_is_quorate(env->cluster));
+	KUNIT_EXPECT_TRUE(test, vcs_cluster_is_quorate(env->cluster));
 	spy_expect(test, b, "start 2.2* +1;finish 2.2;");
 
 	/* After the grace period, other members may fence this node. Running listeners continue. */
@@ -588,7 +542,7 @@ static void suspend_blocks_start_test(struct kunit *test)
 	fake_expect_log(test, env->cluster, VCS_LOG_QUORUM,
 			"the provider did not reconnect in time; the other members may continue without this node");
 	KUNIT_EXPECT_EQ(test, 0, fake_quorate(true));
-	KUNIT_EXPECT_FALSE(test, vcs_is_quorate(env->cluster));
+	KUNIT_EXPECT_FALSE(test, vcs_cluster_is_quorate(env->cluster));
 	vcs_provider_recovered(env->cluster);
 	spy_expect(test, a, "");
 	spy_expect(test, b, "");
@@ -597,11 +551,10 @@ static void suspend_blocks_start_test(struct kunit *test)
 static struct completion *stop_go;
 
 /* Report "stopped" and then block, so the next start() is granted but cannot be called. */
-static int early_stop(struct vcs_listener *listener)
+static void early_stop(struct vcs_listener *listener)
 {
 	vcs_listener_stopped(listener);
 	wait_for_completion(stop_go);
-	return -EINPROGRESS;
 }
 
 static void begin_early_stop(struct kunit *test, struct completion *go)
@@ -613,7 +566,7 @@ static void begin_early_stop(struct kunit *test, struct completion *go)
 	fake_peer_join(2, "a", VCS_LEVEL_LOCK);
 	fake_peer_step(2, "a", VCS_STEP_STOPPED);
 	spy_expect(test, a, "");
-	expect_waiting(test, "a", VCS_PHASE_STARTING, "start");
+	fake_expect_waiting(test, "a", VCS_PHASE_STARTING, "start");
 }
 
 /* Return a listener whose start() is blocked on @go. */
@@ -635,16 +588,15 @@ static void stopped_too_early_test(struct kunit *test)
 	struct spy *a = begin_held_start(test, &fake.unblock);
 
 	vcs_listener_resync(&a->listener);
-	KUNIT_EXPECT_EQ(test, -EINVAL, vcs_listener_stopped(&a->listener));
+	KUNIT_EXPECT_EQ(test, -ESTALE, vcs_listener_stopped(&a->listener));
 	complete_all(&fake.unblock);
 	vcs_unregister_listener(&a->listener);
 }
 
-static int withdraw_and_wait(struct vcs_listener *listener)
+static void withdraw_and_wait(struct vcs_listener *listener)
 {
 	vcs_listener_withdraw(listener);
 	wait_for_completion(stop_go);
-	return 0;
 }
 
 /* A running callback may still start I/O, so the other members must not recover yet. */
@@ -657,7 +609,7 @@ static void withdraw_in_callback_test(struct kunit *test)
 	stop_go = &fake.unblock;
 	fake_peer_join(2, "a", VCS_LEVEL_LOCK);
 	spy_expect(test, a, "");
-	expect_waiting(test, "a", VCS_PHASE_WITHDRAWN, "");
+	fake_expect_waiting(test, "a", VCS_PHASE_WITHDRAWN, "");
 	KUNIT_EXPECT_EQ(test, slot->nodeid, 1);
 	KUNIT_EXPECT_EQ(test, slot->state, VCS_SLOT_MEMBER);
 	complete_all(&fake.unblock);
@@ -669,7 +621,7 @@ static void expect_start_revoked(struct kunit *test, struct completion *go, cons
 {
 	complete_all(go);
 	spy_expect(test, &env->a, "");
-	expect_waiting(test, "a", VCS_PHASE_BLOCKED, wait_cond);
+	fake_expect_waiting(test, "a", VCS_PHASE_BLOCKED, wait_cond);
 }
 
 static void suspend_revokes_start_test(struct kunit *test)
@@ -711,7 +663,7 @@ static void slow_start_not_evicted_test(struct kunit *test)
 	struct spy *a = &env->a;
 
 	spy_init(a, "a", VCS_LEVEL_LOCK);
-	a->start_ret = -EINPROGRESS;
+	a->defer_start = true;
 	spy_register(test, env->cluster, a);
 	spy_expect(test, a, "start 1.1* +1;");
 	msleep(31 * MSEC_PER_SEC);
@@ -720,7 +672,7 @@ static void slow_start_not_evicted_test(struct kunit *test)
 	mutex_unlock(&env->cluster->lock);
 	KUNIT_EXPECT_GT(test, info.since_ms, 30 * MSEC_PER_SEC);
 	KUNIT_EXPECT_EQ(test, env->cluster->state, VCS_CLUSTER_MEMBER);
-	KUNIT_EXPECT_EQ(test, 0, vcs_listener_done(&a->listener, FAKE_SEQ(1, 1)));
+	KUNIT_EXPECT_EQ(test, 0, spy_done(a, FAKE_SEQ(1, 1)));
 	spy_expect(test, a, "finish 1.1;");
 }
 
@@ -732,7 +684,6 @@ static struct kunit_case cases[] = {
 	KUNIT_CASE(superseded_start_test),
 	KUNIT_CASE(unfinished_change_repeated_test),
 	KUNIT_CASE(blocked_start_test),
-	KUNIT_CASE(start_error_test),
 	KUNIT_CASE(levels_test),
 	KUNIT_CASE(start_waits_for_quorum_test),
 	KUNIT_CASE(start_waits_for_fence_test),

@@ -226,7 +226,7 @@ const char *vcs_cluster_name(const struct vcs_cluster *cluster)
 	return world.cluster ?: "alpha";
 }
 
-u32 vcs_local_nodeid(struct vcs_cluster *cluster)
+u32 vcs_cluster_local_nodeid(struct vcs_cluster *cluster)
 {
 	return 1;
 }
@@ -246,12 +246,12 @@ bool vcs_cluster_has_node(struct vcs_cluster *cluster, u32 nodeid)
 	return nodeid <= 3;
 }
 
-bool vcs_is_quorate(struct vcs_cluster *cluster)
+bool vcs_cluster_is_quorate(struct vcs_cluster *cluster)
 {
 	return world.quorate;
 }
 
-const struct vcs_view *vcs_view_get(struct vcs_cluster *cluster)
+const struct vcs_view *vcs_cluster_view_get(struct vcs_cluster *cluster)
 {
 	struct vcs_view *view = kzalloc(struct_size(view, members, 2), GFP_KERNEL | __GFP_NOFAIL);
 

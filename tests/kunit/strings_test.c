@@ -14,7 +14,7 @@ static const u32 _function##_last = (_end)
 DEFINE_WRAPPER(vcs_state_str, VCS_CLUSTER_LEFT);
 DEFINE_WRAPPER(vcs_phase_str, VCS_PHASE_WITHDRAWN);
 DEFINE_WRAPPER(vcs_level_str, VCS_LEVEL_OBSERVER);
-DEFINE_WRAPPER(vcs_leave_reason_str, VCS_LEAVE_WITHDRAWN);
+DEFINE_WRAPPER(vcs_leave_reason_str, VCS_LEAVE_POWERED_OFF);
 DEFINE_WRAPPER(vcs_fence_state_str, VCS_FENCE_STORAGE_FENCED);
 DEFINE_WRAPPER(vcs_log_code_str, VCS_LOG_SYNC);
 

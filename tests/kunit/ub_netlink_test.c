@@ -43,12 +43,12 @@ static void permissions_test(struct kunit *test)
 
 static void expect_unchanged(struct kunit *test, u64 generation, u32 members)
 {
-	const struct vcs_view *now = vcs_view_get(bridged);
+	const struct vcs_view *now = vcs_cluster_view_get(bridged);
 
 	KUNIT_ASSERT_NOT_NULL(test, now);
 	KUNIT_EXPECT_EQ(test, now->generation, generation);
 	KUNIT_EXPECT_EQ(test, now->nr_members, members);
-	KUNIT_EXPECT_TRUE(test, vcs_is_quorate(bridged));
+	KUNIT_EXPECT_TRUE(test, vcs_cluster_is_quorate(bridged));
 	vcs_view_put(now);
 }
 
@@ -230,7 +230,7 @@ static void claim_test(struct kunit *test)
 	KUNIT_EXPECT_EQ(test, may_join(2, true), -EAGAIN);
 	KUNIT_EXPECT_EQ(test, daemon_quorate(&one, VCS_UB_CMD_QUORATE, 1, true), -EAGAIN);
 	KUNIT_EXPECT_EQ(test, daemon_quorate(&one, VCS_UB_CMD_RESUME, 1, false), 0);
-	KUNIT_EXPECT_FALSE(test, vcs_is_quorate(bridged));
+	KUNIT_EXPECT_FALSE(test, vcs_cluster_is_quorate(bridged));
 }
 
 /* S2, S5, G2: the core gets flags, reasons and quorum exactly as the daemon sent them. */
@@ -241,9 +241,9 @@ static void view_is_passed_on_test(struct kunit *test)
 
 	world_member(test, 60000);
 	KUNIT_EXPECT_EQ(test, daemon_quorate(&one, VCS_UB_CMD_QUORATE, 1, false), 0);
-	KUNIT_EXPECT_FALSE(test, vcs_is_quorate(bridged));
+	KUNIT_EXPECT_FALSE(test, vcs_cluster_is_quorate(bridged));
 	KUNIT_ASSERT_EQ(test, daemon_view(&one, 2, 2), 0);
-	view = vcs_view_get(bridged);
+	view = vcs_cluster_view_get(bridged);
 	KUNIT_EXPECT_EQ(test, view->members[1].flags, 0);
 	vcs_view_put(view);
 

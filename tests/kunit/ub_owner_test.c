@@ -25,20 +25,21 @@ static void daemon_exits_during_join_test(struct kunit *test)
 	KUNIT_EXPECT_EQ(test, READ_ONCE(bridged->state), VCS_CLUSTER_MEMBER);
 }
 
-/* If a new daemon resumes within the grace period, listeners receive no callback. */
+/* If a new daemon resumes within the grace period, listeners see only a lapse of quorum. */
 static void resume_within_grace_test(struct kunit *test)
 {
 	struct spy spy;
 
 	world_member(test, 60000);
 	spy_join(test, bridged, &spy, "fs", VCS_LEVEL_OBSERVER);
-	spy_expect(test, &spy, "start 1.0 +1;finish 1.0;");
+	spy_expect(test, &spy, "view 1;");
 	daemon_begin(&one, VCS_UB_CMD_STORE);
 	nla_put(daemon_out, VCS_UB_A_STATE, 5, "state");
 	KUNIT_EXPECT_EQ(test, daemon_send(&one), 0);
 	daemon_close(&one);
 	fake_await_state(test, bridged, VCS_CLUSTER_SUSPENDED);
-	KUNIT_EXPECT_FALSE(test, vcs_is_quorate(bridged));
+	KUNIT_EXPECT_FALSE(test, vcs_cluster_is_quorate(bridged));
+	spy_expect(test, &spy, "view 1 inquorate;");
 
 	KUNIT_EXPECT_EQ(test, daemon_claim(&two, 60000), 0);
 	KUNIT_EXPECT_TRUE(test, two.suspended);
@@ -46,10 +47,10 @@ static void resume_within_grace_test(struct kunit *test)
 	KUNIT_EXPECT_EQ(test, two.state_len, 5);
 	KUNIT_EXPECT_EQ(test, daemon_view(&two, 2, 2), -EAGAIN);
 	KUNIT_EXPECT_EQ(test, daemon_quorate(&two, VCS_UB_CMD_RESUME, 2, true), -ESTALE);
-	KUNIT_EXPECT_FALSE(test, vcs_is_quorate(bridged));
+	KUNIT_EXPECT_FALSE(test, vcs_cluster_is_quorate(bridged));
 	KUNIT_EXPECT_EQ(test, daemon_quorate(&two, VCS_UB_CMD_RESUME, 1, true), 0);
-	KUNIT_EXPECT_TRUE(test, vcs_is_quorate(bridged));
-	spy_expect(test, &spy, "");
+	KUNIT_EXPECT_TRUE(test, vcs_cluster_is_quorate(bridged));
+	spy_expect(test, &spy, "view 1;");
 	vcs_unregister_listener(&spy.listener);
 }
 
@@ -59,17 +60,17 @@ static void resume_after_grace_test(struct kunit *test)
 
 	world_member(test, 60000);
 	spy_join(test, bridged, &spy, "fs", VCS_LEVEL_OBSERVER);
-	spy_expect(test, &spy, "start 1.0 +1;finish 1.0;");
+	spy_expect(test, &spy, "view 1;");
 	daemon_close(&one);
 	fake_await_state(test, bridged, VCS_CLUSTER_SUSPENDED);
 	msleep(1000);
-	spy_expect(test, &spy, "");
+	spy_expect(test, &spy, "view 1 inquorate;");
 	msleep(1500);
 	/* The grace period has expired. The other members may fence this node and continue. */
 	spy_expect(test, &spy, "");
 	KUNIT_EXPECT_EQ(test, daemon_claim(&two, 60000), 0);
 	KUNIT_EXPECT_EQ(test, daemon_quorate(&two, VCS_UB_CMD_RESUME, 1, true), 0);
-	spy_expect(test, &spy, "");
+	spy_expect(test, &spy, "view 1;");
 	vcs_unregister_listener(&spy.listener);
 }
 
@@ -89,7 +90,7 @@ static void stalled_daemon_test(struct kunit *test)
 	/* Closing the old socket does not affect the new owner. */
 	daemon_close(&one);
 	KUNIT_EXPECT_EQ(test, daemon_cmd(&two, VCS_UB_CMD_PING), 0);
-	KUNIT_EXPECT_TRUE(test, vcs_is_quorate(bridged));
+	KUNIT_EXPECT_TRUE(test, vcs_cluster_is_quorate(bridged));
 }
 
 /* A pending SUBMIT is resent to the next daemon with the same sequence number. */
@@ -154,12 +155,12 @@ static void port_reuse_test(struct kunit *test)
 	netlink_unregister_notifier(&race_notifier);
 	KUNIT_EXPECT_TRUE(test, race.triggered);
 	KUNIT_EXPECT_EQ(test, daemon_cmd(&two, VCS_UB_CMD_PING), -EPERM);
-	KUNIT_EXPECT_FALSE(test, vcs_is_quorate(bridged));
+	KUNIT_EXPECT_FALSE(test, vcs_cluster_is_quorate(bridged));
 	KUNIT_EXPECT_EQ(test, daemon_claim(&two, 60000), 0);
 	KUNIT_EXPECT_NE(test, two.cookie, one.cookie);
 	daemon_await(test, &two, VCS_UB_CMD_SUBMIT);
 	KUNIT_EXPECT_EQ(test, daemon_quorate(&two, VCS_UB_CMD_RESUME, 1, true), 0);
-	KUNIT_EXPECT_TRUE(test, vcs_is_quorate(bridged));
+	KUNIT_EXPECT_TRUE(test, vcs_cluster_is_quorate(bridged));
 }
 
 /* Each request arrives once and in order, however small the daemon's receive buffer is. */
@@ -244,16 +245,16 @@ static void repeated_claim_test(struct kunit *test)
 	KUNIT_EXPECT_EQ(test, daemon_claim(&one, 60000), 0);
 	KUNIT_EXPECT_NE(test, one.cookie, cookie);
 	KUNIT_EXPECT_TRUE(test, one.suspended);
-	KUNIT_EXPECT_FALSE(test, vcs_is_quorate(bridged));
+	KUNIT_EXPECT_FALSE(test, vcs_cluster_is_quorate(bridged));
 	KUNIT_EXPECT_EQ(test, daemon_claim(&two, 60000), -EBUSY);
 	daemon_await(test, &one, VCS_UB_CMD_SUBMIT);
 	KUNIT_EXPECT_EQ(test, daemon_deliver(&one, 1, 1), -EAGAIN);
 	KUNIT_EXPECT_EQ(test, daemon_quorate(&one, VCS_UB_CMD_RESUME, 1, true), 0);
-	KUNIT_EXPECT_TRUE(test, vcs_is_quorate(bridged));
+	KUNIT_EXPECT_TRUE(test, vcs_cluster_is_quorate(bridged));
 	/* A rejected CLAIM does not end the ownership. */
 	KUNIT_EXPECT_EQ(test, daemon_claim(&one, 1), -ERANGE);
 	KUNIT_EXPECT_EQ(test, daemon_cmd(&one, VCS_UB_CMD_PING), 0);
-	KUNIT_EXPECT_TRUE(test, vcs_is_quorate(bridged));
+	KUNIT_EXPECT_TRUE(test, vcs_cluster_is_quorate(bridged));
 }
 
 /* A flood of invalid and unauthorized commands leaves the state unchanged. */
@@ -273,7 +274,7 @@ static void flood_test(struct kunit *test)
 	KUNIT_EXPECT_EQ(test, two.owner, daemon_port(test, &one));
 	KUNIT_EXPECT_EQ(test, two.generation, 1);
 	KUNIT_EXPECT_EQ(test, two.pending, 0);
-	KUNIT_EXPECT_TRUE(test, vcs_is_quorate(bridged));
+	KUNIT_EXPECT_TRUE(test, vcs_cluster_is_quorate(bridged));
 }
 
 static void grace_countdown_test(struct kunit *test)

@@ -25,7 +25,8 @@ struct client {
 	u64 seq;			/* of the last start */
 	struct vcs_user_last_start last_start;
 	bool manual;			/* do not complete stop and start automatically */
-	char trace[256];		/* callbacks received, formatted as in struct spy */
+	int start_error;
+	char trace[256];		/* callbacks received, similar to struct spy */
 };
 
 static struct vcs_cluster *cluster;
@@ -80,20 +81,21 @@ static int record_callback(const struct vcs_user_call *call, void *arg)
 		scnprintf(pos, size, "stop;");
 		break;
 	case VCS_LISTENER_CB_START:
-		c->seq = call->recovery_seq;
-		scnprintf(pos, size, "start %llu.%u;", call->recovery_seq >> 32,
-			  (u32)call->recovery_seq);
+		c->seq = call->change->id.seq;
+		scnprintf(pos, size, "start %llu.%u;", c->seq >> 32, (u32)c->seq);
 		break;
 	case VCS_LISTENER_CB_FINISH:
-		scnprintf(pos, size, "finish %llu.%u;", call->recovery_seq >> 32,
-			  (u32)call->recovery_seq);
+		scnprintf(pos, size, "finish;");
 		break;
 	case VCS_LISTENER_CB_MESSAGE:
 		scnprintf(pos, size, "%u:%.*s;", call->nodeid, (int)call->len,
 			  (const char *)call->data);
 		break;
-	case VCS_LISTENER_CB_EVICTED:
-		scnprintf(pos, size, "evicted;");
+	case VCS_LISTENER_CB_CLUSTER_CHANGED:
+		scnprintf(pos, size, "changed;");
+		break;
+	case VCS_LISTENER_CB_ENDED:
+		scnprintf(pos, size, "ended %d;", call->error);
 		break;
 	}
 	return 0;
@@ -107,7 +109,7 @@ static bool client_fetch(struct client *c)
 	if (!c->manual && c->call == VCS_LISTENER_CB_STOP)
 		vcs_user_complete_stop(c->cookie);
 	else if (!c->manual && c->call == VCS_LISTENER_CB_START)
-		vcs_user_complete_start(c->cookie, c->seq);
+		vcs_user_complete_start(c->cookie, c->seq, c->start_error);
 	return c->call != VCS_LISTENER_CB_NONE;
 }
 
@@ -154,7 +156,7 @@ static struct vcs_listener_state *first_listener(void)
 static void expect_start(struct kunit *test)
 {
 	expect_waiting(test, "start");
-	flush_work(&first_listener()->work.work);
+	flush_work(&first_listener()->work);
 }
 
 /* Set up a running group of the local client and nodes 2 and 3. */
@@ -169,18 +171,18 @@ static int init(struct kunit *test)
 	fake_step(test);
 	KUNIT_ASSERT_EQ(test, 0, client_join(test, client, true));
 	KUNIT_EXPECT_EQ(test, 0, client->last_start.recovery_seq);
-	expect_trace(test, client, "start 2.1;finish 2.1;");
+	expect_trace(test, client, "start 2.1;finish;");
 	fake_peer_join(2, "a", VCS_LEVEL_USER);
 	fake_peer_join(3, "a", VCS_LEVEL_USER);
 	fake_peer_step(2, "a", VCS_STEP_STOPPED);
 	expect_trace(test, client, "stop;start 2.2;");
 	fake_peer_step(2, "a", VCS_STEP_DONE);
-	expect_trace(test, client, "finish 2.2;stop;");
+	expect_trace(test, client, "finish;stop;");
 	fake_peer_step(2, "a", VCS_STEP_STOPPED);
 	expect_trace(test, client, "start 2.3;");
 	fake_peer_step(2, "a", VCS_STEP_DONE);
 	fake_peer_step(3, "a", VCS_STEP_DONE);
-	expect_trace(test, client, "finish 2.3;");
+	expect_trace(test, client, "finish;");
 	return 0;
 }
 
@@ -207,16 +209,16 @@ static void superseded_message_test(struct kunit *test)
 	KUNIT_EXPECT_EQ(test, 0, vcs_user_complete_stop(client->cookie));
 	fake_peer_step(3, "a", VCS_STEP_STOPPED);
 	expect_start(test);
-	KUNIT_EXPECT_EQ(test, 0, vcs_user_complete_start(client->cookie, FAKE_SEQ(2, 4)));
+	KUNIT_EXPECT_EQ(test, 0, vcs_user_complete_start(client->cookie, FAKE_SEQ(2, 4), 0));
 	fake_peer_send(3, "a", true, "void");
 	expect_trace(test, client, "3:void;");
 	fake_peer_leave(3, "a");
 	expect_start(test);
-	KUNIT_EXPECT_EQ(test, 0, vcs_user_complete_start(client->cookie, FAKE_SEQ(2, 5)));
+	KUNIT_EXPECT_EQ(test, 0, vcs_user_complete_start(client->cookie, FAKE_SEQ(2, 5), 0));
 	expect_waiting(test, "");
 	KUNIT_EXPECT_EQ(test, 0, vcs_user_send(client->cookie, 0, "next", 4));
 	msleep(50);
-	expect_trace(test, client, "finish 2.5;1:next;");
+	expect_trace(test, client, "finish;1:next;");
 }
 
 static void client_wait_condition_test(struct kunit *test)
@@ -287,7 +289,7 @@ static void dirty_client_exit_evicts_test(struct kunit *test)
 	KUNIT_EXPECT_STREQ(test, cluster->state_reason,
 			   "a listener's client exited and was not replaced");
 	KUNIT_EXPECT_EQ(test, 0, client_join(test, client, true));
-	expect_trace(test, client, "evicted;");
+	expect_trace(test, client, SPY_ENDED(ECONNABORTED));
 }
 
 /* S5: after a forced leave abandons a listener, the incarnation is not reported as drained. */
@@ -347,7 +349,7 @@ static void takeover_during_finish_test(struct kunit *test)
 
 	client_close(client);
 	KUNIT_ASSERT_EQ(test, 0, client_join(test, other, true));
-	st->ops->finish(st->listener, FAKE_SEQ(2, 3));
+	st->ops->finish(st->listener);
 	expect_trace(test, other, "stop;");
 	KUNIT_EXPECT_FALSE(test, client_fetch(other));
 	expect_waiting(test, "stop:2");
@@ -356,7 +358,7 @@ static void takeover_during_finish_test(struct kunit *test)
 	expect_trace(test, other, "start 2.4;");
 	fake_peer_step(2, "a", VCS_STEP_DONE);
 	fake_peer_step(3, "a", VCS_STEP_DONE);
-	expect_trace(test, other, "finish 2.4;");
+	expect_trace(test, other, "finish;");
 }
 
 /* Callbacks stay in order however late they are fetched. An unfetched stop cannot complete. */
@@ -370,7 +372,7 @@ static void late_fetch_test(struct kunit *test)
 	fake_peer_step(3, "a", VCS_STEP_STOPPED);
 	expect_trace(test, client, "start 2.4;");
 	fake_peer_step(3, "a", VCS_STEP_DONE);
-	expect_trace(test, client, "finish 2.4;");
+	expect_trace(test, client, "finish;");
 }
 
 /* After a withdraw, the other members recover for the client, so it no longer times out. */
@@ -381,6 +383,53 @@ static void withdraw_test(struct kunit *test)
 	msleep(2 * TIMEOUT_MS);
 	KUNIT_EXPECT_EQ(test, cluster->state, VCS_CLUSTER_MEMBER);
 	expect_trace(test, client, "");
+	fake_peer_leave(2, "a");
+	fake_peer_leave(3, "a");
+	expect_trace(test, client, "ended 0;");
+}
+
+/* The client holds nothing, so it withdraws, and its exit does not evict the node. */
+static void failed_first_start_test(struct kunit *test)
+{
+	fake_peer_leave(2, "a");
+	fake_peer_leave(3, "a");
+	KUNIT_EXPECT_EQ(test, 0, vcs_user_leave(client->cookie));
+	client->start_error = -EIO;
+	KUNIT_EXPECT_EQ(test, 0, client_join(test, client, true));
+	expect_trace(test, client, "start 2.6;" SPY_ENDED(EIO));
+	client_close(client);
+	fake_await_drained(test, cluster);
+	KUNIT_EXPECT_EQ(test, cluster->state, VCS_CLUSTER_MEMBER);
+}
+
+static void failed_later_start_test(struct kunit *test)
+{
+	client->start_error = -EIO;
+	fake_peer_leave(2, "a");
+	fake_peer_step(3, "a", VCS_STEP_STOPPED);
+	expect_trace(test, client, "stop;start 2.4;" SPY_ENDED(ECONNABORTED));
+}
+
+/* A rejected listener can outlive its cluster, so it must pin vcs.ko by itself. */
+static void rejected_client_test(struct kunit *test)
+{
+	const struct vcs_user_options options = { .level = VCS_LEVEL_FS, .timeout_ms = TIMEOUT_MS };
+	struct vcs_listener_state *st = first_listener();
+	int before;
+
+	/* A running callback also holds a reference. */
+	flush_work(&st->work);
+	before = module_refcount(st->owner);
+	KUNIT_ASSERT_EQ(test, -EBUSY, client_join(test, other, true));
+	fake.hold_msgs = true;
+	KUNIT_EXPECT_EQ(test, 0, vcs_user_listen(cluster, "b", &options, other->sock->sk, PORT,
+						 &other->cookie, &other->last_start));
+	fake_peer_join(2, "b", VCS_LEVEL_LOCK);
+	fake_release_msgs();
+	expect_trace(test, other, SPY_ENDED(EINVAL));
+	KUNIT_EXPECT_GT(test, module_refcount(st->owner), before);
+	KUNIT_EXPECT_EQ(test, 0, vcs_user_leave(other->cookie));
+	KUNIT_EXPECT_EQ(test, module_refcount(st->owner), before);
 }
 
 /* A client that never started has no state, so its exit does not evict the node. */
@@ -419,6 +468,9 @@ static struct kunit_case cases[] = {
 	KUNIT_CASE(never_started_test),
 	KUNIT_CASE(late_fetch_test),
 	KUNIT_CASE(withdraw_test),
+	KUNIT_CASE(failed_first_start_test),
+	KUNIT_CASE(failed_later_start_test),
+	KUNIT_CASE(rejected_client_test),
 	KUNIT_CASE(dirty_client_exit_evicts_test),
 	KUNIT_CASE(abandoned_listener_test),
 	KUNIT_CASE(client_takeover_test),
