@@ -418,7 +418,7 @@ def test_kernel_consumer_waits_for_its_cluster_and_follows_quorum(lab):
     wait_template(cluster, f'ended with error -{errno.ECONNABORTED}', since)
     lab.network.heal()
     cluster.join()
-    wait_template(cluster, 'new group', since)
+    lab.wait_for('consumer_template: new group', source='kernel', since=since)
     wait_template_slots(cluster, since)
 
     for node in cluster:
