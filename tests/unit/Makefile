@@ -44,13 +44,13 @@ $(call tests_of,vcsctl): $(unit)/vcsctl.a
 $(unit)/dlmd/connectivity_test $(unit)/lib/text_test: $(unit)/vcsctl.a
 
 # These tests run whole commands in vcsctl/world.c.
-command_tests := $(patsubst %,$(unit)/vcsctl/%_test,check fence membership query)
+command_tests := $(patsubst %,$(unit)/vcsctl/%_test,check fence membership query rejection)
 $(command_tests): $(unit)/vcsctl/world.o
 
 # fake_kernel.c answers the netlink requests of these tests.
 netlink_tests := $(command_tests) $(addprefix $(unit)/,fenced/request_test \
-	libvcs/bridge_test libvcs/client_test libvcs/group_test dlmd/lockspace_test \
-	dlmd/nodelist_check_test lib/direct_io_test)
+	libvcs/bridge_test libvcs/client_test libvcs/listener_test dlmd/lockspace_test \
+	dlmd/nodelist_check_test fenced/distrust_share_test lib/direct_io_test lib/marker_group_test)
 $(netlink_tests): $(unit)/fake_kernel.o
 $(netlink_tests): mocked += send recvfrom
 
@@ -58,6 +58,7 @@ $(unit)/fenced/agent_test: mocked += kill distrust_lookup
 $(unit)/fenced/config_test: mocked += lstat
 $(unit)/fenced/device_monitor_test: mocked += agent_start_background distrust_lookup \
 	target_free file_read_line
+$(unit)/fenced/distrust_share_test: mocked += log_text
 $(unit)/fenced/distrust_test: mocked += file_sync
 $(unit)/fenced/request_test: mocked += syslog distrust_exchange
 $(unit)/vcsctl/exchange_test: mocked += tagged_ping_send
@@ -99,7 +100,8 @@ $(unit)/dlmd/heartbeat_test: mocked += file_read_line gfs2_is_spectator gfs2_get
 $(unit)/dlmd/lock_deadlock_test: mocked += read
 $(unit)/dlmd/lockspace_test: mocked += fatal_error dlm_ls_progress gfs2_get_device disks_are_listed \
 	dlm_add_comm port_filter_attach orphans_read_journal_count orphans_replay comms_sync_if_needed \
-	vcs_group_done vcs_group_open disk_check_poll nodelist_check dlm_fix_is_loaded \
+	vcs_listener_done vcs_listener_error vcs_register_listener log_kmsg_error \
+	disk_check_poll nodelist_check dlm_fix_is_loaded \
 	dlm_fix_check_not_needed gfs2_exists gfs2_is_writable \
 	dlm_ls_set_done_delay dlm_ls_start gfs2_poll_block_state
 $(unit)/dlmd/nodelist_check_test: mocked += bootstrap_record_check bootstrap_record_update

@@ -202,6 +202,24 @@ void fake_push_done(void)
 	fake_push(msg);
 }
 
+bool fake_reply_with_rejection(int error)
+{
+	int cmd = fake_sent_cmd();
+	struct nl_msg *msg;
+
+	if (cmd != VCS_CMD_LISTEN && cmd != VCS_CMD_LISTENER_NEXT && cmd != VCS_CMD_LISTENER_OP)
+		return false;
+	if (cmd == VCS_CMD_LISTENER_NEXT && !nla_get_u64(fake_sent_attr(VCS_A_CALLBACK_SEQ))) {
+		msg = fake_msg(cmd, true);
+		nla_put_u32(msg, VCS_A_CALLBACK, VCS_LISTENER_CB_ENDED);
+		nla_put_u64(msg, VCS_A_CALLBACK_SEQ, 1);
+		nla_put_s32(msg, VCS_A_ERROR, error);
+		fake_push(msg);
+	}
+	fake_push_error(0, NULL, 0);
+	return true;
+}
+
 ssize_t __wrap_send(int fd, const void *data, size_t len, int flags)
 {
 	const struct nlmsghdr *nlh = data, *next = nlh;

@@ -47,4 +47,10 @@ void fake_push_error_of(unsigned int last, int err, const char *text,
 void fake_push_done(void);
 void fake_push_errno(int err);			/* makes recvfrom() fail */
 
+/*
+ * For a responder: accepts a listener, and then ends it with @error. Returns false, without a
+ * reply, if the last request is not that of a listener.
+ */
+bool fake_reply_with_rejection(int error);
+
 #endif

@@ -61,7 +61,8 @@ int __wrap_pthread_create(pthread_t *id, const pthread_attr_t *attr, void *(*run
 	return 0;
 }
 
-int vcs_group_send(struct vcs_group *group, uint64_t seq, const void *data, size_t len)
+int vcs_listener_send(struct vcs_listener *listener, struct vcs_recovery_id id, const void *data,
+		      size_t len)
 {
 	memcpy(&sent, data, len);
 	return 0;
@@ -111,8 +112,8 @@ static void start_recovery(void)
 		{ .nodeid = 1 }, { .nodeid = 2 }, { .nodeid = 3 },
 	};
 
-	disk_check_start_recovery(&(struct vcs_group_change){
-		.recovery_seq = recovery_seq + 1, .local = 1, .members = members, .nr_members = 3,
+	disk_check_start_recovery(&(struct vcs_change){
+		.id.seq = recovery_seq + 1, .local = members, .members = members, .nr_members = 3,
 	});
 }
 

@@ -144,8 +144,8 @@ static void test_member_directories(void **state)
 	const struct vcs_group_member old[] = { { .nodeid = 2 }, { .nodeid = 3 }, { .nodeid = 5 } },
 		new[] = { { .nodeid = 2 }, { .nodeid = 3, .joined_seq = 7 } },
 		failed = { .nodeid = 4, .withdrawn = true };
-	const struct vcs_group_change change = {
-		.members = new, .nr_members = 2, .failed = &failed, .nr_failed = 1,
+	const struct vcs_change change = {
+		.members = new, .local = new, .nr_members = 2, .failed = &failed, .nr_failed = 1,
 	};
 
 	*actions = '\0';

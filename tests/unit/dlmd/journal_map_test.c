@@ -8,12 +8,13 @@
 static struct journal_map map;
 static int send_error;
 
-int vcs_group_set_waiting_for(struct vcs_group *group, const char *what)
+int vcs_listener_set_waiting_for(struct vcs_listener *listener, const char *what)
 {
 	return 0;
 }
 
-int vcs_group_send(struct vcs_group *group, uint64_t recovery_seq, const void *data, size_t len)
+int vcs_listener_send(struct vcs_listener *listener, struct vcs_recovery_id id, const void *data,
+		      size_t len)
 {
 	if (!send_error)
 		journal_map_receive(&map, 1, data, len);
@@ -23,7 +24,7 @@ int vcs_group_send(struct vcs_group *group, uint64_t recovery_seq, const void *d
 static void start_recovery(uint64_t incarnation, uint64_t joined_seq)
 {
 	const struct vcs_group_member member = { incarnation, joined_seq, .nodeid = 1 };
-	const struct vcs_group_change change = { .nr_members = 1, .members = &member };
+	const struct vcs_change change = { .nr_members = 1, .members = &member };
 
 	journal_map_set_members(&map, &change);
 }

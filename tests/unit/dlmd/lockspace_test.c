@@ -8,6 +8,8 @@
 static enum dlm_progress progress;
 static bool disks_listed, disk_readable, replayed_orphans;
 static int open_error, disk_check_error;
+static const char *rejected_attr = "";
+static char last_error[256];
 static bool has_gfs2, is_writable;
 static unsigned int done_delay_ms;
 
@@ -21,7 +23,7 @@ enum dlm_progress __wrap_dlm_ls_progress(const char *ls)
 	return progress;
 }
 
-int __wrap_vcs_group_done(struct vcs_group *group, uint64_t recovery_seq)
+int __wrap_vcs_listener_done(struct vcs_listener *listener, struct vcs_recovery_id id, int error)
 {
 	return 0;
 }
@@ -50,7 +52,7 @@ void __wrap_dlm_ls_set_done_delay(const char *ls, unsigned int ms)
 }
 
 bool __wrap_dlm_ls_start(const char *ls, const struct dlm_members *old_members,
-			 const struct vcs_group_change *change)
+			 const struct vcs_change *change)
 {
 	return true;
 }
@@ -109,12 +111,30 @@ int __wrap_disk_check_poll(struct lockspace_disk *disk)
 	return disk_check_error;
 }
 
-int __wrap_vcs_group_open(struct vcs_group **group, const char *cluster_name, const char *name,
-			  const struct vcs_group_options *options,
-			  const struct vcs_group_ops *group_ops, void *arg, struct vcs_error *e)
+int __wrap_vcs_register_listener(struct vcs_listener **listener, const char *cluster_name,
+				 const char *name, const struct vcs_listener_options *options,
+				 const struct vcs_listener_ops *listener_ops, void *arg,
+				 struct vcs_error *e)
 {
-	strcpy(e->text, "refused");
+	*e = (struct vcs_error){ .text = "refused" };
+	strcpy(e->attr, rejected_attr);
 	return open_error;
+}
+
+const struct vcs_error *__wrap_vcs_listener_error(const struct vcs_listener *listener)
+{
+	static const struct vcs_error e = { .text = "rejected" };
+
+	return &e;
+}
+
+void __wrap_log_kmsg_error(const char *fmt, ...)
+{
+	va_list args;
+
+	va_start(args, fmt);
+	vsnprintf(last_error, sizeof(last_error), fmt, args);
+	va_end(args);
 }
 
 static int save_state(void (*transfer)(struct handover *h))
@@ -201,9 +221,10 @@ static void test_recovery_waits_for_dlm_and_all_messages(void **state)
 static void test_unknown_journal_is_not_left_to_gfs2(void **state)
 {
 	const struct vcs_group_member member = { .incarnation = 9, .withdrawn = true };
-	const struct vcs_group_change change = {
-		.recovery_seq = 2,
+	const struct vcs_change change = {
+		.id.seq = 2,
 		.members = &member,
+		.local = &member,
 		.left = &member,
 		.failed = &member,
 		.nr_failed = 1,
@@ -216,7 +237,7 @@ static void test_unknown_journal_is_not_left_to_gfs2(void **state)
 		ls->member_list = (struct member_list){ .members = { member }, .nr_members = 1 };
 		ls->orphans.excess_members = previous == EXCESS_MEMBERS;
 		if (previous != INTERRUPTED)
-			on_finish(NULL, 1, ls);
+			on_finish(NULL, ls);
 		on_start(NULL, &change, ls);
 		assert_int_equal(ls->orphans.need == REPLAY_REQUIRED, previous != FINISHED);
 		assert_int_equal(ls->saved.failed[0].withdrawn, previous == FINISHED);
@@ -260,8 +281,9 @@ static void test_read_only_mount_delays_its_replay(void **state)
 	struct lockspace *ls = ls_alloc();
 
 	ls->member_list = (struct member_list){ .members = { local, failed }, .nr_members = 2 };
-	ls->saved.change = (struct vcs_group_change){
-		.local = 1, .members = &local, .nr_members = 1, .failed = &failed, .nr_failed = 1,
+	ls->saved.change = (struct vcs_change){
+		.local = &local, .members = &local, .nr_members = 1,
+		.failed = &failed, .nr_failed = 1,
 	};
 	has_gfs2 = true;
 	ls_start_dlm(ls);
@@ -351,6 +373,43 @@ static void test_mount_preconditions(void **state)
 	expect_assert_failure(ls_join_group(ls));
 }
 
+static void test_level_mismatch_names_the_kernel_consumer(void **state)
+{
+	struct lockspace *ls = ls_alloc();
+
+	load_state(health_group_save_or_restore, save_state(transfer_joined));
+	disk_readable = true;
+	disks_listed = true;
+	has_dlm_fix = true;
+	disk_check_error = 0;
+	open_error = -EINVAL;
+	rejected_attr = "LISTENER";
+	assert_int_equal(ls_join_group(ls), -EINVAL);
+	assert_string_equal(last_error, ": cannot mount: refused");
+	rejected_attr = "LEVEL";
+	assert_int_equal(ls_join_group(ls), -EINVAL);
+	assert_non_null(strstr(last_error, "with the in-kernel DLM consumer (vcs_dlm)"));
+}
+
+/* S8: only the end of the withdrawal means that the other nodes have replayed the journal. */
+static void test_each_end_of_the_listener(void **state)
+{
+	struct lockspace ls = { .withdraw = WITHDRAW_STARTED };
+
+	on_ended(NULL, -ECONNABORTED, &ls);
+	assert_true(ls.withdraw == WITHDRAW_STARTED && !ls.rejection);
+	on_ended(NULL, 0, &ls);
+	assert_true(ls.withdraw == WITHDRAW_RECOVERED && !ls.rejection);
+
+	ls = (struct lockspace){ 0 };
+	on_ended(NULL, -ENOSPC, &ls);
+	assert_true(ls.withdraw == WITHDRAW_NONE && ls.rejection == -ENOSPC);
+	assert_string_equal(last_error, ": cannot mount: rejected");
+	/* A filesystem that is mounted must not stay outside its group. */
+	ls.member_list.nr_members = 1;
+	expect_assert_failure(on_ended(NULL, -ENOSPC, &ls));
+}
+
 /* D2: the model replaces these functions. */
 static void test_file_errors_are_reported(void **state)
 {
@@ -374,6 +433,8 @@ int main(void)
 		cmocka_unit_test(test_fenced_node_is_not_added_again),
 		cmocka_unit_test(test_first_start_notices_a_new_claim),
 		cmocka_unit_test(test_mount_preconditions),
+		cmocka_unit_test(test_level_mismatch_names_the_kernel_consumer),
+		cmocka_unit_test(test_each_end_of_the_listener),
 		cmocka_unit_test(test_file_errors_are_reported),
 	};
 

@@ -84,12 +84,13 @@ const char *gfs2_replay_unused_journals(struct disk *disk, uint64_t in_use,
 	return disk_fails ? "the disk has failed" : NULL;
 }
 
-int vcs_group_set_waiting_for(struct vcs_group *group, const char *what)
+int vcs_listener_set_waiting_for(struct vcs_listener *listener, const char *what)
 {
 	return 0;
 }
 
-int vcs_group_send(struct vcs_group *group, uint64_t recovery_seq, const void *data, size_t len)
+int vcs_listener_send(struct vcs_listener *listener, struct vcs_recovery_id id, const void *data,
+		      size_t len)
 {
 	assert_in_range(len, 1, sizeof(sent));
 	memcpy(sent, data, len);
@@ -111,7 +112,7 @@ static void report_jid(int number, uint64_t replaying)
 
 static int setup(void **state)
 {
-	const struct vcs_group_change change = { .recovery_seq = 1, .nr_members = MEMBERS };
+	const struct vcs_change change = { .id.seq = 1, .nr_members = MEMBERS };
 
 	withdrawn_elsewhere = false;
 	is_ready = false;
@@ -258,7 +259,7 @@ static void test_slow_replay_is_awaited(void **state)
 /* Returns true if a recovery with @nr_members reports more members than journals. */
 static bool reports_excess(size_t nr_members)
 {
-	const struct vcs_group_change change = { .recovery_seq = 1, .nr_members = nr_members };
+	const struct vcs_change change = { .id.seq = 1, .nr_members = nr_members };
 
 	sent_len = 0;
 	orphans_start_recovery(&orphans, &change);

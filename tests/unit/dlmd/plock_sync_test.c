@@ -90,16 +90,18 @@ _Noreturn void fatal_error(const char *ls_name, const char *reason)
 	abort();
 }
 
-static struct node *node_of(const struct vcs_group *group)
+static struct node *node_of(const struct vcs_listener *listener)
 {
-	return (struct node *)group;
+	return (struct node *)listener;
 }
 
-int vcs_group_send(struct vcs_group *group, uint64_t seq, const void *data, size_t len)
+int vcs_listener_send(struct vcs_listener *listener, struct vcs_recovery_id id, const void *data,
+		      size_t len)
 {
-	struct node *node = node_of(group);
+	struct node *node = node_of(listener);
 	struct message *message = &messages[nr_messages];
 	static unsigned int calls;
+	uint64_t seq = id.seq;
 
 	if (seq && seq != current_seq)
 		return -ESTALE;
@@ -476,7 +478,8 @@ static void run_daemon(struct node *node)
 
 static void run_recovery(void)
 {
-	struct vcs_group_change change = { .nr_members = NODES };
+	struct vcs_group_member local = { 0 };
+	struct vcs_change change = { .local = &local, .nr_members = NODES };
 	size_t delivered = 0, i;
 
 	/*
@@ -489,10 +492,10 @@ static void run_recovery(void)
 		while (nodes[i].delivered < delivered)
 			deliver_next(&nodes[i]);
 	read_replies();
-	change.recovery_seq = ++current_seq;
+	change.id.seq = ++current_seq;
 	in_recovery = true;
 	for (i = 0; i < NODES; i++) {
-		change.local = i + 1;
+		local.nodeid = i + 1;
 		plock_sync_start_recovery(&nodes[i].sync, &change);
 	}
 	for (i = 0; i < NODES; i++)
@@ -502,7 +505,7 @@ static void run_recovery(void)
 		while (nodes[i].delivered < nr_messages)
 			deliver_next(&nodes[i]);
 	for (i = 0; i < NODES; i++)
-		plock_sync_finish_recovery(&nodes[i].sync, current_seq);
+		plock_sync_finish_recovery(&nodes[i].sync);
 	in_recovery = false;
 }
 
@@ -520,7 +523,7 @@ static void replace_daemon(struct node *node)
 		op_queue_remove(&node->sync.ops, TAILQ_FIRST(&node->sync.ops.all));
 	free(node->sync.snapshot);
 	plock_sync_init(&node->sync, "test");
-	node->sync.group = (struct vcs_group *)node;
+	node->sync.listener = (struct vcs_listener *)node;
 	handover_open_load(&h, fileno(h.file));
 	plock_sync_save_or_restore(&node->sync, &h);
 	assert_true(handover_is_complete(&h));
@@ -538,7 +541,7 @@ static void start_world(int seed)
 	for (i = 0; i < NODES; i++) {
 		nodes[i].old_kernel = !seed || random() % 2;
 		plock_sync_init(&nodes[i].sync, "test");
-		nodes[i].sync.group = (struct vcs_group *)&nodes[i];
+		nodes[i].sync.listener = (struct vcs_listener *)&nodes[i];
 		nodes[i].sync.device = i + 1;
 		for (j = 0; j < PROCESSES; j++)
 			nodes[i].processes[j].pid = ++last_pid;
@@ -993,9 +996,10 @@ static void no_grant_without_lockspace(void **state)
 static void start_recovery_after_failures(size_t nr)
 {
 	static const struct vcs_group_member failed[] = { { .nodeid = 3 }, { .nodeid = 2 } };
+	static const struct vcs_group_member local = { .nodeid = 1 };
 
-	plock_sync_start_recovery(&nodes[0].sync, &(struct vcs_group_change){
-		.recovery_seq = ++current_seq, .local = 1, .nr_failed = nr, .failed = failed,
+	plock_sync_start_recovery(&nodes[0].sync, &(struct vcs_change){
+		.id.seq = ++current_seq, .local = &local, .nr_failed = nr, .failed = failed,
 	});
 }
 
@@ -1018,7 +1022,7 @@ static void locks_of_failed_nodes_are_listed(void **state)
 	assert_string_equal(show_failed_locks(), "failed-lock 1 3 0 2 2\nfailed-end 1 3\n");
 	/* Node 2 fails before it has sent its snapshot. */
 	start_recovery_after_failures(2);
-	plock_sync_finish_recovery(&nodes[0].sync, current_seq);
+	plock_sync_finish_recovery(&nodes[0].sync);
 	assert_string_equal(show_failed_locks(),
 			    "failed-lock 1 3 0 2 2\nfailed-end 1 3\nfailed-lock 1 2 0 1 1\nfailed-end 1 2\n");
 	start_recovery_after_failures(0);

@@ -12,13 +12,13 @@ static unsigned int delay_of(size_t index, size_t nr_members, size_t nr_failed, 
 			     bool can_replay)
 {
 	static struct vcs_group_member members[VCS_GROUP_MEMBERS_MAX];
-	struct vcs_group_change change = {
+	struct vcs_change change = {
 		.members = members, .nr_members = nr_members, .nr_failed = nr_failed,
 	};
 
 	for (size_t i = 0; i < nr_members; i++)
 		members[i].nodeid = 10 * (i + 1);
-	change.local = members[index].nodeid;
+	change.local = &members[index];
 	return replay_delay_ms(&change, ls_id, can_replay);
 }
 

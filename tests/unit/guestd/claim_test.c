@@ -26,7 +26,7 @@ int __wrap_direct_io_query(const char *cluster, struct direct_io_state *state)
 int marker_group_join(struct marker_group *marker, const char *cluster)
 {
 	claim = marker;
-	marker->handle = (struct vcs_group *)marker;
+	marker->handle = (struct vcs_listener *)marker;
 	return 0;
 }
 

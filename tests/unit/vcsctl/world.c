@@ -243,6 +243,8 @@ static void on_sent(void)
 {
 	int err = 0;
 
+	if (fake_reply_with_rejection(world.rejection))
+		return;
 	switch (fake_sent_cmd()) {
 	case VCS_CMD_GET_CLUSTER:
 		push_clusters();

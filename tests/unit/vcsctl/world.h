@@ -33,6 +33,7 @@ struct world {
 	uint32_t refused_node;		/* a node with a different nodelist, or 0 */
 	bool refused_node_joined;	/* @refused_node was admitted later */
 	uint32_t group_node;		/* a node that is in a group, or 0 */
+	int rejection;			/* the error with which a group rejects this node */
 };
 
 extern struct world world;

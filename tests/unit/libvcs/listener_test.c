@@ -1,0 +1,416 @@
+// SPDX-License-Identifier: GPL-2.0-only
+/* The listener API of libvcs: the callbacks from the kernel, and the operations sent in reply. */
+#include <errno.h>
+#include <libvcs.h>
+#include <stdio.h>
+#include <string.h>
+#include "fake_kernel.h"
+#include "test.h"
+
+static char trace[1024];
+static const enum vcs_listener_cb *pending;	/* terminated by VCS_LISTENER_CB_NONE */
+static uint64_t callback_seq;			/* of the last callback */
+static int op_error;				/* the result of each operation */
+static int listen_error;
+static int ended_error;				/* 1: the kernel omits the attribute */
+static uint32_t local_nodeid;
+static bool complete_later;
+static const struct vcs_listener_options *options;
+
+static const char *const op_names[] = {
+	[VCS_LISTENER_OP_STOPPED] = "stopped", [VCS_LISTENER_OP_DONE] = "done",
+	[VCS_LISTENER_OP_SEND] = "send", [VCS_LISTENER_OP_LEAVE] = "leave",
+	[VCS_LISTENER_OP_SET_WAITING_FOR] = "waiting for",
+	[VCS_LISTENER_OP_SET_DIRTY] = "set dirty", [VCS_LISTENER_OP_WITHDRAW] = "withdraw",
+};
+
+#define trace_add(...)							\
+	snprintf(trace + strlen(trace), sizeof(trace) - strlen(trace),	\
+		 __VA_ARGS__)
+
+static void put_member(struct nl_msg *msg, uint32_t nodeid, uint32_t phase)
+{
+	struct nlattr *nest = nla_nest_start(msg, VCS_A_MEMBER);
+
+	nla_put_u32(msg, VCS_A_NODEID, nodeid);
+	nla_put_u64(msg, VCS_A_INCARNATION, 100 + nodeid);
+	nla_put_u64(msg, VCS_A_RECOVERY_SEQ, 200 + nodeid);
+	nla_put_u32(msg, VCS_A_GROUP_PHASE, phase);
+	nla_put_u32(msg, VCS_A_SLOT, 10 - nodeid);
+	if (nodeid == 2)
+		nla_put_string(msg, VCS_A_HOSTNAME, "two");
+	nla_nest_end(msg, nest);
+}
+
+static void push_next_callback(void)
+{
+	struct nl_msg *msg = fake_msg(VCS_CMD_LISTENER_NEXT, true);
+
+	trace_add("next %d;", (int)nla_get_u64(fake_sent_attr(VCS_A_CALLBACK_SEQ)));
+	nla_put_u32(msg, VCS_A_CALLBACK, *pending);
+	nla_put_u64(msg, VCS_A_CALLBACK_SEQ, ++callback_seq);
+	if (*pending == VCS_LISTENER_CB_CLUSTER_CHANGED)
+		nla_put_u8(msg, VCS_A_QUORATE, callback_seq % 2);
+	if (*pending == VCS_LISTENER_CB_ENDED && ended_error != 1)
+		nla_put_s32(msg, VCS_A_ERROR, ended_error);
+	if (*pending == VCS_LISTENER_CB_START) {
+		nla_put_u64(msg, VCS_A_RECOVERY_SEQ, 7);
+		nla_put_u32(msg, VCS_A_LOCAL_NODE, local_nodeid);
+		put_member(msg, 1, VCS_GROUP_RUNNING);
+		put_member(msg, 2, VCS_GROUP_JOINING);
+		put_member(msg, 3, VCS_GROUP_LEFT);
+		put_member(msg, 4, VCS_GROUP_FAILED);
+		put_member(msg, 5, VCS_GROUP_WITHDRAWN);
+	}
+	if (*pending == VCS_LISTENER_CB_MESSAGE) {
+		nla_put_u32(msg, VCS_A_NODEID, 2);
+		nla_put(msg, VCS_A_DATA, 5, "words");
+	}
+	if (*pending != VCS_LISTENER_CB_NONE)
+		pending++;
+	fake_push(msg);
+	fake_push_error(0, NULL, 0);
+}
+
+static void reply_to_request(void)
+{
+	struct nlattr *seq = fake_sent_attr(VCS_A_RECOVERY_SEQ);
+	struct nlattr *waiting_for = fake_sent_attr(VCS_A_WAITING_FOR);
+	struct nl_msg *msg;
+
+	assert_true(fake_sent_cmd() == VCS_CMD_LISTEN ||
+		    nla_get_u64(fake_sent_attr(VCS_A_COOKIE)) == FAKE_COOKIE);
+	switch (fake_sent_cmd()) {
+	case VCS_CMD_LISTEN:
+		msg = fake_msg(VCS_CMD_LISTEN, true);
+		nla_put_u64(msg, VCS_A_COOKIE, FAKE_COOKIE);
+		nla_put_u64(msg, VCS_A_RECOVERY_SEQ, 5);
+		put_member(msg, 1, VCS_GROUP_RUNNING);
+		fake_push(msg);
+		fake_push_error(listen_error, NULL, 0);
+		break;
+	case VCS_CMD_LISTENER_NEXT:
+		push_next_callback();
+		break;
+	default:
+		trace_add("%s ", op_names[nla_get_u32(fake_sent_attr(VCS_A_OP))]);
+		if (waiting_for)
+			trace_add("\"%s\";", nla_get_string(waiting_for));
+		else
+			trace_add("%d;", seq ? (int)nla_get_u64(seq) : 0);
+		fake_push_error(op_error, NULL, 0);
+	}
+}
+
+static void on_stop(struct vcs_listener *listener, void *arg)
+{
+	trace_add("%sstop;", (char *)arg);
+	if (!complete_later)
+		vcs_listener_stopped(listener);
+}
+
+static void on_start(struct vcs_listener *listener, const struct vcs_change *change, void *arg)
+{
+	assert_int_equal(change->nr_members, 2);
+	assert_int_equal(change->nr_left, 1);
+	assert_int_equal(change->nr_failed, 2);
+	assert_true(!change->failed[0].withdrawn && change->failed[1].withdrawn);
+	assert_int_equal(change->failed[0].incarnation, 104);
+	assert_int_equal(change->failed[0].slot, 6);
+	assert_ptr_equal(change->local, &change->members[1]);
+	assert_int_equal(change->local->joined_seq, 202);
+	assert_int_equal(change->local->slot, 8);
+	assert_string_equal(change->local->hostname, "two");
+	assert_string_equal(change->members[0].hostname, "");
+	assert_false(change->first);
+	assert_false(change->members[0].joined);
+	trace_add("%sstart %d: %u, new %u, left %u, failed %u;", (char *)arg,
+		  (int)change->id.seq, change->members[0].nodeid,
+		  change->members[1].joined ? change->members[1].nodeid : 0,
+		  change->left[0].nodeid, change->failed[0].nodeid);
+	if (!complete_later)
+		vcs_listener_done(listener, change->id, 0);
+}
+
+static void on_finish(struct vcs_listener *listener, void *arg)
+{
+	/* A callback must not dispatch recursively. */
+	assert_int_equal(vcs_listener_dispatch(listener), -EDEADLK);
+	trace_add("%sfinish;", (char *)arg);
+}
+
+static void on_message(struct vcs_listener *listener, uint32_t from, const void *data,
+		       size_t len, void *arg)
+{
+	trace_add("%s%u sends %.*s;", (char *)arg, from, (int)len, (const char *)data);
+}
+
+static void on_cluster_changed(struct vcs_listener *listener, bool quorate, void *arg)
+{
+	trace_add("%squorate %d;", (char *)arg, quorate);
+}
+
+static void on_ended(struct vcs_listener *listener, int error, void *arg)
+{
+	assert_int_equal(vcs_listener_error(listener)->err, -error);
+	trace_add("%sended %d: %s;", (char *)arg, error, vcs_listener_error(listener)->text);
+	assert_int_equal(vcs_unregister_listener(listener), 0);
+}
+
+static struct vcs_listener_ops ops = {
+	.size = sizeof(ops), .stop = on_stop, .start = on_start, .finish = on_finish,
+	.message = on_message, .ended = on_ended,
+};
+
+static struct vcs_listener *register_listener(const enum vcs_listener_cb *calls)
+{
+	struct vcs_error e = { 0 };
+	struct vcs_listener *listener;
+
+	fake_reset();
+	fake_set_responder(reply_to_request);
+	pending = calls;
+	trace[0] = '\0';
+	callback_seq = 0;
+	op_error = 0;
+	listen_error = 0;
+	local_nodeid = 2;
+	complete_later = false;
+	vcs_register_listener(&listener, "alpha", "g", options, &ops, ">", &e);
+	assert_string_equal(e.text, "");
+	return listener;
+}
+
+static void each_callback_is_acknowledged(void **state)
+{
+	static const enum vcs_listener_cb calls[] = {
+		VCS_LISTENER_CB_STOP, VCS_LISTENER_CB_START, VCS_LISTENER_CB_FINISH,
+		VCS_LISTENER_CB_MESSAGE, VCS_LISTENER_CB_NONE,
+	};
+	struct vcs_listener *listener = register_listener(calls);
+
+	assert_int_equal(vcs_listener_dispatch(listener), 0);
+	assert_string_equal(trace,
+			    "next 0;>stop;stopped 0;"
+			    "next 1;>start 7: 1, new 2, left 3, failed 4;done 7;"
+			    "next 2;>finish;next 3;>2 sends words;next 4;");
+	vcs_listener_close(listener);
+}
+
+static void last_change_outlasts_the_first_stop(void **state)
+{
+	static const enum vcs_listener_cb calls[] = { VCS_LISTENER_CB_STOP, VCS_LISTENER_CB_NONE };
+	struct vcs_listener *listener = register_listener(calls);
+
+	assert_int_equal(vcs_listener_dispatch(listener), 0);
+	assert_int_equal(vcs_listener_last_change(listener)->id.seq, 5);
+	assert_int_equal(vcs_listener_last_change(listener)->nr_members, 1);
+	vcs_listener_close(listener);
+}
+
+static void callbacks_may_complete_later(void **state)
+{
+	static const enum vcs_listener_cb calls[] = {
+		VCS_LISTENER_CB_STOP, VCS_LISTENER_CB_START, VCS_LISTENER_CB_NONE,
+	};
+	struct vcs_listener *listener = register_listener(calls);
+	const struct vcs_recovery_id id = { 7 };
+
+	complete_later = true;
+	assert_int_equal(vcs_listener_dispatch(listener), 0);
+	assert_null(strstr(trace, "stopped"));
+	assert_null(strstr(trace, "done"));
+	trace[0] = '\0';
+	assert_int_equal(vcs_listener_stopped(listener), 0);
+	assert_int_equal(vcs_listener_send(listener, id, "x", 1), 0);
+	assert_int_equal(vcs_listener_done(listener, id, 0), 0);
+	assert_null(fake_sent_attr(VCS_A_ERROR));
+	assert_int_equal(vcs_listener_send(listener, VCS_NO_RECOVERY, "x", 1), 0);
+	assert_string_equal(trace, "stopped 0;send 7;done 7;send 0;");
+	vcs_listener_close(listener);
+}
+
+static void failed_start_reaches_the_kernel(void **state)
+{
+	struct vcs_listener *listener = register_listener(NULL);
+
+	assert_int_equal(vcs_listener_done(listener, (struct vcs_recovery_id){ 7 }, -EIO), 0);
+	assert_int_equal(nla_get_s32(fake_sent_attr(VCS_A_ERROR)), -EIO);
+	vcs_listener_close(listener);
+}
+
+/* A newer recovery has superseded the completion, which is not an error of the client. */
+static void stale_completion_is_not_an_error(void **state)
+{
+	static const enum vcs_listener_cb calls[] = {
+		VCS_LISTENER_CB_START, VCS_LISTENER_CB_FINISH, VCS_LISTENER_CB_NONE,
+	};
+	struct vcs_listener *listener = register_listener(calls);
+
+	op_error = -ESTALE;
+	assert_int_equal(vcs_listener_dispatch(listener), 0);
+	assert_non_null(strstr(trace, "failed 4;done 7;next 1;>finish"));
+	assert_int_equal(vcs_listener_done(listener, (struct vcs_recovery_id){ 7 }, 0), -ESTALE);
+	vcs_listener_close(listener);
+}
+
+/* The callbacks ignore the result, so the group would wait for this member forever. */
+static void failed_completion_is_reported_and_repeated(void **state)
+{
+	static const struct {
+		enum vcs_listener_cb calls[2];
+		const char *retry;
+	} cases[] = {
+		{ { VCS_LISTENER_CB_STOP }, "stopped 0;next 1;" },
+		{ { VCS_LISTENER_CB_START }, "done 7;next 1;" },
+	};
+
+	for (size_t i = 0; i < ARRAY_SIZE(cases); i++) {
+		struct vcs_listener *listener = register_listener(cases[i].calls);
+
+		op_error = -ENOMEM;
+		assert_int_equal(vcs_listener_dispatch(listener), -ENOMEM);
+		assert_int_equal(vcs_listener_dispatch(listener), -ENOMEM);
+		assert_int_equal(vcs_listener_error(listener)->err, ENOMEM);
+		op_error = 0;
+		trace[0] = '\0';
+		assert_int_equal(vcs_listener_dispatch(listener), 0);
+		assert_string_equal(trace, cases[i].retry);
+		vcs_listener_close(listener);
+	}
+}
+
+static void errors_match_the_kernel_api(void **state)
+{
+	struct vcs_listener *listener = register_listener(NULL);
+	struct vcs_error e;
+
+	op_error = -EINVAL;
+	assert_int_equal(vcs_listener_stopped(listener), -ESTALE);
+	op_error = 0;
+	assert_int_equal(vcs_listener_send(listener, VCS_NO_RECOVERY, trace, 0), -EINVAL);
+	assert_int_equal(vcs_listener_send(listener, VCS_NO_RECOVERY, trace,
+					   VCS_GROUP_MESSAGE_MAX + 1), -EINVAL);
+	vcs_listener_close(listener);
+	listen_error = -EBUSY;
+	assert_int_equal(vcs_register_listener(&listener, "alpha", "g", NULL, &ops, NULL, &e),
+			 -EEXIST);
+	assert_int_equal(e.err, EEXIST);
+}
+
+static void start_requires_the_local_member(void **state)
+{
+	static const enum vcs_listener_cb calls[] = { VCS_LISTENER_CB_START, VCS_LISTENER_CB_NONE };
+	struct vcs_listener *listener = register_listener(calls);
+
+	local_nodeid = 3;
+	assert_int_equal(vcs_listener_dispatch(listener), -EPROTO);
+	vcs_listener_close(listener);
+}
+
+static void ended_is_last_and_has_a_reason(void **state)
+{
+	static const enum vcs_listener_cb calls[] = {
+		VCS_LISTENER_CB_START, VCS_LISTENER_CB_ENDED, VCS_LISTENER_CB_STOP,
+		VCS_LISTENER_CB_NONE,
+	};
+	static const struct {
+		bool has_started;
+		int sent, reported;
+		const char *text;
+	} cases[] = {
+		{ true, 0, 0, "the listener has withdrawn" },
+		{ true, -ECONNABORTED, -ECONNABORTED, "this node is no longer a member" },
+		{ true, 1, -ECONNABORTED, "this node is no longer a member" },
+		{ true, -ENOSPC, -ENOSPC, "the listener failed to recover" },
+		{ false, -ENOSPC, -ENOSPC, "the group is full" },
+		{ false, -EINVAL, -EINVAL, "the group has a different level" },
+	};
+	char expected[128];
+
+	for (size_t i = 0; i < ARRAY_SIZE(cases); i++) {
+		struct vcs_listener *listener = register_listener(calls + !cases[i].has_started);
+
+		ended_error = cases[i].sent;
+		assert_int_equal(vcs_listener_dispatch(listener), 0);
+		snprintf(expected, sizeof(expected), ">ended %d: %s", cases[i].reported,
+			 cases[i].text);
+		assert_non_null(strstr(trace, expected));
+		assert_string_equal(strchr(strstr(trace, expected), ';'), ";leave 0;");
+		vcs_listener_close(listener);
+	}
+}
+
+static void cluster_changes_are_requested_only_with_a_callback(void **state)
+{
+	static const enum vcs_listener_cb calls[] = {
+		VCS_LISTENER_CB_CLUSTER_CHANGED, VCS_LISTENER_CB_CLUSTER_CHANGED,
+		VCS_LISTENER_CB_NONE,
+	};
+	struct vcs_listener *listener = register_listener(calls);
+
+	assert_null(fake_sent_attr(VCS_A_NOTIFY_CHANGES));
+	vcs_listener_close(listener);
+
+	ops.cluster_changed = on_cluster_changed;
+	listener = register_listener(calls);
+	ops.cluster_changed = NULL;
+	assert_non_null(fake_sent_attr(VCS_A_NOTIFY_CHANGES));
+	assert_int_equal(vcs_listener_dispatch(listener), 0);
+	assert_string_equal(trace, "next 0;>quorate 1;next 1;>quorate 0;next 2;");
+	vcs_listener_close(listener);
+}
+
+static void wait_cause_reaches_the_kernel(void **state)
+{
+	struct vcs_listener *listener = register_listener(NULL);
+
+	assert_int_equal(vcs_listener_set_waiting_for(listener, "tcp:2"), 0);
+	assert_int_equal(vcs_listener_set_waiting_for(listener, NULL), 0);
+	assert_string_equal(trace, "waiting for \"tcp:2\";waiting for \"\";");
+	vcs_listener_close(listener);
+}
+
+/* S4, S7, G6: these flags determine how the node is fenced and whether it reboots itself. */
+static void options_reach_the_kernel(void **state)
+{
+	for (unsigned int set = 0; set < 8; set++) {
+		const struct vcs_listener_options given = {
+			.size = sizeof(given), .storage_fence_ok = set & 1, .self_fence = set & 2,
+			.start_clean = set & 4,
+		};
+		struct vcs_listener *listener;
+
+		options = &given;
+		listener = register_listener(NULL);
+		options = NULL;
+		assert_int_equal(!!fake_sent_attr(VCS_A_STORAGE_FENCE_OK), given.storage_fence_ok);
+		assert_int_equal(!!fake_sent_attr(VCS_A_SELF_FENCE), given.self_fence);
+		assert_int_equal(!!fake_sent_attr(VCS_A_DIRTY), given.start_clean);
+		assert_int_equal(vcs_listener_set_dirty(listener, given.start_clean), 0);
+		assert_int_equal(nla_get_u8(fake_sent_attr(VCS_A_DIRTY)), given.start_clean);
+		assert_int_equal(vcs_listener_withdraw(listener), 0);
+		assert_string_equal(trace, "set dirty 0;withdraw 0;");
+		vcs_listener_close(listener);
+	}
+}
+
+int main(void)
+{
+	const struct CMUnitTest tests[] = {
+		cmocka_unit_test(each_callback_is_acknowledged),
+		cmocka_unit_test(last_change_outlasts_the_first_stop),
+		cmocka_unit_test(callbacks_may_complete_later),
+		cmocka_unit_test(failed_start_reaches_the_kernel),
+		cmocka_unit_test(stale_completion_is_not_an_error),
+		cmocka_unit_test(failed_completion_is_reported_and_repeated),
+		cmocka_unit_test(errors_match_the_kernel_api),
+		cmocka_unit_test(start_requires_the_local_member),
+		cmocka_unit_test(ended_is_last_and_has_a_reason),
+		cmocka_unit_test(cluster_changes_are_requested_only_with_a_callback),
+		cmocka_unit_test(wait_cause_reaches_the_kernel),
+		cmocka_unit_test(options_reach_the_kernel),
+	};
+
+	return cmocka_run_group_tests(tests, NULL, NULL);
+}

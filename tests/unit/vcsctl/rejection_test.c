@@ -1,0 +1,38 @@
+// SPDX-License-Identifier: GPL-2.0-only
+/* The commands that join a group fail with the reason if the group rejects this node. */
+#include <errno.h>
+#include "vcsctl/cluster_lock.h"
+#include "world.h"
+
+static int take_lock(struct vcsctl *ctl, int argc, char **argv)
+{
+	struct cluster_lock lock;
+
+	return cluster_lock_try(ctl, &lock, "alpha", "lock");
+}
+
+static void cluster_lock_fails(void **state)
+{
+	static const struct vcsctl_cmd cmd = { .name = "fence test", .run = take_lock };
+
+	world.rejection = -ENOSPC;
+	assert_int_equal(vcsctl(&cmd, "", ""), VCSCTL_ERROR);
+	assert_output("cluster-wide lock for \"vcsctl fence test\": the group is full");
+}
+
+static void run_fails(void **state)
+{
+	world.rejection = -EINVAL;
+	assert_int_equal(vcsctl(&cmd_run, "--group web alpha -- true", ""), VCSCTL_ERROR);
+	assert_output("cannot join the group web: the group has a different level");
+}
+
+int main(void)
+{
+	const struct CMUnitTest tests[] = {
+		cmocka_unit_test_setup(cluster_lock_fails, world_setup),
+		cmocka_unit_test_setup(run_fails, world_setup),
+	};
+
+	return cmocka_run_group_tests(tests, NULL, NULL);
+}
