@@ -23,7 +23,8 @@ kernel_flags := -Wno-pointer-sign -Wno-address -Wno-unused-value -Wno-nonnull \
 	-D__KERNEL__ -I$(here)/kernel -I$(out)/include -I$(top)/include -I$(top)/include/uapi \
 	-I$(top)/vcs -I$(top)
 user_flags := -Wextra -Wno-unused-parameter -DGUESTS_MAX=64 -I$(top)/include/uapi \
-	-I$(top)/include -I$(top)/tools/libvcs -I$(top)/tools -I$(here)
+	-I$(top)/include -I$(top)/tools/libvcs -I$(top)/tools -I$(here) \
+	-include $(here)/cluster/libvcs_names.h
 
 # $(call objects,PATTERNS): for source files, relative to the top directory.
 objects = $(patsubst $(top)/%.c,$(out)/%.o,$(wildcard $(addprefix $(top)/,$(1))))
@@ -86,7 +87,7 @@ $(out)/dlmd.so: $(filter-out $(dlmd_replaced:%=\%/%.o), \
 	$(call objects,tools/vcs-dlmd/*.c \
 		$(patsubst %,tools/lib/%.c,file marker_group reserved_disks)))
 $(out)/dlmd.so: wrapped += open fcntl eventfd socket setsockopt bind recvfrom pthread_create \
-	pthread_mutex_lock pthread_mutex_unlock handover_exec vcs_group_set_waiting_for
+	pthread_mutex_lock pthread_mutex_unlock handover_exec libvcs_listener_set_waiting_for
 $(out)/dlmd.so: libs := -lz
 $(out)/guestd.so: $(call objects,tools/vcs-guestd/main.c)
 $(out)/guestd.so: wrapped += node_init node_recovery_start node_recovery_finish node_receive

@@ -50,6 +50,11 @@ def test_dlmd(run_seeds):
     run_seeds('dlmd')
 
 
+@pytest.mark.quick
+def test_dlmd_cases(build, seed):
+    build('dlmd', 'asan').run_cases('model/dlmd', seed)
+
+
 @runs(('quick', 'asan', 3), ('check', 'fast', 90), ('slow', 'fast', 80),
       ('release', 'fast', 3000), ('release', 'asan', 200))
 def test_guestd(run_seeds):

@@ -3,13 +3,17 @@
  * The libvcs functions that the daemons use. They call the real core of their
  * node directly, in place of libvcs, netlink and vcs/admin.
  */
-/* The core's struct vcs_group is not the library's. */
-#define vcs_group core_group
+/* This file needs both versions of these two structures; see libvcs_names.h. */
+#define vcs_change core_change
+#define vcs_group_member core_member
+#include "vcs/core/view.h"
+#include "vcs/fence/request.h"
 #include "vcs/listener/group_proto.h"
 #include "vcs/listener/user.h"
-#undef vcs_group
-/* The library and the core each have a structure of this name. */
-#define vcs_fence_request libvcs_fence_request
+#undef vcs_change
+#undef vcs_group_member
+
+#include "libvcs_names.h"
 #include "tools/libvcs/libvcs.h"
 
 #include "process.h"
@@ -20,43 +24,45 @@
 #define REPLIES_MAX		64
 #define LIST_MAX		(2 * VCS_GROUP_MEMBERS_MAX)
 
-struct vcs_group {
+struct vcs_listener {
 	struct process *process;
 	char name[VCS_LISTENER_NAME_MAX + 1];
 	struct sock sock;
 	struct file file;		/* readable when a callback is pending */
 	int fd;
 	u64 cookie, timeout_ns, last_call, outbox_full_until;
-	struct vcs_group_ops ops;
+	struct vcs_listener_ops ops;
 	void *arg;
 	bool dispatching, left;
+	int rejection;			/* if set, the core does not know this listener */
 	struct group_state state;
 
 	/* The callback that was fetched last. */
 	struct vcs_user_call call;
-	struct vcs_group_change change;
+	struct vcs_change change;
 	struct vcs_group_member members[LIST_MAX], departed[LIST_MAX], failed[LIST_MAX];
 	u8 data[VCS_GROUP_MESSAGE_MAX];
 };
 
 uint32_t libvcs_failure_rate;
+struct libvcs_rejection libvcs_rejection;
 
 static const struct vcs_error error = { ENOBUFS, "", "the call has failed" };
-static struct vcs_group *groups[PORTS_MAX];	/* by port; never freed */
-static u32 nr_groups;
+static struct vcs_listener *listeners[PORTS_MAX];	/* by port; never freed */
+static u32 nr_listeners;
 static struct file *event_files[CLUSTER_NODES_MAX];
 
 /* Evaluates a call of the core as a system call. */
 #define in_kernel(call) \
 	({ int _ret; task_enter_kernel(); _ret = (call); task_leave_kernel(); _ret; })
-#define group_call(group, call) \
-	({ task_delay(); (group)->last_call = task_now(); in_kernel(call); })
+#define listener_call(listener, call) \
+	({ task_delay(); (listener)->last_call = task_now(); in_kernel(call); })
 
-/* Groups */
+/* Listeners */
 
 static void notify_listener(u32 port)
 {
-	file_notify(&groups[port]->file);
+	file_notify(&listeners[port]->file);
 }
 
 static void reap_sockets(void *unused)
@@ -66,7 +72,7 @@ static void reap_sockets(void *unused)
 
 static void release_socket(struct file *file)
 {
-	container_of(file, struct vcs_group, file)->sock.dead = true;
+	container_of(file, struct vcs_listener, file)->sock.dead = true;
 	task_begin("close socket", reap_sockets, NULL);
 }
 
@@ -74,8 +80,8 @@ void libvcs_close_sockets(const struct cluster_node *node)
 {
 	u32 i;
 
-	for (i = 0; i < nr_groups; i++)
-		groups[i]->sock.dead |= groups[i]->process->node == node;
+	for (i = 0; i < nr_listeners; i++)
+		listeners[i]->sock.dead |= listeners[i]->process->node == node;
 	vcs_users_detach_closed_clients();
 }
 
@@ -84,14 +90,14 @@ void libvcs_check_stalled(const struct cluster_node *node)
 {
 	u32 i;
 
-	for (i = 0; i < nr_groups; i++) {
-		const struct vcs_group *group = groups[i];
+	for (i = 0; i < nr_listeners; i++) {
+		const struct vcs_listener *listener = listeners[i];
 
-		if (group->process->node == node && !group->sock.dead &&
-		    (group->file.queue || group->dispatching) &&
-		    task_now() - group->last_call >= group->timeout_ns)
+		if (listener->process->node == node && !listener->sock.dead &&
+		    (listener->file.queue || listener->dispatching) &&
+		    task_now() - listener->last_call >= listener->timeout_ns)
 			model_fail("node %u: the daemon stalled in group %s", node->nodeid,
-				   group->name);
+				   listener->name);
 	}
 }
 
@@ -99,211 +105,222 @@ struct group_state libvcs_group_state(const char *name)
 {
 	u32 i;
 
-	for (i = 0; i < nr_groups; i++)
-		if (groups[i]->process == process_current() && !groups[i]->sock.dead &&
-		    !strcmp(groups[i]->name, name))
-			return groups[i]->state;
+	for (i = 0; i < nr_listeners; i++)
+		if (listeners[i]->process == process_current() && !listeners[i]->sock.dead &&
+		    !strcmp(listeners[i]->name, name))
+			return listeners[i]->state;
 	return (struct group_state){ 0 };
 }
 
-static int register_listener(struct vcs_group *group, const struct vcs_group_options *given)
+static int register_listener(struct vcs_listener *listener,
+			     const struct vcs_listener_options *given)
 {
 	const struct vcs_user_options options = {
 		.level = given->level, .storage_fence_ok = given->storage_fence_ok,
 		.self_fence = given->self_fence, .dirty = !given->start_clean,
 		.timeout_ms = given->timeout_ms ?: DEFAULT_TIMEOUT_MS,
 	};
-	struct vcs_cluster *cluster = vcs_cluster_get(group->sock.net, CLUSTER);
+	struct vcs_cluster *cluster = vcs_cluster_get(listener->sock.net, CLUSTER);
 	struct vcs_user_last_start last_start;
 	int err;
 
-	if (!cluster || WARN_ON(nr_groups == PORTS_MAX))
+	if (!cluster || WARN_ON(nr_listeners == PORTS_MAX))
 		return -ENOENT;
-	group->timeout_ns = options.timeout_ms * MS;
-	groups[nr_groups++] = group;
+	listener->timeout_ns = options.timeout_ms * MS;
+	listeners[nr_listeners++] = listener;
 	core_listener_ready = notify_listener;
-	err = vcs_user_listen(cluster, group->name, &options, &group->sock, nr_groups - 1,
-			      &group->cookie, &last_start);
-	group->sock.dead = err;
+	err = vcs_user_listen(cluster, listener->name, &options, &listener->sock,
+			      nr_listeners - 1, &listener->cookie, &last_start);
+	listener->sock.dead = err;
 	vcs_cluster_put(cluster);
 	return err;
 }
 
-int vcs_group_open(struct vcs_group **handle, const char *cluster, const char *name,
-		   const struct vcs_group_options *options, const struct vcs_group_ops *ops,
-		   void *arg, struct vcs_error *e)
+int vcs_register_listener(struct vcs_listener **handle, const char *cluster, const char *name,
+			  const struct vcs_listener_options *options,
+			  const struct vcs_listener_ops *ops, void *arg, struct vcs_error *e)
 {
-	struct vcs_group *group = xcalloc(1, sizeof(*group));
+	struct vcs_listener *listener = xcalloc(1, sizeof(*listener));
 	int err = -ENOBUFS;
 
-	group->process = process_current();
-	strscpy(group->name, name, sizeof(group->name));
-	group->sock.net = group->process->node->net;
-	group->file.release = release_socket;
-	group->ops = *ops;
-	group->arg = arg;
-	group->state.handle = group;
-	group->fd = process_open(&group->file);
-	if (!random_chance(libvcs_failure_rate))
-		err = group_call(group, register_listener(group, options));
+	listener->process = process_current();
+	strscpy(listener->name, name, sizeof(listener->name));
+	listener->sock.net = listener->process->node->net;
+	listener->file.release = release_socket;
+	listener->ops = *ops;
+	listener->arg = arg;
+	listener->state.handle = listener;
+	listener->fd = process_open(&listener->file);
+	if (libvcs_rejection.prefix && str_has_prefix(name, libvcs_rejection.prefix)) {
+		listener->rejection = libvcs_rejection.error;
+		file_notify(&listener->file);
+		err = 0;
+	} else if (!random_chance(libvcs_failure_rate)) {
+		err = listener_call(listener, register_listener(listener, options));
+	}
 	if (err == -EBUSY)
-		model_fail("node %u joins %s twice", group->process->node->nodeid, name);
+		model_fail("node %u joins %s twice", listener->process->node->nodeid, name);
 	if (err)
-		vcs_group_close(group);
-	*handle = err ? NULL : group;
+		vcs_listener_close(listener);
+	*handle = err ? NULL : listener;
 	*e = error;
 	return err;
 }
 
-void vcs_group_close(struct vcs_group *group)
+void vcs_listener_close(struct vcs_listener *listener)
 {
-	if (group)
-		__wrap_close(group->fd);
+	if (listener)
+		__wrap_close(listener->fd);
 }
 
-int vcs_group_fd(const struct vcs_group *group)
+int vcs_listener_fd(const struct vcs_listener *listener)
 {
-	return group->fd;
+	return listener->fd;
 }
 
-const struct vcs_error *vcs_group_error(const struct vcs_group *group)
+const struct vcs_error *vcs_listener_error(const struct vcs_listener *listener)
 {
 	return &error;
 }
 
-static void copy_departed(struct vcs_group_member *to, const struct vcs_departed *from, u32 nr)
+static void copy_members(struct vcs_group_member *to, const struct core_member *from, u32 nr)
 {
 	for (; nr; nr--, from++)
 		*to++ = (struct vcs_group_member){
-			.incarnation = from->incarnation, .nodeid = from->nodeid,
-			.withdrawn = from->reason == VCS_LEAVE_WITHDRAWN,
+			.incarnation = from->incarnation, .joined_seq = from->joined_seq,
+			.nodeid = from->nodeid, .slot = from->slot, .joined = from->joined,
+			.withdrawn = from->withdrawn, .addr = from->addr,
 		};
 }
 
-static void copy_change(struct vcs_group *group, const struct vcs_change *change)
+static void copy_change(struct vcs_listener *listener, const struct core_change *change)
 {
-	u32 i, j;
-
-	group->change = (struct vcs_group_change){
-		.recovery_seq = change->recovery_seq,
-		.local = change->local->nodeid,
+	listener->change = (struct vcs_change){
+		.id.seq = change->id.seq,
 		.first = change->first,
+		.members = listener->members,
+		.local = &listener->members[change->local - change->members],
+		.left = listener->departed,
+		.failed = listener->failed,
 		.nr_members = change->nr_members,
-		.members = group->members,
 		.nr_left = change->nr_left,
-		.left = group->departed,
 		.nr_failed = change->nr_failed,
-		.failed = group->failed,
 	};
-	for (i = 0; i < change->nr_members; i++) {
-		const struct vcs_member *member = &change->members[i];
-
-		group->members[i] = (struct vcs_group_member){
-			.incarnation = member->incarnation, .joined_seq = member->joined_seq,
-			.nodeid = member->nodeid, .addr = member->addr,
-		};
-		for (j = 0; j < change->nr_joined; j++)
-			group->members[i].joined |= change->joined[j].nodeid == member->nodeid;
-	}
-	copy_departed(group->departed, change->left, change->nr_left);
-	copy_departed(group->failed, change->failed, change->nr_failed);
+	copy_members(listener->members, change->members, change->nr_members);
+	copy_members(listener->departed, change->left, change->nr_left);
+	copy_members(listener->failed, change->failed, change->nr_failed);
 }
 
 static int copy_call(const struct vcs_user_call *call, void *arg)
 {
-	struct vcs_group *group = arg;
+	struct vcs_listener *listener = arg;
 
-	group->call = *call;
+	listener->call = *call;
 	if (call->call == VCS_LISTENER_CB_START)
-		copy_change(group, call->change);
+		copy_change(listener, call->change);
 	else if (call->call == VCS_LISTENER_CB_MESSAGE)
-		memcpy(group->data, call->data, call->len);
+		memcpy(listener->data, call->data, call->len);
 	return 0;
 }
 
-static void invoke_callback(struct vcs_group *group)
+static void invoke_callback(struct vcs_listener *listener)
 {
-	const struct vcs_user_call *call = &group->call;
-	const struct vcs_group_ops *ops = &group->ops;
+	const struct vcs_change *change = &listener->change;
+	const struct vcs_listener_ops *ops = &listener->ops;
+	const struct vcs_user_call *call = &listener->call;
 
 	if (call->call == VCS_LISTENER_CB_STOP) {
-		group->state.running = false;
-		if (!ops->stop(group, group->arg) && !group->left)
-			group_call(group, vcs_user_complete_stop(group->cookie));
+		listener->state.running = false;
+		ops->stop(listener, listener->arg);
 	} else if (call->call == VCS_LISTENER_CB_START) {
-		model_log("node %u: %s starts recovery %llx with %zu members", group->change.local,
-			  group->name, call->recovery_seq, group->change.nr_members);
-		group->state.recovery_seq = call->recovery_seq;
-		if (!ops->start(group, &group->change, group->arg) && !group->left)
-			vcs_group_done(group, call->recovery_seq);
+		model_log("node %u: %s starts recovery %lx with %zu members", change->local->nodeid,
+			  listener->name, change->id.seq, change->nr_members);
+		listener->state.recovery_seq = change->id.seq;
+		ops->start(listener, change, listener->arg);
 	} else if (call->call == VCS_LISTENER_CB_FINISH) {
-		group->state.running = call->recovery_seq;
-		ops->finish(group, call->recovery_seq, group->arg);
+		listener->state.running = true;
+		if (ops->finish)
+			ops->finish(listener, listener->arg);
 	} else if (call->call == VCS_LISTENER_CB_MESSAGE) {
-		ops->message(group, call->nodeid, group->data, call->len, group->arg);
-	} else if (call->call == VCS_LISTENER_CB_EVICTED) {
-		ops->evicted(group, group->arg);
+		ops->message(listener, call->nodeid, listener->data, call->len, listener->arg);
+	} else if (call->call == VCS_LISTENER_CB_ENDED) {
+		listener->state.running &= call->error == -ECONNABORTED;
+		ops->ended(listener, call->error, listener->arg);
 	}
 }
 
-int vcs_group_dispatch(struct vcs_group *group)
+int vcs_listener_dispatch(struct vcs_listener *listener)
 {
 	u64 notification;
 	int err;
 
-	if (group->file.queue)
-		__wrap_read(group->fd, &notification, sizeof(notification));
-	group->dispatching = true;
+	if (listener->file.queue)
+		__wrap_read(listener->fd, &notification, sizeof(notification));
+	if (listener->rejection) {
+		listener->ops.ended(listener, listener->rejection, listener->arg);
+		return 0;
+	}
+	listener->dispatching = true;
 	do {
 		if (random_chance(libvcs_failure_rate)) {
 			/* The kernel does the same when it cannot send the reply. */
-			group_call(group, (vcs_user_renotify(group->cookie), 0));
+			listener_call(listener, (vcs_user_renotify(listener->cookie), 0));
 			err = -ENOBUFS;
 			break;
 		}
-		err = group_call(group, vcs_user_next_callback(group->cookie, group->call.number,
-							       copy_call, group));
+		err = listener_call(listener,
+				    vcs_user_next_callback(listener->cookie, listener->call.number,
+							   copy_call, listener));
 		if (err)
 			model_fail("node %u: the core dropped the stalled listener %s",
-				   group->process->node->nodeid, group->name);
-		invoke_callback(group);
-	} while (!group->left && group->call.call != VCS_LISTENER_CB_NONE);
-	group->dispatching = false;
+				   listener->process->node->nodeid, listener->name);
+		invoke_callback(listener);
+	} while (!listener->left && listener->call.call != VCS_LISTENER_CB_NONE);
+	listener->dispatching = false;
 	return err;
 }
 
-int vcs_group_done(struct vcs_group *group, uint64_t seq)
+int vcs_listener_stopped(struct vcs_listener *listener)
 {
-	return group_call(group, vcs_user_complete_start(group->cookie, seq));
+	return listener_call(listener, vcs_user_complete_stop(listener->cookie)) ? -ESTALE : 0;
 }
 
-int vcs_group_send(struct vcs_group *group, uint64_t seq, const void *data, size_t len)
+int vcs_listener_done(struct vcs_listener *listener, struct vcs_recovery_id id, int err)
 {
+	return listener_call(listener, vcs_user_complete_start(listener->cookie, id.seq, err));
+}
+
+int vcs_listener_send(struct vcs_listener *listener, struct vcs_recovery_id id, const void *data,
+		      size_t len)
+{
+	u64 seq = id.seq;
+
 	/* Simulate a daemon that sends so much during this recovery that its outbox stays full. */
-	if (seq && task_now() >= group->outbox_full_until &&
+	if (seq && task_now() >= listener->outbox_full_until &&
 	    random_chance(20 * libvcs_failure_rate))
-		group->outbox_full_until = task_now() + random_below(SECOND);
-	if ((seq && task_now() < group->outbox_full_until) || random_chance(libvcs_failure_rate))
+		listener->outbox_full_until = task_now() + random_below(SECOND);
+	if ((seq && task_now() < listener->outbox_full_until) ||
+	    random_chance(libvcs_failure_rate))
 		return -EAGAIN;
-	return group_call(group, vcs_user_send(group->cookie, seq, data, len));
+	return listener_call(listener, vcs_user_send(listener->cookie, seq, data, len));
 }
 
-int vcs_group_set_waiting_for(struct vcs_group *group, const char *what)
+int vcs_listener_set_waiting_for(struct vcs_listener *listener, const char *what)
 {
-	return group_call(group, vcs_user_set_wait_cond(group->cookie, what));
+	return listener_call(listener, vcs_user_set_wait_cond(listener->cookie, what));
 }
 
-int vcs_group_withdraw(struct vcs_group *group)
+int vcs_listener_withdraw(struct vcs_listener *listener)
 {
-	return group_call(group, vcs_user_withdraw(group->cookie));
+	return listener_call(listener, vcs_user_withdraw(listener->cookie));
 }
 
-int vcs_group_leave(struct vcs_group *group)
+int vcs_unregister_listener(struct vcs_listener *listener)
 {
-	int err = random_chance(libvcs_failure_rate) ? -ENOBUFS :
-		  group_call(group, vcs_user_leave(group->cookie));
+	int err = listener->rejection ? 0 : random_chance(libvcs_failure_rate) ? -ENOBUFS :
+		  listener_call(listener, vcs_user_leave(listener->cookie));
 
-	group->left = !err;
+	listener->left = !err;
 	return err;
 }
 
@@ -400,11 +417,21 @@ static int list_group_members(struct vcs_client *client, struct vcs_cluster *clu
 	return nr;
 }
 
+static int request_fence(struct vcs_cluster *cluster, u32 nodeid, u64 incarnation)
+{
+	int err;
+
+	mutex_lock(&cluster->lock);
+	err = vcs_fence_request_locked(cluster, nodeid, incarnation, NULL);
+	mutex_unlock(&cluster->lock);
+	return err;
+}
+
 /* Returns the number of replies, or an error. */
 static int execute_request(struct vcs_client *client)
 {
 	struct vcs_cluster *cluster = vcs_cluster_get(process_current()->node->net, CLUSTER);
-	const struct vcs_view *view = cluster ? vcs_view_get(cluster) : NULL;
+	const struct vcs_view *view = cluster ? vcs_cluster_view_get(cluster) : NULL;
 	const u64 *request = client->request.attrs;
 	const struct vcs_member *member;
 	int ret = 0;
@@ -412,8 +439,7 @@ static int execute_request(struct vcs_client *client)
 	if (!cluster)
 		return -ENOENT;
 	if (client->cmd == VCS_CMD_FENCE)
-		ret = vcs_fence_node(cluster, request[VCS_A_NODEID], request[VCS_A_INCARNATION],
-				     NULL);
+		ret = request_fence(cluster, request[VCS_A_NODEID], request[VCS_A_INCARNATION]);
 	else if (client->cmd == VCS_CMD_GET_CLUSTER)
 		client->replies[ret++] = (struct vcs_message){ .attrs = {
 			[VCS_A_STATE] = cluster->state,

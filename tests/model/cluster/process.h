@@ -60,8 +60,14 @@ void *xcalloc(size_t nr, size_t size);
 /* Per mille of the libvcs calls that fail for lack of memory. */
 extern uint32_t libvcs_failure_rate;
 
+/* If set, each group whose name begins with @prefix ends a new listener with @error. */
+extern struct libvcs_rejection {
+	const char *prefix;
+	int error;
+} libvcs_rejection;
+
 struct group_state {
-	const struct vcs_group *handle;
+	const struct vcs_listener *handle;
 	uint64_t recovery_seq;		/* of the last start callback */
 	bool running;			/* between a finish and the next stop */
 };

@@ -93,7 +93,7 @@ void __wrap_handover_exec(struct handover *h, const char *cluster, const int *fd
 }
 
 /* S9: a daemon that stops waiting for journals may announce that they are replayed. */
-int __wrap_vcs_group_set_waiting_for(struct vcs_group *group, const char *what)
+int __wrap_libvcs_listener_set_waiting_for(struct vcs_listener *listener, const char *what)
 {
 	const struct node *node = current_node();
 	const struct gfs2 *fs;
@@ -101,12 +101,12 @@ int __wrap_vcs_group_set_waiting_for(struct vcs_group *group, const char *what)
 	for (fs = node->gfs2; fs < node->gfs2 + LOCKSPACES; fs++) {
 		struct group_state state = lockspace_group(fs->number);
 
-		if (!*what && state.handle == group && state.running && fs->state == MOUNTED &&
-		    fs->blocked)
+		if (!*what && state.handle == listener && state.running &&
+		    fs->state == MOUNTED && fs->blocked)
 			model_fail("node %u: GFS2 waits for journals of %s, but vcs-dlmd does not",
 				   node->nodeid, ls_names[fs->number]);
 	}
-	return vcs_group_set_waiting_for(group, what);
+	return vcs_listener_set_waiting_for(listener, what);
 }
 
 struct group_state lockspace_group(unsigned int ls_index)

@@ -3,6 +3,7 @@
  * The schedule of the vcs-dlmd model: random mounts, unmounts and faults, and
  * then the check that every node can use every filesystem again.
  */
+#include <errno.h>
 #include <signal.h>
 #include <stdlib.h>
 #include <string.h>
@@ -362,6 +363,66 @@ static void run_seed(uint64_t seed)
 	check_recovery();
 }
 
+/* Scripted cases */
+
+static bool is_settled(struct gfs2 *fs)
+{
+	return fs->state != MOUNTING;
+}
+
+static bool has_daemon(struct gfs2 *fs)
+{
+	return fs->node->dlm.has_monitor && dlm_comm_seq(fs->node, fs->node->nodeid);
+}
+
+/* The mount must fail with the group's error, and must work once the cause is gone. */
+static void check_rejected_mount(uint64_t seed, const char *group, int error, const char *message)
+{
+	struct gfs2 *fs = nth_fs(0);
+	struct process *daemon;
+	struct node *node;
+
+	cluster_start(&config, seed);
+	task_latency_ns = latency;
+	locks_pause_ns = 2 * SECOND;
+	for_each_node(node)
+		node->host = &cluster_nodes[node - nodes];
+	for_each_node(node)
+		boot_node(node);
+	wait_until(has_daemon, "served by a daemon");
+	daemon = fs->node->daemon;
+
+	libvcs_rejection = (struct libvcs_rejection){ group, error };
+	gfs2_mount(fs, false);
+	wait_until(is_settled, "mounted or refused");
+	if (fs->state != NOT_MOUNTED || fs->node->dlm.lockspaces[0].event_result != error ||
+	    !strstr(daemon->last_log, message))
+		model_fail("the mount was not refused as expected: %s", daemon->last_log);
+
+	libvcs_rejection.prefix = NULL;
+	wait_until(is_mounted, "mounted");
+	if (daemon->exited || fs->node->daemon != daemon)
+		model_fail("the rejection has ended vcs-dlmd");
+}
+
+static void a_lockspace_of_vcs_dlm_fails_the_mount(uint64_t seed)
+{
+	check_rejected_mount(seed, "dlm:", -EINVAL, "in-kernel DLM consumer (vcs_dlm)");
+}
+
+static void a_full_health_group_fails_the_mount(uint64_t seed)
+{
+	check_rejected_mount(seed, "dlm", -ENOSPC, "cannot mount");
+}
+
+#define CASE(name)	{ #name, name }
+
+static const struct model_case cases[] = {
+	CASE(a_lockspace_of_vcs_dlm_fails_the_mount),
+	CASE(a_full_health_group_fails_the_mount),
+	{ 0 }
+};
+
 static bool setup(void)
 {
 	model_require("power fence");
@@ -377,7 +438,9 @@ static bool setup(void)
 
 int main(int argc, char **argv)
 {
-	static const struct model model = { .setup = setup, .run = run_seed, .now_ns = task_now };
+	static const struct model model = {
+		.cases = cases, .setup = setup, .run = run_seed, .now_ns = task_now,
+	};
 
 	return model_main(&model, argc, argv);
 }

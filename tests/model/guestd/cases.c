@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: GPL-2.0-only
 /* Scripted cases, each for one guarantee of Documentation/internals/guestd.rst. */
+#include <errno.h>
 #include <string.h>
 #include "vcs-guestd/guest_list.h"
 #include "guestd.h"
@@ -497,6 +498,27 @@ static void an_evicted_host_reboots(uint64_t seed)
 	expect(!NODE(1)->base->on);
 }
 
+static void a_rejected_daemon_exits_without_a_reboot(uint64_t seed)
+{
+	struct process *daemon;
+
+	world_boot(seed, 3, 10);
+	fail_host(NODE(3));
+	world_run(10000);
+	libvcs_rejection = (struct libvcs_rejection){ "guests", -ENOSPC };
+	NODE(3)->boot_ms = 1;
+	while (!NODE(3)->daemon)
+		world_run(TICK_MS);
+	daemon = NODE(3)->daemon;
+	daemon->may_fail = true;
+	world_run(500);
+	expect(daemon->exited && daemon->status == 1 && strstr(daemon->last_log, "cannot join"));
+	libvcs_rejection.prefix = NULL;
+	NODE(3)->may_reboot = false;
+	world_run(40000);
+	expect(NODE(3)->node && NODE(3)->node->has_list);
+}
+
 static void a_host_without_a_daemon_reboots_after_30_seconds(uint64_t seed)
 {
 	struct vm *vm = running_guest(seed);
@@ -701,6 +723,7 @@ const struct model_case cases[] = {
 	CASE(invalid_messages_change_nothing),
 	CASE(a_storage_fence_is_not_enough),
 	CASE(an_evicted_host_reboots),
+	CASE(a_rejected_daemon_exits_without_a_reboot),
 	CASE(a_host_without_a_daemon_reboots_after_30_seconds),
 	CASE(a_restart_of_the_daemon_leaves_guests_alone),
 	CASE(an_unreadable_message_restarts_the_daemons),

@@ -47,7 +47,7 @@ static void daemon_exited(struct process *process)
 
 	model_log("node %u: vcs-guestd exited with status %d", m->nodeid, process->status);
 	daemon_forget(m);
-	if (process->status == 1)
+	if (process->status == 1 && !process->may_fail)
 		model_fail("node %u: vcs-guestd had a fatal error: %s", m->nodeid,
 			   process->last_log);
 	if (process->status) {
@@ -183,7 +183,7 @@ void __wrap_node_init(struct node *node, const struct node_ops *ops, uint64_t ta
 	node_init(node, &m->ops, tag, now_ms);
 }
 
-void __wrap_node_recovery_start(struct node *node, const struct vcs_group_change *change)
+void __wrap_node_recovery_start(struct node *node, const struct vcs_change *change)
 {
 	bool has_list = false;
 	struct vm *vm;
@@ -275,6 +275,6 @@ int claim_fd(void)
 
 void claim_update(struct node *node, const char *cluster) { }
 
-void workers_set_members(const struct vcs_group_change *change) { }
+void workers_set_members(const struct vcs_change *change) { }
 void server_dispatch(struct node *node, const struct job_context *ctx) { }
 void server_job_done(struct node *node, const struct job_context *ctx) { }

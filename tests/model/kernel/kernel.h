@@ -222,6 +222,10 @@ _Noreturn void shim_bug(const char *what, const char *file, int line);
 
 #define READ_ONCE(v)		__atomic_load_n(&(v), __ATOMIC_RELAXED)
 #define WRITE_ONCE(v, to)	__atomic_store_n(&(v), to, __ATOMIC_RELAXED)
+/* A load that no later access can precede. */
+#define smp_load_acquire(p)	__atomic_load_n(p, __ATOMIC_ACQUIRE)
+/* A store that no earlier access can follow. */
+#define smp_store_release(p, to) __atomic_store_n(p, to, __ATOMIC_RELEASE)
 
 typedef struct { int counter; } atomic_t;
 typedef struct { s64 counter; } atomic64_t;
@@ -436,6 +440,8 @@ struct work_struct {
 	u64 expires;
 };
 
+typedef void (*work_func_t)(struct work_struct *work);
+
 struct delayed_work {
 	struct work_struct work;
 };
@@ -499,6 +505,14 @@ extern struct module vcs_module, test_module;
 
 extern enum { SYSTEM_RUNNING, SYSTEM_HALT, SYSTEM_RESTART } system_state;
 
+#define MODEL_HOSTNAME		"model"
+
+struct new_utsname {
+	char nodename[65];
+};
+
+#define init_utsname()		(&(struct new_utsname){ MODEL_HOSTNAME ".example.org" })
+
 struct notifier_block {
 	int (*notifier_call)(struct notifier_block *nb, unsigned long action,
 			     void *data);
@@ -553,6 +567,7 @@ extern struct net init_net;
 #define read_pnet(p)		READ_ONCE((p)->net)
 #define write_pnet(p, to)	WRITE_ONCE((p)->net, to)
 #define net_generic(n, id)	((void)(id), (n)->generic)
+#define get_net(n)		(n)
 #define maybe_get_net(n)	(n)
 #define put_net(n)		((void)(n))
 

@@ -1,22 +1,19 @@
 // SPDX-License-Identifier: GPL-2.0-only
 /*
- * A model of the user-space listener path (vcs/listener/user.c) on three nodes that join and leave.
- * Each node runs one client for each group. Clients die, stall, leave and return; those of the
- * group "rogue" also make invalid calls. Unlike the daemon models, this one calls the core from
- * concurrent tasks.
+ * A model of the listeners (vcs/listener) on three nodes that join and leave. This file has the
+ * schedule and the user-space clients, and consumers.c has the kernel consumers. Each node runs one
+ * client for each group. Clients die, stall, leave and return; those of the group "rogue" also make
+ * invalid calls. Unlike the daemon models, this one calls the core from concurrent tasks.
  */
-#include "tests/model/cluster/cluster.h"
 #include "vcs/membership/leave.h"
 #include "vcs/listener/user.h"
+#include "listeners.h"
 
-#define NODES		3
 #define FAULTS_MS	60000
 #define RECOVERY_MS	300000
 #define TIMEOUT_MS	5000	/* for a stalled client */
 #define MESSAGES	4096
 #define JOIN_OPTIONS	"fence=model,on_eviction=stop"
-
-#define for_each_node(node) for ((node) = cluster_nodes; (node) < cluster_nodes + NODES; (node)++)
 
 static const char *const groups[] = { "one", "two", "rogue" };
 
@@ -45,17 +42,7 @@ struct client {
 
 static struct client clients[NODES][GROUPS];
 static u32 nr_sent;
-static bool faults_over;
-
-static bool one_in(u32 n)
-{
-	return !random_below(n);
-}
-
-static void sleep_up_to(u32 ms)
-{
-	msleep(random_below(ms) + 1);
-}
+bool faults_over;
 
 /* S1: no client starts while the client of a live member runs in another recovery. */
 static void check_start(const struct client *c)
@@ -66,8 +53,7 @@ static void check_start(const struct client *c)
 	for_each_node(node) {
 		other = &clients[node - cluster_nodes][c->group];
 		if (other != c && other->running && other->seq != c->seq &&
-		    other->incarnation && other->incarnation == node->member &&
-		    other->incarnation == READ_ONCE(node->incarnation))
+		    is_live_member(node, other->incarnation))
 			model_fail("node %u starts \"%s\" in recovery %llx, node %u is in %llx",
 				   c->node->nodeid, groups[c->group], c->seq, node->nodeid,
 				   other->seq);
@@ -80,7 +66,7 @@ static int receive_call(const struct vcs_user_call *call, void *arg)
 	u32 message;
 
 	if (c->took_over && call->call != VCS_LISTENER_CB_NONE) {
-		if (call->call != VCS_LISTENER_CB_STOP && call->call != VCS_LISTENER_CB_EVICTED)
+		if (call->call != VCS_LISTENER_CB_STOP && call->call != VCS_LISTENER_CB_ENDED)
 			model_fail("node %u: takeover of \"%s\" did not begin with a stop",
 				   c->node->nodeid, groups[c->group]);
 		c->took_over = false;
@@ -91,11 +77,11 @@ static int receive_call(const struct vcs_user_call *call, void *arg)
 	c->call = call->call;
 	c->number = call->number;
 	if (call->call == VCS_LISTENER_CB_START) {
-		c->seq = call->recovery_seq;
+		c->seq = call->change->id.seq;
 		c->nr_members = call->change->nr_members;
 		c->incarnation = READ_ONCE(c->node->incarnation);
 	} else if (call->call == VCS_LISTENER_CB_FINISH) {
-		WRITE_ONCE(c->finished, call->recovery_seq);
+		WRITE_ONCE(c->finished, c->seq);
 	} else if (call->call == VCS_LISTENER_CB_MESSAGE) {
 		memcpy(&message, call->data, sizeof(message));
 		c->order[message] = ++c->nr_received;
@@ -127,7 +113,8 @@ static void make_invalid_call(struct client *c)
 {
 	switch (task_random() % 6) {
 	case 0:
-		vcs_user_complete_start(c->cookie, c->seq + task_random() % 2);
+		vcs_user_complete_start(c->cookie, c->seq + task_random() % 2,
+					one_in(4) ? -EIO : 0);
 		break;
 	case 1:
 		report_stopped(c);
@@ -166,9 +153,9 @@ static bool serve_one_call(struct client *c)
 			check_start(c);
 		if (one_in(3))
 			send_message(c);
-		vcs_user_complete_start(c->cookie, c->seq);
+		vcs_user_complete_start(c->cookie, c->seq, 0);
 		break;
-	case VCS_LISTENER_CB_EVICTED:
+	case VCS_LISTENER_CB_ENDED:
 		c->running = false;
 		return false;
 	default:
@@ -189,7 +176,7 @@ static void run_session(struct client *c, struct vcs_cluster *cluster)
 {
 	const struct vcs_user_options options = {
 		.level = c->group ? VCS_LEVEL_USER : VCS_LEVEL_LOCK, .dirty = c->group == 1,
-		.timeout_ms = TIMEOUT_MS,
+		.timeout_ms = TIMEOUT_MS, .notify_changes = one_in(2),
 	};
 	struct vcs_user_last_start prev;
 
@@ -319,7 +306,7 @@ static bool all_are_members(void)
 	const struct cluster_node *node;
 
 	for_each_node(node)
-		if (!node->member || node->member != node->incarnation)
+		if (!is_live_member(node, node->member))
 			return false;
 	return true;
 }
@@ -342,9 +329,10 @@ static void run_seed(uint64_t seed)
 	for_each_node(node)
 		task_begin("administrator", run_administrator, node);
 	start_clients();
+	consumers_start();
 	msleep(FAULTS_MS);
 	faults_over = true;
-	while (!groups_are_complete() || !all_are_members()) {
+	while (!groups_are_complete() || !consumers_are_complete() || !all_are_members()) {
 		if (task_now() > (FAULTS_MS + RECOVERY_MS) * MS)
 			model_fail("the groups have not recovered from the faults");
 		msleep(100);

@@ -120,18 +120,15 @@ static void report_progress(struct sim_inc *inc, u32 g, const struct vcs_group *
 {
 	struct sim_listener *l = &inc->core->listeners[g];
 	u64 generation = inc->core->view.generation;
-	u64 seq = group ? group->recovery_seq : 0, freed = inc->core->groups.nr_freed;
+	u64 seq = group ? group->recovery_seq : 0;
 	enum vcs_slot_step step;
 
 	if (slot && !l->registered) {
 		if (l->leave_gen != generation && post_group_op(inc, LEAVE, g, 0, 0))
 			l->leave_gen = generation;
 	} else if (!slot && l->registered) {
-		if ((l->join_gen != generation || l->join_nr_freed != freed) &&
-		    post_group_op(inc, JOIN, g, 0, 0)) {
+		if (l->join_gen != generation && post_group_op(inc, JOIN, g, 0, 0))
 			l->join_gen = generation;
-			l->join_nr_freed = freed;
-		}
 	} else if (slot) {
 		step = vcs_member_step_to_report(l->phase, l->recovery_seq, group, slot);
 		if (step == VCS_STEP_NONE ||

@@ -111,7 +111,7 @@ struct sim_listener {
 	u64 recovery_seq;
 	u64 until;		/* when its callback returns */
 	bool registered;
-	u64 join_gen, join_nr_freed;	/* *_gen: when that request was last sent */
+	u64 join_gen;		/* *_gen: when that request was last sent */
 	u64 leave_gen;
 	u64 step_gen, step_seq;
 	enum vcs_slot_step step_sent;

@@ -1,0 +1,289 @@
+// SPDX-License-Identifier: GPL-2.0-only
+/*
+ * The kernel consumers of the listeners model. Two on each node compete for one group name, and
+ * register whether or not the cluster exists. They sometimes use the wrong level, fail a start,
+ * withdraw, or unregister from a callback. Each registration has its own struct vcs_listener, so
+ * that AddressSanitizer reports any use after unregistration.
+ */
+#include "vcs/core/cluster.h"
+#include "listeners.h"
+
+#define CONSUMERS	2		/* on each node */
+#define SESSION_MS	20000
+
+/* The state of one registration. */
+struct session {
+	bool is_final;			/* it began after the faults, and causes none */
+	bool unregisters_itself;	/* only its callbacks use the listener */
+	bool was_early;			/* it registered before the cluster existed */
+	bool knows_cluster;		/* cluster_changed() has been called */
+	bool has_started;
+	bool has_recovered;
+	bool running;			/* from start() to stop() */
+	bool leaving;			/* it does no more I/O */
+	bool withdrawn;
+	bool ended;
+	bool unregistered;
+	int withdrawal_error;		/* what ended() must report after a withdrawal */
+	u64 incarnation;
+	u64 seq;			/* of the last start */
+	u32 nr_members;			/* of the last start */
+	u64 finished_seq;
+};
+
+struct consumer {
+	struct cluster_node *node;
+	bool is_primary;		/* it keeps registering after the faults */
+	struct session session;
+};
+
+struct registration {
+	struct vcs_listener listener;
+	struct consumer *consumer;
+};
+
+static struct consumer consumers[NODES * CONSUMERS];
+
+#define for_each_consumer(c) for ((c) = consumers; (c) < consumers + ARRAY_SIZE(consumers); (c)++)
+
+static struct registration *to_registration(struct vcs_listener *listener)
+{
+	return container_of(listener, struct registration, listener);
+}
+
+static void consumer_unregister(struct vcs_listener *listener)
+{
+	struct session *s = &to_registration(listener)->consumer->session;
+
+	s->leaving = true;
+	vcs_unregister_listener(listener);
+	kfree(to_registration(listener));
+	s->unregistered = true;
+}
+
+static struct consumer *callback_enter(struct vcs_listener *listener, const char *name,
+				       bool is_recovery)
+{
+	struct consumer *c = to_registration(listener)->consumer;
+
+	model_log("node %u: consumer %td: %s", c->node->nodeid, c - consumers, name);
+	if (c->session.ended || (is_recovery && c->session.withdrawn))
+		model_fail("node %u: %s() was called after the listener had %s", c->node->nodeid,
+			   name, c->session.ended ? "ended" : "withdrawn");
+	return c;
+}
+
+/* @may_be_last: no further callback is certain to come. */
+static void callback_exit(struct vcs_listener *listener, bool may_be_last)
+{
+	const struct session *s = &to_registration(listener)->consumer->session;
+
+	if (!s->unregisters_itself || !(may_be_last || one_in(4)))
+		return;
+	model_cover("unregistration from a callback", 1);
+	consumer_unregister(listener);
+}
+
+static void consumer_stop(struct vcs_listener *listener)
+{
+	struct consumer *c = callback_enter(listener, "stop", true);
+
+	sleep_up_to(5);
+	c->session.running = false;
+	vcs_listener_stopped(listener);
+	callback_exit(listener, false);
+}
+
+/* S1: no consumer starts while that of a live member runs in another recovery. */
+static void check_others_have_stopped(const struct consumer *c)
+{
+	const struct consumer *other;
+
+	for_each_consumer(other)
+		if (other->session.running && !other->session.leaving &&
+		    other->session.seq != c->session.seq &&
+		    is_live_member(other->node, other->session.incarnation))
+			model_fail("node %u starts recovery %llx while node %u is in %llx",
+				   c->node->nodeid, c->session.seq, other->node->nodeid,
+				   other->session.seq);
+}
+
+/* A consumer that has recovered before keeps running until its node is evicted. */
+static void consumer_fail_start(struct vcs_listener *listener, struct session *s,
+				struct vcs_recovery_id id)
+{
+	s->running &= s->has_recovered;
+	if (vcs_listener_done(listener, id, -EIO))
+		return;
+	if (s->has_recovered) {
+		model_cover("failed later start", 1);
+		return;
+	}
+	model_cover("failed first start", 1);
+	s->withdrawn = true;
+	s->withdrawal_error = -EIO;
+}
+
+static void consumer_start(struct vcs_listener *listener, const struct vcs_change *change)
+{
+	struct consumer *c = callback_enter(listener, "start", true);
+	struct session *s = &c->session;
+
+	if (!s->knows_cluster)
+		model_fail("node %u: start() preceded cluster_changed()", c->node->nodeid);
+	if (change->local->nodeid != c->node->nodeid ||
+	    strcmp(change->local->hostname, MODEL_HOSTNAME))
+		model_fail("node %u: the local member is node %u, \"%s\"", c->node->nodeid,
+			   change->local->nodeid, change->local->hostname);
+	model_cover("start after an early registration", s->was_early && !s->has_started);
+	s->has_started = true;
+	s->running = true;
+	s->incarnation = change->local->incarnation;
+	s->seq = change->id.seq;
+	s->nr_members = change->nr_members;
+	if (is_live_member(c->node, s->incarnation))
+		check_others_have_stopped(c);
+	slots_check_start(change);
+	sleep_up_to(5);
+	if (!faults_over && one_in(s->has_recovered ? 50 : 6)) {
+		consumer_fail_start(listener, s, change->id);
+	} else {
+		slots_note_done(change);
+		s->has_recovered = true;
+		vcs_listener_done(listener, change->id, 0);
+	}
+	callback_exit(listener, false);
+}
+
+static void consumer_finish(struct vcs_listener *listener)
+{
+	struct session *s = &callback_enter(listener, "finish", true)->session;
+
+	s->finished_seq = s->seq;
+	callback_exit(listener, true);
+}
+
+static void consumer_cluster_changed(struct vcs_listener *listener, bool quorate)
+{
+	callback_enter(listener, "cluster_changed", false)->session.knows_cluster = true;
+	callback_exit(listener, false);
+}
+
+static bool is_valid_end(const struct session *s, int error)
+{
+	if (error == -ECONNABORTED)
+		return true;
+	if (error == -EEXIST || error == -EINVAL)
+		return !s->has_started;
+	/* The task that withdraws may not have returned yet. */
+	return (s->withdrawn || s->leaving) && error == s->withdrawal_error;
+}
+
+static void consumer_ended(struct vcs_listener *listener, int error)
+{
+	struct consumer *c = callback_enter(listener, "ended", false);
+
+	if (!is_valid_end(&c->session, error))
+		model_fail("node %u: unexpected ended(%d)", c->node->nodeid, error);
+	model_cover("rejected name", error == -EEXIST);
+	model_cover("rejected level", error == -EINVAL);
+	model_cover("completed withdrawal", !error);
+	c->session.running = false;
+	c->session.ended = true;
+	callback_exit(listener, true);
+}
+
+static struct vcs_listener *consumer_register(struct consumer *c)
+{
+	static const struct vcs_listener_ops ops = {
+		.stop = consumer_stop, .start = consumer_start, .finish = consumer_finish,
+		.cluster_changed = consumer_cluster_changed, .ended = consumer_ended,
+	};
+	struct registration *r = kzalloc(sizeof(*r), GFP_KERNEL);
+	struct vcs_cluster *cluster = vcs_cluster_get(c->node->net, CLUSTER);
+
+	c->session = (struct session){
+		.is_final = faults_over,
+		.unregisters_itself = !faults_over && one_in(3),
+		.was_early = !cluster,
+	};
+	vcs_cluster_put(cluster);
+	r->consumer = c;
+	r->listener = (struct vcs_listener){
+		.net = c->node->net, .cluster = CLUSTER, .name = "kernel", .ops = &ops,
+		.level = !faults_over && one_in(6) ? VCS_LEVEL_LOCK : VCS_LEVEL_FS,
+	};
+	if (vcs_register_listener(&r->listener))
+		model_fail("node %u: cannot register a listener", c->node->nodeid);
+	return &r->listener;
+}
+
+static void wait_until_ended(const struct session *s)
+{
+	u64 end = task_now() + random_below(SESSION_MS) * MS;
+
+	while (!s->ended && (s->is_final || task_now() < end))
+		sleep_up_to(200);
+}
+
+static void run_session(struct consumer *c)
+{
+	struct vcs_listener *listener = consumer_register(c);
+	struct session *s = &c->session;
+
+	if (s->unregisters_itself) {
+		while (!s->unregistered)
+			sleep_up_to(200);
+		return;
+	}
+	wait_until_ended(s);
+	if (!s->is_final && one_in(2)) {
+		s->leaving = true;
+		vcs_listener_withdraw(listener);
+		s->withdrawn = true;
+		if (one_in(2))
+			wait_until_ended(s);
+	}
+	consumer_unregister(listener);
+}
+
+static void run_consumer(void *arg)
+{
+	struct consumer *c = arg;
+
+	while (!faults_over || c->is_primary) {
+		run_session(c);
+		sleep_up_to(c->is_primary ? 1000 : SESSION_MS);
+	}
+}
+
+void consumers_start(void)
+{
+	struct consumer *c;
+
+	model_require("start after an early registration");
+	model_require("failed first start");
+	model_require("failed later start");
+	model_require("rejected name");
+	model_require("rejected level");
+	model_require("completed withdrawal");
+	model_require("unregistration from a callback");
+	model_require("reused slot");
+	for_each_consumer(c) {
+		c->node = &cluster_nodes[(c - consumers) % NODES];
+		c->is_primary = c < consumers + NODES;
+		task_begin("consumer", run_consumer, c);
+	}
+}
+
+bool consumers_are_complete(void)
+{
+	const struct consumer *c;
+
+	for_each_consumer(c)
+		if (c->is_primary &&
+		    (!c->session.is_final || c->session.nr_members != NODES ||
+		     c->session.finished_seq != consumers[0].session.seq))
+			return false;
+	return true;
+}
