@@ -410,16 +410,19 @@ static void failed_later_start_test(struct kunit *test)
 	expect_trace(test, client, "stop;start 2.4;" SPY_ENDED(ECONNABORTED));
 }
 
+/* A running callback also holds a reference. The clock advances only once all work has run. */
+static int idle_core_refcount(void)
+{
+	msleep(50);
+	return module_refcount(first_listener()->owner);
+}
+
 /* A rejected listener can outlive its cluster, so it must pin vcs.ko by itself. */
 static void rejected_client_test(struct kunit *test)
 {
 	const struct vcs_user_options options = { .level = VCS_LEVEL_FS, .timeout_ms = TIMEOUT_MS };
-	struct vcs_listener_state *st = first_listener();
-	int before;
+	int before = idle_core_refcount();
 
-	/* A running callback also holds a reference. */
-	flush_work(&st->work);
-	before = module_refcount(st->owner);
 	KUNIT_ASSERT_EQ(test, -EBUSY, client_join(test, other, true));
 	fake.hold_msgs = true;
 	KUNIT_EXPECT_EQ(test, 0, vcs_user_listen(cluster, "b", &options, other->sock->sk, PORT,
@@ -427,9 +430,9 @@ static void rejected_client_test(struct kunit *test)
 	fake_peer_join(2, "b", VCS_LEVEL_LOCK);
 	fake_release_msgs();
 	expect_trace(test, other, SPY_ENDED(EINVAL));
-	KUNIT_EXPECT_GT(test, module_refcount(st->owner), before);
+	KUNIT_EXPECT_GT(test, idle_core_refcount(), before);
 	KUNIT_EXPECT_EQ(test, 0, vcs_user_leave(other->cookie));
-	KUNIT_EXPECT_EQ(test, module_refcount(st->owner), before);
+	KUNIT_EXPECT_EQ(test, idle_core_refcount(), before);
 }
 
 /* A client that never started has no state, so its exit does not evict the node. */
