@@ -143,7 +143,7 @@ static void failed_first_start_never_looks_like_eviction_test(struct kunit *test
 	spy_expect(test, a, "start 1.1* +1;" SPY_ENDED(EIO));
 }
 
-/* S2: the listener may still be using what it holds, so the others must fence this node. */
+/* G8: the listener may still be using what it holds, so the others must fence this node. */
 static void failed_later_start_evicts_test(struct kunit *test)
 {
 	form_group(test, NULL);
@@ -701,7 +701,7 @@ static void joiner_moves_down_to_freed_slot_test(struct kunit *test)
 	expect_start(test, "start 2.5 +4;", "1:0 3:2 4:1");
 }
 
-/* G5: with no member left, a joiner is admitted before any departure has been recovered. */
+/* G9: with no member left, a joiner is admitted before any departure has been recovered. */
 static void slot_is_not_reused_before_recovery_finishes_test(struct kunit *test)
 {
 	vacate_middle_slot(test);
