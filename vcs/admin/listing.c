@@ -198,6 +198,7 @@ static const struct vcs_column group_columns[] = {
 	{ COLUMN(vcs_group_info, nodeid, NODEID, U32, NULL) },
 	{ COLUMN(vcs_group_info, incarnation, INCARNATION, HEX64, NULL) },
 	{ COLUMN(vcs_group_info, phase, GROUP_PHASE, U32, NULL) },
+	{ COLUMN(vcs_group_info, level, LEVEL, U32, NULL) },
 	{ }
 };
 

@@ -166,6 +166,7 @@ u32 vcs_groups_list_members_locked(struct vcs_cluster *cluster,
 			info->incarnation = slot->incarnation;
 			info->nodeid = slot->nodeid;
 			info->phase = slot_phase(group, slot);
+			info->level = group->level;
 		}
 	}
 	return nr;

@@ -30,6 +30,7 @@ struct vcs_group_info {
 	u64 incarnation;
 	u32 nodeid;
 	enum vcs_group_phase phase;
+	enum vcs_level level;
 };
 
 /* Describe up to @max_infos group members in @infos. Returns the total number of members. */

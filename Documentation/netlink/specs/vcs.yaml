@@ -1198,6 +1198,7 @@ operations:
             - nodeid
             - incarnation
             - group-phase
+            - level
     -
       name: listen
       doc: |
