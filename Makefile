@@ -3,12 +3,13 @@
 # make                the modules and tools, for the running kernel or KDIR=
 # make modules        only the modules; W=1 and C=2 add the kernel's checks
 # make tools          only the programs and libvcs
+# make kernel-dlm     the experimental vcs_dlm.ko, with its dlm.ko and gfs2.ko; KSRC=
 # make install        install them; DESTDIR= and PREFIX= choose where
 # make uninstall      remove them again
 # make deb            Debian packages in build/deb; VERSION= overrides the version
 # make htmldocs       the manual, as HTML in build/html
 # make demo           three hosts, a failure and the recovery; KEEP=1 leaves them up
-#                     PROVIDER=cman|userbridge, CONSUMER=gfs2|minigfs|guests
+#                     PROVIDER=cman|userbridge, CONSUMER=gfs2|kernel-dlm|minigfs|guests
 # make quick          unit tests and models; needs no kernel
 # make check          also KUnit and the main cluster tests
 # make check-slow     the other cluster tests, QEMU, lockdep, packages and style
@@ -22,7 +23,7 @@
 # to delete. The manual, demo, tests and benchmarks install the packages they need.
 
 .DEFAULT_GOAL := all
-.PHONY: all modules tools install uninstall deb htmldocs demo quick check check-slow \
+.PHONY: all modules tools kernel-dlm install uninstall deb htmldocs demo quick check check-slow \
 	check-release conformance bench clean help
 
 KDIR ?= $(shell scripts/kernel-headers)
@@ -41,6 +42,11 @@ modules:
 tools:
 	@$(MAKE) --no-print-directory -C tools
 	@$(MAKE) --no-print-directory -C samples/gfslike
+
+kernel-dlm: modules
+	@$(if $(KSRC),,scripts/deps kunit)
+	@scripts/kernel-dlm-build $(if $(KSRC),-s "$(KSRC)") -v build/stock/Module.symvers \
+		stock "$(KDIR)"
 
 install: all
 	@DESTDIR="$(DESTDIR)" scripts/install
@@ -61,7 +67,8 @@ htmldocs:
 
 demo:
 	@scripts/deps qemu $(if $(filter userbridge,$(PROVIDER)),corosync) \
-		$(if $(filter guests,$(CONSUMER)),libvirt kunit)
+		$(if $(filter guests,$(CONSUMER)),libvirt kunit) \
+		$(if $(filter kernel-dlm,$(CONSUMER)),kunit)
 	@$(python) -m demo --provider $(PROVIDER) --consumer $(CONSUMER)
 
 # Kernels are built before pytest starts, so that their progress is visible.

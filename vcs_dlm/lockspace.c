@@ -1,0 +1,489 @@
+// SPDX-License-Identifier: GPL-2.0-only
+/*
+ * Each lockspace is a listener, and each recovery of its group is a recovery of the DLM.
+ *
+ * stop() stops the lockspace. start() gives the DLM the members' addresses, and sends the POSIX
+ * locks that new members need, followed by LS_MSG_READY. Once all members are ready, the DLM is
+ * started. The start is done when the DLM has recovered.
+ *
+ * Locking: lockspaces_lock, then lockspace.lock, then plocks.lock. dlm_manager_stop() is called
+ * with the first two held and waits for lockspace_recovered(), which must therefore take neither.
+ */
+#define pr_fmt(fmt) KBUILD_MODNAME ": " fmt
+
+#include <linux/module.h>
+#include <linux/slab.h>
+#include <linux/wait.h>
+#include <linux/workqueue.h>
+#include <net/net_namespace.h>
+
+#include "lockspace.h"
+#include "nodes.h"
+#include "plock.h"
+
+/* The same name as with vcs-dlmd, but another level, so that the core rejects a mix (K1). */
+#define GROUP_PREFIX		"dlm:"
+#define GROUP_LEVEL		VCS_LEVEL_FS
+
+/* How long a leave waits for the other members to stop querying the local DLM. */
+#define LEAVE_TIMEOUT		(2 * HZ)
+/* A normal withdrawal of GFS2 can take 15 seconds. */
+#define WITHDRAW_TIMEOUT	(60 * HZ)
+
+/* A recovery passes through these states in order. A stop returns to the first. */
+enum lockspace_state {
+	LS_STOPPED,
+	LS_SENDING,		/* the snapshot and LS_MSG_READY */
+	LS_WAIT_READY,		/* for the LS_MSG_READY of all members */
+	LS_RECOVERING,		/* the DLM is started */
+	LS_RUNNING,
+};
+
+struct lockspace {
+	struct list_head node;			/* protected by lockspaces_lock */
+	struct vcs_listener listener;
+	dlm_lockspace_t *dlm;
+	char name[DLM_LOCKSPACE_LEN + 1];
+	u32 local_nodeid;
+	struct plocks plocks;
+	struct delayed_work withdraw_timeout;
+	wait_queue_head_t queries_ended;
+
+	struct mutex lock;			/* protects all fields below */
+	enum lockspace_state state;
+	bool join_reported;
+	bool may_be_queried;			/* by the DLM of a member that is recovering */
+	bool withdrawing;
+	bool leaving;
+
+	/* From the last start(): */
+	struct dlm_manager_change change;
+	struct dlm_manager_member members[VCS_GROUP_MEMBERS_MAX];
+	struct dlm_manager_member left[VCS_GROUP_MEMBERS_MAX];
+	u64 incarnations[VCS_GROUP_MEMBERS_MAX];	/* of @members */
+	u64 local_incarnation;
+	unsigned int nr_ready;
+};
+
+static DEFINE_MUTEX(lockspaces_lock);	/* protects the list, and serializes nodes.c */
+static LIST_HEAD(lockspaces);
+
+static struct lockspace *to_lockspace(struct vcs_listener *listener)
+{
+	return container_of(listener, struct lockspace, listener);
+}
+
+static struct vcs_recovery_id recovery_id(u64 cookie)
+{
+	return (struct vcs_recovery_id){ .seq = cookie };
+}
+
+static void lockspace_stop_locked(struct lockspace *ls)
+{
+	if (ls->state >= LS_RECOVERING)
+		dlm_manager_stop(ls->dlm);
+	ls->state = LS_STOPPED;
+}
+
+static void lockspace_report_join_locked(struct lockspace *ls, int error)
+{
+	if (!ls->join_reported && !ls->leaving)
+		dlm_manager_join_done(ls->dlm, error);
+	ls->join_reported = true;
+}
+
+static void lockspace_end_queries_locked(struct lockspace *ls)
+{
+	WRITE_ONCE(ls->may_be_queried, false);
+	wake_up(&ls->queries_ended);
+}
+
+static bool members_are_in_view_locked(const struct lockspace *ls, const struct vcs_view *view)
+{
+	unsigned int i;
+
+	for (i = 0; i < ls->change.nr_members; i++)
+		if (!view_has_incarnation(view, ls->members[i].nodeid, ls->incarnations[i]))
+			return false;
+	return true;
+}
+
+/*
+ * The lockspaces share the connection to a node, so all that contain it must be stopped before it
+ * is removed. The core is about to stop them anyway, but waiting for that would delay this caller.
+ */
+static void remove_departed_nodes_locked(const struct vcs_view *view)
+{
+	struct lockspace *ls;
+
+	list_for_each_entry(ls, &lockspaces, node) {
+		mutex_lock(&ls->lock);
+		if (!members_are_in_view_locked(ls, view))
+			lockspace_stop_locked(ls);
+		mutex_unlock(&ls->lock);
+	}
+	nodes_remove_departed(view);
+}
+
+void lockspaces_remove_departed_nodes(const struct vcs_listener *listener)
+{
+	const struct vcs_view *view;
+
+	/* Get the view under the lock, or it could be older than a node that was just added. */
+	mutex_lock(&lockspaces_lock);
+	view = listener ? vcs_view_get(listener) : NULL;
+	remove_departed_nodes_locked(view);
+	vcs_view_put(view);
+	mutex_unlock(&lockspaces_lock);
+}
+
+/* Recovery */
+
+static void lockspace_fail_start_locked(struct lockspace *ls, int error)
+{
+	lockspace_stop_locked(ls);
+	lockspace_recovered(ls, ls->change.cookie, error);
+}
+
+/* If the core's queue is full, the delivery of one of our messages leads here again. */
+static void lockspace_send_state_locked(struct lockspace *ls)
+{
+	struct vcs_recovery_id id = recovery_id(ls->change.cookie);
+	struct ls_message_header ready;
+	int err;
+
+	if (ls->state != LS_SENDING || ls->leaving)
+		return;
+	ls_message_set_header(&ready, LS_MSG_READY);
+	err = plocks_send_snapshot(&ls->plocks, id) ?:
+	      vcs_listener_send(&ls->listener, id, &ready, sizeof(ready));
+	if (!err) {
+		ls->state = LS_WAIT_READY;
+		WRITE_ONCE(ls->may_be_queried, true);
+	} else if (err == -ENOMEM) {
+		lockspace_fail_start_locked(ls, err);
+	}
+}
+
+static void copy_member(struct dlm_manager_member *to, const struct vcs_group_member *from)
+{
+	to->nodeid = from->nodeid;
+	to->instance = from->joined_seq;
+}
+
+static void lockspace_save_change_locked(struct lockspace *ls, const struct vcs_change *change)
+{
+	u32 i;
+
+	ls->change = (struct dlm_manager_change) {
+		.cookie = change->id.seq,
+		.members = ls->members,
+		.nr_members = change->nr_members,
+		.left = ls->left,
+		/* The DLM treats the rest as failed, which only costs a look at their journals. */
+		.nr_left = min_t(u32, change->nr_left, ARRAY_SIZE(ls->left)),
+	};
+	for (i = 0; i < ls->change.nr_members; i++) {
+		copy_member(&ls->members[i], &change->members[i]);
+		ls->incarnations[i] = change->members[i].incarnation;
+	}
+	for (i = 0; i < ls->change.nr_left; i++)
+		copy_member(&ls->left[i], &change->left[i]);
+	ls->local_incarnation = change->local->incarnation;
+	ls->nr_ready = 0;
+}
+
+static void lockspace_begin_recovery_locked(struct lockspace *ls, const struct vcs_change *change)
+{
+	int err = 0;
+	u32 i;
+
+	for (i = 0; i < change->nr_members && !err; i++)
+		if (&change->members[i] != change->local)
+			err = nodes_add(&change->members[i]);
+	if (err) {
+		lockspace_fail_start_locked(ls, err);
+		return;
+	}
+	plocks_start(&ls->plocks, change);
+	ls->state = LS_SENDING;
+	lockspace_send_state_locked(ls);
+}
+
+static void lockspace_on_start(struct vcs_listener *listener, const struct vcs_change *change)
+{
+	struct lockspace *ls = to_lockspace(listener);
+	const struct vcs_view *view;
+
+	mutex_lock(&lockspaces_lock);
+	view = vcs_view_get(listener);
+	remove_departed_nodes_locked(view);
+
+	mutex_lock(&ls->lock);
+	lockspace_end_queries_locked(ls);
+	lockspace_save_change_locked(ls, change);
+	/* If a member has departed meanwhile, the next callback is stop(). */
+	if (!ls->leaving && members_are_in_view_locked(ls, view))
+		lockspace_begin_recovery_locked(ls, change);
+	mutex_unlock(&ls->lock);
+
+	vcs_view_put(view);
+	mutex_unlock(&lockspaces_lock);
+}
+
+static void lockspace_count_ready_locked(struct lockspace *ls)
+{
+	int err;
+
+	if (++ls->nr_ready != ls->change.nr_members || ls->state != LS_WAIT_READY)
+		return;
+	err = dlm_manager_start(ls->dlm, &ls->change);
+	if (err)
+		lockspace_fail_start_locked(ls, err);
+	else
+		ls->state = LS_RECOVERING;
+}
+
+static void lockspace_on_message(struct vcs_listener *listener, u32 nodeid, const void *data,
+				 size_t len)
+{
+	struct lockspace *ls = to_lockspace(listener);
+	int type = plocks_receive(&ls->plocks, nodeid, data, len);
+
+	if (type >= LS_MSG_LOCK)
+		return;
+
+	mutex_lock(&ls->lock);
+	if (type < 0) {
+		pr_err_ratelimited("%s: invalid message from node %u: run the same version of vcs_dlm on all nodes\n",
+				   ls->name, nodeid);
+		/* The new member backs out, so that the existing ones can continue. */
+		if (!ls->join_reported)
+			lockspace_fail_start_locked(ls, type);
+	} else if (type == LS_MSG_READY) {
+		lockspace_count_ready_locked(ls);
+	}
+	if (nodeid == ls->local_nodeid)
+		lockspace_send_state_locked(ls);
+	mutex_unlock(&ls->lock);
+}
+
+void lockspace_recovered(void *data, u64 cookie, int error)
+{
+	struct lockspace *ls = data;
+
+	if (error)
+		pr_err("%s: recovery failed with error %d\n", ls->name, error);
+	vcs_listener_done(&ls->listener, recovery_id(cookie), error);
+}
+
+/*
+ * The join is reported only here. Until it has completed a start, the core lets a listener fail
+ * without a fence, so the user of the lockspace must not hold a lock before then (K2).
+ */
+static void lockspace_on_finish(struct vcs_listener *listener)
+{
+	struct lockspace *ls = to_lockspace(listener);
+
+	plocks_finish(&ls->plocks);
+	mutex_lock(&ls->lock);
+	if (ls->state == LS_RECOVERING)
+		ls->state = LS_RUNNING;
+	lockspace_end_queries_locked(ls);
+	lockspace_report_join_locked(ls, 0);
+	if (ls->withdrawing && !ls->leaving)
+		mod_delayed_work(system_long_wq, &ls->withdraw_timeout, WITHDRAW_TIMEOUT);
+	mutex_unlock(&ls->lock);
+}
+
+static void lockspace_on_stop(struct vcs_listener *listener)
+{
+	struct lockspace *ls = to_lockspace(listener);
+
+	mutex_lock(&ls->lock);
+	lockspace_stop_locked(ls);
+	mutex_unlock(&ls->lock);
+	plocks_stop(&ls->plocks);
+	vcs_listener_stopped(listener);
+}
+
+static void log_failed_join(const struct lockspace *ls, int error)
+{
+	if (error == -EINVAL)
+		pr_err("%s: cannot join: other nodes use vcs-dlmd for it; unmount it on those nodes, or use vcs-dlmd on this one\n",
+		       ls->name);
+	else if (error == -EPERM)
+		pr_err("%s: cannot join: this node must be able to reboot itself; join the cluster without on_eviction=stop\n",
+		       ls->name);
+	else
+		pr_err("%s: cannot join: error %d; see \"vcsctl log\"\n", ls->name, error);
+}
+
+/* If the node was evicted, the core reboots it, because GFS2 cannot stop writing. */
+static void lockspace_on_ended(struct vcs_listener *listener, int error)
+{
+	struct lockspace *ls = to_lockspace(listener);
+
+	plocks_shutdown(&ls->plocks);
+	mutex_lock(&ls->lock);
+	lockspace_stop_locked(ls);
+	lockspace_end_queries_locked(ls);
+	if (!ls->join_reported && !ls->leaving)
+		log_failed_join(ls, error);
+	/* mount(8) would report -EINVAL as a bad superblock. */
+	lockspace_report_join_locked(ls, error == -EINVAL ? -EPROTO : error);
+	mutex_unlock(&ls->lock);
+}
+
+static const struct vcs_listener_ops lockspace_listener_ops = {
+	.stop = lockspace_on_stop,
+	.start = lockspace_on_start,
+	.finish = lockspace_on_finish,
+	.message = lockspace_on_message,
+	.ended = lockspace_on_ended,
+};
+
+/* The user of the lockspace */
+
+/* A withdrawal that hangs keeps its locks. One that waits for a recovery is not to blame. */
+static void lockspace_withdraw_timed_out(struct work_struct *work)
+{
+	struct lockspace *ls = container_of(to_delayed_work(work), struct lockspace,
+					    withdraw_timeout);
+
+	mutex_lock(&ls->lock);
+	if (ls->state == LS_RUNNING && ls->change.nr_members > 1) {
+		pr_err("%s: GFS2 is hung in a withdrawal and still holds its locks\n", ls->name);
+		vcs_fence_node(&ls->listener, ls->local_nodeid, ls->local_incarnation,
+			       "a filesystem is hung in a withdrawal");
+	}
+	mutex_unlock(&ls->lock);
+}
+
+void lockspace_user_state(void *data, enum dlm_user_state state)
+{
+	struct lockspace *ls = data;
+	char cause[VCS_NAME_MAX + 1] = "";
+
+	if (state == DLM_USER_FAILING) {
+		plocks_shutdown(&ls->plocks);
+		snprintf(cause, sizeof(cause), "withdraw:%u", ls->local_nodeid);
+	} else if (state == DLM_USER_RECOVERING) {
+		strscpy(cause, "journals", sizeof(cause));
+	}
+
+	mutex_lock(&ls->lock);
+	if (!ls->withdrawing && !ls->leaving) {
+		vcs_listener_set_waiting_for(&ls->listener, cause);
+		ls->withdrawing = state == DLM_USER_FAILING;
+		if (ls->withdrawing)
+			queue_delayed_work(system_long_wq, &ls->withdraw_timeout, WITHDRAW_TIMEOUT);
+	}
+	mutex_unlock(&ls->lock);
+}
+
+int lockspace_plock(void *data, u64 number, struct file *file, int cmd, struct file_lock *fl)
+{
+	struct lockspace *ls = data;
+
+	return plocks_fcntl(&ls->plocks, number, file, cmd, fl);
+}
+
+void lockspace_leave(void *data, bool failed)
+{
+	struct lockspace *ls = data;
+
+	mutex_lock(&ls->lock);
+	ls->leaving = true;
+	mutex_unlock(&ls->lock);
+	cancel_delayed_work_sync(&ls->withdraw_timeout);
+	plocks_shutdown(&ls->plocks);
+
+	/*
+	 * In Linux 6.1, a status query aborts the shutdown of the DLM's connections, which then
+	 * takes three minutes. So do not leave in the middle of the DLM's recovery.
+	 */
+	wait_event_timeout(ls->queries_ended, !READ_ONCE(ls->may_be_queried), LEAVE_TIMEOUT);
+
+	mutex_lock(&lockspaces_lock);
+	mutex_lock(&ls->lock);
+	lockspace_stop_locked(ls);
+	mutex_unlock(&ls->lock);
+	list_del(&ls->node);
+	mutex_unlock(&lockspaces_lock);
+
+	if (failed)
+		vcs_listener_withdraw(&ls->listener);
+	vcs_unregister_listener(&ls->listener);
+}
+
+void lockspace_release(void *data)
+{
+	struct lockspace *ls = data;
+
+	plocks_destroy(&ls->plocks);
+	mutex_destroy(&ls->lock);
+	kvfree(ls);
+}
+
+static int lockspace_register(struct lockspace *ls, const char *cluster)
+{
+	char group[sizeof(GROUP_PREFIX) + DLM_LOCKSPACE_LEN];
+	const struct vcs_view *view;
+	int err;
+
+	snprintf(group, sizeof(group), GROUP_PREFIX "%s", ls->name);
+	/* storage_fence_ok stays unset, because the disk may not be a reserved one (K3). */
+	ls->listener = (struct vcs_listener) {
+		.net = &init_net,
+		.cluster = cluster,
+		.name = group,
+		.level = GROUP_LEVEL,
+		.self_fence = true,
+		.owner = THIS_MODULE,
+		.ops = &lockspace_listener_ops,
+	};
+	err = vcs_register_listener(&ls->listener);
+	if (err == -EINVAL)
+		pr_err("%s: invalid lockspace name: use only letters, digits and \"._-\"\n",
+		       ls->name);
+	if (err)
+		return err;
+
+	/* Without a view, the listener would wait for this node to join the cluster again. */
+	view = vcs_view_get(&ls->listener);
+	vcs_view_put(view);
+	if (view)
+		return 0;
+	pr_err("%s: this node is leaving the cluster %s: join it again\n", ls->name, cluster);
+	return -ENOTCONN;
+}
+
+int lockspace_join(dlm_lockspace_t *dlm, const char *name, const char *cluster, u32 local_nodeid,
+		   void **data)
+{
+	struct lockspace *ls = kvzalloc(sizeof(*ls), GFP_KERNEL);
+	int err;
+
+	if (!ls)
+		return -ENOMEM;
+	ls->dlm = dlm;
+	ls->local_nodeid = local_nodeid;
+	strscpy(ls->name, name, sizeof(ls->name));
+	plocks_init(&ls->plocks, &ls->listener, local_nodeid);
+	INIT_DELAYED_WORK(&ls->withdraw_timeout, lockspace_withdraw_timed_out);
+	init_waitqueue_head(&ls->queries_ended);
+	mutex_init(&ls->lock);
+	*data = ls;
+
+	mutex_lock(&lockspaces_lock);
+	list_add(&ls->node, &lockspaces);
+	mutex_unlock(&lockspaces_lock);
+
+	err = lockspace_register(ls, cluster);
+	if (err) {
+		lockspace_leave(ls, false);
+		lockspace_release(ls);
+	}
+	return err;
+}

@@ -1,0 +1,20 @@
+/* SPDX-License-Identifier: GPL-2.0-only */
+/* The lockspaces. Most functions implement the struct dlm_manager_ops operation of that name. */
+#ifndef VCS_DLM_LOCKSPACE_H
+#define VCS_DLM_LOCKSPACE_H
+
+#include <linux/dlm_manager.h>
+#include <linux/vcs.h>
+
+int lockspace_join(dlm_lockspace_t *dlm, const char *name, const char *cluster, u32 local_nodeid,
+		   void **data);
+void lockspace_leave(void *data, bool failed);
+void lockspace_release(void *data);
+void lockspace_recovered(void *data, u64 cookie, int error);
+int lockspace_plock(void *data, u64 number, struct file *file, int cmd, struct file_lock *fl);
+void lockspace_user_state(void *data, enum dlm_user_state state);
+
+/* Disconnect from the nodes that are not in the view of @listener, or from all if it is NULL. */
+void lockspaces_remove_departed_nodes(const struct vcs_listener *listener);
+
+#endif

@@ -1,0 +1,62 @@
+/* SPDX-License-Identifier: GPL-2.0-only */
+/* The format of the messages that the members of a lockspace send to their group. */
+#ifndef VCS_DLM_MESSAGE_H
+#define VCS_DLM_MESSAGE_H
+
+#include <linux/vcs.h>
+
+#include "plock_table.h"
+
+#define LS_MESSAGE_VERSION	1
+
+enum ls_message_type {
+	/* During a recovery: */
+	LS_MSG_SNAPSHOT = 1,	/* one or more of the sender's POSIX locks, for new members */
+	LS_MSG_READY,		/* no lock; the sender's DLM knows all members' addresses */
+	/* Between recoveries, with one lock each: */
+	LS_MSG_LOCK,
+	LS_MSG_LOCK_WAIT,
+	LS_MSG_UNLOCK,
+	LS_MSG_CANCEL,		/* the LS_MSG_LOCK_WAIT with the same ID */
+	LS_MSG_GET,
+};
+
+struct ls_message_header {
+	__le32 version;
+	__le32 type;
+};
+
+#define LS_LOCK_EXCLUSIVE	0x1
+
+struct ls_message_lock {
+	__le64 number;
+	__le64 owner;
+	__le64 start;
+	__le64 end;
+	__le64 id;
+	__le32 pid;
+	__le32 flags;
+};
+
+#define LS_MESSAGE_LOCKS_MAX	((VCS_GROUP_MESSAGE_MAX - sizeof(struct ls_message_header)) / \
+				 sizeof(struct ls_message_lock))
+
+struct ls_message {
+	struct ls_message_header header;
+	struct ls_message_lock locks[LS_MESSAGE_LOCKS_MAX];
+};
+
+static inline size_t ls_message_size(unsigned int nr_locks)
+{
+	return sizeof(struct ls_message_header) + nr_locks * sizeof(struct ls_message_lock);
+}
+
+void ls_message_set_header(struct ls_message_header *header, enum ls_message_type type);
+void ls_message_set_lock(struct ls_message *message, unsigned int index, const struct plock *lock);
+
+/* Returns the type and sets @nr_locks, or returns -EPROTO. @data need not be aligned. */
+int ls_message_parse(const void *data, size_t len, bool in_recovery, unsigned int *nr_locks);
+/* Decode a lock of a message that node @nodeid has sent, and that has been parsed. */
+void ls_message_get_lock(const void *data, unsigned int index, u32 nodeid, struct plock *lock);
+
+#endif

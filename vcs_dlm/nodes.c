@@ -1,0 +1,65 @@
+// SPDX-License-Identifier: GPL-2.0-only
+/*
+ * The addresses of the other nodes in the DLM.
+ *
+ * A node is added when it first shares a lockspace with this one, so the DLM accepts no connection
+ * from any other. It stays after it has left the lockspace, because it still has to shut down its
+ * connection. It is removed when its incarnation leaves the cluster, so that the next incarnation
+ * begins with a new connection and new sequence numbers.
+ */
+#define pr_fmt(fmt) KBUILD_MODNAME ": " fmt
+
+#include <linux/dlm_manager.h>
+#include <linux/list.h>
+#include <linux/printk.h>
+#include <linux/slab.h>
+
+#include "nodes.h"
+
+struct known_node {
+	struct list_head node;
+	u64 incarnation;
+	u32 nodeid;
+};
+
+static LIST_HEAD(known_nodes);
+
+int nodes_add(const struct vcs_group_member *member)
+{
+	const struct dlm_manager_node address = { .nodeid = member->nodeid, .addr = member->addr };
+	struct known_node *known;
+	int err;
+
+	list_for_each_entry(known, &known_nodes, node)
+		if (known->nodeid == member->nodeid)
+			return 0;
+
+	known = kmalloc(sizeof(*known), GFP_NOIO);
+	if (!known)
+		return -ENOMEM;
+	err = dlm_manager_add_node(&address);
+	if (err) {
+		if (err == -EINVAL)
+			pr_err("node %u has no address of the same family as this node: correct the nodelist\n",
+			       member->nodeid);
+		kfree(known);
+		return err;
+	}
+	known->nodeid = member->nodeid;
+	known->incarnation = member->incarnation;
+	list_add(&known->node, &known_nodes);
+	return 0;
+}
+
+void nodes_remove_departed(const struct vcs_view *view)
+{
+	struct known_node *known, *next;
+
+	list_for_each_entry_safe(known, next, &known_nodes, node) {
+		if (view_has_incarnation(view, known->nodeid, known->incarnation))
+			continue;
+		dlm_manager_remove_node(known->nodeid);
+		list_del(&known->node);
+		kfree(known);
+	}
+}

@@ -1,0 +1,21 @@
+/* SPDX-License-Identifier: GPL-2.0-only */
+/* The other nodes whose addresses the DLM knows. The caller serializes all calls. */
+#ifndef VCS_DLM_NODES_H
+#define VCS_DLM_NODES_H
+
+#include <linux/vcs.h>
+
+/* @view may be NULL, which stands for a view without members. */
+static inline bool view_has_incarnation(const struct vcs_view *view, u32 nodeid, u64 incarnation)
+{
+	const struct vcs_member *member = view ? vcs_view_member(view, nodeid) : NULL;
+
+	return member && member->incarnation == incarnation;
+}
+
+/* Does nothing if the node is known. An earlier incarnation must have been removed. */
+int nodes_add(const struct vcs_group_member *member);
+/* Remove the nodes that are not in @view. The lockspaces that contain them must be stopped. */
+void nodes_remove_departed(const struct vcs_view *view);
+
+#endif

@@ -1,0 +1,47 @@
+/* SPDX-License-Identifier: GPL-2.0-only */
+/* The POSIX locks of one lockspace. All functions may sleep. */
+#ifndef VCS_DLM_PLOCK_H
+#define VCS_DLM_PLOCK_H
+
+#include <linux/mutex.h>
+#include <linux/vcs.h>
+
+#include "message.h"
+#include "plock_table.h"
+
+struct file;
+struct file_lock;
+
+struct plocks {
+	struct vcs_listener *listener;
+	struct mutex lock;		/* protects all fields below */
+	struct plock_table table;
+	struct list_head requests;	/* of the local node, in order of submission */
+	unsigned int nr_requests;
+	u64 last_id;
+	bool running;			/* from finish() to stop() */
+	bool shut_down;			/* local requests fail */
+	bool needs_snapshots;		/* this node is new in the current recovery */
+	const struct plock *snapshot;	/* the next lock in @table to send, or NULL */
+	struct ls_message message;	/* buffer for sending */
+};
+
+void plocks_init(struct plocks *plocks, struct vcs_listener *listener, u32 local_nodeid);
+/* Fail all requests, now and later. The listener is afterwards used only from its callbacks. */
+void plocks_shutdown(struct plocks *plocks);
+void plocks_destroy(struct plocks *plocks);
+
+/* Carry out F_GETLK, F_SETLK or F_SETLKW on the file with this @number. */
+int plocks_fcntl(struct plocks *plocks, u64 number, struct file *file, int cmd,
+		 struct file_lock *fl);
+
+/* For the listener's callbacks: */
+void plocks_stop(struct plocks *plocks);
+void plocks_start(struct plocks *plocks, const struct vcs_change *change);
+/* Returns 0 once the whole snapshot has been sent, or the error of vcs_listener_send(). */
+int plocks_send_snapshot(struct plocks *plocks, struct vcs_recovery_id id);
+void plocks_finish(struct plocks *plocks);
+/* Validate and apply a message. Returns its type, or -EPROTO. */
+int plocks_receive(struct plocks *plocks, u32 nodeid, const void *data, size_t len);
+
+#endif
