@@ -3,7 +3,9 @@
 #ifndef LIB_DLM_GROUP_H
 #define LIB_DLM_GROUP_H
 
+#include <stdbool.h>
 #include <string.h>
+#include <unistd.h>
 
 #define DLM_HEALTH_GROUP	"dlm"
 #define DLM_GROUP_PREFIX	"dlm:"
@@ -14,6 +16,12 @@ static inline const char *dlm_group_lockspace(const char *group)
 	size_t len = strlen(DLM_GROUP_PREFIX);
 
 	return strncmp(group, DLM_GROUP_PREFIX, len) ? NULL : group + len;
+}
+
+/* True if the experimental module vcs_dlm joins the groups of the lockspaces, and not vcs-dlmd. */
+static inline bool vcs_dlm_is_loaded(void)
+{
+	return !access("/sys/module/vcs_dlm", F_OK);
 }
 
 #endif

@@ -325,6 +325,9 @@ static void parse_group_reply(const struct vcs_message *message, void *arg)
 	uint32_t nodeid = vcs_message_u32(message, VCS_A_NODEID);
 	struct member_query *query = arg;
 
+	/* Nodes with vcs_dlm never answer. Their level makes the core reject our join instead. */
+	if (vcs_message_u32(message, VCS_A_LEVEL) != VCS_LEVEL_LOCK)
+		return;
 	if (ls_name && !strcmp(ls_name, query->ls_name) && phase <= VCS_GROUP_RUNNING &&
 	    nodeid != query->local_nodeid && !node_cannot_write(query->answers, nodeid))
 		query->found_nodeid = nodeid;

@@ -19,6 +19,7 @@
 #include <unistd.h>
 #include "lib/clock.h"
 #include "lib/daemon.h"
+#include "lib/dlm_group.h"
 #include "lib/dlmd_socket.h"
 #include "lib/log.h"
 #include "comms.h"
@@ -278,6 +279,11 @@ static bool reattach_to_systemd_unit(pid_t pid)
 /* Configure the DLM and open the kernel interfaces. Not called after a handover. */
 static bool setup_dlm(void)
 {
+	if (vcs_dlm_is_loaded()) {
+		log_text(LOG_ERR,
+			 "the module vcs_dlm manages the DLM: unmount GFS2, and run \"rmmod vcs_dlm\"");
+		return false;
+	}
 	lockspaces_exit_if_in_use();
 	if (!dlm_init_cluster(cluster))
 		return false;

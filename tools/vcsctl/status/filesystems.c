@@ -74,7 +74,8 @@ void cluster_add_direct_io(struct vcsctl *ctl, json_t *cluster)
 	struct vcs_error e;
 	size_t i;
 
-	if (!cluster_in_state(cluster, "member"))
+	/* The DLM that vcs_dlm needs has the fix, but only vcs-dlmd announces that. */
+	if (!cluster_in_state(cluster, "member") || vcs_dlm_is_loaded())
 		return;
 	groups = vcsctl_try_dump(ctl, VCS_CMD_GET_GROUP, vcs_json_str(cluster, "cluster"), &e);
 	json_array_foreach(groups, i, member)
@@ -169,7 +170,7 @@ static bool dlmd_is_stopped(void)
 bool dlmd_is_missing(const json_t *cluster)
 {
 	return cluster_in_state(cluster, "member") && fstab_has_clustered_gfs2() &&
-	       dlmd_is_stopped();
+	       !vcs_dlm_is_loaded() && dlmd_is_stopped();
 }
 
 json_t *filesystems_collect(struct vcsctl *ctl, const json_t *cluster, const json_t *listeners)
