@@ -8,7 +8,7 @@ import re
 import pytest
 
 import support
-from style.files import diagnostics, expect_none, is_userspace, tracked
+from style.files import diagnostics, expect_none, is_userspace, kernel_source, tracked
 from support import TOP
 
 pytestmark = pytest.mark.slow
@@ -20,18 +20,29 @@ KERNEL_EXEMPTIONS = ['-Wno-unused-parameter', '-Wno-missing-field-initializers']
 LIBRARIES = 'libnl-3.0 libnl-genl-3.0 jansson inih libsystemd mount cmocka libxml-2.0'.split()
 
 
-def test_modules_with_gcc_and_sparse(tree=TOP):
+def build_with_checks(tree, *command):
     """With -Werror, a file that has a warning is compiled again by the next run."""
+    log = diagnostics(tree, [*command, '-k', 'W=1', 'C=2', 'CF=-D__CHECK_ENDIAN__',
+                             'KCFLAGS=-Werror'])
+    # Debian may have updated gcc since it built the kernel.
+    expect_none(line for line in log if 'the compiler differs from' not in line and
+                re.search(r'(warning|error|WARNING|ERROR)[: ]|^[\w-]+-build: ', line))
+    assert any(line.startswith('  CHECK ') for line in log), 'sparse did not run'
+
+
+def test_vcs_dlm_with_gcc_and_sparse():
+    """It needs the patched headers. The DLM and GFS2 are not compiled, so it is not linked."""
+    kdir = support.run(support.SCRIPTS / 'kernel-headers', '-d')
+    build_with_checks(TOP, 'scripts/kernel-dlm-build', '-s', kernel_source(), 'style', kdir,
+                      'vcs_dlm/')
+
+
+def test_modules_with_gcc_and_sparse(tree=TOP):
     kdir = support.run(support.SCRIPTS / 'kernel-headers')
     separate = [os.path.dirname(name) for name in
                 tracked(tree, 'tests/*Kbuild', 'bench/*Kbuild', ':!tests/kunit')]
     for directory in '.', *separate:
-        log = diagnostics(tree, ['scripts/module-build', '-m', directory, 'style', kdir, '-k',
-                                 'W=1', 'C=2', 'CF=-D__CHECK_ENDIAN__', 'KCFLAGS=-Werror'])
-        # Debian may have updated gcc since it built the kernel.
-        expect_none(line for line in log if 'the compiler differs from' not in line and
-                    re.search(r'(warning|error|WARNING|ERROR)[: ]|^module-build: ', line))
-        assert any(line.startswith('  CHECK ') for line in log), 'sparse did not run'
+        build_with_checks(tree, 'scripts/module-build', '-m', directory, 'style', kdir)
     modules = list((tree / 'build/style').rglob('*.ko'))
     assert modules
     assert all('GCC:' in support.run('readelf', '-p', '.comment', path) for path in modules)

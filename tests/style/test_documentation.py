@@ -18,7 +18,9 @@ COLUMNS = 80
 
 # Files that refer to the documentation of the Linux kernel, or that plant invalid references.
 FOREIGN_REFERENCES = (':!LICENSES', ':!scripts/netlink-generate', ':!tests/kernels',
-                      ':!tests/style/test_selftest.py')
+                      ':!tests/style/test_selftest.py', ':!patches/linux/rfc',
+                      ':!scripts/kernel-dlm-build', ':!scripts/suite-source',
+                      ':!tests/style/test_patches.py')
 
 
 def rst_prose(text):

@@ -28,6 +28,7 @@ LAYERS = {
     'cman_plugin': ['proto'],
     'userbridge_plugin': [],
     'reserve_plugin': [],
+    'vcs_dlm': [],
 }
 TOOL_LIBRARIES = ('lib', 'libvcs')
 FUNCTION = r'^(?!static\b|typedef\b|return\b|else\b)[a-z][^\n;={}()]*?\b(\w+)\([^;{}]*?\)'

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-2.0-only
-"""The kernel patches in patches/linux apply to Debian's kernels, and pass checkpatch."""
+"""The kernel patches in patches/linux apply to Debian's kernels, compile, and pass checkpatch."""
 
 import pathlib
 import shutil
@@ -14,6 +14,9 @@ pytestmark = pytest.mark.slow
 
 # Directory in patches/linux: the Debian suite whose kernel it is for.
 SUITES = {'6.1': 'bookworm', '6.12': 'trixie', 'mainline': 'sid'}
+RFC = patched.PATCHES / 'rfc'
+# What the RFC series changes outside of the modules' directories.
+RFC_FILES = ('include/linux/dlm.h', 'Documentation/filesystems/index.rst')
 
 
 def patches_in(series):
@@ -22,15 +25,31 @@ def patches_in(series):
 
 
 def apply_series(series, source, tree):
+    """Apply the fixes, and then the RFC series for the same kernel."""
     for directory, _ in patched.MODULES.values():
         shutil.copytree(source / directory, tree / directory)
-    assert patches_in(series)
-    for patch in patches_in(series):
-        patched.apply(patch, tree)
+    for name in RFC_FILES:
+        (tree / name).parent.mkdir(parents=True, exist_ok=True)
+        shutil.copyfile(source / name, tree / name)
+    for directory in series, RFC / series.name:
+        assert patches_in(directory)
+        for patch in patches_in(directory):
+            patched.apply(patch, tree)
+
+
+def run_or_skip(script, *arguments):
+    try:
+        return support.run(support.SCRIPTS / script, *arguments)
+    except support.CommandFailed as error:
+        if error.status == support.EXIT_UNAVAILABLE:
+            pytest.skip(error.output.strip())
+        raise
 
 
 def test_every_series_has_a_suite():
-    assert {path.name for path in patched.PATCHES.iterdir() if path.is_dir()} == set(SUITES)
+    for parent in patched.PATCHES, RFC:
+        assert {path.name for path in parent.iterdir()
+                if path.is_dir() and path != RFC} == set(SUITES)
 
 
 def test_patches_apply_to_the_installed_source(tmp_path):
@@ -41,19 +60,35 @@ def test_patches_apply_to_the_installed_source(tmp_path):
 @pytest.mark.release
 @pytest.mark.parametrize('name', SUITES)
 def test_patches_apply_to_the_source_of_their_suite(name, tmp_path):
-    try:
-        source = pathlib.Path(support.run(support.SCRIPTS / 'suite-source', SUITES[name]))
-    except support.CommandFailed as error:
-        if error.status == support.EXIT_UNAVAILABLE:
-            pytest.skip(error.output.strip())
-        raise
+    source = pathlib.Path(run_or_skip('suite-source', SUITES[name]))
     apply_series(patched.PATCHES / name, source, tmp_path)
 
 
+@pytest.mark.release
+@pytest.mark.parametrize('suite', ['trixie', 'sid'])
+def test_rfc_series_and_vcs_dlm_compile_for_another_debian_kernel(suite):
+    """The cluster tests compile them for the installed kernel."""
+    source, kdir = run_or_skip('suite-source', suite), run_or_skip('newer-modules', suite)
+    support.run(support.SCRIPTS / 'kernel-dlm-build', '-s', source,
+                '-v', support.BUILD / f'debian-{suite}/Module.symvers', f'debian-{suite}', kdir,
+                'KCFLAGS=-Werror', 'modules')
+
+
 def test_patches_pass_checkpatch(tmp_path):
-    """The submitter adds the sign-off. Debian's source has no commit history."""
+    """The submitter adds the sign-off. Debian's source has no commit history.
+
+    The RFC series adds files, for which the kernel's MAINTAINERS needs no new entry yet.
+    """
     checkpatch = kernel_source() / 'scripts/checkpatch.pl'
     expect_none(diagnostics(tmp_path, *(
         ['perl', checkpatch, '--strict', '--no-tree', '--no-signoff', '--terse', '--no-summary',
-         '--show-types', '--quiet', '--ignore=UNKNOWN_COMMIT_ID',
-         *patches_in(patched.PATCHES / name)] for name in SUITES)))
+         '--show-types', '--quiet', '--ignore=UNKNOWN_COMMIT_ID,FILE_PATH_CHANGES',
+         *patches_in(parent / name)] for parent in (patched.PATCHES, RFC) for name in SUITES)))
+
+
+def test_kernel_doc_of_the_rfc_series(tmp_path):
+    source = kernel_source()
+    apply_series(patched.series(source.name.removeprefix('linux-')), source, tmp_path)
+    expect_none(diagnostics(tmp_path, ['perl', source / 'scripts/kernel-doc', '-none', '-Werror',
+                                       'include/linux/dlm.h', 'include/linux/dlm_manager.h',
+                                       'fs/dlm/manager.c', 'fs/dlm/lockspace.c']))

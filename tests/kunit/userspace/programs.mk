@@ -14,7 +14,7 @@ needs_kernel := cman_options cman_peer cman_crypto cman_timer cman_module cman_t
 override define module
 $(eval $(if $(filter-out $(needs_kernel),$(2)),$(call kunit_program,$(out)/kunit/$(1), \
 	$(2:%=tests/kunit/%_test) $(3), \
-	$(if $(filter vcs/% cman_plugin/% reserve_plugin/%,$(3)),%/core_init.o))))
+	$(if $(filter vcs/% cman_plugin/% reserve_plugin/% vcs_dlm/%,$(3)),%/core_init.o))))
 endef
 
 define kunit_program
