@@ -10,17 +10,15 @@ import dataclasses
 import itertools
 import os
 import pathlib
-import re
 import statistics
 import tempfile
 import textwrap
 import typing
 
 import support
-from lab import initramfs, process
-from lab.errors import CheckFailed
+from lab import process
 from lab.lab import Lab, Needs
-from stack import debian, filesystems, gfs2, realtime, recovery_timeline
+from stack import debian, filesystems, gfs2, ping_pong, realtime, recovery_timeline
 from stack.cluster import Cluster
 from stack.corosync import CorosyncNode
 from stack.providers import CmanNode
@@ -31,11 +29,8 @@ VICTIM = 3
 SURVIVORS = (1, 2)
 SETTLE_SECONDS, IDLE_SECONDS, WRITE_SECONDS, LOAD_SECONDS = 3, 30, 10, 20
 FLOOD_PACKETS_PER_SECOND = 5000
-# ping_pong prints its rate once a second.
-PING_PONG_SAMPLES = 5
-PING_PONG_RATE, PING_PONG_INCREMENT = r'(\d+) locks/sec', r'data increment = (\d+)\n'
 SOFTWARE = (*gfs2.NEEDS['software'], *CorosyncNode.SOFTWARE,
-            initramfs.packaged_programs('ctdb', 'ping_pong'))
+            ping_pong.SOFTWARE)
 
 
 class Vcs(CmanNode):
@@ -199,47 +194,11 @@ def measure_use(cluster):
     return result | {'unmount': lab.now() - start}
 
 
-def ping_pong(cluster, read_write):
-    """Return the locks per second of all nodes together.
-
-    With read_write each node also increments the byte that it has locked, so it
-    must find the byte higher by the number of nodes each time.
-    """
-    lab, nodes = cluster.lab, len(cluster.nodeids)
-    path, options = ('/mnt/1/data', '-rw') if read_write else ('/mnt/1/locks', '')
-    cluster[1].host.run(f'exec touch {path}')
-    jobs = [node.host.start(f'exec ping_pong {options} {path} {nodes + 1}') for node in cluster]
-
-    def reported(pattern):
-        return [list(map(int, re.findall(pattern, job.output.decode()))) for job in jobs]
-
-    def wait(condition, what):
-        lab.wait_until(condition, 60, lambda: f'ping_pong {what}: {[job.text() for job in jobs]}')
-
-    wait(lambda: all(reported(PING_PONG_RATE)), 'to run on all nodes')
-    if read_write:
-        wait(lambda: all(values[-1:] == [nodes] for values in reported(PING_PONG_INCREMENT)),
-             f'to report a data increment of {nodes}')
-    increments = reported(PING_PONG_INCREMENT)
-    # The second that is in progress may have begun before all nodes took part.
-    skipped = max(map(len, reported(PING_PONG_RATE))) + 1
-    wait(lambda: min(map(len, reported(PING_PONG_RATE))) >= skipped + PING_PONG_SAMPLES,
-         'to report its rate')
-    if reported(PING_PONG_INCREMENT) != increments or any('failed' in job.text() for job in jobs):
-        raise CheckFailed(f'ping_pong found incoherent data, or a call failed: '
-                          f'{[job.text() for job in jobs]}')
-    rate = sum(statistics.mean(rates[skipped:]) for rates in reported(PING_PONG_RATE))
-    for job in jobs:
-        job.kill()
-    for job in jobs:
-        job.wait()
-    return rate
-
-
 def measure_locks(cluster):
     form(cluster)
     mount_in_turn(make_filesystems(cluster, 1, 8))
-    return {'locks only': ping_pong(cluster, False), 'locks and data': ping_pong(cluster, True)}
+    return {'locks only': ping_pong.run(cluster, False),
+            'locks and data': ping_pong.run(cluster, True)}
 
 
 def measure_idle(cluster):

@@ -19,6 +19,8 @@ from lab.lab import Lab, Needs
 from stack.providers import PROVIDERS, external_provider
 
 PATCHED_DLM = {'patched': ('dlm',)}
+# Its DLM has all patches anyway.
+KERNEL_DLM = {'kernel_dlm': True, 'patched': ()}
 
 # Other kernels and machines that a test can be repeated on.
 VARIANTS = {
@@ -33,13 +35,19 @@ VARIANTS = {
     'debug-patched-dlm': {**PATCHED_DLM, 'kernel': 'uml-debug'},
     'smp-debug-patched-dlm': {**PATCHED_DLM, 'mode': 'qemu', 'cpus': 2, 'kernel': 'x86-debug'},
     'trixie-patched-dlm': {**PATCHED_DLM, 'mode': 'qemu', 'kernel': 'trixie'},
+    'kernel-dlm': KERNEL_DLM,
+    'debug-kernel-dlm': {**KERNEL_DLM, 'kernel': 'uml-debug'},
+    'smp-debug-kernel-dlm': {**KERNEL_DLM, 'mode': 'qemu', 'cpus': 2, 'kernel': 'x86-debug'},
+    'trixie-kernel-dlm': {**KERNEL_DLM, 'mode': 'qemu', 'kernel': 'trixie'},
     'unpatched': {'patched': ()},
     'sid-unpatched': {'patched': (), 'mode': 'qemu', 'kernel': 'sid'},
 }
 # By whether a test is portable.
 RELEASE_VARIANTS = {
-    True: ('qemu', 'smp-debug', 'sid', 'patched-dlm', 'mixed-dlm', 'smp-debug-patched-dlm'),
-    False: ('debug', 'patched-dlm', 'mixed-dlm', 'debug-patched-dlm'),
+    True: ('qemu', 'smp-debug', 'sid', 'patched-dlm', 'mixed-dlm', 'smp-debug-patched-dlm',
+           'kernel-dlm', 'smp-debug-kernel-dlm'),
+    False: ('debug', 'patched-dlm', 'mixed-dlm', 'debug-patched-dlm', 'kernel-dlm',
+            'debug-kernel-dlm'),
 }
 
 BLOCKED_GLOCKS = "grep -s -B3 ' H: .* f:[^ ]*W' /sys/kernel/debug/gfs2/*/glocks"
@@ -81,24 +89,28 @@ def merged_marker(node, name):
     return arguments
 
 
-def apply_variant(needs, variant, any_dlm):
+def apply_variant(needs, variant, any_dlm, any_manager):
     """Return the needs of a test in a variant, or None if the variant does not apply to it."""
     changes = dict(VARIANTS[variant])
-    if changes.get('patched'):
+    if changes.get('kernel_dlm'):
+        if not (any_manager or needs.kernel_dlm):
+            return None
+    elif changes.get('patched'):
         # A test that asks for a patch relies on it, on exactly the hosts that it names.
-        if not (needs.dlm and any_dlm) or needs.patched_on or (needs.patched and
-                                                               'patched_on' in changes):
+        if (not (needs.dlm and any_dlm) or needs.kernel_dlm or needs.patched_on or
+                (needs.patched and 'patched_on' in changes)):
             return None
         changes['patched'] = tuple(dict.fromkeys((*needs.patched, *changes['patched'])))
     elif 'patched' in changes and not needs.patched:
         return None
-    if variant in ('debug', 'debug-patched-dlm', 'realtime') and needs.mode == 'qemu':
+    if variant.startswith(('debug', 'realtime')) and needs.mode == 'qemu':
         return None
     if needs.debian:
         # systemd keeps every CPU busy.
         changes['cpus'] = 1
     changed = dataclasses.replace(needs, **changes)
-    return None if changed == needs else changed
+    # --variant=kernel-dlm also selects the tests that always use vcs_dlm.
+    return None if changed == needs and variant != 'kernel-dlm' else changed
 
 
 def configurations(node):
@@ -107,13 +119,14 @@ def configurations(node):
     providers = arguments.pop('providers', list(PROVIDERS)) or [None]
     portable = arguments.pop('portable', True)
     any_dlm = arguments.pop('any_dlm', True)
+    any_manager = arguments.pop('any_manager', False)
     needs = Needs(**arguments)
     tiers = {name: tier for tier, names in merged_marker(node, 'also').items() for name in names}
     for provider in providers:
         released = []
         for variant in None, *VARIANTS:
             name = '-'.join(filter(None, (provider, variant))) or 'default'
-            changed = apply_variant(needs, variant, any_dlm) if variant else needs
+            changed = apply_variant(needs, variant, any_dlm, any_manager) if variant else needs
             if not changed or (changed.mode != needs.mode and not portable):
                 continue
             if name in tiers:

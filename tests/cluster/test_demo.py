@@ -17,6 +17,16 @@ def test_gfs2_demo(lab, capsys):
     assert 'none lost' in output and 'node3 (fenced)' in output
 
 
+@pytest.mark.release
+@pytest.mark.lab(**failover.KernelDlmDemo.NEEDS)
+def test_kernel_dlm_demo(lab, capsys):
+    failover.KernelDlmDemo(lab).run()
+    output = capsys.readouterr().out
+    print(output)
+    assert 'none lost' in output and 'no vcs-dlmd is running' in output
+    assert 'NOT running' not in output and 'vcs-dlm-dkms' not in output
+
+
 @pytest.mark.slow
 @pytest.mark.also(slow=['userbridge'])
 @pytest.mark.lab(mode='realtime')

@@ -336,7 +336,7 @@ def test_minigfs_soak(lab):
                               for number in range(int(os.environ.get('ROUNDS') or 20))])
 
 
-@pytest.mark.lab(**gfs2.NEEDS)
+@pytest.mark.lab(**gfs2.NEEDS, any_manager=True)
 @pytest.mark.also(slow=['cman-smp', 'cman-debug'])
 def test_gfs2_keeps_synced_writes_of_a_failed_node(lab):
     cluster = Cluster(lab)

@@ -8,7 +8,7 @@ import pytest
 from stack import gfs2
 from stack.cluster import Cluster
 
-pytestmark = pytest.mark.lab(**gfs2.NEEDS)
+pytestmark = pytest.mark.lab(**gfs2.NEEDS, any_manager=True)
 
 TRACE_RECOVER_SLOT = '''
 cd /sys/kernel/tracing
@@ -49,11 +49,11 @@ def test_recovery_waits_for_the_fence_and_reports_why(lab):
     filesystem.write_on_all([1, 2])
     filesystem.verify(2)
 
-    # Node 3 mounts again. Node 2 never stops its lockspace for that, and fails.
+    # Node 3 mounts again. Node 2 holds up the recovery for that, and fails.
     filesystem.rejoin(3, mount=False)
-    cluster[2].dlmd.kill(signal.SIGSTOP)
+    gfs2.stall_recovery(cluster[2])
     mount = filesystem.start_mount(3)
-    wait_cause_reported(cluster[1], 'stop:2')
+    wait_cause_reported(cluster[1], gfs2.stalled_cause(cluster[2]))
     lab.hosts[2].kill()
     mount.result(120)
     filesystem.write_on_all([1, 3])
@@ -148,7 +148,8 @@ def test_read_only_survivor_reports_that_it_cannot_replay(lab):
     for nodeid in 1, 2:
         cluster.wait_fenced(nodeid, since)
     reader = lab.hosts[3].start(f'exec cat {gfs2.MOUNT_POINT}/of2/last')
-    for command in 'status', 'lock list':
+    # Only vcs-dlmd can list locks.
+    for command in ['status'] if lab.needs.kernel_dlm else ['status', 'lock list']:
         gfs2.wait_reported(cluster[3], command, 'journals', timeout=30)
         assert cluster[3].vcsctl(command)[0] == 0
 
@@ -165,6 +166,8 @@ def test_read_only_survivor_reports_that_it_cannot_replay(lab):
 
 
 @pytest.mark.slow
+# With vcs_dlm, GFS2 gets slot -1 and rejects it; see test_kernel_dlm.py.
+@pytest.mark.lab(any_manager=False)
 def test_no_replay_for_a_node_that_never_had_a_journal(lab):
     """GFS2 would be asked to recover slot 0. Only QEMU has kprobes to see that."""
     cluster = Cluster(lab, wait_for_all=False, options='reboot_fences=1')
@@ -188,6 +191,8 @@ def test_no_replay_for_a_node_that_never_had_a_journal(lab):
     filesystem.finish()
 
 
+# It tests the replay by vcs-dlmd. test_kernel_dlm.py has the same failure for vcs_dlm.
+@pytest.mark.lab(any_manager=False)
 def test_journal_is_replayed_although_the_dlm_forgot_its_slot(lab):
     """Node 1 fails while the others are asking it for its slot."""
     cluster = Cluster(lab, wait_for_all=False, options='reboot_fences=1')

@@ -1,14 +1,12 @@
 # SPDX-License-Identifier: GPL-2.0-only
 """GFS2 withdraws on one node, that is, it stops all I/O; the other nodes continue."""
 
-import signal
-
 import pytest
 
 from stack import gfs2
 from stack.cluster import Cluster
 
-pytestmark = pytest.mark.lab(**gfs2.NEEDS)
+pytestmark = pytest.mark.lab(**gfs2.NEEDS, any_manager=True)
 
 # In Linux 6.1 a withdrawal hangs if it coincides with the periodic statfs sync.
 NO_STATFS_SYNC = 'noatime,statfs_quantum=3600'
@@ -58,12 +56,17 @@ def test_withdrawal_affects_only_one_filesystem_on_one_node(lab):
     for nodeid in 2, 3:
         lab.hosts[nodeid].allow('I/O error')
         lab.disk.block(nodeid)
-    # Node 1 cannot replay the journal yet. A reloaded daemon must keep waiting.
-    cluster[2].wait_kernel('bad: leaving the lockspace group', since)
-    reloaded = lab.cursor()
-    gfs2.reload_dlmd(cluster[2])
-    cluster[1].wait_kernel(r'bad: dlm_recover \d+ generation \d+ done', reloaded)
-    assert not cluster[1].find_kernel('bad: remove member 2', since)
+    if lab.needs.kernel_dlm:
+        # Node 1 cannot replay the journal yet, and must not use the locks of node 2.
+        cluster[1].wait_kernel('bad: remove member 2', since, timeout=60)
+        gfs2.wait_reported(cluster[1], 'listener list', 'dlm:bad .*journals')
+    else:
+        # Node 1 cannot replay the journal yet. A reloaded daemon must keep waiting.
+        cluster[2].wait_kernel('bad: leaving the lockspace group', since)
+        reloaded = lab.cursor()
+        gfs2.reload_dlmd(cluster[2])
+        cluster[1].wait_kernel(r'bad: dlm_recover \d+ generation \d+ done', reloaded)
+        assert not cluster[1].find_kernel('bad: remove member 2', since)
 
     lab.disk.release(1)
     for successor in (bad.start_successor(1, 'bad2'), good.start_successor(1, 'good2'),
@@ -96,7 +99,10 @@ def test_node_reboots_if_its_withdrawal_hangs(lab):
     start_withdrawal(host)
     successor = filesystem.start_successor(1, 'own3')
     cluster[1].wait_kernel('member-failed, node 3', since, timeout=100)
-    assert lab.events.find('gfs: GFS2 is hung in a withdrawal', 3, 'dlmd', since)
+    message = 'gfs: GFS2 is hung in a withdrawal'
+    # With vcs_dlm, the node reboots before a program can read the message.
+    assert (message in host.console_tail() if lab.needs.kernel_dlm else
+            lab.events.find(message, 3, 'dlmd', since))
     # The power switch replies only when no write of the node is in flight.
     lab.disk.release(3)
     cluster.wait_fenced(3, since)
@@ -142,14 +148,14 @@ def test_withdrawal_while_another_node_mounts(lab):
     filesystem = gfs2.Gfs2(cluster).start(1, 2)
     filesystem.start_own_writers(1, 2)
 
-    # Node 2 stops its lockspace for the mount, and waits for node 1 to do so.
-    cluster[1].dlmd.kill(signal.SIGSTOP)
+    # Node 2 stops its lockspace for the mount, and waits for node 1.
+    resume = gfs2.stall_recovery(cluster[1])
     mount = filesystem.start_mount(3)
-    gfs2.wait_reported(cluster[2], 'listener list', 'stop:1')
+    gfs2.wait_reported(cluster[2], 'listener list', gfs2.stalled_cause(cluster[1]))
     since = lab.cursor()
     withdrawal = start_withdrawal(lab.hosts[2])
     cluster[2].wait_kernel('about to withdraw', since)
-    cluster[1].dlmd.kill(signal.SIGCONT)
+    resume()
     mount.result(120)
     withdrawal.result()
 

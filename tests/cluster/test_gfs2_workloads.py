@@ -11,7 +11,7 @@ from stack import gfs2
 from stack.cluster import Cluster
 from stack.gfs2 import MOUNT_POINT
 
-pytestmark = pytest.mark.lab(**gfs2.NEEDS)
+pytestmark = pytest.mark.lab(**gfs2.NEEDS, any_manager=True)
 
 # Short enough for a blocked DLM connection to cost no node.
 SHORT_BLOCK_SECONDS = 5
@@ -171,11 +171,17 @@ SIMPLE_FAULTS = (Round.power_failure, Round.isolation, Round.killed_daemon, Roun
 COMPLEX_FAULTS = (Round.failure_during_unmount, Round.failure_during_mount,
                   Round.briefly_blocked_connection, Round.blocked_connection,
                   Round.network_outage)
+# vcs_dlm has no daemon, and does not fence a node for a blocked connection.
+DAEMON_FAULTS = (Round.killed_daemon, Round.daemon_reload, Round.reload_during_failure,
+                 Round.blocked_connection)
 
 
 def run_rounds(lab, seed, choices):
     """Run one round for each sequence of faults to choose from."""
     filesystem = gfs2.Gfs2(Cluster(lab)).start()
+    if lab.needs.kernel_dlm:
+        choices = [possible for faults in choices
+                   if (possible := [fault for fault in faults if fault not in DAEMON_FAULTS])]
     for number, faults in enumerate(choices):
         this_round = Round(filesystem, seed + number, faults)
         print(lab.events.add(0, 'lab', f'round {number + 1} of {len(choices)}, {this_round}'))

@@ -58,6 +58,7 @@ def read_letters(host, names, direct=False):
 @with_vcs_dlmd
 @pytest.mark.lab(patched=('dlm',))
 @pytest.mark.parametrize('new_master', ['reader', 'either survivor'])
+@pytest.mark.lab(any_manager=True)
 def test_lock_conversion_for_direct_io_survives_its_master(lab, new_master):
     """Node 3 is the master of all locks, and fails before node 1 converts them."""
     filesystem = gfs2.Gfs2(Cluster(lab)).start()
@@ -126,6 +127,7 @@ def fail_master_of_queued_conversions(lab, names):
 
 @with_vcs_dlmd
 @pytest.mark.lab(hosts=4, patched=('dlm',))
+@pytest.mark.lab(any_manager=True)
 def test_queued_conversions_do_not_deadlock_after_a_recovery(lab):
     filesystem = gfs2.Gfs2(Cluster(lab)).start(journals=4)
     for job in fail_master_of_queued_conversions(lab, [f'f{i}' for i in range(12)]).values():
@@ -156,6 +158,7 @@ def test_deadlock_of_the_stock_dlm_is_reported_until_the_master_is_fenced(lab):
 
 @with_vcs_dlmd
 @pytest.mark.lab(hosts=5, patched=('dlm',))
+@pytest.mark.lab(any_manager=True)
 def test_writer_cannot_overtake_a_conversion_whose_grant_was_lost(lab):
     """The stock DLM has this bug since Linux 6.13: use --variant=sid-unpatched to see it."""
     filesystem = gfs2.Gfs2(Cluster(lab, agent_timeout=2)).start(journals=5)
@@ -246,6 +249,7 @@ def test_node_that_fails_before_it_has_a_slot_is_reported_without_one(lab):
 
 @with_vcs_dlmd
 @pytest.mark.lab(patched=('dlm',), portable=False)
+@pytest.mark.lab(any_manager=True)
 def test_dlm_recovery_takes_milliseconds(lab):
     cluster = Cluster(lab)
     filesystem = gfs2.Gfs2(cluster).start()

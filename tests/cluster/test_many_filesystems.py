@@ -13,12 +13,13 @@ from stack.filesystems import Filesystems
 JOURNAL = filesystems.recommended_journal()
 # The time limits and the intervals between failures are those of cman.
 CMAN_ONLY = {'providers': ['cman'], 'portable': False}
-FIVE_NODES = pytest.mark.lab(**filesystems.needs(10, nodes=5), **CMAN_ONLY)
+FIVE_NODES = pytest.mark.lab(**filesystems.needs(10, nodes=5), **CMAN_ONLY, any_manager=True)
 ROUNDS = int(os.environ.get('ROUNDS') or 20)
 
 
 @pytest.mark.slow
 @pytest.mark.lab(**recovery_timeline.needs(3, 10, JOURNAL), **CMAN_ONLY)
+@pytest.mark.lab(any_manager=True)
 def test_ten_filesystems_recover_within_the_time_limit(lab):
     """Detecting the failure takes one second of it."""
     result = recovery_timeline.measure(lab, 10, JOURNAL)
@@ -48,6 +49,7 @@ def test_survivors_share_the_replay(lab):
 
 @pytest.mark.release
 @pytest.mark.lab(**filesystems.needs(50, room=16), memory=512)
+@pytest.mark.lab(any_manager=True)
 def test_fifty_filesystems_are_all_recovered(lab):
     # In QEMU, fifty writers that start together starve corosync for two seconds.
     cluster = Cluster(lab, detection='default')

@@ -391,6 +391,7 @@ def test_removed_nodes_with_old_files_are_notified_of_their_removal(lab):
 
 
 @pytest.mark.lab(hosts=4, **gfs2.NEEDS)
+@pytest.mark.lab(any_manager=True)
 def test_gfs2_stays_mounted_while_nodes_are_added_and_removed(lab):
     """A fourth node gets a journal, joins and fails. Then two more are lost permanently."""
     def start_units(*nodeids):

@@ -19,6 +19,7 @@ def assert_no_node_failed(cluster, since):
 
 
 @pytest.mark.lab(**gfs2.NEEDS, providers=['cman', 'userbridge'], portable=False)
+@pytest.mark.lab(any_manager=True)
 def test_node_that_fails_during_a_short_outage_is_recovered_promptly(lab):
     """A power strip fails with node 3 and a switch; the bonds of the others need 2 s."""
     cluster = Cluster(lab)
@@ -45,7 +46,7 @@ def test_node_that_fails_during_a_short_outage_is_recovered_promptly(lab):
 
 
 @pytest.mark.slow
-@pytest.mark.lab(**gfs2.NEEDS)
+@pytest.mark.lab(**gfs2.NEEDS, any_manager=True)
 def test_gfs2_survives_a_switch_that_returns_port_by_port(lab):
     cluster = Cluster(lab)
     filesystem = gfs2.Gfs2(cluster).start()

@@ -115,6 +115,7 @@ def test_holders_and_waiters_are_tracked_and_listed(lab):
     filesystem.finish()
 
 
+@pytest.mark.lab(any_manager=True)
 def test_posix_lock_stays_exclusive_through_reloads_and_a_failure(lab):
     def wait_increments():
         lab.wait_for(r'^\d+$', None, 'counter', lab.cursor(), timeout=90, count=30)
@@ -126,7 +127,7 @@ def test_posix_lock_stays_exclusive_through_reloads_and_a_failure(lab):
     for nodeid in cluster.nodeids:
         lab.wait_for(r'^\d+$', nodeid, 'counter')
     wait_increments()
-    for nodeid in 1, 2:
+    for nodeid in () if lab.needs.kernel_dlm else (1, 2):
         gfs2.reload_dlmd(cluster[nodeid])
         wait_increments()
     since = lab.cursor()

@@ -198,7 +198,7 @@ def test_filesystem_hangs(lab):
     diagnose(first, 'A node was fenced or has rebooted', 'suspected: no heartbeat.*fence-complete')
 
 
-@pytest.mark.lab(**gfs2.NEEDS)
+@pytest.mark.lab(**gfs2.NEEDS, any_manager=True)
 def test_filesystem_has_withdrawn(lab):
     third = lab.hosts[3]
     if gfs2.crashes_after_withdrawal(third):

@@ -187,6 +187,26 @@ class Gfs2Demo(FailoverDemo):
         print(f'timeline: {path.relative_to(support.TOP)}')
 
 
+class KernelDlmDemo(Gfs2Demo):
+    """The same with vcs_dlm in place of vcs-dlmd."""
+
+    NEEDS = {**gfs2.NEEDS, 'kernel_dlm': True}
+
+    def start_writing(self):
+        super().start_writing()
+        self._check_no_daemon()
+
+    def wait_recovery(self, since):
+        super().wait_recovery(since)
+        self._check_no_daemon()
+
+    def _check_no_daemon(self):
+        command = 'pidof vcs-dlmd dlm_controld; cat /sys/module/vcs_dlm/initstate'
+        if self.same_on_all(command) != 'live':
+            raise CheckFailed('a daemon manages the DLM')
+        self.narrator.report('all', 'vcs_dlm.ko manages the DLM; no vcs-dlmd is running')
+
+
 class MinigfsDemo(FailoverDemo):
     """The checker verifies every write in the disk's log."""
 
@@ -239,4 +259,4 @@ class MinigfsDemo(FailoverDemo):
             raise CheckFailed('the checker has found a violation')
 
 
-CONSUMERS = {'gfs2': Gfs2Demo, 'minigfs': MinigfsDemo}
+CONSUMERS = {'gfs2': Gfs2Demo, 'kernel-dlm': KernelDlmDemo, 'minigfs': MinigfsDemo}

@@ -38,7 +38,7 @@ def get(name):
     return DebianKernel(f'debian-{name}', _script('newer-headers', name), suite=name)
 
 
-def _stripped_modules(built):
+def stripped_modules(built):
     modules = {}
     with tempfile.NamedTemporaryFile() as stripped:
         for path in sorted(built.rglob('*.ko')):
@@ -75,19 +75,24 @@ class Kernel:
         """Build the project's modules; return {file name: stripped contents}."""
         if not self.tree:
             return {}
-        return _stripped_modules(pathlib.Path(self._build_modules(patch)))
+        return stripped_modules(pathlib.Path(self._build_modules(patch)))
+
+    @functools.cache
+    def symbol_versions(self):
+        """Build the project's modules; return the path of their Module.symvers."""
+        return pathlib.Path(self._build_modules(None), 'Module.symvers')
 
     @functools.cache
     def external_modules(self, source):
         """Like project_modules(), for a directory with a Kbuild. It is not modified."""
-        symbols = pathlib.Path(self._build_modules(None), 'Module.symvers')
+        symbols = self.symbol_versions()
         uml = 'CONFIG_UML=y' in (self.tree / '.config').read_text().splitlines()
         with tempfile.TemporaryDirectory() as temp:
             shutil.copytree(source, temp, dirs_exist_ok=True,
                             ignore=shutil.ignore_patterns('*.o', '*.ko', '*.mod*', '.*'))
             support.run('make', '-C', self.tree, f'M={temp}', f'VCS_DIR={support.TOP}',
                         f'KBUILD_EXTRA_SYMBOLS={symbols}', *(['ARCH=um'] if uml else []))
-            return _stripped_modules(pathlib.Path(temp))
+            return stripped_modules(pathlib.Path(temp))
 
     @functools.cache
     def debian_image(self, upgrades):

@@ -45,6 +45,7 @@ class Needs:
     dlm         the hosts use the DLM, so conftest.py repeats the test on the patched one
     patched     modules of the kernel to rebuild with patches/linux, such as ("dlm",)
     patched_on  the hosts that have those modules; by default all
+    kernel_dlm  vcs_dlm takes the place of vcs-dlmd; the DLM and GFS2 have the RFC series
     cpus        for each host; QEMU only
     vmgenid     a host notices when it is restored from a snapshot; QEMU only
     debian      hosts boot an installed Debian (scripts/guest-disk); QEMU only
@@ -63,6 +64,7 @@ class Needs:
     dlm: bool = False
     patched: tuple = ()
     patched_on: tuple = None
+    kernel_dlm: bool = False
     cpus: int = 1
     vmgenid: bool = False
     debian: bool = False
@@ -87,6 +89,8 @@ class Lab:
         self.software = (*needs.software, *(provider.SOFTWARE if provider else ()))
         process.build_programs()
         self.kernel = kernel.get(needs.kernel or ('stock' if self.mode == 'qemu' else 'uml-plain'))
+        if needs.kernel_dlm:
+            self.software += (patched.kernel_dlm(self.kernel),)
         self.memory = needs.memory * (DEBUG_MEMORY_FACTOR if self.kernel.debug else 1)
         self.kernel_arguments = ['quiet', 'loglevel=5', 'panic=-1', 'printk.devkmsg=on',
                                  # As in Debian's kernels; vcs-dlmd replays journals.

@@ -4,14 +4,18 @@
 import functools
 import hashlib
 import os
+import pathlib
 import shutil
 
 import support
 
 from .errors import LabError
+from .kernel import stripped_modules
 
 PATCHES = support.TOP / 'patches/linux'
 DLM_BUILD = support.SCRIPTS / 'dlm-build'
+# In a host. modprobe does not know it.
+VCS_DLM = '/usr/lib/vcs_dlm.ko'
 
 # Module: its directory in the kernel's source, and the subject prefix of its patches.
 MODULES = {
@@ -63,6 +67,21 @@ def build(kernel, name):
             built.rename(module)
             shutil.rmtree(work)
     return module.read_bytes()
+
+
+@functools.cache
+def kernel_dlm(kernel):
+    """Return a function for software= that adds vcs_dlm, and a DLM and GFS2 with the RFC series."""
+    built = pathlib.Path(support.run(
+        support.SCRIPTS / 'kernel-dlm-build', '-s', kernel.source(),
+        '-v', kernel.symbol_versions(), kernel.flavour, kernel.tree))
+    modules = stripped_modules(built)
+
+    def add_modules(archive):
+        for name in 'dlm', 'gfs2':
+            archive.add_file(installed_path(kernel, name), modules[f'{name}.ko'])
+        archive.add_file(VCS_DLM, modules['vcs_dlm.ko'])
+    return add_modules
 
 
 def _compile(kernel, name, source, patches, work):

@@ -1,11 +1,11 @@
 # SPDX-License-Identifier: GPL-2.0-only
-"""The kernel's GFS2 on a cluster, driven by vcs-dlmd."""
+"""The kernel's GFS2 on a cluster, driven by vcs-dlmd or by vcs_dlm."""
 
 import math
 import re
 import signal
 
-from lab import initramfs
+from lab import initramfs, patched
 from lab.errors import CheckFailed, LabError
 
 # For the lab marker: room for three journals of 8 MiB.
@@ -63,7 +63,20 @@ def check_loaded_dlm(host):
 
 
 def start_dlmd(cluster, *nodeids):
-    """Start vcs-dlmd on these nodes, or all; node.dlmd is its job."""
+    """Start the DLM's cluster manager on these nodes, or all: vcs-dlmd, or else vcs_dlm."""
+    (load_vcs_dlm if cluster.lab.needs.kernel_dlm else start_daemon)(cluster, *nodeids)
+
+
+def load_vcs_dlm(cluster, *nodeids):
+    def load(node):
+        expect_kernel_bugs(node.host)
+        load_modules(node.host)
+        node.host.run(f'exec insmod {patched.VCS_DLM}')
+    cluster.parallel(load, nodeids)
+
+
+def start_daemon(cluster, *nodeids):
+    """Start vcs-dlmd; node.dlmd is its job."""
     def start(node):
         since = cluster.lab.cursor()
         expect_kernel_bugs(node.host)
@@ -78,6 +91,25 @@ def reload_dlmd(node):
     since = node.lab.cursor()
     node.dlmd.kill(signal.SIGHUP)
     node.lab.wait_for('filesystems can be mounted', node.nodeid, 'dlmd', since)
+
+
+def stall_recovery(node):
+    """Keep a node from completing its part of the next recovery. Returns a function to undo that.
+
+    The daemon does not stop its lockspace. vcs_dlm cannot be stalled, so its DLM is cut off.
+    """
+    lab = node.lab
+    if not lab.needs.kernel_dlm:
+        node.dlmd.kill(signal.SIGSTOP)
+        return lambda: node.dlmd.kill(signal.SIGCONT)
+    lab.network.block_port(DLM_PORT, *(pair for other in lab.nodeids if other != node.nodeid
+                                       for pair in ((node.nodeid, other), (other, node.nodeid))))
+    return lab.network.heal
+
+
+def stalled_cause(node):
+    """Return a pattern for what the other nodes wait for after stall_recovery()."""
+    return r'start\b' if node.lab.needs.kernel_dlm else f'stop:{node.nodeid}'
 
 
 def causes_with_ids(output):
@@ -288,7 +320,7 @@ class Gfs2:
         find = self.lab.events.find
         host = self.cluster.select(nodeids)[0].host
         status, output = host.try_run(f'fsck.gfs2 -nq {self.device}', 200)
-        replayed = (find('Updated master statfs', source='kernel') or
+        replayed = (find('Journal replayed', source='kernel') or
                     find('journals of failed nodes', source='dlmd'))
         unexplained = WRONG_STATFS.sub('', output)
         if 'Found invalid inode' in unexplained and find(r'^off \d', source='power'):

@@ -1,0 +1,390 @@
+# SPDX-License-Identifier: GPL-2.0-only
+"""What is special about vcs_dlm. The variant kernel-dlm repeats the general GFS2 tests with it."""
+
+import os
+import signal
+
+import pytest
+
+from lab import patched
+from stack import filesystems, gfs2, ping_pong
+from stack.cluster import Cluster
+from stack.filesystems import Filesystems
+from stack.gfs2 import MOUNT_POINT
+
+pytestmark = pytest.mark.lab(**gfs2.NEEDS, kernel_dlm=True)
+
+FILE = f'{MOUNT_POINT}/held'
+FAILURES = int(os.environ.get('FAILURES') or 200)
+FAILURES_PER_BATCH = 20
+
+
+def assert_mount_fails(filesystem, nodeid, message, source='kernel'):
+    lab, since = filesystem.lab, filesystem.lab.cursor()
+    assert filesystem.start_mount(nodeid).wait(10), f'node {nodeid} has mounted'
+    lab.wait_for(message, nodeid, source, since)
+
+
+def kill_and_wait_fenced(cluster, nodeid):
+    since = cluster.lab.cursor()
+    cluster[nodeid].host.kill()
+    cluster.wait_fenced(nodeid, since)
+
+
+def spawn_until(host, command, text):
+    job = host.spawn(f'exec {command}', 'locks')
+    host.lab.wait_until(lambda: text in job.text(), 120, f'"{text}" from {command}')
+    return job
+
+
+def end(*jobs):
+    for job in jobs:
+        job.kill()
+        job.wait()
+
+
+# Mounting
+
+def test_mount_without_a_cluster_fails_and_the_module_unloads(lab):
+    cluster = Cluster(lab)
+    filesystem, host = gfs2.Gfs2(cluster), lab.hosts[1]
+    cluster.prepare()
+    gfs2.load_vcs_dlm(cluster)
+    filesystem.mkfs()
+    assert_mount_fails(filesystem, 1, 'not a member of the cluster "lab": join it first')
+
+    cluster.join()
+    cluster.wait_members(cluster.nodeids)
+    filesystem.mount(1, 2)
+    gfs2.wait_reported(cluster[1], 'listener list', 'dlm:gfs +fs +running')
+    assert host.try_run('rmmod vcs_dlm')[0], 'vcs_dlm was unloaded while it was in use'
+    assert host.try_run('echo 0 >/sys/kernel/dlm/gfs/control')[0], 'sysfs stopped the lockspace'
+    filesystem.unmount(1)
+    host.run('rmmod vcs_dlm gfs2 dlm')
+    gfs2.load_vcs_dlm(cluster, 1)
+    filesystem.mount(1)
+    filesystem.write_on_all([1, 2])
+    filesystem.unmount(1, 2)
+    cluster.leave()
+    assert_mount_fails(filesystem, 1, 'not a member of the cluster "lab"')
+    host.run('rmmod vcs_dlm gfs2 dlm')
+
+
+@pytest.mark.release
+def test_mount_is_refused_if_the_node_may_not_reboot(lab):
+    cluster = Cluster(lab, options='on_eviction=stop')
+    filesystem = gfs2.Gfs2(cluster)
+    cluster.form()
+    gfs2.load_vcs_dlm(cluster)
+    filesystem.mkfs()
+    assert_mount_fails(filesystem, 1, 'must be able to reboot itself; join .* without on_eviction')
+    cluster.leave()
+
+
+@pytest.mark.slow
+def test_filesystem_is_never_shared_with_vcs_dlmd(lab):
+    """Node 3 runs vcs-dlmd (safety.rst, K1)."""
+    cluster = Cluster(lab)
+    filesystem = gfs2.Gfs2(cluster)
+    cluster.form()
+    gfs2.load_vcs_dlm(cluster, 1, 2)
+    gfs2.start_daemon(cluster, 3)
+    filesystem.mkfs()
+
+    filesystem.mount(1, 2)
+    assert_mount_fails(filesystem, 3, 'gfs: cannot mount')
+    filesystem.write_on_all([1, 2])
+
+    # One node cannot have both either.
+    status, output = lab.hosts[1].try_run(f'exec vcs-dlmd -f {cluster.name}')
+    assert status and 'rmmod vcs_dlm' in output
+    assert lab.hosts[1].try_run('mkdir /sys/kernel/config/dlm/cluster')[0]
+    assert lab.hosts[3].try_run(f'insmod {patched.VCS_DLM}')[0]
+    cluster[3].wait_kernel('already has a cluster manager: stop vcs-dlmd')
+
+    # Neither a daemon's DLM nor a user can pose as a member.
+    lab.hosts[2].try_run(f'echo | nc {lab.hosts[1].address} {gfs2.DLM_PORT}')
+    cluster[1].wait_kernel('connect from unprivileged port')
+    filesystem.write_on_all([1, 2])
+    filesystem.unmount(1, 2)
+
+    filesystem.mount(3)
+    assert_mount_fails(filesystem, 1, 'other nodes use vcs-dlmd for it')
+    filesystem.write_on_all([3])
+    filesystem.unmount(3)
+
+    mounts = {nodeid: filesystem.start_mount(nodeid) for nodeid in (1, 3)}
+    winner, = (nodeid for nodeid, mount in mounts.items() if not mount.wait())
+    filesystem.verify(winner)
+    filesystem.unmount(winner)
+    cluster.leave()
+
+
+@pytest.mark.release
+@pytest.mark.lab(disk_size=64)
+def test_copy_of_the_disk_is_refused(lab):
+    """The members are idle, so the copy does not differ from the original (safety.rst, D4)."""
+    cluster, message = Cluster(lab), 'loop0 is not the disk that the other nodes have mounted'
+    original = gfs2.Gfs2(cluster).start(1, 2)
+    copy = gfs2.Gfs2(cluster, device='/dev/loop0')
+    lab.hosts[3].run(f'dd if={original.device} of=/tmp/copy bs=1M iflag=direct && '
+                     f'losetup {copy.device} /tmp/copy')
+    assert_mount_fails(copy, 3, message)
+    assert int(lab.hosts[3].read('/sys/block/loop0/stat').split()[4]) == 0, 'it wrote to the copy'
+    original.mount(3)
+    original.write_on_all()
+    original.unmount()
+
+    mounts = {1: original.start_mount(1), 3: copy.start_mount(3)}
+    winner, = (nodeid for nodeid, mount in mounts.items() if not mount.wait())
+    original.unmount(winner)
+    cluster.leave()
+
+
+@pytest.mark.release
+@pytest.mark.lab(hosts=4)
+def test_waiting_mount_is_reported_and_can_be_killed(lab):
+    cluster = Cluster(lab, agent_timeout=2)
+    filesystem = gfs2.Gfs2(cluster).start(1, 2)
+
+    def kill_waiting_mount(cause):
+        mount = filesystem.start_mount(3)
+        gfs2.wait_reported(cluster[3], 'listener list', f'dlm:gfs .*{cause}')
+        mount.kill()
+        return mount
+
+    # It waits for the DLM of another node.
+    resume = gfs2.stall_recovery(cluster[3])
+    mount = kill_waiting_mount('start')
+    assert mount.wait(10)
+    resume()
+    filesystem.write_on_all([1, 2])
+
+    # It waits for a fence.
+    lab.power.set_mode('failing', target=2)
+    lab.hosts[2].kill()
+    gfs2.wait_reported(cluster[1], 'status', 'fence:2')
+    assert kill_waiting_mount('recovery').wait(10)
+    lab.power.set_mode('normal')
+    filesystem.mount(3)
+    filesystem.write_on_all([1, 3])
+    filesystem.finish(1, 3)
+    cluster.leave(4)
+
+
+# Recovery
+
+@pytest.mark.release
+def test_journal_of_a_node_that_fails_during_a_recovery_is_replayed(lab):
+    """Node 1 fails at the first barrier, when node 3 has no slot and node 2 has forgotten them."""
+    cluster = Cluster(lab)
+    filesystem = gfs2.Gfs2(cluster).start(3, 1, 2)
+    # Node 3 frees the first journal. Otherwise it would take over and replay that of node 1.
+    filesystem.unmount(3)
+    filesystem.leave_entry_in_journal(1)
+
+    lab.network.block_port(gfs2.DLM_PORT, (1, 3), (3, 1))
+    since = lab.cursor()
+    mount = filesystem.start_mount(3)
+    cluster[2].wait_kernel('dlm_recover_members 3 nodes', since)
+    lab.hosts[1].kill()
+    mount.result(120)
+    assert filesystem.verify(2) == 1
+    filesystem.finish(2, 3)
+
+
+@pytest.mark.release
+def test_node_fails_before_it_has_a_journal(lab):
+    cluster = Cluster(lab)
+    filesystem = gfs2.Gfs2(cluster).start(1, 2)
+    resume, since = gfs2.stall_recovery(cluster[3]), lab.cursor()
+    filesystem.start_mount(3)
+    cluster[1].wait_kernel('add member 3', since)
+    kill_and_wait_fenced(cluster, 3)
+    filesystem.write_on_all([1, 2])
+    assert not lab.events.find('Looking at journal', source='kernel', since=since)
+
+    resume()
+    filesystem.rejoin(3)
+    filesystem.write_on_all()
+    filesystem.finish()
+
+
+@pytest.mark.release
+def test_spectator_in_the_first_slot_resumes_after_a_failure(lab):
+    cluster = Cluster(lab)
+    filesystem = gfs2.Gfs2(cluster).start()
+    filesystem.unmount(1)
+    filesystem.start_mount(1, 'spectator').result(120)
+    filesystem.leave_entry_in_journal(3)
+
+    # The spectator looks before the replay has ended.
+    since = lab.cursor()
+    lab.disk.hold(2)
+    lab.hosts[3].kill()
+    cluster[1].wait_kernel(r'recover generation \d+ jid 2', since)
+    lab.disk.release(2)
+    assert filesystem.verify(1) == 1
+    filesystem.finish(1, 2)
+
+
+@pytest.mark.slow
+def test_mounting_node_replays_before_it_uses_a_lock(lab):
+    """It is the only survivor, and the journal is dirty (safety.rst, S8)."""
+    cluster = Cluster(lab)
+    filesystem = gfs2.Gfs2(cluster).start(1)
+    filesystem.leave_entry_in_journal(1)
+    since = lab.cursor()
+    mount = filesystem.start_mount(3)
+    cluster[3].wait_kernel('Joined cluster. Now mounting FS', since)
+    lab.hosts[1].kill()
+    mount.result()
+    assert cluster[3].find_kernel('jid=0: Journal replayed', since)
+    assert filesystem.verify(3) == 1
+    filesystem.unmount(3)
+    filesystem.fsck(3)
+
+
+# POSIX locks
+
+def test_posix_locks(lab):
+    cluster = Cluster(lab)
+    filesystem = gfs2.Gfs2(cluster).start(1, 3)
+    first, second, third = lab.hosts.values()
+    first.run(f'exec plocks compare {MOUNT_POINT}/random /tmp/random 500')
+
+    # A new member learns more locks than fit into the messages that can be in flight.
+    holders = [spawn_until(first, f'plocks hold {MOUNT_POINT}/many 200', 'holds 200'),
+               spawn_until(third, f'plocks hold {FILE} 1', 'holds 1')]
+    filesystem.mount(2)
+    pid = first.run('pidof plocks')
+    assert first.run(f'exec plocks count {MOUNT_POINT}/many 201') == f'200 {pid}'
+    assert second.run(f'exec plocks count {MOUNT_POINT}/many 201') == f'200 -{pid}'
+
+    # An interrupted waiter gets nothing later. The others keep waiting through a recovery.
+    interrupted = spawn_until(first, f'plocks alarm {FILE}', 'Interrupted system call')
+    waiter = start_waiter(second)
+    kill_and_wait_fenced(cluster, 3)
+    lab.wait_until(lambda: 'locked' in waiter.text(), what="the failed node's lock")
+
+    end(waiter, holders[0])
+    lab.poll(lambda: second.run(f'exec plocks count {MOUNT_POINT}/many 200') == '0 0',
+             what='the release of the locks of a closed file')
+    end(spawn_until(second, f'plocks hold {FILE} 1', 'holds 1'), interrupted)
+    filesystem.finish(1, 2)
+
+
+def start_waiter(host):
+    """Return a job that holds the second byte of FILE, and waits for the first."""
+    waiter = host.spawn(f'exec holder posix {FILE}', 'holder')
+    host.lab.poll(lambda: 'READ' in host.read('/proc/locks'), what='the lock on the second byte')
+    host.lab.sleep(0.5)
+    assert 'locked' not in waiter.text()
+    return waiter
+
+
+@pytest.mark.release
+def test_killed_waiters_leave_at_once_and_their_owners_keep_other_locks(lab):
+    cluster = Cluster(lab, agent_timeout=2)
+    filesystem = gfs2.Gfs2(cluster).start()
+    first, second, third = lab.hosts.values()
+    holder = spawn_until(first, f'plocks hold {FILE} 1', 'holds 1')
+    waiter = start_waiter(second)
+
+    # The request to cancel cannot be delivered without quorum. execve() kills the waiting thread.
+    lab.network.partition([1], [2], [3])
+    waiter.kill(signal.SIGUSR2)
+    lab.wait_until(lambda: 'replaced' in waiter.text(), 0.5, 'the waiting thread to exit')
+    lab.network.heal()
+    end(holder)
+    end(spawn_until(third, f'holder posix {FILE}', 'locked'))
+    assert third.try_run(f'exec holder second {FILE}')[0], 'the owner has lost its other lock'
+
+    end(waiter)
+    lab.poll(lambda: not third.try_run(f'exec holder second {FILE}')[0], what='the unlock')
+    filesystem.finish()
+
+
+@pytest.mark.release
+@pytest.mark.lab(hosts=2, portable=False)
+def test_number_of_posix_locks_is_limited_for_each_node(lab):
+    filesystem = gfs2.Gfs2(Cluster(lab)).start()
+    first, second = lab.hosts.values()
+    # Many files are faster than one.
+    holders = [spawn_until(first, f'plocks hold {FILE}{number} 1000', 'holds')
+               for number in range(17)]
+    assert holders[-1].text() == 'holds 384: No locks available'
+    end(spawn_until(second, f'plocks hold {FILE} 10', 'holds 10'), *holders)
+    end(spawn_until(first, f'plocks hold {FILE}0 10', 'holds 10'))
+    filesystem.finish()
+
+
+@pytest.mark.release
+@pytest.mark.lab(**filesystems.needs(1), software=[ping_pong.SOFTWARE])
+def test_ping_pong(lab):
+    cluster = Cluster(lab)
+    mounts = Filesystems(cluster, 1).mkfs()
+    mounts.join()
+    mounts.mount()
+    for read_write in False, True:
+        print(f'read_write={read_write}: {ping_pong.run(cluster, read_write):.0f} locks/s')
+    mounts.unmount()
+
+
+# Random failures
+
+def fail_random_nodes(mounts):
+    """Kill one or two nodes, possibly while another unmounts or mounts. Returns the victims."""
+    cluster, lab, rng = mounts.cluster, mounts.lab, mounts.lab.rng
+    busy, *victims = rng.sample(cluster.nodeids, rng.choice((2, 3)))
+    action = rng.choice(('write', 'unmount', 'mount'))
+    lab.note(f'nodes {victims} fail; action of node {busy}: {action}')
+
+    mounts.start_writers(*(nodeid for nodeid in cluster.nodeids
+                           if action == 'write' or nodeid != busy), lines=100, pause_ms=700)
+    if action == 'mount':
+        mounts.unmount(busy)
+    since = lab.cursor()
+
+    def change_mounts():
+        # Failures are detected after a second, which is longer than a mount or an unmount takes.
+        lab.sleep(rng.uniform(0, 1.5))
+        if action != 'write':
+            getattr(mounts, action)(busy)
+
+    def kill_victims():
+        for victim in victims:
+            lab.sleep(rng.uniform(0, rng.choice((0.01, 0.8))))
+            lab.hosts[victim].kill()
+        for victim in victims:
+            cluster.wait_fenced(victim, since)
+
+    lab.loop.parallel([change_mounts, kill_victims])
+    survivors = [nodeid for nodeid in cluster.nodeids if nodeid not in (busy, *victims)]
+    mounts.wait_lines(survivors)
+    # Verify before another mount could replay a journal that was missed.
+    mounts.verify(rng.choice(survivors))
+    if action == 'unmount':
+        mounts.mount(busy)
+    return victims
+
+
+@pytest.mark.release
+@pytest.mark.lab(**filesystems.needs(2, nodes=5) | {'disk_log': True}, providers=['cman'],
+                 portable=False)
+@pytest.mark.parametrize('batch', range(0, FAILURES, FAILURES_PER_BATCH))
+def test_soak(lab, batch):
+    """$FAILURES node failures lose no synced write. Each batch has new filesystems."""
+    lab.rng.seed(lab.seed + batch)
+    cluster = Cluster(lab)
+    mounts = Filesystems(cluster, 2).mkfs()
+    victims, remaining = cluster.nodeids, min(FAILURES_PER_BATCH, FAILURES - batch)
+    while remaining > 0:
+        mounts.join(*victims)
+        mounts.mount(*victims)
+        victims = fail_random_nodes(mounts)
+        remaining -= len(victims)
+    survivors = [host.nodeid for host in lab.running_hosts()]
+    mounts.unmount(*survivors)
+    for number in mounts.numbers:
+        gfs2.Gfs2(cluster, device=f'{mounts.device}{number}').fsck(survivors[0])
