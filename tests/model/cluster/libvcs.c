@@ -44,7 +44,7 @@ struct vcs_listener {
 	u8 data[VCS_GROUP_MESSAGE_MAX];
 };
 
-uint32_t libvcs_failure_rate;
+uint32_t libvcs_failure_rate, libvcs_nr_lost_requests;
 struct libvcs_rejection libvcs_rejection;
 
 static const struct vcs_error error = { ENOBUFS, "", "the call has failed" };
@@ -254,8 +254,13 @@ int vcs_listener_dispatch(struct vcs_listener *listener)
 	u64 notification;
 	int err;
 
-	if (listener->file.queue)
+	if (listener->file.queue) {
 		__wrap_read(listener->fd, &notification, sizeof(notification));
+		if (libvcs_nr_lost_requests) {
+			libvcs_nr_lost_requests--;
+			return -ENOBUFS;
+		}
+	}
 	if (listener->rejection) {
 		listener->ops.ended(listener, listener->rejection, listener->arg);
 		return 0;

@@ -59,6 +59,8 @@ void *xcalloc(size_t nr, size_t size);
 
 /* Per mille of the libvcs calls that fail for lack of memory. */
 extern uint32_t libvcs_failure_rate;
+/* So many notifications are followed by a request that does not even reach the kernel. */
+extern uint32_t libvcs_nr_lost_requests;
 
 /* If set, each group whose name begins with @prefix ends a new listener with @error. */
 extern struct libvcs_rejection {

@@ -375,11 +375,8 @@ static bool has_daemon(struct gfs2 *fs)
 	return fs->node->dlm.has_monitor && dlm_comm_seq(fs->node, fs->node->nodeid);
 }
 
-/* The mount must fail with the group's error, and must work once the cause is gone. */
-static void check_rejected_mount(uint64_t seed, const char *group, int error, const char *message)
+static void boot_cluster(uint64_t seed)
 {
-	struct gfs2 *fs = nth_fs(0);
-	struct process *daemon;
 	struct node *node;
 
 	cluster_start(&config, seed);
@@ -390,6 +387,15 @@ static void check_rejected_mount(uint64_t seed, const char *group, int error, co
 	for_each_node(node)
 		boot_node(node);
 	wait_until(has_daemon, "served by a daemon");
+}
+
+/* The mount must fail with the group's error, and must work once the cause is gone. */
+static void check_rejected_mount(uint64_t seed, const char *group, int error, const char *message)
+{
+	struct gfs2 *fs = nth_fs(0);
+	struct process *daemon;
+
+	boot_cluster(seed);
 	daemon = fs->node->daemon;
 
 	libvcs_rejection = (struct libvcs_rejection){ group, error };
@@ -415,11 +421,25 @@ static void a_full_health_group_fails_the_mount(uint64_t seed)
 	check_rejected_mount(seed, "dlm", -ENOSPC, "cannot mount");
 }
 
+/* An idle daemon asks for its callbacks only when it is notified. */
+static void the_core_repeats_a_notification(uint64_t seed)
+{
+	struct gfs2 *fs = nth_fs(0);
+
+	boot_cluster(seed);
+	libvcs_nr_lost_requests = 3;
+	gfs2_mount(fs, false);
+	wait_until(is_settled, "mounted or refused");
+	if (fs->state != MOUNTED)
+		model_fail("the mount has failed");
+}
+
 #define CASE(name)	{ #name, name }
 
 static const struct model_case cases[] = {
 	CASE(a_lockspace_of_vcs_dlm_fails_the_mount),
 	CASE(a_full_health_group_fails_the_mount),
+	CASE(the_core_repeats_a_notification),
 	{ 0 }
 };
 
