@@ -370,9 +370,9 @@ static bool is_settled(struct gfs2 *fs)
 	return fs->state != MOUNTING;
 }
 
-static bool has_daemon(struct gfs2 *fs)
+static bool daemon_is_ready(struct gfs2 *fs)
 {
-	return fs->node->dlm.has_monitor && dlm_comm_seq(fs->node, fs->node->nodeid);
+	return strstr(fs->node->daemon->last_log, "filesystems can be mounted");
 }
 
 static void boot_cluster(uint64_t seed)
@@ -386,39 +386,38 @@ static void boot_cluster(uint64_t seed)
 		node->host = &cluster_nodes[node - nodes];
 	for_each_node(node)
 		boot_node(node);
-	wait_until(has_daemon, "served by a daemon");
+	wait_until(daemon_is_ready, "served by a daemon");
 }
 
 /* The mount must fail with the group's error, and must work once the cause is gone. */
-static void check_rejected_mount(uint64_t seed, const char *group, int error, const char *message)
+static void check_rejected_mount(uint64_t seed, const char *group, int error)
 {
 	struct gfs2 *fs = nth_fs(0);
-	struct process *daemon;
+	uint64_t incarnation;
 
 	boot_cluster(seed);
-	daemon = fs->node->daemon;
+	incarnation = fs->node->host->incarnation;
 
 	libvcs_rejection = (struct libvcs_rejection){ group, error };
 	gfs2_mount(fs, false);
 	wait_until(is_settled, "mounted or refused");
-	if (fs->state != NOT_MOUNTED || fs->node->dlm.lockspaces[0].event_result != error ||
-	    !strstr(daemon->last_log, message))
-		model_fail("the mount was not refused as expected: %s", daemon->last_log);
+	if (fs->state != NOT_MOUNTED || fs->node->dlm.lockspaces[0].event_result != error)
+		model_fail("the mount has not failed with error %d", error);
 
 	libvcs_rejection.prefix = NULL;
 	wait_until(is_mounted, "mounted");
-	if (daemon->exited || fs->node->daemon != daemon)
-		model_fail("the rejection has ended vcs-dlmd");
+	if (fs->node->host->incarnation != incarnation)
+		model_fail("the rejection has caused a reboot");
 }
 
 static void a_lockspace_of_vcs_dlm_fails_the_mount(uint64_t seed)
 {
-	check_rejected_mount(seed, "dlm:", -EINVAL, "in-kernel DLM consumer (vcs_dlm)");
+	check_rejected_mount(seed, "dlm:", -EINVAL);
 }
 
 static void a_full_health_group_fails_the_mount(uint64_t seed)
 {
-	check_rejected_mount(seed, "dlm", -ENOSPC, "cannot mount");
+	check_rejected_mount(seed, "dlm", -ENOSPC);
 }
 
 /* An idle daemon asks for its callbacks only when it is notified. */

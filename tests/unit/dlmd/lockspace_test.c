@@ -405,6 +405,8 @@ static void test_each_end_of_the_listener(void **state)
 	on_ended(NULL, -ENOSPC, &ls);
 	assert_true(ls.withdraw == WITHDRAW_NONE && ls.rejection == -ENOSPC);
 	assert_string_equal(last_error, ": cannot mount: rejected");
+	on_ended(NULL, -EINVAL, &ls);
+	assert_non_null(strstr(last_error, "with the in-kernel DLM consumer (vcs_dlm)"));
 	/* A filesystem that is mounted must not stay outside its group. */
 	ls.member_list.nr_members = 1;
 	expect_assert_failure(on_ended(NULL, -ENOSPC, &ls));
