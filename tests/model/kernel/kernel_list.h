@@ -9,7 +9,7 @@ struct list_head {
 
 #define LIST_HEAD_INIT(name)	{ &(name), &(name) }
 #define LIST_HEAD(name)		struct list_head name = LIST_HEAD_INIT(name)
-#define list_empty(head)	((head)->next == (head))
+#define list_empty(head)	(READ_ONCE((head)->next) == (head))
 #define list_add_tail(entry, head) list_add(entry, (head)->prev)
 #define list_entry(p, type, member) container_of(p, type, member)
 #define list_first_entry(head, type, member) list_entry((head)->next, type, member)
@@ -34,12 +34,12 @@ static inline void list_add(struct list_head *entry, struct list_head *head)
 {
 	*entry = (struct list_head){ .next = head->next, .prev = head };
 	head->next->prev = entry;
-	head->next = entry;
+	WRITE_ONCE(head->next, entry);
 }
 
 static inline void list_del(struct list_head *entry)
 {
-	entry->prev->next = entry->next;
+	WRITE_ONCE(entry->prev->next, entry->next);
 	entry->next->prev = entry->prev;
 	*entry = (struct list_head){ NULL, NULL };
 }

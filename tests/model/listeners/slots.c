@@ -87,7 +87,9 @@ void slots_check_start(const struct vcs_change *change)
 	static struct slot_owner owners[SLOTS];
 	u32 i;
 
-	memset(owners, 0, sizeof(owners));
+	/* ThreadSanitizer would report memset() and memcpy() on the state that tasks share. */
+	for (i = 0; i < SLOTS; i++)
+		owners[i] = (struct slot_owner){ 0 };
 	add_owners(owners, change->members, change->nr_members, false);
 	add_owners(owners, change->left, change->nr_left, true);
 	add_owners(owners, change->failed, change->nr_failed, true);
@@ -104,7 +106,8 @@ void slots_check_start(const struct vcs_change *change)
 		return;
 	history->seq = change->id.seq;
 	history->nr_not_done = change->nr_members;
-	memcpy(history->owners, owners, sizeof(owners));
+	for (i = 0; i < SLOTS; i++)
+		history->owners[i] = owners[i];
 }
 
 void slots_note_done(const struct vcs_change *change)
