@@ -10,6 +10,7 @@ static struct check_msg sent;		/* the last group message */
 static struct disk_marker marker_on_disk;
 static bool is_readable;
 static enum vcs_group_phase peer_phase;	/* of node 2 in the lockspace's group */
+static enum vcs_level peer_level;
 static char logged[256];
 static struct write_job *started_write;
 
@@ -99,6 +100,8 @@ const char *vcs_message_string(const struct vcs_message *message, enum vcs_attr 
 
 uint32_t vcs_message_u32(const struct vcs_message *message, enum vcs_attr attr)
 {
+	if (attr == VCS_A_LEVEL)
+		return peer_level;
 	return attr == VCS_A_NODEID ? 2 : peer_phase;
 }
 
@@ -159,6 +162,7 @@ static int setup(void **state)
 	check.disk = NULL;
 	check.request_at_ms = 0;
 	peer_phase = VCS_GROUP_FAILED;
+	peer_level = VCS_LEVEL_LOCK;
 	is_readable = true;
 	start_recovery();
 	return 0;
@@ -292,6 +296,16 @@ static void test_member_without_an_answering_daemon_is_awaited(void **state)
 	}
 }
 
+static void test_member_with_vcs_dlm_is_not_awaited(void **state)
+{
+	peer_phase = VCS_GROUP_RUNNING;
+	peer_level = VCS_LEVEL_FS;
+	send_own_request();
+	receive_answer(1, MSG_NOT_MOUNTED);
+	receive_answer(2, MSG_NOT_MOUNTED);
+	assert_int_equal(disk_check_poll(&disk), 0);
+}
+
 /* Node 2 has mounted. The answer of node 3, a spectator, says nothing about node 2. */
 static void test_spectator_does_not_answer_for_a_writer(void **state)
 {
@@ -353,6 +367,7 @@ int main(void)
 		cmocka_unit_test_setup(test_answer_to_an_earlier_request_is_ignored, setup),
 		cmocka_unit_test_setup(test_recovery_during_the_last_read_voids_the_result, setup),
 		cmocka_unit_test(test_member_without_an_answering_daemon_is_awaited),
+		cmocka_unit_test_setup(test_member_with_vcs_dlm_is_not_awaited, setup),
 		cmocka_unit_test_setup(test_spectator_does_not_answer_for_a_writer, setup),
 		cmocka_unit_test_setup(test_unknown_answer_is_ignored, setup),
 		cmocka_unit_test_setup(test_later_request_waits_for_the_local_check, setup),
