@@ -11,7 +11,7 @@
 /* A lock or a request, for the bytes @start to @end, inclusive. Both are at most S64_MAX. */
 struct plock {
 	u64 number;		/* identifies the file */
-	u64 owner;		/* unique only together with @nodeid */
+	u64 owner;		/* unique only together with @nodeid (K4) */
 	u64 start;
 	u64 end;
 	u64 id;			/* identifies a request on its node */
