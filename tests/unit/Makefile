@@ -103,7 +103,8 @@ $(unit)/dlmd/lockspace_test: mocked += fatal_error dlm_ls_progress gfs2_get_devi
 	vcs_listener_done vcs_listener_error vcs_register_listener log_kmsg_error \
 	disk_check_poll nodelist_check dlm_fix_is_loaded \
 	dlm_fix_check_not_needed gfs2_exists gfs2_is_writable \
-	dlm_ls_set_done_delay dlm_ls_start gfs2_poll_block_state
+	dlm_ls_set_done_delay dlm_ls_start gfs2_poll_block_state \
+	dlm_del_comm tcp_may_be_connected tcp_abort_connects
 $(unit)/dlmd/nodelist_check_test: mocked += bootstrap_record_check bootstrap_record_update
 $(unit)/dlmd/plock_sync_test: mocked += kill
 

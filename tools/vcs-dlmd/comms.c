@@ -289,6 +289,20 @@ void comms_reset_node(uint32_t nodeid, uint64_t incarnation)
 	pthread_mutex_unlock(&lock);
 }
 
+void comms_reset_disconnected(bool (*is_listed)(uint64_t incarnation))
+{
+	struct member *m = comms;
+
+	pthread_mutex_lock(&lock);
+	while (m < comms + nr_comms)
+		if (is_listed(m->incarnation) || tcp_may_be_connected(&m->addr))
+			m++;
+		else
+			del_departed_comm_locked(m);
+	comms_sync_locked();
+	pthread_mutex_unlock(&lock);
+}
+
 void comms_pause(void)
 {
 	pthread_mutex_lock(&lock);

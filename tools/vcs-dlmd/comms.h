@@ -22,6 +22,11 @@ bool comms_ensure_members(const struct vcs_change *change);
 bool comms_remove_fenced(uint32_t nodeid, uint64_t incarnation);
 /* Delete and re-add the address of a node that is in no lockspace, to reset its DLM connection. */
 void comms_reset_node(uint32_t nodeid, uint64_t incarnation);
+/*
+ * Reset every node that has no DLM connection to this node, unless @is_listed returns true for it.
+ * Call only before the DLM shuts down: a peer that is merely cut off keeps its sequence numbers.
+ */
+void comms_reset_disconnected(bool (*is_listed)(uint64_t incarnation));
 
 /* Block all address changes until comms_resume(). Used during a handover and at exit. */
 void comms_pause(void);

@@ -599,6 +599,25 @@ static void ls_wait_for_peers_to_stop(const struct lockspace *ls)
 		poll(NULL, 0, PEER_STOP_MS);
 }
 
+/*
+ * The last unmount makes the DLM perform a shutdown handshake with every node that has ever replied
+ * to it. A node whose mount was refused has replied, but may have stopped its DLM without that
+ * handshake. Linux 6.1 would try to reconnect to it for three minutes, in a busy loop.
+ *
+ * The kernel creates no lockspace while it waits for this one to be left.
+ */
+static void ls_reset_stopped_peers(const struct lockspace *ls)
+{
+	bool is_last;
+
+	pthread_mutex_lock(&lockspaces_lock);
+	is_last = lockspaces == ls && !ls->next;
+	pthread_mutex_unlock(&lockspaces_lock);
+	/* A lockspace that was never started does not even list the local node. */
+	if (is_last && ls->member_list.nr_members)
+		comms_reset_disconnected(lockspaces_have_member);
+}
+
 static void ls_leave(struct lockspace *ls)
 {
 	bool as_failed = ls->withdraw != WITHDRAW_NONE && ls_can_leave_as_failed(ls);
@@ -611,6 +630,7 @@ static void ls_leave(struct lockspace *ls)
 	dlm_ls_clear_members(ls->name);
 	ls_leave_group(ls);
 	ls_wait_for_peers_to_stop(ls);
+	ls_reset_stopped_peers(ls);
 	comms_sync();
 }
 

@@ -213,6 +213,36 @@ void tcp_abort_connects(const struct sockaddr_storage *peer)
 			  reset_conn_if_to_peer, (void *)peer);
 }
 
+struct peer_search {
+	const struct sockaddr_storage *peer;
+	bool found;
+};
+
+static int note_conn_if_to_peer(struct nl_msg *message, void *arg)
+{
+	const struct inet_diag_msg *info = nlmsg_data(nlmsg_hdr(message));
+	struct peer_search *search = arg;
+	struct tcp_conn conn = { 0 };
+
+	conn_set_peer_addr(&conn, info);
+	if (info->id.idiag_sport == htons(REACH_PORT) || info->id.idiag_dport == htons(REACH_PORT))
+		search->found |= ip_address_equal(&conn.peer, search->peer);
+	return NL_OK;
+}
+
+bool tcp_may_be_connected(const struct sockaddr_storage *peer)
+{
+	const struct inet_diag_req_v2 request = {
+		.sdiag_family = peer->ss_family,
+		.sdiag_protocol = IPPROTO_TCP,
+		.idiag_states = 1 << ESTABLISHED,
+	};
+	struct peer_search search = { .peer = peer };
+
+	return sock_diag_request(SOCK_DIAG_BY_FAMILY, NLM_F_DUMP, &request, NULL, 0,
+				 note_conn_if_to_peer, &search) < 0 || search.found;
+}
+
 /*
  * Start a non-blocking connect to the DLM port of @to. Returns the socket, or -1. The casts also
  * work for IPv6, because sin6_port has the same offset as sin_port.

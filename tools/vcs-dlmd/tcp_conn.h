@@ -39,6 +39,8 @@ int tcp_conns_dump(sa_family_t family, struct tcp_conn *conns, size_t max);
 int tcp_conn_reset(const struct tcp_conn *conn);
 /* Abort every pending connection attempt to the DLM port of @peer. Any thread may call this. */
 void tcp_abort_connects(const struct sockaddr_storage *peer);
+/* Return true if the DLM is connected to @peer, or if that is unknown. Any thread may call this. */
+bool tcp_may_be_connected(const struct sockaddr_storage *peer);
 /*
  * Make the DLMs of @peers connect to the local DLM at @from; takes one second. In Linux 6.1, a DLM
  * stops reconnecting after a brief loss of its route to a node. It retries only when a connection

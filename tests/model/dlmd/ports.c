@@ -171,12 +171,23 @@ int tcp_conns_dump(sa_family_t family, struct tcp_conn *conns, size_t max)
 	return nr;
 }
 
-/* The DLM reconnects, and stalls again if the port is still closed. */
 /* The model has no connection attempts that take time. */
 void tcp_abort_connects(const struct sockaddr_storage *peer)
 {
 }
 
+/* A connection outlasts the lockspaces that two nodes share, until either DLM shuts down. */
+bool tcp_may_be_connected(const struct sockaddr_storage *peer)
+{
+	const struct node *node = current_node(), *other = node_at(peer);
+	uint32_t session;
+
+	task_delay();
+	session = node->dlm.sessions[other - nodes];
+	return session && other->dlm.sessions[node - nodes] == session;
+}
+
+/* The DLM reconnects, and stalls again if the port is still closed. */
 int tcp_conn_reset(const struct tcp_conn *conn)
 {
 	const struct node *node = current_node(), *other = node_at(&conn->peer);

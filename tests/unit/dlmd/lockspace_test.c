@@ -41,6 +41,23 @@ bool __wrap_dlm_add_comm(uint32_t nodeid, const struct sockaddr_storage *addr, b
 	return true;
 }
 
+static unsigned int nr_deleted_comms;
+static bool is_connected;
+
+void __wrap_dlm_del_comm(uint32_t nodeid)
+{
+	nr_deleted_comms++;
+}
+
+bool __wrap_tcp_may_be_connected(const struct sockaddr_storage *peer)
+{
+	return is_connected;
+}
+
+void __wrap_tcp_abort_connects(const struct sockaddr_storage *peer)
+{
+}
+
 void __wrap_orphans_replay(struct orphans *orphans)
 {
 	replayed_orphans = true;
@@ -306,6 +323,27 @@ static void reply_with_view(void)
 	fake_push_done();
 }
 
+static void test_last_unmount_resets_only_stopped_peers(void **state)
+{
+	enum { STOPPED, CONNECTED, MEMBER, NOT_LAST, NEVER_STARTED } variant;
+	static struct lockspace ls, other;
+
+	fake_reset();
+	fake_set_responder(reply_with_view);
+	assert_true(comms_init(cluster, lockspaces_need_node_addr));
+	assert_true(comms_sync());
+	lockspaces = &ls;
+	for (variant = STOPPED; variant <= NEVER_STARTED; variant++) {
+		is_connected = variant == CONNECTED;
+		ls.member_list.members[0].incarnation = variant == MEMBER ? 9 : 8;
+		ls.member_list.nr_members = variant != NEVER_STARTED;
+		ls.next = variant == NOT_LAST ? &other : NULL;
+		nr_deleted_comms = 0;
+		ls_reset_stopped_peers(&ls);
+		assert_int_equal(nr_deleted_comms, variant == STOPPED);
+	}
+}
+
 /* S8: the DLM would treat a failed node with a comms entry as having left, and replay nothing. */
 static void test_fenced_node_is_not_added_again(void **state)
 {
@@ -432,6 +470,7 @@ int main(void)
 		cmocka_unit_test(test_mount_leaves_replay_to_a_ready_member),
 		cmocka_unit_test(test_only_a_recovered_mount_reports_the_replay),
 		cmocka_unit_test(test_read_only_mount_delays_its_replay),
+		cmocka_unit_test(test_last_unmount_resets_only_stopped_peers),
 		cmocka_unit_test(test_fenced_node_is_not_added_again),
 		cmocka_unit_test(test_first_start_notices_a_new_claim),
 		cmocka_unit_test(test_mount_preconditions),
