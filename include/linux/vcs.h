@@ -304,9 +304,9 @@ int vcs_listener_done(struct vcs_listener *listener, struct vcs_recovery_id id, 
  * Messages from one member with the same @id are delivered in the order they were sent.
  *
  * With VCS_NO_RECOVERY, the message is delivered outside of a recovery, and between the same two
- * recoveries on all members. It can be lost only if the sender departs. Otherwise the message is
- * delivered during recovery @id, after start() and before finish(). If that recovery is aborted,
- * some members may have received the message while others never do.
+ * recoveries on all members. It can be lost only if the sender departs, even if the sender has
+ * received it. Otherwise the message is delivered during recovery @id, after start() and before
+ * finish(); if that recovery is aborted, it may reach only some members.
  *
  * No message from a member is delivered after the start() that reports its departure.
  *
@@ -365,15 +365,15 @@ void vcs_listener_set_waiting_for(struct vcs_listener *listener, const char *cau
  * @incarnation: the target's incarnation
  * @reason: human-readable reason for the cluster log, or NULL
  *
- * Returns immediately. Each group that contains the target then gets a start() that reports it as
- * failed. A request may be repeated; if the target was only storage-fenced, a repeated request also
- * powers it off. A node that leaves cleanly before the request reaches the other members is not
- * fenced. If the target is the local node, it is evicted, and the other members fence it.
+ * Returns immediately. Once the target is fenced, each of its groups gets a start() that reports it
+ * as failed. A request may be repeated; if the target was only storage-fenced, a repeated request
+ * also powers it off. A node that leaves cleanly before the request reaches the other members is
+ * not fenced. If the target is the local node, it is evicted, and the other members fence it.
  *
  * Context: Process context. May sleep. Allowed in a callback.
  * Return:
- * * %0 on success
- * * %-ESTALE if the incarnation is neither a member nor waiting to be fenced
+ * * %0 if the fence is requested, in progress or known to be complete
+ * * %-ESTALE if the incarnation is not a member, and no fence is on record for it
  * * %-ENOTCONN if this node is not a member, or is leaving
  * * %-EOPNOTSUPP if the provider supports only observers
  * * %-EAGAIN if too many requests are in progress
