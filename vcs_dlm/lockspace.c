@@ -132,7 +132,11 @@ void lockspaces_remove_departed_nodes(const struct vcs_listener *listener)
 	/* Get the view under the lock, or it could be older than a node that was just added. */
 	mutex_lock(&lockspaces_lock);
 	view = listener ? vcs_view_get(listener) : NULL;
-	remove_departed_nodes_locked(view);
+	/* A removal would block while the last unmount waits for another node that has failed. */
+	if (list_empty(&lockspaces))
+		nodes_abandon_departed(view);
+	else
+		remove_departed_nodes_locked(view);
 	vcs_view_put(view);
 	mutex_unlock(&lockspaces_lock);
 }

@@ -15,6 +15,7 @@
 #include <vcs_version.h>
 
 #include "lockspace.h"
+#include "nodes.h"
 
 static char cluster_name[DLM_LOCKSPACE_LEN + 1];
 static u32 local_nodeid;
@@ -72,7 +73,8 @@ static int get_local_node(struct dlm_manager_node *local)
 static void vcs_dlm_close(void)
 {
 	vcs_unregister_listener(&observer);
-	lockspaces_remove_departed_nodes(NULL);
+	/* No callback can run now. */
+	nodes_remove_departed(NULL);
 }
 
 static int vcs_dlm_open(const char *cluster, struct dlm_manager_node *local)

@@ -51,6 +51,15 @@ int nodes_add(const struct vcs_group_member *member)
 	return 0;
 }
 
+void nodes_abandon_departed(const struct vcs_view *view)
+{
+	struct known_node *known;
+
+	list_for_each_entry(known, &known_nodes, node)
+		if (!view_has_incarnation(view, known->nodeid, known->incarnation))
+			dlm_manager_abandon_node(known->nodeid);
+}
+
 void nodes_remove_departed(const struct vcs_view *view)
 {
 	struct known_node *known, *next;

@@ -15,6 +15,8 @@ static inline bool view_has_incarnation(const struct vcs_view *view, u32 nodeid,
 
 /* Does nothing if the node is known. An earlier incarnation must have been removed. */
 int nodes_add(const struct vcs_group_member *member);
+/* Keep the DLM from waiting for the nodes that are not in @view. This does not block. */
+void nodes_abandon_departed(const struct vcs_view *view);
 /* Remove the nodes that are not in @view. The lockspaces that contain them must be stopped. */
 void nodes_remove_departed(const struct vcs_view *view);
 
