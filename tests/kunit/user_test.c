@@ -223,12 +223,12 @@ static void superseded_message_test(struct kunit *test)
 
 static void client_wait_condition_test(struct kunit *test)
 {
-	KUNIT_EXPECT_EQ(test, 0, vcs_user_set_wait_cond(client->cookie, "tcp:2"));
+	KUNIT_EXPECT_EQ(test, 0, vcs_user_set_waiting_for(client->cookie, "tcp:2"));
 	expect_waiting(test, "tcp:2");
-	KUNIT_EXPECT_EQ(test, 0, vcs_user_set_wait_cond(client->cookie, ""));
+	KUNIT_EXPECT_EQ(test, 0, vcs_user_set_waiting_for(client->cookie, ""));
 	expect_waiting(test, "");
 	/* A wait condition of the core takes precedence. */
-	KUNIT_EXPECT_EQ(test, 0, vcs_user_set_wait_cond(client->cookie, "tcp:2"));
+	KUNIT_EXPECT_EQ(test, 0, vcs_user_set_waiting_for(client->cookie, "tcp:2"));
 	fake_peer_leave(3, "a");
 	expect_trace(test, client, "stop;");
 	expect_waiting(test, "stop:2");
@@ -251,7 +251,7 @@ static void stalled_client_evicts_test(struct kunit *test)
 	expect_trace(test, client, "stop;");
 	/* Any operation restarts the timeout, even during a long callback. */
 	msleep(TIMEOUT_MS - 100);
-	KUNIT_EXPECT_EQ(test, 0, vcs_user_set_wait_cond(client->cookie, "journal:2"));
+	KUNIT_EXPECT_EQ(test, 0, vcs_user_set_waiting_for(client->cookie, "journal:2"));
 	msleep(TIMEOUT_MS - 100);
 	KUNIT_EXPECT_EQ(test, cluster->state, VCS_CLUSTER_MEMBER);
 	fake_await_state(test, cluster, VCS_CLUSTER_EVICTED);

@@ -260,7 +260,7 @@ static int listener_op_dispatch(struct nlattr **attrs, u64 cookie, enum vcs_list
 	case VCS_LISTENER_OP_SET_DIRTY:
 		return vcs_user_set_dirty(cookie, nla_get_u8(attrs[VCS_A_DIRTY]));
 	case VCS_LISTENER_OP_SET_WAITING_FOR:
-		return vcs_user_set_wait_cond(cookie, nla_data(attrs[VCS_A_WAITING_FOR]));
+		return vcs_user_set_waiting_for(cookie, nla_data(attrs[VCS_A_WAITING_FOR]));
 	}
 	return -EINVAL;
 }

@@ -3,8 +3,8 @@
  * Registration and unregistration of listeners.
  *
  * A new listener is on the waiting list until this node is a member of its cluster. It is then
- * attached to that cluster object for the rest of its life, or rejected. Because it is not attached
- * earlier, a join that fails or is cancelled neither ends the listener nor has to wait for it.
+ * attached to that cluster object for the rest of its life, or rejected. A waiting listener is
+ * therefore not ended by a join that fails or is cancelled, and does not delay the cleanup.
  *
  * An attached listener, other than an observer, counts as doing I/O until it has unregistered.
  *
@@ -194,7 +194,7 @@ int vcs_register_listener(struct vcs_listener *listener)
 		memalloc_noio_restore(noio);
 		vcs_cluster_put(cluster);
 	}
-	/* Nothing else shows a waiting listener, and the cluster name may be misspelled. */
+	/* vcsctl does not list a waiting listener, so only this reveals a wrong cluster name. */
 	if (!READ_ONCE(st->cluster))
 		pr_info("listener %s is waiting for this node to join cluster %s\n", st->name,
 			st->cluster_name);

@@ -9,7 +9,7 @@
 bool vcs_listeners_are_waiting(void);
 /* If this node is a member of @cluster, attach the listeners that wait for it. Hold no lock. */
 void vcs_listeners_attach_waiting(struct vcs_cluster *cluster);
-/* Take @st off the waiting list. Returns false if it has already been given a cluster. */
+/* Take @st off the waiting list. Returns false if it was already attached or rejected. */
 bool vcs_listener_cancel_waiting(struct vcs_listener_state *st);
 /*
  * Like vcs_register_listener(), but attach @listener to @cluster at once, even while this node is

@@ -9,11 +9,6 @@
 
 #include "group.h"
 
-static bool slot_has_departed(const struct vcs_slot *slot)
-{
-	return slot->state >= VCS_SLOT_LEFT;
-}
-
 static bool slot_is_member_or_joining(const struct vcs_slot *slot)
 {
 	return slot->state == VCS_SLOT_JOINING || slot->state == VCS_SLOT_MEMBER;
@@ -70,7 +65,7 @@ static void group_finish_recovery(struct vcs_group *group)
 	group->messages += group->held;
 	group->held = 0;
 	vcs_group_for_each(slot, group) {
-		if (slot_has_departed(slot))
+		if (vcs_slot_has_departed(slot))
 			memset(slot, 0, sizeof(*slot));
 		slot->is_new = false;
 	}
@@ -472,10 +467,10 @@ static bool group_waits_for_lower_level(const struct vcs_group *group,
 	    (group->finished_seq && !lower->finished_seq))
 		return false;
 	vcs_group_for_each(a, group) {
-		if (a->state < VCS_SLOT_LEFT)
+		if (!vcs_slot_has_departed(a))
 			continue;
 		vcs_group_for_each(b, lower)
-			if (b->state >= VCS_SLOT_LEFT && a->nodeid == b->nodeid &&
+			if (vcs_slot_has_departed(b) && a->nodeid == b->nodeid &&
 			    a->incarnation == b->incarnation)
 				return true;
 	}

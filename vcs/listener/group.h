@@ -57,6 +57,11 @@ struct vcs_slot {
 	bool withdrawn;		/* not replicated: the local listener has withdrawn */
 };
 
+static inline bool vcs_slot_has_departed(const struct vcs_slot *slot)
+{
+	return slot->state >= VCS_SLOT_LEFT;
+}
+
 struct vcs_group {
 	char name[VCS_LISTENER_NAME_MAX + 1];	/* empty if this entry is unused */
 	u32 level;		/* enum vcs_level */
@@ -110,6 +115,7 @@ bool vcs_groups_have_member(const struct vcs_groups *groups, u32 nodeid, u64 inc
 /* Return the first member that has not reached @step in the current recovery, or NULL. */
 const struct vcs_slot *vcs_group_find_lagging_member(const struct vcs_group *group,
 						     enum vcs_slot_step step);
+
 /* State transitions. A function that returns an error leaves the state unchanged. */
 
 /*

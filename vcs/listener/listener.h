@@ -12,7 +12,7 @@ void vcs_listeners_shutdown(struct vcs_cluster *cluster);
 /* Cancel pending start() calls, after a change of view, quorum or provider state. */
 void vcs_listeners_cancel_starts_locked(struct vcs_cluster *cluster);
 /* Queue ended() for each listener, because this node is out of the cluster. Idempotent. */
-void vcs_listeners_queue_final_cb_locked(struct vcs_cluster *cluster);
+void vcs_listeners_evict_locked(struct vcs_cluster *cluster);
 /* Return the number of listeners, other than observers, that have not unregistered. */
 u32 vcs_listeners_nr_stateful_locked(struct vcs_cluster *cluster);
 /* True if any listener requires this node to self-fence when it is evicted. */

@@ -115,7 +115,8 @@ static bool listener_is_blocked_locked(const struct vcs_listener_state *st, char
  * listener can time out. It is never queued after the cluster has ended, so cancellation is final.
  */
 
-static bool listener_has_callback_pending(const struct vcs_listener_state *st)
+/* True if the core waits for the consumer to complete a stop or a start, or to unregister. */
+static bool listener_owes_completion(const struct vcs_listener_state *st)
 {
 	return st->phase == VCS_PHASE_STOPPING ||
 	       st->phase == VCS_PHASE_STARTING ||
@@ -124,7 +125,7 @@ static bool listener_has_callback_pending(const struct vcs_listener_state *st)
 
 static bool listener_can_time_out_locked(const struct vcs_listener_state *st)
 {
-	return listener_has_callback_pending(st) ||
+	return listener_owes_completion(st) ||
 	       (st->cluster->options.timeout_policy == VCS_TIMEOUT_POLICY_FENCE &&
 		st->phase == VCS_PHASE_BLOCKED);
 }
@@ -173,7 +174,7 @@ static s64 timeout_remaining_ms(const struct vcs_listener_state *st)
 {
 	ktime_t since = st->since;
 
-	if (!listener_has_callback_pending(st))
+	if (!listener_owes_completion(st))
 		since = max3(since, st->seen_since, st->cluster->quorate_since);
 	return st->cluster->options.callback_timeout_ms -
 	       ktime_ms_delta(ktime_get(), since);
@@ -229,7 +230,7 @@ static s64 listeners_check_timeouts_locked(struct vcs_cluster *cluster, bool *bl
 		if (!listener_can_time_out_locked(st) || st->timed_out)
 			continue;
 		left = timeout_remaining_ms(st);
-		if (left <= 0 && !listener_has_callback_pending(st)) {
+		if (left <= 0 && !listener_owes_completion(st)) {
 			fence_unstopped_member_locked(st);
 			next = TIMEOUT_RECHECK_MS;
 		} else if (left <= 0) {
@@ -308,9 +309,10 @@ static void listener_queue_callback_locked(struct vcs_listener_state *st, enum v
 	vcs_listener_wake_locked(st);
 }
 
-/* Cancel a start() that is queued but has not been called yet. */
-static void listener_revoke_start_locked(struct vcs_listener_state *st)
+void vcs_listener_cancel_start_locked(struct vcs_listener_state *st)
 {
+	if (st->call != VCS_CALL_START)
+		return;
 	st->call = VCS_CALL_NONE;
 	vcs_listener_set_phase_locked(st, VCS_PHASE_BLOCKED);
 }
@@ -318,7 +320,7 @@ static void listener_revoke_start_locked(struct vcs_listener_state *st)
 static void listener_queue_stop_locked(struct vcs_listener_state *st)
 {
 	if (st->call == VCS_CALL_START) {
-		listener_revoke_start_locked(st);
+		vcs_listener_cancel_start_locked(st);
 		vcs_subsys_notify_locked(st->cluster);
 		return;
 	}
@@ -326,19 +328,13 @@ static void listener_queue_stop_locked(struct vcs_listener_state *st)
 	listener_queue_callback_locked(st, VCS_CALL_STOP);
 }
 
-void vcs_listener_queue_final_cb_locked(struct vcs_listener_state *st)
+void vcs_listener_evict_locked(struct vcs_listener_state *st)
 {
 	lockdep_assert_held(&st->cluster->lock);
 	if (st->phase == VCS_PHASE_EVICTED)
 		return;
 	vcs_listener_set_phase_locked(st, VCS_PHASE_EVICTED);
 	vcs_listener_end_locked(st, -ECONNABORTED);
-}
-
-void vcs_listener_cancel_start_locked(struct vcs_listener_state *st)
-{
-	if (st->call == VCS_CALL_START)
-		listener_revoke_start_locked(st);
 }
 
 /* Log the end of the recovery for each failed node, to show how long the group was blocked. */

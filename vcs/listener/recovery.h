@@ -12,7 +12,7 @@ bool vcs_listener_has_withdrawn(struct vcs_listener *listener);
 /* Cancel a start() that is queued but has not been called yet. */
 void vcs_listener_cancel_start_locked(struct vcs_listener_state *st);
 /* Queue the listener's ended(), because this node is out of the cluster. */
-void vcs_listener_queue_final_cb_locked(struct vcs_listener_state *st);
+void vcs_listener_evict_locked(struct vcs_listener_state *st);
 void vcs_listener_set_phase_locked(struct vcs_listener_state *st, enum vcs_phase phase);
 /* Queue each listener's next callback and send progress reports. */
 void vcs_listeners_advance_locked(struct vcs_cluster *cluster);

@@ -775,16 +775,16 @@ int vcs_user_set_dirty(u64 cookie, bool dirty)
 }
 EXPORT_SYMBOL_IF_KUNIT(vcs_user_set_dirty);
 
-int vcs_user_set_wait_cond(u64 cookie, const char *wait_cond)
+int vcs_user_set_waiting_for(u64 cookie, const char *cause)
 {
 	struct vcs_user *user = client_op_begin(cookie);
 
 	if (!user)
 		return -ESTALE;
-	vcs_listener_set_waiting_for(&user->listener, wait_cond);
+	vcs_listener_set_waiting_for(&user->listener, cause);
 	return client_op_end(user, 0);
 }
-EXPORT_SYMBOL_IF_KUNIT(vcs_user_set_wait_cond);
+EXPORT_SYMBOL_IF_KUNIT(vcs_user_set_waiting_for);
 
 int vcs_user_withdraw(u64 cookie)
 {
@@ -813,7 +813,7 @@ EXPORT_SYMBOL_IF_KUNIT(vcs_user_leave);
 static void user_detach_closed_client(struct vcs_user *user)
 {
 	struct sock *sk = NULL;
-	bool deliver = false;
+	bool holds_message = false;
 
 	mutex_lock(&user->client_lock);
 	mutex_lock(&user->lock);
@@ -821,12 +821,12 @@ static void user_detach_closed_client(struct vcs_user *user)
 		swap(sk, user->sk);
 		user->cookie = 0;
 		user->idle_ticks = 0;
-		deliver = test_bit(VCS_LISTENER_CB_MESSAGE, &user->pending);
+		holds_message = test_bit(VCS_LISTENER_CB_MESSAGE, &user->pending);
 		user->pending = 0;
 		user_start_watchdog_locked(user);
 	}
 	mutex_unlock(&user->lock);
-	if (user->listener.state && deliver)
+	if (user->listener.state && holds_message)
 		vcs_listener_release_message(&user->listener);
 	if (sk && !user_client_needs_recovery(user)) {
 		user_listener_unregister(user);

@@ -5,8 +5,9 @@
  *
  * A listener outlives its client, because the client's state may persist in the kernel or on a
  * network interface. If a client with such state ("dirty") exits, a new client must take over
- * within the timeout; otherwise this node leaves the cluster and is fenced. A client that does not
- * respond to a pending callback within the same timeout is treated as if it had exited.
+ * within the timeout; otherwise this node leaves the cluster and is fenced. The same happens if
+ * such a client does not respond to a pending callback within the timeout. In both cases, the
+ * listener of a client without such state is just unregistered.
  *
  * Call these functions in process context, with no lock held.
  */
@@ -72,7 +73,7 @@ int vcs_user_send(u64 cookie, u64 seq, const void *data, size_t len);
 /* Set whether the client has state that needs recovery. If it has none, it may exit at any time. */
 int vcs_user_set_dirty(u64 cookie, bool dirty);
 /* Record what the client is waiting for, to be shown to administrators; "" clears it. */
-int vcs_user_set_wait_cond(u64 cookie, const char *wait_cond);
+int vcs_user_set_waiting_for(u64 cookie, const char *cause);
 int vcs_user_withdraw(u64 cookie);
 int vcs_user_leave(u64 cookie);
 /* Detach all clients whose sockets have been closed. */

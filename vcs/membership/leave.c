@@ -166,7 +166,7 @@ void vcs_cluster_teardown_locked(struct vcs_cluster *cluster,
 							 VCS_CLUSTER_LEAVING,
 				     error, reason);
 	if (stateful)
-		vcs_listeners_queue_final_cb_locked(cluster);
+		vcs_listeners_evict_locked(cluster);
 	/* If the provider's join() is still running, join_end() queues leave_work instead. */
 	if (!cluster->joining)
 		vcs_cluster_queue_leave(cluster);
@@ -359,7 +359,7 @@ static bool cluster_try_enter_left_state(struct vcs_cluster *cluster, bool net_e
 		vcs_cluster_set_state_locked(cluster, VCS_CLUSTER_LEFT,
 					     cluster->error,
 					     cluster->state_reason);
-		vcs_listeners_queue_final_cb_locked(cluster);
+		vcs_listeners_evict_locked(cluster);
 	}
 	mutex_unlock(&cluster->lock);
 	return left;

@@ -312,7 +312,7 @@ int vcs_listener_send(struct vcs_listener *listener, struct vcs_recovery_id id, 
 
 int vcs_listener_set_waiting_for(struct vcs_listener *listener, const char *what)
 {
-	return listener_call(listener, vcs_user_set_wait_cond(listener->cookie, what));
+	return listener_call(listener, vcs_user_set_waiting_for(listener->cookie, what));
 }
 
 int vcs_listener_withdraw(struct vcs_listener *listener)

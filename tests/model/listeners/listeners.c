@@ -129,7 +129,7 @@ static void make_invalid_call(struct client *c)
 		vcs_user_set_dirty(c->cookie, one_in(2));
 		break;
 	default:
-		vcs_user_set_wait_cond(c->cookie, "godot");
+		vcs_user_set_waiting_for(c->cookie, "godot");
 	}
 }
 
