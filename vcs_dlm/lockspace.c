@@ -149,7 +149,17 @@ static void lockspace_fail_start_locked(struct lockspace *ls, int error)
 	lockspace_recovered(ls, ls->change.cookie, error);
 }
 
-/* If the core's queue is full, the delivery of one of our messages leads here again. */
+/*
+ * If members are incompatible, only the new ones fail their starts, which aborts the recovery. An
+ * established member that failed its start would be rebooted.
+ */
+static void lockspace_fail_join_locked(struct lockspace *ls, int error)
+{
+	if (!ls->join_reported)
+		lockspace_fail_start_locked(ls, error);
+}
+
+/* After -EAGAIN, this is called again when one of the local node's messages is delivered. */
 static void lockspace_send_state_locked(struct lockspace *ls)
 {
 	struct vcs_recovery_id id = recovery_id(ls->change.cookie);
@@ -197,6 +207,19 @@ static void lockspace_save_change_locked(struct lockspace *ls, const struct vcs_
 	ls->nr_ready = 0;
 }
 
+/* The new member may not notice the problem, because it can know this node by another address. */
+static void lockspace_refuse_new_members_locked(struct lockspace *ls)
+{
+	struct ls_message_header refuse;
+	int err;
+
+	ls_message_set_header(&refuse, LS_MSG_REFUSE);
+	err = vcs_listener_send(&ls->listener, recovery_id(ls->change.cookie), &refuse,
+				sizeof(refuse));
+	if (err)
+		lockspace_fail_start_locked(ls, err);
+}
+
 static void lockspace_begin_recovery_locked(struct lockspace *ls, const struct vcs_change *change)
 {
 	int err = 0;
@@ -205,10 +228,12 @@ static void lockspace_begin_recovery_locked(struct lockspace *ls, const struct v
 	for (i = 0; i < change->nr_members && !err; i++)
 		if (&change->members[i] != change->local)
 			err = nodes_add(&change->members[i]);
-	if (err) {
+	if (err == -EAFNOSUPPORT)
+		lockspace_refuse_new_members_locked(ls);
+	else if (err)
 		lockspace_fail_start_locked(ls, err);
+	if (err)
 		return;
-	}
 	plocks_start(&ls->plocks, change);
 	ls->state = LS_SENDING;
 	lockspace_send_state_locked(ls);
@@ -261,9 +286,9 @@ static void lockspace_on_message(struct vcs_listener *listener, u32 nodeid, cons
 	if (type < 0) {
 		pr_err_ratelimited("%s: invalid message from node %u: run the same version of vcs_dlm on all nodes\n",
 				   ls->name, nodeid);
-		/* The new member backs out, so that the existing ones can continue. */
-		if (!ls->join_reported)
-			lockspace_fail_start_locked(ls, type);
+		lockspace_fail_join_locked(ls, type);
+	} else if (type == LS_MSG_REFUSE) {
+		lockspace_fail_join_locked(ls, -EAFNOSUPPORT);
 	} else if (type == LS_MSG_READY) {
 		lockspace_count_ready_locked(ls);
 	}
@@ -282,8 +307,8 @@ void lockspace_recovered(void *data, u64 cookie, int error)
 }
 
 /*
- * The join is reported only here. Until it has completed a start, the core lets a listener fail
- * without a fence, so the user of the lockspace must not hold a lock before then (K2).
+ * A successful join is reported only here. A listener that has not completed a start can fail
+ * without being fenced, so the user of the lockspace must not hold a lock before then (K2).
  */
 static void lockspace_on_finish(struct vcs_listener *listener)
 {
@@ -315,6 +340,9 @@ static void log_failed_join(const struct lockspace *ls, int error)
 {
 	if (error == -EINVAL)
 		pr_err("%s: cannot join: other nodes use vcs-dlmd for it; unmount it on those nodes, or use vcs-dlmd on this one\n",
+		       ls->name);
+	else if (error == -EAFNOSUPPORT)
+		pr_err("%s: cannot join: the members' addresses are not all IPv4 or all IPv6; correct the nodelist\n",
 		       ls->name);
 	else if (error == -EPERM)
 		pr_err("%s: cannot join: this node must be able to reboot itself; join the cluster without on_eviction=stop\n",
@@ -349,7 +377,7 @@ static const struct vcs_listener_ops lockspace_listener_ops = {
 
 /* The user of the lockspace */
 
-/* A withdrawal that hangs keeps its locks. One that waits for a recovery is not to blame. */
+/* A hung withdrawal keeps its locks. During a recovery it cannot proceed, so finish() rearms. */
 static void lockspace_withdraw_timed_out(struct work_struct *work)
 {
 	struct lockspace *ls = container_of(to_delayed_work(work), struct lockspace,

@@ -60,6 +60,7 @@ static bool type_is_valid(u32 type, bool in_recovery, unsigned int nr_locks)
 	case LS_MSG_SNAPSHOT:
 		return in_recovery && nr_locks;
 	case LS_MSG_READY:
+	case LS_MSG_REFUSE:
 		return in_recovery && !nr_locks;
 	case LS_MSG_LOCK:
 	case LS_MSG_LOCK_WAIT:

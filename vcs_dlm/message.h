@@ -13,6 +13,7 @@ enum ls_message_type {
 	/* During a recovery: */
 	LS_MSG_SNAPSHOT = 1,	/* one or more of the sender's POSIX locks, for new members */
 	LS_MSG_READY,		/* no lock; the sender's DLM knows all members' addresses */
+	LS_MSG_REFUSE,		/* no lock; the sender's DLM cannot use a new member's address */
 	/* Between recoveries, with one lock each: */
 	LS_MSG_LOCK,
 	LS_MSG_LOCK_WAIT,

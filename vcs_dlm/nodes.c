@@ -38,10 +38,12 @@ int nodes_add(const struct vcs_group_member *member)
 	if (!known)
 		return -ENOMEM;
 	err = dlm_manager_add_node(&address);
+	if (err == -EINVAL) {
+		pr_err("node %u has no address of the same family as this node: correct the nodelist\n",
+		       member->nodeid);
+		err = -EAFNOSUPPORT;
+	}
 	if (err) {
-		if (err == -EINVAL)
-			pr_err("node %u has no address of the same family as this node: correct the nodelist\n",
-			       member->nodeid);
 		kfree(known);
 		return err;
 	}

@@ -81,7 +81,7 @@ static void request_complete_locked(struct plocks *plocks, struct plock_request 
 	complete_all(&request->done);
 }
 
-/* If the core's queue is full, the delivery of one of our messages leads here again. */
+/* After -EAGAIN, this is called again when one of the local node's messages is delivered. */
 static void send_requests_locked(struct plocks *plocks)
 {
 	struct plock_request *request;

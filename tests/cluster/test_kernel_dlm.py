@@ -81,6 +81,21 @@ def test_mount_is_refused_if_the_node_may_not_reboot(lab):
     cluster.leave()
 
 
+@pytest.mark.release
+@pytest.mark.lab(providers=['cman'])
+def test_node_with_another_address_family_is_refused_and_the_members_continue(lab):
+    cluster = Cluster(lab, options=f'peers=1@{lab.hosts[1].address}+2@{lab.hosts[2].address}'
+                                   '+3@[fd77::3]')
+    for node in cluster:
+        node.host.run('echo 0 >/proc/sys/net/ipv6/conf/all/disable_ipv6 && '
+                      f'ip address add fd77::{node.nodeid}/64 dev eth0 nodad')
+    filesystem = gfs2.Gfs2(cluster).start(1, 2)
+    assert_mount_fails(filesystem, 3, 'addresses are not all IPv4 or all IPv6')
+    filesystem.write_on_all([1, 2])
+    filesystem.unmount(1, 2)
+    cluster.leave()
+
+
 @pytest.mark.slow
 def test_filesystem_is_never_shared_with_vcs_dlmd(lab):
     """Node 3 runs vcs-dlmd (safety.rst, K1)."""

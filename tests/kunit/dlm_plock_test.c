@@ -244,6 +244,7 @@ static void message_header_validation_test(struct kunit *test)
 
 	for (type = 0; type <= LS_MSG_GET + 1; type++) {
 		bool is_request = type >= LS_MSG_LOCK && type <= LS_MSG_GET;
+		bool is_header_only = type == LS_MSG_READY || type == LS_MSG_REFUSE;
 
 		ls_message_set_header(&message->header, type);
 		for (len = 0; len <= ls_message_size(2); len++) {
@@ -253,7 +254,7 @@ static void message_header_validation_test(struct kunit *test)
 					is_request && len == ls_message_size(1));
 			KUNIT_EXPECT_EQ(test, is_accepted(message, len, true),
 					(type == LS_MSG_SNAPSHOT && has_locks) ||
-					(type == LS_MSG_READY && len == ls_message_size(0)));
+					(is_header_only && len == ls_message_size(0)));
 		}
 	}
 	ls_message_set_header(&message->header, LS_MSG_READY);
