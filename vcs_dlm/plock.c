@@ -283,6 +283,7 @@ void plocks_finish(struct plocks *plocks)
 {
 	mutex_lock(&plocks->lock);
 	plocks->running = true;
+	plocks->needs_snapshots = false;
 	send_requests_locked(plocks);
 	mutex_unlock(&plocks->lock);
 }
