@@ -58,7 +58,7 @@ struct vcs_member {
  * @quorum: votes required for quorum
  * @local_nodeid: ID of the local node, which is always in @members
  * @nr_members: number of entries in @members
- * @members: sorted by node ID, without duplicates; the same on every node that has this view
+ * @members: sorted by node ID, without duplicates; except for addresses, the same on every node
  */
 struct vcs_view {
 	struct rcu_head rcu;
@@ -133,8 +133,8 @@ struct vcs_group_member {
  * @nr_failed: number of entries in @failed
  *
  * @left and @failed cover the time since the last finished recovery, so the changes of an aborted
- * recovery are reported again. Except for @local and the host names, the contents are identical on
- * all members, including new ones.
+ * recovery are reported again. Except for @local, the host names and the addresses, the contents
+ * are identical on all members, including new ones.
  *
  * The core owns this structure. It is valid until the consumer calls vcs_listener_done(),
  * vcs_listener_stopped() or vcs_unregister_listener().
@@ -239,9 +239,9 @@ struct vcs_listener {
  * of the group's members; in a new group, for all pending fences. Callbacks may run before this
  * function returns. @listener may be registered again after an error or after unregistration.
  *
- * A listener is rejected if its name is in use on this node (-EEXIST), if the group has a different
- * level or storage_fence_ok (-EINVAL), if there are too many groups or members (-ENOSPC), if
- * self_fence is not allowed (-EPERM), or if the provider supports only observers (-EOPNOTSUPP).
+ * Reasons for rejection: the name is in use on this node (-EEXIST), the group's level or
+ * storage_fence_ok differs (-EINVAL), too many groups or members (-ENOSPC), self_fence is not
+ * allowed (-EPERM), an observer-only provider (-EOPNOTSUPP), or a newer incarnation (-ESHUTDOWN).
  *
  * Context: Process context. May sleep. Allowed in a callback.
  * Return: 0 on success, -EINVAL if a field of @listener is invalid, -EBUSY if @listener is already
