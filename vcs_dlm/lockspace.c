@@ -51,7 +51,7 @@ struct lockspace {
 
 	struct mutex lock;			/* protects all fields below */
 	enum lockspace_state state;
-	bool join_reported;
+	bool join_reported;			/* also read without the lock */
 	bool may_be_queried;			/* by the DLM of a member that is recovering */
 	bool withdrawing;
 	bool leaving;
@@ -89,7 +89,7 @@ static void lockspace_report_join_locked(struct lockspace *ls, int error)
 {
 	if (!ls->join_reported && !ls->leaving)
 		dlm_manager_join_done(ls->dlm, error);
-	ls->join_reported = true;
+	WRITE_ONCE(ls->join_reported, true);
 }
 
 static void lockspace_end_queries_locked(struct lockspace *ls)
@@ -303,6 +303,9 @@ void lockspace_recovered(void *data, u64 cookie, int error)
 
 	if (error)
 		pr_err("%s: recovery failed with error %d\n", ls->name, error);
+	/* A new member has incompatible settings. It sees the same error, and withdraws. */
+	if (error == -EPROTO && READ_ONCE(ls->join_reported))
+		return;
 	vcs_listener_done(&ls->listener, recovery_id(cookie), error);
 }
 
