@@ -260,6 +260,25 @@ def test_mounting_node_replays_before_it_uses_a_lock(lab):
     filesystem.fsck(3)
 
 
+@pytest.mark.slow
+def test_mounting_spectator_lets_a_writer_mount_and_replay(lab):
+    """The only writer fails during the spectator's mount, which then waits for the replay."""
+    cluster = Cluster(lab)
+    filesystem = gfs2.Gfs2(cluster).start(1)
+    filesystem.leave_entry_in_journal(1)
+    since = lab.cursor()
+    spectator = filesystem.start_mount(3, 'spectator')
+    cluster[3].wait_kernel('Joined cluster. Now mounting FS', since)
+    kill_and_wait_fenced(cluster, 1)
+    cluster[3].wait_kernel('recover jid 0 result busy', since)
+    assert spectator.running
+
+    filesystem.mount(2)
+    spectator.result()
+    assert filesystem.verify(3) == 1
+    filesystem.finish(2, 3)
+
+
 # POSIX locks
 
 def test_posix_locks(lab):
