@@ -279,6 +279,19 @@ def test_mounting_spectator_lets_a_writer_mount_and_replay(lab):
     filesystem.finish(2, 3)
 
 
+@pytest.mark.release
+def test_node_unmounts_after_replaying_a_journal_that_it_added(lab):
+    """The journal's inode refers to a resource group. Only KASAN sees if that is freed first."""
+    cluster = Cluster(lab)
+    filesystem = gfs2.Gfs2(cluster).start(1, journals=1)
+    lab.hosts[1].run(f'gfs2_jadd -j 1 -J 32 {MOUNT_POINT}', 120)
+    filesystem.mount(2)
+    filesystem.leave_entry_in_journal(2)
+    kill_and_wait_fenced(cluster, 2)
+    assert filesystem.verify(1) == 1
+    filesystem.finish(1)
+
+
 # POSIX locks
 
 def test_posix_locks(lab):
