@@ -11,6 +11,7 @@ from stack import filesystems, gfs2, ping_pong
 from stack.cluster import Cluster
 from stack.filesystems import Filesystems
 from stack.gfs2 import MOUNT_POINT
+from stack.node import FENCE_CONF
 
 pytestmark = pytest.mark.lab(**gfs2.NEEDS, kernel_dlm=True)
 
@@ -70,7 +71,6 @@ def test_mount_without_a_cluster_fails_and_the_module_unloads(lab):
     host.run('rmmod vcs_dlm gfs2 dlm')
 
 
-@pytest.mark.release
 def test_mount_is_refused_if_the_node_may_not_reboot(lab):
     cluster = Cluster(lab, options='on_eviction=stop')
     filesystem = gfs2.Gfs2(cluster)
@@ -188,6 +188,44 @@ def test_waiting_mount_is_reported_and_can_be_killed(lab):
 
 
 # Recovery
+
+def test_journal_of_a_withdrawn_member_is_recovered(lab):
+    if gfs2.crashes_after_withdrawal(lab.hosts[3]):
+        pytest.skip('this kernel crashes after a withdrawal; see kernel-bugs.rst')
+    filesystem = gfs2.Gfs2(Cluster(lab)).start(1, 3)
+    filesystem.leave_entry_in_journal(3)
+    since = lab.cursor()
+    lab.hosts[3].run('echo 1 >/sys/fs/gfs2/lab:gfs/withdraw', 120)
+    # GFS2 also requests a replay by itself, but that does not block the locks.
+    filesystem.cluster[1].wait_kernel(r'recover generation \d+ jid 1', since)
+    assert filesystem.verify(1) == 1
+    filesystem.unmount(1)
+
+
+def test_journal_is_replayed_only_after_a_power_fence(lab):
+    """A storage fence is not sufficient (kernel-dlm.rst, K3)."""
+    def configure_fencing(extra=''):
+        for nodeid in 1, 2:
+            lab.hosts[nodeid].put('/etc/vcs/fence.conf', FENCE_CONF.format(
+                name=cluster.name, timeout=5, retries=0) + extra, 0o600)
+
+    cluster = Cluster(lab)
+    filesystem = gfs2.Gfs2(cluster).start(1, 3)
+    filesystem.leave_entry_in_journal(3)
+    configure_fencing('type = storage\n')
+    lab.power.set_mode('storage', target=3)
+    since = lab.cursor()
+    lab.hosts[3].kill()
+    cluster[1].wait_kernel('the node must be powered off', since)
+    gfs2.wait_reported(cluster[1], 'listener list', 'dlm:gfs .*fence:3')
+    assert not cluster[1].find_kernel('remove member 3', since)
+
+    lab.power.set_mode('normal')
+    configure_fencing()
+    cluster[1].wait_kernel('jid=1: Journal replayed', since)
+    assert filesystem.verify(1) == 1
+    filesystem.unmount(1)
+
 
 @pytest.mark.release
 def test_journal_of_a_node_that_fails_during_a_recovery_is_replayed(lab):
@@ -319,6 +357,38 @@ def test_posix_locks(lab):
              what='the release of the locks of a closed file')
     end(spawn_until(second, f'plocks hold {FILE} 1', 'holds 1'), interrupted)
     filesystem.finish(1, 2)
+
+
+def test_posix_locks_are_the_same_everywhere_after_an_aborted_recovery(lab):
+    """Node 2 holds a lock and waits for another. It fails while node 3 is joining."""
+    def count_locks(host, path, count):
+        return int(host.run(f'exec plocks count {path} {count}').split()[0])
+
+    cluster = Cluster(lab)
+    filesystem = gfs2.Gfs2(cluster).start(1, 2)
+    first, second, third = lab.hosts.values()
+    kept = spawn_until(first, f'plocks hold {MOUNT_POINT}/kept 200', 'holds 200')
+    released = spawn_until(first, f'plocks hold {FILE} 1', 'holds 1')
+    spawn_until(second, f'plocks hold {MOUNT_POINT}/lost 1', 'holds 1')
+    start_waiter(second)
+
+    resume, since = gfs2.stall_recovery(cluster[3]), lab.cursor()
+    mount = filesystem.start_mount(3)
+    cluster[3].wait_kernel('add member 3', since)
+    # Not "journals": GFS2 does not have the lockspace yet (kernel-dlm.rst, K2).
+    gfs2.wait_reported(cluster[3], 'listener list', f'dlm:gfs .*{gfs2.stalled_cause(cluster[3])}')
+    released.kill()
+    kill_and_wait_fenced(cluster, 2)
+    resume()
+    mount.result()
+    released.wait()
+
+    for host in first, third:
+        assert count_locks(host, f'{MOUNT_POINT}/kept', 201) == 200
+        assert count_locks(host, f'{MOUNT_POINT}/lost', 1) == 0
+        assert count_locks(host, FILE, 1) == 0
+    end(kept)
+    filesystem.finish(1, 3)
 
 
 def start_waiter(host):
