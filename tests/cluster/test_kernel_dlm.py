@@ -330,6 +330,31 @@ def test_node_unmounts_after_replaying_a_journal_that_it_added(lab):
     filesystem.finish(1)
 
 
+@pytest.mark.release
+def test_unmount_waits_for_a_journal_recovery_that_began_later(lab):
+    """Node 2 fails during the unmount of node 1. Only KASAN is sure to see a freed journal."""
+    cluster = Cluster(lab)
+    filesystem = gfs2.Gfs2(cluster).start(1, journals=1)
+    # Reading this journal takes longer than the rest of the unmount.
+    lab.hosts[1].run(f'gfs2_jadd -j 1 -J 96 {MOUNT_POINT}', 120)
+    filesystem.unmount(1)
+    filesystem.mount(1, 2)
+    filesystem.leave_entry_in_journal(2)
+
+    lab.disk.hold(1)
+    unmount = filesystem.start_unmount(1)
+    lab.poll(lambda: lab.disk.held_writes(1), what='the unmount to write')
+    since = lab.cursor()
+    lab.hosts[2].kill()
+    cluster[1].wait_kernel('jid=1: Looking at journal', since)
+    lab.disk.release(1)
+    unmount.result()
+
+    filesystem.mount(1)
+    assert filesystem.verify(1) == 1
+    filesystem.unmount(1)
+
+
 # POSIX locks
 
 def test_posix_locks(lab):
