@@ -80,6 +80,10 @@ def test_vocabulary(tree=TOP):
     for name in tracked(tree, ':!LICENSES', ':!tests/kernels', ':!tests/style/test_sources.py'):
         # The file name counts as line 0.
         text = f'{name}\n{read(tree, name)}'
+        if name.startswith('patches/linux/') and 'diff --git' in text:
+            # The context and the removed lines are the kernel's text.
+            message, mark, diff = text.partition('diff --git')
+            text = message + mark + re.sub(r'^[- ].*', '', diff, flags=re.MULTILINE)
         for match in regex.finditer(text) if '\0' not in text else ():
             line = text.count('\n', 0, match.start())
             findings.append(f'{name}:{line}: instead of {match[0]!r}, '

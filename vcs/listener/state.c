@@ -227,7 +227,7 @@ static const char *rejection_reason(int error)
 	case -ENOSPC:
 		return "there are too many groups, or its group is full";
 	case -EPERM:
-		return "it needs to self-fence, but the cluster was joined with on_eviction=stop or without permission to reboot";
+		return "self_fence needs permission to reboot, and conflicts with on_eviction=stop";
 	case -EOPNOTSUPP:
 		return "the provider supports only observers";
 	default:

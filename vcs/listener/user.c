@@ -226,7 +226,7 @@ static void user_queue_cluster_changed_locked(struct vcs_user *user)
 {
 	if (!user->notify_changes)
 		return;
-	/* The acknowledgement of an earlier change must not clear this one. */
+	/* The acknowledgment of an earlier change must not clear this one. */
 	if (user->unacked == VCS_LISTENER_CB_CLUSTER_CHANGED)
 		user->unacked = VCS_LISTENER_CB_NONE;
 	user_queue_callback_locked(user, VCS_LISTENER_CB_CLUSTER_CHANGED);
