@@ -65,7 +65,7 @@ static int minigfs_submit_io_wait(struct minigfs *fs, u64 block, blk_opf_t opf)
 /*
  * Wait for the I/O request in flight. The wait is uninterruptible and has no timeout, because a
  * hung disk may still execute the request. This cannot deadlock: only an unmount can be waiting for
- * our caller, evicted(), and the request completes independently of both.
+ * our caller, ended(), and the request completes independently of both.
  */
 void minigfs_io_drain(struct minigfs *fs)
 {

@@ -48,7 +48,7 @@ static void listener_withdraw_locked(struct vcs_listener_state *st, int error)
 
 /*
  * The other members may recover a withdrawn listener's state without a fence. That is safe only if
- * the consumer holds nothing that it could still be using (safety.rst, S2).
+ * the consumer holds nothing that it could still be using (safety.rst, G8).
  */
 static void listener_fail_start_locked(struct vcs_listener_state *st, int error)
 {
