@@ -6,12 +6,15 @@
  * locks that new members need, followed by LS_MSG_READY. Once all members are ready, the DLM is
  * started. The start is done when the DLM has recovered.
  *
+ * A failed start reboots an established member, so each step is repeated if it lacks memory.
+ *
  * Locking: lockspaces_lock, then lockspace.lock, then plocks.lock. dlm_manager_stop() is called
  * with the first two held and waits for lockspace_recovered(), which must therefore take neither.
  */
 #define pr_fmt(fmt) KBUILD_MODNAME ": " fmt
 
 #include <linux/module.h>
+#include <linux/sched/mm.h>
 #include <linux/slab.h>
 #include <linux/wait.h>
 #include <linux/workqueue.h>
@@ -159,24 +162,28 @@ static void lockspace_fail_join_locked(struct lockspace *ls, int error)
 		lockspace_fail_start_locked(ls, error);
 }
 
+static int lockspace_send_locked(struct lockspace *ls, enum ls_message_type type)
+{
+	struct ls_message_header header;
+	int err;
+
+	ls_message_set_header(&header, type);
+	while ((err = vcs_listener_send(&ls->listener, recovery_id(ls->change.cookie), &header,
+					sizeof(header))) == -ENOMEM)
+		memalloc_retry_wait(GFP_NOIO);
+	return err;
+}
+
 /* After -EAGAIN, this is called again when one of the local node's messages is delivered. */
 static void lockspace_send_state_locked(struct lockspace *ls)
 {
-	struct vcs_recovery_id id = recovery_id(ls->change.cookie);
-	struct ls_message_header ready;
-	int err;
-
 	if (ls->state != LS_SENDING || ls->leaving)
 		return;
-	ls_message_set_header(&ready, LS_MSG_READY);
-	err = plocks_send_snapshot(&ls->plocks, id) ?:
-	      vcs_listener_send(&ls->listener, id, &ready, sizeof(ready));
-	if (!err) {
-		ls->state = LS_WAIT_READY;
-		WRITE_ONCE(ls->may_be_queried, true);
-	} else if (err == -ENOMEM) {
-		lockspace_fail_start_locked(ls, err);
-	}
+	if (plocks_send_snapshot(&ls->plocks, recovery_id(ls->change.cookie)) ||
+	    lockspace_send_locked(ls, LS_MSG_READY))
+		return;
+	ls->state = LS_WAIT_READY;
+	WRITE_ONCE(ls->may_be_queried, true);
 }
 
 static void copy_member(struct dlm_manager_member *to, const struct vcs_group_member *from)
@@ -210,12 +217,8 @@ static void lockspace_save_change_locked(struct lockspace *ls, const struct vcs_
 /* The new member may not notice the problem, because it can know this node by another address. */
 static void lockspace_refuse_new_members_locked(struct lockspace *ls)
 {
-	struct ls_message_header refuse;
-	int err;
+	int err = lockspace_send_locked(ls, LS_MSG_REFUSE);
 
-	ls_message_set_header(&refuse, LS_MSG_REFUSE);
-	err = vcs_listener_send(&ls->listener, recovery_id(ls->change.cookie), &refuse,
-				sizeof(refuse));
 	if (err)
 		lockspace_fail_start_locked(ls, err);
 }
@@ -266,7 +269,8 @@ static void lockspace_count_ready_locked(struct lockspace *ls)
 
 	if (++ls->nr_ready != ls->change.nr_members || ls->state != LS_WAIT_READY)
 		return;
-	err = dlm_manager_start(ls->dlm, &ls->change);
+	while ((err = dlm_manager_start(ls->dlm, &ls->change)) == -ENOMEM)
+		memalloc_retry_wait(GFP_NOIO);
 	if (err)
 		lockspace_fail_start_locked(ls, err);
 	else
@@ -437,6 +441,9 @@ void lockspace_leave(void *data, bool failed)
 	/*
 	 * In Linux 6.1, a status query aborts the shutdown of the DLM's connections, which then
 	 * takes three minutes. So do not leave in the middle of the DLM's recovery.
+	 *
+	 * This delays no recovery: the callbacks keep running, and the next start() or finish()
+	 * ends the wait. The caller's mutex only keeps other lockspaces from joining and leaving.
 	 */
 	wait_event_timeout(ls->queries_ended, !READ_ONCE(ls->may_be_queried), LEAVE_TIMEOUT);
 

@@ -12,6 +12,7 @@
 #include <linux/dlm_manager.h>
 #include <linux/list.h>
 #include <linux/printk.h>
+#include <linux/sched/mm.h>
 #include <linux/slab.h>
 
 #include "nodes.h"
@@ -24,9 +25,22 @@ struct known_node {
 
 static LIST_HEAD(known_nodes);
 
-int nodes_add(const struct vcs_group_member *member)
+static int node_add_address(const struct vcs_group_member *member)
 {
 	const struct dlm_manager_node address = { .nodeid = member->nodeid, .addr = member->addr };
+	int err;
+
+	while ((err = dlm_manager_add_node(&address)) == -ENOMEM || err == -EEXIST) {
+		/* In Linux 6.12, an attempt that lacked memory can leave the address behind. */
+		if (err == -EEXIST)
+			dlm_manager_remove_node(address.nodeid);
+		memalloc_retry_wait(GFP_NOIO);
+	}
+	return err;
+}
+
+int nodes_add(const struct vcs_group_member *member)
+{
 	struct known_node *known;
 	int err;
 
@@ -34,19 +48,15 @@ int nodes_add(const struct vcs_group_member *member)
 		if (known->nodeid == member->nodeid)
 			return 0;
 
-	known = kmalloc(sizeof(*known), GFP_NOIO);
-	if (!known)
-		return -ENOMEM;
-	err = dlm_manager_add_node(&address);
+	err = node_add_address(member);
 	if (err == -EINVAL) {
 		pr_err("node %u has no address of the same family as this node: correct the nodelist\n",
 		       member->nodeid);
-		err = -EAFNOSUPPORT;
+		return -EAFNOSUPPORT;
 	}
-	if (err) {
-		kfree(known);
+	if (err)
 		return err;
-	}
+	known = kmalloc(sizeof(*known), GFP_NOIO | __GFP_NOFAIL);
 	known->nodeid = member->nodeid;
 	known->incarnation = member->incarnation;
 	list_add(&known->node, &known_nodes);

@@ -15,7 +15,7 @@ static inline bool view_has_incarnation(const struct vcs_view *view, u32 nodeid,
 
 /*
  * Does nothing if the node is known. An earlier incarnation must have been removed. Returns
- * -EAFNOSUPPORT if the DLM cannot use the node's address.
+ * -EAFNOSUPPORT if the DLM cannot use the node's address. Waits for memory if necessary.
  */
 int nodes_add(const struct vcs_group_member *member);
 /* Keep the DLM from waiting for the nodes that are not in @view. This does not block. */

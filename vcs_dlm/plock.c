@@ -81,11 +81,21 @@ static void request_complete_locked(struct plocks *plocks, struct plock_request 
 	complete_all(&request->done);
 }
 
+static int send_message_locked(struct plocks *plocks, struct vcs_recovery_id id,
+			       unsigned int nr_locks)
+{
+	int err;
+
+	while ((err = vcs_listener_send(plocks->listener, id, &plocks->message,
+					ls_message_size(nr_locks))) == -ENOMEM)
+		memalloc_retry_wait(GFP_NOIO);
+	return err;
+}
+
 /* After -EAGAIN, this is called again when one of the local node's messages is delivered. */
 static void send_requests_locked(struct plocks *plocks)
 {
 	struct plock_request *request;
-	int err;
 
 	if (!plocks->running)
 		return;
@@ -94,10 +104,7 @@ static void send_requests_locked(struct plocks *plocks)
 			continue;
 		ls_message_set_header(&plocks->message.header, request->type);
 		ls_message_set_lock(&plocks->message, 0, &request->lock);
-		while ((err = vcs_listener_send(plocks->listener, VCS_NO_RECOVERY, &plocks->message,
-						ls_message_size(1))) == -ENOMEM)
-			memalloc_retry_wait(GFP_NOIO);
-		if (err)
+		if (send_message_locked(plocks, VCS_NO_RECOVERY, 1))
 			return;
 		request->state = REQUEST_SENT;
 	}
@@ -270,8 +277,7 @@ int plocks_send_snapshot(struct plocks *plocks, struct vcs_recovery_id id)
 			ls_message_set_lock(&plocks->message, nr, lock);
 			lock = plock_table_next_local(&plocks->table, lock);
 		}
-		err = vcs_listener_send(plocks->listener, id, &plocks->message,
-					ls_message_size(nr));
+		err = send_message_locked(plocks, id, nr);
 		if (!err)
 			plocks->snapshot = lock;
 	}

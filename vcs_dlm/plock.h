@@ -38,7 +38,7 @@ int plocks_fcntl(struct plocks *plocks, u64 number, struct file *file, int cmd,
 /* For the listener's callbacks: */
 void plocks_stop(struct plocks *plocks);
 void plocks_start(struct plocks *plocks, const struct vcs_change *change);
-/* Returns 0 once the whole snapshot has been sent, or the error of vcs_listener_send(). */
+/* Returns 0 once the whole snapshot is sent, or an error of vcs_listener_send(), not -ENOMEM. */
 int plocks_send_snapshot(struct plocks *plocks, struct vcs_recovery_id id);
 void plocks_finish(struct plocks *plocks);
 /* Validate and apply a message. Returns its type, or -EPROTO. */

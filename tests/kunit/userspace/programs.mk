@@ -7,7 +7,7 @@
 needs_kernel := cman_options cman_peer cman_crypto cman_timer cman_module cman_transport \
 	cman_upcall cluster debugfs event pm memory net_exit netlink netlink_dump \
 	netlink_fence netlink_fill netlink_policy notify ended listing sysfs ub_netlink ub_owner \
-	reserve ub_state
+	reserve ub_state dlm_lockspace
 
 # Kbuild calls this with the name of a module, its suites and its other files.
 # A module that compiles no product file itself runs on the whole core.

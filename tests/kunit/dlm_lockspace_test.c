@@ -1,0 +1,317 @@
+// SPDX-License-Identifier: GPL-2.0-only
+/* The listener of a lockspace in vcs_dlm. The stubs for the core and the DLM record their calls. */
+#include <linux/delay.h>
+#include <linux/workqueue.h>
+
+#include "vcs_dlm/lockspace.h"
+#include "vcs_dlm/nodes.h"
+#include "vcs_dlm/plock.h"
+#include "suite.h"
+
+#define LOCAL		1
+#define REMOTE		2
+#define NR_NODES	2
+
+static struct world {
+	void *ls;
+	struct vcs_listener *listener;	/* NULL after unregistration */
+	struct vcs_view *view;
+	struct vcs_group_member members[NR_NODES];
+	struct vcs_change change;
+	struct work_struct leave;
+	bool short_of_memory;		/* every other allocation fails */
+	unsigned int nr_allocations;
+	int address_error;
+	bool has_address;		/* of the remote node */
+	char trace[128];
+} *world;
+
+static __printf(1, 2) void trace_call(const char *fmt, ...)
+{
+	size_t len = strlen(world->trace);
+	va_list args;
+
+	va_start(args, fmt);
+	vscnprintf(world->trace + len, sizeof(world->trace) - len, fmt, args);
+	va_end(args);
+}
+
+static void expect_calls(struct kunit *test, const char *calls)
+{
+	KUNIT_EXPECT_STREQ(test, (const char *)world->trace, calls);
+	*world->trace = '\0';
+}
+
+static bool allocation_fails(void)
+{
+	return world->short_of_memory && ++world->nr_allocations % 2;
+}
+
+/* The core */
+
+int vcs_register_listener(struct vcs_listener *listener)
+{
+	world->listener = listener;
+	return 0;
+}
+
+void vcs_unregister_listener(struct vcs_listener *listener)
+{
+	world->listener = NULL;
+}
+
+int vcs_listener_stopped(struct vcs_listener *listener)
+{
+	trace_call("stopped;");
+	return 0;
+}
+
+int vcs_listener_done(struct vcs_listener *listener, struct vcs_recovery_id id, int error)
+{
+	trace_call("done %d;", error);
+	return 0;
+}
+
+int vcs_listener_send(struct vcs_listener *listener, struct vcs_recovery_id id, const void *data,
+		      size_t len)
+{
+	static const char * const names[] = {
+		[LS_MSG_SNAPSHOT] = "snapshot", [LS_MSG_READY] = "ready",
+		[LS_MSG_REFUSE] = "refuse",
+	};
+	const struct ls_message_header *header = data;
+
+	if (allocation_fails())
+		return -ENOMEM;
+	trace_call("%s;", names[le32_to_cpu(header->type)]);
+	return 0;
+}
+
+const struct vcs_view *vcs_view_get(const struct vcs_listener *listener)
+{
+	return world->view;
+}
+
+void vcs_view_put(const struct vcs_view *view)
+{
+}
+
+/* The DLM */
+
+/* As in Linux 6.12, the address is stored before the last allocation. */
+int dlm_manager_add_node(const struct dlm_manager_node *node)
+{
+	if (world->address_error)
+		return world->address_error;
+	if (world->has_address)
+		return -EEXIST;
+	world->has_address = true;
+	if (allocation_fails())
+		return -ENOMEM;
+	trace_call("add %d;", node->nodeid);
+	return 0;
+}
+
+void dlm_manager_abandon_node(int nodeid)
+{
+}
+
+void dlm_manager_remove_node(int nodeid)
+{
+	world->has_address = false;
+}
+
+void dlm_manager_stop(dlm_lockspace_t *lockspace)
+{
+}
+
+int dlm_manager_start(dlm_lockspace_t *lockspace, const struct dlm_manager_change *change)
+{
+	if (allocation_fails())
+		return -ENOMEM;
+	trace_call("start;");
+	return 0;
+}
+
+void dlm_manager_join_done(dlm_lockspace_t *lockspace, int error)
+{
+	trace_call("joined %d;", error);
+}
+
+/* The steps of a recovery */
+
+/* Prepare a change with the nodes 1 to @nr_members, of which the last one is new. */
+static const struct vcs_change *next_change(u32 nr_members)
+{
+	u32 i;
+
+	for (i = 0; i < nr_members; i++)
+		world->members[i].joined = i == nr_members - 1;
+	world->change.id.seq++;
+	world->change.nr_members = nr_members;
+	return &world->change;
+}
+
+static void call_start(u32 nr_members)
+{
+	world->listener->ops->start(world->listener, next_change(nr_members));
+}
+
+static void deliver_ready_of_all_members(void)
+{
+	struct ls_message_header ready;
+	u32 nodeid;
+
+	ls_message_set_header(&ready, LS_MSG_READY);
+	for (nodeid = 1; nodeid <= world->change.nr_members; nodeid++)
+		world->listener->ops->message(world->listener, nodeid, &ready, sizeof(ready));
+}
+
+static void end_dlm_recovery(int error)
+{
+	lockspace_recovered(world->ls, world->change.id.seq, error);
+}
+
+/* Returns a message with one lock, on file 0. */
+static struct ls_message *lock_message(struct kunit *test, enum ls_message_type type)
+{
+	struct ls_message *message = test_alloc(test, sizeof(*message));
+
+	ls_message_set_header(&message->header, type);
+	return message;
+}
+
+/* Make the local node the only member, give it a POSIX lock, and stop it for a new member. */
+static void establish_and_stop(struct kunit *test)
+{
+	call_start(1);
+	deliver_ready_of_all_members();
+	end_dlm_recovery(0);
+	world->listener->ops->finish(world->listener);
+	world->listener->ops->message(world->listener, LOCAL, lock_message(test, LS_MSG_LOCK),
+				      ls_message_size(1));
+	world->listener->ops->stop(world->listener);
+	expect_calls(test, "ready;start;done 0;joined 0;stopped;");
+}
+
+static void leave_work(struct work_struct *work)
+{
+	lockspace_leave(world->ls, false);
+}
+
+static int world_init(struct kunit *test)
+{
+	u32 i;
+
+	world = test_alloc(test, sizeof(*world));
+	world->view = test_alloc(test, struct_size(world->view, members, NR_NODES));
+	world->view->nr_members = NR_NODES;
+	for (i = 0; i < NR_NODES; i++) {
+		world->view->members[i].nodeid = i + 1;
+		world->members[i].nodeid = i + 1;
+	}
+	world->change.members = world->members;
+	world->change.local = world->members;
+	INIT_WORK(&world->leave, leave_work);
+	return lockspace_join(NULL, "gfs", "kunit", LOCAL, &world->ls);
+}
+
+static void world_exit(struct kunit *test)
+{
+	if (world->listener)
+		lockspace_leave(world->ls, false);
+	lockspace_release(world->ls);
+	nodes_remove_departed(NULL);
+}
+
+static void start_survives_lack_of_memory_test(struct kunit *test)
+{
+	establish_and_stop(test);
+	world->short_of_memory = true;
+	call_start(2);
+	expect_calls(test, "add 2;snapshot;ready;");
+	deliver_ready_of_all_members();
+	expect_calls(test, "start;");
+}
+
+static void refusal_survives_lack_of_memory_test(struct kunit *test)
+{
+	establish_and_stop(test);
+	world->short_of_memory = true;
+	world->address_error = -EINVAL;
+	call_start(2);
+	expect_calls(test, "refuse;");
+}
+
+static void incompatible_new_member_fails_its_start_test(struct kunit *test)
+{
+	call_start(1);
+	deliver_ready_of_all_members();
+	end_dlm_recovery(-EPROTO);
+	expect_calls(test, "ready;start;done -" __stringify(EPROTO) ";");
+}
+
+/* A failed start would reboot this node. Any other error must not leave the group waiting. */
+static void established_member_ignores_incompatible_member_test(struct kunit *test)
+{
+	establish_and_stop(test);
+	call_start(2);
+	deliver_ready_of_all_members();
+	end_dlm_recovery(-EPROTO);
+	expect_calls(test, "add 2;snapshot;ready;start;");
+
+	world->listener->ops->stop(world->listener);
+	call_start(2);
+	deliver_ready_of_all_members();
+	end_dlm_recovery(-EIO);
+	expect_calls(test, "stopped;snapshot;ready;start;done -" __stringify(EIO) ";");
+}
+
+static void waiting_leave_delays_no_recovery_test(struct kunit *test)
+{
+	unsigned long begin;
+
+	establish_and_stop(test);
+	call_start(2);
+	deliver_ready_of_all_members();
+	expect_calls(test, "add 2;snapshot;ready;start;");
+
+	begin = jiffies;
+	schedule_work(&world->leave);
+	msleep(100);
+	KUNIT_ASSERT_NOT_NULL(test, world->listener);
+	world->listener->ops->stop(world->listener);
+	call_start(2);
+	flush_work(&world->leave);
+	expect_calls(test, "stopped;");
+	KUNIT_EXPECT_LT(test, jiffies - begin, HZ);
+}
+
+/* A start that is about to be aborted skips plocks_start(), but can still receive snapshots. */
+static void snapshot_after_the_join_is_ignored_test(struct kunit *test)
+{
+	struct ls_message *snapshot = lock_message(test, LS_MSG_SNAPSHOT);
+	struct plocks *plocks = test_alloc(test, sizeof(*plocks));
+
+	plocks_init(plocks, world->listener, LOCAL);
+	plocks_start(plocks, next_change(1));
+	plocks_receive(plocks, REMOTE, snapshot, ls_message_size(1));
+	plocks_finish(plocks);
+	plocks_stop(plocks);
+	KUNIT_EXPECT_EQ(test, plocks_receive(plocks, REMOTE, snapshot, ls_message_size(1)),
+			LS_MSG_SNAPSHOT);
+	KUNIT_EXPECT_TRUE(test, list_is_singular(&plocks->table.buckets[0].locks));
+	plocks_destroy(plocks);
+}
+
+static struct kunit_case cases[] = {
+	KUNIT_CASE(start_survives_lack_of_memory_test),
+	KUNIT_CASE(refusal_survives_lack_of_memory_test),
+	KUNIT_CASE(incompatible_new_member_fails_its_start_test),
+	KUNIT_CASE(established_member_ignores_incompatible_member_test),
+	KUNIT_CASE(waiting_leave_delays_no_recovery_test),
+	KUNIT_CASE(snapshot_after_the_join_is_ignored_test),
+	{}
+};
+
+VCS_TEST_SUITE(dlm_lockspace, cases, .init = world_init, .exit = world_exit);
