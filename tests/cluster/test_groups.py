@@ -399,8 +399,11 @@ def test_kernel_consumer_waits_for_its_cluster_and_follows_quorum(lab):
     cluster.prepare()
     lab.run_on_all(f'exec modprobe consumer_template cluster={cluster.name}')
     cluster[1].wait_kernel('listener template is waiting for this node to join cluster lab')
+    for command in 'vcsctl listener list', 'vcsctl listener list lab':
+        assert re.search('template .* blocked .* cluster:lab ', cluster[1].host.run(command))
     cluster.join()
     wait_template_slots(cluster, 0)
+    assert 'cluster:' not in cluster[1].host.run('vcsctl listener list')
 
     running = lab.cursor()
     lose_quorum()

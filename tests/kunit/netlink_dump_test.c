@@ -202,6 +202,31 @@ static void listeners_test(struct kunit *test)
 	vcs_unregister_listener(&spy->listener);
 }
 
+static void check_waiting_listener(struct nl *nl, void *data)
+{
+	seen.messages++;
+	KUNIT_EXPECT_STREQ(seen.test, string_of(VCS_A_LISTENER), "gfs");
+	KUNIT_EXPECT_EQ(seen.test, u32_of(VCS_A_LEVEL), VCS_LEVEL_FS);
+	KUNIT_EXPECT_EQ(seen.test, u32_of(VCS_A_PHASE), VCS_PHASE_BLOCKED);
+	KUNIT_EXPECT_STREQ(seen.test, string_of(VCS_A_WAITING_FOR), "cluster:other");
+	KUNIT_EXPECT_LT(seen.test, u64_of(VCS_A_SINCE_MS), MSEC_PER_SEC);
+}
+
+static void waiting_listeners_test(struct kunit *test)
+{
+	struct spy *spy = test_alloc(test, sizeof(*spy));
+
+	spy_init(spy, "gfs", VCS_LEVEL_FS);
+	spy->listener.cluster = "other";
+	KUNIT_ASSERT_EQ(test, 0, vcs_register_listener(&spy->listener));
+	KUNIT_EXPECT_EQ(test, 0,
+			query(VCS_CMD_GET_LISTENER, NLM_F_DUMP, NULL, check_waiting_listener));
+	KUNIT_EXPECT_EQ(test, seen.messages, 1);
+	vcs_unregister_listener(&spy->listener);
+	KUNIT_EXPECT_EQ(test, 0, query(VCS_CMD_GET_LISTENER, NLM_F_DUMP, NULL, NULL));
+	KUNIT_EXPECT_EQ(test, seen.messages, 0);
+}
+
 static void check_fence(struct nl *nl, void *data)
 {
 	seen.messages++;
@@ -259,7 +284,7 @@ static void log_dump_is_bounded_test(struct kunit *test)
 static void missing_or_unknown_cluster_test(struct kunit *test)
 {
 	static const int cmds[] = {
-		VCS_CMD_GET_NODE, VCS_CMD_GET_LISTENER, VCS_CMD_GET_FENCE,
+		VCS_CMD_GET_NODE, VCS_CMD_GET_GROUP, VCS_CMD_GET_FENCE,
 		VCS_CMD_GET_LOG,
 	};
 	int i;
@@ -314,6 +339,7 @@ static struct kunit_case cases[] = {
 	KUNIT_CASE(clusters_test),
 	KUNIT_CASE(node_dump_is_consistent_test),
 	KUNIT_CASE(listeners_test),
+	KUNIT_CASE(waiting_listeners_test),
 	KUNIT_CASE(fences_test),
 	KUNIT_CASE(log_dump_is_bounded_test),
 	KUNIT_CASE(missing_or_unknown_cluster_test),

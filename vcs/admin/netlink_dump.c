@@ -7,11 +7,12 @@
  * In Linux 6.1 the start callback cannot return an extack message, so errors are saved in the dump
  * context and reported by the first dumpit call.
  *
- * Locking: the callbacks briefly take vcs_net.lock or cluster.lock. No lock is held between calls.
+ * Locking: the callbacks take locks only briefly. No lock is held between calls.
  */
 #include <linux/mm.h>
 #include <linux/slab.h>
 #include <net/sock.h>
+#include "listener/attach.h"
 #include "listing.h"
 #include "netlink.h"
 #include "vcs_address.h"
@@ -152,9 +153,17 @@ static const struct vcs_listing *const listings[] = {
 	[VCS_CMD_GET_FENCE_METHOD] = &vcs_fence_method_listing,
 };
 
+static bool dump_is_for_waiting_listeners(struct netlink_callback *cb)
+{
+	struct nlattr **attrs = vcs_dump_attrs(cb);
+
+	return dump_cmd(cb) == VCS_CMD_GET_LISTENER && !(attrs && attrs[VCS_A_CLUSTER]);
+}
+
 int vcs_nl_listing_dump_start(struct netlink_callback *cb)
 {
-	struct dump *dump = dump_cmd(cb) == VCS_CMD_GET_PROVIDER ?
+	bool waiting = dump_is_for_waiting_listeners(cb);
+	struct dump *dump = waiting || dump_cmd(cb) == VCS_CMD_GET_PROVIDER ?
 			    dump_ctx_alloc(cb) : dump_ctx_alloc_for_cluster(cb);
 
 	if (IS_ERR(dump))
@@ -162,7 +171,10 @@ int vcs_nl_listing_dump_start(struct netlink_callback *cb)
 	if (dump->err)
 		return 0;
 	dump->listing = listings[dump_cmd(cb)];
-	dump->rows = vcs_listing_snapshot(dump->listing, dump->cluster, &dump->nr);
+	if (waiting)
+		dump->rows = vcs_listeners_list_waiting(sock_net(cb->skb->sk), &dump->nr);
+	else
+		dump->rows = vcs_listing_snapshot(dump->listing, dump->cluster, &dump->nr);
 	return dump_check_allocation(cb, dump->rows);
 }
 

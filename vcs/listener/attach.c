@@ -15,6 +15,7 @@
 #include <kunit/visibility.h>
 #include <linux/module.h>
 #include <linux/sched/mm.h>
+#include <linux/slab.h>
 
 #include "core/event.h"
 #include "core/subsys.h"
@@ -140,6 +141,33 @@ bool vcs_listeners_are_waiting(void)
 	return !list_empty(&waiting_listeners);
 }
 
+struct vcs_listener_info *vcs_listeners_list_waiting(const struct net *net, u32 *nr)
+{
+	struct vcs_listener_info *infos, *info;
+	struct vcs_listener_state *st;
+	size_t capacity = 0;
+
+	*nr = 0;
+	mutex_lock(&waiting_lock);
+	list_for_each_entry(st, &waiting_listeners, node)
+		capacity++;
+	/* The recovery work takes waiting_lock, so reclaim must not wait for a filesystem. */
+	infos = kcalloc(capacity, sizeof(*infos), GFP_NOIO);
+	list_for_each_entry(st, &waiting_listeners, node) {
+		if (!infos || !net_eq(st->net, net))
+			continue;
+		info = &infos[(*nr)++];
+		strscpy(info->name, st->name, sizeof(info->name));
+		info->level = st->level;
+		info->phase = VCS_PHASE_BLOCKED;
+		info->since_ms = ktime_ms_delta(ktime_get(), st->waiting_since);
+		snprintf(info->waiting_for, sizeof(info->waiting_for), "cluster:%s",
+			 st->cluster_name);
+	}
+	mutex_unlock(&waiting_lock);
+	return infos;
+}
+
 static void attach_waiting_listeners(struct vcs_cluster *cluster)
 {
 	struct vcs_listener_state *st, *next;
@@ -182,6 +210,7 @@ int vcs_register_listener(struct vcs_listener *listener)
 	net = get_net(st->net);
 
 	mutex_lock(&waiting_lock);
+	st->waiting_since = ktime_get();
 	list_add_tail(&st->node, &waiting_listeners);
 	mutex_unlock(&waiting_lock);
 
@@ -194,7 +223,7 @@ int vcs_register_listener(struct vcs_listener *listener)
 		memalloc_noio_restore(noio);
 		vcs_cluster_put(cluster);
 	}
-	/* vcsctl does not list a waiting listener, so only this reveals a wrong cluster name. */
+	/* A misspelled cluster name causes no error. */
 	if (!READ_ONCE(st->cluster))
 		pr_info("listener %s is waiting for this node to join cluster %s\n", st->name,
 			st->cluster_name);

@@ -7,6 +7,8 @@
 
 /* True if any listener waits for a cluster. Takes no lock. */
 bool vcs_listeners_are_waiting(void);
+/* Return the *@nr waiting listeners in @net, to be freed with kfree(), or NULL if out of memory. */
+struct vcs_listener_info *vcs_listeners_list_waiting(const struct net *net, u32 *nr);
 /* If this node is a member of @cluster, attach the listeners that wait for it. Hold no lock. */
 void vcs_listeners_attach_waiting(struct vcs_cluster *cluster);
 /* Take @st off the waiting list. Returns false if it was already attached or rejected. */

@@ -973,7 +973,9 @@ operations:
             - address
     -
       name: get-listener
-      doc: List the listeners of a cluster on this node.
+      doc: |
+        List the listeners of a cluster on this node. Without a cluster, list
+        the kernel listeners that wait for this node to join their clusters.
       attribute-set: vcs
       dump:
         pre: vcs-nl-listing-dump-start

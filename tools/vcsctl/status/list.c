@@ -93,18 +93,47 @@ static void listeners_print(struct vcsctl *ctl, const char *cluster, const json_
 	table_free(table);
 }
 
-static int listener_list_main(struct vcsctl *ctl, int argc, char **argv)
+static json_t *listeners_of_cluster(struct vcsctl *ctl, const char *name)
 {
-	const char *name;
-	json_t *listeners, *groups;
+	json_t *listeners = vcsctl_dump(ctl, VCS_CMD_GET_LISTENER, name);
+	json_t *groups = vcsctl_dump(ctl, VCS_CMD_GET_GROUP, name);
 
-	vcsctl_getopt(ctl, argc, argv, "", NULL);
-	name = vcsctl_cluster_arg(ctl, argc, argv, 0);
-	listeners = vcsctl_dump(ctl, VCS_CMD_GET_LISTENER, name);
-	groups = vcsctl_dump(ctl, VCS_CMD_GET_GROUP, name);
 	vcsctl_sort_by_nodeid(groups);
 	node_set_json_names(ctl, name, groups, "nodeid", "name");
 	listeners_add_members(listeners, groups);
+	json_decref(groups);
+	return listeners;
+}
+
+/* True if the kernel has the cluster @name, or any cluster if @name is NULL. */
+static bool kernel_has_cluster(struct vcsctl *ctl, const char *name)
+{
+	struct vcs_error e;
+	json_t *found = name ? vcsctl_get_cluster(ctl, name, &e) :
+			       vcsctl_dump(ctl, VCS_CMD_GET_CLUSTER, NULL);
+	bool exists = json_is_object(found) || json_array_size(found);
+
+	json_decref(found);
+	return exists;
+}
+
+/* Listeners that wait for their clusters are always listed, because they may have a wrong name. */
+static int listener_list_main(struct vcsctl *ctl, int argc, char **argv)
+{
+	json_t *listeners, *waiting;
+	const char *name = "";
+	struct vcs_error e;
+
+	vcsctl_getopt(ctl, argc, argv, "", NULL);
+	vcsctl_check_max_args(ctl, argc, argv, 1);
+	waiting = vcsctl_try_dump(ctl, VCS_CMD_GET_LISTENER, NULL, &e);
+	if (json_array_size(waiting) && !kernel_has_cluster(ctl, argv[optind])) {
+		listeners = json_array();
+	} else {
+		name = vcsctl_cluster_arg(ctl, argc, argv, 0);
+		listeners = listeners_of_cluster(ctl, name);
+	}
+	json_array_extend(listeners, waiting);
 	if (ctl->json)
 		vcsctl_print_json(listeners);
 	else if (json_array_size(listeners))
@@ -112,7 +141,7 @@ static int listener_list_main(struct vcsctl *ctl, int argc, char **argv)
 	else
 		printf("%s has no listeners on this node: no local service uses the cluster\n",
 		       name);
-	json_decref(groups);
+	json_decref(waiting);
 	json_decref(listeners);
 	return VCSCTL_OK;
 }

@@ -137,7 +137,7 @@ static const struct test malformed[] = {
 	DUMP(GET_PROVIDER, "with an attribute", EINVAL, "CLUSTER", OK_CLUSTER),
 	DUMP(GET_NODE, "nothing", EINVAL, "CLUSTER is missing", { 0 }),
 	DUMP(GET_NODE, "unknown", ENOENT, "CLUSTER: no such cluster", OK_CLUSTER),
-	DUMP(GET_LISTENER, "nothing", EINVAL, "CLUSTER is missing", { 0 }),
+	DUMP(GET_LISTENER, "nothing", 0, "", { 0 }),
 	DUMP(GET_LISTENER, "unknown", ENOENT, "CLUSTER: no", OK_CLUSTER),
 	DUMP(GET_GROUP, "nothing", EINVAL, "CLUSTER is missing", { 0 }),
 	DUMP(GET_GROUP, "unknown", ENOENT, "CLUSTER: no", OK_CLUSTER),
