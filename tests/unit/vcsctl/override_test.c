@@ -180,6 +180,34 @@ static void only_a_possible_gfs2_needs_its_disk(void **state)
 	assert_int_equal(verify_with_group("guests", 2), VCSCTL_OK);
 }
 
+/* Returns true if an override warns of missing heartbeats for a lockspace at @level. */
+static bool warns_of_missing_heartbeats(const char *level, const char *plug)
+{
+	FILE *terminal = stderr;
+	char *text = NULL;
+	size_t size;
+	bool warns;
+
+	groups = json_pack("[{s:s, s:s, s:i}]", "listener", "dlm:visible", "level", level,
+			   "nodeid", 3);
+	stderr = open_memstream(&text, &size);
+	verify_node("off", plug, "");
+	fclose(stderr);
+	stderr = terminal;
+	warns = strstr(text, "vcs_dlm writes no disk heartbeats");
+	free(text);
+	json_decref(groups);
+	groups = NULL;
+	return warns;
+}
+
+static void unverified_override_warns_with_vcs_dlm(void **state)
+{
+	assert_true(warns_of_missing_heartbeats("fs", "broken"));
+	assert_false(warns_of_missing_heartbeats("fs", "off"));
+	assert_false(warns_of_missing_heartbeats("lock", "broken"));
+}
+
 /* Returns the result of an override for node 2, with these plugs, and node 3, which is off. */
 static int verify_two_nodes(const char *left, const char *right)
 {
@@ -290,6 +318,7 @@ int main(void)
 		TEST(only_a_whole_level_verifies),
 		TEST(distrusted_device_is_not_used),
 		TEST(only_a_possible_gfs2_needs_its_disk),
+		TEST(unverified_override_warns_with_vcs_dlm),
 		TEST(every_node_must_be_verified),
 		TEST(killed_agent_verifies_nothing),
 		TEST(any_device_that_stays_on_refuses),

@@ -20,6 +20,7 @@
 #include <sys/param.h>
 #include <unistd.h>
 #include "lib/declared_off.h"
+#include "lib/dlm_group.h"
 #include "lib/fence_agent.h"
 #include "lib/fence_distrust.h"
 #include "lib/packet.h"
@@ -517,12 +518,27 @@ static int check_journals(const struct override *override, unsigned int seconds,
 	return VCSCTL_OK;
 }
 
+/* The lockspaces of vcs_dlm have the level "fs". A node that has not joined knows no groups. */
+static bool cluster_uses_vcs_dlm(const struct cluster_snapshot *snapshot)
+{
+	const json_t *member;
+	size_t i;
+
+	json_array_foreach(snapshot->groups, i, member)
+		if (group_lockspace(member) && !strcmp(vcs_json_str(member, "level"), "fs"))
+			return true;
+	return vcs_dlm_is_loaded();
+}
+
 /*
  * Watch clean journals too. A journal stays clean until its first commit, which an overwrite with
  * fdatasync() does not force.
  */
 static int check_journals_until_commit(const struct override *override)
 {
+	if (cluster_uses_vcs_dlm(&override->snapshot))
+		fprintf(stderr,
+			"warning: cannot check whether an idle node still has GFS2 mounted, because vcs_dlm writes no disk heartbeats; interrupt this command unless you know that the nodes are off\n");
 	fprintf(stderr,
 		"no fence device reports \"off\": watching the GFS2 journals for %d s for writes ...\n",
 		JOURNAL_WATCH_LONG_S);
