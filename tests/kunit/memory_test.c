@@ -117,6 +117,34 @@ static void try_publish_fails_test(struct kunit *test)
 	fake_end(test, cluster);
 }
 
+/* The failed attempts neither lose the message nor make the last one look like a duplicate. */
+static void delivery_waits_for_memory_test(struct kunit *test)
+{
+	struct vcs_cluster *cluster = fake_member(test, NULL);
+	unsigned long begin;
+
+	spy_join(test, cluster, spy, "a", VCS_LEVEL_LOCK);
+	spy_expect(test, spy, "start 1.1* +1;finish 1.1;");
+	fake_failslab(test, 100);
+	fake.hold_msgs = true;
+	KUNIT_EXPECT_EQ(test, 0, vcs_listener_send(&spy->listener, VCS_NO_RECOVERY, "once", 4));
+	spy_expect(test, spy, "");
+
+	/* Run the work function in this task, whose allocations fail. */
+	fake.hold_msgs = false;
+	kthread_run(stop_failures, current, "rich_again");
+	current->make_it_fail = 1;
+	begin = jiffies;
+	fake.deliver.func(&fake.deliver);
+	KUNIT_EXPECT_GE(test, jiffies_to_msecs(jiffies - begin), FAIL_MS / 2);
+	wait_for_completion(&failures_stopped);
+	spy_expect(test, spy, "1:once;");
+
+	fake_failslab(test, 0);
+	vcs_unregister_listener(&spy->listener);
+	fake_end(test, cluster);
+}
+
 /* The gap in the sequence numbers tells the subscriber to query the state again. */
 static void lost_event_leaves_gap_test(struct kunit *test)
 {
@@ -173,6 +201,11 @@ static void lost_fence_event_test(struct kunit *test)
 
 #else
 
+static void delivery_waits_for_memory_test(struct kunit *test)
+{
+	kunit_skip(test, "requires CONFIG_FAILSLAB");
+}
+
 static void lost_fence_event_test(struct kunit *test)
 {
 	kunit_skip(test, "requires CONFIG_FAILSLAB");
@@ -198,6 +231,7 @@ static void publish_waits_for_memory_test(struct kunit *test)
 static struct kunit_case cases[] = {
 	KUNIT_CASE(publish_waits_for_memory_test),
 	KUNIT_CASE(try_publish_fails_test),
+	KUNIT_CASE(delivery_waits_for_memory_test),
 	KUNIT_CASE(lost_event_leaves_gap_test),
 	KUNIT_CASE(lost_fence_event_test),
 	{}

@@ -208,7 +208,8 @@ static int deliver_stamped(struct vcs_order_stamp stamp, u8 capable)
 		VCS_MSG_FENCE_CAPABLE, VCS_FORMAT_FIRST, VCS_FORMAT_FIRST, capable,
 	};
 
-	stamp.generation = cpu_to_le32(fake.generation);
+	if (!stamp.generation)
+		stamp.generation = cpu_to_le32(fake.generation);
 	if (!stamp.digest) /* too old to be compared */
 		stamp.position = cpu_to_le32(-VCS_ORDER_DIGESTS);
 	memcpy(data + 4, &stamp, sizeof(stamp));
@@ -227,6 +228,14 @@ static void gap_evicts_the_node_test(struct kunit *test)
 {
 	deliver_stamped((struct vcs_order_stamp){ .seq = cpu_to_le32(1) }, 0);
 	expect_eviction(test, "provider " FAKE_PROVIDER " lost or reordered a message");
+}
+
+static void early_message_evicts_the_node_test(struct kunit *test)
+{
+	struct vcs_order_stamp stamp = { .generation = cpu_to_le32(fake.generation + 1) };
+
+	deliver_stamped(stamp, 0);
+	expect_eviction(test, "provider " FAKE_PROVIDER " delivered a message before its view");
 }
 
 static void message_rejected_as_too_large_evicts_the_node_test(struct kunit *test)
@@ -348,6 +357,7 @@ static struct kunit_case cases[] = {
 	KUNIT_CASE(previous_view_message_test),
 	KUNIT_CASE(duplicate_evicts_the_node_test),
 	KUNIT_CASE(gap_evicts_the_node_test),
+	KUNIT_CASE(early_message_evicts_the_node_test),
 	KUNIT_CASE(message_rejected_as_too_large_evicts_the_node_test),
 	KUNIT_CASE(malformed_message_causes_no_gap_test),
 	KUNIT_CASE(divergence_evicts_the_node_test),
