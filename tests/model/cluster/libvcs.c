@@ -44,7 +44,7 @@ struct vcs_listener {
 	u8 data[VCS_GROUP_MESSAGE_MAX];
 };
 
-uint32_t libvcs_failure_rate, libvcs_nr_lost_requests;
+uint32_t libvcs_failure_rate, libvcs_nr_lost_requests, libvcs_nr_failing_withdrawals;
 struct libvcs_rejection libvcs_rejection;
 
 static const struct vcs_error error = { ENOBUFS, "", "the call has failed" };
@@ -317,6 +317,10 @@ int vcs_listener_set_waiting_for(struct vcs_listener *listener, const char *what
 
 int vcs_listener_withdraw(struct vcs_listener *listener)
 {
+	if (libvcs_nr_failing_withdrawals) {
+		libvcs_nr_failing_withdrawals--;
+		return -ENOBUFS;
+	}
 	return listener_call(listener, vcs_user_withdraw(listener->cookie));
 }
 

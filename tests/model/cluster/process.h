@@ -61,6 +61,8 @@ void *xcalloc(size_t nr, size_t size);
 extern uint32_t libvcs_failure_rate;
 /* So many notifications are followed by a request that does not even reach the kernel. */
 extern uint32_t libvcs_nr_lost_requests;
+/* So many requests to withdraw fail for lack of memory. */
+extern uint32_t libvcs_nr_failing_withdrawals;
 
 /* If set, each group whose name begins with @prefix ends a new listener with @error. */
 extern struct libvcs_rejection {

@@ -112,6 +112,7 @@ struct gfs2 {
 	unsigned int journals;	/* number of journals when it read their list */
 	bool checked;		/* it has checked its own journal */
 	bool acknowledged;	/* the daemon has confirmed the withdrawal */
+	bool refuses_replay_requests;
 
 	/* DLM generations: of the mount, the last start and the last stop. */
 	uint32_t mount_gen, start_gen, stop_gen;

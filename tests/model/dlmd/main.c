@@ -433,12 +433,38 @@ static void the_core_repeats_a_notification(uint64_t seed)
 		model_fail("the mount has failed");
 }
 
+static bool is_not_withdrawing(struct gfs2 *fs)
+{
+	return fs->state != WITHDRAWING;
+}
+
+/* The third node adds a journal that the others cannot replay, so it must leave as failed. */
+static void a_failed_request_to_withdraw_is_repeated(uint64_t seed)
+{
+	struct gfs2 *fs;
+
+	boot_cluster(seed);
+	gfs2_make_small();
+	for (unsigned int i = 0; i < 3; i++) {
+		fs = nth_fs(i * LOCKSPACES);
+		gfs2_mount(fs, false);
+		wait_until(is_settled, "mounted or refused");
+		fs->refuses_replay_requests = true;
+	}
+	libvcs_nr_failing_withdrawals = 2;
+	gfs2_withdraw(fs);
+	wait_until(is_not_withdrawing, "done with their withdrawals");
+	if (fs->state != WITHDRAWN || libvcs_nr_failing_withdrawals)
+		model_fail("the daemon has not left as a failed member");
+}
+
 #define CASE(name)	{ #name, name }
 
 static const struct model_case cases[] = {
 	CASE(a_lockspace_of_vcs_dlm_fails_the_mount),
 	CASE(a_full_health_group_fails_the_mount),
 	CASE(the_core_repeats_a_notification),
+	CASE(a_failed_request_to_withdraw_is_repeated),
 	{ 0 }
 };
 

@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: GPL-2.0-only
 /* The configfs and sysfs files of the DLM and GFS2, as vcs-dlmd uses them. */
+#include <errno.h>
 #include <inttypes.h>
 #include <stdarg.h>
 #include <stdlib.h>
@@ -101,6 +102,10 @@ static bool write_gfs2(struct gfs2 *fs, const char *file, const char *text)
 {
 	if (!strcmp(file, "lock_module/block") && *text == '1' && inject_fatal_error(20))
 		return false;
+	if (!strcmp(file, "lock_module/recover") && fs->refuses_replay_requests) {
+		errno = EINVAL;
+		return false;
+	}
 	if (!strcmp(file, "lock_module/withdraw"))
 		fs->acknowledged = true;
 	else if (!strcmp(file, "lock_module/block"))
