@@ -269,6 +269,7 @@ static void established_member_ignores_incompatible_member_test(struct kunit *te
 
 static void waiting_leave_delays_no_recovery_test(struct kunit *test)
 {
+	struct vcs_listener *listener = world->listener;
 	unsigned long begin;
 
 	establish_and_stop(test);
@@ -279,9 +280,9 @@ static void waiting_leave_delays_no_recovery_test(struct kunit *test)
 	begin = jiffies;
 	schedule_work(&world->leave);
 	msleep(100);
-	KUNIT_ASSERT_NOT_NULL(test, world->listener);
-	world->listener->ops->stop(world->listener);
-	call_start(2);
+	KUNIT_EXPECT_NOT_NULL(test, world->listener);
+	listener->ops->stop(listener);
+	listener->ops->start(listener, next_change(2));
 	flush_work(&world->leave);
 	expect_calls(test, "stopped;");
 	KUNIT_EXPECT_LT(test, jiffies - begin, HZ);
