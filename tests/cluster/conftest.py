@@ -21,6 +21,8 @@ from stack.providers import PROVIDERS, external_provider
 PATCHED_DLM = {'patched': ('dlm',)}
 # Its DLM has all patches anyway.
 KERNEL_DLM = {'kernel_dlm': True, 'patched': ()}
+# At full speed, timer ticks and heartbeats leave emulated debug kernels no time for GFS2.
+SLOW_SMP_DEBUG = {'mode': 'qemu', 'cpus': 2, 'kernel': 'x86-debug', 'slowdown': 4}
 
 # Other kernels and machines that a test can be repeated on.
 VARIANTS = {
@@ -33,11 +35,11 @@ VARIANTS = {
     'patched-dlm': PATCHED_DLM,
     'mixed-dlm': {**PATCHED_DLM, 'patched_on': range(1, 256, 2)},
     'debug-patched-dlm': {**PATCHED_DLM, 'kernel': 'uml-debug'},
-    'smp-debug-patched-dlm': {**PATCHED_DLM, 'mode': 'qemu', 'cpus': 2, 'kernel': 'x86-debug'},
+    'smp-debug-patched-dlm': {**PATCHED_DLM, **SLOW_SMP_DEBUG},
     'trixie-patched-dlm': {**PATCHED_DLM, 'mode': 'qemu', 'kernel': 'trixie'},
     'kernel-dlm': KERNEL_DLM,
     'debug-kernel-dlm': {**KERNEL_DLM, 'kernel': 'uml-debug'},
-    'smp-debug-kernel-dlm': {**KERNEL_DLM, 'mode': 'qemu', 'cpus': 2, 'kernel': 'x86-debug'},
+    'smp-debug-kernel-dlm': {**KERNEL_DLM, **SLOW_SMP_DEBUG},
     'trixie-kernel-dlm': {**KERNEL_DLM, 'mode': 'qemu', 'kernel': 'trixie'},
     'unpatched': {'patched': ()},
     'sid-unpatched': {'patched': (), 'mode': 'qemu', 'kernel': 'sid'},

@@ -21,7 +21,7 @@ from .events import EventLog
 from .loop import Loop
 from .network import EPOCH_NS, Network
 from .power import PowerSwitch
-from .qemu import QemuHost
+from .qemu import QemuHost, has_kvm
 from .uml import UmlHost
 
 FIRST_POLL_SECONDS, MAX_POLL_SECONDS = 0.02, 1
@@ -47,6 +47,8 @@ class Needs:
     patched_on  the hosts that have those modules; by default all
     kernel_dlm  vcs_dlm takes the place of vcs-dlmd; the DLM and GFS2 have the RFC series
     cpus        for each host; QEMU only
+    slowdown    without KVM, the clocks of the hosts and of the lab run this many
+                times slower, but not the hardware watchdog or the RTC; QEMU only
     vmgenid     a host notices when it is restored from a snapshot; QEMU only
     debian      hosts boot an installed Debian (scripts/guest-disk); QEMU only
     upgrades    that Debian also offers a newer version of the project's packages
@@ -66,6 +68,7 @@ class Needs:
     patched_on: tuple = None
     kernel_dlm: bool = False
     cpus: int = 1
+    slowdown: int = 1
     vmgenid: bool = False
     debian: bool = False
     upgrades: bool = False
@@ -78,7 +81,8 @@ class Lab:
     """
 
     def __init__(self, needs, seed=0, provider=None):
-        if needs.mode != 'qemu' and (needs.cpus > 1 or needs.vmgenid or needs.debian):
+        if needs.mode != 'qemu' and (needs.cpus > 1 or needs.slowdown > 1 or needs.vmgenid or
+                                     needs.debian):
             raise LabError(f'this needs mode="qemu": {needs}')
         self.needs = needs
         self.mode = needs.mode
@@ -112,7 +116,8 @@ class Lab:
         needs, virtual = self.needs, self.mode == 'virtual'
         stack.enter_context(process.single_cpu() if virtual else process.realtime_priority())
         self.directory = stack.enter_context(rundir.create())
-        self.loop = closing(Loop(DEBUG_PATIENCE if self.kernel.debug and not virtual else 1))
+        self.loop = closing(Loop(DEBUG_PATIENCE if self.kernel.debug and not virtual else 1,
+                                 1 if has_kvm() else needs.slowdown))
         self.events = closing(EventLog(self.loop, self.directory / 'events'))
         self.network = closing(Network(self))
         self.loop.virtual_clock = self.network if virtual else None

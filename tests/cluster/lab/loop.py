@@ -29,10 +29,14 @@ class Task(greenlet.greenlet):
 
 
 class Loop:
-    """patience multiplies all timeouts, for slow kernels."""
+    """patience multiplies all timeouts, for slow kernels.
 
-    def __init__(self, patience=1):
+    Without a virtual clock, one second of the lab takes slowdown real seconds.
+    """
+
+    def __init__(self, patience=1, slowdown=1):
         self.patience = patience
+        self.slowdown = slowdown
         self.selector = selectors.EpollSelector()
         self.virtual_clock = None
         self._root = greenlet.getcurrent()
@@ -42,7 +46,7 @@ class Loop:
 
     def now(self):
         """Return the lab's time in seconds."""
-        return self.virtual_clock.now() if self.virtual_clock else time.monotonic()
+        return self.virtual_clock.now() if self.virtual_clock else time.monotonic() / self.slowdown
 
     def watch(self, file, callback):
         """Call callback() whenever the file is readable. It must not wait."""
@@ -126,7 +130,7 @@ class Loop:
             self.virtual_clock.run_until(deadline)
             ready = self.selector.select(0)
         else:
-            ready = self.selector.select(deadline - self.now())
+            ready = self.selector.select((deadline - self.now()) * self.slowdown)
         for key, _ in ready:
             if self.selector.get_map().get(key.fd) is key:
                 key.data()

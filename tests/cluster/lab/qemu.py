@@ -42,14 +42,18 @@ def has_kvm():
 
 
 @functools.cache
-def accelerator():
-    """Return (QEMU's arguments, the kernel's arguments)."""
+def accelerator(slowdown=1):
+    """Return (QEMU's arguments, the kernel's arguments).
+
+    The kernel derives all its clocks from the TSC, so overstating that
+    frequency slows them down.
+    """
     if has_kvm():
         return ['-accel', 'kvm', '-cpu', 'host'], []
     # With erms and fsrm, programs copy by "rep movsb", which is emulated bytewise.
     # With cx16, QEMU 7.2 can corrupt EFLAGS in the "cmpxchg16b" of the slab allocator.
     return (['-accel', 'tcg,thread=multi', '-cpu', 'max,-erms,-fsrm,-cx16'],
-            ['tsc=reliable', f'tsc_early_khz={_tsc_khz()}'])
+            ['tsc=reliable', f'tsc_early_khz={int(_tsc_khz()) * slowdown}'])
 
 
 def _tsc_khz():
@@ -121,7 +125,7 @@ class QemuHost(Host):
     def _machine_arguments(self):
         """Return the arguments that a template depends on."""
         lab = self.lab
-        cpu, clock = accelerator()
+        cpu, clock = accelerator(lab.loop.slowdown)
         # microvm's ACPI tables have no VM generation ID.
         machine = (['q35', '-device', 'vmgenid,guid=auto'] if lab.needs.vmgenid else
                    ['microvm,rtc=on,acpi=on,pcie=on'])
