@@ -2,6 +2,7 @@
 """What is special about vcs_dlm. The variant kernel-dlm repeats the general GFS2 tests with it."""
 
 import os
+import re
 import signal
 
 import pytest
@@ -330,29 +331,56 @@ def test_node_unmounts_after_replaying_a_journal_that_it_added(lab):
     filesystem.finish(1)
 
 
-@pytest.mark.release
-def test_unmount_waits_for_a_journal_recovery_that_began_later(lab):
-    """Node 2 fails during the unmount of node 1. Only KASAN is sure to see a freed journal."""
-    cluster = Cluster(lab)
+@pytest.mark.slow
+def test_recovery_does_not_wait_for_a_journal_that_is_being_added(lab):
+    """The last step of gfs2_jadd, a rename, locks the journal index and then a resource group.
+
+    gfs2_jadd needs the resource group if the index grows, and this test to replace a file.
+    """
+    cluster = Cluster(lab, agent_timeout=2)
     filesystem = gfs2.Gfs2(cluster).start(1, journals=1)
-    # Reading this journal takes longer than the rest of the unmount.
-    lab.hosts[1].run(f'gfs2_jadd -j 1 -J 96 {MOUNT_POINT}', 120)
-    filesystem.unmount(1)
-    filesystem.mount(1, 2)
+    first, second, _ = lab.hosts.values()
+    first.run(f'gfs2_jadd -j 1 -J 32 {MOUNT_POINT}', 120)
+    filesystem.mount(2)
     filesystem.leave_entry_in_journal(2)
+    for host in first, second:
+        host.run(f'mkdir /mnt/meta && mount -t gfs2meta {MOUNT_POINT} /mnt/meta')
 
-    lab.disk.hold(1)
-    unmount = filesystem.start_unmount(1)
-    lab.poll(lambda: lab.disk.held_writes(1), what='the unmount to write')
+    # Node 1 caches all locks that the rename needs, except for the resource group.
+    first.run('touch /mnt/meta/new_inode')
+    second.run('touch /mnt/meta/jindex/spare')
+    first.run('cd /mnt/meta; touch . new_inode jindex jindex/spare')
+
+    lab.power.set_mode('failing', target=2)
     since = lab.cursor()
-    lab.hosts[2].kill()
-    cluster[1].wait_kernel('jid=1: Looking at journal', since)
-    lab.disk.release(1)
-    unmount.result()
+    second.kill()
+    cluster[1].wait_kernel('member-failed, node 2', since)
+    rename = first.start('exec mv /mnt/meta/new_inode /mnt/meta/jindex/spare')
+    lab.poll(lambda: re.search(r'H: s:EX .*\[mv\]',
+                               first.run('cat /sys/kernel/debug/gfs2/lab:gfs/glocks')),
+             what='the rename to take its first lock')
+    lab.power.set_mode('normal')
 
-    filesystem.mount(1)
+    rename.result()
     assert filesystem.verify(1) == 1
-    filesystem.unmount(1)
+    first.run('umount /mnt/meta')
+    filesystem.finish(1)
+
+
+@pytest.mark.release
+@pytest.mark.also(release=['cman-trixie-kernel-dlm'])
+def test_recovery_does_not_wait_for_a_connection_to_the_failed_node(lab):
+    """Linux 6.1 never waits. Later kernels would, until TCP gives up."""
+    cluster = Cluster(lab)
+    filesystem = gfs2.Gfs2(cluster).start(1, 2)
+    gfs2.stall_recovery(cluster[3])
+    since = lab.cursor()
+    filesystem.start_mount(3)
+    cluster[1].wait_kernel('connecting to 3', since)
+    kill_and_wait_fenced(cluster, 3)
+    cluster[1].wait_kernel(r'recover generation \d+ done', since, timeout=10)
+    filesystem.write_on_all([1, 2])
+    filesystem.finish(1, 2)
 
 
 # POSIX locks

@@ -17,12 +17,16 @@ with_vcs_dlmd = pytest.mark.lab(**gfs2.NEEDS, providers=['cman'])
 # For the bugs that vcs-dlmd works around.
 with_dlm_controld = pytest.mark.lab(
     **gfs2.NEEDS | {'software': (*gfs2.NEEDS['software'], *CorosyncNode.SOFTWARE)}, providers=[])
+# For the uses of freed memory in GFS2.
+with_kasan = pytest.mark.lab(kernel='uml-debug', patched=('gfs2',), portable=False,
+                             any_manager=True)
 # Device-mapper and LIO are modules only in Debian's kernels.
 with_san = pytest.mark.lab(**san.needs(nodes=1), providers=[], mode='qemu')
 
 # Large enough for direct I/O, which GFS2 does not use for data inside the inode.
 FILE_BYTES = 4096
 LOCK_STATUS_COLUMN, DLM_LKSTS_CONVERT = 7, '3'
+CMAN_PORT = 5440
 FENCER_KEY, VICTIM_KEY = 1, 2
 WRITE_EXCLUSIVE_REGISTRANTS_ONLY = 5
 
@@ -337,6 +341,82 @@ def test_survivor_resumes_soon_after_another_has_replayed_the_journal(lab):
     resumed = lab.wait_for(r'recover generation \d+ done', busy.nodeid, 'kernel', since)
     assert resumed.time - replayed.time < 0.1
     assert filesystem.verify(busy.nodeid) == 1
+
+
+@with_vcs_dlmd
+@pytest.mark.lab(hosts=4, patched=('gfs2',), portable=False, any_manager=True)
+def test_journal_is_replayed_although_the_master_of_the_control_lock_fails(lab):
+    """Node 3 has the only copy of the lock's value that the DLM considers, and it is outdated."""
+    # Nodes 1 and 3 keep quorum on their own.
+    cluster = Cluster(lab, votes={3: 2}, agent_timeout=2)
+    filesystem = gfs2.Gfs2(cluster)
+    cluster.form()
+    gfs2.start_dlmd(cluster)
+    filesystem.mkfs(journals=4)
+    # The first node to mount is the master. Read-only mounts record a journal, but leave it dirty.
+    for nodeid in 2, 1:
+        filesystem.start_mount(nodeid, 'ro').result(120)
+    filesystem.mount(3, 4)
+    filesystem.leave_entry_in_journal(4)
+
+    # For the rest of the DLM's recovery, node 3 needs only node 1. Its next request is lost.
+    since = lab.cursor()
+    lab.hosts[4].kill()
+    cluster[3].wait_kernel(r'dlm_recover_locks \d+ in', since)
+    lab.network.block_port(gfs2.DLM_PORT, (3, 2))
+
+    # Node 1 soon retries only once a second. The master is evicted halfway between two attempts.
+    cluster[1].wait_kernel('recover jid 3 result busy', since)
+    lab.sleep(1)
+    cluster[1].wait_kernel('recover jid 3 result busy', lab.cursor())
+    lab.sleep(0.5)
+    lab.hosts[2].expect_exit()
+    lab.power.set_mode('failing', target=2)
+    lab.network.block_port(CMAN_PORT, (2, 1), (2, 3))
+    cluster[1].wait_kernel('member-failed, node 2', since)
+    assert not cluster[3].find_kernel(r'recover generation \d+ jid 3', since)
+
+    # Its next attempt is due before the fence, so node 1 is the first to continue afterwards.
+    lab.sleep(1)
+    lab.power.set_mode('normal')
+    assert filesystem.verify(1) == 1
+    filesystem.finish(1, 3)
+
+
+@with_vcs_dlmd
+@with_kasan
+def test_unmount_waits_for_a_journal_recovery_that_began_later(lab):
+    """Node 2 fails during the unmount of node 1."""
+    cluster = Cluster(lab)
+    filesystem = gfs2.Gfs2(cluster).start(1, journals=1)
+    # Reading this journal takes longer than the rest of the unmount.
+    lab.hosts[1].run(f'gfs2_jadd -j 1 -J 96 {gfs2.MOUNT_POINT}', 120)
+    filesystem.unmount(1)
+    filesystem.mount(1, 2)
+    filesystem.leave_entry_in_journal(2)
+
+    lab.disk.hold(1)
+    unmount = filesystem.start_unmount(1)
+    lab.poll(lambda: lab.disk.held_writes(1), what='the unmount to write')
+    since = lab.cursor()
+    lab.hosts[2].kill()
+    cluster[1].wait_kernel('jid=1: Looking at journal', since)
+    lab.disk.release(1)
+    unmount.result()
+
+    filesystem.mount(1)
+    assert filesystem.verify(1) == 1
+    filesystem.unmount(1)
+
+
+@with_vcs_dlmd
+@with_kasan
+def test_withdrawal_does_not_use_the_freed_lock_of_its_journal(lab):
+    filesystem = gfs2.Gfs2(Cluster(lab)).start(1, 2)
+    filesystem.leave_entry_in_journal(2)
+    lab.hosts[2].run('echo 1 >/sys/fs/gfs2/lab:gfs/withdraw', 120)
+    assert filesystem.verify(1) == 1
+    filesystem.unmount(1)
 
 
 def check_preemption_waits_for_write(lab, device, holder_key):
