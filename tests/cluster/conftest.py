@@ -19,12 +19,8 @@ from lab.lab import Lab, Needs
 from stack.providers import PROVIDERS, external_provider
 
 PATCHED_DLM = {'patched': ('dlm',)}
-# The stock GFS2 uses freed memory in some scenarios, which KASAN would report.
-PATCHED_DLM_AND_GFS2 = {'patched': ('dlm', 'gfs2')}
 # Its DLM has all patches anyway.
 KERNEL_DLM = {'kernel_dlm': True, 'patched': ()}
-# At full speed, timer ticks and heartbeats leave emulated debug kernels no time for GFS2.
-SLOW_SMP_DEBUG = {'mode': 'qemu', 'cpus': 2, 'kernel': 'x86-debug', 'slowdown': 4}
 
 # Other kernels and machines that a test can be repeated on.
 VARIANTS = {
@@ -36,12 +32,12 @@ VARIANTS = {
     'sid': {'mode': 'qemu', 'kernel': 'sid'},
     'patched-dlm': PATCHED_DLM,
     'mixed-dlm': {**PATCHED_DLM, 'patched_on': range(1, 256, 2)},
-    'debug-patched-dlm': {**PATCHED_DLM_AND_GFS2, 'kernel': 'uml-debug'},
-    'smp-debug-patched-dlm': {**PATCHED_DLM_AND_GFS2, **SLOW_SMP_DEBUG},
+    'debug-patched-dlm': {**PATCHED_DLM, 'kernel': 'uml-debug'},
+    'smp-debug-patched-dlm': {**PATCHED_DLM, 'mode': 'qemu', 'cpus': 2, 'kernel': 'x86-debug'},
     'trixie-patched-dlm': {**PATCHED_DLM, 'mode': 'qemu', 'kernel': 'trixie'},
     'kernel-dlm': KERNEL_DLM,
     'debug-kernel-dlm': {**KERNEL_DLM, 'kernel': 'uml-debug'},
-    'smp-debug-kernel-dlm': {**KERNEL_DLM, **SLOW_SMP_DEBUG},
+    'smp-debug-kernel-dlm': {**KERNEL_DLM, 'mode': 'qemu', 'cpus': 2, 'kernel': 'x86-debug'},
     'trixie-kernel-dlm': {**KERNEL_DLM, 'mode': 'qemu', 'kernel': 'trixie'},
     'unpatched': {'patched': ()},
     'sid-unpatched': {'patched': (), 'mode': 'qemu', 'kernel': 'sid'},

@@ -27,6 +27,8 @@ from .uml import UmlHost
 FIRST_POLL_SECONDS, MAX_POLL_SECONDS = 0.02, 1
 DEBUG_MEMORY_FACTOR = 3
 DEBUG_PATIENCE = 3
+# At full speed, ticks and heartbeats leave an emulated debug kernel no time for the DLM.
+DEBUG_SLOWDOWN = 4
 
 
 @dataclasses.dataclass(frozen=True)
@@ -47,8 +49,6 @@ class Needs:
     patched_on  the hosts that have those modules; by default all
     kernel_dlm  vcs_dlm takes the place of vcs-dlmd; the DLM and GFS2 have the RFC series
     cpus        for each host; QEMU only
-    slowdown    without KVM, the clocks of the hosts and of the lab run this many
-                times slower, but not the hardware watchdog or the RTC; QEMU only
     vmgenid     a host notices when it is restored from a snapshot; QEMU only
     debian      hosts boot an installed Debian (scripts/guest-disk); QEMU only
     upgrades    that Debian also offers a newer version of the project's packages
@@ -68,7 +68,6 @@ class Needs:
     patched_on: tuple = None
     kernel_dlm: bool = False
     cpus: int = 1
-    slowdown: int = 1
     vmgenid: bool = False
     debian: bool = False
     upgrades: bool = False
@@ -81,8 +80,7 @@ class Lab:
     """
 
     def __init__(self, needs, seed=0, provider=None):
-        if needs.mode != 'qemu' and (needs.cpus > 1 or needs.slowdown > 1 or needs.vmgenid or
-                                     needs.debian):
+        if needs.mode != 'qemu' and (needs.cpus > 1 or needs.vmgenid or needs.debian):
             raise LabError(f'this needs mode="qemu": {needs}')
         self.needs = needs
         self.mode = needs.mode
@@ -116,8 +114,9 @@ class Lab:
         needs, virtual = self.needs, self.mode == 'virtual'
         stack.enter_context(process.single_cpu() if virtual else process.realtime_priority())
         self.directory = stack.enter_context(rundir.create())
+        overloaded = self.mode == 'qemu' and self.kernel.debug and needs.dlm and not has_kvm()
         self.loop = closing(Loop(DEBUG_PATIENCE if self.kernel.debug and not virtual else 1,
-                                 1 if has_kvm() else needs.slowdown))
+                                 DEBUG_SLOWDOWN if overloaded else 1))
         self.events = closing(EventLog(self.loop, self.directory / 'events'))
         self.network = closing(Network(self))
         self.loop.virtual_clock = self.network if virtual else None
