@@ -331,6 +331,31 @@ def test_node_unmounts_after_replaying_a_journal_that_it_added(lab):
     filesystem.finish(1)
 
 
+@pytest.mark.release
+@pytest.mark.lab(providers=['cman'], portable=False)
+def test_unmounting_node_does_not_take_an_added_journal_for_a_missing_one(lab):
+    """The other nodes would take its report of success for a replay."""
+    cluster, host = Cluster(lab), lab.hosts[1]
+    host.put(patched.installed_path(lab.kernel, 'gfs2'),
+             patched.kernel_dlm_modules(lab.kernel, 'emptied-journal-list')['gfs2.ko'])
+    filesystem = gfs2.Gfs2(cluster).start(1, journals=1)
+    host.run(f'gfs2_jadd -j 1 -J 32 {MOUNT_POINT}', 120)
+    filesystem.mount(2)
+    filesystem.leave_entry_in_journal(2)
+
+    # A read-only filesystem can be unmounted while its locks are blocked.
+    host.run(f'mount -o remount,ro {MOUNT_POINT}')
+    since = lab.cursor()
+    lab.hosts[2].kill()
+    cluster[1].wait_kernel('waiting for an empty journal list', since)
+    filesystem.unmount(1)
+    assert not cluster[1].find_kernel('recover jid 1 result success', since)
+
+    filesystem.mount(3)
+    assert filesystem.verify(3) == 1
+    filesystem.unmount(3)
+
+
 @pytest.mark.slow
 def test_recovery_does_not_wait_for_a_journal_that_is_being_added(lab):
     """The last step of gfs2_jadd, a rename, locks the journal index and then a resource group.

@@ -13,6 +13,7 @@ from .errors import LabError
 from .kernel import stripped_modules
 
 PATCHES = support.TOP / 'patches/linux'
+TEST_PATCHES = support.TOP / 'tests/cluster/patches/linux'
 DLM_BUILD = support.SCRIPTS / 'dlm-build'
 # In a host. modprobe does not know it.
 VCS_DLM = '/usr/lib/vcs_dlm.ko'
@@ -69,13 +70,20 @@ def build(kernel, name):
     return module.read_bytes()
 
 
+def kernel_dlm_modules(kernel, patch=None):
+    """Return {file name: stripped contents}. patch names a file in tests/cluster/patches/linux."""
+    options, flavour = [], kernel.flavour
+    if patch:
+        options, flavour = ['-p', TEST_PATCHES / f'{patch}.patch'], f'{flavour}+{patch}'
+    return stripped_modules(pathlib.Path(support.run(
+        support.SCRIPTS / 'kernel-dlm-build', *options, '-s', kernel.source(),
+        '-v', kernel.symbol_versions(), flavour, kernel.tree)))
+
+
 @functools.cache
 def kernel_dlm(kernel):
     """Return a function for software= that adds vcs_dlm, and a DLM and GFS2 with the RFC series."""
-    built = pathlib.Path(support.run(
-        support.SCRIPTS / 'kernel-dlm-build', '-s', kernel.source(),
-        '-v', kernel.symbol_versions(), kernel.flavour, kernel.tree))
-    modules = stripped_modules(built)
+    modules = kernel_dlm_modules(kernel)
 
     def add_modules(archive):
         for name in 'dlm', 'gfs2':
