@@ -19,6 +19,8 @@ from lab.lab import Lab, Needs
 from stack.providers import PROVIDERS, external_provider
 
 PATCHED_DLM = {'patched': ('dlm',)}
+# The stock GFS2 uses freed memory in some scenarios, which KASAN would report.
+PATCHED_DLM_AND_GFS2 = {'patched': ('dlm', 'gfs2')}
 # Its DLM has all patches anyway.
 KERNEL_DLM = {'kernel_dlm': True, 'patched': ()}
 
@@ -32,8 +34,9 @@ VARIANTS = {
     'sid': {'mode': 'qemu', 'kernel': 'sid'},
     'patched-dlm': PATCHED_DLM,
     'mixed-dlm': {**PATCHED_DLM, 'patched_on': range(1, 256, 2)},
-    'debug-patched-dlm': {**PATCHED_DLM, 'kernel': 'uml-debug'},
-    'smp-debug-patched-dlm': {**PATCHED_DLM, 'mode': 'qemu', 'cpus': 2, 'kernel': 'x86-debug'},
+    'debug-patched-dlm': {**PATCHED_DLM_AND_GFS2, 'kernel': 'uml-debug'},
+    'smp-debug-patched-dlm': {**PATCHED_DLM_AND_GFS2, 'mode': 'qemu', 'cpus': 2,
+                              'kernel': 'x86-debug'},
     'trixie-patched-dlm': {**PATCHED_DLM, 'mode': 'qemu', 'kernel': 'trixie'},
     'kernel-dlm': KERNEL_DLM,
     'debug-kernel-dlm': {**KERNEL_DLM, 'kernel': 'uml-debug'},
