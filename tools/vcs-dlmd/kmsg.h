@@ -1,0 +1,13 @@
+/* SPDX-License-Identifier: GPL-2.0-only */
+/* The kernel log, for the states of the DLM and GFS2 that have no other interface. */
+#ifndef DLMD_KMSG_H
+#define DLMD_KMSG_H
+
+#include <stdint.h>
+
+/* Open the log at its oldest record. Returns the file descriptor, or -1 with errno set. */
+int kmsg_open(void);
+/* Call @handle for each unread message of the kernel. Messages from user space are skipped. */
+void kmsg_read(int fd, void (*handle)(uint64_t seq, const char *message, void *arg), void *arg);
+
+#endif
