@@ -26,17 +26,21 @@ with_san = pytest.mark.lab(**san.needs(nodes=1), providers=[], mode='qemu')
 # Large enough for direct I/O, which GFS2 does not use for data inside the inode.
 FILE_BYTES = 4096
 LOCK_STATUS_COLUMN, DLM_LKSTS_CONVERT = 7, '3'
-CMAN_PORT = 5440
+CMAN_PORT, COROSYNC_PORT = 5440, 5405
 FENCER_KEY, VICTIM_KEY = 1, 2
 WRITE_EXCLUSIVE_REGISTRANTS_ONLY = 5
+
+
+def start_dlm_controld(cluster):
+    cluster.parallel(CorosyncNode.join)
+    cluster.wait_members(cluster.nodeids)
+    cluster.parallel(CorosyncNode.start_dlm_controld)
 
 
 def start_on_dlm_controld(lab, *nodeids):
     """Mount a new filesystem on these nodes, in this order."""
     cluster = Cluster(lab, node_class=CorosyncNode)
-    cluster.parallel(CorosyncNode.join)
-    cluster.wait_members(cluster.nodeids)
-    cluster.parallel(CorosyncNode.start_dlm_controld)
+    start_dlm_controld(cluster)
     filesystem = gfs2.Gfs2(cluster)
     filesystem.mkfs()
     filesystem.mount(*nodeids)
@@ -343,15 +347,13 @@ def test_survivor_resumes_soon_after_another_has_replayed_the_journal(lab):
     assert filesystem.verify(busy.nodeid) == 1
 
 
-@with_vcs_dlmd
-@pytest.mark.lab(hosts=4, patched=('gfs2',), portable=False, any_manager=True)
-def test_journal_is_replayed_although_the_master_of_the_control_lock_fails(lab):
-    """Node 3 has the only copy of the lock's value that the DLM considers, and it is outdated."""
-    # Nodes 1 and 3 keep quorum on their own.
-    cluster = Cluster(lab, votes={3: 2}, agent_timeout=2)
-    filesystem = gfs2.Gfs2(cluster)
-    cluster.form()
-    gfs2.start_dlmd(cluster)
+def outdate_copy_of_control_lock(cluster):
+    """Fail node 4, and return the filesystem halfway between two replay attempts of node 1.
+
+    Node 2 is the master of the control lock. Node 3 has the only copy of the lock's value that the
+    DLM would restore, and that copy does not list the journal of node 4.
+    """
+    lab, filesystem = cluster.lab, gfs2.Gfs2(cluster)
     filesystem.mkfs(journals=4)
     # The first node to mount is the master. Read-only mounts record a journal, but leave it dirty.
     for nodeid in 2, 1:
@@ -365,21 +367,66 @@ def test_journal_is_replayed_although_the_master_of_the_control_lock_fails(lab):
     cluster[3].wait_kernel(r'dlm_recover_locks \d+ in', since)
     lab.network.block_port(gfs2.DLM_PORT, (3, 2))
 
-    # Node 1 soon retries only once a second. The master is evicted halfway between two attempts.
+    # Node 1 soon retries only once a second.
     cluster[1].wait_kernel('recover jid 3 result busy', since)
     lab.sleep(1)
     cluster[1].wait_kernel('recover jid 3 result busy', lab.cursor())
     lab.sleep(0.5)
+    assert not cluster[3].find_kernel(r'recover generation \d+ jid 3', since)
+    return filesystem
+
+
+def evict_master_of_control_lock(cluster, port):
+    """Node 1's next attempt is due before the fence, so it is the first to continue afterwards."""
+    lab = cluster.lab
     lab.hosts[2].expect_exit()
     lab.power.set_mode('failing', target=2)
-    lab.network.block_port(CMAN_PORT, (2, 1), (2, 3))
-    cluster[1].wait_kernel('member-failed, node 2', since)
-    assert not cluster[3].find_kernel(r'recover generation \d+ jid 3', since)
-
-    # Its next attempt is due before the fence, so node 1 is the first to continue afterwards.
+    lab.network.block_port(port, (2, 1), (2, 3))
+    cluster.wait_members([1, 3])
     lab.sleep(1)
     lab.power.set_mode('normal')
+
+
+@with_dlm_controld
+@pytest.mark.lab(hosts=4, patched=('gfs2',), portable=False)
+def test_gfs2_remembers_a_journal_although_the_master_of_the_control_lock_fails(lab):
+    # Nodes 1 and 3 keep quorum on their own.
+    cluster = Cluster(lab, node_class=CorosyncNode, votes={3: 2})
+    start_dlm_controld(cluster)
+    filesystem = outdate_copy_of_control_lock(cluster)
+    evict_master_of_control_lock(cluster, COROSYNC_PORT)
     assert filesystem.verify(1) == 1
+
+
+@with_vcs_dlmd
+@pytest.mark.lab(hosts=4, portable=False, any_manager=True)
+def test_journal_is_replayed_although_the_master_of_the_control_lock_fails(lab):
+    """vcs-dlmd protects the stock GFS2. With vcs_dlm, GFS2 is patched."""
+    cluster = Cluster(lab, votes={3: 2}, agent_timeout=2)
+    cluster.form()
+    gfs2.start_dlmd(cluster)
+    filesystem = outdate_copy_of_control_lock(cluster)
+    evict_master_of_control_lock(cluster, CMAN_PORT)
+    assert filesystem.verify(1) == 1
+    filesystem.finish(1, 3)
+
+
+@with_vcs_dlmd
+@pytest.mark.lab(hosts=4, portable=False)
+def test_journal_is_replayed_although_the_master_of_the_control_lock_unmounts(lab):
+    cluster = Cluster(lab)
+    cluster.form()
+    gfs2.start_dlmd(cluster)
+    filesystem = outdate_copy_of_control_lock(cluster)
+
+    # Node 1's next attempt is due during the recovery, so it is the first to continue afterwards.
+    resume = gfs2.stall_recovery(cluster[3])
+    unmount = filesystem.start_unmount(2)
+    lab.sleep(1)
+    resume()
+    assert filesystem.verify(1) == 1
+    lab.network.heal()
+    unmount.result(200)
     filesystem.finish(1, 3)
 
 

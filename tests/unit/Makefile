@@ -107,6 +107,7 @@ $(unit)/dlmd/lockspace_test: mocked += fatal_error dlm_ls_progress gfs2_get_devi
 	dlm_del_comm tcp_may_be_connected tcp_abort_connects
 $(unit)/dlmd/nodelist_check_test: mocked += bootstrap_record_check bootstrap_record_update
 $(unit)/dlmd/plock_sync_test: mocked += kill
+$(unit)/dlmd/replay_monitor_test: mocked += kmsg_open kmsg_read
 
 # Journal replay parses untrusted disk contents, so it runs with sanitizers.
 sanitized := $(addprefix $(unit)/sanitized/,lib/gfs2_layout.o vcs-dlmd/gfs2_replay.o)

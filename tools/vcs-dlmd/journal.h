@@ -66,7 +66,7 @@ void journal_save_or_restore(struct journal *journal, struct handover *h);
  */
 enum replay_need {
 	REPLAY_NOT_NEEDED,
-	REPLAY_PREFERRED,	/* an fsfreeze would deadlock a replay by GFS2 */
+	REPLAY_PREFERRED,	/* GFS2 could forget a journal, or deadlock with an fsfreeze */
 	REPLAY_REQUIRED,	/* the DLM has lost the journal ID of a failed member */
 };
 

@@ -33,6 +33,7 @@
 #include "member_list.h"
 #include "nodelist_check.h"
 #include "plock_sync.h"
+#include "replay_monitor.h"
 #include "replay_order.h"
 #include "thread.h"
 
@@ -113,6 +114,8 @@ struct lockspace {
 	struct stall_monitor monitor;
 	struct saved_change saved;
 
+	bool replay_pending;		/* GFS2 was told of a failure, and has not resumed since */
+	bool may_forget_journal;	/* in this recovery; see ls_check_control_lock() */
 	enum unblock_state unblock;
 	bool wait_reported;		/* "journals" is published as the group's wait cause */
 	int poll_ms;
@@ -140,6 +143,13 @@ static bool ls_gfs2_is_unblocked(const struct lockspace *ls)
 static bool ls_recovery_is_finished(const struct lockspace *ls)
 {
 	return ls->state == LS_WAIT_JOURNALS || ls_gfs2_is_unblocked(ls);
+}
+
+/* Return true if the DLM must stay stopped until the local GFS2 has finished a journal replay. */
+static bool ls_waits_for_local_replay(const struct lockspace *ls)
+{
+	return ls->state == LS_PREPARING && ls->may_forget_journal &&
+	       ls->orphans.need == REPLAY_NOT_NEEDED;
 }
 
 /* Group callbacks */
@@ -235,6 +245,7 @@ static void ls_start_dlm(struct lockspace *ls)
 		dlm_ls_set_done_delay(ls->name,
 				      replay_delay_ms(change, dlm_ls_global_id(ls->name),
 						      gfs2_is_writable(cluster, ls->name)));
+	ls->replay_pending |= has_journals && change->nr_failed;
 	memcpy(old, list->members, sizeof(old));
 	pthread_mutex_lock(&lockspaces_lock);
 	fits = member_list_note_start(list, change, has_journals);
@@ -273,6 +284,10 @@ static void ls_try_start_dlm(struct lockspace *ls)
 {
 	if (ls->state != LS_PREPARING || !ls_replay_orphans(ls))
 		return;
+	/* Check after the daemon's replay: a replay that GFS2 begins later finds nothing to do. */
+	if (ls->may_forget_journal && replay_is_in_progress(cluster, ls->name))
+		return;
+	ls->may_forget_journal = false;
 	if (!ls_remove_failed_addrs(ls) || !comms_ensure_members(&ls->saved.change))
 		return;
 	ls_start_dlm(ls);
@@ -294,6 +309,20 @@ static void save_members(struct vcs_group_member *to, const struct vcs_group_mem
 {
 	memcpy(to, *from, nr * sizeof(*to));
 	*from = to;
+}
+
+/*
+ * GFS2 records the journals that need a replay in its control lock, and can lose that record when
+ * the lock's master departs (safety.rst, S8). Any member may be the master. GFS2 would then resume
+ * without the replay, or in the middle of it. So the daemon replays the journals, and also waits
+ * for a replay that the local GFS2 has begun.
+ */
+static void ls_check_control_lock(struct lockspace *ls, const struct vcs_change *change)
+{
+	ls->may_forget_journal = ls->replay_pending &&
+				 member_list_loses_member(&ls->member_list, change);
+	if (ls->may_forget_journal && ls->orphans.need == REPLAY_NOT_NEEDED)
+		ls->orphans.need = REPLAY_PREFERRED;
 }
 
 static void on_start(struct vcs_listener *listener, const struct vcs_change *change, void *arg)
@@ -318,6 +347,7 @@ static void on_start(struct vcs_listener *listener, const struct vcs_change *cha
 		/* Skip release_recover for this member: the DLM has lost its journal ID. */
 		m->withdrawn = false;
 	}
+	ls_check_control_lock(ls, change);
 	plock_sync_start_recovery(&ls->plocks, change);
 	journal_start_recovery(&ls->journal, change->id.seq);
 	if (ls->orphans.seen_failure && gfs2_mount_is_blocked(cluster, ls->name))
@@ -662,9 +692,12 @@ static void ls_check_journal_wait(struct lockspace *ls)
 		blocked = locks == GFS2_LOCKS_BLOCKED;
 		ls->journal.recovered = locks == GFS2_LOCKS_RECOVERED;
 		ls->check_at_ms = now_ms() + THAW_MS;
-		if (!blocked)
+		if (!blocked) {
+			ls->replay_pending = false;
 			ls_set_state(ls, LS_THAW_PENDING);
+		}
 	}
+	blocked |= ls_waits_for_local_replay(ls);
 	if (blocked != ls->wait_reported &&
 	    !vcs_listener_set_waiting_for(ls->listener, blocked ? "journals" : ""))
 		ls->wait_reported = blocked;
@@ -688,7 +721,7 @@ static void ls_check_replay_stall(struct lockspace *ls)
 	 */
 	bool freeze_pending = ls->monitor.freeze_seen &&
 			      gfs2_freeze_is_unfinished(cluster, ls->name);
-	bool may_stall = ls->state == LS_WAIT_JOURNALS ||
+	bool may_stall = ls->state == LS_WAIT_JOURNALS || ls_waits_for_local_replay(ls) ||
 			 (freeze_pending && ls_gfs2_is_unblocked(ls));
 	struct disk_activity disk;
 	struct stall_sample sample;
@@ -1082,6 +1115,7 @@ static void ls_save_or_restore(struct lockspace *ls, struct handover *h)
 	SAVE_OR_RESTORE(h, ls->has_joined);
 	SAVE_OR_RESTORE(h, ls->disk.device);
 	SAVE_OR_RESTORE(h, ls->disk.admitted);
+	SAVE_OR_RESTORE(h, ls->replay_pending);
 	SAVE_OR_RESTORE(h, ls->unblock);
 	SAVE_OR_RESTORE(h, wait_journals);
 	if (!h->saving && wait_journals)

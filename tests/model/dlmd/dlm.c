@@ -216,6 +216,7 @@ static void remove_member(struct lockspace *ls, unsigned int i, bool rejoined)
 			   ls->node->nodeid, i + 1, ls_names[ls->number]);
 	m->present = false;
 	memset(ls->known[i], 0, sizeof(ls->known[i]));
+	gfs2_remove_member(ls, &nodes[i]);
 	if (dlm_comm_seq(ls->node, i + 1) != m->comm_seq)
 		gfs2_recover_slot(ls, i + 1, m->slot);
 }

@@ -125,6 +125,7 @@ struct gfs2 {
 	bool work_pending, work_running;	/* state of the control task */
 	uint32_t failed[JOURNALS];	/* the generation of each failure */
 	bool replaying[JOURNALS];	/* in progress */
+	unsigned int nr_reading;	/* replays that have locked their journal */
 	bool replayed[JOURNALS];
 
 	bool cached[BLOCKS];	/* cached locks, which allow writes */
@@ -174,6 +175,9 @@ void dlm_lock(struct lockspace *ls, unsigned int lock, enum lock_mode mode);
 bool dlm_is_wanted(struct lockspace *ls, unsigned int lock);
 
 /* gfs2.c */
+extern uint32_t slow_replay_rate;	/* per thousand */
+/* Returns NULL if the master has departed, and no node has requested the lock since. */
+struct node *gfs2_control_master(const struct gfs2 *fs);
 void gfs2_mount(struct gfs2 *fs, bool on_copy);
 void gfs2_unmount(struct gfs2 *fs);
 void gfs2_withdraw(struct gfs2 *fs);
@@ -186,6 +190,7 @@ void gfs2_block(struct gfs2 *fs, bool blocked);
 /* The daemon replays all journals that are not in @used. */
 void gfs2_replay_others(struct gfs2 *fs, uint64_t used);
 void gfs2_recover_prep(struct lockspace *ls);
+void gfs2_remove_member(struct lockspace *ls, const struct node *node);
 void gfs2_recover_slot(struct lockspace *ls, uint32_t nodeid, int slot);
 void gfs2_recover_done(struct lockspace *ls);
 

@@ -14,10 +14,13 @@ static struct disk {
 	uint32_t blocks[BLOCKS];
 	uint32_t journals[JOURNALS][BLOCKS];	/* 0: no entry */
 	unsigned int nr_journals;	/* 0: as many as are ever needed */
+	struct node *control_master;
 	/* The value block of LOCK_CONTROL: */
 	uint32_t generation;
 	uint32_t to_replay;		/* a bit for each journal that is to be replayed */
 } disks[LOCKSPACES];
+
+uint32_t slow_replay_rate = 50;
 
 static struct disk *disk_of(const struct gfs2 *fs)
 {
@@ -62,7 +65,7 @@ static void copy_journal(struct gfs2 *fs, unsigned int journal, uint64_t slow_ns
 	unsigned int i;
 
 	memcpy(read, disk->journals[journal], sizeof(read));
-	if (random_chance(50))
+	if (random_chance(slow_replay_rate))
 		task_sleep(random_below(slow_ns));
 	for (i = 0; i < BLOCKS; i++) {
 		if (!read[i])
@@ -94,8 +97,10 @@ static void replay_journal(struct gfs2 *fs, unsigned int journal)
 		return;
 	}
 	task_delay();
+	fs->nr_reading++;
 	copy_journal(fs, journal, 10 * SECOND);
 	task_delay();
+	fs->nr_reading--;
 	dlm_lock(ls, LOCK_JOURNAL + journal, MODE_NONE);
 	fs->replaying[journal] = false;
 	send_uevent(fs, "change", journal, "Done");
@@ -192,6 +197,24 @@ void gfs2_recover_prep(struct lockspace *ls)
 	fs->blocked |= fs->joined && !fs->first;
 }
 
+struct node *gfs2_control_master(const struct gfs2 *fs)
+{
+	return disk_of(fs)->control_master;
+}
+
+/* The worst case of an unpatched GFS2: the DLM restores a value block that lists no journal. */
+void gfs2_remove_member(struct lockspace *ls, const struct node *node)
+{
+	struct disk *disk = disk_of(fs_of(ls));
+
+	if (disk->control_master != node)
+		return;
+	if (disk->to_replay)
+		model_cover("forgotten journal", 1);
+	disk->control_master = NULL;
+	disk->to_replay = 0;
+}
+
 void gfs2_recover_slot(struct lockspace *ls, uint32_t nodeid, int slot)
 {
 	struct gfs2 *fs = fs_of(ls);
@@ -267,6 +290,7 @@ static void recover_journals(struct gfs2 *fs)
 	dlm_lock(ls_of(fs), LOCK_CONTROL, MODE_EXCLUSIVE);
 	changed = stop_gen != fs->stop_gen || start_gen != fs->start_gen;
 	if (!changed && disk->generation <= start_gen) {
+		disk->control_master = disk->control_master ?: fs->node;
 		note_replayed(fs, disk);
 		note_failed(fs, disk);
 	}
@@ -427,6 +451,7 @@ static void replay_all(struct gfs2 *fs)
 	/* A node that has failed meanwhile had not mounted the filesystem yet. */
 	memset(fs->failed, 0, sizeof(fs->failed));
 	memset(fs->replayed, 0, sizeof(fs->replayed));
+	disk->control_master = fs->node;
 	disk->generation = fs->start_gen;
 	disk->to_replay = 0;
 	dlm_lock(ls, LOCK_MOUNTED, MODE_SHARED);

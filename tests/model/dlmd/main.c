@@ -458,6 +458,57 @@ static void a_failed_request_to_withdraw_is_repeated(uint64_t seed)
 		model_fail("the daemon has not left as a failed member");
 }
 
+static bool has_dirty_journal(const void *arg)
+{
+	const struct gfs2 *fs = arg;
+
+	return memchr(fs->cached, true, sizeof(fs->cached));
+}
+
+static bool is_replay_running(const void *unused)
+{
+	const struct node *node;
+
+	for_each_node(node)
+		if (node->host->on && node->gfs2[0].nr_reading)
+			return true;
+	return false;
+}
+
+/* The master fails during a slow replay, which may be its own. The survivors must not reboot. */
+static void fail_control_master_during_replay(bool reload)
+{
+	struct node *master = gfs2_control_master(nth_fs(0)), *node;
+	struct node *first = &nodes[(master - nodes + 1) % NODES];
+	uint64_t incarnations[NODES];
+
+	for_each_node(node)
+		incarnations[node - nodes] = node->host->incarnation;
+	task_await(has_dirty_journal, first->gfs2, FOREVER);
+	cluster_power_off(first->host, "power failure");
+	task_await(is_replay_running, NULL, TIMEOUT_NS);
+	task_sleep(random_below(SECOND));
+	for_each_node(node)
+		if (reload && node != first)
+			process_signal(node->daemon, SIGHUP);
+	cluster_power_off(master->host, "power failure");
+	wait_until(is_mounted, "mounted");
+	expect_progress(is_used);
+	for_each_node(node)
+		if (node != first && node != master &&
+		    node->host->incarnation != incarnations[node - nodes])
+			model_fail("node %u has rebooted", node->nodeid);
+}
+
+static void a_journal_outlives_the_master_of_the_control_lock(uint64_t seed)
+{
+	boot_cluster(seed);
+	wait_until(is_mounted, "mounted");
+	slow_replay_rate = 1000;
+	for (unsigned int i = 0; i < 12; i++)
+		fail_control_master_during_replay(i % 2);
+}
+
 #define CASE(name)	{ #name, name }
 
 static const struct model_case cases[] = {
@@ -465,6 +516,7 @@ static const struct model_case cases[] = {
 	CASE(a_full_health_group_fails_the_mount),
 	CASE(the_core_repeats_a_notification),
 	CASE(a_failed_request_to_withdraw_is_repeated),
+	CASE(a_journal_outlives_the_master_of_the_control_lock),
 	{ 0 }
 };
 

@@ -1,8 +1,13 @@
 // SPDX-License-Identifier: GPL-2.0-only
-/* Journal replay on the simulated GFS2. Replaces gfs2_replay.c and tools/lib/gfs2_*.c. */
+/*
+ * Journal replay on the simulated GFS2. Replaces gfs2_replay.c, replay_monitor.c and
+ * tools/lib/gfs2_*.c.
+ */
+#include <string.h>
 #include <sys/sysmacros.h>
 #include "lib/gfs2_layout.h"
 #include "vcs-dlmd/gfs2_replay.h"
+#include "vcs-dlmd/replay_monitor.h"
 #include "dlmd.h"
 
 bool disk_open(struct disk *disk, dev_t device, bool writes)
@@ -41,4 +46,14 @@ const char *gfs2_replay_unused_journals(struct disk *disk, uint64_t used,
 	model_cover("journal recovery by the daemon", 1);
 	gfs2_replay_others(&current_node()->gfs2[disk->fd], used);
 	return NULL;
+}
+
+bool replay_is_in_progress(const char *cluster, const char *ls_name)
+{
+	const struct gfs2 *fs = current_node()->gfs2;
+
+	while (strcmp(ls_names[fs->number], ls_name))
+		fs++;
+	task_delay();
+	return fs->nr_reading;
 }

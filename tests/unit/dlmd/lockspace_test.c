@@ -189,6 +189,7 @@ static void test_handover_preserves_each_field(void **state)
 		FIELD(orphans.journals), FIELD(orphans.seen_excess), FIELD(journal.replayed),
 		FIELD(journal.replaying), FIELD(journal.unsent_replayed), FIELD(plocks.device),
 		FIELD(plocks.kills), FIELD(plocks.next_kill), FIELD(journal_map), FIELD(has_joined),
+		FIELD(replay_pending),
 	}, *field;
 
 	for (field = fields; field < fields + ARRAY_SIZE(fields); field++) {
