@@ -175,7 +175,7 @@ void dlm_lock(struct lockspace *ls, unsigned int lock, enum lock_mode mode);
 bool dlm_is_wanted(struct lockspace *ls, unsigned int lock);
 
 /* gfs2.c */
-extern uint32_t slow_replay_rate;	/* per thousand */
+extern bool delay_next_replay;	/* of the first filesystem, by longer than a recovery takes */
 /* Returns NULL if the master has departed, and no node has requested the lock since. */
 struct node *gfs2_control_master(const struct gfs2 *fs);
 void gfs2_mount(struct gfs2 *fs, bool on_copy);

@@ -20,7 +20,7 @@ static struct disk {
 	uint32_t to_replay;		/* a bit for each journal that is to be replayed */
 } disks[LOCKSPACES];
 
-uint32_t slow_replay_rate = 50;
+bool delay_next_replay;
 
 static struct disk *disk_of(const struct gfs2 *fs)
 {
@@ -65,7 +65,11 @@ static void copy_journal(struct gfs2 *fs, unsigned int journal, uint64_t slow_ns
 	unsigned int i;
 
 	memcpy(read, disk->journals[journal], sizeof(read));
-	if (random_chance(slow_replay_rate))
+	if (delay_next_replay && !fs->number && fs->nr_reading) {
+		delay_next_replay = false;
+		task_sleep(30 * SECOND);
+	}
+	if (random_chance(50))
 		task_sleep(random_below(slow_ns));
 	for (i = 0; i < BLOCKS; i++) {
 		if (!read[i])

@@ -485,6 +485,7 @@ static void fail_control_master_during_replay(bool reload)
 	for_each_node(node)
 		incarnations[node - nodes] = node->host->incarnation;
 	task_await(has_dirty_journal, first->gfs2, FOREVER);
+	delay_next_replay = true;
 	cluster_power_off(first->host, "power failure");
 	task_await(is_replay_running, NULL, TIMEOUT_NS);
 	task_sleep(random_below(SECOND));
@@ -504,7 +505,6 @@ static void a_journal_outlives_the_master_of_the_control_lock(uint64_t seed)
 {
 	boot_cluster(seed);
 	wait_until(is_mounted, "mounted");
-	slow_replay_rate = 1000;
 	for (unsigned int i = 0; i < 12; i++)
 		fail_control_master_during_replay(i % 2);
 }
