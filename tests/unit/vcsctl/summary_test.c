@@ -76,6 +76,14 @@ static void outage_counts_only_reachable_votes(void **state)
 	assert_shown("next step    bring the missing nodes back");
 }
 
+static void quorum_advice_depends_on_the_provider(void **state)
+{
+	print_summary("{'state': 'member', 'provider': 'userbridge', 'quorum': 2}");
+	assert_shown("corosync-quorumtool");
+	print_summary("{'state': 'member', 'provider': 'mine', 'quorum': 2}");
+	assert_shown("bring the missing nodes back\n");
+}
+
 /* The provider may report the loss of quorum before it marks any node as suspect. */
 static void votes_that_contradict_the_state_are_not_shown(void **state)
 {
@@ -315,6 +323,7 @@ int main(void)
 {
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test_teardown(outage_counts_only_reachable_votes, reset),
+		cmocka_unit_test_teardown(quorum_advice_depends_on_the_provider, reset),
 		cmocka_unit_test_teardown(refusal_is_shown_as_history, reset),
 		cmocka_unit_test_teardown(votes_that_contradict_the_state_are_not_shown, reset),
 		cmocka_unit_test_teardown(two_node_cluster_is_advised_to_complete_the_fence, reset),

@@ -615,13 +615,17 @@ static bool advise_on_silent_nodes(const struct summary *s, char *text)
 /* An inquorate two-node cluster may have enough votes, and be waiting only for a fence. */
 static void advise_on_quorum(const struct summary *s, char *text)
 {
+	const char *provider = vcs_json_str(s->cluster, "provider");
+
 	/* In a partition of two nodes, each of them advises powering off the other. */
 	if (!lacks_votes_for_quorum(s->cluster) && advise_on_pending_fence(s, text)) {
 		text_append(text, "; if only the network has failed, repair the network instead");
 		return;
 	}
-	if (strcmp(vcs_json_str(s->cluster, "provider"), "cman"))
+	if (!strcmp(provider, "userbridge"))
 		text_append(text, "bring the missing nodes back; see \"corosync-quorumtool\"");
+	else if (strcmp(provider, "cman"))
+		text_append(text, "bring the missing nodes back");
 	else if (!advise_on_running_nodes(s, text))
 		text_append(text, QUORUM_REMEDY);
 }
