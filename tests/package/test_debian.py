@@ -53,7 +53,7 @@ def check_secure_boot_advice(machine):
     machine.run('chmod 755 /tmp/kmod; mount --bind /tmp/kmod /usr/bin/kmod')
     assert 'mokutil --import /var/lib/dkms/mok.pub' in machine.run('! vcsctl status')
     machine.run('umount /usr/bin/kmod')
-    assert 'Enroll MOK' in machine.run('cat /usr/share/doc/vcs-dkms/README.Debian')
+    assert 'Enroll MOK' in machine.run('cd /usr/share/doc/vcs-dkms; cat secure-boot.rst')
 
 
 def check_report_has_no_secrets(machine):

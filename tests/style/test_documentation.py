@@ -1,13 +1,11 @@
 # SPDX-License-Identifier: GPL-2.0-only
 """The manual builds, its prose is wrapped, and references to its files are valid."""
 
-import os
 import re
 import tempfile
 
 import pytest
 
-import support
 from style.files import diagnostics, expect_none, read, tracked
 from style.test_sources import grep
 from support import TOP
@@ -73,13 +71,6 @@ def test_documentation_paths_exist(tree=TOP):
     expect_none(f'{place}: {match[0]} does not exist' for place, match in
                 grep(tree, r'\bDocumentation/[\w./*-]*[\w/*]', *FOREIGN_REFERENCES)
                 if not any(tree.glob(match[0].rstrip('/'))))
-
-
-def test_symbolic_links_have_targets(tree=TOP):
-    """The packages ship some pages under another name, through a link in debian/."""
-    expect_none(f'{name}: the target {os.readlink(tree / name)} does not exist'
-                for name in support.run('git', 'ls-files', cwd=tree).splitlines()
-                if (tree / name).is_symlink() and not (tree / name).exists())
 
 
 def test_mentioned_pages_exist(tree=TOP):

@@ -24,7 +24,7 @@
 #define DLM_BUILD_ERROR_DIR	"/var/lib/vcs/dlm/not-built/"
 
 #define SECURE_BOOT \
-	"Secure Boot rejects the module because its signing key is not enrolled. Run \"mokutil --import /var/lib/dkms/mok.pub\" and reboot; /usr/share/doc/vcs-dkms/README.Debian describes the enrollment prompts"
+	"Secure Boot rejects the module because its signing key is not enrolled. Run \"mokutil --import /var/lib/dkms/mok.pub\" and reboot; secure-boot.rst in /usr/share/doc/vcs-dkms describes the enrollment prompts"
 
 static const char *read_line(FILE *file, char *line, int len)
 {
