@@ -238,17 +238,26 @@ static int validate_node(struct ini_file *file, const struct conf *conf, size_t 
 	return 0;
 }
 
+/* userbridge refuses a key. For an out-of-tree provider, the key file is optional. */
+static bool provider_uses_key(const struct conf *conf)
+{
+	struct stat st;
+
+	if (!strcmp(conf->provider, "userbridge"))
+		return false;
+	/* A key file that exists but is unusable must fail the join, not disable authentication. */
+	return !strcmp(conf->provider, "cman") || !lstat(conf->key_path, &st) || errno != ENOENT;
+}
+
 static int conf_validate(struct ini_file *file, struct conf *conf)
 {
-	bool is_cman;
 	size_t i;
 
 	if (!*conf->provider)
 		strcpy(conf->provider, "cman");
-	is_cman = !strcmp(conf->provider, "cman");
-	if (!is_cman)
+	if (!provider_uses_key(conf))
 		conf->no_key = true;
-	if (is_cman && !conf->nr_nodes)
+	if (!strcmp(conf->provider, "cman") && !conf->nr_nodes)
 		return ini_file_fail(file,
 				     "no nodes defined; add a section [node N] with an address for each node");
 	for (i = 0; i < conf->nr_nodes; i++) {

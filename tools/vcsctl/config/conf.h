@@ -39,7 +39,7 @@ struct conf {
 	char nodelist_path[4096];	/* the stored nodelist; see nodelist/store.h */
 	char fence_path[4096];
 	char provider[VCS_NAME_MAX + 1];
-	bool no_key;		/* no cluster key: auth=none, or the provider is not cman */
+	bool no_key;		/* no cluster key: auth=none, or the provider uses none */
 	size_t nr_options;
 	struct conf_option *options;
 	char *disks;		/* all "disk =" lines joined as "disks=A+B"; NULL if none */
