@@ -82,6 +82,10 @@ static struct vcs_listener template_listener = {
 
 static int __init template_init(void)
 {
+	if (!cluster) {
+		pr_err("the parameter cluster=NAME is required\n");
+		return -EINVAL;
+	}
 	template_listener.cluster = cluster;
 	return vcs_register_listener(&template_listener);
 }

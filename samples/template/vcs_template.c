@@ -3,7 +3,8 @@
  * A minimal provider: a single-node cluster. Copy it to start your own.
  *
  * It publishes one quorate view that contains only the local node. It does not implement agreed
- * messages, so it supports only observers; registering any other listener fails with -EOPNOTSUPP.
+ * messages, so it supports only observers. Any other listener can register, but the core then
+ * rejects it by calling its ended() with -EOPNOTSUPP.
  *
  * Rules for every provider:
  *
@@ -83,6 +84,10 @@ static int template_join(struct vcs_cluster *cluster, const struct vcs_join_args
 	u32 nodeid;
 	int err;
 
+	if (args->nr_nodes > 1) {
+		vcs_join_failed(cluster, -EINVAL, "the template supports only one node");
+		return -EINVAL;
+	}
 	err = template_parse_options(cluster, args->options, &nodeid);
 	if (err)
 		return err;
@@ -121,6 +126,7 @@ static const struct vcs_provider_ops template_ops = {
 static struct vcs_provider template_provider = {
 	.name = "template",
 	.owner = THIS_MODULE,
+	.features = VCS_FEATURE_NODELIST,
 	.ops = &template_ops,
 };
 
