@@ -19,7 +19,7 @@ FAULTS = {
     'swap': (conformance.messages_have_one_order, 'in a different order on two members'),
     'skip-generation': (conformance.node_leaves_cleanly_and_unloads_the_module,
                         'view: generation skipped'),
-    'no-address': (conformance.views_agree_and_have_addresses, 'report the address'),
+    'no-address': (conformance.nodes_have_addresses_and_one_incarnation, 'report the address'),
     'always-clean': (conformance.any_node_may_fail_while_messages_are_sent,
                      'not report a failure as a clean leave'),
     'always-quorate': (conformance.isolated_node_loses_quorum_and_is_evicted,
@@ -27,6 +27,12 @@ FAULTS = {
     'always-admit': (conformance.node_is_not_admitted_while_its_fence_is_pending,
                      'not admit a node'),
     'hide-absent': (conformance.majority_forms_and_fences_the_absent_node, 'VCS_LEAVE_ABSENT'),
+    'deliver-alone': (conformance.any_node_may_fail_while_messages_are_sent,
+                      'what a failed node has delivered'),
+    'never-wait': (conformance.cluster_forms_with_all_nodes_and_a_new_uuid, 'wait_for_all=1'),
+    'fixed-uuid': (conformance.cluster_forms_with_all_nodes_and_a_new_uuid, 'a random UUID'),
+    'no-local-node': (conformance.nodes_have_addresses_and_one_incarnation, 'vcs_set_local_node'),
+    'slow-leave': (conformance.node_leaves_cleanly_and_unloads_the_module, 'within 2 s'),
 }
 
 
@@ -80,7 +86,5 @@ def test_broken_provider_fails(lab, fault):
 def test_external_provider_is_built_and_loaded(lab):
     """The template supports only one node, so it does not conform."""
     lab.provider = external_provider('template', support.TOP / 'samples/template', '')
-    node = conformance.Cluster(lab)[1]
-    node.prepare()
-    node.join()
-    assert 'does not accept a nodelist' in node.wait_event('state', 0, state='left').match['reason']
+    with pytest.raises(CheckFailed, match='ended: the template supports only one node'):
+        conformance.form_cluster(lab)

@@ -5,17 +5,27 @@ They use only vcsctl, a group of user-space clients and GFS2, and assume nothing
 provider communicates.
 """
 
+import contextlib
+import errno
+import itertools
+import json
 import re
 
-from lab.errors import CheckFailed
+from lab.errors import CheckFailed, TimedOut
 
 from .cluster import Cluster
 from .gfs2 import Gfs2
 from .groups import Member, form_group
+from .node import event_matcher
 
 FLOOD = 100
 # In virtual time, waiting is cheap. A provider must notice a failure within this time.
 PATIENCE = 30
+# A majority must form a cluster without an absent node within this time.
+FORMATION_SECONDS = 4 * PATIENCE
+LEAVE_SECONDS = 2
+# What vcsctl and the core may add to the duration of the provider's leave().
+LEAVE_OVERHEAD = 0.5
 
 VIEW_FIELDS = 'uuid', 'generation', 'expected_votes', 'quorum'
 MEMBER_FIELDS = 'nodeid', 'incarnation', 'joined_generation', 'votes'
@@ -23,11 +33,81 @@ MEMBER_FIELDS = 'nodeid', 'incarnation', 'joined_generation', 'votes'
 # test_broken_provider_fails notices if one of these messages is reworded.
 ORDER_VIOLATION = r'evicted.*: provider \S+ (delivered|lost) '
 REJECTED_UPCALL = r'vcs: \S+: refused: .* \(-\d+\)'
+NO_QUORUM_REASON = 'no reason given by the provider'
 
 
 def require(condition, requirement):
     if not condition:
         raise CheckFailed(f'the provider must {requirement}')
+
+
+@contextlib.contextmanager
+def must(requirement):
+    """Name the requirement if a wait in this block times out."""
+    try:
+        yield
+    except TimedOut as timeout:
+        raise CheckFailed(f'the provider must {requirement}: {timeout}') from None
+
+
+def wait_join_result(node, since, timeout):
+    """Return the fields of the event with which the join succeeds or ends."""
+    def is_result(text):
+        event = event_matcher('state', {})(text)
+        return event and event['state'] in ('member', 'left', 'evicted') and event
+
+    return node.lab.events.wait(is_result, 'the result of the join', node.nodeid, 'monitor',
+                                since, timeout).match
+
+
+def wait_member(node, since, timeout):
+    result = wait_join_result(node, since, timeout)
+    require(result['state'] == 'member', 'accept a valid join request, but the join of node '
+                                         f'{node.nodeid} ended: {result["reason"]}')
+
+
+class CheckedCluster(Cluster):
+    """A cluster whose joins and leaves fail with the requirement that the provider broke."""
+
+    def join(self, *nodeids, timeout=2 * PATIENCE):
+        since = self.lab.cursor()
+        self.parallel(lambda node: node.join(), nodeids)
+        with must('complete a join by publishing a view that contains the node'):
+            self.parallel(lambda node: wait_member(node, since, timeout), nodeids)
+
+    def join_and_keep_waiting(self, nodeids, seconds, requirement):
+        """Start joins that must not complete, and that must report what they wait for."""
+        def keep_waiting(node):
+            with contextlib.suppress(TimedOut):
+                wait_member(node, since, seconds)
+                require(False, requirement)
+            _, status = node.vcsctl(f'status -j {self.name}')
+            require(json.loads(status)['reason'] or
+                    node.find_events('log', since, log_code='provider'),
+                    'report what a join waits for, with vcs_report_waiting() or vcs_log()')
+
+        since = self.lab.cursor()
+        self.parallel(lambda node: node.join(), nodeids)
+        self.parallel(keep_waiting, nodeids)
+
+    def leave(self, *nodeids):
+        requirement = f'return from leave() within {LEAVE_SECONDS} s'
+        for node in self.select(nodeids):
+            started = self.lab.now()
+            with must(requirement):
+                super().leave(node.nodeid)
+            seconds = self.lab.now() - started
+            # In real time, the load of the build machine would count as well.
+            require(self.lab.mode != 'virtual' or seconds <= LEAVE_SECONDS + LEAVE_OVERHEAD,
+                    f'{requirement}, but node {node.nodeid} took {seconds:.1f} s')
+
+    def wait_members(self, members, on=None, timeout=2 * PATIENCE):
+        with must('publish a view when a node joins, leaves or fails, and remove no other node'):
+            super().wait_members(members, on, timeout)
+
+    def wait_fenced(self, nodeid, since, timeout=2 * PATIENCE):
+        with must('report a failed node as departed and deliver messages, so that it is fenced'):
+            return super().wait_fenced(nodeid, since, timeout)
 
 
 def watch_core(lab):
@@ -53,10 +133,12 @@ def wait_agreement(cluster, nodeids):
         return all(other == first for other in others)
 
     cluster.wait_members(nodeids)
-    for node in cluster.select(nodeids):
-        cluster.lab.poll(lambda node=node: is_quorate(node), PATIENCE,
-                         f'the provider of node {node.nodeid} to report quorum')
-    cluster.lab.poll(views_are_identical, PATIENCE, 'the provider to publish identical views')
+    with must('call vcs_set_quorate() after publishing each view'):
+        for node in cluster.select(nodeids):
+            cluster.lab.poll(lambda node=node: is_quorate(node), PATIENCE,
+                             f'node {node.nodeid} to be quorate')
+    with must('publish the same view on all members'):
+        cluster.lab.poll(views_are_identical, PATIENCE, 'identical views')
 
 
 def left_cleanly(observer, nodeid, since):
@@ -64,16 +146,28 @@ def left_cleanly(observer, nodeid, since):
     def find_departure():
         return (observer.find_events('node-left', since, nodeid=nodeid) or
                 observer.find_events('node-failed', since, nodeid=nodeid))
-    event, *_ = observer.lab.wait_until(find_departure, PATIENCE, f'node {nodeid} to depart')
+    with must('list each member that is missing from a view as departed'):
+        event, *_ = observer.lab.wait_until(find_departure, PATIENCE, f'node {nodeid} to depart')
     return event['event'] == 'node-left'
 
 
 def form_cluster(lab):
     watch_core(lab)
-    cluster = Cluster(lab)
+    cluster = CheckedCluster(lab)
     cluster.form()
     wait_agreement(cluster, lab.nodeids)
     return cluster
+
+
+def start_group(cluster):
+    with must('set VCS_FEATURE_AGREED_MSGS and deliver messages, so that a group can start'):
+        return form_group(cluster)
+
+
+def wait_recovery(members, pattern, since):
+    with must('deliver messages after a view change, so that a group can recover'):
+        for member in members.values():
+            member.wait_recovery(pattern, since)
 
 
 def start_flood(members):
@@ -83,8 +177,8 @@ def start_flood(members):
 
 def finish_flood(members, since):
     """Every member must receive all messages of these members, in the same order."""
-    for member in members.values():
-        for sender in members:
+    with must('deliver every message to every member'):
+        for member, sender in itertools.product(members.values(), members):
             member.wait_for(f'from {sender}: flood 1$', since, 10 * PATIENCE)
     first, *others = (member.find('^message', since) for member in members.values())
     require(all(other == first for other in others), 'deliver messages in one order')
@@ -94,26 +188,61 @@ def finish_flood(members, since):
                 f'deliver each message of node {sender} once, and in order: {numbers}')
 
 
-def views_agree_and_have_addresses(lab):
+def messages_before_recovery(member, since):
+    """Later messages do not count: the core submits undelivered ones again in the new view."""
+    return list(itertools.takewhile(lambda line: line.startswith('message'),
+                                    member.find('^(message|start) ', since)))
+
+
+def require_second_incarnation_fails(node):
+    """Join once more from another network namespace, while the node has a listener."""
+    node.host.run('ip netns add second && ip -n second link set lo up && '
+                  f'exec ip -n second address add {node.host.address}/24 dev lo')
+    _, output = node.host.try_run(f'exec ip netns exec second {node.join_command()} --wait 5')
+    require('join failed' in output,
+            f'call vcs_set_local_node() in join(), and fail if that fails: {output}')
+
+
+def cluster_forms_with_all_nodes_and_a_new_uuid(lab):
+    watch_core(lab)
+    cluster = CheckedCluster(lab)
+    cluster.prepare()
+    since = lab.cursor()
+    cluster.join_and_keep_waiting([1, 2], FORMATION_SECONDS,
+                                  'not form a cluster without all nodes if wait_for_all=1')
+    cluster.join(3)
+    with must('admit all nodes that are waiting when the cluster forms'):
+        cluster.parallel(lambda node: wait_member(node, since, PATIENCE))
+    wait_agreement(cluster, lab.nodeids)
+    uuid = cluster[1].sysfs('uuid')
+    cluster.leave()
+    cluster.join()
+    wait_agreement(cluster, lab.nodeids)
+    require(cluster[1].sysfs('uuid') != uuid, 'generate a random UUID whenever a cluster forms')
+
+
+def nodes_have_addresses_and_one_incarnation(lab):
     cluster = form_cluster(lab)
     addresses = ','.join(node.host.address for node in cluster)
-    for member in form_group(cluster).values():
+    for member in start_group(cluster).values():
         require(member.find(f'^start .* members 1,2,3 .* at {addresses}$'),
                 f'report the address of each member: {member.find("^start")}')
+    require_second_incarnation_fails(cluster[1])
 
 
 def messages_have_one_order(lab):
-    members = form_group(form_cluster(lab))
+    members = start_group(form_cluster(lab))
     since = lab.cursor()
     start_flood(members)
     finish_flood(members, since)
     members[2].command('largest')
-    for member in members.values():
-        member.wait_for('from 2: x{900}$', since)
+    with must('deliver a large message unmodified'):
+        for member in members.values():
+            member.wait_for('from 2: x{900}$', since)
 
 
 def messages_survive_packet_loss(lab):
-    members = form_group(form_cluster(lab))
+    members = start_group(form_cluster(lab))
     since = lab.cursor()
     lab.network.set_loss({(sender, receiver): 0.03 for sender in members for receiver in members
                           if sender != receiver})
@@ -140,32 +269,45 @@ def node_leaves_cleanly_and_unloads_the_module(lab):
 
 def any_node_may_fail_while_messages_are_sent(lab):
     cluster = form_cluster(lab)
-    members = form_group(cluster)
+    members = start_group(cluster)
     for victim in lab.nodeids:
         since = lab.cursor()
         start_flood(members)
-        members.pop(victim).wait_for('^message', since)
+        failed = members.pop(victim)
+        with must('deliver every message to every member'):
+            failed.wait_for('^message', since)
+        # The victim gets time to deliver messages that it cannot pass on. It is not fenced before
+        # the next view, because that would waive the guarantee for those messages.
+        lab.power.set_mode('failing')
+        lab.network.set_loss({(victim, receiver): 1 for receiver in members})
+        lab.sleep(0.2)
         lab.hosts[victim].kill()
+        lab.network.heal()
         wait_agreement(cluster, list(members))
+        lab.power.set_mode('normal')
         require(not left_cleanly(cluster[min(members)], victim, since),
                 'not report a failure as a clean leave')
         cluster.wait_fenced(victim, since)
-        for member in members.values():
-            member.wait_recovery(f'failed {victim}', since)
+        wait_recovery(members, f'failed {victim}', since)
+        delivered = messages_before_recovery(failed, since)
+        for nodeid, member in members.items():
+            missing = set(delivered) - set(messages_before_recovery(member, since))
+            require(not missing, 'deliver on the remaining members what a failed node has '
+                                 f'delivered, but node {nodeid} lacks these messages of the '
+                                 f'{len(delivered)} on node {victim}: {sorted(missing)}')
         finish_flood(members, since)
 
         since = lab.cursor()
         cluster.rejoin(victim, mount=False)
         wait_agreement(cluster, lab.nodeids)
         members[victim] = Member(cluster[victim])
-        for member in members.values():
-            member.wait_recovery(f'joined {victim}', since)
+        wait_recovery(members, f'joined {victim}', since)
 
 
 def isolated_node_loses_quorum_and_is_evicted(lab):
     """Node 1 loses the network and the disk, and its fence does not complete."""
     cluster = form_cluster(lab)
-    members = form_group(cluster)
+    members = start_group(cluster)
     generation, since = cluster[1].sysfs('generation'), lab.cursor()
     lab.power.set_mode('failing')
     lab.hosts[1].allow('I/O error')
@@ -176,25 +318,32 @@ def isolated_node_loses_quorum_and_is_evicted(lab):
     def is_evicted():
         return members[1].find('^evicted', since)
 
-    lab.poll(lambda: is_evicted() or not is_quorate(cluster[1]), PATIENCE,
-             'the provider of the isolated node to report the loss of quorum')
+    with must('report the loss of quorum on an isolated node'):
+        lab.poll(lambda: is_evicted() or not is_quorate(cluster[1]), PATIENCE,
+                 'node 1 to be inquorate')
     lab.sleep(PATIENCE)
+    require(not cluster[1].find_events('quorum', since, quorum_reason=NO_QUORUM_REASON),
+            'give a reason with each loss of quorum')
+    require(is_evicted() or cluster[1].find_events('suspect', since),
+            'report a silent member with vcs_report_suspect()')
     require(is_evicted() or cluster[1].sysfs('generation') == generation,
             'not publish a view in a minority')
     require(not lab.events.find('^off ', 1, 'power', since), 'not let a minority fence')
     lab.network.heal()
     lab.disk.unblock(1)
-    lab.wait_until(is_evicted, PATIENCE, 'the provider of the removed node to report its eviction')
+    with must('call vcs_report_evicted() on a node that the others have removed'):
+        lab.wait_until(is_evicted, PATIENCE, 'the eviction of node 1')
     wait_agreement(cluster, [2, 3])
 
 
 def node_is_not_admitted_while_its_fence_is_pending(lab):
     cluster = form_cluster(lab)
-    form_group(cluster)
+    start_group(cluster)
     since = lab.cursor()
     lab.power.set_mode('failing')
     lab.hosts[3].kill()
-    lab.wait_for('off 3 replied error', source='power', since=since, timeout=2 * PATIENCE)
+    with must('report a member that stops responding with VCS_LEAVE_FAILED'):
+        lab.wait_for('off 3 replied error', source='power', since=since, timeout=2 * PATIENCE)
     lab.boot(3)
     cluster.prepare(3)
     cluster[3].join()
@@ -210,16 +359,15 @@ def node_is_not_admitted_while_its_fence_is_pending(lab):
 
 def majority_forms_and_fences_the_absent_node(lab):
     watch_core(lab)
-    cluster = Cluster(lab, wait_for_all=False)
+    cluster = CheckedCluster(lab, wait_for_all=False)
     cluster.prepare(1, 2)
-    cluster[1].join()
-    lab.sleep(2 * PATIENCE)
-    require(cluster[1].sysfs('state') == 'joining', 'not form a cluster from a minority')
+    cluster.join_and_keep_waiting([1], 2 * PATIENCE, 'not form a cluster from a minority')
     cluster.leave(1)
 
-    cluster.join(1, 2, timeout=4 * PATIENCE)
+    cluster.join(1, 2, timeout=FORMATION_SECONDS)
     wait_agreement(cluster, [1, 2])
-    Member(cluster[1]).wait_for('^start', 0, 2 * PATIENCE)
+    with must('deliver messages, so that the absent node is fenced and a group can start'):
+        Member(cluster[1]).wait_for('^start', 0, 2 * PATIENCE)
     require(lab.events.find('off 3 replied ok', source='power'),
             'list an absent node as departed with VCS_LEAVE_ABSENT')
 
@@ -229,27 +377,31 @@ def unknown_option_is_rejected(lab):
     node.prepare()
     since = lab.cursor()
     node.join()
-    event = node.wait_event('state', since, state='left').match
-    require('no_such_option' in event['reason'], f'name the unknown option: {event}')
+    with must('reject an unknown option'):
+        result = wait_join_result(node, since, PATIENCE)
+    require(result['error'] == -errno.EINVAL and 'no_such_option' in result['reason'],
+            f'reject an unknown option with -EINVAL and a text that quotes it: {result}')
 
 
 def gfs2_survives_a_failure(lab):
     watch_core(lab)
-    fs = Gfs2(Cluster(lab)).start()
-    fs.start_own_writers()
-    since = lab.cursor()
-    lab.hosts[1].kill()
-    fs.cluster.wait_fenced(1, since)
-    fs.write_on_all([2, 3])
-    fs.verify(2)
-    fs.rejoin(1)
-    fs.write_on_all()
-    fs.finish()
+    with must('meet the requirements in "What GFS2 needs"'):
+        fs = Gfs2(CheckedCluster(lab)).start()
+        fs.start_own_writers()
+        since = lab.cursor()
+        lab.hosts[1].kill()
+        fs.cluster.wait_fenced(1, since)
+        fs.write_on_all([2, 3])
+        fs.verify(2)
+        fs.rejoin(1)
+        fs.write_on_all()
+        fs.finish()
 
 
 # The scenarios that need no GFS2.
 SCENARIOS = (
-    views_agree_and_have_addresses,
+    cluster_forms_with_all_nodes_and_a_new_uuid,
+    nodes_have_addresses_and_one_incarnation,
     messages_have_one_order,
     messages_survive_packet_loss,
     node_leaves_cleanly_and_unloads_the_module,

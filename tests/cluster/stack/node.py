@@ -107,9 +107,11 @@ class Node:
         """Return the parsed output of "vcsctl COMMAND -j CLUSTER"."""
         return json.loads(self.host.run(f'exec vcsctl {command} -j {self.cluster.name}'))
 
+    def join_command(self):
+        return f'vcsctl cluster join {self.cluster.name} {self.join_arguments()}'
+
     def join(self):
-        self.host.run(f'exec vcsctl cluster join {self.cluster.name} --no-wait '
-                      f'{self.join_arguments()}')
+        self.host.run(f'exec {self.join_command()} --no-wait')
 
     def leave(self, force=False):
         """Return (exit status, output)."""

@@ -171,9 +171,10 @@ class ExternalNode(Node):
         for node in cluster:
             lines += [f'[node {node.nodeid}]', f'address = {node.host.address}']
         self.host.put(f'/etc/vcs/{cluster.name}.conf', '\n'.join([*lines, '']))
+        self.host.put(f'/etc/vcs/{cluster.name}.key', cluster.key, 0o600)
 
-    def join(self):
-        self.host.run(f'exec vcsctl cluster up {self.cluster.name} --no-wait')
+    def join_command(self):
+        return f'vcsctl cluster up {self.cluster.name}'
 
 
 def external_provider(name, source, options):
