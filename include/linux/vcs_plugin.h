@@ -125,7 +125,7 @@ void vcs_cluster_join_info(struct vcs_cluster *cluster, struct vcs_join_info *in
 /**
  * vcs_log() - add an entry to the cluster log
  * @cluster: the cluster
- * @code: type of the entry
+ * @code: type of the entry; a provider passes VCS_LOG_PROVIDER, or VCS_LOG_REFUSED for a refusal
  * @nodeid: the node that the entry refers to, or 0
  * @incarnation: the incarnation of that node, or 0
  * @fmt: printf format; the text is truncated to VCS_TEXT_MAX characters

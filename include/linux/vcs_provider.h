@@ -123,8 +123,8 @@ enum vcs_leave_how {
  *         WQ_MEM_RECLAIM.
  * @submit: Required with VCS_FEATURE_AGREED_MSGS. Copy @data and deliver it in the agreed order to
  *          every member, including the local node, with vcs_deliver_msg(). Accept any @len up
- *          to VCS_MSG_MAX; -EMSGSIZE evicts this node. Return 0, -EAGAIN (queue full; call
- *          vcs_submit_ready() later) or -ENOTCONN; the core retries after both errors. May sleep.
+ *          to VCS_MSG_MAX; -EMSGSIZE evicts this node. Return 0, -EAGAIN (queue full; see
+ *          vcs_submit_ready()) or -ENOTCONN; the core retries after both errors. May sleep.
  *          Never called concurrently for one cluster. No core lock is held.
  * @fenced: Required with VCS_FEATURE_PREQUORUM_FENCE. Reports the result of a vcs_provider_fence()
  *          call, exactly once, unless @leave is called first.
@@ -357,7 +357,7 @@ int vcs_deliver_msg(struct vcs_cluster *cluster,
  * vcs_submit_ready() - report that the submit queue has space again
  * @cluster: the provider's cluster; requires VCS_FEATURE_AGREED_MSGS
  *
- * Must be called after the submit op has returned -EAGAIN.
+ * Optional. Without this call, the core retries 100 ms after the submit op has returned -EAGAIN.
  *
  * Context: Process context. May sleep.
  */

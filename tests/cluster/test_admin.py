@@ -8,6 +8,7 @@ import signal
 
 import pytest
 
+from stack import configuration, debian
 from stack.cluster import Cluster
 from stack.namespaces import Namespaces
 from stack.node import Node
@@ -62,6 +63,48 @@ def unload_modules(node):
 @single_host
 def test_invalid_netlink_requests_get_an_errno_and_a_message(lab):
     lab.hosts[1].run('modprobe vcs && nltest && rmmod vcs', timeout=120)
+
+
+@single_host
+def test_cluster_up_passes_the_nodelist_and_an_optional_key(lab):
+    def configure(provider):
+        host.put(configuration.CONF,
+                 f'[cluster]\nprovider = {provider}\n[node 7]\naddress = {host.address}\n')
+
+    host = lab.hosts[1]
+    node = Cluster(lab, node_class=Node)[1]
+    configure('template')
+    host.run('modprobe vcs && exec vcsctl cluster up lab')
+    assert node.members() == [7]
+    # The kernel compares the key of a repeated request with that of the first.
+    host.put(configuration.KEY, bytes(range(32)), 0o600)
+    node.vcsctl_must_fail('cluster up lab', 'already joined with settings that differ')
+    host.run('vcsctl cluster leave lab && vcsctl cluster up lab && vcsctl cluster leave lab')
+
+    host.run(f'exec ln -sf /nonexistent {configuration.KEY}')
+    node.vcsctl_must_fail('cluster up lab', configuration.KEY)
+    # For userbridge, vcsctl does not read the key file.
+    configure('userbridge')
+    node.vcsctl_must_fail('cluster up lab', 'does not accept a nodelist')
+
+
+@single_host
+def test_templates_run_on_one_machine_as_documented(lab):
+    provider, = debian.guide('api/provider.rst', 'The template')
+    _, join, load, clean_up = debian.guide('api/consumer.rst', 'Trying a consumer on one machine')
+    host = lab.hosts[1]
+    host.run('mkdir /tmp/template && cp /lib/modules/*/updates/*_template.ko /tmp/template')
+    host.run(' && '.join(['cd /tmp/template', *provider]))
+
+    host.run('\n'.join(['set -e', *join]))
+    assert host.try_run('exec insmod /tmp/template/consumer_template.ko')[0]
+    lab.wait_for('consumer_template: the parameter cluster=NAME is required', source='kernel')
+    host.run(' && '.join(['cd /tmp', *load]))
+    for text in 'new group: recovering all slots', r'node 1 \(node1\) has slot 0', 'running':
+        lab.wait_for(f'consumer_template: {text}', source='kernel')
+    # The module is in use until its last callback has returned.
+    lab.poll(lambda: host.read('/sys/module/consumer_template/refcnt').strip() == '0')
+    host.run(' && '.join(clean_up))
 
 
 @single_host
