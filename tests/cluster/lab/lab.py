@@ -28,7 +28,7 @@ FIRST_POLL_SECONDS, MAX_POLL_SECONDS = 0.02, 1
 DEBUG_MEMORY_FACTOR = 3
 DEBUG_PATIENCE = 3
 # At full speed, ticks and heartbeats leave an emulated debug kernel no time for the DLM.
-DEBUG_SLOWDOWN = 4
+DEBUG_SLOWDOWN = 10
 
 
 @dataclasses.dataclass(frozen=True)
