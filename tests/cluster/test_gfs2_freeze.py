@@ -189,3 +189,32 @@ def test_replay_on_a_hung_disk_is_reported_and_evicts_nobody(lab):
     filesystem.write_on_all([1, 2])
     filesystem.verify(1)
     assert powered_off(lab) == {3}
+
+
+@pytest.mark.slow
+@pytest.mark.lab(hosts=5)
+def test_replay_by_the_daemon_on_a_hung_disk_evicts_nobody(lab):
+    """The second failure makes the daemons replay, so they cannot stop for the third."""
+    filesystem = gfs2.Gfs2(Cluster(lab, votes={1: 4, 2: 4},
+                                   options=f'callback_timeout={CALLBACK_TIMEOUT}'))
+    filesystem.start(1, 2, 3, journals=5)
+    # These two cannot replay the journal.
+    for nodeid in 4, 5:
+        filesystem.start_mount(nodeid, 'ro').result(120)
+    since = lab.cursor()
+    fail_node_3(filesystem)
+    for nodeid in 1, 2:
+        lab.disk.hold(nodeid)
+    lab.wait_for('Replaying journal', None, 'kernel', since)
+    replayer = wait_replayer(lab, since)
+    lab.hosts[4].kill()
+    lab.poll(lambda: lab.disk.held_writes(3 - replayer), what='a daemon to replay the journal')
+    lab.hosts[5].kill()
+
+    lab.sleep(3 * CALLBACK_TIMEOUT)
+    gfs2.wait_reported(filesystem.cluster[1], 'status', r'disk:[12]')
+    for nodeid in 1, 2:
+        lab.disk.release(nodeid)
+    filesystem.write_on_all([1, 2])
+    filesystem.verify(1)
+    assert powered_off(lab) == {3, 4, 5}

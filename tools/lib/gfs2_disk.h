@@ -29,9 +29,7 @@ struct disk {
 		      unsigned int nr, size_t len);
 	/* Flushes the write cache of the device. */
 	bool (*sync)(struct disk *disk);
-	/* Called periodically during a long operation, so that the caller can report progress. */
-	void (*progress)(void *arg);
-	void *arg;
+	void *arg;	/* for a caller that supplies its own operations */
 };
 
 /* Stores the path of @device in /dev. On failure, leaves @path unchanged. */

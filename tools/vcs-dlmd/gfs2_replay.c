@@ -62,7 +62,6 @@ static bool flush_writes(struct replay_ctx *ctx)
 
 	ctx->nr_writes = 0;
 	ctx->stats.blocks += nr;
-	disk->progress(disk->arg);
 	return !nr || disk->write(disk, ctx->writes, nr, ctx->layout.block_size);
 }
 

@@ -19,9 +19,8 @@ struct replay_stats {
 };
 
 /*
- * Replay all journals except those in the bitmap @used, calling the disk's progress callback
- * regularly. Returns NULL or an error message. Nothing is written for an invalid journal. After a
- * disk error, the replay can safely be repeated.
+ * Replay all journals except those in the bitmap @used. Returns NULL or an error message. Nothing
+ * is written for an invalid journal. After a disk error, the replay can safely be repeated.
  */
 const char *gfs2_replay_unused_journals(struct disk *disk, uint64_t used,
 					struct replay_stats *stats);

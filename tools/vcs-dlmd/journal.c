@@ -202,12 +202,6 @@ void orphans_start_recovery(struct orphans *orphans, const struct vcs_change *ch
 	orphans->excess_members = false;
 }
 
-/* Report progress, so that a long replay does not make the daemon look stalled. */
-static void report_replay_progress(void *listener)
-{
-	vcs_listener_set_waiting_for(listener, "journals");
-}
-
 static const char *orphans_replay_on_disk(const struct orphans *orphans)
 {
 	struct replay_stats stats;
@@ -216,11 +210,8 @@ static const char *orphans_replay_on_disk(const struct orphans *orphans)
 
 	if (!disk_open(&disk, gfs2_get_device(orphans->cluster, orphans->ls_name), true))
 		return "cannot open the disk for writing";
-	disk.progress = report_replay_progress;
-	disk.arg = orphans->listener;
 	error = gfs2_replay_unused_journals(&disk, orphans->used, &stats);
 	disk_close(&disk);
-	vcs_listener_set_waiting_for(orphans->listener, "");
 	if (!error)
 		log_text(LOG_NOTICE, "%s: replayed %u journals of failed nodes (%u blocks)",
 			 orphans->ls_name, stats.journals, stats.blocks);

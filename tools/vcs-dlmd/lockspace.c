@@ -96,6 +96,7 @@ struct lockspace {
 	struct lockspace *next;
 	enum ls_state state;
 	bool waiting;			/* the thread is in ls_wait() */
+	bool in_replay;			/* the thread replays journals; see ls_set_in_replay() */
 	bool leave_requested;
 	enum withdraw_state withdraw;
 	uint64_t replayed_jids;		/* bitmap of journals that GFS2 has replayed */
@@ -112,6 +113,7 @@ struct lockspace {
 	struct journal journal;
 	struct orphans orphans;
 	struct stall_monitor monitor;
+	struct replay_monitor local_replay;
 	struct saved_change saved;
 
 	bool replay_pending;		/* GFS2 was told of a failure, and has not resumed since */
@@ -164,6 +166,7 @@ static void ls_stop(struct lockspace *ls)
 	ls->stall = STALL_NONE;
 	pthread_mutex_unlock(&lockspaces_lock);
 	ls->monitor = (struct stall_monitor){ 0 };
+	replay_monitor_reset(&ls->local_replay);
 }
 
 /* Return true if the DLM is about to be started with @incarnation as a member. */
@@ -259,6 +262,29 @@ static void ls_start_dlm(struct lockspace *ls)
 }
 
 /*
+ * A replay can wait for the disk indefinitely, and the thread must not acknowledge a stop
+ * meanwhile. The core would take it for a stalled client, and reboot every survivor. So the thread
+ * lends @listener and @wait_reported to the main thread, which calls lockspaces_report_replays().
+ */
+static void ls_set_in_replay(struct lockspace *ls, bool in_replay)
+{
+	pthread_mutex_lock(&lockspaces_lock);
+	ls->in_replay = in_replay;
+	pthread_mutex_unlock(&lockspaces_lock);
+}
+
+void lockspaces_report_replays(void)
+{
+	struct lockspace *ls;
+
+	pthread_mutex_lock(&lockspaces_lock);
+	for (ls = lockspaces; ls; ls = ls->next)
+		if (ls->in_replay && !vcs_listener_set_waiting_for(ls->listener, "journals"))
+			ls->wait_reported = true;
+	pthread_mutex_unlock(&lockspaces_lock);
+}
+
+/*
  * Replay the orphaned journals if necessary (safety.rst, S8). Returns false while some members have
  * not yet sent their journal IDs.
  */
@@ -271,10 +297,12 @@ static bool ls_replay_orphans(struct lockspace *ls)
 	/* If this mount is blocked and no member's GFS2 can replay, replay and unblock it here. */
 	if (ls->unblock == UNBLOCK_UNDECIDED)
 		ls->unblock = ls->orphans.ready ? UNBLOCK_NONE : UNBLOCK_NEEDED;
+	ls_set_in_replay(ls, true);
 	if (ls->orphans.need == REPLAY_REQUIRED || ls->unblock == UNBLOCK_NEEDED)
 		orphans_replay(&ls->orphans);
 	else if (ls->orphans.need == REPLAY_PREFERRED)
 		orphans_try_replay(&ls->orphans);
+	ls_set_in_replay(ls, false);
 	ls->orphans.need = REPLAY_NOT_NEEDED;
 	return true;
 }
@@ -285,7 +313,7 @@ static void ls_try_start_dlm(struct lockspace *ls)
 	if (ls->state != LS_PREPARING || !ls_replay_orphans(ls))
 		return;
 	/* Check after the daemon's replay: a replay that GFS2 begins later finds nothing to do. */
-	if (ls->may_forget_journal && replay_is_in_progress(cluster, ls->name))
+	if (ls->may_forget_journal && replay_is_in_progress(&ls->local_replay, cluster, ls->name))
 		return;
 	ls->may_forget_journal = false;
 	if (!ls_remove_failed_addrs(ls) || !comms_ensure_members(&ls->saved.change))

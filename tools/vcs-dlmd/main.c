@@ -239,6 +239,7 @@ static void main_loop(int signals)
 			query_socket_reply(fds[FD_QUERY].fd);
 		if (handover_requested)
 			try_handover();
+		lockspaces_report_replays();
 		notify_watchdog(now_ms());
 	}
 }

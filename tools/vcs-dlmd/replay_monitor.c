@@ -2,7 +2,9 @@
 /* Searches the kernel log for a journal replay that GFS2 has begun and not finished. */
 #include <stdio.h>
 #include <string.h>
+#include <syslog.h>
 #include <unistd.h>
+#include "lib/log.h"
 #include "journal.h"
 #include "kmsg.h"
 #include "replay_monitor.h"
@@ -33,15 +35,29 @@ static void parse_message(uint64_t seq, const char *message, void *arg)
 		scan->jids &= ~JOURNAL_BIT(jid);
 }
 
-bool replay_is_in_progress(const char *cluster, const char *ls_name)
+bool replay_is_in_progress(struct replay_monitor *monitor, const char *cluster,
+			   const char *ls_name)
 {
-	struct replay_scan scan = { 0 };
-	int fd = kmsg_open();
+	struct replay_scan scan = { .jids = monitor->jids };
 
-	if (fd < 0)
+	if (!monitor->jids)
+		monitor->kmsg_fd = kmsg_open();
+	if (monitor->kmsg_fd < 0) {
+		log_text(LOG_WARNING, "%s: not waiting for a replay by GFS2: /dev/kmsg: %m",
+			 ls_name);
 		return false;
+	}
 	snprintf(scan.prefix, sizeof(scan.prefix), "gfs2: fsid=%s:%s.", cluster, ls_name);
-	kmsg_read(fd, parse_message, &scan);
-	close(fd);
-	return scan.jids;
+	kmsg_read(monitor->kmsg_fd, parse_message, &scan);
+	monitor->jids = scan.jids;
+	if (!monitor->jids)
+		close(monitor->kmsg_fd);
+	return monitor->jids;
+}
+
+void replay_monitor_reset(struct replay_monitor *monitor)
+{
+	if (monitor->jids)
+		close(monitor->kmsg_fd);
+	monitor->jids = 0;
 }

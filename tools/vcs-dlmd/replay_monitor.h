@@ -9,11 +9,21 @@
 #define DLMD_REPLAY_MONITOR_H
 
 #include <stdbool.h>
+#include <stdint.h>
+
+/* Initialize with zeroes. The log stays open during a replay, whose start it may overwrite. */
+struct replay_monitor {
+	uint64_t jids;		/* bitmap of the journals that are being replayed */
+	int kmsg_fd;		/* open while @jids is not 0 */
+};
 
 /*
  * Return true if GFS2 has begun to read a journal, and has not finished with it. Returns false if
- * the log is unreadable, or no longer holds the beginning of that replay.
+ * the log is unreadable, or had already lost the beginning of that replay at the first call.
  */
-bool replay_is_in_progress(const char *cluster, const char *ls_name);
+bool replay_is_in_progress(struct replay_monitor *monitor, const char *cluster,
+			   const char *ls_name);
+/* Stop following the log. The next call of replay_is_in_progress() reads it from its beginning. */
+void replay_monitor_reset(struct replay_monitor *monitor);
 
 #endif

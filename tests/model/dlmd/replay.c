@@ -36,19 +36,20 @@ const char *layout_read(struct layout *layout, struct disk *disk)
 const char *gfs2_replay_unused_journals(struct disk *disk, uint64_t used,
 					struct replay_stats *replayed)
 {
-	unsigned int seconds = random_chance(200) ? 15 : 0;
-
 	*replayed = (struct replay_stats){ 0 };
-	while (seconds--) {
-		task_sleep(SECOND);
-		disk->progress(disk->arg);
-	}
+	if (random_chance(200))
+		task_sleep(15 * SECOND);
 	model_cover("journal recovery by the daemon", 1);
 	gfs2_replay_others(&current_node()->gfs2[disk->fd], used);
 	return NULL;
 }
 
-bool replay_is_in_progress(const char *cluster, const char *ls_name)
+void replay_monitor_reset(struct replay_monitor *monitor)
+{
+}
+
+bool replay_is_in_progress(struct replay_monitor *monitor, const char *cluster,
+			   const char *ls_name)
 {
 	const struct gfs2 *fs = current_node()->gfs2;
 

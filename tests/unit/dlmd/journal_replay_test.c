@@ -30,7 +30,6 @@
 
 static uint8_t disk_data[BLOCKS][SIZE], before[BLOCKS][SIZE], model[BLOCKS][SIZE];
 static unsigned int nr_writes, fails_after;
-static size_t unreported;	/* bytes read since the last progress report */
 static bool unreadable;
 static unsigned int nr_requests, failing_request;	/* counted from 1 */
 static bool cached;		/* there are unflushed writes */
@@ -41,8 +40,6 @@ static bool disk_read(struct disk *disk, uint64_t at, void *data, size_t len)
 	if (++nr_requests == failing_request || unreadable || at + len > sizeof(disk_data))
 		return false;
 	memcpy(data, disk_data[0] + at, len);
-	unreported += len;
-	assert_in_range(unreported, 0, 2u << 20);
 	return true;
 }
 
@@ -71,16 +68,10 @@ static bool disk_sync(struct disk *disk)
 	return true;
 }
 
-static void on_progress(void *arg)
-{
-	*(size_t *)arg = 0;
-}
-
 static const char *run_replay(uint64_t used)
 {
 	struct disk disk = { .size = sizeof(disk_data), .read = disk_read,
-			     .write = disk_write, .sync = disk_sync,
-			     .progress = on_progress, .arg = &unreported };
+			     .write = disk_write, .sync = disk_sync };
 	struct replay_stats replayed;
 	const char *error;
 
@@ -451,7 +442,6 @@ static void test_read_error_differs_from_bad_format(void **state)
 	struct disk disk = { .size = sizeof(disk_data), .read = disk_read };
 	struct layout layout;
 
-	unreported = 0;
 	memset(disk_data, 0, sizeof(disk_data));
 	assert_non_null(layout_read(&layout, &disk));
 	assert_false(layout.unreadable);

@@ -84,11 +84,6 @@ const char *gfs2_replay_unused_journals(struct disk *disk, uint64_t in_use,
 	return disk_fails ? "the disk has failed" : NULL;
 }
 
-int vcs_listener_set_waiting_for(struct vcs_listener *listener, const char *what)
-{
-	return 0;
-}
-
 int vcs_listener_send(struct vcs_listener *listener, struct vcs_recovery_id id, const void *data,
 		      size_t len)
 {

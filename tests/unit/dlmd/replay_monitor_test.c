@@ -8,9 +8,11 @@
 
 #define GFS2(text)	"gfs2: fsid=lab:gfs.0: " text "\n"
 #define LOOKING(jid)	GFS2("jid=" #jid ": Looking at journal...")
-#define IN_PROGRESS(...) in_progress((const char *const[]){ __VA_ARGS__, NULL })
+#define STILL_IN_PROGRESS(...)	in_progress((const char *const[]){ __VA_ARGS__, NULL })
+#define IN_PROGRESS(...)	(replay_monitor_reset(&monitor), STILL_IN_PROGRESS(__VA_ARGS__))
 
 static const char *const *messages;
+static struct replay_monitor monitor;
 
 int __wrap_kmsg_open(void)
 {
@@ -27,7 +29,7 @@ void __wrap_kmsg_read(int fd, void (*handle)(uint64_t seq, const char *message, 
 static bool in_progress(const char *const *log)
 {
 	messages = log;
-	return replay_is_in_progress("lab", "gfs");
+	return replay_is_in_progress(&monitor, "lab", "gfs");
 }
 
 static void replay_begins_once_the_journal_is_locked(void **state)
@@ -51,12 +53,20 @@ static void journals_and_filesystems_are_distinguished(void **state)
 	assert_true(IN_PROGRESS(LOOKING(3), "gfs2: fsid=lab:gfs.1.0: jid=3: Done\n"));
 }
 
+static void replay_outlasts_its_first_message(void **state)
+{
+	assert_true(IN_PROGRESS(LOOKING(3)));
+	assert_true(STILL_IN_PROGRESS("an unrelated message\n"));
+	assert_false(STILL_IN_PROGRESS(GFS2("jid=3: Done")));
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test(replay_begins_once_the_journal_is_locked),
 		cmocka_unit_test(replay_ends_with_any_result),
 		cmocka_unit_test(journals_and_filesystems_are_distinguished),
+		cmocka_unit_test(replay_outlasts_its_first_message),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);
