@@ -11,7 +11,7 @@
 #include <stdbool.h>
 #include <stdint.h>
 
-/* Initialize with zeroes. The log stays open during a replay, whose start it may overwrite. */
+/* Initialize with zeroes. This remembers a replay even if the log loses its first message. */
 struct replay_monitor {
 	uint64_t jids;		/* bitmap of the journals that are being replayed */
 	int kmsg_fd;		/* open while @jids is not 0 */

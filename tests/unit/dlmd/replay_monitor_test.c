@@ -13,10 +13,11 @@
 
 static const char *const *messages;
 static struct replay_monitor monitor;
+static bool log_is_unreadable;
 
 int __wrap_kmsg_open(void)
 {
-	return open("/dev/null", O_RDONLY);
+	return open(log_is_unreadable ? "" : "/dev/null", O_RDONLY);
 }
 
 void __wrap_kmsg_read(int fd, void (*handle)(uint64_t seq, const char *message, void *arg),
@@ -60,6 +61,15 @@ static void replay_outlasts_its_first_message(void **state)
 	assert_false(STILL_IN_PROGRESS(GFS2("jid=3: Done")));
 }
 
+/* Waiting would hang every recovery after a second failure. */
+static void unreadable_log_shows_no_replay(void **state)
+{
+	log_is_unreadable = true;
+	assert_false(IN_PROGRESS(LOOKING(3)));
+	log_is_unreadable = false;
+	assert_true(STILL_IN_PROGRESS(LOOKING(3)));
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
@@ -67,6 +77,7 @@ int main(void)
 		cmocka_unit_test(replay_ends_with_any_result),
 		cmocka_unit_test(journals_and_filesystems_are_distinguished),
 		cmocka_unit_test(replay_outlasts_its_first_message),
+		cmocka_unit_test(unreadable_log_shows_no_replay),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);
