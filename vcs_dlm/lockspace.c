@@ -354,6 +354,9 @@ static void log_failed_join(const struct lockspace *ls, int error)
 	else if (error == -EPERM)
 		pr_err("%s: cannot join: this node must be able to reboot itself; join the cluster without on_eviction=stop\n",
 		       ls->name);
+	else if (error == -EACCES)
+		pr_err("%s: cannot join: the nodelist in the module parameter join= is unchecked; join the cluster with vcsctl\n",
+		       ls->name);
 	else
 		pr_err("%s: cannot join: error %d; see \"vcsctl log\"\n", ls->name, error);
 }

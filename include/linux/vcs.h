@@ -207,7 +207,7 @@ struct vcs_listener_ops {
  *                    required.
  * @self_fence: reboot this node if it is evicted. For consumers such as GFS2 that cannot stop
  *              writeback from their caches. Rejected if the cluster was joined with
- *              on_eviction=stop or without permission to reboot.
+ *              on_eviction=stop, without permission to reboot, or by a module parameter.
  * @owner: the module that contains @ops
  * @ops: callbacks
  * @state: private to the core; must be NULL before the first registration
@@ -239,9 +239,9 @@ struct vcs_listener {
  * of the group's members; in a new group, for all pending fences. Callbacks may run before this
  * function returns. @listener may be registered again after an error or after unregistration.
  *
- * Reasons for rejection: the name is in use on this node (-EEXIST), the group's level or
- * storage_fence_ok differs (-EINVAL), too many groups or members (-ENOSPC), self_fence is not
- * allowed (-EPERM), an observer-only provider (-EOPNOTSUPP), or a newer incarnation (-ESHUTDOWN).
+ * Reasons for rejection: the name is in use on this node (-EEXIST), the level or storage_fence_ok
+ * differs (-EINVAL), too many groups or members (-ENOSPC), self_fence is not allowed (-EPERM,
+ * -EACCES), an observer-only provider (-EOPNOTSUPP), or a newer incarnation (-ESHUTDOWN).
  *
  * Context: Process context. May sleep. Allowed in a callback.
  * Return: 0 on success, -EINVAL if a field of @listener is invalid, -EBUSY if @listener is already

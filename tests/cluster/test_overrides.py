@@ -163,8 +163,7 @@ def test_shortened_peers_option_is_refused(lab):
     first.join()
 
 
-@pytest.mark.lab(**gfs2.NEEDS, portable=False)
-def test_shortened_module_parameter_mounts_nothing(lab):
+def mount_in_a_second_cluster(lab, refusal):
     """The kernel has no record of the nodes, so the second cluster does form."""
     first, filesystem = isolate_former_member(lab)
     first.host.run('rmmod vcs_cman && modprobe vcs_cman '
@@ -172,9 +171,22 @@ def test_shortened_module_parameter_mounts_nothing(lab):
     configuration.wait_output(first.host, 'status', 'member, quorate')
     since = lab.cursor()
     assert filesystem.start_mount(1).wait(), 'the second cluster has mounted the filesystem'
-    first.wait_kernel(r'cannot mount: the nodelist omits node 2 \(10.77.0.2\)', since)
+    first.wait_kernel(refusal, since)
+    return first
+
+
+@pytest.mark.lab(**gfs2.NEEDS, portable=False)
+def test_shortened_module_parameter_mounts_nothing(lab):
+    first = mount_in_a_second_cluster(
+        lab, r'cannot mount: the nodelist omits node 2 \(10.77.0.2\)')
     first.host.put(configuration.CONF, '[node 1]\naddress = 10.77.0.1\n')
     first.vcsctl_must_fail('node add lab node4=10.77.0.4', 'nodelist omits the node with ID 2')
+
+
+@pytest.mark.slow
+@pytest.mark.lab(**gfs2.NEEDS, providers=['cman'], portable=False, kernel_dlm=True)
+def test_shortened_module_parameter_mounts_nothing_with_vcs_dlm(lab):
+    mount_in_a_second_cluster(lab, 'join= is unchecked; join the cluster with vcsctl')
 
 
 @pytest.mark.slow

@@ -293,6 +293,11 @@ static void rejection_of_self_fence_ends_listener_test(struct kunit *test)
 	a->listener.self_fence = true;
 	register_spy(test, a);
 	cluster = fake_member(test, EVICT_ON_TIMEOUT ",on_eviction=stop");
+	spy_expect(test, a, SPY_ENDED(EACCES));
+	vcs_unregister_listener(&a->listener);
+
+	cluster->joined_by_module = false;
+	register_spy(test, a);
 	spy_expect(test, a, SPY_ENDED(EPERM));
 	vcs_unregister_listener(&a->listener);
 

@@ -168,6 +168,19 @@ struct vcs_listener_info *vcs_listeners_list_waiting(const struct net *net, u32 
 	return infos;
 }
 
+/*
+ * A nodelist that was shortened by hand can form a second cluster. Only a program can notice that,
+ * because the host's record of the nodes is a file: vcsctl checks it before a join, and vcs-dlmd
+ * before a mount. A filesystem must therefore not run if neither step involves a program.
+ */
+static int attach_kernel_listener_locked(struct vcs_listener_state *st, struct vcs_cluster *cluster)
+{
+	if (!st->self_fence || !cluster->joined_by_module)
+		return listener_attach_locked(st, cluster);
+	listener_set_cluster_locked(st, cluster);
+	return -EACCES;
+}
+
 static void attach_waiting_listeners(struct vcs_cluster *cluster)
 {
 	struct vcs_listener_state *st, *next;
@@ -179,7 +192,7 @@ static void attach_waiting_listeners(struct vcs_cluster *cluster)
 		if (!listener_can_attach_now_locked(st, cluster))
 			continue;
 		list_del_init(&st->node);
-		err = listener_attach_locked(st, cluster);
+		err = attach_kernel_listener_locked(st, cluster);
 		if (err)
 			vcs_listener_reject_locked(st, err);
 	}

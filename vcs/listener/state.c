@@ -228,6 +228,8 @@ static const char *rejection_reason(int error)
 		return "there are too many groups, or its group is full";
 	case -EPERM:
 		return "self_fence needs permission to reboot, and conflicts with on_eviction=stop";
+	case -EACCES:
+		return "self_fence needs a checked nodelist; join with vcsctl instead of join=";
 	case -EOPNOTSUPP:
 		return "the provider supports only observers";
 	default:

@@ -258,6 +258,7 @@ static int cluster_configure(struct vcs_cluster *cluster,
 	err = copy_join_nodelist(cluster, request);
 	if (err)
 		return err;
+	cluster->joined_by_module = request->by_module;
 	cluster->request_digest = request_digest(request);
 	return cluster_setup_subsys(cluster);
 }
@@ -348,6 +349,7 @@ int vcs_join_cluster(struct net *net, const char *name, const char *provider,
 		.options = options,
 		.key = key,
 		.cap_sys_boot = capable(CAP_SYS_BOOT),
+		.by_module = true,
 	};
 
 	return vcs_cluster_join(net, &request, NULL, 0);
