@@ -356,6 +356,25 @@ def test_unmounting_node_does_not_take_an_added_journal_for_a_missing_one(lab):
     filesystem.unmount(3)
 
 
+@pytest.mark.release
+@pytest.mark.lab(providers=['cman'], portable=False, mode='qemu', cpus=2)
+def test_lock_that_is_granted_during_the_thaw_does_not_stay_frozen(lab):
+    cluster, host = Cluster(lab), lab.hosts[1]
+    host.put(patched.installed_path(lab.kernel, 'gfs2'),
+             patched.kernel_dlm_modules(lab.kernel, 'reply-during-thaw')['gfs2.ko'])
+    filesystem = gfs2.Gfs2(cluster).start(1, 2)
+    host.run(f'echo first >{FILE}')
+    lab.hosts[2].run(f'echo second >{FILE} && sync {FILE}')
+
+    # The DLM grants the reader's lock before the journal is replayed.
+    since = lab.cursor()
+    lab.hosts[2].kill()
+    reader = host.start(f'exec cat {FILE}')
+    cluster[1].wait_kernel('delivering a reply during the thaw', since)
+    assert reader.result(30) == 'second'
+    filesystem.unmount(1)
+
+
 @pytest.mark.slow
 def test_recovery_does_not_wait_for_a_journal_that_is_being_added(lab):
     """The last step of gfs2_jadd, a rename, locks the journal index and then a resource group.
