@@ -24,6 +24,8 @@ static int bridge_join(struct vcs_cluster *cluster,
 				"userbridge does not take a key; the daemon manages its own");
 		return -EINVAL;
 	}
+	vcs_report_waiting(cluster,
+			   "waiting for the daemon's first view; check that it runs, and read its log");
 	return ub_bridge_start(cluster, args->options);
 }
 

@@ -30,6 +30,8 @@ FAULTS = {
     'deliver-alone': (conformance.any_node_may_fail_while_messages_are_sent,
                       'what a failed node has delivered'),
     'never-wait': (conformance.cluster_forms_with_all_nodes_and_a_new_uuid, 'wait_for_all=1'),
+    'wait-silently': (conformance.cluster_forms_with_all_nodes_and_a_new_uuid,
+                      'vcs_report_waiting'),
     'fixed-uuid': (conformance.cluster_forms_with_all_nodes_and_a_new_uuid, 'a random UUID'),
     'no-local-node': (conformance.nodes_have_addresses_and_one_incarnation, 'vcs_set_local_node'),
     'slow-leave': (conformance.node_leaves_cleanly_and_unloads_the_module, 'within 2 s'),

@@ -82,9 +82,8 @@ class CheckedCluster(Cluster):
                 wait_member(node, since, seconds)
                 require(False, requirement)
             _, status = node.vcsctl(f'status -j {self.name}')
-            require(json.loads(status)['reason'] or
-                    node.find_events('log', since, log_code='provider'),
-                    'report what a join waits for, with vcs_report_waiting() or vcs_log()')
+            require(json.loads(status)['reason'],
+                    'report what a join waits for, with vcs_report_waiting()')
 
         since = self.lab.cursor()
         self.parallel(lambda node: node.join(), nodeids)
