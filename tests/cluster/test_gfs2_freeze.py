@@ -1,6 +1,8 @@
 # SPDX-License-Identifier: GPL-2.0-only
 """fsfreeze or a hung disk holds up the journal recovery after a node failure."""
 
+import signal
+
 import pytest
 
 from stack import gfs2
@@ -9,6 +11,7 @@ from stack.cluster import Cluster
 # These tests assert times, and hit moments that last a millisecond.
 pytestmark = pytest.mark.lab(**gfs2.NEEDS, providers=['cman'], portable=False)
 
+BLOCK_BYTES = 4096
 CALLBACK_TIMEOUT = 10
 REPORT_SECONDS = 5
 RECOVERY_SECONDS = 3
@@ -218,3 +221,64 @@ def test_replay_by_the_daemon_on_a_hung_disk_evicts_nobody(lab):
     filesystem.write_on_all([1, 2])
     filesystem.verify(1)
     assert powered_off(lab) == {3, 4, 5}
+
+
+@pytest.mark.slow
+@pytest.mark.lab(hosts=4)
+def test_second_failure_waits_for_the_replay_that_gfs2_has_begun(lab):
+    """GFS2 could forget the journal, and its replay would then overwrite newer changes."""
+    filesystem = gfs2.Gfs2(Cluster(lab, votes={1: 2, 2: 2})).start(1, 2, 3, journals=4)
+    # Node 4 cannot replay the journal.
+    filesystem.start_mount(4, 'ro').result(120)
+    # Only GFS2's replay writes the statfs inode, so the daemons can finish their own.
+    statfs = int(lab.hosts[1].run(
+        f'set -e; mkdir /tmp/meta; mount -t gfs2meta {gfs2.MOUNT_POINT} /tmp/meta; '
+        'stat -c %i /tmp/meta/statfs; umount /tmp/meta'))
+    since = lab.cursor()
+    fail_node_3(filesystem)
+    for nodeid in 1, 2:
+        lab.disk.hold(nodeid, statfs * BLOCK_BYTES, BLOCK_BYTES)
+    replayer = lab.wait_for('Replaying journal', None, 'kernel', since).nodeid
+    lab.poll(lambda: lab.disk.held_writes(replayer), what='GFS2 to write the statfs inode')
+
+    since = lab.cursor()
+    lab.hosts[4].kill()
+    lab.wait_for(r'replayed \d+ journals', replayer, 'dlmd', since)
+    gfs2.wait_fault_reported(filesystem.cluster.select([3 - replayer, replayer]),
+                             f'replay:{replayer}', lab.now() + REPORT_SECONDS)
+    assert not filesystem.cluster[replayer].find_kernel(r'dlm_recover \d+$', since)
+
+    for nodeid in 1, 2:
+        lab.disk.release(nodeid)
+    filesystem.write_on_all([1, 2])
+    filesystem.verify(1)
+    gfs2.wait_reported(filesystem.cluster[3 - replayer], 'status', 'waiting for +nothing')
+    assert powered_off(lab) == {3, 4}
+
+
+@pytest.mark.slow
+@pytest.mark.lab(hosts=4)
+def test_node_that_has_resumed_replays_for_a_daemon_that_cannot(lab):
+    """Only the daemon of node 1 regards the first failure as unfinished when the second occurs."""
+    filesystem = gfs2.Gfs2(Cluster(lab, votes={1: 2, 2: 2})).start(journals=4)
+    cluster = filesystem.cluster
+    lab.hosts[1].run(f'rm $(readlink -f {filesystem.device})')
+    filesystem.leave_entry_in_journal(4)
+    fail_node_3(filesystem)
+    for nodeid in 1, 2, 4:
+        lab.disk.hold(nodeid)
+    gfs2.wait_reported(cluster[1], 'listener list', 'journals')
+    cluster[1].dlmd.kill(signal.SIGSTOP)
+    for nodeid in 1, 2, 4:
+        lab.disk.release(nodeid)
+    gfs2.wait_reported(cluster[2], 'status', 'waiting for +nothing')
+
+    since = lab.cursor()
+    lab.hosts[4].kill()
+    cluster.wait_members([1, 2])
+    cluster[1].dlmd.kill(signal.SIGCONT)
+    lab.wait_for('cannot replay the journals on this node', 1, 'dlmd', since)
+    lab.wait_for(r'replayed \d+ journals', 2, 'dlmd', since)
+    filesystem.write_on_all([1, 2])
+    filesystem.verify(1)
+    assert powered_off(lab) == {3, 4}

@@ -27,6 +27,7 @@ with_san = pytest.mark.lab(**san.needs(nodes=1), providers=[], mode='qemu')
 FILE_BYTES = 4096
 LOCK_STATUS_COLUMN, DLM_LKSTS_CONVERT = 7, '3'
 CMAN_PORT, COROSYNC_PORT = 5440, 5405
+CALLBACK_TIMEOUT = 10
 FENCER_KEY, VICTIM_KEY = 1, 2
 WRITE_EXCLUSIVE_REGISTRANTS_ONLY = 5
 
@@ -428,6 +429,45 @@ def test_journal_is_replayed_although_the_master_of_the_control_lock_unmounts(la
     lab.network.heal()
     unmount.result(200)
     filesystem.finish(1, 3)
+
+
+def fail_master_without_replay_on(lab, *nodeids):
+    """The daemons of these nodes cannot open the disk, and node 3 keeps quorum on its own."""
+    cluster = Cluster(lab, votes={3: 4}, agent_timeout=2,
+                      options=f'callback_timeout={CALLBACK_TIMEOUT}')
+    cluster.form()
+    gfs2.start_dlmd(cluster)
+    filesystem = outdate_copy_of_control_lock(cluster)
+    lab.run_on_all(f'rm $(readlink -f {filesystem.device})', nodeids)
+    since = lab.cursor()
+    evict_master_of_control_lock(cluster, CMAN_PORT)
+    for nodeid in nodeids:
+        lab.wait_for('cannot replay the journals on this node', nodeid, 'dlmd', since)
+    return filesystem
+
+
+@with_vcs_dlmd
+@pytest.mark.lab(hosts=4, portable=False)
+def test_one_daemon_suffices_to_replay_a_forgotten_journal(lab):
+    filesystem = fail_master_without_replay_on(lab, 3)
+    assert filesystem.verify(1) == 1
+    filesystem.write_on_all([3])
+
+
+@with_vcs_dlmd
+@pytest.mark.lab(hosts=4, portable=False)
+def test_recovery_waits_if_no_daemon_can_replay_a_forgotten_journal(lab):
+    filesystem = fail_master_without_replay_on(lab, 1, 3)
+    survivors = filesystem.cluster.select([1, 3])
+    # Neither node is evicted for the wait.
+    lab.sleep(2 * CALLBACK_TIMEOUT)
+    gfs2.wait_fault_reported(survivors, 'no-replay:1', lab.now() + 5)
+
+    lab.hosts[1].expect_exit()
+    lab.hosts[3].run('vcsctl fence node 1 --yes')
+    assert filesystem.verify(3) == 1
+    gfs2.wait_reported(filesystem.cluster[3], 'status', 'waiting for +nothing')
+    filesystem.write_on_all([3])
 
 
 @with_vcs_dlmd

@@ -44,7 +44,7 @@
 #define LEAVE_POLL_MS		5
 #define SHUTDOWN_WARN_CHECKS	10
 #define ABSENT_MS		2000	/* report a peer's daemon as missing after this long */
-#define FROZEN_MS		2000	/* report a filesystem as frozen only after this long */
+#define BRIEF_STALL_MS		2000	/* report a freeze or a replay only after this long */
 
 /* The message that members exchange. In the node bitmaps, bit N stands for links[N]. */
 struct health_report {
@@ -534,6 +534,7 @@ static void report_stall_cause(void)
 	static const char *const names[] = {
 		[STALL_FROZEN] = "frozen", [STALL_DISK] = "disk", [STALL_DEADLOCK] = "deadlock",
 		[STALL_WITHDRAW] = "withdraw", [STALL_DLM_DEADLOCK] = "dlm-deadlock",
+		[STALL_REPLAY] = "replay", [STALL_NO_REPLAY] = "no-replay",
 	};
 	uint32_t nodeid = find_link_fault_suspect(), exited = find_node_without_daemon();
 	size_t index = find_node_with_worst_stall();
@@ -628,7 +629,7 @@ static void check_filesystems(struct health_report *own)
 		if (stall == STALL_DEADLOCK)
 			log_kmsg_error("fsfreeze has deadlocked a journal replay on this node");
 	}
-	if (stall != STALL_FROZEN || now - since_ms >= FROZEN_MS)
+	if (stall > STALL_FROZEN || now - since_ms >= BRIEF_STALL_MS)
 		own->stall = stall;
 	if (health > own->stall)
 		own->stall = health;

@@ -19,6 +19,8 @@ enum {
 	MSG_REPLAY_ACCEPTED,
 	MSG_JID_IN_USE = 32,
 	MSG_EXCESS_MEMBERS,
+	MSG_ORPHANS_REPLAYED,
+	MSG_ORPHANS_NOT_REPLAYED,
 	MSG_JOURNAL_ID = 48,
 };
 
@@ -192,6 +194,11 @@ void orphans_start_recovery(struct orphans *orphans, const struct vcs_change *ch
 	orphans->nr_unreported = change->nr_members;
 	orphans->used = 0;
 	orphans->ready = false;
+	orphans->result = REPLAY_NOT_TRIED;
+	orphans->results_requested = false;
+	orphans->result_sent = false;
+	orphans->nr_missing_results = change->nr_members;
+	orphans->any_succeeded = false;
 	if (!orphans->seen_excess && orphans->journals && change->nr_members > orphans->journals) {
 		orphans->seen_excess = true;
 		log_text(LOG_WARNING,
@@ -234,6 +241,7 @@ void orphans_replay(struct orphans *orphans)
 			 "cannot replay the journal of a failed node: %s", error);
 		fatal_error(orphans->ls_name, text);
 	}
+	orphans->result = REPLAY_SUCCEEDED;
 }
 
 void orphans_try_replay(struct orphans *orphans)
@@ -241,8 +249,29 @@ void orphans_try_replay(struct orphans *orphans)
 	const char *error = orphans_replay_on_disk(orphans);
 
 	if (error)
-		log_text(LOG_WARNING, "%s: leaving the journal replay to GFS2: %s",
+		log_text(LOG_WARNING, "%s: cannot replay the journals on this node: %s",
 			 orphans->ls_name, error);
+	orphans->result = error ? REPLAY_FAILED : REPLAY_SUCCEEDED;
+}
+
+bool orphans_need_peer_replay(const struct orphans *orphans)
+{
+	return orphans->result == REPLAY_FAILED &&
+	       (orphans->nr_missing_results || !orphans->any_succeeded);
+}
+
+void orphans_request_peer_replay(struct orphans *orphans)
+{
+	orphans->results_requested = true;
+}
+
+static void orphans_receive_result(struct orphans *orphans, bool succeeded)
+{
+	orphans->results_requested = true;
+	orphans->nr_missing_results--;
+	orphans->any_succeeded |= succeeded;
+	if (orphans->result == REPLAY_NOT_TRIED && orphans->need == REPLAY_NOT_NEEDED)
+		orphans->need = REPLAY_PREFERRED;
 }
 
 void orphans_receive(struct orphans *orphans, uint64_t replaying, const void *data, size_t len)
@@ -252,6 +281,8 @@ void orphans_receive(struct orphans *orphans, uint64_t replaying, const void *da
 	if (len != sizeof(*msg))
 		return;
 	orphans->excess_members |= msg->type == MSG_EXCESS_MEMBERS;
+	if (msg->type == MSG_ORPHANS_REPLAYED || msg->type == MSG_ORPHANS_NOT_REPLAYED)
+		orphans_receive_result(orphans, msg->type == MSG_ORPHANS_REPLAYED);
 	if (msg->type != MSG_JID_IN_USE)
 		return;
 	orphans->jids_requested = true;
@@ -272,6 +303,20 @@ static bool orphans_send_msg(const struct orphans *orphans, const struct orphans
 	return !vcs_listener_send(orphans->listener, orphans->recovery, msg, sizeof(*msg));
 }
 
+static bool orphans_send_result(struct orphans *orphans)
+{
+	const struct orphans_msg msg = {
+		.type = orphans->result == REPLAY_SUCCEEDED ? MSG_ORPHANS_REPLAYED :
+							      MSG_ORPHANS_NOT_REPLAYED,
+	};
+
+	if (!orphans->results_requested || orphans->result == REPLAY_NOT_TRIED ||
+	    orphans->result_sent)
+		return true;
+	orphans->result_sent = orphans_send_msg(orphans, &msg);
+	return orphans->result_sent;
+}
+
 bool orphans_send_pending(struct orphans *orphans)
 {
 	static const struct orphans_msg excess = { .type = MSG_EXCESS_MEMBERS };
@@ -280,6 +325,8 @@ bool orphans_send_pending(struct orphans *orphans)
 	if (orphans->unsent_excess && !orphans_send_msg(orphans, &excess))
 		return false;
 	orphans->unsent_excess = false;
+	if (!orphans_send_result(orphans))
+		return false;
 	if (!orphans->jids_requested || orphans->jid_sent)
 		return true;
 	msg.jid = gfs2_get_jid(orphans->cluster, orphans->ls_name);

@@ -70,6 +70,12 @@ enum replay_need {
 	REPLAY_REQUIRED,	/* the DLM has lost the journal ID of a failed member */
 };
 
+enum replay_result {
+	REPLAY_NOT_TRIED,
+	REPLAY_FAILED,
+	REPLAY_SUCCEEDED,
+};
+
 /*
  * An orphaned journal is a journal that no live node uses. During a recovery, the DLM does not know
  * which node has which journal. If a node fails at that time, GFS2 does not replay its journal. So
@@ -81,6 +87,10 @@ enum replay_need {
  * filesystem has had more members than journals, because DLM slots are numbered from 1. A member
  * that has seen more members than journals sends MSG_EXCESS_MEMBERS in every recovery. All members
  * then act as if the DLM did not know the journal IDs.
+ *
+ * A member whose replay has failed can ask the others to replay, by sending its result. Every
+ * member then tries once and sends its own result, even if it has already started its DLM. That is
+ * safe because the requester keeps its DLM stopped until it has all results.
  */
 struct orphans {
 	const char *cluster;
@@ -97,6 +107,11 @@ struct orphans {
 	size_t nr_unreported;	/* members that have not yet sent their journal ID */
 	uint64_t used;		/* bitmap of the reported journal IDs */
 	bool ready;		/* some member has reported that its GFS2 can replay journals */
+	enum replay_result result;	/* of the local daemon's replay */
+	bool results_requested;	/* some member needs the results of all members */
+	bool result_sent;
+	size_t nr_missing_results;
+	bool any_succeeded;	/* some member has reported REPLAY_SUCCEEDED */
 	bool unsent_excess;	/* MSG_EXCESS_MEMBERS must still be sent */
 	bool excess_members;	/* a member has sent MSG_EXCESS_MEMBERS */
 };
@@ -108,8 +123,12 @@ void orphans_start_recovery(struct orphans *orphans, const struct vcs_change *ch
 bool orphans_query_jids(struct orphans *orphans);
 /* Replay every journal that no member has reported as its own. A failure is fatal. */
 void orphans_replay(struct orphans *orphans);
-/* Like orphans_replay(), but after an error, leave the replay to GFS2. */
+/* Like orphans_replay(), but a failure is only logged. */
 void orphans_try_replay(struct orphans *orphans);
+/* Return true if the local replay has failed, until all members have tried and one succeeded. */
+bool orphans_need_peer_replay(const struct orphans *orphans);
+/* Ask all members to replay the journals. Keep the DLM stopped while orphans_need_peer_replay(). */
+void orphans_request_peer_replay(struct orphans *orphans);
 /* Handle a group message. @replaying is the set of journals that GFS2 may be replaying locally. */
 void orphans_receive(struct orphans *orphans, uint64_t replaying, const void *data, size_t len);
 /* Send the pending messages. Returns false if the caller must retry later. */

@@ -102,7 +102,7 @@ struct lockspace {
 	uint64_t replayed_jids;		/* bitmap of journals that GFS2 has replayed */
 	uint64_t skipped_jids;
 	struct member_list member_list;
-	enum stall stall;		/* a copy of monitor.stall for other threads */
+	enum stall stall;		/* see ls_check_replay_stall() */
 	struct journal_map journal_map;	/* only .entries needs the lock */
 
 	struct vcs_listener *listener;
@@ -147,11 +147,23 @@ static bool ls_recovery_is_finished(const struct lockspace *ls)
 	return ls->state == LS_WAIT_JOURNALS || ls_gfs2_is_unblocked(ls);
 }
 
+/*
+ * Return true if the DLM must stay stopped until another member's daemon has replayed the journals.
+ * A sole survivor need not wait: GFS2 forgets a journal only by using another survivor's outdated
+ * copy of the control lock.
+ */
+static bool ls_waits_for_peer_replay(const struct lockspace *ls)
+{
+	return ls->state == LS_PREPARING && ls->may_forget_journal &&
+	       orphans_need_peer_replay(&ls->orphans) &&
+	       member_list_count_kept(&ls->member_list, &ls->saved.change) > 1;
+}
+
 /* Return true if the DLM must stay stopped until the local GFS2 has finished a journal replay. */
 static bool ls_waits_for_local_replay(const struct lockspace *ls)
 {
 	return ls->state == LS_PREPARING && ls->may_forget_journal &&
-	       ls->orphans.need == REPLAY_NOT_NEEDED;
+	       ls->orphans.need == REPLAY_NOT_NEEDED && !ls_waits_for_peer_replay(ls);
 }
 
 /* Group callbacks */
@@ -312,6 +324,10 @@ static void ls_try_start_dlm(struct lockspace *ls)
 {
 	if (ls->state != LS_PREPARING || !ls_replay_orphans(ls))
 		return;
+	if (ls_waits_for_peer_replay(ls)) {
+		orphans_request_peer_replay(&ls->orphans);
+		return;
+	}
 	/* Check after the daemon's replay: a replay that GFS2 begins later finds nothing to do. */
 	if (ls->may_forget_journal && replay_is_in_progress(&ls->local_replay, cluster, ls->name))
 		return;
@@ -319,6 +335,13 @@ static void ls_try_start_dlm(struct lockspace *ls)
 	if (!ls_remove_failed_addrs(ls) || !comms_ensure_members(&ls->saved.change))
 		return;
 	ls_start_dlm(ls);
+}
+
+/* Serve a request to replay the journals that has arrived after the start of the local DLM. */
+static void ls_replay_for_peer(struct lockspace *ls)
+{
+	if (ls->state == LS_RECOVERING)
+		ls_replay_orphans(ls);
 }
 
 /* Forget the departed members once the DLM has removed them from its own member list. */
@@ -347,8 +370,9 @@ static void save_members(struct vcs_group_member *to, const struct vcs_group_mem
  */
 static void ls_check_control_lock(struct lockspace *ls, const struct vcs_change *change)
 {
-	ls->may_forget_journal = ls->replay_pending &&
-				 member_list_loses_member(&ls->member_list, change);
+	size_t nr_kept = member_list_count_kept(&ls->member_list, change);
+
+	ls->may_forget_journal = ls->replay_pending && nr_kept < ls->member_list.nr_members;
 	if (ls->may_forget_journal && ls->orphans.need == REPLAY_NOT_NEEDED)
 		ls->orphans.need = REPLAY_PREFERRED;
 }
@@ -725,7 +749,7 @@ static void ls_check_journal_wait(struct lockspace *ls)
 			ls_set_state(ls, LS_THAW_PENDING);
 		}
 	}
-	blocked |= ls_waits_for_local_replay(ls);
+	blocked |= ls_waits_for_local_replay(ls) || ls_waits_for_peer_replay(ls);
 	if (blocked != ls->wait_reported &&
 	    !vcs_listener_set_waiting_for(ls->listener, blocked ? "journals" : ""))
 		ls->wait_reported = blocked;
@@ -753,6 +777,7 @@ static void ls_check_replay_stall(struct lockspace *ls)
 			 (freeze_pending && ls_gfs2_is_unblocked(ls));
 	struct disk_activity disk;
 	struct stall_sample sample;
+	enum stall stall;
 
 	/* Skip a disk without I/O statistics, which would seem idle during a replay. */
 	if (may_stall && gfs2_is_ready(cluster, ls->name) &&
@@ -766,10 +791,15 @@ static void ls_check_replay_stall(struct lockspace *ls)
 	} else {
 		ls->monitor = (struct stall_monitor){ .freeze_seen = freeze_pending };
 	}
-	if (ls->stall == ls->monitor.stall)
+	stall = ls->monitor.stall;
+	if (ls_waits_for_peer_replay(ls))
+		stall = STALL_NO_REPLAY;
+	else if (stall == STALL_NONE && ls_waits_for_local_replay(ls))
+		stall = STALL_REPLAY;
+	if (ls->stall == stall)
 		return;
 	pthread_mutex_lock(&lockspaces_lock);
-	ls->stall = ls->monitor.stall;
+	ls->stall = stall;
 	pthread_mutex_unlock(&lockspaces_lock);
 }
 
@@ -855,6 +885,7 @@ static int ls_run(struct lockspace *ls)
 		if (refusal)
 			break;
 		ls_try_start_dlm(ls);
+		ls_replay_for_peer(ls);
 		ls_forget_departed(ls);
 		ls_check_journal_wait(ls);
 		ls_check_replay_stall(ls);
@@ -1071,11 +1102,14 @@ enum stall lockspaces_get_stall(void)
 	enum stall worst = STALL_NONE;
 
 	pthread_mutex_lock(&lockspaces_lock);
-	for (const struct lockspace *ls = lockspaces; ls; ls = ls->next)
-		if (ls->stall > worst)
-			worst = ls->stall;
+	for (const struct lockspace *ls = lockspaces; ls; ls = ls->next) {
+		enum stall stall = ls->in_replay ? STALL_REPLAY : ls->stall;
+
+		if (stall > worst)
+			worst = stall;
+	}
 	pthread_mutex_unlock(&lockspaces_lock);
-	if (worst == STALL_NONE)
+	if (worst < STALL_FROZEN)
 		dlm_walk_lockspaces(note_freeze_initiator, &worst);
 	return worst;
 }

@@ -33,7 +33,7 @@ bool member_list_jid_is_lost(const struct member_list *list, uint64_t incarnatio
 	return !list->jids_known && member_list_contains(list, incarnation);
 }
 
-bool member_list_loses_member(const struct member_list *list, const struct vcs_change *change)
+size_t member_list_count_kept(const struct member_list *list, const struct vcs_change *change)
 {
 	const struct vcs_group_member *old, *m;
 	size_t nr_kept = 0;
@@ -41,7 +41,7 @@ bool member_list_loses_member(const struct member_list *list, const struct vcs_c
 	for (old = list->members; old < list->members + list->nr_members; old++)
 		for (m = change->members; m < change->members + change->nr_members; m++)
 			nr_kept += m->nodeid == old->nodeid && m->joined_seq == old->joined_seq;
-	return nr_kept < list->nr_members;
+	return nr_kept;
 }
 
 static bool record_departed(struct member_list *list, const struct vcs_change *change)

@@ -113,6 +113,7 @@ struct gfs2 {
 	bool checked;		/* it has checked its own journal */
 	bool acknowledged;	/* the daemon has confirmed the withdrawal */
 	bool refuses_replay_requests;
+	bool daemon_cannot_write;
 
 	/* DLM generations: of the mount, the last start and the last stop. */
 	uint32_t mount_gen, start_gen, stop_gen;

@@ -509,6 +509,39 @@ static void a_journal_outlives_the_master_of_the_control_lock(uint64_t seed)
 		fail_control_master_during_replay(i % 2);
 }
 
+/* The survivors must neither resume nor reboot until the administrator has repaired one of them. */
+static void a_journal_that_no_daemon_can_replay_is_awaited(uint64_t seed)
+{
+	struct node *master, *first, *repaired, *node;
+
+	boot_cluster(seed);
+	wait_until(is_mounted, "mounted");
+	master = gfs2_control_master(nth_fs(0));
+	first = &nodes[(master - nodes + 1) % NODES];
+	repaired = &nodes[(master - nodes + 2) % NODES];
+	task_await(has_dirty_journal, first->gfs2, FOREVER);
+	delay_next_replay = true;
+	cluster_power_off(first->host, "power failure");
+	task_await(is_replay_running, NULL, TIMEOUT_NS);
+	/* Let the DLM finish its recovery, so that it knows the master's journal. */
+	task_sleep(5 * SECOND);
+	for_each_node(node)
+		node->gfs2[0].daemon_cannot_write = node != first && node != master;
+	cluster_power_off(master->host, "power failure");
+
+	task_sleep(60 * SECOND);
+	if (!repaired->gfs2[0].blocked)
+		model_fail("GFS2 has resumed");
+	repaired->gfs2[0].daemon_cannot_write = false;
+	/* A reload can fail, and then starts no recovery. */
+	for (const struct process *old = repaired->daemon; repaired->daemon == old;) {
+		process_signal(repaired->daemon, SIGHUP);
+		task_sleep(SECOND);
+	}
+	wait_until(is_mounted, "mounted");
+	expect_progress(is_used);
+}
+
 #define CASE(name)	{ #name, name }
 
 static const struct model_case cases[] = {
@@ -517,6 +550,7 @@ static const struct model_case cases[] = {
 	CASE(the_core_repeats_a_notification),
 	CASE(a_failed_request_to_withdraw_is_repeated),
 	CASE(a_journal_outlives_the_master_of_the_control_lock),
+	CASE(a_journal_that_no_daemon_can_replay_is_awaited),
 	{ 0 }
 };
 

@@ -37,6 +37,8 @@ const char *gfs2_replay_unused_journals(struct disk *disk, uint64_t used,
 					struct replay_stats *replayed)
 {
 	*replayed = (struct replay_stats){ 0 };
+	if (current_node()->gfs2[disk->fd].daemon_cannot_write)
+		return "disk write failed";
 	if (random_chance(200))
 		task_sleep(15 * SECOND);
 	model_cover("journal recovery by the daemon", 1);

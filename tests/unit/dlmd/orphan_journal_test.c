@@ -141,6 +141,54 @@ static void test_one_ready_member_is_enough(void **state)
 	assert_true(orphans.ready);
 }
 
+/* Delivers the pending message of @from to both members. */
+static void deliver(struct orphans *from, struct orphans *other)
+{
+	sent_len = 0;
+	assert_true(orphans_send_pending(from));
+	assert_true(sent_len);
+	orphans_receive(from, 0, sent, sent_len);
+	orphans_receive(other, 0, sent, sent_len);
+}
+
+/* S8: the peer has no reason of its own to replay the journals. */
+static void test_failed_replay_is_repeated_by_a_peer(void **state)
+{
+	for (int peer_fails = 1; peer_fails >= 0; peer_fails--) {
+		struct orphans peer;
+
+		setup(state);
+		peer = orphans;
+		disk_fails = true;
+		orphans_try_replay(&orphans);
+		orphans_request_peer_replay(&orphans);
+		deliver(&orphans, &peer);
+		assert_true(orphans_need_peer_replay(&orphans));
+		assert_int_equal(peer.need, REPLAY_PREFERRED);
+
+		disk_fails = peer_fails;
+		orphans_try_replay(&peer);
+		deliver(&peer, &orphans);
+		assert_int_equal(orphans_need_peer_replay(&orphans), peer_fails);
+	}
+}
+
+/* S8: a third member may still be replaying, with its DLM started. */
+static void test_failed_replay_waits_for_all_results(void **state)
+{
+	struct orphans peer;
+
+	orphans.nr_missing_results++;
+	peer = orphans;
+	orphans.result = REPLAY_FAILED;
+	orphans_request_peer_replay(&orphans);
+	deliver(&orphans, &peer);
+	orphans_try_replay(&peer);
+	deliver(&peer, &orphans);
+	assert_true(orphans.any_succeeded);
+	assert_true(orphans_need_peer_replay(&orphans));
+}
+
 static void test_unknown_journal_is_fatal(void **state)
 {
 	if (setjmp(fatal_jump))
@@ -336,6 +384,8 @@ int main(void)
 	static const struct CMUnitTest tests[] = {
 		cmocka_unit_test_setup(test_replay_waits_for_all_reports, setup),
 		cmocka_unit_test_setup(test_one_ready_member_is_enough, setup),
+		cmocka_unit_test_setup(test_failed_replay_is_repeated_by_a_peer, setup),
+		cmocka_unit_test_setup(test_failed_replay_waits_for_all_results, setup),
 		cmocka_unit_test_setup(test_unknown_journal_is_fatal, setup),
 		cmocka_unit_test_setup(test_replay_in_progress_is_fatal, setup),
 		cmocka_unit_test_setup(test_replay_for_a_member_is_allowed, setup),

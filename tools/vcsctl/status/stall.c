@@ -62,6 +62,12 @@ static const struct explanation {
 	  "run \"vcsctl fence node {arg}\" on another node; to prevent this, install "
 	  DLM_FIX_PACKAGE " on all nodes",
 	  true },
+	{ "replay:", "recovery cannot continue until {node} has replayed a failed node's journal",
+	  "wait; if this persists, check the storage paths of {node}", true },
+	{ "no-replay:",
+	  "GFS2 could skip a failed node's journal, and vcs-dlmd on {node} cannot replay it",
+	  "if this persists, run \"vcsctl fence node\" for all nodes that have the filesystem mounted, except for one with a read-write mount",
+	  true },
 	{ "journals",
 	  "GFS2 is checking its journals after a node joined, left or failed, and will replay them if needed",
 	  "wait. If all remaining nodes have GFS2 mounted read-only, reboot them, because a read-only mount cannot replay a journal",
