@@ -355,7 +355,7 @@ static void log_failed_join(const struct lockspace *ls, int error)
 		pr_err("%s: cannot join: this node must be able to reboot itself; join the cluster without on_eviction=stop\n",
 		       ls->name);
 	else if (error == -EACCES)
-		pr_err("%s: cannot join: the nodelist in the module parameter join= is unchecked; join the cluster with vcsctl\n",
+		pr_err("%s: cannot join: the nodelist in the module parameter join= is unchecked; leave the cluster, and join it with vcsctl\n",
 		       ls->name);
 	else
 		pr_err("%s: cannot join: error %d; see \"vcsctl log\"\n", ls->name, error);

@@ -186,7 +186,7 @@ def test_shortened_module_parameter_mounts_nothing(lab):
 @pytest.mark.slow
 @pytest.mark.lab(**gfs2.NEEDS, providers=['cman'], portable=False, kernel_dlm=True)
 def test_shortened_module_parameter_mounts_nothing_with_vcs_dlm(lab):
-    mount_in_a_second_cluster(lab, 'join= is unchecked; join the cluster with vcsctl')
+    mount_in_a_second_cluster(lab, 'join= is unchecked; leave the cluster, and join it with vcsctl')
 
 
 @pytest.mark.slow
