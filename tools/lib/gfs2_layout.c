@@ -54,65 +54,116 @@ static const char *read_super(struct layout *layout, uint64_t *master)
 	return NULL;
 }
 
-/* Calls @fn for each directory entry. Supports only stuffed directories (stored in the inode). */
+struct dir_walk {
+	struct layout *layout;
+	/* Called for each entry. Returns NULL or an error message. */
+	const char *(*fn)(const struct gfs2_dirent *entry, const char *name, size_t len, void *arg);
+	void *arg;
+	uint32_t nr_entries;	/* found so far */
+};
+
+static const char corrupt_index_text[] = "the journal index is corrupt";
+
+/* Walks the directory entries that fill the block @data from @offset to its end. */
+static const char *walk_block(struct dir_walk *walk, const uint8_t *data, uint32_t offset)
+{
+	uint32_t size = walk->layout->block_size, len, name_len;
+	const struct gfs2_dirent *entry;
+	const char *error = NULL;
+
+	for (; offset < size && !error; offset += len) {
+		entry = (const void *)(data + offset);
+		if (offset + sizeof(*entry) > size)
+			return corrupt_index_text;
+		len = be16toh(entry->de_rec_len);
+		name_len = be16toh(entry->de_name_len);
+		if (len < GFS2_DIRENT_SIZE(name_len) || len % 8 || offset + len > size)
+			return corrupt_index_text;
+		if (!entry->de_inum.no_addr)
+			continue;
+		if (!name_len)
+			return corrupt_index_text;
+		walk->nr_entries++;
+		error = walk->fn(entry, (const char *)(entry + 1), name_len, walk->arg);
+	}
+	return error;
+}
+
+/*
+ * Walks a hashed directory, whose inode holds a table of leaf blocks. GFS2 moves the table out of
+ * the inode, and later chains leaves, only if the names in one slot overflow a leaf. The names of
+ * LAYOUT_JOURNALS_MAX journals do not, even with the smallest block size.
+ */
+static const char *walk_leaves(struct dir_walk *walk, const struct gfs2_dinode *inode)
+{
+	uint8_t leaf[LAYOUT_BLOCK_MAX] __attribute__((aligned(DISK_ALIGN)));
+	const __be64 *table = (const void *)(inode + 1);
+	uint64_t size = be64toh(inode->di_size);
+	const char *error = NULL;
+
+	if (size != walk->layout->block_size / 2)
+		return corrupt_index_text;
+	for (size_t i = 0; i < size / sizeof(*table) && !error; i++) {
+		/* The slots that share a leaf are adjacent. */
+		if (i && table[i] == table[i - 1])
+			continue;
+		if (!read_metadata_block(walk->layout, be64toh(table[i]), leaf, GFS2_METATYPE_LF))
+			return "cannot read the journal index";
+		error = walk_block(walk, leaf, sizeof(struct gfs2_leaf));
+	}
+	/* If GFS2 has written only part of a leaf split, some entries are unreachable. */
+	if (!error && walk->nr_entries < be32toh(inode->di_entries))
+		return "the journal index is incomplete";
+	return error;
+}
+
 static const char *walk_dir_entries(struct layout *layout, uint64_t at,
-				    bool (*fn)(const struct gfs2_dirent *entry,
-					       const char *name, size_t len, void *arg),
+				    const char *(*fn)(const struct gfs2_dirent *entry,
+						      const char *name, size_t len, void *arg),
 				    void *arg)
 {
 	uint8_t data[LAYOUT_BLOCK_MAX] __attribute__((aligned(DISK_ALIGN)));
+	struct dir_walk walk = { .layout = layout, .fn = fn, .arg = arg };
 	const struct gfs2_dinode *inode = (const void *)data;
-	const struct gfs2_dirent *entry;
-	uint32_t offset, len, name_len;
 
 	if (!read_metadata_block(layout, at, data, GFS2_METATYPE_DI) ||
 	    !S_ISDIR(be32toh(inode->di_mode)))
 		return "cannot read the journal index";
-	if (inode->di_height || be32toh(inode->di_flags) & GFS2_DIF_EXHASH)
+	if (inode->di_height)
 		return "too many journals";
-	for (offset = sizeof(*inode); offset < layout->block_size; offset += len) {
-		entry = (const void *)(data + offset);
-		if (offset + sizeof(*entry) > layout->block_size)
-			return "the journal index is corrupt";
-		len = be16toh(entry->de_rec_len);
-		name_len = be16toh(entry->de_name_len);
-		if (len < GFS2_DIRENT_SIZE(name_len) || len % 8 ||
-		    offset + len > layout->block_size)
-			return "the journal index is corrupt";
-		if (entry->de_inum.no_addr && !fn(entry, (const char *)(entry + 1), name_len, arg))
-			return "the journal index is corrupt";
-	}
-	return NULL;
+	if (be32toh(inode->di_flags) & GFS2_DIF_EXHASH)
+		return walk_leaves(&walk, inode);
+	return walk_block(&walk, data, sizeof(*inode));
 }
 
-static bool match_jindex_entry(const struct gfs2_dirent *entry, const char *name, size_t len,
-			       void *arg)
+static const char *match_jindex_entry(const struct gfs2_dirent *entry, const char *name,
+				      size_t len, void *arg)
 {
 	if (len == strlen("jindex") && !memcmp(name, "jindex", len))
 		*(uint64_t *)arg = be64toh(entry->de_inum.no_addr);
-	return true;
+	return NULL;
 }
 
-static bool add_journal_entry(const struct gfs2_dirent *entry, const char *name, size_t len,
-			      void *arg)
+static const char *add_journal_entry(const struct gfs2_dirent *entry, const char *name, size_t len,
+				     void *arg)
 {
 	struct layout *layout = arg;
 	char expected[16];
 	unsigned int i;
 
 	if (name[0] == '.')
-		return true;
+		return NULL;
 	for (i = 0; i < LAYOUT_JOURNALS_MAX; i++) {
 		if ((size_t)snprintf(expected, sizeof(expected), "journal%u", i) != len ||
 		    memcmp(expected, name, len))
 			continue;
 		if (layout->journals[i])
-			return false;
+			return corrupt_index_text;
 		layout->journals[i] = be64toh(entry->de_inum.no_addr);
 		layout->nr_journals++;
-		return true;
+		return NULL;
 	}
-	return false;
+	return "the journal index has too many journals or an unknown entry";
 }
 
 const char *layout_read(struct layout *layout, struct disk *disk)

@@ -22,6 +22,7 @@
 #define MASTER		20
 #define INDEX		21
 #define INODES		22		/* of the journals */
+#define LEAVES		26		/* of a hashed journal index */
 #define POINTERS	30
 #define LOGS		100
 #define FILES		(LOGS + JOURNALS * LENGTH)
@@ -337,6 +338,31 @@ static void make_filesystem(void)
 	memcpy(model, disk_data, sizeof(model));
 }
 
+/* Converts the journal index to a hashed directory, with a leaf for each journal. */
+static struct gfs2_dinode *hash_index(void)
+{
+	struct gfs2_dinode *inode = make_inode(INDEX, S_IFDIR | 0700);
+	const unsigned int nr_slots = SIZE / 2 / sizeof(__be64);
+	unsigned int i;
+	char name[16];
+
+	inode->di_flags = htobe32(GFS2_DIF_EXHASH);
+	inode->di_size = htobe64(SIZE / 2);
+	inode->di_entries = htobe32(JOURNALS);
+	for (i = 0; i < nr_slots; i++)
+		((__be64 *)(inode + 1))[i] = htobe64(LEAVES + i * JOURNALS / nr_slots);
+	for (i = 0; i < JOURNALS; i++) {
+		size_t offset = sizeof(struct gfs2_leaf);
+
+		make_meta(disk_data[LEAVES + i], GFS2_METATYPE_LF, GFS2_FORMAT_LF);
+		/* A leaf split leaves an unused entry behind. */
+		add_entry(LEAVES + i, &offset, "moved", 0, false);
+		snprintf(name, sizeof(name), "journal%u", i);
+		add_entry(LEAVES + i, &offset, name, INODES + i, true);
+	}
+	return inode;
+}
+
 /* After a power failure, only part of the header is on the disk. */
 static void write_torn_header(struct log *log)
 {
@@ -420,6 +446,38 @@ static void test_used_journal_is_not_touched(void **state)
 	assert_replayed(&log_of[1]);
 }
 
+static void test_hashed_index_is_read(void **state)
+{
+	make_filesystem();
+	write_and_crash(&log_of[1]);
+	hash_index()->di_entries = htobe32(JOURNALS + 1);
+	assert_string_equal(run_replay(0), "the journal index is incomplete");
+	hash_index()->di_size = htobe64(2 * SIZE);
+	assert_string_equal(run_replay(0), "the journal index is corrupt");
+	*(__be64 *)(hash_index() + 1) = htobe64(MASTER);
+	assert_string_equal(run_replay(0), "cannot read the journal index");
+	hash_index();
+	assert_null(run_replay(0));
+	assert_replayed(&log_of[1]);
+}
+
+/* The reader does not support a hash table that has outgrown its inode. */
+static void test_journal_names_fit_the_smallest_hash_table(void **state)
+{
+	size_t used[GFS2_BASIC_BLOCK / 2 / sizeof(__be64)] = { 0 };
+	char name[16];
+
+	for (unsigned int i = 0; i < LAYOUT_JOURNALS_MAX; i++) {
+		int len = snprintf(name, sizeof(name), "journal%u", i);
+		size_t slot = (uint64_t)crc32(0, (void *)name, len) * ARRAY_SIZE(used) >> 32;
+
+		used[slot] += GFS2_DIRENT_SIZE(len);
+		/* Leave room for "." and "..". */
+		assert_true(used[slot] + 2 * GFS2_DIRENT_SIZE(2) <=
+			    GFS2_BASIC_BLOCK - sizeof(struct gfs2_leaf));
+	}
+}
+
 static void test_interrupted_replay_can_be_repeated(void **state)
 {
 	unsigned int pass;
@@ -453,10 +511,11 @@ static void test_read_error_differs_from_bad_format(void **state)
 
 static void test_damage_is_detected_before_any_write(void **state)
 {
-	static const unsigned int where[] = { 16, MASTER, INDEX, INODES, POINTERS };
+	static const unsigned int where[] = { 16, MASTER, INDEX, LEAVES, INODES, POINTERS };
 	unsigned int pass, i, refused = 0, at[4];
 
 	make_filesystem();
+	hash_index();
 	for (i = 0; i < 5; i++)
 		write_and_crash(&log_of[0]);
 	memcpy(before, disk_data, sizeof(before));
@@ -499,6 +558,8 @@ int main(void)
 	static const struct CMUnitTest tests[] = {
 		cmocka_unit_test(test_journals_are_replayed),
 		cmocka_unit_test(test_used_journal_is_not_touched),
+		cmocka_unit_test(test_hashed_index_is_read),
+		cmocka_unit_test(test_journal_names_fit_the_smallest_hash_table),
 		cmocka_unit_test(test_interrupted_replay_can_be_repeated),
 		cmocka_unit_test(test_read_error_differs_from_bad_format),
 		cmocka_unit_test(test_damage_is_detected_before_any_write),
