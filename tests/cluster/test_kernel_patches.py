@@ -348,14 +348,14 @@ def test_survivor_resumes_soon_after_another_has_replayed_the_journal(lab):
     assert filesystem.verify(busy.nodeid) == 1
 
 
-def outdate_copy_of_control_lock(cluster):
+def outdate_copy_of_control_lock(cluster, journals=4, mkfs_options=''):
     """Fail node 4, and return the filesystem halfway between two replay attempts of node 1.
 
     Node 2 is the master of the control lock. Node 3 has the only copy of the lock's value that the
     DLM would restore, and that copy does not list the journal of node 4.
     """
     lab, filesystem = cluster.lab, gfs2.Gfs2(cluster)
-    filesystem.mkfs(journals=4)
+    filesystem.mkfs(journals, mkfs_options)
     # The first node to mount is the master. Read-only mounts record a journal, but leave it dirty.
     for nodeid in 2, 1:
         filesystem.start_mount(nodeid, 'ro').result(120)
@@ -431,14 +431,14 @@ def test_journal_is_replayed_although_the_master_of_the_control_lock_unmounts(la
     filesystem.finish(1, 3)
 
 
-def fail_master_without_replay_on(lab, *nodeids):
+def fail_master_without_replay_on(lab, *nodeids, **layout):
     """The daemons of these nodes cannot open the disk, and node 3 keeps quorum on its own."""
     cluster = Cluster(lab, votes={3: 4}, agent_timeout=2,
                       options=f'callback_timeout={CALLBACK_TIMEOUT}')
     cluster.form()
     gfs2.start_dlmd(cluster)
-    filesystem = outdate_copy_of_control_lock(cluster)
-    lab.run_on_all(f'rm $(readlink -f {filesystem.device})', nodeids)
+    filesystem = outdate_copy_of_control_lock(cluster, **layout)
+    lab.run_on_all(f'disk=$(readlink -f {filesystem.device}); mv $disk $disk.hidden', nodeids)
     since = lab.cursor()
     evict_master_of_control_lock(cluster, CMAN_PORT)
     for nodeid in nodeids:
@@ -456,6 +456,19 @@ def test_one_daemon_suffices_to_replay_a_forgotten_journal(lab):
 
 @with_vcs_dlmd
 @pytest.mark.lab(hosts=4, portable=False)
+def test_daemon_retries_the_replay_of_a_forgotten_journal_with_small_blocks(lab):
+    """The journal index is a hashed directory with several leaves."""
+    filesystem = fail_master_without_replay_on(lab, 1, 3, journals=9, mkfs_options='-b 512 -r 32')
+    since = lab.cursor()
+    lab.hosts[3].run('for disk in /dev/*.hidden; do mv $disk ${disk%.hidden}; done')
+    lab.wait_for(r'replayed 1 journals of failed nodes \([1-9]', 3, 'dlmd', since)
+    assert filesystem.verify(1) == 1
+    filesystem.write_on_all([3])
+    filesystem.unmount(1, 3)
+
+
+@with_vcs_dlmd
+@pytest.mark.lab(hosts=4, portable=False)
 def test_recovery_waits_if_no_daemon_can_replay_a_forgotten_journal(lab):
     filesystem = fail_master_without_replay_on(lab, 1, 3)
     survivors = filesystem.cluster.select([1, 3])
@@ -463,6 +476,7 @@ def test_recovery_waits_if_no_daemon_can_replay_a_forgotten_journal(lab):
     lab.sleep(2 * CALLBACK_TIMEOUT)
     gfs2.wait_fault_reported(survivors, 'no-replay:1', lab.now() + 5)
 
+    # Node 1 has a read-only mount, so only node 3 can replay the journal as the sole survivor.
     lab.hosts[1].expect_exit()
     lab.hosts[3].run('vcsctl fence node 1 --yes')
     assert filesystem.verify(3) == 1

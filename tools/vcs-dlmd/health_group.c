@@ -677,7 +677,7 @@ static void warn_if_dlm_shutdown_is_slow(void)
 
 	nr_checks = dlm_is_shutting_down() ? nr_checks + 1 : 0;
 	if (nr_checks == SHUTDOWN_WARN_CHECKS)
-		log_kmsg_error("unmount is waiting for TCP port %d of a peer (at most 3 minutes)",
+		log_kmsg_error("unmount is waiting for TCP port %d (up to 3 minutes for each peer)",
 			       REACH_PORT);
 }
 

@@ -26,6 +26,7 @@ enum {
 
 #define REQUEST_RETRY_MS	1000
 #define REQUEST_LIMIT		10
+#define REPLAY_RETRY_MS		5000
 
 struct journal_msg {
 	uint64_t type;
@@ -178,7 +179,7 @@ bool orphans_read_journal_count(struct orphans *orphans)
 		orphans->journals = layout.nr_journals;
 	else if (!layout.unreadable)
 		log_text(LOG_WARNING,
-			 "%s: only GFS2 can replay the journals: %s; after running gfs2_jadd, unmount and mount again on this node",
+			 "%s: only GFS2 can replay the journals: %s; if you add journals later, unmount and mount again on this node",
 			 orphans->ls_name, error);
 	return !layout.unreadable;
 }
@@ -248,10 +249,14 @@ void orphans_try_replay(struct orphans *orphans)
 {
 	const char *error = orphans_replay_on_disk(orphans);
 
-	if (error)
+	if (error && orphans->result != REPLAY_FAILED)
 		log_text(LOG_WARNING, "%s: cannot replay the journals on this node: %s",
 			 orphans->ls_name, error);
+	/* The other members need to know if a retry has succeeded. */
+	if (!error)
+		orphans->result_sent = false;
 	orphans->result = error ? REPLAY_FAILED : REPLAY_SUCCEEDED;
+	orphans->retry_at_ms = now_ms() + REPLAY_RETRY_MS;
 }
 
 bool orphans_need_peer_replay(const struct orphans *orphans)
@@ -263,12 +268,16 @@ bool orphans_need_peer_replay(const struct orphans *orphans)
 void orphans_request_peer_replay(struct orphans *orphans)
 {
 	orphans->results_requested = true;
+	if (!orphans->nr_missing_results && now_ms() >= orphans->retry_at_ms)
+		orphans->need = REPLAY_PREFERRED;
 }
 
 static void orphans_receive_result(struct orphans *orphans, bool succeeded)
 {
 	orphans->results_requested = true;
-	orphans->nr_missing_results--;
+	/* Messages are totally ordered, so the result of a retry follows all first results. */
+	if (orphans->nr_missing_results)
+		orphans->nr_missing_results--;
 	orphans->any_succeeded |= succeeded;
 	if (orphans->result == REPLAY_NOT_TRIED && orphans->need == REPLAY_NOT_NEEDED)
 		orphans->need = REPLAY_PREFERRED;

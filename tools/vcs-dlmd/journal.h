@@ -90,7 +90,8 @@ enum replay_result {
  *
  * A member whose replay has failed can ask the others to replay, by sending its result. Every
  * member then tries once and sends its own result, even if it has already started its DLM. That is
- * safe because the requester keeps its DLM stopped until it has all results.
+ * safe because the requester keeps its DLM stopped until it has all results. If all members have
+ * failed, those that keep their DLM stopped retry periodically, and announce a success.
  */
 struct orphans {
 	const char *cluster;
@@ -108,6 +109,7 @@ struct orphans {
 	uint64_t used;		/* bitmap of the reported journal IDs */
 	bool ready;		/* some member has reported that its GFS2 can replay journals */
 	enum replay_result result;	/* of the local daemon's replay */
+	uint64_t retry_at_ms;	/* valid if @result is REPLAY_FAILED */
 	bool results_requested;	/* some member needs the results of all members */
 	bool result_sent;
 	size_t nr_missing_results;
@@ -127,7 +129,10 @@ void orphans_replay(struct orphans *orphans);
 void orphans_try_replay(struct orphans *orphans);
 /* Return true if the local replay has failed, until all members have tried and one succeeded. */
 bool orphans_need_peer_replay(const struct orphans *orphans);
-/* Ask all members to replay the journals. Keep the DLM stopped while orphans_need_peer_replay(). */
+/*
+ * Ask all members to replay the journals, and schedule a local retry if all have failed. Call this
+ * repeatedly, and keep the DLM stopped, while orphans_need_peer_replay().
+ */
 void orphans_request_peer_replay(struct orphans *orphans);
 /* Handle a group message. @replaying is the set of journals that GFS2 may be replaying locally. */
 void orphans_receive(struct orphans *orphans, uint64_t replaying, const void *data, size_t len);

@@ -43,6 +43,7 @@
 #define STATUS_QUERY_MS	2500		/* peers' DLMs may query ours this long after a recovery */
 #define PEER_STOP_MS	500		/* time allowed for peers to stop their DLMs */
 #define THAW_MS		1000		/* delay before gfs2_thaw_glocks() */
+#define FOLLOW_LOG_MS	2000		/* see ls_follow_kernel_log() */
 #define CHECK_MS	5000		/* interval between checks for a withdrawal */
 #define WITHDRAW_MS	60000		/* limit for a withdrawal; a normal one can take 15 s */
 
@@ -123,6 +124,7 @@ struct lockspace {
 	int poll_ms;
 	uint64_t queried_until_ms;	/* other DLMs may send status queries until this time */
 	uint64_t check_at_ms;		/* time of the next ls_check_gfs2_hangs() */
+	uint64_t follow_log_at_ms;	/* see ls_follow_kernel_log() */
 	unsigned int withdrawn_ms;	/* duration of the withdrawal, excluding recoveries */
 };
 
@@ -178,7 +180,6 @@ static void ls_stop(struct lockspace *ls)
 	ls->stall = STALL_NONE;
 	pthread_mutex_unlock(&lockspaces_lock);
 	ls->monitor = (struct stall_monitor){ 0 };
-	replay_monitor_reset(&ls->local_replay);
 }
 
 /* Return true if the DLM is about to be started with @incarnation as a member. */
@@ -261,6 +262,7 @@ static void ls_start_dlm(struct lockspace *ls)
 				      replay_delay_ms(change, dlm_ls_global_id(ls->name),
 						      gfs2_is_writable(cluster, ls->name)));
 	ls->replay_pending |= has_journals && change->nr_failed;
+	ls->follow_log_at_ms = now_ms() + FOLLOW_LOG_MS;
 	memcpy(old, list->members, sizeof(old));
 	pthread_mutex_lock(&lockspaces_lock);
 	fits = member_list_note_start(list, change, has_journals);
@@ -317,6 +319,18 @@ static bool ls_replay_orphans(struct lockspace *ls)
 	ls_set_in_replay(ls, false);
 	ls->orphans.need = REPLAY_NOT_NEEDED;
 	return true;
+}
+
+/*
+ * A failing disk can both delay a replay by GFS2 and flood the kernel log. So note the beginning of
+ * that replay before the log loses it. A normal recovery ends too soon to read the log at all.
+ */
+static void ls_follow_kernel_log(struct lockspace *ls)
+{
+	if (!ls->replay_pending)
+		replay_monitor_reset(&ls->local_replay);
+	else if (ls->may_forget_journal || now_ms() >= ls->follow_log_at_ms)
+		replay_monitor_update(&ls->local_replay, cluster, ls->name);
 }
 
 /* Start the DLM if journals and node addresses are ready. Otherwise, a later call will retry. */
@@ -541,6 +555,8 @@ static bool ls_process_uevents(struct lockspace *ls)
 	if (ls->replayed_jids || ls->skipped_jids)
 		stall_note_uevent(&ls->monitor);
 	journal_note_replay_results(&ls->journal, ls->replayed_jids, ls->skipped_jids);
+	/* The kernel log may have lost the end of these replays. */
+	ls->local_replay.jids &= ~ls->replayed_jids;
 	ls->replayed_jids = 0;
 	ls->skipped_jids = 0;
 	pthread_mutex_unlock(&lockspaces_lock);
@@ -851,7 +867,7 @@ static int ls_poll_timeout_ms(struct lockspace *ls, bool idle)
 	if (!urgent && !idle)
 		return RETRY_MS;
 	ls->poll_ms = 2 * ms;
-	if (urgent || ls->state == LS_WAIT_JOURNALS)
+	if (urgent || ls->state == LS_WAIT_JOURNALS || ls->replay_pending)
 		return ms;
 	return ls_gfs2_is_unblocked(ls) ? ms_until(ls->check_at_ms) : -1;
 }
@@ -884,6 +900,7 @@ static int ls_run(struct lockspace *ls)
 		refusal = ls->rejection ?: ls_admit(ls);
 		if (refusal)
 			break;
+		ls_follow_kernel_log(ls);
 		ls_try_start_dlm(ls);
 		ls_replay_for_peer(ls);
 		ls_forget_departed(ls);
@@ -898,6 +915,7 @@ static int ls_run(struct lockspace *ls)
 		ls_try_complete_recovery(ls);
 		ls_wait(ls, ls_poll_timeout_ms(ls, all_sent && !leaving));
 	}
+	replay_monitor_reset(&ls->local_replay);
 	ls_leave(ls);
 	return refusal;
 }

@@ -35,29 +35,34 @@ static void parse_message(uint64_t seq, const char *message, void *arg)
 		scan->jids &= ~JOURNAL_BIT(jid);
 }
 
-bool replay_is_in_progress(struct replay_monitor *monitor, const char *cluster,
+bool replay_monitor_update(struct replay_monitor *monitor, const char *cluster,
 			   const char *ls_name)
 {
 	struct replay_scan scan = { .jids = monitor->jids };
 
-	if (!monitor->jids)
+	if (!monitor->is_open)
 		monitor->kmsg_fd = kmsg_open();
-	if (monitor->kmsg_fd < 0) {
-		log_text(LOG_WARNING, "%s: not waiting for a replay by GFS2: /dev/kmsg: %m",
-			 ls_name);
+	monitor->is_open = monitor->kmsg_fd >= 0;
+	if (!monitor->is_open)
 		return false;
-	}
 	snprintf(scan.prefix, sizeof(scan.prefix), "gfs2: fsid=%s:%s.", cluster, ls_name);
 	kmsg_read(monitor->kmsg_fd, parse_message, &scan);
 	monitor->jids = scan.jids;
-	if (!monitor->jids)
-		close(monitor->kmsg_fd);
+	return true;
+}
+
+bool replay_is_in_progress(struct replay_monitor *monitor, const char *cluster,
+			   const char *ls_name)
+{
+	if (!replay_monitor_update(monitor, cluster, ls_name))
+		log_text(LOG_WARNING, "%s: not waiting for a replay by GFS2: /dev/kmsg: %m",
+			 ls_name);
 	return monitor->jids;
 }
 
 void replay_monitor_reset(struct replay_monitor *monitor)
 {
-	if (monitor->jids)
+	if (monitor->is_open)
 		close(monitor->kmsg_fd);
-	monitor->jids = 0;
+	*monitor = (struct replay_monitor){ 0 };
 }

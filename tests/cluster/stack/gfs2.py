@@ -200,9 +200,9 @@ class Gfs2:
             self.fsck()
         self.cluster.leave(*nodeids)
 
-    def mkfs(self, journals=3):
+    def mkfs(self, journals=3, options=''):
         self.cluster.select()[0].host.run(
-            f'exec mkfs.gfs2 -O -p lock_dlm -j {journals} -J 8 '
+            f'exec mkfs.gfs2 -O -p lock_dlm -j {journals} -J 8 {options} '
             f'-t {self.cluster.name}:{self.name} {self.device}', 120)
 
     def start_mount(self, nodeid, options=None):

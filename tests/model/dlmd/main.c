@@ -533,11 +533,6 @@ static void a_journal_that_no_daemon_can_replay_is_awaited(uint64_t seed)
 	if (!repaired->gfs2[0].blocked)
 		model_fail("GFS2 has resumed");
 	repaired->gfs2[0].daemon_cannot_write = false;
-	/* A reload can fail, and then starts no recovery. */
-	for (const struct process *old = repaired->daemon; repaired->daemon == old;) {
-		process_signal(repaired->daemon, SIGHUP);
-		task_sleep(SECOND);
-	}
 	wait_until(is_mounted, "mounted");
 	expect_progress(is_used);
 }

@@ -46,6 +46,12 @@ const char *gfs2_replay_unused_journals(struct disk *disk, uint64_t used,
 	return NULL;
 }
 
+bool replay_monitor_update(struct replay_monitor *monitor, const char *cluster,
+			   const char *ls_name)
+{
+	return true;
+}
+
 void replay_monitor_reset(struct replay_monitor *monitor)
 {
 }

@@ -63,6 +63,43 @@ void __wrap_orphans_replay(struct orphans *orphans)
 	replayed_orphans = true;
 }
 
+static bool tried_replay, followed_log;
+static unsigned int nr_passes;
+static jmp_buf end_of_pass;
+
+void __wrap_orphans_try_replay(struct orphans *orphans)
+{
+	tried_replay = true;
+}
+
+bool __wrap_replay_monitor_update(struct replay_monitor *monitor, const char *name, const char *ls)
+{
+	followed_log = true;
+	return true;
+}
+
+int __wrap_vcs_listener_dispatch(struct vcs_listener *listener)
+{
+	return 0;
+}
+
+bool __wrap_dlm_ls_exists(const char *ls)
+{
+	if (nr_passes++)
+		longjmp(end_of_pass, 1);
+	return true;
+}
+
+/* Runs one pass of the thread's loop. */
+static void run_once(struct lockspace *ls)
+{
+	nr_passes = 0;
+	tried_replay = false;
+	followed_log = false;
+	if (!setjmp(end_of_pass))
+		ls_run(ls);
+}
+
 void __wrap_dlm_ls_set_done_delay(const char *ls, unsigned int ms)
 {
 	done_delay_ms = ms;
@@ -273,6 +310,60 @@ static void test_mount_leaves_replay_to_a_ready_member(void **state)
 	assert_true(replayed_orphans);
 }
 
+/* A node that has mounted again has no copy of the control lock from before the failure. */
+static void test_sole_survivor_needs_no_replay_by_a_peer(void **state)
+{
+	const struct vcs_group_member old[] = { { .nodeid = 1 }, { .nodeid = 2 } };
+	struct vcs_group_member members[] = { old[0], old[1] };
+	struct lockspace ls = {
+		.state = LS_PREPARING,
+		.may_forget_journal = true,
+		.orphans.result = REPLAY_FAILED,
+		.member_list = { .members = { old[0], old[1] }, .nr_members = 2 },
+		.saved.change = { .members = members, .nr_members = 2 },
+	};
+
+	assert_true(ls_waits_for_peer_replay(&ls));
+	members[1].joined_seq++;
+	assert_false(ls_waits_for_peer_replay(&ls));
+	ls.saved.change.nr_members = 1;
+	assert_false(ls_waits_for_peer_replay(&ls));
+}
+
+static void test_started_member_replays_for_a_peer(void **state)
+{
+	struct lockspace *ls = ls_alloc();
+
+	ls->state = LS_RECOVERING;
+	ls->orphans.need = REPLAY_PREFERRED;
+	ls->orphans.jid_sent = true;
+	progress = DLM_RECOVERING;
+	run_once(ls);
+	assert_true(tried_replay);
+}
+
+/* S8: the log can lose the messages of GFS2's replay while the next failure is being fenced. */
+static void test_slow_replay_by_gfs2_is_followed(void **state)
+{
+	struct lockspace *ls = ls_alloc();
+
+	ls->replay_pending = true;
+	ls->local_replay.jids = JOURNAL_BIT(2) | JOURNAL_BIT(3);
+	ls_stop(ls);
+	assert_in_range(ls_poll_timeout_ms(ls, true), 0, POLL_MAX_MS);
+	ls->replayed_jids = JOURNAL_BIT(2);
+	run_once(ls);
+	assert_true(followed_log);
+	assert_int_equal(ls->local_replay.jids, JOURNAL_BIT(3));
+
+	ls->follow_log_at_ms = UINT64_MAX;
+	ls_follow_kernel_log(ls);
+	assert_int_equal(ls->local_replay.jids, JOURNAL_BIT(3));
+	ls->replay_pending = false;
+	ls_follow_kernel_log(ls);
+	assert_int_equal(ls->local_replay.jids, 0);
+}
+
 /* S9: a mount that is withdrawn or incomplete is unblocked whether or not journals are dirty. */
 static void test_only_a_recovered_mount_reports_the_replay(void **state)
 {
@@ -469,6 +560,9 @@ int main(void)
 		cmocka_unit_test(test_recovery_waits_for_dlm_and_all_messages),
 		cmocka_unit_test(test_unknown_journal_is_not_left_to_gfs2),
 		cmocka_unit_test(test_mount_leaves_replay_to_a_ready_member),
+		cmocka_unit_test(test_sole_survivor_needs_no_replay_by_a_peer),
+		cmocka_unit_test(test_started_member_replays_for_a_peer),
+		cmocka_unit_test(test_slow_replay_by_gfs2_is_followed),
 		cmocka_unit_test(test_only_a_recovered_mount_reports_the_replay),
 		cmocka_unit_test(test_read_only_mount_delays_its_replay),
 		cmocka_unit_test(test_last_unmount_resets_only_stopped_peers),

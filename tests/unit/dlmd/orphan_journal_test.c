@@ -189,6 +189,52 @@ static void test_failed_replay_waits_for_all_results(void **state)
 	assert_true(orphans_need_peer_replay(&orphans));
 }
 
+/* S8: the replay of an earlier recovery has not covered the journal of a later failure. */
+static void test_success_counts_only_in_its_recovery(void **state)
+{
+	struct orphans peer = orphans;
+
+	orphans_replay(&orphans);
+	orphans_request_peer_replay(&orphans);
+	deliver(&orphans, &peer);
+	assert_true(orphans.any_succeeded);
+	setup(state);
+	assert_false(orphans.any_succeeded);
+	assert_int_equal(orphans.result, REPLAY_NOT_TRIED);
+	assert_false(orphans.result_sent);
+}
+
+static bool retry_is_scheduled(void)
+{
+	orphans.need = REPLAY_NOT_NEEDED;
+	orphans_request_peer_replay(&orphans);
+	return orphans.need == REPLAY_PREFERRED;
+}
+
+static void test_failed_replay_is_retried(void **state)
+{
+	struct orphans peer = orphans;
+
+	disk_fails = true;
+	orphans_try_replay(&orphans);
+	orphans_try_replay(&peer);
+	orphans.retry_at_ms = 0;
+	/* S8: a success would start the DLM while the peer may still be replaying. */
+	assert_false(retry_is_scheduled());
+	deliver(&orphans, &peer);
+	deliver(&peer, &orphans);
+	assert_true(retry_is_scheduled());
+	orphans_try_replay(&orphans);
+	assert_false(retry_is_scheduled());
+
+	disk_fails = false;
+	orphans_try_replay(&orphans);
+	assert_false(orphans_need_peer_replay(&orphans));
+	assert_true(orphans_need_peer_replay(&peer));
+	deliver(&orphans, &peer);
+	assert_false(orphans_need_peer_replay(&peer));
+}
+
 static void test_unknown_journal_is_fatal(void **state)
 {
 	if (setjmp(fatal_jump))
@@ -386,6 +432,8 @@ int main(void)
 		cmocka_unit_test_setup(test_one_ready_member_is_enough, setup),
 		cmocka_unit_test_setup(test_failed_replay_is_repeated_by_a_peer, setup),
 		cmocka_unit_test_setup(test_failed_replay_waits_for_all_results, setup),
+		cmocka_unit_test_setup(test_success_counts_only_in_its_recovery, setup),
+		cmocka_unit_test_setup(test_failed_replay_is_retried, setup),
 		cmocka_unit_test_setup(test_unknown_journal_is_fatal, setup),
 		cmocka_unit_test_setup(test_replay_in_progress_is_fatal, setup),
 		cmocka_unit_test_setup(test_replay_for_a_member_is_allowed, setup),

@@ -56,7 +56,9 @@ static void journals_and_filesystems_are_distinguished(void **state)
 
 static void replay_outlasts_its_first_message(void **state)
 {
-	assert_true(IN_PROGRESS(LOOKING(3)));
+	replay_monitor_reset(&monitor);
+	messages = (const char *const[]){ LOOKING(3), NULL };
+	assert_true(replay_monitor_update(&monitor, "lab", "gfs"));
 	assert_true(STILL_IN_PROGRESS("an unrelated message\n"));
 	assert_false(STILL_IN_PROGRESS(GFS2("jid=3: Done")));
 }

@@ -66,7 +66,7 @@ static const struct explanation {
 	  "wait; if this persists, check the storage paths of {node}", true },
 	{ "no-replay:",
 	  "GFS2 could skip a failed node's journal, and vcs-dlmd on {node} cannot replay it",
-	  "if this persists, run \"vcsctl fence node\" for all nodes that have the filesystem mounted, except for one with a read-write mount",
+	  "correct the error in the log of vcs-dlmd on {node}; the daemon keeps retrying. If you cannot, run \"vcsctl fence node\" for all other nodes that have the filesystem mounted. If the mount on {node} is read-only, keep a node with a read-write mount instead",
 	  true },
 	{ "journals",
 	  "GFS2 is checking its journals after a node joined, left or failed, and will replay them if needed",
