@@ -72,7 +72,7 @@ struct vcs_cluster {
 	const struct vcs_subsys *subsys[VCS_SUBSYS_MAX];
 	u32 nr_subsys;
 	bool may_load;			/* provider and fence method modules may be autoloaded */
-	bool may_reboot;		/* the process that requested the join may reboot the host */
+	bool may_reboot;		/* the requester of the join may reboot the host */
 	bool joined_by_module;		/* with vcs_join_cluster(), and not through netlink */
 
 	struct kref ref;
