@@ -211,7 +211,10 @@ static const u8 *decode_value(struct cman_reader *r, u32 *len)
 	return cman_get_ptr(r, *len);
 }
 
-/* Read the value that was accepted under @ballot. Return false if the value is invalid. */
+/*
+ * Read the value that was accepted under @ballot. Return false if it is malformed. It need not fit
+ * a nodelist that was forced later; like any value, it is checked against that when it is decided.
+ */
 static bool restore_accepted_value(struct cman_sm *sm, struct cman_reader *r, u64 generation,
 				   u64 ballot, u8 *value, u32 *len)
 {
@@ -221,7 +224,7 @@ static bool restore_accepted_value(struct cman_sm *sm, struct cman_reader *r, u6
 		return false;
 	if (!ballot)
 		return true;
-	if (cman_value_check(sm, generation, from, *len))
+	if (cman_value_decode(sm, generation, from, *len))
 		return false;
 	memcpy(value, from, *len);
 	return true;
@@ -310,8 +313,11 @@ static enum cman_drop restore_view(struct cman_sm *sm, struct cman_reader *r)
 	view = decode_value(r, &len);
 	if (!view)
 		return CMAN_DROP_SHORT;
-	if (cman_state_decode(&sm->next, view, len) || !restore_nodelist(sm) ||
-	    cman_next_view_check(sm))
+	if (cman_state_decode(&sm->next, view, len) || !restore_nodelist(sm))
+		return CMAN_DROP_RANGE;
+	/* A nodelist forced after this view may have turned a fenced node into a tombstone. */
+	if (!cman_view_members_are_valid(&sm->next, &sm->config.nodes) ||
+	    (sm->next.fenced & ~cman_set_below(sm->config.nodes.nr)))
 		return CMAN_DROP_RANGE;
 	cman_members_install_view(sm);
 	if (!cman_is_member(sm, sm->self, sm->incarnation))

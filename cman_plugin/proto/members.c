@@ -89,7 +89,7 @@ void cman_view_fill(const struct cman_sm *sm, struct cman_view *view)
 		view->fenced[view->nr_fenced++] = cman_nodeid(sm, k);
 }
 
-enum cman_drop cman_value_check(struct cman_sm *sm, u64 generation, const u8 *value, size_t len)
+enum cman_drop cman_value_decode(struct cman_sm *sm, u64 generation, const u8 *value, size_t len)
 {
 	enum cman_drop drop;
 
@@ -98,14 +98,26 @@ enum cman_drop cman_value_check(struct cman_sm *sm, u64 generation, const u8 *va
 	drop = cman_state_decode(&sm->next, value, len);
 	if (drop)
 		return drop;
-	return sm->next.generation == generation + 1 ? cman_next_view_check(sm) : CMAN_DROP_RANGE;
+	return sm->next.generation == generation + 1 ? CMAN_DROP_NONE : CMAN_DROP_RANGE;
 }
 
-enum cman_drop cman_next_view_check(const struct cman_sm *sm)
+bool cman_view_members_are_valid(const struct cman_state *view, const struct cman_nodelist *nodes)
+{
+	cman_set allowed = cman_configured_nodes(nodes) & ~view->fenced;
+	u32 i;
+
+	for (i = 0; i < view->nr_members; i++) {
+		u32 index = cman_node_index(nodes, view->members[i].nodeid);
+
+		if (index == CMAN_NO_INDEX || !(allowed & cman_bit(index)))
+			return false;
+	}
+	return true;
+}
+
+static bool next_view_fits_nodelist(const struct cman_sm *sm)
 {
 	const struct cman_nodelist *nodes = &sm->config.nodes;
-	cman_set all;
-	u32 i;
 
 	if (sm->next.nodes.version > nodes->version) {
 		nodes = &sm->next.nodes;
@@ -114,16 +126,17 @@ enum cman_drop cman_next_view_check(const struct cman_sm *sm)
 		    cman_node_index(nodes, sm->config.nodeid) == CMAN_NO_INDEX ||
 		    (sm->role == CMAN_ROLE_MEMBER &&
 		     !cman_preserves_indexes(nodes, &sm->config.nodes)))
-			return CMAN_DROP_RANGE;
+			return false;
 	}
-	all = cman_configured_nodes(nodes);
-	if (sm->next.fenced & ~all)
-		return CMAN_DROP_RANGE;
-	for (i = 0; i < sm->next.nr_members; i++) {
-		u32 index = cman_node_index(nodes, sm->next.members[i].nodeid);
+	return !(sm->next.fenced & ~cman_configured_nodes(nodes)) &&
+	       cman_view_members_are_valid(&sm->next, nodes);
+}
 
-		if (index == CMAN_NO_INDEX || !(all & ~sm->next.fenced & cman_bit(index)))
-			return CMAN_DROP_RANGE;
-	}
-	return CMAN_DROP_NONE;
+enum cman_drop cman_value_check(struct cman_sm *sm, u64 generation, const u8 *value, size_t len)
+{
+	enum cman_drop drop = cman_value_decode(sm, generation, value, len);
+
+	if (drop || value[0] == CMAN_VALUE_BATCH)
+		return drop;
+	return next_view_fits_nodelist(sm) ? CMAN_DROP_NONE : CMAN_DROP_RANGE;
 }

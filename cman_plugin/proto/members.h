@@ -77,10 +77,12 @@ bool cman_is_member(struct cman_sm *sm, u32 index, u64 incarnation);
 /* Return the incarnation of @nodeid that is in the view, or 0. */
 u64 cman_member_incarnation(const struct cman_sm *sm, u32 nodeid);
 
-/* Validate a Paxos value proposed in @generation. If it is a view, decode it into sm->next. */
+/* Check the format of a Paxos value proposed in @generation. A view is decoded into sm->next. */
+enum cman_drop cman_value_decode(struct cman_sm *sm, u64 generation, const u8 *value, size_t len);
+/* Like cman_value_decode(), but also validate a view against the current nodelist. */
 enum cman_drop cman_value_check(struct cman_sm *sm, u64 generation, const u8 *value, size_t len);
-/* Validate the view in sm->next against the nodelist. */
-enum cman_drop cman_next_view_check(const struct cman_sm *sm);
+/* True if all members of @view are configured in @nodes, and none of them is fenced. */
+bool cman_view_members_are_valid(const struct cman_state *view, const struct cman_nodelist *nodes);
 /* Install @nodes, which must contain this node, as the current nodelist. */
 void cman_members_set_nodelist(struct cman_sm *sm, const struct cman_nodelist *nodes);
 bool cman_next_view_has_our_nodelist(const struct cman_sm *sm);

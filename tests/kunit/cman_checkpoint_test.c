@@ -3,6 +3,7 @@
 #include <linux/slab.h>
 
 #include "../../cman_plugin/proto/checkpoint.h"
+#include "../../cman_plugin/proto/members.h"
 #include "sm_world.h"
 #include "suite.h"
 
@@ -110,6 +111,37 @@ static void acceptor_state_test(struct kunit *test)
 	KUNIT_EXPECT_EQ(test, w->nodes[1].sm->paxos.leader.ballot_nr, now->promised >> 32);
 }
 
+/* The current view and an accepted one both name a fenced node that a forced nodelist deletes. */
+static void forced_nodelist_test(struct kunit *test)
+{
+	struct sm_world *w = sm_world_formed(test, 3, false);
+	struct cman_sm *sm = w->nodes[1].sm;
+	struct cman_acceptor *acceptor = &sm->paxos.acceptor;
+	struct cman_nodelist *forced = &sm->config.nodes;
+	struct checkpoint saved;
+
+	forced->origin = cman_origin(sm);
+	forced->version = 2;
+	forced->forced = true;
+	forced->node[3] = forced->node[2];
+	forced->node[3].nodeid = 4;
+	forced->node[3].votes = 0;
+	forced->node[3].state = CMAN_NODE_TOMBSTONE;
+	forced->nr = 4;
+	sm->state.fenced = cman_bit(3);
+	sm->next = sm->state;
+	sm->next.generation++;
+	acceptor->len = cman_state_encode(&sm->next, acceptor->value, CMAN_VALUE_MAX);
+	acceptor->promised = 1ULL << 32 | 1;
+	acceptor->ballot = acceptor->promised;
+
+	saved = save_checkpoint(w, 1);
+	KUNIT_EXPECT_EQ(test, CMAN_DROP_NONE,
+			restore_checkpoint(w, 1, w->nodes[1].incarnation, saved.bytes, saved.len));
+	KUNIT_EXPECT_EQ(test, sm->state.fenced, cman_bit(3));
+	KUNIT_EXPECT_NE(test, acceptor->len, 0);
+}
+
 static void formation_state_test(struct kunit *test)
 {
 	struct sm_world *w = sm_world_create(test, 2, false);
@@ -170,6 +202,7 @@ static void invalid_checkpoint_test(struct kunit *test)
 static struct kunit_case cman_checkpoint_cases[] = {
 	KUNIT_CASE(restart_is_transparent_test),
 	KUNIT_CASE(acceptor_state_test),
+	KUNIT_CASE(forced_nodelist_test),
 	KUNIT_CASE(formation_state_test),
 	KUNIT_CASE(write_triggers_test),
 	KUNIT_CASE(invalid_checkpoint_test),

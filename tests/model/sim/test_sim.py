@@ -17,6 +17,7 @@ FIXED_SEEDS = {'plain': (1, 250), 'daemon': (868, 100), 'reconfig': (421, 80),
 REGRESSION_SEEDS = {
     'plain': [4370, 107802, 114874, 323578, 901722580, 901723219, 12320006563],
     'reconfig': [5, 6028629, 6029554],  # and 500, which is in the fixed range
+    'daemon-reconfig': [1747339501],
 }
 
 # The numbers of seeds that take about one CPU second.
