@@ -258,11 +258,12 @@ def test_second_failure_waits_for_the_replay_that_gfs2_has_begun(lab):
 
 @pytest.mark.slow
 @pytest.mark.lab(hosts=4)
-def test_node_that_has_resumed_replays_for_a_daemon_that_cannot(lab):
+@pytest.mark.parametrize('node_2_can_replay', [True, False])
+def test_node_that_has_resumed_ends_the_wait_of_a_daemon_that_cannot_replay(lab, node_2_can_replay):
     """Only the daemon of node 1 regards the first failure as unfinished when the second occurs."""
     filesystem = gfs2.Gfs2(Cluster(lab, votes={1: 2, 2: 2})).start(journals=4)
     cluster = filesystem.cluster
-    lab.hosts[1].run(f'rm $(readlink -f {filesystem.device})')
+    filesystem.hide_device(*([1] if node_2_can_replay else [1, 2]))
     filesystem.leave_entry_in_journal(4)
     fail_node_3(filesystem)
     for nodeid in 1, 2, 4:
@@ -278,7 +279,9 @@ def test_node_that_has_resumed_replays_for_a_daemon_that_cannot(lab):
     cluster.wait_members([1, 2])
     cluster[1].dlmd.kill(signal.SIGCONT)
     lab.wait_for('cannot replay the journals on this node', 1, 'dlmd', since)
-    lab.wait_for(r'replayed \d+ journals', 2, 'dlmd', since)
+    lab.wait_for(r'replayed \d+ journals' if node_2_can_replay else 'cannot replay', 2, 'dlmd',
+                 since)
+    gfs2.wait_reported(cluster[1], 'status', 'waiting for +nothing')
     filesystem.write_on_all([1, 2])
     filesystem.verify(1)
     assert powered_off(lab) == {3, 4}

@@ -438,7 +438,7 @@ def fail_master_without_replay_on(lab, *nodeids, **layout):
     cluster.form()
     gfs2.start_dlmd(cluster)
     filesystem = outdate_copy_of_control_lock(cluster, **layout)
-    lab.run_on_all(f'disk=$(readlink -f {filesystem.device}); mv $disk $disk.hidden', nodeids)
+    filesystem.hide_device(*nodeids)
     since = lab.cursor()
     evict_master_of_control_lock(cluster, CMAN_PORT)
     for nodeid in nodeids:
@@ -460,7 +460,7 @@ def test_daemon_retries_the_replay_of_a_forgotten_journal_with_small_blocks(lab)
     """The journal index is a hashed directory with several leaves."""
     filesystem = fail_master_without_replay_on(lab, 1, 3, journals=9, mkfs_options='-b 512 -r 32')
     since = lab.cursor()
-    lab.hosts[3].run('for disk in /dev/*.hidden; do mv $disk ${disk%.hidden}; done')
+    filesystem.restore_device(3)
     lab.wait_for(r'replayed 1 journals of failed nodes \([1-9]', 3, 'dlmd', since)
     assert filesystem.verify(1) == 1
     filesystem.write_on_all([3])

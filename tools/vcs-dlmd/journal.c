@@ -159,7 +159,10 @@ static const char concurrent_replay_text[] =
 struct orphans_msg {
 	uint64_t type;
 	int64_t jid;		/* the sender's journal ID, or negative if it has none */
-	uint64_t ready;		/* the sender's GFS2 can replay journals */
+	union {
+		uint64_t ready;		/* MSG_JID_IN_USE: the sender's GFS2 can replay journals */
+		uint64_t has_resumed;	/* in a result; see struct orphans */
+	};
 };
 
 bool orphans_read_journal_count(struct orphans *orphans)
@@ -200,6 +203,8 @@ void orphans_start_recovery(struct orphans *orphans, const struct vcs_change *ch
 	orphans->result_sent = false;
 	orphans->nr_missing_results = change->nr_members;
 	orphans->any_succeeded = false;
+	orphans->any_resumed = false;
+	orphans->retry_is_due = false;
 	if (!orphans->seen_excess && orphans->journals && change->nr_members > orphans->journals) {
 		orphans->seen_excess = true;
 		log_text(LOG_WARNING,
@@ -232,20 +237,14 @@ bool orphans_query_jids(struct orphans *orphans)
 	return !orphans->nr_unreported;
 }
 
-void orphans_replay(struct orphans *orphans)
+bool orphans_replay_is_due(const struct orphans *orphans)
 {
-	const char *error = orphans_replay_on_disk(orphans);
-	char text[256];
-
-	if (error) {
-		snprintf(text, sizeof(text),
-			 "cannot replay the journal of a failed node: %s", error);
-		fatal_error(orphans->ls_name, text);
-	}
-	orphans->result = REPLAY_SUCCEEDED;
+	if (orphans->result != REPLAY_NOT_TRIED)
+		return orphans->retry_is_due;
+	return orphans->need != REPLAY_NOT_NEEDED || orphans->results_requested;
 }
 
-void orphans_try_replay(struct orphans *orphans)
+void orphans_replay(struct orphans *orphans)
 {
 	const char *error = orphans_replay_on_disk(orphans);
 
@@ -256,6 +255,7 @@ void orphans_try_replay(struct orphans *orphans)
 	if (!error)
 		orphans->result_sent = false;
 	orphans->result = error ? REPLAY_FAILED : REPLAY_SUCCEEDED;
+	orphans->retry_is_due = false;
 	orphans->retry_at_ms = now_ms() + REPLAY_RETRY_MS;
 }
 
@@ -265,22 +265,25 @@ bool orphans_need_peer_replay(const struct orphans *orphans)
 	       (orphans->nr_missing_results || !orphans->any_succeeded);
 }
 
+bool orphans_peer_has_resumed(const struct orphans *orphans)
+{
+	return !orphans->nr_missing_results && orphans->any_resumed;
+}
+
 void orphans_request_peer_replay(struct orphans *orphans)
 {
 	orphans->results_requested = true;
-	if (!orphans->nr_missing_results && now_ms() >= orphans->retry_at_ms)
-		orphans->need = REPLAY_PREFERRED;
+	orphans->retry_is_due = !orphans->nr_missing_results && now_ms() >= orphans->retry_at_ms;
 }
 
-static void orphans_receive_result(struct orphans *orphans, bool succeeded)
+static void orphans_receive_result(struct orphans *orphans, const struct orphans_msg *msg)
 {
 	orphans->results_requested = true;
 	/* Messages are totally ordered, so the result of a retry follows all first results. */
 	if (orphans->nr_missing_results)
 		orphans->nr_missing_results--;
-	orphans->any_succeeded |= succeeded;
-	if (orphans->result == REPLAY_NOT_TRIED && orphans->need == REPLAY_NOT_NEEDED)
-		orphans->need = REPLAY_PREFERRED;
+	orphans->any_succeeded |= msg->type == MSG_ORPHANS_REPLAYED;
+	orphans->any_resumed |= msg->has_resumed;
 }
 
 void orphans_receive(struct orphans *orphans, uint64_t replaying, const void *data, size_t len)
@@ -291,7 +294,7 @@ void orphans_receive(struct orphans *orphans, uint64_t replaying, const void *da
 		return;
 	orphans->excess_members |= msg->type == MSG_EXCESS_MEMBERS;
 	if (msg->type == MSG_ORPHANS_REPLAYED || msg->type == MSG_ORPHANS_NOT_REPLAYED)
-		orphans_receive_result(orphans, msg->type == MSG_ORPHANS_REPLAYED);
+		orphans_receive_result(orphans, msg);
 	if (msg->type != MSG_JID_IN_USE)
 		return;
 	orphans->jids_requested = true;
@@ -317,6 +320,7 @@ static bool orphans_send_result(struct orphans *orphans)
 	const struct orphans_msg msg = {
 		.type = orphans->result == REPLAY_SUCCEEDED ? MSG_ORPHANS_REPLAYED :
 							      MSG_ORPHANS_NOT_REPLAYED,
+		.has_resumed = orphans->has_resumed,
 	};
 
 	if (!orphans->results_requested || orphans->result == REPLAY_NOT_TRIED ||

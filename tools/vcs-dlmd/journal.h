@@ -61,8 +61,8 @@ bool journal_send_pending(struct journal *journal);
 void journal_save_or_restore(struct journal *journal, struct handover *h);
 
 /*
- * Whether the daemon replays the orphaned journals before it starts the DLM. The replay resets this
- * to REPLAY_NOT_NEEDED. If the recovery is aborted first, only REPLAY_REQUIRED carries over.
+ * Whether the daemon replays the orphaned journals before it starts the DLM. This is reset once it
+ * needs no further replay. If the recovery is aborted first, only REPLAY_REQUIRED carries over.
  */
 enum replay_need {
 	REPLAY_NOT_NEEDED,
@@ -92,6 +92,9 @@ enum replay_result {
  * member then tries once and sends its own result, even if it has already started its DLM. That is
  * safe because the requester keeps its DLM stopped until it has all results. If all members have
  * failed, those that keep their DLM stopped retry periodically, and announce a success.
+ *
+ * A result also states whether the sender's GFS2 has resumed since the last failure that it was
+ * told of. If so, the control lock lists no journal, and GFS2 has nothing to forget.
  */
 struct orphans {
 	const char *cluster;
@@ -110,10 +113,13 @@ struct orphans {
 	bool ready;		/* some member has reported that its GFS2 can replay journals */
 	enum replay_result result;	/* of the local daemon's replay */
 	uint64_t retry_at_ms;	/* valid if @result is REPLAY_FAILED */
+	bool retry_is_due;
+	bool has_resumed;	/* the local GFS2 had resumed when this recovery began */
 	bool results_requested;	/* some member needs the results of all members */
 	bool result_sent;
 	size_t nr_missing_results;
 	bool any_succeeded;	/* some member has reported REPLAY_SUCCEEDED */
+	bool any_resumed;	/* some member has reported @has_resumed */
 	bool unsent_excess;	/* MSG_EXCESS_MEMBERS must still be sent */
 	bool excess_members;	/* a member has sent MSG_EXCESS_MEMBERS */
 };
@@ -123,15 +129,17 @@ bool orphans_read_journal_count(struct orphans *orphans);
 void orphans_start_recovery(struct orphans *orphans, const struct vcs_change *change);
 /* Request the journal IDs of all members. Returns true once all have arrived. */
 bool orphans_query_jids(struct orphans *orphans);
-/* Replay every journal that no member has reported as its own. A failure is fatal. */
+/* Return true if this member or another one needs a call of orphans_replay(). */
+bool orphans_replay_is_due(const struct orphans *orphans);
+/* Replay every journal that no member has reported as its own, and record the result. */
 void orphans_replay(struct orphans *orphans);
-/* Like orphans_replay(), but a failure is only logged. */
-void orphans_try_replay(struct orphans *orphans);
 /* Return true if the local replay has failed, until all members have tried and one succeeded. */
 bool orphans_need_peer_replay(const struct orphans *orphans);
+/* Return true if all members have tried, and the GFS2 of one of them had resumed. */
+bool orphans_peer_has_resumed(const struct orphans *orphans);
 /*
  * Ask all members to replay the journals, and schedule a local retry if all have failed. Call this
- * repeatedly, and keep the DLM stopped, while orphans_need_peer_replay().
+ * repeatedly, and keep the DLM stopped at least until all members have tried.
  */
 void orphans_request_peer_replay(struct orphans *orphans);
 /* Handle a group message. @replaying is the set of journals that GFS2 may be replaying locally. */

@@ -118,6 +118,7 @@ struct lockspace {
 	struct saved_change saved;
 
 	bool replay_pending;		/* GFS2 was told of a failure, and has not resumed since */
+	bool has_resumed;		/* GFS2 saw all journals replayed since the last failure */
 	bool may_forget_journal;	/* in this recovery; see ls_check_control_lock() */
 	enum unblock_state unblock;
 	bool wait_reported;		/* "journals" is published as the group's wait cause */
@@ -150,14 +151,18 @@ static bool ls_recovery_is_finished(const struct lockspace *ls)
 }
 
 /*
- * Return true if the DLM must stay stopped until another member's daemon has replayed the journals.
- * A sole survivor need not wait: GFS2 forgets a journal only by using another survivor's outdated
- * copy of the control lock.
+ * Return true if the DLM must stay stopped until some member's daemon has replayed the journals.
+ * GFS2 forgets a journal only by using another survivor's outdated copy of the control lock, so
+ * that is no reason for a sole survivor to wait.
  */
 static bool ls_waits_for_peer_replay(const struct lockspace *ls)
 {
-	return ls->state == LS_PREPARING && ls->may_forget_journal &&
-	       orphans_need_peer_replay(&ls->orphans) &&
+	if (ls->state != LS_PREPARING)
+		return false;
+	if (ls->orphans.need == REPLAY_REQUIRED || ls->unblock == UNBLOCK_NEEDED)
+		return orphans_need_peer_replay(&ls->orphans);
+	return ls->may_forget_journal && orphans_need_peer_replay(&ls->orphans) &&
+	       !orphans_peer_has_resumed(&ls->orphans) &&
 	       member_list_count_kept(&ls->member_list, &ls->saved.change) > 1;
 }
 
@@ -165,7 +170,7 @@ static bool ls_waits_for_peer_replay(const struct lockspace *ls)
 static bool ls_waits_for_local_replay(const struct lockspace *ls)
 {
 	return ls->state == LS_PREPARING && ls->may_forget_journal &&
-	       ls->orphans.need == REPLAY_NOT_NEEDED && !ls_waits_for_peer_replay(ls);
+	       ls->orphans.result != REPLAY_NOT_TRIED && !ls_waits_for_peer_replay(ls);
 }
 
 /* Group callbacks */
@@ -262,6 +267,7 @@ static void ls_start_dlm(struct lockspace *ls)
 				      replay_delay_ms(change, dlm_ls_global_id(ls->name),
 						      gfs2_is_writable(cluster, ls->name)));
 	ls->replay_pending |= has_journals && change->nr_failed;
+	ls->has_resumed &= !change->nr_failed;
 	ls->follow_log_at_ms = now_ms() + FOLLOW_LOG_MS;
 	memcpy(old, list->members, sizeof(old));
 	pthread_mutex_lock(&lockspaces_lock);
@@ -304,20 +310,20 @@ void lockspaces_report_replays(void)
  */
 static bool ls_replay_orphans(struct lockspace *ls)
 {
-	if (ls->orphans.need == REPLAY_NOT_NEEDED && ls->unblock != UNBLOCK_UNDECIDED)
+	bool is_due = orphans_replay_is_due(&ls->orphans);
+
+	if (!is_due && ls->unblock != UNBLOCK_UNDECIDED)
 		return true;
 	if (!orphans_query_jids(&ls->orphans))
 		return false;
 	/* If this mount is blocked and no member's GFS2 can replay, replay and unblock it here. */
 	if (ls->unblock == UNBLOCK_UNDECIDED)
 		ls->unblock = ls->orphans.ready ? UNBLOCK_NONE : UNBLOCK_NEEDED;
-	ls_set_in_replay(ls, true);
-	if (ls->orphans.need == REPLAY_REQUIRED || ls->unblock == UNBLOCK_NEEDED)
+	if (is_due || ls->unblock == UNBLOCK_NEEDED) {
+		ls_set_in_replay(ls, true);
 		orphans_replay(&ls->orphans);
-	else if (ls->orphans.need == REPLAY_PREFERRED)
-		orphans_try_replay(&ls->orphans);
-	ls_set_in_replay(ls, false);
-	ls->orphans.need = REPLAY_NOT_NEEDED;
+		ls_set_in_replay(ls, false);
+	}
 	return true;
 }
 
@@ -342,6 +348,7 @@ static void ls_try_start_dlm(struct lockspace *ls)
 		orphans_request_peer_replay(&ls->orphans);
 		return;
 	}
+	ls->orphans.need = REPLAY_NOT_NEEDED;
 	/* Check after the daemon's replay: a replay that GFS2 begins later finds nothing to do. */
 	if (ls->may_forget_journal && replay_is_in_progress(&ls->local_replay, cluster, ls->name))
 		return;
@@ -406,6 +413,7 @@ static void on_start(struct vcs_listener *listener, const struct vcs_change *cha
 	save_members(saved->left, &saved->change.left, change->nr_left);
 	save_members(saved->failed, &saved->change.failed, change->nr_failed);
 	orphans_start_recovery(&ls->orphans, change);
+	ls->orphans.has_resumed = ls->has_resumed;
 	for (m = saved->failed; m < saved->failed + change->nr_failed; m++) {
 		if (!member_list_jid_is_lost(&ls->member_list, m->incarnation))
 			continue;
@@ -759,6 +767,7 @@ static void ls_check_journal_wait(struct lockspace *ls)
 		locks = gfs2_poll_block_state(cluster, ls->name);
 		blocked = locks == GFS2_LOCKS_BLOCKED;
 		ls->journal.recovered = locks == GFS2_LOCKS_RECOVERED;
+		ls->has_resumed |= ls->journal.recovered;
 		ls->check_at_ms = now_ms() + THAW_MS;
 		if (!blocked) {
 			ls->replay_pending = false;
@@ -1196,6 +1205,7 @@ static void ls_save_or_restore(struct lockspace *ls, struct handover *h)
 	SAVE_OR_RESTORE(h, ls->disk.device);
 	SAVE_OR_RESTORE(h, ls->disk.admitted);
 	SAVE_OR_RESTORE(h, ls->replay_pending);
+	SAVE_OR_RESTORE(h, ls->has_resumed);
 	SAVE_OR_RESTORE(h, ls->unblock);
 	SAVE_OR_RESTORE(h, wait_journals);
 	if (!h->saving && wait_journals)

@@ -17,7 +17,7 @@
 /* Why a node stalls a filesystem, in ascending order of severity. */
 enum stall {
 	STALL_NONE,
-	STALL_NO_REPLAY,	/* the daemon cannot replay a journal that GFS2 may forget */
+	STALL_NO_REPLAY,	/* the daemon cannot replay a journal that GFS2 may skip */
 	STALL_REPLAY,		/* a journal replay on this node delays the DLM's recovery */
 	STALL_DLM_DEADLOCK,	/* this node is the master of a deadlocked lock */
 	STALL_FROZEN,		/* fsfreeze was run on this node */

@@ -205,6 +205,13 @@ class Gfs2:
             f'exec mkfs.gfs2 -O -p lock_dlm -j {journals} -J 8 {options} '
             f'-t {self.cluster.name}:{self.name} {self.device}', 120)
 
+    def hide_device(self, *nodeids):
+        """Keep vcs-dlmd on these nodes from opening the disk. Existing mounts are not affected."""
+        self.lab.run_on_all(f'disk=$(readlink -f {self.device}); mv $disk $disk.hidden', nodeids)
+
+    def restore_device(self, nodeid):
+        self.lab.hosts[nodeid].run('for disk in /dev/*.hidden; do mv $disk ${disk%.hidden}; done')
+
     def start_mount(self, nodeid, options=None):
         """Return the job; its output is logged with the source "mount"."""
         return self.lab.hosts[nodeid].spawn(

@@ -195,6 +195,9 @@ void gfs2_remove_member(struct lockspace *ls, const struct node *node);
 void gfs2_recover_slot(struct lockspace *ls, uint32_t nodeid, int slot);
 void gfs2_recover_done(struct lockspace *ls);
 
+/* replay.c */
+extern uint32_t replay_failure_rate;	/* of the daemons' replays; see random_chance() */
+
 /* marker.c */
 /* Call these when a mount begins, and when the daemon has accepted or refused it. */
 void marker_note_mount(const struct gfs2 *fs);

@@ -315,6 +315,7 @@ static void check_recovery(void)
 	unsigned int i;
 
 	libvcs_failure_rate = 0;
+	replay_failure_rate = 0;
 	ports_open();
 	for (i = 0; i < NODES * LOCKSPACES; i++) {
 		fs = nth_fs(i);
@@ -347,6 +348,7 @@ static void run_seed(uint64_t seed)
 	/* POSIX lock requests take most of the CPU time. */
 	locks_pause_ns = random_chance(200) ? 100 * MS : 2 * SECOND;
 	libvcs_failure_rate = random_chance(500) ? random_below(10) : 0;
+	replay_failure_rate = random_below(3) * 450;
 	if (random_chance(250))
 		gfs2_make_small();
 	for_each_node(node)
@@ -558,6 +560,7 @@ static bool setup(void)
 	model_require("withdrawal");
 	model_require("refused copy");
 	model_require("journal recovery by the daemon");
+	model_require("failed journal recovery by the daemon");
 	model_require("delayed end of a DLM recovery");
 	return true;
 }

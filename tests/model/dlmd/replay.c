@@ -10,6 +10,8 @@
 #include "vcs-dlmd/replay_monitor.h"
 #include "dlmd.h"
 
+uint32_t replay_failure_rate;
+
 bool disk_open(struct disk *disk, dev_t device, bool writes)
 {
 	disk->fd = minor(device);
@@ -37,8 +39,11 @@ const char *gfs2_replay_unused_journals(struct disk *disk, uint64_t used,
 					struct replay_stats *replayed)
 {
 	*replayed = (struct replay_stats){ 0 };
-	if (current_node()->gfs2[disk->fd].daemon_cannot_write)
+	if (current_node()->gfs2[disk->fd].daemon_cannot_write ||
+	    random_chance(replay_failure_rate)) {
+		model_cover("failed journal recovery by the daemon", 1);
 		return "disk write failed";
+	}
 	if (random_chance(200))
 		task_sleep(15 * SECOND);
 	model_cover("journal recovery by the daemon", 1);

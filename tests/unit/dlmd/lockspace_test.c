@@ -63,14 +63,9 @@ void __wrap_orphans_replay(struct orphans *orphans)
 	replayed_orphans = true;
 }
 
-static bool tried_replay, followed_log;
+static bool followed_log;
 static unsigned int nr_passes;
 static jmp_buf end_of_pass;
-
-void __wrap_orphans_try_replay(struct orphans *orphans)
-{
-	tried_replay = true;
-}
 
 bool __wrap_replay_monitor_update(struct replay_monitor *monitor, const char *name, const char *ls)
 {
@@ -94,7 +89,7 @@ bool __wrap_dlm_ls_exists(const char *ls)
 static void run_once(struct lockspace *ls)
 {
 	nr_passes = 0;
-	tried_replay = false;
+	replayed_orphans = false;
 	followed_log = false;
 	if (!setjmp(end_of_pass))
 		ls_run(ls);
@@ -226,7 +221,7 @@ static void test_handover_preserves_each_field(void **state)
 		FIELD(orphans.journals), FIELD(orphans.seen_excess), FIELD(journal.replayed),
 		FIELD(journal.replaying), FIELD(journal.unsent_replayed), FIELD(plocks.device),
 		FIELD(plocks.kills), FIELD(plocks.next_kill), FIELD(journal_map), FIELD(has_joined),
-		FIELD(replay_pending),
+		FIELD(replay_pending), FIELD(has_resumed),
 	}, *field;
 
 	for (field = fields; field < fields + ARRAY_SIZE(fields); field++) {
@@ -330,16 +325,34 @@ static void test_sole_survivor_needs_no_replay_by_a_peer(void **state)
 	assert_false(ls_waits_for_peer_replay(&ls));
 }
 
+/* S8: in these two cases, no GFS2 would replay the journal of the latest failure. */
+static void test_required_replay_is_awaited_even_by_a_sole_survivor(void **state)
+{
+	for (int mount_is_blocked = 0; mount_is_blocked <= 1; mount_is_blocked++) {
+		struct lockspace ls = {
+			.state = LS_PREPARING,
+			.unblock = mount_is_blocked ? UNBLOCK_NEEDED : UNBLOCK_NONE,
+			.orphans.need = mount_is_blocked ? REPLAY_NOT_NEEDED : REPLAY_REQUIRED,
+			.orphans.result = REPLAY_FAILED,
+			.orphans.any_resumed = true,
+		};
+
+		assert_true(ls_waits_for_peer_replay(&ls));
+		ls.orphans.any_succeeded = true;
+		assert_false(ls_waits_for_peer_replay(&ls));
+	}
+}
+
 static void test_started_member_replays_for_a_peer(void **state)
 {
 	struct lockspace *ls = ls_alloc();
 
 	ls->state = LS_RECOVERING;
-	ls->orphans.need = REPLAY_PREFERRED;
+	ls->orphans.results_requested = true;
 	ls->orphans.jid_sent = true;
 	progress = DLM_RECOVERING;
 	run_once(ls);
-	assert_true(tried_replay);
+	assert_true(replayed_orphans);
 }
 
 /* S8: the log can lose the messages of GFS2's replay while the next failure is being fenced. */
@@ -379,6 +392,7 @@ static void test_only_a_recovered_mount_reports_the_replay(void **state)
 		ls_check_journal_wait(&ls);
 		assert_int_equal(ls_gfs2_is_unblocked(&ls), locks != GFS2_LOCKS_BLOCKED);
 		assert_int_equal(ls.journal.recovered, locks == GFS2_LOCKS_RECOVERED);
+		assert_int_equal(ls.has_resumed, locks == GFS2_LOCKS_RECOVERED);
 	}
 }
 
@@ -561,6 +575,7 @@ int main(void)
 		cmocka_unit_test(test_unknown_journal_is_not_left_to_gfs2),
 		cmocka_unit_test(test_mount_leaves_replay_to_a_ready_member),
 		cmocka_unit_test(test_sole_survivor_needs_no_replay_by_a_peer),
+		cmocka_unit_test(test_required_replay_is_awaited_even_by_a_sole_survivor),
 		cmocka_unit_test(test_started_member_replays_for_a_peer),
 		cmocka_unit_test(test_slow_replay_by_gfs2_is_followed),
 		cmocka_unit_test(test_only_a_recovered_mount_reports_the_replay),

@@ -160,14 +160,14 @@ static void test_failed_replay_is_repeated_by_a_peer(void **state)
 		setup(state);
 		peer = orphans;
 		disk_fails = true;
-		orphans_try_replay(&orphans);
+		orphans_replay(&orphans);
 		orphans_request_peer_replay(&orphans);
 		deliver(&orphans, &peer);
 		assert_true(orphans_need_peer_replay(&orphans));
-		assert_int_equal(peer.need, REPLAY_PREFERRED);
+		assert_true(orphans_replay_is_due(&peer));
 
 		disk_fails = peer_fails;
-		orphans_try_replay(&peer);
+		orphans_replay(&peer);
 		deliver(&peer, &orphans);
 		assert_int_equal(orphans_need_peer_replay(&orphans), peer_fails);
 	}
@@ -183,7 +183,7 @@ static void test_failed_replay_waits_for_all_results(void **state)
 	orphans.result = REPLAY_FAILED;
 	orphans_request_peer_replay(&orphans);
 	deliver(&orphans, &peer);
-	orphans_try_replay(&peer);
+	orphans_replay(&peer);
 	deliver(&peer, &orphans);
 	assert_true(orphans.any_succeeded);
 	assert_true(orphans_need_peer_replay(&orphans));
@@ -204,11 +204,28 @@ static void test_success_counts_only_in_its_recovery(void **state)
 	assert_false(orphans.result_sent);
 }
 
+/* S8: a peer may still be replaying, and a later failure may have left a journal dirty. */
+static void test_resumed_member_counts_with_all_results_of_its_recovery(void **state)
+{
+	struct orphans peer = orphans;
+
+	peer.has_resumed = true;
+	peer.result = REPLAY_FAILED;
+	orphans.result = REPLAY_FAILED;
+	orphans_request_peer_replay(&peer);
+	deliver(&peer, &orphans);
+	assert_false(orphans_peer_has_resumed(&orphans));
+	deliver(&orphans, &peer);
+	assert_true(orphans_peer_has_resumed(&orphans));
+	assert_true(orphans_need_peer_replay(&orphans));
+	setup(state);
+	assert_false(orphans.any_resumed);
+}
+
 static bool retry_is_scheduled(void)
 {
-	orphans.need = REPLAY_NOT_NEEDED;
 	orphans_request_peer_replay(&orphans);
-	return orphans.need == REPLAY_PREFERRED;
+	return orphans_replay_is_due(&orphans);
 }
 
 static void test_failed_replay_is_retried(void **state)
@@ -216,19 +233,19 @@ static void test_failed_replay_is_retried(void **state)
 	struct orphans peer = orphans;
 
 	disk_fails = true;
-	orphans_try_replay(&orphans);
-	orphans_try_replay(&peer);
+	orphans_replay(&orphans);
+	orphans_replay(&peer);
 	orphans.retry_at_ms = 0;
 	/* S8: a success would start the DLM while the peer may still be replaying. */
 	assert_false(retry_is_scheduled());
 	deliver(&orphans, &peer);
 	deliver(&peer, &orphans);
 	assert_true(retry_is_scheduled());
-	orphans_try_replay(&orphans);
+	orphans_replay(&orphans);
 	assert_false(retry_is_scheduled());
 
 	disk_fails = false;
-	orphans_try_replay(&orphans);
+	orphans_replay(&orphans);
 	assert_false(orphans_need_peer_replay(&orphans));
 	assert_true(orphans_need_peer_replay(&peer));
 	deliver(&orphans, &peer);
@@ -383,16 +400,18 @@ static void test_journals_cannot_be_counted(void **state)
 	unknown_layout = false;
 }
 
-static void test_failed_replay_is_fatal(void **state)
+static void test_required_replay_outlives_a_failure(void **state)
 {
 	bool *fault = *state;
 
 	*fault = true;
-	if (!setjmp(fatal_jump)) {
-		orphans_replay(&orphans);
-		fail();
-	}
+	orphans.need = REPLAY_REQUIRED;
+	orphans_replay(&orphans);
 	*fault = false;
+	assert_true(orphans_need_peer_replay(&orphans));
+	assert_false(orphans_replay_is_due(&orphans));
+	setup(state);
+	assert_true(orphans_replay_is_due(&orphans));
 }
 
 /* The node with journal 1 has withdrawn. May it release its locks after this recovery result? */
@@ -433,6 +452,8 @@ int main(void)
 		cmocka_unit_test_setup(test_failed_replay_is_repeated_by_a_peer, setup),
 		cmocka_unit_test_setup(test_failed_replay_waits_for_all_results, setup),
 		cmocka_unit_test_setup(test_success_counts_only_in_its_recovery, setup),
+		cmocka_unit_test_setup(test_resumed_member_counts_with_all_results_of_its_recovery,
+				       setup),
 		cmocka_unit_test_setup(test_failed_replay_is_retried, setup),
 		cmocka_unit_test_setup(test_unknown_journal_is_fatal, setup),
 		cmocka_unit_test_setup(test_replay_in_progress_is_fatal, setup),
@@ -443,8 +464,8 @@ int main(void)
 		cmocka_unit_test_setup(test_slow_replay_is_awaited, setup),
 		cmocka_unit_test(test_more_members_than_journals),
 		cmocka_unit_test(test_journals_cannot_be_counted),
-		cmocka_unit_test_prestate(test_failed_replay_is_fatal, &disk_missing),
-		cmocka_unit_test_prestate(test_failed_replay_is_fatal, &disk_fails),
+		cmocka_unit_test_prestate(test_required_replay_outlives_a_failure, &disk_missing),
+		cmocka_unit_test_prestate(test_required_replay_outlives_a_failure, &disk_fails),
 		cmocka_unit_test(test_withdrawal_waits_for_own_journal),
 	};
 
