@@ -19,6 +19,8 @@
 #include "vcsctl/node_name.h"
 #include "status.h"
 
+#define DLM_CONFIG	"/sys/kernel/config/dlm/cluster"
+
 #define ASK_NODE	"run \"vcsctl status\" on {node}"
 #define ASK_LISTENERS	"\"vcsctl listener list\" shows which service is affected"
 
@@ -66,7 +68,11 @@ static const struct explanation {
 	  "wait; if this persists, check the storage paths of {node}", true },
 	{ "no-replay:",
 	  "GFS2 could skip a failed node's journal, and vcs-dlmd on {node} cannot replay it",
-	  "correct the error in the log of vcs-dlmd on {node}; the daemon keeps retrying. If you cannot, run \"vcsctl fence node\" for all other nodes that have the filesystem mounted. If the mount on {node} is read-only, keep a node with a read-write mount instead",
+	  "correct the error in the log of vcs-dlmd on {node}; the daemon keeps retrying. If you cannot, keep one node that has the filesystem mounted read-write, and run \"vcsctl fence node\" for all others that have it mounted. If the cause remains after that, only a new mount can replay the journal, so fence that node too",
+	  true },
+	{ "unmount:",
+	  "the DLM on {node} is closing its connections after the last unmount; that unmount and any new mount wait for the other nodes to respond",
+	  "run \"vcsctl status\" on a node that has the filesystem mounted. If that node is not waiting, check the firewall for TCP port 21064. The DLM gives up after 3 minutes for each node",
 	  true },
 	{ "journals",
 	  "GFS2 is checking its journals after a node joined, left or failed, and will replay them if needed",
@@ -137,6 +143,30 @@ static bool has_withdrawn_filesystem(const char *cluster)
 	return withdrawn;
 }
 
+/*
+ * Returns true if the kernel still has a lockspace that was started, and whose members have been
+ * removed. vcs-dlmd has left all groups by then, so it cannot report this wait itself.
+ */
+static bool dlm_is_releasing_lockspace(const char *cluster)
+{
+	char text[VCS_NAME_MAX + 2], members[128];
+	bool releasing = false;
+	glob_t dirs;
+
+	if (!file_read_line(text, sizeof(text), DLM_CONFIG "/cluster_name") ||
+	    strcmp(text, cluster) || glob("/sys/kernel/dlm/*", GLOB_NOSORT, NULL, &dirs))
+		return false;
+	for (size_t i = 0; i < dirs.gl_pathc; i++) {
+		const char *dir = dirs.gl_pathv[i];
+
+		snprintf(members, sizeof(members), DLM_CONFIG "/spaces%s", strrchr(dir, '/'));
+		releasing |= file_read_line(text, sizeof(text), "%s/id", dir) &&
+			     strcmp(text, "0") && access(members, F_OK);
+	}
+	globfree(&dirs);
+	return releasing;
+}
+
 bool cluster_has_lockspace(struct vcsctl *ctl, const char *cluster)
 {
 	struct vcs_error e;
@@ -182,6 +212,8 @@ static bool set_cause_from_local_fault(struct vcsctl *ctl, json_t *cluster)
 		keyword = "daemon";
 	else if (has_withdrawn_filesystem(name))
 		keyword = "withdraw";
+	else if (dlm_is_releasing_lockspace(name))
+		keyword = "unmount";
 	else
 		return false;
 	json_object_set_new(cluster, "waiting_for",
