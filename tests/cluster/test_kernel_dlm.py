@@ -427,6 +427,72 @@ def test_recovery_does_not_wait_for_a_connection_to_the_failed_node(lab):
     filesystem.finish(1, 2)
 
 
+def install_failing_dlm(lab):
+    for host in lab.hosts.values():
+        host.put(patched.installed_path(lab.kernel, 'dlm'),
+                 patched.kernel_dlm_modules(lab.kernel, 'recovery-without-memory')['dlm.ko'])
+
+
+def set_fault_round(lab, number, *nodeids):
+    for nodeid in nodeids:
+        lab.hosts[nodeid].run(f'echo {number} >/sys/module/dlm/parameters/fault_round')
+
+
+@pytest.mark.release
+@pytest.mark.lab(providers=['cman'], portable=False)
+def test_recovery_survives_a_failed_allocation_in_each_step(lab):
+    def count_locks(direction):
+        return sum(int(event.text.split()[-2]) for event in
+                   lab.events.find(rf'dlm_recover_locks \d+ {direction}$', since=since))
+
+    install_failing_dlm(lab)
+    filesystem = gfs2.Gfs2(Cluster(lab)).start(3, 1)
+    set_fault_round(lab, 1, 1, 2, 3)
+    filesystem.start_mount(2).result(300)
+
+    # Node 3 is the master of locks that one survivor holds, or both.
+    lab.hosts[3].run(f'cd {MOUNT_POINT}; for i in $(seq 40); do echo $i >a$i; echo $i >b$i; done')
+    lab.hosts[1].run(f'cat {MOUNT_POINT}/[ab]*')
+    lab.hosts[2].run(f'cat {MOUNT_POINT}/a*')
+    filesystem.leave_entry_in_journal(3)
+
+    set_fault_round(lab, 2, 1, 2)
+    since = lab.cursor()
+    lab.hosts[3].kill()
+    for nodeid in 1, 2:
+        filesystem.cluster[nodeid].wait_kernel(r'recover generation \d+ done', since, 300)
+    # The messages are requests for the status, the names, a lookup and a lock.
+    for place in (*(f'step {step}' for step in range(9)), *(f'message {n}' for n in range(1, 5))):
+        assert lab.events.find(f'fault in .*, {place}$', since=since), f'no fault in {place}'
+    assert count_locks('in') >= count_locks('out') > 0, 'a new master has lost a lock'
+    assert filesystem.verify(1) == 1
+    lab.hosts[1].run(f'cd {MOUNT_POINT}; for file in a*; do echo new >$file; done')
+    assert lab.hosts[2].run(f'cat {MOUNT_POINT}/a*').split() == ['new'] * 40
+    filesystem.finish(1, 2)
+
+
+@pytest.mark.release
+@pytest.mark.lab(providers=['cman'], portable=False)
+def test_recovery_that_waits_for_memory_is_reported_and_can_be_aborted(lab):
+    install_failing_dlm(lab)
+    cluster = Cluster(lab)
+    filesystem = gfs2.Gfs2(cluster).start(1, 2)
+    set_fault_round(lab, -1, 1)
+    since, began = lab.cursor(), lab.now()
+    filesystem.start_mount(3)
+    cluster[1].wait_kernel('gfs: recovery is waiting for memory', since)
+    cluster[1].wait_kernel('listener dlm:gfs has been starting for more than', since, 300)
+    for node in cluster:
+        gfs2.wait_reported(node, 'status', r'waiting for +start\b')
+    assert len(cluster[1].find_kernel('fault in', since)) < 20 * (lab.now() - began), 'it spins'
+
+    lab.hosts[3].kill()
+    cluster[1].wait_kernel('remove member 3', since)
+    set_fault_round(lab, 0, 1)
+    filesystem.write_on_all([1, 2])
+    filesystem.finish(1, 2)
+
+
 # POSIX locks
 
 def test_posix_locks(lab):
