@@ -1,0 +1,138 @@
+/* SPDX-License-Identifier: GPL-2.0-only */
+/*
+ * The state of a lockspace. It is shared by three files, each of which calls only the later ones:
+ * lockspace.c, lockspace_thread.c and recovery.c.
+ *
+ * Locking: lockspaces_lock protects the list and the marked fields of struct lockspace. It is also
+ * held from the final reply to the kernel until the lockspace has been removed from the list. All
+ * other fields belong to the lockspace's thread.
+ */
+#ifndef DLMD_LOCKSPACE_INTERNAL_H
+#define DLMD_LOCKSPACE_INTERNAL_H
+
+#include <libvcs.h>
+#include <pthread.h>
+#include "disk_check.h"
+#include "dlm.h"
+#include "journal.h"
+#include "member_list.h"
+#include "plock_sync.h"
+#include "replay_monitor.h"
+#include "stall.h"
+
+#define POLL_MIN_MS	10		/* initial interval for polling DLM recovery */
+#define RETRY_MS	50
+
+/* A deep copy of the membership change that the start callback reported. */
+struct saved_change {
+	struct vcs_change change;
+	struct vcs_group_member members[VCS_GROUP_MEMBERS_MAX];
+	struct vcs_group_member left[DEPARTED_MAX];
+	struct vcs_group_member failed[DEPARTED_MAX];
+};
+
+/* A recovery passes through these states in order. on_stop() resets the state to LS_WAIT_START. */
+enum ls_state {
+	LS_WAIT_START,		/* new, stopped, or just handed over */
+	LS_PREPARING,		/* replaying orphaned journals and updating node addresses */
+	LS_RECOVERING,		/* the DLM is started and recovers its locks */
+	LS_WAIT_FINISH,		/* locally recovered; waiting for the other members */
+	LS_WAIT_JOURNALS,	/* GFS2 blocks its locks until the journals are replayed */
+	LS_THAW_PENDING,	/* GFS2 is unblocked; gfs2_thaw_glocks() follows shortly */
+	LS_RUNNING,
+};
+
+/*
+ * Whether the daemon overrides GFS2's blocking of lock requests (safety.rst, S9). on_start() begins
+ * with one of the first two states, and on_stop() returns to UNBLOCK_NONE.
+ *
+ *   UNDECIDED -> NEEDED  no member's GFS2 can replay the journals, so the daemon has replayed them
+ *   UNDECIDED -> NONE    another member's GFS2 will replay them
+ *   NEEDED    -> DONE    the recovery has finished
+ *   NONE      -> DONE    the recovery has finished, and a member reports all journals replayed
+ */
+enum unblock_state {
+	UNBLOCK_NONE,
+	UNBLOCK_UNDECIDED,	/* the local mount is stuck; see gfs2_mount_is_blocked() */
+	UNBLOCK_NEEDED,
+	UNBLOCK_DONE,		/* the daemon has unblocked GFS2, so on_stop() must block it */
+};
+
+/* A withdrawal passes through these states in order, and ends with the lockspace. */
+enum withdraw_state {
+	WITHDRAW_NONE,
+	WITHDRAW_STARTED,	/* GFS2 has reported the withdrawal */
+	WITHDRAW_RECOVERED,	/* this node has left as failed, and the others have recovered */
+};
+
+struct lockspace {
+	const char *cluster;
+	char name[DLM_NAME_MAX + 1];
+	int wake_fd;			/* eventfd that wakes the thread */
+
+	/* The fields from @next to @journal_map are written under lockspaces_lock. */
+	struct lockspace *next;
+	enum ls_state state;
+	bool waiting;			/* the thread is in ls_wait() */
+	bool in_replay;			/* the thread replays journals; see ls_set_in_replay() */
+	bool leave_requested;
+	enum withdraw_state withdraw;
+	uint64_t replayed_jids;		/* bitmap of journals that GFS2 has replayed */
+	uint64_t skipped_jids;
+	struct member_list member_list;
+	enum stall stall;		/* see ls_check_replay_stall() */
+	struct journal_map journal_map;	/* only .entries needs the lock */
+
+	struct vcs_listener *listener;
+	int rejection;			/* the error with which the group has rejected this node */
+	bool has_joined;		/* this daemon or a previous one has seen on_start() */
+	struct lockspace_disk disk;
+	struct plock_sync plocks;
+	struct journal journal;
+	struct orphans orphans;
+	struct stall_monitor monitor;
+	struct replay_monitor local_replay;
+	struct saved_change saved;
+
+	bool replay_pending;		/* GFS2 was told of a failure, and has not resumed since */
+	bool has_resumed;		/* GFS2 saw all journals replayed since the last failure */
+	bool may_forget_journal;	/* in this recovery; see ls_check_control_lock() */
+	enum unblock_state unblock;
+	bool wait_reported;		/* "journals" is published as the group's wait cause */
+	int poll_ms;
+	uint64_t queried_until_ms;	/* other DLMs may send status queries until this time */
+	uint64_t check_at_ms;		/* time of the next ls_check_gfs2_hangs() */
+	uint64_t follow_log_at_ms;	/* see ls_follow_kernel_log() */
+	unsigned int withdrawn_ms;	/* duration of the withdrawal, excluding recoveries */
+};
+
+extern pthread_mutex_t lockspaces_lock;
+
+static inline bool ls_gfs2_is_unblocked(const struct lockspace *ls)
+{
+	return ls->state == LS_THAW_PENDING || ls->state == LS_RUNNING;
+}
+
+static inline bool ls_recovery_is_finished(const struct lockspace *ls)
+{
+	return ls->state == LS_WAIT_JOURNALS || ls_gfs2_is_unblocked(ls);
+}
+
+/* lockspace_thread.c */
+
+/* Join the lockspace's group. Returns 0, or the error with which the mount must fail. */
+int ls_join_group(struct lockspace *ls);
+/* Serve the lockspace until it is left. Returns 0, or the error with which the mount must fail. */
+int ls_run(struct lockspace *ls);
+
+/* recovery.c */
+
+extern const struct vcs_listener_ops ls_ops;
+
+/* Stop the DLM, and abandon the current recovery. */
+void ls_stop(struct lockspace *ls);
+void ls_report_rejection(const struct lockspace *ls, bool level_differs, const char *reason);
+/* Perform every step that is due. Returns false if a message must be sent again later. */
+bool ls_advance_recovery(struct lockspace *ls, bool leaving);
+
+#endif

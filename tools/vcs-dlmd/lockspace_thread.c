@@ -1,0 +1,284 @@
+// SPDX-License-Identifier: GPL-2.0-only
+/* The thread of a lockspace: the checks before a mount, the join, the event loop and the leave. */
+#include <errno.h>
+#include <poll.h>
+#include <stdio.h>
+#include <string.h>
+#include <syslog.h>
+#include <unistd.h>
+#include "lib/clock.h"
+#include "lib/dlm_group.h"
+#include "lib/log.h"
+#include "lib/reserved_disks.h"
+#include "dlm_fix.h"
+#include "errors.h"
+#include "gfs2.h"
+#include "health_group.h"
+#include "heartbeat.h"
+#include "lockspace_internal.h"
+#include "nodelist_check.h"
+
+#define POLL_MAX_MS	400
+#define PEER_STOP_MS	500		/* time allowed for peers to stop their DLMs */
+
+static void ls_set_waiting(struct lockspace *ls, bool waiting)
+{
+	pthread_mutex_lock(&lockspaces_lock);
+	ls->waiting = waiting;
+	pthread_mutex_unlock(&lockspaces_lock);
+}
+
+/* Wait up to @ms for an event. A handover can happen only while every thread is waiting here. */
+static void ls_wait(struct lockspace *ls, int ms)
+{
+	struct pollfd fds[2] = {
+		{ .fd = ls->wake_fd, .events = POLLIN },
+		{ .fd = ls->listener ? vcs_listener_fd(ls->listener) : -1, .events = POLLIN },
+	};
+	uint64_t count;
+
+	ls_set_waiting(ls, true);
+	poll(fds, 2, ms);
+	ls_set_waiting(ls, false);
+	if (fds[0].revents && read(ls->wake_fd, &count, sizeof(count)) < 0)
+		log_text(LOG_ERR, "%s: cannot read the eventfd: %m", ls->name);
+}
+
+/* Process the uevents that the main thread has recorded. Returns true if a leave was requested. */
+static bool ls_process_uevents(struct lockspace *ls)
+{
+	bool leaving;
+
+	pthread_mutex_lock(&lockspaces_lock);
+	leaving = ls->leave_requested;
+	if (ls->replayed_jids)
+		ls->poll_ms = POLL_MIN_MS / 2;
+	if (ls->replayed_jids || ls->skipped_jids)
+		stall_note_uevent(&ls->monitor);
+	journal_note_replay_results(&ls->journal, ls->replayed_jids, ls->skipped_jids);
+	/* The kernel log may have lost the end of these replays. */
+	ls->local_replay.jids &= ~ls->replayed_jids;
+	ls->replayed_jids = 0;
+	ls->skipped_jids = 0;
+	pthread_mutex_unlock(&lockspaces_lock);
+	return leaving;
+}
+
+/* Verify that the disk is not a copy (safety.rst, D4). Returns 0, or the error for the mount. */
+static int ls_check_disk(struct lockspace *ls)
+{
+	int ret;
+
+	if (ls->disk.admitted)
+		return 0;
+	ls->disk.device = ls->plocks.device;
+	while ((ret = disk_check_poll(&ls->disk)) == -EAGAIN)
+		ls_wait(ls, POLL_MIN_MS);
+	if (!ret && ls->disk.device)
+		heartbeat_add_disk(ls->name);
+	return ret;
+}
+
+/* Verify that this DLM endangers no guest (safety.rst, D5). Returns 0, or the mount's error. */
+static int ls_check_dlm_fix(struct lockspace *ls)
+{
+	int ret;
+
+	if (dlm_fix_is_loaded())
+		return 0;
+	while (is_transient_error(ret = dlm_fix_check_not_needed(ls->cluster, ls->name)))
+		ls_wait(ls, RETRY_MS);
+	return ret;
+}
+
+int ls_join_group(struct lockspace *ls)
+{
+	static const struct vcs_listener_options options = {
+		.size = sizeof(options),
+		.level = VCS_LEVEL_LOCK,
+		.storage_fence_ok = true,
+		.self_fence = true,
+	};
+	char name[sizeof(DLM_GROUP_PREFIX) + DLM_NAME_MAX], reason[DISK_REASON_MAX];
+	struct vcs_error e;
+	int ret;
+
+	while (!ls->member_list.nr_members && (ret = health_group_join_status())) {
+		if (ret != -EAGAIN)
+			return ret;
+		ls_wait(ls, POLL_MIN_MS);
+	}
+	if (!ls->member_list.nr_members) {
+		while (is_transient_error(ret = nodelist_check(ls->cluster, ls->name)))
+			ls_wait(ls, RETRY_MS);
+		if (ret)
+			return ret;
+		ls->plocks.device = gfs2_get_device(ls->cluster, ls->name);
+		if (ls->plocks.device &&
+		    !disks_are_listed(ls->cluster, ls->plocks.device, reason)) {
+			log_kmsg_error("%s: cannot mount: %s", ls->name, reason);
+			return -EPERM;
+		}
+		if (!orphans_read_journal_count(&ls->orphans)) {
+			log_kmsg_error("%s: cannot mount: cannot read the disk", ls->name);
+			return -EIO;
+		}
+	}
+	/* ls_admit() checks again, but a refusal here does not interrupt the other members. */
+	ret = ls->has_joined ? 0 : ls_check_dlm_fix(ls);
+	if (!ret)
+		ret = ls_check_disk(ls);
+	if (ret)
+		return ret;
+	snprintf(name, sizeof(name), DLM_GROUP_PREFIX "%s", ls->name);
+	while (is_transient_error(ret = vcs_register_listener(&ls->listener, ls->cluster, name,
+							      &options, &ls_ops, ls, &e)))
+		ls_wait(ls, RETRY_MS);
+	if (ret) {
+		ls_report_rejection(ls, ret == -EINVAL && !strcmp(e.attr, "LEVEL"), e.text);
+		return ret;
+	}
+	ls->plocks.listener = ls->listener;
+	ls->journal.listener = ls->listener;
+	ls->orphans.listener = ls->listener;
+	return 0;
+}
+
+/*
+ * Before the first start of the DLM, look for a direct I/O claim. The join has been agreed by then,
+ * so any later claim sees this node. Returns 0, or the error with which the mount must fail.
+ */
+static int ls_admit(struct lockspace *ls)
+{
+	return ls->state == LS_PREPARING && !ls->member_list.nr_members ? ls_check_dlm_fix(ls) : 0;
+}
+
+static void ls_leave_group(struct lockspace *ls)
+{
+	ls_stop(ls);
+	while (is_transient_error(vcs_unregister_listener(ls->listener)))
+		ls_wait(ls, RETRY_MS);
+	vcs_listener_close(ls->listener);
+	ls->listener = NULL;
+}
+
+/* Return true if leaving as a failed member would make the peers replay the local journal. */
+static bool ls_can_leave_as_failed(const struct lockspace *ls)
+{
+	return dlm_has_release_recover(ls->name, ls->plocks.local) ||
+	       (ls_recovery_is_finished(ls) && ls->orphans.excess_members &&
+		journal_request_timed_out(&ls->journal));
+}
+
+/*
+ * Leave as a failed member, and wait until the peers have replayed the local journal. Without the
+ * wait, this node could rejoin in the same recovery, and the DLM would regard the journal as in
+ * use.
+ */
+static void ls_leave_as_failed(struct lockspace *ls)
+{
+	int ret;
+
+	while (is_transient_error(ret = vcs_listener_withdraw(ls->listener)))
+		ls_wait(ls, RETRY_MS);
+	while (ls->withdraw != WITHDRAW_RECOVERED && !ls->rejection &&
+	       (!ret || is_transient_error(ret))) {
+		ls_wait(ls, ret ? RETRY_MS : -1);
+		ret = vcs_listener_dispatch(ls->listener);
+	}
+}
+
+/*
+ * Give peers time to stop their DLMs before the unmount completes. A status query from a peer
+ * aborts the DLM's connection shutdown, and Linux 6.1 then waits for three minutes.
+ */
+static void ls_wait_for_peers_to_stop(const struct lockspace *ls)
+{
+	if (now_ms() < ls->queried_until_ms)
+		poll(NULL, 0, PEER_STOP_MS);
+}
+
+static void ls_leave(struct lockspace *ls)
+{
+	bool as_failed = ls->withdraw != WITHDRAW_NONE && ls_can_leave_as_failed(ls);
+
+	ls_stop(ls);
+	if (as_failed)
+		ls_leave_as_failed(ls);
+	health_group_put();
+	/* Clear configfs first, so that after a crash the next daemon sees an unused lockspace. */
+	dlm_ls_clear_members(ls->name);
+	ls_leave_group(ls);
+	ls_wait_for_peers_to_stop(ls);
+}
+
+static bool ls_may_leave(struct lockspace *ls)
+{
+	if (ls->withdraw == WITHDRAW_NONE || ls->member_list.nr_members == 1)
+		return true;
+	return ls_can_leave_as_failed(ls) ||
+	       journal_request_replay(&ls->journal, ls->member_list.nr_members);
+}
+
+static int ms_until(uint64_t at_ms)
+{
+	uint64_t now = now_ms();
+
+	return at_ms > now ? at_ms - now : 0;
+}
+
+/*
+ * Return the next poll timeout. It backs off exponentially, because many lockspaces may be polling
+ * while recovery needs the CPU. @idle means that nothing is left to send and no leave is requested.
+ */
+static int ls_poll_timeout_ms(struct lockspace *ls, bool idle)
+{
+	/* Poll quickly while other nodes are waiting for this node. */
+	bool urgent = ls->state == LS_PREPARING || ls->state == LS_RECOVERING ||
+		      (ls->state == LS_WAIT_JOURNALS && ls->journal.has_waiters) ||
+		      stall_is_suspected(&ls->monitor, now_ms());
+	int max_ms = urgent ? RETRY_MS : POLL_MAX_MS;
+	int ms = ls->poll_ms < max_ms ? ls->poll_ms : max_ms;
+
+	if (!urgent && !idle)
+		return RETRY_MS;
+	ls->poll_ms = 2 * ms;
+	if (urgent || ls->state == LS_WAIT_JOURNALS || ls->replay_pending)
+		return ms;
+	return ls_gfs2_is_unblocked(ls) ? ms_until(ls->check_at_ms) : -1;
+}
+
+/*
+ * Return true if the kernel has removed the lockspace without a uevent, even if a new mount has
+ * reused the name. This happens if the previous daemon rejected the lockspace, or if no process
+ * held the DLM's monitor device open.
+ */
+static bool ls_has_vanished(const struct lockspace *ls)
+{
+	return !dlm_ls_exists(ls->name) || (ls->member_list.nr_members && dlm_ls_is_new(ls->name));
+}
+
+int ls_run(struct lockspace *ls)
+{
+	int ret, refusal = 0;
+	bool leaving;
+
+	while (!ls_has_vanished(ls)) {
+		bool all_sent;
+
+		leaving = ls_process_uevents(ls);
+		if (leaving && ls_may_leave(ls))
+			break;
+		ret = vcs_listener_dispatch(ls->listener);
+		if (ret && !is_transient_error(ret))
+			fatal_error(ls->name, vcs_listener_error(ls->listener)->text);
+		refusal = ls->rejection ?: ls_admit(ls);
+		if (refusal)
+			break;
+		all_sent = ls_advance_recovery(ls, leaving);
+		ls_wait(ls, ls_poll_timeout_ms(ls, all_sent && !leaving));
+	}
+	replay_monitor_reset(&ls->local_replay);
+	ls_leave(ls);
+	return refusal;
+}

@@ -1,0 +1,483 @@
+// SPDX-License-Identifier: GPL-2.0-only
+/* The state machine of a lockspace, which drives the DLM and GFS2 through each group recovery. */
+#include <errno.h>
+#include <string.h>
+#include <syslog.h>
+#include "lib/clock.h"
+#include "lib/log.h"
+#include "comms.h"
+#include "errors.h"
+#include "gfs2.h"
+#include "lockspace_internal.h"
+#include "replay_order.h"
+
+#define STATUS_QUERY_MS	2500		/* peers' DLMs may query ours this long after a recovery */
+#define THAW_MS		1000		/* delay before gfs2_thaw_glocks() */
+#define FOLLOW_LOG_MS	2000		/* see ls_follow_kernel_log() */
+#define CHECK_MS	5000		/* interval between checks for a withdrawal */
+#define WITHDRAW_MS	60000		/* limit for a withdrawal; a normal one can take 15 s */
+
+static void ls_set_state(struct lockspace *ls, enum ls_state state)
+{
+	pthread_mutex_lock(&lockspaces_lock);
+	ls->state = state;
+	pthread_mutex_unlock(&lockspaces_lock);
+}
+
+/*
+ * Return true if the DLM must stay stopped until some member's daemon has replayed the journals.
+ * GFS2 forgets a journal only by using another survivor's outdated copy of the control lock, so
+ * that is no reason for a sole survivor to wait.
+ */
+static bool ls_waits_for_peer_replay(const struct lockspace *ls)
+{
+	if (ls->state != LS_PREPARING)
+		return false;
+	if (ls->orphans.need == REPLAY_REQUIRED || ls->unblock == UNBLOCK_NEEDED)
+		return orphans_need_peer_replay(&ls->orphans);
+	return ls->may_forget_journal && orphans_need_peer_replay(&ls->orphans) &&
+	       !orphans_peer_has_resumed(&ls->orphans) &&
+	       member_list_count_kept(&ls->member_list, &ls->saved.change) > 1;
+}
+
+/* Return true if the DLM must stay stopped until the local GFS2 has finished a journal replay. */
+static bool ls_waits_for_local_replay(const struct lockspace *ls)
+{
+	return ls->state == LS_PREPARING && ls->may_forget_journal &&
+	       ls->orphans.result != REPLAY_NOT_TRIED && !ls_waits_for_peer_replay(ls);
+}
+
+void ls_stop(struct lockspace *ls)
+{
+	if (ls->member_list.started && !dlm_ls_stop(ls->name))
+		fatal_error(ls->name, "cannot stop the DLM");
+	pthread_mutex_lock(&lockspaces_lock);
+	ls->member_list.started = false;
+	ls->state = LS_WAIT_START;
+	ls->stall = STALL_NONE;
+	pthread_mutex_unlock(&lockspaces_lock);
+	ls->monitor = (struct stall_monitor){ 0 };
+}
+
+/*
+ * Stop the lockspace. If the daemon has unblocked GFS2, block it again explicitly (safety.rst, S9).
+ * Stopping the DLM is not enough: that blocks GFS2 only if the DLM has resumed locking, which can
+ * happen some time after the recovery has finished.
+ */
+static void on_stop(struct vcs_listener *listener, void *arg)
+{
+	struct lockspace *ls = arg;
+
+	ls_stop(ls);
+	ls->queried_until_ms = UINT64_MAX;
+	if (ls->unblock == UNBLOCK_DONE && !gfs2_block(ls->cluster, ls->name))
+		fatal_error(ls->name, "cannot block GFS2's locks");
+	ls->unblock = UNBLOCK_NONE;
+	vcs_listener_stopped(listener);
+}
+
+/*
+ * Remove the addresses of failed members from the DLM, which makes GFS2 replay their journals.
+ * Returns false if the caller must retry. Skip a withdrawn member, because its node is alive. Also
+ * skip a member whose journal ID the DLM has lost, because GFS2 would write out of bounds.
+ */
+static bool ls_remove_failed_addrs(const struct lockspace *ls)
+{
+	const struct vcs_change *change = &ls->saved.change;
+	const struct vcs_group_member *m;
+	bool removed = true;
+
+	for (m = change->failed; m < change->failed + change->nr_failed; m++)
+		removed &= m->withdrawn ||
+			   member_list_jid_is_lost(&ls->member_list, m->incarnation) ||
+			   comms_remove_fenced(m->nodeid, m->incarnation);
+	return removed;
+}
+
+static void ls_start_dlm(struct lockspace *ls)
+{
+	const struct vcs_change *change = &ls->saved.change;
+	bool has_journals = gfs2_exists(ls->cluster, ls->name);
+	struct member_list *list = &ls->member_list;
+	struct vcs_group_member old[VCS_GROUP_MEMBERS_MAX];
+	const struct dlm_members before = { old, list->nr_members };
+	bool fits;
+
+	if (has_journals)
+		dlm_ls_set_done_delay(ls->name,
+				      replay_delay_ms(change, dlm_ls_global_id(ls->name),
+						      gfs2_is_writable(ls->cluster, ls->name)));
+	ls->replay_pending |= has_journals && change->nr_failed;
+	ls->has_resumed &= !change->nr_failed;
+	ls->follow_log_at_ms = now_ms() + FOLLOW_LOG_MS;
+	memcpy(old, list->members, sizeof(old));
+	pthread_mutex_lock(&lockspaces_lock);
+	fits = member_list_note_start(list, change, has_journals);
+	ls->state = LS_RECOVERING;
+	pthread_mutex_unlock(&lockspaces_lock);
+	if (!fits || !dlm_ls_start(ls->name, &before, change))
+		fatal_error(ls->name, "cannot start the DLM");
+	/* On the first start, complete the kernel's join now, so a later daemon cannot redo it. */
+	if (!before.nr)
+		dlm_ls_event_done(ls->name, 0);
+}
+
+/*
+ * A replay can wait for the disk indefinitely, and the thread must not acknowledge a stop
+ * meanwhile. The core would take it for a stalled client, and reboot every survivor. So the thread
+ * lends @listener and @wait_reported to the main thread, which calls lockspaces_report_replays().
+ */
+static void ls_set_in_replay(struct lockspace *ls, bool in_replay)
+{
+	pthread_mutex_lock(&lockspaces_lock);
+	ls->in_replay = in_replay;
+	pthread_mutex_unlock(&lockspaces_lock);
+}
+
+/*
+ * Replay the orphaned journals if necessary (safety.rst, S8). Returns false while some members have
+ * not yet sent their journal IDs.
+ */
+static bool ls_replay_orphans(struct lockspace *ls)
+{
+	bool is_due = orphans_replay_is_due(&ls->orphans);
+
+	if (!is_due && ls->unblock != UNBLOCK_UNDECIDED)
+		return true;
+	if (!orphans_query_jids(&ls->orphans))
+		return false;
+	/* If this mount is blocked and no member's GFS2 can replay, replay and unblock it here. */
+	if (ls->unblock == UNBLOCK_UNDECIDED)
+		ls->unblock = ls->orphans.ready ? UNBLOCK_NONE : UNBLOCK_NEEDED;
+	if (is_due || ls->unblock == UNBLOCK_NEEDED) {
+		ls_set_in_replay(ls, true);
+		orphans_replay(&ls->orphans);
+		ls_set_in_replay(ls, false);
+	}
+	return true;
+}
+
+/*
+ * A failing disk can both delay a replay by GFS2 and flood the kernel log. So note the beginning of
+ * that replay before the log loses it. A normal recovery ends too soon to read the log at all.
+ */
+static void ls_follow_kernel_log(struct lockspace *ls)
+{
+	if (!ls->replay_pending)
+		replay_monitor_reset(&ls->local_replay);
+	else if (ls->may_forget_journal || now_ms() >= ls->follow_log_at_ms)
+		replay_monitor_update(&ls->local_replay, ls->cluster, ls->name);
+}
+
+/* Start the DLM if journals and node addresses are ready. Otherwise, a later call will retry. */
+static void ls_try_start_dlm(struct lockspace *ls)
+{
+	if (ls->state != LS_PREPARING || !ls_replay_orphans(ls))
+		return;
+	if (ls_waits_for_peer_replay(ls)) {
+		orphans_request_peer_replay(&ls->orphans);
+		return;
+	}
+	ls->orphans.need = REPLAY_NOT_NEEDED;
+	/* Check after the daemon's replay: a replay that GFS2 begins later finds nothing to do. */
+	if (ls->may_forget_journal &&
+	    replay_is_in_progress(&ls->local_replay, ls->cluster, ls->name))
+		return;
+	ls->may_forget_journal = false;
+	if (!ls_remove_failed_addrs(ls) || !comms_ensure_members(&ls->saved.change))
+		return;
+	ls_start_dlm(ls);
+}
+
+/* Serve a request to replay the journals that has arrived after the start of the local DLM. */
+static void ls_replay_for_peer(struct lockspace *ls)
+{
+	if (ls->state == LS_RECOVERING)
+		ls_replay_orphans(ls);
+}
+
+/* Forget the departed members once the DLM has removed them from its own member list. */
+static void ls_forget_departed(struct lockspace *ls)
+{
+	if (!ls->member_list.nr_departed || !ls->member_list.started ||
+	    dlm_ls_progress(ls->name) == DLM_PINGING_MEMBERS)
+		return;
+	pthread_mutex_lock(&lockspaces_lock);
+	ls->member_list.nr_departed = 0;
+	pthread_mutex_unlock(&lockspaces_lock);
+}
+
+static void save_members(struct vcs_group_member *to, const struct vcs_group_member **from,
+			 size_t nr)
+{
+	memcpy(to, *from, nr * sizeof(*to));
+	*from = to;
+}
+
+/*
+ * GFS2 records the journals that need a replay in its control lock, and can lose that record when
+ * the lock's master departs (safety.rst, S8). Any member may be the master. GFS2 would then resume
+ * without the replay, or in the middle of it. So the daemon replays the journals, and also waits
+ * for a replay that the local GFS2 has begun.
+ */
+static void ls_check_control_lock(struct lockspace *ls, const struct vcs_change *change)
+{
+	size_t nr_kept = member_list_count_kept(&ls->member_list, change);
+
+	ls->may_forget_journal = ls->replay_pending && nr_kept < ls->member_list.nr_members;
+	if (ls->may_forget_journal && ls->orphans.need == REPLAY_NOT_NEEDED)
+		ls->orphans.need = REPLAY_PREFERRED;
+}
+
+static void on_start(struct vcs_listener *listener, const struct vcs_change *change, void *arg)
+{
+	struct lockspace *ls = arg;
+	struct saved_change *saved = &ls->saved;
+	struct vcs_group_member *m;
+
+	(void)listener;
+	ls->queried_until_ms = change->nr_members > 1 ? UINT64_MAX : 0;
+	ls->has_joined = true;
+	saved->change = *change;
+	save_members(saved->members, &saved->change.members, change->nr_members);
+	saved->change.local = &saved->members[change->local - change->members];
+	save_members(saved->left, &saved->change.left, change->nr_left);
+	save_members(saved->failed, &saved->change.failed, change->nr_failed);
+	orphans_start_recovery(&ls->orphans, change);
+	ls->orphans.has_resumed = ls->has_resumed;
+	for (m = saved->failed; m < saved->failed + change->nr_failed; m++) {
+		if (!member_list_jid_is_lost(&ls->member_list, m->incarnation))
+			continue;
+		ls->orphans.need = REPLAY_REQUIRED;
+		/* Skip release_recover for this member: the DLM has lost its journal ID. */
+		m->withdrawn = false;
+	}
+	ls_check_control_lock(ls, change);
+	plock_sync_start_recovery(&ls->plocks, change);
+	journal_start_recovery(&ls->journal, change->id.seq);
+	if (ls->orphans.seen_failure && gfs2_mount_is_blocked(ls->cluster, ls->name))
+		ls->unblock = UNBLOCK_UNDECIDED;
+	/*
+	 * A freeze holds sd_freeze_mutex while it waits for the failed node's locks. GFS2 needs
+	 * that mutex to replay a dirty journal, so the daemon must clean the journal first.
+	 */
+	if (change->nr_failed && gfs2_is_freezing(ls->cluster, ls->name)) {
+		ls->monitor.freeze_seen = true;
+		if (ls->orphans.need == REPLAY_NOT_NEEDED)
+			ls->orphans.need = REPLAY_PREFERRED;
+	}
+	pthread_mutex_lock(&lockspaces_lock);
+	ls->state = LS_PREPARING;
+	journal_map_set_members(&ls->journal_map, change);
+	pthread_mutex_unlock(&lockspaces_lock);
+	ls->poll_ms = POLL_MIN_MS;
+}
+
+/* The other members have completed a recovery, so their status queries will soon end. */
+static void ls_note_peers_recovered(struct lockspace *ls)
+{
+	if (ls->queried_until_ms)
+		ls->queried_until_ms = now_ms() + STATUS_QUERY_MS;
+}
+
+static void on_finish(struct vcs_listener *listener, void *arg)
+{
+	struct lockspace *ls = arg;
+
+	(void)listener;
+	ls_note_peers_recovered(ls);
+	plock_sync_finish_recovery(&ls->plocks);
+	ls->journal.nr_requests = 0;	/* replay requests sent in a recovery were not delivered */
+	ls->poll_ms = RETRY_MS;
+	ls->journal.mount_blocked = ls->unblock != UNBLOCK_NEEDED &&
+				    gfs2_mount_is_blocked(ls->cluster, ls->name);
+	pthread_mutex_lock(&lockspaces_lock);
+	ls->state = LS_WAIT_JOURNALS;
+	ls->member_list.jids_known |= !ls->orphans.excess_members;
+	ls->member_list.nr_departed = 0;
+	pthread_mutex_unlock(&lockspaces_lock);
+	comms_sync_if_needed();
+}
+
+static void on_message(struct vcs_listener *listener, uint32_t nodeid, const void *data,
+		       size_t len, void *arg)
+{
+	struct lockspace *ls = arg;
+	size_t i;
+
+	(void)listener;
+	plock_sync_receive(&ls->plocks, data, len);
+	orphans_receive(&ls->orphans, ls->journal.replaying, data, len);
+	for (i = 0; i < ls->member_list.nr_members; i++)
+		if (ls->member_list.members[i].nodeid == nodeid)
+			journal_receive(&ls->journal, i, data, len);
+	pthread_mutex_lock(&lockspaces_lock);
+	journal_map_receive(&ls->journal_map, nodeid, data, len);
+	pthread_mutex_unlock(&lockspaces_lock);
+}
+
+/*
+ * Report that this node cannot join the lockspace's group, which is fatal if the lockspace is in
+ * use. vcs_dlm registers the same name at another level, so that the core keeps the two apart.
+ */
+void ls_report_rejection(const struct lockspace *ls, bool level_differs, const char *reason)
+{
+	if (level_differs)
+		reason = "other nodes use this lockspace with the in-kernel DLM consumer (vcs_dlm)";
+	if (ls->member_list.nr_members)
+		fatal_error(ls->name, reason);
+	log_kmsg_error("%s: cannot mount: %s", ls->name, reason);
+}
+
+static void on_ended(struct vcs_listener *listener, int error, void *arg)
+{
+	struct lockspace *ls = arg;
+
+	if (error == -ECONNABORTED) {
+		/* Only log the eviction: the core reboots this node to stop GFS2 from writing. */
+		log_text(LOG_ERR, "%s: this node has been evicted", ls->name);
+	} else if (error) {
+		ls_report_rejection(ls, error == -EINVAL, vcs_listener_error(listener)->text);
+		ls->rejection = error;
+	} else {
+		ls_note_peers_recovered(ls);
+		pthread_mutex_lock(&lockspaces_lock);
+		ls->withdraw = WITHDRAW_RECOVERED;
+		pthread_mutex_unlock(&lockspaces_lock);
+		comms_sync_if_needed();
+	}
+}
+
+const struct vcs_listener_ops ls_ops = {
+	.size = sizeof(ls_ops),
+	.stop = on_stop,
+	.start = on_start,
+	.finish = on_finish,
+	.message = on_message,
+	.ended = on_ended,
+};
+
+static void ls_try_complete_recovery(struct lockspace *ls)
+{
+	int ret;
+
+	if (ls->state != LS_RECOVERING || !plock_sync_snapshot_is_sent(&ls->plocks) ||
+	    ls->orphans.unsent_excess || dlm_ls_progress(ls->name) != DLM_RECOVERED)
+		return;
+	ret = vcs_listener_done(ls->listener, ls->saved.change.id, 0);
+	if (!ret || ret == -ESTALE)
+		ls_set_state(ls, LS_WAIT_FINISH);
+}
+
+/* Check whether GFS2 still waits for a journal replay, and unblock it if the replay is done. */
+static void ls_check_journal_wait(struct lockspace *ls)
+{
+	bool blocked = ls->state == LS_WAIT_JOURNALS;
+	enum gfs2_lock_state locks;
+
+	if (blocked && (ls->unblock != UNBLOCK_NONE || ls->journal.all_replayed) &&
+	    gfs2_waits_for_replay(ls->cluster, ls->name)) {
+		ls->unblock = UNBLOCK_DONE;
+		gfs2_unblock(ls->cluster, ls->name);
+	}
+	if (blocked) {
+		locks = gfs2_poll_block_state(ls->cluster, ls->name);
+		blocked = locks == GFS2_LOCKS_BLOCKED;
+		ls->journal.recovered = locks == GFS2_LOCKS_RECOVERED;
+		ls->has_resumed |= ls->journal.recovered;
+		ls->check_at_ms = now_ms() + THAW_MS;
+		if (!blocked) {
+			ls->replay_pending = false;
+			ls_set_state(ls, LS_THAW_PENDING);
+		}
+	}
+	blocked |= ls_waits_for_local_replay(ls) || ls_waits_for_peer_replay(ls);
+	if (blocked != ls->wait_reported &&
+	    !vcs_listener_set_waiting_for(ls->listener, blocked ? "journals" : ""))
+		ls->wait_reported = blocked;
+}
+
+/* Announce the local journal ID once GFS2 is unblocked. Returns false if a retry is needed. */
+static bool ls_announce_jid(struct lockspace *ls)
+{
+	if (!ls->journal_map.announce_pending || !ls_gfs2_is_unblocked(ls))
+		return true;
+	return journal_map_announce(&ls->journal_map, ls->listener,
+				    gfs2_get_jid(ls->cluster, ls->name));
+}
+
+static void ls_check_replay_stall(struct lockspace *ls)
+{
+	/*
+	 * On Linux 6.12, a freeze that overlaps a journal recovery on the same node can spin in the
+	 * kernel forever, after the recovery has succeeded. Heartbeats continue on the other CPUs,
+	 * so keep monitoring until the freeze is complete.
+	 */
+	bool freeze_pending = ls->monitor.freeze_seen &&
+			      gfs2_freeze_is_unfinished(ls->cluster, ls->name);
+	bool may_stall = ls->state == LS_WAIT_JOURNALS || ls_waits_for_local_replay(ls) ||
+			 (freeze_pending && ls_gfs2_is_unblocked(ls));
+	struct disk_activity disk;
+	struct stall_sample sample;
+	enum stall stall;
+
+	/* Skip a disk without I/O statistics, which would seem idle during a replay. */
+	if (may_stall && gfs2_is_ready(ls->cluster, ls->name) &&
+	    disk_get_activity(ls->plocks.device, &disk) && disk.reads_completed) {
+		sample.now_ms = now_ms();
+		sample.in_flight = disk.reads_in_flight || disk.writes_in_flight;
+		/* Ignore a freeze that has completed, because it left all journals clean. */
+		sample.freezing = gfs2_is_freezing(ls->cluster, ls->name) &&
+				  !gfs2_is_freeze_initiator(ls->cluster, ls->name);
+		stall_note_sample(&ls->monitor, &sample);
+	} else {
+		ls->monitor = (struct stall_monitor){ .freeze_seen = freeze_pending };
+	}
+	stall = ls->monitor.stall;
+	if (ls_waits_for_peer_replay(ls))
+		stall = STALL_NO_REPLAY;
+	else if (stall == STALL_NONE && ls_waits_for_local_replay(ls))
+		stall = STALL_REPLAY;
+	if (ls->stall == stall)
+		return;
+	pthread_mutex_lock(&lockspaces_lock);
+	ls->stall = stall;
+	pthread_mutex_unlock(&lockspaces_lock);
+}
+
+/* Handle two hangs that GFS2 does not report: a glock that stays frozen, and a stuck withdrawal. */
+static void ls_check_gfs2_hangs(struct lockspace *ls)
+{
+	if (!ls_gfs2_is_unblocked(ls) || now_ms() < ls->check_at_ms)
+		return;
+	ls->check_at_ms = now_ms() + CHECK_MS;
+	if (ls->state == LS_THAW_PENDING) {
+		ls_set_state(ls, LS_RUNNING);
+		gfs2_thaw_glocks(ls->cluster, ls->name);
+	} else if (ls->member_list.nr_members > 1 && gfs2_is_withdrawn(ls->cluster, ls->name)) {
+		if (ls->withdrawn_ms >= WITHDRAW_MS)
+			fatal_error(ls->name,
+				    "GFS2 is hung in a withdrawal and still holds its locks");
+		ls->withdrawn_ms += CHECK_MS;
+	}
+}
+
+bool ls_advance_recovery(struct lockspace *ls, bool leaving)
+{
+	bool all_sent;
+
+	ls_follow_kernel_log(ls);
+	ls_try_start_dlm(ls);
+	ls_replay_for_peer(ls);
+	ls_forget_departed(ls);
+	ls_check_journal_wait(ls);
+	ls_check_replay_stall(ls);
+	if (!leaving)
+		ls_check_gfs2_hangs(ls);
+	all_sent = plock_sync_send_pending(&ls->plocks);
+	all_sent &= journal_send_pending(&ls->journal);
+	all_sent &= orphans_send_pending(&ls->orphans);
+	all_sent &= ls_announce_jid(ls);
+	ls_try_complete_recovery(ls);
+	return all_sent;
+}
