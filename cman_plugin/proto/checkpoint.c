@@ -313,11 +313,8 @@ static enum cman_drop restore_view(struct cman_sm *sm, struct cman_reader *r)
 	view = decode_value(r, &len);
 	if (!view)
 		return CMAN_DROP_SHORT;
-	if (cman_state_decode(&sm->next, view, len) || !restore_nodelist(sm))
-		return CMAN_DROP_RANGE;
-	/* A nodelist forced after this view may have turned a fenced node into a tombstone. */
-	if (!cman_view_members_are_valid(&sm->next, &sm->config.nodes) ||
-	    (sm->next.fenced & ~cman_set_below(sm->config.nodes.nr)))
+	if (cman_state_decode(&sm->next, view, len) || !restore_nodelist(sm) ||
+	    !cman_view_fits_nodelist(&sm->next, &sm->config.nodes))
 		return CMAN_DROP_RANGE;
 	cman_members_install_view(sm);
 	if (!cman_is_member(sm, sm->self, sm->incarnation))

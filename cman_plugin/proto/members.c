@@ -101,11 +101,14 @@ enum cman_drop cman_value_decode(struct cman_sm *sm, u64 generation, const u8 *v
 	return sm->next.generation == generation + 1 ? CMAN_DROP_NONE : CMAN_DROP_RANGE;
 }
 
-bool cman_view_members_are_valid(const struct cman_state *view, const struct cman_nodelist *nodes)
+bool cman_view_fits_nodelist(const struct cman_state *view, const struct cman_nodelist *nodes)
 {
 	cman_set allowed = cman_configured_nodes(nodes) & ~view->fenced;
 	u32 i;
 
+	/* A nodelist forced after the view was proposed may have made a fenced node a tombstone. */
+	if (view->fenced & ~cman_set_below(nodes->nr))
+		return false;
 	for (i = 0; i < view->nr_members; i++) {
 		u32 index = cman_node_index(nodes, view->members[i].nodeid);
 
@@ -115,7 +118,7 @@ bool cman_view_members_are_valid(const struct cman_state *view, const struct cma
 	return true;
 }
 
-static bool next_view_fits_nodelist(const struct cman_sm *sm)
+static bool next_view_is_valid(const struct cman_sm *sm)
 {
 	const struct cman_nodelist *nodes = &sm->config.nodes;
 
@@ -128,8 +131,7 @@ static bool next_view_fits_nodelist(const struct cman_sm *sm)
 		     !cman_preserves_indexes(nodes, &sm->config.nodes)))
 			return false;
 	}
-	return !(sm->next.fenced & ~cman_configured_nodes(nodes)) &&
-	       cman_view_members_are_valid(&sm->next, nodes);
+	return cman_view_fits_nodelist(&sm->next, nodes);
 }
 
 enum cman_drop cman_value_check(struct cman_sm *sm, u64 generation, const u8 *value, size_t len)
@@ -138,5 +140,5 @@ enum cman_drop cman_value_check(struct cman_sm *sm, u64 generation, const u8 *va
 
 	if (drop || value[0] == CMAN_VALUE_BATCH)
 		return drop;
-	return next_view_fits_nodelist(sm) ? CMAN_DROP_NONE : CMAN_DROP_RANGE;
+	return next_view_is_valid(sm) ? CMAN_DROP_NONE : CMAN_DROP_RANGE;
 }

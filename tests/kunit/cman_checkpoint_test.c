@@ -111,7 +111,7 @@ static void acceptor_state_test(struct kunit *test)
 	KUNIT_EXPECT_EQ(test, w->nodes[1].sm->paxos.leader.ballot_nr, now->promised >> 32);
 }
 
-/* The current view and an accepted one both name a fenced node that a forced nodelist deletes. */
+/* A forced nodelist deletes node 4, which is fenced in the view, and joins in an accepted one. */
 static void forced_nodelist_test(struct kunit *test)
 {
 	struct sm_world *w = sm_world_formed(test, 3, false);
@@ -131,6 +131,15 @@ static void forced_nodelist_test(struct kunit *test)
 	sm->state.fenced = cman_bit(3);
 	sm->next = sm->state;
 	sm->next.generation++;
+	acceptor->len = cman_state_encode(&sm->next, acceptor->value, CMAN_VALUE_MAX);
+	KUNIT_EXPECT_EQ(test, CMAN_DROP_NONE,
+			cman_value_check(sm, sm->state.generation, acceptor->value, acceptor->len));
+
+	sm->next.fenced = 0;
+	sm->next.members[3] = sm->next.members[2];
+	sm->next.members[3].nodeid = 4;
+	sm->next.members[3].incarnation++;
+	sm->next.nr_members = 4;
 	acceptor->len = cman_state_encode(&sm->next, acceptor->value, CMAN_VALUE_MAX);
 	acceptor->promised = 1ULL << 32 | 1;
 	acceptor->ballot = acceptor->promised;

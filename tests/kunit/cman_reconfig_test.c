@@ -309,14 +309,13 @@ static void late_decision_test(struct kunit *test)
 	KUNIT_EXPECT_EQ(test, sm_status_of(&w->nodes[0]).members, 3);
 }
 
-/* Node 2 has accepted a view that lists node 4 as fenced. Forcing makes node 4 a tombstone. */
-static void tombstone_in_accepted_view_test(struct kunit *test)
+/* Node 2 has accepted a view with node 4, as a member or as fenced. Then forcing deletes node 4. */
+static struct sm_world *force_after_accepted_view(struct kunit *test, bool as_member)
 {
 	struct sm_world *w = formed_world(test, 4);
 	struct cman_sm *sm = w->nodes[1].sm;
 	struct cman_msg msg = { .type = CMAN_MSG_ACCEPT, .uuid = sm->state.uuid };
 	u8 *value = test_alloc(test, CMAN_VALUE_MAX);
-	const struct sm_seen *evicted;
 	struct cman_nodelist *nodes;
 
 	w->nodes[3].off = true;
@@ -325,7 +324,13 @@ static void tombstone_in_accepted_view_test(struct kunit *test)
 	partition_nodes(w, BIT(1));
 	sm->next = sm->state;
 	sm->next.generation++;
-	sm->next.fenced = BIT(3);
+	sm->next.fenced = as_member ? 0 : BIT(3);
+	if (as_member) {
+		sm->next.members[3] = sm->next.members[2];
+		sm->next.members[3].nodeid = 4;
+		sm->next.members[3].incarnation += 100;
+		sm->next.nr_members = 4;
+	}
 	msg.generation = sm->state.generation;
 	msg.slot = sm->paxos.slot + 1;
 	msg.ballot = w->nodes[0].sm->paxos.leader.ballot;
@@ -338,9 +343,27 @@ static void tombstone_in_accepted_view_test(struct kunit *test)
 	nodes->node[3].state = CMAN_NODE_TOMBSTONE;
 	KUNIT_ASSERT_EQ(test, set_nodelist(w, 1, nodes, true), 0);
 	run_ticks(w, WAIT);
-	evicted = sm_require(test, &w->nodes[1], CMAN_ACT_EVICTED, 0);
+	return w;
+}
+
+static void tombstone_in_accepted_view_test(struct kunit *test)
+{
+	struct sm_node *node = &force_after_accepted_view(test, true)->nodes[1];
+	const struct sm_seen *evicted = sm_require(test, node, CMAN_ACT_EVICTED, 0);
+
 	KUNIT_EXPECT_EQ(test, evicted->action.evicted.reason, VCS_LEAVE_INCONSISTENT);
-	KUNIT_EXPECT_EQ(test, sm->state.generation, msg.generation);
+	KUNIT_EXPECT_EQ(test, node->sm->state.nr_members, 3);
+}
+
+static void fenced_tombstone_in_accepted_view_test(struct kunit *test)
+{
+	struct sm_world *w = force_after_accepted_view(test, false);
+	struct sm_node *node = &w->nodes[1];
+
+	run_ticks(w, 3 * WAIT);
+	KUNIT_EXPECT_NULL(test, sm_find(node, CMAN_ACT_EVICTED, 0));
+	KUNIT_EXPECT_TRUE(test, sm_status_of(node).quorate);
+	KUNIT_EXPECT_EQ(test, sm_status_of(node).members, BIT(1));
 }
 
 /* Two power failures each left a different joint nodelist on one disk. Node 3 is lost. */
@@ -697,6 +720,7 @@ static struct kunit_case cman_reconfig_cases[] = {
 	KUNIT_CASE(joint_old_votes_must_match_test),
 	KUNIT_CASE(late_decision_test),
 	KUNIT_CASE(tombstone_in_accepted_view_test),
+	KUNIT_CASE(fenced_tombstone_in_accepted_view_test),
 	KUNIT_CASE(conflicting_joint_nodelists_test),
 	KUNIT_CASE(forced_twice_test),
 	KUNIT_CASE(outdated_member_leaves_test),
