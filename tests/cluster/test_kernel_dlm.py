@@ -190,6 +190,22 @@ def test_waiting_mount_is_reported_and_can_be_killed(lab):
     cluster.leave(4)
 
 
+@pytest.mark.release
+def test_waiting_unmount_is_reported(lab):
+    """Node 3 is the master of none of node 1's locks, but has to close its connection."""
+    cluster = Cluster(lab)
+    filesystem = gfs2.Gfs2(cluster).start(1, 2)
+    filesystem.start_mount(3, 'spectator').result(120)
+    resume = gfs2.stall_recovery(cluster[3])
+    unmount = filesystem.start_unmount(1)
+    gfs2.wait_reported(cluster[1], 'status', 'waiting for +unmount:1')
+    resume()
+    unmount.result(60)
+    gfs2.wait_reported(cluster[1], 'status', 'waiting for +nothing')
+    filesystem.unmount(3)
+    filesystem.finish(2)
+
+
 # Recovery
 
 def test_journal_of_a_withdrawn_member_is_recovered(lab):
@@ -493,6 +509,8 @@ def test_recovery_survives_a_failed_allocation_in_each_step(lab):
     # The messages are requests for the status, the names, a lookup and a lock.
     for place in (*(f'step {step}' for step in range(9)), *(f'message {n}' for n in range(1, 5))):
         assert lab.events.find(f'fault in .*, {place}$', since=since), f'no fault in {place}'
+    # The DLM would wait three minutes for a shutdown message that its peer could not allocate.
+    set_faults(lab, 1, 2, round=0)
     filesystem.finish(1, 2)
 
 

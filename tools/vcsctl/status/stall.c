@@ -4,6 +4,7 @@
  * followed by a colon and a node ID or name, such as "fence:2". The manual lists the causes.
  */
 #include <errno.h>
+#include <fnmatch.h>
 #include <glob.h>
 #include <inttypes.h>
 #include <poll.h>
@@ -147,7 +148,7 @@ static bool has_withdrawn_filesystem(const char *cluster)
  * Returns true if the kernel still has a lockspace that was started, and whose members have been
  * removed. vcs-dlmd has left all groups by then, so it cannot report this wait itself.
  */
-static bool dlm_is_releasing_lockspace(const char *cluster)
+static bool dlmd_has_left_lockspace(const char *cluster)
 {
 	char text[VCS_NAME_MAX + 2], members[128];
 	bool releasing = false;
@@ -167,7 +168,7 @@ static bool dlm_is_releasing_lockspace(const char *cluster)
 	return releasing;
 }
 
-bool cluster_has_lockspace(struct vcsctl *ctl, const char *cluster)
+static bool cluster_has_listener(struct vcsctl *ctl, const char *cluster, const char *pattern)
 {
 	struct vcs_error e;
 	json_t *listeners = vcsctl_try_dump(ctl, VCS_CMD_GET_LISTENER, cluster, &e), *listener;
@@ -175,9 +176,23 @@ bool cluster_has_lockspace(struct vcsctl *ctl, const char *cluster)
 	size_t i;
 
 	json_array_foreach(listeners, i, listener)
-		found |= !!dlm_group_lockspace(vcs_json_str(listener, "listener"));
+		found |= !fnmatch(pattern, vcs_json_str(listener, "listener"), 0);
 	json_decref(listeners);
 	return found;
+}
+
+bool cluster_has_lockspace(struct vcsctl *ctl, const char *cluster)
+{
+	return cluster_has_listener(ctl, cluster, DLM_GROUP_PREFIX "*");
+}
+
+static bool dlm_is_releasing_lockspace(struct vcsctl *ctl, const char *cluster)
+{
+	if (!vcs_dlm_is_loaded())
+		return dlmd_has_left_lockspace(cluster);
+	/* The observer of vcs_dlm stays until the DLM has released the last lockspace. */
+	return !cluster_has_lockspace(ctl, cluster) &&
+	       cluster_has_listener(ctl, cluster, "vcs_dlm");
 }
 
 /* Returns true if vcs-dlmd's socket thread, which also handles POSIX locks, does not respond. */
@@ -212,7 +227,7 @@ static bool set_cause_from_local_fault(struct vcsctl *ctl, json_t *cluster)
 		keyword = "daemon";
 	else if (has_withdrawn_filesystem(name))
 		keyword = "withdraw";
-	else if (dlm_is_releasing_lockspace(name))
+	else if (dlm_is_releasing_lockspace(ctl, name))
 		keyword = "unmount";
 	else
 		return false;
