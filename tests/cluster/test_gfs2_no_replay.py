@@ -86,6 +86,8 @@ def test_delayed_unmount_and_mounts_name_their_cause(lab):
     gfs2.wait_fault_reported([cluster[4]], 'no-replay:1', lab.now() + REPORT_SECONDS)
     other.write_on_all([1, 3])
 
+    assert not lab.events.find('daemon:2', since=since), 'the daemon on node 2 has not exited'
+
     # All three end with the wait, long before the DLM would give up.
     delayed = unmount, mount_of_other, mount
     assert all(job.running for job in delayed)

@@ -68,6 +68,7 @@ static bool is_member;
 
 static const char *cluster;
 static bool (*is_listed)(uint64_t incarnation);
+static bool (*is_in_group)(uint64_t incarnation);
 static enum stall (*local_stall)(void);
 static int wake_fd;		/* eventfd, signaled when another thread creates work */
 static bool should_join;
@@ -519,7 +520,7 @@ static size_t find_node_with_worst_stall(void)
 static uint32_t find_node_without_daemon(void)
 {
 	for (size_t i = nr_absent; i--; )
-		if (!is_listed(absent[i].incarnation))
+		if (!is_in_group(absent[i].incarnation))
 			absent[i] = absent[--nr_absent];
 		else if (now_ms() - absent[i].since_ms >= ABSENT_MS &&
 			 evict_find_cluster_members(&absent[i], 1))
@@ -808,12 +809,13 @@ static void enable_mtu_probing(void)
 }
 
 bool health_group_init(const char *name, bool (*listed)(uint64_t incarnation),
-		       enum stall (*stall)(void))
+		       bool (*in_group)(uint64_t incarnation), enum stall (*stall)(void))
 {
 	int err;
 
 	cluster = name;
 	is_listed = listed;
+	is_in_group = in_group;
 	local_stall = stall;
 	has_dlm_fix = dlm_fix_is_loaded();
 	disk_check_init(name, wake_thread);

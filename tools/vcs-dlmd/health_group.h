@@ -15,11 +15,12 @@
 #include "stall.h"
 
 /*
- * Start the health thread. @listed returns true if an incarnation is in a local lockspace. @stall
- * returns the current stall cause on this node. Returns false after logging an error.
+ * Start the health thread. @listed returns true if an incarnation is in a local lockspace, and
+ * @in_group if it is in the group of one. @stall returns the current stall cause on this node.
+ * Returns false after logging an error.
  */
 bool health_group_init(const char *cluster, bool (*listed)(uint64_t incarnation),
-		       enum stall (*stall)(void));
+		       bool (*in_group)(uint64_t incarnation), enum stall (*stall)(void));
 /* Take a lockspace's reference on the health group. Pass @admitted = true after a handover. */
 void health_group_get(bool admitted);
 /* Undo health_group_get(). For the last lockspace, wait until this node has left the group. */

@@ -248,12 +248,13 @@ void orphans_replay(struct orphans *orphans)
 {
 	const char *error = orphans_replay_on_disk(orphans);
 
-	if (error && orphans->result != REPLAY_FAILED)
+	if (error && (orphans->result != REPLAY_FAILED || error != orphans->error))
 		log_text(LOG_WARNING, "%s: cannot replay the journals on this node: %s",
 			 orphans->ls_name, error);
 	/* The other members need to know if a retry has succeeded. */
 	if (!error)
 		orphans->result_sent = false;
+	orphans->error = error;
 	orphans->result = error ? REPLAY_FAILED : REPLAY_SUCCEEDED;
 	orphans->retry_is_due = false;
 	orphans->retry_at_ms = now_ms() + REPLAY_RETRY_MS;
@@ -265,7 +266,7 @@ bool orphans_need_peer_replay(const struct orphans *orphans)
 	       (orphans->nr_missing_results || !orphans->any_succeeded);
 }
 
-bool orphans_peer_has_resumed(const struct orphans *orphans)
+bool orphans_any_has_resumed(const struct orphans *orphans)
 {
 	return !orphans->nr_missing_results && orphans->any_resumed;
 }

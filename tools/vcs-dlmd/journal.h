@@ -61,8 +61,8 @@ bool journal_send_pending(struct journal *journal);
 void journal_save_or_restore(struct journal *journal, struct handover *h);
 
 /*
- * Whether the daemon replays the orphaned journals before it starts the DLM. This is reset once it
- * needs no further replay. If the recovery is aborted first, only REPLAY_REQUIRED carries over.
+ * Whether the daemon replays the orphaned journals before it starts the DLM. This is reset when it
+ * stops waiting for a replay. If the recovery is aborted first, only REPLAY_REQUIRED carries over.
  */
 enum replay_need {
 	REPLAY_NOT_NEEDED,
@@ -112,6 +112,7 @@ struct orphans {
 	uint64_t used;		/* bitmap of the reported journal IDs */
 	bool ready;		/* some member has reported that its GFS2 can replay journals */
 	enum replay_result result;	/* of the local daemon's replay */
+	const char *error;	/* a string constant; valid if @result is REPLAY_FAILED */
 	uint64_t retry_at_ms;	/* valid if @result is REPLAY_FAILED */
 	bool retry_is_due;
 	bool has_resumed;	/* the local GFS2 had resumed when this recovery began */
@@ -129,14 +130,14 @@ bool orphans_read_journal_count(struct orphans *orphans);
 void orphans_start_recovery(struct orphans *orphans, const struct vcs_change *change);
 /* Request the journal IDs of all members. Returns true once all have arrived. */
 bool orphans_query_jids(struct orphans *orphans);
-/* Return true if this member or another one needs a call of orphans_replay(). */
+/* Return true if the daemon should replay now, for this member or for another one. */
 bool orphans_replay_is_due(const struct orphans *orphans);
 /* Replay every journal that no member has reported as its own, and record the result. */
 void orphans_replay(struct orphans *orphans);
 /* Return true if the local replay has failed, until all members have tried and one succeeded. */
 bool orphans_need_peer_replay(const struct orphans *orphans);
 /* Return true if all members have tried, and the GFS2 of one of them had resumed. */
-bool orphans_peer_has_resumed(const struct orphans *orphans);
+bool orphans_any_has_resumed(const struct orphans *orphans);
 /*
  * Ask all members to replay the journals, and schedule a local retry if all have failed. Call this
  * repeatedly, and keep the DLM stopped at least until all members have tried.

@@ -53,6 +53,18 @@ bool lockspaces_have_member(uint64_t incarnation)
 	return any_lockspace_has_node(member_list_contains, incarnation);
 }
 
+bool lockspaces_have_group_member(uint64_t incarnation)
+{
+	bool any = false;
+
+	pthread_mutex_lock(&lockspaces_lock);
+	for (const struct lockspace *ls = lockspaces; ls; ls = ls->next)
+		for (size_t i = 0; i < ls->journal_map.nr_entries; i++)
+			any |= ls->journal_map.entries[i].incarnation == incarnation;
+	pthread_mutex_unlock(&lockspaces_lock);
+	return any;
+}
+
 /*
  * The last unmount makes the DLM perform a shutdown handshake with every node that has ever replied
  * to it. A node whose mount was refused has replied, but may have stopped its DLM without that
@@ -288,8 +300,11 @@ enum stall lockspaces_get_stall(void)
 
 	pthread_mutex_lock(&lockspaces_lock);
 	for (const struct lockspace *ls = lockspaces; ls; ls = ls->next) {
-		enum stall stall = ls->in_replay ? STALL_REPLAY : ls->stall;
+		enum stall stall = ls->stall;
 
+		/* A retry keeps STALL_NO_REPLAY, because each change interrupts the report. */
+		if (ls->in_replay && stall != STALL_NO_REPLAY)
+			stall = STALL_REPLAY;
 		if (stall > worst)
 			worst = stall;
 	}

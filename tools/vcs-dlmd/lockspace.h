@@ -30,6 +30,8 @@ void lockspace_replay_done(const char *name, uint32_t jid, bool success);
 bool lockspaces_need_node_addr(uint64_t incarnation);
 /* Return true if @incarnation is a member of any local lockspace, whether running or stopped. */
 bool lockspaces_have_member(uint64_t incarnation);
+/* Like lockspaces_have_member(), but ignore a departed member that a stopped DLM still lists. */
+bool lockspaces_have_group_member(uint64_t incarnation);
 /* Tell the core that threads which replay journals are not stalled. Call once a second. */
 void lockspaces_report_replays(void);
 /* Return the most severe stall cause among the local filesystems. */

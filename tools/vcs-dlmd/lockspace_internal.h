@@ -95,7 +95,11 @@ struct lockspace {
 	struct saved_change saved;
 
 	bool replay_pending;		/* GFS2 was told of a failure, and has not resumed since */
-	bool has_resumed;		/* GFS2 saw all journals replayed since the last failure */
+	/*
+	 * GFS2 has seen all journals replayed since the last failure. Unlike !@replay_pending, this
+	 * is false for a mount that is incomplete or has withdrawn, which proves nothing.
+	 */
+	bool has_resumed;
 	bool may_forget_journal;	/* in this recovery; see ls_check_control_lock() */
 	enum unblock_state unblock;
 	bool wait_reported;		/* "journals" is published as the group's wait cause */

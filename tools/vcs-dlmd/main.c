@@ -345,7 +345,8 @@ static int run_daemon(bool foreground, int state)
 	/* Use one malloc arena for all threads, because each arena would be locked in memory. */
 	mallopt(M_ARENA_MAX, 1);
 	daemon_protect();
-	if (!health_group_init(cluster, lockspaces_have_member, lockspaces_get_stall))
+	if (!health_group_init(cluster, lockspaces_have_member, lockspaces_have_group_member,
+			       lockspaces_get_stall))
 		return 1;
 	plock_sync_set_device(kernel.plocks);
 	if (state >= 0)

@@ -26,8 +26,8 @@ static void ls_set_state(struct lockspace *ls, enum ls_state state)
 
 /*
  * Return true if the DLM must stay stopped until some member's daemon has replayed the journals.
- * GFS2 forgets a journal only by using another survivor's outdated copy of the control lock, so
- * that is no reason for a sole survivor to wait.
+ * GFS2 forgets a journal only by using another survivor's outdated copy of the control lock. So a
+ * sole survivor need not wait, unless the DLM has lost a journal ID or the mount is blocked.
  */
 static bool ls_waits_for_peer_replay(const struct lockspace *ls)
 {
@@ -36,7 +36,7 @@ static bool ls_waits_for_peer_replay(const struct lockspace *ls)
 	if (ls->orphans.need == REPLAY_REQUIRED || ls->unblock == UNBLOCK_NEEDED)
 		return orphans_need_peer_replay(&ls->orphans);
 	return ls->may_forget_journal && orphans_need_peer_replay(&ls->orphans) &&
-	       !orphans_peer_has_resumed(&ls->orphans) &&
+	       !orphans_any_has_resumed(&ls->orphans) &&
 	       member_list_count_kept(&ls->member_list, &ls->saved.change) > 1;
 }
 

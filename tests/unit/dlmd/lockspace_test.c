@@ -340,9 +340,45 @@ static void test_required_replay_is_awaited_even_by_a_sole_survivor(void **state
 		};
 
 		assert_true(ls_waits_for_peer_replay(&ls));
+		ls_check_replay_stall(&ls);
+		assert_int_equal(ls.stall, STALL_NO_REPLAY);
+
+		/* A retry that is slow to fail does not change the reported cause. */
+		ls.in_replay = true;
+		lockspaces = &ls;
+		assert_int_equal(lockspaces_get_stall(), STALL_NO_REPLAY);
+		lockspaces = NULL;
+
 		ls.orphans.any_succeeded = true;
 		assert_false(ls_waits_for_peer_replay(&ls));
 	}
+}
+
+static void test_replay_is_no_longer_required_after_it_has_succeeded(void **state)
+{
+	struct lockspace *ls = ls_alloc();
+
+	ls->state = LS_PREPARING;
+	ls->orphans.need = REPLAY_REQUIRED;
+	ls->orphans.result = REPLAY_SUCCEEDED;
+	ls_try_start_dlm(ls);
+	assert_int_equal(ls->orphans.need, REPLAY_NOT_NEEDED);
+}
+
+/* S8: a member that was never told of a failure proves nothing about its journal. */
+static void test_new_member_has_not_resumed(void **state)
+{
+	const struct vcs_group_member m = { .nodeid = 1 };
+	const struct vcs_change change = {
+		.members = &m, .nr_members = 1, .local = &m, .left = &m, .failed = &m,
+	};
+	struct lockspace *ls = ls_alloc();
+
+	on_start(NULL, &change, ls);
+	assert_false(ls->orphans.has_resumed);
+	ls->has_resumed = true;
+	on_start(NULL, &change, ls);
+	assert_true(ls->orphans.has_resumed);
 }
 
 static void test_started_member_replays_for_a_peer(void **state)
@@ -578,6 +614,8 @@ int main(void)
 		cmocka_unit_test(test_mount_leaves_replay_to_a_ready_member),
 		cmocka_unit_test(test_sole_survivor_needs_no_replay_by_a_peer),
 		cmocka_unit_test(test_required_replay_is_awaited_even_by_a_sole_survivor),
+		cmocka_unit_test(test_replay_is_no_longer_required_after_it_has_succeeded),
+		cmocka_unit_test(test_new_member_has_not_resumed),
 		cmocka_unit_test(test_started_member_replays_for_a_peer),
 		cmocka_unit_test(test_slow_replay_by_gfs2_is_followed),
 		cmocka_unit_test(test_only_a_recovered_mount_reports_the_replay),

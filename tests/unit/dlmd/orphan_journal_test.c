@@ -214,9 +214,9 @@ static void test_resumed_member_counts_with_all_results_of_its_recovery(void **s
 	orphans.result = REPLAY_FAILED;
 	orphans_request_peer_replay(&peer);
 	deliver(&peer, &orphans);
-	assert_false(orphans_peer_has_resumed(&orphans));
+	assert_false(orphans_any_has_resumed(&orphans));
 	deliver(&orphans, &peer);
-	assert_true(orphans_peer_has_resumed(&orphans));
+	assert_true(orphans_any_has_resumed(&orphans));
 	assert_true(orphans_need_peer_replay(&orphans));
 	setup(state);
 	assert_false(orphans.any_resumed);

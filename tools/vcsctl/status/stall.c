@@ -74,7 +74,7 @@ static const struct explanation {
 	{ "unmount:",
 	  "the DLM on {node} is closing its connections after the last unmount; that unmount and any new mount wait for the other nodes to respond",
 	  "run \"vcsctl status\" on a node that has the filesystem mounted. If that node is not waiting, check the firewall for TCP port 21064. The DLM gives up after 3 minutes for each node",
-	  true },
+	  false },
 	{ "journals",
 	  "GFS2 is checking its journals after a node joined, left or failed, and will replay them if needed",
 	  "wait. If all remaining nodes have GFS2 mounted read-only, reboot them, because a read-only mount cannot replay a journal",
