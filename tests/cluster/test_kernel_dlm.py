@@ -199,6 +199,14 @@ def test_waiting_unmount_is_reported(lab):
     resume = gfs2.stall_recovery(cluster[3])
     unmount = filesystem.start_unmount(1)
     gfs2.wait_reported(cluster[1], 'status', 'waiting for +unmount:1')
+
+    # A normal unmount has the same cause, so "vcsctl check" fails only on its second sample.
+    lab.hosts[1].put('/tmp/lab.conf', f'[cluster]\n[node 1]\naddress = {lab.hosts[1].address}\n')
+    since = lab.cursor()
+    lab.hosts[1].spawn('vcsctl check /tmp/lab.conf', 'check')
+    state, stall = (lab.wait_for(line, 1, 'check', since)
+                    for line in ('^OK +state', '^FAIL .* waiting for unmount:'))
+    assert stall.time - state.time > 0.9
     resume()
     unmount.result(60)
     gfs2.wait_reported(cluster[1], 'status', 'waiting for +nothing')

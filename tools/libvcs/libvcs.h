@@ -888,10 +888,11 @@ int vcs_client_fence_done(struct vcs_client *client,
  * failed node is fenced, all members start; and when all are done, the recovery finishes. The names
  * and rules are those of the kernel's consumer API; see Documentation/api/consumer.rst.
  *
- * There are three differences. The cluster must exist when a listener registers, and a rejection
+ * There are four differences. The cluster must exist when a listener registers, and a rejection
  * that this node can detect by itself is returned at once instead of through ended(). A listener
- * outlives its client; see vcs_register_listener(). And there are no observers: subscribe to events
- * with a struct vcs_client instead.
+ * outlives its client; see vcs_register_listener(). There are no observers: subscribe to events
+ * with a struct vcs_client instead. And the view and fence requests need no listener: send
+ * VCS_CMD_GET_NODE or VCS_CMD_FENCE with a struct vcs_client.
  */
 
 struct vcs_listener;

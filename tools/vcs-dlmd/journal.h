@@ -61,8 +61,9 @@ bool journal_send_pending(struct journal *journal);
 void journal_save_or_restore(struct journal *journal, struct handover *h);
 
 /*
- * Whether the daemon replays the orphaned journals before it starts the DLM. This is reset when it
- * stops waiting for a replay. If the recovery is aborted first, only REPLAY_REQUIRED carries over.
+ * Whether the daemon replays the orphaned journals before it starts the DLM. This is reset when
+ * the daemon stops waiting for a replay. If the recovery is aborted first, only REPLAY_REQUIRED
+ * carries over.
  */
 enum replay_need {
 	REPLAY_NOT_NEEDED,

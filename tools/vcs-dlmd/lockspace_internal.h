@@ -46,7 +46,7 @@ enum ls_state {
  * Whether the daemon overrides GFS2's blocking of lock requests (safety.rst, S9). on_start() begins
  * with one of the first two states, and on_stop() returns to UNBLOCK_NONE.
  *
- *   UNDECIDED -> NEEDED  no member's GFS2 can replay the journals, so the daemon has replayed them
+ *   UNDECIDED -> NEEDED  no member's GFS2 can replay the journals, so a daemon must replay them
  *   UNDECIDED -> NONE    another member's GFS2 will replay them
  *   NEEDED    -> DONE    the recovery has finished
  *   NONE      -> DONE    the recovery has finished, and a member reports all journals replayed

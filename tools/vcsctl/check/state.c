@@ -216,26 +216,36 @@ static bool check_stalled_listeners(struct check *check)
 	return reported;
 }
 
+static json_t *get_cluster_with_cause(struct check *check)
+{
+	struct vcs_error e;
+	json_t *cluster = vcsctl_get_cluster(check->ctl, check->conf->cluster, &e);
+
+	stall_find_cause(check->ctl, cluster);
+	return cluster;
+}
+
 /*
- * Report a stall of this node. Sample the state twice, to ignore the brief waits of a mount or a
- * join. Testing the age of the wait cause would not work, since the cause may change in a stall.
+ * Report a stall of this node. Sample the state twice, to ignore the brief waits of a join, a mount
+ * or an unmount. Testing the age of the wait cause would not work, since it may change in a stall.
  */
 static void check_stall(struct check *check)
 {
 	const char *cause = vcs_json_str(check->cluster, "waiting_for");
 	char text[STALL_TEXT_MAX];
-	bool stalled = *cause;
-	struct vcs_error e;
 	json_t *cluster;
 
 	if (!cluster_in_state(check->cluster, "member") || cause_has_specific_check(cause))
 		return;
-	if (stalled)
-		sleep(RESAMPLE_SECONDS);
-	cluster = vcsctl_get_cluster(check->ctl, check->conf->cluster, &e);
-	stalled |= stall_find_cause(check->ctl, cluster);
+	cluster = get_cluster_with_cause(check);
 	cause = vcs_json_str(cluster, "waiting_for");
-	if (stalled && *cause)
+	if (*cause && !stall_cause_is_fault(cause)) {
+		json_decref(cluster);
+		sleep(RESAMPLE_SECONDS);
+		cluster = get_cluster_with_cause(check);
+		cause = vcs_json_str(cluster, "waiting_for");
+	}
+	if (*cause)
 		check_report(check, CHECK_FAIL, "stall", "this node is waiting for %s",
 			     stall_describe(check->ctl, check->conf->cluster, cause,
 					    stall_age_ms(check->ctl, cluster), text));

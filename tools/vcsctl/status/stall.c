@@ -73,7 +73,7 @@ static const struct explanation {
 	  true },
 	{ "unmount:",
 	  "the DLM on {node} is closing its connections after the last unmount; that unmount and any new mount wait for the other nodes to respond",
-	  "run \"vcsctl status\" on a node that has the filesystem mounted. If that node is not waiting, check the firewall for TCP port 21064. The DLM gives up after 3 minutes for each node",
+	  "run \"vcsctl status\" on a node that has the filesystem mounted. If that node is not waiting, check the firewall for TCP port 21064. Linux 6.1 gives up after 3 minutes for each node",
 	  false },
 	{ "journals",
 	  "GFS2 is checking its journals after a node joined, left or failed, and will replay them if needed",
@@ -190,7 +190,10 @@ static bool dlm_is_releasing_lockspace(struct vcsctl *ctl, const char *cluster)
 {
 	if (!vcs_dlm_is_loaded())
 		return dlmd_has_left_lockspace(cluster);
-	/* The observer of vcs_dlm stays until the DLM has released the last lockspace. */
+	/*
+	 * The observer of vcs_dlm stays until the DLM has released the last lockspace. A first
+	 * mount also passes through this state briefly.
+	 */
 	return !cluster_has_lockspace(ctl, cluster) &&
 	       cluster_has_listener(ctl, cluster, "vcs_dlm");
 }
@@ -216,13 +219,13 @@ static bool dlmd_is_hung(void)
 	return hung;
 }
 
-static bool set_cause_from_local_fault(struct vcsctl *ctl, json_t *cluster)
+static void set_cause_from_local_fault(struct vcsctl *ctl, json_t *cluster)
 {
 	const char *name = vcs_json_str(cluster, "cluster"), *keyword;
 
 	if (*vcs_json_str(cluster, "waiting_for") ||
 	    strcmp(vcs_json_str(cluster, "state"), "member"))
-		return false;
+		return;
 	if (cluster_has_lockspace(ctl, name) && dlmd_is_hung())
 		keyword = "daemon";
 	else if (has_withdrawn_filesystem(name))
@@ -230,11 +233,10 @@ static bool set_cause_from_local_fault(struct vcsctl *ctl, json_t *cluster)
 	else if (dlm_is_releasing_lockspace(ctl, name))
 		keyword = "unmount";
 	else
-		return false;
+		return;
 	json_object_set_new(cluster, "waiting_for",
 			    json_sprintf("%s:%" PRId64, keyword,
 					 vcs_json_int(cluster, "local_node")));
-	return true;
 }
 
 /*
@@ -262,10 +264,10 @@ static void set_cause_from_listener_fault(struct vcsctl *ctl, json_t *cluster)
 	json_decref(listeners);
 }
 
-bool stall_find_cause(struct vcsctl *ctl, json_t *cluster)
+void stall_find_cause(struct vcsctl *ctl, json_t *cluster)
 {
 	set_cause_from_listener_fault(ctl, cluster);
-	return set_cause_from_local_fault(ctl, cluster);
+	set_cause_from_local_fault(ctl, cluster);
 }
 
 /* Returns the time since the node became suspect, or -1 if the cluster log no longer shows it. */

@@ -111,10 +111,10 @@ bool cluster_has_lockspace(struct vcsctl *ctl, const char *cluster);
 bool stall_cause_is_fault(const char *cause);
 /*
  * Set "waiting_for" in @cluster to the most specific cause. If the kernel reports a wait, look for
- * a fault that blocks the recovery. Otherwise, look for a local cause that the kernel cannot see,
- * and return true if there is one. May block for two seconds.
+ * a fault that blocks the recovery. Otherwise, look for a local cause that the kernel cannot see.
+ * May block for two seconds.
  */
-bool stall_find_cause(struct vcsctl *ctl, json_t *cluster);
+void stall_find_cause(struct vcsctl *ctl, json_t *cluster);
 /* Returns how long the wait named by "waiting_for" in @cluster has lasted, or -1 if unknown. */
 int64_t stall_age_ms(struct vcsctl *ctl, const json_t *cluster);
 /* Write @cause to @text, with the name of a node in place of its ID. Returns @text. */
