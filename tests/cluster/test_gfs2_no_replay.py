@@ -3,6 +3,7 @@
 
 import pytest
 
+from lab import initramfs
 from stack import gfs2
 from stack.cluster import Cluster
 
@@ -12,6 +13,12 @@ pytestmark = [pytest.mark.slow,
 CALLBACK_TIMEOUT = 10
 REPORT_SECONDS = 10
 PARTITION_DISK = 'exec partition /dev/shared 2 120'
+DELAY_DAEMON_START = r'''
+program=$(readlink -f $(which vcs-dlmd))
+mv $program $program.real
+printf '#!/bin/sh\nsleep 0.3\nexec %s "$@"\n' $program.real >$program
+chmod +x $program
+'''
 
 
 def start_cluster(lab):
@@ -22,11 +29,18 @@ def start_cluster(lab):
     return cluster
 
 
-def test_survivors_wait_for_a_journal_whose_id_the_dlm_has_lost(lab):
-    """Node 3 fails while the DLM is recovering from the failure of node 4."""
-    cluster = start_cluster(lab)
-    filesystem = gfs2.Gfs2(cluster)
-    filesystem.mkfs(4)
+def make_two_filesystems(cluster):
+    cluster.lab.run_on_all(PARTITION_DISK, cluster.lab.nodeids)
+    filesystems = (gfs2.Gfs2(cluster, device='/dev/ubda1'),
+                   gfs2.Gfs2(cluster, 'other', '/dev/ubda2', '/mnt/other'))
+    for filesystem in filesystems:
+        filesystem.mkfs(4, '-r 32')
+    return filesystems
+
+
+def lose_journal_id(filesystem):
+    """Node 3 fails while the DLM recovers from the failure of node 4, and no daemon can replay."""
+    cluster, lab = filesystem.cluster, filesystem.lab
     filesystem.mount(1, 2, 3, 4)
     filesystem.leave_entry_in_journal(3)
     filesystem.hide_device(1, 2)
@@ -37,7 +51,25 @@ def test_survivors_wait_for_a_journal_whose_id_the_dlm_has_lost(lab):
         cluster[nodeid].wait_kernel('remove member 4', since)
     lab.hosts[3].kill()
     cluster.wait_members([1, 2])
+    lab.network.heal()
     gfs2.wait_fault_reported(cluster.select([1, 2]), 'no-replay:1', lab.now() + REPORT_SECONDS)
+
+
+def mount_after_reboot(filesystem):
+    """Return the job of a mount on node 3, which waits while the survivors hold its address."""
+    lab = filesystem.lab
+    filesystem.rejoin(3, mount=False)
+    lab.hosts[3].run(PARTITION_DISK)
+    mount = filesystem.start_mount(3)
+    gfs2.wait_fault_reported([filesystem.cluster[3]], 'no-replay:1', lab.now() + REPORT_SECONDS)
+    return mount
+
+
+def test_survivors_wait_for_a_journal_whose_id_the_dlm_has_lost(lab):
+    cluster = start_cluster(lab)
+    filesystem = gfs2.Gfs2(cluster)
+    filesystem.mkfs(4)
+    lose_journal_id(filesystem)
 
     # Even a sole survivor must wait, and the need to replay outlives a reload.
     lab.hosts[2].expect_exit()
@@ -50,14 +82,85 @@ def test_survivors_wait_for_a_journal_whose_id_the_dlm_has_lost(lab):
     filesystem.write_on_all([1])
 
 
+@pytest.mark.lab(software=[*gfs2.NEEDS['software'],
+                           initramfs.packaged_programs('dlm', 'dlm_tool')])
+def test_other_lockspaces_of_the_failed_node_continue(lab):
+    """The waiting lockspace holds the DLM address of node 3, also after its reboot."""
+    cluster = start_cluster(lab)
+    filesystem, other = make_two_filesystems(cluster)
+    other.mount(1, 2, 3)
+    other.leave_entry_in_journal(3)
+    lab.run_on_all('mkdir /dev/misc; ln -s /dev/dlm-control /dev/dlm_lvm_pool /dev/misc; '
+                   'dlm_tool join lvm_pool', [1, 2, 3])
+    since = lab.cursor()
+    lose_journal_id(filesystem)
+    assert other.verify(2) == 1
+    other.write_on_all([1, 2])
+    cluster[2].wait_kernel('node 3: listener dlm:lvm_pool has recovered', since)
+
+    # Let TCP back off, so that the connections to the failed node outlive its reboot.
+    lab.sleep(9)
+    since = lab.cursor()
+    mount = mount_after_reboot(other)
+    # A retransmission on any link makes the daemon examine all links.
+    lab.network.block_port(gfs2.DLM_PORT, (1, 2))
+    writer = other.start_writer(1, 'delayed', 'shared', count=3)
+    lab.sleep(0.7)
+    lab.network.heal()
+    writer.result()
+    gfs2.reload_dlmd(cluster[3])
+    gfs2.wait_fault_reported([cluster[3]], 'no-replay:1', lab.now() + REPORT_SECONDS)
+    other.write_on_all([1, 2])
+    assert not lab.events.find('tcp:3', since=since), 'the connection to node 3 is not broken'
+
+    # During a slow reload on the only remaining member, nobody reports the held address.
+    lab.hosts[2].expect_exit()
+    lab.hosts[1].run('vcsctl fence node 2 --yes')
+    other.write_on_all([1])
+    lab.hosts[1].run(DELAY_DAEMON_START)
+    gfs2.reload_dlmd(cluster[1])
+    gfs2.wait_fault_reported([cluster[3]], 'no-replay:1', lab.now() + REPORT_SECONDS)
+    other.start_writer(1, 'reloaded', 'new', count=3).result()
+    assert mount.running
+
+    filesystem.restore_device(1)
+    mount.result(30)
+    assert filesystem.verify(1) == 1
+    other.write_on_all([1, 3])
+
+
+def test_mount_that_waits_for_its_address_fails_after_an_eviction(lab):
+    """The node is in no lockspace yet, so a storage fence leaves it running."""
+    filesystem, other = make_two_filesystems(start_cluster(lab))
+    lose_journal_id(filesystem)
+    mount = mount_after_reboot(other)
+    lab.power.set_mode('storage', 3)
+    lab.hosts[3].allow('I/O error')
+    lab.hosts[1].run('vcsctl fence node 3 --yes')
+    assert mount.wait(30) != 0
+
+
+def test_gfs2_replays_the_other_filesystem_once_the_address_is_released(lab):
+    """No daemon can replay the second filesystem either, so it must wait for the first."""
+    cluster = start_cluster(lab)
+    filesystem, other = make_two_filesystems(cluster)
+    other.mount(1, 2, 3)
+    other.leave_entry_in_journal(3)
+    other.hide_device(1, 2)
+    since = lab.cursor()
+    lose_journal_id(filesystem)
+    for nodeid in 1, 2:
+        lab.wait_for('other: cannot replay the journals', nodeid, 'dlmd', since)
+    lab.hosts[1].run('mv /dev/ubda1.hidden /dev/ubda1')
+    assert other.verify(2) == 1
+    assert filesystem.verify(2) == 1
+    other.write_on_all([1, 2])
+
+
 def test_delayed_unmount_and_mounts_name_their_cause(lab):
     """A spectator unmounts while GFS2 is replaying, so that GFS2 could forget the journal."""
     cluster = start_cluster(lab)
-    lab.run_on_all(PARTITION_DISK, lab.nodeids)
-    filesystem = gfs2.Gfs2(cluster, device='/dev/ubda1')
-    other = gfs2.Gfs2(cluster, 'other', '/dev/ubda2', '/mnt/other')
-    filesystem.mkfs(4, '-r 32')
-    other.mkfs(4, '-r 32')
+    filesystem, other = make_two_filesystems(cluster)
     filesystem.mount(1, 3, 4)
     filesystem.start_mount(2, 'spectator').result(120)
     other.mount(1, 3)

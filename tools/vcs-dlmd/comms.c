@@ -277,6 +277,18 @@ bool comms_remove_fenced(uint32_t nodeid, uint64_t incarnation)
 	return true;
 }
 
+bool comms_addr_is_held(uint32_t nodeid, uint64_t incarnation)
+{
+	const struct member *m;
+	bool held;
+
+	pthread_mutex_lock(&lock);
+	m = find_comm_locked(nodeid);
+	held = m && m->incarnation != incarnation && is_used(m->incarnation);
+	pthread_mutex_unlock(&lock);
+	return held;
+}
+
 void comms_reset_node(uint32_t nodeid, uint64_t incarnation)
 {
 	struct member *m;

@@ -27,9 +27,14 @@ void health_group_get(bool admitted);
 void health_group_put(void);
 /*
  * Return 0 if lockspaces may join their groups, or -EAGAIN while admission is in progress. Any
- * other error means that admission has failed; the reason has been logged.
+ * other error means that admission has failed or the node was evicted; the reason has been logged.
  */
 int health_group_join_status(void);
+/*
+ * Return true once every member can give its DLM the address of this node. After a reboot, a
+ * member's lockspace may still need the address of the previous incarnation.
+ */
+bool health_group_addr_is_free(void);
 void health_group_save_or_restore(struct handover *h);
 
 #endif

@@ -204,7 +204,6 @@ void orphans_start_recovery(struct orphans *orphans, const struct vcs_change *ch
 	orphans->nr_missing_results = change->nr_members;
 	orphans->any_succeeded = false;
 	orphans->any_resumed = false;
-	orphans->retry_is_due = false;
 	if (!orphans->seen_excess && orphans->journals && change->nr_members > orphans->journals) {
 		orphans->seen_excess = true;
 		log_text(LOG_WARNING,
@@ -239,9 +238,8 @@ bool orphans_query_jids(struct orphans *orphans)
 
 bool orphans_replay_is_due(const struct orphans *orphans)
 {
-	if (orphans->result != REPLAY_NOT_TRIED)
-		return orphans->retry_is_due;
-	return orphans->need != REPLAY_NOT_NEEDED || orphans->results_requested;
+	return orphans->result == REPLAY_NOT_TRIED &&
+	       (orphans->need != REPLAY_NOT_NEEDED || orphans->results_requested);
 }
 
 void orphans_replay(struct orphans *orphans)
@@ -256,7 +254,6 @@ void orphans_replay(struct orphans *orphans)
 		orphans->result_sent = false;
 	orphans->error = error;
 	orphans->result = error ? REPLAY_FAILED : REPLAY_SUCCEEDED;
-	orphans->retry_is_due = false;
 	orphans->retry_at_ms = now_ms() + REPLAY_RETRY_MS;
 }
 
@@ -274,7 +271,16 @@ bool orphans_any_has_resumed(const struct orphans *orphans)
 void orphans_request_peer_replay(struct orphans *orphans)
 {
 	orphans->results_requested = true;
-	orphans->retry_is_due = !orphans->nr_missing_results && now_ms() >= orphans->retry_at_ms;
+}
+
+bool orphans_results_are_pending(const struct orphans *orphans)
+{
+	return orphans->results_requested && orphans->nr_missing_results;
+}
+
+bool orphans_retry_is_due(const struct orphans *orphans)
+{
+	return !orphans->nr_missing_results && now_ms() >= orphans->retry_at_ms;
 }
 
 static void orphans_receive_result(struct orphans *orphans, const struct orphans_msg *msg)

@@ -67,7 +67,7 @@ void journal_save_or_restore(struct journal *journal, struct handover *h);
  */
 enum replay_need {
 	REPLAY_NOT_NEEDED,
-	REPLAY_PREFERRED,	/* GFS2 could forget a journal, or deadlock with an fsfreeze */
+	REPLAY_PREFERRED,	/* GFS2 could forget a journal, miss a failure, or deadlock */
 	REPLAY_REQUIRED,	/* the DLM has lost the journal ID of a failed member */
 };
 
@@ -115,7 +115,6 @@ struct orphans {
 	enum replay_result result;	/* of the local daemon's replay */
 	const char *error;	/* a string constant; valid if @result is REPLAY_FAILED */
 	uint64_t retry_at_ms;	/* valid if @result is REPLAY_FAILED */
-	bool retry_is_due;
 	bool has_resumed;	/* the local GFS2 had resumed when this recovery began */
 	bool results_requested;	/* some member needs the results of all members */
 	bool result_sent;
@@ -131,7 +130,7 @@ bool orphans_read_journal_count(struct orphans *orphans);
 void orphans_start_recovery(struct orphans *orphans, const struct vcs_change *change);
 /* Request the journal IDs of all members. Returns true once all have arrived. */
 bool orphans_query_jids(struct orphans *orphans);
-/* Return true if the daemon should replay now, for this member or for another one. */
+/* Return true if the first replay of this recovery is due, for this member or for another one. */
 bool orphans_replay_is_due(const struct orphans *orphans);
 /* Replay every journal that no member has reported as its own, and record the result. */
 void orphans_replay(struct orphans *orphans);
@@ -139,11 +138,12 @@ void orphans_replay(struct orphans *orphans);
 bool orphans_need_peer_replay(const struct orphans *orphans);
 /* Return true if all members have tried, and the GFS2 of one of them had resumed. */
 bool orphans_any_has_resumed(const struct orphans *orphans);
-/*
- * Ask all members to replay the journals, and schedule a local retry if all have failed. Call this
- * repeatedly, and keep the DLM stopped at least until all members have tried.
- */
+/* Ask all members to replay. Keep the DLM stopped while orphans_results_are_pending(). */
 void orphans_request_peer_replay(struct orphans *orphans);
+/* Return true if the members have been asked to replay, and some have not answered yet. */
+bool orphans_results_are_pending(const struct orphans *orphans);
+/* Return true if all members have tried, and it is time to repeat the failed local replay. */
+bool orphans_retry_is_due(const struct orphans *orphans);
 /* Handle a group message. @replaying is the set of journals that GFS2 may be replaying locally. */
 void orphans_receive(struct orphans *orphans, uint64_t replaying, const void *data, size_t len);
 /* Send the pending messages. Returns false if the caller must retry later. */

@@ -101,10 +101,12 @@ struct lockspace {
 	 */
 	bool has_resumed;
 	bool may_forget_journal;	/* in this recovery; see ls_check_control_lock() */
+	bool will_miss_failure;		/* GFS2 will not be told; see ls_prepare_failed_members() */
 	enum unblock_state unblock;
 	bool wait_reported;		/* "journals" is published as the group's wait cause */
 	int poll_ms;
 	uint64_t queried_until_ms;	/* other DLMs may send status queries until this time */
+	uint64_t addr_wait_until_ms;	/* see ls_prepare_failed_members() */
 	uint64_t check_at_ms;		/* time of the next ls_check_gfs2_hangs() */
 	uint64_t follow_log_at_ms;	/* see ls_follow_kernel_log() */
 	unsigned int withdrawn_ms;	/* duration of the withdrawal, excluding recoveries */

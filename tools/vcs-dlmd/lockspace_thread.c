@@ -108,6 +108,13 @@ int ls_join_group(struct lockspace *ls)
 			return ret;
 		ls_wait(ls, POLL_MIN_MS);
 	}
+	/* A member that holds this node's previous address could not restart after the join. */
+	while (!ls->has_joined && !health_group_addr_is_free()) {
+		ret = health_group_join_status();
+		if (ret)
+			return ret;
+		ls_wait(ls, RETRY_MS);
+	}
 	if (!ls->member_list.nr_members) {
 		while (is_transient_error(ret = nodelist_check(ls->cluster, ls->name)))
 			ls_wait(ls, RETRY_MS);

@@ -12,6 +12,7 @@
 #include "replay_order.h"
 
 #define STATUS_QUERY_MS	2500		/* peers' DLMs may query ours this long after a recovery */
+#define ADDR_WAIT_MS	2000		/* see ls_prepare_failed_members() */
 #define THAW_MS		1000		/* delay before gfs2_thaw_glocks() */
 #define FOLLOW_LOG_MS	2000		/* see ls_follow_kernel_log() */
 #define CHECK_MS	5000		/* interval between checks for a withdrawal */
@@ -27,16 +28,16 @@ static void ls_set_state(struct lockspace *ls, enum ls_state state)
 /*
  * Return true if the DLM must stay stopped until some member's daemon has replayed the journals.
  * GFS2 forgets a journal only by using another survivor's outdated copy of the control lock. So a
- * sole survivor need not wait, unless the DLM has lost a journal ID or the mount is blocked.
+ * sole survivor need not wait, unless GFS2 will not replay the journal in any case.
  */
 static bool ls_waits_for_peer_replay(const struct lockspace *ls)
 {
-	if (ls->state != LS_PREPARING)
+	if (ls->state != LS_PREPARING || !orphans_need_peer_replay(&ls->orphans))
 		return false;
-	if (ls->orphans.need == REPLAY_REQUIRED || ls->unblock == UNBLOCK_NEEDED)
-		return orphans_need_peer_replay(&ls->orphans);
-	return ls->may_forget_journal && orphans_need_peer_replay(&ls->orphans) &&
-	       !orphans_any_has_resumed(&ls->orphans) &&
+	if (ls->orphans.need == REPLAY_REQUIRED || ls->unblock == UNBLOCK_NEEDED ||
+	    ls->will_miss_failure || orphans_results_are_pending(&ls->orphans))
+		return true;
+	return ls->may_forget_journal && !orphans_any_has_resumed(&ls->orphans) &&
 	       member_list_count_kept(&ls->member_list, &ls->saved.change) > 1;
 }
 
@@ -94,6 +95,28 @@ static bool ls_remove_failed_addrs(const struct lockspace *ls)
 	return removed;
 }
 
+/*
+ * All lockspaces share one address for each node, so one that has lost a journal ID keeps the
+ * others from reporting the failure, for as long as its own replay takes. They need not wait if the
+ * daemon can replay their journals instead (safety.rst, S8), or if they belong to lvmlockd, which
+ * needs no report. Only the name shows that: OCFS2's tools give its lockspace a misc device too.
+ * Returns false if the lockspace must wait for the removal of an address.
+ */
+static bool ls_prepare_failed_members(struct lockspace *ls)
+{
+	ls->will_miss_failure = false;
+	if (ls_remove_failed_addrs(ls))
+		return true;
+	if (now_ms() < ls->addr_wait_until_ms)
+		return false;
+	if (!gfs2_exists(ls->cluster, ls->name))
+		return !strncmp(ls->name, "lvm_", 4);
+	ls->will_miss_failure = true;
+	if (ls->orphans.need == REPLAY_NOT_NEEDED)
+		ls->orphans.need = REPLAY_PREFERRED;
+	return true;
+}
+
 static void ls_start_dlm(struct lockspace *ls)
 {
 	const struct vcs_change *change = &ls->saved.change;
@@ -134,6 +157,13 @@ static void ls_set_in_replay(struct lockspace *ls, bool in_replay)
 	pthread_mutex_unlock(&lockspaces_lock);
 }
 
+static void ls_replay_now(struct lockspace *ls)
+{
+	ls_set_in_replay(ls, true);
+	orphans_replay(&ls->orphans);
+	ls_set_in_replay(ls, false);
+}
+
 /*
  * Replay the orphaned journals if necessary (safety.rst, S8). Returns false while some members have
  * not yet sent their journal IDs.
@@ -149,11 +179,8 @@ static bool ls_replay_orphans(struct lockspace *ls)
 	/* If this mount is blocked and no member's GFS2 can replay, replay and unblock it here. */
 	if (ls->unblock == UNBLOCK_UNDECIDED)
 		ls->unblock = ls->orphans.ready ? UNBLOCK_NONE : UNBLOCK_NEEDED;
-	if (is_due || ls->unblock == UNBLOCK_NEEDED) {
-		ls_set_in_replay(ls, true);
-		orphans_replay(&ls->orphans);
-		ls_set_in_replay(ls, false);
-	}
+	if (is_due || ls->unblock == UNBLOCK_NEEDED)
+		ls_replay_now(ls);
 	return true;
 }
 
@@ -172,10 +199,17 @@ static void ls_follow_kernel_log(struct lockspace *ls)
 /* Start the DLM if journals and node addresses are ready. Otherwise, a later call will retry. */
 static void ls_try_start_dlm(struct lockspace *ls)
 {
-	if (ls->state != LS_PREPARING || !ls_replay_orphans(ls))
+	bool failed_are_prepared;
+
+	if (ls->state != LS_PREPARING)
+		return;
+	failed_are_prepared = ls_prepare_failed_members(ls);
+	if (!ls_replay_orphans(ls))
 		return;
 	if (ls_waits_for_peer_replay(ls)) {
 		orphans_request_peer_replay(&ls->orphans);
+		if (orphans_retry_is_due(&ls->orphans))
+			ls_replay_now(ls);
 		return;
 	}
 	ls->orphans.need = REPLAY_NOT_NEEDED;
@@ -184,7 +218,7 @@ static void ls_try_start_dlm(struct lockspace *ls)
 	    replay_is_in_progress(&ls->local_replay, ls->cluster, ls->name))
 		return;
 	ls->may_forget_journal = false;
-	if (!ls_remove_failed_addrs(ls) || !comms_ensure_members(&ls->saved.change))
+	if (!failed_are_prepared || !comms_ensure_members(&ls->saved.change))
 		return;
 	ls_start_dlm(ls);
 }
@@ -271,6 +305,7 @@ static void on_start(struct vcs_listener *listener, const struct vcs_change *cha
 	journal_map_set_members(&ls->journal_map, change);
 	pthread_mutex_unlock(&lockspaces_lock);
 	ls->poll_ms = POLL_MIN_MS;
+	ls->addr_wait_until_ms = now_ms() + ADDR_WAIT_MS;
 }
 
 /* The other members have completed a recovery, so their status queries will soon end. */

@@ -139,6 +139,11 @@ int __wrap_nodelist_check(const char *name, const char *ls)
 	return 0;
 }
 
+bool __wrap_health_group_addr_is_free(void)
+{
+	return true;
+}
+
 static int dlm_fix_error;
 static bool has_dlm_fix;
 
@@ -363,6 +368,86 @@ static void test_replay_is_no_longer_required_after_it_has_succeeded(void **stat
 	ls->orphans.result = REPLAY_SUCCEEDED;
 	ls_try_start_dlm(ls);
 	assert_int_equal(ls->orphans.need, REPLAY_NOT_NEEDED);
+}
+
+static const struct vcs_group_member failed_member = { .nodeid = 2, .incarnation = 7 };
+
+/* Returns a lockspace whose recovery needs an address that the lockspace @lockspaces still uses. */
+static struct lockspace *recover_with_held_addr(void)
+{
+	static const struct vcs_group_member local = { .nodeid = 1, .incarnation = 8 };
+	static const struct vcs_change change = {
+		.local = &local, .members = &local, .nr_members = 1,
+		.left = &failed_member, .failed = &failed_member, .nr_failed = 1,
+	};
+	struct lockspace *ls = ls_alloc();
+
+	fake_reset();
+	assert_true(comms_init(cluster, lockspaces_need_node_addr));
+	lockspaces = ls_alloc();
+	lockspaces->member_list =
+		(struct member_list){ .members = { failed_member }, .nr_members = 1 };
+	on_start(NULL, &change, ls);
+	/* Without members, comms_ensure_members() would let the DLM start. */
+	ls->saved.change.nr_members = 0;
+	ls->orphans.nr_unreported = 0;
+	return ls;
+}
+
+/* S8: OCFS2 and md-cluster learn of a failure only through the removal of the address. */
+static void test_only_lvm_may_ignore_a_held_address(void **state)
+{
+	struct lockspace *ls = recover_with_held_addr();
+
+	has_gfs2 = false;
+	strcpy(ls->name, "lvm_pool");
+	ls->addr_wait_until_ms = UINT64_MAX;
+	assert_false(ls_prepare_failed_members(ls));
+	ls->addr_wait_until_ms = 0;
+	assert_true(ls_prepare_failed_members(ls));
+	assert_int_equal(ls->orphans.need, REPLAY_NOT_NEEDED);
+	strcpy(ls->name, "0123456789ABCDEF0123456789ABCDEF");
+	ls_try_start_dlm(ls);
+	assert_int_equal(ls->state, LS_PREPARING);
+	lockspaces = NULL;
+}
+
+/* S8: the lost journal still needs its replay if the other address is released first. */
+static void test_held_address_keeps_a_required_replay(void **state)
+{
+	struct lockspace *ls = recover_with_held_addr();
+
+	has_gfs2 = true;
+	ls->addr_wait_until_ms = 0;
+	ls->orphans.need = REPLAY_REQUIRED;
+	assert_true(ls_prepare_failed_members(ls));
+	assert_int_equal(ls->orphans.need, REPLAY_REQUIRED);
+	lockspaces = NULL;
+	has_gfs2 = false;
+}
+
+/* S8: a peer may be replaying on this member's request, although it has started its DLM. */
+static void test_released_address_does_not_end_a_requested_replay(void **state)
+{
+	struct lockspace *ls = recover_with_held_addr();
+
+	has_gfs2 = true;
+	ls->addr_wait_until_ms = 0;
+	replayed_orphans = false;
+	assert_true(ls_prepare_failed_members(ls) && ls_replay_orphans(ls) && replayed_orphans);
+	ls->orphans.result = REPLAY_FAILED;
+	replayed_orphans = false;
+	ls_try_start_dlm(ls);
+	assert_false(replayed_orphans);
+	ls->orphans.nr_missing_results = 0;
+	assert_true(ls_waits_for_peer_replay(ls));
+
+	lockspaces = NULL;
+	assert_true(ls_prepare_failed_members(ls));
+	assert_false(ls_waits_for_peer_replay(ls));
+	ls->orphans.nr_missing_results = 1;
+	assert_true(ls_waits_for_peer_replay(ls));
+	has_gfs2 = false;
 }
 
 /* S8: a member that was never told of a failure proves nothing about its journal. */
@@ -615,6 +700,9 @@ int main(void)
 		cmocka_unit_test(test_sole_survivor_needs_no_replay_by_a_peer),
 		cmocka_unit_test(test_required_replay_is_awaited_even_by_a_sole_survivor),
 		cmocka_unit_test(test_replay_is_no_longer_required_after_it_has_succeeded),
+		cmocka_unit_test(test_only_lvm_may_ignore_a_held_address),
+		cmocka_unit_test(test_held_address_keeps_a_required_replay),
+		cmocka_unit_test(test_released_address_does_not_end_a_requested_replay),
 		cmocka_unit_test(test_new_member_has_not_resumed),
 		cmocka_unit_test(test_started_member_replays_for_a_peer),
 		cmocka_unit_test(test_slow_replay_by_gfs2_is_followed),

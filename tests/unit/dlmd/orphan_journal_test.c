@@ -17,11 +17,17 @@ static size_t sent_len;
 static int journal;
 static bool withdrawn_elsewhere, is_ready, disk_missing, disk_fails, unknown_layout;
 static uint64_t used;
+static unsigned int nr_logged;
 static jmp_buf fatal_jump;
 
 _Noreturn void fatal_error(const char *ls_name, const char *reason)
 {
 	longjmp(fatal_jump, 1);
+}
+
+void __wrap_log_text(int priority, const char *fmt, ...)
+{
+	nr_logged++;
 }
 
 dev_t gfs2_get_device(const char *cluster, const char *ls_name)
@@ -222,12 +228,6 @@ static void test_resumed_member_counts_with_all_results_of_its_recovery(void **s
 	assert_false(orphans.any_resumed);
 }
 
-static bool retry_is_scheduled(void)
-{
-	orphans_request_peer_replay(&orphans);
-	return orphans_replay_is_due(&orphans);
-}
-
 static void test_failed_replay_is_retried(void **state)
 {
 	struct orphans peer = orphans;
@@ -235,14 +235,15 @@ static void test_failed_replay_is_retried(void **state)
 	disk_fails = true;
 	orphans_replay(&orphans);
 	orphans_replay(&peer);
+	orphans_request_peer_replay(&orphans);
 	orphans.retry_at_ms = 0;
 	/* S8: a success would start the DLM while the peer may still be replaying. */
-	assert_false(retry_is_scheduled());
+	assert_false(orphans_retry_is_due(&orphans));
 	deliver(&orphans, &peer);
 	deliver(&peer, &orphans);
-	assert_true(retry_is_scheduled());
+	assert_true(orphans_retry_is_due(&orphans));
 	orphans_replay(&orphans);
-	assert_false(retry_is_scheduled());
+	assert_false(orphans_retry_is_due(&orphans));
 
 	disk_fails = false;
 	orphans_replay(&orphans);
@@ -250,6 +251,20 @@ static void test_failed_replay_is_retried(void **state)
 	assert_true(orphans_need_peer_replay(&peer));
 	deliver(&orphans, &peer);
 	assert_false(orphans_need_peer_replay(&peer));
+}
+
+static void test_retry_logs_only_a_different_error(void **state)
+{
+	nr_logged = 0;
+	disk_fails = true;
+	orphans_replay(&orphans);
+	orphans_replay(&orphans);
+	assert_int_equal(nr_logged, 1);
+	disk_missing = true;
+	orphans_replay(&orphans);
+	assert_int_equal(nr_logged, 2);
+	disk_fails = false;
+	disk_missing = false;
 }
 
 static void test_unknown_journal_is_fatal(void **state)
@@ -455,6 +470,7 @@ int main(void)
 		cmocka_unit_test_setup(test_resumed_member_counts_with_all_results_of_its_recovery,
 				       setup),
 		cmocka_unit_test_setup(test_failed_replay_is_retried, setup),
+		cmocka_unit_test_setup(test_retry_logs_only_a_different_error, setup),
 		cmocka_unit_test_setup(test_unknown_journal_is_fatal, setup),
 		cmocka_unit_test_setup(test_replay_in_progress_is_fatal, setup),
 		cmocka_unit_test_setup(test_replay_for_a_member_is_allowed, setup),
