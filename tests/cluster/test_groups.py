@@ -74,6 +74,46 @@ def restart_while_starting(lab, members):
     wait_joined(members, 2, since)
 
 
+def read_view(member):
+    """Return the incarnations of the members by node ID."""
+    since = member.node.lab.cursor()
+    member.command('view')
+    line, = member.find('^view of', since)
+    assert line.startswith(f'view of node {member.node.nodeid}, quorate, quorum 2 of 3,'), line
+    return {int(nodeid): value for nodeid, value in re.findall(r' (\d+):(\w+)', line)}
+
+
+def request_fence(member, nodeid, incarnation):
+    """Return the result of vcs_fence_node()."""
+    since = member.node.lab.cursor()
+    member.command(f'fence {nodeid} {incarnation}')
+    line, = member.find('^fence result', since)
+    return int(line.split()[-1])
+
+
+def test_client_reads_the_view_and_requests_a_fence(lab):
+    cluster = Cluster(lab)
+    cluster.form()
+    members = form_group(cluster)
+    view = read_view(members[1])
+    assert list(view) == [1, 2, 3] and read_view(members[2]) == view
+    assert request_fence(members[1], 3, view[2]) == -errno.ESTALE
+    assert request_fence(members[1], 1, view[1]) == -errno.EINVAL
+
+    since = lab.cursor()
+    assert request_fence(members[1], 3, view[3]) == 0
+    cluster[2].wait_kernel('fence requested by node 1: on command', since)
+    cluster.wait_fenced(3, since)
+    for nodeid in 1, 2:
+        members[nodeid].wait_recovery('members 1,2 .* failed 3', since)
+    cluster.wait_members([1, 2])
+    assert read_view(members[1]) == {1: view[1], 2: view[2]}
+    assert request_fence(members[1], 3, view[3]) == -errno.ESTALE
+    for nodeid in 1, 2:
+        members[nodeid].command('leave')
+    cluster.leave(1, 2)
+
+
 def test_killed_client_is_replaced_and_stalled_one_is_fenced(lab):
     cluster = Cluster(lab)
     cluster.form()

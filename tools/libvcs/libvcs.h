@@ -32,8 +32,8 @@
  * the kernel resends them after the daemon's next message. Events that do not fit are lost, which
  * vcs_client_dispatch() reports.
  *
- * Memory: only opening a handle and the first vcs_client_subscribe() allocate. With mlockall(),
- * no other call causes a page fault. A call uses less than 8 KiB of stack.
+ * Memory: only opening a handle, the first vcs_client_subscribe() and vcs_view_get() allocate. With
+ * mlockall(), no other call causes a page fault. A call uses less than 8 KiB of stack.
  *
  * Errors: functions return 0 or a negative errno. vcs_bridge_error(), vcs_client_error() and
  * vcs_listener_error() return the kernel's error message and the name of the rejected attribute. A
@@ -888,14 +888,66 @@ int vcs_client_fence_done(struct vcs_client *client,
  * failed node is fenced, all members start; and when all are done, the recovery finishes. The names
  * and rules are those of the kernel's consumer API; see Documentation/api/consumer.rst.
  *
- * There are four differences. The cluster must exist when a listener registers, and a rejection
- * that this node can detect by itself is returned at once instead of through ended(). A listener
- * outlives its client; see vcs_register_listener(). There are no observers: subscribe to events
- * with a struct vcs_client instead. And the view and fence requests need no listener: send
- * VCS_CMD_GET_NODE or VCS_CMD_FENCE with a struct vcs_client.
+ * The differences from the kernel's API are:
+ *
+ * - The library allocates the listener. Callbacks run from vcs_listener_dispatch(), and receive an
+ *   argument of the client's choice. Every call that reaches the kernel can fail.
+ * - The cluster must exist when a listener registers. To wait for it without polling, subscribe to
+ *   VCS_GENL_GROUP_EVENTS with a struct vcs_client before the first attempt. After -ENOENT, try
+ *   again whenever vcs_client_dispatch() reports VCS_EVENT_CLUSTER_STATE or lost events.
+ * - A rejection that this node can detect by itself is returned at once, not through ended().
+ * - A listener outlives its client, which has a timeout; see vcs_register_listener(),
+ *   vcs_listener_set_dirty() and vcs_listener_last_change().
+ * - There are no observers: subscribe to events with a struct vcs_client instead.
+ * - struct vcs_change has no uuid: read it from the view, where it is a plain array. struct
+ *   vcs_member has no flags.
+ * - vcs_fence_node() accepts only a current member other than the local node.
+ * - vcs_fence_node(), vcs_is_quorate() and vcs_view_get() find the cluster by its name. If this
+ *   node joins again after the listener has ended, they refer to the new membership. They do not
+ *   count as progress for the client timeout.
  */
 
 struct vcs_listener;
+
+/**
+ * struct vcs_member - a member of the cluster
+ * @incarnation: random ID, new each time the node joins; compare only for equality
+ * @joined_generation: generation of the first view that contained this incarnation
+ * @nodeid: node ID; nonzero, and not necessarily consecutive
+ * @votes: quorum votes; may be 0
+ * @addr: cluster address with port 0; zeroed if unknown
+ */
+struct vcs_member {
+	uint64_t incarnation;
+	uint64_t joined_generation;
+	uint32_t nodeid;
+	uint32_t votes;
+	struct sockaddr_storage addr;
+};
+
+/**
+ * struct vcs_view - an immutable list of the cluster's members
+ * @uuid: cluster UUID, generated randomly whenever the cluster forms from scratch
+ * @generation: increases by one with each view under the same @uuid
+ * @expected_votes: total votes of all configured nodes
+ * @quorum: votes required for quorum
+ * @local_nodeid: ID of the local node, which is always in @members
+ * @nr_members: number of entries in @members
+ * @members: sorted by node ID, without duplicates; except for addresses, the same on every node
+ */
+struct vcs_view {
+	uint8_t uuid[VCS_UUID_LEN];
+	uint64_t generation;
+	uint32_t expected_votes;
+	uint32_t quorum;
+	uint32_t local_nodeid;
+	uint32_t nr_members;
+	struct vcs_member members[];
+};
+
+#define vcs_view_for_each(m, view)					\
+	for ((m) = (view)->members;					\
+	     (m) < (view)->members + (view)->nr_members; (m)++)
 
 /**
  * struct vcs_recovery_id - identifies one recovery of a group
@@ -1197,6 +1249,69 @@ int vcs_listener_set_waiting_for(struct vcs_listener *listener, const char *caus
  * Return: 0 or one of the common errors.
  */
 int vcs_listener_withdraw(struct vcs_listener *listener);
+
+/**
+ * vcs_fence_node() - request that the cluster fence another member
+ * @listener: listener handle
+ * @nodeid: node ID of the target
+ * @incarnation: the target's incarnation
+ * @reason: human-readable reason for the cluster log, truncated to VCS_REASON_MAX bytes; or NULL
+ *
+ * Returns immediately. Once the target is fenced, each of its groups gets a start() that reports it
+ * as failed. A request may be repeated. A node that leaves cleanly before the request reaches the
+ * other members is not fenced.
+ *
+ * To have the local node fenced, close the listener of a dirty member without unregistering it, and
+ * do not register it again; see vcs_register_listener().
+ *
+ * Context: Allowed in a callback.
+ * Return: 0 if the fence is requested or in progress; -ESTALE if the incarnation is not a member,
+ * whether or not it has been fenced; -EINVAL if the target is the local node; -ENOTCONN if this
+ * node is not a member, or is leaving; -EAGAIN if too many requests are in progress.
+ */
+int vcs_fence_node(struct vcs_listener *listener, uint32_t nodeid, uint64_t incarnation,
+		   const char *reason);
+
+/**
+ * vcs_is_quorate() - test whether the cluster is quorate, as far as this node knows
+ * @listener: listener handle
+ *
+ * The result is advisory and may be stale immediately. Only start() tells that I/O is safe.
+ *
+ * Context: Allowed in a callback.
+ * Return: the quorum state that the provider last reported; false while this node is not a member,
+ * and after any error. In vcs_listener_error(), err is 0 unless the query failed.
+ */
+bool vcs_is_quorate(struct vcs_listener *listener);
+
+/**
+ * vcs_view_get() - get a copy of the current view of the cluster
+ * @listener: listener handle
+ *
+ * The copy describes exactly one generation, and may outlive @listener. After this node has left,
+ * it is the last view that the node had, for as long as the kernel remembers the cluster.
+ *
+ * Context: Allocates memory. Allowed in a callback.
+ * Return: the view, to be released with vcs_view_put(), or NULL. In vcs_listener_error(), err is
+ * then ENOTCONN if this node has no view, EAGAIN if the view kept changing (retry), or one of the
+ * common errors.
+ */
+const struct vcs_view *vcs_view_get(struct vcs_listener *listener);
+
+/**
+ * vcs_view_put() - release a view
+ * @view: as returned by vcs_view_get(), or NULL
+ */
+void vcs_view_put(const struct vcs_view *view);
+
+/**
+ * vcs_view_member() - look up a member by node ID
+ * @view: as returned by vcs_view_get()
+ * @nodeid: node ID
+ *
+ * Return: the member, valid as long as @view; NULL if the node is not in @view.
+ */
+const struct vcs_member *vcs_view_member(const struct vcs_view *view, uint32_t nodeid);
 
 /* Watch: detect when a module's netlink family is registered or unregistered. */
 

@@ -7,9 +7,10 @@
  */
 #include <errno.h>
 #include <linux/genetlink.h>
+#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
-#include "socket.h"
+#include "listener.h"
 
 /* Maximum number of members that can depart between two finished recoveries. */
 #define DEPARTED_MAX	(2 * VCS_GROUP_MEMBERS_MAX)
@@ -26,6 +27,7 @@ struct vcs_listener {
 	struct vcsi_socket notify;
 	struct vcs_listener_ops ops;
 	void *arg;
+	char cluster[VCS_NAME_MAX + 1];
 	uint64_t cookie;
 	uint64_t callback_seq;		/* sequence number of the last callback fetched */
 	bool dispatching;
@@ -224,6 +226,7 @@ int vcs_register_listener(struct vcs_listener **listener, const char *cluster, c
 		vcs_listener_close(new);
 		return ret;
 	}
+	snprintf(new->cluster, sizeof(new->cluster), "%s", cluster);
 	*listener = new;
 	return 0;
 }
@@ -250,6 +253,13 @@ int vcs_listener_fd(const struct vcs_listener *listener)
 const struct vcs_error *vcs_listener_error(const struct vcs_listener *listener)
 {
 	return &listener->calls.error;
+}
+
+struct vcsi_socket *vcsi_listener_begin_cluster_msg(struct vcs_listener *listener, int cmd)
+{
+	vcsi_begin(&listener->calls, cmd);
+	vcsi_put_string(&listener->calls, VCS_A_CLUSTER, listener->cluster);
+	return &listener->calls;
 }
 
 static void listener_begin_msg(struct vcs_listener *listener, int cmd)

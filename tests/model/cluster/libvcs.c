@@ -15,6 +15,10 @@
 
 #include "libvcs_names.h"
 #include "tools/libvcs/libvcs.h"
+/* The views in this file are those of the core. */
+#undef vcs_member
+#undef vcs_view
+#undef vcs_view_put
 
 #include "process.h"
 #include "tests/model/kernel/core_init.h"

@@ -395,6 +395,247 @@ static void options_reach_the_kernel(void **state)
 	}
 }
 
+/* A view of the fake kernel. Its members are the nodes 1 to @nr_members. */
+struct fake_view {
+	uint8_t uuid;
+	uint64_t generation;
+	uint32_t nr_members;
+};
+
+static struct fake_view current_view, next_view;
+static unsigned int nr_queries;
+static unsigned int switch_at;		/* the query that first sees next_view; 0 for none */
+static unsigned int fail_at;		/* the query that fails after its reply; 0 for none */
+static bool view_keeps_changing;
+static bool cluster_quorate;
+
+static void push_cluster_status(void)
+{
+	struct nl_msg *msg = fake_msg(VCS_CMD_GET_CLUSTER, true);
+	uint8_t uuid[VCS_UUID_LEN] = { [VCS_UUID_LEN - 1] = current_view.uuid };
+
+	nla_put_u8(msg, VCS_A_QUORATE, cluster_quorate);
+	nla_put_u32(msg, VCS_A_LOCAL_NODE, 2);
+	if (current_view.nr_members) {
+		nla_put(msg, VCS_A_UUID, sizeof(uuid), uuid);
+		nla_put_u64(msg, VCS_A_GENERATION, current_view.generation);
+		nla_put_u32(msg, VCS_A_EXPECTED_VOTES, 9);
+		nla_put_u32(msg, VCS_A_QUORUM, 5);
+		nla_put_u32(msg, VCS_A_NR_MEMBERS, current_view.nr_members);
+	}
+	fake_push(msg);
+}
+
+/* The incarnations differ in each view, which reveals a mixture of two views. */
+static uint64_t fake_incarnation(const struct fake_view *view, uint32_t nodeid)
+{
+	return 1000 * view->uuid + 10 * view->generation + nodeid;
+}
+
+static void push_nodes(void)
+{
+	static const uint8_t address[] = { 10, 0, 0, 1 };
+
+	assert_int_equal(fake_sent()->nlmsg_flags & NLM_F_DUMP, NLM_F_DUMP);
+	for (uint32_t nodeid = 1; nodeid <= current_view.nr_members; nodeid++) {
+		struct nl_msg *msg = fake_msg(VCS_CMD_GET_NODE, true);
+
+		nla_put_u32(msg, VCS_A_NODEID, nodeid);
+		nla_put_u64(msg, VCS_A_INCARNATION, fake_incarnation(&current_view, nodeid));
+		nla_put_u32(msg, VCS_A_VOTES, nodeid + 1);
+		nla_put_u64(msg, VCS_A_JOINED_GENERATION, nodeid + 2);
+		nla_put_u32(msg, VCS_A_NODE_STATE, nodeid > 2 ? VCS_NODE_SUSPECT : VCS_NODE_MEMBER);
+		nla_put(msg, VCS_A_ADDRESS, sizeof(address), address);
+		fake_push(msg);
+	}
+}
+
+static void reply_to_query(void)
+{
+	assert_string_equal(nla_get_string(fake_sent_attr(VCS_A_CLUSTER)), "alpha");
+	if (++nr_queries == switch_at)
+		current_view = next_view;
+	current_view.generation += view_keeps_changing;
+	if (fake_sent_cmd() == VCS_CMD_GET_CLUSTER)
+		push_cluster_status();
+	else
+		push_nodes();
+	if (nr_queries == fail_at)
+		fake_push_error(-ENOENT, "no such cluster", 0);
+	else if (fake_sent_cmd() == VCS_CMD_GET_NODE)
+		fake_push_done();
+	else
+		fake_push_error(0, NULL, 0);
+}
+
+static struct vcs_listener *register_for_queries(void)
+{
+	struct vcs_listener *listener = register_listener(NULL);
+
+	fake_set_responder(reply_to_query);
+	current_view = (struct fake_view){ 1, 7, 3 };
+	nr_queries = 0;
+	switch_at = 0;
+	fail_at = 0;
+	view_keeps_changing = false;
+	cluster_quorate = true;
+	return listener;
+}
+
+static void assert_view_equal(const struct vcs_view *view, const struct fake_view *expected)
+{
+	const struct vcs_member *member;
+	uint32_t nodeid = 0;
+
+	assert_non_null(view);
+	assert_int_equal(view->uuid[VCS_UUID_LEN - 1], expected->uuid);
+	assert_int_equal(view->generation, expected->generation);
+	vcs_view_for_each(member, view) {
+		assert_int_equal(member->nodeid, ++nodeid);
+		assert_int_equal(member->incarnation, fake_incarnation(expected, nodeid));
+	}
+	assert_int_equal(nodeid, expected->nr_members);
+}
+
+static void view_has_all_members_and_outlives_the_listener(void **state)
+{
+	struct vcs_listener *listener = register_for_queries();
+	const struct vcs_view *view = vcs_view_get(listener);
+
+	vcs_listener_close(listener);
+	assert_view_equal(view, &current_view);
+	assert_int_equal(view->expected_votes, 9);
+	assert_int_equal(view->quorum, 5);
+	assert_int_equal(view->local_nodeid, 2);
+	assert_int_equal(view->members[2].votes, 4);
+	assert_int_equal(view->members[2].joined_generation, 5);
+	assert_int_equal(view->members[2].addr.ss_family, AF_INET);
+	assert_ptr_equal(vcs_view_member(view, 3), &view->members[2]);
+	assert_null(vcs_view_member(view, 4));
+	vcs_view_put(view);
+	vcs_view_put(NULL);
+}
+
+static void view_is_read_again_after_a_change(void **state)
+{
+	static const struct fake_view changes[] = {
+		{ 1, 8, 3 }, { 1, 8, 2 }, { 1, 8, 40 }, { 2, 7, 3 },
+	};
+
+	for (size_t i = 0; i < 2 * ARRAY_SIZE(changes); i++) {
+		struct vcs_listener *listener = register_for_queries();
+		const struct vcs_view *view;
+
+		next_view = changes[i / 2];
+		switch_at = 2 + i % 2;	/* before or after the dump */
+		view = vcs_view_get(listener);
+		assert_view_equal(view, &next_view);
+		assert_int_equal(vcs_listener_error(listener)->err, 0);
+		vcs_view_put(view);
+		vcs_listener_close(listener);
+	}
+}
+
+static void assert_no_view(struct vcs_listener *listener, int err)
+{
+	assert_null(vcs_view_get(listener));
+	assert_int_equal(vcs_listener_error(listener)->err, err);
+	vcs_listener_close(listener);
+}
+
+static void missing_view_has_a_reason(void **state)
+{
+	struct vcs_listener *listener = register_for_queries();
+
+	current_view.nr_members = 0;
+	assert_no_view(listener, ENOTCONN);
+
+	listener = register_for_queries();
+	view_keeps_changing = true;
+	assert_no_view(listener, EAGAIN);
+
+	listener = register_for_queries();
+	next_view = (struct fake_view){ 1, 7, 2 };
+	switch_at = 2;
+	assert_no_view(listener, EPROTO);
+
+	for (unsigned int query = 1; query <= 3; query++) {
+		listener = register_for_queries();
+		fail_at = query;
+		assert_no_view(listener, ENOTCONN);
+	}
+}
+
+static void quorum_is_false_after_an_error(void **state)
+{
+	struct vcs_listener *listener = register_for_queries();
+
+	fail_at = 2;
+	assert_true(vcs_is_quorate(listener));
+	assert_false(vcs_is_quorate(listener));
+	assert_int_equal(vcs_listener_error(listener)->err, ENOTCONN);
+	cluster_quorate = false;
+	assert_false(vcs_is_quorate(listener));
+	assert_int_equal(vcs_listener_error(listener)->err, 0);
+	vcs_listener_close(listener);
+}
+
+static void fence_request_has_a_valid_reason(void **state)
+{
+	struct vcs_listener *listener = register_listener(NULL);
+	char reason[2 * VCS_REASON_MAX] = "";
+
+	fake_set_responder(NULL);
+	fake_push_error(0, NULL, 0);
+	assert_int_equal(vcs_fence_node(listener, 3, 103, NULL), 0);
+	assert_int_equal(fake_sent_cmd(), VCS_CMD_FENCE);
+	assert_string_equal(nla_get_string(fake_sent_attr(VCS_A_CLUSTER)), "alpha");
+	assert_int_equal(nla_get_u32(fake_sent_attr(VCS_A_NODEID)), 3);
+	assert_int_equal(nla_get_u64(fake_sent_attr(VCS_A_INCARNATION)), 103);
+	assert_string_equal(nla_get_string(fake_sent_attr(VCS_A_REASON)), "no reason given");
+
+	memset(reason, 'x', sizeof(reason) - 1);
+	reason[1] = '\n';
+	fake_push_error(0, NULL, 0);
+	assert_int_equal(vcs_fence_node(listener, 3, 103, reason), 0);
+	reason[1] = ' ';
+	reason[VCS_REASON_MAX] = '\0';
+	assert_string_equal(nla_get_string(fake_sent_attr(VCS_A_REASON)), reason);
+	vcs_listener_close(listener);
+}
+
+static enum vcs_attr rejected_attr;
+
+static void reject_fence(void)
+{
+	fake_push_error(op_error, "rejected",
+			(char *)fake_sent_attr(rejected_attr) - (const char *)fake_sent());
+}
+
+static void fence_errors_match_the_kernel_api(void **state)
+{
+	static const struct {
+		enum vcs_attr attr;
+		int sent, reported;
+	} cases[] = {
+		{ VCS_A_NODEID, -ENOENT, -ESTALE },
+		{ VCS_A_INCARNATION, -ESTALE, -ESTALE },
+		{ VCS_A_CLUSTER, -ENOENT, -ENOTCONN },
+		{ VCS_A_CLUSTER, -ESHUTDOWN, -ENOTCONN },
+		{ VCS_A_NODEID, -EAGAIN, -EAGAIN },
+	};
+	struct vcs_listener *listener = register_listener(NULL);
+
+	fake_set_responder(reject_fence);
+	for (size_t i = 0; i < ARRAY_SIZE(cases); i++) {
+		rejected_attr = cases[i].attr;
+		op_error = cases[i].sent;
+		assert_int_equal(vcs_fence_node(listener, 3, 103, "test"), cases[i].reported);
+		assert_int_equal(vcs_listener_error(listener)->err, -cases[i].reported);
+	}
+	vcs_listener_close(listener);
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
@@ -410,6 +651,12 @@ int main(void)
 		cmocka_unit_test(cluster_changes_are_requested_only_with_a_callback),
 		cmocka_unit_test(wait_cause_reaches_the_kernel),
 		cmocka_unit_test(options_reach_the_kernel),
+		cmocka_unit_test(view_has_all_members_and_outlives_the_listener),
+		cmocka_unit_test(view_is_read_again_after_a_change),
+		cmocka_unit_test(missing_view_has_a_reason),
+		cmocka_unit_test(quorum_is_false_after_an_error),
+		cmocka_unit_test(fence_request_has_a_valid_reason),
+		cmocka_unit_test(fence_errors_match_the_kernel_api),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);

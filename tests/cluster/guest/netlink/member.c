@@ -5,6 +5,8 @@
  *
  *	hand		from now on, acknowledge stop() and start() only on command
  *	stopped, done	these acknowledgements
+ *	view		print the view and the quorum state
+ *	fence NODEID INCARNATION
  *	send TEXT, flood N, largest, withdraw, leave, quit
  *
  * The members number all messages; a joining member receives the count during the recovery.
@@ -165,6 +167,33 @@ static int send_largest(struct vcs_listener *listener)
 	return vcs_listener_send(listener, VCS_NO_RECOVERY, text, sizeof(text));
 }
 
+static int print_view(struct vcs_listener *listener)
+{
+	const struct vcs_view *view = vcs_view_get(listener);
+	const struct vcs_member *m;
+
+	if (!view)
+		return -1;
+	printf("view of node %u, %s, quorum %u of %u, members", view->local_nodeid,
+	       vcs_is_quorate(listener) ? "quorate" : "inquorate", view->quorum,
+	       view->expected_votes);
+	vcs_view_for_each(m, view)
+		printf(" %u:%llx", m->nodeid, (unsigned long long)m->incarnation);
+	puts("");
+	vcs_view_put(view);
+	return 0;
+}
+
+static int request_fence(struct vcs_listener *listener, const char *arguments)
+{
+	char *rest;
+	uint32_t nodeid = strtoul(arguments, &rest, 10);
+	int ret = vcs_fence_node(listener, nodeid, strtoull(rest, NULL, 16), "on\tcommand");
+
+	printf("fence result %d\n", ret);
+	return ret;
+}
+
 static void run_command(struct vcs_listener *listener, const char *line)
 {
 	int ret = 0;
@@ -181,6 +210,10 @@ static void run_command(struct vcs_listener *listener, const char *line)
 		to_send = strtoul(line + 6, NULL, 10);
 	else if (!strcmp(line, "largest"))
 		ret = send_largest(listener);
+	else if (!strcmp(line, "view"))
+		ret = print_view(listener);
+	else if (!strncmp(line, "fence ", 6))
+		ret = request_fence(listener, line + 6);
 	else if (!strcmp(line, "withdraw"))
 		ret = vcs_listener_withdraw(listener);
 	else if (!strcmp(line, "leave"))

@@ -1,0 +1,190 @@
+// SPDX-License-Identifier: LGPL-2.1-or-later
+/*
+ * A listener's access to its cluster: quorum, the view, and fence requests. These functions send
+ * the same netlink commands as an administration tool, and translate the errors into those of the
+ * kernel's consumer API.
+ */
+#include <errno.h>
+#include <stdlib.h>
+#include <string.h>
+#include "listener.h"
+
+#define VIEW_ATTEMPTS	16
+
+/* The reply to VCS_CMD_GET_CLUSTER. Without a view, @nr_members is 0. */
+struct cluster_status {
+	uint8_t uuid[VCS_UUID_LEN];
+	uint64_t generation;
+	uint32_t expected_votes;
+	uint32_t quorum;
+	uint32_t local_nodeid;
+	uint32_t nr_members;
+	bool quorate;
+};
+
+struct member_dump {
+	struct vcs_view *view;
+	size_t nr_received;	/* may exceed the size of @view */
+};
+
+static int cluster_call(struct vcsi_socket *s, vcsi_msg_fn fn, void *arg)
+{
+	int ret = vcsi_call(s, fn, arg);
+
+	if (ret != -ENOENT && ret != -ESHUTDOWN)
+		return ret;
+	/* Either the target of a fence is not a member, or the local node is not. */
+	s->error.err = strcmp(s->error.attr, "NODEID") ? ENOTCONN : ESTALE;
+	return -s->error.err;
+}
+
+static void cluster_parse_status(const struct nlmsghdr *nlh, void *arg)
+{
+	struct cluster_status *status = arg;
+	struct nlattr *attrs[VCS_A_MAX + 1];
+
+	if (vcsi_parse(nlh, attrs, VCS_A_MAX))
+		return;
+	*status = (struct cluster_status){
+		.generation = vcsi_get_u64(attrs[VCS_A_GENERATION]),
+		.expected_votes = vcsi_get_u32(attrs[VCS_A_EXPECTED_VOTES]),
+		.quorum = vcsi_get_u32(attrs[VCS_A_QUORUM]),
+		.local_nodeid = vcsi_get_u32(attrs[VCS_A_LOCAL_NODE]),
+		.nr_members = vcsi_get_u32(attrs[VCS_A_NR_MEMBERS]),
+		.quorate = attrs[VCS_A_QUORATE] && nla_get_u8(attrs[VCS_A_QUORATE]),
+	};
+	if (attrs[VCS_A_UUID])
+		nla_memcpy(status->uuid, attrs[VCS_A_UUID], sizeof(status->uuid));
+}
+
+bool vcs_is_quorate(struct vcs_listener *listener)
+{
+	struct vcsi_socket *s = vcsi_listener_begin_cluster_msg(listener, VCS_CMD_GET_CLUSTER);
+	struct cluster_status status = { 0 };
+
+	return !cluster_call(s, cluster_parse_status, &status) && status.quorate;
+}
+
+/* The dump lists the members of the view, including suspect ones, in the order of their IDs. */
+static void view_parse_member(const struct nlmsghdr *nlh, void *arg)
+{
+	struct nlattr *attrs[VCS_A_MAX + 1];
+	struct member_dump *dump = arg;
+
+	if (vcsi_parse(nlh, attrs, VCS_A_MAX) || dump->nr_received++ >= dump->view->nr_members)
+		return;
+	dump->view->members[dump->nr_received - 1] = (struct vcs_member){
+		.incarnation = vcsi_get_u64(attrs[VCS_A_INCARNATION]),
+		.joined_generation = vcsi_get_u64(attrs[VCS_A_JOINED_GENERATION]),
+		.nodeid = vcsi_get_u32(attrs[VCS_A_NODEID]),
+		.votes = vcsi_get_u32(attrs[VCS_A_VOTES]),
+		.addr = vcsi_get_address(attrs[VCS_A_ADDRESS]),
+	};
+}
+
+static struct vcs_view *view_alloc(const struct cluster_status *status)
+{
+	struct vcs_view *view;
+
+	view = calloc(1, sizeof(*view) + status->nr_members * sizeof(*view->members));
+	if (!view)
+		return NULL;
+	memcpy(view->uuid, status->uuid, sizeof(view->uuid));
+	view->generation = status->generation;
+	view->expected_votes = status->expected_votes;
+	view->quorum = status->quorum;
+	view->local_nodeid = status->local_nodeid;
+	view->nr_members = status->nr_members;
+	return view;
+}
+
+/*
+ * The dump does not tell which view it describes, so check afterwards that @view is still the
+ * current one. Returns -EAGAIN if it is not.
+ */
+static int view_fetch_members(struct vcs_listener *listener, struct vcs_view *view)
+{
+	struct vcsi_socket *s = vcsi_listener_begin_cluster_msg(listener, VCS_CMD_GET_NODE);
+	struct member_dump dump = { .view = view };
+	struct cluster_status status = { 0 };
+	int ret;
+
+	vcsi_set_dump(s);
+	ret = cluster_call(s, view_parse_member, &dump);
+	if (ret)
+		return ret;
+	vcsi_listener_begin_cluster_msg(listener, VCS_CMD_GET_CLUSTER);
+	ret = cluster_call(s, cluster_parse_status, &status);
+	if (ret)
+		return ret;
+	if (status.generation != view->generation || memcmp(status.uuid, view->uuid, VCS_UUID_LEN))
+		return vcsi_fail(s, EAGAIN, "the view changed while it was being read");
+	if (dump.nr_received != view->nr_members)
+		return vcsi_fail(s, EPROTO, "the kernel's member list does not match its view");
+	return 0;
+}
+
+/* On failure, the caller must still free *@view. */
+static int view_fetch(struct vcs_listener *listener, struct vcs_view **view)
+{
+	struct vcsi_socket *s = vcsi_listener_begin_cluster_msg(listener, VCS_CMD_GET_CLUSTER);
+	struct cluster_status status = { 0 };
+	int ret = cluster_call(s, cluster_parse_status, &status);
+
+	if (ret)
+		return ret;
+	if (!status.nr_members)
+		return vcsi_fail(s, ENOTCONN, "this node is not a member of the cluster");
+	*view = view_alloc(&status);
+	if (!*view)
+		return vcsi_error_nomem(&s->error);
+	return view_fetch_members(listener, *view);
+}
+
+const struct vcs_view *vcs_view_get(struct vcs_listener *listener)
+{
+	unsigned int attempts = VIEW_ATTEMPTS;
+	int ret;
+
+	do {
+		struct vcs_view *view = NULL;
+
+		ret = view_fetch(listener, &view);
+		if (!ret)
+			return view;
+		free(view);
+	} while (ret == -EAGAIN && --attempts);
+	return NULL;
+}
+
+void vcs_view_put(const struct vcs_view *view)
+{
+	free((void *)view);
+}
+
+const struct vcs_member *vcs_view_member(const struct vcs_view *view, uint32_t nodeid)
+{
+	const struct vcs_member *member;
+
+	vcs_view_for_each(member, view)
+		if (member->nodeid == nodeid)
+			return member;
+	return NULL;
+}
+
+int vcs_fence_node(struct vcs_listener *listener, uint32_t nodeid, uint64_t incarnation,
+		   const char *reason)
+{
+	struct vcsi_socket *s = vcsi_listener_begin_cluster_msg(listener, VCS_CMD_FENCE);
+	char text[VCS_REASON_MAX + 1] = "";
+
+	if (!reason)
+		reason = "no reason given";
+	/* Netlink rejects long text and control characters, which must not prevent a fence. */
+	for (size_t i = 0; i < VCS_REASON_MAX && reason[i]; i++)
+		text[i] = (unsigned char)reason[i] < ' ' || reason[i] == 0x7f ? ' ' : reason[i];
+	vcsi_put_u32(s, VCS_A_NODEID, nodeid);
+	vcsi_put_u64(s, VCS_A_INCARNATION, incarnation);
+	vcsi_put_string(s, VCS_A_REASON, text);
+	return cluster_call(s, NULL, NULL);
+}
