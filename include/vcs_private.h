@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: GPL-2.0-only */
 /*
- * The parts of the core that only vcs_cman uses: online nodelist changes, and the validation of its
+ * The parts of the core that only vcs_cman uses: online nodelist changes, and the join through its
  * module parameter. This is not an API for other modules, and the file is not installed.
  */
 #ifndef _VCS_PRIVATE_H
@@ -82,6 +82,31 @@ struct vcs_nodelist_ops {
 	int (*set)(struct vcs_cluster *cluster, const struct vcs_nodelist *nodelist, bool force);
 	int (*stored)(struct vcs_cluster *cluster, u64 config_version);
 };
+
+/**
+ * vcs_join_cluster() - start joining a cluster
+ * @net: network namespace; the caller holds a reference
+ * @name: cluster name; characters from ``[A-Za-z0-9._-]``, and not "providers"
+ * @provider: provider name; its module is autoloaded if the caller has CAP_NET_ADMIN in the initial
+ *            user namespace
+ * @options: comma-separated options for the core and the provider, or NULL
+ * @key: the secret cluster key (VCS_KEY_LEN bytes), or NULL; the key is copied
+ *
+ * vcs_cman uses this to join a cluster when the module is loaded, without any user-space tool.
+ * The join is asynchronous. Its outcome is reported by an event and by the cluster state.
+ *
+ * Context: Process context. May sleep.
+ * Return:
+ * * %0 if the request was accepted
+ * * %-EINVAL if a name or option is invalid
+ * * %-EEXIST if @name is in use
+ * * %-EALREADY if @name is in use with the same parameters
+ * * %-EBUSY if an earlier incarnation still has stateful listeners
+ * * %-ESHUTDOWN if @net is being destroyed
+ * * %-ENOMEM or an error from sysfs
+ */
+int vcs_join_cluster(struct net *net, const char *name, const char *provider,
+		     const char *options, const u8 *key);
 
 /**
  * vcs_check_name() - validate a cluster name as vcs_join_cluster() does

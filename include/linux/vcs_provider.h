@@ -232,31 +232,6 @@ void vcs_set_provider_data(struct vcs_cluster *cluster, void *data);
  */
 void *vcs_provider_data(const struct vcs_cluster *cluster);
 
-/**
- * vcs_join_cluster() - start joining a cluster
- * @net: network namespace; the caller holds a reference
- * @name: cluster name; characters from ``[A-Za-z0-9._-]``, and not "providers"
- * @provider: provider name; its module is autoloaded if the caller has CAP_NET_ADMIN in the initial
- *            user namespace
- * @options: comma-separated options for the core and the provider, or NULL
- * @key: the secret cluster key (VCS_KEY_LEN bytes), or NULL; the key is copied
- *
- * A provider can use this to join a cluster when its module is loaded, without any user-space tool.
- * The join is asynchronous. Its outcome is reported by an event and by the cluster state.
- *
- * Context: Process context. May sleep.
- * Return:
- * * %0 if the request was accepted
- * * %-EINVAL if a name or option is invalid
- * * %-EEXIST if @name is in use
- * * %-EALREADY if @name is in use with the same parameters
- * * %-EBUSY if an earlier incarnation still has stateful listeners
- * * %-ESHUTDOWN if @net is being destroyed
- * * %-ENOMEM or an error from sysfs
- */
-int vcs_join_cluster(struct net *net, const char *name, const char *provider,
-		     const char *options, const u8 *key);
-
 /* Upcalls: calls from the provider into the core */
 
 /**
