@@ -16,7 +16,7 @@ PARTITION_DISK = 'exec partition /dev/shared 2 120'
 DELAY_DAEMON_START = r'''
 program=$(readlink -f $(which vcs-dlmd))
 mv $program $program.real
-printf '#!/bin/sh\nsleep 0.3\nexec %s "$@"\n' $program.real >$program
+printf '#!/bin/sh\nsleep 3\nexec %s "$@"\n' $program.real >$program
 chmod +x $program
 '''
 
@@ -113,7 +113,7 @@ def test_other_lockspaces_of_the_failed_node_continue(lab):
     other.write_on_all([1, 2])
     assert not lab.events.find('tcp:3', since=since), 'the connection to node 3 is not broken'
 
-    # During a slow reload on the only remaining member, nobody reports the held address.
+    # The mount keeps waiting while the only remaining member has no daemon.
     lab.hosts[2].expect_exit()
     lab.hosts[1].run('vcsctl fence node 2 --yes')
     other.write_on_all([1])
@@ -122,6 +122,7 @@ def test_other_lockspaces_of_the_failed_node_continue(lab):
     gfs2.wait_fault_reported([cluster[3]], 'no-replay:1', lab.now() + REPORT_SECONDS)
     other.start_writer(1, 'reloaded', 'new', count=3).result()
     assert mount.running
+    cluster[3].wait_kernel('other: waiting for gfs to recover', since)
 
     filesystem.restore_device(1)
     mount.result(30)
@@ -129,15 +130,42 @@ def test_other_lockspaces_of_the_failed_node_continue(lab):
     other.write_on_all([1, 3])
 
 
-def test_mount_that_waits_for_its_address_fails_after_an_eviction(lab):
-    """The node is in no lockspace yet, so a storage fence leaves it running."""
-    filesystem, other = make_two_filesystems(start_cluster(lab))
-    lose_journal_id(filesystem)
-    mount = mount_after_reboot(other)
+def evict_mounting_node(cluster, mount):
+    """Node 3 is in no lockspace yet, so a storage fence leaves it running."""
+    lab = cluster.lab
+    since = lab.cursor()
     lab.power.set_mode('storage', 3)
     lab.hosts[3].allow('I/O error')
     lab.hosts[1].run('vcsctl fence node 3 --yes')
     assert mount.wait(30) != 0
+    cluster[3].wait_kernel('cannot mount: this node has been evicted', since)
+
+
+def test_mount_that_waits_for_a_recovery_fails_after_an_eviction(lab):
+    cluster = start_cluster(lab)
+    filesystem, other = make_two_filesystems(cluster)
+    lose_journal_id(filesystem)
+    evict_mounting_node(cluster, mount_after_reboot(other))
+
+
+def test_mount_that_waits_for_the_disk_check_fails_after_an_eviction(lab):
+    cluster = start_cluster(lab)
+    filesystem = gfs2.Gfs2(cluster)
+    filesystem.mkfs(4)
+    filesystem.mount(1)
+    since = lab.cursor()
+    lab.disk.hold(1)
+    mount = filesystem.start_mount(3)
+    cluster[3].wait_kernel('waiting for another node to verify the disk', since)
+    evict_mounting_node(cluster, mount)
+
+    # The same daemon serves the next mount.
+    lab.disk.release(1)
+    lab.disk.unblock(3)
+    cluster[3].wait_event('state', since, state='left')
+    cluster.join(3)
+    filesystem.mount(3)
+    filesystem.write_on_all([1, 3])
 
 
 def test_gfs2_replays_the_other_filesystem_once_the_address_is_released(lab):

@@ -51,7 +51,8 @@ $(command_tests): $(unit)/vcsctl/world.o
 # fake_kernel.c answers the netlink requests of these tests.
 netlink_tests := $(command_tests) $(addprefix $(unit)/,fenced/request_test \
 	libvcs/bridge_test libvcs/client_test libvcs/listener_test dlmd/lockspace_test \
-	dlmd/nodelist_check_test fenced/distrust_share_test lib/direct_io_test lib/marker_group_test)
+	dlmd/nodelist_check_test dlmd/rejoin_check_test fenced/distrust_share_test \
+	lib/direct_io_test lib/marker_group_test)
 $(netlink_tests): $(unit)/fake_kernel.o
 $(netlink_tests): mocked += send recvfrom
 
@@ -107,7 +108,7 @@ $(unit)/dlmd/lockspace_test: mocked += fatal_error dlm_ls_progress gfs2_get_devi
 	dlm_ls_set_done_delay dlm_ls_start gfs2_poll_block_state \
 	dlm_del_comm tcp_may_be_connected tcp_abort_connects \
 	dlm_ls_exists vcs_listener_dispatch replay_monitor_update \
-	health_group_addr_is_free
+	rejoin_check
 $(unit)/dlmd/nodelist_check_test: mocked += bootstrap_record_check bootstrap_record_update
 $(unit)/dlmd/orphan_journal_test: mocked += log_text
 $(unit)/dlmd/plock_sync_test: mocked += kill

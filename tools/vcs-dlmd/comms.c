@@ -277,16 +277,16 @@ bool comms_remove_fenced(uint32_t nodeid, uint64_t incarnation)
 	return true;
 }
 
-bool comms_addr_is_held(uint32_t nodeid, uint64_t incarnation)
+bool comms_addr_is_stale(uint32_t nodeid, uint64_t incarnation)
 {
 	const struct member *m;
-	bool held;
+	bool stale;
 
 	pthread_mutex_lock(&lock);
 	m = find_comm_locked(nodeid);
-	held = m && m->incarnation != incarnation && is_used(m->incarnation);
+	stale = m && m->incarnation != incarnation;
 	pthread_mutex_unlock(&lock);
-	return held;
+	return stale;
 }
 
 void comms_reset_node(uint32_t nodeid, uint64_t incarnation)

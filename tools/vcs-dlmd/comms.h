@@ -20,8 +20,8 @@ bool comms_ensure_members(const struct vcs_change *change);
  * needs the address.
  */
 bool comms_remove_fenced(uint32_t nodeid, uint64_t incarnation);
-/* Return true if a lockspace still needs the address of an earlier incarnation of the node. */
-bool comms_addr_is_held(uint32_t nodeid, uint64_t incarnation);
+/* Return true if the DLM's address for the node still belongs to another incarnation. */
+bool comms_addr_is_stale(uint32_t nodeid, uint64_t incarnation);
 /* Delete and re-add the address of a node that is in no lockspace, to reset its DLM connection. */
 void comms_reset_node(uint32_t nodeid, uint64_t incarnation);
 /*

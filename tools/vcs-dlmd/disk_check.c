@@ -522,6 +522,11 @@ void disk_check_remove(struct lockspace_disk *disk)
 		pos = &(*pos)->next;
 	if (*pos)
 		*pos = disk->next;
+	/* An eviction ends the mount in the middle of its check. */
+	if (check.disk == disk) {
+		check.disk = NULL;
+		check.state = CHECK_IDLE;
+	}
 	pthread_mutex_unlock(&lock);
 }
 

@@ -7,8 +7,8 @@
  * report of a broken link makes the other nodes probe theirs. Reports are totally ordered, so all
  * nodes also agree on which nodes to evict.
  *
- * Locking: lock protects users, rejoin_needed, join_status, is_member and addr_free_at_ms. All
- * other state belongs to the thread.
+ * Locking: lock protects users, rejoin_needed, join_status and is_member. All other state belongs
+ * to the thread.
  */
 #include <errno.h>
 #include <libvcs.h>
@@ -58,7 +58,6 @@ struct health_report {
 	uint32_t delayed_by_loss;	/* boolean: packet loss delays the sender's DLM */
 	uint16_t stall;		/* enum stall: why the sender stalls a filesystem */
 	uint16_t stall_expired;	/* boolean: the sender is deadlocked and due for eviction */
-	uint64_t held_addrs;	/* peers whose DLM address is held for an earlier incarnation */
 };
 
 static pthread_mutex_t lock = PTHREAD_MUTEX_INITIALIZER;
@@ -66,7 +65,6 @@ static unsigned int users;		/* number of local lockspaces */
 static bool rejoin_needed;		/* @users hit 0, so leave the group before any new join */
 static int join_status = -EAGAIN;	/* see health_group_join_status() */
 static bool is_member;
-static uint64_t addr_free_at_ms = UINT64_MAX;	/* see health_group_addr_is_free() */
 
 static const char *cluster;
 static bool (*is_listed)(uint64_t incarnation);
@@ -126,20 +124,12 @@ static void set_join_status(int value)
 	pthread_mutex_unlock(&lock);
 }
 
-static void set_addr_free_at(uint64_t at_ms)
-{
-	pthread_mutex_lock(&lock);
-	addr_free_at_ms = at_ms;
-	pthread_mutex_unlock(&lock);
-}
-
 /* Group callbacks */
 
 static void on_stop(struct vcs_listener *l, void *arg)
 {
 	(void)arg;
 	phase = PHASE_STOPPED;
-	set_addr_free_at(UINT64_MAX);
 	vcs_listener_stopped(l);
 }
 
@@ -308,21 +298,6 @@ static void update_reset_tokens(void)
 			     reports[i].claims & BIT(local));
 }
 
-static void update_addr_is_free(void)
-{
-	static uint64_t release_ms;
-	static bool was_held;
-	bool is_held = false;
-
-	for (size_t i = 0; i < nr_links; i++)
-		is_held |= !!(reports[i].held_addrs & BIT(local));
-	/* The member that holds the address may just be missing from the group for a handover. */
-	if (was_held && !is_held)
-		release_ms = now_ms() + ABSENT_MS;
-	was_held = is_held;
-	set_addr_free_at(is_held ? UINT64_MAX : release_ms);
-}
-
 static void on_message(struct vcs_listener *l, uint32_t nodeid, const void *data,
 		       size_t len, void *arg)
 {
@@ -340,10 +315,8 @@ static void on_message(struct vcs_listener *l, uint32_t nodeid, const void *data
 		return;
 	reports[i] = new;
 	reports_changed = true;
-	if (!(unreported & ~BIT(i))) {
+	if (!(unreported & ~BIT(i)))
 		update_reset_tokens();
-		update_addr_is_free();
-	}
 	if (phase == PHASE_RUNNING && new.expired)
 		evict_for_broken_links();
 	if (phase == PHASE_RUNNING && new.stall_expired)
@@ -476,16 +449,6 @@ static uint64_t local_token_claims(void)
 	return claims;
 }
 
-static uint64_t find_held_addrs(void)
-{
-	uint64_t held = 0;
-
-	for (size_t i = 0; i < nr_links; i++)
-		if (comms_addr_is_held(links[i].nodeid, links[i].incarnation))
-			held |= BIT(i);
-	return held;
-}
-
 /*
  * Test the connections to all peers. A node that is not yet admitted also measures packet loss, so
  * that a node that was evicted for packet loss cannot rejoin and stall the cluster again.
@@ -521,10 +484,8 @@ static void advance_recovery(void)
 	leaving = rejoin_needed;
 	pthread_mutex_unlock(&lock);
 	/* Do not report while leaving, or peers would reset connections that the DLM is closing. */
-	if (phase == PHASE_SEND_REPORT && !leaving) {
-		own.held_addrs = find_held_addrs();
+	if (phase == PHASE_SEND_REPORT && !leaving)
 		send_report(&own, recovery);
-	}
 	if (phase == PHASE_SEND_DONE &&
 	    !is_transient_error(vcs_listener_done(listener, recovery, 0)))
 		phase = PHASE_RUNNING;
@@ -684,10 +645,9 @@ static void run_health_check(void)
 {
 	struct health_report own = { .recovery_seq = recovery.seq, .admitted = true };
 
-	own.held_addrs = find_held_addrs();
 	for (size_t i = 0; i < nr_links; i++) {
 		links[i].is_needed = is_listed(links[i].incarnation);
-		links[i].addr_is_held = own.held_addrs & BIT(i);
+		links[i].addr_is_stale = comms_addr_is_stale(links[i].nodeid, links[i].incarnation);
 	}
 	if (((links_find_stalled(links, nr_links, local) & ~BIT(local)) || any_link_is_broken()) &&
 	    !check_links(&own))
@@ -824,16 +784,6 @@ int health_group_join_status(void)
 	ret = join_status;
 	pthread_mutex_unlock(&lock);
 	return ret;
-}
-
-bool health_group_addr_is_free(void)
-{
-	bool is_free;
-
-	pthread_mutex_lock(&lock);
-	is_free = now_ms() >= addr_free_at_ms;
-	pthread_mutex_unlock(&lock);
-	return is_free;
 }
 
 /*

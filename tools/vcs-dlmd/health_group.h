@@ -26,15 +26,11 @@ void health_group_get(bool admitted);
 /* Undo health_group_get(). For the last lockspace, wait until this node has left the group. */
 void health_group_put(void);
 /*
- * Return 0 if lockspaces may join their groups, or -EAGAIN while admission is in progress. Any
- * other error means that admission has failed or the node was evicted; the reason has been logged.
+ * Return 0 if lockspaces may join their groups, -EAGAIN while admission is in progress, or
+ * -ECONNABORTED after an eviction. Any other error means that admission has failed; the reason has
+ * been logged.
  */
 int health_group_join_status(void);
-/*
- * Return true once every member can give its DLM the address of this node. After a reboot, a
- * member's lockspace may still need the address of the previous incarnation.
- */
-bool health_group_addr_is_free(void);
 void health_group_save_or_restore(struct handover *h);
 
 #endif

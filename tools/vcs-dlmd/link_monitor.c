@@ -127,7 +127,7 @@ uint64_t links_find_stalled(struct link *links, size_t nr, size_t local)
 	size_t i;
 
 	for (i = 0; i < nr; i++) {
-		if (links[i].addr_is_held)
+		if (links[i].addr_is_stale)
 			continue;
 		if (link_is_stuck(&links[i], nr_conns))
 			stalled |= BIT(i);
@@ -228,7 +228,7 @@ void links_update(struct link *links, size_t nr, size_t local, bool loss_delays_
 	for (link = links; link < links + nr; link++) {
 		bool severe = link_has_severe_loss(link);
 
-		if (link == &links[local] || link->addr_is_held)
+		if (link == &links[local] || link->addr_is_stale)
 			continue;
 		link->zero_window = false;
 		reason = link->reach == REACH_NONE ? link_probe_error(link) :

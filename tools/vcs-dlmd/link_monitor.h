@@ -79,8 +79,8 @@ struct link {
 	uint64_t since_ms;		/* when the fault was first seen */
 	uint64_t last_ms;		/* when the fault was last seen */
 	bool is_needed;			/* the peer is a member of a local lockspace */
-	/* Any connection still leads to an earlier incarnation, so the link is not monitored. */
-	bool addr_is_held;
+	/* The DLM's address belongs to an earlier incarnation, so the link is not monitored. */
+	bool addr_is_stale;
 	unsigned int missed;		/* consecutive checks that found no connection */
 	struct reset_token token;
 	bool token_used;		/* a connection reset was tried for the current fault */

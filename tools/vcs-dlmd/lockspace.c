@@ -95,6 +95,8 @@ static void *ls_thread(void *arg)
 	health_group_get(ls->member_list.nr_members);
 	err = ls_join_group(ls);
 	if (err) {
+		if (err == -ECONNABORTED)
+			log_kmsg_error("%s: cannot mount: this node has been evicted", ls->name);
 		health_group_put();
 	} else {
 		err = ls_run(ls);

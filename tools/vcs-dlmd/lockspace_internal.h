@@ -101,7 +101,7 @@ struct lockspace {
 	 */
 	bool has_resumed;
 	bool may_forget_journal;	/* in this recovery; see ls_check_control_lock() */
-	bool will_miss_failure;		/* GFS2 will not be told; see ls_prepare_failed_members() */
+	bool will_miss_failure;		/* the DLM will not report a failed member to GFS2 */
 	enum unblock_state unblock;
 	bool wait_reported;		/* "journals" is published as the group's wait cause */
 	int poll_ms;

@@ -17,8 +17,10 @@
 #include "heartbeat.h"
 #include "lockspace_internal.h"
 #include "nodelist_check.h"
+#include "rejoin_check.h"
 
 #define POLL_MAX_MS	400
+#define SLOW_MOUNT_MS	5000		/* log the cause of a wait that takes this long */
 #define PEER_STOP_MS	500		/* time allowed for peers to stop their DLMs */
 
 static void ls_set_waiting(struct lockspace *ls, bool waiting)
@@ -64,6 +66,26 @@ static bool ls_process_uevents(struct lockspace *ls)
 	return leaving;
 }
 
+/* Wait until no lockspace recovers from an earlier incarnation. Returns 0, or the mount's error. */
+static int ls_wait_for_earlier_recoveries(struct lockspace *ls)
+{
+	uint64_t log_at_ms = now_ms() + SLOW_MOUNT_MS;
+	char other[DLM_NAME_MAX + 1];
+
+	for (;;) {
+		int ret = health_group_join_status() ?: rejoin_check(ls->cluster, other);
+
+		if (ret != -EBUSY && !is_transient_error(ret))
+			return ret;
+		if (ret == -EBUSY && now_ms() >= log_at_ms) {
+			log_at_ms = UINT64_MAX;
+			log_kmsg_error("%s: waiting for %s to recover from this node's failure",
+				       ls->name, other);
+		}
+		ls_wait(ls, ret == -EBUSY ? POLL_MAX_MS : RETRY_MS);
+	}
+}
+
 /* Verify that the disk is not a copy (safety.rst, D4). Returns 0, or the error for the mount. */
 static int ls_check_disk(struct lockspace *ls)
 {
@@ -72,7 +94,7 @@ static int ls_check_disk(struct lockspace *ls)
 	if (ls->disk.admitted)
 		return 0;
 	ls->disk.device = ls->plocks.device;
-	while ((ret = disk_check_poll(&ls->disk)) == -EAGAIN)
+	while ((ret = health_group_join_status() ?: disk_check_poll(&ls->disk)) == -EAGAIN)
 		ls_wait(ls, POLL_MIN_MS);
 	if (!ret && ls->disk.device)
 		heartbeat_add_disk(ls->name);
@@ -108,13 +130,9 @@ int ls_join_group(struct lockspace *ls)
 			return ret;
 		ls_wait(ls, POLL_MIN_MS);
 	}
-	/* A member that holds this node's previous address could not restart after the join. */
-	while (!ls->has_joined && !health_group_addr_is_free()) {
-		ret = health_group_join_status();
-		if (ret)
-			return ret;
-		ls_wait(ls, RETRY_MS);
-	}
+	ret = ls->has_joined ? 0 : ls_wait_for_earlier_recoveries(ls);
+	if (ret)
+		return ret;
 	if (!ls->member_list.nr_members) {
 		while (is_transient_error(ret = nodelist_check(ls->cluster, ls->name)))
 			ls_wait(ls, RETRY_MS);

@@ -96,11 +96,11 @@ static bool ls_remove_failed_addrs(const struct lockspace *ls)
 }
 
 /*
- * All lockspaces share one address for each node, so one that has lost a journal ID keeps the
- * others from reporting the failure, for as long as its own replay takes. They need not wait if the
- * daemon can replay their journals instead (safety.rst, S8), or if they belong to lvmlockd, which
- * needs no report. Only the name shows that: OCFS2's tools give its lockspace a misc device too.
- * Returns false if the lockspace must wait for the removal of an address.
+ * All lockspaces share one address for each node. A lockspace that has lost a journal ID holds that
+ * address until its replay has ended, and meanwhile the DLM cannot report the failure for @ls. The
+ * report is not needed if the daemon replays the journals of @ls instead (safety.rst, S8), or if
+ * @ls belongs to lvmlockd. Only the name identifies lvmlockd, because the kernel does not show who
+ * uses a lockspace. Returns false if @ls must wait for the removal of an address.
  */
 static bool ls_prepare_failed_members(struct lockspace *ls)
 {
@@ -199,11 +199,11 @@ static void ls_follow_kernel_log(struct lockspace *ls)
 /* Start the DLM if journals and node addresses are ready. Otherwise, a later call will retry. */
 static void ls_try_start_dlm(struct lockspace *ls)
 {
-	bool failed_are_prepared;
+	bool may_start;
 
 	if (ls->state != LS_PREPARING)
 		return;
-	failed_are_prepared = ls_prepare_failed_members(ls);
+	may_start = ls_prepare_failed_members(ls);
 	if (!ls_replay_orphans(ls))
 		return;
 	if (ls_waits_for_peer_replay(ls)) {
@@ -218,7 +218,7 @@ static void ls_try_start_dlm(struct lockspace *ls)
 	    replay_is_in_progress(&ls->local_replay, ls->cluster, ls->name))
 		return;
 	ls->may_forget_journal = false;
-	if (!failed_are_prepared || !comms_ensure_members(&ls->saved.change))
+	if (!may_start || !comms_ensure_members(&ls->saved.change))
 		return;
 	ls_start_dlm(ls);
 }

@@ -423,6 +423,7 @@ static int list_group_members(struct vcs_client *client, struct vcs_cluster *clu
 	for (i = 0; i < nr; i++) {
 		client->replies[i] = (struct vcs_message){ .attrs = {
 			[VCS_A_NODEID] = infos[i].nodeid,
+			[VCS_A_INCARNATION] = infos[i].incarnation,
 			[VCS_A_GROUP_PHASE] = infos[i].phase,
 		} };
 		memcpy(client->replies[i].listener, infos[i].name, sizeof(infos[i].name));
@@ -456,6 +457,7 @@ static int execute_request(struct vcs_client *client)
 	else if (client->cmd == VCS_CMD_GET_CLUSTER)
 		client->replies[ret++] = (struct vcs_message){ .attrs = {
 			[VCS_A_STATE] = cluster->state,
+			[VCS_A_LOCAL_NODE] = cluster->local_nodeid,
 			[VCS_A_INCARNATION] = cluster->incarnation,
 			[VCS_A_CALLBACK_TIMEOUT_MS] = cluster->options.callback_timeout_ms,
 			[VCS_A_QUORUM] = view ? view->quorum : 0,

@@ -353,6 +353,16 @@ static void test_earlier_request_is_answered_at_once(void **state)
 	assert_int_equal(deliver_own_message(), MSG_NOT_MOUNTED);
 }
 
+static void test_abandoned_check_does_not_block_the_next_mount(void **state)
+{
+	struct lockspace_disk abandoned = { .ls_name = "logs", .device = 2 };
+
+	assert_int_equal(disk_check_poll(&abandoned), -EAGAIN);
+	disk_check_remove(&abandoned);
+	send_own_request();
+	assert_string_equal(check.request.ls_name, "data");
+}
+
 int main(void)
 {
 	static const struct CMUnitTest tests[] = {
@@ -372,6 +382,7 @@ int main(void)
 		cmocka_unit_test_setup(test_unknown_answer_is_ignored, setup),
 		cmocka_unit_test_setup(test_later_request_waits_for_the_local_check, setup),
 		cmocka_unit_test_setup(test_earlier_request_is_answered_at_once, setup),
+		cmocka_unit_test_setup(test_abandoned_check_does_not_block_the_next_mount, setup),
 	};
 
 	disk_check_init("alpha", ignore_wakeup);

@@ -139,9 +139,9 @@ int __wrap_nodelist_check(const char *name, const char *ls)
 	return 0;
 }
 
-bool __wrap_health_group_addr_is_free(void)
+int __wrap_rejoin_check(const char *name, char *ls)
 {
-	return true;
+	return 0;
 }
 
 static int dlm_fix_error;

@@ -1,0 +1,88 @@
+// SPDX-License-Identifier: GPL-2.0-only
+/*
+ * Postpones the joins of a rebooted node until all lockspaces have recovered from its failure.
+ *
+ * A recovering lockspace may hold the DLM address of the earlier incarnation, and the DLM has only
+ * one address for each node. The join of any other lockspace would then block that one too.
+ */
+#include <errno.h>
+#include <libvcs.h>
+#include <stdio.h>
+#include "lib/dlm_group.h"
+#include "errors.h"
+#include "rejoin_check.h"
+
+struct search {
+	uint32_t nodeid;
+	uint64_t incarnation;
+	/* The lockspace whose members are being listed. */
+	char *ls_name;
+	bool has_survivor;
+	bool has_earlier_incarnation;
+};
+
+/* A lockspace without survivors holds no address, and only a new mount can recover it. */
+static bool search_has_match(const struct search *search)
+{
+	return search->has_survivor && search->has_earlier_incarnation;
+}
+
+static void parse_cluster_reply(const struct vcs_message *message, void *arg)
+{
+	struct search *search = arg;
+
+	search->nodeid = vcs_message_u32(message, VCS_A_LOCAL_NODE);
+	search->incarnation = vcs_message_u64(message, VCS_A_INCARNATION);
+}
+
+/* The core lists the members of each group consecutively. */
+static void parse_group_reply(const struct vcs_message *message, void *arg)
+{
+	const char *ls_name = dlm_group_lockspace(vcs_message_string(message, VCS_A_LISTENER));
+	uint32_t phase = vcs_message_u32(message, VCS_A_GROUP_PHASE);
+	struct search *search = arg;
+
+	if (!ls_name || search_has_match(search))
+		return;
+	if (strcmp(ls_name, search->ls_name)) {
+		snprintf(search->ls_name, DLM_NAME_MAX + 1, "%s", ls_name);
+		search->has_survivor = false;
+		search->has_earlier_incarnation = false;
+	}
+	if (vcs_message_u32(message, VCS_A_NODEID) != search->nodeid)
+		search->has_survivor |= phase <= VCS_GROUP_RUNNING;
+	else if (vcs_message_u64(message, VCS_A_INCARNATION) != search->incarnation)
+		search->has_earlier_incarnation = true;
+}
+
+static int search_groups(const char *cluster, struct search *search)
+{
+	struct vcs_client *client;
+	int err = vcs_client_open(&client, NULL);
+
+	if (err)
+		return err;
+	vcs_client_begin(client, VCS_CMD_GET_CLUSTER);
+	vcs_client_put_string(client, VCS_A_CLUSTER, cluster);
+	err = vcs_client_call(client, parse_cluster_reply, search);
+	if (!err) {
+		vcs_client_begin(client, VCS_CMD_GET_GROUP);
+		vcs_client_put_string(client, VCS_A_CLUSTER, cluster);
+		err = vcs_client_dump(client, parse_group_reply, search);
+	}
+	vcs_client_close(client);
+	return err;
+}
+
+int rejoin_check(const char *cluster, char ls_name[DLM_NAME_MAX + 1])
+{
+	struct search search = { .ls_name = ls_name };
+	int err;
+
+	*ls_name = '\0';
+	err = search_groups(cluster, &search);
+	if (err && !is_transient_error(err))
+		log_kmsg_error("cannot mount: cannot list the lockspaces of the cluster: %s",
+			       strerror(-err));
+	return !err && search_has_match(&search) ? -EBUSY : err;
+}

@@ -1,0 +1,14 @@
+/* SPDX-License-Identifier: GPL-2.0-only */
+/* Detection of lockspaces that are still recovering from an earlier incarnation of this node. */
+#ifndef DLMD_REJOIN_CHECK_H
+#define DLMD_REJOIN_CHECK_H
+
+#include "dlm.h"
+
+/*
+ * Returns 0 if this node may join a lockspace, -EBUSY if it must wait for the recovery of the
+ * lockspace in @ls_name, or the error of a query, which is logged unless it is transient.
+ */
+int rejoin_check(const char *cluster, char ls_name[DLM_NAME_MAX + 1]);
+
+#endif
