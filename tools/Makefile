@@ -72,8 +72,6 @@ $(addprefix $(out)/,$(programs)): $$(call objects_in,tools/$$(@F)) $(libraries)
 include $(top)/cman_plugin/proto/Makefile
 cman_objects := $(patsubst %,$(out)/obj/cman_plugin/proto/%.o,$(cman_proto) checkpoint)
 $(out)/vcs-corosyncd: $(cman_objects)
-cman_libvcs_flags := -include $(here)/lib/libvcs_cman.h
-$(out)/obj/tools/vcs-corosyncd/%.o: flags += $(cman_libvcs_flags)
 
 $(out)/lone: $(call objects_in,samples/bridge)
 $(out)/address: $(call objects_in,samples/group)

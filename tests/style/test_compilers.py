@@ -83,8 +83,6 @@ def test_userspace_with_clang(tree=TOP):
     # As tests/unit/Makefile compiles them.
     for name in tracked(tree, 'tests/unit/*.c'):
         special[name] = ['-Itests/unit', '-Wno-unused-parameter', *default]
-    for name in tracked(tree, 'tools/vcs-corosyncd/*.c', 'tests/unit/corosyncd/*.c'):
-        special[name] = ['-include', 'tools/lib/libvcs_cman.h', *special.get(name, default)]
     expect_none(diagnostics(tree, *(
         ['clang', '-std=gnu11', '-O1', '-Wall', '-Wextra', '-fsyntax-only', name,
          *special.get(name, [f'-I{os.path.dirname(name)}/..', *default])]

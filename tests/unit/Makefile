@@ -36,7 +36,6 @@ $(addprefix $(unit)/,$(tests)): %: %.o $(libraries)
 
 $(programs:%=$(unit)/%.a): $$(call objects_in,tools/$$(basename $$(@F)))
 $(unit)/vcs-corosyncd.a: $(cman_objects)
-$(unit)/corosyncd/%.o: flags += $(cman_libvcs_flags)
 $(call tests_of,corosyncd): $(unit)/vcs-corosyncd.a
 $(call tests_of,dlmd): $(unit)/vcs-dlmd.a
 $(call tests_of,fenced): $(unit)/vcs-fenced.a

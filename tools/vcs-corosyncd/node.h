@@ -11,7 +11,10 @@
 #ifndef COROSYNCD_NODE_H
 #define COROSYNCD_NODE_H
 
+/* The cman protocol has its own struct vcs_member. */
+#define vcs_member libvcs_member
 #include <libvcs.h>
+#undef vcs_member
 #include "config.h"
 
 /* Twice the kernel's limit on submit requests, as requests from an old view may still be queued. */
