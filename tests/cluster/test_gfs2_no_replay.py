@@ -1,6 +1,8 @@
 # SPDX-License-Identifier: GPL-2.0-only
 """A filesystem is blocked because no vcs-dlmd can replay a journal."""
 
+import signal
+
 import pytest
 
 from lab import initramfs
@@ -13,17 +15,22 @@ pytestmark = [pytest.mark.slow,
 CALLBACK_TIMEOUT = 10
 REPORT_SECONDS = 10
 PARTITION_DISK = 'exec partition /dev/shared 2 120'
+# Delays the new daemon of a reload, but not its trial run.
 DELAY_DAEMON_START = r'''
 program=$(readlink -f $(which vcs-dlmd))
 mv $program $program.real
-printf '#!/bin/sh\nsleep 3\nexec %s "$@"\n' $program.real >$program
+cat >$program <<'END'
+#!/bin/sh
+case "$*" in *--state*) sleep 3 ;; esac
+exec $0.real "$@"
+END
 chmod +x $program
 '''
 
 
-def start_cluster(lab):
-    """Node 1 keeps quorum on its own."""
-    cluster = Cluster(lab, votes={1: 4}, options=f'callback_timeout={CALLBACK_TIMEOUT}')
+def start_cluster(lab, quorate_alone=1):
+    cluster = Cluster(lab, votes={quorate_alone: len(lab.nodeids)},
+                      options=f'callback_timeout={CALLBACK_TIMEOUT}')
     cluster.form()
     gfs2.start_dlmd(cluster)
     return cluster
@@ -50,7 +57,7 @@ def lose_journal_id(filesystem):
     for nodeid in 1, 2:
         cluster[nodeid].wait_kernel('remove member 4', since)
     lab.hosts[3].kill()
-    cluster.wait_members([1, 2])
+    cluster.wait_members(sorted(set(lab.nodeids) - {3, 4}))
     lab.network.heal()
     gfs2.wait_fault_reported(cluster.select([1, 2]), 'no-replay:1', lab.now() + REPORT_SECONDS)
 
@@ -118,7 +125,8 @@ def test_other_lockspaces_of_the_failed_node_continue(lab):
     lab.hosts[1].run('vcsctl fence node 2 --yes')
     other.write_on_all([1])
     lab.hosts[1].run(DELAY_DAEMON_START)
-    gfs2.reload_dlmd(cluster[1])
+    cluster[1].dlmd.kill(signal.SIGHUP)
+    gfs2.wait_reported(cluster[3], 'status', 'recovery:1, .* still recovering', REPORT_SECONDS)
     gfs2.wait_fault_reported([cluster[3]], 'no-replay:1', lab.now() + REPORT_SECONDS)
     other.start_writer(1, 'reloaded', 'new', count=3).result()
     assert mount.running
@@ -128,6 +136,19 @@ def test_other_lockspaces_of_the_failed_node_continue(lab):
     mount.result(30)
     assert filesystem.verify(1) == 1
     other.write_on_all([1, 3])
+
+
+@pytest.mark.lab(hosts=5)
+def test_waiting_mount_replays_the_journal_after_the_last_survivor_has_gone(lab):
+    """This is the last remedy in wait-causes.rst. Node 5 only provides quorum."""
+    cluster = start_cluster(lab, quorate_alone=5)
+    filesystem, _ = make_two_filesystems(cluster)
+    lose_journal_id(filesystem)
+    mount = mount_after_reboot(filesystem)
+    for nodeid in 1, 2:
+        lab.hosts[nodeid].kill()
+    mount.result(60)
+    assert filesystem.verify(3) == 1
 
 
 def evict_mounting_node(cluster, mount):

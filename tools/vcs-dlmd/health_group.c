@@ -36,6 +36,7 @@
 #include "lock_deadlock.h"
 #include "member_list.h"
 #include "partition.h"
+#include "rejoin_check.h"
 #include "sysfs.h"
 #include "thread.h"
 
@@ -540,6 +541,7 @@ static void report_stall_cause(void)
 		[STALL_REPLAY] = "replay", [STALL_NO_REPLAY] = "no-replay",
 	};
 	uint32_t nodeid = find_link_fault_suspect(), exited = find_node_without_daemon();
+	uint32_t recovering = rejoin_check_get_awaited_node();
 	size_t index = find_node_with_worst_stall();
 	enum stall stall = reports[index].stall;
 	char text[24] = "";
@@ -550,6 +552,8 @@ static void report_stall_cause(void)
 		snprintf(text, sizeof(text), "%s:%u", names[stall], links[index].nodeid);
 	else if (exited)
 		snprintf(text, sizeof(text), "daemon:%u", exited);
+	else if (recovering)
+		snprintf(text, sizeof(text), "recovery:%u", recovering);
 	vcs_listener_set_waiting_for(listener, text);
 	reports_changed = false;
 }

@@ -7,6 +7,7 @@
  */
 #include <errno.h>
 #include <libvcs.h>
+#include <stdatomic.h>
 #include <stdio.h>
 #include "lib/dlm_group.h"
 #include "errors.h"
@@ -17,14 +18,17 @@ struct search {
 	uint64_t incarnation;
 	/* The lockspace whose members are being listed. */
 	char *ls_name;
-	bool has_survivor;
+	uint32_t survivor;	/* the node ID of a member, or 0 */
 	bool has_earlier_incarnation;
 };
+
+/* The kernel creates one lockspace at a time, so at most one join is waiting. */
+static _Atomic uint32_t awaited_nodeid;
 
 /* A lockspace without survivors holds no address, and only a new mount can recover it. */
 static bool search_has_match(const struct search *search)
 {
-	return search->has_survivor && search->has_earlier_incarnation;
+	return search->survivor && search->has_earlier_incarnation;
 }
 
 static void parse_cluster_reply(const struct vcs_message *message, void *arg)
@@ -40,18 +44,20 @@ static void parse_group_reply(const struct vcs_message *message, void *arg)
 {
 	const char *ls_name = dlm_group_lockspace(vcs_message_string(message, VCS_A_LISTENER));
 	uint32_t phase = vcs_message_u32(message, VCS_A_GROUP_PHASE);
+	uint32_t nodeid = vcs_message_u32(message, VCS_A_NODEID);
 	struct search *search = arg;
 
 	if (!ls_name || search_has_match(search))
 		return;
 	if (strcmp(ls_name, search->ls_name)) {
 		snprintf(search->ls_name, DLM_NAME_MAX + 1, "%s", ls_name);
-		search->has_survivor = false;
+		search->survivor = 0;
 		search->has_earlier_incarnation = false;
 	}
-	if (vcs_message_u32(message, VCS_A_NODEID) != search->nodeid)
-		search->has_survivor |= phase <= VCS_GROUP_RUNNING;
-	else if (vcs_message_u64(message, VCS_A_INCARNATION) != search->incarnation)
+	if (nodeid != search->nodeid && phase <= VCS_GROUP_RUNNING && !search->survivor)
+		search->survivor = nodeid;
+	if (nodeid == search->nodeid &&
+	    vcs_message_u64(message, VCS_A_INCARNATION) != search->incarnation)
 		search->has_earlier_incarnation = true;
 }
 
@@ -84,5 +90,13 @@ int rejoin_check(const char *cluster, char ls_name[DLM_NAME_MAX + 1])
 	if (err && !is_transient_error(err))
 		log_kmsg_error("cannot mount: cannot list the lockspaces of the cluster: %s",
 			       strerror(-err));
-	return !err && search_has_match(&search) ? -EBUSY : err;
+	if (!err && search_has_match(&search))
+		err = -EBUSY;
+	awaited_nodeid = err == -EBUSY ? search.survivor : 0;
+	return err;
+}
+
+uint32_t rejoin_check_get_awaited_node(void)
+{
+	return awaited_nodeid;
 }

@@ -10,5 +10,7 @@
  * lockspace in @ls_name, or the error of a query, which is logged unless it is transient.
  */
 int rejoin_check(const char *cluster, char ls_name[DLM_NAME_MAX + 1]);
+/* Return a member of the lockspace that the last check found, or 0. Any thread may call this. */
+uint32_t rejoin_check_get_awaited_node(void);
 
 #endif

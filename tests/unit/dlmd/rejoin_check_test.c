@@ -58,6 +58,7 @@ static void test_recovery_from_an_earlier_incarnation_is_awaited(void **state)
 
 		assert_int_equal(check(list), -EBUSY);
 		assert_string_equal(ls_name, "data");
+		assert_int_equal(rejoin_check_get_awaited_node(), 1);
 	}
 }
 
@@ -75,6 +76,7 @@ static void test_other_recoveries_are_not_awaited(void **state)
 	};
 
 	assert_int_equal(check(list), 0);
+	assert_int_equal(rejoin_check_get_awaited_node(), 0);
 }
 
 int main(void)
