@@ -14,6 +14,7 @@ pytestmark = [pytest.mark.slow,
 
 CALLBACK_TIMEOUT = 10
 REPORT_SECONDS = 10
+DLM_SHUTDOWN_SECONDS = 180  # for each peer
 PARTITION_DISK = 'exec partition /dev/shared 2 120'
 # Delays the new daemon of a reload, but not its trial run.
 DELAY_DAEMON_START = r'''
@@ -206,10 +207,12 @@ def test_gfs2_replays_the_other_filesystem_once_the_address_is_released(lab):
     other.write_on_all([1, 2])
 
 
-def test_delayed_unmount_and_mounts_name_their_cause(lab):
-    """A spectator unmounts while GFS2 is replaying, so that GFS2 could forget the journal."""
-    cluster = start_cluster(lab)
-    filesystem, other = make_two_filesystems(cluster)
+def unmount_during_replay(filesystem, other):
+    """Node 2 unmounts while GFS2 is replaying, so that GFS2 could forget the journal.
+
+    Returns the job of the unmount.
+    """
+    cluster, lab = filesystem.cluster, filesystem.lab
     filesystem.mount(1, 3, 4)
     filesystem.start_mount(2, 'spectator').result(120)
     other.mount(1, 3)
@@ -227,6 +230,28 @@ def test_delayed_unmount_and_mounts_name_their_cause(lab):
         lab.wait_for('cannot replay the journals on this node', nodeid, 'dlmd', since)
     for nodeid in 1, 3:
         lab.disk.release(nodeid)
+    return unmount
+
+
+def test_node_mounts_again_after_its_unmount_has_timed_out(lab):
+    """Node 2 has reset its DLM sequence numbers, so the other nodes must do the same."""
+    cluster = start_cluster(lab)
+    filesystem, other = make_two_filesystems(cluster)
+    unmount_during_replay(filesystem, other).result(2 * DLM_SHUTDOWN_SECONDS + 30)
+    mount = other.start_mount(2)
+    gfs2.wait_fault_reported([cluster[2]], 'no-replay:1', lab.now() + REPORT_SECONDS)
+    other.write_on_all([1, 3])
+    filesystem.restore_device(1)
+    mount.result(30)
+    other.write_on_all([1, 2, 3])
+    assert filesystem.verify(3) == 1
+
+
+def test_delayed_unmount_and_mounts_name_their_cause(lab):
+    cluster = start_cluster(lab)
+    filesystem, other = make_two_filesystems(cluster)
+    since = lab.cursor()
+    unmount = unmount_during_replay(filesystem, other)
 
     # The stopped DLMs of nodes 1 and 3 do not answer the shutdown of the DLM on node 2.
     mount_of_other = other.start_mount(2)

@@ -65,6 +65,16 @@ bool lockspaces_have_group_member(uint64_t incarnation)
 	return any;
 }
 
+static bool ls_is_only_lockspace(const struct lockspace *ls)
+{
+	bool is_only;
+
+	pthread_mutex_lock(&lockspaces_lock);
+	is_only = lockspaces == ls && !ls->next;
+	pthread_mutex_unlock(&lockspaces_lock);
+	return is_only;
+}
+
 /*
  * The last unmount makes the DLM perform a shutdown handshake with every node that has ever replied
  * to it. A node whose mount was refused has replied, but may have stopped its DLM without that
@@ -74,13 +84,8 @@ bool lockspaces_have_group_member(uint64_t incarnation)
  */
 static void ls_reset_stopped_peers(const struct lockspace *ls)
 {
-	bool is_last;
-
-	pthread_mutex_lock(&lockspaces_lock);
-	is_last = lockspaces == ls && !ls->next;
-	pthread_mutex_unlock(&lockspaces_lock);
 	/* A lockspace that was never started does not even list the local node. */
-	if (is_last && ls->member_list.nr_members)
+	if (ls_is_only_lockspace(ls) && ls->member_list.nr_members)
 		comms_reset_disconnected(lockspaces_have_member);
 }
 
@@ -92,8 +97,7 @@ static void *ls_thread(void *arg)
 	bool vanished;
 	int err;
 
-	health_group_get(ls->member_list.nr_members);
-	err = ls_join_group(ls);
+	err = ls_join_health_group(ls, ls_is_only_lockspace(ls)) ?: ls_join_group(ls);
 	if (err) {
 		if (err == -ECONNABORTED)
 			log_kmsg_error("%s: cannot mount: this node has been evicted", ls->name);

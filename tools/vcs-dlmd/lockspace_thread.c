@@ -66,7 +66,7 @@ static bool ls_process_uevents(struct lockspace *ls)
 	return leaving;
 }
 
-/* Wait until no lockspace recovers from an earlier incarnation. Returns 0, or the mount's error. */
+/* Wait until no lockspace recovers from this node's departure. Returns 0, or the mount's error. */
 static int ls_wait_for_earlier_recoveries(struct lockspace *ls)
 {
 	uint64_t log_at_ms = now_ms() + SLOW_MOUNT_MS;
@@ -79,11 +79,43 @@ static int ls_wait_for_earlier_recoveries(struct lockspace *ls)
 			return ret;
 		if (ret == -EBUSY && now_ms() >= log_at_ms) {
 			log_at_ms = UINT64_MAX;
-			log_kmsg_error("%s: waiting for %s to recover from this node's failure",
+			log_kmsg_error("%s: waiting for %s to recover without this node",
 				       ls->name, other);
 		}
 		ls_wait(ls, ret == -EBUSY ? POLL_MAX_MS : RETRY_MS);
 	}
+}
+
+static int ls_wait_for_admission(struct lockspace *ls)
+{
+	int ret;
+
+	while ((ret = health_group_join_status()) == -EAGAIN)
+		ls_wait(ls, POLL_MIN_MS);
+	return ret;
+}
+
+/*
+ * When the members admit a node, they reset their connection state for it, unless a lockspace still
+ * lists it. In that case, wait in the group, which reports the cause, and then join it once more.
+ */
+int ls_join_health_group(struct lockspace *ls, bool is_first)
+{
+	char other[DLM_NAME_MAX + 1];
+	bool must_wait = is_first && !ls->has_joined && rejoin_check(ls->cluster, other);
+	int ret;
+
+	health_group_get(ls->member_list.nr_members);
+	if (ls->member_list.nr_members)
+		return 0;
+	if (must_wait) {
+		ret = ls_wait_for_earlier_recoveries(ls);
+		if (ret)
+			return ret;
+		health_group_put();
+		health_group_get(false);
+	}
+	return ls_wait_for_admission(ls);
 }
 
 /* Verify that the disk is not a copy (safety.rst, D4). Returns 0, or the error for the mount. */
@@ -125,14 +157,6 @@ int ls_join_group(struct lockspace *ls)
 	struct vcs_error e;
 	int ret;
 
-	while (!ls->member_list.nr_members && (ret = health_group_join_status())) {
-		if (ret != -EAGAIN)
-			return ret;
-		ls_wait(ls, POLL_MIN_MS);
-	}
-	ret = ls->has_joined ? 0 : ls_wait_for_earlier_recoveries(ls);
-	if (ret)
-		return ret;
 	if (!ls->member_list.nr_members) {
 		while (is_transient_error(ret = nodelist_check(ls->cluster, ls->name)))
 			ls_wait(ls, RETRY_MS);

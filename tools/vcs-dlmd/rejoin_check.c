@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: GPL-2.0-only
 /*
- * Postpones the joins of a rebooted node until all lockspaces have recovered from its failure.
+ * Finds lockspaces that are still recovering from the failure or unmount of the local node.
  *
- * A recovering lockspace may hold the DLM address of the earlier incarnation, and the DLM has only
- * one address for each node. The join of any other lockspace would then block that one too.
+ * Their members may hold the node's DLM address, and cannot reset their connection state for it.
+ * The node must not start its DLM again until they can.
  */
 #include <errno.h>
 #include <libvcs.h>
@@ -15,11 +15,10 @@
 
 struct search {
 	uint32_t nodeid;
-	uint64_t incarnation;
 	/* The lockspace whose members are being listed. */
 	char *ls_name;
 	uint32_t survivor;	/* the node ID of a member, or 0 */
-	bool has_earlier_incarnation;
+	bool lists_departure;
 };
 
 /* The kernel creates one lockspace at a time, so at most one join is waiting. */
@@ -28,7 +27,7 @@ static _Atomic uint32_t awaited_nodeid;
 /* A lockspace without survivors holds no address, and only a new mount can recover it. */
 static bool search_has_match(const struct search *search)
 {
-	return search->survivor && search->has_earlier_incarnation;
+	return search->survivor && search->lists_departure;
 }
 
 static void parse_cluster_reply(const struct vcs_message *message, void *arg)
@@ -36,7 +35,6 @@ static void parse_cluster_reply(const struct vcs_message *message, void *arg)
 	struct search *search = arg;
 
 	search->nodeid = vcs_message_u32(message, VCS_A_LOCAL_NODE);
-	search->incarnation = vcs_message_u64(message, VCS_A_INCARNATION);
 }
 
 /* The core lists the members of each group consecutively. */
@@ -52,13 +50,12 @@ static void parse_group_reply(const struct vcs_message *message, void *arg)
 	if (strcmp(ls_name, search->ls_name)) {
 		snprintf(search->ls_name, DLM_NAME_MAX + 1, "%s", ls_name);
 		search->survivor = 0;
-		search->has_earlier_incarnation = false;
+		search->lists_departure = false;
 	}
 	if (nodeid != search->nodeid && phase <= VCS_GROUP_RUNNING && !search->survivor)
 		search->survivor = nodeid;
-	if (nodeid == search->nodeid &&
-	    vcs_message_u64(message, VCS_A_INCARNATION) != search->incarnation)
-		search->has_earlier_incarnation = true;
+	if (nodeid == search->nodeid && phase > VCS_GROUP_RUNNING)
+		search->lists_departure = true;
 }
 
 static int search_groups(const char *cluster, struct search *search)

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-only */
-/* Detection of lockspaces that are still recovering from an earlier incarnation of this node. */
+/* Detection of lockspaces that are still recovering from the departure of this node. */
 #ifndef DLMD_REJOIN_CHECK_H
 #define DLMD_REJOIN_CHECK_H
 

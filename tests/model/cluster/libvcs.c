@@ -423,7 +423,6 @@ static int list_group_members(struct vcs_client *client, struct vcs_cluster *clu
 	for (i = 0; i < nr; i++) {
 		client->replies[i] = (struct vcs_message){ .attrs = {
 			[VCS_A_NODEID] = infos[i].nodeid,
-			[VCS_A_INCARNATION] = infos[i].incarnation,
 			[VCS_A_GROUP_PHASE] = infos[i].phase,
 		} };
 		memcpy(client->replies[i].listener, infos[i].name, sizeof(infos[i].name));

@@ -1,16 +1,15 @@
 // SPDX-License-Identifier: GPL-2.0-only
-/* A rebooted node waits for a lockspace only if other nodes are recovering it from that node. */
+/* A node waits for a lockspace only if other nodes are recovering from that node's departure. */
 #include <errno.h>
 #include "vcs-dlmd/rejoin_check.h"
 #include "fake_kernel.h"
 #include "test.h"
 
-enum { LOCAL = 3, EARLIER = 30, CURRENT = 31, OTHER = 10 };
+#define LOCAL	3
 
 struct entry {
 	const char *group;
 	uint32_t nodeid;
-	uint64_t incarnation;
 	enum vcs_group_phase phase;
 };
 
@@ -24,14 +23,12 @@ static void respond(void)
 	if (fake_sent_cmd() == VCS_CMD_GET_CLUSTER) {
 		msg = fake_msg(VCS_CMD_GET_CLUSTER, true);
 		nla_put_u32(msg, VCS_A_LOCAL_NODE, LOCAL);
-		nla_put_u64(msg, VCS_A_INCARNATION, CURRENT);
 		fake_push(msg);
 	}
 	for (; fake_sent_cmd() == VCS_CMD_GET_GROUP && entries->group; entries++) {
 		msg = fake_msg(VCS_CMD_GET_GROUP, true);
 		nla_put_string(msg, VCS_A_LISTENER, entries->group);
 		nla_put_u32(msg, VCS_A_NODEID, entries->nodeid);
-		nla_put_u64(msg, VCS_A_INCARNATION, entries->incarnation);
 		nla_put_u32(msg, VCS_A_GROUP_PHASE, entries->phase);
 		fake_push(msg);
 	}
@@ -46,13 +43,13 @@ static int check(const struct entry *list)
 	return rejoin_check("lab", ls_name);
 }
 
-static void test_recovery_from_an_earlier_incarnation_is_awaited(void **state)
+static void test_recovery_from_the_local_node_is_awaited(void **state)
 {
 	for (int phase = VCS_GROUP_LEFT; phase <= VCS_GROUP_WITHDRAWN; phase++) {
 		const struct entry list[] = {
-			{ "dlm:data", LOCAL, EARLIER, phase },
-			{ "dlm:data", 1, OTHER, VCS_GROUP_STOPPED },
-			{ "dlm:logs", 1, OTHER, VCS_GROUP_RUNNING },
+			{ "dlm:data", LOCAL, phase },
+			{ "dlm:data", 1, VCS_GROUP_STOPPED },
+			{ "dlm:logs", 1, VCS_GROUP_RUNNING },
 			{ 0 }
 		};
 
@@ -65,13 +62,13 @@ static void test_recovery_from_an_earlier_incarnation_is_awaited(void **state)
 static void test_other_recoveries_are_not_awaited(void **state)
 {
 	static const struct entry list[] = {
-		{ "dlm:unmounted", 1, OTHER, VCS_GROUP_STOPPED },
-		{ "dlm:unmounted", LOCAL, CURRENT, VCS_GROUP_LEFT },
-		{ "dlm:abandoned", LOCAL, EARLIER, VCS_GROUP_FAILED },
-		{ "dlm:abandoned", 1, OTHER, VCS_GROUP_FAILED },
-		{ "dlm:running", 1, OTHER, VCS_GROUP_RUNNING },
-		{ "guests", 1, OTHER, VCS_GROUP_STOPPED },
-		{ "guests", LOCAL, EARLIER, VCS_GROUP_FAILED },
+		{ "dlm:unmounted", 1, VCS_GROUP_STOPPED },
+		{ "dlm:unmounted", 2, VCS_GROUP_LEFT },
+		{ "dlm:abandoned", LOCAL, VCS_GROUP_FAILED },
+		{ "dlm:abandoned", 1, VCS_GROUP_FAILED },
+		{ "dlm:running", 1, VCS_GROUP_RUNNING },
+		{ "guests", 1, VCS_GROUP_STOPPED },
+		{ "guests", LOCAL, VCS_GROUP_FAILED },
 		{ 0 }
 	};
 
@@ -82,7 +79,7 @@ static void test_other_recoveries_are_not_awaited(void **state)
 int main(void)
 {
 	static const struct CMUnitTest tests[] = {
-		cmocka_unit_test(test_recovery_from_an_earlier_incarnation_is_awaited),
+		cmocka_unit_test(test_recovery_from_the_local_node_is_awaited),
 		cmocka_unit_test(test_other_recoveries_are_not_awaited),
 	};
 

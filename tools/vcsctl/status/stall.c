@@ -72,7 +72,7 @@ static const struct explanation {
 	  "correct the error in the log of vcs-dlmd on {node}; the daemon keeps retrying. If you cannot, keep one node that has the filesystem mounted read-write, and run \"vcsctl fence node\" for all others that have it mounted. If the cause remains after that, only a new mount can replay the journal, so fence that node too",
 	  true },
 	{ "recovery:",
-	  "{node} is still recovering a lockspace from the last failure of this node, so mounts on this node wait",
+	  "{node} is still recovering a lockspace from the failure or unmount of this node, so mounts on this node wait",
 	  ASK_NODE, false },
 	{ "unmount:",
 	  "the DLM on {node} is closing its connections after the last unmount; that unmount and any new mount wait for the other nodes to respond",
