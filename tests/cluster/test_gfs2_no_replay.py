@@ -237,7 +237,11 @@ def test_node_mounts_again_after_its_unmount_has_timed_out(lab):
     """Node 2 has reset its DLM sequence numbers, so the other nodes must do the same."""
     cluster = start_cluster(lab)
     filesystem, other = make_two_filesystems(cluster)
-    unmount_during_replay(filesystem, other).result(2 * DLM_SHUTDOWN_SECONDS + 30)
+    unmount = unmount_during_replay(filesystem, other)
+    # A DLM that receives the beginning of the handshake resets the node by itself.
+    lab.network.block_port(gfs2.DLM_PORT, (2, 1), (2, 3))
+    unmount.result(2 * DLM_SHUTDOWN_SECONDS + 30)
+    lab.network.heal()
     mount = other.start_mount(2)
     gfs2.wait_fault_reported([cluster[2]], 'no-replay:1', lab.now() + REPORT_SECONDS)
     other.write_on_all([1, 3])
