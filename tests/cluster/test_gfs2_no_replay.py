@@ -127,7 +127,7 @@ def test_other_lockspaces_of_the_failed_node_continue(lab):
     other.write_on_all([1])
     lab.hosts[1].run(DELAY_DAEMON_START)
     cluster[1].dlmd.kill(signal.SIGHUP)
-    gfs2.wait_reported(cluster[3], 'status', 'recovery:1, .* still recovering', REPORT_SECONDS)
+    gfs2.wait_reported(cluster[3], 'status', 'departure:1, .* still recovering', REPORT_SECONDS)
     gfs2.wait_fault_reported([cluster[3]], 'no-replay:1', lab.now() + REPORT_SECONDS)
     other.start_writer(1, 'reloaded', 'new', count=3).result()
     assert mount.running
@@ -233,10 +233,12 @@ def unmount_during_replay(filesystem, other):
     return unmount
 
 
-def test_node_mounts_again_after_its_unmount_has_timed_out(lab):
+@pytest.mark.parametrize('reload', [False, True], ids=['running', 'reloading'])
+def test_node_mounts_again_after_its_unmount_has_timed_out(lab, reload):
     """Node 2 has reset its DLM sequence numbers, so the other nodes must do the same."""
     cluster = start_cluster(lab)
     filesystem, other = make_two_filesystems(cluster)
+    lab.hosts[2].allow(r'INFO: task umount:\d+ blocked for more than')
     unmount = unmount_during_replay(filesystem, other)
     # A DLM that receives the beginning of the handshake resets the node by itself.
     lab.network.block_port(gfs2.DLM_PORT, (2, 1), (2, 3))
@@ -245,7 +247,13 @@ def test_node_mounts_again_after_its_unmount_has_timed_out(lab):
     mount = other.start_mount(2)
     gfs2.wait_fault_reported([cluster[2]], 'no-replay:1', lab.now() + REPORT_SECONDS)
     other.write_on_all([1, 3])
+    if reload:
+        lab.hosts[2].run(DELAY_DAEMON_START)
+        cluster[2].dlmd.kill(signal.SIGHUP)
     filesystem.restore_device(1)
+    if reload:
+        # Node 1 replays at once, so the recovery finishes while node 2 has no daemon.
+        gfs2.reload_dlmd(cluster[1])
     mount.result(30)
     other.write_on_all([1, 2, 3])
     assert filesystem.verify(3) == 1

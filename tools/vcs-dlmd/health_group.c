@@ -553,7 +553,7 @@ static void report_stall_cause(void)
 	else if (exited)
 		snprintf(text, sizeof(text), "daemon:%u", exited);
 	else if (recovering)
-		snprintf(text, sizeof(text), "recovery:%u", recovering);
+		snprintf(text, sizeof(text), "departure:%u", recovering);
 	vcs_listener_set_waiting_for(listener, text);
 	reports_changed = false;
 }

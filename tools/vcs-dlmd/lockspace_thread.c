@@ -66,26 +66,6 @@ static bool ls_process_uevents(struct lockspace *ls)
 	return leaving;
 }
 
-/* Wait until no lockspace recovers from this node's departure. Returns 0, or the mount's error. */
-static int ls_wait_for_earlier_recoveries(struct lockspace *ls)
-{
-	uint64_t log_at_ms = now_ms() + SLOW_MOUNT_MS;
-	char other[DLM_NAME_MAX + 1];
-
-	for (;;) {
-		int ret = health_group_join_status() ?: rejoin_check(ls->cluster, other);
-
-		if (ret != -EBUSY && !is_transient_error(ret))
-			return ret;
-		if (ret == -EBUSY && now_ms() >= log_at_ms) {
-			log_at_ms = UINT64_MAX;
-			log_kmsg_error("%s: waiting for %s to recover without this node",
-				       ls->name, other);
-		}
-		ls_wait(ls, ret == -EBUSY ? POLL_MAX_MS : RETRY_MS);
-	}
-}
-
 static int ls_wait_for_admission(struct lockspace *ls)
 {
 	int ret;
@@ -95,6 +75,33 @@ static int ls_wait_for_admission(struct lockspace *ls)
 	return ret;
 }
 
+/* Wait until no lockspace recovers from this node's departure. Returns 0, or the mount's error. */
+static int ls_wait_for_earlier_recoveries(struct lockspace *ls)
+{
+	uint64_t log_at_ms = now_ms() + SLOW_MOUNT_MS;
+	char other[DLM_NAME_MAX + 1];
+
+	for (;;) {
+		int ret = ls_wait_for_admission(ls);
+
+		if (ret)
+			return ret;
+		ret = rejoin_check(ls->cluster, other);
+		if (ret != -EBUSY && !is_transient_error(ret)) {
+			if (ret)
+				log_kmsg_error("%s: cannot mount: cannot list the groups: %s",
+					       ls->name, strerror(-ret));
+			return ret;
+		}
+		if (ret == -EBUSY && now_ms() >= log_at_ms) {
+			log_at_ms = UINT64_MAX;
+			log_kmsg_error("%s: waiting for %s to recover without this node",
+				       ls->name, other);
+		}
+		ls_wait(ls, ret == -EBUSY ? POLL_MAX_MS : RETRY_MS);
+	}
+}
+
 /*
  * When the members admit a node, they reset their connection state for it, unless a lockspace still
  * lists it. In that case, wait in the group, which reports the cause, and then join it once more.
@@ -102,7 +109,9 @@ static int ls_wait_for_admission(struct lockspace *ls)
 int ls_join_health_group(struct lockspace *ls, bool is_first)
 {
 	char other[DLM_NAME_MAX + 1];
-	bool must_wait = is_first && !ls->has_joined && rejoin_check(ls->cluster, other);
+	/* If the node is already admitted, a handover may have interrupted the wait. */
+	bool must_wait = is_first && !ls->has_joined &&
+			 (!health_group_join_status() || rejoin_check(ls->cluster, other));
 	int ret;
 
 	health_group_get(ls->member_list.nr_members);

@@ -10,7 +10,6 @@
 #include <stdatomic.h>
 #include <stdio.h>
 #include "lib/dlm_group.h"
-#include "errors.h"
 #include "rejoin_check.h"
 
 struct search {
@@ -84,9 +83,6 @@ int rejoin_check(const char *cluster, char ls_name[DLM_NAME_MAX + 1])
 
 	*ls_name = '\0';
 	err = search_groups(cluster, &search);
-	if (err && !is_transient_error(err))
-		log_kmsg_error("cannot mount: cannot list the lockspaces of the cluster: %s",
-			       strerror(-err));
 	if (!err && search_has_match(&search))
 		err = -EBUSY;
 	awaited_nodeid = err == -EBUSY ? search.survivor : 0;

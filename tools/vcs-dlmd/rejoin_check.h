@@ -7,7 +7,7 @@
 
 /*
  * Returns 0 if this node may join a lockspace, -EBUSY if it must wait for the recovery of the
- * lockspace in @ls_name, or the error of a query, which is logged unless it is transient.
+ * lockspace in @ls_name, or the error of a query.
  */
 int rejoin_check(const char *cluster, char ls_name[DLM_NAME_MAX + 1]);
 /* Return a member of the lockspace that the last check found, or 0. Any thread may call this. */

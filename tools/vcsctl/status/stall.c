@@ -71,7 +71,7 @@ static const struct explanation {
 	  "GFS2 could skip a failed node's journal, and vcs-dlmd on {node} cannot replay it",
 	  "correct the error in the log of vcs-dlmd on {node}; the daemon keeps retrying. If you cannot, keep one node that has the filesystem mounted read-write, and run \"vcsctl fence node\" for all others that have it mounted. If the cause remains after that, only a new mount can replay the journal, so fence that node too",
 	  true },
-	{ "recovery:",
+	{ "departure:",
 	  "{node} is still recovering a lockspace from the failure or unmount of this node, so mounts on this node wait",
 	  ASK_NODE, false },
 	{ "unmount:",
