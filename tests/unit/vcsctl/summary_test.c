@@ -319,6 +319,15 @@ static void earlier_fence_does_not_hide_a_new_failure(void **state)
 	assert_node_state("[" WAS_FENCED "," LOGGED("member-left") "]", "[]", "offline");
 }
 
+/* The core and vcs-dlmd choose their keywords independently, and the first match wins. */
+static void recoveries_of_a_lower_level_and_of_a_lockspace_differ(void **state)
+{
+	print_summary("{" MEMBER "'waiting_for': 'recovery:dlm'}");
+	assert_shown("depends on another service");
+	print_summary("{" MEMBER "'waiting_for': 'departure:2'}");
+	assert_shown("node2 is still recovering a lockspace");
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
@@ -339,6 +348,8 @@ int main(void)
 		cmocka_unit_test_teardown(evicted_node_is_told_how_to_rejoin, reset),
 		cmocka_unit_test_teardown(missing_module_comes_before_the_join, reset),
 		cmocka_unit_test_teardown(journal_wait_does_not_claim_a_failure, reset),
+		cmocka_unit_test_teardown(recoveries_of_a_lower_level_and_of_a_lockspace_differ,
+					  reset),
 		cmocka_unit_test(earlier_fence_does_not_hide_a_new_failure),
 	};
 
