@@ -156,7 +156,8 @@ def test_users_guests_and_non_members_cannot_reach_the_port(lab):
 @pytest.mark.slow
 # The provider has no part in this.
 @pytest.mark.lab(providers=['cman'])
-def test_node_mounts_again_after_its_dlm_shutdown_was_lost(lab):
+@pytest.mark.parametrize('peer', ['running', 'reloading'])
+def test_node_mounts_again_after_its_dlm_shutdown_was_lost(lab, peer):
     """The last unmount closes the connections; the kernel waits three minutes for that."""
     cluster = Cluster(lab)
     filesystem = gfs2.Gfs2(cluster).start()
@@ -175,6 +176,9 @@ def test_node_mounts_again_after_its_dlm_shutdown_was_lost(lab):
     cluster[3].wait_kernel(f'unmount is waiting for TCP port {DLM_PORT}', since, timeout=30)
 
     lab.network.heal()
+    if peer == 'reloading':
+        # Node 1 must reset its sequence numbers, although its daemon misses the return of node 3.
+        gfs2.start_slow_reload(cluster[1])
     filesystem.mount(3)
     filesystem.write_on_all()
     filesystem.finish()

@@ -1,8 +1,6 @@
 # SPDX-License-Identifier: GPL-2.0-only
 """A filesystem is blocked because no vcs-dlmd can replay a journal."""
 
-import signal
-
 import pytest
 
 from lab import initramfs
@@ -16,17 +14,6 @@ CALLBACK_TIMEOUT = 10
 REPORT_SECONDS = 10
 DLM_SHUTDOWN_SECONDS = 180  # for each peer
 PARTITION_DISK = 'exec partition /dev/shared 2 120'
-# Delays the new daemon of a reload, but not its trial run.
-DELAY_DAEMON_START = r'''
-program=$(readlink -f $(which vcs-dlmd))
-mv $program $program.real
-cat >$program <<'END'
-#!/bin/sh
-case "$*" in *--state*) sleep 3 ;; esac
-exec $0.real "$@"
-END
-chmod +x $program
-'''
 
 
 def start_cluster(lab, quorate_alone=1):
@@ -125,13 +112,12 @@ def test_other_lockspaces_of_the_failed_node_continue(lab):
     lab.hosts[2].expect_exit()
     lab.hosts[1].run('vcsctl fence node 2 --yes')
     other.write_on_all([1])
-    lab.hosts[1].run(DELAY_DAEMON_START)
-    cluster[1].dlmd.kill(signal.SIGHUP)
-    gfs2.wait_reported(cluster[3], 'status', 'departure:1, .* still recovering', REPORT_SECONDS)
+    gfs2.start_slow_reload(cluster[1])
+    gfs2.wait_reported(cluster[3], 'status', 'waiting for +daemon:1', REPORT_SECONDS)
     gfs2.wait_fault_reported([cluster[3]], 'no-replay:1', lab.now() + REPORT_SECONDS)
     other.start_writer(1, 'reloaded', 'new', count=3).result()
     assert mount.running
-    cluster[3].wait_kernel('other: waiting for gfs to recover', since)
+    cluster[3].wait_kernel('other: the mount is waiting for the other nodes', since)
 
     filesystem.restore_device(1)
     mount.result(30)
@@ -248,8 +234,7 @@ def test_node_mounts_again_after_its_unmount_has_timed_out(lab, reload):
     gfs2.wait_fault_reported([cluster[2]], 'no-replay:1', lab.now() + REPORT_SECONDS)
     other.write_on_all([1, 3])
     if reload:
-        lab.hosts[2].run(DELAY_DAEMON_START)
-        cluster[2].dlmd.kill(signal.SIGHUP)
+        gfs2.start_slow_reload(cluster[2])
     filesystem.restore_device(1)
     if reload:
         # Node 1 replays at once, so the recovery finishes while node 2 has no daemon.

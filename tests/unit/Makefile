@@ -50,7 +50,7 @@ $(command_tests): $(unit)/vcsctl/world.o
 # fake_kernel.c answers the netlink requests of these tests.
 netlink_tests := $(command_tests) $(addprefix $(unit)/,fenced/request_test \
 	libvcs/bridge_test libvcs/client_test libvcs/listener_test dlmd/lockspace_test \
-	dlmd/nodelist_check_test dlmd/rejoin_check_test fenced/distrust_share_test \
+	dlmd/nodelist_check_test fenced/distrust_share_test \
 	lib/direct_io_test lib/marker_group_test)
 $(netlink_tests): $(unit)/fake_kernel.o
 $(netlink_tests): mocked += send recvfrom
@@ -91,6 +91,9 @@ $(unit)/vcsctl/summary_test: mocked += node_label node_name
 $(call tests_of,corosyncd): $(unit)/corosyncd/world.o
 $(unit)/corosyncd/reload_test: mocked += fsync
 
+$(unit)/dlmd/admission_test: mocked += comms_reset_node group_members_walk log_kmsg_error \
+	vcs_listener_send vcs_listener_done vcs_listener_set_waiting_for links_probe \
+	links_test_connect
 $(unit)/dlmd/disk_check_test: mocked += pthread_create
 $(unit)/dlmd/disk_list_test: mocked += access fopen realpath open ioctl
 $(unit)/dlmd/disk_test: mocked += fopen open fdatasync
@@ -106,8 +109,7 @@ $(unit)/dlmd/lockspace_test: mocked += fatal_error dlm_ls_progress gfs2_get_devi
 	dlm_fix_check_not_needed gfs2_exists gfs2_is_writable \
 	dlm_ls_set_done_delay dlm_ls_start gfs2_poll_block_state \
 	dlm_del_comm tcp_may_be_connected tcp_abort_connects \
-	dlm_ls_exists vcs_listener_dispatch replay_monitor_update \
-	rejoin_check
+	dlm_ls_exists vcs_listener_dispatch replay_monitor_update
 $(unit)/dlmd/nodelist_check_test: mocked += bootstrap_record_check bootstrap_record_update
 $(unit)/dlmd/orphan_journal_test: mocked += log_text
 $(unit)/dlmd/plock_sync_test: mocked += kill

@@ -4,6 +4,7 @@
 #include <stdio.h>
 #include "direct_io.h"
 #include "dlm_group.h"
+#include "group_members.h"
 
 /* The stock DLM and patch level 1 lack part of the fix; see kernel-patches.rst. */
 #define FIXED_PATCH_LEVEL	2
@@ -44,25 +45,17 @@ void direct_io_add_member(struct direct_io_state *state, const char *group, uint
 	state->nodes[i].groups |= flag;
 }
 
-static void parse_group_member(const struct vcs_message *message, void *state)
+static void add_group_member(const struct group_member *member, void *state)
 {
-	if (vcs_message_u32(message, VCS_A_GROUP_PHASE) <= VCS_GROUP_RUNNING)
-		direct_io_add_member(state, vcs_message_string(message, VCS_A_LISTENER),
-				     vcs_message_u32(message, VCS_A_NODEID));
+	direct_io_add_member(state, member->group, member->nodeid);
 }
 
 int direct_io_query(const char *cluster, struct direct_io_state *state)
 {
-	struct vcs_client *client;
-	int err = vcs_client_open(&client, NULL);
+	int err;
 
-	if (err)
-		return err;
 	*state = (struct direct_io_state){ 0 };
-	vcs_client_begin(client, VCS_CMD_GET_GROUP);
-	vcs_client_put_string(client, VCS_A_CLUSTER, cluster);
-	err = vcs_client_dump(client, parse_group_member, state);
-	vcs_client_close(client);
+	err = group_members_walk(cluster, add_group_member, state);
 	return !err && state->overflow ? -E2BIG : err;
 }
 

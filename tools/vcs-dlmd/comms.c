@@ -289,16 +289,23 @@ bool comms_addr_is_stale(uint32_t nodeid, uint64_t incarnation)
 	return stale;
 }
 
-void comms_reset_node(uint32_t nodeid, uint64_t incarnation)
+bool comms_reset_node(uint32_t nodeid, uint64_t incarnation,
+		      bool (*is_listed)(uint64_t incarnation))
 {
 	struct member *m;
+	bool is_free;
 
+	/* With the lock held, no lockspace can pass comms_ensure_members() and add the node. */
 	pthread_mutex_lock(&lock);
 	m = find_comm_locked(nodeid);
-	if (m && m->incarnation == incarnation)
-		del_comm_locked(m);
-	comms_sync_locked();
+	is_free = !is_listed(incarnation) && !(m && is_used(m->incarnation));
+	if (is_free) {
+		if (m)
+			del_comm_locked(m);
+		comms_sync_locked();
+	}
 	pthread_mutex_unlock(&lock);
+	return is_free;
 }
 
 void comms_reset_disconnected(bool (*is_listed)(uint64_t incarnation))

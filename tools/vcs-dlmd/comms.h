@@ -22,8 +22,12 @@ bool comms_ensure_members(const struct vcs_change *change);
 bool comms_remove_fenced(uint32_t nodeid, uint64_t incarnation);
 /* Return true if the DLM's address for the node still belongs to another incarnation. */
 bool comms_addr_is_stale(uint32_t nodeid, uint64_t incarnation);
-/* Delete and re-add the address of a node that is in no lockspace, to reset its DLM connection. */
-void comms_reset_node(uint32_t nodeid, uint64_t incarnation);
+/*
+ * Delete and re-add the address of a node, to reset its DLM connection. Returns false, and changes
+ * nothing, while @is_listed returns true for the node or an earlier incarnation holds the address.
+ */
+bool comms_reset_node(uint32_t nodeid, uint64_t incarnation,
+		      bool (*is_listed)(uint64_t incarnation));
 /*
  * Reset every node that has no DLM connection to this node, unless @is_listed returns true for it.
  * Call only before the DLM shuts down: a peer that is merely cut off keeps its sequence numbers.

@@ -21,6 +21,7 @@
 #include "lib/clock.h"
 #include "lib/dlm_group.h"
 #include "lib/gfs2_disk.h"
+#include "lib/group_members.h"
 #include "lib/log.h"
 #include "disk_check.h"
 #include "disk_marker.h"
@@ -318,19 +319,17 @@ struct member_query {
 	uint32_t found_nodeid;
 };
 
-static void parse_group_reply(const struct vcs_message *message, void *arg)
+static void note_possible_writer(const struct group_member *member, void *arg)
 {
-	const char *ls_name = dlm_group_lockspace(vcs_message_string(message, VCS_A_LISTENER));
-	uint32_t phase = vcs_message_u32(message, VCS_A_GROUP_PHASE);
-	uint32_t nodeid = vcs_message_u32(message, VCS_A_NODEID);
+	const char *ls_name = dlm_group_lockspace(member->group);
 	struct member_query *query = arg;
 
 	/* Nodes with vcs_dlm never answer. Their level makes the core reject our join instead. */
-	if (vcs_message_u32(message, VCS_A_LEVEL) != VCS_LEVEL_LOCK)
+	if (member->level != VCS_LEVEL_LOCK)
 		return;
-	if (ls_name && !strcmp(ls_name, query->ls_name) && phase <= VCS_GROUP_RUNNING &&
-	    nodeid != query->local_nodeid && !node_cannot_write(query->answers, nodeid))
-		query->found_nodeid = nodeid;
+	if (ls_name && !strcmp(ls_name, query->ls_name) && member->nodeid != query->local_nodeid &&
+	    !node_cannot_write(query->answers, member->nodeid))
+		query->found_nodeid = member->nodeid;
 }
 
 /*
@@ -342,15 +341,8 @@ static bool lockspace_has_no_writer(const char *ls_name, const struct answers *a
 				    uint32_t local_nodeid)
 {
 	struct member_query query = { ls_name, answers, local_nodeid, 0 };
-	struct vcs_client *client;
-	int err;
+	int err = group_members_walk(cluster, note_possible_writer, &query);
 
-	if (vcs_client_open(&client, NULL))
-		return false;
-	vcs_client_begin(client, VCS_CMD_GET_GROUP);
-	vcs_client_put_string(client, VCS_A_CLUSTER, cluster);
-	err = vcs_client_dump(client, parse_group_reply, &query);
-	vcs_client_close(client);
 	pthread_mutex_lock(&lock);
 	check.absent_nodeid = query.found_nodeid;
 	pthread_mutex_unlock(&lock);

@@ -17,7 +17,7 @@ void log_kmsg_error(const char *fmt, ...);
 
 static inline bool is_transient_error(int ret)
 {
-	return ret == -EAGAIN || ret == -ENOMEM || ret == -ENOBUFS ||
+	return ret == -EAGAIN || ret == -EINTR || ret == -ENOMEM || ret == -ENOBUFS ||
 	       ret == -EMFILE || ret == -ENFILE;
 }
 

@@ -7,6 +7,10 @@
  * report of a broken link makes the other nodes probe theirs. Reports are totally ordered, so all
  * nodes also agree on which nodes to evict.
  *
+ * The DLM of a new node has restarted its sequence numbers, so every other DLM must reset its
+ * connection to that node. The node is admitted once all members have reported that reset, and no
+ * daemon is missing from the group. Until then, it counts as new in every recovery.
+ *
  * Locking: lock protects users, rejoin_needed, join_status and is_member. All other state belongs
  * to the thread.
  */
@@ -22,6 +26,7 @@
 #include "lib/clock.h"
 #include "lib/direct_io.h"
 #include "lib/dlm_group.h"
+#include "lib/group_members.h"
 #include "lib/log.h"
 #include "lib/marker_group.h"
 #include "comms.h"
@@ -36,7 +41,6 @@
 #include "lock_deadlock.h"
 #include "member_list.h"
 #include "partition.h"
-#include "rejoin_check.h"
 #include "sysfs.h"
 #include "thread.h"
 
@@ -45,7 +49,7 @@
 #define LEAVE_POLL_MS		5
 #define SHUTDOWN_WARN_CHECKS	10
 #define ABSENT_MS		2000	/* report a peer's daemon as missing after this long */
-#define BRIEF_STALL_MS		2000	/* report a freeze or a replay only after this long */
+#define BRIEF_STALL_MS		2000	/* report a freeze, replay or admission after this long */
 
 /* The message that members exchange. In the node bitmaps, bit N stands for links[N]. */
 struct health_report {
@@ -59,6 +63,7 @@ struct health_report {
 	uint32_t delayed_by_loss;	/* boolean: packet loss delays the sender's DLM */
 	uint16_t stall;		/* enum stall: why the sender stalls a filesystem */
 	uint16_t stall_expired;	/* boolean: the sender is deadlocked and due for eviction */
+	uint64_t resets_pending;	/* nodes whose DLM connection the sender has yet to reset */
 };
 
 static pthread_mutex_t lock = PTHREAD_MUTEX_INITIALIZER;
@@ -86,7 +91,8 @@ static bool reports_changed;		/* a report arrived after the last report_stall_ca
 static uint64_t last_report_ms;
 static struct vcs_recovery_id recovery;	/* the latest recovery */
 static uint64_t unreported;		/* members that have not reported in this recovery */
-static bool admit_on_finish;
+static uint64_t finished_ms;		/* when the recovery finished */
+static uint64_t resets_pending;		/* local_report has the value that was last sent */
 
 /* A node whose DLM has the fix for direct I/O is in this group while it is in the health group. */
 static bool has_dlm_fix;
@@ -107,6 +113,7 @@ static enum {
 	PHASE_SEND_REPORT,
 	PHASE_WAIT_REPORTS,
 	PHASE_SEND_DONE,
+	PHASE_WAIT_FINISH,
 	PHASE_RUNNING,
 } phase;
 
@@ -194,7 +201,6 @@ static void on_start(struct vcs_listener *l, const struct vcs_change *change, vo
 	recovery = change->id;
 	local_report = (struct health_report){ 0 };
 	unreported = UINT64_MAX >> (GROUP_NODES_MAX - nr_links);
-	admit_on_finish = false;
 	phase = PHASE_PROBE;
 }
 
@@ -217,8 +223,17 @@ static void log_admission_failure(void)
 	}
 }
 
-/* Decide which new nodes to admit. A new node is rejected if it has a broken link. */
-static void admit_new_nodes(void)
+/* Reset the DLM connection of each new node, unless a local lockspace still prevents that. */
+static void reset_new_nodes(void)
+{
+	for (size_t i = 0; i < nr_links; i++)
+		if ((resets_pending & BIT(i)) &&
+		    comms_reset_node(links[i].nodeid, links[i].incarnation, is_listed))
+			resets_pending &= ~BIT(i);
+}
+
+/* All members have reported. Reject the new nodes that have a broken link, and begin the resets. */
+static void examine_new_nodes(void)
 {
 	uint64_t broken[GROUP_NODES_MAX], new_nodes = 0, rejected;
 	size_t i;
@@ -232,23 +247,22 @@ static void admit_new_nodes(void)
 		log_admission_failure();
 		set_join_status(-EHOSTUNREACH);
 	}
-	admit_on_finish = !(rejected & BIT(local));
-	/* A new node's DLM restarts its sequence numbers, so reset the local state for it. */
-	for (i = 0; i < nr_links; i++)
-		if (i != local && (new_nodes & BIT(i)) && !is_listed(links[i].incarnation))
-			comms_reset_node(links[i].nodeid, links[i].incarnation);
-	/* Clear the broken links, because they all lead to nodes that were just rejected. */
-	for (i = 0; i < nr_links; i++)
+	for (i = 0; i < nr_links; i++) {
+		/* All broken links lead to nodes that were just rejected. */
 		reports[i].broken = 0;
+		reports[i].resets_pending &= new_nodes;
+	}
+	local_report = reports[local];
+	resets_pending = local_report.resets_pending;
+	reset_new_nodes();
 }
 
-/* Complete this node's admission: all peers have now reset their DLM connection state for it. */
 static void on_finish(struct vcs_listener *l, void *arg)
 {
 	(void)l;
 	(void)arg;
-	if (admit_on_finish)
-		set_join_status(0);
+	finished_ms = now_ms();
+	phase = PHASE_RUNNING;
 }
 
 /* Fill the arrays with each node's reported link bitmaps. Returns all nodes that are suspected. */
@@ -327,7 +341,7 @@ static void on_message(struct vcs_listener *l, uint32_t nodeid, const void *data
 	unreported &= ~BIT(i);
 	if (unreported)
 		return;
-	admit_new_nodes();
+	examine_new_nodes();
 	phase = PHASE_SEND_DONE;
 }
 
@@ -401,8 +415,7 @@ static void join_group(bool admitted)
 		fail_waiting_mounts(ret, e.text);
 }
 
-/* Join or leave the group as needed. Returns true if the local node is admitted. */
-static bool join_or_leave_group(void)
+static void join_or_leave_group(void)
 {
 	bool admitted, rejoin;
 
@@ -418,7 +431,6 @@ static bool join_or_leave_group(void)
 		join_group(admitted);
 	if (listener && has_dlm_fix)
 		marker_group_join(&fix_group, cluster);
-	return admitted;
 }
 
 static void dispatch_group(void)
@@ -430,13 +442,13 @@ static void dispatch_group(void)
 		leave_group();
 }
 
-static void send_report(const struct health_report *own, struct vcs_recovery_id id)
+/* Returns false if the caller must retry later. */
+static bool send_report(const struct health_report *own, struct vcs_recovery_id id)
 {
 	if (is_transient_error(vcs_listener_send(listener, id, own, sizeof(*own))))
-		return;
+		return false;
 	last_report_ms = now_ms();
-	if (phase == PHASE_SEND_REPORT)
-		phase = PHASE_WAIT_REPORTS;
+	return true;
 }
 
 static uint64_t local_token_claims(void)
@@ -469,7 +481,11 @@ static void probe_peers_in_recovery(void)
 
 static void advance_recovery(void)
 {
-	struct health_report own = { .recovery_seq = recovery.seq, .claims = local_token_claims() };
+	struct health_report own = {
+		.recovery_seq = recovery.seq,
+		.claims = local_token_claims(),
+		.resets_pending = ~BIT(local),	/* any peer may turn out to be new */
+	};
 	bool leaving;
 	size_t i;
 
@@ -485,11 +501,70 @@ static void advance_recovery(void)
 	leaving = rejoin_needed;
 	pthread_mutex_unlock(&lock);
 	/* Do not report while leaving, or peers would reset connections that the DLM is closing. */
-	if (phase == PHASE_SEND_REPORT && !leaving)
-		send_report(&own, recovery);
+	if (phase == PHASE_SEND_REPORT && !leaving && send_report(&own, recovery))
+		phase = PHASE_WAIT_REPORTS;
 	if (phase == PHASE_SEND_DONE &&
 	    !is_transient_error(vcs_listener_done(listener, recovery, 0)))
-		phase = PHASE_RUNNING;
+		phase = PHASE_WAIT_FINISH;
+}
+
+/* Retry the pending resets, and report the progress. Returns false if the caller must retry. */
+static bool continue_resets(void)
+{
+	struct health_report own = local_report;
+
+	reset_new_nodes();
+	own.resets_pending = resets_pending;
+	if (resets_pending != local_report.resets_pending && !send_report(&own, VCS_NO_RECOVERY))
+		return false;
+	local_report = own;
+	return !resets_pending;
+}
+
+/* Return the ID of a member that has yet to reset its DLM connection to this node, or 0. */
+static uint32_t find_node_with_pending_reset(void)
+{
+	for (size_t i = 0; i < nr_links; i++)
+		if (reports[i].resets_pending & BIT(local))
+			return links[i].nodeid;
+	return 0;
+}
+
+/* Set *@nodeid if @member belongs to a lockspace of vcs-dlmd, but not to the health group. */
+static void note_missing_daemon(const struct group_member *member, void *nodeid)
+{
+	if (!dlm_group_lockspace(member->group) || member->level != VCS_LEVEL_LOCK)
+		return;
+	for (size_t i = 0; i < nr_links; i++)
+		if (links[i].nodeid == member->nodeid)
+			return;
+	*(uint32_t *)nodeid = member->nodeid;
+}
+
+static bool admission_is_pending(void)
+{
+	return health_group_join_status() == -EAGAIN;
+}
+
+/*
+ * Admit this node if all other DLMs have reset their connection to it. A node whose daemon is
+ * reloading has a running DLM too. Its return causes another recovery, in which it does the reset.
+ * Returns false if the caller must retry, because no message will announce the change.
+ */
+static bool try_admission(void)
+{
+	uint32_t missing = 0;
+	int err;
+
+	if (!admission_is_pending() || find_node_with_pending_reset())
+		return true;
+	err = group_members_walk(cluster, note_missing_daemon, &missing);
+	if (is_transient_error(err) || (!err && missing))
+		return false;
+	if (err)
+		log_kmsg_error("cannot mount: cannot list the groups: %s", strerror(-err));
+	set_join_status(err);
+	return true;
 }
 
 /* Return the ID of the node that most likely causes the broken links, or 0 if none is broken. */
@@ -541,11 +616,15 @@ static void report_stall_cause(void)
 		[STALL_REPLAY] = "replay", [STALL_NO_REPLAY] = "no-replay",
 	};
 	uint32_t nodeid = find_link_fault_suspect(), exited = find_node_without_daemon();
-	uint32_t recovering = rejoin_check_get_awaited_node();
 	size_t index = find_node_with_worst_stall();
 	enum stall stall = reports[index].stall;
+	uint32_t recovering = 0;
 	char text[24] = "";
 
+	if (admission_is_pending() && now_ms() - finished_ms >= BRIEF_STALL_MS) {
+		group_members_walk(cluster, note_missing_daemon, &exited);
+		recovering = find_node_with_pending_reset();
+	}
 	if (nodeid)
 		snprintf(text, sizeof(text), "tcp:%u", nodeid);
 	else if (stall != STALL_NONE && stall <= STALL_DEADLOCK)
@@ -647,7 +726,11 @@ static void check_filesystems(struct health_report *own)
 
 static void run_health_check(void)
 {
-	struct health_report own = { .recovery_seq = recovery.seq, .admitted = true };
+	struct health_report own = {
+		.recovery_seq = recovery.seq,
+		.admitted = local_report.admitted,
+		.resets_pending = local_report.resets_pending,
+	};
 
 	for (size_t i = 0; i < nr_links; i++) {
 		links[i].is_needed = is_listed(links[i].incarnation);
@@ -678,7 +761,7 @@ static bool dlm_is_shutting_down(void)
 /*
  * Warn if the DLM is slow to close its connections. The daemon cannot help, because the DLM neither
  * accepts connections nor removes nodes during shutdown. If the shutdown times out, the peers reset
- * their state for this node at its next mount, in admit_new_nodes().
+ * their state for this node at its next mount, in reset_new_nodes().
  */
 static void warn_if_dlm_shutdown_is_slow(void)
 {
@@ -695,7 +778,9 @@ static int poll_timeout_ms(void)
 	if (phase == PHASE_RUNNING || dlm_is_shutting_down())
 		return CHECK_MS;
 	/* Block indefinitely if only a group callback or a new mount can create work. */
-	if (listener ? phase == PHASE_STOPPED || phase == PHASE_WAIT_REPORTS : !should_join)
+	if (!listener)
+		return should_join ? RETRY_MS : -1;
+	if (phase == PHASE_STOPPED || phase == PHASE_WAIT_REPORTS || phase == PHASE_WAIT_FINISH)
 		return -1;
 	return RETRY_MS;
 }
@@ -714,29 +799,41 @@ static void wait_for_events(int timeout_ms)
 		log_text(LOG_ERR, "eventfd: %m");
 }
 
+/* Do the work between two recoveries. Returns false if some of it must be retried soon. */
+static bool run_between_recoveries(void)
+{
+	static uint64_t checked_ms;
+	bool is_done = continue_resets();
+
+	is_done &= try_admission();
+	if (now_ms() - checked_ms >= CHECK_MS) {
+		run_health_check();
+		checked_ms = now_ms();
+	}
+	/* The health check processes group events, so a recovery may have begun. */
+	if (phase != PHASE_RUNNING)
+		return false;
+	if (reports_changed)
+		report_stall_cause();
+	links_reconnect(links, nr_links, local);
+	return disk_check_send_pending(listener) && is_done;
+}
+
 static void *health_thread(void *arg)
 {
-	uint64_t checked_ms = 0;
-	bool admitted, all_sent;
-
 	(void)arg;
 	for (;;) {
-		admitted = join_or_leave_group();
+		bool is_done = true;
+
+		join_or_leave_group();
 		if (listener)
 			dispatch_group();
 		if (listener)
 			advance_recovery();
-		if (phase == PHASE_RUNNING && admitted && now_ms() - checked_ms >= CHECK_MS) {
-			run_health_check();
-			checked_ms = now_ms();
-		}
-		if (phase == PHASE_RUNNING && admitted && reports_changed)
-			report_stall_cause();
 		if (phase == PHASE_RUNNING)
-			links_reconnect(links, nr_links, local);
+			is_done = run_between_recoveries();
 		warn_if_dlm_shutdown_is_slow();
-		all_sent = phase != PHASE_RUNNING || disk_check_send_pending(listener);
-		wait_for_events(all_sent ? poll_timeout_ms() : RETRY_MS);
+		wait_for_events(is_done ? poll_timeout_ms() : RETRY_MS);
 	}
 	return NULL;
 }

@@ -65,16 +65,6 @@ bool lockspaces_have_group_member(uint64_t incarnation)
 	return any;
 }
 
-static bool ls_is_only_lockspace(const struct lockspace *ls)
-{
-	bool is_only;
-
-	pthread_mutex_lock(&lockspaces_lock);
-	is_only = lockspaces == ls && !ls->next;
-	pthread_mutex_unlock(&lockspaces_lock);
-	return is_only;
-}
-
 /*
  * The last unmount makes the DLM perform a shutdown handshake with every node that has ever replied
  * to it. A node whose mount was refused has replied, but may have stopped its DLM without that
@@ -84,8 +74,13 @@ static bool ls_is_only_lockspace(const struct lockspace *ls)
  */
 static void ls_reset_stopped_peers(const struct lockspace *ls)
 {
+	bool is_last;
+
+	pthread_mutex_lock(&lockspaces_lock);
+	is_last = lockspaces == ls && !ls->next;
+	pthread_mutex_unlock(&lockspaces_lock);
 	/* A lockspace that was never started does not even list the local node. */
-	if (ls_is_only_lockspace(ls) && ls->member_list.nr_members)
+	if (is_last && ls->member_list.nr_members)
 		comms_reset_disconnected(lockspaces_have_member);
 }
 
@@ -97,7 +92,8 @@ static void *ls_thread(void *arg)
 	bool vanished;
 	int err;
 
-	err = ls_join_health_group(ls, ls_is_only_lockspace(ls)) ?: ls_join_group(ls);
+	health_group_get(ls->member_list.nr_members);
+	err = ls_join_group(ls);
 	if (err) {
 		if (err == -ECONNABORTED)
 			log_kmsg_error("%s: cannot mount: this node has been evicted", ls->name);

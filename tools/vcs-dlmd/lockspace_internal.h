@@ -126,11 +126,6 @@ static inline bool ls_recovery_is_finished(const struct lockspace *ls)
 
 /* lockspace_thread.c */
 
-/*
- * Take a reference on the health group, even on failure, and wait for admission. @is_first means
- * that no other lockspace exists. Returns 0, or the error with which the mount must fail.
- */
-int ls_join_health_group(struct lockspace *ls, bool is_first);
 /* Join the lockspace's group. Returns 0, or the error with which the mount must fail. */
 int ls_join_group(struct lockspace *ls);
 /* Serve the lockspace until it is left. Returns 0, or the error with which the mount must fail. */

@@ -17,10 +17,9 @@
 #include "heartbeat.h"
 #include "lockspace_internal.h"
 #include "nodelist_check.h"
-#include "rejoin_check.h"
 
 #define POLL_MAX_MS	400
-#define SLOW_MOUNT_MS	5000		/* log the cause of a wait that takes this long */
+#define SLOW_MOUNT_MS	5000		/* log an admission that takes this long */
 #define PEER_STOP_MS	500		/* time allowed for peers to stop their DLMs */
 
 static void ls_set_waiting(struct lockspace *ls, bool waiting)
@@ -66,65 +65,21 @@ static bool ls_process_uevents(struct lockspace *ls)
 	return leaving;
 }
 
+/* Wait until the health group has admitted this node. Returns 0, or the error for the mount. */
 static int ls_wait_for_admission(struct lockspace *ls)
 {
-	int ret;
-
-	while ((ret = health_group_join_status()) == -EAGAIN)
-		ls_wait(ls, POLL_MIN_MS);
-	return ret;
-}
-
-/* Wait until no lockspace recovers from this node's departure. Returns 0, or the mount's error. */
-static int ls_wait_for_earlier_recoveries(struct lockspace *ls)
-{
 	uint64_t log_at_ms = now_ms() + SLOW_MOUNT_MS;
-	char other[DLM_NAME_MAX + 1];
-
-	for (;;) {
-		int ret = ls_wait_for_admission(ls);
-
-		if (ret)
-			return ret;
-		ret = rejoin_check(ls->cluster, other);
-		if (ret != -EBUSY && !is_transient_error(ret)) {
-			if (ret)
-				log_kmsg_error("%s: cannot mount: cannot list the groups: %s",
-					       ls->name, strerror(-ret));
-			return ret;
-		}
-		if (ret == -EBUSY && now_ms() >= log_at_ms) {
-			log_at_ms = UINT64_MAX;
-			log_kmsg_error("%s: waiting for %s to recover without this node",
-				       ls->name, other);
-		}
-		ls_wait(ls, ret == -EBUSY ? POLL_MAX_MS : RETRY_MS);
-	}
-}
-
-/*
- * When the members admit a node, they reset their connection state for it, unless a lockspace still
- * lists it. In that case, wait in the group, which reports the cause, and then join it once more.
- */
-int ls_join_health_group(struct lockspace *ls, bool is_first)
-{
-	char other[DLM_NAME_MAX + 1];
-	/* If the node is already admitted, a handover may have interrupted the wait. */
-	bool must_wait = is_first && !ls->has_joined &&
-			 (!health_group_join_status() || rejoin_check(ls->cluster, other));
 	int ret;
 
-	health_group_get(ls->member_list.nr_members);
-	if (ls->member_list.nr_members)
-		return 0;
-	if (must_wait) {
-		ret = ls_wait_for_earlier_recoveries(ls);
-		if (ret)
-			return ret;
-		health_group_put();
-		health_group_get(false);
+	while ((ret = health_group_join_status()) == -EAGAIN) {
+		if (now_ms() >= log_at_ms) {
+			log_at_ms = UINT64_MAX;
+			log_kmsg_error("%s: the mount is waiting for the other nodes: %s", ls->name,
+				       "run \"vcsctl status\" to see why");
+		}
+		ls_wait(ls, log_at_ms == UINT64_MAX ? POLL_MAX_MS : POLL_MIN_MS);
 	}
-	return ls_wait_for_admission(ls);
+	return ret;
 }
 
 /* Verify that the disk is not a copy (safety.rst, D4). Returns 0, or the error for the mount. */
@@ -167,6 +122,9 @@ int ls_join_group(struct lockspace *ls)
 	int ret;
 
 	if (!ls->member_list.nr_members) {
+		ret = ls_wait_for_admission(ls);
+		if (ret)
+			return ret;
 		while (is_transient_error(ret = nodelist_check(ls->cluster, ls->name)))
 			ls_wait(ls, RETRY_MS);
 		if (ret)

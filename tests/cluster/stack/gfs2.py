@@ -22,6 +22,17 @@ LOAD_MODULES = '''
 modprobe -a configfs dlm gfs2
 [ -d /sys/kernel/config/dlm ] || mount -t configfs config /sys/kernel/config
 '''
+# Delays the new daemon of a reload, but not its trial run.
+DELAY_DAEMON_START = r'''
+program=$(readlink -f $(which vcs-dlmd))
+mv $program $program.real
+cat >$program <<'END'
+#!/bin/sh
+case "$*" in *--state*) echo delaying the start >&2; sleep 5 ;; esac
+exec $0.real "$@"
+END
+chmod +x $program
+'''
 
 # Linux 6.1 warns once when the DLM queues a message: the field is declared too short.
 HARMLESS_WARNING = r'WARNING: .* dlm_add_requestqueue|field-spanning write'
@@ -91,6 +102,14 @@ def reload_dlmd(node):
     since = node.lab.cursor()
     node.dlmd.kill(signal.SIGHUP)
     node.lab.wait_for('filesystems can be mounted', node.nodeid, 'dlmd', since)
+
+
+def start_slow_reload(node):
+    """Reload vcs-dlmd, and return when the node is without a daemon for five seconds."""
+    since = node.lab.cursor()
+    node.host.run(DELAY_DAEMON_START)
+    node.dlmd.kill(signal.SIGHUP)
+    node.lab.wait_for('delaying the start', node.nodeid, 'dlmd', since)
 
 
 def stall_recovery(node):

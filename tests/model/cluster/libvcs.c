@@ -424,6 +424,7 @@ static int list_group_members(struct vcs_client *client, struct vcs_cluster *clu
 		client->replies[i] = (struct vcs_message){ .attrs = {
 			[VCS_A_NODEID] = infos[i].nodeid,
 			[VCS_A_GROUP_PHASE] = infos[i].phase,
+			[VCS_A_LEVEL] = infos[i].level,
 		} };
 		memcpy(client->replies[i].listener, infos[i].name, sizeof(infos[i].name));
 	}

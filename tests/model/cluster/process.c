@@ -64,6 +64,8 @@ static void run_main(void *arg)
 	int (*daemon_main)(int argc, char **argv) = dlsym(process->image, "main");
 	int argc = 0;
 
+	if (process->exec_ns)
+		task_sleep(process->exec_ns);
 	while (process->argv[argc])
 		argc++;
 	optind = 0;

@@ -32,6 +32,7 @@ struct process {
 	struct file *files[FILES_MAX];
 	struct file signals;
 	void (*on_exit)(struct process *process);
+	uint64_t exec_ns;		/* delay before main(); set it right after the start */
 	bool exited;
 	int status;
 	bool may_fail;			/* a fault justifies exit status 1 */

@@ -75,7 +75,7 @@ void __wrap_handover_exec(struct handover *h, const char *cluster, const int *fd
 	candidate = start_with_state("--try", h);
 	if (!task_await(has_exited, candidate, TRY_NS) || candidate->status || h->failed)
 		model_fail("node %u: a new vcs-dlmd cannot read the state", node->nodeid);
-	if (random_chance(200)) {
+	if (!node->exec_ns && random_chance(200)) {
 		node_log(node, "exec() fails, and the old vcs-dlmd continues");
 		fclose(h->file);
 		return;
@@ -84,6 +84,7 @@ void __wrap_handover_exec(struct handover *h, const char *cluster, const int *fd
 	model_cover("handover", 1);
 	node->daemon = start_with_state("--state", h);
 	node->daemon->on_exit = daemon_exited;
+	node->daemon->exec_ns = node->exec_ns ?: random_chance(300) ? random_below(SECOND) : 0;
 	for (; nr_fds; nr_fds--, fds++) {
 		node->daemon->files[*fds - FIRST_FD] = old->files[*fds - FIRST_FD];
 		old->files[*fds - FIRST_FD] = NULL;
@@ -95,9 +96,11 @@ void __wrap_handover_exec(struct handover *h, const char *cluster, const int *fd
 /* S9: a daemon that stops waiting for journals may announce that they are replayed. */
 int __wrap_libvcs_listener_set_waiting_for(struct vcs_listener *listener, const char *what)
 {
-	const struct node *node = current_node();
+	struct node *node = current_node();
 	const struct gfs2 *fs;
 
+	if (libvcs_group_state("dlm").handle == listener)
+		snprintf(node->fault, sizeof(node->fault), "%s", what);
 	for (fs = node->gfs2; fs < node->gfs2 + LOCKSPACES; fs++) {
 		struct group_state state = lockspace_group(fs->number);
 

@@ -316,6 +316,8 @@ void dlm_stop(struct lockspace *ls)
 	ls->seq++;
 	ls->running = false;
 	task_await(is_not_recovering, ls, FOREVER);
+	if (ls->node->dlm.stop_ns)
+		task_sleep(ls->node->dlm.stop_ns);
 	ls->status = 0;
 	ls->started = 0;
 	if (was_running)
@@ -500,7 +502,8 @@ static void close_connections(struct lockspace *ls)
 		port_forget(ls->node);
 	task_await(can_close_connections, ls, CLOSE_NS);
 	for_each_node(other) {
-		if (ls->node->dlm.sessions[node_index(other)] && !port_is_stalled(ls->node, other))
+		if (ls->node->dlm.sessions[node_index(other)] &&
+		    !port_is_stalled(ls->node, other) && !ls->node->dlm.loses_handshake)
 			other->dlm.sessions[node_index(ls->node)] = 0;
 		ls->node->dlm.sessions[node_index(other)] = 0;
 	}

@@ -96,6 +96,8 @@ struct dlm {
 	bool busy;		/* a lockspace is being created or released */
 	bool has_monitor;
 	bool patched;		/* its lockspaces have "recover_done_delay_ms" */
+	bool loses_handshake;	/* its peers do not learn of its shutdown */
+	uint64_t stop_ns;	/* additional duration of each stop of a lockspace */
 };
 
 enum mount_state { NOT_MOUNTED, MOUNTING, MOUNTED, UNMOUNTING, WITHDRAWING, WITHDRAWN };
@@ -138,6 +140,8 @@ struct node {
 	uint32_t nodeid;
 	struct cluster_node *host;
 	struct process *daemon;		/* NULL: none is running */
+	uint64_t exec_ns;		/* if not 0, each handover succeeds and takes this long */
+	char fault[32];			/* the wait cause of its health group */
 	struct file *uevents;
 	struct dlm dlm;
 	struct gfs2 gfs2[LOCKSPACES];

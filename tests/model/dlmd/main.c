@@ -539,6 +539,59 @@ static void a_journal_that_no_daemon_can_replay_is_awaited(uint64_t seed)
 	expect_progress(is_used);
 }
 
+static bool is_not_unmounting(struct gfs2 *fs)
+{
+	return fs->state != UNMOUNTING;
+}
+
+/* The DLM of @node restarts its sequence numbers, and the other DLMs do not. */
+static void unmount_without_handshake(struct node *node)
+{
+	node->dlm.loses_handshake = true;
+	for (unsigned int i = 0; i < LOCKSPACES; i++)
+		gfs2_unmount(&node->gfs2[i]);
+	wait_until(is_not_unmounting, "done with their unmounts");
+}
+
+static bool reports_fault(const void *node)
+{
+	return *((const struct node *)node)->fault;
+}
+
+static void expect_delayed_mount(struct node *node, const char *fault)
+{
+	gfs2_mount(node->gfs2, false);
+	task_await(reports_fault, node, TIMEOUT_NS);
+	if (strcmp(node->fault, fault))
+		model_fail("node %u reports \"%s\", not %s", node->nodeid, node->fault, fault);
+	wait_until(is_mounted, "mounted");
+	expect_progress(is_used);
+}
+
+static void a_mount_waits_for_the_reset_by_a_reloading_daemon(uint64_t seed)
+{
+	boot_cluster(seed);
+	wait_until(is_mounted, "mounted");
+	expect_progress(is_used);
+	unmount_without_handshake(&nodes[0]);
+	task_sleep(5 * SECOND);
+	nodes[1].exec_ns = 8 * SECOND;
+	process_signal(nodes[1].daemon, SIGHUP);
+	task_sleep(2 * SECOND);
+	expect_delayed_mount(&nodes[0], "daemon:2");
+}
+
+static void a_mount_waits_for_the_recovery_from_the_unmount(uint64_t seed)
+{
+	boot_cluster(seed);
+	wait_until(is_mounted, "mounted");
+	expect_progress(is_used);
+	nodes[1].dlm.stop_ns = 8 * SECOND;
+	unmount_without_handshake(&nodes[0]);
+	nodes[1].dlm.stop_ns = 0;
+	expect_delayed_mount(&nodes[0], "departure:2");
+}
+
 #define CASE(name)	{ #name, name }
 
 static const struct model_case cases[] = {
@@ -548,6 +601,8 @@ static const struct model_case cases[] = {
 	CASE(a_failed_request_to_withdraw_is_repeated),
 	CASE(a_journal_outlives_the_master_of_the_control_lock),
 	CASE(a_journal_that_no_daemon_can_replay_is_awaited),
+	CASE(a_mount_waits_for_the_reset_by_a_reloading_daemon),
+	CASE(a_mount_waits_for_the_recovery_from_the_unmount),
 	{ 0 }
 };
 

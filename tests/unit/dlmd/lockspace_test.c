@@ -139,11 +139,6 @@ int __wrap_nodelist_check(const char *name, const char *ls)
 	return 0;
 }
 
-int __wrap_rejoin_check(const char *name, char *ls)
-{
-	return 0;
-}
-
 static int dlm_fix_error;
 static bool has_dlm_fix;
 

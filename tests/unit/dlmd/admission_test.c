@@ -1,0 +1,214 @@
+// SPDX-License-Identifier: GPL-2.0-only
+/* When the health group admits a new node. The test plays the other member of the group. */
+#include "vcs-dlmd/health_group.c"
+#include "test.h"
+
+enum { LOCAL_NODE = 1, PEER_NODE, THIRD_NODE };
+enum { LOCAL, PEER };
+
+static struct health_report sent;
+static struct group_member core_member;
+static int send_error, walk_error;
+static bool peer_is_listed;
+static unsigned int nr_resets;
+static char cause[32];
+static const char *logged;
+
+bool __wrap_comms_reset_node(uint32_t nodeid, uint64_t incarnation, bool (*listed)(uint64_t))
+{
+	assert_int_equal(nodeid, PEER_NODE);
+	nr_resets += !peer_is_listed;
+	return !peer_is_listed;
+}
+
+int __wrap_group_members_walk(const char *name, group_member_fn fn, void *arg)
+{
+	if (!walk_error)
+		fn(&core_member, arg);
+	return walk_error;
+}
+
+void __wrap_log_kmsg_error(const char *fmt, ...)
+{
+	logged = fmt;
+}
+
+int __wrap_vcs_listener_send(struct vcs_listener *l, struct vcs_recovery_id id, const void *data,
+			     size_t len)
+{
+	if (!send_error)
+		memcpy(&sent, data, len);
+	return send_error;
+}
+
+int __wrap_vcs_listener_done(struct vcs_listener *l, struct vcs_recovery_id id, int error)
+{
+	return 0;
+}
+
+int __wrap_vcs_listener_set_waiting_for(struct vcs_listener *l, const char *text)
+{
+	snprintf(cause, sizeof(cause), "%s", text);
+	return 0;
+}
+
+void __wrap_links_test_connect(struct link *all, size_t nr, size_t own, uint64_t targets)
+{
+	all[PEER].reach = REACH_ALL;
+}
+
+void __wrap_links_probe(struct link *all, size_t nr, size_t own, struct witnesses *witnesses,
+			bool thorough)
+{
+	all[PEER].reach = REACH_ALL;
+}
+
+static void receive_from_peer(struct health_report report, size_t len)
+{
+	report.recovery_seq = recovery.seq;
+	on_message(NULL, PEER_NODE, &report, len, NULL);
+}
+
+/* Run a recovery in which the peer sends the first @len bytes of @report. */
+static void recover(struct health_report report, size_t len)
+{
+	static const struct vcs_group_member members[] = {
+		{ .incarnation = 10, .nodeid = LOCAL_NODE },
+		{ .incarnation = 20, .nodeid = PEER_NODE },
+	};
+	const struct vcs_change change = {
+		.id.seq = recovery.seq + 1, .members = members, .local = members, .nr_members = 2,
+	};
+
+	on_start(NULL, &change, NULL);
+	advance_recovery();
+	on_message(NULL, LOCAL_NODE, &sent, sizeof(sent), NULL);
+	receive_from_peer(report, len);
+	advance_recovery();
+	on_finish(NULL, NULL);
+}
+
+static void recover_and_get_reset(void)
+{
+	recover((struct health_report){ .admitted = true, .resets_pending = BIT(LOCAL) },
+		sizeof(sent));
+	receive_from_peer((struct health_report){ .admitted = true }, sizeof(sent));
+}
+
+static void assert_waits_for(const char *expected)
+{
+	assert_int_equal(health_group_join_status(), -EAGAIN);
+	finished_ms = now_ms() - BRIEF_STALL_MS;
+	report_stall_cause();
+	assert_string_equal(cause, expected);
+}
+
+static int setup(void **state)
+{
+	core_member = (struct group_member){ "dlm:data", PEER_NODE, VCS_LEVEL_LOCK };
+	join_status = -EAGAIN;
+	send_error = 0;
+	walk_error = 0;
+	peer_is_listed = false;
+	nr_resets = 0;
+	logged = NULL;
+	return 0;
+}
+
+static void test_new_node_waits_for_the_reset(void **state)
+{
+	recover((struct health_report){ .admitted = true, .resets_pending = BIT(LOCAL) },
+		sizeof(sent));
+	assert_true(try_admission());
+	assert_waits_for("departure:2");
+	receive_from_peer((struct health_report){ .admitted = true }, sizeof(sent));
+	assert_true(try_admission());
+	assert_int_equal(health_group_join_status(), 0);
+	assert_int_equal(nr_resets, 0);
+}
+
+static void test_older_daemon_reports_no_reset(void **state)
+{
+	recover((struct health_report){ .admitted = true },
+		offsetof(struct health_report, resets_pending));
+	assert_true(try_admission());
+	assert_int_equal(health_group_join_status(), 0);
+}
+
+static void test_new_node_waits_for_a_missing_daemon(void **state)
+{
+	recover_and_get_reset();
+	core_member.nodeid = THIRD_NODE;
+	assert_false(try_admission());
+	assert_waits_for("daemon:3");
+}
+
+static void test_nodes_without_a_lockspace_of_the_daemon_are_not_awaited(void **state)
+{
+	static const struct group_member others[] = {
+		{ "dlm:data", THIRD_NODE, VCS_LEVEL_FS },	/* vcs_dlm */
+		{ "fenced", THIRD_NODE, VCS_LEVEL_LOCK },
+	};
+
+	for (size_t i = 0; i < ARRAY_SIZE(others); i++) {
+		setup(state);
+		recover_and_get_reset();
+		core_member = others[i];
+		assert_true(try_admission());
+		assert_int_equal(health_group_join_status(), 0);
+	}
+}
+
+static void test_query_is_repeated_or_fails_the_mount(void **state)
+{
+	recover_and_get_reset();
+	walk_error = -EINTR;
+	assert_false(try_admission());
+	assert_int_equal(health_group_join_status(), -EAGAIN);
+	walk_error = -EPERM;
+	assert_true(try_admission());
+	assert_int_equal(health_group_join_status(), -EPERM);
+	assert_non_null(strstr(logged, "cannot list the groups"));
+}
+
+static void test_reset_is_postponed_then_done_and_reported_once(void **state)
+{
+	join_status = 0;
+	peer_is_listed = true;
+	recover((struct health_report){ 0 }, sizeof(sent));
+	assert_false(continue_resets());
+	assert_true(sent.resets_pending & BIT(PEER));
+
+	peer_is_listed = false;
+	send_error = -ENOMEM;
+	assert_false(continue_resets());
+	send_error = 0;
+	assert_true(continue_resets());
+	assert_int_equal(sent.recovery_seq, recovery.seq);
+	assert_int_equal(sent.resets_pending, 0);
+	assert_int_equal(nr_resets, 1);
+}
+
+/* An older daemon on the new node mounts as soon as the recovery has finished. */
+static void test_reset_precedes_the_end_of_the_recovery(void **state)
+{
+	join_status = 0;
+	recover((struct health_report){ 0 }, offsetof(struct health_report, resets_pending));
+	assert_int_equal(nr_resets, 1);
+}
+
+int main(void)
+{
+	static const struct CMUnitTest tests[] = {
+		cmocka_unit_test_setup(test_new_node_waits_for_the_reset, setup),
+		cmocka_unit_test_setup(test_older_daemon_reports_no_reset, setup),
+		cmocka_unit_test_setup(test_new_node_waits_for_a_missing_daemon, setup),
+		cmocka_unit_test_setup(test_nodes_without_a_lockspace_of_the_daemon_are_not_awaited,
+				       setup),
+		cmocka_unit_test_setup(test_query_is_repeated_or_fails_the_mount, setup),
+		cmocka_unit_test_setup(test_reset_is_postponed_then_done_and_reported_once, setup),
+		cmocka_unit_test_setup(test_reset_precedes_the_end_of_the_recovery, setup),
+	};
+
+	return cmocka_run_group_tests(tests, NULL, NULL);
+}

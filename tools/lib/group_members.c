@@ -1,0 +1,36 @@
+// SPDX-License-Identifier: GPL-2.0-only
+/* Queries the core for the members of all groups. */
+#include "group_members.h"
+
+struct walk {
+	group_member_fn fn;
+	void *arg;
+};
+
+static void parse_group_reply(const struct vcs_message *message, void *arg)
+{
+	const struct group_member member = {
+		.group = vcs_message_string(message, VCS_A_LISTENER),
+		.nodeid = vcs_message_u32(message, VCS_A_NODEID),
+		.level = vcs_message_u32(message, VCS_A_LEVEL),
+	};
+	const struct walk *walk = arg;
+
+	if (vcs_message_u32(message, VCS_A_GROUP_PHASE) <= VCS_GROUP_RUNNING)
+		walk->fn(&member, walk->arg);
+}
+
+int group_members_walk(const char *cluster, group_member_fn fn, void *arg)
+{
+	struct walk walk = { fn, arg };
+	struct vcs_client *client;
+	int err = vcs_client_open(&client, NULL);
+
+	if (err)
+		return err;
+	vcs_client_begin(client, VCS_CMD_GET_GROUP);
+	vcs_client_put_string(client, VCS_A_CLUSTER, cluster);
+	err = vcs_client_dump(client, parse_group_reply, &walk);
+	vcs_client_close(client);
+	return err;
+}

@@ -1,0 +1,22 @@
+/* SPDX-License-Identifier: GPL-2.0-only */
+/* The members of all groups of a cluster, as the local core knows them. */
+#ifndef LIB_GROUP_MEMBERS_H
+#define LIB_GROUP_MEMBERS_H
+
+#include <libvcs.h>
+
+struct group_member {
+	const char *group;
+	uint32_t nodeid;
+	enum vcs_level level;
+};
+
+typedef void (*group_member_fn)(const struct group_member *member, void *arg);
+
+/*
+ * Calls @fn for each current member of each group. This includes a member whose daemon has exited
+ * or is reloading, but not one that has left or failed. Returns 0 or a negative errno.
+ */
+int group_members_walk(const char *cluster, group_member_fn fn, void *arg);
+
+#endif
