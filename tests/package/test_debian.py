@@ -113,11 +113,14 @@ def prepare_own_module(machine, release):
 
 def check_out_of_tree_builds(machine, release):
     build = prepare_own_module(machine, release)
+    machine.run('cp -r /tmp/my /tmp/nested; echo obj-m += sub/ >>/tmp/nested/Kbuild')
+    machine.write('tmp/nested/sub/Kbuild', 'obj-m += inner.o\n')
+    machine.write('tmp/nested/sub/inner.c', CONSUMER)
     machine.run(build)
     machine.run('cp -r /usr/src/vcs/samples/* /tmp')
-    for sample in 'template', 'gfslike':
-        machine.run(build.replace('/tmp/my', f'/tmp/{sample}'))
-    for module in 'my/my', 'template/consumer_template', 'gfslike/minigfs':
+    for directory in 'nested', 'template', 'gfslike':
+        machine.run(build.replace('/tmp/my', f'/tmp/{directory}'))
+    for module in 'my/my', 'nested/sub/inner', 'template/consumer_template', 'gfslike/minigfs':
         assert 'vcs' in machine.run(f'modinfo -F depends /tmp/{module}.ko').split(',')
     machine.run('cd /tmp/gfslike; cc -o mkfs.minigfs mkfs.c -lz')
     for program in 'group/address.c', 'bridge/lone.c':
