@@ -197,6 +197,62 @@ static void test_reset_precedes_the_end_of_the_recovery(void **state)
 	assert_int_equal(nr_resets, 1);
 }
 
+static enum stall no_stall(void)
+{
+	return STALL_NONE;
+}
+
+static bool peer_listed(uint64_t incarnation)
+{
+	return peer_is_listed;
+}
+
+static void postpone_reset(void)
+{
+	join_status = 0;
+	peer_is_listed = true;
+	recover((struct health_report){ .resets_pending = BIT(LOCAL) }, sizeof(sent));
+}
+
+static void test_health_check_keeps_reporting_a_pending_reset(void **state)
+{
+	is_listed = peer_listed;
+	local_stall = no_stall;
+	postpone_reset();
+	run_health_check();
+	assert_true(sent.resets_pending & BIT(PEER));
+}
+
+/* The bit may stand for another node by then, whose DLM is running. */
+static void test_pending_reset_ends_with_the_next_recovery(void **state)
+{
+	postpone_reset();
+	peer_is_listed = false;
+	recover((struct health_report){ .admitted = true }, sizeof(sent));
+	assert_true(continue_resets());
+	assert_int_equal(nr_resets, 0);
+}
+
+static void test_rejected_node_is_not_admitted(void **state)
+{
+	recover((struct health_report){ .admitted = true, .broken = BIT(LOCAL) }, sizeof(sent));
+	assert_true(try_admission());
+	assert_int_equal(health_group_join_status(), -EHOSTUNREACH);
+}
+
+static void test_waiting_node_is_still_new_after_a_reload(void **state)
+{
+	struct handover h;
+
+	assert_true(handover_open_save(&h));
+	health_group_save_or_restore(&h);
+	rewind(h.file);
+	h.saving = false;
+	health_group_save_or_restore(&h);
+	fclose(h.file);
+	assert_int_equal(health_group_join_status(), -EAGAIN);
+}
+
 int main(void)
 {
 	static const struct CMUnitTest tests[] = {
@@ -208,6 +264,10 @@ int main(void)
 		cmocka_unit_test_setup(test_query_is_repeated_or_fails_the_mount, setup),
 		cmocka_unit_test_setup(test_reset_is_postponed_then_done_and_reported_once, setup),
 		cmocka_unit_test_setup(test_reset_precedes_the_end_of_the_recovery, setup),
+		cmocka_unit_test_setup(test_health_check_keeps_reporting_a_pending_reset, setup),
+		cmocka_unit_test_setup(test_pending_reset_ends_with_the_next_recovery, setup),
+		cmocka_unit_test_setup(test_rejected_node_is_not_admitted, setup),
+		cmocka_unit_test_setup(test_waiting_node_is_still_new_after_a_reload, setup),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);

@@ -568,6 +568,28 @@ static void test_last_unmount_resets_only_stopped_peers(void **state)
 	}
 }
 
+/* S8: removing a held address would make GFS2 write out of bounds. */
+static void test_reset_keeps_a_held_address(void **state)
+{
+	static struct lockspace ls = {
+		.member_list = { .members[0].incarnation = 9, .nr_members = 1 },
+	};
+
+	fake_reset();
+	fake_set_responder(reply_with_view);
+	assert_true(comms_init(cluster, lockspaces_need_node_addr));
+	assert_true(comms_sync());
+	lockspaces = &ls;
+	nr_deleted_comms = 0;
+	assert_false(comms_reset_node(0, 10, lockspaces_have_member));
+	ls.member_list.jids_known = true;
+	assert_false(comms_reset_node(0, 9, lockspaces_have_member));
+	assert_int_equal(nr_deleted_comms, 0);
+	assert_true(comms_reset_node(0, 10, lockspaces_have_member));
+	assert_int_equal(nr_deleted_comms, 1);
+	lockspaces = NULL;
+}
+
 /* S8: the DLM would treat a failed node with a comms entry as having left, and replay nothing. */
 static void test_fenced_node_is_not_added_again(void **state)
 {
@@ -704,6 +726,7 @@ int main(void)
 		cmocka_unit_test(test_only_a_recovered_mount_reports_the_replay),
 		cmocka_unit_test(test_read_only_mount_delays_its_replay),
 		cmocka_unit_test(test_last_unmount_resets_only_stopped_peers),
+		cmocka_unit_test(test_reset_keeps_a_held_address),
 		cmocka_unit_test(test_fenced_node_is_not_added_again),
 		cmocka_unit_test(test_first_start_notices_a_new_claim),
 		cmocka_unit_test(test_mount_preconditions),
