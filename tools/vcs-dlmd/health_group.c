@@ -235,12 +235,13 @@ static void reset_new_nodes(void)
 /* All members have reported. Reject the new nodes that have a broken link, and begin the resets. */
 static void examine_new_nodes(void)
 {
-	uint64_t broken[GROUP_NODES_MAX], new_nodes = 0, rejected;
+	uint64_t broken[GROUP_NODES_MAX], new_nodes = 0, older_daemons = 0, rejected;
 	size_t i;
 
 	for (i = 0; i < nr_links; i++) {
 		broken[i] = reports[i].broken;
 		new_nodes |= reports[i].admitted ? 0 : BIT(i);
+		older_daemons |= reports[i].resets_pending ? 0 : BIT(i);
 	}
 	rejected = partition_choose_victims(broken, broken, nr_links, new_nodes, 0);
 	if (rejected & BIT(local)) {
@@ -255,6 +256,8 @@ static void examine_new_nodes(void)
 	local_report = reports[local];
 	resets_pending = local_report.resets_pending;
 	reset_new_nodes();
+	/* An older daemon does not wait, so a later reset would hit a connection in use. */
+	resets_pending &= ~older_daemons;
 }
 
 static void on_finish(struct vcs_listener *l, void *arg)

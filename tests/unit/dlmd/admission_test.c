@@ -175,7 +175,7 @@ static void test_reset_is_postponed_then_done_and_reported_once(void **state)
 {
 	join_status = 0;
 	peer_is_listed = true;
-	recover((struct health_report){ 0 }, sizeof(sent));
+	recover((struct health_report){ .resets_pending = BIT(LOCAL) }, sizeof(sent));
 	assert_false(continue_resets());
 	assert_true(sent.resets_pending & BIT(PEER));
 
@@ -233,6 +233,16 @@ static void test_pending_reset_ends_with_the_next_recovery(void **state)
 	assert_int_equal(nr_resets, 0);
 }
 
+static void test_reset_is_not_postponed_for_an_older_daemon(void **state)
+{
+	join_status = 0;
+	peer_is_listed = true;
+	recover((struct health_report){ 0 }, offsetof(struct health_report, resets_pending));
+	peer_is_listed = false;
+	assert_true(continue_resets());
+	assert_int_equal(nr_resets, 0);
+}
+
 static void test_rejected_node_is_not_admitted(void **state)
 {
 	recover((struct health_report){ .admitted = true, .broken = BIT(LOCAL) }, sizeof(sent));
@@ -266,6 +276,7 @@ int main(void)
 		cmocka_unit_test_setup(test_reset_precedes_the_end_of_the_recovery, setup),
 		cmocka_unit_test_setup(test_health_check_keeps_reporting_a_pending_reset, setup),
 		cmocka_unit_test_setup(test_pending_reset_ends_with_the_next_recovery, setup),
+		cmocka_unit_test_setup(test_reset_is_not_postponed_for_an_older_daemon, setup),
 		cmocka_unit_test_setup(test_rejected_node_is_not_admitted, setup),
 		cmocka_unit_test_setup(test_waiting_node_is_still_new_after_a_reload, setup),
 	};
