@@ -498,7 +498,7 @@ static void close_connections(struct lockspace *ls)
 {
 	struct node *other;
 
-	if (random_chance(100))
+	if (!ls->node->dlm.loses_handshake && random_chance(100))
 		port_forget(ls->node);
 	task_await(can_close_connections, ls, CLOSE_NS);
 	for_each_node(other) {

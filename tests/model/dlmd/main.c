@@ -588,6 +588,8 @@ static void a_mount_waits_for_the_recovery_from_the_unmount(uint64_t seed)
 	expect_progress(is_used);
 	nodes[1].dlm.stop_ns = 8 * SECOND;
 	unmount_without_handshake(&nodes[0]);
+	/* Node 2 may not have begun its stop yet. */
+	task_sleep(SECOND);
 	nodes[1].dlm.stop_ns = 0;
 	expect_delayed_mount(&nodes[0], "departure:2");
 }
