@@ -450,7 +450,7 @@ static int create_lockspace(struct lockspace *ls)
 	err = uevent_and_wait(ls, "online");
 	if (err < 0) {
 		/* A refused lockspace lingers, and looks like a pending one. */
-		if (node->daemon && random_chance(500))
+		if (node->daemon && !reloads_over && random_chance(500))
 			process_signal(node->daemon, SIGHUP);
 		task_sleep(random_below(50 * MS));
 		free_lockspace(ls);

@@ -157,6 +157,7 @@ extern const char *const ls_names[LOCKSPACES];
 
 /* main.c */
 extern bool faults_over;
+extern bool reloads_over;	/* constant reloads would keep a stalled link from being reset */
 
 /* daemon.c */
 void daemon_start(struct node *node);

@@ -15,6 +15,7 @@
 struct node nodes[NODES];
 const char *const ls_names[LOCKSPACES] = { "data", "logs" };
 bool faults_over;
+bool reloads_over;
 
 /* Nodes */
 
@@ -314,6 +315,7 @@ static void check_recovery(void)
 	struct gfs2 *fs;
 	unsigned int i;
 
+	reloads_over = true;
 	libvcs_failure_rate = 0;
 	replay_failure_rate = 0;
 	ports_open();

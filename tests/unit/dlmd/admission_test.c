@@ -127,6 +127,15 @@ static void test_new_node_waits_for_the_reset(void **state)
 	assert_int_equal(nr_resets, 0);
 }
 
+static void test_reset_by_the_first_member_is_awaited(void **state)
+{
+	recover_and_get_reset();
+	local = 1;
+	reports[0].resets_pending = BIT(local);
+	assert_true(try_admission());
+	assert_int_equal(health_group_join_status(), -EAGAIN);
+}
+
 static void test_older_daemon_reports_no_reset(void **state)
 {
 	recover((struct health_report){ .admitted = true },
@@ -267,6 +276,7 @@ int main(void)
 {
 	static const struct CMUnitTest tests[] = {
 		cmocka_unit_test_setup(test_new_node_waits_for_the_reset, setup),
+		cmocka_unit_test_setup(test_reset_by_the_first_member_is_awaited, setup),
 		cmocka_unit_test_setup(test_older_daemon_reports_no_reset, setup),
 		cmocka_unit_test_setup(test_new_node_waits_for_a_missing_daemon, setup),
 		cmocka_unit_test_setup(test_nodes_without_a_lockspace_of_the_daemon_are_not_awaited,
