@@ -199,7 +199,6 @@ static void on_start(struct vcs_listener *l, const struct vcs_change *change, vo
 	update_absent_nodes(change);
 	disk_check_start_recovery(change);
 	recovery = change->id;
-	local_report = (struct health_report){ 0 };
 	unreported = UINT64_MAX >> (GROUP_NODES_MAX - nr_links);
 	phase = PHASE_PROBE;
 }
@@ -241,6 +240,7 @@ static void examine_new_nodes(void)
 	for (i = 0; i < nr_links; i++) {
 		broken[i] = reports[i].broken;
 		new_nodes |= reports[i].admitted ? 0 : BIT(i);
+		/* In a recovery, only a daemon that lacks this field leaves it empty. */
 		older_daemons |= reports[i].resets_pending ? 0 : BIT(i);
 	}
 	rejected = partition_choose_victims(broken, broken, nr_links, new_nodes, 0);

@@ -3,8 +3,8 @@
  * The health group, in which all nodes with a running DLM report what stalls their filesystems:
  * broken TCP links, hung disks, deadlocks, freezes and withdrawals. Heartbeats reveal none of
  * these. From the reports, all nodes derive the same cause and the same nodes to evict. A new node
- * must prove connectivity with every member before it may start a lockspace. The group also carries
- * the messages of disk_check.c.
+ * may start a lockspace only after it has proved connectivity with every member, and all of them
+ * have reset their DLM connection to it. The group also carries the messages of disk_check.c.
  */
 #ifndef DLMD_HEALTH_GROUP_H
 #define DLMD_HEALTH_GROUP_H
