@@ -562,12 +562,19 @@ static bool reports_fault(const void *node)
 
 static void expect_delayed_mount(struct node *node, const char *fault)
 {
+	/* The cause from before the unmount has ended with the listener. */
+	*node->fault = '\0';
 	gfs2_mount(node->gfs2, false);
 	task_await(reports_fault, node, TIMEOUT_NS);
 	if (strcmp(node->fault, fault))
 		model_fail("node %u reports \"%s\", not %s", node->nodeid, node->fault, fault);
 	wait_until(is_mounted, "mounted");
 	expect_progress(is_used);
+}
+
+static bool is_in_slow_exec(const void *node)
+{
+	return ((const struct node *)node)->daemon->exec_ns;
 }
 
 static void a_mount_waits_for_the_reset_by_a_reloading_daemon(uint64_t seed)
@@ -579,7 +586,7 @@ static void a_mount_waits_for_the_reset_by_a_reloading_daemon(uint64_t seed)
 	task_sleep(5 * SECOND);
 	nodes[1].exec_ns = 8 * SECOND;
 	process_signal(nodes[1].daemon, SIGHUP);
-	task_sleep(2 * SECOND);
+	task_await(is_in_slow_exec, &nodes[1], TIMEOUT_NS);
 	expect_delayed_mount(&nodes[0], "daemon:2");
 }
 

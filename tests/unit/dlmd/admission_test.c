@@ -95,6 +95,13 @@ static void recover_and_get_reset(void)
 	receive_from_peer((struct health_report){ .admitted = true }, sizeof(sent));
 }
 
+static void postpone_reset(void)
+{
+	join_status = 0;
+	peer_is_listed = true;
+	recover((struct health_report){ .resets_pending = BIT(LOCAL) }, sizeof(sent));
+}
+
 static void assert_waits_for(const char *expected)
 {
 	assert_int_equal(health_group_join_status(), -EAGAIN);
@@ -182,9 +189,7 @@ static void test_query_is_repeated_or_fails_the_mount(void **state)
 
 static void test_reset_is_postponed_then_done_and_reported_once(void **state)
 {
-	join_status = 0;
-	peer_is_listed = true;
-	recover((struct health_report){ .resets_pending = BIT(LOCAL) }, sizeof(sent));
+	postpone_reset();
 	assert_false(continue_resets());
 	assert_true(sent.resets_pending & BIT(PEER));
 
@@ -214,13 +219,6 @@ static enum stall no_stall(void)
 static bool peer_listed(uint64_t incarnation)
 {
 	return peer_is_listed;
-}
-
-static void postpone_reset(void)
-{
-	join_status = 0;
-	peer_is_listed = true;
-	recover((struct health_report){ .resets_pending = BIT(LOCAL) }, sizeof(sent));
 }
 
 static void test_health_check_keeps_reporting_a_pending_reset(void **state)
