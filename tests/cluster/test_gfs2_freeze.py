@@ -230,6 +230,8 @@ def test_second_failure_waits_for_the_replay_that_gfs2_has_begun(lab):
     filesystem = gfs2.Gfs2(Cluster(lab, votes={1: 2, 2: 2})).start(1, 2, 3, journals=4)
     # Node 4 cannot replay the journal.
     filesystem.start_mount(4, 'ro').result(120)
+    # The kernel log can lose messages, so the daemons must not depend on it.
+    lab.run_on_all('rm /dev/kmsg', [1, 2])
     # Only GFS2's replay writes the statfs inode, so the daemons can finish their own.
     statfs = int(lab.hosts[1].run(
         f'set -e; mkdir /tmp/meta; mount -t gfs2meta {gfs2.MOUNT_POINT} /tmp/meta; '

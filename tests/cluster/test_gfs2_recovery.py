@@ -166,6 +166,34 @@ def test_read_only_survivor_reports_that_it_cannot_replay(lab):
 
 
 @pytest.mark.slow
+@pytest.mark.lab(any_manager=False)
+def test_replay_that_waits_for_its_lock_does_not_delay_a_second_recovery(lab):
+    """vcs-dlmd must tell from the kernel's stack that this replay needs the DLM to be started."""
+    cluster = Cluster(lab, votes={1: 3}, agent_timeout=2)
+    filesystem = gfs2.Gfs2(cluster).start(3)
+    # Read-only mounts leave the journal of node 3 dirty.
+    for nodeid in 1, 2:
+        filesystem.start_mount(nodeid, 'ro').result(120)
+    filesystem.leave_entry_in_journal(3)
+    since = lab.cursor()
+    lab.hosts[3].kill()
+    cluster[1].wait_kernel('recover jid 0 result busy', since)
+
+    lab.power.set_mode('failing', target=2)
+    lab.hosts[2].kill()
+    wait_cause_reported(cluster[1], 'fenc')
+    # This fails if GFS2 is already retrying.
+    lab.hosts[1].try_run('echo 0 >/sys/fs/gfs2/lab:gfs/lock_module/recover')
+    lab.poll(lambda: not lab.hosts[1].try_run('grep -qs gfs2_recover_func /proc/*/stack')[0],
+             what='GFS2 to wait for the lock of the journal')
+    since = lab.cursor()
+    lab.power.set_mode('normal')
+    lab.wait_for('replayed 1 journals', 1, 'dlmd', since)
+    assert filesystem.verify(1) == 1
+    filesystem.unmount(1)
+
+
+@pytest.mark.slow
 # With vcs_dlm, GFS2 gets slot -1 and rejects it; see test_kernel_dlm.py.
 @pytest.mark.lab(any_manager=False)
 def test_no_replay_for_a_node_that_never_had_a_journal(lab):

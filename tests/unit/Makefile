@@ -109,11 +109,11 @@ $(unit)/dlmd/lockspace_test: mocked += fatal_error dlm_ls_progress gfs2_get_devi
 	dlm_fix_check_not_needed gfs2_exists gfs2_is_writable \
 	dlm_ls_set_done_delay dlm_ls_start gfs2_poll_block_state \
 	dlm_del_comm tcp_may_be_connected tcp_abort_connects \
-	dlm_ls_exists vcs_listener_dispatch replay_monitor_update
+	dlm_ls_exists vcs_listener_dispatch
 $(unit)/dlmd/nodelist_check_test: mocked += bootstrap_record_check bootstrap_record_update
 $(unit)/dlmd/orphan_journal_test: mocked += log_text
 $(unit)/dlmd/plock_sync_test: mocked += kill
-$(unit)/dlmd/replay_monitor_test: mocked += kmsg_open kmsg_read
+$(unit)/dlmd/replay_monitor_test: mocked += open scandir poll
 
 # Journal replay parses untrusted disk contents, so it runs with sanitizers.
 sanitized := $(addprefix $(unit)/sanitized/,lib/gfs2_layout.o vcs-dlmd/gfs2_replay.o)

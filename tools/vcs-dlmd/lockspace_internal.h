@@ -17,7 +17,6 @@
 #include "journal.h"
 #include "member_list.h"
 #include "plock_sync.h"
-#include "replay_monitor.h"
 #include "stall.h"
 
 #define POLL_MIN_MS	10		/* initial interval for polling DLM recovery */
@@ -91,7 +90,6 @@ struct lockspace {
 	struct journal journal;
 	struct orphans orphans;
 	struct stall_monitor monitor;
-	struct replay_monitor local_replay;
 	struct saved_change saved;
 
 	bool replay_pending;		/* GFS2 was told of a failure, and has not resumed since */
@@ -108,7 +106,7 @@ struct lockspace {
 	uint64_t queried_until_ms;	/* other DLMs may send status queries until this time */
 	uint64_t addr_wait_until_ms;	/* see ls_prepare_failed_members() */
 	uint64_t check_at_ms;		/* time of the next ls_check_gfs2_hangs() */
-	uint64_t follow_log_at_ms;	/* see ls_follow_kernel_log() */
+	pid_t replay_worker;		/* see replay_is_in_progress() */
 	unsigned int withdrawn_ms;	/* duration of the withdrawal, excluding recoveries */
 };
 

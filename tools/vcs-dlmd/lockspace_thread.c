@@ -57,8 +57,6 @@ static bool ls_process_uevents(struct lockspace *ls)
 	if (ls->replayed_jids || ls->skipped_jids)
 		stall_note_uevent(&ls->monitor);
 	journal_note_replay_results(&ls->journal, ls->replayed_jids, ls->skipped_jids);
-	/* The kernel log may have lost the end of these replays. */
-	ls->local_replay.jids &= ~ls->replayed_jids;
 	ls->replayed_jids = 0;
 	ls->skipped_jids = 0;
 	pthread_mutex_unlock(&lockspaces_lock);
@@ -259,7 +257,7 @@ static int ls_poll_timeout_ms(struct lockspace *ls, bool idle)
 	if (!urgent && !idle)
 		return RETRY_MS;
 	ls->poll_ms = 2 * ms;
-	if (urgent || ls->state == LS_WAIT_JOURNALS || ls->replay_pending)
+	if (urgent || ls->state == LS_WAIT_JOURNALS)
 		return ms;
 	return ls_gfs2_is_unblocked(ls) ? ms_until(ls->check_at_ms) : -1;
 }
@@ -294,7 +292,6 @@ int ls_run(struct lockspace *ls)
 		all_sent = ls_advance_recovery(ls, leaving);
 		ls_wait(ls, ls_poll_timeout_ms(ls, all_sent && !leaving));
 	}
-	replay_monitor_reset(&ls->local_replay);
 	ls_leave(ls);
 	return refusal;
 }

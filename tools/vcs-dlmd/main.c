@@ -31,6 +31,7 @@
 #include "lock_deadlock.h"
 #include "lockspace.h"
 #include "plock_sync.h"
+#include "replay_monitor.h"
 #include "thread.h"
 #include "uevent.h"
 
@@ -286,7 +287,7 @@ static bool setup_dlm(void)
 		return false;
 	}
 	lockspaces_exit_if_in_use();
-	if (!dlm_init_cluster(cluster))
+	if (!replay_monitor_is_usable() || !dlm_init_cluster(cluster))
 		return false;
 	kernel.uevents = uevent_open();
 	kernel.monitor = open("/dev/dlm-monitor", O_RDONLY | O_CLOEXEC);

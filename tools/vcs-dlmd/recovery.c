@@ -9,12 +9,12 @@
 #include "errors.h"
 #include "gfs2.h"
 #include "lockspace_internal.h"
+#include "replay_monitor.h"
 #include "replay_order.h"
 
 #define STATUS_QUERY_MS	2500		/* peers' DLMs may query ours this long after a recovery */
 #define ADDR_WAIT_MS	2000		/* see ls_prepare_failed_members() */
 #define THAW_MS		1000		/* delay before gfs2_thaw_glocks() */
-#define FOLLOW_LOG_MS	2000		/* see ls_follow_kernel_log() */
 #define CHECK_MS	5000		/* interval between checks for a withdrawal */
 #define WITHDRAW_MS	60000		/* limit for a withdrawal; a normal one can take 15 s */
 
@@ -132,7 +132,6 @@ static void ls_start_dlm(struct lockspace *ls)
 						      gfs2_is_writable(ls->cluster, ls->name)));
 	ls->replay_pending |= has_journals && change->nr_failed;
 	ls->has_resumed &= !change->nr_failed;
-	ls->follow_log_at_ms = now_ms() + FOLLOW_LOG_MS;
 	memcpy(old, list->members, sizeof(old));
 	pthread_mutex_lock(&lockspaces_lock);
 	fits = member_list_note_start(list, change, has_journals);
@@ -184,18 +183,6 @@ static bool ls_replay_orphans(struct lockspace *ls)
 	return true;
 }
 
-/*
- * A failing disk can both delay a replay by GFS2 and flood the kernel log. So note the beginning of
- * that replay before the log loses it. A normal recovery ends too soon to read the log at all.
- */
-static void ls_follow_kernel_log(struct lockspace *ls)
-{
-	if (!ls->replay_pending)
-		replay_monitor_reset(&ls->local_replay);
-	else if (ls->may_forget_journal || now_ms() >= ls->follow_log_at_ms)
-		replay_monitor_update(&ls->local_replay, ls->cluster, ls->name);
-}
-
 /* Start the DLM if journals and node addresses are ready. Otherwise, a later call will retry. */
 static void ls_try_start_dlm(struct lockspace *ls)
 {
@@ -214,8 +201,7 @@ static void ls_try_start_dlm(struct lockspace *ls)
 	}
 	ls->orphans.need = REPLAY_NOT_NEEDED;
 	/* Check after the daemon's replay: a replay that GFS2 begins later finds nothing to do. */
-	if (ls->may_forget_journal &&
-	    replay_is_in_progress(&ls->local_replay, ls->cluster, ls->name))
+	if (ls->may_forget_journal && replay_is_in_progress(&ls->replay_worker))
 		return;
 	ls->may_forget_journal = false;
 	if (!may_start || !comms_ensure_members(&ls->saved.change))
@@ -501,7 +487,6 @@ bool ls_advance_recovery(struct lockspace *ls, bool leaving)
 {
 	bool all_sent;
 
-	ls_follow_kernel_log(ls);
 	ls_try_start_dlm(ls);
 	ls_replay_for_peer(ls);
 	ls_forget_departed(ls);

@@ -1,68 +1,123 @@
 // SPDX-License-Identifier: GPL-2.0-only
-/* Searches the kernel log for a journal replay that GFS2 has begun and not finished. */
+/* Searches /proc for a kernel thread in which GFS2 is replaying a journal. */
+#include <dirent.h>
+#include <errno.h>
+#include <fcntl.h>
+#include <poll.h>
 #include <stdio.h>
+#include <stdlib.h>
 #include <string.h>
 #include <syslog.h>
 #include <unistd.h>
 #include "lib/log.h"
-#include "journal.h"
-#include "kmsg.h"
 #include "replay_monitor.h"
 
-struct replay_scan {
-	char prefix[128];	/* of the filesystem's messages, up to the local journal ID */
-	uint64_t jids;		/* bitmap of the journals that are being replayed */
-};
+#define KTHREADD_PID	2
+#define STAT_MAX	256	/* enough for the fields up to the parent's PID */
+#define STACK_MAX	4096
+#define USABLE_TRIES	100
+#define USABLE_RETRY_MS	10
 
-/* The messages are those of gfs2_recover_func() and gdlm_recovery_result(). */
-static void parse_message(uint64_t seq, const char *message, void *arg)
+/* Read the beginning of /proc/PID/FILE. Returns 0 or a negative errno. */
+static int read_task_file(char *text, size_t size, pid_t pid, const char *file)
 {
-	struct replay_scan *scan = arg;
-	size_t len = strlen(scan->prefix);
-	unsigned int jid;
-	char word[16];
+	char path[32];
+	ssize_t len;
+	int fd, ret;
 
-	(void)seq;
-	if (strncmp(message, scan->prefix, len))
-		return;
-	/* The result precedes "Done", and the unlock in between can wait for the DLM. */
-	if (sscanf(message + len, "%*u: jid=%u: %15s", &jid, word) != 2 &&
-	    sscanf(message + len, "%*u: recover jid %u %15s", &jid, word) != 2)
-		return;
-	if (!strcmp(word, "Looking"))
-		scan->jids |= JOURNAL_BIT(jid);
-	else if (!strcmp(word, "result") || !strcmp(word, "Done") || !strcmp(word, "Failed"))
-		scan->jids &= ~JOURNAL_BIT(jid);
+	snprintf(path, sizeof(path), "/proc/%d/%s", pid, file);
+	fd = open(path, O_RDONLY | O_CLOEXEC);
+	if (fd < 0)
+		return -errno;
+	len = read(fd, text, size - 1);
+	ret = len < 0 ? -errno : 0;
+	close(fd);
+	text[ret ? 0 : len] = '\0';
+	return ret;
 }
 
-bool replay_monitor_update(struct replay_monitor *monitor, const char *cluster,
-			   const char *ls_name)
+/*
+ * @stat has the form "PID (NAME) STATE PARENT ...". While a worker runs a work item, its name ends
+ * in "+WORKQUEUE". Check the parent as well, because any process can choose such a name.
+ */
+static bool is_recovery_worker(char *stat)
 {
-	struct replay_scan scan = { .jids = monitor->jids };
+	char *end_of_name = strrchr(stat, ')');
+	const char *workqueue;
+	pid_t parent;
 
-	if (!monitor->is_open)
-		monitor->kmsg_fd = kmsg_open();
-	monitor->is_open = monitor->kmsg_fd >= 0;
-	if (!monitor->is_open)
+	if (!end_of_name || sscanf(end_of_name, ") %*c %d", &parent) != 1 || parent != KTHREADD_PID)
 		return false;
-	snprintf(scan.prefix, sizeof(scan.prefix), "gfs2: fsid=%s:%s.", cluster, ls_name);
-	kmsg_read(monitor->kmsg_fd, parse_message, &scan);
-	monitor->jids = scan.jids;
-	return true;
+	*end_of_name = '\0';
+	workqueue = strrchr(stat, '+');
+	/* Linux 6.1 has the first name, and 6.12 the second. */
+	return workqueue &&
+	       (!strcmp(workqueue, "+gfs_recovery") || !strcmp(workqueue, "+gfs2_recovery"));
 }
 
-bool replay_is_in_progress(struct replay_monitor *monitor, const char *cluster,
-			   const char *ls_name)
+/*
+ * gfs2_recover_func() calls the glock functions only before it reads the journal and after its last
+ * write. Deeper frames prove nothing, because memory reclaim can release glocks during a replay.
+ * @stack has one frame in each line, and a function precedes its caller.
+ */
+static bool is_in_glock_call(char *stack)
 {
-	if (!replay_monitor_update(monitor, cluster, ls_name))
-		log_text(LOG_WARNING, "%s: not waiting for a replay by GFS2: /dev/kmsg: %m",
-			 ls_name);
-	return monitor->jids;
+	const char *frame, *callee = "";
+
+	while ((frame = strsep(&stack, "\n"))) {
+		if (strstr(frame, " gfs2_recover_func"))
+			return strstr(callee, " gfs2_glock_");
+		callee = frame;
+	}
+	return false;
 }
 
-void replay_monitor_reset(struct replay_monitor *monitor)
+static bool task_may_be_replaying(pid_t pid)
 {
-	if (monitor->is_open)
-		close(monitor->kmsg_fd);
-	*monitor = (struct replay_monitor){ 0 };
+	char stat[STAT_MAX], stack[STACK_MAX];
+	int ret = read_task_file(stat, sizeof(stat), pid, "stat");
+
+	if (ret)
+		return ret != -ENOENT && ret != -ESRCH;
+	/* The stack of a thread that is running on another CPU can be empty. */
+	return is_recovery_worker(stat) &&
+	       (read_task_file(stack, sizeof(stack), pid, "stack") || !is_in_glock_call(stack));
+}
+
+bool replay_monitor_is_usable(void)
+{
+	char stack[STACK_MAX];
+
+	/* Try more than once, because kthreadd may be running. */
+	for (int i = 0; i < USABLE_TRIES; i++) {
+		if (!read_task_file(stack, sizeof(stack), KTHREADD_PID, "stack") &&
+		    strstr(stack, " kthreadd+"))
+			return true;
+		poll(NULL, 0, USABLE_RETRY_MS);
+	}
+	log_text(LOG_ERR, "cannot inspect kernel threads through /proc/%d/stack: %s", KTHREADD_PID,
+		 "run vcs-dlmd as root in the host's PID namespace, on a kernel with CONFIG_STACKTRACE");
+	return false;
+}
+
+bool replay_is_in_progress(pid_t *worker)
+{
+	struct dirent **entries;
+	int nr_entries;
+
+	if (*worker && task_may_be_replaying(*worker))
+		return true;
+	*worker = 0;
+	nr_entries = scandir("/proc", &entries, NULL, NULL);
+	if (nr_entries < 0)
+		return true;
+	for (int i = 0; i < nr_entries; i++) {
+		pid_t pid = atoi(entries[i]->d_name);
+
+		if (pid && !*worker && task_may_be_replaying(pid))
+			*worker = pid;
+		free(entries[i]);
+	}
+	free(entries);
+	return *worker;
 }

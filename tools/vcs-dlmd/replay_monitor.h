@@ -2,32 +2,23 @@
 /*
  * Detection of a journal replay that the local GFS2 has in progress.
  *
- * Only the kernel log shows this. sysfs and uevents do not distinguish a replay that has read its
- * journal from one that waits for the journal's lock, and thus for the DLM to be started.
+ * sysfs and uevents do not distinguish a replay that has read its journal from one that waits for
+ * the journal's lock, and thus for the DLM to be started. The kernel log does, but it can lose
+ * messages. So this inspects the kernel threads that run GFS2's recovery work.
  */
 #ifndef DLMD_REPLAY_MONITOR_H
 #define DLMD_REPLAY_MONITOR_H
 
 #include <stdbool.h>
-#include <stdint.h>
+#include <sys/types.h>
 
-/* Initialize with zeroes. This remembers a replay even if the log loses its first message. */
-struct replay_monitor {
-	uint64_t jids;		/* bitmap of the journals that are being replayed */
-	bool is_open;
-	int kmsg_fd;
-};
-
-/* Read the new messages before the kernel overwrites them. Returns false if that is impossible. */
-bool replay_monitor_update(struct replay_monitor *monitor, const char *cluster,
-			   const char *ls_name);
+/* Return true if /proc shows the kernel threads and their stacks. Otherwise, log an error. */
+bool replay_monitor_is_usable(void);
 /*
- * Return true if GFS2 has begun to read a journal, and has not finished with it. Returns false if
- * the log is unreadable, or lost the beginning of that replay before the monitor had read it.
+ * Return true if GFS2 is recovering a journal of any filesystem and is not waiting for a lock, or
+ * if that cannot be ruled out. *@worker is 0 or the thread that the last call has found; checking
+ * it first avoids a scan of all processes while a slow replay lasts.
  */
-bool replay_is_in_progress(struct replay_monitor *monitor, const char *cluster,
-			   const char *ls_name);
-/* Stop following the log. The next update reads it from its beginning. */
-void replay_monitor_reset(struct replay_monitor *monitor);
+bool replay_is_in_progress(pid_t *worker);
 
 #endif

@@ -3,7 +3,6 @@
  * Journal replay on the simulated GFS2. Replaces gfs2_replay.c, replay_monitor.c and
  * tools/lib/gfs2_*.c.
  */
-#include <string.h>
 #include <sys/sysmacros.h>
 #include "lib/gfs2_layout.h"
 #include "vcs-dlmd/gfs2_replay.h"
@@ -51,23 +50,17 @@ const char *gfs2_replay_unused_journals(struct disk *disk, uint64_t used,
 	return NULL;
 }
 
-bool replay_monitor_update(struct replay_monitor *monitor, const char *cluster,
-			   const char *ls_name)
+bool replay_monitor_is_usable(void)
 {
 	return true;
 }
 
-void replay_monitor_reset(struct replay_monitor *monitor)
+/* Like the real function, this does not distinguish filesystems. */
+bool replay_is_in_progress(pid_t *worker)
 {
-}
-
-bool replay_is_in_progress(struct replay_monitor *monitor, const char *cluster,
-			   const char *ls_name)
-{
-	const struct gfs2 *fs = current_node()->gfs2;
-
-	while (strcmp(ls_names[fs->number], ls_name))
-		fs++;
 	task_delay();
-	return fs->nr_reading;
+	for (size_t i = 0; i < LOCKSPACES; i++)
+		if (current_node()->gfs2[i].nr_reading)
+			return true;
+	return false;
 }

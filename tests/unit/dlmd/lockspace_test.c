@@ -65,15 +65,8 @@ void __wrap_orphans_replay(struct orphans *orphans)
 	replayed_orphans = true;
 }
 
-static bool followed_log;
 static unsigned int nr_passes;
 static jmp_buf end_of_pass;
-
-bool __wrap_replay_monitor_update(struct replay_monitor *monitor, const char *name, const char *ls)
-{
-	followed_log = true;
-	return true;
-}
 
 int __wrap_vcs_listener_dispatch(struct vcs_listener *listener)
 {
@@ -92,7 +85,6 @@ static void run_once(struct lockspace *ls)
 {
 	nr_passes = 0;
 	replayed_orphans = false;
-	followed_log = false;
 	if (!setjmp(end_of_pass))
 		ls_run(ls);
 }
@@ -473,28 +465,6 @@ static void test_started_member_replays_for_a_peer(void **state)
 	assert_true(replayed_orphans);
 }
 
-/* S8: the log can lose the messages of GFS2's replay while the next failure is being fenced. */
-static void test_slow_replay_by_gfs2_is_followed(void **state)
-{
-	struct lockspace *ls = ls_alloc();
-
-	ls->replay_pending = true;
-	ls->local_replay.jids = JOURNAL_BIT(2) | JOURNAL_BIT(3);
-	ls_stop(ls);
-	assert_in_range(ls_poll_timeout_ms(ls, true), 0, POLL_MAX_MS);
-	ls->replayed_jids = JOURNAL_BIT(2);
-	run_once(ls);
-	assert_true(followed_log);
-	assert_int_equal(ls->local_replay.jids, JOURNAL_BIT(3));
-
-	ls->follow_log_at_ms = UINT64_MAX;
-	ls_follow_kernel_log(ls);
-	assert_int_equal(ls->local_replay.jids, JOURNAL_BIT(3));
-	ls->replay_pending = false;
-	ls_follow_kernel_log(ls);
-	assert_int_equal(ls->local_replay.jids, 0);
-}
-
 /* S9: a mount that is withdrawn or incomplete is unblocked whether or not journals are dirty. */
 static void test_only_a_recovered_mount_reports_the_replay(void **state)
 {
@@ -722,7 +692,6 @@ int main(void)
 		cmocka_unit_test(test_released_address_does_not_end_a_requested_replay),
 		cmocka_unit_test(test_new_member_has_not_resumed),
 		cmocka_unit_test(test_started_member_replays_for_a_peer),
-		cmocka_unit_test(test_slow_replay_by_gfs2_is_followed),
 		cmocka_unit_test(test_only_a_recovered_mount_reports_the_replay),
 		cmocka_unit_test(test_read_only_mount_delays_its_replay),
 		cmocka_unit_test(test_last_unmount_resets_only_stopped_peers),

@@ -1,85 +1,157 @@
 // SPDX-License-Identifier: GPL-2.0-only
-/* Tests which messages in the kernel log count as a journal replay in progress. */
-#include <fcntl.h>
-#include <stddef.h>
-#include "vcs-dlmd/kmsg.h"
+/* Tests which threads in /proc count as a journal replay in progress. */
+#include <dirent.h>
+#include <errno.h>
+#include <poll.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/mman.h>
+#include <unistd.h>
 #include "vcs-dlmd/replay_monitor.h"
 #include "test.h"
 
-#define GFS2(text)	"gfs2: fsid=lab:gfs.0: " text "\n"
-#define LOOKING(jid)	GFS2("jid=" #jid ": Looking at journal...")
-#define STILL_IN_PROGRESS(...)	in_progress((const char *const[]){ __VA_ARGS__, NULL })
-#define IN_PROGRESS(...)	(replay_monitor_reset(&monitor), STILL_IN_PROGRESS(__VA_ARGS__))
+#define FRAME(function)	"[<0>] " function "+0x3a/0x80 [gfs2]\n"
+#define CALLS(callees)	callees FRAME("gfs2_recover_func") FRAME("process_one_work")
+#define READING		CALLS(FRAME("folio_wait_bit_common") FRAME("gfs2_find_jhead"))
+#define LOCKING		CALLS(FRAME("gfs2_glock_wait") FRAME("gfs2_glock_nq_num"))
+#define WORKER		"(kworker/0:1+gfs_recovery) D 2 0"
+#define TASK(stat, stack)	{ stat, stack, 0 }
+#define UNREADABLE(stat, error)	{ stat, NULL, error }
+#define INIT		TASK("(init) S 0", "")
+#define SET_TASKS(...)	(tasks = (const struct task[]){ __VA_ARGS__, { 0 } })
+#define IN_PROGRESS(...)	(SET_TASKS(__VA_ARGS__), replay_is_in_progress(&(pid_t){ 0 }))
 
-static const char *const *messages;
-static struct replay_monitor monitor;
-static bool log_is_unreadable;
+/* Opening a file that is NULL fails with @error. */
+struct task {
+	const char *stat;
+	const char *stack;
+	int error;
+};
 
-int __wrap_kmsg_open(void)
+/* The first task has PID 1. */
+static const struct task *tasks;
+static bool scan_fails;
+
+static int count_tasks(void)
 {
-	return open(log_is_unreadable ? "" : "/dev/null", O_RDONLY);
+	int count = 0;
+
+	while (tasks[count].stat || tasks[count].error)
+		count++;
+	return count;
 }
 
-void __wrap_kmsg_read(int fd, void (*handle)(uint64_t seq, const char *message, void *arg),
-		      void *arg)
+int __wrap_open(const char *path, int flags, ...)
 {
-	for (uint64_t seq = 0; messages[seq]; seq++)
-		handle(seq, messages[seq], arg);
+	const char *text;
+	char file[8];
+	int pid, fd;
+
+	assert_int_equal(sscanf(path, "/proc/%d/%7s", &pid, file), 2);
+	assert_in_range(pid, 1, count_tasks());
+	text = strcmp(file, "stat") ? tasks[pid - 1].stack : tasks[pid - 1].stat;
+	if (!text) {
+		errno = tasks[pid - 1].error;
+		return -1;
+	}
+	fd = memfd_create("task", 0);
+	assert_int_equal(pwrite(fd, text, strlen(text), 0), strlen(text));
+	return fd;
 }
 
-static bool in_progress(const char *const *log)
+int __wrap_scandir(const char *path, struct dirent ***entries, void *filter, void *compare)
 {
-	messages = log;
-	return replay_is_in_progress(&monitor, "lab", "gfs");
+	int count = count_tasks() + 1;
+
+	if (scan_fails)
+		return -1;
+	*entries = calloc(count, sizeof(**entries));
+	for (int pid = 0; pid < count; pid++) {
+		struct dirent *entry = calloc(1, sizeof(*entry));
+
+		snprintf(entry->d_name, sizeof(entry->d_name), pid ? "%d" : "self", pid);
+		(*entries)[pid] = entry;
+	}
+	return count;
 }
 
-static void replay_begins_once_the_journal_is_locked(void **state)
+int __wrap_poll(struct pollfd *fds, nfds_t nr_fds, int timeout)
 {
-	assert_false(IN_PROGRESS(GFS2("jid=3: Trying to acquire journal glock...")));
-	assert_true(IN_PROGRESS(LOOKING(3), GFS2("jid=3: Replaying journal...0x1 to 0x9")));
+	return 0;
 }
 
-static void replay_ends_with_any_result(void **state)
+static void replay_lasts_from_the_lock_to_the_unlock(void **state)
 {
-	assert_false(IN_PROGRESS(LOOKING(3), GFS2("recover jid 3 result success")));
-	assert_false(IN_PROGRESS(LOOKING(3), GFS2("jid=3: Done")));
-	assert_false(IN_PROGRESS(LOOKING(3), GFS2("jid=3: Failed")));
-	assert_true(IN_PROGRESS(LOOKING(3), GFS2("jid=3: Done"), LOOKING(3)));
+	assert_false(IN_PROGRESS(TASK(WORKER, LOCKING)));
+	assert_true(IN_PROGRESS(TASK(WORKER, READING)));
+	assert_true(IN_PROGRESS(TASK(WORKER, CALLS(""))));
+	assert_false(IN_PROGRESS(TASK(WORKER, CALLS(FRAME("dlm_lock") FRAME("gfs2_glock_dq")))));
+	assert_true(IN_PROGRESS(TASK(WORKER, CALLS(FRAME("gfs2_glock_dq") FRAME("shrink_slab")))));
+	assert_true(IN_PROGRESS(TASK(WORKER, LOCKING), TASK(WORKER, READING),
+				TASK(WORKER, LOCKING)));
 }
 
-static void journals_and_filesystems_are_distinguished(void **state)
+static void only_a_busy_recovery_worker_counts(void **state)
 {
-	assert_true(IN_PROGRESS(LOOKING(3), LOOKING(2), GFS2("jid=2: Done")));
-	assert_true(IN_PROGRESS(LOOKING(3), "gfs2: fsid=lab:gfs2.0: jid=3: Done\n"));
-	assert_true(IN_PROGRESS(LOOKING(3), "gfs2: fsid=lab:gfs.1.0: jid=3: Done\n"));
+	assert_true(IN_PROGRESS(TASK("(kworker/R-gfs2_recovery+gfs2_recovery) R 2 0", "")));
+	assert_false(IN_PROGRESS(TASK("(kworker/0:1-gfs_recovery) I 2 0", "")));
+	assert_false(IN_PROGRESS(TASK("(gfs_recovery) I 2 0", "")));
+	assert_false(IN_PROGRESS(TASK("(kworker/0:1+gfs2_control) D 2 0", "")));
 }
 
-static void replay_outlasts_its_first_message(void **state)
+static void process_cannot_pose_as_a_worker(void **state)
 {
-	replay_monitor_reset(&monitor);
-	messages = (const char *const[]){ LOOKING(3), NULL };
-	assert_true(replay_monitor_update(&monitor, "lab", "gfs"));
-	assert_true(STILL_IN_PROGRESS("an unrelated message\n"));
-	assert_false(STILL_IN_PROGRESS(GFS2("jid=3: Done")));
+	assert_false(IN_PROGRESS(TASK("(+gfs_recovery) S 1 0", "")));
+	assert_false(IN_PROGRESS(TASK("(+gfs_recovery) S 2 ) S 1 0", "")));
 }
 
-/* Waiting would hang every recovery after a second failure. */
-static void unreadable_log_shows_no_replay(void **state)
+/* S8: starting the DLM during a replay can lose data, and waiting cannot. */
+static void error_counts_as_a_replay(void **state)
 {
-	log_is_unreadable = true;
-	assert_false(IN_PROGRESS(LOOKING(3)));
-	log_is_unreadable = false;
-	assert_true(STILL_IN_PROGRESS(LOOKING(3)));
+	assert_true(IN_PROGRESS(UNREADABLE(WORKER, ENOMEM)));
+	assert_true(IN_PROGRESS(UNREADABLE(NULL, EMFILE)));
+	assert_false(IN_PROGRESS(UNREADABLE(NULL, ENOENT), UNREADABLE(NULL, ESRCH)));
+	scan_fails = true;
+	assert_true(IN_PROGRESS(TASK(WORKER, LOCKING)));
+	scan_fails = false;
+}
+
+static void known_worker_is_checked_first(void **state)
+{
+	pid_t worker = 0;
+
+	SET_TASKS(TASK(WORKER, LOCKING), TASK(WORKER, READING));
+	assert_true(replay_is_in_progress(&worker));
+	assert_int_equal(worker, 2);
+	SET_TASKS(TASK(WORKER, READING), TASK(WORKER, READING));
+	assert_true(replay_is_in_progress(&worker));
+	assert_int_equal(worker, 2);
+	SET_TASKS(TASK(WORKER, READING), TASK(WORKER, LOCKING));
+	assert_true(replay_is_in_progress(&worker));
+	SET_TASKS(TASK(WORKER, LOCKING), TASK(WORKER, LOCKING));
+	assert_false(replay_is_in_progress(&worker));
+}
+
+static void monitor_needs_the_stacks_of_kernel_threads(void **state)
+{
+	SET_TASKS(INIT, TASK("(kthreadd) S 0", FRAME("kthreadd")));
+	assert_true(replay_monitor_is_usable());
+	SET_TASKS(INIT, UNREADABLE("(kthreadd) S 0", ENOENT));
+	assert_false(replay_monitor_is_usable());
+	SET_TASKS(INIT, TASK("(sh) S 1", FRAME("do_wait")));
+	assert_false(replay_monitor_is_usable());
 }
 
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
-		cmocka_unit_test(replay_begins_once_the_journal_is_locked),
-		cmocka_unit_test(replay_ends_with_any_result),
-		cmocka_unit_test(journals_and_filesystems_are_distinguished),
-		cmocka_unit_test(replay_outlasts_its_first_message),
-		cmocka_unit_test(unreadable_log_shows_no_replay),
+		cmocka_unit_test(replay_lasts_from_the_lock_to_the_unlock),
+		cmocka_unit_test(only_a_busy_recovery_worker_counts),
+		cmocka_unit_test(process_cannot_pose_as_a_worker),
+		cmocka_unit_test(error_counts_as_a_replay),
+		cmocka_unit_test(known_worker_is_checked_first),
+		cmocka_unit_test(monitor_needs_the_stacks_of_kernel_threads),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);
