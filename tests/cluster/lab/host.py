@@ -174,6 +174,14 @@ class Host:
         for name, data in self.kernel.project_modules(patch).items():
             self.put(f'/lib/modules/{self.kernel.release}/updates/{name}', data)
 
+    def use_kernel_patch(self, name, patch):
+        """Add a patch from tests/cluster/patches/linux to a module that is not loaded yet."""
+        if self.lab.needs.kernel_dlm:
+            module = patched.kernel_dlm_modules(self.kernel, patch)[f'{name}.ko']
+        else:
+            module = patched.build(self.kernel, name, name in self.patched, patch)
+        self.put(patched.installed_path(self.kernel, name), module)
+
     # Kernel messages
 
     def allow(self, pattern):

@@ -15,6 +15,7 @@ from .kernel import stripped_modules
 PATCHES = support.TOP / 'patches/linux'
 TEST_PATCHES = support.TOP / 'tests/cluster/patches/linux'
 DLM_BUILD = support.SCRIPTS / 'dlm-build'
+DLM_TRACE_HEADER = 'include/trace/events/dlm.h'
 # In a host. modprobe does not know it.
 VCS_DLM = '/usr/lib/vcs_dlm.ko'
 
@@ -46,13 +47,15 @@ def installed_path(kernel, name):
 
 
 @functools.cache
-def build(kernel, name):
-    """Return the contents of the stripped module."""
+def build(kernel, name, with_fixes=True, test_patch=None):
+    """Return the contents of the stripped module. test_patch names a file in TEST_PATCHES."""
     installed_path(kernel, name)
     source = kernel.source()
     patches = sorted(series(kernel.release).glob(f'????-{MODULES[name][1]}-*.patch'))
     if not patches:
         raise LabError(f'{PATCHES} has no patch for {name} in Linux {kernel.release}')
+    patches = [*(patches if with_fixes else []),
+               *([TEST_PATCHES / f'{test_patch}.patch'] if test_patch else [])]
     key = hashlib.sha256(f'{kernel.tree} {source}'.encode())
     for path in DLM_BUILD, *patches:
         key.update(path.read_bytes())
@@ -63,7 +66,12 @@ def build(kernel, name):
             # The same path for every build lets ccache reuse the objects.
             work = cache / name
             shutil.rmtree(work, ignore_errors=True)
-            built = _compile(kernel, name, source, patches, work)
+            if name == 'dlm' and with_fixes and not test_patch:
+                # Exactly as it is built for users.
+                support.run(DLM_BUILD, kernel.tree, source, work)
+                built = work / 'dlm.ko'
+            else:
+                built = _compile(kernel, name, source, patches, work)
             support.run('strip', '-g', built)
             built.rename(module)
             shutil.rmtree(work)
@@ -93,15 +101,16 @@ def kernel_dlm(kernel):
 
 
 def _compile(kernel, name, source, patches, work):
-    """Return the path of the module. The DLM is built exactly as it is for users."""
-    if name == 'dlm':
-        support.run(DLM_BUILD, kernel.tree, source, work)
-        return work / 'dlm.ko'
+    """Return the path of the module."""
     directory = MODULES[name][0]
     shutil.copytree(source / directory, work / directory)
+    # dlm-build explains why the compiler needs a copy of this header.
+    (work / DLM_TRACE_HEADER).parent.mkdir(parents=True)
+    shutil.copyfile(source / DLM_TRACE_HEADER, work / DLM_TRACE_HEADER)
     for patch in patches:
         apply(patch, work)
     uml = 'CONFIG_UML=y' in (kernel.tree / '.config').read_text().splitlines()
     support.run('make', '-C', kernel.tree, f'M={work / directory}', f'-j{os.cpu_count()}',
-                *(['ARCH=um'] if uml else []), f'{name}.ko')
+                f'NOSTDINC_FLAGS=-nostdinc -I{work}/include', *(['ARCH=um'] if uml else []),
+                f'{name}.ko')
     return work / directory / f'{name}.ko'

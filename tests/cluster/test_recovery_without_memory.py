@@ -1,0 +1,169 @@
+# SPDX-License-Identifier: GPL-2.0-only
+"""The kernel patches that let a recovery survive failed allocations.
+
+--variant=unpatched runs these tests without them.
+"""
+
+import pytest
+
+from stack import gfs2
+from stack.cluster import Cluster
+from stack.gfs2 import MOUNT_POINT
+
+pytestmark = [pytest.mark.release,
+              pytest.mark.lab(**gfs2.NEEDS, patched=('dlm',), providers=['cman'], portable=False,
+                              any_manager=True)]
+
+# Types of the DLM's recovery messages.
+RCOM_LOOKUP, RCOM_LOCK = 3, 4
+
+
+def install_module(lab, name, patch):
+    for host in lab.hosts.values():
+        host.use_kernel_patch(name, patch)
+
+
+def set_faults(lab, *nodeids, **parameters):
+    for nodeid in nodeids:
+        lab.hosts[nodeid].run('; '.join(f'echo {value} >/sys/module/dlm/parameters/fault_{name}'
+                                        for name, value in parameters.items()))
+
+
+def share_locks_of(filesystem, master):
+    """Make the node the master of locks that node 1 holds, some of them together with node 2."""
+    hosts = filesystem.lab.hosts
+    hosts[master].run(f'cd {MOUNT_POINT}; for i in $(seq 40); do echo $i >a$i; echo $i >b$i; done')
+    hosts[1].run(f'cat {MOUNT_POINT}/[ab]*')
+    hosts[2].run(f'cat {MOUNT_POINT}/a*')
+    filesystem.leave_entry_in_journal(master)
+
+
+def start_with_faulty_dlm(lab, master, *others, patch='recovery-without-memory'):
+    install_module(lab, 'dlm', patch)
+    filesystem = gfs2.Gfs2(Cluster(lab)).start(master, *others, journals=1 + len(others))
+    share_locks_of(filesystem, master)
+    return filesystem
+
+
+def assert_locks_recovered(filesystem, since):
+    def count_locks(direction):
+        return sum(int(event.text.split()[-2]) for nodeid in (1, 2) for event in
+                   cluster[nodeid].find_kernel(rf'dlm_recover_locks \d+ {direction}$', since))
+
+    cluster = filesystem.cluster
+    for nodeid in 1, 2:
+        cluster[nodeid].wait_kernel(r'recover generation \d+ done', since, 300)
+    assert count_locks('in') >= count_locks('out') > 0, 'a new master has lost a lock'
+    assert_files_coherent(filesystem)
+
+
+def assert_files_coherent(filesystem):
+    hosts = filesystem.lab.hosts
+    assert filesystem.verify(1) == 1
+    for writer, reader in (1, 2), (2, 1):
+        hosts[writer].run(f'cd {MOUNT_POINT}; for file in a*; do echo by{writer} >$file; done')
+        assert hosts[reader].run(f'cat {MOUNT_POINT}/a*').split() == [f'by{writer}'] * 40
+
+
+def test_recovery_survives_a_failed_allocation_in_each_step(lab):
+    install_module(lab, 'dlm', 'recovery-without-memory')
+    filesystem = gfs2.Gfs2(Cluster(lab)).start(3, 1)
+    set_faults(lab, 1, 2, 3, round=1)
+    filesystem.start_mount(2).result(300)
+    share_locks_of(filesystem, 3)
+
+    set_faults(lab, 1, 2, round=2)
+    since = lab.cursor()
+    lab.hosts[3].kill()
+    assert_locks_recovered(filesystem, since)
+    # The messages are requests for the status, the names, a lookup and a lock.
+    for place in (*(f'step {step}' for step in range(9)), *(f'message {n}' for n in range(1, 5))):
+        assert lab.events.find(f'fault in .*, {place}$', since=since), f'no fault in {place}'
+    # The DLM would wait three minutes for a shutdown message that its peer could not allocate.
+    set_faults(lab, 1, 2, round=0)
+    filesystem.finish(1, 2)
+
+
+def test_recovery_ignores_duplicate_replies(lab):
+    filesystem = start_with_faulty_dlm(lab, 3, 1, 2, patch='duplicate-recovery-requests')
+    since = lab.cursor()
+    lab.hosts[3].kill()
+    assert_locks_recovered(filesystem, since)
+    for message in 'second reply for a lock', 'dlm_recover_master_reply no id':
+        assert lab.events.find(message, since=since)
+    filesystem.finish(1, 2)
+
+
+@pytest.mark.lab(patched_on=(1, 3), any_manager=False)
+def test_recovery_resends_a_lock_for_which_an_unpatched_master_had_no_memory(lab):
+    filesystem = start_with_faulty_dlm(lab, 3, 1, 2)
+    set_faults(lab, 2, message=RCOM_LOCK, round=-1)
+    since = lab.cursor()
+    lab.hosts[3].kill()
+    filesystem.cluster[2].wait_kernel('dlm_recover_master_copy .* error -12', since, 120)
+    set_faults(lab, 2, round=0)
+    assert_locks_recovered(filesystem, since)
+    filesystem.finish(1, 2)
+
+
+@pytest.mark.lab(hosts=5)
+@pytest.mark.parametrize('place, number, function', [
+    ('step', 2, 'dlm_recover_directory'),
+    ('step', 4, 'dlm_recover_masters'),
+    ('step', 5, 'dlm_recover_locks'),
+    ('step', 7, 'dlm_recover_rsbs'),
+    ('message', RCOM_LOOKUP, 'dlm_recover_masters'),
+    ('message', RCOM_LOCK, 'dlm_recover_locks'),
+])
+def test_second_failure_aborts_each_wait_for_memory(lab, place, number, function):
+    filesystem = start_with_faulty_dlm(lab, 4, 1, 2, 3)
+    cluster = filesystem.cluster
+    set_faults(lab, 1, 2, **{place: number}, round=-1)
+    since = lab.cursor()
+    lab.hosts[4].kill()
+    lab.wait_until(lambda: lab.events.find('gfs: recovery is waiting for memory', since=since),
+                   120, 'the report of the cause')
+
+    lab.hosts[3].kill()
+    for nodeid in 1, 2:
+        cluster[nodeid].wait_kernel('remove member 3', since)
+    assert lab.events.find(f'{function} error -4', since=since)
+    assert not lab.events.find(r'recover generation \d+ done', since=since)
+
+    set_faults(lab, 1, 2, round=0)
+    for nodeid in 1, 2:
+        cluster[nodeid].wait_kernel(r'recover generation \d+ done', since, 300)
+    assert_files_coherent(filesystem)
+    filesystem.finish(1, 2)
+
+
+@pytest.mark.lab(patched=('gfs2',))
+def test_journal_of_a_node_that_joined_during_a_lack_of_memory_is_replayed(lab):
+    install_module(lab, 'gfs2', 'journal-arrays-without-memory')
+    filesystem = gfs2.Gfs2(Cluster(lab)).start(1, 2)
+    filesystem.leave_entry_in_journal(2)
+    since = lab.cursor()
+    lab.hosts[2].kill()
+    filesystem.cluster[1].wait_kernel('jid=1: Replayed', since, 120)
+    assert filesystem.verify(1) == 1
+    filesystem.finish(1)
+
+
+def test_recovery_that_waits_for_memory_is_reported_and_can_be_aborted(lab):
+    install_module(lab, 'dlm', 'recovery-without-memory')
+    cluster = Cluster(lab)
+    filesystem = gfs2.Gfs2(cluster).start(1, 2)
+    set_faults(lab, 1, round=-1)
+    since, began = lab.cursor(), lab.now()
+    filesystem.start_mount(3)
+    cluster[1].wait_kernel('gfs: recovery is waiting for memory', since)
+    cluster[1].wait_kernel('listener dlm:gfs has been starting for more than', since, 300)
+    for node in cluster:
+        gfs2.wait_reported(node, 'status', r'waiting for +start\b')
+    assert len(cluster[1].find_kernel('fault in', since)) < 20 * (lab.now() - began), 'it spins'
+
+    lab.hosts[3].kill()
+    cluster[1].wait_kernel('remove member 3', since)
+    set_faults(lab, 1, round=0)
+    filesystem.write_on_all([1, 2])
+    filesystem.finish(1, 2)
