@@ -11,7 +11,8 @@ from stack.cluster import Cluster
 # These tests assert times, and hit moments that last a millisecond.
 pytestmark = pytest.mark.lab(**gfs2.NEEDS, providers=['cman'], portable=False)
 
-BLOCK_BYTES = 4096
+BLOCK_BYTES, SECTOR_BYTES = 4096, 512
+PARTITION_MIB = 120
 CALLBACK_TIMEOUT = 10
 REPORT_SECONDS = 5
 RECOVERY_SECONDS = 3
@@ -223,6 +224,13 @@ def test_replay_by_the_daemon_on_a_hung_disk_evicts_nobody(lab):
     assert powered_off(lab) == {3, 4, 5}
 
 
+def statfs_offset(filesystem):
+    """Only GFS2's replay writes this inode, so holding it lets the daemons finish their own."""
+    return BLOCK_BYTES * int(filesystem.lab.hosts[1].run(
+        f'set -e; mkdir /tmp/meta; mount -t gfs2meta {filesystem.mount_point} /tmp/meta; '
+        'stat -c %i /tmp/meta/statfs; umount /tmp/meta'))
+
+
 @pytest.mark.slow
 @pytest.mark.lab(hosts=4)
 def test_second_failure_waits_for_the_replay_that_gfs2_has_begun(lab):
@@ -232,14 +240,11 @@ def test_second_failure_waits_for_the_replay_that_gfs2_has_begun(lab):
     filesystem.start_mount(4, 'ro').result(120)
     # The kernel log can lose messages, so the daemons must not depend on it.
     lab.run_on_all('rm /dev/kmsg', [1, 2])
-    # Only GFS2's replay writes the statfs inode, so the daemons can finish their own.
-    statfs = int(lab.hosts[1].run(
-        f'set -e; mkdir /tmp/meta; mount -t gfs2meta {gfs2.MOUNT_POINT} /tmp/meta; '
-        'stat -c %i /tmp/meta/statfs; umount /tmp/meta'))
+    statfs = statfs_offset(filesystem)
     since = lab.cursor()
     fail_node_3(filesystem)
     for nodeid in 1, 2:
-        lab.disk.hold(nodeid, statfs * BLOCK_BYTES, BLOCK_BYTES)
+        lab.disk.hold(nodeid, statfs, BLOCK_BYTES)
     replayer = lab.wait_for('Replaying journal', None, 'kernel', since).nodeid
     lab.poll(lambda: lab.disk.held_writes(replayer), what='GFS2 to write the statfs inode')
 
@@ -255,6 +260,41 @@ def test_second_failure_waits_for_the_replay_that_gfs2_has_begun(lab):
     filesystem.write_on_all([1, 2])
     filesystem.verify(1)
     gfs2.wait_reported(filesystem.cluster[3 - replayer], 'status', 'waiting for +nothing')
+    assert powered_off(lab) == {3, 4}
+
+
+@pytest.mark.slow
+@pytest.mark.lab(hosts=4)
+@pytest.mark.usefixtures('freeze_does_not_spin')
+def test_freeze_during_the_slow_replay_of_another_filesystem_evicts_nobody(lab):
+    """The frozen filesystem waits for that replay with an idle disk, as it would in a deadlock."""
+    cluster = Cluster(lab, votes={2: 5}, options=f'callback_timeout={CALLBACK_TIMEOUT}')
+    cluster.form()
+    gfs2.start_dlmd(cluster)
+    lab.run_on_all(f'exec partition /dev/shared 2 {PARTITION_MIB}')
+    frozen = gfs2.Gfs2(cluster, device='/dev/ubda1')
+    slow = gfs2.Gfs2(cluster, 'slow', '/dev/ubda2', '/mnt/slow')
+    for filesystem, nodeids in (frozen, lab.nodeids), (slow, [1, 3]):
+        filesystem.mkfs(4, '-r 32')
+        filesystem.mount(*nodeids)
+    partition = int(lab.hosts[1].read('/sys/class/block/ubda2/start')) * SECTOR_BYTES
+    statfs = partition + statfs_offset(slow)
+    slow.leave_entry_in_journal(3)
+
+    since = lab.cursor()
+    fail_node_3(frozen)
+    lab.disk.hold(1, statfs, BLOCK_BYTES)
+    cluster[1].wait_kernel('gfs: remove member 3', since)
+    lab.hosts[4].kill()
+    lab.wait_for(r'gfs: replayed \d+ journals', 1, 'dlmd', since)
+    freeze = lab.hosts[1].start(FREEZE)
+    lab.sleep(CALLBACK_TIMEOUT + 2 * REPORT_SECONDS)
+    assert lab.disk.held_writes(1) and freeze.running
+
+    lab.disk.release(1)
+    freeze.result()
+    lab.hosts[1].run(THAW)
+    assert frozen.verify(2) == slow.verify(1) == 1
     assert powered_off(lab) == {3, 4}
 
 

@@ -396,5 +396,7 @@ int main(int argc, char **argv)
 	}
 	cluster = argv[optind];
 	lockspaces_init(cluster);
-	return dry_run ? !load_state(state) : run_daemon(foreground, state);
+	if (dry_run)
+		return !load_state(state) || !replay_monitor_is_usable();
+	return run_daemon(foreground, state);
 }

@@ -447,6 +447,9 @@ static void ls_check_replay_stall(struct lockspace *ls)
 	    disk_get_activity(ls->plocks.device, &disk) && disk.reads_completed) {
 		sample.now_ms = now_ms();
 		sample.in_flight = disk.reads_in_flight || disk.writes_in_flight;
+		/* The replay that delays the DLM may belong to another filesystem. */
+		if (ls_waits_for_local_replay(ls))
+			sample.in_flight |= gfs2_any_disk_is_busy();
 		/* Ignore a freeze that has completed, because it left all journals clean. */
 		sample.freezing = gfs2_is_freezing(ls->cluster, ls->name) &&
 				  !gfs2_is_freeze_initiator(ls->cluster, ls->name);

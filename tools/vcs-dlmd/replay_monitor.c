@@ -12,11 +12,12 @@
 #include "lib/log.h"
 #include "replay_monitor.h"
 
-#define KTHREADD_PID	2
-#define STAT_MAX	256	/* enough for the fields up to the parent's PID */
-#define STACK_MAX	4096
-#define USABLE_TRIES	100
-#define USABLE_RETRY_MS	10
+#define KTHREADD_PID		2
+#define PROCESS_NAME_MAX	15	/* only the kernel's own threads have longer names */
+#define NAME_SIZE		80
+#define STACK_SIZE		4096
+#define USABLE_TRIES		100
+#define USABLE_RETRY_MS		10
 
 /* Read the beginning of /proc/PID/FILE. Returns 0 or a negative errno. */
 static int read_task_file(char *text, size_t size, pid_t pid, const char *file)
@@ -37,22 +38,16 @@ static int read_task_file(char *text, size_t size, pid_t pid, const char *file)
 }
 
 /*
- * @stat has the form "PID (NAME) STATE PARENT ...". While a worker runs a work item, its name ends
- * in "+WORKQUEUE". Check the parent as well, because any process can choose such a name.
+ * While a worker runs a work item, its name ends in "+WORKQUEUE". Any process can choose such a
+ * name, but not one that is as long as a worker's. @name ends in a newline.
  */
-static bool is_recovery_worker(char *stat)
+static bool is_recovery_worker(const char *name)
 {
-	char *end_of_name = strrchr(stat, ')');
-	const char *workqueue;
-	pid_t parent;
+	const char *workqueue = strrchr(name, '+');
 
-	if (!end_of_name || sscanf(end_of_name, ") %*c %d", &parent) != 1 || parent != KTHREADD_PID)
-		return false;
-	*end_of_name = '\0';
-	workqueue = strrchr(stat, '+');
 	/* Linux 6.1 has the first name, and 6.12 the second. */
-	return workqueue &&
-	       (!strcmp(workqueue, "+gfs_recovery") || !strcmp(workqueue, "+gfs2_recovery"));
+	return workqueue && strlen(name) - 1 > PROCESS_NAME_MAX &&
+	       (!strcmp(workqueue, "+gfs_recovery\n") || !strcmp(workqueue, "+gfs2_recovery\n"));
 }
 
 /*
@@ -72,21 +67,25 @@ static bool is_in_glock_call(char *stack)
 	return false;
 }
 
+/*
+ * Read nothing but the name of an ordinary process. Most other files, including "stat", wait for an
+ * exec() in that process, which can in turn wait for a lock on GFS2.
+ */
 static bool task_may_be_replaying(pid_t pid)
 {
-	char stat[STAT_MAX], stack[STACK_MAX];
-	int ret = read_task_file(stat, sizeof(stat), pid, "stat");
+	char name[NAME_SIZE], stack[STACK_SIZE];
+	int ret = read_task_file(name, sizeof(name), pid, "comm");
 
 	if (ret)
 		return ret != -ENOENT && ret != -ESRCH;
 	/* The stack of a thread that is running on another CPU can be empty. */
-	return is_recovery_worker(stat) &&
+	return is_recovery_worker(name) &&
 	       (read_task_file(stack, sizeof(stack), pid, "stack") || !is_in_glock_call(stack));
 }
 
 bool replay_monitor_is_usable(void)
 {
-	char stack[STACK_MAX];
+	char stack[STACK_SIZE];
 
 	/* Try more than once, because kthreadd may be running. */
 	for (int i = 0; i < USABLE_TRIES; i++) {

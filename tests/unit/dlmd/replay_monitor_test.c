@@ -2,6 +2,7 @@
 /* Tests which threads in /proc count as a journal replay in progress. */
 #include <dirent.h>
 #include <errno.h>
+#include <fcntl.h>
 #include <poll.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -15,16 +16,16 @@
 #define CALLS(callees)	callees FRAME("gfs2_recover_func") FRAME("process_one_work")
 #define READING		CALLS(FRAME("folio_wait_bit_common") FRAME("gfs2_find_jhead"))
 #define LOCKING		CALLS(FRAME("gfs2_glock_wait") FRAME("gfs2_glock_nq_num"))
-#define WORKER		"(kworker/0:1+gfs_recovery) D 2 0"
-#define TASK(stat, stack)	{ stat, stack, 0 }
-#define UNREADABLE(stat, error)	{ stat, NULL, error }
-#define INIT		TASK("(init) S 0", "")
+#define WORKER		"kworker/0:1+gfs_recovery\n"
+#define TASK(name, stack)	{ name, stack, 0 }
+#define UNREADABLE(name, error)	{ name, NULL, error }
+#define INIT		TASK("init\n", "")
 #define SET_TASKS(...)	(tasks = (const struct task[]){ __VA_ARGS__, { 0 } })
 #define IN_PROGRESS(...)	(SET_TASKS(__VA_ARGS__), replay_is_in_progress(&(pid_t){ 0 }))
 
-/* Opening a file that is NULL fails with @error. */
+/* A file that is NULL fails with @error: EISDIR in read(), and any other in open(). */
 struct task {
-	const char *stat;
+	const char *name;
 	const char *stack;
 	int error;
 };
@@ -37,7 +38,7 @@ static int count_tasks(void)
 {
 	int count = 0;
 
-	while (tasks[count].stat || tasks[count].error)
+	while (tasks[count].name || tasks[count].error)
 		count++;
 	return count;
 }
@@ -50,7 +51,11 @@ int __wrap_open(const char *path, int flags, ...)
 
 	assert_int_equal(sscanf(path, "/proc/%d/%7s", &pid, file), 2);
 	assert_in_range(pid, 1, count_tasks());
-	text = strcmp(file, "stat") ? tasks[pid - 1].stack : tasks[pid - 1].stat;
+	/* Any other file can wait for a process that waits for GFS2. */
+	assert_true(!strcmp(file, "comm") || !strcmp(file, "stack"));
+	text = strcmp(file, "comm") ? tasks[pid - 1].stack : tasks[pid - 1].name;
+	if (!text && tasks[pid - 1].error == EISDIR)
+		return openat(AT_FDCWD, "/", O_RDONLY);
 	if (!text) {
 		errno = tasks[pid - 1].error;
 		return -1;
@@ -92,18 +97,40 @@ static void replay_lasts_from_the_lock_to_the_unlock(void **state)
 				TASK(WORKER, LOCKING)));
 }
 
-static void only_a_busy_recovery_worker_counts(void **state)
+static void lock_wait_is_found_in_a_deep_or_split_function(void **state)
 {
-	assert_true(IN_PROGRESS(TASK("(kworker/R-gfs2_recovery+gfs2_recovery) R 2 0", "")));
-	assert_false(IN_PROGRESS(TASK("(kworker/0:1-gfs_recovery) I 2 0", "")));
-	assert_false(IN_PROGRESS(TASK("(gfs_recovery) I 2 0", "")));
-	assert_false(IN_PROGRESS(TASK("(kworker/0:1+gfs2_control) D 2 0", "")));
+	char stack[2048] = "";
+
+	for (int i = 0; i < 30; i++)
+		strcat(stack, FRAME("dlm_lock"));
+	strcat(stack, LOCKING);
+	assert_false(IN_PROGRESS(TASK(WORKER, stack)));
+	assert_false(IN_PROGRESS(TASK(WORKER,
+				      FRAME("gfs2_glock_dq") FRAME("gfs2_recover_func.cold"))));
 }
 
+static void scan_closes_its_files(void **state)
+{
+	int lowest_free = dup(STDERR_FILENO);
+
+	close(lowest_free);
+	assert_false(IN_PROGRESS(TASK(WORKER, LOCKING)));
+	assert_int_equal(fcntl(lowest_free, F_GETFD), -1);
+}
+
+static void only_a_busy_recovery_worker_counts(void **state)
+{
+	assert_true(IN_PROGRESS(TASK("kworker/R-gfs2_recovery+gfs2_recovery\n", "")));
+	assert_false(IN_PROGRESS(TASK("kworker/0:1-gfs_recovery\n", "")));
+	assert_false(IN_PROGRESS(TASK("gfs_recovery\n", "")));
+	assert_false(IN_PROGRESS(TASK("kworker/0:1+gfs2_control\n", "")));
+}
+
+/* The stack is never read, so its error does not count. */
 static void process_cannot_pose_as_a_worker(void **state)
 {
-	assert_false(IN_PROGRESS(TASK("(+gfs_recovery) S 1 0", "")));
-	assert_false(IN_PROGRESS(TASK("(+gfs_recovery) S 2 ) S 1 0", "")));
+	assert_false(IN_PROGRESS(UNREADABLE("xx+gfs_recovery\n", EIO)));
+	assert_false(IN_PROGRESS(UNREADABLE("x+gfs2_recovery\n", EIO)));
 }
 
 /* S8: starting the DLM during a replay can lose data, and waiting cannot. */
@@ -111,6 +138,7 @@ static void error_counts_as_a_replay(void **state)
 {
 	assert_true(IN_PROGRESS(UNREADABLE(WORKER, ENOMEM)));
 	assert_true(IN_PROGRESS(UNREADABLE(NULL, EMFILE)));
+	assert_true(IN_PROGRESS(UNREADABLE(NULL, EISDIR)));
 	assert_false(IN_PROGRESS(UNREADABLE(NULL, ENOENT), UNREADABLE(NULL, ESRCH)));
 	scan_fails = true;
 	assert_true(IN_PROGRESS(TASK(WORKER, LOCKING)));
@@ -135,11 +163,11 @@ static void known_worker_is_checked_first(void **state)
 
 static void monitor_needs_the_stacks_of_kernel_threads(void **state)
 {
-	SET_TASKS(INIT, TASK("(kthreadd) S 0", FRAME("kthreadd")));
+	SET_TASKS(INIT, TASK("kthreadd\n", FRAME("kthreadd")));
 	assert_true(replay_monitor_is_usable());
-	SET_TASKS(INIT, UNREADABLE("(kthreadd) S 0", ENOENT));
+	SET_TASKS(INIT, UNREADABLE("kthreadd\n", ENOENT));
 	assert_false(replay_monitor_is_usable());
-	SET_TASKS(INIT, TASK("(sh) S 1", FRAME("do_wait")));
+	SET_TASKS(INIT, TASK("sh\n", FRAME("do_wait")));
 	assert_false(replay_monitor_is_usable());
 }
 
@@ -147,6 +175,8 @@ int main(void)
 {
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test(replay_lasts_from_the_lock_to_the_unlock),
+		cmocka_unit_test(lock_wait_is_found_in_a_deep_or_split_function),
+		cmocka_unit_test(scan_closes_its_files),
 		cmocka_unit_test(only_a_busy_recovery_worker_counts),
 		cmocka_unit_test(process_cannot_pose_as_a_worker),
 		cmocka_unit_test(error_counts_as_a_replay),
