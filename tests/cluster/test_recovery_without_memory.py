@@ -94,16 +94,41 @@ def test_recovery_ignores_duplicate_replies(lab):
     filesystem.finish(1, 2)
 
 
-@pytest.mark.lab(patched_on=(1, 3), any_manager=False)
+@pytest.mark.lab(patched_on=(2, 3), any_manager=False)
 def test_recovery_resends_a_lock_for_which_an_unpatched_master_had_no_memory(lab):
+    """Node 1 passes each barrier first, and so becomes the master of the shared locks."""
     filesystem = start_with_faulty_dlm(lab, 3, 1, 2)
-    set_faults(lab, 2, message=RCOM_LOCK, round=-1)
+    set_faults(lab, 1, message=RCOM_LOCK, round=-1)
     since = lab.cursor()
     lab.hosts[3].kill()
-    filesystem.cluster[2].wait_kernel('dlm_recover_master_copy .* error -12', since, 120)
-    set_faults(lab, 2, round=0)
+    filesystem.cluster[1].wait_kernel('dlm_recover_master_copy .* error -12', since, 120)
+    set_faults(lab, 1, round=0)
     assert_locks_recovered(filesystem, since)
     filesystem.finish(1, 2)
+
+
+@pytest.mark.lab(patched_on=(1, 3), any_manager=False)
+@pytest.mark.parametrize('message, request_name', [(RCOM_LOOKUP, 'lookup'), (RCOM_LOCK, 'lock')])
+def test_unpatched_node_waits_if_a_patched_one_had_no_memory_to_reply(lab, message, request_name):
+    """Node 2 would misread an error. It does not resend either, so only a fence ends its wait."""
+    install_module(lab, 'dlm', 'recovery-without-memory')
+    cluster = Cluster(lab, votes={2: 3})
+    filesystem = gfs2.Gfs2(cluster).start(3, 1, 2)
+    share_locks_of(filesystem, 3)
+    set_faults(lab, 1, message=message, round=-1)
+    since = lab.cursor()
+    lab.hosts[3].kill()
+    cluster[1].wait_kernel(rf'waiting for memory \({request_name} from 2\)', since, 120)
+    set_faults(lab, 1, round=0)
+    cluster[2].wait_kernel('listener dlm:gfs has been starting for more than', since, 300)
+    gfs2.wait_reported(cluster[2], 'status', r'waiting for +start\b')
+    assert not lab.events.find(r'recover generation \d+ done', since=since)
+
+    lab.hosts[1].expect_exit()
+    lab.hosts[2].run('vcsctl fence node 1 --yes')
+    assert filesystem.verify(2) == 1
+    filesystem.write_on_all([2])
+    filesystem.finish(2)
 
 
 @pytest.mark.lab(hosts=5)
