@@ -34,6 +34,12 @@ def series(release):
     return PATCHES / ('mainline' if int(major) >= 7 else f'{major}.{minor}')
 
 
+def test_patch_path(kernel, name):
+    """Prefer NAME-SERIES.patch, which is specific to one kernel series, over NAME.patch."""
+    specific = TEST_PATCHES / f'{name}-{series(kernel.release).name}.patch'
+    return specific if specific.exists() else TEST_PATCHES / f'{name}.patch'
+
+
 def apply(patch, tree):
     support.run('patch', '-d', tree, '-p1', '--force', '--fuzz=0', '--input', patch)
 
@@ -55,7 +61,7 @@ def build(kernel, name, with_fixes=True, test_patch=None):
     if not patches:
         raise LabError(f'{PATCHES} has no patch for {name} in Linux {kernel.release}')
     patches = [*(patches if with_fixes else []),
-               *([TEST_PATCHES / f'{test_patch}.patch'] if test_patch else [])]
+               *([test_patch_path(kernel, test_patch)] if test_patch else [])]
     key = hashlib.sha256(f'{kernel.tree} {source}'.encode())
     for path in DLM_BUILD, *patches:
         key.update(path.read_bytes())
@@ -82,7 +88,7 @@ def kernel_dlm_modules(kernel, patch=None):
     """Return {file name: stripped contents}. patch names a file in tests/cluster/patches/linux."""
     options, flavour = [], kernel.flavour
     if patch:
-        options, flavour = ['-p', TEST_PATCHES / f'{patch}.patch'], f'{flavour}+{patch}'
+        options, flavour = ['-p', test_patch_path(kernel, patch)], f'{flavour}+{patch}'
     return stripped_modules(pathlib.Path(support.run(
         support.SCRIPTS / 'kernel-dlm-build', *options, '-s', kernel.source(),
         '-v', kernel.symbol_versions(), flavour, kernel.tree)))
