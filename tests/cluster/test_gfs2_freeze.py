@@ -300,30 +300,37 @@ def test_freeze_during_the_slow_replay_of_another_filesystem_evicts_nobody(lab):
 
 @pytest.mark.slow
 @pytest.mark.lab(hosts=4)
-@pytest.mark.parametrize('node_2_can_replay', [True, False])
-def test_node_that_has_resumed_ends_the_wait_of_a_daemon_that_cannot_replay(lab, node_2_can_replay):
-    """Only the daemon of node 1 regards the first failure as unfinished when the second occurs."""
-    filesystem = gfs2.Gfs2(Cluster(lab, votes={1: 2, 2: 2})).start(journals=4)
-    cluster = filesystem.cluster
-    filesystem.hide_device(*([1] if node_2_can_replay else [1, 2]))
-    filesystem.leave_entry_in_journal(4)
+@pytest.mark.parametrize('peer_can_replay', [True, False])
+def test_node_that_has_resumed_ends_the_wait_of_a_daemon_that_cannot_replay(lab, peer_can_replay):
+    """Only the replayer's daemon regards the first failure as unfinished when the second occurs.
+
+    Any other daemon would get a message before the stop, and then notice that GFS2 has resumed.
+    """
+    cluster = Cluster(lab, votes={1: 2, 2: 2, 4: 2})
+    filesystem = gfs2.Gfs2(cluster).start(journals=4)
+    survivors = [1, 2, 4]
+    since = lab.cursor()
     fail_node_3(filesystem)
-    for nodeid in 1, 2, 4:
+    for nodeid in survivors:
         lab.disk.hold(nodeid)
-    gfs2.wait_reported(cluster[1], 'listener list', 'journals')
-    cluster[1].dlmd.kill(signal.SIGSTOP)
-    for nodeid in 1, 2, 4:
+    replayer = wait_replayer(lab, since)
+    peer, victim = (nodeid for nodeid in survivors if nodeid != replayer)
+    gfs2.wait_reported(cluster[replayer], 'listener list', 'journals')
+    cluster[replayer].dlmd.kill(signal.SIGSTOP)
+    for nodeid in survivors:
         lab.disk.release(nodeid)
-    gfs2.wait_reported(cluster[2], 'status', 'waiting for +nothing')
+    gfs2.wait_reported(cluster[peer], 'status', 'waiting for +nothing')
+    filesystem.hide_device(replayer, *([] if peer_can_replay else [peer]))
+    filesystem.leave_entry_in_journal(victim)
 
     since = lab.cursor()
-    lab.hosts[4].kill()
-    cluster.wait_members([1, 2])
-    cluster[1].dlmd.kill(signal.SIGCONT)
-    lab.wait_for('cannot replay the journals on this node', 1, 'dlmd', since)
-    lab.wait_for(r'replayed \d+ journals' if node_2_can_replay else 'cannot replay', 2, 'dlmd',
+    lab.hosts[victim].kill()
+    cluster.wait_members(sorted([replayer, peer]))
+    cluster[replayer].dlmd.kill(signal.SIGCONT)
+    lab.wait_for('cannot replay the journals on this node', replayer, 'dlmd', since)
+    lab.wait_for(r'replayed \d+ journals' if peer_can_replay else 'cannot replay', peer, 'dlmd',
                  since)
-    gfs2.wait_reported(cluster[1], 'status', 'waiting for +nothing')
-    filesystem.write_on_all([1, 2])
-    filesystem.verify(1)
-    assert powered_off(lab) == {3, 4}
+    gfs2.wait_reported(cluster[replayer], 'status', 'waiting for +nothing')
+    filesystem.write_on_all([replayer, peer])
+    filesystem.verify(replayer)
+    assert powered_off(lab) == {3, victim}

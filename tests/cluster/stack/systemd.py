@@ -7,6 +7,12 @@ import support
 from lab import initramfs
 
 HOME = 'usr/lib/systemd'
+# vcs-dlmd must see the kernel's threads, which are not in the namespace.
+SHARE_PROC = r'''set -e
+    mkdir -p /host-proc /etc/systemd/system/vcs-dlmd@.service.d
+    mount --bind /proc /host-proc
+    printf '[Service]\nBindPaths=/host-proc:/proc\n' \
+        >/etc/systemd/system/vcs-dlmd@.service.d/proc.conf'''
 
 
 def add_systemd(archive):
@@ -26,6 +32,7 @@ def add_systemd(archive):
 
 def boot(host):
     """Start systemd, which starts the enabled units. Returns its job at once."""
+    host.run(SHARE_PROC)
     return host.spawn('exec env container=lab unshare --fork --pid --mount --mount-proc '
                       f'/{HOME}/systemd --show-status=no --unit=multi-user.target', 'systemd')
 
