@@ -13,7 +13,7 @@
 #include "test.h"
 
 #define FRAME(function)	"[<0>] " function "+0x3a/0x80 [gfs2]\n"
-#define CALLS(callees)	callees FRAME("gfs2_recover_func") FRAME("process_one_work")
+#define CALLS(callees)	(callees FRAME("gfs2_recover_func") FRAME("process_one_work"))
 #define READING		CALLS(FRAME("folio_wait_bit_common") FRAME("gfs2_find_jhead"))
 #define LOCKING		CALLS(FRAME("gfs2_glock_wait") FRAME("gfs2_glock_nq_num"))
 #define WORKER		"kworker/0:1+gfs_recovery\n"
@@ -49,7 +49,8 @@ int __wrap_open(const char *path, int flags, ...)
 	char file[8];
 	int pid, fd;
 
-	assert_int_equal(sscanf(path, "/proc/%d/%7s", &pid, file), 2);
+	if (sscanf(path, "/proc/%d/%7s", &pid, file) != 2)
+		fail_msg("unexpected path %s", path);
 	assert_in_range(pid, 1, count_tasks());
 	/* Any other file can wait for a process that waits for GFS2. */
 	assert_true(!strcmp(file, "comm") || !strcmp(file, "stack"));
