@@ -362,6 +362,9 @@ def outdate_copy_of_control_lock(cluster, journals=4, mkfs_options=''):
     filesystem.mount(3, 4)
     filesystem.leave_entry_in_journal(4)
 
+    # The patched DLM would finish before the lab can react. vcs-dlmd sets a delay of its own.
+    lab.hosts[3].try_run('echo 50 >/sys/kernel/dlm/gfs/recover_done_delay_ms')
+
     # For the rest of the DLM's recovery, node 3 needs only node 1. Its next request is lost.
     since = lab.cursor()
     lab.hosts[4].kill()
