@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-only */
-/* The kernel log, for the states of the DLM and GFS2 that have no other interface. */
+/* The kernel log, for the states of the DLM that have no other interface. */
 #ifndef DLMD_KMSG_H
 #define DLMD_KMSG_H
 

@@ -28,7 +28,7 @@ enum stall {
 
 struct stall_sample {
 	uint64_t now_ms;
-	bool in_flight;		/* the disk has a request in flight */
+	bool in_flight;		/* a disk that the replay may use has a request in flight */
 	bool freezing;		/* a freeze is in progress and not complete on this node */
 };
 
