@@ -263,21 +263,28 @@ def test_second_failure_waits_for_the_replay_that_gfs2_has_begun(lab):
     assert powered_off(lab) == {3, 4}
 
 
+def start_two_filesystems(lab, votes):
+    """Return both, not yet mounted, and the offset of the second one on the disk."""
+    cluster = Cluster(lab, votes=votes, options=f'callback_timeout={CALLBACK_TIMEOUT}')
+    cluster.form()
+    gfs2.start_dlmd(cluster)
+    lab.run_on_all(f'exec partition /dev/shared 2 {PARTITION_MIB}')
+    first = gfs2.Gfs2(cluster, device='/dev/ubda1')
+    second = gfs2.Gfs2(cluster, 'second', '/dev/ubda2', '/mnt/second')
+    for filesystem in first, second:
+        filesystem.mkfs(4, '-r 32')
+    return first, second, int(lab.hosts[1].read('/sys/class/block/ubda2/start')) * SECTOR_BYTES
+
+
 @pytest.mark.slow
 @pytest.mark.lab(hosts=4)
 @pytest.mark.usefixtures('freeze_does_not_spin')
 def test_freeze_during_the_slow_replay_of_another_filesystem_evicts_nobody(lab):
     """The frozen filesystem waits for that replay with an idle disk, as it would in a deadlock."""
-    cluster = Cluster(lab, votes={2: 5}, options=f'callback_timeout={CALLBACK_TIMEOUT}')
-    cluster.form()
-    gfs2.start_dlmd(cluster)
-    lab.run_on_all(f'exec partition /dev/shared 2 {PARTITION_MIB}')
-    frozen = gfs2.Gfs2(cluster, device='/dev/ubda1')
-    slow = gfs2.Gfs2(cluster, 'slow', '/dev/ubda2', '/mnt/slow')
-    for filesystem, nodeids in (frozen, lab.nodeids), (slow, [1, 3]):
-        filesystem.mkfs(4, '-r 32')
-        filesystem.mount(*nodeids)
-    partition = int(lab.hosts[1].read('/sys/class/block/ubda2/start')) * SECTOR_BYTES
+    frozen, slow, partition = start_two_filesystems(lab, votes={2: 5})
+    cluster = frozen.cluster
+    frozen.mount(*lab.nodeids)
+    slow.mount(1, 3)
     statfs = partition + statfs_offset(slow)
     slow.leave_entry_in_journal(3)
 
@@ -296,6 +303,36 @@ def test_freeze_during_the_slow_replay_of_another_filesystem_evicts_nobody(lab):
     lab.hosts[1].run(THAW)
     assert frozen.verify(2) == slow.verify(1) == 1
     assert powered_off(lab) == {3, 4}
+
+
+@pytest.mark.slow
+@pytest.mark.lab(hosts=5)
+@pytest.mark.usefixtures('freeze_does_not_spin')
+def test_io_on_another_filesystem_does_not_hide_a_deadlock(lab):
+    """After a second failure, the daemon waits for the deadlocked replay to end."""
+    # Node 5 keeps the quorum, and node 4 cannot replay the journal.
+    frozen, busy, partition = start_two_filesystems(lab, votes={5: 5})
+    frozen.mount(1, 2, 3)
+    frozen.start_mount(4, 'ro').result(120)
+    busy.mount(1, 2)
+    since = lab.cursor()
+    fail_node_3(frozen)
+    replayer = wait_replayer(lab, since)
+    survivor = 3 - replayer
+    lab.hosts[replayer].start(FREEZE)
+    # GFS2 does not use the first block.
+    lab.disk.hold(replayer, partition, BLOCK_BYTES)
+    lab.hosts[replayer].start(f'exec dd if=/dev/zero of={busy.device} bs=4k count=1 oflag=direct')
+    lab.poll(lambda: lab.disk.held_writes(replayer), what='a write to the second disk')
+    lab.hosts[4].kill()
+    lab.wait_for(r'gfs: replayed \d+ journals', replayer, 'dlmd', since)
+
+    lab.wait_for('fence required: fsfreeze', survivor, 'kernel', since,
+                 timeout=CALLBACK_TIMEOUT + REPORT_SECONDS)
+    lab.disk.release(replayer)
+    frozen.write_on_all([survivor])
+    frozen.verify(survivor)
+    assert powered_off(lab) == {3, 4, replayer}
 
 
 @pytest.mark.slow

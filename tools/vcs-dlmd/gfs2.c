@@ -9,13 +9,11 @@
 #include <string.h>
 #include <sys/sysmacros.h>
 #include <syslog.h>
-#include "lib/file.h"
 #include "lib/log.h"
 #include "gfs2.h"
 #include "sysfs.h"
 
-#define GFS2_ROOT	"/sys/fs/gfs2"
-#define GFS2		GFS2_ROOT "/%s:%s"
+#define GFS2	"/sys/fs/gfs2/%s:%s"
 
 bool gfs2_exists(const char *cluster, const char *ls_name)
 {
@@ -125,26 +123,6 @@ bool disk_get_activity(dev_t device, struct disk_activity *activity)
 	sysfs_read(text, sizeof(text), path, "stat");
 	return sscanf(text, "%" SCNu64 " %*s %*s %*s %" SCNu64,
 		      &activity->reads_completed, &activity->writes_completed) == 2;
-}
-
-static void note_busy_disk(const char *table_name, void *arg)
-{
-	struct disk_activity disk;
-	char path[PATH_LEN];
-	bool *busy = arg;
-	dev_t device;
-
-	snprintf(path, sizeof(path), GFS2_ROOT "/%s/id", table_name);
-	if (!*busy && file_read_device(&device, path) && disk_get_activity(device, &disk))
-		*busy = disk.reads_in_flight || disk.writes_in_flight;
-}
-
-bool gfs2_any_disk_is_busy(void)
-{
-	bool busy = false;
-
-	sysfs_walk_dirs(GFS2_ROOT, note_busy_disk, &busy);
-	return busy;
 }
 
 bool gfs2_unblock(const char *cluster, const char *ls_name)

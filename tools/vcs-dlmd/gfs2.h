@@ -27,8 +27,6 @@ struct disk_activity {
 };
 
 bool disk_get_activity(dev_t device, struct disk_activity *activity);
-/* Return true if the disk of any GFS2 filesystem on this node has a request in flight. */
-bool gfs2_any_disk_is_busy(void);
 /* Acknowledge a withdrawal, so that GFS2 does not wait for a helper to isolate the disk. */
 void gfs2_ack_withdraw(const char *cluster, const char *ls_name);
 

@@ -446,10 +446,10 @@ static void ls_check_replay_stall(struct lockspace *ls)
 	if (may_stall && gfs2_is_ready(ls->cluster, ls->name) &&
 	    disk_get_activity(ls->plocks.device, &disk) && disk.reads_completed) {
 		sample.now_ms = now_ms();
-		sample.in_flight = disk.reads_in_flight || disk.writes_in_flight;
-		/* The replay that delays the DLM may belong to another filesystem. */
-		if (ls_waits_for_local_replay(ls))
-			sample.in_flight |= gfs2_any_disk_is_busy();
+		sample.busy = disk.reads_in_flight || disk.writes_in_flight;
+		/* The replay that delays the DLM may be using the disk of another filesystem. */
+		if (ls_waits_for_local_replay(ls) && !replay_waits_for_freeze(ls->replay_worker))
+			sample.busy = true;
 		/* Ignore a freeze that has completed, because it left all journals clean. */
 		sample.freezing = gfs2_is_freezing(ls->cluster, ls->name) &&
 				  !gfs2_is_freeze_initiator(ls->cluster, ls->name);

@@ -19,6 +19,12 @@
 #define USABLE_TRIES		100
 #define USABLE_RETRY_MS		10
 
+enum worker_state {
+	WORKER_NO_REPLAY,
+	WORKER_REPLAYS,			/* or its state is unknown */
+	WORKER_WAITS_FOR_FREEZE,	/* it has read a journal, and waits for sd_freeze_mutex */
+};
+
 /* Read the beginning of /proc/PID/FILE. Returns 0 or a negative errno. */
 static int read_task_file(char *text, size_t size, pid_t pid, const char *file)
 {
@@ -50,37 +56,42 @@ static bool is_recovery_worker(const char *name)
 	       (!strcmp(workqueue, "+gfs_recovery\n") || !strcmp(workqueue, "+gfs2_recovery\n"));
 }
 
-/*
- * gfs2_recover_func() calls the glock functions only before it reads the journal and after its last
- * write. Deeper frames prove nothing, because memory reclaim can release glocks during a replay.
- * @stack has one frame in each line, and a function precedes its caller.
- */
-static bool is_in_glock_call(char *stack)
+/* @stack has one frame in each line, and a function precedes its caller. */
+static enum worker_state parse_worker_stack(char *stack)
 {
-	const char *frame, *callee = "";
+	const char *frame, *callee = NULL;
 
-	while ((frame = strsep(&stack, "\n"))) {
-		if (strstr(frame, " gfs2_recover_func"))
-			return strstr(callee, " gfs2_glock_");
+	while ((frame = strsep(&stack, "\n")) && !strstr(frame, " gfs2_recover_func"))
 		callee = frame;
-	}
-	return false;
+	/* The stack of a thread that is running on another CPU can be empty. */
+	if (!frame)
+		return WORKER_REPLAYS;
+	/* Most architectures omit the frames of the scheduler and of mutex_lock(). */
+	if (!callee || strstr(callee, "mutex_lock"))
+		return WORKER_WAITS_FOR_FREEZE;
+	/*
+	 * gfs2_recover_func() calls the glock functions only before it reads the journal and after
+	 * its last write. Deeper frames prove nothing: memory reclaim can release glocks too.
+	 */
+	return strstr(callee, " gfs2_glock_") ? WORKER_NO_REPLAY : WORKER_REPLAYS;
 }
 
 /*
  * Read nothing but the name of an ordinary process. Most other files, including "stat", wait for an
  * exec() in that process, which can in turn wait for a lock on GFS2.
  */
-static bool task_may_be_replaying(pid_t pid)
+static enum worker_state get_task_state(pid_t pid)
 {
 	char name[NAME_SIZE], stack[STACK_SIZE];
 	int ret = read_task_file(name, sizeof(name), pid, "comm");
 
 	if (ret)
-		return ret != -ENOENT && ret != -ESRCH;
-	/* The stack of a thread that is running on another CPU can be empty. */
-	return is_recovery_worker(name) &&
-	       (read_task_file(stack, sizeof(stack), pid, "stack") || !is_in_glock_call(stack));
+		return ret == -ENOENT || ret == -ESRCH ? WORKER_NO_REPLAY : WORKER_REPLAYS;
+	if (!is_recovery_worker(name))
+		return WORKER_NO_REPLAY;
+	if (read_task_file(stack, sizeof(stack), pid, "stack"))
+		return WORKER_REPLAYS;
+	return parse_worker_stack(stack);
 }
 
 bool replay_monitor_is_usable(void)
@@ -104,7 +115,7 @@ bool replay_is_in_progress(pid_t *worker)
 	struct dirent **entries;
 	int nr_entries;
 
-	if (*worker && task_may_be_replaying(*worker))
+	if (*worker && get_task_state(*worker) != WORKER_NO_REPLAY)
 		return true;
 	*worker = 0;
 	nr_entries = scandir("/proc", &entries, NULL, NULL);
@@ -113,10 +124,15 @@ bool replay_is_in_progress(pid_t *worker)
 	for (int i = 0; i < nr_entries; i++) {
 		pid_t pid = atoi(entries[i]->d_name);
 
-		if (pid && !*worker && task_may_be_replaying(pid))
+		if (pid && !*worker && get_task_state(pid) != WORKER_NO_REPLAY)
 			*worker = pid;
 		free(entries[i]);
 	}
 	free(entries);
 	return *worker;
+}
+
+bool replay_waits_for_freeze(pid_t worker)
+{
+	return worker && get_task_state(worker) == WORKER_WAITS_FOR_FREEZE;
 }

@@ -15,10 +15,12 @@
 /* Return true if /proc shows the kernel threads and their stacks. Otherwise, log an error. */
 bool replay_monitor_is_usable(void);
 /*
- * Return true if GFS2 is recovering a journal of any filesystem and is not waiting for a lock, or
+ * Return true if GFS2 is recovering a journal of any filesystem and is not waiting for a glock, or
  * if that cannot be ruled out. *@worker is 0 or the thread that the last call has found; checking
  * it first avoids a scan of all processes while a slow replay lasts.
  */
 bool replay_is_in_progress(pid_t *worker);
+/* Return true if @worker, which replay_is_in_progress() has found, is blocked by a freeze. */
+bool replay_waits_for_freeze(pid_t worker);
 
 #endif

@@ -19,7 +19,7 @@ void stall_note_sample(struct stall_monitor *monitor, const struct stall_sample 
 	}
 	monitor->freeze_seen |= sample->freezing;
 	monitor->samples++;
-	monitor->busy += sample->in_flight;
+	monitor->busy += sample->busy;
 
 	/*
 	 * Do not require a fully idle disk: reads and freeze retries cause I/O in a deadlock too.

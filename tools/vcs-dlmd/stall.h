@@ -28,7 +28,7 @@ enum stall {
 
 struct stall_sample {
 	uint64_t now_ms;
-	bool in_flight;		/* a disk that the replay may use has a request in flight */
+	bool busy;		/* the replay may be waiting for a disk */
 	bool freezing;		/* a freeze is in progress and not complete on this node */
 };
 
@@ -39,7 +39,7 @@ struct stall_monitor {
 	uint64_t quiet_ms;	/* time of the first sample after the last uevent */
 	uint64_t window_ms;	/* start of the current sampling window */
 	unsigned int samples;	/* number of samples in the current window */
-	unsigned int busy;	/* samples with a request in flight */
+	unsigned int busy;	/* number of busy samples among them */
 };
 
 /* Restart the monitoring, because GFS2 has reported the result of a replay attempt. */

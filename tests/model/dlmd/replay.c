@@ -55,6 +55,12 @@ bool replay_monitor_is_usable(void)
 	return true;
 }
 
+/* The model's replays never wait for a freeze. */
+bool replay_waits_for_freeze(pid_t worker)
+{
+	return false;
+}
+
 /* Like the real function, this does not distinguish filesystems. */
 bool replay_is_in_progress(pid_t *worker)
 {

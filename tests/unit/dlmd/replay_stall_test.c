@@ -34,7 +34,7 @@ static enum stall run_for(unsigned int seconds, struct pattern pattern)
 		if (occurs_at(tick, pattern.uevent))
 			stall_note_uevent(&monitor);
 		sample.now_ms += TICK_MS;
-		sample.in_flight = occurs_at(tick, pattern.in_flight);
+		sample.busy = occurs_at(tick, pattern.in_flight);
 		sample.freezing = occurs_at(tick, pattern.freezing);
 		stall_note_sample(&monitor, &sample);
 		if (monitor.stall > worst)
