@@ -224,7 +224,9 @@ def test_node_mounts_again_after_its_unmount_has_timed_out(lab, reload):
     """Node 2 has reset its DLM sequence numbers, so the other nodes must do the same."""
     cluster = start_cluster(lab)
     filesystem, other = make_two_filesystems(cluster)
-    lab.hosts[2].allow(r'INFO: task umount:\d+ blocked for more than')
+    # The filesystem stays blocked for minutes, which a debug kernel reports on every node.
+    for host in lab.hosts.values():
+        host.allow('blocked for more than')
     unmount = unmount_during_replay(filesystem, other)
     # A DLM that receives the beginning of the handshake resets the node by itself.
     lab.network.block_port(gfs2.DLM_PORT, (2, 1), (2, 3))
