@@ -11,8 +11,7 @@ from stack.cluster import Cluster
 # These tests assert times, and hit moments that last a millisecond.
 pytestmark = pytest.mark.lab(**gfs2.NEEDS, providers=['cman'], portable=False)
 
-BLOCK_BYTES, SECTOR_BYTES = 4096, 512
-PARTITION_MIB = 120
+BLOCK_BYTES = 4096
 CALLBACK_TIMEOUT = 10
 REPORT_SECONDS = 5
 RECOVERY_SECONDS = 3
@@ -20,9 +19,19 @@ FREEZE = f'exec fsfreeze --freeze {gfs2.MOUNT_POINT}'
 THAW = f'exec fsfreeze --unfreeze {gfs2.MOUNT_POINT}'
 
 
-def start_filesystem(lab, *nodeids, **arguments):
-    return gfs2.Gfs2(Cluster(lab, options=f'callback_timeout={CALLBACK_TIMEOUT}',
-                             **arguments)).start(*nodeids)
+def create_cluster(lab, votes=None):
+    return Cluster(lab, votes=votes, options=f'callback_timeout={CALLBACK_TIMEOUT}')
+
+
+def start_cluster(lab, votes):
+    cluster = create_cluster(lab, votes)
+    cluster.form()
+    gfs2.start_dlmd(cluster)
+    return cluster
+
+
+def start_filesystem(lab, *nodeids, votes=None):
+    return gfs2.Gfs2(create_cluster(lab, votes)).start(*nodeids)
 
 
 def powered_off(lab):
@@ -199,8 +208,7 @@ def test_replay_on_a_hung_disk_is_reported_and_evicts_nobody(lab):
 @pytest.mark.lab(hosts=5)
 def test_replay_by_the_daemon_on_a_hung_disk_evicts_nobody(lab):
     """The second failure makes the daemons replay, so they cannot stop for the third."""
-    filesystem = gfs2.Gfs2(Cluster(lab, votes={1: 4, 2: 4},
-                                   options=f'callback_timeout={CALLBACK_TIMEOUT}'))
+    filesystem = gfs2.Gfs2(create_cluster(lab, votes={1: 4, 2: 4}))
     filesystem.start(1, 2, 3, journals=5)
     # These two cannot replay the journal.
     for nodeid in 4, 5:
@@ -263,29 +271,16 @@ def test_second_failure_waits_for_the_replay_that_gfs2_has_begun(lab):
     assert powered_off(lab) == {3, 4}
 
 
-def start_two_filesystems(lab, votes):
-    """Return both, not yet mounted, and the offset of the second one on the disk."""
-    cluster = Cluster(lab, votes=votes, options=f'callback_timeout={CALLBACK_TIMEOUT}')
-    cluster.form()
-    gfs2.start_dlmd(cluster)
-    lab.run_on_all(f'exec partition /dev/shared 2 {PARTITION_MIB}')
-    first = gfs2.Gfs2(cluster, device='/dev/ubda1')
-    second = gfs2.Gfs2(cluster, 'second', '/dev/ubda2', '/mnt/second')
-    for filesystem in first, second:
-        filesystem.mkfs(4, '-r 32')
-    return first, second, int(lab.hosts[1].read('/sys/class/block/ubda2/start')) * SECTOR_BYTES
-
-
 @pytest.mark.slow
 @pytest.mark.lab(hosts=4)
 @pytest.mark.usefixtures('freeze_does_not_spin')
 def test_freeze_during_the_slow_replay_of_another_filesystem_evicts_nobody(lab):
     """The frozen filesystem waits for that replay with an idle disk, as it would in a deadlock."""
-    frozen, slow, partition = start_two_filesystems(lab, votes={2: 5})
-    cluster = frozen.cluster
+    cluster = start_cluster(lab, votes={2: 5})
+    frozen, slow = gfs2.make_two_filesystems(cluster)
     frozen.mount(*lab.nodeids)
     slow.mount(1, 3)
-    statfs = partition + statfs_offset(slow)
+    statfs = lab.disk.size // 2 + statfs_offset(slow)
     slow.leave_entry_in_journal(3)
 
     since = lab.cursor()
@@ -311,7 +306,7 @@ def test_freeze_during_the_slow_replay_of_another_filesystem_evicts_nobody(lab):
 def test_io_on_another_filesystem_does_not_hide_a_deadlock(lab):
     """After a second failure, the daemon waits for the deadlocked replay to end."""
     # Node 5 keeps the quorum, and node 4 cannot replay the journal.
-    frozen, busy, partition = start_two_filesystems(lab, votes={5: 5})
+    frozen, busy = gfs2.make_two_filesystems(start_cluster(lab, votes={5: 5}))
     frozen.mount(1, 2, 3)
     frozen.start_mount(4, 'ro').result(120)
     busy.mount(1, 2)
@@ -321,7 +316,7 @@ def test_io_on_another_filesystem_does_not_hide_a_deadlock(lab):
     survivor = 3 - replayer
     lab.hosts[replayer].start(FREEZE)
     # GFS2 does not use the first block.
-    lab.disk.hold(replayer, partition, BLOCK_BYTES)
+    lab.disk.hold(replayer, lab.disk.size // 2, BLOCK_BYTES)
     lab.hosts[replayer].start(f'exec dd if=/dev/zero of={busy.device} bs=4k count=1 oflag=direct')
     lab.poll(lambda: lab.disk.held_writes(replayer), what='a write to the second disk')
     lab.hosts[4].kill()

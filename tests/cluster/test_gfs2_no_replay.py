@@ -13,7 +13,6 @@ pytestmark = [pytest.mark.slow,
 CALLBACK_TIMEOUT = 10
 REPORT_SECONDS = 10
 DLM_SHUTDOWN_SECONDS = 180  # for each peer
-PARTITION_DISK = 'exec partition /dev/shared 2 120'
 
 
 def start_cluster(lab, quorate_alone=1):
@@ -22,15 +21,6 @@ def start_cluster(lab, quorate_alone=1):
     cluster.form()
     gfs2.start_dlmd(cluster)
     return cluster
-
-
-def make_two_filesystems(cluster):
-    cluster.lab.run_on_all(PARTITION_DISK, cluster.lab.nodeids)
-    filesystems = (gfs2.Gfs2(cluster, device='/dev/ubda1'),
-                   gfs2.Gfs2(cluster, 'other', '/dev/ubda2', '/mnt/other'))
-    for filesystem in filesystems:
-        filesystem.mkfs(4, '-r 32')
-    return filesystems
 
 
 def lose_journal_id(filesystem):
@@ -54,7 +44,7 @@ def mount_after_reboot(filesystem):
     """Return the job of a mount on node 3, which waits while the survivors hold its address."""
     lab = filesystem.lab
     filesystem.rejoin(3, mount=False)
-    lab.hosts[3].run(PARTITION_DISK)
+    gfs2.halve_disk(lab, 3)
     mount = filesystem.start_mount(3)
     gfs2.wait_fault_reported([filesystem.cluster[3]], 'no-replay:1', lab.now() + REPORT_SECONDS)
     return mount
@@ -82,7 +72,7 @@ def test_survivors_wait_for_a_journal_whose_id_the_dlm_has_lost(lab):
 def test_other_lockspaces_of_the_failed_node_continue(lab):
     """The waiting lockspace holds the DLM address of node 3, also after its reboot."""
     cluster = start_cluster(lab)
-    filesystem, other = make_two_filesystems(cluster)
+    filesystem, other = gfs2.make_two_filesystems(cluster)
     other.mount(1, 2, 3)
     other.leave_entry_in_journal(3)
     lab.run_on_all('mkdir /dev/misc; ln -s /dev/dlm-control /dev/dlm_lvm_pool /dev/misc; '
@@ -129,7 +119,7 @@ def test_other_lockspaces_of_the_failed_node_continue(lab):
 def test_waiting_mount_replays_the_journal_after_the_last_survivor_has_gone(lab):
     """This is the last remedy in wait-causes.rst. Node 5 only provides quorum."""
     cluster = start_cluster(lab, quorate_alone=5)
-    filesystem, _ = make_two_filesystems(cluster)
+    filesystem, _ = gfs2.make_two_filesystems(cluster)
     lose_journal_id(filesystem)
     mount = mount_after_reboot(filesystem)
     for nodeid in 1, 2:
@@ -151,7 +141,7 @@ def evict_mounting_node(cluster, mount):
 
 def test_mount_that_waits_for_a_recovery_fails_after_an_eviction(lab):
     cluster = start_cluster(lab)
-    filesystem, other = make_two_filesystems(cluster)
+    filesystem, other = gfs2.make_two_filesystems(cluster)
     lose_journal_id(filesystem)
     evict_mounting_node(cluster, mount_after_reboot(other))
 
@@ -179,7 +169,7 @@ def test_mount_that_waits_for_the_disk_check_fails_after_an_eviction(lab):
 def test_gfs2_replays_the_other_filesystem_once_the_address_is_released(lab):
     """No daemon can replay the second filesystem either, so it must wait for the first."""
     cluster = start_cluster(lab)
-    filesystem, other = make_two_filesystems(cluster)
+    filesystem, other = gfs2.make_two_filesystems(cluster)
     other.mount(1, 2, 3)
     other.leave_entry_in_journal(3)
     other.hide_device(1, 2)
@@ -223,7 +213,7 @@ def unmount_during_replay(filesystem, other):
 def test_node_mounts_again_after_its_unmount_has_timed_out(lab, reload):
     """Node 2 has reset its DLM sequence numbers, so the other nodes must do the same."""
     cluster = start_cluster(lab)
-    filesystem, other = make_two_filesystems(cluster)
+    filesystem, other = gfs2.make_two_filesystems(cluster)
     # The filesystem stays blocked for minutes, which a debug kernel reports on every node.
     for host in lab.hosts.values():
         host.allow('blocked for more than')
@@ -248,7 +238,7 @@ def test_node_mounts_again_after_its_unmount_has_timed_out(lab, reload):
 
 def test_delayed_unmount_and_mounts_name_their_cause(lab):
     cluster = start_cluster(lab)
-    filesystem, other = make_two_filesystems(cluster)
+    filesystem, other = gfs2.make_two_filesystems(cluster)
     since = lab.cursor()
     unmount = unmount_during_replay(filesystem, other)
 
@@ -257,7 +247,7 @@ def test_delayed_unmount_and_mounts_name_their_cause(lab):
     gfs2.wait_fault_reported(cluster.select([1, 3]), 'no-replay:1', lab.now() + REPORT_SECONDS)
     gfs2.wait_reported(cluster[2], 'status', 'waiting for +unmount:2', REPORT_SECONDS)
     filesystem.rejoin(4, mount=False)
-    lab.hosts[4].run(PARTITION_DISK)
+    gfs2.halve_disk(lab, 4)
     mount = filesystem.start_mount(4)
     gfs2.wait_fault_reported([cluster[4]], 'no-replay:1', lab.now() + REPORT_SECONDS)
     other.write_on_all([1, 3])

@@ -22,10 +22,8 @@ def test_withdrawal_affects_only_one_filesystem_on_one_node(lab):
     cluster = Cluster(lab)
     cluster.form()
     gfs2.start_dlmd(cluster)
-    half = lab.disk.size // 2
-    devices = lab.run_on_all(f'partition /dev/shared 2 {half >> 20} && readlink -f /dev/shared')
-    bad, good = (gfs2.Gfs2(cluster, name, f'{devices[1]}{number}', f'/mnt/{name}', NO_STATFS_SYNC)
-                 for number, name in enumerate(('bad', 'good'), 1))
+    bad, good = (gfs2.Gfs2(cluster, name, device, f'/mnt/{name}', NO_STATFS_SYNC)
+                 for name, device in zip(('bad', 'good'), gfs2.halve_disk(lab)))
 
     def start_writer(filesystem, nodeid):
         filesystem.start_writer(nodeid, f'{filesystem.name}{nodeid}')
@@ -52,7 +50,7 @@ def test_withdrawal_affects_only_one_filesystem_on_one_node(lab):
     for filesystem in bad, good:
         start_writer(filesystem, 2)
     since = lab.cursor()
-    lab.disk.hold(1, 0, half)
+    lab.disk.hold(1, 0, lab.disk.size // 2)
     for nodeid in 2, 3:
         lab.hosts[nodeid].allow('I/O error')
         lab.disk.block(nodeid)

@@ -353,3 +353,20 @@ class Gfs2:
             unexplained = UNWRITTEN_INODE.sub('', unexplained)
         if unexplained.strip() or (status and not (output and replayed)):
             raise CheckFailed(f'fsck.gfs2: exit status {status}:\n{output}')
+
+
+def halve_disk(lab, *nodeids):
+    """Give these hosts, or all, a partition for each half of the disk; return both devices."""
+    outputs = lab.run_on_all(f'partition /dev/shared 2 {lab.disk.size // 2 >> 20} && '
+                             'readlink -f /dev/shared', nodeids or lab.nodeids)
+    disk, = set(outputs.values())
+    return f'{disk}1', f'{disk}2'
+
+
+def make_two_filesystems(cluster):
+    """Return a new, unmounted filesystem for each half of the disk."""
+    first, second = halve_disk(cluster.lab)
+    filesystems = Gfs2(cluster, device=first), Gfs2(cluster, 'other', second, '/mnt/other')
+    for filesystem in filesystems:
+        filesystem.mkfs(4, '-r 32')
+    return filesystems
