@@ -5,8 +5,6 @@
  * Locking: none; all state belongs to the thread that calls fs_health_sample().
  */
 #include <stdio.h>
-#include <stdlib.h>
-#include <string.h>
 #include <sys/sysmacros.h>
 #include "lib/clock.h"
 #include "dlm.h"
@@ -56,18 +54,6 @@ static bool io_is_hung(struct io_progress *io, uint64_t completed, bool pending,
 	return pending && now - io->pending_since_ms >= HUNG_MS;
 }
 
-/* Return true while GFS2 flushes its log. A hung flush reveals I/O that multipath has queued. */
-static bool is_flushing_log(const char *gfs2)
-{
-	static const char key[] = "sd_log_flush_lock:";
-	const char *line;
-	char text[4096];
-
-	sysfs_read(text, sizeof(text), gfs2, "status");
-	line = strstr(text, key);
-	return line && atoi(line + strlen(key));
-}
-
 /* Check for a hung disk. Reads and writes are checked separately, since either can hang alone. */
 static void sample_disk(struct disk_state *disk, const char *gfs2)
 {
@@ -81,9 +67,10 @@ static void sample_disk(struct disk_state *disk, const char *gfs2)
 			  counters.reads_in_flight, now);
 	hung |= io_is_hung(&disk->io[WRITES], counters.writes_completed,
 			   counters.writes_in_flight, now);
+	/* A hung log flush reveals I/O that multipath has queued. */
 	hung |= io_is_hung(&disk->io[LOG_FLUSH],
 			   counters.reads_completed + counters.writes_completed,
-			   is_flushing_log(gfs2), now);
+			   gfs2_log_is_locked(gfs2), now);
 	if (hung)
 		record_worst_stall(STALL_DISK);
 }

@@ -9,11 +9,13 @@
 #include <string.h>
 #include <sys/sysmacros.h>
 #include <syslog.h>
+#include <zlib.h>
 #include "lib/log.h"
 #include "gfs2.h"
 #include "sysfs.h"
 
-#define GFS2	"/sys/fs/gfs2/%s:%s"
+#define GFS2_ROOT	"/sys/fs/gfs2"
+#define GFS2		GFS2_ROOT "/%s:%s"
 
 bool gfs2_exists(const char *cluster, const char *ls_name)
 {
@@ -110,6 +112,35 @@ bool gfs2_freeze_is_unfinished(const char *cluster, const char *ls_name)
 	return gfs2_is_freezing(cluster, ls_name) &&
 	       gfs2_read_status(cluster, ls_name, "FS Freeze Initiator:") == 0 &&
 	       gfs2_read_status(cluster, ls_name, "FS Frozen:") == 0;
+}
+
+bool gfs2_log_is_locked(const char *dir)
+{
+	static const char key[] = "sd_log_flush_lock:";
+	const char *line;
+	char text[4096];
+
+	sysfs_read(text, sizeof(text), dir, "status");
+	line = strstr(text, key);
+	return line && atoi(line + strlen(key));
+}
+
+static void note_locked_log(const char *table_name, void *arg)
+{
+	uint64_t *locked = arg;
+	char dir[PATH_LEN];
+
+	snprintf(dir, sizeof(dir), GFS2_ROOT "/%s", table_name);
+	if (gfs2_log_is_locked(dir))
+		*locked |= 1ull << crc32(0, (const Bytef *)table_name, strlen(table_name)) % 64;
+}
+
+uint64_t gfs2_get_locked_logs(void)
+{
+	uint64_t locked = 0;
+
+	sysfs_walk_dirs(GFS2_ROOT, note_locked_log, &locked);
+	return locked;
 }
 
 bool disk_get_activity(dev_t device, struct disk_activity *activity)

@@ -27,6 +27,10 @@ struct disk_activity {
 };
 
 bool disk_get_activity(dev_t device, struct disk_activity *activity);
+/* Return true during a log flush, replay or transaction. @dir is the filesystem's sysfs path. */
+bool gfs2_log_is_locked(const char *dir);
+/* The same for all GFS2 filesystems on this node, as a bitmap that is indexed by a name's hash. */
+uint64_t gfs2_get_locked_logs(void);
 /* Acknowledge a withdrawal, so that GFS2 does not wait for a helper to isolate the disk. */
 void gfs2_ack_withdraw(const char *cluster, const char *ls_name);
 

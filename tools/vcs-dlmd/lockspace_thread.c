@@ -55,7 +55,7 @@ static bool ls_process_uevents(struct lockspace *ls)
 	if (ls->replayed_jids)
 		ls->poll_ms = POLL_MIN_MS / 2;
 	if (ls->replayed_jids || ls->skipped_jids)
-		stall_note_uevent(&ls->monitor);
+		stall_note_uevent(&ls->monitor, ls->replayed_jids);
 	journal_note_replay_results(&ls->journal, ls->replayed_jids, ls->skipped_jids);
 	ls->replayed_jids = 0;
 	ls->skipped_jids = 0;

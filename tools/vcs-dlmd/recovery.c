@@ -427,6 +427,28 @@ static bool ls_announce_jid(struct lockspace *ls)
 				    gfs2_get_jid(ls->cluster, ls->name));
 }
 
+static void ls_sample_replay(struct lockspace *ls, const struct disk_activity *disk)
+{
+	struct stall_sample sample = {
+		.now_ms = now_ms(),
+		.in_flight = disk->reads_in_flight || disk->writes_in_flight,
+		/* Ignore a freeze that has completed, because it left all journals clean. */
+		.freezing = gfs2_is_freezing(ls->cluster, ls->name) &&
+			    !gfs2_is_freeze_initiator(ls->cluster, ls->name),
+	};
+
+	/*
+	 * A search of /proc would slow down an ordinary recovery. After the recovery, only other
+	 * filesystems can be replaying, and a spinning freeze may keep them from finishing.
+	 */
+	if ((sample.freezing || ls->monitor.freeze_seen) && !ls_gfs2_is_unblocked(ls)) {
+		sample.replaying = replay_is_in_progress(&ls->replay_worker);
+		sample.replay_waits = replay_waits_for_lock(ls->replay_worker);
+		sample.locked_logs = sample.replay_waits ? gfs2_get_locked_logs() : 0;
+	}
+	stall_note_sample(&ls->monitor, &sample);
+}
+
 static void ls_check_replay_stall(struct lockspace *ls)
 {
 	/*
@@ -439,24 +461,14 @@ static void ls_check_replay_stall(struct lockspace *ls)
 	bool may_stall = ls->state == LS_WAIT_JOURNALS || ls_waits_for_local_replay(ls) ||
 			 (freeze_pending && ls_gfs2_is_unblocked(ls));
 	struct disk_activity disk;
-	struct stall_sample sample;
 	enum stall stall;
 
 	/* Skip a disk without I/O statistics, which would seem idle during a replay. */
 	if (may_stall && gfs2_is_ready(ls->cluster, ls->name) &&
-	    disk_get_activity(ls->plocks.device, &disk) && disk.reads_completed) {
-		sample.now_ms = now_ms();
-		sample.busy = disk.reads_in_flight || disk.writes_in_flight;
-		/* The replay that delays the DLM may be using the disk of another filesystem. */
-		if (ls_waits_for_local_replay(ls) && !replay_waits_for_freeze(ls->replay_worker))
-			sample.busy = true;
-		/* Ignore a freeze that has completed, because it left all journals clean. */
-		sample.freezing = gfs2_is_freezing(ls->cluster, ls->name) &&
-				  !gfs2_is_freeze_initiator(ls->cluster, ls->name);
-		stall_note_sample(&ls->monitor, &sample);
-	} else {
+	    disk_get_activity(ls->plocks.device, &disk) && disk.reads_completed)
+		ls_sample_replay(ls, &disk);
+	else
 		ls->monitor = (struct stall_monitor){ .freeze_seen = freeze_pending };
-	}
 	stall = ls->monitor.stall;
 	if (ls_waits_for_peer_replay(ls))
 		stall = STALL_NO_REPLAY;

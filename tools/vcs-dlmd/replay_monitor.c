@@ -22,7 +22,7 @@
 enum worker_state {
 	WORKER_NO_REPLAY,
 	WORKER_REPLAYS,			/* or its state is unknown */
-	WORKER_WAITS_FOR_FREEZE,	/* it has read a journal, and waits for sd_freeze_mutex */
+	WORKER_WAITS_FOR_LOCK,		/* for sd_freeze_mutex or sd_log_flush_lock */
 };
 
 /* Read the beginning of /proc/PID/FILE. Returns 0 or a negative errno. */
@@ -66,9 +66,9 @@ static enum worker_state parse_worker_stack(char *stack)
 	/* The stack of a thread that is running on another CPU can be empty. */
 	if (!frame)
 		return WORKER_REPLAYS;
-	/* Most architectures omit the frames of the scheduler and of mutex_lock(). */
-	if (!callee || strstr(callee, "mutex_lock"))
-		return WORKER_WAITS_FOR_FREEZE;
+	/* Most architectures omit the frames of the scheduler, mutex_lock() and down_read(). */
+	if (!callee || strstr(callee, "mutex_lock") || strstr(callee, "down_read"))
+		return WORKER_WAITS_FOR_LOCK;
 	/*
 	 * gfs2_recover_func() calls the glock functions only before it reads the journal and after
 	 * its last write. Deeper frames prove nothing: memory reclaim can release glocks too.
@@ -132,7 +132,7 @@ bool replay_is_in_progress(pid_t *worker)
 	return *worker;
 }
 
-bool replay_waits_for_freeze(pid_t worker)
+bool replay_waits_for_lock(pid_t worker)
 {
-	return worker && get_task_state(worker) == WORKER_WAITS_FOR_FREEZE;
+	return worker && get_task_state(worker) == WORKER_WAITS_FOR_LOCK;
 }

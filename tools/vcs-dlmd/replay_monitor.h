@@ -20,7 +20,10 @@ bool replay_monitor_is_usable(void);
  * it first avoids a scan of all processes while a slow replay lasts.
  */
 bool replay_is_in_progress(pid_t *worker);
-/* Return true if @worker, which replay_is_in_progress() has found, is blocked by a freeze. */
-bool replay_waits_for_freeze(pid_t worker);
+/*
+ * Return true if @worker, which replay_is_in_progress() has found, is waiting for the freeze mutex
+ * or for the lock of the log. Its stack does not show which, nor for which filesystem.
+ */
+bool replay_waits_for_lock(pid_t worker);
 
 #endif

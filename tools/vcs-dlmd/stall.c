@@ -4,9 +4,32 @@
 
 #define RETRY_LATE_MS	1500
 
-void stall_note_uevent(struct stall_monitor *monitor)
+/*
+ * A replay can wait for the lock of a log, or for a freeze mutex. A second replay that holds the
+ * mutex holds the lock of the log too, except for a moment. So if every log has been unlocked
+ * repeatedly during the wait, a freeze has the mutex. Busy logs are rarely all unlocked at once.
+ */
+static bool replay_waits_for_freeze(const struct stall_monitor *monitor)
 {
-	*monitor = (struct stall_monitor){ .freeze_seen = monitor->freeze_seen };
+	return monitor->unlocked_twice == UINT64_MAX;
+}
+
+static void note_unlocked_logs(struct stall_monitor *monitor, const struct stall_sample *sample)
+{
+	if (sample->replay_waits) {
+		monitor->unlocked_twice |= monitor->unlocked_once & ~sample->locked_logs;
+		monitor->unlocked_once |= ~sample->locked_logs;
+	} else {
+		monitor->unlocked_twice = 0;
+		monitor->unlocked_once = 0;
+	}
+}
+
+void stall_note_uevent(struct stall_monitor *monitor, bool replayed)
+{
+	/* A deadlocked node keeps retrying the journals that other nodes have locked. */
+	if (replayed || !replay_waits_for_freeze(monitor))
+		*monitor = (struct stall_monitor){ .freeze_seen = monitor->freeze_seen };
 }
 
 void stall_note_sample(struct stall_monitor *monitor, const struct stall_sample *sample)
@@ -18,8 +41,10 @@ void stall_note_sample(struct stall_monitor *monitor, const struct stall_sample 
 		monitor->window_ms = now;
 	}
 	monitor->freeze_seen |= sample->freezing;
+	note_unlocked_logs(monitor, sample);
 	monitor->samples++;
-	monitor->busy += sample->busy;
+	monitor->busy += !monitor->freeze_seen || sample->in_flight ||
+			 (sample->replaying && !replay_waits_for_freeze(monitor));
 
 	/*
 	 * Do not require a fully idle disk: reads and freeze retries cause I/O in a deadlock too.
@@ -27,7 +52,7 @@ void stall_note_sample(struct stall_monitor *monitor, const struct stall_sample 
 	if (now - monitor->window_ms >= STALL_WINDOW_MS) {
 		bool mostly_idle = 2 * monitor->busy < monitor->samples;
 
-		monitor->stall = monitor->freeze_seen && mostly_idle ? STALL_DEADLOCK : STALL_NONE;
+		monitor->stall = mostly_idle ? STALL_DEADLOCK : STALL_NONE;
 		monitor->window_ms = now;
 		monitor->samples = 0;
 		monitor->busy = 0;

@@ -5,6 +5,10 @@
  * While GFS2 blocks locking, one node replays the journal. Every other node tries to do so each
  * second, and emits a uevent with the result. So a node without these uevents is the replaying
  * node, and its disk should be busy. A hung disk counts as busy here; fs_health.c detects it.
+ *
+ * The disk's statistics are not sufficient. They omit requests that multipath has queued, and a
+ * recovery may wait for the replay of another filesystem. So a replay anywhere on the node counts
+ * as busy too, unless it is known to wait for a freeze.
  */
 #ifndef DLMD_STALL_H
 #define DLMD_STALL_H
@@ -28,8 +32,12 @@ enum stall {
 
 struct stall_sample {
 	uint64_t now_ms;
-	bool busy;		/* the replay may be waiting for a disk */
+	bool in_flight;		/* the filesystem's disk has a request in flight */
 	bool freezing;		/* a freeze is in progress and not complete on this node */
+	/* These describe all filesystems of the node, and may be 0 until a freeze is seen. */
+	bool replaying;		/* see replay_is_in_progress() */
+	bool replay_waits;	/* see replay_waits_for_lock() */
+	uint64_t locked_logs;	/* see gfs2_get_locked_logs() */
 };
 
 /* Disk activity during one journal recovery. If a freeze overlaps it, until that completes too. */
@@ -40,10 +48,12 @@ struct stall_monitor {
 	uint64_t window_ms;	/* start of the current sampling window */
 	unsigned int samples;	/* number of samples in the current window */
 	unsigned int busy;	/* number of busy samples among them */
+	/* The logs that have been seen unlocked since a replay began to wait for a lock. */
+	uint64_t unlocked_once, unlocked_twice;
 };
 
-/* Restart the monitoring, because GFS2 has reported the result of a replay attempt. */
-void stall_note_uevent(struct stall_monitor *monitor);
+/* GFS2 has reported the result of a replay attempt: it has @replayed or skipped a journal. */
+void stall_note_uevent(struct stall_monitor *monitor, bool replayed);
 void stall_note_sample(struct stall_monitor *monitor, const struct stall_sample *sample);
 /* Return true if GFS2's once-a-second replay uevent is late. The caller then samples faster. */
 bool stall_is_suspected(const struct stall_monitor *monitor, uint64_t now_ms);

@@ -55,8 +55,8 @@ bool replay_monitor_is_usable(void)
 	return true;
 }
 
-/* The model's replays never wait for a freeze. */
-bool replay_waits_for_freeze(pid_t worker)
+/* The model's replays never wait for a freeze or for a log flush. */
+bool replay_waits_for_lock(pid_t worker)
 {
 	return false;
 }

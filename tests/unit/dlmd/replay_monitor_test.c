@@ -162,7 +162,7 @@ static void known_worker_is_checked_first(void **state)
 	assert_false(replay_is_in_progress(&worker));
 }
 
-static void only_a_wait_for_the_mutex_is_blamed_on_a_freeze(void **state)
+static void only_a_direct_call_counts_as_a_wait_for_a_lock(void **state)
 {
 	SET_TASKS(TASK(WORKER, CALLS("")),
 		  TASK(WORKER, CALLS(FRAME("schedule") FRAME("mutex_lock_nested"))),
@@ -170,7 +170,7 @@ static void only_a_wait_for_the_mutex_is_blamed_on_a_freeze(void **state)
 		  TASK(WORKER, CALLS(FRAME("mutex_lock") FRAME("gfs2_find_jhead"))),
 		  UNREADABLE(WORKER, ENOMEM), TASK("sh\n", CALLS("")));
 	for (pid_t pid = 0; pid <= count_tasks(); pid++)
-		assert_int_equal(replay_waits_for_freeze(pid), pid == 1 || pid == 2);
+		assert_int_equal(replay_waits_for_lock(pid), pid == 1 || pid == 2);
 }
 
 static void monitor_needs_the_stacks_of_kernel_threads(void **state)
@@ -193,7 +193,7 @@ int main(void)
 		cmocka_unit_test(process_cannot_pose_as_a_worker),
 		cmocka_unit_test(error_counts_as_a_replay),
 		cmocka_unit_test(known_worker_is_checked_first),
-		cmocka_unit_test(only_a_wait_for_the_mutex_is_blamed_on_a_freeze),
+		cmocka_unit_test(only_a_direct_call_counts_as_a_wait_for_a_lock),
 		cmocka_unit_test(monitor_needs_the_stacks_of_kernel_threads),
 	};
 

@@ -8,7 +8,7 @@
 
 /* Each field is a period in ticks: 1 means always, and 0 never. */
 struct pattern {
-	unsigned int in_flight, freezing, uevent;
+	unsigned int in_flight, freezing, uevent, replaying, replay_waits, log_unlocked;
 };
 
 static struct stall_monitor monitor;
@@ -32,10 +32,15 @@ static enum stall run_for(unsigned int seconds, struct pattern pattern)
 
 	for (unsigned int tick = 0; tick < seconds * TICKS_PER_S; tick++) {
 		if (occurs_at(tick, pattern.uevent))
-			stall_note_uevent(&monitor);
+			stall_note_uevent(&monitor, false);
 		sample.now_ms += TICK_MS;
-		sample.busy = occurs_at(tick, pattern.in_flight);
+		sample.in_flight = occurs_at(tick, pattern.in_flight);
 		sample.freezing = occurs_at(tick, pattern.freezing);
+		sample.replaying = occurs_at(tick, pattern.replaying);
+		sample.replay_waits = occurs_at(tick, pattern.replay_waits);
+		/* The two logs are unlocked in different ticks, unless both always are. */
+		sample.locked_logs = (occurs_at(tick, pattern.log_unlocked) ? 0 : 1) |
+				     (occurs_at(tick + 1, pattern.log_unlocked) ? 0 : 2);
 		stall_note_sample(&monitor, &sample);
 		if (monitor.stall > worst)
 			worst = monitor.stall;
@@ -67,7 +72,7 @@ static void test_deadlock_lasts_until_gfs2_reports_a_result(void **state)
 {
 	assert_int_equal(run_for(2, (struct pattern){ .freezing = 1 }), STALL_NONE);
 	assert_int_equal(run_for(2, (struct pattern){ .freezing = 1 }), STALL_DEADLOCK);
-	stall_note_uevent(&monitor);
+	stall_note_uevent(&monitor, false);
 	assert_int_equal(monitor.stall, STALL_NONE);
 }
 
@@ -78,6 +83,48 @@ static void test_freeze_that_retries_every_second_is_a_deadlock(void **state)
 	assert_int_equal(run_for(4, retrying), STALL_DEADLOCK);
 }
 
+/* The replay may belong to another filesystem, or multipath may have queued its I/O. */
+static void test_replay_that_waits_for_io_is_no_deadlock(void **state)
+{
+	const struct pattern reading = { .freezing = 1, .replaying = 1, .log_unlocked = 1 };
+
+	assert_int_equal(run_for(600, reading), STALL_NONE);
+}
+
+/* A slow log flush holds the lock of the log, and so does the replay of a second journal. */
+static void test_replay_that_waits_while_a_log_is_locked_is_no_deadlock(void **state)
+{
+	const struct pattern waiting = { .freezing = 1, .replaying = 1, .replay_waits = 1 };
+
+	/* The second replay has only just taken the mutex. */
+	stall_note_sample(&monitor, &(struct stall_sample){ .replay_waits = true });
+	assert_int_equal(run_for(600, waiting), STALL_NONE);
+}
+
+static const struct pattern frozen_replay = {
+	.freezing = 1, .replaying = 1, .replay_waits = 1, .log_unlocked = TICKS_PER_S / 4,
+};
+
+static void test_frequent_log_flushes_do_not_hide_a_deadlock(void **state)
+{
+	run_for(7, frozen_replay);
+	assert_int_equal(monitor.stall, STALL_DEADLOCK);
+	run_for(7, (struct pattern){ .freezing = 1, .replaying = 1 });
+	run_for(7, (struct pattern){ .freezing = 1, .replaying = 1, .replay_waits = 1 });
+	assert_int_equal(monitor.stall, STALL_NONE);
+}
+
+static void test_retries_of_another_journal_do_not_hide_a_deadlock(void **state)
+{
+	struct pattern retrying = frozen_replay;
+
+	retrying.uevent = TICKS_PER_S;
+	run_for(7, retrying);
+	assert_int_equal(monitor.stall, STALL_DEADLOCK);
+	stall_note_uevent(&monitor, true);
+	assert_int_equal(monitor.stall, STALL_NONE);
+}
+
 int main(void)
 {
 	static const struct CMUnitTest tests[] = {
@@ -86,6 +133,12 @@ int main(void)
 		cmocka_unit_test_setup(test_idle_disk_without_a_freeze_is_no_deadlock, setup),
 		cmocka_unit_test_setup(test_deadlock_lasts_until_gfs2_reports_a_result, setup),
 		cmocka_unit_test_setup(test_freeze_that_retries_every_second_is_a_deadlock, setup),
+		cmocka_unit_test_setup(test_replay_that_waits_for_io_is_no_deadlock, setup),
+		cmocka_unit_test_setup(test_replay_that_waits_while_a_log_is_locked_is_no_deadlock,
+				       setup),
+		cmocka_unit_test_setup(test_frequent_log_flushes_do_not_hide_a_deadlock, setup),
+		cmocka_unit_test_setup(test_retries_of_another_journal_do_not_hide_a_deadlock,
+				       setup),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);
