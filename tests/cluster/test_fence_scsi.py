@@ -158,6 +158,8 @@ def test_fence_scsi_stops_the_writes_of_a_running_node(lab):
 @pytest.mark.lab(mode='qemu')
 def test_hardware_watchdog_resets_a_panicked_node_before_it_is_declared_off(lab):
     """There is an NVMe disk as well, if the kernel can serve it with reservations."""
+    if lab.kernel.debug:
+        pytest.skip('the debug kernel has no driver for the hardware watchdog')
     storage = san.San(lab, san.PATHS[:1])
     storage.connect()
     disks = [san.wwid(1)]
