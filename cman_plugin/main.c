@@ -405,6 +405,8 @@ static int join_start_engine(struct vcs_cluster *cluster,
 		return join_fail(cluster, PTR_ERR(engine), "%s",
 				 reason ?: "out of memory");
 	vcs_set_provider_data(cluster, engine);
+	vcs_set_detection_time(cluster,
+			       engine->config.heartbeat_ms * engine->config.dead_threshold);
 	err = cman_engine_start(engine, opts);
 	if (err) {
 		cman_engine_stop(engine);

@@ -43,6 +43,8 @@ struct vcs_fence_request {
  * struct vcs_unfence - the unfencing of the local node by one fence method
  * @cluster: the cluster that this node has joined
  * @disks: the disks= join option, as names separated by '+', or NULL if it was not given
+ * @detection_ms: how long the provider takes to detect a node failure, or 0 if that is unknown.
+ *                vcs_fence_renew_lease() may have no effect for this long after a failure.
  * @may_reboot: the cluster was joined with permission to reboot this node on eviction
  * @data: private to the method
  *
@@ -51,6 +53,7 @@ struct vcs_fence_request {
 struct vcs_unfence {
 	struct vcs_cluster *cluster;
 	const char *disks;
+	u32 detection_ms;
 	bool may_reboot;
 	void *data;
 };

@@ -215,6 +215,18 @@ void vcs_unregister_provider(struct vcs_provider *provider);
 int vcs_set_local_node(struct vcs_cluster *cluster, u32 nodeid);
 
 /**
+ * vcs_set_detection_time() - report how long the provider takes to detect a node failure
+ * @cluster: the cluster being joined
+ * @ms: time from the failure of a node until the other members suspect it, in milliseconds
+ *
+ * Call this from join(), before the first upcall. Without it, a fence method cannot rely on
+ * vcs_fence_renew_lease(), so vcs_reserve does not use a watchdog.
+ *
+ * Context: Any context.
+ */
+void vcs_set_detection_time(struct vcs_cluster *cluster, u32 ms);
+
+/**
  * vcs_set_provider_data() - attach the provider's private data to a cluster
  * @cluster: the cluster being joined
  * @data: private data; set it in join(), before the first upcall

@@ -141,6 +141,12 @@ u64 vcs_cluster_incarnation(const struct vcs_cluster *cluster)
 }
 EXPORT_SYMBOL_GPL(vcs_cluster_incarnation);
 
+void vcs_set_detection_time(struct vcs_cluster *cluster, u32 ms)
+{
+	cluster->detection_ms = ms;
+}
+EXPORT_SYMBOL_GPL(vcs_set_detection_time);
+
 void vcs_set_provider_data(struct vcs_cluster *cluster, void *data)
 {
 	cluster->provider_data = data;

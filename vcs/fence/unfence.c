@@ -59,6 +59,7 @@ static void unfence_start_method(struct vcs_cluster *cluster, u32 index)
 		um->shared = (struct vcs_unfence){
 			.cluster = cluster,
 			.disks = cluster->options.disks,
+			.detection_ms = cluster->detection_ms,
 			.may_reboot = cluster->may_reboot &&
 				      cluster->options.on_eviction != VCS_ON_EVICTION_STOP,
 		};
