@@ -3,50 +3,76 @@
 #ifndef RESERVE_COMPAT_H
 #define RESERVE_COMPAT_H
 
-#include <linux/blk-mq.h>
+#include <linux/blkdev.h>
 #include <linux/version.h>
 #include <scsi/scsi_device.h>
 
-/* NVMe support needs pr_read_keys() (Linux 6.5) and bdev_file_open_by_path() (6.9). */
-#define RESERVE_HAS_NVME	(LINUX_VERSION_CODE >= KERNEL_VERSION(6, 9, 0))
+/* NVMe support needs pr_read_keys(). */
+#define RESERVE_HAS_NVME	(LINUX_VERSION_CODE >= KERNEL_VERSION(6, 5, 0))
 
-#if LINUX_VERSION_CODE < KERNEL_VERSION(6, 4, 0)
-#define RESERVE_ADD_DEV_ARGS	struct device *dev, struct class_interface *interface
+/* An open block device. @bdev is NULL while it is closed. */
+struct reserve_handle {
+	struct block_device *bdev;
+	void *cookie;
+};
+
+/* Open a device for reading. With a @holder, claim it, which fails with -EBUSY if it is in use. */
+static inline int reserve_handle_open(struct reserve_handle *handle, dev_t dev, void *holder)
+{
+#if LINUX_VERSION_CODE >= KERNEL_VERSION(6, 9, 0)
+	struct file *opened = bdev_file_open_by_dev(dev, BLK_OPEN_READ, holder, NULL);
+
+	if (!IS_ERR(opened))
+		*handle = (struct reserve_handle){ file_bdev(opened), opened };
+#elif LINUX_VERSION_CODE >= KERNEL_VERSION(6, 7, 0)
+	struct bdev_handle *opened = bdev_open_by_dev(dev, BLK_OPEN_READ, holder, NULL);
+
+	if (!IS_ERR(opened))
+		*handle = (struct reserve_handle){ opened->bdev, opened };
 #else
-#define RESERVE_ADD_DEV_ARGS	struct device *dev
+#if LINUX_VERSION_CODE >= KERNEL_VERSION(6, 5, 0)
+	struct block_device *opened = blkdev_get_by_dev(dev, BLK_OPEN_READ, holder, NULL);
+#else
+	struct block_device *opened =
+		blkdev_get_by_dev(dev, FMODE_READ | (holder ? FMODE_EXCL : 0), holder);
 #endif
 
-/* Send a SCSI command without retries. The command bypasses blk_set_pm_only() on the queue. */
+	if (!IS_ERR(opened))
+		*handle = (struct reserve_handle){ opened, holder };
+#endif
+	return PTR_ERR_OR_ZERO(opened);
+}
+
+static inline void reserve_handle_close(struct reserve_handle *handle)
+{
+	if (!handle->bdev)
+		return;
+#if LINUX_VERSION_CODE >= KERNEL_VERSION(6, 9, 0)
+	bdev_fput(handle->cookie);
+#elif LINUX_VERSION_CODE >= KERNEL_VERSION(6, 7, 0)
+	bdev_release(handle->cookie);
+#elif LINUX_VERSION_CODE >= KERNEL_VERSION(6, 5, 0)
+	blkdev_put(handle->bdev, handle->cookie);
+#else
+	blkdev_put(handle->bdev, FMODE_READ | (handle->cookie ? FMODE_EXCL : 0));
+#endif
+	handle->bdev = NULL;
+}
+
+/* Send a SCSI command without retries. */
 static inline int reserve_scsi_execute(struct scsi_device *sdev, const u8 *cdb, bool writes,
 				       void *data, size_t len, struct scsi_sense_hdr *sense,
 				       int timeout, int *resid)
 {
 #if LINUX_VERSION_CODE < KERNEL_VERSION(6, 3, 0)
 	return __scsi_execute(sdev, cdb, writes ? DMA_TO_DEVICE : DMA_FROM_DEVICE, data, len, NULL,
-			      sense, timeout, 0, REQ_FAILFAST_TRANSPORT, RQF_PM, resid);
+			      sense, timeout, 0, REQ_FAILFAST_TRANSPORT, 0, resid);
 #else
-	const struct scsi_exec_args args = {
-		.sshdr = sense, .req_flags = BLK_MQ_REQ_PM, .resid = resid,
-	};
+	const struct scsi_exec_args args = { .sshdr = sense, .resid = resid };
 
 	return scsi_execute_cmd(sdev, cdb,
 				(writes ? REQ_OP_DRV_OUT : REQ_OP_DRV_IN) | REQ_FAILFAST_TRANSPORT,
 				data, len, timeout, 0, &args);
-#endif
-}
-
-/* Wait until all requests that have entered the queue have completed. */
-static inline void reserve_drain_queue(struct request_queue *queue)
-{
-#if LINUX_VERSION_CODE < KERNEL_VERSION(6, 14, 0)
-	blk_mq_freeze_queue(queue);
-	synchronize_rcu();
-	blk_mq_unfreeze_queue(queue);
-#else
-	unsigned int flags = blk_mq_freeze_queue(queue);
-
-	synchronize_rcu();
-	blk_mq_unfreeze_queue(queue, flags);
 #endif
 }
 

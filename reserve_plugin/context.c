@@ -33,7 +33,7 @@ static const char *ctx_parse_disks(struct reserve_ctx *ctx, const char *names)
 
 	reserve_for_each_disk(disk, ctx) {
 		len = strcspn(names, "+");
-		if (len > RESERVE_NAME_MAX)
+		if (len >= sizeof(disk->name))
 			return "a disk name is too long";
 		memcpy(disk->name, names, len);
 		names += len + 1;
@@ -82,15 +82,18 @@ static struct reserve_ctx *ctx_alloc(const struct vcs_unfence *unfence, const ch
 	return NULL;
 }
 
-/* Unlink the context and stop its path workers. The caller must drop the list's reference. */
+/* Unlink the context and remove its paths. The caller must drop the list's reference. */
 static void ctx_kill_locked(struct reserve_ctx *ctx, enum reserve_ctx_state state)
 {
+	struct reserve_path *path, *next;
 	struct reserve_disk *disk;
 
 	ctx->state = state;
 	list_del(&ctx->node);
 	reserve_for_each_disk(disk, ctx)
-		reserve_disk_wake_locked(disk);
+		list_for_each_entry_safe(path, next, &disk->paths, node)
+			reserve_path_remove_locked(path);
+	reserve_notify_locked();
 }
 
 /* On rejoin, tear down the previous incarnation's context. Returns that context, or NULL. */
@@ -107,7 +110,7 @@ static struct reserve_ctx *ctx_kill_previous_locked(const char *cluster)
 	return NULL;
 }
 
-static u64 ctx_make_key_locked(const struct reserve_ctx *ctx, struct vcs_cluster *cluster)
+static u64 ctx_make_key(const struct reserve_ctx *ctx, struct vcs_cluster *cluster)
 {
 	struct vcs_join_info info;
 	const struct reserve_key_fields fields = {
@@ -117,7 +120,6 @@ static u64 ctx_make_key_locked(const struct reserve_ctx *ctx, struct vcs_cluster
 		.incarnation = vcs_cluster_incarnation(cluster),
 		.nodeid = vcs_cluster_local_nodeid(cluster),
 		.nr_disks = ctx->nr_disks,
-		.has_watchdog = reserve_lease_has_watchdog_locked(),
 	};
 
 	vcs_cluster_join_info(cluster, &info);
@@ -127,7 +129,9 @@ static u64 ctx_make_key_locked(const struct reserve_ctx *ctx, struct vcs_cluster
 void reserve_unfence(struct vcs_unfence *unfence)
 {
 	struct reserve_ctx *ctx, *previous;
+	static u64 last_disk_id;	/* protected by reserve_lock */
 	const char *reason = NULL;
+	struct reserve_disk *disk;
 
 	ctx = ctx_alloc(unfence, &reason);
 	if (!ctx) {
@@ -138,17 +142,22 @@ void reserve_unfence(struct vcs_unfence *unfence)
 	kref_init(&ctx->ref);
 	strscpy(ctx->cluster, vcs_cluster_name(unfence->cluster), sizeof(ctx->cluster));
 	ctx->unfence = unfence;
-	ctx->scan_needed = true;
+	ctx->key = ctx_make_key(ctx, unfence->cluster);
+	/* A lease that may be too short for the provider would reboot healthy nodes. */
+	ctx->key_is_final = !unfence->detection_ms;
+	strscpy(ctx->no_watchdog, "the provider does not report its failure detection time",
+		sizeof(ctx->no_watchdog));
 	ctx->created_ms = reserve_now_ms();
 	unfence->data = ctx;
 
 	mutex_lock(&reserve_lock);
 	previous = ctx_kill_previous_locked(ctx->cluster);
-	ctx->key = ctx_make_key_locked(ctx, unfence->cluster);
+	reserve_for_each_disk(disk, ctx)
+		disk->id = ++last_disk_id;
 	list_add_tail(&ctx->node, &reserve_contexts);
+	reserve_notify_locked();
 	reserve_lease_schedule();
 	mutex_unlock(&reserve_lock);
-	reserve_scan_queue();
 	if (previous)
 		reserve_ctx_put(previous);
 }
@@ -170,7 +179,6 @@ void reserve_unfence_end(struct vcs_unfence *unfence, enum vcs_unfence_end how)
 		ctx->freed = &freed;
 		ctx_kill_locked(ctx, how == VCS_UNFENCE_END_LEFT ? RESERVE_CTX_UNREGISTERING :
 								   RESERVE_CTX_DYING);
-		reserve_lease_release_watchdog_locked();
 	}
 	mutex_unlock(&reserve_lock);
 	if (keep_lease) {

@@ -15,6 +15,8 @@
 #define READ_KEYS_TIMEOUT_MS	2000
 /* Cap on the fence delay, which keeps two nodes that fence each other from both losing the race. */
 #define FENCE_DELAY_MAX_MS	300
+/* Interval for retrying failed commands. Longer sleeps could also end up to 12.5% late. */
+#define POLL_MAX_MS		100
 
 static void fence_poll_workfn(struct work_struct *work);
 static DECLARE_DELAYED_WORK(fence_poll_work, fence_poll_workfn);
@@ -34,37 +36,9 @@ static bool fence_may_run(const struct reserve_fence *fence)
 	return fence->request && reserve_now_ms() >= fence->start_ms;
 }
 
-int reserve_fence_step_relock(struct reserve_path *path)
+static bool fence_has_request(const struct reserve_fence *fence, u64 id)
 {
-	struct reserve_ctx *ctx = path->disk->ctx;
-	u32 disk = path->disk - ctx->disks;
-	struct reserve_fence *fence;
-	u64 key, request;
-	int err;
-
-	reserve_for_each_fence(fence, ctx) {
-		if (!fence_may_run(fence) || !reserve_preempt_needs_read(&fence->preempt, disk))
-			continue;
-		request = fence->request->id;
-		fence->users++;
-		err = reserve_path_read_keys_relock(path);
-		key = err ? 0 : reserve_keys_find(path->keys, ctx->key, fence->nodeid,
-						  fence->incarnation);
-		/* If the request has ended, the victim may have rejoined, so ignore its key. */
-		if (!err && fence->request && fence->request->id == request &&
-		    reserve_preempt_record_key(&fence->preempt, disk, key)) {
-			bool was_aborted = fence->preempt.disks[disk].aborted;
-
-			err = reserve_path_preempt_relock(path, key);
-			reserve_preempt_cmd_done(&fence->preempt, disk, !err);
-			/* Back off if the disk acknowledges the preempt but keeps the key. */
-			err = err ?: was_aborted ? -EAGAIN : 0;
-		}
-		fence->users--;
-		mod_delayed_work(reserve_wq, &fence_poll_work, 0);
-		return err;
-	}
-	return -ENODATA;
+	return fence->request && fence->request->id == id;
 }
 
 static __printf(3, 4) void fence_complete(struct reserve_fence *fence, enum vcs_fence_result result,
@@ -78,6 +52,45 @@ static __printf(3, 4) void fence_complete(struct reserve_fence *fence, enum vcs_
 	va_end(args);
 	vcs_fence_done(fence->request, result, text);
 	fence->request = NULL;
+}
+
+int reserve_fence_step_relock(struct reserve_worker *worker)
+{
+	struct reserve_path *path = worker->path;
+	struct reserve_ctx *ctx = path->disk->ctx;
+	u32 disk = path->disk - ctx->disks;
+	struct reserve_fence *fence;
+	u64 key, request;
+	int err;
+
+	reserve_for_each_fence(fence, ctx) {
+		if (!fence_may_run(fence) || !reserve_preempt_needs_read(&fence->preempt, disk))
+			continue;
+		request = fence->request->id;
+		fence->users++;
+		err = reserve_read_keys_relock(worker);
+		key = err ? 0 : reserve_keys_find(worker->keys, ctx->key, fence->nodeid,
+						  fence->incarnation);
+		/* If the request has ended, the victim may have rejoined, so ignore its key. */
+		if (!err && fence_has_request(fence, request) &&
+		    reserve_preempt_record_key(&fence->preempt, disk, key)) {
+			bool was_aborted = fence->preempt.disks[disk].aborted;
+
+			err = reserve_command_relock(path, preempt, ctx->key, key);
+			reserve_preempt_cmd_done(&fence->preempt, disk, !err);
+			/* A retry cannot succeed, so let the next fence method try at once. */
+			if (err == -EOPNOTSUPP && fence_has_request(fence, request))
+				fence_complete(fence, VCS_FENCE_FAILED,
+					       "%s does not support PREEMPT AND ABORT",
+					       path->disk->name);
+			/* Back off if the disk acknowledges the preempt but keeps the key. */
+			err = err ?: was_aborted ? -EAGAIN : 0;
+		}
+		fence->users--;
+		mod_delayed_work(reserve_wq, &fence_poll_work, 0);
+		return err;
+	}
+	return -ENODATA;
 }
 
 static void fence_report_failure_locked(struct reserve_ctx *ctx, struct reserve_fence *fence)
@@ -131,7 +144,7 @@ static void fence_complete_after_preempt_locked(struct reserve_fence *fence, u64
 	}
 }
 
-/* Advance a fence request. Returns when to poll again, or 0 if no timed poll is needed. */
+/* Advance a fence request. Returns when to poll again, or 0 if the request has ended. */
 static u64 fence_poll_locked(struct reserve_ctx *ctx, struct reserve_fence *fence, u64 now)
 {
 	struct reserve_disk *disk;
@@ -152,11 +165,8 @@ static u64 fence_poll_locked(struct reserve_ctx *ctx, struct reserve_fence *fenc
 	reserve_for_each_disk(disk, ctx)
 		if (reserve_preempt_needs_read(&fence->preempt, disk - ctx->disks))
 			reserve_disk_wake_locked(disk);
-	return found ? 0 : fence->start_ms + READ_KEYS_TIMEOUT_MS;
+	return now + POLL_MAX_MS;
 }
-
-/* Maximum sleep between polls. It is short because a timer can fire up to 12.5% late. */
-#define WAIT_MAX_MS	200
 
 static void fence_poll_workfn(struct work_struct *work)
 {
@@ -175,7 +185,7 @@ static void fence_poll_workfn(struct work_struct *work)
 	}
 	if (next)
 		queue_delayed_work(reserve_wq, &fence_poll_work,
-				   msecs_to_jiffies(min_t(u64, next - now, WAIT_MAX_MS)));
+				   msecs_to_jiffies(min_t(u64, next - now, POLL_MAX_MS)));
 	mutex_unlock(&reserve_lock);
 }
 

@@ -10,8 +10,8 @@ int reserve_fence_begin(struct vcs_fence_request *request);
 void reserve_fence_cancel(struct vcs_fence_request *request);
 bool reserve_fence_ready(struct vcs_cluster *cluster);
 
-/* Run the next fence step on a verified path. Returns 0, -ENODATA if idle, or another errno. */
-int reserve_fence_step_relock(struct reserve_path *path);
+/* Run the next fence step on a usable path. Returns 0, -ENODATA if idle, or another errno. */
+int reserve_fence_step_relock(struct reserve_worker *worker);
 void reserve_fence_cancel_poll_work(void);
 
 #endif

@@ -19,7 +19,6 @@ u64 reserve_key_make(const struct reserve_key_fields *fields)
 
 	return FIELD_PREP(RESERVE_KEY_CLUSTER, cluster ?: 1) |
 	       FIELD_PREP(RESERVE_KEY_NODEID, fields->nodeid) |
-	       (fields->has_watchdog ? RESERVE_KEY_LEASE : 0) |
 	       FIELD_PREP(RESERVE_KEY_DISKS, fields->nr_disks) |
 	       FIELD_PREP(RESERVE_KEY_MACHINE, machine) |
 	       FIELD_PREP(RESERVE_KEY_INCARNATION, fields->incarnation);

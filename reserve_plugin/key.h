@@ -55,7 +55,6 @@ struct reserve_key_fields {
 	u64 incarnation;
 	u32 nodeid;
 	u32 nr_disks;
-	bool has_watchdog;
 };
 
 static inline u32 reserve_key_nodeid(u64 key)
@@ -68,6 +67,7 @@ static inline u32 reserve_key_nr_disks(u64 key)
 	return FIELD_GET(RESERVE_KEY_DISKS, key);
 }
 
+/* Return a key without RESERVE_KEY_LEASE. */
 u64 reserve_key_make(const struct reserve_key_fields *fields);
 enum reserve_key_origin reserve_key_classify(u64 own, u64 key);
 bool reserve_keys_contain(const struct reserve_keys *keys, u64 key);

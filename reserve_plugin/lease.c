@@ -1,37 +1,22 @@
 // SPDX-License-Identifier: GPL-2.0-only
 /*
- * Renewal and enforcement of the lease. The timeline is described in lease.h.
- *
- * Only user space can set a watchdog's timeout and allow the watchdog to be stopped. vcsctl
- * therefore opens the device and hands it over by writing the file descriptor to the module
- * parameter "watchdog". From then on no process is needed, and no other process can open the
- * device.
+ * Renewal and enforcement of the lease. The timeline is described in lease.h. The periodic work
+ * also drops deleted paths, and wakes the paths that have a step to retry.
  */
-#include <linux/file.h>
-#include <linux/fs.h>
-#include <linux/module.h>
-#include <linux/watchdog.h>
-
 #include "lease.h"
 #include "path.h"
-#include "register.h"
+#include "status.h"
 #include "worker.h"
 
 #define TICK_MS		500
 /* A disk counts as unresponsive if a probe has been pending for this long. */
 #define PROBE_TIMEOUT_MS	(TICK_MS / 2)
 
-static struct file *watchdog;			/* protected by reserve_lock */
 /* separate, so that disk commands cannot block it */
 static struct workqueue_struct *lease_wq;
 
 static void lease_tick(struct work_struct *work);
 static DECLARE_DELAYED_WORK(lease_work, lease_tick);
-
-static int watchdog_ping(struct file *file)
-{
-	return file->f_op->unlocked_ioctl(file, WDIOC_KEEPALIVE, 0);
-}
 
 /* To limit the load, probe one disk per call. If lease renewal is late, probe all disks. */
 static void lease_probe_disks_locked(struct reserve_ctx *ctx)
@@ -65,114 +50,74 @@ static bool ctx_is_registered_on_all_disks(const struct reserve_ctx *ctx)
 	return true;
 }
 
-static bool lease_is_enforced(const struct reserve_ctx *ctx)
+/* Return the time since the last renewal, or 0 if no other node relies on the lease. */
+static u64 lease_age_ms(const struct reserve_ctx *ctx)
 {
-	return (ctx->key & RESERVE_KEY_LEASE) && ctx_is_registered_on_all_disks(ctx);
+	if (!(ctx->key & RESERVE_KEY_LEASE) || !ctx_is_registered_on_all_disks(ctx))
+		return 0;
+	return reserve_now_ms() - max(ctx->disk_renewed_ms, ctx->quorum_renewed_ms);
 }
 
-/* Reboot if the lease has expired. Returns true if the watchdog may be pinged. */
-static bool lease_check_or_reboot_locked(const struct reserve_ctx *ctx)
+/* All clusters share the watchdog, so the most restrictive state wins. */
+enum vcs_reserve_lease reserve_lease_state_locked(void)
 {
-	u64 age_ms = reserve_now_ms() - max(ctx->disk_renewed_ms, ctx->quorum_renewed_ms);
+	bool requested = false, needed = false;
+	const struct reserve_ctx *ctx;
 
-	if (!lease_is_enforced(ctx))
-		return true;
-	if (age_ms >= RESERVE_LEASE_MS)
-		reserve_reboot(ctx, "lease expired: no disk responds and no majority is reachable",
-			       "");
-	return age_ms <= RESERVE_FRESH_MS;
+	lockdep_assert_held(&reserve_lock);
+	list_for_each_entry(ctx, &reserve_contexts, node) {
+		if (lease_age_ms(ctx) > RESERVE_FRESH_MS)
+			return VCS_RESERVE_LEASE_STALE;
+		requested |= !ctx->key_is_final;
+		needed |= !!(ctx->key & RESERVE_KEY_LEASE);
+	}
+	if (requested)
+		return VCS_RESERVE_LEASE_REQUESTED;
+	return needed ? VCS_RESERVE_LEASE_FRESH : VCS_RESERVE_LEASE_NONE;
+}
+
+static void ctx_tend_paths_locked(struct reserve_ctx *ctx)
+{
+	struct reserve_path *path, *next;
+	struct reserve_disk *disk;
+
+	reserve_for_each_disk(disk, ctx) {
+		list_for_each_entry_safe(path, next, &disk->paths, node) {
+			/* A path may return without its key. Notice that before multipath does. */
+			path->probe_needed |= path->probe_failed;
+			if (!disk_live(path->handle.bdev->bd_disk))
+				reserve_path_remove_locked(path);
+			else if (!reserve_path_is_usable(path) || path->probe_failed)
+				reserve_path_wake_locked(path);
+		}
+	}
 }
 
 static void lease_tick(struct work_struct *work)
 {
 	struct reserve_ctx *ctx;
-	bool may_ping = true;
 
 	mutex_lock(&reserve_lock);
 	list_for_each_entry(ctx, &reserve_contexts, node) {
 		if (ctx->unfence && ctx_is_registered_on_all_disks(ctx))
 			lease_renew_by_quorum_locked(ctx);
+		if (lease_age_ms(ctx) >= RESERVE_LEASE_MS)
+			reserve_reboot(ctx,
+				       "lease expired: no disk responds and no majority is reachable",
+				       "");
+		ctx_tend_paths_locked(ctx);
 		lease_probe_disks_locked(ctx);
-		reserve_scan_if_needed_locked(ctx);
 		reserve_report_status_locked(ctx);
 	}
-	/* Nothing may sleep between reading the clock and pinging the watchdog. */
-	list_for_each_entry(ctx, &reserve_contexts, node)
-		may_ping &= lease_check_or_reboot_locked(ctx);
-	if (may_ping && watchdog && watchdog_ping(watchdog))
-		list_for_each_entry(ctx, &reserve_contexts, node)
-			if (lease_is_enforced(ctx))
-				reserve_reboot(ctx, "the watchdog has failed", "");
-	if (watchdog || !list_empty(&reserve_contexts))
+	if (!list_empty(&reserve_contexts))
 		queue_delayed_work(lease_wq, &lease_work, msecs_to_jiffies(TICK_MS));
 	mutex_unlock(&reserve_lock);
-}
-
-bool reserve_lease_has_watchdog_locked(void)
-{
-	lockdep_assert_held(&reserve_lock);
-	return watchdog;
 }
 
 void reserve_lease_schedule(void)
 {
 	queue_delayed_work(lease_wq, &lease_work, 0);
 }
-
-void reserve_lease_release_watchdog_locked(void)
-{
-	if (!watchdog || !list_empty(&reserve_contexts))
-		return;
-	fput(watchdog);
-	watchdog = NULL;
-}
-
-static int watchdog_attach(struct file *file)
-{
-	if (!S_ISCHR(file_inode(file)->i_mode) || !file->f_op->unlocked_ioctl ||
-	    watchdog_ping(file))
-		return -ENOTTY;
-	if (watchdog)
-		return -EBUSY;
-	watchdog = get_file(file);
-	reserve_lease_schedule();
-	return 0;
-}
-
-static int watchdog_param_set(const char *text, const struct kernel_param *param)
-{
-	struct file *file;
-	unsigned int fd;
-	int err;
-
-	/* Reject a value given at module load time, when lease_wq does not exist yet. */
-	if (!lease_wq || kstrtouint(text, 10, &fd))
-		return -EINVAL;
-	if (!capable(CAP_SYS_BOOT))
-		return -EPERM;
-	file = fget(fd);
-	if (!file)
-		return -EBADF;
-	mutex_lock(&reserve_lock);
-	err = watchdog_attach(file);
-	mutex_unlock(&reserve_lock);
-	fput(file);
-	return err;
-}
-
-static int watchdog_param_get(char *text, const struct kernel_param *param)
-{
-	int len;
-
-	mutex_lock(&reserve_lock);
-	len = watchdog ? sysfs_emit(text, "%pD\n", watchdog) : sysfs_emit(text, "\n");
-	mutex_unlock(&reserve_lock);
-	return len;
-}
-
-module_param_call(watchdog, watchdog_param_set, watchdog_param_get, NULL, 0644);
-MODULE_PARM_DESC(watchdog,
-		 "File descriptor of the watchdog that enforces the lease (written by vcsctl)");
 
 int reserve_lease_init(void)
 {
@@ -182,13 +127,6 @@ int reserve_lease_init(void)
 
 void reserve_lease_exit(void)
 {
-	/* Lock out writes to the parameter, which are still possible during module exit. */
-	kernel_param_lock(THIS_MODULE);
-	mutex_lock(&reserve_lock);
-	reserve_lease_release_watchdog_locked();
-	mutex_unlock(&reserve_lock);
 	cancel_delayed_work_sync(&lease_work);
 	destroy_workqueue(lease_wq);
-	lease_wq = NULL;
-	kernel_param_unlock(THIS_MODULE);
 }

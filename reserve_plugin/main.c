@@ -8,10 +8,9 @@
 #include <vcs_version.h>
 
 #include "context.h"
+#include "device.h"
 #include "fence.h"
 #include "lease.h"
-#include "register.h"
-#include "worker.h"
 
 static struct vcs_fence_method reserve_method = {
 	.name = "reserve",
@@ -27,29 +26,33 @@ static struct vcs_fence_method reserve_method = {
 
 static int __init reserve_init(void)
 {
-	int err;
+	int err = -ENOMEM;
 
 	/* Allow maximum concurrency, because all path workers may block at the same time. */
 	reserve_wq = alloc_workqueue("vcs_reserve", WQ_UNBOUND | WQ_MEM_RECLAIM | WQ_HIGHPRI,
 				     WQ_MAX_ACTIVE);
 	if (!reserve_wq)
 		return -ENOMEM;
+	reserve_remove_wq = alloc_workqueue("vcs_reserve_remove", WQ_UNBOUND, WQ_MAX_ACTIVE);
+	if (!reserve_remove_wq)
+		goto destroy_wq;
 	err = reserve_lease_init();
 	if (err)
-		goto destroy_wq;
-	err = reserve_scsi_init(reserve_wait_for_removed_paths, reserve_scan_all);
-	if (err)
-		goto stop_lease;
+		goto destroy_remove_wq;
 	err = vcs_register_fence_method(&reserve_method);
 	if (err)
-		goto stop_scsi;
+		goto stop_lease;
+	err = misc_register(&reserve_device);
+	if (err)
+		goto unregister_method;
 	return 0;
 
-stop_scsi:
-	reserve_scsi_exit();
-	reserve_scan_stop();
+unregister_method:
+	vcs_unregister_fence_method(&reserve_method);
 stop_lease:
 	reserve_lease_exit();
+destroy_remove_wq:
+	destroy_workqueue(reserve_remove_wq);
 destroy_wq:
 	destroy_workqueue(reserve_wq);
 	return err;
@@ -57,10 +60,10 @@ destroy_wq:
 
 static void __exit reserve_exit(void)
 {
+	misc_deregister(&reserve_device);
 	vcs_unregister_fence_method(&reserve_method);
-	reserve_scsi_exit();
 	reserve_lease_exit();
-	reserve_scan_stop();
+	destroy_workqueue(reserve_remove_wq);
 	reserve_fence_cancel_poll_work();
 	destroy_workqueue(reserve_wq);
 }

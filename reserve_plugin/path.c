@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: GPL-2.0-only
 /*
- * Basic operations on disks and paths: send a reservation command, wake a path worker, block I/O,
+ * Basic operations on disks and paths: wake a worker, change the state of a path, read the keys,
  * and reboot the node when a disk shows that the node has been fenced.
  */
 #define pr_fmt(fmt) KBUILD_MODNAME ": " fmt
@@ -11,18 +11,16 @@
 
 DEFINE_MUTEX(reserve_lock);	/* protects all contexts, disks and paths */
 LIST_HEAD(reserve_contexts);
-struct workqueue_struct *reserve_wq;
+struct workqueue_struct *reserve_wq, *reserve_remove_wq;
+unsigned long reserve_changes;	/* protected by reserve_lock */
+DECLARE_WAIT_QUEUE_HEAD(reserve_change_wait);
 
-/* Run one transport command with reserve_lock dropped. */
-#define call_unlocked(command)			\
-({						\
-	int __err;				\
-						\
-	mutex_unlock(&reserve_lock);		\
-	__err = (command);			\
-	mutex_lock(&reserve_lock);		\
-	__err;					\
-})
+void reserve_notify_locked(void)
+{
+	lockdep_assert_held(&reserve_lock);
+	reserve_changes++;
+	wake_up_interruptible_all(&reserve_change_wait);
+}
 
 void reserve_reboot(const struct reserve_ctx *ctx, const char *reason, const char *disk)
 {
@@ -30,12 +28,17 @@ void reserve_reboot(const struct reserve_ctx *ctx, const char *reason, const cha
 	emergency_restart();
 }
 
-int reserve_handle_lost_key_locked(struct reserve_disk *disk)
+u64 reserve_view_generation_locked(const struct reserve_ctx *ctx)
 {
-	if (disk->ctx->state < RESERVE_CTX_DYING)
-		reserve_reboot(disk->ctx, "this node was fenced: its key was removed from ",
-			       disk->name);
-	return -ESHUTDOWN;
+	const struct vcs_view *view;
+	u64 generation;
+
+	if (!ctx->unfence)
+		return 0;
+	view = vcs_cluster_view_get(ctx->unfence->cluster);
+	generation = view->generation;
+	vcs_view_put(view);
+	return generation;
 }
 
 const struct reserve_disk *reserve_find_unresponsive_disk_locked(const struct reserve_ctx *ctx,
@@ -50,13 +53,24 @@ const struct reserve_disk *reserve_find_unresponsive_disk_locked(const struct re
 	return longest;
 }
 
+void reserve_path_wake_locked(struct reserve_path *path)
+{
+	lockdep_assert_held(&reserve_lock);
+	for (u32 i = 0; i < path->transport->nr_workers; i++) {
+		if (path->workers[i].active)
+			continue;
+		path->workers[i].active = true;
+		queue_work(reserve_wq, &path->workers[i].work);
+		return;
+	}
+}
+
 void reserve_disk_wake_locked(struct reserve_disk *disk)
 {
 	struct reserve_path *path;
 
-	lockdep_assert_held(&reserve_lock);
 	list_for_each_entry(path, &disk->paths, node)
-		mod_delayed_work(reserve_wq, &path->work, 0);
+		reserve_path_wake_locked(path);
 }
 
 void reserve_disk_probe_locked(struct reserve_disk *disk)
@@ -70,42 +84,51 @@ void reserve_disk_probe_locked(struct reserve_disk *disk)
 	reserve_disk_wake_locked(disk);
 }
 
-void reserve_path_block_io_locked(struct reserve_path *path, bool block)
+void reserve_path_set_state_locked(struct reserve_path *path, enum vcs_reserve_path_state state)
 {
-	if (path->transport->block_io && path->io_blocked != block)
-		path->transport->block_io(path->device, block);
-	path->io_blocked = block;
+	if (path->state != state)
+		reserve_notify_locked();
+	path->state = state;
 }
 
-int reserve_path_read_keys_relock(struct reserve_path *path)
+bool reserve_path_shares_port_locked(const struct reserve_path *path)
 {
+	const struct reserve_path *other;
+
+	list_for_each_entry(other, &path->disk->paths, node)
+		if (other != path && other->target_port == path->target_port)
+			return true;
+	return false;
+}
+
+static bool disk_has_usable_path_locked(const struct reserve_disk *disk)
+{
+	const struct reserve_path *path;
+
+	list_for_each_entry(path, &disk->paths, node)
+		if (reserve_path_is_usable(path))
+			return true;
+	return false;
+}
+
+int reserve_read_keys_relock(struct reserve_worker *worker)
+{
+	struct reserve_disk *disk = worker->path->disk;
 	/* Read disk->unfenced first: if it is set during READ KEYS, the result may lack our key. */
-	bool was_unfenced = path->disk->unfenced;
-	int err = call_unlocked(path->transport->read_keys(path->device, path->keys));
+	bool was_unfenced = disk->unfenced;
+	int err = reserve_command_relock(worker->path, read_keys, worker->keys);
 
-	if (!err && was_unfenced && !reserve_keys_contain(path->keys, path->disk->ctx->key))
-		return reserve_handle_lost_key_locked(path->disk);
-	return err;
-}
-
-int reserve_path_preempt_relock(struct reserve_path *path, u64 victim)
-{
-	return call_unlocked(path->transport->preempt(path->device, path->disk->ctx->key, victim));
-}
-
-int reserve_path_reserve_relock(struct reserve_path *path)
-{
-	u64 key = path->disk->ctx->key;
-
-	return call_unlocked(path->transport->reserve(path->device, key, path->keys));
-}
-
-int reserve_path_register_relock(struct reserve_path *path, u64 old, u64 new)
-{
-	return call_unlocked(path->transport->register_key(path->device, old, new));
-}
-
-int reserve_path_register_ignore_relock(struct reserve_path *path)
-{
-	return call_unlocked(path->transport->register_ignore(path->device, path->disk->ctx->key));
+	if (err || !was_unfenced || reserve_keys_contain(worker->keys, disk->ctx->key))
+		return err;
+	/* The array may have given this path's LUN to another disk. The usable paths will know. */
+	if (reserve_path_is_usable(worker->path))
+		reserve_path_set_state_locked(worker->path, VCS_RESERVE_PATH_PENDING);
+	if (disk_has_usable_path_locked(disk)) {
+		reserve_disk_probe_locked(disk);
+		return -ENOKEY;
+	}
+	if (disk->ctx->state < RESERVE_CTX_DYING)
+		reserve_reboot(disk->ctx, "this node was fenced: its key was removed from ",
+			       disk->name);
+	return -ESHUTDOWN;
 }

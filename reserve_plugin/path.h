@@ -3,29 +3,46 @@
 #ifndef RESERVE_PATH_H
 #define RESERVE_PATH_H
 
+#include <linux/wait.h>
+
 #include "reserve.h"
 
+/* Run one statement with reserve_lock dropped, and return its result. */
+#define reserve_call_unlocked(call)		\
+({						\
+	int __err;				\
+						\
+	mutex_unlock(&reserve_lock);		\
+	__err = (call);				\
+	mutex_lock(&reserve_lock);		\
+	__err;					\
+})
+
+/* Send the command @op of struct reserve_transport on @path. */
+#define reserve_command_relock(path, op, ...) \
+	reserve_call_unlocked((path)->transport->op((path)->handle.bdev, ##__VA_ARGS__))
+
+/* The number of changes that user space must react to, and the queue on which it waits for them. */
+extern unsigned long reserve_changes;
+extern wait_queue_head_t reserve_change_wait;
+
+void reserve_notify_locked(void);
 void reserve_reboot(const struct reserve_ctx *ctx, const char *reason, const char *disk);
-/* Reboot because this node's key was removed from @disk. During teardown, return -ESHUTDOWN. */
-int reserve_handle_lost_key_locked(struct reserve_disk *disk);
+/* Return the generation of the current view, or 0 if this node is no longer a member. */
+u64 reserve_view_generation_locked(const struct reserve_ctx *ctx);
 /* Return the disk that has been unresponsive longest, if for at least @ms; otherwise NULL. */
 const struct reserve_disk *reserve_find_unresponsive_disk_locked(const struct reserve_ctx *ctx,
 								 u64 ms);
 
-/* Run the workers of all paths to this disk. */
+/* Have a worker of this path, or of each path to this disk, look for its next step. */
+void reserve_path_wake_locked(struct reserve_path *path);
 void reserve_disk_wake_locked(struct reserve_disk *disk);
-/* Have every verified path to this disk check that its key is still registered. */
+/* Have every usable path to this disk check that its key is still registered. */
 void reserve_disk_probe_locked(struct reserve_disk *disk);
-/* Block or unblock all I/O on the path except this module's commands. */
-void reserve_path_block_io_locked(struct reserve_path *path, bool block);
-/* Send READ KEYS, and store the result in @path->keys. */
-int reserve_path_read_keys_relock(struct reserve_path *path);
-int reserve_path_preempt_relock(struct reserve_path *path, u64 victim);
-/* Send RESERVE, which takes the reservation if there is none. Fails on an unregistered path. */
-int reserve_path_reserve_relock(struct reserve_path *path);
-
-/* Send REGISTER to replace the key @old with @new. A key of 0 means "not registered". */
-int reserve_path_register_relock(struct reserve_path *path, u64 old, u64 new);
-int reserve_path_register_ignore_relock(struct reserve_path *path);
+void reserve_path_set_state_locked(struct reserve_path *path, enum vcs_reserve_path_state state);
+/* Return true if another path to the same disk leads to the same target port. */
+bool reserve_path_shares_port_locked(const struct reserve_path *path);
+/* Send READ KEYS, and store the result in @worker->keys. Reboots if this node's key is gone. */
+int reserve_read_keys_relock(struct reserve_worker *worker);
 
 #endif

@@ -1,33 +1,27 @@
 // SPDX-License-Identifier: GPL-2.0-only
 /*
- * Registration of the local key, and reporting of the unfence state to the core.
+ * Registration of the local key.
  *
- * The first path to a disk unfences the disk: it checks the existing keys, registers the local key
- * and takes the reservation.
+ * The first path to a disk unfences the disk: it checks the existing keys, registers the local key,
+ * tests that the disk can fence, and takes the reservation.
  *
- * Any initiator may register, so a node that has just been fenced could regain access through an
- * additional path (reserve.rst, R5). I/O on a new path is therefore blocked until its key has been
- * verified. Once the new path is known to be registered, an already verified path probes the disk.
- * A preempt removes a key from all paths atomically. So if the verified path is still registered,
- * no fence has happened yet, and a later fence will remove both registrations. If no verified path
- * responds, a lease renewal by the majority gives the same guarantee.
- *
- * A path can be removed while its key is unverified. If it were discovered again, it would be
- * registered but not blocked. New devices for that disk are therefore delayed until verification
- * has completed.
+ * Any initiator may register, so a node that has just been fenced could regain access through a
+ * late REGISTER on another path (reserve.rst, R5). Such a path is therefore claimed first, which
+ * succeeds only if multipath is not using it, and keeps multipath from adding it. The claim is
+ * released when the key has been verified: after the path is known to be registered, a usable path
+ * probes the disk. A preempt removes a key from all paths atomically. So if the usable path is
+ * still registered, no fence has happened yet, and a later fence will remove both registrations. If
+ * no usable path responds, a lease renewal by the majority gives the same guarantee, but only in
+ * the view of the REGISTER: a fenced node can become quorate by powering off the other nodes.
  */
-#define pr_fmt(fmt) KBUILD_MODNAME ": " fmt
-
-#include <linux/delay.h>
-
-#include "compat.h"
-#include "lease.h"
 #include "path.h"
 #include "register.h"
+#include "status.h"
 
-#define VERIFY_POLL_MS	20
-/* Delay before problems are reported. Unfencing normally completes within this time. */
-#define REPORT_DELAY_MS	1000
+/* Back-off for an unsuitable disk or path. Each attempt loads the array and the kernel log. */
+#define RETRY_REFUSED_MS	5000
+/* A path whose key is still unverified after this time is reported as unusable. */
+#define VERIFY_NS		NSEC_PER_SEC
 
 static __printf(2, 3) int disk_set_error(struct reserve_disk *disk, const char *fmt, ...)
 {
@@ -76,17 +70,17 @@ static int disk_check_key_locked(struct reserve_disk *disk, u64 key)
 	}
 }
 
-static int path_check_keys_relock(struct reserve_path *path)
+static int check_keys_relock(struct reserve_worker *worker)
 {
-	int err = reserve_path_read_keys_relock(path);
-	u32 i;
+	struct reserve_disk *disk = worker->path->disk;
+	int err = reserve_read_keys_relock(worker);
 
 	if (err)
-		return disk_set_error_from_errno(path->disk, err);
-	if (path->disk->ctx->state != RESERVE_CTX_MEMBER)
+		return disk_set_error_from_errno(disk, err);
+	if (disk->ctx->state != RESERVE_CTX_MEMBER)
 		return -ESHUTDOWN;
-	for (i = 0; i < path->keys->nr && !err; i++)
-		err = disk_check_key_locked(path->disk, path->keys->keys[i]);
+	for (u32 i = 0; i < worker->keys->nr && !err; i++)
+		err = disk_check_key_locked(disk, worker->keys->keys[i]);
 	return err;
 }
 
@@ -110,276 +104,235 @@ static int disk_check_older_member_keys_locked(struct reserve_disk *disk)
 	return err;
 }
 
-/*
- * Preempt one key that an earlier incarnation of this node left behind, possibly under another
- * initiator name. Returns -EAGAIN if a key was removed, 0 if no stale key is left, or an error.
- */
-static int path_preempt_stale_key_relock(struct reserve_path *path)
+static void path_set_register_sent_locked(struct reserve_path *path, bool sent)
 {
-	u64 key;
-	u32 i;
+	struct reserve_disk *disk = path->disk;
 
-	for (i = 0; i < path->keys->nr; i++) {
-		key = path->keys->keys[i];
-		if (reserve_key_classify(path->disk->ctx->key, key) != RESERVE_ORIGIN_STALE)
-			continue;
-		return reserve_path_preempt_relock(path, key) ?: -EAGAIN;
-	}
+	if (sent && !disk->nr_register_sent)
+		disk->register_generation = reserve_view_generation_locked(disk->ctx);
+	disk->nr_register_sent += sent - path->register_sent;
+	path->register_sent = sent;
+}
+
+/* Send REGISTER for a path without a key. The node must be a member. */
+static int register_relock(struct reserve_path *path)
+{
+	bool was_sent = path->register_sent;
+	int err;
+
+	path_set_register_sent_locked(path, true);
+	err = reserve_command_relock(path, register_key, 0, path->disk->ctx->key);
+	/* Only these errors prove that the command has had no effect. */
+	if (err == RESERVE_CONFLICT || err == RESERVE_UNMAPPED || err == -EOPNOTSUPP)
+		path_set_register_sent_locked(path, was_sent);
+	return err;
+}
+
+/* Return a key that an earlier incarnation of this node left behind, or 0. */
+static u64 find_stale_key(const struct reserve_worker *worker)
+{
+	const struct reserve_keys *keys = worker->keys;
+
+	for (u32 i = 0; i < keys->nr; i++)
+		if (reserve_key_classify(worker->path->disk->ctx->key, keys->keys[i]) ==
+		    RESERVE_ORIGIN_STALE)
+			return keys->keys[i];
 	return 0;
 }
 
-/* Reserve the disk after REGISTER, unless another cluster has registered a key in the meantime. */
-static int path_take_reservation_relock(struct reserve_path *path)
+/*
+ * Register the local key on a path whose keys have just been read. If the path is registered
+ * already, replace only a key of this node. Any other key belongs to a host that was cloned with
+ * the same initiator name, and that would lose its access.
+ */
+static int register_first_path_relock(struct reserve_worker *worker)
 {
-	int err = path_check_keys_relock(path), attempts = 0;
+	struct reserve_path *path = worker->path;
+	u64 old, key = path->disk->ctx->key;
+	int err = register_relock(path);
+
+	for (u32 i = 0; i < worker->keys->nr && err == RESERVE_CONFLICT; i++) {
+		old = worker->keys->keys[i];
+		if (reserve_key_classify(key, old) != RESERVE_ORIGIN_PEER)
+			err = reserve_command_relock(path, register_key, old, key);
+	}
+	if (err == RESERVE_CONFLICT)
+		return disk_set_error(path->disk,
+				      "another node has this host's iSCSI initiator name or NVMe host ID; make it unique");
+	return err ? disk_set_error_from_errno(path->disk, err) : 0;
+}
+
+/* Preempt a key that no node can have. A disk that implements the command reports a conflict. */
+static int test_abort_relock(struct reserve_path *path)
+{
+	u64 key = path->disk->ctx->key;
+	int err = reserve_command_relock(path, preempt, key, key & ~RESERVE_KEY_CLUSTER);
+
+	if (err == -EOPNOTSUPP)
+		return disk_set_error(path->disk,
+				      "the target does not support PREEMPT AND ABORT, so it cannot fence; use a power fence device");
+	return err && err != RESERVE_CONFLICT ? disk_set_error_from_errno(path->disk, err) : 0;
+}
+
+/* Reserve the disk after REGISTER, unless another cluster has registered a key in the meantime. */
+static int take_reservation_relock(struct reserve_worker *worker)
+{
+	struct reserve_path *path = worker->path;
+	int err = check_keys_relock(worker) ?: test_abort_relock(path);
+	struct reserve_ctx *ctx = path->disk->ctx;
+	u64 stale, key = ctx->key, sent_ms = reserve_now_ms();
 
 	if (err)
 		return err;
-	err = reserve_path_reserve_relock(path);
-	if (err)
-		return disk_set_error_from_errno(path->disk, err);
-	while ((err = path_preempt_stale_key_relock(path)) == -EAGAIN &&
-	       attempts++ < RESERVE_KEYS_MAX) {
-		err = path_check_keys_relock(path);
-		if (err)
-			return err;
+	stale = find_stale_key(worker);
+	err = reserve_command_relock(path, reserve, key, worker->keys);
+	if (!err)
+		ctx->disk_renewed_ms = max(ctx->disk_renewed_ms, sent_ms);
+	/* The other paths of earlier incarnations are still registered. */
+	for (u32 attempts = 0; !err && stale; attempts++) {
+		err = attempts == RESERVE_KEYS_MAX ? -ELOOP :
+		      reserve_command_relock(path, preempt, key, stale) ?:
+		      reserve_read_keys_relock(worker);
+		stale = err ? 0 : find_stale_key(worker);
 	}
 	return err ? disk_set_error_from_errno(path->disk, err) : 0;
 }
 
-static int path_unfence_disk_relock(struct reserve_path *path)
+static int unfence_disk_relock(struct reserve_worker *worker)
 {
+	struct reserve_path *path = worker->path;
 	struct reserve_disk *disk = path->disk;
-	u64 start_ms = reserve_now_ms();
 	int err;
 
+	if (!disk->approved || disk->unfencing || disk->ctx->state != RESERVE_CTX_MEMBER ||
+	    reserve_detection_is_too_slow_locked(disk->ctx))
+		return -ENODATA;
 	/* All paths read the keys concurrently. The path that finishes first unfences the disk. */
-	err = path_check_keys_relock(path) ?: disk_check_older_member_keys_locked(disk);
+	err = check_keys_relock(worker) ?: disk_check_older_member_keys_locked(disk);
 	if (err || disk->unfencing || disk->unfenced)
 		return err;
 	/* Without quorum this node may have been fenced, so do not register (reserve.rst, R5). */
 	if (!vcs_cluster_is_quorate(disk->ctx->unfence->cluster))
 		return disk_set_error(disk, "waiting for quorum");
 	disk->unfencing = true;
-	err = reserve_path_register_ignore_relock(path);
-	err = err ? disk_set_error_from_errno(disk, err) : path_take_reservation_relock(path);
-	if (err)
-		reserve_path_register_relock(path, disk->ctx->key, 0);
+	err = register_first_path_relock(worker) ?: take_reservation_relock(worker);
+	if (err) {
+		reserve_command_relock(path, register_key, disk->ctx->key, 0);
+		path->retry_at_ms = reserve_now_ms() + RETRY_REFUSED_MS;
+	} else {
+		disk->unfenced = true;
+		path_set_register_sent_locked(path, false);
+		reserve_path_set_state_locked(path, VCS_RESERVE_PATH_USABLE);
+	}
 	disk->unfencing = false;
-	disk->unfenced = !err;
-	path->key_verified = !err;
-	if (!err)
-		disk->ctx->disk_renewed_ms = max(disk->ctx->disk_renewed_ms, start_ms);
 	reserve_disk_wake_locked(disk);
 	return err;
 }
 
-bool reserve_key_is_unverified_locked(const struct reserve_path *path)
+/* Return true if the key, which the path has had since key_seen_ns, is not from after a fence. */
+static bool key_is_verified_locked(const struct reserve_path *path)
 {
-	if (!path->key_seen_ns)
-		return path->register_sent;
-	return path->disk->confirmed_ns < path->key_seen_ns &&
-	       path->disk->ctx->quorum_renewed_ms * NSEC_PER_MSEC <= path->key_seen_ns;
+	const struct reserve_disk *disk = path->disk;
+
+	if (!disk->nr_register_sent || disk->confirmed_ns >= path->key_seen_ns)
+		return true;
+	return disk->ctx->quorum_renewed_ms * NSEC_PER_MSEC > path->key_seen_ns &&
+	       reserve_view_generation_locked(disk->ctx) == disk->register_generation;
 }
 
-void reserve_start_key_verify_locked(struct reserve_path *path)
+static int path_set_unusable(struct reserve_path *path, const char *problem)
 {
-	if (path->key_seen_ns)
-		return;
-	path->key_seen_ns = ktime_get_boottime_ns();
-	reserve_disk_probe_locked(path->disk);
+	path->problem = problem;
+	reserve_path_set_state_locked(path, VCS_RESERVE_PATH_UNUSABLE);
+	return -EAGAIN;
 }
 
-static bool unverified_path_was_removed(const char *name)
+/* Take the path out of use if possible. An offline path cannot be opened, but is not in use. */
+static void path_try_claim_relock(struct reserve_path *path)
 {
-	struct reserve_ctx *ctx;
-	struct reserve_disk *disk;
-	struct reserve_path *path;
-	bool removed = false;
+	struct reserve_handle claim = path->claim;
+	dev_t dev = path->handle.bdev->bd_dev;
 
-	mutex_lock(&reserve_lock);
-	list_for_each_entry(ctx, &reserve_contexts, node)
-		reserve_for_each_disk(disk, ctx)
-			list_for_each_entry(path, &disk->paths, node)
-				removed |= reserve_key_is_unverified_locked(path) &&
-					   !strcmp(disk->name, name) &&
-					   path->transport->link_state(path->device) ==
-						   RESERVE_LINK_GONE;
-	mutex_unlock(&reserve_lock);
-	return removed;
+	path->out_of_use = claim.bdev ||
+			   reserve_call_unlocked(reserve_handle_open(&claim, dev, path)) != -EBUSY;
+	path->claim = claim;
 }
 
-void reserve_wait_for_removed_paths(const char *name)
+static int register_further_path_relock(struct reserve_worker *worker)
 {
-	if (!unverified_path_was_removed(name))
-		return;
-	pr_warn("new path to %s is waiting for another path or quorum to confirm that this node was not fenced\n",
-		name);
-	while (unverified_path_was_removed(name))
-		msleep(VERIFY_POLL_MS);
-}
+	struct reserve_path *path = worker->path;
+	struct reserve_ctx *ctx = path->disk->ctx;
+	u64 generation = reserve_view_generation_locked(ctx);
+	int err = reserve_read_keys_relock(worker);
 
-static int path_drain_and_register_relock(struct reserve_path *path)
-{
-	int err = reserve_path_read_keys_relock(path);
-	bool was_sent = path->register_sent;
-
-	if (err || !path->transport->block_io)
-		return err ?: -EAGAIN;
-	mutex_unlock(&reserve_lock);
-	path->transport->drain(path->device);
-	mutex_lock(&reserve_lock);
-	path->register_sent = true;
-	err = reserve_path_register_relock(path, 0, path->disk->ctx->key);
-	/* Only these two errors prove that REGISTER has had no effect. */
-	if (err == RESERVE_CONFLICT || err == -EOPNOTSUPP)
-		path->register_sent = was_sent;
-	return err ?: reserve_path_reserve_relock(path);
-}
-
-/*
- * Unblock a failing path for a moment, so that processes do not hang on their queued I/O. This is
- * safe because the target rejects that I/O. Block the path again afterwards, because it may start
- * working at any time.
- */
-static void path_unblock_briefly_relock(struct reserve_path *path)
-{
-	reserve_path_block_io_locked(path, false);
-	mutex_unlock(&reserve_lock);
-	fsleep(USEC_PER_MSEC);
-	mutex_lock(&reserve_lock);
-	reserve_path_block_io_locked(path, true);
-}
-
-static int path_register_and_verify_relock(struct reserve_path *path)
-{
-	int err = 0;
-
-	/* Block I/O immediately, because writes through an unregistered path would fail. */
-	reserve_path_block_io_locked(path, true);
-	/*
-	 * Test with RESERVE whether the path is registered. Treat any error as "not registered",
-	 * because LIO fails RESERVE on a new session even though it accepts writes on that session.
-	 */
-	if (!path->key_seen_ns && reserve_path_reserve_relock(path))
-		err = path_drain_and_register_relock(path);
-	if (err) {
-		path->register_failed = true;
-		if (!path->register_sent)
-			path_unblock_briefly_relock(path);
-		return err;
+	if (err == -ENOKEY)
+		return path_set_unusable(path, "it does not show this node's key");
+	if (err)
+		return path_set_unusable(path, "it does not respond");
+	if (ctx->state != RESERVE_CTX_MEMBER)
+		return path_set_unusable(path, "this node is no longer a member");
+	/* The keys show only that the node had not been fenced in the earlier view. */
+	if (generation != reserve_view_generation_locked(ctx))
+		return -EAGAIN;
+	/* Until the node is unfenced it writes nothing, so a late REGISTER does no harm. */
+	if (ctx->unfenced && reserve_path_shares_port_locked(path)) {
+		path->retry_at_ms = reserve_now_ms() + RETRY_REFUSED_MS;
+		return path_set_unusable(path,
+					 "it may share its key with another path to the same port; rejoin to use it");
 	}
-	reserve_start_key_verify_locked(path);
-	if (reserve_key_is_unverified_locked(path))
+	if (ctx->unfenced && !path->claim.bdev)
+		return path_set_unusable(path, "it has no key yet");
+	err = register_relock(path) ?:
+	      reserve_command_relock(path, test_key, ctx->key, worker->keys);
+	return err ? path_set_unusable(path, "its key could not be registered") : 0;
+}
+
+static int register_and_verify_relock(struct reserve_worker *worker)
+{
+	struct reserve_path *path = worker->path;
+	struct reserve_handle claim;
+	int err;
+
+	path_try_claim_relock(path);
+	if (!path->key_seen_ns) {
+		/* Any error means "not registered": LIO does not always report a conflict. */
+		err = reserve_command_relock(path, test_key, path->disk->ctx->key, worker->keys);
+		err = err ? register_further_path_relock(worker) : 0;
+		if (err)
+			return err;
+		path->key_seen_ns = ktime_get_boottime_ns();
+		reserve_disk_probe_locked(path->disk);
+	}
+	if (!key_is_verified_locked(path)) {
+		if (ktime_get_boottime_ns() - path->key_seen_ns > VERIFY_NS)
+			path_set_unusable(path, "no other path or majority has verified its key");
 		return -ENODATA;
-	path->key_verified = true;
-	reserve_path_block_io_locked(path, false);
+	}
+	claim = path->claim;
+	path->claim.bdev = NULL;
+	mutex_unlock(&reserve_lock);
+	reserve_handle_close(&claim);
+	mutex_lock(&reserve_lock);
+	path->key_seen_ns = 0;
+	path->problem = path->problem && path->out_of_use ?
+			"vcs-pathd has not returned it to multipath yet" : NULL;
+	path->out_of_use = false;
+	path_set_register_sent_locked(path, false);
+	reserve_path_set_state_locked(path, VCS_RESERVE_PATH_USABLE);
 	return 0;
 }
 
-static enum vcs_unfence_state ctx_format_status_locked(const struct reserve_ctx *ctx, char *text,
-						       size_t size)
+int reserve_register_step_relock(struct reserve_worker *worker)
 {
-	const struct reserve_path *path, *unverified = NULL;
-	const struct reserve_disk *disk;
-	u32 nr_paths = 0;
-	int len;
-
-	reserve_for_each_disk(disk, ctx) {
-		list_for_each_entry(path, &disk->paths, node) {
-			nr_paths += path->key_verified;
-			unverified = path->key_verified ? unverified : path;
-		}
-	}
-	len = scnprintf(text, size, "key %#llx on %u disk%s through %u path%s", ctx->key,
-			ctx->nr_disks, ctx->nr_disks == 1 ? "" : "s",
-			nr_paths, nr_paths == 1 ? "" : "s");
-	disk = reserve_find_unresponsive_disk_locked(ctx, RESERVE_FRESH_MS);
-	if (disk)
-		snprintf(text + len, size - len,
-			 "; but %s does not respond, so this node cannot fence other nodes",
-			 disk->name);
-	else if (unverified)
-		snprintf(text + len, size - len, "; but path %s to %s is not registered yet",
-			 unverified->transport->name(unverified->device), unverified->disk->name);
-	else if (!(ctx->key & RESERVE_KEY_LEASE))
-		snprintf(text + len, size - len,
-			 "; but without a watchdog this node can only be storage-fenced, not powered off");
-	else
-		return VCS_UNFENCE_COMPLETE;
-	return disk ? VCS_UNFENCE_NO_STORAGE : VCS_UNFENCE_DEGRADED;
-}
-
-/* Return the first disk that is not unfenced or has a working but unverified path, or NULL. */
-static const struct reserve_disk *ctx_first_pending_disk_locked(const struct reserve_ctx *ctx)
-{
-	const struct reserve_disk *disk;
-	const struct reserve_path *path;
-
-	reserve_for_each_disk(disk, ctx) {
-		if (!disk->unfenced)
-			return disk;
-		list_for_each_entry(path, &disk->paths, node)
-			if (!path->key_verified && !path->register_failed &&
-			    path->transport->link_state(path->device) == RESERVE_LINK_UP)
-				return disk;
-	}
-	return NULL;
-}
-
-void reserve_report_if_unfenced_locked(struct reserve_ctx *ctx)
-{
-	char text[VCS_TEXT_MAX + 1];
-
-	if (ctx->unfenced || !ctx->unfence || ctx->scanning || ctx_first_pending_disk_locked(ctx) ||
-	    reserve_now_ms() - ctx->disk_renewed_ms > RESERVE_FRESH_MS)
-		return;
-	ctx->unfenced = true;
-	vcs_unfence_report(ctx->unfence, ctx_format_status_locked(ctx, text, sizeof(text)), text);
-}
-
-static const char *disk_error_text_locked(const struct reserve_disk *disk)
-{
-	if (reserve_disk_is_nvme(disk) && !RESERVE_HAS_NVME)
-		return "NVMe reservations require Linux 6.9 or later";
-	if (list_empty(&disk->paths))
-		return "disk not found on this host; check the login to the storage target";
-	if (disk->unfenced)
-		return "one of the paths does not respond";
-	return *disk->error_text ? disk->error_text : "the disk does not respond";
-}
-
-void reserve_report_status_locked(struct reserve_ctx *ctx)
-{
-	enum vcs_unfence_state state = VCS_UNFENCE_PENDING;
-	const struct reserve_disk *disk;
-	char text[VCS_TEXT_MAX + 1];
-
-	if (!ctx->unfence)
-		return;
-	reserve_report_if_unfenced_locked(ctx);
-	disk = ctx_first_pending_disk_locked(ctx);
-	if (ctx->unfenced)
-		state = ctx_format_status_locked(ctx, text, sizeof(text));
-	else if (disk && reserve_now_ms() - ctx->created_ms > REPORT_DELAY_MS)
-		scnprintf(text, sizeof(text), "%s: %s", disk->name, disk_error_text_locked(disk));
-	else
-		return;
-	vcs_unfence_report(ctx->unfence, state, text);
-}
-
-int reserve_register_step_relock(struct reserve_path *path)
-{
-	const char *unsupported = path->transport->check_support(path->device);
-	struct reserve_disk *disk = path->disk;
+	struct reserve_path *path = worker->path;
 	int err;
 
-	if (unsupported)
-		return disk_set_error(disk, "%s", unsupported);
-	if (!disk->unfenced && (disk->unfencing || disk->ctx->state != RESERVE_CTX_MEMBER))
+	if (path->registering)
 		return -ENODATA;
-	err = disk->unfenced ? path_register_and_verify_relock(path) :
-			       path_unfence_disk_relock(path);
-	reserve_report_if_unfenced_locked(disk->ctx);
+	path->registering = true;
+	err = path->disk->unfenced ? register_and_verify_relock(worker) :
+				     unfence_disk_relock(worker);
+	path->registering = false;
+	reserve_report_if_unfenced_locked(path->disk->ctx);
 	return err;
 }

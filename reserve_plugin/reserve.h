@@ -4,8 +4,8 @@
  *
  *	context		one incarnation of the local node: its key, lease and fence operations
  *	  disk		one of the configured shared disks
- *	    path	one path to that disk. Each path has its own worker, which sends one
- *			command at a time, so a dead path does not delay other paths.
+ *	    path	one block device for that disk, added by vcs-pathd
+ *	      worker	sends one command at a time, so a dead path does not delay other paths
  *
  * Locking: reserve_lock protects all of these structures. It is never held across a command, and is
  * taken before any lock of the core. Functions named *_relock are called with the lock held and
@@ -20,38 +20,55 @@
 #include <linux/mutex.h>
 #include <linux/vcs_fence.h>
 #include <linux/workqueue.h>
+#include <uapi/linux/vcs_reserve.h>
 
+#include "compat.h"
 #include "preempt.h"
 #include "transport.h"
 
 #define RESERVE_FENCES_MAX	16	/* the core's limit on concurrent fence attempts */
 
+struct reserve_worker {
+	struct work_struct work;
+	struct reserve_path *path;
+	struct reserve_keys *keys;	/* last READ KEYS result; private to the worker */
+	bool active;			/* @work is queued, or will look for another step */
+};
+
 struct reserve_path {
-	struct list_head node;		/* in reserve_disk.paths */
+	struct list_head node;		/* in reserve_disk.paths; empty once the path is removed */
 	struct reserve_disk *disk;	/* constant; the path holds a reference on disk->ctx */
 	const struct reserve_transport *transport;
-	void *device;
-	struct reserve_keys *keys;	/* last READ KEYS result; used only by the worker */
-	struct delayed_work work;
-	/* the path was provably registered before any fence of this node (reserve.rst, R5) */
-	bool key_verified;
-	bool io_blocked;		/* only this module's commands may use the path */
-	bool register_sent;		/* REGISTER was sent and may have taken effect */
-	bool register_failed;		/* this additional path could not be registered */
+	struct reserve_handle handle;	/* constant */
+	struct reserve_handle claim;	/* while open, keeps multipath from using the path */
+	struct work_struct remove_work;
+	int target_port;
+	/* USABLE only if the path was registered before any fence of this node (reserve.rst, R5) */
+	enum vcs_reserve_path_state state;
+	const char *problem;		/* why multipath does not have the path, or NULL */
+	bool out_of_use;		/* at the last check, no other user had claimed the path */
+	bool registering;		/* a worker is in the registration step */
+	bool register_sent;		/* an unverified REGISTER took or may take effect */
 	bool probe_needed;		/* a probe must be sent to renew the lease */
+	bool probe_failed;		/* the last probe got no answer */
 	u64 key_seen_ns;		/* when key verification started; 0 if it has not */
-	u64 found_ms;
-	u64 retry_at_ms;		/* end of the back-off after a failed command */
+	u64 retry_at_ms;		/* end of the back-off after a failed step */
+	struct reserve_worker workers[];
 };
 
 struct reserve_disk {
 	struct reserve_ctx *ctx;
 	struct list_head paths;
-	char name[RESERVE_NAME_MAX + 1];
+	u64 id;				/* for user space; unique, and ascending in each context */
+	char name[VCS_RESERVE_WWID_SIZE];
+	char verdict[VCS_RESERVE_TEXT_SIZE];	/* refusal or warning from vcs-pathd */
 	char error_text[VCS_TEXT_MAX + 1];	/* why the disk is not unfenced */
+	bool approved;			/* by vcs-pathd */
 	bool unfenced;
 	bool unfencing;			/* a path is currently unfencing the disk */
-	u64 probe_pending_ms;		/* when the pending probe was requested; 0 if none */
+	u32 nr_register_sent;		/* paths with register_sent, including deleted ones */
+	u64 register_generation;	/* the view whose majority may verify their keys */
+	u64 probe_pending_ms;		/* since when no active path has answered a probe, or 0 */
 	u64 confirmed_ns;		/* send time of the last successful probe */
 };
 
@@ -62,7 +79,7 @@ struct reserve_disk {
 struct reserve_fence {
 	struct vcs_fence_request *request;	/* NULL if no request is pending */
 	u32 nodeid;			/* 0 if the slot is unused */
-	/* number of paths with a command in flight for this fence */
+	/* number of workers with a command in flight for this fence */
 	u32 users;
 	u64 incarnation;
 	u64 start_ms;
@@ -80,16 +97,16 @@ enum reserve_ctx_state {
 
 struct reserve_ctx {
 	struct list_head node;		/* in reserve_contexts until teardown starts */
-	struct kref ref;		/* held by the list, each path and a running scan */
+	struct kref ref;		/* held by the list and by each path */
 	struct vcs_unfence *unfence;	/* NULL unless @state is RESERVE_CTX_MEMBER */
 	enum reserve_ctx_state state;
 	struct completion *freed;	/* optional; signalled when the context is freed */
 	char cluster[VCS_NAME_MAX + 1];
-	u64 key;			/* local reservation key; never changes */
+	u64 key;			/* local reservation key; constant once @key_is_final */
+	bool key_is_final;		/* it is known whether this node has a watchdog */
+	char no_watchdog[VCS_RESERVE_TEXT_SIZE];	/* why the key lacks RESERVE_KEY_LEASE */
 	u64 created_ms;
-	bool unfenced;			/* all disks are unfenced */
-	bool scan_needed;		/* a new path may have appeared */
-	bool scanning;
+	bool unfenced;			/* reported to the core, so this node may be writing */
 	u64 disk_renewed_ms;		/* send time of the last successful probe of any disk */
 	u32 probe_index;		/* round-robin position in @disks */
 	/* other nodes whose key was seen on a disk */
@@ -101,8 +118,8 @@ struct reserve_ctx {
 };
 
 extern struct mutex reserve_lock;
-extern struct list_head reserve_contexts;
-extern struct workqueue_struct *reserve_wq;
+extern struct list_head reserve_contexts;	/* oldest first */
+extern struct workqueue_struct *reserve_wq, *reserve_remove_wq;
 
 #define reserve_for_each_disk(disk, ctx) \
 	for ((disk) = (ctx)->disks; (disk) < (ctx)->disks + (ctx)->nr_disks; (disk)++)
@@ -115,9 +132,9 @@ static inline u64 reserve_now_ms(void)
 	return ktime_to_ms(ktime_get_boottime());
 }
 
-static inline bool reserve_disk_is_nvme(const struct reserve_disk *disk)
+static inline bool reserve_path_is_usable(const struct reserve_path *path)
 {
-	return str_has_prefix(disk->name, RESERVE_NVME_PREFIX);
+	return path->state == VCS_RESERVE_PATH_USABLE;
 }
 
 #endif

@@ -3,68 +3,44 @@
 #ifndef RESERVE_TRANSPORT_H
 #define RESERVE_TRANSPORT_H
 
+#include <linux/blkdev.h>
 #include <linux/errno.h>
 
 #include "key.h"
 
-#define RESERVE_NAME_MAX	79
 /* the block layer's errno for a reservation conflict */
 #define RESERVE_CONFLICT	(-EBADE)
-
-enum reserve_link {
-	RESERVE_LINK_UP,
-	RESERVE_LINK_DOWN,	/* the path is temporarily unable to carry commands */
-	RESERVE_LINK_GONE,
-};
+/* the target port no longer exports the disk */
+#define RESERVE_UNMAPPED	(-ENXIO)
 
 /**
- * struct reserve_transport - operations on the @device of one path
- * @link_state: return the state of the path; does not sleep
- * @name: return a human-readable name of the path
- * @check_support: return NULL, or the reason why the disk is unsafe for fencing
- * @block_io: optional; block or unblock all other new I/O on the path; does not sleep
- * @drain: wait for I/O that has already started; required if @block_io is set
+ * struct reserve_transport - operations on the block device of one path
+ * @nr_workers: how many commands may be outstanding on one path
+ * @target_port: identify the target port; paths to the same port may share a registration
  * @read_keys: READ KEYS into @keys, which is from kmalloc(); -E2BIG if there are too many
- * @register_ignore: REGISTER AND IGNORE EXISTING KEY
  * @register_key: REGISTER; replace the key @old with @new, either of which may be 0
  * @reserve: RESERVE with type Write Exclusive, All Registrants. Has no effect if that reservation
- *           exists, and succeeds only if the path is registered with @key, so it also serves as the
- *           lease probe. May overwrite @keys.
+ *           exists. May overwrite @keys.
+ * @test_key: succeed only if the path is registered with @key. May overwrite @keys.
+ * @test_ready: optional; succeed only if the path can carry reads and writes now
  * @preempt: PREEMPT AND ABORT; returns once no command of @victim is in flight
- * @put: release the device
  *
- * Commands sleep. They return 0, RESERVE_CONFLICT, or another errno if the outcome is unknown.
+ * Commands sleep. They return 0, RESERVE_CONFLICT, RESERVE_UNMAPPED, -EOPNOTSUPP if the disk does
+ * not implement them, or another errno if the outcome is unknown.
  */
 struct reserve_transport {
-	enum reserve_link (*link_state)(void *device);
-	const char *(*name)(void *device);
-	const char *(*check_support)(void *device);
-	void (*block_io)(void *device, bool block);
-	void (*drain)(void *device);
-	int (*read_keys)(void *device, struct reserve_keys *keys);
-	int (*register_ignore)(void *device, u64 key);
-	int (*register_key)(void *device, u64 old, u64 new);
-	int (*reserve)(void *device, u64 key, struct reserve_keys *keys);
-	int (*preempt)(void *device, u64 key, u64 victim);
-	void (*put)(void *device);
+	u32 nr_workers;
+	int (*target_port)(struct block_device *bdev);
+	int (*read_keys)(struct block_device *bdev, struct reserve_keys *keys);
+	int (*register_key)(struct block_device *bdev, u64 old, u64 new);
+	int (*reserve)(struct block_device *bdev, u64 key, struct reserve_keys *keys);
+	int (*test_key)(struct block_device *bdev, u64 key, struct reserve_keys *keys);
+	int (*test_ready)(struct block_device *bdev);
+	int (*preempt)(struct block_device *bdev, u64 key, u64 victim);
 };
 
-/* Called for each path that a scan finds. Returns true to take over the reference on @device. */
-typedef bool (*reserve_found_fn)(void *arg, const char *disk,
-				 const struct reserve_transport *transport, void *device);
-
-/* Watch for new SCSI devices. Each device is unusable until @before_add has returned for it. */
-int reserve_scsi_init(void (*before_add)(const char *disk), void (*after_add)(void));
-void reserve_scsi_exit(void);
-/* Call @found for every path of every SCSI disk. Disks are identified by their sysfs wwid. */
-void reserve_scsi_find(reserve_found_fn found, void *arg);
-
-#define RESERVE_NVME_PREFIX	"nvme-"
-
-/*
- * Call @found for the NVMe namespace named @disk in /dev/disk/by-id, if it exists. Returns
- * -EOPNOTSUPP if the kernel is too old.
- */
-int reserve_nvme_find(const char *disk, reserve_found_fn found, void *arg);
+/* Each returns its transport if that can drive @bdev, otherwise NULL. */
+const struct reserve_transport *reserve_scsi_transport(struct block_device *bdev);
+const struct reserve_transport *reserve_nvme_transport(struct block_device *bdev);
 
 #endif

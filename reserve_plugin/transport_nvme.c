@@ -1,10 +1,14 @@
 // SPDX-License-Identifier: GPL-2.0-only
 /*
- * The NVMe transport, which sends commands through the pr_ops of a namespace. NVMe registers a host
- * rather than a path, and the driver selects the path, so each disk appears to have a single path.
+ * The NVMe transport, which sends commands through the pr_ops of a namespace.
+ *
+ * NVMe registers a host rather than a path. With native multipathing, a namespace appears as a
+ * single path, and the driver selects a controller for each command. A command for a controller
+ * that has silently failed waits until the keep-alive timeout, which is longer than the lease.
+ * vcs-pathd therefore requires the round-robin policy, and a path has enough workers to keep
+ * sending probes while earlier ones are stuck.
  */
 #include <linux/blkdev.h>
-#include <linux/file.h>
 #include <linux/pr.h>
 
 #include "compat.h"
@@ -12,37 +16,40 @@
 
 #if RESERVE_HAS_NVME
 
-#define PR_TYPE	PR_WRITE_EXCLUSIVE_ALL_REGS
+#define PR_TYPE		PR_WRITE_EXCLUSIVE_ALL_REGS
+/* The driver allocates 64 bytes for each key, plus a header. This many fit into one page. */
+#define USUAL_KEYS_MAX	63
 
-static const struct pr_ops *pr_ops_of(struct file *file)
+static const struct pr_ops *pr_ops_of(struct block_device *bdev)
 {
-	return file_bdev(file)->bd_disk->fops->pr_ops;
+	return bdev->bd_disk->fops->pr_ops;
 }
 
 static int pr_errno(int status)
 {
 	if (status == PR_STS_RESERVATION_CONFLICT)
 		return RESERVE_CONFLICT;
+	if (status == -EINVAL)	/* invalid opcode or field */
+		return -EOPNOTSUPP;
 	return status > 0 ? -EIO : status;
 }
 
-static int nvme_path_read_keys(void *file, struct reserve_keys *keys)
+static int nvme_path_read_keys(struct block_device *bdev, struct reserve_keys *keys)
 {
 	struct pr_keys *list = (void *)keys;
-	u32 i, capacity, nr = 1, kept = 0;
+	u32 i, capacity, nr = USUAL_KEYS_MAX, kept = 0;
 	int err;
 
 	BUILD_BUG_ON(offsetof(struct pr_keys, keys) != offsetof(struct reserve_keys, keys));
-	/* Request no more keys than exist, because the driver allocates 64 bytes for each. */
 	do {
 		capacity = nr;
 		list->num_keys = capacity;
-		err = pr_errno(pr_ops_of(file)->pr_read_keys(file_bdev(file), list));
+		err = pr_errno(pr_ops_of(bdev)->pr_read_keys(bdev, list));
 		nr = list->num_keys;
 		if (err || nr > RESERVE_KEYS_MAX)
 			return err ?: -E2BIG;
 	} while (nr > capacity);
-	/* Skip keys that are 0, because Linux unregisters a host by setting its key to 0. */
+	/* Skip keys that are 0, which IOC_PR_REGISTER leaves behind when asked to unregister. */
 	for (i = 0; i < nr; i++)
 		if (keys->keys[i])
 			keys->keys[kept++] = keys->keys[i];
@@ -50,99 +57,76 @@ static int nvme_path_read_keys(void *file, struct reserve_keys *keys)
 	return 0;
 }
 
-static int nvme_path_register(void *file, u64 old, u64 new)
+static int nvme_path_register(struct block_device *bdev, u64 old, u64 new)
 {
-	return pr_errno(pr_ops_of(file)->pr_register(file_bdev(file), old, new, 0));
+	/* pr_register() cannot unregister: it would set the key to 0, and the host could write. */
+	if (!new)
+		return pr_errno(pr_ops_of(bdev)->pr_preempt(bdev, old, old, PR_TYPE, false));
+	return pr_errno(pr_ops_of(bdev)->pr_register(bdev, old, new, 0));
 }
 
-/* Register @key. If the host already has a key, replace it; that needs a nonzero old key. */
-static int nvme_path_register_ignore(void *file, u64 key)
+/* This must be a single command, or with round-robin it would always meet a failed controller. */
+static int nvme_path_test_key(struct block_device *bdev, u64 key, struct reserve_keys *keys)
 {
-	int err = nvme_path_register(file, 0, key);
-
-	if (err != RESERVE_CONFLICT)
-		return err;
-	return pr_errno(pr_ops_of(file)->pr_register(file_bdev(file), key, key, PR_FL_IGNORE_KEY));
+	return nvme_path_read_keys(bdev, keys) ?:
+	       reserve_keys_contain(keys, key) ? 0 : RESERVE_CONFLICT;
 }
 
 /*
  * Take the reservation. Some controllers report a conflict if another host has already taken it, so
  * treat a conflict as success if the reservation exists and @key is registered.
  */
-static int nvme_path_reserve(void *file, u64 key, struct reserve_keys *keys)
+static int nvme_path_reserve(struct block_device *bdev, u64 key, struct reserve_keys *keys)
 {
-	int err = pr_errno(pr_ops_of(file)->pr_reserve(file_bdev(file), key, PR_TYPE, 0));
+	int err = pr_errno(pr_ops_of(bdev)->pr_reserve(bdev, key, PR_TYPE, 0));
 	struct pr_held_reservation held = { 0 };
 
 	if (err != RESERVE_CONFLICT)
 		return err;
-	err = pr_errno(pr_ops_of(file)->pr_read_reservation(file_bdev(file), &held)) ?:
-	      nvme_path_read_keys(file, keys);
-	if (err)
+	return pr_errno(pr_ops_of(bdev)->pr_read_reservation(bdev, &held)) ?:
+	       held.type == PR_TYPE ? nvme_path_test_key(bdev, key, keys) : RESERVE_CONFLICT;
+}
+
+/* No probe restores a released reservation, and without one the victim could still write. */
+static int nvme_path_preempt(struct block_device *bdev, u64 key, u64 victim)
+{
+	int err = pr_errno(pr_ops_of(bdev)->pr_reserve(bdev, key, PR_TYPE, 0));
+
+	if (err && err != RESERVE_CONFLICT)
 		return err;
-	return held.type == PR_TYPE && reserve_keys_contain(keys, key) ? 0 : RESERVE_CONFLICT;
+	return pr_errno(pr_ops_of(bdev)->pr_preempt(bdev, key, victim, PR_TYPE, true));
 }
 
-static int nvme_path_preempt(void *file, u64 key, u64 victim)
+/* All paths of a host share its registration. */
+static int nvme_path_target_port(struct block_device *bdev)
 {
-	return pr_errno(pr_ops_of(file)->pr_preempt(file_bdev(file), key, victim, PR_TYPE, true));
-}
-
-static enum reserve_link nvme_path_link_state(void *file)
-{
-	return disk_live(file_bdev(file)->bd_disk) ? RESERVE_LINK_UP : RESERVE_LINK_GONE;
-}
-
-static const char *nvme_path_name(void *file)
-{
-	return file_bdev(file)->bd_disk->disk_name;
-}
-
-/* Accept only NVMe namespaces: the pr_ops of device mapper ignore a preempt's abort flag. */
-static const char *nvme_path_check_support(void *file)
-{
-	if (str_has_prefix(nvme_path_name(file), "nvme") && pr_ops_of(file) &&
-	    pr_ops_of(file)->pr_read_keys)
-		return NULL;
-	return "its name in /dev/disk/by-id does not refer to an NVMe namespace";
-}
-
-static void nvme_path_put(void *file)
-{
-	fput(file);
+	return 0;
 }
 
 static const struct reserve_transport nvme_transport = {
-	.link_state = nvme_path_link_state,
-	.name = nvme_path_name,
-	.check_support = nvme_path_check_support,
+	.nr_workers = 16,
+	.target_port = nvme_path_target_port,
 	.read_keys = nvme_path_read_keys,
-	.register_ignore = nvme_path_register_ignore,
 	.register_key = nvme_path_register,
 	.reserve = nvme_path_reserve,
+	.test_key = nvme_path_test_key,
 	.preempt = nvme_path_preempt,
-	.put = nvme_path_put,
 };
 
-int reserve_nvme_find(const char *disk, reserve_found_fn found, void *arg)
+/* Accept only NVMe namespaces: the pr_ops of device mapper ignore a preempt's abort flag. */
+const struct reserve_transport *reserve_nvme_transport(struct block_device *bdev)
 {
-	char path[sizeof("/dev/disk/by-id/") + RESERVE_NAME_MAX];
-	struct file *file;
-
-	snprintf(path, sizeof(path), "/dev/disk/by-id/%s", disk);
-	file = bdev_file_open_by_path(path, BLK_OPEN_READ, NULL, NULL);
-	if (IS_ERR(file))
-		return PTR_ERR(file);
-	if (!found(arg, disk, &nvme_transport, file))
-		fput(file);
-	return 0;
+	if (str_has_prefix(bdev->bd_disk->disk_name, "nvme") && pr_ops_of(bdev) &&
+	    pr_ops_of(bdev)->pr_read_keys)
+		return &nvme_transport;
+	return NULL;
 }
 
 #else
 
-int reserve_nvme_find(const char *disk, reserve_found_fn found, void *arg)
+const struct reserve_transport *reserve_nvme_transport(struct block_device *bdev)
 {
-	return -EOPNOTSUPP;
+	return NULL;
 }
 
 #endif

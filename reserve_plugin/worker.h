@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-only */
-/* Path workers, and the device scan that creates them. */
+/* The lifetime of paths, and their workers. */
 #ifndef RESERVE_WORKER_H
 #define RESERVE_WORKER_H
 
@@ -7,11 +7,12 @@
 
 /* Drop a reference to @ctx. The caller must not hold reserve_lock. */
 void reserve_ctx_put(struct reserve_ctx *ctx);
-void reserve_scan_queue(void);
-/* Queue a scan if a path may have appeared or if a disk has no path. */
-void reserve_scan_if_needed_locked(struct reserve_ctx *ctx);
-/* Queue a scan for new paths in every context. Called when a SCSI device has been added. */
-void reserve_scan_all(void);
-void reserve_scan_stop(void);
+/* Open the device @dev as a path that belongs to no disk yet. Returns an ERR_PTR() on failure. */
+struct reserve_path *reserve_path_alloc(dev_t dev);
+/* Free a path that was never added. The caller must not hold reserve_lock. */
+void reserve_path_free(struct reserve_path *path);
+void reserve_path_add_locked(struct reserve_path *path, struct reserve_disk *disk);
+/* Take the path off its disk, and free it once its commands have returned. */
+void reserve_path_remove_locked(struct reserve_path *path);
 
 #endif

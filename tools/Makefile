@@ -35,8 +35,8 @@ flags := -std=gnu11 -Wall -Wextra -Wmissing-prototypes -Werror -D_GNU_SOURCE -MM
 ldlibs := -pthread -Wl,--as-needed $(shell $(PKG_CONFIG) --libs $(packages))
 endif
 
-programs := vcsctl vcs-fenced vcs-dlmd $(if $(has_corosync),vcs-corosyncd) \
-	$(if $(has_libvirt),vcs-guestd)
+programs := vcsctl vcs-fenced vcs-dlmd vcs-pathd vcs-watchdogd \
+	$(if $(has_corosync),vcs-corosyncd) $(if $(has_libvirt),vcs-guestd)
 samples := lone address
 headers := libvcs.h linux/vcs.h linux/vcs_userbridge.h
 # Programs link libvcs statically, so they run from the build directory.
@@ -96,7 +96,7 @@ $(out)/lib/libvcs.so: $(out)/lib/$(libvcs_soname)
 	$(call run,AR,$(AR) rcs $@ $^)
 
 # Only the UAPI headers are exported: the rest of include/ is not for user space.
-exported := $(addprefix $(out)/include/,$(headers) uapi/linux/vcs.h)
+exported := $(addprefix $(out)/include/,$(headers) linux/vcs_reserve.h uapi/linux/vcs.h)
 .SECONDARY: $(exported)
 
 $(out)/obj/%.o: $(top)/%.c | $(exported)

@@ -16,10 +16,10 @@ units := $(DESTDIR)$(UNITDIR)
 udev := $(DESTDIR)$(UDEVDIR)
 bash_completion := $(DESTDIR)$(PREFIX)/share/bash-completion/completions
 zsh_completion := $(DESTDIR)$(PREFIX)/share/zsh/vendor-completions
-daemons := vcs-fenced vcs-dlmd@ $(if $(has_corosync),vcs-corosyncd) \
-	$(if $(has_libvirt),vcs-guestd@)
+daemons := vcs-fenced vcs-dlmd@ vcs-pathd vcs-watchdogd \
+	$(if $(has_corosync),vcs-corosyncd) $(if $(has_libvirt),vcs-guestd@)
 # For uninstall, which must also remove the optional daemons.
-all_daemons := vcs-fenced vcs-dlmd vcs-corosyncd vcs-guestd
+all_daemons := vcs-fenced vcs-dlmd vcs-pathd vcs-watchdogd vcs-corosyncd vcs-guestd
 hook := $(DESTDIR)/etc/libvirt/hooks/qemu.d/vcs
 helper_units := vcs@ vcs-leave vcs-fence-test vcs-metrics vcs-dlm-port
 services := $(helper_units) $(daemons)
@@ -66,6 +66,9 @@ install: product $(addprefix $(out)/man/,$(pages))
 	install -m 644 $(top)/packaging/completion/vcsctl.bash $(bash_completion)/vcsctl
 	install -m 644 $(top)/packaging/completion/vcsctl.zsh $(zsh_completion)/_vcsctl
 	install -m 644 $(top)/packaging/udev/*.rules $(udev)
+	sed 's,@sbindir@,$(PREFIX)/sbin,' $(top)/packaging/udev/61-vcs-reserve.rules.in \
+		>$(udev)/61-vcs-reserve.rules
+	chmod 644 $(udev)/61-vcs-reserve.rules
 	install -m 644 $(top)/packaging/nftables/dlm.nft $(share)
 	install -m 644 $(top)/packaging/systemd/*.timer $(units)
 	install -m 644 $(top)/packaging/prometheus/vcs.rules.yml $(doc)
@@ -88,7 +91,8 @@ uninstall:
 		$(patsubst %,$(units)/%.service,$(helper_units) vcs-dlmd@ vcs-guestd@ $(all_daemons)) \
 		$(units)/vcs-fence-test.timer $(units)/vcs-metrics.timer \
 		$(foreach page,$(pages),$(man)/man$(subst .,,$(suffix $(page)))/$(page))
-	rm -f $(hook) $(udev)/60-vcs-dlmd.rules $(bash_completion)/vcsctl $(zsh_completion)/_vcsctl
+	rm -f $(hook) $(udev)/60-vcs-dlmd.rules $(udev)/61-vcs-reserve.rules
+	rm -f $(bash_completion)/vcsctl $(zsh_completion)/_vcsctl
 	rm -f $(lib)/$(libvcs_soname) $(lib)/libvcs.so $(lib)/libvcs.a \
 		$(lib)/pkgconfig/libvcs.pc
 	rm -rf $(doc) $(share) $(include) $(src)

@@ -9,7 +9,7 @@ import re
 import pytest
 
 from lab import kernel, process
-from stack import debian, gfs2, libvirt
+from stack import debian, gfs2, libvirt, reserve
 from stack.debian import enter, enter_on_all, guide
 
 # The tutorials describe only cman.
@@ -616,3 +616,15 @@ def test_lvmlockd_and_ocfs2_share_the_dlm_with_gfs2(lab):
     assert not lab.events.find('^off 2', source='power')
 
     check_activation_without_lock(third)
+
+
+@pytest.mark.lab(hosts=1, dlm=False)
+def test_daemons_for_reservations_start_with_their_module(lab):
+    host = lab.hosts[1]
+    debian.prepare(lab)
+    enter(host, *debian.tutorial(debian.THREE_NODES).install, timeout=600)
+    host.run('vcsctl cluster join lab -o nodeid=1,peers=1@10.77.0.1,auth=none,disks=naa.1', 120)
+    # Only vcs-pathd gives this reason, and only after vcs-watchdogd has answered.
+    reserve.wait_unfence([host], '^pending: naa.1: disk not found on this host', 120)
+    enter(host, 'vcsctl status || true', 'vcsctl cluster leave lab --yes',
+          'systemctl stop vcs-pathd vcs-watchdogd', 'modprobe -r vcs_reserve')

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-2.0-only
-"""GFS2 on a SAN: fencing by Debian's fence_scsi, and by vcs_reserve on a stock kernel."""
+"""GFS2 on a SAN, fenced by Debian's fence_scsi."""
 
 import re
 
@@ -31,30 +31,6 @@ option.key = a3
 LINK_BY_UUID = '''mkdir -p /dev/disk/by-uuid
 ln -s /dev/sda /dev/disk/by-uuid/$(cat /sys/fs/gfs2/*/uuid | tr A-F a-f)'''
 FENCE_TEST = 'vcsctl fence test lab 3 --yes'
-
-NVME_UUID = '01234567-89ab-4def-8123-456789abcdef'
-SERVE_NVME = f'''set -e
-modprobe -a loop nvmet_tcp
-cd /sys/kernel/config/nvmet
-mkdir -p subsystems/lab/namespaces/1 ports/1
-[ -e subsystems/lab/namespaces/1/resv_enable ]
-truncate -s 8M /run/nvme && losetup /dev/loop0 /run/nvme
-echo 1 >subsystems/lab/attr_allow_any_host
-(cd subsystems/lab/namespaces/1; printf /dev/loop0 >device_path; echo {NVME_UUID} >device_uuid
-    echo 1 >resv_enable; echo 1 >enable)
-(cd ports/1; echo tcp >addr_trtype; echo ipv4 >addr_adrfam; echo 0.0.0.0 >addr_traddr
-    echo 4420 >addr_trsvcid)
-ln -s $PWD/subsystems/lab ports/1/subsystems/lab
-'''
-CONNECT_NVME = f'''set -e
-modprobe nvme_tcp
-id=$(cat /proc/sys/kernel/random/uuid)
-echo transport=tcp,traddr=10.77.0.4,trsvcid=4420,nqn=lab,hostid=$id,hostnqn=nqn.lab:$id \\
-    >/dev/nvme-fabrics
-until [ -b /dev/nvme0n1 ]; do usleep 20000; done
-mkdir -p /dev/disk/by-id
-ln -s /dev/nvme0n1 /dev/disk/by-id/nvme-uuid.{NVME_UUID}
-'''
 
 
 def add_fence_scsi(archive):
@@ -152,49 +128,3 @@ def test_fence_scsi_stops_the_writes_of_a_running_node(lab):
     lab.hosts[3].wait_exit()
     filesystem.unmount(1, 2)
     cluster.leave(1, 2)
-
-
-@pytest.mark.release
-@pytest.mark.lab(mode='qemu')
-def test_hardware_watchdog_resets_a_panicked_node_before_it_is_declared_off(lab):
-    """There is an NVMe disk as well, if the kernel can serve it with reservations."""
-    if lab.kernel.debug:
-        pytest.skip('the debug kernel has no driver for the hardware watchdog')
-    storage = san.San(lab, san.PATHS[:1])
-    storage.connect()
-    disks = [san.wwid(1)]
-    with_nvme = storage.target.try_run(SERVE_NVME)[0] == 0
-    if with_nvme:
-        lab.run_on_all(CONNECT_NVME, storage.nodeids)
-        disks.append(f'nvme-uuid.{NVME_UUID}')
-    lab.run_on_all('modprobe -a i6300esb vcs_reserve', storage.nodeids)
-    cluster = Cluster(lab, storage.nodeids, options=f'disks={"+".join(disks)},fence=reserve')
-    cluster.prepare()
-    cluster.join()
-    cluster[1].wait_kernel('unfencing pending: naa.*LIO targets do not abort')
-    lab.run_on_all('echo 1 >/sys/module/vcs_reserve/parameters/trust_lio', cluster.nodeids)
-    for node in cluster:
-        node.wait_kernel(f'reserve: unfencing complete: key .* on {len(disks)} disk.* paths?$')
-    filesystem = mount_gfs2(cluster)
-    filesystem.start_writer(3, 'victim')
-    filesystem.wait_writes('victim')
-
-    since, victim = lab.cursor(), lab.hosts[3]
-    victim.allow('Kernel panic')
-    victim.expect_exit()
-    victim.start('echo 0 >/proc/sys/kernel/panic; echo c >/proc/sysrq-trigger')
-    cluster.wait_event('fence', since, nodeid=3, fence_state='storage-fenced')
-    filesystem.write_on_all([1, 2])
-    cluster[1].wait_kernel('node 3: fenced .lease.', since)
-    cluster[1].wait_kernel(f'preempted on {len(disks)} disk', since)
-    assert victim.state == 'off'
-    filesystem.verify(2)
-
-    # The last node to leave releases the reservation, and all watchdogs stop.
-    filesystem.unmount(1, 2)
-    if with_nvme:
-        lab.run_on_all('dd if=/dev/zero of=/dev/nvme0n1 bs=4k count=1 oflag=direct', [1, 2])
-    cluster.leave(1, 2)
-    assert 'NO registered' in lab.hosts[1].run('sg_persist -k /dev/sda')
-    lab.run_on_all('grep -x inactive /sys/class/watchdog/watchdog0/state && rmmod vcs_reserve',
-                   [1, 2])

@@ -528,6 +528,9 @@ def check_preemption_waits_for_write(lab, device, holder_key):
     storage = san.San(lab)
     storage.connect()
     host, target = lab.hosts[1], storage.target
+    host.run(f'''dmsetup --noudevsync create disk1 --table \
+        "0 {san.DISK_MIB << 11} multipath 0 0 1 1 round-robin 0 2 1 /dev/sda 1 /dev/sdb 1" &&
+        dmsetup mknodes''')
     paths = {FENCER_KEY: '/dev/sda', VICTIM_KEY: '/dev/sdb'}
     for key, path in paths.items():
         host.run(f'exec sg_persist --out --register --param-sark={key} {path}')

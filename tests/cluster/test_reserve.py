@@ -5,17 +5,20 @@ R1 to R7 are the rules in Documentation/internals/reserve.rst. Times are in seco
 """
 
 import os
+import re
+import signal
 
 import pytest
 
 from stack import reserve
 from stack.reserve import PATH_TIMEOUT, RESET, WATCHDOG, ReserveCluster, fenced_entry, off_entry
-from stack.san import CLUSTER_NETWORK, DISK_MIB, IQN, PATHS, wwid
+from stack.san import CLUSTER_NETWORK, DISK_MIB, IQN, PATHS
 
 pytestmark = pytest.mark.lab(**reserve.NEEDS)
 
 WRITES_AFTER_VIEW = 1
 FRAME_DELAY = 0.0001
+COMPLETED_COMMANDS = '/sys/block/sd*/device/iodone_cnt'
 
 
 def fence_behind_held_write(lab, cluster, seconds):
@@ -45,6 +48,7 @@ def test_fence_waits_for_a_write_in_the_target(lab):
         cluster.san.log_out(3, path)
         cluster.san.log_in([3], path)
         cluster.wait_unfence([3], '^complete.*through 4 paths$')
+        cluster.wait_all_paths(3)
     start = fence_behind_held_write(lab, cluster, 4)
     cluster.wait_lines([1, 2])
     cluster.check_fenced(3, start)
@@ -58,7 +62,7 @@ def test_preemption_without_a_reply_is_not_a_fence(lab):
     cluster.wait_decided(1, 'fence-result 3 .*cannot be proven to have ended', start)
     lab.sleep(10)
     assert not cluster.decided(1, 'fence-complete 3', start)
-    cluster.san.reinstate(1, 2)
+    cluster.wait_all_paths(1, 2)
     lab.hosts[1].run('vcsctl fence confirm lab 3 --yes')
     cluster.wait_lines([1, 2])
 
@@ -72,7 +76,7 @@ def test_node_with_an_incomplete_disk_list_neither_mounts_nor_fences(lab):
     cluster.start_dlmd()
     cluster.mount(2, 3)
     lab.hosts[1].run('! mount -t gfs2 /dev/mapper/disk2 /mnt')
-    lab.wait_for(f'add "disk = {wwid(2)}"', 1, 'dlmd')
+    lab.wait_for(f'add "disk = {cluster.san.wwid(2)}"', 1, 'dlmd')
     # Node 1 cannot preempt node 3 on both disks, and leaves the keys to node 2.
     start = cluster.isolate(3)
     cluster.wait_decided(1, 'fence-result 3 node ?1 .*uses 2 disks', start)
@@ -120,12 +124,12 @@ def fence_on_fifty_disks(lab):
     """Return the time from the new view to the storage fence."""
     cluster = ReserveCluster(lab).start()
     cluster.mount()
-    cluster.isolate(3)
+    start = cluster.isolate(3)
     after_view = (cluster.wait_decided(1, fenced_entry(3), 0) -
                   cluster.decided(1, 'member-failed 3', 0))
     preemptions = cluster.san.preemptions(3, 0)
     assert len(preemptions) == 50
-    in_target = max(preemptions) - min(cluster.san.logged('preempts .*', 0))
+    in_target = max(preemptions) - min(cluster.san.logged('preempts .*', start))
     print(f'{in_target * 1000:.1f} ms in the target, {after_view * 1000:.1f} ms from view to fence')
     return cluster, after_view
 
@@ -158,7 +162,7 @@ def test_outage_of_either_network_reboots_no_node(lab):
             lab.network.disconnect(nodeid, *networks)
         lab.sleep(90)
         lab.network.heal()
-        cluster.san.reinstate()
+        cluster.wait_all_paths()
         lab.sleep(40)
         cluster.wait_lines(cluster.nodeids)
     assert not cluster.decided(1, 'fence-request', start)
@@ -188,16 +192,69 @@ def test_node_without_a_watchdog_is_never_declared_off(lab):
 
 @pytest.mark.lab(dlm=False)
 def test_watchdog_is_not_fed_without_the_lease(lab):
-    """R6: with a timeout of 2 s, the watchdog fires before the kernel reboots itself."""
+    """R6: the kernel reboots itself, so watch the time that softdog has left."""
     cluster = ReserveCluster(lab)
     cluster.connect()
-    lab.hosts[3].run('timeout 1 watchdog -F -T 2 /dev/watchdog0; exec 3>/dev/watchdog0; '
-                     'echo 3 >/sys/module/vcs_reserve/parameters/watchdog')
     cluster.up()
     cluster.wait_unfence(cluster.nodeids, '^complete.*through 4 paths$')
-    lab.sleep(WATCHDOG)
+    lab.sleep(2 * WATCHDOG)
     start = cluster.isolate(3, *PATHS)
-    assert lab.hosts[3].wait_exit(10) - start <= RESET - WATCHDOG + 2
+    lab.sleep(WATCHDOG - 2)
+    # A second daemon must not open the device, because that would ping it.
+    lab.hosts[3].run('! vcs-watchdogd -f')
+    lab.sleep(0.5)
+    expires = re.search(r'softdog_fire.*\n.*\[in (\d+) to', lab.hosts[3].read('/proc/timer_list'))
+    assert lab.now() + int(expires[1]) / 1e9 - start <= RESET
+    assert lab.hosts[3].wait_exit(10) - start <= RESET
+
+
+@pytest.mark.slow
+@pytest.mark.lab(dlm=False, disk_size=DISK_MIB)
+def test_watchdog_daemon_may_restart_but_not_stay_away(lab):
+    """R6"""
+    cluster, host = ReserveCluster(lab), lab.hosts[3]
+    cluster.connect()
+    cluster.up()
+    cluster.wait_unfence([3], '^complete')
+    cluster.watchdogd[3].kill(signal.SIGTERM)
+    lab.wait_for('waiting until it has left', 3, 'watchdogd')
+    lab.sleep(2 * WATCHDOG)
+    reserve.stop(cluster.watchdogd[3])
+    lab.sleep(WATCHDOG / 2)
+    successor = reserve.start_watchdogd(host)
+    lab.sleep(2 * WATCHDOG)
+    cluster.expect_failure(3)
+    reserve.stop(successor)
+    host.wait_exit(RESET)
+
+    # A successor stops the watchdog of a node that has left in the meantime.
+    reserve.stop(cluster.watchdogd[2])
+    cluster.down(2)
+    reserve.start_watchdogd(lab.hosts[2])
+    lab.sleep(2 * WATCHDOG)
+
+
+@pytest.mark.slow
+@pytest.mark.lab(disk_size=DISK_MIB)
+def test_slowest_accepted_failure_detection_fits_the_lease(lab):
+    """The coordinator fails while the array stalls. Slower timing is refused."""
+    cluster = ReserveCluster(lab)
+    cluster.connect()
+    cluster.configure(cluster.nodeids, 'heartbeat = 1000\ndead_threshold = 8')
+    cluster.up()
+    cluster.wait_unfence(cluster.nodeids, '^pending: failure detection takes 8000 ms, but')
+    assert not cluster.san.keys()
+    cluster.down()
+    cluster.configure(cluster.nodeids, 'heartbeat = 1000\ndead_threshold = 4')
+    cluster.up()
+    cluster.start_dlmd()
+    cluster.write()
+    cluster.san.target.pause(keep_frames=True)
+    lab.sleep(2 + lab.rng.random())
+    lab.hosts[1].kill()
+    lab.sleep(13)
+    cluster.san.target.resume()
+    cluster.wait_lines([2, 3])
 
 
 @pytest.mark.lab(disk_size=DISK_MIB)
@@ -210,11 +267,12 @@ def test_lease_runs_from_the_request_and_not_from_its_reply(lab):
     cluster.san.target.pause(keep_frames=True)
     lab.sleep(4)
     assert 'does not respond' in lab.hosts[3].read(reserve.UNFENCE_DETAIL)
+    replies = lab.hosts[3].read(COMPLETED_COMMANDS)
     cluster.san.target.resume()
     lab.sleep(FRAME_DELAY)
     cluster.isolate(3, *PATHS)
     lab.sleep(0.6)
-    assert 'does not respond' not in lab.hosts[3].read(reserve.UNFENCE_DETAIL)
+    assert lab.hosts[3].read(COMPLETED_COMMANDS) != replies
     assert lab.hosts[3].wait_exit(10) - start <= RESET + 0.5
 
 
@@ -258,12 +316,13 @@ def test_lease_is_timed_after_the_fencing_node_fails(lab):
 @pytest.mark.slow
 def test_leaving_ends_the_lease(lab):
     cluster = ReserveCluster(lab).start()
-    lab.hosts[3].run(f'vcsctl cluster down lab && {reserve.UP}')
+    lab.hosts[3].run('vcsctl cluster down lab && vcsctl cluster up lab')
     cluster.wait_unfence([3], '^complete.*through 4 paths$')
     # This time no other node receives the message that a node is leaving.
     for nodeid in cluster.nodeids:
         lab.network.disconnect(nodeid, CLUSTER_NETWORK)
-    lab.run_on_all('vcsctl cluster down lab; rmmod vcs_reserve', cluster.nodeids, 120)
+    lab.run_on_all('''vcsctl cluster down lab; killall vcs-pathd vcs-watchdogd
+        until rmmod vcs_reserve; do usleep 100000; done''', cluster.nodeids, 120)
     lab.network.disconnect(3, CLUSTER_NETWORK, *PATHS)
     lab.sleep(2 * WATCHDOG)
     assert len(cluster.san.keys()) == 6, 'a node removed the key that is needed to fence it'

@@ -9,9 +9,9 @@ import re
 
 import pytest
 
-from stack import reserve
-from stack.reserve import PATH_TIMEOUT, TRUST_LIO, ReserveCluster, fenced_entry
-from stack.san import CLUSTER_NETWORK, FIRST_DISK, PATHS, wwid
+from stack import multipath, reserve
+from stack.reserve import PATH_TIMEOUT, ReserveCluster, fenced_entry
+from stack.san import CLUSTER_NETWORK, FIRST_DISK, PATHS
 
 pytestmark = pytest.mark.lab(**reserve.NEEDS)
 
@@ -22,13 +22,14 @@ def key_of(cluster, nodeid):
     return max(key for key in cluster.san.keys() if key >> 32 & 0xffff == nodeid)
 
 
-def join_with_one_path(lab, watchdog=True):
+def join_with_one_path(lab, watchdog=True, target='lio'):
     """Node 3 has only the first path."""
-    cluster = ReserveCluster(lab)
-    cluster.connect(1, 2)
-    cluster.connect(3, paths=PATHS[:1])
-    cluster.up(watchdog=watchdog)
+    cluster = ReserveCluster(lab, target=target)
+    cluster.connect(1, 2, watchdog=watchdog)
+    cluster.connect(3, paths=PATHS[:1], watchdog=watchdog)
+    cluster.up()
     cluster.start_dlmd()
+    cluster.wait_unfence(cluster.nodeids, '^(complete|degraded)')
     return cluster
 
 
@@ -39,7 +40,7 @@ def join_with_a_silent_path(lab):
     lab.sleep(reserve.WATCHDOG)
     lab.network.disconnect(3, PATHS[1])
     cluster.up()
-    cluster.wait_unfence([3], '^pending.*one of the paths does not respond')
+    cluster.wait_unfence([3], '^pending.*path sd. does not respond')
     return cluster
 
 
@@ -62,9 +63,9 @@ def test_disk_with_a_foreign_key_is_refused(lab):
                        'profile=real,peers=1@10.77.0.1+2@10.77.0.2+3@10.77.0.3,wait_for_all=1',
                        [1, 2])
         cluster.up(3)
-        cluster.wait_unfence([3], f'^pending: {wwid(2)}: {reason}')
+        cluster.wait_unfence([3], f'^pending: {cluster.san.wwid(2)}: {reason}')
         report = lab.hosts[3].run('! vcsctl check lab')
-        assert re.search(f'^FAIL.*{wwid(2)}: {reason}', report, re.M), report
+        assert re.search(f'^FAIL.*{cluster.san.wwid(2)}: {reason}', report, re.M), report
         lab.hosts[3].run('timeout 3 vcsctl run --group g -- touch /run/ran; [ ! -e /run/ran ]')
         lab.hosts[1].run(register.format(0))
         # Nodes 1 and 2 have no keys, but did not join before node 3.
@@ -81,7 +82,7 @@ def test_node_without_quorum_registers_no_key(lab):
     # R4 needs the same order of the disks everywhere, whatever the file says.
     cluster.configure(cluster.nodeids, disks=[2, 1])
     cluster.up()
-    cluster.wait_unfence([3], f'{wwid(1)}: disk not found on this host')
+    cluster.wait_unfence([3], f'{cluster.san.wwid(1)}: disk not found on this host')
     lab.network.disconnect(3, CLUSTER_NETWORK)
     lab.sleep(2)
     cluster.san.log_in([3], *PATHS)
@@ -95,7 +96,7 @@ def test_disks_are_not_reserved_against_a_member_without_a_key(lab):
     cluster.down(1, 2)
     lab.hosts[1].run('sed -i /^disk/d /etc/vcs/lab.conf; vcsctl cluster up lab')
     lab.hosts[1].run('! mount -t gfs2 /dev/mapper/disk1 /mnt')
-    lab.wait_for(f'add "disk = {wwid(1)}"', 1, 'dlmd')
+    lab.wait_for(f'add "disk = {cluster.san.wwid(1)}"', 1, 'dlmd')
     cluster.down(3)
     cluster.up(2)
     cluster.wait_unfence([2], '^pending.*node 1 has no reservation key')
@@ -124,7 +125,8 @@ def test_lease_applies_as_soon_as_a_key_is_registered(lab):
 def test_node_is_unfenced_when_a_silent_path_goes_offline(lab):
     cluster = join_with_a_silent_path(lab)
     lab.hosts[3].run(SET_OFFLINE.format('1:*'))
-    cluster.wait_unfence([3], '^(complete|degraded|no-storage).* through 2 paths')
+    cluster.wait_unfence([3], '^degraded.* through 2 paths; but path sd. is not used')
+    assert len(multipath.active_paths(lab.hosts[3])) == 2
 
 
 # Paths of a member
@@ -139,12 +141,12 @@ def test_late_paths_get_the_key_before_they_are_used(lab):
     lab.sleep(PATH_TIMEOUT)
     cluster.up()
     cluster.start_dlmd()
-    cluster.wait_unfence([2], '^degraded.* through 2 paths; but path .* not registered yet')
+    cluster.wait_unfence([2], '^(complete|degraded).* through 2 paths')
     cluster.write()
     # A write on a path without the key would fail, and GFS2 would withdraw.
     cluster.san.log_in([3], PATHS[1])
     lab.network.heal()
-    cluster.san.reinstate(2)
+    cluster.wait_all_paths()
     cluster.wait_unfence(cluster.nodeids, '^(complete|degraded|no-storage).* through 4 paths$')
     lab.network.disconnect(2, PATHS[1])
     lab.network.disconnect(3, PATHS[0])
@@ -169,7 +171,7 @@ def test_node_that_loses_one_of_two_disks_is_fenced(lab):
     start = lab.now()
     cluster.expect_failure(3)
     lab.hosts[3].run(SET_OFFLINE.format('*:1'))
-    cluster.wait_unfence([3], f'^no-storage.*but {wwid(2)} does not respond')
+    cluster.wait_unfence([3], f'^no-storage.*but {cluster.san.wwid(2)} does not respond')
     lab.hosts[3].run('vcsctl check lab | grep "^FAIL.*cannot fence other nodes"')
     lab.hosts[3].wait_exit(40)
     cluster.wait_lines([1, 2])
@@ -177,35 +179,74 @@ def test_node_that_loses_one_of_two_disks_is_fenced(lab):
 
 
 @pytest.mark.slow
-def test_unavailable_path_gets_the_key_when_it_becomes_active(lab):
-    """Only a path with the key can reserve, just as only such a path can write."""
-    key = f'$(grep -o "0x[0-9a-f]*" {reserve.UNFENCE_DETAIL})'
-    command = f'sg_persist -n -o -R -T 7 -K {key} /dev/sdc'
+def test_path_without_a_key_stays_out_of_multipath(lab):
+    """An unavailable path cannot be registered, and would be used as soon as it is active."""
     cluster = ReserveCluster(lab)
+    cluster.san.separate_alua_group()
     cluster.connect()
-    cluster.san.set_available(PATHS[1], False)
+    cluster.san.set_alua_state('unavailable')
     cluster.up()
-    cluster.wait_unfence([3], '^degraded.* through 3 paths; but path .* not registered yet')
-    lab.hosts[3].run(f'! {command}', 5)
-    lab.sleep(0.1)
-    cluster.san.set_available(PATHS[1], True)
-    lab.hosts[3].run(command, 5)
+    cluster.start_dlmd()
+    cluster.wait_unfence([3], '^degraded.* through 3 paths; but path sdc is not used')
+    assert not lab.hosts[3].run('ls /sys/block/sdc/holders')
+    cluster.write()
+    cluster.san.set_alua_state('active')
+    cluster.wait_unfence(cluster.nodeids, '^complete.*through 4 paths$')
+    cluster.wait_all_paths()
+    cluster.wait_lines(cluster.nodeids)
+
+
+def test_path_that_loses_its_key_is_registered_again(lab):
+    """The target forgets the keys of one port. That is not a fence."""
+    cluster = ReserveCluster(lab, filesystems=2).start()
+    cluster.write()
+    cluster.san.set_mapped(PATHS[1], False)
+    lab.sleep(5)
+    assert len(cluster.san.keys(2)) == 3
+    cluster.wait_lines(cluster.nodeids)
+    cluster.san.set_mapped(PATHS[1], True)
+    cluster.wait_unfence(cluster.nodeids, '^complete.*through 4 paths$')
+    cluster.wait_all_paths()
+    for nodeid in cluster.nodeids:
+        lab.network.disconnect(nodeid, PATHS[0])
+    lab.sleep(PATH_TIMEOUT)
+    cluster.wait_lines(cluster.nodeids)
 
 
 @pytest.mark.slow
-def test_new_path_is_checked_like_the_first(lab):
-    cluster, host = join_with_one_path(lab), lab.hosts[3]
-    cluster.wait_unfence([3], '^(complete|degraded|no-storage)')
-    host.run(TRUST_LIO.format(0))
-    cluster.san.log_in([3], PATHS[1])
-    lab.sleep(2)
-    cluster.wait_unfence([3], 'through 2 paths; but path .* not registered yet')
-    # A path with another key cannot be registered, but does not block applications.
-    host.run(f'sg_persist -n -o -I -S 1 /dev/sdc && {TRUST_LIO.format(1)}')
-    cluster.wait_unfence([3], 'through 3 paths; but path .* not registered yet')
-    lab.sleep(1)
-    host.run('sg_persist -n -o -I -S 0 /dev/sdc', 5)
+@pytest.mark.lab(dlm=False)
+def test_path_in_use_is_not_registered(lab):
+    """R5: without vcs-pathd, the path stays in multipath. The node says so, and is not ready."""
+    cluster, host = ReserveCluster(lab), lab.hosts[3]
+    cluster.connect()
+    cluster.up()
     cluster.wait_unfence([3], '^complete.*through 4 paths$')
+    reserve.stop(cluster.pathd[3])
+    key = key_of(cluster, 3)
+    host.run(f'sg_persist -n -o -G -K {key:x} /dev/sdc')
+    cluster.wait_unfence([3], '^pending.*path sdc is in use without a key')
+    lab.sleep(5)
+    assert cluster.san.keys().count(key) == 1
+    reserve.start_pathd(host)
+    cluster.wait_unfence([3], '^complete.*through 4 paths$')
+    cluster.wait_all_paths(3)
+
+
+@pytest.mark.slow
+def test_node_with_only_a_standby_path_has_lost_the_disk(lab):
+    cluster = ReserveCluster(lab)
+    cluster.san.separate_alua_group()
+    cluster.start().write()
+    cluster.san.set_alua_state('standby')
+    lab.sleep(5)
+    cluster.wait_unfence(cluster.nodeids, '^complete')
+    cluster.expect_failure(3)
+    start = lab.now()
+    lab.network.disconnect(3, PATHS[0])
+    cluster.wait_unfence([3], '^no-storage.*does not respond on an active path', 5)
+    lab.hosts[3].wait_exit(40)
+    cluster.wait_lines([1, 2])
+    cluster.check_fenced(3, start)
 
 
 # R5: paths of a fenced node
@@ -219,7 +260,7 @@ def test_fenced_node_cannot_write_on_a_new_path(lab):
     cluster.wait_decided(1, fenced_entry(3), start)
     host.start('exec scribble /dev/sdc /dev/sdd')
     host.start(cluster.san.login_command(PATHS[1]))
-    host.wait_exit(2)
+    host.wait_exit(reserve.RESET)
     cluster.check_fenced(3, start)
 
 
@@ -230,7 +271,6 @@ def fence_invisibly(lab):
     Returns the cluster, the key and the start time.
     """
     cluster = join_with_one_path(lab, watchdog=False)
-    cluster.wait_unfence(cluster.nodeids, '^(complete|degraded|no-storage)')
     key = key_of(cluster, 3)
     lab.hosts[2].run('killall vcs-dlmd; vcsctl cluster down lab')
     start = cluster.isolate(3, PATHS[0])
@@ -243,34 +283,38 @@ def fence_invisibly(lab):
     return cluster, key, start
 
 
-def test_fenced_node_cannot_write_after_a_delayed_register(lab):
-    """The new path already has the key when it is first examined."""
-    (cluster, key, start), host = fence_invisibly(lab), lab.hosts[3]
-    host.run(TRUST_LIO.format(0))
-    host.run(cluster.san.login_command(PATHS[1]))
-    host.run(f'sg_persist -n -o -I -S {key:x} /dev/sdc && {TRUST_LIO.format(1)}')
-    lab.sleep(1)
-    host.start('exec scribble /dev/sdc')
-    lab.sleep(2)
-    assert not cluster.san.writes(3, start)
-
-
 def test_key_registered_after_the_fence_is_not_used(lab):
     (cluster, key, start), host = fence_invisibly(lab), lab.hosts[3]
+    cluster.scribble(3)
+    # From here on, only the kernel protects the disks.
+    reserve.stop(cluster.pathd[3])
     host.run(cluster.san.login_command(PATHS[1]))
-    lab.sleep(1)
+    lab.sleep(PATH_TIMEOUT)
     assert cluster.san.keys().count(key) == 2, 'the new path has not registered'
-    host.start('scribble /dev/sdc /dev/sdd')
-    lab.sleep(5)
-    # The same path is removed and discovered again.
-    host.run('killall scribble; '
-             'for path in /sys/class/scsi_disk/1:*; do echo 1 >$path/device/delete; done')
-    host.start('exec scribble /dev/sdc')
-    host.start('echo - - - >/sys/class/scsi_host/host1/scan')
-    lab.sleep(1)
+    host.try_run('multipathd add path sdc')
+    # The same path is removed and discovered again, now with the key.
+    host.run('''for path in /sys/class/scsi_disk/1:*; do echo 1 >$path/device/delete; done
+        echo - - - >/sys/class/scsi_host/host1/scan''')
+    lab.sleep(PATH_TIMEOUT)
     assert not cluster.san.writes(3, start)
-    host.run('killall scribble || true')
-    assert lab.events.find('new path to .* is waiting', 3, 'kernel')
+    # The old path returns. It has no key, so it cannot verify the new one.
     lab.network.disconnect(3, CLUSTER_NETWORK)
-    host.wait_exit(30)
+    cluster.wait_unfence([3], '^pending.*path sd[ab] is in use without a key', 60)
+    lab.sleep(5)
     assert not cluster.san.writes(3, start)
+
+
+def test_no_late_register_where_paths_share_a_registration(lab):
+    """With one portal group, a REGISTER on the new path would also open the old one."""
+    cluster, host = join_with_one_path(lab, target='lio-one-group'), lab.hosts[3]
+    cluster.wait_unfence([1, 2], '^complete.*through 4 paths$')
+    cluster.write()
+    key = key_of(cluster, 3)
+    cluster.san.log_in([3], PATHS[1])
+    cluster.wait_unfence([3], '^degraded.* 2 paths; but path sd. is not used: it may share its key')
+    lab.sleep(10)
+    assert cluster.san.keys().count(key) == 1
+    assert len(multipath.active_paths(host)) == 2
+    cluster.scribble(3)
+    start = cluster.isolate(3)
+    cluster.check_off(1, 3, start)

@@ -18,10 +18,10 @@ static void key_format_test(struct kunit *test)
 {
 	const struct reserve_key_fields owner = {
 		.cluster = "alpha", .machine_id = (const u8 *)"m", .machine_id_len = 1,
-		.incarnation = 0xabcdef, .nodeid = 3, .nr_disks = 2, .has_watchdog = true,
+		.incarnation = 0xabcdef, .nodeid = 3, .nr_disks = 2,
 	};
 
-	KUNIT_EXPECT_EQ(test, reserve_key_make(&owner), 0x3020000382774defULL);
+	KUNIT_EXPECT_EQ(test, reserve_key_make(&owner), 0x3020000302774defULL);
 }
 
 static void key_classify_test(struct kunit *test)

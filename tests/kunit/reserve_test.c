@@ -4,30 +4,29 @@
  * time.
  *
  * The real code runs down to the SCSI commands. This file replaces the disk array, the core, the
- * watchdog device and emergency_restart(). The local node is node 1; it fences node 2.
+ * daemons and emergency_restart(). The local node is node 1; it fences node 2.
  */
 #include <linux/delay.h>
-#include <linux/file.h>
 #include <linux/reboot.h>
-#include <scsi/scsi_driver.h>
 
-#include "reserve_plugin/compat.h"
-#include "reserve_plugin/register.h"
-#include "reserve_plugin/fence.h"
 #include "reserve_plugin/context.h"
-#include "reserve_plugin/lease.h"
-#include "reserve_plugin/worker.h"
 #include "suite.h"
 
 /* The kernel functions behind these differ between versions, so replace the calls. */
 static int array_execute(struct scsi_device *sdev, const u8 *cdb, bool writes, void *data,
 			 size_t len, struct scsi_sense_hdr *sense, int timeout, int *resid);
-static void array_drain(struct request_queue *queue);
-static void array_for_each(void *data, int (*fn)(struct device *dev, void *data));
+static int fake_open(struct reserve_handle *handle, dev_t dev, void *holder);
+static void fake_close(struct reserve_handle *handle);
+static bool fake_is_live(struct gendisk *gendisk);
 #define reserve_scsi_execute array_execute
-#define reserve_drain_queue array_drain
-#define class_for_each_device(class, start, data, fn) array_for_each(data, fn)
+#define reserve_handle_open fake_open
+#define reserve_handle_close fake_close
+#define disk_live fake_is_live
 #include "reserve_plugin/transport_scsi.c"
+#include "reserve_plugin/register.c"
+#include "reserve_plugin/worker.c"
+#include "reserve_plugin/lease.c"
+#include "reserve_plugin/device.c"
 
 /* The limits that the documentation promises, independent of lease.h. */
 #define LAST_PING_MS	1500
@@ -35,6 +34,7 @@ static void array_for_each(void *data, int (*fn)(struct device *dev, void *data)
 #define OFF_MS		9500
 
 #define WAIT_MS		1000
+#define PING_MS		100
 #define INCARNATION	7
 
 /* Each registration belongs to one path, of the local node or of another host. */
@@ -46,6 +46,7 @@ struct fake_disk {
 	bool reserved;
 	bool persists;		/* the last registration had APTPL */
 	bool keeps_keys;	/* acknowledges a preempt without carrying it out */
+	bool cannot_abort;	/* rejects PREEMPT AND ABORT as an illegal request */
 	bool truncates;		/* omits the last key from the data of READ KEYS */
 	u32 abort_ms;		/* how long PREEMPT AND ABORT takes */
 	u64 aborted_ms;		/* when it last completed */
@@ -57,27 +58,32 @@ struct fake_path {
 	u64 *key;
 	bool present;
 	bool broken;		/* commands fail without reaching the disk */
+	bool standby;		/* only reservation commands work */
 	u8 sense_key;		/* commands fail with CHECK CONDITION */
 	u8 loses_replies;	/* bit mask of service actions that take effect, but fail */
 	u32 reply_ms;
-	int block_count;
-	bool drained;		/* the queue was drained while I/O was blocked */
-	bool registered_idle;	/* blocked and drained at the last REGISTER */
-	bool unblocked;		/* I/O was unblocked while the path had a key */
-	struct request_queue queue;
+	int port;
+	bool in_multipath;	/* multipath has claimed the path */
+	bool claimed;		/* the module has claimed the path */
+	bool registered_claimed;	/* @claimed at the last REGISTER */
+	bool released;		/* the claim was released while the path had a key */
+	u32 nr_open;
+	struct block_device bdev;
+	struct gendisk gendisk;
 	struct scsi_device sdev;
 };
 
 static struct {
 	struct fake_disk a, b;
 	struct vcs_unfence unfence;
-	bool quorate, unfenced, quorum_renews, watchdog_fails;
+	bool quorate, unfenced, quorum_renews, has_watchdog;
+	enum vcs_unfence_state state;
 	u32 older_member;
+	u64 generation;
 	const char *cluster;
 	struct vcs_fence_request request;
 	enum vcs_fence_result result;
-	u64 result_ms, pinged_ms, rebooted_ms;
-	struct file *watchdog;
+	u64 result_ms, renewed_ms, pinged_ms, rebooted_ms;
 } world;
 
 static struct fake_path path_a, path_b, new_path;
@@ -113,6 +119,8 @@ static int array_preempt(struct fake_disk *disk, u64 victim)
 		status = SAM_STAT_GOOD;
 		disk->keys[slot] = disk->keeps_keys ? victim : 0;
 	}
+	if (status != SAM_STAT_GOOD)
+		return status;
 	run_for(disk->abort_ms);
 	disk->aborted_ms = reserve_now_ms();
 	return status;
@@ -125,19 +133,19 @@ static int array_reserve_out(struct fake_path *path, const u8 *cdb,
 	u64 key = be64_to_cpu(data->key), other = be64_to_cpu(data->sa_key);
 	struct fake_disk *disk = path->disk;
 
-	if (cdb[1] != 6 && key != *path->key)
+	if (key != *path->key)
 		return SAM_STAT_RESERVATION_CONFLICT;
-	if (cdb[1] == 0 || cdb[1] == 6) {
+	if (cdb[1] == 0) {
 		if (other && disk->before_register)
 			disk->before_register(disk);
-		path->registered_idle = path->block_count && path->drained;
+		path->registered_claimed = path->claimed;
 		disk->persists = data->flags & 1;
 		*path->key = other;
 		return SAM_STAT_GOOD;
 	}
 	if (cdb[2] != 7 || (cdb[1] != 1 && cdb[1] != 5))
 		return DID_ERROR << 16;
-	disk->reserved = true;
+	disk->reserved |= cdb[1] == 1;
 	return cdb[1] == 5 ? array_preempt(disk, other) : SAM_STAT_GOOD;
 }
 
@@ -150,57 +158,60 @@ static int array_execute(struct scsi_device *sdev, const u8 *cdb, bool writes, v
 	memset(sense, 0, sizeof(*sense));
 	if (path->broken)
 		return DID_NO_CONNECT << 16;
-	if (path->sense_key) {
-		sense->response_code = 0x70;
-		sense->sense_key = path->sense_key;
+	sense->response_code = 0x70;
+	sense->sense_key = path->sense_key;
+	if (cdb[0] == TEST_UNIT_READY && path->standby)
+		sense->sense_key = NOT_READY;
+	if (writes && cdb[1] == 5 && path->disk->cannot_abort)
+		sense->sense_key = ILLEGAL_REQUEST;
+	if (sense->sense_key)
 		return SAM_STAT_CHECK_CONDITION;
-	}
+	if (cdb[0] == TEST_UNIT_READY)
+		return SAM_STAT_GOOD;
 	status = writes ? array_reserve_out(path, cdb, data) :
 			  array_read_keys(path->disk, data, len, resid);
 	run_for(path->reply_ms);
 	return writes && path->loses_replies & BIT(cdb[1]) ? DID_TIME_OUT << 16 : status;
 }
 
-static void array_drain(struct request_queue *queue)
+static int fake_open(struct reserve_handle *handle, dev_t dev, void *holder)
 {
-	struct fake_path *path = container_of(queue, struct fake_path, queue);
+	struct fake_path *path = paths[dev];
 
-	path->drained = path->block_count;
-}
-
-static void array_for_each(void *data, int (*fn)(struct device *dev, void *data))
-{
-	for (u32 i = 0; i < ARRAY_SIZE(paths); i++)
-		if (paths[i]->present)
-			fn(&paths[i]->sdev.sdev_dev, data);
-}
-
-void blk_set_pm_only(struct request_queue *queue)
-{
-	container_of(queue, struct fake_path, queue)->block_count++;
-}
-
-void blk_clear_pm_only(struct request_queue *queue)
-{
-	struct fake_path *path = container_of(queue, struct fake_path, queue);
-
-	path->block_count--;
-	path->drained = false;
-	path->unblocked |= *path->key != 0;
-}
-
-int scsi_vpd_lun_id(struct scsi_device *sdev, char *id, size_t size)
-{
-	return strscpy(id, container_of(sdev, struct fake_path, sdev)->disk->name, size);
-}
-
-int scsi_device_get(struct scsi_device *sdev)
-{
+	if (holder && path->in_multipath)
+		return -EBUSY;
+	path->claimed |= !!holder;
+	path->nr_open++;
+	*handle = (struct reserve_handle){ &path->bdev, holder };
 	return 0;
 }
 
-void scsi_device_put(struct scsi_device *sdev)
+static void fake_close(struct reserve_handle *handle)
 {
+	struct fake_path *path;
+
+	if (!handle->bdev)
+		return;
+	path = container_of(handle->bdev, struct fake_path, bdev);
+	path->nr_open--;
+	path->released |= handle->cookie && *path->key;
+	path->claimed &= !handle->cookie;
+}
+
+static bool fake_is_live(struct gendisk *gendisk)
+{
+	return container_of(gendisk, struct fake_path, gendisk)->present;
+}
+
+int scsi_is_sdev_device(const struct device *dev)
+{
+	return true;
+}
+
+int scsi_vpd_tpg_id(struct scsi_device *sdev, int *relative_port)
+{
+	*relative_port = container_of(sdev, struct fake_path, sdev)->port;
+	return 0;
 }
 
 void emergency_restart(void)
@@ -208,18 +219,54 @@ void emergency_restart(void)
 	world.rebooted_ms = world.rebooted_ms ?: reserve_now_ms();
 }
 
-struct file *fget(unsigned int fd)
+static int call(unsigned int command, void *arg)
 {
-	return get_file(world.watchdog);
+	int ret;
+
+	mutex_lock(&reserve_lock);
+	ret = dispatch_relock(command, arg);
+	mutex_unlock(&reserve_lock);
+	return ret;
 }
 
-static long watchdog_ioctl(struct file *file, unsigned int command, unsigned long arg)
+static void watchdogd(struct work_struct *work)
 {
-	world.pinged_ms = reserve_now_ms();
-	return world.watchdog_fails ? -EIO : 0;
+	union ioctl_arg arg = { .watchdog.problem = "none" };
+	int lease = call(VCS_RESERVE_GET_LEASE, NULL);
+
+	if (world.has_watchdog)
+		*arg.watchdog.problem = '\0';
+	if (lease == VCS_RESERVE_LEASE_REQUESTED)
+		call(VCS_RESERVE_SET_WATCHDOG, &arg);
+	if (lease == VCS_RESERVE_LEASE_FRESH)
+		world.pinged_ms = reserve_now_ms();
+	queue_delayed_work(reserve_wq, to_delayed_work(work), msecs_to_jiffies(PING_MS));
 }
 
-static const struct file_operations watchdog_fops = { .unlocked_ioctl = watchdog_ioctl };
+static DECLARE_DELAYED_WORK(watchdogd_work, watchdogd);
+
+/* One pass of vcs-pathd. Returns the state of @wanted. */
+static int run_pathd(const struct fake_path *wanted)
+{
+	union ioctl_arg disk = { .disk.id = 0 }, arg;
+	int ret, state = -ENOENT;
+
+	while (!call(VCS_RESERVE_GET_DISK, &disk)) {
+		for (u32 i = 0; i < ARRAY_SIZE(paths); i++) {
+			if (!paths[i]->present || strcmp(paths[i]->disk->name, disk.disk.wwid))
+				continue;
+			arg.path = (struct vcs_reserve_path){
+				.disk_id = disk.disk.id, .minor = i,
+				.flags = VCS_RESERVE_PATH_IN_SERVICE,
+			};
+			ret = call(VCS_RESERVE_ADD_PATH, &arg);
+			state = paths[i] == wanted ? ret : state;
+		}
+		arg.verdict = (struct vcs_reserve_verdict){ .disk_id = disk.disk.id, .approve = 1 };
+		call(VCS_RESERVE_SET_VERDICT, &arg);
+	}
+	return state;
+}
 
 const char *vcs_cluster_name(const struct vcs_cluster *cluster)
 {
@@ -255,6 +302,7 @@ const struct vcs_view *vcs_cluster_view_get(struct vcs_cluster *cluster)
 {
 	struct vcs_view *view = kzalloc(struct_size(view, members, 2), GFP_KERNEL | __GFP_NOFAIL);
 
+	view->generation = world.generation;
 	view->nr_members = world.older_member ? 2 : 1;
 	view->members[0] = (struct vcs_member){ .nodeid = 1, .joined_generation = 2 };
 	view->members[1].nodeid = world.older_member;
@@ -273,12 +321,15 @@ void vcs_log(struct vcs_cluster *cluster, enum vcs_log_code code, u32 nodeid, u6
 
 void vcs_unfence_report(struct vcs_unfence *unfence, enum vcs_unfence_state state, const char *text)
 {
+	world.state = state;
 	world.unfenced = state != VCS_UNFENCE_PENDING;
 }
 
 u64 vcs_fence_renew_lease(struct vcs_unfence *unfence, u64 silent_ms)
 {
-	return world.quorum_renews && silent_ms ? reserve_now_ms() : 0;
+	if (world.quorum_renews && silent_ms)
+		world.renewed_ms = reserve_now_ms();
+	return world.renewed_ms;
 }
 
 void vcs_fence_done(struct vcs_fence_request *request, enum vcs_fence_result result,
@@ -294,10 +345,9 @@ static u64 make_key(u32 nodeid, u64 incarnation, u32 nr_disks)
 	const struct reserve_key_fields owner = {
 		.cluster = "alpha", .machine_id = machine_id, .machine_id_len = sizeof(machine_id),
 		.incarnation = incarnation, .nodeid = nodeid, .nr_disks = nr_disks,
-		.has_watchdog = true,
 	};
 
-	return reserve_key_make(&owner);
+	return reserve_key_make(&owner) | RESERVE_KEY_LEASE;
 }
 
 static void set_peer_key(u64 key)
@@ -315,21 +365,14 @@ static void fence_local_node(struct fake_disk *disk)
 static void join_cluster(void)
 {
 	reserve_unfence(&world.unfence);
+	run_for(2 * PING_MS);
+	run_pathd(NULL);
 	run_for(WAIT_MS);
-}
-
-static int set_watchdog(void)
-{
-	const struct kernel_param *param = THIS_MODULE->kp;
-
-	while (strcmp(param->name, "watchdog"))
-		param++;
-	return param->ops->set("3", param);
 }
 
 static void join_with_watchdog(struct kunit *test)
 {
-	KUNIT_ASSERT_EQ(test, set_watchdog(), 0);
+	world.has_watchdog = true;
 	join_cluster();
 	KUNIT_ASSERT_TRUE(test, world.unfenced);
 }
@@ -357,22 +400,24 @@ static enum vcs_fence_result fence_peer(struct kunit *test, u64 incarnation, u32
 static void add_new_path(void)
 {
 	new_path.present = true;
-	reserve_scan_all();
+	run_pathd(NULL);
 	run_for(3 * WAIT_MS);
 }
 
-static void init_path(struct fake_path *path, struct fake_disk *disk, u32 slot)
+static void init_path(dev_t dev, struct fake_disk *disk, u32 slot)
 {
+	struct fake_path *path = paths[dev];
+
 	memset(path, 0, sizeof(*path));
 	path->disk = disk;
 	path->key = &disk->keys[slot];
 	path->present = slot == FIRST_PATH;
-	path->queue.dev = &path->sdev.sdev_gendev;
-	path->sdev.request_queue = &path->queue;
-	path->sdev.sdev_dev.parent = &path->sdev.sdev_gendev;
-	path->sdev.sdev_gendev.init_name = "path";
-	path->sdev.sdev_state = SDEV_RUNNING;
-	path->sdev.vendor = "ACME";
+	path->in_multipath = path->present;
+	path->port = slot;
+	path->bdev.bd_dev = dev;
+	path->bdev.bd_disk = &path->gendisk;
+	path->bdev.bd_device.parent = &path->sdev.sdev_gendev;
+	path->gendisk.part0 = &path->bdev;
 }
 
 static int init(struct kunit *test)
@@ -380,19 +425,22 @@ static int init(struct kunit *test)
 	memset(&world, 0, sizeof(world));
 	world.a.name = "a";
 	world.b.name = "b";
-	world.unfence = (struct vcs_unfence){ .disks = "b+a", .may_reboot = true };
+	world.unfence = (struct vcs_unfence){
+		.disks = "b+a", .detection_ms = 1000, .may_reboot = true,
+	};
 	world.quorate = true;
+	world.generation = 1;
 	world.request.nodeid = 2;
-	init_path(&path_a, &world.a, FIRST_PATH);
-	init_path(&path_b, &world.b, FIRST_PATH);
-	init_path(&new_path, &world.a, NEW_PATH);
+	init_path(0, &world.a, FIRST_PATH);
+	init_path(1, &world.b, FIRST_PATH);
+	init_path(2, &world.a, NEW_PATH);
 	set_peer_key(make_key(2, INCARNATION, 2));
-	world.watchdog = filp_open("/dev/null", O_WRONLY, 0);
-	KUNIT_ASSERT_NOT_ERR_OR_NULL(test, world.watchdog);
-	test->priv = (void *)world.watchdog->f_op;
-	world.watchdog->f_op = &watchdog_fops;
 	reserve_wq = alloc_workqueue("reserve_test", WQ_UNBOUND, 0);
-	return reserve_wq ? reserve_lease_init() : -ENOMEM;
+	if (!reserve_wq)
+		return -ENOMEM;
+	reserve_remove_wq = reserve_wq;
+	queue_delayed_work(reserve_wq, &watchdogd_work, 0);
+	return reserve_lease_init();
 }
 
 static void exit(struct kunit *test)
@@ -403,11 +451,11 @@ static void exit(struct kunit *test)
 	leave_cluster(VCS_UNFENCE_END_KEEP);
 	run_for(10 * WAIT_MS);
 	reserve_lease_exit();
-	reserve_scan_stop();
+	cancel_delayed_work_sync(&watchdogd_work);
 	reserve_fence_cancel_poll_work();
 	destroy_workqueue(reserve_wq);
-	world.watchdog->f_op = test->priv;
-	fput(world.watchdog);
+	for (u32 i = 0; i < ARRAY_SIZE(paths); i++)
+		KUNIT_EXPECT_EQ(test, paths[i]->nr_open, 0);
 }
 
 static void r1_unfence_needs_all_disks(struct kunit *test)
@@ -418,13 +466,16 @@ static void r1_unfence_needs_all_disks(struct kunit *test)
 	KUNIT_EXPECT_FALSE(test, reserve_fence_ready(NULL));
 	KUNIT_EXPECT_EQ(test, reserve_fence_begin(&world.request), -EOPNOTSUPP);
 	path_b.loses_replies = 0;
+	path_b.broken = true;
+	run_for(6 * WAIT_MS);
+	path_b.broken = false;
 	for (path_b.sense_key = ABORTED_COMMAND; path_b.sense_key > RECOVERED_ERROR;
 	     path_b.sense_key--) {
 		run_for(WAIT_MS);
 		KUNIT_EXPECT_FALSE(test, world.unfenced);
 	}
 	path_b.sense_key = 0;
-	run_for(WAIT_MS);
+	run_for(6 * WAIT_MS);
 	KUNIT_EXPECT_TRUE(test, world.unfenced && world.a.reserved && world.b.reserved);
 	KUNIT_EXPECT_EQ(test, reserve_key_nr_disks(*path_b.key), 2);
 	KUNIT_EXPECT_TRUE(test, world.b.persists);
@@ -437,6 +488,47 @@ static void r1_unfence_needs_reboot_permission(struct kunit *test)
 	KUNIT_EXPECT_FALSE(test, world.unfenced);
 }
 
+static void r1_unfence_needs_approval(struct kunit *test)
+{
+	union ioctl_arg arg = { .disk.id = 0 };
+	u64 id;
+
+	reserve_unfence(&world.unfence);
+	run_for(WAIT_MS);
+	KUNIT_ASSERT_EQ(test, call(VCS_RESERVE_GET_DISK, &arg), 0);
+	id = arg.disk.id;
+	arg.path = (struct vcs_reserve_path){ .disk_id = id };
+	KUNIT_ASSERT_EQ(test, call(VCS_RESERVE_ADD_PATH, &arg), VCS_RESERVE_PATH_PENDING);
+	arg.verdict = (struct vcs_reserve_verdict){ .disk_id = id, .problem = "unfit" };
+	KUNIT_EXPECT_EQ(test, call(VCS_RESERVE_SET_VERDICT, &arg), 0);
+	arg.verdict = (struct vcs_reserve_verdict){ .disk_id = id, .approve = 1, .problem = "\e" };
+	KUNIT_EXPECT_EQ(test, call(VCS_RESERVE_SET_VERDICT, &arg), -EINVAL);
+	memset(arg.verdict.problem, 'x', sizeof(arg.verdict.problem));
+	KUNIT_EXPECT_EQ(test, call(VCS_RESERVE_SET_VERDICT, &arg), -EINVAL);
+	run_for(WAIT_MS);
+	KUNIT_EXPECT_EQ(test, *path_a.key, 0);
+
+	/* An approval for an earlier join does not count, because the paths were added to that. */
+	leave_cluster(VCS_UNFENCE_END_LEFT);
+	reserve_unfence(&world.unfence);
+	run_for(WAIT_MS);
+	arg.verdict = (struct vcs_reserve_verdict){ .disk_id = id, .approve = 1 };
+	KUNIT_EXPECT_EQ(test, call(VCS_RESERVE_SET_VERDICT, &arg), -ENOENT);
+}
+
+static void r1_unfence_waits_until_a_path_without_key_is_out_of_use(struct kunit *test)
+{
+	new_path.present = true;
+	new_path.in_multipath = true;
+	new_path.broken = true;
+	join_cluster();
+	KUNIT_EXPECT_FALSE(test, world.unfenced);
+	KUNIT_EXPECT_EQ(test, run_pathd(&new_path), VCS_RESERVE_PATH_UNUSABLE);
+	new_path.in_multipath = false;
+	run_for(WAIT_MS);
+	KUNIT_EXPECT_TRUE(test, world.unfenced && new_path.claimed);
+}
+
 static void r1_only_clean_leave_unregisters_key(struct kunit *test)
 {
 	join_cluster();
@@ -445,6 +537,20 @@ static void r1_only_clean_leave_unregisters_key(struct kunit *test)
 	join_cluster();
 	leave_cluster(VCS_UNFENCE_END_LEFT);
 	KUNIT_EXPECT_FALSE(test, *path_a.key || *path_b.key);
+}
+
+static void r2_disk_that_cannot_abort_is_refused(struct kunit *test)
+{
+	world.b.cannot_abort = true;
+	join_cluster();
+	KUNIT_EXPECT_FALSE(test, world.unfenced || world.b.reserved || *path_b.key);
+}
+
+static void r2_unsupported_preempt_fails_at_once(struct kunit *test)
+{
+	join_cluster();
+	world.a.cannot_abort = true;
+	KUNIT_EXPECT_EQ(test, fence_peer(test, INCARNATION, 50), VCS_FENCE_FAILED);
 }
 
 static void r2_fence_waits_for_the_abort(struct kunit *test)
@@ -589,11 +695,11 @@ static void r5_new_path_waits_for_an_old_one(struct kunit *test)
 	join_cluster();
 	path_a.broken = true;
 	add_new_path();
-	KUNIT_EXPECT_TRUE(test, *new_path.key && new_path.registered_idle);
-	KUNIT_EXPECT_FALSE(test, new_path.unblocked);
+	KUNIT_EXPECT_TRUE(test, *new_path.key && new_path.registered_claimed);
+	KUNIT_EXPECT_FALSE(test, new_path.released);
 	path_a.broken = false;
 	run_for(WAIT_MS);
-	KUNIT_EXPECT_TRUE(test, new_path.unblocked);
+	KUNIT_EXPECT_TRUE(test, new_path.released);
 }
 
 static void r5_new_path_waits_for_the_majority(struct kunit *test)
@@ -602,24 +708,63 @@ static void r5_new_path_waits_for_the_majority(struct kunit *test)
 	path_a.broken = true;
 	world.quorum_renews = true;
 	add_new_path();
-	KUNIT_EXPECT_TRUE(test, new_path.unblocked);
+	KUNIT_EXPECT_TRUE(test, new_path.released);
 }
 
 /* The node may have been fenced between an earlier lease renewal and the registration. */
-static void r5_earlier_renewal_unblocks_no_path(struct kunit *test)
+static void r5_earlier_renewal_releases_no_path(struct kunit *test)
 {
-	struct reserve_ctx *ctx = kunit_kzalloc(test, sizeof(*ctx), GFP_KERNEL);
-	struct reserve_disk *disk = kunit_kzalloc(test, sizeof(*disk), GFP_KERNEL);
-	struct reserve_path *path = kunit_kzalloc(test, sizeof(*path), GFP_KERNEL);
+	join_cluster();
+	path_a.broken = true;
+	world.quorum_renews = true;
+	run_for(2 * WAIT_MS);
+	world.quorum_renews = false;
+	add_new_path();
+	KUNIT_EXPECT_TRUE(test, *new_path.key && !new_path.released);
+}
 
-	KUNIT_ASSERT_TRUE(test, ctx && disk && path);
-	disk->ctx = ctx;
-	path->disk = disk;
-	path->key_seen_ns = 2000 * NSEC_PER_MSEC;
-	ctx->quorum_renewed_ms = 2000;
-	KUNIT_EXPECT_TRUE(test, reserve_key_is_unverified_locked(path));
-	ctx->quorum_renewed_ms++;
-	KUNIT_EXPECT_FALSE(test, reserve_key_is_unverified_locked(path));
+/* The node may have been fenced, and then have become quorate by powering off the others. */
+static void r5_majority_of_a_later_view_releases_no_path(struct kunit *test)
+{
+	join_cluster();
+	path_a.broken = true;
+	add_new_path();
+	world.generation++;
+	world.quorum_renews = true;
+	run_for(3 * WAIT_MS);
+	KUNIT_EXPECT_TRUE(test, *new_path.key && !new_path.released);
+}
+
+static void r5_keys_from_an_earlier_view_allow_no_register(struct kunit *test)
+{
+	join_cluster();
+	path_a.broken = true;
+	new_path.present = true;
+	new_path.reply_ms = WAIT_MS;
+	run_pathd(NULL);
+	/* The reply to READ KEYS is on its way. */
+	run_for(3 * WAIT_MS / 2);
+	fence_local_node(&world.a);
+	world.generation++;
+	world.quorum_renews = true;
+	run_for(OFF_MS);
+	KUNIT_EXPECT_EQ(test, *new_path.key, 0);
+}
+
+static void deleted_path_does_not_end_verification_by_the_majority(struct kunit *test)
+{
+	join_cluster();
+	path_a.broken = true;
+	add_new_path();
+	new_path.present = false;
+	run_for(WAIT_MS);
+	world.generation++;
+	path_a.broken = false;
+	run_for(2 * WAIT_MS);
+	path_a.broken = true;
+	world.quorum_renews = true;
+	add_new_path();
+	KUNIT_EXPECT_EQ(test, run_pathd(&new_path), VCS_RESERVE_PATH_USABLE);
 }
 
 static void r5_key_from_after_the_fence_is_not_used(struct kunit *test)
@@ -630,43 +775,125 @@ static void r5_key_from_after_the_fence_is_not_used(struct kunit *test)
 	run_for(2 * WAIT_MS);
 	world.a.before_register = fence_local_node;
 	add_new_path();
-	KUNIT_EXPECT_TRUE(test, *new_path.key && world.rebooted_ms);
-	KUNIT_EXPECT_FALSE(test, new_path.unblocked);
+	run_for(OFF_MS);
+	KUNIT_EXPECT_TRUE(test, *new_path.key && !*path_a.key && !world.unfenced);
+	KUNIT_EXPECT_FALSE(test, new_path.released);
 }
 
-static void r5_path_stays_blocked_after_lost_register_reply(struct kunit *test)
+static void r5_path_stays_claimed_after_lost_register_reply(struct kunit *test)
 {
 	join_cluster();
 	path_a.broken = true;
 	new_path.loses_replies = BIT(REGISTER);
 	add_new_path();
-	new_path.sdev.sdev_state = SDEV_TRANSPORT_OFFLINE;
-	reserve_scan_all();
-	run_for(3 * WAIT_MS);
-	KUNIT_EXPECT_TRUE(test, *new_path.key && !new_path.unblocked);
+	KUNIT_EXPECT_TRUE(test, *new_path.key && !new_path.released);
 }
 
-static void add_device(struct work_struct *work)
+/* The key may stem from a late REGISTER on a device that has been deleted since. */
+static void r5_key_found_on_a_new_path_is_verified(struct kunit *test)
 {
-	reserve_wait_for_removed_paths("a");
-}
-
-static void r5_removed_unverified_path_delays_new_devices(struct kunit *test)
-{
-	static DECLARE_WORK(add_work, add_device);
-
 	join_cluster();
 	path_a.broken = true;
 	add_new_path();
 	new_path.present = false;
-	new_path.sdev.sdev_state = SDEV_DEL;
+	run_for(WAIT_MS);
+	new_path.released = false;
+	add_new_path();
+	KUNIT_EXPECT_FALSE(test, new_path.released);
+	KUNIT_EXPECT_EQ(test, run_pathd(&new_path), VCS_RESERVE_PATH_UNUSABLE);
+}
+
+static void r5_lost_key_is_registered_only_on_a_claimed_path(struct kunit *test)
+{
+	join_cluster();
+	add_new_path();
+	new_path.in_multipath = true;
+	*new_path.key = 0;
+	run_for(3 * WAIT_MS);
+	KUNIT_EXPECT_FALSE(test, *new_path.key || world.rebooted_ms || world.unfenced);
+	KUNIT_EXPECT_EQ(test, run_pathd(&new_path), VCS_RESERVE_PATH_UNUSABLE);
+	new_path.in_multipath = false;
 	run_for(2 * WAIT_MS);
-	queue_work(reserve_wq, &add_work);
+	KUNIT_EXPECT_TRUE(test, *new_path.key && !new_path.claimed && world.unfenced);
+}
+
+static void r5_no_late_register_on_a_port_that_has_another_path(struct kunit *test)
+{
+	new_path.port = path_a.port;
+	join_cluster();
+	add_new_path();
+	KUNIT_EXPECT_TRUE(test, !*new_path.key && new_path.claimed);
+	leave_cluster(VCS_UNFENCE_END_LEFT);
+
+	/* At the join it is registered, but the REGISTER must be known to have ended. */
+	new_path.reply_ms = 10;
+	new_path.loses_replies = BIT(REGISTER) | BIT(RESERVE_ACTION);
+	new_path.in_multipath = true;
+	world.unfenced = false;
+	join_cluster();
+	new_path.in_multipath = false;
 	run_for(WAIT_MS);
-	KUNIT_EXPECT_TRUE(test, work_busy(&add_work));
-	path_a.broken = false;
+	KUNIT_EXPECT_FALSE(test, world.unfenced);
+	new_path.loses_replies = 0;
 	run_for(WAIT_MS);
-	KUNIT_EXPECT_FALSE(test, work_busy(&add_work));
+	KUNIT_EXPECT_TRUE(test, world.unfenced && *new_path.key);
+}
+
+static void path_that_kept_its_key_needs_no_majority(struct kunit *test)
+{
+	join_cluster();
+	path_a.sense_key = ILLEGAL_REQUEST;
+	run_for(2 * WAIT_MS);
+	path_a.sense_key = 0;
+	run_for(3 * WAIT_MS);
+	KUNIT_EXPECT_TRUE(test, reserve_fence_ready(NULL));
+
+	path_a.sense_key = ILLEGAL_REQUEST;
+	path_a.in_multipath = false;
+	run_for(2 * WAIT_MS);
+	path_a.sense_key = 0;
+	run_for(3 * WAIT_MS);
+	/* The disk counts as lost until the path is back in multipath. */
+	KUNIT_EXPECT_EQ(test, world.state, VCS_UNFENCE_NO_STORAGE);
+	KUNIT_EXPECT_EQ(test, run_pathd(&path_a), VCS_RESERVE_PATH_USABLE);
+	run_for(2 * WAIT_MS);
+	KUNIT_EXPECT_TRUE(test, reserve_fence_ready(NULL));
+}
+
+static void path_that_leads_to_another_disk_is_no_fence(struct kunit *test)
+{
+	static struct fake_disk other;
+
+	join_cluster();
+	add_new_path();
+	other = (struct fake_disk){ .name = "other" };
+	new_path.disk = &other;
+	new_path.key = &other.keys[NEW_PATH];
+	/* A fence reads the keys before a probe has noticed anything. */
+	path_a.reply_ms = 10;
+	EXPECT_FENCE(test, INCARNATION, VCS_FENCE_STORAGE);
+	KUNIT_EXPECT_FALSE(test, world.rebooted_ms || *new_path.key);
+}
+
+static void slow_probes_do_not_starve_a_fence(struct kunit *test)
+{
+	join_cluster();
+	path_a.reply_ms = 600;
+	path_b.reply_ms = 600;
+	run_for(2 * WAIT_MS);
+	KUNIT_EXPECT_EQ(test, fence_peer(test, INCARNATION, OFF_MS), VCS_FENCE_STORAGE);
+}
+
+static void standby_path_renews_the_lease_but_the_disk_is_lost(struct kunit *test)
+{
+	join_with_watchdog(test);
+	path_a.standby = true;
+	path_b.broken = true;
+	run_for(2 * OFF_MS);
+	path_b.broken = false;
+	run_for(2 * WAIT_MS);
+	KUNIT_EXPECT_EQ(test, world.rebooted_ms, 0);
+	KUNIT_EXPECT_EQ(test, world.state, VCS_UNFENCE_NO_STORAGE);
 }
 
 static void r6_node_without_watchdog_is_never_off(struct kunit *test)
@@ -739,7 +966,7 @@ static void r6_lease_outlives_a_failed_membership(struct kunit *test)
 /* Both clusters share the watchdog. */
 static void r6_lease_is_independent_of_another_cluster(struct kunit *test)
 {
-	struct vcs_unfence other = { .disks = "c", .may_reboot = true };
+	struct vcs_unfence other = { .disks = "c", .detection_ms = 1000, .may_reboot = true };
 
 	join_with_watchdog(test);
 	world.cluster = "beta";
@@ -766,27 +993,16 @@ static void r6_fenced_node_reboots(struct kunit *test)
 	KUNIT_EXPECT_NE(test, world.rebooted_ms, 0);
 }
 
-static void r6_watchdog_failure_reboots(struct kunit *test)
+static void r6_detection_time_must_fit_the_lease(struct kunit *test)
 {
-	join_with_watchdog(test);
-	KUNIT_EXPECT_EQ(test, world.rebooted_ms, 0);
-	world.watchdog_fails = true;
-	run_for(WAIT_MS);
-	KUNIT_EXPECT_NE(test, world.rebooted_ms, 0);
-}
-
-static void r6_only_one_working_watchdog_is_accepted(struct kunit *test)
-{
-	struct inode *inode = file_inode(world.watchdog);
-
-	inode->i_mode ^= S_IFCHR ^ S_IFREG;
-	KUNIT_EXPECT_EQ(test, set_watchdog(), -ENOTTY);
-	inode->i_mode ^= S_IFCHR ^ S_IFREG;
-	world.watchdog_fails = true;
-	KUNIT_EXPECT_EQ(test, set_watchdog(), -ENOTTY);
-	world.watchdog_fails = false;
-	join_with_watchdog(test);
-	KUNIT_EXPECT_EQ(test, set_watchdog(), -EBUSY);
+	world.has_watchdog = true;
+	world.unfence.detection_ms = 8000;
+	join_cluster();
+	KUNIT_EXPECT_FALSE(test, world.unfenced || *path_a.key);
+	leave_cluster(VCS_UNFENCE_END_LEFT);
+	world.unfence.detection_ms = 0;
+	join_cluster();
+	KUNIT_EXPECT_TRUE(test, world.unfenced && !(*path_a.key & RESERVE_KEY_LEASE));
 }
 
 static void expect_refused(struct kunit *test)
@@ -818,19 +1034,31 @@ static void r7_disks_with_foreign_keys_are_refused(struct kunit *test)
 	KUNIT_EXPECT_TRUE(test, world.unfenced && !world.a.keys[FOREIGN]);
 }
 
-static void lio_or_older_member_without_key_prevents_unfence(struct kunit *test)
+static void r7_key_of_a_cloned_initiator_is_not_replaced(struct kunit *test)
+{
+	*path_a.key = make_key(3, INCARNATION, 2);
+	join_cluster();
+	KUNIT_EXPECT_FALSE(test, world.unfenced);
+	KUNIT_EXPECT_EQ(test, *path_a.key, make_key(3, INCARNATION, 2));
+	*path_a.key = make_key(1, INCARNATION - 1, 2);
+	run_for(6 * WAIT_MS);
+	KUNIT_EXPECT_TRUE(test, world.unfenced);
+}
+
+static void older_member_without_key_prevents_unfence(struct kunit *test)
 {
 	world.older_member = 3;
-	expect_refused(test);
-	world.older_member = 2;
-	path_a.sdev.vendor = "LIO-ORG ";
 	expect_refused(test);
 }
 
 static struct kunit_case cases[] = {
 	KUNIT_CASE(r1_unfence_needs_all_disks),
 	KUNIT_CASE(r1_unfence_needs_reboot_permission),
+	KUNIT_CASE(r1_unfence_needs_approval),
+	KUNIT_CASE(r1_unfence_waits_until_a_path_without_key_is_out_of_use),
 	KUNIT_CASE(r1_only_clean_leave_unregisters_key),
+	KUNIT_CASE(r2_disk_that_cannot_abort_is_refused),
+	KUNIT_CASE(r2_unsupported_preempt_fails_at_once),
 	KUNIT_CASE(r2_fence_waits_for_the_abort),
 	KUNIT_CASE(r2_failed_preempt_proves_nothing),
 	KUNIT_CASE(r2_key_removal_is_verified),
@@ -845,10 +1073,19 @@ static struct kunit_case cases[] = {
 	KUNIT_CASE(r5_no_key_without_quorum),
 	KUNIT_CASE(r5_new_path_waits_for_an_old_one),
 	KUNIT_CASE(r5_new_path_waits_for_the_majority),
-	KUNIT_CASE(r5_earlier_renewal_unblocks_no_path),
+	KUNIT_CASE(r5_earlier_renewal_releases_no_path),
+	KUNIT_CASE(r5_majority_of_a_later_view_releases_no_path),
+	KUNIT_CASE(r5_keys_from_an_earlier_view_allow_no_register),
+	KUNIT_CASE(deleted_path_does_not_end_verification_by_the_majority),
 	KUNIT_CASE(r5_key_from_after_the_fence_is_not_used),
-	KUNIT_CASE(r5_path_stays_blocked_after_lost_register_reply),
-	KUNIT_CASE(r5_removed_unverified_path_delays_new_devices),
+	KUNIT_CASE(r5_path_stays_claimed_after_lost_register_reply),
+	KUNIT_CASE(r5_key_found_on_a_new_path_is_verified),
+	KUNIT_CASE(r5_lost_key_is_registered_only_on_a_claimed_path),
+	KUNIT_CASE(r5_no_late_register_on_a_port_that_has_another_path),
+	KUNIT_CASE(path_that_kept_its_key_needs_no_majority),
+	KUNIT_CASE(path_that_leads_to_another_disk_is_no_fence),
+	KUNIT_CASE(slow_probes_do_not_starve_a_fence),
+	KUNIT_CASE(standby_path_renews_the_lease_but_the_disk_is_lost),
 	KUNIT_CASE(r6_node_without_watchdog_is_never_off),
 	KUNIT_CASE(r6_each_request_waits_out_the_lease),
 	KUNIT_CASE(r6_lease_needs_a_disk_or_the_majority),
@@ -856,10 +1093,10 @@ static struct kunit_case cases[] = {
 	KUNIT_CASE(r6_lease_outlives_a_failed_membership),
 	KUNIT_CASE(r6_lease_is_independent_of_another_cluster),
 	KUNIT_CASE(r6_fenced_node_reboots),
-	KUNIT_CASE(r6_watchdog_failure_reboots),
-	KUNIT_CASE(r6_only_one_working_watchdog_is_accepted),
+	KUNIT_CASE(r6_detection_time_must_fit_the_lease),
 	KUNIT_CASE(r7_disks_with_foreign_keys_are_refused),
-	KUNIT_CASE(lio_or_older_member_without_key_prevents_unfence),
+	KUNIT_CASE(r7_key_of_a_cloned_initiator_is_not_replaced),
+	KUNIT_CASE(older_member_without_key_prevents_unfence),
 	{}
 };
 

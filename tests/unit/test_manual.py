@@ -48,7 +48,8 @@ def test_every_option_is_documented(files, pattern, heading, manual_page):
     names = {name for path in support.TOP.glob(files)
              for name in re.findall(pattern, path.read_text())}
     assert names, f'the pattern no longer matches {files}'
-    assert names <= {word for row in table_rows(heading) for word in re.findall(r'\w+', row[0])}
+    assert names <= {word for row in table_rows(heading)
+                     for word in re.findall(r'\w[\w-]*', row[0])}
     if manual_page:
         assert names <= set(re.findall(r'^``(\w+)', page(f'man/{manual_page}'), re.MULTILINE))
 
@@ -64,14 +65,6 @@ def test_reference_and_manual_pages_have_the_same_numbers(heading, manual_page):
             assert re.search(rf'default (is )?{default}\b', text), name
         if re.fullmatch(r'\d+ to \d+', limits):
             assert re.search(rf'\b{limits}\b', text), name
-
-
-def test_every_module_parameter_in_sysfs_has_an_abi_entry():
-    files = {f'/sys/module/vcs_{path.parent.name.removesuffix("_plugin")}/parameters/{name}'
-             for path in support.TOP.glob('*_plugin/*.c')
-             for name in re.findall(r'^module_param\w*\((\w+),.* 0\d+\);', path.read_text(), re.M)}
-    abi = (support.TOP / 'Documentation/ABI/testing/sysfs-module-vcs').read_text()
-    assert files == set(re.findall(r'^What:\s+(\S+)', abi, re.M))
 
 
 def test_every_vcsctl_command_and_option_is_documented(shell):

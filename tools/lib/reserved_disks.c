@@ -4,27 +4,22 @@
  * logical volumes and multipath devices are resolved through sysfs.
  */
 #include <errno.h>
-#include <fcntl.h>
 #include <glob.h>
 #include <limits.h>
 #include <linux/vcs.h>
-#include <scsi/scsi.h>
-#include <scsi/sg.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
-#include <sys/ioctl.h>
 #include <sys/sysmacros.h>
 #include <unistd.h>
 #include "file.h"
 #include "reserved_disks.h"
+#include "scsi_pr.h"
 
-/* PERSISTENT RESERVE IN, SPC-4 6.15.3. */
-#define READ_RESERVATION	0x01
+/* The reply to READ RESERVATION, SPC-4 6.15.3. */
 #define REPLY_LEN		24
 #define REPLY_TYPE_OFFSET	21
 #define WRITE_EXCLUSIVE_ALL	0x07
-#define COMMAND_MS		5000
 
 #define WWID_SIZE		96
 
@@ -36,29 +31,12 @@ struct walk {
 };
 
 /* Returns true if the disk is online and has the reservation type that vcs_reserve uses. */
-static bool disk_is_reserved(const char *sysfs_dir)
+static bool disk_is_reserved(const char *name)
 {
-	unsigned char cdb[10] = { PERSISTENT_RESERVE_IN, READ_RESERVATION, [8] = REPLY_LEN };
-	unsigned char reply[REPLY_LEN] = { 0 };
-	struct sg_io_hdr io = {
-		.interface_id = 'S', .cmdp = cdb, .cmd_len = sizeof(cdb), .timeout = COMMAND_MS,
-		.dxfer_direction = SG_DXFER_FROM_DEV, .dxferp = reply, .dxfer_len = sizeof(reply),
-	};
-	char path[NAME_MAX + 8], state[16];
-	int fd, tries = 3;
+	uint8_t reply[REPLY_LEN];
 
-	if (!file_read_line(state, sizeof(state), "%s/device/state", sysfs_dir) ||
-	    strcmp(state, "running"))
-		return false;
-	snprintf(path, sizeof(path), "/dev%s", strrchr(sysfs_dir, '/'));
-	fd = open(path, O_RDONLY | O_NONBLOCK | O_CLOEXEC);
-	if (fd < 0)
-		return false;
-	/* Retry, because the first command may return a unit attention. */
-	while (!ioctl(fd, SG_IO, &io) && io.masked_status == CHECK_CONDITION && --tries)
-		;
-	close(fd);
-	return reply[REPLY_TYPE_OFFSET] == WRITE_EXCLUSIVE_ALL;
+	return !scsi_pr_in(name, SCSI_PR_READ_RESERVATION, reply, sizeof(reply)) &&
+	       reply[REPLY_TYPE_OFFSET] == WRITE_EXCLUSIVE_ALL;
 }
 
 static bool disk_name_is_listed(const struct walk *walk, const char *name)
@@ -78,7 +56,7 @@ static bool disk_is_listed_or_exempt(const struct walk *walk, const char *sysfs_
 	bool is_nvme = !strncmp(device, "nvme", 4);
 	char wwid[WWID_SIZE], name[WWID_SIZE + 8];
 
-	if (!walk->has_disks && (is_nvme || !disk_is_reserved(sysfs_dir)))
+	if (!walk->has_disks && (is_nvme || !disk_is_reserved(device)))
 		return true;
 	if (!file_read_line(wwid, sizeof(wwid), "%s/%s", sysfs_dir,
 			    is_nvme ? "wwid" : "device/wwid")) {

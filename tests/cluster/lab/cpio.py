@@ -80,7 +80,7 @@ def _libraries(program, root):
     if root:
         usr = f'{root}/usr/lib/x86_64-linux-gnu'
         environment['LD_LIBRARY_PATH'] = (f'{usr}:{root}/lib/x86_64-linux-gnu:'
-                                          f'{usr}/systemd:{usr}/ceph')
+                                          f'{usr}/systemd:{usr}/ceph:{root}/lib:{root}/usr/lib')
     lines = subprocess.run(['ldd', program], capture_output=True, text=True, check=False,
                            env=environment).stdout.splitlines()
     for line in lines:

@@ -1,16 +1,17 @@
 # SPDX-License-Identifier: GPL-2.0-only
 """A cluster on a SAN that fences with vcs_reserve and has no power switch.
 
-It runs in User-mode Linux, with softdog as its watchdog. The target's log is
-the evidence for what reached the disks. Arguments named start are lab times.
+The hosts run udev and multipathd. The watchdog is an emulated one in QEMU, and
+softdog in User-mode Linux. The target's log is the evidence for what reached
+the disks. Arguments named start are lab times.
 """
 
 import re
 
-from lab import process
-from lab.errors import CheckFailed
+from lab import initramfs, process
+from lab.errors import CheckFailed, TimedOut
 
-from . import gfs2, san
+from . import gfs2, multipath, san
 from .cluster import Cluster
 from .filesystems import Filesystems
 
@@ -23,10 +24,9 @@ OFF_AFTER_FENCE = 10
 PATH_TIMEOUT = 16
 
 PRELOAD = '/usr/lib/lab/hardware_watchdog.so'
-UP = f'LD_PRELOAD={PRELOAD} vcsctl cluster up lab'
 METHOD = '/sys/cluster/lab/fence_methods/reserve'
 UNFENCE_DETAIL = f'{METHOD}/unfence_detail'
-TRUST_LIO = 'echo {} >/sys/module/vcs_reserve/parameters/trust_lio'
+DAEMONS = initramfs.project_programs('vcs-pathd', 'vcs-watchdogd')
 
 
 def add_preload(archive):
@@ -34,8 +34,45 @@ def add_preload(archive):
 
 
 # For the lab marker. "vcsctl cluster up" configures only cman.
-NEEDS = {**san.needs(disks=2), 'software': (san.INITIATOR, add_preload), 'providers': ['cman'],
-         'portable': False, 'dlm': True}
+NEEDS = {**san.needs(disks=2), 'providers': ['cman'], 'portable': False, 'dlm': True,
+         'software': (san.INITIATOR, multipath.add_software, DAEMONS, add_preload)}
+
+
+def start_watchdogd(host, watchdog=True):
+    """Without the preload, or without the driver, the daemon finds no suitable watchdog."""
+    prefix = ''
+    if watchdog:
+        in_qemu = host.lab.mode == 'qemu'
+        prefix = 'modprobe i6300esb;' if in_qemu else f'export LD_PRELOAD={PRELOAD};'
+    return host.spawn(f'{prefix} exec vcs-watchdogd -f', 'watchdogd')
+
+
+def start_pathd(host, trust_lio=True):
+    return host.spawn(f'exec vcs-pathd -f {"--trust-lio" if trust_lio else ""}', 'pathd')
+
+
+def stop(job):
+    job.kill()
+    job.wait()
+
+
+def wait_unfence(hosts, pattern, timeout=30):
+    """Wait until pattern matches "UNFENCE_STATE: UNFENCE_DETAIL"."""
+    def read(host, path):
+        # The file does not exist before the join.
+        job = host.agent.submit('get', path)
+        job.wait()
+        return job.text().strip()
+
+    def status(host):
+        return f'{read(host, f"{METHOD}/unfence_state")}: {read(host, UNFENCE_DETAIL)}'
+
+    for host in hosts:
+        try:
+            host.lab.poll(lambda host=host: re.search(pattern, status(host)), timeout,
+                          max_interval=0.1)
+        except TimedOut as error:
+            raise CheckFailed(f'{host.name} reports "{status(host)}", not /{pattern}/') from error
 
 
 def fenced_entry(nodeid):
@@ -47,10 +84,14 @@ def off_entry(nodeid):
 
 
 class ReserveCluster(Filesystems):
-    """The first disks have a filesystem each, which leaves their last MiB free."""
+    """The first disks have a filesystem each, which leaves their last MiB free.
 
-    def __init__(self, lab, filesystems=1):
-        self.san = san.San(lab)
+    pathd and watchdogd have the daemons' jobs, by node ID.
+    """
+
+    def __init__(self, lab, filesystems=1, target='lio'):
+        self.san = san.San(lab, kind=target)
+        self.pathd, self.watchdogd = {}, {}
         self.nodeids = self.san.nodeids
         super().__init__(Cluster(lab, self.nodeids), filesystems)
         self.size = san.DISK_MIB
@@ -59,26 +100,29 @@ class ReserveCluster(Filesystems):
 
     # Starting
 
-    def connect(self, *nodeids, paths=san.PATHS):
+    def connect(self, *nodeids, paths=san.PATHS, watchdog=True, trust_lio=True, initiator=''):
         """Boot if necessary, log in, and write the default configuration."""
         nodeids = nodeids or self.nodeids
         self.boot(*nodeids)
-        self.lab.run_on_all(f'modprobe -a vcs vcs_cman vcs_reserve && {TRUST_LIO.format(1)}',
-                            nodeids)
-        self.san.connect(*nodeids, paths=paths)
+        self.lab.run_on_all('exec modprobe -a vcs vcs_cman vcs_reserve', nodeids)
+        multipath.start(self.san, nodeids)
+        self.san.connect(*nodeids, paths=paths, initiator=initiator)
+        multipath.wait_added(self.san, nodeids, len(paths) * len(self.san.disks))
+        for nodeid in nodeids:
+            self.watchdogd[nodeid] = start_watchdogd(self.lab.hosts[nodeid], watchdog)
+            self.pathd[nodeid] = start_pathd(self.lab.hosts[nodeid], trust_lio)
         self.configure(nodeids)
 
     def configure(self, nodeids, options='', disks=None):
         lines = ['[cluster]', 'profile = real', options,
-                 *(f'disk = {san.wwid(disk)}' for disk in disks or self.san.disks),
+                 *(f'disk = {self.san.wwid(disk)}' for disk in disks or self.san.disks),
                  *(f'[node {node.nodeid}]\naddress = {node.host.address}' for node in self.cluster)]
         for node in self.cluster.select(nodeids):
             node.host.put('/etc/vcs/lab.conf', '\n'.join(lines) + '\n')
             node.host.put('/etc/vcs/lab.key', self.cluster.key, 0o600)
 
-    def up(self, *nodeids, watchdog=True):
-        self.lab.run_on_all(UP if watchdog else 'vcsctl cluster up lab',
-                            nodeids or self.nodeids, 120)
+    def up(self, *nodeids):
+        self.lab.run_on_all('exec vcsctl cluster up lab', nodeids or self.nodeids, 120)
 
     def down(self, *nodeids):
         self.lab.run_on_all('exec vcsctl cluster down lab', nodeids or self.nodeids, 120)
@@ -87,10 +131,10 @@ class ReserveCluster(Filesystems):
         gfs2.start_dlmd(self.cluster, *nodeids)
 
     def join(self, *nodeids, options='', watchdog=True):
-        self.connect(*nodeids)
+        self.connect(*nodeids, watchdog=watchdog)
         if options:
             self.configure(nodeids, options)
-        self.up(*nodeids, watchdog=watchdog)
+        self.up(*nodeids)
         self.start_dlmd(*nodeids)
 
     def start(self, **arguments):
@@ -101,21 +145,12 @@ class ReserveCluster(Filesystems):
             f'^(complete|degraded|no-storage).* through {2 * len(self.san.disks)} paths')
         return self
 
-    def wait_unfence(self, nodeids, pattern):
-        """Wait until pattern matches "UNFENCE_STATE: UNFENCE_DETAIL"."""
-        def read(host, path):
-            # The file does not exist before the join.
-            job = host.agent.submit('get', path)
-            job.wait()
-            return job.text().strip()
+    def wait_unfence(self, nodeids, pattern, timeout=30):
+        wait_unfence([self.lab.hosts[nodeid] for nodeid in nodeids], pattern, timeout)
 
-        def matches(host):
-            state = read(host, f'{METHOD}/unfence_state')
-            return re.search(pattern, f'{state}: {read(host, UNFENCE_DETAIL)}')
-
-        for node in self.cluster.select(nodeids):
-            self.lab.poll(lambda node=node: matches(node.host), 30,
-                          f'/{pattern}/ in {METHOD} on {node.host.name}', max_interval=0.1)
+    def wait_all_paths(self, *nodeids):
+        """Wait until multipathd uses all paths again."""
+        multipath.wait_paths(self.san, nodeids or self.nodeids, 2 * len(self.san.disks))
 
     def write(self, *nodeids):
         self.mount(*nodeids)

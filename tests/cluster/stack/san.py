@@ -1,10 +1,9 @@
 # SPDX-License-Identifier: GPL-2.0-only
-"""A SAN: the lab's last host serves disks to the others by iSCSI (LIO).
+"""A SAN: the lab's last host serves disks to the others by iSCSI.
 
-There is one network for each path. Hosts have the disks as /dev/sd* and, in a
-SAN with several paths, as /dev/mapper/diskN. Shell scripts stand in for
-multipathd. hold() and the target's log need tests/kernels/lio.patch, which only
-User-mode Linux has.
+There is one network for each path, and hosts have the disks as /dev/sd*. The
+target is LIO or tgt. hold() and the target's log need tests/kernels/lio.patch,
+which only User-mode Linux has; in QEMU, LIO is Debian's unpatched one.
 """
 
 import re
@@ -20,11 +19,11 @@ DISK_MIB = 96
 CONFIGFS = '/sys/kernel/config/target'
 FIRST_DISK = f'{CONFIGFS}/core/iblock_0/disk1'
 INITIATOR = initramfs.packaged_programs('iscsi', 'iscsid', 'iscsiadm', 'dmsetup', 'sg_persist')
+TGT = initramfs.packaged_programs('tgt', 'tgtd', 'tgtadm')
 
 ADD_ADDRESSES = 'for net in 78 79; do ip address add 10.$net.0.$NODEID/24 dev eth0; done'
-# LIO distinguishes the paths of a host only by their portal groups. With
-# emulate_tas, an abort would wait for the failed host to acknowledge it.
-SERVE = '''set -e
+# With emulate_tas, an abort would wait for the failed host to acknowledge it.
+SERVE_LIO = '''set -e
     modprobe -a configfs target_core_iblock iscsi_target_mod
     mount -t configfs config /sys/kernel/config
     partition /dev/shared {count} {size}
@@ -38,9 +37,8 @@ SERVE = '''set -e
         echo 1 >$disk/enable
         echo 0 >$disk/attrib/emulate_tas
     done
-    for net in 78 79; do
-        group=$PWD/iscsi/{iqn}:disks/tpgt_$net
-        mkdir -p $group/np/10.$net.0.$NODEID:3260
+    mkdir -p {portals}
+    for group in $PWD/iscsi/{iqn}:disks/tpgt_*; do
         for i in $(seq {count}); do
             lun=lun_$((i - 1))
             mkdir $group/lun/$lun
@@ -53,42 +51,38 @@ SERVE = '''set -e
         echo 0 >$group/attrib/authentication
         echo 1 >$group/enable
     done'''
+SERVE_TGT = '''set -e
+    partition /dev/shared {count} {size}
+    mkdir -p /run/tgtd
+    tgtd -f >/dev/null 2>&1 &
+    until tgtadm -L iscsi -m target -o new -t 1 -T {iqn}:disks 2>/dev/null; do usleep 100000; done
+    for i in $(seq {count}); do
+        tgtadm -L iscsi -m logicalunit -o new -t 1 -l $i -b {device}$i
+    done
+    tgtadm -L iscsi -m target -o bind -t 1 -I ALL'''
 START_ISCSID = f'''set -e
     [ -d /sys/module/iscsi_tcp ] || modprobe -a iscsi_tcp sd_mod dm_multipath dm_round_robin
     mkdir -p /etc/iscsi /run/lock/iscsi
-    echo InitiatorName={IQN}:$NODEID >/etc/iscsi/initiatorname.iscsi
+    echo InitiatorName={IQN}:${{INITIATOR:-$NODEID}} >/etc/iscsi/initiatorname.iscsi
     printf 'node.%s = 5\\n' session.timeo.replacement_timeout 'conn[0].timeo.noop_out_interval' \\
         'conn[0].timeo.noop_out_timeout' >/etc/iscsi/iscsid.conf
     iscsid -f &'''
 LOG_IN = '''set -e
     count() {{ set -- /dev/sd*; [ -e $1 ] || shift; devices=$#; }}
     count; goal=$((devices + {count}))
-    portal="-m node -T {iqn}:disks -p 10.{network}.0.{target}:3260,{network}"
+    portal="-m node -T {iqn}:disks -p 10.{network}.0.{target}:3260,{group}"
     iscsiadm $portal -o new
     iscsiadm $portal --login
-    until count; [ $devices = $goal ]; do usleep 15000; done
-    usleep 10000 # udev and multipathd take longer'''
-# Requests use the paths in turn, and wait if there is none.
-MAP_PATHS = '''set -e
-    for i in {disks}; do
-        set -- /sys/class/scsi_disk/*:$((i - 1))/device/block/*/dev
-        table="0 {sectors} multipath 1 queue_if_no_path 0 1 1 round-robin 0 $# 1"
-        for path; do read -r device <$path; table="$table $device 1"; done
-        if [ -e /dev/mapper/disk$i ]; then
-            dmsetup --noudevsync reload disk$i --table "$table"
-            dmsetup --noudevsync --noflush --nolockfs resume disk$i
-        else
-            dmsetup --noudevsync create disk$i --table "$table"
-        fi
-    done
-    dmsetup mknodes'''
-REINSTATE_PATHS = '''set -e
-    for path in /sys/class/scsi_disk/*; do
-        until grep -q running $path/device/state; do usleep 100000; done
-        usleep 30000
-        dmsetup message disk$((${path##*:} + 1)) 0 reinstate_path $(cat $path/device/block/*/dev)
-    done'''
-ALUA_ACTIVE, ALUA_UNAVAILABLE = 0, 3
+    until count; [ $devices = $goal ]; do usleep 15000; done'''
+ALUA_GROUP = f'{FIRST_DISK}/alua/separate'
+ALUA_STATES = {'active': 0, 'standby': 2, 'unavailable': 3}
+# The portal group of each path. LIO keeps one write permission for all sessions
+# of a host in a group. targetcli puts all portals into one group by default.
+PORTAL_GROUPS = {
+    'lio': {78: 78, 79: 79},
+    'lio-one-group': {78: 78, 79: 78},
+    'tgt': {78: 1, 79: 1},
+}
 
 
 def needs(nodes=3, disks=1):
@@ -97,51 +91,54 @@ def needs(nodes=3, disks=1):
             'software': (INITIATOR,)}
 
 
-def wwid(disk):
-    return f'naa.6001405{disk:09x}{"0" * 16}'
-
-
 class San:
-    """target is the serving host, nodeids are the others, and disks the disks' numbers."""
+    """target is the serving host, nodeids are the others, and disks the disks' numbers.
 
-    def __init__(self, lab, paths=PATHS):
+    kind is a key of PORTAL_GROUPS. "tgt" needs TGT in the lab's software.
+    """
+
+    def __init__(self, lab, paths=PATHS, kind='lio'):
         self.lab = lab
         self.paths = paths
+        self.kind = kind
         *self.nodeids, target = lab.nodeids
         self.target = lab.hosts[target]
         self.disks = range(1, lab.needs.disk_size // DISK_MIB + 1)
-        script = SERVE.format(count=len(self.disks), size=DISK_MIB, device=disk_device(lab),
-                              iqn=IQN, hosts=' '.join(map(str, self.nodeids)))
+        portals = (f'iscsi/{IQN}:disks/tpgt_{group}/np/10.{path}.0.{target}:3260'
+                   for path, group in PORTAL_GROUPS[kind].items())
+        script = (SERVE_TGT if kind == 'tgt' else SERVE_LIO).format(
+            count=len(self.disks), size=DISK_MIB, device=disk_device(lab), iqn=IQN,
+            hosts=' '.join(map(str, self.nodeids)), portals=' '.join(portals))
         lab.run_on_all(f'{ADD_ADDRESSES}\n{script}', [target], 120)
+
+    def wwid(self, disk):
+        if self.kind == 'tgt':
+            return f'naa.60000000000000000e0000000001{disk:04x}'
+        return f'naa.6001405{disk:09x}{"0" * 16}'
 
     # Initiators
 
-    def connect(self, *nodeids, paths=None):
-        """Log in after a boot. /dev/shared becomes the first disk's first path."""
+    def connect(self, *nodeids, paths=None, initiator=''):
+        """Log in after a boot. /dev/shared becomes the first disk's first path.
+
+        initiator is the node whose initiator name these hosts use, if not their own.
+        """
         nodeids = nodeids or self.nodeids
-        self.lab.run_on_all(f'{ADD_ADDRESSES}\nln -sf sda /dev/shared\n{START_ISCSID}', nodeids)
+        self.lab.run_on_all(f'{ADD_ADDRESSES}\nln -sf sda /dev/shared\n'
+                            f'INITIATOR={initiator}\n{START_ISCSID}', nodeids)
         if paths := self.paths if paths is None else paths:
             self.log_in(nodeids, *paths)
 
     def login_command(self, path):
-        return LOG_IN.format(iqn=IQN, network=path, target=self.target.nodeid,
-                             count=len(self.disks))
+        return LOG_IN.format(iqn=IQN, network=path, group=PORTAL_GROUPS[self.kind][path],
+                             target=self.target.nodeid, count=len(self.disks))
 
     def log_in(self, nodeids, *paths):
-        """Add paths, which the multipath devices use at once."""
-        scripts = [self.login_command(path) for path in paths]
-        if len(self.paths) > 1:
-            scripts.append(MAP_PATHS.format(disks=' '.join(map(str, self.disks)),
-                                            sectors=DISK_MIB << 11))
-        self.lab.run_on_all('\n'.join(scripts), nodeids, 120)
+        self.lab.run_on_all('\n'.join(map(self.login_command, paths)), nodeids, 120)
 
     def log_out(self, nodeid, path):
         self.lab.hosts[nodeid].run(
             f'exec iscsiadm -m node -p 10.{path}.0.{self.target.nodeid}:3260 --logout')
-
-    def reinstate(self, *nodeids):
-        """Do what multipathd does when failed paths work again."""
-        self.lab.run_on_all(REINSTATE_PATHS, nodeids or self.nodeids, 120)
 
     # The target
 
@@ -149,20 +146,30 @@ class San:
         """Delay this node's writes in the target, until another node or 0 is given."""
         self.target.put('/sys/module/target_core_iblock/parameters/hold', f'{IQN}:{nodeid}', 0o200)
 
-    def set_available(self, path, available):
-        """Set the ALUA state of the first disk on one portal."""
-        self.target.run(f'''set -e
-            group={FIRST_DISK}/alua/separate
-            if [ ! -d $group ]; then
-                mkdir $group
-                echo 1 >$group/tg_pt_gp_id
-                echo separate >{CONFIGFS}/iscsi/{IQN}:disks/tpgt_{path}/lun/lun_0/alua_tg_pt_gp
-            fi
-            echo {ALUA_ACTIVE if available else ALUA_UNAVAILABLE} >$group/alua_access_state''')
+    def separate_alua_group(self):
+        """Give the second portal its own ALUA state for the first disk. Call before connect().
 
-    def keys(self):
-        """Return the reservation keys of the first disk, once for each path."""
-        text = self.target.read(f'{FIRST_DISK}/pr/res_pr_registered_i_pts')
+        Later, the hosts would rescan the path, and might find its capacity to be 0.
+        """
+        self.target.run(f'''set -e; mkdir {ALUA_GROUP}; echo 1 >{ALUA_GROUP}/tg_pt_gp_id
+            echo separate >{CONFIGFS}/iscsi/{IQN}:disks/tpgt_{PATHS[1]}/lun/lun_0/alua_tg_pt_gp''')
+
+    def set_alua_state(self, state):
+        """state is a key of ALUA_STATES."""
+        self.target.run(f'echo {ALUA_STATES[state]} >{ALUA_GROUP}/alua_access_state')
+
+    def set_mapped(self, path, mapped):
+        """Map or unmap the second disk on one portal. LIO forgets the keys of unmapped paths.
+
+        In place of an unmapped LUN 0, LIO would present a write-protected disk.
+        """
+        action = 'ln -s $PWD/lun/lun_1' if mapped else 'rm'
+        self.target.run(f'''set -e; cd {CONFIGFS}/iscsi/{IQN}:disks/tpgt_{path}
+            for acl in acls/*; do {action} $acl/lun_1/disk; done''')
+
+    def keys(self, disk=1):
+        """Return the reservation keys of a disk, once for each path."""
+        text = self.target.read(f'{CONFIGFS}/core/iblock_0/disk{disk}/pr/res_pr_registered_i_pts')
         return [int(key, 16) for key in re.findall(r'Key: 0x(\w+)', text)]
 
     def logged(self, pattern, start):

@@ -12,6 +12,7 @@
 /* Minor 1: sda1, a partition. 2: dm-0, on sda and sdb. 3: loop0, without a WWID. 4: missing. */
 static const char make_sysfs[] =
 	"set -e; mkdir -p sys/cluster/c sys/dev/block sda/device sda/sda1 sdb/device dm-0/slaves loop0\n"
+	"mkdir sys/block; ln -s $PWD/sda sys/block\n"
 	"echo naa.a >sda/device/wwid; echo naa.b >sdb/device/wwid\n"
 	"echo running >sda/device/state; echo 1 >sda/sda1/partition\n"
 	"ln -s $PWD/sda $PWD/sdb dm-0/slaves; ln -s $PWD/sda/sda1 sys/dev/block/0:1\n"

@@ -15,7 +15,7 @@
 
 #define MIN_FREE_BYTES	(1 << 20)
 #define RELOAD_MODULES \
-	"leave the cluster, run \"modprobe -r vcs_cman vcs_userbridge vcs_reserve vcs\", and join again"
+	"leave the cluster, stop vcs-pathd and vcs-watchdogd if they run, run \"modprobe -r vcs_cman vcs_userbridge vcs_reserve vcs\", and join again"
 
 /* Returns the name of a loaded module that differs from its installed file, or NULL. */
 static const char *find_replaced_module(void)
@@ -106,6 +106,8 @@ static void check_daemon_builds(struct check *check)
 		{ "vcs-fenced", "run \"systemctl restart vcs-fenced\"" },
 		{ "vcs-dlmd", "run \"systemctl reload 'vcs-dlmd@*'\"" },
 		{ "vcs-guestd", "run \"systemctl restart 'vcs-guestd@*'\"" },
+		{ "vcs-pathd", "run \"systemctl restart vcs-pathd\"" },
+		{ "vcs-watchdogd", "run \"vcsctl node drain\" and reboot" },
 		{ "vcs-corosyncd", "run \"systemctl restart vcs-corosyncd\"" },
 		{ "vcsctl",
 		  "if vcs@.service started this process, run \"vcsctl node drain\" and reboot" },

@@ -7,16 +7,14 @@
  */
 #include <errno.h>
 #include <fcntl.h>
-#include <linux/watchdog.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
-#include <sys/ioctl.h>
 #include <unistd.h>
-#include "../../../include/vcs_lease.h"
 #include "lib/fence_agent.h"
 #include "lib/fence_conf.h"
 #include "lib/file.h"
+#include "lib/virtual_host.h"
 #include "vcsctl/config/conf.h"
 #include "vcsctl/fence/override.h"
 #include "vcsctl/nodelist/store.h"
@@ -28,19 +26,6 @@
  * Virtual machines get longer failure detection timeouts, because a hypervisor may pause them for
  * seconds.
  */
-
-static bool host_is_virtual(char *type, int size)
-{
-	FILE *pipe = popen("systemd-detect-virt --vm 2>/dev/null", "re");
-
-	type[0] = '\0';
-	if (!pipe)
-		return false;
-	if (fgets(type, size, pipe))
-		type[strcspn(type, "\n")] = '\0';
-	pclose(pipe);
-	return type[0] && strcmp(type, "none");
-}
 
 static void join_choose_profile(const struct vcsctl *ctl, struct join_request *join)
 {
@@ -64,96 +49,6 @@ static void join_choose_profile(const struct vcsctl *ctl, struct join_request *j
 		fprintf(stderr, "vcsctl: using profile=real: %s\n",
 			type[0] ? "this host is not a virtual machine" :
 			"systemd-detect-virt is not available");
-}
-
-/*
- * Watchdog setup
- *
- * vcs_reserve considers a fenced node powered off once its lease has expired. This requires a
- * hardware watchdog that resets the host if its kernel hangs. A software watchdog hangs with the
- * kernel, and a virtual watchdog is paused along with its virtual machine. A node without a
- * watchdog can still join.
- */
-
-#define WATCHDOG_PARAM		"/sys/module/vcs_reserve/parameters/watchdog"
-#define WATCHDOGS_MAX		4
-#define WATCHDOG_OPEN_RETRIES	20
-#define WATCHDOG_RETRY_US	10000
-
-/* Pass the open watchdog @fd to vcs_reserve. Returns NULL on success, or an error message. */
-static const char *watchdog_pass_to_kernel(int fd)
-{
-	int seconds = VCS_WATCHDOG_S, parameter;
-	struct watchdog_info info;
-	bool given;
-
-	/*
-	 * Write the magic close character, so that the watchdog stops on the last close. A hung
-	 * kernel never closes the device, so the host is still reset.
-	 */
-	if (write(fd, "V", 1) != 1 || ioctl(fd, WDIOC_GETSUPPORT, &info))
-		return strerror(errno);
-	if (!strcmp((char *)info.identity, "Software Watchdog"))
-		return "softdog cannot reset a hung kernel";
-	if (ioctl(fd, WDIOC_SETTIMEOUT, &seconds) || seconds != VCS_WATCHDOG_S)
-		return "the device's timeout cannot be set to match the lease of vcs_reserve";
-	parameter = open(WATCHDOG_PARAM, O_WRONLY | O_CLOEXEC);
-	given = parameter >= 0 && dprintf(parameter, "%d", fd) > 0;
-	if (parameter >= 0)
-		close(parameter);
-	return given ? NULL : "vcs_reserve rejected the device";
-}
-
-static const char *watchdog_try_device(const char *name)
-{
-	const char *reason;
-	char path[64], nowayout[8];
-	int fd, retries = WATCHDOG_OPEN_RETRIES;
-
-	file_read_line(nowayout, sizeof(nowayout), "/sys/class/watchdog/%s/nowayout", name);
-	if (*nowayout == '1')
-		return "the driver's nowayout option would reset this host when the node leaves";
-	snprintf(path, sizeof(path), "/dev/%s", name);
-	/* Retry on EBUSY, because after a leave the kernel closes the device asynchronously. */
-	while ((fd = open(path, O_WRONLY | O_CLOEXEC)) < 0 && errno == EBUSY && retries--)
-		usleep(WATCHDOG_RETRY_US);
-	if (fd < 0 && errno == EBUSY)
-		return "in use by another process; for systemd, set RuntimeWatchdogSec=off";
-	if (fd < 0)
-		return strerror(errno);
-	reason = watchdog_pass_to_kernel(fd);
-	close(fd);
-	return reason;
-}
-
-static const char *watchdog_try_all_devices(void)
-{
-	const char *reason = "no device found; load this host's watchdog driver";
-	char path[32], kind[32], current[32];
-	int i;
-
-	if (host_is_virtual(kind, sizeof(kind)))
-		return "a virtual watchdog is paused along with its virtual machine";
-	if (access(WATCHDOG_PARAM, F_OK) && system("/sbin/modprobe vcs_reserve"))
-		return "cannot load module vcs_reserve";
-	if (file_read_line(current, sizeof(current), WATCHDOG_PARAM) && *current)
-		return NULL;
-	for (i = 0; reason && i < WATCHDOGS_MAX; i++) {
-		snprintf(path, sizeof(path), "/dev/watchdog%d", i);
-		if (!access(path, F_OK))
-			reason = watchdog_try_device(path + strlen("/dev/"));
-	}
-	return reason;
-}
-
-static void watchdog_setup(bool verbose)
-{
-	const char *reason = watchdog_try_all_devices();
-
-	if (reason && verbose)
-		fprintf(stderr,
-			"vcsctl: no watchdog (%s): nothing resets this node if it hangs. The other nodes can cut it off from the shared disks, but can never assume that it has stopped running\n",
-			reason);
 }
 
 /*
@@ -203,8 +98,6 @@ static void unfence_prepare(const struct vcsctl *ctl, struct join_request *join)
 {
 	if (join_has_option(join, "disks") && !join_has_option(join, "fence"))
 		join_add_options(ctl, join, "fence=reserve+upcall+manual");
-	if (join_has_option(join, "disks") && strstr(join->options, "reserve"))
-		watchdog_setup(!ctl->json);
 	if (!join_has_option(join, "unfence_agent") && any_node_has_storage_device(join))
 		join_add_options(ctl, join, "unfence_agent=1");
 }

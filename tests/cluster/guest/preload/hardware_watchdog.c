@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: GPL-2.0-only
 /*
- * Preloaded into vcsctl, which refuses softdog by its name. User-mode Linux has
- * no other watchdog; a test that hangs a host resets it as hardware would.
+ * Preloaded into vcs-watchdogd, which refuses softdog by its name. User-mode Linux
+ * has no other watchdog; a test that hangs a host resets it as hardware would.
  */
 #include <linux/watchdog.h>
 #include <stdarg.h>

@@ -1,0 +1,211 @@
+// SPDX-License-Identifier: GPL-2.0-only
+/*
+ * /dev/vcs_reserve; see <uapi/linux/vcs_reserve.h>. It has ioctls rather than netlink commands
+ * because the lease must be readable on a node that is out of memory.
+ */
+#include <linux/fs.h>
+#include <linux/module.h>
+#include <linux/poll.h>
+#include <linux/uaccess.h>
+
+#include "device.h"
+#include "lease.h"
+#include "path.h"
+#include "worker.h"
+
+union ioctl_arg {
+	struct vcs_reserve_watchdog watchdog;
+	struct vcs_reserve_disk disk;
+	struct vcs_reserve_path path;
+	struct vcs_reserve_verdict verdict;
+};
+
+/* The texts appear in the cluster log and in sysfs. */
+static bool text_is_valid(const char *text)
+{
+	for (u32 i = 0; i < VCS_RESERVE_TEXT_SIZE; i++)
+		if (text[i] < ' ' || text[i] > '~')
+			return !text[i];
+	return false;
+}
+
+/* Return the disk with the lowest ID of at least @id. A disk is hidden until its key is known. */
+static struct reserve_disk *disk_find_from_locked(u64 id)
+{
+	struct reserve_disk *disk;
+	struct reserve_ctx *ctx;
+
+	list_for_each_entry(ctx, &reserve_contexts, node)
+		reserve_for_each_disk(disk, ctx)
+			if (ctx->key_is_final && disk->id >= id)
+				return disk;
+	return NULL;
+}
+
+static struct reserve_disk *disk_find_locked(u64 id)
+{
+	struct reserve_disk *disk = disk_find_from_locked(id);
+
+	return disk && disk->id == id ? disk : NULL;
+}
+
+static int set_watchdog_locked(const struct vcs_reserve_watchdog *arg)
+{
+	struct reserve_ctx *ctx;
+
+	if (!text_is_valid(arg->problem))
+		return -EINVAL;
+	list_for_each_entry(ctx, &reserve_contexts, node) {
+		if (ctx->key_is_final)
+			continue;
+		ctx->key |= *arg->problem ? 0 : RESERVE_KEY_LEASE;
+		ctx->key_is_final = true;
+		strscpy(ctx->no_watchdog, arg->problem, sizeof(ctx->no_watchdog));
+		reserve_notify_locked();
+	}
+	return 0;
+}
+
+static int get_disk_locked(struct vcs_reserve_disk *arg)
+{
+	const struct reserve_disk *disk = arg->id + 1 ? disk_find_from_locked(arg->id + 1) : NULL;
+
+	if (!disk)
+		return -ENOENT;
+	arg->id = disk->id;
+	arg->has_watchdog = !!(disk->ctx->key & RESERVE_KEY_LEASE);
+	arg->approved = disk->approved;
+	strscpy_pad(arg->cluster, disk->ctx->cluster, sizeof(arg->cluster));
+	strscpy_pad(arg->wwid, disk->name, sizeof(arg->wwid));
+	return 0;
+}
+
+static struct reserve_path *path_find_locked(struct reserve_disk *disk, dev_t dev)
+{
+	struct reserve_path *path;
+
+	list_for_each_entry(path, &disk->paths, node)
+		if (path->handle.bdev->bd_dev == dev && disk_live(path->handle.bdev->bd_disk))
+			return path;
+	return NULL;
+}
+
+static int add_path_relock(const struct vcs_reserve_path *arg)
+{
+	struct reserve_disk *disk = disk_find_locked(arg->disk_id);
+	dev_t dev = MKDEV(arg->major, arg->minor);
+	struct reserve_path *path;
+
+	if (arg->flags & ~(VCS_RESERVE_PATH_PROBE | VCS_RESERVE_PATH_IN_SERVICE) || arg->reserved ||
+	    MAJOR(dev) != arg->major || MINOR(dev) != arg->minor)
+		return -EINVAL;
+	if (!disk)
+		return -ENOENT;
+	path = path_find_locked(disk, dev);
+	if (path) {
+		if (arg->flags & VCS_RESERVE_PATH_IN_SERVICE && reserve_path_is_usable(path))
+			path->problem = NULL;
+		if (arg->flags & VCS_RESERVE_PATH_PROBE)
+			reserve_disk_probe_locked(disk);
+		return path->state;
+	}
+
+	mutex_unlock(&reserve_lock);
+	path = reserve_path_alloc(dev);
+	mutex_lock(&reserve_lock);
+	if (IS_ERR(path))
+		return PTR_ERR(path);
+	disk = disk_find_locked(arg->disk_id);
+	if (disk && !path_find_locked(disk, dev)) {
+		reserve_path_add_locked(path, disk);
+	} else {
+		mutex_unlock(&reserve_lock);
+		reserve_path_free(path);
+		mutex_lock(&reserve_lock);
+	}
+	return disk ? VCS_RESERVE_PATH_PENDING : -ENOENT;
+}
+
+static int set_verdict_locked(const struct vcs_reserve_verdict *arg)
+{
+	struct reserve_disk *disk = disk_find_locked(arg->disk_id);
+
+	if (arg->approve > 1 || arg->reserved || !text_is_valid(arg->problem))
+		return -EINVAL;
+	if (!disk)
+		return -ENOENT;
+	strscpy(disk->verdict, arg->problem, sizeof(disk->verdict));
+	disk->approved |= arg->approve;
+	reserve_disk_wake_locked(disk);
+	return 0;
+}
+
+static int dispatch_relock(unsigned int command, union ioctl_arg *arg)
+{
+	switch (command) {
+	case VCS_RESERVE_GET_LEASE:
+		return reserve_lease_state_locked();
+	case VCS_RESERVE_SET_WATCHDOG:
+		return set_watchdog_locked(&arg->watchdog);
+	case VCS_RESERVE_GET_DISK:
+		return get_disk_locked(&arg->disk);
+	case VCS_RESERVE_ADD_PATH:
+		return add_path_relock(&arg->path);
+	case VCS_RESERVE_SET_VERDICT:
+		return set_verdict_locked(&arg->verdict);
+	default:
+		return -ENOTTY;
+	}
+}
+
+static long reserve_ioctl(struct file *file, unsigned int command, unsigned long address)
+{
+	void __user *user = (void __user *)address;
+	size_t size = _IOC_SIZE(command);
+	union ioctl_arg arg;
+	int ret;
+
+	if (_IOC_TYPE(command) != VCS_RESERVE_IOC_MAGIC || size > sizeof(arg))
+		return -ENOTTY;
+	if (size && copy_from_user(&arg, user, size))
+		return -EFAULT;
+	mutex_lock(&reserve_lock);
+	ret = dispatch_relock(command, &arg);
+	mutex_unlock(&reserve_lock);
+	if (!ret && _IOC_DIR(command) & _IOC_READ && copy_to_user(user, &arg, size))
+		return -EFAULT;
+	return ret;
+}
+
+/* file->private_data is the value of reserve_changes that the file has last reported. */
+static __poll_t reserve_poll(struct file *file, poll_table *table)
+{
+	bool changed;
+
+	poll_wait(file, &reserve_change_wait, table);
+	mutex_lock(&reserve_lock);
+	changed = file->private_data != (void *)reserve_changes;
+	file->private_data = (void *)reserve_changes;
+	mutex_unlock(&reserve_lock);
+	return changed ? EPOLLPRI : 0;
+}
+
+static int reserve_open(struct inode *inode, struct file *file)
+{
+	file->private_data = NULL;
+	return capable(CAP_SYS_ADMIN) ? nonseekable_open(inode, file) : -EPERM;
+}
+
+static const struct file_operations reserve_fops = {
+	.owner = THIS_MODULE,
+	.open = reserve_open,
+	.poll = reserve_poll,
+	.unlocked_ioctl = reserve_ioctl,
+	.compat_ioctl = compat_ptr_ioctl,
+};
+
+struct miscdevice reserve_device = {
+	.minor = MISC_DYNAMIC_MINOR,
+	.name = "vcs_reserve",
+	.fops = &reserve_fops,
+};

@@ -1,0 +1,157 @@
+// SPDX-License-Identifier: GPL-2.0-only
+/*
+ * Decides when the node counts as unfenced, and tells the core what is missing or degraded. The
+ * texts appear in "vcsctl status" and "vcsctl check".
+ */
+#include "lease.h"
+#include "path.h"
+#include "status.h"
+
+/* Delay before problems are reported. Unfencing normally completes within this time. */
+#define REPORT_DELAY_MS	1000
+
+#define path_name(path)	((path)->handle.bdev->bd_disk->disk_name)
+
+bool reserve_detection_is_too_slow_locked(const struct reserve_ctx *ctx)
+{
+	return (ctx->key & RESERVE_KEY_LEASE) &&
+	       ctx->unfence->detection_ms > RESERVE_DETECTION_MAX_MS;
+}
+
+/*
+ * Return true if I/O can use the path without a key, and would fail; or if an unverified REGISTER
+ * could later give a fenced node its access back (reserve.rst, R5).
+ */
+static bool path_prevents_unfence_locked(const struct reserve_path *path)
+{
+	if (reserve_path_is_usable(path))
+		return false;
+	if (path->register_sent && !path->disk->ctx->unfenced)
+		return !path->claim.bdev || reserve_path_shares_port_locked(path);
+	return !path->out_of_use;
+}
+
+/* Return true, and fill in @text, if @disk keeps the node from being unfenced. */
+static bool disk_is_pending_locked(const struct reserve_disk *disk, char *text, size_t size)
+{
+	const struct reserve_path *path;
+	const char *reason;
+
+	if (!disk->unfenced) {
+		if (!disk->approved)
+			reason = *disk->verdict ? disk->verdict : "waiting for vcs-pathd; start it";
+		else
+			reason = *disk->error_text ? disk->error_text : "the disk does not respond";
+		return scnprintf(text, size, "%s: %s", disk->name, reason);
+	}
+	list_for_each_entry(path, &disk->paths, node) {
+		if (!path_prevents_unfence_locked(path))
+			continue;
+		if (path->state == VCS_RESERVE_PATH_UNUSABLE && !path->out_of_use)
+			return scnprintf(text, size,
+					 "%s: path %s is in use without a key; see journalctl -u vcs-pathd",
+					 disk->name, path_name(path));
+		if (!disk->ctx->unfenced)
+			return scnprintf(text, size, "%s: path %s does not respond", disk->name,
+					 path_name(path));
+	}
+	return false;
+}
+
+static bool ctx_is_pending_locked(const struct reserve_ctx *ctx, char *text, size_t size)
+{
+	const struct reserve_disk *disk;
+
+	if (!ctx->key_is_final)
+		return scnprintf(text, size, "waiting for vcs-watchdogd; start it");
+	if (reserve_detection_is_too_slow_locked(ctx))
+		return scnprintf(text, size,
+				 "failure detection takes %u ms, but the lease allows %u; reduce heartbeat or dead_threshold",
+				 ctx->unfence->detection_ms, RESERVE_DETECTION_MAX_MS);
+	reserve_for_each_disk(disk, ctx)
+		if (disk_is_pending_locked(disk, text, size))
+			return true;
+	return false;
+}
+
+/* Describe the most serious problem of an unfenced node in @text, and return the state. */
+static enum vcs_unfence_state ctx_format_problem_locked(const struct reserve_ctx *ctx, char *text,
+							size_t size)
+{
+	const struct reserve_disk *disk;
+	const struct reserve_path *path;
+
+	disk = reserve_find_unresponsive_disk_locked(ctx, RESERVE_FRESH_MS);
+	if (disk) {
+		scnprintf(text, size,
+			  "; but %s does not respond on an active path, so this node cannot fence other nodes",
+			  disk->name);
+		return VCS_UNFENCE_NO_STORAGE;
+	}
+	reserve_for_each_disk(disk, ctx) {
+		list_for_each_entry(path, &disk->paths, node) {
+			if (!path->problem)
+				continue;
+			scnprintf(text, size, "; but path %s is not used: %s", path_name(path),
+				  path->problem);
+			return VCS_UNFENCE_DEGRADED;
+		}
+	}
+	reserve_for_each_disk(disk, ctx) {
+		if (!*disk->verdict)
+			continue;
+		scnprintf(text, size, "; but %s", disk->verdict);
+		return VCS_UNFENCE_DEGRADED;
+	}
+	if (ctx->key & RESERVE_KEY_LEASE)
+		return VCS_UNFENCE_COMPLETE;
+	scnprintf(text, size, "; but without a watchdog this node can only be storage-fenced: %s",
+		  ctx->no_watchdog);
+	return VCS_UNFENCE_DEGRADED;
+}
+
+static void ctx_report_unfenced_locked(struct reserve_ctx *ctx)
+{
+	const struct reserve_disk *disk;
+	const struct reserve_path *path;
+	enum vcs_unfence_state state;
+	char text[VCS_TEXT_MAX + 1];
+	u32 nr_paths = 0;
+	int len;
+
+	reserve_for_each_disk(disk, ctx)
+		list_for_each_entry(path, &disk->paths, node)
+			nr_paths += reserve_path_is_usable(path);
+	len = scnprintf(text, sizeof(text), "key %#llx on %u disk%s through %u path%s", ctx->key,
+			ctx->nr_disks, ctx->nr_disks == 1 ? "" : "s",
+			nr_paths, nr_paths == 1 ? "" : "s");
+	state = ctx_format_problem_locked(ctx, text + len, sizeof(text) - len);
+	vcs_unfence_report(ctx->unfence, state, text);
+}
+
+void reserve_report_if_unfenced_locked(struct reserve_ctx *ctx)
+{
+	char text[VCS_TEXT_MAX + 1];
+
+	if (ctx->unfenced || !ctx->unfence || ctx_is_pending_locked(ctx, text, sizeof(text)) ||
+	    reserve_now_ms() - ctx->disk_renewed_ms > RESERVE_FRESH_MS)
+		return;
+	ctx->unfenced = true;
+	ctx_report_unfenced_locked(ctx);
+}
+
+void reserve_report_status_locked(struct reserve_ctx *ctx)
+{
+	char text[VCS_TEXT_MAX + 1];
+
+	if (!ctx->unfence)
+		return;
+	if (ctx_is_pending_locked(ctx, text, sizeof(text))) {
+		if (reserve_now_ms() - ctx->created_ms > REPORT_DELAY_MS)
+			vcs_unfence_report(ctx->unfence, VCS_UNFENCE_PENDING, text);
+	} else if (ctx->unfenced) {
+		ctx_report_unfenced_locked(ctx);
+	} else {
+		reserve_report_if_unfenced_locked(ctx);
+	}
+}

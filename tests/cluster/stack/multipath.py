@@ -1,0 +1,104 @@
+# SPDX-License-Identifier: GPL-2.0-only
+"""Debian's udev and multipathd on the hosts of a SAN, with the project's udev rule.
+
+The disks are /dev/mapper/diskN.
+"""
+
+import re
+
+import support
+from lab import initramfs
+
+DEBIAN_RULES = ('55-dm', '56-dm-mpath', '60-multipath', '60-persistent-storage', '95-dm-notify')
+# The self-built kernels have only this path selector, and no hardware handler.
+CONFIGURATION = '''\
+defaults {{
+    find_multipaths no
+    path_selector "round-robin 0"
+    {settings}
+}}
+blacklist {{
+    devnode "!^sd[a-z]"
+}}
+blacklist_exceptions {{
+    property ".*"
+}}
+devices {{
+    device {{
+        vendor ".*"
+        product ".*"
+        hardware_handler "0"
+        path_checker tur
+        {settings}
+    }}
+}}
+overrides {{
+    path_grouping_policy multibus
+    prio const
+    detect_prio no
+}}
+multipaths {{
+{aliases}}}
+'''
+ALIAS = '    multipath {{\n        wwid 3{}\n        alias disk{}\n    }}\n'
+QUEUE = 'no_path_retry queue'
+
+
+def _find(root, name):
+    """Debian 13 has moved everything to /usr."""
+    return next(path for path in (root / name, root / 'usr' / name) if path.exists())
+
+
+def add_software(archive):
+    root = initramfs.package_root('multipath')
+    initramfs.packaged_programs('multipath', 'multipathd', 'multipath', 'dmsetup')(archive)
+    archive.add_program(_find(root, 'bin/udevadm'), 'usr/sbin/systemd-udevd', root)
+    archive.add_link('usr/sbin/udevadm', 'systemd-udevd')
+    for name in 'udev/scsi_id', 'multipath/libchecktur.so', 'multipath/libprioconst.so':
+        archive.add_program(_find(root, f'lib/{name}'), f'usr/lib/{name}', root)
+    # glibc loads it when multipathd cancels a thread.
+    archive.copy('usr/lib/x86_64-linux-gnu/libgcc_s.so.1',
+                 '/usr/lib/x86_64-linux-gnu/libgcc_s.so.1')
+    for name in DEBIAN_RULES:
+        path = f'lib/udev/rules.d/{name}.rules'
+        archive.copy(path, _find(root, path))
+    rules = (support.TOP / 'packaging/udev/61-vcs-reserve.rules.in').read_text()
+    archive.add_file('lib/udev/rules.d/61-vcs-reserve.rules',
+                     rules.replace('@sbindir@', '/usr/sbin'))
+
+
+def configure(san, nodeid, settings=QUEUE):
+    aliases = ''.join(ALIAS.format(san.wwid(disk).removeprefix('naa.'), disk) for disk in san.disks)
+    san.lab.hosts[nodeid].put('/etc/multipath.conf',
+                              CONFIGURATION.format(settings=settings, aliases=aliases))
+
+
+def start(san, nodeids):
+    """Start the daemons, before the hosts log in."""
+    for nodeid in nodeids:
+        configure(san, nodeid)
+    san.lab.run_on_all('modprobe -a dm_multipath dm_round_robin && systemd-udevd --daemon', nodeids)
+    for nodeid in nodeids:
+        san.lab.hosts[nodeid].spawn('exec multipathd -d -s', 'multipathd')
+
+
+def wait_added(san, nodeids, count):
+    """Wait until multipathd has added so many paths on each node. This starts no process."""
+    def added(host):
+        job = host.agent.submit('get', '/sys/block/sd*/holders/*/dev')
+        return 0 if job.wait() else len(job.text().split())
+
+    for host in map(san.lab.hosts.get, nodeids):
+        san.lab.poll(lambda host=host: added(host) == count, 120, f'{count} paths on {host.name}')
+
+
+def active_paths(host):
+    """Return the device numbers of the paths that the multipath devices use."""
+    return re.findall(r' (\d+:\d+) A ', host.run('exec dmsetup status --target multipath'))
+
+
+def wait_paths(san, nodeids, count):
+    """Wait until the multipath devices of each node use so many paths in total."""
+    for host in map(san.lab.hosts.get, nodeids):
+        san.lab.poll(lambda host=host: len(active_paths(host)) == count, 120,
+                     f'{count} active paths on {host.name}', max_interval=5)

@@ -1,0 +1,253 @@
+# SPDX-License-Identifier: GPL-2.0-only
+"""vcs_reserve on different targets and set-ups: it either works, or refuses the join and says why.
+
+Documentation/admin/reservations.rst has the results as a table.
+"""
+
+import re
+
+import pytest
+
+from stack import gfs2, multipath, reserve, san
+from stack.cluster import Cluster
+from stack.reserve import ReserveCluster, wait_unfence
+
+pytestmark = pytest.mark.lab(**{**reserve.NEEDS, 'disk_size': san.DISK_MIB})
+
+in_qemu = pytest.mark.lab(mode='qemu', memory=512)
+without_dlm = pytest.mark.lab(dlm=False)
+
+
+def check_refused(cluster, nodeid, reason):
+    """The node reports the reason, and cannot join a group."""
+    host = cluster.lab.hosts[nodeid]
+    cluster.wait_unfence([nodeid], f'^pending: {cluster.san.wwid(1)}: {reason}')
+    report = host.run('! vcsctl check lab')
+    assert re.search(f'^FAIL.*{reason}', report, re.M), report
+    host.run('timeout 3 vcsctl run --group g -- touch /run/ran; [ ! -e /run/ran ]')
+
+
+# iSCSI
+
+
+@without_dlm
+@pytest.mark.lab(software=[san.TGT])
+def test_tgt_is_refused_because_it_cannot_abort(lab):
+    cluster = ReserveCluster(lab, target='tgt')
+    cluster.connect(1, 2)
+    cluster.connect(3, watchdog=False)
+    cluster.up()
+    check_refused(cluster, 1, 'the target does not support PREEMPT AND ABORT')
+    check_refused(cluster, 3, 'a power loss erases its reservation .* no watchdog')
+    lab.hosts[2].run('dd if=/dev/zero of=/dev/mapper/disk1 bs=4k count=2 oflag=direct')
+
+
+@pytest.mark.release
+@without_dlm
+@in_qemu
+@pytest.mark.parametrize('target', ['lio', 'lio-one-group'])
+def test_stock_lio_is_refused(lab, target):
+    cluster = ReserveCluster(lab, target=target)
+    cluster.connect(trust_lio=False)
+    cluster.up()
+    check_refused(cluster, 1, 'LIO targets do not abort')
+    assert not cluster.san.keys()
+
+
+@pytest.mark.slow
+@without_dlm
+def test_unsafe_settings_are_refused_until_they_are_corrected(lab):
+    cluster, host = ReserveCluster(lab), lab.hosts[3]
+    cluster.connect(trust_lio=False)
+    cluster.up()
+    check_refused(cluster, 3, 'LIO targets do not abort')
+    reserve.stop(cluster.pathd[3])
+    multipath.configure(cluster.san, 3, 'no_path_retry 12')
+    host.run('multipathd reconfigure')
+    reserve.start_pathd(host)
+    check_refused(cluster, 3, 'set "no_path_retry queue"')
+    host.run(r"sed -i '/^defaults/a reservation_key 0x1' /etc/multipath.conf; "
+             "sed -i 's/no_path_retry 12/no_path_retry queue/' /etc/multipath.conf; "
+             'multipathd reconfigure')
+    check_refused(cluster, 3, 'remove "reservation_key"')
+    multipath.configure(cluster.san, 3, f'{multipath.QUEUE}\nflush_on_last_del yes')
+    host.run('multipathd reconfigure')
+    check_refused(cluster, 3, 'set "flush_on_last_del no"')
+    assert not cluster.san.keys()
+    multipath.configure(cluster.san, 3)
+    host.run('multipathd reconfigure')
+    cluster.wait_unfence([3], '^complete')
+
+
+@pytest.mark.slow
+@without_dlm
+def test_cloned_initiator_name_does_not_take_a_key(lab):
+    """Node 2 is away from the SAN, because the target allows one session for each name."""
+    cluster = ReserveCluster(lab)
+    cluster.connect(1, 2)
+    cluster.configure([1, 2], 'wait_for_all = 0')
+    cluster.up(1, 2)
+    cluster.wait_unfence([1, 2], '^complete')
+    keys = cluster.san.keys()
+    lab.network.disconnect(2, *san.PATHS)
+    cluster.connect(3, initiator=2)
+    cluster.configure([3], 'wait_for_all = 0')
+    cluster.up(3)
+    check_refused(cluster, 3, "another node has this host's iSCSI initiator name")
+    assert cluster.san.keys() == keys
+
+
+@pytest.mark.slow
+@without_dlm
+@pytest.mark.lab(hosts=3)
+def test_two_nodes_with_one_path_get_a_warning(lab):
+    cluster = ReserveCluster(lab)
+    cluster.connect(1)
+    cluster.connect(2, paths=san.PATHS[:1])
+    cluster.configure([1, 2], 'two_node = 1')
+    cluster.up()
+    cluster.wait_unfence([1], '^complete')
+    cluster.wait_unfence([2], '^degraded.*with two nodes and one path')
+
+
+def check_panicked_node_is_reset_before_it_is_declared_off(lab, cluster):
+    since, victim = lab.cursor(), lab.hosts[3]
+    victim.allow('Kernel panic')
+    victim.expect_exit()
+    victim.start('echo 0 >/proc/sys/kernel/panic; echo c >/proc/sysrq-trigger')
+    cluster[1].wait_kernel('node 3: fenced .lease.', since)
+    assert victim.state == 'off'
+
+
+@pytest.mark.release
+@in_qemu
+@pytest.mark.lab(patched=('target_core_mod',), patched_on=(4,), disk_size=2 * san.DISK_MIB)
+def test_hardware_watchdog_with_patched_lio(lab):
+    cluster = ReserveCluster(lab).start()
+    cluster.wait_unfence(cluster.nodeids, '^complete')
+    cluster.write()
+    # Only QEMU's kernel tells udev about a failed path.
+    cluster.san.set_mapped(san.PATHS[1], False)
+    cluster.wait_unfence(cluster.nodeids, '^degraded.*through 3 paths;')
+    cluster.san.set_mapped(san.PATHS[1], True)
+    cluster.wait_all_paths()
+    cluster.expect_failure(3)
+    check_panicked_node_is_reset_before_it_is_declared_off(lab, cluster.cluster)
+    cluster.wait_lines([1, 2])
+    cluster.verify(2)
+
+    # The last node to leave releases the reservation, and all watchdogs stop.
+    cluster.unmount(1, 2)
+    cluster.down(1, 2)
+    assert not cluster.san.keys()
+    lab.run_on_all('until grep -x inactive /sys/class/watchdog/watchdog0/state; do sleep 0.1; done',
+                   [1, 2])
+
+
+# NVMe over TCP. Linux can serve reservations since 6.13.
+
+with_nvmet = pytest.mark.lab(mode='qemu', kernel='sid', memory=512,
+                             software=gfs2.NEEDS['software'])
+
+NVME_UUID = '01234567-89ab-4def-8123-456789abcdef'
+NVME_DEVICE = '/dev/nvme0n1'
+SERVE_NVME = f'''set -e
+    {san.ADD_ADDRESSES}
+    modprobe nvmet_tcp
+    mount -t configfs config /sys/kernel/config
+    cd /sys/kernel/config/nvmet
+    mkdir -p subsystems/lab/namespaces/1
+    echo 1 >subsystems/lab/attr_allow_any_host
+    (cd subsystems/lab/namespaces/1; printf /dev/vda >device_path; echo {NVME_UUID} >device_uuid
+        echo 1 >resv_enable; echo 1 >enable)
+    for net in 78 79; do
+        mkdir ports/$net
+        (cd ports/$net; echo tcp >addr_trtype; echo ipv4 >addr_adrfam
+            echo 10.$net.0.$NODEID >addr_traddr; echo 4420 >addr_trsvcid)
+        ln -s $PWD/subsystems/lab ports/$net/subsystems/lab
+    done'''
+CONNECT_NVME = f'''set -e
+    {san.ADD_ADDRESSES}
+    modprobe -a nvme_tcp vcs_reserve
+    id=00000000-0000-4000-8000-00000000000%s
+    for net in 78 79; do
+        echo transport=tcp,traddr=10.$net.0.4,trsvcid=4420,nqn=lab,hostid=$id,hostnqn=nqn.lab:$id \\
+            >/dev/nvme-fabrics
+    done
+    until [ -b {NVME_DEVICE} ]; do usleep 20000; done'''
+ROUND_ROBIN = 'echo round-robin >/sys/block/nvme0n1/device/iopolicy'
+WRITE_NVME = (f'dd if=/dev/zero of={NVME_DEVICE} bs=4k seek={san.DISK_MIB * 256 - 1} count=1 '
+              'oflag=direct')
+# nvmet cannot keep the keys through a power loss.
+NVME_READY = '^degraded: key .* through 1 path; but nvme0n1: a power loss erases its keys'
+
+
+def connect_nvme(host, host_id):
+    host.lab.run_on_all(CONNECT_NVME % host_id, [host.nodeid])
+    reserve.start_watchdogd(host)
+    reserve.start_pathd(host)
+
+
+def join_on_nvmet(lab):
+    lab.run_on_all(SERVE_NVME, [4])
+    hosts = [lab.hosts[nodeid] for nodeid in (1, 2, 3)]
+    for host in hosts:
+        connect_nvme(host, host.nodeid)
+    cluster = Cluster(lab, [1, 2, 3], options=f'disks=nvme-uuid.{NVME_UUID},fence=reserve')
+    cluster.prepare()
+    cluster.join()
+    wait_unfence(hosts, '^pending.*set the iopolicy of its NVMe subsystem to round-robin')
+    lab.run_on_all(ROUND_ROBIN, cluster.nodeids)
+    wait_unfence(hosts, NVME_READY)
+    return cluster
+
+
+@pytest.mark.release
+@with_nvmet
+@without_dlm
+def test_nvme_lease_is_renewed_over_either_path(lab):
+    cluster = join_on_nvmet(lab)
+    # A node starts on either path, so let them lose different ones.
+    for nodeid in cluster.nodeids:
+        lab.network.disconnect(nodeid, san.CLUSTER_NETWORK, san.PATHS[nodeid % 2])
+    lab.sleep(20)
+    lab.network.heal()
+    wait_unfence([node.host for node in cluster], NVME_READY)
+
+
+@pytest.mark.release
+@with_nvmet
+@without_dlm
+def test_nvme_node_that_left_or_was_cloned_has_no_key(lab):
+    cluster, host = join_on_nvmet(lab), lab.hosts[3]
+    host.run(WRITE_NVME)
+    cluster.leave(3)
+    host.allow('reservation conflict')
+    host.run(f'! {WRITE_NVME}')
+
+    host.kill()
+    lab.boot(3)
+    connect_nvme(host, 2)
+    host.run(ROUND_ROBIN)
+    cluster.prepare(3)
+    cluster.join(3)
+    wait_unfence([host], "^pending.*another node has this host's .* NVMe host ID")
+    lab.sleep(2)
+    lab.hosts[2].run(WRITE_NVME)
+    wait_unfence([lab.hosts[2]], NVME_READY)
+
+
+@pytest.mark.release
+@with_nvmet
+def test_gfs2_on_nvme_survives_a_panicked_node(lab):
+    cluster = join_on_nvmet(lab)
+    lab.run_on_all(f'ln -sf {NVME_DEVICE} /dev/shared', cluster.nodeids)
+    filesystem = gfs2.Gfs2(cluster)
+    gfs2.start_dlmd(cluster)
+    filesystem.mkfs()
+    filesystem.mount()
+    filesystem.start_writer(3, 'victim')
+    filesystem.wait_writes('victim')
+    check_panicked_node_is_reset_before_it_is_declared_off(lab, cluster)
+    filesystem.write_on_all([1, 2])
+    filesystem.verify(2)

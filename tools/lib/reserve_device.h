@@ -1,0 +1,17 @@
+/* SPDX-License-Identifier: GPL-2.0-only */
+/* What vcs-watchdogd and vcs-pathd share: the device of vcs_reserve, and waiting for it. */
+#ifndef LIB_RESERVE_DEVICE_H
+#define LIB_RESERVE_DEVICE_H
+
+#include <linux/vcs_reserve.h>
+#include <stdbool.h>
+
+/* Opens /dev/vcs_reserve. Exits on failure. */
+int reserve_device_open(void);
+/*
+ * Wait at most @ms for a change in the module. Returns false if a signal was read from the signalfd
+ * @signals, which may be -1.
+ */
+bool reserve_device_wait(int device, int signals, int ms);
+
+#endif

@@ -1,0 +1,211 @@
+// SPDX-License-Identifier: GPL-2.0-only
+/*
+ * vcs-pathd: hands the paths of the cluster's disks to vcs_reserve, checks how the disks are set
+ * up, and keeps paths without a reservation key out of multipath.
+ *
+ * Each pass compares sysfs with the kernel's state, so no event needs to be remembered. Fencing
+ * and the lease do not depend on this daemon.
+ */
+#include <errno.h>
+#include <getopt.h>
+#include <limits.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/ioctl.h>
+#include <sys/sysmacros.h>
+#include <syslog.h>
+#include <systemd/sd-daemon.h>
+#include "lib/clock.h"
+#include "lib/daemon.h"
+#include "lib/log.h"
+#include "lib/reserve_device.h"
+#include "multipath.h"
+#include "verdict.h"
+
+/* Intervals between passes, if the kernel reports no change. */
+#define JOINING_MS	1000
+#define RUNNING_MS	5000
+/* Interval for checking the settings of approved disks again. */
+#define RECHECK_MS	60000
+/* How long udev waits for the key to be registered on a new path. */
+#define UDEV_WAIT_MS	3000
+#define UDEV_RETRY_MS	250
+
+enum { EXIT_USAGE = 2 };
+
+static const char usage_text[] = "usage: vcs-pathd [-f] [--trust-lio]\n"
+"       vcs-pathd --udev MAJOR:MINOR\n"
+"\n"
+"Manages the paths to the disks that vcs_reserve uses for fencing.\n"
+"\n"
+"  -f, --foreground      do not detach, and log to standard error\n"
+"      --trust-lio       accept disks of the Linux SCSI target, which must be\n"
+"                        patched; see vcs-pathd(8)\n"
+"      --udev NUMBER     for udev: check the key on one path, and exit\n"
+"  -h, --help            print this help\n";
+
+static int device;
+static bool trust_lio;
+
+#define for_each_disk(disk) for ((disk)->id = 0; !ioctl(device, VCS_RESERVE_GET_DISK, disk);)
+
+/* Returns an enum vcs_reserve_path_state, or a negative errno. */
+static int add_path(const struct vcs_reserve_disk *disk, const struct path *path, uint32_t flags)
+{
+	struct vcs_reserve_path arg = {
+		.disk_id = disk->id,
+		.major = major(path->device),
+		.minor = minor(path->device),
+		.flags = flags,
+	};
+	struct path current;
+	int state;
+
+	/* A pass can take long enough for another disk to get the name of a deleted path. */
+	if (!path_read(&current, path->name) || current.device != path->device ||
+	    strcmp(current.wwid, path->wwid))
+		return -ENOENT;
+	state = ioctl(device, VCS_RESERVE_ADD_PATH, &arg);
+	return state < 0 ? -errno : state;
+}
+
+/* Like add_path(). A path that belongs to no approved disk needs no key, so it is usable. */
+static int path_state(const struct path *path, uint32_t flags)
+{
+	struct vcs_reserve_disk disk;
+
+	for_each_disk(&disk)
+		if (disk.approved && !strcmp(disk.wwid, path->wwid))
+			return add_path(&disk, path, flags);
+	return VCS_RESERVE_PATH_USABLE;
+}
+
+static bool path_is_not_usable(const struct path *path)
+{
+	return path_state(path, 0) != VCS_RESERVE_PATH_USABLE;
+}
+
+/* Returns NULL, or a problem with a path that the kernel does not know about. */
+static const char *update_paths(const struct vcs_reserve_disk *disk, const struct path_list *paths)
+{
+	const char *problem = NULL;
+	const struct path *path;
+	int state;
+
+	for_each_path(path, paths) {
+		state = add_path(disk, path,
+				 multipath_is_held(path) ? 0 : VCS_RESERVE_PATH_IN_SERVICE);
+		if (state == -ENOTBLK)
+			problem = "NVMe reservations require Linux 6.5 or later";
+		else if (state == VCS_RESERVE_PATH_UNUSABLE)
+			multipath_hold(path);
+		/* The kernel cannot open an offline path, so it cannot give it the key. */
+		else if (state < 0 && state != -ENOENT && !multipath_hold(path))
+			problem = "multipathd did not release an offline path; is it running?";
+	}
+	return problem;
+}
+
+static void update_disk(const struct vcs_reserve_disk *disk, const struct path_list *paths,
+			bool recheck)
+{
+	struct vcs_reserve_verdict verdict;
+	const char *problem = NULL;
+
+	if (disk->approved)
+		problem = update_paths(disk, paths);
+	if (disk->approved && !recheck)
+		return;
+	verdict_decide(&verdict, disk, paths, trust_lio);
+	if (!disk->approved && verdict.approve)
+		problem = update_paths(disk, paths);
+	if (problem) {
+		verdict.approve = 0;
+		snprintf(verdict.problem, sizeof(verdict.problem), "%s", problem);
+	}
+	if (ioctl(device, VCS_RESERVE_SET_VERDICT, &verdict) && errno != ENOENT)
+		log_text(LOG_ERR, "%s: cannot report to vcs_reserve: %m", disk->wwid);
+}
+
+/* Returns the time until the next pass. */
+static int run_pass(void)
+{
+	static uint64_t recheck_ms;
+	bool recheck = now_ms() >= recheck_ms;
+	struct vcs_reserve_disk disk;
+	struct path_list all, paths;
+	int wait_ms = RUNNING_MS;
+
+	multipath_restore_paths(path_is_not_usable);
+	if (!path_list_read(&all)) {
+		log_text(LOG_ERR, "cannot list /sys/block: %m");
+		return JOINING_MS;
+	}
+	if (recheck)
+		recheck_ms = now_ms() + RECHECK_MS;
+	for_each_disk(&disk) {
+		paths = path_list_select(&all, disk.wwid);
+		update_disk(&disk, &paths, recheck);
+		if (!disk.approved)
+			wait_ms = JOINING_MS;
+	}
+	free(all.paths);
+	return wait_ms;
+}
+
+/* udev tells multipathd about a new path only after this function has returned. */
+static void handle_udev_event(const char *number)
+{
+	uint64_t deadline = now_ms() + UDEV_WAIT_MS;
+	char link[PATH_MAX], directory[PATH_MAX];
+	struct path path;
+	int state;
+
+	snprintf(link, sizeof(link), "/sys/dev/block/%s", number);
+	if (!realpath(link, directory) || !path_read(&path, basename(directory)))
+		return;
+	state = path_state(&path, VCS_RESERVE_PATH_PROBE);
+	while ((state == VCS_RESERVE_PATH_PENDING || state < 0) && now_ms() < deadline) {
+		reserve_device_wait(device, -1, UDEV_RETRY_MS);
+		state = path_state(&path, 0);
+	}
+	if (state != VCS_RESERVE_PATH_USABLE)
+		multipath_mark_held(&path);
+}
+
+int main(int argc, char **argv)
+{
+	static const struct option options[] = {
+		{ "foreground", no_argument, NULL, 'f' },
+		{ "trust-lio", no_argument, NULL, 't' },
+		{ "udev", required_argument, NULL, 'u' },
+		{ "help", no_argument, NULL, 'h' },
+		{ 0 }
+	};
+	const char *udev_device = NULL;
+	bool foreground = false;
+	int c, signals;
+
+	while ((c = getopt_long(argc, argv, "fh", options, NULL)) != -1 && c != 'h' && c != '?') {
+		foreground |= c == 'f';
+		trust_lio |= c == 't';
+		udev_device = c == 'u' ? optarg : udev_device;
+	}
+	if (c != -1 || optind < argc) {
+		fputs(usage_text, c == 'h' ? stdout : stderr);
+		return c == 'h' ? 0 : EXIT_USAGE;
+	}
+	device = reserve_device_open();
+	daemon_init("vcs-pathd", foreground || udev_device);
+	if (udev_device) {
+		handle_udev_event(udev_device);
+		return 0;
+	}
+	daemon_protect();
+	signals = daemon_open_signalfd(false);
+	sd_notify(0, "READY=1");
+	while (reserve_device_wait(device, signals, run_pass()))
+		;
+	return 0;
+}

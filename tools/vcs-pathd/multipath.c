@@ -1,0 +1,152 @@
+// SPDX-License-Identifier: GPL-2.0-only
+/*
+ * Commands to multipathd. They only keep I/O from failing: safety does not depend on them, because
+ * vcs_reserve registers a path only while it has claimed that path (reserve.rst, R5).
+ *
+ * Each path that was removed has an empty file in HELD_DIR. So a restarted daemon still restores
+ * it, and a path that an administrator has removed is left alone.
+ */
+#include <fcntl.h>
+#include <glob.h>
+#include <libgen.h>
+#include <stdarg.h>
+#include <stdio.h>
+#include <string.h>
+#include <sys/stat.h>
+#include <syslog.h>
+#include <unistd.h>
+#include "lib/log.h"
+#include "multipath.h"
+
+#define MULTIPATHD	"/sbin/multipathd"
+#define RUN_DIR		"/run/vcs"
+#define HELD_DIR	RUN_DIR "/held-paths"
+#define LINE_SIZE	128
+
+/*
+ * Run "multipathd ARGUMENTS", and find the last line of its reply that starts with @prefix after
+ * any indentation. Returns true, and the word that follows in @rest, if there is one.
+ */
+__attribute__((format(printf, 3, 4)))
+static bool multipathd(const char *prefix, char rest[LINE_SIZE], const char *format, ...)
+{
+	char arguments[LINE_SIZE], command[2 * LINE_SIZE], line[LINE_SIZE];
+	size_t len = strlen(prefix);
+	bool found = false;
+	va_list ap;
+	FILE *reply;
+
+	va_start(ap, format);
+	vsnprintf(arguments, sizeof(arguments), format, ap);
+	va_end(ap);
+	snprintf(command, sizeof(command), "exec " MULTIPATHD " %s 2>/dev/null", arguments);
+	reply = popen(command, "re");
+	if (!reply)
+		return false;
+	while (fgets(line, sizeof(line), reply)) {
+		const char *text = line + strspn(line, "\t");
+
+		if (strncmp(text, prefix, len))
+			continue;
+		found = true;
+		text += len;
+		snprintf(rest, LINE_SIZE, "%.*s", (int)strcspn(text, " \"\n"), text);
+	}
+	return !pclose(reply) && found;
+}
+
+const char *multipath_check_settings(const char *map)
+{
+	char prefix[PATH_NAME_SIZE + 1], value[LINE_SIZE];
+
+	snprintf(prefix, sizeof(prefix), "%s:", map);
+	if (!multipathd(prefix, value, "show maps raw format %%d:%%Q"))
+		return "multipathd is not monitoring this disk; start it";
+	/* An array stall would otherwise fail I/O, and GFS2 would withdraw on all nodes. */
+	if (strcmp(value, "on"))
+		return "set \"no_path_retry queue\" in /etc/multipath.conf";
+	/* multipathd would register that key on each returning path, even after a fence. */
+	if (!multipathd("none", value, "getprkey map %s", map))
+		return "remove \"reservation_key\" from /etc/multipath.conf";
+	/* This would end the queueing while all paths are held. Later sections take precedence. */
+	if (multipathd("flush_on_last_del \"", value, "show config local") &&
+	    (!strcmp(value, "yes") || !strcmp(value, "always")))
+		return "set \"flush_on_last_del no\" in /etc/multipath.conf";
+	return NULL;
+}
+
+void multipath_mark_held(const struct path *path)
+{
+	char file[sizeof(HELD_DIR) + PATH_NAME_SIZE];
+	int fd;
+
+	mkdir(RUN_DIR, 0755);
+	mkdir(HELD_DIR, 0755);
+	snprintf(file, sizeof(file), HELD_DIR "/%s", path->name);
+	fd = open(file, O_WRONLY | O_CREAT | O_CLOEXEC, 0644);
+	if (fd < 0)
+		log_text(LOG_ERR, "%s: %m; multipath may not get this path back", file);
+	else
+		close(fd);
+}
+
+bool multipath_is_held(const struct path *path)
+{
+	char file[sizeof(HELD_DIR) + PATH_NAME_SIZE];
+
+	snprintf(file, sizeof(file), HELD_DIR "/%s", path->name);
+	return !access(file, F_OK);
+}
+
+bool multipath_hold(const struct path *path)
+{
+	char prefix[PATH_NAME_SIZE + 1], rest[LINE_SIZE], map[PATH_NAME_SIZE];
+
+	/* Also remove a path that is in no map, or each reload of its map would try to add it. */
+	snprintf(prefix, sizeof(prefix), "%s:", path->name);
+	if (multipathd(prefix, rest, "show paths raw format %%d:")) {
+		multipath_mark_held(path);
+		if (multipathd("ok", rest, "del path %s", path->name))
+			log_text(LOG_WARNING, "%s: removed from multipath until it has the key",
+				 path->name);
+	}
+	if (!path_find_map(path, map))
+		return true;
+	log_text(LOG_ERR, "%s: multipathd did not remove the path from %s; is it running?",
+		 path->name, map);
+	return false;
+}
+
+/* Also succeeds if multipath is not meant to manage the path. */
+static bool add_to_multipath(const struct path *path)
+{
+	char reply[LINE_SIZE] = "";
+
+	if (access(MULTIPATHD, F_OK))
+		return true;
+	multipathd("", reply, "add path %s", path->name);
+	return !strcmp(reply, "ok") || !strcmp(reply, "blacklisted");
+}
+
+void multipath_restore_paths(bool (*must_stay)(const struct path *path))
+{
+	struct path path;
+	glob_t files;
+
+	if (glob(HELD_DIR "/*", 0, NULL, &files))
+		return;
+	for (size_t i = 0; i < files.gl_pathc; i++) {
+		if (path_read(&path, basename(files.gl_pathv[i]))) {
+			if (must_stay(&path))
+				continue;
+			if (!add_to_multipath(&path)) {
+				log_text(LOG_ERR, "%s: multipathd did not add the path; retrying",
+					 path.name);
+				continue;
+			}
+			log_text(LOG_INFO, "%s: in service again", path.name);
+		}
+		unlink(files.gl_pathv[i]);
+	}
+	globfree(&files);
+}

@@ -1,0 +1,18 @@
+/* SPDX-License-Identifier: GPL-2.0-only */
+/* Keeps paths without a reservation key out of their multipath devices. */
+#ifndef PATHD_MULTIPATH_H
+#define PATHD_MULTIPATH_H
+
+#include "paths.h"
+
+/* Returns NULL, or the multipathd setting of the device @map that prevents safe fencing. */
+const char *multipath_check_settings(const char *map);
+/* Record that multipathd may be missing @path, so that multipath_restore_paths() adds it. */
+void multipath_mark_held(const struct path *path);
+bool multipath_is_held(const struct path *path);
+/* Like multipath_mark_held(), and remove the path. Returns false if it is still in use. */
+bool multipath_hold(const struct path *path);
+/* Give each marked path back to multipathd, unless @must_stay returns true for it. */
+void multipath_restore_paths(bool (*must_stay)(const struct path *path));
+
+#endif

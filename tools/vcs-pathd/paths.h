@@ -1,0 +1,37 @@
+/* SPDX-License-Identifier: GPL-2.0-only */
+/* The SCSI disks and NVMe namespaces of this host, as sysfs lists them. */
+#ifndef PATHD_PATHS_H
+#define PATHD_PATHS_H
+
+#include <linux/vcs_reserve.h>
+#include <stdbool.h>
+#include <stddef.h>
+#include <sys/types.h>
+
+#define PATH_NAME_SIZE	32
+
+struct path {
+	char name[PATH_NAME_SIZE];		/* such as "sdb" */
+	char wwid[VCS_RESERVE_WWID_SIZE];	/* as in a "disk =" line */
+	dev_t device;
+	bool is_nvme;
+};
+
+struct path_list {
+	struct path *paths;
+	size_t nr;
+};
+
+#define for_each_path(path, list) \
+	for ((path) = (list)->paths; (path) < (list)->paths + (list)->nr; (path)++)
+
+/* Returns false unless the block device @name is a SCSI disk or NVMe namespace with a WWID. */
+bool path_read(struct path *path, const char *name);
+/* List all paths, sorted by WWID. The caller frees @list->paths. Returns false on failure. */
+bool path_list_read(struct path_list *list);
+/* Return the part of @list that leads to the disk @wwid. */
+struct path_list path_list_select(const struct path_list *list, const char *wwid);
+/* If a multipath device uses @path, copy its name, such as "dm-0", to @map. */
+bool path_find_map(const struct path *path, char map[PATH_NAME_SIZE]);
+
+#endif

@@ -1,0 +1,109 @@
+// SPDX-License-Identifier: GPL-2.0-only
+/*
+ * Selects a watchdog that can enforce the lease. It must reset the host if the kernel hangs, keep
+ * running if this daemon is killed, and stop when the node leaves the cluster.
+ */
+#include <errno.h>
+#include <fcntl.h>
+#include <linux/vcs_reserve.h>
+#include <linux/watchdog.h>
+#include <stdbool.h>
+#include <stdio.h>
+#include <string.h>
+#include <sys/ioctl.h>
+#include <sys/stat.h>
+#include <syslog.h>
+#include <unistd.h>
+#include "lib/file.h"
+#include "lib/log.h"
+#include "watchdog.h"
+
+#define WATCHDOGS_MAX	4
+/* A link to the running device, because a restarted daemon must continue with the same one. */
+#define RUN_DIR		"/run/vcs"
+#define RUNNING_LINK	RUN_DIR "/watchdog"
+/* This driver does not use the watchdog core. It has only /dev/watchdog, and reports no options. */
+#define IPMI_PARAMETERS	"/sys/module/ipmi_watchdog/parameters"
+
+bool watchdog_is_running(void)
+{
+	return !access(RUNNING_LINK, F_OK);
+}
+
+void watchdog_stop(int fd)
+{
+	if (write(fd, "V", 1) != 1)
+		log_text(LOG_ERR, "cannot stop the watchdog: %m");
+	close(fd);
+	unlink(RUNNING_LINK);
+}
+
+/* Returns NULL, or why the open watchdog @fd is unsuitable. */
+static const char *configure(int fd, bool is_ipmi)
+{
+	int seconds = VCS_RESERVE_WATCHDOG_S;
+	struct watchdog_info info;
+
+	if (ioctl(fd, WDIOC_GETSUPPORT, &info))
+		return "the watchdog does not identify itself";
+	if (!strcmp((char *)info.identity, "Software Watchdog"))
+		return "softdog cannot reset a hung kernel";
+	if (!is_ipmi && !(info.options & WDIOF_MAGICCLOSE))
+		return "the watchdog would stop if vcs-watchdogd were killed";
+	if (ioctl(fd, WDIOC_SETTIMEOUT, &seconds) || ioctl(fd, WDIOC_GETTIMEOUT, &seconds) ||
+	    seconds != VCS_RESERVE_WATCHDOG_S)
+		return "the watchdog's timeout cannot be set to match the lease";
+	return NULL;
+}
+
+/* Try the device @path, whose driver has the attribute "nowayout" in the directory @settings. */
+static int try_device(const char *path, const char *settings, const char **problem)
+{
+	char nowayout[8], running[32] = "";
+	int fd;
+
+	if (readlink(RUNNING_LINK, running, sizeof(running) - 1) > 0 && strcmp(running, path))
+		return -1;
+	file_read_line(nowayout, sizeof(nowayout), "%s/nowayout", settings);
+	if (*nowayout == '1' || *nowayout == 'Y') {
+		*problem = "the driver's nowayout option would reset the host when it leaves";
+		return -1;
+	}
+	fd = open(path, O_WRONLY | O_CLOEXEC);
+	if (fd < 0) {
+		if (errno == EBUSY)
+			*problem = "the device is in use; for systemd, set RuntimeWatchdogSec=off";
+		else if (errno != ENOENT)
+			*problem = "the device cannot be opened";
+		return -1;
+	}
+	mkdir(RUN_DIR, 0755);
+	if (symlink(path, RUNNING_LINK) && errno != EEXIST)
+		log_text(LOG_WARNING, RUNNING_LINK ": %m");
+	*problem = configure(fd, !strcmp(settings, IPMI_PARAMETERS));
+	if (*problem) {
+		watchdog_stop(fd);
+		return -1;
+	}
+	log_text(LOG_INFO, "%s enforces the lease", path);
+	return fd;
+}
+
+int watchdog_start(const char **problem)
+{
+	char path[32], settings[48], action[32];
+	int fd = -1;
+
+	*problem = "no device found; load this host's watchdog driver";
+	for (int i = 0; fd < 0 && i < WATCHDOGS_MAX; i++) {
+		snprintf(path, sizeof(path), "/dev/watchdog%d", i);
+		snprintf(settings, sizeof(settings), "/sys/class/watchdog/watchdog%d", i);
+		fd = try_device(path, settings, problem);
+	}
+	if (fd >= 0 || !file_read_line(action, sizeof(action), IPMI_PARAMETERS "/action"))
+		return fd;
+	if (strcmp(action, "none"))
+		return try_device("/dev/watchdog", IPMI_PARAMETERS, problem);
+	*problem = "ipmi_watchdog has action=none; set action=reset";
+	return -1;
+}

@@ -1,0 +1,14 @@
+/* SPDX-License-Identifier: GPL-2.0-only */
+/* Selecting, starting and stopping a watchdog that can enforce the lease of vcs_reserve. */
+#ifndef WATCHDOGD_WATCHDOG_H
+#define WATCHDOGD_WATCHDOG_H
+
+#include <stdbool.h>
+
+/* Returns true if this daemon or a predecessor has started a watchdog and not stopped it. */
+bool watchdog_is_running(void);
+/* Returns the descriptor of a running watchdog, or -1 with the reason in @problem. */
+int watchdog_start(const char **problem);
+void watchdog_stop(int fd);
+
+#endif
