@@ -16,11 +16,11 @@
 #include <unistd.h>
 #include "lib/file.h"
 #include "lib/log.h"
+#include "lib/record_dirs.h"
 #include "watchdog.h"
 
 #define WATCHDOGS_MAX	4
 /* A link to the running device, because a restarted daemon must continue with the same one. */
-#define RUN_DIR		"/run/vcs"
 #define RUNNING_LINK	RUN_DIR "/watchdog"
 /* This driver does not use the watchdog core. It has only /dev/watchdog, and reports no options. */
 #define IPMI_PARAMETERS	"/sys/module/ipmi_watchdog/parameters"
@@ -39,7 +39,7 @@ void watchdog_stop(int fd)
 }
 
 /* Returns NULL, or why the open watchdog @fd is unsuitable. */
-static const char *configure(int fd, bool is_ipmi)
+static const char *watchdog_configure(int fd, bool is_ipmi)
 {
 	int seconds = VCS_RESERVE_WATCHDOG_S;
 	struct watchdog_info info;
@@ -80,7 +80,7 @@ static int try_device(const char *path, const char *settings, const char **probl
 	mkdir(RUN_DIR, 0755);
 	if (symlink(path, RUNNING_LINK) && errno != EEXIST)
 		log_text(LOG_WARNING, RUNNING_LINK ": %m");
-	*problem = configure(fd, !strcmp(settings, IPMI_PARAMETERS));
+	*problem = watchdog_configure(fd, !strcmp(settings, IPMI_PARAMETERS));
 	if (*problem) {
 		watchdog_stop(fd);
 		return -1;
