@@ -8,19 +8,13 @@
  */
 #include <ctype.h>
 #include <errno.h>
-#include <fcntl.h>
 #include <glob.h>
 #include <inttypes.h>
-#include <poll.h>
 #include <signal.h>
-#include <spawn.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/param.h>
-#include <sys/pidfd.h>
-#include <sys/stat.h>
-#include <sys/wait.h>
 #include <time.h>
 #include <unistd.h>
 #include "lib/clock.h"
@@ -32,56 +26,7 @@
 #include "vcsctl/probe.h"
 #include "fence.h"
 #include "fence_test.h"
-
-/* Remote commands use the administrator's ssh login; the cluster key grants no shell access. */
-
-#define REMOTE_UNKNOWN	255	/* ssh failed, so the remote exit status is unknown */
-
-#define SSH			"ssh", "-n", "-oBatchMode=yes", "-oConnectTimeout=20"
-#define REMOTE_TIMEOUT_MS	180000	/* multipath may retry I/O for a minute */
-
-static int spawn_and_wait(const char *const *argv)
-{
-	struct pollfd end = { .events = POLLIN };
-	int status = -1;
-	pid_t pid;
-
-	if (posix_spawnp(&pid, argv[0], NULL, NULL, (char *const *)argv, environ))
-		return REMOTE_UNKNOWN;
-	end.fd = pidfd_open(pid, 0);
-	if (end.fd >= 0 && poll(&end, 1, REMOTE_TIMEOUT_MS) != 1) {
-		fprintf(stderr, "%s timed out after %d s\n", argv[0], REMOTE_TIMEOUT_MS / 1000);
-		kill(pid, SIGKILL);
-	}
-	close(end.fd);
-	waitpid(pid, &status, 0);
-	return WIFEXITED(status) ? WEXITSTATUS(status) : REMOTE_UNKNOWN;
-}
-
-/* Returns false if ssh would parse part of @name, which is untrusted, as a user or a port. */
-static bool is_safe_ssh_host_name(const char *name)
-{
-	return *name && !strpbrk(name, "@:/");
-}
-
-static int remote_run(const struct conf_node *node, bool is_local, const char *command)
-{
-	char address[INET6_ADDRSTRLEN], *script;
-	const char *host = is_safe_ssh_host_name(node->name) ? node->name : address;
-	int status;
-
-	if (is_local)
-		return spawn_and_wait((const char *[]){ "sh", "-c", command, NULL });
-	conf_format_address(node->family, &node->addr, address, sizeof(address));
-	/* The script first checks that it runs on the right host, in case DNS is wrong. */
-	if (asprintf(&script,
-		     "ip -o address | grep -q ' %s[/ ]' || { echo \"$(uname -n) has no address %s\" >&2; exit %d; }; %s",
-		     address, address, REMOTE_UNKNOWN, command) < 0)
-		return REMOTE_UNKNOWN;
-	status = spawn_and_wait((const char *[]){ SSH, "--", host, script, NULL });
-	free(script);
-	return status;
-}
+#include "test_common.h"
 
 /*
  * A node's liveness score drops to 0 when the node is fenced. For a power fence, the score is 1 if
@@ -201,43 +146,9 @@ static bool liveness_is_restored(const struct liveness *liveness, const struct c
 	return icmp_find_reachable(node, 1) > 0;
 }
 
-/*
- * The time of the last passed test is stored as the mtime of an empty file, so the record cannot be
- * partially written. The file name includes a digest of the device settings, so changing the
- * settings invalidates the record.
- */
-
-#define STAMP_DIR "/var/lib/vcs/fence-tests"
-
-static void pass_record_path(char *path, size_t len, const char *cluster,
-			     uint32_t nodeid, const struct device *device)
-{
-	snprintf(path, len, STAMP_DIR "/%s.%u.%016" PRIx64, cluster, nodeid, device_digest(device));
-}
-
 time_t fence_test_last_passed(const char *cluster, uint32_t nodeid, const struct device *device)
 {
-	char path[128];
-	struct stat st;
-
-	pass_record_path(path, sizeof(path), cluster, nodeid, device);
-	return stat(path, &st) ? 0 : st.st_mtime;
-}
-
-static int fence_test_record_pass(const char *cluster, uint32_t nodeid, const struct device *device)
-{
-	char path[128];
-	int fd;
-
-	mkdir("/var/lib/vcs", 0755);
-	mkdir(STAMP_DIR, 0700);
-	pass_record_path(path, sizeof(path), cluster, nodeid, device);
-	fd = open(path, O_WRONLY | O_CREAT | O_CLOEXEC, 0600);
-	if (fd < 0 || futimens(fd, NULL))
-		return vcsctl_fail(VCSCTL_ERROR, "cannot record the test result: %s: %s",
-				   path, strerror(errno));
-	close(fd);
-	return VCSCTL_OK;
+	return pass_record_time(cluster, nodeid, device_digest(device));
 }
 
 #define FENCE_CONF		CONF_DIR "/fence.conf"
@@ -245,8 +156,6 @@ static int fence_test_record_pass(const char *cluster, uint32_t nodeid, const st
 #define POWER_OFF_TIMEOUT_S	20	/* time allowed for the target to go down */
 /* Check write access repeatedly, because multipath may fail over to a path that still works. */
 #define WRITE_ATTEMPTS		3
-#define UNMOUNT			"umount -a -t gfs2"
-#define RETURN_TIMEOUT_S	900	/* time allowed for the target to boot */
 #define FENCE_DELAY_MAX_S 60	/* the kernel's limit on the fence delay */
 
 struct fence_test {
@@ -547,7 +456,8 @@ static int test_fence_and_restore(struct fence_test *test)
 		return ret;
 	for_each_tested_device(device, test) {
 		clear_distrust(test, device);
-		ret = ret ?: fence_test_record_pass(test->cluster, test->node->nodeid, device);
+		ret = ret ?: pass_record_add(test->cluster, test->node->nodeid,
+					     device_digest(device));
 	}
 	return ret;
 }
@@ -580,34 +490,6 @@ static int choose_device(struct fence_test *test, const char *name)
 	return liveness_init(&test->liveness, test->device->storage);
 }
 
-/* Fail unless the cluster is quorate, and will remain so without the target. */
-static int check_quorum_without_target(const struct fence_test *test)
-{
-	json_t *member = vcsctl_get_member(test->ctl, test->cluster, test->node->nodeid);
-	struct vcs_error e;
-	json_t *cluster = vcsctl_get_cluster(test->ctl, test->cluster, &e);
-	bool quorate = vcs_json_true(cluster, "quorate") &&
-		       (!member || vcsctl_votes_if_quorum_lost(cluster, member) < 0);
-
-	json_decref(cluster);
-	json_decref(member);
-	return quorate ? VCSCTL_OK :
-		vcsctl_fail(VCSCTL_ERROR,
-			    "%s would not be quorate without %s; start the other nodes first",
-			    test->cluster, test->label);
-}
-
-/* Unmount GFS2 on the target, but keep it a member: leaving would deactivate its shared LVs. */
-static int target_unmount(const struct fence_test *test)
-{
-	printf("running on %s, using ssh: " UNMOUNT "\n", test->label);
-	if (!remote_run(test->node, false, UNMOUNT))
-		return VCSCTL_OK;
-	return vcsctl_fail(VCSCTL_ERROR,
-			   "%s cannot unmount its filesystems, or ssh to it failed; on that node, run \"systemctl stop vcs-guestd@%s\" to move its guests away, then stop the other processes that use GFS2",
-			   test->label, test->cluster);
-}
-
 /* Make the target leave cleanly, so that it loses no data and the cluster does not fence it. */
 static int target_leave(const struct fence_test *test)
 {
@@ -621,7 +503,7 @@ static int target_leave(const struct fence_test *test)
 	 * guest, because the unmount would have failed.
 	 */
 	snprintf(command, sizeof(command),
-		 "%s && sync && if [ -S %s ]; then vcsctl node drain %s; else vcsctl cluster down %s; fi",
+		 "%s && if [ -S %s ]; then vcsctl node drain %s; else vcsctl cluster down %s; fi",
 		 UNMOUNT, guestd_address.sun_path, test->cluster, test->cluster);
 	if (vcsctl_is_member(test->ctl, test->cluster, nodeid)) {
 		printf("running on %s, using ssh: %s\n", test->label, command);
@@ -690,26 +572,15 @@ static int test_measure_baseline(struct fence_test *test)
 
 static int target_prepare_for_fence(struct fence_test *test)
 {
+	uint32_t nodeid = test->node->nodeid;
+
 	if (test->device->storage)
-		return target_unmount(test);
+		return target_unmount(test->ctl, test->cluster, test->node);
 	/* Recheck quorum after the leave, which may have had to wait for the administrator. */
-	return check_quorum_without_target(test)	 ?:
-		       target_leave(test)		 ?:
-		       check_quorum_without_target(test) ?:
-							   test_measure_baseline(test);
-}
-
-/* Lock out other fence tests until this process exits; they would distort the results. */
-static int test_take_lock(void)
-{
-	int fd = open(FENCE_TEST_LOCK, O_WRONLY | O_CREAT | O_CLOEXEC, 0600);
-
-	if (fd < 0)
-		return vcsctl_fail(VCSCTL_ERROR, FENCE_TEST_LOCK ": %s", strerror(errno));
-	if (lockf(fd, F_TLOCK, 0))
-		return vcsctl_fail(VCSCTL_ERROR,
-				   "another fence test is running on this node; wait for it to finish");
-	return VCSCTL_OK;
+	return check_quorum_without_target(test->ctl, test->cluster, nodeid) ?:
+	       target_leave(test) ?:
+	       check_quorum_without_target(test->ctl, test->cluster, nodeid) ?:
+	       test_measure_baseline(test);
 }
 
 static int test_prepare(struct fence_test *test, uint32_t nodeid)
@@ -752,10 +623,8 @@ static int fence_test_run(struct vcsctl *ctl, const char *cluster, uint32_t node
 	ret = conf_load(&test.conf) ?: test_prepare(&test, nodeid) ?: choose_device(&test, device);
 	if (!ret && !yes)
 		ret = test_prompt(&test);
-	ret = ret				   ?:
-		      test_take_lock()		   ?:
-		      test_measure_baseline(&test) ?:
-						     target_prepare_for_fence(&test);
+	ret = ret ?: fence_test_take_lock() ?: test_measure_baseline(&test) ?:
+	      target_prepare_for_fence(&test);
 	ret = ret ?: test_fence_and_restore(&test);
 	if (!ret) {
 		printf("%s: %s %s again; the fence test passed and was recorded%s\n", cluster,

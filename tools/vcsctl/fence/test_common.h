@@ -1,0 +1,29 @@
+/* SPDX-License-Identifier: GPL-2.0-only */
+/* The steps of "vcsctl fence test" that do not depend on how the node is fenced. */
+#ifndef VCSCTL_FENCE_TEST_COMMON_H
+#define VCSCTL_FENCE_TEST_COMMON_H
+
+#include <time.h>
+#include "vcsctl/config/conf.h"
+
+#define REMOTE_UNKNOWN		255	/* ssh failed, so the remote exit status is unknown */
+#define UNMOUNT			"umount -a -t gfs2 && sync"
+#define RETURN_TIMEOUT_S	900	/* time allowed for the target to boot */
+
+/* Run a shell command on @node, by ssh unless @is_local. Returns its status or REMOTE_UNKNOWN. */
+int remote_run(const struct conf_node *node, bool is_local, const char *command);
+
+/* Returns when a test of the settings with @digest last passed from this node, or 0 if never. */
+time_t pass_record_time(const char *cluster, uint32_t nodeid, uint64_t digest);
+
+/* The remaining functions return an exit code. */
+
+int pass_record_add(const char *cluster, uint32_t nodeid, uint64_t digest);
+/* Fail unless the cluster is quorate, and will remain so without the target. */
+int check_quorum_without_target(struct vcsctl *ctl, const char *cluster, uint32_t nodeid);
+/* Unmount GFS2 on the target, but keep it a member: leaving would deactivate its shared LVs. */
+int target_unmount(struct vcsctl *ctl, const char *cluster, const struct conf_node *node);
+/* Lock out other fence tests until this process exits; they would distort the results. */
+int fence_test_take_lock(void);
+
+#endif
