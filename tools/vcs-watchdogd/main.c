@@ -6,20 +6,26 @@
 #include <err.h>
 #include <getopt.h>
 #include <linux/watchdog.h>
+#include <signal.h>
+#include <stdatomic.h>
 #include <stdio.h>
 #include <sys/file.h>
 #include <sys/ioctl.h>
 #include <sys/reboot.h>
 #include <syslog.h>
 #include <systemd/sd-daemon.h>
+#include <time.h>
 #include "lib/daemon.h"
 #include "lib/log.h"
 #include "lib/reserve_device.h"
 #include "lib/virtual_host.h"
+#include "lib/watchdog_test.h"
 #include "watchdog.h"
 
 #define PING_MS	250
 #define IDLE_MS	60000
+/* The record must be on disk if vcsctl, which probes every 250 ms, reports a failure. */
+#define DISTRUST_MS	(WATCHDOG_LIMIT_MS - 400)
 
 enum { EXIT_USAGE = 2 };
 
@@ -32,6 +38,7 @@ static const char usage_text[] = "usage: vcs-watchdogd [-f]\n"
 
 static int watchdog = -1;
 static bool is_virtual;
+static atomic_bool test_requested;
 
 /* Returns "" if the watchdog is running, otherwise the reason why it is not. */
 static const char *ensure_watchdog(void)
@@ -63,16 +70,49 @@ static void ping_or_reboot(void)
 	reboot(RB_AUTOBOOT);
 }
 
-static void run(int device, int signals)
+static void request_test(int signo)
 {
-	bool stopping = false;
+	(void)signo;
+	test_requested = true;
+}
+
+static void sleep_ms(unsigned int ms)
+{
+	struct timespec left = { ms / 1000, ms % 1000 * 1000000L };
+
+	while (nanosleep(&left, &left))
+		;
+}
+
+/*
+ * Let the watchdog expire. The kernel keeps renewing the lease, so nothing else resets the node. If
+ * the node outlives the limit, it must not promise a lease again (R6). Its current key does, so the
+ * test always ends with a reset.
+ */
+static void test_watchdog(void)
+{
+	log_text(LOG_WARNING, "fence test: waiting for the watchdog to reset this node");
+	sleep_ms(DISTRUST_MS);
+	watchdog_distrust();
+	log_text(LOG_CRIT, "fence test: the watchdog is too slow, and will not be used again");
+	sleep_ms(WATCHDOG_DEAD_MS - DISTRUST_MS);
+	log_text(LOG_EMERG, "fence test: the watchdog has not reset this node; rebooting");
+	reboot(RB_AUTOBOOT);
+}
+
+static void serve_lease(int device, int signals)
+{
+	bool stopping = false, testing;
 	int lease;
 
 	for (;;) {
+		testing = atomic_exchange(&test_requested, false);
 		/* Nothing may sleep between reading a fresh lease and pinging the watchdog. */
 		lease = ioctl(device, VCS_RESERVE_GET_LEASE);
 		if (lease == VCS_RESERVE_LEASE_FRESH) {
 			ping_or_reboot();
+			if (testing)
+				test_watchdog();
 		} else if (lease == VCS_RESERVE_LEASE_REQUESTED) {
 			answer_request(device);
 		} else if (lease == VCS_RESERVE_LEASE_NONE) {
@@ -117,7 +157,8 @@ int main(int argc, char **argv)
 	is_virtual = host_is_virtual(type, sizeof(type));
 	daemon_init("vcs-watchdogd", foreground);
 	daemon_protect();
+	signal(SIGUSR1, request_test);
 	sd_notify(0, "READY=1");
-	run(device, daemon_open_signalfd(false));
+	serve_lease(device, daemon_open_signalfd(false));
 	return 0;
 }

@@ -16,18 +16,16 @@
 #include <unistd.h>
 #include "lib/file.h"
 #include "lib/log.h"
-#include "lib/record_dirs.h"
+#include "lib/watchdog_test.h"
 #include "watchdog.h"
 
 #define WATCHDOGS_MAX	4
-/* A link to the running device, because a restarted daemon must continue with the same one. */
-#define RUNNING_LINK	RUN_DIR "/watchdog"
 /* This driver does not use the watchdog core. It has only /dev/watchdog, and reports no options. */
 #define IPMI_PARAMETERS	"/sys/module/ipmi_watchdog/parameters"
 
 bool watchdog_is_running(void)
 {
-	return !access(RUNNING_LINK, F_OK);
+	return !access(WATCHDOG_RUNNING_LINK, F_OK);
 }
 
 void watchdog_stop(int fd)
@@ -35,7 +33,14 @@ void watchdog_stop(int fd)
 	if (write(fd, "V", 1) != 1)
 		log_text(LOG_ERR, "cannot stop the watchdog: %m");
 	close(fd);
-	unlink(RUNNING_LINK);
+	unlink(WATCHDOG_RUNNING_LINK);
+}
+
+void watchdog_distrust(void)
+{
+	mkdir(STATE_DIR, 0755);
+	if (!file_write_new(WATCHDOG_TOO_SLOW_FILE, 0644, "", 0) || !file_sync(STATE_DIR))
+		log_text(LOG_ERR, "cannot create " WATCHDOG_TOO_SLOW_FILE ": %m");
 }
 
 /* Returns NULL, or why the open watchdog @fd is unsuitable. */
@@ -62,7 +67,8 @@ static int try_device(const char *path, const char *settings, const char **probl
 	char nowayout[8], running[32] = "";
 	int fd;
 
-	if (readlink(RUNNING_LINK, running, sizeof(running) - 1) > 0 && strcmp(running, path))
+	if (readlink(WATCHDOG_RUNNING_LINK, running, sizeof(running) - 1) > 0 &&
+	    strcmp(running, path))
 		return -1;
 	file_read_line(nowayout, sizeof(nowayout), "%s/nowayout", settings);
 	if (*nowayout == '1' || *nowayout == 'Y') {
@@ -78,8 +84,8 @@ static int try_device(const char *path, const char *settings, const char **probl
 		return -1;
 	}
 	mkdir(RUN_DIR, 0755);
-	if (symlink(path, RUNNING_LINK) && errno != EEXIST)
-		log_text(LOG_WARNING, RUNNING_LINK ": %m");
+	if (symlink(path, WATCHDOG_RUNNING_LINK) && errno != EEXIST)
+		log_text(LOG_WARNING, WATCHDOG_RUNNING_LINK ": %m");
 	*problem = watchdog_configure(fd, !strcmp(settings, IPMI_PARAMETERS));
 	if (*problem) {
 		watchdog_stop(fd);
@@ -94,6 +100,10 @@ int watchdog_start(const char **problem)
 	char path[32], settings[48], action[32];
 	int fd = -1;
 
+	if (!access(WATCHDOG_TOO_SLOW_FILE, F_OK)) {
+		*problem = "it failed a fence test; see vcs-watchdogd(8)";
+		return -1;
+	}
 	*problem = "no device found; load this host's watchdog driver";
 	for (int i = 0; fd < 0 && i < WATCHDOGS_MAX; i++) {
 		snprintf(path, sizeof(path), "/dev/watchdog%d", i);
