@@ -1,0 +1,323 @@
+// SPDX-License-Identifier: GPL-2.0-only
+/* vcs-watchdogd with simulated drivers: the choice of a watchdog, its failure, and its test. */
+#define main watchdogd_main
+#include "vcs-watchdogd/main.c"
+#undef main
+#include <errno.h>
+#include <string.h>
+#include "test.h"
+
+#define RESERVE_FD	100
+
+/* A descriptor is an index into @drivers. */
+enum { FIRST, SECOND, IPMI, NR_DRIVERS };
+
+static const char *const paths[] = { "/dev/watchdog0", "/dev/watchdog1", "/dev/watchdog" };
+static const char *const nowayout_files[] = {
+	"/sys/class/watchdog/watchdog0/nowayout", "/sys/class/watchdog/watchdog1/nowayout",
+	"/sys/module/ipmi_watchdog/parameters/nowayout",
+};
+
+static struct driver {
+	const char *identity;		/* NULL if the device does not exist */
+	const char *nowayout;
+	unsigned int options;
+	int min_timeout, timeout;
+	bool busy, ping_fails;
+	bool was_opened, running, close_stops;
+	int pings;
+} drivers[NR_DRIVERS];
+
+static struct {
+	const char *ipmi_action;
+	char link[32];
+	int lease, rounds;		/* the daemon is stopped after @rounds waits */
+	unsigned int now_ms, distrusted_ms, rebooted_ms;
+	bool distrusted, rebooted;
+	jmp_buf stopped;
+} host;
+
+int __wrap_access(const char *path, int mode)
+{
+	return (strcmp(path, WATCHDOG_TOO_SLOW_FILE) ? *host.link : host.distrusted) ? 0 : -1;
+}
+
+int __wrap_open(const char *path, int flags, ...)
+{
+	errno = ENOENT;
+	for (int fd = 0; fd < NR_DRIVERS; fd++) {
+		if (strcmp(path, paths[fd]) || !drivers[fd].identity)
+			continue;
+		errno = EBUSY;
+		if (drivers[fd].busy)
+			break;
+		drivers[fd].was_opened = true;
+		drivers[fd].running = true;
+		return fd;
+	}
+	return -1;
+}
+
+ssize_t __wrap_write(int fd, const char *data, size_t len)
+{
+	drivers[fd].close_stops = *data == 'V';
+	return len;
+}
+
+int __wrap_close(int fd)
+{
+	drivers[fd].running = !drivers[fd].close_stops;
+	return 0;
+}
+
+int __wrap_ioctl(int fd, unsigned long request, void *arg)
+{
+	struct watchdog_info *info = arg;
+	struct driver *driver;
+	int *seconds = arg;
+
+	if (fd == RESERVE_FD)
+		return host.lease;
+	driver = &drivers[fd];
+	switch (request) {
+	case WDIOC_GETSUPPORT:
+		strcpy((char *)info->identity, driver->identity);
+		info->options = driver->options;
+		return 0;
+	case WDIOC_SETTIMEOUT:
+		driver->timeout = *seconds < driver->min_timeout ? driver->min_timeout : *seconds;
+		return 0;
+	case WDIOC_GETTIMEOUT:
+		*seconds = driver->timeout;
+		return 0;
+	default:
+		assert_int_equal(request, WDIOC_KEEPALIVE);
+		driver->pings++;
+		return driver->ping_fails ? -1 : 0;
+	}
+}
+
+ssize_t __wrap_readlink(const char *path, char *target, size_t size)
+{
+	strcpy(target, host.link);
+	return *host.link ? (ssize_t)strlen(host.link) : -1;
+}
+
+int __wrap_symlink(const char *target, const char *path)
+{
+	strcpy(host.link, target);
+	return 0;
+}
+
+int __wrap_unlink(const char *path)
+{
+	*host.link = '\0';
+	return 0;
+}
+
+int __wrap_mkdir(const char *path, mode_t mode)
+{
+	return 0;
+}
+
+int __wrap_reboot(int how)
+{
+	host.rebooted = true;
+	host.rebooted_ms = host.now_ms;
+	longjmp(host.stopped, 1);
+}
+
+int __wrap_nanosleep(const struct timespec *time, struct timespec *left)
+{
+	host.now_ms += time->tv_sec * 1000 + time->tv_nsec / 1000000;
+	return 0;
+}
+
+bool __wrap_file_read_line(char *line, size_t size, const char *format, ...)
+{
+	const char *value = NULL;
+	char path[64];
+	va_list ap;
+
+	va_start(ap, format);
+	vsnprintf(path, sizeof(path), format, ap);
+	va_end(ap);
+	if (!strcmp(path, "/sys/module/ipmi_watchdog/parameters/action"))
+		value = host.ipmi_action;
+	for (int i = 0; i < NR_DRIVERS; i++)
+		if (!strcmp(path, nowayout_files[i]))
+			value = drivers[i].nowayout;
+	snprintf(line, size, "%s", value ?: "");
+	return value;
+}
+
+bool __wrap_file_write_new(const char *path, mode_t mode, const void *data, size_t len)
+{
+	assert_string_equal(path, WATCHDOG_TOO_SLOW_FILE);
+	host.distrusted = true;
+	host.distrusted_ms = host.now_ms;
+	return true;
+}
+
+bool __wrap_file_sync(const char *path)
+{
+	return true;
+}
+
+void __wrap_log_text(int priority, const char *fmt, ...)
+{
+}
+
+bool __wrap_reserve_device_wait(int device, int signals, int ms)
+{
+	if (!--host.rounds)
+		longjmp(host.stopped, 1);
+	return true;
+}
+
+static void run_daemon(int lease, int rounds)
+{
+	host.lease = lease;
+	host.rounds = rounds;
+	if (!setjmp(host.stopped))
+		serve_lease(RESERVE_FD, -1);
+}
+
+static const struct driver suitable = { .identity = "iTCO_wdt", .options = WDIOF_MAGICCLOSE };
+
+static int setup(void **state)
+{
+	memset(&host, 0, sizeof(host));
+	memset(drivers, 0, sizeof(drivers));
+	drivers[FIRST] = suitable;
+	watchdog = -1;
+	return 0;
+}
+
+/* A refused watchdog that kept running would reset the node. */
+static void assert_refused(const char *reason)
+{
+	assert_non_null(strstr(ensure_watchdog(), reason));
+	assert_false(watchdog_is_running());
+	for (int i = 0; i < NR_DRIVERS; i++)
+		assert_false(drivers[i].running);
+}
+
+static void assert_selected(int fd)
+{
+	assert_string_equal(ensure_watchdog(), "");
+	assert_int_equal(watchdog, fd);
+	assert_int_equal(drivers[fd].timeout, VCS_RESERVE_WATCHDOG_S);
+}
+
+static void softdog_is_skipped(void **state)
+{
+	drivers[FIRST].identity = "Software Watchdog";
+	assert_refused("softdog");
+	drivers[SECOND] = suitable;
+	assert_selected(SECOND);
+}
+
+static void nowayout_is_refused_without_opening(void **state)
+{
+	drivers[FIRST].nowayout = "1";
+	assert_refused("nowayout");
+	assert_false(drivers[FIRST].was_opened);
+}
+
+static void magic_close_is_required(void **state)
+{
+	drivers[FIRST].options = 0;
+	assert_refused("were killed");
+}
+
+static void wrong_timeout_is_refused(void **state)
+{
+	drivers[FIRST].min_timeout = 30;
+	assert_refused("timeout cannot be set");
+}
+
+static void busy_device_is_reported(void **state)
+{
+	drivers[FIRST].busy = true;
+	assert_refused("RuntimeWatchdogSec");
+}
+
+static void ipmi_watchdog_needs_an_action(void **state)
+{
+	drivers[FIRST].identity = NULL;
+	drivers[IPMI].identity = "IPMI";
+	assert_refused("no device found");
+	host.ipmi_action = "none";
+	assert_refused("action=none");
+	host.ipmi_action = "reset";
+	drivers[IPMI].nowayout = "Y";
+	assert_refused("nowayout");
+	drivers[IPMI].nowayout = "N";
+	assert_selected(IPMI);
+}
+
+static void restarted_daemon_keeps_its_device(void **state)
+{
+	drivers[SECOND] = suitable;
+	strcpy(host.link, paths[SECOND]);
+	assert_selected(SECOND);
+	assert_false(drivers[FIRST].was_opened);
+}
+
+static void failed_ping_reboots(void **state)
+{
+	run_daemon(VCS_RESERVE_LEASE_FRESH, 3);
+	assert_int_equal(drivers[FIRST].pings, 3);
+	assert_false(host.rebooted);
+	drivers[FIRST].ping_fails = true;
+	run_daemon(VCS_RESERVE_LEASE_FRESH, 1);
+	assert_true(host.rebooted);
+}
+
+static void lease_without_a_watchdog_reboots(void **state)
+{
+	drivers[FIRST].identity = NULL;
+	run_daemon(VCS_RESERVE_LEASE_FRESH, 1);
+	assert_true(host.rebooted);
+}
+
+static void watchdog_that_fails_its_test_is_distrusted(void **state)
+{
+	request_test(SIGUSR1);
+	run_daemon(VCS_RESERVE_LEASE_FRESH, 3);
+	assert_int_equal(drivers[FIRST].pings, 1);
+	assert_in_range(host.distrusted_ms, VCS_RESERVE_WATCHDOG_S * 1000 + 500, WATCHDOG_LIMIT_MS);
+	assert_int_equal(host.rebooted_ms, WATCHDOG_DEAD_MS);
+
+	setup(state);
+	host.distrusted = true;
+	assert_refused("failed a fence test");
+}
+
+static void test_request_without_a_lease_is_dropped(void **state)
+{
+	request_test(SIGUSR1);
+	run_daemon(VCS_RESERVE_LEASE_NONE, 1);
+	run_daemon(VCS_RESERVE_LEASE_FRESH, 3);
+	assert_false(host.rebooted);
+}
+
+int main(void)
+{
+	static const struct CMUnitTest tests[] = {
+		cmocka_unit_test_setup(softdog_is_skipped, setup),
+		cmocka_unit_test_setup(nowayout_is_refused_without_opening, setup),
+		cmocka_unit_test_setup(magic_close_is_required, setup),
+		cmocka_unit_test_setup(wrong_timeout_is_refused, setup),
+		cmocka_unit_test_setup(busy_device_is_reported, setup),
+		cmocka_unit_test_setup(ipmi_watchdog_needs_an_action, setup),
+		cmocka_unit_test_setup(restarted_daemon_keeps_its_device, setup),
+		cmocka_unit_test_setup(failed_ping_reboots, setup),
+		cmocka_unit_test_setup(lease_without_a_watchdog_reboots, setup),
+		cmocka_unit_test_setup(watchdog_that_fails_its_test_is_distrusted, setup),
+		cmocka_unit_test_setup(test_request_without_a_lease_is_dropped, setup),
+	};
+
+	return cmocka_run_group_tests(tests, NULL, NULL);
+}
