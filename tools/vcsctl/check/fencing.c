@@ -10,6 +10,7 @@
 #include "lib/file.h"
 #include "lib/reserved_disks.h"
 #include "vcsctl/fence/fence_test.h"
+#include "vcsctl/fence/reserve_test.h"
 #include "vcsctl/status/status.h"
 #include "check.h"
 
@@ -173,12 +174,37 @@ static void check_fence_devices(struct check *check, const struct config *config
 	free(targets);
 }
 
+static void check_reservations_tested(struct check *check)
+{
+	const struct conf *conf = check->conf;
+	const struct conf_node *node;
+	char date[16];
+	time_t when;
+
+	if (!check->cluster || !cluster_uses_reservations(check->ctl, conf->cluster))
+		return;
+	for (node = conf->nodes; node < conf->nodes + conf->nr_nodes; node++) {
+		if (node == check->self)
+			continue;
+		when = reserve_test_last_passed(conf->cluster, node->nodeid);
+		strftime(date, sizeof(date), "%F", localtime(&when));
+		if (when)
+			check_report(check, CHECK_OK, check_node_label(check, node->nodeid),
+				     "reservations: last tested on %s", date);
+		else
+			check_report(check, CHECK_WARN, check_node_label(check, node->nodeid),
+				     "reservations: no passed test from this node, run \"vcsctl fence test %s -d %s\"",
+				     check_node_arg(check, node->nodeid), RESERVE_METHOD);
+	}
+}
+
 void check_fence(struct check *check)
 {
 	const char *path = check->conf->fence_path;
 	char error[CONFIG_ERROR_MAX];
 	struct config *config;
 
+	check_reservations_tested(check);
 	if (access(path, F_OK)) {
 		if (!check->conf->disks)
 			check_report(check, CHECK_WARN, "fencing",

@@ -180,9 +180,8 @@ static int fence_report_error(struct vcsctl *ctl, const char *name, uint32_t nod
 	return local ? fence_fail_local_node(ctl, name, nodeid) : vcsctl_fail_error(&e);
 }
 
-/* Ask the kernel to fence @nodeid. If @node is not NULL, fence only the incarnation in @node. */
-static int fence_request(struct vcsctl *ctl, const char *cluster, uint32_t nodeid,
-			 const json_t *node, const char *reason)
+int fence_request(struct vcsctl *ctl, const char *cluster, uint32_t nodeid, const json_t *node,
+		  const char *reason)
 {
 	const char *label = node_label(ctl, cluster, nodeid);
 

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-only */
-/* Argument parsing that the fence commands share. */
+/* Helpers that the fence commands share. */
 #ifndef VCSCTL_FENCE_H
 #define VCSCTL_FENCE_H
 
@@ -11,5 +11,8 @@
  */
 int fence_parse_target(struct vcsctl *ctl, int argc, char **argv, bool yes, const char **cluster,
 		       uint32_t *nodeid);
+/* Ask the kernel to fence @nodeid. If @node is not NULL, fence only the incarnation in @node. */
+int fence_request(struct vcsctl *ctl, const char *cluster, uint32_t nodeid, const json_t *node,
+		  const char *reason);
 
 #endif

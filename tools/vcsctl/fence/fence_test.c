@@ -5,6 +5,7 @@
  * If two devices are swapped in fence.conf, both still pass a status check, but a real fence would
  * power off a healthy node and leave the failed node running. The test makes the target leave, runs
  * the devices of one fence level, and checks which nodes lose power or write access.
+ * Reservations are tested by reserve_test.c.
  */
 #include <ctype.h>
 #include <errno.h>
@@ -26,6 +27,7 @@
 #include "vcsctl/probe.h"
 #include "fence.h"
 #include "fence_test.h"
+#include "reserve_test.h"
 #include "test_common.h"
 
 /*
@@ -583,10 +585,9 @@ static int target_prepare_for_fence(struct fence_test *test)
 	       test_measure_baseline(test);
 }
 
-static int test_prepare(struct fence_test *test, uint32_t nodeid)
+static int test_find_nodes(struct fence_test *test, uint32_t nodeid)
 {
 	const struct conf *conf = &test->conf;
-	char error[CONFIG_ERROR_MAX];
 
 	test->self = conf_local_node(conf);
 	if (!test->self)
@@ -599,39 +600,62 @@ static int test_prepare(struct fence_test *test, uint32_t nodeid)
 		return vcsctl_fail(VCSCTL_ERROR,
 				   "%s is the local node; run the test from another node",
 				   test->label);
+	return VCSCTL_OK;
+}
+
+/* Set @test->target to the node's devices. If they are @optional, it may remain NULL. */
+static int test_load_devices(struct fence_test *test, bool optional)
+{
+	char error[CONFIG_ERROR_MAX];
+
+	if (optional && access(FENCE_CONF, F_OK) && errno == ENOENT)
+		return VCSCTL_OK;
 	test->config = config_load(FENCE_CONF, error);
 	if (!test->config)
 		return vcsctl_fail(VCSCTL_ERROR, "%s", error);
-	test->target = config_target(test->config, test->cluster, nodeid);
+	test->target = config_target(test->config, test->cluster, test->node->nodeid);
 	if (test->target && test->target->duplicate_nodeid)
 		return vcsctl_fail(VCSCTL_ERROR, FENCE_CONF ": " CONFIG_MSG_DUPLICATE,
-				   conf_section_label(conf, test->target->duplicate_nodeid).text);
-	return test->target ? VCSCTL_OK :
+				   conf_section_label(&test->conf,
+						      test->target->duplicate_nodeid).text);
+	return test->target || optional ? VCSCTL_OK :
 		vcsctl_fail(VCSCTL_UNKNOWN, FENCE_CONF " defines no fence device for %s",
 			    test->label);
+}
+
+static int device_test_run(struct fence_test *test, const char *device, bool yes)
+{
+	int ret = choose_device(test, device);
+
+	if (!ret && !yes)
+		ret = test_prompt(test);
+	ret = ret ?: fence_test_take_lock() ?: test_measure_baseline(test) ?:
+	      target_prepare_for_fence(test) ?: test_fence_and_restore(test);
+	if (ret)
+		return ret;
+	printf("%s: %s %s again; the fence test passed and was recorded%s\n", test->cluster,
+	       test->label, test->device->storage ? "can write" : "is up",
+	       test->device->storage ? "; mount its filesystems again" : "");
+	return fence_delay_update(test);
 }
 
 static int fence_test_run(struct vcsctl *ctl, const char *cluster, uint32_t nodeid,
 			  const char *device, bool yes)
 {
 	struct fence_test test = { .ctl = ctl, .cluster = cluster };
+	bool reservations;
 	int ret;
 
 	setvbuf(stdout, NULL, _IOLBF, 0);
 	conf_locate(&test.conf, cluster);
 	test.label = node_label(ctl, cluster, nodeid);
-	ret = conf_load(&test.conf) ?: test_prepare(&test, nodeid) ?: choose_device(&test, device);
-	if (!ret && !yes)
-		ret = test_prompt(&test);
-	ret = ret ?: fence_test_take_lock() ?: test_measure_baseline(&test) ?:
-	      target_prepare_for_fence(&test);
-	ret = ret ?: test_fence_and_restore(&test);
-	if (!ret) {
-		printf("%s: %s %s again; the fence test passed and was recorded%s\n", cluster,
-		       test.label, test.device->storage ? "can write" : "is up",
-		       test.device->storage ? "; mount its filesystems again" : "");
-		ret = fence_delay_update(&test);
-	}
+	ret = conf_load(&test.conf) ?: test_find_nodes(&test, nodeid);
+	reservations = !ret && cluster_uses_reservations(ctl, cluster);
+	if (!ret && !(reservations && device && !strcmp(device, RESERVE_METHOD)))
+		ret = test_load_devices(&test, reservations && !device);
+	if (!ret)
+		ret = test.target ? device_test_run(&test, device, yes) :
+				    reserve_test_run(ctl, cluster, test.node, yes);
 	free(test.liveness.write_script);
 	target_free(test.target);
 	config_free(test.config);
@@ -670,7 +694,11 @@ const struct vcsctl_cmd cmd_fence_test = {
 "unmount GFS2. It then fences the node, and verifies that only that node loses\n"
 "power or disk access. Run the test on another member.\n"
 "\n"
-"  -d, --device NAME     device to test (default: the least recently tested)\n"
+"A test of persistent reservations also measures how long the node's watchdog\n"
+"takes to reset it. That test is the default if the node has no fence device.\n"
+"\n"
+"  -d, --device NAME     device to test (default: the least recently tested),\n"
+"                        or \"reserve\" to test persistent reservations\n"
 "  -y, --yes             do not prompt\n",
 	.run = fence_test_main,
 };

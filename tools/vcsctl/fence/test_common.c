@@ -132,6 +132,14 @@ time_t pass_record_time(const char *cluster, uint32_t nodeid, uint64_t digest)
 	return stat(path, &st) ? 0 : st.st_mtime;
 }
 
+void pass_record_remove(const char *cluster, uint32_t nodeid, uint64_t digest)
+{
+	char path[128];
+
+	pass_record_path(path, sizeof(path), cluster, nodeid, digest);
+	unlink(path);
+}
+
 int pass_record_add(const char *cluster, uint32_t nodeid, uint64_t digest)
 {
 	char path[128];

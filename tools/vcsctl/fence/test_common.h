@@ -15,6 +15,7 @@ int remote_run(const struct conf_node *node, bool is_local, const char *command)
 
 /* Returns when a test of the settings with @digest last passed from this node, or 0 if never. */
 time_t pass_record_time(const char *cluster, uint32_t nodeid, uint64_t digest);
+void pass_record_remove(const char *cluster, uint32_t nodeid, uint64_t digest);
 
 /* The remaining functions return an exit code. */
 

@@ -2,9 +2,13 @@
 /*
  * Preloaded into vcs-watchdogd, which refuses softdog by its name. User-mode Linux
  * has no other watchdog; a test that hangs a host resets it as hardware would.
+ *
+ * With WATCHDOG_FACTOR=N in the environment, the watchdog takes N times as long
+ * as the timeout that it reports.
  */
 #include <linux/watchdog.h>
 #include <stdarg.h>
+#include <stdlib.h>
 #include <string.h>
 #include <sys/ioctl.h>
 #include <sys/syscall.h>
@@ -13,15 +17,20 @@
 int ioctl(int fd, unsigned long request, ...)
 {
 	static const char name[] = "Lab Watchdog";
-	struct watchdog_info *info;
+	int factor = atoi(getenv("WATCHDOG_FACTOR") ?: "1");
+	void *argument;
 	va_list arguments;
 	int result;
 
 	va_start(arguments, request);
-	info = va_arg(arguments, void *);
+	argument = va_arg(arguments, void *);
 	va_end(arguments);
-	result = syscall(SYS_ioctl, fd, request, info);
+	if (request == WDIOC_SETTIMEOUT)
+		*(int *)argument *= factor;
+	result = syscall(SYS_ioctl, fd, request, argument);
+	if (request == WDIOC_SETTIMEOUT || request == WDIOC_GETTIMEOUT)
+		*(int *)argument /= factor;
 	if (!result && request == WDIOC_GETSUPPORT)
-		memcpy(info->identity, name, sizeof(name));
+		memcpy(((struct watchdog_info *)argument)->identity, name, sizeof(name));
 	return result;
 }

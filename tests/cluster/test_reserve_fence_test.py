@@ -1,0 +1,166 @@
+# SPDX-License-Identifier: GPL-2.0-only
+"""What "vcsctl fence test" finds out about reservations and the watchdog. Times are in seconds."""
+
+import re
+
+import pytest
+
+from stack import configuration, reserve
+from stack.reserve import WATCHDOG, ReserveCluster
+from stack.san import DISK_MIB
+
+pytestmark = pytest.mark.lab(**reserve.NEEDS | {'dlm': False, 'disk_size': DISK_MIB})
+
+TOO_SLOW = '/var/lib/vcs/watchdog-too-slow'
+PASSED = 'the fence test passed and was recorded'
+
+
+def replace_watchdog(cluster, nodeid, factor):
+    """The new one takes factor times as long as its timeout. Call this before the node joins."""
+    reserve.stop(cluster.watchdogd[nodeid])
+    cluster.lab.hosts[nodeid].spawn(
+        f'WATCHDOG_FACTOR={factor} LD_PRELOAD={reserve.PRELOAD} exec vcs-watchdogd -f', 'watchdogd')
+
+
+def join_with_ssh(cluster):
+    cluster.up()
+    cluster.wait_unfence(cluster.nodeids, '^(complete|degraded)')
+    cluster.lab.hosts[1].put('/usr/bin/ssh', configuration.SSH, 0o755)
+    for node in cluster.cluster:
+        node.host.start(configuration.SSHD)
+
+
+def start_fence_test(cluster, nodeid, options=''):
+    cluster.expect_failure(nodeid)
+    return cluster.lab.hosts[1].spawn(f'exec vcsctl fence test lab {nodeid} --yes {options}',
+                                      'fence-test')
+
+
+def pass_fence_test(cluster, nodeid, options=''):
+    lab, start, since = cluster.lab, cluster.lab.now(), cluster.lab.cursor()
+    job = start_fence_test(cluster, nodeid, options)
+    last_ping = lab.wait_for('waiting for the watchdog', nodeid, 'watchdogd', since).time
+    assert ' gfs2 ' not in lab.hosts[nodeid].read('/proc/mounts')
+    reset = lab.hosts[nodeid].wait_exit()
+    assert b'softdog: Initiating' in lab.hosts[nodeid].console.read_bytes()
+    lab.wait_for('to respond to ping again', 1, 'fence-test', since)
+    cluster.boot(nodeid)
+    output = job.result(120)
+    print(output)
+    assert PASSED in output
+    measured = float(re.search(r'the watchdog reset .* after (\S+) s', output)[1])
+    assert measured == pytest.approx(reset - last_ping, abs=0.35)
+    assert cluster.check_off(1, nodeid, start)[0] > reset
+
+
+def assert_fails(job, pattern):
+    assert job.wait(120) == 1, job.text()
+    assert re.search(f'FAILED: {pattern}', job.text()), job.text()
+    assert PASSED not in job.text()
+
+
+def is_recorded(lab, nodeid):
+    report = lab.hosts[1].try_run('exec vcsctl check lab', 120)[1]
+    return re.search(rf'^(OK|WARN) +node ?{nodeid} +reservations: ', report, re.M)[1] == 'OK'
+
+
+@pytest.mark.slow
+def test_watchdog_passes_unless_it_counts_twice(lab):
+    """R6"""
+    cluster, host = ReserveCluster(lab), lab.hosts[3]
+    cluster.connect()
+    join_with_ssh(cluster)
+    assert not is_recorded(lab, 3)
+    pass_fence_test(cluster, 3)
+    assert is_recorded(lab, 3)
+
+    cluster.connect(3)
+    replace_watchdog(cluster, 3, factor=2)
+    cluster.up(3)
+    cluster.wait_unfence([3], '^complete')
+    host.start(configuration.SSHD)
+    job = start_fence_test(cluster, 3)
+    lab.wait_for('the watchdog is too slow', 3, 'watchdogd')
+    host.run(f'test -e {TOO_SLOW}')
+    assert_fails(job, rf'the watchdog reset .* after {2 * WATCHDOG}\.\d s.* delete {TOO_SLOW}')
+    assert not is_recorded(lab, 3)
+
+
+@pytest.mark.release
+def test_node_with_a_dead_watchdog_reboots_and_rejoins_without_it(lab):
+    """R6"""
+    cluster, host = ReserveCluster(lab), lab.hosts[3]
+    cluster.connect()
+    replace_watchdog(cluster, 3, factor=100)
+    join_with_ssh(cluster)
+    start, job = lab.now(), start_fence_test(cluster, 3)
+    lab.wait_for('the watchdog is too slow', 3, 'watchdogd')
+    host.run(f'test -e {TOO_SLOW}')
+    assert_fails(job, 'the watchdog did not reset')
+    cluster.check_off(1, 3, start)
+
+    # The lab's hosts lose their files when they reboot.
+    cluster.connect(3)
+    host.run(f'mkdir -p /var/lib/vcs; touch {TOO_SLOW}')
+    cluster.up(3)
+    cluster.wait_unfence([3], '^degraded.*without a watchdog.*failed a fence test')
+
+
+@pytest.mark.release
+def test_node_without_a_watchdog_is_only_storage_fenced(lab):
+    cluster = ReserveCluster(lab)
+    cluster.connect(watchdog=False)
+    join_with_ssh(cluster)
+    start = lab.now()
+    output = start_fence_test(cluster, 3).result(120)
+    assert 'has no watchdog' in output and PASSED in output and 'fence confirm' in output
+    cluster.check_fenced(3, start)
+    lab.hosts[3].wait_exit()
+    lab.hosts[1].run('vcsctl fence confirm lab 3 --yes')
+    cluster.connect(3, watchdog=False)
+    cluster.up(3)
+    cluster.wait_unfence([3], '^degraded')
+
+
+@pytest.mark.release
+@pytest.mark.lab(hosts=3, dlm=True)
+def test_two_nodes_with_gfs2_and_power_devices(lab):
+    cluster = ReserveCluster(lab)
+    cluster.connect()
+    cluster.configure(cluster.nodeids, 'two_node = 1')
+    join_with_ssh(cluster)
+    cluster.start_dlmd()
+    cluster.mount()
+    cluster.start_writers(1, lines=2000)
+    lab.hosts[1].put(configuration.FENCE_CONF, configuration.fence_conf(1, 2), 0o600)
+    pass_fence_test(cluster, 2, '--device reserve')
+    cluster.wait_lines([1])
+
+
+@pytest.mark.release
+def test_fence_by_the_fallback_is_a_failure(lab):
+    cluster = ReserveCluster(lab)
+    cluster.connect()
+    join_with_ssh(cluster)
+    for node in cluster.cluster.select([1, 2]):
+        node.start_fenced()
+    job = start_fence_test(cluster, 3, '-d reserve')
+    lab.wait_for('waiting for the watchdog', 3, 'watchdogd')
+    lab.sleep(WATCHDOG - 1)
+    cluster.san.target.pause(keep_frames=True)
+    assert_fails(job, 'node ?3 was fenced by "upcall"')
+
+
+@pytest.mark.release
+def test_early_reset_and_loss_of_another_node_are_failures(lab):
+    cluster = ReserveCluster(lab)
+    cluster.connect()
+    join_with_ssh(cluster)
+    job = start_fence_test(cluster, 3)
+    lab.wait_for('waiting for the watchdog', 3, 'watchdogd')
+    lab.sleep(2)
+    lab.hosts[3].kill()
+    lab.wait_for('considers node ?3 powered off', 1, 'fence-test')
+    cluster.down(2)
+    assert_fails(job, 'node ?3 went down after 2')
+    assert_fails(job, 'node ?2 dropped out')
