@@ -10,6 +10,12 @@
 /* NVMe support needs pr_read_keys(). */
 #define RESERVE_HAS_NVME	(LINUX_VERSION_CODE >= KERNEL_VERSION(6, 5, 0))
 
+#if LINUX_VERSION_CODE < KERNEL_VERSION(6, 4, 0)
+#define RESERVE_CLASS_INTERFACE_ARGS	struct device *dev, struct class_interface *interface
+#else
+#define RESERVE_CLASS_INTERFACE_ARGS	struct device *dev
+#endif
+
 /* An open block device. @bdev is NULL while it is closed. */
 struct reserve_handle {
 	struct block_device *bdev;

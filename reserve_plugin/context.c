@@ -9,7 +9,7 @@
  */
 #include <linux/module.h>
 #include <linux/slab.h>
-#include <linux/sort.h>
+#include <linux/wait_bit.h>
 
 #include "context.h"
 #include "lease.h"
@@ -18,131 +18,127 @@
 
 #define TEARDOWN_TIMEOUT_MS	2000
 
-static int disk_cmp_name(const void *a, const void *b)
-{
-	const struct reserve_disk *first = a, *second = b;
+static_assert(sizeof_field(struct reserve_disk, name) > VCS_DISK_NAME_MAX);
 
-	return strcmp(first->name, second->name);
-}
-
-/* Parse the "+"-separated disk list in @names. Returns NULL on success, or an error message. */
-static const char *ctx_parse_disks(struct reserve_ctx *ctx, const char *names)
-{
-	struct reserve_disk *disk;
-	size_t len;
-
-	reserve_for_each_disk(disk, ctx) {
-		len = strcspn(names, "+");
-		if (len >= sizeof(disk->name))
-			return "a disk name is too long";
-		memcpy(disk->name, names, len);
-		names += len + 1;
-	}
-	sort(ctx->disks, ctx->nr_disks, sizeof(*disk), disk_cmp_name, NULL);
-	reserve_for_each_disk(disk, ctx) {
-		if (disk > ctx->disks && !disk_cmp_name(disk - 1, disk))
-			return "a disk is listed twice";
-		disk->ctx = ctx;
-		INIT_LIST_HEAD(&disk->paths);
-	}
-	return NULL;
-}
-
-#define REASON_NO_DISKS \
+#define REFUSAL_NO_DISKS \
 	"no disks configured; add a \"disk =\" line for each shared disk (see reservations.rst)"
-#define REASON_NO_REBOOT \
+#define REFUSAL_NO_REBOOT \
 	"vcs_reserve must be allowed to reboot this node; join as root, without on_eviction=stop"
 
-/* Allocate a context for the configured disks. On failure, returns NULL and sets @reason. */
-static struct reserve_ctx *ctx_alloc(const struct vcs_unfence *unfence, const char **reason)
+static const char *find_refusal(const struct vcs_unfence *unfence)
 {
-	struct reserve_ctx *ctx;
-	u32 nr = 1;
-
-	for (const char *c = unfence->disks; c && *c; c++)
-		nr += *c == '+';
 	if (!unfence->disks)
-		*reason = REASON_NO_DISKS;
-	else if (nr > RESERVE_DISKS_MAX)
-		*reason = "more than " __stringify(RESERVE_DISKS_MAX) " disks are configured";
-	else if (vcs_cluster_local_nodeid(unfence->cluster) > RESERVE_NODEID_MAX)
-		*reason = "node IDs above 65535 do not fit into a reservation key";
-	else if (!unfence->may_reboot)
-		*reason = REASON_NO_REBOOT;
-	if (*reason)
-		return NULL;
-	ctx = kvzalloc(struct_size(ctx, disks, nr), GFP_KERNEL);
-	if (ctx)
-		ctx->nr_disks = nr;
-	*reason = ctx ? ctx_parse_disks(ctx, unfence->disks) :
-			"out of memory; leave the cluster and join again";
-	if (!*reason)
-		return ctx;
-	kvfree(ctx);
+		return REFUSAL_NO_DISKS;
+	if (vcs_cluster_local_nodeid(unfence->cluster) > RESERVE_NODEID_MAX)
+		return "node IDs above 65535 do not fit into a reservation key";
+	if (!unfence->may_reboot)
+		return REFUSAL_NO_REBOOT;
 	return NULL;
 }
 
-/* Unlink the context and remove its paths. The caller must drop the list's reference. */
-static void ctx_kill_locked(struct reserve_ctx *ctx, enum reserve_ctx_state state)
+static void disk_remove_locked(struct reserve_disk *disk, bool unregister)
 {
 	struct reserve_path *path, *next;
+
+	disk->id = 0;
+	disk->unregister = unregister;
+	list_for_each_entry_safe(path, next, &disk->paths, node)
+		reserve_path_remove_locked(path);
+}
+
+/* Find the disk @name, or add it. Returns NULL if removed disks still occupy all other entries. */
+static struct reserve_disk *ctx_get_disk_locked(struct reserve_ctx *ctx, const char *name)
+{
+	static u64 last_id;	/* protected by reserve_lock */
 	struct reserve_disk *disk;
 
-	ctx->state = state;
-	list_del(&ctx->node);
 	reserve_for_each_disk(disk, ctx)
-		list_for_each_entry_safe(path, next, &disk->paths, node)
-			reserve_path_remove_locked(path);
+		if (!strcmp(disk->name, name))
+			return disk;
+	for (disk = ctx->disks; disk < ctx->disks + VCS_DISKS_MAX; disk++) {
+		if (disk->id || (disk->ctx && atomic_read(&ctx->nr_removed_paths)))
+			continue;
+		*disk = (struct reserve_disk){ .ctx = ctx, .id = ++last_id };
+		strscpy(disk->name, name, sizeof(disk->name));
+		INIT_LIST_HEAD(&disk->paths);
+		return disk;
+	}
+	return NULL;
+}
+
+static void ctx_update_disks_locked(struct reserve_ctx *ctx)
+{
+	struct reserve_disk *disk;
+	struct vcs_disk listed;
+
+	ctx->disks_are_agreed = ctx->unfence->disks_are_agreed;
+	/* The only disk that has renewed the lease may be removed. Nothing was written yet. */
+	if (!ctx->unfenced)
+		ctx->disk_renewed_ms = 0;
+	reserve_for_each_disk(disk, ctx)
+		if (!vcs_disk_list_find(ctx->unfence->disks, disk->name, &listed))
+			disk_remove_locked(disk, true);
+	vcs_for_each_disk(&listed, ctx->unfence->disks) {
+		disk = ctx_get_disk_locked(ctx, listed.name);
+		if (disk)
+			disk->state = listed.state;
+	}
 	reserve_notify_locked();
 }
 
-/* On rejoin, tear down the previous incarnation's context. Returns that context, or NULL. */
-static struct reserve_ctx *ctx_kill_previous_locked(const char *cluster)
+void reserve_update_disks(struct vcs_unfence *unfence)
 {
-	struct reserve_ctx *ctx;
-
-	list_for_each_entry(ctx, &reserve_contexts, node) {
-		if (strcmp(ctx->cluster, cluster))
-			continue;
-		ctx_kill_locked(ctx, RESERVE_CTX_DYING);
-		return ctx;
-	}
-	return NULL;
+	mutex_lock(&reserve_lock);
+	if (unfence->data)
+		ctx_update_disks_locked(unfence->data);
+	mutex_unlock(&reserve_lock);
 }
 
-static u64 ctx_make_key(const struct reserve_ctx *ctx, struct vcs_cluster *cluster)
+/* Unlink the context and remove its disks. The caller must drop the list's reference. */
+static void ctx_kill_locked(struct reserve_ctx *ctx, bool unregister)
+{
+	struct reserve_disk *disk;
+
+	list_del(&ctx->node);
+	reserve_for_each_disk(disk, ctx)
+		disk_remove_locked(disk, unregister);
+	reserve_notify_locked();
+}
+
+static u64 make_key(const struct vcs_unfence *unfence)
 {
 	struct vcs_join_info info;
-	const struct reserve_key_fields fields = {
-		.cluster = ctx->cluster,
+	struct reserve_key_fields fields = {
+		.cluster = vcs_cluster_name(unfence->cluster),
 		.machine_id = info.machine_id,
 		.machine_id_len = sizeof(info.machine_id),
-		.incarnation = vcs_cluster_incarnation(cluster),
-		.nodeid = vcs_cluster_local_nodeid(cluster),
-		.nr_disks = ctx->nr_disks,
+		.incarnation = vcs_cluster_incarnation(unfence->cluster),
+		.nodeid = vcs_cluster_local_nodeid(unfence->cluster),
 	};
+	struct vcs_disk disk;
 
-	vcs_cluster_join_info(cluster, &info);
+	vcs_for_each_disk(&disk, unfence->disks)
+		fields.nr_disks += vcs_disk_state_is_covered(disk.state);
+	vcs_cluster_join_info(unfence->cluster, &info);
 	return reserve_key_make(&fields);
 }
 
 void reserve_unfence(struct vcs_unfence *unfence)
 {
-	struct reserve_ctx *ctx, *previous;
-	static u64 last_disk_id;	/* protected by reserve_lock */
-	const char *reason = NULL;
-	struct reserve_disk *disk;
+	const char *refusal = find_refusal(unfence);
+	struct reserve_ctx *ctx, *previous, *next;
 
-	ctx = ctx_alloc(unfence, &reason);
+	ctx = refusal ? NULL : kvzalloc(sizeof(*ctx), GFP_KERNEL);
 	if (!ctx) {
-		vcs_unfence_report(unfence, VCS_UNFENCE_PENDING, reason);
+		vcs_unfence_report(unfence, VCS_UNFENCE_PENDING,
+				   refusal ?: "out of memory; leave the cluster and join again");
 		return;
 	}
 	__module_get(THIS_MODULE);
 	kref_init(&ctx->ref);
 	strscpy(ctx->cluster, vcs_cluster_name(unfence->cluster), sizeof(ctx->cluster));
 	ctx->unfence = unfence;
-	ctx->key = ctx_make_key(ctx, unfence->cluster);
+	ctx->key = make_key(unfence);
 	/* A lease that may be too short for the provider would reboot healthy nodes. */
 	ctx->key_is_final = !unfence->detection_ms;
 	strscpy(ctx->no_watchdog, "the provider does not report its failure detection time",
@@ -151,47 +147,39 @@ void reserve_unfence(struct vcs_unfence *unfence)
 	unfence->data = ctx;
 
 	mutex_lock(&reserve_lock);
-	previous = ctx_kill_previous_locked(ctx->cluster);
-	reserve_for_each_disk(disk, ctx)
-		disk->id = ++last_disk_id;
-	list_add_tail(&ctx->node, &reserve_contexts);
-	reserve_notify_locked();
-	reserve_lease_schedule();
-	mutex_unlock(&reserve_lock);
-	if (previous)
+	list_for_each_entry_safe(previous, next, &reserve_contexts, node) {
+		if (strcmp(previous->cluster, ctx->cluster))
+			continue;
+		ctx_kill_locked(previous, false);
 		reserve_ctx_put(previous);
+	}
+	list_add_tail(&ctx->node, &reserve_contexts);
+	ctx_update_disks_locked(ctx);
+	queue_delayed_work(reserve_timer_wq, &reserve_lease_work, 0);
+	mutex_unlock(&reserve_lock);
 }
 
 void reserve_unfence_end(struct vcs_unfence *unfence, enum vcs_unfence_end how)
 {
 	struct reserve_ctx *ctx = unfence->data;
-	DECLARE_COMPLETION_ONSTACK(freed);
 	bool keep_lease;
 
 	if (!ctx)
 		return;
 	mutex_lock(&reserve_lock);
 	ctx->unfence = NULL;
-	ctx->state = RESERVE_CTX_LEASE_ONLY;
 	/* A node that was never unfenced has not joined any group, so it needs no lease. */
 	keep_lease = how == VCS_UNFENCE_END_FAILED && ctx->unfenced;
-	if (!keep_lease) {
-		ctx->freed = &freed;
-		ctx_kill_locked(ctx, how == VCS_UNFENCE_END_LEFT ? RESERVE_CTX_UNREGISTERING :
-								   RESERVE_CTX_DYING);
-	}
+	if (!keep_lease)
+		ctx_kill_locked(ctx, how == VCS_UNFENCE_END_LEFT);
 	mutex_unlock(&reserve_lock);
 	if (keep_lease) {
 		vcs_log(unfence->cluster, VCS_LOG_LEAVE, 0, 0,
 			"the other nodes may still fence this node until it rejoins; if they do, this node will reboot");
 		return;
 	}
+	/* Do not wait long for the keys to be removed: a dead path can take minutes. */
+	wait_var_event_timeout(&ctx->nr_removed_paths, !atomic_read(&ctx->nr_removed_paths),
+			       msecs_to_jiffies(TEARDOWN_TIMEOUT_MS));
 	reserve_ctx_put(ctx);
-
-	/* Do not wait long for the context to be freed: a dead path can pin it for minutes. */
-	wait_for_completion_timeout(&freed, msecs_to_jiffies(TEARDOWN_TIMEOUT_MS));
-	mutex_lock(&reserve_lock);
-	if (!completion_done(&freed))
-		ctx->freed = NULL;
-	mutex_unlock(&reserve_lock);
 }

@@ -7,6 +7,7 @@
 
 /* Callbacks of struct vcs_fence_method. */
 void reserve_unfence(struct vcs_unfence *unfence);
+void reserve_update_disks(struct vcs_unfence *unfence);
 void reserve_unfence_end(struct vcs_unfence *unfence, enum vcs_unfence_end how);
 
 #endif

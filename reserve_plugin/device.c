@@ -11,6 +11,7 @@
 #include "device.h"
 #include "lease.h"
 #include "path.h"
+#include "status.h"
 #include "worker.h"
 
 union ioctl_arg {
@@ -32,14 +33,15 @@ static bool text_is_valid(const char *text)
 /* Return the disk with the lowest ID of at least @id. A disk is hidden until its key is known. */
 static struct reserve_disk *disk_find_from_locked(u64 id)
 {
-	struct reserve_disk *disk;
+	struct reserve_disk *disk, *lowest = NULL;
 	struct reserve_ctx *ctx;
 
 	list_for_each_entry(ctx, &reserve_contexts, node)
 		reserve_for_each_disk(disk, ctx)
-			if (ctx->key_is_final && disk->id >= id)
-				return disk;
-	return NULL;
+			if (ctx->key_is_final && disk->id >= id &&
+			    (!lowest || disk->id < lowest->id))
+				lowest = disk;
+	return lowest;
 }
 
 static struct reserve_disk *disk_find_locked(u64 id)
@@ -75,6 +77,8 @@ static int get_disk_locked(struct vcs_reserve_disk *arg)
 	arg->id = disk->id;
 	arg->has_watchdog = !!(disk->ctx->key & RESERVE_KEY_LEASE);
 	arg->approved = disk->approved;
+	arg->state = disk->state;
+	arg->registered = reserve_disk_is_registered_locked(disk);
 	strscpy_pad(arg->cluster, disk->ctx->cluster, sizeof(arg->cluster));
 	strscpy_pad(arg->wwid, disk->name, sizeof(arg->wwid));
 	return 0;

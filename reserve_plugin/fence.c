@@ -18,9 +18,6 @@
 /* Interval for retrying failed commands. Longer sleeps could also end up to 12.5% late. */
 #define POLL_MAX_MS		100
 
-static void fence_poll_workfn(struct work_struct *work);
-static DECLARE_DELAYED_WORK(fence_poll_work, fence_poll_workfn);
-
 static struct reserve_ctx *ctx_find_locked(const struct vcs_cluster *cluster)
 {
 	struct reserve_ctx *ctx;
@@ -87,7 +84,7 @@ int reserve_fence_step_relock(struct reserve_worker *worker)
 			err = err ?: was_aborted ? -EAGAIN : 0;
 		}
 		fence->users--;
-		mod_delayed_work(reserve_wq, &fence_poll_work, 0);
+		mod_delayed_work(reserve_timer_wq, &reserve_fence_work, 0);
 		return err;
 	}
 	return -ENODATA;
@@ -98,24 +95,19 @@ static void fence_report_failure_locked(struct reserve_ctx *ctx, struct reserve_
 	const struct reserve_preempt_disk *disks = fence->preempt.disks;
 	u32 i;
 
-	for (i = 0; i < ctx->nr_disks; i++) {
+	for (i = 0; i < VCS_DISKS_MAX; i++) {
 		if (disks[i].state == RESERVE_PREEMPT_UNREAD)
 			return fence_complete(fence, VCS_FENCE_FAILED, "%s does not respond",
 					      ctx->disks[i].name);
 	}
-	for (i = 0; i < ctx->nr_disks; i++) {
+	for (i = 0; i < VCS_DISKS_MAX; i++) {
 		if (disks[i].state == RESERVE_PREEMPT_NO_KEY)
 			return fence_complete(fence, VCS_FENCE_FAILED,
 					      "the node has no key on %s, so its writes cannot be proven to have ended",
 					      ctx->disks[i].name);
-		if (disks[i].key != disks->key || disks[i].key == RESERVE_KEY_MULTIPLE)
-			return fence_complete(fence, VCS_FENCE_FAILED,
-					      "the node has a second key on %s, and either key may be in use",
-					      ctx->disks[i].name);
 	}
 	fence_complete(fence, VCS_FENCE_FAILED,
-		       "the node uses %u disks, but the fencing node has found %u",
-		       reserve_key_nr_disks(disks->key), ctx->nr_disks);
+		       "the node has two different keys on the disks, and either may be in use");
 }
 
 /*
@@ -126,9 +118,12 @@ static void fence_report_failure_locked(struct reserve_ctx *ctx, struct reserve_
 static void fence_complete_after_preempt_locked(struct reserve_fence *fence, u64 now)
 {
 	u64 key = reserve_preempt_victim_key(&fence->preempt);
-	u32 nr = reserve_key_nr_disks(key);
-	const char *s = nr == 1 ? "" : "s";
+	const char *s;
+	u32 nr = 0;
 
+	for (u32 i = 0; i < VCS_DISKS_MAX; i++)
+		nr += fence->preempt.disks[i].state == RESERVE_PREEMPT_DONE;
+	s = nr == 1 ? "" : "s";
 	fence->preempted_ms = fence->preempted_ms ?: now;
 	if (!(key & RESERVE_KEY_LEASE)) {
 		fence_complete(fence, VCS_FENCE_STORAGE,
@@ -177,17 +172,19 @@ static void fence_poll_workfn(struct work_struct *work)
 	mutex_lock(&reserve_lock);
 	now = reserve_now_ms();
 	list_for_each_entry(ctx, &reserve_contexts, node) {
-		if (ctx->state != RESERVE_CTX_MEMBER)
+		if (!ctx->unfence)
 			continue;
 		reserve_for_each_fence(fence, ctx)
 			if (fence->request)
 				next = min_not_zero(next, fence_poll_locked(ctx, fence, now));
 	}
 	if (next)
-		queue_delayed_work(reserve_wq, &fence_poll_work,
+		queue_delayed_work(reserve_timer_wq, &reserve_fence_work,
 				   msecs_to_jiffies(min_t(u64, next - now, POLL_MAX_MS)));
 	mutex_unlock(&reserve_lock);
 }
+
+DECLARE_DELAYED_WORK(reserve_fence_work, fence_poll_workfn);
 
 /*
  * Return the slot that is already used for this incarnation, or else reinitialize the slot that has
@@ -212,9 +209,22 @@ static struct reserve_fence *fence_get_slot_locked(struct reserve_ctx *ctx,
 	memset(oldest, 0, sizeof(*oldest));
 	oldest->nodeid = request->nodeid;
 	oldest->incarnation = request->incarnation;
-	oldest->preempt.nr_disks = ctx->nr_disks;
-	oldest->preempt.any_incarnation = !request->incarnation;
 	return oldest;
+}
+
+/* Start an attempt on the disks that are covered now. All nodes begin with the same one (R4). */
+static void fence_select_disks_locked(const struct reserve_ctx *ctx, struct reserve_preempt *op)
+{
+	const struct reserve_disk *disk, *first = NULL;
+
+	for (disk = ctx->disks; disk < ctx->disks + VCS_DISKS_MAX; disk++) {
+		reserve_preempt_restart(op, disk - ctx->disks, reserve_disk_is_covered(disk));
+		if (!reserve_disk_is_covered(disk) ||
+		    (first && strcmp(first->name, disk->name) < 0))
+			continue;
+		first = disk;
+		op->first = disk - ctx->disks;
+	}
 }
 
 int reserve_fence_begin(struct vcs_fence_request *request)
@@ -231,9 +241,9 @@ int reserve_fence_begin(struct vcs_fence_request *request)
 		fence->start_ms = reserve_now_ms() +
 				  min_t(u32, request->delay_ms, FENCE_DELAY_MAX_MS);
 		fence->preempted_ms = 0;
-		reserve_preempt_restart(&fence->preempt);
+		fence_select_disks_locked(ctx, &fence->preempt);
 		request->timeout_ms = max_t(u32, request->timeout_ms, 2 * RESERVE_OFF_MS);
-		mod_delayed_work(reserve_wq, &fence_poll_work, 0);
+		mod_delayed_work(reserve_timer_wq, &reserve_fence_work, 0);
 	}
 	mutex_unlock(&reserve_lock);
 	return fence ? 0 : -EOPNOTSUPP;
@@ -263,9 +273,4 @@ bool reserve_fence_ready(struct vcs_cluster *cluster)
 		!reserve_find_unresponsive_disk_locked(ctx, READ_KEYS_TIMEOUT_MS);
 	mutex_unlock(&reserve_lock);
 	return ready;
-}
-
-void reserve_fence_cancel_poll_work(void)
-{
-	cancel_delayed_work_sync(&fence_poll_work);
 }

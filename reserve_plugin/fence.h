@@ -5,6 +5,9 @@
 
 #include "reserve.h"
 
+/* Completes the requests; requeues itself while one is pending. */
+extern struct delayed_work reserve_fence_work;
+
 /* Callbacks of struct vcs_fence_method. */
 int reserve_fence_begin(struct vcs_fence_request *request);
 void reserve_fence_cancel(struct vcs_fence_request *request);
@@ -12,6 +15,5 @@ bool reserve_fence_ready(struct vcs_cluster *cluster);
 
 /* Run the next fence step on a usable path. Returns 0, -ENODATA if idle, or another errno. */
 int reserve_fence_step_relock(struct reserve_worker *worker);
-void reserve_fence_cancel_poll_work(void);
 
 #endif

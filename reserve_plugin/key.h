@@ -7,7 +7,7 @@
  *	0x 9d2e 0003 82 5a1 7c4
  *	   |    |    |  |   low bits of the incarnation
  *	   |    |    |  hash of the machine ID
- *	   |    |    0x80: a watchdog enforces the lease; other bits: number of disks
+ *	   |    |    0x80: a watchdog enforces the lease; other bits: disks listed at the join
  *	   |    node ID
  *	   hash of the cluster name, never 0
  */
@@ -30,7 +30,6 @@
 #define RESERVE_KEY_MULTIPLE	U64_MAX
 
 #define RESERVE_NODEID_MAX	0xffff
-#define RESERVE_DISKS_MAX	127
 #define RESERVE_KEYS_MAX	511	/* chosen so that a READ KEYS response fits into one page */
 
 /* The keys registered on a disk. A key is listed once for each path that has registered it. */

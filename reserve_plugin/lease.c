@@ -12,21 +12,20 @@
 /* A disk counts as unresponsive if a probe has been pending for this long. */
 #define PROBE_TIMEOUT_MS	(TICK_MS / 2)
 
-/* separate, so that disk commands cannot block it */
-static struct workqueue_struct *lease_wq;
-
-static void lease_tick(struct work_struct *work);
-static DECLARE_DELAYED_WORK(lease_work, lease_tick);
-
-/* To limit the load, probe one disk per call. If lease renewal is late, probe all disks. */
+/* To limit the load, probe one active disk per call. If lease renewal is late, probe them all. */
 static void lease_probe_disks_locked(struct reserve_ctx *ctx)
 {
 	bool all = reserve_now_ms() - ctx->disk_renewed_ms > TICK_MS + PROBE_TIMEOUT_MS;
 	struct reserve_disk *disk;
 
-	ctx->probe_index = (ctx->probe_index + 1) % ctx->nr_disks;
+	for (u32 i = 0; i < VCS_DISKS_MAX; i++) {
+		ctx->probe_index = (ctx->probe_index + 1) % VCS_DISKS_MAX;
+		if (reserve_disk_is_active(&ctx->disks[ctx->probe_index]))
+			break;
+	}
 	reserve_for_each_disk(disk, ctx)
-		if (all || disk->probe_pending_ms || disk == &ctx->disks[ctx->probe_index])
+		if (all || disk->probe_pending_ms || disk == &ctx->disks[ctx->probe_index] ||
+		    !reserve_disk_is_active(disk))
 			reserve_disk_probe_locked(disk);
 }
 
@@ -39,21 +38,10 @@ static void lease_renew_by_quorum_locked(struct reserve_ctx *ctx)
 	ctx->quorum_renewed_ms = vcs_fence_renew_lease(ctx->unfence, silent_ms);
 }
 
-/* Return true if this node's key is on every disk, which peers need in order to fence it. */
-static bool ctx_is_registered_on_all_disks(const struct reserve_ctx *ctx)
-{
-	const struct reserve_disk *disk;
-
-	reserve_for_each_disk(disk, ctx)
-		if (!disk->unfenced)
-			return false;
-	return true;
-}
-
 /* Return the time since the last renewal, or 0 if no other node relies on the lease. */
 static u64 lease_age_ms(const struct reserve_ctx *ctx)
 {
-	if (!(ctx->key & RESERVE_KEY_LEASE) || !ctx_is_registered_on_all_disks(ctx))
+	if (!(ctx->key & RESERVE_KEY_LEASE) || !ctx->disk_renewed_ms)
 		return 0;
 	return reserve_now_ms() - max(ctx->disk_renewed_ms, ctx->quorum_renewed_ms);
 }
@@ -99,7 +87,7 @@ static void lease_tick(struct work_struct *work)
 
 	mutex_lock(&reserve_lock);
 	list_for_each_entry(ctx, &reserve_contexts, node) {
-		if (ctx->unfence && ctx_is_registered_on_all_disks(ctx))
+		if (ctx->unfence && ctx->disk_renewed_ms)
 			lease_renew_by_quorum_locked(ctx);
 		if (lease_age_ms(ctx) >= RESERVE_LEASE_MS)
 			reserve_reboot(ctx,
@@ -110,23 +98,9 @@ static void lease_tick(struct work_struct *work)
 		reserve_report_status_locked(ctx);
 	}
 	if (!list_empty(&reserve_contexts))
-		queue_delayed_work(lease_wq, &lease_work, msecs_to_jiffies(TICK_MS));
+		queue_delayed_work(reserve_timer_wq, &reserve_lease_work,
+				   msecs_to_jiffies(TICK_MS));
 	mutex_unlock(&reserve_lock);
 }
 
-void reserve_lease_schedule(void)
-{
-	queue_delayed_work(lease_wq, &lease_work, 0);
-}
-
-int reserve_lease_init(void)
-{
-	lease_wq = alloc_ordered_workqueue("vcs_lease", WQ_MEM_RECLAIM | WQ_HIGHPRI);
-	return lease_wq ? 0 : -ENOMEM;
-}
-
-void reserve_lease_exit(void)
-{
-	cancel_delayed_work_sync(&lease_work);
-	destroy_workqueue(lease_wq);
-}
+DECLARE_DELAYED_WORK(reserve_lease_work, lease_tick);

@@ -24,10 +24,9 @@
  */
 #define RESERVE_DETECTION_MAX_MS	4000
 
+/* Requeues itself while a context exists. */
+extern struct delayed_work reserve_lease_work;
+
 enum vcs_reserve_lease reserve_lease_state_locked(void);
-/* Start the periodic lease work, unless it is already queued. */
-void reserve_lease_schedule(void);
-int reserve_lease_init(void);
-void reserve_lease_exit(void);
 
 #endif

@@ -5,12 +5,14 @@
  * stopped. See reserve.h for an overview of the data structures.
  */
 #include <linux/module.h>
+#include <scsi/scsi_driver.h>
 #include <vcs_version.h>
 
 #include "context.h"
 #include "device.h"
 #include "fence.h"
 #include "lease.h"
+#include "register.h"
 
 static struct vcs_fence_method reserve_method = {
 	.name = "reserve",
@@ -19,6 +21,7 @@ static struct vcs_fence_method reserve_method = {
 	.cancel = reserve_fence_cancel,
 	.ready = reserve_fence_ready,
 	.unfence = reserve_unfence,
+	.update_disks = reserve_update_disks,
 	.unfence_end = reserve_unfence_end,
 	.resolves_race = true,
 	.handles_delay = true,
@@ -33,15 +36,15 @@ static int __init reserve_init(void)
 				     WQ_MAX_ACTIVE);
 	if (!reserve_wq)
 		return -ENOMEM;
-	reserve_remove_wq = alloc_workqueue("vcs_reserve_remove", WQ_UNBOUND, WQ_MAX_ACTIVE);
-	if (!reserve_remove_wq)
+	reserve_timer_wq = alloc_ordered_workqueue("vcs_lease", WQ_MEM_RECLAIM | WQ_HIGHPRI);
+	if (!reserve_timer_wq)
 		goto destroy_wq;
-	err = reserve_lease_init();
+	err = scsi_register_interface(&reserve_scsi_interface);
 	if (err)
-		goto destroy_remove_wq;
+		goto destroy_timer_wq;
 	err = vcs_register_fence_method(&reserve_method);
 	if (err)
-		goto stop_lease;
+		goto unregister_interface;
 	err = misc_register(&reserve_device);
 	if (err)
 		goto unregister_method;
@@ -49,10 +52,11 @@ static int __init reserve_init(void)
 
 unregister_method:
 	vcs_unregister_fence_method(&reserve_method);
-stop_lease:
-	reserve_lease_exit();
-destroy_remove_wq:
-	destroy_workqueue(reserve_remove_wq);
+unregister_interface:
+	scsi_unregister_interface(&reserve_scsi_interface);
+destroy_timer_wq:
+	cancel_delayed_work_sync(&reserve_lease_work);
+	destroy_workqueue(reserve_timer_wq);
 destroy_wq:
 	destroy_workqueue(reserve_wq);
 	return err;
@@ -62,10 +66,11 @@ static void __exit reserve_exit(void)
 {
 	misc_deregister(&reserve_device);
 	vcs_unregister_fence_method(&reserve_method);
-	reserve_lease_exit();
-	destroy_workqueue(reserve_remove_wq);
-	reserve_fence_cancel_poll_work();
+	scsi_unregister_interface(&reserve_scsi_interface);
 	destroy_workqueue(reserve_wq);
+	cancel_delayed_work_sync(&reserve_lease_work);
+	cancel_delayed_work_sync(&reserve_fence_work);
+	destroy_workqueue(reserve_timer_wq);
 }
 
 module_init(reserve_init);

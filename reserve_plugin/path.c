@@ -7,11 +7,12 @@
 
 #include <linux/reboot.h>
 
+#include "lease.h"
 #include "path.h"
 
 DEFINE_MUTEX(reserve_lock);	/* protects all contexts, disks and paths */
 LIST_HEAD(reserve_contexts);
-struct workqueue_struct *reserve_wq, *reserve_remove_wq;
+struct workqueue_struct *reserve_wq, *reserve_timer_wq;
 unsigned long reserve_changes;	/* protected by reserve_lock */
 DECLARE_WAIT_QUEUE_HEAD(reserve_change_wait);
 
@@ -41,13 +42,26 @@ u64 reserve_view_generation_locked(const struct reserve_ctx *ctx)
 	return generation;
 }
 
+/* Only an active disk is certain to be covered by the fences of all other nodes. */
+void reserve_renew_lease_locked(const struct reserve_disk *disk, u64 sent_ms)
+{
+	struct reserve_ctx *ctx = disk->ctx;
+
+	/* A lease that began with a slow reply would expire before it could be renewed. */
+	if (!ctx->disk_renewed_ms && reserve_now_ms() - sent_ms > RESERVE_FRESH_MS)
+		return;
+	if (reserve_disk_is_active(disk))
+		ctx->disk_renewed_ms = max(ctx->disk_renewed_ms, sent_ms);
+}
+
 const struct reserve_disk *reserve_find_unresponsive_disk_locked(const struct reserve_ctx *ctx,
 								 u64 ms)
 {
 	const struct reserve_disk *disk, *longest = NULL;
 
 	reserve_for_each_disk(disk, ctx)
-		if (disk->probe_pending_ms && reserve_now_ms() - disk->probe_pending_ms >= ms &&
+		if (reserve_disk_is_covered(disk) && disk->probe_pending_ms &&
+		    reserve_now_ms() - disk->probe_pending_ms >= ms &&
 		    (!longest || disk->probe_pending_ms < longest->probe_pending_ms))
 			longest = disk;
 	return longest;
@@ -55,14 +69,13 @@ const struct reserve_disk *reserve_find_unresponsive_disk_locked(const struct re
 
 void reserve_path_wake_locked(struct reserve_path *path)
 {
+	unsigned long idle = find_first_zero_bit(&path->active_workers, BITS_PER_LONG);
+
 	lockdep_assert_held(&reserve_lock);
-	for (u32 i = 0; i < path->transport->nr_workers; i++) {
-		if (path->workers[i].active)
-			continue;
-		path->workers[i].active = true;
-		queue_work(reserve_wq, &path->workers[i].work);
+	if (idle >= path->transport->nr_workers)
 		return;
-	}
+	__set_bit(idle, &path->active_workers);
+	queue_work(reserve_wq, &path->workers[idle].work);
 }
 
 void reserve_disk_wake_locked(struct reserve_disk *disk)
@@ -101,7 +114,7 @@ bool reserve_path_shares_port_locked(const struct reserve_path *path)
 	return false;
 }
 
-static bool disk_has_usable_path_locked(const struct reserve_disk *disk)
+bool reserve_disk_has_usable_path_locked(const struct reserve_disk *disk)
 {
 	const struct reserve_path *path;
 
@@ -123,11 +136,12 @@ int reserve_read_keys_relock(struct reserve_worker *worker)
 	/* The array may have given this path's LUN to another disk. The usable paths will know. */
 	if (reserve_path_is_usable(worker->path))
 		reserve_path_set_state_locked(worker->path, VCS_RESERVE_PATH_PENDING);
-	if (disk_has_usable_path_locked(disk)) {
+	if (reserve_disk_has_usable_path_locked(disk)) {
 		reserve_disk_probe_locked(disk);
 		return -ENOKEY;
 	}
-	if (disk->ctx->state < RESERVE_CTX_DYING)
+	/* The loser of a fence race may have covered a disk that this node does not cover. */
+	if (reserve_disk_is_covered(disk))
 		reserve_reboot(disk->ctx, "this node was fenced: its key was removed from ",
 			       disk->name);
 	return -ESHUTDOWN;

@@ -30,6 +30,8 @@ void reserve_notify_locked(void);
 void reserve_reboot(const struct reserve_ctx *ctx, const char *reason, const char *disk);
 /* Return the generation of the current view, or 0 if this node is no longer a member. */
 u64 reserve_view_generation_locked(const struct reserve_ctx *ctx);
+/* Record that a command sent at @sent_ms has found this node's key on @disk. */
+void reserve_renew_lease_locked(const struct reserve_disk *disk, u64 sent_ms);
 /* Return the disk that has been unresponsive longest, if for at least @ms; otherwise NULL. */
 const struct reserve_disk *reserve_find_unresponsive_disk_locked(const struct reserve_ctx *ctx,
 								 u64 ms);
@@ -40,6 +42,7 @@ void reserve_disk_wake_locked(struct reserve_disk *disk);
 /* Have every usable path to this disk check that its key is still registered. */
 void reserve_disk_probe_locked(struct reserve_disk *disk);
 void reserve_path_set_state_locked(struct reserve_path *path, enum vcs_reserve_path_state state);
+bool reserve_disk_has_usable_path_locked(const struct reserve_disk *disk);
 /* Return true if another path to the same disk leads to the same target port. */
 bool reserve_path_shares_port_locked(const struct reserve_path *path);
 /* Send READ KEYS, and store the result in @worker->keys. Reboots if this node's key is gone. */

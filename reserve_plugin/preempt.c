@@ -3,51 +3,40 @@
 #include "preempt.h"
 
 #define for_each_disk(disk, op) \
-	for ((disk) = (op)->disks; (disk) < (op)->disks + (op)->nr_disks; (disk)++)
+	for ((disk) = (op)->disks; (disk) < (op)->disks + VCS_DISKS_MAX; (disk)++)
 
-static bool disk_has_key(const struct reserve_preempt_disk *disk, u64 key)
+void reserve_preempt_restart(struct reserve_preempt *op, u32 index, bool covered)
 {
-	return disk->state >= RESERVE_PREEMPT_FOUND && disk->key == key;
-}
+	struct reserve_preempt_disk *disk = &op->disks[index];
 
-void reserve_preempt_restart(struct reserve_preempt *op)
-{
-	struct reserve_preempt_disk *disk;
-
-	for_each_disk(disk, op)
-		if (disk->state != RESERVE_PREEMPT_BUSY)
-			disk->state = disk->aborted ? RESERVE_PREEMPT_FOUND :
-						      RESERVE_PREEMPT_UNREAD;
+	if (disk->state == RESERVE_PREEMPT_BUSY)
+		return;
+	disk->aborted &= covered;
+	if (disk->aborted)
+		disk->state = RESERVE_PREEMPT_FOUND;
+	else
+		disk->state = covered ? RESERVE_PREEMPT_UNREAD : RESERVE_PREEMPT_SKIP;
 }
 
 u64 reserve_preempt_victim_key(const struct reserve_preempt *op)
 {
 	const struct reserve_preempt_disk *disk;
-	u64 key = 0;
-	u32 nr = 0;
+	u64 key = op->disks[op->first].key;
 
-	for_each_disk(disk, op) {
-		if (disk->state == RESERVE_PREEMPT_UNREAD && op->any_incarnation)
+	for_each_disk(disk, op)
+		if (disk->state != RESERVE_PREEMPT_SKIP &&
+		    (disk->state < RESERVE_PREEMPT_FOUND || disk->key != key))
 			return 0;
-		if (disk->state < RESERVE_PREEMPT_FOUND)
-			continue;
-		if (disk->key == RESERVE_KEY_MULTIPLE || (nr++ && disk->key != key))
-			return 0;
-		key = disk->key;
-	}
-	return nr >= reserve_key_nr_disks(key) ? key : 0;
+	return key == RESERVE_KEY_MULTIPLE ? 0 : key;
 }
 
 static bool may_preempt_on_disk(const struct reserve_preempt *op,
 				const struct reserve_preempt_disk *disk)
 {
-	const struct reserve_preempt_disk *first = op->disks;
+	const struct reserve_preempt_disk *first = &op->disks[op->first];
 
-	if (disk->state != RESERVE_PREEMPT_FOUND || disk->key != reserve_preempt_victim_key(op))
-		return false;
-	while (!disk_has_key(first, disk->key))
-		first++;
-	return first == disk || first->state == RESERVE_PREEMPT_DONE; /* reserve.rst, R4 */
+	return disk->state == RESERVE_PREEMPT_FOUND && reserve_preempt_victim_key(op) &&
+	       (first == disk || first->state == RESERVE_PREEMPT_DONE); /* reserve.rst, R4 */
 }
 
 bool reserve_preempt_needs_read(const struct reserve_preempt *op, u32 index)
@@ -61,7 +50,7 @@ bool reserve_preempt_record_key(struct reserve_preempt *op, u32 index, u64 key)
 {
 	struct reserve_preempt_disk *disk = &op->disks[index];
 
-	if (disk->state >= RESERVE_PREEMPT_BUSY)
+	if (disk->state == RESERVE_PREEMPT_SKIP || disk->state >= RESERVE_PREEMPT_BUSY)
 		return false;
 	if (disk->aborted && !key) { /* the key was preempted and is gone (reserve.rst, R2) */
 		disk->state = RESERVE_PREEMPT_DONE;
@@ -85,12 +74,11 @@ void reserve_preempt_cmd_done(struct reserve_preempt *op, u32 index, bool aborte
 bool reserve_preempt_is_done(const struct reserve_preempt *op)
 {
 	const struct reserve_preempt_disk *disk;
-	u64 key = reserve_preempt_victim_key(op);
 
 	for_each_disk(disk, op)
-		if (disk_has_key(disk, key) && disk->state != RESERVE_PREEMPT_DONE)
+		if (disk->state != RESERVE_PREEMPT_SKIP && disk->state != RESERVE_PREEMPT_DONE)
 			return false;
-	return key;
+	return reserve_preempt_victim_key(op);
 }
 
 bool reserve_preempt_has_failed(const struct reserve_preempt *op)

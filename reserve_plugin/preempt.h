@@ -11,11 +11,9 @@
  * ended. A missing key is no proof: another node may be preempting the key while the victim's
  * writes are still in flight.
  *
- * R3. A key encodes the number of disks on which it is registered. No disk is preempted until the
- * key has been found on that many disks. A node that cannot reach all disks thus leaves the keys in
- * place, and another node can still fence the victim. If the victim's incarnation is unknown, all
- * disks are read first. If the victim then has two different keys, the fence fails, because either
- * key may be in use.
+ * R3. No disk is preempted until the same key has been found on all disks that the fence covers. A
+ * node that cannot reach all disks thus leaves the keys in place, and another node can still fence
+ * the victim. If the victim has two different keys, the fence fails, because either may be in use.
  *
  * R4. The first disk in name order is preempted before all other disks. Two nodes that fence each
  * other therefore race on the same disk, and only one of them wins.
@@ -23,9 +21,12 @@
 #ifndef RESERVE_PREEMPT_H
 #define RESERVE_PREEMPT_H
 
+#include <uapi/linux/vcs.h>
+
 #include "key.h"
 
 enum reserve_preempt_state {
+	RESERVE_PREEMPT_SKIP,	/* the fence does not cover this disk */
 	RESERVE_PREEMPT_UNREAD,
 	RESERVE_PREEMPT_NO_KEY,
 	RESERVE_PREEMPT_FOUND,
@@ -34,18 +35,17 @@ enum reserve_preempt_state {
 };
 
 struct reserve_preempt {
-	u32 nr_disks;
-	bool any_incarnation;
+	u32 first;		/* index of the disk that is preempted first */
 	struct reserve_preempt_disk {
 		u64 key;	/* valid in FOUND and later states */
 		enum reserve_preempt_state state;
 		bool aborted;	/* a PREEMPT AND ABORT of @key has succeeded */
-	} disks[RESERVE_DISKS_MAX];
+	} disks[VCS_DISKS_MAX];
 };
 
-/* Start a new attempt. All disks are read again, but earlier successful preempts still count. */
-void reserve_preempt_restart(struct reserve_preempt *op);
-/* Return the victim's key if it was found on all of the victim's disks, otherwise 0. */
+/* Call for each disk to start an attempt. It is read again, but an earlier preempt still counts. */
+void reserve_preempt_restart(struct reserve_preempt *op, u32 disk, bool covered);
+/* Return the victim's key if it was found on all covered disks, otherwise 0. */
 u64 reserve_preempt_victim_key(const struct reserve_preempt *op);
 /* Return true if READ KEYS should be sent to this disk now. */
 bool reserve_preempt_needs_read(const struct reserve_preempt *op, u32 disk);

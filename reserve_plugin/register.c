@@ -13,6 +13,9 @@
  * still registered, no fence has happened yet, and a later fence will remove both registrations. If
  * no usable path responds, a lease renewal by the majority gives the same guarantee, but only in
  * the view of the REGISTER: a fenced node can become quorate by powering off the other nodes.
+ *
+ * A claim ends with its device, but the registration does not. If the device is deleted before the
+ * key has been verified, the node therefore reboots.
  */
 #include "path.h"
 #include "register.h"
@@ -63,6 +66,12 @@ static int disk_check_key_locked(struct reserve_disk *disk, u64 key)
 			return disk_set_error(disk,
 					      "node ID %u of another cluster named %s has registered key %#llx",
 					      nodeid, ctx->cluster, key);
+		/* A node with the shorter list would fence the other on too few disks (R3). */
+		if (!ctx->disks_are_agreed && (ctx->key ^ key) & RESERVE_KEY_DISKS)
+			return disk_set_error(disk,
+					      "{node %u} lists %u disks, but this node lists %u; all nodes need the same disk lines",
+					      nodeid, reserve_key_nr_disks(key),
+					      reserve_key_nr_disks(ctx->key));
 		__set_bit(nodeid, ctx->peers);
 		return 0;
 	default:
@@ -77,7 +86,7 @@ static int check_keys_relock(struct reserve_worker *worker)
 
 	if (err)
 		return disk_set_error_from_errno(disk, err);
-	if (disk->ctx->state != RESERVE_CTX_MEMBER)
+	if (!disk->ctx->unfence || !disk->id)
 		return -ESHUTDOWN;
 	for (u32 i = 0; i < worker->keys->nr && !err; i++)
 		err = disk_check_key_locked(disk, worker->keys->keys[i]);
@@ -179,15 +188,12 @@ static int take_reservation_relock(struct reserve_worker *worker)
 {
 	struct reserve_path *path = worker->path;
 	int err = check_keys_relock(worker) ?: test_abort_relock(path);
-	struct reserve_ctx *ctx = path->disk->ctx;
-	u64 stale, key = ctx->key, sent_ms = reserve_now_ms();
+	u64 stale, key = path->disk->ctx->key, sent_ms = reserve_now_ms();
 
 	if (err)
 		return err;
 	stale = find_stale_key(worker);
 	err = reserve_command_relock(path, reserve, key, worker->keys);
-	if (!err)
-		ctx->disk_renewed_ms = max(ctx->disk_renewed_ms, sent_ms);
 	/* The other paths of earlier incarnations are still registered. */
 	for (u32 attempts = 0; !err && stale; attempts++) {
 		err = attempts == RESERVE_KEYS_MAX ? -ELOOP :
@@ -195,7 +201,10 @@ static int take_reservation_relock(struct reserve_worker *worker)
 		      reserve_read_keys_relock(worker);
 		stale = err ? 0 : find_stale_key(worker);
 	}
-	return err ? disk_set_error_from_errno(path->disk, err) : 0;
+	if (err)
+		return disk_set_error_from_errno(path->disk, err);
+	reserve_renew_lease_locked(path->disk, sent_ms);
+	return 0;
 }
 
 static int unfence_disk_relock(struct reserve_worker *worker)
@@ -204,9 +213,12 @@ static int unfence_disk_relock(struct reserve_worker *worker)
 	struct reserve_disk *disk = path->disk;
 	int err;
 
-	if (!disk->approved || disk->unfencing || disk->ctx->state != RESERVE_CTX_MEMBER ||
+	if (!disk->approved || disk->unfencing || !disk->ctx->unfence ||
 	    reserve_detection_is_too_slow_locked(disk->ctx))
 		return -ENODATA;
+	/* If the disk has just been removed and added again, its old paths may still unregister. */
+	if (disk->ctx->unfenced && atomic_read(&disk->ctx->nr_removed_paths))
+		return disk_set_error(disk, "waiting for commands on a removed path to time out");
 	/* All paths read the keys concurrently. The path that finishes first unfences the disk. */
 	err = check_keys_relock(worker) ?: disk_check_older_member_keys_locked(disk);
 	if (err || disk->unfencing || disk->unfenced)
@@ -269,18 +281,18 @@ static int register_further_path_relock(struct reserve_worker *worker)
 		return path_set_unusable(path, "it does not show this node's key");
 	if (err)
 		return path_set_unusable(path, "it does not respond");
-	if (ctx->state != RESERVE_CTX_MEMBER)
+	if (!ctx->unfence || !path->disk->id)
 		return path_set_unusable(path, "this node is no longer a member");
 	/* The keys show only that the node had not been fenced in the earlier view. */
 	if (generation != reserve_view_generation_locked(ctx))
 		return -EAGAIN;
-	/* Until the node is unfenced it writes nothing, so a late REGISTER does no harm. */
-	if (ctx->unfenced && reserve_path_shares_port_locked(path)) {
+	/* A late REGISTER does no harm on a disk to which this node does not write yet. */
+	if (reserve_disk_may_be_written(path->disk) && reserve_path_shares_port_locked(path)) {
 		path->retry_at_ms = reserve_now_ms() + RETRY_REFUSED_MS;
 		return path_set_unusable(path,
 					 "it may share its key with another path to the same port; rejoin to use it");
 	}
-	if (ctx->unfenced && !path->claim.bdev)
+	if (reserve_disk_may_be_written(path->disk) && !path->claim.bdev)
 		return path_set_unusable(path, "it has no key yet");
 	err = register_relock(path) ?:
 	      reserve_command_relock(path, test_key, ctx->key, worker->keys);
@@ -333,6 +345,39 @@ int reserve_register_step_relock(struct reserve_worker *worker)
 	err = path->disk->unfenced ? register_and_verify_relock(worker) :
 				     unfence_disk_relock(worker);
 	path->registering = false;
-	reserve_report_if_unfenced_locked(path->disk->ctx);
+	if (!path->disk->ctx->unfenced)
+		reserve_report_status_locked(path->disk->ctx);
 	return err;
 }
+
+static bool path_relies_on_claim(const struct reserve_path *path, const struct device *sdev)
+{
+	return disk_to_dev(path->handle.bdev->bd_disk)->parent == sdev &&
+	       path->register_sent && reserve_disk_may_be_written(path->disk);
+}
+
+/* If the device were discovered again, multipath could use it before this module has claimed it. */
+static void reboot_if_claim_is_lost(const struct device *sdev)
+{
+	static const char reason[] = "a path with an unverified key was deleted from ";
+	const struct reserve_disk *disk;
+	const struct reserve_path *path;
+	const struct reserve_ctx *ctx;
+
+	mutex_lock(&reserve_lock);
+	list_for_each_entry(ctx, &reserve_contexts, node)
+		reserve_for_each_disk(disk, ctx)
+			list_for_each_entry(path, &disk->paths, node)
+				if (path_relies_on_claim(path, sdev))
+					reserve_reboot(ctx, reason, disk->name);
+	mutex_unlock(&reserve_lock);
+}
+
+static void scsi_device_deleted(RESERVE_CLASS_INTERFACE_ARGS)
+{
+	reboot_if_claim_is_lost(dev->parent);
+}
+
+struct class_interface reserve_scsi_interface = {
+	.remove_dev = scsi_device_deleted,
+};

@@ -5,6 +5,9 @@
 
 #include "reserve.h"
 
+/* Learns of the deletion of a SCSI device before it can be discovered again. */
+extern struct class_interface reserve_scsi_interface;
+
 /* Run the next step for a path that is not usable. Returns 0, -ENODATA if idle, or an error. */
 int reserve_register_step_relock(struct reserve_worker *worker);
 

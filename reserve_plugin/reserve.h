@@ -14,13 +14,13 @@
 #ifndef RESERVE_H
 #define RESERVE_H
 
-#include <linux/completion.h>
 #include <linux/kref.h>
 #include <linux/ktime.h>
 #include <linux/mutex.h>
 #include <linux/vcs_fence.h>
 #include <linux/workqueue.h>
 #include <uapi/linux/vcs_reserve.h>
+#include <vcs_disk_list.h>
 
 #include "compat.h"
 #include "preempt.h"
@@ -32,7 +32,6 @@ struct reserve_worker {
 	struct work_struct work;
 	struct reserve_path *path;
 	struct reserve_keys *keys;	/* last READ KEYS result; private to the worker */
-	bool active;			/* @work is queued, or will look for another step */
 };
 
 struct reserve_path {
@@ -41,7 +40,7 @@ struct reserve_path {
 	const struct reserve_transport *transport;
 	struct reserve_handle handle;	/* constant */
 	struct reserve_handle claim;	/* while open, keeps multipath from using the path */
-	struct work_struct remove_work;
+	unsigned long active_workers;	/* mask of those that will look for another step */
 	int target_port;
 	/* USABLE only if the path was registered before any fence of this node (reserve.rst, R5) */
 	enum vcs_reserve_path_state state;
@@ -59,12 +58,14 @@ struct reserve_path {
 struct reserve_disk {
 	struct reserve_ctx *ctx;
 	struct list_head paths;
-	u64 id;				/* for user space; unique, and ascending in each context */
+	u64 id;				/* for user space; unique, or 0 once the disk is removed */
+	enum vcs_disk_state state;
 	char name[VCS_RESERVE_WWID_SIZE];
 	char verdict[VCS_RESERVE_TEXT_SIZE];	/* refusal or warning from vcs-pathd */
 	char error_text[VCS_TEXT_MAX + 1];	/* why the disk is not unfenced */
 	bool approved;			/* by vcs-pathd */
 	bool unfenced;
+	bool unregister;		/* removing a path also removes its key */
 	bool unfencing;			/* a path is currently unfencing the disk */
 	u32 nr_register_sent;		/* paths with register_sent, including deleted ones */
 	u64 register_generation;	/* the view whose majority may verify their keys */
@@ -88,41 +89,44 @@ struct reserve_fence {
 	struct reserve_preempt preempt;
 };
 
-enum reserve_ctx_state {
-	RESERVE_CTX_MEMBER,
-	RESERVE_CTX_LEASE_ONLY,		/* this node has failed and may still be fenced */
-	RESERVE_CTX_DYING,
-	RESERVE_CTX_UNREGISTERING,	/* like DYING, but also unregisters the key */
-};
-
 struct reserve_ctx {
 	struct list_head node;		/* in reserve_contexts until teardown starts */
 	struct kref ref;		/* held by the list and by each path */
-	struct vcs_unfence *unfence;	/* NULL unless @state is RESERVE_CTX_MEMBER */
-	enum reserve_ctx_state state;
-	struct completion *freed;	/* optional; signalled when the context is freed */
+	struct vcs_unfence *unfence;	/* NULL once this node is no longer a member */
 	char cluster[VCS_NAME_MAX + 1];
 	u64 key;			/* local reservation key; constant once @key_is_final */
 	bool key_is_final;		/* it is known whether this node has a watchdog */
 	char no_watchdog[VCS_RESERVE_TEXT_SIZE];	/* why the key lacks RESERVE_KEY_LEASE */
 	u64 created_ms;
 	bool unfenced;			/* reported to the core, so this node may be writing */
-	u64 disk_renewed_ms;		/* send time of the last successful probe of any disk */
+	u64 disk_renewed_ms;		/* last renewal by a disk; 0 until the lease begins */
 	u32 probe_index;		/* round-robin position in @disks */
 	/* other nodes whose key was seen on a disk */
 	DECLARE_BITMAP(peers, RESERVE_NODEID_MAX + 1);
 	u64 quorum_renewed_ms;		/* time of the last lease renewal by the majority */
 	struct reserve_fence fences[RESERVE_FENCES_MAX];
-	u32 nr_disks;
-	struct reserve_disk disks[];	/* sorted by name, so all nodes use the same order */
+	atomic_t nr_removed_paths;	/* not yet freed; they still refer to their disks */
+	bool disks_are_agreed;		/* see struct vcs_unfence */
+	struct reserve_disk disks[VCS_DISKS_MAX];	/* a disk keeps its index */
 };
 
 extern struct mutex reserve_lock;
 extern struct list_head reserve_contexts;	/* oldest first */
-extern struct workqueue_struct *reserve_wq, *reserve_remove_wq;
+/* Disk commands run on the first queue, so that they cannot delay the timers on the second. */
+extern struct workqueue_struct *reserve_wq, *reserve_timer_wq;
+
+/* Return the first entry at or after @disk that holds a disk, or NULL. */
+static inline struct reserve_disk *reserve_next_disk(const struct reserve_ctx *ctx,
+						     const struct reserve_disk *disk)
+{
+	for (; disk < ctx->disks + VCS_DISKS_MAX; disk++)
+		if (disk->id)
+			return (struct reserve_disk *)disk;
+	return NULL;
+}
 
 #define reserve_for_each_disk(disk, ctx) \
-	for ((disk) = (ctx)->disks; (disk) < (ctx)->disks + (ctx)->nr_disks; (disk)++)
+	for ((disk) = (ctx)->disks; ((disk) = reserve_next_disk(ctx, disk)); (disk)++)
 #define reserve_for_each_fence(fence, ctx) \
 	for ((fence) = (ctx)->fences; (fence) < (ctx)->fences + RESERVE_FENCES_MAX; (fence)++)
 
@@ -130,6 +134,22 @@ extern struct workqueue_struct *reserve_wq, *reserve_remove_wq;
 static inline u64 reserve_now_ms(void)
 {
 	return ktime_to_ms(ktime_get_boottime());
+}
+
+static inline bool reserve_disk_is_active(const struct reserve_disk *disk)
+{
+	return disk->id && disk->state == VCS_DISK_STATE_ACTIVE;
+}
+
+/* Fences cover the disk, so this node needs its key there (reserve.rst, R3). */
+static inline bool reserve_disk_is_covered(const struct reserve_disk *disk)
+{
+	return disk->id && vcs_disk_state_is_covered(disk->state);
+}
+
+static inline bool reserve_disk_may_be_written(const struct reserve_disk *disk)
+{
+	return disk->ctx->unfenced && reserve_disk_is_covered(disk);
 }
 
 static inline bool reserve_path_is_usable(const struct reserve_path *path)

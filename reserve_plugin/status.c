@@ -26,7 +26,7 @@ static bool path_prevents_unfence_locked(const struct reserve_path *path)
 {
 	if (reserve_path_is_usable(path))
 		return false;
-	if (path->register_sent && !path->disk->ctx->unfenced)
+	if (path->register_sent)
 		return !path->claim.bdev || reserve_path_shares_port_locked(path);
 	return !path->out_of_use;
 }
@@ -51,11 +51,21 @@ static bool disk_is_pending_locked(const struct reserve_disk *disk, char *text, 
 			return scnprintf(text, size,
 					 "%s: path %s is in use without a key; see journalctl -u vcs-pathd",
 					 disk->name, path_name(path));
-		if (!disk->ctx->unfenced)
+		if (!reserve_disk_may_be_written(disk))
 			return scnprintf(text, size, "%s: path %s does not respond", disk->name,
 					 path_name(path));
 	}
 	return false;
+}
+
+bool reserve_disk_is_registered_locked(const struct reserve_disk *disk)
+{
+	const struct reserve_path *path;
+
+	list_for_each_entry(path, &disk->paths, node)
+		if (path_prevents_unfence_locked(path))
+			return false;
+	return reserve_disk_has_usable_path_locked(disk);
 }
 
 static bool ctx_is_pending_locked(const struct reserve_ctx *ctx, char *text, size_t size)
@@ -69,7 +79,7 @@ static bool ctx_is_pending_locked(const struct reserve_ctx *ctx, char *text, siz
 				 "failure detection takes %u ms, but the lease allows %u; reduce heartbeat or dead_threshold",
 				 ctx->unfence->detection_ms, RESERVE_DETECTION_MAX_MS);
 	reserve_for_each_disk(disk, ctx)
-		if (disk_is_pending_locked(disk, text, size))
+		if (reserve_disk_is_covered(disk) && disk_is_pending_locked(disk, text, size))
 			return true;
 	return false;
 }
@@ -80,6 +90,7 @@ static enum vcs_unfence_state ctx_format_problem_locked(const struct reserve_ctx
 {
 	const struct reserve_disk *disk;
 	const struct reserve_path *path;
+	char reason[VCS_TEXT_MAX + 1];
 
 	disk = reserve_find_unresponsive_disk_locked(ctx, RESERVE_FRESH_MS);
 	if (disk) {
@@ -89,6 +100,10 @@ static enum vcs_unfence_state ctx_format_problem_locked(const struct reserve_ctx
 		return VCS_UNFENCE_NO_STORAGE;
 	}
 	reserve_for_each_disk(disk, ctx) {
+		if (disk_is_pending_locked(disk, reason, sizeof(reason))) {
+			scnprintf(text, size, "; but %s", reason);
+			return VCS_UNFENCE_DEGRADED;
+		}
 		list_for_each_entry(path, &disk->paths, node) {
 			if (!path->problem)
 				continue;
@@ -116,28 +131,18 @@ static void ctx_report_unfenced_locked(struct reserve_ctx *ctx)
 	const struct reserve_path *path;
 	enum vcs_unfence_state state;
 	char text[VCS_TEXT_MAX + 1];
-	u32 nr_paths = 0;
+	u32 nr_disks = 0, nr_paths = 0;
 	int len;
 
-	reserve_for_each_disk(disk, ctx)
+	reserve_for_each_disk(disk, ctx) {
+		nr_disks += disk->unfenced;
 		list_for_each_entry(path, &disk->paths, node)
 			nr_paths += reserve_path_is_usable(path);
+	}
 	len = scnprintf(text, sizeof(text), "key %#llx on %u disk%s through %u path%s", ctx->key,
-			ctx->nr_disks, ctx->nr_disks == 1 ? "" : "s",
-			nr_paths, nr_paths == 1 ? "" : "s");
+			nr_disks, nr_disks == 1 ? "" : "s", nr_paths, nr_paths == 1 ? "" : "s");
 	state = ctx_format_problem_locked(ctx, text + len, sizeof(text) - len);
 	vcs_unfence_report(ctx->unfence, state, text);
-}
-
-void reserve_report_if_unfenced_locked(struct reserve_ctx *ctx)
-{
-	char text[VCS_TEXT_MAX + 1];
-
-	if (ctx->unfenced || !ctx->unfence || ctx_is_pending_locked(ctx, text, sizeof(text)) ||
-	    reserve_now_ms() - ctx->disk_renewed_ms > RESERVE_FRESH_MS)
-		return;
-	ctx->unfenced = true;
-	ctx_report_unfenced_locked(ctx);
 }
 
 void reserve_report_status_locked(struct reserve_ctx *ctx)
@@ -149,9 +154,8 @@ void reserve_report_status_locked(struct reserve_ctx *ctx)
 	if (ctx_is_pending_locked(ctx, text, sizeof(text))) {
 		if (reserve_now_ms() - ctx->created_ms > REPORT_DELAY_MS)
 			vcs_unfence_report(ctx->unfence, VCS_UNFENCE_PENDING, text);
-	} else if (ctx->unfenced) {
+	} else if (ctx->unfenced || reserve_now_ms() - ctx->disk_renewed_ms <= RESERVE_FRESH_MS) {
+		ctx->unfenced = true;
 		ctx_report_unfenced_locked(ctx);
-	} else {
-		reserve_report_if_unfenced_locked(ctx);
 	}
 }

@@ -7,9 +7,9 @@
 
 /* Return true if the cluster detects a failure too slowly for the lease of this node. */
 bool reserve_detection_is_too_slow_locked(const struct reserve_ctx *ctx);
-/* Report the node as unfenced if all disks have just become ready. */
-void reserve_report_if_unfenced_locked(struct reserve_ctx *ctx);
-/* Report the current state, including any problem. Called periodically. */
+/* Return true if this node could begin to write to @disk safely. */
+bool reserve_disk_is_registered_locked(const struct reserve_disk *disk);
+/* Report the current state, including any problem. This unfences the node once it is ready. */
 void reserve_report_status_locked(struct reserve_ctx *ctx);
 
 #endif

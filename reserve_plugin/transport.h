@@ -15,8 +15,9 @@
 
 /**
  * struct reserve_transport - operations on the block device of one path
- * @nr_workers: how many commands may be outstanding on one path
- * @target_port: identify the target port; paths to the same port may share a registration
+ * @nr_workers: how many commands may be outstanding on one path; at most BITS_PER_LONG
+ * @target_port: Identify the target port; paths to the same port may share a registration. NULL if
+ *               all paths of a host share it.
  * @read_keys: READ KEYS into @keys, which is from kmalloc(); -E2BIG if there are too many
  * @register_key: REGISTER; replace the key @old with @new, either of which may be 0
  * @reserve: RESERVE with type Write Exclusive, All Registrants. Has no effect if that reservation

@@ -97,15 +97,8 @@ static int nvme_path_preempt(struct block_device *bdev, u64 key, u64 victim)
 	return pr_errno(pr_ops_of(bdev)->pr_preempt(bdev, key, victim, PR_TYPE, true));
 }
 
-/* All paths of a host share its registration. */
-static int nvme_path_target_port(struct block_device *bdev)
-{
-	return 0;
-}
-
 static const struct reserve_transport nvme_transport = {
 	.nr_workers = 16,
-	.target_port = nvme_path_target_port,
 	.read_keys = nvme_path_read_keys,
 	.register_key = nvme_path_register,
 	.reserve = nvme_path_reserve,

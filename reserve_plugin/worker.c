@@ -12,6 +12,7 @@
 #include <linux/module.h>
 #include <linux/sched/mm.h>
 #include <linux/slab.h>
+#include <linux/wait_bit.h>
 
 #include "fence.h"
 #include "path.h"
@@ -22,18 +23,13 @@
 
 static void ctx_free(struct kref *ref)
 {
-	struct reserve_ctx *ctx = container_of(ref, struct reserve_ctx, ref);
-
-	if (ctx->freed)
-		complete_all(ctx->freed);
-	mutex_unlock(&reserve_lock);
-	kvfree(ctx);
+	kvfree(container_of(ref, struct reserve_ctx, ref));
 	module_put(THIS_MODULE);
 }
 
 void reserve_ctx_put(struct reserve_ctx *ctx)
 {
-	kref_put_mutex(&ctx->ref, ctx_free, &reserve_lock);
+	kref_put(&ctx->ref, ctx_free);
 }
 
 /* Probe the disk. Success renews the lease as of the time of sending (reserve.rst, R6). */
@@ -63,8 +59,7 @@ static void probe_relock(struct reserve_worker *worker)
 	}
 	disk->register_generation = max(disk->register_generation, generation);
 	disk->confirmed_ns = max(disk->confirmed_ns, sent_ns);
-	disk->ctx->disk_renewed_ms = max(disk->ctx->disk_renewed_ms,
-					 div_u64(sent_ns, NSEC_PER_MSEC));
+	reserve_renew_lease_locked(disk, div_u64(sent_ns, NSEC_PER_MSEC));
 	list_for_each_entry(other, &disk->paths, node)
 		if (other->key_seen_ns)
 			reserve_path_wake_locked(other);
@@ -97,19 +92,6 @@ static bool run_one_step_relock(struct reserve_worker *worker)
 	return true;
 }
 
-static void worker_workfn(struct work_struct *work)
-{
-	struct reserve_worker *worker = container_of(work, struct reserve_worker, work);
-	unsigned int flags = memalloc_noreclaim_save();
-
-	mutex_lock(&reserve_lock);
-	while (run_one_step_relock(worker))
-		;
-	worker->active = false;
-	mutex_unlock(&reserve_lock);
-	memalloc_noreclaim_restore(flags);
-}
-
 void reserve_path_free(struct reserve_path *path)
 {
 	for (u32 i = 0; i < path->transport->nr_workers; i++)
@@ -119,19 +101,36 @@ void reserve_path_free(struct reserve_path *path)
 	kfree(path);
 }
 
-static void path_remove_workfn(struct work_struct *work)
+/* Free a removed path after its last command. */
+static void path_release(struct reserve_path *path, bool unregister)
 {
-	struct reserve_path *path = container_of(work, struct reserve_path, remove_work);
 	struct reserve_ctx *ctx = path->disk->ctx;
 
-	for (u32 i = 0; i < path->transport->nr_workers; i++)
-		cancel_work_sync(&path->workers[i].work);
-	mutex_lock(&reserve_lock);
-	if (ctx->state == RESERVE_CTX_UNREGISTERING && path->disk->unfenced)
-		reserve_command_relock(path, register_key, ctx->key, 0);
-	mutex_unlock(&reserve_lock);
+	if (unregister)
+		path->transport->register_key(path->handle.bdev, ctx->key, 0);
 	reserve_path_free(path);
+	if (atomic_dec_and_test(&ctx->nr_removed_paths))
+		wake_up_var(&ctx->nr_removed_paths);
 	reserve_ctx_put(ctx);
+}
+
+static void worker_workfn(struct work_struct *work)
+{
+	struct reserve_worker *worker = container_of(work, struct reserve_worker, work);
+	unsigned int flags = memalloc_noreclaim_save();
+	struct reserve_path *path = worker->path;
+	bool release, unregister;
+
+	mutex_lock(&reserve_lock);
+	while (run_one_step_relock(worker))
+		;
+	__clear_bit(worker - path->workers, &path->active_workers);
+	release = !path->active_workers && list_empty(&path->node);
+	unregister = path->disk->unregister && path->disk->unfenced;
+	mutex_unlock(&reserve_lock);
+	memalloc_noreclaim_restore(flags);
+	if (release)
+		path_release(path, unregister);
 }
 
 struct reserve_path *reserve_path_alloc(dev_t dev)
@@ -156,8 +155,7 @@ struct reserve_path *reserve_path_alloc(dev_t dev)
 	}
 	path->transport = transport;
 	path->handle = handle;
-	path->target_port = transport->target_port(handle.bdev);
-	INIT_WORK(&path->remove_work, path_remove_workfn);
+	path->target_port = transport->target_port ? transport->target_port(handle.bdev) : 0;
 	for (u32 i = 0; i < transport->nr_workers; i++) {
 		INIT_WORK(&path->workers[i].work, worker_workfn);
 		path->workers[i].path = path;
@@ -182,6 +180,6 @@ void reserve_path_remove_locked(struct reserve_path *path)
 {
 	lockdep_assert_held(&reserve_lock);
 	list_del_init(&path->node);
-	/* The work waits for the workers, so it must not occupy their queue. */
-	queue_work(reserve_remove_wq, &path->remove_work);
+	atomic_inc(&path->disk->ctx->nr_removed_paths);
+	reserve_path_wake_locked(path);
 }

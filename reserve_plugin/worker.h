@@ -5,7 +5,7 @@
 
 #include "reserve.h"
 
-/* Drop a reference to @ctx. The caller must not hold reserve_lock. */
+/* Drop a reference to @ctx. */
 void reserve_ctx_put(struct reserve_ctx *ctx);
 /* Open the device @dev as a path that belongs to no disk yet. Returns an ERR_PTR() on failure. */
 struct reserve_path *reserve_path_alloc(dev_t dev);

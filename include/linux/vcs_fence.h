@@ -42,7 +42,11 @@ struct vcs_fence_request {
 /**
  * struct vcs_unfence - the unfencing of the local node by one fence method
  * @cluster: the cluster that this node has joined
- * @disks: the disks= join option, as names separated by '+', or NULL if it was not given
+ * @disks: The disk list, or NULL if the join option disks= was not given. Entries are separated by
+ *         '+'. An entry is a name. Unless the disk is active, an at sign and the lower-case name of
+ *         an &enum vcs_disk_state follow. Valid only during unfence() and update_disks().
+ * @disks_are_agreed: @disks comes from the nodelist, so it is the same on all nodes. Otherwise it
+ *                    was written by hand on each node.
  * @detection_ms: how long the provider takes to detect a node failure, or 0 if that is unknown.
  *                vcs_fence_renew_lease() may have no effect for this long after a failure.
  * @may_reboot: the cluster was joined with permission to reboot this node on eviction
@@ -54,6 +58,7 @@ struct vcs_unfence {
 	struct vcs_cluster *cluster;
 	const char *disks;
 	u32 detection_ms;
+	bool disks_are_agreed;
 	bool may_reboot;
 	void *data;
 };
@@ -88,6 +93,8 @@ enum vcs_unfence_end {
  *           the other nodes fence this node, and return immediately. The node joins no group until
  *           the method reports success with vcs_unfence_report(). The cluster pins the method until
  *           @unfence_end. No core lock is held.
+ * @update_disks: Optional. Called between @unfence and @unfence_end when the disk list may have
+ *                changed. No core lock is held.
  * @unfence_end: Required with @unfence. Called once per @unfence call, when no fence attempt is in
  *               progress. Must return within two seconds. Runs on a WQ_MEM_RECLAIM workqueue with
  *               no core lock held.
@@ -106,6 +113,7 @@ struct vcs_fence_method {
 	void (*cancel)(struct vcs_fence_request *request);
 	bool (*ready)(struct vcs_cluster *cluster);
 	void (*unfence)(struct vcs_unfence *unfence);
+	void (*update_disks)(struct vcs_unfence *unfence);
 	void (*unfence_end)(struct vcs_unfence *unfence, enum vcs_unfence_end how);
 	bool resolves_race;
 	bool handles_delay;

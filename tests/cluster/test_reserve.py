@@ -67,23 +67,6 @@ def test_preemption_without_a_reply_is_not_a_fence(lab):
     cluster.wait_lines([1, 2])
 
 
-def test_node_with_an_incomplete_disk_list_neither_mounts_nor_fences(lab):
-    """R1, R3"""
-    cluster = ReserveCluster(lab, filesystems=2)
-    cluster.connect()
-    cluster.configure([1], disks=[1])
-    cluster.up()
-    cluster.start_dlmd()
-    cluster.mount(2, 3)
-    lab.hosts[1].run('! mount -t gfs2 /dev/mapper/disk2 /mnt')
-    lab.wait_for(f'add "disk = {cluster.san.wwid(2)}"', 1, 'dlmd')
-    # Node 1 cannot preempt node 3 on both disks, and leaves the keys to node 2.
-    start = cluster.isolate(3)
-    cluster.wait_decided(1, 'fence-result 3 node ?1 .*uses 2 disks', start)
-    cluster.wait_decided(1, fenced_entry(3), start)
-    cluster.check_fenced(3, start)
-
-
 @pytest.mark.lab(hosts=3)
 def test_exactly_one_of_two_nodes_survives_a_partition(lab):
     """R4"""

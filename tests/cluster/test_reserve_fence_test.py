@@ -45,6 +45,7 @@ def pass_fence_test(cluster, nodeid, options=''):
     assert b'softdog: Initiating' in lab.hosts[nodeid].console.read_bytes()
     lab.wait_for('to respond to ping again', 1, 'fence-test', since)
     cluster.boot(nodeid)
+    lab.hosts[nodeid].start(configuration.SSHD)
     output = job.result(120)
     print(output)
     assert PASSED in output
@@ -78,12 +79,24 @@ def test_watchdog_passes_unless_it_counts_twice(lab):
     replace_watchdog(cluster, 3, factor=2)
     cluster.up(3)
     cluster.wait_unfence([3], '^complete')
-    host.start(configuration.SSHD)
     job = start_fence_test(cluster, 3)
     lab.wait_for('the watchdog is too slow', 3, 'watchdogd')
     host.run(f'test -e {TOO_SLOW}')
     assert_fails(job, rf'the watchdog reset .* after {2 * WATCHDOG}\.\d s.* delete {TOO_SLOW}')
     assert not is_recorded(lab, 3)
+
+
+@pytest.mark.release
+def test_verdict_of_the_node_overrides_the_measurement(lab):
+    cluster = ReserveCluster(lab)
+    cluster.connect()
+    join_with_ssh(cluster)
+    job = start_fence_test(cluster, 3)
+    lab.wait_for('to respond to ping again', 1, 'fence-test', timeout=60)
+    cluster.boot(3)
+    lab.hosts[3].run(f'mkdir -p /var/lib/vcs; touch {TOO_SLOW}')
+    lab.hosts[3].start(configuration.SSHD)
+    assert_fails(job, '.* has found its watchdog too slow')
 
 
 @pytest.mark.release

@@ -96,7 +96,7 @@ def test_disks_are_not_reserved_against_a_member_without_a_key(lab):
     cluster.down(1, 2)
     lab.hosts[1].run('sed -i /^disk/d /etc/vcs/lab.conf; vcsctl cluster up lab')
     lab.hosts[1].run('! mount -t gfs2 /dev/mapper/disk1 /mnt')
-    lab.wait_for(f'add "disk = {cluster.san.wwid(1)}"', 1, 'dlmd')
+    lab.wait_for('is reserved, but this node lists no disks', 1, 'dlmd')
     cluster.down(3)
     cluster.up(2)
     cluster.wait_unfence([2], '^pending.*node 1 has no reservation key')
@@ -292,16 +292,19 @@ def test_key_registered_after_the_fence_is_not_used(lab):
     lab.sleep(PATH_TIMEOUT)
     assert cluster.san.keys().count(key) == 2, 'the new path has not registered'
     host.try_run('multipathd add path sdc')
-    # The same path is removed and discovered again, now with the key.
-    host.run('''for path in /sys/class/scsi_disk/1:*; do echo 1 >$path/device/delete; done
-        echo - - - >/sys/class/scsi_host/host1/scan''')
-    lab.sleep(PATH_TIMEOUT)
-    assert not cluster.san.writes(3, start)
     # The old path returns. It has no key, so it cannot verify the new one.
     lab.network.disconnect(3, CLUSTER_NETWORK)
     cluster.wait_unfence([3], '^pending.*path sd[ab] is in use without a key', 60)
     lab.sleep(5)
     assert not cluster.san.writes(3, start)
+    # The new path is discovered again, now with the key, and udev does not report it.
+    host.start('''killall systemd-udevd
+        for path in /sys/class/scsi_disk/1:*; do echo 1 >$path/device/delete; done
+        echo - - - >/sys/class/scsi_host/host1/scan
+        until set -- /dev/sd[c-z]; [ $# = 2 ]; do usleep 10000; done; exec scribble $*''')
+    lab.sleep(5)
+    assert not cluster.san.writes(3, start)
+    assert host.state == 'off'
 
 
 def test_no_late_register_where_paths_share_a_registration(lab):

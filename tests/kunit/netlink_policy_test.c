@@ -243,7 +243,7 @@ static void unlisted_attr_test(struct kunit *test)
 		{ vcs_set_nodelist_nl_policy,
 		  { A(CLUSTER), A(CONFIG_VERSION), A(TWO_NODE), A(NR_KEYS), A(USER_DATA),
 		    A(NODE), A(OVERRIDE_QUORUM), A(DELAY_MS) } },
-		{ vcs_nodelist_stored_nl_policy, { A(CLUSTER), A(CONFIG_VERSION) } },
+		{ vcs_nodelist_stored_nl_policy, { A(CLUSTER), A(CONFIG_VERSION), A(DISKS) } },
 		{ vcs_unfence_done_nl_policy, { A(CLUSTER), A(INCARNATION) } },
 		{ vcs_leave_nl_policy, { A(CLUSTER), A(FORCE) } },
 		{ vcs_get_node_nl_policy, { A(CLUSTER) } },

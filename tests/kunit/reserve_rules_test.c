@@ -60,7 +60,8 @@ static struct reserve_preempt *alloc_preempt(struct kunit *test, u32 nr_disks)
 {
 	struct reserve_preempt *op = test_alloc(test, sizeof(*op));
 
-	op->nr_disks = nr_disks;
+	for (u32 i = 0; i < nr_disks; i++)
+		reserve_preempt_restart(op, i, true);
 	return op;
 }
 
@@ -75,23 +76,26 @@ static void preempt_disk(struct kunit *test, struct reserve_preempt *op, u32 dis
 	KUNIT_EXPECT_FALSE(test, reserve_preempt_record_key(op, disk, 0));
 }
 
-/* R3, R4: the victim has no key on the first disk, and the last disk does not respond. */
+/* R3, R4: the fence does not cover the first entry, and begins with the last. */
 static void preempt_order_test(struct kunit *test)
 {
-	struct reserve_preempt *op = alloc_preempt(test, 4);
+	struct reserve_preempt *op = alloc_preempt(test, 3);
 	u64 key = make_key("alpha", 3, 3, 7, 2);
 
-	KUNIT_EXPECT_FALSE(test, reserve_preempt_record_key(op, 0, 0));
-	KUNIT_EXPECT_FALSE(test, reserve_preempt_record_key(op, 1, key));
+	reserve_preempt_restart(op, 0, false);
+	op->first = 2;
+	KUNIT_EXPECT_FALSE(test, reserve_preempt_needs_read(op, 0));
 	KUNIT_EXPECT_FALSE(test, reserve_preempt_record_key(op, 2, key));
-	KUNIT_EXPECT_FALSE(test, reserve_preempt_needs_read(op, 2));
-	preempt_disk(test, op, 1, key);
+	KUNIT_EXPECT_FALSE(test, reserve_preempt_record_key(op, 1, key));
+	KUNIT_EXPECT_FALSE(test, reserve_preempt_needs_read(op, 1));
+	preempt_disk(test, op, 2, key);
 	KUNIT_EXPECT_FALSE(test, reserve_preempt_is_done(op));
 	/* A successful abort remains valid in the next attempt. */
-	reserve_preempt_restart(op);
-	KUNIT_EXPECT_FALSE(test, reserve_preempt_record_key(op, 2, key));
-	KUNIT_EXPECT_FALSE(test, reserve_preempt_record_key(op, 1, 0));
-	preempt_disk(test, op, 2, key);
+	reserve_preempt_restart(op, 1, true);
+	reserve_preempt_restart(op, 2, true);
+	KUNIT_EXPECT_FALSE(test, reserve_preempt_record_key(op, 1, key));
+	KUNIT_EXPECT_FALSE(test, reserve_preempt_record_key(op, 2, 0));
+	preempt_disk(test, op, 1, key);
 	KUNIT_EXPECT_TRUE(test, reserve_preempt_is_done(op));
 }
 
@@ -101,7 +105,7 @@ static void key_on_too_few_disks_test(struct kunit *test)
 
 	KUNIT_EXPECT_FALSE(test, reserve_preempt_record_key(op, 0, make_key("alpha", 3, 3, 7, 2)));
 	KUNIT_EXPECT_FALSE(test, reserve_preempt_has_failed(op));
-	KUNIT_EXPECT_FALSE(test, reserve_preempt_record_key(op, 1, make_key("alpha", 3, 3, 8, 2)));
+	KUNIT_EXPECT_FALSE(test, reserve_preempt_record_key(op, 1, 0));
 	KUNIT_EXPECT_TRUE(test, reserve_preempt_has_failed(op));
 	KUNIT_EXPECT_FALSE(test, reserve_preempt_is_done(op));
 }
@@ -111,7 +115,6 @@ static void stale_key_test(struct kunit *test)
 {
 	struct reserve_preempt *op = alloc_preempt(test, 2);
 
-	op->any_incarnation = true;
 	KUNIT_EXPECT_FALSE(test, reserve_preempt_record_key(op, 0, make_key("alpha", 3, 3, 7, 1)));
 	KUNIT_EXPECT_FALSE(test, reserve_preempt_record_key(op, 1, make_key("alpha", 3, 3, 8, 1)));
 	KUNIT_EXPECT_TRUE(test, reserve_preempt_has_failed(op));

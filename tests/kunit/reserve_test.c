@@ -377,6 +377,31 @@ static void join_with_watchdog(struct kunit *test)
 	KUNIT_ASSERT_TRUE(test, world.unfenced);
 }
 
+static void join_with_one_disk(struct kunit *test, const char *name)
+{
+	world.unfence.disks = name;
+	set_peer_key(make_key(2, INCARNATION, 1));
+	join_with_watchdog(test);
+}
+
+static void update_disks(const char *list)
+{
+	world.unfence.disks = list;
+	world.unfence.disks_are_agreed = true;
+	reserve_update_disks(&world.unfence);
+	run_pathd(NULL);
+	run_for(WAIT_MS);
+}
+
+static bool last_disk_is_registered(void)
+{
+	union ioctl_arg arg = { .disk.id = 0 };
+
+	while (!call(VCS_RESERVE_GET_DISK, &arg))
+		;
+	return arg.disk.registered;
+}
+
 static void leave_cluster(enum vcs_unfence_end how)
 {
 	reserve_unfence_end(&world.unfence, how);
@@ -402,6 +427,12 @@ static void add_new_path(void)
 	new_path.present = true;
 	run_pathd(NULL);
 	run_for(3 * WAIT_MS);
+}
+
+static void delete_new_path(void)
+{
+	reboot_if_claim_is_lost(&new_path.sdev.sdev_gendev);
+	new_path.present = false;
 }
 
 static void init_path(dev_t dev, struct fake_disk *disk, u32 slot)
@@ -438,9 +469,9 @@ static int init(struct kunit *test)
 	reserve_wq = alloc_workqueue("reserve_test", WQ_UNBOUND, 0);
 	if (!reserve_wq)
 		return -ENOMEM;
-	reserve_remove_wq = reserve_wq;
+	reserve_timer_wq = reserve_wq;
 	queue_delayed_work(reserve_wq, &watchdogd_work, 0);
-	return reserve_lease_init();
+	return 0;
 }
 
 static void exit(struct kunit *test)
@@ -450,9 +481,9 @@ static void exit(struct kunit *test)
 	reserve_unfence(&world.unfence);
 	leave_cluster(VCS_UNFENCE_END_KEEP);
 	run_for(10 * WAIT_MS);
-	reserve_lease_exit();
+	cancel_delayed_work_sync(&reserve_lease_work);
 	cancel_delayed_work_sync(&watchdogd_work);
-	reserve_fence_cancel_poll_work();
+	cancel_delayed_work_sync(&reserve_fence_work);
 	destroy_workqueue(reserve_wq);
 	for (u32 i = 0; i < ARRAY_SIZE(paths); i++)
 		KUNIT_EXPECT_EQ(test, paths[i]->nr_open, 0);
@@ -602,8 +633,8 @@ static void r2_cancelled_request_preempts_nothing(struct kunit *test)
 
 static void r2_next_request_reads_the_keys_again(struct kunit *test)
 {
+	world.unfence.disks = "a";
 	world.a.keys[PEER] = make_key(2, INCARNATION, 1);
-	world.b.keys[PEER] = 0;
 	join_cluster();
 	world.request.delay_ms = 300;
 	fence_peer(test, INCARNATION, 250);
@@ -628,10 +659,10 @@ static void r3_running_preempt_keeps_its_slot(struct kunit *test)
 	KUNIT_EXPECT_EQ(test, reserve_fence_begin(&world.request), -EOPNOTSUPP);
 }
 
-static void r3_key_must_be_found_on_all_its_disks(struct kunit *test)
+static void r3_key_must_be_found_on_all_disks(struct kunit *test)
 {
-	set_peer_key(make_key(2, INCARNATION, 3));
 	join_cluster();
+	world.b.keys[PEER] = 0;
 	EXPECT_FENCE(test, INCARNATION, VCS_FENCE_FAILED);
 	set_peer_key(make_key(2, INCARNATION, 2));
 	path_b.broken = true;
@@ -639,10 +670,66 @@ static void r3_key_must_be_found_on_all_its_disks(struct kunit *test)
 	KUNIT_EXPECT_EQ(test, world.a.aborted_ms, 0);
 }
 
+static void r3_handwritten_lists_must_have_the_same_length(struct kunit *test)
+{
+	set_peer_key(make_key(2, INCARNATION, 3));
+	join_cluster();
+	KUNIT_EXPECT_FALSE(test, world.unfenced || *path_a.key);
+	/* The peer has joined before a disk was removed online. */
+	update_disks("a+b");
+	KUNIT_EXPECT_TRUE(test, world.unfenced);
+	EXPECT_FENCE(test, INCARNATION, VCS_FENCE_STORAGE);
+}
+
+static void r3_fence_covers_a_new_disk_once_it_is_activating(struct kunit *test)
+{
+	join_with_one_disk(test, "b");
+	path_a.broken = true;
+	update_disks("b+a@registering");
+	KUNIT_EXPECT_EQ(test, world.state, VCS_UNFENCE_DEGRADED);
+	KUNIT_EXPECT_FALSE(test, last_disk_is_registered());
+	EXPECT_FENCE(test, INCARNATION, VCS_FENCE_STORAGE);
+
+	path_a.broken = false;
+	run_for(WAIT_MS);
+	KUNIT_EXPECT_TRUE(test, last_disk_is_registered() && world.a.reserved);
+	update_disks("b+a@activating");
+	set_peer_key(make_key(2, INCARNATION + 1, 1));
+	world.a.abort_ms = 100;
+	EXPECT_FENCE(test, INCARNATION + 1, VCS_FENCE_STORAGE);
+	KUNIT_EXPECT_FALSE(test, world.a.keys[PEER]);
+	/* R4: the order is by name, as on a node that has joined with both disks. */
+	KUNIT_EXPECT_GE(test, world.b.aborted_ms, world.a.aborted_ms);
+}
+
+static void r3_fence_covers_a_disk_until_it_is_removed(struct kunit *test)
+{
+	join_cluster();
+	update_disks("b+a@removing");
+	EXPECT_FENCE(test, INCARNATION, VCS_FENCE_STORAGE);
+	KUNIT_EXPECT_FALSE(test, world.a.keys[PEER]);
+	update_disks("b");
+	KUNIT_EXPECT_FALSE(test, *path_a.key || path_a.nr_open || world.rebooted_ms);
+	world.b.keys[PEER] = make_key(2, INCARNATION + 1, 2);
+	EXPECT_FENCE(test, INCARNATION + 1, VCS_FENCE_STORAGE);
+}
+
+static void disk_that_is_added_again_keeps_its_new_key(struct kunit *test)
+{
+	join_cluster();
+	path_a.reply_ms = 3 * WAIT_MS;
+	run_for(2 * WAIT_MS);
+	path_a.reply_ms = 0;
+	world.unfence.disks = "b";
+	reserve_update_disks(&world.unfence);
+	update_disks("b+a@registering");
+	run_for(3 * WAIT_MS);
+	KUNIT_EXPECT_TRUE(test, *path_a.key && !world.rebooted_ms);
+}
+
 static void r3_unknown_incarnation_with_two_keys_fails(struct kunit *test)
 {
-	world.a.keys[PEER] = make_key(2, INCARNATION, 1);
-	world.b.keys[PEER] = make_key(2, INCARNATION + 1, 1);
+	world.b.keys[PEER] = make_key(2, INCARNATION + 1, 2);
 	join_cluster();
 	path_b.reply_ms = 100;
 	EXPECT_FENCE(test, 0, VCS_FENCE_FAILED);
@@ -751,22 +838,6 @@ static void r5_keys_from_an_earlier_view_allow_no_register(struct kunit *test)
 	KUNIT_EXPECT_EQ(test, *new_path.key, 0);
 }
 
-static void deleted_path_does_not_end_verification_by_the_majority(struct kunit *test)
-{
-	join_cluster();
-	path_a.broken = true;
-	add_new_path();
-	new_path.present = false;
-	run_for(WAIT_MS);
-	world.generation++;
-	path_a.broken = false;
-	run_for(2 * WAIT_MS);
-	path_a.broken = true;
-	world.quorum_renews = true;
-	add_new_path();
-	KUNIT_EXPECT_EQ(test, run_pathd(&new_path), VCS_RESERVE_PATH_USABLE);
-}
-
 static void r5_key_from_after_the_fence_is_not_used(struct kunit *test)
 {
 	join_cluster();
@@ -789,18 +860,22 @@ static void r5_path_stays_claimed_after_lost_register_reply(struct kunit *test)
 	KUNIT_EXPECT_TRUE(test, *new_path.key && !new_path.released);
 }
 
-/* The key may stem from a late REGISTER on a device that has been deleted since. */
-static void r5_key_found_on_a_new_path_is_verified(struct kunit *test)
+/* The path could be discovered again, and be used before the module has claimed it. */
+static void r5_deleting_a_path_with_an_unverified_key_reboots(struct kunit *test)
 {
 	join_cluster();
 	path_a.broken = true;
 	add_new_path();
-	new_path.present = false;
-	run_for(WAIT_MS);
-	new_path.released = false;
+	delete_new_path();
+	KUNIT_EXPECT_NE(test, world.rebooted_ms, 0);
+}
+
+static void deleting_another_path_is_harmless(struct kunit *test)
+{
+	join_cluster();
 	add_new_path();
-	KUNIT_EXPECT_FALSE(test, new_path.released);
-	KUNIT_EXPECT_EQ(test, run_pathd(&new_path), VCS_RESERVE_PATH_UNUSABLE);
+	delete_new_path();
+	KUNIT_EXPECT_EQ(test, world.rebooted_ms, 0);
 }
 
 static void r5_lost_key_is_registered_only_on_a_claimed_path(struct kunit *test)
@@ -941,6 +1016,51 @@ static void r6_lease_needs_a_disk_or_the_majority(struct kunit *test)
 	expect_lease_expires(test, reserve_now_ms());
 }
 
+/* Another node may not cover that disk yet, or not any more. */
+static void r6_disk_in_transition_does_not_renew_the_lease(struct kunit *test)
+{
+	join_with_watchdog(test);
+	update_disks("b+a@removing");
+	path_b.broken = true;
+	expect_lease_expires(test, reserve_now_ms());
+}
+
+/* The cluster has restarted without its only disk, and the administrator adds another. */
+static void lease_of_a_pending_node_begins_with_the_new_disk(struct kunit *test)
+{
+	world.has_watchdog = true;
+	world.unfence.disks = "b";
+	path_b.broken = true;
+	join_cluster();
+	update_disks("b+a@registering");
+	run_for(OFF_MS);
+	update_disks("b+a");
+	update_disks("b@removing+a");
+	update_disks("b@unregistering+a");
+	KUNIT_EXPECT_TRUE(test, world.unfenced && !world.rebooted_ms);
+}
+
+static void lease_does_not_begin_with_a_slow_reply(struct kunit *test)
+{
+	world.has_watchdog = true;
+	world.unfence.disks = "a";
+	set_peer_key(make_key(2, INCARNATION, 1));
+	world.a.keys[FOREIGN] = make_key(1, INCARNATION - 1, 1);
+	world.a.abort_ms = OFF_MS;
+	join_cluster();
+	run_for(2 * OFF_MS);
+	KUNIT_EXPECT_TRUE(test, world.unfenced && !world.rebooted_ms);
+}
+
+static void r4_loser_does_not_reboot_the_winner_through_a_new_disk(struct kunit *test)
+{
+	join_with_one_disk(test, "b");
+	update_disks("b+a@registering");
+	fence_local_node(&world.a);
+	run_for(2 * WAIT_MS);
+	KUNIT_EXPECT_FALSE(test, world.rebooted_ms || last_disk_is_registered());
+}
+
 static void r6_lease_runs_from_probe_send_time(struct kunit *test)
 {
 	u64 start_ms;
@@ -1065,7 +1185,11 @@ static struct kunit_case cases[] = {
 	KUNIT_CASE(r2_cancelled_request_preempts_nothing),
 	KUNIT_CASE(r2_next_request_reads_the_keys_again),
 	KUNIT_CASE(r3_running_preempt_keeps_its_slot),
-	KUNIT_CASE(r3_key_must_be_found_on_all_its_disks),
+	KUNIT_CASE(r3_key_must_be_found_on_all_disks),
+	KUNIT_CASE(r3_handwritten_lists_must_have_the_same_length),
+	KUNIT_CASE(r3_fence_covers_a_new_disk_once_it_is_activating),
+	KUNIT_CASE(r3_fence_covers_a_disk_until_it_is_removed),
+	KUNIT_CASE(disk_that_is_added_again_keeps_its_new_key),
 	KUNIT_CASE(r3_unknown_incarnation_with_two_keys_fails),
 	KUNIT_CASE(r3_proof_counts_for_one_incarnation),
 	KUNIT_CASE(r4_first_disk_is_preempted_first),
@@ -1076,10 +1200,10 @@ static struct kunit_case cases[] = {
 	KUNIT_CASE(r5_earlier_renewal_releases_no_path),
 	KUNIT_CASE(r5_majority_of_a_later_view_releases_no_path),
 	KUNIT_CASE(r5_keys_from_an_earlier_view_allow_no_register),
-	KUNIT_CASE(deleted_path_does_not_end_verification_by_the_majority),
 	KUNIT_CASE(r5_key_from_after_the_fence_is_not_used),
 	KUNIT_CASE(r5_path_stays_claimed_after_lost_register_reply),
-	KUNIT_CASE(r5_key_found_on_a_new_path_is_verified),
+	KUNIT_CASE(r5_deleting_a_path_with_an_unverified_key_reboots),
+	KUNIT_CASE(deleting_another_path_is_harmless),
 	KUNIT_CASE(r5_lost_key_is_registered_only_on_a_claimed_path),
 	KUNIT_CASE(r5_no_late_register_on_a_port_that_has_another_path),
 	KUNIT_CASE(path_that_kept_its_key_needs_no_majority),
@@ -1089,6 +1213,10 @@ static struct kunit_case cases[] = {
 	KUNIT_CASE(r6_node_without_watchdog_is_never_off),
 	KUNIT_CASE(r6_each_request_waits_out_the_lease),
 	KUNIT_CASE(r6_lease_needs_a_disk_or_the_majority),
+	KUNIT_CASE(r6_disk_in_transition_does_not_renew_the_lease),
+	KUNIT_CASE(lease_of_a_pending_node_begins_with_the_new_disk),
+	KUNIT_CASE(lease_does_not_begin_with_a_slow_reply),
+	KUNIT_CASE(r4_loser_does_not_reboot_the_winner_through_a_new_disk),
 	KUNIT_CASE(r6_lease_runs_from_probe_send_time),
 	KUNIT_CASE(r6_lease_outlives_a_failed_membership),
 	KUNIT_CASE(r6_lease_is_independent_of_another_cluster),

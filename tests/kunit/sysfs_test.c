@@ -145,12 +145,11 @@ static void unfence_test(struct kunit *test)
 
 static void disks_test(struct kunit *test)
 {
-	struct vcs_cluster *cluster = fake_joining(test, "disks=naa.b+t10.A/1+naa.b");
+	struct vcs_cluster *cluster = fake_joining(test, "disks=naa.b+naa.c@removing+t10.A/1");
 
 	expect_attr(test, "disks/0", "naa.b\n");
 	expect_attr(test, "disks/1", "t10.A/1\n");
-	expect_attr(test, "disks/2", "naa.b\n");
-	expect_attr(test, "disks/3", "");
+	expect_attr(test, "disks/2", "");
 	fake_end(test, cluster);
 	expect_attr(test, "disks/0", "");
 }

@@ -8,16 +8,14 @@
 #include <unistd.h>
 #include "reserve_device.h"
 
-#define DEVICE_PATH	"/dev/vcs_reserve"
-
 int reserve_device_open(void)
 {
-	int fd = open(DEVICE_PATH, O_RDWR | O_CLOEXEC);
+	int fd = open(RESERVE_DEVICE_PATH, O_RDWR | O_CLOEXEC);
 
 	if (fd < 0 && errno == ENOENT)
-		errx(1, DEVICE_PATH " does not exist; run \"modprobe vcs_reserve\"");
+		errx(1, RESERVE_DEVICE_PATH " does not exist; run \"modprobe vcs_reserve\"");
 	if (fd < 0)
-		err(1, DEVICE_PATH);
+		err(1, RESERVE_DEVICE_PATH);
 	return fd;
 }
 

@@ -6,6 +6,8 @@
 #include <linux/vcs_reserve.h>
 #include <stdbool.h>
 
+#define RESERVE_DEVICE_PATH	"/dev/vcs_reserve"
+
 /* Opens /dev/vcs_reserve. Exits on failure. */
 int reserve_device_open(void);
 /*

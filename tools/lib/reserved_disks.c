@@ -68,9 +68,14 @@ static bool disk_is_listed_or_exempt(const struct walk *walk, const char *sysfs_
 	snprintf(name, sizeof(name), "%s%s", is_nvme ? "nvme-" : "", wwid);
 	if (disk_name_is_listed(walk, name))
 		return true;
-	snprintf(walk->reason, DISK_REASON_MAX,
-		 "%.40s is not listed as a cluster disk: add \"disk = %s\" to /etc/vcs/%.32s.conf; see admin/reservations.rst",
-		 device, name, walk->cluster);
+	if (walk->has_disks)
+		snprintf(walk->reason, DISK_REASON_MAX,
+			 "%.40s is not an active cluster disk: run \"vcsctl disk add %.32s %s\"",
+			 device, walk->cluster, name);
+	else
+		snprintf(walk->reason, DISK_REASON_MAX,
+			 "%.40s is reserved, but this node lists no disks: copy /etc/vcs/%.32s.conf from another node, and rejoin",
+			 device, walk->cluster);
 	return false;
 }
 

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: GPL-2.0-only */
 /*
- * Reservation fencing revokes access only to the disks that were listed at join time, so a
+ * Reservation fencing revokes access only to the disks in the cluster's disk list, so a
  * filesystem must not use any other disk (reserve.rst, R1). A node that listed no disks may use any
  * unreserved disk. It has no reservation key, so it cannot write to a reserved disk.
  */

@@ -108,6 +108,7 @@ static const struct vcs_attr_info core_attrs[] = {
 	ATTR(SLOT, "slot", U32),
 	ATTR(HOSTNAME, "hostname", STRING),
 	ATTR(NOTIFY_CHANGES, "notify_changes", BOOL),
+	ATTR(DISKS, "disks", STRING),
 };
 
 const struct vcs_attr_info *vcs_attr_info(unsigned int type)

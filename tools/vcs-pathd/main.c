@@ -3,8 +3,9 @@
  * vcs-pathd: hands the paths of the cluster's disks to vcs_reserve, checks how the disks are set
  * up, and keeps paths without a reservation key out of multipath.
  *
- * Each pass compares sysfs with the kernel's state, so no event needs to be remembered. Fencing
- * and the lease do not depend on this daemon.
+ * Each pass compares sysfs with the kernel's state, so no event needs to be remembered. The lease
+ * does not depend on this daemon. Fencing does only if all paths to a disk have been held: the disk
+ * counts as lost until the daemon has returned one of them.
  */
 #include <errno.h>
 #include <getopt.h>

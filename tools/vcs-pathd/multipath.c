@@ -16,10 +16,10 @@
 #include <syslog.h>
 #include <unistd.h>
 #include "lib/log.h"
+#include "lib/record_dirs.h"
 #include "multipath.h"
 
 #define MULTIPATHD	"/sbin/multipathd"
-#define RUN_DIR		"/run/vcs"
 #define HELD_DIR	RUN_DIR "/held-paths"
 #define LINE_SIZE	128
 
@@ -28,7 +28,7 @@
  * any indentation. Returns true, and the word that follows in @rest, if there is one.
  */
 __attribute__((format(printf, 3, 4)))
-static bool multipathd(const char *prefix, char rest[LINE_SIZE], const char *format, ...)
+static bool multipathd_query(const char *prefix, char rest[LINE_SIZE], const char *format, ...)
 {
 	char arguments[LINE_SIZE], command[2 * LINE_SIZE], line[LINE_SIZE];
 	size_t len = strlen(prefix);
@@ -60,16 +60,19 @@ const char *multipath_check_settings(const char *map)
 	char prefix[PATH_NAME_SIZE + 1], value[LINE_SIZE];
 
 	snprintf(prefix, sizeof(prefix), "%s:", map);
-	if (!multipathd(prefix, value, "show maps raw format %%d:%%Q"))
+	if (!multipathd_query(prefix, value, "show maps raw format %%d:%%Q"))
 		return "multipathd is not monitoring this disk; start it";
 	/* An array stall would otherwise fail I/O, and GFS2 would withdraw on all nodes. */
 	if (strcmp(value, "on"))
 		return "set \"no_path_retry queue\" in /etc/multipath.conf";
 	/* multipathd would register that key on each returning path, even after a fence. */
-	if (!multipathd("none", value, "getprkey map %s", map))
+	if (!multipathd_query("", value, "getprkey map %s", map) || !strcmp(value, "fail") ||
+	    !strcmp(value, "timeout"))
+		return "multipathd does not answer \"getprkey\"; see journalctl -u multipathd";
+	if (strcmp(value, "none"))
 		return "remove \"reservation_key\" from /etc/multipath.conf";
 	/* This would end the queueing while all paths are held. Later sections take precedence. */
-	if (multipathd("flush_on_last_del \"", value, "show config local") &&
+	if (multipathd_query("flush_on_last_del \"", value, "show config local") &&
 	    (!strcmp(value, "yes") || !strcmp(value, "always")))
 		return "set \"flush_on_last_del no\" in /etc/multipath.conf";
 	return NULL;
@@ -104,9 +107,9 @@ bool multipath_hold(const struct path *path)
 
 	/* Also remove a path that is in no map, or each reload of its map would try to add it. */
 	snprintf(prefix, sizeof(prefix), "%s:", path->name);
-	if (multipathd(prefix, rest, "show paths raw format %%d:")) {
+	if (multipathd_query(prefix, rest, "show paths raw format %%d:")) {
 		multipath_mark_held(path);
-		if (multipathd("ok", rest, "del path %s", path->name))
+		if (multipathd_query("ok", rest, "del path %s", path->name))
 			log_text(LOG_WARNING, "%s: removed from multipath until it has the key",
 				 path->name);
 	}
@@ -124,7 +127,7 @@ static bool add_to_multipath(const struct path *path)
 
 	if (access(MULTIPATHD, F_OK))
 		return true;
-	multipathd("", reply, "add path %s", path->name);
+	multipathd_query("", reply, "add path %s", path->name);
 	return !strcmp(reply, "ok") || !strcmp(reply, "blacklisted");
 }
 

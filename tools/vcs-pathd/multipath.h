@@ -3,7 +3,7 @@
 #ifndef PATHD_MULTIPATH_H
 #define PATHD_MULTIPATH_H
 
-#include "paths.h"
+#include "lib/disk_paths.h"
 
 /* Returns NULL, or the multipathd setting of the device @map that prevents safe fencing. */
 const char *multipath_check_settings(const char *map);

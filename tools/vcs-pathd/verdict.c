@@ -28,7 +28,7 @@
 #define NVME_IDENTIFY		0x06
 #define NVME_IDENTIFY_LEN	4096
 
-/* More than the disks of one cluster, whose IDs are consecutive. */
+/* More than the disks of one cluster, whose IDs are mostly consecutive. */
 #define CACHE_SIZE	128
 
 #define PROBLEM_IOPOLICY \

@@ -3,7 +3,7 @@
 #ifndef PATHD_VERDICT_H
 #define PATHD_VERDICT_H
 
-#include "paths.h"
+#include "lib/disk_paths.h"
 
 /* Fill in @verdict for @disk, whose paths are @paths. */
 void verdict_decide(struct vcs_reserve_verdict *verdict, const struct vcs_reserve_disk *disk,

@@ -114,6 +114,7 @@ const struct nla_policy vcs_set_nodelist_nl_policy[VCS_A_MAX + 1] = {
 const struct nla_policy vcs_nodelist_stored_nl_policy[VCS_A_MAX + 1] = {
 	[VCS_A_CLUSTER] = NLA_POLICY_VALIDATE_FN(NLA_STRING, vcs_nl_validate_string),
 	[VCS_A_CONFIG_VERSION] = { .type = NLA_U64, },
+	[VCS_A_DISKS] = NLA_POLICY_VALIDATE_FN(NLA_STRING, vcs_nl_validate_string),
 };
 
 const struct nla_policy vcs_unfence_done_nl_policy[VCS_A_MAX + 1] = {

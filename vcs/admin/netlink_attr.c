@@ -56,6 +56,11 @@ static const struct string_rule string_rules[VCS_A_MAX + 1] = {
 		" characters",
 		"OPTIONS: control characters are not allowed",
 	},
+	[VCS_A_DISKS] = {
+		VCS_OPTIONS_MAX, is_text_char,
+		"DISKS must be at most " __stringify(VCS_OPTIONS_MAX) " characters",
+		"DISKS: control characters are not allowed",
+	},
 	[VCS_A_LISTENER] = {
 		VCS_LISTENER_NAME_MAX, is_listener_name_char,
 		"LISTENER must be 1 to 80 characters",

@@ -6,8 +6,10 @@
  * Locking: the provider is called under cluster.lock, which excludes its leave().
  */
 #include <linux/mm.h>
+#include <vcs_disk_list.h>
 
 #include "fence/fence.h"
+#include "fence/unfence.h"
 #include "netlink.h"
 #include "vcs_address.h"
 
@@ -279,19 +281,53 @@ int vcs_nl_set_nodelist_doit(struct sk_buff *skb, struct genl_info *info)
 	return with_nodelist_buffer(info, nodelist_set);
 }
 
+/* Returns a copy of the disk list in the request, NULL if it has none, or an ERR_PTR(). */
+static char *copy_disk_list(struct genl_info *info)
+{
+	const struct nlattr *attr = info->attrs[VCS_A_DISKS];
+	char *disks;
+
+	if (!attr)
+		return NULL;
+	disks = nla_strdup(attr, GFP_KERNEL);
+	if (!disks)
+		return ERR_PTR(-ENOMEM);
+	if (!*disks || vcs_disk_list_is_valid(disks))
+		return disks;
+	kfree(disks);
+	return ERR_PTR(vcs_nl_error(info->extack, attr, -EINVAL,
+				    "DISKS: has an invalid or duplicate entry, or no active disk"));
+}
+
+static int nodelist_stored(struct genl_info *info, char **disks)
+{
+	u64 version = nla_get_u64(info->attrs[VCS_A_CONFIG_VERSION]);
+	struct vcs_cluster *cluster = cluster_get_and_lock(info);
+	int err;
+
+	if (IS_ERR(cluster))
+		return PTR_ERR(cluster);
+	err = cluster->provider->nodelist_ops->stored(cluster, version);
+	if (!err && *disks) {
+		vcs_disk_list_set_locked(cluster, version, *disks);
+		*disks = NULL;
+	}
+	cluster_unlock_and_put(cluster);
+	return report_nodelist_error(info, err);
+}
+
 int vcs_nl_nodelist_stored_doit(struct sk_buff *skb, struct genl_info *info)
 {
-	struct nlattr *version = info->attrs[VCS_A_CONFIG_VERSION];
-	struct vcs_cluster *cluster;
+	char *disks;
 	int err;
 
 	err = vcs_nl_require_attr(info->attrs, info->extack, VCS_A_CONFIG_VERSION);
 	if (err)
 		return err;
-	cluster = cluster_get_and_lock(info);
-	if (IS_ERR(cluster))
-		return PTR_ERR(cluster);
-	err = cluster->provider->nodelist_ops->stored(cluster, nla_get_u64(version));
-	cluster_unlock_and_put(cluster);
-	return report_nodelist_error(info, err);
+	disks = copy_disk_list(info);
+	if (IS_ERR(disks))
+		return PTR_ERR(disks);
+	err = nodelist_stored(info, &disks);
+	kfree(disks);
+	return err;
 }

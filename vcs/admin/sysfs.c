@@ -18,6 +18,7 @@
 #include <linux/sched/mm.h>
 #include <linux/slab.h>
 #include <linux/sysfs.h>
+#include <vcs_disk_list.h>
 
 #include "core/compat.h"
 #include "core/strings.h"
@@ -287,17 +288,19 @@ static const struct {
 	{ "fence_methods", &vcs_fence_method_listing },
 };
 
-/* A file in disks/, which shows one name from the disks= option. */
+/* A file in disks/, which shows the name of one active disk. */
 struct disk_attr {
 	struct kobj_attribute attr;
-	char number[12];		/* name of the file */
-	const char *disk;		/* points into cluster.options.disks */
+	u32 index;
+	char number[12];		/* @index as the name of the file */
+	struct vcs_cluster *cluster;
 };
 
 struct vcs_sysfs {
 	struct listing_dir dirs[ARRAY_SIZE(cluster_dirs)];
 	struct kobject *disks_dir;
-	struct disk_attr disks[];
+	u32 nr_disks;			/* number of @disks that exist as files */
+	struct disk_attr disks[];	/* VCS_DISKS_MAX entries if there is a disk list */
 };
 
 struct cluster_attr {
@@ -429,45 +432,58 @@ static void cluster_dirs_add(struct vcs_cluster *cluster)
 	}
 }
 
-static ssize_t disk_attr_show(struct kobject *kobj, struct kobj_attribute *attr, char *buf)
+/* Returns false if the disk list has no more than @index active disks. */
+static bool get_active_disk(struct vcs_cluster *cluster, u32 index, struct vcs_disk *disk)
 {
-	const char *disk = container_of(attr, struct disk_attr, attr)->disk;
+	bool found = false;
 
-	return sysfs_emit(buf, "%.*s\n", (int)strcspn(disk, "+"), disk);
+	mutex_lock(&cluster->lock);
+	vcs_for_each_disk(disk, vcs_disk_list_locked(cluster)) {
+		found = disk->state == VCS_DISK_STATE_ACTIVE && !index--;
+		if (found)
+			break;
+	}
+	mutex_unlock(&cluster->lock);
+	return found;
 }
 
-/* Returns the name that follows @disk in the disks= option, or NULL. */
-static const char *disk_list_next(const char *disk)
+static ssize_t disk_attr_show(struct kobject *kobj, struct kobj_attribute *attr, char *buf)
 {
-	disk = strchr(disk, '+');
-	return disk ? disk + 1 : NULL;
+	const struct disk_attr *file = container_of(attr, struct disk_attr, attr);
+	struct vcs_disk disk;
+
+	if (!get_active_disk(file->cluster, file->index, &disk))
+		return -ENODEV;
+	return sysfs_emit(buf, "%s\n", disk.name);
 }
 
 /*
- * Creates disks/. Unlike a listing, it is complete or the join fails, because user space takes an
- * empty directory to mean that no disk needs to be listed (reserve.rst, R1).
+ * Creates or removes files in disks/. An error fails the join, because user space takes an empty
+ * directory to mean that no disk needs to be listed (reserve.rst, R1). A disk list always has an
+ * active disk, so the first file is never removed.
  */
-static int disks_dir_add(struct vcs_cluster *cluster, struct vcs_sysfs *sysfs)
+static int disks_dir_sync(struct vcs_cluster *cluster, struct vcs_sysfs *sysfs)
 {
-	const char *disk = cluster->options.disks;
-	int err = 0;
-	u32 i;
+	struct disk_attr *file;
+	struct vcs_disk disk;
+	int err;
 
-	sysfs->disks_dir = kobject_create_and_add("disks", &cluster->kobj);
-	if (!sysfs->disks_dir)
-		return -ENOMEM;
-	for (i = 0; disk && !err; i++, disk = disk_list_next(disk)) {
-		struct disk_attr *file = &sysfs->disks[i];
-
-		snprintf(file->number, sizeof(file->number), "%u", i);
+	while (sysfs->nr_disks && !get_active_disk(cluster, sysfs->nr_disks - 1, &disk))
+		sysfs_remove_file(sysfs->disks_dir, &sysfs->disks[--sysfs->nr_disks].attr.attr);
+	for (; get_active_disk(cluster, sysfs->nr_disks, &disk); sysfs->nr_disks++) {
+		file = &sysfs->disks[sysfs->nr_disks];
+		file->cluster = cluster;
+		file->index = sysfs->nr_disks;
+		snprintf(file->number, sizeof(file->number), "%u", file->index);
 		sysfs_attr_init(&file->attr.attr);
 		file->attr.attr.name = file->number;
 		file->attr.attr.mode = 0444;
 		file->attr.show = disk_attr_show;
-		file->disk = disk;
 		err = sysfs_create_file(sysfs->disks_dir, &file->attr.attr);
+		if (err)
+			return err;
 	}
-	return err;
+	return 0;
 }
 
 static void cluster_dir_del(struct vcs_cluster *cluster, struct vcs_sysfs *sysfs)
@@ -480,13 +496,10 @@ static void cluster_dir_del(struct vcs_cluster *cluster, struct vcs_sysfs *sysfs
 
 int vcs_sysfs_cluster_add(struct vcs_cluster *cluster)
 {
+	u32 nr_disks = cluster->options.disks ? VCS_DISKS_MAX : 0;
 	struct vcs_sysfs *sysfs;
-	const char *disk;
-	u32 nr_disks = 0;
 	int err;
 
-	for (disk = cluster->options.disks; disk; disk = disk_list_next(disk))
-		nr_disks++;
 	sysfs = kzalloc(struct_size(sysfs, disks, nr_disks), GFP_KERNEL);
 	if (!sysfs)
 		return -ENOMEM;
@@ -495,7 +508,8 @@ int vcs_sysfs_cluster_add(struct vcs_cluster *cluster)
 		kfree(sysfs);
 		return err;
 	}
-	err = disks_dir_add(cluster, sysfs);
+	sysfs->disks_dir = kobject_create_and_add("disks", &cluster->kobj);
+	err = sysfs->disks_dir ? disks_dir_sync(cluster, sysfs) : -ENOMEM;
 	if (err) {
 		cluster_dir_del(cluster, sysfs);
 		return err;
@@ -529,6 +543,7 @@ void vcs_sysfs_sync(struct vcs_cluster *cluster)
 
 	for (i = 0; i < ARRAY_SIZE(cluster_dirs); i++)
 		listing_dir_sync(&sysfs->dirs[i]);
+	disks_dir_sync(cluster, sysfs);
 }
 
 static const struct kobj_ns_type_operations *

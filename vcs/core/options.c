@@ -9,6 +9,7 @@
 #include <linux/slab.h>
 #include <linux/string.h>
 #include <vcs_private.h>
+#include <vcs_disk_list.h>
 
 #include "compat.h"
 #include "options.h"
@@ -77,7 +78,7 @@ static int parse_machine_id(struct vcs_options *options, const char *value)
 
 static int parse_disks(struct vcs_options *options, const char *value)
 {
-	if (!*value || *value == '+' || value[strlen(value) - 1] == '+' || strstr(value, "++"))
+	if (!vcs_disk_list_is_valid(value))
 		return -EINVAL;
 	options->disks = value;
 	return 0;

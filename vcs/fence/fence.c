@@ -29,6 +29,8 @@ static void fence_cluster_changed_locked(struct vcs_cluster *cluster)
 
 static void fence_destroy(struct vcs_cluster *cluster)
 {
+	kfree(cluster->fences->unfencing.disks);
+	kfree(cluster->fences->unfencing.next_disks);
 	kvfree(cluster->fences->list.entries);
 	kvfree(cluster->fences);
 	cluster->fences = NULL;

@@ -7,6 +7,9 @@
  * the node has become a member, because it also restores a fenced node's access to storage. The
  * node joins no group until it is unfenced (reserve.rst, R1).
  *
+ * The disk list names the disks on which this happens. The join options give the initial list, and
+ * user space supplies the list that belongs to each later nodelist.
+ *
  * Locking: cluster.lock. Methods are called without the lock. They are called from the actor work,
  * and from the leave path after that work has been cancelled.
  */
@@ -15,6 +18,7 @@
 #include <linux/mm.h>
 #include <linux/slab.h>
 
+#include "core/event.h"
 #include "core/registry.h"
 #include "core/subsys.h"
 #include "msg/codec.h"
@@ -47,18 +51,92 @@ static void unfence_set_state_locked(struct vcs_cluster *cluster, u32 index,
 	vcs_subsys_notify_locked(cluster);
 }
 
+const char *vcs_disk_list_locked(const struct vcs_cluster *cluster)
+{
+	lockdep_assert_held(&cluster->lock);
+	if (cluster->fences && cluster->fences->unfencing.disks)
+		return cluster->fences->unfencing.disks;
+	return cluster->options.disks;
+}
+
+void vcs_disk_list_set_locked(struct vcs_cluster *cluster, u64 config_version, char *disks)
+{
+	struct vcs_unfencing *unfencing = &cluster->fences->unfencing;
+
+	if (cluster->options.disks && config_version >= unfencing->disks_version) {
+		unfencing->disks_version = config_version;
+		if (*disks)
+			swap(unfencing->next_disks, disks);
+		vcs_subsys_notify_locked(cluster);
+	}
+	kfree(disks);
+}
+
+/* Fill in the zeroed @nodelist, unless the provider has none. */
+static void get_nodelist_locked(struct vcs_cluster *cluster, struct vcs_nodelist *nodelist)
+{
+	if (cluster->provider_joined && !cluster->upcalls_closed && cluster->provider->nodelist_ops)
+		cluster->provider->nodelist_ops->get(cluster, nodelist);
+}
+
+/* With a list from before this node was offline, a fence could miss a disk (reserve.rst, R3). */
+static bool disk_list_is_outdated(struct vcs_cluster *cluster)
+{
+	struct vcs_nodelist *nodelist = kvzalloc(sizeof(*nodelist), GFP_KERNEL | __GFP_NOFAIL);
+	const struct vcs_unfencing *unfencing = &cluster->fences->unfencing;
+	bool outdated;
+
+	mutex_lock(&cluster->lock);
+	get_nodelist_locked(cluster, nodelist);
+	outdated = unfencing->next_disks || unfencing->disks_version != nodelist->config_version;
+	mutex_unlock(&cluster->lock);
+	kvfree_sensitive(nodelist, sizeof(*nodelist));
+	return outdated;
+}
+
+/* Returns true if there was a new list. */
+static bool disk_list_apply_next(struct vcs_cluster *cluster)
+{
+	struct vcs_unfencing *unfencing = &cluster->fences->unfencing;
+	bool changed;
+
+	mutex_lock(&cluster->lock);
+	changed = unfencing->next_disks;
+	if (changed) {
+		kfree(unfencing->disks);
+		unfencing->disks = unfencing->next_disks;
+		unfencing->next_disks = NULL;
+		for (u32 i = 0; i < cluster->options.nr_methods; i++) {
+			unfencing->methods[i].shared.disks = unfencing->disks;
+			unfencing->methods[i].shared.disks_are_agreed = true;
+		}
+		vcs_schedule_sysfs_sync(cluster);
+	}
+	mutex_unlock(&cluster->lock);
+	return changed;
+}
+
+#define TEXT_OUTDATED \
+	"waiting for the current disk list; see systemctl status vcs@CLUSTER, which must be running"
+
 static void unfence_start_method(struct vcs_cluster *cluster, u32 index)
 {
 	struct vcs_unfence_method *um = &cluster->fences->unfencing.methods[index];
 	struct vcs_fence_method *method;
+	bool outdated;
 
 	method = vcs_fence_method_get(cluster->options.methods[index], false);
+	outdated = method && method->unfence && cluster->options.disks &&
+		   disk_list_is_outdated(cluster);
 	mutex_lock(&cluster->lock);
-	if (method && method->unfence) {
+	if (outdated) {
+		unfence_set_state_locked(cluster, index, VCS_UNFENCE_PENDING, TEXT_OUTDATED);
+	} else if (method && method->unfence) {
 		um->method = method;
 		um->shared = (struct vcs_unfence){
 			.cluster = cluster,
-			.disks = cluster->options.disks,
+			.disks = vcs_disk_list_locked(cluster),
+			.disks_are_agreed = cluster->fences->unfencing.disks,
 			.detection_ms = cluster->detection_ms,
 			.may_reboot = cluster->may_reboot &&
 				      cluster->options.on_eviction != VCS_ON_EVICTION_STOP,
@@ -70,7 +148,7 @@ static void unfence_start_method(struct vcs_cluster *cluster, u32 index)
 					 method ? "" : "the method's module is not loaded");
 	}
 	mutex_unlock(&cluster->lock);
-	if (method && method->unfence)
+	if (um->method)
 		method->unfence(&um->shared);
 	else
 		vcs_fence_method_put(method);
@@ -78,11 +156,17 @@ static void unfence_start_method(struct vcs_cluster *cluster, u32 index)
 
 void vcs_unfence_start(struct vcs_cluster *cluster)
 {
+	bool disks_changed = disk_list_apply_next(cluster);
+	struct vcs_unfence_method *um;
 	u32 i;
 
-	for (i = 0; i < cluster->options.nr_methods; i++)
-		if (!cluster->fences->unfencing.methods[i].method)
+	for (i = 0; i < cluster->options.nr_methods; i++) {
+		um = &cluster->fences->unfencing.methods[i];
+		if (!um->method)
 			unfence_start_method(cluster, i);
+		else if (disks_changed && um->method->update_disks)
+			um->method->update_disks(&um->shared);
+	}
 }
 
 static enum vcs_unfence_end unfence_end_mode_locked(struct vcs_cluster *cluster)
@@ -256,9 +340,8 @@ bool vcs_cluster_has_node(struct vcs_cluster *cluster, u32 nodeid)
 	mutex_lock(&cluster->lock);
 	view = vcs_view_locked(cluster);
 	found = view && vcs_view_member(view, nodeid);
-	if (nodelist && cluster->provider_joined && !cluster->upcalls_closed &&
-	    cluster->provider->nodelist_ops)
-		cluster->provider->nodelist_ops->get(cluster, nodelist);
+	if (nodelist)
+		get_nodelist_locked(cluster, nodelist);
 	mutex_unlock(&cluster->lock);
 	for (i = 0; nodelist && i < nodelist->nr_nodes; i++)
 		found |= nodelist->nodes[i].nodeid == nodeid &&

@@ -19,6 +19,9 @@ struct vcs_unfence_method {
 /* Unfencing and lease state of a cluster. Protected by cluster.lock. */
 struct vcs_unfencing {
 	struct vcs_unfence_method methods[VCS_FENCE_METHODS_MAX];
+	char *disks;		/* replaces options.disks unless NULL; set by the actor work */
+	char *next_disks;	/* the list that the actor work has yet to apply, or NULL */
+	u64 disks_version;	/* the config_version to which the newest list belongs */
 	bool agent_unfenced;
 	bool disk_unresponsive;
 	u64 lease_renewed_ms;	/* CLOCK_BOOTTIME of the last lease renewal, or 0 */
@@ -34,7 +37,17 @@ struct vcs_fence_method_info {
 	enum vcs_unfence_state unfence_state;
 };
 
-/* Start unfencing with each method. Call on a quorate member, with no lock held. May sleep. */
+/* Return the disk list that is in effect, or NULL. */
+const char *vcs_disk_list_locked(const struct vcs_cluster *cluster);
+/*
+ * Record the disk list of nodelist @config_version, which is empty if the list of the join options
+ * still applies. Takes ownership of @disks.
+ */
+void vcs_disk_list_set_locked(struct vcs_cluster *cluster, u64 config_version, char *disks);
+/*
+ * Start unfencing with each method, and apply a new disk list. Call from the actor work of a
+ * quorate member, with no lock held. May sleep.
+ */
 void vcs_unfence_start(struct vcs_cluster *cluster);
 /* Call each method's unfence_end(). Call after the provider's leave(), with no lock held. */
 void vcs_unfence_stop(struct vcs_cluster *cluster);

@@ -66,6 +66,14 @@ definitions:
     value: 4096
   -
     type: const
+    name: disks-max
+    value: 127
+  -
+    type: const
+    name: disk-name-max
+    value: 79
+  -
+    type: const
     name: group-members-max
     value: 64
   -
@@ -268,6 +276,30 @@ definitions:
       -
         name: none
         doc: The method needs no unfencing, or has not started it.
+  -
+    type: enum
+    name: disk-state
+    name-prefix: vcs-disk-state-
+    doc: |
+      The state of a disk in the disk list. A disk that is added online is first
+      registering, then activating, then active. One that is removed is first
+      removing, then unregistering.
+    entries:
+      -
+        name: active
+        doc: Fences cover the disk, and filesystems may use it.
+      -
+        name: registering
+        doc: The nodes are being unfenced on the disk; fences ignore it.
+      -
+        name: activating
+        doc: Fences cover the disk, but no filesystem may use it yet.
+      -
+        name: removing
+        doc: Fences still cover the disk, but no new filesystem may use it.
+      -
+        name: unregistering
+        doc: Fences ignore the disk; the nodes keep their keys until all know.
   -
     type: enum
     name: listener-cb
@@ -813,6 +845,12 @@ attribute-sets:
         name: notify-changes
         type: flag
         doc: The client wants cluster-changed callbacks.
+      -
+        name: disks
+        type: string
+        doc: A disk list, in the form of the join option disks=.
+        checks:
+          max-len: options-max
   -
     name: nodelist-entry
     subset-of: vcs
@@ -1364,7 +1402,13 @@ operations:
         Report that the blob of config-version is on the local disk, and that
         the sender will store later versions too.
 
-        Errors: ESTALE, that version was not waiting to be stored.
+        disks is the disk list that belongs to this version, or an empty string
+        if the list has never been changed online. A node that joined with the
+        option disks= is not unfenced until it has the list of the current
+        version. Version 0 needs none.
+
+        Errors: ESTALE, that version was not waiting to be stored; EINVAL, the
+        disk list is invalid.
       attribute-set: vcs
       flags: [admin-perm]
       do:
@@ -1372,6 +1416,7 @@ operations:
           attributes:
             - cluster
             - config-version
+            - disks
     -
       name: unfence-done
       doc: |

@@ -20,6 +20,8 @@
 #define VCS_NODELIST_MAX_NODES		64
 #define VCS_USER_DATA_MAX		2048
 #define VCS_NODELIST_BLOB_MAX		4096
+#define VCS_DISKS_MAX			127
+#define VCS_DISK_NAME_MAX		79
 #define VCS_GROUP_MEMBERS_MAX		64
 #define VCS_FENCE_TIMEOUT_MAX_MS	3600000
 
@@ -177,6 +179,28 @@ enum vcs_unfence_state {
 	VCS_UNFENCE_DEGRADED,
 	VCS_UNFENCE_NO_STORAGE,
 	VCS_UNFENCE_NONE,
+};
+
+/**
+ * enum vcs_disk_state - The state of a disk in the disk list. A disk that is
+ *   added online is first registering, then activating, then active. One that
+ *   is removed is first removing, then unregistering.
+ * @VCS_DISK_STATE_ACTIVE: Fences cover the disk, and filesystems may use it.
+ * @VCS_DISK_STATE_REGISTERING: The nodes are being unfenced on the disk;
+ *   fences ignore it.
+ * @VCS_DISK_STATE_ACTIVATING: Fences cover the disk, but no filesystem may use
+ *   it yet.
+ * @VCS_DISK_STATE_REMOVING: Fences still cover the disk, but no new filesystem
+ *   may use it.
+ * @VCS_DISK_STATE_UNREGISTERING: Fences ignore the disk; the nodes keep their
+ *   keys until all know.
+ */
+enum vcs_disk_state {
+	VCS_DISK_STATE_ACTIVE,
+	VCS_DISK_STATE_REGISTERING,
+	VCS_DISK_STATE_ACTIVATING,
+	VCS_DISK_STATE_REMOVING,
+	VCS_DISK_STATE_UNREGISTERING,
 };
 
 /**
@@ -380,6 +404,7 @@ enum vcs_attr {
 	VCS_A_SLOT,
 	VCS_A_HOSTNAME,
 	VCS_A_NOTIFY_CHANGES,
+	VCS_A_DISKS,
 
 	__VCS_A_MAX,
 	VCS_A_MAX = (__VCS_A_MAX - 1)

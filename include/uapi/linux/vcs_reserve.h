@@ -21,8 +21,8 @@
 /**
  * enum vcs_reserve_lease - what to do with the watchdog; the result of VCS_RESERVE_GET_LEASE
  * @VCS_RESERVE_LEASE_NONE: no cluster relies on the watchdog, so it may be stopped
- * @VCS_RESERVE_LEASE_REQUESTED: like @VCS_RESERVE_LEASE_FRESH, but a cluster also waits for
- *                               VCS_RESERVE_SET_WATCHDOG
+ * @VCS_RESERVE_LEASE_REQUESTED: a cluster waits for VCS_RESERVE_SET_WATCHDOG; no lease is stale,
+ *                               so the watchdog may be started
  * @VCS_RESERVE_LEASE_FRESH: ping the watchdog now
  * @VCS_RESERVE_LEASE_STALE: this node may have been fenced; do not open, ping or close the watchdog
  */
@@ -48,6 +48,8 @@ struct vcs_reserve_watchdog {
  *      The ioctl fails with ENOENT after the last disk.
  * @has_watchdog: output; 1 if a watchdog enforces the lease of this node, otherwise 0
  * @approved: output; 1 once VCS_RESERVE_SET_VERDICT has approved the disk, otherwise 0
+ * @state: output; an &enum vcs_disk_state
+ * @registered: output; 1 if each path to the disk has the key or is out of use, otherwise 0
  * @cluster: output; the name of the cluster
  * @wwid: output; the name of the disk in the configuration
  */
@@ -55,6 +57,8 @@ struct vcs_reserve_disk {
 	__aligned_u64 id;
 	__u32 has_watchdog;
 	__u32 approved;
+	__u32 state;
+	__u32 registered;
 	char cluster[VCS_RESERVE_CLUSTER_SIZE];
 	char wwid[VCS_RESERVE_WWID_SIZE];
 };
@@ -78,7 +82,7 @@ enum vcs_reserve_path_state {
 
 /**
  * struct vcs_reserve_path - argument of VCS_RESERVE_ADD_PATH
- * @disk_id: from VCS_RESERVE_GET_DISK; the ioctl fails with ENOENT if that join has ended
+ * @disk_id: from VCS_RESERVE_GET_DISK; the ioctl fails with ENOENT if the disk is gone
  * @major: major device number of a whole SCSI disk or NVMe namespace; ENOTBLK for other devices
  * @minor: its minor device number
  * @flags: a mask of VCS_RESERVE_PATH_PROBE and VCS_RESERVE_PATH_IN_SERVICE
@@ -96,7 +100,7 @@ struct vcs_reserve_path {
 
 /**
  * struct vcs_reserve_verdict - argument of VCS_RESERVE_SET_VERDICT
- * @disk_id: from VCS_RESERVE_GET_DISK; the ioctl fails with ENOENT if that join has ended
+ * @disk_id: from VCS_RESERVE_GET_DISK; the ioctl fails with ENOENT if the disk is gone
  * @approve: 1 if the disk is fit for use and all its paths have been added, otherwise 0. The key is
  *           registered only on an approved disk. An approval lasts until the node leaves.
  * @reserved: must be zero

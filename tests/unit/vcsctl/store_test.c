@@ -6,8 +6,10 @@
 #include <string.h>
 #include <sys/stat.h>
 #include <unistd.h>
+#include "../../../include/vcs_disk_list.h"
 #include "lib/file.h"
 #include "vcsctl/config/edit.h"
+#include "vcsctl/nodelist/disk_record.h"
 #include "vcsctl/nodelist/store.h"
 #include "test.h"
 
@@ -286,6 +288,55 @@ static void other_cluster_keeps_its_node(void **state)
 				  "[node 3]\nplug = 33\n\n[node alpha/3]\nplug = 3\n"));
 }
 
+static void store_with_disk_lines(const char *lines)
+{
+	char text[256];
+
+	snprintf(text, sizeof(text), "[cluster]\n%s\n[node 1]\naddress = 192.0.2.1\n", lines);
+	write_text(conf.path, text);
+	assert_int_equal(store_files(&conf, &nodelist), 0);
+}
+
+static void disk_changes_apply_only_to_the_list_of_the_cluster(void **state)
+{
+	static const char old_lines[] = "disk=naa.10\ndisk = naa.1\n";
+	json_t *pruned;
+
+	(void)state;
+	store_with_disk_lines(old_lines);
+	disk_record_set(nodelist.user_data, &conf, "naa.2", VCS_DISK_STATE_ACTIVATING);
+	store_with_disk_lines(old_lines);
+	disk_record_set(nodelist.user_data, &conf, "naa.1", DISK_UNLISTED);
+	json_object_set_new(json_object_get(nodelist.user_data, "disk_changes"), "a.b\n[node 9]",
+			    json_integer(VCS_DISK_STATE_ACTIVE));
+	/* This node has missed both changes. */
+	store_with_disk_lines(old_lines);
+	assert_string_equal(conf.disks, "naa.10+naa.2@activating");
+
+	store_with_disk_lines("disk = naa.1\n");
+	assert_string_equal(conf.disks, "naa.1");
+	pruned = nodelist_make_pruned_user_data(&nodelist);
+	assert_false(disk_record_matches(pruned, &conf));
+	json_decref(pruned);
+}
+
+static void disk_list_has_limits(void **state)
+{
+	char list[8 * (VCS_DISKS_MAX + 1)] = "";
+
+	(void)state;
+	memset(list, 'a', VCS_DISK_NAME_MAX);
+	assert_true(vcs_disk_list_is_valid(list));
+	list[VCS_DISK_NAME_MAX] = 'a';
+	assert_false(vcs_disk_list_is_valid(list));
+	strcpy(list, "0");
+	for (int i = 1; i <= VCS_DISKS_MAX; i++) {
+		assert_true(vcs_disk_list_is_valid(list));
+		sprintf(strchr(list, '\0'), "+%d", i);
+	}
+	assert_false(vcs_disk_list_is_valid(list));
+}
+
 static void user_data_is_not_trusted(void **state)
 {
 	(void)state;
@@ -316,6 +367,9 @@ int main(void)
 		cmocka_unit_test_setup_teardown(no_node_loses_its_fence_device, setup, teardown),
 		cmocka_unit_test_setup_teardown(passwords_stay_private, setup, teardown),
 		cmocka_unit_test_setup_teardown(other_cluster_keeps_its_node, setup, teardown),
+		cmocka_unit_test_setup_teardown(disk_changes_apply_only_to_the_list_of_the_cluster,
+						setup, teardown),
+		cmocka_unit_test(disk_list_has_limits),
 		cmocka_unit_test_setup_teardown(user_data_is_not_trusted, setup, teardown),
 	};
 

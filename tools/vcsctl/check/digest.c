@@ -10,9 +10,11 @@
 #include <endian.h>
 #include <stdarg.h>
 #include <stdlib.h>
+#include "../../../include/vcs_disk_list.h"
 #include "lib/fence_conf.h"
 #include "lib/file.h"
 #include "lib/siphash.h"
+#include "vcsctl/disks/local.h"
 #include "digest.h"
 
 struct digest_builder {
@@ -42,15 +44,19 @@ static void digest_add_conf(struct digest_builder *builder, const struct conf *c
 {
 	char address[INET6_ADDRSTRLEN];
 	const struct conf_node *node;
-	const char *disk;
+	struct vcs_disk disk;
 	size_t i;
 
 	digest_add(builder, CONFIG_ITEM_OPTIONS, "provider=%s", conf->provider);
 	for (i = 0; i < conf->nr_options; i++)
 		digest_add(builder, CONFIG_ITEM_OPTIONS, "%s", conf->options[i].text);
-	for (disk = strchr(conf->disks ?: "", '='); disk; disk = strchr(disk + 1, '+'))
-		digest_add(builder, CONFIG_ITEM_OPTIONS, "disk=%.*s", (int)strcspn(disk + 1, "+"),
-			   disk + 1);
+	vcs_for_each_disk(&disk, conf->disks)
+		digest_add(builder, CONFIG_ITEM_OPTIONS, "disk=%s%s", disk.name,
+			   vcs_disk_state_suffix(disk.state));
+	/* "vcsctl disk add" and "vcsctl disk remove" wait until no member has this term. */
+	builder->digest->disks_are_applied = disk_list_is_applied(conf);
+	if (!builder->digest->disks_are_applied)
+		digest_add(builder, CONFIG_ITEM_OPTIONS, "disks are not applied");
 	digest_add(builder, CONFIG_ITEM_NODELIST, "%zu nodes", conf->nr_nodes);
 	for (node = conf->nodes; node < conf->nodes + conf->nr_nodes; node++)
 		digest_add(builder, CONFIG_ITEM_NODELIST, "%u %s %s %u %u", node->nodeid,

@@ -8,7 +8,8 @@
  *
  * Pings need no additional port in the firewall and, unlike group messages, work before the join
  * and without quorum. No group is involved, so a stalled responder cannot block the cluster.
- * Replies can be forged, so the result is informational only.
+ * Replies can be forged, so the result is informational, except that "vcsctl disk add" and "vcsctl
+ * disk remove" wait for it.
  */
 #include <endian.h>
 #include <errno.h>

@@ -12,6 +12,7 @@
 #include <string.h>
 #include <sys/stat.h>
 #include <unistd.h>
+#include "../../../include/vcs_disk_list.h"
 #include "lib/fence_agent.h"
 #include "lib/text.h"
 #include "vcsctl/vcsctl.h"
@@ -130,14 +131,29 @@ static bool option_has_key(const char *option, const char *key)
 	return !strncmp(option, key, len) && option[len] == '=';
 }
 
-static int parse_disk_entry(struct ini_file *file, struct conf *conf, const char *name)
+bool conf_is_wwid(const char *name)
 {
+	const char *dot = strrchr(name, '.');
+
+	for (const char *c = name; *c; c++)
+		if (*c < ' ' || *c > '~' || strchr("+/,@#;", *c))
+			return false;
+	return dot && dot[1] && strlen(name) <= VCS_DISK_NAME_MAX;
+}
+
+static int parse_disk_entry(struct ini_file *file, struct conf *conf, const char *entry)
+{
+	const char *rest = entry;
+	struct vcs_disk disk, other;
 	char *disks;
 
-	if (!strchr(name, '.') || strpbrk(name, "+/"))
+	vcs_disk_list_next(&rest, &disk);
+	if (rest || !conf_is_wwid(disk.name))
 		return ini_file_fail(file,
 				     "disk: expected the WWID from /sys/block/sdX/device/wwid, such as naa.6001405f3c1a7, or an nvme-eui.* or nvme-uuid.* name from /dev/disk/by-id");
-	if (asprintf(&disks, "%s%s%s", conf->disks ?: "disks=", conf->disks ? "+" : "", name) < 0)
+	if (vcs_disk_list_find(conf->disks, disk.name, &other))
+		return ini_file_fail(file, "disk: %s is listed twice", disk.name);
+	if (asprintf(&disks, "%s%s%s", conf->disks ?: "", conf->disks ? "+" : "", entry) < 0)
 		exit(vcsctl_fail(VCSCTL_ERROR, "out of memory"));
 	free(conf->disks);
 	conf->disks = disks;

@@ -42,7 +42,7 @@ struct conf {
 	bool no_key;		/* no cluster key: auth=none, or the provider uses none */
 	size_t nr_options;
 	struct conf_option *options;
-	char *disks;		/* all "disk =" lines joined as "disks=A+B"; NULL if none */
+	char *disks;		/* the "disk =" lines as in vcs_disk_list.h; NULL if none */
 	size_t nr_nodes;
 	struct conf_node *nodes;
 };
@@ -54,6 +54,8 @@ struct conf {
 void conf_locate(struct conf *conf, const char *name);
 /* Returns true for "fence", which cannot name a cluster because fence.conf has another use. */
 bool conf_name_is_reserved(const char *name);
+/* Returns true if @name has the form of a disk's WWID, and is safe in NAME.conf. */
+bool conf_is_wwid(const char *name);
 /* Load and validate the file at @conf->path. Returns an exit code. */
 int conf_load(struct conf *conf);
 /* Like conf_load(), but fills in @error instead of printing it. */

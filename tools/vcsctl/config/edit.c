@@ -134,6 +134,28 @@ void edit_set_key(char **text, const char *title, const char *key, const char *v
 	text_splice(text, line, line < end ? next_line(line) : end, entry);
 }
 
+static bool line_names_disk(const char *line, const char *wwid)
+{
+	const char *value = line + strlen("disk");
+
+	if (strncmp(line, "disk", strlen("disk")) || !*value || !strchr(" \t=:", *value))
+		return false;
+	value += strspn(value, " \t=:");
+	return !strncmp(value, wwid, strlen(wwid)) && strchr("@ \t\r\n", value[strlen(wwid)]);
+}
+
+void edit_set_disk(char **text, const char *wwid, const char *suffix)
+{
+	const char *end, *line = section_find_or_add(text, "cluster", &end);
+	char entry[256] = "";
+
+	if (suffix)
+		snprintf(entry, sizeof(entry), "disk = %s%s\n", wwid, suffix);
+	while (line < end && !line_names_disk(line, wwid))
+		line = next_line(line);
+	text_splice(text, line, line < end ? next_line(line) : end, entry);
+}
+
 /* Returns the title of a node's section in fence.conf: "node N" or "node CLUSTER/N". */
 static const char *node_section_title(const struct conf *conf, const char *text, uint32_t nodeid)
 {

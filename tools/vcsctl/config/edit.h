@@ -20,6 +20,8 @@ char *edit_read_file(const char *path, size_t *len);
 void edit_set_section(char **text, const char *title, const char *body);
 /* Set @key, or delete it if @value is NULL. Creates the section if necessary. */
 void edit_set_key(char **text, const char *title, const char *key, const char *value);
+/* Set the "disk =" line of @wwid to that name plus @suffix, or delete it if @suffix is NULL. */
+void edit_set_disk(char **text, const char *wwid, const char *suffix);
 
 /*
  * A node's fence configuration is distributed with the nodelist, as a JSON object that holds

@@ -22,6 +22,7 @@
 #define RESET_MIN_MS		((VCS_RESERVE_WATCHDOG_S - 2) * 1000)
 #define RESET_TIMEOUT_S		60	/* exceeds WATCHDOG_DEAD_MS by the time for a reboot */
 #define FENCE_TIMEOUT_S		60
+#define SSH_RETRY_S		5
 #define FENCE_POLL_US		100000
 /* A node that has lost its key by mistake has rebooted and left the view after this time. */
 #define SETTLE_S		6
@@ -273,6 +274,23 @@ static int target_wait_for_boot(const struct reserve_test *test)
 			   test->label, RETURN_TIMEOUT_S / 60);
 }
 
+/* The node's own verdict counts, because a lost ping can make a slow watchdog look fast. */
+static int verify_watchdog_is_trusted(const struct reserve_test *test)
+{
+	uint64_t end = now_ms() + RETURN_TIMEOUT_S * 1000;
+	int status;
+
+	while ((status = remote_run(test->node, false, "test ! -e " WATCHDOG_TOO_SLOW_FILE)) > 1 &&
+	       now_ms() < end)
+		sleep(SSH_RETRY_S);
+	if (status == 1)
+		return vcsctl_fail(VCSCTL_ERROR,
+				   "FAILED: %s has found its watchdog too slow, and will rejoin without it; see vcs-watchdogd(8)",
+				   test->label);
+	return status ? vcsctl_fail(VCSCTL_TIMEOUT, "cannot run commands on %s since its reset",
+				    test->label) : VCSCTL_OK;
+}
+
 static int test_with_watchdog(struct reserve_test *test)
 {
 	int watchdog_ret, ret = watchdog_measure(test);
@@ -282,7 +300,7 @@ static int test_with_watchdog(struct reserve_test *test)
 	/* The node is down even if its watchdog has failed, so the fence matters in either case. */
 	watchdog_ret = watchdog_judge(test);
 	ret = verify_preempt(test) ?: verify_lease_expiry(test) ?: verify_other_members(test) ?:
-	      watchdog_ret ?: target_wait_for_boot(test) ?:
+	      watchdog_ret ?: target_wait_for_boot(test) ?: verify_watchdog_is_trusted(test) ?:
 	      pass_record_add(test->cluster, test->node->nodeid, RESERVE_DIGEST);
 	if (!ret)
 		printf("%s: %s is up again; the fence test passed and was recorded\n",

@@ -181,7 +181,7 @@ enum { OPT_WAIT = 256, OPT_NO_WAIT, OPT_FOREGROUND };
 static void join_request_from_conf(const struct vcsctl *ctl, struct join_request *join,
 				   struct conf *conf, const struct conf_node *self)
 {
-	char option[32];
+	char option[sizeof("disks=") + VCS_OPTIONS_MAX];
 	size_t i;
 
 	join->cluster = conf->cluster;
@@ -195,8 +195,10 @@ static void join_request_from_conf(const struct vcsctl *ctl, struct join_request
 	}
 	for (i = 0; i < conf->nr_options; i++)
 		join_add_options(ctl, join, conf->options[i].text);
-	if (conf->disks)
-		join_add_options(ctl, join, conf->disks);
+	if (conf->disks) {
+		snprintf(option, sizeof(option), "disks=%s", conf->disks);
+		join_add_options(ctl, join, option);
+	}
 	if (conf->nr_nodes > 2 && !join_has_option(join, "wait_for_all") &&
 	    !bootstrapped_in_earlier_boot(conf))
 		join_add_options(ctl, join, "wait_for_all=1");

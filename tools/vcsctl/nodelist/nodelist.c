@@ -12,6 +12,7 @@
 #include "vcsctl/config/edit.h"
 #include "vcsctl/membership/join.h"
 #include "vcsctl/node_name.h"
+#include "disk_record.h"
 #include "nodelist.h"
 
 /* Returns the number of bytes copied; 0 if the attribute is missing or longer than @max. */
@@ -103,7 +104,7 @@ static int nodelist_set(struct vcsctl *ctl, const char *cluster, const struct no
 
 	if (len > sizeof(user_data))
 		exit(vcsctl_fail(VCSCTL_ERROR,
-				 "the node names and fence.conf sections awaiting distribution need %zu bytes, but the limit is %zu; start the offline nodes so that they receive the pending sections, or shorten the new fence.conf sections",
+				 "the node names, disks and fence.conf sections awaiting distribution need %zu bytes, but the limit is %zu; start the offline nodes so that they receive the pending sections, or shorten the new fence.conf sections",
 				 len, sizeof(user_data)));
 	vcsctl_begin(ctl, VCS_CMD_SET_NODELIST);
 	vcsctl_put(ctl, VCS_A_CLUSTER, cluster);
@@ -166,13 +167,16 @@ json_t *nodelist_make_pruned_user_data(const struct nodelist *nodelist)
 {
 	json_int_t last = nodelist_pruned_version(nodelist), at;
 	const struct nodelist_entry *node;
+	json_t *pruned;
 
 	nodelist_for_each(node, nodelist) {
 		at = json_integer_value(nodelist_user_data_get(nodelist, node->nodeid, "at"));
 		if (at > last)
 			last = at;
 	}
-	return last ? json_pack("{sI}", "dropped", last) : json_object();
+	pruned = last ? json_pack("{sI}", "dropped", last) : json_object();
+	disk_record_keep(pruned, nodelist->user_data);
+	return pruned;
 }
 
 bool nodelist_has_missed_update(const struct nodelist *nodelist)

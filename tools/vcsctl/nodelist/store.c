@@ -9,6 +9,7 @@
 #include <sys/stat.h>
 #include "lib/file.h"
 #include "vcsctl/config/edit.h"
+#include "disk_record.h"
 #include "store.h"
 
 static const char conf_banner[] =
@@ -204,12 +205,33 @@ static int conf_reload_from_text(struct conf *conf, char *text)
 	return ret;
 }
 
+/* Leave the lines alone if the changes do not lead to the cluster's list: they were replaced. */
+static void edit_disk_lines(char **text, struct conf *conf, const struct nodelist *nodelist)
+{
+	char *edited;
+
+	if (!conf->disks || disk_record_matches(nodelist->user_data, conf))
+		return;
+	edited = strdup(*text);
+	if (!edited)
+		exit(vcsctl_fail(VCSCTL_ERROR, "out of memory"));
+	disk_record_apply(nodelist->user_data, &edited);
+	if (conf_reload_from_text(conf, edited) ||
+	    !disk_record_matches(nodelist->user_data, conf)) {
+		free(edited);
+		return;
+	}
+	free(*text);
+	*text = edited;
+}
+
 static int store_conf(struct conf *conf, struct nodelist *nodelist)
 {
 	char *text = edit_read_file(conf->path, NULL), *full_text = NULL;
 	int ret = text ? conf_reload_from_text(conf, text) : store_set_io_error(conf->path);
 
 	if (!ret) {
+		edit_disk_lines(&text, conf, nodelist);
 		edit_conf_from_nodelist(&text, conf, nodelist);
 		if (asprintf(&full_text, "%s%s", strstr(text, conf_banner) ? "" : conf_banner,
 			     text) < 0)
@@ -262,10 +284,26 @@ int store_files(struct conf *conf, struct nodelist *nodelist)
 		       store_conf(conf, nodelist);
 }
 
+/* Without this attribute, a node that joins is not unfenced, and a member keeps its old list. */
+static void store_put_disk_list_attr(struct vcsctl *ctl, const struct conf *conf,
+				     const struct nodelist *nodelist)
+{
+	if (!conf->disks || nodelist->config_version % 2)
+		return;
+	if (disk_record_matches(nodelist->user_data, conf))
+		vcsctl_put(ctl, VCS_A_DISKS,
+			   disk_record_exists(nodelist->user_data) ? conf->disks : "");
+	else
+		fprintf(stderr,
+			"%s: the disk lines in %s are not the cluster's; copy them from another node, and restart vcs@%s\n",
+			conf->cluster, conf->path, conf->cluster);
+}
+
 static enum store_result store_and_acknowledge(struct vcsctl *ctl, struct conf *conf,
 					       struct nodelist *nodelist)
 {
 	static char logged_error[sizeof(last_error)];
+	int err;
 
 	if (nodelist->config_version && store_files(conf, nodelist)) {
 		if (strcmp(logged_error, last_error))
@@ -278,8 +316,13 @@ static enum store_result store_and_acknowledge(struct vcsctl *ctl, struct conf *
 	vcsctl_begin(ctl, VCS_CMD_NODELIST_STORED);
 	vcsctl_put(ctl, VCS_A_CLUSTER, conf->cluster);
 	vcs_client_put_u64(ctl->client, VCS_A_CONFIG_VERSION, nodelist->config_version);
-	vcs_client_call(ctl->client, NULL, NULL);
-	return STORE_DONE;
+	store_put_disk_list_attr(ctl, conf, nodelist);
+	/* With these errors, the nodelist has changed again or this node has left. */
+	err = vcs_client_call(ctl->client, NULL, NULL);
+	if (!err || err == -ESTALE || err == -ENOTCONN || err == -ENOENT)
+		return STORE_DONE;
+	snprintf(last_error, sizeof(last_error), "%s", vcs_client_error(ctl->client)->text);
+	return STORE_FAILED;
 }
 
 enum store_result store_sync(struct vcsctl *ctl, struct conf *conf)

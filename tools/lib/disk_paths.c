@@ -5,11 +5,10 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
-#include "lib/file.h"
-#include "paths.h"
+#include "file.h"
+#include "disk_paths.h"
 
 #define NVME_PREFIX	"nvme-"
-#define MAP_UUID_PREFIX	"mpath-"
 
 bool path_read(struct path *path, const char *name)
 {

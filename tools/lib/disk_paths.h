@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-only */
 /* The SCSI disks and NVMe namespaces of this host, as sysfs lists them. */
-#ifndef PATHD_PATHS_H
-#define PATHD_PATHS_H
+#ifndef LIB_DISK_PATHS_H
+#define LIB_DISK_PATHS_H
 
 #include <linux/vcs_reserve.h>
 #include <stdbool.h>
@@ -9,6 +9,7 @@
 #include <sys/types.h>
 
 #define PATH_NAME_SIZE	32
+#define MAP_UUID_PREFIX	"mpath-"
 
 struct path {
 	char name[PATH_NAME_SIZE];		/* such as "sdb" */

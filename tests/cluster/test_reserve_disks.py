@@ -1,0 +1,146 @@
+# SPDX-License-Identifier: GPL-2.0-only
+"""The disk list of vcs_reserve: it is the same on all nodes, and changes online.
+
+R1 to R7 are the rules in Documentation/internals/reserve.rst.
+"""
+
+import json
+
+import pytest
+
+from stack import reserve
+from stack.reserve import ReserveCluster
+from stack.san import PATHS
+
+pytestmark = pytest.mark.lab(**reserve.NEEDS)
+
+DISK_2 = '/dev/mapper/disk2'
+
+
+def start_services(cluster, *nodeids):
+    """Join as vcs@.service does. Only that process stores a new disk list."""
+    for node in cluster.cluster.select(nodeids):
+        node.host.spawn('exec vcsctl cluster up --foreground lab', 'vcs')
+
+
+def start_with(lab, disks, filesystems=1):
+    cluster = ReserveCluster(lab, filesystems)
+    cluster.connect()
+    cluster.configure(cluster.nodeids, disks=disks)
+    start_services(cluster, *cluster.nodeids)
+    cluster.wait_unfence(cluster.nodeids, '^complete')
+    return cluster
+
+
+def listed(host):
+    disks = json.loads(host.run('exec vcsctl disk list --json'))
+    return [(disk['wwid'], disk['disk_state']) for disk in disks]
+
+
+def test_added_disk_is_mounted_and_fenced(lab):
+    """R1, R3"""
+    cluster, host = start_with(lab, [1], filesystems=2), lab.hosts[1]
+    cluster.start_dlmd()
+    host.run(f'! mount -t gfs2 {DISK_2} /mnt')
+    lab.wait_for(f'run "vcsctl disk add lab {cluster.san.wwid(2)}"', 1, 'dlmd')
+    output = host.run(f'vcsctl disk add {DISK_2} && vcsctl disk list', 40)
+    assert f'{cluster.san.wwid(2)}  active  sdb, sdd' in output
+    cluster.wait_unfence(cluster.nodeids, '^complete.*on 2 disks through 4 paths$')
+    cluster.write()
+    cluster.scribble(3)
+    start = cluster.isolate(3)
+    cluster.check_off(1, 3, start)
+    cluster.wait_lines([1, 2])
+
+
+@pytest.mark.slow
+@pytest.mark.lab(dlm=False)
+def test_node_that_missed_a_change_is_not_unfenced_with_its_old_list(lab):
+    """R3"""
+    cluster, host = start_with(lab, [1]), lab.hosts[3]
+    cluster.down(3)
+    assert 'is offline' in lab.hosts[1].run(f'exec vcsctl disk add {DISK_2}', 40)
+    start_services(cluster, 3)
+    # The key has the length of the list with which the node began to register.
+    cluster.wait_unfence([3], '^complete: key 0x....000382.* on 2 disks')
+
+    cluster.down(3)
+    host.run(f'sed -i /{cluster.san.wwid(1)}/d /etc/vcs/lab.conf')
+    start_services(cluster, 3)
+    lab.wait_for("the disk lines in .* are not the cluster's", 3, 'vcs')
+    cluster.wait_unfence([3], '^pending: waiting for the current disk list')
+    lab.sleep(2)
+    assert len(cluster.san.keys()) == 4
+
+
+@pytest.mark.slow
+@pytest.mark.lab(dlm=False)
+def test_change_that_a_member_cannot_follow_is_undone(lab):
+    """R3"""
+    cluster, host = start_with(lab, [1, 2]), lab.hosts[1]
+    first, second = ((cluster.san.wwid(disk), 'active') for disk in (1, 2))
+    lab.hosts[2].run(f"dmsetup create volume --noudevsync --table '0 8 linear {DISK_2} 0'")
+    assert 'is in use on this node' in lab.hosts[2].run(f'! vcsctl disk remove {DISK_2} 2>&1')
+    assert '2 still uses' in host.run(f'! vcsctl disk remove {DISK_2} 2>&1', 70)
+    assert listed(lab.hosts[3]) == [first, second]
+    assert len(cluster.san.keys(2)) == 6
+
+    lab.hosts[2].run('exec dmsetup remove --noudevsync volume')
+    host.run(f'exec vcsctl disk remove {DISK_2}', 40)
+    cluster.wait_unfence(cluster.nodeids, '^complete.*on 1 disk ')
+    lab.poll(lambda: not cluster.san.keys(2), 5)
+    assert 'only active disk' in host.run('! vcsctl disk remove /dev/mapper/disk1 2>&1')
+
+    reserve.stop(cluster.pathd[3])
+    assert '3 has not registered its key' in host.run(f'! vcsctl disk add {DISK_2} 2>&1', 70)
+    assert 'waiting for vcs-pathd' in lab.hosts[3].run('exec vcsctl log')
+    assert listed(lab.hosts[3]) == [first]
+    lab.poll(lambda: not cluster.san.keys(2), 5)
+
+
+@pytest.mark.release
+@pytest.mark.lab(dlm=False)
+def test_disk_that_is_gone_can_be_removed(lab):
+    cluster = start_with(lab, [1, 2])
+    for path in PATHS:
+        cluster.san.set_mapped(path, False)
+    cluster.wait_unfence(cluster.nodeids, '^no-storage')
+    lab.hosts[1].run(f'exec vcsctl disk remove {cluster.san.wwid(2)}', 40)
+    cluster.wait_unfence(cluster.nodeids, '^complete.*on 1 disk ')
+    start = lab.now()
+    cluster.expect_failure(3)
+    lab.hosts[1].start('exec vcsctl fence node lab 3 --yes')
+    cluster.wait_decided(1, 'fence-result 3 .*preempted on 1 disk;', start)
+
+
+@pytest.mark.release
+def test_mounted_disk_is_not_removed(lab):
+    """Node 1 uses the disk through multipath, and node 2 through its only path."""
+    cluster = ReserveCluster(lab, filesystems=2)
+    cluster.connect(1, 3)
+    cluster.connect(2, paths=PATHS[:1])
+    lab.hosts[2].run('exec multipathd del path sdb')
+    start_services(cluster, *cluster.nodeids)
+    cluster.wait_unfence(cluster.nodeids, '^complete')
+    cluster.start_dlmd()
+    for nodeid, device in (1, DISK_2), (2, '/dev/sdb'):
+        host = lab.hosts[nodeid]
+        host.run(f'mount -t gfs2 {device} /mnt')
+        assert 'is in use on this node' in host.run(f'! vcsctl disk remove {device} 2>&1')
+        host.run('umount /mnt')
+    lab.hosts[2].run('exec vcsctl disk remove /dev/sdb', 40)
+
+
+@pytest.mark.release
+@pytest.mark.lab(dlm=False)
+def test_node_with_a_shorter_list_is_refused(lab):
+    """R3"""
+    cluster = ReserveCluster(lab)
+    cluster.connect()
+    cluster.configure([1, 2], 'wait_for_all = 0')
+    cluster.configure([3], 'wait_for_all = 0', disks=[1])
+    cluster.up(1, 2)
+    cluster.wait_unfence([1, 2], '^complete')
+    cluster.up(3)
+    cluster.wait_unfence([3], '^pending.*lists 2 disks, but this node lists 1')
+    assert len(cluster.san.keys()) == 4

@@ -1,0 +1,159 @@
+// SPDX-License-Identifier: GPL-2.0-only
+/* Compares the disk list in NAME.conf with the kernel's, and finds out whether a disk is in use. */
+#include <errno.h>
+#include <fcntl.h>
+#include <glob.h>
+#include <libgen.h>
+#include <limits.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <sys/ioctl.h>
+#include <unistd.h>
+#include "../../../include/vcs_disk_list.h"
+#include "lib/disk_paths.h"
+#include "lib/file.h"
+#include "lib/reserve_device.h"
+#include "local.h"
+
+static bool device_is_claimed(const char *name)
+{
+	char node[8 + PATH_NAME_SIZE];
+	int fd;
+
+	snprintf(node, sizeof(node), "/dev/%s", name);
+	fd = open(node, O_RDONLY | O_EXCL | O_NONBLOCK | O_CLOEXEC);
+	if (fd < 0)
+		return errno != ENXIO;
+	close(fd);
+	return false;
+}
+
+/* Returns true if the device @number, "MAJOR:MINOR", is the disk @name or a partition of it. */
+static bool device_is_on_disk(const char *number, const char *name)
+{
+	char link[64], directory[PATH_MAX];
+
+	snprintf(link, sizeof(link), "/sys/dev/block/%s", number);
+	if (!realpath(link, directory))
+		return false;
+	return !strcmp(basename(directory), name) || !strcmp(basename(dirname(directory)), name);
+}
+
+static bool path_is_mounted(const struct path *path)
+{
+	FILE *mounts = fopen("/proc/self/mountinfo", "re");
+	bool mounted = !mounts;
+	glob_t ids = { 0 };
+	char number[32];
+
+	while (!mounted && fscanf(mounts, "%*u %*u %31s %*[^\n]", number) == 1)
+		mounted = device_is_on_disk(number, path->name);
+	if (mounts)
+		fclose(mounts);
+	/* GFS2 may also be mounted in another namespace, or have been unmounted lazily. */
+	glob("/sys/fs/gfs2/*/id", 0, NULL, &ids);
+	for (size_t i = 0; !mounted && i < ids.gl_pathc; i++)
+		mounted = file_read_line(number, sizeof(number), "%s", ids.gl_pathv[i]) &&
+			  device_is_on_disk(number, path->name);
+	globfree(&ids);
+	return mounted;
+}
+
+/* A claim on a path says nothing, because vcs_reserve claims each path that has no key. */
+static bool path_is_in_use(const struct path *path)
+{
+	char pattern[64 + PATH_NAME_SIZE];
+	glob_t holders = { 0 };
+	bool has_holder;
+
+	snprintf(pattern, sizeof(pattern), "/sys/block/%s/{,*/}holders/*", path->name);
+	has_holder = !glob(pattern, GLOB_BRACE, NULL, &holders);
+	globfree(&holders);
+	return has_holder || path_is_mounted(path);
+}
+
+/* A multipath device can outlive all of its paths. Its UUID ends with the number in the WWID. */
+static bool find_map_by_uuid(const char *wwid, char map[PATH_NAME_SIZE])
+{
+	const char *number = strrchr(wwid, '.') + 1;
+	bool found = false;
+	char uuid[160];
+	glob_t maps;
+
+	if (glob("/sys/block/dm-*", 0, NULL, &maps))
+		return false;
+	for (size_t i = 0; !found && i < maps.gl_pathc; i++) {
+		file_read_line(uuid, sizeof(uuid), "%s/dm/uuid", maps.gl_pathv[i]);
+		found = !strncmp(uuid, MAP_UUID_PREFIX, strlen(MAP_UUID_PREFIX)) &&
+			strlen(uuid) > strlen(number) &&
+			!strcmp(strchr(uuid, '\0') - strlen(number), number);
+		snprintf(map, PATH_NAME_SIZE, "%s", basename(maps.gl_pathv[i]));
+	}
+	globfree(&maps);
+	return found;
+}
+
+bool disk_is_in_use(const char *wwid)
+{
+	struct path_list all, paths;
+	char map[PATH_NAME_SIZE];
+	const struct path *path;
+	bool in_use = false;
+
+	if ((find_map_by_uuid(wwid, map) && device_is_claimed(map)) || !path_list_read(&all))
+		return true;
+	paths = path_list_select(&all, wwid);
+	for_each_path(path, &paths)
+		in_use |= path_find_map(path, map) ? device_is_claimed(map) : path_is_in_use(path);
+	free(all.paths);
+	return in_use;
+}
+
+/* Returns false if vcs_reserve does not have the disk. */
+static bool reserve_get_disk(const struct conf *conf, const char *wwid,
+			     struct vcs_reserve_disk *info)
+{
+	int fd = open(RESERVE_DEVICE_PATH, O_RDWR | O_CLOEXEC);
+	bool found = false;
+
+	info->id = 0;
+	while (!found && !ioctl(fd, VCS_RESERVE_GET_DISK, info))
+		found = !strcmp(info->cluster, conf->cluster) && !strcmp(info->wwid, wwid);
+	close(fd);
+	return found;
+}
+
+static bool transition_is_applied(const struct conf *conf, const struct vcs_disk *disk)
+{
+	struct vcs_reserve_disk info;
+
+	if (!reserve_get_disk(conf, disk->name, &info) || info.state != disk->state)
+		return false;
+	if (disk->state == VCS_DISK_STATE_REMOVING)
+		return !disk_is_in_use(disk->name);
+	return disk->state == VCS_DISK_STATE_UNREGISTERING || info.registered;
+}
+
+static bool read_active_disk(const struct conf *conf, unsigned int index, struct vcs_disk *disk)
+{
+	return file_read_line(disk->name, sizeof(disk->name), "/sys/cluster/%s/disks/%u",
+			      conf->cluster, index);
+}
+
+bool disk_list_is_applied(const struct conf *conf)
+{
+	struct vcs_disk disk, listed;
+	unsigned int nr_active;
+
+	for (nr_active = 0; read_active_disk(conf, nr_active, &disk); nr_active++)
+		if (!vcs_disk_list_find(conf->disks, disk.name, &listed) ||
+		    listed.state != VCS_DISK_STATE_ACTIVE)
+			return false;
+	if (!nr_active)
+		return true;
+	vcs_for_each_disk(&disk, conf->disks)
+		if (disk.state == VCS_DISK_STATE_ACTIVE ? !nr_active-- :
+							  !transition_is_applied(conf, &disk))
+			return false;
+	return true;
+}

@@ -1,0 +1,79 @@
+// SPDX-License-Identifier: GPL-2.0-only
+/* Distribution of changes to the disk list. The user data is validated like any untrusted input. */
+#include <stdio.h>
+#include "../../../include/vcs_disk_list.h"
+#include "../../../include/vcs_fnv.h"
+#include "vcsctl/config/edit.h"
+#include "disk_record.h"
+
+#define KEY_CHANGES	"disk_changes"
+#define KEY_DIGEST	"disk_digest"
+
+int conf_disk_state(const struct conf *conf, const char *name)
+{
+	struct vcs_disk disk;
+
+	return vcs_disk_list_find(conf->disks, name, &disk) ? (int)disk.state : DISK_UNLISTED;
+}
+
+/* The digest of a list is the exclusive or of these, so the order of the lines does not matter. */
+static json_int_t entry_digest(const char *name, int state)
+{
+	unsigned char byte = state;
+
+	if (state == DISK_UNLISTED)
+		return 0;
+	return fnv1a_64(fnv1a_64(FNV64_BASIS, &byte, 1), name, strlen(name) + 1) >> 1;
+}
+
+static json_int_t list_digest(const struct conf *conf)
+{
+	json_int_t digest = 0;
+	struct vcs_disk disk;
+
+	vcs_for_each_disk(&disk, conf->disks)
+		digest ^= entry_digest(disk.name, disk.state);
+	return digest;
+}
+
+void disk_record_set(json_t *user_data, const struct conf *conf, const char *name, int state)
+{
+	json_int_t digest = list_digest(conf) ^ entry_digest(name, conf_disk_state(conf, name)) ^
+			    entry_digest(name, state);
+
+	if (!json_is_object(json_object_get(user_data, KEY_CHANGES)))
+		json_object_set_new(user_data, KEY_CHANGES, json_object());
+	json_object_set_new(json_object_get(user_data, KEY_CHANGES), name, json_integer(state));
+	json_object_set_new(user_data, KEY_DIGEST, json_integer(digest));
+}
+
+void disk_record_keep(json_t *pruned, const json_t *user_data)
+{
+	if (disk_record_exists(user_data))
+		json_object_set(pruned, KEY_DIGEST, json_object_get(user_data, KEY_DIGEST));
+}
+
+void disk_record_apply(const json_t *user_data, char **text)
+{
+	const char *name, *suffix;
+	json_t *state;
+
+	json_object_foreach(json_object_get(user_data, KEY_CHANGES), name, state) {
+		suffix = vcs_disk_state_suffix(json_integer_value(state));
+		if (conf_is_wwid(name) && json_is_integer(state) &&
+		    (suffix || json_integer_value(state) == DISK_UNLISTED))
+			edit_set_disk(text, name, suffix);
+	}
+}
+
+bool disk_record_exists(const json_t *user_data)
+{
+	return json_object_get(user_data, KEY_DIGEST);
+}
+
+bool disk_record_matches(const json_t *user_data, const struct conf *conf)
+{
+	return !disk_record_exists(user_data) ||
+	       (vcs_disk_list_is_valid(conf->disks) &&
+		json_integer_value(json_object_get(user_data, KEY_DIGEST)) == list_digest(conf));
+}
