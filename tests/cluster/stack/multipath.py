@@ -40,8 +40,19 @@ overrides {{
 multipaths {{
 {aliases}}}
 '''
-ALIAS = '    multipath {{\n        wwid 3{}\n        alias disk{}\n    }}\n'
+ALIAS = '    multipath {{\n        wwid {}\n        alias disk{}\n    }}\n'
 QUEUE = 'no_path_retry queue'
+# Announce only the paths, and one at a time, so that one worker of udev handles them all.
+START_UDEV = '''set -e
+    systemd-udevd --daemon
+    for path in /sys/block/sd*; do
+        [ -e $path ] || break
+        read -r number <$path/dev
+        echo add >$path/uevent
+        until [ -e /run/udev/data/b$number ]; do usleep 20000; done
+    done'''
+# No test looks for a filesystem by its label or UUID.
+NO_BLKID_RULE = 'ENV{UDEV_DISABLE_PERSISTENT_STORAGE_BLKID_FLAG}="1"\n'
 
 
 def _find(root, name):
@@ -62,22 +73,31 @@ def add_software(archive):
     for name in DEBIAN_RULES:
         path = f'lib/udev/rules.d/{name}.rules'
         archive.copy(path, _find(root, path))
+    archive.add_file('lib/udev/rules.d/10-lab.rules', NO_BLKID_RULE)
+    archive.add_directory('etc/multipath')
     rules = (support.TOP / 'packaging/udev/61-vcs-reserve.rules.in').read_text()
     archive.add_file('lib/udev/rules.d/61-vcs-reserve.rules',
                      rules.replace('@sbindir@', '/usr/sbin'))
 
 
+def multipath_wwid(san, disk):
+    return san.wwid(disk).replace('naa.', '3')
+
+
 def configure(san, nodeid, settings=QUEUE):
-    aliases = ''.join(ALIAS.format(san.wwid(disk).removeprefix('naa.'), disk) for disk in san.disks)
+    aliases = ''.join(ALIAS.format(multipath_wwid(san, disk), disk) for disk in san.disks)
     san.lab.hosts[nodeid].put('/etc/multipath.conf',
                               CONFIGURATION.format(settings=settings, aliases=aliases))
 
 
 def start(san, nodeids):
-    """Start the daemons, before the hosts log in."""
+    """Start the daemons, as at a boot: after the hosts have logged in."""
+    wwids = ''.join(f'/{multipath_wwid(san, disk)}/\n' for disk in san.disks)
     for nodeid in nodeids:
         configure(san, nodeid)
-    san.lab.run_on_all('modprobe -a dm_multipath dm_round_robin && systemd-udevd --daemon', nodeids)
+        # Otherwise multipathd would have udev examine each path a second time.
+        san.lab.hosts[nodeid].put('/etc/multipath/wwids', wwids)
+    san.lab.run_on_all(START_UDEV, nodeids, 300)
     for nodeid in nodeids:
         san.lab.hosts[nodeid].spawn('exec multipathd -d -s', 'multipathd')
 

@@ -96,7 +96,8 @@ class ReserveCluster(Filesystems):
         super().__init__(Cluster(lab, self.nodeids), filesystems)
         self.size = san.DISK_MIB
         self.device = '/dev/mapper/disk'
-        self.mkfs(unused=1)
+        if lab.needs.dlm:
+            self.mkfs(unused=1)
 
     # Starting
 
@@ -104,10 +105,10 @@ class ReserveCluster(Filesystems):
         """Boot if necessary, log in, and write the default configuration."""
         nodeids = nodeids or self.nodeids
         self.boot(*nodeids)
-        self.lab.run_on_all('exec modprobe -a vcs vcs_cman vcs_reserve', nodeids)
-        multipath.start(self.san, nodeids)
         self.san.connect(*nodeids, paths=paths, initiator=initiator)
+        multipath.start(self.san, nodeids)
         multipath.wait_added(self.san, nodeids, len(paths) * len(self.san.disks))
+        self.lab.run_on_all('exec modprobe -a vcs vcs_cman vcs_reserve', nodeids)
         for nodeid in nodeids:
             self.watchdogd[nodeid] = start_watchdogd(self.lab.hosts[nodeid], watchdog)
             self.pathd[nodeid] = start_pathd(self.lab.hosts[nodeid], trust_lio)

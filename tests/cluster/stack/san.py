@@ -27,24 +27,20 @@ SERVE_LIO = '''set -e
     modprobe -a configfs target_core_iblock iscsi_target_mod
     mount -t configfs config /sys/kernel/config
     partition /dev/shared {count} {size}
-    mkdir -p /var/target/pr
     cd /sys/kernel/config/target
-    for i in $(seq {count}); do
+    mkdir -p /var/target/pr {directories}
+    for i in {disks}; do
         disk=core/iblock_0/disk$i
-        mkdir -p $disk
         echo udev_path={device}$i >$disk/control
         printf '%09x' $i >$disk/wwn/vpd_unit_serial
         echo 1 >$disk/enable
         echo 0 >$disk/attrib/emulate_tas
     done
-    mkdir -p {portals}
     for group in $PWD/iscsi/{iqn}:disks/tpgt_*; do
-        for i in $(seq {count}); do
+        for i in {disks}; do
             lun=lun_$((i - 1))
-            mkdir $group/lun/$lun
             ln -s $PWD/core/iblock_0/disk$i $group/lun/$lun/disk
             for host in {hosts}; do
-                mkdir -p $group/acls/{iqn}:$host/$lun
                 ln -s $group/lun/$lun $group/acls/{iqn}:$host/$lun/disk
             done
         done
@@ -104,12 +100,20 @@ class San:
         *self.nodeids, target = lab.nodeids
         self.target = lab.hosts[target]
         self.disks = range(1, lab.needs.disk_size // DISK_MIB + 1)
-        portals = (f'iscsi/{IQN}:disks/tpgt_{group}/np/10.{path}.0.{target}:3260'
-                   for path, group in PORTAL_GROUPS[kind].items())
         script = (SERVE_TGT if kind == 'tgt' else SERVE_LIO).format(
             count=len(self.disks), size=DISK_MIB, device=disk_device(lab), iqn=IQN,
-            hosts=' '.join(map(str, self.nodeids)), portals=' '.join(portals))
+            hosts=' '.join(map(str, self.nodeids)), disks=' '.join(map(str, self.disks)),
+            directories=' '.join(self._lio_directories()))
         lab.run_on_all(f'{ADD_ADDRESSES}\n{script}', [target], 120)
+
+    def _lio_directories(self):
+        """One mkdir creates them all, because each process costs the build machine 25 ms."""
+        yield from (f'core/iblock_0/disk{disk}' for disk in self.disks)
+        for path, number in PORTAL_GROUPS[self.kind].items():
+            group = f'iscsi/{IQN}:disks/tpgt_{number}'
+            yield f'{group}/np/10.{path}.0.{self.target.nodeid}:3260'
+            for parent in 'lun', *(f'acls/{IQN}:{nodeid}' for nodeid in self.nodeids):
+                yield from (f'{group}/{parent}/lun_{disk - 1}' for disk in self.disks)
 
     def wwid(self, disk):
         if self.kind == 'tgt':
