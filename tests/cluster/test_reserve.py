@@ -16,6 +16,8 @@ from stack.san import CLUSTER_NETWORK, DISK_MIB, IQN, PATHS
 
 pytestmark = pytest.mark.lab(**reserve.NEEDS)
 
+one_disk = pytest.mark.lab(disk_size=DISK_MIB)
+
 WRITES_AFTER_VIEW = 1
 FRAME_DELAY = 0.0001
 COMPLETED_COMMANDS = '/sys/block/sd*/device/iodone_cnt'
@@ -40,6 +42,7 @@ def fence_behind_held_write(lab, cluster, seconds):
     return start
 
 
+@one_disk
 def test_fence_waits_for_a_write_in_the_target(lab):
     """R2"""
     cluster = ReserveCluster(lab).start()
@@ -47,14 +50,14 @@ def test_fence_waits_for_a_write_in_the_target(lab):
     for path in PATHS:
         cluster.san.log_out(3, path)
         cluster.san.log_in([3], path)
-        cluster.wait_unfence([3], '^complete.*through 4 paths$')
+        cluster.wait_unfence([3], '^complete.*through 2 paths$')
         cluster.wait_all_paths(3)
     start = fence_behind_held_write(lab, cluster, 4)
     cluster.wait_lines([1, 2])
     cluster.check_fenced(3, start)
 
 
-@pytest.mark.slow
+@pytest.mark.release
 def test_preemption_without_a_reply_is_not_a_fence(lab):
     """R2: the write is held until the survivor abandons the path of its preemption."""
     cluster = ReserveCluster(lab).start()
@@ -89,6 +92,7 @@ def test_exactly_one_of_two_nodes_survives_a_partition(lab):
 
 
 @pytest.mark.slow
+@one_disk
 def test_nodes_that_restart_fence_the_missing_one(lab):
     cluster = ReserveCluster(lab).start()
     cluster.write()
@@ -136,9 +140,11 @@ def test_fifty_disks_are_fenced_in_real_time(lab):
 
 
 @pytest.mark.slow
+@one_disk
 def test_outage_of_either_network_reboots_no_node(lab):
-    cluster = ReserveCluster(lab, filesystems=2).start()
-    cluster.write()
+    cluster = ReserveCluster(lab).start()
+    cluster.mount()
+    cluster.start_writers(pause_ms=2000)
     start = lab.now()
     for networks in (CLUSTER_NETWORK,), PATHS:
         for nodeid in cluster.nodeids:
@@ -151,6 +157,7 @@ def test_outage_of_either_network_reboots_no_node(lab):
     assert not cluster.decided(1, 'fence-request', start)
 
 
+@one_disk
 def test_node_without_a_watchdog_is_never_declared_off(lab):
     """R6"""
     cluster = ReserveCluster(lab).start(watchdog=False)
@@ -173,19 +180,18 @@ def test_node_without_a_watchdog_is_never_declared_off(lab):
     assert not cluster.san.writes(3, start + 2)
 
 
-@pytest.mark.lab(dlm=False)
+@pytest.mark.lab(dlm=False, disk_size=DISK_MIB)
 def test_watchdog_is_not_fed_without_the_lease(lab):
     """R6: the kernel reboots itself, so watch the time that softdog has left."""
     cluster = ReserveCluster(lab)
     cluster.connect()
     cluster.up()
-    cluster.wait_unfence(cluster.nodeids, '^complete.*through 4 paths$')
+    cluster.wait_unfence(cluster.nodeids, '^complete.*through 2 paths$')
     lab.sleep(2 * WATCHDOG)
     start = cluster.isolate(3, *PATHS)
     lab.sleep(WATCHDOG - 2)
     # A second daemon must not open the device, because that would ping it.
     lab.hosts[3].run('! vcs-watchdogd -f')
-    lab.sleep(0.5)
     expires = re.search(r'softdog_fire.*\n.*\[in (\d+) to', lab.hosts[3].read('/proc/timer_list'))
     assert lab.now() + int(expires[1]) / 1e9 - start <= RESET
     assert lab.hosts[3].wait_exit(10) - start <= RESET
@@ -218,7 +224,7 @@ def test_watchdog_daemon_may_restart_but_not_stay_away(lab):
 
 
 @pytest.mark.slow
-@pytest.mark.lab(disk_size=DISK_MIB)
+@one_disk
 def test_slowest_accepted_failure_detection_fits_the_lease(lab):
     """The coordinator fails while the array stalls. Slower timing is refused."""
     cluster = ReserveCluster(lab)
@@ -240,7 +246,8 @@ def test_slowest_accepted_failure_detection_fits_the_lease(lab):
     cluster.wait_lines([2, 3])
 
 
-@pytest.mark.lab(disk_size=DISK_MIB)
+@pytest.mark.release
+@one_disk
 def test_lease_runs_from_the_request_and_not_from_its_reply(lab):
     """R6: the target stalls for 4 s. Node 3 gets the replies, and can send nothing more."""
     cluster = ReserveCluster(lab).start()
@@ -259,6 +266,7 @@ def test_lease_runs_from_the_request_and_not_from_its_reply(lab):
     assert lab.hosts[3].wait_exit(10) - start <= RESET + 0.5
 
 
+@one_disk
 def test_exclusive_service_moves_only_when_its_node_is_off(lab):
     """Node 3 leaves by force and its service stops, but the others cannot know that."""
     cluster = ReserveCluster(lab).start()
@@ -273,6 +281,7 @@ def test_exclusive_service_moves_only_when_its_node_is_off(lab):
     cluster.check_off(1, 3, start)
 
 
+@one_disk
 def test_fence_without_quorum_waits_for_the_lease(lab):
     """Two nodes fail and one returns. The other must be off before a view without it."""
     cluster = ReserveCluster(lab).start()
@@ -297,10 +306,11 @@ def test_lease_is_timed_after_the_fencing_node_fails(lab):
 
 
 @pytest.mark.slow
+@one_disk
 def test_leaving_ends_the_lease(lab):
     cluster = ReserveCluster(lab).start()
     lab.hosts[3].run('vcsctl cluster down lab && vcsctl cluster up lab')
-    cluster.wait_unfence([3], '^complete.*through 4 paths$')
+    cluster.wait_unfence([3], '^complete.*through 2 paths$')
     # This time no other node receives the message that a node is leaving.
     for nodeid in cluster.nodeids:
         lab.network.disconnect(nodeid, CLUSTER_NETWORK)

@@ -11,9 +11,11 @@ import pytest
 
 from stack import multipath, reserve
 from stack.reserve import PATH_TIMEOUT, ReserveCluster, fenced_entry
-from stack.san import CLUSTER_NETWORK, FIRST_DISK, PATHS
+from stack.san import CLUSTER_NETWORK, DISK_MIB, FIRST_DISK, PATHS
 
 pytestmark = pytest.mark.lab(**reserve.NEEDS)
+
+one_disk = pytest.mark.lab(disk_size=DISK_MIB)
 
 SET_OFFLINE = 'for path in /sys/class/scsi_disk/{}; do echo offline >$path/device/state; done'
 
@@ -47,6 +49,7 @@ def join_with_a_silent_path(lab):
 # The join
 
 
+@pytest.mark.release
 def test_disk_with_a_foreign_key_is_refused(lab):
     """R7, R1"""
     register = ('sg_persist -n -o -I -S {:x} '
@@ -90,7 +93,7 @@ def test_node_without_quorum_registers_no_key(lab):
     assert len(cluster.san.keys()) == 4
 
 
-@pytest.mark.slow
+@pytest.mark.release
 def test_disks_are_not_reserved_against_a_member_without_a_key(lab):
     cluster = ReserveCluster(lab).start()
     cluster.down(1, 2)
@@ -115,6 +118,7 @@ def test_disk_list_survives_a_nodelist_change_and_keys_persist(lab):
     assert 'Activated' in cluster.san.target.read(f'{FIRST_DISK}/pr/res_aptpl_active')
 
 
+@one_disk
 def test_lease_applies_as_soon_as_a_key_is_registered(lab):
     """R6: the node is not unfenced yet."""
     start = join_with_a_silent_path(lab).isolate(3, *PATHS)
@@ -155,6 +159,7 @@ def test_late_paths_get_the_key_before_they_are_used(lab):
 
 
 @pytest.mark.slow
+@one_disk
 def test_new_path_is_used_when_it_is_the_only_one(lab):
     cluster = join_with_one_path(lab)
     cluster.write()
@@ -233,6 +238,7 @@ def test_path_in_use_is_not_registered(lab):
 
 
 @pytest.mark.slow
+@one_disk
 def test_node_with_only_a_standby_path_has_lost_the_disk(lab):
     cluster = ReserveCluster(lab)
     cluster.san.separate_alua_group()
