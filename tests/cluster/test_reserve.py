@@ -4,7 +4,6 @@
 R1 to R7 are the rules in Documentation/internals/reserve.rst. Times are in seconds.
 """
 
-import os
 import re
 import signal
 
@@ -18,7 +17,6 @@ pytestmark = pytest.mark.lab(**reserve.NEEDS)
 
 one_disk = pytest.mark.lab(disk_size=DISK_MIB)
 
-WRITES_AFTER_VIEW = 1
 FRAME_DELAY = 0.0001
 COMPLETED_COMMANDS = '/sys/block/sd*/device/iodone_cnt'
 
@@ -85,7 +83,7 @@ def test_exactly_one_of_two_nodes_survives_a_partition(lab):
         off = cluster.wait_decided(winner, off_entry(loser), start)
         fenced = cluster.check_fenced(loser, start)
         requested = cluster.decided(winner, 'provider .*(fenced|pre-quorum fence)', start)
-        assert cluster.wait_lines_after([winner], fenced) - requested <= WRITES_AFTER_VIEW
+        assert cluster.wait_lines_after([winner], fenced) - requested <= reserve.WRITES_AFTER_VIEW
         assert exited < off <= fenced + reserve.OFF_AFTER_FENCE
         cluster.join(loser, options='two_node = 1')
         cluster.write(loser)
@@ -319,75 +317,3 @@ def test_leaving_ends_the_lease(lab):
     lab.network.disconnect(3, CLUSTER_NETWORK, *PATHS)
     lab.sleep(2 * WATCHDOG)
     assert len(cluster.san.keys()) == 6, 'a node removed the key that is needed to fence it'
-
-
-# Random faults
-
-
-def partition(lab, _, victim):
-    lab.network.disconnect(victim, CLUSTER_NETWORK)
-
-
-def disconnect_all(lab, _, victim):
-    lab.network.disconnect(victim, CLUSTER_NETWORK, *PATHS)
-
-
-def hang(lab, _, victim):
-    """softdog hangs with the kernel, so reset the host as hardware would."""
-    lab.hosts[victim].pause()
-    lab.sleep(WATCHDOG)
-    lab.hosts[victim].kill()
-
-
-def pause_for_a_minute(lab, _, victim):
-    lab.hosts[victim].pause()
-    lab.sleep(60)
-    lab.hosts[victim].resume()
-
-
-def lose_paths(lab, cluster, victim):
-    lab.network.disconnect(victim, lab.rng.choice(PATHS))
-    lab.sleep(PATH_TIMEOUT)
-    cluster.wait_lines(cluster.nodeids)
-    lab.network.disconnect(victim, *PATHS)
-
-
-FAULTS = partition, hang, pause_for_a_minute, lose_paths, disconnect_all
-
-
-def run_rounds(lab, faults):
-    """R6: in each round one node fails while it writes, and comes back."""
-    cluster = ReserveCluster(lab, filesystems=2).start()
-    cluster.write()
-    for fault in faults:
-        victim = lab.rng.choice(cluster.nodeids)
-        survivors = [nodeid for nodeid in cluster.nodeids if nodeid != victim]
-        lab.note(f'{fault.__name__}: node {victim}')
-        cluster.scribble(victim)
-        lab.sleep(lab.rng.uniform(0.1, 1.1))
-        start = lab.now() - 0.1
-        cluster.expect_failure(victim)
-        fault(lab, cluster, victim)
-        exited = lab.hosts[victim].wait_exit()
-        fenced, off = cluster.check_off(survivors[0], victim, start)
-        assert cluster.san.writes(victim, start), 'the target logged no write of the victim'
-        view = cluster.decided(survivors[0], f'member-failed {victim}', start)
-        assert cluster.wait_lines_after(survivors, max(view, fenced)) - view <= WRITES_AFTER_VIEW
-        assert exited < off or fault is pause_for_a_minute
-        cluster.join(victim)
-        cluster.write(victim)
-    cluster.verify(lab.rng.choice(cluster.nodeids))
-
-
-@pytest.mark.slow
-@pytest.mark.usefixtures('seed')
-def test_random_fault_is_fenced_in_time(lab):
-    run_rounds(lab, [lab.rng.choice(FAULTS)])
-
-
-@pytest.mark.release
-@pytest.mark.parametrize('batch', range(0, int(os.environ.get('ROUNDS') or 10), 10))
-def test_soak(lab, batch):
-    """ROUNDS random faults, on new disks after every ten. Each kind occurs in each batch."""
-    lab.rng.seed(lab.seed + batch)
-    run_rounds(lab, lab.rng.sample(FAULTS, len(FAULTS)) + lab.rng.choices(FAULTS, k=5))

@@ -140,17 +140,17 @@ class Filesystems:
         for nodeid in nodeids:
             self._writers[nodeid].kill(signal.SIGUSR1)
 
-    def start_writers(self, *nodeids, lines=1000, pause_ms=500):
-        """Write to the shared files and to new ones; wait for the first lines."""
+    def start_writers(self, *nodeids, lines=1000, pause_ms=500, shared=True):
+        """Write to new files, and by default to the shared ones; wait for the first lines."""
         nodeids = nodeids or self.cluster.nodeids
         first = f'$((({self._rounds * len(self.cluster.nodeids)} + NODEID) * {lines}))'
         self._rounds += 1
-        self.prepare_writers(nodeids, first, lines, pause_ms, shared=True)
+        self.prepare_writers(nodeids, first, lines, pause_ms, shared)
         self.go(*nodeids)
         self.wait_lines(nodeids)
 
-    def stop_writers(self):
-        for job in self._writers.values():
+    def stop_writers(self, *nodeids):
+        for job in map(self._writers.get, nodeids or self._writers):
             if job.running:
                 job.kill()
                 job.wait()

@@ -20,6 +20,7 @@ WATCHDOG = 7
 # A host that hangs has been reset by then.
 RESET = 8.5
 OFF_AFTER_FENCE = 10
+WRITES_AFTER_VIEW = 1
 # iSCSI has abandoned a silent path by then.
 PATH_TIMEOUT = 16
 

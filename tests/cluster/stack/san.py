@@ -70,6 +70,10 @@ LOG_IN = '''set -e
     iscsiadm $portal -o new
     iscsiadm $portal --login
     until count; [ $devices = $goal ]; do usleep 15000; done'''
+# Change to the sysfs directory of a path's session, whose number changes with each login.
+ENTER_SESSION = '''set -e
+    file=$(grep -l '^10.{network}' /sys/class/iscsi_connection/*/persistent_address)
+    cd -P ${{file%/*}}/device/..'''
 ALUA_GROUP = f'{FIRST_DISK}/alua/separate'
 ALUA_STATES = {'active': 0, 'standby': 2, 'unavailable': 3}
 # The portal group of each path. LIO keeps one write permission for all sessions
@@ -140,9 +144,20 @@ class San:
     def log_in(self, nodeids, *paths):
         self.lab.run_on_all('\n'.join(map(self.login_command, paths)), nodeids, 120)
 
+    def logout_command(self, path):
+        return f'exec iscsiadm -m node -p 10.{path}.0.{self.target.nodeid}:3260 --logout'
+
     def log_out(self, nodeid, path):
-        self.lab.hosts[nodeid].run(
-            f'exec iscsiadm -m node -p 10.{path}.0.{self.target.nodeid}:3260 --logout')
+        self.lab.hosts[nodeid].run(self.logout_command(path))
+
+    def device_command(self, path, attribute, value):
+        """Return a command that sets an attribute of each SCSI device on a path."""
+        return (f'{ENTER_SESSION.format(network=path)}\n'
+                f'for device in target*/*:*; do echo {value} >$device/{attribute}; done')
+
+    def rescan_command(self, path):
+        return (f'{ENTER_SESSION.format(network=path)}\n'
+                'for host in ../scsi_host/*; do echo - - - >$host/scan; done')
 
     # The target
 
