@@ -411,6 +411,11 @@ def test_node_is_fenced_in_time_during_a_storage_fault(lab, target):
 
 
 @pytest.mark.release
+def test_stall_has_a_cause_while_multipath_queues(lab):
+    run_rounds(lab, 'lio', [Round(array_unreachable, 2 * PATH_TIMEOUT)] * 2)
+
+
+@pytest.mark.release
 @pytest.mark.parametrize('first', range(0, ROUNDS, BATCH))
 @pytest.mark.parametrize('target', STORAGE_FAULTS)
 def test_soak(lab, target, first):

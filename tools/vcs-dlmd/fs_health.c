@@ -1,12 +1,20 @@
 // SPDX-License-Identifier: GPL-2.0-only
 /*
- * Detects a hung disk or a GFS2 withdrawal by reading sysfs, without I/O to the shared disk.
+ * Detects a hung disk or a GFS2 withdrawal from the kernel's state, without I/O to the shared disk.
  *
  * Locking: none; all state belongs to the thread that calls fs_health_sample().
  */
+#include <fcntl.h>
+#include <glob.h>
+#include <linux/dm-ioctl.h>
 #include <stdio.h>
+#include <string.h>
+#include <sys/ioctl.h>
 #include <sys/sysmacros.h>
+#include <unistd.h>
 #include "lib/clock.h"
+#include "lib/disk_paths.h"
+#include "lib/file.h"
 #include "dlm.h"
 #include "fs_health.h"
 #include "gfs2.h"
@@ -14,8 +22,8 @@
 
 /* A disk is hung if it has requests pending but completes none for this long (three samples). */
 #define HUNG_MS		1500
-/* Each filesystem needs its own cluster group, so this equals the core's limit on groups. */
-#define DISKS_MAX	128
+/* Enough for the core's limit of 128 groups, each with a filesystem on a disk with 15 paths. */
+#define DISKS_MAX	2048
 
 enum { READS, WRITES, LOG_FLUSH, IO_KINDS };
 
@@ -54,6 +62,41 @@ static bool io_is_hung(struct io_progress *io, uint64_t completed, bool pending,
 	return pending && now - io->pending_since_ms >= HUNG_MS;
 }
 
+/* Return true if @disk is a multipath device without an active path. */
+static bool multipath_has_no_path(const struct disk_state *disk)
+{
+	struct {
+		struct dm_ioctl header;
+		struct dm_target_spec target;
+		char status[4096];
+	} request = { .header = {
+		.version = { DM_VERSION_MAJOR },
+		.data_size = sizeof(request) - 1,
+		.data_start = sizeof(request.header),
+		.flags = DM_NOFLUSH_FLAG,
+		.dev = makedev(disk->major, disk->minor),
+	} };
+	char state, uuid[sizeof(MAP_UUID_PREFIX)];
+	int err, fd;
+
+	/* Ask no other target, because some wait for their disk to report their status. */
+	file_read_line(uuid, sizeof(uuid), "/sys/dev/block/%u:%u/dm/uuid", disk->major,
+		       disk->minor);
+	fd = strcmp(uuid, MAP_UUID_PREFIX) ? -1 : open("/dev/mapper/control", O_RDONLY | O_CLOEXEC);
+	if (fd < 0)
+		return false;
+	err = ioctl(fd, DM_TABLE_STATUS, &request);
+	close(fd);
+	if (err || request.header.flags & DM_BUFFER_FULL_FLAG ||
+	    strcmp(request.target.target_type, "multipath"))
+		return false;
+	/* Each path appears as "MAJOR:MINOR STATE". */
+	for (const char *path = request.status; (path = strchr(path, ':')); path++)
+		if (sscanf(path, ":%*u %c", &state) == 1 && state == 'A')
+			return false;
+	return true;
+}
+
 /* Check for a hung disk. Reads and writes are checked separately, since either can hang alone. */
 static void sample_disk(struct disk_state *disk, const char *gfs2)
 {
@@ -70,27 +113,51 @@ static void sample_disk(struct disk_state *disk, const char *gfs2)
 	/* A hung log flush reveals I/O that multipath has queued. */
 	hung |= io_is_hung(&disk->io[LOG_FLUSH],
 			   counters.reads_completed + counters.writes_completed,
-			   gfs2_log_is_locked(gfs2), now);
-	if (hung)
+			   gfs2 && gfs2_log_is_locked(gfs2), now);
+	/* Nothing reveals a queued read or data write, so assume that there is one. */
+	if (hung || multipath_has_no_path(disk))
 		record_worst_stall(STALL_DISK);
 }
 
-static void sample_filesystem(const char *name, void *arg)
+/*
+ * Sample the device @number and all below it. One silent path stalls a filesystem although its
+ * multipath device still completes requests on the other paths. @gfs2 is NULL for a lower device.
+ */
+static void sample_device_stack(const char *number, const char *gfs2)
 {
 	struct disk_state disk = { 0 };
-	char gfs2[PATH_LEN], text[32];
+	char pattern[PATH_LEN], text[32];
+	glob_t lower;
 
-	(void)arg;
-	snprintf(gfs2, sizeof(gfs2), "/sys/fs/gfs2/%s:%s", current.cluster, name);
-	/* Skip lockspaces without a filesystem, such as those of LVM. */
-	sysfs_read(text, sizeof(text), gfs2, "id");
-	if (sscanf(text, "%u:%u", &disk.major, &disk.minor) != 2 || current.nr_disks == DISKS_MAX)
+	if (sscanf(number, "%u:%u", &disk.major, &disk.minor) != 2 || current.nr_disks == DISKS_MAX)
 		return;
 	for (size_t i = 0; i < previous.nr_disks; i++)
 		if (previous.disks[i].major == disk.major && previous.disks[i].minor == disk.minor)
 			disk = previous.disks[i];
 	sample_disk(&disk, gfs2);
 	current.disks[current.nr_disks++] = disk;
+
+	snprintf(pattern, sizeof(pattern), "/sys/dev/block/%u:%u/slaves/*", disk.major, disk.minor);
+	if (glob(pattern, GLOB_NOSORT, NULL, &lower))
+		return;
+	for (size_t i = 0; i < lower.gl_pathc; i++) {
+		sysfs_read(text, sizeof(text), lower.gl_pathv[i], "dev");
+		sample_device_stack(text, NULL);
+	}
+	globfree(&lower);
+}
+
+static void sample_filesystem(const char *name, void *arg)
+{
+	char gfs2[PATH_LEN], text[32];
+
+	(void)arg;
+	snprintf(gfs2, sizeof(gfs2), "/sys/fs/gfs2/%s:%s", current.cluster, name);
+	/* Skip lockspaces without a filesystem, such as those of LVM. */
+	sysfs_read(text, sizeof(text), gfs2, "id");
+	if (!*text)
+		return;
+	sample_device_stack(text, gfs2);
 
 	/* A withdrawn filesystem holds its locks for as long as its lockspace exists. */
 	if (gfs2_is_withdrawn(current.cluster, name))
@@ -100,7 +167,9 @@ static void sample_filesystem(const char *name, void *arg)
 enum stall fs_health_sample(const char *cluster)
 {
 	previous = current;
-	current = (struct sample){ .cluster = cluster };
+	current.cluster = cluster;
+	current.stall = STALL_NONE;
+	current.nr_disks = 0;
 	dlm_walk_lockspaces(sample_filesystem, NULL);
 	return current.stall;
 }
