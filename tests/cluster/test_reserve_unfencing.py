@@ -82,8 +82,6 @@ def test_node_without_quorum_registers_no_key(lab):
     cluster = ReserveCluster(lab)
     cluster.connect(1, 2)
     cluster.connect(3, paths=())
-    # R4 needs the same order of the disks everywhere, whatever the file says.
-    cluster.configure(cluster.nodeids, disks=[2, 1])
     cluster.up()
     cluster.wait_unfence([3], f'{cluster.san.wwid(1)}: disk not found on this host')
     lab.network.disconnect(3, CLUSTER_NETWORK)
