@@ -458,9 +458,9 @@ static ssize_t disk_attr_show(struct kobject *kobj, struct kobj_attribute *attr,
 }
 
 /*
- * Creates or removes files in disks/. An error fails the join, because user space takes an empty
- * directory to mean that no disk needs to be listed (reserve.rst, R1). A disk list always has an
- * active disk, so the first file is never removed.
+ * Creates or removes files in disks/. User space takes an empty directory to mean that no disk
+ * needs to be listed (reserve.rst, R1). So an error at the join fails the join, and the first file
+ * is never removed: a disk list always has an active disk. The next sync retries a later error.
  */
 static int disks_dir_sync(struct vcs_cluster *cluster, struct vcs_sysfs *sysfs)
 {

@@ -9,7 +9,7 @@
  *	add:	unlisted --> registering --> activating --> active
  *	remove:	active --> removing --> unregistering --> unlisted
  *
- * A change can be reversed without waiting, because no member has reached the next state yet.
+ * The first step of a reversal needs no wait, because no member has reached the next state yet.
  */
 #include <limits.h>
 #include <stdio.h>
@@ -129,7 +129,7 @@ static int next_state(int state, bool add)
 	}
 }
 
-/* Returns an exit code, unless the disk list of @conf can take the next step for @disk. */
+/* Fail if adding @disk would overflow the list, or if removing it would leave no active disk. */
 static int check_list_limits(const struct conf *conf, const struct disk_change *disk, int state)
 {
 	size_t len = ADDED_OPTIONS_LEN + strlen(conf->disks) + strlen(disk->wwid);
