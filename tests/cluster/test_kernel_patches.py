@@ -29,6 +29,7 @@ LOCK_STATUS_COLUMN, DLM_LKSTS_CONVERT = 7, '3'
 CMAN_PORT, COROSYNC_PORT = 5440, 5405
 CALLBACK_TIMEOUT = 10
 FENCER_KEY, VICTIM_KEY = 1, 2
+PATH_OF_KEY = {FENCER_KEY: '/dev/sda', VICTIM_KEY: '/dev/sdb'}
 WRITE_EXCLUSIVE_REGISTRANTS_ONLY = 5
 
 
@@ -523,23 +524,38 @@ def test_withdrawal_does_not_use_the_freed_lock_of_its_journal(lab):
     filesystem.unmount(1)
 
 
-def check_preemption_waits_for_write(lab, device, holder_key):
-    """The two paths of host 1 act as two initiators. One preempts the other, through device."""
-    storage = san.San(lab)
+def connect_two_initiators(lab, holder_key):
+    """The two paths of host 1 act as two initiators. Returns the SAN."""
+    storage, host = san.San(lab), lab.hosts[1]
     storage.connect()
+    for key, path in PATH_OF_KEY.items():
+        host.run(f'exec sg_persist --out --register --param-sark={key} {path}')
+    host.run(f'exec sg_persist --out --reserve --param-rk={holder_key} '
+             f'--prout-type={WRITE_EXCLUSIVE_REGISTRANTS_ONLY} {PATH_OF_KEY[holder_key]}')
+    return storage
+
+
+def write_command(key):
+    return f'exec dd if=/dev/zero of={PATH_OF_KEY[key]} bs=4096 count=1 oflag=direct'
+
+
+def start_held_write(storage, key):
+    """Return the job of a write that the target's disk does not complete yet."""
+    lab, target = storage.lab, storage.target.nodeid
+    lab.disk.hold(target)
+    job = lab.hosts[1].start(write_command(key))
+    lab.poll(lambda: lab.disk.held_writes(target), what='the write to reach the disk')
+    return job
+
+
+def check_preemption_waits_for_write(lab, device, holder_key):
+    """One path preempts the other, through device."""
+    storage = connect_two_initiators(lab, holder_key)
     host, target = lab.hosts[1], storage.target
     host.run(f'''dmsetup --noudevsync create disk1 --table \
         "0 {san.DISK_MIB << 11} multipath 0 0 1 1 round-robin 0 2 1 /dev/sda 1 /dev/sdb 1" &&
         dmsetup mknodes''')
-    paths = {FENCER_KEY: '/dev/sda', VICTIM_KEY: '/dev/sdb'}
-    for key, path in paths.items():
-        host.run(f'exec sg_persist --out --register --param-sark={key} {path}')
-    host.run(f'exec sg_persist --out --reserve --param-rk={holder_key} '
-             f'--prout-type={WRITE_EXCLUSIVE_REGISTRANTS_ONLY} {paths[holder_key]}')
-
-    lab.disk.hold(target.nodeid)
-    host.start(f'exec dd if=/dev/zero of={paths[VICTIM_KEY]} bs=4096 count=1 oflag=direct')
-    lab.poll(lambda: lab.disk.held_writes(target.nodeid), what='the write to reach the disk')
+    start_held_write(storage, VICTIM_KEY)
     preemption = host.start(f'exec preempt {device} {FENCER_KEY} {VICTIM_KEY}')
     lab.poll(lambda: storage.keys() == [FENCER_KEY], what='the target to remove the key')
     lab.sleep(2)
@@ -562,3 +578,30 @@ def test_preemption_through_device_mapper_aborts(lab):
 @pytest.mark.lab(patched=('target_core_mod',), patched_on=(2,))
 def test_lio_aborts_for_a_registrant_that_is_not_the_holder(lab):
     check_preemption_waits_for_write(lab, '/dev/sda', holder_key=FENCER_KEY)
+
+
+@with_san
+@pytest.mark.release
+@pytest.mark.lab(patched=('target_core_mod',), patched_on=(2,))
+def test_lio_does_not_abort_the_commands_of_the_preemptor(lab):
+    storage = connect_two_initiators(lab, holder_key=VICTIM_KEY)
+    write = start_held_write(storage, FENCER_KEY)
+    preemption = lab.hosts[1].start(f'exec preempt /dev/sda {FENCER_KEY} {VICTIM_KEY}')
+    lab.wait_until(lambda: not preemption.running, 15, 'the preemption to pass its own write')
+    preemption.result()
+    lab.disk.release(storage.target.nodeid)
+    write.result()
+
+
+@with_san
+@pytest.mark.release
+@pytest.mark.lab(patched=('target_core_mod',), patched_on=(2,))
+def test_lio_does_not_lock_out_a_session_with_the_key_of_an_earlier_one(lab):
+    storage, host = connect_two_initiators(lab, holder_key=FENCER_KEY), lab.hosts[1]
+    new_key, path = VICTIM_KEY + 1, PATH_OF_KEY[VICTIM_KEY]
+    storage.log_out(1, san.PATHS[1])
+    storage.log_in([1], san.PATHS[1])
+    host.run(f'exec sg_persist --out --register --param-sark={new_key} {path}')
+    host.run(f'exec preempt {path} {new_key} {VICTIM_KEY}')
+    assert storage.keys() == [FENCER_KEY, new_key]
+    host.run(write_command(VICTIM_KEY))
