@@ -131,9 +131,10 @@ static int path_ioctl_relock(unsigned int command, const struct vcs_reserve_path
 	u32 valid = VCS_RESERVE_PATH_PROBE | VCS_RESERVE_PATH_IN_SERVICE;
 	struct reserve_disk *disk = disk_find_locked(arg->disk_id);
 	dev_t dev = MKDEV(arg->major, arg->minor);
+	struct vcs_unfence *unfence;
 	struct reserve_path *path;
 
-	if (arg->flags & ~(command == VCS_RESERVE_ADD_PATH ? valid : 0) || arg->reserved ||
+	if ((command == VCS_RESERVE_ADD_PATH ? arg->flags & ~valid || arg->age_ms : arg->flags) ||
 	    MAJOR(dev) != arg->major || MINOR(dev) != arg->minor)
 		return -EINVAL;
 	if (!disk)
@@ -145,6 +146,12 @@ static int path_ioctl_relock(unsigned int command, const struct vcs_reserve_path
 		return -ENOENT;
 	if (disk->unfenced)
 		return -EALREADY;
+	unfence = disk->ctx->unfence;
+	if (!unfence || !vcs_cluster_is_quorate(unfence->cluster))
+		return -ENOLINK;
+	/* The keys that vcs-pathd has read, or has registered, may follow a fence (R5). */
+	if (vcs_fence_confirm_membership(unfence) + arg->age_ms <= reserve_now_ms())
+		return -EAGAIN;
 	return command == VCS_RESERVE_BEGIN_UNFENCE ? reserve_begin_unfence_locked(path) :
 						      reserve_end_unfence_locked(path);
 }

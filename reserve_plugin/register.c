@@ -37,13 +37,8 @@ static void path_set_register_sent_locked(struct reserve_path *path, bool sent)
 
 int reserve_begin_unfence_locked(struct reserve_path *path)
 {
-	const struct reserve_ctx *ctx = path->disk->ctx;
-
-	/* Without quorum this node may have been fenced, so do not register (reserve.rst, R5). */
-	if (!ctx->unfence || !vcs_cluster_is_quorate(ctx->unfence->cluster))
-		return -ENOLINK;
 	/* If the disk has just been removed and added again, its old paths may still unregister. */
-	if (ctx->unfenced && atomic_read(&ctx->nr_removed_paths))
+	if (path->disk->ctx->unfenced && atomic_read(&path->disk->ctx->nr_removed_paths))
 		return -EBUSY;
 	path_set_register_sent_locked(path, true);
 	return 0;
@@ -54,7 +49,6 @@ int reserve_end_unfence_locked(struct reserve_path *path)
 	if (!path->register_sent)
 		return -EINVAL;
 	path->disk->unfenced = true;
-	path->disk->ctx->registered_ms = reserve_now_ms();
 	path_set_register_sent_locked(path, false);
 	reserve_path_set_state_locked(path, VCS_RESERVE_PATH_USABLE);
 	reserve_disk_probe_locked(path->disk);

@@ -95,7 +95,6 @@ struct reserve_ctx {
 	bool key_is_final;		/* it is known whether this node has a watchdog */
 	char no_watchdog[VCS_RESERVE_TEXT_SIZE];	/* why the key has no lease flag */
 	u64 created_ms;
-	u64 registered_ms;		/* when vcs-pathd last unfenced a disk */
 	bool unfenced;			/* reported to the core, so this node may be writing */
 	u64 disk_renewed_ms;		/* last renewal by a disk; 0 until the lease begins */
 	u32 probe_index;		/* round-robin position in @disks */

@@ -57,7 +57,7 @@ bool reserve_disk_is_registered_locked(const struct reserve_disk *disk)
 	return reserve_disk_has_usable_path_locked(disk);
 }
 
-static bool ctx_is_pending_locked(struct reserve_ctx *ctx, char *text, size_t size)
+static bool ctx_is_pending_locked(const struct reserve_ctx *ctx, char *text, size_t size)
 {
 	const struct reserve_disk *disk;
 
@@ -66,15 +66,8 @@ static bool ctx_is_pending_locked(struct reserve_ctx *ctx, char *text, size_t si
 	reserve_for_each_disk(disk, ctx)
 		if (reserve_disk_is_covered(disk) && disk_is_pending_locked(disk, text, size))
 			return true;
-	if (ctx->unfenced)
-		return false;
-	if (reserve_now_ms() - ctx->disk_renewed_ms > RESERVE_FRESH_MS)
-		return scnprintf(text, size, "waiting for an active disk to confirm the key");
-	/* The REGISTER of vcs-pathd may have followed a fence. Ask the majority (R5). */
-	if (ctx->quorum_renewed_ms < ctx->registered_ms)
-		ctx->quorum_renewed_ms = vcs_fence_renew_lease(ctx->unfence, 1);
-	return ctx->quorum_renewed_ms < ctx->registered_ms &&
-	       scnprintf(text, size, "waiting for a majority to confirm the key");
+	return !ctx->unfenced && reserve_now_ms() - ctx->disk_renewed_ms > RESERVE_FRESH_MS &&
+	       scnprintf(text, size, "waiting for an active disk to confirm the key");
 }
 
 /* Describe the most serious problem of an unfenced node in @text, and return the state. */

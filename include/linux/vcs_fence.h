@@ -176,6 +176,20 @@ void vcs_unfence_report(struct vcs_unfence *unfence, enum vcs_unfence_state stat
 			const char *text);
 
 /**
+ * vcs_fence_confirm_membership() - have a majority confirm that this node is not being fenced
+ * @unfence: as passed to unfence(); valid until unfence_end()
+ *
+ * While the cluster is quorate, each call sends an agreed message, whose delivery is the
+ * confirmation. The function does not wait for it: call it again until the result is recent enough.
+ * A confirmation is also a renewal of the lease; see vcs_fence_renew_lease().
+ *
+ * Context: Process context. May sleep.
+ * Return: The time at which the last confirmed message was sent (CLOCK_BOOTTIME, in ms), or 0 if
+ * there is none. At that time, the cluster had not yet agreed to fence this node.
+ */
+u64 vcs_fence_confirm_membership(struct vcs_unfence *unfence);
+
+/**
  * vcs_fence_renew_lease() - renew the local lease over the network while a disk is unresponsive
  * @unfence: as passed to unfence(); valid until unfence_end()
  * @silent_ms: how long one of the disks has been unresponsive, or 0 if all respond
@@ -184,9 +198,6 @@ void vcs_unfence_report(struct vcs_unfence *unfence, enum vcs_unfence_state stat
  * sends an agreed message, whose delivery renews the lease. This node is fenced if the disk stays
  * unresponsive for 30 seconds while another member can reach all its disks, provided that the
  * cluster is quorate without this node.
- *
- * To confirm that this node has not been fenced, a method can pass a @silent_ms of 1 until the
- * result is recent enough. The node counts as having an unresponsive disk until it passes 0.
  *
  * Context: Process context. May sleep.
  * Return: The time of the last renewal (CLOCK_BOOTTIME, in ms), or 0 if there was none. At that

@@ -88,19 +88,18 @@ def test_pathd_may_be_killed_at_each_step(lab):
 
 @pytest.mark.release
 @one_disk
-@pytest.mark.parametrize('step', ['reserve', 'end'])
+@pytest.mark.parametrize('step', ['begin', 'register', 'reserve', 'end'])
 def test_node_that_is_fenced_while_pathd_stalls_cannot_write(lab, step):
-    """R5"""
+    """R5: an earlier vcs-pathd has left the key on the disk."""
     cluster = ReserveCluster(lab)
     cluster.connect()
-    join_until(cluster, 3, step)
+    join_until(cluster, 3, 'end')
+    wait_stopped(cluster, 3, replace_pathd(cluster, 3, step))
     start = isolate_and_fence(cluster, 3)
     off = cluster.wait_decided(1, off_entry(3), start)
     assert not cluster.keys_of(3)
+    cluster.scribble(3)
     cluster.pathd[3].kill(signal.SIGCONT)
-    lab.sleep(2)
-    if lab.hosts[3].state == 'up':
-        cluster.scribble(3)
     lab.sleep(12)
     cluster.wait_lines([1, 2])
     cluster.verify(1)

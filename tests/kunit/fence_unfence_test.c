@@ -205,6 +205,21 @@ static void renewal_counts_from_request_test(struct kunit *test)
 	fake_end(test, cluster);
 }
 
+/* R5: unlike a renewal for a silent disk, a confirmation does not report a storage fault. */
+static void membership_is_confirmed_test(struct kunit *test)
+{
+	struct vcs_cluster *cluster = unfenced_member(test);
+	u64 request_ms;
+
+	msleep(1000);
+	request_ms = ktime_to_ms(ktime_get_boottime());
+	KUNIT_EXPECT_EQ(test, vcs_fence_confirm_membership(unfence), 0);
+	msleep(2000);
+	KUNIT_EXPECT_LT(test, vcs_fence_confirm_membership(unfence) - request_ms, 1000);
+	KUNIT_EXPECT_FALSE(test, cluster->fences->unfencing.disk_unresponsive);
+	fake_end(test, cluster);
+}
+
 static void fence_target_cannot_renew_test(struct kunit *test)
 {
 	struct vcs_cluster *cluster = unfenced_member(test);
@@ -280,6 +295,7 @@ static struct kunit_case cases[] = {
 	KUNIT_CASE(lease_counts_from_storage_fence_test),
 	KUNIT_CASE(absent_node_needs_fence_test),
 	KUNIT_CASE(renewal_counts_from_request_test),
+	KUNIT_CASE(membership_is_confirmed_test),
 	KUNIT_CASE(fence_target_cannot_renew_test),
 	KUNIT_CASE(no_lease_never_powered_off_test),
 	KUNIT_CASE(old_incarnation_cannot_renew_test),

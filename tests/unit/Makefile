@@ -135,7 +135,9 @@ $(unit)/guestd/hook_test: mocked += clock_gettime usleep epoll_wait shared_mount
 $(unit)/guestd/watch_test: mocked += clock_gettime inotify_add_watch virConnectOpen \
 	virConnectSetKeepAlive virEventAddHandle virEventAddTimeout virEventRunDefaultImpl
 
-$(unit)/pathd/unfence_test: mocked += ioctl close file_read_line open path_is_unchanged
+$(unit)/pathd/nvme_test: mocked += ioctl
+$(unit)/pathd/unfence_test: mocked += ioctl close file_read_line open path_is_unchanged \
+	poll clock_gettime
 
 $(unit)/watchdogd/daemon_test: mocked += access open close write ioctl readlink symlink unlink \
 	mkdir reboot nanosleep file_read_line file_write_new file_sync log_text reserve_device_wait

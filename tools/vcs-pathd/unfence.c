@@ -4,18 +4,20 @@
  * disk can fence, and takes the reservation. vcs_reserve then registers the other paths. R2 to R7
  * are rules in Documentation/internals/reserve.rst.
  *
- * The daemon may stall or be killed at any step, and its REGISTER may follow a fence. The module
- * therefore lets the node use the disk only after VCS_RESERVE_END_UNFENCE, and after a majority has
- * confirmed that the node is not fenced (R5). The next attempt accepts the key that it finds.
+ * The daemon may stall or be killed at any step, so a REGISTER must not undo a fence however late it
+ * is sent (R5). A fence succeeds only by removing the key. If the disk has the key, the REGISTER is
+ * therefore conditional on it. Otherwise, a majority first confirms that no fence has removed it.
  */
 #include <errno.h>
 #include <inttypes.h>
+#include <poll.h>
 #include <stdarg.h>
 #include <stdio.h>
 #include <string.h>
 #include <sys/ioctl.h>
 #include <sys/sysmacros.h>
 #include <unistd.h>
+#include "lib/clock.h"
 #include "nodes.h"
 #include "transport.h"
 #include "unfence.h"
@@ -27,6 +29,9 @@
 /* The fields that stay the same when a node joins again. */
 #define KEY_OWNER	(VCS_RESERVE_KEY_CLUSTER | VCS_RESERVE_KEY_NODEID | VCS_RESERVE_KEY_MACHINE)
 
+/* Limit for the pause between two checks for the majority's confirmation, which doubles. */
+#define CONFIRM_PAUSE_MAX_MS	1024
+
 struct attempt {
 	const struct vcs_reserve_disk *disk;
 	const struct path *path;
@@ -34,6 +39,8 @@ struct attempt {
 	int fd;			/* of @path; keeps another disk from getting its device number */
 	struct key_list list;	/* the last result of READ KEYS */
 	struct node_set nodes;
+	bool key_is_new;	/* it has not replaced an earlier key of this host */
+	enum unfence_result result;	/* of the paths that have been tried */
 	char *problem;
 };
 
@@ -83,15 +90,13 @@ static bool key_is_of_this_host(const struct attempt *attempt, uint64_t key)
 	return !((key ^ attempt->disk->key) & KEY_OWNER);
 }
 
-/* Returns the node's entry as a member if it has one, or NULL if the node is unknown. */
+/* Returns NULL if the node is unknown. The set begins with the members, so those are preferred. */
 static const struct node *find_node(const struct node_set *set, uint32_t nodeid)
 {
-	const struct node *node, *found = NULL;
-
-	for (node = set->nodes; node < set->nodes + set->nr; node++)
-		if (node->nodeid == nodeid && (!found || node->joined_generation))
-			found = node;
-	return found;
+	for (const struct node *node = set->nodes; node < set->nodes + set->nr; node++)
+		if (node->nodeid == nodeid)
+			return node;
+	return NULL;
 }
 
 /* Fail if @key belongs to another cluster or to a duplicate of this node (R7). */
@@ -157,17 +162,31 @@ static bool check_older_members(struct attempt *attempt)
 	return true;
 }
 
-/* Call VCS_RESERVE_BEGIN_UNFENCE or VCS_RESERVE_END_UNFENCE. */
+/* Call VCS_RESERVE_BEGIN_UNFENCE or VCS_RESERVE_END_UNFENCE, and wait for the majority. */
 static bool notify_module(struct attempt *attempt, int device, unsigned long command)
 {
+	/* Round up, so that the age of the disk's last reply is never overstated. */
+	uint64_t replied_ms = now_ms() + 1;
 	struct vcs_reserve_path arg = {
 		.disk_id = attempt->disk->id,
 		.major = major(attempt->path->device),
 		.minor = minor(attempt->path->device),
 	};
 
-	if (!ioctl(device, command, &arg))
-		return true;
+	for (unsigned int pause_ms = 2; pause_ms <= CONFIRM_PAUSE_MAX_MS; pause_ms *= 2) {
+		uint64_t now;
+
+		poll(NULL, 0, pause_ms);
+		now = now_ms();
+		arg.age_ms = now > replied_ms ? now - replied_ms : 0;
+		if (!ioctl(device, command, &arg))
+			return true;
+		if (errno != EAGAIN)
+			break;
+	}
+	if (errno == EAGAIN)
+		return attempt_fail(attempt,
+				    "waiting for a majority to confirm that this node is not fenced");
 	if (errno == ENOLINK)
 		return attempt_fail(attempt, "waiting for quorum");
 	if (errno == EBUSY)
@@ -185,6 +204,7 @@ static bool register_key(struct attempt *attempt)
 	uint64_t key = attempt->disk->key;
 	int err = attempt->transport->register_key(attempt->fd, 0, key);
 
+	attempt->key_is_new = err != -EBADE;
 	for (size_t i = 0; i < attempt->list.nr && err == -EBADE; i++)
 		if (key_is_of_this_host(attempt, attempt->list.keys[i]))
 			err = attempt->transport->register_key(attempt->fd, attempt->list.keys[i],
@@ -193,6 +213,29 @@ static bool register_key(struct attempt *attempt)
 		return attempt_fail(attempt,
 				    "another node has this host's iSCSI initiator name or NVMe host ID; make it unique");
 	return command_succeeded(attempt, err);
+}
+
+static bool own_key_is_listed(const struct attempt *attempt)
+{
+	for (size_t i = 0; i < attempt->list.nr; i++)
+		if (attempt->list.keys[i] == attempt->disk->key)
+			return true;
+	return false;
+}
+
+/* Continue an earlier attempt, but only on the path that still has its key (R5). */
+static bool check_path_has_key(struct attempt *attempt)
+{
+	uint64_t key = attempt->disk->key;
+	int err = attempt->transport->register_key(attempt->fd, key, key);
+
+	if (err != -EBADE)
+		return command_succeeded(attempt, err);
+	/* If the path with the key has just been tried, keep the reason for its failure. */
+	if (attempt->result == UNFENCE_FAILED)
+		return false;
+	return attempt_fail(attempt,
+			    "an interrupted attempt left the key on another path; restore that path, or leave the cluster and join again");
 }
 
 /* Preempt a key that no node can have. A disk that implements that reports a conflict (R2). */
@@ -226,6 +269,7 @@ static bool preempt_stale_keys(struct attempt *attempt)
 	uint64_t stale;
 
 	while ((stale = find_stale_key(attempt))) {
+		attempt->key_is_new = false;
 		if (!attempts--)
 			return attempt_fail(attempt, "the disk keeps the preempted key %#" PRIx64,
 					    stale);
@@ -238,21 +282,10 @@ static bool preempt_stale_keys(struct attempt *attempt)
 	return true;
 }
 
-/*
- * When LIO removes the registration of an earlier session, it also locks out the current session to
- * that port, until the session registers again. An earlier attempt may have caused the lock-out.
- */
 static bool reserve_disk(struct attempt *attempt)
 {
-	const struct transport *transport = attempt->transport;
-	uint64_t key = attempt->disk->key;
-	int err = transport->reserve(attempt->fd, key);
-
-	if (err == -EBADE)
-		err = transport->register_key(attempt->fd, key, 0) ?:
-		      transport->register_key(attempt->fd, 0, key) ?:
-		      transport->reserve(attempt->fd, key);
-	return command_succeeded(attempt, err);
+	return command_succeeded(attempt,
+				 attempt->transport->reserve(attempt->fd, attempt->disk->key));
 }
 
 /* Check the keys again, because another cluster may have registered at the same time. */
@@ -261,24 +294,25 @@ static bool take_reservation(struct attempt *attempt)
 	if (!read_keys(attempt) || !check_keys(attempt) || !check_preempt_supported(attempt) ||
 	    !reserve_disk(attempt))
 		return false;
+	/* Check the access again: a stock LIO revokes it along with an earlier session's key. */
 	return !find_stale_key(attempt) || (preempt_stale_keys(attempt) && reserve_disk(attempt));
 }
 
-static enum unfence_result unfence_through_path(struct attempt *attempt, int device,
-						bool is_first_disk)
+static void unfence_through_path(struct attempt *attempt, int device, bool is_first_disk)
 {
-	bool had_key = node_has_key(attempt, key_nodeid(attempt->disk->key));
-
 	if (!check_keys(attempt) || (is_first_disk && !check_older_members(attempt)) ||
 	    !notify_module(attempt, device, VCS_RESERVE_BEGIN_UNFENCE))
-		return UNFENCE_WAITING;
-	if (register_key(attempt) && take_reservation(attempt) &&
-	    notify_module(attempt, device, VCS_RESERVE_END_UNFENCE))
-		return UNFENCE_DONE;
+		return;
+	attempt->key_is_new = false;
+	if ((own_key_is_listed(attempt) ? check_path_has_key(attempt) : register_key(attempt)) &&
+	    take_reservation(attempt) && notify_module(attempt, device, VCS_RESERVE_END_UNFENCE)) {
+		attempt->result = UNFENCE_DONE;
+		return;
+	}
 	/* An earlier key may have been kept so that the reservation locks out a fenced node. */
-	if (!had_key)
+	if (attempt->key_is_new)
 		attempt->transport->register_key(attempt->fd, attempt->disk->key, 0);
-	return UNFENCE_FAILED;
+	attempt->result = UNFENCE_FAILED;
 }
 
 static bool check_identity(struct attempt *attempt)
@@ -311,22 +345,18 @@ enum unfence_result disk_unfence(int device, const struct vcs_reserve_disk *disk
 				 const struct path_list *paths, bool is_first_disk,
 				 char problem[VCS_RESERVE_TEXT_SIZE])
 {
-	char text[VCS_RESERVE_TEXT_SIZE] = "the disk does not respond";
-	struct attempt attempt = { .disk = disk, .problem = text };
-	enum unfence_result result, worst = UNFENCE_WAITING;
+	struct attempt attempt = { .disk = disk, .result = UNFENCE_WAITING, .problem = problem };
 	const struct path *path;
 
+	attempt_fail(&attempt, "the disk does not respond");
 	/* Try all paths, because one may report the keys but reject the other commands. */
 	for_each_path(path, paths) {
 		if (!attempt_use_path(&attempt, path))
 			continue;
-		result = unfence_through_path(&attempt, device, is_first_disk);
+		unfence_through_path(&attempt, device, is_first_disk);
 		close(attempt.fd);
-		if (result == UNFENCE_DONE)
-			return result;
-		if (result == UNFENCE_FAILED)
-			worst = result;
+		if (attempt.result == UNFENCE_DONE)
+			break;
 	}
-	strcpy(problem, text);
-	return worst;
+	return attempt.result;
 }

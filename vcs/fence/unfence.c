@@ -267,26 +267,46 @@ void vcs_unfence_report(struct vcs_unfence *shared, enum vcs_unfence_state state
 }
 EXPORT_SYMBOL_GPL(vcs_unfence_report);
 
+/* The caller repeats the request periodically, so a message that cannot be queued is dropped. */
+static void send_alive_locked(struct vcs_cluster *cluster, u64 silent_ms)
+{
+	const struct vcs_msg msg = {
+		.type = VCS_MSG_FENCE_ALIVE,
+		.incarnation = cluster->incarnation,
+		.order = boottime_ms(),
+		.time_ms = min_t(u64, silent_ms, U32_MAX),
+	};
+
+	if (cluster->quorate)
+		vcs_outbox_send_locked(cluster, &msg);
+}
+
+u64 vcs_fence_confirm_membership(struct vcs_unfence *shared)
+{
+	struct vcs_cluster *cluster = shared->cluster;
+	u64 confirmed_ms;
+
+	mutex_lock(&cluster->lock);
+	send_alive_locked(cluster, 0);
+	confirmed_ms = cluster->fences->unfencing.lease_renewed_ms;
+	mutex_unlock(&cluster->lock);
+	return confirmed_ms;
+}
+EXPORT_SYMBOL_GPL(vcs_fence_confirm_membership);
+
 u64 vcs_fence_renew_lease(struct vcs_unfence *shared, u64 silent_ms)
 {
 	struct vcs_cluster *cluster = shared->cluster;
 	struct vcs_unfencing *unfencing = &cluster->fences->unfencing;
-	u64 now = boottime_ms(), renewed_ms;
-	struct vcs_msg msg = {
-		.type = VCS_MSG_FENCE_ALIVE,
-		.incarnation = cluster->incarnation,
-		.order = now,
-		.time_ms = min_t(u64, silent_ms, U32_MAX),
-	};
+	u64 renewed_ms;
 
 	mutex_lock(&cluster->lock);
 	unfencing->disk_unresponsive = silent_ms;
 	if (silent_ms) {
 		unfencing->disks_ok_since_ms = 0;
-		if (cluster->quorate)
-			vcs_outbox_send_locked(cluster, &msg);
+		send_alive_locked(cluster, silent_ms);
 	} else if (!unfencing->disks_ok_since_ms) {
-		unfencing->disks_ok_since_ms = now;
+		unfencing->disks_ok_since_ms = boottime_ms();
 	}
 	renewed_ms = unfencing->lease_renewed_ms;
 	mutex_unlock(&cluster->lock);

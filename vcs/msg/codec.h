@@ -39,7 +39,7 @@ enum vcs_msg_type {
 	VCS_MSG_SYNC_GROUP,		/* state transfer: a group */
 	VCS_MSG_SYNC_SLOTS,		/* state transfer: some of a group's slots */
 	VCS_MSG_SYNC_END,		/* state transfer: end marker */
-	VCS_MSG_FENCE_ALIVE,		/* a node that cannot reach its disk renews its lease */
+	VCS_MSG_FENCE_ALIVE,		/* a node has the majority confirm that it is not fenced */
 	VCS_MSG_FENCE_LEASE,		/* remaining lease time of a storage-fenced node */
 	VCS_MSG_DIVERGED,		/* two members have delivered different messages */
 	VCS_MSG_NR_TYPES

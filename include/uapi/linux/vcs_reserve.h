@@ -124,22 +124,25 @@ enum vcs_reserve_path_state {
  * @major: major device number of a whole SCSI disk or NVMe namespace; ENOTBLK for other devices
  * @minor: its minor device number
  * @flags: a mask of VCS_RESERVE_PATH_PROBE and VCS_RESERVE_PATH_IN_SERVICE; only for adding
- * @reserved: must be zero
+ * @age_ms: at most the time since the disk last replied to the caller; only for unfencing
  *
  * Adding a path again only returns its state. The kernel forgets a path whose device is deleted.
  *
- * A single process unfences a disk. It adds all paths, and calls VCS_RESERVE_BEGIN_UNFENCE for one
- * of them. Only if that succeeds may it register the key, on that path alone, and reserve the disk.
- * It then calls VCS_RESERVE_END_UNFENCE. Both ioctls fail with ENOENT if the path is gone, and with
- * EALREADY if the disk is unfenced. The first also fails with ENOLINK without quorum, and with
- * EBUSY while a removed path still has commands.
+ * A single process unfences a disk. It adds all paths, reads the keys through one of them, and
+ * calls VCS_RESERVE_BEGIN_UNFENCE. Only if that succeeds may it register the key, on that path
+ * alone, and reserve the disk. It then calls VCS_RESERVE_END_UNFENCE.
+ *
+ * Both ioctls have a majority confirm that this node is not fenced, and fail with EAGAIN until a
+ * confirmation is more recent than @age_ms. They fail with ENOLINK without quorum, with ENOENT if
+ * the path is gone, and with EALREADY if the disk is unfenced. The first also fails with EBUSY
+ * while a removed path still has commands.
  */
 struct vcs_reserve_path {
 	__aligned_u64 disk_id;
 	__u32 major;
 	__u32 minor;
 	__u32 flags;
-	__u32 reserved;
+	__u32 age_ms;
 };
 
 /**

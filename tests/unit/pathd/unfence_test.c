@@ -5,9 +5,11 @@
  */
 #include <endian.h>
 #include <errno.h>
+#include <poll.h>
 #include <scsi/sg.h>
 #include <stdio.h>
 #include <string.h>
+#include <time.h>
 #include "vcs-pathd/nodes.h"
 #include "vcs-pathd/unfence.h"
 #include "test.h"
@@ -33,8 +35,10 @@ static struct path local_paths[] = {
 static struct {
 	uint64_t keys[NR_SLOTS];
 	uint64_t racing_key;		/* is registered at the same time as the local key */
+	unsigned int nr_new_keys;	/* registrations of a path that had no key */
 	bool reserved, persists;
-	bool locked_out;		/* like LIO after it has removed an earlier session's key */
+	bool locks_out, locked_out;	/* like a stock LIO, when it removes another session's key */
+	bool has_too_many_keys, has_name_string;
 	bool cannot_abort, cannot_persist, keeps_keys, truncates;
 	bool broken[NR_SLOTS], remapped[NR_SLOTS];
 	uint8_t rejection;		/* all commands are illegal requests with this ASC */
@@ -45,10 +49,13 @@ static struct {
 	struct vcs_reserve_disk disk;
 	bool is_first_disk;
 	int begin_errno, end_errno;
+	bool is_fenced_after_begin;
+	uint64_t confirmation_ms;	/* how long the majority takes */
+	uint64_t now_ms, replied_ms;	/* virtual time, and when the disk last replied */
 	bool begun[NR_SLOTS];
 	int unfenced_through;		/* a slot, or -1 */
 	uint64_t peer_generation;	/* the local node has joined in generation 5 */
-	int nr_open;
+	int nr_open, query_error;
 	char problem[VCS_RESERVE_TEXT_SIZE];
 } host;
 
@@ -58,7 +65,7 @@ int node_set_read(struct node_set *set, const char *cluster)
 
 	memcpy(set->nodes, nodes, sizeof(nodes));
 	set->nr = ARRAY_SIZE(nodes);
-	return 0;
+	return host.query_error;
 }
 
 bool __wrap_path_is_unchanged(const struct path *path)
@@ -77,6 +84,18 @@ int __wrap_open(const char *path, int flags, ...)
 	return strcmp(path, "/dev/sda") ? SDB : SDA;
 }
 
+int __wrap_poll(struct pollfd *fds, nfds_t nr, int timeout_ms)
+{
+	host.now_ms += timeout_ms;
+	return 0;
+}
+
+int __wrap_clock_gettime(clockid_t clock, struct timespec *now)
+{
+	*now = (struct timespec){ host.now_ms / 1000, host.now_ms % 1000 * 1000000 };
+	return 0;
+}
+
 int __wrap_close(int fd)
 {
 	host.nr_open--;
@@ -90,7 +109,7 @@ static int array_read_keys(struct sg_io_hdr *io)
 	for (int slot = 0; slot < NR_SLOTS; slot++)
 		if (array.keys[slot])
 			reply[++nr] = htobe64(array.keys[slot]);
-	reply[0] = htobe64(nr * sizeof(*reply));
+	reply[0] = htobe64((array.has_too_many_keys ? 512 : nr) * sizeof(*reply));
 	io->resid = io->dxfer_len - (nr + 1 - array.truncates) * sizeof(*reply);
 	return GOOD;
 }
@@ -103,7 +122,7 @@ static int array_preempt(uint64_t victim)
 		if (array.keys[slot] != victim)
 			continue;
 		status = GOOD;
-		array.locked_out = slot == OTHER && !array.keeps_keys;
+		array.locked_out = slot == OTHER && array.locks_out;
 		array.keys[slot] = array.keeps_keys ? victim : 0;
 	}
 	return status;
@@ -120,7 +139,7 @@ static int array_reserve_out(int slot, const uint8_t *cdb, const uint64_t *data)
 	if (key != array.keys[slot])
 		return CONFLICT;
 	if (cdb[1] == REGISTER) {
-		array.locked_out &= !!key;
+		array.nr_new_keys += !key;
 		array.keys[slot] = other;
 		array.keys[OTHER] = array.racing_key ?: array.keys[OTHER];
 		array.persists = aptpl;
@@ -137,10 +156,13 @@ static int array_execute(int slot, struct sg_io_hdr *io)
 {
 	bool writes = io->cmdp[0] == 0x5f;
 
+	host.replied_ms = ++host.now_ms;
 	io->info = SG_INFO_CHECK;
 	io->status = GOOD;
 	if (io->cmdp[0] == 0x12 && !array.broken[slot]) {
 		((uint64_t *)io->dxferp)[1] = htobe64(0x5000000000000001 + array.remapped[slot]);
+		if (array.has_name_string)
+			strcpy(io->dxferp + 8, local_paths[slot].wwid);
 		io->info = SG_INFO_OK;
 		return 0;
 	}
@@ -160,19 +182,33 @@ static int array_execute(int slot, struct sg_io_hdr *io)
 	return 0;
 }
 
+/* Another node preempts the key of this one, whichever incarnation it belongs to. */
+static void fence_local_node(void)
+{
+	array.keys[SDA] = 0;
+	array.keys[SDB] = 0;
+	host.begin_errno = EAGAIN;
+	host.end_errno = EAGAIN;
+}
+
 int __wrap_ioctl(int fd, unsigned long command, void *arg)
 {
 	const struct vcs_reserve_path *path = arg;
 
 	if (fd != DEVICE_FD)
 		return array_execute(fd, arg);
+	assert_true(path->age_ms < host.now_ms - host.replied_ms);
 	errno = command == VCS_RESERVE_BEGIN_UNFENCE ? host.begin_errno : host.end_errno;
+	if (!errno && path->age_ms <= host.confirmation_ms)
+		errno = EAGAIN;
 	if (errno)
 		return -1;
 	if (command == VCS_RESERVE_BEGIN_UNFENCE)
 		host.begun[path->minor] = true;
 	else
 		host.unfenced_through = path->minor;
+	if (host.is_fenced_after_begin)
+		fence_local_node();
 	return 0;
 }
 
@@ -247,6 +283,9 @@ static void r3_path_that_leads_to_another_disk_is_not_used(void **state)
 	array.remapped[SDA] = true;
 	expect_unfenced_through(SDB);
 	assert_false(host.begun[SDA]);
+	setup(state);
+	array.has_name_string = true;
+	expect_unfenced_through(SDA);
 }
 
 static void r1_lost_reply_does_not_unfence(void **state)
@@ -264,7 +303,35 @@ static void r1_lost_reply_does_not_unfence(void **state)
 static void restarted_daemon_accepts_the_key_that_it_finds(void **state)
 {
 	array.keys[SDA] = OWN_KEY;
-	array.locked_out = true;
+	array.broken[SDA] = true;
+	assert_int_equal(unfence(), UNFENCE_FAILED);
+	assert_non_null(strstr(host.problem, "left the key on another path"));
+	assert_int_equal(array.nr_new_keys, 0);
+	setup(state);
+	array.keys[SDB] = OWN_KEY;
+	expect_unfenced_through(SDB);
+	assert_int_equal(array.nr_new_keys, 0);
+}
+
+static void r5_register_does_not_restore_a_preempted_key(void **state)
+{
+	array.keys[SDA] = OWN_KEY;
+	host.is_fenced_after_begin = true;
+	expect_refused(UNFENCE_FAILED, "waiting for a majority");
+	assert_int_equal(array.nr_new_keys, 0);
+}
+
+/* The fence has not named an incarnation, so it has succeeded before the new key existed. */
+static void r5_unconfirmed_key_is_unregistered(void **state)
+{
+	array.keys[SDB] = STALE_KEY;
+	host.is_fenced_after_begin = true;
+	expect_refused(UNFENCE_FAILED, "waiting for a majority");
+}
+
+static void slow_majority_is_awaited(void **state)
+{
+	host.confirmation_ms = 2000;
 	expect_unfenced_through(SDA);
 }
 
@@ -311,6 +378,15 @@ static void r7_disks_with_foreign_keys_are_refused(void **state)
 	expect_unfenced_through(SDA);
 }
 
+static void r7_disk_is_refused_if_its_keys_cannot_be_checked(void **state)
+{
+	array.has_too_many_keys = true;
+	expect_refused(UNFENCE_WAITING, "more than 511 keys");
+	array.has_too_many_keys = false;
+	host.query_error = -ENOBUFS;
+	expect_refused(UNFENCE_WAITING, "cannot list the nodes");
+}
+
 static void r7_two_clusters_that_register_at_once_do_not_reserve(void **state)
 {
 	array.racing_key = FOREIGN_KEY;
@@ -333,7 +409,6 @@ static void keys_of_earlier_incarnations_are_removed(void **state)
 	array.keys[OTHER] = STALE_KEY - 1;
 	expect_unfenced_through(SDA);
 	assert_true(!array.keys[SDB] && !array.keys[OTHER] && array.keys[PEER]);
-	assert_false(array.locked_out);
 	setup(state);
 	array.keys[OTHER] = STALE_KEY;
 	array.keeps_keys = true;
@@ -348,6 +423,11 @@ static void r5_failed_attempt_keeps_the_place_of_an_earlier_key(void **state)
 	host.end_errno = ENOENT;
 	assert_int_equal(unfence(), UNFENCE_FAILED);
 	assert_int_equal(array.keys[SDA], OWN_KEY);
+	setup(state);
+	array.keys[OTHER] = STALE_KEY;
+	array.locks_out = true;
+	assert_int_equal(unfence(), UNFENCE_FAILED);
+	assert_true(array.keys[SDA] == OWN_KEY && !array.keys[OTHER] && array.nr_new_keys == 1);
 }
 
 static void disk_is_not_reserved_against_an_older_member(void **state)
@@ -391,11 +471,15 @@ int main(void)
 		cmocka_unit_test_setup(r3_path_that_leads_to_another_disk_is_not_used, setup),
 		cmocka_unit_test_setup(r1_lost_reply_does_not_unfence, setup),
 		cmocka_unit_test_setup(restarted_daemon_accepts_the_key_that_it_finds, setup),
+		cmocka_unit_test_setup(r5_register_does_not_restore_a_preempted_key, setup),
+		cmocka_unit_test_setup(r5_unconfirmed_key_is_unregistered, setup),
+		cmocka_unit_test_setup(slow_majority_is_awaited, setup),
 		cmocka_unit_test_setup(key_is_unregistered_if_the_node_has_left, setup),
 		cmocka_unit_test_setup(r2_disk_that_cannot_abort_is_refused, setup),
 		cmocka_unit_test_setup(r3_handwritten_lists_must_have_the_same_length, setup),
 		cmocka_unit_test_setup(r5_no_key_without_quorum, setup),
 		cmocka_unit_test_setup(r7_disks_with_foreign_keys_are_refused, setup),
+		cmocka_unit_test_setup(r7_disk_is_refused_if_its_keys_cannot_be_checked, setup),
 		cmocka_unit_test_setup(r7_two_clusters_that_register_at_once_do_not_reserve, setup),
 		cmocka_unit_test_setup(r7_key_of_a_cloned_initiator_is_not_replaced, setup),
 		cmocka_unit_test_setup(keys_of_earlier_incarnations_are_removed, setup),

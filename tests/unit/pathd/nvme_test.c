@@ -1,0 +1,99 @@
+// SPDX-License-Identifier: GPL-2.0-only
+/* The NVMe commands of vcs-pathd, for the kinds of controller that nvmet does not emulate. */
+#include <endian.h>
+#include <errno.h>
+#include <linux/nvme_ioctl.h>
+#include <string.h>
+#include "vcs-pathd/transport.h"
+#include "test.h"
+
+#define KEY		0x3020000182abc007ULL
+
+/* Literal numbers from the NVMe Base Specification 2.0, to catch a wrong constant in the daemon. */
+enum { REGISTER = 0x0d, REPORT = 0x0e };
+enum { INVALID_FIELD = 0x02, HOST_ID_FORMAT = 0x18, CONFLICT = 0x83, DO_NOT_RETRY = 0x4000 };
+enum { WRITE_EXCLUSIVE = 1, WRITE_EXCLUSIVE_ALL = 5 };
+
+/* It has a host ID of 64 bits, cannot persist keys, and rejects a second Acquire. */
+static struct {
+	uint64_t key;
+	uint16_t nr_registrants;
+	uint8_t type;
+} controller;
+
+/* The local host is the second registrant. The first has the key 0. */
+static int controller_report(const struct nvme_passthru_cmd *command, uint8_t *reply)
+{
+	uint64_t key = htole64(controller.key);
+
+	if (command->cdw11 & 1)
+		return HOST_ID_FORMAT | DO_NOT_RETRY;
+	reply[4] = controller.type;
+	reply[5] = controller.nr_registrants;
+	reply[6] = controller.nr_registrants >> 8;
+	memcpy(reply + 64, &key, sizeof(key));
+	return 0;
+}
+
+int __wrap_ioctl(int fd, unsigned long request, const struct nvme_passthru_cmd *command)
+{
+	uint64_t *data;
+
+	if (request == NVME_IOCTL_ID)
+		return 1;
+	data = (uint64_t *)(uintptr_t)command->addr;
+	if (command->opcode == REPORT)
+		return controller_report(command, (uint8_t *)data);
+	if (command->opcode != REGISTER)
+		return CONFLICT | DO_NOT_RETRY;
+	if (command->cdw10 >> 30 == 3)
+		return INVALID_FIELD | DO_NOT_RETRY;
+	controller.key = le64toh(data[1]);
+	return 0;
+}
+
+static int setup(void **state)
+{
+	controller.key = KEY;
+	controller.nr_registrants = 2;
+	controller.type = WRITE_EXCLUSIVE_ALL;
+	return 0;
+}
+
+static void keys_are_read_in_the_short_format(void **state)
+{
+	struct key_list list;
+
+	assert_int_equal(nvme_transport.read_keys(0, &list), 0);
+	assert_int_equal(list.nr, 1);
+	assert_int_equal(list.keys[0], KEY);
+	controller.nr_registrants = 512;
+	assert_int_equal(nvme_transport.read_keys(0, &list), -E2BIG);
+}
+
+static void key_is_registered_although_it_cannot_persist(void **state)
+{
+	controller.key = 0;
+	assert_int_equal(nvme_transport.register_key(0, 0, KEY), 0);
+	assert_int_equal(controller.key, KEY);
+}
+
+static void existing_reservation_counts_only_with_the_right_type_and_key(void **state)
+{
+	assert_int_equal(nvme_transport.reserve(0, KEY), 0);
+	assert_int_equal(nvme_transport.reserve(0, KEY + 1), -EBADE);
+	controller.type = WRITE_EXCLUSIVE;
+	assert_int_equal(nvme_transport.reserve(0, KEY), -EBADE);
+}
+
+int main(void)
+{
+	const struct CMUnitTest tests[] = {
+		cmocka_unit_test_setup(keys_are_read_in_the_short_format, setup),
+		cmocka_unit_test_setup(key_is_registered_although_it_cannot_persist, setup),
+		cmocka_unit_test_setup(existing_reservation_counts_only_with_the_right_type_and_key,
+				       setup),
+	};
+
+	return cmocka_run_group_tests(tests, NULL, NULL);
+}
