@@ -93,6 +93,8 @@ $(unit)/vcsctl/summary_test: mocked += node_label node_name
 $(call tests_of,corosyncd): $(unit)/corosyncd/world.o
 $(unit)/corosyncd/reload_test: mocked += fsync
 
+$(unit)/dlmd/fs_health_test: mocked += clock_gettime dlm_walk_lockspaces sysfs_read \
+	file_read_line disk_get_activity
 $(unit)/dlmd/admission_test: mocked += comms_reset_node group_members_walk log_kmsg_error \
 	vcs_listener_send vcs_listener_done vcs_listener_set_waiting_for links_probe \
 	links_test_connect

@@ -22,13 +22,16 @@
 #include "gfs2.h"
 #include "sysfs.h"
 
-/* A disk is hung if it has requests pending but completes none for this long (three samples). */
-#define HUNG_MS		1500
 /*
- * The next node to get a lock may meet the same fault, and needs HUNG_MS and two samples to notice.
- * Keep reporting a hung disk for that long, so that the other nodes' status still names a cause.
+ * A disk is hung if it has requests pending but completes none for this long (two samples). A third
+ * sample would come too late if the hang begins while a writer already waits for a recovery.
  */
-#define HOLD_MS		(2 * HUNG_MS)
+#define HUNG_MS		1000
+/*
+ * The hang may end a second after the last sample. The next node to get a lock may then meet the
+ * same fault, and needs two more seconds to notice. Keep reporting the disk until it has done so.
+ */
+#define HOLD_MS		3500
 /* Enough for the core's limit of 128 groups, each with a filesystem on a disk with 15 paths. */
 #define DISKS_MAX	2048
 
@@ -105,6 +108,16 @@ static bool multipath_has_no_path(const struct disk_state *disk)
 	return true;
 }
 
+/* While its transport tries to reconnect, a SCSI path holds requests that are not "in flight". */
+static bool scsi_path_is_blocked(const struct disk_state *disk)
+{
+	char state[16];
+
+	file_read_line(state, sizeof(state), "/sys/dev/block/%u:%u/device/state", disk->major,
+		       disk->minor);
+	return !strcmp(state, "blocked");
+}
+
 /* @path is the sysfs directory of one controller's path to a namespace. */
 static bool nvme_path_is_usable(const char *path)
 {
@@ -158,7 +171,8 @@ static void sample_disk(struct disk_state *disk, const char *gfs2)
 			   counters.reads_completed + counters.writes_completed,
 			   gfs2 && gfs2_log_is_locked(gfs2), now);
 	/* Nothing reveals a queued read or data write, so assume that there is one. */
-	if (hung || multipath_has_no_path(disk) || nvme_has_no_path(disk))
+	if (hung || scsi_path_is_blocked(disk) || multipath_has_no_path(disk) ||
+	    nvme_has_no_path(disk))
 		report_disk_until_ms = now + HOLD_MS;
 	if (now < report_disk_until_ms)
 		record_worst_stall(STALL_DISK);

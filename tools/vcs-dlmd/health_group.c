@@ -86,6 +86,7 @@ static size_t nr_links, local;
 static struct link absent[GROUP_NODES_MAX];
 static size_t nr_absent;
 static struct health_report reports[GROUP_NODES_MAX];
+static uint64_t next_check_ms;		/* when the next health check is due */
 static struct health_report local_report;	/* latest local state, maybe not yet sent */
 static bool reports_changed;		/* a report arrived after the last report_stall_cause() */
 static uint64_t last_report_ms;
@@ -487,6 +488,7 @@ static void advance_recovery(void)
 	struct health_report own = {
 		.recovery_seq = recovery.seq,
 		.claims = local_token_claims(),
+		.stall = local_report.stall,	/* a recovery does not end it */
 		.resets_pending = ~BIT(local),	/* any peer may turn out to be new */
 	};
 	bool leaving;
@@ -778,7 +780,11 @@ static void warn_if_dlm_shutdown_is_slow(void)
 
 static int poll_timeout_ms(void)
 {
-	if (phase == PHASE_RUNNING || dlm_is_shutting_down())
+	uint64_t now = now_ms();
+
+	if (phase == PHASE_RUNNING)
+		return next_check_ms > now ? next_check_ms - now : 0;
+	if (dlm_is_shutting_down())
 		return CHECK_MS;
 	/* Block indefinitely if only a group callback or a new mount can create work. */
 	if (!listener)
@@ -805,13 +811,12 @@ static void wait_for_events(int timeout_ms)
 /* Do the work between two recoveries. Returns false if some of it must be retried soon. */
 static bool run_between_recoveries(void)
 {
-	static uint64_t checked_ms;
 	bool is_done = continue_resets();
 
 	is_done &= try_admission();
-	if (now_ms() - checked_ms >= CHECK_MS) {
+	if (now_ms() >= next_check_ms) {
 		run_health_check();
-		checked_ms = now_ms();
+		next_check_ms = now_ms() + CHECK_MS;
 	}
 	/* The health check processes group events, so a recovery may have begun. */
 	if (phase != PHASE_RUNNING)

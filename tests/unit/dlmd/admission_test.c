@@ -270,6 +270,16 @@ static void test_waiting_node_is_still_new_after_a_reload(void **state)
 	assert_int_equal(health_group_join_status(), -EAGAIN);
 }
 
+static void test_recovery_does_not_hide_or_delay_a_stall(void **state)
+{
+	local_report.stall = STALL_DISK;
+	recover_and_get_reset();
+	assert_int_equal(reports[LOCAL].stall, STALL_DISK);
+	local_report.stall = STALL_NONE;
+	next_check_ms = now_ms() + 100;
+	assert_in_range(poll_timeout_ms(), 0, 100);
+}
+
 int main(void)
 {
 	static const struct CMUnitTest tests[] = {
@@ -287,6 +297,7 @@ int main(void)
 		cmocka_unit_test_setup(test_reset_is_not_postponed_for_an_older_daemon, setup),
 		cmocka_unit_test_setup(test_rejected_node_is_not_admitted, setup),
 		cmocka_unit_test_setup(test_waiting_node_is_still_new_after_a_reload, setup),
+		cmocka_unit_test_setup(test_recovery_does_not_hide_or_delay_a_stall, setup),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);

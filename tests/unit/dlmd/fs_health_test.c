@@ -1,0 +1,89 @@
+// SPDX-License-Identifier: GPL-2.0-only
+/* When vcs-dlmd reports the disk of a filesystem as hung. It takes one sample a second. */
+#include <stdio.h>
+#include <string.h>
+#include <time.h>
+#include "vcs-dlmd/dlm.h"
+#include "vcs-dlmd/fs_health.h"
+#include "vcs-dlmd/gfs2.h"
+#include "test.h"
+
+static time_t now_s;
+static struct disk_activity disk;
+static const char *scsi_state;
+
+int __wrap_clock_gettime(clockid_t clock, struct timespec *now)
+{
+	*now = (struct timespec){ .tv_sec = now_s };
+	return 0;
+}
+
+void __wrap_dlm_walk_lockspaces(dlm_ls_fn fn, void *arg)
+{
+	fn("data", arg);
+}
+
+/* The filesystem's device has a number that no driver uses, so sysfs knows nothing about it. */
+void __wrap_sysfs_read(char *text, size_t size, const char *dir, const char *file)
+{
+	snprintf(text, size, "%s", strcmp(file, "id") ? "" : "4000:0");
+}
+
+bool __wrap_file_read_line(char *line, size_t size, const char *format, ...)
+{
+	return snprintf(line, size, "%s", strstr(format, "device/state") ? scsi_state : "");
+}
+
+bool __wrap_disk_get_activity(dev_t device, struct disk_activity *activity)
+{
+	*activity = disk;
+	return true;
+}
+
+static enum stall sample_after(unsigned int seconds)
+{
+	now_s += seconds;
+	return fs_health_sample("alpha");
+}
+
+static int setup(void **state)
+{
+	disk = (struct disk_activity){ 0 };
+	scsi_state = "running";
+	return sample_after(10) != STALL_NONE;
+}
+
+static void test_busy_disk_is_not_hung(void **state)
+{
+	disk.writes_in_flight = 1;
+	for (; disk.writes_completed < 5; disk.writes_completed++)
+		assert_int_equal(sample_after(1), STALL_NONE);
+}
+
+static void test_hang_is_reported_soon_and_long_enough(void **state)
+{
+	disk.writes_in_flight = 1;
+	assert_int_equal(sample_after(1), STALL_NONE);
+	disk.reads_completed++;
+	assert_int_equal(sample_after(1), STALL_DISK);
+	disk.writes_in_flight = 0;
+	assert_int_equal(sample_after(3), STALL_DISK);
+	assert_int_equal(sample_after(1), STALL_NONE);
+}
+
+static void test_reconnecting_path_is_reported(void **state)
+{
+	scsi_state = "blocked";
+	assert_int_equal(sample_after(1), STALL_DISK);
+}
+
+int main(void)
+{
+	static const struct CMUnitTest tests[] = {
+		cmocka_unit_test_setup(test_busy_disk_is_not_hung, setup),
+		cmocka_unit_test_setup(test_hang_is_reported_soon_and_long_enough, setup),
+		cmocka_unit_test_setup(test_reconnecting_path_is_reported, setup),
+	};
+
+	return cmocka_run_group_tests(tests, NULL, NULL);
+}
