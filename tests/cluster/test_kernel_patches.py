@@ -530,9 +530,14 @@ def connect_two_initiators(lab, holder_key):
     storage.connect()
     for key, path in PATH_OF_KEY.items():
         host.run(f'exec sg_persist --out --register --param-sark={key} {path}')
-    host.run(f'exec sg_persist --out --reserve --param-rk={holder_key} '
-             f'--prout-type={WRITE_EXCLUSIVE_REGISTRANTS_ONLY} {PATH_OF_KEY[holder_key]}')
+    if holder_key:
+        reserve_disk(host, holder_key)
     return storage
+
+
+def reserve_disk(host, key):
+    host.run(f'exec sg_persist --out --reserve --param-rk={key} '
+             f'--prout-type={WRITE_EXCLUSIVE_REGISTRANTS_ONLY} {PATH_OF_KEY[key]}')
 
 
 def write_command(key):
@@ -548,19 +553,18 @@ def start_held_write(storage, key):
     return job
 
 
-def check_preemption_waits_for_write(lab, device, holder_key):
-    """One path preempts the other, through device."""
-    storage = connect_two_initiators(lab, holder_key)
-    host, target = lab.hosts[1], storage.target
-    host.run(f'''dmsetup --noudevsync create disk1 --table \
-        "0 {san.DISK_MIB << 11} multipath 0 0 1 1 round-robin 0 2 1 /dev/sda 1 /dev/sdb 1" &&
-        dmsetup mknodes''')
-    start_held_write(storage, VICTIM_KEY)
-    preemption = host.start(f'exec preempt {device} {FENCER_KEY} {VICTIM_KEY}')
-    lab.poll(lambda: storage.keys() == [FENCER_KEY], what='the target to remove the key')
-    lab.sleep(2)
+def start_preemption(storage, device='/dev/sda'):
+    job = storage.lab.hosts[1].start(f'exec preempt {device} {FENCER_KEY} {VICTIM_KEY}')
+    storage.lab.poll(lambda: storage.keys() == [FENCER_KEY], what='the target to remove the key')
+    return job
+
+
+def check_preemption_waits_for_write(storage, device='/dev/sda'):
+    """The victim has a held write."""
+    preemption = start_preemption(storage, device)
+    storage.lab.sleep(2)
     overtaken = not preemption.running
-    lab.disk.release(target.nodeid)
+    storage.lab.disk.release(storage.target.nodeid)
     preemption.result()
     assert not overtaken, 'the preemption completed before a write of its victim'
 
@@ -570,32 +574,78 @@ def check_preemption_waits_for_write(lab, device, holder_key):
 @pytest.mark.lab(patched=('dm-mod',), patched_on=(1,))
 def test_preemption_through_device_mapper_aborts(lab):
     """The victim holds the reservation, so even an unpatched target finds its write."""
-    check_preemption_waits_for_write(lab, '/dev/mapper/disk1', holder_key=VICTIM_KEY)
+    storage = connect_two_initiators(lab, holder_key=VICTIM_KEY)
+    lab.hosts[1].run(f'''dmsetup --noudevsync create disk1 --table \
+        "0 {san.DISK_MIB << 11} multipath 0 0 1 1 round-robin 0 2 1 /dev/sda 1 /dev/sdb 1" &&
+        dmsetup mknodes''')
+    start_held_write(storage, VICTIM_KEY)
+    check_preemption_waits_for_write(storage, '/dev/mapper/disk1')
 
 
-@with_san
-@pytest.mark.release
-@pytest.mark.lab(patched=('target_core_mod',), patched_on=(2,))
+def with_patched_lio(test):
+    return with_san(pytest.mark.release(
+        pytest.mark.lab(patched=('target_core_mod',), patched_on=(2,))(test)))
+
+
+@with_patched_lio
 def test_lio_aborts_for_a_registrant_that_is_not_the_holder(lab):
-    check_preemption_waits_for_write(lab, '/dev/sda', holder_key=FENCER_KEY)
+    storage = connect_two_initiators(lab, holder_key=FENCER_KEY)
+    start_held_write(storage, VICTIM_KEY)
+    check_preemption_waits_for_write(storage)
 
 
-@with_san
-@pytest.mark.release
-@pytest.mark.lab(patched=('target_core_mod',), patched_on=(2,))
+@with_patched_lio
+def test_lio_aborts_a_write_from_before_the_reservation(lab):
+    storage = connect_two_initiators(lab, holder_key=None)
+    start_held_write(storage, VICTIM_KEY)
+    reserve_disk(lab.hosts[1], FENCER_KEY)
+    check_preemption_waits_for_write(storage)
+
+
+@with_patched_lio
+def test_lio_waits_for_a_write_whose_connection_is_closing(lab):
+    storage, since = connect_two_initiators(lab, holder_key=VICTIM_KEY), lab.cursor()
+    start_held_write(storage, VICTIM_KEY)
+    storage.target.start(f'echo 0 >{san.CONFIGFS}/iscsi/{san.IQN}:disks/tpgt_{san.PATHS[1]}/enable')
+    lab.wait_for('detected conn error', 1, 'kernel', since)
+    check_preemption_waits_for_write(storage)
+
+
+@with_patched_lio
+def test_lio_waits_for_a_write_that_its_initiator_is_aborting(lab):
+    storage, since = connect_two_initiators(lab, holder_key=VICTIM_KEY), lab.cursor()
+    lab.hosts[1].run('echo 1 >/sys/block/sdb/device/timeout')
+    start_held_write(storage, VICTIM_KEY)
+    lab.wait_for('ABORT_TASK: Found referenced', storage.target.nodeid, 'kernel', since, 120)
+    check_preemption_waits_for_write(storage)
+
+
+@with_patched_lio
 def test_lio_does_not_abort_the_commands_of_the_preemptor(lab):
     storage = connect_two_initiators(lab, holder_key=VICTIM_KEY)
     write = start_held_write(storage, FENCER_KEY)
-    preemption = lab.hosts[1].start(f'exec preempt /dev/sda {FENCER_KEY} {VICTIM_KEY}')
+    preemption = start_preemption(storage)
     lab.wait_until(lambda: not preemption.running, 15, 'the preemption to pass its own write')
     preemption.result()
     lab.disk.release(storage.target.nodeid)
     write.result()
 
 
-@with_san
-@pytest.mark.release
-@pytest.mark.lab(patched=('target_core_mod',), patched_on=(2,))
+@with_patched_lio
+def test_lio_survives_the_preemption_of_a_waiting_preemptor(lab):
+    storage, host = connect_two_initiators(lab, holder_key=VICTIM_KEY), lab.hosts[1]
+    new_key, path = VICTIM_KEY + 1, PATH_OF_KEY[VICTIM_KEY]
+    start_held_write(storage, VICTIM_KEY)
+    first = start_preemption(storage)
+    host.run(f'exec sg_persist --out --register --param-sark={new_key} {path}')
+    second = host.start(f'exec preempt {path} {new_key} {FENCER_KEY}')
+    lab.poll(lambda: storage.keys() == [new_key], what='the target to remove the second key')
+    lab.disk.release(storage.target.nodeid)
+    first.result()
+    second.result()
+
+
+@with_patched_lio
 def test_lio_does_not_lock_out_a_session_with_the_key_of_an_earlier_one(lab):
     storage, host = connect_two_initiators(lab, holder_key=FENCER_KEY), lab.hosts[1]
     new_key, path = VICTIM_KEY + 1, PATH_OF_KEY[VICTIM_KEY]
