@@ -85,7 +85,7 @@ bool reserve_preempt_record_key(struct reserve_preempt *op, u32 index, u64 key)
 void reserve_preempt_cmd_done(struct reserve_preempt *op, u32 index, bool aborted)
 {
 	op->disks[index].state = RESERVE_PREEMPT_FOUND;
-	op->disks[index].aborted |= aborted;
+	op->disks[index].aborted = aborted;
 }
 
 bool reserve_preempt_is_done(const struct reserve_preempt *op)

@@ -105,6 +105,25 @@ def test_nodes_that_restart_fence_the_missing_one(lab):
     assert len(cluster.san.keys()) == 4, 'old keys are left'
 
 
+@pytest.mark.release
+@pytest.mark.lab(providers=['userbridge'])
+def test_key_of_an_absent_node_does_not_block_a_join_with_corosync(lab):
+    """R7. Without a nodelist in the kernel, that key looks like one of another cluster."""
+    cluster = ReserveCluster(lab)
+    cluster.cluster.options = 'disks=' + '+'.join(map(cluster.san.wwid, cluster.san.disks))
+    cluster.connect()
+    cluster.cluster.form()
+    cluster.wait_unfence(cluster.nodeids, '^degraded.*through 4 paths; but without a watchdog')
+    cluster.start_dlmd()
+    cluster.write(1, 3)
+    cluster.scribble(3)
+    start = cluster.isolate(3)
+    cluster.wait_decided(1, fenced_entry(3), start)
+    cluster.check_fenced(3, start)
+    cluster.wait_lines([1])
+    cluster.verify(1)
+
+
 def fence_on_fifty_disks(lab):
     """Return the time from the new view to the storage fence."""
     cluster = ReserveCluster(lab).start()

@@ -175,6 +175,16 @@ static void r2_failed_preempt_proves_nothing(struct kunit *test)
 	EXPECT_FENCE(test, INCARNATION, VCS_FENCE_FAILED);
 }
 
+/* The first fence was abandoned, and the node has registered the same key again. */
+static void r2_earlier_preempt_does_not_cover_a_new_registration(struct kunit *test)
+{
+	join_cluster();
+	EXPECT_FENCE(test, INCARNATION, VCS_FENCE_STORAGE);
+	set_peer_key(make_key(2, INCARNATION, 2));
+	path_b.loses_replies = BIT(PREEMPT_AND_ABORT);
+	EXPECT_FENCE(test, INCARNATION, VCS_FENCE_FAILED);
+}
+
 static void r2_key_removal_is_verified(struct kunit *test)
 {
 	join_cluster();
@@ -805,6 +815,7 @@ static struct kunit_case cases[] = {
 	KUNIT_CASE(r2_unsupported_preempt_fails_at_once),
 	KUNIT_CASE(r2_fence_waits_for_the_abort),
 	KUNIT_CASE(r2_failed_preempt_proves_nothing),
+	KUNIT_CASE(r2_earlier_preempt_does_not_cover_a_new_registration),
 	KUNIT_CASE(r2_key_removal_is_verified),
 	KUNIT_CASE(r2_cancelled_request_preempts_nothing),
 	KUNIT_CASE(r2_next_request_reads_the_keys_again),

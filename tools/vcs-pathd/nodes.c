@@ -33,7 +33,7 @@ static int query_nodes(struct vcs_client *client, struct node_set *set, const ch
 	vcs_client_begin(client, VCS_CMD_GET_NODELIST);
 	vcs_client_put_string(client, VCS_A_CLUSTER, cluster);
 	err = vcs_client_call(client, parse_nodelist, set);
-	/* With corosync, the kernel has no nodelist. */
+	set->has_nodelist = !err;
 	return err == -EOPNOTSUPP ? 0 : err;
 }
 

@@ -15,6 +15,7 @@
  * because a node that leaves cannot unregister its key from a path that has failed.
  */
 struct node_set {
+	bool has_nodelist;	/* with corosync, the kernel knows only the members */
 	size_t nr;
 	struct node {
 		uint32_t nodeid;

@@ -10,6 +10,7 @@
  */
 #include <errno.h>
 #include <inttypes.h>
+#include <linux/vcs.h>
 #include <poll.h>
 #include <stdarg.h>
 #include <stdio.h>
@@ -114,7 +115,7 @@ static bool check_key(struct attempt *attempt, uint64_t key)
 		return attempt_fail(attempt,
 				    "duplicate node ID: another host is also {node %u} of %s, with key %#llx",
 				    nodeid, disk->cluster, (unsigned long long)key);
-	if (!find_node(&attempt->nodes, nodeid))
+	if (attempt->nodes.has_nodelist && !find_node(&attempt->nodes, nodeid))
 		return attempt_fail(attempt,
 				    "node ID %u of another cluster named %s has registered key %#llx",
 				    nodeid, disk->cluster, (unsigned long long)key);
@@ -215,8 +216,11 @@ static bool register_key(struct attempt *attempt)
 	return command_succeeded(attempt, err);
 }
 
-static bool own_key_is_listed(const struct attempt *attempt)
+/* Return true if a fence could succeed now. Fences ignore a disk that is being added (R3). */
+static bool own_key_can_be_preempted(const struct attempt *attempt)
 {
+	if (attempt->disk->state == VCS_DISK_STATE_REGISTERING)
+		return false;
 	for (size_t i = 0; i < attempt->list.nr; i++)
 		if (attempt->list.keys[i] == attempt->disk->key)
 			return true;
@@ -300,12 +304,16 @@ static bool take_reservation(struct attempt *attempt)
 
 static void unfence_through_path(struct attempt *attempt, int device, bool is_first_disk)
 {
+	bool has_key;
+
 	if (!check_keys(attempt) || (is_first_disk && !check_older_members(attempt)) ||
 	    !notify_module(attempt, device, VCS_RESERVE_BEGIN_UNFENCE))
 		return;
 	attempt->key_is_new = false;
-	if ((own_key_is_listed(attempt) ? check_path_has_key(attempt) : register_key(attempt)) &&
-	    take_reservation(attempt) && notify_module(attempt, device, VCS_RESERVE_END_UNFENCE)) {
+	has_key = own_key_can_be_preempted(attempt) ? check_path_has_key(attempt) :
+						      register_key(attempt);
+	if (has_key && take_reservation(attempt) &&
+	    notify_module(attempt, device, VCS_RESERVE_END_UNFENCE)) {
 		attempt->result = UNFENCE_DONE;
 		return;
 	}

@@ -5,6 +5,7 @@
  */
 #include <endian.h>
 #include <errno.h>
+#include <linux/vcs.h>
 #include <poll.h>
 #include <scsi/sg.h>
 #include <stdio.h>
@@ -55,6 +56,7 @@ static struct {
 	bool begun[NR_SLOTS];
 	int unfenced_through;		/* a slot, or -1 */
 	uint64_t peer_generation;	/* the local node has joined in generation 5 */
+	bool uses_corosync;
 	int nr_open, query_error;
 	char problem[VCS_RESERVE_TEXT_SIZE];
 } host;
@@ -64,7 +66,8 @@ int node_set_read(struct node_set *set, const char *cluster)
 	const struct node nodes[] = { { 1, 5 }, { 2, host.peer_generation }, { 1, 0 }, { 3, 0 } };
 
 	memcpy(set->nodes, nodes, sizeof(nodes));
-	set->nr = ARRAY_SIZE(nodes);
+	set->has_nodelist = !host.uses_corosync;
+	set->nr = set->has_nodelist ? ARRAY_SIZE(nodes) : 2;
 	return host.query_error;
 }
 
@@ -313,6 +316,14 @@ static void restarted_daemon_accepts_the_key_that_it_finds(void **state)
 	assert_int_equal(array.nr_new_keys, 0);
 }
 
+/* A session that no longer exists has kept the key since the disk was removed. */
+static void disk_can_be_added_again(void **state)
+{
+	array.keys[OTHER] = OWN_KEY;
+	host.disk.state = VCS_DISK_STATE_REGISTERING;
+	expect_unfenced_through(SDA);
+}
+
 static void r5_register_does_not_restore_a_preempted_key(void **state)
 {
 	array.keys[SDA] = OWN_KEY;
@@ -375,6 +386,8 @@ static void r7_disks_with_foreign_keys_are_refused(void **state)
 	expect_refused(UNFENCE_WAITING, "node ID 4 of another cluster named alpha");
 	/* Node 3 is offline, but in the nodelist. */
 	array.keys[OTHER] = PEER_KEY + (1ULL << 32);
+	expect_unfenced_through(SDA);
+	host.uses_corosync = true;
 	expect_unfenced_through(SDA);
 }
 
@@ -471,6 +484,7 @@ int main(void)
 		cmocka_unit_test_setup(r3_path_that_leads_to_another_disk_is_not_used, setup),
 		cmocka_unit_test_setup(r1_lost_reply_does_not_unfence, setup),
 		cmocka_unit_test_setup(restarted_daemon_accepts_the_key_that_it_finds, setup),
+		cmocka_unit_test_setup(disk_can_be_added_again, setup),
 		cmocka_unit_test_setup(r5_register_does_not_restore_a_preempted_key, setup),
 		cmocka_unit_test_setup(r5_unconfirmed_key_is_unregistered, setup),
 		cmocka_unit_test_setup(slow_majority_is_awaited, setup),
