@@ -637,6 +637,8 @@ def test_lio_survives_the_preemption_of_a_waiting_preemptor(lab):
     new_key, path = VICTIM_KEY + 1, PATH_OF_KEY[VICTIM_KEY]
     start_held_write(storage, VICTIM_KEY)
     first = start_preemption(storage)
+    # The next command only reports the loss of the registration.
+    host.try_run(f'exec sg_persist --in --read-keys {path}')
     host.run(f'exec sg_persist --out --register --param-sark={new_key} {path}')
     second = host.start(f'exec preempt {path} {new_key} {FENCER_KEY}')
     lab.poll(lambda: storage.keys() == [new_key], what='the target to remove the second key')

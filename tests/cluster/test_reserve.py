@@ -57,8 +57,17 @@ def test_fence_waits_for_a_write_in_the_target(lab):
 
 @pytest.mark.release
 def test_preemption_without_a_reply_is_not_a_fence(lab):
-    """R2: the write is held until the survivor abandons the path of its preemption."""
+    """R2: the survivor loses its paths while its preemption waits for a write."""
     cluster = ReserveCluster(lab).start()
+    since = lab.cursor()
+
+    def interrupt_preemption():
+        lab.wait_for(r'^lab \d+: preempts', cluster.san.target.nodeid, 'kernel', since)
+        lab.network.disconnect(1, *PATHS)
+        lab.sleep(PATH_TIMEOUT)
+        lab.network.disconnect(1)
+
+    lab.loop.spawn(interrupt_preemption)
     start = fence_behind_held_write(lab, cluster, 2 * PATH_TIMEOUT)
     cluster.wait_decided(1, 'fence-result 3 .*cannot be proven to have ended', start)
     lab.sleep(10)
