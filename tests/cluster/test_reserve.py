@@ -114,15 +114,33 @@ def test_nodes_that_restart_fence_the_missing_one(lab):
     assert len(cluster.san.keys()) == 4, 'old keys are left'
 
 
-@pytest.mark.release
-@pytest.mark.lab(providers=['userbridge'])
-def test_key_of_an_absent_node_does_not_block_a_join_with_corosync(lab):
-    """R7. Without a nodelist in the kernel, that key looks like one of another cluster."""
+def start_with_corosync(lab):
     cluster = ReserveCluster(lab)
     cluster.cluster.options = 'disks=' + '+'.join(map(cluster.san.wwid, cluster.san.disks))
     cluster.connect()
     cluster.cluster.form()
     cluster.wait_unfence(cluster.nodeids, '^degraded.*through 4 paths; but without a watchdog')
+    return cluster
+
+
+@pytest.mark.release
+@pytest.mark.lab(providers=['userbridge'], dlm=False)
+def test_key_of_an_absent_node_does_not_block_a_join_with_corosync(lab):
+    """R7. Without a nodelist in the kernel, that key looks like one of another cluster."""
+    cluster = start_with_corosync(lab)
+    # It is in no group, so it is not fenced.
+    lab.hosts[3].kill()
+    cluster.cluster.wait_members([1, 2])
+    cluster.cluster.leave(2)
+    assert cluster.keys_of(3) and not cluster.keys_of(2)
+    cluster.cluster.join(2)
+    cluster.wait_unfence([2], '^degraded.*through 4 paths')
+
+
+@pytest.mark.release
+@pytest.mark.lab(providers=['userbridge'])
+def test_node_is_fenced_with_corosync(lab):
+    cluster = start_with_corosync(lab)
     cluster.start_dlmd()
     cluster.write(1, 3)
     cluster.scribble(3)
