@@ -657,3 +657,26 @@ def test_lio_does_not_lock_out_a_session_with_the_key_of_an_earlier_one(lab):
     host.run(f'exec preempt {path} {new_key} {VICTIM_KEY}')
     assert storage.keys() == [FENCER_KEY, new_key]
     host.run(write_command(VICTIM_KEY))
+
+
+@with_patched_lio
+@pytest.mark.lab(disk_size=2 * san.DISK_MIB)
+def test_lio_passes_the_reservation_on_when_its_holder_is_unmapped(lab):
+    """The holder's port has a second registration, which is next in LIO's list."""
+    storage, host = san.San(lab), lab.hosts[1]
+    storage.connect()
+
+    def register(key, path):
+        host.run(f'exec sg_persist --out --register --param-sark={key} {path}')
+
+    # These are the second disk's paths, and the first of them is through PATHS[0].
+    register(VICTIM_KEY, '/dev/sdb')
+    host.run(f'exec sg_persist --out --reserve --param-rk={VICTIM_KEY} --prout-type=7 /dev/sdb')
+    storage.log_out(1, san.PATHS[0])
+    storage.log_in([1], san.PATHS[0])
+    register(VICTIM_KEY, '/dev/sdb')
+    register(FENCER_KEY, '/dev/sdd')
+    storage.set_mapped(san.PATHS[0], False)
+    holder = storage.target.read(
+        f'{san.CONFIGFS}/core/iblock_0/disk2/pr/res_pr_holder_tg_port')
+    assert f'Portal Group Tag: {san.PATHS[1]}' in holder, holder
