@@ -5,6 +5,7 @@
 #include "tests/kunit/fake.h"
 #include "vcs/membership/leave.h"
 #include "vcs/core/cluster.h"
+#include "vcs/fence/priv.h"
 #include "vcs/msg/codec.h"
 #include "vcs/msg/msg.h"
 #include "suite.h"

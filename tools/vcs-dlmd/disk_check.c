@@ -32,7 +32,7 @@
 #include "thread.h"
 
 #define REPEAT_MS	250		/* delay before an inconclusive request is repeated */
-#define HUNG_MS		1500		/* a disk is hung if no write completes for this long */
+#define WRITE_HUNG_MS	1500		/* a disk is hung if no write completes for this long */
 #define SLOW_MS		5000		/* log a check that takes this long */
 
 /* The answers are in ascending order of significance. */
@@ -295,7 +295,7 @@ bool disk_check_write_is_hung(void)
 	bool hung;
 
 	pthread_mutex_lock(&lock);
-	hung = nr_writes && now_ms() - writes_progress_ms >= HUNG_MS;
+	hung = nr_writes && now_ms() - writes_progress_ms >= WRITE_HUNG_MS;
 	pthread_mutex_unlock(&lock);
 	return hung;
 }

@@ -28,8 +28,8 @@
  */
 #define HUNG_MS		1000
 /*
- * The hang may end a second after the last sample. The next node to get a lock may then meet the
- * same fault, and needs two more seconds to notice. Keep reporting the disk until it has done so.
+ * Keep reporting the disk until the next node to get a lock can have detected the same fault. That
+ * takes the rest of a sampling interval here, two samples on that node, and a margin.
  */
 #define HOLD_MS		3500
 /* Enough for the core's limit of 128 groups, each with a filesystem on a disk with 15 paths. */

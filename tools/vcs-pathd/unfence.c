@@ -4,9 +4,10 @@
  * disk can fence, and takes the reservation. vcs_reserve then registers the other paths. R2 to R7
  * are rules in Documentation/internals/reserve.rst.
  *
- * The daemon may stall or be killed at any step, so a REGISTER must not undo a fence however late it
- * is sent (R5). A fence succeeds only by removing the key. If the disk has the key, the REGISTER is
- * therefore conditional on it. Otherwise, a majority first confirms that no fence has removed it.
+ * The daemon may stall or be killed at any step, and a late REGISTER must not undo a fence. A fence
+ * succeeds only by removing the key. If the disk has the key, the REGISTER is therefore conditional
+ * on it. Otherwise, a majority first confirms that no fence has removed it. R5 has the details, and
+ * lists the remaining cases.
  */
 #include <errno.h>
 #include <inttypes.h>
@@ -30,7 +31,7 @@
 /* The fields that stay the same when a node joins again. */
 #define KEY_OWNER	(VCS_RESERVE_KEY_CLUSTER | VCS_RESERVE_KEY_NODEID | VCS_RESERVE_KEY_MACHINE)
 
-/* Limit for the pause between two checks for the majority's confirmation, which doubles. */
+/* The pause between checks for the majority's confirmation doubles up to this limit. */
 #define CONFIRM_PAUSE_MAX_MS	1024
 
 struct attempt {
@@ -40,7 +41,7 @@ struct attempt {
 	int fd;			/* of @path; keeps another disk from getting its device number */
 	struct key_list list;	/* the last result of READ KEYS */
 	struct node_set nodes;
-	bool key_is_new;	/* it has not replaced an earlier key of this host */
+	bool key_is_new;	/* this attempt has added the key, and replaced none */
 	enum unfence_result result;	/* of the paths that have been tried */
 	char *problem;
 };
@@ -317,7 +318,7 @@ static void unfence_through_path(struct attempt *attempt, int device, bool is_fi
 		attempt->result = UNFENCE_DONE;
 		return;
 	}
-	/* An earlier key may have been kept so that the reservation locks out a fenced node. */
+	/* Keep a key that replaced an earlier one: without a key, the reservation would end. */
 	if (attempt->key_is_new)
 		attempt->transport->register_key(attempt->fd, attempt->disk->key, 0);
 	attempt->result = UNFENCE_FAILED;

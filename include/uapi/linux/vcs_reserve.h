@@ -124,7 +124,7 @@ enum vcs_reserve_path_state {
  * @major: major device number of a whole SCSI disk or NVMe namespace; ENOTBLK for other devices
  * @minor: its minor device number
  * @flags: a mask of VCS_RESERVE_PATH_PROBE and VCS_RESERVE_PATH_IN_SERVICE; only for adding
- * @age_ms: at most the time since the disk last replied to the caller; only for unfencing
+ * @age_ms: time since the caller's last disk command completed, rounded down; 0 for adding
  *
  * Adding a path again only returns its state. The kernel forgets a path whose device is deleted.
  *
@@ -132,10 +132,10 @@ enum vcs_reserve_path_state {
  * calls VCS_RESERVE_BEGIN_UNFENCE. Only if that succeeds may it register the key, on that path
  * alone, and reserve the disk. It then calls VCS_RESERVE_END_UNFENCE.
  *
- * Both ioctls have a majority confirm that this node is not fenced, and fail with EAGAIN until a
- * confirmation is more recent than @age_ms. They fail with ENOLINK without quorum, with ENOENT if
- * the path is gone, and with EALREADY if the disk is unfenced. The first also fails with EBUSY
- * while a removed path still has commands.
+ * Both ioctls ask a majority to confirm that this node is not fenced. They fail with EAGAIN until a
+ * request from the last @age_ms has been confirmed. They fail with ENOLINK without quorum, with
+ * ENOENT if the path is gone, and with EALREADY if the disk is unfenced. The first also fails with
+ * EBUSY while a removed path still has commands.
  */
 struct vcs_reserve_path {
 	__aligned_u64 disk_id;

@@ -38,7 +38,7 @@ static struct {
 	uint64_t racing_key;		/* is registered at the same time as the local key */
 	unsigned int nr_new_keys;	/* registrations of a path that had no key */
 	bool reserved, persists;
-	bool locks_out, locked_out;	/* like a stock LIO, when it removes another session's key */
+	bool locks_out, locked_out;	/* like a stock LIO, after it removes a stale key */
 	bool has_too_many_keys, has_name_string;
 	bool cannot_abort, cannot_persist, keeps_keys, truncates;
 	bool broken[NR_SLOTS], remapped[NR_SLOTS];
