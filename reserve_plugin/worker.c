@@ -53,6 +53,7 @@ static void probe_relock(struct reserve_worker *worker)
 	struct reserve_disk *disk = path->disk;
 	u64 generation = reserve_view_generation_locked(disk->ctx);
 	u64 sent_ns = ktime_get_boottime_ns();
+	bool was_lost;
 	int err;
 
 	path->probe_needed = false;
@@ -77,9 +78,14 @@ static void probe_relock(struct reserve_worker *worker)
 	list_for_each_entry(other, &disk->paths, node)
 		if (other->key_seen_ns)
 			reserve_path_wake_locked(other);
-	if (!path->problem &&
-	    (!path->transport->test_ready || !reserve_command_relock(path, test_ready)))
-		disk->probe_pending_ms = 0;
+	if (path->problem ||
+	    (path->transport->test_ready && reserve_command_relock(path, test_ready)))
+		return;
+	was_lost = reserve_find_unresponsive_disk_locked(disk->ctx, RESERVE_FRESH_MS);
+	disk->probe_pending_ms = 0;
+	/* A fence may be waiting for the disk, so do not leave the report to the next tick. */
+	if (was_lost)
+		reserve_update_unfence_state_locked(disk->ctx);
 }
 
 /* Returns false if there was nothing to do. */

@@ -589,6 +589,19 @@ static void slow_probes_do_not_starve_a_fence(struct kunit *test)
 	KUNIT_EXPECT_EQ(test, fence_peer(test, INCARNATION, OFF_MS), VCS_FENCE_STORAGE);
 }
 
+static void return_of_a_disk_is_reported_at_once(struct kunit *test)
+{
+	join_with_watchdog(test);
+	path_a.reply_ms = 3 * WAIT_MS + PING_MS;
+	run_for(WAIT_MS);
+	path_a.reply_ms = 0;
+	run_for(2 * WAIT_MS);
+	KUNIT_EXPECT_EQ(test, world.state, VCS_UNFENCE_NO_STORAGE);
+	for (int i = 0; i < 2 * WAIT_MS && !reserve_fence_ready(NULL); i++)
+		run_for(1);
+	KUNIT_EXPECT_EQ(test, world.state, VCS_UNFENCE_COMPLETE);
+}
+
 static void standby_path_renews_the_lease_but_the_disk_is_lost(struct kunit *test)
 {
 	join_with_watchdog(test);
@@ -847,6 +860,7 @@ static struct kunit_case cases[] = {
 	KUNIT_CASE(r3_path_to_another_disk_of_the_cluster_is_not_used),
 	KUNIT_CASE(r2_fence_restores_a_released_reservation),
 	KUNIT_CASE(slow_probes_do_not_starve_a_fence),
+	KUNIT_CASE(return_of_a_disk_is_reported_at_once),
 	KUNIT_CASE(standby_path_renews_the_lease_but_the_disk_is_lost),
 	KUNIT_CASE(r6_node_without_watchdog_is_never_off),
 	KUNIT_CASE(r6_each_request_waits_out_the_lease),

@@ -223,6 +223,16 @@ static void sample_filesystem(const char *name, void *arg)
 		record_worst_stall(STALL_WITHDRAW);
 }
 
+/* vcs_reserve probes the disks, so it knows of a fault before the filesystems send any I/O. */
+static bool reserved_disk_is_lost(const char *cluster)
+{
+	char state[16];
+
+	file_read_line(state, sizeof(state), "/sys/cluster/%s/fence_methods/reserve/unfence_state",
+		       cluster);
+	return !strcmp(state, "no-storage");
+}
+
 enum stall fs_health_sample(const char *cluster)
 {
 	previous.nr_disks = current.nr_disks;
@@ -231,5 +241,7 @@ enum stall fs_health_sample(const char *cluster)
 	current.stall = STALL_NONE;
 	current.nr_disks = 0;
 	dlm_walk_lockspaces(sample_filesystem, NULL);
+	if (current.nr_disks && reserved_disk_is_lost(cluster))
+		record_worst_stall(STALL_DISK);
 	return current.stall;
 }

@@ -10,7 +10,7 @@
 
 static time_t now_s;
 static struct disk_activity disk;
-static const char *scsi_state;
+static const char *scsi_state, *unfence_state;
 
 int __wrap_clock_gettime(clockid_t clock, struct timespec *now)
 {
@@ -31,6 +31,8 @@ void __wrap_sysfs_read(char *text, size_t size, const char *dir, const char *fil
 
 bool __wrap_file_read_line(char *line, size_t size, const char *format, ...)
 {
+	if (strstr(format, "unfence_state"))
+		return snprintf(line, size, "%s", unfence_state);
 	return snprintf(line, size, "%s", strstr(format, "device/state") ? scsi_state : "");
 }
 
@@ -50,6 +52,7 @@ static int setup(void **state)
 {
 	disk = (struct disk_activity){ 0 };
 	scsi_state = "running";
+	unfence_state = "complete";
 	return sample_after(10) != STALL_NONE;
 }
 
@@ -77,12 +80,20 @@ static void test_reconnecting_path_is_reported(void **state)
 	assert_int_equal(sample_after(1), STALL_DISK);
 }
 
+static void test_disk_that_ignores_the_reservation_probes_is_reported(void **state)
+{
+	unfence_state = "no-storage";
+	assert_int_equal(sample_after(1), STALL_DISK);
+}
+
 int main(void)
 {
 	static const struct CMUnitTest tests[] = {
 		cmocka_unit_test_setup(test_busy_disk_is_not_hung, setup),
 		cmocka_unit_test_setup(test_hang_is_reported_soon_and_long_enough, setup),
 		cmocka_unit_test_setup(test_reconnecting_path_is_reported, setup),
+		cmocka_unit_test_setup(test_disk_that_ignores_the_reservation_probes_is_reported,
+				       setup),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);
