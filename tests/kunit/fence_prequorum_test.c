@@ -139,6 +139,48 @@ static void storage_fence_test(struct kunit *test)
 	EXPECT_UNTIL(world, fence_complete(world, 2));
 }
 
+/* Start a fence of member 2 in a two-node cluster, with a method that resolves the fence race. */
+static void start_storage_fence(struct world *world, u64 cookie)
+{
+	struct world_node *node = world_node(world, 1);
+
+	hang_agent(node);
+	node->view->expected_votes = 2;
+	node->view->quorum = 1;
+	vcs_fence_method_get("agent", false)->resolves_race = true;
+	KUNIT_EXPECT_EQ(world->test, 0, fence_member(world, cookie));
+	KUNIT_ASSERT_TRUE(world->test, world_until(world, READ_ONCE(node->attempt)));
+}
+
+/* R5: the member may have registered its key again since the first fence. */
+static void storage_fence_is_repeated_test(struct kunit *test)
+{
+	struct world *world = test->priv;
+
+	form_view(world, N1 | N2);
+	start_storage_fence(world, 1);
+	world_agent_done(world_node(world, 1), VCS_FENCE_STORAGE);
+	expect_result(world, 1, 1, true);
+	start_storage_fence(world, 2);
+	world_agent_done(world_node(world, 1), VCS_FENCE_FAILED);
+	expect_result(world, 2, 2, false);
+}
+
+/* R5, R6: once a majority has confirmed a member, no fence that began earlier may succeed. */
+static void confirmed_member_cancels_fence_test(struct kunit *test)
+{
+	struct world *world = test->priv;
+	struct vcs_unfence unfence = { .cluster = &world_node(world, 2)->cluster };
+
+	form_view(world, N1 | N2);
+	start_storage_fence(world, 1);
+	vcs_fence_confirm_membership(&unfence);
+	EXPECT_UNTIL(world, vcs_fence_renew_lease(&unfence, 0));
+	msleep(100);
+	KUNIT_EXPECT_EQ(test, READ_ONCE(world_node(world, 1)->nr_results), 1);
+	expect_result(world, 1, 1, false);
+}
+
 /* A node with unresponsive disks may have lost the fence race, so it tries no other method. */
 static void unresponsive_disk_test(struct kunit *test)
 {
@@ -471,6 +513,8 @@ static struct kunit_case cases[] = {
 	KUNIT_CASE(live_member_fenced_again_test),
 	KUNIT_CASE(failure_reported_test),
 	KUNIT_CASE(storage_fence_test),
+	KUNIT_CASE(storage_fence_is_repeated_test),
+	KUNIT_CASE(confirmed_member_cancels_fence_test),
 	KUNIT_CASE(unresponsive_disk_test),
 	KUNIT_CASE(fence_delay_test),
 	KUNIT_CASE(invalid_arguments_test),

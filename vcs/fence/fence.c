@@ -296,6 +296,7 @@ static int fence_deliver_locked(struct vcs_cluster *cluster, u32 from,
 					       msg->time_ms);
 		break;
 	case VCS_MSG_FENCE_ALIVE:
+		vcs_prequorum_invalidate_locked(cluster->fences, from);
 		vcs_fence_receive_alive_locked(cluster, from, msg);
 		return 0;
 	default:

@@ -8,8 +8,8 @@
  *
  * These fences are local, with no actor selection and no agreed messages. The methods run once, and
  * the provider receives the result and may retry. A request is valid only in the view in which it
- * was made. A success is remembered for that view, so that a member is not fenced twice. The next
- * view reports the fence to all members.
+ * was made. A power-off is remembered for that view, so that a member is not powered off twice. The
+ * next view reports the fence to all members.
  *
  * A storage-fenced node could still vote, so the target must be powered off. The exception is a
  * two-node cluster, where the target can continue only by fencing this node. There, storage fencing
@@ -109,12 +109,8 @@ static void prequorum_done_locked(struct vcs_fence_job *job)
 
 	if (target_is_reachable_again(pq))
 		pq->cancelled_ms = vcs_fence_now_ms();
-	if (job->storage_fence_suffices) {
-		pq->storage_only = true;
-		pq->lease_ms = job->request.lease_ms;
-	} else if (!pq->fenced_by || !strcmp(pq->fenced_by, CONFIRMED)) {
-		pq->storage_only = false;
-	}
+	pq->storage_only = job->storage_fence_suffices;
+	pq->lease_ms = job->request.lease_ms;
 	if (pq->fenced_by) {
 		job->result = VCS_FENCE_SUCCESS;
 		strscpy(job->method_name, pq->fenced_by, sizeof(job->method_name));
@@ -342,9 +338,12 @@ static const char *prequorum_prior_fence_method(const struct vcs_prequorum *pq)
 {
 	if (expiry_left_ms(pq->confirmed_ms))
 		return CONFIRMED;
-	/* Reuse an earlier success in this view, or a rebooted node would be powered off again. */
+	/*
+	 * Reuse an earlier power-off in this view, or a rebooted node would be powered off again.
+	 * A storage fence is repeated, because the node may have registered its key again.
+	 */
 	if (pq->incarnation && prequorum_view_is_current(pq) &&
-	    pq->reply == VCS_FENCE_SUCCESS)
+	    pq->reply == VCS_FENCE_SUCCESS && !pq->storage_only)
 		return "fenced-before";
 	return NULL;
 }
@@ -472,5 +471,19 @@ void vcs_prequorum_mark_alive_locked(struct vcs_cluster *cluster, u32 nodeid,
 		/* The member is alive, so an earlier successful fence must not be reused. */
 		if (incarnation && !pq->reply_pending)
 			pq->generation = 0;
+	}
+}
+
+void vcs_prequorum_invalidate_locked(struct vcs_fencing *fencing, u32 nodeid)
+{
+	struct vcs_prequorum *pq;
+
+	lockdep_assert_held(&fencing->cluster->lock);
+	vcs_prequorum_for_each(pq, fencing) {
+		if (pq->nodeid != nodeid)
+			continue;
+		discard_confirmation_locked(pq, "the node is reachable again");
+		pq->generation = 0;
+		vcs_fence_job_kick_locked(&pq->job);
 	}
 }
