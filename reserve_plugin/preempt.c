@@ -9,17 +9,19 @@
 
 u64 reserve_preempt_find_key(const u64 *keys, u32 nr, u64 own, u32 nodeid, u64 incarnation)
 {
+	bool has_incarnation = !incarnation;
 	u64 key, found = 0;
 
 	for (u32 i = 0; i < nr; i++) {
 		key = keys[i];
-		if (!((key ^ own) & VCS_RESERVE_KEY_CLUSTER) &&
-		    (key ^ own) & VCS_RESERVE_KEY_NODEID &&
-		    FIELD_GET(VCS_RESERVE_KEY_NODEID, key) == nodeid &&
-		    (!incarnation || !((key ^ incarnation) & VCS_RESERVE_KEY_INCARNATION)))
-			found = !found || found == key ? key : RESERVE_KEY_MULTIPLE;
+		if ((key ^ own) & VCS_RESERVE_KEY_CLUSTER ||
+		    !((key ^ own) & VCS_RESERVE_KEY_NODEID) ||
+		    FIELD_GET(VCS_RESERVE_KEY_NODEID, key) != nodeid)
+			continue;
+		has_incarnation |= !((key ^ incarnation) & VCS_RESERVE_KEY_INCARNATION);
+		found = !found || found == key ? key : RESERVE_KEY_MULTIPLE;
 	}
-	return found;
+	return has_incarnation ? found : 0;
 }
 
 void reserve_preempt_restart(struct reserve_preempt *op, u32 index, bool covered)

@@ -45,7 +45,7 @@ struct reserve_preempt {
 	} disks[VCS_DISKS_MAX];
 };
 
-/* Return the key of another node in the cluster of @own, or 0. Incarnation 0 matches any. */
+/* Return the key of another node, RESERVE_KEY_MULTIPLE, or 0. Incarnation 0 matches any key. */
 u64 reserve_preempt_find_key(const u64 *keys, u32 nr, u64 own, u32 nodeid, u64 incarnation);
 /* Call for each disk to start an attempt. It is read again, but an earlier preempt still counts. */
 void reserve_preempt_restart(struct reserve_preempt *op, u32 disk, bool covered);

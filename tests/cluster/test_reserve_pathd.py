@@ -135,6 +135,72 @@ def test_late_register_does_not_let_the_loser_fence_the_winner(lab):
     assert not cluster.san.preemptions(1, fenced), 'the fenced node has fenced the winner'
 
 
+@pytest.mark.release
+@pytest.mark.lab(hosts=3, disk_size=DISK_MIB)
+def test_node_that_registers_again_after_a_pre_quorum_fence_is_fenced_again(lab):
+    """R5: the preempt of a joining node ends after the link has returned, so the view stays."""
+    cluster = ReserveCluster(lab)
+    cluster.connect()
+    cluster.configure(cluster.nodeids, 'two_node = 1')
+    since = replace_pathd(cluster, 2, 'end')
+    cluster.up()
+    wait_stopped(cluster, 2, since)
+    cluster.wait_unfence([1], '^complete')
+    cluster.start_dlmd(1)
+    cluster.mount(1)
+    cluster.start_writers(1, lines=2000, pause_ms=100, shared=False)
+    # This write only makes the preempt slow.
+    cluster.san.hold(2)
+    lab.hosts[2].start('exec dd if=/dev/zero of=/dev/sda bs=4k count=1 oflag=direct '
+                       f'seek={DISK_MIB * 256 - 1}')
+    lab.sleep(0.2)
+    # The first fence is cancelled when the link returns, but the second is not.
+    for seconds_up in 6, 1:
+        cluster.isolate(2)
+        lab.sleep(1.5)
+        lab.network.heal()
+        lab.sleep(seconds_up)
+    since = lab.cursor()
+    cluster.san.hold(0)
+    lab.wait_for('fence-result, node 2.*storage-fenced', 1, 'kernel', since)
+    replace_pathd(cluster, 2)
+    cluster.wait_unfence([2], '^complete')
+    cluster.start_dlmd(2)
+    cluster.mount(2)
+    cluster.start_writers(2, lines=2000, pause_ms=20, shared=False)
+    cluster.wait_lines([2])
+
+    start = cluster.isolate(2)
+    fenced = cluster.wait_decided(1, 'fence-result 2 .*-fenced', start)
+    assert cluster.san.preemptions(2, start), 'the earlier fence was reused'
+    cluster.wait_lines([1])
+    cluster.verify(1)
+    assert not cluster.san.writes(2, fenced)
+
+
+@pytest.mark.release
+@one_disk
+def test_node_is_not_fenced_while_a_path_has_its_earlier_key(lab):
+    """R3: node 3 rejoins, and has replaced its earlier key on only one of two paths."""
+    cluster = ReserveCluster(lab).start()
+    cluster.write(1, 2)
+    cluster.scribble(3)
+    # The leave is not acknowledged, so the key stays.
+    lab.network.disconnect(3, CLUSTER_NETWORK)
+    lab.hosts[3].run('killall vcs-dlmd; vcsctl cluster down lab', 120)
+    cluster.wait_lines([1, 2])
+    lab.network.heal()
+    since = replace_pathd(cluster, 3, 'preempt')
+    cluster.up(3)
+    wait_stopped(cluster, 3, since)
+    assert len(set(cluster.keys_of(3))) == 2
+    start = isolate_and_fence(cluster, 3)
+    cluster.wait_decided(1, '.* 3 .*(two different keys|storage-fenced)', start)
+    assert not cluster.decided(1, fenced_entry(3), start)
+    cluster.wait_lines([1, 2])
+    cluster.verify(1)
+
+
 @pytest.mark.slow
 @pytest.mark.lab(hosts=3, disk_size=DISK_MIB, dlm=False)
 def test_node_that_is_paused_while_it_unfences_stays_fenced(lab):

@@ -23,6 +23,8 @@ static void keys_find_test(struct kunit *test)
 	KUNIT_EXPECT_EQ(test, reserve_preempt_find_key(keys, 3, own, 3, 0), keys[2]);
 	KUNIT_EXPECT_EQ(test, reserve_preempt_find_key(keys, 3, own, 4, 0), 0);
 	KUNIT_EXPECT_EQ(test, reserve_preempt_find_key(keys, 4, own, 3, 0), RESERVE_KEY_MULTIPLE);
+	/* R3: the node could still write through a path that has its earlier key. */
+	KUNIT_EXPECT_EQ(test, reserve_preempt_find_key(keys, 4, own, 3, 7), RESERVE_KEY_MULTIPLE);
 }
 
 static struct reserve_preempt *alloc_preempt(struct kunit *test, u32 nr_disks)
@@ -115,6 +117,19 @@ static void surviving_key_preempted_again_test(struct kunit *test)
 	KUNIT_EXPECT_TRUE(test, reserve_preempt_is_done(op));
 }
 
+/* R2, R3: the disk was removed between two attempts, and another one has taken its index. */
+static void abort_on_a_removed_disk_test(struct kunit *test)
+{
+	struct reserve_preempt *op = alloc_preempt(test, 1);
+
+	preempt_disk(test, op, 0, make_key(ALPHA, 3, 3, 7, 1));
+	reserve_preempt_restart(op, 0, false);
+	KUNIT_EXPECT_FALSE(test, reserve_preempt_needs_read(op, 0));
+	reserve_preempt_restart(op, 0, true);
+	KUNIT_EXPECT_FALSE(test, reserve_preempt_record_key(op, 0, 0));
+	KUNIT_EXPECT_FALSE(test, reserve_preempt_is_done(op));
+}
+
 static struct kunit_case cases[] = {
 	KUNIT_CASE(keys_find_test),
 	KUNIT_CASE(preempt_order_test),
@@ -122,6 +137,7 @@ static struct kunit_case cases[] = {
 	KUNIT_CASE(stale_key_test),
 	KUNIT_CASE(lost_preempt_reply_test),
 	KUNIT_CASE(surviving_key_preempted_again_test),
+	KUNIT_CASE(abort_on_a_removed_disk_test),
 	{}
 };
 
