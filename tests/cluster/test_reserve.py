@@ -99,6 +99,29 @@ def test_exactly_one_of_two_nodes_survives_a_partition(lab):
 
 
 @pytest.mark.slow
+@pytest.mark.lab(hosts=3, disk_size=DISK_MIB)
+def test_survivor_with_one_path_keeps_its_lease_during_a_slow_preempt(lab):
+    """R6: with two nodes, only the disk can renew the lease."""
+    cluster = ReserveCluster(lab)
+    cluster.connect(paths=PATHS[:1])
+    cluster.configure(cluster.nodeids, 'two_node = 1')
+    cluster.up()
+    cluster.start_dlmd()
+    cluster.write()
+    cluster.scribble(2)
+    start = lab.now()
+    cluster.san.hold(2)
+    lab.sleep(0.1)
+    assert cluster.san.logged(f'holds {IQN}:2', start)
+    lab.hosts[2].kill()
+    lab.sleep(12)
+    cluster.san.hold(0)
+    cluster.wait_lines([1])
+    cluster.check_fenced(2, start)
+    cluster.verify(1)
+
+
+@pytest.mark.slow
 @one_disk
 def test_nodes_that_restart_fence_the_missing_one(lab):
     cluster = ReserveCluster(lab).start()

@@ -593,9 +593,8 @@ static void return_of_a_disk_is_reported_at_once(struct kunit *test)
 {
 	join_with_watchdog(test);
 	path_a.reply_ms = 3 * WAIT_MS + PING_MS;
-	run_for(WAIT_MS);
+	run_for(3 * WAIT_MS);
 	path_a.reply_ms = 0;
-	run_for(2 * WAIT_MS);
 	KUNIT_EXPECT_EQ(test, world.state, VCS_UNFENCE_NO_STORAGE);
 	for (int i = 0; i < 2 * WAIT_MS && !reserve_fence_ready(NULL); i++)
 		run_for(1);
