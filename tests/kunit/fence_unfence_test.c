@@ -221,6 +221,20 @@ static void membership_is_confirmed_test(struct kunit *test)
 	fake_end(test, cluster);
 }
 
+/* R5, R6: the provider may deliver messages in a minority, while the majority fences this node. */
+static void minority_confirms_nothing_test(struct kunit *test)
+{
+	struct vcs_cluster *cluster = unfenced_member(test);
+
+	KUNIT_EXPECT_EQ(test, 0, fake_quorate(false));
+	msleep(WAIT_MS);
+	vcs_fence_confirm_membership(unfence);
+	vcs_fence_renew_lease(unfence, 500);
+	msleep(WAIT_MS);
+	KUNIT_EXPECT_EQ(test, vcs_fence_renew_lease(unfence, 0), 0);
+	fake_end(test, cluster);
+}
+
 static void fence_target_cannot_renew_test(struct kunit *test)
 {
 	struct vcs_cluster *cluster = unfenced_member(test);
@@ -297,6 +311,7 @@ static struct kunit_case cases[] = {
 	KUNIT_CASE(absent_node_needs_fence_test),
 	KUNIT_CASE(renewal_counts_from_request_test),
 	KUNIT_CASE(membership_is_confirmed_test),
+	KUNIT_CASE(minority_confirms_nothing_test),
 	KUNIT_CASE(fence_target_cannot_renew_test),
 	KUNIT_CASE(no_lease_never_powered_off_test),
 	KUNIT_CASE(old_incarnation_cannot_renew_test),

@@ -137,6 +137,8 @@ $(unit)/guestd/hook_test: mocked += clock_gettime usleep epoll_wait shared_mount
 $(unit)/guestd/watch_test: mocked += clock_gettime inotify_add_watch virConnectOpen \
 	virConnectSetKeepAlive virEventAddHandle virEventAddTimeout virEventRunDefaultImpl
 
+$(unit)/pathd/nodes_test: mocked += vcs_client_open vcs_client_close vcs_client_begin \
+	vcs_client_put_string vcs_client_dump vcs_client_call
 $(unit)/pathd/nvme_test: mocked += ioctl
 $(unit)/pathd/unfence_test: mocked += ioctl close file_read_line open path_is_unchanged \
 	poll clock_gettime

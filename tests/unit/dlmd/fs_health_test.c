@@ -31,7 +31,7 @@ void __wrap_sysfs_read(char *text, size_t size, const char *dir, const char *fil
 
 bool __wrap_file_read_line(char *line, size_t size, const char *format, ...)
 {
-	if (strstr(format, "unfence_state"))
+	if (!strcmp(format, "/sys/cluster/%s/fence_methods/reserve/unfence_state"))
 		return snprintf(line, size, "%s", unfence_state);
 	return snprintf(line, size, "%s", strstr(format, "device/state") ? scsi_state : "");
 }

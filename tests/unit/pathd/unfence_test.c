@@ -332,6 +332,17 @@ static void r5_register_does_not_restore_a_preempted_key(void **state)
 	assert_int_equal(array.nr_new_keys, 0);
 }
 
+static void r5_register_is_conditional_on_each_covered_disk(void **state)
+{
+	const int states[] = { VCS_DISK_STATE_ACTIVATING, VCS_DISK_STATE_REMOVING };
+
+	for (size_t i = 0; i < ARRAY_SIZE(states); i++) {
+		setup(state);
+		host.disk.state = states[i];
+		r5_register_does_not_restore_a_preempted_key(state);
+	}
+}
+
 /* The fence has not named an incarnation, so it has succeeded before the new key existed. */
 static void r5_unconfirmed_key_is_unregistered(void **state)
 {
@@ -486,6 +497,7 @@ int main(void)
 		cmocka_unit_test_setup(restarted_daemon_accepts_the_key_that_it_finds, setup),
 		cmocka_unit_test_setup(disk_can_be_added_again, setup),
 		cmocka_unit_test_setup(r5_register_does_not_restore_a_preempted_key, setup),
+		cmocka_unit_test_setup(r5_register_is_conditional_on_each_covered_disk, setup),
 		cmocka_unit_test_setup(r5_unconfirmed_key_is_unregistered, setup),
 		cmocka_unit_test_setup(slow_majority_is_awaited, setup),
 		cmocka_unit_test_setup(key_is_unregistered_if_the_node_has_left, setup),
