@@ -292,10 +292,11 @@ void cman_recover_after_pause(struct cman_sm *sm, u32 late_ms)
 }
 
 /*
- * A member that still sends heartbeats no longer counts as fenced, because the administrator may
- * have confirmed the fence by mistake. The exception is a member that is already marked as ended.
+ * A member that still sends messages no longer counts as fenced. The administrator may have
+ * confirmed the fence by mistake, or a storage-fenced node may be about to register its key again.
+ * The exception is a member that is already marked as ended.
  */
-void cman_recover_note_heartbeat(struct cman_sm *sm, u32 index)
+void cman_recover_note_alive(struct cman_sm *sm, u32 index)
 {
 	sm->recover.fenced &= ~cman_bit(index) | cman_ended_acceptors(sm);
 	sm->recover.fenced_all &= sm->recover.fenced;

@@ -8,8 +8,8 @@
 /* The next two functions return the nodes that must be sent a new join challenge. */
 cman_set cman_recover_tick(struct cman_sm *sm);
 cman_set cman_recover_fence_result(struct cman_sm *sm, u64 cookie, bool success);
-/* Handle a heartbeat from member @index, which may disprove an earlier fence result. */
-void cman_recover_note_heartbeat(struct cman_sm *sm, u32 index);
+/* Call for each message from member @index, because it may disprove an earlier fence result. */
+void cman_recover_note_alive(struct cman_sm *sm, u32 index);
 /* Stop counting the nodes in @set as continuously present (see recover.base). */
 void cman_recover_remove_from_base(struct cman_sm *sm, cman_set set);
 void cman_recover_after_pause(struct cman_sm *sm, u32 late_ms);

@@ -200,8 +200,6 @@ static enum cman_drop sm_recv_hello(struct cman_sm *sm, const struct cman_from *
 {
 	cman_detect_recv_hello(sm, from, msg);
 	cman_bootstrap_cancel_off_confirmation(sm, from->index);
-	if (from->member)
-		cman_recover_note_heartbeat(sm, from->index);
 	cman_paxos_observe_ballot(&sm->paxos, msg->ballot);
 	if (sm->role != CMAN_ROLE_MEMBER) {
 		if (msg->role == CMAN_ROLE_MEMBER && !cman_is_removed(sm) &&
@@ -381,6 +379,8 @@ static enum cman_drop sm_handle_packet(struct cman_sm *sm, const struct cman_eve
 		      cman_is_member(sm, from.index, from.incarnation);
 	if (sm->leave.lingering && msg.type != CMAN_MSG_HELLO)
 		return CMAN_DROP_STATE;
+	if (from.member)
+		cman_recover_note_alive(sm, from.index);
 	return sm_dispatch_msg(sm, &from, &msg);
 }
 

@@ -52,6 +52,25 @@ static void complete_storage_fence(struct sm_world *w, u32 n)
 	sm_flush(w);
 }
 
+/* The storage-fenced peer gets a message agreed, which lets it register its key again. */
+static void two_node_fenced_peer_submits_test(struct kunit *test)
+{
+	struct sm_world *w = sm_world_formed(test, 2, true);
+
+	w->cut[1] = ~0ULL;
+	sm_ticks(w, 20);
+	w->cut[1] = 0;
+	sm_ticks(w, 5);
+	complete_storage_fence(w, 0);
+	w->drop_type = CMAN_MSG_HELLO;
+	sm_submit(w, 1, 'x', 0);
+	sm_flush(w);
+	KUNIT_ASSERT_NOT_NULL(test, sm_find(&w->nodes[1], CMAN_ACT_DELIVER, 0));
+	sm_crash(w, 1, 60);
+	KUNIT_EXPECT_NULL(test, sm_find(&w->nodes[0], CMAN_ACT_VIEW, 0));
+	KUNIT_EXPECT_NOT_NULL(test, sm_find(&w->nodes[0], CMAN_ACT_FENCE, 0));
+}
+
 static struct sm_world *mutually_fenced_world(struct kunit *test)
 {
 	struct sm_world *w = sm_world_formed(test, 2, true);
@@ -611,6 +630,7 @@ static void ended_is_not_fenced_test(struct kunit *test)
 
 static struct kunit_case cman_recover_cases[] = {
 	KUNIT_CASE(two_node_test),
+	KUNIT_CASE(two_node_fenced_peer_submits_test),
 	KUNIT_CASE(two_node_both_fenced_test),
 	KUNIT_CASE(two_node_both_fenced_busy_test),
 	KUNIT_CASE(majority_restarts_test),
