@@ -50,7 +50,7 @@ int reserve_fence_step_relock(struct reserve_worker *worker)
 {
 	struct reserve_path *path = worker->path;
 	struct reserve_ctx *ctx = path->disk->ctx;
-	u32 disk = path->disk - ctx->disks;
+	u32 nr_preempts, disk = path->disk - ctx->disks;
 	struct reserve_fence *fence;
 	u64 key, request;
 	int err;
@@ -60,13 +60,15 @@ int reserve_fence_step_relock(struct reserve_worker *worker)
 		    !reserve_preempt_needs_read(&fence->preempt, disk))
 			continue;
 		request = fence->request->id;
+		nr_preempts = fence->preempt.disks[disk].nr_preempts;
 		fence->users++;
 		err = reserve_read_keys_relock(worker);
 		key = err ? 0 : reserve_preempt_find_key(worker->keys->keys, worker->keys->nr,
 							 ctx->key, fence->nodeid,
 							 fence->incarnation);
-		/* If the request has ended, the victim may have rejoined, so ignore its key. */
+		/* The key is outdated if the request has ended, or another worker has preempted. */
 		if (!err && fence_has_request(fence, request) &&
+		    nr_preempts == fence->preempt.disks[disk].nr_preempts &&
 		    reserve_preempt_record_key(&fence->preempt, disk, key)) {
 			bool was_aborted = fence->preempt.disks[disk].aborted;
 

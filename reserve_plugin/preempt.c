@@ -88,6 +88,7 @@ void reserve_preempt_cmd_done(struct reserve_preempt *op, u32 index, bool aborte
 {
 	op->disks[index].state = RESERVE_PREEMPT_FOUND;
 	op->disks[index].aborted = aborted;
+	op->disks[index].nr_preempts++;
 }
 
 bool reserve_preempt_is_done(const struct reserve_preempt *op)

@@ -41,6 +41,7 @@ struct reserve_preempt {
 	struct reserve_preempt_disk {
 		u64 key;	/* valid in FOUND and later states */
 		enum reserve_preempt_state state;
+		u32 nr_preempts;	/* completed commands, whether or not they succeeded */
 		bool aborted;	/* a PREEMPT AND ABORT of @key has succeeded */
 	} disks[VCS_DISKS_MAX];
 };

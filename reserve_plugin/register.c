@@ -164,14 +164,11 @@ static int register_and_verify_relock(struct reserve_worker *worker)
 int reserve_register_step_relock(struct reserve_worker *worker)
 {
 	struct reserve_path *path = worker->path;
-	int err;
 
-	if (path->registering || !path->disk->unfenced)
+	/* A delayed preempt of another worker must not succeed through an unverified key. */
+	if (hweight_long(path->active_workers) > 1 || !path->disk->unfenced)
 		return -ENODATA;
-	path->registering = true;
-	err = register_and_verify_relock(worker);
-	path->registering = false;
-	return err;
+	return register_and_verify_relock(worker);
 }
 
 static bool path_relies_on_claim(const struct reserve_path *path, const struct device *sdev)

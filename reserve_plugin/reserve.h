@@ -46,7 +46,6 @@ struct reserve_path {
 	enum vcs_reserve_path_state state;
 	const char *problem;		/* why multipath does not have the path, or NULL */
 	bool out_of_use;		/* at the last check, no other user had claimed the path */
-	bool registering;		/* a worker is in the registration step */
 	bool register_sent;		/* an unverified REGISTER took or may take effect */
 	bool probe_needed;		/* a probe must be sent to renew the lease */
 	bool probe_failed;		/* the last probe got no answer */

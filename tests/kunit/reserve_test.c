@@ -185,6 +185,18 @@ static void r2_earlier_preempt_does_not_cover_a_new_registration(struct kunit *t
 	EXPECT_FENCE(test, INCARNATION, VCS_FENCE_FAILED);
 }
 
+/* A second preempt would find no key, and the fence could then never succeed. */
+static void r2_keys_from_before_the_preempt_are_ignored(struct kunit *test)
+{
+	join_with_one_disk(test, "a");
+	add_new_path();
+	path_a.reply_ms = 20;
+	for (new_path.reply_ms = 40; new_path.reply_ms <= 120; new_path.reply_ms += 10) {
+		set_peer_key(make_key(2, new_path.reply_ms, 1));
+		EXPECT_FENCE(test, new_path.reply_ms, VCS_FENCE_STORAGE);
+	}
+}
+
 static void r2_key_removal_is_verified(struct kunit *test)
 {
 	join_cluster();
@@ -388,6 +400,22 @@ static void r5_new_path_waits_for_an_old_one(struct kunit *test)
 	path_a.broken = false;
 	run_for(WAIT_MS);
 	KUNIT_EXPECT_TRUE(test, new_path.released);
+}
+
+/* The outstanding command could be a preempt, which the new registration would let through. */
+static void r5_path_is_not_registered_during_another_command(struct kunit *test)
+{
+	join_with_one_disk(test, "a");
+	add_new_path();
+	path_a.reply_ms = 3 * WAIT_MS;
+	run_for(WAIT_MS / 2);
+	path_a.reply_ms = 0;
+	path_a.in_multipath = false;
+	*path_a.key = 0;
+	run_for(2 * WAIT_MS);
+	KUNIT_EXPECT_EQ(test, *path_a.key, 0);
+	run_for(2 * WAIT_MS);
+	KUNIT_EXPECT_NE(test, *path_a.key, 0);
 }
 
 static void r5_new_path_waits_for_the_majority(struct kunit *test)
@@ -828,6 +856,7 @@ static struct kunit_case cases[] = {
 	KUNIT_CASE(r2_fence_waits_for_the_abort),
 	KUNIT_CASE(r2_failed_preempt_proves_nothing),
 	KUNIT_CASE(r2_earlier_preempt_does_not_cover_a_new_registration),
+	KUNIT_CASE(r2_keys_from_before_the_preempt_are_ignored),
 	KUNIT_CASE(r2_key_removal_is_verified),
 	KUNIT_CASE(r2_cancelled_request_preempts_nothing),
 	KUNIT_CASE(r2_next_request_reads_the_keys_again),
@@ -844,6 +873,7 @@ static struct kunit_case cases[] = {
 	KUNIT_CASE(r5_no_key_without_quorum),
 	KUNIT_CASE(r5_first_key_needs_the_majority),
 	KUNIT_CASE(r5_new_path_waits_for_an_old_one),
+	KUNIT_CASE(r5_path_is_not_registered_during_another_command),
 	KUNIT_CASE(r5_new_path_waits_for_the_majority),
 	KUNIT_CASE(r5_earlier_renewal_releases_no_path),
 	KUNIT_CASE(r5_majority_of_a_later_view_releases_no_path),
