@@ -2,6 +2,7 @@
 """Recovery with many GFS2 filesystems."""
 
 import os
+import re
 import signal
 
 import pytest
@@ -44,6 +45,49 @@ def test_survivors_share_the_replay(lab):
     assert (sorted((int(event.match[1]), event.nodeid) for event in searches) ==
             [(1, 2), (2, 2), (3, 2), (4, 1), (5, 2)])
     assert lab.now() - failure < 1.5, 'a survivor waited for GFS2 to retry a busy journal'
+    mounts.verify(1)
+
+
+def dlmd_wakeups_per_second(node):
+    def total():
+        status = node.host.run('cat /proc/$(pidof vcs-dlmd)/task/*/status')
+        return sum(map(int, re.findall(r'^voluntary_ctxt_switches:\s+(\d+)', status, re.M)))
+
+    before = total()
+    node.host.lab.sleep(2)
+    return (total() - before) / 2
+
+
+@pytest.mark.slow
+@pytest.mark.lab(**filesystems.needs(10) | {'disk_log': True}, **CMAN_ONLY)
+def test_waiting_filesystems_do_not_keep_the_daemon_busy(lab):
+    """The daemon has the highest priority, so its polling could starve the kernel's recovery."""
+    cluster = Cluster(lab)
+    mounts = Filesystems(cluster, 10).mkfs()
+    mounts.join()
+    mounts.mount(1, 3)
+
+    # Node 2 cannot verify its disks while the other nodes cannot write the marker.
+    for nodeid in 1, 3:
+        lab.disk.hold(nodeid)
+    mounting = lab.hosts[2].spawn(f"""
+        for i in $(seq 10); do mkdir -p /mnt/$i; mount -t gfs2 {mounts.device}$i /mnt/$i & done
+        wait""", 'mount')
+    lab.sleep(1)
+    assert dlmd_wakeups_per_second(cluster[2]) < 300
+    for nodeid in 1, 3:
+        lab.disk.release(nodeid)
+    mounting.wait()
+
+    mounts.start_writers(3, lines=1)
+    for nodeid in 1, 2:
+        lab.disk.hold(nodeid)
+    lab.hosts[3].kill()
+    lab.sleep(15)
+    assert max(dlmd_wakeups_per_second(cluster[nodeid]) for nodeid in (1, 2)) < 100
+    for nodeid in 1, 2:
+        lab.disk.release(nodeid)
+    mounts.start_writers(1, 2, lines=1)
     mounts.verify(1)
 
 

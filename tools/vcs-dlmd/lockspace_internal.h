@@ -104,7 +104,7 @@ struct lockspace {
 	bool wait_reported;		/* "journals" is published as the group's wait cause */
 	int poll_ms;
 	uint64_t queried_until_ms;	/* other DLMs may send status queries until this time */
-	uint64_t addr_wait_until_ms;	/* see ls_prepare_failed_members() */
+	uint64_t started_ms;		/* when the latest recovery started */
 	uint64_t check_at_ms;		/* time of the next ls_check_gfs2_hangs() */
 	pid_t replay_worker;		/* see replay_is_in_progress() */
 	unsigned int withdrawn_ms;	/* duration of the withdrawal, excluding recoveries */

@@ -19,6 +19,7 @@
 #include "nodelist_check.h"
 
 #define POLL_MAX_MS	400
+#define POLL_AGE_RATIO	32		/* see ls_urgent_poll_limit_ms() */
 #define SLOW_MOUNT_MS	5000		/* log an admission that takes this long */
 #define PEER_STOP_MS	500		/* time allowed for peers to stop their DLMs */
 
@@ -29,7 +30,7 @@ static void ls_set_waiting(struct lockspace *ls, bool waiting)
 	pthread_mutex_unlock(&lockspaces_lock);
 }
 
-/* Wait up to @ms for an event. A handover can happen only while every thread is waiting here. */
+/* Wait up to @ms for an event. A handover can happen only while every thread is waiting. */
 static void ls_wait(struct lockspace *ls, int ms)
 {
 	struct pollfd fds[2] = {
@@ -83,14 +84,24 @@ static int ls_wait_for_admission(struct lockspace *ls)
 /* Verify that the disk is not a copy (safety.rst, D4). Returns 0, or the error for the mount. */
 static int ls_check_disk(struct lockspace *ls)
 {
+	/* One disk is checked at a time. The other mounts sleep here instead of polling. */
+	static pthread_mutex_t queue = PTHREAD_MUTEX_INITIALIZER;
 	int ret;
 
 	if (ls->disk.admitted)
 		return 0;
 	ls->disk.device = ls->plocks.device;
+	if (ls->disk.device) {
+		ls_set_waiting(ls, true);
+		pthread_mutex_lock(&queue);
+		ls_set_waiting(ls, false);
+	}
 	while ((ret = health_group_join_status() ?: disk_check_poll(&ls->disk)) == -EAGAIN)
 		ls_wait(ls, POLL_MIN_MS);
-	if (!ret && ls->disk.device)
+	if (!ls->disk.device)
+		return ret;
+	pthread_mutex_unlock(&queue);
+	if (!ret)
 		heartbeat_add_disk(ls->name);
 	return ret;
 }
@@ -242,16 +253,27 @@ static int ms_until(uint64_t at_ms)
 }
 
 /*
+ * Return the longest poll timeout while other nodes are waiting for this node. It grows with the
+ * age of the recovery: the daemon outranks the kernel threads that it waits for, so on a slow host
+ * many lockspaces that poll at a fixed rate can starve those threads.
+ */
+static int ls_urgent_poll_limit_ms(const struct lockspace *ls)
+{
+	uint64_t ms = (now_ms() - ls->started_ms) / POLL_AGE_RATIO;
+
+	return ms < RETRY_MS ? RETRY_MS : ms > POLL_MAX_MS ? POLL_MAX_MS : ms;
+}
+
+/*
  * Return the next poll timeout. It backs off exponentially, because many lockspaces may be polling
  * while recovery needs the CPU. @idle means that nothing is left to send and no leave is requested.
  */
 static int ls_poll_timeout_ms(struct lockspace *ls, bool idle)
 {
-	/* Poll quickly while other nodes are waiting for this node. */
-	bool urgent = ls->state == LS_PREPARING || ls->state == LS_RECOVERING ||
-		      (ls->state == LS_WAIT_JOURNALS && ls->journal.has_waiters) ||
-		      stall_is_suspected(&ls->monitor, now_ms());
-	int max_ms = urgent ? RETRY_MS : POLL_MAX_MS;
+	bool sampling = stall_is_suspected(&ls->monitor, now_ms());
+	bool urgent = sampling || ls->state == LS_PREPARING || ls->state == LS_RECOVERING ||
+		      (ls->state == LS_WAIT_JOURNALS && ls->journal.has_waiters);
+	int max_ms = sampling ? RETRY_MS : urgent ? ls_urgent_poll_limit_ms(ls) : POLL_MAX_MS;
 	int ms = ls->poll_ms < max_ms ? ls->poll_ms : max_ms;
 
 	if (!urgent && !idle)

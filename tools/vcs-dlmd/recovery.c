@@ -107,7 +107,7 @@ static bool ls_prepare_failed_members(struct lockspace *ls)
 	ls->will_miss_failure = false;
 	if (ls_remove_failed_addrs(ls))
 		return true;
-	if (now_ms() < ls->addr_wait_until_ms)
+	if (now_ms() < ls->started_ms + ADDR_WAIT_MS)
 		return false;
 	if (!gfs2_exists(ls->cluster, ls->name))
 		return !strncmp(ls->name, "lvm_", 4);
@@ -291,7 +291,7 @@ static void on_start(struct vcs_listener *listener, const struct vcs_change *cha
 	journal_map_set_members(&ls->journal_map, change);
 	pthread_mutex_unlock(&lockspaces_lock);
 	ls->poll_ms = POLL_MIN_MS;
-	ls->addr_wait_until_ms = now_ms() + ADDR_WAIT_MS;
+	ls->started_ms = now_ms();
 }
 
 /* The other members have completed a recovery, so their status queries will soon end. */

@@ -61,5 +61,6 @@ void stall_note_sample(struct stall_monitor *monitor, const struct stall_sample 
 
 bool stall_is_suspected(const struct stall_monitor *monitor, uint64_t now_ms)
 {
-	return monitor->quiet_ms && now_ms - monitor->quiet_ms >= RETRY_LATE_MS;
+	return monitor->freeze_seen && monitor->quiet_ms &&
+	       now_ms - monitor->quiet_ms >= RETRY_LATE_MS;
 }

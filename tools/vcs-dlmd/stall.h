@@ -55,7 +55,7 @@ struct stall_monitor {
 /* GFS2 has reported the result of a replay attempt: it has @replayed or skipped a journal. */
 void stall_note_uevent(struct stall_monitor *monitor, bool replayed);
 void stall_note_sample(struct stall_monitor *monitor, const struct stall_sample *sample);
-/* Return true if GFS2's once-a-second replay uevent is late. The caller then samples faster. */
+/* Return true if GFS2's once-a-second uevent is late during a freeze. Sample faster then. */
 bool stall_is_suspected(const struct stall_monitor *monitor, uint64_t now_ms);
 
 #endif

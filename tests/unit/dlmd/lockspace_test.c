@@ -388,9 +388,9 @@ static void test_only_lvm_may_ignore_a_held_address(void **state)
 
 	has_gfs2 = false;
 	strcpy(ls->name, "lvm_pool");
-	ls->addr_wait_until_ms = UINT64_MAX;
+	ls->started_ms = now_ms();
 	assert_false(ls_prepare_failed_members(ls));
-	ls->addr_wait_until_ms = 0;
+	ls->started_ms = now_ms() - ADDR_WAIT_MS;
 	assert_true(ls_prepare_failed_members(ls));
 	assert_int_equal(ls->orphans.need, REPLAY_NOT_NEEDED);
 	strcpy(ls->name, "0123456789ABCDEF0123456789ABCDEF");
@@ -405,7 +405,7 @@ static void test_held_address_keeps_a_required_replay(void **state)
 	struct lockspace *ls = recover_with_held_addr();
 
 	has_gfs2 = true;
-	ls->addr_wait_until_ms = 0;
+	ls->started_ms = now_ms() - ADDR_WAIT_MS;
 	ls->orphans.need = REPLAY_REQUIRED;
 	assert_true(ls_prepare_failed_members(ls));
 	assert_int_equal(ls->orphans.need, REPLAY_REQUIRED);
@@ -419,7 +419,7 @@ static void test_released_address_does_not_end_a_requested_replay(void **state)
 	struct lockspace *ls = recover_with_held_addr();
 
 	has_gfs2 = true;
-	ls->addr_wait_until_ms = 0;
+	ls->started_ms = now_ms() - ADDR_WAIT_MS;
 	replayed_orphans = false;
 	assert_true(ls_prepare_failed_members(ls) && ls_replay_orphans(ls) && replayed_orphans);
 	ls->orphans.result = REPLAY_FAILED;
