@@ -108,6 +108,9 @@ def apply_variant(needs, variant, any_dlm, any_manager):
         return None
     if variant.startswith(('debug', 'realtime')) and needs.mode == 'qemu':
         return None
+    # A test that asks for the newest kernel needs a feature that the others lack.
+    if needs.kernel == 'sid' and changes.get('kernel', 'sid') != 'sid':
+        return None
     if needs.debian:
         # systemd keeps every CPU busy.
         changes['cpus'] = 1

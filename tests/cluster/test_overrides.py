@@ -37,6 +37,13 @@ def fail_fence(lab, nodeid, fault):
     lab.wait_for(f'off {nodeid} replied error', source='power', since=since)
 
 
+def join_spare_group(host):
+    """A node that is in a group cannot leave, and is fenced when it fails."""
+    since = host.lab.cursor()
+    host.spawn('exec vcsctl run --group spare lab -- sleep 1000', 'spare')
+    host.lab.wait_for('running on this node', host.nodeid, 'spare', since)
+
+
 def kill_unfenceable_node(lab, nodeid):
     fail_fence(lab, nodeid, lab.hosts[nodeid].kill)
 
@@ -212,9 +219,7 @@ def test_fence_does_not_power_on_a_removed_node(lab):
     cluster = start_from_files(lab)
     for node in cluster.select([1, 2]):
         node.host.put(configuration.FENCE_CONF, REBOOTING_FENCE_CONF, 0o600)
-    # A node that is in a group cannot leave, and is fenced when it fails.
-    lab.hosts[3].run('exec vcsctl run --group spare lab -- sleep 1000 >/dev/null 2>&1 &')
-    configuration.wait_output(lab.hosts[3], 'listener list lab', 'spare')
+    join_spare_group(lab.hosts[3])
     since = lab.cursor()
     removal = lab.hosts[2].spawn('exec vcsctl node remove lab node3 --yes', 'remove')
     lab.wait_for('has lost its vote', 2, 'remove', since)
@@ -356,7 +361,7 @@ def test_quorate_nodes_that_wait_for_a_fence_are_not_removed(lab):
 def test_journals_of_live_members_do_not_refuse_a_confirmation(lab):
     cluster = Cluster(lab)
     filesystem = gfs2.Gfs2(cluster).start(1, 2)
-    cluster[3].host.run('exec vcsctl run --group spare lab -- sleep 1000 >/dev/null 2>&1 &')
+    join_spare_group(lab.hosts[3])
     for nodeid in 1, 2:
         filesystem.start_writer(nodeid, f'own{nodeid}', pause_ms=200)
     kill_unfenceable_node(lab, 3)
