@@ -4,6 +4,7 @@
 #include <search.h>
 #include <stdlib.h>
 #include <sys/queue.h>
+#include "lib/libc_compat.h"
 #include "plock.h"
 
 /*

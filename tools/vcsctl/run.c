@@ -15,12 +15,12 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
-#include <sys/pidfd.h>
 #include <sys/prctl.h>
 #include <sys/signalfd.h>
 #include <sys/wait.h>
 #include <unistd.h>
 #include "lib/daemon.h"
+#include "lib/libc_compat.h"
 #include "lib/subreaper.h"
 #include "cluster_lock.h"
 #include "node_name.h"
