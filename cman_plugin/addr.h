@@ -38,6 +38,31 @@ static inline void cman_addr_to_wire(struct cman_endpoint *endpoint, const union
 	endpoint->port = ntohs(addr->in.sin_port);
 }
 
+/* Set the addresses of all links of the zeroed @node. */
+static inline void cman_addrs_to_wire(struct cman_node *node, const union cman_addr *addrs)
+{
+	u32 link;
+
+	for (link = 0; link < VCS_LINKS_MAX; link++)
+		if (!link || addrs[link].sa.sa_family)
+			cman_addr_to_wire(&node->addr[link], &addrs[link]);
+}
+
+/* Convert the addresses of a nodelist entry. Returns false if one of them is not unicast. */
+static inline bool cman_addrs_from_entry(union cman_addr *addrs,
+					 const struct vcs_nodelist_entry *entry)
+{
+	bool valid = true;
+	u32 link;
+
+	for (link = 0; link < VCS_LINKS_MAX; link++) {
+		memcpy(&addrs[link], &entry->addr[link], sizeof(*addrs));
+		if (!link || addrs[link].sa.sa_family)
+			valid &= cman_addr_is_unicast(&addrs[link]);
+	}
+	return valid;
+}
+
 static inline void cman_addr_from_wire(union cman_addr *addr, const struct cman_endpoint *endpoint)
 {
 	struct in6_addr ip;

@@ -16,6 +16,7 @@
 
 #include "proto/members.h"
 #include "engine.h"
+#include "links.h"
 #include "nodelist.h"
 #include "send.h"
 #include "timer.h"
@@ -94,8 +95,10 @@ static void engine_step_locked(struct cman_engine *engine, struct cman_event *ev
 		else
 			queue_action_locked(engine, action);
 	}
-	if (event->type == CMAN_EV_TICK)
+	if (event->type == CMAN_EV_TICK) {
 		cman_tx_removal_notices_locked(engine);
+		cman_links_tick_locked(engine, queue_log_locked);
+	}
 	if (!kfifo_is_empty(&engine->queue) || engine->broken)
 		queue_work(engine->wq, &engine->upcalls);
 }
@@ -256,7 +259,7 @@ static const u8 *reassemble_message_locked(struct cman_engine *engine,
 					   const struct cman_packet *packet, size_t *len)
 {
 	*len = packet->len;
-	if (packet->data[0] != CMAN_LINK_FRAGMENT)
+	if (packet->data[0] != CMAN_CTL_FRAGMENT)
 		return packet->data;
 	return cman_frag_reassemble(&engine->reassembly[packet->index], &packet->outer,
 				    packet->data, packet->len, len);
@@ -288,18 +291,25 @@ static enum cman_drop receive_packet_locked(struct cman_engine *engine,
 	 */
 	if (packet->next_key && !packet->foreign)
 		cman_keys_switch_tx_key(&engine->keys);
-	if (type == CMAN_LINK_PROBE || type == CMAN_LINK_PROBE_REPLY)
+	if (type == CMAN_CTL_PROBE || type == CMAN_CTL_PROBE_REPLY)
 		return cman_remote_recv_probe_locked(engine, packet);
 	switch (cman_replay_check(&remote->replay, &packet->outer,
 				  cman_msg_is_time_sensitive(type), cman_now_ms(),
 				  cman_max_delay_ms(engine))) {
 	case CMAN_REPLAY_ACCEPT:
+		cman_links_note_rx_locked(remote, packet->from);
 		break;
 	case CMAN_REPLAY_PROBE:
 		cman_remote_probe_locked(engine, packet);
 		return CMAN_DROP_REPLAY;
 	default:
-		return CMAN_DROP_REPLAY;
+		if (cman_remote_nr_links(remote) == 1 ||
+		    !cman_replay_is_recent(&remote->replay, &packet->outer, cman_now_ms(),
+					   cman_max_delay_ms(engine)))
+			return CMAN_DROP_REPLAY;
+		cman_links_note_rx_locked(remote, packet->from);
+		cman_remote_note_rx_locked(engine, packet);
+		return CMAN_DROP_DUPLICATE;
 	}
 	if (packet->outer.nodeid == engine->config.nodeid && !outside)
 		return CMAN_DROP_SENDER;
@@ -322,9 +332,9 @@ static void receive_from_unknown_node(struct cman_engine *engine,
 				      const struct cman_packet *packet)
 {
 	u8 type = packet->data[0];
-	bool is_nodelist = type == CMAN_MSG_NODELIST || type == CMAN_LINK_FRAGMENT;
+	bool is_nodelist = type == CMAN_MSG_NODELIST || type == CMAN_CTL_FRAGMENT;
 
-	if (type != CMAN_MSG_HELLO && type != CMAN_LINK_PROBE && type != CMAN_LINK_PROBE_REPLY &&
+	if (type != CMAN_MSG_HELLO && type != CMAN_CTL_PROBE && type != CMAN_CTL_PROBE_REPLY &&
 	    (!is_nodelist || packet->foreign))
 		return;
 	spin_lock(&engine->lock);
@@ -341,7 +351,7 @@ static enum cman_drop receive_from_peer(struct cman_engine *engine,
 	enum cman_drop drop;
 	bool is_duplicate;
 
-	if (packet->data[0] == CMAN_LINK_MISMATCH)
+	if (packet->data[0] == CMAN_CTL_MISMATCH)
 		return cman_mismatch_recv(engine, packet);
 	spin_lock(&engine->lock);
 	drop = receive_packet_locked(engine, packet);

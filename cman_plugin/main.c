@@ -16,6 +16,7 @@
 
 #include "addr.h"
 #include "autojoin.h"
+#include "proto/reconfig.h"
 #include "proto/sm.h"
 #include "proto/text.h"
 #include "engine.h"
@@ -60,7 +61,7 @@ static const char *engine_fill_config(struct cman_config *config, const struct c
 	config->nodeid = opts->nodeid;
 	for (i = 0; i < opts->nr_peers; i++) {
 		cman_nodelist_add(&config->nodes, opts->peers[i].nodeid, opts->peers[i].votes);
-		cman_addr_to_wire(&config->nodes.node[i].addr, &opts->peers[i].addr);
+		cman_addrs_to_wire(&config->nodes.node[i], opts->peers[i].addr);
 	}
 	config->nodelist_digest = initial_nodelist_digest(&config->nodes);
 	config->heartbeat_ms = opts->heartbeat_ms;
@@ -73,11 +74,14 @@ static const char *engine_fill_config(struct cman_config *config, const struct c
 	config->formation_wait_ms = opts->heartbeat_ms * (opts->dead_threshold + 5);
 	config->join_wait_ms = opts->join_wait * MSEC_PER_SEC;
 	config->two_node = opts->two_node;
+	config->tie_breaker = opts->tie_breaker;
 	config->wait_for_all = opts->wait_for_all;
 	config->reboot_fences = opts->reboot_fences;
 	if (opts->blob_len &&
 	    !cman_nodelist_blob_decode(&config->nodes, opts->blob, opts->blob_len))
 		return "the stored nodelist is corrupt; copy /etc/vcs from another node";
+	if (cman_nodelist_has_duplicate_addr(&config->nodes))
+		return "two links have the same address; give each link of each node its own";
 	return cman_config_check(config);
 }
 
@@ -237,7 +241,8 @@ static void cman_engine_free(struct cman_engine *engine)
 	destroy_workqueue(engine->wq);
 	skb_queue_purge(&engine->outgoing);
 	for (i = 0; i < CMAN_NODES_MAX; i++) {
-		cman_path_clear(&engine->remotes[i].conf_path);
+		for (j = 0; j < VCS_LINKS_MAX; j++)
+			cman_path_clear(&engine->remotes[i].links[j].path);
 		for (j = 0; j < CMAN_SENDERS; j++)
 			cman_path_clear(&engine->remotes[i].verified[j].path);
 	}
@@ -307,7 +312,8 @@ static void cman_engine_show(struct cman_engine *engine, struct seq_file *seq)
 
 	show_status(engine, seq);
 	seq_printf(seq, "heartbeat_ms: %u\n", engine->config.heartbeat_ms);
-	seq_printf(seq, "dead_after: %u\n", engine->config.dead_threshold);
+	seq_printf(seq, "dead_after: %u\n",
+		   READ_ONCE(engine->detection_ms) / engine->config.heartbeat_ms);
 	seq_printf(seq, "degraded: %s\n", degraded ?: "no");
 	show_stats(engine, seq);
 }
@@ -404,9 +410,14 @@ static int join_start_engine(struct vcs_cluster *cluster,
 	if (IS_ERR(engine))
 		return join_fail(cluster, PTR_ERR(engine), "%s",
 				 reason ?: "out of memory");
+	/* Otherwise the cluster would form, but its nodelist could never be changed. */
+	if (!engine->config.nodes.version &&
+	    !cman_reconfig_nodelist_fits(engine->sm, &engine->config.nodes)) {
+		cman_engine_free(engine);
+		return join_fail(cluster, -E2BIG,
+				 "the nodelist is too large; use fewer links, or IPv4 links");
+	}
 	vcs_set_provider_data(cluster, engine);
-	vcs_set_detection_time(cluster,
-			       engine->config.heartbeat_ms * engine->config.dead_threshold);
 	err = cman_engine_start(engine, opts);
 	if (err) {
 		cman_engine_stop(engine);

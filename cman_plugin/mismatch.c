@@ -10,6 +10,7 @@
  * Locking: mismatches.lock protects the list, and is dropped before engine->lock is taken.
  */
 #include "engine.h"
+#include "links.h"
 #include "send.h"
 
 /* How long a mismatch counts as active after the last packet in which it was detected. */
@@ -60,7 +61,7 @@ static u32 nodeid_by_addr(const struct cman_engine *engine, const union cman_add
 
 	while (i--)
 		/* Search newest first, because a new node may reuse a removed node's address. */
-		if (!data_race(memcmp(&engine->remotes[i].conf_addr, addr, sizeof(*addr))))
+		if (data_race(cman_remote_find_link(&engine->remotes[i], addr)) < VCS_LINKS_MAX)
 			return READ_ONCE(engine->remotes[i].nodeid);
 	return 0;
 }
@@ -190,8 +191,8 @@ bool cman_mismatch_text(struct cman_engine *engine, u32 nodeid, char *text,
 void cman_mismatch_report(struct cman_engine *engine, enum cman_mismatch type,
 			  const struct cman_packet *packet)
 {
-	struct cman_link link = {
-		.type = CMAN_LINK_MISMATCH,
+	struct cman_ctl ctl = {
+		.type = CMAN_CTL_MISMATCH,
 		.mismatch = type,
 		.incarnation = packet->outer.incarnation,
 	};
@@ -213,7 +214,7 @@ void cman_mismatch_report(struct cman_engine *engine, enum cman_mismatch type,
 		return;
 	spin_lock(&engine->lock);
 	if (engine->running)
-		cman_tx_link_locked(engine, packet->from, &link);
+		cman_tx_ctl_locked(engine, packet->from, &ctl);
 	spin_unlock(&engine->lock);
 	cman_tx_flush(engine);
 }
@@ -222,16 +223,16 @@ void cman_mismatch_report(struct cman_engine *engine, enum cman_mismatch type,
 enum cman_drop cman_mismatch_recv(struct cman_engine *engine,
 				  const struct cman_packet *packet)
 {
-	struct cman_link link;
-	enum cman_drop drop = cman_link_decode(&link, packet->data, packet->len);
+	struct cman_ctl ctl;
+	enum cman_drop drop = cman_ctl_decode(&ctl, packet->data, packet->len);
 
 	if (drop)
 		return drop;
-	if (link.incarnation != engine->incarnation)
+	if (ctl.incarnation != engine->incarnation)
 		return CMAN_DROP_STALE;
-	if (link.mismatch >= CMAN_MISMATCH_COUNT || !mismatch_texts[link.mismatch].remote)
+	if (ctl.mismatch >= CMAN_MISMATCH_COUNT || !mismatch_texts[ctl.mismatch].remote)
 		return CMAN_DROP_RANGE;
-	mismatch_record(engine, link.mismatch, true, packet, packet->outer.nodeid,
+	mismatch_record(engine, ctl.mismatch, true, packet, packet->outer.nodeid,
 			CMAN_MISMATCHES_MAX);
 	return CMAN_DROP_NONE;
 }

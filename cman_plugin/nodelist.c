@@ -18,6 +18,7 @@
 #include "addr.h"
 #include "proto/reconfig.h"
 #include "proto/members.h"
+#include "links.h"
 #include "nodelist.h"
 
 /* Version of the on-disk format. Stored nodelists must stay readable if CMAN_VERSION changes. */
@@ -33,6 +34,7 @@ static void remote_reset(struct cman_remote *remote, u32 nodeid)
 	u32 i;
 
 	WRITE_ONCE(remote->nodeid, nodeid);
+	remote->delivered_ms = 0;
 	memset(&remote->replay, 0, sizeof(remote->replay));
 	for (i = 0; i < CMAN_SENDERS; i++)
 		memset(&remote->verified[i].addr, 0, sizeof(remote->verified[i].addr));
@@ -44,23 +46,28 @@ void cman_engine_apply_nodelist_locked(struct cman_engine *engine)
 	const struct cman_nodelist *nodes = &sm->config.nodes;
 	struct cman_remote *remote;
 	union cman_addr conf_addr;
-	u32 i;
+	u32 nr_paths = 0, i;
 
 	lockdep_assert_held(&engine->lock);
 	if (engine->applied_digest == sm->config.nodelist_digest)
 		return;
 	WRITE_ONCE(engine->applied_digest, sm->config.nodelist_digest);
+	WRITE_ONCE(engine->detection_ms, cman_config_detection_ms(&sm->config));
+	vcs_set_detection_time(engine->cluster, engine->detection_ms);
 	for (i = 0; i < CMAN_NODES_MAX; i++) {
 		remote = &engine->remotes[i];
 		if (remote->nodeid != nodes->node[i].nodeid)
 			remote_reset(remote, nodes->node[i].nodeid);
-		cman_addr_from_wire(&conf_addr, &nodes->node[i].addr);
+		cman_addr_from_wire(&conf_addr, &nodes->node[i].addr[0]);
 		/* A member keeps its old local address, because its peers still use it. */
-		if (!cman_addr_equal(&conf_addr, &remote->conf_addr) &&
+		if (!cman_addr_equal(&conf_addr, &remote->links[0].addr) &&
 		    (i != sm->self || sm->role != CMAN_ROLE_MEMBER))
 			cman_remote_set_addr_locked(engine, remote, &conf_addr);
+		cman_links_apply_nodelist_locked(engine, i);
+		if (sm->all & cman_bit(i))
+			nr_paths += cman_remote_nr_links(remote);
 	}
-	WRITE_ONCE(engine->transport.nr_nodes, cman_set_weight(sm->all));
+	WRITE_ONCE(engine->transport.nr_paths, nr_paths);
 	cman_keys_update(&engine->keys, nodes, cman_now_ms() + 2 * cman_max_delay_ms(engine));
 }
 
@@ -96,17 +103,23 @@ bool cman_nodelist_blob_decode(struct cman_nodelist *nodes, const u8 *blob, size
 	       r.len == sizeof(u64) && cman_get_u64(&r) == blob_checksum(blob, len - sizeof(u64));
 }
 
-static void copy_node_entries_locked(const struct cman_sm *sm, struct vcs_nodelist *nodelist)
+static void copy_node_entries_locked(const struct cman_engine *engine,
+				     struct vcs_nodelist *nodelist)
 {
+	const struct cman_sm *sm = engine->sm;
 	const struct cman_nodelist *nodes = &sm->config.nodes;
 	cman_set stored = cman_reconfig_stored_by(sm, nodes->version);
-	u32 i;
+	u32 link, i;
 
 	nodelist->nr_nodes = nodes->nr;
 	cman_for_each(i, cman_set_below(nodes->nr)) {
 		struct vcs_nodelist_entry *node = &nodelist->nodes[i];
 
-		cman_addr_from_wire((union cman_addr *)&node->addr, &nodes->node[i].addr);
+		for (link = 0; link < VCS_LINKS_MAX; link++) {
+			cman_addr_from_wire((union cman_addr *)&node->addr[link],
+					    &nodes->node[i].addr[link]);
+			node->link_state[link] = cman_link_state_locked(engine, i, link);
+		}
 		node->nodeid = nodes->node[i].nodeid;
 		node->votes = nodes->node[i].votes;
 		node->state = nodes->node[i].state;
@@ -123,10 +136,11 @@ void cman_engine_get_nodelist(struct cman_engine *engine, struct vcs_nodelist *n
 	nodelist->config_version = nodes->version;
 	nodelist->two_node = nodes->version ? nodes->two_node : config->two_node;
 	nodelist->fence_delay_ms = nodes->fence_delay_ms;
+	nodelist->failure_timeout_ms = nodes->failure_timeout_ms;
 	nodelist->nr_keys = max_t(u32, nodes->nr_keys, 1);
 	nodelist->user_data_len = nodes->user_data_len;
 	memcpy(nodelist->user_data, nodes->user_data, nodes->user_data_len);
-	copy_node_entries_locked(engine->sm, nodelist);
+	copy_node_entries_locked(engine, nodelist);
 	nodelist->local.nodeid = config->nodeid;
 	nodelist->local.stored = engine->sm->reconfig.stored;
 	nodelist->local.has_key = nodes->nr_keys;
@@ -136,47 +150,61 @@ void cman_engine_get_nodelist(struct cman_engine *engine, struct vcs_nodelist *n
 	spin_unlock_bh(&engine->lock);
 }
 
-/* Return true if @addr is unicast, has a port, and this node has a socket for its family. */
-static bool addr_is_usable(const struct cman_engine *engine, const union cman_addr *addr)
+/* Return true if some node had an address of @family on link 0 when this node joined. */
+static bool link0_has_family(const struct cman_engine *engine, sa_family_t family)
 {
-	return cman_addr_is_unicast(addr) && addr->in.sin_port &&
-	       (addr->sa.sa_family == AF_INET6 ? engine->transport.sock6 : engine->transport.sock4);
-}
-
-static bool addr_is_duplicate(const struct cman_nodelist *nodes, u32 index)
-{
+	union cman_addr addr;
 	u32 i;
 
-	cman_for_each(i, cman_set_below(index))
-		if (nodes->node[i].state != CMAN_NODE_TOMBSTONE &&
-		    !memcmp(&nodes->node[i].addr, &nodes->node[index].addr,
-			    sizeof(struct cman_endpoint)))
+	cman_for_each(i, cman_set_below(engine->config.nodes.nr)) {
+		cman_addr_from_wire(&addr, &engine->config.nodes.node[i].addr[0]);
+		if (addr.sa.sa_family == family)
 			return true;
+	}
 	return false;
+}
+
+/* Return true if @addrs has a port, and this node can send to all of its links. */
+static bool addrs_are_usable(const struct cman_engine *engine, const union cman_addr *addrs)
+{
+	const struct cman_transport *transport = &engine->transport;
+	u32 link;
+
+	for (link = 0; link < VCS_LINKS_MAX; link++) {
+		sa_family_t family = addrs[link].sa.sa_family;
+
+		if (!family)
+			continue;
+		if (!(family == AF_INET6 ? transport->sock6 : transport->sock4) ||
+		    (link && transport->bind.sa.sa_family))
+			return false;
+	}
+	return addrs[0].in.sin_port && link0_has_family(engine, addrs[0].sa.sa_family);
 }
 
 static int proposal_set_nodes(struct cman_engine *engine, const struct vcs_nodelist *nodelist)
 {
 	struct cman_nodelist *proposed = &engine->proposed;
+	union cman_addr addrs[VCS_LINKS_MAX];
 	u32 i;
 
 	proposed->nr = nodelist->nr_nodes;
 	cman_for_each(i, cman_set_below(proposed->nr)) {
-		const union cman_addr *addr = (const union cman_addr *)&nodelist->nodes[i].addr;
+		bool is_unicast = cman_addrs_from_entry(addrs, &nodelist->nodes[i]);
 		struct cman_node *node = &proposed->node[i];
 
 		node->nodeid = nodelist->nodes[i].nodeid;
 		node->votes = nodelist->nodes[i].votes;
 		node->state = nodelist->nodes[i].state;
-		cman_addr_to_wire(&node->addr, addr);
+		/* A tombstone keeps only link 0, to which its removal notices are sent. */
 		if (node->state == CMAN_NODE_TOMBSTONE)
-			continue;
-		if (!addr_is_usable(engine, addr))
+			cman_addr_to_wire(&node->addr[0], &addrs[0]);
+		else if (is_unicast && addrs_are_usable(engine, addrs))
+			cman_addrs_to_wire(node, addrs);
+		else
 			return -EAFNOSUPPORT;
-		if (addr_is_duplicate(proposed, i))
-			return -EINVAL;
 	}
-	return 0;
+	return cman_nodelist_has_duplicate_addr(proposed) ? -EINVAL : 0;
 }
 
 /*
@@ -228,7 +256,11 @@ int cman_engine_prepare_nodelist(struct cman_engine *engine, const struct vcs_no
 	struct cman_nodelist *proposed = &engine->proposed;
 	int err;
 
+	if (nodelist->failure_timeout_ms &&
+	    nodelist->failure_timeout_ms < CMAN_DEAD_THRESHOLD_MIN * engine->config.heartbeat_ms)
+		return -ERANGE;
 	memset(proposed, 0, sizeof(*proposed));
+	proposed->failure_timeout_ms = nodelist->failure_timeout_ms;
 	proposed->version = nodelist->config_version;
 	proposed->two_node = nodelist->two_node;
 	proposed->fence_delay_ms = nodelist->fence_delay_ms;

@@ -25,6 +25,7 @@ enum cman_opt {
 	OPT_STALL_TIMEOUT,
 	OPT_JOIN_WAIT,
 	OPT_TWO_NODE,
+	OPT_TIE_BREAKER,
 	OPT_WAIT_FOR_ALL,
 	OPT_REBOOT_FENCES,
 	NR_NUMERIC_OPTS,
@@ -44,6 +45,7 @@ static const match_table_t cman_tokens = {
 	{ OPT_STALL_TIMEOUT, "stall_timeout=%s" },
 	{ OPT_JOIN_WAIT, "join_wait=%s" },
 	{ OPT_TWO_NODE, "two_node=%s" },
+	{ OPT_TIE_BREAKER, "tie_breaker=%s" },
 	{ OPT_WAIT_FOR_ALL, "wait_for_all=%s" },
 	{ OPT_REBOOT_FENCES, "reboot_fences=%s" },
 	{ OPT_PEERS, "peers=%s" },
@@ -67,6 +69,7 @@ static const struct {
 	[OPT_STALL_TIMEOUT]	= NUMBER(stall_ms, 1000, 600000),
 	[OPT_JOIN_WAIT]		= NUMBER(join_wait, 0, 3600),
 	[OPT_TWO_NODE]		= NUMBER(two_node, 0, 1),
+	[OPT_TIE_BREAKER]	= NUMBER(tie_breaker, 0, 1),
 	[OPT_WAIT_FOR_ALL]	= NUMBER(wait_for_all, 0, 1),
 	[OPT_REBOOT_FENCES]	= NUMBER(reboot_fences, 0, 1),
 #undef NUMBER
@@ -117,7 +120,7 @@ static int parse_address(const char **text, union cman_addr *addr)
 		*text = end + 1;
 		return cman_addr_is_unicast(addr) ? 0 : -EINVAL;
 	}
-	if (!in4_pton(*text, strcspn(*text, ":*"),
+	if (!in4_pton(*text, strcspn(*text, "/:*"),
 		      (u8 *)&addr->in.sin_addr, -1, &end))
 		return -EINVAL;
 	addr->in.sin_family = AF_INET;
@@ -125,12 +128,14 @@ static int parse_address(const char **text, union cman_addr *addr)
 	return cman_addr_is_unicast(addr) ? 0 : -EINVAL;
 }
 
-static void set_port(union cman_addr *addr, u32 port)
+/* The port is at the same offset for IPv4 and IPv6. */
+static void set_port(struct cman_peer_option *peer, u32 port)
 {
-	if (addr->sa.sa_family == AF_INET6)
-		addr->in6.sin6_port = htons(port);
-	else
-		addr->in.sin_port = htons(port);
+	u32 link;
+
+	for (link = 0; link < VCS_LINKS_MAX; link++)
+		if (peer->addr[link].sa.sa_family)
+			peer->addr[link].in.sin_port = htons(port);
 }
 
 /* Parse a number that ends at any character in @stop, and advance *@text past the number. */
@@ -155,7 +160,7 @@ static int parse_peer(struct cman_parser *p, const char *text)
 	struct cman_join_opts *opts = p->opts;
 	struct cman_peer_option *peer = &opts->peers[opts->nr_peers];
 	const char *rest = text;
-	u32 port = 0;
+	u32 port = 0, link = 0;
 
 	if (opts->nr_peers == CMAN_NODES_MAX)
 		return parse_error(p, "\"peers=\": at most %u nodes are supported", CMAN_NODES_MAX);
@@ -163,15 +168,17 @@ static int parse_peer(struct cman_parser *p, const char *text)
 	peer->votes = 1;
 	if (parse_u32_until(&rest, "@", 1, U32_MAX, &peer->nodeid) || *rest != '@')
 		goto bad;
-	rest++;
-	if (parse_address(&rest, &peer->addr))
-		goto bad;
+	do {
+		rest++;
+		if (link == VCS_LINKS_MAX || parse_address(&rest, &peer->addr[link++]))
+			goto bad;
+	} while (*rest == '/');
 	if (*rest == ':') {
 		rest++;
 		if (parse_u32_until(&rest, "*", 1, U16_MAX, &port))
 			goto bad;
 	}
-	set_port(&peer->addr, port);
+	set_port(peer, port);
 	if (*rest == '*') {
 		rest++;
 		if (parse_u32_until(&rest, "", 0, CMAN_VOTES_MAX, &peer->votes))
@@ -184,7 +191,7 @@ static int parse_peer(struct cman_parser *p, const char *text)
 
 bad:
 	return parse_error(p, "peer \"%s\": expected %s; unicast, not link-local", text,
-			   "ID@ADDRESS[:PORT][*VOTES], IPv6 as [ADDRESS]");
+			   "ID@ADDRESS[/...][:PORT][*VOTES], IPv6 as [ADDRESS]");
 }
 
 static int parse_peers(struct cman_parser *p, char *value)
@@ -218,8 +225,7 @@ static int copy_nodelist(struct cman_parser *p, const struct vcs_join_args *args
 		peer = &p->opts->peers[i];
 		peer->nodeid = node->nodeid;
 		peer->votes = node->votes;
-		memcpy(&peer->addr, &node->addr, sizeof(peer->addr));
-		if (!cman_addr_is_unicast(&peer->addr))
+		if (!cman_addrs_from_entry(peer->addr, node))
 			return parse_error(p,
 					   "node %u: the address must be unicast and not link-local",
 					   peer->nodeid);
@@ -329,7 +335,7 @@ static int check_duplicate_peers(struct cman_parser *p)
 			if (peers[i].nodeid == peers[j].nodeid)
 				return parse_error(p, "\"peers=\": duplicate node ID %u",
 						   peers[i].nodeid);
-			if (is_same_address(&peers[i].addr, &peers[j].addr))
+			if (is_same_address(&peers[i].addr[0], &peers[j].addr[0]))
 				return parse_error(p,
 						   "\"peers=\": entries %u and %u have the same address",
 						   j + 1, i + 1);
@@ -338,15 +344,18 @@ static int check_duplicate_peers(struct cman_parser *p)
 	return 0;
 }
 
-/* With bind= there is only one socket, so reject peers of a different address family. */
-static int check_bind_family(struct cman_parser *p)
+/* With bind= there is only one socket, so reject further links and other address families. */
+static int check_bind(struct cman_parser *p)
 {
 	const struct cman_join_opts *opts = p->opts;
 	u32 i;
 
 	for (i = 0; opts->bind.sa.sa_family && i < opts->nr_peers; i++) {
-		if (opts->peers[i].addr.sa.sa_family !=
-		    opts->bind.sa.sa_family)
+		const union cman_addr *addr = opts->peers[i].addr;
+
+		if (memchr_inv(&addr[1], 0, (VCS_LINKS_MAX - 1) * sizeof(*addr)))
+			return parse_error(p, "\"bind=\": cannot be used with more than one link");
+		if (addr[0].sa.sa_family != opts->bind.sa.sa_family)
 			return parse_error(p,
 					   "\"bind=\": node %u in peers= has a different address family",
 					   opts->peers[i].nodeid);
@@ -366,7 +375,7 @@ static int add_local_node(struct cman_parser *p)
 	for (i = 0; i < opts->nr_peers; i++) {
 		if (opts->peers[i].nodeid != opts->nodeid)
 			continue;
-		opts->port = ntohs(opts->peers[i].addr.in.sin_port);
+		opts->port = ntohs(opts->peers[i].addr[0].in.sin_port);
 		return 0;
 	}
 	if (opts->nr_peers == CMAN_NODES_MAX)
@@ -407,12 +416,12 @@ static int validate_and_complete_options(struct cman_parser *p)
 		return parse_error(p,
 				   "\"peers=\" is missing: list the other nodes as ID@ADDRESS+..., or use a configuration file with vcsctl cluster up");
 	for (i = 0; i < opts->nr_peers; i++) {
-		if (!opts->peers[i].addr.in.sin_port)
-			set_port(&opts->peers[i].addr, opts->port);
+		if (!opts->peers[i].addr[0].in.sin_port)
+			set_port(&opts->peers[i], opts->port);
 	}
 	err = check_duplicate_peers(p);
 	if (!err)
-		err = check_bind_family(p);
+		err = check_bind(p);
 	if (!err)
 		err = add_local_node(p);
 	if (!err)
@@ -449,6 +458,7 @@ int cman_join_opts_parse(struct cman_join_opts *opts, const struct vcs_join_args
 	opts->fence_delay_ms = 8000;
 	opts->stall_ms = 30000;
 	opts->join_wait = 60;
+	opts->tie_breaker = 1;
 	if (args->blob) {
 		opts->blob = args->blob->data;
 		opts->blob_len = args->blob->len;

@@ -3,16 +3,18 @@
  * The join options of the cman provider:
  *
  *	nodeid=N		ID of the local node; required
- *	peers=P[+P...]		the nodelist, where P is ID@ADDRESS[:PORT][*VOTES] with IPv6
- *				addresses in brackets. Must be the same on all nodes, except that
- *				a node may omit itself and then has one vote. Required unless
- *				the join includes a nodelist.
+ *	peers=P[+P...]		the nodelist, where P is ID@ADDRESS[/ADDRESS...][:PORT][*VOTES],
+ *				with one address for each link and IPv6 addresses in brackets.
+ *				Must be the same on all nodes, except that a node with one link
+ *				may omit itself and then has one vote. Required unless the join
+ *				includes a nodelist.
  *	port=N			UDP port of the nodes whose entry in peers= has no port
  *	bind=ADDRESS		listen only on this address, which must be of the peers' family
  *	profile=P		timing profile: real, virtual or fast
  *	heartbeat=MS		heartbeat interval; overrides the profile
  *	dead_threshold=COUNT	missed heartbeats until a node is suspect; overrides the profile
  *	two_node=0|1		one node is quorate, but must fence the other before removing it
+ *	tie_breaker=0|1		half of the votes is quorate if it includes the lowest voting ID
  *	wait_for_all=0|1	form a cluster only with all nodes; implied by two_node
  *	join_wait=SECONDS	how long a majority waits for other nodes before forming a cluster
  *	fence_delay=MS		how long the node with the higher ID waits in a two_node fence race
@@ -42,7 +44,7 @@ union cman_addr {
 };
 
 struct cman_peer_option {
-	union cman_addr addr;		/* unset for the local node if peers= omits it */
+	union cman_addr addr[VCS_LINKS_MAX];	/* unset for the local node if peers= omits it */
 	u32 nodeid;
 	u32 votes;
 };
@@ -55,6 +57,7 @@ struct cman_join_opts {
 	u32 fence_delay_ms;
 	u32 stall_ms;
 	u32 two_node;
+	u32 tie_breaker;
 	u32 wait_for_all;
 	u32 join_wait;	/* in seconds */
 	u32 reboot_fences;

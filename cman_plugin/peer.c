@@ -11,6 +11,9 @@
  * node. Probes to the nodelist address omit the address, which is trusted and may be subject to
  * NAT. No state is kept for an outstanding probe, since the reply echoes the probe and its MAC.
  *
+ * If a packet comes from a nodelist address, the probe or reply that it causes is sent on all
+ * links. The link on which the packet arrived may work in that direction only.
+ *
  * All functions are called with engine->lock held.
  */
 #include <linux/siphash.h>
@@ -18,18 +21,19 @@
 #include "addr.h"
 #include "proto/members.h"
 #include "engine.h"
+#include "links.h"
 #include "send.h"
 
 #define RATELIMIT_MS	5	/* minimum interval between identical probes or replies */
 
 /* Compute the MAC of a probe, over all fields between the type and the MAC itself. */
-static u64 probe_mac(const struct cman_engine *engine, const struct cman_link *link)
+static u64 probe_mac(const struct cman_engine *engine, const struct cman_ctl *ctl)
 {
-	u8 buf[CMAN_LINK_LEN];
+	u8 buf[CMAN_CTL_LEN];
 
-	cman_link_encode(link, buf);
-	return siphash(buf + sizeof(link->type),
-		       CMAN_LINK_LEN - sizeof(link->type) - sizeof(link->mac),
+	cman_ctl_encode(ctl, buf);
+	return siphash(buf + sizeof(ctl->type),
+		       CMAN_CTL_LEN - sizeof(ctl->type) - sizeof(ctl->mac),
 		       &engine->probe_key);
 }
 
@@ -48,34 +52,50 @@ static bool is_ratelimited(struct cman_ratelimit *limit, u64 hash)
 	return false;
 }
 
-static void probe_send(struct cman_engine *engine, u64 incarnation,
+static bool is_from_nodelist_addr(const struct cman_engine *engine,
+				  const struct cman_packet *packet)
+{
+	return cman_remote_find_link(&engine->remotes[packet->index], packet->from) < VCS_LINKS_MAX;
+}
+
+/* Send @ctl to @addr, or on all links if @packet, which caused it, has a nodelist address. */
+static void ctl_send(struct cman_engine *engine, const struct cman_packet *packet,
+		     const union cman_addr *addr, const struct cman_ctl *ctl)
+{
+	if (is_from_nodelist_addr(engine, packet))
+		cman_tx_ctl_to_node_locked(engine, packet->index, ctl);
+	else
+		cman_tx_ctl_locked(engine, addr, ctl);
+}
+
+static void probe_send(struct cman_engine *engine, const struct cman_packet *packet,
 		       const union cman_addr *addr, bool include_addr)
 {
-	struct cman_link link = {
-		.type = CMAN_LINK_PROBE,
-		.incarnation = incarnation,
+	struct cman_ctl ctl = {
+		.type = CMAN_CTL_PROBE,
+		.incarnation = packet->outer.incarnation,
 	};
 
 	if (include_addr)
-		cman_addr_to_wire(&link.addr, addr);
+		cman_addr_to_wire(&ctl.addr, addr);
 	if (is_ratelimited(include_addr ? &engine->other_probes : &engine->conf_probes,
-			   probe_mac(engine, &link)))
+			   probe_mac(engine, &ctl)))
 		return;
-	link.time_ms = (u32)cman_now_ms();
-	link.mac = probe_mac(engine, &link);
-	cman_tx_link_locked(engine, addr, &link);
+	ctl.time_ms = (u32)cman_now_ms();
+	ctl.mac = probe_mac(engine, &ctl);
+	ctl_send(engine, packet, addr, &ctl);
 }
 
 /* Probe the sender of @packet, because the source address is new or @packet may be a replay. */
 void cman_remote_probe_locked(struct cman_engine *engine,
 			      const struct cman_packet *packet)
 {
-	const union cman_addr *conf_addr = &engine->remotes[packet->index].conf_addr;
+	const union cman_addr *conf_addr = &engine->remotes[packet->index].links[0].addr;
 
 	if (packet->outer.nodeid != engine->config.nodeid && conf_addr->sa.sa_family)
-		probe_send(engine, packet->outer.incarnation, conf_addr, false);
-	if (!cman_addr_equal(packet->from, conf_addr))
-		probe_send(engine, packet->outer.incarnation, packet->from, true);
+		probe_send(engine, packet, conf_addr, false);
+	if (!is_from_nodelist_addr(engine, packet))
+		probe_send(engine, packet, packet->from, true);
 }
 
 /* Return the verified address of @incarnation, or NULL if it uses its nodelist address. */
@@ -96,16 +116,17 @@ void cman_remote_note_rx_locked(struct cman_engine *engine,
 {
 	struct cman_remote *remote = &engine->remotes[packet->index];
 	struct cman_verified_addr *verified = find_verified_addr(remote, packet->outer.incarnation);
-	struct cman_path *path = verified ? &verified->path : &remote->conf_path;
 
-	if (cman_addr_equal(packet->from, verified ? &verified->addr : &remote->conf_addr))
-		WRITE_ONCE(path->rx_seen, true);
-	else
+	if (cman_is_extra_link(remote, packet->from))
+		return;
+	if (!cman_addr_equal(packet->from, verified ? &verified->addr : &remote->links[0].addr))
 		cman_remote_probe_locked(engine, packet);
+	else if (verified)
+		WRITE_ONCE(verified->path.rx_seen, true);
 }
 
 /*
- * Change the nodelist address of @remote. Incarnations that have already replied to a probe keep
+ * Change the nodelist address of link 0. Incarnations that have already replied to a probe keep
  * their current address.
  */
 void cman_remote_set_addr_locked(struct cman_engine *engine, struct cman_remote *remote,
@@ -117,12 +138,11 @@ void cman_remote_set_addr_locked(struct cman_engine *engine, struct cman_remote 
 	for (i = 0; i < CMAN_SENDERS; i++) {
 		verified = &remote->verified[i];
 		if (remote->replay.senders[i].incarnation && !verified->addr.sa.sa_family) {
-			verified->addr = remote->conf_addr;
+			verified->addr = remote->links[0].addr;
 			verified->addr_changed = true;
 		}
 	}
-	remote->conf_addr = *conf_addr;
-	remote->addr_changed = true;
+	remote->links[0].addr = *conf_addr;
 	WRITE_ONCE(engine->paths_stale, true);
 }
 
@@ -143,27 +163,31 @@ const union cman_addr *cman_member_addr_locked(struct cman_engine *engine,
 	if (nodeid == engine->config.nodeid &&
 	    engine->transport.bind.sa.sa_family)
 		return &engine->transport.bind;
-	return &remote->conf_addr;
+	return &remote->links[0].addr;
 }
 
-/* Reply to a probe, unless the probe names another incarnation or another destination address. */
+/*
+ * Reply to a probe, unless the probe names another incarnation or another destination address. A
+ * peer whose nodelist lacks one of our links probes that address, and must not take it for link 0.
+ */
 static enum cman_drop probe_recv(struct cman_engine *engine,
 				 const struct cman_packet *packet,
-				 struct cman_link *link)
+				 struct cman_ctl *ctl)
 {
 	static const struct cman_endpoint no_addr;
 	struct cman_endpoint local;
 
-	if (link->incarnation != engine->incarnation)
+	if (ctl->incarnation != engine->incarnation)
 		return CMAN_DROP_STALE;
 	cman_addr_to_wire(&local, packet->to);
-	if (memcmp(&link->addr, &no_addr, sizeof(no_addr)) &&
-	    memcmp(&link->addr, &local, sizeof(local)))
+	if (memcmp(&ctl->addr, &no_addr, sizeof(no_addr)) &&
+	    (memcmp(&ctl->addr, &local, sizeof(local)) ||
+	     cman_is_extra_link(&engine->remotes[engine->sm->self], packet->to)))
 		return CMAN_DROP_STATE;
-	if (is_ratelimited(&engine->probe_replies, link->mac))
+	if (is_ratelimited(&engine->probe_replies, ctl->mac))
 		return CMAN_DROP_REPLAY;
-	link->type = CMAN_LINK_PROBE_REPLY;
-	cman_tx_link_locked(engine, packet->from, link);
+	ctl->type = CMAN_CTL_PROBE_REPLY;
+	ctl_send(engine, packet, packet->from, ctl);
 	/* The probing peer has dropped our last HELLO as unverified, so resend it. */
 	if (packet->index != CMAN_NO_INDEX)
 		cman_tx_resend_hello_locked(engine, cman_bit(packet->index));
@@ -172,24 +196,29 @@ static enum cman_drop probe_recv(struct cman_engine *engine,
 
 static enum cman_drop probe_recv_reply(struct cman_engine *engine,
 				       const struct cman_packet *packet,
-				       const struct cman_link *link)
+				       const struct cman_ctl *ctl)
 {
 	struct cman_remote *remote = &engine->remotes[packet->index];
+	bool had_addr = find_verified_addr(remote, ctl->incarnation);
+	struct cman_verified_addr *verified;
 	u64 now_ms = cman_now_ms();
 	union cman_addr addr;
-	struct cman_verified_addr *verified;
 	u32 i;
 
-	if (link->incarnation != packet->outer.incarnation ||
-	    link->mac != probe_mac(engine, link) ||
-	    (u32)now_ms - link->time_ms > cman_max_delay_ms(engine))
+	if (ctl->incarnation != packet->outer.incarnation ||
+	    ctl->mac != probe_mac(engine, ctl) ||
+	    (u32)now_ms - ctl->time_ms > cman_max_delay_ms(engine))
 		return CMAN_DROP_STALE;
 	i = cman_replay_add_sender(&remote->replay,
 				   cman_member_incarnation(engine->sm,
 							   packet->outer.nodeid),
 				   &packet->outer, now_ms);
 	verified = &remote->verified[i];
-	cman_addr_from_wire(&addr, &link->addr);
+	cman_addr_from_wire(&addr, &ctl->addr);
+	/* A probe that was sent on several links says nothing about the address of link 0. */
+	if (had_addr && !addr.sa.sa_family && cman_remote_nr_links(remote) > 1 &&
+	    cman_remote_find_link(remote, packet->from))
+		return CMAN_DROP_NONE;
 	if (!cman_addr_equal(&verified->addr, &addr)) {
 		verified->addr = addr;
 		verified->addr_changed = true;
@@ -202,16 +231,16 @@ static enum cman_drop probe_recv_reply(struct cman_engine *engine,
 enum cman_drop cman_remote_recv_probe_locked(struct cman_engine *engine,
 					     const struct cman_packet *packet)
 {
-	struct cman_link link;
-	enum cman_drop drop = cman_link_decode(&link, packet->data, packet->len);
+	struct cman_ctl ctl;
+	enum cman_drop drop = cman_ctl_decode(&ctl, packet->data, packet->len);
 
 	if (drop)
 		return drop;
-	switch (link.type) {
-	case CMAN_LINK_PROBE:
-		return probe_recv(engine, packet, &link);
-	case CMAN_LINK_PROBE_REPLY:
-		return probe_recv_reply(engine, packet, &link);
+	switch (ctl.type) {
+	case CMAN_CTL_PROBE:
+		return probe_recv(engine, packet, &ctl);
+	case CMAN_CTL_PROBE_REPLY:
+		return probe_recv_reply(engine, packet, &ctl);
 	default:
 		return CMAN_DROP_TYPE;
 	}

@@ -12,7 +12,7 @@
 
 #define TX_QUEUE_MAX	1024	/* limit in packets; half is reserved for heartbeats */
 
-/* The recipients of a packet, grouped by destination: the configured address or a verified one. */
+/* The recipients of a packet, by their destination on link 0: the configured or a verified one. */
 struct cman_targets {
 	cman_set conf_addr;
 	cman_set verified[CMAN_SENDERS];
@@ -71,7 +71,7 @@ static struct cman_path *targets_pop_path(struct cman_engine *engine,
 	if (to->conf_addr) {
 		node = cman_set_first(to->conf_addr);
 		to->conf_addr &= ~cman_bit(node);
-		return &engine->remotes[node].conf_path;
+		return &engine->remotes[node].links[0].path;
 	}
 	for (i = 0; i < CMAN_SENDERS; i++) {
 		if (!to->verified[i])
@@ -83,14 +83,33 @@ static struct cman_path *targets_pop_path(struct cman_engine *engine,
 	return NULL;
 }
 
+static void send_on_extra_links(struct cman_engine *engine, const struct cman_targets *to,
+				const struct sk_buff *skb, bool heartbeat)
+{
+	cman_set nodes = to->conf_addr;
+	struct cman_path *path;
+	u32 node, i;
+
+	for (i = 0; i < CMAN_SENDERS; i++)
+		nodes |= to->verified[i];
+	cman_for_each(node, nodes) {
+		for (i = 1; i < VCS_LINKS_MAX; i++) {
+			path = &engine->remotes[node].links[i].path;
+			if (path->addr.sa.sa_family)
+				send_on_path(engine, path, copy_packet(engine, skb, heartbeat));
+		}
+	}
+}
+
 /* Send identical copies, with the same nonce and sequence number, to all destinations. */
 static void send_to_nodes(struct cman_engine *engine, struct sk_buff *skb)
 {
 	struct cman_targets to = tx_cb(skb)->to;
 	bool heartbeat = tx_cb(skb)->heartbeat;
-	struct cman_path *path = targets_pop_path(engine, &to), *next;
+	struct cman_path *path, *next;
 
-	for (; path; path = next) {
+	send_on_extra_links(engine, &to, skb, heartbeat);
+	for (path = targets_pop_path(engine, &to); path; path = next) {
 		next = targets_pop_path(engine, &to);
 		send_on_path(engine, path,
 			     next ? copy_packet(engine, skb, heartbeat) : skb);
@@ -123,6 +142,16 @@ static void send_packet(struct cman_engine *engine, struct sk_buff *skb)
 	}
 }
 
+static void update_link_path(struct cman_link *link, u32 number)
+{
+	link->path.link = number;
+	/* Reset the route of an unchanged address too, as its source address may have changed. */
+	if (link->addr.sa.sa_family)
+		cman_path_set(&link->path, &link->addr, GFP_ATOMIC);
+	else
+		link->path.addr = link->addr;
+}
+
 static void update_stale_paths(struct cman_engine *engine)
 {
 	struct cman_remote *remote;
@@ -130,12 +159,12 @@ static void update_stale_paths(struct cman_engine *engine)
 	u32 i, j;
 
 	spin_lock(&engine->lock);
-	engine->transport.conf_addr = engine->remotes[engine->sm->self].conf_addr;
+	for (j = 0; j < VCS_LINKS_MAX; j++)
+		engine->transport.conf_addr[j] = engine->remotes[engine->sm->self].links[j].addr;
 	cman_for_each(i, cman_set_below(engine->sm->config.nodes.nr)) {
 		remote = &engine->remotes[i];
-		if (remote->addr_changed)
-			cman_path_set(&remote->conf_path, &remote->conf_addr, GFP_ATOMIC);
-		remote->addr_changed = false;
+		for (j = 0; j < VCS_LINKS_MAX; j++)
+			update_link_path(&remote->links[j], j);
 		for (j = 0; j < CMAN_SENDERS; j++) {
 			verified = &remote->verified[j];
 			if (verified->addr_changed)
@@ -310,20 +339,39 @@ void cman_tx_resend_hello_locked(struct cman_engine *engine, cman_set nodes)
 	queue_message_locked(engine, nodes, engine->hello, engine->hello_len);
 }
 
-/* Queue a link message (a probe, a probe reply or a mismatch report) for a single address. */
-void cman_tx_link_locked(struct cman_engine *engine,
-			 const union cman_addr *addr,
-			 const struct cman_link *link)
+static struct sk_buff *new_ctl_packet_locked(struct cman_engine *engine, const struct cman_ctl *ctl)
 {
 	struct sk_buff *skb = new_packet_locked(engine, false);
+
+	if (!skb)
+		return NULL;
+	if (ctl->type == CMAN_CTL_MISMATCH)
+		tx_cb(skb)->flags = CMAN_OUTER_MISMATCH;
+	cman_ctl_encode(ctl, skb_put(skb, CMAN_CTL_LEN));
+	return skb;
+}
+
+/* Queue a control message (a probe, a probe reply or a mismatch report) for a single address. */
+void cman_tx_ctl_locked(struct cman_engine *engine, const union cman_addr *addr,
+			const struct cman_ctl *ctl)
+{
+	struct sk_buff *skb = new_ctl_packet_locked(engine, ctl);
 
 	if (!skb)
 		return;
 	tx_cb(skb)->to_addr = true;
 	tx_cb(skb)->addr = *addr;
-	if (link->type == CMAN_LINK_MISMATCH)
-		tx_cb(skb)->flags = CMAN_OUTER_MISMATCH;
-	cman_link_encode(link, skb_put(skb, CMAN_LINK_LEN));
+	skb_queue_tail(&engine->outgoing, skb);
+}
+
+/* Queue a control message for all nodelist addresses of node @index. */
+void cman_tx_ctl_to_node_locked(struct cman_engine *engine, u32 index, const struct cman_ctl *ctl)
+{
+	struct sk_buff *skb = new_ctl_packet_locked(engine, ctl);
+
+	if (!skb)
+		return;
+	tx_cb(skb)->to.conf_addr = cman_bit(index);
 	skb_queue_tail(&engine->outgoing, skb);
 }
 

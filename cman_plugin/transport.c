@@ -6,7 +6,8 @@
  * The sockets are bound to the wildcard address unless bind= is given. Routes are cached per peer
  * and invalidated by the routing code, so interfaces and addresses may change at any time. Packets
  * are sent from the local node's nodelist address as long as that address is configured on this
- * host, because other nodes and services such as the DLM know the node only by that address.
+ * host, because other nodes and services such as the DLM know the node only by that address. Links
+ * 1 to 3 never use another source, because the receiver would take it for a new address of link 0.
  *
  * Received skbs may be shared, cloned or nonlinear, and their contents are untrusted. Each is
  * copied once into a per-CPU buffer, and only the copy is parsed.
@@ -31,12 +32,12 @@
 #include "transport.h"
 
 /*
- * Size of the emergency buffer pool, in buffers per node. The pool is refilled when more than one
- * buffer per node has been used. Half of the pool is reserved for heartbeats. Heartbeats may also
+ * Size of the emergency buffer pool, in buffers per path. The pool is refilled when more than one
+ * buffer per path has been used. Half of the pool is reserved for heartbeats. Heartbeats may also
  * use the kernel's memory reserves, because a silent node gets fenced.
  */
-#define POOL_PER_NODE	6
-#define POOL_RESERVED_PER_NODE	3
+#define POOL_PER_PATH	6
+#define POOL_RESERVED_PER_PATH	3
 /* DSCP CS6, network control. */
 #define CMAN_TOS	0xc0
 #define CMAN_ENCAP_TYPE	1	/* any nonzero value enables the encapsulation hook */
@@ -161,7 +162,7 @@ static bool uses_address_family(const struct cman_join_opts *opts, sa_family_t f
 	u32 i;
 
 	for (i = 0; i < opts->nr_peers; i++) {
-		if (opts->peers[i].addr.sa.sa_family == family)
+		if (opts->peers[i].addr[0].sa.sa_family == family)
 			return true;
 	}
 	return opts->bind.sa.sa_family == family;
@@ -181,7 +182,7 @@ static bool uses_address_family(const struct cman_join_opts *opts, sa_family_t f
 int cman_transport_open(struct cman_transport *transport, struct net *net,
 			const struct cman_join_opts *opts)
 {
-	int err = 0;
+	int err;
 	u32 i;
 
 	transport->net = net;
@@ -189,16 +190,18 @@ int cman_transport_open(struct cman_transport *transport, struct net *net,
 	transport->bind = opts->bind;
 	for (i = 0; i < opts->nr_peers; i++)
 		if (opts->peers[i].nodeid == opts->nodeid)
-			transport->conf_addr = opts->peers[i].addr;
-	transport->nr_nodes = opts->nr_peers;
+			memcpy(transport->conf_addr, opts->peers[i].addr,
+			       sizeof(transport->conf_addr));
+	transport->nr_paths = opts->nr_peers;
 	skb_queue_head_init(&transport->pool);
 	cman_transport_refill(transport);
 
-	if (uses_address_family(opts, AF_INET) || !uses_address_family(opts, AF_INET6))
-		err = open_socket(transport, AF_INET, &transport->sock4);
-	if (!err && uses_address_family(opts, AF_INET6))
-		err = open_socket(transport, AF_INET6, &transport->sock6);
-	return err;
+	/* A family that link 0 does not use is optional; a link may be added in it later. */
+	err = open_socket(transport, AF_INET, &transport->sock4);
+	if (err && (uses_address_family(opts, AF_INET) || !uses_address_family(opts, AF_INET6)))
+		return err;
+	err = open_socket(transport, AF_INET6, &transport->sock6);
+	return uses_address_family(opts, AF_INET6) ? err : 0;
 }
 
 /* Close the sockets and wait for receive callbacks. Sending must have stopped. May sleep. */
@@ -228,7 +231,7 @@ void cman_transport_refill(struct cman_transport *transport)
 	struct sk_buff *skb;
 
 	while (skb_queue_len_lockless(&transport->pool) <
-	       POOL_PER_NODE * READ_ONCE(transport->nr_nodes)) {
+	       POOL_PER_PATH * READ_ONCE(transport->nr_paths)) {
 		skb = new_skb(CMAN_PACKET_MAX, GFP_NOIO);
 		if (!skb)
 			return;
@@ -239,14 +242,14 @@ void cman_transport_refill(struct cman_transport *transport)
 bool cman_transport_needs_refill(const struct cman_transport *transport)
 {
 	return skb_queue_len_lockless(&transport->pool) <
-	       (POOL_PER_NODE - 1) * READ_ONCE(transport->nr_nodes);
+	       (POOL_PER_PATH - 1) * READ_ONCE(transport->nr_paths);
 }
 
 /* Take a buffer from the pool. Only heartbeats may use the reserved half. */
 VISIBLE_IF_KUNIT struct sk_buff *
 cman_transport_pool_get(struct cman_transport *transport, bool heartbeat)
 {
-	u32 reserved = heartbeat ? 0 : POOL_RESERVED_PER_NODE * READ_ONCE(transport->nr_nodes);
+	u32 reserved = heartbeat ? 0 : POOL_RESERVED_PER_PATH * READ_ONCE(transport->nr_paths);
 
 	if (skb_queue_len_lockless(&transport->pool) <= reserved)
 		return NULL;
@@ -266,9 +269,9 @@ struct sk_buff *cman_transport_alloc(struct cman_transport *transport,
 }
 
 /* Return the source address. INADDR_ANY leaves the choice to the route lookup. */
-static __be32 source_addr4(const struct cman_transport *transport)
+static __be32 source_addr4(const struct cman_transport *transport, u32 link)
 {
-	const union cman_addr *conf_addr = &transport->conf_addr;
+	const union cman_addr *conf_addr = &transport->conf_addr[link];
 
 	if (transport->bind.sa.sa_family || conf_addr->sa.sa_family != AF_INET ||
 	    inet_addr_type(transport->net, conf_addr->in.sin_addr.s_addr) != RTN_LOCAL)
@@ -290,7 +293,9 @@ static int xmit_ipv4(struct cman_transport *transport, struct cman_path *path,
 
 	rt = dst_cache_get_ip4(&path->cache, &fl.saddr);
 	if (!rt) {
-		fl.saddr = source_addr4(transport);
+		fl.saddr = source_addr4(transport, path->link);
+		if (path->link && fl.saddr != transport->conf_addr[path->link].in.sin_addr.s_addr)
+			return -EADDRNOTAVAIL;
 		rt = ip_route_output_flow(transport->net, &fl, sk);
 		if (IS_ERR(rt))
 			return PTR_ERR(rt);
@@ -303,9 +308,9 @@ static int xmit_ipv4(struct cman_transport *transport, struct cman_path *path,
 }
 
 #if IS_ENABLED(CONFIG_IPV6)
-static struct in6_addr source_addr6(const struct cman_transport *transport)
+static struct in6_addr source_addr6(const struct cman_transport *transport, u32 link)
 {
-	const union cman_addr *conf_addr = &transport->conf_addr;
+	const union cman_addr *conf_addr = &transport->conf_addr[link];
 
 	if (transport->bind.sa.sa_family || conf_addr->sa.sa_family != AF_INET6 ||
 	    !ipv6_chk_addr(transport->net, &conf_addr->in6.sin6_addr, NULL, 0))
@@ -327,7 +332,10 @@ static int xmit_ipv6(struct cman_transport *transport, struct cman_path *path,
 
 	dst = dst_cache_get_ip6(&path->cache, &fl.saddr);
 	if (!dst) {
-		fl.saddr = source_addr6(transport);
+		fl.saddr = source_addr6(transport, path->link);
+		if (path->link &&
+		    !ipv6_addr_equal(&fl.saddr, &transport->conf_addr[path->link].in6.sin6_addr))
+			return -EADDRNOTAVAIL;
 		dst = ip6_dst_lookup_flow(transport->net, sk, &fl, NULL);
 		if (IS_ERR(dst))
 			return PTR_ERR(dst);

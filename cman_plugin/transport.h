@@ -16,6 +16,7 @@ struct socket;
 struct cman_path {
 	union cman_addr addr;		/* sa_family is 0 if the address is unknown */
 	struct dst_cache cache;
+	u8 link;			/* selects the source address */
 	bool rx_seen;			/* the peer was heard since our last send; lockless */
 };
 
@@ -25,9 +26,9 @@ struct cman_transport {
 	struct socket *sock6;
 	__be16 port;
 	union cman_addr bind;
-	union cman_addr conf_addr;	/* our nodelist address; under engine->send_lock */
+	union cman_addr conf_addr[VCS_LINKS_MAX];	/* our addresses; under engine->send_lock */
 	struct sk_buff_head pool;	/* emergency buffers for when memory is low */
-	u32 nr_nodes;			/* node count, which sizes @pool; read locklessly */
+	u32 nr_paths;			/* links to all nodes, which sizes @pool; read locklessly */
 	/*
 	 * Called in softirq context. @to is the local address that the packet was sent to. @data is
 	 * a writable per-CPU buffer that is valid until the callback returns.

@@ -72,6 +72,7 @@ static void publish_view(struct cman_engine *engine)
 		.generation = view->generation,
 		.expected_votes = view->expected_votes,
 		.quorum = view->quorum,
+		.tie_breaker = view->tie_breaker,
 		.members = view->members,
 		.departed = view->departed,
 		.fenced = view->fenced,

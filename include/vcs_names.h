@@ -24,6 +24,12 @@
 	[VCS_NODELIST_REMOVED] = "removed", \
 	[VCS_NODELIST_TOMBSTONE] = "tombstone"
 
+#define VCS_LINK_STATE_NAMES \
+	[VCS_LINK_UNKNOWN] = "unknown", \
+	[VCS_LINK_UP] = "up", \
+	[VCS_LINK_UNSTABLE] = "unstable", \
+	[VCS_LINK_DOWN] = "down"
+
 #define VCS_LEVEL_NAMES \
 	[VCS_LEVEL_LOCK] = "lock", \
 	[VCS_LEVEL_FS] = "fs", \

@@ -14,11 +14,12 @@
  * @two_node: either of two nodes may continue alone after fencing the other
  * @fence_delay_ms: with @two_node, the fence delay that lets the node with the lower ID win a fence
  *                  race; 0 means the delay from the join options
+ * @failure_timeout_ms: how long a node may be silent; 0 means the timing from the join options
  * @nr_keys: 2 while both the old and a new key are accepted, otherwise 1
  * @nr_nodes: number of entries in @nodes
  * @user_data_len: length of @user_data
  * @nodes: current and former nodes; an entry never changes its index. has_stored is true if the
- *         node is a member and has this nodelist on disk.
+ *         node is a member and has this nodelist on disk. link_state is an enum vcs_link_state.
  * @user_data: opaque data that is replicated to user space on every node; user space clears this
  *             field once all nodes have stored the data
  * @local: state of the local node; set only by &vcs_nodelist_ops.get
@@ -33,6 +34,7 @@ struct vcs_nodelist {
 	u64 config_version;
 	bool two_node;
 	u32 fence_delay_ms;
+	u32 failure_timeout_ms;
 	u32 nr_keys;
 	u32 nr_nodes;
 	u32 user_data_len;
@@ -68,10 +70,11 @@ struct vcs_nodelist_blob {
  *       The proposal expires after a short time. With @force, the administrator asserts that all
  *       nodes that do not remain in @nodelist are powered off. Return 0, -ESTALE (config_version is
  *       not current), -EBUSY (retry later), -EINVAL (not a valid successor), -E2BIG, -EAFNOSUPPORT
- *       (bad address), -ENOKEY (no key to change), -ENOTCONN (no quorum), -EPROTONOSUPPORT (a
- *       member does not store nodelists) or -ENOLINK (too few nodes of @nodelist are present). With
- *       @force also -EISCONN (a majority is present), -EADDRINUSE (a node that should be off is
- *       reachable) or -EIDRM (this node was removed).
+ *       (bad address), -ERANGE (failure timeout too short), -ENOKEY (no key to change), -ENOTCONN
+ *       (no quorum), -EPROTONOSUPPORT (a member cannot store @nodelist), -EHOSTDOWN (a node that
+ *       lost its votes by force must rejoin first) or -ENOLINK (too few nodes of @nodelist are
+ *       present). With @force also -EISCONN (a majority is present), -EADDRINUSE (a node that
+ *       should be off is reachable) or -EIDRM (this node was removed).
  * @stored: Record that nodelist @config_version is on the local disk. Return 0 or -ESTALE.
  *
  * All three are required. They are called in process context between join() and leave(), with a

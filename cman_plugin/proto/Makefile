@@ -4,5 +4,5 @@
 # the tools. Two files are not listed: only user space needs checkpoint.c, and
 # only tests need invariants.c.
 
-cman_proto := admit agreed bootstrap consensus detect emit join leave liveness members \
-	nodelist paxos quorum reconfig recover replay sm text value view wire
+cman_proto := admit agreed bootstrap consensus detect emit join leave link_health liveness \
+	members nodelist paxos quorum reconfig recover replay sm text value view wire

@@ -127,6 +127,16 @@ static bool has_joint_nodelist_conflict(const struct cman_sm *sm)
 	return false;
 }
 
+/*
+ * Outdated nodes may have a majority under their old nodelist. If each side formed a cluster
+ * without the other, they would fence each other in turn for ever.
+ */
+static bool must_wait_for_all(const struct cman_sm *sm)
+{
+	return sm->config.wait_for_all || sm->config.two_node ||
+	       cman_outdated_nodes(&sm->config.nodes);
+}
+
 static enum cman_form_wait bootstrap_wait_reason(const struct cman_sm *sm, cman_set set)
 {
 	if (!(set & cman_self(sm)))
@@ -137,7 +147,7 @@ static enum cman_form_wait bootstrap_wait_reason(const struct cman_sm *sm, cman_
 		return CMAN_FORM_TIE;
 	if (!missing_nodes(sm, set) && nodes_unreachable_by_peers(sm, set))
 		return CMAN_FORM_PARTITIONED;
-	if (sm->config.wait_for_all || sm->config.two_node)
+	if (must_wait_for_all(sm))
 		return CMAN_FORM_ALL;
 	return cman_is_majority(sm, set) ? CMAN_FORM_LATE : CMAN_FORM_VOTES;
 }
@@ -151,8 +161,7 @@ static u64 join_wait_deadline(const struct cman_sm *sm)
 static bool wait_has_timeout(const struct cman_sm *sm, enum cman_form_wait reason)
 {
 	return reason == CMAN_FORM_LATE || reason == CMAN_FORM_SINGLE_NODE ||
-	       (reason == CMAN_FORM_PARTITIONED && !sm->config.wait_for_all &&
-		!sm->config.two_node);
+	       (reason == CMAN_FORM_PARTITIONED && !must_wait_for_all(sm));
 }
 
 /*
@@ -323,8 +332,7 @@ static void bootstrap_propose(struct cman_sm *sm)
 		cman_log(sm, CMAN_LOG_FORM_RECOVERED, sm->self, 0, form->best.ballot);
 	else
 		bootstrap_build_view(sm);
-	/* With two_node, one vote is enough if the peer is powered off. */
-	form->need = form->powered_off ? sm->need : sm->quorum;
+	form->peer_is_off = form->powered_off;
 	form->answered = 0;
 	if (is_in_first_view(sm)) {
 		if (!bootstrap_accept(sm, &ballot, form->proposal, form->proposal_len))
@@ -366,8 +374,11 @@ bool cman_bootstrap_advance(struct cman_sm *sm, struct cman_msg *decision)
 	if (form->phase == CMAN_PREPARING && bootstrap_may_form(sm, form->answered) &&
 	    (!missing || age > 3 * sm->config.heartbeat_ms))
 		bootstrap_propose(sm);
-	if (form->phase != CMAN_LEADING ||
-	    !cman_has_enough_votes(&sm->config.nodes, form->answered, form->need))
+	if (form->phase != CMAN_LEADING)
+		return false;
+	/* With two_node, one vote is enough if the peer is powered off. */
+	if (!(form->peer_is_off ? cman_has_votes_to_operate(sm, form->answered) :
+				  cman_is_majority(sm, form->answered)))
 		return false;
 	bootstrap_decide(sm, decision);
 	return true;
@@ -449,7 +460,7 @@ static void update_condition_timestamp(u64 *since_ms, bool cond, u64 now)
 static u64 discovery_time_ms(const struct cman_sm *sm, cman_set found)
 {
 	return found == sm->all ? cman_detection_ms(sm) :
-				  sm->config.formation_wait_ms;
+				  cman_formation_wait_ms(sm);
 }
 
 /*

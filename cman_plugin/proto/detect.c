@@ -175,6 +175,7 @@ static void update_peer_from_hello(struct cman_sm *sm, u32 index, struct cman_tr
 	track->origin = msg->origin;
 	track->version = msg->version;
 	track->stored = msg->stored;
+	track->nodelist_format = msg->nodelist_format;
 	mismatch = cman_options_compare(&sm->options, &msg->options);
 	/* The peer has another version of our nodelist, with the same indexes. That is no error. */
 	if (mismatch == CMAN_OPT_NODELIST && cman_has_same_origin(sm, track)) {
@@ -486,7 +487,8 @@ static cman_set members_in_grace_period(const struct cman_sm *sm)
 	cman_for_each(i, sm->detect.missed & sm->members)
 		if (!cman_is_recent(sm, sm->detect.peers[i].other.last_rx_ms))
 			found |= cman_bit(i);
-	return found & ~cman_ended_acceptors(sm);
+	/* An administrator who has forced quorum does not expect the missing nodes back. */
+	return found & ~cman_ended_acceptors(sm) & ~cman_outdated_nodes(&sm->config.nodes);
 }
 
 /* Start the grace period when quorum is regained. Restart it whenever a missing member returns. */
@@ -632,7 +634,8 @@ cman_set cman_detect_members_to_remove(const struct cman_sm *sm)
 {
 	const struct cman_detect *detect = &sm->detect;
 	u32 heartbeat_ms = sm->config.heartbeat_ms;
-	u64 link_ms = (u64)heartbeat_ms * (sm->config.dead_threshold / 2 + 3);
+	u32 dead_threshold = cman_config_detection_ms(&sm->config) / heartbeat_ms;
+	u64 link_ms = (u64)heartbeat_ms * (dead_threshold / 2 + 3);
 	cman_set dead = detect->dead & ~members_reported_in_grace(sm), remove = 0;
 
 	if (majority_is_reachable(sm) &&

@@ -87,7 +87,7 @@ u32 cman_find_unknown_node_seen_locally(const struct cman_sm *sm)
 		return sm->config.nodeid;
 	if (unknown->nr_members)
 		return unknown->members[unknown->nr_members - 1];
-	return sm->now - unknown->discovering_ms < sm->config.formation_wait_ms ?
+	return sm->now - unknown->discovering_ms < cman_formation_wait_ms(sm) ?
 	       unknown->discovering : 0;
 }
 

@@ -8,7 +8,16 @@
 /* Return the failure detection time. A node that is silent for this long becomes suspect. */
 static inline u64 cman_detection_ms(const struct cman_sm *sm)
 {
-	return (u64)sm->config.heartbeat_ms * sm->config.dead_threshold;
+	return cman_config_detection_ms(&sm->config);
+}
+
+/* Return config.formation_wait_ms, adjusted for a failure timeout in the nodelist. */
+static inline u64 cman_formation_wait_ms(const struct cman_sm *sm)
+{
+	const struct cman_config *config = &sm->config;
+
+	return config->formation_wait_ms - config->heartbeat_ms * config->dead_threshold +
+	       cman_detection_ms(sm);
 }
 
 /* Return the heartbeat timeout: the failure detection time, or config.hold_ms if longer. */

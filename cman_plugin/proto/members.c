@@ -32,8 +32,6 @@ void cman_members_set_nodelist(struct cman_sm *sm, const struct cman_nodelist *n
 	sm->paxos.self = sm->self;
 	sm->all = cman_configured_nodes(nodes);
 	sm->eligible = cman_eligible_nodes(nodes);
-	sm->quorum = cman_majority(nodes, sm->all);
-	sm->need = config->two_node ? 1 : sm->quorum;
 }
 
 bool cman_next_view_has_our_nodelist(const struct cman_sm *sm)
@@ -67,7 +65,8 @@ void cman_view_fill(const struct cman_sm *sm, struct cman_view *view)
 	view->uuid = state->uuid;
 	view->generation = state->generation;
 	view->expected_votes = cman_votes(&sm->config.nodes, sm->all);
-	view->quorum = sm->need;
+	view->quorum = cman_votes_needed(sm);
+	view->tie_breaker = sm->config.tie_breaker ? cman_tie_breaker(&sm->config.nodes) : 0;
 	view->nr_members = state->nr_members;
 	view->nr_departed = state->nr_departed;
 	for (i = 0; i < state->nr_members; i++) {

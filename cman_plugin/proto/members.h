@@ -44,16 +44,29 @@ static inline bool cman_has_removal_notice(const struct cman_sm *sm)
 	return sm->reconfig.removed_in > sm->config.nodes.node[sm->self].notice.version;
 }
 
-/* True if @set has more than half of all configured votes. */
+/* True if @set has a majority of all configured votes; see cman_has_majority(). */
 static inline bool cman_is_majority(const struct cman_sm *sm, cman_set set)
 {
-	return cman_has_enough_votes(&sm->config.nodes, set, sm->quorum);
+	return cman_has_majority(&sm->config.nodes, set, sm->config.tie_breaker);
 }
 
 /* True if @set has enough votes to operate: a majority, or one vote with two_node. */
+static inline bool cman_config_may_operate(const struct cman_config *config, cman_set set)
+{
+	if (config->two_node)
+		return cman_votes(&config->nodes, set);
+	return cman_has_majority(&config->nodes, set, config->tie_breaker);
+}
+
 static inline bool cman_has_votes_to_operate(const struct cman_sm *sm, cman_set set)
 {
-	return cman_has_enough_votes(&sm->config.nodes, set, sm->need);
+	return cman_config_may_operate(&sm->config, set);
+}
+
+/* Return the number of votes that is enough to operate, whichever nodes hold them. */
+static inline u32 cman_votes_needed(const struct cman_sm *sm)
+{
+	return sm->config.two_node ? 1 : cman_votes(&sm->config.nodes, sm->all) / 2 + 1;
 }
 
 /* Return the members known to be fenced or restarted, locally or from an accepted proposal. */

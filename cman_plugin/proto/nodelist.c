@@ -3,7 +3,13 @@
 #include "../../include/vcs_fnv.h"
 #include "nodelist.h"
 
-#define HAS_REMOVAL_NOTICE	0x80	/* flag in a node's encoded state */
+/* The encoded state of a node shares its byte with flags for the optional fields. */
+#define STATE_MASK		0x07
+#define IS_OUTDATED		0x08
+#define HAS_LINK(link)		(0x08 << (link))	/* for links 1 to 3 */
+#define HAS_REMOVAL_NOTICE	0x80
+
+static const u8 ipv4_mapped_prefix[12] = { [10] = 0xff, [11] = 0xff };
 
 bool cman_nodelist_add(struct cman_nodelist *nodes, u32 nodeid, u32 votes)
 {
@@ -16,15 +22,6 @@ bool cman_nodelist_add(struct cman_nodelist *nodes, u32 nodeid, u32 votes)
 	nodes->node[i] = (struct cman_node){ .nodeid = nodeid, .votes = votes };
 	nodes->nr++;
 	return true;
-}
-
-static u32 sum_old_votes(const struct cman_nodelist *nodes, cman_set set)
-{
-	u32 votes = 0, i;
-
-	cman_for_each(i, set)
-		votes += nodes->node[i].old_votes;
-	return votes;
 }
 
 static const char *check_votes(u32 votes, u8 state)
@@ -78,11 +75,34 @@ const char *cman_nodelist_check(const struct cman_nodelist *nodes)
 	}
 	if (nodes->fence_delay_ms > (nodes->two_node ? CMAN_DELAY_MAX_MS : 0))
 		return "fence_delay: requires two_node and must not exceed 60 s";
+	if (nodes->failure_timeout_ms > VCS_FAILURE_TIMEOUT_MAX_MS)
+		return "failure_timeout: must not exceed 60 s";
 	if (nodes->two_node)
 		return cman_two_node_check(nodes);
 	return cman_votes(nodes, cman_configured_nodes(nodes)) ?
 		       NULL :
 		       "votes: at least one node must have a vote";
+}
+
+/* Return the address of link @i % VCS_LINKS_MAX of node @i / VCS_LINKS_MAX, or NULL if unused. */
+static const struct cman_endpoint *nth_addr(const struct cman_nodelist *nodes, u32 i)
+{
+	const struct cman_node *node = &nodes->node[i / VCS_LINKS_MAX];
+	const struct cman_endpoint *addr = &node->addr[i % VCS_LINKS_MAX];
+
+	return node->state != CMAN_NODE_TOMBSTONE && addr->port ? addr : NULL;
+}
+
+bool cman_nodelist_has_duplicate_addr(const struct cman_nodelist *nodes)
+{
+	u32 i, j;
+
+	for (i = 0; i < nodes->nr * VCS_LINKS_MAX; i++)
+		for (j = 0; nth_addr(nodes, i) && j < i; j++)
+			if (nth_addr(nodes, j) && !memcmp(nth_addr(nodes, i), nth_addr(nodes, j),
+							  sizeof(struct cman_endpoint)))
+				return true;
+	return false;
 }
 
 /* Add @value to an FNV digest. The digest only detects misconfiguration and is not secure. */
@@ -105,6 +125,22 @@ static u64 digest_add_bytes(u64 digest, const void *data, size_t len)
 	return digest;
 }
 
+static u64 digest_add_addresses(u64 digest, const struct cman_node *node)
+{
+	u32 link;
+
+	for (link = 0; link < VCS_LINKS_MAX; link++) {
+		const struct cman_endpoint *addr = &node->addr[link];
+
+		if (link && !addr->port)
+			continue;
+		digest = digest_add_u64(digest, link << 24 | node->state << 16 | addr->port);
+		digest = digest_add_u64(digest, get_unaligned_le64(addr->ip));
+		digest = digest_add_u64(digest, get_unaligned_le64(addr->ip + 8));
+	}
+	return digest;
+}
+
 u64 cman_nodelist_digest(const struct cman_nodelist *nodes, u64 seed)
 {
 	u64 digest = digest_add_u64(FNV64_BASIS, nodes->nr);
@@ -113,18 +149,82 @@ u64 cman_nodelist_digest(const struct cman_nodelist *nodes, u64 seed)
 	for (node = nodes->node; node < nodes->node + nodes->nr; node++) {
 		digest = digest_add_u64(digest_add_u64(digest, node->nodeid), node->votes);
 		/* Skip addresses in the initial nodelist, as they may differ between nodes. */
-		if (!nodes->version)
-			continue;
-		digest = digest_add_u64(digest, node->state << 16 | node->addr.port);
-		digest = digest_add_u64(digest, get_unaligned_le64(node->addr.ip));
-		digest = digest_add_u64(digest, get_unaligned_le64(node->addr.ip + 8));
+		if (nodes->version)
+			digest = digest_add_addresses(digest, node);
 	}
 	if (nodes->version) {
 		digest = digest_add_u64(digest, nodes->version << 1 | nodes->two_node);
 		digest = digest_add_bytes(digest, nodes->keys, nodes->nr_keys * VCS_KEY_LEN);
 		digest = digest_add_bytes(digest, nodes->user_data, nodes->user_data_len);
 	}
-	return digest_add_u64(digest, seed + nodes->fence_delay_ms);
+	return digest_add_u64(digest, seed + nodes->fence_delay_ms +
+				      ((u64)nodes->failure_timeout_ms << 32));
+}
+
+/* Encode links 1 to 3. IPv4 addresses take four bytes, so that large clusters fit into a view. */
+static void links_encode(struct cman_writer *w, const struct cman_node *node)
+{
+	u32 link, skip;
+
+	for (link = 1; link < VCS_LINKS_MAX; link++) {
+		const struct cman_endpoint *addr = &node->addr[link];
+		bool is_ipv4 = !memcmp(addr->ip, ipv4_mapped_prefix, sizeof(ipv4_mapped_prefix));
+
+		if (!addr->port)
+			continue;
+		skip = is_ipv4 ? sizeof(ipv4_mapped_prefix) : 0;
+		cman_put_varint(w, is_ipv4);
+		cman_put_bytes(w, addr->ip + skip, sizeof(addr->ip) - skip);
+	}
+}
+
+static void links_decode(struct cman_reader *r, struct cman_node *node, u8 flags)
+{
+	u32 link, skip;
+
+	for (link = 1; link < VCS_LINKS_MAX; link++) {
+		struct cman_endpoint *addr = &node->addr[link];
+
+		if (!(flags & HAS_LINK(link)))
+			continue;
+		skip = cman_get_varint(r, 1) ? sizeof(ipv4_mapped_prefix) : 0;
+		memcpy(addr->ip, ipv4_mapped_prefix, skip);
+		cman_get_bytes(r, addr->ip + skip, sizeof(addr->ip) - skip);
+		addr->port = node->addr[0].port;
+		r->error |= !addr->port;
+	}
+}
+
+static u8 node_flags(const struct cman_node *node)
+{
+	u8 flags = node->notice.version ? HAS_REMOVAL_NOTICE : 0;
+	u32 link;
+
+	for (link = 1; link < VCS_LINKS_MAX; link++)
+		if (node->addr[link].port)
+			flags |= HAS_LINK(link);
+	return node->outdated ? flags | IS_OUTDATED : flags;
+}
+
+cman_set cman_outdated_nodes(const struct cman_nodelist *nodes)
+{
+	cman_set set = 0;
+	u32 i;
+
+	for (i = 0; i < nodes->nr; i++)
+		if (nodes->node[i].outdated)
+			set |= cman_bit(i);
+	return set;
+}
+
+u32 cman_nodelist_format(const struct cman_nodelist *nodes)
+{
+	u32 i;
+
+	for (i = 0; i < nodes->nr; i++)
+		if (node_flags(&nodes->node[i]) & ~HAS_REMOVAL_NOTICE)
+			return CMAN_NODELIST_FORMAT_LINKS;
+	return nodes->failure_timeout_ms ? CMAN_NODELIST_FORMAT_LINKS : 0;
 }
 
 void cman_nodelist_encode(struct cman_writer *w, const struct cman_nodelist *nodes)
@@ -134,16 +234,17 @@ void cman_nodelist_encode(struct cman_writer *w, const struct cman_nodelist *nod
 	cman_put_varint(w, nodes->version);
 	cman_put_u64(w, nodes->origin);
 	cman_put_varint(w, nodes->fence_delay_ms << 1 | nodes->two_node);
-	cman_put_varint(w, nodes->forced);
+	cman_put_varint(w, nodes->failure_timeout_ms << 1 | nodes->forced);
 	cman_put_varint(w, nodes->nr);
 	for (node = nodes->node; node < nodes->node + nodes->nr; node++) {
 		cman_put_varint(w, node->nodeid);
 		cman_put_varint(w, node->votes);
 		cman_put_varint(w, node->old_votes);
-		cman_put_u8(w, node->state | (node->notice.version ? HAS_REMOVAL_NOTICE : 0));
+		cman_put_u8(w, node->state | node_flags(node));
 		cman_put_u8(w, node->old_state);
-		cman_put_bytes(w, node->addr.ip, sizeof(node->addr.ip));
-		cman_put_u16(w, node->addr.port);
+		cman_put_bytes(w, node->addr[0].ip, sizeof(node->addr[0].ip));
+		cman_put_u16(w, node->addr[0].port);
+		links_encode(w, node);
 		if (!node->notice.version)
 			continue;
 		cman_put_varint(w, node->notice.version);
@@ -159,6 +260,7 @@ bool cman_nodelist_decode(struct cman_reader *r, struct cman_nodelist *nodes)
 {
 	struct cman_node *node;
 	u32 packed;
+	u8 flags;
 
 	memset(nodes, 0, sizeof(*nodes));
 	nodes->version = cman_get_varint(r, U64_MAX >> 2);
@@ -166,19 +268,23 @@ bool cman_nodelist_decode(struct cman_reader *r, struct cman_nodelist *nodes)
 	packed = cman_get_varint(r, U32_MAX);
 	nodes->two_node = packed & 1;
 	nodes->fence_delay_ms = packed >> 1;
-	nodes->forced = cman_get_varint(r, 1);
+	packed = cman_get_varint(r, U32_MAX);
+	nodes->forced = packed & 1;
+	nodes->failure_timeout_ms = packed >> 1;
 	nodes->nr = cman_get_varint(r, CMAN_NODES_MAX);
 	for (node = nodes->node; node < nodes->node + nodes->nr; node++) {
 		node->nodeid = cman_get_varint(r, U32_MAX);
 		node->votes = cman_get_varint(r, U32_MAX);
 		node->old_votes = cman_get_varint(r, U32_MAX);
-		node->state = cman_get_u8(r);
+		flags = cman_get_u8(r);
+		node->state = flags & STATE_MASK;
+		node->outdated = flags & IS_OUTDATED;
 		node->old_state = cman_get_u8(r);
-		cman_get_bytes(r, node->addr.ip, sizeof(node->addr.ip));
-		node->addr.port = cman_get_u16(r);
-		if (!(node->state & HAS_REMOVAL_NOTICE))
+		cman_get_bytes(r, node->addr[0].ip, sizeof(node->addr[0].ip));
+		node->addr[0].port = cman_get_u16(r);
+		links_decode(r, node, flags);
+		if (!(flags & HAS_REMOVAL_NOTICE))
 			continue;
-		node->state &= ~HAS_REMOVAL_NOTICE;
 		node->notice.version = cman_get_varint(r, nodes->version);
 		node->notice.proof = cman_get_u64(r);
 		r->error |= !node->notice.version;
@@ -262,15 +368,52 @@ u32 cman_votes(const struct cman_nodelist *nodes, cman_set set)
 	return votes;
 }
 
-u32 cman_majority(const struct cman_nodelist *nodes, cman_set set)
+static u32 node_votes(const struct cman_nodelist *nodes, u32 index, bool old)
 {
-	return cman_votes(nodes, set) / 2 + 1;
+	return old ? nodes->node[index].old_votes : nodes->node[index].votes;
 }
 
-bool cman_has_enough_votes(const struct cman_nodelist *nodes, cman_set set, u32 need)
+/* Return the set that contains only the tie-breaker node, or the empty set if there is none. */
+static cman_set find_tie_breaker(const struct cman_nodelist *nodes, bool old)
 {
-	if (cman_is_joint(nodes) &&
-	    2 * sum_old_votes(nodes, set) <= sum_old_votes(nodes, cman_set_below(nodes->nr)))
+	cman_set voters = 0;
+	u32 total = 0, i;
+
+	cman_for_each(i, cman_set_below(nodes->nr)) {
+		total += node_votes(nodes, i, old);
+		if (node_votes(nodes, i, old))
+			voters |= cman_bit(i);
+	}
+	/* With two votes, a tie-breaker would make one of two equal nodes indispensable. */
+	return total > 2 && total % 2 == 0 ? cman_bit(cman_lowest_id_index(nodes, voters)) : 0;
+}
+
+u32 cman_tie_breaker(const struct cman_nodelist *nodes)
+{
+	cman_set node = find_tie_breaker(nodes, false);
+
+	return node ? nodes->node[cman_set_first(node)].nodeid : 0;
+}
+
+static bool outvotes_rest(const struct cman_nodelist *nodes, cman_set set, bool tie_breaker,
+			  bool old)
+{
+	u32 inside = 0, outside = 0, i;
+
+	cman_for_each(i, cman_set_below(nodes->nr)) {
+		if (set & cman_bit(i))
+			inside += node_votes(nodes, i, old);
+		else
+			outside += node_votes(nodes, i, old);
+	}
+	if (inside == outside)
+		return tie_breaker && (set & find_tie_breaker(nodes, old));
+	return inside > outside;
+}
+
+bool cman_has_majority(const struct cman_nodelist *nodes, cman_set set, bool tie_breaker)
+{
+	if (cman_is_joint(nodes) && !outvotes_rest(nodes, set, tie_breaker, true))
 		return false;
-	return cman_votes(nodes, set) >= need;
+	return outvotes_rest(nodes, set, tie_breaker, false);
 }

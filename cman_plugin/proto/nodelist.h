@@ -50,7 +50,8 @@ struct cman_node {
 	u32 old_votes;		/* in a joint nodelist, the votes before the change; otherwise 0 */
 	u8 state;
 	u8 old_state;		/* in a joint nodelist, the state before the change; otherwise 0 */
-	struct cman_endpoint addr;
+	bool outdated;		/* may still use a nodelist from before a forced quorum (T5) */
+	struct cman_endpoint addr[VCS_LINKS_MAX];	/* one port for all; 0 for an unused link */
 	struct cman_removal_notice notice;	/* set on deletion; kept if the node is re-added */
 };
 
@@ -63,6 +64,7 @@ struct cman_node {
  * @nr_keys: 0: use the key given at join; 1: use @keys[0]; 2: also accept @keys[1]
  * @user_data_len: length of @user_data
  * @fence_delay_ms: with @two_node, the fence delay measured by a fence test; 0 to use the option
+ * @failure_timeout_ms: overrides the failure detection time of the join options, unless it is 0
  * @nr: number of entries in @node, including tombstones
  * @node: the entries, sorted by node ID in version 0; nodes added later are appended
  * @keys: cluster keys; opaque to the protocol
@@ -76,6 +78,7 @@ struct cman_nodelist {
 	u8 nr_keys;
 	u16 user_data_len;
 	u32 fence_delay_ms;
+	u32 failure_timeout_ms;
 	u32 nr;
 	struct cman_node node[CMAN_NODES_MAX];
 	u8 keys[2][VCS_KEY_LEN];
@@ -92,9 +95,17 @@ bool cman_nodelist_add(struct cman_nodelist *nodes, u32 nodeid, u32 votes);
 /* Return NULL if the nodelist is valid, otherwise an error in the form "option: problem". */
 const char *cman_nodelist_check(const struct cman_nodelist *nodes);
 const char *cman_two_node_check(const struct cman_nodelist *nodes);
+/* Return true if two links of nodes that are not tombstones have the same address and port. */
+bool cman_nodelist_has_duplicate_addr(const struct cman_nodelist *nodes);
 /* Return a digest of @nodes and @seed. For version 0, the kernel module computes its own. */
 u64 cman_nodelist_digest(const struct cman_nodelist *nodes, u64 seed);
 /* Encode or decode a nodelist whose version is not 0. Decoding returns false on invalid input. */
+
+/* The version of the encoding that added links, the failure timeout and outdated nodes. */
+#define CMAN_NODELIST_FORMAT_LINKS	1
+
+/* Return the oldest version of the encoding that can express @nodes. */
+u32 cman_nodelist_format(const struct cman_nodelist *nodes);
 void cman_nodelist_encode(struct cman_writer *w, const struct cman_nodelist *nodes);
 bool cman_nodelist_decode(struct cman_reader *r, struct cman_nodelist *nodes);
 
@@ -110,14 +121,20 @@ bool cman_preserves_indexes(const struct cman_nodelist *next, const struct cman_
 /* Return the index of the node with the lowest ID in @set, which must not be empty. */
 u32 cman_lowest_id_index(const struct cman_nodelist *nodes, cman_set set);
 
+cman_set cman_outdated_nodes(const struct cman_nodelist *nodes);
 u32 cman_votes(const struct cman_nodelist *nodes, cman_set set);
-/* Return the smallest number of votes that is a majority of the votes in @set. */
-u32 cman_majority(const struct cman_nodelist *nodes, cman_set set);
 /*
- * Return true if @set has at least @need votes. In a joint nodelist, @set must also have a majority
- * of the old votes (safety.rst, T1).
+ * Return the ID of the tie-breaker node: the lowest ID that has a vote, if the total of the votes
+ * is even and above two. Otherwise, return 0.
  */
-bool cman_has_enough_votes(const struct cman_nodelist *nodes, cman_set set, u32 need);
+u32 cman_tie_breaker(const struct cman_nodelist *nodes);
+/*
+ * Return true if @set has more than half of the votes. With @tie_breaker, exactly half is enough if
+ * @set includes the tie-breaker node. Any two such sets intersect, even if only one of them was
+ * counted with @tie_breaker (safety.rst, P2). In a joint nodelist, @set must also have a majority
+ * of the old votes, which have their own tie-breaker node (safety.rst, T1).
+ */
+bool cman_has_majority(const struct cman_nodelist *nodes, cman_set set, bool tie_breaker);
 
 /* Like cman_for_each(), but in order of node ID. */
 #define cman_for_each_by_nodeid(index, nodes, set)				\

@@ -30,7 +30,7 @@ bool cman_may_decide(const struct cman_config *config, const struct cman_vote_co
 	cman_set unanswered = count->all & ~answered;
 	cman_set present = answered | count->present;
 
-	if (cman_has_enough_votes(&config->nodes, answered, count->quorum))
+	if (cman_has_majority(&config->nodes, answered, config->tie_breaker))
 		return true;
 	if (silent & ~count->ended)
 		return false;
@@ -39,7 +39,7 @@ bool cman_may_decide(const struct cman_config *config, const struct cman_vote_co
 			return false;
 		present &= count->base;
 	}
-	return cman_has_enough_votes(&config->nodes, present, count->need);
+	return cman_config_may_operate(config, present);
 }
 
 bool cman_quorum_reached(const struct cman_sm *sm, cman_set answered)
@@ -52,8 +52,6 @@ bool cman_quorum_reached(const struct cman_sm *sm, cman_set answered)
 		.present = cman_joiners_present(sm),
 		.fenced_all = sm->recover.fenced_all,
 		.base = sm->recover.base,
-		.quorum = sm->quorum,
-		.need = sm->need,
 	};
 
 	return cman_may_decide(&sm->config, &count);
@@ -149,7 +147,7 @@ static void report_quorum_change(struct cman_sm *sm, enum cman_quorum_reason rea
 	action->quorate.reason = reason;
 	action->quorate.generation = sm->state.generation;
 	action->quorate.have = cman_votes(&sm->config.nodes, present);
-	action->quorate.need = sm->need;
+	action->quorate.need = cman_votes_needed(sm);
 	action->quorate.silent = missing;
 	if (reason == CMAN_Q_WAIT_FENCE && missing)
 		action->quorate.nodeid = cman_nodeid(sm, cman_set_first(missing));

@@ -16,8 +16,6 @@
  *              requested after the last addition to @ended, while the nodes in @base were present.
  * @base: acceptors and non-members that have been continuously present. While these nodes hold a
  *        majority, no other partition can admit a node.
- * @quorum: votes that the acceptors need for a normal decision
- * @need: votes that must be present for a decision by a minority of the acceptors
  */
 struct cman_vote_count {
 	cman_set all;
@@ -27,8 +25,6 @@ struct cman_vote_count {
 	cman_set present;
 	cman_set fenced_all;
 	cman_set base;
-	u32 quorum;
-	u32 need;
 };
 
 bool cman_may_decide(const struct cman_config *config, const struct cman_vote_count *count);

@@ -21,12 +21,6 @@
 /* A forced nodelist skips this many versions, so that it is newer than any powered-off node's. */
 #define FORCED_VERSION_STEP	0x10000
 
-static bool has_majority_in_nodelist(const struct cman_nodelist *nodes, cman_set set)
-{
-	return cman_has_enough_votes(nodes, set,
-				     cman_majority(nodes, cman_configured_nodes(nodes)));
-}
-
 cman_set cman_reconfig_stored_by(const struct cman_sm *sm, u64 version)
 {
 	cman_set set = sm->reconfig.stored > version ? cman_self(sm) : 0;
@@ -41,15 +35,26 @@ cman_set cman_reconfig_stored_by(const struct cman_sm *sm, u64 version)
 /* Return true if a majority has stored the current nodelist on disk (safety.rst, T2). */
 static bool nodelist_is_stored_by_majority(const struct cman_sm *sm)
 {
-	const struct cman_nodelist *own = &sm->config.nodes;
-
-	return has_majority_in_nodelist(own, cman_reconfig_stored_by(sm, own->version));
+	return cman_is_majority(sm, cman_reconfig_stored_by(sm, sm->config.nodes.version));
 }
 
-/* Return true if all members can store nodelists, which older releases do not support. */
-static bool all_members_can_store_nodelist(const struct cman_sm *sm)
+static bool members_can_decode_nodelist(const struct cman_sm *sm, cman_set members,
+					const struct cman_nodelist *nodes)
 {
-	return cman_reconfig_stored_by(sm, 0) == sm->members;
+	u32 i;
+
+	cman_for_each(i, members & cman_monitored_nodes(sm))
+		if (sm->detect.peers[i].member.nodelist_format < cman_nodelist_format(nodes))
+			return false;
+	return true;
+}
+
+/* Return true if all members can decode and store @nodes, which older releases may not. */
+static bool all_members_can_store_nodelist(const struct cman_sm *sm,
+					   const struct cman_nodelist *nodes)
+{
+	return members_can_decode_nodelist(sm, sm->members, nodes) &&
+	       cman_reconfig_stored_by(sm, 0) == sm->members;
 }
 
 /* Return true if @joint would have quorum. Non-members that already use @joint count as present. */
@@ -65,7 +70,8 @@ static bool joint_nodelist_has_quorum(const struct cman_sm *sm, const struct cma
 		if (cman_is_recent(sm, other->last_rx_ms) && other->nodelist_digest == digest)
 			present |= cman_bit(i);
 	}
-	return has_majority_in_nodelist(joint, present & cman_eligible_nodes(joint));
+	return cman_has_majority(joint, present & cman_eligible_nodes(joint),
+				 sm->config.tie_breaker);
 }
 
 /*
@@ -133,6 +139,23 @@ static void reconfig_record_request(struct cman_sm *sm, const struct cman_nodeli
 	sm->reconfig.until_ms = sm->now + cman_detection_ms(sm);
 }
 
+/* A node stays outdated until it has stored the current nodelist, or is removed. */
+static void inherit_outdated_nodes(const struct cman_sm *sm, struct cman_nodelist *next)
+{
+	const struct cman_nodelist *own = &sm->config.nodes;
+	cman_set outdated = cman_outdated_nodes(own) & ~cman_reconfig_stored_by(sm, own->version);
+	u32 i;
+
+	for (i = 0; i < next->nr; i++)
+		next->node[i].outdated = (outdated & cman_bit(i)) &&
+					 next->node[i].state == CMAN_NODE_ACTIVE;
+}
+
+static cman_set added_nodes(const struct cman_sm *sm, const struct cman_nodelist *next)
+{
+	return cman_configured_nodes(next) & ~sm->all;
+}
+
 static int reconfig_start(struct cman_sm *sm, struct cman_nodelist *next)
 {
 	const struct cman_nodelist *own = &sm->config.nodes;
@@ -140,13 +163,16 @@ static int reconfig_start(struct cman_sm *sm, struct cman_nodelist *next)
 
 	if (sm->role != CMAN_ROLE_MEMBER || !sm->quorate.is_quorate)
 		return -ENOTCONN;
-	if (!all_members_can_store_nodelist(sm))
+	if (!all_members_can_store_nodelist(sm, next))
 		return -EPROTONOSUPPORT;
 	if (!cman_is_majority(sm, sm->members))
 		return -ENOLINK;
 	if (cman_is_joint(own) || !nodelist_is_stored_by_majority(sm) ||
 	    coordinator == CMAN_NO_INDEX)
 		return -EBUSY;
+	/* A cluster of outdated nodes would not fence the new node (safety.rst, T5). */
+	if (cman_outdated_nodes(next) && added_nodes(sm, next))
+		return -EHOSTDOWN;
 	nodelist_make_joint(next, own);
 	if (!joint_nodelist_has_quorum(sm, next))
 		return -ENOLINK;
@@ -164,17 +190,35 @@ static bool discovery_time_has_elapsed(const struct cman_sm *sm)
 						      sm->join.discovery_start_ms;
 
 	since_ms = max_t(u64, sm->quorate.is_quorate ? 0 : since_ms, sm->detect.starved_ms);
-	return sm->now - since_ms >= sm->config.formation_wait_ms;
+	return sm->now - since_ms >= cman_formation_wait_ms(sm);
+}
+
+/* Return the nodes that the forced nodelist @next does not declare powered off. */
+static cman_set nodes_that_stay(const struct cman_sm *sm, const struct cman_nodelist *next,
+				cman_set live)
+{
+	cman_set eligible = cman_eligible_nodes(next), staying = eligible & added_nodes(sm, next);
+	u32 i;
+
+	/* The administrator who removes nodes has verified only that those are off. */
+	cman_for_each(i, sm->all & ~eligible)
+		if (sm->config.nodes.node[i].state == CMAN_NODE_ACTIVE)
+			return eligible;
+	cman_for_each(i, eligible)
+		if (next->node[i].votes ||
+		    ((live & cman_bit(i)) && !node_votes_by_index(&sm->config.nodes, i)))
+			staying |= cman_bit(i);
+	return staying;
 }
 
 /*
- * Prepare @next as a forced nodelist. The administrator asserts that the nodes excluded from @next
- * are powered off. Every active node in @next must be alive, and must not know a later decision or
- * nodelist than this node, so that no known decision is lost.
+ * Prepare @next as a forced nodelist, which either removes nodes or takes their votes away. The
+ * administrator asserts that those nodes are powered off. Every node that stays must be alive, and
+ * must not know a later decision or nodelist than this node, so that no known decision is lost.
  */
 static int reconfig_prepare_forced(struct cman_sm *sm, struct cman_nodelist *next)
 {
-	cman_set staying = cman_eligible_nodes(next), live = cman_live_nodes(sm);
+	cman_set live = cman_live_nodes(sm), staying = nodes_that_stay(sm, next, live);
 	u64 version = sm->config.nodes.version;
 	u32 i;
 
@@ -198,13 +242,16 @@ static int reconfig_prepare_forced(struct cman_sm *sm, struct cman_nodelist *nex
 		    peer->member.slot > sm->paxos.slot)
 			return -EBUSY;
 	}
+	cman_for_each(i, cman_eligible_nodes(next) & ~staying)
+		next->node[i].outdated = true;
+	if (!members_can_decode_nodelist(sm, sm->members & staying, next))
+		return -EPROTONOSUPPORT;
 	next->version = (version & ~1ULL) + FORCED_VERSION_STEP;
 	next->forced = true;
 	return 0;
 }
 
-/* Return true if @nodes, once encoded, fits both in a worst-case view and in the on-disk format. */
-static bool nodelist_fits_size_limits(struct cman_sm *sm, const struct cman_nodelist *nodes)
+bool cman_reconfig_nodelist_fits(struct cman_sm *sm, const struct cman_nodelist *nodes)
 {
 	u32 nr = cman_set_weight(sm->all | cman_configured_nodes(nodes));
 	u32 max_len = min_t(u32, CMAN_VALUE_MAX - CMAN_VIEW_MAX(nr, nodes->nr - nr),
@@ -229,12 +276,13 @@ const struct cman_nodelist *cman_reconfig_request(struct cman_sm *sm,
 	}
 	*next = *requested;
 	nodelist_make_non_joint(next, 2);
+	inherit_outdated_nodes(sm, next);
 	next->origin = cman_origin(sm);
 	if (requested->version != own->version)
 		*result = -ESTALE;
 	else if (cman_nodelist_check(next) || !is_valid_next_nodelist(sm, next))
 		*result = -EINVAL;
-	else if (!nodelist_fits_size_limits(sm, next))
+	else if (!cman_reconfig_nodelist_fits(sm, next))
 		*result = -E2BIG;
 	else
 		*result = force ? reconfig_prepare_forced(sm, next) : reconfig_start(sm, next);
@@ -343,7 +391,7 @@ const struct cman_nodelist *cman_reconfig_next_nodelist(struct cman_sm *sm)
 		return &reconfig->scratch;
 	}
 	if (sm->now >= reconfig->until_ms || reconfig->requested.version != own->version + 1 ||
-	    !all_members_can_store_nodelist(sm) ||
+	    !all_members_can_store_nodelist(sm, &reconfig->requested) ||
 	    !joint_nodelist_has_quorum(sm, &reconfig->requested))
 		return NULL;
 	return &reconfig->requested;

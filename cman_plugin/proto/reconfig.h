@@ -21,4 +21,7 @@ cman_set cman_reconfig_stored_by(const struct cman_sm *sm, u64 version);
 /* True if this member lacks quorum and a node needed for quorum now has a different nodelist. */
 bool cman_nodelist_is_outdated(const struct cman_sm *sm);
 
+/* Return true if @nodes, once encoded, fits both in a worst-case view and in the on-disk format. */
+bool cman_reconfig_nodelist_fits(struct cman_sm *sm, const struct cman_nodelist *nodes);
+
 #endif /* _CMAN_PROTO_RECONFIG_H */

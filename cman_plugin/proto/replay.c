@@ -94,6 +94,15 @@ enum cman_replay_verdict cman_replay_check(struct cman_replay *replay,
 	return CMAN_REPLAY_ACCEPT;
 }
 
+bool cman_replay_is_recent(struct cman_replay *replay, const struct cman_outer *outer, u64 now_ms,
+			   u32 late_ms)
+{
+	const struct cman_sender *sender = replay_find_sender(replay, outer->incarnation);
+
+	return sender && sender->top - outer->seq < CMAN_REPLAY_BITS &&
+	       (s32)((u32)now_ms - outer->sent_ms - sender->clock_offset_ms) <= (s32)late_ms;
+}
+
 static struct cman_sender *replay_new_sender(struct cman_replay *replay, u64 member,
 					     u64 incarnation, u64 now_ms)
 {

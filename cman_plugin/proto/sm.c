@@ -566,6 +566,7 @@ static void sm_send_hello(struct cman_sm *sm)
 	msg.stored = sm->reconfig.stored;
 	msg.version = sm->config.nodes.version;
 	msg.origin = cman_origin(sm);
+	msg.nodelist_format = CMAN_NODELIST_FORMAT_LINKS;
 	cman_send(sm, sm->all, &msg);
 }
 
@@ -630,7 +631,7 @@ const char *cman_config_check(const struct cman_config *config)
 		return "nodeid: not in the nodelist";
 	if (config->heartbeat_ms < 5 || config->heartbeat_ms > 10000)
 		return "heartbeat: must be 5 to 10000 ms";
-	if (config->dead_threshold < 3 || config->dead_threshold > 1000)
+	if (config->dead_threshold < CMAN_DEAD_THRESHOLD_MIN || config->dead_threshold > 1000)
 		return "dead_threshold: must be 3 to 1000 heartbeats";
 	if (config->stall_ms < config->heartbeat_ms)
 		return "stall_timeout: must be at least one heartbeat interval";

@@ -41,6 +41,7 @@ struct cman_track {
 	u64 origin;
 	u64 version;
 	u64 stored;
+	u32 nodelist_format;
 	enum cman_role role;
 	bool stalled;
 	u32 heartbeat_ms;
@@ -220,7 +221,7 @@ struct cman_bootstrap {
 	u64 not_before_ms;
 	u64 started_ms;
 	u32 ballot_nr;
-	u32 need;		/* votes required to decide the first view */
+	bool peer_is_off;	/* the proposal was made while a node was confirmed off */
 	u32 proposal_len;
 	u8 proposal[CMAN_VALUE_MAX];
 	struct vcs_join_info join_info[CMAN_NODES_MAX];
@@ -249,8 +250,6 @@ struct cman_sm {
 	struct vcs_uuid new_uuid;	/* cluster UUID to use if this node forms the cluster */
 	u64 incarnation;
 	u32 self;		/* index of the local node */
-	u32 quorum;		/* number of votes that make a majority */
-	u32 need;		/* votes needed to operate: @quorum, or 1 with two_node */
 	cman_set all;		/* all nodes in the nodelist, except tombstones */
 	cman_set eligible;	/* nodes in @all that may become members */
 

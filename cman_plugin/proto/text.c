@@ -56,6 +56,7 @@ const char *cman_drop_reason_text(enum cman_drop drop)
 		[CMAN_DROP_AUTH] = "auth",
 		[CMAN_DROP_REPLAY] = "replay",
 		[CMAN_DROP_MEMORY] = "memory",
+		[CMAN_DROP_DUPLICATE] = "duplicate",
 	};
 
 	return drop < CMAN_DROP_COUNT && names[drop] ? names[drop] : "?";
@@ -340,6 +341,11 @@ static const char * const log_lines[] = {
 		"ignoring forced nodelist version $a because this cluster is quorate; power off the node where it was forced",
 	[CMAN_LOG_OUTDATED] =
 		"no quorum, and the restarted nodes have a newer nodelist; leaving the cluster",
+	[CMAN_LOG_LINK_UP] = "link $a from $n is up again",
+	[CMAN_LOG_LINK_UNSTABLE] =
+		"link $a from $n is losing packets; check its cables and switches",
+	[CMAN_LOG_LINK_DOWN] =
+		"link $a from $n is down; check its cables, switches and firewalls",
 };
 
 static void log_placeholder_text(const struct cman_config *config,

@@ -41,6 +41,7 @@
  *                     least @heartbeat_ms * @dead_threshold
  * @join_wait_ms: how long a majority waits for absent nodes before it forms a cluster
  * @two_node: two nodes with one vote each; the quorum is 1, and removal requires a fence
+ * @tie_breaker: half of the votes is a majority if it includes the node cman_tie_breaker()
  * @wait_for_all: form a cluster only when all configured nodes are present
  * @reboot_fences: the storage discards the queued I/O of a host that has rebooted
  * @hold_ms: if nonzero, extends the heartbeat timeout. Intended for a daemon that may restart, on a
@@ -64,6 +65,7 @@ struct cman_config {
 	u32 formation_wait_ms;
 	u32 join_wait_ms;
 	bool two_node;
+	bool tie_breaker;
 	bool wait_for_all;
 	bool reboot_fences;
 	u32 hold_ms;
@@ -73,6 +75,18 @@ struct cman_config {
 	bool always_send_decide;
 	bool large_batches;
 };
+
+/* A failure detection time spans at least this many heartbeat intervals. */
+#define CMAN_DEAD_THRESHOLD_MIN	3
+
+static inline u32 cman_config_detection_ms(const struct cman_config *config)
+{
+	/* The nodelist may have been stored while the cluster had a shorter heartbeat interval. */
+	if (config->nodes.failure_timeout_ms)
+		return max_t(u32, config->nodes.failure_timeout_ms,
+			     CMAN_DEAD_THRESHOLD_MIN * config->heartbeat_ms);
+	return config->heartbeat_ms * config->dead_threshold;
+}
 
 /* The reason for refusing a join, usually an option that must match on all nodes. */
 enum cman_option {
@@ -244,6 +258,9 @@ enum cman_log_code {
 	CMAN_LOG_JOIN_NODELIST,		/* nodeid: the joiner, a: its nodelist version */
 	CMAN_LOG_FORCE_IGNORED,		/* a: version of the forced nodelist */
 	CMAN_LOG_OUTDATED,
+	CMAN_LOG_LINK_UP,		/* nodeid: the peer, a: link number */
+	CMAN_LOG_LINK_UNSTABLE,		/* likewise */
+	CMAN_LOG_LINK_DOWN,		/* likewise */
 };
 
 enum cman_action_type {
@@ -269,6 +286,7 @@ struct cman_view {
 	u64 generation;
 	u32 expected_votes;
 	u32 quorum;
+	u32 tie_breaker;
 	u32 nr_members;
 	u32 nr_departed;
 	u32 nr_fenced;
@@ -385,6 +403,7 @@ enum cman_drop {
 	CMAN_DROP_AUTH,
 	CMAN_DROP_REPLAY,
 	CMAN_DROP_MEMORY,
+	CMAN_DROP_DUPLICATE,	/* another link has delivered the packet */
 	CMAN_DROP_COUNT
 };
 

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: GPL-2.0-only
 /*
- * Encoding and decoding of packet headers, protocol messages, link-level messages and fragments.
+ * Encoding and decoding of packet headers, protocol messages, control messages and fragments.
  * value.c encodes the Paxos values that messages carry.
  */
 #include "cursor.h"
@@ -146,12 +146,14 @@ static void encode_hello_extensions(struct cman_writer *w, const struct cman_msg
 	};
 	u32 nr = ARRAY_SIZE(ext), i;
 
-	while (nr && !ext[nr - 1])
+	while (nr && !ext[nr - 1] && !msg->nodelist_format)
 		nr--;
 	for (i = 0; i < nr; i++)
 		cman_put_varint(w, ext[i]);
 	if (msg->version)
 		cman_put_u64(w, msg->origin);
+	if (msg->nodelist_format)
+		cman_put_varint(w, msg->nodelist_format);
 }
 
 static void encode_hello(struct cman_writer *w, const struct cman_msg *msg)
@@ -191,6 +193,7 @@ static void decode_hello(struct cman_reader *r, struct cman_msg *msg)
 	msg->stored = r->len ? cman_get_varint(r, U64_MAX) : 0;
 	msg->version = r->len ? cman_get_varint(r, U64_MAX) : 0;
 	msg->origin = msg->version ? cman_get_u64(r) : msg->options.nodelist_digest;
+	msg->nodelist_format = r->len ? cman_get_varint(r, U32_MAX) : 0;
 }
 
 static void encode_join_info(struct cman_writer *w, const struct vcs_join_info *join_info)
@@ -360,30 +363,30 @@ enum cman_drop cman_msg_decode(struct cman_msg *msg, const u8 *buf, size_t len)
 	return msg_is_out_of_range(fields, msg) ? CMAN_DROP_RANGE : CMAN_DROP_NONE;
 }
 
-void cman_link_encode(const struct cman_link *link, u8 *buf)
+void cman_ctl_encode(const struct cman_ctl *ctl, u8 *buf)
 {
-	struct cman_writer w = { .p = buf, .max = CMAN_LINK_LEN };
+	struct cman_writer w = { .p = buf, .max = CMAN_CTL_LEN };
 
-	cman_put_u8(&w, link->type);
-	cman_put_u8(&w, link->mismatch);
-	cman_put_u64(&w, link->incarnation);
-	cman_put_bytes(&w, link->addr.ip, sizeof(link->addr.ip));
-	cman_put_u16(&w, link->addr.port);
-	cman_put_u32(&w, link->time_ms);
-	cman_put_u64(&w, link->mac);
+	cman_put_u8(&w, ctl->type);
+	cman_put_u8(&w, ctl->mismatch);
+	cman_put_u64(&w, ctl->incarnation);
+	cman_put_bytes(&w, ctl->addr.ip, sizeof(ctl->addr.ip));
+	cman_put_u16(&w, ctl->addr.port);
+	cman_put_u32(&w, ctl->time_ms);
+	cman_put_u64(&w, ctl->mac);
 }
 
-enum cman_drop cman_link_decode(struct cman_link *link, const u8 *buf, size_t len)
+enum cman_drop cman_ctl_decode(struct cman_ctl *ctl, const u8 *buf, size_t len)
 {
 	struct cman_reader r = { .p = buf, .len = len };
 
-	link->type = cman_get_u8(&r);
-	link->mismatch = cman_get_u8(&r);
-	link->incarnation = cman_get_u64(&r);
-	cman_get_bytes(&r, link->addr.ip, sizeof(link->addr.ip));
-	link->addr.port = cman_get_u16(&r);
-	link->time_ms = cman_get_u32(&r);
-	link->mac = cman_get_u64(&r);
+	ctl->type = cman_get_u8(&r);
+	ctl->mismatch = cman_get_u8(&r);
+	ctl->incarnation = cman_get_u64(&r);
+	cman_get_bytes(&r, ctl->addr.ip, sizeof(ctl->addr.ip));
+	ctl->addr.port = cman_get_u16(&r);
+	ctl->time_ms = cman_get_u32(&r);
+	ctl->mac = cman_get_u64(&r);
 	if (r.error)
 		return CMAN_DROP_SHORT;
 	return r.len ? CMAN_DROP_LONG : CMAN_DROP_NONE;
@@ -422,7 +425,7 @@ size_t cman_frag_build(const u8 *data, size_t len, u32 nr, u8 *frag)
 	size_t offset = (size_t)nr * CMAN_FRAG_LEN;
 	size_t frag_len = min_t(size_t, len - offset, CMAN_FRAG_LEN);
 
-	frag[0] = CMAN_LINK_FRAGMENT;
+	frag[0] = CMAN_CTL_FRAGMENT;
 	frag[1] = (u8)nr;
 	frag[2] = (u8)cman_frag_count(len);
 	memcpy(frag + CMAN_FRAG_HDR_LEN, data + offset, frag_len);

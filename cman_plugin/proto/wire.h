@@ -84,12 +84,12 @@ enum cman_msg_type {
 	CMAN_MSG_END
 };
 
-/* Link-level message types, which the state machine never sees. */
-enum cman_link_type {
-	CMAN_LINK_PROBE = 0x80,
-	CMAN_LINK_PROBE_REPLY,
-	CMAN_LINK_MISMATCH,
-	CMAN_LINK_FRAGMENT,
+/* Control message types, which the state machine never sees. */
+enum cman_ctl_type {
+	CMAN_CTL_PROBE = 0x80,
+	CMAN_CTL_PROBE_REPLY,
+	CMAN_CTL_MISMATCH,
+	CMAN_CTL_FRAGMENT,
 };
 
 /*
@@ -155,6 +155,7 @@ enum cman_option cman_options_compare(const struct cman_options *a, const struct
  * @stored: HELLO: stored nodelist version plus 1; 0 if the sender stores none
  * @version: HELLO: version of the sender's nodelist
  * @origin: HELLO: origin of the sender's nodelist, or its digest if @version is 0
+ * @nodelist_format: HELLO: the latest encoding of nodelists that the sender can decode
  * @progress_age_ms: HELLO: time since the sender's processes last made progress
  * @role: HELLO: enum cman_role
  * @flags: HELLO: CMAN_HELLO_*
@@ -190,6 +191,7 @@ struct cman_msg {
 	u64 stored;
 	u64 version;
 	u64 origin;
+	u32 nodelist_format;
 	cman_set ended;
 	u64 decided;
 	struct cman_options options;
@@ -202,7 +204,7 @@ struct cman_msg {
 size_t cman_msg_encode(const struct cman_msg *msg, u8 *buf, size_t max);
 enum cman_drop cman_msg_decode(struct cman_msg *msg, const u8 *buf, size_t len);
 
-#define CMAN_LINK_LEN			40
+#define CMAN_CTL_LEN			40
 
 /*
  * A removal notice is a complete, unencrypted packet. It has its own magic number, so that a host
@@ -212,15 +214,15 @@ enum cman_drop cman_msg_decode(struct cman_msg *msg, const u8 *buf, size_t len);
 #define CMAN_REMOVAL_NOTICE_MAGIC	0x656e6f67U	/* ASCII "gone" */
 
 /*
- * struct cman_link - a link-level message, encrypted like any other message
- * @type: CMAN_LINK_PROBE, CMAN_LINK_PROBE_REPLY or CMAN_LINK_MISMATCH
+ * struct cman_ctl - a control message, encrypted like any other message
+ * @type: CMAN_CTL_PROBE, CMAN_CTL_PROBE_REPLY or CMAN_CTL_MISMATCH
  * @mismatch: MISMATCH: the kind of configuration mismatch; otherwise 0
  * @incarnation: the addressed incarnation
  * @addr: PROBE: destination address; zero for the address in the nodelist
  * @time_ms: PROBE: send time, on the sender's clock
  * @mac: PROBE: MAC of these fields under a local secret. The reply echoes all fields.
  */
-struct cman_link {
+struct cman_ctl {
 	u8 type;
 	u8 mismatch;
 	u64 incarnation;
@@ -229,9 +231,9 @@ struct cman_link {
 	u64 mac;
 };
 
-/* Encode or decode a link-level message of CMAN_LINK_LEN bytes. */
-void cman_link_encode(const struct cman_link *link, u8 *buf);
-enum cman_drop cman_link_decode(struct cman_link *link, const u8 *buf, size_t len);
+/* Encode or decode a control message of CMAN_CTL_LEN bytes. */
+void cman_ctl_encode(const struct cman_ctl *ctl, u8 *buf);
+enum cman_drop cman_ctl_decode(struct cman_ctl *ctl, const u8 *buf, size_t len);
 /* Encode or decode a removal notice. Decoding returns false if the packet is not such a notice. */
 void cman_removal_notice_encode(const struct cman_removal_notice *notice, u8 *buf);
 bool cman_removal_notice_decode(struct cman_removal_notice *notice, const u8 *buf, size_t len);

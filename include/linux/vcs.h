@@ -56,6 +56,7 @@ struct vcs_member {
  * @generation: increases by one with each view under the same @uuid
  * @expected_votes: total votes of all configured nodes
  * @quorum: votes required for quorum
+ * @tie_breaker: ID of the node with which exactly half of @expected_votes is also a quorum, or 0
  * @local_nodeid: ID of the local node, which is always in @members
  * @nr_members: number of entries in @members
  * @members: sorted by node ID, without duplicates; except for addresses, the same on every node
@@ -67,6 +68,7 @@ struct vcs_view {
 	u64 generation;
 	u32 expected_votes;
 	u32 quorum;
+	u32 tie_breaker;
 	u32 local_nodeid;
 	u32 nr_members;
 	struct vcs_member members[];

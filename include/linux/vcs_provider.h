@@ -21,18 +21,22 @@ struct vcs_nodelist_ops;
 
 /**
  * struct vcs_nodelist_entry - one node in a nodelist
- * @addr: AF_INET or AF_INET6; the port is 0 if none was given
+ * @addr: the node's address on each link: AF_INET, AF_INET6, or AF_UNSPEC for an unused link.
+ *        Link 0 is always present. All links have the same port, which is 0 if none was given. A
+ *        provider without redundant links should reject a nodelist that has them.
  * @nodeid: node ID; nonzero
  * @votes: quorum votes
  * @state: private to vcs_cman; all nodes of a join request count as active
  * @has_stored: private to vcs_cman
+ * @link_state: private to vcs_cman
  */
 struct vcs_nodelist_entry {
-	struct sockaddr_storage addr;
+	struct sockaddr_storage addr[VCS_LINKS_MAX];
 	u32 nodeid;
 	u32 votes;
 	enum vcs_nodelist_state state;
 	bool has_stored;
+	u8 link_state[VCS_LINKS_MAX];
 };
 
 /**
@@ -78,6 +82,8 @@ struct vcs_departed {
  *              in the first view that a node publishes
  * @expected_votes: total votes of all configured nodes
  * @quorum: votes required for quorum
+ * @tie_breaker: ID of the node with which exactly half of @expected_votes is also a quorum, or 0.
+ *               That node need not be a member.
  * @members: sorted by node ID; must include the local incarnation
  * @departed: every member of the previous view whose incarnation is not in this view, even if its
  *            node ID is, with the agreed reason. When the cluster forms, @departed lists every
@@ -95,6 +101,7 @@ struct vcs_view_update {
 	u64 generation;
 	u32 expected_votes;
 	u32 quorum;
+	u32 tie_breaker;
 	const struct vcs_member *members;
 	const struct vcs_departed *departed;
 	const u32 *fenced;
@@ -216,11 +223,12 @@ int vcs_set_local_node(struct vcs_cluster *cluster, u32 nodeid);
 
 /**
  * vcs_set_detection_time() - report how long the provider takes to detect a node failure
- * @cluster: the cluster being joined
+ * @cluster: the provider's cluster
  * @ms: time from the failure of a node until the other members suspect it, in milliseconds
  *
  * Call this from join(), before the first upcall. Without it, a fence method cannot rely on
- * vcs_fence_renew_lease(), so vcs_reserve does not use a watchdog.
+ * vcs_fence_renew_lease(), so vcs_reserve does not use a watchdog. Call it again if the time
+ * changes. The new value is shown to administrators, but fence methods keep the first one.
  *
  * Context: Any context.
  */

@@ -44,12 +44,19 @@ groups:
         annotations:
           summary: "{{ $labels.instance }} is not receiving heartbeats from node {{ $labels.nodeid }}"
           command: "vcsctl log {{ $labels.cluster }} -n {{ $labels.nodeid }}"
+      - alert: VcsLinkDown
+        expr: vcs_link_up == 0
+        for: 1m
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.instance }}: link {{ $labels.link_number }} from node {{ $labels.nodeid }} is down or losing packets"
+          command: "vcsctl link list {{ $labels.cluster }}"
       - alert: VcsQuorumAtRisk
-        expr: vcs_votes == vcs_votes_needed and vcs_votes < vcs_votes_expected and vcs_votes_needed > 1
+        expr: vcs_votes <= vcs_votes_needed and vcs_votes < vcs_votes_expected and vcs_votes_needed > 1
         for: 5m
         labels: {severity: warning}
         annotations:
-          summary: "{{ $labels.cluster }} will lose quorum if another node fails"
+          summary: "{{ $labels.cluster }} can lose quorum if another node fails"
           command: "vcsctl status {{ $labels.cluster }}"
       - alert: VcsMembershipFlapping
         expr: changes(vcs_generation[1h]) > 6 and changes(vcs_votes[1h]) > 2

@@ -274,8 +274,8 @@ def test_invalid_packets_are_dropped_and_counted_by_reason(lab):
 
     since, before = lab.cursor(), counters()
     reasons = node.host.run(f'exec badpackets {port} {count} /etc/vcs/key').split()
-    # No packet can make the kernel run out of memory.
-    assert {f'dropped_{reason}' for reason in [*reasons, 'memory']} == \
+    # No packet can make the kernel run out of memory, and duplicates need a second link.
+    assert {f'dropped_{reason}' for reason in [*reasons, 'memory', 'duplicate']} == \
         {key for key in before if key.startswith('dropped_')}
     for reason, kinds in collections.Counter(reasons).items():
         key = f'dropped_{reason}'

@@ -105,12 +105,11 @@ def add_fourth_node(nodes):
     nodes.command(1, 'node add', 'four=10.78.0.4', error='[node 3] (three) has the same fence')
     nodes.run("sed -i '$s/3/4/' /tmp/1/fence.conf")
     nodes.command(1, 'node add', 'four=2001:db8::4', error='of the same family as the other nodes')
-    # Two of four votes would not be a quorum.
+    # Two of four votes are a quorum, because node 1 is the tie-breaker.
     nodes.stop(3)
-    nodes.command(1, 'node add', 'four=10.78.0.4', error='too few nodes of the new nodelist')
+    assert 'is now 3 of 4 votes' in nodes.command(1, 'node add', 'four=10.78.0.4')
     nodes.start(3)
     nodes.wait_quorate(1, 2, 3)
-    assert 'is now 3 of 4 votes' in nodes.command(1, 'node add', 'four=10.78.0.4')
     assert 'four as node 4' in nodes.command(2, 'node add', 'four=10.78.0.4')
     nodes.copy_files(1, 4)
     nodes.start(4)
@@ -253,7 +252,7 @@ def remove_majority(nodes):
     nodes.run('ip link set v2 down; ip link set v3 down')
     nodes.wait_status(1, 'NOT quorate')
     nodes.command(1, 'node set', 'two votes=0', error='is not quorate, so the nodelist')
-    nodes.wait_status(1, 'if they are permanently lost, see "vcsctl node remove -h"')
+    nodes.wait_status(1, 'if they are powered off, see "vcsctl quorum force -h"')
     nodes.lab.poll(lambda: nodes.vcsctl(1, 'node list alpha')[1].count('suspect') == 2,
                    what='node 1 to suspect the others')
     nodes.command(1, 'node remove', 'two', error='two (ID 2) is not responding')

@@ -16,19 +16,6 @@ REBOOTING_FENCE_CONF = '[default]\nagent = /usr/sbin/fence_lab\nretries = 0\nact
 MEMBERSHIP_PORT = {'cman': 5440, 'userbridge': 5405}
 
 
-def start_from_files(lab):
-    """Start the cluster as an administrator does."""
-    cluster = Cluster(lab)
-    files = configuration.create(lab, setting='profile = real')
-    for node in cluster:
-        configuration.install(node.host, files)
-        node.prepare()
-        configuration.start_unit(node.host)
-    for node in cluster:
-        configuration.wait_output(node.host, 'status', 'member, quorate')
-    return cluster
-
-
 def fail_fence(lab, nodeid, fault):
     """Inject a fault while the power switch is broken, and wait until the fence has failed."""
     lab.power.set_mode('failing')
@@ -69,7 +56,7 @@ def has_disk_open(host):
 
 def start_isolated_node(lab):
     """Nodes 2 and 3 have GFS2 mounted and keep their quorum; node 1 is not fenced."""
-    cluster = start_from_files(lab)
+    cluster = configuration.start_cluster(lab)
     gfs2.start_dlmd(cluster, 2, 3)
     filesystem = gfs2.Gfs2(cluster)
     filesystem.mkfs()
@@ -115,7 +102,7 @@ def test_isolated_node_cannot_remove_a_running_majority(lab):
 @pytest.mark.slow
 @pytest.mark.lab(**gfs2.NEEDS, portable=False)
 def test_shortened_nodelist_forms_no_cluster_beside_idle_nodes(lab):
-    cluster = start_from_files(lab)
+    cluster = configuration.start_cluster(lab)
     first, state = cluster[1], '/var/lib/vcs/lab.bootstrapped'
     gfs2.start_dlmd(cluster, 2, 3)
     filesystem = gfs2.Gfs2(cluster)
@@ -216,7 +203,7 @@ def test_shortened_corosync_conf_forms_no_cluster(lab):
 @pytest.mark.lab(portable=False)
 def test_fence_does_not_power_on_a_removed_node(lab):
     """The members know of the removal only from the nodelist."""
-    cluster = start_from_files(lab)
+    cluster = configuration.start_cluster(lab)
     for node in cluster.select([1, 2]):
         node.host.put(configuration.FENCE_CONF, REBOOTING_FENCE_CONF, 0o600)
     join_spare_group(lab.hosts[3])
@@ -345,7 +332,7 @@ def test_fenced_node_cannot_confirm_the_idle_peer_that_fenced_it(lab):
 
 @pytest.mark.lab(**gfs2.NEEDS, portable=False)
 def test_quorate_nodes_that_wait_for_a_fence_are_not_removed(lab):
-    cluster = start_from_files(lab)
+    cluster = configuration.start_cluster(lab)
     gfs2.start_dlmd(cluster)
     filesystem = gfs2.Gfs2(cluster)
     filesystem.mkfs()
@@ -471,7 +458,8 @@ def test_confirm_is_refused_while_a_volume_with_gfs2_is_inactive(lab):
 
     activate_volume(first.host)
     first.host.run('mkdir -p /dev/disk/by-label && ln -s /dev/dm-0 /dev/disk/by-label/lab:gfs')
-    first.vcsctl_must_fail('fence confirm lab 3 --yes', 'of GFS2 filesystem lab:gfs is being written')
+    first.vcsctl_must_fail('fence confirm lab 3 --yes',
+                           'of GFS2 filesystem lab:gfs is being written')
     lab.hosts[3].kill()
     first.host.run('vcsctl fence confirm lab 3 --yes', 120)
 
@@ -488,7 +476,7 @@ def test_single_node_with_an_inactive_volume_starts_only_if_the_others_are_off(l
 
 
 def test_mistyped_node_is_neither_fenced_nor_removed(lab):
-    first = start_from_files(lab)[1]
+    first = configuration.start_cluster(lab)[1]
     lab.power.set_mode('unexpected')
     first.vcsctl_must_fail('node remove lab node3 --powered-off --yes',
                            'it is a member and sends heartbeats')
@@ -533,7 +521,7 @@ def test_host_with_the_address_of_another_node_does_not_join(lab):
 
 @pytest.mark.lab(**gfs2.NEEDS)
 def test_drain_and_check_report_the_loss_of_redundancy(lab):
-    cluster = start_from_files(lab)
+    cluster = configuration.start_cluster(lab)
     first = cluster[1]
     gfs2.start_dlmd(cluster, 1)
     filesystem = gfs2.Gfs2(cluster)
@@ -550,7 +538,7 @@ def test_drain_and_check_report_the_loss_of_redundancy(lab):
 @pytest.mark.slow
 def test_concurrent_drains_keep_quorum(lab):
     """Afterwards the drained node returns with a mistyped address."""
-    first = start_from_files(lab)[1]
+    first = configuration.start_cluster(lab)[1]
     lab.run_on_all('mkdir -p /lib/modules/99/kernel')
     drains = {nodeid: lab.hosts[nodeid].start('exec vcsctl node drain') for nodeid in (2, 3)}
     drained, = (nodeid for nodeid, job in drains.items() if job.wait() == 0)

@@ -170,7 +170,7 @@ def test_fence_test_shortens_the_fence_delay(lab):
     install(second)
     # A node is a member before its peers learn that its unit can store the nodelist.
     second.run('exec vcsctl cluster up lab', 90)
-    lab.wait_for('^waiting up to .* does not save the nodelist', 1, 'fence-test')
+    lab.wait_for('^waiting up to .* cannot save this nodelist', 1, 'fence-test')
     unit = configuration.start_unit(second)
     fence_test.result(90)
     lab.wait_for(r'node2 now has a fence delay of \d s', 1, 'fence-test')

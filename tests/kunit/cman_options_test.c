@@ -2,6 +2,7 @@
 /* Parsing of cman's join options: accepted values, defaults and error messages. */
 #include <linux/inet.h>
 #include <linux/slab.h>
+#include <net/ipv6.h>
 
 #include "cman_plugin/options.h"
 #include "suite.h"
@@ -31,9 +32,9 @@ static void expect_v4(struct kunit *test, const struct cman_peer_option *peer,
 		      u32 nodeid, const char *address, u16 port, u32 votes)
 {
 	KUNIT_EXPECT_EQ(test, peer->nodeid, nodeid);
-	KUNIT_EXPECT_EQ(test, peer->addr.in.sin_family, AF_INET);
-	KUNIT_EXPECT_EQ(test, peer->addr.in.sin_addr.s_addr, in_aton(address));
-	KUNIT_EXPECT_EQ(test, ntohs(peer->addr.in.sin_port), port);
+	KUNIT_EXPECT_EQ(test, peer->addr[0].in.sin_family, AF_INET);
+	KUNIT_EXPECT_EQ(test, peer->addr[0].in.sin_addr.s_addr, in_aton(address));
+	KUNIT_EXPECT_EQ(test, ntohs(peer->addr[0].in.sin_port), port);
 	KUNIT_EXPECT_EQ(test, peer->votes, votes);
 }
 
@@ -58,7 +59,7 @@ static void local_node_is_added_test(struct kunit *test)
 	expect_v4(test, &join->peers[0], 1, "10.0.0.1", 7000, 1);
 	KUNIT_EXPECT_EQ(test, join->peers[1].nodeid, 2);
 	KUNIT_EXPECT_EQ(test, join->peers[1].votes, 1);
-	KUNIT_EXPECT_EQ(test, join->peers[1].addr.sa.sa_family, 0);
+	KUNIT_EXPECT_EQ(test, join->peers[1].addr[0].sa.sa_family, 0);
 	expect_v4(test, &join->peers[2], 3, "10.0.0.3", 7000, 1);
 }
 
@@ -84,11 +85,24 @@ static void ipv6_test(struct kunit *test)
 
 	KUNIT_ASSERT_EQ(test, join->nr_peers, 2);
 	KUNIT_ASSERT_EQ(test, 1, in6_pton("fd00::2", -1, addr.s6_addr, -1, NULL));
-	KUNIT_EXPECT_EQ(test, join->peers[1].addr.in6.sin6_family, AF_INET6);
-	KUNIT_EXPECT_EQ(test, 0, memcmp(&join->peers[1].addr.in6.sin6_addr, &addr, sizeof(addr)));
-	KUNIT_EXPECT_EQ(test, join->peers[1].addr.in6.sin6_port, htons(77));
+	KUNIT_EXPECT_EQ(test, join->peers[1].addr[0].in6.sin6_family, AF_INET6);
+	KUNIT_EXPECT_TRUE(test, ipv6_addr_equal(&join->peers[1].addr[0].in6.sin6_addr, &addr));
+	KUNIT_EXPECT_EQ(test, join->peers[1].addr[0].in6.sin6_port, htons(77));
 	KUNIT_EXPECT_EQ(test, join->peers[1].votes, 2);
 	KUNIT_EXPECT_EQ(test, join->bind.in6.sin6_family, AF_INET6);
+}
+
+static void links_test(struct kunit *test)
+{
+	struct cman_join_opts *join =
+		parse_valid(test, "nodeid=1,peers=1@10.0.0.1/[fd00::1]/10.1.0.1:77*2");
+	const union cman_addr *addr = join->peers[0].addr;
+
+	KUNIT_EXPECT_EQ(test, addr[1].sa.sa_family, AF_INET6);
+	KUNIT_EXPECT_EQ(test, addr[1].in6.sin6_port, htons(77));
+	KUNIT_EXPECT_EQ(test, addr[2].in.sin_addr.s_addr, htonl(0x0a010001));
+	KUNIT_EXPECT_EQ(test, addr[3].sa.sa_family, 0);
+	KUNIT_EXPECT_EQ(test, join->peers[0].votes, 2);
 }
 
 static void defaults_test(struct kunit *test)
@@ -245,7 +259,7 @@ static void too_many_peers_test(struct kunit *test)
 
 static void fill_node(struct vcs_nodelist_entry *node, u32 nodeid, const char *address)
 {
-	struct sockaddr_in6 *in6 = (struct sockaddr_in6 *)&node->addr;
+	struct sockaddr_in6 *in6 = (struct sockaddr_in6 *)&node->addr[0];
 
 	memset(node, 0, sizeof(*node));
 	node->nodeid = nodeid;
@@ -275,8 +289,8 @@ static void nodelist_argument_test(struct kunit *test)
 	KUNIT_EXPECT_STREQ(test, errbuf, "");
 	KUNIT_ASSERT_EQ(test, join->nr_peers, CMAN_NODES_MAX);
 	KUNIT_EXPECT_EQ(test, join->peers[63].nodeid, 64);
-	KUNIT_EXPECT_EQ(test, join->peers[63].addr.in6.sin6_port, htons(7000));
-	KUNIT_EXPECT_EQ(test, join->peers[63].addr.in6.sin6_addr.s6_addr[15], 0x40);
+	KUNIT_EXPECT_EQ(test, join->peers[63].addr[0].in6.sin6_port, htons(7000));
+	KUNIT_EXPECT_EQ(test, join->peers[63].addr[0].in6.sin6_addr.s6_addr[15], 0x40);
 
 	args.nr_nodes++;
 	KUNIT_EXPECT_EQ(test, -EINVAL, cman_join_opts_parse(join, &args, errbuf, sizeof(errbuf)));
@@ -304,6 +318,7 @@ static struct kunit_case cman_options_cases[] = {
 	KUNIT_CASE(local_node_is_added_test),
 	KUNIT_CASE(own_port_test),
 	KUNIT_CASE(ipv6_test),
+	KUNIT_CASE(links_test),
 	KUNIT_CASE(defaults_test),
 	KUNIT_CASE(profile_test),
 	KUNIT_CASE(two_node_implies_wait_for_all_test),

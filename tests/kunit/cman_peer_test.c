@@ -17,18 +17,25 @@
 
 /* The probes and replies that the node has sent: counts by destination, and the last packet. */
 static struct {
-	u32 to_peer, to_others;
-	struct cman_link link;
+	u32 to_peer, to_others, on_all_links;
+	struct cman_ctl ctl;
 } tx;
 
-void cman_tx_link_locked(struct cman_engine *engine, const union cman_addr *addr,
-			 const struct cman_link *link)
+void cman_tx_ctl_to_node_locked(struct cman_engine *engine, u32 index, const struct cman_ctl *ctl)
+{
+	tx.to_peer++;
+	tx.on_all_links++;
+	tx.ctl = *ctl;
+}
+
+void cman_tx_ctl_locked(struct cman_engine *engine, const union cman_addr *addr,
+			const struct cman_ctl *ctl)
 {
 	if (addr->in.sin_addr.s_addr == htonl(PEER_IP))
 		tx.to_peer++;
 	else
 		tx.to_others++;
-	tx.link = *link;
+	tx.ctl = *ctl;
 }
 
 void cman_tx_resend_hello_locked(struct cman_engine *engine, cman_set nodes)
@@ -60,9 +67,11 @@ static int peer_test_init(struct kunit *test)
 	if (!engine)
 		return -ENOMEM;
 	test->priv = engine;
+	engine->sm = test_alloc(test, sizeof(*engine->sm));
+	engine->sm->self = 1;
 	engine->config.nodeid = 1;
 	engine->incarnation = 77;
-	engine->remotes[0].conf_addr = ipv4_addr(PEER_IP);
+	engine->remotes[0].links[0].addr = ipv4_addr(PEER_IP);
 	memset(&tx, 0, sizeof(tx));
 	return 0;
 }
@@ -95,33 +104,33 @@ static void probes_are_rate_limited_test(struct kunit *test)
 	KUNIT_EXPECT_LT(test, tx.to_peer, FLOOD_COUNT / 2);
 	KUNIT_EXPECT_LT(test, tx.to_others, FLOOD_COUNT / 2);
 	receive_unverified(engine, 6, PEER_IP);
-	KUNIT_EXPECT_EQ(test, tx.link.incarnation, 6);
+	KUNIT_EXPECT_EQ(test, tx.ctl.incarnation, 6);
 	/* The peer's next heartbeat causes another probe. */
-	tx.link.incarnation = 0;
+	tx.ctl.incarnation = 0;
 	usleep_range(10000, 20000);
 	receive_unverified(engine, 6, PEER_IP);
-	KUNIT_EXPECT_EQ(test, tx.link.incarnation, 6);
+	KUNIT_EXPECT_EQ(test, tx.ctl.incarnation, 6);
 }
 
-static enum cman_drop receive_link(struct cman_engine *engine, const struct cman_link *link,
-				   u64 incarnation)
+static enum cman_drop receive_ctl(struct cman_engine *engine, const struct cman_ctl *ctl,
+				  u64 incarnation)
 {
 	union cman_addr from = ipv4_addr(PEER_IP), to = ipv4_addr(LOCAL_IP);
-	u8 data[CMAN_LINK_LEN];
+	u8 data[CMAN_CTL_LEN];
 	struct cman_packet packet = {
 		.from = &from, .to = &to, .data = data, .len = sizeof(data),
 		.outer = { .nodeid = 2, .incarnation = incarnation, .seq = 1 },
 	};
 
-	cman_link_encode(link, data);
+	cman_ctl_encode(ctl, data);
 	return cman_remote_recv_probe_locked(engine, &packet);
 }
 
 static enum cman_drop receive_probe(struct cman_engine *engine, u64 mac)
 {
-	struct cman_link link = { .type = CMAN_LINK_PROBE, .incarnation = 77, .mac = mac };
+	struct cman_ctl ctl = { .type = CMAN_CTL_PROBE, .incarnation = 77, .mac = mac };
 
-	return receive_link(engine, &link, 5);
+	return receive_ctl(engine, &ctl, 5);
 }
 
 static void replies_are_rate_limited_test(struct kunit *test)
@@ -133,46 +142,95 @@ static void replies_are_rate_limited_test(struct kunit *test)
 		receive_probe(engine, 1);
 	KUNIT_EXPECT_LT(test, tx.to_peer, FLOOD_COUNT / 2);
 	KUNIT_EXPECT_EQ(test, receive_probe(engine, 2), CMAN_DROP_NONE);
-	KUNIT_EXPECT_EQ(test, tx.link.type, CMAN_LINK_PROBE_REPLY);
+	KUNIT_EXPECT_EQ(test, tx.ctl.type, CMAN_CTL_PROBE_REPLY);
 }
 
 /* A probe for another incarnation or another address was replayed or forwarded. */
 static void misdirected_probe_test(struct kunit *test)
 {
-	struct cman_link link = { .type = CMAN_LINK_PROBE, .incarnation = 76 };
+	struct cman_ctl ctl = { .type = CMAN_CTL_PROBE, .incarnation = 76 };
 	union cman_addr elsewhere = ipv4_addr(OTHER_IP);
 
-	KUNIT_EXPECT_EQ(test, receive_link(test->priv, &link, 5), CMAN_DROP_STALE);
-	link.incarnation = 77;
-	cman_addr_to_wire(&link.addr, &elsewhere);
-	KUNIT_EXPECT_EQ(test, receive_link(test->priv, &link, 5), CMAN_DROP_STATE);
+	KUNIT_EXPECT_EQ(test, receive_ctl(test->priv, &ctl, 5), CMAN_DROP_STALE);
+	ctl.incarnation = 77;
+	cman_addr_to_wire(&ctl.addr, &elsewhere);
+	KUNIT_EXPECT_EQ(test, receive_ctl(test->priv, &ctl, 5), CMAN_DROP_STATE);
+}
+
+/* A peer whose nodelist lacks our link 1 must not verify that address as our link 0. */
+static void probe_of_extra_link_test(struct kunit *test)
+{
+	struct cman_ctl ctl = { .type = CMAN_CTL_PROBE, .incarnation = 77 };
+	union cman_addr local = ipv4_addr(LOCAL_IP);
+	struct cman_engine *engine = test->priv;
+
+	cman_addr_to_wire(&ctl.addr, &local);
+	KUNIT_EXPECT_EQ(test, receive_ctl(engine, &ctl, 5), CMAN_DROP_NONE);
+	engine->remotes[engine->sm->self].links[1].addr = local;
+	ctl.mac++;
+	KUNIT_EXPECT_EQ(test, receive_ctl(engine, &ctl, 5), CMAN_DROP_STATE);
+}
+
+/* The link on which a packet arrived may be broken in the other direction. */
+static void probes_use_all_links_test(struct kunit *test)
+{
+	struct cman_engine *engine = test->priv;
+
+	engine->remotes[0].links[1].addr = ipv4_addr(OTHER_IP);
+	receive_unverified(engine, 5, OTHER_IP);
+	KUNIT_EXPECT_EQ(test, tx.on_all_links, 1);
+	receive_probe(engine, 1);
+	KUNIT_EXPECT_EQ(test, tx.on_all_links, 2);
+	KUNIT_EXPECT_EQ(test, tx.to_others, 0);
+}
+
+/* The member still uses its old address on link 0, and replies over link 1. */
+static void reply_over_extra_link_keeps_address_test(struct kunit *test)
+{
+	struct cman_engine *engine = test->priv;
+	struct cman_remote *remote = &engine->remotes[0];
+	union cman_addr old = ipv4_addr(OTHER_IP);
+	struct cman_ctl reply;
+
+	engine->detection_ms = 10000;
+	remote->links[0].addr = ipv4_addr(OTHER_IP + 1);
+	remote->links[1].addr = ipv4_addr(PEER_IP);
+	remote->replay.senders[0].incarnation = 5;
+	remote->verified[0].addr = old;
+	receive_unverified(engine, 5, PEER_IP);
+	reply = tx.ctl;
+	reply.type = CMAN_CTL_PROBE_REPLY;
+	KUNIT_EXPECT_EQ(test, receive_ctl(engine, &reply, 5), CMAN_DROP_NONE);
+	KUNIT_EXPECT_TRUE(test, cman_addr_equal(&remote->verified[0].addr, &old));
 }
 
 /* Only a timely reply to this node's own probe proves that a peer is alive. */
 static void replayed_reply_test(struct kunit *test)
 {
 	struct cman_engine *engine = test->priv;
-	struct cman_link reply;
+	struct cman_ctl reply;
 
-	engine->config.heartbeat_ms = 1000;
-	engine->config.dead_threshold = 10;
+	engine->detection_ms = 10000;
 	receive_unverified(engine, 5, PEER_IP);
-	reply = tx.link;
-	reply.type = CMAN_LINK_PROBE_REPLY;
-	KUNIT_EXPECT_EQ(test, receive_link(engine, &reply, 6), CMAN_DROP_STALE);
+	reply = tx.ctl;
+	reply.type = CMAN_CTL_PROBE_REPLY;
+	KUNIT_EXPECT_EQ(test, receive_ctl(engine, &reply, 6), CMAN_DROP_STALE);
 	reply.mac++;
-	KUNIT_EXPECT_EQ(test, receive_link(engine, &reply, 5), CMAN_DROP_STALE);
+	KUNIT_EXPECT_EQ(test, receive_ctl(engine, &reply, 5), CMAN_DROP_STALE);
 	reply.mac--;
-	KUNIT_EXPECT_EQ(test, receive_link(engine, &reply, 5), CMAN_DROP_NONE);
-	engine->config.heartbeat_ms = 1;
+	KUNIT_EXPECT_EQ(test, receive_ctl(engine, &reply, 5), CMAN_DROP_NONE);
+	engine->detection_ms = 10;
 	usleep_range(10000, 20000);
-	KUNIT_EXPECT_EQ(test, receive_link(engine, &reply, 5), CMAN_DROP_STALE);
+	KUNIT_EXPECT_EQ(test, receive_ctl(engine, &reply, 5), CMAN_DROP_STALE);
 }
 
 static struct kunit_case cman_peer_cases[] = {
 	KUNIT_CASE(probes_are_rate_limited_test),
 	KUNIT_CASE(replies_are_rate_limited_test),
 	KUNIT_CASE(misdirected_probe_test),
+	KUNIT_CASE(probe_of_extra_link_test),
+	KUNIT_CASE(probes_use_all_links_test),
+	KUNIT_CASE(reply_over_extra_link_keeps_address_test),
 	KUNIT_CASE(replayed_reply_test),
 	{ }
 };

@@ -19,13 +19,57 @@ static void majority_test(struct kunit *test)
 {
 	const struct cman_nodelist *nodes = &config_with_votes(test, "1203")->nodes;
 
-	KUNIT_EXPECT_EQ(test, cman_majority(nodes, 0x1), 1);
-	KUNIT_EXPECT_EQ(test, cman_majority(nodes, 0x2), 2);
-	KUNIT_EXPECT_EQ(test, cman_majority(nodes, 0x3), 2);
-	KUNIT_EXPECT_EQ(test, cman_majority(nodes, 0x9), 3);
+	KUNIT_EXPECT_TRUE(test, cman_has_majority(nodes, 0x9, false));
+	KUNIT_EXPECT_FALSE(test, cman_has_majority(nodes, 0x3, false));
 	KUNIT_EXPECT_EQ(test, cman_votes(nodes, cman_configured_nodes(nodes)), 6);
 	KUNIT_EXPECT_EQ(test, cman_votes(nodes, 0xa), 5);
 	KUNIT_EXPECT_EQ(test, cman_votes(nodes, 0), 0);
+}
+
+static void tie_breaker_test(struct kunit *test)
+{
+	struct cman_nodelist *nodes = &config_with_votes(test, "01111")->nodes;
+
+	KUNIT_EXPECT_EQ(test, cman_tie_breaker(nodes), 2);
+	KUNIT_EXPECT_TRUE(test, cman_has_majority(nodes, 0x06, true));
+	KUNIT_EXPECT_FALSE(test, cman_has_majority(nodes, 0x06, false));
+	KUNIT_EXPECT_FALSE(test, cman_has_majority(nodes, 0x19, true));
+	KUNIT_EXPECT_FALSE(test, cman_has_majority(nodes, 0x03, true));
+	/* A node that was added later comes last in the nodelist, but may have the lowest ID. */
+	nodes->node[1].nodeid = 9;
+	KUNIT_EXPECT_EQ(test, cman_tie_breaker(nodes), 3);
+	KUNIT_EXPECT_EQ(test, cman_tie_breaker(&config_with_votes(test, "11")->nodes), 0);
+	KUNIT_EXPECT_EQ(test, cman_tie_breaker(&config_with_votes(test, "122")->nodes), 0);
+	KUNIT_EXPECT_FALSE(test, cman_has_majority(&config_with_votes(test, "11")->nodes, 1, true));
+}
+
+/* P2 and T1, for all changes of 0 to 2 votes on four nodes, and for all splits of those nodes. */
+static void majorities_intersect_test(struct kunit *test)
+{
+	struct cman_nodelist *old = &config_with_votes(test, "1111")->nodes;
+	struct cman_nodelist *new = &config_with_votes(test, "1111")->nodes;
+	struct cman_nodelist *joint = &config_with_votes(test, "1111")->nodes;
+	u32 change, digits, i;
+	cman_set set;
+
+	joint->version = 1;
+	for (change = 0; change < 81 * 81; change++) {
+		for (i = 0, digits = change; i < 4; i++, digits /= 9) {
+			old->node[i].votes = digits % 3;
+			new->node[i].votes = digits / 3 % 3;
+			joint->node[i].old_votes = old->node[i].votes;
+			joint->node[i].votes = new->node[i].votes;
+		}
+		for (set = 0; set < 16; set++) {
+			if (!cman_has_majority(joint, set, true))
+				continue;
+			if (cman_has_majority(old, 15 & ~set, true) ||
+			    cman_has_majority(new, 15 & ~set, true)) {
+				KUNIT_FAIL(test, "change %u, set %#llx", change, set);
+				return;
+			}
+		}
+	}
 }
 
 static void full_nodelist_test(struct kunit *test)
@@ -63,34 +107,34 @@ struct decide_case {
 	const char *name;
 	const char *votes;
 	u64 acceptors, answered, ended, present, fenced_all;
-	u32 need;	/* 0 means a majority */
+	bool two_node;
 	bool may_decide;
 };
 
 static const struct decide_case decide_cases[] = {
-	{ "majority of three", "111", 7, 3, 0, 0, 0, 0, true },
-	{ "one of three", "111", 7, 1, 0, 0, 0, 0, false },
-	{ "half of four", "1111", 0xf, 3, 0, 0, 0, 0, false },
-	{ "one node with a majority of the votes", "311", 7, 1, 0, 0, 0, 0, true },
-	{ "three nodes with a minority of the votes", "3110", 0xf, 0xe, 0, 0, 0, 0, false },
-	{ "non-acceptors do not count", "111", 1, 7, 0, 0, 0, 0, false },
-	{ "two restarted and superseded", "111", 7, 1, 6, 6, 0, 0, true },
-	{ "one restarted, one may still run", "111", 7, 1, 2, 2, 0, 0, false },
-	{ "two fenced, none present", "111", 7, 1, 6, 0, 0, 0, false },
-	{ "one restarted, one fenced", "111", 7, 1, 6, 2, 4, 0, true },
-	{ "one restarted, one fenced too early", "111", 7, 1, 6, 2, 0, 0, false },
-	{ "non-members in an unknown state", "11111", 7, 1, 6, 6, 0, 0, false },
-	{ "a non-member fenced", "11111", 7, 1, 6, 0xe, 0x10, 0, true },
-	{ "a non-member fenced, an acceptor fenced too early", "11111", 7, 1, 6, 0xa, 0x10, 0,
+	{ "majority of three", "111", 7, 3, 0, 0, 0, false, true },
+	{ "one of three", "111", 7, 1, 0, 0, 0, false, false },
+	{ "half of four", "1111", 0xf, 3, 0, 0, 0, false, false },
+	{ "one node with a majority of the votes", "311", 7, 1, 0, 0, 0, false, true },
+	{ "three nodes with a minority of the votes", "3110", 0xf, 0xe, 0, 0, 0, false, false },
+	{ "non-acceptors do not count", "111", 1, 7, 0, 0, 0, false, false },
+	{ "two restarted and superseded", "111", 7, 1, 6, 6, 0, false, true },
+	{ "one restarted, one may still run", "111", 7, 1, 2, 2, 0, false, false },
+	{ "two fenced, none present", "111", 7, 1, 6, 0, 0, false, false },
+	{ "one restarted, one fenced", "111", 7, 1, 6, 2, 4, false, true },
+	{ "one restarted, one fenced too early", "111", 7, 1, 6, 2, 0, false, false },
+	{ "non-members in an unknown state", "11111", 7, 1, 6, 6, 0, false, false },
+	{ "a non-member fenced", "11111", 7, 1, 6, 0xe, 0x10, false, true },
+	{ "a non-member fenced, an acceptor fenced too early", "11111", 7, 1, 6, 0xa, 0x10, false,
 	  false },
-	{ "all non-members present", "11111", 7, 1, 6, 0x1e, 0, 0, true },
-	{ "no reply, all acceptors ended", "111", 7, 0, 7, 7, 0, 0, true },
-	{ "view shrunk by leaves, one joiner", "111", 1, 1, 0, 2, 0, 0, true },
-	{ "view shrunk by leaves, no joiner", "111", 1, 1, 0, 0, 0, 0, false },
-	{ "two_node, peer silent", "11", 3, 1, 0, 0, 0, 1, false },
-	{ "two_node, peer fenced", "11", 3, 1, 2, 0, 0, 1, true },
-	{ "two_node, alone in the view", "11", 1, 1, 0, 0, 0, 1, true },
-	{ "two_node, both present", "11", 3, 3, 0, 0, 0, 1, true },
+	{ "all non-members present", "11111", 7, 1, 6, 0x1e, 0, false, true },
+	{ "no reply, all acceptors ended", "111", 7, 0, 7, 7, 0, false, true },
+	{ "view shrunk by leaves, one joiner", "111", 1, 1, 0, 2, 0, false, true },
+	{ "view shrunk by leaves, no joiner", "111", 1, 1, 0, 0, 0, false, false },
+	{ "two_node, peer silent", "11", 3, 1, 0, 0, 0, true, false },
+	{ "two_node, peer fenced", "11", 3, 1, 2, 0, 0, true, true },
+	{ "two_node, alone in the view", "11", 1, 1, 0, 0, 0, true, true },
+	{ "two_node, both present", "11", 3, 3, 0, 0, 0, true, true },
 };
 
 static void may_decide_test(struct kunit *test)
@@ -100,7 +144,6 @@ static void may_decide_test(struct kunit *test)
 	for (; c < decide_cases + ARRAY_SIZE(decide_cases); c++) {
 		struct cman_config *config = config_with_votes(test, c->votes);
 		cman_set all = cman_configured_nodes(&config->nodes);
-		u32 quorum = cman_majority(&config->nodes, all);
 		struct cman_vote_count count = {
 			.all = all,
 			.acceptors = c->acceptors,
@@ -109,11 +152,9 @@ static void may_decide_test(struct kunit *test)
 			.present = c->present,
 			.fenced_all = c->fenced_all,
 			.base = all,
-			.quorum = quorum,
-			.need = c->need ? c->need : quorum,
 		};
 
-		config->two_node = c->need == 1;
+		config->two_node = c->two_node;
 		KUNIT_EXPECT_EQ_MSG(test, c->may_decide,
 				    cman_may_decide(config, &count), "%s",
 				    c->name);
@@ -135,8 +176,6 @@ static void base_needs_majority_test(struct kunit *test)
 		.present = 0x12,
 		.fenced_all = 0x09,
 		.base = 0x16,
-		.quorum = 3,
-		.need = 3,
 	};
 
 	KUNIT_EXPECT_TRUE(test, cman_may_decide(config, &count));
@@ -223,6 +262,8 @@ static void evict_many_test(struct kunit *test)
 
 static struct kunit_case cman_quorum_cases[] = {
 	KUNIT_CASE(majority_test),
+	KUNIT_CASE(tie_breaker_test),
+	KUNIT_CASE(majorities_intersect_test),
 	KUNIT_CASE(full_nodelist_test),
 	KUNIT_CASE(digest_test),
 	KUNIT_CASE(may_decide_test),

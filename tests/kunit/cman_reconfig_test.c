@@ -191,6 +191,77 @@ static void quorate_cluster_ignores_force_test(struct kunit *test)
 	KUNIT_EXPECT_TRUE(test, sm_logged(&w->nodes[1], CMAN_LOG_FORCE_IGNORED));
 }
 
+static int set_votes(struct sm_world *w, u64 set, u32 votes, bool force)
+{
+	struct cman_nodelist *nodes = edit_nodelist(w, 0, 0, CMAN_NODE_ACTIVE);
+	u32 i;
+
+	for (i = 0; i < nodes->nr; i++)
+		if (set & BIT(i))
+			nodes->node[i].votes = votes;
+	return set_nodelist(w, 0, nodes, force);
+}
+
+/* Nodes 2 and 3 have failed, and node 1 has taken their votes away. */
+static struct sm_world *force_quorum(struct kunit *test)
+{
+	struct sm_world *w = formed_world(test, 3);
+
+	w->nodes[1].off = true;
+	w->nodes[2].off = true;
+	run_ticks(w, 2 * WAIT);
+	KUNIT_ASSERT_EQ(test, set_votes(w, BIT(1), 0, true), -ENOLINK);
+	KUNIT_ASSERT_EQ(test, set_votes(w, BIT(1) | BIT(2), 0, true), 0);
+	run_ticks(w, WAIT);
+	KUNIT_ASSERT_TRUE(test, sm_status_of(&w->nodes[0]).quorate);
+	/* No grace period applies, although the outage was long. */
+	KUNIT_ASSERT_EQ(test, sm_status_of(&w->nodes[0]).members, BIT(0));
+	return w;
+}
+
+/* T5: with their old nodelist, nodes 2 and 3 would form a cluster and not fence node 4. */
+static void no_node_is_added_after_forced_quorum_test(struct kunit *test)
+{
+	struct sm_world *w = force_quorum(test);
+	struct cman_nodelist *nodes = edit_nodelist(w, 0, BIT(3), CMAN_NODE_ACTIVE);
+
+	nodes->node[3].votes = 0;
+	KUNIT_EXPECT_EQ(test, set_nodelist(w, 0, nodes, false), -EHOSTDOWN);
+	reboot_node(w, 1);
+	run_ticks(w, WAIT);
+	KUNIT_EXPECT_EQ(test, set_nodelist(w, 0, nodes, false), -EHOSTDOWN);
+	reboot_node(w, 2);
+	run_ticks(w, WAIT);
+	KUNIT_EXPECT_EQ(test, set_nodelist(w, 0, nodes, false), 0);
+	run_ticks(w, WAIT);
+	KUNIT_EXPECT_EQ(test, cman_outdated_nodes(&w->nodes[0].sm->config.nodes), 0);
+}
+
+/* Node 1 cannot know whether the others have formed a cluster and fenced it. */
+static void formation_after_forced_quorum_waits_for_all_test(struct kunit *test)
+{
+	struct sm_world *w = force_quorum(test);
+
+	/* An unrelated change does not end the wait. */
+	commit_state(w, BIT(0), CMAN_NODE_ACTIVE);
+	reboot_node(w, 0);
+	run_ticks(w, 3 * WAIT);
+	KUNIT_EXPECT_EQ(test, sm_status_of(&w->nodes[0]).role, CMAN_ROLE_DISCOVERING);
+	KUNIT_EXPECT_EQ(test, w->nodes[0].sm->bootstrap.reported.reason, CMAN_FORM_ALL);
+}
+
+static void older_member_prevents_new_fields_test(struct kunit *test)
+{
+	struct sm_world *w = formed_world(test, 3);
+	struct cman_nodelist *nodes = edit_nodelist(w, 0, 0, CMAN_NODE_ACTIVE);
+
+	nodes->failure_timeout_ms = 2000;
+	w->nodes[0].sm->detect.peers[2].member.nodelist_format = 0;
+	KUNIT_EXPECT_EQ(test, set_nodelist(w, 0, nodes, false), -EPROTONOSUPPORT);
+	run_ticks(w, 2);
+	KUNIT_EXPECT_EQ(test, set_nodelist(w, 0, nodes, false), 0);
+}
+
 static void force_refuses_live_node_test(struct kunit *test)
 {
 	struct sm_world *w = formed_world(test, 5);
@@ -377,7 +448,7 @@ static void conflicting_joint_nodelists_test(struct kunit *test)
 	for (n = 0; n < 3; n++)
 		nodes->node[n].old_votes = 1;
 	for (n = 0; n < 2; n++) {
-		nodes->node[2].addr.port = n;
+		nodes->node[2].addr[0].port = n;
 		sm_start(w, n, 0);
 	}
 	run_ticks(w, 3 * WAIT);
@@ -674,9 +745,9 @@ static void two_node_waits_for_commit_test(struct kunit *test)
 	nodes->two_node = true;
 	KUNIT_ASSERT_EQ(test, set_nodelist(w, 0, nodes, false), 0);
 	sm_ticks(w, WAIT);
-	KUNIT_EXPECT_EQ(test, w->nodes[0].sm->need, 2);
+	KUNIT_EXPECT_EQ(test, cman_votes_needed(w->nodes[0].sm), 2);
 	run_ticks(w, WAIT);
-	KUNIT_EXPECT_EQ(test, w->nodes[0].sm->need, 1);
+	KUNIT_EXPECT_EQ(test, cman_votes_needed(w->nodes[0].sm), 1);
 }
 
 /* T2: a node refuses the nodelist of another cluster, and a view with an older nodelist. */
@@ -713,6 +784,9 @@ static struct kunit_case cman_reconfig_cases[] = {
 	KUNIT_CASE(force_confirms_named_nodes_test),
 	KUNIT_CASE(force_with_two_node_test),
 	KUNIT_CASE(quorate_cluster_ignores_force_test),
+	KUNIT_CASE(no_node_is_added_after_forced_quorum_test),
+	KUNIT_CASE(formation_after_forced_quorum_waits_for_all_test),
+	KUNIT_CASE(older_member_prevents_new_fields_test),
 	KUNIT_CASE(force_refuses_live_node_test),
 	KUNIT_CASE(force_refuses_unknown_node_test),
 	KUNIT_CASE(silent_unknown_node_test),

@@ -37,6 +37,22 @@ static enum cman_replay_verdict check_seq(struct cman_replay *r, u64 incarnation
 	return check_packet(r, incarnation, seq, false, 0, 0);
 }
 
+/* A recording must not make a dead link look healthy. */
+static void recent_copy_test(struct kunit *test)
+{
+	struct cman_outer outer = { .incarnation = INCARNATION, .seq = 2, .sent_ms = BEAT - 12345 };
+	struct cman_replay r = { };
+
+	verify_sender(&r, 0, INCARNATION, 1, BEAT);
+	KUNIT_ASSERT_EQ(test, check_packet(&r, INCARNATION, 2, true, BEAT, BEAT + 2),
+			CMAN_REPLAY_ACCEPT);
+	KUNIT_EXPECT_TRUE(test, cman_replay_is_recent(&r, &outer, BEAT + LATE, LATE));
+	KUNIT_EXPECT_FALSE(test, cman_replay_is_recent(&r, &outer, BEAT + 2 * LATE, LATE));
+	/* The timestamp wraps around after 49 days. */
+	check_seq(&r, INCARNATION, 2 + CMAN_REPLAY_BITS);
+	KUNIT_EXPECT_FALSE(test, cman_replay_is_recent(&r, &outer, BEAT + LATE, LATE));
+}
+
 static void window_test(struct kunit *test)
 {
 	struct cman_replay r = { };
@@ -245,6 +261,7 @@ static void invalid_fragments_test(struct kunit *test)
 }
 
 static struct kunit_case cman_replay_cases[] = {
+	KUNIT_CASE(recent_copy_test),
 	KUNIT_CASE(window_test),
 	KUNIT_CASE(missed_heartbeat_test),
 	KUNIT_CASE(late_heartbeat_test),

@@ -46,7 +46,7 @@ static void open_transport(struct kunit *test, u32 nr_peers)
 	u32 i;
 
 	for (i = 0; i < nr_peers; i++)
-		w->join.peers[i].addr.sa.sa_family = AF_INET;
+		w->join.peers[i].addr[0].sa.sa_family = AF_INET;
 	w->join.nr_peers = nr_peers;
 	KUNIT_ASSERT_EQ(test, cman_transport_open(&w->transport, &init_net, &w->join), 0);
 }
@@ -130,7 +130,7 @@ static __be32 send_from(struct kunit *test, const char *own_addr)
 	init_completion(&w->received);
 	w->join.nodeid = 1;
 	w->join.peers[0].nodeid = 1;
-	w->join.peers[0].addr.in.sin_addr.s_addr = in_aton(own_addr);
+	w->join.peers[0].addr[0].in.sin_addr.s_addr = in_aton(own_addr);
 	w->transport.receive = record_source;
 	open_transport(test, 1);
 	cman_path_set(&path, &to, GFP_KERNEL);

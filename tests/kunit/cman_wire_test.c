@@ -160,8 +160,8 @@ static void longest_message_test(struct kunit *test)
 					CMAN_REMOVAL_NOTICE_LEN);
 		found += check_u32_fields(test, l->buf, len);
 	}
-	/* Eight fields of HELLO, and the response counts of JOIN and CHALLENGE. */
-	KUNIT_EXPECT_EQ(test, found, 10);
+	/* Nine fields of HELLO, and the response counts of JOIN and CHALLENGE. */
+	KUNIT_EXPECT_EQ(test, found, 11);
 }
 
 static void truncated_test(struct kunit *test)

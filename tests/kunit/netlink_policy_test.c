@@ -234,15 +234,17 @@ static void unlisted_attr_test(struct kunit *test)
 {
 	static const struct {
 		const struct nla_policy *policy;
-		u8 accepted[8];	/* terminated by 0 */
+		u8 accepted[10];	/* terminated by 0 */
 	} table[] = {
 		{ vcs_join_nl_policy,
 		  { A(CLUSTER), A(PROVIDER), A(OPTIONS), A(KEY), A(NODE), A(NODELIST_BLOB) } },
 		{ vcs_nodelist_entry_nl_policy,
-		  { A(NODEID), A(ADDRESS), A(PORT), A(VOTES), A(NODELIST_STATE), A(HAS_STORED) } },
+		  { A(NODEID), A(ADDRESS), A(PORT), A(VOTES), A(NODELIST_STATE), A(HAS_STORED),
+		    A(LINK) } },
+		{ vcs_nodelist_link_nl_policy, { A(LINK_NUMBER), A(ADDRESS), A(LINK_STATE) } },
 		{ vcs_set_nodelist_nl_policy,
 		  { A(CLUSTER), A(CONFIG_VERSION), A(TWO_NODE), A(NR_KEYS), A(USER_DATA),
-		    A(NODE), A(OVERRIDE_QUORUM), A(DELAY_MS) } },
+		    A(NODE), A(OVERRIDE_QUORUM), A(DELAY_MS), A(FAILURE_TIMEOUT_MS) } },
 		{ vcs_nodelist_stored_nl_policy, { A(CLUSTER), A(CONFIG_VERSION), A(DISKS) } },
 		{ vcs_unfence_done_nl_policy, { A(CLUSTER), A(INCARNATION) } },
 		{ vcs_leave_nl_policy, { A(CLUSTER), A(FORCE) } },

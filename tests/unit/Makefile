@@ -66,6 +66,7 @@ $(unit)/fenced/distrust_test: mocked += file_sync
 $(unit)/fenced/request_test: mocked += syslog distrust_exchange
 $(unit)/vcsctl/exchange_test: mocked += tagged_ping_send
 $(unit)/vcsctl/host_test: mocked += stat mkdir file_read_line file_replace
+$(unit)/vcsctl/interface_test: mocked += file_read_line glob globfree
 $(unit)/vcsctl/journal_activity_test: mocked += glob fopen poll disk_open layout_read \
 	layout_open_journal layout_map_block gfs2_fstab_find
 $(unit)/vcsctl/journals_test: mocked += glob fopen stat fsopen fsconfig \

@@ -1,15 +1,23 @@
 /* SPDX-License-Identifier: GPL-2.0-only */
-/* The node names in corosync.conf. */
+/* The nodes in corosync.conf. */
 #ifndef LIB_COROSYNC_CONF_H
 #define LIB_COROSYNC_CONF_H
 
+#include <linux/vcs.h>
 #include <stdint.h>
 #include <stdio.h>
 
 #define COROSYNC_CONF_PATH "/etc/corosync/corosync.conf"
 
-/* Call @fn for each "node" section of @file that has both a name and a node ID. */
-void corosync_conf_walk_names(FILE *file, void (*fn)(void *arg, uint32_t nodeid, const char *name),
+/* A "node" section. Settings that it lacks are empty. */
+struct corosync_node {
+	uint32_t nodeid;
+	char name[256];
+	char ring_addr[VCS_LINKS_MAX][256];	/* an address or a host name */
+};
+
+/* Call @fn for each "node" section of @file that has a node ID. */
+void corosync_conf_walk_nodes(FILE *file, void (*fn)(void *arg, const struct corosync_node *node),
 			      void *arg);
 
 #endif

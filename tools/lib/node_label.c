@@ -34,6 +34,12 @@ static void search_match_node(void *arg, uint32_t nodeid, const char *name)
 		snprintf(search->name, NODE_NAME_SIZE, "%s", name);
 }
 
+static void search_match_corosync_node(void *arg, const struct corosync_node *node)
+{
+	if (*node->name)
+		search_match_node(arg, node->nodeid, node->name);
+}
+
 static int search_on_key(struct ini_file *ini, const char *key, const char *value)
 {
 	if (!strcmp(key, "name"))
@@ -80,7 +86,7 @@ void node_name_read(const char *dir, const char *cluster, uint32_t nodeid,
 	if (nr_files)
 		ini_file_read(&search.ini);
 	else
-		corosync_conf_walk_names(search.ini.file, search_match_node, &search);
+		corosync_conf_walk_nodes(search.ini.file, search_match_corosync_node, &search);
 	fclose(search.ini.file);
 	text_clean(name);
 }

@@ -19,7 +19,7 @@ struct vcs_client {
 	struct vcsi_socket events;
 	bool subscribed;
 	bool dispatching;
-	struct nlattr *nest;		/* the open nested attribute, or NULL */
+	struct nlattr *nest, *outer_nest;	/* the open nested attributes, or NULL */
 };
 
 struct message_handler {
@@ -89,18 +89,23 @@ void vcs_message_for_each(const struct vcs_message *message, enum vcs_attr attr,
 	struct nlattr *nest;
 	int rem;
 
-	if (!message->nlh)
-		return;
-	nlmsg_for_each_attr(nest, message->nlh, GENL_HDRLEN, rem)
-		if (nla_type(nest) == (int)attr &&
-		    !nla_parse_nested(nested.attrs, VCS_A_MAX, nest, NULL))
-			fn(&nested, arg);
+	nla_for_each_attr(nest, message->payload, message->len, rem) {
+		if (nla_type(nest) != (int)attr ||
+		    nla_parse_nested(nested.attrs, VCS_A_MAX, nest, NULL))
+			continue;
+		nested.payload = nla_data(nest);
+		nested.len = nla_len(nest);
+		fn(&nested, arg);
+	}
 }
 
 static void client_handle_message(const struct nlmsghdr *nlh, void *arg)
 {
 	struct message_handler *handler = arg;
-	struct vcs_message message = { .nlh = nlh };
+	struct vcs_message message = {
+		.payload = nlmsg_attrdata(nlh, GENL_HDRLEN),
+		.len = nlmsg_attrlen(nlh, GENL_HDRLEN),
+	};
 
 	if (!handler->fn || vcsi_parse(nlh, message.attrs, VCS_A_MAX))
 		return;
@@ -172,12 +177,15 @@ void vcs_client_put_data(struct vcs_client *client, enum vcs_attr attr,
 
 void vcs_client_nest(struct vcs_client *client, enum vcs_attr attr)
 {
+	client->outer_nest = client->nest;
 	client->nest = vcsi_nest(&client->calls, attr);
 }
 
 void vcs_client_nest_end(struct vcs_client *client)
 {
 	vcsi_nest_end(&client->calls, client->nest);
+	client->nest = client->outer_nest;
+	client->outer_nest = NULL;
 }
 
 int vcs_client_call(struct vcs_client *client, vcs_message_fn fn, void *arg)

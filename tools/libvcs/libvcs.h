@@ -733,12 +733,13 @@ void vcs_client_put_data(struct vcs_client *client, enum vcs_attr attr,
  * @client: client handle
  * @attr: attribute type
  *
- * Attributes added before vcs_client_nest_end() go into this one. Nests cannot be nested.
+ * Attributes added before vcs_client_nest_end() go into this one. It may contain one further
+ * level of nested attributes.
  */
 void vcs_client_nest(struct vcs_client *client, enum vcs_attr attr);
 
 /**
- * vcs_client_nest_end() - close the nested attribute
+ * vcs_client_nest_end() - close the innermost nested attribute
  * @client: client handle
  */
 void vcs_client_nest_end(struct vcs_client *client);

@@ -8,7 +8,8 @@
 
 struct vcs_message {
 	int cmd;
-	const struct nlmsghdr *nlh;	/* NULL for a nested attribute */
+	struct nlattr *payload;		/* the first attribute */
+	int len;			/* length of all attributes */
 	struct nlattr *attrs[VCS_A_MAX + 1];
 };
 

@@ -8,6 +8,7 @@
 static const char *const cluster_state_names[] = { VCS_STATE_NAMES };
 static const char *const node_state_names[] = { VCS_NODE_STATE_NAMES };
 static const char *const nodelist_state_names[] = { VCS_NODELIST_STATE_NAMES };
+static const char *const link_state_names[] = { VCS_LINK_STATE_NAMES };
 static const char *const level_names[] = { VCS_LEVEL_NAMES };
 static const char *const phase_names[] = { VCS_PHASE_NAMES };
 static const char *const group_phase_names[] = { VCS_GROUP_PHASE_NAMES };
@@ -109,6 +110,11 @@ static const struct vcs_attr_info core_attrs[] = {
 	ATTR(HOSTNAME, "hostname", STRING),
 	ATTR(NOTIFY_CHANGES, "notify_changes", BOOL),
 	ATTR(DISKS, "disks", STRING),
+	ATTR(TIE_BREAKER, "tie_breaker", U32),
+	ATTR(LINK, NULL, NONE),
+	ATTR(LINK_NUMBER, "link_number", U32),
+	ATTR_ENUM(LINK_STATE, "link_state", ENUM, link_state_names),
+	ATTR(FAILURE_TIMEOUT_MS, "failure_timeout_ms", U32),
 };
 
 const struct vcs_attr_info *vcs_attr_info(unsigned int type)

@@ -15,7 +15,8 @@ struct view {
 	uint64_t victims;	/* subset of @nodes to evict */
 	uint64_t members;
 	uint32_t votes;		/* total votes of the members other than @victims */
-	uint32_t quorum;
+	bool has_tie_breaker;	/* the tie-breaker node is among those members */
+	uint32_t quorum, expected_votes, tie_breaker;
 	uint32_t timeout_ms;
 	uint64_t suspects, lossy;
 	struct witnesses *witnesses;	/* if not NULL, receives the members not in @nodes */
@@ -40,6 +41,8 @@ static void parse_cluster_reply(const struct vcs_message *message, void *arg)
 	struct view *view = arg;
 
 	view->quorum = vcs_message_u32(message, VCS_A_QUORUM);
+	view->expected_votes = vcs_message_u32(message, VCS_A_EXPECTED_VOTES);
+	view->tie_breaker = vcs_message_u32(message, VCS_A_TIE_BREAKER);
 	view->timeout_ms = vcs_message_u32(message, VCS_A_CALLBACK_TIMEOUT_MS);
 }
 
@@ -58,8 +61,11 @@ static void parse_node_reply(const struct vcs_message *message, void *arg)
 	else if (view->witnesses && view->witnesses->nr < REACH_MAX)
 		view->witnesses->nodes[view->witnesses->nr++].addr =
 			vcs_message_address(message, VCS_A_ADDRESS);
-	if (i == view->nr || !(view->victims & BIT(i)))
-		view->votes += vcs_message_u32(message, VCS_A_VOTES);
+	if (i < view->nr && (view->victims & BIT(i)))
+		return;
+	view->votes += vcs_message_u32(message, VCS_A_VOTES);
+	if (view->tie_breaker && vcs_message_u32(message, VCS_A_NODEID) == view->tie_breaker)
+		view->has_tie_breaker = true;
 }
 
 static bool query_cluster(struct view *view)
@@ -81,6 +87,7 @@ static bool query_nodes(struct view *view)
 {
 	view->members = 0;
 	view->votes = 0;
+	view->has_tie_breaker = false;
 	vcs_client_begin(client, VCS_CMD_GET_NODE);
 	vcs_client_put_string(client, VCS_A_CLUSTER, cluster);
 	return !vcs_client_dump(client, parse_node_reply, view);
@@ -89,7 +96,10 @@ static bool query_nodes(struct view *view)
 static bool is_quorate_without(struct view *view, uint64_t victims)
 {
 	view->victims = victims;
-	return query_nodes(view) && view->votes >= view->quorum;
+	if (!query_nodes(view))
+		return false;
+	return view->votes >= view->quorum ||
+	       (view->has_tie_breaker && 2 * view->votes == view->expected_votes);
 }
 
 uint64_t evict_find_cluster_members(const struct link *nodes, size_t nr)

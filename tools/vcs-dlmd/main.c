@@ -25,6 +25,7 @@
 #include "comms.h"
 #include "dlm.h"
 #include "errors.h"
+#include "failover.h"
 #include "handover.h"
 #include "health_group.h"
 #include "heartbeat.h"
@@ -347,12 +348,13 @@ static int run_daemon(bool foreground, int state)
 	mallopt(M_ARENA_MAX, 1);
 	daemon_protect();
 	if (!health_group_init(cluster, lockspaces_have_member, lockspaces_have_group_member,
-			       lockspaces_get_stall))
+			       lockspaces_get_stall) || !failover_start(cluster))
 		return 1;
 	plock_sync_set_device(kernel.plocks);
 	if (state >= 0)
 		lockspaces_start_threads();
 	main_loop(signals);
+	failover_stop();
 	comms_pause();
 	dlm_remove_cluster();
 	return 0;

@@ -549,7 +549,7 @@ static bool migrate_domain(struct worker *w, const char *scheme)
 
 	snprintf(uri, sizeof(uri), "%s://%s/system", ctx->scheme, ctx->address);
 	/* Pass the address explicitly; otherwise libvirt would connect to the target's hostname. */
-	snprintf(data_uri, sizeof(data_uri), "%s://%s", scheme, ctx->address);
+	snprintf(data_uri, sizeof(data_uri), "%s://%s", scheme, ctx->data_address);
 	data.value.s = data_uri;
 	return !virDomainMigrateToURI3(w->domain, uri, &data, 1,
 				       VIR_MIGRATE_LIVE | VIR_MIGRATE_PEER2PEER |

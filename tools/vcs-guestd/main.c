@@ -18,6 +18,7 @@
 #include "lib/clock.h"
 #include "lib/guestd_client.h"
 #include "lib/log.h"
+#include "lib/text.h"
 #include "lib/daemon.h"
 #include "guestd.h"
 
@@ -31,13 +32,14 @@ static struct job_context job_template = { .scheme = "qemu+ssh" };
 static uint64_t done_seq;	/* recovery to pass to vcs_listener_done(), or 0 */
 static bool is_rejected;	/* the group has rejected this node */
 
-static const char usage_text[] = "usage: vcs-guestd [-f] [-s SCHEME] CLUSTER\n"
+static const char usage_text[] = "usage: vcs-guestd [-f] [-l LINK] [-s SCHEME] CLUSTER\n"
 "\n"
 "Keeps each listed guest running on one host of the cluster, and restarts it elsewhere\n"
 "when that host fails. SIGTERM drains this host. SIGINT leaves the guests running; the\n"
 "host then reboots unless a new daemon starts within 30 seconds.\n"
 "\n"
 "  -f, --foreground      do not detach, and log to standard error\n"
+"  -l, --link LINK       send the data of migrations over this link, 0 to 3; default 0\n"
 "  -s, --scheme SCHEME   libvirt URI scheme for migrations in a drain; default qemu+ssh\n"
 "  -h, --help            print this help\n";
 
@@ -294,6 +296,7 @@ int main(int argc, char **argv)
 {
 	static const struct option options[] = {
 		{ "foreground", no_argument, NULL, 'f' },
+		{ "link", required_argument, NULL, 'l' },
 		{ "scheme", required_argument, NULL, 's' },
 		{ "help", no_argument, NULL, 'h' },
 		{ 0 }
@@ -303,11 +306,17 @@ int main(int argc, char **argv)
 
 	if (argc >= 4 && !strcmp(argv[1], "--hook"))
 		return hook_run(argv[2], argv[3]);
-	while ((c = getopt_long(argc, argv, "fs:h", options, NULL)) != -1) {
+	while ((c = getopt_long(argc, argv, "fl:s:h", options, NULL)) != -1) {
 		switch (c) {
 		case 'f':
 			foreground = true;
 			break;
+		case 'l':
+			if (text_number(optarg, 0, VCS_LINKS_MAX - 1, &job_template.link))
+				break;
+			fprintf(stderr, "vcs-guestd: the link must be 0 to %d\n",
+				VCS_LINKS_MAX - 1);
+			return EXIT_USAGE;
 		case 's':
 			job_template.scheme = optarg;
 			break;

@@ -5,6 +5,9 @@
 #include <stdlib.h>
 #include <string.h>
 #include <sys/resource.h>
+#include <syslog.h>
+#include "lib/links.h"
+#include "lib/log.h"
 #include "guestd.h"
 
 static struct vcs_group_member members[HOSTS_MAX];	/* group members; main thread only */
@@ -31,10 +34,45 @@ static void format_uri_address(char *text, uint32_t nodeid)
 	}
 }
 
+/* Fall back to link 0, because a drain must not fail for the sake of a dedicated link. */
+static void choose_data_address(struct job_context *ctx)
+{
+	const struct node_links *self = NULL, *target = NULL;
+	struct cluster_links links = { 0 };
+	const struct link_addr *addr;
+	char bare[INET6_ADDRSTRLEN];
+	struct vcs_client *client;
+
+	strcpy(ctx->data_address, ctx->address);
+	if (!ctx->link)
+		return;
+	if (!vcs_client_open(&client, NULL) && cluster_links_update(&links, client, ctx->cluster)) {
+		self = cluster_links_find(&links, links.local_nodeid);
+		target = cluster_links_find(&links, ctx->job.target);
+	}
+	vcs_client_close(client);
+	if (!self || !target || !node_links_share(self, target, ctx->link) ||
+	    target->state[ctx->link] == VCS_LINK_DOWN) {
+		log_text(LOG_WARNING, "link %u to node %u is missing or down; using link 0",
+			 ctx->link, ctx->job.target);
+		return;
+	}
+	addr = &target->addr[ctx->link];
+	sprintf(ctx->data_address, addr->family == AF_INET6 ? "[%s]" : "%s",
+		link_addr_text(addr, bare));
+}
+
+static bool job_needs_address(const struct job_context *ctx)
+{
+	return ctx->job.kind == JOB_MIGRATE || ctx->job.kind == JOB_CHECK_MIGRATION;
+}
+
 static void *worker_main(void *ctx)
 {
 	/* Reset this thread's priority: libvirt may start ssh, which must not inherit nice -20. */
 	setpriority(PRIO_PROCESS, 0, 0);
+	if (job_needs_address(ctx))
+		choose_data_address(ctx);
 	job_run(ctx);
 	threads_post_event(&(struct event){ .kind = EVENT_JOB_DONE, .ctx = ctx });
 	return NULL;
@@ -47,7 +85,7 @@ bool workers_queue_job(const struct job_context *ctx)
 	if (!copy)
 		return false;
 	*copy = *ctx;
-	if (ctx->job.kind == JOB_MIGRATE || ctx->job.kind == JOB_CHECK_MIGRATION)
+	if (job_needs_address(ctx))
 		format_uri_address(copy->address, ctx->job.target);
 	if (threads_spawn(worker_main, copy))
 		return true;

@@ -553,7 +553,7 @@ static int check_quorum_after_leave(struct vcsctl *ctl, const char *name)
 	json_t *cluster = vcsctl_get_cluster(ctl, name, &e);
 	json_t *self = cluster ? vcsctl_get_member(ctl, name, vcs_json_int(cluster, "local_node")) :
 				 NULL;
-	int64_t remaining = self ? vcsctl_votes_if_quorum_lost(cluster, self) : -1;
+	int64_t remaining = self ? vcsctl_votes_if_quorum_lost(ctl, cluster, self) : -1;
 	int ret = VCSCTL_OK;
 
 	if (remaining >= 0)

@@ -122,12 +122,13 @@ static void directory_add_nodelist(struct node_directory *dir, const struct node
 			find_conflicting_id(nodelist, &conf->nodes[i]);
 }
 
-static void directory_add_missing_name(void *dir, uint32_t nodeid, const char *name)
+static void directory_add_corosync_node(void *dir, const struct corosync_node *section)
 {
-	struct known_node *node = directory_find_or_add(dir, nodeid);
+	struct known_node *node =
+		*section->name ? directory_find_or_add(dir, section->nodeid) : NULL;
 
-	if (!*node->name)
-		known_node_set_name(node, name);
+	if (node && !*node->name)
+		known_node_set_name(node, section->name);
 }
 
 /* With another provider, corosync.conf is left over from a migration, and its IDs may differ. */
@@ -141,7 +142,7 @@ static void directory_add_corosync_conf(struct vcsctl *ctl, struct node_director
 		return;
 	cluster = vcsctl_get_cluster_raw(ctl, dir->cluster, &e);
 	if (!strcmp(vcs_json_str(cluster, "provider"), "userbridge"))
-		corosync_conf_walk_names(file, directory_add_missing_name, dir);
+		corosync_conf_walk_nodes(file, directory_add_corosync_node, dir);
 	json_decref(cluster);
 	fclose(file);
 }

@@ -160,14 +160,21 @@ const char *vcsctl_incarnation_text(const json_t *object)
 							 "all previous";
 }
 
-int64_t vcsctl_votes_if_quorum_lost(const json_t *cluster, const json_t *node)
+bool cluster_votes_are_quorum(const json_t *cluster, int64_t votes, bool with_tie_breaker)
 {
-	int64_t remaining = vcs_json_int(cluster, "total_votes") -
-			    vcs_json_int(node, "votes");
+	return votes >= vcs_json_int(cluster, "quorum") ||
+	       (with_tie_breaker && 2 * votes == vcs_json_int(cluster, "expected_votes"));
+}
 
-	if (!vcs_json_true(cluster, "quorate") ||
-	    vcs_json_int(cluster, "nr_members") < 2 ||
-	    remaining >= vcs_json_int(cluster, "quorum"))
+int64_t vcsctl_votes_if_quorum_lost(struct vcsctl *ctl, const json_t *cluster, const json_t *node)
+{
+	int64_t remaining = vcs_json_int(cluster, "total_votes") - vcs_json_int(node, "votes");
+	uint32_t tie_breaker = vcs_json_int(cluster, "tie_breaker");
+	bool tie_breaker_stays;
+
+	if (!vcs_json_true(cluster, "quorate") || vcs_json_int(cluster, "nr_members") < 2)
 		return -1;
-	return remaining;
+	tie_breaker_stays = tie_breaker && tie_breaker != vcs_json_int(node, "nodeid") &&
+			    vcsctl_is_member(ctl, vcs_json_str(cluster, "cluster"), tie_breaker);
+	return cluster_votes_are_quorum(cluster, remaining, tie_breaker_stays) ? -1 : remaining;
 }

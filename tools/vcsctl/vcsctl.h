@@ -136,7 +136,9 @@ json_t *vcsctl_get_member(struct vcsctl *ctl, const char *cluster, uint32_t node
 void vcsctl_put_incarnation(struct vcsctl *ctl, const json_t *object);
 const char *vcsctl_incarnation_text(const json_t *object);
 /* If quorum would be lost without @node, returns the remaining votes. Otherwise, returns -1. */
-int64_t vcsctl_votes_if_quorum_lost(const json_t *cluster, const json_t *node);
+int64_t vcsctl_votes_if_quorum_lost(struct vcsctl *ctl, const json_t *cluster, const json_t *node);
+/* Whether nodes with @votes, which may include the tie-breaker node, would be quorate. */
+bool cluster_votes_are_quorum(const json_t *cluster, int64_t votes, bool with_tie_breaker);
 
 /* Print the first lines of "vcsctl status": the state, the quorum and the wait cause. */
 void vcsctl_print_brief_status(struct vcsctl *ctl, json_t *cluster);

@@ -7,6 +7,7 @@
 #include <net/genetlink.h>
 #include <uapi/linux/vcs.h>
 
+extern const struct nla_policy vcs_nodelist_link_nl_policy[VCS_A_MAX + 1];
 extern const struct nla_policy vcs_nodelist_entry_nl_policy[VCS_A_MAX + 1];
 extern const struct nla_policy vcs_join_nl_policy[VCS_A_MAX + 1];
 extern const struct nla_policy vcs_empty_nl_policy[VCS_A_MAX + 1];

@@ -13,6 +13,16 @@ static struct netlink_range_validation vcs_a_client_timeout_ms_range = {
 	.max = VCS_FENCE_TIMEOUT_MAX_MS,
 };
 
+static struct netlink_range_validation vcs_a_failure_timeout_ms_range = {
+	.max = VCS_FAILURE_TIMEOUT_MAX_MS,
+};
+
+const struct nla_policy vcs_nodelist_link_nl_policy[VCS_A_MAX + 1] = {
+	[VCS_A_LINK_NUMBER] = NLA_POLICY_MAX(NLA_U32, 3),
+	[VCS_A_ADDRESS] = NLA_POLICY_VALIDATE_FN(NLA_BINARY, vcs_address_check),
+	[VCS_A_LINK_STATE] = NLA_POLICY_MAX(NLA_U32, 3),
+};
+
 const struct nla_policy vcs_nodelist_entry_nl_policy[VCS_A_MAX + 1] = {
 	[VCS_A_NODEID] = NLA_POLICY_MIN(NLA_U32, 1),
 	[VCS_A_ADDRESS] = NLA_POLICY_VALIDATE_FN(NLA_BINARY, vcs_address_check),
@@ -20,6 +30,7 @@ const struct nla_policy vcs_nodelist_entry_nl_policy[VCS_A_MAX + 1] = {
 	[VCS_A_VOTES] = { .type = NLA_U32, },
 	[VCS_A_NODELIST_STATE] = NLA_POLICY_MAX(NLA_U32, 2),
 	[VCS_A_HAS_STORED] = { .type = NLA_FLAG, },
+	[VCS_A_LINK] = NLA_POLICY_NESTED(vcs_nodelist_link_nl_policy),
 };
 
 const struct nla_policy vcs_join_nl_policy[VCS_A_MAX + 1] = {
@@ -105,6 +116,8 @@ const struct nla_policy vcs_set_nodelist_nl_policy[VCS_A_MAX + 1] = {
 	[VCS_A_CONFIG_VERSION] = { .type = NLA_U64, },
 	[VCS_A_TWO_NODE] = { .type = NLA_FLAG, },
 	[VCS_A_DELAY_MS] = { .type = NLA_U32, },
+	[VCS_A_FAILURE_TIMEOUT_MS] = NLA_POLICY_FULL_RANGE(NLA_U32,
+							   &vcs_a_failure_timeout_ms_range),
 	[VCS_A_NR_KEYS] = NLA_POLICY_RANGE(NLA_U32, 1, 2),
 	[VCS_A_USER_DATA] = NLA_POLICY_RANGE(NLA_BINARY, 0, VCS_USER_DATA_MAX),
 	[VCS_A_NODE] = NLA_POLICY_NESTED(vcs_nodelist_entry_nl_policy),

@@ -86,6 +86,7 @@ static int fill_view(struct sk_buff *skb, const struct vcs_view *view)
 	    nla_put_u32(skb, VCS_A_TOTAL_VOTES, vcs_view_votes(view)) ||
 	    nla_put_u32(skb, VCS_A_EXPECTED_VOTES, view->expected_votes) ||
 	    nla_put_u32(skb, VCS_A_QUORUM, view->quorum) ||
+	    (view->tie_breaker && nla_put_u32(skb, VCS_A_TIE_BREAKER, view->tie_breaker)) ||
 	    nla_put_u32(skb, VCS_A_NR_MEMBERS, view->nr_members))
 		return -EMSGSIZE;
 	return 0;
@@ -110,6 +111,7 @@ int vcs_nl_fill_cluster_locked(struct sk_buff *skb, struct vcs_cluster *cluster)
 	    nla_put_s32(skb, VCS_A_ERROR, cluster->error) ||
 	    nla_put_string(skb, VCS_A_WAITING_FOR, waiting) ||
 	    nla_put_u32(skb, VCS_A_CALLBACK_TIMEOUT_MS, cluster->options.callback_timeout_ms) ||
+	    nla_put_u32(skb, VCS_A_FAILURE_TIMEOUT_MS, READ_ONCE(cluster->detection_ms)) ||
 	    (vcs_needs_agent_unfence_locked(cluster) &&
 	     nla_put_flag(skb, VCS_A_AGENT_UNFENCE_PENDING)) ||
 	    (left && vcs_nl_put_u64(skb, VCS_A_GRACE_LEFT_MS, left)))

@@ -6,6 +6,7 @@
  * Locking: the provider is called under cluster.lock, which excludes its leave().
  */
 #include <linux/mm.h>
+#include <linux/nospec.h>
 #include <vcs_disk_list.h>
 
 #include "fence/fence.h"
@@ -13,8 +14,8 @@
 #include "netlink.h"
 #include "vcs_address.h"
 
-/* Size of a GET_NODELIST reply. The attributes of one node take less than 128 bytes. */
-#define REPLY_SIZE	(GENLMSG_DEFAULT_SIZE + VCS_NODELIST_MAX_NODES * 128 + VCS_USER_DATA_MAX + \
+/* Size of a GET_NODELIST reply. The attributes of one node take less than 256 bytes. */
+#define REPLY_SIZE	(GENLMSG_DEFAULT_SIZE + VCS_NODELIST_MAX_NODES * 256 + VCS_USER_DATA_MAX + \
 			 VCS_NODELIST_BLOB_MAX)
 
 static const struct {
@@ -31,10 +32,15 @@ static const struct {
 	{ -EINVAL,
 	  "invalid nodelist change; check the addresses, and keep at least one node with a vote" },
 	{ -E2BIG, "the nodelist is too large; start the nodes that are down and try again" },
-	{ -EAFNOSUPPORT, "ADDRESS: must be unicast, and of the same family as the other nodes" },
+	{ -EAFNOSUPPORT,
+	  "ADDRESS: must be unicast, and on link 0 of the same family as the other nodes" },
+	{ -ERANGE, "FAILURE_TIMEOUT_MS: must be at least three heartbeat intervals" },
 	{ -ENOKEY, "CLUSTER: has no key, because it was joined with auth=none" },
 	{ -EPROTONOSUPPORT,
-	  "a member does not save the nodelist to disk; upgrade that node and start its VCS systemd unit"
+	  "a member cannot save this nodelist to disk; upgrade that node and start its VCS systemd unit"
+	},
+	{ -EHOSTDOWN,
+	  "cannot add a node until the nodes that were missing when quorum was forced have rejoined"
 	},
 	{ -ENOLINK, "too few nodes of the new nodelist are present; start them first" },
 	{ -EISCONN,
@@ -56,11 +62,31 @@ static int report_nodelist_error(struct genl_info *info, int err)
 	return err;
 }
 
+static int parse_link(const struct nlattr *nest, struct vcs_nodelist_entry *node, u16 port,
+		      struct netlink_ext_ack *extack)
+{
+	const struct nlattr *number = nla_find_nested(nest, VCS_A_LINK_NUMBER);
+	const struct nlattr *address = nla_find_nested(nest, VCS_A_ADDRESS);
+	struct sockaddr_storage *addr;
+
+	if (!number || !address)
+		return vcs_nl_error(extack, nest, -EINVAL, "LINK: needs LINK_NUMBER and ADDRESS");
+	/* The policy of the enclosing attribute has checked the lengths and the range. */
+	addr = &node->addr[array_index_nospec(nla_get_u32(number), VCS_LINKS_MAX)];
+	if (addr->ss_family)
+		return vcs_nl_error(extack, number, -EINVAL,
+				    "LINK_NUMBER: must not be 0, or appear twice for one node");
+	vcs_address_get(addr, address, port);
+	return 0;
+}
+
 static int parse_node(const struct nlattr *nest, struct vcs_nodelist_entry *node,
 		      struct netlink_ext_ack *extack)
 {
 	struct nlattr *attrs[VCS_A_MAX + 1];
-	int err;
+	const struct nlattr *attr;
+	int err, rem;
+	u16 port;
 
 	err = nla_parse_nested(attrs, VCS_A_MAX, nest, vcs_nodelist_entry_nl_policy, extack);
 	if (!err && attrs[VCS_A_HAS_STORED])
@@ -76,8 +102,13 @@ static int parse_node(const struct nlattr *nest, struct vcs_nodelist_entry *node
 	node->votes = attrs[VCS_A_VOTES] ? nla_get_u32(attrs[VCS_A_VOTES]) : 1;
 	if (attrs[VCS_A_NODELIST_STATE])
 		node->state = nla_get_u32(attrs[VCS_A_NODELIST_STATE]);
-	vcs_address_get(&node->addr, attrs[VCS_A_ADDRESS],
-			attrs[VCS_A_PORT] ? nla_get_u16(attrs[VCS_A_PORT]) : 0);
+	port = attrs[VCS_A_PORT] ? nla_get_u16(attrs[VCS_A_PORT]) : 0;
+	vcs_address_get(&node->addr[0], attrs[VCS_A_ADDRESS], port);
+	nla_for_each_nested(attr, nest, rem) {
+		err = nla_type(attr) == VCS_A_LINK ? parse_link(attr, node, port, extack) : 0;
+		if (err)
+			return err;
+	}
 	return 0;
 }
 
@@ -130,18 +161,34 @@ static void cluster_unlock_and_put(struct vcs_cluster *cluster)
 	vcs_cluster_put(cluster);
 }
 
+static bool put_link(struct sk_buff *skb, const struct vcs_nodelist_entry *node, u32 link)
+{
+	struct nlattr *nest = nla_nest_start(skb, VCS_A_LINK);
+
+	if (!nest || nla_put_u32(skb, VCS_A_LINK_NUMBER, link) ||
+	    vcs_address_put(skb, VCS_A_ADDRESS, &node->addr[link]) ||
+	    nla_put_u32(skb, VCS_A_LINK_STATE, node->link_state[link]))
+		return false;
+	nla_nest_end(skb, nest);
+	return true;
+}
+
 static bool put_node(struct sk_buff *skb, const struct vcs_nodelist_entry *node)
 {
-	u16 port = ntohs(((const struct sockaddr_in *)&node->addr)->sin_port);
+	u16 port = ntohs(((const struct sockaddr_in *)&node->addr[0])->sin_port);
 	struct nlattr *nest = nla_nest_start(skb, VCS_A_NODE);
+	u32 link;
 
 	if (!nest || nla_put_u32(skb, VCS_A_NODEID, node->nodeid) ||
-	    vcs_address_put(skb, VCS_A_ADDRESS, &node->addr) ||
+	    vcs_address_put(skb, VCS_A_ADDRESS, &node->addr[0]) ||
 	    (port && nla_put_u16(skb, VCS_A_PORT, port)) ||
 	    nla_put_u32(skb, VCS_A_VOTES, node->votes) ||
 	    nla_put_u32(skb, VCS_A_NODELIST_STATE, node->state) ||
 	    (node->has_stored && nla_put_flag(skb, VCS_A_HAS_STORED)))
 		return false;
+	for (link = 0; link < VCS_LINKS_MAX; link++)
+		if (node->addr[link].ss_family && !put_link(skb, node, link))
+			return false;
 	nla_nest_end(skb, nest);
 	return true;
 }
@@ -156,6 +203,7 @@ static bool put_nodelist(struct sk_buff *skb, const struct vcs_nodelist *nodelis
 	    nla_put_u32(skb, VCS_A_LOCAL_NODE, nodelist->local.nodeid) ||
 	    (nodelist->two_node && nla_put_flag(skb, VCS_A_TWO_NODE)) ||
 	    nla_put_u32(skb, VCS_A_DELAY_MS, nodelist->fence_delay_ms) ||
+	    nla_put_u32(skb, VCS_A_FAILURE_TIMEOUT_MS, nodelist->failure_timeout_ms) ||
 	    nla_put_u32(skb, VCS_A_NR_KEYS, nodelist->nr_keys) ||
 	    (nodelist->local.has_key &&
 	     nla_put(skb, VCS_A_KEY, VCS_KEY_LEN, nodelist->local.key)) ||
@@ -212,6 +260,8 @@ static int nodelist_from_attrs(struct genl_info *info, struct vcs_nodelist *node
 	nodelist->nr_keys = nla_get_u32(attrs[VCS_A_NR_KEYS]);
 	if (attrs[VCS_A_DELAY_MS])
 		nodelist->fence_delay_ms = nla_get_u32(attrs[VCS_A_DELAY_MS]);
+	if (attrs[VCS_A_FAILURE_TIMEOUT_MS])
+		nodelist->failure_timeout_ms = nla_get_u32(attrs[VCS_A_FAILURE_TIMEOUT_MS]);
 	if (attrs[VCS_A_USER_DATA])
 		nodelist->user_data_len = nla_memcpy(nodelist->user_data, attrs[VCS_A_USER_DATA],
 						     sizeof(nodelist->user_data));
@@ -252,7 +302,7 @@ static int nodelist_set(struct genl_info *info, struct vcs_nodelist *nodelist)
 		err = cluster->provider->nodelist_ops->set(cluster, nodelist, force);
 	if (force && !err)
 		vcs_log(cluster, VCS_LOG_QUORUM, 0, 0,
-			"forced nodelist change: an administrator confirmed that the removed nodes are powered off");
+			"forced nodelist change: an administrator confirmed that the missing nodes are powered off");
 	cluster_unlock_and_put(cluster);
 	return report_nodelist_error(info, err);
 }

@@ -345,6 +345,7 @@ CLUSTER_VALUE(quorate, "%d", cluster->quorate);
 CLUSTER_VALUE(votes, "%u", vcs_view_votes(view_or_empty_locked(cluster)));
 CLUSTER_VALUE(expected_votes, "%u", view_or_empty_locked(cluster)->expected_votes);
 CLUSTER_VALUE(quorum, "%u", view_or_empty_locked(cluster)->quorum);
+CLUSTER_VALUE(tie_breaker, "%u", view_or_empty_locked(cluster)->tie_breaker);
 CLUSTER_VALUE(local_node, "%u", cluster->local_nodeid);
 CLUSTER_VALUE(incarnation, "%016llx", cluster->incarnation);
 
@@ -370,6 +371,7 @@ static struct attribute *cluster_attrs[] = {
 	&votes_attr.attr,
 	&expected_votes_attr.attr,
 	&quorum_attr.attr,
+	&tie_breaker_attr.attr,
 	&local_node_attr.attr,
 	&incarnation_attr.attr,
 	&agent_unfence_pending_attr.attr,

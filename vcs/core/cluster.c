@@ -143,7 +143,7 @@ EXPORT_SYMBOL_GPL(vcs_cluster_incarnation);
 
 void vcs_set_detection_time(struct vcs_cluster *cluster, u32 ms)
 {
-	cluster->detection_ms = ms;
+	WRITE_ONCE(cluster->detection_ms, ms);
 }
 EXPORT_SYMBOL_GPL(vcs_set_detection_time);
 

@@ -114,7 +114,7 @@ struct vcs_cluster {
 	struct vcs_provider *provider;	/* holds a module reference; NULL while loading */
 	/* provider's private data; constant from join() to leave() */
 	void *provider_data;
-	u32 detection_ms;		/* from the provider, or 0; constant after the first view */
+	u32 detection_ms;		/* from the provider, or 0; accessed locklessly */
 	bool joining;			/* ops->join() is running */
 	bool provider_joined;		/* ops->join() succeeded; leave() must be called */
 

@@ -409,6 +409,7 @@ struct vcs_view *vcs_view_build_locked(struct vcs_cluster *cluster,
 	view->generation = update->generation;
 	view->expected_votes = update->expected_votes;
 	view->quorum = update->quorum;
+	view->tie_breaker = update->tie_breaker;
 	view->nr_members = update->nr_members;
 	memcpy(view->members, update->members,
 	       update->nr_members * sizeof(*view->members));

@@ -202,14 +202,18 @@ bool vcs_is_quorate_without_node_locked(struct vcs_cluster *cluster, u32 nodeid)
 	const struct vcs_view *view = vcs_view_locked(cluster);
 	struct vcs_fencing *fencing = cluster->fences;
 	const struct vcs_member *m;
+	bool has_tie_breaker = false;
 	u32 votes = 0;
 
-	vcs_view_for_each(m, view)
-		if (m->nodeid != nodeid &&
-		    !vcs_fence_list_find(&fencing->list, m->nodeid, m->incarnation) &&
-		    !fence_request_is_queued_locked(fencing, m->nodeid, m->incarnation))
-			votes += m->votes;
-	return votes >= view->quorum;
+	vcs_view_for_each(m, view) {
+		if (m->nodeid == nodeid ||
+		    vcs_fence_list_find(&fencing->list, m->nodeid, m->incarnation) ||
+		    fence_request_is_queued_locked(fencing, m->nodeid, m->incarnation))
+			continue;
+		votes += m->votes;
+		has_tie_breaker |= m->nodeid == view->tie_breaker;
+	}
+	return votes >= view->quorum || (has_tie_breaker && 2ULL * votes == view->expected_votes);
 }
 
 u64 vcs_fence_check_lease_locked(struct vcs_fencing *fencing, const struct vcs_fence_entry *entry)

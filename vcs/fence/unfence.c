@@ -131,7 +131,7 @@ static void unfence_start_method(struct vcs_cluster *cluster, u32 index)
 			.cluster = cluster,
 			.disks = vcs_disk_list_locked(cluster),
 			.disks_are_agreed = cluster->fences->unfencing.disks,
-			.detection_ms = cluster->detection_ms,
+			.detection_ms = READ_ONCE(cluster->detection_ms),
 			.may_reboot = cluster->may_reboot &&
 				      cluster->options.on_eviction != VCS_ON_EVICTION_STOP,
 		};

@@ -58,6 +58,15 @@ definitions:
     value: 64
   -
     type: const
+    name: links-max
+    doc: Maximum number of addresses of one node, including link 0.
+    value: 4
+  -
+    type: const
+    name: failure-timeout-max-ms
+    value: 60000
+  -
+    type: const
     name: user-data-max
     value: 2048
   -
@@ -144,6 +153,26 @@ definitions:
       -
         name: tombstone
         doc: Was removed and has left the cluster.
+  -
+    type: enum
+    name: link-state
+    name-prefix: vcs-link-
+    doc: |
+      How well the packets of a node reach the local node over one link,
+      compared with its other links.
+    entries:
+      -
+        name: unknown
+        doc: No link delivers packets, or the two nodes do not share this link.
+      -
+        name: up
+        doc: The link delivers packets.
+      -
+        name: unstable
+        doc: The link delivers packets, but has recently lost some.
+      -
+        name: down
+        doc: Only other links deliver packets.
   -
     type: enum
     name: level
@@ -851,6 +880,38 @@ attribute-sets:
         doc: A disk list, in the form of the join option disks=.
         checks:
           max-len: options-max
+      -
+        name: tie-breaker
+        type: u32
+        doc: |
+          The ID of the node with which exactly half of expected-votes is also a
+          quorum. Absent if there is no such node.
+      -
+        name: link
+        type: nest
+        multi-attr: true
+        nested-attributes: nodelist-link
+        doc: |
+          A link of a node. The address of link 0 is that of the enclosing node,
+          so link 0 appears only in replies. All links use the node's port.
+      -
+        name: link-number
+        type: u32
+        checks:
+          max: 3
+      -
+        name: link-state
+        type: u32
+        enum: link-state
+        doc: Ignored in a request.
+      -
+        name: failure-timeout-ms
+        type: u32
+        doc: |
+          How long a node may be silent before it is suspect. In a nodelist, 0
+          selects the timing of the join options.
+        checks:
+          max: failure-timeout-max-ms
   -
     name: nodelist-entry
     subset-of: vcs
@@ -867,6 +928,18 @@ attribute-sets:
         name: nodelist-state
       -
         name: has-stored
+      -
+        name: link
+  -
+    name: nodelist-link
+    subset-of: vcs
+    attributes:
+      -
+        name: link-number
+      -
+        name: address
+      -
+        name: link-state
   -
     name: group-member
     subset-of: vcs
@@ -974,12 +1047,14 @@ operations:
             - total-votes
             - expected-votes
             - quorum
+            - tie-breaker
             - local-node
             - incarnation
             - nr-members
             - error
             - waiting-for
             - callback-timeout-ms
+            - failure-timeout-ms
             - grace-left-ms
             - agent-unfence-pending
       dump:
@@ -1366,6 +1441,7 @@ operations:
             - local-node
             - two-node
             - delay-ms
+            - failure-timeout-ms
             - nr-keys
             - key
             - user-data
@@ -1375,9 +1451,10 @@ operations:
       name: set-nodelist
       doc: |
         Propose a new nodelist: send the reply of get-nodelist with the changes,
-        with new nodes last and without has-stored. Setting nr-keys to 2
-        generates a new key, which is accepted along with the old one; setting
-        it back to 1 retires the old key. Override-quorum is optional.
+        with new nodes last, and without has-stored and link 0. Setting nr-keys
+        to 2 generates a new key, which is accepted along with the old one;
+        setting it back to 1 retires the old key. Override-quorum and
+        failure-timeout-ms are optional.
         Success only means that the change is being attempted: check with
         get-nodelist, and retry.
 
@@ -1392,6 +1469,7 @@ operations:
             - config-version
             - two-node
             - delay-ms
+            - failure-timeout-ms
             - nr-keys
             - user-data
             - node

@@ -18,6 +18,8 @@
 #define VCS_KEY_LEN			32
 #define VCS_UUID_LEN			16
 #define VCS_NODELIST_MAX_NODES		64
+#define VCS_LINKS_MAX			4
+#define VCS_FAILURE_TIMEOUT_MAX_MS	60000
 #define VCS_USER_DATA_MAX		2048
 #define VCS_NODELIST_BLOB_MAX		4096
 #define VCS_DISKS_MAX			127
@@ -72,6 +74,22 @@ enum vcs_nodelist_state {
 	VCS_NODELIST_ACTIVE,
 	VCS_NODELIST_REMOVED,
 	VCS_NODELIST_TOMBSTONE,
+};
+
+/**
+ * enum vcs_link_state - How well the packets of a node reach the local node
+ *   over one link, compared with its other links.
+ * @VCS_LINK_UNKNOWN: No link delivers packets, or the two nodes do not share
+ *   this link.
+ * @VCS_LINK_UP: The link delivers packets.
+ * @VCS_LINK_UNSTABLE: The link delivers packets, but has recently lost some.
+ * @VCS_LINK_DOWN: Only other links deliver packets.
+ */
+enum vcs_link_state {
+	VCS_LINK_UNKNOWN,
+	VCS_LINK_UP,
+	VCS_LINK_UNSTABLE,
+	VCS_LINK_DOWN,
 };
 
 /**
@@ -405,6 +423,11 @@ enum vcs_attr {
 	VCS_A_HOSTNAME,
 	VCS_A_NOTIFY_CHANGES,
 	VCS_A_DISKS,
+	VCS_A_TIE_BREAKER,
+	VCS_A_LINK,
+	VCS_A_LINK_NUMBER,
+	VCS_A_LINK_STATE,
+	VCS_A_FAILURE_TIMEOUT_MS,
 
 	__VCS_A_MAX,
 	VCS_A_MAX = (__VCS_A_MAX - 1)

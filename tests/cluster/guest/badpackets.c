@@ -180,8 +180,8 @@ static void send_message(const char *counter, const struct capture *c,
 	puts(counter);
 }
 
-/* Returns false if @packet is not a link probe. */
-static bool parse_probe(struct cman_link *link, u8 *packet, size_t len)
+/* Returns false if @packet is not a probe. */
+static bool parse_probe(struct cman_ctl *ctl, u8 *packet, size_t len)
 {
 	struct cman_outer outer;
 	u8 *message = packet + CMAN_OUTER_LEN;
@@ -194,9 +194,9 @@ static bool parse_probe(struct cman_link *link, u8 *packet, size_t len)
 						       packet, CMAN_OUTER_LEN,
 						       outer.nonce, key))
 		return false;
-	return !cman_link_decode(link, message,
+	return !cman_ctl_decode(ctl, message,
 				 len - CMAN_OUTER_LEN - CMAN_TAG_LEN) &&
-	       link->type == CMAN_LINK_PROBE;
+	       ctl->type == CMAN_CTL_PROBE;
 }
 
 /* Sends a HELLO and replies to the resulting probe, so that the incarnation is accepted. */
@@ -204,7 +204,7 @@ static void validate_incarnation(const struct capture *c)
 {
 	struct cman_msg hello = { .type = CMAN_MSG_HELLO };
 	u8 packet[CMAN_PACKET_MAX];
-	struct cman_link link;
+	struct cman_ctl ctl;
 	ssize_t len;
 
 	send_sealed(c, cman_msg_encode(&hello, buf + CMAN_OUTER_LEN,
@@ -213,10 +213,10 @@ static void validate_incarnation(const struct capture *c)
 		len = recv(out, packet, sizeof(packet), 0);
 		if (len < 0)
 			err(1, "no probe received");
-	} while (!parse_probe(&link, packet, len));
-	link.type = CMAN_LINK_PROBE_REPLY;
-	cman_link_encode(&link, buf + CMAN_OUTER_LEN);
-	send_sealed(c, CMAN_LINK_LEN);
+	} while (!parse_probe(&ctl, packet, len));
+	ctl.type = CMAN_CTL_PROBE_REPLY;
+	cman_ctl_encode(&ctl, buf + CMAN_OUTER_LEN);
+	send_sealed(c, CMAN_CTL_LEN);
 }
 
 /* Sends invalid but correctly encrypted messages to the coordinator of a view. */

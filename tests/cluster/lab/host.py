@@ -55,6 +55,11 @@ class Host:
         self._clock_runs = True
         self.console.touch()
 
+    @property
+    def addresses(self):
+        """The host's address on each link."""
+        return [self.address, f'10.88.0.{self.nodeid}'][:self.lab.needs.links]
+
     # Power
 
     def boot(self, snapshot=None):

@@ -38,6 +38,7 @@ class Needs:
     mode        "virtual" and "realtime" are User-mode Linux in virtual or real
                 time; "qemu" is QEMU
     kernel      a name for kernel.get(); by default "uml-plain" or "stock"
+    links       network cards of each host, 1 or 2; each link has its own switch
     memory      MiB for each host
     disk_size   MiB of the shared disk
     disk_log    False trades the disk's log and faults for speed; not in QEMU
@@ -57,6 +58,7 @@ class Needs:
     hosts: int = 3
     mode: str = 'virtual'
     kernel: str = None
+    links: int = 1
     memory: int = 320
     disk_size: int = 64
     disk_log: bool = True

@@ -1,8 +1,9 @@
 # SPDX-License-Identifier: GPL-2.0-only
 """The network between the hosts, and its faults (programs/switch.c).
 
-Host N has the address 10.77.0.N. All that one call asks for takes effect at
-the same moment.
+Host N has the address 10.77.0.N. With Needs.links=2, it also has 10.88.0.N on a
+second network card and a second switch. All that one call asks for takes
+effect at the same moment.
 """
 
 import itertools
@@ -27,16 +28,18 @@ class Network:
         self._wake_mask = 0
         wake_fd = lab.loop.selector.fileno()
         self._process = process.start(
-            process.BUILD / 'switch', lab.directory, len(lab.nodeids), lab.mode, wake_fd,
-            stdin=subprocess.PIPE, stdout=subprocess.PIPE, text=True, pass_fds=[wake_fd])
+            process.BUILD / 'switch', lab.directory, len(lab.nodeids), lab.needs.links, lab.mode,
+            wake_fd, stdin=subprocess.PIPE, stdout=subprocess.PIPE, text=True, pass_fds=[wake_fd])
         self.command('seed', lab.seed)
 
     # Faults
 
-    def set_loss(self, losses):
-        """Drop a share of the frames: {(sender, receiver): 0.25, ...}."""
-        self.command('loss', *(f'{sender}>{receiver}={int(share * 1000000)}'
-                               for (sender, receiver), share in losses.items()))
+    def set_loss(self, losses, link=None):
+        """Drop a share of the frames, on one link or all: {(sender, receiver): 0.25, ...}."""
+        self.command('loss', *(
+            f'{self.port(sender, each)}>{self.port(receiver, each)}={int(share * 1000000)}'
+            for (sender, receiver), share in losses.items()
+            for each in (range(self._lab.needs.links) if link is None else [link])))
 
     def partition(self, *sides):
         """Separate groups of hosts: partition([1], [2, 3])."""
@@ -70,8 +73,8 @@ class Network:
     def heal(self):
         """End every fault."""
         self._lab.note('heal the network')
-        for name in 'loss', 'block':
-            self.command(name, *(f'{a}>{b}=0' for a, b in self._pairs()))
+        self.set_loss(dict.fromkeys(self._pairs(), 0))
+        self.command('block', *(f'{a}>{b}=0' for a, b in self._pairs()))
         for nodeid in self._lab.nodeids:
             self.command('subnets', nodeid, 0)
 
@@ -84,11 +87,16 @@ class Network:
 
     # For the lab itself
 
+    def port(self, nodeid, link):
+        """Return the number of a switch port, which is also the end of its MAC address."""
+        return nodeid + link * len(self._lab.nodeids)
+
     def connect(self, nodeid, kind):
-        """Return a socket for a host that is about to start."""
-        wire = socket.socket(socket.AF_UNIX, kind)
-        wire.connect(f'{self._lab.directory}/port{nodeid}')
-        return wire
+        """Return a socket for each network card of a host that is about to start."""
+        wires = [socket.socket(socket.AF_UNIX, kind) for _ in range(self._lab.needs.links)]
+        for link, wire in enumerate(wires):
+            wire.connect(f'{self._lab.directory}/port{self.port(nodeid, link)}')
+        return wires
 
     def now(self):
         return self._now_ns / 1e9

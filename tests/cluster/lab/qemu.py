@@ -156,7 +156,7 @@ class QemuHost(Host):
                 '-device', 'virtio-blk-pci,drive=local']
 
     def _start_machine(self, agent_fd, terminal_fd, snapshot):
-        wire = self.lab.network.connect(self.nodeid, socket.SOCK_STREAM)
+        wires = self.lab.network.connect(self.nodeid, socket.SOCK_STREAM)
         monitor, monitor_end = agent.channel()
         self._monitor = Monitor(monitor)
         state = snapshot or self._template
@@ -165,15 +165,16 @@ class QemuHost(Host):
                 '-chardev', f'socket,id=terminal,fd={terminal_fd}',
                 '-chardev', f'socket,id=qmp,fd={monitor_end.fileno()}',
                 '-mon', 'chardev=qmp,mode=control', *self._machine_arguments(),
-                '-netdev', f'socket,id=net,fd={wire.fileno()}',
-                '-device', f'virtio-net-pci,netdev=net,mac={self.mac},romfile=',
+                *(argument for link, wire in enumerate(wires) for argument in (
+                    '-netdev', f'socket,id=net{link},fd={wire.fileno()}',
+                    '-device', f'virtio-net-pci,netdev=net{link},mac={self.mac},romfile=')),
                 '-blockdev', f'{self._disk_backend},node-name=shared',
                 '-device', 'virtio-blk-pci,drive=shared,share-rw=on,werror=report,rerror=report',
                 *self._local_disk_arguments(),
                 # A template is saved while it is stopped, but its copies must run.
                 *(['-incoming', f'exec:cat {shlex.quote(str(state))}'] if state else
                   ['-global', 'migration.store-global-state=off'])]
-        return self._start_process(args, [wire, monitor_end], [agent_fd, terminal_fd])
+        return self._start_process(args, [*wires, monitor_end], [agent_fd, terminal_fd])
 
     def _wait_for_agent(self, snapshot):
         connection = self.agent

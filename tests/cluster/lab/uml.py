@@ -32,9 +32,10 @@ class UmlHost(Host):
 
     def _start_machine(self, agent_fd, terminal_fd, snapshot):
         lab = self.lab
-        wire = lab.network.connect(self.nodeid, socket.SOCK_SEQPACKET)
+        wires = lab.network.connect(self.nodeid, socket.SOCK_SEQPACKET)
         disk = lab.disk.connect(self.nodeid)
-        environment = {'TMPDIR': '/dev/shm', 'LAB_WIRE': str(wire.fileno())}
+        environment = {'TMPDIR': '/dev/shm'}
+        environment |= zip(('LAB_WIRE', 'LAB_WIRE2'), (str(wire.fileno()) for wire in wires))
         if disk:
             environment |= {'LAB_NBD': str(disk.fileno()), 'LAB_DISK': str(lab.disk.path)}
         if disk and lab.mode == 'virtual':
@@ -51,13 +52,14 @@ class UmlHost(Host):
                 f'uml_dir={tempfile.mkdtemp(dir=lab.directory)}',
                 f'ubdacdt={lab.disk.path}', 'con=null', 'con0=null,fd:1',
                 f'ssl0=fd:{agent_fd}', f'ssl1=fd:{terminal_fd}',
-                f'vec0:transport=fd,fd={wire.fileno()},mac={self.mac}',
+                *(f'vec{link}:transport=fd,fd={wire.fileno()},mac={self.mac}'
+                  for link, wire in enumerate(wires)),
                 'lpj=1000000', *lab.kernel_arguments, f'LAB_DIR={lab.directory}']
         if lab.needs.persistent:
             args.append(f'ubdbcdt={self._local_disk_path()}')
         if lab.mode == 'virtual':
             args.append(f'time-travel=ext:{lab.directory}/clock{self.nodeid}')
-        return self._start_process(args, [wire, disk], [agent_fd, terminal_fd],
+        return self._start_process(args, [*wires, disk], [agent_fd, terminal_fd],
                                    env={'PATH': os.defpath, **environment})
 
     def _wait_for_agent(self, snapshot):

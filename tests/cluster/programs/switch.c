@@ -2,12 +2,15 @@
 /*
  * The lab's Ethernet switch, which also controls virtual time.
  *
- *   switch DIR PORTS qemu|realtime|virtual WAKE_FD
+ *   switch DIR HOSTS LINKS qemu|realtime|virtual WAKE_FD
  *
  * Host N connects to the socket DIR/portN: QEMU sends a stream of frames, each
  * preceded by its length, and User-mode Linux sends one frame per packet. The
  * host's MAC address is 52:54:00:56:43:NN; frames for other addresses are
  * flooded. Faults need no bridge, filter or privilege on the build machine.
+ *
+ * If LINKS is 2, each host has a second network card, at port HOSTS + N. Those
+ * ports form a separate network. FROM and TO below are port numbers.
  *
  * Commands arrive on standard input, one per line. Each gets one line in reply,
  * "ok ..." or "error TEXT":
@@ -93,13 +96,24 @@ static const uint8_t mac_prefix[] = { 0x52, 0x54, 0x00, 0x56, 0x43 };
 
 static struct port ports[MAX_PORTS + 1];
 static struct path paths[MAX_PORTS + 1][MAX_PORTS + 1];
-static unsigned int nr_ports;
+static unsigned int nr_hosts, nr_ports;
 static bool stream_framing, virtual_time;
 static uint64_t now_ns;
 static int wake_fd;
 
 #define for_each_port(port) \
 	for ((port) = ports + 1; (port) <= ports + nr_ports; (port)++)
+
+/* Returns the second port of a host. If it has none, returns port 0, which is never connected. */
+static struct port *second_port(const struct port *host)
+{
+	return nr_ports > nr_hosts ? &ports[host - ports + nr_hosts] : ports;
+}
+
+static unsigned int network_of(const struct port *port)
+{
+	return (port - ports - 1) / nr_hosts;
+}
 
 /* Forwarding */
 
@@ -215,7 +229,8 @@ static void forward_frame(struct port *from, const uint8_t *frame, size_t len)
 	unicast = !memcmp(frame, mac_prefix, sizeof(mac_prefix)) && frame[5] &&
 		  frame[5] <= nr_ports;
 	for_each_port(to) {
-		if (to == from || (unicast && to != &ports[frame[5]]))
+		if (to == from || network_of(to) != network_of(from) ||
+		    (unicast && to != &ports[frame[5]]))
 			continue;
 		path = &paths[from - ports][to - ports];
 		if ((path->loss_ppm && drand48() * PPM < path->loss_ppm) ||
@@ -291,11 +306,21 @@ static bool handle_clock_message(struct port *port)
 	return true;
 }
 
+static void receive_host_frames(struct port *host)
+{
+	struct port *second = second_port(host);
+
+	if (!receive_frames(host))
+		close_socket(&host->wire);
+	if (second->wire >= 0 && !receive_frames(second))
+		close_socket(&second->wire);
+}
+
 /* Wait until no host runs. Returns 0, or the number of a host that has exited. */
 static unsigned int finish_step(void)
 {
 	struct port *port, *running[MAX_PORTS];
-	struct pollfd fds[2 * MAX_PORTS];
+	struct pollfd fds[MAX_PORTS][3];
 	int i, count;
 
 	do {
@@ -303,21 +328,23 @@ static unsigned int finish_step(void)
 		for_each_port(port) {
 			if (!port->running)
 				continue;
-			fds[2 * count] = (struct pollfd){ port->clock, POLLIN, 0 };
-			fds[2 * count + 1] = (struct pollfd){ port->wire, POLLIN, 0 };
+			fds[count][0] = (struct pollfd){ port->clock, POLLIN, 0 };
+			fds[count][1] = (struct pollfd){ port->wire, POLLIN, 0 };
+			fds[count][2] = (struct pollfd){ second_port(port)->wire, POLLIN, 0 };
 			running[count++] = port;
 		}
 		if (count)
-			poll(fds, 2 * count, -1);
+			poll((struct pollfd *)fds, 3 * count, -1);
 		for (i = 0; i < count; i++) {
 			port = running[i];
-			if (fds[2 * i].revents && !handle_clock_message(port)) {
-				receive_frames(port);
+			if (fds[i][0].revents && !handle_clock_message(port)) {
+				receive_host_frames(port);
 				unplug_port(port);
+				unplug_port(second_port(port));
 				return port - ports;
 			}
-			if ((fds[2 * i + 1].revents || !port->running) && !receive_frames(port))
-				close_socket(&port->wire);
+			if (fds[i][1].revents || fds[i][2].revents || !port->running)
+				receive_host_frames(port);
 		}
 	} while (count);
 	return 0;
@@ -327,7 +354,9 @@ static uint64_t next_run_ns(const struct port *port)
 {
 	if (port->clock < 0 || port->paused)
 		return UINT64_MAX;
-	return port->queued || port->input_waiting ? now_ns : MAX(port->wake_ns, now_ns);
+	if (port->queued || second_port(port)->queued || port->input_waiting)
+		return now_ns;
+	return MAX(port->wake_ns, now_ns);
 }
 
 static void start_step(uint64_t until_ns)
@@ -345,6 +374,7 @@ static void start_step(uint64_t until_ns)
 		if (run_ns >= start_ns + STEP_NS)
 			continue;
 		deliver_frames(port);
+		deliver_frames(second_port(port));
 		send_clock_message(port, UM_TIMETRAVEL_FREE_UNTIL, 0,
 				   start_ns + STEP_NS - port->origin_ns);
 		send_clock_message(port, UM_TIMETRAVEL_RUN, 0, run_ns - port->origin_ns);
@@ -375,7 +405,7 @@ static void run_until(uint64_t until_ns, uint64_t wake_mask)
 static void plug_port(struct port *port)
 {
 	port->wire = accept4(port->listener, NULL, NULL, SOCK_CLOEXEC);
-	if (!virtual_time)
+	if (!virtual_time || network_of(port))
 		return;
 	port->clock = accept4(port->clock_listener, NULL, NULL, SOCK_CLOEXEC);
 	port->origin_ns = now_ns;
@@ -403,6 +433,15 @@ static bool run_port_command(const char *name, struct port *port, unsigned int v
 		return false;
 	}
 	return true;
+}
+
+static bool run_host_command(const char *name, unsigned int host, unsigned int value)
+{
+	bool ok = host >= 1 && host <= nr_hosts;
+
+	for (; ok && host <= nr_ports; host += nr_hosts)
+		ok = run_port_command(name, &ports[host], value);
+	return ok;
 }
 
 static bool is_port(unsigned int number)
@@ -444,8 +483,8 @@ static void run_command(const char *line)
 	else if (!strncmp(line, "loss ", 5) || !strncmp(line, "block ", 6))
 		ok = set_paths(strchr(line, ' '), line[0] == 'l');
 	else
-		ok = sscanf(line, "%15s %u %u", name, &from, &value) >= 2 && is_port(from) &&
-		     run_port_command(name, &ports[from], value);
+		ok = sscanf(line, "%15s %u %u", name, &from, &value) >= 2 &&
+		     run_host_command(name, from, value);
 	puts(ok ? "ok" : "error invalid command");
 }
 
@@ -494,12 +533,15 @@ int main(int argc, char **argv)
 	char *line = NULL;
 	size_t size;
 
-	nr_ports = argc == 5 ? atoi(argv[2]) : 0;
-	if (!nr_ports || nr_ports > MAX_PORTS)
-		errx(2, "usage: switch DIR PORTS qemu|realtime|virtual WAKE_FD");
-	stream_framing = !strcmp(argv[3], "qemu");
-	virtual_time = !strcmp(argv[3], "virtual");
-	wake_fd = atoi(argv[4]);
+	nr_hosts = argc == 6 ? atoi(argv[2]) : 0;
+	nr_ports = nr_hosts ? nr_hosts * atoi(argv[3]) : 0;
+	if (!nr_ports || nr_ports > MAX_PORTS || nr_ports > 2 * nr_hosts)
+		errx(2, "usage: switch DIR HOSTS 1|2 qemu|realtime|virtual WAKE_FD");
+	stream_framing = !strcmp(argv[4], "qemu");
+	virtual_time = !strcmp(argv[4], "virtual");
+	wake_fd = atoi(argv[5]);
+	ports[0].wire = -1;
+	ports[0].clock = -1;
 	for_each_port(port) {
 		port->listener = listen_on(argv[1], "port", port,
 					   stream_framing ? SOCK_STREAM : SOCK_SEQPACKET);

@@ -7,6 +7,7 @@
  *   LAB_HOLD   in virtual time: a file that exists while the server holds this
  *              host's writes, and contains the offset and length of the range.
  *   LAB_WIRE   the connection to the switch, which must survive "ifdown".
+ *   LAB_WIRE2  the same for the second network card, if there is one.
  *
  * The functions run on kernel stacks and in ubd's I/O thread, which shares the
  * main thread's libc state: they use plain system calls and no stdio.
@@ -23,7 +24,7 @@
 #include <sys/syscall.h>
 #include <unistd.h>
 
-static int server = -1, wire;
+static int server = -1, wire, wire2;
 static const char *hold_path;
 static struct stat disk;
 
@@ -34,6 +35,7 @@ static off64_t held_offset;
 __attribute__((constructor)) static void read_environment(void)
 {
 	wire = atoi(getenv("LAB_WIRE"));
+	wire2 = getenv("LAB_WIRE2") ? atoi(getenv("LAB_WIRE2")) : wire;
 	hold_path = getenv("LAB_HOLD");
 	if (getenv("LAB_NBD") && !stat(getenv("LAB_DISK"), &disk))
 		server = atoi(getenv("LAB_NBD"));
@@ -161,5 +163,5 @@ int fdatasync(int fd)
 /* The network driver closes it on "ifdown" and expects to reuse it on "ifup". */
 int close(int fd)
 {
-	return fd == wire ? 0 : syscall(SYS_close, fd);
+	return fd == wire || fd == wire2 ? 0 : syscall(SYS_close, fd);
 }

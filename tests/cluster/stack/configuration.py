@@ -3,6 +3,8 @@
 
 import json
 
+from .cluster import Cluster
+
 CONF, KEY, FENCE_CONF = '/etc/vcs/lab.conf', '/etc/vcs/lab.key', '/etc/vcs/fence.conf'
 
 # The hosts have no ssh. The stand-in for the client returns only the exit status.
@@ -15,7 +17,8 @@ SSHD = 'exec nc -ll -p 22 -e sh'
 
 def create_command(lab, nodeids=None):
     return 'vcsctl cluster create lab ' + ' '.join(
-        f'node{nodeid}={lab.hosts[nodeid].address}' for nodeid in nodeids or lab.nodeids)
+        f'node{nodeid}={",".join(lab.hosts[nodeid].addresses)}'
+        for nodeid in nodeids or lab.nodeids)
 
 
 def create(lab, nodeids=None, setting=None):
@@ -73,3 +76,18 @@ def wait_output(host, command, text, timeout=60):
     """Repeat a vcsctl command until its output contains a text."""
     host.lab.poll(lambda: text in host.try_run(f'exec vcsctl {command}', 120)[1], timeout,
                   f'"{text}" from "vcsctl {command}" on {host.name}')
+
+
+def start_cluster(lab):
+    """Start the cluster as an administrator does."""
+    cluster = Cluster(lab)
+    files = create(lab, setting='profile = real')
+    for node in cluster:
+        install(node.host, files)
+        if lab.needs.persistent:
+            node.host.run('exec sync')
+        node.prepare()
+        start_unit(node.host)
+    for node in cluster:
+        wait_output(node.host, 'status', 'member, quorate')
+    return cluster

@@ -115,9 +115,9 @@ class Hypervisors:
         for nodeid in nodeids:
             self.lab.hosts[nodeid].spawn('exec libvirtd --listen', 'libvirtd')
 
-    def start_guestd(self, *nodeids, scheme='qemu+tcp'):
+    def start_guestd(self, *nodeids, scheme='qemu+tcp', options=''):
         for nodeid in nodeids:
-            self.lab.hosts[nodeid].spawn(f'exec vcs-guestd -f -s {scheme} lab', 'guestd')
+            self.lab.hosts[nodeid].spawn(f'exec vcs-guestd -f {options} -s {scheme} lab', 'guestd')
         self.lab.run_on_all('until vcsctl guest list >/dev/null 2>&1; do usleep 200000; done',
                             nodeids, TIMEOUT)
 

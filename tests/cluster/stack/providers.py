@@ -35,8 +35,7 @@ COROSYNC_NODE = '''\
     node {{
         nodeid: {nodeid}
         name: node{nodeid}
-        ring0_addr: {address}
-        quorum_votes: {votes}
+{rings}        quorum_votes: {votes}
     }}
 '''
 PRELOAD = '/usr/lib/lab/corosync_preload.so'
@@ -64,8 +63,8 @@ class CmanNode(Node):
 
     def join_options(self):
         cluster = self.cluster
-        peers = '+'.join(f'{peer}@{self.lab.hosts[peer].address}*{cluster.votes.get(peer, 1)}'
-                         for peer in cluster.nodeids)
+        peers = '+'.join(f'{peer}@{"/".join(self.lab.hosts[peer].addresses)}'
+                         f'*{cluster.votes.get(peer, 1)}' for peer in cluster.nodeids)
         return cluster.join_options({'nodeid': self.nodeid, 'peers': peers,
                                      **cluster.quorum_options(),
                                      **self.DETECTION[cluster.detection]})
@@ -109,11 +108,15 @@ class UserbridgeNode(Node):
     def join_arguments(self):
         return f'-p userbridge -o {self.cluster.join_options({"grace": self.GRACE_SECONDS})}'
 
+    def _ring_lines(self, nodeid):
+        return ''.join(f'        ring{link}_addr: {address}\n'
+                       for link, address in enumerate(self.lab.hosts[nodeid].addresses))
+
     def corosync_conf(self):
         cluster = self.cluster
         token = self.TOKEN_MS[cluster.detection]
         nodes = (COROSYNC_NODE.format(nodeid=nodeid, votes=cluster.votes.get(nodeid, 1),
-                                      address=self.lab.hosts[nodeid].address)
+                                      rings=self._ring_lines(nodeid))
                  for nodeid in self.nodelist)
         return COROSYNC_CONF.format(
             name=cluster.name, nodes=''.join(nodes),

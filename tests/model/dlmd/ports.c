@@ -1,10 +1,11 @@
 // SPDX-License-Identifier: GPL-2.0-only
 /*
  * The DLM's TCP connections, which a firewall may block while heartbeats pass.
- * Replaces port_filter.c and tcp_conn.c of tools/vcs-dlmd, and tools/lib/tcp_probe.c.
+ * Replaces failover.c, port_filter.c and tcp_conn.c of tools/vcs-dlmd, and tools/lib/tcp_probe.c.
  */
 #include <netinet/in.h>
 #include <string.h>
+#include "vcs-dlmd/failover.h"
 #include "vcs-dlmd/port_filter.h"
 #include "vcs-dlmd/tcp_conn.h"
 #include "lib/tcp_probe.h"
@@ -85,6 +86,16 @@ static bool is_listening(const struct node *node, const struct node *other)
 			return !path_between(node, other)->closed &&
 			       admitted[other - nodes][node - nodes];
 	return false;
+}
+
+/* The model has a single link. */
+bool failover_start(const char *cluster)
+{
+	return true;
+}
+
+void failover_stop(void)
+{
 }
 
 void port_filter_attach(void)

@@ -38,12 +38,12 @@ static void fuzz_message(const u8 *data, size_t len)
 {
 	static u8 buf[CMAN_MSG_MAX + 256];
 	struct cman_outer outer;
-	struct cman_link link;
+	struct cman_ctl ctl;
 	struct cman_msg msg;
 	size_t encoded;
 
 	cman_outer_decode(&outer, cluster, data, len);
-	cman_link_decode(&link, data, len);
+	cman_ctl_decode(&ctl, data, len);
 	fuzz_fragment(data, len);
 	if (cman_msg_decode(&msg, data, len))
 		return;

@@ -51,6 +51,7 @@ static void choose_options(struct sim *sim)
 	config->single_decision = sim->daemon;
 	config->early_delivery = sim->daemon || sim->seed % 4;
 	config->always_send_decide = !sim->daemon && sim->seed % 4 > 1;
+	config->tie_breaker = sim->even_splits;
 	config->large_batches = sim->daemon;
 }
 

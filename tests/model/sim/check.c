@@ -194,11 +194,16 @@ static void check_new_view(struct sim *sim, const struct sim_view *now,
 void sim_check_quorate(struct sim *sim, const struct sim_inc *inc)
 {
 	const struct sim_view *view = inc->core->info;
+	const struct cman_view *published = &inc->core->view;
 	u64 machines = 0;
-	u32 i;
+	u32 votes = 0, i;
 
-	for (i = 0; i < view->nr_members; i++)
+	for (i = 0; i < view->nr_members; i++) {
 		machines |= BIT_ULL(view->nodes[i]);
+		votes += published->members[i].votes;
+	}
+	model_cover("quorate with half of the votes",
+		    published->tie_breaker && votes < published->quorum);
 	/* A forced nodelist also applies to the current view. */
 	if (!sim->config.two_node && !(sim->reconfig && inc->core->view.quorum == 1) &&
 	    !view->is_majority &&

@@ -191,6 +191,12 @@ static void require_coverage(const struct sim *sim)
 	model_require("packet replayed");
 	if (sim->daemon)
 		model_require("daemon restart");
+	if (sim->even_splits)
+		model_require("quorate with half of the votes");
+	if (sim->links)
+		model_require("link change");
+	if (sim->reconfig && sim->even_splits)
+		model_require("forced quorum");
 	if (sim->reconfig) {
 		model_require("nodelist change");
 		model_require("forced nodelist");
@@ -233,6 +239,8 @@ int main(int argc, char **argv)
 	static const struct model_option options[] = {
 		{ "daemon", "run the nodes in daemons that restart", &simulation.daemon, NULL },
 		{ "reconfig", "change the nodelist during the run", &simulation.reconfig, NULL },
+		{ "even-splits", "use the tie-breaker", &simulation.even_splits, NULL },
+		{ "links", "with --reconfig, also change links", &simulation.links, NULL },
 		{ "nodes", "use this number of nodes", NULL, &simulation.force_nodes },
 		{ }
 	};

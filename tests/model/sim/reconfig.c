@@ -237,8 +237,29 @@ static void edit_randomly(struct sim *sim, struct sim_inc *inc, struct cman_node
 	} else if (sim_chance(sim, 500)) {
 		node->votes = sim_below(sim, 4);
 	} else {
-		node->addr.port++;
+		u16 port = node->addr[0].port + 1;
+
+		for (i = 0; i < VCS_LINKS_MAX; i++)
+			if (!i || node->addr[i].port)
+				node->addr[i].port = port;
 	}
+}
+
+/* Add a link to all nodes, or remove it. Every packet uses all links, so no route changes. */
+static void toggle_link(struct sim *sim, struct cman_nodelist *list)
+{
+	u32 link = 1 + sim_below(sim, VCS_LINKS_MAX - 1), i;
+	bool exists = list->node[0].addr[link].port;
+
+	for (i = 0; i < list->nr; i++) {
+		struct cman_endpoint *addr = list->node[i].addr;
+
+		addr[0].port = addr[0].port ?: 1;
+		addr[link] = (struct cman_endpoint){ 0 };
+		if (!exists)
+			addr[link] = (struct cman_endpoint){ { link, i }, addr[0].port };
+	}
+	model_cover("link change", 1);
 }
 
 static void change_randomly(struct sim *sim, struct sim_inc *inc)
@@ -248,6 +269,8 @@ static void change_randomly(struct sim *sim, struct sim_inc *inc)
 	do {
 		edit_randomly(sim, inc, &list);
 	} while (sim_chance(sim, 400));
+	if (sim->links && sim_chance(sim, 300))
+		toggle_link(sim, &list);
 	/* Sometimes submit an invalid change that reorders the nodes. */
 	if (list.nr > 1 && sim_chance(sim, 20)) {
 		struct cman_node node = list.node[0];
@@ -322,12 +345,36 @@ static bool force_nodelist(struct sim *sim, struct sim_inc *inc, u64 stay)
 	return !request_change(sim, inc, &list, true);
 }
 
+/* Like "vcsctl quorum force": the machines outside @stay lose their votes, but are not removed. */
+static bool force_quorum(struct sim *sim, struct sim_inc *inc, u64 stay)
+{
+	struct cman_nodelist list = inc->sm->config.nodes;
+	u32 i;
+
+	cman_for_each(i, inc->sm->eligible)
+		list.node[i].votes = !!(stay & sim_machines(sim, &list, cman_bit(i)));
+	if (request_change(sim, inc, &list, true))
+		return false;
+	model_cover("forced quorum", 1);
+	return true;
+}
+
+/* Forcing quorum revives no removed node, and does not wipe machines that know a newer nodelist. */
+static bool may_force_quorum(const struct sim *sim, const struct sim_inc *inc)
+{
+	const struct cman_nodelist *list = &inc->sm->config.nodes;
+
+	return sim->even_splits && list->version == sim->newest.version && !cman_is_joint(list) &&
+	       !(in_service(sim) & ~sim_machines(sim, list, inc->sm->eligible));
+}
+
 /* The administrator has verified that no other machine runs and that their I/O has drained. */
 static void force_survivors(struct sim *sim, struct sim_inc *inc)
 {
 	u64 version = inc->sm->config.nodes.version;
 
-	if (!force_nodelist(sim, inc, in_service(sim)))
+	if (may_force_quorum(sim, inc) ? !force_quorum(sim, inc, in_service(sim)) :
+					 !force_nodelist(sim, inc, in_service(sim)))
 		return;
 	model_cover("forced nodelist", 1);
 	model_cover("outdated nodelist forced", version < sim->newest.version);

@@ -7,7 +7,7 @@
 static bool has_majority(const struct sim *sim, const struct cman_nodelist *list, u64 machines,
 			 bool use_old_votes)
 {
-	u32 votes = 0, all = 0, i;
+	u32 votes = 0, all = 0, lowest = U32_MAX, i;
 
 	for (i = 0; i < list->nr; i++) {
 		const struct cman_node *node = &list->node[i];
@@ -16,7 +16,11 @@ static bool has_majority(const struct sim *sim, const struct cman_nodelist *list
 		all += own;
 		if (machines & BIT_ULL(sim_node(sim, node->nodeid)))
 			votes += own;
+		if (own && node->nodeid < lowest)
+			lowest = node->nodeid;
 	}
+	if (sim->even_splits && all > 2 && 2 * votes == all)
+		return machines & BIT_ULL(sim_node(sim, lowest));
 	return 2 * votes > all;
 }
 

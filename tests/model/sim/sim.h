@@ -224,6 +224,8 @@ struct sim {
 	u32 force_nodes;
 	bool daemon;		/* --daemon */
 	bool reconfig;		/* --reconfig; @config.nodes then lists all machines */
+	bool links;		/* --links: nodelist changes add and remove links */
+	bool even_splits;	/* --even-splits: the nodes use the tie-breaker */
 	struct cman_nodelist newest;	/* the newest nodelist on any disk */
 	u64 majority_stored;	/* latest version on a majority of the disks, plus 1 */
 	u64 disaster_ms;	/* when most machines were lost, or of the last forcing */

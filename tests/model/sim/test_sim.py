@@ -6,12 +6,14 @@ import pytest
 import support
 
 OPTIONS = {'plain': [], 'daemon': ['--daemon'], 'reconfig': ['--reconfig'],
-           'daemon-reconfig': ['--daemon', '--reconfig']}
+           'daemon-reconfig': ['--daemon', '--reconfig'], 'even-splits': ['--even-splits'],
+           'even-splits-reconfig': ['--even-splits', '--reconfig', '--links']}
 
 # First seed and count. Each range reaches all required coverage, and together
 # they detect the planted bugs of tests/mutants that name them.
 FIXED_SEEDS = {'plain': (1, 250), 'daemon': (868, 100), 'reconfig': (421, 80),
-               'daemon-reconfig': (1, 30)}
+               'daemon-reconfig': (1, 30), 'even-splits': (1, 250),
+               'even-splits-reconfig': (421, 80)}
 
 # Seeds that once exposed a real bug, or that are needed for a planted one.
 REGRESSION_SEEDS = {
@@ -21,7 +23,8 @@ REGRESSION_SEEDS = {
 }
 
 # The numbers of seeds that take about one CPU second.
-SEEDS_PER_SECOND = {'plain': 32, 'daemon': 26, 'reconfig': 14, 'daemon-reconfig': 16}
+SEEDS_PER_SECOND = {'plain': 32, 'daemon': 26, 'reconfig': 14, 'daemon-reconfig': 16,
+                    'even-splits': 32, 'even-splits-reconfig': 14}
 
 
 @pytest.fixture

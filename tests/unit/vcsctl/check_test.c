@@ -160,7 +160,7 @@ static void check_reports_cluster_state(void **state)
 	world.quorate = false;
 	assert_int_equal(vcsctl(&cmd_check, conf_path, ""), VCSCTL_ERROR);
 	assert_output("FAIL  state     NOT quorate, filesystems are blocked: 1 vote is heard of;");
-	assert_output("if they are permanently lost, see \"vcsctl node remove -h\"");
+	assert_output("if they are powered off, see \"vcsctl quorum force -h\"");
 	world.joining = true;
 	assert_int_equal(vcsctl(&cmd_check, conf_path, ""), VCSCTL_ERROR);
 	assert_output("FAIL  state     joining: 1 vote is heard of");

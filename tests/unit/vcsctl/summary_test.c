@@ -138,11 +138,11 @@ static void running_node_is_never_declared_off(void **state)
 	for (size_t i = 0; i < ARRAY_SIZE(clusters); i++) {
 		set_peer("'responds_to_ping': false");
 		print_summary(clusters[i]);
-		assert_true(strstr(output, "fence confirm") || strstr(output, "node remove"));
+		assert_true(strstr(output, "fence confirm") || strstr(output, "quorum force"));
 		set_peer("'responds_to_ping': true");
 		print_summary(clusters[i]);
 		assert_shown("run \"vcsctl check\"");
-		assert_false(strstr(output, "fence confirm") || strstr(output, "node remove"));
+		assert_false(strstr(output, "fence confirm") || strstr(output, "quorum force"));
 	}
 }
 

@@ -62,7 +62,7 @@ def test_bare_noun_changes_nothing(shell, commands):
     ('mon', 'did you mean "monitor"?'),
     ('confirm 3', 'did you mean "fence confirm"?'),
     ('up', 'did you mean "cluster up"?'),
-    ('add x', 'did you mean "node add", "disk add" or "guest add"?'),
+    ('add x', 'did you mean "node add", "link add", "disk add" or "guest add"?'),
     ('nodes', 'did you mean "node list"?'),
     ('locks alpha', 'did you mean "lock list"?'),
     ('nodes remove x', 'did you mean "node remove"?'),

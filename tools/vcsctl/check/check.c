@@ -19,6 +19,7 @@ static int check_run_all(struct vcsctl *ctl, const struct conf *conf)
 	check_unfencing(&check);
 	check_fence(&check);
 	check_network(&check);
+	check_links(&check);
 	check_dlm(&check);
 	check_guests(&check);
 	check_host(&check);
@@ -27,6 +28,7 @@ static int check_run_all(struct vcsctl *ctl, const struct conf *conf)
 	check_config_consistency(&check);
 	if (ctl->json)
 		vcsctl_print_json(check.results);
+	json_decref(check.nodes);
 	json_decref(check.cluster);
 	json_decref(check.results);
 	return check.failed ? VCSCTL_ERROR : VCSCTL_OK;

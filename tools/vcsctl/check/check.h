@@ -16,6 +16,7 @@ struct check {
 	const struct conf *conf;
 	const struct conf_node *self;	/* the local node; NULL if @conf has no nodes */
 	json_t *cluster;	/* status from the kernel; NULL if this node has not joined */
+	json_t *nodes;		/* from nodes_collect(); NULL if this node has not joined */
 	json_t *results;
 	bool failed;
 };
@@ -34,11 +35,12 @@ const char *check_node_arg(struct check *check, uint32_t nodeid);
 /* Append a node's label to the comma-separated list @names. */
 void check_append_node_name(struct check *check, char names[NODE_NAMES_SIZE], uint32_t nodeid);
 
-/* check_state() sets @check->cluster, so it must run before the other checks. */
+/* check_state() sets @check->cluster and @check->nodes, so it must run before the other checks. */
 void check_state(struct check *check);
 void check_unfencing(struct check *check);
 void check_fence(struct check *check);
 void check_network(struct check *check);
+void check_links(struct check *check);
 void check_dlm(struct check *check);
 void check_guests(struct check *check);
 void check_host(struct check *check);

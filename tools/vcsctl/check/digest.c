@@ -58,11 +58,17 @@ static void digest_add_conf(struct digest_builder *builder, const struct conf *c
 	if (!builder->digest->disks_are_applied)
 		digest_add(builder, CONFIG_ITEM_OPTIONS, "disks are not applied");
 	digest_add(builder, CONFIG_ITEM_NODELIST, "%zu nodes", conf->nr_nodes);
-	for (node = conf->nodes; node < conf->nodes + conf->nr_nodes; node++)
+	for (node = conf->nodes; node < conf->nodes + conf->nr_nodes; node++) {
 		digest_add(builder, CONFIG_ITEM_NODELIST, "%u %s %s %u %u", node->nodeid,
 			   node->name,
 			   conf_format_address(node->family, &node->addr, address, sizeof(address)),
 			   node->port, node->votes);
+		for (i = 1; i < VCS_LINKS_MAX; i++)
+			if (node->links[i].family)
+				digest_add(builder, CONFIG_ITEM_NODELIST, "%u link%zu %s",
+					   node->nodeid, i,
+					   link_addr_text(&node->links[i], address));
+	}
 }
 
 /* Derive the key for all subsequent hashes from the cluster key in the file @path. */

@@ -104,7 +104,8 @@ static void check_membership(struct check *check, const json_t *cluster, const j
 	else if (votes <= vcs_json_int(cluster, "quorum") &&
 		 votes < vcs_json_int(cluster, "expected_votes"))
 		check_report(check, CHECK_WARN, "state",
-			     "member, quorate, but one more node failure loses quorum%s; bring the missing nodes back",
+			     "member, quorate, but one more node failure %s quorum%s; bring the missing nodes back",
+			     vcs_json_int(cluster, "tie_breaker") ? "can lose" : "loses",
 			     vcs_json_int(cluster, "expected_votes") == 2 ?
 			     ", and after a reboot this node would wait for the second node" :
 			     "");
@@ -122,7 +123,7 @@ static void check_nonvoting_members(struct check *check, const json_t *cluster)
 	size_t i;
 
 	json_array_foreach(members, i, member)
-		if (vcsctl_votes_if_quorum_lost(cluster, member) >= 0)
+		if (vcsctl_votes_if_quorum_lost(check->ctl, cluster, member) >= 0)
 			critical = vcs_json_int(member, "nodeid");
 	json_array_foreach(members, i, member) {
 		if (!critical || vcs_json_int(member, "votes"))
@@ -300,7 +301,7 @@ void check_state(struct check *check)
 	if (!check_stalled_listeners(check))
 		check_stall(check);
 	check_nodelist(check);
-	json_decref(nodes);
+	check->nodes = nodes;
 	json_decref(log);
 	json_decref(fences);
 }

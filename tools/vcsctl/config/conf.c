@@ -78,23 +78,24 @@ static int parse_section(struct ini_file *file, const char *section)
 	return 0;
 }
 
-static int parse_node_address(struct ini_file *file, struct conf_node *node, const char *value)
+static int parse_node_address(struct ini_file *file, struct conf_node *node, unsigned int link,
+			      const char *key, const char *value)
 {
-	if (inet_pton(AF_INET, value, &node->addr) == 1)
-		node->family = AF_INET;
-	else if (inet_pton(AF_INET6, value, &node->addr) == 1)
-		node->family = AF_INET6;
-	else
+	if (node->links[link].family)
+		return ini_file_duplicate_key(file, key);
+	if (!link_addr_parse(&node->links[link], value))
 		return ini_file_fail(file,
-				     "address: \"%.80s\" is not a valid IP address; host names are not accepted, so look up the address with \"getent hosts NAME\"",
-				     value);
+				     "%s: \"%.80s\" is not a valid IP address; host names are not accepted, so look up the address with \"getent hosts NAME\"",
+				     key, value);
+	node->family = node->links[0].family;
+	node->addr = node->links[0].addr;
 	return 0;
 }
 
 static int parse_node_entry(struct ini_file *file, struct conf_node *node,
 			    const char *key, const char *value)
 {
-	uint32_t port;
+	uint32_t link, port;
 
 	if (!strcmp(key, "name")) {
 		if (*node->name)
@@ -106,8 +107,10 @@ static int parse_node_entry(struct ini_file *file, struct conf_node *node,
 		return 0;
 	}
 	if (!strcmp(key, "address"))
-		return node->family ? ini_file_duplicate_key(file, key) :
-				      parse_node_address(file, node, value);
+		return parse_node_address(file, node, 0, key, value);
+	if (!strncmp(key, "link", 4) && strlen(key) == 5 &&
+	    text_number(key + 4, 1, VCS_LINKS_MAX - 1, &link))
+		return parse_node_address(file, node, link, key, value);
 	if (!strcmp(key, "votes"))
 		return node->votes != UINT32_MAX ? ini_file_duplicate_key(file, key) :
 			ini_file_number(file, key, value, 0, 1000, &node->votes);
@@ -120,7 +123,7 @@ static int parse_node_entry(struct ini_file *file, struct conf_node *node,
 		return 0;
 	}
 	return ini_file_fail(file,
-			     "unknown key \"%s\" in [%s]; valid keys are name, address, port and votes",
+			     "unknown key \"%s\" in [%s]; valid keys are name, address, link1 to link3, port and votes",
 			     ini_file_safe_name(key), file->section);
 }
 
@@ -228,24 +231,42 @@ struct section_label conf_section_label(const struct conf *conf, uint32_t nodeid
 	return section_label(nodeid, node ? node->name : NULL);
 }
 
+/* Returns an address that a link of @node shares with a link of @other, or NULL. */
+static const struct link_addr *find_common_address(const struct conf_node *node,
+						   const struct conf_node *other)
+{
+	const struct link_addr *a, *b;
+
+	for (a = node->links; a < node->links + VCS_LINKS_MAX; a++)
+		for (b = other->links; b < other->links + VCS_LINKS_MAX; b++)
+			if (a != b && a->family && node->port == other->port &&
+			    link_addr_equal(a, b))
+				return a;
+	return NULL;
+}
+
 /* Check that node @i has an address, and that no preceding node has the same address or name. */
 static int validate_node(struct ini_file *file, const struct conf *conf, size_t i)
 {
 	const struct conf_node *node = &conf->nodes[i], *other;
+	const struct link_addr *common = find_common_address(node, node);
 	char text[INET6_ADDRSTRLEN];
 
 	file->line = node->line;
 	if (!node->family)
 		return ini_file_fail(file, "%s has no address",
 				     section_label(node->nodeid, node->name).text);
+	if (common)
+		return ini_file_fail(file, "%s has the same address on two links: %s",
+				     section_label(node->nodeid, node->name).text,
+				     link_addr_text(common, text));
 	for (other = conf->nodes; other < node; other++) {
-		if (other->family == node->family && other->port == node->port &&
-		    !memcmp(&other->addr, &node->addr, sizeof(node->addr)))
+		common = find_common_address(node, other);
+		if (common)
 			return ini_file_fail(file, "%s has the same address as %s: %s",
 					     section_label(node->nodeid, node->name).text,
 					     section_label(other->nodeid, other->name).text,
-					     conf_format_address(node->family, &node->addr, text,
-								 sizeof(text)));
+					     link_addr_text(common, text));
 		if (*node->name && !strcasecmp(other->name, node->name))
 			return ini_file_fail(file, "[node %u] has the same name as [node %u]: %s",
 					     node->nodeid, other->nodeid,

@@ -8,6 +8,7 @@
 
 #include <netinet/in.h>
 #include "lib/ini_file.h"
+#include "lib/links.h"
 #include "lib/node_label.h"
 #include "vcsctl/vcsctl.h"
 
@@ -23,6 +24,7 @@ struct conf_node {
 	int line;		/* line number of the [node N] header */
 	int family;		/* address family; 0 if the node has no address */
 	struct in6_addr addr;	/* AF_INET uses the first 4 bytes */
+	struct link_addr links[VCS_LINKS_MAX];	/* links[0] is a copy of @family and @addr */
 	char name[256];		/* host name; may be empty */
 };
 
@@ -100,11 +102,15 @@ const struct conf_node *conf_match_host(const struct conf *conf,
  */
 int nodeid_check_and_record(const struct conf *conf, const struct conf_node *self);
 
-/* A node argument on the command line: HOST, ADDRESS or HOST=ADDRESS. */
+/*
+ * A node argument on the command line: HOST, ADDRESS or HOST=ADDRESS. The addresses of further
+ * links may follow, separated by commas.
+ */
 
 struct host {
 	char name[256];			/* empty if only an address was given */
 	char address[INET6_ADDRSTRLEN];
+	struct link_addr links[VCS_LINKS_MAX];	/* in order; the first is @address */
 };
 
 /* Parse a node argument, resolving the host name if necessary. Returns an exit code. */

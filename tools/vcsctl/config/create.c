@@ -8,6 +8,7 @@
 #include <sys/random.h>
 #include <sys/stat.h>
 #include <unistd.h>
+#include "vcsctl/interface.h"
 #include "vcsctl/probe.h"
 #include "conf.h"
 
@@ -23,7 +24,8 @@ static void write_initial_conf(FILE *file, const struct conf *conf, const struct
 	static const char two_node[] =
 "# Either node may continue alone after fencing the other.\n"
 "two_node = 1\n";
-	int i;
+	char text[INET6_ADDRSTRLEN];
+	int i, link;
 
 	fprintf(file, head, conf->cluster, conf->cluster, conf->cluster, nr == 2 ? two_node : "");
 	for (i = 0; i < nr; i++) {
@@ -31,6 +33,9 @@ static void write_initial_conf(FILE *file, const struct conf *conf, const struct
 		if (*hosts[i].name)
 			fprintf(file, "name = %s\n", hosts[i].name);
 		fprintf(file, "address = %s\n", hosts[i].address);
+		for (link = 1; link < VCS_LINKS_MAX && hosts[i].links[link].family; link++)
+			fprintf(file, "link%d = %s\n", link,
+				link_addr_text(&hosts[i].links[link], text));
 	}
 }
 
@@ -121,6 +126,19 @@ static int create_cluster_files(const struct conf *conf, const struct host *host
 	return VCSCTL_ERROR;
 }
 
+/* Warn if the only link of this host is a bond that fails over too slowly. */
+static void create_check_bond(const struct host *hosts, int nr)
+{
+	struct link_interface interface;
+	char advice[BOND_ADVICE_MAX];
+
+	for (int i = 0; i < nr; i++)
+		if (!hosts[i].links[1].family &&
+		    link_interface_find(&interface, &hosts[i].links[0]) &&
+		    bond_is_too_slow(interface.name, default_failure_timeout_ms(), advice))
+			fprintf(stderr, "vcsctl: warning: %s\n", advice);
+}
+
 static void create_print_next_steps(const struct conf *conf, int nr)
 {
 	if (!nr) {
@@ -156,6 +174,8 @@ static int create_main(struct vcsctl *ctl, int argc, char **argv)
 		ret = host_parse(argv[optind + 1 + i], &hosts[i]);
 	if (!ret)
 		ret = create_cluster_files(&conf, hosts, nr);
+	if (!ret)
+		create_check_bond(hosts, nr);
 	free(hosts);
 	if (!ret && ctl->json)
 		printf("{}\n");
@@ -171,6 +191,8 @@ const struct vcsctl_cmd cmd_cluster_create = {
 	.options =
 "NODE is a host name, an address, or HOST=ADDRESS. For example:\n"
 "  vcsctl cluster create alpha node1=192.0.2.1 node2=192.0.2.2 node3=192.0.2.3\n"
+"For redundant links, append up to three more addresses to each node:\n"
+"  vcsctl cluster create alpha node1=192.0.2.1,198.51.100.1 ...\n"
 "Without nodes, only the key is created, for use with an existing configuration.\n"
 "\n",
 	.run = create_main,

@@ -287,12 +287,11 @@ static int host_resolve(struct host *host)
 			   host->name, host->name);
 }
 
-int host_parse(const char *text, struct host *host)
+static int host_parse_link0(const char *text, struct host *host)
 {
 	const char *equals = strchr(text, '=');
 	size_t len = equals ? (size_t)(equals - text) : strlen(text);
 
-	memset(host, 0, sizeof(*host));
 	if (!len || len >= sizeof(host->name) || strpbrk(text, " \t\n[];#,"))
 		return vcsctl_fail(VCSCTL_USAGE,
 				   "invalid node \"%s\"; expected HOST, ADDRESS or HOST=ADDRESS",
@@ -306,4 +305,22 @@ int host_parse(const char *text, struct host *host)
 		return VCSCTL_OK;
 	return vcsctl_fail(VCSCTL_USAGE, "\"%s\": \"%s\" is not a valid IP address", text,
 			   equals + 1);
+}
+
+int host_parse(const char *text, struct host *host)
+{
+	char *rest = strdupa(text);
+	unsigned int link;
+	int ret;
+
+	memset(host, 0, sizeof(*host));
+	ret = host_parse_link0(strsep(&rest, ","), host);
+	link_addr_parse(&host->links[0], host->address);
+	for (link = 1; rest && !ret; link++)
+		if (link == VCS_LINKS_MAX ||
+		    !link_addr_parse(&host->links[link], strsep(&rest, ",")))
+			ret = vcsctl_fail(VCSCTL_USAGE,
+					  "invalid node \"%s\"; up to %d IP addresses of further links may follow, separated by commas",
+					  text, VCS_LINKS_MAX - 1);
+	return ret;
 }

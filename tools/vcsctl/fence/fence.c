@@ -123,7 +123,7 @@ static void fence_print_warning(struct vcsctl *ctl, const json_t *cluster, const
 {
 	const char *name = vcs_json_str(cluster, "cluster");
 	uint32_t nodeid = vcs_json_int(node, "nodeid");
-	int64_t left = vcsctl_votes_if_quorum_lost(cluster, node);
+	int64_t left = vcsctl_votes_if_quorum_lost(ctl, cluster, node);
 
 	fprintf(stderr, "%s: %s is a member, incarnation %s, state %s\n"
 			"It will be fenced without a clean shutdown, normally by cutting its power.\n",

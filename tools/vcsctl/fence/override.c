@@ -16,6 +16,7 @@
 #include <arpa/inet.h>
 #include <errno.h>
 #include <poll.h>
+#include <stdlib.h>
 #include <string.h>
 #include <sys/param.h>
 #include <unistd.h>
@@ -103,6 +104,7 @@ static int load_nodes(struct override *override, const uint32_t *nodeids)
 		if (entry) {
 			node->family = entry->family;
 			node->addr = entry->addr;
+			memcpy(node->links, entry->links.addr, sizeof(node->links));
 			node->votes = entry->votes;
 		} else if (configured) {
 			*node = *configured;
@@ -180,6 +182,8 @@ static enum power_state query_node_power(const struct override *override,
 static int check_no_quorate_partition(const struct override *override)
 {
 	int64_t votes = vcs_json_int(override->snapshot.cluster, "expected_votes");
+	/* The tie-breaker's ID, as long as it could be among the running missing nodes. */
+	uint32_t tie_breaker = vcs_json_int(override->snapshot.cluster, "tie_breaker");
 	const struct conf_node *powered = NULL;
 	enum power_state state;
 	const json_t *member;
@@ -187,17 +191,25 @@ static int check_no_quorate_partition(const struct override *override)
 
 	if (vcs_json_true(override->snapshot.cluster, "quorate"))
 		return VCSCTL_OK;
-	json_array_foreach(override->snapshot.members, i, member)
-		if (member_is_live(member))
-			votes -= vcs_json_int(member, "votes");
+	json_array_foreach(override->snapshot.members, i, member) {
+		if (!member_is_live(member))
+			continue;
+		votes -= vcs_json_int(member, "votes");
+		if (vcs_json_int(member, "nodeid") == tie_breaker)
+			tie_breaker = 0;
+	}
 	for (i = 0; i < override->nr_nodes; i++) {
 		state = query_node_power(override, override->targets[i]);
-		if (state == POWER_OFF)
-			votes -= override->nodes[i].votes;
-		else if (state == POWER_ON && !powered)
+		if (state == POWER_ON && !powered)
 			powered = &override->nodes[i];
+		if (state != POWER_OFF)
+			continue;
+		votes -= override->nodes[i].votes;
+		if (override->nodes[i].nodeid == tie_breaker)
+			tie_breaker = 0;
 	}
-	if (!powered || MAX(votes, 0) < vcs_json_int(override->snapshot.cluster, "quorum"))
+	if (!powered ||
+	    !cluster_votes_are_quorum(override->snapshot.cluster, MAX(votes, 0), tie_breaker))
 		return VCSCTL_OK;
 	return refuse_node_is_running(override, powered, "its fence device reports \"on\"",
 				      "Nothing was powered off, because this node is not quorate and the missing nodes may have quorum without it. Run \"vcsctl status\" on the missing nodes. If they are hung, power them off manually");
@@ -384,13 +396,30 @@ static int check_no_packets(const struct override *override)
 
 static int check_no_ping_reply(const struct override *override)
 {
-	int found = icmp_find_reachable(override->nodes, override->nr_nodes);
+	struct conf_node *targets = calloc(override->nr_nodes * VCS_LINKS_MAX, sizeof(*targets));
+	const struct conf_node *node;
+	int found, ret = VCSCTL_OK;
+	size_t nr = 0;
 
+	if (!targets)
+		return vcsctl_fail(VCSCTL_ERROR, "out of memory");
+	for (node = override->nodes; node < override->nodes + override->nr_nodes; node++) {
+		targets[nr++] = *node;
+		for (unsigned int link = 1; link < VCS_LINKS_MAX; link++)
+			if (node->links[link].family)
+				targets[nr++] = (struct conf_node){
+					.nodeid = node->nodeid,
+					.family = node->links[link].family,
+					.addr = node->links[link].addr,
+				};
+	}
+	found = icmp_find_reachable(targets, nr);
 	if (found < 0)
-		return vcsctl_fail(VCSCTL_ERROR, "cannot ping the nodes: %s", strerror(-found));
-	return found ? refuse_address_is_active(override, &override->nodes[found - 1],
-						"replies to ping") :
-		       VCSCTL_OK;
+		ret = vcsctl_fail(VCSCTL_ERROR, "cannot ping the nodes: %s", strerror(-found));
+	else if (found)
+		ret = refuse_address_is_active(override, &targets[found - 1], "replies to ping");
+	free(targets);
+	return ret;
 }
 
 static int check_no_unknown_writer(const struct override *override,

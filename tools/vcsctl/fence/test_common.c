@@ -75,7 +75,7 @@ int check_quorum_without_target(struct vcsctl *ctl, const char *cluster, uint32_
 	struct vcs_error e;
 	json_t *status = vcsctl_get_cluster(ctl, cluster, &e);
 	bool quorate = vcs_json_true(status, "quorate") &&
-		       (!member || vcsctl_votes_if_quorum_lost(status, member) < 0);
+		       (!member || vcsctl_votes_if_quorum_lost(ctl, status, member) < 0);
 
 	json_decref(status);
 	json_decref(member);

@@ -352,6 +352,7 @@ static void join_put_node(struct vcs_client *client, const struct conf_node *nod
 	if (node->port)
 		vcs_client_put_data(client, VCS_A_PORT, &node->port, sizeof(node->port));
 	vcs_client_put_u32(client, VCS_A_VOTES, node->votes);
+	nodelist_put_links(client, node->links);
 	vcs_client_nest_end(client);
 }
 

@@ -104,7 +104,7 @@ static int leave_check_quorum(struct vcsctl *ctl, const char *name)
 	if (cluster)
 		node = vcsctl_get_member(ctl, name, vcs_json_int(cluster, "local_node"));
 	if (node)
-		remaining = vcsctl_votes_if_quorum_lost(cluster, node);
+		remaining = vcsctl_votes_if_quorum_lost(ctl, cluster, node);
 	if (remaining >= 0)
 		ret = leave_prompt_quorum_loss(name, remaining, vcs_json_int(cluster, "quorum"));
 	json_decref(node);
@@ -204,7 +204,7 @@ static bool quorum_needs_local_vote(struct vcsctl *ctl, const char *name)
 	bool needed = false;
 	size_t i;
 
-	if (node && vcsctl_votes_if_quorum_lost(cluster, node) >= 0)
+	if (node && vcsctl_votes_if_quorum_lost(ctl, cluster, node) >= 0)
 		members = vcsctl_try_dump(ctl, VCS_CMD_GET_GROUP, name, &e);
 	json_array_foreach(members, i, member)
 		needed |= vcs_json_int(member, "nodeid") != local;

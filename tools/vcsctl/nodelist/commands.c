@@ -73,6 +73,33 @@ static unsigned int nodelist_count_other_nodes(const struct nodelist *nodelist, 
 	return nr;
 }
 
+static bool nodelist_uses_link(const struct nodelist *nodelist, unsigned int link)
+{
+	const struct nodelist_entry *node;
+
+	nodelist_for_each(node, nodelist)
+		if (node->links.addr[link].family)
+			return true;
+	return false;
+}
+
+/* Assign the further addresses of @host to the cluster's links, whose numbers may have gaps. */
+static int node_add_set_links(struct change *change, struct nodelist *nodelist,
+			      struct nodelist_entry *node, const struct host *host)
+{
+	const struct link_addr *next = &host->links[1];
+	int ret = VCSCTL_OK;
+
+	for (unsigned int link = 1; link < VCS_LINKS_MAX && next->family && !ret; link++)
+		if (nodelist_uses_link(nodelist, link))
+			ret = change_set_link(change, nodelist, node, link, next++);
+	if (!ret && next < host->links + VCS_LINKS_MAX && next->family)
+		return vcsctl_fail(VCSCTL_USAGE,
+				   "the new node has more addresses than %s has links; add further links with \"vcsctl link add\"",
+				   change->conf.cluster);
+	return ret;
+}
+
 static int node_add_edit_nodelist(struct change *change, struct nodelist *nodelist, void *arg)
 {
 	const struct add_args *args = arg;
@@ -100,7 +127,8 @@ static int node_add_edit_nodelist(struct change *change, struct nodelist *nodeli
 				       json_string(args->host.name));
 	if (args->fence)
 		change_attach_fence_sections(change, nodelist, node->nodeid, args->fence);
-	return change_set_address(change, nodelist, node, args->host.address);
+	return change_set_address(change, nodelist, node, args->host.address) ?:
+	       node_add_set_links(change, nodelist, node, &args->host);
 }
 
 static void node_add_print_next_steps(struct change *change, const struct add_args *args)
@@ -185,6 +213,7 @@ const struct vcsctl_cmd cmd_node_add = {
 	.options =
 "NODE is a host name, an address, or HOST=ADDRESS. For example, on any member:\n"
 "  vcsctl node add alpha node4=192.0.2.4\n"
+"If the cluster has several links, append the other addresses after commas.\n"
 "First add the node's section to fence.conf on this host. The command copies the\n"
 "section to all nodes, and adds journals as needed to each GFS2 filesystem that\n"
 "is mounted on this host.\n"
@@ -207,6 +236,7 @@ struct remove_args {
 	/* For each of @nodeids, whether to confirm its fence once the removal has been forced. */
 	bool to_confirm[VCS_NODELIST_MAX_NODES];
 	bool powered_off;
+	bool may_be_outdated;	/* a node may not know that it has lost its vote */
 };
 
 static int remove_edit_revoke_votes(struct change *change, struct nodelist *nodelist, void *arg)
@@ -376,7 +406,7 @@ static void remove_print_next_steps(const struct change *change, const struct re
 		change_printf(change, "Removed %s from %s.\n",
 			      change_node_name(change, args->nodeids[i]), cluster);
 	change_print_offline_nodes(change, 0);
-	if (args->powered_off)
+	if (args->powered_off || args->may_be_outdated)
 		change_printf(change,
 			      "Delete " CONF_DIR "/%s.* from each removed host before it boots.\n"
 			      "Otherwise, the removed hosts could form a separate cluster.\n",
@@ -450,6 +480,7 @@ static int node_remove_main(struct vcsctl *ctl, int argc, char **argv)
 		{ "yes", no_argument, NULL, 'y' },
 		{ 0 }
 	};
+	const struct nodelist_entry *node;
 	struct remove_args args = { 0 };
 	struct change change;
 	bool yes = false;
@@ -465,6 +496,8 @@ static int node_remove_main(struct vcsctl *ctl, int argc, char **argv)
 		nodeid = change_find_node(&change, argv[optind]);
 		args.to_confirm[args.nr] = remove_can_confirm_fence(&change.nodelist, nodeid);
 		args.nodeids[args.nr++] = nodeid;
+		node = nodelist_find(&change.nodelist, nodeid);
+		args.may_be_outdated |= !node->votes && !change_is_member(&change, nodeid);
 	}
 	if (!args.nr)
 		vcsctl_usage(ctl, "specify the nodes to remove");

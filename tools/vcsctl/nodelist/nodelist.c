@@ -43,6 +43,7 @@ static void nodelist_parse_entry(const struct vcs_message *message, void *arg)
 	attr_copy(message, VCS_A_PORT, &node->port, sizeof(node->port));
 	len = attr_copy(message, VCS_A_ADDRESS, &node->addr, sizeof(node->addr));
 	node->family = len == sizeof(node->addr) ? AF_INET6 : AF_INET;
+	node_links_parse(&node->links, message);
 }
 
 static void nodelist_parse(const struct vcs_message *message, void *arg)
@@ -58,6 +59,7 @@ static void nodelist_parse(const struct vcs_message *message, void *arg)
 	nodelist->nr_keys = vcs_message_u32(message, VCS_A_NR_KEYS);
 	nodelist->two_node = vcs_message_bool(message, VCS_A_TWO_NODE);
 	nodelist->fence_delay_ms = vcs_message_u32(message, VCS_A_DELAY_MS);
+	nodelist->failure_timeout_ms = vcs_message_u32(message, VCS_A_FAILURE_TIMEOUT_MS);
 	nodelist->has_key = attr_copy(message, VCS_A_KEY, nodelist->key, sizeof(nodelist->key));
 	nodelist->blob_len = attr_copy(message, VCS_A_NODELIST_BLOB, nodelist->blob,
 				       sizeof(nodelist->blob));
@@ -82,6 +84,19 @@ int nodelist_get(struct vcsctl *ctl, const char *cluster, struct nodelist *nodel
 	return ret;
 }
 
+void nodelist_put_links(struct vcs_client *client, const struct link_addr *links)
+{
+	for (unsigned int link = 1; link < VCS_LINKS_MAX; link++) {
+		if (!links[link].family)
+			continue;
+		vcs_client_nest(client, VCS_A_LINK);
+		vcs_client_put_u32(client, VCS_A_LINK_NUMBER, link);
+		vcs_client_put_data(client, VCS_A_ADDRESS, &links[link].addr,
+				    link_addr_len(&links[link]));
+		vcs_client_nest_end(client);
+	}
+}
+
 static void nodelist_put_entry(struct vcs_client *client, const struct nodelist_entry *node)
 {
 	vcs_client_nest(client, VCS_A_NODE);
@@ -91,6 +106,7 @@ static void nodelist_put_entry(struct vcs_client *client, const struct nodelist_
 		vcs_client_put_data(client, VCS_A_PORT, &node->port, sizeof(node->port));
 	vcs_client_put_u32(client, VCS_A_VOTES, node->votes);
 	vcs_client_put_u32(client, VCS_A_NODELIST_STATE, node->state);
+	nodelist_put_links(client, node->links.addr);
 	vcs_client_nest_end(client);
 }
 
@@ -114,6 +130,9 @@ static int nodelist_set(struct vcsctl *ctl, const char *cluster, const struct no
 		vcs_client_put_data(ctl->client, VCS_A_TWO_NODE, "", 0);
 		vcs_client_put_u32(ctl->client, VCS_A_DELAY_MS, nodelist->fence_delay_ms);
 	}
+	if (nodelist->failure_timeout_ms)
+		vcs_client_put_u32(ctl->client, VCS_A_FAILURE_TIMEOUT_MS,
+				   nodelist->failure_timeout_ms);
 	if (force)
 		vcs_client_put_data(ctl->client, VCS_A_OVERRIDE_QUORUM, "", 0);
 	if (json_object_size(nodelist->user_data))
@@ -300,22 +319,51 @@ void change_attach_fence_sections(const struct change *change, struct nodelist *
 	nodelist_user_data_set(nodelist, nodeid, "at", json_integer(nodelist->config_version + 2));
 }
 
+static struct link_addr entry_link_addr(const struct nodelist_entry *node, unsigned int link)
+{
+	return link ? node->links.addr[link] : (struct link_addr){ node->family, node->addr };
+}
+
+/* Fail if link @link of @node has the same address as any other link in @nodelist. */
+static int change_check_address_is_unique(struct change *change, const struct nodelist *nodelist,
+					  const struct nodelist_entry *node, unsigned int link)
+{
+	const struct link_addr addr = entry_link_addr(node, link);
+	const struct nodelist_entry *other;
+	char text[INET6_ADDRSTRLEN];
+
+	nodelist_for_each(other, nodelist) {
+		if (other->state == VCS_NODELIST_TOMBSTONE || other->port != node->port)
+			continue;
+		for (unsigned int i = 0; i < VCS_LINKS_MAX; i++) {
+			const struct link_addr used = entry_link_addr(other, i);
+
+			if ((other != node || i != link) && link_addr_equal(&used, &addr))
+				return vcsctl_fail(VCSCTL_USAGE, "address %s is already used by %s",
+						   link_addr_text(&addr, text),
+						   change_node_name(change, other->nodeid));
+		}
+	}
+	return VCSCTL_OK;
+}
+
 int change_set_address(struct change *change, struct nodelist *nodelist,
 		       struct nodelist_entry *node, const char *address)
 {
-	const struct nodelist_entry *other;
+	struct link_addr addr;
 
-	memset(&node->addr, 0, sizeof(node->addr));
-	node->family = strchr(address, ':') ? AF_INET6 : AF_INET;
-	if (inet_pton(node->family, address, &node->addr) != 1)
+	if (!link_addr_parse(&addr, address))
 		return vcsctl_fail(VCSCTL_USAGE, "\"%s\" is not a valid IP address", address);
-	nodelist_for_each(other, nodelist)
-		if (other != node && other->state != VCS_NODELIST_TOMBSTONE &&
-		    other->port == node->port &&
-		    !memcmp(&other->addr, &node->addr, sizeof(node->addr)))
-			return vcsctl_fail(VCSCTL_USAGE, "address %s is already used by %s",
-					   address, change_node_name(change, other->nodeid));
-	return VCSCTL_OK;
+	node->family = addr.family;
+	node->addr = addr.addr;
+	return change_check_address_is_unique(change, nodelist, node, 0);
+}
+
+int change_set_link(struct change *change, struct nodelist *nodelist, struct nodelist_entry *node,
+		    unsigned int link, const struct link_addr *addr)
+{
+	node->links.addr[link] = *addr;
+	return change_check_address_is_unique(change, nodelist, node, link);
 }
 
 void change_printf(const struct change *change, const char *fmt, ...)
@@ -357,6 +405,7 @@ static bool nodelist_equal(const struct nodelist *a, const struct nodelist *b)
 {
 	return a->nr == b->nr && a->nr_keys == b->nr_keys &&
 	       json_equal(a->user_data, b->user_data) && a->fence_delay_ms == b->fence_delay_ms &&
+	       a->failure_timeout_ms == b->failure_timeout_ms &&
 	       !memcmp(a->nodes, b->nodes, sizeof(a->nodes));
 }
 
@@ -408,7 +457,8 @@ static int change_submit(struct change *change, struct nodelist *next)
 	case ENOLINK:
 		if (change->force)
 			return vcsctl_fail(VCSCTL_ERROR,
-					   "too few of the remaining nodes are online; start the offline nodes. If they are also permanently lost, name all lost nodes in one \"vcsctl node remove\" command");
+					   "too few of the remaining nodes are online; start the offline nodes. If they are also lost, name all lost nodes in one \"vcsctl %s\" command",
+					   change->ctl->cmd->name);
 		if (!cur->two_node)
 			return vcsctl_fail_error(e);
 		return vcsctl_fail(VCSCTL_ERROR,

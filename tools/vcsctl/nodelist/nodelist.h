@@ -25,6 +25,7 @@ struct nodelist_entry {
 	enum vcs_nodelist_state state;
 	int family;
 	struct in6_addr addr;
+	struct node_links links;	/* link 0 is as the kernel reported it */
 	uint16_t port;
 	bool has_stored;
 };
@@ -36,6 +37,7 @@ struct nodelist {
 	uint32_t nr_keys;
 	bool two_node;
 	uint32_t fence_delay_ms;	/* for @two_node; 0 to use fence_delay from NAME.conf */
+	uint32_t failure_timeout_ms;	/* 0 to use the timing from NAME.conf */
 	size_t nr;
 	struct nodelist_entry nodes[VCS_NODELIST_MAX_NODES];
 	json_t *user_data;
@@ -50,6 +52,8 @@ struct nodelist {
 
 /* Read the kernel's nodelist. Returns 0, or a negative errno with the details in ctl->client. */
 int nodelist_get(struct vcsctl *ctl, const char *cluster, struct nodelist *nodelist);
+/* Add links 1 to 3 of @links to the open VCS_A_NODE attribute. */
+void nodelist_put_links(struct vcs_client *client, const struct link_addr *links);
 /* Free the user data and wipe the key. */
 void nodelist_free(struct nodelist *nodelist);
 /* Returns the entry for @nodeid, which may be a tombstone, or NULL if there is none. */
@@ -110,6 +114,9 @@ void change_attach_fence_sections(const struct change *change, struct nodelist *
 /* Validate @address and assign it to @node. Returns an exit code. */
 int change_set_address(struct change *change, struct nodelist *nodelist,
 		       struct nodelist_entry *node, const char *address);
+/* Assign @addr to one of the links 1 to 3 of @node, unless it is in use. Returns an exit code. */
+int change_set_link(struct change *change, struct nodelist *nodelist, struct nodelist_entry *node,
+		    unsigned int link, const struct link_addr *addr);
 /* Like printf(), but silent with --json. */
 void change_printf(const struct change *change, const char *fmt, ...)
 	__attribute__((format(printf, 2, 3)));

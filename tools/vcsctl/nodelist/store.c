@@ -154,7 +154,7 @@ static void edit_node_section(char **text, const struct conf *conf, const struct
 {
 	const char *name =
 		json_string_value(nodelist_user_data_get(nodelist, node->nodeid, "name"));
-	char title[32], address[INET6_ADDRSTRLEN];
+	char title[32], key[16], address[INET6_ADDRSTRLEN];
 
 	snprintf(title, sizeof(title), "node %u", node->nodeid);
 	if (name && *name && strlen(name) < sizeof(conf->nodes->name) &&
@@ -162,6 +162,11 @@ static void edit_node_section(char **text, const struct conf *conf, const struct
 		edit_set_key(text, title, "name", name);
 	edit_set_key(text, title, "address",
 		     conf_format_address(node->family, &node->addr, address, sizeof(address)));
+	for (unsigned int link = 1; link < VCS_LINKS_MAX; link++) {
+		snprintf(key, sizeof(key), "link%u", link);
+		link_addr_text(&node->links.addr[link], address);
+		edit_set_key(text, title, key, *address ? address : NULL);
+	}
 	edit_set_number(text, title, "port", node->port, conf_port(conf));
 	edit_set_number(text, title, "votes", node->votes, 1);
 }

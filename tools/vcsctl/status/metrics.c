@@ -77,6 +77,11 @@ static double metric_node_suspect(const json_t *node)
 	return !strcmp(vcs_json_str(node, "node_state"), "suspect");
 }
 
+static double metric_link_up(const json_t *link)
+{
+	return link_is_in_state(link, "unknown") ? -1 : link_is_in_state(link, "up");
+}
+
 static double metric_waiting_seconds(const json_t *listener)
 {
 	return *vcs_json_str(listener, "waiting_for") ?
@@ -110,6 +115,8 @@ static const struct metric metrics[] = {
 	  VCS_CMD_GET_CLUSTER, metric_direct_io_safe, { NULL } },
 	{ "vcs_node_suspect", "Whether this member has stopped sending heartbeats.",
 	  VCS_CMD_GET_NODE, metric_node_suspect, { "nodeid" } },
+	{ "vcs_link_up", "Whether this link delivers the packets of a node without losses.",
+	  VCS_CMD_GET_NODELIST, metric_link_up, { "nodeid", "link_number" } },
 	{ "vcs_waiting_seconds", "Time that a service (listener) has been blocked.",
 	  VCS_CMD_GET_LISTENER, metric_waiting_seconds, { "listener", "waiting_for" } },
 	{ "vcs_fence_pending_seconds", "Time that a failed node has been awaiting fencing.",
@@ -153,11 +160,25 @@ static void print_metadata(FILE *out, const char *name, const char *help)
 	fprintf(out, "# TYPE %s gauge\n# HELP %s %s\n", name, name, help);
 }
 
+/* Errors are ignored, because this node may have left in the meantime. */
+static json_t *collect_objects(struct vcsctl *ctl, const struct metric *metric,
+			       const json_t *cluster)
+{
+	json_t *nodes, *links;
+	struct vcs_error e;
+
+	if (metric->dump_cmd != VCS_CMD_GET_NODELIST)
+		return vcsctl_try_dump(ctl, metric->dump_cmd, vcs_json_str(cluster, "cluster"), &e);
+	nodes = nodes_collect(ctl, cluster, NULL, NULL);
+	links = links_collect(nodes);
+	json_decref(nodes);
+	return links;
+}
+
 static void print_metric(FILE *out, struct vcsctl *ctl,
 			 const struct metric *metric, const json_t *clusters)
 {
 	const json_t *cluster, *object;
-	struct vcs_error e;
 	json_t *objects;
 	size_t i, k;
 
@@ -169,9 +190,7 @@ static void print_metric(FILE *out, struct vcsctl *ctl,
 		}
 		if (!*vcs_json_str(cluster, "state"))
 			continue;
-		/* Ignore errors: this node may have left in the meantime. */
-		objects = vcsctl_try_dump(ctl, metric->dump_cmd,
-					  vcs_json_str(cluster, "cluster"), &e);
+		objects = collect_objects(ctl, metric, cluster);
 		json_array_foreach(objects, k, object)
 			print_sample(out, metric, cluster, object);
 		json_decref(objects);

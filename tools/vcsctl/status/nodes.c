@@ -55,6 +55,22 @@ static void nodes_add_configured(json_t *nodes, uint32_t nodeid, uint32_t votes,
 		json_object_set_new(node, "address", json_string(address));
 }
 
+static void node_set_links(json_t *node, const struct node_links *links)
+{
+	char address[INET6_ADDRSTRLEN];
+	json_t *array = json_array();
+
+	for (unsigned int link = 0; link < VCS_LINKS_MAX; link++) {
+		const char *state = vcs_enum_name(VCS_A_LINK_STATE, links->state[link]);
+
+		if (!*link_addr_text(&links->addr[link], address))
+			continue;
+		json_array_append_new(array, json_pack("{si ss ss}", "link_number", link,
+						       "address", address, "link_state", state));
+	}
+	json_object_set_new(node, "links", array);
+}
+
 /* Returns false if the provider has no nodelist, or if the caller is not root. */
 static bool nodes_add_from_nodelist(struct vcsctl *ctl, const char *cluster, json_t *nodes)
 {
@@ -62,10 +78,13 @@ static bool nodes_add_from_nodelist(struct vcsctl *ctl, const char *cluster, jso
 	struct nodelist nodelist;
 	bool found = !nodelist_get(ctl, cluster, &nodelist) && nodelist.nr;
 
-	nodelist_for_each(entry, &nodelist)
-		if (entry->state != VCS_NODELIST_TOMBSTONE)
-			nodes_add_configured(nodes, entry->nodeid, entry->votes, entry->family,
-					     &entry->addr);
+	nodelist_for_each(entry, &nodelist) {
+		if (entry->state == VCS_NODELIST_TOMBSTONE)
+			continue;
+		nodes_add_configured(nodes, entry->nodeid, entry->votes, entry->family,
+				     &entry->addr);
+		node_set_links(nodes_find(nodes, entry->nodeid), &entry->links);
+	}
 	nodelist_free(&nodelist);
 	return found;
 }

@@ -30,9 +30,10 @@ static const char *const safe_patterns[] = {
 	"\\[(cluster|daemon|default|device " NAME "|node (" NAME "/)?[0-9]+)\\]",
 	/* keys from vcs-cluster.conf(5) */
 	"(name|provider) *= *" NAME,
-	"address *= *[0-9a-fA-F.:]+",
+	"(address|link[1-3]) *= *[0-9a-fA-F.:]+",
 	"(votes|port|heartbeat|dead_threshold|stall_timeout|two_node|wait_for_all) *= *" NUMBER,
 	"(join_wait|reboot_fences|fence_delay|fence_timeout|callback_timeout|grace) *= *" NUMBER,
+	"tie_breaker *= *" NUMBER,
 	"(profile|auth|on_eviction|timeout_policy|fence) *= *[a-z+]+",
 	/* keys from vcs-fence.conf(5) */
 	"(clusters|level) *= *" NAME "([ ,]+" NAME ")*",

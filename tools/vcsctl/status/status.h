@@ -6,7 +6,7 @@
 #include "vcsctl/config/conf.h"
 
 #define QUORUM_REMEDY \
-	"bring the missing nodes back or, if they are permanently lost, see \"vcsctl node remove -h\""
+	"bring the missing nodes back or, if they are powered off, see \"vcsctl quorum force -h\""
 
 /* The remedy for a pending fence of a running node. Its argument is the name of the node. */
 #define RUNNING_NODE_REMEDY \
@@ -66,6 +66,19 @@ json_t *nodes_find(const json_t *nodes, uint32_t nodeid);
  * not set if the node cannot be pinged, as without root. Takes a second if a node is silent.
  */
 void nodes_ping_missing(json_t *nodes);
+/* Returns the entries of "links" of all @nodes, each with the "nodeid" and "name" of its node. */
+json_t *links_collect(const json_t *nodes);
+
+static inline bool link_is_in_state(const json_t *link, const char *state)
+{
+	return !strcmp(vcs_json_str(link, "link_state"), state);
+}
+
+static inline bool link_is_faulty(const json_t *link)
+{
+	return link_is_in_state(link, "down") || link_is_in_state(link, "unstable");
+}
+
 /* Returns "failed", "fenced", "storage-fenced" or "offline" for a node that is not in the view. */
 const char *absent_node_state(const json_t *log, const json_t *fences, uint32_t nodeid);
 

@@ -100,7 +100,7 @@ static const char *format_event_time(const json_t *object, char text[48])
 /* Whether the online nodes have fewer votes than quorum requires. */
 static bool lacks_votes_for_quorum(const json_t *c)
 {
-	return json_object_get(c, "present_votes") &&
+	return json_object_get(c, "present_votes") && !vcs_json_true(c, "quorate") &&
 	       vcs_json_int(c, "present_votes") < vcs_json_int(c, "quorum");
 }
 
@@ -139,6 +139,8 @@ static void print_verbose_fields(const struct summary *s)
 
 	if (*vcs_json_str(c, "provider"))
 		print_field(s, "provider", "%s", vcs_json_str(c, "provider"));
+	if (vcs_json_int(c, "failure_timeout_ms"))
+		print_field(s, "timeout", "%" PRId64 " ms", vcs_json_int(c, "failure_timeout_ms"));
 	if (!nr)
 		return;
 	print_field(s, "uuid", "%s", vcs_json_str(c, "uuid"));
@@ -157,13 +159,18 @@ static void print_quorum(const struct summary *s)
 	const json_t *c = s->cluster;
 	const char *present = json_object_get(c, "present_votes") ? "present_votes" : "total_votes";
 	int64_t expected = vcs_json_int(c, "expected_votes"), needed = vcs_json_int(c, "quorum");
+	uint32_t tie_breaker = vcs_json_int(c, "tie_breaker");
+	char tie[FIELD_MAX] = "";
 
 	if (!cluster_in_state(c, "member"))
 		return;
+	if (tie_breaker)
+		text_append(tie, ", or %" PRId64 " with the tie-breaker %s", expected / 2,
+			    node_label(s->ctl, vcs_json_str(c, "cluster"), tie_breaker));
 	if (vcs_json_true(c, "quorate") || lacks_votes_for_quorum(c))
 		print_field(s, "quorum",
-			    "%" PRId64 " of %" PRId64 " votes present, %" PRId64 " needed",
-			    vcs_json_int(c, present), expected, needed);
+			    "%" PRId64 " of %" PRId64 " votes present, %" PRId64 " needed%s",
+			    vcs_json_int(c, present), expected, needed, tie);
 	else
 		print_field(s, "quorum", "not reached: %s", cluster_reason(c));
 }
@@ -245,6 +252,45 @@ static void print_nodes(const struct summary *s)
 								     json_integer_value(id)));
 		json_decref(ids);
 	}
+}
+
+/* Print the nodes from which link @number is in @state. Returns true if there are any. */
+static bool print_link_fault(const struct summary *s, const char *label, const json_t *links,
+			     int64_t number, const char *state)
+{
+	json_t *ids = json_array(), *link;
+	char names[FIELD_MAX] = "";
+	size_t i;
+
+	json_array_foreach(links, i, link)
+		if (vcs_json_int(link, "link_number") == number && link_is_in_state(link, state))
+			json_array_append(ids, json_object_get(link, "nodeid"));
+	append_node_names(s, names, ids);
+	json_decref(ids);
+	if (*names)
+		print_field(s, label, "link %" PRId64 " is %s from %s", number, state, names);
+	return *names;
+}
+
+static void print_links(const struct summary *s)
+{
+	json_t *links = links_collect(s->nodes), *link;
+	const char *label = "links";
+	unsigned int working = 0;
+	size_t i;
+
+	json_array_foreach(links, i, link)
+		if (link_is_in_state(link, "up"))
+			working |= 1U << vcs_json_int(link, "link_number");
+	for (int64_t number = 0; number < VCS_LINKS_MAX; number++) {
+		if (print_link_fault(s, label, links, number, "down"))
+			label = "";
+		if (print_link_fault(s, label, links, number, "unstable"))
+			label = "";
+	}
+	if (*label && working > 1)
+		print_field(s, label, "%d up", __builtin_popcount(working));
+	json_decref(links);
 }
 
 static bool method_is(const json_t *method, const char *name)
@@ -704,6 +750,7 @@ void summary_print(const struct summary *s)
 		print_verbose_fields(s);
 	print_quorum(s);
 	print_nodes(s);
+	print_links(s);
 	print_fencing(s);
 	print_filesystems(s);
 	print_direct_io(s);

@@ -1,0 +1,99 @@
+// SPDX-License-Identifier: GPL-2.0-only
+/*
+ * Redundant links. Link N of one node talks to link N of another. send.c transmits every packet on
+ * every link, and the replay window drops the copies that arrive later. The state machine therefore
+ * knows nothing about links, and there is no failover.
+ *
+ * Link 0 is the node's address in the view, and may change while the node is a member (peer.c). The
+ * other links always use their addresses in the nodelist.
+ */
+#include "addr.h"
+#include "links.h"
+
+/* Update links 1 to 3 of node @index from the nodelist. */
+void cman_links_apply_nodelist_locked(struct cman_engine *engine, u32 index)
+{
+	const struct cman_node *nodes = engine->sm->config.nodes.node;
+	union cman_addr addr, local;
+	u32 i;
+
+	lockdep_assert_held(&engine->lock);
+	for (i = 1; i < VCS_LINKS_MAX; i++) {
+		struct cman_link *link = &engine->remotes[index].links[i];
+
+		cman_addr_from_wire(&addr, &nodes[index].addr[i]);
+		cman_addr_from_wire(&local, &nodes[engine->sm->self].addr[i]);
+		if (addr.sa.sa_family != local.sa.sa_family)
+			memset(&addr, 0, sizeof(addr));
+		if (cman_addr_equal(&addr, &link->addr))
+			continue;
+		link->addr = addr;
+		link->health = (struct cman_link_health){ };
+		WRITE_ONCE(engine->paths_stale, true);
+	}
+}
+
+/* Record an authenticated packet. Any source that is not another link's counts as link 0. */
+void cman_links_note_rx_locked(struct cman_remote *remote, const union cman_addr *from)
+{
+	u32 i = cman_remote_find_link(remote, from);
+
+	remote->links[i % VCS_LINKS_MAX].delivered = true;
+	if (i < VCS_LINKS_MAX)
+		WRITE_ONCE(remote->links[i].path.rx_seen, true);
+}
+
+static bool remote_has_delivered(const struct cman_remote *remote)
+{
+	u32 i;
+
+	for (i = 0; i < VCS_LINKS_MAX; i++)
+		if (remote->links[i].delivered)
+			return true;
+	return false;
+}
+
+/* End the current round of every link, and call @log for each fault or recovery. */
+void cman_links_tick_locked(struct cman_engine *engine,
+			    void (*log)(struct cman_engine *engine,
+					const struct cman_action *entry))
+{
+	static const enum cman_log_code codes[] = {
+		[VCS_LINK_UP] = CMAN_LOG_LINK_UP,
+		[VCS_LINK_UNSTABLE] = CMAN_LOG_LINK_UNSTABLE,
+		[VCS_LINK_DOWN] = CMAN_LOG_LINK_DOWN,
+	};
+	struct cman_action entry = { .type = CMAN_ACT_LOG };
+	u32 index, i;
+
+	lockdep_assert_held(&engine->lock);
+	cman_for_each(index, engine->sm->all & ~cman_self(engine->sm)) {
+		struct cman_remote *remote = &engine->remotes[index];
+
+		if (!remote_has_delivered(remote))
+			continue;
+		remote->delivered_ms = engine->sm->now;
+		for (i = 0; i < VCS_LINKS_MAX; i++) {
+			struct cman_link *link = &remote->links[i];
+			bool delivered = link->delivered;
+
+			link->delivered = false;
+			if (!link->addr.sa.sa_family ||
+			    !cman_link_health_update(&link->health, delivered))
+				continue;
+			entry.log.code = codes[link->health.state];
+			entry.log.nodeid = remote->nodeid;
+			entry.log.a = i;
+			log(engine, &entry);
+		}
+	}
+}
+
+enum vcs_link_state cman_link_state_locked(const struct cman_engine *engine, u32 index, u32 link)
+{
+	const struct cman_remote *remote = &engine->remotes[index];
+
+	if (cman_now_ms() - remote->delivered_ms > engine->detection_ms)
+		return VCS_LINK_UNKNOWN;
+	return remote->links[link].health.state;
+}

@@ -1,0 +1,83 @@
+# SPDX-License-Identifier: GPL-2.0-only
+"""Faults of a single link, for labs with two links.
+
+Each fault is a context manager that takes the lab, a host's node ID and the
+link number, and repairs the link at the end of the block.
+"""
+
+import contextlib
+import itertools
+
+# As on a hypervisor, each address is on a bridge. The bridge loses its carrier
+# when its only port is down, which the emulated network cards cannot.
+ADD_BRIDGE = """
+set -e
+ip address flush dev eth{link}
+ip link add br{link} type bridge
+ip link set eth{link} master br{link}
+ip address add {address}/24 dev br{link}
+ip link set br{link} up
+"""
+
+
+def add_bridges(lab):
+    for host in lab.hosts.values():
+        for link, address in enumerate(host.addresses):
+            host.run(ADD_BRIDGE.format(link=link, address=address))
+
+
+def pairs_of(lab, nodeid):
+    return [pair for pair in itertools.permutations(lab.nodeids, 2) if nodeid in pair]
+
+
+@contextlib.contextmanager
+def lose_frames(lab, pairs, link, share=1):
+    lab.network.set_loss(dict.fromkeys(pairs, share), link)
+    yield
+    lab.network.set_loss(dict.fromkeys(pairs, 0), link)
+
+
+def silent(lab, nodeid, link):
+    return lose_frames(lab, pairs_of(lab, nodeid), link)
+
+
+def one_way(lab, nodeid, link):
+    end = lab.rng.randrange(2)
+    return lose_frames(lab, [pair for pair in pairs_of(lab, nodeid) if pair[end] == nodeid], link)
+
+
+def packet_loss(lab, nodeid, link):
+    return lose_frames(lab, pairs_of(lab, nodeid), link, 0.25)
+
+
+def whole_switch(lab, _nodeid, link):
+    return lose_frames(lab, list(itertools.permutations(lab.nodeids, 2)), link)
+
+
+@contextlib.contextmanager
+def flapping(lab, nodeid, link):
+    for _ in range(5):
+        with silent(lab, nodeid, link):
+            lab.sleep(lab.rng.uniform(0.05, 0.5))
+        lab.sleep(lab.rng.uniform(0.05, 0.5))
+    with silent(lab, nodeid, link):
+        yield
+
+
+@contextlib.contextmanager
+def carrier_loss(lab, nodeid, link):
+    lab.hosts[nodeid].run(f'exec ip link set eth{link} down')
+    yield
+    lab.hosts[nodeid].run(f'exec ip link set eth{link} up')
+
+
+@contextlib.contextmanager
+def ifdown(lab, nodeid, link):
+    """As Debian's ifdown does, this also removes the address."""
+    host = lab.hosts[nodeid]
+    host.run(f'ip address flush dev br{link} && ip link set br{link} down')
+    yield
+    host.run(f'ip address add {host.addresses[link]}/24 dev br{link} && ip link set br{link} up')
+
+
+FAULTS = [silent, one_way, carrier_loss, ifdown, packet_loss, flapping, whole_switch]

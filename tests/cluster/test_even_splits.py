@@ -1,0 +1,101 @@
+# SPDX-License-Identifier: GPL-2.0-only
+"""Four nodes of which two fail: the tie-breaker, and "vcsctl quorum force"."""
+
+import pytest
+
+from stack import configuration, gfs2
+from stack.cluster import Cluster
+
+pytestmark = pytest.mark.lab(hosts=4, providers=['cman'], portable=False)
+
+FORCE = 'quorum force lab node1 node2 --yes'
+
+
+def test_half_with_the_tie_breaker_continues(lab):
+    cluster = Cluster(lab).start()
+    since = lab.cursor()
+    lab.network.partition([1, 4], [2, 3])
+    for nodeid in 2, 3:
+        cluster.wait_recovered(nodeid, since)
+    assert '2 of 4 votes present, 3 needed, or 2 with the tie-breaker' in \
+        lab.hosts[4].run('exec vcsctl status')
+    cluster.wait_commits(1, 4)
+    lab.network.heal()
+    for nodeid in 2, 3:
+        cluster.rejoin(nodeid)
+    cluster.finish()
+
+
+@pytest.mark.slow
+def test_tie_breaker_can_be_turned_off(lab):
+    cluster = Cluster(lab, options='tie_breaker=0').start()
+    since = lab.cursor()
+    lab.network.partition([1, 4], [2, 3])
+    cluster[1].wait_event('quorum', since, quorate=False)
+    lab.sleep(5)
+    lab.network.heal()
+    cluster.wait_commits()
+    assert not lab.events.find('^off', source='power', since=since)
+
+
+@pytest.mark.slow
+def test_override_does_not_power_off_the_half_with_the_tie_breaker(lab):
+    """Nodes 3 and 4 hold no state, so the other half has not fenced them."""
+    cluster = configuration.start_cluster(lab)
+    since = lab.cursor()
+    lab.network.partition([1, 2], [3, 4])
+    cluster.wait_members([1, 2])
+    cluster[3].vcsctl_must_fail(FORCE, 'the missing nodes may have quorum')
+    assert not lab.events.find('^off', source='power', since=since)
+
+
+def restart(cluster, *nodeids):
+    cluster.lab.boot(*nodeids)
+    for node in cluster.select(nodeids):
+        node.prepare()
+        configuration.start_unit(node.host)
+
+
+@pytest.mark.slow
+@pytest.mark.lab(**gfs2.NEEDS, persistent=True)
+def test_forced_quorum_lets_the_other_half_continue(lab):
+    """The fence devices have failed together with their nodes."""
+    cluster = configuration.start_cluster(lab)
+    gfs2.start_dlmd(cluster)
+    filesystem = gfs2.Gfs2(cluster)
+    filesystem.mkfs(4)
+    filesystem.mount()
+    filesystem.start_shared_writers()
+    cluster[3].vcsctl_must_fail(FORCE, 'is quorate')
+
+    lab.power.set_mode('failing')
+    for nodeid in 1, 2:
+        lab.hosts[nodeid].kill()
+    configuration.wait_output(lab.hosts[3], 'status', 'vcsctl quorum force -h')
+    cluster[3].vcsctl_must_fail('quorum force lab node1 --yes', 'node2 sends no heartbeats either')
+    assert 'vcsctl node set lab node2 votes=1' in lab.hosts[3].run(f'exec vcsctl {FORCE}', 120)
+    filesystem.write_on_all([3, 4])
+
+    lab.power.set_mode('normal')
+    restart(cluster, 1, 2)
+    for nodeid in 1, 2:
+        configuration.wait_members(lab.hosts[nodeid], [1, 2, 3, 4])
+        lab.hosts[3].run(f'exec vcsctl node set lab node{nodeid} votes=1')
+    assert cluster[1].query('status')['tie_breaker'] == 1
+    gfs2.start_dlmd(cluster, 1, 2)
+    filesystem.mount(1, 2)
+    filesystem.write_on_all()
+    filesystem.stop_writers()
+    filesystem.verify(1)
+
+
+@pytest.mark.slow
+@pytest.mark.lab(persistent=True)
+def test_forced_quorum_forms_a_cluster_after_a_power_failure(lab):
+    cluster = configuration.start_cluster(lab)
+    for host in lab.hosts.values():
+        host.kill()
+    restart(cluster, 3, 4)
+    configuration.wait_output(lab.hosts[3], 'link list', ' up')
+    lab.hosts[3].run(f'exec vcsctl {FORCE}', 120)
+    configuration.wait_members(lab.hosts[4], [3, 4])

@@ -1,0 +1,246 @@
+# SPDX-License-Identifier: GPL-2.0-only
+"""Two links between the nodes: the loss of one must neither evict a node nor stall GFS2."""
+
+import os
+import signal
+
+import pytest
+
+from stack import configuration, gfs2, libvirt, link_faults, nft
+from stack.cluster import Cluster
+
+pytestmark = pytest.mark.lab(**gfs2.NEEDS, links=2, providers=['cman'], portable=False)
+
+ROUNDS = int(os.environ.get('ROUNDS') or 1000)
+BATCH = 100
+# Much longer than the failure timeout, and than the longest acceptable stall.
+FAULT_SECONDS = 2.5
+STALL_LIMIT = 1
+
+
+def mount_and_write(cluster):
+    """All nodes compete for one file, so each write needs messages of the DLM."""
+    gfs2.start_dlmd(cluster)
+    filesystem = gfs2.Gfs2(cluster)
+    filesystem.mkfs()
+    filesystem.mount()
+    filesystem.start_shared_writers()
+    return filesystem
+
+
+def start(lab):
+    link_faults.add_bridges(lab)
+    cluster = Cluster(lab)
+    cluster.form()
+    return mount_and_write(cluster)
+
+
+def longest_stall(filesystem, start_time):
+    return max(filesystem.longest_stall(f'sharer{nodeid}', start_time)
+               for nodeid in filesystem.cluster.nodeids)
+
+
+def survive(filesystem, fault, nodeid, link):
+    """Inject a fault, repair it, and return the longest time between two writes of a node."""
+    lab = filesystem.lab
+    lab.note(f'{fault.__name__} on link {link} of node {nodeid}')
+    start_time, since = lab.now(), lab.cursor()
+    with fault(lab, nodeid, link):
+        lab.sleep(FAULT_SECONDS)
+    stall = longest_stall(filesystem, start_time)
+    assert not lab.events.find('"event":"(suspect|view)"', source='monitor', since=since)
+    return stall
+
+
+def link_states(node):
+    return {(link['nodeid'], link['link_number']): link['link_state']
+            for link in node.query('link list') if not link['local']}
+
+
+def wait_repaired(lab, link):
+    """Wait until each host can ping all others over the link, which needs ARP first."""
+    for host in lab.hosts.values():
+        host.run(' && '.join(f'until ping -c 1 -W 1 {peer.addresses[link]}; do usleep 100000; done'
+                             for peer in lab.hosts.values()))
+
+
+def run_faults(filesystem, faults):
+    """Alternate between the links, so that each fault hits the one that the DLM uses."""
+    lab, stalls = filesystem.lab, []
+    for index, fault in enumerate(faults):
+        link = index % 2
+        stalls.append((survive(filesystem, fault, lab.rng.choice(lab.nodeids), link),
+                       fault.__name__))
+        wait_repaired(lab, link)
+    for name in sorted({name for _, name in stalls}):
+        own = sorted(stall for stall, fault in stalls if fault == name)
+        print(f'{name}: {len(own)} faults, longest stall {own[-1]:.2f} s, '
+              f'median {own[len(own) // 2]:.2f} s')
+    filesystem.stop_writers()
+    filesystem.verify(1)
+    assert max(stalls)[0] <= STALL_LIMIT
+
+
+@pytest.mark.lab(providers=['cman', 'userbridge'])
+@pytest.mark.also(slow=['userbridge'])
+def test_dlm_fails_over_with_strict_rp_filter(lab):
+    lab.run_on_all('echo 1 >/proc/sys/net/ipv4/conf/all/rp_filter', lab.nodeids)
+    filesystem = start(lab)
+    # Corosync loses its token before it notices the failure, and needs time to repeat it.
+    limit = STALL_LIMIT if lab.provider.PROVIDER == 'cman' else 2
+    assert survive(filesystem, link_faults.silent, 2, 0) <= limit
+    wait_repaired(lab, 0)
+    # Only node 1 returns to link 0, so the two directions use different links.
+    gfs2.reload_dlmd(filesystem.cluster[1])
+    start_time = lab.now()
+    lab.sleep(FAULT_SECONDS)
+    assert longest_stall(filesystem, start_time) <= STALL_LIMIT
+    assert not lab.hosts[1].run('exec ip route show table 21064')
+    assert '10.77.0.1 via 10.88.0.1' in lab.hosts[2].run('exec ip route show table 21064')
+
+
+@pytest.mark.slow
+def test_each_fault_of_one_link_is_survived(lab):
+    run_faults(start(lab), [fault for fault in link_faults.FAULTS for _ in range(2)])
+
+
+@pytest.mark.release
+@pytest.mark.lab(disk_log=False)
+@pytest.mark.parametrize('batch', range(0, ROUNDS, BATCH))
+def test_soak(lab, batch):
+    """ROUNDS faults, with a new cluster for each batch."""
+    lab.rng.seed(lab.seed + batch)
+    run_faults(start(lab), lab.rng.choices(link_faults.FAULTS, k=min(BATCH, ROUNDS - batch)))
+
+
+@pytest.mark.slow
+def test_flapping_link_moves_the_dlm_once_and_it_returns(lab):
+    filesystem = start(lab)
+    since = lab.cursor()
+    for _ in range(4):
+        survive(filesystem, link_faults.flapping, 3, 0)
+    lab.wait_for('traffic to node 3 has moved from link 1 to link 0', 1, 'dlmd', since, 70)
+    assert len(lab.events.find('traffic to node 3', 1, 'dlmd', since)) == 2
+    assert len(lab.events.find('link 0 from node 3 is', 1, 'kernel', since)) == 2
+
+
+@pytest.mark.slow
+def test_node_joins_reloads_and_fails_with_one_link_left(lab):
+    filesystem = start(lab)
+    cluster = filesystem.cluster
+    with link_faults.whole_switch(lab, None, 0), link_faults.ifdown(lab, 1, 0):
+        gfs2.reload_dlmd(cluster[1])
+        filesystem.wait_writes('sharer1', 5)
+
+        since, failure = lab.cursor(), lab.now()
+        lab.hosts[3].kill()
+        cluster.wait_fenced(3, since)
+        filesystem.wait_writes('sharer1', 1)
+        assert lab.now() - failure < 1.7
+        filesystem.rejoin(3)
+        filesystem.write_on_all()
+    filesystem.finish(fsck=True)
+    for node in cluster:
+        node.dlmd.kill(signal.SIGTERM)
+        node.dlmd.wait()
+        assert not node.host.run('ip route show table 21064; ip rule | grep 21064; '
+                                 'ip address show lo | grep 10.77; :')
+
+
+@pytest.mark.slow
+def test_links_are_reported_added_and_removed_online(lab):
+    first = lab.hosts[1]
+    for host in lab.hosts.values():
+        host.run('echo 0 >/proc/sys/net/ipv6/conf/eth1/disable_ipv6; '
+                 'echo 0 >/proc/sys/net/ipv6/conf/eth1/accept_dad; '
+                 f'ip address add fd00::{host.nodeid}/64 dev eth1')
+    cluster = configuration.start_cluster(lab)
+    filesystem = mount_and_write(cluster)
+    assert 'links        2 up' in first.run('exec vcsctl status')
+    assert 'node2     2 links are up' in cluster[1].vcsctl('check')[1]
+
+    with link_faults.silent(lab, 2, 0):
+        configuration.wait_output(first, 'status', 'link 0 is down from node2')
+        print(first.run('vcsctl status; vcsctl link list'), cluster[1].vcsctl('check')[1])
+        assert 'link 0 (10.77.0.2) is down, and only one link is left' in \
+            cluster[1].vcsctl('check')[1]
+        assert 'vcs_link_up{cluster="lab",nodeid="2",link_number="0"} 0' in \
+            first.run('exec vcsctl metrics')
+        cluster[1].vcsctl_must_fail('link remove 1', 'no link to node2 other than link 1 is up')
+    lab.poll(lambda: set(link_states(cluster[1]).values()) == {'up'}, what='the links to be up')
+
+    start_time = lab.now()
+    cluster[1].vcsctl_must_fail('link add node1=10.88.0.2', 'already used by node2')
+    assert 'Added link 2' in first.run('exec vcsctl link add node1=fd00::1 node2=fd00::2 '
+                                       'node3=fd00::3')
+    assert 'links 1 and 2 both use eth1' in cluster[1].vcsctl('check')[1]
+    first.run('exec vcsctl link remove 1')
+    assert 'link2 = fd00::3' in lab.hosts[2].read(configuration.CONF)
+    assert 'link1' not in lab.hosts[2].read(configuration.CONF)
+    lab.sleep(FAULT_SECONDS)
+    assert longest_stall(filesystem, start_time) <= STALL_LIMIT
+    # The DLM's IPv4 packets now use an IPv6 gateway.
+    assert survive(filesystem, link_faults.whole_switch, None, 0) <= STALL_LIMIT
+
+
+@pytest.mark.slow
+def test_member_with_a_new_address_still_fails_over(lab):
+    """The DLM keeps the old address until the node rejoins."""
+    filesystem = mount_and_write(configuration.start_cluster(lab))
+    lab.hosts[1].run('exec vcsctl node set node2 address=10.77.0.42')
+    # vcs-dlmd reads the nodelist every two seconds.
+    lab.sleep(3)
+    assert survive(filesystem, link_faults.silent, 2, 0) <= STALL_LIMIT
+
+
+@pytest.mark.slow
+@pytest.mark.lab(software=nft.SOFTWARE)
+def test_dlm_returns_from_a_link_whose_firewall_drops_it(lab):
+    filesystem = start(lab)
+    nft.add_firewall(lab.hosts[2], 'input', 'iifname br1 tcp dport 21064 drop')
+    since, start_time = lab.cursor(), lab.now()
+    with link_faults.silent(lab, 2, 0):
+        lab.sleep(0.2)
+    lab.wait_for("link 1 does not carry the DLM's traffic to node 2", 1, 'dlmd', since)
+    filesystem.write_on_all()
+    assert longest_stall(filesystem, start_time) < 3
+
+
+@pytest.mark.release
+@pytest.mark.lab(**libvirt.NEEDS)
+def test_migration_uses_its_own_link(lab):
+    def received_bytes():
+        return sum(int(lab.hosts[nodeid].read('/sys/class/net/eth1/statistics/rx_bytes'))
+                   for nodeid in (2, 3))
+
+    hosts = libvirt.Hypervisors(lab)
+    hosts.restart_guestd(1, signal='INT', options='--link 1')
+    hosts.add(1, 'web')
+    before = received_bytes()
+    hosts.run(1, 'vcsctl node drain')
+    assert hosts.wait_count('web', [2, 3]).run == 1
+    # Heartbeats and pings amount to a few kilobytes a second.
+    assert received_bytes() - before > 400_000
+
+
+@pytest.mark.slow
+@pytest.mark.lab(links=1, dlm=False, persistent=True)
+def test_failure_timeout_changes_online(lab):
+    def time_to_suspect(observer, nodeid):
+        since, start_time = lab.cursor(), lab.now()
+        lab.hosts[nodeid].kill()
+        cluster[observer].wait_event('suspect', since, nodeid=nodeid)
+        return lab.now() - start_time
+
+    cluster = configuration.start_cluster(lab)
+    cluster[1].vcsctl_must_fail('cluster set failure_timeout=200', 'at least three heartbeat')
+    lab.hosts[1].run('exec vcsctl cluster set failure_timeout=4000')
+    assert 3.8 < time_to_suspect(1, 3) < 4.3
+
+    lab.boot(3)
+    cluster[3].prepare()
+    configuration.start_unit(lab.hosts[3])
+    configuration.wait_members(lab.hosts[3], [1, 2, 3])
+    assert cluster[3].query('status')['failure_timeout_ms'] == 4000
+    lab.hosts[3].run('exec vcsctl cluster set failure_timeout=default')
+    assert time_to_suspect(3, 2) < 1.3

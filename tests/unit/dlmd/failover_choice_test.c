@@ -1,0 +1,86 @@
+// SPDX-License-Identifier: GPL-2.0-only
+/* The choice of the link for the DLM's traffic. */
+#include "vcs-dlmd/failover_choice.h"
+#include "test.h"
+
+#define LINK0	1
+#define LINK1	2
+#define LINK2	4
+#define BOTH	(LINK0 | LINK1)
+
+/* Returns the chosen link after @rounds in which the links in @replied have replied. */
+static unsigned int run(struct failover_choice *choice, unsigned int replied, unsigned int rounds)
+{
+	while (rounds--)
+		failover_choice_update(choice, replied);
+	return choice->link;
+}
+
+static void test_one_loss_moves_and_a_quiet_minute_returns(void **state)
+{
+	struct failover_choice choice = { 0 };
+
+	assert_int_equal(run(&choice, BOTH, 10), 0);
+	assert_int_equal(run(&choice, LINK1, 1), 1);
+	assert_int_equal(run(&choice, BOTH, FAILBACK_ROUNDS), 1);
+	assert_int_equal(run(&choice, BOTH, 1), 0);
+}
+
+static void test_flapping_link_is_left_once(void **state)
+{
+	struct failover_choice choice = { 0 };
+
+	for (int i = 0; i < 10; i++) {
+		assert_int_equal(run(&choice, LINK1, 3), 1);
+		assert_int_equal(run(&choice, BOTH, FAILBACK_ROUNDS / 2), 1);
+	}
+}
+
+static void test_single_loss_does_not_move_to_a_worse_link(void **state)
+{
+	struct failover_choice choice = { 0 };
+
+	assert_int_equal(run(&choice, LINK1, 1), 1);
+	assert_int_equal(run(&choice, LINK0, 1), 1);
+	assert_int_equal(run(&choice, LINK0, 1), 0);
+}
+
+static void test_most_reliable_link_is_chosen(void **state)
+{
+	struct failover_choice choice = { 0 };
+
+	assert_int_equal(run(&choice, LINK0 | LINK2, 1), 0);
+	assert_int_equal(run(&choice, LINK1 | LINK2, 1), 2);
+}
+
+static void test_silent_peer_changes_nothing(void **state)
+{
+	struct failover_choice choice = { 0 };
+
+	assert_int_equal(run(&choice, 0, 100), 0);
+	assert_int_equal(choice.penalty[0] + choice.penalty[1], 0);
+}
+
+static void test_link_without_tcp_is_not_chosen_for_a_single_loss(void **state)
+{
+	struct failover_choice choice = { 0 };
+
+	assert_int_equal(run(&choice, LINK1, 1), 1);
+	failover_choice_reject(&choice, LINK0);
+	assert_int_equal(run(&choice, BOTH, 1), 0);
+	assert_int_equal(run(&choice, LINK1, 1), 0);
+}
+
+int main(void)
+{
+	const struct CMUnitTest tests[] = {
+		cmocka_unit_test(test_one_loss_moves_and_a_quiet_minute_returns),
+		cmocka_unit_test(test_flapping_link_is_left_once),
+		cmocka_unit_test(test_single_loss_does_not_move_to_a_worse_link),
+		cmocka_unit_test(test_most_reliable_link_is_chosen),
+		cmocka_unit_test(test_silent_peer_changes_nothing),
+		cmocka_unit_test(test_link_without_tcp_is_not_chosen_for_a_single_loss),
+	};
+
+	return cmocka_run_group_tests(tests, NULL, NULL);
+}

@@ -1,0 +1,255 @@
+// SPDX-License-Identifier: GPL-2.0-only
+/* The addresses of a cluster's links, and the local interfaces that have them. */
+#include <arpa/inet.h>
+#include <errno.h>
+#include <ifaddrs.h>
+#include <netdb.h>
+#include <string.h>
+#include <sys/stat.h>
+#include <syslog.h>
+#include "corosync_conf.h"
+#include "log.h"
+#include "links.h"
+
+bool link_addr_parse(struct link_addr *addr, const char *text)
+{
+	*addr = (struct link_addr){ .family = strchr(text, ':') ? AF_INET6 : AF_INET };
+	if (inet_pton(addr->family, text, &addr->addr) != 1)
+		addr->family = 0;
+	return addr->family;
+}
+
+const char *link_addr_text(const struct link_addr *addr, char text[INET6_ADDRSTRLEN])
+{
+	if (!addr->family || !inet_ntop(addr->family, &addr->addr, text, INET6_ADDRSTRLEN))
+		*text = '\0';
+	return text;
+}
+
+static struct link_addr link_addr_from_socket(const struct sockaddr *sa)
+{
+	struct link_addr addr = { 0 };
+
+	if (sa && sa->sa_family == AF_INET)
+		memcpy(&addr.addr, &((const struct sockaddr_in *)sa)->sin_addr,
+		       sizeof(struct in_addr));
+	else if (sa && sa->sa_family == AF_INET6)
+		addr.addr = ((const struct sockaddr_in6 *)sa)->sin6_addr;
+	else
+		return addr;
+	addr.family = sa->sa_family;
+	return addr;
+}
+
+struct sockaddr_storage link_addr_to_socket(const struct link_addr *addr)
+{
+	struct sockaddr_in6 in6 = { .sin6_family = AF_INET6, .sin6_addr = addr->addr };
+	struct sockaddr_in in = { .sin_family = addr->family };
+	struct sockaddr_storage storage = { 0 };
+
+	memcpy(&in.sin_addr, &addr->addr, sizeof(in.sin_addr));
+	if (addr->family == AF_INET6)
+		memcpy(&storage, &in6, sizeof(in6));
+	else
+		memcpy(&storage, &in, sizeof(in));
+	return storage;
+}
+
+bool link_addr_equal(const struct link_addr *a, const struct link_addr *b)
+{
+	return !memcmp(a, b, sizeof(*a));
+}
+
+static void parse_link(const struct vcs_message *message, void *arg)
+{
+	struct sockaddr_storage addr = vcs_message_address(message, VCS_A_ADDRESS);
+	uint32_t link = vcs_message_u32(message, VCS_A_LINK_NUMBER);
+	struct node_links *links = arg;
+
+	if (link >= VCS_LINKS_MAX)
+		return;
+	links->addr[link] = link_addr_from_socket((struct sockaddr *)&addr);
+	links->state[link] = vcs_message_u32(message, VCS_A_LINK_STATE);
+}
+
+void node_links_parse(struct node_links *links, const struct vcs_message *node)
+{
+	links->nodeid = vcs_message_u32(node, VCS_A_NODEID);
+	vcs_message_for_each(node, VCS_A_LINK, parse_link, links);
+}
+
+bool node_links_share(const struct node_links *a, const struct node_links *b, unsigned int link)
+{
+	return a->addr[link].family && a->addr[link].family == b->addr[link].family;
+}
+
+/* Returns a zeroed entry, or NULL if there is no room. */
+static struct node_links *cluster_links_add(struct cluster_links *links)
+{
+	if (links->nr == VCS_NODELIST_MAX_NODES)
+		return NULL;
+	return memset(&links->nodes[links->nr++], 0, sizeof(*links->nodes));
+}
+
+/* A tombstone keeps an empty entry, so that the other nodes keep their indexes. */
+static void parse_node(const struct vcs_message *message, void *arg)
+{
+	struct node_links *node = cluster_links_add(arg);
+
+	if (node && vcs_message_u32(message, VCS_A_NODELIST_STATE) != VCS_NODELIST_TOMBSTONE)
+		node_links_parse(node, message);
+}
+
+static void parse_nodelist(const struct vcs_message *message, void *arg)
+{
+	struct cluster_links *links = arg;
+
+	links->local_nodeid = vcs_message_u32(message, VCS_A_LOCAL_NODE);
+	links->corosync_mtime = (struct timespec){ 0 };
+	links->nr = 0;
+	vcs_message_for_each(message, VCS_A_NODE, parse_node, links);
+}
+
+struct corosync_reader {
+	struct cluster_links *links;
+	struct cluster_links old;
+};
+
+static bool has_several_rings(const struct corosync_node *section)
+{
+	for (unsigned int link = 1; link < VCS_LINKS_MAX; link++)
+		if (*section->ring_addr[link])
+			return true;
+	return false;
+}
+
+/* If a name cannot be resolved, perhaps because a link is down, it keeps its previous address. */
+static void add_corosync_node(void *arg, const struct corosync_node *section)
+{
+	const struct addrinfo hints = { .ai_socktype = SOCK_DGRAM };
+	struct corosync_reader *reader = arg;
+	const struct node_links *old = cluster_links_find(&reader->old, section->nodeid);
+	struct node_links *node = cluster_links_add(reader->links);
+	struct addrinfo *found;
+
+	if (!node)
+		return;
+	node->nodeid = section->nodeid;
+	for (unsigned int link = 0; link < VCS_LINKS_MAX && has_several_rings(section); link++) {
+		const char *host = section->ring_addr[link];
+
+		if (!*host)
+			continue;
+		if (!getaddrinfo(host, NULL, &hints, &found)) {
+			node->addr[link] = link_addr_from_socket(found->ai_addr);
+			freeaddrinfo(found);
+			continue;
+		}
+		log_text(LOG_WARNING, "cannot resolve \"%s\" from %s; use its IP address there",
+			 host, COROSYNC_CONF_PATH);
+		if (old)
+			node->addr[link] = old->addr[link];
+	}
+}
+
+static void read_corosync_conf(struct cluster_links *links, FILE *file, struct timespec mtime)
+{
+	struct corosync_reader reader = { links, *links };
+
+	links->corosync_mtime = mtime;
+	links->nr = 0;
+	corosync_conf_walk_nodes(file, add_corosync_node, &reader);
+}
+
+static void parse_userbridge_nodeid(const struct vcs_message *message, void *nodeid)
+{
+	if (!strcmp(vcs_message_string(message, VCS_A_PROVIDER), "userbridge") &&
+	    vcs_message_u32(message, VCS_A_STATE) != VCS_CLUSTER_LEFT)
+		*(uint32_t *)nodeid = vcs_message_u32(message, VCS_A_LOCAL_NODE);
+}
+
+static bool update_from_corosync(struct cluster_links *links, struct vcs_client *client,
+				 const char *cluster)
+{
+	uint32_t nodeid = 0;
+	struct stat st;
+	FILE *file;
+
+	vcs_client_begin(client, VCS_CMD_GET_CLUSTER);
+	vcs_client_put_string(client, VCS_A_CLUSTER, cluster);
+	if (vcs_client_call(client, parse_userbridge_nodeid, &nodeid) || !nodeid)
+		return false;
+	file = fopen(COROSYNC_CONF_PATH, "re");
+	if (!file)
+		return false;
+	if (!fstat(fileno(file), &st) &&
+	    memcmp(&st.st_mtim, &links->corosync_mtime, sizeof(st.st_mtim)))
+		read_corosync_conf(links, file, st.st_mtim);
+	links->local_nodeid = nodeid;
+	fclose(file);
+	return true;
+}
+
+static void parse_member(const struct vcs_message *message, void *arg)
+{
+	struct sockaddr_storage addr = vcs_message_address(message, VCS_A_ADDRESS);
+	struct cluster_links *links = arg;
+
+	for (size_t i = 0; i < links->nr && addr.ss_family; i++)
+		if (links->nodes[i].nodeid == vcs_message_u32(message, VCS_A_NODEID))
+			links->nodes[i].addr[0] = link_addr_from_socket((struct sockaddr *)&addr);
+}
+
+bool cluster_links_update(struct cluster_links *links, struct vcs_client *client,
+			  const char *cluster)
+{
+	int ret;
+
+	vcs_client_begin(client, VCS_CMD_GET_NODELIST);
+	vcs_client_put_string(client, VCS_A_CLUSTER, cluster);
+	ret = vcs_client_call(client, parse_nodelist, links);
+	if (ret == -EOPNOTSUPP ? !update_from_corosync(links, client, cluster) : ret)
+		return false;
+	/* A member keeps its address, for example in the DLM, even if the nodelist changes. */
+	vcs_client_begin(client, VCS_CMD_GET_NODE);
+	vcs_client_put_string(client, VCS_A_CLUSTER, cluster);
+	vcs_client_dump(client, parse_member, links);
+	return true;
+}
+
+const struct node_links *cluster_links_find(const struct cluster_links *links, uint32_t nodeid)
+{
+	for (size_t i = 0; i < links->nr; i++)
+		if (links->nodes[i].nodeid == nodeid)
+			return &links->nodes[i];
+	return NULL;
+}
+
+bool link_interface_find(struct link_interface *interface, const struct link_addr *addr)
+{
+	struct ifaddrs *all, *entry;
+
+	if (!addr->family || getifaddrs(&all))
+		return false;
+	for (entry = all; entry; entry = entry->ifa_next) {
+		interface->addr = link_addr_from_socket(entry->ifa_addr);
+		if (entry->ifa_flags & IFF_LOOPBACK || !link_addr_equal(&interface->addr, addr))
+			continue;
+		interface->netmask = link_addr_from_socket(entry->ifa_netmask);
+		/* An IPv4 address may have a label, such as "eth0:1". */
+		snprintf(interface->name, sizeof(interface->name), "%.*s",
+			 (int)strcspn(entry->ifa_name, ":"), entry->ifa_name);
+		break;
+	}
+	freeifaddrs(all);
+	return entry;
+}
+
+bool link_interface_reaches(const struct link_interface *interface, const struct link_addr *peer)
+{
+	for (size_t i = 0; i < sizeof(peer->addr); i++)
+		if ((interface->addr.addr.s6_addr[i] ^ peer->addr.s6_addr[i]) &
+		    interface->netmask.addr.s6_addr[i])
+			return false;
+	return peer->family == interface->addr.family;
+}

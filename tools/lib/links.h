@@ -1,0 +1,72 @@
+/* SPDX-License-Identifier: GPL-2.0-only */
+/*
+ * The redundant links of a cluster. A node has one address for each link, and link N of one node
+ * talks to link N of another. The address of link 0 identifies the node, for example to the DLM.
+ */
+#ifndef LIB_LINKS_H
+#define LIB_LINKS_H
+
+#include <libvcs.h>
+#include <net/if.h>
+#include <netinet/in.h>
+#include <time.h>
+
+struct link_addr {
+	int family;		/* 0 for an unused link */
+	struct in6_addr addr;	/* AF_INET uses the first 4 bytes; the rest are zero */
+};
+
+struct node_links {
+	uint32_t nodeid;
+	struct link_addr addr[VCS_LINKS_MAX];
+	enum vcs_link_state state[VCS_LINKS_MAX];	/* always unknown with corosync */
+};
+
+struct cluster_links {
+	uint32_t local_nodeid;
+	size_t nr;
+	struct node_links nodes[VCS_NODELIST_MAX_NODES];
+	struct timespec corosync_mtime;		/* of the corosync.conf that was read, or 0 */
+};
+
+/* Returns false unless @text is a numeric IPv4 or IPv6 address. */
+bool link_addr_parse(struct link_addr *addr, const char *text);
+/* Returns @text, which is empty for an unused link. */
+const char *link_addr_text(const struct link_addr *addr, char text[INET6_ADDRSTRLEN]);
+struct sockaddr_storage link_addr_to_socket(const struct link_addr *addr);
+
+static inline size_t link_addr_len(const struct link_addr *addr)
+{
+	return addr->family == AF_INET ? sizeof(struct in_addr) : sizeof(struct in6_addr);
+}
+
+bool link_addr_equal(const struct link_addr *a, const struct link_addr *b);
+
+/* Fill in the zeroed @links from a VCS_A_NODE attribute of a nodelist. */
+void node_links_parse(struct node_links *links, const struct vcs_message *node);
+/* Returns true if both nodes have link @link, in the same address family. */
+bool node_links_share(const struct node_links *a, const struct node_links *b, unsigned int link);
+
+/*
+ * Update @links, which is zeroed before the first call, from the provider's nodelist or from
+ * corosync.conf. Host names are resolved only when that file has changed. Link 0 of a member is its
+ * address in the view. Requires root. Returns false, and changes nothing, if this node has not
+ * joined or the links are unknown.
+ */
+bool cluster_links_update(struct cluster_links *links, struct vcs_client *client,
+			  const char *cluster);
+/* Returns NULL if @nodeid is not listed. */
+const struct node_links *cluster_links_find(const struct cluster_links *links, uint32_t nodeid);
+
+/* The network interface that has the local address of a link. */
+struct link_interface {
+	char name[IF_NAMESIZE];
+	struct link_addr addr, netmask;
+};
+
+/* Returns false if no interface has @addr. The loopback interface does not count. */
+bool link_interface_find(struct link_interface *interface, const struct link_addr *addr);
+/* Returns true if @peer is in the subnet of @interface, so that no router is in between. */
+bool link_interface_reaches(const struct link_interface *interface, const struct link_addr *peer);
+
+#endif

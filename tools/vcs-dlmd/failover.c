@@ -1,0 +1,352 @@
+// SPDX-License-Identifier: GPL-2.0-only
+/*
+ * The DLM knows one address for each node, that of link 0. If that link fails, this thread routes
+ * the DLM's TCP packets over another link. They keep their addresses, so no connection is lost.
+ *
+ * The thread pings every node on every link, which needs no help from the provider or from the
+ * peer's daemon. It keeps nothing across a handover: the routes stay in the kernel, and the next
+ * daemon corrects those of each peer after its first reply.
+ *
+ * Locking: @lock protects all variables, so that failover_stop() can run in the main thread.
+ */
+#include <errno.h>
+/* This must precede linux/icmp.h, which would define the same flags. */
+#include <net/if.h>
+#include <linux/icmp.h>
+#include <netinet/icmp6.h>
+#include <poll.h>
+#include <pthread.h>
+#include <string.h>
+#include <syslog.h>
+#include <unistd.h>
+#include "lib/clock.h"
+#include "lib/log.h"
+#include "lib/tcp_probe.h"
+#include "dlm.h"
+#include "failover.h"
+#include "failover_choice.h"
+#include "failover_route.h"
+#include "thread.h"
+
+#define REFRESH_MS	2000	/* interval for reading the links and renewing the routes */
+#define LOG_INTERVAL_MS	10000	/* for each peer, in case all of its links lose packets */
+#define TCP_TEST_ROUNDS	10	/* after a move, so that the peer has moved too */
+#define TCP_TEST_MS	100
+/* Pings to a node that is down occupy the socket's buffer until ARP gives up. */
+#define SOCKET_BUFFER	(8 << 20)
+
+/* An ICMP or ICMPv6 echo message. */
+struct ping {
+	uint8_t type, code;
+	uint16_t checksum;
+	uint32_t peer;		/* index in @peers, in place of the identifier and the sequence */
+	uint64_t round;
+};
+
+struct peer {
+	struct node_links links;	/* only the links that the local node shares */
+	struct failover_choice choice;
+	unsigned int replied;		/* bitmap of links, for the current round */
+	unsigned int unroutable;	/* bitmap of links through which the kernel cannot route */
+	unsigned int rounds_on_link;	/* rounds since the last move that had an alternative */
+	bool is_applied;		/* the route for @choice was set since the last refresh */
+	uint64_t logged_ms;
+};
+
+static pthread_mutex_t lock = PTHREAD_MUTEX_INITIALIZER;
+static const char *cluster;
+static struct vcs_client *client;
+static struct cluster_links config;
+static struct node_links local;		/* zero unless some peer shares several links */
+static struct peer peers[VCS_NODELIST_MAX_NODES];	/* indexed like config.nodes */
+static int sockets[VCS_LINKS_MAX] = { -1, -1, -1, -1 };
+static uint64_t round_id;		/* differs from those of an earlier daemon */
+
+/* Probing */
+
+/* Returns a socket that sends from @addr and receives echo replies, or -1. */
+static int ping_socket_open(const struct link_addr *addr)
+{
+	struct sockaddr_storage from = link_addr_to_socket(addr);
+	struct icmp_filter filter4 = { ~(1U << ICMP_ECHOREPLY) };
+	bool is_ipv4 = addr->family == AF_INET;
+	struct icmp6_filter filter6;
+	int size = SOCKET_BUFFER;
+	int fd = socket(addr->family, SOCK_RAW | SOCK_CLOEXEC | SOCK_NONBLOCK,
+			is_ipv4 ? IPPROTO_ICMP : IPPROTO_ICMPV6);
+
+	if (fd < 0)
+		return -1;
+	ICMP6_FILTER_SETBLOCKALL(&filter6);
+	ICMP6_FILTER_SETPASS(ICMP6_ECHO_REPLY, &filter6);
+	if (is_ipv4)
+		setsockopt(fd, SOL_RAW, ICMP_FILTER, &filter4, sizeof(filter4));
+	else
+		setsockopt(fd, IPPROTO_ICMPV6, ICMP6_FILTER, &filter6, sizeof(filter6));
+	setsockopt(fd, SOL_SOCKET, SO_SNDBUFFORCE, &size, sizeof(size));
+	if (!bind(fd, (struct sockaddr *)&from, sizeof(from)))
+		return fd;
+	close(fd);
+	return -1;
+}
+
+static uint16_t ping_checksum(const struct ping *ping)
+{
+	uint16_t words[sizeof(*ping) / 2];
+	uint32_t sum = 0;
+
+	memcpy(words, ping, sizeof(words));
+	for (size_t i = 0; i < sizeof(*ping) / 2; i++)
+		sum += words[i];
+	sum = (sum & 0xffff) + (sum >> 16);
+	return ~(sum + (sum >> 16));
+}
+
+/* Errors are ignored, because a ping that cannot be sent counts as lost. */
+static void ping_send(size_t peer, unsigned int link)
+{
+	const struct link_addr *addr = &peers[peer].links.addr[link];
+	struct sockaddr_storage to = link_addr_to_socket(addr);
+	struct ping ping = { .type = ICMP6_ECHO_REQUEST, .peer = peer, .round = round_id };
+
+	/* For IPv6, the kernel computes the checksum. */
+	if (addr->family == AF_INET) {
+		ping.type = ICMP_ECHO;
+		ping.checksum = ping_checksum(&ping);
+	}
+	sendto(sockets[link], &ping, sizeof(ping), 0, (struct sockaddr *)&to, sizeof(to));
+}
+
+static void pings_receive(unsigned int link)
+{
+	uint8_t packet[128];
+	struct ping ping;
+	ssize_t len;
+
+	/* Limit the work, so that a flood cannot keep the thread from the other links. */
+	for (int budget = 1024; budget; budget--) {
+		len = recv(sockets[link], packet, sizeof(packet), 0);
+		if (len < 0)
+			return;
+		if ((size_t)len < sizeof(ping))
+			continue;
+		/* An IPv4 packet begins with its IP header. */
+		memcpy(&ping, packet + len - sizeof(ping), sizeof(ping));
+		if (ping.round == round_id && ping.peer < VCS_NODELIST_MAX_NODES &&
+		    peers[ping.peer].links.addr[link].family)
+			peers[ping.peer].replied |= 1U << link;
+	}
+}
+
+static void round_begin(void)
+{
+	round_id++;
+	for (size_t i = 0; i < VCS_NODELIST_MAX_NODES; i++) {
+		peers[i].replied = 0;
+		for (unsigned int link = 0; link < VCS_LINKS_MAX; link++)
+			if (peers[i].links.addr[link].family && sockets[link] >= 0)
+				ping_send(i, link);
+	}
+}
+
+/* Routing */
+
+static bool peer_may_log(struct peer *peer)
+{
+	if (peer->logged_ms && now_ms() - peer->logged_ms < LOG_INTERVAL_MS)
+		return false;
+	peer->logged_ms = now_ms();
+	return true;
+}
+
+static int peer_apply_choice(const struct peer *peer)
+{
+	const struct link_addr *addr = peer->links.addr;
+
+	if (peer->choice.link)
+		return failover_route_set(&addr[0], &addr[peer->choice.link]);
+	failover_route_clear(&addr[0]);
+	return 0;
+}
+
+/*
+ * A firewall may let the pings of a link through, but not packets with the addresses of link 0. One
+ * lost ping must then not keep the traffic away from a link that works.
+ */
+static void peer_test_tcp(struct peer *peer)
+{
+	struct reach_node node = { .addr = link_addr_to_socket(&peer->links.addr[0]) };
+	struct sockaddr_storage from = link_addr_to_socket(&local.addr[0]);
+	unsigned int others = peer->replied & ~peer->unroutable & ~(1U << peer->choice.link);
+
+	if (!peer->choice.link || !others || ++peer->rounds_on_link != TCP_TEST_ROUNDS)
+		return;
+	if (reach_probe(&from, &node, 1, TCP_TEST_MS) || node.reach == REACH_ALL || node.refused)
+		return;
+	log_text(LOG_WARNING,
+		 "link %u does not carry the DLM's traffic to node %u; check its MTU, and allow TCP port %d between the addresses of link 0 on it",
+		 peer->choice.link, peer->links.nodeid, REACH_PORT);
+	failover_choice_reject(&peer->choice, others);
+}
+
+static void peer_end_round(struct peer *peer)
+{
+	unsigned int usable = peer->replied & ~peer->unroutable, old = peer->choice.link;
+	int ret;
+
+	if (!usable)
+		return;
+	peer_test_tcp(peer);
+	failover_choice_update(&peer->choice, usable);
+	if (peer->choice.link != old)
+		peer->rounds_on_link = 0;
+	else if (peer->is_applied)
+		return;
+	ret = peer_apply_choice(peer);
+	peer->is_applied = !ret;
+	if (ret)
+		peer->unroutable |= 1U << peer->choice.link;
+	if (ret && peer_may_log(peer))
+		log_text(LOG_ERR,
+			 "cannot route the DLM's traffic to node %u over link %u: %s; see \"vcsctl check\"",
+			 peer->links.nodeid, peer->choice.link, strerror(-ret));
+	else if (!ret && peer->choice.link != old && peer_may_log(peer))
+		log_text(LOG_NOTICE,
+			 "the DLM's traffic to node %u has moved from link %u to link %u",
+			 peer->links.nodeid, old, peer->choice.link);
+}
+
+static void round_end(void)
+{
+	for (unsigned int link = 0; link < VCS_LINKS_MAX; link++)
+		if (sockets[link] >= 0)
+			pings_receive(link);
+	for (size_t i = 0; i < VCS_NODELIST_MAX_NODES; i++)
+		peer_end_round(&peers[i]);
+}
+
+/* Configuration */
+
+/* Returns the links that @node shares with @self, or none unless there are link 0 and another. */
+static struct node_links shared_links(const struct node_links *self, const struct node_links *node)
+{
+	struct node_links shared = { 0 };
+
+	if (!self || !node || node == self || !node_links_share(self, node, 0))
+		return shared;
+	for (unsigned int link = 1; link < VCS_LINKS_MAX; link++) {
+		if (!node_links_share(self, node, link))
+			continue;
+		shared.nodeid = node->nodeid;
+		shared.addr[0] = node->addr[0];
+		shared.addr[link] = node->addr[link];
+	}
+	return shared;
+}
+
+static void peer_set_links(struct peer *peer, const struct node_links *links)
+{
+	const struct link_addr *old = &peer->links.addr[0];
+
+	peer->is_applied = false;
+	/* The kernel may have rejected a route only because its interface had just gone down. */
+	peer->unroutable = 0;
+	if (!memcmp(&peer->links, links, sizeof(*links)))
+		return;
+	/* If the peer keeps its identity, keep its route too until the next round has ended. */
+	if (old->family && !link_addr_equal(old, &links->addr[0]))
+		failover_route_clear(old);
+	*peer = (struct peer){ .links = *links };
+}
+
+static void local_set_link(unsigned int link, const struct link_addr *addr)
+{
+	if (!link_addr_equal(addr, &local.addr[link])) {
+		if (sockets[link] >= 0)
+			close(sockets[link]);
+		sockets[link] = -1;
+		if (!link && local.addr[0].family)
+			failover_address_release(&local.addr[0]);
+		local.addr[link] = *addr;
+	}
+	if (!addr->family)
+		return;
+	if (!link)
+		failover_address_hold(addr);
+	if (local.addr[0].family == AF_INET)
+		failover_relax_rp_filter(addr);
+	/* This fails while the host lacks the address. */
+	if (sockets[link] < 0)
+		sockets[link] = ping_socket_open(addr);
+}
+
+static void apply_config(void)
+{
+	const struct node_links *self = cluster_links_find(&config, config.local_nodeid);
+	static const struct node_links none;
+	const struct node_links *needed = &none;
+
+	for (size_t i = 0; i < VCS_NODELIST_MAX_NODES; i++) {
+		const struct node_links *node = i < config.nr ? &config.nodes[i] : NULL;
+		struct node_links links = shared_links(self, node);
+
+		peer_set_links(&peers[i], &links);
+		if (links.nodeid)
+			needed = self;
+	}
+	for (unsigned int link = 0; link < VCS_LINKS_MAX; link++)
+		local_set_link(link, &needed->addr[link]);
+}
+
+static void refresh(void)
+{
+	/* After this node has left, the DLM needs its routes until the last lockspace is gone. */
+	if (!cluster_links_update(&config, client, cluster) && config.nr && !dlm_has_lockspaces())
+		memset(&config, 0, sizeof(config));
+	apply_config();
+}
+
+static void *failover_main(void *unused)
+{
+	uint64_t refresh_at_ms = 0;
+	int sleep_ms;
+
+	(void)unused;
+	for (;;) {
+		pthread_mutex_lock(&lock);
+		round_end();
+		if (now_ms() >= refresh_at_ms) {
+			refresh();
+			refresh_at_ms = now_ms() + REFRESH_MS;
+		}
+		round_begin();
+		sleep_ms = local.addr[0].family ? FAILOVER_ROUND_MS : REFRESH_MS;
+		pthread_mutex_unlock(&lock);
+		poll(NULL, 0, sleep_ms);
+	}
+	return NULL;
+}
+
+bool failover_start(const char *name)
+{
+	struct vcs_error e;
+	int err;
+
+	cluster = name;
+	if (vcs_client_open(&client, &e)) {
+		log_text(LOG_ERR, "%s", e.text);
+		return false;
+	}
+	round_id = now_ms() << 20;
+	err = thread_start(failover_main, NULL, GROUP_THREAD_STACK);
+	if (err)
+		log_text(LOG_ERR, "cannot start a thread: %s", strerror(err));
+	return !err;
+}
+
+void failover_stop(void)
+{
+	pthread_mutex_lock(&lock);
+	config.nr = 0;
+	apply_config();
+}

@@ -1,0 +1,43 @@
+// SPDX-License-Identifier: GPL-2.0-only
+/* The choice of a link from the results of the probes. */
+#include "failover_choice.h"
+
+/* Returns the lowest link in @replied, which must not be empty, that has the smallest penalty. */
+static unsigned int best_link(const struct failover_choice *choice, unsigned int replied)
+{
+	unsigned int best = __builtin_ctz(replied);
+
+	for (unsigned int link = best + 1; link < VCS_LINKS_MAX; link++)
+		if (replied & 1U << link && choice->penalty[link] < choice->penalty[best])
+			best = link;
+	return best;
+}
+
+void failover_choice_update(struct failover_choice *choice, unsigned int replied)
+{
+	unsigned int best;
+
+	/* If no link works, the peer is down or paused. That says nothing about the links. */
+	if (!replied)
+		return;
+	best = best_link(choice, replied);
+	if (replied & 1U << choice->link) {
+		if (best < choice->link && !choice->penalty[best])
+			choice->link = best;
+	} else if (choice->penalty[best] <= choice->penalty[choice->link]) {
+		choice->link = best;
+	}
+	for (unsigned int link = 0; link < VCS_LINKS_MAX; link++) {
+		if (!(replied & 1U << link))
+			choice->penalty[link] = FAILBACK_ROUNDS;
+		else if (choice->penalty[link])
+			choice->penalty[link]--;
+	}
+}
+
+void failover_choice_reject(struct failover_choice *choice, unsigned int others)
+{
+	choice->penalty[choice->link] = FAILBACK_ROUNDS;
+	choice->link = best_link(choice, others);
+	choice->penalty[choice->link] = 0;
+}

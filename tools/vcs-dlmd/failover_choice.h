@@ -1,0 +1,31 @@
+/* SPDX-License-Identifier: GPL-2.0-only */
+/*
+ * The rule that chooses the link for the TCP traffic to one peer. This file does no I/O.
+ *
+ * Every link is probed once in each round. Moving the traffic loses nothing, whereas TCP doubles
+ * its delay with each lost retransmission. So one lost probe is enough to leave a link, provided
+ * that another link has been at least as reliable. The traffic returns to a link with a lower
+ * number only after that link has lost nothing for FAILBACK_ROUNDS.
+ */
+#ifndef DLMD_FAILOVER_CHOICE_H
+#define DLMD_FAILOVER_CHOICE_H
+
+#include <linux/vcs.h>
+#include <stdint.h>
+
+#define FAILOVER_ROUND_MS	50
+#define FAILBACK_ROUNDS		(60000 / FAILOVER_ROUND_MS)
+
+/* Zero-initialized for a new peer, which starts on link 0. */
+struct failover_choice {
+	unsigned int link;
+	/* For each link, how many rounds are left until its last loss is forgotten. */
+	uint16_t penalty[VCS_LINKS_MAX];
+};
+
+/* Record a round. @replied is a bitmap of the links on which the peer has replied. */
+void failover_choice_update(struct failover_choice *choice, unsigned int replied);
+/* Move to one of the links in @others, because the chosen link replies but does not carry TCP. */
+void failover_choice_reject(struct failover_choice *choice, unsigned int others);
+
+#endif

@@ -1,0 +1,197 @@
+// SPDX-License-Identifier: GPL-2.0-only
+/*
+ * Routes, rules and addresses for the failover of TCP traffic. For a peer with the addresses PEER0
+ * and PEER1, on a host with the address SELF0, they are equivalent to:
+ *
+ *	ip route replace PEER0 via PEER1 table 21064
+ *	ip rule add priority 21064 to PEER0 ipproto tcp lookup 21064
+ *	ip address add SELF0 dev lo scope host label lo:vcs
+ *
+ * The rule selects only TCP, so that heartbeats and pings keep testing link 0. Adding it also makes
+ * the kernel discard the routes that established connections have cached.
+ */
+#include <errno.h>
+#include <linux/fib_rules.h>
+#include <linux/rtnetlink.h>
+#include <netlink/attr.h>
+#include <netlink/msg.h>
+#include <netlink/netlink.h>
+#include <string.h>
+#include <sys/param.h>
+#include <syslog.h>
+#include <unistd.h>
+#include "lib/file.h"
+#include "lib/log.h"
+#include "lib/tcp_probe.h"
+#include "failover_route.h"
+#include "sysfs.h"
+
+/* The DLM's port number identifies these entries to an administrator. */
+#define TABLE		REACH_PORT
+#define RULE_PRIORITY	REACH_PORT
+#define LOOPBACK_INDEX	1
+
+#define RP_FILTER_DIR		"/proc/sys/net/ipv4/conf"
+#define RP_FILTER_STRICT	'1'
+
+static struct nl_msg *request_new(int type, int flags, void *header, size_t len)
+{
+	struct nl_msg *msg = nlmsg_alloc_simple(type, NLM_F_REQUEST | NLM_F_ACK | flags);
+
+	if (msg && nlmsg_append(msg, header, len, NLMSG_ALIGNTO)) {
+		nlmsg_free(msg);
+		return NULL;
+	}
+	return msg;
+}
+
+/* Send and free @msg. libnl's own functions would reduce the kernel's errno to a few codes. */
+static int request_send(struct nl_msg *msg)
+{
+	int fd = socket(AF_NETLINK, SOCK_RAW | SOCK_CLOEXEC, NETLINK_ROUTE), ret;
+	struct nlmsghdr *request = nlmsg_hdr(msg);
+	struct {
+		struct nlmsghdr header;
+		struct nlmsgerr ack;
+	} reply;
+
+	if (fd < 0 || send(fd, request, request->nlmsg_len, 0) < 0 ||
+	    recv(fd, &reply, sizeof(reply), MSG_DONTWAIT) < 0)
+		ret = -errno;
+	else
+		ret = reply.ack.error;
+	if (fd >= 0)
+		close(fd);
+	nlmsg_free(msg);
+	return ret;
+}
+
+/* The buffer of a message is a page, so adding these few attributes cannot fail. */
+static void put_addr(struct nl_msg *msg, int type, const struct link_addr *addr)
+{
+	nla_put(msg, type, link_addr_len(addr), &addr->addr);
+}
+
+static void put_gateway(struct nl_msg *msg, int family, const struct link_addr *gateway)
+{
+	struct {
+		__kernel_sa_family_t family;
+		uint8_t addr[sizeof(gateway->addr)];
+	} via = { .family = gateway->family };
+
+	if (gateway->family == family) {
+		put_addr(msg, RTA_GATEWAY, gateway);
+		return;
+	}
+	memcpy(via.addr, &gateway->addr, sizeof(via.addr));
+	nla_put(msg, RTA_VIA, sizeof(via.family) + link_addr_len(gateway), &via);
+}
+
+static int change_route(int type, int flags, const struct link_addr *peer,
+			const struct link_addr *via)
+{
+	struct rtmsg route = {
+		.rtm_family = peer->family,
+		.rtm_dst_len = 8 * link_addr_len(peer),
+		.rtm_protocol = RTPROT_STATIC,
+		.rtm_type = RTN_UNICAST,
+	};
+	struct nl_msg *msg = request_new(type, flags, &route, sizeof(route));
+
+	if (!msg)
+		return -ENOMEM;
+	nla_put_u32(msg, RTA_TABLE, TABLE);
+	put_addr(msg, RTA_DST, peer);
+	if (via)
+		put_gateway(msg, peer->family, via);
+	return request_send(msg);
+}
+
+static int change_rule(int type, int flags, const struct link_addr *peer)
+{
+	struct fib_rule_hdr rule = {
+		.family = peer->family,
+		.dst_len = 8 * link_addr_len(peer),
+		.action = FR_ACT_TO_TBL,
+	};
+	struct nl_msg *msg = request_new(type, flags, &rule, sizeof(rule));
+
+	if (!msg)
+		return -ENOMEM;
+	nla_put_u32(msg, FRA_PRIORITY, RULE_PRIORITY);
+	nla_put_u32(msg, FRA_TABLE, TABLE);
+	nla_put_u8(msg, FRA_IP_PROTO, IPPROTO_TCP);
+	put_addr(msg, FRA_DST, peer);
+	return request_send(msg);
+}
+
+int failover_route_set(const struct link_addr *peer, const struct link_addr *via)
+{
+	int ret = change_route(RTM_NEWROUTE, NLM_F_CREATE | NLM_F_REPLACE, peer, via) ?:
+		  change_rule(RTM_NEWRULE, NLM_F_CREATE | NLM_F_EXCL, peer);
+
+	return ret == -EEXIST ? 0 : ret;
+}
+
+void failover_route_clear(const struct link_addr *peer)
+{
+	change_route(RTM_DELROUTE, 0, peer, NULL);
+	change_rule(RTM_DELRULE, 0, peer);
+}
+
+/*
+ * The administrator may have put the same address on the loopback interface, and that one must not
+ * be deleted. A deletion matches the label for IPv4, but only the prefix length for IPv6.
+ */
+static int change_loopback_address(int type, int flags, const struct link_addr *addr)
+{
+	struct ifaddrmsg address = {
+		.ifa_family = addr->family,
+		.ifa_prefixlen = addr->family == AF_INET ? 32 : 127,
+		.ifa_scope = RT_SCOPE_HOST,
+		.ifa_index = LOOPBACK_INDEX,
+	};
+	struct nl_msg *msg = request_new(type, flags, &address, sizeof(address));
+
+	if (!msg)
+		return -ENOMEM;
+	put_addr(msg, IFA_LOCAL, addr);
+	if (addr->family == AF_INET)
+		nla_put_string(msg, IFA_LABEL, "lo:vcs");
+	else
+		nla_put_u32(msg, IFA_FLAGS, IFA_F_NOPREFIXROUTE);
+	return request_send(msg);
+}
+
+void failover_address_hold(const struct link_addr *addr)
+{
+	struct link_interface interface;
+
+	if (link_interface_find(&interface, addr))
+		change_loopback_address(RTM_NEWADDR, NLM_F_CREATE | NLM_F_EXCL, addr);
+}
+
+void failover_address_release(const struct link_addr *addr)
+{
+	change_loopback_address(RTM_DELADDR, 0, addr);
+}
+
+/*
+ * Each node chooses the link on which it sends, so the two directions of a connection may use
+ * different links. A strict reverse path filter would drop both of them.
+ */
+void failover_relax_rp_filter(const struct link_addr *addr)
+{
+	struct link_interface interface;
+	char all[4], own[4];
+
+	if (!link_interface_find(&interface, addr))
+		return;
+	file_read_line(all, sizeof(all), RP_FILTER_DIR "/all/rp_filter");
+	file_read_line(own, sizeof(own), RP_FILTER_DIR "/%s/rp_filter", interface.name);
+	if (MAX(*all, *own) == RP_FILTER_STRICT &&
+	    sysfs_write("2", 1, RP_FILTER_DIR "/%s/rp_filter", interface.name))
+		log_text(LOG_NOTICE,
+			 "%s: changed rp_filter from strict to loose, so that the DLM can fail over",
+			 interface.name);
+}

@@ -1,0 +1,25 @@
+/* SPDX-License-Identifier: GPL-2.0-only */
+/*
+ * The changes to the host's network configuration that move TCP traffic to another link. All
+ * functions are idempotent. The caller serializes the calls.
+ */
+#ifndef DLMD_FAILOVER_ROUTE_H
+#define DLMD_FAILOVER_ROUTE_H
+
+#include "lib/links.h"
+
+/* Send TCP packets for the address @peer to @via instead. Returns 0 or a negative errno. */
+int failover_route_set(const struct link_addr *peer, const struct link_addr *via);
+void failover_route_clear(const struct link_addr *peer);
+
+/*
+ * Copy the local address @addr to the loopback interface, so that the DLM's connections survive
+ * "ifdown". Does nothing unless another interface has the address.
+ */
+void failover_address_hold(const struct link_addr *addr);
+void failover_address_release(const struct link_addr *addr);
+
+/* Let the interface with the address @addr accept packets whose replies leave by another link. */
+void failover_relax_rp_filter(const struct link_addr *addr);
+
+#endif

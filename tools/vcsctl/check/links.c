@@ -1,0 +1,145 @@
+// SPDX-License-Identifier: GPL-2.0-only
+/* vcsctl check: whether the failure of one link, or of one port of a bond, is survivable. */
+#include "vcsctl/interface.h"
+#include "vcsctl/probe.h"
+#include "vcsctl/status/status.h"
+#include "check.h"
+
+static unsigned int count_links(const struct conf_node *node)
+{
+	unsigned int nr = 0;
+
+	for (unsigned int link = 0; link < VCS_LINKS_MAX; link++)
+		nr += !!node->links[link].family;
+	return nr;
+}
+
+static bool cluster_has_redundant_links(const struct conf *conf)
+{
+	for (size_t i = 0; i < conf->nr_nodes; i++)
+		if (count_links(&conf->nodes[i]) > 1)
+			return true;
+	return false;
+}
+
+static void check_bond(struct check *check)
+{
+	uint32_t timeout_ms = vcs_json_int(check->cluster, "failure_timeout_ms");
+	struct link_interface interface;
+	char advice[BOND_ADVICE_MAX];
+
+	if (link_interface_find(&interface, &check->self->links[0]) &&
+	    bond_is_too_slow(interface.name, timeout_ms ?: default_failure_timeout_ms(), advice))
+		check_report(check, CHECK_WARN, "links", "%s", advice);
+}
+
+/* vcs-dlmd routes the DLM's packets to the peer's address on another link, as to a gateway. */
+static void check_dlm_can_fail_over(struct check *check, unsigned int link,
+				    const struct link_interface *interface)
+{
+	const struct conf *conf = check->conf;
+	char routed[NODE_NAMES_SIZE] = "";
+	const struct conf_node *node;
+
+	if (check->self->family == AF_INET6 && interface->addr.family == AF_INET) {
+		check_report(check, CHECK_WARN, "links",
+			     "the DLM cannot fail over from an IPv6 link 0 to the IPv4 link %u; give link %u IPv6 addresses",
+			     link, link);
+		return;
+	}
+	for (node = conf->nodes; node < conf->nodes + conf->nr_nodes; node++)
+		if (node->links[link].family &&
+		    !link_interface_reaches(interface, &node->links[link]))
+			check_append_node_name(check, routed, node->nodeid);
+	if (*routed)
+		check_report(check, CHECK_WARN, "links",
+			     "the DLM cannot fail over to link %u for %s, because a router is in between; put all nodes of that link into one subnet",
+			     link, routed);
+}
+
+static void check_local_interfaces(struct check *check)
+{
+	struct link_interface interfaces[VCS_LINKS_MAX];
+	char address[INET6_ADDRSTRLEN], common[IF_NAMESIZE];
+	const struct link_addr *links = check->self->links;
+	bool found[VCS_LINKS_MAX];
+
+	for (unsigned int link = 0; link < VCS_LINKS_MAX; link++) {
+		found[link] = link_interface_find(&interfaces[link], &links[link]);
+		if (links[link].family && !found[link])
+			check_report(check, CHECK_WARN, "links",
+				     "no interface has %s, the address of link %u; bring that interface up",
+				     link_addr_text(&links[link], address), link);
+		if (!found[link] || !link)
+			continue;
+		check_dlm_can_fail_over(check, link, &interfaces[link]);
+		for (unsigned int other = 0; other < link; other++)
+			if (found[other] &&
+			    interfaces_overlap(interfaces[other].name, interfaces[link].name,
+					       common))
+				check_report(check, CHECK_WARN, "links",
+					     "links %u and %u both use %s, so they fail together; give each link an interface of its own",
+					     other, link, common);
+	}
+}
+
+static bool link_replies_to_ping(const json_t *link)
+{
+	struct conf_node target = { 0 };
+	struct link_addr addr;
+
+	link_addr_parse(&addr, vcs_json_str(link, "address"));
+	target.family = addr.family;
+	target.addr = addr.addr;
+	return icmp_find_reachable(&target, 1);
+}
+
+/* A node whose links are all in an unknown state is down, which other checks report. */
+static void check_links_from_node(struct check *check, const json_t *node)
+{
+	const char *name = check_node_label(check, vcs_json_int(node, "nodeid"));
+	const json_t *links = json_object_get(node, "links"), *link;
+	unsigned int nr_up = 0, nr_faulty = 0;
+	size_t i;
+
+	json_array_foreach(links, i, link) {
+		nr_up += link_is_in_state(link, "up");
+		nr_faulty += link_is_faulty(link);
+	}
+	json_array_foreach(links, i, link) {
+		int number = vcs_json_int(link, "link_number");
+
+		if (link_is_faulty(link))
+			check_report(check, CHECK_WARN, name,
+				     "link %d (%s) is %s%s; check its cables and switches, and that UDP port %d is open on it",
+				     number, vcs_json_str(link, "address"),
+				     vcs_json_str(link, "link_state"),
+				     nr_up == 1 ? ", and only one link is left" : "",
+				     check->self->port ?: conf_port(check->conf));
+		else if (link_is_in_state(link, "up") && !link_replies_to_ping(link))
+			check_report(check, CHECK_WARN, name,
+				     "link %d (%s) delivers heartbeats but no ping replies, so the DLM does not use it; allow ping, and run \"vcsctl link list\" on that node",
+				     number, vcs_json_str(link, "address"));
+	}
+	if (nr_up == 1 && !nr_faulty)
+		check_report(check, CHECK_WARN, name,
+			     "shares only one link with this node; add the missing addresses with \"vcsctl link add\"");
+	else if (nr_up && !nr_faulty)
+		check_report(check, CHECK_OK, name, "%u links are up", nr_up);
+}
+
+void check_links(struct check *check)
+{
+	const json_t *node;
+	size_t i;
+
+	if (!check->self || check->conf->nr_nodes < 2)
+		return;
+	if (count_links(check->self) == 1)
+		check_bond(check);
+	if (!cluster_has_redundant_links(check->conf))
+		return;
+	check_local_interfaces(check);
+	json_array_foreach(check->nodes, i, node)
+		check_links_from_node(check, node);
+}

@@ -1,0 +1,133 @@
+// SPDX-License-Identifier: GPL-2.0-only
+/* Examines stacked network interfaces and bonds through /sys/class/net. */
+#include <glob.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include "../../cman_plugin/proto/profile.h"
+#include "lib/file.h"
+#include "lib/virtual_host.h"
+#include "interface.h"
+
+#define NET_DIR		"/sys/class/net"
+#define STACK_MAX	256
+
+/* An LACP partner counts as lost after three missed packets. */
+#define LACP_FAST_MS	3000
+#define LACP_SLOW_MS	90000
+#define LACP_REMEDY	"run \"vcsctl cluster set failure_timeout=4000\""
+
+/* An interface, followed by all interfaces below it. */
+struct stack {
+	size_t nr;
+	char names[STACK_MAX][IF_NAMESIZE];
+};
+
+static void stack_read(struct stack *stack, const char *top)
+{
+	char pattern[sizeof(NET_DIR) + IF_NAMESIZE + 16];
+	glob_t lower;
+
+	snprintf(stack->names[0], IF_NAMESIZE, "%s", top);
+	stack->nr = 1;
+	for (size_t i = 0; i < stack->nr; i++) {
+		snprintf(pattern, sizeof(pattern), NET_DIR "/%.*s/lower_*", IF_NAMESIZE,
+			 stack->names[i]);
+		if (glob(pattern, 0, NULL, &lower))
+			continue;
+		for (size_t j = 0; j < lower.gl_pathc && stack->nr < STACK_MAX; j++)
+			snprintf(stack->names[stack->nr++], IF_NAMESIZE, "%s",
+				 strrchr(lower.gl_pathv[j], '/') + strlen("/lower_"));
+		globfree(&lower);
+	}
+}
+
+bool interfaces_overlap(const char *a, const char *b, char common[IF_NAMESIZE])
+{
+	struct stack first, second;
+
+	stack_read(&first, a);
+	stack_read(&second, b);
+	for (size_t i = 0; i < first.nr; i++) {
+		for (size_t j = 0; j < second.nr; j++) {
+			if (strcmp(first.names[i], second.names[j]))
+				continue;
+			strcpy(common, first.names[i]);
+			return true;
+		}
+	}
+	return false;
+}
+
+/* Returns false if @name is not a bond. A symbolic value is followed by its number. */
+static bool bond_read(char value[32], const char *name, const char *setting)
+{
+	return file_read_line(value, 32, NET_DIR "/%s/bonding/%s", name, setting);
+}
+
+static uint32_t bond_number(const char *name, const char *setting)
+{
+	char value[32];
+
+	bond_read(value, name, setting);
+	return strtoul(value, NULL, 10);
+}
+
+/* Returns the longest failover time of the bond @name, and the setting that would shorten it. */
+static uint32_t bond_failover_ms(const char *name, const char *mode, const char **remedy)
+{
+	uint32_t arp_interval = bond_number(name, "arp_interval");
+	uint32_t miimon = bond_number(name, "miimon");
+	char rate[32];
+
+	if (!strncmp(mode, "802.3ad", strlen("802.3ad"))) {
+		bond_read(rate, name, "lacp_rate");
+		if (!strncmp(rate, "fast", strlen("fast"))) {
+			*remedy = LACP_REMEDY;
+			return LACP_FAST_MS;
+		}
+		*remedy = "set lacp_rate=fast on the bond, and " LACP_REMEDY;
+		return LACP_SLOW_MS;
+	}
+	if (arp_interval) {
+		*remedy = "set arp_interval=100 on the bond";
+		return ((bond_number(name, "arp_missed_max") ?: 2) + 1) * arp_interval;
+	}
+	*remedy = "set miimon=100 and downdelay=0 on the bond";
+	return miimon ? miimon + bond_number(name, "downdelay") : UINT32_MAX;
+}
+
+bool bond_is_too_slow(const char *interface, uint32_t timeout_ms, char advice[BOND_ADVICE_MAX])
+{
+	char mode[32], needs[48] = "never fails over";
+	const char *remedy;
+	struct stack stack;
+	uint32_t ms;
+
+	stack_read(&stack, interface);
+	for (size_t i = 0; i < stack.nr; i++) {
+		if (!bond_read(mode, stack.names[i], "mode"))
+			continue;
+		ms = bond_failover_ms(stack.names[i], mode, &remedy);
+		if (ms < timeout_ms)
+			continue;
+		if (ms != UINT32_MAX)
+			snprintf(needs, sizeof(needs), "can take %g s to fail over", ms / 1000.0);
+		snprintf(advice, BOND_ADVICE_MAX,
+			 "%.*s %s, but a node that is silent for %g s is fenced; add a second link with \"vcsctl link add\", or %s",
+			 IF_NAMESIZE, stack.names[i], needs, timeout_ms / 1000.0, remedy);
+		return true;
+	}
+	return false;
+}
+
+uint32_t default_failure_timeout_ms(void)
+{
+	const struct cman_profile *profile = cman_profiles;
+	char type[32];
+
+	if (host_is_virtual(type, sizeof(type)))
+		while (strcmp(profile->name, "virtual"))
+			profile++;
+	return profile->heartbeat_ms * profile->dead;
+}

@@ -1,0 +1,23 @@
+/* SPDX-License-Identifier: GPL-2.0-only */
+/* What the network interface of a link is made of: bonds, VLANs, bridges and their devices. */
+#ifndef VCSCTL_INTERFACE_H
+#define VCSCTL_INTERFACE_H
+
+#include <net/if.h>
+#include <stdbool.h>
+#include <stdint.h>
+
+#define BOND_ADVICE_MAX	512
+
+/* Returns true if the interfaces @a and @b are, or depend on, one interface: @common. */
+bool interfaces_overlap(const char *a, const char *b, char common[IF_NAMESIZE]);
+
+/*
+ * Returns true if @interface is, or depends on, a bond that may need @timeout_ms or longer to fail
+ * over. @advice then describes the problem, and says what to set.
+ */
+bool bond_is_too_slow(const char *interface, uint32_t timeout_ms, char advice[BOND_ADVICE_MAX]);
+/* Returns the failure timeout of the profile that a join on this host selects by default. */
+uint32_t default_failure_timeout_ms(void);
+
+#endif

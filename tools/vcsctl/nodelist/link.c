@@ -1,0 +1,269 @@
+// SPDX-License-Identifier: GPL-2.0-only
+/* vcsctl link add, link remove and cluster set: change a running cluster's network settings. */
+#include <linux/vcs_reserve.h>
+#include <string.h>
+#include "nodelist.h"
+
+struct link_add_args {
+	unsigned int link;
+	size_t nr;
+	struct {
+		uint32_t nodeid;
+		struct link_addr addr;
+	} nodes[VCS_NODELIST_MAX_NODES];
+};
+
+/* Returns how many named nodes already have their address on @link, or -1 if one has another. */
+static int link_count_matches(struct nodelist *nodelist, const struct link_add_args *args,
+			      unsigned int link)
+{
+	int matches = 0;
+
+	for (size_t i = 0; i < args->nr; i++) {
+		const struct nodelist_entry *node = nodelist_find(nodelist, args->nodes[i].nodeid);
+
+		if (!node || !node->links.addr[link].family)
+			continue;
+		if (!link_addr_equal(&node->links.addr[link], &args->nodes[i].addr))
+			return -1;
+		matches++;
+	}
+	return matches;
+}
+
+/* Choose the lowest link that the nodes lack, or the one that an interrupted command has added. */
+static int link_add_edit(struct change *change, struct nodelist *nodelist, void *arg)
+{
+	struct link_add_args *args = arg;
+	struct nodelist_entry *node;
+	int best = -1, matches, ret = VCSCTL_OK;
+
+	for (unsigned int link = 1; link < VCS_LINKS_MAX; link++) {
+		matches = link_count_matches(nodelist, args, link);
+		if (matches > best) {
+			best = matches;
+			args->link = link;
+		}
+	}
+	if (best < 0)
+		return vcsctl_fail(VCSCTL_ERROR,
+				   "%s already has %d links; remove one with \"vcsctl link remove\"",
+				   change->conf.cluster, VCS_LINKS_MAX);
+	for (size_t i = 0; i < args->nr && !ret; i++) {
+		node = nodelist_find(nodelist, args->nodes[i].nodeid);
+		if (!node || node->state == VCS_NODELIST_TOMBSTONE)
+			return vcsctl_fail(VCSCTL_ERROR,
+					   "%s was removed concurrently; run the command without it",
+					   change_node_name(change, args->nodes[i].nodeid));
+		ret = change_set_link(change, nodelist, node, args->link, &args->nodes[i].addr);
+	}
+	nodelist_for_each(node, nodelist)
+		if (!ret && node->links.addr[args->link].family &&
+		    node->links.addr[args->link].family != args->nodes->addr.family)
+			ret = vcsctl_fail(VCSCTL_USAGE,
+					  "link %u would mix IPv4 and IPv6; use one family on all nodes",
+					  args->link);
+	return ret;
+}
+
+static void link_add_parse_node(struct change *change, struct link_add_args *args, char *text)
+{
+	char *address = strchr(text, '=');
+	uint32_t nodeid;
+
+	if (!address || !link_addr_parse(&args->nodes[args->nr].addr, address + 1))
+		vcsctl_usage(change->ctl, "invalid argument \"%s\"; expected NODE=ADDRESS", text);
+	*address = '\0';
+	nodeid = change_find_node(change, text);
+	for (size_t i = 0; i < args->nr; i++)
+		if (args->nodes[i].nodeid == nodeid)
+			vcsctl_usage(change->ctl, "%s is named twice; add one link at a time",
+				     text);
+	args->nodes[args->nr++].nodeid = nodeid;
+}
+
+static void link_add_print_result(const struct change *change, unsigned int link)
+{
+	const struct nodelist_entry *node;
+
+	change_printf(change,
+		      "Added link %u to %s. Verify it on each node with \"vcsctl check\".\n",
+		      link, change->conf.cluster);
+	nodelist_for_each(node, &change->nodelist)
+		if (node->state == VCS_NODELIST_ACTIVE && !node->links.addr[link].family)
+			change_printf(change, "%s has no address on link %u.\n",
+				      change_node_name(change, node->nodeid), link);
+	change_print_offline_nodes(change, 0);
+}
+
+static int link_add_main(struct vcsctl *ctl, int argc, char **argv)
+{
+	static const char usage[] = "specify NODE=ADDRESS for each node of the new link";
+	struct link_add_args args = { 0 };
+	struct change change;
+	int ret;
+
+	vcsctl_getopt(ctl, argc, argv, "", NULL);
+	if (optind == argc || argc - optind > VCS_NODELIST_MAX_NODES + 1)
+		vcsctl_usage(ctl, usage);
+	change_open(&change, ctl, argv);
+	if (optind == argc || argc - optind > VCS_NODELIST_MAX_NODES)
+		vcsctl_usage(ctl, usage);
+	while (optind < argc)
+		link_add_parse_node(&change, &args, argv[optind++]);
+	ret = change_apply(&change, link_add_edit, &args);
+	if (!ret)
+		link_add_print_result(&change, args.link);
+	return change_close(&change, ret);
+}
+
+const struct vcsctl_cmd cmd_link_add = {
+	.name = "link add",
+	.args = "[CLUSTER] NODE=ADDRESS...",
+	.summary = "add a redundant link to a running cluster",
+	.options =
+"First configure the addresses on the hosts, on a network of their own. Then run\n"
+"this command on any member. For example:\n"
+"  vcsctl link add node1=198.51.100.1 node2=198.51.100.2 node3=198.51.100.3\n"
+"The addresses get the lowest link number that none of the named nodes uses.\n"
+"\n",
+	.run = link_add_main,
+};
+
+static bool link_is_last_working(const struct nodelist_entry *node, unsigned int link)
+{
+	enum vcs_link_state state = node->links.state[link];
+
+	for (unsigned int other = 0; other < VCS_LINKS_MAX; other++)
+		if (other != link && node->links.state[other] == VCS_LINK_UP)
+			return false;
+	return state == VCS_LINK_UP || state == VCS_LINK_UNSTABLE;
+}
+
+static int link_remove_edit(struct change *change, struct nodelist *nodelist, void *arg)
+{
+	const unsigned int *link = arg;
+	struct nodelist_entry *node;
+
+	nodelist_for_each(node, nodelist) {
+		if (link_is_last_working(node, *link))
+			return vcsctl_fail(VCSCTL_ERROR,
+					   "refused: no link to %s other than link %u is up, so a node would be fenced; see \"vcsctl link list\"",
+					   change_node_name(change, node->nodeid), *link);
+		node->links.addr[*link] = (struct link_addr){ 0 };
+	}
+	return VCSCTL_OK;
+}
+
+static int link_remove_main(struct vcsctl *ctl, int argc, char **argv)
+{
+	const struct nodelist_entry *node;
+	struct change change;
+	bool exists = false;
+	unsigned int link;
+	int ret;
+
+	vcsctl_getopt(ctl, argc, argv, "", NULL);
+	if (optind == argc || argc - optind > 2)
+		vcsctl_usage(ctl, "specify the number of one link; see \"vcsctl link list\"");
+	link = vcsctl_parse_number(ctl, "link number", argv[argc - 1], 0, VCS_LINKS_MAX - 1);
+	if (!link)
+		vcsctl_usage(ctl,
+			     "link 0 identifies the nodes and cannot be removed; to change it, see \"vcsctl node set -h\"");
+	argv[argc - 1] = NULL;
+	change_open(&change, ctl, argv);
+	nodelist_for_each(node, &change.nodelist)
+		exists |= node->links.addr[link].family;
+	if (argv[optind])
+		ret = vcsctl_fail(VCSCTL_UNKNOWN, "cluster \"%s\" not found in %s", argv[optind],
+				  CONF_DIR);
+	else if (!exists)
+		ret = vcsctl_fail(VCSCTL_UNKNOWN, "%s has no link %u; see \"vcsctl link list\"",
+				  change.conf.cluster, link);
+	else
+		ret = change_apply(&change, link_remove_edit, &link);
+	if (!ret) {
+		change_printf(&change, "Removed link %u from %s.\n", link, change.conf.cluster);
+		change_print_offline_nodes(&change, 0);
+	}
+	return change_close(&change, ret);
+}
+
+const struct vcsctl_cmd cmd_link_remove = {
+	.name = "link remove",
+	.args = "[CLUSTER] LINK",
+	.summary = "remove a redundant link from a running cluster",
+	.options =
+"LINK is 1, 2 or 3. The command fails unless another link is up from each node to\n"
+"this one. Check the other directions with \"vcsctl link list\" on the other nodes.\n"
+"\n",
+	.run = link_remove_main,
+};
+
+static int cluster_set_edit(struct change *change, struct nodelist *nodelist, void *timeout_ms)
+{
+	(void)change;
+	nodelist->failure_timeout_ms = *(uint32_t *)timeout_ms;
+	return VCSCTL_OK;
+}
+
+/* The timeout of every profile is short enough, but other timing options may not be. */
+static bool timeout_may_outlast_lease(const struct conf *conf, uint32_t timeout_ms)
+{
+	for (size_t i = 0; i < conf->nr_options && !timeout_ms; i++)
+		if (strstr(conf->options[i].text, "heartbeat=") ||
+		    strstr(conf->options[i].text, "dead_threshold="))
+			return true;
+	return timeout_ms > VCS_RESERVE_DETECTION_MAX_MS;
+}
+
+static int cluster_set_main(struct vcsctl *ctl, int argc, char **argv)
+{
+	static const char key[] = "failure_timeout=";
+	uint32_t timeout_ms = 0;
+	struct change change;
+	const char *value;
+	int ret;
+
+	vcsctl_getopt(ctl, argc, argv, "", NULL);
+	if (optind == argc || argc - optind > 2 || strncmp(argv[argc - 1], key, strlen(key)))
+		vcsctl_usage(ctl,
+			     "specify one setting: failure_timeout=MS or failure_timeout=default");
+	value = argv[argc - 1] + strlen(key);
+	if (strcmp(value, "default"))
+		timeout_ms = vcsctl_parse_number(ctl, "number of milliseconds", value, 1,
+						 VCS_FAILURE_TIMEOUT_MAX_MS);
+	argv[argc - 1] = NULL;
+	change_open(&change, ctl, argv);
+	if (argv[optind])
+		ret = vcsctl_fail(VCSCTL_UNKNOWN, "cluster \"%s\" not found in %s", argv[optind],
+				  CONF_DIR);
+	else if (change.conf.disks && timeout_may_outlast_lease(&change.conf, timeout_ms))
+		ret = vcsctl_fail(VCSCTL_USAGE,
+				  "%s fences with reservations, whose lease limits the timeout; specify at most %d ms",
+				  change.conf.cluster, VCS_RESERVE_DETECTION_MAX_MS);
+	else
+		ret = change_apply(&change, cluster_set_edit, &timeout_ms);
+	if (!ret && timeout_ms)
+		change_printf(&change,
+			      "A node of %s now counts as failed after %u ms of silence.\n",
+			      change.conf.cluster, timeout_ms);
+	else if (!ret)
+		change_printf(&change, "%s now uses the timing from %s.\n", change.conf.cluster,
+			      change.conf.path);
+	if (!ret)
+		change_print_offline_nodes(&change, 0);
+	return change_close(&change, ret);
+}
+
+const struct vcsctl_cmd cmd_cluster_set = {
+	.name = "cluster set",
+	.args = "[CLUSTER] failure_timeout=MS",
+	.summary = "change the failure timeout of a running cluster",
+	.options =
+"A node that is silent on all links for MS milliseconds is evicted and fenced.\n"
+"The setting is kept across reboots, and overrides the profile. To return to the\n"
+"timing of the configuration file, specify failure_timeout=default.\n"
+"\n",
+	.run = cluster_set_main,
+};

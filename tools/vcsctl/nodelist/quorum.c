@@ -1,0 +1,264 @@
+// SPDX-License-Identifier: GPL-2.0-only
+/*
+ * vcsctl quorum force: continue without a majority, after the missing nodes have been powered off.
+ *
+ * The command forces a nodelist in which those nodes have no votes. Unlike removed nodes, they can
+ * rejoin. If they come back in a partition of their own, their old nodelist still lists this node,
+ * so they fence it before they write (safety.rst, T5).
+ */
+#include <poll.h>
+#include <string.h>
+#include "lib/clock.h"
+#include "vcsctl/fence/override.h"
+#include "vcsctl/node_name.h"
+#include "nodelist.h"
+
+#define POLL_MS	100
+
+struct missing_nodes {
+	size_t nr;
+	uint32_t nodeids[VCS_NODELIST_MAX_NODES];
+	uint32_t votes[VCS_NODELIST_MAX_NODES];	/* before this command */
+	/*
+	 * The members and the pending fences from before the nodes were verified to be off. Only
+	 * these incarnations may be confirmed as fenced, because a node may boot again at any time.
+	 */
+	json_t *incarnations;
+};
+
+static bool is_missing(const struct missing_nodes *missing, uint32_t nodeid)
+{
+	for (size_t i = 0; i < missing->nr; i++)
+		if (missing->nodeids[i] == nodeid)
+			return true;
+	return false;
+}
+
+static bool sends_heartbeats(const struct nodelist_entry *node)
+{
+	for (unsigned int link = 0; link < VCS_LINKS_MAX; link++)
+		if (node->links.state[link] != VCS_LINK_UNKNOWN)
+			return true;
+	return false;
+}
+
+/* A silent node may be writing even if it has no vote, so all of them must be verified. */
+static int check_all_silent_nodes_are_named(struct change *change,
+					    const struct missing_nodes *missing)
+{
+	const struct nodelist_entry *node;
+
+	nodelist_for_each(node, &change->nodelist)
+		if (node->state != VCS_NODELIST_TOMBSTONE && !sends_heartbeats(node) &&
+		    node->nodeid != change->nodelist.self && !is_missing(missing, node->nodeid))
+			return vcsctl_fail(VCSCTL_ERROR,
+					   "%s sends no heartbeats either; start it, or power it off and name it too",
+					   change_node_name(change, node->nodeid));
+	return VCSCTL_OK;
+}
+
+static int force_prompt(struct change *change, const struct missing_nodes *missing)
+{
+	static const char expected[] = "all others are off";
+	const struct nodelist_entry *node;
+	const char *input;
+	char line[64];
+
+	vcsctl_require_terminal(change->ctl);
+	fprintf(stderr, "%s will continue without a majority of its nodes:\n",
+		change->conf.cluster);
+	nodelist_for_each(node, &change->nodelist)
+		if (node->state != VCS_NODELIST_TOMBSTONE)
+			fprintf(stderr, "  %-20s %s\n", change_node_name(change, node->nodeid),
+				is_missing(missing, node->nodeid) ?
+				"loses its vote, and is POWERED OFF if its fence device works" :
+				"continues");
+	fprintf(stderr,
+		"\nIf one of the missing nodes keeps running, data will be LOST OR CORRUPTED.\n"
+		"If nodes were added to the cluster while this host was down, they are missing\n"
+		"from the list above. They must also be off.\n");
+	input = vcsctl_prompt("\nType \"all others are off\" to continue: ", line, sizeof(line));
+	return input && !strcmp(input, expected) ? VCSCTL_OK :
+		vcsctl_fail(VCSCTL_ERROR, "cancelled; nothing was changed");
+}
+
+static int force_edit(struct change *change, struct nodelist *nodelist, void *missing)
+{
+	struct nodelist_entry *node, *lowest = nodelist_find(nodelist, change->nodelist.self);
+	uint32_t votes = 0;
+
+	nodelist_for_each(node, nodelist) {
+		if (is_missing(missing, node->nodeid))
+			node->votes = 0;
+		else if (node->state == VCS_NODELIST_ACTIVE && node->nodeid < lowest->nodeid)
+			lowest = node;
+		votes += node->votes;
+	}
+	/*
+	 * The remaining nodes may have lost their own votes in an earlier override. If the command
+	 * runs on several of them at once, all must give the vote to the same node.
+	 */
+	if (!votes)
+		lowest->votes = 1;
+	return VCSCTL_OK;
+}
+
+/* Errors are ignored: the fence may have completed, and "vcsctl status" reports it otherwise. */
+static void confirm_fence(struct change *change, uint32_t nodeid, const json_t *incarnation)
+{
+	vcsctl_begin(change->ctl, VCS_CMD_FENCE_CONFIRM);
+	vcsctl_put(change->ctl, VCS_A_CLUSTER, change->conf.cluster);
+	vcs_client_put_u32(change->ctl->client, VCS_A_NODEID, nodeid);
+	if (incarnation)
+		vcsctl_put_incarnation(change->ctl, incarnation);
+	vcs_client_call(change->ctl->client, NULL, NULL);
+}
+
+static bool view_has_incarnation(struct change *change, const json_t *entry)
+{
+	json_t *member = vcsctl_get_member(change->ctl, change->conf.cluster,
+					   vcs_json_int(entry, "nodeid"));
+	bool found = member && !strcmp(vcs_json_str(member, "incarnation"),
+				       vcs_json_str(entry, "incarnation"));
+
+	json_decref(member);
+	return found;
+}
+
+static bool has_continued(struct change *change, const struct missing_nodes *missing)
+{
+	const json_t *entry;
+	size_t i;
+
+	json_array_foreach(missing->incarnations, i, entry)
+		if (is_missing(missing, vcs_json_int(entry, "nodeid")) &&
+		    view_has_incarnation(change, entry))
+			return false;
+	return vcsctl_is_quorate(change->ctl, change->conf.cluster);
+}
+
+/* Wait until the cluster has continued, and spare it the fences of the nodes that are off. */
+static int confirm_missing_nodes(struct change *change, const struct missing_nodes *missing)
+{
+	uint64_t deadline_ms = now_ms() + CHANGE_TIMEOUT_S * 1000;
+	const json_t *entry;
+	size_t i;
+
+	/* Without a view, a confirmation lets the cluster form without the node. */
+	for (i = 0; i < missing->nr && !json_array_size(missing->incarnations); i++)
+		confirm_fence(change, missing->nodeids[i], NULL);
+	while (!has_continued(change, missing)) {
+		if (now_ms() > deadline_ms)
+			return vcsctl_fail(VCSCTL_TIMEOUT,
+					   "the missing nodes have lost their votes, but %s has not continued yet; see \"vcsctl status\"",
+					   change->conf.cluster);
+		poll(NULL, 0, POLL_MS);
+	}
+	json_array_foreach(missing->incarnations, i, entry)
+		if (is_missing(missing, vcs_json_int(entry, "nodeid")))
+			confirm_fence(change, vcs_json_int(entry, "nodeid"), entry);
+	return VCSCTL_OK;
+}
+
+static void force_print_next_steps(const struct change *change, const struct missing_nodes *missing)
+{
+	const char *cluster = change->conf.cluster;
+
+	change_printf(change,
+		      "%s is quorate again. The missing nodes can rejoin, but have no votes.\n"
+		      "Start them only when they can reach this node, or they may fence it.\n"
+		      "When each one is a member again, give it its votes back:\n", cluster);
+	for (size_t i = 0; i < missing->nr; i++) {
+		const char *name = node_name(change->ctl, change->conf.path, missing->nodeids[i]);
+		char id[16];
+
+		snprintf(id, sizeof(id), "%u", missing->nodeids[i]);
+		change_printf(change, "  vcsctl node set %s %s votes=%u\n", cluster, name ?: id,
+			      missing->votes[i] ?: 1);
+	}
+}
+
+static int force_quorum(struct change *change, struct missing_nodes *missing, bool yes)
+{
+	const char *cluster = change->conf.cluster;
+	json_t *fences;
+	int ret;
+
+	if (vcsctl_is_quorate(change->ctl, cluster))
+		return vcsctl_fail(VCSCTL_ERROR,
+				   "%s is quorate, so nothing needs to be forced; if it waits for a fence, see \"vcsctl fence confirm -h\"",
+				   cluster);
+	if (change->nodelist.two_node)
+		return vcsctl_fail(VCSCTL_ERROR,
+				   "one node of %s can continue once the other is fenced; see \"vcsctl fence confirm -h\"",
+				   cluster);
+	/* A lease is safe only if any two majorities intersect (safety.rst, R6). */
+	if (change->conf.disks)
+		return vcsctl_fail(VCSCTL_ERROR,
+				   "%s fences with reservations, so the missing nodes could not safely rejoin; see \"vcsctl node remove -h\"",
+				   cluster);
+	ret = check_all_silent_nodes_are_named(change, missing);
+	if (!ret && !yes)
+		ret = force_prompt(change, missing);
+	if (ret)
+		return ret;
+	missing->incarnations = vcsctl_dump(change->ctl, VCS_CMD_GET_NODE, cluster);
+	fences = vcsctl_pending_fences(change->ctl, cluster, 0);
+	json_array_extend(missing->incarnations, fences);
+	json_decref(fences);
+	change->force = true;
+	ret = override_verify_off(change->ctl, change->conf.path, missing->nodeids, missing->nr) ?:
+	      change_apply(change, force_edit, missing) ?: confirm_missing_nodes(change, missing);
+	if (!ret)
+		force_print_next_steps(change, missing);
+	json_decref(missing->incarnations);
+	return ret;
+}
+
+static int quorum_force_main(struct vcsctl *ctl, int argc, char **argv)
+{
+	static const char usage[] = "specify the nodes that are powered off";
+	static const struct option options[] = {
+		{ "yes", no_argument, NULL, 'y' },
+		{ 0 }
+	};
+	struct missing_nodes missing = { 0 };
+	struct change change;
+	bool yes = false;
+	uint32_t nodeid;
+
+	while (vcsctl_getopt(ctl, argc, argv, "y", options) != -1)
+		yes = true;
+	if (optind == argc)
+		vcsctl_usage(ctl, usage);
+	change_open(&change, ctl, argv);
+	if (optind == argc)
+		vcsctl_usage(ctl, usage);
+	while (optind < argc) {
+		nodeid = change_find_node(&change, argv[optind++]);
+		if (nodeid == change.nodelist.self)
+			vcsctl_usage(ctl,
+				     "%s is the local node; name only nodes that are powered off",
+				     change_node_name(&change, nodeid));
+		if (is_missing(&missing, nodeid))
+			continue;
+		missing.votes[missing.nr] = nodelist_find(&change.nodelist, nodeid)->votes;
+		missing.nodeids[missing.nr++] = nodeid;
+	}
+	return change_close(&change, force_quorum(&change, &missing, yes));
+}
+
+const struct vcsctl_cmd cmd_quorum_force = {
+	.name = "quorum force",
+	.args = "[CLUSTER] NODE... [--yes]",
+	.summary = "continue without quorum, when the missing nodes are off",
+	.options =
+"Name all missing nodes. They lose their votes, but stay in the nodelist and can\n"
+"rejoin. If one of them can still write to shared storage, DATA WILL BE LOST.\n"
+"\n"
+"The command makes the same checks as \"vcsctl fence confirm\". It fails if a node\n"
+"shows activity, and otherwise tries to POWER OFF the nodes.\n"
+"\n"
+"  -y, --yes             do not prompt; the safety checks still run\n",
+	.run = quorum_force_main,
+};
