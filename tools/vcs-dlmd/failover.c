@@ -204,6 +204,8 @@ static void peer_end_round(struct peer *peer)
 		return;
 	ret = peer_apply_choice(peer);
 	peer->is_applied = !ret;
+	if (!ret && peer->choice.link != old)
+		failover_drop_queued(&local.addr[old], &peer->links.addr[old]);
 	if (ret)
 		peer->unroutable |= 1U << peer->choice.link;
 	if (ret && peer_may_log(peer))

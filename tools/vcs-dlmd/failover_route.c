@@ -45,19 +45,27 @@ static struct nl_msg *request_new(int type, int flags, void *header, size_t len)
 	return msg;
 }
 
-/* Send and free @msg. libnl's own functions would reduce the kernel's errno to a few codes. */
+/*
+ * Send and free @msg. Returns 0, a negative errno, or the state of a requested neighbour. libnl's
+ * own functions would reduce the kernel's errno to a few codes.
+ */
 static int request_send(struct nl_msg *msg)
 {
 	int fd = socket(AF_NETLINK, SOCK_RAW | SOCK_CLOEXEC, NETLINK_ROUTE), ret;
 	struct nlmsghdr *request = nlmsg_hdr(msg);
 	struct {
 		struct nlmsghdr header;
-		struct nlmsgerr ack;
+		union {
+			struct nlmsgerr ack;
+			struct ndmsg neighbour;
+		};
 	} reply;
 
 	if (fd < 0 || send(fd, request, request->nlmsg_len, 0) < 0 ||
 	    recv(fd, &reply, sizeof(reply), MSG_DONTWAIT) < 0)
 		ret = -errno;
+	else if (reply.header.nlmsg_type == RTM_NEWNEIGH)
+		ret = reply.neighbour.ndm_state;
 	else
 		ret = reply.ack.error;
 	if (fd >= 0)
@@ -137,6 +145,33 @@ void failover_route_clear(const struct link_addr *peer)
 {
 	change_route(RTM_DELROUTE, 0, peer, NULL);
 	change_rule(RTM_DELRULE, 0, peer);
+}
+
+static int request_neighbour(int type, const char *interface, const struct link_addr *addr)
+{
+	struct ndmsg neighbour = {
+		.ndm_family = addr->family,
+		.ndm_ifindex = if_nametoindex(interface),
+	};
+	struct nl_msg *msg = request_new(type, 0, &neighbour, sizeof(neighbour));
+
+	if (!msg)
+		return -ENOMEM;
+	put_addr(msg, NDA_DST, addr);
+	return request_send(msg);
+}
+
+/*
+ * After a loss of carrier, packets wait up to three seconds for the neighbour to be resolved again.
+ * TCP does not retransmit a segment that is still queued on this host, whatever its new route.
+ */
+void failover_drop_queued(const struct link_addr *local, const struct link_addr *peer)
+{
+	struct link_interface interface;
+
+	if (link_interface_find(&interface, local) &&
+	    request_neighbour(RTM_GETNEIGH, interface.name, peer) == NUD_INCOMPLETE)
+		request_neighbour(RTM_DELNEIGH, interface.name, peer);
 }
 
 /*

@@ -11,6 +11,8 @@
 /* Send TCP packets for the address @peer to @via instead. Returns 0 or a negative errno. */
 int failover_route_set(const struct link_addr *peer, const struct link_addr *via);
 void failover_route_clear(const struct link_addr *peer);
+/* Discard the packets that wait for the resolution of @peer on the link of the address @local. */
+void failover_drop_queued(const struct link_addr *local, const struct link_addr *peer);
 
 /*
  * Copy the local address @addr to the loopback interface, so that the DLM's connections survive
