@@ -260,6 +260,8 @@ static void older_member_prevents_new_fields_test(struct kunit *test)
 	KUNIT_EXPECT_EQ(test, set_nodelist(w, 0, nodes, false), -EPROTONOSUPPORT);
 	run_ticks(w, 2);
 	KUNIT_EXPECT_EQ(test, set_nodelist(w, 0, nodes, false), 0);
+	run_ticks(w, WAIT);
+	KUNIT_EXPECT_EQ(test, w->nodes[2].sm->config.nodes.failure_timeout_ms, 2000);
 }
 
 static void force_refuses_live_node_test(struct kunit *test)
