@@ -300,7 +300,7 @@ static void apply_config(void)
 		local_set_link(link, &needed->addr[link]);
 }
 
-static void refresh(void)
+static void refresh_config(void)
 {
 	/* After this node has left, the DLM needs its routes until the last lockspace is gone. */
 	if (!cluster_links_update(&config, client, cluster) && config.nr && !dlm_has_lockspaces())
@@ -318,7 +318,7 @@ static void *failover_main(void *unused)
 		pthread_mutex_lock(&lock);
 		round_end();
 		if (now_ms() >= refresh_at_ms) {
-			refresh();
+			refresh_config();
 			refresh_at_ms = now_ms() + REFRESH_MS;
 		}
 		round_begin();
