@@ -2,6 +2,8 @@
 #
 # The kernel modules. The KUnit tests are built separately, and the DKMS sources omit samples/.
 
+include $(src)/include/Makefile.compat
+
 obj-m += vcs/
 obj-m += cman_plugin/
 obj-m += userbridge_plugin/

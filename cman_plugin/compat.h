@@ -1,28 +1,24 @@
 /* SPDX-License-Identifier: GPL-2.0-only */
-/*
- * Compatibility wrappers for kernels newer than 6.1. A difference is detected from the headers
- * where possible, and from the version number otherwise.
- */
+/* Compatibility wrappers for the supported kernels; see include/Makefile.compat. */
 #ifndef _CMAN_COMPAT_H
 #define _CMAN_COMPAT_H
 
 #include <crypto/blake2s.h>
 #include <linux/hrtimer.h>
-#include <linux/version.h>
 #include <net/udp_tunnel.h>
 
-/* Since 6.12, linux/kernel.h cannot be relied on to include linux/hex.h. */
-#if LINUX_VERSION_CODE >= KERNEL_VERSION(6, 12, 0)
+/* In newer kernels, linux/kernel.h no longer includes linux/hex.h. */
+#ifdef VCS_HAVE_HEX_H
 #include <linux/hex.h>
 #endif
 
 /* struct blake2s_ctx was named blake2s_state before 6.19. */
-#if LINUX_VERSION_CODE < KERNEL_VERSION(6, 19, 0)
+#ifndef VCS_HAVE_BLAKE2S_CTX
 #define blake2s_ctx blake2s_state
 #endif
 
 /* hrtimer_setup() was added in 6.13. */
-#if LINUX_VERSION_CODE < KERNEL_VERSION(6, 13, 0)
+#ifndef VCS_HAVE_HRTIMER_SETUP
 static inline void
 cman_hrtimer_setup(struct hrtimer *timer,
 		   enum hrtimer_restart (*function)(struct hrtimer *timer),
@@ -56,7 +52,7 @@ static inline void cman_release_tunnel(struct socket *socket)
 }
 
 /* Since 6.17 the UDP tunnel xmit functions take IP control block flags; cman passes 0. */
-#if LINUX_VERSION_CODE < KERNEL_VERSION(6, 17, 0)
+#ifndef VCS_HAVE_UDP_TUNNEL_IPCB_FLAGS
 #define cman_udp_tunnel_xmit_skb udp_tunnel_xmit_skb
 #define cman_udp_tunnel6_xmit_skb udp_tunnel6_xmit_skb
 #else

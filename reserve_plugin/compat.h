@@ -1,16 +1,12 @@
 /* SPDX-License-Identifier: GPL-2.0-only */
-/* Compatibility wrappers for the kernel versions that the module supports. */
+/* Compatibility wrappers for the supported kernels; see include/Makefile.compat. */
 #ifndef RESERVE_COMPAT_H
 #define RESERVE_COMPAT_H
 
 #include <linux/blkdev.h>
-#include <linux/version.h>
 #include <scsi/scsi_device.h>
 
-/* NVMe support needs pr_read_keys(). */
-#define RESERVE_HAS_NVME	(LINUX_VERSION_CODE >= KERNEL_VERSION(6, 5, 0))
-
-#if LINUX_VERSION_CODE < KERNEL_VERSION(6, 4, 0)
+#ifndef VCS_HAVE_SHORT_CLASS_INTERFACE
 #define RESERVE_CLASS_INTERFACE_ARGS	struct device *dev, struct class_interface *interface
 #else
 #define RESERVE_CLASS_INTERFACE_ARGS	struct device *dev
@@ -25,18 +21,18 @@ struct reserve_handle {
 /* Open a device for reading. With a @holder, claim it, which fails with -EBUSY if it is in use. */
 static inline int reserve_handle_open(struct reserve_handle *handle, dev_t dev, void *holder)
 {
-#if LINUX_VERSION_CODE >= KERNEL_VERSION(6, 9, 0)
+#ifdef VCS_HAVE_BDEV_FILE
 	struct file *opened = bdev_file_open_by_dev(dev, BLK_OPEN_READ, holder, NULL);
 
 	if (!IS_ERR(opened))
 		*handle = (struct reserve_handle){ file_bdev(opened), opened };
-#elif LINUX_VERSION_CODE >= KERNEL_VERSION(6, 7, 0)
+#elif defined(VCS_HAVE_BDEV_HANDLE)
 	struct bdev_handle *opened = bdev_open_by_dev(dev, BLK_OPEN_READ, holder, NULL);
 
 	if (!IS_ERR(opened))
 		*handle = (struct reserve_handle){ opened->bdev, opened };
 #else
-#if LINUX_VERSION_CODE >= KERNEL_VERSION(6, 5, 0)
+#ifdef VCS_HAVE_BLK_MODE
 	struct block_device *opened = blkdev_get_by_dev(dev, BLK_OPEN_READ, holder, NULL);
 #else
 	struct block_device *opened =
@@ -53,11 +49,11 @@ static inline void reserve_handle_close(struct reserve_handle *handle)
 {
 	if (!handle->bdev)
 		return;
-#if LINUX_VERSION_CODE >= KERNEL_VERSION(6, 9, 0)
+#ifdef VCS_HAVE_BDEV_FILE
 	bdev_fput(handle->cookie);
-#elif LINUX_VERSION_CODE >= KERNEL_VERSION(6, 7, 0)
+#elif defined(VCS_HAVE_BDEV_HANDLE)
 	bdev_release(handle->cookie);
-#elif LINUX_VERSION_CODE >= KERNEL_VERSION(6, 5, 0)
+#elif defined(VCS_HAVE_BLK_MODE)
 	blkdev_put(handle->bdev, handle->cookie);
 #else
 	blkdev_put(handle->bdev, FMODE_READ | (handle->cookie ? FMODE_EXCL : 0));
@@ -70,7 +66,7 @@ static inline int reserve_scsi_execute(struct scsi_device *sdev, const u8 *cdb, 
 				       void *data, size_t len, struct scsi_sense_hdr *sense,
 				       int timeout, int *resid)
 {
-#if LINUX_VERSION_CODE < KERNEL_VERSION(6, 3, 0)
+#ifndef VCS_HAVE_SCSI_EXECUTE_CMD
 	return __scsi_execute(sdev, cdb, writes ? DMA_TO_DEVICE : DMA_FROM_DEVICE, data, len, NULL,
 			      sense, timeout, 0, REQ_FAILFAST_TRANSPORT, 0, resid);
 #else

@@ -11,10 +11,9 @@
 #include <linux/blkdev.h>
 #include <linux/pr.h>
 
-#include "compat.h"
 #include "transport.h"
 
-#if RESERVE_HAS_NVME
+#ifdef VCS_HAVE_PR_READ_KEYS
 
 #define PR_TYPE		PR_WRITE_EXCLUSIVE_ALL_REGS
 /* The driver allocates 64 bytes for each key, plus a header. This many fit into one page. */
@@ -91,7 +90,7 @@ static const struct reserve_transport nvme_transport = {
 /* Accept only NVMe namespaces: the pr_ops of device mapper ignore a preempt's abort flag. */
 const struct reserve_transport *reserve_nvme_transport(struct block_device *bdev)
 {
-#if RESERVE_HAS_NVME
+#ifdef VCS_HAVE_PR_READ_KEYS
 	if (str_has_prefix(bdev->bd_disk->disk_name, "nvme") && pr_ops_of(bdev) &&
 	    pr_ops_of(bdev)->pr_read_keys)
 		return &nvme_transport;

@@ -53,7 +53,7 @@ install: product $(addprefix $(out)/man/,$(pages))
 	$(foreach header,$(headers),install -m 644 $(out)/include/$(header) $(include)/$(header);)
 	install -m 644 $(top)/include/linux/vcs*.h $(kernel_include)/linux
 	install -m 644 $(top)/include/uapi/linux/vcs*.h $(kernel_include)/uapi/linux
-	install -m 644 $(top)/include/Makefile.module $(kernel_include)
+	install -m 644 $(top)/include/Makefile.* $(kernel_include)
 	for file in $(sample_files); do install -D -m 644 $(top)/$$file $(src)/$$file || exit; done
 	sed -e 's,@prefix@,$(PREFIX),' -e 's,@libdir@,$(LIBDIR),' \
 		-e 's,@version@,$(version),' \

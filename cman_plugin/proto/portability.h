@@ -15,10 +15,9 @@
 #include <linux/string.h>
 #include <linux/types.h>
 #include <linux/vcs_provider.h>
-#include <linux/version.h>
 
 /* Linux 6.12 moved asm/unaligned.h to linux/unaligned.h. */
-#if LINUX_VERSION_CODE >= KERNEL_VERSION(6, 12, 0)
+#ifdef VCS_HAVE_UNALIGNED_H
 #include <linux/unaligned.h>
 #else
 #include <asm/unaligned.h>

@@ -8,7 +8,6 @@
 
 #include <linux/blkdev.h>
 #include <linux/module.h>
-#include <linux/version.h>
 
 /* The type of the attribute argument of module_attribute.show(). */
 #define minigfs_attr_ptr						\
@@ -21,7 +20,7 @@
 
 struct minigfs_bdev {
 	struct block_device *dev;
-#if LINUX_VERSION_CODE >= KERNEL_VERSION(6, 9, 0)
+#ifdef VCS_HAVE_BDEV_FILE
 	struct file *file;
 #endif
 };
@@ -29,12 +28,12 @@ struct minigfs_bdev {
 /* Open the device exclusively, which prevents any other mount of it on this node. */
 static inline int minigfs_bdev_open(struct minigfs_bdev *bdev, const char *path, void *holder)
 {
-#if LINUX_VERSION_CODE >= KERNEL_VERSION(6, 9, 0)
+#ifdef VCS_HAVE_BDEV_FILE
 	bdev->file = bdev_file_open_by_path(path, BLK_OPEN_READ | BLK_OPEN_WRITE, holder, NULL);
 	if (IS_ERR(bdev->file))
 		return PTR_ERR(bdev->file);
 	bdev->dev = file_bdev(bdev->file);
-#elif LINUX_VERSION_CODE >= KERNEL_VERSION(6, 5, 0)
+#elif defined(VCS_HAVE_BLK_MODE)
 	bdev->dev = blkdev_get_by_path(path, BLK_OPEN_READ | BLK_OPEN_WRITE, holder, NULL);
 #else
 	bdev->dev = blkdev_get_by_path(path, FMODE_READ | FMODE_WRITE | FMODE_EXCL, holder);
@@ -44,9 +43,9 @@ static inline int minigfs_bdev_open(struct minigfs_bdev *bdev, const char *path,
 
 static inline void minigfs_bdev_close(struct minigfs_bdev *bdev, void *holder)
 {
-#if LINUX_VERSION_CODE >= KERNEL_VERSION(6, 9, 0)
+#ifdef VCS_HAVE_BDEV_FILE
 	fput(bdev->file);
-#elif LINUX_VERSION_CODE >= KERNEL_VERSION(6, 5, 0)
+#elif defined(VCS_HAVE_BLK_MODE)
 	blkdev_put(bdev->dev, holder);
 #else
 	blkdev_put(bdev->dev, FMODE_READ | FMODE_WRITE | FMODE_EXCL);

@@ -449,7 +449,7 @@ static void delete_new_path(void)
 	struct device *dev = &new_path.sdev.sdev_dev;
 
 	dev->parent = &new_path.sdev.sdev_gendev;
-#if LINUX_VERSION_CODE < KERNEL_VERSION(6, 4, 0)
+#ifndef VCS_HAVE_SHORT_CLASS_INTERFACE
 	reserve_scsi_interface.remove_dev(dev, &reserve_scsi_interface);
 #else
 	reserve_scsi_interface.remove_dev(dev);

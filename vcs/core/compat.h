@@ -1,20 +1,19 @@
 /* SPDX-License-Identifier: GPL-2.0-only */
-/* Compatibility wrappers for the supported kernel versions. */
+/* Compatibility wrappers for the supported kernels; see include/Makefile.compat. */
 #ifndef _VCS_COMPAT_H
 #define _VCS_COMPAT_H
 
 #include <linux/kobject.h>
-#include <linux/version.h>
 #include <net/genetlink.h>
 #include <net/net_namespace.h>
 
 /* In newer kernels, linux/kernel.h no longer includes linux/hex.h. */
-#if LINUX_VERSION_CODE >= KERNEL_VERSION(6, 12, 0)
+#ifdef VCS_HAVE_HEX_H
 #include <linux/hex.h>
 #endif
 
 /* Since 6.2 the namespace callbacks of a kobj_type take a const kobject. */
-#if LINUX_VERSION_CODE < KERNEL_VERSION(6, 2, 0)
+#ifndef VCS_HAVE_CONST_KOBJECT
 #define vcs_kobj_const
 #else
 #define vcs_kobj_const const
@@ -30,10 +29,10 @@ static inline vcs_kobj_ns_ptr vcs_kobj_ns(struct net *net)
 				     net ? &net->ns : NULL, net);
 }
 
-/* Since 6.7 the attributes of a dump are in an embedded struct genl_info. */
+/* Since 6.6 the attributes of a dump are in an embedded struct genl_info. */
 static inline struct nlattr **vcs_dump_attrs(struct netlink_callback *cb)
 {
-#if LINUX_VERSION_CODE < KERNEL_VERSION(6, 7, 0)
+#ifndef VCS_HAVE_GENL_INFO_DUMP
 	return genl_dumpit_info(cb)->attrs;
 #else
 	return genl_dumpit_info(cb)->info.attrs;
@@ -41,14 +40,14 @@ static inline struct nlattr **vcs_dump_attrs(struct netlink_callback *cb)
 }
 
 /* Since 6.2 pre_doit() and post_doit() take a struct genl_split_ops. */
-#if LINUX_VERSION_CODE < KERNEL_VERSION(6, 2, 0)
+#ifndef VCS_HAVE_GENL_SPLIT_OPS
 #define vcs_genl_op genl_ops
 #else
 #define vcs_genl_op genl_split_ops
 #endif
 
 /* Since 6.10 __assign_str() takes only the field name; __string() records the source. */
-#if LINUX_VERSION_CODE < KERNEL_VERSION(6, 10, 0)
+#ifndef VCS_HAVE_SHORT_ASSIGN_STR
 #define vcs_trace_assign(dst, src) __assign_str(dst, src)
 #else
 #define vcs_trace_assign(dst, src) __assign_str(dst)

@@ -78,8 +78,6 @@ typedef unsigned int fmode_t;
 /* An undefined option is 0 in an #if. */
 #define IS_ENABLED(option)	(option)
 #define CONFIG_KUNIT		1
-#define KERNEL_VERSION(a, b, c)	(((a) << 16) + ((b) << 8) + (c))
-#define LINUX_VERSION_CODE	KERNEL_VERSION(6, 1, 0)
 #define KBUILD_MODNAME		"vcs"
 
 /* Numbers */
