@@ -14,15 +14,15 @@ unavailable()
 	exit 3
 }
 
-# open_suite SUITE: update the suite's package lists, and lock them until the script exits.
+# open_suite SUITE [ARCH]: update the suite's package lists, and lock them until the script exits.
 open_suite()
 {
 	local mirror
 
-	suite=$1
+	suite=$1 arch=${2-amd64}
 	[ "$(dpkg --print-architecture 2>/dev/null)" = amd64 ] || unavailable "requires Debian amd64"
 	[ -e "$keyring" ] || unavailable "the package debian-archive-keyring is missing"
-	apt=$(cache_dir)/apt-$suite
+	apt=$(cache_dir)/apt-$suite${2+-$2}
 	mkdir -p "$apt/state/lists/partial" "$apt/cache/archives/partial"
 	exec 9>"$apt/lock"
 	flock 9
@@ -46,6 +46,7 @@ suite_apt()
 {
 	"$@" -qq -o Dir::Etc::sourcelist="$apt/sources.list" -o Dir::Etc::sourceparts=/dev/null \
 		-o Dir::State="$apt/state" -o Dir::State::status=/dev/null \
+		-o APT::Architecture="$arch" -o APT::Architectures="$arch" \
 		-o Dir::Cache="$apt/cache" -o APT::Sandbox::User=root 2>>"$apt/log" 9>&-
 }
 

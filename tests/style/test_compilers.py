@@ -1,7 +1,8 @@
 # SPDX-License-Identifier: GPL-2.0-only
-"""The code compiles without warnings: gcc, sparse, clang and other kernels."""
+"""The code compiles without warnings: gcc, sparse, clang, other kernels and arm64."""
 
 import os
+import pathlib
 import platform
 import re
 
@@ -90,13 +91,37 @@ def test_userspace_with_clang(tree=TOP):
         if is_userspace(tree, name) or name.startswith('cman_plugin/proto/'))))
 
 
-@pytest.mark.parametrize('suite', [
-    suite for suite in ('bookworm', 'trixie', 'sid')
-    if suite != platform.freedesktop_os_release().get('VERSION_CODENAME')])
-def test_modules_for_another_debian_kernel(suite):
+def run_or_skip(script, *arguments):
     try:
-        support.run(support.SCRIPTS / 'newer-modules', suite)
+        return support.run(support.SCRIPTS / script, *arguments)
     except support.CommandFailed as error:
         if error.status == support.EXIT_UNAVAILABLE:
             pytest.skip(error.output.splitlines()[-1])
         raise
+
+
+@pytest.mark.parametrize('suite', [
+    suite for suite in ('bookworm', 'trixie', 'sid')
+    if suite != platform.freedesktop_os_release().get('VERSION_CODENAME')])
+def test_modules_for_another_debian_kernel(suite):
+    run_or_skip('newer-modules', suite)
+
+
+def test_modules_and_tools_for_arm64():
+    modules, tools = map(pathlib.Path, run_or_skip('arm64-build').split()[-2:])
+    for path in (modules / 'vcs/vcs.ko', modules / 'reserve_plugin/vcs_reserve.ko',
+                 tools / 'vcsctl', tools / 'vcs-corosyncd', tools / 'vcs-guestd'):
+        assert 'AArch64' in support.run('readelf', '-h', path)
+
+
+def test_tools_need_no_function_of_glibc_2_36():
+    """Debian has no release with glibc 2.35, so compare the imports with the replacements."""
+    support.make('tools')
+    tools = support.BUILD / 'tools'
+    symbols = support.run('nm', '-D', '--undefined-only', tools / 'lib/libvcs.so',
+                          *tools.glob('vcs*'))
+    new = set(re.findall(r'(\w+)@GLIBC_2\.(?:3[6-9]|[4-9]\d)$', symbols, re.MULTILINE))
+    replaced = re.findall(r'^\w+ (\w+)\(', (TOP / 'tools/lib/libc_compat.c').read_text(),
+                          re.MULTILINE)
+    # Newer headers redirect some old functions to these.
+    assert {name for name in new if not name.startswith('__isoc23_')} == set(replaced)
