@@ -1,10 +1,14 @@
 /* SPDX-License-Identifier: GPL-2.0-only OR LGPL-2.1-or-later */
 /*
- * Names of the UAPI enum values, shared by the kernel and the tools. Each macro expands to the
- * initializers of a string array. Include <linux/vcs.h> first.
+ * Strings that the kernel and the tools share. Each *_NAMES macro expands to the initializers of an
+ * array with the names of a UAPI enum. Include <linux/vcs.h> first.
  */
 #ifndef _VCS_NAMES_H
 #define _VCS_NAMES_H
+
+/* The reasons of a pre-quorum fence: of one incarnation, and of all incarnations of a node. */
+#define VCS_PREQUORUM_REASON_ONE	"required to remove the node from the cluster"
+#define VCS_PREQUORUM_REASON_ALL	"required for the remaining members to continue"
 
 #define VCS_STATE_NAMES \
 	[VCS_CLUSTER_LOADING] = "loading", \

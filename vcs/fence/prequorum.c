@@ -23,6 +23,7 @@
  */
 #include <linux/export.h>
 #include <linux/sched/mm.h>
+#include <vcs_names.h>
 
 #include "core/event.h"
 #include "prequorum.h"
@@ -210,8 +211,7 @@ const struct vcs_prequorum *vcs_prequorum_find_storage_fenced(struct vcs_fencing
 
 static const char *prequorum_reason(const struct vcs_prequorum *pq)
 {
-	return pq->incarnation ? "required to remove the node from the cluster" :
-				 "required for the remaining members to continue";
+	return pq->incarnation ? VCS_PREQUORUM_REASON_ONE : VCS_PREQUORUM_REASON_ALL;
 }
 
 void vcs_prequorum_info_locked(struct vcs_prequorum *pq, struct vcs_fence_info *info)

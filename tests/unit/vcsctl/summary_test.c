@@ -4,6 +4,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <time.h>
+#include "../../../include/vcs_names.h"
 #include "vcsctl/status/summary.h"
 #include "test.h"
 
@@ -202,12 +203,15 @@ static void fence_is_either_running_or_blocked(void **state)
 	print_summary("{" MEMBER ONE_OF_THREE ", 'waiting_for': 'quorum'}");
 	assert_shown("; fencing is blocked until there is quorum\n");
 	assert_null(strstr(output, "is fencing it"));
+	assert_null(strstr(output, "fence confirm"));
 
-	/* A pre-quorum fence has a request although there is no quorum. */
-	json_object_set_new(json_array_get(summary.fences, 0), "request", json_integer(7));
+	/* A pre-quorum fence runs without quorum, and has no request between its attempts. */
+	json_object_set_new(json_array_get(summary.fences, 0), "reason",
+			    json_string(VCS_PREQUORUM_REASON_ALL));
 	print_summary("{" MEMBER ONE_OF_THREE ", 'waiting_for': 'quorum'}");
 	assert_shown("; node1 is fencing it\n");
 	assert_shown("; recovery is blocked until");
+	assert_shown("vcsctl fence confirm");
 	assert_null(strstr(output, "fencing is blocked"));
 }
 

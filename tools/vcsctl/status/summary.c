@@ -8,6 +8,7 @@
 #include <stdarg.h>
 #include <stdio.h>
 #include <time.h>
+#include "../../../include/vcs_names.h"
 #include "lib/direct_io.h"
 #include "vcsctl/node_name.h"
 #include "summary.h"
@@ -342,6 +343,14 @@ static const char *fence_method_status_text(const struct summary *s, const json_
 	return strcmp(state, "degraded") ? "ready" : "degraded";
 }
 
+static bool fence_is_prequorum(const json_t *fence)
+{
+	const char *reason = vcs_json_str(fence, "reason");
+
+	return !strcmp(reason, VCS_PREQUORUM_REASON_ONE) ||
+	       !strcmp(reason, VCS_PREQUORUM_REASON_ALL);
+}
+
 /* Without quorum, only a pre-quorum fence runs, and the actor of any other fence is idle. */
 static void append_fence_activity(const struct summary *s, char *text, const json_t *fence)
 {
@@ -351,7 +360,7 @@ static void append_fence_activity(const struct summary *s, char *text, const jso
 		text_append(text, "; confirmed by an administrator");
 	else if (!actor)
 		text_append(text, "; no member can fence it");
-	else if (vcs_json_true(s->cluster, "quorate") || vcs_json_int(fence, "request"))
+	else if (vcs_json_true(s->cluster, "quorate") || fence_is_prequorum(fence))
 		text_append(text, "; %s is fencing it", node_label(s->ctl, cluster_name(s), actor));
 	else if (lacks_votes_for_quorum(s->cluster))
 		text_append(text, "; fencing is blocked until there is quorum");
@@ -563,7 +572,7 @@ static bool advise_on_cause(const struct summary *s, const char *cause, char *te
 	return true;
 }
 
-static bool advise_on_pending_fence(const struct summary *s, char *text)
+static bool advise_on_pending_fence(const struct summary *s, bool only_prequorum, char *text)
 {
 	const json_t *fence;
 	char cause[32];
@@ -571,7 +580,8 @@ static bool advise_on_pending_fence(const struct summary *s, char *text)
 
 	json_array_foreach(s->fences, i, fence) {
 		snprintf(cause, sizeof(cause), "fence:%" PRId64, vcs_json_int(fence, "nodeid"));
-		if (fence_is_pending(fence) && !fence_is_confirmed(fence))
+		if (fence_is_pending(fence) && !fence_is_confirmed(fence) &&
+		    (!only_prequorum || fence_is_prequorum(fence)))
 			return advise_on_cause(s, cause, text);
 	}
 	return false;
@@ -658,16 +668,21 @@ static bool advise_on_silent_nodes(const struct summary *s, char *text)
 	return nr;
 }
 
-/* An inquorate two-node cluster may have enough votes, and be waiting only for a fence. */
+/*
+ * An inquorate cluster may be waiting only for a fence: if it has two nodes, or if the nodes that
+ * wait to join would restore its quorum.
+ */
 static void advise_on_quorum(const struct summary *s, char *text)
 {
 	const char *provider = vcs_json_str(s->cluster, "provider");
 
 	/* In a partition of two nodes, each of them advises powering off the other. */
-	if (!lacks_votes_for_quorum(s->cluster) && advise_on_pending_fence(s, text)) {
+	if (!lacks_votes_for_quorum(s->cluster) && advise_on_pending_fence(s, false, text)) {
 		text_append(text, "; if only the network has failed, repair the network instead");
 		return;
 	}
+	if (advise_on_pending_fence(s, true, text))
+		return;
 	if (!strcmp(provider, "userbridge"))
 		text_append(text, "bring the missing nodes back; see \"corosync-quorumtool\"");
 	else if (strcmp(provider, "cman"))
@@ -729,7 +744,7 @@ static void advise_next_step(const struct summary *s, char *text)
 		advise_on_quorum(s, text);
 	if (*text || advise_on_cause(s, cause, text) || !cluster_in_state(c, "member"))
 		return;
-	if (!advise_on_pending_fence(s, text) && !advise_start_fence_daemon(s, text) &&
+	if (!advise_on_pending_fence(s, false, text) && !advise_start_fence_daemon(s, text) &&
 	    !advise_start_dlmd(s, text))
 		advise_on_absent_node(s, text);
 }
