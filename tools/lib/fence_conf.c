@@ -174,6 +174,11 @@ static const struct section *find_section_for_node(const struct config *config, 
 	return section ? section : &config->defaults;
 }
 
+bool config_is_witness(const struct config *config, const char *cluster, uint32_t nodeid)
+{
+	return find_section_for_node(config, cluster, nodeid)->witness == 1;
+}
+
 struct target *config_target(const struct config *config, const char *cluster, uint32_t nodeid)
 {
 	const struct section *section = find_section_for_node(config, cluster, nodeid);
@@ -456,13 +461,15 @@ static bool add_devices(struct target *target, const struct section *section,
 {
 	const struct section *defaults = &config->defaults;
 
+	*error->text = '\0';
+	if (section->witness == 1)
+		return false;
 	if (section->nr_levels)
 		return add_devices_from_levels(target, section, section, config, error);
 	if (!section->own.agent && defaults->nr_levels)
 		return add_devices_from_levels(target, defaults, section, config, error);
 	if (section->own.agent || defaults->own.agent)
 		return add_unnamed_device(target, section, config, error);
-	*error->text = '\0';
 	return false;
 }
 

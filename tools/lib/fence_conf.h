@@ -48,6 +48,8 @@ struct section {
 	unsigned int line;
 	int retries;
 	int retry_delay;	/* in seconds */
+	int witness;		/* if 1, the node only votes, and has no fence device */
+	unsigned int nr_keys;
 	struct device own;	/* device settings without a "NAME." prefix */
 	size_t nr_devices;
 	struct device *devices;	/* per-device settings, written as NAME.key */
@@ -83,6 +85,7 @@ struct target {
 
 #define CONFIG_MSG_READABLE	"readable by other users, which exposes its passwords; chmod 600 it"
 #define CONFIG_MSG_DUPLICATE	"%s has the same fence device: give each node its own address or plug"
+#define CONFIG_MSG_WITNESS	"a cluster that fences with reservations cannot have a witness"
 #define CONFIG_MSG_CYCLE	"ignoring method=cycle: it prevents the agent from confirming that the node was powered off"
 
 /* Returns @path as an absolute path, which the caller frees. */
@@ -94,6 +97,11 @@ void config_free(struct config *config);
 bool config_serves(const struct config *config, const char *cluster);
 const struct section *config_find_section(const struct config *config,
 					  const char *cluster, uint32_t nodeid);
+/*
+ * Returns true if the node is declared to be a witness. That only excuses its lack of a fence
+ * device. It never completes a fence, so a wrong declaration cannot cause two writers.
+ */
+bool config_is_witness(const struct config *config, const char *cluster, uint32_t nodeid);
 /* Returns NULL if the node has no fence device. Free the result with target_free(). */
 struct target *config_target(const struct config *config, const char *cluster, uint32_t nodeid);
 void target_free(struct target *target);

@@ -58,6 +58,7 @@ static void section_init(struct section *section, int line)
 	section->line = line;
 	section->retries = CONFIG_UNSET;
 	section->retry_delay = CONFIG_UNSET;
+	section->witness = CONFIG_UNSET;
 	device_init(&section->own, line);
 }
 
@@ -158,7 +159,7 @@ static int fail_unknown_key(struct parser *p, const char *key)
 
 	if (p->section)
 		section_keys = p->section->nodeid ?
-			"level, plug, retries, retry_delay, " :
+			"level, plug, retries, retry_delay, witness, " :
 			"level, retries, retry_delay, ";
 	else if (!p->device)
 		keys = "clusters and parallel";
@@ -233,6 +234,9 @@ static int parse_node_or_default_key(struct parser *p, const char *key, const ch
 {
 	struct section *section = p->section;
 
+	section->nr_keys++;
+	if (!strcmp(key, "witness") && section->nodeid)
+		return set_number(p, &section->witness, key, value, 0, 1);
 	if (!strcmp(key, "retries"))
 		return set_number(p, &section->retries, key, value, 0, 10000);
 	if (!strcmp(key, "retry_delay"))
@@ -379,6 +383,12 @@ static int check_section(struct parser *p, const struct section *section)
 	if (!section->nodeid)
 		return 0;
 	p->file.line = section->line;
+	if (section->witness == 1 && section->nr_keys > 1)
+		return parse_error(p,
+				   "a witness has no fence device: delete either \"witness\" or the other keys of [node %u]",
+				   section->nodeid);
+	if (section->witness == 1)
+		return 0;
 	return parse_error(p, "no agent is set in [node %u] or in [default]", section->nodeid);
 }
 

@@ -330,9 +330,11 @@ static const char *load_config_for_cluster(struct fenced *f, const char *cluster
 }
 
 /* Returns NULL, or the reason why this daemon cannot fence the node. */
-static const char *reason_cannot_fence(struct fenced *f, const char *cluster,
+static const char *reason_cannot_fence(struct fenced *f, const char *cluster, uint32_t nodeid,
 				       const struct target *target)
 {
+	if (config_is_witness(f->config, cluster, nodeid))
+		return "it is a witness, which has no fence device: start it, or confirm it is off";
 	if (!target)
 		return "no agent is configured for this node in fence.conf";
 	if (target->duplicate_nodeid)
@@ -400,7 +402,8 @@ static const struct job_ops job_ops = {
 static void fence_op_start(struct fenced *f, const struct vcs_fence_request *req,
 			   struct target *target, const char *config_error)
 {
-	const char *reason = config_error ?: reason_cannot_fence(f, req->cluster, target);
+	const char *reason = config_error ?:
+			     reason_cannot_fence(f, req->cluster, req->nodeid, target);
 	struct fence_op *op;
 
 	log_text(LOG_NOTICE, "%s: fencing node %u (%s)", req->cluster, req->nodeid, req->reason);

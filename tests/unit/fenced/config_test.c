@@ -30,6 +30,20 @@ static struct config *parse_valid(const char *text)
 	return config;
 }
 
+static void witness_does_not_inherit_the_default_device(void **state)
+{
+	struct config *config = parse_valid("[default]\nagent = /bin/a\n[node 3]\nwitness = 1\n"
+					    "[node 4]\nwitness = 0\n");
+	struct target *target = config_target(config, "x", 4);
+
+	assert_true(config_is_witness(config, "x", 3));
+	assert_null(config_target(config, "x", 3));
+	assert_false(config_is_witness(config, "x", 4));
+	assert_non_null(target);
+	target_free(target);
+	config_free(config);
+}
+
 static void node_inherits_default(void **state)
 {
 	struct config *config = parse_valid("# comment\n"
@@ -237,6 +251,8 @@ static const struct {
 	{ NODE "option.x=\001\n", "f:3: \"option.x\": the value contains a control character" },
 	{ "[node 3]\nagent=fence_x\n", "f:2: agent: expected an absolute path" },
 	{ "[node 3]\nplug=1\n", "f:1: no agent is set in [node 3]" },
+	{ NODE "witness=1\n", "f:1: a witness has no fence device" },
+	{ NODE "[default]\nwitness=1\n", "f:4: unknown key \"witness\" in [default]" },
 	{ "[default]\nplug=1\n",
 	  "f:2: unknown key \"plug\" in [default]: valid keys are level, retries" },
 	{ "[daemon]\nspeed=1\n",
@@ -400,6 +416,7 @@ int main(void)
 {
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test(node_inherits_default),
+		cmocka_unit_test(witness_does_not_inherit_the_default_device),
 		cmocka_unit_test(method_cycle_is_ignored),
 		cmocka_unit_test(unlisted_node_uses_default),
 		cmocka_unit_test(node_without_agent_is_unknown),

@@ -114,6 +114,8 @@ static void digest_add_fence_target(struct digest_builder *builder, const struct
 	struct target *target = config_target(config, cluster, nodeid);
 	size_t i;
 
+	if (config_is_witness(config, cluster, nodeid))
+		digest_add(builder, CONFIG_ITEM_DEVICES, "%u witness", nodeid);
 	for (i = 0; target && i < target->nr_devices; i++)
 		digest_add_device(builder, target, i);
 	target_free(target);

@@ -8,6 +8,7 @@
 #include "lib/fence_conf.h"
 #include "lib/fence_distrust.h"
 #include "lib/file.h"
+#include "lib/group_members.h"
 #include "lib/reserved_disks.h"
 #include "vcsctl/fence/fence_test.h"
 #include "vcsctl/fence/reserve_test.h"
@@ -132,6 +133,40 @@ static void check_report_fence_device(void *arg, const struct device_status *res
 		     "fence device%s%s: %s%s", name ? " " : "", name ?: "", result->text, advice);
 }
 
+struct witness_use {
+	uint32_t nodeid;
+	char group[VCS_LISTENER_NAME_MAX + 1];	/* a group that the witness is in, or "" */
+};
+
+static void find_group_of_witness(const struct group_member *member, void *arg)
+{
+	struct witness_use *use = arg;
+
+	if (member->nodeid == use->nodeid &&
+	    strncmp(member->group, DISTRUST_GROUP_PREFIX, strlen(DISTRUST_GROUP_PREFIX)))
+		snprintf(use->group, sizeof(use->group), "%s", member->group);
+}
+
+/* The core fences a failed node only if it was in a group, which a witness must therefore avoid. */
+static void check_witness(struct check *check, uint32_t nodeid)
+{
+	const char *label = check_node_label(check, nodeid);
+	struct witness_use use = { .nodeid = nodeid };
+
+	if (check->cluster)
+		group_members_walk(check->conf->cluster, find_group_of_witness, &use);
+	if (check->conf->disks)
+		check_report(check, CHECK_FAIL, label,
+			     CONFIG_MSG_WITNESS "; give the node access to the disks, and delete \"witness\" from %s",
+			     check->conf->fence_path);
+	else if (*use.group)
+		check_report(check, CHECK_FAIL, label,
+			     "is a witness, but takes part in the group %s. If it fails, recovery will wait for a fence that cannot succeed. Stop and disable vcs-dlmd and all other cluster services on it, except vcs@%s",
+			     use.group, check->conf->cluster);
+	else
+		check_report(check, CHECK_OK, label, "is a witness, and needs no fence device");
+}
+
 static void check_fence_devices(struct check *check, const struct config *config)
 {
 	const struct conf *conf = check->conf;
@@ -144,6 +179,10 @@ static void check_fence_devices(struct check *check, const struct config *config
 	if (!targets)
 		exit(vcsctl_fail(VCSCTL_ERROR, "out of memory"));
 	for (node = conf->nodes; node < conf->nodes + conf->nr_nodes; node++) {
+		if (config_is_witness(config, conf->cluster, node->nodeid)) {
+			check_witness(check, node->nodeid);
+			continue;
+		}
 		if (node == check->self)
 			continue;
 		target = config_target(config, conf->cluster, node->nodeid);

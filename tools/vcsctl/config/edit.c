@@ -184,8 +184,8 @@ static struct config *fence_conf_parse_text(const struct conf *conf, char *text,
 }
 
 /*
- * Returns the ID of a node that has no fence device, or 0 if every node has one. A node lacks a
- * device if fence.conf sets "plug" only for other nodes.
+ * Returns the ID of a node that needs a fence device but has none, or 0. A node lacks a device if
+ * fence.conf sets "plug" only for other nodes.
  */
 static uint32_t find_unfenceable_node(const struct conf *conf, const struct config *config)
 {
@@ -194,7 +194,7 @@ static uint32_t find_unfenceable_node(const struct conf *conf, const struct conf
 
 	for (i = 0; i < conf->nr_nodes; i++) {
 		target = config_target(config, conf->cluster, conf->nodes[i].nodeid);
-		if (!target)
+		if (!target && !config_is_witness(config, conf->cluster, conf->nodes[i].nodeid))
 			return conf->nodes[i].nodeid;
 		target_free(target);
 	}

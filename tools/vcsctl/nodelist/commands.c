@@ -13,6 +13,7 @@ struct add_args {
 	struct host host;
 	uint32_t nodeid;
 	uint32_t votes;
+	bool is_witness;
 	json_t *fence;		/* the node's fence.conf sections; NULL if it needs none */
 };
 
@@ -63,13 +64,25 @@ static uint32_t nodelist_total_votes(const struct nodelist *nodelist)
 	return votes;
 }
 
-static unsigned int nodelist_count_other_nodes(const struct nodelist *nodelist, uint32_t nodeid)
+static bool node_is_witness(const struct conf *conf, uint32_t nodeid)
+{
+	char error[CONFIG_ERROR_MAX];
+	struct config *config = config_load(conf->fence_path, error);
+	bool is_witness = config && config_is_witness(config, conf->cluster, nodeid);
+
+	config_free(config);
+	return is_witness;
+}
+
+/* Returns the number of nodes, other than @nodeid, that may mount a filesystem. */
+static unsigned int count_other_storage_nodes(const struct change *change, uint32_t nodeid)
 {
 	const struct nodelist_entry *node;
 	unsigned int nr = 0;
 
-	nodelist_for_each(node, nodelist)
-		nr += node->state != VCS_NODELIST_TOMBSTONE && node->nodeid != nodeid;
+	nodelist_for_each(node, &change->nodelist)
+		nr += node->state != VCS_NODELIST_TOMBSTONE && node->nodeid != nodeid &&
+		      !node_is_witness(&change->conf, node->nodeid);
 	return nr;
 }
 
@@ -141,6 +154,9 @@ static void node_add_print_next_steps(struct change *change, const struct add_ar
 
 	change_printf(change, "Added %s as node %u of %s. Quorum is now %u of %u votes.\n", host,
 		      args->nodeid, cluster, change->nodelist.two_node ? 1 : votes / 2 + 1, votes);
+	if (args->is_witness)
+		change_printf(change, "%s is a witness: it votes, but must not use the storage.\n",
+			      host);
 	change_print_offline_nodes(change, args->nodeid);
 	if (args->fence && change->conf.no_key)
 		change_printf(change,
@@ -148,18 +164,18 @@ static void node_add_print_next_steps(struct change *change, const struct add_ar
 	if (change_is_member(change, args->nodeid))
 		return;
 	change_printf(change,
-		      "Install the packages on the new node. Then run these commands on this host\n"
-		      "(omit vcs-dlmd if you do not use GFS2):\n"
+		      "Install the packages on the new node. Then run these commands on this host%s:\n"
 		      "  scp -p " CONF_DIR "/%s.* %s%s%s%s%s:" CONF_DIR "/\n"
-		      "  ssh %s systemctl enable --now vcs@%s vcs-dlmd@%s\n",
+		      "  ssh %s systemctl enable --now vcs@%s%s%s\n",
+		      args->is_witness ? "" : "\n(omit vcs-dlmd if you do not use GFS2)",
 		      cluster, has_fence_conf ? change->conf.fence_path : "",
 		      has_fence_conf ? " " : "", bracket ? "[" : "", host, bracket ? "]" : "", host,
-		      cluster, cluster);
+		      cluster, args->is_witness ? "" : " vcs-dlmd@", args->is_witness ? "" : cluster);
 	if (!nodelist_find(&change->nodelist, args->nodeid)->votes)
 		change_printf(change,
 			      "After it has joined, give it a vote:\n  vcsctl node set %s %s votes=1\n",
 			      cluster, host);
-	if (has_fence_conf)
+	if (has_fence_conf && !args->is_witness)
 		change_printf(change, "Test its fence device before putting it into service:\n"
 				      "  vcsctl fence test %s %s\n", cluster, host);
 }
@@ -174,11 +190,14 @@ static int add_node(struct change *change, struct add_args *args)
 	 * node would be inquorate until the new node joins.
 	 */
 	args->votes = nodelist_total_votes(&change->nodelist) > 1;
+	args->is_witness = node_is_witness(&change->conf, args->nodeid);
+	if (!ret && args->is_witness && change->conf.disks)
+		ret = vcsctl_fail(VCSCTL_USAGE,
+				  CONFIG_MSG_WITNESS "; add a node that has access to the disks");
 	ret = ret ?: change_apply(change, node_add_edit_nodelist, args);
-	ret = ret   ?:
-		      journals_ensure(change->conf.cluster,
-				      nodelist_count_other_nodes(&change->nodelist, args->nodeid) +
-					      1);
+	if (!ret && !args->is_witness)
+		ret = journals_ensure(change->conf.cluster,
+				      count_other_storage_nodes(change, args->nodeid) + 1);
 	if (!ret)
 		node_add_print_next_steps(change, args);
 	json_decref(args->fence);
@@ -216,7 +235,8 @@ const struct vcsctl_cmd cmd_node_add = {
 "If the cluster has several links, append the other addresses after commas.\n"
 "First add the node's section to fence.conf on this host. The command copies the\n"
 "section to all nodes, and adds journals as needed to each GFS2 filesystem that\n"
-"is mounted on this host.\n"
+"is mounted on this host. For a node that only votes, the section consists of\n"
+"the line \"witness = 1\".\n"
 "\n",
 	.run = node_add_main,
 };
@@ -345,15 +365,9 @@ static void remove_print_warning(struct change *change, const struct remove_args
 
 static int remove_prompt_forced(struct change *change, const struct remove_args *args)
 {
-	static const char expected[] = "all others are off";
-	const char *input;
-	char line[64];
-
 	vcsctl_require_terminal(change->ctl);
 	remove_print_warning(change, args);
-	input = vcsctl_prompt("\nType \"all others are off\" to continue: ", line, sizeof(line));
-	return input && !strcmp(input, expected) ? VCSCTL_OK :
-		vcsctl_fail(VCSCTL_ERROR, "removal cancelled; nothing was removed");
+	return change_prompt_others_are_off();
 }
 
 static int remove_verify_off(struct change *change, const struct remove_args *args)

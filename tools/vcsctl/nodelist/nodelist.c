@@ -366,6 +366,16 @@ int change_set_link(struct change *change, struct nodelist *nodelist, struct nod
 	return change_check_address_is_unique(change, nodelist, node, link);
 }
 
+int change_prompt_others_are_off(void)
+{
+	char line[64];
+	const char *input = vcsctl_prompt("\nType \"all others are off\" to continue: ", line,
+					  sizeof(line));
+
+	return input && !strcmp(input, "all others are off") ? VCSCTL_OK :
+		vcsctl_fail(VCSCTL_ERROR, "cancelled; nothing was changed");
+}
+
 void change_printf(const struct change *change, const char *fmt, ...)
 {
 	va_list ap;

@@ -117,6 +117,8 @@ int change_set_address(struct change *change, struct nodelist *nodelist,
 /* Assign @addr to one of the links 1 to 3 of @node, unless it is in use. Returns an exit code. */
 int change_set_link(struct change *change, struct nodelist *nodelist, struct nodelist_entry *node,
 		    unsigned int link, const struct link_addr *addr);
+/* Ask the administrator to assert that all missing nodes are off. Returns an exit code. */
+int change_prompt_others_are_off(void);
 /* Like printf(), but silent with --json. */
 void change_printf(const struct change *change, const char *fmt, ...)
 	__attribute__((format(printf, 2, 3)));

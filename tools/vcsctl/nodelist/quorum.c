@@ -59,10 +59,7 @@ static int check_all_silent_nodes_are_named(struct change *change,
 
 static int force_prompt(struct change *change, const struct missing_nodes *missing)
 {
-	static const char expected[] = "all others are off";
 	const struct nodelist_entry *node;
-	const char *input;
-	char line[64];
 
 	vcsctl_require_terminal(change->ctl);
 	fprintf(stderr, "%s will continue without a majority of its nodes:\n",
@@ -77,9 +74,7 @@ static int force_prompt(struct change *change, const struct missing_nodes *missi
 		"\nIf one of the missing nodes keeps running, data will be LOST OR CORRUPTED.\n"
 		"If nodes were added to the cluster while this host was down, they are missing\n"
 		"from the list above. They must also be off.\n");
-	input = vcsctl_prompt("\nType \"all others are off\" to continue: ", line, sizeof(line));
-	return input && !strcmp(input, expected) ? VCSCTL_OK :
-		vcsctl_fail(VCSCTL_ERROR, "cancelled; nothing was changed");
+	return change_prompt_others_are_off();
 }
 
 static int force_edit(struct change *change, struct nodelist *nodelist, void *missing)

@@ -1,0 +1,130 @@
+# SPDX-License-Identifier: GPL-2.0-only
+"""Two nodes with GFS2 and a witness, which has a vote but no fence device."""
+
+import pytest
+
+from stack import configuration, gfs2
+from stack.cluster import Cluster
+
+pytestmark = [pytest.mark.slow, pytest.mark.lab(**gfs2.NEEDS, persistent=True, providers=['cman'],
+                                                portable=False)]
+
+STORAGE_NODES = 1, 2
+WITNESS = 3
+
+
+def start_with_witness(lab):
+    """Add the witness to a running two-node cluster, as the manual describes."""
+    cluster = Cluster(lab)
+    first = lab.hosts[1]
+    cluster.prepare()
+    files = configuration.create(lab, STORAGE_NODES, 'profile = real')
+    for node in cluster.select(STORAGE_NODES):
+        configuration.install(node.host, files)
+        configuration.start_unit(node.host)
+    configuration.wait_members(first, list(STORAGE_NODES))
+    gfs2.start_dlmd(cluster, *STORAGE_NODES)
+    filesystem = gfs2.Gfs2(cluster)
+    filesystem.mkfs(2)
+    filesystem.mount(*STORAGE_NODES)
+
+    first.run(f"printf '[node {WITNESS}]\\nwitness = 1\\n' >>{configuration.FENCE_CONF}")
+    output = first.run(f'exec vcsctl node add lab node3={lab.hosts[WITNESS].address}', 120)
+    assert 'node3 is a witness' in output
+    assert not [word for word in ('journal', 'vcs-dlmd', 'fence test') if word in output]
+    paths = first.run(f'ls /etc/vcs/lab.* {configuration.FENCE_CONF}').split()
+    configuration.install(lab.hosts[WITNESS], {path: first.read_bytes(path) for path in paths})
+    configuration.start_unit(lab.hosts[WITNESS])
+    cluster.wait_members(lab.nodeids)
+    lab.run_on_all('exec sync')
+    return cluster, filesystem
+
+
+def restart(cluster, *nodeids):
+    """Boot these nodes, with the fence.conf that they have stored."""
+    cluster.lab.boot(*nodeids)
+    for node in cluster.select(nodeids):
+        fence_conf = node.host.read_bytes(configuration.FENCE_CONF)
+        node.prepare()
+        configuration.install(node.host, {configuration.FENCE_CONF: fence_conf})
+        configuration.start_unit(node.host)
+
+
+def fence_attempts(lab, nodeid):
+    return lab.events.find(rf'^off {nodeid}\b', source='power')
+
+
+def test_either_the_witness_or_a_storage_node_may_fail(lab):
+    cluster, filesystem = start_with_witness(lab)
+    for node in cluster:
+        assert 'is a witness, and needs no fence device' in node.vcsctl('check', 120)[1]
+
+    lab.hosts[WITNESS].kill()
+    cluster.wait_members(STORAGE_NODES)
+    filesystem.write_on_all(STORAGE_NODES)
+    # A new group would wait for any pending fence.
+    filesystem.unmount(*STORAGE_NODES)
+    filesystem.mount(*STORAGE_NODES)
+    restart(cluster, WITNESS)
+    cluster.wait_members(lab.nodeids)
+
+    # Without a witness, the node with the lower ID would win although it is the isolated one.
+    filesystem.leave_entry_in_journal(1)
+    since = lab.cursor()
+    lab.network.partition([1], [2, WITNESS])
+    cluster.wait_fenced(1, since)
+    filesystem.write_on_all([2])
+    filesystem.verify(2)
+    assert not fence_attempts(lab, 2) and not fence_attempts(lab, WITNESS)
+
+
+def test_witness_that_mounts_is_never_assumed_to_be_off(lab):
+    """The declaration is wrong, so the cluster must wait, and say why."""
+    cluster, filesystem = start_with_witness(lab)
+    filesystem.unmount(2)
+    gfs2.start_dlmd(cluster, WITNESS)
+    filesystem.mount(WITNESS)
+    cluster[1].vcsctl_must_fail('check', 'is a witness, but takes part in the group dlm')
+
+    filesystem.write_on_all([WITNESS])
+    lab.hosts[WITNESS].kill()
+    writer = filesystem.start_writer(1, 'survivor', 'shared', count=3)
+    configuration.wait_output(lab.hosts[1], 'status', 'last attempt')
+    assert 'witness' in cluster[1].vcsctl('status')[1]
+    assert not filesystem.synced_writes('survivor')
+    lab.hosts[1].run('exec vcsctl fence confirm lab node3 --yes', 120)
+    writer.result()
+    filesystem.verify(1)
+    assert not fence_attempts(lab, WITNESS)
+
+
+def test_cluster_starts_without_the_witness_after_a_confirmation(lab):
+    cluster, filesystem = start_with_witness(lab)
+    # Until a host has recorded that all nodes were members, its next start waits for all.
+    lab.run_on_all(f'until grep -qF {lab.hosts[WITNESS].address} /var/lib/vcs/lab.bootstrapped; '
+                   'do sleep 5; done', timeout=120)
+    for host in lab.hosts.values():
+        host.kill()
+    restart(cluster, *STORAGE_NODES)
+    configuration.wait_output(lab.hosts[1], 'status', 'vcsctl fence confirm node3', 180)
+    lab.hosts[1].run('exec vcsctl fence confirm lab node3 --yes', 120)
+    gfs2.start_dlmd(cluster, *STORAGE_NODES)
+    filesystem.mount(*STORAGE_NODES)
+    filesystem.write_on_all(STORAGE_NODES)
+
+
+def test_witness_is_confirmed_off_after_a_second_failure(lab):
+    """The missing witness might know a decision that the survivor has missed (safety.rst, P7)."""
+    cluster, filesystem = start_with_witness(lab)
+    lab.hosts[WITNESS].kill()
+    cluster.wait_members(STORAGE_NODES)
+    lab.hosts[2].kill()
+    since = lab.cursor()
+    restart(cluster, 2)
+    # A reboot does not count as a fence.
+    cluster.wait_fenced(2, since)
+    restart(cluster, 2)
+    configuration.wait_output(lab.hosts[1], 'status', 'vcsctl fence confirm node3')
+    lab.hosts[1].run('exec vcsctl fence confirm lab node3 --yes', 120)
+    configuration.wait_members(lab.hosts[2], list(STORAGE_NODES))
+    filesystem.write_on_all([1])
