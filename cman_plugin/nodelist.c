@@ -124,6 +124,7 @@ static void copy_node_entries_locked(const struct cman_engine *engine,
 		node->votes = nodes->node[i].votes;
 		node->state = nodes->node[i].state;
 		node->has_stored = !!(stored & cman_bit(i));
+		node->outdated = nodes->node[i].outdated && !node->has_stored;
 	}
 }
 

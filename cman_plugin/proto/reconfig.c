@@ -244,6 +244,9 @@ static int reconfig_prepare_forced(struct cman_sm *sm, struct cman_nodelist *nex
 	}
 	cman_for_each(i, cman_eligible_nodes(next) & ~staying)
 		next->node[i].outdated = true;
+	/* Outdated nodes may not have stored an unfinished addition either (safety.rst, T5). */
+	if (cman_outdated_nodes(next) && (cman_eligible_nodes(next) & ~sm->eligible))
+		return -EHOSTDOWN;
 	if (!members_can_decode_nodelist(sm, sm->members & staying, next))
 		return -EPROTONOSUPPORT;
 	next->version = (version & ~1ULL) + FORCED_VERSION_STEP;

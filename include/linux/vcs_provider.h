@@ -28,6 +28,7 @@ struct vcs_nodelist_ops;
  * @votes: quorum votes
  * @state: private to vcs_cman; all nodes of a join request count as active
  * @has_stored: private to vcs_cman
+ * @outdated: private to vcs_cman
  * @link_state: private to vcs_cman
  */
 struct vcs_nodelist_entry {
@@ -36,6 +37,7 @@ struct vcs_nodelist_entry {
 	u32 votes;
 	enum vcs_nodelist_state state;
 	bool has_stored;
+	bool outdated;
 	u8 link_state[VCS_LINKS_MAX];
 };
 

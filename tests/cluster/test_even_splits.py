@@ -75,6 +75,8 @@ def test_forced_quorum_lets_the_other_half_continue(lab):
     cluster[3].vcsctl_must_fail('quorum force lab node1 --yes', 'node2 sends no heartbeats either')
     assert 'vcsctl node set lab node2 votes=1' in lab.hosts[3].run(f'exec vcsctl {FORCE}', 120)
     filesystem.write_on_all([3, 4])
+    lab.hosts[3].run(f"printf '[node 4]\\nretry_delay = 2\\n' >>{configuration.FENCE_CONF}")
+    cluster[3].vcsctl_must_fail('node set lab node4 fence', 'until node1 has rejoined')
 
     lab.power.set_mode('normal')
     restart(cluster, 1, 2)
@@ -82,6 +84,7 @@ def test_forced_quorum_lets_the_other_half_continue(lab):
         configuration.wait_members(lab.hosts[nodeid], [1, 2, 3, 4])
         lab.hosts[3].run(f'exec vcsctl node set lab node{nodeid} votes=1')
     assert cluster[1].query('status')['tie_breaker'] == 1
+    lab.hosts[3].run('exec vcsctl node set lab node4 fence')
     gfs2.start_dlmd(cluster, 1, 2)
     filesystem.mount(1, 2)
     filesystem.write_on_all()

@@ -128,3 +128,45 @@ def test_witness_is_confirmed_off_after_a_second_failure(lab):
     lab.hosts[1].run('exec vcsctl fence confirm lab node3 --yes', 120)
     configuration.wait_members(lab.hosts[2], list(STORAGE_NODES))
     filesystem.write_on_all([1])
+
+
+def test_witness_and_a_storage_node_fail_together(lab):
+    cluster, filesystem = start_with_witness(lab)
+    since = lab.cursor()
+    for nodeid in 2, WITNESS:
+        lab.hosts[nodeid].kill()
+    restart(cluster, 2, WITNESS)
+    cluster.wait_fenced(2, since)
+    restart(cluster, 2)
+    configuration.wait_output(lab.hosts[1], 'status', 'power it off, then confirm')
+
+    lab.hosts[WITNESS].kill()
+    # One confirmation ends the incarnation that was a member, and one all later ones.
+    for reason in 'to remove the node', 'for the remaining members':
+        configuration.wait_output(lab.hosts[1], 'fence list -j', reason)
+        lab.poll(lambda: not cluster[1].vcsctl('fence confirm lab node3 --yes', 120)[0],
+                 what='the confirmation to be accepted')
+    configuration.wait_members(lab.hosts[2], list(STORAGE_NODES))
+    filesystem.write_on_all([1])
+    restart(cluster, WITNESS)
+    cluster.wait_members(lab.nodeids)
+
+
+def test_witness_does_not_fence_the_last_storage_node(lab):
+    cluster, filesystem = start_with_witness(lab)
+    filesystem.unmount(2)
+    lab.hosts[1].run('exec vcsctl node remove lab node2 --yes', 120)
+    cluster[1].vcsctl_must_fail('check', 'is a witness for only one other node')
+
+    since = lab.cursor()
+    lab.network.partition([1], [WITNESS])
+    cluster[1].wait_event('quorum', since, quorate=False)
+    # Longer than the fence delay.
+    lab.sleep(15)
+    assert not fence_attempts(lab, 1)
+    lab.network.heal()
+    cluster[1].wait_event('quorum', since, quorate=True)
+    lab.hosts[1].run('exec vcsctl node set lab node3 votes=0', 120)
+    lab.hosts[WITNESS].kill()
+    cluster.wait_members([1])
+    filesystem.write_on_all([1])

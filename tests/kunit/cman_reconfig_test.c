@@ -237,6 +237,21 @@ static void no_node_is_added_after_forced_quorum_test(struct kunit *test)
 	KUNIT_EXPECT_EQ(test, cman_outdated_nodes(&w->nodes[0].sm->config.nodes), 0);
 }
 
+/* T5: nodes 2 and 3 fail before they have stored the nodelist that adds node 4. */
+static void quorum_is_not_forced_during_an_addition_test(struct kunit *test)
+{
+	struct sm_world *w = formed_world(test, 3);
+
+	KUNIT_ASSERT_EQ(test, set_state(w, 0, BIT(3), CMAN_NODE_ACTIVE, false), 0);
+	sm_ticks(w, WAIT);
+	KUNIT_ASSERT_EQ(test, version_of(w, 0), 1);
+	w->nodes[1].off = true;
+	w->nodes[2].off = true;
+	run_ticks(w, 2 * WAIT);
+	KUNIT_EXPECT_EQ(test, set_votes(w, 0xe, 0, true), -EHOSTDOWN);
+	KUNIT_EXPECT_EQ(test, set_state(w, 0, 0xe, CMAN_NODE_REMOVED, true), 0);
+}
+
 /* Node 1 cannot know whether the others have formed a cluster and fenced it. */
 static void formation_after_forced_quorum_waits_for_all_test(struct kunit *test)
 {
@@ -787,6 +802,7 @@ static struct kunit_case cman_reconfig_cases[] = {
 	KUNIT_CASE(force_with_two_node_test),
 	KUNIT_CASE(quorate_cluster_ignores_force_test),
 	KUNIT_CASE(no_node_is_added_after_forced_quorum_test),
+	KUNIT_CASE(quorum_is_not_forced_during_an_addition_test),
 	KUNIT_CASE(formation_after_forced_quorum_waits_for_all_test),
 	KUNIT_CASE(older_member_prevents_new_fields_test),
 	KUNIT_CASE(force_refuses_live_node_test),

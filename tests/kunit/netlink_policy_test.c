@@ -240,7 +240,7 @@ static void unlisted_attr_test(struct kunit *test)
 		  { A(CLUSTER), A(PROVIDER), A(OPTIONS), A(KEY), A(NODE), A(NODELIST_BLOB) } },
 		{ vcs_nodelist_entry_nl_policy,
 		  { A(NODEID), A(ADDRESS), A(PORT), A(VOTES), A(NODELIST_STATE), A(HAS_STORED),
-		    A(LINK) } },
+		    A(LINK), A(OUTDATED) } },
 		{ vcs_nodelist_link_nl_policy, { A(LINK_NUMBER), A(ADDRESS), A(LINK_STATE) } },
 		{ vcs_set_nodelist_nl_policy,
 		  { A(CLUSTER), A(CONFIG_VERSION), A(TWO_NODE), A(NR_KEYS), A(USER_DATA),

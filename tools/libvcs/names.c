@@ -115,6 +115,7 @@ static const struct vcs_attr_info core_attrs[] = {
 	ATTR(LINK_NUMBER, "link_number", U32),
 	ATTR_ENUM(LINK_STATE, "link_state", ENUM, link_state_names),
 	ATTR(FAILURE_TIMEOUT_MS, "failure_timeout_ms", U32),
+	ATTR(OUTDATED, "outdated", BOOL),
 };
 
 const struct vcs_attr_info *vcs_attr_info(unsigned int type)

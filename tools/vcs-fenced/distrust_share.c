@@ -165,12 +165,23 @@ static void end_expired_announcements(uint64_t expired_by_ms)
 	}
 }
 
+static uint32_t local_nodeid(const char *cluster)
+{
+	char local[16];
+
+	file_read_line(local, sizeof(local), "/sys/cluster/%s/local_node", cluster);
+	return strtoul(local, NULL, 10);
+}
+
 static void announce_distrust_record(struct fenced *f, const char *cluster, uint32_t nodeid,
 				     const struct device *device, const char *incarnation,
 				     bool cleared)
 {
 	char name[VCS_LISTENER_NAME_MAX + 1];
 
+	/* A witness that failed while it was in the group would have to be fenced. */
+	if (config_is_witness(f->config, cluster, local_nodeid(cluster)))
+		return;
 	snprintf(name, sizeof(name), DISTRUST_GROUP_PREFIX "%u:%016" PRIx64 ":%s%s", nodeid,
 		 device_address_digest(device), incarnation, cleared ? CLEARED_SUFFIX : "");
 	start_or_extend_announcement(f->loop, cluster, name);
@@ -225,10 +236,7 @@ void distrust_announce_stored(struct fenced *f)
 /* Returns true if @nodeid is this node, which never fences itself or distrusts its own devices. */
 static bool is_local_node(const char *cluster, uint32_t nodeid)
 {
-	char local[16];
-
-	file_read_line(local, sizeof(local), "/sys/cluster/%s/local_node", cluster);
-	return strtoul(local, NULL, 10) == nodeid;
+	return local_nodeid(cluster) == nodeid;
 }
 
 static void import_distrust_record(const struct exchange *exchange, uint32_t sender,

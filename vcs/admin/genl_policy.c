@@ -31,6 +31,7 @@ const struct nla_policy vcs_nodelist_entry_nl_policy[VCS_A_MAX + 1] = {
 	[VCS_A_NODELIST_STATE] = NLA_POLICY_MAX(NLA_U32, 2),
 	[VCS_A_HAS_STORED] = { .type = NLA_FLAG, },
 	[VCS_A_LINK] = NLA_POLICY_NESTED(vcs_nodelist_link_nl_policy),
+	[VCS_A_OUTDATED] = { .type = NLA_FLAG, },
 };
 
 const struct nla_policy vcs_join_nl_policy[VCS_A_MAX + 1] = {

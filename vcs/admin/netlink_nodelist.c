@@ -184,7 +184,8 @@ static bool put_node(struct sk_buff *skb, const struct vcs_nodelist_entry *node)
 	    (port && nla_put_u16(skb, VCS_A_PORT, port)) ||
 	    nla_put_u32(skb, VCS_A_VOTES, node->votes) ||
 	    nla_put_u32(skb, VCS_A_NODELIST_STATE, node->state) ||
-	    (node->has_stored && nla_put_flag(skb, VCS_A_HAS_STORED)))
+	    (node->has_stored && nla_put_flag(skb, VCS_A_HAS_STORED)) ||
+	    (node->outdated && nla_put_flag(skb, VCS_A_OUTDATED)))
 		return false;
 	for (link = 0; link < VCS_LINKS_MAX; link++)
 		if (node->addr[link].ss_family && !put_link(skb, node, link))

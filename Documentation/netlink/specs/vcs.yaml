@@ -912,6 +912,12 @@ attribute-sets:
           selects the timing of the join options.
         checks:
           max: failure-timeout-max-ms
+      -
+        name: outdated
+        type: flag
+        doc: |
+          The node lost its votes when quorum was forced, and may still use an
+          earlier nodelist. Ignored in a request.
   -
     name: nodelist-entry
     subset-of: vcs
@@ -930,6 +936,8 @@ attribute-sets:
         name: has-stored
       -
         name: link
+      -
+        name: outdated
   -
     name: nodelist-link
     subset-of: vcs

@@ -142,8 +142,7 @@ static void find_group_of_witness(const struct group_member *member, void *arg)
 {
 	struct witness_use *use = arg;
 
-	if (member->nodeid == use->nodeid &&
-	    strncmp(member->group, DISTRUST_GROUP_PREFIX, strlen(DISTRUST_GROUP_PREFIX)))
+	if (member->nodeid == use->nodeid)
 		snprintf(use->group, sizeof(use->group), "%s", member->group);
 }
 
@@ -159,6 +158,10 @@ static void check_witness(struct check *check, uint32_t nodeid)
 		check_report(check, CHECK_FAIL, label,
 			     CONFIG_MSG_WITNESS "; give the node access to the disks, and delete \"witness\" from %s",
 			     check->conf->fence_path);
+	else if (check->conf->nr_nodes == 2 && conf_node(check->conf, nodeid)->votes)
+		check_report(check, CHECK_FAIL, label,
+			     "is a witness for only one other node, which therefore depends on it; run \"vcsctl node set %s votes=0\", or add a node",
+			     check_node_arg(check, nodeid));
 	else if (*use.group)
 		check_report(check, CHECK_FAIL, label,
 			     "is a witness, but takes part in the group %s. If it fails, recovery will wait for a fence that cannot succeed. Stop and disable vcs-dlmd and all other cluster services on it, except vcs@%s",

@@ -255,6 +255,9 @@ int fence_sections_export(const struct conf *conf, uint32_t nodeid, json_t **sec
 	}
 	if (!config)
 		ret = vcsctl_fail(VCSCTL_USAGE, "%s", error);
+	else if (conf->disks && config_is_witness(config, conf->cluster, nodeid))
+		ret = vcsctl_fail(VCSCTL_USAGE,
+				  CONFIG_MSG_WITNESS "; use a node that has access to the disks");
 	else if (duplicate)
 		ret = vcsctl_fail(VCSCTL_USAGE, "%s, %s: " CONFIG_MSG_DUPLICATE, conf->fence_path,
 				  conf_section_label(conf, nodeid).text,

@@ -64,16 +64,6 @@ static uint32_t nodelist_total_votes(const struct nodelist *nodelist)
 	return votes;
 }
 
-static bool node_is_witness(const struct conf *conf, uint32_t nodeid)
-{
-	char error[CONFIG_ERROR_MAX];
-	struct config *config = config_load(conf->fence_path, error);
-	bool is_witness = config && config_is_witness(config, conf->cluster, nodeid);
-
-	config_free(config);
-	return is_witness;
-}
-
 /* Returns the number of nodes, other than @nodeid, that may mount a filesystem. */
 static unsigned int count_other_storage_nodes(const struct change *change, uint32_t nodeid)
 {
@@ -82,7 +72,7 @@ static unsigned int count_other_storage_nodes(const struct change *change, uint3
 
 	nodelist_for_each(node, &change->nodelist)
 		nr += node->state != VCS_NODELIST_TOMBSTONE && node->nodeid != nodeid &&
-		      !node_is_witness(&change->conf, node->nodeid);
+		      !change_is_witness(change, node->nodeid);
 	return nr;
 }
 
@@ -190,10 +180,7 @@ static int add_node(struct change *change, struct add_args *args)
 	 * node would be inquorate until the new node joins.
 	 */
 	args->votes = nodelist_total_votes(&change->nodelist) > 1;
-	args->is_witness = node_is_witness(&change->conf, args->nodeid);
-	if (!ret && args->is_witness && change->conf.disks)
-		ret = vcsctl_fail(VCSCTL_USAGE,
-				  CONFIG_MSG_WITNESS "; add a node that has access to the disks");
+	args->is_witness = change_is_witness(change, args->nodeid);
 	ret = ret ?: change_apply(change, node_add_edit_nodelist, args);
 	if (!ret && !args->is_witness)
 		ret = journals_ensure(change->conf.cluster,
@@ -543,6 +530,19 @@ struct set_args {
 	json_t *fence;
 };
 
+/* A cluster of outdated nodes would fence through the previous device (safety.rst, T5). */
+static int check_no_node_is_outdated(struct change *change, const struct nodelist *nodelist)
+{
+	const struct nodelist_entry *node;
+
+	nodelist_for_each(node, nodelist)
+		if (node->outdated)
+			return vcsctl_fail(VCSCTL_ERROR,
+					   "cannot change a fence device until %s has rejoined or is removed, because that node was missing when quorum was forced",
+					   change_node_name(change, node->nodeid));
+	return VCSCTL_OK;
+}
+
 static int node_set_edit_nodelist(struct change *change, struct nodelist *nodelist, void *arg)
 {
 	const struct set_args *args = arg;
@@ -555,6 +555,9 @@ static int node_set_edit_nodelist(struct change *change, struct nodelist *nodeli
 	if (args->has_votes)
 		node->votes = args->votes;
 	if (args->has_fence) {
+		/* The device of a missing node may have to be replaced before it can return. */
+		if (!node->outdated && check_no_node_is_outdated(change, nodelist))
+			return VCSCTL_ERROR;
 		change_attach_fence_sections(change, nodelist, node->nodeid, args->fence);
 		/* Reset the measured fence delay, because the new device may be slower. */
 		nodelist->fence_delay_ms = 0;
@@ -603,8 +606,12 @@ static void node_set_print_fence_devices(struct change *change, uint32_t nodeid)
 	struct target *target = config ? config_target(config, change->conf.cluster, nodeid) : NULL;
 	size_t i, j;
 
-	change_printf(change, "All members now fence %s with the settings from this node:\n",
-		      change_node_name(change, nodeid));
+	if (change_is_witness(change, nodeid))
+		change_printf(change, "%s is now a witness, and has no fence device.\n",
+			      change_node_name(change, nodeid));
+	else
+		change_printf(change, "All members now fence %s with the settings from this node:\n",
+			      change_node_name(change, nodeid));
 	for (i = 0; target && i < target->nr_devices; i++) {
 		const struct device *device = &target->devices[i];
 

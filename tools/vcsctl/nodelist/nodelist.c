@@ -8,6 +8,7 @@
 #include <string.h>
 #include <unistd.h>
 #include "lib/clock.h"
+#include "lib/fence_conf.h"
 #include "lib/text.h"
 #include "vcsctl/config/edit.h"
 #include "vcsctl/membership/join.h"
@@ -40,6 +41,7 @@ static void nodelist_parse_entry(const struct vcs_message *message, void *arg)
 	node->votes = vcs_message_u32(message, VCS_A_VOTES);
 	node->state = vcs_message_u32(message, VCS_A_NODELIST_STATE);
 	node->has_stored = vcs_message_bool(message, VCS_A_HAS_STORED);
+	node->outdated = vcs_message_bool(message, VCS_A_OUTDATED);
 	attr_copy(message, VCS_A_PORT, &node->port, sizeof(node->port));
 	len = attr_copy(message, VCS_A_ADDRESS, &node->addr, sizeof(node->addr));
 	node->family = len == sizeof(node->addr) ? AF_INET6 : AF_INET;
@@ -386,6 +388,27 @@ void change_printf(const struct change *change, const char *fmt, ...)
 	va_end(ap);
 }
 
+bool change_is_witness(const struct change *change, uint32_t nodeid)
+{
+	char error[CONFIG_ERROR_MAX];
+	struct config *config = config_load(change->conf.fence_path, error);
+	bool is_witness = config && config_is_witness(config, change->conf.cluster, nodeid);
+
+	config_free(config);
+	return is_witness;
+}
+
+static bool nodelist_has_witness(const struct change *change, const struct nodelist *nodelist)
+{
+	const struct nodelist_entry *node;
+
+	nodelist_for_each(node, nodelist)
+		if (node->state != VCS_NODELIST_TOMBSTONE &&
+		    change_is_witness(change, node->nodeid))
+			return true;
+	return false;
+}
+
 static bool nodelist_has_two_voters(const struct nodelist *nodelist)
 {
 	const struct nodelist_entry *node;
@@ -440,8 +463,11 @@ static int change_submit(struct change *change, struct nodelist *next)
 	const struct vcs_error *e = vcs_client_error(change->ctl->client);
 	const struct nodelist *cur = &change->nodelist;
 
-	/* Set two_node if there will be two voters, unless two voters already run without it. */
-	next->two_node = nodelist_has_two_voters(next) &&
+	/*
+	 * Set two_node if there will be two voters, unless two voters already run without it. A
+	 * witness cannot be fenced, so it would win every fence race against the other node.
+	 */
+	next->two_node = nodelist_has_two_voters(next) && !nodelist_has_witness(change, next) &&
 			 (cur->two_node || !nodelist_has_two_voters(cur));
 	switch (-nodelist_set(change->ctl, change->conf.cluster, next, change->force)) {
 	case 0:
@@ -464,6 +490,11 @@ static int change_submit(struct change *change, struct nodelist *next)
 		return vcsctl_fail(VCSCTL_INQUORATE,
 				   "%s is not quorate, so the nodelist cannot be changed; start more nodes. If half or more of the nodes are permanently lost, see \"vcsctl node remove -h\"",
 				   change->conf.cluster);
+	case EHOSTDOWN:
+		if (!change->force)
+			return vcsctl_fail_error(e);
+		return vcsctl_fail(VCSCTL_ERROR,
+				   "a node was being added when quorum was lost, and the missing nodes might not fence it; start the missing nodes, or remove them with \"vcsctl node remove --powered-off\"");
 	case ENOLINK:
 		if (change->force)
 			return vcsctl_fail(VCSCTL_ERROR,
