@@ -58,7 +58,10 @@ static bool is_from_nodelist_addr(const struct cman_engine *engine,
 	return cman_remote_find_link(&engine->remotes[packet->index], packet->from) < VCS_LINKS_MAX;
 }
 
-/* Send @ctl to @addr, or on all links if @packet, which caused it, has a nodelist address. */
+/*
+ * Send @ctl in response to @packet. If @packet came from one of the sender's nodelist addresses,
+ * send @ctl on all links to that node. Otherwise, send it to @addr.
+ */
 static void ctl_send(struct cman_engine *engine, const struct cman_packet *packet,
 		     const union cman_addr *addr, const struct cman_ctl *ctl)
 {

@@ -168,7 +168,7 @@ static int set_problem_locked(const struct vcs_reserve_problem *arg)
 	return 0;
 }
 
-static int dispatch_relock(unsigned int command, union ioctl_arg *arg)
+static int dispatch_ioctl_relock(unsigned int command, union ioctl_arg *arg)
 {
 	switch (command) {
 	case VCS_RESERVE_GET_LEASE:
@@ -200,7 +200,7 @@ static long reserve_ioctl(struct file *file, unsigned int command, unsigned long
 	if (size && copy_from_user(&arg, user, size))
 		return -EFAULT;
 	mutex_lock(&reserve_lock);
-	ret = dispatch_relock(command, &arg);
+	ret = dispatch_ioctl_relock(command, &arg);
 	mutex_unlock(&reserve_lock);
 	if (!ret && _IOC_DIR(command) & _IOC_READ && copy_to_user(user, &arg, size))
 		return -EFAULT;

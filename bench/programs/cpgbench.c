@@ -50,10 +50,10 @@ static void on_deliver(cpg_handle_t handle, const struct cpg_name *group,
 		end_ns = now_ns();
 }
 
-static void on_group(cpg_handle_t handle, const struct cpg_name *group,
-		     const struct cpg_address *member_list, size_t nr_members,
-		     const struct cpg_address *left, size_t nr_left,
-		     const struct cpg_address *joined, size_t nr_joined)
+static void on_confchg(cpg_handle_t handle, const struct cpg_name *group,
+		       const struct cpg_address *member_list, size_t nr_members,
+		       const struct cpg_address *left, size_t nr_left,
+		       const struct cpg_address *joined, size_t nr_joined)
 {
 	(void)handle;
 	(void)group;
@@ -75,7 +75,7 @@ static void join_group(void)
 {
 	cpg_callbacks_t callbacks = {
 		.cpg_deliver_fn = on_deliver,
-		.cpg_confchg_fn = on_group,
+		.cpg_confchg_fn = on_confchg,
 	};
 	struct cpg_name name = { .length = 8, .value = "cpgbench" };
 

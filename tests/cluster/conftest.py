@@ -146,7 +146,7 @@ def configurations(node):
                 released.append(changed)
             yield name, Configuration(changed, provider, variant, tier)
     if tiers:
-        raise ValueError(f'{node.nodeid} has no configuration {list(tiers)}')
+        raise ValueError(f'{node.nodeid}: unknown configurations in the "also" marker: {list(tiers)}')
 
 
 def pytest_generate_tests(metafunc):

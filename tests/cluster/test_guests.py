@@ -217,9 +217,9 @@ def paused_guest_fails_over(lab, hosts):
         virsh resume resumed
         virsh snapshot-create-as resumed --disk-only --no-metadata --diskspec hda,file=/run/new''')
     lab.hosts[3].kill()
-    assert not wait_failover(hosts, 'moved', 3), 'moved does not fail over'
+    assert not wait_failover(hosts, 'moved', 3), 'guest "moved" did not fail over'
     hosts.wait_count('moved', [1, 2], run=2)
-    assert 'did not save' in wait_failover(hosts, 'resumed', 3), 'resumed uses its old image'
+    assert 'did not save' in wait_failover(hosts, 'resumed', 3), '"resumed" used its old image'
 
 
 def unfinished_block_job_blocks_the_restart(lab, hosts):

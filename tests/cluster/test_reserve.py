@@ -199,7 +199,7 @@ def test_fifty_disks_are_fenced_in_parallel(lab):
 @pytest.mark.release
 @pytest.mark.lab(disk_size=50 * DISK_MIB, mode='realtime')
 def test_fifty_disks_are_fenced_in_real_time(lab):
-    """A measurement, which --capture=no shows."""
+    """Measure the time from the new view to the fence. Run with --capture=no to see it."""
     fence_on_fifty_disks(lab)
 
 

@@ -65,7 +65,10 @@ static void submit_queue_full_test(struct kunit *test)
 	KUNIT_EXPECT_EQ(test, w->actions.result, -EMSGSIZE);
 }
 
-/* A message from before a daemon restart is decided, so its sequence number is taken. */
+/*
+ * If a message submitted before a daemon restart is decided after the restart, the next message
+ * must not reuse its sequence number.
+ */
 static void sequence_after_restart_test(struct kunit *test)
 {
 	struct sm_world *w = sm_world_formed(test, 3, false);

@@ -229,7 +229,7 @@ static int call(unsigned int command, void *arg)
 	int ret;
 
 	mutex_lock(&reserve_lock);
-	ret = dispatch_relock(command, arg);
+	ret = dispatch_ioctl_relock(command, arg);
 	mutex_unlock(&reserve_lock);
 	return ret;
 }

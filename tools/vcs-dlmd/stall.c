@@ -5,9 +5,10 @@
 #define RETRY_LATE_MS	1500
 
 /*
- * A replay can wait for the lock of a log, or for a freeze mutex. A second replay that holds the
- * mutex holds the lock of the log too, except for a moment. So if every log has been unlocked
- * repeatedly during the wait, a freeze has the mutex. Busy logs are rarely all unlocked at once.
+ * A blocked replay waits for sd_log_flush_lock or sd_freeze_mutex; its stack does not show which.
+ * If another replay holds the mutex, that replay also holds sd_log_flush_lock, except briefly. So
+ * if each filesystem's sd_log_flush_lock was seen free repeatedly during the wait, a freeze holds
+ * the mutex. Track each filesystem separately: under load, the locks are rarely all free at once.
  */
 static bool replay_waits_for_freeze(const struct stall_monitor *monitor)
 {

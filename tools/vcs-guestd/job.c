@@ -721,7 +721,7 @@ void job_run(struct job_context *ctx)
 	if (job->kind == JOB_SCAN)
 		job_scan(&w);
 	else if (job->kind == JOB_ERASE)
-		store_erase(&w.shared, job->guest.name, job->error);
+		store_mark_removed(&w.shared, job->guest.name, job->error);
 	else
 		run_libvirt_job(&w);
 	/* A query is the first job after every change of the domain. */

@@ -71,7 +71,7 @@ void store_update_header(const struct shared_mounts *shared, const struct guest 
 /* Syncs libvirt's directory of persistent definitions, so that they survive a power failure. */
 void store_fsync_libvirt_dir(void);
 /* Renames the guest file to NAME.xml.removed. Deleting it could lose the only definition. */
-bool store_erase(const struct shared_mounts *shared, const char *name, char *error);
+bool store_mark_removed(const struct shared_mounts *shared, const char *name, char *error);
 
 /* Returns the NUL-terminated contents of a file, to be freed, or NULL with errno set. */
 char *store_read_file(const char *path, struct stat *status);

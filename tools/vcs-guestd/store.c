@@ -353,7 +353,7 @@ void store_update_header(const struct shared_mounts *shared, const struct guest 
 	close(fd);
 }
 
-bool store_erase(const struct shared_mounts *shared, const char *name, char *error)
+bool store_mark_removed(const struct shared_mounts *shared, const char *name, char *error)
 {
 	char path[PATH_MAX], new_path[PATH_MAX + 8];
 	int left = store_find(shared, name, path);

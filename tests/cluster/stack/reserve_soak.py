@@ -256,8 +256,8 @@ class StallObserver:
             job = self.lab.hosts[nodeid].start('exec vcsctl status lab')
             self.lab.wait_until(lambda job=job: not job.running, 60, 'vcsctl status')
             answered = self.lab.now()
-            # When a cause has ended, the writers still queue for their locks. So the answer
-            # counts if the same stall outlasts it by as much as a recovery may take.
+            # Writers still wait for their locks briefly after a wait cause has cleared. Check
+            # the status output only if the same stall persists WRITES_AFTER_VIEW seconds later.
             self.lab.sleep(WRITES_AFTER_VIEW)
             if self._oldest_line(nodeid) == last_line:
                 self._judge(nodeid, answered, last_line, job.text())

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: GPL-2.0-only
-/* Which of the group members that the core reports count for direct I/O (safety.rst, D5). */
+/* Tests that direct_io_query() ignores members that have departed (safety.rst, D5). */
 #include "lib/direct_io.h"
 #include "lib/dlm_group.h"
 #include "fake_kernel.h"

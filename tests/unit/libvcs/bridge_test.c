@@ -408,11 +408,11 @@ static void error_has_text_and_attribute(void **state)
 	member = fake_sent_attr(VCS_UB_A_MEMBER);
 
 	/* The same request has its attributes at the same offsets. */
-	fake_push_error(-EINVAL, "MEMBER: needs more", offset_of(member));
+	fake_push_error(-EINVAL, "MEMBER: attribute missing", offset_of(member));
 	assert_int_equal(vcs_bridge_publish_view(bridge, &view), -EINVAL);
 	assert_int_equal(e->err, EINVAL);
 	assert_string_equal(e->attr, "MEMBER");
-	assert_string_equal(e->text, "MEMBER: needs more");
+	assert_string_equal(e->text, "MEMBER: attribute missing");
 
 	fake_push_error(-ERANGE, "integer out of range  ",
 			offset_of(nla_find(nla_data(member), nla_len(member),
@@ -641,7 +641,7 @@ static void deliveries_are_batched(void **state)
 
 	offset = (char *)fake_sent_attr(VCS_UB_A_FROM) - (char *)fake_sent();
 	fake_push_error_of(2, -EPROTO, "FROM: not a member", offset);
-	fake_push_error(-EPROTO, "POSITION: one was left out", 0);
+	fake_push_error(-EPROTO, "POSITION: a message was skipped", 0);
 	assert_int_equal(vcs_bridge_deliver_all(bridge, msgs, 3), -EPROTO);
 	assert_string_equal(vcs_bridge_error(bridge)->attr, "FROM");
 	assert_string_equal(vcs_bridge_error(bridge)->text, "FROM: not a member");
@@ -649,7 +649,7 @@ static void deliveries_are_batched(void **state)
 	/* -EALREADY for one message must not hide the error of another. */
 	fake_push_error_of(3, -EALREADY, "POSITION: delivered", 0);
 	fake_push_error_of(2, -ENOMEM, NULL, 0);
-	fake_push_error(-EPROTO, "POSITION: one was left out", 0);
+	fake_push_error(-EPROTO, "POSITION: a message was skipped", 0);
 	assert_int_equal(vcs_bridge_deliver_all(bridge, msgs, 3), -ENOMEM);
 
 	/* An oversized message fails the whole batch, but does not affect later calls. */

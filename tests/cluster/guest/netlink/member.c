@@ -4,7 +4,7 @@
  * standard input:
  *
  *	hand		from now on, acknowledge stop() and start() only on command
- *	stopped, done	these acknowledgements
+ *	stopped, done	acknowledge stop() and start(), respectively
  *	view		print the view and the quorum state
  *	fence NODEID INCARNATION
  *	send TEXT, flood N, largest, withdraw, leave, quit
