@@ -334,7 +334,7 @@ static const char *reason_cannot_fence(struct fenced *f, const char *cluster, ui
 				       const struct target *target)
 {
 	if (config_is_witness(f->config, cluster, nodeid))
-		return "it is a witness, which has no fence device: power it off, then confirm that";
+		return "a witness has no fence device: power it off, then confirm that";
 	if (!target)
 		return "no agent is configured for this node in fence.conf";
 	if (target->duplicate_nodeid)

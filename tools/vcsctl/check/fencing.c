@@ -156,8 +156,8 @@ static void check_witness(struct check *check, uint32_t nodeid)
 		group_members_walk(check->conf->cluster, find_group_of_witness, &use);
 	if (check->conf->disks)
 		check_report(check, CHECK_FAIL, label,
-			     CONFIG_MSG_WITNESS "; give the node access to the disks, and delete \"witness\" from %s",
-			     check->conf->fence_path);
+			     "%s; give the node access to the disks, and delete \"witness\" from %s",
+			     CONFIG_MSG_WITNESS, check->conf->fence_path);
 	else if (check->conf->nr_nodes == 2 && conf_node(check->conf, nodeid)->votes)
 		check_report(check, CHECK_FAIL, label,
 			     "is a witness for only one other node, which therefore depends on it; run \"vcsctl node set %s votes=0\", or add a node",

@@ -160,7 +160,8 @@ static void node_add_print_next_steps(struct change *change, const struct add_ar
 		      args->is_witness ? "" : "\n(omit vcs-dlmd if you do not use GFS2)",
 		      cluster, has_fence_conf ? change->conf.fence_path : "",
 		      has_fence_conf ? " " : "", bracket ? "[" : "", host, bracket ? "]" : "", host,
-		      cluster, args->is_witness ? "" : " vcs-dlmd@", args->is_witness ? "" : cluster);
+		      cluster, args->is_witness ? "" : " vcs-dlmd@",
+		      args->is_witness ? "" : cluster);
 	if (!nodelist_find(&change->nodelist, args->nodeid)->votes)
 		change_printf(change,
 			      "After it has joined, give it a vote:\n  vcsctl node set %s %s votes=1\n",
@@ -610,7 +611,8 @@ static void node_set_print_fence_devices(struct change *change, uint32_t nodeid)
 		change_printf(change, "%s is now a witness, and has no fence device.\n",
 			      change_node_name(change, nodeid));
 	else
-		change_printf(change, "All members now fence %s with the settings from this node:\n",
+		change_printf(change,
+			      "All members now fence %s with the settings from this node:\n",
 			      change_node_name(change, nodeid));
 	for (i = 0; target && i < target->nr_devices; i++) {
 		const struct device *device = &target->devices[i];
