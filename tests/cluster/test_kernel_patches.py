@@ -355,7 +355,8 @@ def outdate_copy_of_control_lock(cluster, journals=4, mkfs_options=''):
     Node 2 is the master of the control lock. Node 3 has the only copy of the lock's value that the
     DLM would restore, and that copy does not list the journal of node 4.
     """
-    lab, filesystem = cluster.lab, gfs2.Gfs2(cluster)
+    # vcs-dlmd derives from the name which node replays without a delay. It must not be node 3.
+    lab, filesystem = cluster.lab, gfs2.Gfs2(cluster, 'fs')
     filesystem.mkfs(journals, mkfs_options)
     # The first node to mount is the master. Read-only mounts record a journal, but leave it dirty.
     for nodeid in 2, 1:
@@ -364,7 +365,7 @@ def outdate_copy_of_control_lock(cluster, journals=4, mkfs_options=''):
     filesystem.leave_entry_in_journal(4)
 
     # The patched DLM would finish before the lab can react. vcs-dlmd sets a delay of its own.
-    lab.hosts[3].try_run('echo 50 >/sys/kernel/dlm/gfs/recover_done_delay_ms')
+    lab.hosts[3].try_run(f'echo 50 >/sys/kernel/dlm/{filesystem.name}/recover_done_delay_ms')
 
     # For the rest of the DLM's recovery, node 3 needs only node 1. Its next request is lost.
     since = lab.cursor()
