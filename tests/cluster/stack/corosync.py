@@ -50,11 +50,11 @@ class CorosyncNode(UserbridgeNode):
         views = self.views()
         return views[-1][1] if views else []
 
-    def start_dlm_controld(self):
+    def start_dlm_controld(self, protocol='tcp'):
         gfs2.expect_kernel_bugs(self.host)
         gfs2.load_modules(self.host)
         self.host.run(DLM_DIRECTORIES)
-        self.host.put('/etc/dlm/dlm.conf', DLM_CONF + ''.join(
+        self.host.put('/etc/dlm/dlm.conf', f'protocol={protocol}\n' + DLM_CONF + ''.join(
             f'connect lab node={nodeid} port={nodeid}\n' for nodeid in self.cluster.nodeids))
         self.host.start('exec dlm_controld -D >/run/dlm.log 2>&1')
         # The DLM refuses mounts until it knows the local node.

@@ -1,0 +1,71 @@
+# SPDX-License-Identifier: GPL-2.0-only
+"""Measure how long a fault of link 0 stalls GFS2, on VCS and on the conventional stack.
+
+Run with "-s" to see the figures of Documentation/admin/links.rst. Each fault
+gets a new cluster, because a stack may not recover from it.
+"""
+
+import pytest
+
+from stack import gfs2, link_faults
+from stack.cluster import Cluster
+from stack.corosync import CorosyncNode
+from stack.providers import UserbridgeNode
+
+pytestmark = [pytest.mark.release, pytest.mark.lab(**gfs2.NEEDS, links=2, portable=False),
+              pytest.mark.parametrize('fault', link_faults.FAULTS, ids=lambda f: f.__name__)]
+
+FAULT_SECONDS = 30
+
+
+class ActiveLinksNode(UserbridgeNode):
+    """Corosync sends on all links, as the manual recommends."""
+
+    def corosync_conf(self):
+        return super().corosync_conf().replace('transport: knet\n',
+                                               'transport: knet\n    link_mode: active\n')
+
+
+def mount_and_write(cluster):
+    filesystem = gfs2.Gfs2(cluster)
+    filesystem.mkfs()
+    filesystem.mount()
+    filesystem.start_shared_writers()
+    return filesystem
+
+
+def measure(filesystem, fault, stack):
+    """Print the longest stall of a writer; return whether the cluster has survived."""
+    lab = filesystem.lab
+    # Corosync uses a link only after several of its pings have been answered.
+    lab.sleep(10)
+    start_time, since = lab.now(), lab.cursor()
+    with fault(lab, 2, 0):
+        lab.sleep(FAULT_SECONDS)
+    stall = max(filesystem.longest_stall(f'sharer{nodeid}', start_time) for nodeid in lab.nodeids)
+    fenced = lab.events.find('^off', source='power', since=since)
+    print(f'{stack}, {fault.__name__}: stall {stall:.2f} s, fenced: {"yes" if fenced else "no"}')
+    return not fenced and stall < FAULT_SECONDS
+
+
+def test_vcs(lab, fault):
+    link_faults.add_bridges(lab)
+    cluster = Cluster(lab, node_class=ActiveLinksNode if lab.provider is UserbridgeNode else None)
+    cluster.form()
+    gfs2.start_dlmd(cluster)
+    assert measure(mount_and_write(cluster), fault, lab.provider.PROVIDER)
+
+
+@pytest.mark.lab(providers=[], software=CorosyncNode.SOFTWARE)
+def test_dlm_controld_with_sctp(lab, fault):
+    link_faults.add_bridges(lab)
+    lab.run_on_all('exec modprobe sctp', lab.nodeids)
+    cluster = Cluster(lab, node_class=CorosyncNode)
+    cluster.parallel(CorosyncNode.join)
+    cluster.wait_members(lab.nodeids)
+    cluster.parallel(lambda node: node.start_dlm_controld('sctp'))
+    filesystem = mount_and_write(cluster)
+    # Each of the DLM's associations must have both links as paths.
+    associations = lab.hosts[1].read('/proc/net/sctp/assocs')
+    assert all(address in associations for address in lab.hosts[2].addresses), associations
+    measure(filesystem, fault, 'dlm_controld')
