@@ -250,6 +250,8 @@ static void quorum_is_not_forced_during_an_addition_test(struct kunit *test)
 	run_ticks(w, 2 * WAIT);
 	KUNIT_EXPECT_EQ(test, set_votes(w, 0xe, 0, true), -EHOSTDOWN);
 	KUNIT_EXPECT_EQ(test, set_state(w, 0, 0xe, CMAN_NODE_REMOVED, true), 0);
+	run_ticks(w, WAIT);
+	KUNIT_EXPECT_TRUE(test, sm_status_of(&w->nodes[0]).quorate);
 }
 
 /* Node 1 cannot know whether the others have formed a cluster and fenced it. */
