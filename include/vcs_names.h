@@ -6,10 +6,6 @@
 #ifndef _VCS_NAMES_H
 #define _VCS_NAMES_H
 
-/* The reasons of a pre-quorum fence: of one incarnation, and of all incarnations of a node. */
-#define VCS_PREQUORUM_REASON_ONE	"required to remove the node from the cluster"
-#define VCS_PREQUORUM_REASON_ALL	"required for the remaining members to continue"
-
 #define VCS_STATE_NAMES \
 	[VCS_CLUSTER_LOADING] = "loading", \
 	[VCS_CLUSTER_JOINING] = "joining", \

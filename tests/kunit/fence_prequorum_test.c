@@ -486,6 +486,7 @@ static void retry_keeps_age_test(struct kunit *test)
 	KUNIT_EXPECT_EQ(test, 0, fence_member(world, 2));
 	KUNIT_EXPECT_EQ(test, 1, count_listed(node, 2, WORLD_INCARNATION(2), &info));
 	KUNIT_EXPECT_GE(test, info.since_ms, pause_ms);
+	KUNIT_EXPECT_TRUE(test, info.prequorum);
 }
 
 /* A failed fence that is not requested again expires: it cannot be listed or confirmed. */

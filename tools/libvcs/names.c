@@ -116,6 +116,7 @@ static const struct vcs_attr_info core_attrs[] = {
 	ATTR_ENUM(LINK_STATE, "link_state", ENUM, link_state_names),
 	ATTR(FAILURE_TIMEOUT_MS, "failure_timeout_ms", U32),
 	ATTR(OUTDATED, "outdated", BOOL),
+	ATTR(PREQUORUM, "prequorum", BOOL),
 };
 
 const struct vcs_attr_info *vcs_attr_info(unsigned int type)

@@ -239,6 +239,7 @@ static const struct vcs_column fence_columns[] = {
 	{ COLUMN(vcs_fence_info, since_ms, SINCE_MS, U64, "since_ms") },
 	{ COLUMN(vcs_fence_info, request, REQUEST, U64, NULL) },
 	{ COLUMN(vcs_fence_info, left_ms, TIME_LEFT_MS, U32, NULL) },
+	{ COLUMN(vcs_fence_info, prequorum, PREQUORUM, BOOL, NULL) },
 	{ }
 };
 

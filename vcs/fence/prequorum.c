@@ -23,7 +23,6 @@
  */
 #include <linux/export.h>
 #include <linux/sched/mm.h>
-#include <vcs_names.h>
 
 #include "core/event.h"
 #include "prequorum.h"
@@ -211,7 +210,8 @@ const struct vcs_prequorum *vcs_prequorum_find_storage_fenced(struct vcs_fencing
 
 static const char *prequorum_reason(const struct vcs_prequorum *pq)
 {
-	return pq->incarnation ? VCS_PREQUORUM_REASON_ONE : VCS_PREQUORUM_REASON_ALL;
+	return pq->incarnation ? "required to remove the node from the cluster" :
+				 "required for the remaining members to continue";
 }
 
 void vcs_prequorum_info_locked(struct vcs_prequorum *pq, struct vcs_fence_info *info)
@@ -224,6 +224,7 @@ void vcs_prequorum_info_locked(struct vcs_prequorum *pq, struct vcs_fence_info *
 	info->actor = job->cluster->local_nodeid;
 	info->state = job->busy ? VCS_FENCE_CLAIMED : VCS_FENCE_PENDING;
 	info->attempts = job->attempts;
+	info->prequorum = true;
 	info->since_ms = vcs_fence_now_ms() - pq->pending_since_ms;
 	if (job->busy) {
 		info->request = job->request.id;

@@ -918,6 +918,10 @@ attribute-sets:
         doc: |
           The node lost its votes when quorum was forced, and may still use an
           earlier nodelist. Ignored in a request.
+      -
+        name: prequorum
+        type: u8
+        doc: 1 if the provider has requested the fence, which then runs without quorum.
   -
     name: nodelist-entry
     subset-of: vcs
@@ -1134,6 +1138,7 @@ operations:
             - since-ms
             - request
             - time-left-ms
+            - prequorum
     -
       name: get-log
       doc: |

@@ -4,7 +4,6 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <time.h>
-#include "../../../include/vcs_names.h"
 #include "vcsctl/status/summary.h"
 #include "test.h"
 
@@ -206,8 +205,7 @@ static void fence_is_either_running_or_blocked(void **state)
 	assert_null(strstr(output, "fence confirm"));
 
 	/* A pre-quorum fence runs without quorum, and has no request between its attempts. */
-	json_object_set_new(json_array_get(summary.fences, 0), "reason",
-			    json_string(VCS_PREQUORUM_REASON_ALL));
+	json_object_set_new(json_array_get(summary.fences, 0), "prequorum", json_true());
 	print_summary("{" MEMBER ONE_OF_THREE ", 'waiting_for': 'quorum'}");
 	assert_shown("; node1 is fencing it\n");
 	assert_shown("; recovery is blocked until");

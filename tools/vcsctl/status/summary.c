@@ -8,7 +8,6 @@
 #include <stdarg.h>
 #include <stdio.h>
 #include <time.h>
-#include "../../../include/vcs_names.h"
 #include "lib/direct_io.h"
 #include "vcsctl/node_name.h"
 #include "summary.h"
@@ -343,14 +342,6 @@ static const char *fence_method_status_text(const struct summary *s, const json_
 	return strcmp(state, "degraded") ? "ready" : "degraded";
 }
 
-static bool fence_is_prequorum(const json_t *fence)
-{
-	const char *reason = vcs_json_str(fence, "reason");
-
-	return !strcmp(reason, VCS_PREQUORUM_REASON_ONE) ||
-	       !strcmp(reason, VCS_PREQUORUM_REASON_ALL);
-}
-
 /* Without quorum, only a pre-quorum fence runs, and the actor of any other fence is idle. */
 static void append_fence_activity(const struct summary *s, char *text, const json_t *fence)
 {
@@ -360,7 +351,7 @@ static void append_fence_activity(const struct summary *s, char *text, const jso
 		text_append(text, "; confirmed by an administrator");
 	else if (!actor)
 		text_append(text, "; no member can fence it");
-	else if (vcs_json_true(s->cluster, "quorate") || fence_is_prequorum(fence))
+	else if (vcs_json_true(s->cluster, "quorate") || vcs_json_true(fence, "prequorum"))
 		text_append(text, "; %s is fencing it", node_label(s->ctl, cluster_name(s), actor));
 	else if (lacks_votes_for_quorum(s->cluster))
 		text_append(text, "; fencing is blocked until there is quorum");
@@ -581,7 +572,7 @@ static bool advise_on_pending_fence(const struct summary *s, bool only_prequorum
 	json_array_foreach(s->fences, i, fence) {
 		snprintf(cause, sizeof(cause), "fence:%" PRId64, vcs_json_int(fence, "nodeid"));
 		if (fence_is_pending(fence) && !fence_is_confirmed(fence) &&
-		    (!only_prequorum || fence_is_prequorum(fence)))
+		    (!only_prequorum || vcs_json_true(fence, "prequorum")))
 			return advise_on_cause(s, cause, text);
 	}
 	return false;
