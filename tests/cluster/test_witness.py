@@ -170,3 +170,14 @@ def test_witness_does_not_fence_the_last_storage_node(lab):
     lab.hosts[WITNESS].kill()
     cluster.wait_members([1])
     filesystem.write_on_all([1])
+
+
+@pytest.mark.lab(hosts=2)
+def test_witness_does_not_fence_with_two_node(lab):
+    """A new cluster of two nodes uses two_node, even if one of them is declared a witness."""
+    cluster = configuration.start_cluster(lab)
+    lab.run_on_all(f"printf '[node 2]\\nwitness = 1\\n' >>{configuration.FENCE_CONF}")
+    lab.network.partition([1], [2])
+    configuration.wait_output(lab.hosts[2], 'status', 'a witness does not fence the only other')
+    assert not fence_attempts(lab, 1)
+    cluster[1].vcsctl_must_fail('check', 'is a witness for only one other node')

@@ -284,49 +284,64 @@ static bool target_applies_to_cluster(struct fenced *f, const struct target *tar
 }
 
 /*
- * Sets the bool at @arg if the nodelist's user data carries fence.conf sections that vcsctl has not
- * written to the local file yet. Unparsable user data is treated the same way.
+ * Returns true if the nodelist's user data carries fence.conf sections that vcsctl has not written
+ * to the local file yet. Unparsable user data is treated the same way.
  */
-static void detect_unstored_fence_conf(const struct vcs_message *message, void *arg)
+static bool nodelist_has_unstored_fence_conf(const struct vcs_message *message)
 {
 	json_int_t stored = vcs_message_u64(message, VCS_A_STORED_VERSION);
 	size_t len = 0;
 	const char *text = vcs_message_data(message, VCS_A_USER_DATA, &len), *key;
 	json_t *user_data, *entry;
-	bool *outdated = arg;
+	bool outdated;
 
 	if (!len || (uint64_t)stored >= vcs_message_u64(message, VCS_A_CONFIG_VERSION))
-		return;
+		return false;
 	user_data = json_loadb(text, len, 0, NULL);
-	*outdated = !json_is_object(user_data);
+	outdated = !json_is_object(user_data);
 	json_object_foreach(user_data, key, entry)
 		if (json_integer_value(json_object_get(entry, "at") ?: entry) > stored)
-			*outdated = true;
+			outdated = true;
 	json_decref(user_data);
+	return outdated;
 }
 
-/*
- * Returns true if the local fence.conf may lack changes that were distributed with the nodelist.
- * Fencing with an outdated plug number could power off the wrong host.
- */
-static bool config_is_outdated(struct fenced *f, const char *cluster)
+struct nodelist_summary {
+	uint32_t local_nodeid;
+	bool two_node;
+	bool has_unstored_fence_conf;
+};
+
+static void summarize_nodelist(const struct vcs_message *message, void *arg)
 {
-	bool outdated = false;
+	struct nodelist_summary *summary = arg;
+
+	summary->local_nodeid = vcs_message_u32(message, VCS_A_LOCAL_NODE);
+	summary->two_node = vcs_message_bool(message, VCS_A_TWO_NODE);
+	summary->has_unstored_fence_conf = nodelist_has_unstored_fence_conf(message);
+}
+
+/* Reloads fence.conf. Returns NULL, or the reason why this node must not fence in @cluster. */
+static const char *load_config_for_cluster(struct fenced *f, const char *cluster)
+{
+	struct nodelist_summary nodelist = { 0 };
 	int err;
 
 	vcs_client_begin(f->client, VCS_CMD_GET_NODELIST);
 	vcs_client_put_string(f->client, VCS_A_CLUSTER, cluster);
-	err = vcs_client_call(f->client, detect_unstored_fence_conf, &outdated);
-	return is_transient_error(err) || outdated;
-}
-
-/* Reloads fence.conf. Returns NULL, or the reason why it cannot be used for @cluster. */
-static const char *load_config_for_cluster(struct fenced *f, const char *cluster)
-{
-	/* Check before loading: vcsctl writes fence.conf first, then reports it as stored. */
-	if (config_is_outdated(f, cluster))
+	err = vcs_client_call(f->client, summarize_nodelist, &nodelist);
+	/*
+	 * An outdated plug number could power off the wrong host. Check before loading, because
+	 * vcsctl writes fence.conf first, and then reports it as stored.
+	 */
+	if (is_transient_error(err) || nodelist.has_unstored_fence_conf)
 		return "fence.conf may be outdated: the nodelist is not stored; see vcsctl check";
-	return fenced_load_config(f) ? NULL : "fence.conf is invalid: see vcs-fenced -t";
+	if (!fenced_load_config(f))
+		return "fence.conf is invalid: see vcs-fenced -t";
+	/* A witness cannot be fenced, so it would win every fence race against the storage node. */
+	if (nodelist.two_node && config_is_witness(f->config, cluster, nodelist.local_nodeid))
+		return "a witness does not fence the only other node: see vcsctl check";
+	return NULL;
 }
 
 /* Returns NULL, or the reason why this daemon cannot fence the node. */
