@@ -80,6 +80,12 @@ def test_check_reports_a_fence_conf_error(check, tmp_path, fence_conf, message):
     assert message.format(tmp_path) in check(fence_conf)
 
 
+def test_check_refuses_a_witness_with_reservations(check, shell):
+    shell("sed -i 's/^.cluster.$/&\\ndisk = naa.6001405f3c1a7/' alpha.conf")
+    assert 'FAIL  node 2    a cluster that fences with reservations cannot have a witness' in \
+        check('[node 2]\nwitness = 1\n')
+
+
 def test_check_shows_the_verbose_error_of_an_agent(check, write):
     # The ClusterLabs agents give the reason only with verbose=1.
     agent = write('agent', '#!/bin/sh\ngrep -q verbose=1 && echo "ERROR: password invalid"\n'

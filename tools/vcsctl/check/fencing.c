@@ -151,9 +151,10 @@ static void check_witness(struct check *check, uint32_t nodeid)
 {
 	const char *label = check_node_label(check, nodeid);
 	struct witness_use use = { .nodeid = nodeid };
+	int err = 0;
 
 	if (check->cluster)
-		group_members_walk(check->conf->cluster, find_group_of_witness, &use);
+		err = group_members_walk(check->conf->cluster, find_group_of_witness, &use);
 	if (check->conf->disks)
 		check_report(check, CHECK_FAIL, label,
 			     "%s; give the node access to the disks, and delete \"witness\" from %s",
@@ -166,6 +167,10 @@ static void check_witness(struct check *check, uint32_t nodeid)
 		check_report(check, CHECK_FAIL, label,
 			     "is a witness, but takes part in the group %s. If it fails, recovery will wait for a fence that cannot succeed. Stop and disable vcs-dlmd and all other cluster services on it, except vcs@%s",
 			     use.group, check->conf->cluster);
+	else if (err)
+		check_report(check, CHECK_WARN, label,
+			     "is a witness, but the members of the groups cannot be listed: %s; run \"vcsctl check\" again",
+			     strerror(-err));
 	else
 		check_report(check, CHECK_OK, label, "is a witness, and needs no fence device");
 }
