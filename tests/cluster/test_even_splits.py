@@ -27,6 +27,18 @@ def test_half_with_the_tie_breaker_continues(lab):
 
 
 @pytest.mark.slow
+@pytest.mark.lab(hosts=2)
+def test_quorum_is_not_forced_with_two_node(lab):
+    """The survivor may still be fencing the other node, which may be running."""
+    cluster = configuration.start_cluster(lab)
+    lab.power.set_mode('failing')
+    since = lab.cursor()
+    lab.hosts[2].kill()
+    cluster[1].wait_event('quorum', since, quorate=False)
+    cluster[1].vcsctl_must_fail('quorum force lab node2 --yes', 'once the other is fenced')
+
+
+@pytest.mark.slow
 def test_tie_breaker_can_be_turned_off(lab):
     cluster = Cluster(lab, options='tie_breaker=0').start()
     since = lab.cursor()

@@ -8,7 +8,7 @@ import json
 
 import pytest
 
-from stack import reserve
+from stack import configuration, reserve
 from stack.reserve import ReserveCluster
 from stack.san import PATHS
 
@@ -35,6 +35,17 @@ def start_with(lab, disks, filesystems=1):
 def listed(host):
     disks = json.loads(host.run('exec vcsctl disk list --json'))
     return [(disk['wwid'], disk['disk_state']) for disk in disks]
+
+
+@pytest.mark.slow
+@pytest.mark.lab(dlm=False)
+def test_quorum_is_not_forced(lab):
+    """R6: a lease is safe only if any two majorities intersect."""
+    start_with(lab, [1])
+    for nodeid in 2, 3:
+        lab.hosts[nodeid].kill()
+    configuration.wait_output(lab.hosts[1], 'quorum force lab 2 3 --yes',
+                              'fences with reservations, so the missing nodes')
 
 
 def test_added_disk_is_mounted_and_fenced(lab):
