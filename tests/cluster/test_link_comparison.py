@@ -34,11 +34,18 @@ def mount_and_write(cluster):
     return filesystem
 
 
+def wait_knet_links(lab):
+    """Corosync uses a link only after several of its pings have been answered."""
+    for host in lab.hosts.values():
+        lab.poll(lambda: 'disconnected' not in host.run('exec corosync-cfgtool -s'), 60,
+                 f'all knet links of {host.name} to connect')
+
+
 def measure(filesystem, fault, stack):
     """Print the longest stall of a writer; return whether the cluster has survived."""
     lab = filesystem.lab
-    # Corosync uses a link only after several of its pings have been answered.
-    lab.sleep(10)
+    if stack != 'cman':
+        wait_knet_links(lab)
     start_time, since = lab.now(), lab.cursor()
     with fault(lab, 2, 0):
         lab.sleep(FAULT_SECONDS)
