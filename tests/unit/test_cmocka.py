@@ -16,7 +16,7 @@ HERE = pathlib.Path(__file__).parent
 PROGRAMS = sorted(str(source.relative_to(HERE)).removesuffix('_test.c')
                   for source in HERE.glob('*/*_test.c'))
 
-# A case that was started and has no result crashed the program.
+# If RUN is the last line about a test case, the program crashed in it, so it counts as failed.
 OUTCOMES = {'RUN': 'failed', 'OK': 'passed', 'FAILED': 'failed',
             'ERROR': 'failed', 'SKIPPED': 'skipped'}
 RESULT = re.compile(rf'\[ +({"|".join(OUTCOMES)}) +\] (\w+)$', re.MULTILINE)

@@ -19,7 +19,8 @@ PF_MEMALLOC_NOIO = 0x00080000  # from the kernel's linux/sched.h
 @contextlib.contextmanager
 def daemon(*command, stderr=subprocess.PIPE, **env):
     """Run a daemon, which is killed at the end."""
-    # With a small RLIMIT_MEMLOCK it would lock its memory and then run out.
+    # Forbid memory locking. With a small nonzero RLIMIT_MEMLOCK, the daemon would lock its memory,
+    # and its later allocations would fail.
     with subprocess.Popen(['prlimit', '--memlock=0:', *command], text=True,
                           stderr=stderr, env={**os.environ, **env}) as process:
         try:

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-2.0-only
-"""What "make install" installs is usable, and "make uninstall" removes it."""
+"""Test that the files from "make install" are usable, and that "make uninstall" removes them."""
 
 import re
 import shutil

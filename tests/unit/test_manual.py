@@ -9,7 +9,8 @@ import support
 
 pytestmark = pytest.mark.quick
 
-# Source files, the pattern of an option in them, its section of the reference, its manual page.
+# Each entry has a glob of source files, a regular expression that extracts option names from them,
+# and the section of reference/options.rst and the manual page that must document these options.
 OPTIONS = [
     ('vcs/core/options.c', r'\{ "(\w+)=",', 'Core', 'vcs-cluster.conf.5'),
     ('cman_plugin/options.c', r'"(\w+)=%s" \}', 'The cman provider', 'vcs-cluster.conf.5'),

@@ -42,7 +42,10 @@ static void valid_configuration_is_accepted(void **state)
 	assert_int_equal(config.fence_delay_ms, 100);
 	assert_true(config.wait_for_all);
 	assert_false(config.reboot_fences);
-	/* The other nodes must wait longer than this node takes to stop. */
+	/*
+	 * The hold time of the other nodes must exceed the time that this node takes to stop after
+	 * its daemon has died.
+	 */
 	assert_true(config.hold_ms > BRIDGE_DEADLINE_MS + GRACE_MS);
 	assert_true(config.single_decision);
 	assert_true(config.discard_on_view_change);
@@ -152,7 +155,8 @@ static void frame_is_validated(void **state)
 	assert_true(frame_is_for_node(&out, 0, true));
 	assert_false(frame_is_for_node(&out, 1, true));
 	/*
-	 * A destination set is meaningless with a different nodelist, but a HELLO is for all nodes.
+	 * If the sender has a different nodelist, its destination set cannot be interpreted, so the
+	 * frame is ignored. A HELLO is the exception, because it is addressed to all nodes.
 	 */
 	assert_false(frame_is_for_node(&out, 0, false));
 	buf[FRAME_HEADER_LEN] = CMAN_MSG_HELLO;
@@ -170,7 +174,10 @@ static void frame_is_validated(void **state)
 	assert_false(frame_decode(&out, buf, sizeof(buf)));
 }
 
-/* Sends one message per heartbeat, which returns @delay heartbeats later. */
+/*
+ * Sends one message per heartbeat; corosync loops each message back @delay heartbeats later.
+ * Returns the heartbeat at which a stall is detected, or @nr if none is.
+ */
 static u32 beats_until_stall(struct loopback *loopback, u32 nr, u32 delay)
 {
 	u32 n;
@@ -211,7 +218,7 @@ static void loopback_detects_stall(void **state)
 	assert_true(loopback_is_past_barrier(&loopback));
 	assert_false(loopback_is_stalled(&loopback));
 	assert_false(loopback_received(&loopback));
-	/* corosync accepts no message, so none returns. */
+	/* If corosync accepts no messages, none is looped back, which also counts as a stall. */
 	loopback_init(&loopback, 10);
 	for (n = 1; n <= 10; n++)
 		assert_int_equal(loopback_tick(&loopback), n == 10);

@@ -1,5 +1,8 @@
 // SPDX-License-Identifier: GPL-2.0-only
-/* The callbacks and the configuration that node 1 gets from corosync's libraries. */
+/*
+ * Tests how vcs-corosyncd on node 1 handles the callbacks and the configuration that it gets from
+ * corosync's libraries.
+ */
 #include "vcs-corosyncd/corosync.c"
 #include "../cman_plugin/proto/members.h"
 #include "world.h"
@@ -21,7 +24,7 @@ cs_error_t quorum_context_get(quorum_handle_t handle, const void **context)
 	return cpg_context_get(handle, (void **)context);
 }
 
-/* cmap has one node, and @option. Every value is 2. */
+/* The fake cmap contains one nodelist entry and the key @option. Every key has the value 2. */
 cs_error_t cmap_get(cmap_handle_t handle, const char *key, void *value, size_t *len,
 		    cmap_value_types_t *type)
 {
@@ -72,7 +75,10 @@ static void options_that_lower_quorum_are_refused(void **state)
 	assert_false(conf.two_node);
 }
 
-/* Returns true if the state machine, which draws a random number in each step, sees the message. */
+/*
+ * Delivers a message, and returns true if it reaches the state machine. Each step of the state
+ * machine draws a random number, so a change of world.random shows that it has run.
+ */
 static bool is_processed(u32 sender, cman_set dst, u32 grace)
 {
 	const struct frame frame = {
@@ -86,7 +92,7 @@ static bool is_processed(u32 sender, cman_set dst, u32 grace)
 	return world.random != before;
 }
 
-static void return_own_message(void)
+static void loop_back_own_message(void)
 {
 	connection.loopback.sent++;
 	assert_false(is_processed(1, 0x7, WORLD_GRACE_MS));
@@ -100,12 +106,12 @@ static void messages_for_other_nodes_are_dropped(void **state)
 	assert_false(is_processed(2, 0x1, WORLD_GRACE_MS + 1));
 }
 
-/* Such messages would make a dead node look alive. */
+/* Messages that were queued before the claim could make a dead node look alive. */
 static void messages_from_before_a_claim_are_dropped(void **state)
 {
 	corosync_on_claim(&connection);
 	assert_false(is_processed(2, 0x1, WORLD_GRACE_MS));
-	return_own_message();
+	loop_back_own_message();
 	assert_true(is_processed(2, 0x1, WORLD_GRACE_MS));
 }
 
@@ -119,7 +125,7 @@ static void quorum_needs_a_working_corosync(void **state)
 	assert_false(kernel(0)->quorate || connection.node->corosync_quorate);
 	on_quorum(0, true, 0, 0, NULL);
 	assert_false(connection.node->corosync_quorate);
-	return_own_message();
+	loop_back_own_message();
 	assert_true(connection.node->corosync_quorate);
 	corosync_disconnect(&connection);
 	assert_false(connection.node->corosync_quorate);
@@ -134,7 +140,7 @@ static int setup(void **state)
 	connection.nodeid = 1;
 	connection.joined = true;
 	loopback_init(&connection.loopback, STALL_BEATS);
-	return_own_message();
+	loop_back_own_message();
 	return 0;
 }
 

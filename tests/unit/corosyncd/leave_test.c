@@ -62,7 +62,7 @@ static void unreceived_leave_is_not_acknowledged(void **state)
 	world_leave(1, VCS_UB_HOW_CLEAN);
 	assert_int_equal(kernel(1)->nr_results, 0);
 
-	/* Nor is the leave of a node that has already been evicted. */
+	/* The leave of a node that has already been evicted is not acknowledged either. */
 	world_form(3, false);
 	world_isolate(1);
 	world_beats(5);
@@ -137,7 +137,10 @@ static void leaving_node_admits_no_node(void **state)
 	assert_int_equal(kernel(0)->view.nr_members, 3);
 }
 
-/* A node returns before its old incarnation is removed; the old one must still fail. */
+/*
+ * A node rejoins before its old incarnation has been removed from the view. The old incarnation
+ * must still be treated as failed.
+ */
 static void fast_rejoin_fails_the_old_incarnation(void **state)
 {
 	u32 n;

@@ -10,7 +10,7 @@ static void assert_undisturbed(u32 n)
 	assert_true(kernel(n)->quorate);
 }
 
-/* All nodes have delivered the same @nr messages in the same order. */
+/* Asserts that all nodes have delivered the same @nr messages in the same order. */
 static void assert_same_msgs(u32 nr)
 {
 	u32 n;
@@ -108,8 +108,8 @@ static void single_node_delivers_messages(void **state)
 }
 
 /*
- * The coordinator delays its own messages while it expects those of other nodes, but only for one
- * decision.
+ * To batch messages, the coordinator delays its own while it expects messages from other nodes. If
+ * none arrive, it does not delay the next decision.
  */
 static void coordinator_gathers_messages(void **state)
 {
@@ -194,7 +194,7 @@ static void node_fails_after_grace_period(void **state)
 	node = world.nodes[2];
 	world.nodes[2] = NULL;
 	world_kill(2);
-	/* 15 s: deadline, grace, and a margin. */
+	/* The node fails after 15 s: the bridge deadline, the grace period and a margin. */
 	world_beats(70);
 	assert_undisturbed(0);
 	world_beats(10);
@@ -211,7 +211,7 @@ static void node_fails_after_grace_period(void **state)
 	assert_int_equal(kernel(2)->view.generation, 1);
 }
 
-/* The outcome is the same whichever command the daemon dies at. */
+/* No message is lost, regardless of the bridge command during which the daemon dies. */
 static void crash_at_any_command_is_survived(void **state)
 {
 	static const char * const cmds[] = {
@@ -387,7 +387,7 @@ static void unstored_state_is_not_sent(void **state)
 	sent = world.nr_sent;
 	world_submit(0, 'x');
 	sent = world.nr_sent - sent;
-	/* The second node accepts nothing, but the other two are a majority. */
+	/* Node 2 cannot store, and so cannot accept, the message. Nodes 1 and 3 are a majority. */
 	world_drain();
 	assert_int_equal(world.nodes[1]->phase, NODE_UNCLAIMED);
 	assert_string_equal(kernel(1)->last_cmd, "STORE");
@@ -422,7 +422,9 @@ static void lost_checkpoint_causes_eviction(void **state)
 	}
 }
 
-/* The node has made a promise before it was in any view. */
+/*
+ * The checkpoint is corrupted after the node has made a Paxos promise, but before its first view.
+ */
 static void lost_checkpoint_while_forming_causes_eviction(void **state)
 {
 	u32 i;
@@ -576,8 +578,8 @@ static void quorum_follows_corosync(void **state)
 }
 
 /*
- * The lower of two nodes would fence without delay, but its own corosync has failed and the other
- * node is healthy.
+ * In a two-node cluster, node 1 has no fence delay and would normally win the fence race. Here its
+ * corosync has failed, so it must not fence the healthy node 2.
  */
 static void node_with_broken_corosync_is_fenced(void **state)
 {
@@ -595,8 +597,8 @@ static void node_with_broken_corosync_is_fenced(void **state)
 }
 
 /*
- * All nodes are partitioned from each other, and the last one returns late. It is not removed while
- * corosync waits for all nodes.
+ * All nodes are partitioned from each other, and node 3 reconnects later than the others. Node 3
+ * must not be evicted while corosync is inquorate because it waits for all nodes.
  */
 static void full_partition_heals_without_eviction(void **state)
 {
@@ -694,7 +696,10 @@ static void invalid_two_node_is_refused(void **state)
 	assert_non_null(strstr(kernel(0)->join_text, "two_node"));
 }
 
-/* The node's corosync hangs or has just recovered, so the other node may be healthy. */
+/*
+ * A node must not fence its peer while its own corosync hangs or has only just recovered, because
+ * the peer may be healthy.
+ */
 static void unsure_node_does_not_fence(void **state)
 {
 	world_form(2, true);
@@ -713,7 +718,7 @@ static void unsure_node_does_not_fence(void **state)
 	assert_int_equal(kernel(0)->fence_nodeid, 2);
 }
 
-/* S3 */
+/* S3: if the kernel rejects the FENCE command, the peer does not count as fenced. */
 static void refused_fence_is_no_success(void **state)
 {
 	world_form(2, true);
@@ -724,10 +729,16 @@ static void refused_fence_is_no_success(void **state)
 	assert_int_equal(kernel(0)->view.generation, 1);
 }
 
-/* S5: the kernel does not remember the incarnation that failed, which may still run. */
+/*
+ * S5: if the kernel of a joining node has no record of the failed incarnation, the node may be a
+ * clone. The failed incarnation may still be running, so it does not count as fenced.
+ */
 static void clone_does_not_count_as_fenced(void **state)
 {
-	/* Nor does a node count as fenced while its failed incarnation has a filesystem mounted. */
+	/*
+	 * In the second pass, the kernel knows the failed incarnation, but that incarnation still
+	 * has a filesystem mounted. It does not count as fenced either.
+	 */
 	for (u32 mounted = 0; mounted < 2; mounted++) {
 		world_form(3, false);
 		world_isolate(2);
@@ -747,7 +758,7 @@ static void clone_does_not_count_as_fenced(void **state)
 	}
 }
 
-/* The request and the claim belong to different incarnations. */
+/* The JOIN request is for an earlier incarnation than the one that the daemon has claimed. */
 static void stale_join_is_ignored(void **state)
 {
 	world_make(3, false);

@@ -8,7 +8,7 @@
 #include "world.h"
 #include "test.h"
 
-/* A number of heartbeats in which any change completes. */
+/* Enough heartbeats for any nodelist change to complete. */
 #define ENOUGH	40
 
 static struct world_host *host(u32 n)
@@ -119,7 +119,7 @@ static void node_is_added_and_removed(void **state)
 	assert_quorate(0xf, 4);
 }
 
-/* No change is made, in either direction, while one member has a different nodelist. */
+/* No node is added or removed while the corosync.conf of one member has a different nodelist. */
 static void change_waits_for_all_members(void **state)
 {
 	world_form(3, false);
@@ -161,7 +161,7 @@ static void unknown_node_is_refused(void **state)
 	assert_non_null(strstr(kernel(3)->join_text, "nodelist or grace= differs"));
 }
 
-/* T3 */
+/* T3: the removal of a failed node completes only after the node has been fenced. */
 static void removal_waits_for_the_fence(void **state)
 {
 	u32 n;
@@ -206,7 +206,7 @@ static void votes_and_two_node_can_change(void **state)
 	assert_int_equal(kernel(0)->view.quorum, 1);
 }
 
-/* T1 */
+/* T1: during a change from three nodes to two, the quorum of two_node does not apply yet. */
 static void joint_configuration_is_not_two_node(void **state)
 {
 	u32 n;
@@ -250,7 +250,7 @@ static void single_node_grows_to_two(void **state)
 	assert_int_equal(kernel(0)->view.quorum, 1);
 }
 
-/* T2 */
+/* T2: a change does not proceed until a majority has stored the current nodelist on disk. */
 static void change_waits_until_stored(void **state)
 {
 	world_form(3, false);
@@ -271,7 +271,10 @@ static void change_waits_until_stored(void **state)
 	assert_int_equal(stored_version(1), 2);
 }
 
-/* A late write does not count for a newer nodelist that has arrived in the meantime. */
+/*
+ * If a newer nodelist arrives during a slow write, the completion of that write does not mark the
+ * newer nodelist as stored. The file is written again.
+ */
 static void late_write_is_repeated(void **state)
 {
 	world_form(3, false);
@@ -291,7 +294,10 @@ static void late_write_is_repeated(void **state)
 	assert_int_equal(stored_version(2), 2);
 }
 
-/* With or without the old file, and with too few or too many nodes in corosync.conf. */
+/*
+ * A node that was offline during a change adopts the new nodelist. This must work with or without
+ * its old nodelist file, and with too few or too many nodes in its corosync.conf.
+ */
 static void offline_node_catches_up(void **state)
 {
 	u32 kind, n;
@@ -327,7 +333,10 @@ static void stored_nodelist_overrides_corosync(void **state)
 	assert_int_equal(kernel(0)->view.generation, 0);
 }
 
-/* A node without a file must not complete a majority for an old nodelist that omits node 5. */
+/*
+ * A node without a nodelist file must not help to form a cluster with a nodelist that omits node 5,
+ * which its corosync.conf lists. That nodelist may be outdated.
+ */
 static void blank_node_rejects_old_nodelist(void **state)
 {
 	u32 n;
@@ -344,7 +353,10 @@ static void blank_node_rejects_old_nodelist(void **state)
 	assert_logged(2, "lacks nodes from corosync.conf");
 }
 
-/* P5: a cluster may rely on the response, which a new state machine would forget. */
+/*
+ * P5: once a node has responded to a join challenge, it must not adopt another nodelist. Doing so
+ * would reset its state machine and forget the response, on which a cluster may rely.
+ */
 static void node_keeps_nodelist_after_responding(void **state)
 {
 	grow_to_four();
@@ -358,7 +370,7 @@ static void node_keeps_nodelist_after_responding(void **state)
 	assert_int_equal(version_of(3), 0);
 }
 
-/* No packet passes between @side and the other nodes. */
+/* Drops all packets between the nodes in the set @side and the other nodes. */
 static void partition_nodes(u64 side)
 {
 	u32 n;
@@ -367,7 +379,10 @@ static void partition_nodes(u64 side)
 		world.blocked[n] = side & BIT_ULL(n) ? ~side : side;
 }
 
-/* Nor may it adopt the nodelist of a member that was isolated before nodes 4 and 5 were added. */
+/*
+ * A node without a nodelist file must not adopt the outdated nodelist of a member that was isolated
+ * before nodes 4 and 5 were added.
+ */
 static void blank_node_ignores_stale_member(void **state)
 {
 	u32 n;
@@ -386,14 +401,19 @@ static void blank_node_ignores_stale_member(void **state)
 	assert_quorate(0x1e, 6);
 	host(1)->len = 0;
 	power_on(1);
-	/* As if it had received a heartbeat while that member was still quorate. */
+	/*
+	 * Pretend that node 2 has received a heartbeat from node 1 while node 1 was still quorate.
+	 */
 	world.nodes[1]->sync.quorate = cman_bit(0);
 	partition_nodes(0x3);
 	world_beats(ENOUGH);
 	assert_int_not_equal(version_of(1), version_of(0));
 }
 
-/* The joint configuration would need all three nodes until the disk has space again. */
+/*
+ * Node 3 has a full disk and then fails. The cluster must not be stuck in the joint configuration,
+ * whose quorum would require all three original nodes.
+ */
 static void full_disk_and_failure_keep_quorum(void **state)
 {
 	world_form(3, false);

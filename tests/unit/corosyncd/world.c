@@ -32,7 +32,10 @@ static int set_error(struct vcs_bridge *kernel, int err, const char *cmd)
 	return err;
 }
 
-/* Returns the error, real or injected, that any command of the owner may get. */
+/*
+ * Performs the checks that apply to every command from the daemon that owns the cluster, and
+ * injects the faults that the test has requested. Returns 0 or a negative errno.
+ */
 static int check_command(struct vcs_bridge *kernel, const char *cmd, bool while_suspended)
 {
 	kernel->last_cmd = cmd;
@@ -218,7 +221,10 @@ static int deliver_msg(struct vcs_bridge *bridge, const struct vcs_bridge_msg *m
 	return 0;
 }
 
-/* Every message is processed, but those after a refused one are out of sequence. */
+/*
+ * The kernel processes the whole batch, but after it has refused one message, the following
+ * messages are out of sequence. Returns the first error.
+ */
 int vcs_bridge_deliver_all(struct vcs_bridge *bridge, const struct vcs_bridge_msg *msgs, size_t nr)
 {
 	int first = 0, err;

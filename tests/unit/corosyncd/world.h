@@ -30,7 +30,7 @@ struct vcs_bridge {
 	bool joining;		/* JOIN has not been completed */
 	bool no_cluster;
 	u64 incarnation;
-	u64 prev_incarnation;	/* on the same kernel */
+	u64 prev_incarnation;	/* the previous incarnation in this kernel */
 	bool mounted;		/* the previous incarnation still does I/O */
 	u32 grace_ms;		/* 0: WORLD_GRACE_MS */
 	struct vcs_bridge_view view;
@@ -65,12 +65,12 @@ struct vcs_bridge {
 	u32 nr_results;
 	int join_error;
 	char join_text[128];
-	int evicted;		/* reason + 1 */
+	int evicted;		/* enum vcs_leave_reason plus 1; 0: not evicted */
 	const char *last_cmd;
 
 	/* The daemon loses its claim at this command, as if it had died. */
 	const char *die_at;
-	u32 die_after;		/* occurrences to skip first */
+	u32 die_after;		/* occurrences of @die_at to skip first */
 	/* This command fails once, with @fail_with or by default -ENOMEM. */
 	const char *fail_at;
 	int fail_with;
@@ -113,7 +113,7 @@ static inline struct vcs_bridge *kernel(u32 n)
 
 /* Creates @nr kernels that request a join, and their daemons. */
 void world_make(u32 nr, bool two_node);
-/* Also runs them until they are in one quorate view. */
+/* Like world_make(), but also runs the nodes until they have formed one quorate view. */
 void world_form(u32 nr, bool two_node);
 void world_beats(u32 nr);
 /* Starts or restarts the daemon. */
@@ -121,7 +121,7 @@ void world_start(u32 n);
 /* Kills the daemon, which suspends the cluster in its kernel. */
 void world_kill(u32 n);
 void world_submit(u32 n, u8 byte);
-/* Like world_submit(), but without ending the dispatch. */
+/* Like world_submit(), but does not dispatch or flush, so the message is not sent yet. */
 void world_queue(u32 n, u8 byte);
 void world_fenced(u32 n, enum vcs_fence_result result);
 u64 world_leave(u32 n, enum vcs_ub_how how);

@@ -203,7 +203,10 @@ static void test_reset_is_postponed_then_done_and_reported_once(void **state)
 	assert_int_equal(nr_resets, 1);
 }
 
-/* An older daemon on the new node mounts as soon as the recovery has finished. */
+/*
+ * An older vcs-dlmd on the new node does not wait for the reset of its DLM connection: it mounts as
+ * soon as the recovery has finished. So the reset must happen before then.
+ */
 static void test_reset_precedes_the_end_of_the_recovery(void **state)
 {
 	join_status = 0;
@@ -230,7 +233,10 @@ static void test_health_check_keeps_reporting_a_pending_reset(void **state)
 	assert_true(sent.resets_pending & BIT(PEER));
 }
 
-/* The bit may stand for another node by then, whose DLM is running. */
+/*
+ * After the next recovery, the same bit of resets_pending may refer to a different node, whose DLM
+ * connection is in use and must not be reset.
+ */
 static void test_pending_reset_ends_with_the_next_recovery(void **state)
 {
 	postpone_reset();

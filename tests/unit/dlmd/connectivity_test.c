@@ -315,7 +315,10 @@ static int connect_unacked(void)
 	return fd;
 }
 
-/* The peer does not claim the reset token. */
+/*
+ * Updates the links and resets faulty connections, assuming that the peer does not claim the reset
+ * token.
+ */
 static void update_and_reconnect(struct link links[2])
 {
 	links_update(links, 2, 0, false);
@@ -323,7 +326,7 @@ static void update_and_reconnect(struct link links[2])
 	links_reconnect(links, 2, 0);
 }
 
-/* The DLM waits for space in the send buffer. */
+/* The send buffer of a stalled connection is full, so the DLM is waiting for buffer space. */
 static void test_full_connection_is_not_reset(void **state)
 {
 	struct link links[] = {
@@ -339,7 +342,7 @@ static void test_full_connection_is_not_reset(void **state)
 	assert_in_range(await_stall(&conn), 5, 30);
 	run_in(peer_ns, "ip rule del pref 5");
 	assert_true(conn.sndbuf_full);
-	/* A newer DLM would miss a reset, so the connection must remain. */
+	/* In this state, a newer DLM would not notice a reset, so the connection must be kept. */
 	update_and_reconnect(links);
 	assert_non_null(links[1].fault);
 	assert_int_equal(tcp_conns_dump(AF_INET, &conn, 1), 1);
@@ -347,7 +350,10 @@ static void test_full_connection_is_not_reset(void **state)
 	close(fd);
 }
 
-/* The peer acknowledges every window probe, so TCP counts no retransmission. */
+/*
+ * The peer does not read from its socket. This must be detected as a stall, although TCP counts no
+ * retransmissions, because the peer acknowledges every zero-window probe.
+ */
 static void test_peer_does_not_read(void **state)
 {
 	struct link links[] = {
@@ -525,7 +531,10 @@ static void test_filter_admits_only_nodes(void **state)
 	assert_int_equal(WEXITSTATUS(status), 0);
 }
 
-/* The peer repeatedly sends @text to a port of @to. Returns true if that looks like a cluster. */
+/*
+ * The peer repeatedly sends @text to UDP port 5441 of @to. Returns true if
+ * cluster_detect_heartbeat() takes these packets for the heartbeats of a running cluster.
+ */
 static bool detects_cluster(const char *to, const char *text, char *from)
 {
 	struct sockaddr_storage addr = address(to, 5441);

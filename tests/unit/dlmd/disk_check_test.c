@@ -29,7 +29,7 @@ static void put_marker(uint64_t seq, uint32_t position)
 
 const char *disk_marker_write(dev_t device, uint64_t seq, uint32_t position)
 {
-	/* A reload would hang with the disk. */
+	/* A reload must be blocked during this write, because exec() would wait for a hung disk. */
 	assert_false(disk_io_try_pause());
 	put_marker(seq, position);
 	return NULL;
@@ -120,7 +120,10 @@ static void start_recovery(void)
 	});
 }
 
-/* Sends what is pending, and delivers it locally. Returns its type, or -1 if nothing was sent. */
+/*
+ * Sends the pending group message and delivers it to the local node. Returns the type of the
+ * message, or -1 if nothing was sent.
+ */
 static int deliver_own_message(void)
 {
 	sent.recovery_seq = 0;
@@ -197,7 +200,10 @@ static void test_marker_for_a_later_request_admits(void **state)
 	assert_int_equal(disk_check_poll(&disk), 0);
 }
 
-/* A node that has unmounted the copy meanwhile may have written it. */
+/*
+ * A marker that was written for an earlier request does not prove that the disk is shared. The
+ * local disk may be a copy, and the writer may have unmounted that copy since.
+ */
 static void test_marker_for_an_earlier_request_proves_nothing(void **state)
 {
 	for (int recoveries_ago = 0; recoveries_ago <= 1; recoveries_ago++) {
@@ -244,7 +250,10 @@ static void test_without_a_write_nothing_is_refused(void **state)
 	}
 }
 
-/* The answer may be for a write that happened before the marker was read again. */
+/*
+ * An answer from before the recovery may refer to a write that preceded the new request's first
+ * read of the marker. The marker would then wrongly appear unchanged.
+ */
 static void test_answer_from_before_a_recovery_is_ignored(void **state)
 {
 	struct check_msg stale;
@@ -306,7 +315,10 @@ static void test_member_with_vcs_dlm_is_not_awaited(void **state)
 	assert_int_equal(disk_check_poll(&disk), 0);
 }
 
-/* Node 2 has mounted. The answer of node 3, a spectator, says nothing about node 2. */
+/*
+ * Node 2 has the filesystem mounted. The reply of node 3, a spectator, is no substitute for a reply
+ * from node 2.
+ */
 static void test_spectator_does_not_answer_for_a_writer(void **state)
 {
 	peer_phase = VCS_GROUP_RUNNING;
@@ -344,7 +356,10 @@ static void test_later_request_waits_for_the_local_check(void **state)
 	assert_true(marker_on_disk.recovery_seq == recovery_seq && marker_on_disk.position == 2);
 }
 
-/* Otherwise the two nodes would wait for each other. */
+/*
+ * A request that precedes the local request is answered immediately. Otherwise two nodes that mount
+ * at the same time would wait for each other.
+ */
 static void test_earlier_request_is_answered_at_once(void **state)
 {
 	assert_int_equal(disk_check_poll(&disk), -EAGAIN);

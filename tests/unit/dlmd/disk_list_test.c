@@ -9,7 +9,10 @@
 #include "lib/reserved_disks.h"
 #include "test.h"
 
-/* Minor 1: sda1, a partition. 2: dm-0, on sda and sdb. 3: loop0, without a WWID. 4: missing. */
+/*
+ * The simulated block devices, by minor number: 1 is the partition sda1, 2 is dm-0 on top of sda
+ * and sdb, 3 is loop0, which has no WWID, and 4 does not exist.
+ */
 static const char make_sysfs[] =
 	"set -e; mkdir -p sys/cluster/c sys/dev/block sda/device sda/sda1 sdb/device dm-0/slaves loop0\n"
 	"mkdir sys/block; ln -s $PWD/sda sys/block\n"
@@ -76,7 +79,7 @@ static void test_every_disk_must_be_listed(void **state)
 		if (disks_are_listed("c", c->device, text) != c->allowed)
 			fail_msg("disks \"%s\", minor %d", c->disks, (int)c->device);
 	}
-	/* The list is unreadable, which is not the same as absent. */
+	/* An unreadable disk list refuses the mount; it must not be treated as an empty list. */
 	reserved = false;
 	assert_int_equal(system("ln -s 0 sys/cluster/c/disks/0"), 0);
 	assert_false(disks_are_listed("c", 1, text));

@@ -97,7 +97,10 @@ static void test_disk_without_gfs2_is_not_written(void **state)
 	assert_memory_equal(image, saved, sizeof(image));
 }
 
-/* Otherwise the mounting node would take the unchanged marker for proof of a copy. */
+/*
+ * If a failed write were not reported, the mounting node would find the marker unchanged and
+ * conclude that its disk is a copy.
+ */
 static void test_failed_write_is_reported(void **state)
 {
 	is_read_only = true;

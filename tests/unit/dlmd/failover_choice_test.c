@@ -8,7 +8,10 @@
 #define LINK2	4
 #define BOTH	(LINK0 | LINK1)
 
-/* Returns the chosen link after @rounds in which the links in @replied have replied. */
+/*
+ * Runs @rounds probe rounds in which only the links in the bitmap @replied get a reply. Returns the
+ * link that is then chosen.
+ */
 static unsigned int run(struct failover_choice *choice, unsigned int replied, unsigned int rounds)
 {
 	while (rounds--)

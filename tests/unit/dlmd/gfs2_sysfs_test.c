@@ -127,7 +127,10 @@ static void test_log_names_unreadable_file(void **state)
 	assert_non_null(strstr(logged, "cannot read /sys/fs/gfs2/alpha:data/withdraw"));
 }
 
-/* S8: the other members replay every journal that is not reported here. */
+/*
+ * S8: gfs2_get_jid() must be accurate, because the other members replay every journal that no
+ * member reports as in use.
+ */
 static void test_journal_in_use(void **state)
 {
 	fs = (struct gfs2){ .journal = 12 };

@@ -127,7 +127,7 @@ static void exec_requires_successful_try(void **state)
 	assert_int_equal(hand_over("hangs"), CONTINUED);
 }
 
-/* "--try FD CLUSTER" */
+/* Acts as the new daemon when it is run with "--try FD CLUSTER". Returns the exit status. */
 static int try_state(int fd)
 {
 	const char *try_mode = getenv("TRY_MODE");

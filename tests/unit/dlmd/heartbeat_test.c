@@ -113,7 +113,7 @@ static void write_one_heartbeat(void)
 	sem_post(&read_may_finish);
 	sem_wait(&read_started);
 	sem_wait(&read_started);
-	/* A reload would hang with the disk. */
+	/* A reload must be blocked during this read, because exec() would wait for a hung disk. */
 	assert_false(disk_io_try_pause());
 	heartbeat_remove_disk("data");
 	sem_post(&read_may_finish);
@@ -154,7 +154,7 @@ static void foreign_data_is_not_overwritten(void **state)
 	start_heartbeats();
 	sem_wait(&read_started);
 	sem_post(&read_may_finish);
-	/* The pause succeeds when the round is over. */
+	/* Wait for the end of the heartbeat round; disk_io_try_pause() fails until then. */
 	while (!disk_io_try_pause())
 		poll(NULL, 0, POLL_MS);
 	heartbeat_remove_disk("data");

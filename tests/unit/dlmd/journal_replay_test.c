@@ -119,7 +119,10 @@ static void add_entry(unsigned int dir, size_t *offset, const char *name,
 	*offset += len;
 }
 
-/* In the second half of a journal, adjacent blocks are swapped: it need not be contiguous. */
+/*
+ * Maps a journal block to a disk block. In the second half of each journal, adjacent blocks are
+ * swapped, in order to test journals that are not contiguous on disk.
+ */
 static unsigned int disk_block(unsigned int journal, unsigned int number)
 {
 	return LOGS + journal * LENGTH + (number < LENGTH / 2 ? number : number ^ 1);
@@ -222,7 +225,10 @@ static void fill_block(uint8_t *block, bool is_meta)
 		memset(block, random(), 4);
 }
 
-/* Logs @count blocks. The model gets their contents, until they are revoked. */
+/*
+ * Writes @count blocks to the log, and records their contents in the model as the expected result.
+ * A later revoke overrides that result.
+ */
 static void write_blocks(struct log *log, bool is_meta, unsigned int count)
 {
 	__be64 *number = (void *)(add_descriptor(log, is_meta ? GFS2_LOG_DESC_METADATA :
@@ -461,7 +467,10 @@ static void test_hashed_index_is_read(void **state)
 	assert_replayed(&log_of[1]);
 }
 
-/* The reader does not support a hash table that has outgrown its inode. */
+/*
+ * layout_read() does not support a directory hash table that has outgrown its inode. Verify that
+ * the maximum number of journals never makes the table grow that far.
+ */
 static void test_journal_names_fit_the_smallest_hash_table(void **state)
 {
 	size_t used[GFS2_BASIC_BLOCK / 2 / sizeof(__be64)] = { 0 };

@@ -27,7 +27,10 @@ ssize_t __wrap_read(int fd, void *buffer, size_t size)
 	return strlen(record);
 }
 
-/* The sequence numbers increase from one test to the next. */
+/*
+ * The code under test remembers the last sequence number that it has read, so the tests share one
+ * increasing series of sequence numbers.
+ */
 static int setup(void **state)
 {
 	records = (const char *const[]){ NULL };

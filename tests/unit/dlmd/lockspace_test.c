@@ -242,7 +242,10 @@ static void test_handover_preserves_the_wait_for_journals(void **state)
 	}
 }
 
-/* Otherwise the other members would grant POSIX locks that this node holds, or skip a journal. */
+/*
+ * The recovery must not complete until the DLM has recovered and all messages have been sent.
+ * Otherwise the other members could grant POSIX locks that this node holds, or skip a journal.
+ */
 static void test_recovery_waits_for_dlm_and_all_messages(void **state)
 {
 	static struct dlm_plock_info held;
@@ -299,7 +302,10 @@ static void test_mount_leaves_replay_to_a_ready_member(void **state)
 	assert_true(replayed_orphans);
 }
 
-/* A node that has mounted again has no copy of the control lock from before the failure. */
+/*
+ * GFS2 can forget a journal only through another survivor's outdated copy of the control lock. A
+ * node that has remounted since the failure has no such copy, so it does not count as a survivor.
+ */
 static void test_sole_survivor_needs_no_replay_by_a_peer(void **state)
 {
 	const struct vcs_group_member old[] = { { .nodeid = 1 }, { .nodeid = 2 } };
@@ -319,7 +325,10 @@ static void test_sole_survivor_needs_no_replay_by_a_peer(void **state)
 	assert_false(ls_waits_for_peer_replay(&ls));
 }
 
-/* S8: in these two cases, no GFS2 would replay the journal of the latest failure. */
+/*
+ * S8: if the daemon's replay is required, or the local mount is still blocked, no GFS2 would replay
+ * the journal of the latest failure. Even a sole survivor must then wait for the daemon's replay.
+ */
 static void test_required_replay_is_awaited_even_by_a_sole_survivor(void **state)
 {
 	for (int mount_is_blocked = 0; mount_is_blocked <= 1; mount_is_blocked++) {
@@ -359,7 +368,10 @@ static void test_replay_is_no_longer_required_after_it_has_succeeded(void **stat
 
 static const struct vcs_group_member failed_member = { .nodeid = 2, .incarnation = 7 };
 
-/* Returns a lockspace whose recovery needs an address that the lockspace @lockspaces still uses. */
+/*
+ * Returns a lockspace that has begun to recover from a node failure. It cannot remove the failed
+ * node's DLM address, because another lockspace, @lockspaces, still holds that address.
+ */
 static struct lockspace *recover_with_held_addr(void)
 {
 	static const struct vcs_group_member local = { .nodeid = 1, .incarnation = 8 };
@@ -399,7 +411,10 @@ static void test_only_lvm_may_ignore_a_held_address(void **state)
 	lockspaces = NULL;
 }
 
-/* S8: the lost journal still needs its replay if the other address is released first. */
+/*
+ * S8: a held address must not downgrade REPLAY_REQUIRED. The journal whose ID was lost still needs
+ * the daemon's replay, even if the other lockspace releases the address first.
+ */
 static void test_held_address_keeps_a_required_replay(void **state)
 {
 	struct lockspace *ls = recover_with_held_addr();
@@ -413,7 +428,10 @@ static void test_held_address_keeps_a_required_replay(void **state)
 	has_gfs2 = false;
 }
 
-/* S8: a peer may be replaying on this member's request, although it has started its DLM. */
+/*
+ * S8: once this member has asked its peers to replay, it must wait for their results, even if the
+ * address is released. A peer may still be replaying although it has started its DLM.
+ */
 static void test_released_address_does_not_end_a_requested_replay(void **state)
 {
 	struct lockspace *ls = recover_with_held_addr();
@@ -437,7 +455,10 @@ static void test_released_address_does_not_end_a_requested_replay(void **state)
 	has_gfs2 = false;
 }
 
-/* S8: a member that was never told of a failure proves nothing about its journal. */
+/*
+ * S8: a new member was never notified of an earlier failure, so the fact that its GFS2 is not
+ * blocked does not prove that the failed node's journal has been replayed.
+ */
 static void test_new_member_has_not_resumed(void **state)
 {
 	const struct vcs_group_member m = { .nodeid = 1 };
@@ -465,7 +486,10 @@ static void test_started_member_replays_for_a_peer(void **state)
 	assert_true(replayed_orphans);
 }
 
-/* S9: a mount that is withdrawn or incomplete is unblocked whether or not journals are dirty. */
+/*
+ * S9: a withdrawn or incomplete mount is unblocked even if journals are still dirty, so it must not
+ * report that they have been replayed.
+ */
 static void test_only_a_recovered_mount_reports_the_replay(void **state)
 {
 	enum gfs2_lock_state locks;
@@ -484,7 +508,10 @@ static void test_only_a_recovered_mount_reports_the_replay(void **state)
 	}
 }
 
-/* The local node is the only survivor of a failure, and so the preferred one. */
+/*
+ * The local node is the only survivor of a failure, so it is first in the replay order. It must
+ * delay its replay nevertheless if its mount is read-only.
+ */
 static void test_read_only_mount_delays_its_replay(void **state)
 {
 	static const struct vcs_group_member local = { .nodeid = 1, .incarnation = 8 };
@@ -582,7 +609,10 @@ static void transfer_joined(struct handover *h)
 	SAVE_OR_RESTORE(h, (bool){ true });
 }
 
-/* D5: a claim can be granted between the first check and the agreement on the join. */
+/*
+ * D5: a direct I/O claim can be granted after the mount's first check, but before its join of the
+ * group has been agreed. So the check is repeated before the first start of the DLM.
+ */
 static void test_first_start_notices_a_new_claim(void **state)
 {
 	struct lockspace ls = { .state = LS_WAIT_START };
@@ -591,7 +621,10 @@ static void test_first_start_notices_a_new_claim(void **state)
 	assert_int_equal(ls_admit(&ls), 0);
 	ls.state = LS_PREPARING;
 	assert_int_equal(ls_admit(&ls), -EPERM);
-	/* Once the DLM has started, a claim can only be one that is about to be withdrawn. */
+	/*
+	 * Once the DLM has started, any new claim sees this node and is withdrawn, so it is
+	 * ignored.
+	 */
 	ls.member_list.nr_members = 1;
 	assert_int_equal(ls_admit(&ls), 0);
 	dlm_fix_error = 0;
@@ -645,7 +678,10 @@ static void test_level_mismatch_names_the_kernel_consumer(void **state)
 	assert_non_null(strstr(last_error, "with the in-kernel DLM consumer (vcs_dlm)"));
 }
 
-/* S8: only the end of the withdrawal means that the other nodes have replayed the journal. */
+/*
+ * S8: only an ended() callback without an error, which completes the withdrawal, means that the
+ * other nodes have replayed the journal.
+ */
 static void test_each_end_of_the_listener(void **state)
 {
 	struct lockspace ls = { .withdraw = WITHDRAW_STARTED };
@@ -666,7 +702,7 @@ static void test_each_end_of_the_listener(void **state)
 	expect_assert_failure(on_ended(NULL, -ENOSPC, &ls));
 }
 
-/* D2: the model replaces these functions. */
+/* D2: the vcs-dlmd model mocks these functions, so their error reporting is tested here. */
 static void test_file_errors_are_reported(void **state)
 {
 	assert_false(sysfs_write_int(0, "/dev", "full"));

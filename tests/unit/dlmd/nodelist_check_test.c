@@ -52,7 +52,10 @@ static void put_node(struct nl_msg *msg, uint8_t nodeid, enum vcs_nodelist_state
 	nla_nest_end(msg, nest);
 }
 
-/* Node 1 is the only member. Node 3 was removed if the nodelist has been changed. */
+/*
+ * Node 1 is the only member. If config_version is nonzero, the nodelist also has a tombstone for
+ * node 3.
+ */
 static void respond(void)
 {
 	struct nl_msg *msg;
@@ -91,7 +94,10 @@ static void failed_query_refuses_the_mount(void **state)
 	}
 }
 
-/* The caller retries, so a message would be repeated for as long as the shortage lasts. */
+/*
+ * The caller retries after -ENOMEM, so logging the error would repeat the message until memory is
+ * available.
+ */
 static void transient_error_is_returned_without_a_message(void **state)
 {
 	assert_int_equal(check_with_failure(VCS_CMD_GET_NODELIST, -ENOMEM), -ENOMEM);

@@ -133,7 +133,7 @@ static void test_replay_waits_for_all_reports(void **state)
 	assert_true(orphans.ready);
 	orphans_replay(&orphans);
 	assert_int_equal(used, 1 << 0 | 1 << 3);
-	/* Any of these members may be dead in the next recovery. */
+	/* The next recovery discards the reports, because their senders may have failed since. */
 	setup(state);
 	assert_false(orphans.used || orphans.ready || orphans_query_jids(&orphans));
 }
@@ -157,7 +157,10 @@ static void deliver(struct orphans *from, struct orphans *other)
 	orphans_receive(other, 0, sent, sent_len);
 }
 
-/* S8: the peer has no reason of its own to replay the journals. */
+/*
+ * S8: after a failed local replay, a peer replays on request, although it would not otherwise do
+ * so.
+ */
 static void test_failed_replay_is_repeated_by_a_peer(void **state)
 {
 	for (int peer_fails = 1; peer_fails >= 0; peer_fails--) {
@@ -179,7 +182,10 @@ static void test_failed_replay_is_repeated_by_a_peer(void **state)
 	}
 }
 
-/* S8: a third member may still be replaying, with its DLM started. */
+/*
+ * S8: one successful result is not enough. A third member, which has already started its DLM, may
+ * still be replaying.
+ */
 static void test_failed_replay_waits_for_all_results(void **state)
 {
 	struct orphans peer;
@@ -210,7 +216,11 @@ static void test_success_counts_only_in_its_recovery(void **state)
 	assert_false(orphans.result_sent);
 }
 
-/* S8: a peer may still be replaying, and a later failure may have left a journal dirty. */
+/*
+ * S8: the report that a member's GFS2 has resumed counts only once all results have arrived,
+ * because a peer may still be replaying. It expires with the next recovery, because a later failure
+ * may have left a journal dirty.
+ */
 static void test_resumed_member_counts_with_all_results_of_its_recovery(void **state)
 {
 	struct orphans peer = orphans;
@@ -237,7 +247,10 @@ static void test_failed_replay_is_retried(void **state)
 	orphans_replay(&peer);
 	orphans_request_peer_replay(&orphans);
 	orphans.retry_at_ms = 0;
-	/* S8: a success would start the DLM while the peer may still be replaying. */
+	/*
+	 * S8: do not retry before the peer's result has arrived. A successful retry would start the
+	 * DLM while the peer may still be replaying.
+	 */
 	assert_false(orphans_retry_is_due(&orphans));
 	deliver(&orphans, &peer);
 	deliver(&peer, &orphans);
@@ -275,7 +288,10 @@ static void test_unknown_journal_is_fatal(void **state)
 	fail();
 }
 
-/* GFS2 would continue its replay after other nodes have begun to write. */
+/*
+ * The local GFS2 is replaying a journal that no member uses. The node must reboot, or that replay
+ * could continue after other nodes have begun to write.
+ */
 static void test_replay_in_progress_is_fatal(void **state)
 {
 	report_jid(0, 1 << 2 | 1 << 1);
@@ -285,7 +301,7 @@ static void test_replay_in_progress_is_fatal(void **state)
 	fail();
 }
 
-/* The withdrawn node is alive and keeps its locks. */
+/* GFS2 may replay the journal of a withdrawn member, which is alive and still holds its locks. */
 static void test_replay_for_a_member_is_allowed(void **state)
 {
 	report_jid(0, 1 << 1);
@@ -369,7 +385,10 @@ static bool request_times_out(void)
 	return journal_request_timed_out(&withdrawn);
 }
 
-/* If the withdrawn node left as failed, the node that replays its journal would reboot. */
+/*
+ * The request must not time out while a peer is able to replay. The withdrawn node would then leave
+ * as failed, which would make the replaying peer reboot.
+ */
 static void test_slow_replay_is_awaited(void **state)
 {
 	assert_true(request_times_out());
@@ -389,7 +408,10 @@ static bool reports_excess(size_t nr_members)
 	return orphans.excess_members;
 }
 
-/* The member with the highest slot may remain when another member leaves. */
+/*
+ * The excess is still reported after the number of members has dropped, because the member with the
+ * highest slot may be among those that remain.
+ */
 static void test_more_members_than_journals(void **state)
 {
 	assert_false(reports_excess(MEMBERS + 1));
@@ -429,7 +451,10 @@ static void test_required_replay_outlives_a_failure(void **state)
 	assert_true(orphans_replay_is_due(&orphans));
 }
 
-/* The node with journal 1 has withdrawn. May it release its locks after this recovery result? */
+/*
+ * The node with journal 1 has withdrawn, and a peer reports the journals in @replayed and @skipped.
+ * Returns true if the withdrawn node, whose journal is then @own_journal, may release its locks.
+ */
 static bool is_released_by(uint64_t replayed, uint64_t skipped, int own_journal)
 {
 	struct journal withdrawn = { 0 }, other = { 0 };

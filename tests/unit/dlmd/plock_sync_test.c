@@ -34,7 +34,7 @@ struct thread {
 	bool replied;
 	int result;
 	bool cancelling;		/* also waits for the reply to a cancellation */
-	bool uncertain[BYTES];		/* another thread unlocks them concurrently */
+	bool uncertain[BYTES];		/* bytes that another thread unlocks concurrently */
 	struct dlm_plock_info request;
 };
 
@@ -43,7 +43,7 @@ struct process {
 	int pid;			/* also its lock owner ID */
 	unsigned char held[BYTES];	/* in the VFS: 0 no lock, 1 shared, 2 exclusive */
 	bool uncertain[BYTES];		/* a lock and an unlock have raced */
-	bool raced;			/* there was such a race, so the VFS may hold more */
+	bool raced;			/* after such a race, the VFS may hold extra locks */
 	struct thread threads[THREADS];
 };
 
@@ -59,7 +59,7 @@ static struct node {
 	struct process processes[PROCESSES];
 	struct op ops[OPS];
 	size_t nr_ops;
-	size_t delivered;		/* messages */
+	size_t delivered;		/* number of messages delivered to this node */
 	size_t in_flight;
 } nodes[NODES];
 
@@ -76,7 +76,7 @@ static bool in_recovery;
 static bool drained;			/* no message is in flight */
 static unsigned int per_user = 2;	/* consecutive PIDs that share a UID */
 static bool unreadable;			/* reading /proc/locks fails */
-static unsigned int misreads;		/* reads of it that will return no line */
+static unsigned int misreads;		/* upcoming reads of /proc/locks that return no lines */
 static unsigned int repeats;		/* reads that will return each line twice */
 static uint64_t last_owner;		/* of the last request */
 static struct node *last_node;		/* of the last request */
@@ -130,7 +130,9 @@ static struct process *find_process(int pid)
 }
 
 /*
- * If threads of another owner have raced, lists the daemon's view; see kernel-bugs.rst.
+ * Returns the mode in which /proc/locks shows @process as holding @byte. This is normally the VFS's
+ * mode. The exception is a process whose threads have raced, and which did not make the last
+ * request: for it, the daemon's mode is shown. See kernel-bugs.rst.
  */
 static int listed_mode(const struct node *node, const struct process *process, uint64_t byte)
 {
@@ -240,7 +242,8 @@ static struct op *find_op(struct node *node, const struct dlm_plock_info *reply)
 }
 
 /*
- * A thread has requested a downgrade, which may have been granted without the kernel knowing yet.
+ * Returns true if a thread has requested a shared lock on @byte. The daemon may already have
+ * granted this downgrade, although the kernel has not received the reply yet.
  */
 static bool is_downgrading(const struct process *process, uint64_t byte)
 {
@@ -685,7 +688,7 @@ static void kill_waiting_thread(bool early)
 	forget_op(&nodes[0], nodes[0].ops);
 	forget_op(&nodes[0], nodes[0].ops);
 	info = close_request(owner);
-	/* Once for each thread. */
+	/* The kernel sends one close request for each of the two killed threads. */
 	send_request(&nodes[0], NULL, &info);
 	send_request(&nodes[0], NULL, &info);
 	drain_group();
@@ -709,7 +712,7 @@ static void kill_waiting_thread(bool early)
 }
 
 /* Two processes share an open file. One is killed while it waits, and the other calls F_SETLK. */
-static void other_process_tries(size_t threads)
+static void setlk_races_with_kill(size_t threads)
 {
 	struct process *owner = nodes[0].processes;
 	struct dlm_plock_info info = { .optype = DLM_PLOCK_OP_LOCK, .ex = 1, .wait = 1, .end = 1 };
@@ -732,7 +735,7 @@ static void other_process_tries(size_t threads)
 }
 
 /* The other process gets its lock before the kernel reports the second killed thread. */
-static void other_process_is_faster(bool reloaded)
+static void setlk_precedes_kill_report(bool reloaded)
 {
 	struct process *owner = nodes[0].processes;
 	struct dlm_plock_info info = { .optype = DLM_PLOCK_OP_LOCK, .ex = 1, .wait = 1, .end = 1 };
@@ -769,7 +772,10 @@ static void take_lock(struct node *node, struct process *process, struct thread 
 	drain_group();
 }
 
-/* The kernel reports two more threads late, while other owners close files or are killed too. */
+/*
+ * Three waiting threads of one owner are killed. The kernel reports two of them late, after close
+ * requests for another owner and another file. The owner must keep the lock that it holds.
+ */
 static void late_kill_reports_keep_locks(void **state)
 {
 	struct process *owner = nodes[0].processes;
@@ -802,10 +808,10 @@ static void late_kill_reports_keep_locks(void **state)
 
 static void kill_keeps_locks_of_sharing_process(void **state)
 {
-	other_process_tries(1);
-	other_process_tries(2);
-	other_process_is_faster(false);
-	other_process_is_faster(true);
+	setlk_races_with_kill(1);
+	setlk_races_with_kill(2);
+	setlk_precedes_kill_report(false);
+	setlk_precedes_kill_report(true);
 }
 
 static void kill_keeps_locks_of_surviving_owner(void **state)
@@ -820,7 +826,7 @@ static void kill_keeps_locks_of_surviving_owner(void **state)
  * Two owners hold read locks on bytes 0 and 1. A thread of the first waits for byte 7, and then is
  * killed or its owner closes the file. Returns the number of locks that the node has left.
  */
-static size_t beside_a_reader(bool is_killed)
+static size_t count_locks_left(bool is_killed)
 {
 	struct process *owner = nodes[0].processes, *reader = owner + 1;
 	struct dlm_plock_info info;
@@ -843,12 +849,12 @@ static size_t beside_a_reader(bool is_killed)
 
 static void kill_differs_from_close_beside_a_reader(void **state)
 {
-	assert_int_equal(beside_a_reader(true), 2);
-	assert_int_equal(beside_a_reader(false), 1);
+	assert_int_equal(count_locks_left(true), 2);
+	assert_int_equal(count_locks_left(false), 1);
 	misreads = 3;
-	assert_int_equal(beside_a_reader(true), 2);
+	assert_int_equal(count_locks_left(true), 2);
 	repeats = 3;
-	assert_int_equal(beside_a_reader(false), 1);
+	assert_int_equal(count_locks_left(false), 1);
 }
 
 /* Another process of the owner is killed while it waits, before its request has been read. */
@@ -865,7 +871,7 @@ static void kill_before_read_keeps_locks(void **state)
 	drain_group();
 	assert_int_equal(nodes[1].sync.all.nr_held, 1);
 
-	/* Two reads miss the lock. The third shows it, but is incomplete. */
+	/* Two reads of /proc/locks miss the lock. The third read shows it, but is incomplete. */
 	misreads = 2;
 	unreadable = true;
 	send_request(&nodes[0], NULL, &info);
@@ -947,7 +953,7 @@ static void users_have_separate_limits(void **state)
 	assert_int_equal(result_of(process, DLM_PLOCK_OP_LOCK, byte, byte), 0);
 }
 
-/* One person may control many UIDs. */
+/* The limit for the whole node applies across users, because one person may control many UIDs. */
 static void node_limit_covers_many_users(void **state)
 {
 	struct process *process = nodes[0].processes;

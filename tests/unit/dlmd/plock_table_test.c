@@ -20,7 +20,10 @@ static int completions;
 /* Requests that have not completed; optype 0 marks a free entry. */
 static struct dlm_plock_info waiting[WAITING];
 
-/* An owner is a kernel address, so both nodes have the same two. */
+/*
+ * Owner IDs are kernel addresses, so they can coincide between nodes. In this test, both nodes use
+ * the same two IDs.
+ */
 static uint64_t owner_index(const struct dlm_plock_info *info)
 {
 	return 2 * info->owner + info->nodeid - 1;

@@ -23,7 +23,10 @@
 #define SET_TASKS(...)	(tasks = (const struct task[]){ __VA_ARGS__, { 0 } })
 #define IN_PROGRESS(...)	(SET_TASKS(__VA_ARGS__), replay_is_in_progress(&(pid_t){ 0 }))
 
-/* A file that is NULL fails with @error: EISDIR in read(), and any other in open(). */
+/*
+ * A task in /proc. If @name or @stack is NULL, access to that file fails with @error. EISDIR is
+ * returned by read(), and any other error by open().
+ */
 struct task {
 	const char *name;
 	const char *stack;
@@ -52,7 +55,7 @@ int __wrap_open(const char *path, int flags, ...)
 	if (sscanf(path, "/proc/%d/%7s", &pid, file) != 2)
 		fail_msg("unexpected path %s", path);
 	assert_in_range(pid, 1, count_tasks());
-	/* Any other file can wait for a process that waits for GFS2. */
+	/* Reading any other file in /proc could block on a process that is waiting for GFS2. */
 	assert_true(!strcmp(file, "comm") || !strcmp(file, "stack"));
 	text = strcmp(file, "comm") ? tasks[pid - 1].stack : tasks[pid - 1].name;
 	if (!text && tasks[pid - 1].error == EISDIR)
@@ -127,14 +130,20 @@ static void only_a_busy_recovery_worker_counts(void **state)
 	assert_false(IN_PROGRESS(TASK("kworker/0:1+gfs2_control\n", "")));
 }
 
-/* The stack is never read, so its error does not count. */
+/*
+ * A process that only imitates a worker's name is ignored. Its stack is never read, so the read
+ * error does not count as a replay.
+ */
 static void process_cannot_pose_as_a_worker(void **state)
 {
 	assert_false(IN_PROGRESS(UNREADABLE("xx+gfs_recovery\n", EIO)));
 	assert_false(IN_PROGRESS(UNREADABLE("x+gfs2_recovery\n", EIO)));
 }
 
-/* S8: starting the DLM during a replay can lose data, and waiting cannot. */
+/*
+ * S8: an error counts as a replay in progress. Starting the DLM during a replay can lose data,
+ * whereas waiting is always safe.
+ */
 static void error_counts_as_a_replay(void **state)
 {
 	assert_true(IN_PROGRESS(UNREADABLE(WORKER, ENOMEM)));

@@ -37,7 +37,10 @@ static void test_exactly_one_survivor_does_not_wait(void **state)
 	}
 }
 
-/* With numbered names, no survivor gets more than three times the average. */
+/*
+ * With the names fs1, fs2 and so on, no survivor is first in the replay order for more than three
+ * times its fair share of the filesystems.
+ */
 static void test_filesystems_are_spread_over_the_survivors(void **state)
 {
 	char name[16];

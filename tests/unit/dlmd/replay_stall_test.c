@@ -6,7 +6,7 @@
 #define TICK_MS		50
 #define TICKS_PER_S	(1000 / TICK_MS)
 
-/* Each field is a period in ticks: 1 means always, and 0 never. */
+/* Each field specifies how often a condition holds: every Nth tick, or never if 0. */
 struct pattern {
 	unsigned int in_flight, freezing, uevent, replaying, replay_waits, log_unlocked;
 };
@@ -25,7 +25,7 @@ static bool occurs_at(unsigned int tick, unsigned int period)
 	return period && tick % period == 0;
 }
 
-/* Returns the most severe stall that was reported meanwhile. */
+/* Feeds @pattern to the monitor for @seconds. Returns the most severe stall that it reported. */
 static enum stall run_for(unsigned int seconds, struct pattern pattern)
 {
 	enum stall worst = STALL_NONE;
@@ -91,12 +91,15 @@ static void test_replay_that_waits_for_io_is_no_deadlock(void **state)
 	assert_int_equal(run_for(600, reading), STALL_NONE);
 }
 
-/* A slow log flush holds the lock of the log, and so does the replay of a second journal. */
+/*
+ * A held sd_log_flush_lock can explain the wait without a deadlock: a slow log flush holds that
+ * lock, and so does the replay of a second journal.
+ */
 static void test_replay_that_waits_while_a_log_is_locked_is_no_deadlock(void **state)
 {
 	const struct pattern waiting = { .freezing = 1, .replaying = 1, .replay_waits = 1 };
 
-	/* The second replay has only just taken the mutex. */
+	/* In one sample, the second replay has taken the freeze mutex, but not yet the log lock. */
 	stall_note_sample(&monitor, &(struct stall_sample){ .replay_waits = true });
 	assert_int_equal(run_for(600, waiting), STALL_NONE);
 }

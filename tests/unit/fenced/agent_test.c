@@ -284,7 +284,7 @@ static void agent_dies_with_the_subreaper(void **state)
 	expect_all_exited();
 }
 
-/* Truncated input might name a different node. */
+/* The agent must not run with truncated input, which might name a different node. */
 static void truncated_input_prevents_start(void **state)
 {
 	struct rlimit old, none;
@@ -330,7 +330,7 @@ static void expect_refused_with_mode(const char *name, mode_t bad, mode_t good)
 	assert_int_equal(r.end, AGENT_EXITED);
 }
 
-/* The agent runs as root. */
+/* The agent runs as root, so other users must not be able to modify it. */
 static void writable_agent_is_refused(void **state)
 {
 	char link[64], script[64], value[80];
@@ -348,7 +348,7 @@ static void writable_agent_is_refused(void **state)
 	device.agent = path;
 	unlink(link);
 
-	/* So is a script, with arguments, that the agent runs. */
+	/* A script that the agent runs is also checked, even if the option includes arguments. */
 	snprintf(script, sizeof(script), "%s/in", dir);
 	fclose(fopen(script, "we"));
 	snprintf(value, sizeof(value), "%s node3", script);
@@ -599,7 +599,7 @@ const char *__wrap_distrust_lookup(const char *cluster, uint32_t nodeid,
 	return access(name, F_OK) ? NULL : "1";
 }
 
-/* S10 */
+/* S10: a distrusted device is not used, so its fencing level fails. */
 static void distrusted_device_fails_its_level(void **state)
 {
 	struct outcome o;
@@ -622,7 +622,9 @@ static void distrust_during_the_action_fails_it(void **state)
 	assert_non_null(strstr(o.text, "while the node was running"));
 }
 
-/* Otherwise the node would never lose power. */
+/*
+ * Both power supplies must be off before either is turned on, or the node would never lose power.
+ */
 static void both_are_off_before_one_is_on(void **state)
 {
 	struct outcome o = fence_by_levels("left-*|right-off");
@@ -660,7 +662,10 @@ static void storage_is_not_turned_on(void **state)
 	assert_string_equal(trace, "disk off\nboard off\nresult\nboard on\n");
 }
 
-/* The fence devices may become reachable again for both nodes at the same moment. */
+/*
+ * The fence delay also precedes each retry, because the fence devices may become reachable for both
+ * nodes at the same moment.
+ */
 static void fence_delay_precedes_each_attempt(void **state)
 {
 	uint64_t start = now_ms();
@@ -865,7 +870,10 @@ static void result_of_each_configuration(void **state)
 		{ "level=a\nverify=1", "*) exit 0", false, 0, VCS_FENCE_FAILED },
 		{ "level=a b\nverify=1", "*-off) exit 0;; a-*) exit 2", false, 0,
 		  VCS_FENCE_UNKNOWN },
-		/* The status "off" proves nothing by itself. */
+		/*
+		 * A status of "off" during the fence delay does not replace a successful "off"
+		 * action.
+		 */
 		{ "level=a", "a-status) exit 2", false, 5000, VCS_FENCE_FAILED },
 	}, *c;
 	char file[512], script[256];

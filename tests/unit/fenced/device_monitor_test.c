@@ -25,7 +25,7 @@ void __wrap_target_free(struct target *target)
 {
 }
 
-/* The local node is node 1. Every attribute of another node has the value of its incarnation. */
+/* The local node is node 1. Reading any other sysfs attribute returns @incarnation. */
 bool __wrap_file_read_line(char *line, size_t size, const char *format, ...)
 {
 	return snprintf(line, size, "%s", strstr(format, "local_node") ? "1" : incarnation);

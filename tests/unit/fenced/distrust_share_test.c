@@ -1,5 +1,8 @@
 // SPDX-License-Identifier: GPL-2.0-only
-/* The announcement of a distrusted fence device, when its group rejects this node. */
+/*
+ * Tests the announcement of a distrusted fence device when the group for these announcements
+ * rejects the local node.
+ */
 #include "vcs-fenced/distrust_share.c"
 #include "fake_kernel.h"
 #include "test.h"

@@ -284,7 +284,10 @@ static void stale_fence_conf_is_not_used(void **state)
 	assert_true(request->done);
 	assert_int_equal(request->result, VCS_FENCE_FAILED);
 
-	/* One unstored nodelist is enough, if it changes a section of fence.conf. */
+	/*
+	 * Even a single unstored nodelist version fails the fence, if it changes a section of
+	 * fence.conf.
+	 */
 	stored_version = 1;
 	user_data = "{\"dropped\":2}";
 	request = request_add("alpha", 3);
@@ -378,7 +381,10 @@ static void one_fence_per_node_at_a_time(void **state)
 	assert_int_equal(next->result, VCS_FENCE_SUCCESS);
 }
 
-/* Otherwise the kernel would repeatedly abort a slow agent. */
+/*
+ * The daemon must send its timeout with the accept, or the kernel would abort a slow agent on every
+ * attempt.
+ */
 static void accept_carries_the_timeout(void **state)
 {
 	struct request *request, *other;
@@ -395,7 +401,10 @@ static void accept_carries_the_timeout(void **state)
 	await_results(1);
 }
 
-/* Node 3 of cluster beta may be a different host. */
+/*
+ * A [node 3] section without a cluster name applies to only one cluster, because node 3 of another
+ * cluster may be a different host.
+ */
 static void plain_sections_serve_one_cluster(void **state)
 {
 	struct request *first, *other, *next;
@@ -631,7 +640,10 @@ static void cancelled_request_is_not_retried(void **state)
 	write_agent(0);
 }
 
-/* Otherwise every message would appear twice in the systemd journal. */
+/*
+ * The daemon must detect that stderr is the systemd journal, or every message would be logged there
+ * twice.
+ */
 static void journal_stream_is_detected(void **state)
 {
 	FILE *file = tmpfile(), *other = tmpfile();

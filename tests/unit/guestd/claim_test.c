@@ -81,7 +81,9 @@ static void mount_that_came_first_wins(void **state)
 	direct_io_add_member(&groups, DLM_HEALTH_GROUP, 3);
 	claim_update(&node, "alpha");
 	assert_denied("{node 3} lacks the DLM fix: install vcs-dlm-dkms");
-	/* A guest that is only waiting keeps no node from mounting. */
+	/*
+	 * The claim is dropped, so that a guest that is waiting to start does not block any mounts.
+	 */
 	assert_false(holds_claim());
 }
 
@@ -95,7 +97,10 @@ static void later_mount_does_not_disturb_a_granted_claim(void **state)
 	assert_string_equal(node.direct_io_error, "");
 }
 
-/* A vcs-dlmd that is reloading is only in the groups of its lockspaces. */
+/*
+ * During a reload, vcs-dlmd is only in the groups of its lockspaces, so it is unknown whether its
+ * DLM has the fix.
+ */
 static void unknown_is_unsafe(void **state)
 {
 	agree_on_join();
@@ -122,7 +127,10 @@ static void hot_plugged_disk_is_reported_and_blocks_further_mounts(void **state)
 	assert_denied("{node 3}");
 }
 
-/* Returns the job that follows once the guest list agrees with @info, which describes "web". */
+/*
+ * Updates the guest list entry of "web" from the domain state @info, advances the clock by half of
+ * DIRECT_IO_WAIT_MS, and returns the job that the daemon would run next.
+ */
 static enum job_kind next_job(struct domain_info info)
 {
 	struct local_status status = { .info = info, .done = ~0U };
@@ -157,7 +165,10 @@ static void guest_is_paused_while_direct_io_is_unsafe(void **state)
 
 	web->state = GUEST_RUNNING;
 	direct_io_add_member(&groups, DLM_GROUP_PREFIX "gfs", 3);
-	/* A reload of vcs-dlmd looks the same, but ends sooner. */
+	/*
+	 * The guest is paused only after DIRECT_IO_WAIT_MS, because a reload of vcs-dlmd also makes
+	 * direct I/O look unsafe briefly.
+	 */
 	assert_int_equal(next_job(direct), JOB_NONE);
 	assert_int_equal(next_job(direct), JOB_NONE);
 	assert_int_equal(next_job(direct), JOB_PAUSE);

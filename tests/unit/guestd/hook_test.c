@@ -141,7 +141,7 @@ static void unsafe_disks_may_migrate_but_not_boot(void **state)
 	assert_int_equal(hook_run("web", "prepare"), ALLOWED);
 }
 
-/* D5 */
+/* D5: a guest with direct I/O may start only after the host's claim has been granted. */
 static void direct_io_needs_a_granted_claim(void **state)
 {
 	uint64_t start_ms;
@@ -233,7 +233,10 @@ static void a_destroyed_start_is_not_a_failure(void **state)
 	assert_int_equal(report->kind, GMSG_EXITED);
 	assert_int_equal(report->number, DOMAIN_SHUT_DOWN);
 	assert_string_equal(report->guest.error, "");
-	/* The signal says nothing about the next start. */
+	/*
+	 * The termination of the previous QEMU does not carry over: the next failed start counts as
+	 * a failure.
+	 */
 	assert_int_equal(fail_start(false)->kind, GMSG_FAILED);
 }
 

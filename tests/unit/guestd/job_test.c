@@ -152,7 +152,10 @@ int __wrap_fsync(int fd)
 	return -1;
 }
 
-/* The only mount. sysfs shows a single GFS2 filesystem: device 8:1 in cluster alpha. */
+/*
+ * The only entry in the simulated mountinfo. sysfs shows a single GFS2 filesystem: device 8:1 in
+ * cluster alpha.
+ */
 static const struct mount {
 	const char *cluster, *mountinfo, *protocol;
 } *mount;
@@ -212,7 +215,7 @@ static void save_guest(void)
 	assert_string_equal(run_job(JOB_SAVE)->error, "");
 }
 
-/* The failure is recorded in the guest list. */
+/* Defines the guest with @disks, makes the save fail, and records the failure in the guest list. */
 static void fail_to_save(const char *disks)
 {
 	define_domain(disks);
@@ -532,7 +535,7 @@ static bool file_has(const char *path, const char *text)
 	return strstr(contents, text);
 }
 
-/* A qcow2 header, last written at @mtime. */
+/* Creates a qcow2 image that has only a header, with the given backing file and mtime. */
 static void write_image(const char *path, const char *backing, time_t mtime)
 {
 	const struct {
@@ -697,7 +700,7 @@ static void images_of_an_idle_guest_are_not_stale(void **state)
 	assert_string_equal(run_job(JOB_SAVE)->error, "");
 	assert_string_equal(run_job(JOB_START)->error, "");
 	assert_false(virDomainDestroy(domain));
-	/* A commit leaves the overlay behind. */
+	/* A block commit leaves the unused overlay file behind. */
 	write_image("overlay", "base", 4);
 	live_disks = BASE;
 	assert_string_equal(run_job(JOB_SAVE)->error, "");
@@ -712,13 +715,16 @@ static void an_unfinished_block_job_blocks_the_failover(void **state)
 	live_disks = NULL;
 	for (guest.host = 2; guest.host; guest.host--)
 		assert_non_null(strstr(run_job(JOB_DEFINE)->error, "block job"));
-	/* libvirt on its last host has recorded the pivot. */
+	/* On the guest's last host, libvirt has recorded the pivot to the copy. */
 	guest.host = 1;
 	define_domain(DISK("copy", "vda"));
 	assert_string_equal(run_job(JOB_DEFINE)->error, "");
 }
 
-/* Node 1 saves the guest with the open @disks, and fails with a lock from byte 100 to @end. */
+/*
+ * Node 1 saves the guest while QEMU has @disks open, and then fails while it holds a POSIX lock on
+ * bytes 100 to @end of @image. QEMU locks byte 101 only if it may write to the image.
+ */
 static void fail_with_lock(const char *disks, const char *image, unsigned long long end)
 {
 	struct stat status;
@@ -751,14 +757,17 @@ static void an_unlocked_image_blocks_the_failover(void **state)
 	/* After a snapshot, QEMU only reads the image. */
 	fail_with_lock(BASE, "base", 100);
 	assert_true(failover_is_refused());
-	/* After a block copy, it has closed the image. */
+	/* After a block copy, QEMU has closed the original image. */
 	fail_with_lock(BASE, "more", 101);
 	assert_true(failover_is_refused());
 	fail_with_lock(BASE MORE, "base", 101);
 	assert_true(failover_is_refused());
 	fail_with_lock(BASE MORE, "more", 101);
 	assert_true(failover_is_refused());
-	/* The refusal outlives the lock table and the guest list. */
+	/*
+	 * The failover is still refused after the failed node's locks and the guest list have been
+	 * lost.
+	 */
 	*dlmd_reply = '\0';
 	guest.interrupted = false;
 	guest.last_host = 0;
@@ -767,7 +776,10 @@ static void an_unlocked_image_blocks_the_failover(void **state)
 	assert_false(failover_is_refused());
 }
 
-/* Node 1 fails without a lock. Node @nodeid had the image's inode number locked on @dev. */
+/*
+ * Node 1 fails, and the only recorded lock is unrelated: it has the image's inode number, but
+ * belongs to node @nodeid and device @dev.
+ */
 static void fail_with_unrelated_lock(dev_t dev, unsigned int nodeid)
 {
 	struct stat status;
@@ -801,7 +813,7 @@ static void locks_cause_no_false_alarm(void **state)
 	/* The guest had not started yet. */
 	fail_with_lock(NULL, "base", 100);
 	assert_false(failover_is_refused());
-	/* It was migrating. */
+	/* The guest was migrating when its host failed. */
 	fail_with_lock(BASE, "base", 100);
 	guest.interrupted = false;
 	assert_false(failover_is_refused());
@@ -1068,7 +1080,7 @@ static void the_dry_run_detects_an_unmigratable_guest(void **state)
 	assert_non_null(strstr(run_job(JOB_CHECK_MIGRATION)->error, "managed save image"));
 }
 
-/* The file of "web" becomes that of another listed guest. */
+/* Creates a second managed guest with @disks, by saving "web" and renaming its guest file. */
 static void list_other_guest(const char *disks)
 {
 	define_domain(disks);

@@ -158,7 +158,7 @@ static void constant_firmware_changes_are_rate_limited(void **state)
 		advance_clock(100);
 	}
 	assert_in_range(nr_reports, 60, 75);
-	/* The last change is not forgotten. */
+	/* The rate limit delays the last change, but does not drop it. */
 	write_variables();
 	nr_reports = 0;
 	advance_clock(1000);

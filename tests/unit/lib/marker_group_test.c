@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: GPL-2.0-only
-/* A marker group that rejects this node. */
+/* Tests marker_group_join() when the group rejects the local node. */
 #include <errno.h>
 #include "lib/marker_group.h"
 #include "fake_kernel.h"

@@ -407,7 +407,9 @@ static void error_has_text_and_attribute(void **state)
 	assert_string_equal(e->attr, "");
 	member = fake_sent_attr(VCS_UB_A_MEMBER);
 
-	/* The same request has its attributes at the same offsets. */
+	/*
+	 * Repeating the request puts its attributes at the same offsets, so @member can be reused.
+	 */
 	fake_push_error(-EINVAL, "MEMBER: attribute missing", offset_of(member));
 	assert_int_equal(vcs_bridge_publish_view(bridge, &view), -EINVAL);
 	assert_int_equal(e->err, EINVAL);
@@ -683,7 +685,10 @@ static void info_returns_the_bridge_state(void **state)
 	vcs_bridge_close(bridge);
 }
 
-/* A daemon that uses mlockall() relies on this under memory pressure. */
+/*
+ * A daemon that uses mlockall() relies on libvcs not allocating memory after vcs_bridge_open(), in
+ * order to keep running under memory pressure.
+ */
 static void nothing_allocates_after_open(void **state)
 {
 	struct vcs_bridge_member self = { .nodeid = 1, .votes = 1 };

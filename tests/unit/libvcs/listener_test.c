@@ -254,7 +254,10 @@ static void stale_completion_is_not_an_error(void **state)
 	vcs_listener_close(listener);
 }
 
-/* The callbacks ignore the result, so the group would wait for this member forever. */
+/*
+ * The callbacks ignore the result of vcs_listener_stopped() and vcs_listener_done(). Unless libvcs
+ * retries a failed call, the group waits for this member forever.
+ */
 static void failed_completion_is_reported_and_repeated(void **state)
 {
 	static const struct {

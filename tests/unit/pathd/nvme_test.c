@@ -14,7 +14,10 @@ enum { REGISTER = 0x0d, REPORT = 0x0e };
 enum { INVALID_FIELD = 0x02, HOST_ID_FORMAT = 0x18, CONFLICT = 0x83, DO_NOT_RETRY = 0x4000 };
 enum { WRITE_EXCLUSIVE = 1, WRITE_EXCLUSIVE_ALL = 5 };
 
-/* It has a host ID of 64 bits, cannot persist keys, and rejects a second Acquire. */
+/*
+ * The simulated controller has a 64-bit host ID, cannot persist keys, and rejects every Reservation
+ * Acquire with a conflict.
+ */
 static struct {
 	uint64_t key;
 	uint16_t nr_registrants;

@@ -25,7 +25,10 @@
 enum { REGISTER = 0, RESERVE = 1, PREEMPT_AND_ABORT = 5 };
 enum { GOOD = 0, CHECK_CONDITION = 0x02, CONFLICT = 0x18 };
 
-/* Each registration belongs to one path. The descriptor of a local path is its slot. */
+/*
+ * The registration slots of the simulated array, one per path. The file descriptor of a local path
+ * is its slot number.
+ */
 enum { SDA, SDB, PEER, OTHER, NR_SLOTS };
 
 static struct path local_paths[] = {
@@ -51,7 +54,7 @@ static struct {
 	bool is_first_disk;
 	int begin_errno, end_errno;
 	bool is_fenced_after_begin;
-	uint64_t confirmation_ms;	/* how long the majority takes */
+	uint64_t confirmation_ms;	/* time until a majority confirms the membership */
 	uint64_t now_ms, replied_ms;	/* virtual time, and when the disk last replied */
 	bool begun[NR_SLOTS];
 	int unfenced_through;		/* a slot, or -1 */
@@ -316,7 +319,9 @@ static void restarted_daemon_accepts_the_key_that_it_finds(void **state)
 	assert_int_equal(array.nr_new_keys, 0);
 }
 
-/* A session that no longer exists has kept the key since the disk was removed. */
+/*
+ * The key is still registered from before the disk was removed, by a session that no longer exists.
+ */
 static void disk_can_be_added_again(void **state)
 {
 	array.keys[OTHER] = OWN_KEY;
@@ -343,7 +348,10 @@ static void r5_register_is_conditional_on_each_covered_disk(void **state)
 	}
 }
 
-/* The fence has not named an incarnation, so it has succeeded before the new key existed. */
+/*
+ * A fence that names no incarnation has succeeded by preempting the stale key, before the new key
+ * was registered. The new key gets no confirmation, and must be unregistered.
+ */
 static void r5_unconfirmed_key_is_unregistered(void **state)
 {
 	array.keys[SDB] = STALE_KEY;
@@ -440,7 +448,10 @@ static void keys_of_earlier_incarnations_are_removed(void **state)
 	assert_non_null(strstr(host.problem, "keeps the preempted key"));
 }
 
-/* The reservation would end with the last key, and a fenced node could write again. */
+/*
+ * After a failed attempt, a key that has replaced an earlier key stays registered. Removing the
+ * last key would end the reservation, and a fenced node could write again.
+ */
 static void r5_failed_attempt_keeps_the_place_of_an_earlier_key(void **state)
 {
 	array.keys[SDA] = STALE_KEY;
@@ -458,7 +469,10 @@ static void disk_is_not_reserved_against_an_older_member(void **state)
 {
 	array.keys[PEER] = 0;
 	expect_refused(UNFENCE_WAITING, "{node 2} has no reservation key");
-	/* The member has been checked on another disk, and this one is new. */
+	/*
+	 * Older members are checked only on the first disk, because a further disk may be new and
+	 * have no keys yet.
+	 */
 	host.is_first_disk = false;
 	expect_unfenced_through(SDA);
 	host.is_first_disk = true;
@@ -466,7 +480,10 @@ static void disk_is_not_reserved_against_an_older_member(void **state)
 	expect_unfenced_through(SDA);
 }
 
-/* Cloned hosts have the same machine ID, and its hash has only 12 bits. */
+/*
+ * A peer can have the same machine hash in its key: cloned hosts share a machine ID, and the hash
+ * has only 12 bits.
+ */
 static void key_of_a_peer_with_the_same_machine_hash_is_kept(void **state)
 {
 	array.keys[PEER] = OWN_KEY + (1ULL << 32);

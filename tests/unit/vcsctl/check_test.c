@@ -37,7 +37,10 @@ static void check_probes_other_nodes(void **state)
 	world.member[2] = 0;
 	assert_int_equal(vcsctl(&cmd_check, conf_path, ""), VCSCTL_ERROR);
 	assert_output("no heartbeats received; run \"systemctl start vcs@alpha\" on that node\n");
-	/* A logged refusal is history: nothing listens on the node's port any longer. */
+	/*
+	 * A refusal in the cluster log is reported as a past event, because nothing listens on the
+	 * node's port any longer.
+	 */
 	world.refused_node = 2;
 	vcsctl(&cmd_check, conf_path, "");
 	assert_output("is not a member: was refused ");
@@ -135,7 +138,9 @@ static void check_reports_cluster_state(void **state)
 	world.joined_s = time(NULL) - 60;
 	vcsctl(&cmd_check, conf_path, "");
 	assert_output("alpha.conf was modified after this node joined");
-	/* The clock is behind now, or was behind at the time of the join. */
+	/*
+	 * The mtime is ignored if the clock is too far behind now, or was at the time of the join.
+	 */
 	assert_false(reported_as_modified(time(NULL) + 3600));
 	world.joined_s = 1000;
 	assert_false(reported_as_modified(2000));

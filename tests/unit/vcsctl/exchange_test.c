@@ -18,7 +18,10 @@
 #define GOOD_DIGEST	0x0102030405060708ULL
 #define BAD_DIGEST	0xbad
 
-/* The wire format is repeated here, so that a change without new tags fails the test. */
+/*
+ * A deliberate copy of the wire format, so that the test fails if the format changes while the tags
+ * stay the same.
+ */
 struct reply {
 	uint64_t items[6];
 	char version[32];
@@ -92,7 +95,10 @@ static const struct digest_peer *query_peer(const struct packet *replies, size_t
 	return &exchange.peers[1];
 }
 
-/* The first acceptable reply counts, so the digest shows which packet was accepted. */
+/*
+ * Sends @bad, followed by a valid reply. Only the first acceptable reply is used, so the resulting
+ * digest shows whether @bad was ignored.
+ */
 static void assert_ignored(const struct packet *bad)
 {
 	const struct packet replies[] = { *bad, valid_packet(GOOD_DIGEST) };

@@ -6,7 +6,10 @@
 #include "vcsctl/interface.h"
 #include "test.h"
 
-/* The lines "setting=value" of bond0, which is below br0 and above eth0 and eth1. */
+/*
+ * The settings of bond0, as "setting=value" lines. bond0 is a port of the bridge br0, and bonds
+ * eth0 and eth1.
+ */
 static const char *settings;
 
 bool __wrap_file_read_line(char *line, size_t len, const char *fmt, ...)

@@ -65,7 +65,10 @@ static int stop_unit(struct vcsctl *ctl, int argc, char **argv)
 	return vcsctl_leave(ctl, "alpha");
 }
 
-/* Unmounts at the fourth dump of the nodes, since the leave itself makes one dump. */
+/*
+ * Simulates an unmount on node 2 at the fourth dump of the nodes. The leave itself makes one dump,
+ * so only a command that waits gets that far.
+ */
 static void node_2_unmounts(void)
 {
 	static int calls;
@@ -77,7 +80,10 @@ static void node_2_unmounts(void)
 	world.busy_cluster = "alpha";
 }
 
-/* Node 2 could not unmount without quorum. */
+/*
+ * Stopping the unit waits until node 2 has unmounted, which node 2 could not do after losing
+ * quorum.
+ */
 static void unit_stop_waits_for_other_nodes(void **state)
 {
 	const struct vcsctl_cmd cmd = { .name = "stop", .run = stop_unit };
@@ -187,7 +193,7 @@ static void refusal_of_an_earlier_join_is_ignored(void **state)
 	assert_output("Likely causes");
 }
 
-/* Otherwise the next command of a script would run on an inquorate node. */
+/* The join must wait for quorum, or the next command of a script would run on an inquorate node. */
 static void join_waits_for_quorum(void **state)
 {
 	(void)state;

@@ -1,7 +1,8 @@
 // SPDX-License-Identifier: GPL-2.0-only
 /*
- * Verification of an override by the fence devices. Without it, the journals must be watched for
- * the long period. A device's plug begins with its state: "off", "on", "killed" or "broken".
+ * Tests how an override uses the fence devices to verify that a node is off. If they cannot verify
+ * that, the journals must be watched for JOURNAL_WATCH_LONG_S. The plug name of a simulated device
+ * begins with the device's state: "off", "on", "killed" or "broken".
  */
 #include <fcntl.h>
 #include <poll.h>
@@ -23,7 +24,7 @@ static char agent_runs[256];
 static json_t *groups;
 static struct nodelist kernel_nodelist;
 static bool is_quorate;
-/* The nodes that reply to a ping and that send packets, or 0. */
+/* The ID of the node that replies to pings, and of the node that sends packets; 0 for none. */
 static uint32_t pinged_node, sending_node;
 static int sending_fd;
 
@@ -107,7 +108,7 @@ struct agent_result __wrap_agent_run(const struct device *device, const char *ac
 {
 	struct agent_result result = { .end = AGENT_EXITED, .code = 1 };
 
-	/* Otherwise vcs-fenced could undo the "off". */
+	/* The node must already be declared off, or vcs-fenced could power it on again. */
 	assert_int_equal(declared_off, 3);
 	sprintf(agent_runs + strlen(agent_runs), "%s %s;", device->name, action);
 	if (!strncmp(device->plug, "off", 3))
@@ -146,7 +147,7 @@ static void only_a_whole_level_verifies(void **state)
 	assert_int_equal(watched_seconds, JOURNAL_WATCH_LONG_S);
 }
 
-/* S10 */
+/* S10: a distrusted device cannot verify that a node is off. */
 static void distrusted_device_is_not_used(void **state)
 {
 	verify_node("off", "off", "right");
@@ -238,7 +239,10 @@ static void every_node_must_be_verified(void **state)
 	assert_int_equal(watched_seconds, JOURNAL_WATCH_LONG_S);
 }
 
-/* The number of SIGINT is also the exit status for "off". */
+/*
+ * An agent that is killed by signal 2, SIGINT, must not be mistaken for one that exits with status
+ * 2, which means "off".
+ */
 static void killed_agent_verifies_nothing(void **state)
 {
 	verify_node("off", "killed", "");
@@ -251,7 +255,10 @@ static void any_device_that_stays_on_refuses(void **state)
 	assert_int_equal(verify_two_nodes("off", "on"), VCSCTL_ERROR);
 }
 
-/* The votes of the missing nodes suffice for a quorum if node 2 is running. */
+/*
+ * If node 2 is still running on one power supply, the missing nodes may have quorum. The inquorate
+ * local node must then not power anything off.
+ */
 static void possible_majority_on_one_power_supply_is_not_fenced(void **state)
 {
 	is_quorate = false;

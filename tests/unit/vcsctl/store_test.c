@@ -136,7 +136,10 @@ static void old_user_data_does_not_undo_edits(void **state)
 	assert_true(file_contains(conf.fence_path, "plug = 33"));
 }
 
-/* Once the nodelist is stored, its user data would no longer be applied. */
+/*
+ * The nodelist must not be stored while fence.conf is invalid. Once it is stored, the fence
+ * sections in its user data would never be applied.
+ */
 static void invalid_fence_conf_blocks_store(void **state)
 {
 	(void)state;
@@ -197,7 +200,10 @@ static void devices_are_propagated(void **state)
 	assert_false(file_contains(conf.fence_path, "[device pd]"));
 }
 
-/* The PDU has a new address. A PDU at the old address may still respond, and power other hosts. */
+/*
+ * The PDU has a new address. Another PDU, which powers other hosts, may now respond at the old
+ * address, so the change must reach every node.
+ */
 static void changed_devices_are_propagated(void **state)
 {
 	static const char old[] =

@@ -321,7 +321,10 @@ static void earlier_fence_does_not_hide_a_new_failure(void **state)
 	assert_node_state("[" WAS_FENCED "," LOGGED("member-left") "]", "[]", "offline");
 }
 
-/* The core and vcs-dlmd choose their keywords independently, and the first match wins. */
+/*
+ * The core and vcs-dlmd choose their waiting_for keywords independently, and the first match
+ * determines the explanation. So the two kinds of recovery must not share a keyword.
+ */
 static void recoveries_of_a_lower_level_and_of_a_lockspace_differ(void **state)
 {
 	print_summary("{" MEMBER "'waiting_for': 'recovery:dlm'}");

@@ -46,7 +46,7 @@ def test_every_command_has_help(shell, commands):
 
 
 def test_bare_noun_changes_nothing(shell, commands):
-    """A usage error names the command that was selected, before that command does anything."""
+    """A noun without a verb runs its "list" command, or prints its help if it has none."""
     for noun in nouns(commands):
         if f'{noun} list' in commands:
             assert f'usage: vcsctl {noun} list' in shell(f'vcsctl {noun} --frob', status=2)

@@ -38,10 +38,16 @@ struct world {
 
 extern struct world world;
 
-/* Changes the cluster at the second dump of the fences or nodes. */
+/*
+ * If set, this hook is called at the second dump of the fences or nodes, to change the cluster
+ * while a command is running.
+ */
 extern void (*on_second_dump)(void);
 extern int nr_dumps;
-/* Counts of the modifying requests, and the incarnation that they specified, or 0. */
+/*
+ * The number of FENCE, FENCE_CONFIRM, LEAVE and JOIN requests of the last command, and the
+ * incarnation in its last fence request or confirmation, or 0.
+ */
 extern int fenced, confirmed, left, joins;
 extern uint64_t incarnation;
 /* The clusters that were left, each followed by a space. */
@@ -59,7 +65,7 @@ extern int path_mtu;
 int world_setup(void **state);
 /* Runs @cmd with @args and with @input on stdin. Returns the exit code. */
 int vcsctl(const struct vcsctl_cmd *cmd, const char *args, const char *input);
-/* @others: additional sections */
+/* Writes alpha.conf with this host as node 1, followed by the sections in @others. */
 void write_conf(const char *others);
 void write_key(void);
 void remove_conf(void);

@@ -9,7 +9,7 @@
 
 #define RESERVE_FD	100
 
-/* A descriptor is an index into @drivers. */
+/* The file descriptor of a simulated watchdog is its index in @drivers. */
 enum { FIRST, SECOND, IPMI, NR_DRIVERS };
 
 static const char *const paths[] = { "/dev/watchdog0", "/dev/watchdog1", "/dev/watchdog" };
