@@ -97,7 +97,10 @@ static void full_hostname_table_drops_oldest_test(struct kunit *test)
 	KUNIT_EXPECT_STREQ(test, vcs_hostname_lookup(hostnames, VCS_GROUP_SLOTS + 1), "new");
 }
 
-/* Clients on two nodes, each below its per-node limit, cannot use up all groups. */
+/*
+ * User-space clients on two nodes cannot use up the groups that kernel listeners need, even though
+ * each node stays within its own limit.
+ */
 static void groups_reserved_for_kernel_test(struct kunit *test)
 {
 	struct vcs_groups *groups = kvzalloc(sizeof(*groups), GFP_KERNEL);

@@ -105,7 +105,7 @@ static void async_join_failure_test(struct kunit *test)
 	KUNIT_EXPECT_EQ(test, fake.leaves, 1);
 	fake_end(test, cluster);
 
-	/* A member ignores the report. */
+	/* Once the node is a member, vcs_join_failed() has no effect. */
 	cluster = fake_member(test, NULL);
 	vcs_join_failed(cluster, -EPROTO, "no");
 	KUNIT_EXPECT_EQ(test, cluster->state, VCS_CLUSTER_MEMBER);
@@ -190,7 +190,7 @@ static void kernel_log_test(struct kunit *test)
 	KUNIT_EXPECT_NULL_MSG(test, missing, "not in the kernel log: %s", missing);
 }
 
-/* While one incarnation is a member, the next may join only if the first was fenced. */
+/* While one incarnation of a node is a member, the next may join only if the first was fenced. */
 static void may_join_test(struct kunit *test)
 {
 	struct vcs_cluster *cluster = fake_member(test, NULL);
@@ -426,7 +426,7 @@ static void mass_departure_test(struct kunit *test)
 	kvfree(full);
 }
 
-/* An absent node has no incarnation, so there is nothing to remember as departed. */
+/* A node that was absent at formation has no incarnation, so it is not recorded as departed. */
 static void absent_not_departed_test(struct kunit *test)
 {
 	struct vcs_cluster *cluster = fake_joining(test, NULL);
@@ -468,7 +468,7 @@ static void member_lookup_test(struct kunit *test)
 	fake_end(test, cluster);
 }
 
-/* A suspect stays suspect in the next view, unless it has left. */
+/* A member that is marked suspect keeps that mark in the next view. */
 static void suspect_across_views_test(struct kunit *test)
 {
 	struct vcs_cluster *cluster = fake_member(test, NULL);

@@ -28,8 +28,8 @@ static void total_order_test(struct kunit *test)
 }
 
 /*
- * When a DECIDE is lost, the next proposal implies it. The acceptors do not have to wait for a
- * tick.
+ * If a DECIDE is lost, the acceptors infer the decision from the next proposal. They deliver the
+ * message without waiting for a tick.
  */
 static void proposal_implies_decision_test(struct kunit *test)
 {
@@ -88,8 +88,9 @@ static void sequence_after_restart_test(struct kunit *test)
 }
 
 /*
- * Two of three nodes decide, so the third node's replies are always late. They must still count as
- * proof that it has the earlier decisions, without waiting for a HELLO.
+ * Two of three nodes suffice for a decision, so the third node's replies always arrive late. The
+ * coordinator must still take a late reply as proof that the third node has learned the earlier
+ * decisions. Otherwise, it would have to wait for that node's next HELLO.
  */
 static void late_reply_shows_progress_test(struct kunit *test)
 {

@@ -65,7 +65,7 @@ static void last_node_ends_wait_test(struct kunit *test)
 	KUNIT_EXPECT_EQ(test, view->nr_departed, 0);
 }
 
-/* S5: the nodes listen for one detection time, and no longer. */
+/* S5: before they form a cluster, the nodes listen for one failure detection time, no longer. */
 static void forms_after_detection_time_test(struct kunit *test)
 {
 	struct sm_world *w = sm_world_create(test, 3, false);
@@ -119,7 +119,10 @@ static void reports_missing_nodes_test(struct kunit *test)
 	KUNIT_EXPECT_EQ(test, status->action.wait.left_ms, 4000);
 }
 
-/* While a link is down, one of its nodes would be evicted and fenced right after formation. */
+/*
+ * Formation waits while the link between two nodes is down. Otherwise, one of the two would be
+ * evicted and fenced right after formation.
+ */
 static void waits_for_all_links_test(struct kunit *test)
 {
 	struct sm_world *w = sm_world_create(test, 3, false);
@@ -165,7 +168,10 @@ static void confirm_powered_off(struct sm_world *w, u32 n, u32 nodeid)
 	sm_event(w, n, &off);
 }
 
-/* One of two nodes has failed permanently. */
+/*
+ * One of two nodes has failed permanently. The other node forms a cluster once the administrator
+ * confirms that the failed node is powered off.
+ */
 static void two_node_confirm_off_test(struct kunit *test)
 {
 	struct sm_world *w = sm_world_create(test, 2, true);
@@ -187,7 +193,7 @@ static void two_node_confirm_off_test(struct kunit *test)
 	KUNIT_EXPECT_EQ(test, sm_status_of(&w->nodes[0]).members, 3);
 }
 
-/* The confirmation is given on one node, and does not replace the missing votes. */
+/* Confirming on one node that the absent nodes are off does not make up for their votes. */
 static void confirm_off_adds_no_votes_test(struct kunit *test)
 {
 	struct sm_world *w = sm_world_create(test, 5, false);
@@ -265,14 +271,17 @@ static void unknown_cluster_blocks_test(struct kunit *test)
 	sm_start(w, 0, 1);
 	sm_ticks(w, 60);
 	expect_unknown_node(w, 0, 3);
-	/* The unknown nodes may still write after they have become unreachable. */
+	/* The unknown nodes become unreachable. They may still write, so node 1 keeps waiting. */
 	w->cut[1] = BIT_ULL(0);
 	w->cut[2] = BIT_ULL(0);
 	sm_ticks(w, 100);
 	expect_unknown_node(w, 0, 3);
 }
 
-/* One unknown member becomes unreachable. The other restarts, and is then powered off. */
+/*
+ * Node 1 has seen two members of another cluster that are not in its nodelist. Node 2 becomes
+ * unreachable; node 3 restarts and is then powered off. Node 1 must keep waiting for node 2.
+ */
 static void remembers_unknown_members_test(struct kunit *test)
 {
 	struct sm_world *w = sm_world_create(test, 3, false);
@@ -293,7 +302,7 @@ static void remembers_unknown_members_test(struct kunit *test)
 	expect_unknown_node(w, 0, 2);
 }
 
-/* The link of node 1 comes up only after its discovery has begun. */
+/* Node 1 detects the other cluster even if its links come up only after discovery has begun. */
 static void unknown_cluster_seen_late_test(struct kunit *test)
 {
 	struct sm_world *w = sm_world_create(test, 3, false);
@@ -322,7 +331,7 @@ static void unknown_node_blocks_test(struct kunit *test)
 	sm_start_nodes(w, 2, 1);
 	set_nodelist_size(w, 3);
 	sm_start(w, 2, 3);
-	/* Only node 2 receives from it, and reports that to node 1. */
+	/* Only node 2 receives packets from node 3. It reports the unknown node to node 1. */
 	w->cut[2] = BIT_ULL(0);
 	sm_ticks(w, 60);
 	expect_unknown_node(w, 1, 3);
@@ -394,13 +403,16 @@ static void member_cannot_receive_test(struct kunit *test)
 	KUNIT_EXPECT_EQ(test, view->first_reason, VCS_LEAVE_ABSENT);
 	KUNIT_EXPECT_FALSE(test, sm_status_of(&w->nodes[0]).quorate);
 
-	/* A challenge that it sends afterwards is ignored. */
+	/* A challenge that node 1 sends after the formation is ignored. */
 	late.incarnation = w->nodes[1].incarnation;
 	KUNIT_EXPECT_EQ(test, sm_inject(w, 0, 1, &late), CMAN_DROP_STATE);
 	KUNIT_EXPECT_EQ(test, sm_status_of(&w->nodes[1]).role, CMAN_ROLE_MEMBER);
 }
 
-/* S5: of two hosts with one node ID, neither is a founder, whichever node detects them. */
+/*
+ * S5: if two hosts have the same node ID, neither is in the first view. This holds even if the
+ * proposer is not the node that detects the duplicate.
+ */
 static void duplicate_is_no_founder_test(struct kunit *test)
 {
 	struct sm_world *w = sm_world_create(test, 3, false);
@@ -428,7 +440,7 @@ static void waits_for_all_test(struct kunit *test)
 	KUNIT_EXPECT_NOT_NULL(test, sm_find(&w->nodes[0], CMAN_ACT_VIEW, 0));
 }
 
-/* Without a HELLO from the proposer, its options cannot be compared. */
+/* An acceptor makes no promise until it has a HELLO with which to check the proposer's options. */
 static void promise_needs_heartbeat_test(struct kunit *test)
 {
 	struct sm_world *w = sm_world_create(test, 3, false);
@@ -498,7 +510,10 @@ static enum cman_drop send_request(struct sm_world *w, u32 to, u64 number,
 	return drop;
 }
 
-/* Promise ballot @number of the first node, and report a view accepted under ballot @tag. */
+/*
+ * Send node 1 a FORM_PROMISE for its ballot @number. The promise reports that the sender has
+ * accepted a view under ballot number @tag, which is also the first byte of the view's UUID.
+ */
 static enum cman_drop send_promise(struct sm_world *w, u32 from, u64 number, u8 tag)
 {
 	struct cman_msg msg = {
@@ -513,7 +528,10 @@ static enum cman_drop send_promise(struct sm_world *w, u32 from, u64 number, u8 
 	return sm_inject(w, from, 0, &msg);
 }
 
-/* P4 for the first view, whichever promise arrives first. */
+/*
+ * P4: the proposer of the first view adopts the view that was accepted under the highest ballot,
+ * whichever promise arrives first.
+ */
 static void highest_ballot_wins_test(struct kunit *test)
 {
 	u32 first;
@@ -532,7 +550,7 @@ static void highest_ballot_wins_test(struct kunit *test)
 	}
 }
 
-/* P4: an accepted view may have been decided, whichever node accepted it. */
+/* P4: a view that any node has accepted may already be decided, so the proposer must adopt it. */
 static void accepted_view_is_completed_test(struct kunit *test)
 {
 	u32 acceptor;
@@ -546,7 +564,7 @@ static void accepted_view_is_completed_test(struct kunit *test)
 	}
 }
 
-/* P1 for the first view. */
+/* P1: during formation, an acceptor rejects ballots that are lower than the one it has promised. */
 static void formation_promise_is_kept_test(struct kunit *test)
 {
 	struct sm_world *w = discovering_world(test);
@@ -557,7 +575,7 @@ static void formation_promise_is_kept_test(struct kunit *test)
 	KUNIT_EXPECT_EQ(test, send_request(w, 1, 5, first_view(w, 3, 1)), CMAN_DROP_NONE);
 }
 
-/* P2 for the first view. */
+/* P2: the first view is decided only when a majority has accepted it. */
 static void formation_needs_majority_test(struct kunit *test)
 {
 	struct sm_world *w = discovering_world(test);
@@ -581,17 +599,17 @@ static void acceptor_checks_first_view_test(struct kunit *test)
 	KUNIT_EXPECT_EQ(test, send_request(w, 1, 1, view), CMAN_DROP_STATE);
 }
 
-/* The acceptor may know of obstacles that the proposer has not seen. */
+/* An acceptor refuses formation if it knows of an obstacle that the proposer has not seen. */
 static void acceptor_checks_proposer_test(struct kunit *test)
 {
 	struct cman_msg hello = { .type = CMAN_MSG_HELLO, .role = CMAN_ROLE_MEMBER };
 	struct sm_world *w = discovering_world(test);
 
-	/* P9: it has seen a member of another cluster. */
+	/* P9: the acceptor has seen a member of another cluster. */
 	sm_inject(w, 3, 1, &hello);
 	KUNIT_EXPECT_EQ(test, send_request(w, 1, 1, NULL), CMAN_DROP_STATE);
 
-	/* S5: it has recently seen the proposer's previous incarnation. */
+	/* S5: the acceptor has recently seen the proposer's previous incarnation. */
 	w = discovering_world(test);
 	sm_start(w, 2, 3);
 	sm_ticks(w, 1);

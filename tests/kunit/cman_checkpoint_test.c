@@ -59,13 +59,19 @@ static void restart_is_transparent_test(struct kunit *test)
 	sm_ticks(w, 2);
 	KUNIT_EXPECT_EQ(test, sm_status_of(node).generation, 1);
 	KUNIT_EXPECT_TRUE(test, sm_status_of(node).quorate);
-	/* The previous daemon may have reported its peers as suspect. */
+	/*
+	 * The new daemon reports the state of both peers, because the previous daemon may have
+	 * reported them as suspect.
+	 */
 	KUNIT_EXPECT_NOT_NULL(test, sm_find(node, CMAN_ACT_SUSPECT, 1));
 	KUNIT_ASSERT_NOT_NULL(test, sm_find(node, CMAN_ACT_DELIVER, 0));
 	KUNIT_EXPECT_EQ(test, sm_find(node, CMAN_ACT_DELIVER, 0)->byte, 'y');
 }
 
-/* P1: a change of this field alone causes a write, and survives a restart of node 2. */
+/*
+ * P1: expect that changing only @field requires a new checkpoint, and that the new value survives a
+ * restart of node 2.
+ */
 #define EXPECT_STORED(w, field) expect_stored(w, (u8 *)&(field), #field)
 
 static void expect_stored(struct sm_world *w, u8 *field, const char *name)
@@ -111,7 +117,10 @@ static void acceptor_state_test(struct kunit *test)
 	KUNIT_EXPECT_EQ(test, w->nodes[1].sm->paxos.leader.ballot_nr, now->promised >> 32);
 }
 
-/* A forced nodelist deletes node 4, which is fenced in the view, and joins in an accepted one. */
+/*
+ * A forced nodelist turns node 4 into a tombstone. The current view still lists node 4 as fenced,
+ * and an accepted view lists it as a member. The checkpoint must be restorable nevertheless.
+ */
 static void forced_nodelist_test(struct kunit *test)
 {
 	struct sm_world *w = sm_world_formed(test, 3, false);
@@ -170,7 +179,7 @@ static void formation_state_test(struct kunit *test)
 	KUNIT_EXPECT_EQ(test, sm->bootstrap.ballot_nr, sm->bootstrap.promised.ballot >> 32);
 }
 
-/* Each of these causes a write, even if no other field changes with it. */
+/* A change to any one of these fields requires a new checkpoint. */
 static void write_triggers_test(struct kunit *test)
 {
 	struct cman_sm *sm = sm_world_formed(test, 3, false)->nodes[1].sm;

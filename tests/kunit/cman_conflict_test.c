@@ -100,7 +100,7 @@ static void inquorate_node_is_evicted_test(struct kunit *test)
 	KUNIT_EXPECT_EQ(test, sm_status_of(&w->nodes[0]).role, CMAN_ROLE_ENDED);
 }
 
-/* The replayed message names an earlier incarnation of this node. */
+/* A replayed EVICTED message is ignored, because it names an earlier incarnation of this node. */
 static void stale_eviction_is_ignored_test(struct kunit *test)
 {
 	struct sm_world *w = lose_quorum(test);
@@ -111,7 +111,10 @@ static void stale_eviction_is_ignored_test(struct kunit *test)
 	expect_member(w);
 }
 
-/* A node that is quorate, or was until recently, may belong to the stronger cluster. */
+/*
+ * A node that is quorate, or was until recently, ignores an EVICTED message from another cluster,
+ * because its own cluster may be the one that should survive.
+ */
 static void quorate_node_ignores_eviction_test(struct kunit *test)
 {
 	struct sm_world *w = sm_world_formed(test, 3, false);
@@ -141,7 +144,7 @@ static void only_quorate_node_evicts_test(struct kunit *test)
 	KUNIT_EXPECT_FALSE(test, evicted_was_sent(w));
 }
 
-/* A node without quorum receives one replayed HELLO from an earlier cluster. */
+/* A single replayed HELLO from an earlier cluster does not evict a node that lacks quorum. */
 static void replayed_hello_test(struct kunit *test)
 {
 	struct sm_world *w = lose_quorum(test);
@@ -151,7 +154,7 @@ static void replayed_hello_test(struct kunit *test)
 	expect_member(w);
 }
 
-/* A joiner receives one replayed HELLO from before an option was changed. */
+/* A single replayed HELLO with outdated options does not make a join fail. */
 static void replayed_options_test(struct kunit *test)
 {
 	struct sm_world *w = sm_world_create(test, 3, false);
@@ -165,7 +168,10 @@ static void replayed_options_test(struct kunit *test)
 	KUNIT_EXPECT_NULL(test, sm_find(&w->nodes[0], CMAN_ACT_JOIN_REFUSED, 0));
 }
 
-/* A generation exists in two versions, because each partition fenced the other. */
+/*
+ * Two partitions have fenced each other, so two different views have the same UUID and generation.
+ * Only a node that lacks quorum accepts the eviction.
+ */
 static void forked_generation_test(struct kunit *test)
 {
 	struct sm_world *w = sm_world_formed(test, 3, false);
@@ -188,8 +194,8 @@ static void forked_generation_test(struct kunit *test)
 }
 
 /*
- * All members of a view have ended, and its generation was reused. Decisions of the old members are
- * invalid, whichever node forwards them.
+ * All members of a view have ended, and its generation number has been reused for a different view.
+ * Decisions that the ended members made must be rejected, whichever node forwards them.
  */
 static void forked_decisions_test(struct kunit *test)
 {
@@ -257,7 +263,10 @@ static void inject_heartbeats(struct sm_world *w, u32 votes, u8 uuid, u32 ticks)
 	}
 }
 
-/* P10: two clusters formed separately, and both may write. */
+/*
+ * P10: two clusters formed separately, and both may write. The one with fewer votes ends; the UUID
+ * breaks a tie.
+ */
 static void weaker_cluster_ends_test(struct kunit *test)
 {
 	struct sm_world *w = sm_world_formed(test, 3, false);
@@ -266,7 +275,10 @@ static void weaker_cluster_ends_test(struct kunit *test)
 	inject_heartbeats(w, 2, 0, 40);
 	inject_heartbeats(w, 3, 0xff, 40);
 	expect_member(w);
-	/* The sender may just have resumed from a pause, with a stale quorum state. */
+	/*
+	 * A short run of heartbeats is not enough: the sender may just have resumed from a pause,
+	 * and still report an outdated quorum state.
+	 */
 	inject_heartbeats(w, 4, 0xff, 19);
 	expect_member(w);
 	sm_ticks(w, 15);
@@ -281,7 +293,10 @@ static void weaker_cluster_ends_test(struct kunit *test)
 	KUNIT_EXPECT_NOT_NULL(test, sm_find(&w->nodes[0], CMAN_ACT_EVICTED, 0));
 }
 
-/* Founders restarted during formation, which left two clusters that cannot become quorate. */
+/*
+ * Founders restarted during formation, which left two clusters that cannot become quorate. Once
+ * they can communicate, exactly one of them must end.
+ */
 static void two_inquorate_clusters_test(struct kunit *test)
 {
 	struct sm_world *w = sm_world_formed(test, 5, false);
@@ -308,7 +323,7 @@ static void two_inquorate_clusters_test(struct kunit *test)
 				!sm_find(&w->nodes[n + 2], CMAN_ACT_EVICTED, 0));
 }
 
-/* G2: a member in a later view shows that this node's view is outdated. */
+/* G2: a heartbeat from a later view shows that this node's view is outdated, so it loses quorum. */
 static void outdated_view_is_not_quorate_test(struct kunit *test)
 {
 	struct sm_world *w = sm_world_formed(test, 3, false);
@@ -370,7 +385,10 @@ static void foreign_ballot_test(struct kunit *test)
 	KUNIT_EXPECT_EQ(test, sm_inject(w, 2, 1, &msg), CMAN_DROP_STALE);
 }
 
-/* G6: a member that leaves cleanly is not fenced, so no other incarnation may request that. */
+/*
+ * G6: a member that leaves cleanly is not fenced, so a LEAVE is accepted only from the member's own
+ * incarnation.
+ */
 static void foreign_leave_test(struct kunit *test)
 {
 	struct sm_world *w = sm_world_formed(test, 3, false);

@@ -54,7 +54,7 @@ static void round_trip_test(struct kunit *test)
 	KUNIT_EXPECT_EQ(test, outer.seq, sent.seq);
 }
 
-/* A message consists of at least its type. */
+/* An empty message is rejected, because every message contains at least its type. */
 static void empty_message_test(struct kunit *test)
 {
 	u8 packet[CMAN_OUTER_LEN + CMAN_TAG_LEN] = {};

@@ -141,7 +141,7 @@ static void discard_on_view_change_test(struct kunit *test)
 	w->drop_type = 0;
 	sm_ticks(w, 5);
 	KUNIT_EXPECT_NULL(test, sm_find(&w->nodes[1], CMAN_ACT_DELIVER, 0));
-	/* Its sequence number is reused for the next message. */
+	/* The sequence number of the discarded message is reused for the next message. */
 	sm_submit(w, 1, 'y', 0);
 	sm_flush(w);
 	sm_ticks(w, 2);

@@ -27,7 +27,7 @@ static void removal_needs_majority_test(struct kunit *test)
 	w = sm_world_formed(test, 4, false);
 	sm_crash(w, 0, 30);
 	KUNIT_EXPECT_EQ(test, sm_status_of(&w->nodes[1]).generation, 2);
-	/* Three of four nodes are left. Two more failures cost the majority. */
+	/* Three of the four nodes are left. After two more failures, there is no majority. */
 	w->nodes[1].off = true;
 	w->nodes[2].off = true;
 	sm_ticks(w, 30);
@@ -71,7 +71,9 @@ static void pause_is_not_a_failure_test(struct kunit *test)
 	struct sm_world *w = sm_world_formed(test, 3, false);
 	u32 n;
 
-	/* Node 3 is paused for two seconds, and must not blame its peers. */
+	/*
+	 * Node 3 is paused for about two seconds. When it resumes, it must not suspect its peers.
+	 */
 	sm_crash(w, 2, 9);
 	w->nodes[2].off = false;
 	w->now += 900;
@@ -138,9 +140,10 @@ static u32 count_delivered(const struct sm_node *node)
 }
 
 /*
- * Two broken links call for two evictions, which would leave no majority. The four nodes continue
- * for more slots than the decision ring holds. The coordinator learns the progress of the
- * unreachable node from the other members.
+ * Resolving two broken links would take two evictions, which would leave no majority, so no node is
+ * evicted. All four nodes must keep delivering messages for more slots than the decision ring
+ * holds. For that, the coordinator learns from the other members how far the unreachable node has
+ * got.
  */
 static void eviction_must_keep_quorum_test(struct kunit *test)
 {
@@ -309,7 +312,7 @@ static struct sm_world *after_outage(struct kunit *test, u32 ticks)
 	return w;
 }
 
-/* Node 3 stays a member for @ticks, and is removed within another second. */
+/* Expect node 3 to stay a member for about @ticks, and to be removed within another second. */
 static void expect_grace(struct kunit *test, struct sm_world *w, u32 ticks)
 {
 	sm_ticks(w, ticks - 3);
@@ -320,7 +323,7 @@ static void expect_grace(struct kunit *test, struct sm_world *w, u32 ticks)
 	KUNIT_EXPECT_EQ_MSG(test, sm_status_of(&w->nodes[0]).members, 3, "%u ticks", ticks);
 }
 
-/* The first 10 ticks of an outage pass before it is detected. */
+/* The grace period grows with the outage. The first 10 ticks pass undetected and do not count. */
 static void grace_grows_with_outage_test(struct kunit *test)
 {
 	expect_grace(test, after_outage(test, 20), 30);
@@ -329,7 +332,10 @@ static void grace_grows_with_outage_test(struct kunit *test)
 	expect_grace(test, after_outage(test, 300), 130);
 }
 
-/* A network switch may forward packets briefly while it boots. */
+/*
+ * A short recovery during an outage does not shorten the grace period. A network switch may forward
+ * packets briefly while it boots.
+ */
 static void interrupted_outage_test(struct kunit *test)
 {
 	struct sm_world *w = after_outage(test, 300);
@@ -360,7 +366,7 @@ static void return_within_grace_period_test(struct kunit *test)
 	KUNIT_EXPECT_TRUE(test, sm_status_of(&w->nodes[2]).quorate);
 }
 
-/* The missing node has restarted, so its old incarnation cannot return. */
+/* The grace period ends early if the missing node restarts: its old incarnation cannot return. */
 static void restart_ends_grace_period_test(struct kunit *test)
 {
 	struct sm_world *w = after_outage(test, 100);

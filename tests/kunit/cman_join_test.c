@@ -32,7 +32,7 @@ static void rejoin_counts_as_fenced_test(struct kunit *test)
 	struct sm_world *w = sm_world_formed(test, 3, false);
 	const struct sm_seen *query;
 
-	/* The same kernel with its I/O drained counts as fenced. */
+	/* A node that rejoins from the same kernel, with its I/O drained, counts as fenced. */
 	sm_start(w, 2, 102);
 	sm_ticks(w, 30);
 	KUNIT_EXPECT_EQ(test, sm_status_of(&w->nodes[2]).role, CMAN_ROLE_MEMBER);
@@ -76,7 +76,10 @@ static u32 count_admit_queries(const struct sm_node *node)
 	return nr;
 }
 
-/* A message that is decided after the admission may start a fence of the joiner. */
+/*
+ * A decided message may start a fence of the joining node, so it invalidates an earlier admission.
+ * The coordinator must ask the core again.
+ */
 static void decision_voids_admission_test(struct kunit *test)
 {
 	struct sm_world *w = sm_world_formed(test, 3, false);
@@ -107,8 +110,8 @@ static void decision_voids_admission_test(struct kunit *test)
 }
 
 /*
- * An admission granted without quorum is invalid once quorum returns, even within the event that
- * restores it.
+ * An admission that the core granted without quorum becomes invalid as soon as quorum returns. It
+ * must not be used even while the event that restores quorum is being handled.
  */
 static void quorum_voids_admission_test(struct kunit *test)
 {
@@ -117,7 +120,7 @@ static void quorum_voids_admission_test(struct kunit *test)
 
 	sm_crash(w, 2, 20);
 	KUNIT_ASSERT_EQ(test, sm_status_of(&w->nodes[0]).members, 3);
-	/* Node 2 has this message, but has not yet reported that. */
+	/* Node 2 receives this message, but is cut off from node 1 before its next heartbeat. */
 	sm_submit(w, 0, 'x', 0);
 	sm_flush(w);
 	w->cut[1] = BIT_ULL(0);
@@ -173,8 +176,8 @@ static void clone_is_refused_test(struct kunit *test)
 }
 
 /*
- * S5: a memory snapshot taken before the node joined runs the same kernel with nothing mounted.
- * That proves nothing about the original, which may still write.
+ * S5: a clone restored from a memory snapshot taken before the node joined has the same load ID and
+ * nothing mounted. The original may still be writing, so it must not count as fenced.
  */
 static void memory_clone_needs_fence_test(struct kunit *test)
 {
@@ -206,7 +209,7 @@ static void quick_restart_needs_no_fence_test(struct kunit *test)
 	KUNIT_EXPECT_EQ(test, view->first_reason, VCS_LEAVE_FAILED);
 }
 
-/* A machine ID that several hosts share identifies none of them. */
+/* If several hosts share a machine ID, a reboot with that ID does not count as a fence. */
 static void shared_machine_id_test(struct kunit *test)
 {
 	struct sm_world *w = sm_world_create(test, 3, false);
@@ -289,8 +292,8 @@ static void old_challenge_test(struct kunit *test)
 }
 
 /*
- * If the joiner were admitted, it or the member would be evicted and fenced. Its vote is not
- * needed, so the join waits until the link is repaired.
+ * The joining node cannot reach one member. If it were admitted, one of the two would be evicted
+ * and fenced. Its vote is not needed for quorum, so the join waits until the link is repaired.
  */
 static void broken_link_blocks_join_test(struct kunit *test)
 {
@@ -334,7 +337,7 @@ static void quorum_overrides_broken_link_test(struct kunit *test)
 	KUNIT_EXPECT_EQ(test, sm_status_of(&w->nodes[4]).role, CMAN_ROLE_MEMBER);
 }
 
-/* The JOINs are lost until the link is repaired. */
+/* A node whose JOIN messages are lost logs the missing reply, and joins once the link is up. */
 static void join_without_reply_test(struct kunit *test)
 {
 	struct sm_world *w = sm_world_formed(test, 3, false);
@@ -351,7 +354,10 @@ static void join_without_reply_test(struct kunit *test)
 	KUNIT_EXPECT_EQ(test, sm_status_of(&w->nodes[2]).members, 7);
 }
 
-/* S5. The member has load ID 102 and machine ID 3. */
+/*
+ * S5: the conditions under which a joining node asserts that its earlier incarnations can do no
+ * I/O. The earlier incarnation of node 3 has load ID 102 and machine ID 3.
+ */
 static void no_io_conditions_test(struct kunit *test)
 {
 	struct sm_world *w = sm_world_formed(test, 3, false);
@@ -394,7 +400,10 @@ static void alive_on_another_member_test(struct kunit *test)
 	KUNIT_EXPECT_FALSE(test, cman_prev_incarnation_is_silent(w->nodes[0].sm, 2));
 }
 
-/* S5: the previous incarnation sends a heartbeat between the admission and the view. */
+/*
+ * S5: if the previous incarnation sends a heartbeat after the new one was admitted, but before the
+ * view is proposed, that admission must not be used.
+ */
 static void alive_after_admission_test(struct kunit *test)
 {
 	struct sm_world *w = sm_world_formed(test, 3, false);
@@ -410,7 +419,7 @@ static void alive_after_admission_test(struct kunit *test)
 	KUNIT_EXPECT_NE(test, cman_member_incarnation(sm, 3), w->nodes[2].incarnation);
 }
 
-/* P5 */
+/* P5: an incarnation that has departed cannot become a member again. */
 static void departed_incarnation_is_refused_test(struct kunit *test)
 {
 	struct sm_world *w = sm_world_formed(test, 3, false);

@@ -93,7 +93,7 @@ static void leave_while_joining_test(struct kunit *test)
 	leave_cluster(test, cluster);
 }
 
-/* Simulate the exit on the initial namespace, with ticks and packets still running. */
+/* Simulate a namespace exit on init_net, while the timer runs and packets are in flight. */
 static void namespace_exit_test(struct kunit *test)
 {
 	struct vcs_cluster *cluster = join_cluster(test, "one", OPTIONS);
@@ -191,8 +191,8 @@ static const u8 key_a[VCS_KEY_LEN] = { 1 }, key_b[VCS_KEY_LEN] = { 2 };
 static struct vcs_cluster *pair[2];
 
 /*
- * A namespace cannot have two clusters of one name. The second node therefore joins under another
- * name, and then takes the name digest of the first.
+ * Start two nodes of one cluster. A network namespace cannot have two clusters with the same name,
+ * so the second node joins under another name and is then given the first node's name digest.
  */
 static void start_pair(struct kunit *test, struct cman_engine **node, const u8 *second_key)
 {
@@ -275,7 +275,7 @@ static void replayed_packet_is_dropped_test(struct kunit *test)
 	stop_pair(test);
 }
 
-/* T3: a removal notice is not encrypted, so anybody can send one. */
+/* T3: a removal notice is not encrypted, so anybody can send one. A forged notice is ignored. */
 static void forged_notice_is_ignored_test(struct kunit *test)
 {
 	union cman_addr addr = { .in.sin_family = AF_INET };
@@ -330,7 +330,10 @@ static void key_rotation_test(struct kunit *test)
 	stop_pair(test);
 }
 
-/* G6, S3: an evicted node does not leave cleanly, and only a success counts as its fence. */
+/*
+ * G6, S3: an evicted node does not leave cleanly. Its peer removes it from the view only after a
+ * fence has returned VCS_FENCE_SUCCESS.
+ */
 static void evicted_peer_needs_fence_test(struct kunit *test)
 {
 	static const enum vcs_fence_result results[] = {

@@ -157,7 +157,10 @@ static void misdirected_probe_test(struct kunit *test)
 	KUNIT_EXPECT_EQ(test, receive_ctl(test->priv, &ctl, 5), CMAN_DROP_STATE);
 }
 
-/* A peer whose nodelist lacks our link 1 must not verify that address as our link 0. */
+/*
+ * If a peer's nodelist lacks this node's link 1, the peer would take the address of link 1 for link
+ * 0. Such a probe must be dropped.
+ */
 static void probe_of_extra_link_test(struct kunit *test)
 {
 	struct cman_ctl ctl = { .type = CMAN_CTL_PROBE, .incarnation = 77 };
@@ -171,7 +174,7 @@ static void probe_of_extra_link_test(struct kunit *test)
 	KUNIT_EXPECT_EQ(test, receive_ctl(engine, &ctl, 5), CMAN_DROP_STATE);
 }
 
-/* The link on which a packet arrived may be broken in the other direction. */
+/* Probes and replies use all links, because the incoming link may work in one direction only. */
 static void probes_use_all_links_test(struct kunit *test)
 {
 	struct cman_engine *engine = test->priv;
@@ -184,7 +187,10 @@ static void probes_use_all_links_test(struct kunit *test)
 	KUNIT_EXPECT_EQ(test, tx.to_others, 0);
 }
 
-/* The member still uses its old address on link 0, and replies over link 1. */
+/*
+ * A member still uses its old address on link 0, and replies to a probe over link 1. That reply
+ * must not replace the verified address of link 0.
+ */
 static void reply_over_extra_link_keeps_address_test(struct kunit *test)
 {
 	struct cman_engine *engine = test->priv;

@@ -43,7 +43,11 @@ static void tie_breaker_test(struct kunit *test)
 	KUNIT_EXPECT_FALSE(test, cman_has_majority(&config_with_votes(test, "11")->nodes, 1, true));
 }
 
-/* P2 and T1, for all changes of 0 to 2 votes on four nodes, and for all splits of those nodes. */
+/*
+ * P2, T1: if a set of nodes is a majority of a joint nodelist, the remaining nodes are a majority
+ * of neither the old nor the new nodelist. Checks all vote changes for four nodes with 0 to 2 votes
+ * each, and all sets of those nodes.
+ */
 static void majorities_intersect_test(struct kunit *test)
 {
 	struct cman_nodelist *old = &config_with_votes(test, "1111")->nodes;
@@ -162,8 +166,8 @@ static void may_decide_test(struct kunit *test)
 }
 
 /*
- * P7: two nodes restarted while this node was isolated, so another partition may have admitted
- * them.
+ * P7: the base (the nodes that have been continuously present) must be a majority. If two nodes
+ * restarted while this node was isolated, another partition may have admitted them.
  */
 static void base_needs_majority_test(struct kunit *test)
 {
@@ -184,7 +188,7 @@ static void base_needs_majority_test(struct kunit *test)
 	/* An absent node does not count towards the base. */
 	count.base = 0x0d;
 	KUNIT_EXPECT_FALSE(test, cman_may_decide(config, &count));
-	/* Without silent acceptors, no base is required. */
+	/* If all acceptors have replied, no base is required. */
 	count.base = 0;
 	count.acceptors = 0x04;
 	count.ended = 0;
@@ -237,7 +241,10 @@ static void evict_test(struct kunit *test)
 	}
 }
 
-/* With too many broken links for an exact search, the remaining nodes must still be connected. */
+/*
+ * With too many broken links for an exact search, the nodes that are not evicted must still all
+ * reach each other.
+ */
 static void evict_many_test(struct kunit *test)
 {
 	struct cman_config *config = config_with_votes(test, "");

@@ -125,7 +125,10 @@ static void concurrent_change_test(struct kunit *test)
 	KUNIT_EXPECT_EQ(test, version_of(w, 1), 2);
 }
 
-/* Such a caller has sized its arrays for the nodelist that it joined with. */
+/*
+ * A node whose caller does not store nodelists must not adopt a new one. Such a caller has sized
+ * its arrays for the nodelist that the node joined with.
+ */
 static void caller_without_storage_test(struct kunit *test)
 {
 	struct sm_world *w = formed_world(test, 3);
@@ -137,7 +140,10 @@ static void caller_without_storage_test(struct kunit *test)
 	KUNIT_EXPECT_EQ(test, version_of(w, 2), 0);
 }
 
-/* Node 4 was removed earlier and is not named in the forced change, so it is still fenced. */
+/*
+ * A forced change confirms as powered off only the nodes that it removes. Node 4 was removed by an
+ * earlier change, so it counts as absent and must be fenced.
+ */
 static void force_confirms_named_nodes_test(struct kunit *test)
 {
 	struct sm_world *w = formed_world(test, 4);
@@ -155,7 +161,7 @@ static void force_confirms_named_nodes_test(struct kunit *test)
 	KUNIT_EXPECT_EQ(test, state->departed[2].reason, VCS_LEAVE_ABSENT);
 }
 
-/* The remaining member never loses its quorum. */
+/* With two_node, the remaining member stays quorate while it forces the removal of its peer. */
 static void force_with_two_node_test(struct kunit *test)
 {
 	struct sm_world *w = sm_world_formed(test, 2, true);
@@ -202,7 +208,7 @@ static int set_votes(struct sm_world *w, u64 set, u32 votes, bool force)
 	return set_nodelist(w, 0, nodes, force);
 }
 
-/* Nodes 2 and 3 have failed, and node 1 has taken their votes away. */
+/* Nodes 2 and 3 have failed, and node 1 has forced quorum by setting their votes to 0. */
 static struct sm_world *force_quorum(struct kunit *test)
 {
 	struct sm_world *w = formed_world(test, 3);
@@ -219,7 +225,10 @@ static struct sm_world *force_quorum(struct kunit *test)
 	return w;
 }
 
-/* T5: with their old nodelist, nodes 2 and 3 would form a cluster and not fence node 4. */
+/*
+ * T5: node 4 cannot be added until nodes 2 and 3 have stored the forced nodelist. With their old
+ * nodelist, they could form a cluster without fencing node 4.
+ */
 static void no_node_is_added_after_forced_quorum_test(struct kunit *test)
 {
 	struct sm_world *w = force_quorum(test);
@@ -237,7 +246,10 @@ static void no_node_is_added_after_forced_quorum_test(struct kunit *test)
 	KUNIT_EXPECT_EQ(test, cman_outdated_nodes(&w->nodes[0].sm->config.nodes), 0);
 }
 
-/* T5: nodes 2 and 3 fail before they have stored the nodelist that adds node 4. */
+/*
+ * T5: quorum cannot be forced while node 4 is being added, because nodes 2 and 3 have failed before
+ * they stored the nodelist that contains it.
+ */
 static void quorum_is_not_forced_during_an_addition_test(struct kunit *test)
 {
 	struct sm_world *w = formed_world(test, 3);
@@ -254,7 +266,10 @@ static void quorum_is_not_forced_during_an_addition_test(struct kunit *test)
 	KUNIT_EXPECT_TRUE(test, sm_status_of(&w->nodes[0]).quorate);
 }
 
-/* Node 1 cannot know whether the others have formed a cluster and fenced it. */
+/*
+ * After forcing quorum and rebooting, node 1 waits for all nodes. It cannot know whether the others
+ * have formed a cluster and fenced it.
+ */
 static void formation_after_forced_quorum_waits_for_all_test(struct kunit *test)
 {
 	struct sm_world *w = force_quorum(test);
@@ -291,7 +306,10 @@ static void force_refuses_live_node_test(struct kunit *test)
 	KUNIT_EXPECT_EQ(test, version_of(w, 0), 0);
 }
 
-/* Node 4 was added while node 1 was isolated. */
+/*
+ * Node 4 was added while node 1 was isolated, so node 1 does not know it. Node 1 refuses a forced
+ * change while it receives heartbeats from node 4.
+ */
 static void force_with_unknown_node(struct kunit *test, enum cman_role role)
 {
 	struct sm_world *w = formed_world(test, 3);
@@ -338,7 +356,7 @@ static void silent_unknown_node_test(struct kunit *test)
 	KUNIT_EXPECT_EQ(test, w->nodes[2].sm->bootstrap.reported.reason, CMAN_FORM_UNKNOWN_NODE);
 }
 
-/* Node 1 remains in the cluster, and has reported a later decision. */
+/* Node 2 cannot force a change yet: node 1 has reported a decision that node 2 has not learned. */
 static void force_needs_latest_decision_test(struct kunit *test)
 {
 	struct sm_world *w = formed_world(test, 5);
@@ -369,7 +387,7 @@ static void joint_old_votes_must_match_test(struct kunit *test)
 	KUNIT_EXPECT_EQ(test, version_of(w, 0), 0);
 }
 
-/* A decision of the powered-off nodes is still in flight. */
+/* A decision by the powered-off nodes that arrives after the forced change is dropped. */
 static void late_decision_test(struct kunit *test)
 {
 	struct sm_world *w = formed_world(test, 5);
@@ -399,7 +417,10 @@ static void late_decision_test(struct kunit *test)
 	KUNIT_EXPECT_EQ(test, sm_status_of(&w->nodes[0]).members, 3);
 }
 
-/* Node 2 has accepted a view with node 4, as a member or as fenced. Then forcing deletes node 4. */
+/*
+ * Node 2 accepts a view that lists node 4, either as a member (@as_member) or as fenced. A forced
+ * nodelist then turns node 4 into a tombstone.
+ */
 static struct sm_world *force_after_accepted_view(struct kunit *test, bool as_member)
 {
 	struct sm_world *w = formed_world(test, 4);
@@ -456,7 +477,10 @@ static void fenced_tombstone_in_accepted_view_test(struct kunit *test)
 	KUNIT_EXPECT_EQ(test, sm_status_of(node).members, BIT(1));
 }
 
-/* Two power failures each left a different joint nodelist on one disk. Node 3 is lost. */
+/*
+ * After two power failures, nodes 1 and 2 have stored different joint nodelists with the same
+ * version, and node 3 is lost. The nodes form a cluster only after a forced change.
+ */
 static void conflicting_joint_nodelists_test(struct kunit *test)
 {
 	struct sm_world *w = sm_world_create(test, 3, false);
@@ -481,7 +505,10 @@ static void conflicting_joint_nodelists_test(struct kunit *test)
 	KUNIT_EXPECT_EQ(test, sm_status_of(&w->nodes[1]).members, 3);
 }
 
-/* Each node was forced while the other was unreachable. Both nodelists have one version. */
+/*
+ * Nodes 1 and 2 each forced a nodelist while the other was unreachable. The two nodelists have the
+ * same version, and neither node may form a cluster once it sees the other.
+ */
 static void forced_twice_test(struct kunit *test)
 {
 	struct sm_world *w = sm_world_create(test, 3, false);
@@ -503,7 +530,10 @@ static void forced_twice_test(struct kunit *test)
 				CMAN_FORM_UNKNOWN_NODE);
 }
 
-/* A non-member with a newer nodelist is no reason to leave while the members are only silent. */
+/*
+ * A member does not leave because a non-member has a newer nodelist, as long as the other members
+ * are merely silent.
+ */
 static void outdated_member_leaves_test(struct kunit *test)
 {
 	struct sm_world *w = formed_world(test, 5);
@@ -517,7 +547,7 @@ static void outdated_member_leaves_test(struct kunit *test)
 	sm_start(w, 4, 0);
 	run_ticks(w, 2 * WAIT);
 	KUNIT_EXPECT_EQ(test, sm_status_of(&w->nodes[0]).role, CMAN_ROLE_MEMBER);
-	/* A former member that returns with that nodelist is a reason to leave. */
+	/* Node 1 does leave when one of the silent members returns with the newer nodelist. */
 	partition_nodes(w, BIT(0) | BIT(1) | BIT(4));
 	sm_start(w, 1, 0);
 	run_ticks(w, WAIT);
@@ -561,7 +591,10 @@ static void tombstone_reply_rate_limit_test(struct kunit *test)
 	sm_flush(w);
 }
 
-/* P9: nodes 2 and 3 were removed while powered off, and formed a cluster with version 0. */
+/*
+ * P9: nodes 2 and 3 were removed while powered off, and have since formed a cluster with nodelist
+ * version 0. Node 1 must not form a second cluster.
+ */
 static void tombstoned_nodes_in_cluster_test(struct kunit *test)
 {
 	struct cman_event off = { .type = CMAN_EV_CONFIRM_OFF, .powered_off.nodeid = 3 };
@@ -605,7 +638,10 @@ static enum cman_drop send_notice(struct sm_world *w, u32 n, u64 removed_in)
 	return w->actions.drop;
 }
 
-/* Node 3 was removed in version 2 and added again. A notice for version 4 is new to it. */
+/*
+ * Node 3 was removed in version 2 and added again, so it ignores a removal notice for version 2. A
+ * notice for version 4 evicts it.
+ */
 static void notice_ends_member_test(struct kunit *test)
 {
 	const struct cman_removal_notice old = { .version = 2, .proof = U64_MAX };
@@ -629,7 +665,7 @@ static void notice_ends_member_test(struct kunit *test)
 	KUNIT_EXPECT_EQ(test, w->nodes[2].sm->bootstrap.reported.reason, CMAN_FORM_REMOVED);
 }
 
-/* The notice arrives while the node is being admitted. */
+/* A removal notice that arrives while the node is being admitted stops the join. */
 static void notice_stops_joining_test(struct kunit *test)
 {
 	struct sm_world *w = formed_world(test, 3);
@@ -646,7 +682,10 @@ static void notice_stops_joining_test(struct kunit *test)
 	KUNIT_EXPECT_NULL(test, sm_find(&w->nodes[2], CMAN_ACT_VIEW, 0));
 }
 
-/* One notice to one node blocks formation, and also a forced change. */
+/*
+ * A removal notice to one node keeps all nodes from forming a cluster, and keeps that node from
+ * forcing a change.
+ */
 static void notice_stops_forming_test(struct kunit *test)
 {
 	struct sm_world *w = formed_world(test, 3);
@@ -665,7 +704,10 @@ static void notice_stops_forming_test(struct kunit *test)
 	KUNIT_EXPECT_EQ(test, set_state(w, 2, BIT(0) | BIT(1), CMAN_NODE_REMOVED, true), -EIDRM);
 }
 
-/* Check the largest accepted nodelist of 64 nodes, of which the last are @tombstones. */
+/*
+ * Check that the largest accepted nodelist can be encoded, both alone and in a view. It has 64
+ * nodes, of which the last @tombstones are tombstones.
+ */
 static void expect_fits(struct kunit *test, u32 tombstones)
 {
 	struct cman_state *view = test_alloc(test, sizeof(*view));
@@ -680,7 +722,7 @@ static void expect_fits(struct kunit *test, u32 tombstones)
 			.state = nodes->nr < CMAN_NODES_MAX - tombstones ? CMAN_NODE_ACTIVE :
 									   CMAN_NODE_TOMBSTONE,
 		};
-	/* Node 2 only forwards the request. */
+	/* Find the size limit on node 2, which only forwards the request to the coordinator. */
 	nodes->user_data_len = VCS_USER_DATA_MAX;
 	while (set_nodelist(w, 1, nodes, false) == -E2BIG)
 		KUNIT_ASSERT_GT(test, nodes->user_data_len--, 256);
@@ -701,7 +743,10 @@ static void largest_nodelist_test(struct kunit *test)
 	expect_fits(test, 61);
 }
 
-/* Nodes 3 and 4 start with version 0 during a key rotation. Node 4 has been removed. */
+/*
+ * Nodes 3 and 4 start with nodelist version 0 during a key rotation. Only node 3 is sent the new
+ * nodelist with the keys, because node 4 has been removed.
+ */
 static void removed_node_gets_no_key_test(struct kunit *test)
 {
 	struct cman_msg hello = { .type = CMAN_MSG_HELLO, .role = CMAN_ROLE_DISCOVERING };
@@ -729,7 +774,10 @@ static void removed_node_gets_no_key_test(struct kunit *test)
 	}
 }
 
-/* T2, for both the joint and the final nodelist. sm_ticks() stores nothing. */
+/*
+ * T2: a change waits until a majority has stored the joint nodelist, and the next change waits
+ * likewise for the final nodelist. Unlike run_ticks(), sm_ticks() stores nothing.
+ */
 static void change_waits_for_disks_test(struct kunit *test)
 {
 	struct sm_world *w = formed_world(test, 3);

@@ -52,7 +52,10 @@ static void complete_storage_fence(struct sm_world *w, u32 n)
 	sm_flush(w);
 }
 
-/* The storage-fenced peer gets a message agreed, which lets it register its key again. */
+/*
+ * A message from the storage-fenced peer is agreed, which allows the peer to register its key
+ * again. The earlier fence therefore no longer counts when the peer fails.
+ */
 static void two_node_fenced_peer_submits_test(struct kunit *test)
 {
 	struct sm_world *w = sm_world_formed(test, 2, true);
@@ -158,8 +161,9 @@ static void inject_late_decision(struct sm_world *w, const struct cman_decision 
 }
 
 /*
- * Three of five nodes decide a message, restart and forget it. The other two, which never received
- * it, continue with the new incarnations. Then the decision reaches one of them.
+ * Three of five nodes decide a message, restart and forget it. The other two never received the
+ * message, and continue with the new incarnations. If the old decision then reaches one of those
+ * two, it must not be delivered.
  */
 static void stale_decision_test(struct kunit *test)
 {
@@ -186,7 +190,7 @@ static void stale_decision_test(struct kunit *test)
 	KUNIT_ASSERT_LT(test, n, 60);
 	KUNIT_ASSERT_EQ(test, sm_status_of(&w->nodes[4]).generation, 1);
 	inject_late_decision(w, decided, incarnation);
-	/* It is also ignored if it comes from a node that the old acceptors had admitted. */
+	/* The decision is also ignored if it comes from a node that the old acceptors admitted. */
 	inject_late_decision(w, decided, 4711);
 	KUNIT_EXPECT_NULL(test, sm_find(&w->nodes[4], CMAN_ACT_DELIVER, 0));
 	w->drop_type = 0;
@@ -235,7 +239,10 @@ static void fenced_node_rejoins_test(struct kunit *test)
 	KUNIT_EXPECT_EQ(test, view->flags, VCS_MEMBER_PREV_FENCED);
 }
 
-/* A joiner is blocked by a pending fence that the core cannot perform without quorum. */
+/*
+ * A pending fence blocks a joining node, and the core cannot run that fence without quorum. The
+ * provider must therefore request the fence itself.
+ */
 static void blocked_joiner_is_fenced_test(struct kunit *test)
 {
 	struct sm_world *w = sm_world_formed(test, 3, false);
@@ -294,7 +301,10 @@ static void wait_for_fence(struct sm_world *w, u32 nodeid, struct sm_seen *out)
 	find_fence(w, nodeid, out);
 }
 
-/* Nodes 4 and 5 have left. Then node 2 fails, and node 3 fails while node 5 is being fenced. */
+/*
+ * Nodes 4 and 5 have left. Then node 2 fails, and node 3 fails while node 5 is being fenced. Fences
+ * that were requested before node 3 was fenced must be repeated.
+ */
 static void nonmember_fenced_too_early_test(struct kunit *test)
 {
 	struct sm_world *w = sm_world_create(test, 5, false);
@@ -324,7 +334,7 @@ static void nonmember_fenced_too_early_test(struct kunit *test)
 	w->nodes[2].off = true;
 	wait_for_fence(w, 3, &other);
 	complete_fence(w, &other);
-	/* Node 3 could have admitted nodes 5 and 2 since these requests. */
+	/* Node 3 could have admitted nodes 5 and 2 after these two fences were requested. */
 	complete_fence(w, &early);
 	complete_fence(w, &back);
 	w->nodes[0].nr_seen = 0;
@@ -345,8 +355,9 @@ static void nonmember_fenced_too_early_test(struct kunit *test)
 }
 
 /*
- * Node 3 sees new incarnations of nodes 2 and 5, and fences nodes 1 and 4. Then it is isolated for
- * a while, during which another partition may have admitted any node.
+ * Node 3 sees new incarnations of nodes 2 and 5, and fences nodes 1 and 4. Node 3 is then isolated
+ * for a while. Another partition may have admitted any node in that time, so the fences must be
+ * repeated.
  */
 static void base_lost_test(struct kunit *test)
 {
@@ -370,7 +381,7 @@ static void base_lost_test(struct kunit *test)
 	w->nodes[1].off = true;
 	w->nodes[4].off = true;
 	sm_ticks(w, 30);
-	/* Both results arrive too late. */
+	/* Both fence results arrive after node 3 has lost its base, so they do not count. */
 	fence_all(w, 2);
 	KUNIT_EXPECT_EQ(test, node->sm->recover.fenced_all, 0);
 	node->nr_seen = 0;
@@ -390,7 +401,10 @@ static void base_lost_test(struct kunit *test)
 	KUNIT_EXPECT_EQ(test, sm_status_of(node).members, 0x16);
 }
 
-/* Node 3 is fencing nodes 1 and 4, with the restarted nodes 2 and 5 in its base. */
+/*
+ * Node 3 is fencing nodes 1 and 4. Its base (recover.base, the nodes that have been continuously
+ * present) includes the restarted nodes 2 and 5.
+ */
 static struct sm_world *world_with_base(struct kunit *test)
 {
 	struct sm_world *w = sm_world_formed(test, 5, false);
@@ -420,7 +434,10 @@ static void expect_base_lost(struct sm_world *w)
 	KUNIT_EXPECT_NULL(w->test, sm_find(node, CMAN_ACT_VIEW, 0));
 }
 
-/* A base node has responded to another coordinator, which may have admitted other nodes. */
+/*
+ * The base is lost if one of its nodes responds to another coordinator, because that coordinator
+ * may have admitted other nodes.
+ */
 static void base_bound_elsewhere_test(struct kunit *test)
 {
 	struct sm_world *w = world_with_base(test);
@@ -430,7 +447,10 @@ static void base_bound_elsewhere_test(struct kunit *test)
 	expect_base_lost(w);
 }
 
-/* A base node stopped joining just before a new challenge, and may have formed a cluster. */
+/*
+ * The base is lost if one of its nodes stops joining just before a new challenge, because that node
+ * may have formed a cluster.
+ */
 static void base_stopped_joining_test(struct kunit *test)
 {
 	struct sm_world *w = world_with_base(test);
@@ -467,7 +487,10 @@ static void base_responds_late_test(struct kunit *test)
 	KUNIT_EXPECT_NOT_NULL(test, sm_find(node, CMAN_ACT_VIEW, 0));
 }
 
-/* A majority reboots and must be fenced. Returning from that fence causes no further one. */
+/*
+ * A majority of the nodes reboots and must be fenced. When those nodes boot again after the fence,
+ * they are not fenced a second time.
+ */
 static void base_fenced_test(struct kunit *test)
 {
 	struct sm_world *w = sm_world_formed(test, 5, false);
@@ -496,7 +519,7 @@ static void base_fenced_test(struct kunit *test)
 	KUNIT_EXPECT_TRUE(test, sm_status_of(&w->nodes[3]).quorate);
 }
 
-/* A storage-fenced leader keeps running, but the acceptors ignore it. */
+/* A storage-fenced leader keeps running. The acceptors ignore it, and it is evicted. */
 static void ended_leader_is_evicted_test(struct kunit *test)
 {
 	struct sm_world *w = sm_world_formed(test, 3, false);
@@ -531,8 +554,8 @@ static void contested_joiner_test(struct kunit *test)
 }
 
 /*
- * Node 2 was fenced, returned, and fails again while node 3 is being fenced. Meanwhile, the two may
- * have formed another cluster.
+ * Node 2 was fenced, returned, and fails again while node 3 is being fenced. Nodes 2 and 3 may have
+ * formed another cluster in the meantime, so node 3 must be fenced again.
  */
 static void base_fenced_and_lost_test(struct kunit *test)
 {
@@ -562,7 +585,7 @@ static void base_fenced_and_lost_test(struct kunit *test)
 	KUNIT_EXPECT_EQ(test, sm_status_of(node).members, 3);
 }
 
-/* A storage-fenced node becomes reachable again before the next view. */
+/* A storage-fenced node that becomes reachable again before the next view is evicted. */
 static void fenced_node_reconnects_test(struct kunit *test)
 {
 	struct sm_world *w = sm_world_formed(test, 3, false);

@@ -8,7 +8,7 @@
 #define LATE	500
 #define INCARNATION	7
 
-/* The sender's clock has a fixed offset, and its packets take 2 ms. */
+/* Check a packet whose sender's clock is a fixed offset behind the local clock. */
 static enum cman_replay_verdict check_packet(struct cman_replay *r, u64 incarnation, u64 seq,
 					     bool time_sensitive, u64 sent_ms, u64 now_ms)
 {
@@ -37,7 +37,7 @@ static enum cman_replay_verdict check_seq(struct cman_replay *r, u64 incarnation
 	return check_packet(r, incarnation, seq, false, 0, 0);
 }
 
-/* A recording must not make a dead link look healthy. */
+/* A recorded packet that is replayed later must not make a dead link look healthy. */
 static void recent_copy_test(struct kunit *test)
 {
 	struct cman_outer outer = { .incarnation = INCARNATION, .seq = 2, .sent_ms = BEAT - 12345 };
@@ -48,7 +48,10 @@ static void recent_copy_test(struct kunit *test)
 			CMAN_REPLAY_ACCEPT);
 	KUNIT_EXPECT_TRUE(test, cman_replay_is_recent(&r, &outer, BEAT + LATE, LATE));
 	KUNIT_EXPECT_FALSE(test, cman_replay_is_recent(&r, &outer, BEAT + 2 * LATE, LATE));
-	/* The timestamp wraps around after 49 days. */
+	/*
+	 * The timestamp wraps around after 49 days, so a packet outside the sequence window never
+	 * counts as recent.
+	 */
 	check_seq(&r, INCARNATION, 2 + CMAN_REPLAY_BITS);
 	KUNIT_EXPECT_FALSE(test, cman_replay_is_recent(&r, &outer, BEAT + LATE, LATE));
 }
@@ -93,7 +96,7 @@ static void missed_heartbeat_test(struct kunit *test)
 			check_packet(&r, INCARNATION, 5, false, now + 300, now + 504));
 }
 
-/* The last heartbeats of a dead node are replayed later, one by one. */
+/* The last heartbeats of a dead node are replayed later, one by one. They only cause probes. */
 static void late_heartbeat_test(struct kunit *test)
 {
 	struct cman_replay r = { };

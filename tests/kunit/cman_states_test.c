@@ -200,7 +200,7 @@ static const struct {
 	ROW(FORM_ACCEPT, ALL(STATE), ALL(STATE), ALL(STATE), ALL(STATE)),
 	ROW(FORM_ACCEPTED, ALL(STALE), ALL(STATE), ALL(STATE), ALL(STATE)),
 	ROW(FORM_NACK, ALL(NONE), ALL(STATE), ALL(STATE), ALL(STATE)),
-	/* The caller of this node does not store nodelists. */
+	/* These are dropped because the test never reports a stored nodelist. */
 	ROW(NODELIST, ALL(STATE), ALL(STATE), ALL(STATE), ALL(STATE)),
 	ROW(RECONFIG, ALL(STATE), ALL(STATE), ALL(STATE), ALL(STATE)),
 };
@@ -267,7 +267,10 @@ static void events_test(struct kunit *test)
 		}
 }
 
-/* In the largest cluster, a lingering node sends the view to all members in one action. */
+/*
+ * Even in the largest cluster, a node that lingers after its leave needs only one action to send
+ * the view to all members.
+ */
 static void lingers_among_many_test(struct kunit *test)
 {
 	struct test_node *s = test_node_create(test, CMAN_NODES_MAX);

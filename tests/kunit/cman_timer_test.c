@@ -76,7 +76,7 @@ static void missed_ticks_are_skipped_test(struct kunit *test)
 
 /*
  * The hypervisor pauses a CPU between claiming a tick and running it. Meanwhile, another CPU runs
- * the next tick.
+ * the next tick. The delayed tick must not be reported as late.
  */
 static void out_of_order_tick_test(struct kunit *test)
 {

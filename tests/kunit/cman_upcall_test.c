@@ -195,7 +195,7 @@ static void member_address_test(struct kunit *test)
 	KUNIT_EXPECT_EQ(test, core.addr.sin_port, 0);
 }
 
-/* The join must fail; otherwise it would never complete. */
+/* If the core rejects the first view, the join must fail; otherwise it would never complete. */
 static void refused_first_view_test(struct kunit *test)
 {
 	struct cman_engine *engine = test->priv;
@@ -238,7 +238,10 @@ static void queue_quorate(struct cman_engine *engine, u64 generation)
 	queue_action(engine, &action);
 }
 
-/* The peers will remove this node, so local consumers must stop. */
+/*
+ * If the core rejects a later view, cman reports loss of quorum. The peers will remove this node,
+ * so local consumers must stop.
+ */
 static void refused_view_clears_quorum_test(struct kunit *test)
 {
 	struct cman_engine *engine = test->priv;

@@ -154,7 +154,10 @@ static void longest_message_test(struct kunit *test)
 				    CMAN_DROP_NONE, "type %u", type);
 		KUNIT_EXPECT_EQ(test, len, cman_msg_encode(&out, l->again, sizeof(l->again)));
 		KUNIT_EXPECT_EQ(test, 0, memcmp(l->buf, l->again, len));
-		/* A heartbeat is never fragmented, and does not amplify a flood of notices. */
+		/*
+		 * A HELLO is never fragmented. It is also no larger than the removal notice to
+		 * which it may reply, so forged notices cannot be used for traffic amplification.
+		 */
 		if (type == CMAN_MSG_HELLO)
 			KUNIT_EXPECT_LE(test, CMAN_OUTER_LEN + len + CMAN_TAG_LEN,
 					CMAN_REMOVAL_NOTICE_LEN);
@@ -382,7 +385,7 @@ static void outer_header_test(struct kunit *test)
 	for (i = 0; i < PACKET_MIN; i++)
 		KUNIT_EXPECT_EQ(test, cman_outer_decode(&out, 1, buf, i), CMAN_DROP_SHORT);
 	KUNIT_EXPECT_EQ(test, cman_outer_decode(&out, 1, buf, CMAN_PACKET_MAX + 1), CMAN_DROP_LONG);
-	/* The magic, the version, unknown flags and reserved bytes. */
+	/* A corrupt magic number, version, flag or reserved byte makes the header invalid. */
 	for (i = 0; i < ARRAY_SIZE(fixed); i++) {
 		buf[fixed[i]] ^= 0x40;
 		KUNIT_EXPECT_NE(test, CMAN_DROP_NONE, cman_outer_decode(&out, 1, buf, PACKET_MIN));

@@ -155,7 +155,10 @@ static void failed_later_start_evicts_test(struct kunit *test)
 	expect_node_failed(test, "a listener failed to recover");
 }
 
-/* The consumer may have resumed its work, because it need not check the result of its report. */
+/*
+ * A failed start evicts the node even if the only earlier success was rejected as stale. The
+ * consumer need not check the result of vcs_listener_done(), so it may have resumed its work.
+ */
 static void failed_start_after_stale_success_evicts_test(struct kunit *test)
 {
 	a->defer_start = true;
@@ -175,7 +178,10 @@ static void blocked_leave_work(struct work_struct *work)
 	leave_work_fn(work);
 }
 
-/* G6: the consumer unregisters, and the node leaves, before the eviction has been carried out. */
+/*
+ * G6: after a failed start, the node must not leave cleanly, even if the consumer unregisters and a
+ * leave is requested before the eviction has been carried out.
+ */
 static void failed_later_start_never_leaves_cleanly_test(struct kunit *test)
 {
 	form_group(test, NULL);
@@ -196,7 +202,7 @@ static void failed_later_start_never_leaves_cleanly_test(struct kunit *test)
 	KUNIT_EXPECT_EQ(test, fake.how, VCS_LEAVE_HOW_FAIL);
 }
 
-/* G1 */
+/* G1: a stop that exceeds the callback timeout is logged, but does not count as complete. */
 static void incomplete_stop_is_reported_and_does_not_count_test(struct kunit *test)
 {
 	form_group(test, "callback_timeout=2,timeout_policy=report");
@@ -217,7 +223,7 @@ static void set_waiting_for_is_shown_test(struct kunit *test)
 	join_running_group(test);
 	vcs_listener_set_waiting_for(&a->listener, "journal:2");
 	fake_expect_waiting(test, "a", VCS_PHASE_STARTING, "journal:2");
-	/* What the group waits for takes precedence. */
+	/* The group's wait condition takes precedence over the one that the consumer has set. */
 	KUNIT_EXPECT_EQ(test, 0, spy_done(a, a->seq));
 	spy_expect(test, a, "");
 	fake_expect_waiting(test, "a", VCS_PHASE_DONE, "start:2");
@@ -230,7 +236,10 @@ static void set_waiting_for_is_shown_test(struct kunit *test)
 
 /* Rejections */
 
-/* Although still registered, the listener does not time out, delay a leave or end again. */
+/*
+ * A rejected listener is still registered, but must not time out, delay a leave, or have ended()
+ * called a second time.
+ */
 static void expect_nothing_left_behind(struct kunit *test)
 {
 	KUNIT_EXPECT_EQ(test, -ENOTCONN, vcs_listener_send(&a->listener, VCS_NO_RECOVERY, "x", 1));
@@ -247,7 +256,7 @@ static void rejection_by_full_group_ends_listener_test(struct kunit *test)
 
 	form_cluster(test, EVICT_ON_TIMEOUT);
 	fake_peer_join(2, "a", VCS_LEVEL_FS);
-	/* The fake provider has too few nodes to fill a group. */
+	/* The fake provider has too few nodes to fill a group, so fill the slots directly. */
 	mutex_lock(&cluster->lock);
 	for (i = 1; i < VCS_GROUP_MEMBERS_MAX; i++)
 		first_group()->slots[i] = (struct vcs_slot) {
@@ -460,7 +469,7 @@ static void fencing_local_node_evicts_test(struct kunit *test)
 typedef int done_fn(struct vcs_listener *, struct vcs_recovery_id, int);
 typedef int send_fn(struct vcs_listener *, struct vcs_recovery_id, const void *, size_t);
 
-/* C converts no number to a structure, so passing a generation does not compile. */
+/* A recovery ID is a structure, so code that passes a generation instead does not compile. */
 static_assert(__same_type(vcs_listener_done, done_fn));
 static_assert(__same_type(vcs_listener_send, send_fn));
 static_assert(!__same_type(((struct vcs_view *)NULL)->generation, struct vcs_recovery_id));
@@ -609,7 +618,10 @@ static void withdrawal_ends_exactly_once_test(struct kunit *test)
 	spy_expect(test, a, "");
 }
 
-/* The group would ignore the request, which would then be repeated without end. */
+/*
+ * A listener sends no join request while its predecessor is still leaving the group. The group
+ * would ignore the request, and the core would repeat it forever.
+ */
 static void no_join_request_while_predecessor_leaves_test(struct kunit *test)
 {
 	cluster = fake_member(test, NULL);

@@ -40,7 +40,10 @@ static void show_output_test(struct kunit *test)
 	char text[64];
 
 	KUNIT_ASSERT_FALSE(test, IS_ERR(file));
-	/* No debugfs proxy: it would make a leave wait for a reader that is in a page fault. */
+	/*
+	 * The file must bypass the debugfs proxy, which would make a leave wait for a reader that
+	 * is blocked in a page fault.
+	 */
 	KUNIT_EXPECT_PTR_EQ(test, file->f_op->read, &seq_read);
 	KUNIT_EXPECT_GT(test, read_file(file, text, sizeof(text)), 0);
 	KUNIT_EXPECT_STREQ(test, text, "generation: 1\n");

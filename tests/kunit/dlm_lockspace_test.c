@@ -251,7 +251,10 @@ static void incompatible_new_member_fails_its_start_test(struct kunit *test)
 	expect_calls(test, "ready;start;done -" __stringify(EPROTO) ";");
 }
 
-/* A failed start would reboot this node. Any other error must not leave the group waiting. */
+/*
+ * An established member ignores -EPROTO from an incompatible new member, because failing its start
+ * would reboot this node. Any other error must fail the start, or the group would wait forever.
+ */
 static void established_member_ignores_incompatible_member_test(struct kunit *test)
 {
 	establish_and_stop(test);
@@ -288,7 +291,10 @@ static void waiting_leave_delays_no_recovery_test(struct kunit *test)
 	KUNIT_EXPECT_LT(test, jiffies - begin, HZ);
 }
 
-/* A start that is about to be aborted skips plocks_start(), but can still receive snapshots. */
+/*
+ * A start that is about to be aborted skips plocks_start(), but can still receive snapshots. A node
+ * that has already joined must ignore them.
+ */
 static void snapshot_after_the_join_is_ignored_test(struct kunit *test)
 {
 	struct ls_message *snapshot = lock_message(test, LS_MSG_SNAPSHOT);

@@ -71,7 +71,10 @@ static void unlock_range(struct fixture *f, u64 owner, u64 start, u64 end)
 	plock_table_unlock(&f->table, &range);
 }
 
-/* @bytes has the mode in which @owner holds each of the first bytes, or '.'. */
+/*
+ * Check the locks of @owner. Character i of @bytes is the expected lock mode of byte i: 'r', 'w',
+ * or '.' for unlocked.
+ */
 static void expect_locks(struct kunit *test, u64 owner, const char *bytes, u32 nr_locks)
 {
 	struct fixture *f = test->priv;
@@ -140,7 +143,10 @@ static void waiter_order_test(struct kunit *test)
 	}
 }
 
-/* The grant of a later waiter downgrades the lock that blocks an earlier one. */
+/*
+ * Granting a later waiter downgrades the lock that blocks an earlier waiter, which must then be
+ * granted too.
+ */
 static void downgrade_grants_waiters_test(struct kunit *test)
 {
 	struct fixture *f = test->priv;

@@ -289,7 +289,7 @@ static void no_gap_without_subscriber_test(struct kunit *test)
 	fake_end(test, cluster);
 }
 
-/* Log entries that are overwritten before they are sent leave a gap. */
+/* Log entries that are overwritten before they are sent leave a gap in the event sequence. */
 static void log_overrun_leaves_gap_test(struct kunit *test)
 {
 	struct vcs_cluster *cluster = fake_member(test, NULL);

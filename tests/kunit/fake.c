@@ -227,8 +227,9 @@ static struct vcs_listener *find_test_listener(struct vcs_cluster *cluster)
 }
 
 /*
- * A failed assertion ends a case immediately. vcs_unregister_provider() would then
- * wait for its cluster forever. The reference that the case held is leaked.
+ * Clean up after a failed assertion, which ends a test case before it calls fake_end(). Otherwise,
+ * vcs_unregister_provider() would wait forever for the case's cluster to end. The cluster reference
+ * that the case held is leaked.
  */
 static void end_abandoned_cluster(void)
 {
@@ -432,7 +433,7 @@ struct vcs_cluster *fake_rejoin_with_state(struct kunit *test, struct vcs_cluste
 	return cluster;
 }
 
-/* Only user space can write to debugfs. */
+/* Configures failslab through a shell, because only user space can write to debugfs. */
 void fake_failslab(struct kunit *test, unsigned int percent)
 {
 	char script[256];
@@ -477,7 +478,7 @@ void fake_expect_log(struct kunit *test, struct vcs_cluster *cluster,
 	KUNIT_EXPECT_STREQ(test, entry->text, text);
 }
 
-/* Some events are sent synchronously; this work sends the rest. */
+/* Some events are sent synchronously. Flush the work item that sends the others. */
 void fake_await_events(struct vcs_cluster *cluster)
 {
 	flush_delayed_work(&cluster->notify.work);
@@ -678,7 +679,8 @@ void fake_expect_waiting(struct kunit *test, const char *name, enum vcs_phase ph
 }
 
 /*
- * Messages are accepted only after the state transfer. The first character of @name serves as the
+ * Delivers @msg as if from listener @name on @nodeid. Waits for the state transfer first, because
+ * the core accepts group messages only after it. The first character of @name serves as the
  * listener's ID.
  */
 static void peer_deliver(u32 nodeid, struct vcs_msg *msg, const char *name)

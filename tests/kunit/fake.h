@@ -54,7 +54,10 @@ struct fake {
 	bool show_after_leave;
 	unsigned int cancels;		/* calls of fake_method.cancel() */
 	enum vcs_fence_result fence_result;	/* of the last vcs_provider_fence() */
-	/* For the hold_* pointers. Unlike a local variable, it outlives a failed assertion. */
+	/*
+	 * A completion for the hold_* fields to point to. Unlike a completion on the stack, it
+	 * stays valid after a failed assertion has ended the test case.
+	 */
 	struct completion unblock;
 
 	spinlock_t lock;		/* protects msgs */
@@ -75,7 +78,7 @@ void fake_exit(struct kunit *test);
 void fake_add(u32 nodeid);
 void fake_add_prev_fenced(u32 nodeid);
 void fake_remove(u32 nodeid, enum vcs_leave_reason reason);
-/* Removes a node that has a stateful listener as failed, so that it must be fenced. */
+/* Gives @nodeid a stateful listener and removes the node as failed, so that it must be fenced. */
 void fake_fail(u32 nodeid);
 int fake_publish(void);
 /* Does not wait for memory. After -ENOMEM, the next call publishes the same view again. */
@@ -91,7 +94,10 @@ int fake_nr_queued_msgs(void);
 /* Returns true if the provider's leave() is called within @ms. */
 bool fake_left_within(unsigned int ms);
 
-/* Waits until the provider's join() has run. The state is JOINING earlier than that. */
+/*
+ * Waits until the provider's join() has run. Waiting for VCS_CLUSTER_JOINING is not enough, because
+ * the cluster enters that state earlier.
+ */
 void fake_await_join(struct kunit *test);
 /* Join and return a referenced cluster. fake_member() also publishes a view of node 1. */
 struct vcs_cluster *fake_member(struct kunit *test, const char *options);
@@ -99,8 +105,9 @@ struct vcs_cluster *fake_joining(struct kunit *test, const char *options);
 /* Forces a leave, waits until the cluster has ended, and drops the reference. */
 void fake_end(struct kunit *test, struct vcs_cluster *cluster);
 /*
- * Ends @cluster, which holds back its state transfer in fake.msgs and has no listeners. Joins the
- * same view as a new member, and receives that state as if from node 2. Returns the new cluster.
+ * Simulates receiving a state transfer. @cluster must have no listeners, and its own state transfer
+ * must still be queued in fake.msgs. Ends @cluster, joins the same view as a new member, and
+ * delivers the queued messages as if node 2 had sent them. Returns the new cluster.
  */
 struct vcs_cluster *fake_rejoin_with_state(struct kunit *test, struct vcs_cluster *cluster,
 					   const char *options);

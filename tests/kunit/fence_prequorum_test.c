@@ -97,7 +97,10 @@ static void failure_reported_test(struct kunit *test)
 	expect_result(world, i + 1, i, false);
 }
 
-/* S4: a storage fence replaces a vote only between two nodes, with a method that arbitrates. */
+/*
+ * S4: a storage fence makes up for a missing vote only in a two-node cluster, and only if the
+ * method resolves the fence race.
+ */
 static void storage_fence_test(struct kunit *test)
 {
 	static const struct {
@@ -166,7 +169,10 @@ static void storage_fence_is_repeated_test(struct kunit *test)
 	expect_result(world, 2, 2, false);
 }
 
-/* R5, R6: once a majority has confirmed a member, no fence that began earlier may succeed. */
+/*
+ * R5, R6: once a majority has confirmed that a member is not fenced, no fence of that member that
+ * began earlier may succeed.
+ */
 static void confirmed_member_cancels_fence_test(struct kunit *test)
 {
 	struct world *world = test->priv;
@@ -203,7 +209,7 @@ static void unresponsive_disk_test(struct kunit *test)
 	}
 }
 
-/* The two-node fence delay, with a method that cannot wait by itself. */
+/* The core applies the two-node fence delay itself if the method does not handle delays. */
 static void fence_delay_test(struct kunit *test)
 {
 	struct world *world = test->priv;
@@ -316,7 +322,7 @@ static void reachable_target_cancels_test(struct kunit *test)
 	expect_result(world, 2, 2, true);
 }
 
-/* A new view fails the fence, because it may contain an incarnation that was not fenced. */
+/* A new view makes the fence fail, because it may contain an incarnation that was not fenced. */
 static void new_view_fails_fence_test(struct kunit *test)
 {
 	struct world *world = test->priv;
@@ -470,7 +476,10 @@ static void repeated_fence_listed_test(struct kunit *test)
 	KUNIT_EXPECT_EQ(test, info.state, VCS_FENCE_PENDING);
 }
 
-/* The alert for a fence that keeps failing depends on the age, so a retry must not reset it. */
+/*
+ * A retry must not reset the age of a fence, because the alert for a fence that keeps failing is
+ * based on that age.
+ */
 static void retry_keeps_age_test(struct kunit *test)
 {
 	struct world *world = test->priv;

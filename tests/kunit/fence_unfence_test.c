@@ -110,7 +110,10 @@ static void clean_leave_ends_unfence_test(struct kunit *test)
 	KUNIT_EXPECT_EQ(test, unfence_end, VCS_UNFENCE_END_LEFT);
 }
 
-/* The other members will see this node fail, and rely on its lease. */
+/*
+ * After an unacknowledged leave, the node stays unfenced. The other members will treat it as
+ * failed, and rely on its lease.
+ */
 static void unacked_leave_keeps_unfence_test(struct kunit *test)
 {
 	struct vcs_cluster *cluster = unfenced_member(test);
@@ -157,7 +160,10 @@ static void lease_expiry_completes_fence_test(struct kunit *test)
 	KUNIT_EXPECT_EQ(test, unfence_end, VCS_UNFENCE_END_LEFT);
 }
 
-/* R6: the target can renew its lease until the storage fence completes, however late that is. */
+/*
+ * R6: the wait for the lease to expire starts when the storage fence completes, because the target
+ * can renew its lease until then.
+ */
 static void lease_counts_from_storage_fence_test(struct kunit *test)
 {
 	struct vcs_cluster *cluster = unfenced_member(test);
@@ -206,7 +212,10 @@ static void renewal_counts_from_request_test(struct kunit *test)
 	fake_end(test, cluster);
 }
 
-/* R5: unlike a renewal for a silent disk, a confirmation does not report a storage fault. */
+/*
+ * R5: vcs_fence_confirm_membership() does not report a storage fault, unlike a lease renewal for an
+ * unresponsive disk.
+ */
 static void membership_is_confirmed_test(struct kunit *test)
 {
 	struct vcs_cluster *cluster = unfenced_member(test);
@@ -221,7 +230,10 @@ static void membership_is_confirmed_test(struct kunit *test)
 	fake_end(test, cluster);
 }
 
-/* R5, R6: the provider may deliver messages in a minority, while the majority fences this node. */
+/*
+ * R5, R6: without quorum, a delivered message neither confirms membership nor renews the lease. The
+ * provider may deliver messages in a minority while the majority fences this node.
+ */
 static void minority_confirms_nothing_test(struct kunit *test)
 {
 	struct vcs_cluster *cluster = unfenced_member(test);
@@ -277,7 +289,7 @@ static void old_incarnation_cannot_renew_test(struct kunit *test)
 	fake_end(test, cluster);
 }
 
-/* R6: the information about the cluster that is available to the method. */
+/* R6: the method is informed that on_eviction=stop forbids a reboot. */
 static void method_inputs_test(struct kunit *test)
 {
 	struct vcs_cluster *cluster = fake_member(test, "fence=kunit,disks=a,on_eviction=stop");

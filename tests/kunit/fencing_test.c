@@ -88,7 +88,10 @@ static void no_agent_test(struct kunit *test)
 	set_all_agents(world, AGENT_NONE);
 	fail_node(world, 3);
 	EXPECT_UNTIL(world, world_synced(world));
-	/* Wait long enough for every member to have had a chance to start an attempt. */
+	/*
+	 * The condition is never true, so this waits for the full 30 seconds. By then, every member
+	 * has had a chance to start an attempt.
+	 */
 	world_until(world, false && world_synced(world));
 	KUNIT_EXPECT_TRUE(test, fence_pending(world, 3));
 	KUNIT_EXPECT_EQ(test, world_actor(world, 3), 0);
@@ -382,7 +385,8 @@ static void pending_fence_blocks_join_test(struct kunit *test)
 	KUNIT_EXPECT_FALSE(test, join_blocked(world, 2, 3, false));
 	world_view(world, N2, VCS_LEAVE_FAILED);
 	/*
-	 * The state transfer may depend on the joining node, so an old member does not wait for it.
+	 * The state transfer may depend on the joining node, so an existing member decides on joins
+	 * without waiting for the transfer.
 	 */
 	world_node(world, 2)->submit_blocked = true;
 	world_view(world, N1 | N2, VCS_LEAVE_FAILED);
@@ -428,7 +432,10 @@ static void fenced_node_self_evicts_test(struct kunit *test)
 	EXPECT_UNTIL(world, self_evicts(world, 2));
 }
 
-/* Any member's attempt blocks the target's join, since it would hit the new incarnation. */
+/*
+ * A fence attempt by any member blocks the target from joining, because the attempt would fence the
+ * new incarnation.
+ */
 static void any_attempt_blocks_join_test(struct kunit *test)
 {
 	struct world *world = test->priv;

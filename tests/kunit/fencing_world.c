@@ -203,7 +203,10 @@ static int world_submit(struct vcs_cluster *cluster, const void *data, size_t le
 	message->from = node->nodeid;
 	message->len = len;
 	memcpy(message->data, data, len);
-	/* Unlike a real node, one that rejoins here keeps its outdated history. */
+	/*
+	 * Mark the history digest in the order stamp as unknown. Unlike a real node, a simulated
+	 * node keeps its outdated digest when it rejoins, which would look like a divergence.
+	 */
 	((struct vcs_order_stamp *)(message->data + len) - 1)->history = 0;
 	spin_lock(&world->lock);
 	list_add_tail(&message->node, &world->in_flight);

@@ -126,7 +126,7 @@ static inline void form_view(struct world *world, u32 members)
 	EXPECT_UNTIL(world, world_synced(world) && world_capable_synced(world));
 }
 
-/* The state of the fence of a node's first incarnation, on all members. */
+/* Check on all members whether the fence of a node's first incarnation is complete or pending. */
 static inline bool fence_complete(struct world *world, u32 nodeid)
 {
 	return world_fence_complete(world, nodeid, WORLD_INCARNATION(nodeid));
@@ -164,7 +164,10 @@ static inline int confirm_fence(struct vcs_cluster *cluster, u32 nodeid, const u
 	return err;
 }
 
-/* True if node @by blocks a join of @nodeid with or without VCS_MEMBER_PREV_FENCED. */
+/*
+ * True if node @by blocks a join of @nodeid. @prev_fenced selects whether the joining node has
+ * VCS_MEMBER_PREV_FENCED.
+ */
 static inline bool join_blocked(struct world *world, u32 by, u32 nodeid, bool prev_fenced)
 {
 	struct vcs_cluster *cluster = &world_node(world, by)->cluster;

@@ -28,7 +28,7 @@ def build_modules(kernel, kdir, directory, *variables):
     """Build the modules of a directory and return their paths."""
     tree = pathlib.Path(support.run(support.SCRIPTS / 'module-build', '-m', directory,
                                     kernel, kdir, *variables))
-    # Kbuild reached the tree through a descriptor.
+    # module-build passes the tree to Kbuild as /proc/self/fd/N, so strip that prefix.
     order = re.findall(r'/proc/self/fd/\d+/(.*)', (tree / directory / 'modules.order').read_text())
     return [(tree / name).with_suffix('.ko') for name in order]
 
@@ -55,7 +55,7 @@ def make_initramfs(kdir, modules, work):
 def run_suites(kernel, directory, suites, work, timeout=900):
     """Run some suites of a directory in one boot and return the kernel log."""
     kdir = pathlib.Path(support.run(support.SCRIPTS / 'kernel-build', kernel))
-    # Another selection of suites would relink the same test modules.
+    # Lock the build: a concurrent run with other suites would relink the same test modules.
     with support.locked(support.BUILD / 'locks' / f'kunit-{kernel}'):
         product = [path for path in build_modules(kernel, kdir, '.')
                    if path.parent.parent.name != 'samples']
@@ -68,7 +68,7 @@ def run_suites(kernel, directory, suites, work, timeout=900):
         # All processes of the kernel end with their PID namespace.
         'unshare', *(['--map-root-user'] if os.geteuid() else []),
         '--pid', '--fork', '--kill-child=KILL',
-        # PID 1 cannot abort(), which is how a UML kernel panics.
+        # A UML kernel panics by calling abort(), which PID 1 cannot do. So sh stays PID 1.
         'sh', '-c', 'LD_PRELOAD=./xsave.so "$@"; exit', 'sh',
         # A randomized heap can overlap the memory of the guest.
         'setarch', '-R', kdir / 'linux', f'mem={MEMORY[kernel]}', 'initrd=initramfs',
@@ -94,7 +94,8 @@ class Report:
         log = re.sub(r'^\[ *[0-9.]+\] ', '', log, flags=re.MULTILINE)
         boot, mark, rest = log.partition('### suites\n')
         log = KNOWN_SPLAT.sub('', boot) + mark + rest
-        # A suite extends to its result, or to whatever follows if it has none.
+        # The output of a suite ends at its result line. If that is missing, it ends at the next
+        # suite, the next ### line or the end of the log.
         parts = re.split(r'^    # Subtest: (.*)\n((?s:.*?))'
                          r'(?:^(ok|not ok) \d+ |(?=^    # Subtest: |^###)|\Z)',
                          log, flags=re.MULTILINE)

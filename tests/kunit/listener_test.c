@@ -20,7 +20,10 @@ static int init(struct kunit *test)
 	return fake_provider_register();
 }
 
-/* Register as the netlink interface does, which returns a rejection if it is already certain. */
+/*
+ * Register a listener as the netlink interface does. If the rejection is already certain, it is
+ * returned as an error instead of being passed to ended().
+ */
 static int try_attach(struct vcs_cluster *cluster, const char *name, enum vcs_level level)
 {
 	spy_init(spy, name, level);
@@ -497,7 +500,7 @@ static void timeout_evicts_test(struct kunit *test)
 	fake_end(test, cluster);
 }
 
-/* No eviction: start() may be waiting for another node. */
+/* A start() that times out is only logged, because it may be waiting for another node. */
 static void timeout_only_logs_test(struct kunit *test)
 {
 	struct vcs_cluster *cluster =
@@ -534,7 +537,7 @@ static struct vcs_cluster *block_recovery(struct kunit *test)
 	return cluster;
 }
 
-/* The timeout for the other members restarts with each recovery. */
+/* The time that the other members have to stop restarts with each recovery. */
 static void timeout_restarts_per_recovery_test(struct kunit *test)
 {
 	struct vcs_cluster *cluster = block_recovery(test);

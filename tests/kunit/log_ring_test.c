@@ -120,8 +120,8 @@ static void flood_spares_other_categories_test(struct kunit *test)
 	KUNIT_EXPECT_EQ(test, seq, 2 + VCS_LOG_ENTRIES * ARRAY_SIZE(repeating));
 }
 
-static u32 repeats(struct kunit *test, enum vcs_log_code code, const char *text,
-		   u64 minute)
+static u32 add_and_count(struct kunit *test, enum vcs_log_code code, const char *text,
+			 u64 minute)
 {
 	struct vcs_log_entry entry = {
 		.code = code,
@@ -139,17 +139,17 @@ static void repeat_count_test(struct kunit *test)
 {
 	const enum vcs_log_code fence = VCS_LOG_FENCE_ATTEMPT;
 
-	KUNIT_EXPECT_EQ(test, 1, repeats(test, fence, "no route", 20));
-	KUNIT_EXPECT_EQ(test, 1, repeats(test, fence, "timed out", 20));
-	KUNIT_EXPECT_EQ(test, 2, repeats(test, fence, "no route", 21));
-	KUNIT_EXPECT_EQ(test, 3, repeats(test, fence, "no route", 30));
-	KUNIT_EXPECT_EQ(test, 1, repeats(test, VCS_LOG_REFUSED, "no route", 30));
+	KUNIT_EXPECT_EQ(test, 1, add_and_count(test, fence, "no route", 20));
+	KUNIT_EXPECT_EQ(test, 1, add_and_count(test, fence, "timed out", 20));
+	KUNIT_EXPECT_EQ(test, 2, add_and_count(test, fence, "no route", 21));
+	KUNIT_EXPECT_EQ(test, 3, add_and_count(test, fence, "no route", 30));
+	KUNIT_EXPECT_EQ(test, 1, add_and_count(test, VCS_LOG_REFUSED, "no route", 30));
 	/* The count restarts after a pause, and after the clock was set back. */
-	KUNIT_EXPECT_EQ(test, 1, repeats(test, fence, "no route", 40));
-	KUNIT_EXPECT_EQ(test, 1, repeats(test, fence, "no route", 1));
+	KUNIT_EXPECT_EQ(test, 1, add_and_count(test, fence, "no route", 40));
+	KUNIT_EXPECT_EQ(test, 1, add_and_count(test, fence, "no route", 1));
 	/* Membership changes are never treated as repetitions. */
-	KUNIT_EXPECT_EQ(test, 1, repeats(test, VCS_LOG_MEMBER_FAILED, "gone", 20));
-	KUNIT_EXPECT_EQ(test, 1, repeats(test, VCS_LOG_MEMBER_FAILED, "gone", 20));
+	KUNIT_EXPECT_EQ(test, 1, add_and_count(test, VCS_LOG_MEMBER_FAILED, "gone", 20));
+	KUNIT_EXPECT_EQ(test, 1, add_and_count(test, VCS_LOG_MEMBER_FAILED, "gone", 20));
 }
 
 static struct kunit_case cases[] = {

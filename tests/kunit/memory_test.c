@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: GPL-2.0-only
 /*
- * Allocation failures. The reserve covers one view change; the next one waits or is refused. A lost
- * event must be detectable. Requires CONFIG_FAILSLAB.
+ * Allocation failures. The preallocated reserve covers one view change; the next view change waits
+ * for memory or is refused. A lost event must be detectable. Requires CONFIG_FAILSLAB.
  */
 #include <linux/completion.h>
 #include <linux/delay.h>
@@ -53,7 +53,7 @@ static void publish_waits_for_memory_test(struct kunit *test)
 	fake_add(2);
 	current->make_it_fail = 1;
 	KUNIT_EXPECT_NULL(test, kmalloc(32, GFP_KERNEL));
-	/* This must not wait for memory, since none will become available. */
+	/* This view must use the reserve, because all allocations in this task fail. */
 	err = fake_publish();
 	current->make_it_fail = 0;
 	KUNIT_EXPECT_EQ(test, err, 0);
@@ -117,7 +117,10 @@ static void try_publish_fails_test(struct kunit *test)
 	fake_end(test, cluster);
 }
 
-/* The failed attempts neither lose the message nor make the last one look like a duplicate. */
+/*
+ * Delivery is retried until memory is available. The failed attempts must neither lose the message
+ * nor make the successful attempt look like a duplicate.
+ */
 static void delivery_waits_for_memory_test(struct kunit *test)
 {
 	struct vcs_cluster *cluster = fake_member(test, NULL);
@@ -172,7 +175,7 @@ static void lost_event_leaves_gap_test(struct kunit *test)
 			lost += now - seq - 1;
 		seq = now;
 	}
-	/* The suspect event and its cluster log entry. */
+	/* Two events are lost: the suspect event and the event for its cluster log entry. */
 	KUNIT_EXPECT_EQ(test, lost, 2);
 	fake_failslab(test, 0);
 	nl_close(&nl);

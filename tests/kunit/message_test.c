@@ -184,7 +184,10 @@ static void lost_messages_resent_test(struct kunit *test)
 	spy_expect(test, a, "1:y;");
 }
 
-/* A message that the provider carries into the next view is dropped, as the sender resends it. */
+/*
+ * If the provider delivers a message in a later view than the one it was sent in, the core drops
+ * it, because the sender resends it in the new view.
+ */
 static void previous_view_message_test(struct kunit *test)
 {
 	fake.hold_msgs = true;
@@ -216,7 +219,7 @@ static int deliver_stamped(struct vcs_order_stamp stamp, u8 capable)
 	return vcs_deliver_msg(cluster, &fake.uuid, fake.generation, 2, data, sizeof(data));
 }
 
-/* G7 */
+/* G7: a node that receives an agreed message twice evicts itself. */
 static void duplicate_evicts_the_node_test(struct kunit *test)
 {
 	fake.deliver_twice = true;
@@ -254,7 +257,10 @@ static void malformed_message_causes_no_gap_test(struct kunit *test)
 	spy_expect(test, a, "1:alive;");
 }
 
-/* The node first tries to report it to the others, and meanwhile ignores all messages. */
+/*
+ * A node that detects a different message order first tries to report it to the other members.
+ * Until it is evicted, it ignores all messages.
+ */
 static void divergence_evicts_the_node_test(struct kunit *test)
 {
 	fake.hold_msgs = true;

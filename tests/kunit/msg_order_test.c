@@ -91,7 +91,10 @@ static void reply_before_its_cause_test(struct kunit *test)
 	KUNIT_EXPECT_EQ(test, deliver(C, send_from(B)), VCS_ORDER_DIVERGED);
 }
 
-/* The difference is found even if other messages have overtaken the one that reveals it. */
+/*
+ * A different delivery order is detected even if other messages have overtaken the message whose
+ * stamp reveals it.
+ */
 static void different_order_test(struct kunit *test)
 {
 	struct message next, earlier = send_from(B);

@@ -71,7 +71,10 @@ static void exit_during_callback_test(struct kunit *test)
 	vcs_cluster_put(cluster);
 }
 
-/* Listeners pin the namespace. If it exits anyway, the node must be fenced. */
+/*
+ * Listeners hold a reference to the namespace. If it exits anyway, the node is evicted and does not
+ * leave cleanly, so the other members fence it.
+ */
 static void exit_evicts_stateful_node_test(struct kunit *test)
 {
 	struct vcs_cluster *cluster = fake_member(test, NULL);

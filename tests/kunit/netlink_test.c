@@ -125,7 +125,7 @@ static void leave_while_evicted_test(struct kunit *test)
 
 #define NR_NODES	34	/* the limit of fence requests, plus one, plus this node */
 
-/* No request is delivered, so none frees its slot. */
+/* No fence request is delivered, so the requests accumulate until the limit is reached. */
 static void too_many_fence_requests_test(struct kunit *test)
 {
 	struct vcs_cluster *cluster = fake_member(test, "fence=manual");
@@ -232,7 +232,10 @@ static void stale_confirmation_test(struct kunit *test)
 	fake_end(test, cluster);
 }
 
-/* A client that requests self-fencing relies on a reboot when the node is evicted. */
+/*
+ * SELF_FENCE is refused with on_eviction=stop, because the client would rely on a reboot when the
+ * node is evicted.
+ */
 static void self_fence_needs_reboot_test(struct kunit *test)
 {
 	struct vcs_cluster *cluster = fake_member(test, "on_eviction=stop");
@@ -256,7 +259,7 @@ static void stale_unfence_done_test(struct kunit *test)
 	fake_end(test, cluster);
 }
 
-/* Capabilities are checked before required attributes, so none are needed. */
+/* Sends @cmd without attributes. This suffices because capabilities are checked first. */
 static int send_bare_cmd(int cmd)
 {
 	nl_begin(&nl, cmd, 0, NULL);

@@ -303,7 +303,7 @@ static void start_waits_for_fence_test(struct kunit *test)
 	spy_expect(test, a, "start 3.1 !2;finish 3.1;");
 }
 
-/* The reported age belongs to the reported cause, although the phase stays the same. */
+/* When the wait condition changes, since_ms restarts, although the phase stays the same. */
 static void new_wait_cause_restarts_the_age_test(struct kunit *test)
 {
 	struct spy *a = spy_with_peer(test);
@@ -341,7 +341,10 @@ static void replaced_incarnation_test(struct kunit *test)
 	spy_expect(test, a, "start 3.1 !2;finish 3.1;");
 }
 
-/* S3: a node that is removed while a request to fence it is in flight may still run. */
+/*
+ * S3: a node that is removed while a fence request for it is in flight may still be running, so it
+ * must still be fenced.
+ */
 static void removed_during_request_test(struct kunit *test)
 {
 	struct spy *a = running_spy(test);
@@ -388,7 +391,9 @@ static void fenced_member_test(struct kunit *test)
 	spy_expect(test, a, "");
 }
 
-/* G4: after an overflow, the pending fences are unknown. */
+/*
+ * G4: after the fence list has overflowed, the pending fences are unknown, so no listener starts.
+ */
 static void fence_overflow_test(struct kunit *test)
 {
 	env->cluster->fences->list.overflow = true;
@@ -428,7 +433,10 @@ static void first_start_waits_for_fences_test(struct kunit *test)
 	spy_expect(test, a, "start 3.1* +1;finish 3.1;");
 }
 
-/* A withdraw is ignored during shutdown, when an I/O error does not prove that I/O has ended. */
+/*
+ * A withdrawal is ignored during system shutdown, because an I/O error at that time does not prove
+ * that the listener's I/O has ended.
+ */
 static void withdraw_during_shutdown_test(struct kunit *test)
 {
 	const struct vcs_slot *slot = env->cluster->groups->groups[0].slots;
@@ -472,7 +480,7 @@ static void rejoin_completes_fence_test(struct kunit *test)
 	fake_step(test);
 	spy_expect(test, a, "start 3.1 !2;finish 3.1;");
 
-	/* S4: the flag says nothing about the incarnation that carries it. */
+	/* S4: VCS_MEMBER_PREV_FENCED covers earlier incarnations, not the one that has the flag. */
 	KUNIT_EXPECT_EQ(test, 0, vcs_fence_node(&a->listener, 2, 2, "test"));
 	spy_expect(test, a, "");
 	fake_step(test);
@@ -599,7 +607,10 @@ static void withdraw_and_wait(struct vcs_listener *listener)
 	wait_for_completion(stop_go);
 }
 
-/* A running callback may still start I/O, so the other members must not recover yet. */
+/*
+ * A withdrawal is not announced while a callback runs. The callback may still start I/O, so the
+ * other members must not recover yet.
+ */
 static void withdraw_in_callback_test(struct kunit *test)
 {
 	const struct vcs_slot *slot = env->cluster->groups->groups[0].slots;

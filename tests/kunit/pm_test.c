@@ -54,7 +54,10 @@ static void unregister_and_end(struct kunit *test, struct vcs_cluster *cluster)
 	fake_end(test, cluster);
 }
 
-/* While a stateful listener may do I/O, the other members must see this node fail. */
+/*
+ * On reboot, a node leaves cleanly only if it has no stateful listener. Such a listener may still
+ * do I/O, so the other members must see the node fail.
+ */
 static void reboot_leaves_only_if_stateless_test(struct kunit *test)
 {
 	struct vcs_cluster *cluster = stateful_member(test, NULL);
@@ -114,7 +117,10 @@ static void vm_restore_self_fences_test(struct kunit *test)
 	}
 }
 
-/* S7: the node was evicted before the snapshot was taken, and still has its caches. */
+/*
+ * S7: a restored node reboots even if it was evicted before the snapshot was taken, because it
+ * still has its caches.
+ */
 static void vm_restore_after_eviction_test(struct kunit *test)
 {
 	struct vcs_cluster *cluster = stateful_member(test, NULL);

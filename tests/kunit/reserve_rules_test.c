@@ -39,7 +39,7 @@ static struct reserve_preempt *alloc_preempt(struct kunit *test, u32 nr_disks)
 static void preempt_disk(struct kunit *test, struct reserve_preempt *op, u32 disk, u64 key)
 {
 	KUNIT_EXPECT_TRUE(test, reserve_preempt_record_key(op, disk, key));
-	/* Another path has read the keys meanwhile. */
+	/* A reply to READ KEYS that arrives on another path during the preempt is ignored. */
 	KUNIT_EXPECT_FALSE(test, reserve_preempt_record_key(op, disk, 0));
 	reserve_preempt_cmd_done(op, disk, true);
 	KUNIT_EXPECT_FALSE(test, reserve_preempt_is_done(op));
@@ -47,7 +47,7 @@ static void preempt_disk(struct kunit *test, struct reserve_preempt *op, u32 dis
 	KUNIT_EXPECT_FALSE(test, reserve_preempt_record_key(op, disk, 0));
 }
 
-/* R3, R4: the fence does not cover the first entry, and begins with the last. */
+/* R3, R4: the fence does not cover disk 0, and must preempt disk 2 (op->first) before disk 1. */
 static void preempt_order_test(struct kunit *test)
 {
 	struct reserve_preempt *op = alloc_preempt(test, 3);
@@ -81,7 +81,10 @@ static void key_on_too_few_disks_test(struct kunit *test)
 	KUNIT_EXPECT_FALSE(test, reserve_preempt_is_done(op));
 }
 
-/* An earlier incarnation left a key on the first disk; the current one uses the second disk. */
+/*
+ * The fence fails if the disks hold different keys of the target. Here, an earlier incarnation left
+ * its key on the first disk, and the current one uses the second disk.
+ */
 static void stale_key_test(struct kunit *test)
 {
 	struct reserve_preempt *op = alloc_preempt(test, 2);
@@ -96,7 +99,7 @@ static void lost_preempt_reply_test(struct kunit *test)
 {
 	struct reserve_preempt *op = alloc_preempt(test, 1);
 
-	/* The abort of another key proves nothing about this one. */
+	/* A successful preempt of an earlier key proves nothing about the current key. */
 	KUNIT_EXPECT_TRUE(test, reserve_preempt_record_key(op, 0, make_key(ALPHA, 3, 3, 6, 1)));
 	reserve_preempt_cmd_done(op, 0, true);
 	KUNIT_EXPECT_TRUE(test, reserve_preempt_record_key(op, 0, make_key(ALPHA, 3, 3, 7, 1)));
@@ -117,7 +120,10 @@ static void surviving_key_preempted_again_test(struct kunit *test)
 	KUNIT_EXPECT_TRUE(test, reserve_preempt_is_done(op));
 }
 
-/* R2, R3: the disk was removed between two attempts, and another one has taken its index. */
+/*
+ * R2, R3: a disk was removed between two attempts, and a new disk has taken its index. The preempt
+ * on the removed disk must not count for the new one.
+ */
 static void abort_on_a_removed_disk_test(struct kunit *test)
 {
 	struct reserve_preempt *op = alloc_preempt(test, 1);

@@ -42,14 +42,14 @@ static void r1_unfence_needs_reboot_permission(struct kunit *test)
 	KUNIT_EXPECT_FALSE(test, world.unfenced);
 }
 
-/* Join, but only add the first path of disk b. Returns the disk. */
+/* Join and add the first path of disk b, but do not unfence the disk. Returns the disk. */
 static struct vcs_reserve_disk join_without_unfencing(struct kunit *test)
 {
 	union ioctl_arg arg = { .disk.id = 0 };
 
 	reserve_unfence(&world.unfence);
 	run_for(WAIT_MS);
-	KUNIT_ASSERT_EQ(test, call(VCS_RESERVE_GET_DISK, &arg), 0);
+	KUNIT_ASSERT_EQ(test, call_ioctl(VCS_RESERVE_GET_DISK, &arg), 0);
 	KUNIT_EXPECT_EQ(test, call_for_path(VCS_RESERVE_BEGIN_UNFENCE, arg.disk.id, &path_b),
 			-ENOENT);
 	KUNIT_ASSERT_EQ(test, call_for_path(VCS_RESERVE_ADD_PATH, arg.disk.id, &path_b),
@@ -66,13 +66,13 @@ static void r1_only_pathd_unfences_a_disk(struct kunit *test)
 	KUNIT_EXPECT_EQ(test, disk.detection_ms, 1000);
 	KUNIT_EXPECT_EQ(test, call_for_path(VCS_RESERVE_END_UNFENCE, disk.id, &path_b), -EINVAL);
 
-	/* The daemon is killed after its REGISTER, and the node leaves. */
+	/* vcs-pathd is killed after its REGISTER. The module still unregisters the key on leave. */
 	KUNIT_EXPECT_EQ(test, call_for_path(VCS_RESERVE_BEGIN_UNFENCE, disk.id, &path_b), 0);
 	*path_b.key = disk.key;
 	leave_cluster(VCS_UNFENCE_END_LEFT);
 	KUNIT_EXPECT_EQ(test, *path_b.key, 0);
 
-	/* What a daemon has done for an earlier join does not count. */
+	/* An unfencing that vcs-pathd began for an earlier join cannot be completed in this one. */
 	join_without_unfencing(test);
 	KUNIT_EXPECT_EQ(test, call_for_path(VCS_RESERVE_END_UNFENCE, disk.id, &path_b), -ENOENT);
 }
@@ -81,11 +81,11 @@ static void problem_text_must_be_printable(struct kunit *test)
 {
 	union ioctl_arg arg = { .problem = { join_without_unfencing(test).id, "unfit" } };
 
-	KUNIT_EXPECT_EQ(test, call(VCS_RESERVE_SET_PROBLEM, &arg), 0);
+	KUNIT_EXPECT_EQ(test, call_ioctl(VCS_RESERVE_SET_PROBLEM, &arg), 0);
 	arg.problem.text[0] = '\e';
-	KUNIT_EXPECT_EQ(test, call(VCS_RESERVE_SET_PROBLEM, &arg), -EINVAL);
+	KUNIT_EXPECT_EQ(test, call_ioctl(VCS_RESERVE_SET_PROBLEM, &arg), -EINVAL);
 	memset(arg.problem.text, 'x', sizeof(arg.problem.text));
-	KUNIT_EXPECT_EQ(test, call(VCS_RESERVE_SET_PROBLEM, &arg), -EINVAL);
+	KUNIT_EXPECT_EQ(test, call_ioctl(VCS_RESERVE_SET_PROBLEM, &arg), -EINVAL);
 }
 
 static void r5_pathd_may_not_register_on_an_unfenced_disk(struct kunit *test)
@@ -97,7 +97,10 @@ static void r5_pathd_may_not_register_on_an_unfenced_disk(struct kunit *test)
 			-EALREADY);
 }
 
-/* The daemon's REGISTER on one path timed out, so it has unfenced the disk through another. */
+/*
+ * vcs-pathd's REGISTER on one path timed out, so it unfenced the disk through another path. If that
+ * REGISTER takes effect after a fence, the module must keep the path claimed.
+ */
 static void r5_late_register_of_pathd_is_not_used(struct kunit *test)
 {
 	union ioctl_arg arg = { .disk.id = 0 };
@@ -105,7 +108,7 @@ static void r5_late_register_of_pathd_is_not_used(struct kunit *test)
 	world.unfence.disks = "a";
 	reserve_unfence(&world.unfence);
 	run_for(WAIT_MS);
-	KUNIT_ASSERT_EQ(test, call(VCS_RESERVE_GET_DISK, &arg), 0);
+	KUNIT_ASSERT_EQ(test, call_ioctl(VCS_RESERVE_GET_DISK, &arg), 0);
 	new_path.present = true;
 	new_path.broken = true;
 	call_for_path(VCS_RESERVE_ADD_PATH, arg.disk.id, &new_path);
@@ -165,7 +168,10 @@ static void r2_fence_waits_for_the_abort(struct kunit *test)
 	KUNIT_EXPECT_FALSE(test, world.a.keys[PEER] || world.b.keys[PEER]);
 }
 
-/* The key is gone afterwards, but nothing shows that the writes were aborted. */
+/*
+ * The reply to the preempt is lost. The key is gone, but nothing proves that the target's writes
+ * were aborted, so the fence fails.
+ */
 static void r2_failed_preempt_proves_nothing(struct kunit *test)
 {
 	join_cluster();
@@ -175,7 +181,10 @@ static void r2_failed_preempt_proves_nothing(struct kunit *test)
 	EXPECT_FENCE(test, INCARNATION, VCS_FENCE_FAILED);
 }
 
-/* The first fence was abandoned, and the node has registered the same key again. */
+/*
+ * The first fence was abandoned, and the target has registered the same key again. The first
+ * preempt must not count for the second fence.
+ */
 static void r2_earlier_preempt_does_not_cover_a_new_registration(struct kunit *test)
 {
 	join_cluster();
@@ -185,7 +194,10 @@ static void r2_earlier_preempt_does_not_cover_a_new_registration(struct kunit *t
 	EXPECT_FENCE(test, INCARNATION, VCS_FENCE_FAILED);
 }
 
-/* A second preempt would find no key, and the fence could then never succeed. */
+/*
+ * A key list that was read before the preempt must not cause a second preempt. That preempt would
+ * find no key, and the fence could then never succeed.
+ */
 static void r2_keys_from_before_the_preempt_are_ignored(struct kunit *test)
 {
 	join_with_one_disk(test, "a");
@@ -207,7 +219,10 @@ static void r2_key_removal_is_verified(struct kunit *test)
 	KUNIT_EXPECT_EQ(test, world.result, VCS_FENCE_UNKNOWN);
 }
 
-/* The node may have joined again by the time the list of keys arrives. */
+/*
+ * A cancelled request sends no preempt when its reply to READ KEYS arrives, because the target may
+ * have rejoined by then.
+ */
 static void r2_cancelled_request_preempts_nothing(struct kunit *test)
 {
 	join_cluster();
@@ -235,7 +250,10 @@ static void r2_next_request_reads_the_keys_again(struct kunit *test)
 	KUNIT_EXPECT_EQ(test, world.a.aborted_ms, 0);
 }
 
-/* Otherwise, the completion of the preempt would count as proof for another incarnation. */
+/*
+ * The slot of a cancelled fence is not reused while its preempt is still running. Otherwise, the
+ * completion of that preempt would count as proof for another incarnation.
+ */
 static void r3_running_preempt_keeps_its_slot(struct kunit *test)
 {
 	join_cluster();
@@ -259,17 +277,20 @@ static void r3_key_must_be_found_on_all_disks(struct kunit *test)
 	KUNIT_EXPECT_EQ(test, world.a.aborted_ms, 0);
 }
 
-/* The peer has joined before a disk was removed online. */
+/*
+ * The peer joined before a disk was removed online, so the disk count in its key is outdated. The
+ * fence must succeed nevertheless.
+ */
 static void r3_length_in_the_key_does_not_affect_a_fence(struct kunit *test)
 {
 	union ioctl_arg arg = { .disk.id = 0 };
 
 	set_peer_key(make_key(2, INCARNATION, 3));
 	join_cluster();
-	KUNIT_ASSERT_EQ(test, call(VCS_RESERVE_GET_DISK, &arg), 0);
+	KUNIT_ASSERT_EQ(test, call_ioctl(VCS_RESERVE_GET_DISK, &arg), 0);
 	KUNIT_EXPECT_FALSE(test, arg.disk.flags & VCS_RESERVE_DISK_LIST_AGREED);
 	update_disks("a+b");
-	KUNIT_ASSERT_EQ(test, call(VCS_RESERVE_GET_DISK, &arg), 0);
+	KUNIT_ASSERT_EQ(test, call_ioctl(VCS_RESERVE_GET_DISK, &arg), 0);
 	KUNIT_EXPECT_TRUE(test, arg.disk.flags & VCS_RESERVE_DISK_LIST_AGREED);
 	EXPECT_FENCE(test, INCARNATION, VCS_FENCE_STORAGE);
 }
@@ -292,7 +313,7 @@ static void r3_fence_covers_a_new_disk_once_it_is_activating(struct kunit *test)
 	world.a.abort_ms = 100;
 	EXPECT_FENCE(test, INCARNATION + 1, VCS_FENCE_STORAGE);
 	KUNIT_EXPECT_FALSE(test, world.a.keys[PEER]);
-	/* R4: the order is by name, as on a node that has joined with both disks. */
+	/* R4: disks are preempted in name order, as on a node that joined with both disks. */
 	KUNIT_EXPECT_GE(test, world.b.aborted_ms, world.a.aborted_ms);
 }
 
@@ -373,7 +394,10 @@ static void r5_no_key_without_quorum(struct kunit *test)
 	KUNIT_EXPECT_FALSE(test, world.unfenced || *path_a.key || *path_b.key);
 }
 
-/* The node may have been fenced just before vcs-pathd read the keys, or registered its own. */
+/*
+ * BEGIN_UNFENCE and END_UNFENCE each need a fresh confirmation from the majority. The node may have
+ * been fenced just before vcs-pathd read the keys, or just before it registered the node's key.
+ */
 static void r5_first_key_needs_the_majority(struct kunit *test)
 {
 	static const unsigned int steps[] = { VCS_RESERVE_BEGIN_UNFENCE, VCS_RESERVE_END_UNFENCE };
@@ -402,7 +426,10 @@ static void r5_new_path_waits_for_an_old_one(struct kunit *test)
 	KUNIT_EXPECT_TRUE(test, new_path.released);
 }
 
-/* The outstanding command could be a preempt, which the new registration would let through. */
+/*
+ * No REGISTER is sent while another command is outstanding on the path. That command could be a
+ * preempt, which the new registration would allow to succeed.
+ */
 static void r5_path_is_not_registered_during_another_command(struct kunit *test)
 {
 	join_with_one_disk(test, "a");
@@ -427,7 +454,10 @@ static void r5_new_path_waits_for_the_majority(struct kunit *test)
 	KUNIT_EXPECT_TRUE(test, new_path.released);
 }
 
-/* The node may have been fenced between an earlier lease renewal and the registration. */
+/*
+ * A lease renewal from before the REGISTER does not release the claim on a new path, because the
+ * node may have been fenced between the two.
+ */
 static void r5_earlier_renewal_releases_no_path(struct kunit *test)
 {
 	join_cluster();
@@ -439,7 +469,10 @@ static void r5_earlier_renewal_releases_no_path(struct kunit *test)
 	KUNIT_EXPECT_TRUE(test, *new_path.key && !new_path.released);
 }
 
-/* The node may have been fenced, and then have become quorate by powering off the others. */
+/*
+ * A majority in a later view does not release the claim on a new path. The node may have been
+ * fenced, and then have become quorate by powering off the other nodes.
+ */
 static void r5_majority_of_a_later_view_releases_no_path(struct kunit *test)
 {
 	join_cluster();
@@ -489,7 +522,10 @@ static void r5_path_stays_claimed_after_lost_register_reply(struct kunit *test)
 	KUNIT_EXPECT_TRUE(test, *new_path.key && !new_path.released);
 }
 
-/* The path could be discovered again, and be used before the module has claimed it. */
+/*
+ * Deleting a path whose key is unverified reboots the node. Otherwise, the path could be discovered
+ * again and be used before the module has claimed it.
+ */
 static void r5_deleting_a_path_with_an_unverified_key_reboots(struct kunit *test)
 {
 	join_cluster();
@@ -529,7 +565,10 @@ static void r5_no_late_register_on_a_port_that_has_another_path(struct kunit *te
 	KUNIT_EXPECT_TRUE(test, !*new_path.key && new_path.claimed);
 	leave_cluster(VCS_UNFENCE_END_LEFT);
 
-	/* At the join it is registered, but the REGISTER must be known to have ended. */
+	/*
+	 * During a join, such a path is registered. The node counts as unfenced only once that
+	 * REGISTER is known to have completed.
+	 */
 	new_path.reply_ms = 10;
 	new_path.loses_replies = BIT(REGISTER) | BIT(RESERVE_ACTION);
 	new_path.in_multipath = true;
@@ -573,13 +612,16 @@ static void path_that_leads_to_another_disk_is_no_fence(struct kunit *test)
 	other = (struct fake_disk){ .name = "other" };
 	new_path.disk = &other;
 	new_path.key = &other.keys[NEW_PATH];
-	/* A fence reads the keys before a probe has noticed anything. */
+	/* A fence reads the keys before any probe has noticed that the path leads elsewhere. */
 	path_a.reply_ms = 10;
 	EXPECT_FENCE(test, INCARNATION, VCS_FENCE_STORAGE);
 	KUNIT_EXPECT_FALSE(test, world.rebooted_ms || *new_path.key);
 }
 
-/* A preempt through that path would leave the victim's key on this disk. */
+/*
+ * A path that leads to another disk of the cluster is not used. A preempt through that path would
+ * leave the target's key on the intended disk.
+ */
 static void r3_path_to_another_disk_of_the_cluster_is_not_used(struct kunit *test)
 {
 	world.a.name = "naa.500000000000000A";
@@ -686,7 +728,10 @@ static void r6_lease_needs_a_disk_or_the_majority(struct kunit *test)
 	expect_lease_expires(test, reserve_now_ms());
 }
 
-/* Another node may not cover that disk yet, or not any more. */
+/*
+ * A disk that is being added or removed does not renew the lease, because the fences of another
+ * node may not cover that disk.
+ */
 static void r6_disk_in_transition_does_not_renew_the_lease(struct kunit *test)
 {
 	join_with_watchdog(test);
@@ -695,7 +740,10 @@ static void r6_disk_in_transition_does_not_renew_the_lease(struct kunit *test)
 	expect_lease_expires(test, reserve_now_ms());
 }
 
-/* The cluster has restarted without its only disk, and the administrator adds another. */
+/*
+ * The cluster has restarted without its only disk, and the administrator replaces that disk. The
+ * node, which is still waiting to be unfenced, must not reboot.
+ */
 static void lease_of_a_pending_node_begins_with_the_new_disk(struct kunit *test)
 {
 	world.has_watchdog = true;
@@ -710,7 +758,10 @@ static void lease_of_a_pending_node_begins_with_the_new_disk(struct kunit *test)
 	KUNIT_EXPECT_TRUE(test, world.unfenced && !world.rebooted_ms);
 }
 
-/* The lease has begun, and then no active disk is left to renew it. */
+/*
+ * The lease of a node that is not unfenced yet has begun, and then no active disk is left to renew
+ * it. The lease must end without a reboot.
+ */
 static void lease_of_a_pending_node_ends_with_its_disk(struct kunit *test)
 {
 	world.has_watchdog = true;
@@ -729,7 +780,7 @@ static void lease_does_not_begin_with_a_slow_reply(struct kunit *test)
 	path_a.reply_ms = OFF_MS;
 	join_cluster();
 	run_for(OFF_MS - 2 * WAIT_MS);
-	/* The second probe is slow too, but it ends within a lease. */
+	/* The second probe is slow too, but its reply arrives before a lease would expire. */
 	path_a.reply_ms = 2 * WAIT_MS;
 	run_for(2 * WAIT_MS);
 	path_a.reply_ms = 0;
@@ -768,7 +819,7 @@ static void r6_lease_outlives_a_failed_membership(struct kunit *test)
 	expect_lease_expires(test, reserve_now_ms());
 }
 
-/* Both clusters share the watchdog. */
+/* Two clusters share the watchdog. Joining or leaving one must not affect the other's lease. */
 static void r6_lease_is_independent_of_another_cluster(struct kunit *test)
 {
 	struct vcs_unfence other = { .disks = "c", .detection_ms = 1000, .may_reboot = true };
@@ -806,7 +857,10 @@ static void r6_lease_needs_a_known_detection_time(struct kunit *test)
 	KUNIT_EXPECT_TRUE(test, world.unfenced && !(*path_a.key & VCS_RESERVE_KEY_LEASE));
 }
 
-/* A filesystem may still be mounted on the disk. */
+/*
+ * A new path to a disk that is being removed is registered only if it can be claimed, because a
+ * filesystem may still be mounted on the disk.
+ */
 static void r5_path_of_a_disk_in_removal_needs_a_claim(struct kunit *test)
 {
 	join_cluster();
@@ -816,7 +870,10 @@ static void r5_path_of_a_disk_in_removal_needs_a_claim(struct kunit *test)
 	KUNIT_EXPECT_EQ(test, *new_path.key, 0);
 }
 
-/* The keys that allow the second REGISTER may show only the result of the first. */
+/*
+ * A majority releases the claim only if the view has not changed since the first REGISTER. The key
+ * list that allows a repeated REGISTER may show only the result of the first.
+ */
 static void r5_repeated_register_keeps_the_view_of_the_first(struct kunit *test)
 {
 	join_cluster();
@@ -831,7 +888,10 @@ static void r5_repeated_register_keeps_the_view_of_the_first(struct kunit *test)
 	KUNIT_EXPECT_TRUE(test, *new_path.key && !new_path.released);
 }
 
-/* Nothing would stop the node, although its key promises that. */
+/*
+ * A node is not unfenced before its lease has begun. Its key would promise a watchdog, but nothing
+ * would stop the node after a fence.
+ */
 static void r6_node_is_not_unfenced_before_its_lease_begins(struct kunit *test)
 {
 	world.has_watchdog = true;

@@ -13,7 +13,10 @@
 #include "reserve_plugin/context.h"
 #include "suite.h"
 
-/* The kernel functions behind these differ between versions, so replace the calls. */
+/*
+ * Replace these wrappers rather than the kernel functions that they call, because those differ
+ * between kernel versions.
+ */
 static int array_execute(struct scsi_device *sdev, const u8 *cdb, bool writes, void *data,
 			 size_t len, struct scsi_sense_hdr *sense, int timeout, int *resid);
 static int fake_open(struct reserve_handle *handle, dev_t dev, void *holder);
@@ -29,7 +32,7 @@ static bool fake_is_live(struct gendisk *gendisk);
 #include "reserve_plugin/lease.c"
 #include "reserve_plugin/device.c"
 
-/* The limits that the documentation promises, independent of lease.h. */
+/* The documented time limits. They are repeated here so that a change in lease.h is detected. */
 #define LAST_PING_MS	1500
 #define REBOOT_MS	7000
 #define OFF_MS		9500
@@ -39,7 +42,7 @@ static bool fake_is_live(struct gendisk *gendisk);
 #define INCARNATION	7
 #define ALPHA		0x3020000000000000ULL	/* the cluster's name in a key */
 
-/* Each registration belongs to one path, of the local node or of another host. */
+/* Indexes into fake_disk.keys. A registration belongs to one path of this node or of the peer. */
 enum { FIRST_PATH, NEW_PATH, PEER, NR_SLOTS };
 
 struct fake_disk {
@@ -224,7 +227,7 @@ void emergency_restart(void)
 	world.rebooted_ms = world.rebooted_ms ?: reserve_now_ms();
 }
 
-static int call(unsigned int command, void *arg)
+static int call_ioctl(unsigned int command, void *arg)
 {
 	int ret;
 
@@ -237,12 +240,12 @@ static int call(unsigned int command, void *arg)
 static void watchdogd(struct work_struct *work)
 {
 	union ioctl_arg arg = { .watchdog.problem = "none" };
-	int lease = call(VCS_RESERVE_GET_LEASE, NULL);
+	int lease = call_ioctl(VCS_RESERVE_GET_LEASE, NULL);
 
 	if (world.has_watchdog)
 		*arg.watchdog.problem = '\0';
 	if (lease == VCS_RESERVE_LEASE_REQUESTED)
-		call(VCS_RESERVE_SET_WATCHDOG, &arg);
+		call_ioctl(VCS_RESERVE_SET_WATCHDOG, &arg);
 	if (lease == VCS_RESERVE_LEASE_FRESH)
 		world.pinged_ms = reserve_now_ms();
 	queue_delayed_work(reserve_wq, to_delayed_work(work), msecs_to_jiffies(PING_MS));
@@ -259,10 +262,10 @@ static int call_for_path(unsigned int command, u64 disk_id, const struct fake_pa
 		.age_ms = command == VCS_RESERVE_ADD_PATH ? 0 : 1,
 	} };
 
-	return call(command, &arg);
+	return call_ioctl(command, &arg);
 }
 
-/* What vcs-pathd does with a suitable disk. tests/unit/pathd has the tests of the real code. */
+/* Simulate how vcs-pathd unfences a suitable disk. The real code is tested in tests/unit/pathd. */
 static void unfence_through(const struct vcs_reserve_disk *disk, struct fake_path *path)
 {
 	if (path->broken || call_for_path(VCS_RESERVE_BEGIN_UNFENCE, disk->id, path))
@@ -278,7 +281,7 @@ static int run_pathd(const struct fake_path *wanted)
 	union ioctl_arg arg = { .disk.id = 0 };
 	int ret, state = -ENOENT;
 
-	while (!call(VCS_RESERVE_GET_DISK, &arg)) {
+	while (!call_ioctl(VCS_RESERVE_GET_DISK, &arg)) {
 		for (u32 i = 0; i < ARRAY_SIZE(paths); i++) {
 			if (!paths[i]->present || strcmp(paths[i]->disk->name, arg.disk.wwid))
 				continue;
@@ -412,7 +415,7 @@ static bool last_disk_is_registered(void)
 {
 	union ioctl_arg arg = { .disk.id = 0 };
 
-	while (!call(VCS_RESERVE_GET_DISK, &arg))
+	while (!call_ioctl(VCS_RESERVE_GET_DISK, &arg))
 		;
 	return arg.disk.flags & VCS_RESERVE_DISK_REGISTERED;
 }
@@ -498,7 +501,10 @@ static int init(struct kunit *test)
 
 static void exit(struct kunit *test)
 {
-	/* A context that outlives its membership is freed by the next join. */
+	/*
+	 * If the case ended with VCS_UNFENCE_END_FAILED, the module still has a context for the
+	 * lease. Only the next join frees that context, so join and leave once more.
+	 */
 	leave_cluster(VCS_UNFENCE_END_KEEP);
 	reserve_unfence(&world.unfence);
 	leave_cluster(VCS_UNFENCE_END_KEEP);

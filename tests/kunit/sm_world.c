@@ -148,7 +148,7 @@ void sm_ticks(struct sm_world *w, u32 nr)
 	}
 }
 
-/* Start a new incarnation. With a @load_id of 0, it reports no machine ID either. */
+/* Start a new incarnation of node @n. If @load_id is 0, the node reports no machine ID either. */
 void sm_start(struct sm_world *w, u32 n, u64 load_id)
 {
 	struct vcs_join_info info = { .load_id = load_id, .drained = 1 };

@@ -15,7 +15,10 @@ static inline void *test_alloc(struct kunit *test, size_t size)
 	return memory;
 }
 
-/* @title is NAME in NAME_test.c. Further arguments initialize other fields of the suite. */
+/*
+ * Defines the suite and its module. @title is NAME in NAME_test.c. Further arguments initialize
+ * other fields of struct kunit_suite.
+ */
 #define VCS_TEST_SUITE(title, cases, ...)					\
 	static struct kunit_suite suite = {					\
 		.name = #title, .test_cases = (cases), __VA_ARGS__		\

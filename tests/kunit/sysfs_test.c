@@ -41,8 +41,8 @@ static void read_file(const char *root, const char *name, char *text,
 		text[len] = '\0';
 }
 
-static void expect_at(struct kunit *test, const char *root, const char *name,
-		      const char *value)
+static void expect_attr_in(struct kunit *test, const char *root, const char *name,
+			   const char *value)
 {
 	char text[80] = "";
 	int ms;
@@ -59,7 +59,7 @@ static void expect_at(struct kunit *test, const char *root, const char *name,
 
 static void expect_attr(struct kunit *test, const char *name, const char *value)
 {
-	expect_at(test, "/sys/cluster/" FAKE_CLUSTER, name, value);
+	expect_attr_in(test, "/sys/cluster/" FAKE_CLUSTER, name, value);
 }
 
 static void cluster_test(struct kunit *test)
@@ -211,18 +211,18 @@ static void provider_test(struct kunit *test)
 		"/sys/cluster/providers/" FAKE_PROVIDER;
 	struct vcs_cluster *cluster;
 
-	expect_at(test, dir, "in_use", "0\n");
-	expect_at(test, dir, "features", "0x1\n");
+	expect_attr_in(test, dir, "in_use", "0\n");
+	expect_attr_in(test, dir, "features", "0x1\n");
 	cluster = fake_member(test, NULL);
-	expect_at(test, dir, "in_use", "1\n");
+	expect_attr_in(test, dir, "in_use", "1\n");
 	fake_end(test, cluster);
-	expect_at(test, dir, "in_use", "0\n");
+	expect_attr_in(test, dir, "in_use", "0\n");
 }
 
 static void test_exit(struct kunit *test)
 {
 	fake_provider_unregister();
-	expect_at(test, "/sys/cluster/providers/" FAKE_PROVIDER, "in_use", "");
+	expect_attr_in(test, "/sys/cluster/providers/" FAKE_PROVIDER, "in_use", "");
 }
 
 static struct kunit_case cases[] = {

@@ -200,7 +200,10 @@ static int may_join(u32 nodeid, bool prev_fenced)
 	return daemon_send(&one);
 }
 
-/* S5: a second incarnation of a member waits, unless the daemon knows that the first has ended. */
+/*
+ * S5: a new incarnation of a member may not join unless the daemon knows that the previous
+ * incarnation has ended.
+ */
 static void may_join_test(struct kunit *test)
 {
 	world_member(test, 60000);
@@ -258,7 +261,10 @@ static void view_is_passed_on_test(struct kunit *test)
 	KUNIT_EXPECT_EQ(test, bridged->departed[0].reason, (u32)VCS_LEAVE_FAILED);
 }
 
-/* The other members fence a node whose leave is unacknowledged, so it must keep its keys. */
+/*
+ * An unacknowledged leave is reported as an error. The other members will fence the node, so it
+ * must keep its reservation keys.
+ */
 static void unacked_leave_test(struct kunit *test)
 {
 	world_member(test, 60000);

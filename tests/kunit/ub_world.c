@@ -352,7 +352,7 @@ void daemon_await_claim(struct kunit *test, struct daemon *d, u32 deadline_ms)
 	daemon_await(test, d, VCS_UB_CMD_JOIN);
 }
 
-/* The first message that the core submits announces that this node can fence. */
+/* The core first submits a message announcing that this node can fence, so deliver that too. */
 void world_member(struct kunit *test, u32 deadline_ms)
 {
 	daemon_await_claim(test, &one, deadline_ms);

@@ -69,7 +69,10 @@ int daemon_send(struct daemon *d);
 
 /* These build and send a complete command, and return the error code of the reply. */
 int daemon_claim(struct daemon *d, u32 deadline_ms);
-/* The view has the local node and, unless @node2_joined is 0, node 2 since that generation. */
+/*
+ * The view contains the local node. Unless @node2_joined is 0, it also contains node 2, which
+ * joined in generation @node2_joined.
+ */
 int daemon_view(struct daemon *d, u64 generation, u64 node2_joined);
 int daemon_quorate(struct daemon *d, int cmd, u64 generation, bool quorate);
 int daemon_cmd(struct daemon *d, int cmd);

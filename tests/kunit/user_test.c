@@ -197,9 +197,9 @@ static void exit(struct kunit *test)
 }
 
 /*
- * A misbehaving client completes a recovery whose start it has not fetched. It then fetches a
- * message of that recovery, which is superseded. The acknowledgment of that message must not
- * consume the next one.
+ * A misbehaving client completes a recovery without fetching its start callback, and then fetches a
+ * message of that recovery. The recovery is superseded before the client acknowledges the message.
+ * That acknowledgment must not consume the next message.
  */
 static void superseded_message_test(struct kunit *test)
 {
@@ -341,7 +341,8 @@ static void client_takeover_test(struct kunit *test)
 
 /*
  * The core invokes callbacks without a lock, so a client can take over after a finish() has been
- * dequeued but before it runs. The new client took no part in that recovery and must not get it.
+ * dequeued but before it runs. The new client took no part in that recovery, so it must not receive
+ * that finish().
  */
 static void takeover_during_finish_test(struct kunit *test)
 {
@@ -388,7 +389,7 @@ static void withdraw_test(struct kunit *test)
 	expect_trace(test, client, "ended 0;");
 }
 
-/* The client holds nothing, so it withdraws, and its exit does not evict the node. */
+/* A client whose first start fails holds nothing. It withdraws, and its exit evicts no node. */
 static void failed_first_start_test(struct kunit *test)
 {
 	fake_peer_leave(2, "a");
@@ -410,7 +411,10 @@ static void failed_later_start_test(struct kunit *test)
 	expect_trace(test, client, "stop;start 2.4;" SPY_ENDED(ECONNABORTED));
 }
 
-/* A running callback also holds a reference. The clock advances only once all work has run. */
+/*
+ * Return the reference count of vcs.ko while no callback runs, because a running callback also
+ * holds a reference. msleep() suffices: the virtual clock advances only when all work has run.
+ */
 static int idle_core_refcount(void)
 {
 	msleep(50);

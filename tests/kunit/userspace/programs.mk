@@ -10,7 +10,7 @@ needs_kernel := cman_options cman_peer cman_crypto cman_timer cman_module cman_t
 	reserve ub_state dlm_lockspace
 
 # Kbuild calls this with the name of a module, its suites and its other files.
-# A module that compiles no product file itself runs on the whole core.
+# If those files include no product source, the program links and initializes the whole core.
 override define module
 $(eval $(if $(filter-out $(needs_kernel),$(2)),$(call kunit_program,$(out)/kunit/$(1), \
 	$(2:%=tests/kunit/%_test) $(3), \
