@@ -29,7 +29,7 @@ user_flags := -Wextra -Wno-unused-parameter -DGUESTS_MAX=64 -I$(top)/include/uap
 # $(call objects,PATTERNS): for source files, relative to the top directory.
 objects = $(patsubst $(top)/%.c,$(out)/%.o,$(wildcard $(addprefix $(top)/,$(1))))
 
-# Only vcs/admin and vcs/main.c need the files that are left out.
+# Omit trace.o and pm.o, which only vcs/admin and vcs/main.c need.
 core := $(filter-out %/trace.o %/pm.o, \
 	$(call objects,$(patsubst %,vcs/%/*.c,core msg fence listener membership)))
 shim := $(call objects,tests/model/kernel/*.c tests/model/driver.c)
@@ -37,7 +37,7 @@ shim := $(call objects,tests/model/kernel/*.c tests/model/driver.c)
 all: listeners dlmd guestd kunit
 
 flags = $(kernel_flags) $(options)
-# The shim tells the sanitizers what orders the tasks.
+# Build the shim without sanitizers. It reports task switches and synchronization to them itself.
 $(shim): flags = $(kernel_flags) -O2
 $(out)/tests/model/driver.o $(out)/tests/model/kernel/task.o: flags = -Wextra -O2
 $(out)/tests/kunit/%.o: flags += -DIS_TEST -Wno-unused-variable
@@ -64,7 +64,7 @@ cluster := $(call objects,tests/model/cluster/*.c) $(shim) $(core)
 user_dirs := tests/model/dlmd/% tests/model/guestd/% tests/model/cluster/process.o
 $(addprefix $(out)/,$(user_dirs)): flags = $(user_flags) $(options)
 $(out)/tools/%: flags = $(user_flags) $(options) -fPIC
-# The tasks of a model share its state; ThreadSanitizer is to check the core.
+# The tasks of a model share its state without locks, so ThreadSanitizer checks only the core.
 ifeq ($(VARIANT),tsan)
 $(out)/tests/model/%.o: options := -O1
 endif
@@ -92,7 +92,7 @@ $(out)/dlmd.so: libs := -lz
 $(out)/guestd.so: $(call objects,tools/vcs-guestd/main.c tools/lib/text.c)
 $(out)/guestd.so: wrapped += node_init node_recovery_start node_recovery_finish node_receive
 
-# Without libgcc, which has a __wrap_pthread_create() of its own.
+# Link without libgcc, which has a __wrap_pthread_create() of its own.
 $(out)/%.so:
 	$(CC) -shared -nodefaultlibs -Wl,-Bsymbolic $(wrapped:%=-Wl,--wrap=%) -o $@ $^ $(libs) -lc
 

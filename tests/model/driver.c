@@ -176,7 +176,7 @@ static bool run_seeds(void)
 
 	for (ran = 0; ran < args.seeds && (!failed || args.keep_going); ran++)
 		failed += !run_in_child(model->run, NULL, args.from + ran);
-	/* An incomplete run says nothing about coverage. */
+	/* Check the coverage only if all seeds have run. */
 	complete = ran == args.seeds && report_coverage();
 	printf("%" PRIu64 " seeds from %" PRIu64 ", %" PRIu64 " failed\n", ran, args.from, failed);
 	return complete && !failed;

@@ -33,7 +33,7 @@ struct model {
 	 * Returns false if the combination of options is invalid.
 	 */
 	bool (*setup)(void);
-	/* Runs one seed. It passes if this returns or calls exit(0). */
+	/* Runs one seed. The seed passes if this function returns or calls exit(0). */
 	void (*run)(uint64_t seed);
 	/* Optional. The virtual time, for model_log() and model_fail(). */
 	uint64_t (*now_ns)(void);

@@ -29,11 +29,11 @@ def build(model):
 def run_seeds(request, build, seed, fresh_seed, variant):
     kind, offset, count = variant
     fresh = seed == fresh_seed
-    # The search for new bugs belongs to the release tier. In the others, a
-    # failure should usually be the fault of the change under test.
+    # Fresh seeds can expose unrelated bugs. Run fewer of them outside the release
+    # tier, so that a failure there is usually caused by the change under test.
     if fresh and not request.node.get_closest_marker('release'):
         count = math.ceil(count / 4)
-    # A few seeds, or fresh ones, may miss a rare event.
+    # Require coverage only of 50 or more fixed seeds: other runs may miss a rare event.
     return lambda name: build(name, kind).run_seeds(seed + offset, count,
                                                     coverage=count >= 50 and not fresh)
 

@@ -17,10 +17,10 @@ struct cluster_node {
 	struct net *net;
 	struct task_group tasks;	/* killed at power-off */
 	bool on;
-	bool isolated;			/* from the cluster network; also while off */
+	bool isolated;			/* cut off from the network; also true while off */
 	uint64_t incarnation;		/* 0: the provider has not joined */
 	uint64_t member;		/* its incarnation in the latest view, or 0 */
-	uint64_t uuid;			/* of the last view that it has seen */
+	uint64_t uuid;			/* cluster UUID of the last view that it received */
 };
 
 struct cluster_config {
@@ -30,7 +30,7 @@ struct cluster_config {
 	uint64_t (*detection_ns)(void);	/* from a join or failure to the next view */
 	uint64_t (*fence_ns)(void);	/* of a fence attempt */
 	uint64_t (*eviction_ns)(void);	/* until an isolated node learns of its removal */
-	/* Per mille of the fences that are storage fences, where the core allows them. */
+	/* Rate of storage fences, per mille, if the core does not require a power-off. */
 	uint32_t storage_fences;
 	/* Optional. Called when the node has left the cluster, unless the core reboots it. */
 	void (*left)(struct cluster_node *node);
@@ -42,16 +42,16 @@ extern struct cluster_node cluster_nodes[CLUSTER_NODES_MAX];
 
 /* Seeds the scheduler and starts the core. All nodes are off. @config is not copied. */
 void cluster_start(const struct cluster_config *config, uint64_t seed);
-/* Also joins the cluster. */
+/* Powers on @node and makes it join the cluster. */
 void cluster_power_on(struct cluster_node *node);
 /* Does not return if the caller is a task of this node. */
 void cluster_power_off(struct cluster_node *node, const char *reason);
-/* The node keeps running until it is fenced or evicted. */
+/* Cuts @node off from the network. The node keeps running until it is fenced or evicted. */
 void cluster_isolate(struct cluster_node *node);
 /* Requests a clean leave. */
 void cluster_leave(struct cluster_node *node);
 
-/* For provider.c, from libvcs.c. */
+/* Implemented in libvcs.c and called by provider.c. */
 void libvcs_notify_view(const struct cluster_node *node);
 void libvcs_close_sockets(const struct cluster_node *node);
 void libvcs_check_stalled(const struct cluster_node *node);

@@ -15,7 +15,7 @@
 
 #include "libvcs_names.h"
 #include "tools/libvcs/libvcs.h"
-/* The views in this file are those of the core. */
+/* This file uses only the core's view types, so undo their renaming. */
 #undef vcs_member
 #undef vcs_view
 #undef vcs_view_put
@@ -56,7 +56,7 @@ static struct vcs_listener *listeners[PORTS_MAX];	/* by port; never freed */
 static u32 nr_listeners;
 static struct file *event_files[CLUSTER_NODES_MAX];
 
-/* Evaluates a call of the core as a system call. */
+/* Evaluates @call, a call into the core, as if it were a system call. */
 #define in_kernel(call) \
 	({ int _ret; task_enter_kernel(); _ret = (call); task_leave_kernel(); _ret; })
 #define listener_call(listener, call) \
@@ -272,7 +272,7 @@ int vcs_listener_dispatch(struct vcs_listener *listener)
 	listener->dispatching = true;
 	do {
 		if (random_chance(libvcs_failure_rate)) {
-			/* The kernel does the same when it cannot send the reply. */
+			/* Like the kernel after it fails to send a reply, notify again. */
 			listener_call(listener, (vcs_user_renotify(listener->cookie), 0));
 			err = -ENOBUFS;
 			break;

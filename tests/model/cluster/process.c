@@ -50,7 +50,10 @@ static void *load_image(void)
 	if (sendfile(copy, original, NULL, INT_MAX) <= 0)
 		model_fail("cannot copy %s: %m", path);
 	close(original);
-	/* The copy stays open, because the loader also compares paths. */
+	/*
+	 * Keep the descriptor open, so that each copy has a unique path. dlopen() would return the
+	 * earlier image for a path that it has already loaded.
+	 */
 	snprintf(path, sizeof(path), "/proc/self/fd/%d", copy);
 	image = dlopen(path, RTLD_NOW | RTLD_LOCAL);
 	if (!image)

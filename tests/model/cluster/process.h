@@ -14,7 +14,7 @@
 #define FIRST_FD	1000	/* lower numbers are real descriptors */
 #define FILES_MAX	16
 
-/* A queue of datagrams, unless the optional operations replace it. */
+/* A simulated file. It acts as a datagram queue, unless the optional operations are set. */
 struct file {
 	struct datagram *queue;
 	void *data;
@@ -52,20 +52,23 @@ int __wrap_close(int fd);
 ssize_t __wrap_read(int fd, void *data, size_t len);
 
 void file_post(struct file *file, const void *data, size_t len);
-/* Makes the file readable, if it is not. */
+/* Makes @file readable by queuing an eventfd counter, unless data is already queued. */
 void file_notify(struct file *file);
 void *xcalloc(size_t nr, size_t size);
 
 /* libvcs.c */
 
-/* Per mille of the libvcs calls that fail for lack of memory. */
+/* Rate, per mille, at which libvcs calls fail as if memory were exhausted. */
 extern uint32_t libvcs_failure_rate;
-/* So many notifications are followed by a request that does not even reach the kernel. */
+/* Number of notifications after which the callback request fails before reaching the core. */
 extern uint32_t libvcs_nr_lost_requests;
-/* So many requests to withdraw fail for lack of memory. */
+/* Number of upcoming vcs_listener_withdraw() calls that fail with -ENOBUFS. */
 extern uint32_t libvcs_nr_failing_withdrawals;
 
-/* If set, each group whose name begins with @prefix ends a new listener with @error. */
+/*
+ * If @prefix is set, a new listener whose name begins with it is rejected: its ended() callback is
+ * called with @error.
+ */
 extern struct libvcs_rejection {
 	const char *prefix;
 	int error;

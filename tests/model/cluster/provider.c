@@ -18,7 +18,7 @@ struct packet {
 	struct list_head list;
 	enum { PACKET_VIEW, PACKET_MSG, PACKET_SUBMIT_READY } type;
 	u64 deliver_at;
-	u64 incarnation;		/* of the node whose queue this is */
+	u64 incarnation;		/* of the queue's node when the packet was queued */
 	struct vcs_view_update view;	/* a message uses only uuid and generation */
 	u32 sender;
 	size_t len;
@@ -36,9 +36,9 @@ static struct port {
 	struct mutex upcalls;		/* serializes upcalls with ->leave() */
 	struct vcs_cluster *cluster;	/* from ->join() to ->leave() */
 	struct queue inbox, outbox;
-	struct vcs_view_update view;	/* the last one that this node has seen */
+	struct vcs_view_update view;	/* the last view delivered to this node */
 	u64 joined_generation;
-	u64 left_cleanly;		/* the last incarnation that did */
+	u64 left_cleanly;		/* the last incarnation that left cleanly */
 	bool rebooting;
 } ports[CLUSTER_NODES_MAX];
 
@@ -61,7 +61,7 @@ static struct cluster_node *node_of(const struct vcs_cluster *cluster)
 	return &cluster_nodes[container_of(vcs_cluster_net(cluster), struct port, net) - ports];
 }
 
-/* The incarnation that the other nodes can reach, or 0. */
+/* Returns the current incarnation of @node, or 0 if the node is isolated or has not joined. */
 static u64 reachable_incarnation(const struct cluster_node *node)
 {
 	return node->isolated ? 0 : node->incarnation;
@@ -169,7 +169,7 @@ static int provider_submit(struct vcs_cluster *cluster, const void *data, size_t
 
 static struct vcs_member describe_member(const struct cluster_node *node)
 {
-	/* A node joins only after its previous incarnation has stopped. */
+	/* Always set PREV_FENCED: a node joins only after its previous incarnation has stopped. */
 	struct vcs_member member = {
 		.nodeid = node->nodeid,
 		.incarnation = node->member,

@@ -39,7 +39,10 @@ static void daemon_exited(struct process *process)
 		model_fail("node %u: vcs-dlmd failed: %s", node->nodeid, process->last_log);
 	node_log(node, "vcs-dlmd exited with status %d", process->status);
 	node->daemon = NULL;
-	/* Otherwise the core is about to reboot the node. */
+	/*
+	 * Restart the daemon, unless it found a lockspace that its predecessor left in use. In that
+	 * case, the core is about to reboot the node.
+	 */
 	if (!strstr(process->last_log, "exited with this lockspace in use"))
 		task_spawn(&node->host->tasks, restart_daemon, node);
 }
@@ -93,7 +96,10 @@ void __wrap_handover_exec(struct handover *h, const char *cluster, const int *fd
 	process_exit(old, 0);
 }
 
-/* S9: a daemon that stops waiting for journals may announce that they are replayed. */
+/*
+ * S9: once the daemon clears its wait cause, it may announce that all journals are replayed. So
+ * check that GFS2 is no longer blocked at that point.
+ */
 int __wrap_libvcs_listener_set_waiting_for(struct vcs_listener *listener, const char *what)
 {
 	struct node *node = current_node();
@@ -224,7 +230,7 @@ static bool is_unlocked(const void *locked)
 	return !*(const int *)locked;
 }
 
-/* PTHREAD_MUTEX_INITIALIZER is all zeros. */
+/* Use the first int of the mutex as a flag. PTHREAD_MUTEX_INITIALIZER sets it to 0. */
 int __wrap_pthread_mutex_lock(int *locked)
 {
 	if (random_chance(100))

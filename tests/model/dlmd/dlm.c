@@ -1,11 +1,11 @@
 // SPDX-License-Identifier: GPL-2.0-only
 /*
- * The DLM of a node as vcs-dlmd and GFS2 see it, including its quirks:
+ * A model of one node's DLM, as vcs-dlmd and GFS2 see it, including its quirks. It follows
  * fs/dlm/config.c, lockspace.c, member.c and recoverd.c of Linux 6.1.
  *
- * Here every node knows all locks of its members, and the master of a lock
- * decides. In the kernel only the master knows them, but it forgets the locks
- * of a member at the same point.
+ * In this model, every node tracks the locks of all members, and the master of a lock decides
+ * whether to grant it. In the kernel, only the master tracks a lock. Both discard the locks of a
+ * removed member at the same point of a recovery.
  */
 #include <errno.h>
 #include <signal.h>
@@ -41,8 +41,8 @@ static bool can_reach(const struct node *from, const struct node *to)
 }
 
 /*
- * Lock messages have sequence numbers; status queries do not. If only one of
- * two DLMs resets its numbers, they ignore each other.
+ * Returns true if the two DLMs can exchange lock messages. Unlike status queries, lock messages
+ * have sequence numbers. If only one DLM resets its numbers, the two ignore each other's messages.
  */
 static bool has_session(const struct node *from, const struct node *to)
 {
@@ -81,7 +81,7 @@ static bool query_can_complete(const void *arg)
 }
 
 /*
- * Queries the recovery status of a member, which is 0 without the lockspace.
+ * Queries the recovery status of member @i, which is 0 if that node does not have the lockspace.
  * Returns false if this recovery was stopped.
  */
 static bool query_status(struct lockspace *ls, uint64_t seq, unsigned int i, unsigned int *status)
@@ -89,7 +89,10 @@ static bool query_status(struct lockspace *ls, uint64_t seq, unsigned int i, uns
 	const struct status_query q = { ls, seq, &nodes[i] };
 
 	task_await(query_can_complete, &q, FOREVER);
-	/* The queried DLM would cancel its shutdown handshake, and wait for three minutes. */
+	/*
+	 * Querying a node that has left is a bug: its real DLM would cancel the shutdown handshake
+	 * and wait for three minutes.
+	 */
 	if (faults_over && ls->seq == seq && (!peer(ls, i)->exists || peer(ls, i)->has_left))
 		model_fail("node %u queries node %u, which has left %s", ls->node->nodeid, i + 1,
 			   ls_names[ls->number]);
@@ -130,7 +133,7 @@ static bool poll_all_members(struct lockspace *ls, uint64_t seq, unsigned int wa
 	return true;
 }
 
-/* A barrier: the lowest node polls all members, and they poll the lowest. */
+/* The member with the lowest node ID polls all members, and the others poll that member. */
 static bool recovery_barrier(struct lockspace *ls, uint64_t seq, unsigned int status)
 {
 	ls->status |= status;
@@ -143,8 +146,9 @@ static bool recovery_barrier(struct lockspace *ls, uint64_t seq, unsigned int st
 }
 
 /*
- * The slot of a member selects its journal. Every recovery forgets the slots,
- * and the lowest node collects them. A new member gets the first free slot.
+ * The slot of a member selects its journal. Each recovery resets the slots in the member list, and
+ * the member with the lowest node ID then collects them from all members. A new member gets the
+ * first free slot.
  */
 
 static void assign_slots(struct lockspace *ls)
@@ -204,7 +208,10 @@ static bool learn_slots(struct lockspace *ls, uint64_t seq)
 
 /* Members */
 
-/* A member has failed if its comms/ entry is gone or new. Otherwise it has left. */
+/*
+ * A removed member counts as failed if its comms/ entry was deleted or recreated. Otherwise, it has
+ * left cleanly and its journal needs no replay.
+ */
 static void remove_member(struct lockspace *ls, unsigned int i, bool rejoined)
 {
 	const struct lockspace *other = peer(ls, i);
@@ -212,7 +219,7 @@ static void remove_member(struct lockspace *ls, unsigned int i, bool rejoined)
 
 	if (rejoined && nodes[i].host->on && other->exists && other->instance == m->instance &&
 	    other->recovered)
-		model_fail("node %u drops the locks of node %u in %s, which is alive",
+		model_fail("node %u drops the locks of running node %u in %s",
 			   ls->node->nodeid, i + 1, ls_names[ls->number]);
 	m->present = false;
 	memset(ls->known[i], 0, sizeof(ls->known[i]));
@@ -273,7 +280,10 @@ static bool is_stopped(const void *arg)
 	return !((const struct lockspace *)arg)->running;
 }
 
-/* Locks are granted meanwhile, and the daemon may unblock GFS2. A stop ends the delay. */
+/*
+ * Simulates recover_done_delay_ms, which postpones the recover_done callback. During the delay, the
+ * DLM already grants locks and the daemon may unblock GFS2. Stopping the lockspace ends the delay.
+ */
 static void delay_recover_done(struct lockspace *ls)
 {
 	if (!ls->done_delay_ms)
@@ -302,7 +312,7 @@ static void recovery_thread(void *arg)
 	}
 }
 
-/* What user space writes to "control" */
+/* Handling of writes to the sysfs file "control" */
 
 static bool is_not_recovering(const void *arg)
 {
@@ -397,13 +407,19 @@ static bool has_event_done(const void *arg)
 	return ((const struct lockspace *)arg)->event_done;
 }
 
-/* An unsolicited event_done would end the next wait. */
+/*
+ * Handles a write to "event_done". An unsolicited write would end the wait for the next uevent
+ * prematurely; uevent_and_wait() checks for that.
+ */
 void dlm_event_done(struct lockspace *ls, int result)
 {
-	/* A moment later, this write would have reached the lockspace of the next mount. */
+	/*
+	 * A second reply after a refusal is a bug: had it come slightly later, it would have
+	 * reached the lockspace of the next mount.
+	 */
 	if (ls->event_result < 0)
-		model_fail("node %u answers %s again after refusing it", ls->node->nodeid,
-			   ls_names[ls->number]);
+		model_fail("node %u writes event_done again after refusing lockspace %s",
+			   ls->node->nodeid, ls_names[ls->number]);
 	ls->event_result = result;
 	ls->event_done = true;
 }
@@ -449,7 +465,10 @@ static int create_lockspace(struct lockspace *ls)
 	task_spawn(&ls->tasks, recovery_thread, ls);
 	err = uevent_and_wait(ls, "online");
 	if (err < 0) {
-		/* A refused lockspace lingers, and looks like a pending one. */
+		/*
+		 * A refused lockspace stays in sysfs briefly, where it looks like one that awaits a
+		 * reply. Sometimes reload the daemon during that time.
+		 */
 		if (node->daemon && !reloads_over && random_chance(500))
 			process_signal(node->daemon, SIGHUP);
 		task_sleep(random_below(50 * MS));
@@ -470,7 +489,7 @@ int dlm_new_lockspace(struct lockspace *ls)
 	return err;
 }
 
-static bool is_last(const struct lockspace *ls)
+static bool is_last_lockspace(const struct lockspace *ls)
 {
 	const struct lockspace *other = ls->node->dlm.lockspaces;
 
@@ -515,7 +534,7 @@ void dlm_release_lockspace(struct lockspace *ls)
 	if (ls->node->dlm.has_monitor)
 		uevent_and_wait(ls, "offline");
 	ls->has_left = true;
-	if (is_last(ls))
+	if (is_last_lockspace(ls))
 		close_connections(ls);
 	free_lockspace(ls);
 	ls->node->dlm.busy = false;
@@ -563,7 +582,7 @@ static int check_request(struct lockspace *ls, unsigned int lock, enum lock_mode
 	return 0;
 }
 
-/* Checks the real holders, whatever the DLM believes. */
+/* Checks for a conflict with the locks that nodes really hold, not those the master knows of. */
 static void check_owners(const struct lockspace *ls, unsigned int lock, enum lock_mode mode)
 {
 	const struct lockspace *other;

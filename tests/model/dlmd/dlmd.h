@@ -36,7 +36,7 @@ struct comm {
 /* A configfs directory in spaces/: a member of a lockspace. */
 struct config_node {
 	bool exists;
-	bool is_new;		/* since the last start of the DLM */
+	bool is_new;		/* created since the last start of the DLM */
 	uint32_t nodeid;
 	uint32_t comm_seq;
 };
@@ -50,7 +50,7 @@ struct dlm_member {
 	bool present;
 	uint32_t comm_seq;
 	int slot;		/* journal number plus one; -1: forgotten */
-	uint64_t instance;	/* of its lockspace */
+	uint64_t instance;	/* instance of the member's lockspace */
 };
 
 struct lockspace {
@@ -65,13 +65,13 @@ struct lockspace {
 	bool has_left;		/* the daemon has confirmed the leave */
 	bool is_unused;		/* GFS2 no longer relies on its locks */
 
-	bool running;		/* it grants locks */
+	bool running;		/* the lockspace grants locks */
 	bool recovering;	/* its thread is in a recovery */
-	bool recovered;		/* at least once */
-	uint64_t seq;		/* of the last stop or start */
+	bool recovered;		/* it has completed at least one recovery */
+	uint64_t seq;		/* incremented by each stop and start */
 	uint64_t started;	/* recovery sequence number; 0: stopped */
 	struct {
-		bool exists;	/* pending for the thread */
+		bool exists;	/* a start awaits the recovery thread */
 		uint64_t seq;
 		struct config_node nodes[NODES];
 	} start;
@@ -82,14 +82,14 @@ struct lockspace {
 	struct dlm_member members[NODES];
 
 	enum lock_mode held[LOCKS];
-	enum lock_mode known[NODES][LOCKS];	/* of other members */
+	enum lock_mode known[NODES][LOCKS];	/* locks of the other members */
 	enum lock_mode wanted[LOCKS];
 };
 
 struct dlm {
 	struct comm comms[NODES];
-	uint32_t sessions[NODES];	/* message numbering with each node; 0: none */
-	bool addresses[NODES];		/* known; the DLM never forgets an address */
+	uint32_t sessions[NODES];	/* ID of the session with each node; 0: none */
+	bool addresses[NODES];		/* was configured; the DLM never forgets one */
 	uint32_t last_seq;
 	struct config_space config[LOCKSPACES];
 	struct lockspace lockspaces[LOCKSPACES];
@@ -121,10 +121,10 @@ struct gfs2 {
 	uint32_t mount_gen, start_gen, stop_gen;
 	bool joined;				/* it takes part in journal recovery */
 	bool first;				/* as the first mounter, it replays all journals */
-	bool blocked;				/* it may use no lock */
-	bool frozen;				/* the last thaw has missed a lock */
+	bool blocked;				/* GFS2 must not use its locks */
+	bool frozen;				/* a lock stayed frozen in the last thaw */
 	bool freezing;		/* it reports a freeze, so that its daemon replays journals */
-	bool unblocked;				/* by its daemon, which has not blocked it since */
+	bool unblocked;				/* the daemon unblocked it, and has not reblocked */
 	bool work_pending, work_running;	/* state of the control task */
 	uint32_t failed[JOURNALS];	/* the generation of each failure */
 	bool replaying[JOURNALS];	/* in progress */
@@ -161,17 +161,17 @@ extern bool reloads_over;	/* constant reloads would keep a stalled link from bei
 
 /* daemon.c */
 void daemon_start(struct node *node);
-/* These two are for code that the daemon calls. */
+/* These two functions may be called only from a task of the daemon. */
 struct node *current_node(void);
 struct group_state lockspace_group(unsigned int ls_index);
-/* @fmt yields strings that are separated by NUL characters. */
+/* Sends a uevent. The formatted text consists of NUL-separated KEY=VALUE strings. */
 void uevent(struct node *node, const char *fmt, ...) __attribute__((format(printf, 2, 3)));
 
 /* dlm.c */
 uint32_t dlm_comm_seq(const struct node *node, uint32_t nodeid);
 void dlm_stop(struct lockspace *ls);
 void dlm_start(struct lockspace *ls);
-/* What the daemon writes to "event_done". */
+/* Called when the daemon writes @result to "event_done". */
 void dlm_event_done(struct lockspace *ls, int result);
 void dlm_close_monitor(struct node *node);
 int dlm_new_lockspace(struct lockspace *ls);
@@ -181,8 +181,11 @@ void dlm_lock(struct lockspace *ls, unsigned int lock, enum lock_mode mode);
 bool dlm_is_wanted(struct lockspace *ls, unsigned int lock);
 
 /* gfs2.c */
-extern bool delay_next_replay;	/* of the first filesystem, by longer than a recovery takes */
-/* Returns NULL if the master has departed, and no node has requested the lock since. */
+extern bool delay_next_replay;	/* delay the next replay of the first filesystem by 30 s */
+/*
+ * Returns the node that masters LOCK_CONTROL, or NULL if the master has departed and no node has
+ * requested the lock since.
+ */
 struct node *gfs2_control_master(const struct gfs2 *fs);
 void gfs2_mount(struct gfs2 *fs, bool on_copy);
 void gfs2_unmount(struct gfs2 *fs);
@@ -191,9 +194,9 @@ void gfs2_replay(struct gfs2 *fs, unsigned int journal);
 /* Gives the first filesystem two journals; a mount adds one if needed. */
 void gfs2_make_small(void);
 unsigned int gfs2_journals(const struct gfs2 *fs);
-/* The daemon writes "lock_module/block". */
+/* Called when the daemon writes to "lock_module/block". */
 void gfs2_block(struct gfs2 *fs, bool blocked);
-/* The daemon replays all journals that are not in @used. */
+/* Simulates the daemon's replay of all journals that are not in the bitmap @used. */
 void gfs2_replay_others(struct gfs2 *fs, uint64_t used);
 void gfs2_recover_prep(struct lockspace *ls);
 void gfs2_remove_member(struct lockspace *ls, const struct node *node);
@@ -201,7 +204,7 @@ void gfs2_recover_slot(struct lockspace *ls, uint32_t nodeid, int slot);
 void gfs2_recover_done(struct lockspace *ls);
 
 /* replay.c */
-extern uint32_t replay_failure_rate;	/* of the daemons' replays; see random_chance() */
+extern uint32_t replay_failure_rate;	/* per mille of the daemons' journal replays */
 
 /* marker.c */
 /* Call these when a mount begins, and when the daemon has accepted or refused it. */

@@ -1,9 +1,8 @@
 // SPDX-License-Identifier: GPL-2.0-only
 /*
- * The locking and the journals of GFS2: fs/gfs2/lock_dlm.c, recovery.c and
- * util.c of Linux 6.1. Each block holds a counter. A node that gets its lock
- * must find the latest value; otherwise a journal was skipped or replayed too
- * late.
+ * A model of GFS2's locking and journals. It follows fs/gfs2/lock_dlm.c, recovery.c and util.c of
+ * Linux 6.1. Each block holds a counter. A node that acquires the lock of a block must find the
+ * latest value there; otherwise a journal was skipped or replayed too late.
  */
 #include <stdlib.h>
 #include <string.h>
@@ -57,7 +56,7 @@ unsigned int gfs2_journals(const struct gfs2 *fs)
 	return disk_of(fs)->nr_journals ?: JOURNALS;
 }
 
-/* The disk may be slow: up to @slow_ns. */
+/* Applies @journal to the blocks. A slow disk sometimes delays this by up to @slow_ns. */
 static void copy_journal(struct gfs2 *fs, unsigned int journal, uint64_t slow_ns)
 {
 	struct disk *disk = disk_of(fs);
@@ -112,7 +111,7 @@ static void replay_journal(struct gfs2 *fs, unsigned int journal)
 	fs->work_pending = true;
 }
 
-static void check_unused(const struct gfs2 *fs, unsigned int journal)
+static void check_journal_unused(const struct gfs2 *fs, unsigned int journal)
 {
 	const struct gfs2 *other;
 	const struct node *node;
@@ -134,19 +133,22 @@ void gfs2_replay_others(struct gfs2 *fs, uint64_t used)
 		task_delay();
 		if (used >> i & 1)
 			continue;
-		check_unused(fs, i);
+		check_journal_unused(fs, i);
 		copy_journal(fs, i, SECOND);
 	}
 }
 
-/* A lock that the DLM grants at the same moment stays frozen until the next thaw. */
+/*
+ * Simulates a race in GFS2: a glock that the DLM grants during a thaw stays frozen until the next
+ * thaw.
+ */
 static void thaw_glocks(struct gfs2 *fs)
 {
 	fs->frozen = fs->blocked && random_chance(50);
 	fs->blocked = false;
 }
 
-/* S9. */
+/* S9: the daemon must not unblock GFS2 while a journal that needs replay is still dirty. */
 void gfs2_block(struct gfs2 *fs, bool blocked)
 {
 	const struct disk *disk = disk_of(fs);
@@ -206,7 +208,10 @@ struct node *gfs2_control_master(const struct gfs2 *fs)
 	return disk_of(fs)->control_master;
 }
 
-/* The worst case of an unpatched GFS2: the DLM restores a value block that lists no journal. */
+/*
+ * Simulates the worst case for an unpatched GFS2: when the master of the control lock departs, the
+ * DLM restores a value block that lists no journal to replay.
+ */
 void gfs2_remove_member(struct lockspace *ls, const struct node *node)
 {
 	struct disk *disk = disk_of(fs_of(ls));
@@ -260,7 +265,7 @@ static void note_replayed(struct gfs2 *fs, struct disk *disk)
 	}
 }
 
-/* The first node to get here in a generation records the failures for all. */
+/* In each generation, the first node to get here records the failed journals for all nodes. */
 static void note_failed(struct gfs2 *fs, struct disk *disk)
 {
 	unsigned int i;
@@ -352,14 +357,14 @@ static void write_block(struct gfs2 *fs, unsigned int i)
 		else
 			fs->cached[i] = true;
 		if (fs->cached[i] && disk->blocks[i] != disk->written[i])
-			model_fail("%s: node %u reads a stale block: a journal was skipped or late",
+			model_fail("%s: node %u reads a stale block: replay skipped or too late",
 				   ls_names[fs->number], fs->node->nodeid);
 	}
 	disk->journals[fs->journal][i] = ++disk->written[i];
 	fs->writes[i]++;
 }
 
-/* This also revokes the journal entry. */
+/* Writes block @i in place, and revokes its journal entry. */
 static void write_back(struct gfs2 *fs, unsigned int i)
 {
 	struct disk *disk = disk_of(fs);
@@ -479,9 +484,12 @@ static void mount_thread(void *arg)
 	memset(fs->failed, 0, sizeof(fs->failed));
 	memset(fs->replayed, 0, sizeof(fs->replayed));
 	fs->joined = true;
-	/* Two simultaneous mounts have both passed the first check before either has joined. */
+	/*
+	 * Check again: two simultaneous mounts can both pass the first check before either of them
+	 * has joined.
+	 */
 	marker_check_result(fs);
-	/* Finding its journal needs ordinary locks. */
+	/* GFS2 needs ordinary locks to look up its journal, so wait until they are usable. */
 	task_sleep(random_below(SECOND));
 	task_await(may_use_locks, fs, FOREVER);
 	if (fs->journal >= (int)gfs2_journals(fs))
@@ -521,7 +529,7 @@ static void release_lockspace(struct gfs2 *fs, enum mount_state new_state)
 }
 
 /* An unmount waits for journal recovery. */
-static bool is_quiet(const void *arg)
+static bool recovery_is_idle(const void *arg)
 {
 	const struct gfs2 *fs = arg;
 
@@ -530,8 +538,8 @@ static bool is_quiet(const void *arg)
 
 static void end_io(struct gfs2 *fs)
 {
-	while (!is_quiet(fs))
-		task_await(is_quiet, fs, FOREVER);
+	while (!recovery_is_idle(fs))
+		task_await(recovery_is_idle, fs, FOREVER);
 	task_group_kill(&fs->tasks);
 }
 
@@ -571,7 +579,7 @@ static void withdraw_thread(void *arg)
 	release_lockspace(fs, WITHDRAWN);
 }
 
-/* After an I/O error. The journal is left dirty. */
+/* Withdraws as GFS2 does after an I/O error, leaving the journal dirty. */
 void gfs2_withdraw(struct gfs2 *fs)
 {
 	node_log(fs->node, "%s withdraws", ls_names[fs->number]);

@@ -9,7 +9,7 @@
 #include "vcs-dlmd/procfs.h"
 #include "dlmd.h"
 
-#define PROGRAMS	2	/* that use a filesystem, on each node */
+#define PROGRAMS	2	/* per filesystem and node */
 #define FILES		2
 #define BYTES		3
 
@@ -17,7 +17,7 @@ struct request {
 	struct request *next;
 	struct program *program;	/* NULL: no reply is expected */
 	struct dlm_plock_info info;
-	bool read;			/* by the daemon */
+	bool read;			/* the daemon has read the request */
 	bool replied;
 };
 
@@ -111,7 +111,7 @@ static void check_owners(const struct program *program, const struct dlm_plock_i
 					   node->nodeid, program->node->nodeid);
 }
 
-/* Blocking requests are matched by their fields, all others in order. */
+/* A reply to a blocking request is matched by its fields. Other replies are matched in order. */
 static bool reply_matches(const struct dlm_plock_info *info, const struct request *request)
 {
 	const struct dlm_plock_info *pending = &request->info;
@@ -149,7 +149,10 @@ void locks_write(struct file *device, const void *data)
 
 /* The programs */
 
-/* Each lock belongs to a new process, which holds nothing while it waits. */
+/*
+ * Reports no locks: each lock request comes from a new process, so a waiting process never holds
+ * another lock.
+ */
 bool proc_walk_locks(dev_t device, uint64_t until_ms,
 		     void (*fn)(const struct dlm_plock_info *lock, void *arg), void *arg)
 {
@@ -171,7 +174,7 @@ static bool has_reply(const void *arg)
 	return ((const struct request *)arg)->replied;
 }
 
-/* A close unlocks everything, and expects no reply. */
+/* Closing a file releases all of the owner's locks on it. The kernel expects no reply. */
 static void close_file(struct program *program, const struct dlm_plock_info *lock)
 {
 	struct request *request = xcalloc(1, sizeof(*request));
@@ -213,7 +216,9 @@ static void run_program(void *arg)
 	struct program *program = arg;
 	struct dlm_plock_info info = {
 		.fsid = program->node->dlm.lockspaces[program->ls_index].id,
-		/* An owner is a kernel address, so other nodes have the same ones. */
+		/*
+		 * Real owner values are kernel addresses, so different nodes can use equal values.
+		 */
 		.owner = 1 + (program - &programs[program->node->nodeid - 1][program->ls_index][0]),
 	};
 
@@ -266,7 +271,7 @@ void locks_stop(struct node *node, unsigned int ls_index, bool closes)
 	}
 }
 
-/* After a power-off. */
+/* Discards the locks and pending requests of a node that was powered off. */
 void locks_forget(struct node *node)
 {
 	unsigned int ls_index;

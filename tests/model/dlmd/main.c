@@ -57,7 +57,10 @@ static void powered_off(struct cluster_node *host)
 	task_spawn(NULL, reboot_later, node);
 }
 
-/* S7, D2: GFS2 keeps writing under cached locks, so a node must not outlive its membership. */
+/*
+ * S7, D2: GFS2 keeps writing under cached locks, so a node with a mounted filesystem must not keep
+ * running after its membership has ended.
+ */
 static void left_cluster(struct cluster_node *host)
 {
 	const struct gfs2 *fs = nodes[host->nodeid - 1].gfs2;
@@ -71,8 +74,9 @@ static void left_cluster(struct cluster_node *host)
 }
 
 /*
- * Mostly short; a race needs one task that is slow. In the final unmounts, a few delays in a row
- * must not exceed the time that a leaving daemon allows its peers to stop their DLMs.
+ * Returns a scheduling latency. Most are short, because a race needs one slow task among fast ones.
+ * The limit is lower during the final unmounts: several consecutive delays must not exceed the time
+ * for which a leaving daemon waits for its peers to stop their DLMs.
  */
 static uint64_t latency(void)
 {
@@ -224,8 +228,8 @@ static void wait_until(fs_test_fn test, const char *what)
 }
 
 /*
- * Retries mounts that were refused. An isolated node, or one whose daemon was killed, reboots
- * first.
+ * Returns true if @fs is mounted, and retries the mount if it was refused. A mount does not count
+ * if the node is isolated or its daemon was killed, because that node is about to reboot.
  */
 static bool is_mounted(struct gfs2 *fs)
 {
@@ -270,7 +274,7 @@ static void expect_progress(fs_test_fn test)
 	wait_until(test, "written to and locked");
 }
 
-/* A port stays blocked: at most one node may be evicted, and the others continue. */
+/* Blocks a DLM port permanently. At most one node may be evicted; the others must continue. */
 static void close_port_permanently(void)
 {
 	struct node *node = &nodes[random_below(NODES)], *other;
@@ -411,7 +415,7 @@ static void check_rejected_mount(uint64_t seed, const char *group, int error)
 	libvcs_rejection.prefix = NULL;
 	wait_until(is_mounted, "mounted");
 	if (fs->node->host->incarnation != incarnation)
-		model_fail("the rejection has caused a reboot");
+		model_fail("the node rebooted after its mount was rejected");
 }
 
 static void a_lockspace_of_vcs_dlm_fails_the_mount(uint64_t seed)
@@ -424,7 +428,10 @@ static void a_full_health_group_fails_the_mount(uint64_t seed)
 	check_rejected_mount(seed, "dlm", -ENOSPC);
 }
 
-/* An idle daemon asks for its callbacks only when it is notified. */
+/*
+ * An idle daemon fetches its callbacks only when it is notified. If that request is lost, the core
+ * must repeat the notification, or the mount would hang.
+ */
 static void the_core_repeats_a_notification(uint64_t seed)
 {
 	struct gfs2 *fs = nth_fs(0);
@@ -442,7 +449,11 @@ static bool is_not_withdrawing(struct gfs2 *fs)
 	return fs->state != WITHDRAWING;
 }
 
-/* The third node adds a journal that the others cannot replay, so it must leave as failed. */
+/*
+ * The third node adds a journal that the other nodes cannot replay. When its GFS2 withdraws, its
+ * daemon must therefore leave the group as a failed member, even if the first requests to do so
+ * fail.
+ */
 static void a_failed_request_to_withdraw_is_repeated(uint64_t seed)
 {
 	struct gfs2 *fs;
@@ -479,7 +490,10 @@ static bool is_replay_running(const void *unused)
 	return false;
 }
 
-/* The master fails during a slow replay, which may be its own. The survivors must not reboot. */
+/*
+ * The master of the control lock fails while some node, possibly the master itself, runs a slow
+ * journal replay. The surviving nodes must not reboot.
+ */
 static void fail_control_master_during_replay(bool reload)
 {
 	struct node *master = gfs2_control_master(nth_fs(0)), *node;
@@ -513,7 +527,10 @@ static void a_journal_outlives_the_master_of_the_control_lock(uint64_t seed)
 		fail_control_master_during_replay(i % 2);
 }
 
-/* The survivors must neither resume nor reboot until the administrator has repaired one of them. */
+/*
+ * No surviving daemon can write to the disk, so none can replay the journal. The survivors must
+ * neither resume nor reboot until the administrator has restored write access on one of them.
+ */
 static void a_journal_that_no_daemon_can_replay_is_awaited(uint64_t seed)
 {
 	struct node *master, *first, *repaired, *node;
@@ -535,7 +552,7 @@ static void a_journal_that_no_daemon_can_replay_is_awaited(uint64_t seed)
 
 	task_sleep(60 * SECOND);
 	if (!repaired->gfs2[0].blocked)
-		model_fail("GFS2 has resumed");
+		model_fail("GFS2 resumed although a journal could not be replayed");
 	repaired->gfs2[0].daemon_cannot_write = false;
 	wait_until(is_mounted, "mounted");
 	expect_progress(is_used);
@@ -562,7 +579,7 @@ static bool reports_fault(const void *node)
 
 static void expect_delayed_mount(struct node *node, const char *fault)
 {
-	/* The cause from before the unmount has ended with the listener. */
+	/* Forget the wait cause from before the unmount: its listener no longer exists. */
 	*node->fault = '\0';
 	gfs2_mount(node->gfs2, false);
 	task_await(reports_fault, node, TIMEOUT_NS);
@@ -597,7 +614,7 @@ static void a_mount_waits_for_the_recovery_from_the_unmount(uint64_t seed)
 	expect_progress(is_used);
 	nodes[1].dlm.stop_ns = 8 * SECOND;
 	unmount_without_handshake(&nodes[0]);
-	/* Node 2 may not have begun its stop yet. */
+	/* Give node 2 time to begin its slow stop before stop_ns is reset. */
 	task_sleep(SECOND);
 	nodes[1].dlm.stop_ns = 0;
 	expect_delayed_mount(&nodes[0], "departure:2");

@@ -50,13 +50,16 @@ void marker_note_mount(const struct gfs2 *fs)
 	copy_was_used[fs->number] |= fs->on_copy;
 }
 
-/* D4 */
+/*
+ * D4: the original and the copy must never be mounted at the same time, and a mount may be refused
+ * as a copy only if some node has used the copy.
+ */
 void marker_check_result(const struct gfs2 *fs)
 {
 	const struct node *node;
 
 	if (fs->error == -EMEDIUMTYPE && !copy_was_used[fs->number])
-		model_fail("%s: node %u is refused, but no node has used the copy",
+		model_fail("%s: mount on node %u refused as a copy, but no copy was used",
 			   ls_names[fs->number], fs->node->nodeid);
 	model_cover("refused copy", fs->error == -EMEDIUMTYPE);
 	if (fs->error)

@@ -57,7 +57,7 @@ void port_close(struct node *a, struct node *b)
 	path_between(a, b)->is_missing = !path_between(a, b)->stalled;
 }
 
-/* A firewall has lost its connection state. */
+/* Stalls all connections of @node, as if a firewall had lost its connection tracking state. */
 void port_forget(const struct node *node)
 {
 	const struct node *other;
@@ -76,7 +76,7 @@ void ports_open(void)
 			path_between(a, b)->closed = false;
 }
 
-/* The kernel listens while there is a lockspace. */
+/* Returns true if @node can connect to @other, whose DLM listens while it has a lockspace. */
 static bool is_listening(const struct node *node, const struct node *other)
 {
 	unsigned int i;
@@ -129,7 +129,7 @@ int reach_probe(const struct sockaddr_storage *from, struct reach_node *to,
 	return 0;
 }
 
-/* A path is either open or closed. */
+/* The model has no partial packet loss: a path is either open or closed. */
 void reach_measure_loss(const struct sockaddr_storage *from, struct reach_node *to,
 			size_t nr, unsigned int late_ms)
 {
@@ -182,12 +182,12 @@ int tcp_conns_dump(sa_family_t family, struct tcp_conn *conns, size_t max)
 	return nr;
 }
 
-/* The model has no connection attempts that take time. */
+/* Connection attempts complete instantly in the model, so there is nothing to abort. */
 void tcp_abort_connects(const struct sockaddr_storage *peer)
 {
 }
 
-/* A connection outlasts the lockspaces that two nodes share, until either DLM shuts down. */
+/* A connection stays open after two nodes stop sharing lockspaces, until either DLM shuts down. */
 bool tcp_may_be_connected(const struct sockaddr_storage *peer)
 {
 	const struct node *node = current_node(), *other = node_at(peer);

@@ -59,7 +59,7 @@ static struct target resolve_path(const char *path)
 	return target;
 }
 
-/* D2: the daemon cannot continue after such an error. */
+/* D2: randomly fails an operation that is fatal to the daemon, and permits the daemon to exit. */
 static bool inject_fatal_error(uint32_t weight)
 {
 	bool fails = random_chance(weight * libvcs_failure_rate);
@@ -204,10 +204,10 @@ static bool path_exists(const char *path)
 		return target.fs->state != NOT_MOUNTED;
 	if (target.config)
 		return target.config->exists;
-	return !target.member;	/* since Linux 6.18: its file release_recover */
+	return !target.member;	/* release_recover exists only since Linux 6.18 */
 }
 
-/* The lookup may fail for lack of memory. */
+/* The lookup of a GFS2 path sometimes fails, as it can when memory is exhausted. */
 bool sysfs_exists(const char *path)
 {
 	return path_exists(path) && !(resolve_path(path).fs && random_chance(libvcs_failure_rate));
@@ -236,14 +236,17 @@ bool configfs_mkdir(const char *path)
 	return true;
 }
 
-/* Otherwise the two DLMs would ignore each other from now on. */
+/*
+ * Removing a comms/ entry resets the local sequence numbers. The daemon must not do that while the
+ * peer keeps its own numbers, because the two DLMs would then ignore each other permanently.
+ */
 static void check_comm_removal(const struct node *node, const struct node *other)
 {
 	uint32_t session = node->dlm.sessions[other - nodes];
 
 	if (session && other->host->on && other->host->member && node->host->member &&
 	    other->dlm.sessions[node - nodes] == session)
-		model_fail("node %u forgets node %u, whose DLM keeps their sequence numbers",
+		model_fail("node %u removes comms/%u while that node keeps its sequence numbers",
 			   node->nodeid, other->nodeid);
 }
 
@@ -294,7 +297,7 @@ enum stall fs_health_sample(const char *cluster)
 	return STALL_NONE;
 }
 
-/* These replace lock_deadlock.c: the model's DLM has no locks. */
+/* These replace lock_deadlock.c, because the model does not simulate deadlock detection. */
 void lock_deadlock_init(void)
 {
 }

@@ -2,7 +2,7 @@
 /*
  * seeds DIRECTORY: write the fuzzer's initial inputs. These are a batch, a view, and a well-formed
  * message of each type for each target. See wire_fuzz.c for the leading bytes. The UUID, the
- * generation and the slot match those of its member node.
+ * generation and the slot match those of the cluster member that wire_fuzz.c simulates.
  */
 #include <err.h>
 #include <stdio.h>

@@ -339,7 +339,10 @@ static void a_failed_migration_keeps_want_running(uint64_t seed)
 	expect(reconcile_guest(&list, guest, &status, &self).number == DOMAIN_ABSENT);
 }
 
-/* The hook may mistake a migration back to the last host for a start without a definition. */
+/*
+ * The libvirt hook may mistake a migration back to the previous host for a start. That host has no
+ * definition of the guest, but this must not be taken as a removal of the guest.
+ */
 static void a_failed_migration_back_does_not_remove_the_guest(uint64_t seed)
 {
 	static struct guest_list list = {
@@ -430,7 +433,10 @@ static void a_drain_repeats_the_shutdown_request(uint64_t seed)
 	expect(!runs_on(vm) && entry_of(vm)->want_running);
 }
 
-/* The guest is about to obey the drain's power button. That is not a shutdown by its owner. */
+/*
+ * The drain has pressed the guest's power button, and a migration begins before the guest reacts.
+ * The shutdown must still be attributed to the drain, so want_running must stay set.
+ */
 static void a_migration_does_not_cancel_the_shutdown_of_a_drain(uint64_t seed)
 {
 	struct vm *vm;
@@ -610,7 +616,10 @@ static void a_drain_shuts_down_only_with_permission(uint64_t seed)
 	expect(runs_on(other) && runs_on(other) != NODE(1) && other->boots == 1);
 }
 
-/* A guest writes to its TPM as it shuts down, and the next host starts it at once. */
+/*
+ * A guest writes to its TPM as it shuts down, and the next host starts it immediately. So the drain
+ * must save the guest's state after the shutdown, before the guest is reassigned.
+ */
 static void a_drain_saves_a_guest_after_its_shutdown(uint64_t seed)
 {
 	struct vm *vm = running_guest(seed);
@@ -663,7 +672,11 @@ static void an_unseen_snapshot_waits_for_its_host(uint64_t seed)
 	check_final_state();
 }
 
-/* The source of a migration unlocks the disks when it has sent all memory. */
+/*
+ * The source of a migration unlocks the disks once it has sent all memory. If it fails at that
+ * point, the missing locks must not be mistaken for an unsaved snapshot, which would block the
+ * failover.
+ */
 static void a_failure_during_the_handover_is_not_a_snapshot(uint64_t seed)
 {
 	struct vm *vm = running_guest(seed);
@@ -677,7 +690,10 @@ static void a_failure_during_the_handover_is_not_a_snapshot(uint64_t seed)
 	expect(runs_on(vm));
 }
 
-/* libvirt reports "virsh destroy" as a failed start until QEMU runs. */
+/*
+ * Until QEMU runs, libvirt reports "virsh destroy" as a failed start. So the guest must be listed
+ * as starting until then.
+ */
 static void a_guest_is_listed_as_running_only_once_it_runs(uint64_t seed)
 {
 	struct vm *vm = running_guest(seed);

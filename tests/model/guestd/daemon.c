@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: GPL-2.0-only
 /*
- * The vcs-guestd process. Its main.c is loaded for each process, and the rules (node.c and below)
- * are linked into the model. This file replaces the other files of the daemon, and checks the guest
- * lists after each group event.
+ * The vcs-guestd process. Its main.c is loaded separately for each process, and its decision logic
+ * (node.c, guest_list.c and reconcile.c) is linked into the model. This file replaces the other
+ * files of the daemon, and checks the guest lists after each group event.
  */
 #include <string.h>
 #include "vcs-guestd/guestd.h"
@@ -85,7 +85,7 @@ void daemon_post(struct sim_host *m, int kind, const char *text)
 	file_post(m->event_pipe, &event, sizeof(event));
 }
 
-/* The daemon discards the short read, and calls node_run(). */
+/* Posts an incomplete event, which the daemon discards before it calls node_run(). */
 void daemon_wake(struct sim_host *m)
 {
 	file_notify(m->event_pipe);
@@ -98,7 +98,7 @@ void daemon_request(struct sim_host *m, int id, enum guest_msg_kind kind, struct
 	daemon_wake(m);
 }
 
-/* Calls from the rules */
+/* Functions that the decision logic calls */
 
 static int count_and_send_msg(struct node *node, uint64_t seq, const struct guest_msg *msg)
 {
@@ -119,7 +119,7 @@ void log_guest_change(struct node *node, const struct guest *before, const struc
 			  guest->want_running, guest->reserved);
 }
 
-/* Calls from main.c to the rules */
+/* Wrappers for the calls from main.c to node.c */
 
 static bool is_same_position(struct position a, struct position b)
 {
@@ -159,7 +159,7 @@ static void check_guest_list(struct sim_host *m)
 		checksums[slot].sum = list_checksum(list);
 		latest = m->position;
 	} else if (checksums[slot].sum != list_checksum(list)) {
-		model_fail("the guest list of node %u differs", m->nodeid);
+		model_fail("the guest list of node %u differs from another node's", m->nodeid);
 	}
 	for_each_guest(guest, list) {
 		if (domain_of(m, vm_named(guest->name))->qemu > QEMU_IN_HOOK &&
@@ -195,7 +195,10 @@ void __wrap_node_recovery_start(struct node *node, const struct vcs_change *chan
 	if (has_list)
 		return;
 	forget_recent_commands();
-	/* The lost guest list was the only record that a drain had pressed the power button. */
+	/*
+	 * All members are new, so the guest list was lost. It was the only record that a drain had
+	 * pressed a guest's power button, so such a guest may now end up in either state.
+	 */
 	for_each_vm(vm)
 		if (runs_on(vm) && domain_of(runs_on(vm), vm)->off_ms)
 			vm->expected = EXPECT_ANY;
@@ -209,7 +212,7 @@ void __wrap_node_recovery_finish(struct node *node)
 	node_recovery_finish(node);
 	if (!seq)
 		return;
-	/* Recovery sequence numbers repeat when the cluster forms again. */
+	/* Add the cluster UUID, because sequence numbers repeat when the cluster forms again. */
 	m->position = (struct position){ seq + m->base->uuid, 0 };
 	m->is_new = false;
 	m->may_reboot = m->base->isolated;
@@ -254,7 +257,7 @@ bool events_start(void)
 
 int hook_run(const char *name, const char *operation)
 {
-	model_fail("the hook is part of libvirt.c");
+	model_fail("unexpected call of hook_run(): libvirt.c simulates the hook");
 }
 
 /* These replace claim.c, because no guest of the model uses direct I/O. */

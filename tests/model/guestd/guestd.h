@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-only */
 /*
- * A model that runs the main loop and the rules of vcs-guestd on the real core of three to eight
- * hosts. libvirt and the shared filesystem are simulated. QEMU does not lock its image here, so
- * only the guest list keeps a guest from running twice.
+ * A model that runs the main loop and the decision logic of vcs-guestd on the real core of three to
+ * eight hosts. libvirt and the shared filesystem are simulated. QEMU does not lock its image here,
+ * so only the guest list keeps a guest from running twice.
  */
 #ifndef _MODEL_GUESTD_H
 #define _MODEL_GUESTD_H
@@ -23,7 +23,7 @@ struct domain {
 	enum qemu qemu;
 	enum domain_state end;	/* how its last QEMU exited */
 	uint64_t due_ms;	/* time of the next step of its QEMU */
-	uint64_t off_ms;	/* when the guest obeys its power button, or 0 */
+	uint64_t off_ms;	/* when the guest reacts to the power button, or 0 */
 	uint64_t hook_ms;	/* when the hook times out */
 	bool hook_pending;	/* the hook waits for the daemon */
 	bool is_manual;		/* started manually, or migrated without its definition */
@@ -54,15 +54,15 @@ struct sim_host {
 
 	struct process *daemon;		/* NULL if not running */
 	struct node *node;		/* the state of the daemon, once it is in the group */
-	const struct node_ops *daemon_ops;	/* those of main.c */
-	struct node_ops ops;		/* the same, but counting the messages */
+	const struct node_ops *daemon_ops;	/* the operations that main.c passed in */
+	struct node_ops ops;		/* a copy that also counts sent messages */
 	struct file *event_pipe;	/* the pipe of tools/vcs-guestd/threads.c */
 	struct worker workers[JOBS_MAX];
 	struct domain domains[VMS];
 	uint64_t event_ms[VMS];
 	int locked[VMS];		/* version that each QEMU had open at power-off, or 0 */
 
-	bool is_member;			/* of the group, since its first daemon after boot */
+	bool is_member;			/* a daemon has joined the group since boot */
 	bool is_new;			/* its daemon has not finished a recovery yet */
 	uint64_t sent_tag, ordered_tag;	/* of its last sent and last delivered message */
 	struct position position;
@@ -115,7 +115,10 @@ struct sim_host *runs_on(const struct vm *vm);
 struct vm *vm_named(const char *name);
 /* Returns the entry of @vm in the guest list of any connected member. */
 const struct guest *entry_of(const struct vm *vm);
-/* A fault may lose commands that have not reached the guest list yet. */
+/*
+ * Stops expecting a particular state of each guest whose last start or shutdown has not reached the
+ * guest list yet, because a fault may lose that command.
+ */
 void forget_recent_commands(void);
 uint64_t random_due_ms(void);
 
@@ -124,7 +127,7 @@ uint64_t random_due_ms(void);
 
 /* daemon.c */
 void daemon_start(struct sim_host *m);
-/* The next daemon starts after @ms; 0: never. */
+/* Kills the daemon, and restarts it after @ms. If @ms is 0, it is not restarted. */
 void daemon_kill(struct sim_host *m, uint64_t ms);
 void daemon_forget(struct sim_host *m);
 void daemon_post(struct sim_host *m, int kind, const char *text);

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: GPL-2.0-only
 /*
- * The jobs of vcs-guestd, in place of tools/vcs-guestd/job.c. A job takes
- * effect some time after it is queued, and reports its result later still.
+ * The jobs of vcs-guestd, in place of tools/vcs-guestd/job.c. A job takes effect after a random
+ * delay, and reports its result after another one.
  */
 #include <stdlib.h>
 #include <string.h>
@@ -58,7 +58,10 @@ static struct domain_info query_domain(const struct domain *d, const struct vm *
 	return d->qemu || d->version ? info : (struct domain_info){ .state = DOMAIN_ABSENT };
 }
 
-/* Returns true if the locks of the last host show that it had closed the disks in the file. */
+/*
+ * Returns true if the guest's last host, when it failed, held no locks on the disks that the guest
+ * file lists. Its QEMU had then switched to other disks, for example because of a snapshot.
+ */
 static bool disks_were_replaced(const struct guest *guest, const struct vm *vm)
 {
 	return guest->interrupted && vm->is_open && vm->header.host == guest->last_host &&

@@ -81,7 +81,7 @@ void virt_edit(struct sim_host *m, struct vm *vm)
 	queue_event(m, vm);
 }
 
-/* libvirtd forgets why QEMUs have exited, and kills those that are still starting. */
+/* A restart of libvirtd loses the exit reasons of QEMUs, and kills those that are starting. */
 void virt_restart(struct sim_host *m, uint64_t ms)
 {
 	struct vm *vm;
@@ -119,7 +119,7 @@ void server_reply(struct node *node, int id, enum reply_code code, const char *t
 	struct domain *d;
 	struct vm *vm;
 
-	/* The request of an administrator. */
+	/* An ID above VMS belongs to an administrator's request, whose reply the model ignores. */
 	if (id > VMS)
 		return;
 	vm = &world.vms[id - 1];
@@ -149,7 +149,7 @@ static void set_running(struct sim_host *m, struct vm *vm, bool boots)
 	for_each_sim_host(other)
 		if (other != m && (domain_of(other, vm)->qemu == QEMU_RUNNING ||
 				   (boots && may_run(domain_of(other, vm)))))
-			model_fail("%s runs on node %u, and node %u has a QEMU of it", vm->name,
+			model_fail("%s runs on node %u, but also has a QEMU on node %u", vm->name,
 				   m->nodeid, other->nodeid);
 	model_log("%u: %s runs", m->nodeid, vm->name);
 	d->qemu = QEMU_RUNNING;
@@ -167,7 +167,7 @@ static void finish_boot(struct sim_host *m, struct vm *vm)
 	if (d->version < vm->version)
 		model_fail("%s starts on node %u with a stale definition", vm->name, m->nodeid);
 	if (!d->is_manual && vm->expected == EXPECT_DOWN)
-		model_fail("%s was shut down on purpose, and node %u starts it", vm->name,
+		model_fail("%s was shut down by its owner, but node %u starts it", vm->name,
 			   m->nodeid);
 	set_running(m, vm, true);
 	vm->boots++;
@@ -182,7 +182,7 @@ static void migrate_in(struct sim_host *m, struct vm *vm)
 {
 	struct domain *d = domain_of(m, vm), *source = domain_of(d->peer, vm);
 
-	/* If the source is powered off, a client on a third host may finish the migration. */
+	/* If the source is powered off, a virsh on a third host may still finish the migration. */
 	if (d->has_all_memory && !d->peer->base->on && random_below(2)) {
 		set_running(m, vm, false);
 		d->peer = NULL;
@@ -216,13 +216,13 @@ static void migrate_out(struct sim_host *m, struct vm *vm)
 		model_log("%u: the migration of %s has failed", m->nodeid, vm->name);
 		d->peer = NULL;
 		d->has_failed = true;
-		/* If the migration's client is gone too, libvirt leaves the guest paused. */
+		/* If the virsh that drove the migration is gone too, the guest stays paused. */
 		if (d->qemu == QEMU_HAS_SENT && !random_below(3))
 			d->due_ms = UINT64_MAX;
 		else
 			set_running(m, vm, false);
 	} else if (!d->peer && d->qemu == QEMU_HAS_SENT) {
-		/* --undefinesource */
+		/* Sometimes simulate "virsh migrate --undefinesource". */
 		if (world.is_hostile && !random_below(3))
 			d->version = 0;
 		virt_exit(m, vm, DOMAIN_MIGRATED);

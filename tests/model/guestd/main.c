@@ -30,7 +30,10 @@ static void inject_isolation(struct sim_host *m, struct vm *vm)
 		isolate(m);
 }
 
-/* Without storage, an unsaved definition is only in the guest list, which may be lost. */
+/*
+ * Skip this fault while a definition is unsaved. Without storage, only the guest list would record
+ * that definition, and a later fault may lose the guest list.
+ */
 static void inject_storage_loss(struct sim_host *m, struct vm *vm)
 {
 	for_each_vm(vm)
@@ -91,7 +94,10 @@ static void inject_start(struct sim_host *m, struct vm *vm)
 		vm->expected = EXPECT_ANY;
 }
 
-/* guests.rst lists the moments in which a shutdown may be missed. */
+/*
+ * Returns true if vcs-guestd is certain to record a shutdown or an edit of @vm now. "Shutdown and
+ * drain" in guests.rst lists the situations in which it may miss a shutdown.
+ */
 static bool would_be_noticed(struct sim_host *m, const struct vm *vm)
 {
 	const struct guest *guest = m->node ? guest_lookup(&m->node->list, vm->name) : entry_of(vm);
@@ -188,12 +194,12 @@ static void check_final_vm_state(const struct vm *vm)
 		model_fail("%s does not have exactly one host", vm->name);
 	if (guest->state != (host ? GUEST_RUNNING : GUEST_STOPPED) ||
 	    (host && host->nodeid != guest->host))
-		model_fail("the guest list is wrong about %s", vm->name);
+		model_fail("the guest list has the wrong state or host for %s", vm->name);
 	if (vm->expected == (guest->want_running ? EXPECT_DOWN : EXPECT_RUNNING) ||
 	    guest->want_running != vm->header.want_running)
 		model_fail("the guest list or the file has a wrong want_running for %s", vm->name);
 	if (!host && guest_should_run(guest) && fits_somewhere(vm))
-		model_fail("%s should run, and stays down", vm->name);
+		model_fail("%s should be running, but was not started", vm->name);
 	for_each_sim_host(m)
 		if (domain_of(m, vm)->version != (m->nodeid == guest->host ? vm->version : 0))
 			model_fail("node %u has a wrong definition of %s", m->nodeid, vm->name);

@@ -87,7 +87,10 @@ static void powered_off(struct cluster_node *base)
 	}
 }
 
-/* After a drain the host reboots. S7: after an eviction the core must already have rebooted it. */
+/*
+ * Reboots a host that has left the cluster after a drain. No QEMU may be left on it. After an
+ * eviction, the core must already have rebooted the host (S7).
+ */
 static void left_cluster(struct cluster_node *base)
 {
 	struct sim_host *m = &world.hosts[base->nodeid - 1];
@@ -116,7 +119,7 @@ void expect_no_qemu(struct sim_host *m, const char *event)
 
 	for_each_vm(vm)
 		if (domain_of(m, vm)->qemu > QEMU_IN_HOOK)
-			model_fail("node %u %s, and has a QEMU of %s", m->nodeid, event, vm->name);
+			model_fail("node %u %s, but still runs %s", m->nodeid, event, vm->name);
 }
 
 static uint64_t network_ns(void)
@@ -152,7 +155,7 @@ static void host_tick(struct sim_host *m)
 {
 	if (!m->base->on && !m->base->member && m->boot_ms && world.now_ms >= m->boot_ms) {
 		m->boot_ms = 0;
-		/* G4: until its first recovery, the host reboots if all other members die. */
+		/* G4: until its first recovery, the host may reboot if all other members fail. */
 		m->may_reboot = true;
 		m->daemon_ms = m->daemon_ms ?: world.now_ms + 1 + random_below(2000);
 		cluster_power_on(m->base);

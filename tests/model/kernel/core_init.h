@@ -7,7 +7,7 @@
 
 struct net;
 
-/* Also adds init_net. */
+/* Initializes the core, and calls core_add_net() for init_net. */
 void core_init(void);
 void core_add_net(struct net *net);
 /* Optional. Called when a callback is pending for the client at @port. */

@@ -39,7 +39,7 @@ struct task {
 
 	bool waiting;
 	uint64_t deadline;
-	const void *channel;		/* of task_wait() */
+	const void *channel;		/* the channel passed to task_wait() */
 	struct task *next_waiter;	/* in its hash bucket */
 	bool (*ready)(const void *arg);	/* of task_await(); NULL once it is true */
 	const void *ready_arg;
@@ -62,8 +62,9 @@ static int nr_free_stacks;
 static uint64_t now, random_state = 1;
 
 /*
- * Tasks do not free their memory when a run ends, a fake stack for each task
- * would be slow, and process.c loads the globals of a daemon many times.
+ * Disable three checks of AddressSanitizer. Leaks: tasks do not free their memory when a run ends.
+ * Use after return: a fake stack for each task would be slow. ODR violations: process.c loads the
+ * globals of a daemon many times.
  */
 const char *__asan_default_options(void)
 {
@@ -133,7 +134,7 @@ static void free_task(struct task *task)
 		__asan_unpoison_memory_region(task->stack_pointer,
 					      task->stack + STACK_SIZE - task->stack_pointer);
 	if (task->fiber) {
-		/* ThreadSanitizer would report races on a reused stack. */
+		/* Do not reuse the stack: ThreadSanitizer would report false races on it. */
 		__tsan_destroy_fiber(task->fiber);
 		task_acquire(task);
 		munmap(task->stack, STACK_SIZE);
@@ -336,7 +337,7 @@ bool task_await(bool (*ready)(const void *arg), const void *arg, uint64_t timeou
 
 /* Creation and exit */
 
-/* The next task frees the current one, whose stack is still in use. */
+/* The current task is still using its stack, so the next task frees it in finish_switch(). */
 static void retire_task(struct task *task)
 {
 	remove_from(tasks, &nr_tasks, task);

@@ -1,9 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-only */
 /*
- * Cooperative tasks in virtual time. The seed decides which runnable task goes
- * next, and time advances only when all tasks wait, so a run is reproducible
- * and waiting is free. ThreadSanitizer sees concurrent tasks that are ordered
- * only by their locks.
+ * Cooperative tasks in virtual time. The seed decides which runnable task runs next, and time
+ * advances only when all tasks wait, so a run is reproducible and waiting takes no real time.
+ * ThreadSanitizer sees concurrent tasks that are ordered only by their locks.
  */
 #ifndef _MODEL_TASK_H
 #define _MODEL_TASK_H
@@ -28,7 +27,10 @@ struct task_group {
 void task_begin(const char *name, void (*run)(void *arg), void *arg);
 /* Starts a user task. The main task is also a user task. @group may be NULL. */
 void task_spawn(struct task_group *group, void (*run)(void *arg), void *arg);
-/* Also kills descendant groups. Does not return if the caller is among the killed tasks. */
+/*
+ * Kills the tasks of @group and of its descendant groups. Does not return if the caller is among
+ * them.
+ */
 void task_group_kill(struct task_group *group);
 struct task_group *task_current_group(void);
 struct task *task_current(void);
@@ -46,14 +48,14 @@ void task_leave_kernel(void);
 /* May switch to another runnable task. */
 void task_preempt(void);
 void task_sleep(uint64_t ns);
-/* Waits for task_wake(@channel), or for @ns unless that is 0. */
+/* Waits for task_wake(@channel), with a timeout of @ns. If @ns is 0, there is no timeout. */
 void task_wait(const void *channel, uint64_t ns);
 void task_wake(const void *channel);
 /* Returns false if no task was waiting. */
 bool task_wake_one(const void *channel);
 /*
- * Waits until @ready, which is polled whenever no task can run, and then for
- * one scheduling latency. Returns false after a timeout.
+ * Waits until @ready returns true, and then for one scheduling latency. @ready is polled whenever
+ * no task can run. Returns false on timeout.
  */
 bool task_await(bool (*ready)(const void *arg), const void *arg, uint64_t timeout_ns);
 /* Sleeps for one scheduling latency. */

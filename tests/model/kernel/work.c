@@ -7,7 +7,7 @@
 
 struct worker {
 	struct list_head node;
-	struct work_struct *work;	/* only compared: the item may free itself */
+	struct work_struct *work;	/* never dereferenced later: it may free itself */
 };
 
 char dummy_workqueue;
@@ -60,7 +60,7 @@ static void run_worker(void *unused)
 	for (nr_idle++;;) {
 		while (!(self.work = dequeue_ready_work()))
 			task_wait(&queue, time_left());
-		/* Another idle worker takes over the queue and its timeout. */
+		/* Wake another idle worker, which now has to watch the queue and its timers. */
 		task_wake_one(&queue);
 		list_add(&self.node, &workers);
 		if (!--nr_idle)

@@ -13,7 +13,7 @@
 
 /* The state of one registration. */
 struct session {
-	bool is_final;			/* it began after the faults, and causes none */
+	bool is_final;			/* registered after the faults; injects none */
 	bool unregisters_itself;	/* only its callbacks use the listener */
 	bool was_early;			/* it registered before the cluster existed */
 	bool knows_cluster;		/* cluster_changed() has been called */
@@ -73,7 +73,10 @@ static struct consumer *callback_enter(struct vcs_listener *listener, const char
 	return c;
 }
 
-/* @may_be_last: no further callback is certain to come. */
+/*
+ * Sometimes unregisters the listener from within its callback. If @may_be_last is set, no further
+ * callback may come, so a session that unregisters itself must do so now.
+ */
 static void callback_exit(struct vcs_listener *listener, bool may_be_last)
 {
 	const struct session *s = &to_registration(listener)->consumer->session;
@@ -94,7 +97,7 @@ static void consumer_stop(struct vcs_listener *listener)
 	callback_exit(listener, false);
 }
 
-/* S1: no consumer starts while that of a live member runs in another recovery. */
+/* S1: no consumer may start while a consumer on a live member still runs in another recovery. */
 static void check_others_have_stopped(const struct consumer *c)
 {
 	const struct consumer *other;
@@ -108,7 +111,10 @@ static void check_others_have_stopped(const struct consumer *c)
 				   other->session.seq);
 }
 
-/* A consumer that has recovered before keeps running until its node is evicted. */
+/*
+ * Reports a failed start. If it is the first start, the core withdraws the listener. Otherwise, the
+ * consumer keeps running until its node is evicted.
+ */
 static void consumer_fail_start(struct vcs_listener *listener, struct session *s,
 				struct vcs_recovery_id id)
 {
@@ -175,7 +181,7 @@ static bool is_valid_end(const struct session *s, int error)
 		return true;
 	if (error == -EEXIST || error == -EINVAL)
 		return !s->has_started;
-	/* The task that withdraws may not have returned yet. */
+	/* Also accept s->leaving, because vcs_listener_withdraw() may not have returned yet. */
 	return (s->withdrawn || s->leaving) && error == s->withdrawal_error;
 }
 

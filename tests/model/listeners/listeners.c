@@ -28,7 +28,7 @@ struct client {
 	enum vcs_listener_cb call;	/* the last callback */
 	u64 number;
 	u64 old_number;			/* number of an earlier callback */
-	bool took_over;			/* and has not received a callback yet */
+	bool took_over;			/* took over a listener; no callback since */
 	bool stop_pending;
 	u64 seq;			/* of the last start */
 	bool withdrawn;
@@ -251,7 +251,7 @@ static bool groups_are_complete(void)
 	return true;
 }
 
-static void check_pair(const struct client *a, const struct client *b)
+static void check_same_order(const struct client *a, const struct client *b)
 {
 	u32 by_a[MESSAGES] = { 0 }, last = 0, i;
 
@@ -273,9 +273,9 @@ static void check_message_order(void)
 	u32 group;
 
 	for (group = 0; group < GROUPS; group++) {
-		check_pair(&clients[0][group], &clients[1][group]);
-		check_pair(&clients[1][group], &clients[2][group]);
-		check_pair(&clients[0][group], &clients[2][group]);
+		check_same_order(&clients[0][group], &clients[1][group]);
+		check_same_order(&clients[1][group], &clients[2][group]);
+		check_same_order(&clients[0][group], &clients[2][group]);
 	}
 }
 
@@ -311,7 +311,7 @@ static bool all_are_members(void)
 	return true;
 }
 
-/* Usually zero, so that upcalls race with the clients. */
+/* Returns a delay that is usually zero, so that upcalls race with the clients. */
 static uint64_t short_delay(void)
 {
 	return one_in(4) ? random_below(5) * MS : 0;

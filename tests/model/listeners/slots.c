@@ -87,7 +87,10 @@ void slots_check_start(const struct vcs_change *change)
 	static struct slot_owner owners[SLOTS];
 	u32 i;
 
-	/* ThreadSanitizer would report memset() and memcpy() on the state that tasks share. */
+	/*
+	 * Use loops, because ThreadSanitizer intercepts memset() and memcpy() and would report
+	 * races on this state, which all tasks share.
+	 */
 	for (i = 0; i < SLOTS; i++)
 		owners[i] = (struct slot_owner){ 0 };
 	add_owners(owners, change->members, change->nr_members, false);

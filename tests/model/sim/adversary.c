@@ -23,8 +23,9 @@ static u32 detection_ms(const struct sim *sim)
 }
 
 /*
- * The next attack hits the first matching message after a random time. It either follows the
- * previous attack before that is detected, or the links are restored at some point in between.
+ * Plans the next attack, which hits the first matching message after a random delay. Either the
+ * delay is so short that the nodes have not yet detected the previous attack, or it is longer and a
+ * restoration of all links is scheduled within the same period.
  */
 static void schedule_attack(struct sim *sim)
 {
@@ -157,7 +158,10 @@ void sim_adversary(struct sim *sim, u32 from, const u8 *data, size_t len)
 	    (data[0] != CMAN_MSG_PREPARE && data[0] != CMAN_MSG_ACCEPT &&
 	     data[0] != CMAN_MSG_DECIDE))
 		return;
-	/* Give up on a message type that does not occur. */
+	/*
+	 * Plan the next attack if this one was carried out, or if no matching message has been sent
+	 * for a long time.
+	 */
 	if ((!cman_msg_decode(&msg, data, len) && try_attack(sim, from, &msg)) ||
 	    sim->now - sim->attack_at > 10 * detection_ms(sim))
 		schedule_attack(sim);

@@ -3,7 +3,7 @@
 #include "sim.h"
 
 #define CONVERGE_MS 90000	/* limit for reaching one view after the faults stop */
-#define DELIVERY_MS 10000	/* limit for then delivering messages to all nodes */
+#define DELIVERY_MS 10000	/* limit for message delivery after convergence */
 
 static void choose_nodes(struct sim *sim)
 {
@@ -16,7 +16,7 @@ static void choose_nodes(struct sim *sim)
 	sim->adversary = sim->seed / 2 % 2 && !sim_scripted(sim) &&
 			 !sim_starts_cold(sim) && !sim_has_lone_node(sim) &&
 			 !sim_restarts_switch(sim) && !sim->reconfig;
-	/* With fewer than five nodes, two majorities hardly differ. */
+	/* Prefer five nodes: in smaller clusters, any two majorities are nearly the same set. */
 	if (sim->adversary)
 		sim->n = sim_chance(sim, 500) ? 5 : 3 + sim_below(sim, 5);
 	if (sim->force_nodes)
@@ -291,7 +291,7 @@ static bool has_converged(struct sim *sim)
 	return true;
 }
 
-static void set_goal(struct sim *sim)
+static void set_delivery_goal(struct sim *sim)
 {
 	u32 i;
 
@@ -374,7 +374,7 @@ bool sim_check_progress(struct sim *sim)
 		sim->converged = 1;
 		sim->converged_at = sim->now;
 		since = sim->now;
-		set_goal(sim);
+		set_delivery_goal(sim);
 	} else if (all_delivered(sim)) {
 		return true;
 	}

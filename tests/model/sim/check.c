@@ -115,8 +115,9 @@ static struct sim_view *find_view(struct sim *sim, u32 uuid, u64 generation)
 }
 
 /*
- * No previous incarnation of @inc may have writes in flight. Incarnations in other clusters are
- * exempt, as they are for a founder.
+ * @inc has joined with VCS_MEMBER_PREV_FENCED, so none of its node's previous incarnations may have
+ * writes in flight. Incarnations that belonged to another cluster are exempt, as they are when a
+ * node founds a cluster.
  */
 static void check_prev_fenced(struct sim *sim, const struct sim_inc *inc, u32 uuid)
 {
@@ -252,7 +253,7 @@ static struct sim_view *add_view(struct sim *sim, const struct sim_inc *inc, u32
 	return now;
 }
 
-/* A view that only ended incarnations have seen is treated as if it had never existed. */
+/* Treats @view as if it had never existed, because all incarnations that saw it have ended. */
 static void discard_view(struct sim *sim, const struct sim_view *view)
 {
 	u32 i;
@@ -312,7 +313,7 @@ static void check_view_sequence(struct sim_inc *inc, u32 uuid, const struct cman
 		if (view->members[i].incarnation == inc->incarnation)
 			found = true;
 		if (i && view->members[i].nodeid <= view->members[i - 1].nodeid)
-			model_fail("members not sorted");
+			model_fail("the members of a view are not sorted by node ID");
 	}
 	if (!found)
 		model_fail("incarnation %u received a view that does not contain it", inc->id);
@@ -453,9 +454,12 @@ static bool has_node(const struct sim_view *view, u32 node)
 }
 
 /*
- * A view makes no assumption about an incarnation that began later, or about a write that began
- * after all members of the view had ended. This case arises when a removed node keeps running and
- * all others restart: it may readmit them in generations that only their old incarnations knew.
+ * Returns true if @view cannot exclude a write by @inc that was issued at @begun. That requires
+ * that all members of the view have ended, and that either @inc began after the view had started or
+ * the write was issued after those members had ended.
+ *
+ * This case arises when a removed node keeps running and all other nodes restart. The removed node
+ * may then readmit them, reusing generations that only their old incarnations knew.
  */
 static bool began_after(const struct sim *sim, const struct sim_view *view,
 			const struct sim_inc *inc, u64 begun)

@@ -8,7 +8,7 @@
 #define EVERY 40
 #define SPREAD_MS 5000
 
-/* Draws no random number, so that other seeds are unaffected. */
+/* Selects the scenario by seed number, so that the random numbers of other seeds do not change. */
 bool sim_starts_cold(const struct sim *sim)
 {
 	return !sim->force_nodes && !sim->reconfig && sim->seed % EVERY == EVERY - 2;

@@ -23,7 +23,7 @@ static void need_fence(struct sim_core *core, u32 nodeid, u64 incarnation)
 	if (fence)
 		return;
 	if (core->nr_fences == SIM_FENCES)
-		model_fail("too many fences for the model");
+		model_fail("the fence list is full; increase SIM_FENCES");
 	core->fences[core->nr_fences++] = (struct sim_fence){
 		.nodeid = nodeid,
 		.incarnation = incarnation,
@@ -31,8 +31,8 @@ static void need_fence(struct sim_core *core, u32 nodeid, u64 incarnation)
 }
 
 /*
- * Keep the entry, because a joiner may receive the result before a state transfer that still lists
- * the fence as pending.
+ * Marks a fence as complete, but keeps its entry. A joiner may receive the result before a state
+ * transfer that still lists the fence as pending, and must not take it for a new fence.
  */
 static void mark_fenced(struct sim_core *core, u32 nodeid, u64 incarnation)
 {
@@ -208,7 +208,7 @@ static void on_sync(struct sim *sim, struct sim_inc *inc, const u8 *data, size_t
 		return;
 	}
 	sim_groups_unpack(inc, &r);
-	/* A fence that is not listed completed before this node joined. */
+	/* On the first transfer, a fence that is not listed completed before this node joined. */
 	for (i = 0; i < known && !core->ever_synced; i++)
 		if (!core->fences[i].by_this_node && !is_listed(&core->fences[i], r))
 			core->fences[i].fenced = true;

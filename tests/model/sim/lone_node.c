@@ -10,7 +10,7 @@
 #define EVERY 40
 #define FIRST_MS 6000	/* when the second side starts */
 
-/* Draws no random number, so that other seeds are unaffected. */
+/* Selects the scenario by seed number, so that the random numbers of other seeds do not change. */
 bool sim_has_lone_node(const struct sim *sim)
 {
 	return !sim->force_nodes && !sim->reconfig && sim->seed % EVERY == EVERY - 3;
@@ -59,7 +59,10 @@ static void lone_node_leave(struct sim *sim)
 		model_fail("the node with its own nodelist is not running");
 }
 
-/* The next incarnation uses the other nodelist. */
+/*
+ * Makes the lone node leave, so that it rejoins with the other nodelist: its own one during the
+ * scenario, and the common one after the faults have stopped.
+ */
 void sim_lone_restart(struct sim *sim)
 {
 	lone_node_leave(sim);

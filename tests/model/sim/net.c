@@ -83,8 +83,9 @@ void sim_transmit(struct sim *sim, struct sim_inc *from, u64 dst, const u8 *data
 }
 
 /*
- * A replayed packet counts as a probe reply here, so the protocol must tolerate more than the
- * module would pass to it.
+ * Applies the module's replay check. The simulator sends no probes: if the check requests one, it
+ * treats the packet as if the probe had been answered. The protocol therefore sees replayed packets
+ * that the module would drop, and must tolerate them.
  */
 static bool passes_replay_check(const struct sim *sim, struct sim_inc *inc,
 				const struct sim_event *event)

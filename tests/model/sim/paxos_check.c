@@ -20,7 +20,7 @@ struct sim_ballot {
 	u64 slot;
 	u64 ballot;
 	u64 value;		/* digest of the value */
-	u64 acceptors;		/* this and @on_accepted are sets of machines */
+	u64 acceptors;		/* this and @accepted are sets of machines */
 	u64 accepted;
 	struct cman_nodelist nodelist;	/* defines the votes */
 	u64 ended;		/* the proposer knows that these acceptors have ended */
@@ -56,7 +56,7 @@ static bool is_decided(const struct sim *sim, const struct sim_ballot *ballot)
 	       !(ballot->acceptors & ~ballot->accepted & ~ballot->ended);
 }
 
-/* Verify the slot that a proposal claims its ballot has decided. */
+/* An ACCEPT may claim that its ballot has decided an earlier slot. Verify that claim. */
 static void check_claim(struct sim *sim, const struct sim_inc *inc, const struct cman_msg *msg)
 {
 	const struct sim_ballot *ballot;
@@ -70,8 +70,8 @@ static void check_claim(struct sim *sim, const struct sim_inc *inc, const struct
 	model_fail("incarnation %u claims a decision that its ballot has not made", inc->id);
 }
 
-static void check_later(struct sim *sim, const struct sim_ballot *first,
-			const struct sim_ballot *later)
+static void check_later_ballot(struct sim *sim, const struct sim_ballot *first,
+			       const struct sim_ballot *later)
 {
 	if (first->view != later->view || first->slot != later->slot ||
 	    first->ballot >= later->ballot || later->ended ||
@@ -143,7 +143,7 @@ static void on_accept(struct sim *sim, struct sim_inc *inc, const struct cman_ms
 	ballot->nodelist = inc->nodelist;
 	ballot->ended = sim_machines(sim, &inc->nodelist, msg->ended);
 	for (other = *slot; other; other = other->next)
-		check_later(sim, other, ballot);
+		check_later_ballot(sim, other, ballot);
 	ballot->next = *slot;
 	*slot = ballot;
 	/* The remaining checks do not apply to a value recovered from another proposer. */
@@ -166,7 +166,7 @@ static void on_accepted(struct sim *sim, const struct sim_inc *inc, const struct
 		return;
 	ballot->accepted |= BIT_ULL(inc->node);
 	for (other = *slot_of(sim, msg->slot); other; other = other->next)
-		check_later(sim, ballot, other);
+		check_later_ballot(sim, ballot, other);
 }
 
 /* The first view of a cluster is exempt, because bootstrap.c decides it. */

@@ -99,7 +99,10 @@ void sim_nodelist_report_stored(struct sim *sim, struct sim_inc *inc)
 	sim_feed(sim, inc, &event);
 }
 
-/* Like the module, send notices on some ticks. The node ID stands in for the proof. */
+/*
+ * Like the module, send removal notices on some ticks. The simulator uses the node ID as the
+ * notice's proof.
+ */
 void sim_send_removal_notices(struct sim *sim, struct sim_inc *inc)
 {
 	const struct cman_nodelist *list = &inc->sm->config.nodes;
@@ -148,7 +151,10 @@ static void note_newest(struct sim *sim, const struct sim_inc *inc)
 			  list->node[i].state, list->node[i].votes);
 }
 
-/* The forced nodelist has been stored. Nodelists that it does not descend from must be wiped. */
+/*
+ * Called when the forced nodelist has been stored. If it was derived from an outdated nodelist, the
+ * lost machines may have a conflicting one, so wipe their disks and boot them.
+ */
 static void end_forcing(struct sim *sim)
 {
 	u32 i;
@@ -359,7 +365,10 @@ static bool force_quorum(struct sim *sim, struct sim_inc *inc, u64 stay)
 	return true;
 }
 
-/* Forcing quorum revives no removed node, and does not wipe machines that know a newer nodelist. */
+/*
+ * Returns true if forcing quorum is sufficient. Unlike forcing a nodelist, it cannot reactivate a
+ * removed node, and it does not wipe machines that have a newer nodelist.
+ */
 static bool may_force_quorum(const struct sim *sim, const struct sim_inc *inc)
 {
 	const struct cman_nodelist *list = &inc->sm->config.nodes;
@@ -393,7 +402,10 @@ static void break_tie(struct sim *sim, struct sim_inc *inc)
 		model_cover("tie of joint nodelists", 1);
 }
 
-/* A node cannot fence itself. If the only active node waits for that, it must be rebooted. */
+/*
+ * Returns true if the only active node waits for a fence of its own previous incarnation. A node
+ * cannot fence itself, so an administrator must reboot it.
+ */
 static bool waits_for_itself(const struct sim *sim, const struct sim_inc *inc)
 {
 	const struct sim_core *core = inc->core;
@@ -459,7 +471,7 @@ static bool is_writing(const struct sim_inc *inc)
 }
 
 /* The last of 15 nodes leaves and is powered off. Then a 16th node is added. */
-static void add_without_last(struct sim *sim, struct sim_inc *first, struct sim_inc *last)
+static void add_node_while_last_is_off(struct sim *sim, struct sim_inc *first, struct sim_inc *last)
 {
 	struct cman_nodelist list = first->sm->config.nodes;
 
@@ -484,7 +496,7 @@ static void start_with_version_0(struct sim *sim, u32 node)
 	sim_rejoin(sim, node);
 }
 
-/* The last node repeatedly returns with version 0. */
+/* Restarts the last node repeatedly with the outdated nodelist (version 0). */
 static void restart_outdated(struct sim *sim, struct sim_inc *last)
 {
 	if (!last)
@@ -510,7 +522,7 @@ static void run_outdated_node(struct sim *sim)
 		if (sim_inc_of(sim, i)->sm->quorate.reason == CMAN_Q_VOTES)
 			model_fail("node %u has lost its quorum", nodeid_of(sim, i));
 	if (!version)
-		add_without_last(sim, first, last);
+		add_node_while_last_is_off(sim, first, last);
 	else if (version == 2 && !sim->healed)
 		restart_outdated(sim, last);
 }

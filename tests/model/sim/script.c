@@ -25,7 +25,7 @@
 #define EVERY 40
 #define POLL_MS 5
 
-/* Draws no random number, so that other seeds are unaffected. */
+/* Selects the scenario by seed number, so that the random numbers of other seeds do not change. */
 bool sim_scripted(const struct sim *sim)
 {
 	return !sim->daemon && !sim->reconfig && !sim->force_nodes &&

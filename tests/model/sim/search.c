@@ -184,7 +184,7 @@ static u32 next_sent(const struct state *state, u32 i)
 	return i;
 }
 
-static bool is_for(const struct message *msg, u32 n)
+static bool is_addressed_to(const struct message *msg, u32 n)
 {
 	return msg->from != n && (msg->to == n || msg->to == NODES);
 }
@@ -340,7 +340,7 @@ static bool is_obsolete(const struct state *state, const struct message *msg)
 	u32 n;
 
 	for (n = 0; n < NODES; n++, node++)
-		if (is_for(msg, n) && node->slot < msg->slot &&
+		if (is_addressed_to(msg, n) && node->slot < msg->slot &&
 		    (msg->type != PROMISE ||
 		     (node->phase == CMAN_PREPARING &&
 		      node->ballot == msg->ballot)))
@@ -422,7 +422,7 @@ static void explore_state(const struct state *state)
 		seen_grow();
 	for (n = 0; n < NODES; n++) {
 		for (i = next_sent(state, 0); i < nr_messages; i = next_sent(state, i + 1)) {
-			if (!is_for(&messages[i], n))
+			if (!is_addressed_to(&messages[i], n))
 				continue;
 			next = *state;
 			load_node(&state->nodes[n], n);

@@ -111,7 +111,7 @@ struct sim_listener {
 	u64 recovery_seq;
 	u64 until;		/* when its callback returns */
 	bool registered;
-	u64 join_gen;		/* *_gen: when that request was last sent */
+	u64 join_gen;		/* *_gen: generation in which the request was last sent */
 	u64 leave_gen;
 	u64 step_gen, step_seq;
 	enum vcs_slot_step step_sent;
@@ -180,7 +180,7 @@ struct sim_inc {
 	bool just_saved;	/* the last event saved a checkpoint */
 	u8 hello[512];		/* the last HELLO, for unknown nodes */
 	size_t hello_len;
-	u64 hello_sent_ms[SIM_NODES];	/* when each of them was last sent @hello */
+	u64 hello_sent_ms[SIM_NODES];	/* when @hello was last sent to each node */
 	struct vcs_join_info join_info;
 	struct sim_work *work, **work_tail;
 	u32 nr_work;
@@ -228,9 +228,9 @@ struct sim {
 	bool even_splits;	/* --even-splits: the nodes use the tie-breaker */
 	struct cman_nodelist newest;	/* the newest nodelist on any disk */
 	u64 majority_stored;	/* latest version on a majority of the disks, plus 1 */
-	u64 disaster_ms;	/* when most machines were lost, or of the last forcing */
+	u64 disaster_ms;	/* time of the loss of the majority, or of the last forcing */
 	u64 forced;		/* version of a forced nodelist that is not yet stored */
-	bool must_wipe;		/* the lost machines are ahead of the forcing node */
+	bool must_wipe;		/* lost machines have a newer nodelist than was forced */
 	struct cman_config config;
 	struct sim_heap heap;
 	struct sim_machine machines[SIM_NODES];

@@ -11,7 +11,10 @@
 #define MIN_GRACE_MS 3000
 #define NOTICED_MS 3000	/* by then all nodes have lost quorum, so grace periods apply */
 
-/* Draws no random number. Not with --daemon, because checkpoints omit the grace periods. */
+/*
+ * Selects the scenario by seed number, so that the random numbers of other seeds do not change. The
+ * scenario does not run with --daemon, because checkpoints omit the grace periods.
+ */
 bool sim_restarts_switch(const struct sim *sim)
 {
 	return !sim->daemon && !sim->reconfig && !sim->force_nodes &&
@@ -55,7 +58,7 @@ static u64 longest_gap_ms(const struct sim *sim)
 	return min_t(u64, max_t(u64, grace_ms, MIN_GRACE_MS), LATE_MS) - 1000;
 }
 
-/* Bring up @ports, and schedule a random further port. */
+/* Bring up @ports, and schedule one more randomly chosen port to come up later. */
 void sim_switch_set_ports(struct sim *sim, u64 ports)
 {
 	u64 all = BIT_ULL(sim->n) - 1, next, delay_ms;

@@ -15,14 +15,14 @@ FIXED_SEEDS = {'plain': (1, 250), 'daemon': (868, 100), 'reconfig': (421, 80),
                'daemon-reconfig': (1, 30), 'even-splits': (1, 250),
                'even-splits-reconfig': (421, 80)}
 
-# Seeds that once exposed a real bug, or that are needed for a planted one.
+# Seeds that once exposed a real bug, or that are needed to detect a mutant.
 REGRESSION_SEEDS = {
     'plain': [4370, 107802, 114874, 323578, 901722580, 901723219, 12320006563],
     'reconfig': [5, 6028629, 6029554],  # and 500, which is in the fixed range
     'daemon-reconfig': [1747339501],
 }
 
-# The numbers of seeds that take about one CPU second.
+# For each workload, the number of seeds that run in about one CPU second.
 SEEDS_PER_SECOND = {'plain': 32, 'daemon': 26, 'reconfig': 14, 'daemon-reconfig': 16,
                     'even-splits': 32, 'even-splits-reconfig': 14}
 

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-only */
-/* A set of up to 64. */
+/* A subset of linux/bitmap.h. The bit operations support at most 64 bits. */
 #ifndef _SIM_BITMAP_H
 #define _SIM_BITMAP_H
 

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-only */
-/* What the switch's rules need of the kernel, for user space. */
+/* The kernel definitions that the core's group and fence code needs to compile in user space. */
 #ifndef _SIM_VCS_PROVIDER_H
 #define _SIM_VCS_PROVIDER_H
 
